@@ -54,7 +54,6 @@
 #define HTTP_UNPROCESSABLE 422 /* libmicrohttpd's name of it has changed */
 #define ONCE_HEADER "Idempotency-Key"
 #define HTTP_ADDRESS "Dtss-Address" /* with which an agent is told where its connection came in */
-#define OUTBOX_MS 100               /* between two looks at the outbox of an application */
 
 /* a scheduler for one file */
 #define ALONE_IDLE_MS 10000   /* without a program or a task that runs: then it ends */

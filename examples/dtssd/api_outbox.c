@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtssd/outbox.h"
+#include "dtssd/outbox_table.h"
 #include "dtssd/server.h"
 
 struct outbox_made {

@@ -157,7 +157,7 @@ static int open_links(struct dtssd *d)
 	if (d->file[0] == '\0')
 		return 0;
 	if (links_listen(d->server.links, d->file, &p) == 0)
-		return outboxes_open(&d->server.outboxes, d->file);
+		return outboxes_open(&d->server.outboxes, d->server.node, d->file);
 	log_line(d->settings.file ? LOG_ERROR : LOG_WARNING, "programs cannot share the store: %s", p.sentence);
 	return d->settings.file ? -1 : 0;
 }

@@ -2,31 +2,31 @@
 #include "dtssd/outbox.h"
 
 #include <errno.h>
+#include <fcntl.h>
+#include <libgen.h>
 #include <limits.h>
 #include <pthread.h>
 #include <signal.h>
-#include <sqlite3.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include <dtss.h>
-#include "common/json.h"
 #include "common/limits.h"
 #include "common/log.h"
+#include "common/text.h"
+#include "dtssd/outbox_table.h"
 
-#define KEY_LEN 64
+#define OUTBOX_MS 50 /* between two looks at the tables */
+#define OUTBOX_FILES_MAX 256
+#define OUTBOX_START_NS UINT64_C(300000000) /* A start spends so long on waiting rows; the thread does the rest. */
 
 /* One application's file. */
 struct outbox {
 	struct outbox *next;
-	sqlite3 *db;
-	int64_t version; /* of what was looked at last; changes with each commit of others */
-	int again;       /* something was left, and is looked at again */
-	int told;        /* that it cannot be read */
-	char identity[33];
+	struct outbox_table table;
+	char client[32]; /* under which the store keeps its receipt */
 	char path[];
 };
 
@@ -39,12 +39,13 @@ struct outboxes {
 	const struct dtss_wire_ops *way; /* how it dials while the store is served */
 	struct dtss_wire_ops ops;
 	struct outbox *list;
+	struct outbox_batch batch;
 	off_t listed; /* so long was the list when it was read */
 	char file[PATH_LEN_MAX];
 	char paths[PATH_LEN_MAX + 16]; /* FILE.outboxes: a path a line */
 };
 
-/* ---- one row ---- */
+/* ---- one file ---- */
 
 static int refused_for_good(int result)
 {
@@ -52,157 +53,57 @@ static int refused_for_good(int result)
 	       result == DTSS_E_NOT_FOUND;
 }
 
-/* Asks, and waits no longer than the scheduler goes on. */
-static int submit(struct outboxes *o, const struct dtss_task_spec *spec, struct problem *p)
+/* Submits the first rows of the batch, and waits no longer than the scheduler goes on. */
+static int submit(struct outboxes *o, const struct outbox *box, size_t count, struct dtss_answer *ret_answer)
 {
-	struct dtss_request request = { .size = sizeof request, .type = DTSS_REQUEST_SUBMIT };
-	struct dtss_answer answer = { .size = sizeof answer };
+	struct dtss_once receipt = { sizeof receipt, .key = o->batch.rows[0].key, .client = box->client,
+				     .part = UINT64_MAX };
+	struct dtss_request request = { .size = sizeof request, .type = DTSS_REQUEST_SUBMIT, .once = &receipt };
 	int rc;
 
-	request.u.submit.specs = spec;
-	request.u.submit.count = 1;
+	request.u.submit.specs = o->batch.specs;
+	request.u.submit.count = count;
+	*ret_answer = (struct dtss_answer){ .size = sizeof *ret_answer };
 	rc = dtss_node_request(o->node, dtss_now(), &request);
-	while (rc == 0 && dtss_node_answer(o->node, &answer) != 1)
-		rc = atomic_load(&o->stop) ? DTSS_E_AGAIN : dtss_node_run(o->node, OUTBOX_MS) < 0 ? DTSS_E_AGAIN : 0;
+	while (rc == 0 && dtss_node_answer(o->node, ret_answer) != 1) {
+		if (atomic_load(&o->stop))
+			return DTSS_E_AGAIN;
+		(void)dtss_node_run(o->node, OUTBOX_MS); /* A node that fails says so in the answer. */
+	}
+	return rc == 0 ? ret_answer->result : rc;
+}
+
+/* A submit is all or nothing, so a refused batch is halved until it fits or its first row is to blame. */
+static int take_batch(struct outboxes *o, struct outbox *box)
+{
+	struct dtss_answer answer;
+	const struct dtss_problem *why = &answer.problem;
+	size_t count = o->batch.count;
+	int rc;
+
+	do
+		rc = submit(o, box, count, &answer);
+	while ((refused_for_good(rc) || rc == DTSS_E_FULL) && (count /= 2) > 0);
 	if (rc == 0)
-		rc = answer.result;
-	if (rc < 0 && rc != DTSS_E_AGAIN)
-		problem_set(p, rc, "%s%s%s", answer.problem.field ? answer.problem.field : "",
-			    answer.problem.field && answer.problem.field[0] ? ": " : "",
-			    answer.problem.expected ? answer.problem.expected : dtss_strerror(rc));
-	return rc;
+		return outbox_table_accept(&box->table, o->batch.first, answer.u.submit.ids, answer.u.submit.count);
+	if (why->field && why->field[0])
+		return problem_set(&o->batch.problem, rc, "%s: expected %s", why->field, why->expected);
+	return problem_set(&o->batch.problem, rc, "%s", dtss_strerror(rc));
 }
 
-/* As the API takes it; a payload is for programs. Its key is that of the row, unless it has one: so it is made once. */
-static int take_row(struct outboxes *o, const struct outbox *box, sqlite3_stmt *row, struct problem *p)
+/* Returns 1 when rows were settled, so that more may wait. */
+static int look(struct outboxes *o, struct outbox *box)
 {
-	struct json_reader r = { 0 };
-	struct dtss_task_spec spec;
-	char key[KEY_LEN];
-	json_t *value =
-		json_read_text(&r, (const char *)sqlite3_column_text(row, 1), (size_t)sqlite3_column_bytes(row, 1));
-	int rc = value ? json_read_task(&r, value, &spec) : r.problem.code;
+	int rc = outbox_table_read(&box->table, &o->batch);
 
-	if (rc != 0) {
-		*p = r.problem;
-	} else {
-		snprintf(key, sizeof key, "outbox-%s-%lld", box->identity, (long long)sqlite3_column_int64(row, 0));
-		spec.key = spec.key ? spec.key : key;
-		spec.payload = sqlite3_column_blob(row, 2);
-		spec.payload_len = (size_t)sqlite3_column_bytes(row, 2);
-		rc = submit(o, &spec, p);
-	}
-	json_reader_fini(&r);
-	json_decref(value);
-	return rc;
-}
-
-/* ---- one file ---- */
-
-static int64_t ask_number(struct outbox *box, const char *sql)
-{
-	sqlite3_stmt *statement = NULL;
-	int64_t number = -1;
-
-	if (sqlite3_prepare_v2(box->db, sql, -1, &statement, NULL) == SQLITE_OK &&
-	    sqlite3_step(statement) == SQLITE_ROW)
-		number = sqlite3_column_int64(statement, 0);
-	sqlite3_finalize(statement);
-	return number;
-}
-
-/* Row 0 says which table it is: one that was made anew begins with 1 again, and its keys are others. */
-static int identify(struct outbox *box)
-{
-	sqlite3_stmt *statement = NULL;
-
-	if (box->identity[0])
+	if (rc == 0 && o->batch.count == 0)
 		return 0;
-	if (sqlite3_exec(box->db, "INSERT OR IGNORE INTO dtss_outbox(id, task) VALUES (0, lower(hex(randomblob(16))))",
-			 NULL, NULL, NULL) == SQLITE_OK &&
-	    sqlite3_prepare_v2(box->db, "SELECT task FROM dtss_outbox WHERE id = 0", -1, &statement, NULL) ==
-		    SQLITE_OK &&
-	    sqlite3_step(statement) == SQLITE_ROW)
-		snprintf(box->identity, sizeof box->identity, "%s", (const char *)sqlite3_column_text(statement, 0));
-	sqlite3_finalize(statement);
-	return box->identity[0] ? 0 : -1;
-}
-
-/* What became of a row: it goes, or says what is wrong with it. */
-static int settle(struct outbox *box, int64_t id, const char *error)
-{
-	sqlite3_stmt *statement = NULL;
-	const char *sql = error ? "UPDATE dtss_outbox SET error = ?2 WHERE id = ?1" :
-				  "DELETE FROM dtss_outbox WHERE id = ?1";
-	int rc = sqlite3_prepare_v2(box->db, sql, -1, &statement, NULL);
-
-	if (rc == SQLITE_OK) {
-		sqlite3_bind_int64(statement, 1, id);
-		if (error)
-			sqlite3_bind_text(statement, 2, error, -1, SQLITE_TRANSIENT);
-		rc = sqlite3_step(statement);
-	}
-	sqlite3_finalize(statement);
-	return rc == SQLITE_DONE ? 0 : -1;
-}
-
-/* The first that waits: 1 when it is done with, 0 when there is none, -1 when it is to be tried again. */
-static int take_first(struct outboxes *o, struct outbox *box)
-{
-	static const char sql[] =
-		"SELECT id, task, payload FROM dtss_outbox WHERE id > 0 AND error IS NULL ORDER BY id LIMIT 1";
-	sqlite3_stmt *row = NULL;
-	struct problem p = { 0 };
-	int64_t id = 0;
-	int rc = sqlite3_prepare_v2(box->db, sql, -1, &row, NULL) == SQLITE_OK ? sqlite3_step(row) : SQLITE_DONE;
-
-	if (rc != SQLITE_ROW) {
-		sqlite3_finalize(row);
-		return rc == SQLITE_DONE ? 0 : -1;
-	}
-	id = sqlite3_column_int64(row, 0);
-	rc = identify(box) == 0 ? take_row(o, box, row, &p) : DTSS_E_AGAIN;
-	sqlite3_finalize(row);
-	if (rc < 0 && !refused_for_good(rc))
-		return -1;
-	if (rc < 0)
-		log_line(LOG_WARNING, "%s: row %lld of dtss_outbox is no task: %s", box->path, (long long)id,
-			 p.sentence);
-	return settle(box, id, rc < 0 ? p.sentence : NULL) == 0 ? 1 : -1;
-}
-
-static int open_box(struct outbox *box)
-{
-	if (box->db)
-		return 0;
-	if (sqlite3_open_v2(box->path, &box->db, SQLITE_OPEN_READWRITE, NULL) == SQLITE_OK) {
-		sqlite3_busy_timeout(box->db, OUTBOX_MS);
-		box->version = -1;
-		box->told = 0;
-		return 0;
-	}
-	if (!box->told)
-		log_line(LOG_WARNING, "outbox %s: %s", box->path, sqlite3_errmsg(box->db));
-	box->told = 1;
-	sqlite3_close(box->db);
-	box->db = NULL;
-	return -1;
-}
-
-static void look(struct outboxes *o, struct outbox *box)
-{
-	int64_t version;
-	int rc = 1;
-
-	if (open_box(box) != 0)
-		return;
-	version = ask_number(box, "PRAGMA data_version");
-	if (version == box->version && !box->again)
-		return;
-	while (rc == 1 && !atomic_load(&o->stop))
-		rc = take_first(o, box);
-	box->again = rc != 0;
-	box->version = version;
+	if (rc == 0)
+		rc = take_batch(o, box);
+	if (refused_for_good(rc))
+		rc = outbox_table_refuse(&box->table, o->batch.first, o->batch.problem.sentence);
+	outbox_batch_clear(&o->batch);
+	return rc == 0;
 }
 
 /* ---- all of them ---- */
@@ -223,6 +124,9 @@ static void remember(struct outboxes *o, const char *path)
 	if (!box)
 		return;
 	strcpy(box->path, path);
+	box->table.path = box->path;
+	snprintf(box->client, sizeof box->client, "outbox-%016llx",
+		 (unsigned long long)text_hash(TEXT_HASH, path, strlen(path)));
 	box->next = o->list;
 	o->list = box;
 	log_line(LOG_INFO, "outbox %s", path);
@@ -238,11 +142,22 @@ static void read_list(struct outboxes *o)
 	if (stat(o->paths, &st) != 0 || st.st_size == o->listed || !(file = fopen(o->paths, "re")))
 		return;
 	while (fgets(path, sizeof path, file)) {
-		path[strcspn(path, "\n")] = '\0';
+		path[strcspn(path, "\r\n")] = '\0';
 		remember(o, path);
 	}
 	fclose(file);
 	o->listed = st.st_size;
+}
+
+/* Each file has one batch taken, so that a long backlog holds up no other. Returns 1 when more may wait. */
+static int look_at_all(struct outboxes *o)
+{
+	int more = 0;
+
+	read_list(o);
+	for (struct outbox *box = o->list; box && !atomic_load(&o->stop); box = box->next)
+		more |= look(o, box);
+	return more;
 }
 
 /* Once the scheduler goes, nobody else is to be begun. */
@@ -264,12 +179,9 @@ static void *run(void *ctx)
 			log_line(LOG_ERROR, "outboxes are not looked after: the store's socket does not answer");
 		return NULL;
 	}
-	while (!atomic_load(&o->stop)) {
-		read_list(o);
-		for (struct outbox *box = o->list; box; box = box->next)
-			look(o, box);
-		(void)dtss_node_run(o->node, OUTBOX_MS);
-	}
+	while (!atomic_load(&o->stop))
+		if (!look_at_all(o))
+			(void)dtss_node_run(o->node, OUTBOX_MS);
 	dtss_node_close(o->node);
 	return NULL;
 }
@@ -299,8 +211,9 @@ static int begin(struct outboxes *o)
 	return DTSS_E_NOMEM;
 }
 
-int outboxes_open(struct outboxes **ret_outboxes, const char *file)
+int outboxes_open(struct outboxes **ret_outboxes, struct dtss_node *node, const char *file)
 {
+	uint64_t until_ns = dtss_now().mono_ns + OUTBOX_START_NS;
 	struct outboxes *o = calloc(1, sizeof *o);
 
 	if (!o)
@@ -308,26 +221,68 @@ int outboxes_open(struct outboxes **ret_outboxes, const char *file)
 	snprintf(o->file, sizeof o->file, "%s", file);
 	snprintf(o->paths, sizeof o->paths, "%s.outboxes", file);
 	*ret_outboxes = o;
+	o->node = node;
+	while (look_at_all(o) && dtss_now().mono_ns < until_ns)
+		;
+	o->node = NULL;
 	return begin(o);
+}
+
+static int sync_directory(const char *path)
+{
+	char copy[PATH_LEN_MAX];
+	int fd, rc;
+
+	snprintf(copy, sizeof copy, "%s", path);
+	fd = open(dirname(copy), O_RDONLY | O_CLOEXEC);
+	if (fd < 0)
+		return -1;
+	rc = fsync(fd);
+	close(fd);
+	return rc;
+}
+
+/* The list names each file once, and is on disk before anybody relies on it. */
+static int list_add(const struct outboxes *o, FILE *list, const char *path, struct problem *p)
+{
+	char line[PATH_LEN_MAX + 2];
+	int count = 0, whole = 1;
+
+	for (rewind(list); fgets(line, sizeof line, list); count++) {
+		whole = strchr(line, '\n') != NULL;
+		line[strcspn(line, "\r\n")] = '\0';
+		if (strcmp(line, path) == 0)
+			return 0;
+	}
+	if (count >= OUTBOX_FILES_MAX)
+		return problem_set(p, DTSS_E_TOO_BIG, "%s: a store has at most %d outboxes", o->paths,
+				   OUTBOX_FILES_MAX);
+	if (fprintf(list, "%s%s\n", whole ? "" : "\n", path) < 0 || fflush(list) != 0 || fsync(fileno(list)) != 0 ||
+	    sync_directory(o->file) != 0)
+		return problem_set(p, DTSS_E_IO, "%s: %s", o->paths, strerror(errno));
+	return 0;
 }
 
 int outboxes_add(struct outboxes *o, const char *path, struct problem *p)
 {
 	char real[PATH_MAX];
-	FILE *file;
+	struct stat st;
+	FILE *list;
 	int rc;
 
-	if (path[0] != '/' || strpbrk(path, "\r\n") || !realpath(path, real))
-		return problem_set(p, DTSS_E_INVALID, "%s: %s", path,
-				   path[0] != '/' || strpbrk(path, "\r\n") ?
-					   "expected the whole path of a SQLite file" :
-					   strerror(errno));
-	file = fopen(o->paths, "ae");
-	rc = file && fprintf(file, "%s\n", real) > 0 ? 0 : -1;
-	if (file && fclose(file) != 0)
-		rc = -1;
-	if (rc != 0)
+	if (path[0] != '/' || strpbrk(path, "\r\n"))
+		return problem_set(p, DTSS_E_INVALID, "%s: expected the whole path of a SQLite file", path);
+	if (!realpath(path, real) || stat(real, &st) != 0 || access(real, R_OK | W_OK) != 0)
+		return problem_set(p, DTSS_E_INVALID, "%s, on the scheduler's machine: %s", path, strerror(errno));
+	if (!S_ISREG(st.st_mode) || strcmp(real, o->file) == 0)
+		return problem_set(p, DTSS_E_INVALID, "%s: expected the application's own SQLite file", path);
+	list = fopen(o->paths, "a+e");
+	if (!list)
 		return problem_set(p, DTSS_E_IO, "%s: %s", o->paths, strerror(errno));
+	rc = list_add(o, list, real, p);
+	fclose(list);
+	if (rc != 0)
+		return rc;
 	rc = begin(o);
 	return rc == 0 ? 0 : problem_set(p, rc, "%s", dtss_strerror(rc));
 }
@@ -346,7 +301,7 @@ void outboxes_close(struct outboxes *o)
 		pthread_join(o->thread, NULL);
 	for (struct outbox *box = o->list, *next; box; box = next) {
 		next = box->next;
-		sqlite3_close(box->db);
+		outbox_table_close(&box->table);
 		free(box);
 	}
 	free(o);

@@ -81,7 +81,9 @@ void node_answer_engine(struct dtss_node *n, struct node_request *r, int result,
 	default:
 		break;
 	}
-	if (result >= 0 && r->once != NULL)
+	if (result >= 0 && r->once != NULL && r->once->part == ONCE_RECEIPT)
+		node_receipt_end(n, r);
+	else if (result >= 0 && r->once != NULL)
 		node_once_end(n, r);
 	node_answer(n, r, result, seq);
 }

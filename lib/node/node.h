@@ -116,6 +116,7 @@ struct dtss_node {
 	int32_t error;
 	uint32_t quiet;     /* 1: leads, but begins nothing that needs a write */
 	uint32_t dirty;     /* 1: a step has something to do */
+	uint32_t torn;      /* The open batch lacks a receipt, and must not be stored. */
 	uint32_t starved;   /* 1: the last round was refused memory, and left something undone */
 	uint64_t fed_ns;    /* when to try that again */
 	uint32_t leaving;   /* 1: it goes in good order ... */

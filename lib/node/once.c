@@ -60,6 +60,8 @@ int node_once_begin(struct dtss_node *n, struct dtss_time now, struct node_reque
 
 	if (r->once == NULL)
 		return 0;
+	if (r->once->part == ONCE_RECEIPT)
+		return node_receipt_begin(n, now, r);
 	ids = keep_array(&r->keep, count, sizeof *ids);
 	flags = keep_array(&r->keep, count, sizeof *flags);
 	r->begun = now;

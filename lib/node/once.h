@@ -12,6 +12,11 @@ const struct dtss_once *node_once_keep(struct keep *k, const struct dtss_once *o
 int node_once_begin(struct dtss_node *n, struct dtss_time now, struct node_request *r, size_t count);
 void node_once_end(struct dtss_node *n, struct node_request *r); /* it was done, and r->answer says how */
 
+/* --- receipt.c: the same two for a request whose part is ONCE_RECEIPT --- */
+#define ONCE_RECEIPT UINT64_MAX
+int node_receipt_begin(struct dtss_node *n, struct dtss_time now, struct node_request *r);
+void node_receipt_end(struct dtss_node *n, struct node_request *r);
+
 /* --- engine.c --- */
 int node_engine_once(struct dtss_node *n, struct dtss_time now, const struct dtss_once *once, dtss_task_id *ret_ids,
 		     uint8_t *ret_flags, size_t count);

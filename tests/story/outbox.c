@@ -74,7 +74,8 @@ static void wait_until_taken(sqlite3 *db)
 {
 	int tries = 6000;
 
-	while (count(db, "SELECT count(*) FROM dtss_outbox WHERE id > 0 AND error IS NULL") > 0 && tries-- > 0) {
+	while (count(db, "SELECT count(*) FROM dtss_outbox WHERE task_id IS NULL AND error IS NULL") > 0 &&
+	       tries-- > 0) {
 		if (shared_server() <= 0) /* it was killed, and nobody else needs the store now */
 			dtss_node_close(shared_join());
 		shared_nap(10);
@@ -125,6 +126,85 @@ START_TEST(what_is_no_task_says_why_and_stops_nobody)
 }
 END_TEST
 
+static void run_sql(sqlite3 *db, const char *sql)
+{
+	ck_assert_msg(sqlite3_exec(db, sql, NULL, NULL, NULL) == SQLITE_OK, "%s", sqlite3_errmsg(db));
+}
+
+static void kill_server(void)
+{
+	pid_t server = shared_server();
+
+	if (server > 0)
+		kill(server, SIGKILL);
+	while (shared_server() > 0)
+		shared_nap(1);
+}
+
+/* The trigger keeps the scheduler at the point where the task is stored and its row does not say so yet. */
+START_TEST(a_row_is_taken_once_though_its_task_and_key_are_forgotten)
+{
+	sqlite3 *db = open_app();
+
+	kill_server();
+	run_sql(db, "CREATE TRIGGER stuck BEFORE UPDATE ON dtss_outbox BEGIN SELECT raise(ABORT, 'stuck'); END");
+	order(db, 1, "COMMIT");
+	shared_says("echo key_ttl_ms = 1 >conf; dtssd --for $DTSS_PATH --config conf; "
+		    "dtss cancel 1 >said && dtss rm 1 >said && dtss ls | wc -l",
+		    "0\n");
+	kill_server();
+	order(db, 2, "DROP TRIGGER stuck; COMMIT");
+	wait_until_taken(db);
+	shared_says("dtss ls --columns name", "order-2\n");
+	ck_assert_int_eq(count(db, "SELECT count(*) FROM dtss_outbox WHERE task_id = id"), 2);
+	sqlite3_close(db);
+}
+END_TEST
+
+START_TEST(the_first_who_asks_sees_what_was_committed_while_nobody_served)
+{
+	sqlite3 *db = open_app();
+
+	kill_server();
+	order(db, 1, "COMMIT");
+	sqlite3_close(db);
+	shared_says("dtss ls --columns name", "order-1\n");
+}
+END_TEST
+
+START_TEST(a_refused_row_among_thousands_is_refused_alone)
+{
+	sqlite3 *db = open_app();
+
+	run_sql(db,
+		"WITH n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 2500) "
+		"INSERT INTO dtss_outbox(task, payload) SELECT iif(i = 700, '{\"after\": [99999]}', '{}'), i FROM n");
+	wait_until_taken(db);
+	ck_assert_int_eq(count(db, "SELECT sum(id) FROM dtss_outbox WHERE error LIKE 'after%'"), 700);
+	ck_assert_int_eq(count(db, "SELECT count(*) FROM dtss_outbox WHERE task_id = id - (id > 700)"), 2499);
+	sqlite3_close(db);
+}
+END_TEST
+
+START_TEST(a_file_that_is_made_anew_is_still_an_outbox)
+{
+	sqlite3 *db;
+
+	for (int i = 1; i <= 2; i++) {
+		shared_says("rm app.db*", "");
+		db = open_app();
+		run_sql(db, "CREATE TABLE orders(id INTEGER)");
+		order(db, i, "COMMIT");
+		wait_until_taken(db);
+		sqlite3_close(db);
+	}
+	shared_says("dtss ls --columns name | sort", "order-1\norder-2\n");
+	shared_says("for f in app.db . $DTSS_PATH; do dtss outbox $f; done 2>&1 | grep -c 'own SQLite file'; "
+		    "wc -l <$DTSS_PATH.outboxes",
+		    "2\n1\n");
+}
+END_TEST
+
 Suite *suite_story_outbox(void)
 {
 	Suite *suite = suite_create("story/outbox");
@@ -134,6 +214,10 @@ Suite *suite_story_outbox(void)
 	tcase_set_timeout(tcase, 120);
 	tcase_add_test(tcase, a_task_comes_with_its_transaction_or_not_at_all);
 	tcase_add_test(tcase, what_is_no_task_says_why_and_stops_nobody);
+	tcase_add_test(tcase, a_row_is_taken_once_though_its_task_and_key_are_forgotten);
+	tcase_add_test(tcase, the_first_who_asks_sees_what_was_committed_while_nobody_served);
+	tcase_add_test(tcase, a_refused_row_among_thousands_is_refused_alone);
+	tcase_add_test(tcase, a_file_that_is_made_anew_is_still_an_outbox);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }
