@@ -7,33 +7,12 @@
 #define SCHEDULE_BACK_NS (INT64_C(3) * 3600 * 1000000000) /* a wall clock that was set back by more is believed */
 #define SCHEDULE_LOOK_MS 5000                             /* so soon a wall clock that was set is noticed */
 #define SCHEDULE_QUEUED_NS INT64_C(250000000)             /* between two looks whether an earlier task has ended */
-#define SCHEDULE_NAME_MAX (DTSS_VALUE_NAME_LEN_MAX + 1)
-
-static const char definition[] = "schedule/", progress[] = "slots/", zone_of[] = "zone/";
-
-static void value_name(char name[SCHEDULE_NAME_MAX], const char *kind, const char *rest)
-{
-	size_t len = strlen(kind);
-
-	DTSS_ASSERT(len + strlen(rest) < SCHEDULE_NAME_MAX);
-	memcpy(name, kind, len);
-	memcpy(name + len, rest, strlen(rest) + 1);
-}
 
 /* ---- what happens when it is time ---- */
 
 static const struct dtss_zone *clocks(const struct node_schedule *one)
 {
 	return one->zone != NULL ? &one->zone->zone : NULL;
-}
-
-int schedule_save(struct dtss_node *n, struct dtss_time now, const struct node_schedule *one)
-{
-	char name[SCHEDULE_NAME_MAX];
-	uint8_t bytes[SLOTS_BYTES_MAX];
-
-	value_name(name, progress, one->plan.def.name);
-	return node_engine_put(n, now, name, bytes, slots_encode(&one->slots, bytes, sizeof bytes));
 }
 
 static int slot_lives(const struct dtss_node *n, uint64_t task)
@@ -43,6 +22,14 @@ static int slot_lives(const struct dtss_node *n, uint64_t task)
 	memset(&view, 0, sizeof view);
 	return dtss_sched_task_get(n->sched, (dtss_task_id){ task }, &view) == 0 &&
 	       !dtss_task_state_terminal(view.state);
+}
+
+int schedule_task_since(const struct dtss_node *n, uint64_t task, int64_t wall_ns)
+{
+	struct dtss_task_view view;
+	int rc = dtss_sched_task_get(n->sched, (dtss_task_id){ task }, &view);
+
+	return rc == 0 ? view.created_ns >= wall_ns : rc;
 }
 
 /* Which of its tasks still live; and what took the place of the last one, if somebody retried that. */
@@ -74,13 +61,11 @@ int schedule_submit(struct dtss_node *n, struct dtss_time now, struct node_sched
 		    const char *payload, const char *worker)
 {
 	struct slots *slots = &one->slots;
-	char name[SCHEDULE_NAME_MAX];
 	dtss_task_id id;
 	uint8_t known;
 	int rc;
 
-	value_name(name, progress, one->plan.def.name);
-	if (value_prepare(n->sched, name, SLOTS_BYTES_MAX, one->plan.len) != 0)
+	if (schedule_save_prepare(n, one) != 0)
 		return DTSS_E_NOMEM;
 	slot_task_make(n->schedules.task, &one->plan, slot_ns, payload);
 	if (worker != NULL && slot_task_on(n->schedules.task, worker) != 0)
@@ -150,29 +135,46 @@ static int schedule_run(struct dtss_node *n, struct dtss_time now, struct node_s
 	return 0;
 }
 
+static int signal_submit(struct dtss_node *n, struct dtss_time now, struct node_schedule *one, int64_t at_ns,
+			 const char *payload)
+{
+	uint64_t runs = one->slots.runs;
+	int rc = schedule_submit(n, now, one, at_ns, payload, NULL);
+
+	if (one->plan.def.overlap == DTSS_OVERLAP_CANCEL)
+		cancel_others(n, now, &one->slots, runs);
+	return rc;
+}
+
+/* S17: a file is never skipped. It stays where it is, so its agent can tell of it again when the task was refused. */
+int schedule_submit_file(struct dtss_node *n, struct dtss_time now, struct node_schedule *one, const char *path)
+{
+	int rc;
+
+	slots_prune(n, &one->slots);
+	rc = signal_submit(n, now, one, slot_by_hand(now.wall_ns), path);
+	return rc == 0 ? schedule_save(n, now, one) : rc;
+}
+
 int schedule_signal(struct dtss_node *n, struct dtss_time now, struct node_schedule *one, uint64_t number,
 		    const struct signal *signal)
 {
 	struct slots before = one->slots, *slots = &one->slots;
-	uint64_t skips = slots->skips, runs = slots->runs;
 	int rc = 0;
 
 	slots_prune(n, slots);
 	slots->signal = number;
-	if (slots->paused) {
+	if (slots->paused)
 		slots_skip(slots, signal->at_ns, 1, DTSS_SLOT_PAUSED);
-	} else if (slots->live_count > 0 && one->plan.def.overlap == DTSS_OVERLAP_SKIP) {
+	else if (slots->live_count > 0 && one->plan.def.overlap == DTSS_OVERLAP_SKIP)
 		slots_skip(slots, signal->at_ns, 1, DTSS_SLOT_RUNNING);
-	} else {
-		rc = schedule_submit(n, now, one, signal->at_ns, signal->payload, NULL);
-		if (one->plan.def.overlap == DTSS_OVERLAP_CANCEL)
-			cancel_others(n, now, slots, runs);
-	}
+	else
+		rc = signal_submit(n, now, one, signal->at_ns, signal->payload);
 	if (rc < 0 && rc != DTSS_E_NOMEM) {
 		slots_skip(slots, signal->at_ns, 1, DTSS_SLOT_REFUSED);
 		rc = 0;
 	}
-	slots->signal_skips += slots->skips - skips;
+	slots->signal_skips += slots->skips - before.skips;
 	if (rc == 0)
 		rc = schedule_save(n, now, one);
 	if (rc != 0)
@@ -208,6 +210,20 @@ static int slots_believe(struct slots *slots, int64_t wall_ns)
 	return 1;
 }
 
+/*
+ * A slot that came before the living task was even submitted did not overlap with it: it is behind, and waits for its turn.
+ * 1: that is so; DTSS_E_NOMEM.
+ */
+static int slot_behind(const struct dtss_node *n, struct node_schedule *one, int64_t came_ns)
+{
+	struct slots *slots = &one->slots;
+
+	if (one->plan.def.each != NULL)
+		return schedule_each_behind(n, one, came_ns);
+	slots_prune(n, slots);
+	return slots->live_count > 0 ? schedule_task_since(n, slots->live[slots->live_count - 1], came_ns) : 0;
+}
+
 /* One decision, and what follows from it. 1: there may be more at once; 0: it waits; DTSS_E_NOMEM. */
 static int schedule_step(struct dtss_node *n, struct dtss_time now, struct node_schedule *one)
 {
@@ -228,7 +244,7 @@ static int schedule_step(struct dtss_node *n, struct dtss_time now, struct node_
 				one->due_ns = now.wall_ns + SCHEDULE_QUEUED_NS;
 			return 0;
 		}
-		if (d.what == DECIDE_RUN_NEXT && (slots_prune(n, &one->slots), one->slots.live_count > 0)) {
+		if (d.what == DECIDE_RUN_NEXT && slot_behind(n, one, d.came_ns) != 0) {
 			one->due_ns = now.wall_ns + SCHEDULE_QUEUED_NS;
 			return 0;
 		}
@@ -305,71 +321,4 @@ uint64_t node_schedules_next_ns(const struct dtss_node *n)
 	if (left <= 0)
 		return 0;
 	return n->awake_ns + (uint64_t)(left < SCHEDULE_LOOK_MS * NS_PER_MS_S ? left : SCHEDULE_LOOK_MS * NS_PER_MS_S);
-}
-
-/* ---- from the engine ---- */
-
-static int load_one(struct dtss_node *n, struct dtss_time now, const char *name, const void *data, size_t len)
-{
-	struct node_schedule *one = n->mem.alloc(n->mem.ctx, sizeof *one);
-	char other[SCHEDULE_NAME_MAX];
-	int rc;
-
-	if (one == NULL)
-		return DTSS_E_NOMEM;
-	memset(one, 0, sizeof *one);
-	rc = plan_decode(&one->plan, data, len, &n->mem);
-	value_name(other, progress, name);
-	if (rc == 0)
-		rc = value_get(n->sched, other, &data, &len);
-	if (rc == 0)
-		rc = slots_decode(&one->slots, data, len);
-	if (rc == 0)
-		rc = schedule_zone(n, now, one->plan.def.zone, &one->zone);
-	if (rc == 0)
-		rc = schedule_each_load(n, one);
-	one->due_ns = now.wall_ns;
-	if (rc == 0)
-		rc = schedule_reserve(n);
-	if (rc == 0)
-		schedule_add(n, one);
-	else
-		schedule_free(n, one);
-	return rc == DTSS_E_NOT_FOUND ? DTSS_E_CORRUPT : rc;
-}
-
-/* Zones first: schedules point to them. */
-static int load_kind(struct dtss_node *n, struct dtss_time now, const char *kind)
-{
-	const char *name = NULL;
-	size_t prefix = strlen(kind), len;
-	const void *data;
-	int rc = 0;
-
-	while (rc == 0 && value_after(n->sched, name, &name, &data, &len) == 0) {
-		if (strncmp(name, kind, prefix) != 0)
-			continue;
-		rc = kind == zone_of ? schedule_zone_put(n, name + prefix, data, len) :
-				       load_one(n, now, name + prefix, data, len);
-	}
-	return rc;
-}
-
-int node_schedules_load(struct dtss_node *n, struct dtss_time now)
-{
-	int rc;
-
-	DTSS_ASSERT(n->schedules.count == 0);
-	n->schedules.looked_ns = now.wall_ns;
-	n->schedules.task = n->mem.alloc(n->mem.ctx, sizeof *n->schedules.task);
-	if (n->schedules.task == NULL)
-		return DTSS_E_NOMEM;
-	rc = load_kind(n, now, zone_of);
-	if (rc == 0)
-		rc = load_kind(n, now, definition);
-	if (rc == 0)
-		rc = schedule_signals_load(n);
-	if (rc != 0)
-		node_schedules_drop(n);
-	return rc;
 }

@@ -67,6 +67,11 @@ void node_schedules_drop(struct dtss_node *n);
 int node_schedules_run(struct dtss_node *n, struct dtss_time now);
 uint64_t node_schedules_next_ns(const struct dtss_node *n); /* mono */
 
+/* schedule_store.c */
+int schedule_save(struct dtss_node *n, struct dtss_time now, const struct node_schedule *one);
+/* Makes room for a task and the schedule_save() that follows it, which then cannot fail. DTSS_E_NOMEM. */
+int schedule_save_prepare(struct dtss_node *n, const struct node_schedule *one);
+
 /* schedule_heap.c */
 void schedule_heap_insert(struct node_schedules *all, struct node_schedule *one); /* there is room */
 void schedule_heap_remove(struct node_schedules *all, struct node_schedule *one);
@@ -88,10 +93,13 @@ struct node_schedule *schedule_find(const struct dtss_node *n, const char *name,
 				    size_t *ret_at); /* NULL: and where it belongs */
 int schedule_settle(struct dtss_node *n, struct dtss_time now,
 		    struct node_schedule *one); /* decides every slot up to now */
-int schedule_save(struct dtss_node *n, struct dtss_time now, const struct node_schedule *one);
 /* worker NULL: any */
 int schedule_submit(struct dtss_node *n, struct dtss_time now, struct node_schedule *one, int64_t slot_ns,
 		    const char *payload, const char *worker);
+/* Returns the error of the submit, and then nothing was done. */
+int schedule_submit_file(struct dtss_node *n, struct dtss_time now, struct node_schedule *one, const char *path);
+/* 1: that living task was submitted at wall_ns or later; DTSS_E_NOMEM. */
+int schedule_task_since(const struct dtss_node *n, uint64_t task, int64_t wall_ns);
 void slots_skip(struct slots *slots, int64_t slot_ns, uint64_t count, uint32_t reason);
 int schedule_signal(struct dtss_node *n, struct dtss_time now, struct node_schedule *one, uint64_t number,
 		    const struct signal *signal); /* it has it */
@@ -103,6 +111,8 @@ void schedule_free(struct dtss_node *n, struct node_schedule *one);
 /* schedule_each.c. Each worker that is online gets a task for slots->each_ns, one a call. 1: one did, or that was the last;
  * 0: there is no such slot; DTSS_E_NOMEM, and nothing was done. */
 int schedule_each(struct dtss_node *n, struct dtss_time now, struct node_schedule *one);
+/* 1: a worker that takes work has a living task that was submitted at came_ns or later; DTSS_E_NOMEM. */
+int schedule_each_behind(const struct dtss_node *n, const struct node_schedule *one, int64_t came_ns);
 int schedule_each_load(struct dtss_node *n, struct node_schedule *one); /* which of its tasks live */
 void schedule_each_free(struct dtss_node *n, struct node_schedule *one);
 

@@ -126,10 +126,11 @@ static int has_tag(const struct dtss_worker_view *worker, const char *tag)
 	return 0;
 }
 
-/* 0: the next that is to have a task; DTSS_E_NOT_FOUND, DTSS_E_NOMEM. */
-static int each_next(const struct dtss_node *n, const struct node_schedule *one, struct dtss_worker_view *ret)
+/* 0: the next behind that name that is to have a task; DTSS_E_NOT_FOUND, DTSS_E_NOMEM. */
+static int each_next(const struct dtss_node *n, const struct node_schedule *one, const char *name,
+		     struct dtss_worker_view *ret)
 {
-	const char *after = one->slots.each_after[0] != '\0' ? one->slots.each_after : NULL;
+	const char *after = name[0] != '\0' ? name : NULL;
 	int rc;
 
 	while ((rc = dtss_sched_worker_next(n->sched, after, ret)) == 0) {
@@ -141,6 +142,27 @@ static int each_next(const struct dtss_node *n, const struct node_schedule *one,
 	return rc;
 }
 
+/* The task of a worker that is away or takes no work may wait for ever, so it must not hold up the others. */
+int schedule_each_behind(const struct dtss_node *n, const struct node_schedule *one, int64_t came_ns)
+{
+	char name[DTSS_NAME_LEN_MAX + 1] = "";
+	struct dtss_worker_view worker;
+	uint64_t live;
+	int rc;
+
+	while ((rc = each_next(n, one, name, &worker)) == 0) {
+		memcpy(name, worker.name, strlen(worker.name) + 1);
+		if (worker.draining || worker.cordoned)
+			continue;
+		rc = each_live(n, one, each_hash(name), &live);
+		if (rc == 0 && live != 0)
+			rc = schedule_task_since(n, live, came_ns);
+		if (rc != 0)
+			return rc;
+	}
+	return rc == DTSS_E_NOMEM ? rc : 0;
+}
+
 int schedule_each(struct dtss_node *n, struct dtss_time now, struct node_schedule *one)
 {
 	struct slots *slots = &one->slots;
@@ -150,7 +172,7 @@ int schedule_each(struct dtss_node *n, struct dtss_time now, struct node_schedul
 
 	if (slots->each_ns == 0)
 		return 0;
-	rc = one->plan.def.each != NULL ? each_next(n, one, &worker) : DTSS_E_NOT_FOUND;
+	rc = one->plan.def.each != NULL ? each_next(n, one, slots->each_after, &worker) : DTSS_E_NOT_FOUND;
 	if (rc == DTSS_E_NOMEM)
 		return rc;
 	if (rc != 0) {

@@ -240,7 +240,6 @@ static void schedule_fire(struct dtss_node *n, struct dtss_time now, struct node
 static void schedule_file(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct node_schedule *one,
 			  size_t at, const struct dtss_schedule_request *request)
 {
-	const struct signal signal = { one->plan.def.signal, request->payload, slot_by_hand(now.wall_ns), 0 };
 	struct dtss_problem problem = { "name", "a schedule that waits for files, and is not paused", 0 };
 	int rc;
 
@@ -248,13 +247,13 @@ static void schedule_file(struct dtss_node *n, struct dtss_time now, struct node
 		node_answer_invalid(n, r, "payload", "a path of at most 65536 bytes");
 		return;
 	}
-	if (!signal_is_file(signal.name) || one->slots.paused) {
+	if (!signal_is_file(one->plan.def.signal) || one->slots.paused) {
 		node_answer_problem(n, r, DTSS_E_STATE, &problem);
 		return;
 	}
-	rc = schedule_signal(n, now, one, one->slots.signal, &signal);
+	rc = schedule_submit_file(n, now, one, request->payload);
 	if (rc != 0)
-		node_answer(n, r, rc, 0);
+		node_answer_engine(n, r, rc, node_engine_seq(n));
 	else
 		schedule_answer(n, r, at, 1);
 }

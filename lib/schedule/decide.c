@@ -88,6 +88,15 @@ static int64_t slots_but(const struct plan *plan, const struct dtss_zone *zone, 
 	return high;
 }
 
+/* If all missed slots came at once, an overlap of skip or queue_one would drop nearly all of them. */
+static void decide_run(struct decision *d, const struct plan *plan, int64_t slot)
+{
+	int alone = plan->def.overlap == DTSS_OVERLAP_SKIP || plan->def.overlap == DTSS_OVERLAP_QUEUE;
+
+	d->what = plan->def.missed == DTSS_MISSED_ALL && alone ? DECIDE_RUN_NEXT : DECIDE_RUN;
+	d->came_ns = slot + splay_of(plan, slot);
+}
+
 static void decide_skip(struct decision *d, int64_t last, uint64_t count, uint32_t reason)
 {
 	d->what = DECIDE_SKIP;
@@ -128,9 +137,7 @@ static void decide_missed(const struct plan *plan, const struct dtss_zone *zone,
 	else if (slots_between(plan, zone, slot - 1, late, runs + 1) > runs)
 		decide_skip_but(d, plan, zone, slot, late, runs, DTSS_SLOT_MISSED);
 	else
-		d->what = plan->def.missed == DTSS_MISSED_ALL && plan->def.overlap == DTSS_OVERLAP_SKIP ?
-				  DECIDE_RUN_NEXT :
-				  DECIDE_RUN;
+		decide_run(d, plan, slot);
 }
 
 void plan_decide(const struct plan *plan, const struct dtss_zone *zone, const struct slots *slots, int64_t wall_ns,
@@ -150,6 +157,6 @@ void plan_decide(const struct plan *plan, const struct dtss_zone *zone, const st
 	} else if (slot + splay_of(plan, slot) < late) {
 		decide_missed(plan, zone, slot, wall_ns, ret_decision);
 	} else {
-		ret_decision->what = DECIDE_RUN;
+		decide_run(ret_decision, plan, slot);
 	}
 }

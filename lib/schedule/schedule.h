@@ -70,17 +70,18 @@ int signal_decode(struct signal *ret_signal, const void *data, size_t len);
 
 /* What is to be done now. */
 struct decision {
-	enum { DECIDE_WAIT, DECIDE_RUN, DECIDE_RUN_NEXT /* when the one before has ended */, DECIDE_SKIP } what;
+	enum { DECIDE_WAIT, DECIDE_RUN, DECIDE_RUN_NEXT /* in its turn, if it is behind */, DECIDE_SKIP } what;
 	int64_t slot_ns; /* WAIT: when to ask again, by the wall clock; INT64_MAX: never. SKIP: the last of them */
+	int64_t came_ns; /* RUN_NEXT: the slot with its splay */
 	uint64_t count;  /* SKIP: so many; at most SLOT_COUNT_MAX are counted */
 	uint32_t reason;
 };
 void plan_decide(const struct plan *plan, const struct dtss_zone *zone, const struct slots *slots, int64_t wall_ns,
 		 struct decision *ret_decision);
 /* The next slot after that time, within begin and end, or INT64_MAX. */
+int64_t plan_next(const struct plan *plan, const struct dtss_zone *zone, int64_t after_ns);
 /* The same, but for days that are left out. */
 int64_t plan_next_run(const struct plan *plan, const struct dtss_zone *zone, int64_t after_ns);
-int64_t plan_next(const struct plan *plan, const struct dtss_zone *zone, int64_t after_ns);
 
 /* days.c */
 int days_valid(const char *text);

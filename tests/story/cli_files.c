@@ -155,6 +155,18 @@ START_TEST(a_schedule_that_is_changed_to_files_lets_them_overlap)
 }
 END_TEST
 
+START_TEST(a_file_waits_while_the_queue_is_full)
+{
+	cluster_open(&c, SOON "tasks_max = 1\n");
+	(void)agent();
+	cli_shell(&c, &run,
+		  "mkdir in && echo a >in/a && echo b >in/b && "
+		  "dtss schedule add --on-file in/ -- sh -c 'sleep .3; cat \"$DTSS_FILE\"'");
+	ck_assert_str_eq(ended(2), "a\nb\n");
+	close_all();
+}
+END_TEST
+
 Suite *suite_story_cli_files(void)
 {
 	Suite *suite = suite_create("story/cli_files");
@@ -166,6 +178,7 @@ Suite *suite_story_cli_files(void)
 	tcase_add_test(tcase, each_new_schedule_has_the_files_that_are_there);
 	tcase_add_test(tcase, what_cannot_be_watched_is_refused);
 	tcase_add_test(tcase, a_schedule_that_is_changed_to_files_lets_them_overlap);
+	tcase_add_test(tcase, a_file_waits_while_the_queue_is_full);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }

@@ -240,14 +240,14 @@ START_TEST(missed_ones_run_one_after_the_other)
 	slots_pass(1);
 	ck_assert_uint_eq(slots_get("a")->runs, 1);
 	ck_assert_int_eq(dtss_node_finish(slots.node, slots.now, w.fence, NULL), 0);
-	for (int i = 2; i <= 4; i++) {
+	for (int i = 2; i <= 5; i++) {
 		char slot[40];
 
 		slots_pass(1);
 		snprintf(slot, sizeof slot, "2026-01-01T12:%02d:00Z", 5 * i);
 		slots_works(slot);
 	}
-	ck_assert_uint_eq(slots_get("a")->skips, 1); /* that of 12:25, which had just come */
+	ck_assert_uint_eq(slots_get("a")->skips, 0);
 }
 END_TEST
 

@@ -51,6 +51,24 @@ START_TEST(a_clock_that_was_ahead_holds_nothing_up)
 }
 END_TEST
 
+START_TEST(run_all_leaves_no_hole_after_a_short_absence)
+{
+	static const uint32_t overlaps[] = { DTSS_OVERLAP_SKIP, DTSS_OVERLAP_QUEUE };
+
+	slots_put("a", "*/10 * * * * *", (struct dtss_schedule){ .missed = DTSS_MISSED_ALL, .overlap = overlaps[_i] });
+	slots.now.wall_ns += 31 * S;
+	slots_pass(1);
+	slots_works("2026-01-01T12:00:10Z");
+	slots_pass(1);
+	slots_works("2026-01-01T12:00:20Z");
+	slots_pass(1);
+	slots_works("2026-01-01T12:00:30Z");
+	ck_assert_uint_eq(slots_get("a")->skips, 0);
+	slots_pass(30); /* It has caught up, and the task of 12:00:40 lives through two slots. */
+	ck_assert_uint_eq(slots_get("a")->skips, overlaps[_i] == DTSS_OVERLAP_SKIP ? 2 : 1);
+}
+END_TEST
+
 Suite *suite_unit_node_schedule_clock(void)
 {
 	Suite *suite = suite_create("unit/node_schedule_clock");
@@ -60,6 +78,7 @@ Suite *suite_unit_node_schedule_clock(void)
 	tcase_add_test(tcase, a_wall_clock_that_is_set_back_fires_nothing_twice);
 	tcase_add_test(tcase, one_that_is_set_back_by_many_hours_is_believed);
 	tcase_add_test(tcase, a_clock_that_was_ahead_holds_nothing_up);
+	tcase_add_loop_test(tcase, run_all_leaves_no_hole_after_a_short_absence, 0, 2);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }
