@@ -20,6 +20,8 @@ void client_init(struct sim *s, uint32_t index)
 	c->other_ns = s->true_ns + (1 + sim_choose(s, 10)) * SIM_S;
 	if (index == 0 && client_schedules(s))
 		c->schedule_ns = s->true_ns + SIM_S;
+	if (index == 0 && client_files(s))
+		c->files.next_ns = s->true_ns + SIM_S;
 	if (index == 0 && client_arrays(s))
 		c->array_ns = s->true_ns + SIM_S;
 }
@@ -157,6 +159,8 @@ void client_turn(struct sim *s, uint32_t index)
 		client_other(s, index);
 	if (c->schedule_ns && c->schedule_ns <= s->true_ns)
 		client_schedule_turn(s);
+	if (c->files.next_ns && c->files.next_ns <= s->true_ns)
+		client_file_turn(s);
 	if (c->array_ns && c->array_ns <= s->true_ns)
 		client_array_turn(s);
 	for (i = 0; i < c->job_count; i++)
@@ -172,6 +176,8 @@ uint64_t client_next_ns(const struct sim *s, uint32_t index)
 
 	if (c->schedule_ns && c->schedule_ns < next)
 		next = c->schedule_ns;
+	if (c->files.next_ns && c->files.next_ns < next)
+		next = c->files.next_ns;
 	if (c->array_ns && c->array_ns < next)
 		next = c->array_ns;
 	for (i = 0; i < c->job_count; i++)
@@ -336,6 +342,8 @@ void client_answer(struct sim *s, const struct sim_call *call, const struct sim_
 		SOMETIMES(s, SIM_PROBE_CALL_UNKNOWN);
 	if (call->ask == ASK_SCHEDULE)
 		client_schedule_answer(s);
+	else if (call->ask == ASK_FILE)
+		client_file_answer(s, call, reply);
 	else if (call->ask == ASK_ARRAY)
 		client_array_answer(s, call, reply);
 	else if (call->ask >= ASK_DRAIN)
@@ -347,7 +355,7 @@ void client_answer(struct sim *s, const struct sim_call *call, const struct sim_
 uint32_t client_left(const struct sim *s)
 {
 	const struct sim_judge *j = &s->judge;
-	uint32_t i, n, left = 0;
+	uint32_t i, n, left = s->clients[0].files.found - s->clients[0].files.taken;
 
 	for (i = 0; i < s->client_count; i++)
 		for (n = 0; n < s->clients[i].job_count; n++)

@@ -14,6 +14,11 @@ struct sim;
 #define SIM_PAGE_MAX 12
 #define SIM_QUEUES 3
 #define SIM_SCHEDULES 2
+#define SIM_EACH_SCHEDULE 1
+#define SIM_EACH_TAG "one"
+#define SIM_LABEL_ALONE "alone" /* tells the judge that the schedule of a task allows no overlap */
+#define SIM_FILES_MAX 16
+#define SIM_FILE_DIR "/in/"
 #define SIM_ARRAYS 4
 #define SIM_SPLAY_MS 3000
 #define SIM_PLACEMENTS 3 /* workers that are known by placement heartbeats alone */
@@ -43,6 +48,7 @@ enum sim_ask {
 	ASK_PLACEMENT,
 	ASK_SCHEDULE,
 	ASK_ARRAY,
+	ASK_FILE,
 	SIM_ASKS
 };
 
@@ -115,6 +121,14 @@ struct sim_listing {
 	int on;
 };
 
+/* The files that a machine finds, numbered from 0. */
+struct sim_files {
+	uint64_t next_ns; /* true: when to ask next; 0: an answer is awaited, or all is told */
+	uint32_t found;
+	uint32_t taken; /* so many were acknowledged */
+	int32_t result; /* of the last answer */
+};
+
 struct sim_client {
 	uint32_t scheduler;             /* the one that it talks to */
 	uint32_t uses;                  /* bit set of enum client_use, the same for all */
@@ -123,6 +137,7 @@ struct sim_client {
 	uint64_t other_ns; /* true: when it asks something that is about no job; 0: an answer is awaited */
 	uint32_t cordoned; /* bit set of workers that may be drained or cordoned */
 	struct sim_listing listing;
+	struct sim_files files;
 	uint64_t schedule_ns;    /* of the first: when it does something to a schedule; 0: an answer is awaited */
 	uint32_t schedule_turns; /* how often it did */
 	uint64_t array_ns;       /* likewise, of arrays */
@@ -219,10 +234,17 @@ void client_ask(struct sim *s, uint32_t index, uint32_t ask, uint32_t about, uin
 		uint32_t kind);
 
 /* --- client_schedule.c --- */
-int client_schedules(const struct sim *s); /* 1: this run has some */
+int client_schedules(const struct sim *s);                        /* 1: this run has some */
+int client_schedule_on_each(const struct sim *s, uint32_t which); /* 1: it runs on each worker with SIM_EACH_TAG */
 void client_schedule_turn(struct sim *s);
 void client_schedule_answer(struct sim *s);
 int client_schedule_deliver(struct sim *s, uint32_t scheduler, const struct sim_call *call, struct dtss_request *r);
+
+/* --- client_file.c --- */
+int client_files(const struct sim *s); /* 1: this run has some */
+void client_file_turn(struct sim *s);
+void client_file_answer(struct sim *s, const struct sim_call *call, const struct sim_reply *reply);
+int client_file_deliver(struct sim *s, uint32_t scheduler, const struct sim_call *call, struct dtss_request *r);
 
 /* --- client_array.c --- */
 int client_arrays(const struct sim *s); /* 1: this run has some */

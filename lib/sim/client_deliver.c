@@ -193,6 +193,8 @@ static int deliver_other(struct sim *s, uint32_t scheduler, const struct sim_cal
 		break;
 	case ASK_SCHEDULE:
 		return client_schedule_deliver(s, scheduler, call, r);
+	case ASK_FILE:
+		return client_file_deliver(s, scheduler, call, r);
 	case ASK_ARRAY:
 		return client_array_deliver(s, scheduler, call, r);
 	default:

@@ -13,6 +13,24 @@ int client_schedules(const struct sim *s)
 	return client_uses(s, USE_VIEWS) && client_uses(s, USE_LATE);
 }
 
+/* A task for a worker that never comes back would never end, so runs with permanent faults have no such schedule. */
+int client_schedule_on_each(const struct sim *s, uint32_t which)
+{
+	return which == SIM_EACH_SCHEDULE && client_schedules(s) && client_uses(s, USE_TAGS) && !s->permanent;
+}
+
+static void schedule_on_each(struct dtss_schedule *def, struct dtss_task_spec *task)
+{
+	static const struct dtss_pair alone = { SIM_LABEL_ALONE, "1" };
+
+	def->each = SIM_EACH_TAG;
+	def->signal = NULL;
+	if (def->overlap == DTSS_OVERLAP_QUEUE)
+		def->overlap = DTSS_OVERLAP_SKIP;
+	task->labels = &alone;
+	task->label_count = def->overlap != DTSS_OVERLAP_ALLOW;
+}
+
 void client_schedule_turn(struct sim *s)
 {
 	static const uint32_t verbs[] = { DTSS_SCHEDULE_PUT,    DTSS_SCHEDULE_PUT,    DTSS_SCHEDULE_PAUSE,
@@ -59,6 +77,8 @@ int client_schedule_deliver(struct sim *s, uint32_t scheduler, const struct sim_
 	def.splay_ms = call->kind >= 12 ? SIM_SPLAY_MS : 0;
 	def.signal = call->kind % 2 == 0 && def.overlap != DTSS_OVERLAP_QUEUE ? "go" : NULL;
 	def.task = &task;
+	if (client_schedule_on_each(s, call->index))
+		schedule_on_each(&def, &task);
 	request.what = call->more;
 	request.name = call->more == DTSS_SCHEDULE_LIST ? NULL : name;
 	if (call->more == DTSS_SCHEDULE_SIGNAL)

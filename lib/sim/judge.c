@@ -252,6 +252,7 @@ void judge_batch(struct sim *s, uint32_t scheduler, const struct dtss_batch *b)
 	judge_key_settle(s);
 	judge_once_settle(s);
 	judge_schedule_settle(s);
+	judge_file_settle(s);
 	judge_retry_settle(s, b);
 	judge_team_settle(s);
 	judge_array_settle(s, b);

@@ -5,6 +5,7 @@
 #include <dtss.h>
 #include <dtss/sim.h>
 #include "sim/client.h"
+#include "sim/judge_schedule.h"
 
 /*
  * The judge: what dtss_failure_model(7) promises, each under its identifier, from what can be seen from outside alone.
@@ -248,22 +249,6 @@ struct judge_stood {
 	uint64_t until_ns;
 };
 
-/* What the store says of one, when the last batch was over and now. */
-struct judge_schedule {
-	struct {
-		int64_t decided_ns, created_ns;
-		uint64_t runs, skips, signals, signal;
-		uint32_t queued;
-		int live;
-	} was, now;
-	uint32_t made, by_hand; /* tasks, in the batch under way */
-	uint64_t idle_ns;       /* since when none of its tasks lives; 0: one does */
-	uint64_t newest;        /* task */
-	uint64_t again;         /* a task whose slot is not after that of the one before; 0: none */
-	char slot[32];          /* of its last task; "": none */
-	int left_over;          /* the clock was set back by hours while a slot waited in the queue */
-};
-
 /* What is stored of a group. */
 struct judge_team {
 	uint64_t ended[DTSS_TASK_STATES];
@@ -311,6 +296,8 @@ struct sim_judge {
 	struct judge_reign reign;
 	struct dtss_absence_record absence;
 	struct judge_schedule schedules[SIM_SCHEDULES];
+	struct judge_each each;
+	struct judge_file files[SIM_FILES_MAX];
 	struct judge_team teams[JUDGE_TEAMS_MAX];
 	struct judge_array arrays[JUDGE_ARRAYS_MAX];
 	uint32_t array_count;

@@ -98,6 +98,7 @@ void judge_end(struct sim *s)
 	end_tasks(s);
 	end_retries(s);
 	judge_notice_end(s);
+	judge_file_end(s);
 	end_counts(s);
 	end_commits(s);
 	if (s->judge.reign.count > 3)

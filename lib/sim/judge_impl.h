@@ -32,6 +32,7 @@ uint32_t judge_tag_bit(struct sim *s, const char *tag); /* 0: too many tags */
 uint32_t judge_resource(struct sim *s, const char *name);
 
 /* --- judge_spec.c --- */
+const char *judge_label(const struct dtss_task_spec *spec, const char *name); /* NULL: it has none */
 void judge_spec_record(struct sim *s, const struct dtss_spec_record *r, uint32_t flags);
 
 /* --- judge_task.c --- */
@@ -107,6 +108,20 @@ void judge_once_record(struct sim *s, const struct dtss_once_record *r, uint32_t
 void judge_once_lead(struct sim *s);
 void judge_once_settle(struct sim *s); /* the batch is over */
 void judge_once_replied(struct sim *s, const struct sim_call *call, const struct dtss_answer *a);
+
+/* --- judge_each.c --- */
+const char *judge_each_task(struct sim *s, uint64_t id, const struct dtss_task_spec *spec); /* its worker's name */
+void judge_each_prepare(struct sim *s);
+/* 1: told, the tasks and skips of the batch, are enough for so many slots. */
+int judge_each_accounts(const struct sim *s, uint64_t slots, uint64_t told);
+void judge_each_settle(struct sim *s, int same_schedule); /* 0: it was added or removed in this batch */
+
+/* --- judge_file.c --- */
+void judge_file_task(struct sim *s, uint64_t id, const struct dtss_task_spec *spec);
+int judge_file_key(struct sim *s, const char *key, uint32_t flags); /* 1: the key of this record is a file's */
+void judge_file_settle(struct sim *s);
+void judge_file_replied(struct sim *s, const struct sim_call *call, int result, const struct judge_asked *asked);
+void judge_file_end(struct sim *s);
 
 /* --- judge_schedule.c --- */
 void judge_schedule_task(struct sim *s, uint64_t id, const struct dtss_task_spec *spec);

@@ -17,14 +17,11 @@ void judge_notice_asked(struct judge_task *t, const struct dtss_task_spec *spec)
 
 void judge_notice_task(struct sim *s, uint64_t id, const struct dtss_task_spec *spec)
 {
-	uint64_t of = 0;
-	size_t i;
+	const char *label = judge_label(spec, "notice_of");
+	uint64_t of = label ? strtoul(label, NULL, 10) : 0;
 
 	if (judge_task(s, id)->retry_of)
 		return; /* that is told once more by somebody who retries an array, and met it behind that */
-	for (i = 0; i < spec->label_count; i++)
-		if (strcmp(spec->labels[i].name, "notice_of") == 0)
-			of = strtoul(spec->labels[i].value, NULL, 10);
 	if (of == 0 || of >= id || judge_task(s, of)->told++)
 		sim_violate(s, "S32", "an end was told twice, or of no task", id, of);
 	judge_task(s, id)->notice_of = of;

@@ -4,7 +4,7 @@
 
 /*
  * S30: what a request did stands beside it in the same batch, and for key_ttl no second time. Of those that are about a job
- * there are too few for any to be pushed out.
+ * or a file there are too few for any to be pushed out.
  */
 static struct judge_once *once_find(struct sim_judge *j, const char *key)
 {
@@ -38,14 +38,15 @@ static int once_lives(const struct sim_judge *j, const struct judge_once *o)
 void judge_once_record(struct sim *s, const struct dtss_once_record *r, uint32_t flags)
 {
 	struct sim_judge *j = &s->judge;
-	struct judge_once *o = r->key[0] == 'j' ? once_find(j, r->key) : NULL;
+	int judged = r->key[0] == 'j' || judge_file_key(s, r->key, flags);
+	struct judge_once *o = judged ? once_find(j, r->key) : NULL;
 	uint64_t id;
 	size_t i;
 
 	for (i = 0; i < r->run_count; i++)
 		for (id = r->runs[i].id; id && id < r->runs[i].id + r->runs[i].count; id++)
 			judge_task(s, id)->once = 1;
-	if (r->key[0] != 'j')
+	if (!judged)
 		return;
 	if (once_lives(j, o))
 		sim_violate(s, "S30", flags & DTSS_RECORD_DELETE ? "a request was forgotten too early" : "done twice",

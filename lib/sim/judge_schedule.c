@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include <stdlib.h>
+#include <stdio.h>
 #include "codec/wire.h"
 #include "sim/judge_impl.h"
 
@@ -23,19 +23,18 @@ static int64_t interval_ns(uint32_t which)
 /* A task was submitted that names one as its own. */
 void judge_schedule_task(struct sim *s, uint64_t id, const struct dtss_task_spec *spec)
 {
-	const char *slot = NULL;
+	const char *slot = judge_label(spec, "slot"), *worker = "";
 	struct judge_schedule *sch;
-	size_t i;
+	char place[sizeof sch->slot];
 
-	for (i = 0; i < spec->label_count; i++)
-		if (strcmp(spec->labels[i].name, "slot") == 0)
-			slot = spec->labels[i].value;
 	if (slot == NULL || strlen(slot) >= sizeof sch->slot || (spec->name[1] != '0' && spec->name[1] != '1')) {
 		sim_violate(s, "S17", "a task of a schedule has no slot", id, 0);
 		return;
 	}
 	sch = &s->judge.schedules[spec->name[1] - '0'];
 	judge_task(s, id)->schedule = (uint32_t)(sch - s->judge.schedules + 1);
+	if (client_schedule_on_each(s, judge_task(s, id)->schedule - 1))
+		worker = judge_each_task(s, id, spec);
 	if (judge_task(s, id)->retry_of)
 		return; /* it did not make that one: somebody who retries an array met a task behind it */
 	sch->newest = id;
@@ -50,9 +49,10 @@ void judge_schedule_task(struct sim *s, uint64_t id, const struct dtss_task_spec
 		sch->left_over = 0;
 		return;
 	}
-	if (strcmp(slot, sch->slot) <= 0)
+	snprintf(place, sizeof place, "%s%s", slot, worker); /* workers take their turns by name */
+	if (strcmp(place, sch->slot) <= 0)
 		sch->again = id;
-	memcpy(sch->slot, slot, strlen(slot) + 1);
+	memcpy(sch->slot, place, strlen(place) + 1);
 }
 
 /* How far one has come, as its value says: read anew here, as slots_encode() writes it. */
@@ -100,6 +100,7 @@ void judge_schedule_prepare(struct sim *s)
 	uint32_t i;
 	uint64_t id;
 
+	judge_each_prepare(s);
 	for (i = 0; i < SIM_SCHEDULES; i++) {
 		struct judge_schedule *sch = &s->judge.schedules[i];
 
@@ -115,9 +116,10 @@ static void schedule_settle(struct sim *s, uint32_t which)
 	int64_t every = interval_ns(which), was = sch->was.decided_ns, now = sch->now.decided_ns;
 	uint64_t slots = now > was ? (uint64_t)(now / every - was / every) : 0;
 	uint64_t told = sch->made + sch->now.skips - sch->was.skips + sch->now.queued - sch->was.queued;
+	int accounted;
 
 	told -= sch->now.signals - sch->was.signals;
-
+	accounted = client_schedule_on_each(s, which) ? judge_each_accounts(s, slots, told) : slots == told;
 	if (sch->now.runs - sch->was.runs != sch->made + sch->by_hand)
 		sim_violate(s, "S17", "a schedule does not know of its tasks", which, sch->now.runs);
 	if (sch->now.signal != sch->was.signal && !sch->by_hand && sch->now.signals == sch->was.signals)
@@ -130,7 +132,7 @@ static void schedule_settle(struct sim *s, uint32_t which)
 	}
 	if (now >= was && sch->again)
 		sim_violate(s, "S17", "a slot ran twice, or after a later one", sch->again, which);
-	if (now >= was && slots != told && (slots < SCHEDULE_COUNT_MAX || told < SCHEDULE_COUNT_MAX))
+	if (now >= was && !accounted && (slots < SCHEDULE_COUNT_MAX || told < SCHEDULE_COUNT_MAX))
 		sim_violate(s, "S17", "a slot was forgotten, or decided twice", slots, told);
 }
 
@@ -143,11 +145,14 @@ void judge_schedule_settle(struct sim *s)
 		s->judge.heard_below = s->judge.task_count + 1;
 	for (i = 0; i < SIM_SCHEDULES && !s->violation.id; i++) {
 		struct judge_schedule *sch = &s->judge.schedules[i];
+		int same = sch->was.live && sch->now.live && sch->was.created_ns == sch->now.created_ns;
 
-		if (sch->was.live && sch->now.live && sch->was.created_ns == sch->now.created_ns)
+		if (same)
 			schedule_settle(s, i);
 		else if (!sch->made)
 			sch->slot[0] = '\0';
+		if (client_schedule_on_each(s, i))
+			judge_each_settle(s, same);
 		if (!sch->now.live) {
 			memset(&sch->now, 0, sizeof sch->now);
 			sch->left_over = 0;

@@ -42,6 +42,16 @@ static void spec_text(char *to, size_t cap, const char *text)
 	memcpy(to, text, strlen(text) + 1);
 }
 
+const char *judge_label(const struct dtss_task_spec *spec, const char *name)
+{
+	size_t i;
+
+	for (i = 0; i < spec->label_count; i++)
+		if (strcmp(spec->labels[i].name, name) == 0)
+			return spec->labels[i].value;
+	return NULL;
+}
+
 void judge_spec_record(struct sim *s, const struct dtss_spec_record *r, uint32_t flags)
 {
 	uint64_t id = r->id;
@@ -61,6 +71,8 @@ void judge_spec_record(struct sim *s, const struct dtss_spec_record *r, uint32_t
 	t->asked_hash = client_spec_asked(s, spec, t->retry_of != 0);
 	if (spec->name[0] == 's')
 		judge_schedule_task(s, id, spec);
+	else if (spec->name[0] == 'f')
+		judge_file_task(s, id, spec);
 	else if (spec->name[0] == 'n')
 		judge_notice_task(s, id, spec);
 	else if (spec->name[0] == 'a')

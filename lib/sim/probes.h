@@ -180,6 +180,10 @@
 	X(SIM_PROBE_SLOT_MISSED, "a slot was skipped that nobody could run in time")                                   \
 	X(SIM_PROBE_SLOT_RUNNING, "a slot was skipped while an earlier task lived")                                    \
 	X(SIM_PROBE_SLOT_PAUSED, "a slot was skipped while its schedule was paused")                                   \
+	X(SIM_PROBE_SLOT_ON_EACH, "a slot came for each of several workers")                                           \
+	X(SIM_PROBE_FILE_STARTED, "a file started a task")                                                             \
+	X(SIM_PROBE_FILE_KNOWN, "a file was told again, and started nothing")                                          \
+	X(SIM_PROBE_FILE_PUT_OFF, "a file had to wait for the end of a pause, or for room")                            \
 	X(SIM_PROBE_HEARD, "a signal came that a task awaited")                                                        \
 	X(SIM_PROBE_HEARD_EARLY, "a signal came before what else its task waits for")                                  \
 	X(SIM_PROBE_NOTICE, "an end was told by a task")                                                               \

@@ -275,7 +275,8 @@ struct sim_hand {
 struct sim_worker {
 	struct dtss_agent *agent; /* NULL: crashed */
 	char name[SIM_NAME_MAX];
-	const char *tags[3];
+	char on[24]; /* the tag that binds a task to it; it stands behind the others */
+	const char *tags[4];
 	size_t tag_count;
 	uint32_t slots;
 	uint32_t gpus; /* a named resource; 0: none */

@@ -26,6 +26,8 @@ static void worker_start(struct sim *s, uint32_t index)
 	cfg.incarnation = w->incarnation;
 	cfg.tags = w->tags;
 	cfg.tag_count = w->tag_count;
+	if (client_schedule_on_each(s, SIM_EACH_SCHEDULE))
+		cfg.tag_count++; /* its own tag; other runs keep workers that no tag tells apart */
 	cfg.max_tasks = w->slots;
 	cfg.resources = &gpus;
 	cfg.resource_count = w->gpus ? 1 : 0;
@@ -52,6 +54,8 @@ void worker_init(struct sim *s, uint32_t index)
 	w->tags[1] = tags[1];
 	if (index % 4 == 0) /* not drawn, so that the choices of older runs keep their meaning */
 		w->tags[w->tag_count++] = tags[2];
+	snprintf(w->on, sizeof w->on, DTSS_TAG_ON "w%u", (unsigned)index);
+	w->tags[w->tag_count] = w->on;
 	w->scheduler = (uint32_t)sim_choose(s, s->scheduler_count);
 	w->start_ns = s->true_ns + sim_choose(s, 100) * 10 * SIM_MS;
 	worker_wake(s, index);

@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSS_SIM_JUDGE_SCHEDULE_H
+#define DTSS_SIM_JUDGE_SCHEDULE_H
+
+#include <stdint.h>
+#include <dtss/sim.h>
+
+/* What the store says of a schedule, when the last batch was over and now. */
+struct judge_schedule {
+	struct {
+		int64_t decided_ns, created_ns;
+		uint64_t runs, skips, signals, signal;
+		uint32_t queued;
+		int live;
+	} was, now;
+	uint32_t made, by_hand; /* tasks, in the batch under way */
+	uint64_t idle_ns;       /* since when none of its tasks lives; 0: one does */
+	uint64_t newest;        /* task */
+	uint64_t again;         /* a task whose slot is not after that of the one before; 0: none */
+	char slot[32];          /* of its last task, and the worker that this is for; "": none */
+	int left_over;          /* the clock was set back by hours while a slot waited in the queue */
+};
+
+/* The schedule that runs on each worker with a tag. Bit sets are of workers, by their index. */
+struct judge_each {
+	uint64_t last[DTSS_SIM_WORKERS_MAX]; /* the newest task of each worker; 0: not known */
+	struct {
+		uint64_t must_end[DTSS_SIM_WORKERS_MAX]; /* a task that was followed by one that may not overlap it */
+		uint32_t given;                          /* bit set of those that got a task */
+		uint32_t present; /* so many had the tag and were not offline, all through the batch */
+		uint32_t slots;   /* so many slots made tasks */
+		char slot[32];    /* the last of them */
+	} batch;
+};
+
+/* A file of which the scheduler is told. */
+struct judge_file {
+	uint64_t task;       /* the newest that it started; 0: none */
+	uint32_t started;    /* tasks, in the batch under way */
+	uint32_t remembered; /* 1: the key of its request stands in that batch */
+};
+
+#endif
