@@ -6,8 +6,8 @@
 /*
  *	field    one or more of these, with commas between them
  *	         *  *\/STEP  VALUE  VALUE-VALUE  VALUE-VALUE/STEP  VALUE/STEP, which goes on to the greatest value
- *	day      also L, L-DAYS, LW, DAYW
- *	weekday  also DAYL or LDAY, DAY#NTH
+ *	day      also L, L-DAYS, DAY-L, LW, DAYW or WDAY
+ *	weekday  also DAYL or LDAY, DAY#NTH, DAY-DAYL, DAY-DAY#NTH
  */
 
 static const char *const month_names[12] = { "January", "February", "March",     "April",   "May",      "June",
@@ -153,20 +153,19 @@ static void add_range(struct field *f, uint32_t first, uint32_t last, uint32_t s
 		add(f, def->cycle ? (value - def->min) % def->cycle + def->min : value);
 }
 
-/* What may follow a weekday alone: L for the last of the month, #2 for the second. 1: it did. */
-static int read_nth(struct field *f, uint32_t weekday)
+/* What may follow weekdays: L for the last of the month, #2 for the second. 1: it did. */
+static int read_nth(struct field *f, uint32_t first, uint32_t last)
 {
-	uint32_t nth;
+	uint32_t nth = 0;
 
-	if (take_char(f, 'l')) {
-		f->e->weekdays[weekday % 7] |= CRON_NTH_LAST;
-		return 1;
-	}
-	if (!take_char(f, '#'))
+	if (take_char(f, '#')) {
+		if (read_number(f, 1, 5, "expected 1 to 5 behind '#'", &nth) < 0)
+			return -1;
+	} else if (!take_char(f, 'l')) {
 		return 0;
-	if (read_number(f, 1, 5, "expected 1 to 5 behind '#'", &nth) < 0)
-		return -1;
-	f->e->weekdays[weekday % 7] |= (uint8_t)(1 << nth);
+	}
+	for (uint32_t weekday = first; weekday <= last; weekday++)
+		f->e->weekdays[weekday % 7] |= (uint8_t)(nth ? 1 << nth : CRON_NTH_LAST);
 	return 1;
 }
 
@@ -199,39 +198,46 @@ static int read_step(struct field *f, uint32_t *ret_step)
 	return take_char(f, '/') ? read_number(f, 1, 100000, "expected a step from 1", ret_step) : 0;
 }
 
+/* Reads what follows the '-' of a range. The end of one that wraps is counted on into the next cycle. */
+static int read_end(struct field *f, const char *from, uint32_t first, uint32_t *ret_last)
+{
+	if (f->kind == CRON_DAY && take_char(f, 'l'))
+		*ret_last = f->def->max;
+	else if (read_value(f, ret_last) < 0)
+		return -1;
+	if (*ret_last < first && !f->def->cycle)
+		return refuse(f, from, "the range ends before it begins");
+	*ret_last += *ret_last < first ? f->def->cycle : 0;
+	return 0;
+}
+
+/* Reads a value or a range. 1: it had a W, an L or a '#', and is done; 0: a step may follow. */
+static int read_values(struct field *f, uint32_t *ret_first, uint32_t *ret_last)
+{
+	const char *from = f->at;
+	int nearest = f->kind == CRON_DAY && take_char(f, 'w');
+
+	if (read_value(f, ret_first) < 0)
+		return -1;
+	if (nearest || (f->kind == CRON_DAY && take_char(f, 'w'))) {
+		f->e->near_days |= UINT32_C(1) << *ret_first;
+		return 1;
+	}
+	*ret_last = *f->at == '/' && *ret_first < f->def->max ? f->def->max : *ret_first;
+	if (take_char(f, '-') && read_end(f, from, *ret_first, ret_last) < 0)
+		return -1;
+	return f->kind == CRON_WEEKDAY ? read_nth(f, *ret_first, *ret_last) : 0;
+}
+
 static int read_range(struct field *f)
 {
-	const struct field_def *def = f->def;
-	const char *from = f->at;
-	uint32_t first, last, step;
-	int rc, single = 0;
+	uint32_t first = f->def->min, last = f->def->max, step;
+	int rc = take_char(f, '*') || take_char(f, '?') ? 0 : read_values(f, &first, &last);
 
-	if (take_char(f, '*') || take_char(f, '?')) {
-		first = def->min;
-		last = def->max;
-	} else {
-		if (read_value(f, &first) < 0)
-			return -1;
-		rc = f->kind == CRON_WEEKDAY ? read_nth(f, first) : 0;
-		if (rc != 0)
-			return rc;
-		if (f->kind == CRON_DAY && take_char(f, 'w')) {
-			f->e->near_days |= UINT32_C(1) << first;
-			return 0;
-		}
-		last = first;
-		single = !take_char(f, '-');
-		if (!single && read_value(f, &last) < 0)
-			return -1;
-		if (last < first && !def->cycle)
-			return refuse(f, from, "the range ends before it begins");
-		last += last < first ? def->cycle : 0;
-	}
-	rc = *f->at == '/';
+	if (rc != 0)
+		return rc;
 	if (read_step(f, &step) < 0)
 		return -1;
-	if (single && rc && last < def->max)
-		last = def->max;
 	add_range(f, first, last, step);
 	return 0;
 }

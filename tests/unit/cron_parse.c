@@ -25,6 +25,8 @@ static const struct {
 	{ "* * * * Fr", 8, "weekdays are 0 to 7" },
 	{ "* * * * 5#6", 10, "expected 1 to 5" },
 	{ "* * * * L", 8, "FriL for the last Friday" },
+	{ "* * W * *", 5, "days of a month are 1 to 31" },
+	{ "* * * * 1-5#2/2", 13, "does not belong there" },
 	{ "* * L-31 * *", 6, "expected 1 to 30" },
 	{ "99999999999999999999 * * * *", 0, "minutes are" },
 	{ "-1 * * * *", 0, "minutes are" },
@@ -68,6 +70,12 @@ END_TEST
 
 /* Each row says the same in other ways; the last is NULL. */
 static const char *const same[][6] = {
+	{ "0 0 25-L/3 * *", "0 0 25,28,31 * *" },
+	{ "0 0 W12 * *", "0 0 12W * *" },
+	{ "0 0 * * Sat-Mon#2", "0 0 * * 6#2,0#2,1#2" },
+	{ "0 0 * * Tue-WedL", "0 0 * * 2L,3L" },
+	{ "0 0 * * Fri-Tue/2", "0 0 * * Fri,Sun,Tue" },
+	{ "0 0 * * Wed-Wed", "0 0 * * Wed" },
 	{ "0 0 * * 0", "0 0 * * 7", "0 0 * * SUN", "0 0 0 * * sunday", "@weekly", NULL },
 	{ "*/15 * * * *", "0/15 * * * *", "0,15,30,45 * * * *", "  0-59/15\t* * * *  ", "0 */15 * * * *", NULL },
 	{ "20-35/15 1 * * *", "20,35 1 * * *", NULL },
