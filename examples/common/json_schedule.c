@@ -6,6 +6,7 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include "common/file_pattern.h"
 
 /* Schedules, as struct dtss_schedule has them. */
 
@@ -29,15 +30,6 @@ static int every_take(struct problem *p, json_t *schedule, const struct json_fie
 	return kind_text.take(p, schedule, field, expression);
 }
 
-/* Shells make several words of "*.{csv,txt}"; quoted, it is one that no file fits. */
-static int has_braces(const char *name)
-{
-	const char *open = strchr(name, '{');
-
-	return open && (open == name || open[-1] != '\\') && strcspn(open, ",") < strcspn(open, "}") &&
-	       strchr(open, '}');
-}
-
 /* A quoted "~/" is meant as the shell would have it. NULL: there is no such directory. */
 static const char *file_dir(const char **text, char dir[DTSS_NAME_LEN_MAX + 1])
 {
@@ -45,33 +37,85 @@ static const char *file_dir(const char **text, char dir[DTSS_NAME_LEN_MAX + 1])
 
 	if (strncmp(*text, "~/", 2) == 0) {
 		*text += 2;
-		return home && home[0] == '/' ? home + !home[1] : NULL;
+		return home && home[0] == '/' ? home : NULL;
 	}
 	return (*text)[0] == '/' ? "" : getcwd(dir, DTSS_NAME_LEN_MAX + 1);
+}
+
+/* Checks the pattern as it was typed: in the directory that is put before it, a bracket is no wildcard. */
+static int file_check_typed(struct problem *p, const char *text)
+{
+	struct file_patterns patterns;
+	int rc = file_pattern_expand(&patterns, text, p);
+
+	for (size_t i = 0; rc == 0 && i < patterns.count; i++) {
+		const char *one = patterns.all[i];
+
+		if (!one[0])
+			rc = problem_set(p, DTSS_E_INVALID, "expected a pattern such as '/in/*.csv'");
+		else if (strchr(one + strcspn(one, "["), '/'))
+			rc = problem_set(p, DTSS_E_INVALID, "expected wildcards in the last part of the path alone");
+		else if (text[0] == '{' && (one[0] == '/' || one[0] == '~'))
+			rc = problem_set(p, DTSS_E_INVALID, "expected the leading / or ~/ before the braces");
+		else if (one[0] == '~' && one[1] != '/' && strchr(one, '/'))
+			rc = problem_set(p, DTSS_E_INVALID, "expected ~/ for your home, or the whole path of another");
+	}
+	return rc;
+}
+
+static int all_directories(const char *pattern)
+{
+	struct file_patterns patterns;
+	struct stat st;
+
+	if (file_pattern_expand(&patterns, pattern, &(struct problem){ 0 }) != 0)
+		return 0;
+	for (size_t i = 0; i < patterns.count; i++)
+		if (stat(patterns.all[i], &st) != 0 || !S_ISDIR(st.st_mode))
+			return 0;
+	return 1;
 }
 
 /* "file:" and the whole path. Who sends that, and with whose rights it looks, depends on the task, and comes in between. */
 static int file_take(struct problem *p, json_t *schedule, const struct json_field *field, const char *text)
 {
-	char signal[DTSS_NAME_LEN_MAX + 2], room[DTSS_NAME_LEN_MAX + 1], *path = signal + sizeof DTSS_SIGNAL_FILE - 1;
-	const char *dir = file_dir(&text, room), *name = strrchr(text, '/');
-	struct stat st;
-	int len;
+	char signal[4 * DTSS_NAME_LEN_MAX] = DTSS_SIGNAL_FILE, room[DTSS_NAME_LEN_MAX + 1];
+	char *path = signal + strlen(signal), *end = path;
+	int rc = file_check_typed(p, text);
+	const char *dir = file_dir(&text, room);
 
-	if (!dir)
+	if (rc != 0)
+		return rc;
+	if (!dir || strlen(dir) > DTSS_NAME_LEN_MAX)
 		return problem_set(p, DTSS_E_INVALID, "expected a shorter path, that begins with /");
-	if (!text[0] || (name && strcspn(text, "*?[") < (size_t)(name - text)))
-		return problem_set(p, DTSS_E_INVALID, "expected wildcards in the last part of the path alone");
-	if (has_braces(name ? name + 1 : text))
-		return problem_set(p, DTSS_E_INVALID, "expected a schedule for each of {a,b}, or \\{ for a brace");
-	len = snprintf(signal, sizeof signal, DTSS_SIGNAL_FILE "%s%s%s", dir, dir[0] ? "/" : "", text);
-	if (len < (int)sizeof signal - 2 && signal[len - 1] != '/' && stat(path, &st) == 0 && S_ISDIR(st.st_mode))
-		signal[len++] = '/';
-	if (len < (int)sizeof signal - 1 && signal[len - 1] == '/')
-		memcpy(signal + len++, "*", 2);
-	if (len > DTSS_NAME_LEN_MAX)
+	for (; *dir; *end++ = *dir++)
+		if (*dir == '{')
+			*end++ = '\\';
+	if (end > path && end[-1] != '/')
+		*end++ = '/';
+	end = stpcpy(end, text);
+	if (end[-1] == '/' || all_directories(path))
+		end = stpcpy(end, end[-1] == '/' ? "*" : "/*");
+	if (end - signal > DTSS_NAME_LEN_MAX)
 		return problem_set(p, DTSS_E_INVALID, "expected a shorter path");
 	return kind_text.take(p, schedule, field, signal);
+}
+
+/* A pattern that no agent would watch is refused now, since nobody would hear of it later. */
+static int signal_read(struct json_reader *r, const json_t *value, const struct json_field *field, void *base)
+{
+	const char *signal = json_string_value(value), *path;
+	int rc = kind_text.read(r, value, field, base);
+	struct file_patterns patterns;
+	struct problem p = { 0 };
+
+	if (rc != 0 || strncmp(signal, DTSS_SIGNAL_FILE, strlen(DTSS_SIGNAL_FILE)) != 0)
+		return rc;
+	path = strchr(signal, '/');
+	if (!path || path[-1] != ':' || path == signal + strlen(DTSS_SIGNAL_FILE))
+		return json_expected(r, DTSS_E_INVALID, "a worker and a whole path, such as file:web1:/in/*.csv");
+	rc = file_pattern_expand(&patterns, path, &p);
+	return rc == 0 ? 0 : problem_set(&r->problem, rc, "%s: %s", field->name, p.sentence);
 }
 
 /* With the reason, and where. */
@@ -192,6 +236,7 @@ static const struct json_field schedule_fields[] = {
 	  .option = { "cron", "EXPRESSION", "when it is time, such as '30 2 * * Mon-Fri'" } },
 	{ .name = "signal",
 	  .kind = &kind_text,
+	  .read = signal_read,
 	  AT(signal),
 	  .about = "it runs whenever that comes",
 	  .option = { "on-signal", "NAME", "whenever dtss signal NAME comes" } },
@@ -247,7 +292,7 @@ static const struct json_field schedule_fields[] = {
 	  AT(overlap),
 	  .flags = JSON_ALWAYS,
 	  .words = &overlap,
-	  .about = "while an earlier task lives",
+	  .about = "while an earlier task lives; skip, but allow with a signal",
 	  .option = { "overlap", "RULE", "while an earlier one runs: skip, allow, queue_one or cancel_old (skip)" } },
 	{ .name = "splay_ms",
 	  .kind = &kind_ms,

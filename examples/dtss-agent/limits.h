@@ -41,7 +41,7 @@
 #define POST_REFUSED_MS 1000  /* a refusal comes within a round trip */
 #define POST_TIMEOUT_MS 20000 /* a hanging connection is given up well before a lease ends */
 
-#define WATCHES_MAX 1000        /* schedules that wait for files, of one agent */
+#define WATCHES_MAX 1000        /* patterns of files, of one agent */
 #define WATCH_FILES_MAX 1000000 /* in the directories of all of them: some 100 MB */
 #define WATCH_SCAN_MS 10000     /* between two looks at a whole directory, which may be on another machine, at most */
 #define WATCH_SCAN_SHARE 100    /* of its time such a look takes one part at most */

@@ -109,7 +109,7 @@ struct watch_dir *watch_dir_new(const struct watch *watch)
 	if (!dir)
 		return NULL;
 	*dir = (struct watch_dir){ .path = strndup(path, (size_t)(name - path)),
-				   .pattern = strdup(name),
+				   .pattern = strdup(name[0] ? name : "*"),
 				   .cap = 64,
 				   .files = calloc(64, sizeof(*dir->files)),
 				   .wd = -1 };
@@ -204,9 +204,27 @@ static void file_whole(struct watch_files *all, struct watch_file *file)
 		return;
 	}
 	file->state = WATCH_WHOLE;
+	file->closed_at = all->writers.looks;
 	file->queue = NULL;
 	*(all->first ? &all->last->queue : &all->first) = file;
 	all->last = file;
+}
+
+/*
+ * Inotify tells of each writer that closes a file, and merges equal events, so it cannot say which was the last. One look at
+ * the processes serves all files that stand in the queue by then.
+ */
+static int file_has_writer(struct watch_files *all, const struct watch_file *file, const struct stat *st)
+{
+	if (file->closed_at == all->writers.looks)
+		writers_forget(&all->writers);
+	return writers_have(&all->writers, st->st_dev, st->st_ino);
+}
+
+/* Its writer may have written more and gone during the look at the processes, so the file is compared after that. */
+static int file_still_whole(struct watch_files *all, const struct watch_file *file, const struct stat *st)
+{
+	return !file_has_writer(all, file, st) && file_look(file->dir, file->name, &(struct stat){ 0 }) == file->id;
 }
 
 const struct watch_file *watch_files_next(struct watch_files *all, uint64_t now_ns)
@@ -220,7 +238,9 @@ const struct watch_file *watch_files_next(struct watch_files *all, uint64_t now_
 		all->first = file->queue;
 		if (file->state == WATCH_GONE) {
 			free(file);
-		} else if (id == file->id) {
+		} else if (id == file->id && told_has(&all->told, id)) {
+			file->state = WATCH_TOLD; /* It fits another pattern of the same schedule, too. */
+		} else if (id == file->id && file_still_whole(all, file, &st)) {
 			file->state = WATCH_TOLD;
 			return file;
 		} else {
@@ -259,6 +279,7 @@ void watch_dir_event(struct watch_files *all, struct watch_dir *dir, uint32_t ma
 	if (!id || (!file && !(file = file_add(all, dir, name))))
 		return;
 	file->look = dir->look;
+	file->closed_at = all->writers.looks;
 	if (file->state == WATCH_WHOLE)
 		file->id = id; /* it was whole before, and is again */
 	else if (id != file->id)

@@ -16,7 +16,8 @@
  *	   └──────────┴─────────┘ it has changed
  *
  * A file is whole when it was closed after writing, moved or linked to its place, or when it has not changed for
- * quiet_ns and nobody is known to have it open: by an event, or by looking at the processes.
+ * quiet_ns and nobody is known to have it open: by an event, or by looking at the processes. When its turn comes and a
+ * process still has it open for writing, it is growing again.
  */
 enum watch_state { WATCH_GROWING, WATCH_WHOLE, WATCH_TOLD, WATCH_GONE /* while it stands in the queue */ };
 
@@ -24,9 +25,10 @@ struct watch_file {
 	struct watch_file *next;  /* in its directory's table */
 	struct watch_file *queue; /* of those that are whole */
 	struct watch_dir *dir;
-	uint64_t id;       /* as of struct found */
-	uint64_t since_ns; /* it has not changed */
-	uint32_t look;     /* the last in which it was there */
+	uint64_t id;        /* as of struct found */
+	uint64_t since_ns;  /* it has not changed */
+	uint32_t look;      /* the last in which it was there */
+	unsigned closed_at; /* writers.looks when it became whole: only a later look knows who still writes it */
 	uint8_t state;
 	uint8_t open; /* somebody has it open */
 	char name[];

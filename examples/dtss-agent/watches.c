@@ -8,6 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 #include "common/away.h"
+#include "common/file_pattern.h"
 #include "common/log.h"
 #include "dtss-agent/limits.h"
 
@@ -90,7 +91,7 @@ static int list_add(struct watches *w, const json_t *schedule, const char *signa
 	int rc;
 
 	if (w->list->count == WATCHES_MAX) {
-		log_line(LOG_WARNING, "more than %d schedules that wait for files: not for %s", WATCHES_MAX, signal);
+		log_line(LOG_WARNING, "more than %d patterns of files: not for %s", WATCHES_MAX, signal);
 		return 0;
 	}
 	rc = watch_make(w, signal, &watch);
@@ -100,6 +101,25 @@ static int list_add(struct watches *w, const json_t *schedule, const char *signa
 		rc = -1;
 	w->list->all[w->list->count++] = watch;
 	return rc < 0 ? -1 : 0;
+}
+
+/* Each alternative of {a,b} is a watch of its own. */
+static int list_add_expanded(struct watches *w, const json_t *schedule, const char *signal)
+{
+	const int head = (int)strcspn(signal, "/");
+	char one[2 * DTSS_NAME_LEN_MAX + 1];
+	struct file_patterns patterns;
+	struct problem p = { 0 };
+
+	if (file_pattern_expand(&patterns, signal + head, &p) != 0) {
+		log_line(LOG_WARNING, "%s is not watched: %s", signal, p.sentence);
+		return 0;
+	}
+	for (size_t i = 0; i < patterns.count; i++)
+		if (snprintf(one, sizeof one, "%.*s%s", head, signal, patterns.all[i]) >= (int)sizeof one ||
+		    list_add(w, schedule, one) != 0)
+			return -1;
+	return 0;
 }
 
 static int list_begin(struct watches *w)
@@ -139,7 +159,7 @@ static int take_page(struct watches *w, char ret_after[DTSS_NAME_LEN_MAX + 1])
 
 		if (rc == 0 && signal && strncmp(signal, w->prefixes[w->part], strlen(w->prefixes[w->part])) == 0 &&
 		    !json_is_true(json_object_get(schedule, "paused")))
-			rc = list_add(w, schedule, signal);
+			rc = list_add_expanded(w, schedule, signal);
 	}
 	snprintf(ret_after, DTSS_NAME_LEN_MAX + 1, "%s", next ? next : "");
 	json_decref(page);

@@ -55,6 +55,7 @@ static void writers_look(struct writers *w)
 	struct dirent *entry;
 
 	w->looked = 1;
+	w->looks++;
 	w->count = 0;
 	while (processes && (entry = readdir(processes)))
 		if (isdigit((unsigned char)entry->d_name[0]))

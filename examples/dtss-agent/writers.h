@@ -15,6 +15,7 @@ struct writers {
 	struct writers_file *files; /* in order, once looked */
 	size_t count, cap;
 	int looked;
+	unsigned looks; /* how often it has */
 };
 
 /* The next question looks at all processes anew. */

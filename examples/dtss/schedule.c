@@ -228,8 +228,6 @@ int command_schedule_add(struct cli *cli)
 		return options_refuse(
 			"dtss schedule add",
 			"expected --cron EXPRESSION, --every DURATION, --on-signal NAME or --on-file PATTERN");
-	if (json_object_get(cli->schedule, "signal") && !json_object_get(cli->schedule, "overlap"))
-		json_object_set_new(cli->schedule, "overlap", json_string("allow")); /* each says something else */
 	rc = take_name(cli);
 	if (rc == 0)
 		rc = take_zone(cli);

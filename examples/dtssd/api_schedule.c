@@ -165,10 +165,14 @@ void api_schedules_put(struct exchange *x)
 		return;
 	body = json_read_text(&r, x->body ? x->body : "", x->body_len);
 
-	if (body && json_read(&r, body, &json_schedule, &schedule) == 0)
+	if (body && json_read(&r, body, &json_schedule, &schedule) == 0) {
+		if (schedule.signal && schedule.signal[0] && !json_is_string(json_object_get(body, "overlap")))
+			schedule.overlap =
+				DTSS_OVERLAP_ALLOW; /* Each signal brings something else, so none is dropped unasked. */
 		put(x, &r, query.is_new ? DTSS_SCHEDULE_ADD : DTSS_SCHEDULE_PUT, &schedule);
-	else
+	} else {
 		reply_problem(x, &r.problem);
+	}
 	json_reader_fini(&r);
 	json_decref(body);
 	exchange_drop_body(x);

@@ -111,7 +111,9 @@ static const struct {
 } wrong[] = {
 	{ "--on-file '/in/*/a' -- cat {}", "--on-file: expected wildcards in the last part of the path alone", 2 },
 	{ "--on-file '' -- cat {}", "--on-file: expected", 2 },
-	{ "--on-file 'in/*.{csv,txt}' -- cat {}", "--on-file: expected a schedule for each of {a,b}", 2 },
+	{ "--on-file '{/a,/b}/*' -- cat {}", "--on-file: expected the leading / or ~/ before the braces", 2 },
+	{ "--on-file '~bob/in/*' -- cat {}", "--on-file: expected ~/ for your home", 2 },
+	{ "--on-signal file:in -- cat {}", "signal: expected a worker and a whole path", 1 },
 	{ "--on-file in/ --overlap skip -- cat {}", "overlap: expected allow: skip would lose each file", 1 },
 	{ "--on-file in/ --cron @daily -- cat {}", "cron: expected none: {} is the path of a file", 1 },
 	{ "--on-file in/ -- sh -c 'cat {}'", "a shell finds it as \"$DTSS_FILE\"", 1 },
@@ -167,6 +169,21 @@ START_TEST(a_file_waits_while_the_queue_is_full)
 }
 END_TEST
 
+/* The file 1.csv fits twice and runs once; braces in the name of the current directory are plain. */
+START_TEST(braces_name_several_directories_and_endings)
+{
+	open_all();
+	cli_shell(
+		&c, &run,
+		"mkdir -p '{x,y}/a' '{x,y}/b' && cd '{x,y}' && for f in a/1.csv a/2.log b/3.txt; do echo $f >$f; done && "
+		"dtss schedule add --on-file '{a,b}/{*.{csv,txt},1.*}' -- cat {}");
+	(void)ended(2);
+	cli_shell(&c, &run, "echo last >'{x,y}/b/4.csv'");
+	ck_assert_str_eq(ended(3), "a/1.csv\nb/3.txt\nlast\n");
+	close_all();
+}
+END_TEST
+
 Suite *suite_story_cli_files(void)
 {
 	Suite *suite = suite_create("story/cli_files");
@@ -179,6 +196,7 @@ Suite *suite_story_cli_files(void)
 	tcase_add_test(tcase, what_cannot_be_watched_is_refused);
 	tcase_add_test(tcase, a_schedule_that_is_changed_to_files_lets_them_overlap);
 	tcase_add_test(tcase, a_file_waits_while_the_queue_is_full);
+	tcase_add_test(tcase, braces_name_several_directories_and_endings);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }

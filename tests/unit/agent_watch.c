@@ -275,6 +275,23 @@ START_TEST(what_has_gone_before_its_turn_is_not_told)
 }
 END_TEST
 
+START_TEST(a_file_with_two_writers_is_whole_when_both_have_closed_it)
+{
+	int fd = open("in/a.csv", O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
+
+	put("a.csv", "1");
+	event(IN_CLOSE_WRITE, "a.csv");
+	ck_assert_str_eq(next(), "");
+	look(60);
+	ck_assert_str_eq(next(), "");
+	ck_assert_int_eq(write(fd, "2", 1), 1);
+	close(fd);
+	event(IN_CLOSE_WRITE, "a.csv");
+	ck_assert_str_eq(next(), "a.csv");
+	ck_assert_str_eq(next(), "");
+}
+END_TEST
+
 Suite *suite_unit_agent_watch(void)
 {
 	Suite *s = suite_create("unit/agent_watch");
@@ -292,6 +309,7 @@ Suite *suite_unit_agent_watch(void)
 	tcase_add_test(tc, a_file_that_comes_back_as_it_was_is_not_told_again);
 	tcase_add_test(tc, what_nobody_wants_now_comes_again);
 	tcase_add_test(tc, what_has_gone_before_its_turn_is_not_told);
+	tcase_add_test(tc, a_file_with_two_writers_is_whole_when_both_have_closed_it);
 	suite_add_tcase(s, tc);
 	return s;
 }
