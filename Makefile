@@ -10,7 +10,7 @@ PACKAGES_deps := gcc libc6-dev g++ pkg-config libmicrohttpd-dev libjansson-dev l
 PACKAGES_deps-proof := clang-format-14 clang-14 libclang-rt-14-dev gcc-12-multilib libc6-dev-i386 gcc-s390x-linux-gnu \
 	libc6-dev-s390x-cross qemu-user gcc-mingw-w64-x86-64 cmake meson lintian debootstrap faketime flake8 mypy golang-go
 PACKAGES_deps-bench := wrk
-PACKAGES_deps-peers := beanstalkd gearman-job-server redis-server postgresql libpq-dev
+PACKAGES_deps-peers := beanstalkd gearman-job-server redis-server postgresql libpq-dev python3-rq python3-celery
 
 wanted := $(filter deps deps-proof deps-bench deps-peers,$(MAKECMDGOALS))
 ifneq ($(wanted),)
@@ -97,7 +97,7 @@ say = $(if $(V)$(findstring s,$(firstword -$(MAKEFLAGS))),,@echo '  $(1)')
 
 # ---- goals --------------------------------------------------------------------------------------------------------
 
-.PHONY: all lib programs python demo cluster picture stage check python-needs bench bench-peers bench-plot chaos asan fuzz fuzzers proof planted lint format amalgamation install uninstall whole deb dist clean help equipped \
+.PHONY: all lib programs python demo cluster picture stage check python-needs bench bench-peers bench-python bench-plot chaos asan fuzz fuzzers proof planted lint format amalgamation install uninstall whole deb dist clean help equipped \
 	FORCE
 all: lib programs
 
@@ -118,6 +118,7 @@ help:
 #: make proof PART=…  does the long runs, in parts that go on where they were stopped: tests/proof/PART.sh
 #: make planted       sees whether the simulator finds every fault of tests/planted; PLANTED="name..." these alone, JOBS=N
 #: make bench-peers   installs other queues, and measures dtssd beside them; NAME="peers:redis,dtssd" these alone
+#: make bench-python  measures the Python package beside RQ and Celery; NAME=burn: 1,000,000 empty jobs, burnt down
 #: make bench-plot    draws placements and peers as SVG, from a run or from the lines of one: FIGURES=FILE
 #: make deps-bench    installs what deps does, and wrk, which the http bench needs
 #: make deps-proof    installs what deps does, and what fuzz, proof and the last gates need: clang and cross compilers
@@ -472,7 +473,7 @@ asan: stage python
 # ---- what tests ask of other languages, each as its users build it ---------------------------------------------------
 
 go := $(shell command -v go)
-check: $(if $(plain_suites),,$(BUILD)/wrapper-cpp $(if $(go),$(BUILD)/wrapper-go,without-go))
+check: $(if $(plain_suites),,$(BUILD)/wrapper-cpp $(BUILD)/wrapper-python $(if $(go),$(BUILD)/wrapper-go,without-go))
 .PHONY: without-go
 without-go:
 	@echo 'left out: what is tested of examples/go needs go; make deps-proof installs it'
@@ -480,6 +481,9 @@ without-go:
 $(BUILD)/wrapper-cpp: tests/story/wrapper.cpp $(STAGE)/include/dtss.hpp $(STAGE)/lib/libdtss.a | stage
 	$(call say,CXX $<)
 	$(quiet)$(CXX) -std=c++11 -Wall -Wextra $(WERROR) -O1 -I$(STAGE)/include $< $(STAGE)/lib/libdtss.a -pthread -o $@
+$(BUILD)/wrapper-python: tests/story/wrapper.py
+	@mkdir -p $(@D) && printf '#!/bin/sh\nPYTHONPATH=$$DTSS_PYTHON exec "%s" "%s" "$$@"\n' \
+		"$$(python3 -c 'import sys; print(sys.executable)')" $(abspath $<) >$@ && chmod +x $@
 $(BUILD)/wrapper-go: tests/story/wrapper.go $(wildcard examples/go/*.go)
 	$(call say,GO $<)
 	@mkdir -p $(BUILD)/go && cp $< $(BUILD)/go/main.go
@@ -543,6 +547,11 @@ bench-peers:
 	@$(MAKE) --no-print-directory deps-peers
 	@$(MAKE) --no-print-directory $(BUILD)/bench-peers all
 	@DTSS_BUILD=$(abspath $(BUILD)) $(BUILD)/bench-peers $(NAME)
+
+# RQ and Celery are installed for the system's Python.
+bench-python: python
+	@$(if $(filter burn,$(NAME)),:,$(MAKE) --no-print-directory deps-peers)
+	@PYTHONPATH=$(abspath $(PACKAGE)) /usr/bin/python3 tests/bench/programs/python.py $(NAME)
 
 # From the lines of a run (FIGURES=FILE: dtss-bench --plain place, bench-peers --plain), or from a new one.
 bench-plot:

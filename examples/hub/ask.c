@@ -93,6 +93,16 @@ int hub_submit(struct hub *h, const struct dtss_task_spec *specs, size_t count, 
 	return hub_ask(h, &ask, DTSS_REQUEST_SUBMIT);
 }
 
+int hub_check(const struct dtss_task_spec *spec, char *message)
+{
+	struct dtss_problem problem;
+	int rc = dtss_spec_check(spec, &problem);
+
+	if (rc < 0)
+		snprintf(message, HUB_MESSAGE_MAX, "%s: expected %s", problem.field, problem.expected);
+	return rc;
+}
+
 static void keep_task(struct hub_ask *ask, const struct dtss_answer *answer)
 {
 	const struct dtss_task_view *view = answer->u.task;
@@ -137,19 +147,6 @@ int hub_result(struct hub *h, uint64_t task, struct hub_text *ret_text)
 	ask.request.u.log_read.task.v = task;
 	ask.request.u.log_read.chunk.stream = DTSS_LOG_RESULT;
 	return hub_ask(h, &ask, DTSS_REQUEST_LOG_READ);
-}
-
-int hub_log(struct hub *h, uint64_t task, uint64_t fence, const char *text, size_t len)
-{
-	struct hub_ask ask = { 0 };
-	struct dtss_log_chunk *chunk = &ask.request.u.log_append.chunk;
-
-	ask.request.u.log_append.task.v = task;
-	chunk->fence = fence;
-	chunk->stream = DTSS_LOG_STDERR;
-	chunk->data = text;
-	chunk->len = len;
-	return hub_ask(h, &ask, DTSS_REQUEST_LOG_APPEND);
 }
 
 static void keep_why(struct hub_ask *ask, const struct dtss_answer *answer)
@@ -245,7 +242,7 @@ int hub_left(struct hub *h)
 
 		ask.request.u.list.states = 1u << DTSS_TASK_DELAYED | 1u << DTSS_TASK_READY | 1u << DTSS_TASK_LEASED |
 					    1u << DTSS_TASK_RUNNING;
-		ask.request.u.list.limit = DTSS_LIST_MAX;
+		ask.request.u.list.limit = left.next == 0 ? 1 : DTSS_LIST_MAX; /* The first one mostly decides. */
 		ask.request.u.list.after = left.next;
 		rc = hub_ask(h, &ask, DTSS_REQUEST_LIST);
 	} while (rc == 0 && !left.found && left.next != 0);

@@ -16,13 +16,33 @@
 /* Somebody else's turn may have left less time than the thread waits for, or another connection. */
 static void hub_wake(struct hub *h)
 {
-	if (dtss_node_next_ns(h->node) >= h->until_ns && dtss_node_fd(h->node) == h->fd && !h->closing)
+	if (h->due_ns >= h->until_ns && dtss_node_fd(h->node) == h->fd && !h->closing)
 		return;
 	h->until_ns = 0; /* once is enough */
 	while (write(h->wake[1], "", 1) < 0 && errno == EINTR)
 		;
 }
 
+int hub_enter(struct hub *h)
+{
+	pthread_mutex_lock(&h->lock);
+	if (!h->closing)
+		return 0;
+	pthread_mutex_unlock(&h->lock);
+	return DTSS_E_CLOSED;
+}
+
+void hub_turn_by(struct hub *h, uint64_t due_ns)
+{
+	if (due_ns < h->due_ns)
+		h->due_ns = due_ns;
+	hub_wake(h);
+}
+
+/*
+ * Taking reads from the connection too, so answers and ends are looked at after it. The node asks for a step after every
+ * question about an end, so its deadline is read before those questions: else the thread would spin during each commit.
+ */
 void hub_turn(struct hub *h)
 {
 	struct dtss_answer answer = { .size = sizeof answer };
@@ -33,12 +53,13 @@ void hub_turn(struct hub *h)
 		now = dtss_now();
 		(void)dtss_node_step(h->node, now); /* what goes wrong is told to those who ask */
 		hub_turn_events(h);
-		while (dtss_node_answer(h->node, &answer) == 1)
-			hub_answered(h, &answer);
-		hub_turn_ends(h, now);
 		hub_turn_takes(h, now);
 		hub_turn_stop(h, now);
-	} while (++turns < HUB_TURNS_MAX && dtss_node_next_ns(h->node) <= now.mono_ns);
+		while (dtss_node_answer(h->node, &answer) == 1)
+			hub_answered(h, &answer);
+		h->due_ns = dtss_node_next_ns(h->node);
+		hub_turn_ends(h, now);
+	} while (++turns < HUB_TURNS_MAX && h->due_ns <= now.mono_ns);
 	if (!pthread_equal(pthread_self(), h->thread))
 		hub_wake(h);
 }
@@ -46,12 +67,8 @@ void hub_turn(struct hub *h)
 /* Until when the node, or an end that is to be tried again, wants nothing. */
 static int hub_wait_ms(struct hub *h)
 {
-	uint64_t next = dtss_node_next_ns(h->node), now = dtss_now().mono_ns, ms;
-	const struct hub_end *end;
+	uint64_t next = h->due_ns, now = dtss_now().mono_ns, ms;
 
-	for (end = h->ends; end != NULL; end = end->next)
-		if (end->again_ns > 0 && end->again_ns < next)
-			next = end->again_ns;
 	h->until_ns = next;
 	h->fd = dtss_node_fd(h->node);
 	if (next <= now)
@@ -70,7 +87,8 @@ static void *hub_run(void *ctx)
 	fds[1].fd = h->wake[0];
 	pthread_mutex_lock(&h->lock);
 	while (!h->closing) {
-		hub_turn(h);
+		if (fds[0].revents != 0 || h->due_ns <= dtss_now().mono_ns)
+			hub_turn(h);
 		ms = hub_wait_ms(h);
 		fds[0].fd = h->fd;
 		pthread_mutex_unlock(&h->lock);
@@ -134,11 +152,19 @@ struct timespec hub_until(int ms)
 	return until;
 }
 
-static void hub_release(struct hub *h)
+void hub_destroy(struct hub *h)
 {
 	size_t i;
 
 	dtss_node_close(h->node);
+	for (struct hub_end *end = h->ends, *next; end != NULL; end = next) {
+		next = end->next;
+		free(end);
+	}
+	for (struct hub_work *work = h->work, *next; work != NULL; work = next) {
+		next = work->next;
+		free(work);
+	}
 	hub_waiters_drop(h);
 	hub_unpipe(h->wake);
 	hub_unpipe(h->tell);
@@ -173,7 +199,6 @@ static int hub_open_node(struct hub *h, const struct hub_config *cfg, char *mess
 	node.worker = cfg->worker;
 	node.tags = cfg->tags;
 	node.tag_count = cfg->tag_count;
-	node.slots = cfg->slots;
 	node.message = message;
 	node.message_cap = message != NULL ? HUB_MESSAGE_MAX : 0;
 	rc = dtss_node_open(&h->node, &node, dtss_now());
@@ -184,7 +209,7 @@ static int hub_open_node(struct hub *h, const struct hub_config *cfg, char *mess
 	return rc;
 }
 
-/* Without its node: what hub_release() undoes. */
+/* Without its node: what hub_destroy() undoes. */
 static struct hub *hub_new(void)
 {
 	struct hub *h = calloc(1, sizeof *h);
@@ -193,6 +218,7 @@ static struct hub *hub_new(void)
 		return NULL;
 	h->wake[0] = h->wake[1] = h->tell[0] = h->tell[1] = -1;
 	h->work_last = &h->work;
+	h->ends_last = &h->ends;
 	pthread_condattr_init(&h->clock);
 #ifndef __APPLE__
 	pthread_condattr_setclock(&h->clock, HUB_CLOCK);
@@ -219,36 +245,25 @@ int hub_open(struct hub **ret_hub, const struct hub_config *cfg, char *message)
 	if (rc == 0)
 		rc = hub_start(h);
 	if (rc < 0)
-		hub_release(h);
+		hub_destroy(h);
 	else
 		*ret_hub = h;
 	return rc;
 }
 
-void hub_close(struct hub *h, int patience_ms)
+void hub_close(struct hub *h)
 {
-	uint64_t until = dtss_now().mono_ns + (uint64_t)patience_ms * HUB_NS_PER_MS;
-	struct timespec slice;
-
-	if (h == NULL)
+	if (hub_enter(h) < 0)
 		return;
-	pthread_mutex_lock(&h->lock);
-	while (h->ends != NULL && dtss_now().mono_ns < until) {
-		slice = hub_until(1000);
-		(void)pthread_cond_timedwait(&h->stored, &h->lock, &slice);
-	}
 	h->closing = 1;
 	hub_asks_drop(h);
+	hub_waiters_wake(h);
+	pthread_cond_broadcast(&h->came);
 	hub_wake(h);
 	pthread_mutex_unlock(&h->lock);
 	pthread_join(h->thread, NULL);
-	while (h->ends != NULL) {
-		struct hub_end *end = h->ends;
-
-		h->ends = end->next;
-		free(end);
-	}
-	hub_release(h);
+	dtss_node_close(h->node);
+	h->node = NULL;
 }
 
 void hub_forked(struct hub *h)

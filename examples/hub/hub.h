@@ -24,7 +24,6 @@ struct hub_config {
 	const char *worker;
 	const char *const *tags;
 	size_t tag_count;
-	uint32_t slots;
 	uint32_t dies; /* 1: a task that has to be stopped is reported as that, and the process ends */
 };
 
@@ -35,7 +34,7 @@ struct hub_work {
 	uint32_t attempt;
 	uint32_t reserved;
 	size_t len;
-	const char *payload;
+	const void *payload;
 	const char *name;
 	struct hub_work *next; /* the hub's */
 };
@@ -55,14 +54,19 @@ struct hub_text {
 };
 
 int hub_open(struct hub **ret_hub, const struct hub_config *cfg, char *message);
-/* Returns when all ends are stored, or after patience_ms. Nobody uses it any more. */
-void hub_close(struct hub *hub, int patience_ms);
+/* Waits that long for the ends of attempts to be stored, and returns how many are not. */
+int hub_flush(struct hub *hub, int timeout_ms);
+/* Calls that wait, and all later ones, return DTSS_E_CLOSED. */
+void hub_close(struct hub *hub);
+/* Frees a hub that is closed, once no call is under way. */
+void hub_destroy(struct hub *hub);
 /* After fork(), in the child: its copy is the parent's, and is left alone but for the descriptors. */
 void hub_forked(struct hub *hub);
 
 /* ---- asking: ask.c ---- */
 
 int hub_submit(struct hub *hub, const struct dtss_task_spec *specs, size_t count, uint64_t *ret_ids, char *message);
+int hub_check(const struct dtss_task_spec *spec, char *message); /* as dtss_spec_check() */
 int hub_task(struct hub *hub, uint64_t task, struct hub_task *ret_task);
 /* Returns when the task has ended, or after that time: then with a state that is not terminal. */
 int hub_wait(struct hub *hub, uint64_t task, int timeout_ms, struct hub_task *ret_task);
@@ -84,17 +88,18 @@ int hub_watched(struct hub *hub, uint64_t *ret_tasks, int max); /* those that ha
 
 /* ---- working: work.c ---- */
 
-/* 1 and an attempt, which is given back to hub_free(); 0: there was none in that time. */
+/* 1 and an attempt, which is given back to hub_free(); 0: there was none in that time, or it has no slots. */
 int hub_take(struct hub *hub, int timeout_ms, struct hub_work **ret_work);
 void hub_free(struct hub_work *work);
-/* Its end is stored by and by. result NULL: it leaves none. detail NULL: it succeeded. */
-int hub_finish(struct hub *hub, uint64_t task, uint64_t fence, const char *result, size_t len, const char *detail);
+/* Its end is stored in the background. Without a detail it has succeeded, and text is its result or NULL. With one it has
+ * failed, and text goes to its stderr. */
+int hub_finish(struct hub *hub, uint64_t task, uint64_t fence, const char *text, size_t len, const char *detail);
 int hub_give_back(struct hub *hub, uint64_t fence); /* it is for another worker, and has not failed */
 int hub_stopping(struct hub *hub, uint64_t fence);  /* as dtss_node_stopping() */
-int hub_slots(struct hub *hub, uint32_t slots);
+/* It works on so many attempts at a time, and keeps prefetch more at hand. With no slots, those are given back. */
+int hub_slots(struct hub *hub, uint32_t slots, uint32_t prefetch);
 /* As dtss_node_recall() and dtss_node_record(). */
 int hub_recall(struct hub *hub, uint64_t fence, const char *name, struct hub_text *ret_text);
 int hub_record(struct hub *hub, uint64_t fence, const char *name, const char *value, size_t len);
-int hub_log(struct hub *hub, uint64_t task, uint64_t fence, const char *text, size_t len); /* to its stderr, once */
 
 #endif

@@ -10,9 +10,9 @@
 #else
 #define HUB_CLOCK CLOCK_MONOTONIC
 #endif
-#define HUB_HELD_MAX 1000 /* tasks of a process that wait for each other */
-#define HUB_WAITERS 256   /* lists of those who wait for a task, by its number */
-#define HUB_ENDS_MAX 256  /* on their way; more would not be stored faster */
+#define HUB_HELD_MAX 1000     /* tasks of a process that wait for each other */
+#define HUB_WAITERS 256       /* lists of those who wait for a task, by its number */
+#define HUB_GATHER_NS 2000000 /* While prefetched work is at hand, ends wait so long to travel together. */
 
 /* A request whose answer is awaited. keep copies what the caller wants of it, with the lock. */
 struct hub_ask {
@@ -50,7 +50,11 @@ struct hub {
 	int wake[2];
 	int fd;            /* what the thread waits for, ... */
 	uint64_t until_ns; /* ... and how long */
+	uint64_t due_ns;   /* when the node wants its next step */
 	int closing;
+	int works; /* It has had slots, so it is a worker. */
+	uint32_t slots;
+	int prefetch;
 	int taking; /* who waits for an attempt */
 	int takes;  /* attempts that wait for them */
 	int take_error;
@@ -58,6 +62,7 @@ struct hub {
 	struct hub_work **work_last;
 	struct hub_ask *asks;
 	struct hub_end *ends;
+	struct hub_end **ends_last;
 	int end_count;
 	int dies;
 	uint64_t held
@@ -73,12 +78,19 @@ struct hub {
 	size_t tag_count;
 };
 
+/* Takes the lock, or returns DTSS_E_CLOSED without it. */
+int hub_enter(struct hub *hub);
+/* With the lock: the hub's thread has a turn by then. */
+void hub_turn_by(struct hub *hub, uint64_t due_ns);
 /* With the lock: lets the node do what there is to do, and gives everybody what came for him. */
 void hub_turn(struct hub *hub);
-void hub_turn_ends(struct hub *hub, struct dtss_time now);  /* work.c */
-void hub_turn_takes(struct hub *hub, struct dtss_time now); /* work.c */
-void hub_turn_stop(struct hub *hub, struct dtss_time now);  /* work.c */
+void hub_turn_ends(struct hub *hub, struct dtss_time now);       /* end.c */
+int hub_end_as(struct hub *hub, uint64_t fence, uint32_t cause); /* end.c: with the lock */
+void hub_held_remove(struct hub *hub, uint64_t fence);           /* work.c */
+void hub_turn_takes(struct hub *hub, struct dtss_time now);      /* work.c */
+void hub_turn_stop(struct hub *hub, struct dtss_time now);       /* work.c */
 void hub_turn_events(struct hub *hub); /* wait.c: after each call on the node, since the next one drops them */
+void hub_waiters_wake(struct hub *hub);
 void hub_waiters_drop(struct hub *hub);
 struct timespec hub_until(int ms);
 int hub_pipe(int fds[2]);                                             /* DTSS_E_IO */

@@ -89,8 +89,9 @@ int hub_wait(struct hub *h, uint64_t task, int timeout_ms, struct hub_task *ret_
 	struct timespec until = hub_until(timeout_ms);
 	int rc;
 
+	if (hub_enter(h) < 0)
+		return DTSS_E_CLOSED;
 	pthread_cond_init(&w.came, &h->clock);
-	pthread_mutex_lock(&h->lock);
 	waiter_add(h, &w);
 	pthread_mutex_unlock(&h->lock);
 	rc = hub_task(h, task, ret_task);
@@ -119,16 +120,20 @@ int hub_watch_fd(struct hub *h)
 
 int hub_watch(struct hub *h, uint64_t task)
 {
-	struct hub_waiter *w = calloc(1, sizeof *w);
+	struct hub_waiter *w;
+	int rc = DTSS_E_NOMEM;
 
-	if (w == NULL)
-		return DTSS_E_NOMEM;
-	w->task = task;
-	pthread_mutex_lock(&h->lock);
-	waiter_add(h, w);
-	hub_turn(h);
+	if (hub_enter(h) < 0)
+		return DTSS_E_CLOSED;
+	w = calloc(1, sizeof *w);
+	if (w != NULL) {
+		w->task = task;
+		waiter_add(h, w);
+		hub_turn(h);
+		rc = 0;
+	}
 	pthread_mutex_unlock(&h->lock);
-	return 0;
+	return rc;
 }
 
 int hub_watched(struct hub *h, uint64_t *ret_tasks, int max)
@@ -147,6 +152,13 @@ int hub_watched(struct hub *h, uint64_t *ret_tasks, int max)
 	}
 	pthread_mutex_unlock(&h->lock);
 	return count;
+}
+
+void hub_waiters_wake(struct hub *h)
+{
+	for (size_t i = 0; i < HUB_WAITERS; i++)
+		while (h->waiters[i] != NULL)
+			waiter_hear(h, h->waiters[i]->task);
 }
 
 void hub_waiters_drop(struct hub *h)

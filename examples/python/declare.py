@@ -9,7 +9,8 @@ STRUCTS = """dtss_pair dtss_resource dtss_after dtss_retry_rule dtss_retry dtss_
 NUMBERS = {"int": "c_int", "size_t": "c_size_t", "dtss_task_id": "c_uint64", "char": "c_char"}
 MAPS = {"ERRORS": "DTSS_ERROR_MAP", "STATES": "DTSS_TASK_STATE_MAP", "CAUSES": "DTSS_CAUSE_MAP"}
 LIMITS = """DTSS_TAG_LEN_MAX DTSS_DETAIL_LEN_MAX DTSS_RESULT_LEN_MAX DTSS_STEP_VALUE_LEN_MAX DTSS_NAME_LEN_MAX
-    DTSS_SUBMIT_MANY_MAX DTSS_WORKER_TAGS_MAX HUB_MESSAGE_MAX HUB_STOPPED""".split()
+    DTSS_SUBMIT_MANY_MAX DTSS_WORKER_TAGS_MAX DTSS_LOG_CHUNK_MAX DTSS_LINK_PATIENCE_MS
+    HUB_MESSAGE_MAX HUB_STOPPED""".split()
 
 
 def ctype(text: str) -> str:
@@ -55,10 +56,9 @@ def main(hub: Path, include: Path) -> None:
         print(f"{name} =", re.search(r"#define %s (\d+)" % name, source).group(1))
     for name, macro in MAPS.items():
         body = re.search(r"#define %s\(X\)((?:.*\\\n)*.*\n)" % macro, source).group(1)
-        print(f"{name} = {{")
-        for label, value, text in re.findall(r'X\(\s*(\w+),\s*(-?\d+),\s*("[^"]*")\)', body):
-            print(f"    {value}: {text},  # {label}")
-        print("}")
+        entries = re.findall(r'X\(\s*(\w+),\s*(-?\d+),\s*("[^"]*")\)', body)
+        print("\n".join(f"{label} = {value}" for label, value, _ in entries))
+        print(f"{name} = {{", *(f"    {label}: {text}," for label, _, text in entries), "}", sep="\n")
     print("\n\n" + "\n\n\n".join(struct(name, source) for name in STRUCTS))
     print("\n\ndef declare(lib: CDLL) -> None:")
     for found in re.findall(r"\n(int|void) (hub_\w+)\(([^;{]*)\);", source):

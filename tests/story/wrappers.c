@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* The same in each language: wrapper.cpp and wrapper.go do what is asked here, over a real scheduler. */
+/* The same in each language: wrapper.cpp, wrapper.go and wrapper.py do what is asked here, over a real scheduler. */
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
@@ -14,7 +14,7 @@
 
 Suite *suite_story_wrappers(void);
 
-static const char *const languages[] = { "cpp", "go" };
+static const char *const languages[] = { "cpp", "go", "python" };
 #define LANGUAGES (int)(sizeof languages / sizeof languages[0])
 
 /* P is the program, and W a number of them that work until the command has ended. 0: it is not there. */
@@ -72,7 +72,7 @@ END_TEST
 
 START_TEST(one_language_works_for_the_other)
 {
-	if (!begin(!_i))
+	if (!begin((_i + 1) % LANGUAGES))
 		return;
 	setenv("OTHER", getenv("P"), 1);
 	if (begin(_i))

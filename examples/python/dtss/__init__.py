@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import functools
+import itertools
 import os
 import sys
 import threading
@@ -14,11 +15,17 @@ from contextlib import nullcontext
 from typing import (TYPE_CHECKING, Any, Callable, Dict, Generator, Generic, Iterable, Iterator, List, NamedTuple,
                     Optional, Tuple, TypeVar, Union, cast, overload)
 
-from ._call import Shape, from_json, name_of
+from . import _declared as c
+from ._attempt import Attempt, current
+from ._call import RawShape, Shape, from_json, name_of
+from ._interrupt import aside
 from ._native import Error, Hub, Refused, View
-from ._spec import SUBMIT_MANY_MAX, Options, specs
-from ._work import current, leave, work
+from ._outbox import Outboxes, Uncommitted
+from ._run import work
+from ._spec import SUBMIT_MANY_MAX, Options, as_json, specs
 
+if TYPE_CHECKING:
+    import sqlite3
 if sys.version_info >= (3, 10):
     from typing import ParamSpec
     P = ParamSpec("P")
@@ -30,7 +37,9 @@ else:
 R = TypeVar("R")
 F = TypeVar("F", bound=Callable[..., Any])
 
-__all__ = ["open", "Queue", "Task", "Job", "Jobs", "Progress", "Error", "Refused", "Failed"]
+__all__ = ["open", "Queue", "Task", "Job", "Jobs", "Progress", "Attempt", "current", "Error", "Refused",
+           "Failed", "Uncommitted"]
+WAIT_S = 0.25  # A wait for a job is cut into slices of this length, so that Ctrl-C is heard.
 
 
 class Failed(Error):
@@ -44,11 +53,32 @@ class Failed(Error):
 class Job(Generic[R]):
     """A call that was submitted. Its number is enough to find it again: q.job(7)."""
 
-    def __init__(self, queue: Queue, id: int) -> None:
-        self.queue, self.id = queue, id
+    __slots__ = ("queue", "_id", "_raw")
+
+    def __init__(self, queue: Queue, id: Union[int, Callable[[], Optional[int]]], raw: bool = False) -> None:
+        """A job in an outbox has, for its number, a function that gives None until the scheduler has taken it."""
+        self.queue, self._id, self._raw = queue, id, raw
 
     def __repr__(self) -> str:
-        return f"job {self.id}"
+        return "job in an outbox" if callable(self._id) else f"job {self._id}"
+
+    @property
+    def id(self) -> int:
+        """A job that was submitted with tx= gets it just after the commit, and raises Uncommitted before."""
+        return self._resolve(None)
+
+    def _resolve(self, timeout: Optional[float]) -> int:
+        patience = c.DTSS_LINK_PATIENCE_MS / 1000 if timeout is None else timeout
+        until, source = time.monotonic() + patience, self._id
+        if not callable(source):
+            return source
+        self.queue._join()
+        while (id := source()) is None:
+            if time.monotonic() >= until:
+                raise TimeoutError(f"the scheduler has not taken the job from its outbox after {patience} s")
+            time.sleep(0.005)
+        self._id = id
+        return id
 
     @property
     def state(self) -> str:
@@ -65,26 +95,26 @@ class Job(Generic[R]):
     def result(self, timeout: Optional[float] = None) -> R:
         """What the function returned, as often as it is asked for. Failed, or TimeoutError after so many seconds."""
         until = None if timeout is None else time.monotonic() + timeout
-        view, attempt = self._view(), current()
+        view, attempt = self.queue._hub.task(self._resolve(timeout)), current()
         if not view.ended:  # a task that waits lends its slot, so that it does not wait for itself
-            with attempt.lent() if attempt else nullcontext():
+            with attempt._lend() if attempt else nullcontext():
                 while not view.ended:
-                    left = 1.0 if until is None else until - time.monotonic()
+                    left = WAIT_S if until is None else until - time.monotonic()
                     if left <= 0:
                         raise TimeoutError(f"{self} has not ended after {timeout} s")
-                    view = self.queue._hub.task(self.id, int(min(left, 1.0) * 1000) + 1)  # so that Ctrl-C is heard
+                    view = self.queue._hub.task(self.id, int(min(left, WAIT_S) * 1000) + 1)
         return self._result(view)
 
     def __await__(self) -> Generator[Any, None, R]:
         return self._wait().__await__()
 
     async def _wait(self) -> R:
-        view = await _aside(self._view)
+        view = await aside(self._view)
         if not view.ended:
             ended = self.queue._watch(self.id)
-            while not (view := await _aside(self._view)).ended:
+            while not (view := await aside(self._view)).ended:
                 await asyncio.wait([ended], timeout=10)  # the news may be lost with a connection
-        return cast(R, await _aside(self._result, view))
+        return cast(R, await aside(self._result, view))
 
     def _view(self) -> View:
         return self.queue._hub.task(self.id)
@@ -92,11 +122,8 @@ class Job(Generic[R]):
     def _result(self, view: View) -> R:
         if view.state != "succeeded":
             raise Failed(self, view)
-        return cast(R, from_json(self.queue._hub.result(self.id)))
-
-
-async def _aside(function: Callable[..., Any], *arguments: Any) -> Any:
-    return await asyncio.get_running_loop().run_in_executor(None, functools.partial(function, *arguments))
+        result = self.queue._hub.result(self.id)
+        return cast(R, result if self._raw else from_json(result))
 
 
 def _done(future: asyncio.Future[None]) -> None:
@@ -119,8 +146,8 @@ class Jobs(List[Job[R]]):
 
     def progress(self) -> Progress:
         """Now: how many have ended, and how many of these have failed."""
-        counts = self[0].queue._hub.group(self.group) if self else [0] * 13
-        return Progress(sum(counts[7:]), sum(counts[8:]), len(self))
+        counts = self[0].queue._hub.group(self.group) if self else []
+        return Progress(sum(counts[c.DTSS_TASK_SUCCEEDED:]), sum(counts[c.DTSS_TASK_FAILED:]), len(self))
 
     def follow(self, pause: float = 0.2) -> Iterator[Progress]:
         """Again whenever it has changed, until all have ended."""
@@ -141,54 +168,80 @@ class Jobs(List[Job[R]]):
 class Task(Generic[P, R]):
     """A function that can be called here, or submitted."""
 
-    def __init__(self, queue: Queue, function: Callable[P, R], name: str, options: Options) -> None:
+    def __init__(self, queue: Queue, function: Callable[P, R], shape: Shape, options: Options) -> None:
         functools.update_wrapper(self, function)
-        self.queue, self.function, self.name, self._options = queue, function, name, options
-        self.shape = Shape(name, function)
+        self.queue, self.function, self.name, self._options = queue, function, shape.name, options
+        self.shape, self._raw = shape, isinstance(shape, RawShape)
 
     def __call__(self, *args: P.args, **kwargs: P.kwargs) -> R:
         return self.function(*args, **kwargs)
 
     def submit(self, *args: P.args, **kwargs: P.kwargs) -> Job[R]:
-        """When it returns, the job is stored."""
-        return Job(self.queue, self.queue._hub.submit(self._specs([(args, kwargs)]), 1)[0])
+        """When it returns, the job is stored. With tx=, a sqlite3 connection, it is stored when that commits."""
+        named = cast(Dict[str, Any], kwargs)
+        tx = named.pop("tx", self._options.tx)
+        call = self.shape.pack(args, named)
+        if tx is not None:
+            return Job(self.queue, self._insert(tx, call), self._raw)
+        return Job(self.queue, self.queue._hub.submit(self._specs([call]), 1)[0], self._raw)
 
     async def asubmit(self, *args: P.args, **kwargs: P.kwargs) -> Job[R]:
-        return cast("Job[R]", await _aside(self.submit, *args, **kwargs))
+        if cast(Dict[str, Any], kwargs).get("tx", self._options.tx) is not None:
+            return self.submit(*args, **kwargs)  # A connection belongs to the thread that opened it.
+        return await aside(functools.partial(self.submit, *args, **kwargs))
 
     def submit_many(self, calls: Iterable[Tuple[Any, ...]]) -> Jobs[R]:
         """Of many calls, each a tuple of arguments; stored 10,000 at a time."""
-        group, ids = f"{self.name[:200]}-{uuid.uuid4().hex[:12]}", []  # type: str, List[int]
-        left: List[Any] = [(call, {}) for call in calls]
-        while left:
-            now, left = left[:SUBMIT_MANY_MAX], left[SUBMIT_MANY_MAX:]
-            ids += self.queue._hub.submit(self._specs(now, group), len(now))
-        return Jobs((Job(self.queue, id) for id in ids), group)
+        if self._options.tx is not None:
+            raise Error("submit_many takes no tx=: submit each job with it, and the commit stores them together")
+        group, ids, left = f"{self.name[:200]}-{uuid.uuid4().hex[:12]}", [], iter(calls)
+        while batch := [self._pack_one_of_many(call) for call in itertools.islice(left, SUBMIT_MANY_MAX)]:
+            ids += self.queue._hub.submit(self._specs(batch, group), len(batch))
+        return Jobs((Job(self.queue, id, self._raw) for id in ids), group)
 
-    def _specs(self, calls: List[Tuple[Tuple[Any, ...], Dict[str, Any]]], group: Optional[str] = None) -> Any:
-        packed = [self.shape.pack(args, kwargs) for args, kwargs in calls]
-        return specs(self.name, self.queue.name, packed, self._options, group, self.queue.path is not None)
+    def _pack_one_of_many(self, call: Any) -> Tuple[str, bytes]:
+        if not isinstance(call, (tuple, list)):
+            raise TypeError(f"{self.name}: submit_many needs a tuple of arguments for each call, not {call!r}")
+        return self.shape.pack(tuple(call), {})
+
+    def _specs(self, calls: List[Tuple[str, bytes]], group: Optional[str] = None) -> Any:
+        return specs(self.name, self.queue.name, calls, self._options, group, self.queue.path is not None)
+
+    def _insert(self, tx: sqlite3.Connection, call: Tuple[str, bytes]) -> Callable[[], Optional[int]]:
+        """The task is checked first, while the caller can still roll back."""
+        made = self._specs([call])
+        self.queue._hub.check(made)
+        return self.queue._outboxes.insert(tx, as_json(made[0]), call[1])
 
     def options(self, **changes: Any) -> Task[P, R]:
         """The same function, submitted otherwise: resize.options(delay=60, key="a.png").submit("a.png", 200)"""
-        return Task(self.queue, self.function, self.name, self._options.changed(changes))
+        return Task(self.queue, self.function, self.shape, self._options.changed(changes))
 
 
 class Queue:
     """Where jobs are, and the functions that they call."""
 
     def __init__(self, path: Optional[str] = None, token: Optional[str] = None, name: str = "default") -> None:
+        if path is not None and not path.startswith("dtss://"):
+            if not path or "://" in path:
+                raise Error(f"{path!r}: expected a file or dtss://HOST:PORT")
+            path = os.path.realpath(path)  # It stays the same store when the program changes its directory.
         self.path, self.token, self.name = path, token, name
+        self._outboxes = Outboxes(path, token)
         self.tasks: Dict[str, Task[Any, Any]] = {}
         self.schedules: Dict[str, str] = {}
         self._own: Optional[Hub] = None
         self._elsewhere = False
         self._waiting: Dict[int, List[asyncio.Future[None]]] = {}
         self._lock = threading.Lock()
+        self._working = threading.Lock()
         _queues.add(self)
 
     @property
     def _hub(self) -> Hub:
+        return self._own or self._join()
+
+    def _join(self) -> Hub:
         with self._lock:
             if self._elsewhere:
                 raise Error("jobs in memory are their process's, and this one was forked from it: open a file")
@@ -235,14 +288,17 @@ class Queue:
     @overload
     def task(self, *, name: Optional[str] = None, **options: Any) -> Callable[[Callable[P, R]], Task[P, R]]: ...
 
-    def task(self, function: Any = None, *, name: Optional[str] = None, **options: Any) -> Any:
+    def task(self, function: Any = None, *, name: Optional[str] = None, raw: bool = False, **options: Any) -> Any:
         """
         Makes a function a task. Options: retries, how often it is tried again; backoff, seconds before the first time;
-        timeout, seconds that it may run; priority, the higher goes first.
+        timeout, seconds that it may run; priority, the higher goes first; raw, it takes and returns bytes, not JSON.
         """
         if function is None:
-            return functools.partial(self.task, name=name, **options)
-        task = Task(self, function, name or name_of(function), Options().changed(options))
+            return functools.partial(self.task, name=name, raw=raw, **options)
+        shape = (RawShape if raw else Shape)(name or name_of(function), function)
+        if "tx" in shape.signature.parameters:
+            raise Error(f"{shape.name}: tx= is the transaction of submit(), so the parameter needs another name")
+        task = Task(self, function, shape, Options().changed(options))
         if self.tasks.setdefault(task.name, task) is not task:
             raise Error(f"{task.name}: there are two tasks of that name; give one of them another with name=")
         return task
@@ -261,22 +317,21 @@ class Queue:
         @functools.wraps(function)
         def step(*args: Any, **kwargs: Any) -> Any:
             attempt = current()
-            return function(*args, **kwargs) if attempt is None else attempt.step(function, args, kwargs)
+            return function(*args, **kwargs) if attempt is None else attempt._step(function, args, kwargs)
         return cast(F, step)
 
-    def job(self, id: int) -> Job[Any]:
-        return Job(self, id)
+    def job(self, id: int, *, raw: bool = False) -> Job[Any]:
+        return Job(self, int(id), raw)
 
-    def work(self, threads: int = 1, *, processes: int = 0, until_idle: bool = False) -> None:
+    def work(self, threads: int = 1, *, processes: int = 0, prefetch: int = 0, until_idle: bool = False) -> None:
         """Until it is interrupted or terminated, and has ended what it began; until_idle: until nothing is left."""
-        work(self, threads, processes, until_idle)
+        work(self, threads, processes, prefetch, until_idle)
 
 
 _queues: weakref.WeakSet[Queue] = weakref.WeakSet()
 
 
 def _forked() -> None:
-    leave()
     for queue in _queues:
         queue._forked()
 

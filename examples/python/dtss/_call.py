@@ -10,12 +10,15 @@ from typing import Any, Callable, Dict, List, Optional, Tuple
 from ._declared import DTSS_TAG_LEN_MAX
 from ._native import Error
 
+_encode = json.JSONEncoder(allow_nan=False, separators=(",", ":")).encode
+_decode = json.JSONDecoder().decode
+
 
 def name_of(function: Callable[..., Any]) -> str:
     """As workers import it: what runs as a program is __main__ to itself alone."""
     module = function.__module__
-    if module == "__main__":
-        main = sys.modules["__main__"]
+    if module in ("__main__", "__mp_main__"):  # The second is its name in a child that multiprocessing spawned.
+        main = sys.modules[module]
         spec, path = getattr(main, "__spec__", None), getattr(main, "__file__", None)
         if spec is None and path is None:
             raise Error(f"{function.__qualname__}: no worker can import it from here; give the task a name=")
@@ -35,8 +38,8 @@ def _module_of(path: str) -> str:
 def to_json(value: Any, what: str) -> bytes:
     """The same value comes back, or it is refused: a tuple would be a list, and the key 1 would be "1"."""
     try:
-        text = json.dumps(value, allow_nan=False, separators=(",", ":"))
-        if json.loads(text) == value:
+        text = _encode(value)
+        if _decode(text) == value:
             return text.encode()
         problem = "would come back as another value"
     except (TypeError, ValueError, RecursionError) as error:
@@ -60,8 +63,13 @@ class Shape:
         self.name = name
         self.signature = inspect.signature(function)
         self.parameters = list(self.signature.parameters.values())
+        self._tags = [self._tag(count) for count in range(len(self.parameters) + 1)]
+        self._required = max((i + 1 for i, p in enumerate(self.parameters)
+                              if p.default is p.empty and "VAR" not in p.kind.name), default=0)
+        # Most functions have ordinary parameters alone, and their calls need none of inspect's slow binding.
+        self._ordinary = all(p.kind is p.POSITIONAL_OR_KEYWORD for p in self.parameters)
 
-    def tag(self, count: int) -> str:
+    def _tag(self, count: int) -> str:
         tag = f"{self.name}({','.join(str(p).split(':')[0].split('=')[0].strip() for p in self.parameters[:count])})"
         if len(tag.encode()) <= DTSS_TAG_LEN_MAX:
             return tag
@@ -70,25 +78,61 @@ class Shape:
 
     def tags(self) -> List[str]:
         """Of all calls that it takes."""
-        needed = [i + 1 for i, p in enumerate(self.parameters) if p.default is p.empty and "VAR" not in p.kind.name]
-        return [self.tag(count) for count in range(max(needed, default=0), len(self.parameters) + 1)]
+        return self._tags[self._required:]
 
-    def pack(self, arguments: Tuple[Any, ...], named: Dict[str, Any]) -> Tuple[str, bytes]:
-        """The tag and the payload of a call. TypeError: as Python would say if it was made here."""
+    def _bind(self, arguments: Tuple[Any, ...], named: Dict[str, Any]) -> Dict[str, Any]:
+        if self._ordinary and not named and self._required <= len(arguments) <= len(self.parameters):
+            return dict(zip(self.signature.parameters, arguments))
         bound = self.signature.bind(*arguments, **named)
         count = max((i + 1 for i, p in enumerate(self.parameters) if p.name in bound.arguments), default=0)
         if len(bound.arguments) < count:
             bound.apply_defaults()
         given = bound.arguments
-        values = {p.name: list(given[p.name]) if p.kind is p.VAR_POSITIONAL else given[p.name]
-                  for p in self.parameters[:count]}
+        return {p.name: list(given[p.name]) if p.kind is p.VAR_POSITIONAL else given[p.name]
+                for p in self.parameters[:count]}
+
+    def pack(self, arguments: Tuple[Any, ...], named: Dict[str, Any]) -> Tuple[str, bytes]:
+        """The tag and the payload of a call. TypeError: as Python would say if it was made here."""
+        values = self._bind(arguments, named)
         try:
-            return self.tag(count), to_json(values, self.name)
+            return self._tags[len(values)], to_json(values, self.name)
         except Error:
             for argument, value in values.items():
                 to_json(value, f"{self.name}: argument {argument}")
             raise
 
     def unpack(self, payload: bytes) -> Tuple[Tuple[Any, ...], Dict[str, Any]]:
-        bound = inspect.BoundArguments(self.signature, json.loads(payload))
+        values = _decode(payload.decode())
+        if self._ordinary and list(values) == list(self.signature.parameters):
+            return tuple(values.values()), {}
+        bound = inspect.BoundArguments(self.signature, values)
         return bound.args, bound.kwargs
+
+    def pack_result(self, value: Any) -> Optional[bytes]:
+        return None if value is None else to_json(value, f"the result of {self.name}")
+
+
+class RawShape(Shape):
+    """A function from bytes to bytes, as C, C++ and Go know tasks. Its calls require no tag, so these can run them."""
+
+    def __init__(self, name: str, function: Callable[..., Any]) -> None:
+        super().__init__(name, function)
+        if len(self.parameters) != 1 or not self._ordinary:
+            raise Error(f"{name}: a raw task has one parameter, the payload")
+
+    def tags(self) -> List[str]:
+        return []
+
+    def pack(self, arguments: Tuple[Any, ...], named: Dict[str, Any]) -> Tuple[str, bytes]:
+        return "", self._bytes(next(iter(self._bind(arguments, named).values()), self.parameters[0].default), "payload")
+
+    def unpack(self, payload: bytes) -> Tuple[Tuple[Any, ...], Dict[str, Any]]:
+        return (payload,), {}
+
+    def pack_result(self, value: Any) -> Optional[bytes]:
+        return None if value is None else self._bytes(value, "result")
+
+    def _bytes(self, value: Any, what: str) -> bytes:
+        if not isinstance(value, bytes):
+            raise Error(f"the {what} of {self.name} is {type(value).__name__}: a raw task needs bytes")
+        return value

@@ -1,13 +1,18 @@
 # SPDX-License-Identifier: MIT
 """Calls as the library's structs."""
 import ctypes
+import json
 import time
+from datetime import datetime, timezone
 from typing import Any, Dict, List, NamedTuple, Optional, Sequence, Tuple
 
 from . import _declared as c
 from ._native import strings
 
 SUBMIT_MANY_MAX = c.DTSS_SUBMIT_MANY_MAX
+NUMBER_MAX = 2 ** 31 - 1  # ctypes would cut a greater one off without a word.
+NUMBERS = {"retries": (int, 0), "priority": (int, -NUMBER_MAX), "backoff": (float, 0), "timeout": (float, 0),
+           "delay": (float, -NUMBER_MAX)}  # the type and the least value of each option that is a number
 
 
 class Options(NamedTuple):
@@ -18,28 +23,51 @@ class Options(NamedTuple):
     delay: float = 0.0
     key: Optional[str] = None  # the same key is the same job, however often it is submitted
     after: Sequence[Any] = ()  # jobs that have to succeed first
+    tx: Any = None  # a sqlite3 connection, with whose transaction the job is stored
 
     def changed(self, changes: Dict[str, Any]) -> "Options":
-        for name in changes:
+        for name, value in changes.items():
             if name not in self._fields:
                 raise TypeError(f"{name}: there is no such option; there are {', '.join(self._fields)}")
+            if name in NUMBERS and (name, value) != ("timeout", None):
+                kind, least = NUMBERS[name]
+                if not isinstance(value, (int, kind)) or not least <= changes[name] <= NUMBER_MAX:
+                    raise ValueError(f"{name}={value!r}: expected {kind.__name__} from {least} to {NUMBER_MAX}")
+            if name == "key" and value is not None and (not isinstance(value, str) or "\0" in value):
+                raise ValueError(f"key={value!r}: expected str without NUL")
         return self._replace(**changes)
 
 
 def specs(name: str, queue: str, calls: List[Tuple[str, bytes]], options: Options, group: Optional[str],
           tagged: bool) -> Any:
     """An array of struct dtss_task_spec, one for each tag and payload. In memory each worker has all functions."""
-    made: Any = (c.dtss_task_spec * len(calls))()
     first = _first(name, queue, options, group)
-    tags: Dict[str, Any] = {}
-    for spec, (tag, payload) in zip(made, calls):
-        ctypes.pointer(spec)[0] = first
-        spec.payload = ctypes.cast(ctypes.c_char_p(payload), ctypes.c_void_p)
-        spec.payload_len = len(payload)
-        if tagged:
-            spec.tags, spec.tag_count = tags.get(tag) or tags.setdefault(tag, strings([tag])), 1
-    made.keep = first, tags, calls  # what the structs point to lives as long as they do
+    tags = {tag: strings([tag] if tag and tagged else []) for tag in {tag for tag, _ in calls}}
+    templates = {}
+    for tag, array in tags.items():
+        first.tags, first.tag_count = array, len(array)
+        templates[tag] = bytes(first)
+    made: Any = (c.dtss_task_spec * len(calls)).from_buffer_copy(b"".join(templates[tag] for tag, _ in calls))
+    payloads = ctypes.c_char_p(b"".join(payload for _, payload in calls))
+    address = ctypes.c_size_t.from_buffer(payloads).value
+    for spec, (_, payload) in zip(made, calls):
+        spec.payload, spec.payload_len = address, len(payload)
+        address += len(payload)
+    made.keep = first, tags, payloads  # what the structs point to lives as long as they do
     return made
+
+
+def as_json(spec: Any) -> str:
+    """The same task as a row of an outbox has it, without its payload."""
+    task = {"name": spec.name.decode(), "queue": spec.queue.decode(), "priority": spec.priority,
+            "timeout_ms": spec.timeout_ms, "tags": [tag.decode() for tag in spec.tags[:spec.tag_count]],
+            "after": [spec.after[i].task for i in range(spec.after_count)],
+            "retry": {name: getattr(spec.retry, name) for name in ("attempts_max", "backoff_ms_min", "backoff_ms_max")}}
+    if spec.key is not None:
+        task["key"] = spec.key.decode()
+    if spec.not_before_ns:
+        task["not_before"] = datetime.fromtimestamp(spec.not_before_ns / 1e9, timezone.utc).isoformat()
+    return json.dumps(task)
 
 
 def _first(name: str, queue: str, options: Options, group: Optional[str]) -> Any:
@@ -62,5 +90,5 @@ def _first(name: str, queue: str, options: Options, group: Optional[str]) -> Any
 
 def schedule(name: str, when: str, spec: Any) -> Any:
     made = c.dtss_schedule(ctypes.sizeof(c.dtss_schedule), name.encode(), when.encode())
-    made.task = ctypes.pointer(spec[0])
+    made.task = spec
     return made

@@ -12,16 +12,19 @@ when it is.
 from __future__ import annotations
 
 import ctypes
-import sys
+import functools
+import sqlite3
 import threading
-from typing import Any, Dict, Iterator, List, Optional, Set
+import uuid
+from contextlib import nullcontext, suppress
+from typing import Any, Callable, Dict, Iterator, List, Optional, Set, Tuple, cast
 
 import pytest
 
-from . import Queue
+from . import Queue, Task, Uncommitted
 from . import _declared as c
-from ._native import NOT_FOUND, Refused, View, Work
-from ._work import Worker
+from ._attempt import Attempt
+from ._native import Hub, Refused, View, Work
 
 
 class Killed(BaseException):
@@ -46,6 +49,7 @@ class Inline:
         self.kill = False
         self.runs: List[Run] = []
         self._keys: Dict[str, int] = {}
+        self._later: List[Callable[[], int]] = []
         self._queue = threading.local()
 
     def of(self, queue: Queue) -> Inline:
@@ -64,24 +68,24 @@ class Inline:
         if key:
             self._keys[key] = run.id
         if all(self._run(spec.after[i].task).view.state == "succeeded" for i in range(spec.after_count)):
-            self._work(run, Worker(self._queue.now, self, False), spec)  # type: ignore[arg-type]
+            self._work(run, self._queue.now.tasks[spec.name.decode()], spec)
         else:
             run.view = View("skipped", True, "dependency", 0, "")
         return run.id
 
-    def _work(self, run: Run, worker: Worker, spec: Any) -> None:
+    def _work(self, run: Run, task: Task[Any, Any], spec: Any) -> None:
         payload, failed, attempt = ctypes.string_at(spec.payload, spec.payload_len), 0, 0
         while not run.view.ended:
             attempt += 1
             run.killed = False
-            worker.attend(Work(run.id, attempt, attempt, spec.name.decode(), payload))
+            Attempt(cast(Hub, self), Work(run.id, attempt, attempt, task.name, payload), nullcontext)._run(task)
             failed += run.view.state == "failed" and not run.killed
             if run.view.state == "failed" and (run.killed or failed < spec.retry.attempts_max):
                 run.view = View("running", False, "none", attempt, "")
 
     def _run(self, id: int) -> Run:
         if not 1 <= id <= len(self.runs):
-            raise Refused(NOT_FOUND)
+            raise Refused(c.DTSS_E_NOT_FOUND)
         return self.runs[id - 1]
 
     def task(self, id: int, wait_ms: int = 0) -> View:
@@ -113,19 +117,43 @@ class Inline:
             run.killed = True
             raise Killed(name)
 
-    def log(self, work: Work, text: bytes) -> None:
-        if not self._run(work.task).killed:
-            print(text.decode(), file=sys.stderr)
+    def stopping(self, work: Work) -> bool:
+        return False
 
-    def finish(self, work: Work, result: Optional[bytes], detail: Optional[str] = None) -> None:
+    def finish(self, work: Work, result: Optional[bytes]) -> None:
         run = self._run(work.task)
-        run.view = View("succeeded" if detail is None else "failed", True, "exit", work.attempt, detail or "")
-        run.result = result
+        run.view, run.result = View("succeeded", True, "exit", work.attempt, ""), result
+
+    def fail(self, work: Work, detail: str, trace: str) -> None:
+        self._run(work.task).view = View("failed", True, "exit", work.attempt, detail)
+
+    def later(self, task: Task[Any, Any], tx: sqlite3.Connection, call: Tuple[str, bytes]) -> Callable[[], int]:
+        """Stands for the outbox: the job runs when it is asked about, or at work(), if tx has committed by then."""
+        ref = uuid.uuid4().hex
+        tx.execute("CREATE TEMP TABLE IF NOT EXISTS dtss_inline(ref TEXT)")
+        tx.execute("INSERT INTO dtss_inline VALUES (?)", (ref,))
+
+        @functools.lru_cache(maxsize=None)
+        def job_id() -> int:
+            with suppress(sqlite3.OperationalError):  # A rollback may have taken the table with it.
+                if not tx.in_transaction and tx.execute("SELECT 1 FROM dtss_inline WHERE ref = ?", (ref,)).fetchall():
+                    return self.of(task.queue).submit(task._specs([call]), 1)[0]
+            raise Uncommitted()
+
+        self._later.append(job_id)
+        return job_id
+
+    def work(self) -> None:
+        for job_id in self._later:
+            with suppress(Uncommitted):
+                job_id()
 
 
 @pytest.fixture
 def dtss_inline(monkeypatch: pytest.MonkeyPatch) -> Iterator[Inline]:
     inline = Inline()
     monkeypatch.setattr(Queue, "_hub", property(inline.of))
-    monkeypatch.setattr(Queue, "work", lambda *args, **options: None)  # nothing is ever left
+    monkeypatch.setattr(Queue, "_join", lambda queue: inline.of(queue))
+    monkeypatch.setattr(Queue, "work", lambda *args, **options: inline.work())
+    monkeypatch.setattr(Task, "_insert", lambda *args: inline.later(*args))
     yield inline

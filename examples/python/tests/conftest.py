@@ -70,12 +70,13 @@ def place(tmp_path, monkeypatch):
 
 @pytest.fixture
 def server(tmp_path):
-    """A dtssd with short leases: its address."""
+    """A dtssd with short leases: the process, with its address."""
     (tmp_path / "dtssd.conf").write_text("lease_ms = 1000\nheartbeat_ms = 100\nkill_grace_ms = 100\n")
     import dtss  # noqa: F401  says where the program is
     program = subprocess.Popen([os.environ["DTSSD"], "--listen", "127.0.0.1:0", "--store", f"sqlite:{tmp_path}/s.db",
                                 "--open-loopback", "--config", str(tmp_path / "dtssd.conf")],
                                stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True)
-    yield "dtss://" + program.stdout.readline().split("http://")[1].strip()
-    program.terminate()
+    program.address = "dtss://" + program.stdout.readline().split("http://")[1].strip()
+    yield program
+    program.kill()
     program.communicate()

@@ -1,10 +1,11 @@
 # SPDX-License-Identifier: MIT
-"""What dtss_python(7) shows works."""
+"""What dtss_python(7) and the README show works."""
 import re
 from pathlib import Path
 
 PAGE = Path(__file__).parents[3] / "man/dtss_python.7"
-SAID = ["a.png is 200 wide\n", "", "7\n", "", "1000 of 1000, 0 failed\n999.png is 100 wide\n", "b.png is 300 wide\n"]
+SAID = ["a.png is 200 wide\n", "", "c.png is 100 wide\n", "7\n", "",
+        "1000 of 1000, 0 failed\n999.png is 100 wide\n", "b.png is 300 wide\n"]
 
 
 def test_examples_of_the_manual(place):
@@ -15,3 +16,15 @@ def test_examples_of_the_manual(place):
         program = place.begin("example.py")
         assert program.communicate(timeout=100) == (said, ""), example
     assert len(examples) == len(SAID)
+
+
+def test_the_session_of_the_readme(place):
+    """The pauses between attempts are shortened, and a tick may take the number 2."""
+    readme = (PAGE.parents[1] / "README.md").read_text()
+    tasks, session = re.findall(r"```py(?:thon|con)\n(.*?)```", readme, re.S)
+    place.write("tasks.py", tasks.replace("retries=2", "retries=2, backoff=0.01"))
+    place.write("session", session.replace("job 2", "job ..."))
+    worker = place.begin(*re.search(r"    python (-m dtss .*)", readme).group(1).split())
+    assert place.begin("-m", "doctest", "-o", "ELLIPSIS", "session").communicate(timeout=60) == ("", "")
+    worker.terminate()
+    assert worker.communicate(timeout=60)[1].count("ZeroDivisionError") == 3

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 """The fixture for the tests of those who use the package."""
 import asyncio
+import sqlite3
 
 import dtss
 import pytest
@@ -65,3 +66,15 @@ def test_types_are_those_of_earnest(dtss_inline):
         parts.submit((1,))
     jobs = parts.submit_many([(1,), (2,)])
     assert jobs.progress() == (2, 0, 2) and jobs.results() == [{"total": [0]}, {"total": [0, 1]}]
+
+
+def test_a_job_with_a_transaction_runs_only_after_its_commit(dtss_inline):
+    db = sqlite3.connect(":memory:")
+    undone = parts.submit(2, tx=db)
+    with pytest.raises(dtss.Uncommitted):
+        undone.result()
+    db.rollback()
+    with db:
+        job = parts.submit(1, tx=db)
+    q.work()
+    assert seen == [0, "!"] and job.result() == {"total": [0]} and seen == [0, "!"]

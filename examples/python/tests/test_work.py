@@ -125,7 +125,7 @@ def test_a_command_is_left_to_agents(place):
     """It requires no tag, so it comes to this worker as well."""
     said = place.run("""
         from dtss._native import strings
-        command = add._specs([((1,), {})])
+        command = add._specs([("", b"")])
         command[0].name, command[0].argv, command[0].argc, command[0].tag_count = b"echo", strings(["echo"]), 1, 0
         print(q._hub.submit(command, 1)[0])
     """)
@@ -157,7 +157,7 @@ def test_a_long_call_keeps_its_lease(place, server):
     """usleep() holds the interpreter lock for three leases."""
     place.write("app.py", f"""
         import ctypes, dtss
-        q = dtss.open("{server}")
+        q = dtss.open("{server.address}")
         @q.task
         def hold():
             with open("runs", "a") as file: file.write("x")
@@ -342,4 +342,39 @@ def test_result_waits_so_long():
         job.result()
     with pytest.raises(dtss.Refused, match="there is no such object"):
         q.job(99).result()
+    q.close()
+
+
+def test_bad_numbers_are_refused_by_name():
+    q = dtss.open()
+    for name, value in ("retries", -1), ("priority", 2 ** 32), ("timeout", "1"), ("delay", float("nan")), ("key", 7):
+        with pytest.raises(ValueError, match=f"{name}=.*expected"):
+            q.task(lambda: 1, **{name: value})
+    with pytest.raises(dtss.Error, match="threads=0"):
+        q.work(0)
+    with pytest.raises(TypeError, match="a tuple of arguments"):
+        q.task(lambda a, b: 1).submit_many(["ab"])
+
+
+def test_a_prefetched_job_that_is_cancelled_does_not_begin():
+    q, seen = dtss.open(), []
+
+    @q.task(raw=True)
+    def note(payload):
+        seen.append(payload)
+        if len(seen) == 1:
+            jobs[1].cancel()
+
+    jobs = note.submit_many([(b"a\0a",), (b"b",), (b"",)])
+    q.work(prefetch=5, until_idle=True)
+    assert seen == [b"a\0a", b""]
+    q.close()
+
+
+def test_memory_has_one_worker():
+    q = dtss.open()
+    job = q.task(lambda: q.work()).submit()
+    q.work(until_idle=True)
+    with pytest.raises(dtss.Failed, match="one work.. at a time"):
+        job.result()
     q.close()

@@ -1,0 +1,111 @@
+# SPDX-License-Identifier: MIT
+"""What tests/story/wrappers.c asks of each language, in Python. wrapper.go lists the commands."""
+import logging
+import os
+import signal
+import sys
+import threading
+import time
+from pathlib import Path
+
+import dtss
+
+q = dtss.open(sys.argv[1])
+SHARED = ("greet", "unlucky")  # Other languages submit and run these too.
+
+
+def task(function):
+    return q.task(name=function.__name__, raw=function.__name__ in SHARED)(function)
+
+
+def note(file, line=""):
+    with open(file, "a") as out:
+        out.write(f"{line}\n")
+
+
+def until(condition):
+    while not condition():
+        time.sleep(0.001)
+
+
+@task
+def greet(payload):
+    return b"hello, " + payload
+
+
+@task
+def unlucky(payload):
+    if dtss.current().number < 3:
+        raise ValueError("no luck")
+    return b"attempt %d" % dtss.current().number
+
+
+@task
+def mark(number):
+    note("marks", number)
+    return number
+
+
+@q.step
+def step(name):
+    note("marks", name)
+    return name + "."
+
+
+@task
+def steps(number):
+    said = step("one") + step("two")
+    if dtss.current().number == 1:
+        raise ValueError("no luck")
+    return said + step("three")
+
+
+@task
+def meet(number):
+    note("met", number)
+    until(lambda: Path("met").read_text().count("\n") >= 2)
+    return "met"
+
+
+@task
+def slow(number):
+    note("slow")
+    time.sleep(2.5)
+    return "stopped" if dtss.current().stopping else f"attempt {dtss.current().number}"
+
+
+@task
+def endless():
+    note("begun")
+    until(lambda: dtss.current().stopping)
+    note("stopped")
+
+
+def work(threads):
+    def stop():
+        sys.stdin.read()
+        os.kill(os.getpid(), signal.SIGTERM)
+
+    logging.getLogger("dtss").disabled = True
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit())
+    threading.Thread(target=stop, daemon=True).start()
+    q.work(int(threads))
+
+
+def cancel():
+    job = endless.submit()
+    until(Path("begun").exists)
+    job.cancel()
+    print(job.state)
+
+
+def do(name, count, attempts):
+    submit = q.tasks[name].options(retries=int(attempts) - 1, backoff=0.01).submit
+    for job in [submit(b"%d" % i if name in SHARED else i) for i in range(int(count))]:
+        try:
+            print(job.result().decode() if name in SHARED else job.result())
+        except dtss.Failed as error:
+            print(f"task {job.id}: {error.state}: {error.detail.replace('ValueError: ', '')}")
+
+
+{"work": work, "cancel": cancel, "do": do}[sys.argv[2]](*sys.argv[3:])
