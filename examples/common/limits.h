@@ -82,6 +82,8 @@
 #define AWAY_MS_DEFAULT 600000            /* an upgrade, or a reboot */
 #define ORPHAN_MS_DEFAULT 3600000         /* somebody notices that the scheduler died, and starts it again */
 
+#define LINK_PROBE_S 15 /* of silence on a link, before TCP asks whether its peer is there: five heartbeats */
+
 /* the transport over HTTP */
 #define POLL_WAIT_MS_MAX 3000 /* a suspended connection does not notice that its client has left */
 #define POLL_ANSWER_MS 5000   /* a heartbeat that the scheduler has not answered by then: 503 */

@@ -360,6 +360,13 @@ void links_write(struct links *l, struct dtss_time now)
 			give(link, now);
 }
 
+void links_end_upgraded(struct links *l, struct dtss_time now)
+{
+	for (struct link *link = l->list; link; link = link->next)
+		if (link->end.call)
+			lose(link, now);
+}
+
 int links_fd(const struct links *l)
 {
 	return l->epoll;

@@ -33,6 +33,8 @@ int links_add(struct links *links, int fd, const char *actor, const void *data, 
 void links_read(struct links *links, struct dtss_time now);
 /* After it: what waits for them. */
 void links_write(struct links *links, struct dtss_time now);
+/* Hangs up on all that came as an upgrade of HTTP. */
+void links_end_upgraded(struct links *links, struct dtss_time now);
 int links_fd(const struct links *links); /* readable when there is something to do */
 uint64_t links_next_ns(const struct links *links);
 size_t links_count(const struct links *links);               /* of other processes */

@@ -58,6 +58,7 @@ static void sweep_list(struct server *s, struct exchange *first)
 
 void server_sweep(struct server *s)
 {
+	api_link_sweep(s);
 	if (s->now.mono_ns < s->due_ns && !s->stopping)
 		return;
 	s->due_ns = DTSS_NEVER;

@@ -33,6 +33,7 @@ struct server {
 	struct dtss_node *node;
 	struct outboxes *outboxes; /* of applications; NULL: the store is in memory */
 	struct links *links;       /* programs that speak no HTTP */
+	struct token link_token;   /* which the upgraded links have shown */
 	struct mailroom *mail;     /* the transport's other side: what waits for agents */
 	const struct token *token;
 	struct users *users;             /* who is served without one; NULL: whoever comes */
@@ -275,6 +276,8 @@ void api_group_get(struct exchange *x);
 void api_group_close(struct exchange *x);
 void api_outbox(struct exchange *x);
 void api_link(struct exchange *x);
+/* Ends the upgraded links when the token has changed, or the server stops. */
+void api_link_sweep(struct server *s);
 void api_events(struct exchange *x);
 void api_stats_get(struct exchange *x);
 void api_openapi_get(struct exchange *x);

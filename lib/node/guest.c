@@ -25,7 +25,7 @@ int dtss_guest_open(struct dtss_guest **ret_guest, struct dtss_node *node, const
 	if (node->linked.wire != NULL || size_import(&c, sizeof c, cfg) != 0 ||
 	    (c.actor != NULL && strlen(c.actor) > DTSS_ACTOR_LEN_MAX))
 		return DTSS_E_INVALID;
-	if (node->guests.count >= DTSS_GUESTS_MAX)
+	if (node->guests.count - node->guests.agents.count >= DTSS_GUESTS_MAX)
 		return DTSS_E_FULL;
 	guest = node->mem.alloc(node->mem.ctx, sizeof *guest);
 	if (guest == NULL)
@@ -108,7 +108,8 @@ void dtss_guest_close(struct dtss_guest *guest, struct dtss_time now, uint32_t e
 		return;
 	n = guest->node;
 	DTSS_ASSERT(!guest->closed);
-	if (end == DTSS_GUEST_GONE || guest->left)
+	/* The processes that an agent started may outlive it. */
+	if ((end == DTSS_GUEST_GONE && !guest->agent) || guest->left)
 		guest_gone(n, now, guest);
 	node_guest_unname(guest);
 	guest_unready(&n->guests, guest);
@@ -128,6 +129,7 @@ void node_guests_close(struct dtss_node *n)
 		guest_free(guest);
 	}
 	map_fini(&n->guests.workers, &n->mem);
+	map_fini(&n->guests.agents, &n->mem);
 }
 
 /* ---- what waits for it ---- */

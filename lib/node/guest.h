@@ -31,7 +31,9 @@ struct dtss_guest {
 	char client[LINK_CLIENT_MAX + 1]; /* "": it has not said HELLO */
 	char worker[DTSS_NAME_LEN_MAX + 1];
 	uint64_t incarnation; /* of its worker's last heartbeat; 0: it never took anything */
+	uint64_t heartbeat;   /* the number of that heartbeat, if it is an agent */
 	size_t asked;         /* requests that it waits for */
+	uint8_t agent;        /* 1: it began with a heartbeat, see guest_agent.c */
 	uint8_t ready;        /* 1: it is among those that have something to write */
 	uint8_t closed;       /* 1: nobody is there any more, but requests of it are under way */
 	uint8_t left;         /* 1: it said BYE */
@@ -44,6 +46,7 @@ struct node_guests {
 	struct dtss_guest *ready_last;
 	struct node_queue watchers; /* requests for what has not happened yet */
 	struct map workers;         /* those that were welcomed, by the names of their workers */
+	struct map agents;          /* by name and incarnation */
 	size_t count;
 	uint64_t number; /* of the last that was told who it is */
 };
@@ -54,6 +57,15 @@ void node_guest_ready(struct dtss_guest *guest);
 int node_guest_welcome(struct dtss_guest *guest, struct dtss_time now, const uint8_t *frame, size_t len);
 void node_guest_unname(struct dtss_guest *guest);                                  /* others may have its name */
 struct dtss_guest *node_guest_find(const struct dtss_node *n, const char *worker); /* NULL: it is none's */
+uint64_t node_guest_hash(const struct dtss_node *n, const char *worker);
+/* A guest that said no HELLO has sent a heartbeat. An error: it is to be closed. */
+int node_guest_agent_heard(struct dtss_guest *guest, const struct dtss_heartbeat *hb);
+/* A heartbeat came by any way: the agent's link is given up if it has only brought older ones. */
+void node_guest_agent_moved(struct dtss_node *n, const struct dtss_heartbeat *hb);
+/* Asks every linked agent for a heartbeat now. */
+void node_guest_agents_recall(struct dtss_node *n);
+/* The guest that a message for a worker is meant for. NULL: it is for the transport. */
+struct dtss_guest *node_guest_route(const struct dtss_node *n, const char *worker, const struct dtss_message *message);
 /* As of a transport. */
 int node_guest_send(struct dtss_guest *guest, const struct dtss_message *message);
 /* A request of a guest is answered, and is freed. */

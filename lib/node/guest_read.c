@@ -49,12 +49,14 @@ static int guest_message(struct dtss_guest *guest, struct dtss_time now, const u
 
 	if (rc < 0)
 		return rc;
-	if (n->sched != NULL && message->type == DTSS_MESSAGE_HEARTBEAT) {
+	if (guest->client[0] == '\0')
+		rc = node_guest_agent_heard(guest, &message->u.heartbeat.heartbeat);
+	if (rc == 0 && n->sched != NULL && message->type == DTSS_MESSAGE_HEARTBEAT) {
 		guest->incarnation = message->u.heartbeat.heartbeat.incarnation;
 		node_message(n, now, message, guest->worker, 0);
 	}
 	dtss_message_free(message, &n->mem);
-	return 0;
+	return rc;
 }
 
 static int guest_frame(struct dtss_guest *guest, struct dtss_time now, const uint8_t *frame, size_t len)
@@ -63,8 +65,8 @@ static int guest_frame(struct dtss_guest *guest, struct dtss_time now, const uin
 
 	if (kind == WIRE_HELLO)
 		return node_guest_welcome(guest, now, frame, len);
-	if (guest->client[0] == '\0')
-		return DTSS_E_CORRUPT; /* who is it? */
+	if (guest->client[0] == '\0' && kind != WIRE_MESSAGE + DTSS_MESSAGE_HEARTBEAT)
+		return DTSS_E_CORRUPT; /* Only an agent's heartbeats need no HELLO. */
 	if (kind == WIRE_REQUEST)
 		return guest_request(guest, now, frame, len);
 	if (kind == WIRE_WATCH)

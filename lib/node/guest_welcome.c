@@ -12,24 +12,26 @@ static int guest_is_named(const void *item, const void *name)
 	return strcmp(((const struct dtss_guest *)item)->worker, name) == 0;
 }
 
-static uint64_t guest_hash(const struct dtss_node *n, const char *name)
+uint64_t node_guest_hash(const struct dtss_node *n, const char *worker)
 {
 	const uint8_t *identity = n->store_info.identity; /* which nobody can choose */
 
-	return hash_bytes(wire_load64(identity), wire_load64(identity + 8), name, strlen(name));
+	return hash_bytes(wire_load64(identity), wire_load64(identity + 8), worker, strlen(worker));
 }
 
 struct dtss_guest *node_guest_find(const struct dtss_node *n, const char *worker)
 {
 	return n->guests.workers.count > 0 ?
-		       map_find(&n->guests.workers, guest_hash(n, worker), guest_is_named, worker) :
+		       map_find(&n->guests.workers, node_guest_hash(n, worker), guest_is_named, worker) :
 		       NULL;
 }
 
 void node_guest_unname(struct dtss_guest *guest)
 {
+	struct node_guests *g = &guest->node->guests;
+
 	if (guest->worker[0] != '\0')
-		map_remove(&guest->node->guests.workers, guest_hash(guest->node, guest->worker), guest);
+		map_remove(guest->agent ? &g->agents : &g->workers, node_guest_hash(guest->node, guest->worker), guest);
 	guest->worker[0] = '\0';
 	guest->incarnation = 0;
 }
@@ -119,7 +121,7 @@ static int guest_enter(struct dtss_guest *guest, const struct link_hello *hello)
 	} else {
 		guest_name(n, hello->worker[0] != '\0' ? hello->worker : "program", guest->worker);
 	}
-	map_insert(&n->guests.workers, guest_hash(n, guest->worker), guest);
+	map_insert(&n->guests.workers, node_guest_hash(n, guest->worker), guest);
 	if (hello->client[0] != '\0')
 		memcpy(guest->client, hello->client, strlen(hello->client) + 1);
 	else
@@ -138,8 +140,8 @@ int node_guest_welcome(struct dtss_guest *guest, struct dtss_time now, const uin
 
 	if (rc < 0 && rc != DTSS_E_VERSION)
 		return rc;
-	if (guest->client[0] != '\0')
-		return DTSS_E_CORRUPT; /* it has said that */
+	if (guest->client[0] != '\0' || guest->agent)
+		return DTSS_E_CORRUPT; /* It has said who it is. */
 	memset(&welcome, 0, sizeof welcome);
 	welcome.result = rc < 0 ? rc : guest_enter(guest, &hello);
 	welcome.release = DTSS_RELEASE;

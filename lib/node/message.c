@@ -9,7 +9,7 @@ static struct dtss_transport *message_transport(struct dtss_node *n, int local)
 
 void node_send(struct dtss_node *n, const char *peer, int local, const struct dtss_message *message)
 {
-	struct dtss_guest *guest = local ? NULL : node_guest_find(n, peer);
+	struct dtss_guest *guest = local ? NULL : node_guest_route(n, peer, message);
 	struct dtss_transport *transport = message_transport(n, local);
 
 	if (guest != NULL)
@@ -84,6 +84,7 @@ void node_message(struct dtss_node *n, struct dtss_time now, const struct dtss_m
 	if (message->type != DTSS_MESSAGE_HEARTBEAT || peer == NULL || m->heartbeat.name == NULL ||
 	    strcmp(peer, m->heartbeat.name) != 0)
 		return;
+	node_guest_agent_moved(n, &m->heartbeat);
 	reply = node_reply_new(n, m, peer);
 	if (reply == NULL) {
 		if (n->reply_count < DTSS_NODE_REQUESTS_MAX)

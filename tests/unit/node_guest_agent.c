@@ -1,0 +1,218 @@
+/* SPDX-License-Identifier: MIT */
+/* Agents on links: each message takes the way that the newest heartbeat of its incarnation came by. */
+#include <check.h>
+#include <stdio.h>
+#include <dtss.h>
+#include "codec/wire.h"
+#include "link/hello.h"
+
+Suite *suite_unit_node_guest_agent(void);
+
+static struct dtss_node *node;
+static struct dtss_transport *polls; /* the other way of the agent "a" */
+static const struct dtss_time now = { 1000000000, INT64_C(1790000000000000000) };
+
+static void setup(void)
+{
+	struct dtss_node_config config = { .size = sizeof config };
+
+	ck_assert_int_eq(dtss_loop_open(&config.transport, &polls, "a", dtss_mem_libc()), 0);
+	ck_assert_int_eq(dtss_node_open(&node, &config, now), 0);
+}
+
+static void teardown(void)
+{
+	dtss_node_close(node);
+	polls->ops->close(polls);
+}
+
+static void settle(void)
+{
+	do
+		ck_assert_int_eq(dtss_node_step(node, now), 0);
+	while (dtss_node_next_ns(node) <= now.mono_ns);
+}
+
+static struct dtss_guest *dial(void)
+{
+	struct dtss_guest_config config = { .size = sizeof config };
+	struct dtss_guest *guest;
+
+	ck_assert_int_eq(dtss_guest_open(&guest, node, &config), 0);
+	return guest;
+}
+
+/* Without a guest it goes by the transport. */
+static int beat(struct dtss_guest *guest, const char *name, uint64_t incarnation, uint64_t number)
+{
+	struct dtss_message m = { .size = sizeof m, .type = DTSS_MESSAGE_HEARTBEAT };
+	char frame[256];
+	int rc;
+
+	m.u.heartbeat.heartbeat = (struct dtss_heartbeat){ .size = sizeof(struct dtss_heartbeat),
+							   .name = name,
+							   .incarnation = incarnation,
+							   .number = number,
+							   .kind = DTSS_WORKER_AGENT,
+							   .max_tasks = 1 };
+	rc = guest ? dtss_guest_read(guest, now, frame, dtss_message_encode(&m, frame, sizeof frame)) :
+		     polls->ops->send(polls, NULL, &m);
+	settle();
+	return rc;
+}
+
+static int hello(struct dtss_guest *guest)
+{
+	const struct link_hello said = { DTSS_RELEASE, 0, "", "a" };
+	char frame[256];
+
+	return dtss_guest_read(guest, now, frame, link_hello_encode(&said, frame, sizeof frame));
+}
+
+/* The next message for it, of which only the numbers are valid. */
+static struct dtss_message hear(struct dtss_guest *guest, uint32_t type)
+{
+	struct dtss_message *decoded, copy;
+	size_t len;
+	const uint8_t *data = dtss_guest_data(guest, &len);
+
+	ck_assert_uint_ge(len, WIRE_HEADER);
+	len = wire_load32(data + 8);
+	ck_assert_int_eq(dtss_message_decode(data, len, dtss_mem_libc(), &decoded), 0);
+	copy = *decoded;
+	dtss_message_free(decoded, dtss_mem_libc());
+	dtss_guest_written(guest, len);
+	ck_assert_uint_eq(copy.type, type);
+	return copy;
+}
+
+static void transport_is_answered(uint64_t number)
+{
+	const struct dtss_message *m;
+	const char *peer;
+
+	ck_assert_int_eq(polls->ops->poll(polls, &m, &peer), 1);
+	ck_assert_uint_eq(m->u.answer.number, number);
+}
+
+static struct dtss_guest *join(uint64_t incarnation, uint64_t number)
+{
+	struct dtss_guest *guest = dial();
+
+	ck_assert_int_eq(beat(guest, "a", incarnation, number), 0);
+	ck_assert_int_eq(hear(guest, DTSS_MESSAGE_ANSWER).u.answer.result, DTSS_OK);
+	return guest;
+}
+
+static dtss_task_id submit(void)
+{
+	static const char *const argv[] = { "true" };
+	struct dtss_task_spec spec = { .size = sizeof spec, .argv = argv, .argc = 1 };
+	dtss_task_id id;
+
+	ck_assert_int_eq(dtss_node_submit(node, now, &spec, &id), 0);
+	settle();
+	return id;
+}
+
+static int is_given_up(const struct dtss_guest *guest)
+{
+	size_t len;
+
+	return dtss_guest_data(guest, &len) == NULL;
+}
+
+/* X6: the assignment is dated, and stays the agent's though its process ends, since its children may not have. */
+START_TEST(work_is_pushed_and_outlasts_the_link)
+{
+	struct dtss_guest *guest = join(5, 7);
+	dtss_task_id id = submit();
+	struct dtss_task_view view;
+
+	ck_assert_uint_eq(hear(guest, DTSS_MESSAGE_ASSIGN).u.assign.heartbeat, 7);
+	dtss_guest_close(guest, now, DTSS_GUEST_GONE);
+	settle();
+	ck_assert_int_eq(dtss_sched_task_get(dtss_node_sched(node), id, &view), 0);
+	ck_assert_uint_eq(view.state, DTSS_TASK_LEASED);
+}
+END_TEST
+
+START_TEST(the_newer_incarnation_wins_and_the_older_is_told)
+{
+	struct dtss_guest *older = join(5, 9), *newer = join(6, 1);
+
+	ck_assert_int_eq(beat(older, "a", 5, 10), 0);
+	ck_assert_int_eq(hear(older, DTSS_MESSAGE_ANSWER).u.answer.result, DTSS_E_STALE);
+	(void)submit();
+	ck_assert_uint_eq(hear(newer, DTSS_MESSAGE_ASSIGN).u.assign.incarnation, 6);
+}
+END_TEST
+
+START_TEST(a_half_open_link_gives_way)
+{
+	struct dtss_guest *first = join(5, 1), *second = join(5, 3);
+
+	ck_assert(is_given_up(first));
+	ck_assert_int_eq(beat(first, "a", 5, 2), DTSS_E_STALE);
+	ck_assert_int_eq(beat(NULL, "a", 5, 4), 0);
+	ck_assert(is_given_up(second));
+	transport_is_answered(4);
+}
+END_TEST
+
+START_TEST(a_late_heartbeat_does_not_take_the_way)
+{
+	struct dtss_guest *guest = join(5, 3);
+
+	ck_assert_int_eq(beat(NULL, "a", 5, 1), 0);
+	ck_assert_int_eq(beat(dial(), "a", 5, 2), DTSS_E_STALE);
+	ck_assert(!is_given_up(guest));
+}
+END_TEST
+
+START_TEST(a_program_of_its_name_does_not_get_its_answers)
+{
+	ck_assert_int_eq(hello(dial()), 0);
+	ck_assert_int_eq(beat(NULL, "a", 5, 1), 0);
+	transport_is_answered(1);
+	(void)join(5, 2);
+}
+END_TEST
+
+START_TEST(a_link_speaks_for_one_incarnation)
+{
+	ck_assert_int_eq(beat(join(5, 1), "b", 5, 2), DTSS_E_CORRUPT);
+	ck_assert_int_eq(beat(join(6, 1), "a", 7, 2), DTSS_E_CORRUPT);
+	ck_assert_int_eq(hello(join(8, 1)), DTSS_E_CORRUPT);
+	ck_assert_int_eq(beat(dial(), "", 9, 1), DTSS_E_CORRUPT);
+}
+END_TEST
+
+START_TEST(a_full_fleet_leaves_room_for_programs)
+{
+	char name[16];
+
+	for (int i = 0; i <= DTSS_GUESTS_MAX; i++) {
+		snprintf(name, sizeof name, "w%d", i);
+		ck_assert_int_eq(beat(dial(), name, 1, 1), i < DTSS_GUESTS_MAX ? 0 : DTSS_E_FULL);
+	}
+	ck_assert_int_eq(hello(dial()), 0);
+}
+END_TEST
+
+Suite *suite_unit_node_guest_agent(void)
+{
+	Suite *suite = suite_create("unit/node_guest_agent");
+	TCase *tcase = tcase_create("all");
+
+	tcase_add_checked_fixture(tcase, setup, teardown);
+	tcase_add_test(tcase, work_is_pushed_and_outlasts_the_link);
+	tcase_add_test(tcase, the_newer_incarnation_wins_and_the_older_is_told);
+	tcase_add_test(tcase, a_half_open_link_gives_way);
+	tcase_add_test(tcase, a_late_heartbeat_does_not_take_the_way);
+	tcase_add_test(tcase, a_program_of_its_name_does_not_get_its_answers);
+	tcase_add_test(tcase, a_link_speaks_for_one_incarnation);
+	tcase_add_test(tcase, a_full_fleet_leaves_room_for_programs);
+	suite_add_tcase(suite, tcase);
+	return suite;
+}
