@@ -191,7 +191,11 @@ static void daemon_messages(struct agent_daemon *d, struct dtss_time now)
 		if (rc < 0)
 			log_line(LOG_WARNING, "a message from the scheduler was dropped: %s", dtss_strerror(rc));
 	}
+	if (agent_transport_wants_heartbeat(d->transport))
+		dtss_agent_again(d->engine, now);
 	daemon_link(d);
+	/* A farewell would make lost what the next agent can still report of the one before. */
+	guard_want_farewell(&d->guard, d->was_up && !d->stale && d->untold == 0);
 }
 
 static void daemon_stale(struct agent_daemon *d, struct dtss_time now)

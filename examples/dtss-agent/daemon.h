@@ -26,6 +26,7 @@ struct settings {
 	const char *user;
 	const char *users; /* more, whom tasks may name */
 	int allow_root;
+	int poll_only;
 	const char *token_file;
 	int log_json;
 	const char *log_file; /* NULL: stderr */
@@ -73,6 +74,8 @@ int agent_daemon_open(struct agent_daemon *d, const struct settings *settings);
 int agent_daemon_run(struct agent_daemon *d); /* the exit status */
 /* For anything that can be waited for, but not after that time; daemon_wait.c. */
 void agent_daemon_wait(struct agent_daemon *d, uint64_t until_ns);
+/* Its own tags, and as whom it runs tasks. 0: there is no room for those that --users names. */
+size_t agent_daemon_tags(const struct agent_daemon *d, const char *tags[DTSS_WORKER_TAGS_MAX]);
 void agent_daemon_close(struct agent_daemon *d);
 
 #endif

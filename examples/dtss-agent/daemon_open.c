@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include "common/log.h"
+#include "dtss-agent/farewell.h"
 #include "dtss-agent/last.h"
 #include "dtss-agent/limits.h"
 #include "dtss-agent/transport.h"
@@ -20,7 +21,7 @@
 static int daemon_open_journal(struct agent_daemon *d, const char *base)
 {
 	char path[PATH_LEN_MAX + 16];
-	uint64_t wall_ms = (uint64_t)(dtss_now().wall_ns / 1000000);
+	uint64_t wall_ms = (uint64_t)(dtss_now().wall_ns / 1000000), least;
 	size_t count;
 	int rc, left;
 
@@ -47,9 +48,8 @@ static int daemon_open_journal(struct agent_daemon *d, const char *base)
 	if (count > 0)
 		log_line(LOG_WARNING,
 			 "the last agent of this name did not end properly: %zu of its tasks were cleared up", count);
-	rc = journal_begin(&d->journal, wall_ms > d->journal.incarnation ? wall_ms : d->journal.incarnation + 1);
-	if (rc == 0)
-		rc = guard_start(&d->guard, &d->journal);
+	least = d->journal.incarnation + 2; /* The number between is for the farewell of the last agent. */
+	rc = journal_begin(&d->journal, wall_ms > least ? wall_ms : least);
 	if (rc < 0)
 		log_line(LOG_ERROR, "cannot write the journal %s: %s", path, strerror(-rc));
 	return rc < 0;
@@ -127,8 +127,7 @@ static int daemon_open_signals(struct agent_daemon *d)
 	return d->signal_fd < 0 ? -1 : prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0);
 }
 
-/* Its own, and as whom it runs tasks. 0: there is no room for those that --users names. */
-static size_t daemon_tags(const struct agent_daemon *d, const char *tags[DTSS_WORKER_TAGS_MAX])
+size_t agent_daemon_tags(const struct agent_daemon *d, const char *tags[DTSS_WORKER_TAGS_MAX])
 {
 	size_t count = d->settings->tag_count;
 
@@ -152,11 +151,10 @@ static int daemon_open_engine(struct agent_daemon *d)
 		.incarnation = d->journal.incarnation,
 		.address = s->address,
 		.tags = tags,
-		.tag_count = daemon_tags(d, tags),
+		.tag_count = agent_daemon_tags(d, tags),
 		.resources = s->machine.resources,
 		.resource_count = s->machine.count,
 		.max_tasks = s->slots,
-		.flags = DTSS_AGENT_LONG_POLL,
 		.kill_grace_ms = s->grace_ms,
 		.release = DTSS_RELEASE,
 	};
@@ -186,11 +184,22 @@ static int daemon_open_client(struct agent_daemon *d)
 {
 	d->worker = curl_easy_escape(NULL, d->settings->name, 0);
 	if (!d->worker || post_client_init(&d->client, d->settings->server, d->settings->token.text) < 0 ||
-	    agent_transport_open(&d->transport, &d->client, d->settings->name) < 0) {
+	    agent_transport_open(&d->transport, &d->client, d->settings->name, d->settings->poll_only) < 0) {
 		log_line(LOG_ERROR, "out of memory");
 		return 1;
 	}
 	return 0;
+}
+
+static int daemon_open_guard(struct agent_daemon *d)
+{
+	int rc;
+
+	d->guard = (struct guard){ .farewell = farewell_send, .ctx = d };
+	rc = guard_start(&d->guard, &d->journal);
+	if (rc < 0)
+		log_line(LOG_ERROR, "cannot start the guard process: %s", strerror(-rc));
+	return rc < 0;
 }
 
 static void daemon_open_boots(struct agent_daemon *d, const char *base)
@@ -221,7 +230,7 @@ int agent_daemon_open(struct agent_daemon *d, const struct settings *settings)
 	}
 	if ((rc = daemon_open_accounts(d)) != 0 || (rc = daemon_open_journal(d, base)) != 0 ||
 	    (rc = daemon_open_dir(d, base)) != 0 || (rc = daemon_open_engine(d)) != 0 ||
-	    (rc = daemon_open_client(d)) != 0)
+	    (rc = daemon_open_client(d)) != 0 || (rc = daemon_open_guard(d)) != 0)
 		return rc;
 	if (geteuid() == 0 && (!d->accounts.all[0].drop || d->accounts.all[0].uid == 0))
 		log_line(LOG_WARNING, "tasks run as root, and may do anything on this machine");

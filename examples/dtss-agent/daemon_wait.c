@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 #include <unistd.h>
+#include "dtss-agent/transport.h"
 
 #define NS_PER_MS UINT64_C(1000000)
 
@@ -67,6 +68,8 @@ void agent_daemon_wait(struct agent_daemon *d, uint64_t until_ns)
 		daemon_add_fd(d, &count, a->exec_fd, CURL_WAIT_POLLIN);
 		daemon_add_fd(d, &count, a->input.full ? a->input.fd : -1, CURL_WAIT_POLLOUT);
 	}
+	daemon_add_fd(d, &count, d->transport->ops->fd(d->transport),
+		      agent_transport_blocked(d->transport) ? CURL_WAIT_POLLIN | CURL_WAIT_POLLOUT : CURL_WAIT_POLLIN);
 	if (until_ns > now_ns)
 		wait_ms = (until_ns - now_ns) / NS_PER_MS + 1;
 	if (curl_multi_poll(d->client.multi, d->fds, (unsigned)count, wait_ms < 60000 ? (int)wait_ms : 60000, NULL) !=

@@ -41,6 +41,15 @@
 #define POST_REFUSED_MS 1000  /* a refusal comes within a round trip */
 #define POST_TIMEOUT_MS 20000 /* a hanging connection is given up well before a lease ends */
 
+#define LINK_RECORD_SIZE 16384 /* read or written at once: a record of TLS */
+#define LINK_READ_MAX 1048576  /* read from the link before deadlines and processes have their turn */
+#define LINK_BATCH_MAX 4096    /* messages that are put in order together, as many as a poll brings */
+#define LINK_SILENCE_SHARE 6   /* a link is dead after this part of a lease without an answer: a poll still renews it */
+#define LINK_SILENCE_MS_MAX 3000 /* well within DTSS_AGENT_ASK_MS, for an agent that wakes up with a dead link */
+#define LINK_AGAIN_MS_MIN 500
+#define LINK_AGAIN_MS_MAX 60000 /* a proxy that passes no upgrade is asked about once a minute */
+#define FAREWELL_MS 1000        /* for the guard to tell the scheduler, well within JOURNAL_LOCK_MS */
+
 #define WATCHES_MAX 1000        /* patterns of files, of one agent */
 #define WATCH_FILES_MAX 1000000 /* in the directories of all of them: some 100 MB */
 #define WATCH_SCAN_MS 10000     /* between two looks at a whole directory, which may be on another machine, at most */

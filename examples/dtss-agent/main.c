@@ -27,6 +27,7 @@ static const struct option_def defs[] = {
 	{ "users", "NAME,NAME", "whom tasks may name with --user: they run as that user (only as --user)" },
 	{ "allow-root", NULL, "run the tasks as root" },
 	{ "token-file", "FILE", "what to show the scheduler (nothing)" },
+	{ "poll", NULL, "poll for work over HTTP, and never ask for a link" },
 	{ "grace", "SECONDS", "between SIGTERM and SIGKILL, and for tasks when the agent ends (10)" },
 	{ "file-quiet", "SECONDS",
 	  "a file that a schedule waits for is whole when it does not change for so long (10)" },
@@ -168,6 +169,8 @@ static const char *set(void *ctx, const char *name, const char *value)
 		s->users = value;
 	} else if (strcmp(name, "allow-root") == 0) {
 		s->allow_root = 1;
+	} else if (strcmp(name, "poll") == 0) {
+		s->poll_only = 1;
 	} else if (strcmp(name, "token-file") == 0) {
 		s->token_file = value;
 	} else if (strcmp(name, "log-file") == 0) {

@@ -26,21 +26,24 @@ static void guard_close_others(int life_fd, int lock_fd)
 	(void)syscall(SYS_close_range, high + 1, ~0u, 0);
 }
 
-static void guard_run(int life_fd, struct journal *journal)
+static void guard_run(struct guard *guard, int life_fd, struct journal *journal)
 {
 	static const int deaf[] = { SIGTERM, SIGINT, SIGHUP, SIGQUIT, SIGPIPE };
-	char byte;
+	ssize_t len;
 
 	(void)setsid();
 	(void)prctl(PR_SET_NAME, KIN_GUARD_NAME);
 	for (size_t i = 0; i < sizeof deaf / sizeof deaf[0]; i++)
 		(void)signal(deaf[i], SIG_IGN);
 	guard_close_others(life_fd, journal->lock_fd);
-	while (read(life_fd, &byte, 1) < 0 && errno == EINTR)
+	while ((len = read(life_fd, &guard->wanted, 1)) > 0 || (len < 0 && errno == EINTR))
 		;
-	if (journal_read(journal) < 0)
+	if (journal_read(journal) < 0 || journal_exterminate(journal, JOURNAL_KILL_MS) != 0)
 		_exit(1);
-	_exit(journal_exterminate(journal, JOURNAL_KILL_MS) != 0);
+	/* A journal that is damaged or was removed may hide a process. */
+	if (guard->wanted && journal->damaged == 0 && access(journal->path, F_OK) == 0)
+		guard->farewell(guard->ctx);
+	_exit(0);
 }
 
 int guard_start(struct guard *guard, struct journal *journal)
@@ -53,7 +56,7 @@ int guard_start(struct guard *guard, struct journal *journal)
 	pid = fork();
 	if (pid == 0) {
 		close(ends[1]);
-		guard_run(ends[0], journal);
+		guard_run(guard, ends[0], journal);
 	}
 	close(ends[0]);
 	if (pid < 0) {
@@ -64,12 +67,22 @@ int guard_start(struct guard *guard, struct journal *journal)
 	}
 	if (guard->life_fd > 0)
 		close(guard->life_fd);
-	*guard = (struct guard){ .pid = pid, .life_fd = ends[1] };
+	guard->pid = pid;
+	guard->life_fd = ends[1];
 	return 0;
+}
+
+void guard_want_farewell(struct guard *guard, int wanted)
+{
+	if (guard->wanted == wanted)
+		return;
+	guard->wanted = (char)wanted;
+	(void)!write(guard->life_fd, &guard->wanted, 1); /* A guard that replaces a dead one inherits it. */
 }
 
 void guard_end(struct guard *guard)
 {
+	guard_want_farewell(guard, 0);
 	if (guard->life_fd > 0)
 		close(guard->life_fd);
 	if (guard->pid > 0)

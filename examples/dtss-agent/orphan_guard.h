@@ -11,10 +11,15 @@
  */
 struct guard {
 	pid_t pid;
-	int life_fd; /* the agent's end of a pipe: it closes with the agent */
+	int life_fd;                       /* the agent's end of a pipe: it closes with the agent */
+	void (*farewell)(const void *ctx); /* what the guard does when all processes are dead */
+	const void *ctx;
+	char wanted; /* whether it does: the last byte that went through the pipe */
 };
 
 int guard_start(struct guard *guard, struct journal *journal); /* 0 or -errno */
+void guard_want_farewell(struct guard *guard, int wanted);
+/* The agent ends in good order, and has spoken for itself. */
 void guard_end(struct guard *guard);
 
 #endif

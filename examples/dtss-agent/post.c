@@ -35,7 +35,7 @@ static int post_headers(struct curl_slist **list, const char *type, const char *
 
 int post_client_init(struct post_client *client, const char *server, const char *token)
 {
-	int is_file = strncmp(server, "http", 4) != 0;
+	int is_file = !strstr(server, "://");
 	const char *url = is_file ? NEAR_URL : server;
 	size_t len = strlen(url);
 	struct problem p;
@@ -76,6 +76,15 @@ int post_client_token(struct post_client *client, const char *token)
 	client->headers[POST_JSON] = json;
 	client->headers[POST_BYTES] = bytes;
 	return 0;
+}
+
+const char *post_client_authorization(const struct post_client *client)
+{
+	const struct curl_slist *line = client->headers[POST_JSON];
+
+	while (line && strncmp(line->data, "Authorization:", strlen("Authorization:")) != 0)
+		line = line->next;
+	return line ? line->data : NULL;
 }
 
 void post_client_fini(struct post_client *client)
@@ -182,6 +191,16 @@ int post_begin(struct post_client *client, struct post *post, const char *path, 
 	return 0;
 }
 
+/* TLS must not agree on HTTP/2, which has no upgrade. */
+int post_connect(struct post_client *client, struct post *post)
+{
+	post->connect_only = 1;
+	if (!post_setup(post) || !POST_SET(post, CURLOPT_CONNECT_ONLY, 1L) ||
+	    !POST_SET(post, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1))
+		return -1;
+	return post_begin(client, post, "/", POST_BYTES, NULL, 0, 0);
+}
+
 /* Bounded, since leases must be renewed. */
 static uint64_t post_retry_after(CURL *easy)
 {
@@ -239,6 +258,11 @@ int post_step(struct post_client *client)
 		if (msg->msg != CURLMSG_DONE)
 			continue;
 		(void)curl_easy_getinfo(easy, CURLINFO_PRIVATE, &post);
+		done++;
+		if (result == CURLE_OK && post->connect_only) {
+			post->state = POST_CONNECTED; /* Removing the handle would close the connection. */
+			continue;
+		}
 		if (result == CURLE_OK)
 			(void)curl_easy_getinfo(easy, CURLINFO_RESPONSE_CODE, &post->status);
 		else if (!post->error[0])
@@ -249,14 +273,13 @@ int post_step(struct post_client *client)
 		post->retry_after_ms = post_retry_after(easy);
 		(void)curl_multi_remove_handle(client->multi, easy);
 		post->state = POST_DONE;
-		done++;
 	}
 	return done;
 }
 
 void post_cancel(struct post_client *client, struct post *post)
 {
-	if (post->state == POST_BUSY)
+	if (post->state == POST_BUSY || post->state == POST_CONNECTED)
 		(void)curl_multi_remove_handle(client->multi, post->easy);
 	post->state = POST_IDLE;
 }

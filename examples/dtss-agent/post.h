@@ -22,12 +22,13 @@ struct post_client {
 	struct near near;              /* whoever serves a file; or none */
 };
 
-enum post_state { POST_IDLE, POST_BUSY, POST_DONE };
+enum post_state { POST_IDLE, POST_BUSY, POST_DONE, POST_CONNECTED };
 
 /* One request, used again and again. Its state is asked for, nobody is called. */
 struct post {
 	CURL *easy;
 	enum post_state state;
+	int connect_only;
 	long status; /* of HTTP; 0: there was no answer, then error says why */
 	int refused; /* every address of the server refused the connection */
 	uint64_t begun_ns;
@@ -47,6 +48,8 @@ enum post_content { POST_JSON = 0, POST_BYTES = 1 };
 int post_client_init(struct post_client *client, const char *server, const char *token);
 /* For requests that begin from now on. 0, or -1: no memory, and nothing has changed. */
 int post_client_token(struct post_client *client, const char *token);
+/* The header line that shows the token; NULL: there is none. */
+const char *post_client_authorization(const struct post_client *client);
 void post_client_fini(struct post_client *client);
 /* Lets everything make progress, and marks what is done: so many. */
 int post_step(struct post_client *client);
@@ -54,6 +57,8 @@ int post_step(struct post_client *client);
 /* body is taken over, also on failure; NULL: it is a GET. 0, or -1: not begun. */
 int post_begin(struct post_client *client, struct post *post, const char *path, enum post_content content, char *body,
 	       size_t len, long timeout_ms);
+/* Only connects, for curl_easy_send(): a new post becomes POST_CONNECTED until post_fini(), or POST_DONE with an error. */
+int post_connect(struct post_client *client, struct post *post);
 /* It has failed, and so many in a row before it: when to try again. Ever later, and not before the server wants it. */
 uint64_t post_again_ns(const struct post *post, uint32_t *failures, uint64_t now_ns);
 /* 1: what answered was the server itself, by what it says of the connection, and no proxy in front of it. */

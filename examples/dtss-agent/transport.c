@@ -1,296 +1,248 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtss-agent/transport.h"
 
-#include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
-#include "common/away.h"
-#include "common/json.h"
+#include "common/limits.h"
+#include "common/log.h"
 #include "dtss-agent/limits.h"
+#include "dtss-agent/long_poll.h"
+#include "dtss-agent/uplink.h"
 
 #define NS_PER_MS UINT64_C(1000000)
+#define LINK_RELEASE 2 /* the first whose schedulers have a link */
+
+/*
+ *	POLLING ── a poll is answered ──► DIALLING ── 101 ──► TRYING ── a frame comes ──► LINKED
+ *	   ▲─────────────────────────────────┴─── refused, broken or silent ──┴──────────────┘
+ *
+ * Heartbeats take the link from TRYING on, and polls are listened to until LINKED. So a proxy that swallows the upgrade
+ * delays no work, and only a poll ever has to find out that the scheduler is away or refuses this agent.
+ */
+enum way { WAY_POLLING, WAY_DIALLING, WAY_TRYING, WAY_LINKED };
 
 struct agent_transport {
 	struct dtss_transport base;
-	struct post_client *client;
-	struct post polls[POLLS_MAX];
-	uint64_t order[POLLS_MAX]; /* of their sending */
-	uint64_t refused_ns;       /* when the last heartbeat that was refused was begun; 0: none, or it was told */
-	uint64_t asked_ns;         /* when what brought the answer was sent */
-	int direct;                /* that came from the scheduler itself */
-	uint64_t sent;
-	uint64_t wait_ms;
-	uint64_t again_ns; /* the newest failed: then it is sent once more; 0: not now */
-	uint64_t quiet_ns; /* nothing is sent before: the server asked for that */
-	uint64_t backoff_ms;
-	char *path;
-	enum agent_link link;
-	long status;
-	char why[PROBLEM_SENTENCE_MAX];
-	/* the answer that is being handed out */
-	struct json_reader reader;
-	json_t *value;
-	struct dtss_message *messages;
-	size_t count;
-	size_t next;
+	struct dtss_transport *polls, *link;
+	enum way way;
+	int poll_only;
+	int wants_heartbeat;
+	int told;            /* the log says that there is no link */
+	uint64_t number;     /* of the newest heartbeat */
+	uint64_t epoch;      /* of the scheduler that was dialled last */
+	uint64_t dial_ns;    /* the link is not dialled before */
+	uint64_t linked_ns;  /* when it last began to work; 0: it never did */
+	uint64_t backoff_ms; /* after the last failure */
+	struct dtss_message answer;
 };
 
-static void transport_drop_answer(struct agent_transport *t)
+/* ---- which way ---- */
+
+/* The pause is half of the backoff or more, so that a fleet does not come all together. */
+static void transport_back_off(struct agent_transport *t)
 {
-	json_reader_fini(&t->reader);
-	json_decref(t->value);
-	t->reader = (struct json_reader){ 0 };
-	t->value = NULL;
-	t->count = t->next = 0;
+	uint64_t now_ns = dtss_now().mono_ns, half_ns;
+
+	if (t->way == WAY_LINKED && now_ns - t->linked_ns > LINK_AGAIN_MS_MAX * NS_PER_MS)
+		t->backoff_ms = 0;
+	t->backoff_ms = t->backoff_ms == 0 ? LINK_AGAIN_MS_MIN : t->backoff_ms * 2;
+	if (t->backoff_ms > LINK_AGAIN_MS_MAX)
+		t->backoff_ms = LINK_AGAIN_MS_MAX;
+	half_ns = t->backoff_ms * NS_PER_MS / 2;
+	t->dial_ns = now_ns + half_ns + now_ns % half_ns;
 }
 
-/* One that is free, else the oldest: what it would have brought comes again with a later heartbeat's answer. */
-static struct post *transport_slot(struct agent_transport *t)
+static void transport_fall_back(struct agent_transport *t)
 {
-	size_t oldest = 0;
+	if (!t->told)
+		log_line(LOG_INFO, "no link to the scheduler: %s; work is polled for until there is one",
+			 uplink_why(t->link));
+	t->told = 1;
+	t->wants_heartbeat |= t->way >= WAY_TRYING;
+	transport_back_off(t);
+	t->way = WAY_POLLING;
+}
 
-	for (size_t i = 0; i < POLLS_MAX; i++) {
-		if (t->polls[i].state == POST_IDLE) {
-			oldest = i;
-			break;
-		}
-		if (t->order[i] < t->order[oldest])
-			oldest = i;
+static void transport_follow_link(struct agent_transport *t)
+{
+	enum uplink_state state = uplink_state(t->link);
+
+	if (state == UPLINK_CLOSED && t->way != WAY_POLLING) {
+		transport_fall_back(t);
+	} else if (state == UPLINK_OPEN && t->way == WAY_DIALLING) {
+		t->way = WAY_TRYING;
+		t->wants_heartbeat = 1;
 	}
-	post_cancel(t->client, &t->polls[oldest]);
-	t->order[oldest] = ++t->sent;
-	return &t->polls[oldest];
 }
 
-/* body is taken over. */
-static int transport_post(struct agent_transport *t, struct post *post, char *body)
+/* The scheduler sends again over the link what a poll under way would have brought. */
+static void transport_linked(struct agent_transport *t)
 {
-	uint64_t wait_ms = t->link == AGENT_LINK_UP ? t->wait_ms : 0; /* first of all: are we welcome? */
-	char path[PATH_LEN_MAX];
-
-	snprintf(path, sizeof path, "%s?wait_ms=%llu", t->path, (unsigned long long)wait_ms);
-	t->again_ns = 0;
-	return post_begin(t->client, post, path, POST_JSON, body, strlen(body), (long)wait_ms + POST_TIMEOUT_MS);
+	log_line(LOG_INFO, "linked to the scheduler: work is pushed");
+	long_poll_reset(t->polls);
+	t->way = WAY_LINKED;
+	t->linked_ns = dtss_now().mono_ns;
+	t->told = 0;
 }
 
-/* It is sent when the server wants to hear from us again. body is taken over. */
-static void transport_keep(struct agent_transport *t, struct post *post, char *body)
+/* A scheduler that was started again is dialled at once, whatever became of the links before. */
+static void transport_dial(struct agent_transport *t, const struct dtss_message_answer *answer)
 {
-	free(post->body);
-	post->body = body;
-	t->again_ns = t->quiet_ns;
+	uint64_t silence_ms = answer->lease_ms / LINK_SILENCE_SHARE;
+
+	if (answer->epoch == t->epoch && dtss_now().mono_ns < t->dial_ns)
+		return;
+	t->epoch = answer->epoch;
+	t->way = WAY_DIALLING;
+	uplink_dial(t->link, silence_ms < LINK_SILENCE_MS_MAX ? silence_ms : LINK_SILENCE_MS_MAX);
 }
+
+/* ---- messages ---- */
 
 static int transport_send(struct dtss_transport *transport, const char *peer, const struct dtss_message *message)
 {
 	struct agent_transport *t = (struct agent_transport *)transport;
-	struct text text = { 0 };
+	struct dtss_transport *way = t->way >= WAY_TRYING ? t->link : t->polls;
+	int rc;
 
-	(void)peer;
 	if (message->type != DTSS_MESSAGE_HEARTBEAT)
 		return DTSS_E_INVALID;
-	json_write(&text, &json_heartbeat, &message->u.heartbeat);
-	text_add(&text, "", 1);
-	if (text.failed)
-		return DTSS_E_NOMEM;
-	if (dtss_now().mono_ns < t->quiet_ns) {
-		transport_keep(t, transport_slot(t), text.bytes);
-		return 0;
-	}
-	return transport_post(t, transport_slot(t), text.bytes) < 0 ? DTSS_E_NOMEM : 0;
+	t->number = message->u.heartbeat.heartbeat.number;
+	rc = way->ops->send(way, peer, message);
+	transport_follow_link(t);
+	return rc;
 }
 
-/*
- * The next heartbeat may be seconds away, and a scheduler that was started again is there at once. So the newest one is
- * repeated, as a network might do; at half the pause or later, lest a fleet comes all together.
- */
-static void transport_retry(struct agent_transport *t, const struct post *post)
+/* Without a link the scheduler reaches this agent only while it holds a poll, so one follows the other. */
+static void transport_polled(struct agent_transport *t, const struct dtss_message_answer *answer)
 {
-	uint64_t now_ns = dtss_now().mono_ns, half_ns;
-
-	t->quiet_ns = post->retry_after_ms ? now_ns + post->retry_after_ms * NS_PER_MS : 0;
-	if (t->order[post - t->polls] != t->sent || t->link != AGENT_LINK_DOWN)
+	if (answer->result != DTSS_OK || answer->away_ms > 0)
 		return;
-	t->backoff_ms = t->backoff_ms == 0 ? RETRY_MS_MIN : t->backoff_ms * 2;
-	if (t->backoff_ms > RETRY_MS_MAX)
-		t->backoff_ms = RETRY_MS_MAX;
-	half_ns = t->backoff_ms * NS_PER_MS / 2;
-	t->again_ns = (t->quiet_ns ? t->quiet_ns : now_ns) + half_ns + now_ns % half_ns;
+	t->wants_heartbeat |= answer->number == t->number;
+	if (t->way == WAY_POLLING && !t->poll_only && answer->release >= LINK_RELEASE)
+		transport_dial(t, answer);
 }
 
-uint64_t agent_transport_step(struct dtss_transport *transport, uint64_t now_ns)
+/* Only a heartbeat finds out that a link is dead, so they go at least as often as polls would. */
+static const struct dtss_message *transport_paced(struct agent_transport *t, const struct dtss_message *message)
 {
-	struct agent_transport *t = (struct agent_transport *)transport;
+	if (message->type != DTSS_MESSAGE_ANSWER || message->u.answer.heartbeat_ms <= POLL_WAIT_MS_MAX)
+		return message;
+	t->answer = *message;
+	t->answer.u.answer.heartbeat_ms = POLL_WAIT_MS_MAX;
+	return &t->answer;
+}
 
-	for (size_t i = 0; i < POLLS_MAX && t->again_ns != 0 && now_ns >= t->again_ns; i++) {
-		struct post *post = &t->polls[i];
-		char *body = post->body;
+static int transport_poll_link(struct agent_transport *t, const struct dtss_message **ret_message,
+			       const char **ret_peer)
+{
+	const struct dtss_message *message;
 
-		if (t->order[i] != t->sent || post->state != POST_IDLE)
-			continue;
-		post->body = NULL;
-		if (transport_post(t, post, body) < 0)
-			break; /* for want of memory: the next heartbeat is another one */
+	while (t->link->ops->poll(t->link, &message, ret_peer) == 1) {
+		if (t->way == WAY_TRYING)
+			transport_linked(t);
+		if (message->type != DTSS_MESSAGE_ANSWER || message->u.answer.number > 0) {
+			*ret_message = transport_paced(t, message);
+			return 1;
+		}
+		t->wants_heartbeat = 1; /* The scheduler has something to say that only an answer can bring. */
 	}
-	return t->again_ns != 0 && t->again_ns > now_ns ? t->again_ns : DTSS_NEVER;
-}
-
-/* {"error":"sentence",…}, or whatever else stands between us and a scheduler. */
-static void transport_refused(struct agent_transport *t, long status)
-{
-	const char *sentence = json_string_value(json_object_get(t->value, "error"));
-
-	t->status = status;
-	t->link = status >= 500 || away_of(status) != AWAY_NOT ? AGENT_LINK_DOWN : AGENT_LINK_REFUSED;
-	if (sentence)
-		snprintf(t->why, sizeof t->why, "%s", sentence);
-	else
-		snprintf(t->why, sizeof t->why, "it answers with HTTP status %ld", status);
-}
-
-/* The refusal of an older incarnation carries the answer that says so: that is for the engine. 1: it is one. */
-static int transport_stale(const struct agent_transport *t)
-{
-	return json_is_object(json_object_get(t->value, "answer"));
-}
-
-/* Takes what a request brought. 1: there are messages. */
-static int transport_take(struct agent_transport *t, struct post *post)
-{
-	post->state = POST_IDLE;
-	if (post->status == 0) {
-		t->link = AGENT_LINK_DOWN;
-		t->status = 0;
-		snprintf(t->why, sizeof t->why, "%s", post->error);
-		if (post->refused)
-			t->refused_ns = post->begun_ns;
-		transport_retry(t, post);
-		return 0;
-	}
-	t->value = json_read_text(&t->reader, post->response ? post->response : "", post->len);
-	if (post->status != 200 && !(post->status == 409 && transport_stale(t))) {
-		transport_refused(t, post->status);
-		transport_retry(t, post);
-		return 0;
-	}
-	if (!t->value || json_read_poll(&t->reader, t->value, &t->messages, &t->count) != 0) {
-		t->status = post->status;
-		t->link = AGENT_LINK_DOWN;
-		snprintf(t->why, sizeof t->why, "its answer is none of ours: %.400s", t->reader.problem.sentence);
-		transport_drop_answer(t);
-		return 0;
-	}
-	t->link = AGENT_LINK_UP;
-	t->asked_ns = post->begun_ns;
-	t->direct = post_direct(post);
-	t->backoff_ms = 0;
-	return t->count > 0;
-}
-
-/* 1: there is one, with messages. */
-static int transport_next_answer(struct agent_transport *t)
-{
-	transport_drop_answer(t);
-	(void)post_step(t->client); /* the answers are looked for below */
-	for (size_t i = 0; i < POLLS_MAX && t->count == 0; i++)
-		if (t->polls[i].state == POST_DONE && !transport_take(t, &t->polls[i]))
-			transport_drop_answer(t);
-	return t->count > 0;
-}
-
-/*
- * X6: an assignment tells what was left of its lease when the answer was sent, and that may have been under way for long.
- * It was not sent before it was asked for, so we count from then. 0: nothing is left, and somebody else may have the task.
- */
-static int transport_date(const struct agent_transport *t, struct dtss_message_assign *assign)
-{
-	uint64_t gone_ms = (dtss_now().mono_ns - t->asked_ns) / NS_PER_MS;
-
-	if (assign->lease_ms <= gone_ms)
-		return 0;
-	assign->lease_ms -= gone_ms;
-	return 1;
+	transport_follow_link(t);
+	return 0;
 }
 
 static int transport_poll(struct dtss_transport *transport, const struct dtss_message **ret_message,
 			  const char **ret_peer)
 {
 	struct agent_transport *t = (struct agent_transport *)transport;
-	struct dtss_message *message;
 
-	do {
-		if (t->next == t->count && !transport_next_answer(t))
-			return 0;
-		message = &t->messages[t->next++];
-	} while (message->type == DTSS_MESSAGE_ASSIGN && !transport_date(t, &message->u.assign));
-	*ret_message = message;
-	*ret_peer = NULL;
-	if (message->type == DTSS_MESSAGE_ANSWER && !t->direct)
-		message->u.answer.orphan_ms = 0; /* a proxy that refuses says nothing about who leads behind it */
-	if (message->type == DTSS_MESSAGE_ANSWER && message->u.answer.heartbeat_ms > 0 &&
-	    message->u.answer.heartbeat_ms < POLL_WAIT_MS_MAX)
-		t->wait_ms = message->u.answer.heartbeat_ms;
+	if (t->way == WAY_LINKED || t->polls->ops->poll(t->polls, ret_message, ret_peer) != 1)
+		return transport_poll_link(t, ret_message, ret_peer);
+	if ((*ret_message)->type == DTSS_MESSAGE_ANSWER)
+		transport_polled(t, &(*ret_message)->u.answer);
 	return 1;
 }
 
+/* The descriptors of polls come and go: the daemon waits for them in curl_multi_poll(). */
 static int transport_fd(struct dtss_transport *transport)
 {
-	(void)transport;
-	return -1; /* curl's descriptors come and go: the daemon waits in curl_multi_poll() */
+	struct agent_transport *t = (struct agent_transport *)transport;
+
+	return t->link->ops->fd(t->link);
 }
 
 static void transport_close(struct dtss_transport *transport)
 {
 	struct agent_transport *t = (struct agent_transport *)transport;
 
-	transport_drop_answer(t);
-	for (size_t i = 0; i < POLLS_MAX; i++)
-		post_fini(t->client, &t->polls[i]);
-	free(t->path);
+	if (t->link)
+		t->link->ops->close(t->link);
+	if (t->polls)
+		t->polls->ops->close(t->polls);
 	free(t);
 }
 
 static const struct dtss_transport_ops transport_ops = {
 	.size = sizeof(struct dtss_transport_ops),
-	.name = "http",
+	.name = "agent",
 	.send = transport_send,
 	.poll = transport_poll,
 	.fd = transport_fd,
 	.close = transport_close,
 };
 
-int agent_transport_open(struct dtss_transport **ret_transport, struct post_client *client, const char *name)
+int agent_transport_open(struct dtss_transport **ret_transport, struct post_client *client, const char *name,
+			 int poll_only)
 {
 	struct agent_transport *t = calloc(1, sizeof *t);
-	char *escaped = curl_easy_escape(NULL, name, 0);
 
-	if (!t || !escaped || asprintf(&t->path, "/api/v2/workers/%s/poll", escaped) < 0) {
-		curl_free(escaped);
-		free(t);
+	if (!t)
+		return DTSS_E_NOMEM;
+	t->base.ops = &transport_ops;
+	t->poll_only = poll_only;
+	if (long_poll_open(&t->polls, client, name) < 0 || uplink_open(&t->link, client) < 0) {
+		transport_close(&t->base);
 		return DTSS_E_NOMEM;
 	}
-	curl_free(escaped);
-	t->base.ops = &transport_ops;
-	t->client = client;
-	t->wait_ms = POLL_WAIT_MS_MAX;
 	*ret_transport = &t->base;
 	return 0;
 }
 
-uint64_t agent_transport_refused(struct dtss_transport *transport)
+/* ---- what the daemon asks ---- */
+
+uint64_t agent_transport_step(struct dtss_transport *transport, uint64_t now_ns)
 {
 	struct agent_transport *t = (struct agent_transport *)transport;
-	uint64_t refused_ns = t->refused_ns;
+	uint64_t polls_ns = long_poll_step(t->polls, now_ns), link_ns = uplink_next_ns(t->link);
 
-	t->refused_ns = 0;
-	return refused_ns;
+	if (t->wants_heartbeat)
+		return now_ns;
+	return polls_ns < link_ns ? polls_ns : link_ns;
 }
 
+int agent_transport_wants_heartbeat(struct dtss_transport *transport)
+{
+	struct agent_transport *t = (struct agent_transport *)transport;
+	int wants = t->wants_heartbeat;
+
+	t->wants_heartbeat = 0;
+	return wants;
+}
+
+int agent_transport_blocked(const struct dtss_transport *transport)
+{
+	return uplink_blocked(((const struct agent_transport *)transport)->link);
+}
+
+uint64_t agent_transport_refused(struct dtss_transport *transport)
+{
+	return long_poll_refused(((struct agent_transport *)transport)->polls);
+}
+
+/* A scheduler that was linked counts as reached until a poll says otherwise. */
 enum agent_link agent_transport_link(const struct dtss_transport *transport, long *ret_status, const char **ret_why)
 {
 	const struct agent_transport *t = (const struct agent_transport *)transport;
+	enum agent_link polled = long_poll_link(t->polls, ret_status, ret_why);
 
-	*ret_status = t->status;
-	*ret_why = t->why;
-	return t->link;
+	return polled == AGENT_LINK_UNKNOWN && t->linked_ns ? AGENT_LINK_UP : polled;
 }

@@ -6,11 +6,17 @@
 #include "dtss-agent/post.h"
 
 /*
- * The worker's end of a transport over HTTP: each heartbeat is a POST /api/v2/workers/NAME/poll, which the scheduler holds
- * until it has something for us, or the next heartbeat is due. A newer one overtakes those under way; all their answers
- * count. The client is borrowed, and may carry other requests too.
+ * The agent's way to its scheduler: a link (uplink.h) wherever one is to be had, and long polls (long_poll.h) before, between
+ * and instead. The client is borrowed, and may carry other requests too.
  */
-int agent_transport_open(struct dtss_transport **ret_transport, struct post_client *client, const char *name);
+int agent_transport_open(struct dtss_transport **ret_transport, struct post_client *client, const char *name,
+			 int poll_only);
+
+/* 1, once, when a heartbeat is needed now, with all reports that are not acknowledged. */
+int agent_transport_wants_heartbeat(struct dtss_transport *transport);
+
+/* 1 when its descriptor is to be watched for room to write, too. */
+int agent_transport_blocked(const struct dtss_transport *transport);
 
 enum agent_link {
 	AGENT_LINK_UNKNOWN = 0, /* not yet an answer, nor a failure */

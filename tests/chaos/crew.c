@@ -119,22 +119,18 @@ void crew_agent_start(struct chaos *c, unsigned agent, unsigned fsync, int when)
 	struct node *node = &c->agents[agent];
 	int nobody = getuid() == 0 && agent % 2 == 1; /* without control groups */
 	char program[CHAOS_PATH_MAX];
-	char *argv[CHAOS_ARGS_MAX] = { program,
-				       (char *)"--server",
-				       c->url,
-				       (char *)"--name",
-				       node->name,
-				       (char *)"--work-dir",
-				       (char *)"work",
-				       (char *)"--slots",
-				       (char *)"4",
-				       (char *)"--grace",
-				       (char *)"1",
-				       (char *)"--token-file",
-				       (char *)"token",
-				       getuid() == 0 && !nobody ? (char *)"--allow-root" : NULL,
-				       NULL };
+	char *argv[CHAOS_ARGS_MAX] = { program,        (char *)"--server",   c->url,         (char *)"--name",
+				       node->name,     (char *)"--work-dir", (char *)"work", (char *)"--slots",
+				       (char *)"4",    (char *)"--grace",    (char *)"1",    (char *)"--token-file",
+				       (char *)"token" };
+	char **more = argv;
 
+	while (*more)
+		more++;
+	if (getuid() == 0 && !nobody)
+		*more++ = (char *)"--allow-root";
+	if (agent == 0) /* Both transports meet every fault. */
+		*more = (char *)"--poll";
 	host_path(c, "dtss-agent", program);
 	snprintf(node->name, sizeof node->name, "a%u", agent);
 	crew_spawn(c, node, argv, fsync, when, nobody);

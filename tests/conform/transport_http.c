@@ -2,7 +2,7 @@
 #include <poll.h>
 #include <stdlib.h>
 #include "conform/transport.h"
-#include "dtss-agent/transport.h"
+#include "dtss-agent/long_poll.h"
 #include "dtssd/listen.h"
 #include "dtssd/mail.h"
 #include "support/transport_samples.h"
@@ -29,7 +29,7 @@ static void http_pair_open(struct transport_pair *pair)
 	ck_assert_int_eq(server_open(&h->server, fd, &http_limits_default), 0);
 	ck_assert_int_eq(mail_open(&h->server.mail, &pair->scheduler), 0);
 	ck_assert_int_eq(post_client_init(&h->client, url, ""), 0);
-	ck_assert_int_eq(agent_transport_open(&pair->worker, &h->client, TRANSPORT_WORKER), 0);
+	ck_assert_int_eq(long_poll_open(&pair->worker, &h->client, TRANSPORT_WORKER), 0);
 	pair->ctx = h;
 }
 

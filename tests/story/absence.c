@@ -71,7 +71,7 @@ START_TEST(a_proxy_that_refuses_proves_nothing)
 	cluster_open(&c, SHORT);
 	cluster_path(&c, "go", go);
 	proxy_open(&p, c.url);
-	(void)cluster_agent(&c, CLUSTER_SAME, "one", "--server", p.url, "--grace", "1", NULL);
+	(void)cluster_agent(&c, CLUSTER_SAME, "one", "--server", p.url, "--grace", "1", _i ? "--poll" : NULL, NULL);
 	cluster_agent_online(&c, "one");
 	id = cluster_probe(&c, NULL, "wait", go, "exit", "0", NULL);
 	json_decref(cluster_until(&c, id, "running"));
@@ -140,7 +140,7 @@ Suite *suite_story_absence(void)
 	tcase_set_timeout(tc, 120);
 	tcase_add_test(tc, an_upgrade_costs_running_work_nothing);
 	tcase_add_test(tc, a_scheduler_that_was_killed_costs_running_work_nothing);
-	tcase_add_test(tc, a_proxy_that_refuses_proves_nothing);
+	tcase_add_loop_test(tc, a_proxy_that_refuses_proves_nothing, 0, 2);
 	tcase_add_test(tc, a_reboot_charges_nobody_and_forgets_no_end);
 	suite_add_tcase(s, tc);
 	return s;

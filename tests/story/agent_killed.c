@@ -53,6 +53,16 @@ static long long incarnation_of(const struct cluster *c)
 	return incarnation;
 }
 
+static int is_online(const struct cluster *c)
+{
+	json_t *answer = cluster_call(c, "GET", "/api/v2/workers", NULL, NULL);
+	int online = strcmp(cluster_text(json_array_get(json_object_get(answer, "workers"), 0), "status"), "online") ==
+		     0;
+
+	json_decref(answer);
+	return online;
+}
+
 /* Two tasks with all they start: six processes. */
 static void run_families(struct cluster *c)
 {
@@ -109,12 +119,37 @@ START_TEST(the_next_start_kills_what_the_journal_lists)
 }
 END_TEST
 
+/* X6: the link has closed with the agent, but its processes live until the guard has had its turn. */
+START_TEST(its_tasks_are_not_free_while_their_processes_live)
+{
+	struct cluster c;
+	pid_t agent, guard;
+
+	cluster_open(&c, "lease_ms = 300000\nheartbeat_ms = 200\nsuspicious_ms = 1500\n");
+	agent = cluster_agent(&c, CLUSTER_SAME, "one", "--slots", "2", NULL);
+	cluster_log_has(&c, "one", "linked to the scheduler");
+	run_families(&c);
+	guard = guard_of(agent);
+	ck_assert_int_gt(guard, 0);
+	ck_assert_int_eq(kill(guard, SIGSTOP), 0);
+	cluster_kill(&c, agent, SIGKILL);
+	while (is_online(&c))
+		usleep(10000);
+	cluster_tasks(&c, "state=running", 2);
+	ck_assert_int_eq(cluster_strays(&c), 6);
+	ck_assert_int_eq(kill(guard, SIGCONT), 0);
+	cluster_tasks(&c, "state=ready", 2);
+	ck_assert_int_eq(cluster_strays(&c), 0);
+	cluster_close(&c);
+}
+END_TEST
+
 START_TEST(a_guard_that_dies_is_replaced)
 {
 	struct cluster c;
 	pid_t agent, guard, next;
 
-	cluster_open(&c, NULL);
+	cluster_open(&c, "lease_ms = 300000\n");
 	agent = cluster_agent(&c, CLUSTER_SAME, "one", "--slots", "2", NULL);
 	run_families(&c);
 	guard = guard_of(agent);
@@ -123,6 +158,7 @@ START_TEST(a_guard_that_dies_is_replaced)
 		usleep(1000);
 	cluster_kill(&c, agent, SIGKILL);
 	cluster_no_strays(&c);
+	cluster_tasks(&c, "state=ready", 2);
 	cluster_close(&c);
 }
 END_TEST
@@ -241,6 +277,8 @@ START_TEST(no_control_group_is_left_of_a_killed_agent)
 		pid_t agent = cluster_agent(&c, CLUSTER_SAME, "one", "--slots", "8", NULL);
 
 		cluster_agent_online(&c, "one");
+		while (i > 0 && incarnation_of(&c) <= incarnations[i - 1] + 1) /* The last one, or its farewell. */
+			usleep(1000);
 		incarnations[i] = incarnation_of(&c);
 		for (int task = 0; task < 8; task++)
 			(void)cluster_probe(&c, NULL, "sleep", "1000", NULL);
@@ -249,7 +287,7 @@ START_TEST(no_control_group_is_left_of_a_killed_agent)
 		c.agent_count--;
 	}
 	(void)cluster_agent(&c, CLUSTER_SAME, "one", "--slots", "1", NULL); /* waits for the guard of the last */
-	while (incarnation_of(&c) == incarnations[11])
+	while (incarnation_of(&c) <= incarnations[11] + 1)
 		usleep(10000);
 	for (size_t i = 0; i < sizeof incarnations / sizeof incarnations[0]; i++)
 		left += groups_of(&home, incarnations[i]);
@@ -308,6 +346,7 @@ Suite *suite_story_agent_killed(void)
 
 	tcase_add_loop_test(tcase, its_processes_die_with_the_agent, CLUSTER_SAME, CLUSTER_RIGHTS);
 	tcase_add_loop_test(tcase, the_next_start_kills_what_the_journal_lists, CLUSTER_SAME, CLUSTER_RIGHTS);
+	tcase_add_test(tcase, its_tasks_are_not_free_while_their_processes_live);
 	tcase_add_test(tcase, a_guard_that_dies_is_replaced);
 	tcase_add_test(tcase, its_tasks_run_again_elsewhere);
 	tcase_add_test(tcase, a_late_report_is_refused);

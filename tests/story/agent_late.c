@@ -6,7 +6,7 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
-#include "dtss-agent/transport.h"
+#include "dtss-agent/long_poll.h"
 
 Suite *suite_story_agent_late(void);
 
@@ -87,7 +87,7 @@ START_TEST(an_assignment_that_comes_late_has_less_of_its_lease)
 
 	server_open(&server);
 	ck_assert_int_eq(post_client_init(&client, server.url, ""), 0);
-	ck_assert_int_eq(agent_transport_open(&t, &client, "a"), 0);
+	ck_assert_int_eq(long_poll_open(&t, &client, "a"), 0);
 	beat(t);
 	ck_assert_int_eq(t->ops->poll(t, &message, &peer), 0); /* it is sent */
 	while (next_message(t, &client, 3))

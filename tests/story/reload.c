@@ -101,7 +101,7 @@ START_TEST(a_token_is_changed_without_an_end)
 	cluster_scheduler_start(&c);
 	cluster_path(&c, "token", path);
 	agent = cluster_agent(&c, CLUSTER_SAME, "one", "--token-file", path, NULL);
-	cluster_log_has(&c, "one", "registered at");
+	cluster_log_has(&c, "one", "linked to the scheduler");
 	write_file("fedcba9876543210fedcba9876543210\n");
 	ck_assert_int_eq(kill(c.scheduler, SIGHUP), 0);
 	cluster_log_has(&c, "one", "refuses this agent");

@@ -33,6 +33,7 @@ static void proxy_drop(struct proxy *p, int i)
 		if (p->fds[i][side] >= 0)
 			close(p->fds[i][side]);
 	p->fds[i][0] = p->fds[i][1] = -1;
+	p->is_link[i] = 0;
 }
 
 /* A request begins on a new connection. 1: it was answered here; what more comes of it is read away. */
@@ -78,6 +79,29 @@ static void proxy_spoil(struct proxy *p, char *bytes, size_t len)
 	}
 }
 
+/* 1: these bytes of a link get lost; or its end does, when there are none. */
+static int proxy_swallows(struct proxy *p, int i, char *bytes, size_t len)
+{
+	char *upgrade = memmem(bytes, len, "Upgrade: dtss", strlen("Upgrade: dtss"));
+	enum proxy_links links;
+
+	(void)pthread_mutex_lock(&p->lock);
+	links = p->links;
+	p->polls += memmem(bytes, len, "/poll?", strlen("/poll?")) != NULL;
+	(void)pthread_mutex_unlock(&p->lock);
+	p->is_link[i] |= upgrade != NULL;
+	if (upgrade && links == PROXY_STRIPS)
+		upgrade[1] = 'x';
+	return p->is_link[i] && (links == PROXY_SWALLOWS || (links == PROXY_MUTES && !upgrade && len > 0));
+}
+
+/* The other side is left to believe in the connection. */
+static void proxy_forget(struct proxy *p, int i, int side)
+{
+	close(p->fds[i][side]);
+	p->fds[i][side] = -2;
+}
+
 static void proxy_move(struct proxy *p, int i, int side)
 {
 	char buf[65536];
@@ -91,6 +115,11 @@ static void proxy_move(struct proxy *p, int i, int side)
 		return;
 	}
 	n = read(p->fds[i][side], buf, sizeof buf);
+	if (proxy_swallows(p, i, buf, n > 0 ? (size_t)n : 0)) {
+		if (n <= 0)
+			proxy_forget(p, i, side);
+		return;
+	}
 	if (side == 1 && n > 0 && proxy_loses(p))
 		n = 0;
 	if (side == 0 && n > 0)
@@ -107,7 +136,7 @@ static void proxy_accept(struct proxy *p)
 	int fd = accept(p->listener, NULL, NULL);
 
 	for (int i = 0; i < PROXY_PAIRS && fd >= 0; i++) {
-		if (p->fds[i][0] >= 0)
+		if (p->fds[i][0] != -1)
 			continue;
 		p->fds[i][0] = fd;
 		return;
@@ -195,6 +224,23 @@ void proxy_first(struct proxy *p)
 	(void)pthread_mutex_lock(&p->lock);
 	p->first = 1;
 	(void)pthread_mutex_unlock(&p->lock);
+}
+
+void proxy_links(struct proxy *p, enum proxy_links links)
+{
+	(void)pthread_mutex_lock(&p->lock);
+	p->links = links;
+	(void)pthread_mutex_unlock(&p->lock);
+}
+
+int proxy_polls(struct proxy *p)
+{
+	int polls;
+
+	(void)pthread_mutex_lock(&p->lock);
+	polls = p->polls;
+	(void)pthread_mutex_unlock(&p->lock);
+	return polls;
 }
 
 void proxy_answered(struct proxy *p, int count)

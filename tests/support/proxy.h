@@ -7,6 +7,14 @@
 
 #define PROXY_PAIRS 32
 
+/* What it does with a connection that asks for a link. */
+enum proxy_links {
+	PROXY_PASSES,
+	PROXY_STRIPS,  /* the scheduler does not see the header Upgrade */
+	PROXY_MUTES,   /* the upgrade passes, and no frame does */
+	PROXY_SWALLOWS /* nothing passes, not even the connection's end */
+};
+
 /*
  * What stands before a scheduler, at a port of its own on loopback: it passes everything on, or answers by itself, as a
  * proxy does whose scheduler is away.
@@ -16,6 +24,7 @@ struct proxy {
 	int port; /* of the scheduler */
 	int listener;
 	int fds[PROXY_PAIRS][2]; /* the client's, the scheduler's; -1: none */
+	int is_link[PROXY_PAIRS];
 	pthread_t thread;
 	pthread_mutex_t lock; /* of what follows */
 	char answer[256];
@@ -24,6 +33,8 @@ struct proxy {
 	uint64_t answered_ns[8]; /* when the first of them were */
 	int cuts;                /* answers that still get lost */
 	int first;               /* 1: the scheduler is to be taken for one of the first release */
+	enum proxy_links links;
+	int polls; /* that have passed */
 	int over;
 };
 
@@ -40,5 +51,8 @@ void proxy_answered(struct proxy *p, int count);
 void proxy_cut(struct proxy *p, int count);
 /* Nothing of what a request says of its key, or asks about keys, is understood from here on. */
 void proxy_first(struct proxy *p);
+
+void proxy_links(struct proxy *p, enum proxy_links links);
+int proxy_polls(struct proxy *p);
 
 #endif
