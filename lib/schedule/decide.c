@@ -11,6 +11,24 @@
  */
 #define MISSED_MAX_DEFAULT 100
 #define NONE INT64_MAX
+#define NS_PER_S INT64_C(1000000000)
+
+/* Returns the interval of "@every", or 0. */
+static int64_t interval_ns(const struct plan *plan)
+{
+	struct cron_expr e;
+
+	cron_unpack(&e, &plan->cron);
+	return e.kind == CRON_EVERY ? e.at * NS_PER_S : 0;
+}
+
+/* Returns the instant from which the first slot is looked for. An interval has that slot at the beginning itself. */
+static int64_t before_begin(const struct plan *plan)
+{
+	int64_t every = interval_ns(plan);
+
+	return plan->def.begin_ns - 1 - (every > 0 ? every - NS_PER_S : 0);
+}
 
 int64_t plan_next(const struct plan *plan, const struct dtss_zone *zone, int64_t after_ns)
 {
@@ -19,8 +37,8 @@ int64_t plan_next(const struct plan *plan, const struct dtss_zone *zone, int64_t
 
 	if (def->when == NULL)
 		return NONE;
-	if (def->begin_ns > 0 && after_ns < def->begin_ns - 1)
-		after_ns = def->begin_ns - 1;
+	if (def->begin_ns > 0 && after_ns < def->begin_ns)
+		after_ns = before_begin(plan);
 	if (dtss_cron_next(&plan->cron, zone, def->rules, after_ns, &next) != 0 ||
 	    (def->end_ns > 0 && next >= def->end_ns))
 		return NONE;
@@ -37,7 +55,7 @@ static int64_t splay_of(const struct plan *plan, int64_t slot)
 
 static int excluded(const struct plan *plan, const struct dtss_zone *zone, int64_t slot)
 {
-	int64_t local = cron_floor(slot, INT64_C(1000000000)) + dtss_zone_offset(zone, slot);
+	int64_t local = cron_floor(slot, NS_PER_S) + dtss_zone_offset(zone, slot);
 
 	return plan->def.except != NULL && days_have(plan->def.except, cron_floor(local, CRON_DAY_S));
 }
@@ -46,12 +64,12 @@ static int excluded(const struct plan *plan, const struct dtss_zone *zone, int64
 
 int64_t plan_next_run(const struct plan *plan, const struct dtss_zone *zone, int64_t after_ns)
 {
-	int64_t slot = plan_next(plan, zone, after_ns), day = CRON_DAY_S * INT64_C(1000000000);
+	int64_t slot = plan_next(plan, zone, after_ns), day = CRON_DAY_S * NS_PER_S;
 	int i;
 
 	for (i = 0; i < LEFT_OUT_MAX && slot != NONE && excluded(plan, zone, slot); i++) {
 		int64_t every = plan_next(plan, zone, slot) - slot;
-		int64_t left = day - (slot + dtss_zone_offset(zone, slot) * INT64_C(1000000000)) % day;
+		int64_t left = day - (slot + dtss_zone_offset(zone, slot) * NS_PER_S) % day;
 
 		/* the last slot of that day: an interval goes on from there */
 		slot = plan_next(plan, zone, every < left ? slot + (left - 1) / every * every : slot);
@@ -59,7 +77,15 @@ int64_t plan_next_run(const struct plan *plan, const struct dtss_zone *zone, int
 	return slot;
 }
 
-/* How many slots are in (after_ns, end_ns), but no more than max. */
+/* An interval counts from the instant that it is asked about, so that instant is moved back to be in step with a known slot. */
+static int64_t in_step(const struct plan *plan, int64_t slot, int64_t ns)
+{
+	int64_t every = interval_ns(plan);
+
+	return every > 0 ? slot + cron_floor(ns - slot, every) * every : ns;
+}
+
+/* How many slots are in (after_ns, end_ns), but no more than max. after_ns is in step. */
 static uint64_t slots_between(const struct plan *plan, const struct dtss_zone *zone, int64_t after_ns, int64_t end_ns,
 			      uint64_t max)
 {
@@ -80,7 +106,7 @@ static int64_t slots_but(const struct plan *plan, const struct dtss_zone *zone, 
 	while (high - low > 1) {
 		int64_t middle = low + (high - low) / 2;
 
-		if (slots_between(plan, zone, middle, end_ns, keep + 1) > keep)
+		if (slots_between(plan, zone, in_step(plan, slot, middle), end_ns, keep + 1) > keep)
 			low = middle;
 		else
 			high = middle;
@@ -111,18 +137,20 @@ static void decide_skip_but(struct decision *d, const struct plan *plan, const s
 {
 	int64_t last = slots_but(plan, zone, slot, end_ns, keep);
 
-	decide_skip(d, last, slots_between(plan, zone, slot - 1, last + 1, SLOT_COUNT_MAX), reason);
+	decide_skip(d, last, slots_between(plan, zone, in_step(plan, slot, slot - 1), last + 1, SLOT_COUNT_MAX),
+		    reason);
 }
 
 /* How many of the last missed slots run all the same. */
-static uint64_t missed_runs(const struct plan *plan, const struct dtss_zone *zone, int64_t late_ns, int64_t wall_ns)
+static uint64_t missed_runs(const struct plan *plan, const struct dtss_zone *zone, int64_t slot, int64_t late_ns,
+			    int64_t wall_ns)
 {
 	const struct dtss_schedule *def = &plan->def;
 
 	if (def->missed == DTSS_MISSED_ALL)
 		return def->missed_max ? def->missed_max : MISSED_MAX_DEFAULT;
 	/* one that has come just now runs for them all */
-	return def->missed == DTSS_MISSED_ONCE && plan_next(plan, zone, late_ns - 1) > wall_ns;
+	return def->missed == DTSS_MISSED_ONCE && plan_next(plan, zone, in_step(plan, slot, late_ns - 1)) > wall_ns;
 }
 
 static void decide_missed(const struct plan *plan, const struct dtss_zone *zone, int64_t slot, int64_t wall_ns,
@@ -130,11 +158,11 @@ static void decide_missed(const struct plan *plan, const struct dtss_zone *zone,
 {
 	int64_t late = wall_ns - DTSS_SLOT_LATE_MS * NS_PER_MS_S;
 	int64_t oldest = wall_ns - (int64_t)plan->def.missed_ms * NS_PER_MS_S;
-	uint64_t runs = missed_runs(plan, zone, late, wall_ns);
+	uint64_t runs = missed_runs(plan, zone, slot, late, wall_ns);
 
 	if (plan->def.missed_ms > 0 && slot < oldest)
 		decide_skip_but(d, plan, zone, slot, oldest, 0, DTSS_SLOT_MISSED);
-	else if (slots_between(plan, zone, slot - 1, late, runs + 1) > runs)
+	else if (slots_between(plan, zone, in_step(plan, slot, slot - 1), late, runs + 1) > runs)
 		decide_skip_but(d, plan, zone, slot, late, runs, DTSS_SLOT_MISSED);
 	else
 		decide_run(d, plan, slot);

@@ -47,17 +47,17 @@ static int check_words(const struct dtss_schedule *def, struct dtss_problem *pro
 		return plan_refuse(problem, DTSS_E_INVALID, "signal", "1 to 255 bytes");
 	if (def->signal != NULL && def->overlap == DTSS_OVERLAP_QUEUE)
 		return plan_refuse(problem, DTSS_E_INVALID, "overlap", "with a signal: skip, allow or cancel_old");
+	if (def->zone != NULL && strlen(def->zone) > DTSS_NAME_LEN_MAX)
+		return plan_refuse(problem, DTSS_E_INVALID, "zone", "a name such as Europe/Berlin");
+	if (def->except != NULL && (strlen(def->except) > EXCEPT_LEN_MAX || !days_valid(def->except)))
+		return plan_refuse(problem, DTSS_E_INVALID, "except",
+				   "days such as 2026-12-24 or 2026-12-24..2027-01-01");
 	if (def->when == NULL && def->signal != NULL)
 		return 0;
 	if (def->when == NULL || strlen(def->when) > WHEN_LEN_MAX)
 		return plan_refuse(problem, DTSS_E_INVALID, "when", "an expression of at most 256 bytes");
 	if (dtss_cron_parse(&cron, def->when, &wrong) != 0)
 		return plan_refuse(problem, DTSS_E_INVALID, "when", wrong.reason);
-	if (def->zone != NULL && strlen(def->zone) > DTSS_NAME_LEN_MAX)
-		return plan_refuse(problem, DTSS_E_INVALID, "zone", "a name such as Europe/Berlin");
-	if (def->except != NULL && (strlen(def->except) > EXCEPT_LEN_MAX || !days_valid(def->except)))
-		return plan_refuse(problem, DTSS_E_INVALID, "except",
-				   "days such as 2026-12-24 or 2026-12-24..2027-01-01");
 	return 0;
 }
 

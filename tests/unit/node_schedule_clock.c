@@ -69,6 +69,40 @@ START_TEST(run_all_leaves_no_hole_after_a_short_absence)
 }
 END_TEST
 
+START_TEST(an_interval_misses_slots_as_an_expression_does)
+{
+	const struct dtss_schedule def = { .missed = (uint32_t)_i % 3, .missed_max = 2, .overlap = DTSS_OVERLAP_ALLOW };
+	struct dtss_schedule_view fields, interval;
+
+	slots_put("fields", "0 * * * *", def);
+	slots_put("interval", "@every 1h", def);
+	if (_i == 3) {
+		slots_ask(&(struct dtss_schedule_request){ .what = DTSS_SCHEDULE_PAUSE, .name = "fields" }, 0);
+		slots_ask(&(struct dtss_schedule_request){ .what = DTSS_SCHEDULE_PAUSE, .name = "interval" }, 0);
+	}
+	for (int hours = 1; hours <= 6; hours++) { /* The last jump ends just behind a slot. */
+		slots.now.wall_ns += (hours * 3600 + 600) * S;
+		slots_pass(1);
+		fields = *slots_get("fields");
+		interval = *slots_get("interval");
+		ck_assert_uint_eq(interval.runs, fields.runs);
+		ck_assert_uint_eq(interval.skips, fields.skips);
+		ck_assert_int_eq(interval.last_ns, fields.last_ns);
+		ck_assert_int_eq(interval.next_ns, fields.next_ns);
+	}
+}
+END_TEST
+
+START_TEST(an_interval_has_its_first_slot_at_its_beginning)
+{
+	slots_put("a", "@every 90s", (struct dtss_schedule){ .begin_ns = NOON + 60 * S });
+	slots_pass(61);
+	slots_works("2026-01-01T12:01:00Z");
+	slots_pass(90);
+	slots_works("2026-01-01T12:02:30Z");
+}
+END_TEST
+
 Suite *suite_unit_node_schedule_clock(void)
 {
 	Suite *suite = suite_create("unit/node_schedule_clock");
@@ -78,6 +112,8 @@ Suite *suite_unit_node_schedule_clock(void)
 	tcase_add_test(tcase, a_wall_clock_that_is_set_back_fires_nothing_twice);
 	tcase_add_test(tcase, one_that_is_set_back_by_many_hours_is_believed);
 	tcase_add_test(tcase, a_clock_that_was_ahead_holds_nothing_up);
+	tcase_add_loop_test(tcase, an_interval_misses_slots_as_an_expression_does, 0, 4);
+	tcase_add_test(tcase, an_interval_has_its_first_slot_at_its_beginning);
 	tcase_add_loop_test(tcase, run_all_leaves_no_hole_after_a_short_absence, 0, 2);
 	suite_add_tcase(suite, tcase);
 	return suite;
