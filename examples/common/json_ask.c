@@ -57,8 +57,8 @@ static int on_take(struct problem *p, json_t *task, const struct json_field *fie
 {
 	char tag[DTSS_TAG_LEN_MAX + 1];
 
-	if (snprintf(tag, sizeof tag, DTSS_TAG_ON "%s", text) >= (int)sizeof tag)
-		return problem_set(p, DTSS_E_INVALID, "expected a name of at most %zu bytes",
+	if (!text[0] || snprintf(tag, sizeof tag, DTSS_TAG_ON "%s", text) >= (int)sizeof tag)
+		return problem_set(p, DTSS_E_INVALID, "expected a name of 1 to %zu bytes",
 				   sizeof tag - sizeof DTSS_TAG_ON);
 	return kind_texts.take(p, task, field, tag);
 }

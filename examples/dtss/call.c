@@ -76,7 +76,10 @@ static struct curl_slist *call_headers(const struct cli *cli, struct call *call,
 {
 	if (strcmp(method, "GET") == 0 || type == CALL_BYTES || (!call->client[0] && task_new_key(call->client) != 0))
 		return cli->headers[type];
-	snprintf(call->key_line, sizeof call->key_line, ONCE_HEADER ": \"%s/%u\"", call->client, call->number);
+	if (call->own_key)
+		snprintf(call->key_line, sizeof call->key_line, ONCE_HEADER ": \"%s\"", call->own_key);
+	else
+		snprintf(call->key_line, sizeof call->key_line, ONCE_HEADER ": \"%s/%u\"", call->client, call->number);
 	call->key = (struct curl_slist){ .data = call->key_line, .next = cli->headers[type] };
 	return &call->key;
 }

@@ -14,7 +14,8 @@ struct call {
 	int once; /* set by who asks: to be done twice would be wrong, and a scheduler that knows no Idempotency-Key would */
 	unsigned number;       /* likewise, of what changes something: the same when the same is asked again */
 	struct curl_slist key; /* its Idempotency-Key, before the other headers */
-	char key_line[sizeof ONCE_HEADER + TASK_KEY_LEN + 16];
+	char key_line[sizeof ONCE_HEADER + DTSS_NAME_LEN_MAX + 16];
+	const char *own_key;         /* set by who asks: the user's, in place of client and number; NULL: none */
 	char client[TASK_KEY_LEN];   /* in front of all its numbers; "": not yet */
 	int quiet;                   /* likewise: a refusal is an answer too, and is not told */
 	uint64_t retry_after_ms;     /* as the server says; 0: it does not */

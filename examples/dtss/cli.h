@@ -48,6 +48,7 @@ struct cli {
 	json_t *task;           /* of run, submit and schedule: what they say of it */
 	json_t *schedule;       /* likewise */
 	json_t *set;            /* of a workflow: its values by name */
+	json_t *unset;          /* of schedule edit: the options that were given empty, as its names; NULL: none */
 	struct problem problem; /* what is wrong with what they say */
 	struct {
 		const char *name;
@@ -58,6 +59,7 @@ struct cli {
 	struct columns sort;
 	const char *file;
 	const char *lines; /* likewise, of commands for a shell */
+	const char *key;   /* of signal */
 	const char *check; /* of rehearse */
 	uint64_t limit;    /* 0: none was given */
 	uint64_t attempt;
@@ -138,11 +140,13 @@ int command_cron(struct cli *cli);
 const char *cron_set(struct cli *cli, const char *name, const char *value);
 int command_schedule_add(struct cli *cli);
 int command_schedule_edit(struct cli *cli);
+const char *schedule_unset(struct cli *cli, const char *option); /* NULL, or why not */
 int command_schedule_ls(struct cli *cli);
 int command_schedule_show(struct cli *cli);
 int command_schedule_verb(struct cli *cli); /* pause, resume, fire, rm */
 int command_schedule_backfill(struct cli *cli);
 int command_signal(struct cli *cli);
+const char *signal_set_key(struct cli *cli, const char *key); /* NULL, or why not */
 int command_outbox(struct cli *cli);
 int command_schedule_import(struct cli *cli);
 int command_graph(struct cli *cli);

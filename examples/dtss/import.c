@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "dtss/crontab.h"
+#include "dtss/import.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -11,7 +11,7 @@
 #include <unistd.h>
 #include "common/saved.h"
 #include "common/zoneinfo.h"
-#include "dtss/again.h"
+#include "dtss/crontab.h"
 #include "dtss/schedules.h"
 #include "dtss/view.h"
 
@@ -26,21 +26,6 @@
  */
 #define CRONTAB_BYTES_MAX 1048576
 #define CRONTAB_PATH "/usr/bin:/bin" /* as cron has it */
-
-struct import {
-	struct cli *cli;
-	const char *file;
-	char *source; /* "host:/etc/crontab" */
-	char host[256];
-	struct passwd *owner;
-	json_t *variables; /* of the lines so far */
-	json_t *wanted;    /* by name: definitions */
-	json_t *numbers;   /* by name: lines */
-	json_t *there;     /* by name: the definitions of this source that the scheduler has */
-	json_t *elsewhere; /* by name: which schedule of another source does the same */
-	int wrong;
-	int taken; /* lines that are schedules only now, or are others now */
-};
 
 static void wrong(struct import *im, size_t line, const char *reason)
 {
@@ -110,14 +95,29 @@ static json_t *arguments(const struct import *im, const struct crontab_line *lin
 	return argv;
 }
 
+#define NAME_LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_"
+
+/* Returns the program of a command, as far as it can be typed as an operand without quotes. */
+static const char *program_of(const char *command, int *ret_len)
+{
+	const char *word = command + strspn(command, "({ \t"), *slash = memrchr(word, '/', strcspn(word, " \t;|&<>()"));
+	size_t len;
+
+	word = slash ? slash + 1 : word;
+	if (strspn(word, NAME_LETTERS) == 0)
+		word = "job";
+	len = strspn(word, NAME_LETTERS ".-");
+	*ret_len = len < 64 ? (int)len : 64;
+	return word;
+}
+
 /* "backup.sh-3fa2c1": its program, and a number that its host, file, user and command give. */
 static void line_name(const struct import *im, const struct crontab_line *line, char *name, size_t cap)
 {
-	size_t len = strcspn(line->command, " \t;|&<>()"), start = 0;
+	int len;
+	const char *program = program_of(line->command, &len);
 	unsigned again = 0;
 
-	for (size_t i = 0; i < len; i++)
-		start = line->command[i] == '/' ? i + 1 : start;
 	do {
 		const char *const parts[] = { im->source, line->user ? line->user : "", line->command,
 					      line->input ? line->input : "" };
@@ -126,8 +126,7 @@ static void line_name(const struct import *im, const struct crontab_line *line, 
 		for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++)
 			for (const char *at = parts[i]; at == parts[i] || at[-1]; at++)
 				hash = (hash ^ (unsigned char)*at) * UINT64_C(0x100000001b3);
-		snprintf(name, cap, "%.*s-%06x", (int)(len - start < 64 ? len - start : 64), line->command + start,
-			 (unsigned)(hash >> 40));
+		snprintf(name, cap, "%.*s-%06x", len, program, (unsigned)(hash >> 40));
 	} while (json_object_get(im->wanted, name)); /* the same command twice */
 }
 
@@ -146,7 +145,7 @@ static void take_job(struct import *im, const struct crontab_line *line, const c
 			 "cwd", home(im, line), "tags", on, "labels", "crontab", im->source);
 	if (task && line->user)
 		json_object_set_new(task, "user", json_string(line->user));
-	snprintf(boot, sizeof boot, "boot:%s", on + sizeof DTSS_TAG_ON - 1); /* the agent there sends it */
+	snprintf(boot, sizeof boot, SCHEDULE_BOOT "%s", on + sizeof DTSS_TAG_ON - 1); /* the agent there sends it */
 	at_boot = strcmp(line->when, "@reboot") == 0;
 	schedule = json_pack("{s:s, s:s, s:s, s:s, s:o}", "name", name, at_boot ? "signal" : "cron",
 			     at_boot ? boot : line->when, "missed", "skip", "overlap", "allow", "task", task);
@@ -184,134 +183,6 @@ static void take_line(struct import *im, const struct crontab_line *line, const 
 	}
 }
 
-/* ---- what is there ---- */
-
-static int same_members(const json_t *a, const json_t *b, const char *const *names)
-{
-	for (; *names; names++) {
-		const json_t *one = json_object_get(a, *names), *other = json_object_get(b, *names);
-
-		if (!one != !other || (one && !json_equal((json_t *)one, (json_t *)other)))
-			return 0;
-	}
-	return 1;
-}
-
-/* The same command at the same time in the same place: the file was imported by another path, or is a copy. */
-static int does_the_same(const json_t *a, const json_t *b)
-{
-	static const char *const times[] = { "cron", "signal", "tz", NULL };
-	static const char *const jobs[] = { "argv", "tags", "user", "env", "cwd", NULL };
-
-	return same_members(a, b, times) && same_members(json_object_get(a, "task"), json_object_get(b, "task"), jobs);
-}
-
-static int take_there(void *ctx, const json_t *schedule)
-{
-	struct import *im = ctx;
-	const char *source = task_text(json_object_get(json_object_get(schedule, "task"), "labels"), "crontab");
-	const char *name;
-	json_t *wanted;
-
-	if (strcmp(source, im->source) == 0)
-		json_object_set_new(im->there, task_text(schedule, "name"), schedule_definition(schedule));
-	else if (source[0])
-		json_object_foreach (im->wanted, name, wanted)
-			if (does_the_same(wanted, schedule))
-				json_object_set_new(im->elsewhere, name,
-						    json_sprintf("%s does the same, of %s", task_text(schedule, "name"),
-								 source));
-	return 0;
-}
-
-/* Whatever ours says, the other says too: it has defaults besides. */
-static int says_the_same(const json_t *ours, const json_t *theirs)
-{
-	const char *name;
-	json_t *value;
-
-	json_object_foreach ((json_t *)ours, name, value) {
-		const json_t *other = json_object_get(theirs, name);
-
-		if (strcmp(name, "task") == 0 ? !says_the_same(value, other) : !json_equal(value, other))
-			return 0;
-	}
-	return !json_object_get(theirs, "tz") == !json_object_get(ours, "tz");
-}
-
-/* What the file says, over what else somebody has made of it since. */
-static json_t *merged(const json_t *ours, const json_t *there)
-{
-	json_t *whole = json_copy((json_t *)(there ? there : ours)), *task = json_copy(json_object_get(whole, "task"));
-
-	json_object_update(task, json_object_get(ours, "task"));
-	json_object_update(whole, (json_t *)ours);
-	json_object_set_new(whole, "task", task);
-	if (!json_object_get(ours, "tz"))
-		json_object_del(whole, "tz");
-	return whole;
-}
-
-static int put_all(struct import *im, struct call *call)
-{
-	const char *name;
-	json_t *schedule;
-
-	json_object_foreach (im->wanted, name, schedule) {
-		const json_t *there = json_object_get(im->there, name);
-		int same = there && says_the_same(schedule, there);
-		const char *other = there ? "" : task_text(im->elsewhere, name);
-		char words[SENTENCE_MAX];
-		json_t *whole;
-		int rc;
-
-		if (other[0]) {
-			printf("%lld\tleft out\t%s\n",
-			       (long long)json_integer_value(json_object_get(im->numbers, name)), other);
-			continue;
-		}
-		whole = merged(schedule, there);
-		rc = same || im->cli->dry_run ? 0 : schedule_put(im->cli, call, whole, 0);
-
-		json_decref(whole);
-		if (rc != 0)
-			return -1;
-		im->taken += !same;
-		schedule_words(schedule, words, sizeof words);
-		printf("%lld\t%s\t%s\t%s\n", (long long)json_integer_value(json_object_get(im->numbers, name)),
-		       same  ? "as it was" :
-		       there ? "changed" :
-			       "added",
-		       name, words);
-	}
-	return 0;
-}
-
-static int remove_gone(struct import *im, struct call *call)
-{
-	const char *name;
-	json_t *schedule;
-	int gone = 0;
-
-	json_object_foreach (im->there, name, schedule) {
-		char *path;
-		int rc;
-
-		if (json_object_get(im->wanted, name) || (gone++, !im->cli->prune))
-			continue;
-		path = schedule_path(name, "/remove");
-		rc = !path ? -1 : im->cli->dry_run ? 0 : call_persist(im->cli, call, "POST", path, NULL);
-		free(path);
-		if (rc != 0)
-			return -1;
-		printf("-\tremoved\t%s\n", name);
-	}
-	if (gone > 0 && !im->cli->prune)
-		say("%d of its schedules %s not in this file any more: --prune removes %s", gone,
-		    gone > 1 ? "are" : "is", gone > 1 ? "them" : "it");
-	return 0;
-}
-
 /* ---- all of it ---- */
 
 static int is_system(const struct cli *cli, const char *path)
@@ -345,25 +216,6 @@ static int read_lines(struct import *im, const char *path)
 	return im->wrong ? -1 : 0;
 }
 
-static int import(struct import *im, const char *path)
-{
-	struct call call = { 0 };
-	int rc = read_lines(im, path);
-
-	if (rc == 0)
-		rc = schedules_each(im->cli, take_there, im);
-	if (rc == 0)
-		rc = put_all(im, &call);
-	if (rc == 0)
-		rc = remove_gone(im, &call);
-	if (rc == 0 && im->cli->dry_run)
-		say("nothing was changed");
-	else if (rc == 0 && im->taken > 0) /* else each of them runs twice, and nobody knows why */
-		say("cron itself still runs these lines until they are taken out of the crontab");
-	call_fini(&call);
-	return rc;
-}
-
 int command_schedule_import(struct cli *cli)
 {
 	struct import im = { .cli = cli, .file = cli->operands[0], .owner = getpwuid(getuid()) };
@@ -383,8 +235,8 @@ int command_schedule_import(struct cli *cli)
 	else if (asprintf(&im.source, "%s:%s", cli->on ? cli->on : im.host,
 			  from_stdin ? (im.owner ? im.owner->pw_name : "-") : path) < 0)
 		im.source = NULL;
-	else
-		rc = import(&im, path);
+	else if (read_lines(&im, path) == 0)
+		rc = import_apply(&im);
 	free(im.source);
 	json_decref(im.variables);
 	json_decref(im.wanted);

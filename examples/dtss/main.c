@@ -168,6 +168,7 @@ static int finish(struct cli *cli, int status)
 		say("what should be printed could not be written");
 	json_decref(cli->task);
 	json_decref(cli->schedule);
+	json_decref(cli->unset);
 	json_decref(cli->set);
 	for (size_t i = 0; i < sizeof cli->headers / sizeof cli->headers[0]; i++)
 		curl_slist_free_all(cli->headers[i]);

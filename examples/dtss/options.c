@@ -55,6 +55,26 @@ static const char *set_flag(struct cli *cli, const char *name)
 	return NULL;
 }
 
+/* 1: it is an option whose value is kept as it is. */
+static int set_text(struct cli *cli, const char *name, const char *value)
+{
+	const struct {
+		const char *name, **value;
+	} texts[] = {
+		{ "url", &cli->url },   { "path", &cli->path },   { "token-file", &cli->token_file },
+		{ "file", &cli->file }, { "check", &cli->check }, { "lines", &cli->lines },
+		{ "on", &cli->on },     { "on-each", &cli->on },  { "to", &cli->cron.to },
+	};
+
+	for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
+		if (strcmp(name, texts[i].name) == 0) {
+			*texts[i].value = value;
+			return 1;
+		}
+	}
+	return 0;
+}
+
 const char *option_set(void *ctx, const char *name, const char *value)
 {
 	struct cli *cli = ctx;
@@ -62,42 +82,20 @@ const char *option_set(void *ctx, const char *name, const char *value)
 	const struct json_field *field = command_field(cli, name, &object);
 	int64_t number;
 
+	if (field && value && !value[0] && cli->command->run == command_schedule_edit)
+		return schedule_unset(cli, field->option.name);
 	if (field)
 		return set_field(cli, object, field, value);
 	if (!value)
 		return set_flag(cli, name);
-	if (strcmp(name, "url") == 0) {
-		cli->url = value;
+	if (set_text(cli, name, value))
 		return NULL;
-	}
-	if (strcmp(name, "path") == 0) {
-		cli->path = value;
-		return NULL;
-	}
-	if (strcmp(name, "token-file") == 0) {
-		cli->token_file = value;
-		return NULL;
-	}
-	if (strcmp(name, "file") == 0) {
-		cli->file = value;
-		return NULL;
-	}
-	if (strcmp(name, "check") == 0) {
-		cli->check = value;
-		return NULL;
-	}
+	if (strcmp(name, "key") == 0)
+		return signal_set_key(cli, value);
 	if (strcmp(name, "set") == 0) {
 		static const struct json_field set = { .name = "set" };
 
 		return kind_pairs.take(&cli->problem, cli->set, &set, value) == 0 ? NULL : cli->problem.sentence;
-	}
-	if (strcmp(name, "lines") == 0) {
-		cli->lines = value;
-		return NULL;
-	}
-	if (strcmp(name, "on") == 0 || strcmp(name, "on-each") == 0) {
-		cli->on = value;
-		return NULL;
 	}
 	if (strcmp(name, "at") == 0) {
 		if (option_number(value, 1, INT64_C(1) << 53, &number) != 0)
@@ -115,10 +113,6 @@ const char *option_set(void *ctx, const char *name, const char *value)
 		int sort = name[0] == 's';
 
 		return columns_parse(sort ? &cli->sort : &cli->columns, value, sort, cli->problem.sentence);
-	}
-	if (strcmp(name, "to") == 0) {
-		cli->cron.to = value;
-		return NULL;
 	}
 	if (cli->command && (cli->command->run == command_cron || strcmp(name, "from") == 0))
 		return cron_set(cli, name, value);

@@ -10,7 +10,7 @@
 #include "dtss/caller.h"
 #include "dtss/view.h"
 
-/* dtss schedule add, and edit. */
+/* dtss schedule add, and dtss signal. */
 #define FILE_LEN (sizeof DTSS_SIGNAL_FILE - 1)
 #define ON_LEN (sizeof DTSS_TAG_ON - 1)
 
@@ -36,6 +36,9 @@ void schedule_words(const json_t *schedule, char *buf, size_t cap)
 	if (strncmp(signal, DTSS_SIGNAL_FILE, FILE_LEN) == 0 && strchr(signal, '/'))
 		len = (size_t)snprintf(buf, cap, "for each file %s on %.*s%s", strchr(signal, '/'),
 				       (int)strcspn(signal + FILE_LEN, ":"), signal + FILE_LEN,
+				       when[0] ? "; and " : "");
+	else if (strncmp(signal, SCHEDULE_BOOT, strlen(SCHEDULE_BOOT)) == 0)
+		len = (size_t)snprintf(buf, cap, "whenever %s has started%s", signal + strlen(SCHEDULE_BOOT),
 				       when[0] ? "; and " : "");
 	else if (signal[0])
 		len = (size_t)snprintf(buf, cap, "whenever %s is signalled%s", signal, when[0] ? "; and " : "");
@@ -79,7 +82,7 @@ int schedule_put(struct cli *cli, struct call *call, const json_t *schedule, int
 }
 
 /* The name alone, for scripts; people are told how it was understood. */
-static void told(const struct cli *cli, const json_t *schedule)
+void schedule_told(const struct cli *cli, const json_t *schedule)
 {
 	char words[SENTENCE_MAX], next[32];
 
@@ -133,7 +136,7 @@ static int take_zone(struct cli *cli)
 	return rc;
 }
 
-static int take_command(struct cli *cli, char **words, int count)
+int schedule_take_command(struct cli *cli, char **words, int count)
 {
 	json_t *argv = json_array();
 
@@ -219,6 +222,31 @@ static int take_files(json_t *schedule)
 	return rc;
 }
 
+/* "@reboot" becomes the signal that the agent of the task's machine sends when that has started. */
+static int take_reboot(json_t *schedule)
+{
+	json_t *task = json_object_get(schedule, "task");
+	char host[DTSS_NAME_LEN_MAX + 1] = "";
+	const char *signal = task_text(schedule, "signal");
+
+	if (strcmp(task_text(schedule, "cron"), "@reboot") != 0)
+		return 0;
+	if ((signal[0] && strncmp(signal, SCHEDULE_BOOT, strlen(SCHEDULE_BOOT)) != 0) ||
+	    task_text(schedule, "each")[0]) {
+		say("@reboot is the signal of one machine: expected no --on-signal, --on-file or --on-each beside it");
+		return -1;
+	}
+	if (!task_on(task) && take_host(task, host) != 0)
+		return -1;
+	json_object_del(schedule, "cron");
+	return json_object_set_new(schedule, "signal", json_sprintf(SCHEDULE_BOOT "%s", task_on(task)));
+}
+
+int schedule_bind(json_t *schedule)
+{
+	return take_reboot(schedule) == 0 ? take_files(schedule) : -1;
+}
+
 int command_schedule_add(struct cli *cli)
 {
 	struct call call = { 0 };
@@ -234,76 +262,36 @@ int command_schedule_add(struct cli *cli)
 	if (rc == 0)
 		rc = caller_place(cli);
 	if (rc == 0)
-		rc = take_command(cli, cli->operands, cli->operand_count);
+		rc = schedule_take_command(cli, cli->operands, cli->operand_count);
 	if (rc == 0)
 		rc = json_object_set(cli->schedule, "task", cli->task);
 	if (rc == 0)
-		rc = take_files(cli->schedule);
+		rc = schedule_bind(cli->schedule);
 	if (rc == 0 && (rc = schedule_put(cli, &call, cli->schedule, 1)) != 0 && call.status == 409)
 		say("--name gives this one another; dtss schedule edit %s changes the other",
 		    task_text(cli->schedule, "name"));
 	if (rc == 0)
-		told(cli, call.json);
-	call_fini(&call);
-	return rc == 0 ? CLI_OK : CLI_FAILED;
-}
-
-/* ---- a change ---- */
-
-/* What the options say, over what there was. */
-static int merge(struct cli *cli, json_t *definition)
-{
-	json_t *task = json_object_get(definition, "task");
-
-	/* cron's rule, which nobody chose for what comes now, would lose most of it */
-	if (json_object_get(cli->schedule, "signal") && !json_object_get(cli->schedule, "overlap") &&
-	    !task_text(definition, "signal")[0] && strcmp(task_text(definition, "overlap"), "skip") == 0)
-		json_object_set_new(definition, "overlap", json_string("allow"));
-	if (cli->operand_count > 1 &&
-	    (caller_place(cli) != 0 || take_command(cli, cli->operands + 1, cli->operand_count - 1) != 0))
-		return -1;
-	return json_object_update(definition, cli->schedule) == 0 && json_object_update(task, cli->task) == 0 ? 0 : -1;
-}
-
-int command_schedule_edit(struct cli *cli)
-{
-	char *path = schedule_path(cli->operands[0], "");
-	struct call call = { 0 };
-	json_t *definition = NULL;
-	int rc = path ? call_ask(cli, &call, "GET", path, NULL) : -1;
-
-	if (json_object_get(cli->task, "name")) {
-		free(path);
-		call_fini(&call);
-		return options_refuse("dtss schedule edit", "--name: a schedule keeps its name");
-	}
-	if (json_object_size(cli->schedule) + json_object_size(cli->task) == 0 && cli->operand_count == 1) {
-		free(path);
-		call_fini(&call);
-		return options_refuse("dtss schedule edit",
-				      "expected an option that says what to change, or a command");
-	}
-	if (rc == 0)
-		definition = schedule_definition(call.json);
-	if (rc == 0)
-		rc = merge(cli, definition);
-	if (rc == 0)
-		rc = take_files(definition);
-	if (rc == 0)
-		rc = schedule_put(cli, &call, definition, 0);
-	if (rc == 0)
-		told(cli, call.json);
-	json_decref(definition);
-	free(path);
+		schedule_told(cli, call.json);
 	call_fini(&call);
 	return rc == 0 ? CLI_OK : CLI_FAILED;
 }
 
 /* ---- a signal ---- */
 
+const char *signal_set_key(struct cli *cli, const char *key)
+{
+	size_t len = 0;
+
+	while ((unsigned char)key[len] >= ' ' && key[len] != '\177')
+		len++;
+	cli->key = key;
+	return len == 0 || len > DTSS_NAME_LEN_MAX || key[len] ? "expected 1 to 255 bytes without control characters" :
+								 NULL;
+}
+
 int command_signal(struct cli *cli)
 {
-	struct call call = { .once = 1 };
+	struct call call = { .once = 1, .own_key = cli->key };
 	char *name = curl_easy_escape(NULL, cli->operands[0], 0), *path = NULL;
 	int rc = name ? asprintf(&path, "/signals/%s", name) : -1;
 

@@ -4,13 +4,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include "common/rfc3339.h"
-#include "common/zoneinfo.h"
 #include "dtss/again.h"
 #include "dtss/table.h"
 #include "dtss/view.h"
-
-#define BACKFILL_MAX 10000 /* slots of one command */
 
 int schedules_each(struct cli *cli, int (*take)(void *ctx, const json_t *schedule), void *ctx)
 {
@@ -111,7 +107,7 @@ int command_schedule_ls(struct cli *cli)
 /* ---- for each operand ---- */
 
 static int each_schedule(struct cli *cli, const char *method, const char *rest,
-			 void (*answered)(struct cli *cli, const json_t *schedule))
+			 int (*answered)(struct cli *cli, const json_t *schedule))
 {
 	struct call call = { .once = strcmp(method, "GET") != 0 };
 	int status = CLI_OK;
@@ -123,15 +119,15 @@ static int each_schedule(struct cli *cli, const char *method, const char *rest,
 			status = CLI_FAILED;
 		else if (cli->json)
 			print_json(call.json);
-		else if (answered)
-			answered(cli, call.json);
+		else if (answered && answered(cli, call.json) != 0)
+			status = CLI_FAILED;
 		free(path);
 	}
 	call_fini(&call);
 	return status;
 }
 
-static void show(struct cli *cli, const json_t *schedule)
+static int show(struct cli *cli, const json_t *schedule)
 {
 	static const char *const not_shown[] = { "argv", "here", "here_boot", "here_host" };
 	json_t *plain = json_copy((json_t *)schedule), *task = json_copy(json_object_get(schedule, "task"));
@@ -150,6 +146,7 @@ static void show(struct cli *cli, const json_t *schedule)
 		printf("%-18s%s\n", "last result", result);
 	json_decref(plain);
 	json_decref(task);
+	return 0;
 }
 
 int command_schedule_show(struct cli *cli)
@@ -157,10 +154,17 @@ int command_schedule_show(struct cli *cli)
 	return each_schedule(cli, "GET", "", show);
 }
 
-static void fired(struct cli *cli, const json_t *schedule)
+/* A schedule for each worker may skip them all; its last task is then an older one. */
+static int fired(struct cli *cli, const json_t *schedule)
 {
 	(void)cli;
+	if (task_text(schedule, "each")[0] && strcmp(task_text(schedule, "skipped"), task_text(schedule, "last")) > 0) {
+		say("%s: no worker with tag \"%s\" got a task: %s", task_text(schedule, "name"),
+		    task_text(schedule, "each"), task_text(schedule, "skipped_for"));
+		return -1;
+	}
 	printf("%lld\n", (long long)task_number(schedule, "last_task"));
+	return 0;
 }
 
 int command_schedule_verb(struct cli *cli)
@@ -170,85 +174,4 @@ int command_schedule_verb(struct cli *cli)
 
 	snprintf(rest, sizeof rest, "/%s", strcmp(verb, "rm") == 0 ? "remove" : verb);
 	return each_schedule(cli, "POST", rest, strcmp(verb, "fire") == 0 ? fired : NULL);
-}
-
-/* ---- backfill ---- */
-
-/* The times of a schedule from *at on; each once, whatever became of the answer. */
-static int backfill(struct cli *cli, struct call *call, const json_t *schedule, const struct dtss_zone *clocks,
-		    int64_t at, int64_t end)
-{
-	const uint32_t rules = (strcmp(task_text(schedule, "dst_gap"), "skip") == 0 ? DTSS_CRON_GAP_SKIP : 0) |
-			       (strcmp(task_text(schedule, "dst_fold"), "second") == 0 ? DTSS_CRON_FOLD_SECOND : 0) |
-			       (strcmp(task_text(schedule, "dst_fold"), "both") == 0 ? DTSS_CRON_FOLD_BOTH : 0);
-	char slot[RFC3339_LEN], rest[RFC3339_LEN + 16];
-	struct dtss_cron cron;
-	int rc = dtss_cron_parse(&cron, task_text(schedule, "cron"), NULL), count = 0;
-	int64_t every;
-
-	if (rc == 0 && strncmp(task_text(schedule, "cron"), "@every", 6) == 0 &&
-	    dtss_cron_next(&cron, NULL, 0, 0, &every) == 0)
-		at -= every - 1; /* the first is at the beginning */
-	for (at--; rc == 0 && dtss_cron_next(&cron, clocks, rules, at, &at) == 0 && at < end; count++) {
-		char *path;
-
-		if (count == BACKFILL_MAX) {
-			say("more than %d times: expected a shorter span; the next would be --from %s", BACKFILL_MAX,
-			    slot);
-			return -1;
-		}
-		rfc3339_format(slot, at, 0);
-		snprintf(rest, sizeof rest, "/fire?slot=%s", slot);
-		path = cli->dry_run ? NULL : schedule_path(task_text(schedule, "name"), rest);
-		if (!cli->dry_run)
-			rc = path ? call_persist(cli, call, "POST", path, NULL) : -1;
-		free(path);
-		if (rc == 0 && cli->dry_run)
-			puts(slot);
-		else if (rc == 0)
-			printf("%s\t%lld\n", slot, (long long)task_number(call->json, "last_task"));
-	}
-	return rc;
-}
-
-/* The option as a time by those clocks. */
-static int span_end(const char *option, const char *text, const struct dtss_zone *clocks, int64_t *ns)
-{
-	if (!text || zoneinfo_time(text, clocks, ns) == 0)
-		return 0;
-	say("%s: expected a time such as '2027-01-05 03:00', not \"%.64s\"", option, text);
-	return -1;
-}
-
-int command_schedule_backfill(struct cli *cli)
-{
-	char *path = schedule_path(cli->operands[0], "");
-	struct call call = { .once = 1 }, fire = { .once = 1 };
-	int64_t now = dtss_now().wall_ns, from = now, to = now;
-	struct zoneinfo zone = { .bytes = NULL };
-	const struct dtss_zone *clocks;
-	struct problem p = { 0 };
-	int rc = -1;
-
-	if (!cli->cron.from)
-		rc = options_refuse("dtss schedule backfill", "expected --from TIME");
-	else if (path && call_ask(cli, &call, "GET", path, NULL) == 0)
-		rc = zoneinfo_open(&zone, task_text(call.json, "tz")[0] ? task_text(call.json, "tz") : "UTC", &p);
-	if (p.sentence[0])
-		say("%s", p.sentence);
-	clocks = zone.bytes ? &zone.zone : NULL;
-	if (rc == 0)
-		rc = span_end("--from", cli->cron.from, clocks, &from) != 0 ||
-		     span_end("--to", cli->cron.to, clocks, &to) != 0;
-	if (rc == 0 && from >= to) {
-		say("--from: expected a time before the end");
-		rc = -1;
-	}
-	if (rc == 0)
-		rc = backfill(cli, &fire, call.json, clocks, from, to < now ? to : now);
-	zoneinfo_close(&zone);
-	free(path);
-	call_fini(&call);
-	call_fini(&fire);
-	return rc == 0 ? CLI_OK : rc == CLI_USAGE ? CLI_USAGE : CLI_FAILED;
 }

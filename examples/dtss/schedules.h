@@ -4,6 +4,8 @@
 
 #include "dtss/call.h"
 
+#define SCHEDULE_BOOT "boot:" /* then a host: the signal that its agent sends when it has started */
+
 /* "/schedules/NAME" and what follows, for call_ask(); NULL: told. To be freed. */
 char *schedule_path(const char *name, const char *rest);
 /* "every weekday at 02:30, Europe/Berlin". */
@@ -14,5 +16,11 @@ int schedules_each(struct cli *cli, int (*take)(void *ctx, const json_t *schedul
 int schedule_put(struct cli *cli, struct call *call, const json_t *schedule, int is_new);
 /* The members that a client may send, of what the API shows. NULL: out of memory. */
 json_t *schedule_definition(const json_t *view);
+/* Makes the words the command of cli's task. 0, or -1: told. */
+int schedule_take_command(struct cli *cli, char **words, int count);
+/* Binds a schedule for files, or for @reboot, to the machine of its task. 0, or -1: told. */
+int schedule_bind(json_t *schedule);
+/* Prints what the scheduler has answered to a put. */
+void schedule_told(const struct cli *cli, const json_t *schedule);
 
 #endif

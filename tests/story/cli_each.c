@@ -74,6 +74,7 @@ START_TEST(a_schedule_runs_on_each_that_is_there)
 		  "dtss schedule add --cron '0 0 1 1 *' --on-each mail --name m -- true && dtss schedule fire m; "
 		  "dtss schedule show m | grep skipped_for");
 	ck_assert_ptr_nonnull(strstr(run.out, "skipped_for       away\n"));
+	ck_assert_str_eq(run.err, "dtss: m: no worker with tag \"mail\" got a task: away\n");
 	cli_shell(&c, &run, "dtss schedule add --on-signal go --on-each web -- true");
 	ck_assert_ptr_nonnull(strstr(run.err, "signal: expected none, for each worker of a tag"));
 	close_all();

@@ -195,7 +195,12 @@ static const struct {
 	{ "add --every 1h --except today -- true", "except: expected days such as 2026-12-24", 1 },
 	{ "add --every 1h --tz Europe/Berlim -- true", "(did you mean Europe/Berlin?)", 1 },
 	{ "add --every 1h -- taken", "there is a schedule of that name already", 1 },
-	{ "add --cron @reboot -- true", "cron: expected a time that is still to come", 1 },
+	{ "add --cron '@at 2020-01-01' -- true", "cron: expected a time that is still to come", 1 },
+	{ "add --cron @reboot --on-signal go -- true", "@reboot is the signal of one machine", 1 },
+	{ "add --on-signal go --except today -- true", "except: expected days such as 2026-12-24", 1 },
+	{ "add --every 1h --on '' -- true", "--on: expected a name of 1 to", 2 },
+	{ "edit taken --every ''", "cron: expected an expression, or a signal", 1 },
+	{ "backfill taken --from 2001-01-01", "more than 10000 times: expected a shorter span", 1 },
 	{ "edit taken --name other", "a schedule keeps its name", 2 },
 	{ "edit taken", "expected an option that says what to change", 2 },
 	{ "edit nobody --every 1h", "there is no schedule nobody", 1 },
@@ -268,6 +273,67 @@ START_TEST(a_crontab_moves_in)
 }
 END_TEST
 
+START_TEST(an_edit_changes_what_it_names_and_an_empty_value_takes_away)
+{
+	cluster_open(&c, NULL);
+	cli_shell(&c, &run,
+		  "dtss schedule add --name e --cron @daily --end 2200-01-01 --timeout 1m --on box --tag a --env A=1 "
+		  "--group g --label k=v --cpus 1 --gpus 2 true && "
+		  "dtss schedule edit e --env B=2 --tag b --end '' --timeout '' --group '' --cpus '' --json");
+	ck_assert_msg(strstr(run.out, "{\"A\":\"1\",\"B\":\"2\"}") && strstr(run.out, "[\"b\",\"dtss:on:box\"]") &&
+			      strstr(run.out, "{\"k\":\"v\"}") && strstr(run.out, "{\"gpu\":2}"),
+		      "%s%s", run.out, run.err);
+	ck_assert(!strstr(run.out, "\"end\"") && !strstr(run.out, "timeout_ms"));
+	cli_shell(&c, &run, "dtss schedule edit e --cron @reboot --tag '' --json");
+	ck_assert_msg(strstr(run.out, "\"e\",\"signal\":\"boot:box\"") && strstr(run.out, "[\"dtss:on:box\"]"), "%s",
+		      run.out);
+	close_all();
+}
+END_TEST
+
+START_TEST(a_backfill_leaves_out_excluded_days_and_what_has_a_task)
+{
+	cluster_open(&c, NULL);
+	cli_shell(&c, &run,
+		  "dtss schedule add --every 24h --begin 2200-01-01T06:00:00+09:00 --tz Asia/Tokyo "
+		  "--except 2026-01-01,2026-01-03..2026-01-04 true && "
+		  "dtss schedule backfill true --from 2026-01-01 --to 2026-01-03 && "
+		  "dtss schedule backfill true --from 2026-01-01 --to 2026-01-06");
+	ck_assert_str_eq(run.out, "true\n2026-01-01T21:00:00Z\t1\n2026-01-04T21:00:00Z\t2\n");
+	ck_assert_ptr_nonnull(strstr(run.err, "left out 1 of 2 times"));
+	close_all();
+}
+END_TEST
+
+START_TEST(a_signal_with_a_key_counts_once)
+{
+	cluster_open(&c, NULL);
+	cli_shell(
+		&c, &run,
+		"dtss schedule add --on-signal go true && for k in a a b; do dtss signal --key $k go; done && dtss ls | wc -l");
+	ck_assert_str_eq(run.out, "true\n2\n");
+	close_all();
+}
+END_TEST
+
+START_TEST(a_second_import_doubles_nothing_and_keeps_edits)
+{
+	cluster_open(&c, NULL);
+	import("0 1 * * * (twice)\n0 2 * * * (twice)\n@reboot boot\n", "");
+	cli_shell(&c, &run,
+		  "for s in $(dtss schedule ls | cut -f 1); do dtss schedule edit $s --overlap skip --label a=b; done");
+	ck_assert_int_eq(cli_count(run.out, "\n"), 3);
+	ck_assert_ptr_nonnull(strstr(import("0 2 * * * (twice)\n@daily boot\n", "--prune"), "1\tas it was\ttwice-"));
+	ck_assert_ptr_nonnull(strstr(import("0 3 * * * (twice)\n@daily boot\n", ""), "1\tchanged\ttwice-"));
+	cli_shell(&c, &run,
+		  "dtss schedule ls | cut -f 2; dtss schedule ls --json | grep -c 'overlap.:.skip.*\"a\":\"b\"'");
+	ck_assert_str_eq(run.out, "@daily\n0 3 * * *\n2\n");
+	cli_shell(&c, &run, "echo '@hourly boot' | dtss schedule import --dry-run -");
+	ck_assert_ptr_nonnull(strstr(run.err, "/tab, runs this command too"));
+	close_all();
+}
+END_TEST
+
 Suite *suite_story_cli_schedule(void)
 {
 	Suite *suite = suite_create("story/cli_schedule");
@@ -283,6 +349,10 @@ Suite *suite_story_cli_schedule(void)
 	tcase_add_test(tcase, a_signal_runs_what_waits_for_it_once);
 	tcase_add_test(tcase, what_is_wrong_is_said_and_changes_nothing);
 	tcase_add_test(tcase, a_crontab_moves_in);
+	tcase_add_test(tcase, an_edit_changes_what_it_names_and_an_empty_value_takes_away);
+	tcase_add_test(tcase, a_backfill_leaves_out_excluded_days_and_what_has_a_task);
+	tcase_add_test(tcase, a_signal_with_a_key_counts_once);
+	tcase_add_test(tcase, a_second_import_doubles_nothing_and_keeps_edits);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }
