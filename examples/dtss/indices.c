@@ -5,9 +5,48 @@
 #include <stdlib.h>
 #include <string.h>
 #include "dtss/again.h"
+#include "dtss/filter.h"
 #include "dtss/view.h"
 
 /* ---- 42[7] ---- */
+
+/* An index that was retried may belong to a continuation; its label still names the array that made it. */
+static json_int_t array_of(const json_t *task)
+{
+	return task_number(task, "array_of") > 0 ? atoll(task_text(json_object_get(task, "labels"), DTSS_LABEL_ARRAY)) :
+						   0;
+}
+
+/* A continuation stands for the indices of the array that it continues, and any other array for its own. 0: told. */
+static json_int_t origin_of(struct cli *cli, json_int_t array)
+{
+	struct call call = { .quiet = 1 };
+	json_int_t origin = 0;
+	char path[64];
+
+	snprintf(path, sizeof path, "/tasks/%lld", (long long)array);
+	if (call_ask(cli, &call, "GET", path, NULL) == 0)
+		origin = atoll(task_text(json_object_get(call.json, "labels"), DTSS_LABEL_CONTINUES));
+	if (origin <= 0 || origin > array)
+		origin = call.status ? array : 0;
+	call_fini(&call);
+	return origin;
+}
+
+int indices_filter(struct cli *cli)
+{
+	static char origin[24];
+	const char *text = filter_value(cli, "array");
+	int64_t array;
+
+	if (!text || option_number(text, 1, DTSS_TASK_ID_MAX, &array) != 0)
+		return 0;
+	array = origin_of(cli, array);
+	snprintf(origin, sizeof origin, "%lld", (long long)array);
+	(void)filter_drop(cli, "array");
+	(void)filter_set(cli, "array", origin);
+	return array > 0 ? 0 : -1;
+}
 
 json_int_t indices_id(struct cli *cli, const char *text)
 {
@@ -19,6 +58,9 @@ json_int_t indices_id(struct cli *cli, const char *text)
 
 	if (option_index(text, &array, &index) != 0)
 		return -1;
+	array = origin_of(cli, array);
+	if (array == 0)
+		return 0;
 	next = id = DTSS_ARRAY_TASK(array, index);
 	do {
 		id = next;
@@ -29,7 +71,7 @@ json_int_t indices_id(struct cli *cli, const char *text)
 	if (rc != 0 && call.status != 404) {
 		call_tell(cli, &call);
 		id = 0;
-	} else if (rc != 0 || task_number(call.json, "array_of") != array) {
+	} else if (rc != 0 || array_of(call.json) != array) {
 		say("%.64s: there is no such index, or it has not begun: see dtss why %lld", text, (long long)array);
 		id = 0;
 	}
@@ -60,7 +102,7 @@ int indices_after(struct cli *cli)
 
 void indices_name(const json_t *task, char *buf, size_t cap)
 {
-	json_int_t array = task_number(task, "array_of");
+	json_int_t array = array_of(task);
 
 	if (array > 0)
 		snprintf(buf, cap, "%lld[%s]", (long long)array, task_text(task, "array"));

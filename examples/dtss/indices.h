@@ -15,5 +15,7 @@ void indices_name(const json_t *task, char *buf, size_t cap);
 void indices_far(const json_t *task, char *buf, size_t cap);
 /* Its indices, as if each had been seen. 0: it is no array. */
 int indices_seen(const json_t *task, struct task_set *ret_counts);
+/* Makes a filter --array that names a continuation name the array that made the indices. 0, or -1: told. */
+int indices_filter(struct cli *cli);
 
 #endif

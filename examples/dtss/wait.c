@@ -226,14 +226,14 @@ static int tell(struct wait *w, const struct task_set_one *one)
 	return 0;
 }
 
-/* Whoever names a task means what it has come to, so what took its place is waited for. 1: that has not ended, or is not
+/* Whoever names a task or a group means what it has come to, so what took its place is waited for. 1: that has not ended, or is not
  * there yet; 0: nothing more comes; -1: told. */
 static int goes_on(struct wait *w, size_t i)
 {
 	const struct task_set_one *one = &w->set->tasks[i];
 	json_int_t next = 1;
 
-	if (w->cli->operand_count == 0 || one->state == DTSS_TASK_SUCCEEDED)
+	if ((w->cli->operand_count == 0 && !filter_value(w->cli, "group")) || one->state == DTSS_TASK_SUCCEEDED)
 		return 0;
 	while (next > 0) {
 		if (look_at(w, one->id) != 0)

@@ -143,6 +143,8 @@ struct dtss_task_spec {
 };
 
 #define DTSS_LABEL_ARRAY "dtss:array" /* each index of an array has this label: the array's id */
+/* An array that took the place of an ended one, to count the retry of an index, has this label: that array's id. */
+#define DTSS_LABEL_CONTINUES "dtss:continues"
 /* The id of the task that is this index of an array: 42[7]. Its block of ids has one for each number up to its greatest. */
 #define DTSS_ARRAY_TASK(array, index) ((array) + 1 + (index))
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
+#include "codec/array_labels.h"
 #include "codec/indices.h"
 #include "codec/order.h"
 #include "codec/problem.h"
@@ -253,7 +254,7 @@ static int spec_check_array_names(const struct dtss_task_spec *spec, struct dtss
 					   "no " SPEC_ARRAY_ENV "INDEX and no " SPEC_ARRAY_ENV
 					   "TASK: each index gets them",
 					   i);
-	if (spec->label_count + SPEC_ARRAY_LABELS > DTSS_LABELS_MAX)
+	if (spec->label_count + SPEC_ARRAY_LABELS > DTSS_LABELS_MAX && spec_array_origin(spec) == 0)
 		return problem_say(ret, DTSS_E_TOO_BIG, "labels", "one less than other tasks: an array adds one", 0);
 	if (spec->env_count + SPEC_ARRAY_ENVS > DTSS_ENV_MAX)
 		return problem_say(ret, DTSS_E_TOO_BIG, "env", "five less than other tasks: an array adds them", 0);

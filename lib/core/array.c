@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include "codec/array_labels.h"
 #include "codec/indices.h"
 #include "codec/spec.h"
 #include "core/engine.h"
@@ -53,6 +54,7 @@ static int array_new(struct dtss_sched *s, const struct dtss_task_spec *spec, st
 	a->max_active = spec->max_active;
 	a->max_failed = spec->max_failed;
 	a->span = indices_last(spec->array) + 1;
+	a->origin = spec_array_origin(spec);
 	t->kin->array = a;
 	return follow_prepare(s, spec, a);
 }
@@ -153,7 +155,7 @@ int array_prepare(struct dtss_sched *s, const struct dtss_task_spec *spec, struc
 	DTSS_ASSERT(array_own(t) != NULL);
 	if (t->ready.id + array_own(t)->span > DTSS_TASK_ID_MAX)
 		return sched_problem(s, DTSS_E_FULL, "id", "ids that were not yet used, for all indices", 0);
-	return 0;
+	return array_own(t)->origin ? reopen_prepare(s, array_own(t)) : 0;
 }
 
 void array_admit(struct dtss_sched *s, const struct dtss_task_spec *spec, struct task *t)
@@ -168,6 +170,7 @@ void array_admit(struct dtss_sched *s, const struct dtss_task_spec *spec, struct
 
 int array_lead(struct dtss_sched *s, const struct dtss_task_spec *spec, struct task *t)
 {
+	uint64_t origin = spec_array_origin(spec);
 	int error;
 
 	DTSS_ASSERT(s->epoch == 0);
@@ -187,9 +190,8 @@ int array_lead(struct dtss_sched *s, const struct dtss_task_spec *spec, struct t
 		return DTSS_E_NOMEM;
 	if (!dtss_task_state_terminal(t->state))
 		array_admit(s, spec, t);
-	else if (t->state != DTSS_TASK_SUCCEEDED && task_find(s, spec->array_of) &&
-		 array_own(task_find(s, spec->array_of)))
-		array_keep(array_own(task_find(s, spec->array_of)), t);
+	else if (t->state != DTSS_TASK_SUCCEEDED && origin && array_find(s, origin))
+		array_keep(array_find(s, origin), t);
 	return 0;
 }
 
@@ -214,7 +216,7 @@ static int array_more(const struct array *a)
 {
 	const struct record_array *far = array_far(a);
 
-	return far->begun < far->count && (!a->max_failed || far->failed < a->max_failed);
+	return !a->origin && far->begun < far->count && (!a->max_failed || far->failed < a->max_failed);
 }
 
 /* Has it something to do by itself? */
@@ -260,7 +262,9 @@ void array_moved(struct dtss_sched *s, struct task *t, uint32_t from)
 		array_leave(a, t);
 		++*array_ended(array_far(a), t->state);
 		batch_mark_task(s, a->task, MARK_TASK);
-		if (t->state != DTSS_TASK_SUCCEEDED)
+		if (a->origin)
+			reopen_index_ended(s, a, t);
+		else if (t->state != DTSS_TASK_SUCCEEDED)
 			array_keep(a, t);
 		if (a->followers)
 			follow_tell(s, a);

@@ -33,6 +33,7 @@ struct array {
 	uint64_t waiting;          /* of them, for a worker or a time */
 	uint64_t max_active, max_failed;
 	uint64_t span;              /* ids that it reserves behind its own */
+	uint64_t origin;            /* of a continuation: the array that made its indices; else 0 */
 	struct array_index *sample; /* from which its indices are made; NULL: none was yet */
 	struct array_lead *leads;   /* whom it follows */
 	uint32_t lead_count;

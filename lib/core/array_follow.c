@@ -92,7 +92,7 @@ int array_can_lead(const struct array *a)
 {
 	const struct record_array *far = follow_far(a);
 
-	return far->failed + far->cancelled + far->skipped <= a->kept_count;
+	return a->origin || far->failed + far->cancelled + far->skipped <= a->kept_count;
 }
 
 int follow_prepare(struct dtss_sched *s, const struct dtss_task_spec *spec, struct array *a)
@@ -184,6 +184,20 @@ void follow_tell(struct dtss_sched *s, const struct array *a)
 
 /* ---- the next index ---- */
 
+int follow_competes(const struct array *a)
+{
+	uint32_t i;
+
+	DTSS_ASSERT(a->leads != NULL);
+	for (i = 0; i < a->lead_count; i++) {
+		const struct task *lead = a->leads[i].lead ? a->leads[i].lead->task : NULL;
+
+		if (lead && !dtss_task_state_terminal(lead->state) && lead->ready.priority == a->task->ready.priority)
+			return 1;
+	}
+	return 0;
+}
+
 enum follow_answer { FOLLOW_FREE, FOLLOW_BEHIND, FOLLOW_WAITS };
 
 /* That of A has begun, and is there if it did not succeed. What a retry comes to is waited for here: it is younger. */
@@ -207,10 +221,11 @@ static enum follow_answer follow_one(const struct dtss_sched *s, const struct ar
 {
 	const struct record_array *far = follow_far(lead);
 
+	/* A continuation does not know which of its indices failed, so it is waited for as a whole. */
 	*ret_id = DTSS_ARRAY_TASK(lead->task->ready.id, index);
-	if (index < far->next)
+	if (!lead->origin && index < far->next)
 		return follow_begun(s, *ret_id);
-	if (far->begun == far->count)
+	if (lead->origin ? lead->task->state == DTSS_TASK_SUCCEEDED : far->begun == far->count)
 		return FOLLOW_FREE; /* it has no such index */
 	*ret_id = lead->task->ready.id;
 	return dtss_task_state_terminal(lead->task->state) ? FOLLOW_BEHIND : FOLLOW_WAITS; /* it never began */

@@ -161,6 +161,10 @@ int array_sample(struct dtss_sched *s, struct array *a, uint64_t from, const str
 	if (a->lead_count) { /* else it waits for nobody */
 		(void)follow_may(s, a, *ret_index, a->sample->after, &a->sample->spec.after_count);
 		a->sample->spec.after = a->sample->after;
+		/* Among equals the lower id goes first, so the whole lead would run before the first of these. */
+		a->sample->spec.priority = a->task->ready.priority;
+		if (a->sample->spec.priority < INT32_MAX && follow_competes(a))
+			a->sample->spec.priority++;
 	}
 	*ret_spec = &a->sample->spec;
 	return 0;

@@ -59,4 +59,10 @@ struct sentence;
 void explain_dependency(const struct task *t, struct dtss_explanation *e, struct sentence *out);
 void explain_group(const struct task *t, struct dtss_explanation *e, struct sentence *out);
 
+/* --- explain_array.c --- */
+void explain_array(const struct dtss_sched *s, const struct array *a, struct dtss_explanation *e, struct sentence *out);
+/* Adds which array takes the workers of a ready task that finds them busy. */
+void explain_array_ahead(const struct dtss_sched *s, const struct task *t, const struct dtss_explanation *e,
+			 struct sentence *out);
+
 #endif

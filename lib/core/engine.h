@@ -152,6 +152,7 @@ int array_keeps_too_many(const struct array *a);
 int array_can_lead(const struct array *a);        /* it knows of each index that did not succeed */
 void array_keep(struct array *a, struct task *t); /* it did not succeed */
 void array_unkeep(struct task *t);                /* if it was kept */
+int follow_competes(const struct array *a);       /* 1: it follows a running array of its own priority */
 int follow_prepare(struct dtss_sched *s, const struct dtss_task_spec *spec, struct array *a);
 void follow_link(struct dtss_sched *s, const struct dtss_task_spec *spec, struct array *a);
 void follow_free(struct dtss_sched *s, struct array *a);
@@ -159,6 +160,13 @@ void follow_tell(struct dtss_sched *s, const struct array *a); /* it got on: tho
 /* 1: that index may begin, behind so many tasks, of which there are at most lead_count; 0: not yet. after may be NULL. */
 int follow_may(const struct dtss_sched *s, const struct array *a, uint64_t index, struct dtss_after *after,
 	       size_t *ret_count);
+
+/* --- array_reopen.c --- */
+struct array *array_find(const struct dtss_sched *s, uint64_t id); /* also one that has ended; NULL: it has left */
+int reopen_prepare(struct dtss_sched *s, const struct array *a);   /* checks a new continuation */
+/* If that retry is a continuation, it takes over those counts. */
+void reopen_admit(struct dtss_sched *s, struct dtss_time now, struct task *t, const struct record_array *far);
+void reopen_index_ended(struct dtss_sched *s, const struct array *a, struct task *t);
 
 /* --- array_sample.c --- */
 /* The smallest index that is not below from, of which there is one, and its specification: until the next call. */
@@ -226,6 +234,11 @@ void group_unprepare(struct dtss_sched *s, struct task *t);
 void group_admit(struct dtss_sched *s, const struct dtss_task_spec *spec, struct task *t);
 void group_moved(struct dtss_sched *s, struct task *t, uint32_t from, uint32_t to); /* it is in one */
 void group_replaced(struct dtss_sched *s, const struct task *successor, uint32_t state);
+
+/* --- group_cycle.c --- */
+/* Refuses prepared tasks that would wait for themselves through the end of a group: DTSS_E_INVALID, DTSS_E_NOMEM. */
+struct submit;
+int group_cycles(struct dtss_sched *s, const struct submit *in, const uint8_t *known, size_t made);
 
 /* --- group_lead.c --- */
 int groups_lead(struct dtss_sched *s); /* DTSS_E_NOMEM, DTSS_E_CORRUPT */

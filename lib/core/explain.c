@@ -270,18 +270,6 @@ static void explain_silence(const struct dtss_sched *s, const struct task *t, st
 	sentence_add(out, " more");
 }
 
-static void explain_array(const struct array *a, struct dtss_explanation *e, struct sentence *out)
-{
-	const struct record_array *far = &a->task->kin->links.array;
-
-	e->why = DTSS_WHY_RUNNING;
-	array_tell(out, far, a->task->state);
-	if (a->max_failed && far->failed >= a->max_failed && far->begun < far->count)
-		sentence_add(out, ": too many failed for the others");
-	else if (a->max_active && a->live >= a->max_active && far->begun < far->count)
-		sentence_add(out, ", when one of those has ended");
-}
-
 static void explain_attempt(const struct dtss_sched *s, const struct task *t, struct dtss_time now,
 			    struct dtss_explanation *e, struct sentence *out)
 {
@@ -344,8 +332,9 @@ int dtss_sched_explain(struct dtss_sched *s, struct dtss_time now, dtss_task_id 
 		explain_delayed(t, now, &e, &out);
 	} else if (t->state == DTSS_TASK_READY) {
 		explain_waits_for_worker(s, t->requirement, &e, &out);
+		explain_array_ahead(s, t, &e, &out);
 	} else if (array_own(t)) {
-		explain_array(array_own(t), &e, &out);
+		explain_array(s, array_own(t), &e, &out);
 	} else {
 		explain_attempt(s, t, now, &e, &out);
 	}

@@ -163,33 +163,14 @@ static struct group *group_make(struct dtss_sched *s, const char *name)
 	return g;
 }
 
-/* Who waits for the last of its own group would wait for ever, and that one for him. */
-static int group_check(struct dtss_sched *s, const struct dtss_task_spec *spec, const struct group *g)
-{
-	size_t i;
-
-	DTSS_ASSERT(spec->after_count == 0 || spec->after != NULL);
-	for (i = 0; i < spec->after_count; i++) {
-		const struct task *t = after_parent(s, &spec->after[i]);
-
-		if (t && (t->flags & TASK_AFTER_GROUP ? t->kin->group == g : t->flags & TASK_CLOSES && t->group == g))
-			return sched_problem(s, DTSS_E_INVALID, "after", "no task that waits for the group of this one",
-					     i);
-	}
-	return 0;
-}
-
 /* again: it is a retry of a task that was in it before. */
 int group_prepare(struct dtss_sched *s, const struct dtss_task_spec *spec, struct task *t, int again)
 {
 	const char *name = s->unlinked ? NULL : group_of(spec);
 	struct group *g = group_find(s, name);
-	int last = name && spec->after_group && strcmp(name, spec->after_group) == 0;
 
 	DTSS_ASSERT(t->group == NULL && t->state == DTSS_TASK_NEW);
 	DTSS_ASSERT(!g || g->lasts <= g->live);
-	if (g && !last && !again && group_check(s, spec, g) != 0)
-		return DTSS_E_INVALID;
 	if (g && g->closed && g->live == g->lasts && !again)
 		return sched_problem(s, DTSS_E_STATE, "group", "a group that has not ended", 0);
 	if (!g && name && s->values.count >= DTSS_VALUES_MAX)
@@ -200,7 +181,6 @@ int group_prepare(struct dtss_sched *s, const struct dtss_task_spec *spec, struc
 			return DTSS_E_NOMEM;
 	}
 	t->group = g;
-	t->flags |= last ? TASK_CLOSES : 0;
 	if (g) {
 		g->prepared++;
 		group_rest(s, g);
@@ -254,7 +234,6 @@ void group_admit(struct dtss_sched *s, const struct dtss_task_spec *spec, struct
 	struct group *g = t->group;
 
 	DTSS_ASSERT(t->state == DTSS_TASK_NEW);
-	t->flags &= (uint8_t)~TASK_CLOSES;
 	if (g) {
 		DTSS_ASSERT(g->prepared > 0);
 		g->prepared--;

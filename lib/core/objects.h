@@ -142,7 +142,6 @@ enum loaded { LOADED_TASK = 1, LOADED_SPEC = 2, LOADED_MORE = 4, LOADED_JOINED =
 /* In the same byte: what it waits for beside its parents. */
 #define TASK_AWAITS 32      /* a signal */
 #define TASK_AFTER_GROUP 64 /* the end of a group */
-#define TASK_CLOSES 128     /* it is prepared, and will wait for its own group */
 
 /*
  * A backlog is millions of these, so what only some have stands in blocks of their own (bytes, with pointers of 8):

@@ -99,6 +99,7 @@ static int retry_make(struct dtss_sched *s, struct dtss_time now, struct retry *
 	}
 	if (!error) {
 		*ret_id = (dtss_task_id){ t->ready.id };
+		reopen_admit(s, now, t, &r->old.links.array);
 		array_again(s, a, r->old.task.id ? r->old.task.state : DTSS_TASK_FAILED);
 		if (r->old.task.id)
 			group_replaced(s, t, r->old.task.state);
@@ -127,11 +128,30 @@ static int retry_old(struct retry *r, uint64_t id, const struct retry_from *from
 	return 0;
 }
 
+/* The engine still holds the old task, and so its specification. */
+static int retry_held(struct dtss_sched *s, struct dtss_time now, struct retry *r, const struct retry_from *from,
+		      dtss_task_id *ret_id)
+{
+	struct dtss_task_spec *own;
+	int error = dtss_spec_decode(task_spec(r->task), r->task->spec_len, &s->mem, &own);
+
+	DTSS_ASSERT(from->spec == NULL);
+	DTSS_ASSERT(r->old.task.id == r->task->ready.id);
+	if (error)
+		return error;
+	r->spec = *own;
+	if (from->follows && own->array_of && !array_of(s, own->array_of)) /* The driver reopens the array first. */
+		error = sched_problem(s, DTSS_E_NOT_FOUND, "id", "an index of an array that has not ended", 0);
+	else
+		error = retry_make(s, now, r, (dtss_task_id){ r->task->ready.id }, from, ret_id);
+	dtss_spec_free(own, &s->mem);
+	return error;
+}
+
 int retry_task(struct dtss_sched *s, struct dtss_time now, dtss_task_id id, const struct retry_from *from,
 	       dtss_task_id *ret_id)
 {
 	struct retry r = { .task = task_any(s, id.v) };
-	struct dtss_task_spec *own;
 	uint64_t newest;
 	int error;
 
@@ -167,13 +187,7 @@ int retry_task(struct dtss_sched *s, struct dtss_time now, dtss_task_id id, cons
 	}
 	if (!r.task)
 		return sched_problem(s, DTSS_E_NOT_FOUND, "id", "the id of a task", 0);
-	error = dtss_spec_decode(task_spec(r.task), r.task->spec_len, &s->mem, &own);
-	if (error)
-		return error;
-	r.spec = *own;
-	error = retry_make(s, now, &r, id, from, ret_id);
-	dtss_spec_free(own, &s->mem);
-	return error;
+	return retry_held(s, now, &r, from, ret_id);
 }
 
 int dtss_sched_retry(struct dtss_sched *s, struct dtss_time now, dtss_task_id id, const struct dtss_task_spec *spec,

@@ -67,6 +67,8 @@ dtss_task_id retry_newest(const struct dtss_sched *s, dtss_task_id id);
 /* Likewise, the one for which others wait that waited for it: what succeeded does, even if it was retried, and that of which
  * holds what they wait for. */
 dtss_task_id retry_stands(const struct dtss_sched *s, dtss_task_id id, uint32_t when);
+/* 1: that task is the origin or a continuation of it, and a retry of an index can join it. */
+int retry_array_open(const struct dtss_sched *s, dtss_task_id id, uint64_t origin);
 /* 1: the engine holds it. */
 int retry_links(const struct dtss_sched *s, dtss_task_id id, struct record_links *ret_links);
 

@@ -183,11 +183,10 @@ static int task_prepare(struct dtss_sched *s, const struct dtss_task_spec *spec,
 	struct queue *q;
 	struct task *t;
 	size_t len = 0;
-	int error;
+	int error = ret_known && spec->array_of ?
+			    sched_problem(s, DTSS_E_INVALID, "array_of", "0: only the array itself is submitted", 0) :
+			    prepare_encode(s, spec, &len);
 
-	error = ret_known && spec->array_of ?
-			sched_problem(s, DTSS_E_INVALID, "array_of", "0: only the array itself is submitted", 0) :
-			prepare_encode(s, spec, &len);
 	if (!error && ret_known)
 		error = prepare_key_known(s, spec, len, how->hash, ret_known);
 	if (error)
@@ -208,12 +207,11 @@ static int task_prepare(struct dtss_sched *s, const struct dtss_task_spec *spec,
 		error = prepare_key(s, spec, how->hash, t);
 	if (!error && ret_known)
 		error = array_prepare(s, spec, t);
-	if (error) {
+	if (error)
 		task_unprepare(s, t);
-		return error;
-	}
-	*ret_task = t;
-	return 0;
+	else
+		*ret_task = t;
+	return error;
 }
 
 static void task_admit(struct dtss_sched *s, struct dtss_time now, struct task *t, const struct dtss_task_spec *spec)
@@ -310,6 +308,8 @@ int submit_all(struct dtss_sched *s, struct dtss_time now, struct submit *in, st
 		ret_ids[i].v = known;
 		ret_known[i] = (uint8_t)error;
 	}
+	if (error >= 0 && s->group_count)
+		error = group_cycles(s, in, ret_known, made);
 	if (error >= 0)
 		error = submit_reserve(s, tasks, made);
 	for (n = 0; at < made && error >= 0; n++) {

@@ -3,6 +3,7 @@
 #include <string.h>
 #include "codec/indices.h"
 #include "codec/spec.h"
+#include "core/find.h"
 #include "node/array.h"
 
 /*
@@ -19,7 +20,7 @@
 struct node_array {
 	struct dtss_task_query query;
 	char id[ARRAY_NUMBER_MAX];
-	uint64_t seen; /* that did not succeed, retried since or not */
+	uint64_t count; /* of the bits in again */
 	uint64_t span;
 	uint8_t *again; /* a bit for each index */
 };
@@ -29,15 +30,17 @@ static size_t node_array_number(char *text, uint64_t number)
 	return (size_t)snprintf(text, ARRAY_NUMBER_MAX, "%llu", (unsigned long long)number);
 }
 
-static void node_array_put(struct node_array *a, uint64_t index)
-{
-	if (index < a->span)
-		a->again[index / 8] |= (uint8_t)(1 << (index & 7));
-}
-
 static int node_array_has(const struct node_array *a, uint64_t index)
 {
 	return index < a->span && a->again[index / 8] >> (index & 7) & 1;
+}
+
+static void node_array_put(struct node_array *a, uint64_t index)
+{
+	if (index >= a->span || node_array_has(a, index))
+		return;
+	a->again[index / 8] |= (uint8_t)(1 << (index & 7));
+	a->count++;
 }
 
 static void node_array_refuse(struct dtss_node *n, struct node_request *r, int result, const char *expected)
@@ -69,11 +72,32 @@ static void node_array_ask(struct dtss_node *n, struct node_request *r)
 	node_queue_push(&n->asked, r);
 }
 
-void node_array_begin(struct dtss_node *n, struct node_request *r, const struct record_array *far)
+/* History lacks the indices that the engine still holds, for a follower or until their process has stopped. */
+static int node_array_held(struct dtss_node *n, struct node_array *a)
 {
+	struct find f = find_begin(&a->query);
+	struct spot spot;
+	int rc = 0;
+
+	while (f.more && rc == 0) {
+		struct dtss_task_view view = { 0 };
+
+		if (find_spots(n->sched, &f, &spot, 1) == 0)
+			continue;
+		rc = dtss_sched_task_get(n->sched, (dtss_task_id){ spot.id }, &view);
+		if (rc == 0 && view.spec->array != NULL && retry_newest(n->sched, view.id).v == spot.id)
+			node_array_put(a, indices_from(view.spec->array, 0));
+	}
+	return rc;
+}
+
+void node_array_begin(struct dtss_node *n, struct node_request *r, uint64_t origin)
+{
+	const struct record_array *far = &r->links.array;
 	struct node_array *a = keep_take(&r->keep, sizeof *a);
 	const char *text = r->specs->array;
 	uint64_t index;
+	int rc;
 
 	r->array = a;
 	if (a != NULL) {
@@ -87,13 +111,17 @@ void node_array_begin(struct dtss_node *n, struct node_request *r, const struct 
 	for (index = indices_from(text, far->next); far->begun < far->count && index != INDICES_END;
 	     index = indices_from(text, index + 1))
 		node_array_put(a, index);
-	node_array_number(a->id, r->task.v);
+	node_array_number(a->id, origin);
 	a->query.size = sizeof a->query;
 	a->query.states = ARRAY_ENDED_BADLY;
 	a->query.limit = DTSS_LIST_MAX;
 	a->query.label_name = DTSS_LABEL_ARRAY;
 	a->query.label_value = a->id;
-	node_array_ask(n, r);
+	rc = node_array_held(n, a);
+	if (rc < 0)
+		node_answer(n, r, rc, 0);
+	else
+		node_array_ask(n, r);
 }
 
 static int node_array_page(struct dtss_node *n, struct node_array *a, const struct dtss_record *records, size_t count)
@@ -106,7 +134,6 @@ static int node_array_page(struct dtss_node *n, struct node_array *a, const stru
 		rc = node_found_read(n, &found, records, count, &used);
 		if (rc < 0)
 			return rc;
-		a->seen++;
 		if (found.links.successor == 0 && found.view->spec->array != NULL)
 			node_array_put(a, indices_from(found.view->spec->array, 0));
 		node_found_free(n, &found);
@@ -171,7 +198,11 @@ static void node_array_retry(struct dtss_node *n, struct dtss_time now, struct n
 {
 	const struct record_array *far = &r->links.array;
 
-	if (r->array->seen < far->begun - far->succeeded) {
+	if (node_retried(n, r, r->task)) { /* The retry of an index may have reopened it meanwhile. */
+		node_lookup(n, r);
+		return;
+	}
+	if (r->array->count < far->count - far->succeeded) {
 		node_array_refuse(n, r, DTSS_E_NOT_FOUND,
 				  "an array whose indices are all still kept: some that did not succeed were removed");
 		return;
@@ -181,8 +212,9 @@ static void node_array_retry(struct dtss_node *n, struct dtss_time now, struct n
 	if (r->keep.failed)
 		node_answer(n, r, DTSS_E_NOMEM, 0);
 	else if (r->specs->array == NULL)
-		node_array_refuse(n, r, DTSS_E_STATE,
-				  "some indices to do again, in not too many pieces: else retry each by itself");
+		node_array_refuse(
+			n, r, DTSS_E_STATE,
+			"fewer ranges of indices to do again: retry the indices themselves, as dtss retry --array ID does");
 	else
 		node_after_begin(n, now, r);
 }

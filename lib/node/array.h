@@ -4,10 +4,21 @@
 
 #include "node/node.h"
 
-/* The array that r->specs describes is to be done again, and was so far: r->specs then has what did not succeed, and the retry
+/* The array that r->specs describes is to be done again, and origin made its indices: r->specs then has what did not succeed, and the retry
  * goes on. */
-void node_array_begin(struct dtss_node *n, struct node_request *r, const struct record_array *far);
+void node_array_begin(struct dtss_node *n, struct node_request *r, uint64_t origin);
 void node_array_done(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 		     const struct dtss_store_done *done);
+
+/* array_reopen.c. The retry of an index or of a continuation looks up its array first. */
+void node_reopen_begin(struct dtss_node *n, struct dtss_time now, struct node_request *r);
+/* Returns 1 if the store's answer was about that array. found is NULL if the store does not have it. */
+int node_reopen_found(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+		      const struct node_found *found);
+/* Gives an index an array to join, just before it is retried. Returns 0, an error, or 1 if what was looked up is stale. */
+int node_reopen(struct dtss_node *n, struct dtss_time now, struct node_request *r);
+
+/* retry.c. Goes on with a retry whose r->specs is settled. origin made the indices, if it is an array. */
+void node_retry_resume(struct dtss_node *n, struct dtss_time now, struct node_request *r, uint64_t origin);
 
 #endif

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
+#include "node/array.h"
 #include "node/node.h"
 
 /*
@@ -78,7 +79,8 @@ static void node_lookup_found(struct dtss_node *n, struct dtss_time now, struct 
 		node_explain_task(n, r, found->view);
 		break;
 	case DTSS_REQUEST_RETRY:
-		node_retry_task(n, now, r, found);
+		if (!node_reopen_found(n, now, r, found))
+			node_retry_task(n, now, r, found);
 		break;
 	case DTSS_REQUEST_REMOVE:
 		node_remove_task(n, now, r, found->view);
@@ -99,7 +101,8 @@ void node_lookup_done(struct dtss_node *n, struct dtss_time now, struct node_req
 	if (node_once_begin(n, now, r, 1))
 		return; /* the same came meanwhile, and was done */
 	if (rc == DTSS_E_NOT_FOUND) {
-		node_lookup_unknown(n, r);
+		if (!node_reopen_found(n, now, r, NULL))
+			node_lookup_unknown(n, r);
 		return;
 	}
 	if (rc == 0)

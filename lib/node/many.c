@@ -207,6 +207,11 @@ void node_many(struct dtss_node *n, struct dtss_time now)
 	}
 }
 
+static int many_of_array(const struct dtss_task_query *query)
+{
+	return query->label_name != NULL && strcmp(query->label_name, DTSS_LABEL_ARRAY) == 0;
+}
+
 /* 0: what is wrong was answered. */
 static int many_check(struct dtss_node *n, struct node_request *r, struct dtss_many *in, struct dtss_task_query *query)
 {
@@ -225,7 +230,7 @@ static int many_check(struct dtss_node *n, struct node_request *r, struct dtss_m
 	else {
 		query->states = query->states != 0 ? query->states : verb->meant;
 		if (in->verb == DTSS_REQUEST_RETRY) /* what was is done already, and an array sees to its indices */
-			query->flags |= DTSS_FIND_NOT_RETRIED | (query->label_name != NULL ? 0 : DTSS_FIND_NO_INDICES);
+			query->flags |= DTSS_FIND_NOT_RETRIED | (many_of_array(query) ? 0 : DTSS_FIND_NO_INDICES);
 		query->limit = in->flags & DTSS_MANY_COUNT ? NODE_MANY_LOOK : NODE_MANY_PAGE;
 		return 1;
 	}

@@ -35,6 +35,7 @@ struct node_list;
 struct node_retention;
 struct node_many;
 struct node_array;
+struct node_reopen;
 
 struct node_request {
 	struct node_request *prev;
@@ -62,12 +63,14 @@ struct node_request {
 	uint64_t retried;                /* how many retries there were when the store was asked */
 	/* RETRY */
 	struct node_bytes record;   /* the TASK of the old one */
+	uint8_t ran;                /* 1: the old one had all that it waited for */
 	uint8_t known;              /* 1: it had been retried before */
 	uint8_t follower;           /* 1: nobody asked, but it was skipped because of one that was retried */
 	struct record_links links;  /* of the task that is the answer, or was asked for */
 	struct node_list *list;     /* LIST, FIND: list.c */
 	struct node_many *many;     /* MANY: many.c */
 	struct node_array *array;   /* RETRY of one: array.c */
+	struct node_reopen *reopen; /* RETRY of an index or a continuation: array_reopen.c */
 	struct node_request *whole; /* it is a part of that one; NULL: it is nobody's */
 	/* EVENTS */
 	uint64_t watch_after;

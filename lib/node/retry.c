@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
+#include "codec/array_labels.h"
 #include "node/array.h"
 #include "node/node.h"
 
@@ -58,6 +59,24 @@ static void node_retry_follow(struct dtss_task_spec *spec)
 	spec->after_when = count > 0 ? when : NULL;
 }
 
+void node_retry_resume(struct dtss_node *n, struct dtss_time now, struct node_request *r, uint64_t origin)
+{
+	const struct record_array *far = &r->links.array;
+
+	if (r->keep.failed) {
+		node_answer(n, r, DTSS_E_NOMEM, 0);
+		return;
+	}
+	if (r->ran && far->count > 0)
+		node_retry_follow(r->specs);
+	if (r->ran && far->succeeded < far->count)
+		node_array_begin(n, r, origin);
+	else if (r->ran && far->count == 0)
+		node_retry_run(n, now, r);
+	else
+		node_after_begin(n, now, r);
+}
+
 static void node_retry_keep(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 			    const struct node_found *found)
 {
@@ -67,21 +86,12 @@ static void node_retry_keep(struct dtss_node *n, struct dtss_time now, struct no
 	r->spec_count = 1;
 	if (r->specs != NULL)
 		keep_spec(&r->keep, r->specs, found->view->spec);
-	if (r->keep.failed) {
-		node_answer(n, r, DTSS_E_NOMEM, 0);
-		return;
-	}
-	if (found->links.array.count > 0 && found->view->started_ns != 0) {
-		node_retry_follow(r->specs);
-		if (found->view->state != DTSS_TASK_SUCCEEDED) {
-			node_array_begin(n, r, &found->links.array);
-			return;
-		}
-	}
-	if (found->view->attempt_count > 0) /* so it had all that it waited for */
-		node_retry_run(n, now, r);
+	r->ran = found->view->attempt_count > 0 || (found->links.array.count > 0 && found->view->started_ns != 0);
+	r->reopen = NULL;
+	if (!r->keep.failed && spec_array_origin(r->specs) != 0)
+		node_reopen_begin(n, now, r);
 	else
-		node_after_begin(n, now, r);
+		node_retry_resume(n, now, r, r->task.v);
 }
 
 void node_retry_task(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct node_found *found)
@@ -138,12 +148,18 @@ void node_retry_run(struct dtss_node *n, struct dtss_time now, struct node_reque
 	}
 	if (r->follower && node_follow_waits(n, now, r))
 		return;
+	rc = node_reopen(n, now, r);
+	if (rc > 0) {
+		node_lookup(n, r);
+		return;
+	}
 	memset(&from, 0, sizeof from);
 	from.record = r->record.data;
 	from.record_len = r->record.len;
 	from.spec = r->specs;
 	from.follows = !r->follower;
-	rc = node_engine_retry(n, now, r->task, &from, &id);
+	if (rc == 0)
+		rc = node_engine_retry(n, now, r->task, &from, &id);
 	if (rc == 0)
 		node_after_blame(n, now, r, &id, 1);
 	node_retry_end(n, r, rc, id);

@@ -124,7 +124,8 @@ struct judge_array {
 	uint32_t live;             /* begun, and not ended */
 	uint32_t succeeded, failed, cancelled, skipped;
 	uint32_t max_active, max_failed;
-	uint64_t lead; /* whom it follows; 0: nobody */
+	uint64_t origin; /* of a continuation: the array that made its indices */
+	uint64_t lead;   /* whom it follows; 0: nobody */
 };
 
 /* An attempt: what is known of its process, and what was reported of it. */

@@ -50,42 +50,65 @@ static uint32_t array_count(uint32_t bits)
 
 /* ---- what there is ---- */
 
-/* It was retried by itself when the array had ended: then whoever looks may find it running, or ended in another way. */
-static int array_redone(const struct sim_judge *j, uint64_t id, int *ret_badly)
+static uint64_t array_origin(const struct dtss_task_spec *spec)
 {
-	int redone = 0;
+	size_t i;
 
-	for (*ret_badly = 0; id; id = j->tasks[id].successor) {
-		const struct judge_task *t = &j->tasks[id], *next = &j->tasks[t->successor];
-
-		redone |= t->successor && !next->array_of;
-		if (redone && t->state > DTSS_TASK_SUCCEEDED)
-			*ret_badly = 1;
-	}
-	return redone;
+	for (i = 0; i < spec->label_count; i++)
+		if (strcmp(spec->labels[i].name, "dtss:continues") == 0)
+			return strtoul(spec->labels[i].value, NULL, 10);
+	return 0;
 }
 
-/* Does the retry do again what did not succeed? */
-static int array_resumes(const struct sim_judge *j, const struct judge_array *old, uint32_t all)
+/* Somebody asked for the retry of an index of that array, or one may follow the retry of another task. */
+static int array_index_wanted(const struct sim_judge *j, const struct judge_array *a)
 {
-	uint32_t wanted = old->all & ~old->good ? old->all & ~old->good : old->all, i;
-	int badly;
+	uint64_t id;
+	uint32_t i;
 
-	for (i = 0; i < 32; i++) {
-		uint32_t bit = UINT32_C(1) << i;
+	for (i = 0; i < 32; i++)
+		for (id = a->begun >> i & 1 ? a->origin + 1 + i : 0; id; id = j->tasks[id].successor)
+			if (j->tasks[id].retry_asked || j->tasks[id].state == DTSS_TASK_SKIPPED)
+				return 1;
+	return 0;
+}
 
-		if ((wanted ^ all) & bit &&
-		    !(old->begun & bit && array_redone(j, old->id + 1 + i, &badly) && (badly || !(all & bit))))
-			return 0;
-	}
-	return all != 0;
+/* A continuation is as far as the array whose place it takes. Any other retry does what did not succeed. */
+static void array_retried(struct sim *s, struct judge_array *a, const struct judge_array *old)
+{
+	const struct judge_array own = *a;
+	uint32_t rest = old->all & ~old->good;
+
+	if (a->all != (rest && !a->origin ? rest : old->all))
+		sim_violate(s, "S35", "the retry of an array does not do what did not succeed", a->id, a->all);
+	SOMETIMES(s, a->origin ? SIM_PROBE_ARRAY_REOPENED : SIM_PROBE_ARRAY_RETRIED);
+	if (!a->origin)
+		return;
+	if (a->origin != (old->origin ? old->origin : old->id))
+		sim_violate(s, "S35", "an array continues another than the one whose place it takes", a->id, a->origin);
+	*a = *old;
+	a->id = own.id;
+	a->origin = own.origin;
+	a->lead = 0;
+	judge_task(s, old->id)->retry_asked |= array_index_wanted(&s->judge, a);
+}
+
+/* The retry of an index counts for no array only when the array has succeeded, is gone, or was retried as a whole. */
+static void array_index_alone(struct sim *s, uint64_t id)
+{
+	const struct judge_task *head = judge_task(s, id);
+
+	while (!head->removed && head->successor && array_of(s, head->successor)->origin)
+		head = judge_task(s, head->successor);
+	if (!head->removed && !head->successor && head->state != DTSS_TASK_SUCCEEDED)
+		sim_violate(s, "S35", "an index was retried, and its array does not count it", id, head->state);
 }
 
 static void array_new(struct sim *s, uint64_t id, const struct dtss_task_spec *spec)
 {
 	struct sim_judge *j = &s->judge;
 	struct judge_task *t = judge_task(s, id);
-	struct judge_array *a, *old = t->retry_of ? array_of(s, t->retry_of) : NULL;
+	struct judge_array *a;
 
 	DTSS_ASSERT(j->array_count < JUDGE_ARRAYS_MAX);
 	a = &j->arrays[j->array_count++];
@@ -95,10 +118,7 @@ static void array_new(struct sim *s, uint64_t id, const struct dtss_task_spec *s
 	a->all = array_bits(spec->array);
 	a->max_active = (uint32_t)spec->max_active;
 	a->max_failed = (uint32_t)spec->max_failed;
-	if (old && !array_resumes(j, old, a->all))
-		sim_violate(s, "S35", "the retry of an array does not do what did not succeed", id, a->all);
-	if (old)
-		SOMETIMES(s, SIM_PROBE_ARRAY_RETRIED);
+	a->origin = array_origin(spec);
 }
 
 void judge_array_spec(struct sim *s, uint64_t id, const struct dtss_task_spec *spec)
@@ -134,9 +154,11 @@ static void array_follows(struct sim *s, uint64_t id)
 
 uint64_t judge_array_span(struct sim *s, uint64_t id)
 {
-	const struct judge_array *a = array_of(s, id);
-	uint64_t span = 0;
+	struct judge_array *a = array_of(s, id);
+	uint64_t span = 0, old = judge_task(s, id)->retry_of;
 
+	if (a && old)
+		array_retried(s, a, array_of(s, old));
 	array_follows(s, id);
 	while (a && a->all >> span)
 		span++;
@@ -175,6 +197,7 @@ static void array_again(struct sim *s, struct judge_task *t)
 	struct judge_array *a = array_of(s, t->array_of);
 
 	if (head->retired || (head->state >= DTSS_TASK_SUCCEEDED && (head->state != DTSS_TASK_CANCELLED || !a->live))) {
+		array_index_alone(s, t->array_of);
 		t->array_of = 0;
 		return;
 	}
@@ -222,6 +245,8 @@ void judge_array_ended(struct sim *s, uint64_t id, uint32_t state)
 	if (state == DTSS_TASK_SUCCEEDED)
 		a->good |= UINT32_C(1) << judge_task(s, id)->array_index;
 	a->once |= a->good;
+	if (a->origin)
+		array_of(s, a->origin)->once |= a->good;
 	++*array_ends(a, state);
 }
 
@@ -229,7 +254,7 @@ void judge_array_ended(struct sim *s, uint64_t id, uint32_t state)
 
 static int array_over(const struct judge_array *a)
 {
-	return a->begun == a->all || (a->max_failed && a->failed >= a->max_failed);
+	return a->origin || a->begun == a->all || (a->max_failed && a->failed >= a->max_failed);
 }
 
 void judge_array_runs_on(struct sim *s, const struct dtss_event *e)
@@ -282,6 +307,14 @@ void judge_array_settle(struct sim *s, const struct dtss_batch *b)
 	}
 }
 
+/* The array, or a retry of one of its indices, has not ended. */
+static int array_goes_on(struct sim *s, uint64_t id)
+{
+	while (judge_task(s, id)->successor && array_of(s, judge_task(s, id)->successor)->origin)
+		id = judge_task(s, id)->successor;
+	return judge_task(s, id)->state < DTSS_TASK_SUCCEEDED;
+}
+
 /* The leader has nothing left to do. Where there is little room for tasks, an array may have to wait for that. */
 void judge_array_rest(struct sim *s)
 {
@@ -296,7 +329,7 @@ void judge_array_rest(struct sim *s)
 		if (state == DTSS_TASK_CANCELLED && a->live)
 			sim_violate(s, "S35", "an array was cancelled, and an index goes on", a->id, a->live);
 		if (state != DTSS_TASK_RUNNING || s->sched_cfg.tasks_max || s->sched_cfg.queue_tasks_max ||
-		    (a->lead && j->tasks[a->lead].state < DTSS_TASK_SUCCEEDED))
+		    (a->lead && array_goes_on(s, a->lead)))
 			continue;
 		if (array_over(a) ? !a->live : room)
 			sim_violate(s, "S35", "an array could go on, and does not", a->id, a->live);

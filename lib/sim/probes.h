@@ -275,6 +275,7 @@
 	X(SIM_PROBE_ARRAY_CANCELLED, "an array was cancelled while indices were active")                               \
 	X(SIM_PROBE_ARRAY_FOLLOWS, "an array followed another one, index by index")                                    \
 	X(SIM_PROBE_ARRAY_INDEX_RETRIED, "an index was retried while its array went on")                               \
+	X(SIM_PROBE_ARRAY_REOPENED, "an index was retried after its array had ended")                                  \
 	X(SIM_PROBE_ARRAY_RETRIED, "an array was retried")                                                             \
 	X(SIM_PROBE_LONG_RUN, "a run had more than a thousand durable changes")
 

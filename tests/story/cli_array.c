@@ -49,9 +49,10 @@ START_TEST(a_group_waits_for_the_array_that_took_the_place_of_another)
 	cli_shell(
 		&c, &run,
 		"rm ok; dtss submit --group h --array 1-2 -- sh -c 'test $DTSS_ARRAY_INDEX != 2 -o -e ok && sleep 0.5' >id; "
-		"dtss wait --group h; touch ok; dtss retry \"$(cat id)[2]\" >again; dtss wait --group h; "
+		"dtss wait --group h; touch ok; dtss retry \"$(cat id)[2]\" >again; dtss wait --group h && "
+		"dtss wait $(cat id) && dtss logs \"$(cat id)[2]\" && "
 		"dtss ls --indices --group h --columns state | sort | uniq -c | tr -s ' '; dtss graph h | grep -c 'sh -c'");
-	ck_assert_str_eq(run.out, " 2 failed\n 2 succeeded\n1\n");
+	ck_assert_str_eq(run.out, " 2 failed\n 3 succeeded\n1\n");
 	close_all();
 }
 END_TEST

@@ -56,6 +56,14 @@ static void expect(const char *name, uint32_t state, uint64_t count, uint64_t al
 	ck_assert_uint_eq(g.tasks[0], all);
 }
 
+static const char *refusal(void)
+{
+	struct dtss_problem problem;
+
+	dtss_sched_problem(e.s, &problem);
+	return problem.expected;
+}
+
 static void close_group(const char *name)
 {
 	ck_assert_int_eq(group_close(e.s, e.now, name), 0);
@@ -253,6 +261,41 @@ START_TEST(the_group_that_ended_first_is_forgotten_first)
 }
 END_TEST
 
+START_TEST(a_cycle_through_tasks_outside_of_the_group_is_spelt_out)
+{
+	struct dtss_task_spec outside = member("outside", NULL, NULL), inside = member("x", &in_night, NULL);
+	struct dtss_after after = { { 0 }, 0, 0 };
+	dtss_task_id first = submit("a", &in_night, NULL), id;
+
+	outside.after = inside.after = &after;
+	outside.after_count = inside.after_count = 1;
+	after.task = submit("last", &in_night, "night");
+	after.task = engine_submit(&e, &outside);
+	ck_assert_int_eq(dtss_sched_submit(e.s, e.now, &inside, &id), DTSS_E_INVALID);
+	ck_assert_str_eq(refusal(), "no cycle: x -> group \"night\" -> task 2 -> task 3 -> x");
+	expect("night", DTSS_TASK_BLOCKED, 1, 2);
+	after.task = first;
+	ck_assert_int_eq(dtss_sched_submit(e.s, e.now, &inside, &id), 0);
+}
+END_TEST
+
+START_TEST(two_groups_cannot_wait_for_each_other)
+{
+	static const struct dtss_pair in_day = { "group", "day" };
+	struct dtss_task_spec specs[2] = { member("b", &in_day, "night"), member("c", &in_night, "day") };
+	dtss_task_id ids[2];
+
+	submit("a", &in_night, NULL);
+	ck_assert_int_eq(dtss_sched_submit_many(e.s, e.now, specs, 2, ids, NULL), DTSS_E_INVALID);
+	ck_assert_str_eq(refusal(), "no cycle: b -> group \"day\" -> c -> group \"night\" -> b");
+	ck_assert_int_eq(dtss_sched_submit(e.s, e.now, &specs[0], ids), 0);
+	ck_assert_int_eq(dtss_sched_submit(e.s, e.now, &specs[1], ids), DTSS_E_INVALID);
+	specs[1] = member("b", &in_night, NULL);
+	specs[1].singleton = 1;
+	ck_assert_int_eq(dtss_sched_submit(e.s, e.now, &specs[1], ids), DTSS_E_INVALID);
+}
+END_TEST
+
 Suite *suite_unit_group(void)
 {
 	Suite *s = suite_create("unit/group");
@@ -269,6 +312,8 @@ Suite *suite_unit_group(void)
 	tcase_add_test(tcase, a_group_that_nobody_knows_is_not_waited_for);
 	tcase_add_test(tcase, a_refused_submit_makes_no_group);
 	tcase_add_test(tcase, the_group_that_ended_first_is_forgotten_first);
+	tcase_add_test(tcase, a_cycle_through_tasks_outside_of_the_group_is_spelt_out);
+	tcase_add_test(tcase, two_groups_cannot_wait_for_each_other);
 	suite_add_tcase(s, tcase);
 	return s;
 }

@@ -191,6 +191,125 @@ START_TEST(what_was_skipped_in_an_array_that_goes_on_is_retried_too)
 }
 END_TEST
 
+static dtss_task_id submit_behind(dtss_task_id parent, uint8_t when, const char *indices)
+{
+	struct dtss_task_spec spec = rig_spec("behind");
+	struct dtss_after after = { parent, 0, 0 };
+	dtss_task_id id;
+
+	spec.array = indices;
+	spec.after = &after;
+	spec.after_when = &when;
+	spec.after_count = 1;
+	ck_assert_int_ge(dtss_node_submit(r.node, rig_now(&r), &spec, &id), 0);
+	return id;
+}
+
+static void retry(uint64_t id)
+{
+	struct dtss_answer answer;
+
+	ck_assert_int_eq(rig_ask_task(&r, DTSS_REQUEST_RETRY, (dtss_task_id){ id }, &answer), 0);
+	rig_step(&r);
+}
+
+static dtss_task_id newest(dtss_task_id id)
+{
+	while (linked(id).retried_by.v != 0)
+		id = linked(id).retried_by;
+	return id;
+}
+
+START_TEST(an_index_that_is_retried_after_the_end_counts_for_the_array)
+{
+	dtss_task_id id = submit("1-4", 0, 0), child = submit_behind(id, DTSS_AFTER_OK, "9");
+
+	ck_assert_int_eq(work("2,3"), 4);
+	retry(DTSS_ARRAY_TASK(id.v, 2));
+	ck_assert_uint_eq(rig_task_state(&r, newest(id)), DTSS_TASK_RUNNING);
+	ck_assert_int_eq(work(""), 1);
+	ck_assert_uint_eq(rig_task_state(&r, newest(id)), DTSS_TASK_FAILED);
+	ck_assert_uint_eq(linked(newest(id)).indices.succeeded, 3);
+	ck_assert_uint_eq(rig_task_state(&r, newest(child)), DTSS_TASK_SKIPPED);
+	retry(_i == 0 ? DTSS_ARRAY_TASK(id.v, 3) : newest(id).v);
+	ck_assert_int_eq(work("1,2,4"), 2); /* index 3 and the child */
+	ck_assert_uint_eq(rig_task_state(&r, newest(id)), DTSS_TASK_SUCCEEDED);
+	ck_assert_uint_eq(rig_task_state(&r, newest(child)), DTSS_TASK_SUCCEEDED);
+	ck_assert_uint_eq(submit("1-4", 0, 0).v, newest(id).v);
+}
+END_TEST
+
+START_TEST(the_retry_of_one_index_mends_a_pipeline_that_has_ended)
+{
+	dtss_task_id id = submit("1-3", 0, 0), follower = submit_behind(id, DTSS_AFTER_EACH, "1-3");
+	dtss_task_id last = submit_behind(follower, DTSS_AFTER_OK, "9");
+
+	ck_assert_int_eq(work("2"), 5);
+	ck_assert_uint_eq(rig_task_state(&r, last), DTSS_TASK_SKIPPED);
+	retry(DTSS_ARRAY_TASK(id.v, 2));
+	ck_assert_int_eq(work(""), 3);
+	ck_assert_uint_eq(linked(newest(follower)).indices.succeeded, 3);
+	ck_assert_uint_eq(rig_task_state(&r, newest(last)), DTSS_TASK_SUCCEEDED);
+}
+END_TEST
+
+START_TEST(an_array_can_be_retried_while_a_follower_needs_its_failures)
+{
+	dtss_task_id id = submit("1-3", 0, 0), follower;
+	struct dtss_task_spec spec = rig_spec("follows");
+	struct dtss_answer answer;
+
+	spec.array = "1-3";
+	spec.flags = DTSS_SPEC_HELD;
+	spec.after = &(struct dtss_after){ id, 0, 0 };
+	spec.after_when = &(uint8_t){ DTSS_AFTER_EACH };
+	spec.after_count = 1;
+	ck_assert_int_ge(dtss_node_submit(r.node, rig_now(&r), &spec, &follower), 0);
+	ck_assert_int_eq(work("2"), 3);
+	retry(id.v);
+	ck_assert_int_eq(rig_ask_task(&r, DTSS_REQUEST_GET, newest(id), &answer), 0);
+	ck_assert_str_eq(answer.u.task->spec->array, "2");
+}
+END_TEST
+
+START_TEST(a_follower_does_not_wait_for_the_rest_of_its_lead)
+{
+	dtss_task_id id = submit("1-500", 0, 0), follower = submit_behind(id, DTSS_AFTER_EACH, "1-500");
+	struct dtss_outcome outcome = { .cause = DTSS_CAUSE_EXIT };
+	struct dtss_work w = { 0 };
+
+	for (int i = 0; i < 100; i++) {
+		ck_assert_int_eq(rig_take(&r, &w), 1);
+		ck_assert_int_eq(rig_finish(&r, w.fence, &outcome), 0);
+		rig_step(&r);
+	}
+	ck_assert_uint_ge(linked(follower).indices.succeeded, 45);
+}
+END_TEST
+
+START_TEST(a_task_behind_a_big_array_is_told_how_to_overtake_it)
+{
+	struct dtss_task_spec spec = rig_spec("late");
+	struct dtss_outcome outcome = { .cause = DTSS_CAUSE_EXIT };
+	struct dtss_work w = { 0 };
+	struct dtss_answer answer;
+	dtss_task_id id;
+
+	(void)submit("1-1000", 0, 0);
+	ck_assert_int_eq(rig_take(&r, &w), 1);
+	ck_assert_int_ge(dtss_node_submit(r.node, rig_now(&r), &spec, &id), 0);
+	ck_assert_int_eq(rig_ask_task(&r, DTSS_REQUEST_EXPLAIN, id, &answer), 0);
+	ck_assert_str_eq(answer.u.explanation->text,
+			 "1 worker would fit, and it is full; array 1 comes first, with 999 "
+			 "more to start: submit with --priority 1 to go before it");
+	spec.priority = 1;
+	ck_assert_int_ge(dtss_node_submit(r.node, rig_now(&r), &spec, &id), 0);
+	ck_assert_int_eq(rig_finish(&r, w.fence, &outcome), 0);
+	ck_assert_int_eq(rig_take(&r, &w), 1);
+	ck_assert_uint_eq(w.task.v, id.v);
+}
+END_TEST
+
 Suite *suite_unit_node_array(void)
 {
 	Suite *s = suite_create("unit/node_array");
@@ -203,6 +322,11 @@ Suite *suite_unit_node_array(void)
 	tcase_add_test(t, a_list_may_leave_its_indices_out);
 	tcase_add_test(t, who_retries_all_that_failed_retries_the_array_and_not_each_index);
 	tcase_add_test(t, what_was_skipped_in_an_array_that_goes_on_is_retried_too);
+	tcase_add_loop_test(t, an_index_that_is_retried_after_the_end_counts_for_the_array, 0, 2);
+	tcase_add_test(t, the_retry_of_one_index_mends_a_pipeline_that_has_ended);
+	tcase_add_test(t, an_array_can_be_retried_while_a_follower_needs_its_failures);
+	tcase_add_test(t, a_follower_does_not_wait_for_the_rest_of_its_lead);
+	tcase_add_test(t, a_task_behind_a_big_array_is_told_how_to_overtake_it);
 	suite_add_tcase(s, t);
 	return s;
 }

@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: MIT */
+#include <string.h>
+#include "codec/array_labels.h"
+
+/* Returns 0 for a text that is no id. */
+static uint64_t label_id(const char *text)
+{
+	uint64_t id = 0;
+
+	for (; *text >= '0' && *text <= '9' && id <= DTSS_TASK_ID_MAX; text++)
+		id = id * 10 + (uint64_t)(*text - '0');
+	return *text == '\0' && id <= DTSS_TASK_ID_MAX ? id : 0;
+}
+
+uint64_t spec_array_origin(const struct dtss_task_spec *spec)
+{
+	const char *name = spec->array_of != 0 ? DTSS_LABEL_ARRAY : DTSS_LABEL_CONTINUES;
+	size_t i;
+
+	for (i = 0; spec->array != NULL && i < spec->label_count; i++)
+		if (strcmp(spec->labels[i].name, name) == 0)
+			return label_id(spec->labels[i].value);
+	return spec->array_of;
+}
