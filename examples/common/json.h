@@ -163,6 +163,8 @@ int json_read_task(struct json_reader *r, const json_t *value, struct dtss_task_
 /* json_after.c: an array of tasks, which may wait for each other by name; specs has room for all. */
 int json_read_tasks(struct json_reader *r, const json_t *array, struct dtss_task_spec *specs);
 int json_after_check(struct json_reader *r, const json_t *task, const struct dtss_task_spec *spec);
+/* Refuses a text such as "failed:12", whose word before the colon is no kind of dependency. */
+int json_after_kind(struct problem *p, const char *text);
 
 /* json_schedule.c */
 extern const struct json_shape json_schedule;       /* struct dtss_schedule */

@@ -39,6 +39,22 @@ static const char *after_split(const char *text, uint8_t *ret_when)
 	return text;
 }
 
+int json_after_kind(struct problem *p, const char *text)
+{
+	char word[64];
+	struct nearest near = { word, NULL, 0 };
+	uint8_t when;
+
+	if (!strchr(text, ':') || after_split(text, &when) != text)
+		return 0;
+	snprintf(word, sizeof word, "%.*s", (int)strcspn(text, ":"), text);
+	for (size_t i = 0; i < DTSS_AFTER_WHENS; i++)
+		nearest_try(&near, when_names[i]);
+	return problem_set(p, DTSS_E_INVALID,
+			   "expected ok, any, notok, except, started or each before the colon, not \"%s\"%s%s%s", word,
+			   near.best ? " (did you mean " : "", near.best ? near.best : "", near.best ? "?)" : "");
+}
+
 /* ---- one of them ---- */
 
 #define EXPECTED "the id of a task, such as 12 or \"notok:12\""
@@ -192,6 +208,8 @@ static int after_take(struct problem *p, json_t *task, const struct json_field *
 	uint8_t when;
 	int named;
 
+	if (json_after_kind(p, text) != 0)
+		return DTSS_E_INVALID;
 	whom = after_split(text, &when);
 	named = option_index(whom, &id, &index) == 0;
 	if (!named && option_number(whom, 1, DTSS_TASK_ID_MAX, &id) != 0)

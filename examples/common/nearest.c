@@ -60,6 +60,11 @@ static const struct {
 	{ "retry", " retries max_retries " },
 	{ "mem", " memory ram " },
 	{ "in", " delay " },
+	/* kinds of dependencies */
+	{ "ok", " afterok success succeeded " },
+	{ "any", " afterany always done ended finished " },
+	{ "notok", " afternotok error fail failed failure " },
+	{ "each", " aftercorr " },
 	/* commands */
 	{ "ls", " list ps jobs tasks " },
 	{ "rm", " remove delete del " },

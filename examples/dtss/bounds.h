@@ -43,6 +43,8 @@
 #define STAGE_FDS_MAX 4096         /* of all attempts of a rehearsal that run at a time */
 #define STAGE_CLIENTS_MAX 16       /* steps of one attempt at a time, in a rehearsal */
 #define STAGE_LOOK_MS 1000         /* so often a scheduler is called at least: its leases are ten times as long */
+#define STAGE_BRIEF_MS 100         /* a kill by the clock would hit a shorter command at another place each time */
+#define STAGE_BESIDE_MAX 64        /* further attempts at a time, for tasks that wait for the start of another */
 #define STAGE_BYTES_MAX 1073741824 /* of a directory that is copied for each run */
 #define WORKFLOW_KEY_LEN 6         /* a billion of them: two of the same name hardly ever meet */
 #define TREE_DEPTH_MAX 32          /* lists and maps within each other, in a workflow */

@@ -66,36 +66,6 @@ static size_t by_name(const json_t *index, const json_t *element)
 	return at ? (size_t)json_integer_value(at) : SIZE_MAX;
 }
 
-/* In an order in which they could run: that of the file, but for those that it has too early. */
-static json_t *order(const struct workflow *w)
-{
-	size_t count = json_array_size(w->tasks), placed = 0;
-	json_t *tasks = json_array(), *index = json_object();
-	char *over = calloc(count + 1, 1);
-
-	if (!over)
-		abort();
-	while (placed < count) { /* each round places all that wait for nothing else */
-		for (size_t i = 0; i < count; i++) {
-			json_t *task = json_array_get(w->tasks, i), *element;
-			size_t e, missing = 0;
-
-			json_array_foreach (json_object_get(task, "after"), e, element)
-				missing += json_is_object(element) &&
-					   !json_object_get(index, workflow_awaited(element));
-			if (over[i] || missing > 0 || (w->has_last && i == count - 1 && placed < i))
-				continue;
-			over[i] = 1;
-			placed++;
-			json_array_append(tasks, task);
-			json_object_set_new(index, task_text(task, "name"), json_true());
-		}
-	}
-	free(over);
-	json_decref(index);
-	return tasks;
-}
-
 static int graph_file(struct cli *cli, const char *path)
 {
 	struct workflow w = { 0 };
@@ -107,11 +77,11 @@ static int graph_file(struct cli *cli, const char *path)
 	cli->file = path;
 	if (jobs_text(cli, &text, &len) != 0)
 		return CLI_FAILED;
-	if (workflow_read(cli, path, text, len, &w) != 0) {
+	if (workflow_read(cli, path, text, len, &w) != 0 || workflow_check(&w) != 0) {
 		workflow_fini(&w);
 		return CLI_FAILED;
 	}
-	tasks = order(&w);
+	tasks = w.ordered;
 	index = json_object();
 	for (size_t i = 0; i < json_array_size(tasks); i++)
 		json_object_set_new(index, task_text(json_array_get(tasks, i), "name"), json_integer((json_int_t)i));
@@ -122,7 +92,6 @@ static int graph_file(struct cli *cli, const char *path)
 	(cli->dot ? graph_dot(&g) : graph_tree(&g));
 	graph_fini(&g);
 	json_decref(index);
-	json_decref(tasks);
 	workflow_fini(&w);
 	return CLI_OK;
 }
@@ -144,13 +113,6 @@ static size_t by_id(const json_t *index, const json_t *element)
 	return at ? (size_t)json_integer_value(at) : SIZE_MAX;
 }
 
-static int is_last(const json_t *task)
-{
-	const char *awaited = task_text(task, "after_group");
-
-	return awaited[0] && strcmp(awaited, task_text(json_object_get(task, "labels"), DTSS_LABEL_GROUP)) == 0;
-}
-
 /* Those that wait for all others stand behind them, also when they are older than a retry. */
 struct found {
 	json_t *tasks, *lasts;
@@ -164,7 +126,7 @@ static int add(void *ctx, json_t *task)
 	task_command(task, command, sizeof command);
 	if (!task_text(task, "name")[0])
 		json_object_set_new(task, "name", json_string(command));
-	return json_array_append(is_last(task) ? found->lasts : found->tasks, task);
+	return json_array_append(group_is_last(task) ? found->lasts : found->tasks, task);
 }
 
 /* How it stands, beside its state. */
@@ -176,7 +138,7 @@ static void add_words(struct graph_node *n, const json_t *task)
 	task_span(task, "started_at", "finished_at", span, sizeof span);
 	snprintf(n->words, sizeof n->words, "%s%s%s", span, span[0] && strcmp(n->state, "failed") == 0 ? ", " : "",
 		 strcmp(n->state, "failed") == 0 ? end : "");
-	n->last = is_last(task);
+	n->last = group_is_last(task);
 }
 
 static int graph_group(struct cli *cli, const char *name)

@@ -106,34 +106,62 @@ int group_lives(struct cli *cli, const char *name)
 	return live > 0;
 }
 
-struct lasts {
-	struct cli *cli;
-	const char *group;
-	int count; /* -1: told */
-};
-
-static int retry_last(void *ctx, json_t *task)
+static int note_one(void *ctx, json_t *task)
 {
-	struct lasts *again = ctx;
-	struct call call = { .once = 1 };
-	char path[64];
-
-	if (strcmp(task_text(task, "after_group"), again->group) != 0 || !task_is_final(task))
-		return 0;
-	snprintf(path, sizeof path, "/tasks/%lld/retry", (long long)task_number(task, "id"));
-	again->count = call_ask(again->cli, &call, "POST", path, NULL) == 0 ? again->count + 1 : -1;
-	call_fini(&call);
-	return again->count < 0;
+	*(int *)ctx = task != NULL;
+	return 1;
 }
 
-int group_last_again(const struct cli *cli, const char *name)
+/* The scheduler forgets old groups before their tasks, and may remove the tasks of a group that it still knows. */
+int group_check(const struct cli *cli, const char *name)
 {
+	char path[CALL_PATH_MAX];
+	struct call call = { .quiet = 1 };
 	struct cli asks = *cli;
-	struct lasts again = { &asks, name, 0 };
+	int known = group_path(path, name, "") == 0 && call_ask(cli, &call, "GET", path, NULL) == 0;
 
+	call_fini(&call);
 	asks.filter_count = 0;
-	if (filter_set(&asks, "group", name) || filter_set(&asks, "retried", "no") ||
-	    pages_each(&asks, PAGES_OLDEST, retry_last, &again) != 0)
+	if (!known && !filter_set(&asks, "group", name) && pages_each(&asks, PAGES_OLDEST, note_one, &known) == 0 &&
+	    !known)
+		say("there is no group %s: dtss group ls lists them", name);
+	return known ? 0 : -1;
+}
+
+/* ---- last tasks ---- */
+
+int group_is_last(const json_t *task)
+{
+	const char *awaited = task_text(task, "after_group");
+
+	return awaited[0] && strcmp(awaited, task_text(json_object_get(task, "labels"), DTSS_LABEL_GROUP)) == 0;
+}
+
+static int add_last(void *ids, json_t *task)
+{
+	return group_is_last(task) && task_is_final(task) ? json_array_append(ids, json_object_get(task, "id")) : 0;
+}
+
+static int drop_last(void *ids, json_t *task)
+{
+	for (size_t i = 0; i < json_array_size(ids); i++)
+		if (json_equal(json_array_get(ids, i), json_object_get(task, "id")))
+			return json_array_remove(ids, i);
+	return 0;
+}
+
+int group_lasts(const struct cli *cli, json_t *ids)
+{
+	struct cli all = *cli, chosen = *cli;
+
+	all.filter_count = 0;
+	(void)filter_set(&all, "group", filter_value(cli, "group"));
+	(void)filter_set(&all, "retried", "no");
+	(void)filter_set(&all, "indices", "no");
+	if (pages_each(&all, PAGES_OLDEST, add_last, ids) != 0)
 		return -1;
-	return again.count;
+	(void)filter_set(&chosen, "state",
+			 "failed,expired,quarantined"); /* A retry means these unless others are named. */
+	(void)filter_set(&chosen, "indices", "no");
+	return json_array_size(ids) == 0 || pages_each(&chosen, PAGES_OLDEST, drop_last, ids) == 0 ? 0 : -1;
 }

@@ -11,7 +11,12 @@ void group_counts(const json_t *group, char *buf, size_t cap);
 /* 1: a task in it has not ended. */
 int group_lives(struct cli *cli, const char *name);
 
-/* Others in it were retried, so its last tasks run once more behind them. How many those are, or -1: told. */
-int group_last_again(const struct cli *cli, const char *name);
+/* Returns 0 if there is or was such a group, or -1: told. */
+int group_check(const struct cli *cli, const char *name);
+
+/* 1: the task waits for all others of its own group, as finally does. */
+int group_is_last(const json_t *task);
+/* Appends the ids of the last tasks of --group that have ended and that a retry by cli's filters leaves out. 0, or -1: told. */
+int group_lasts(const struct cli *cli, json_t *ids);
 
 #endif

@@ -9,6 +9,7 @@
 #include "common/log.h"
 #include "common/nearest.h"
 #include "dtss/address.h"
+#include "dtss/indices.h"
 
 static int first_line(const char *text)
 {
@@ -190,8 +191,10 @@ int main(int argc, char **argv)
 	rc = at = parse_program(&cli, argc, argv);
 	if (at > 0)
 		rc = parse_command(&cli, argc - at, argv + at);
+	if (rc >= 0 && cli.command->run == command_signal && getenv("DTSS_REHEARSAL"))
+		return finish(&cli, step_signal(cli.operands[0]));
 	if (rc >= 0 && prepare(&cli) == 0)
-		return finish(&cli, cli.command->run(&cli));
+		return finish(&cli, indices_filter(&cli) == 0 ? cli.command->run(&cli) : CLI_FAILED);
 	status = rc < 0 ? options_status(rc) : CLI_USAGE;
 	if (status == CLI_USAGE && cli.command && cli.command->run == command_run)
 		status = CLI_NOT_RUN; /* 2 would look like the command's own */

@@ -86,6 +86,38 @@ static int ask(const struct cli *cli, struct many *m, int dry_run)
 	return rc;
 }
 
+static int retry_last(const struct cli *cli, struct many *m, json_int_t id)
+{
+	struct call call = { .once = 1 };
+	char path[64];
+	int rc;
+
+	m->found++;
+	if (cli->dry_run)
+		return 0;
+	snprintf(path, sizeof path, "/tasks/%lld/retry", (long long)id);
+	rc = call_ask(cli, &call, "POST", path, NULL);
+	m->done += rc == 0;
+	call_fini(&call);
+	return rc;
+}
+
+/* The last tasks of a group run once more behind those that are retried. They are chosen first, so that none runs twice. */
+static int ask_group(const struct cli *cli, struct many *m)
+{
+	json_t *lasts = json_array();
+	int rc = strcmp(m->verb->command, "retry") == 0 ? group_lasts(cli, lasts) : 0;
+
+	if (rc == 0)
+		rc = ask(cli, m, cli->dry_run);
+	if (rc == 0 && m->found == 0)
+		rc = group_check(cli, filter_value(cli, "group"));
+	for (size_t i = 0; rc == 0 && (cli->dry_run ? m->found : m->done) > 0 && i < json_array_size(lasts); i++)
+		rc = retry_last(cli, m, json_integer_value(json_array_get(lasts, i)));
+	json_decref(lasts);
+	return rc;
+}
+
 static const char *tasks(json_int_t count)
 {
 	return count == 1 ? "task" : "tasks";
@@ -153,13 +185,7 @@ int many_run(struct cli *cli)
 			return CLI_FAILED;
 		m.meant = before.found;
 	}
-	rc = ask(cli, &m, cli->dry_run);
-	if (rc == 0 && m.done > 0 && strcmp(m.verb->command, "retry") == 0 && filter_value(cli, "group")) {
-		int lasts = group_last_again(cli, filter_value(cli, "group"));
-
-		rc = lasts < 0 ? -1 : 0;
-		m.done += lasts > 0 ? lasts : 0;
-	}
+	rc = filter_value(cli, "group") ? ask_group(cli, &m) : ask(cli, &m, cli->dry_run);
 	if (rc == 0 || m.done > 0)
 		print(cli, &m);
 	if (m.left > 0)

@@ -24,6 +24,8 @@ struct rehearsal {
 	struct seen *seen; /* when nobody was killed */
 	size_t seen_count;
 	uint32_t *states;
+	uint32_t slots;
+	size_t named; /* how many were wrong before this task or step had its turn */
 	size_t runs, wrong;
 };
 
@@ -115,7 +117,9 @@ static const char *name_of(const struct rehearsal *r, size_t task)
 static void describe(const struct rehearsal *r, const struct moment *m, char *buf, size_t cap)
 {
 	snprintf(buf, cap, "%s%s%s, killed %s", name_of(r, m->task), m->step ? ", step " : "", m->step ? m->step : "",
-		 m->late ? "between its end and its record" : "in the middle");
+		 m->late    ? "between its end and its record" :
+		 m->wait_ns ? "in the middle" :
+			      "as it begins");
 }
 
 /* What came of it: "" when all is well. */
@@ -137,11 +141,20 @@ static void judge(struct rehearsal *r, const struct stage *s, char *buf, size_t 
 		snprintf(buf, cap, "the check ends with %d", status);
 }
 
+/* A workflow may be rehearsed with a task that fails, but that must not pass for a success. */
+static void tell_failed(const struct rehearsal *r, const struct stage *s)
+{
+	for (size_t i = 0; i < r->count; i++)
+		if (s->states[i] == DTSS_TASK_FAILED)
+			say("%s fails although nobody is killed, so what needs its success is not rehearsed",
+			    name_of(r, i));
+}
+
 /* Without a moment it is what the others are compared with. 0, or -1: told. */
 static int run(struct rehearsal *r, const struct moment *m)
 {
 	static const struct moment none = { .task = SIZE_MAX };
-	struct stage s = { .moment = m ? m : &none };
+	struct stage s = { .moment = m ? m : &none, .slots = r->slots };
 	char what[SENTENCE_MAX] = "as it is", wrong[SENTENCE_MAX] = "";
 	int rc = make_root(s.root);
 
@@ -155,6 +168,7 @@ static int run(struct rehearsal *r, const struct moment *m)
 	live_show("");
 	r->runs++;
 	if (rc == 0 && !m) {
+		tell_failed(r, &s);
 		r->seen = s.seen;
 		r->seen_count = s.seen_count;
 		r->states = s.states;
@@ -166,7 +180,7 @@ static int run(struct rehearsal *r, const struct moment *m)
 		say("nobody was killed, and %s", wrong);
 		show_log(s.root);
 		rc = -1;
-	} else if (wrong[0]) {
+	} else if (wrong[0] && r->wrong == r->named) {
 		r->wrong++;
 		printf("%s: %s\n", what, wrong);
 	}
@@ -187,25 +201,78 @@ static int seen_before(const struct rehearsal *r, size_t i)
 	return 0;
 }
 
+/* The kill at the end comes first, since it hits the same place each time. A task or step is named once. */
 static int run_all(struct rehearsal *r)
 {
 	int rc = run(r, NULL);
 
 	for (size_t i = 0; rc == 0 && i < 2 * r->seen_count; i++) {
 		const struct seen *seen = &r->seen[i / 2];
-		struct moment m = { seen->task, seen->step, i % 2, seen->ns / 2 };
+		struct moment m = { seen->task, seen->step, i % 2 == 0,
+				    seen->ns / 1000000 < STAGE_BRIEF_MS ? 0 : seen->ns / 2 };
 
+		if (m.late)
+			r->named = r->wrong;
 		if (!seen_before(r, i / 2))
 			rc = run(r, &m);
 	}
 	return rc;
 }
 
-/* Here it is this machine and this user, now: what it says of others is left out. */
-static void strip(struct dtss_task_spec *spec)
+/* Nobody has said how much of a resource this machine has, so a workflow that needs any runs one task at a time. A task for
+ * whose start another one waits is meant to run beside it. */
+static uint32_t slots_for(const struct dtss_task_spec *specs, size_t count)
 {
+	long cpus = sysconf(_SC_NPROCESSORS_ONLN);
+	uint32_t slots = cpus > 0 ? (uint32_t)cpus : 1, beside = 0;
+
+	for (size_t i = 0; i < count; i++) {
+		slots = specs[i].resource_count > 0 ? 1 : slots;
+		for (size_t n = 0; specs[i].after_when && n < specs[i].after_count; n++)
+			beside += specs[i].after_when[n] == DTSS_AFTER_STARTED && beside < STAGE_BESIDE_MAX;
+	}
+	return slots + beside;
+}
+
+/* A task that is meant for other machines may fail here for that reason alone. */
+static void tell_stand_in(const struct dtss_task_spec *specs, size_t count)
+{
+	json_t *told = json_object();
+
+	for (size_t i = 0; i < count; i++)
+		for (size_t n = 0; n < specs[i].tag_count; n++) {
+			if (!json_object_get(told, specs[i].tags[n]))
+				say("%s needs tag %s: this machine stands in", specs[i].name, specs[i].tags[n]);
+			json_object_set_new(told, specs[i].tags[n], json_true());
+		}
+	json_decref(told);
+}
+
+/* Tasks of the real scheduler are not here, and their ids would name others: they count as done. */
+static void strip_after(struct dtss_task_spec *spec)
+{
+	struct dtss_after *after = (struct dtss_after *)spec->after; /* the reader's copies */
+	uint8_t *when = (uint8_t *)spec->after_when;
+	size_t count = 0;
+
+	for (size_t i = 0; i < spec->after_count; i++) {
+		after[count] = after[i];
+		if (when)
+			when[count] = when[i];
+		count += after[i].task.v >= DTSS_TASK_SIBLING;
+	}
+	spec->after_count = count;
+	spec->after_when = count ? when : NULL;
+}
+
+/* Here it is this machine and this user, now: what it says of others is left out. */
+static void strip(struct dtss_task_spec *spec, const char *group)
+{
+	strip_after(spec);
+	if (spec->after_group && strcmp(spec->after_group, group) != 0)
+		spec->after_group = NULL;
 	spec->tag_count = spec->resource_count = 0;
-	spec->user = spec->awaits = spec->notify_run = spec->here = NULL;
+	spec->user = spec->notify_run = spec->here = NULL;
 	spec->notify_on = spec->here_boot = spec->here_host = spec->here_env = spec->input = spec->input_min = 0;
 	spec->flags = 0;
 }
@@ -222,10 +289,13 @@ static int rehearse(struct rehearsal *r)
 	rc = json_read_tasks(&reader, r->w.tasks, r->specs);
 	if (rc != 0)
 		say("%s", reader.problem.sentence);
-	for (size_t i = 0; i < r->count; i++)
-		strip(&r->specs[i]);
-	if (rc == 0)
+	if (rc == 0) {
+		r->slots = slots_for(r->specs, r->count);
+		tell_stand_in(r->specs, r->count);
+		for (size_t i = 0; i < r->count; i++)
+			strip(&r->specs[i], r->w.name);
 		rc = run_all(r);
+	}
 	if (rc == 0)
 		printf("%zu runs, %zu wrong\n", r->runs, r->wrong);
 	for (size_t i = 0; i < r->seen_count; i++)
@@ -250,6 +320,8 @@ int command_rehearse(struct cli *cli)
 	rc = measure() != 0 || jobs_text(cli, &text, &len) != 0 ? -1 : 0;
 	if (rc == 0)
 		rc = workflow_read(cli, cli->file, text, len, &r.w);
+	if (rc == 0)
+		rc = workflow_check(&r.w);
 	if (rc == 0)
 		rc = workflow_group(&r.w, r.w.name);
 	if (rc == 0)

@@ -18,7 +18,7 @@ struct moment {
 	size_t task;      /* index; SIZE_MAX: nobody is killed */
 	const char *step; /* NULL: the task itself */
 	int late;         /* between its end and its record, else in the middle of it */
-	uint64_t wait_ns; /* that middle, from its beginning */
+	uint64_t wait_ns; /* that middle, from its beginning; 0: before it does anything */
 };
 
 /* What happened in the run in which nobody was killed. */
@@ -30,15 +30,15 @@ struct seen {
 
 struct recorded {
 	struct recorded *next;
-	size_t task;
+	uint64_t id; /* of the task: each index of an array has steps of its own */
 	size_t len;
 	char value[DTSS_STEP_VALUE_LEN_MAX];
 	char name[];
 };
 
 struct client {
-	int fd; /* -1: free */
-	uint64_t begin_ns;
+	int fd;            /* -1: free */
+	uint64_t begin_ns; /* of its command; 0: none runs */
 	char name[DTSS_NAME_LEN_MAX + 1];
 };
 
@@ -60,9 +60,11 @@ struct stage {
 	uint64_t ahead_ns; /* so much the clock has gone on while nothing ran */
 	char root[PATH_LEN_MAX];
 	const struct moment *moment;
-	int over; /* the moment has been */
+	uint32_t slots; /* attempts at a time */
+	int over;       /* the moment has been */
 	dtss_task_id *ids;
-	const char **names;
+	const struct dtss_task_spec *specs;
+	size_t signalled; /* so many tasks have been looked at for a signal from outside */
 	size_t count;
 	struct process *processes;
 	struct recorded *recorded;
@@ -78,6 +80,7 @@ void stage_signals(void); /* from now on, one that asks to end ends the run with
 uint64_t stage_now(void);
 /* Its attempt is over, and nobody will know how it ended. */
 void stage_kill(struct stage *s, struct process *p);
+int stage_signal(struct stage *s, const char *name); /* 0, or -1: told */
 void stage_saw(struct stage *s, size_t task, const char *step, uint64_t ns);
 
 /* stage_spawn.c: NULL: told. */
@@ -88,6 +91,7 @@ void process_free(struct process *p);
 /* stage_steps.c */
 int steps_serve(struct process *p);
 void steps_look(struct stage *s, struct process *p);
+int steps_running(const struct process *p); /* 1: the command of a step runs */
 void steps_close(struct process *p);
 
 #endif

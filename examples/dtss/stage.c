@@ -78,17 +78,24 @@ static int submit(struct stage *s, const struct dtss_task_spec *specs, size_t co
 	struct dtss_answer answer;
 
 	s->ids = calloc(count, sizeof *s->ids);
-	s->names = calloc(count, sizeof *s->names);
+	s->specs = specs;
 	s->states = calloc(count, sizeof *s->states);
 	s->count = count;
-	if (!s->ids || !s->names || !s->states)
+	if (!s->ids || !s->states)
 		abort();
 	if (ask(s, &request, &answer) != 0)
 		return -1;
 	memcpy(s->ids, answer.u.submit.ids, count * sizeof *s->ids);
-	for (size_t i = 0; i < count; i++)
-		s->names[i] = specs[i].name;
 	return 0;
+}
+
+int stage_signal(struct stage *s, const char *name)
+{
+	struct dtss_schedule_request signal = { .size = sizeof signal, .what = DTSS_SCHEDULE_SIGNAL, .name = name };
+	struct dtss_request request = { .type = DTSS_REQUEST_SCHEDULE, .u.schedule = &signal };
+	struct dtss_answer answer;
+
+	return ask(s, &request, &answer);
 }
 
 static int look_at_ends(struct stage *s)
@@ -126,16 +133,24 @@ static size_t task_of(const struct stage *s, const struct dtss_work *work)
 	return i;
 }
 
-static int is_moment(const struct stage *s, const struct process *p)
+static int is_moment(const struct stage *s, size_t task)
 {
-	return !s->over && s->moment->task == p->task && !s->moment->step;
+	return !s->over && s->moment->task == task && !s->moment->step;
 }
 
 static int start(struct stage *s, const struct dtss_work *work)
 {
-	struct process *p = stage_spawn(s, work, task_of(s, work));
+	size_t task = task_of(s, work);
+	int doomed = is_moment(s, task) && !s->moment->late;
+	struct process *p;
 
-	if (p && is_moment(s, p) && !s->moment->late)
+	if (doomed && s->moment->wait_ns == 0) {
+		s->over = 1;
+		return dtss_node_finish(s->node, clock_of(s), work->fence,
+					&(struct dtss_outcome){ .cause = DTSS_CAUSE_RELEASED });
+	}
+	p = stage_spawn(s, work, task);
+	if (p && doomed)
 		p->kill_ns = p->begin_ns + s->moment->wait_ns;
 	return p ? 0 : -1;
 }
@@ -167,7 +182,7 @@ static void finish(struct stage *s, struct process *p, int status)
 	struct dtss_outcome outcome = { .cause = DTSS_CAUSE_EXIT, .exit_code = WEXITSTATUS(status) };
 	int done = WIFEXITED(status) && WEXITSTATUS(status) == 0;
 
-	if (!p->killed && done && is_moment(s, p)) {
+	if (!p->killed && done && is_moment(s, p->task)) {
 		s->over = 1;
 		p->killed = 1;
 	}
@@ -182,6 +197,12 @@ static void finish(struct stage *s, struct process *p, int status)
 	(void)dtss_node_finish(s->node, clock_of(s), p->fence, &outcome); /* it may have been stopped */
 }
 
+/* A step has moments of its own, so a task is killed between its steps and is not blamed for them. */
+static uint64_t kill_ns(const struct stage *s, const struct process *p)
+{
+	return !p->kill_ns || s->over || (!s->moment->step && steps_running(p)) ? DTSS_NEVER : p->kill_ns;
+}
+
 static void reap(struct stage *s)
 {
 	for (struct process **at = &s->processes; *at;) {
@@ -189,7 +210,7 @@ static void reap(struct stage *s)
 		int status;
 
 		steps_look(s, p);
-		if (p->kill_ns && stage_now() >= p->kill_ns)
+		if (stage_now() >= kill_ns(s, p))
 			stage_kill(s, p);
 		if (waitpid(p->pid, &status, WNOHANG) != p->pid) {
 			at = &p->next;
@@ -214,7 +235,7 @@ static void pause_for(const struct stage *s)
 	if (due != DTSS_NEVER && due - (due < s->ahead_ns ? due : s->ahead_ns) < until)
 		until = due - (due < s->ahead_ns ? due : s->ahead_ns);
 	for (const struct process *p = s->processes; p; p = p->next) {
-		if (p->kill_ns && p->kill_ns < until && !p->killed)
+		if (kill_ns(s, p) < until)
 			until = p->kill_ns;
 		if (p->pid_fd < 0 && until > now + 10 * NS_PER_MS)
 			until = now + 10 * NS_PER_MS; /* an old kernel */
@@ -227,13 +248,14 @@ static void pause_for(const struct stage *s)
 	(void)poll(fds, count, until > now ? (int)((until - now) / NS_PER_MS) + 1 : 0);
 }
 
-static uint64_t living(const struct stage *s)
+/* How many tasks are in the states from first to last. */
+static uint64_t living(const struct stage *s, uint32_t first, uint32_t last)
 {
 	struct dtss_stats stats = { .size = sizeof stats };
 	uint64_t live = 0;
 
 	dtss_sched_stats(dtss_node_sched(s->node), &stats);
-	for (uint32_t state = DTSS_TASK_BLOCKED; state < DTSS_TASK_SUCCEEDED; state++)
+	for (uint32_t state = first; state <= last; state++)
 		live += stats.live[state];
 	return live;
 }
@@ -243,6 +265,13 @@ static int go_on(struct stage *s)
 {
 	uint64_t due = dtss_node_next_ns(s->node), now = clock_of(s).mono_ns;
 
+	/* A signal that no task has sent comes from outside, and as late as it can. */
+	while (due > now && s->signalled < s->count && living(s, DTSS_TASK_DELAYED, DTSS_TASK_LEASED) == 0) {
+		const char *awaits = s->specs[s->signalled++].awaits;
+
+		if (awaits)
+			return stage_signal(s, awaits);
+	}
 	if (due == DTSS_NEVER) {
 		say("a task waits for what never comes in a rehearsal");
 		return -1;
@@ -253,8 +282,7 @@ static int go_on(struct stage *s)
 
 int stage_run(struct stage *s, const struct dtss_task_spec *specs, size_t count)
 {
-	long cpus = sysconf(_SC_NPROCESSORS_ONLN);
-	struct dtss_node_config cfg = { .size = sizeof cfg, .slots = cpus > 0 ? (uint32_t)cpus : 1 };
+	struct dtss_node_config cfg = { .size = sizeof cfg, .slots = s->slots };
 	int rc = dtss_node_open(&s->node, &cfg, clock_of(s));
 
 	if (rc != 0)
@@ -263,7 +291,7 @@ int stage_run(struct stage *s, const struct dtss_task_spec *specs, size_t count)
 		rc = submit(s, specs, count);
 	while (rc == 0) {
 		rc = take(s);
-		if (rc != 0 || (!s->processes && living(s) == 0))
+		if (rc != 0 || (!s->processes && living(s, DTSS_TASK_BLOCKED, DTSS_TASK_RUNNING) == 0))
 			break;
 		if (s->processes)
 			pause_for(s);
@@ -296,7 +324,6 @@ void stage_fini(struct stage *s)
 		free(s->seen[i].step);
 	free(s->seen);
 	free(s->ids);
-	free(s->names);
 	free(s->states);
 	dtss_node_close(s->node);
 }

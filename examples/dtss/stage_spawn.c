@@ -66,6 +66,7 @@ static void become(const struct stage *s, const struct process *p, const struct 
 	put_search();
 	for (size_t i = 0; i < work->spec->env_count; i++)
 		setenv(work->spec->env[i].name, work->spec->env[i].value, 1);
+	put_number("DTSS_REHEARSAL", 1);
 	put_number("DTSS_TASK", p->id);
 	put_number("DTSS_FENCE", p->fence);
 	put_number("DTSS_ATTEMPT", work->attempt);
@@ -109,8 +110,8 @@ static void link_results(const struct stage *s, const struct process *p, const s
 		if (access(from, F_OK) != 0 || symlink(from, to) != 0)
 			continue;
 		for (size_t n = 0; n < s->count; n++)
-			if (s->ids[n].v == spec->after[i].task.v && is_name(s->names[n])) {
-				snprintf(to, sizeof to, "%s/results/%s", p->place, s->names[n]);
+			if (s->ids[n].v == spec->after[i].task.v && is_name(s->specs[n].name)) {
+				snprintf(to, sizeof to, "%s/results/%s", p->place, s->specs[n].name);
 				if (symlink(from, to) != 0)
 					break; /* the first of a name has it */
 			}

@@ -27,6 +27,15 @@ static void client_close(struct client *c)
 	if (c->fd >= 0)
 		close(c->fd);
 	c->fd = -1;
+	c->begin_ns = 0;
+}
+
+int steps_running(const struct process *p)
+{
+	for (size_t i = 0; i < STAGE_CLIENTS_MAX; i++)
+		if (p->clients[i].begin_ns)
+			return 1;
+	return 0;
 }
 
 void steps_close(struct process *p)
@@ -59,11 +68,11 @@ static void number(struct process *p, struct client *c, const char *name)
 		snprintf(c->name, sizeof c->name, "%.240s#%zu", name, used);
 }
 
-static const struct recorded *find(const struct stage *s, size_t task, const char *name)
+static const struct recorded *find(const struct stage *s, uint64_t id, const char *name)
 {
 	const struct recorded *r = s->recorded;
 
-	while (r && (r->task != task || strcmp(r->name, name) != 0))
+	while (r && (r->id != id || strcmp(r->name, name) != 0))
 		r = r->next;
 	return r;
 }
@@ -80,7 +89,7 @@ static void record(struct stage *s, const struct process *p, const struct client
 	if (!r)
 		abort();
 	r->next = s->recorded;
-	r->task = p->task;
+	r->id = p->id;
 	r->len = len;
 	memcpy(r->value, value, len);
 	memcpy(r->name, c->name, strlen(c->name) + 1);
@@ -98,21 +107,36 @@ static void answer(struct client *c, char what, const char *value, size_t len)
 		client_close(c);
 }
 
-static void hear(struct stage *s, struct process *p, struct client *c, const char *message, size_t len)
+static void step_begins(struct stage *s, struct process *p, struct client *c, const char *name)
 {
 	const struct recorded *r;
 
+	number(p, c, name);
+	r = find(s, p->id, c->name);
+	if (r) {
+		answer(c, '=', r->value, r->len);
+		return;
+	}
+	c->begin_ns = stage_now();
+	if (is_moment(s, p, c) && !s->moment->late)
+		p->kill_ns = c->begin_ns + s->moment->wait_ns;
+	if (p->kill_ns == c->begin_ns)
+		stage_kill(s, p);
+	else
+		answer(c, '!', "", 0);
+}
+
+static void hear(struct stage *s, struct process *p, struct client *c, const char *message, size_t len)
+{
 	if (message[0] == '?') {
-		number(p, c, message + 1);
-		c->begin_ns = stage_now();
-		r = find(s, p->task, c->name);
-		if (!r && is_moment(s, p, c) && !s->moment->late)
-			p->kill_ns = c->begin_ns + s->moment->wait_ns;
-		answer(c, r ? '=' : '!', r ? r->value : "", r ? r->len : 0);
+		step_begins(s, p, c, message + 1);
+	} else if (message[0] == '^') {
+		answer(c, stage_signal(s, message + 1) == 0 ? '=' : '-', "", 0);
 	} else if (is_moment(s, p, c)) { /* it was quicker than last time, or this is what was waited for */
 		stage_kill(s, p);
 	} else {
 		record(s, p, c, message + 1, len - 1);
+		c->begin_ns = 0;
 		answer(c, '=', "", 0);
 	}
 }

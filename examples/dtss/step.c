@@ -133,6 +133,18 @@ static int step_do(struct step *step, char **argv, int keep)
 	return CLI_OK;
 }
 
+int step_signal(const char *name)
+{
+	const char *path = getenv("DTSS_STEPS");
+	struct step step = { .fd = -1 };
+	int sent = step_connect(&step, path ? path : "") == 0 &&
+		   step_ask(&step, '^', name, strnlen(name, DTSS_STEP_VALUE_LEN_MAX)) == '=';
+
+	if (step.fd >= 0)
+		close(step.fd);
+	return sent ? CLI_OK : CLI_FAILED;
+}
+
 int command_step(struct cli *cli)
 {
 	const char *path = getenv("DTSS_STEPS"), *name = cli->operands[0];

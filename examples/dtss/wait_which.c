@@ -33,7 +33,7 @@ static int add_later(void *ctx, json_t *task)
 	return task_number(task, "id") > later->after ? add(&later->set, task) : 0;
 }
 
-/* Of indices their array tells, but for one that is retried when that has ended. */
+/* An array tells of its indices, but not of one that was retried and runs by itself. */
 static int find_living(struct cli *cli, struct task_set *set)
 {
 	int rc;
@@ -90,7 +90,8 @@ int command_wait(struct cli *cli)
 	if (status == CLI_OK && chosen && pages_each(cli, PAGES_OLDEST, add, &set) != 0)
 		status = CLI_FAILED;
 	if (status == CLI_OK && set.count == 0) {
-		say("there is no such task");
+		if (!group || group_check(cli, group) == 0)
+			say("there is no such task");
 		status = CLI_FAILED;
 	}
 	if ((filter_value(cli, "state") || filter_value(cli, "cause")) && task_set_live(&set) == set.count)

@@ -23,6 +23,7 @@ int workflow_wrong(const struct workflow *w, const struct node *at, const char *
 void workflow_fini(struct workflow *w)
 {
 	json_decref(w->tasks);
+	json_decref(w->ordered);
 	tree_fini(&w->tree);
 	free((void *)w->said);
 	free((char *)w->name);
@@ -160,14 +161,35 @@ static int read_common(struct workflow *w, const json_t *set, json_t *common)
 	return 0;
 }
 
+#define EXAMPLE "such as\ntasks:\n  build: make\n  test: {run: make test, after: build}"
+
+/* The outline comes first: without it, the name of a task would be taken for a misspelt option. */
+static int check_shape(const struct workflow *w)
+{
+	const struct node *top = w->tree.top ? w->tree.top : &(struct node){ .line = 1 };
+	const struct node *tasks = top->kind == NODE_LIST ? top : tree_get(top, "tasks");
+
+	if (top->kind == NODE_TEXT)
+		return workflow_wrong(
+			w, top,
+			"expected \"tasks:\" and below it each task with its name, such as \"build: make\"; "
+			"--lines takes a file that has a command for the shell in each line");
+	if (!tasks)
+		return workflow_wrong(w, top,
+				      "there is no \"tasks:\": the tasks stand indented below that line, " EXAMPLE);
+	if (tasks->kind != NODE_MAP || tasks->count == 0)
+		return workflow_wrong(w, tasks, "expected tasks, each with its name and what it does%s, " EXAMPLE,
+				      tasks->kind == NODE_LIST ? ", not a list: leave out the \"- \"" : ", indented");
+	if (tasks->count / 2 + (tree_get(top, "finally") != NULL) > DTSS_SUBMIT_MANY_MAX)
+		return workflow_wrong(w, tasks, "expected at most %d tasks; one with \"array:\" stands for many",
+				      DTSS_SUBMIT_MANY_MAX);
+	return 0;
+}
+
 static int read_tasks(struct workflow *w, const json_t *set, const json_t *common)
 {
 	const struct node *tasks = tree_get(w->tree.top, "tasks"), *last = tree_get(w->tree.top, "finally");
 
-	if (!tasks || tasks->kind != NODE_MAP || tasks->count == 0)
-		return workflow_wrong(w, tasks ? tasks : w->tree.top,
-				      "expected tasks, each with its name and what it does, such as\n"
-				      "tasks:\n  build: make\n  test: {run: make test, after: build}");
 	w->said = calloc(tasks->count / 2 + 1, sizeof *w->said);
 	if (!w->said)
 		abort();
@@ -197,7 +219,7 @@ int workflow_read(struct cli *cli, const char *path, char *text, size_t len, str
 	json_t *common = json_deep_copy(cli->task), *set = NULL;
 	int rc;
 
-	*w = (struct workflow){ .path = path, .text = text, .tasks = json_array() };
+	*w = (struct workflow){ .path = path, .text = text, .tasks = json_array(), .ordered = json_array() };
 	if (strchr("{[", text[strspn(text, " \t\r\n")])) {
 		join_halves(text);
 		len = strlen(text);
@@ -205,11 +227,8 @@ int workflow_read(struct cli *cli, const char *path, char *text, size_t len, str
 	rc = tree_parse(&w->tree, text, len);
 	if (rc != 0)
 		say("%s:%zu: %s", path, w->tree.line, w->tree.problem);
-	else if (!w->tree.top || w->tree.top->kind != NODE_MAP)
-		rc = workflow_wrong(
-			w, w->tree.top ? w->tree.top : &(struct node){ .line = 1 },
-			"expected \"tasks:\" and below it each task with its name, such as \"build: make\"; "
-			"--lines takes a file that has a command for the shell in each line");
+	else
+		rc = check_shape(w);
 	if (rc == 0)
 		rc = (set = read_set(cli, w, tree_get(w->tree.top, "set"))) ? 0 : -1;
 	if (rc == 0)

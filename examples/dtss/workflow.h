@@ -16,6 +16,7 @@ struct workflow {
 	struct tree tree;
 	const char *name; /* what its groups are called after */
 	json_t *tasks;    /* an array of objects, in the order of the file; the last one is finally, if there is one */
+	json_t *ordered;  /* the same, each behind those that it waits for */
 	const struct node **said; /* where each stands */
 	int has_last;
 };
@@ -40,7 +41,9 @@ int workflow_after(struct workflow *w);
 /* Whom that element of after names: the words in front of it are skipped. */
 const char *workflow_awaited(const json_t *element);
 
-/* workflow_submit.c: they are that group, and each has its key. 0, or -1. */
+/* workflow_submit.c: tells what the scheduler would refuse, with its line. 0, or -1. */
+int workflow_check(const struct workflow *w);
+/* They are that group, and each has its key. 0, or -1. */
 int workflow_group(const struct workflow *w, const char *group);
 int workflow_submit(struct cli *cli, struct call *call, struct workflow *w, const char *key);
 

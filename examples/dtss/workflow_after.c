@@ -41,18 +41,29 @@ static const struct node *place(const struct workflow *w, size_t task)
 	return after ? after : w->said[task];
 }
 
+static int is_id(const char *name)
+{
+	return name[0] && !name[strspn(name, "0123456789")];
+}
+
 static int unknown(const struct workflow *w, size_t task, const char *name, const json_t *names)
 {
 	struct nearest near = { name, NULL, 0 };
-	const char *known;
+	const char *known, *colon = strchr(name, ':');
+	struct problem p;
 	json_t *index;
 
 	if (w->has_last && strcmp(name, "finally") == 0)
 		return workflow_wrong(w, place(w, task), "nothing can wait for finally, which runs behind all others");
+	if (colon && (is_id(colon + 1) || json_object_get(names, colon + 1)) && json_after_kind(&p, name) != 0)
+		return workflow_wrong(w, place(w, task), "%s", p.sentence);
 	json_object_foreach ((json_t *)names, known, index)
 		nearest_try(&near, known);
 	return workflow_wrong(w, place(w, task), "there is no task %s%s%s%s", name, near.best ? " (did you mean " : "",
-			      near.best ? near.best : "", near.best ? "?)" : "");
+			      near.best ? near.best : "",
+			      near.best           ? "?)" :
+			      strpbrk(name, ", ") ? ": several stand in a list, such as [a, b]" :
+						    "");
 }
 
 /* Names become what cannot be taken for an id; what is none, is one. */
@@ -69,10 +80,12 @@ static int name_all(struct workflow *w, size_t task, const json_t *names)
 			name = workflow_awaited(element);
 		else if (!json_object_get(names, name)) /* else it only looks as if there were a word in front */
 			name = split(name, &when);
+		if (!when && !strchr(name, ':') && !is_id(name) && json_object_get(names, name))
+			continue; /* A plain name is the cheapest to send and to read. */
 		if (json_object_get(names, name))
 			json_array_set_new(after, i,
 					   json_pack("{s:s, s:s}", "task", name, "when", when ? when : whens[0]));
-		else if (!name[0] || strspn(name, "0123456789") < strlen(name))
+		else if (!is_id(name))
 			return unknown(w, task, name, names);
 	}
 	return 0;
@@ -133,6 +146,7 @@ static int look_from(struct walk *walk, size_t begin)
 			continue;
 		}
 		walk->over[at] = 1;
+		json_array_append(walk->w->ordered, json_array_get(walk->w->tasks, at));
 		if (at == begin)
 			return 0;
 		at = walk->from[at] - 1;

@@ -17,8 +17,7 @@
  * with theirs, the keys of its tasks; so the same once more finds what is there.
  */
 
-/* What the scheduler would refuse, with its line. */
-static int check(const struct workflow *w)
+int workflow_check(const struct workflow *w)
 {
 	size_t count = json_array_size(w->tasks), wrong = 0;
 
@@ -94,7 +93,7 @@ int workflow_submit(struct cli *cli, struct call *call, struct workflow *w, cons
 {
 	char group[DTSS_LABEL_VALUE_LEN_MAX + 1], own[WORKFLOW_KEY_LEN + 1];
 	char *body;
-	int rc = check(w);
+	int rc = workflow_check(w);
 
 	if (rc == 0 && !key && new_key(own) != 0)
 		return -1;

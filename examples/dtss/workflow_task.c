@@ -179,11 +179,31 @@ static int put(json_t *task, const char *name, json_t *value)
 	return rc;
 }
 
+/* Other tools take a list for commands that run one after another, or for the members of a task. */
+static int check_list(const struct workflow *w, const struct node *value)
+{
+	const struct node *first = value->kind == NODE_LIST && value->count > 0 ? value->items[0] : NULL;
+
+	if (first && first->kind == NODE_MAP)
+		return workflow_wrong(w, first,
+				      "expected a program here; members such as \"run:\" have no \"- \" in front");
+	if (first && first->kind == NODE_TEXT && !first->quoted && strchr(first->text, ' '))
+		return workflow_wrong(
+			w, first,
+			"a list is one program and its arguments: write commands as lines below \"run: |\", "
+			"or put \"%s\" in quotes if a program has that name",
+			first->text);
+	return 0;
+}
+
 /* A text is for the shell; a list is a program and its arguments, which nobody takes apart. */
 static int put_command(const struct workflow *w, const struct node *value, const json_t *set, json_t *task)
 {
-	json_t *argv = value->kind == NODE_TEXT ? json_pack("[s,s,s]", "/bin/sh", "-c", value->text) : json_array();
+	json_t *argv;
 
+	if (check_list(w, value) != 0)
+		return -1;
+	argv = value->kind == NODE_TEXT ? json_pack("[s,s,s]", "/bin/sh", "-c", value->text) : json_array();
 	for (size_t i = 0; value->kind == NODE_LIST && i < value->count; i++)
 		if (json_array_append_new(argv, text_of(w, value->items[i], set)) != 0)
 			break;
@@ -270,6 +290,8 @@ int workflow_member(const struct workflow *w, const struct node *key, const stru
 
 int workflow_task(const struct workflow *w, const struct node *said, const json_t *set, json_t *task)
 {
+	if (is_empty(said))
+		return workflow_wrong(w, said, "expected what it is to do, behind its name or indented below it");
 	if (said->kind != NODE_MAP)
 		return put_command(w, said, set, task);
 	for (size_t i = 0; i < said->count; i += 2) {

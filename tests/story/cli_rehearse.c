@@ -46,7 +46,7 @@ START_TEST(each_part_is_killed_and_what_it_did_twice_is_named)
 		      "%s%s", run.out, run.err);
 	ck_assert_ptr_null(strstr(run.out, "mail,"));
 	ck_assert_ptr_null(strstr(run.out, "finally,"));
-	ck_assert_ptr_nonnull(strstr(run.out, "13 runs, "));
+	ck_assert_ptr_nonnull(strstr(run.out, "13 runs, 1 wrong"));
 	ck_assert_ptr_nonnull(strstr(run.out, " wrong\nw.yaml\n")); /* and nothing is left behind */
 	ck_assert_int_eq(run.status, 1);
 	cli_free(&run);
@@ -68,6 +68,36 @@ START_TEST(what_does_no_harm_twice_is_fine)
 }
 END_TEST
 
+START_TEST(signals_and_resources_keep_their_order)
+{
+	cluster_open(&c, NULL);
+	rehearse("tasks:\n"
+		 "  late: {run: cp b c, await: approved, after: 1, tag: gpu}\n"
+		 "  hears: {run: cp a b, await: ready}\n"
+		 "  sends: echo a >a && dtss signal ready\n",
+		 "--check 'cmp a c'");
+	ck_assert_str_eq(run.err, "dtss: late needs tag gpu: this machine stands in\n");
+	ck_assert_str_eq(run.out, "7 runs, 0 wrong\nw.yaml\n");
+	rehearse("resources: {gpu: 1}\ntasks:\n  a: flock -n gpu sleep 0.03\n  b: flock -n gpu sleep 0.03\n", "");
+	ck_assert_str_eq(run.err, "");
+	rehearse("tasks:\n  a: exit 1\n", "");
+	ck_assert_ptr_nonnull(strstr(run.err, "a fails although nobody is killed"));
+	cli_free(&run);
+	cluster_close(&c);
+}
+END_TEST
+
+START_TEST(each_index_of_an_array_has_its_own_steps)
+{
+	cluster_open(&c, NULL);
+	rehearse("tasks:\n  a:\n    array: 1-2%1\n    run: dtss step make -- touch $DTSS_ARRAY_INDEX\n",
+		 "--check 'cmp 1 2'");
+	ck_assert_str_eq(run.out, "5 runs, 0 wrong\nw.yaml\n");
+	cli_free(&run);
+	cluster_close(&c);
+}
+END_TEST
+
 Suite *suite_story_cli_rehearse(void)
 {
 	Suite *s = suite_create("story/cli_rehearse");
@@ -76,6 +106,8 @@ Suite *suite_story_cli_rehearse(void)
 	tcase_set_timeout(tcase, 60);
 	tcase_add_test(tcase, each_part_is_killed_and_what_it_did_twice_is_named);
 	tcase_add_test(tcase, what_does_no_harm_twice_is_fine);
+	tcase_add_test(tcase, signals_and_resources_keep_their_order);
+	tcase_add_test(tcase, each_index_of_an_array_has_its_own_steps);
 	suite_add_tcase(s, tcase);
 	return s;
 }

@@ -59,9 +59,11 @@ START_TEST(what_failed_is_done_again_and_finally_behind_it)
 	save("w.yaml", "tasks:\n  a: test -e mended\n  b: {run: echo b, after: a}\nfinally: echo bye\n");
 	cli_shell(&c, &run,
 		  "dtss submit -f w.yaml --key 1; dtss wait --group w-1; touch mended; "
+		  "dtss retry --dry-run --group w-1; "
 		  "dtss retry --group w-1; dtss wait --group w-1; dtss group ls; dtss ls --retried --columns name");
-	ck_assert_str_eq(run.out, "w-1\n2 tasks submitted again\nw-1\tended\t3\t3 succeeded\n"
-				  "a\nb\nfinally\na\nb\nfinally\n");
+	ck_assert_str_eq(run.out,
+			 "w-1\n2 tasks would be submitted again\n2 tasks submitted again\nw-1\tended\t3\t3 succeeded\n"
+			 "a\nb\nfinally\na\nb\nfinally\n");
 	cli_shell(&c, &run, "rm mended; dtss submit -f w.yaml --key 2 --wait; echo $?");
 	ck_assert_ptr_nonnull(strstr(run.out, "w-2\n1\n"));
 	save("slow.yaml", "tasks:\n  a: sleep 100\n  b: {run: echo b, after: a}\nfinally: echo bye\n");
@@ -98,6 +100,13 @@ static const char *const mistakes[][2] = {
 	{ "set: {day: 1}\ntasks:\n  a: [x, $dya]\n", "w:3: set has no value dya (did you mean day?); " },
 	{ "set: [day]\ntasks: {a: x}\n", "w:1: set: expected names with values" },
 	{ "tasks: [x]\n", "w:1: expected tasks, each with its name and what it does" },
+	{ "tasks:\n  - name: a\n    run: x\n", "w:2: expected tasks, each with its name and what it does, not a list" },
+	{ "tasks:\n  a:\n    - make all\n    - make test\n", "w:3: a list is one program and its arguments" },
+	{ "tasks:\n  a:\n    - run: x\n", "w:3: expected a program here; members such as \"run:\" have no \"- \"" },
+	{ "tasks:\n  a:\n  run: x\n", "w:2: expected what it is to do" },
+	{ "build: make\n", "w:1: there is no \"tasks:\"" },
+	{ "tasks:\n  a: x\n  b: {run: x, after: failed:a}\n",
+	  "w:3: expected ok, any, notok, except, started or each before the colon, not \"failed\" (did you mean notok?)" },
 	{ "make\nmake test\n", "w:1: expected \"tasks:\"" },
 	{ "tasks:\n  a: x\n---\ntasks:\n  b: y\n", "w:3: a second document begins here: expected one in a file\n" },
 	{ "tasks: &t\n  a: *t\n", "w:2: *t: it would stand within itself\n" },
@@ -188,6 +197,31 @@ START_TEST(every_example_of_the_page_is_one)
 }
 END_TEST
 
+START_TEST(what_does_not_exist_is_named)
+{
+	cluster_open_with_agent(&c);
+	cli_shell(
+		&c, &run,
+		"for verb in cancel retry; do dtss $verb --group nihgt; echo $?; done; dtss submit --after 9999 true");
+	ck_assert_str_eq(run.out, "1\n1\n");
+	ck_assert_str_eq(run.err, "dtss: there is no group nihgt: dtss group ls lists them\n"
+				  "dtss: there is no group nihgt: dtss group ls lists them\n"
+				  "dtss: after: expected ids of tasks that exist: there is no task 9999\n");
+	close_all();
+}
+END_TEST
+
+START_TEST(a_long_chain_written_backwards_takes_linear_time)
+{
+	cluster_open(&c, NULL);
+	cli_shell(&c, &run,
+		  "(echo tasks:; seq 9999 | awk '{ print \"  t\" $1 \": {run: x, after: t\" $1 + 1 \"}\" }'; "
+		  "echo '  t10000: x') >w; ulimit -t 4; dtss graph w | sed -n '1p;$='");
+	ck_assert_str_eq(run.out, "t10000\n10000\n");
+	close_all();
+}
+END_TEST
+
 Suite *suite_story_cli_workflow(void)
 {
 	Suite *s = suite_create("story/cli_workflow");
@@ -199,6 +233,8 @@ Suite *suite_story_cli_workflow(void)
 	tcase_add_test(tcase, a_mistake_is_named_with_its_line);
 	tcase_add_test(tcase, it_is_read_as_it_is_written);
 	tcase_add_test(tcase, every_example_of_the_page_is_one);
+	tcase_add_test(tcase, what_does_not_exist_is_named);
+	tcase_add_test(tcase, a_long_chain_written_backwards_takes_linear_time);
 	suite_add_tcase(s, tcase);
 	return s;
 }
