@@ -250,6 +250,7 @@ found_by := $(BUILD)/libdtss.pc:lib/pkgconfig/dtss.pc \
 libraries := $(headers) $(found_by) $(call manifest_of,libdtss) $(call manifest_of,libdtss-sim) $(if $(sqlite_libs),$(call manifest_of,libdtss-sqlite))
 manifest = $(libraries) $(call in,bin,$(addprefix $(BUILD)/,$(built))) \
 	$(if $(filter dtss,$(built)),examples/dtss/completion.bash:share/bash-completion/completions/dtss) \
+	$(call in,share/gocode/src/dtss,examples/go/go.mod $(filter-out %_test.go,$(wildcard examples/go/*.go))) \
 	$(foreach m,$(wildcard man/*.[1-8]),$(m):share/man/man$(subst .,,$(suffix $(m)))/$(notdir $(m)))
 
 source = $(firstword $(subst :, ,$(1)))
@@ -294,7 +295,7 @@ install: all
 		echo 'install: the loader does not look in $(LIBDIR): link with -Wl,-rpath,$(LIBDIR), or set LD_LIBRARY_PATH'; }
 uninstall:
 	@for m in $(installed); do rm -f "$${m#*:}"; done
-	@rmdir "$(DESTDIR)$(INCLUDEDIR)/dtss" "$(DESTDIR)$(LIBDIR)/cmake/dtss" 2>/dev/null || :
+	@rmdir "$(DESTDIR)$(INCLUDEDIR)/dtss" "$(DESTDIR)$(LIBDIR)/cmake/dtss" "$(DESTDIR)$(DATADIR)/gocode/src/dtss" 2>/dev/null || :
 
 # ---- programs -----------------------------------------------------------------------------------------------------
 # Each is a main.c and an archive of the rest, so that tests can link the rest. They see the public headers alone.

@@ -10,26 +10,6 @@ import (
 
 // The bytes of man page dtss_link(7).
 
-const (
-	kindSpec         = 16
-	kindHeartbeat    = 33
-	kindAcknowledged = 34
-	kindAssignment   = 35
-	kindStop         = 36
-	kindRenewed      = 40
-	kindRequest      = 80
-	kindAnswer       = 81
-	kindHello        = 82
-	kindWelcome      = 83
-	kindBye          = 84
-	kindWatch        = 85
-
-	headerLen = 12
-	frameMax  = 64 << 20
-	noText    = 0xffffffff
-	noNews    = 1 << 30
-)
-
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 type writer struct{ b []byte }

@@ -140,27 +140,9 @@ func (j *Jobs) Submit(ctx context.Context, tasks ...Task) ([]uint64, error) {
 // A State of a task. Those from Succeeded on are final.
 type State uint8
 
-// As in man page dtss_task_states(7).
-const (
-	Blocked State = iota + 1
-	Held
-	Delayed
-	Ready
-	Leased
-	Running
-	Succeeded
-	Failed
-	Cancelled
-	Skipped
-	Expired
-	Quarantined
-)
-
 func (s State) String() string {
-	names := [...]string{"new", "blocked", "held", "delayed", "ready", "leased", "running", "succeeded", "failed",
-		"cancelled", "skipped", "expired", "quarantined"}
-	if int(s) < len(names) {
-		return names[s]
+	if int(s) < len(stateNames) {
+		return stateNames[s]
 	}
 	return fmt.Sprintf("state %d", uint8(s))
 }
@@ -254,12 +236,6 @@ func (j *Jobs) Result(ctx context.Context, id uint64) ([]byte, error) {
 	n := r.u32()
 	return append([]byte{}, r.take(uint64(n))...), nil
 }
-
-// What a process has written.
-const (
-	Stdout = 1
-	Stderr = 2
-)
 
 // Output returns what the last attempt has written to Stdout or Stderr so far, as far as the beginning is kept.
 func (j *Jobs) Output(ctx context.Context, id uint64, stream uint32) ([]byte, error) {

@@ -12,19 +12,7 @@ import (
 	"time"
 )
 
-// Types of requests.
 const (
-	askSubmit    = 1
-	askCancel    = 2
-	askGet       = 6
-	askLogAppend = 16
-	askLogRead   = 17
-
-	askedMax     = 500 // as many as are sure to be remembered
-	streamResult = 7
-	resultMax    = 65536
-	release      = 2
-
 	againMin = 5 * time.Millisecond
 	againMax = time.Second
 	patience = time.Minute // of Open

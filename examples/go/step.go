@@ -12,10 +12,6 @@ import (
 )
 
 const (
-	streamSteps  = 8
-	stepsMax     = 1 << 20 // of a task together
-	stepMax      = 4096    // a value
-	stepNameMax  = 255
 	stepFormat   = 1
 	stepHeadSize = 3 // format, length of the value
 )

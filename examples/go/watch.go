@@ -4,10 +4,7 @@ package dtss
 
 import "context"
 
-const (
-	fromNow   = ^uint64(0)
-	eventTask = 1
-)
+const fromNow = ^uint64(0)
 
 // A vigil is for the end of a task.
 type vigil struct {

@@ -43,23 +43,6 @@ type Attempt struct {
 	lease  time.Duration
 }
 
-// States of an attempt.
-const (
-	leased = iota + 1
-	running
-	stopping
-	ended
-)
-
-// Causes.
-const (
-	causeExit     = 1
-	causeTimeout  = 3
-	causeRejected = 6
-	causeReleased = 7
-	causeLost     = 8
-)
-
 // Work has handle work on n tasks at a time, until ctx is done or the program cannot be given any: errors.Is(err, ErrStale),
 // another has its name. What was not finished then is given back, and does not count as tried.
 func (j *Jobs) Work(ctx context.Context, n int, handle Handler) error {

@@ -10,12 +10,9 @@ import (
 )
 
 const (
-	sentMax      = 64 // heartbeats whose sending time is remembered
-	unheardMax   = 8  // without an answer; then changes are gathered
 	gather       = 100 * time.Millisecond
 	tellAgain    = time.Second // a report that was not acknowledged
-	reportsMax   = 1024
-	knowsRelease = "dtss:2" // a tag: it is given tasks that use what release 2 has brought
+	knowsRelease = "dtss:2"    // a tag: it is given tasks that use what release 2 has brought
 )
 
 // A worker is this program at work. It speaks as an agent does: man pages dtss_link(7) and dtss_failure_model(7). Its lock is

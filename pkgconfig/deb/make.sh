@@ -36,7 +36,7 @@ move() { # PACKAGE PATH...
 	done
 }
 move libdtss0 'usr/lib/*.so.*'
-move libdtss-dev 'usr/include/*' 'usr/lib/*' 'usr/share/man/man3/*' 'usr/share/man/man7/dtss.7' 'usr/share/man/man7/dtss_threads.7'
+move libdtss-dev 'usr/include/*' 'usr/lib/*' 'usr/share/gocode/*' 'usr/share/man/man3/*' 'usr/share/man/man7/dtss.7' 'usr/share/man/man7/dtss_threads.7'
 move dtss '*'
 
 # A unit that belongs to the system, of one that was written to be copied. Its operator's options stand in a file of their own,

@@ -41,5 +41,6 @@ for suite in ${DEBIAN:-bookworm trixie}; do
 done
 sh "$here/archive.sh" "$BUILD/dist/dtss-$version-"*.tar.gz "$roots/$suite" || wrong 'the archive'
 sh "$here/subproject.sh" || wrong 'as a part of other projects'
+BUILD=$BUILD sh "$here/wrappers.sh" || wrong 'the wrappers'
 echo "packages trials=$tried upgrades=$upgrades violations=$bad"
 [ $bad = 0 ]

@@ -16,7 +16,7 @@ static int enter_module(void)
 	ck_assert_int_eq(setenv("GOFLAGS", "", 1), 0);
 	ck_assert_int_eq(setenv("GOPROXY", "off", 1), 0);
 	outside_ok("go mod init jobs", NULL);
-	outside_ok("$(sed -n 's|DIRECTORY|'$DTSS_SOURCE'|; /^go mod edit/p' $DTSS_SOURCE/man/dtss_go.7)", "");
+	outside_ok("$(sed -n 's|DIRECTORY|'$DTSS_SOURCE'|; /^go mod edit -require/p' $DTSS_SOURCE/man/dtss_go.7)", "");
 	return 1;
 }
 
@@ -57,6 +57,13 @@ START_TEST(its_own_tests_pass)
 }
 END_TEST
 
+START_TEST(its_declarations_are_those_of_the_headers)
+{
+	if (enter_module())
+		outside_ok("cd $DTSS_SOURCE/examples/go && sh declare.sh | diff declared.go -", "");
+}
+END_TEST
+
 Suite *suite_story_go(void)
 {
 	Suite *s = suite_create("story_go");
@@ -68,6 +75,7 @@ Suite *suite_story_go(void)
 	tcase_add_test(t, the_program_of_the_page_does_what_it_says);
 	tcase_add_test(t, it_has_a_scheduler_of_its_own);
 	tcase_add_test(t, its_own_tests_pass);
+	tcase_add_test(t, its_declarations_are_those_of_the_headers);
 	suite_add_tcase(s, t);
 	return s;
 }

@@ -141,7 +141,7 @@ def main() -> None:
     parser.add_argument("measure", choices=["cycle", "burn"], nargs="?", default="cycle")
     parser.add_argument("--jobs", type=int, help="300 in each turn of cycle, 1000000 for burn")
     parser.add_argument("--rounds", type=int, default=5, help="of cycle")
-    parser.add_argument("--prefetch", type=int, default=500, help="of burn")
+    parser.add_argument("--prefetch", type=int, default=200, help="of burn")
     given = parser.parse_args()
     os.environ["PYTHONPATH"] = str(Path(dtss.__file__).resolve().parents[1])
     with tempfile.TemporaryDirectory() as here:
