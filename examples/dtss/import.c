@@ -25,6 +25,7 @@
  * may move, and its time may change.
  */
 #define CRONTAB_BYTES_MAX 1048576
+#define CRONTAB_WHEN_MAX 256         /* bytes of an expression that a schedule takes */
 #define CRONTAB_PATH "/usr/bin:/bin" /* as cron has it */
 
 static void wrong(struct import *im, size_t line, const char *reason)
@@ -58,12 +59,13 @@ static json_t *environment(const struct import *im, const struct crontab_line *l
 	return env;
 }
 
-/* Where cron runs it. */
+/* Where cron runs it. Users such as nobody have a home that does not exist, and their jobs run all the same. */
 static const char *home(const struct import *im, const struct crontab_line *line)
 {
 	const struct passwd *user = line->user ? getpwnam(line->user) : im->owner;
+	int has_home = user && (access(user->pw_dir, F_OK) == 0 || errno != ENOENT);
 
-	return variable(im, "HOME", user ? user->pw_dir : "/");
+	return variable(im, "HOME", has_home ? user->pw_dir : "/");
 }
 
 /* Through the shell that SHELL names, with what is behind '%' as its input. NULL: one of the texts is no UTF-8. */
@@ -130,6 +132,23 @@ static void line_name(const struct import *im, const struct crontab_line *line, 
 	} while (json_object_get(im->wanted, name)); /* the same command twice */
 }
 
+/* What the scheduler would refuse is found here, before any line has been imported. */
+static void check_job(struct import *im, const struct crontab_line *line, const json_t *schedule)
+{
+	struct dtss_schedule def = { .size = sizeof def };
+	struct json_reader r = { 0 };
+	struct dtss_problem found;
+	int rc = json_read(&r, schedule, &json_schedule, &def);
+
+	if (rc == 0 && (rc = dtss_spec_check(def.task, &found)) != 0)
+		problem_of(&r.problem, rc, &found, -1);
+	if (rc == 0 && strlen(line->when) > CRONTAB_WHEN_MAX)
+		rc = problem_set(&r.problem, DTSS_E_TOO_BIG, "expected times of at most %d bytes", CRONTAB_WHEN_MAX);
+	if (rc != 0)
+		wrong(im, line->number, r.problem.sentence);
+	json_reader_fini(&r);
+}
+
 static void take_job(struct import *im, const struct crontab_line *line, const char *zone)
 {
 	char name[128], on[DTSS_TAG_LEN_MAX + 1], boot[DTSS_TAG_LEN_MAX + 8];
@@ -158,6 +177,7 @@ static void take_job(struct import *im, const struct crontab_line *line, const c
 	if (atoi(variable(im, "RANDOM_DELAY", "0")) > 0)
 		json_object_set_new(schedule, "splay_ms",
 				    json_integer((json_int_t)60000 * atoi(variable(im, "RANDOM_DELAY", "0"))));
+	check_job(im, line, schedule);
 	json_object_set_new(im->wanted, name, schedule);
 	json_object_set_new(im->numbers, name, json_integer((json_int_t)line->number));
 }
@@ -223,6 +243,8 @@ int command_schedule_import(struct cli *cli)
 	int from_stdin = strcmp(im.file, "-") == 0 || (stat(im.file, &st) == 0 && !S_ISREG(st.st_mode)), rc = -1;
 	char path[PATH_MAX] = "";
 
+	if (cli->on && (!cli->on[0] || strlen(cli->on) > DTSS_TAG_LEN_MAX - strlen(DTSS_TAG_ON)))
+		return options_refuse("dtss schedule import", "--on: expected a name of 1 to 56 bytes");
 	im.variables = json_object();
 	im.wanted = json_object();
 	im.numbers = json_object();

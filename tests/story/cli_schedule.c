@@ -199,6 +199,7 @@ static const struct {
 	{ "add --cron @reboot --on-signal go -- true", "@reboot is the signal of one machine", 1 },
 	{ "add --on-signal go --except today -- true", "except: expected days such as 2026-12-24", 1 },
 	{ "add --every 1h --on '' -- true", "--on: expected a name of 1 to", 2 },
+	{ "import --on '' tab", "--on: expected a name of 1 to", 2 },
 	{ "edit taken --every ''", "cron: expected an expression, or a signal", 1 },
 	{ "backfill taken --from 2001-01-01", "more than 10000 times: expected a shorter span", 1 },
 	{ "edit taken --name other", "a schedule keeps its name", 2 },
@@ -334,6 +335,28 @@ START_TEST(a_second_import_doubles_nothing_and_keeps_edits)
 }
 END_TEST
 
+START_TEST(a_line_beyond_a_limit_stops_the_whole_import)
+{
+	cluster_open(&c, NULL);
+	cli_shell(
+		&c, &run,
+		"printf '@daily fine\\n@daily %0300000d\\n%0300d * * * * x\\n' 0 0 | dtss schedule import - || dtss schedule ls");
+	ck_assert_str_eq(run.out, "");
+	ck_assert_msg(strstr(run.err, "-:2: ") && strstr(run.err, "-:3: expected times of at most 256"), "%s", run.err);
+	close_all();
+}
+END_TEST
+
+START_TEST(an_imported_job_of_a_user_without_a_home_has_a_directory)
+{
+	cluster_open(&c, NULL);
+	import("@daily nobody true\n", "--system");
+	cli_shell(&c, &run, "test -d \"$(dtss schedule show $(dtss schedule ls | cut -f 1) | sed -n 's/^cwd *//p')\"");
+	ck_assert_int_eq(run.status, 0);
+	close_all();
+}
+END_TEST
+
 Suite *suite_story_cli_schedule(void)
 {
 	Suite *suite = suite_create("story/cli_schedule");
@@ -353,6 +376,8 @@ Suite *suite_story_cli_schedule(void)
 	tcase_add_test(tcase, a_backfill_leaves_out_excluded_days_and_what_has_a_task);
 	tcase_add_test(tcase, a_signal_with_a_key_counts_once);
 	tcase_add_test(tcase, a_second_import_doubles_nothing_and_keeps_edits);
+	tcase_add_test(tcase, a_line_beyond_a_limit_stops_the_whole_import);
+	tcase_add_test(tcase, an_imported_job_of_a_user_without_a_home_has_a_directory);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }
