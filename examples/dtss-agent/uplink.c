@@ -99,7 +99,7 @@ static uint64_t uplink_rank(const struct dtss_message *m)
 
 /*
  * Answers come first, then assignments by fence, then stops. The engine drops an assignment when it has seen a newer fence,
- * and one that is sent again over a new link may stand behind a newer one.
+ * and those that it found too late are sent again newest first.
  */
 static int uplink_compare(const void *one, const void *other)
 {

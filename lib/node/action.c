@@ -51,6 +51,8 @@ int node_actions(struct dtss_node *n, struct dtss_time now)
 			n->events[n->event_count++] = action.u.event;
 		count++;
 	}
+	if (count > 0)
+		node_guests_flush(n);
 	node_trace_actions(n);
 	return count > 0;
 }

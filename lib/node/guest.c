@@ -57,6 +57,7 @@ static void guest_free(struct dtss_guest *guest)
 	n->guests.count--;
 	if (guest->actor != NULL)
 		n->mem.release(n->mem.ctx, guest->actor, strlen(guest->actor) + 1);
+	node_guest_assigns_fini(guest);
 	link_stream_fini(&guest->in);
 	link_stream_fini(&guest->out);
 	n->mem.release(n->mem.ctx, guest, sizeof *guest);
@@ -172,6 +173,7 @@ const void *dtss_guest_data(const struct dtss_guest *guest, size_t *ret_len)
 void dtss_guest_written(struct dtss_guest *guest, size_t len)
 {
 	link_stream_used(&guest->out, len);
+	node_guest_assigns_flush(guest);
 }
 
 /* With the links of its tasks. */

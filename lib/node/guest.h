@@ -19,6 +19,15 @@
  */
 struct node_request;
 
+/* Assignments that are not yet in a guest's out, by growing fence: see guest_assign.c. */
+struct guest_assigns {
+	struct guest_assign *first;
+	struct guest_assign *last;
+	size_t count;
+	uint64_t highest_fence;   /* of all for this link */
+	uint64_t first_heartbeat; /* the number of the first that came over it */
+};
+
 struct dtss_guest {
 	struct dtss_node *node;
 	struct dtss_guest *prev; /* among all of them */
@@ -26,6 +35,7 @@ struct dtss_guest {
 	struct dtss_guest *next_ready; /* that have something to write */
 	struct link_stream in;
 	struct link_stream out;
+	struct guest_assigns assigns;
 	void *ctx;
 	char *actor;                      /* NULL: not told */
 	char client[LINK_CLIENT_MAX + 1]; /* "": it has not said HELLO */
@@ -68,6 +78,11 @@ void node_guest_agents_recall(struct dtss_node *n);
 struct dtss_guest *node_guest_route(const struct dtss_node *n, const char *worker, const struct dtss_message *message);
 /* As of a transport. */
 int node_guest_send(struct dtss_guest *guest, const struct dtss_message *message);
+int node_guest_assign(struct dtss_guest *guest, const struct dtss_message *message); /* likewise, for an ASSIGN */
+/* Queued assignments go into its out while that is short. */
+void node_guest_assigns_flush(struct dtss_guest *guest);
+void node_guests_flush(struct dtss_node *n); /* likewise for all, when the engine has no further action */
+void node_guest_assigns_fini(struct dtss_guest *guest);
 /* A request of a guest is answered, and is freed. */
 void node_guest_answer(struct dtss_node *n, struct node_request *r);
 int node_guest_watch(struct dtss_guest *guest, const uint8_t *frame, size_t len);

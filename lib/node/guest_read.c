@@ -53,6 +53,8 @@ static int guest_message(struct dtss_guest *guest, struct dtss_time now, const u
 		rc = node_guest_agent_heard(guest, &message->u.heartbeat.heartbeat);
 	if (rc == 0 && n->sched != NULL && message->type == DTSS_MESSAGE_HEARTBEAT) {
 		guest->incarnation = message->u.heartbeat.heartbeat.incarnation;
+		if (guest->assigns.first_heartbeat == 0)
+			guest->assigns.first_heartbeat = message->u.heartbeat.heartbeat.number;
 		node_message(n, now, message, guest->worker, 0);
 	}
 	dtss_message_free(message, &n->mem);

@@ -12,7 +12,9 @@ void node_send(struct dtss_node *n, const char *peer, int local, const struct dt
 	struct dtss_guest *guest = local ? NULL : node_guest_route(n, peer, message);
 	struct dtss_transport *transport = message_transport(n, local);
 
-	if (guest != NULL)
+	if (guest != NULL && message->type == DTSS_MESSAGE_ASSIGN)
+		(void)node_guest_assign(guest, message);
+	else if (guest != NULL)
 		(void)node_guest_send(guest, message);
 	else if (transport != NULL)
 		(void)transport->ops->send(transport, peer, message);

@@ -2,20 +2,25 @@
 /* Agents on links: each message takes the way that the newest heartbeat of its incarnation came by. */
 #include <check.h>
 #include <stdio.h>
+#include <string.h>
 #include <dtss.h>
 #include "codec/wire.h"
 #include "link/hello.h"
 
 Suite *suite_unit_node_guest_agent(void);
 
+#define SLOTS 128
+
 static struct dtss_node *node;
 static struct dtss_transport *polls; /* the other way of the agent "a" */
+static uint64_t fence_seen;          /* by that agent */
 static const struct dtss_time now = { 1000000000, INT64_C(1790000000000000000) };
 
 static void setup(void)
 {
 	struct dtss_node_config config = { .size = sizeof config };
 
+	fence_seen = 0;
 	ck_assert_int_eq(dtss_loop_open(&config.transport, &polls, "a", dtss_mem_libc()), 0);
 	ck_assert_int_eq(dtss_node_open(&node, &config, now), 0);
 }
@@ -46,15 +51,21 @@ static struct dtss_guest *dial(void)
 static int beat(struct dtss_guest *guest, const char *name, uint64_t incarnation, uint64_t number)
 {
 	struct dtss_message m = { .size = sizeof m, .type = DTSS_MESSAGE_HEARTBEAT };
-	char frame[256];
+	struct dtss_held held[SLOTS];
+	char frame[4096];
 	int rc;
 
+	for (uint64_t i = 0; i < fence_seen; i++)
+		held[i] = (struct dtss_held){ { i + 1 }, i + 1, 1, DTSS_ATTEMPT_LEASED };
 	m.u.heartbeat.heartbeat = (struct dtss_heartbeat){ .size = sizeof(struct dtss_heartbeat),
 							   .name = name,
 							   .incarnation = incarnation,
 							   .number = number,
 							   .kind = DTSS_WORKER_AGENT,
-							   .max_tasks = 1 };
+							   .fence_seen = fence_seen,
+							   .held = held,
+							   .held_count = fence_seen,
+							   .max_tasks = SLOTS };
 	rc = guest ? dtss_guest_read(guest, now, frame, dtss_message_encode(&m, frame, sizeof frame)) :
 		     polls->ops->send(polls, NULL, &m);
 	settle();
@@ -69,7 +80,7 @@ static int hello(struct dtss_guest *guest)
 	return dtss_guest_read(guest, now, frame, link_hello_encode(&said, frame, sizeof frame));
 }
 
-/* The next message for it, of which only the numbers are valid. */
+/* The next message for it, of which only the numbers are valid. Type 0: any. */
 static struct dtss_message hear(struct dtss_guest *guest, uint32_t type)
 {
 	struct dtss_message *decoded, copy;
@@ -82,7 +93,7 @@ static struct dtss_message hear(struct dtss_guest *guest, uint32_t type)
 	copy = *decoded;
 	dtss_message_free(decoded, dtss_mem_libc());
 	dtss_guest_written(guest, len);
-	ck_assert_uint_eq(copy.type, type);
+	ck_assert(type == 0 || copy.type == type);
 	return copy;
 }
 
@@ -104,9 +115,9 @@ static struct dtss_guest *join(uint64_t incarnation, uint64_t number)
 	return guest;
 }
 
-static dtss_task_id submit(void)
+static dtss_task_id submit(const char *program)
 {
-	static const char *const argv[] = { "true" };
+	const char *const argv[] = { program };
 	struct dtss_task_spec spec = { .size = sizeof spec, .argv = argv, .argc = 1 };
 	dtss_task_id id;
 
@@ -126,7 +137,7 @@ static int is_given_up(const struct dtss_guest *guest)
 START_TEST(work_is_pushed_and_outlasts_the_link)
 {
 	struct dtss_guest *guest = join(5, 7);
-	dtss_task_id id = submit();
+	dtss_task_id id = submit("true");
 	struct dtss_task_view view;
 
 	ck_assert_uint_eq(hear(guest, DTSS_MESSAGE_ASSIGN).u.assign.heartbeat, 7);
@@ -137,13 +148,49 @@ START_TEST(work_is_pushed_and_outlasts_the_link)
 }
 END_TEST
 
+/* The agent would reject an assignment that a newer one has overtaken, and each of its heartbeats asks for all unseen ones. */
+START_TEST(a_slow_reader_gets_large_assignments_once_and_in_order)
+{
+	static char program[200000];
+	struct dtss_guest *guest = join(5, 1);
+	uint64_t number = 1;
+
+	memset(program, 'x', sizeof program - 1);
+	for (int i = 1; i < SLOTS; i++)
+		(void)submit(program);
+	while (fence_seen < SLOTS) {
+		struct dtss_message m = hear(guest, 0);
+
+		if (m.type != DTSS_MESSAGE_ASSIGN)
+			continue;
+		ck_assert_uint_eq(m.u.assign.fence, ++fence_seen);
+		if (fence_seen == 1)
+			(void)submit(program);
+		ck_assert_int_eq(beat(guest, "a", 5, ++number), 0);
+	}
+}
+END_TEST
+
+START_TEST(what_a_broken_link_has_lost_comes_again_in_order)
+{
+	struct dtss_guest *guest = join(5, 1);
+
+	for (int i = 0; i < 3; i++)
+		(void)submit("true");
+	dtss_guest_close(guest, now, DTSS_GUEST_AWAY);
+	guest = join(5, 2);
+	for (uint64_t fence = 1; fence <= 3; fence++)
+		ck_assert_uint_eq(hear(guest, DTSS_MESSAGE_ASSIGN).u.assign.fence, fence);
+}
+END_TEST
+
 START_TEST(the_newer_incarnation_wins_and_the_older_is_told)
 {
 	struct dtss_guest *older = join(5, 9), *newer = join(6, 1);
 
 	ck_assert_int_eq(beat(older, "a", 5, 10), 0);
 	ck_assert_int_eq(hear(older, DTSS_MESSAGE_ANSWER).u.answer.result, DTSS_E_STALE);
-	(void)submit();
+	(void)submit("true");
 	ck_assert_uint_eq(hear(newer, DTSS_MESSAGE_ASSIGN).u.assign.incarnation, 6);
 }
 END_TEST
@@ -207,6 +254,8 @@ Suite *suite_unit_node_guest_agent(void)
 
 	tcase_add_checked_fixture(tcase, setup, teardown);
 	tcase_add_test(tcase, work_is_pushed_and_outlasts_the_link);
+	tcase_add_test(tcase, a_slow_reader_gets_large_assignments_once_and_in_order);
+	tcase_add_test(tcase, what_a_broken_link_has_lost_comes_again_in_order);
 	tcase_add_test(tcase, the_newer_incarnation_wins_and_the_older_is_told);
 	tcase_add_test(tcase, a_half_open_link_gives_way);
 	tcase_add_test(tcase, a_late_heartbeat_does_not_take_the_way);
