@@ -8,6 +8,7 @@
 #include "dtss/again.h"
 #include "dtss/filter.h"
 #include "dtss/group.h"
+#include "dtss/indices.h"
 #include "dtss/jobs.h"
 #include "dtss/pages.h"
 #include "dtss/view.h"
@@ -113,10 +114,26 @@ static size_t by_id(const json_t *index, const json_t *element)
 	return at ? (size_t)json_integer_value(at) : SIZE_MAX;
 }
 
-/* Those that wait for all others stand behind them, also when they are older than a retry. */
+/* A retry stands where the first task of its line stood, and with that one's edges, so retries do not change the picture. */
 struct found {
-	json_t *tasks, *lasts;
+	json_t *tasks, *lasts; /* those that wait for all others are drawn behind them */
+	json_t *index;         /* from each id to a place in tasks */
 };
+
+static int place(struct found *found, json_t *task)
+{
+	size_t at = by_id(found->index, json_object_get(task, "retry_of"));
+	json_t *old = json_array_get(found->tasks, at);
+	char key[24];
+
+	key_of(task_number(task, "id"), key);
+	json_object_set_new(found->index, key, json_integer((json_int_t)(old ? at : json_array_size(found->tasks))));
+	if (!old)
+		return json_array_append(found->tasks, task);
+	(void)json_object_set(task, "after", json_object_get(old, "after"));
+	(void)json_object_set(task, "after_when", json_object_get(old, "after_when"));
+	return json_array_set(found->tasks, at, task);
+}
 
 static int add(void *ctx, json_t *task)
 {
@@ -126,7 +143,7 @@ static int add(void *ctx, json_t *task)
 	task_command(task, command, sizeof command);
 	if (!task_text(task, "name")[0])
 		json_object_set_new(task, "name", json_string(command));
-	return json_array_append(group_is_last(task) ? found->lasts : found->tasks, task);
+	return group_is_last(task) ? json_array_append(found->lasts, task) : place(found, task);
 }
 
 /* How it stands, beside its state. */
@@ -138,6 +155,8 @@ static void add_words(struct graph_node *n, const json_t *task)
 	task_span(task, "started_at", "finished_at", span, sizeof span);
 	snprintf(n->words, sizeof n->words, "%s%s%s", span, span[0] && strcmp(n->state, "failed") == 0 ? ", " : "",
 		 strcmp(n->state, "failed") == 0 ? end : "");
+	if (json_object_get(task, "indices"))
+		indices_far(task, n->words, sizeof n->words);
 	n->last = group_is_last(task);
 }
 
@@ -146,25 +165,21 @@ static int graph_group(struct cli *cli, const char *name)
 	char path[CALL_PATH_MAX], counts[256];
 	struct call call = { 0 };
 	struct graph g = { .name = name };
-	struct found found = { json_array(), json_array() };
-	json_t *tasks = found.tasks, *index = json_object();
+	struct found found = { json_array(), json_array(), json_object() };
+	json_t *tasks = found.tasks, *index = found.index;
 	int rc = group_path(path, name, "");
 
 	if (rc == 0)
 		rc = call_ask(cli, &call, "GET", path, NULL);
-	if (rc == 0 &&
-	    (filter_set(cli, "group", name) || filter_set(cli, "retried", "no") || filter_set(cli, "indices", "no")))
+	if (call.status == 404)
+		say("there is no file of that name either");
+	if (rc == 0 && (filter_set(cli, "group", name) || filter_set(cli, "indices", "no")))
 		rc = -1;
 	if (rc == 0)
 		rc = pages_each(cli, PAGES_OLDEST, add, &found);
-	json_array_extend(tasks, found.lasts);
+	for (size_t i = 0; i < json_array_size(found.lasts); i++)
+		(void)place(&found, json_array_get(found.lasts, i));
 	json_decref(found.lasts);
-	for (size_t i = 0; i < json_array_size(tasks); i++) {
-		char key[24];
-
-		key_of(task_number(json_array_get(tasks, i), "id"), key);
-		json_object_set_new(index, key, json_integer((json_int_t)i));
-	}
 	if (rc == 0) {
 		fill(&g, tasks, index, by_id);
 		for (size_t i = 0; i < g.count; i++)
@@ -207,7 +222,7 @@ int command_graph(struct cli *cli)
 
 	if (strcmp(what, "-") == 0 || access(what, F_OK) == 0)
 		return graph_file(cli, what);
-	if (strspn(what, "0123456789") == strlen(what))
+	if (strspn(what, "0123456789[]") == strlen(what))
 		return graph_task(cli, what);
 	return graph_group(cli, what);
 }

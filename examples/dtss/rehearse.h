@@ -80,7 +80,8 @@ void stage_signals(void); /* from now on, one that asks to end ends the run with
 uint64_t stage_now(void);
 /* Its attempt is over, and nobody will know how it ended. */
 void stage_kill(struct stage *s, struct process *p);
-int stage_signal(struct stage *s, const char *name); /* 0, or -1: told */
+int stage_signal(struct stage *s, const char *name);   /* 0, or -1: told */
+size_t stage_task(const struct stage *s, uint64_t id); /* which one has that id, or has it among those of its indices */
 void stage_saw(struct stage *s, size_t task, const char *step, uint64_t ns);
 
 /* stage_spawn.c: NULL: told. */

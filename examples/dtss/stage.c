@@ -122,15 +122,14 @@ void stage_kill(struct stage *s, struct process *p)
 	(void)kill(-p->pid, SIGKILL);
 }
 
-/* Of an index its array's. */
-static size_t task_of(const struct stage *s, const struct dtss_work *work)
+size_t stage_task(const struct stage *s, uint64_t id)
 {
-	uint64_t id = work->spec->array_of ? work->spec->array_of : work->task.v;
-	size_t i = 0;
+	size_t best = 0;
 
-	while (i < s->count && s->ids[i].v != id)
-		i++;
-	return i;
+	for (size_t i = 0; i < s->count; i++)
+		if (s->ids[i].v <= id && (s->ids[i].v > s->ids[best].v || s->ids[best].v > id))
+			best = i;
+	return best;
 }
 
 static int is_moment(const struct stage *s, size_t task)
@@ -140,7 +139,7 @@ static int is_moment(const struct stage *s, size_t task)
 
 static int start(struct stage *s, const struct dtss_work *work)
 {
-	size_t task = task_of(s, work);
+	size_t task = stage_task(s, work->task.v);
 	int doomed = is_moment(s, task) && !s->moment->late;
 	struct process *p;
 

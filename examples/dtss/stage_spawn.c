@@ -99,22 +99,23 @@ static int is_name(const char *name)
 	return name[0] && name[0] != '.' && !strchr(name, '/') && strspn(name, "0123456789") < strlen(name);
 }
 
-/* Of those that it waited for: a file called by its id, and a link by its name. */
+/* Of those that it waited for: a file called by its id, and a link by its name. Of an array, an index gets its counterpart's. */
 static void link_results(const struct stage *s, const struct process *p, const struct dtss_task_spec *spec)
 {
 	for (size_t i = 0; i < spec->after_count; i++) {
 		char from[PATH_LEN_MAX + 48], to[PATH_LEN_MAX + DTSS_NAME_LEN_MAX + 16];
+		uint64_t id = spec->after[i].task.v;
+		size_t parent = stage_task(s, id);
 
-		snprintf(from, sizeof from, "%s/results/%" PRIu64, s->root, spec->after[i].task.v);
-		snprintf(to, sizeof to, "%s/results/%" PRIu64, p->place, spec->after[i].task.v);
-		if (access(from, F_OK) != 0 || symlink(from, to) != 0)
+		snprintf(to, sizeof to, "%s/results/%" PRIu64, p->place, id);
+		if (spec->array_of && s->specs[parent].array)
+			id = DTSS_ARRAY_TASK(s->ids[parent].v, strtoull(spec->array, NULL, 10));
+		snprintf(from, sizeof from, "%s/results/%" PRIu64, s->root, id);
+		if (stage_task(s, id) != parent || access(from, F_OK) != 0 || symlink(from, to) != 0)
 			continue;
-		for (size_t n = 0; n < s->count; n++)
-			if (s->ids[n].v == spec->after[i].task.v && is_name(s->specs[n].name)) {
-				snprintf(to, sizeof to, "%s/results/%s", p->place, s->specs[n].name);
-				if (symlink(from, to) != 0)
-					break; /* the first of a name has it */
-			}
+		snprintf(to, sizeof to, "%s/results/%s", p->place, s->specs[parent].name);
+		if (is_name(s->specs[parent].name) && symlink(from, to) != 0 && errno != EEXIST)
+			say("%s: %s", to, strerror(errno));
 	}
 }
 

@@ -14,12 +14,15 @@
  *	                  └─ well ──► LOG_READ ──► 200, or 404: it left nothing
  *
  * An agent asks for those of the tasks that its own waited for. It gets a line of JSON that says whose it is, then the bytes;
- * or 204 where others get an error.
+ * or 204 where others get an error. For an index, the result of an array is that of the same index there.
  */
 struct look {
 	uint64_t until_ns;
 	int agent;
-	uint64_t of; /* whose it is, as the agent knows it; that one may have been retried */
+	uint64_t of;           /* whose it is, as the agent knows it; that one may have been retried */
+	int64_t index;         /* of the agent's task; -1: it is no index */
+	uint64_t array;        /* whose index is being looked at; else 0 */
+	uint64_t array_before; /* whose place that array took */
 	char name[DTSS_NAME_LEN_MAX + 1];
 };
 
@@ -89,6 +92,30 @@ static void not_ended(struct exchange *x, const struct dtss_task_view *task)
 	none(x, DTSS_E_AGAIN, why);
 }
 
+/* Leads from an array to the index of the agent's task. The retry of an array lacks the indices that had succeeded, so those
+ * are looked for in the array before it. Returns 1 if it has dealt with the answer; task is NULL if there is no such task. */
+static int look_for_index(struct exchange *x, const struct dtss_task_view *task)
+{
+	struct look *look = x->state;
+	uint64_t array = look->array;
+
+	look->array = 0;
+	if (array && (!task || task->spec->array_of != array || task->retry_of.v)) {
+		x->task = look->array_before;
+	} else if (task && task->spec->array && !task->spec->array_of) {
+		look->array = task->id.v;
+		look->array_before = task->retry_of.v;
+		x->task = DTSS_ARRAY_TASK(task->id.v, (uint64_t)look->index);
+	} else {
+		return 0;
+	}
+	if (x->task)
+		look_again(x);
+	else
+		none(x, DTSS_E_NOT_FOUND, "has no such index");
+	return 1;
+}
+
 static void task_looked_at(struct exchange *x, size_t index, const struct dtss_answer *answer)
 {
 	struct dtss_request request = { .type = DTSS_REQUEST_LOG_READ, .u.log_read.task = { x->task } };
@@ -98,6 +125,9 @@ static void task_looked_at(struct exchange *x, size_t index, const struct dtss_a
 	char what[32];
 
 	(void)index;
+	if (look->agent && look->index >= 0 && (answer->result == 0 || answer->result == DTSS_E_NOT_FOUND) &&
+	    look_for_index(x, answer->result == 0 ? task : NULL))
+		return;
 	if (answer->result != 0) {
 		snprintf(what, sizeof what, "task %llu", (unsigned long long)x->task);
 		if (answer->result == DTSS_E_NOT_FOUND && look->agent)
@@ -109,6 +139,8 @@ static void task_looked_at(struct exchange *x, size_t index, const struct dtss_a
 	(void)dtss_node_answer_links(x->server->node, 0, &links); /* else it has none */
 	if (!dtss_task_state_terminal(task->state)) {
 		not_ended(x, task);
+	} else if (task->state == DTSS_TASK_SUCCEEDED && links.indices.count > 0) {
+		none(x, DTSS_E_NOT_FOUND, "is an array: each index has a result of its own, as ID[INDEX]");
 	} else if (task->state == DTSS_TASK_SUCCEEDED) {
 		snprintf(look->name, sizeof look->name, "%s", task->spec->name ? task->spec->name : "");
 		request.u.log_read.chunk.stream = DTSS_LOG_RESULT;
@@ -186,7 +218,7 @@ static const struct json_field parent_fields[] = {
 const struct json_shape api_parent_query = { JSON_SHAPE("ParentQuery", parent_fields, struct parent) };
 
 /* 1: that worker has the attempt, and its task waited for the other one. */
-static int parent_is(const struct exchange *x, const struct parent *parent)
+static int parent_is(const struct exchange *x, const struct parent *parent, int64_t *ret_index)
 {
 	struct dtss_sched *sched = dtss_node_sched(x->server->node);
 	const struct dtss_attempt_view *last;
@@ -195,6 +227,7 @@ static int parent_is(const struct exchange *x, const struct parent *parent)
 	if (!sched || !dtss_sched_fence_live(sched, parent->task, parent->fence) ||
 	    dtss_sched_task_get(sched, parent->task, &view) != 0 || view.attempt_count == 0)
 		return 0;
+	*ret_index = view.spec->array_of ? atoll(view.spec->array) : -1;
 	last = &view.attempts[view.attempt_count - 1];
 	for (size_t i = 0; i < view.spec->after_count && strcmp(last->worker, x->segment) == 0; i++)
 		if (view.spec->after[i].task.v == parent->of.v)
@@ -205,12 +238,13 @@ static int parent_is(const struct exchange *x, const struct parent *parent)
 void api_worker_result(struct exchange *x)
 {
 	struct parent parent = { .fence = 0 };
+	int64_t index = -1;
 	struct problem p = { 0 };
 	struct look *look;
 
 	if (exchange_query(x, &parent) != 0)
 		return;
-	if (dtss_node_sched(x->server->node) && !parent_is(x, &parent)) {
+	if (dtss_node_sched(x->server->node) && !parent_is(x, &parent, &index)) {
 		problem_set(&p, DTSS_E_FENCED, "worker %s has no attempt %llu of a task that waited for task %llu",
 			    x->segment, (unsigned long long)parent.fence, (unsigned long long)parent.of.v);
 		reply_problem(x, &p);
@@ -220,6 +254,7 @@ void api_worker_result(struct exchange *x)
 	if (!look)
 		return;
 	look->agent = 1;
+	look->index = index;
 	look->of = parent.of.v;
 	x->task = parent.of.v;
 	look_again(x);

@@ -80,9 +80,12 @@ uint32_t after_held(uint32_t when)
 struct task *after_parent(const struct dtss_sched *s, const struct dtss_after *after)
 {
 	size_t at = 0, end = s->prepared_count;
+	uint64_t guess = after->task.v - s->meta.next_task;
 
 	if (!after->reserved || after->task.v < s->meta.next_task)
 		return task_any(s, after->task.v);
+	if (guess < end && s->prepared[guess]->ready.id == after->task.v)
+		return s->prepared[guess];
 	while (end - at > 1) { /* their ids grow, and an array has several */
 		size_t mid = at + (end - at) / 2;
 

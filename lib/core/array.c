@@ -222,15 +222,13 @@ static int array_more(const struct array *a)
 /* Has it something to do by itself? */
 static int array_wants(const struct dtss_sched *s, const struct array *a)
 {
-	size_t behind;
-
 	if (a->kept && !array_keeps(a->kept))
 		return 1;
 	if (a->task->state != DTSS_TASK_RUNNING)
 		return a->task->state == DTSS_TASK_CANCELLED && a->live > 0;
 	if (!array_more(a))
 		return a->live == 0;
-	if (a->lead_count && a->sample && !follow_may(s, a, array_sample_next(a, array_far(a)->next), NULL, &behind))
+	if (a->lead_count && a->sample && !follow_may(s, a, array_sample_next(a, array_far(a)->next), NULL, NULL))
 		return 0;
 	return (!a->max_active || a->live < a->max_active) && a->waiting < ARRAY_AHEAD && !array_keeps_too_many(a);
 }
@@ -311,10 +309,9 @@ static int array_next(struct dtss_sched *s, struct dtss_time now, struct array *
 	const struct dtss_task_spec *spec;
 	uint64_t index;
 	int error = array_crowded(s, a) ? DTSS_E_FULL : array_sample(s, a, far->next, &spec, &index);
-	size_t behind;
 
 	DTSS_ASSERT(far->begun < far->count);
-	if (!error && a->lead_count && !follow_may(s, a, index, NULL, &behind))
+	if (!error && a->lead_count && !follow_may(s, a, index, NULL, NULL))
 		return 0; /* that is known now, and it is told when it may */
 	if (!error)
 		error = submit_index(s, now, spec, DTSS_ARRAY_TASK(a->task->ready.id, index));

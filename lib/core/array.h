@@ -23,6 +23,7 @@ struct sentence;
 struct array_lead {
 	struct array *lead; /* NULL: it has left */
 	struct array *follower;
+	size_t at;                       /* where the lead stands in the follower's after */
 	struct array_lead *next, **link; /* of those who follow it */
 };
 

@@ -127,6 +127,7 @@ void follow_link(struct dtss_sched *s, const struct dtss_task_spec *spec, struct
 		DTSS_ASSERT(l < a->leads + a->lead_count);
 		l->lead = array_own(t);
 		l->follower = a;
+		l->at = i;
 		l->next = l->lead->followers;
 		l->link = &l->lead->followers;
 		if (l->next)
@@ -232,23 +233,21 @@ static enum follow_answer follow_one(const struct dtss_sched *s, const struct ar
 }
 
 int follow_may(const struct dtss_sched *s, const struct array *a, uint64_t index, struct dtss_after *after,
-	       size_t *ret_count)
+	       uint8_t *when)
 {
 	uint32_t i;
 	uint64_t id;
 
-	*ret_count = 0;
 	for (i = 0; i < a->lead_count; i++) {
 		enum follow_answer answer = a->leads[i].lead ? follow_one(s, a->leads[i].lead, index, &id) :
 							       FOLLOW_FREE;
 
 		if (answer == FOLLOW_WAITS)
 			return 0;
-		if (answer == FOLLOW_FREE)
+		if (answer == FOLLOW_FREE || !after)
 			continue;
-		if (after)
-			after[*ret_count] = (struct dtss_after){ { id }, 0, 0 };
-		++*ret_count;
+		after[a->leads[i].at] = (struct dtss_after){ { id }, 0, 0 };
+		when[a->leads[i].at] = DTSS_AFTER_OK;
 	}
 	return 1;
 }

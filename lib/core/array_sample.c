@@ -2,6 +2,7 @@
 #include "codec/indices.h"
 #include "codec/spec.h"
 #include "core/engine.h"
+#include "core/retry.h"
 
 /*
  * The specification of an index: that of its array without what the array itself waits for, and with what tells the index
@@ -19,7 +20,8 @@ struct array_index {
 	struct dtss_task_spec *whole;
 	size_t size; /* of this block */
 	char index[SAMPLE_DIGITS], task[SAMPLE_DIGITS], count[SAMPLE_DIGITS], min[SAMPLE_DIGITS], max[SAMPLE_DIGITS];
-	struct dtss_after *after; /* room for one of each array that it follows */
+	struct dtss_after *after; /* as many as the array has */
+	uint8_t *when;
 	struct dtss_pair pairs[];
 };
 
@@ -75,15 +77,31 @@ static void sample_labels(struct array_index *m, struct dtss_pair *labels)
 	DTSS_ASSERT(m->spec.label_count <= DTSS_LABELS_MAX);
 }
 
+/* An index names the parents of its array so that it gets their results. All of that holds, since the array has begun, and an
+ * array that it follows has at least started. */
+static void sample_after(struct array_index *m)
+{
+	size_t i;
+
+	DTSS_ASSERT(m->whole->after_count <= DTSS_AFTER_MAX);
+	DTSS_ASSERT(m->spec.after_count == m->whole->after_count);
+	for (i = 0; i < m->whole->after_count; i++) {
+		uint32_t when = spec_when(m->whole, i);
+
+		m->when[i] = (uint8_t)(when == DTSS_AFTER_EACH ? DTSS_AFTER_STARTED : when);
+		m->after[i] = (struct dtss_after){ m->whole->after[i].task, after_held(m->when[i]), 0 };
+	}
+}
+
 static void sample_spec(struct array_index *m, const struct array *a)
 {
 	struct dtss_task_spec *spec = &m->spec;
 
 	*spec = *m->whole;
 	spec->key = NULL;
-	spec->after = NULL;
-	spec->after_count = 0;
-	spec->after_when = NULL;
+	spec->after = spec->after_count ? m->after : NULL;
+	spec->after_when = spec->after_when ? m->when : NULL;
+	sample_after(m);
 	spec->awaits = NULL;
 	spec->singleton = 0;
 	spec->after_group = NULL;
@@ -115,7 +133,7 @@ static int sample_make(struct dtss_sched *s, struct array *a)
 	DTSS_ASSERT(whole->array && !whole->array_of);
 	DTSS_ASSERT(!a->sample);
 	pairs = whole->env_count + SPEC_ARRAY_ENVS + whole->label_count + SPEC_ARRAY_LABELS;
-	size = sizeof *m + pairs * sizeof *m->pairs + a->lead_count * sizeof *m->after;
+	size = sizeof *m + pairs * sizeof *m->pairs + whole->after_count * (sizeof *m->after + sizeof *m->when);
 	m = sched_alloc(s, size);
 	if (!m) {
 		dtss_spec_free(whole, &s->mem);
@@ -125,6 +143,7 @@ static int sample_make(struct dtss_sched *s, struct array *a)
 	m->size = size;
 	m->whole = whole;
 	m->after = (struct dtss_after *)(void *)(m->pairs + pairs);
+	m->when = (uint8_t *)(m->after + whole->after_count);
 	sample_spec(m, a);
 	a->sample = m;
 	return 0;
@@ -159,8 +178,8 @@ int array_sample(struct dtss_sched *s, struct array *a, uint64_t from, const str
 	DTSS_ASSERT(*ret_index != INDICES_END);
 	sample_number(a->sample->index, *ret_index);
 	if (a->lead_count) { /* else it waits for nobody */
-		(void)follow_may(s, a, *ret_index, a->sample->after, &a->sample->spec.after_count);
-		a->sample->spec.after = a->sample->after;
+		sample_after(a->sample);
+		(void)follow_may(s, a, *ret_index, a->sample->after, a->sample->when);
 		/* Among equals the lower id goes first, so the whole lead would run before the first of these. */
 		a->sample->spec.priority = a->task->ready.priority;
 		if (a->sample->spec.priority < INT32_MAX && follow_competes(a))

@@ -157,9 +157,9 @@ int follow_prepare(struct dtss_sched *s, const struct dtss_task_spec *spec, stru
 void follow_link(struct dtss_sched *s, const struct dtss_task_spec *spec, struct array *a);
 void follow_free(struct dtss_sched *s, struct array *a);
 void follow_tell(struct dtss_sched *s, const struct array *a); /* it got on: those who follow it, and whom it follows */
-/* 1: that index may begin, behind so many tasks, of which there are at most lead_count; 0: not yet. after may be NULL. */
+/* 1: that index may begin. Unless after is NULL, counterparts that it must wait for take the places of their arrays there. */
 int follow_may(const struct dtss_sched *s, const struct array *a, uint64_t index, struct dtss_after *after,
-	       size_t *ret_count);
+	       uint8_t *when);
 
 /* --- array_reopen.c --- */
 struct array *array_find(const struct dtss_sched *s, uint64_t id); /* also one that has ended; NULL: it has left */

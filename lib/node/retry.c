@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "codec/array_labels.h"
+#include "codec/spec.h"
 #include "node/array.h"
 #include "node/node.h"
 
@@ -45,18 +46,12 @@ void node_retry_begin(struct dtss_node *n, struct dtss_time now, struct node_req
 /* An array that has run had all that it waited for, but its indices still follow those of others. */
 static void node_retry_follow(struct dtss_task_spec *spec)
 {
-	struct dtss_after *after = (struct dtss_after *)spec->after; /* our own copies */
-	uint8_t *when = (uint8_t *)spec->after_when;
-	size_t i, count = 0;
+	struct dtss_after *after = (struct dtss_after *)spec->after; /* our own copy */
+	size_t i;
 
-	for (i = 0; i < spec->after_count; i++) {
-		if (when == NULL || when[i] != DTSS_AFTER_EACH)
-			continue;
-		after[count] = after[i];
-		when[count++] = DTSS_AFTER_EACH;
-	}
-	spec->after_count = count;
-	spec->after_when = count > 0 ? when : NULL;
+	for (i = 0; i < spec->after_count; i++)
+		if (spec_when(spec, i) != DTSS_AFTER_EACH)
+			after[i].outcome = after_held(spec_when(spec, i));
 }
 
 void node_retry_resume(struct dtss_node *n, struct dtss_time now, struct node_request *r, uint64_t origin)

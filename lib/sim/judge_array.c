@@ -172,7 +172,9 @@ static void array_stands_behind(struct sim *s, const struct judge_array *a, uint
 {
 	const struct judge_array *lead = a->lead ? array_of(s, a->lead) : NULL;
 
-	if (lead && lead->all & bit && !(lead->once & bit) && !judge_task(s, id)->after_count)
+	if (judge_task(s, id)->after_count != judge_task(s, a->id)->after_count)
+		sim_violate(s, "S35", "an index does not name the parents of its array", id, a->id);
+	if (lead && lead->all & bit && !(lead->once & bit) && judge_task(s, id)->when[0] != DTSS_AFTER_OK)
 		sim_violate(s, "S35", "an index does not wait for that of the array which it follows", id, a->lead);
 }
 

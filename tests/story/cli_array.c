@@ -79,6 +79,25 @@ START_TEST(each_index_of_one_follows_that_of_another_whoever_dies)
 }
 END_TEST
 
+START_TEST(indices_find_the_results_of_what_their_array_waited_for)
+{
+	cluster_open_with_agent(&c);
+	cli_shell(
+		&c, &run,
+		"mkdir play; cd play; cat >w <<'END'\ntasks:\n  a: echo a >$DTSS_RESULT\n"
+		"  b:\n    array: 1-3\n    after: a\n"
+		"    run: echo $(cat $DTSS_RESULTS/a)$DTSS_ARRAY_INDEX >$DTSS_RESULT; test $DTSS_ARRAY_INDEX != 2 -o -e ok\n"
+		"  c: {array: 1-3%1, after: each:b, run: cp $DTSS_RESULTS/b c$DTSS_ARRAY_INDEX}\n"
+		"  d: {array: 1-3, after: b, run: cp $DTSS_RESULTS/b d$DTSS_ARRAY_INDEX}\nEND\n"
+		"dtss submit -f w --key 1 --wait; touch ok; dtss retry --group w-1; dtss wait --group w-1 && cat c? d? | xargs; "
+		"rm c? d?; dtss rehearse -f w --check 'grep -q a3 c3 && grep -q a1 d1'");
+	ck_assert_str_eq(run.out, "w-1\n2 tasks submitted again\na1 a2 a3 a1 a2 a3\n9 runs, 0 wrong\n");
+	cli_shell(&c, &run, "dtss graph w-1 | sed -n '2,$s/ *succeeded.*//p'");
+	ck_assert_str_eq(run.out, "a\n  b\n    c\n    d\n");
+	close_all();
+}
+END_TEST
+
 Suite *suite_story_cli_array(void)
 {
 	Suite *s = suite_create("story/cli_array");
@@ -88,6 +107,7 @@ Suite *suite_story_cli_array(void)
 	tcase_add_test(t, an_array_is_one_task_whose_indices_have_a_second_name);
 	tcase_add_test(t, a_group_waits_for_the_array_that_took_the_place_of_another);
 	tcase_add_test(t, each_index_of_one_follows_that_of_another_whoever_dies);
+	tcase_add_test(t, indices_find_the_results_of_what_their_array_waited_for);
 	suite_add_tcase(s, t);
 	return s;
 }
