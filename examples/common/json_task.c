@@ -325,7 +325,7 @@ static const struct json_field task_fields[] = {
 		  "tasks that must succeed first, or as after_when says; in an array also by name, and \"notok:12\" for "
 		  "both; answers have ids alone",
 	  .option = { "after", "ID",
-		      "a task that must succeed first, or any:ID, notok:ID, except:ID, started:ID; may be repeated" } },
+		      "a task that must succeed first, or any:ID, notok:ID, except:ID, started:ID, each:ID; may be repeated" } },
 	PLAIN(singleton, kind_truth, 0, 0, "0.2", "it waits until no older task of its name and queue is left",
 	      OPTION("singleton", NULL, "it waits until no older task of its --name and queue is left")),
 	{ .name = "after_when",

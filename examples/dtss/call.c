@@ -154,7 +154,8 @@ void call_end(struct call *call, CURLcode result)
 	else if (!call->error[0])
 		snprintf(call->error, sizeof call->error, "%s", curl_easy_strerror(result));
 	if (call->len > 0)
-		call->json = json_loadb(call->text, call->len, 0, NULL);
+		call->json = call->unread && call->status == 201 ? json_null() :
+								   json_loadb(call->text, call->len, 0, NULL);
 }
 
 void call_fini(struct call *call)

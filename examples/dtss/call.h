@@ -18,6 +18,7 @@ struct call {
 	const char *own_key;         /* set by who asks: the user's, in place of client and number; NULL: none */
 	char client[TASK_KEY_LEN];   /* in front of all its numbers; "": not yet */
 	int quiet;                   /* likewise: a refusal is an answer too, and is not told */
+	int unread;                  /* likewise: nobody needs what was created, so json is null after a 201 */
 	uint64_t retry_after_ms;     /* as the server says; 0: it does not */
 	uint64_t left_out;           /* bytes of a log that are not in the answer */
 	char error[CURL_ERROR_SIZE]; /* why it did not succeed, in a few words */

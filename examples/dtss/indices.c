@@ -33,6 +33,22 @@ static json_int_t origin_of(struct cli *cli, json_int_t array)
 	return origin;
 }
 
+int indices_check(const struct cli *cli)
+{
+	struct call call = { 0 };
+	char path[64];
+	int rc;
+
+	snprintf(path, sizeof path, "/tasks/%lld", atoll(filter_value(cli, "array")));
+	rc = call_ask(cli, &call, "GET", path, NULL);
+	if (rc == 0 && !json_object_get(call.json, "indices")) {
+		say("task %s is no array", filter_value(cli, "array"));
+		rc = -1;
+	}
+	call_fini(&call);
+	return rc;
+}
+
 int indices_filter(struct cli *cli)
 {
 	static char origin[24];

@@ -17,5 +17,7 @@ void indices_far(const json_t *task, char *buf, size_t cap);
 int indices_seen(const json_t *task, struct task_set *ret_counts);
 /* Makes a filter --array that names a continuation name the array that made the indices. 0, or -1: told. */
 int indices_filter(struct cli *cli);
+/* Returns 0 if the filter --array names an array, or -1: told. */
+int indices_check(const struct cli *cli);
 
 #endif

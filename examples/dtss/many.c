@@ -8,6 +8,7 @@
 #include "dtss/again.h"
 #include "dtss/filter.h"
 #include "dtss/group.h"
+#include "dtss/indices.h"
 #include "dtss/live.h"
 #include "dtss/view.h"
 
@@ -186,6 +187,8 @@ int many_run(struct cli *cli)
 		m.meant = before.found;
 	}
 	rc = filter_value(cli, "group") ? ask_group(cli, &m) : ask(cli, &m, cli->dry_run);
+	if (rc == 0 && m.found == 0 && filter_value(cli, "array"))
+		rc = indices_check(cli);
 	if (rc == 0 || m.done > 0)
 		print(cli, &m);
 	if (m.left > 0)

@@ -79,6 +79,15 @@ static int begins_with_tab(const char *text, size_t line)
 	return text && text[strspn(text, " ")] == '\t';
 }
 
+static size_t line_of(const char *text, const char *at)
+{
+	size_t line = 1;
+
+	for (; text < at && *text; text++)
+		line += *text == '\n';
+	return line;
+}
+
 /* The parser's own words, but for the mistakes that people make most. */
 static struct node *refuse_yaml(struct reader *r)
 {
@@ -86,7 +95,14 @@ static struct node *refuse_yaml(struct reader *r)
 	size_t line = at->line + 1;
 
 	if (r->yaml.error == YAML_READER_ERROR)
-		return refuse(r, 1, "expected text in UTF-8: %s", r->yaml.problem);
+		return refuse(r, line_of(r->text, r->text + r->yaml.problem_offset), "expected text in UTF-8: %s",
+			      r->yaml.problem);
+	if (strncmp(r->text, "```", 3) == 0 || strncmp(r->text, "//", 2) == 0)
+		return refuse(r, 1, "a line that begins with %s is neither YAML nor JSON: leave it out",
+			      r->text[0] == '/' ? "//" : "```");
+	if (strstr(r->text, ":\xC2\xA0"))
+		return refuse(r, line_of(r->text, strstr(r->text, ":\xC2\xA0")),
+			      "there is a no-break space (U+00A0) behind a colon: YAML wants a blank there");
 	if (begins_with_tab(r->text, line))
 		return refuse(r, line, "there is a tab in front of a word: YAML wants blanks there");
 	if (r->yaml.problem && strcmp(r->yaml.problem, "mapping values are not allowed in this context") == 0)

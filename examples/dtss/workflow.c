@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtss/workflow.h"
 
+#include <ctype.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -120,6 +121,33 @@ static json_t *read_set(struct cli *cli, const struct workflow *w, const struct 
 
 /* ---- tasks ---- */
 
+/* 1: the text for the shell reads that variable before it mentions the name in any other way, such as to set it. */
+static int reads_unset(const char *text, const char *name)
+{
+	size_t len = strlen(name);
+
+	for (const char *at = text; len > 0 && (at = strstr(at, name)); at += len) {
+		int before = at > text ? (unsigned char)at[-1] : ' ', behind = (unsigned char)at[len];
+
+		if (!isalnum(before) && !strchr("_-/.", before) && !isalnum(behind) && behind != '_')
+			return before == '$' || (before == '{' && at > text + 1 && at[-2] == '$');
+	}
+	return 0;
+}
+
+/* Values never become a part of a text for the shell, which would take "rm -r out/$day" for "rm -r out/". */
+static int check_command(const struct workflow *w, const struct node *run, const json_t *set, const json_t *task)
+{
+	const char *name;
+	json_t *value;
+
+	json_object_foreach (run && run->kind == NODE_TEXT ? (json_t *)set : NULL, name, value)
+		if (!json_object_get(json_object_get(task, "env"), name) && reads_unset(run->text, name))
+			return workflow_wrong(w, run, "the shell does not know $%s: hand it over with env: {%s: $%s}",
+					      name, name, name);
+	return 0;
+}
+
 static int add(struct workflow *w, const char *name, const struct node *said, const json_t *common, const json_t *set)
 {
 	json_t *task = json_deep_copy(common);
@@ -127,7 +155,9 @@ static int add(struct workflow *w, const char *name, const struct node *said, co
 	w->said[json_array_size(w->tasks)] = said;
 	if (json_array_append_new(w->tasks, task) != 0 || json_object_set_new(task, "name", json_string(name)) != 0)
 		return workflow_wrong(w, said, "a name in UTF-8 is expected");
-	return workflow_task(w, said, set, task);
+	if (workflow_task(w, said, set, task) != 0)
+		return -1;
+	return check_command(w, said->kind == NODE_MAP ? tree_get(said, "run") : said, set, task);
 }
 
 static int is_own(const char *key)
@@ -197,8 +227,9 @@ static int read_tasks(struct workflow *w, const json_t *set, const json_t *commo
 		if (add(w, tasks->items[i]->text, tasks->items[i + 1], common, set) != 0)
 			return -1;
 	w->has_last = last != NULL;
-	if (last && tree_get(tasks, "finally"))
-		return workflow_wrong(w, last, "finally: there is a task of that name");
+	if (tree_get(tasks, "finally")) /* As an ordinary task it would clean up while the others still work. */
+		return workflow_wrong(w, tree_get(tasks, "finally"),
+				      "finally stands beside tasks, not below: leave out its indentation");
 	return last ? add(w, "finally", last, common, set) : 0;
 }
 

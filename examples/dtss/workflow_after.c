@@ -66,6 +66,12 @@ static int unknown(const struct workflow *w, size_t task, const char *name, cons
 						    "");
 }
 
+/* A task that is not in the file may be one. */
+static int is_array(const struct workflow *w, const json_t *index)
+{
+	return !index || json_object_get(json_array_get(w->tasks, (size_t)json_integer_value(index)), "array");
+}
+
 /* Names become what cannot be taken for an id; what is none, is one. */
 static int name_all(struct workflow *w, size_t task, const json_t *names)
 {
@@ -80,6 +86,8 @@ static int name_all(struct workflow *w, size_t task, const json_t *names)
 			name = workflow_awaited(element);
 		else if (!json_object_get(names, name)) /* else it only looks as if there were a word in front */
 			name = split(name, &when);
+		if (when && strcmp(when, "each") == 0 && !is_array(w, json_object_get(names, name)))
+			return workflow_wrong(w, place(w, task), "each:%s: that task has no array of indices", name);
 		if (!when && !strchr(name, ':') && !is_id(name) && json_object_get(names, name))
 			continue; /* A plain name is the cheapest to send and to read. */
 		if (json_object_get(names, name))

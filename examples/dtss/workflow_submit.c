@@ -106,6 +106,7 @@ int workflow_submit(struct cli *cli, struct call *call, struct workflow *w, cons
 	parting_words("to go on, submit the same file with --key %s: what was taken is not taken again",
 		      key ? key : own);
 	body = json_dumps(w->tasks, JSON_COMPACT);
+	call->unread = !cli->json && !cli->waited;
 	rc = body ? call_persist(cli, call, "POST", "/tasks", body) : -1;
 	free(body);
 	if (rc == 0)

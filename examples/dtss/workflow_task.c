@@ -252,36 +252,58 @@ static const struct json_field *find(const struct json_shape *shape, const char 
 
 		if (option ? is_option(field, name) : strcmp(field->name, name) == 0)
 			return field;
-		if (!(field->flags & JSON_CALLED))
+		if (near && !(field->flags & JSON_CALLED))
 			nearest_try(near, option && field->option.name ? field->option.name : field->name);
 	}
 	return NULL;
 }
 
+/* The nearest word is looked for only now, since that costs more than reading a task. */
+static int refuse_member(const struct workflow *w, const struct node *key, const struct node *value)
+{
+	struct nearest near = { key->text, NULL, 0 };
+
+	nearest_try(&near, tree_get(w->tree.top, key->text) == value ? "finally" : "run");
+	(void)find(&json_task, key->text, 0, &near);
+	(void)find(&json_task, key->text, 1, &near);
+	(void)find(&json_task_asked, key->text, 1, &near);
+	if (is_empty(value) && !near.best) /* {run: cp a, b c}: YAML ends the command at the comma */
+		return workflow_wrong(w, key, "there is no \"%s\": within {}, a text that has a comma stands in quotes",
+				      key->text);
+	return workflow_wrong(w, key, "there is no \"%s\"%s%s%s", key->text, near.best ? " (did you mean " : "",
+			      near.best ? near.best : "", near.best ? "?)" : "");
+}
+
+/* The names stay as they are written until all tasks are known: workflow_after.c. */
+static int put_after(const struct workflow *w, const struct node *value, json_t *task)
+{
+	for (size_t i = 0; i < value->count; i++)
+		if (value->kind == NODE_MAP || value->items[i]->kind != NODE_TEXT)
+			return workflow_wrong(
+				w, value->items[i],
+				"after: expected names such as load or notok:load, without a blank behind the colon");
+	return put(task, "after", list_of(w, value, NULL, NULL, NULL));
+}
+
 int workflow_member(const struct workflow *w, const struct node *key, const struct node *value, const json_t *set,
 		    json_t *task)
 {
-	struct nearest near = { key->text, NULL, 0 };
 	const struct json_field *field, *option;
 	json_t *schema, *converted;
 
-	nearest_try(&near, "run");
 	if (strcmp(key->text, "run") == 0 || strcmp(key->text, "argv") == 0)
 		return is_empty(value) ? 0 : put_command(w, value, set, task);
-	field = find(&json_task, key->text, 0, &near);
-	option = find(&json_task, key->text, 1, &near);
-	option = option ? option : find(&json_task_asked, key->text, 1, &near);
-	if (!field && !option && is_empty(value) &&
-	    !near.best) /* {run: cp a, b c}: YAML ends the command at the comma */
-		return workflow_wrong(w, key, "there is no \"%s\": within {}, a text that has a comma stands in quotes",
-				      key->text);
-	if ((field || option) && is_empty(value))
+	if (strcmp(key->text, "after") == 0)
+		return is_empty(value) ? 0 : put_after(w, value, task);
+	field = find(&json_task, key->text, 0, NULL);
+	option = find(&json_task, key->text, 1, NULL);
+	option = option ? option : find(&json_task_asked, key->text, 1, NULL);
+	if (!field && !option)
+		return refuse_member(w, key, value);
+	if (is_empty(value))
 		return 0;
-	if (option && value->kind != NODE_MAP && strcmp(key->text, "after") != 0)
+	if (option && (value->kind != NODE_MAP || !field))
 		return put_option(w, option, value, task);
-	if (!field)
-		return workflow_wrong(w, key, "there is no \"%s\"%s%s%s", key->text, near.best ? " (did you mean " : "",
-				      near.best ? near.best : "", near.best ? "?)" : "");
 	schema = field->kind->describe(field);
 	converted = convert(w, value, schema, field->of, strcmp(key->text, "env") == 0 ? set : NULL);
 	json_decref(schema);

@@ -107,6 +107,15 @@ static const char *const mistakes[][2] = {
 	{ "build: make\n", "w:1: there is no \"tasks:\"" },
 	{ "tasks:\n  a: x\n  b: {run: x, after: failed:a}\n",
 	  "w:3: expected ok, any, notok, except, started or each before the colon, not \"failed\" (did you mean notok?)" },
+	{ "tasks:\n  a: x\n  finally: y\n", "w:3: finally stands beside tasks" },
+	{ "tasks:\n  a: x\nfinaly: y\n", "w:3: there is no \"finaly\" (did you mean finally?)" },
+	{ "tasks:\n  a: x\n  b: {run: y, after: [notok: a]}\n",
+	  "w:3: after: expected names such as load or notok:load" },
+	{ "tasks:\n  a: x\n  b: {run: y, array: 1-2, after: each:a}\n", "w:3: each:a: that task has no array" },
+	{ "set: {day: 1}\ntasks:\n  a: day=2; echo $day\n  b: ls --day ${day}\n", "w:4: the shell does not know $day" },
+	{ "```yaml\ntasks: {a: x}\n```\n", "w:1: a line that begins with ``` is neither" },
+	{ "tasks:\n  a: x\n  b:\u00A0y\n  c: z\n", "w:3: there is a no-break space" },
+	{ "tasks:\n  a: \xE9 x\n", "w:2: expected text in UTF-8" },
 	{ "make\nmake test\n", "w:1: expected \"tasks:\"" },
 	{ "tasks:\n  a: x\n---\ntasks:\n  b: y\n", "w:3: a second document begins here: expected one in a file\n" },
 	{ "tasks: &t\n  a: *t\n", "w:2: *t: it would stand within itself\n" },
@@ -207,6 +216,9 @@ START_TEST(what_does_not_exist_is_named)
 	ck_assert_str_eq(run.err, "dtss: there is no group nihgt: dtss group ls lists them\n"
 				  "dtss: there is no group nihgt: dtss group ls lists them\n"
 				  "dtss: after: expected ids of tasks that exist: there is no task 9999\n");
+	cli_shell(&c, &run, "dtss cancel --array $(dtss submit true)");
+	ck_assert_str_eq(run.err, "dtss: task 1 is no array\n");
+	ck_assert_int_eq(run.status, 1);
 	close_all();
 }
 END_TEST
