@@ -10,6 +10,7 @@
  * UTC. An expression knows local seconds alone; next.c leads from one to the other.
  */
 
+#define CRON_SECOND_NS INT64_C(1000000000)
 #define CRON_DAY_S 86400
 #define CRON_NONE INT64_MAX /* no such second */
 

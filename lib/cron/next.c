@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "cron/cron.h"
 
-#define NS_PER_S 1000000000
 #define FAR_S (2 * CRON_DAY_S) /* no clock is so far from UTC */
 
 /*
@@ -67,7 +66,7 @@ static int64_t next_from(const struct cron_expr *e, const struct zone *zone, uin
 int dtss_cron_next(const struct dtss_cron *cron, const struct dtss_zone *zone, uint32_t rules, int64_t after_ns,
 		   int64_t *ret_ns)
 {
-	int64_t after = cron_floor(after_ns, NS_PER_S), next = CRON_NONE;
+	int64_t after = cron_floor(after_ns, CRON_SECOND_NS), next = CRON_NONE;
 	struct cron_expr e;
 	struct zone z;
 
@@ -79,8 +78,8 @@ int dtss_cron_next(const struct dtss_cron *cron, const struct dtss_zone *zone, u
 		next = e.at > after ? e.at : CRON_NONE;
 	else if (e.kind != CRON_REBOOT)
 		next = next_from(&e, &z, rules, after + 1);
-	if (next > INT64_MAX / NS_PER_S)
+	if (next > INT64_MAX / CRON_SECOND_NS)
 		return DTSS_E_NOT_FOUND;
-	*ret_ns = next * NS_PER_S;
+	*ret_ns = next * CRON_SECOND_NS;
 	return 0;
 }

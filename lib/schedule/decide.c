@@ -11,7 +11,6 @@
  */
 #define MISSED_MAX_DEFAULT 100
 #define NONE INT64_MAX
-#define NS_PER_S INT64_C(1000000000)
 
 /* Returns the interval of "@every", or 0. */
 static int64_t interval_ns(const struct plan *plan)
@@ -19,7 +18,7 @@ static int64_t interval_ns(const struct plan *plan)
 	struct cron_expr e;
 
 	cron_unpack(&e, &plan->cron);
-	return e.kind == CRON_EVERY ? e.at * NS_PER_S : 0;
+	return e.kind == CRON_EVERY ? e.at * CRON_SECOND_NS : 0;
 }
 
 /* Returns the instant from which the first slot is looked for. An interval has that slot at the beginning itself. */
@@ -27,7 +26,7 @@ static int64_t before_begin(const struct plan *plan)
 {
 	int64_t every = interval_ns(plan);
 
-	return plan->def.begin_ns - 1 - (every > 0 ? every - NS_PER_S : 0);
+	return plan->def.begin_ns - 1 - (every > 0 ? every - CRON_SECOND_NS : 0);
 }
 
 int64_t plan_next(const struct plan *plan, const struct dtss_zone *zone, int64_t after_ns)
@@ -55,7 +54,7 @@ static int64_t splay_of(const struct plan *plan, int64_t slot)
 
 static int excluded(const struct plan *plan, const struct dtss_zone *zone, int64_t slot)
 {
-	int64_t local = cron_floor(slot, NS_PER_S) + dtss_zone_offset(zone, slot);
+	int64_t local = cron_floor(slot, CRON_SECOND_NS) + dtss_zone_offset(zone, slot);
 
 	return plan->def.except != NULL && days_have(plan->def.except, cron_floor(local, CRON_DAY_S));
 }
@@ -64,12 +63,12 @@ static int excluded(const struct plan *plan, const struct dtss_zone *zone, int64
 
 int64_t plan_next_run(const struct plan *plan, const struct dtss_zone *zone, int64_t after_ns)
 {
-	int64_t slot = plan_next(plan, zone, after_ns), day = CRON_DAY_S * NS_PER_S;
+	int64_t slot = plan_next(plan, zone, after_ns), day = CRON_DAY_S * CRON_SECOND_NS;
 	int i;
 
 	for (i = 0; i < LEFT_OUT_MAX && slot != NONE && excluded(plan, zone, slot); i++) {
 		int64_t every = plan_next(plan, zone, slot) - slot;
-		int64_t left = day - (slot + dtss_zone_offset(zone, slot) * NS_PER_S) % day;
+		int64_t left = day - (slot + dtss_zone_offset(zone, slot) * CRON_SECOND_NS) % day;
 
 		/* the last slot of that day: an interval goes on from there */
 		slot = plan_next(plan, zone, every < left ? slot + (left - 1) / every * every : slot);
