@@ -19,9 +19,11 @@ static int wait_for_lock(void *ctx, int tries)
 	return tries < LOCKED_MS;
 }
 
+/* A lock is no trouble, and neither is a table that the application has not made yet. */
 static int complain(struct outbox_table *table)
 {
-	if (!table->complained && sqlite3_errcode(table->db) != SQLITE_BUSY) {
+	if (!table->complained && sqlite3_errcode(table->db) != SQLITE_BUSY &&
+	    strcmp(sqlite3_errmsg(table->db), "no such table: dtss_outbox") != 0) {
 		log_line(LOG_WARNING, "outbox %s: %s", table->path, sqlite3_errmsg(table->db));
 		table->complained = 1;
 	}

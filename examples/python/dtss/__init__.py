@@ -215,6 +215,8 @@ class Task(Generic[P, R]):
 
     def options(self, **changes: Any) -> Task[P, R]:
         """The same function, submitted otherwise: resize.options(delay=60, key="a.png").submit("a.png", 200)"""
+        if changes.get("timeout") is not None and self.queue.tasks[self.name]._options.timeout is None:
+            raise Error(f"{self.name}: threads may run it, which cannot be stopped; give @q.task a timeout= first")
         return Task(self.queue, self.function, self.shape, self._options.changed(changes))
 
 

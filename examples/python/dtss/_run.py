@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any, Dict, Iterator, List, Optional, Set
 
 from . import _declared as c
 from ._attempt import log
-from ._native import Error, Hub
+from ._native import Error, Hub, Refused
 from ._spec import schedule
 from ._worker import Worker
 
@@ -35,7 +35,10 @@ def work(queue: Queue, threads: int, processes: int, prefetch: int, until_idle: 
     hub = queue._join()
     for name, when in queue.schedules.items():
         task = queue.tasks[name]
-        hub.schedule(schedule(name, when, task._specs([task.shape.pack((), {})])))
+        try:
+            hub.schedule(schedule(name, when, task._specs([task.shape.pack((), {})])))
+        except Refused as error:
+            raise Refused(error.code, f"{name}: every({when!r}): {error}") from None
     if processes:
         _supervise(queue, processes, until_idle)
     elif queue.path is not None:

@@ -52,7 +52,7 @@ def test_a_result_is_refused_before_the_commit_and_after_a_rollback(shop):
 def test_options_mean_the_same(shop):
     """A key refuses a task that differs in any field."""
     q, echo, db = shop
-    task = echo.options(key="k", retries=2, backoff=3, timeout=4, priority=-5, after=[echo.submit(0)])
+    task = q.task(echo.function, key="k", retries=2, backoff=3, timeout=4, priority=-5, after=[echo.submit(0)])
     db.row_factory = lambda cursor, row: {}
     with db:
         same, other = task.submit(1, tx=db), task.submit(2, tx=db)

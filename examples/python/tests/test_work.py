@@ -345,7 +345,7 @@ def test_result_waits_so_long():
     q.close()
 
 
-def test_bad_numbers_are_refused_by_name():
+def test_bad_options_are_refused_by_name():
     q = dtss.open()
     for name, value in ("retries", -1), ("priority", 2 ** 32), ("timeout", "1"), ("delay", float("nan")), ("key", 7):
         with pytest.raises(ValueError, match=f"{name}=.*expected"):
@@ -354,6 +354,12 @@ def test_bad_numbers_are_refused_by_name():
         q.work(0)
     with pytest.raises(TypeError, match="a tuple of arguments"):
         q.task(lambda a, b: 1).submit_many(["ab"])
+    with pytest.raises(dtss.Error, match="give @q.task a timeout="):
+        q.task(name="t")(lambda: 1).options(timeout=1)
+    q.every("61 * * * *")(q.tasks["t"])
+    with pytest.raises(dtss.Error, match="t: every..61 .*0 to 59"):
+        q.work()
+    q.close()
 
 
 def test_a_prefetched_job_that_is_cancelled_does_not_begin():
