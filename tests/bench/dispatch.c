@@ -14,9 +14,10 @@
 #include "bench/support/web.h"
 
 /*
- * What a task takes until it runs, with everything between: HTTP, SQLite, a real dtss-agent, its journal, its spawn.
+ * What a task takes until it runs, with everything between: HTTP, SQLite, the link, a real dtss-agent, its journal, its spawn.
  *
  *	start   one task after another, to a scheduler that is otherwise idle: from before its submit until it has begun;
+ *	        until the submit is answered, which is HTTP and the commit;
  *	        and the same program from a bare posix_spawn(), which is the part of it that nobody can take away
  *	true    many × `true`, and the same number at once from a loop of posix_spawn() and wait()
  */
@@ -57,7 +58,7 @@ static double dispatch_began(const struct dispatch *d, uint64_t from_ns)
 }
 
 /* From before its submit until it has begun. */
-static double dispatch_one(struct dispatch *d)
+static double dispatch_one(struct dispatch *d, double *ret_answer_ms)
 {
 	char body[1024];
 	uint64_t from_ns;
@@ -67,6 +68,7 @@ static double dispatch_one(struct dispatch *d)
 	from_ns = bench_ns();
 	if (web_call(&d->web, "POST", "/api/v2/tasks", body, (size_t)len) != 201)
 		return -1;
+	*ret_answer_ms = (double)(bench_ns() - from_ns) / 1e6;
 	return dispatch_began(d, from_ns);
 }
 
@@ -88,19 +90,22 @@ static double bare_one(struct dispatch *d)
 
 static int dispatch_start(struct dispatch *d)
 {
-	struct bench_samples ms = { 0 }, bare = { 0 };
+	struct bench_samples ms = { 0 }, answers = { 0 }, bare = { 0 };
 	int count = bench_quick(d->run) ? 6 : 300;
 
 	bench_reserve(&ms, (size_t)count);
+	bench_reserve(&answers, (size_t)count);
 	bench_reserve(&bare, (size_t)count / 3);
 	for (int i = -5; i < count; i++) { /* the first ones wait for the agent itself */
-		double one = dispatch_one(d), alone = i >= 0 && i % 3 == 0 ? bare_one(d) : 0;
+		double answer = 0, one = dispatch_one(d, &answer), alone = i >= 0 && i % 3 == 0 ? bare_one(d) : 0;
 
 		if (one < 0 || alone < 0)
 			return bench_fail(d->run, "a task did not start in %d ms", WAIT_MS);
-		if (i >= 0)
-			bench_add(&ms, one);
-		if (i >= 0 && i % 3 == 0)
+		if (i < 0)
+			continue;
+		bench_add(&ms, one);
+		bench_add(&answers, answer);
+		if (i % 3 == 0)
 			bench_add(&bare, alone);
 	}
 	bench_row(d->run);
@@ -108,8 +113,10 @@ static int dispatch_start(struct dispatch *d)
 	bench_count(d->run, "tasks", (uint64_t)count);
 	bench_figure(d->run, "p50_ms", bench_median(&ms));
 	bench_figure(d->run, "p99_ms", bench_p99(&ms));
+	bench_figure(d->run, "answer_p50_ms", bench_median(&answers));
 	bench_figure(d->run, "bare_p50_ms", bench_median(&bare));
 	bench_samples_fini(&ms);
+	bench_samples_fini(&answers);
 	bench_samples_fini(&bare);
 	return 0;
 }

@@ -129,7 +129,7 @@ void crew_agent_start(struct chaos *c, unsigned agent, unsigned fsync, int when)
 		more++;
 	if (getuid() == 0 && !nobody)
 		*more++ = (char *)"--allow-root";
-	if (agent == 0) /* Both transports meet every fault. */
+	if (agent == 2) /* Both transports meet every fault. */
 		*more = (char *)"--poll";
 	host_path(c, "dtss-agent", program);
 	snprintf(node->name, sizeof node->name, "a%u", agent);
