@@ -92,7 +92,7 @@ void attempt_stop(struct attempts *all, uint64_t fence, int force);
 int attempt_forget(struct attempts *all, uint64_t fence);
 /* Removes what the forgotten ones left: a file system may take its time. */
 void attempts_bury(struct attempts *all);
-/* Syncs the journal, and starts what was written to it. */
+/* Starts what was written to the journal. */
 void attempts_spawn(struct attempts *all, struct dtss_time now);
 /* A child of ours has ended, and is not yet reaped. 1: it was the first process of an attempt. */
 int attempts_exited(struct attempts *all, struct dtss_time now, const siginfo_t *info);

@@ -12,8 +12,8 @@
 #include "dtss-agent/machine.h"
 
 /*
- *	prepare ──► intent ──► [disk writes] ──► sync ──► fork ──► pid in the journal ──► exec
- *	                        directory, group                   the child prepares itself
+ *	prepare ──► intent ──► directory, group ──► fork ──► pid in the journal ──► exec
+ *	                                                     the child prepares itself
  */
 
 /* The caller's directory, if it is one of ours: known by more than its name, which others may have too. */
@@ -140,7 +140,6 @@ static int attempt_fork(struct attempts *all, struct attempt *a)
 	int err;
 
 	a->spawn.in = a->spawn.out[0] = a->spawn.out[1] = -1;
-	a->oom_kills = machine_oom_kills();
 	err = attempt_input(a);
 	if (!err)
 		err = attempt_pipes(a);
@@ -156,6 +155,7 @@ static int attempt_fork(struct attempts *all, struct attempt *a)
 	a->spawn.cgroup_fd = -1;
 	if (err)
 		return err;
+	a->oom_kills = machine_oom_kills(); /* It is read while the child prepares itself. */
 	a->kin.pid = s.pid;
 	a->kin.start = kin_start_of(s.pid);
 	a->pidfd = s.pidfd;
@@ -208,14 +208,15 @@ static int attempt_due(const struct attempt *a)
 
 void attempts_spawn(struct attempts *all, struct dtss_time now)
 {
-	int err, synced;
+	for (struct attempt *a = all->first; a; a = a->next) {
+		int err;
 
-	journal_sync_begin(all->journal);
-	for (struct attempt *a = all->first; a; a = a->next)
-		if (attempt_due(a) && (err = a->stop ? ECANCELED : attempt_place(a, all)) != 0)
+		if (!attempt_due(a))
+			continue;
+		err = a->stop ? ECANCELED : attempt_place(a, all);
+		if (!err)
+			err = attempt_fork(all, a);
+		if (err)
 			attempt_failed(all, a, now, err);
-	synced = journal_sync(all->journal);
-	for (struct attempt *a = all->first; a; a = a->next)
-		if (attempt_due(a) && (err = synced < 0 ? -synced : attempt_fork(all, a)) != 0)
-			attempt_failed(all, a, now, err);
+	}
 }

@@ -247,7 +247,6 @@ int journal_begin(struct journal *j, uint64_t incarnation)
 		close(j->fd);
 	j->fd = fd;
 	j->end = end;
-	j->dirty = 0;
 	j->gone = 0;
 	j->incarnation = incarnation;
 	return 0;
@@ -264,11 +263,9 @@ int journal_intent(struct journal *j, const struct kin *kin)
 	rc = journal_put(j, j->fd, &j->end, kin);
 	if (rc < 0)
 		journal_drop(j, kin->fence);
-	j->dirty = 1;
 	return rc;
 }
 
-/* Not synced: what a power cut takes from the journal, it takes from the processes too. */
 int journal_pid(struct journal *j, uint64_t fence, pid_t pid, uint64_t start)
 {
 	struct kin *kin = journal_find(j, fence);
@@ -284,20 +281,6 @@ int journal_gone(struct journal *j, uint64_t fence)
 {
 	journal_drop(j, fence);
 	return journal_write(j->fd, &j->end, "gone %" PRIu64, fence);
-}
-
-void journal_sync_begin(struct journal *j)
-{
-	if (j->dirty)
-		(void)sync_file_range(j->fd, 0, 0, SYNC_FILE_RANGE_WRITE); /* what fails, the sync tells */
-}
-
-int journal_sync(struct journal *j)
-{
-	if (!j->dirty)
-		return 0;
-	j->dirty = 0;
-	return fdatasync(j->fd) < 0 ? -errno : 0;
 }
 
 int journal_exterminate(struct journal *j, int wait_ms)

@@ -12,19 +12,18 @@
  * find what that agent left running. Lines of text, each led by the checksum of the rest:
  *
  *	incarnation NUMBER
- *	intent TASK ATTEMPT FENCE BOOT-ID CGROUP       synced before anything is started
+ *	intent TASK ATTEMPT FENCE BOOT-ID CGROUP       written before anything is started
  *	pid FENCE PID START                            the process waits until this is written
  *	gone FENCE                                     no process of it lives any more
  *
- *	NUL NUL NUL ...                                room: what stands where something stood is synced without
- *	                                               the file system's own journal, and waits for nobody else's
+ *	NUL NUL NUL ...                                room, so that a line waits for no block to be allocated
  *
  * A line that is torn or damaged is passed over. Only attempts of the running boot are kept: a reboot ended the others.
+ * So only the incarnation is synced: what a power cut takes of the other lines, it takes of the processes too.
  */
 struct journal {
 	int lock_fd;
 	int fd;
-	int dirty;            /* written and not synced */
 	off_t end;            /* of the last line */
 	uint64_t incarnation; /* the last that was used; 0: none */
 	struct kin *live;     /* not gone */
@@ -43,11 +42,9 @@ void journal_close(struct journal *j);
 int journal_read(struct journal *j); /* what is in the file now */
 /* Starts the file anew with what is live. All these return 0 or a negative errno. */
 int journal_begin(struct journal *j, uint64_t incarnation);
-int journal_intent(struct journal *j, const struct kin *kin); /* then journal_sync(), then start it */
+int journal_intent(struct journal *j, const struct kin *kin); /* then start it */
 int journal_pid(struct journal *j, uint64_t fence, pid_t pid, uint64_t start);
 int journal_gone(struct journal *j, uint64_t fence);
-void journal_sync_begin(struct journal *j); /* the disk may begin with what a sync is going to wait for */
-int journal_sync(struct journal *j);
 /* Kills all that it lists; for at most wait_ms. The number of attempts of which a process still lives. */
 int journal_exterminate(struct journal *j, int wait_ms);
 

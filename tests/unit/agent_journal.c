@@ -61,7 +61,6 @@ START_TEST(what_is_not_gone_is_found_again)
 	ck_assert_int_eq(journal_intent(&j, &kin), 0);
 	ck_assert_int_eq(journal_pid(&j, 3, 4242, 12345), 0);
 	ck_assert_int_eq(journal_gone(&j, 1), 0);
-	ck_assert_int_eq(journal_sync(&j), 0);
 	journal_close(&j);
 	ck_assert_int_eq(journal_open(&j, path, 0), 0);
 	ck_assert_uint_eq(j.incarnation, 99);
@@ -151,7 +150,7 @@ START_TEST(it_does_not_grow_for_ever)
 }
 END_TEST
 
-/* So that a sync has no more to write than the lines: neither a length nor where a block is. */
+/* A start waits for its line, which must not wait for the file to grow. */
 START_TEST(lines_stand_where_there_was_room_already)
 {
 	struct stat before, after;
@@ -161,7 +160,6 @@ START_TEST(lines_stand_where_there_was_room_already)
 	ck_assert_int_eq(stat(path, &before), 0);
 	for (uint64_t fence = 1; fence < 100; fence++)
 		intend(&j, fence);
-	ck_assert_int_eq(journal_sync(&j), 0);
 	ck_assert_int_eq(stat(path, &after), 0);
 	ck_assert_int_eq(after.st_size, before.st_size);
 	ck_assert_int_eq(after.st_blocks, before.st_blocks);
