@@ -523,9 +523,9 @@ check: $(if $(plain_suites),,$(BUILD)/dtss-bench $(bench_parts))
 bench: $(BUILD)/dtss-bench $(bench_parts) all
 	@DTSS_BUILD=$(abspath $(BUILD)) $(BUILD)/dtss-bench $(NAME)
 
-# ---- bench-peers: tests/bench/peers/NAME.c has peers_NAME; dtssd is measured first -----------------------------------
+# ---- bench-peers: tests/bench/peers/NAME.c has peers_NAME; linked is measured first ----------------------------------
 
-peer_names := dtssd $(filter-out dtssd,$(patsubst tests/bench/peers/%.c,%,$(sort $(wildcard tests/bench/peers/*.c))))
+peer_names := linked $(filter-out linked,$(patsubst tests/bench/peers/%.c,%,$(sort $(wildcard tests/bench/peers/*.c))))
 peer_objects := $(call objects,$(wildcard tests/bench/peers/*.c tests/bench/peers/support/*.c tests/bench/support/*.c))
 $(call objects,tests/bench/peers/postgres.c): examples_cflags += $(call package_cflags,libpq)
 

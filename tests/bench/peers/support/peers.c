@@ -22,10 +22,16 @@
 #define QUICK_LINES 2
 #define QUICK_BATCH 5
 
-/* What dtssd did with the same batch: [0] in memory, [1] durable. */
+/* What programs that are linked to dtssd did with the same batch: [0] in memory, [1] durable. */
 struct peers {
 	struct bench_run *run;
 	double ours[2][2];
+};
+
+struct measured {
+	double tasks_per_s;   /* negative: a line was cut, or refused */
+	double server_cpu_ns; /* for each task; of its first process alone */
+	double client_cpu_ns;
 };
 
 static void *line_main(void *arg)
@@ -50,12 +56,12 @@ static void *line_main(void *arg)
 	return NULL;
 }
 
-/* Tasks a second; negative: a line was cut, or refused. */
-static double measure(struct peers *p, struct peer_server *server, unsigned batch, unsigned count)
+static struct measured measure(struct peers *p, struct peer_server *server, unsigned batch, unsigned count)
 {
 	struct line *lines[PEER_LINES_MAX];
 	pthread_t threads[PEER_LINES_MAX];
 	unsigned state[PEER_LINES_MAX];
+	uint64_t server_ns = daemon_cpu_ns(&server->daemon), client_ns = bench_process_cpu_ns(getpid());
 	uint64_t from_ns = bench_ns(), done = 0;
 	int failed = 0;
 
@@ -76,7 +82,11 @@ static double measure(struct peers *p, struct peer_server *server, unsigned batc
 		failed |= lines[i]->failed;
 		free(lines[i]);
 	}
-	return failed ? -1 : (double)done * 1e9 / (double)(bench_ns() - from_ns);
+	if (failed || done == 0)
+		return (struct measured){ .tasks_per_s = -failed };
+	return (struct measured){ (double)done * 1e9 / (double)(bench_ns() - from_ns),
+				  (double)(daemon_cpu_ns(&server->daemon) - server_ns) / (double)done,
+				  (double)(bench_process_cpu_ns(getpid()) - client_ns) / (double)done };
 }
 
 /* The first word of what it says that has a digit in front, or behind "v=". */
@@ -103,11 +113,12 @@ static void version_of(const struct peer *peer, char *version, size_t cap)
 	}
 }
 
-static void peer_row(struct peers *p, const struct peer *peer, const char *version, unsigned batch, double per_s)
+static void peer_row(struct peers *p, const struct peer *peer, const char *version, unsigned batch, struct measured m)
 {
 	int durable = strcmp(peer->durable, "no") != 0, batched = batch > 1;
+	double per_s = m.tasks_per_s;
 
-	if (strcmp(peer->system, "dtssd") == 0)
+	if (strcmp(peer->system, "linked") == 0)
 		p->ours[durable][batched] = per_s;
 	bench_row(p->run);
 	bench_text(p->run, "system", peer->system);
@@ -118,6 +129,17 @@ static void peer_row(struct peers *p, const struct peer *peer, const char *versi
 	bench_count(p->run, "batch", batch);
 	bench_figure(p->run, "tasks_per_s", per_s);
 	bench_figure(p->run, "ratio_peer", per_s > 0 ? p->ours[durable][batched] / per_s : 0);
+	bench_figure(p->run, "server_cpu_ns", m.server_cpu_ns);
+	bench_figure(p->run, "client_cpu_ns", m.client_cpu_ns);
+}
+
+/* "redis" is all of its rows, and "redis-yes-batched" those that are durable and batched: one can be profiled alone. */
+static int peer_wanted(struct peers *p, const struct peer *peer, int batched)
+{
+	char row[64];
+
+	snprintf(row, sizeof row, "%s-%s-%s", peer->system, peer->durable, batched ? "batched" : "single");
+	return bench_case(p->run, row) | bench_case(p->run, peer->system);
 }
 
 static int peer_measure(struct peers *p, const struct peer *peer)
@@ -133,18 +155,21 @@ static int peer_measure(struct peers *p, const struct peer *peer)
 		daemon_tell(&server.daemon);
 		rc = bench_fail(p->run, "%s (%s) did not start", peer->system, peer->settings);
 	}
-	for (size_t i = 0; rc == 0 && i < 2; i++) {
+	for (int i = 0; rc == 0 && i < 2; i++) {
 		unsigned batch = i == 0              ? 1 :
 				 bench_quick(p->run) ? QUICK_BATCH :
 				 peer->batch         ? peer->batch :
 						       PEER_BATCH_MAX;
-		double per_s = measure(p, &server, batch, bench_quick(p->run) ? QUICK_LINES : PEER_LINES_MAX);
+		struct measured m;
 
-		if (per_s < 0)
+		if (!peer_wanted(p, peer, i))
+			continue;
+		m = measure(p, &server, batch, bench_quick(p->run) ? QUICK_LINES : PEER_LINES_MAX);
+		if (m.tasks_per_s < 0)
 			rc = bench_fail(p->run, "%s (%s) refused what it was asked, or hung up", peer->system,
 					peer->settings);
 		else
-			peer_row(p, peer, version, batch, per_s);
+			peer_row(p, peer, version, batch, m);
 	}
 	daemon_stop(&server.daemon);
 	bench_dir_remove(server.daemon.dir);
@@ -158,11 +183,11 @@ static int peers(struct bench_run *run)
 
 	for (const struct peer *const *list = peer_lists; *list; list++)
 		for (const struct peer *peer = *list; peer->system; peer++)
-			if (bench_case(run, peer->system) && peer_measure(&p, peer) != 0)
+			if ((peer_wanted(&p, peer, 0) || peer_wanted(&p, peer, 1)) && peer_measure(&p, peer) != 0)
 				rc = -1;
 	return rc;
 }
 
-static const struct bench bench_peers = { "peers", "put, take, finish: dtssd beside other systems", "SYSTEM", peers };
+static const struct bench bench_peers = { "peers", "put, take, finish: dtssd beside other systems", "SYSTEM, SYSTEM-DURABLE-single, SYSTEM-DURABLE-batched", peers };
 
 const struct bench *const bench_list[] = { &bench_peers, NULL };
