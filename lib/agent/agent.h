@@ -62,6 +62,7 @@ struct agent_attempt {
 	uint8_t state;  /* enum agent_state */
 	uint8_t on_agenda;
 	uint8_t waits;      /* X6: an older attempt of the task has not ended yet */
+	uint8_t awaited;    /* a newer one was made to wait for it */
 	uint8_t given;      /* the driver knows it */
 	uint8_t stop_given; /* the driver was told to stop it */
 	uint8_t started;
@@ -148,6 +149,7 @@ struct dtss_agent {
 	size_t count;
 	size_t cap;
 	size_t orphans;
+	uint64_t task_max; /* No attempt is of a task with a greater id. */
 	struct agent_attempt *agenda_first;
 	struct agent_attempt *agenda_last;
 

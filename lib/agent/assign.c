@@ -27,6 +27,8 @@ static int agent_assign_waits(const struct dtss_agent *a, const struct dtss_mess
 {
 	size_t i;
 
+	if (m->task.v > a->task_max)
+		return 0;
 	for (i = 0; i < a->count; i++)
 		if (a->attempts[i]->task.v == m->task.v && agent_attempt_alive(a->attempts[i]))
 			return 1;
@@ -106,9 +108,12 @@ static void agent_assign_accept(struct dtss_agent *a, struct agent_attempt *t)
 	DTSS_ASSERT(t->fence > 0 && t->spec != NULL);
 	agent_attempt_apply(t, AGENT_IN_ACCEPT);
 	agent_attempt_insert(a, t);
-	for (i = 0; t->waits && i < a->count; i++)
-		if (a->attempts[i] != t && a->attempts[i]->task.v == t->task.v)
-			agent_stop(a, a->attempts[i], DTSS_CAUSE_LOST, 1);
+	for (i = 0; t->waits && i < a->count; i++) {
+		if (a->attempts[i] == t || a->attempts[i]->task.v != t->task.v)
+			continue;
+		a->attempts[i]->awaited = 1;
+		agent_stop(a, a->attempts[i], DTSS_CAUSE_LOST, 1);
+	}
 	if (!t->waits)
 		agent_agenda_add(a, t);
 }
@@ -125,7 +130,7 @@ static int agent_assign_judge(struct dtss_agent *a, const struct dtss_message_as
 		ret_refusal->detail = "the worker is draining";
 		return 0;
 	}
-	if (!waits && agent_used(a) >= a->max_tasks) {
+	if (!waits && a->count >= a->max_tasks && agent_used(a) >= a->max_tasks) {
 		ret_refusal->cause = DTSS_CAUSE_REJECTED;
 		ret_refusal->detail = "the worker has no free slot";
 		return 0;

@@ -136,6 +136,8 @@ void agent_attempt_insert(struct dtss_agent *a, struct agent_attempt *t)
 	memmove(a->attempts + i + 1, a->attempts + i, (a->count - i) * sizeof(a->attempts[0]));
 	a->attempts[i] = t;
 	a->count++;
+	if (t->task.v > a->task_max)
+		a->task_max = t->task.v;
 }
 
 void agent_attempt_remove(struct dtss_agent *a, struct agent_attempt *t)

@@ -40,13 +40,21 @@ static void agent_timeouts_later(struct dtss_agent *a, uint64_t ns)
 			a->attempts[i]->timeout_ns += ns;
 }
 
+static int agent_long_ago(uint64_t then_ns, uint64_t now_ns)
+{
+	return now_ns > then_ns && now_ns - then_ns >= DTSS_AGENT_STANDSTILL_MS * AGENT_NS_PER_MS;
+}
+
 void agent_awake(struct dtss_agent *a, uint64_t now_ns)
 {
-	uint64_t next_ns = dtss_agent_next_ns(a);
-	uint64_t since_ns = next_ns > a->now.mono_ns ? next_ns : a->now.mono_ns;
+	uint64_t next_ns, since_ns;
 
 	DTSS_ASSERT(a->count <= a->cap);
-	if (a->number == 0 || now_ns <= since_ns || now_ns - since_ns < DTSS_AGENT_STANDSTILL_MS * AGENT_NS_PER_MS)
+	if (a->number == 0 || !agent_long_ago(a->now.mono_ns, now_ns))
+		return; /* Most calls follow another closely, and need no look at every attempt. */
+	next_ns = dtss_agent_next_ns(a);
+	since_ns = next_ns > a->now.mono_ns ? next_ns : a->now.mono_ns;
+	if (!agent_long_ago(since_ns, now_ns))
 		return;
 	a->stood_ns += now_ns - since_ns;
 	agent_timeouts_later(a, now_ns - since_ns);

@@ -35,7 +35,8 @@ void agent_end(struct dtss_agent *a, struct agent_attempt *t, uint32_t input)
 	agent_attempt_apply(t, input);
 	DTSS_ASSERT(t->state == AGENT_ENDED);
 	agent_spec_release(a, t);
-	agent_wake(a, t->task);
+	if (t->awaited)
+		agent_wake(a, t->task);
 	if (t->orphan)
 		agent_acked(a, t);
 	else

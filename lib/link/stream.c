@@ -6,7 +6,7 @@
 #include <dtss/limits.h>
 
 #define STREAM_MIN 4096
-#define STREAM_KEPT 65536 /* what a long frame took is given back */
+#define STREAM_KEPT 262144 /* what a long frame took is given back */
 
 void link_stream_init(struct link_stream *s, const struct dtss_mem *mem)
 {

@@ -1,5 +1,4 @@
 /* SPDX-License-Identifier: MIT */
-#include "link/stream.h"
 #include "node/node.h"
 
 /* Requests of the node's own calls, whose answers are not handed out. */
@@ -38,7 +37,7 @@ int node_patient(struct dtss_node *n, struct node_patience *p)
 	if (p->now.mono_ns >= p->until_ns)
 		return 0;
 	next = node_due_ns(n);
-	wire->ops->wait(wire, link_stream_len(&n->linked.out) > 0, next < p->until_ns ? next : p->until_ns, &p->now);
+	node_linked_wait(n, next < p->until_ns ? next : p->until_ns, &p->now);
 	return 1;
 }
 

@@ -5,11 +5,12 @@
 
 /* The connection of a node that is linked to another: it begins, breaks, and begins again. */
 
-#define LINKED_READ 65536     /* bytes at a time */
+#define LINKED_READ 32768     /* bytes at a time, at least */
 #define LINKED_READS 64       /* of one round */
 #define LINKED_AGAIN_MS_MIN 5 /* between two attempts: a local one is back in no time */
 #define LINKED_AGAIN_MS_MAX 1000
-#define LINKED_LOOK_MS 2
+#define LINKED_LOOK_MS 2       /* for room to write */
+#define LINKED_DIAL_LOOK_MS 10 /* for a connection that is being made */
 
 /* That nobody is there renews the leases of its work, so it looks as often as it would say that it is alive. */
 static uint64_t linked_again_ms(const struct node_linked *l)
@@ -72,7 +73,8 @@ static int linked_dial(struct dtss_node *n, struct dtss_time now)
 	if (l->state != LINKED_AWAY || now.mono_ns < l->again_ns)
 		return 0;
 	rc = l->wire->ops->dial(l->wire, now);
-	if (rc == DTSS_E_AGAIN)
+	l->dialing = rc == DTSS_E_AGAIN;
+	if (l->dialing)
 		return 0;
 	if (rc == 0)
 		rc = linked_hello(n);
@@ -160,17 +162,19 @@ static int linked_frames(struct dtss_node *n, struct dtss_time now)
 	return rc < 0 ? rc : count;
 }
 
+/* A read that leaves room has brought all there is: the next is after a wait, or in the next call of the program. */
 static int linked_read(struct dtss_node *n, struct dtss_time now)
 {
 	struct node_linked *l = &n->linked;
-	size_t cap, len = LINKED_READ;
+	size_t cap, len = 1;
 	int i, count = 0, rc = 0;
 	uint8_t *room;
 
-	for (i = 0; i < LINKED_READS && l->state != LINKED_AWAY && len > 0; i++) {
+	for (i = 0; i < LINKED_READS && l->state != LINKED_AWAY && len > 0 && !l->drained; i++) {
 		room = link_stream_room(&l->in, LINKED_READ, &cap);
 		rc = room == NULL ? DTSS_E_NOMEM : l->wire->ops->read(l->wire, room, cap, &len);
 		if (rc == 0) {
+			l->drained = len < cap && l->wire->ops->wait != NULL;
 			link_stream_added(&l->in, len);
 			rc = linked_frames(n, now);
 		}
@@ -213,9 +217,19 @@ int node_linked_round(struct dtss_node *n, struct dtss_time now)
 	return more;
 }
 
+void node_linked_wait(struct dtss_node *n, uint64_t until_ns, struct dtss_time *ret_now)
+{
+	struct node_linked *l = &n->linked;
+
+	l->wire->ops->wait(l->wire, link_stream_len(&l->out) > 0, until_ns, ret_now);
+	l->drained = 0;
+}
+
 /* Who waits by a descriptor of his own does not see when there is room to write again, and looks. */
 uint64_t node_linked_next_ns(const struct dtss_node *n)
 {
+	if (n->linked.dialing)
+		return n->awake_ns + LINKED_DIAL_LOOK_MS * (uint64_t)NODE_NS_PER_MS;
 	if (n->linked.state == LINKED_AWAY)
 		return n->linked.again_ns;
 	return link_stream_len(&n->linked.out) > 0 ? n->awake_ns + LINKED_LOOK_MS * (uint64_t)NODE_NS_PER_MS :
@@ -276,7 +290,7 @@ void node_linked_forked(struct dtss_node *n)
 {
 	struct node_linked *l = &n->linked;
 
-	l->forked = 0;
+	l->forked = l->dialing = 0;
 	if (n->given != NULL)
 		node_request_free(n, n->given);
 	n->given = NULL;

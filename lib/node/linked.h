@@ -26,6 +26,8 @@ struct node_linked {
 	struct dtss_wire *wire; /* NULL: it leads by itself */
 	uint32_t state;         /* enum linked_state */
 	int32_t error;          /* of the last attempt to reach it */
+	int dialing;            /* 1: while it is away, a connection is being made */
+	int drained;            /* 1: all that had come was read */
 	struct link_stream in;
 	struct link_stream out;
 	struct node_request *unsent; /* in asked: from here on */
@@ -70,6 +72,7 @@ void node_linked_events(struct dtss_node *n, struct node_request *r);
 int node_linked_put(struct dtss_node *n); /* sends what is unsent */
 void node_linked_give_up(struct dtss_node *n, struct dtss_time now);
 int node_linked_round(struct dtss_node *n, struct dtss_time now);
+void node_linked_wait(struct dtss_node *n, uint64_t until_ns, struct dtss_time *ret_now); /* if its wire can */
 uint64_t node_linked_next_ns(const struct dtss_node *n);
 /* As a transport of the worker in this process. */
 void node_linked_send(struct dtss_node *n, const struct dtss_message *message);

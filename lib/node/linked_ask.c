@@ -7,20 +7,35 @@
 
 /* The requests of a node that is linked to another. */
 
-/* Each is done once, however often it has to be asked: those that say nothing about it get a key that nobody else has. */
-static void linked_once(struct dtss_node *n, struct dtss_request *request, struct dtss_once *once, char *key)
-{
-	struct node_linked *l = &n->linked;
-	uint64_t rest = ++l->onces;
-	size_t at = strlen(l->client);
+#define LINKED_KEY_TIME 8 /* hexadecimal digits: of ticks of about a millisecond, enough for 52 days */
+#define LINKED_KEY_MAX (LINKED_KEY_TIME + LINK_CLIENT_MAX + 1 + 16)
 
+/*
+ * A key that nobody else has, by the client and a number. It begins with the time, so that the keys of all programs stand
+ * together in a store, and a commit writes one page for them in place of one for each program.
+ */
+static void linked_key(struct node_linked *l, struct dtss_time now, char *ret_key)
+{
+	uint64_t rest = (uint64_t)now.wall_ns >> 20;
+	size_t at;
+
+	for (at = LINKED_KEY_TIME; at > 0; rest /= 16)
+		ret_key[--at] = "0123456789abcdef"[rest % 16];
+	memcpy(ret_key + LINKED_KEY_TIME, l->client, strlen(l->client));
+	at = LINKED_KEY_TIME + strlen(l->client);
+	ret_key[at++] = '.';
+	for (rest = ++l->onces; rest > 0; rest /= 16)
+		ret_key[at++] = "0123456789abcdef"[rest % 16];
+	ret_key[at] = '\0';
+}
+
+/* Each is done once, however often it has to be asked: those that say nothing about it get a key. */
+static void linked_once(struct node_linked *l, struct dtss_time now, struct dtss_request *request,
+			struct dtss_once *once, char *key)
+{
 	if (request->once != NULL || !node_request_is_once(request->type))
 		return;
-	memcpy(key, l->client, at);
-	key[at++] = '.';
-	for (; rest > 0; rest /= 16)
-		key[at++] = "0123456789abcdef"[rest % 16];
-	key[at] = '\0';
+	linked_key(l, now, key);
 	memset(once, 0, sizeof *once);
 	once->size = sizeof *once;
 	once->key = key;
@@ -33,13 +48,13 @@ void node_linked_ask(struct dtss_node *n, struct dtss_time now, struct node_requ
 		     const struct dtss_request *request)
 {
 	struct dtss_request asked = *request;
-	char key[LINK_CLIENT_MAX + 20];
+	char key[LINKED_KEY_MAX + 1];
 	struct dtss_problem problem;
 	struct dtss_once once;
 	size_t len;
 	int rc;
 
-	/* its keys begin with who it is */
+	/* its keys say who it is */
 	rc = n->linked.client[0] == '\0' ? node_linked_join(n, now) : 0;
 	if (rc < 0) {
 		node_answer(n, r, rc, 0);
@@ -52,7 +67,7 @@ void node_linked_ask(struct dtss_node *n, struct dtss_time now, struct node_requ
 	}
 	r->serial = asked.token = ++n->serial;
 	r->begun = now;
-	linked_once(n, &asked, &once, key);
+	linked_once(&n->linked, now, &asked, &once, key);
 	len = request_encode(&asked, NULL, 0);
 	r->frame = len <= DTSS_LINK_FRAME_MAX ? keep_take(&r->keep, len) : NULL;
 	r->frame_len = len;

@@ -57,66 +57,19 @@ int node_local_open(struct dtss_node *n, struct dtss_time now)
 	return rc < 0 ? rc : dtss_agent_resize(n->local.agent, now, n->cfg.slots); /* 0 would be its default */
 }
 
-void node_taken_free(struct dtss_node *n, struct node_taken *taken)
-{
-	struct node_taken **link = &n->local.taken;
-
-	while (*link != taken)
-		link = &(*link)->next;
-	*link = taken->next;
-	node_book_fini(n, &taken->book);
-	keep_fini(&taken->keep);
-	dtss_spec_free(taken->spec, &n->mem);
-	n->mem.release(n->mem.ctx, taken, sizeof *taken);
-}
-
 void node_local_close(struct dtss_node *n)
 {
 	struct node_local *l = &n->local;
 
-	while (l->taken != NULL)
-		node_taken_free(n, l->taken);
+	while (l->first != NULL)
+		node_taken_free(n, l->first);
+	map_fini(&l->by_fence, &n->mem);
 	dtss_agent_destroy(l->agent);
 	if (l->near != NULL)
 		l->near->ops->close(l->near);
 	if (l->far != NULL)
 		l->far->ops->close(l->far);
 	memset(l, 0, sizeof *l);
-}
-
-struct node_taken *node_taken_find(const struct dtss_node *n, uint64_t fence)
-{
-	struct node_taken *taken = n->local.taken;
-
-	while (taken != NULL && taken->fence != fence)
-		taken = taken->next;
-	return taken;
-}
-
-static int node_local_taken_new(struct dtss_node *n, const struct dtss_agent_start *start)
-{
-	struct node_taken **link = &n->local.taken, *taken = n->mem.alloc(n->mem.ctx, sizeof *taken);
-	const void *spec;
-
-	if (taken == NULL)
-		return DTSS_E_NOMEM;
-	memset(taken, 0, sizeof *taken);
-	keep_init(&taken->keep, &n->mem);
-	taken->task = start->task;
-	taken->fence = start->fence;
-	taken->attempt = start->attempt;
-	taken->state = NODE_TAKEN_NEW;
-	while (*link != NULL)
-		link = &(*link)->next;
-	*link = taken;
-	spec = keep_bytes(&taken->keep, start->spec, start->spec_len);
-	if (spec == NULL || dtss_spec_decode(spec, start->spec_len, &n->mem, &taken->spec) < 0) {
-		taken->spec = NULL;
-		node_taken_free(n, taken);
-		return DTSS_E_NOMEM;
-	}
-	n->local.news = 1;
-	return 0;
 }
 
 /* Ends an attempt that the program never saw. Without memory the scheduler finds out by itself. */
@@ -131,7 +84,7 @@ static void node_local_end(struct dtss_node *n, struct dtss_time now, uint64_t f
 
 static void node_local_start(struct dtss_node *n, struct dtss_time now, const struct dtss_agent_start *start)
 {
-	if (node_local_taken_new(n, start) < 0)
+	if (node_taken_add(n, start) < 0)
 		node_local_end(n, now, start->fence, DTSS_CAUSE_RELEASED); /* it is not the task's fault */
 }
 
@@ -143,9 +96,8 @@ static void node_local_stop(struct dtss_node *n, struct dtss_time now, uint64_t 
 		if (taken != NULL)
 			node_taken_free(n, taken);
 		node_local_end(n, now, fence, DTSS_CAUSE_CANCEL);
-	} else if (taken->state == NODE_TAKEN_GIVEN && taken->stop == 0) {
-		taken->stop = 1;
-		n->local.news = 1;
+	} else if (taken->state == NODE_TAKEN_GIVEN) {
+		node_taken_stop(n, taken);
 	}
 }
 
@@ -162,8 +114,7 @@ static void node_local_forget(struct dtss_node *n, uint64_t fence)
 	/* forgotten without an acknowledgement: nobody wants its end any more */
 	taken->state = NODE_TAKEN_ACKED;
 	taken->result = DTSS_E_FENCED;
-	if (taken->stop == 0)
-		taken->stop = 1;
+	node_taken_stop(n, taken);
 }
 
 static void node_local_send(struct dtss_node *n, struct dtss_time now, const struct dtss_message *message)

@@ -98,7 +98,7 @@ static int posix_pause(struct dtss_node *n, uint64_t end_ns, struct dtss_time *r
 	int rc;
 
 	if (wire != NULL && wire->ops->wait != NULL) {
-		wire->ops->wait(wire, link_stream_len(&n->linked.out) > 0, next < end_ns ? next : end_ns, ret_now);
+		node_linked_wait(n, next < end_ns ? next : end_ns, ret_now);
 		return 0;
 	}
 	rc = posix_wait(n, posix_wait_ms(n, end_ns));

@@ -14,6 +14,7 @@ void node_enter(struct dtss_node *n)
 	DTSS_ASSERT(n != NULL);
 	if (n->linked.forked)
 		node_linked_forked(n);
+	n->linked.drained = 0;
 	if (n->given == NULL)
 		return;
 	node_request_free(n, n->given);

@@ -13,38 +13,19 @@ static void node_take_fill(const struct node_taken *taken, uint32_t stop, struct
 }
 
 /* What has to be stopped comes before what is new. */
-static struct node_taken *node_take_stop(struct dtss_node *n)
-{
-	struct node_taken *taken = n->local.taken;
-
-	while (taken != NULL && taken->stop != 1)
-		taken = taken->next;
-	return taken;
-}
-
-static struct node_taken *node_take_new(struct dtss_node *n)
-{
-	struct node_taken *taken = n->local.taken;
-
-	while (taken != NULL && taken->state != NODE_TAKEN_NEW)
-		taken = taken->next;
-	return taken;
-}
-
 static int node_take_one(struct dtss_node *n, struct dtss_time now, struct dtss_work *ret_work)
 {
-	struct node_taken *taken = node_take_stop(n);
+	struct node_taken *taken = node_taken_next_stop(n);
 
 	if (taken != NULL) {
-		taken->stop = 2;
 		node_take_fill(taken, 1, ret_work);
 		return 1;
 	}
-	while ((taken = node_take_new(n)) != NULL) {
+	while ((taken = n->local.fresh) != NULL) {
 		int rc = dtss_agent_started(n->local.agent, now, taken->fence);
 
 		if (rc == 0) {
-			taken->state = NODE_TAKEN_GIVEN;
+			node_taken_give(n, taken);
 			node_take_fill(taken, 0, ret_work);
 			return 1;
 		}
@@ -93,7 +74,7 @@ int dtss_node_stopping(const struct dtss_node *node, uint64_t fence)
 	taken = node->linked.forked ? NULL : node_taken_find(node, fence);
 	if (taken == NULL || taken->state == NODE_TAKEN_NEW)
 		return DTSS_E_NOT_FOUND;
-	return taken->stop != 0;
+	return taken->stop != NODE_STOP_NONE;
 }
 
 int dtss_node_slots(struct dtss_node *node, struct dtss_time now, uint32_t slots)

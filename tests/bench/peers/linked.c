@@ -13,6 +13,8 @@
 struct linked_line {
 	struct dtss_node *node;
 	char tag[32];
+	struct dtss_task_spec specs[PEER_BATCH_MAX];
+	char payloads[PEER_BATCH_MAX][PEER_PAYLOAD + 1];
 	uint64_t fences[PEER_BATCH_MAX];
 };
 
@@ -39,17 +41,16 @@ static int linked_open(struct line *line, unsigned batch)
 
 static int linked_put(struct line *line, struct linked_line *l, unsigned count)
 {
-	struct dtss_task_spec specs[PEER_BATCH_MAX];
-	char payloads[PEER_BATCH_MAX][PEER_PAYLOAD + 1];
+	struct dtss_task_spec *specs = l->specs;
 	struct dtss_request request = { .size = sizeof request, .type = DTSS_REQUEST_SUBMIT };
 	struct dtss_answer answer = { .size = sizeof answer };
 	const char *const tag[1] = { l->tag };
 
-	memset(specs, 0, sizeof specs);
+	memset(specs, 0, count * sizeof specs[0]);
 	for (unsigned i = 0; i < count; i++) {
-		line_payload(line, payloads[i]);
+		line_payload(line, l->payloads[i]);
 		specs[i].size = sizeof specs[i];
-		specs[i].payload = payloads[i];
+		specs[i].payload = l->payloads[i];
 		specs[i].payload_len = PEER_PAYLOAD;
 		specs[i].tags = tag;
 		specs[i].tag_count = 1;

@@ -1,0 +1,97 @@
+/* SPDX-License-Identifier: MIT */
+#include <string.h>
+#include "codec/spec.h"
+#include "core/hash.h"
+#include "node/node.h"
+
+/*
+ * The attempts of the worker in this process. A program may have thousands of slots, so none is found by a search:
+ *
+ *      first ─ ─ given to the program ─ ─ fresh ─ ─ not yet given ─ ─ last          and by_fence has them all
+ */
+static int taken_has_fence(const void *item, const void *fence)
+{
+	return ((const struct node_taken *)item)->fence == *(const uint64_t *)fence;
+}
+
+struct node_taken *node_taken_find(const struct dtss_node *n, uint64_t fence)
+{
+	return map_find(&n->local.by_fence, hash_word(fence), taken_has_fence, &fence);
+}
+
+static void taken_append(struct node_local *l, struct node_taken *taken)
+{
+	taken->prev = l->last;
+	*(l->last != NULL ? &l->last->next : &l->first) = taken;
+	l->last = taken;
+	if (l->fresh == NULL)
+		l->fresh = taken;
+	map_insert(&l->by_fence, hash_word(taken->fence), taken);
+}
+
+/* The agent has checked the sum of the specification. Its strings point into the copy behind the attempt. */
+int node_taken_add(struct dtss_node *n, const struct dtss_agent_start *start)
+{
+	size_t size = sizeof(struct node_taken) + start->spec_len;
+	struct node_taken *taken;
+
+	if (map_reserve(&n->local.by_fence, &n->mem, 1) < 0 || (taken = n->mem.alloc(n->mem.ctx, size)) == NULL)
+		return DTSS_E_NOMEM;
+	memset(taken, 0, sizeof *taken);
+	if (spec_decode(memcpy(taken + 1, start->spec, start->spec_len), start->spec_len, &n->mem, &taken->spec) < 0) {
+		n->mem.release(n->mem.ctx, taken, size);
+		return DTSS_E_NOMEM;
+	}
+	taken->size = size;
+	taken->task = start->task;
+	taken->fence = start->fence;
+	taken->attempt = start->attempt;
+	taken->state = NODE_TAKEN_NEW;
+	taken_append(&n->local, taken);
+	n->local.news = 1;
+	return 0;
+}
+
+void node_taken_give(struct dtss_node *n, struct node_taken *taken)
+{
+	DTSS_ASSERT(taken == n->local.fresh && taken->state == NODE_TAKEN_NEW);
+	taken->state = NODE_TAKEN_GIVEN;
+	n->local.fresh = taken->next;
+}
+
+void node_taken_stop(struct dtss_node *n, struct node_taken *taken)
+{
+	if (taken->stop != NODE_STOP_NONE)
+		return;
+	taken->stop = NODE_STOP_UNTOLD;
+	n->local.stops++;
+	n->local.news = 1;
+}
+
+struct node_taken *node_taken_next_stop(struct dtss_node *n)
+{
+	struct node_taken *taken = n->local.first;
+
+	if (n->local.stops == 0)
+		return NULL;
+	while (taken->stop != NODE_STOP_UNTOLD)
+		taken = taken->next;
+	taken->stop = NODE_STOP_TOLD;
+	n->local.stops--;
+	return taken;
+}
+
+void node_taken_free(struct dtss_node *n, struct node_taken *taken)
+{
+	struct node_local *l = &n->local;
+
+	*(taken->prev != NULL ? &taken->prev->next : &l->first) = taken->next;
+	*(taken->next != NULL ? &taken->next->prev : &l->last) = taken->prev;
+	if (l->fresh == taken)
+		l->fresh = taken->next;
+	l->stops -= taken->stop == NODE_STOP_UNTOLD;
+	map_remove(&l->by_fence, hash_word(taken->fence), taken);
+	node_book_fini(n, &taken->book);
+	dtss_spec_free(taken->spec, &n->mem);
+	n->mem.release(n->mem.ctx, taken, taken->size);
+}
