@@ -148,6 +148,9 @@ lib: $(addprefix $(BUILD)/,libdtss.a libdtss.so libdtss.pc dtss-config-version.c
 # C99 alone, but for the files that are there to ask the system.
 $(call objects,$(wildcard lib/node/posix*.c lib/link/posix*.c)): C99 := $(C11)
 
+# Checksums by the processor, where it turns out to have the instruction. core.o and the amalgamation go without.
+$(call objects,lib/core/hash_crc.c): C99 += -DDTSS_CRC_INSTRUCTION
+
 COVERAGE ?= # flags for the engines alone; tests/proof/coverage.sh measures them
 $(call objects,$(core_sources)): C99 += $(COVERAGE)
 
