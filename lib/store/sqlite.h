@@ -48,6 +48,33 @@ struct sqlite_spec {
 	size_t size; /* of the SPEC record */
 };
 
+#define SQLITE_SHORT_TEXT 48 /* most names and queues together are shorter */
+
+/* A row that waits to be written with others. Its records stay where they are until then. */
+struct sqlite_row {
+	const struct dtss_record *record; /* SPEC or TASK */
+	const void
+		*first; /* the record of the first attempt; NULL: that of a live task stays, a finished one has none */
+	size_t first_len;
+	/* The rest is for the history. */
+	struct sqlite_spec spec;
+	int64_t finished_ns;
+	uint64_t size;
+	uint64_t successor;
+	uint64_t culprit;
+	uint32_t state;
+	char text[SQLITE_SHORT_TEXT];
+};
+
+enum sqlite_list { SQLITE_LIST_SPEC, SQLITE_LIST_TASK, SQLITE_LIST_HISTORY, SQLITE_LISTS };
+
+struct sqlite_vfs {
+	sqlite3_vfs base;  /* first */
+	sqlite3_vfs *real; /* NULL: it is not registered */
+	int powersafe;     /* as the database file says */
+	char name[32];
+};
+
 #define SQLITE_KNOWN_LABELS 2 /* of more the specification is read again */
 
 /* Of one of the newest tasks. */
@@ -56,7 +83,7 @@ struct sqlite_known {
 	struct sqlite_spec spec;
 	uint64_t words[2 + 2 * SQLITE_KNOWN_LABELS]; /* of name, queue and labels */
 	uint32_t word_count;
-	char text[48]; /* most names and queues are shorter */
+	char text[SQLITE_SHORT_TEXT];
 };
 
 #define SQLITE_SWEEP_BYTES 1048576 /* of output that a transaction takes away, and twice what it writes: some ms */
@@ -107,7 +134,9 @@ struct sqlite_store {
 	struct sqlite_store *next; /* of those that are locked */
 	char path[SQLITE_FILE_PATH_MAX + 8];
 	int lock_fd;
-	int patience_ms; /* how long a connection that is made now waits for others that read the file */
+	int patience_ms;          /* how long a connection that is made now waits for others that read the file */
+	struct sqlite_vfs vfs;    /* of the writer */
+	struct sqlite_rows *rows; /* likewise */
 	sqlite3 *writer;
 	sqlite3 *reader;
 	sqlite3_stmt *statements[STATEMENTS];
@@ -229,6 +258,20 @@ void sqlite_write(struct sqlite_store *s, const struct dtss_store_op *op, struct
 /* Makes all that was written durable, and the results of the operations in it final. */
 void sqlite_group_commit(struct sqlite_store *s);
 
+/* ---- sqlite_wal.c: a commit in few system calls ---- */
+
+int sqlite_vfs_register(struct sqlite_vfs *vfs);
+void sqlite_vfs_unregister(struct sqlite_vfs *vfs); /* when its connection is closed */
+void sqlite_wal_forget(sqlite3 *db);                /* the transaction was rolled back */
+
+/* ---- sqlite_rows.c: many rows in one statement ---- */
+
+int sqlite_rows_open(struct sqlite_store *s); /* before statements are prepared */
+int sqlite_row_add(struct sqlite_store *s, enum sqlite_list list, const struct sqlite_row *row); /* texts are copied */
+int sqlite_rows_write(struct sqlite_store *s, enum sqlite_list list);
+int sqlite_rows_write_all(struct sqlite_store *s);
+void sqlite_rows_forget(struct sqlite_store *s); /* the transaction was rolled back */
+
 /* ---- sqlite_record.c: what a batch says of the state ---- */
 
 int sqlite_records_write(struct sqlite_store *s, const struct dtss_batch *batch);
@@ -245,7 +288,8 @@ int sqlite_sweep(struct sqlite_store *s);
 
 /* A SPEC record is written, which will be asked for when its task finishes. */
 void sqlite_history_learn(struct sqlite_store *s, const struct dtss_record *record);
-/* The row of a finished task, with its columns. first: the record of its first attempt; NULL: that which is stored. */
+/* The row of a finished task, with its columns. first: the record of its first attempt; NULL: that which is stored.
+ * With one, the row may wait in its list. */
 int sqlite_history_put(struct sqlite_store *s, const struct dtss_record *task, const struct dtss_record *first);
 
 /* ---- sqlite_index.c: what the history is found by, beside its own columns ---- */
@@ -278,6 +322,14 @@ int sqlite_events_write(struct sqlite_store *s, const struct dtss_batch *batch);
 int sqlite_events_read(struct sqlite_store *s, uint64_t seq, struct dtss_store_done *done);
 int sqlite_follow(struct sqlite_store *s, uint64_t seq, struct dtss_store_done *done);
 void sqlite_events_forget(struct sqlite_store *s); /* what the last completion pointed to */
+
+/* ---- sqlite_pack.c: events in few bytes ---- */
+
+/* Of an encoded batch, into as many bytes at most. The length; 0: it would not become shorter. */
+size_t sqlite_pack(const uint8_t *batch, size_t len, uint8_t *ret_row);
+/* These two also take a row that is not packed. DTSS_E_CORRUPT. */
+size_t sqlite_unpacked_len(const uint8_t *row, size_t row_len);
+int sqlite_unpack(const uint8_t *row, size_t row_len, uint8_t *ret_batch);
 
 /* ---- sqlite_read.c ---- */
 

@@ -77,20 +77,23 @@ static int sqlite_kept_prune(struct sqlite_store *s, const struct sqlite_table *
 	return rc == SQLITE_ROW || rc == SQLITE_DONE ? sqlite_kept_drop(s, table, seq) : rc;
 }
 
-static int sqlite_encode(struct sqlite_store *s, const struct dtss_batch *batch, size_t *ret_len)
+/* The first half of the room is for the encoding, and the second for the same packed. */
+static int sqlite_encode(struct sqlite_store *s, const struct dtss_batch *batch, const void **ret_row, size_t *ret_len)
 {
-	size_t len = dtss_batch_encode(batch, s->encoded, s->encoded_cap);
-	unsigned char *room;
+	size_t len = dtss_batch_encode(batch, s->encoded, s->encoded_cap / 2), packed;
 
-	*ret_len = len;
-	if (len <= s->encoded_cap)
-		return SQLITE_OK;
-	room = realloc(s->encoded, 2 * len);
-	if (room == NULL)
-		return SQLITE_NOMEM;
-	s->encoded = room;
-	s->encoded_cap = 2 * len;
-	(void)dtss_batch_encode(batch, room, 2 * len);
+	if (len > s->encoded_cap / 2) {
+		unsigned char *room = realloc(s->encoded, 3 * len);
+
+		if (room == NULL)
+			return SQLITE_NOMEM;
+		s->encoded = room;
+		s->encoded_cap = 3 * len;
+		(void)dtss_batch_encode(batch, room, len);
+	}
+	packed = batch->record_count == 0 ? sqlite_pack(s->encoded, len, s->encoded + len) : 0;
+	*ret_row = packed > 0 ? s->encoded + len : s->encoded;
+	*ret_len = packed > 0 ? packed : len;
 	return SQLITE_OK;
 }
 
@@ -98,8 +101,9 @@ static int sqlite_kept_put(struct sqlite_store *s, const struct sqlite_table *ta
 			   const struct dtss_batch *batch, uint64_t bytes_max)
 {
 	sqlite3_stmt *st = s->statements[table->put];
+	const void *row;
 	size_t len;
-	int rc = sqlite_encode(s, batch, &len);
+	int rc = sqlite_encode(s, batch, &row, &len);
 
 	if (rc != SQLITE_OK)
 		return rc;
@@ -109,7 +113,7 @@ static int sqlite_kept_put(struct sqlite_store *s, const struct sqlite_table *ta
 	if (rc == SQLITE_OK)
 		rc = sqlite3_bind_int64(st, 2, (sqlite3_int64)kept->total);
 	if (rc == SQLITE_OK)
-		rc = sqlite3_bind_blob64(st, 3, s->encoded, len, SQLITE_STATIC);
+		rc = sqlite3_bind_blob64(st, 3, row, len, SQLITE_STATIC);
 	if (rc == SQLITE_OK)
 		rc = sqlite_run(s, table->put);
 	return rc == SQLITE_OK ? sqlite_kept_prune(s, table, kept, bytes_max) : rc;
@@ -142,11 +146,11 @@ void sqlite_events_forget(struct sqlite_store *s)
 		dtss_batch_free(s->batches[--s->batch_count], dtss_mem_libc());
 }
 
-/* Adds the batch of the row that the statement stands on. */
-static int sqlite_batch_take(struct sqlite_store *s, sqlite3_stmt *st)
+/* Adds the batch of the row that the statement stands on, and counts its bytes. */
+static int sqlite_batch_take(struct sqlite_store *s, sqlite3_stmt *st, size_t *total)
 {
 	const void *blob = sqlite3_column_blob(st, 0);
-	size_t len = (size_t)sqlite3_column_bytes(st, 0);
+	size_t row_len = (size_t)sqlite3_column_bytes(st, 0), len = sqlite_unpacked_len(blob, row_len);
 	void *bytes = sqlite_bytes(s, len);
 	int error;
 
@@ -161,9 +165,10 @@ static int sqlite_batch_take(struct sqlite_store *s, sqlite3_stmt *st)
 		s->batches = batches;
 		s->batch_cap = cap;
 	}
-	if (len > 0)
-		memcpy(bytes, blob, len);
-	error = dtss_batch_decode(bytes, len, dtss_mem_libc(), &s->batches[s->batch_count]);
+	*total += len;
+	error = sqlite_unpack(blob, row_len, bytes);
+	if (error == DTSS_OK)
+		error = dtss_batch_decode(bytes, len, dtss_mem_libc(), &s->batches[s->batch_count]);
 	s->batch_count += error == DTSS_OK;
 	return sqlite_damage(s, error);
 }
@@ -181,8 +186,7 @@ static int sqlite_batches_get(struct sqlite_store *s, int statement, uint64_t se
 		return DTSS_E_COMPACTED; /* it follows another store's history */
 	rc = sqlite_ask(s, statement, seq);
 	while (rc == SQLITE_ROW && error == DTSS_OK && bytes < bytes_max) {
-		bytes += (size_t)sqlite3_column_bytes(st, 0);
-		error = sqlite_batch_take(s, st);
+		error = sqlite_batch_take(s, st, &bytes);
 		if (error == DTSS_OK)
 			rc = sqlite3_step(st);
 	}

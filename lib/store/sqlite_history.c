@@ -81,8 +81,8 @@ static struct sqlite_spec sqlite_spec_of(const struct words_spec *words, size_t 
 {
 	struct sqlite_spec spec;
 
-	spec.name = words->name.text;
-	spec.queue = words->queue.text;
+	spec.name = words->name.text != NULL ? words->name.text : "";
+	spec.queue = words->queue.text != NULL ? words->queue.text : "";
 	spec.name_len = (uint32_t)words->name.len;
 	spec.queue_len = (uint32_t)words->queue.len;
 	spec.size = len;
@@ -111,54 +111,37 @@ void sqlite_history_learn(struct sqlite_store *s, const struct dtss_record *reco
 	known->spec.queue = known->text + known->spec.name_len;
 }
 
-static int sqlite_bind_spec(sqlite3_stmt *put, const struct sqlite_spec *spec)
-{
-	int rc = sqlite3_bind_text(put, 7, spec->queue != NULL ? spec->queue : "", (int)spec->queue_len, SQLITE_STATIC);
-
-	if (rc != SQLITE_OK)
-		return rc;
-	return sqlite3_bind_text(put, 8, spec->name != NULL ? spec->name : "", (int)spec->name_len, SQLITE_STATIC);
-}
-
 /* ---- the row ---- */
 
 static int sqlite_finished_put(struct sqlite_store *s, const struct sqlite_finished *f, const struct sqlite_spec *spec)
 {
 	struct record_links links = record_links(f->task->data, f->task->len);
-	sqlite3_stmt *put = s->statements[STATEMENT_HISTORY_PUT];
-	int rc = sqlite_bind_spec(put, spec);
+	struct sqlite_row row = {
+		.record = f->task,
+		.first = f->first,
+		.first_len = f->first_len,
+		.spec = *spec,
+		.finished_ns = f->end.finished_ns,
+		.size = f->size + spec->size,
+		.successor = links.successor,
+		.culprit = links.culprit,
+		.state = f->end.state,
+	};
+	int rc = sqlite_row_add(s, SQLITE_LIST_HISTORY, &row);
 
-	if (rc == SQLITE_OK)
-		rc = sqlite3_bind_int64(put, 1, (sqlite3_int64)f->task->id);
-	if (rc == SQLITE_OK)
-		rc = sqlite3_bind_blob64(put, 2, f->task->data, f->task->len, SQLITE_STATIC);
-	if (rc == SQLITE_OK)
-		rc = sqlite3_bind_blob64(put, 3, f->first, f->first_len, SQLITE_STATIC);
-	if (rc == SQLITE_OK)
-		rc = sqlite3_bind_int64(put, 4, f->end.state);
-	if (rc == SQLITE_OK)
-		rc = sqlite3_bind_int64(put, 5, f->end.finished_ns);
-	if (rc == SQLITE_OK)
-		rc = sqlite3_bind_int64(put, 6, (sqlite3_int64)(f->size + spec->size));
-	if (rc == SQLITE_OK)
-		rc = sqlite3_bind_int64(put, 9, (sqlite3_int64)links.successor);
-	if (rc == SQLITE_OK)
-		rc = sqlite3_bind_int64(put, 10, (sqlite3_int64)links.culprit);
-	if (rc == SQLITE_OK)
-		rc = sqlite_run(s, STATEMENT_HISTORY_PUT);
-	return rc == SQLITE_OK ? sqlite_tally(s, spec->queue != NULL ? spec->queue : "", spec->queue_len, f->end.state,
-					      1, (int64_t)(f->size + spec->size)) :
-				 rc;
+	return rc == SQLITE_OK ? sqlite_tally(s, spec->queue, spec->queue_len, row.state, 1, (int64_t)row.size) : rc;
 }
 
 /* With what its specification says. */
 static int sqlite_finished_ask(struct sqlite_store *s, const struct sqlite_finished *f)
 {
 	sqlite3_stmt *st = s->statements[STATEMENT_SPEC_OF];
-	struct sqlite_spec spec = { 0 };
+	struct sqlite_spec spec = { .name = "", .queue = "" };
 	struct words_spec words;
-	int rc = sqlite_ask(s, STATEMENT_SPEC_OF, f->task->id);
+	int rc = sqlite_rows_write(s, SQLITE_LIST_SPEC);
 
+	if (rc == SQLITE_OK)
+		rc = sqlite_ask(s, STATEMENT_SPEC_OF, f->task->id);
 	if (rc == SQLITE_ROW) {
 		const void *data = sqlite3_column_blob(st, 0);
 		size_t len = (size_t)sqlite3_column_bytes(st, 0);
@@ -214,13 +197,17 @@ int sqlite_history_put(struct sqlite_store *s, const struct dtss_record *task, c
 		f.first_len = first->len;
 		return sqlite_finished_read(s, &f);
 	}
-	rc = sqlite_ask(s, STATEMENT_FIRST_OF, task->id);
+	rc = sqlite_rows_write_all(s);
+	if (rc == SQLITE_OK)
+		rc = sqlite_ask(s, STATEMENT_FIRST_OF, task->id);
 	if (rc == SQLITE_ROW) {
 		f.first = sqlite3_column_blob(st, 0); /* valid until the reset */
 		f.first_len = (size_t)sqlite3_column_bytes(st, 0);
 	}
 	if (rc == SQLITE_ROW || rc == SQLITE_DONE)
 		rc = sqlite_finished_read(s, &f);
+	if (rc == SQLITE_OK)
+		rc = sqlite_rows_write(s, SQLITE_LIST_HISTORY);
 	(void)sqlite3_reset(st); /* says the same again */
 	return rc;
 }

@@ -156,8 +156,10 @@ static int sqlite_span_of(struct sqlite_store *s, uint64_t id, struct sqlite_spa
 static int sqlite_index_uncount(struct sqlite_store *s, uint64_t id)
 {
 	sqlite3_stmt *st = s->statements[STATEMENT_HISTORY_OF];
-	int rc = sqlite_ask(s, STATEMENT_HISTORY_OF, id);
+	int rc = sqlite_rows_write(s, SQLITE_LIST_HISTORY);
 
+	if (rc == SQLITE_OK)
+		rc = sqlite_ask(s, STATEMENT_HISTORY_OF, id);
 	if (rc == SQLITE_ROW) {
 		const char *queue = (const char *)sqlite3_column_text(st, 0);
 

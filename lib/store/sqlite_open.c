@@ -188,8 +188,10 @@ static int sqlite_use_wal(sqlite3 *db)
 
 int sqlite_open_writer(struct sqlite_store *s)
 {
-	int rc = sqlite3_open_v2(s->path, &s->writer, SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX, NULL);
+	int rc = sqlite_vfs_register(&s->vfs);
 
+	if (rc == SQLITE_OK)
+		rc = sqlite3_open_v2(s->path, &s->writer, SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX, s->vfs.name);
 	if (rc == SQLITE_OK)
 		rc = sqlite3_extended_result_codes(s->writer, 1);
 	if (rc == SQLITE_OK)
@@ -218,16 +220,14 @@ static int sqlite_open_reader(struct sqlite_store *s)
 
 int sqlite_prepare(struct sqlite_store *s, sqlite3 **ret_db)
 {
-	int i, rc;
+	int i, rc = sqlite_rows_open(s);
 
-	for (i = 0; i < STATEMENTS; i++) {
+	for (i = 0; i < STATEMENTS && rc == SQLITE_OK; i++) {
 		*ret_db = sqlite_statements[i].connection == 'W' ? s->writer : s->reader;
 		rc = sqlite3_prepare_v3(*ret_db, sqlite_statements[i].text, -1, SQLITE_PREPARE_PERSISTENT,
 					&s->statements[i], NULL);
-		if (rc != SQLITE_OK)
-			return rc == SQLITE_ERROR ? SQLITE_CORRUPT : rc; /* a table is missing */
 	}
-	return SQLITE_OK;
+	return rc == SQLITE_ERROR ? SQLITE_CORRUPT : rc; /* a table is missing */
 }
 
 static int sqlite_logged_load(struct sqlite_store *s)
@@ -328,6 +328,8 @@ void sqlite_disconnect(struct sqlite_store *s)
 	DTSS_ASSERT(rc == SQLITE_OK);
 	s->reader = NULL;
 	s->writer = NULL;
+	s->rows = NULL;
+	sqlite_vfs_unregister(&s->vfs);
 }
 
 int sqlite_ready(struct sqlite_store *s)

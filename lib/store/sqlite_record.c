@@ -4,13 +4,12 @@
 
 /* The records of a batch, into the tables of their shapes. */
 
-/* How the records of a shape are written and dropped; tasks are written with their first attempts. */
+/* How the records of a shape are written and dropped; tasks and their specifications go through sqlite_rows.c. */
 static const struct {
 	int put;
 	int drop;
 } sqlite_shapes[] = {
 	[DTSS_SHAPE_ONE] = { STATEMENT_META_PUT, STATEMENT_META_DROP },
-	[DTSS_SHAPE_TASK] = { STATEMENT_SPEC_PUT, STATEMENT_SPEC_DROP },
 	[DTSS_SHAPE_ATTEMPT] = { STATEMENT_ATTEMPT_PUT, STATEMENT_ATTEMPT_DROP },
 	[DTSS_SHAPE_NAMED] = { STATEMENT_NAMED_PUT, STATEMENT_NAMED_DROP },
 };
@@ -76,7 +75,9 @@ static int sqlite_run_drop(struct sqlite_store *s)
 
 	if (s->run_length == 0)
 		return rc;
-	rc = sqlite3_bind_int64(st, 1, (sqlite3_int64)s->run_first);
+	rc = sqlite_rows_write(s, SQLITE_LIST_TASK);
+	if (rc == SQLITE_OK)
+		rc = sqlite3_bind_int64(st, 1, (sqlite3_int64)s->run_first);
 	if (rc == SQLITE_OK)
 		rc = sqlite3_bind_int64(st, 2, (sqlite3_int64)(s->run_first + s->run_length - 1));
 	s->run_length = 0;
@@ -95,6 +96,14 @@ static int sqlite_run_add(struct sqlite_store *s, uint64_t id)
 	return rc;
 }
 
+/* The tables say all that was written so far. */
+static int sqlite_catch_up(struct sqlite_store *s)
+{
+	int rc = sqlite_rows_write_all(s);
+
+	return rc == SQLITE_OK ? sqlite_run_drop(s) : rc;
+}
+
 /* Will a TASK of the same id be written before anything of another task? */
 static int sqlite_task_follows(const struct dtss_batch *batch, size_t i)
 {
@@ -111,7 +120,7 @@ static int sqlite_task_follows(const struct dtss_batch *batch, size_t i)
 static int sqlite_first_put(struct sqlite_store *s, const struct dtss_record *r)
 {
 	static const int statements[] = { STATEMENT_TASK_FIRST, STATEMENT_HISTORY_FIRST };
-	int i, rc = sqlite_run_drop(s);
+	int i, rc = sqlite_catch_up(s);
 
 	for (i = 0; i < 2 && rc == SQLITE_OK; i++) {
 		sqlite3_stmt *st = s->statements[statements[i]];
@@ -152,13 +161,16 @@ static int sqlite_early_put(struct sqlite_store *s, const struct dtss_batch *bat
 static int sqlite_task_write(struct sqlite_store *s, const struct dtss_record *r)
 {
 	const struct dtss_record *first = s->pending;
+	struct sqlite_row row = { .record = r };
 	int rc;
 
 	s->pending = NULL;
 	DTSS_ASSERT(r->kind == DTSS_RECORD_TASK);
 	DTSS_ASSERT(first == NULL || first->id == r->id);
 	if (r->flags & DTSS_RECORD_DELETE) {
-		rc = sqlite_index_drop(s, r->id);
+		rc = sqlite_rows_write_all(s);
+		if (rc == SQLITE_OK)
+			rc = sqlite_index_drop(s, r->id);
 		if (rc == SQLITE_OK && (r->flags & DTSS_RECORD_DONE))
 			rc = sqlite_remove(s, r->id);
 		if (rc == SQLITE_OK)
@@ -174,10 +186,23 @@ static int sqlite_task_write(struct sqlite_store *s, const struct dtss_record *r
 		if (rc != SQLITE_OK)
 			return rc;
 	}
-	if (first == NULL)
-		return sqlite_record_put(s, r, STATEMENT_TASK_PUT);
-	rc = sqlite3_bind_blob64(s->statements[STATEMENT_TASK_BOTH], 3, first->data, first->len, SQLITE_STATIC);
-	return rc == SQLITE_OK ? sqlite_record_put(s, r, STATEMENT_TASK_BOTH) : rc;
+	if (first != NULL) {
+		row.first = first->data;
+		row.first_len = first->len;
+	}
+	return sqlite_row_add(s, SQLITE_LIST_TASK, &row);
+}
+
+static int sqlite_spec_write(struct sqlite_store *s, const struct dtss_record *r)
+{
+	struct sqlite_row row = { .record = r };
+	int rc;
+
+	sqlite_history_learn(s, r);
+	if ((r->flags & DTSS_RECORD_DELETE) == 0)
+		return sqlite_row_add(s, SQLITE_LIST_SPEC, &row);
+	rc = sqlite_rows_write(s, SQLITE_LIST_SPEC);
+	return rc == SQLITE_OK ? sqlite_record_drop(s, r, STATEMENT_SPEC_DROP) : rc;
 }
 
 static int sqlite_record_write(struct sqlite_store *s, const struct dtss_record *r)
@@ -185,14 +210,14 @@ static int sqlite_record_write(struct sqlite_store *s, const struct dtss_record 
 	int dropped = (r->flags & DTSS_RECORD_DELETE) != 0;
 	uint32_t shape = record_shape(r->kind);
 
-	DTSS_ASSERT(shape != 0);
 	DTSS_ASSERT(r->data != NULL || dropped);
 	if (r->kind == DTSS_RECORD_TASK)
 		return sqlite_task_write(s, r);
 	if (sqlite_is_first(r))
 		return sqlite_first_put(s, r);
 	if (r->kind == DTSS_RECORD_SPEC)
-		sqlite_history_learn(s, r);
+		return sqlite_spec_write(s, r);
+	DTSS_ASSERT(shape != 0 && shape != DTSS_SHAPE_TASK);
 	return dropped ? sqlite_record_drop(s, r, sqlite_shapes[shape].drop) :
 			 sqlite_record_put(s, r, sqlite_shapes[shape].put);
 }
@@ -214,6 +239,6 @@ int sqlite_records_write(struct sqlite_store *s, const struct dtss_batch *batch)
 		s->group_bytes += r->len;
 	}
 	if (rc == SQLITE_OK)
-		rc = sqlite_run_drop(s);
+		rc = sqlite_catch_up(s);
 	return rc == SQLITE_OK ? sqlite_early_put(s, batch) : rc;
 }

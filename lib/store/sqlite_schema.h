@@ -16,6 +16,8 @@
  * again. named holds every kind of record that is found by a name. attempt, named and log are clustered by their whole
  * key, which is how they are read.
  *
+ * task, spec and history have no constraints: with one, SQLite would keep a journal for each statement of sqlite_rows.c.
+ *
  * In the history, finished is in nanoseconds since 1970, and size are the bytes of the task's records and output. successor
  * is the task that took its place, culprit the one because of which it was skipped; 0: none.
  *
@@ -27,18 +29,17 @@
  *
  * gone has the fences of removed tasks whose output is still there: it goes piece by piece.
  *
- * event holds a row for each batch, without its records, and batch the newest ones whole, while somebody follows. total
- * are the bytes of all that ever were in the table, this row included.
+ * event holds a row for each batch, without its records (sqlite_pack.c), and batch the newest ones whole, while somebody
+ * follows. total are the bytes of all that ever were in the table, this row included.
  */
 #define SQLITE_STORE_SCHEMA                                                                                            \
 	"CREATE TABLE meta(key TEXT PRIMARY KEY, value) WITHOUT ROWID;"                                                \
-	"CREATE TABLE task(id INTEGER PRIMARY KEY, data BLOB NOT NULL, first BLOB);"                                   \
-	"CREATE TABLE spec(id INTEGER PRIMARY KEY, data BLOB NOT NULL);"                                               \
+	"CREATE TABLE task(id INTEGER PRIMARY KEY, data BLOB, first BLOB);"                                            \
+	"CREATE TABLE spec(id INTEGER PRIMARY KEY, data BLOB);"                                                        \
 	"CREATE TABLE attempt(id INTEGER, n INTEGER, data BLOB NOT NULL, PRIMARY KEY(id, n)) WITHOUT ROWID;"           \
 	"CREATE TABLE named(kind INTEGER, name BLOB, data BLOB NOT NULL, PRIMARY KEY(kind, name)) WITHOUT ROWID;"      \
-	"CREATE TABLE history(id INTEGER PRIMARY KEY, state INTEGER NOT NULL, finished INTEGER NOT NULL,"              \
-	" size INTEGER NOT NULL, successor INTEGER NOT NULL, culprit INTEGER NOT NULL, queue TEXT NOT NULL,"           \
-	" name TEXT NOT NULL, data BLOB NOT NULL, first BLOB);"                                                        \
+	"CREATE TABLE history(id INTEGER PRIMARY KEY, state INTEGER, finished INTEGER, size INTEGER,"                  \
+	" successor INTEGER, culprit INTEGER, queue TEXT, name TEXT, data BLOB, first BLOB);"                          \
 	"CREATE INDEX history_finished ON history(finished);"                                                          \
 	"CREATE INDEX history_culprit ON history(culprit) WHERE culprit > 0;"                                          \
 	"CREATE TABLE span(n INTEGER PRIMARY KEY, first INTEGER NOT NULL, last INTEGER NOT NULL,"                      \
@@ -60,21 +61,21 @@
 	X(NUMBER_PUT, W, "INSERT OR REPLACE INTO meta VALUES(?1, ?2)")                                                 \
 	X(META_PUT, W, "INSERT OR REPLACE INTO meta VALUES('record', ?1)")                                             \
 	X(META_DROP, W, "DELETE FROM meta WHERE key = 'record'")                                                       \
-	X(TASK_PUT, W, "INSERT INTO task(id, data) VALUES(?1, ?2) ON CONFLICT(id) DO UPDATE SET data = ?2")            \
-	X(TASK_BOTH, W, "INSERT OR REPLACE INTO task VALUES(?1, ?2, ?3)")                                              \
+	X(TASK_PUT, W,                                                                                                 \
+	  "INSERT INTO task SELECT id, data, first FROM waiting WHERE 1 ON CONFLICT(id) DO UPDATE SET"                 \
+	  " data = excluded.data, first = coalesce(excluded.first, first)")                                            \
 	X(TASK_FIRST, W, "UPDATE task SET first = ?2 WHERE id = ?1")                                                   \
 	X(TASK_DROP, W, "DELETE FROM task WHERE id = ?1")                                                              \
 	X(TASKS_DROP, W, "DELETE FROM task WHERE id BETWEEN ?1 AND ?2")                                                \
-	X(SPEC_PUT, W, "INSERT OR REPLACE INTO spec VALUES(?1, ?2)")                                                   \
+	X(SPEC_PUT, W, "INSERT OR REPLACE INTO spec SELECT id, data FROM waiting")                                     \
 	X(SPEC_DROP, W, "DELETE FROM spec WHERE id = ?1")                                                              \
 	X(ATTEMPT_PUT, W, "INSERT OR REPLACE INTO attempt VALUES(?1, ?2, ?3)")                                         \
 	X(ATTEMPT_DROP, W, "DELETE FROM attempt WHERE id = ?1 AND n = ?2")                                             \
 	X(NAMED_PUT, W, "INSERT OR REPLACE INTO named VALUES(?1, ?2, ?3)")                                             \
 	X(NAMED_DROP, W, "DELETE FROM named WHERE kind = ?1 AND name = ?2")                                            \
 	X(HISTORY_PUT, W,                                                                                              \
-	  "INSERT INTO history VALUES(?1, ?4, ?5, ?6, ?9, ?10, ?7, ?8, ?2, ?3) ON CONFLICT(id) DO UPDATE SET"          \
-	  " state = ?4, finished = ?5, size = ?6, successor = ?9, culprit = ?10, queue = ?7, name = ?8, data = ?2,"    \
-	  " first = ?3")                                                                                               \
+	  "INSERT OR REPLACE INTO history"                                                                             \
+	  " SELECT id, state, finished, size, successor, culprit, queue, name, data, first FROM waiting")              \
 	X(HISTORY_FIRST, W, "UPDATE history SET first = ?2 WHERE id = ?1")                                             \
 	X(HISTORY_DROP, W, "DELETE FROM history WHERE id = ?1")                                                        \
 	X(HISTORY_OF, W, "SELECT queue, state, size FROM history WHERE id = ?1")                                       \

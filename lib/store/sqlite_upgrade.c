@@ -99,6 +99,8 @@ static int sqlite_upgrade_history(struct sqlite_store *s)
 		first.data = sqlite3_column_blob(st, 2);
 		first.len = (size_t)sqlite3_column_bytes(st, 2);
 		rc = sqlite_history_put(s, &task, first.data != NULL ? &first : NULL);
+		if (rc == SQLITE_OK)
+			rc = sqlite_rows_write(s, SQLITE_LIST_HISTORY); /* The next step takes its bytes away. */
 		if (rc != SQLITE_OK)
 			break;
 	}

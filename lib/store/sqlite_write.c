@@ -33,6 +33,8 @@ static int sqlite_group_fail(struct sqlite_store *s, int rc)
 			error = sqlite_fail(s, s->writer, rc);
 	}
 	s->swept = 0;
+	sqlite_wal_forget(s->writer);
+	sqlite_rows_forget(s);
 	sqlite_index_forget(s);
 	sqlite_tally_forget(s);
 	sqlite_group_end(s, error);
