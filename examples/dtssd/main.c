@@ -12,6 +12,7 @@
 #include "common/files.h"
 #include "common/log.h"
 #include "common/zoneinfo.h"
+#include "dtssd/committer.h"
 #include "dtssd/leave.h"
 #include "dtssd/links.h"
 #include "dtssd/listen.h"
@@ -66,7 +67,7 @@ static int open_store(struct dtssd *d, struct dtss_store **ret_store)
 	int rc;
 
 	if (in_memory(d))
-		return dtss_memory_open(ret_store, NULL);
+		return dtss_memory_open(ret_store, &d->blocks.mem);
 	if (settings->file) {
 		shared_take(&d->shared, settings->file, ret_store);
 		snprintf(d->file, sizeof d->file, "%s", d->shared.path);
@@ -124,11 +125,12 @@ static int open_node(struct dtssd *d)
 	config.event_bytes = d->settings.event_bytes_max;
 	d->promised = rc == 0 && retention_promised(config.store);
 	config.zone = zoneinfo_give;
+	if (rc == 0 && !in_memory(d))
+		committer_open(&config.store);
 	if (rc == 0)
 		rc = metrics_open(&d->server.metrics, &config.store);
 	if (rc != 0)
 		return rc;
-	blocks_init(&d->blocks);
 	config.mem = d->server.mem = &d->blocks.mem;
 	rc = open_trace(d, &config.trace);
 	if (rc == 0)
@@ -207,6 +209,7 @@ static int start(struct dtssd *d)
 		return options_refuse("dtssd", "--log-file %s: %s", d->settings.log_file, strerror(errno));
 	umask(077);
 	machine_bound_memory();
+	blocks_init(&d->blocks);
 	status = d->settings.file ? 0 : open_port(d, where, sizeof where);
 	if (status != 0)
 		return status;
