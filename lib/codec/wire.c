@@ -66,13 +66,6 @@ void wire_put_news(struct wire_out *out, uint32_t news)
 	wire_put32(out, news);
 }
 
-void wire_put_bytes(struct wire_out *out, const void *data, size_t len)
-{
-	if (len > 0 && out->len + len <= out->cap)
-		memcpy(out->buf + out->len, data, len);
-	out->len += len;
-}
-
 void wire_put_string(struct wire_out *out, const char *s)
 {
 	size_t len;
@@ -177,23 +170,4 @@ const char *wire_get_optional(struct wire_in *in, size_t max)
 	uint32_t len = wire_get32(in);
 
 	return len == WIRE_NULL ? NULL : wire_get_chars(in, len, max);
-}
-
-uint32_t wire_in_range(struct wire_in *in, uint32_t v, uint32_t min, uint32_t max)
-{
-	if (v < min || v > max)
-		in->failed = 1;
-	return v;
-}
-
-size_t wire_get_count(struct wire_in *in, size_t max, size_t min_size)
-{
-	size_t count = wire_get32(in);
-
-	DTSS_ASSERT(min_size > 0);
-	if (count > max || (uint64_t)count * min_size > in->left) {
-		in->failed = 1;
-		return 0;
-	}
-	return count;
 }

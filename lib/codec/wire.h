@@ -102,7 +102,6 @@ void wire_seal(uint8_t *data, size_t len);
 void wire_seal_two(uint8_t *a, size_t a_len, uint8_t *b, size_t b_len);
 /* Behind the body: which new fields follow. 0: none, and the bytes stay those of the first format. */
 void wire_put_news(struct wire_out *out, uint32_t news);
-void wire_put_bytes(struct wire_out *out, const void *data, size_t len);
 void wire_put_string(struct wire_out *out, const char *s); /* NULL is fine */
 
 /* Room for the next len bytes, or NULL: there is none. They are counted in any case. */
@@ -235,10 +234,6 @@ const void *wire_get_bytes(struct wire_in *in, size_t len);
 const char *wire_get_string(struct wire_in *in, size_t max);
 /* Likewise, but NULL is fine. */
 const char *wire_get_optional(struct wire_in *in, size_t max);
-/* Fails when the value is not in that range. */
-uint32_t wire_in_range(struct wire_in *in, uint32_t v, uint32_t min, uint32_t max);
-/* A u32, the number of elements of at least min_size bytes each that follow later; fails when they cannot all be there. */
-size_t wire_get_count(struct wire_in *in, size_t max, size_t min_size);
 
 /* The next len bytes, or NULL and failed. */
 static inline const uint8_t *wire_take(struct wire_in *in, size_t len)
@@ -315,6 +310,33 @@ static inline uint64_t wire_get64(struct wire_in *in)
 	const uint8_t *p = wire_take(in, 8);
 
 	return p == NULL ? 0 : wire_load64(p);
+}
+
+static inline void wire_put_bytes(struct wire_out *out, const void *data, size_t len)
+{
+	if (len > 0 && out->len + len <= out->cap)
+		memcpy(out->buf + out->len, data, len);
+	out->len += len;
+}
+
+/* Fails when the value is not in that range. */
+static inline uint32_t wire_in_range(struct wire_in *in, uint32_t v, uint32_t min, uint32_t max)
+{
+	if (v < min || v > max)
+		in->failed = 1;
+	return v;
+}
+
+/* A u32, the number of elements of at least min_size bytes each that follow later; fails when they cannot all be there. */
+static inline size_t wire_get_count(struct wire_in *in, size_t max, size_t min_size)
+{
+	size_t count = wire_get32(in);
+
+	if (count > max || (uint64_t)count * min_size > in->left) {
+		in->failed = 1;
+		return 0;
+	}
+	return count;
 }
 
 #endif

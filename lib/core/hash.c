@@ -90,11 +90,3 @@ uint64_t hash_stream_end(const struct hash_stream *h)
 	memcpy(v, h->v, sizeof v);
 	return hash_sip_end(v, (h->len & 0xff) << 56, 1, 3);
 }
-
-uint64_t hash_word(uint64_t word)
-{
-	word += 0x9e3779b97f4a7c15;
-	word = (word ^ word >> 30) * 0xbf58476d1ce4e5b9;
-	word = (word ^ word >> 27) * 0x94d049bb133111eb;
-	return word ^ word >> 31;
-}

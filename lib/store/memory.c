@@ -26,7 +26,7 @@ static void memory_forget(struct memory_store *m)
 			memory_log_forget(&m->log, m->mem, fence);
 			memory_log_forget(&m->results, m->mem, fence);
 		}
-		memory_rows_task_free(m->mem, t);
+		memory_task_free(m->mem, t);
 	}
 }
 

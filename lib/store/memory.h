@@ -24,9 +24,11 @@
 struct memory_row {
 	struct memory_row *before; /* of an ATTEMPT: the one before it */
 	int claimed;               /* 1: a record of the batch that is being committed will be written over it */
+	int inner;                 /* 1: it stands in the block of its task, and goes with that */
 	struct dtss_record record; /* key and data stand behind this struct */
 };
 
+/* The rows that come with a new task stand behind it in one block: most tasks never need another. */
 struct memory_task {
 	struct memory_task *older; /* in the history */
 	struct memory_task *newer;
@@ -35,6 +37,8 @@ struct memory_task {
 	struct memory_row *attempts;
 	uint64_t id;
 	int done;
+	uint16_t size; /* of the block */
+	uint16_t used;
 };
 
 struct memory_slot {
@@ -51,6 +55,13 @@ struct memory_history {
 	struct memory_task *oldest;
 	struct memory_task *newest;
 };
+
+/* memory_task.c. Those that make something give NULL without memory. */
+struct memory_task *memory_task_new(const struct dtss_mem *mem, const struct dtss_record *records, size_t count);
+void memory_task_free(const struct dtss_mem *mem, struct memory_task *t);
+struct memory_row *memory_row_new(const struct dtss_mem *mem, struct memory_task *t, const struct dtss_record *r);
+void memory_row_fill(struct memory_row *row, const struct dtss_record *r);
+void memory_row_free(const struct dtss_mem *mem, struct memory_row *row);
 
 int memory_history_reserve(struct memory_history *h, const struct dtss_mem *mem, size_t extra); /* DTSS_E_NOMEM */
 void memory_history_add(struct memory_history *h, struct memory_task *t); /* room reserved before */
@@ -83,7 +94,6 @@ int memory_rows_commit(struct memory_rows *m, const struct dtss_mem *mem, const 
 struct memory_task *memory_rows_gone(struct memory_rows *m);
 /* Drops the finished task that ended first. 0: there is none. */
 int memory_rows_drop_oldest(struct memory_rows *m);
-void memory_rows_task_free(const struct dtss_mem *mem, struct memory_task *t);
 /* NULL: neither live nor in the history. */
 struct memory_task *memory_rows_task(const struct memory_rows *m, uint64_t id);
 /* --- memory_walk.c --- */

@@ -41,65 +41,19 @@ struct memory_task *memory_rows_task(const struct memory_rows *m, uint64_t id)
 	return map_find(&m->tasks, memory_rows_task_hash(id), memory_rows_task_equal, &id);
 }
 
-static void memory_rows_fill(struct memory_row *row, const struct dtss_record *r)
-{
-	unsigned char *bytes = (unsigned char *)(row + 1);
-
-	row->claimed = 0;
-	row->record = *r;
-	memcpy(bytes, r->data, r->len);
-	row->record.data = bytes;
-	if (r->key_len > 0)
-		memcpy(bytes + r->len, r->key, r->key_len);
-	row->record.key = r->key_len > 0 ? bytes + r->len : NULL;
-}
-
-static struct memory_row *memory_rows_new(const struct dtss_mem *mem, const struct dtss_record *r)
-{
-	struct memory_row *row = mem->alloc(mem->ctx, sizeof *row + r->len + r->key_len);
-
-	if (row == NULL)
-		return NULL;
-	memset(row, 0, sizeof *row);
-	memory_rows_fill(row, r);
-	return row;
-}
-
-static void memory_rows_free(const struct dtss_mem *mem, struct memory_row *row)
-{
-	if (row != NULL)
-		mem->release(mem->ctx, row, sizeof *row + row->record.len + row->record.key_len);
-}
-
 /* Room in the map was reserved. */
-static struct memory_task *memory_rows_task_make(struct memory_rows *m, const struct dtss_mem *mem, uint64_t id)
+static struct memory_task *memory_rows_task_make(struct memory_rows *m, const struct dtss_mem *mem,
+						 const struct dtss_record *records, size_t count)
 {
-	struct memory_task *t = mem->alloc(mem->ctx, sizeof *t);
+	struct memory_task *t = memory_task_new(mem, records, count);
 
-	if (t == NULL)
-		return NULL;
-	memset(t, 0, sizeof *t);
-	t->id = id;
-	map_insert(&m->tasks, memory_rows_task_hash(id), t);
+	if (t != NULL)
+		map_insert(&m->tasks, memory_rows_task_hash(t->id), t);
 	return t;
-}
-
-void memory_rows_task_free(const struct dtss_mem *mem, struct memory_task *t)
-{
-	struct memory_row *row, *before;
-
-	memory_rows_free(mem, t->task);
-	memory_rows_free(mem, t->spec);
-	for (row = t->attempts; row != NULL; row = before) {
-		before = row->before;
-		memory_rows_free(mem, row);
-	}
-	mem->release(mem->ctx, t, sizeof *t);
 }
 
 static void memory_rows_task_drop(struct memory_rows *m, struct memory_task *t)
 {
-	DTSS_ASSERT(memory_rows_task(m, t->id) == t);
 	if (t->done)
 		memory_history_remove(&m->history, t);
 	map_remove(&m->tasks, memory_rows_task_hash(t->id), t);
@@ -168,22 +122,22 @@ static void memory_rows_abort(struct memory_rows *m, const struct dtss_mem *mem,
 		if (fresh[i].row != NULL && fresh[i].row->claimed)
 			fresh[i].row->claimed = 0;
 		else
-			memory_rows_free(mem, fresh[i].row);
+			memory_row_free(mem, fresh[i].row);
 		if (memory_rows_is_task(&records[i]))
 			memory_rows_task_drop_empty(m, records[i].id);
 	}
 }
 
-/* before: what the record in front of it came to, which is mostly of the same task. */
+/* r is the first of count. before: what the record in front of it came to, which is mostly of the same task. */
 static int memory_rows_prepare_one(struct memory_rows *m, const struct dtss_mem *mem, const struct dtss_record *r,
-				   struct memory_task *before, struct memory_fresh *f)
+				   size_t count, struct memory_task *before, struct memory_fresh *f)
 {
 	int dropped = (r->flags & DTSS_RECORD_DELETE) != 0;
 
 	if (memory_rows_is_task(r)) {
 		f->task = before != NULL && before->id == r->id ? before : memory_rows_task(m, r->id);
 		if (f->task == NULL && !dropped)
-			f->task = memory_rows_task_make(m, mem, r->id);
+			f->task = memory_rows_task_make(m, mem, r, count);
 		if (f->task == NULL)
 			return dropped ? DTSS_OK : DTSS_E_NOMEM;
 	}
@@ -191,7 +145,7 @@ static int memory_rows_prepare_one(struct memory_rows *m, const struct dtss_mem 
 		return DTSS_OK;
 	f->row = memory_rows_claim(m, f->task, r);
 	if (f->row == NULL)
-		f->row = memory_rows_new(mem, r);
+		f->row = memory_row_new(mem, f->task, r);
 	return f->row != NULL ? DTSS_OK : DTSS_E_NOMEM;
 }
 
@@ -211,7 +165,8 @@ static int memory_rows_prepare(struct memory_rows *m, const struct dtss_mem *mem
 	if (error == DTSS_OK)
 		error = memory_history_reserve(&m->history, mem, done);
 	for (i = 0; i < count && error == DTSS_OK; i++)
-		error = memory_rows_prepare_one(m, mem, &records[i], i > 0 ? fresh[i - 1].task : NULL, &fresh[i]);
+		error = memory_rows_prepare_one(m, mem, &records[i], count - i, i > 0 ? fresh[i - 1].task : NULL,
+						&fresh[i]);
 	if (error < 0)
 		memory_rows_abort(m, mem, records, count, fresh);
 	return error;
@@ -224,7 +179,7 @@ static void memory_rows_put(const struct dtss_mem *mem, struct memory_row **at, 
 
 	*at = row;
 	if (old != NULL && old != row && !old->claimed)
-		memory_rows_free(mem, old);
+		memory_row_free(mem, old);
 }
 
 static void memory_rows_put_attempt(const struct dtss_mem *mem, struct memory_task *t, uint32_t sub,
@@ -269,7 +224,7 @@ static void memory_rows_put_named(struct memory_rows *m, const struct dtss_mem *
 
 	if (old != NULL) {
 		map_remove(&m->named, hash, old);
-		memory_rows_free(mem, old);
+		memory_row_free(mem, old);
 	}
 	if (row != NULL)
 		map_insert(&m->named, hash, row);
@@ -281,7 +236,7 @@ static void memory_rows_install(struct memory_rows *m, const struct dtss_mem *me
 	DTSS_ASSERT(record_shape(r->kind) != 0);
 	DTSS_ASSERT((f->row == NULL) == ((r->flags & DTSS_RECORD_DELETE) != 0));
 	if (f->row != NULL && f->row->claimed)
-		memory_rows_fill(f->row, r);
+		memory_row_fill(f->row, r);
 	if (r->kind == DTSS_RECORD_META)
 		memory_rows_put(mem, &m->meta, f->row);
 	else if (memory_rows_is_task(r))
@@ -345,10 +300,10 @@ void memory_rows_fini(struct memory_rows *m, const struct dtss_mem *mem)
 
 	DTSS_ASSERT(m->gone == NULL);
 	while (map_next(&m->tasks, &cursor, &item))
-		memory_rows_task_free(mem, item);
+		memory_task_free(mem, item);
 	for (cursor = 0; map_next(&m->named, &cursor, &item);)
-		memory_rows_free(mem, item);
-	memory_rows_free(mem, m->meta);
+		memory_row_free(mem, item);
+	memory_row_free(mem, m->meta);
 	map_fini(&m->tasks, mem);
 	map_fini(&m->named, mem);
 	memory_history_fini(&m->history, mem);
