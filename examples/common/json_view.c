@@ -193,7 +193,8 @@ static int tag_is_user(const char *tag)
 
 int json_tag_is_own(const char *tag)
 {
-	return json_release_of(tag) > 0 || strncmp(tag, DTSS_TAG_ON, sizeof DTSS_TAG_ON - 1) == 0 || tag_is_user(tag);
+	return json_release_of(tag) > 0 || strncmp(tag, DTSS_TAG_ON, sizeof DTSS_TAG_ON - 1) == 0 || tag_is_user(tag) ||
+	       strncmp(tag, DTSS_TAG_TAKES, sizeof DTSS_TAG_TAKES - 1) == 0;
 }
 
 /* Those that people gave it. */

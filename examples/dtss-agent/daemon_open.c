@@ -138,6 +138,8 @@ size_t agent_daemon_tags(const struct agent_daemon *d, const char *tags[DTSS_WOR
 		if (count < DTSS_WORKER_TAGS_MAX - 1 && d->accounts.all[i].tag[0])
 			tags[count++] = d->accounts.all[i].tag;
 	}
+	if (count < DTSS_WORKER_TAGS_MAX - 1)
+		tags[count++] = DTSS_TAG_TAKES_COMMANDS;
 	return count;
 }
 

@@ -286,6 +286,7 @@ static void give(struct link *link, struct dtss_time now)
 		ssize_t sent = send(link->fd, data, len, MSG_DONTWAIT | MSG_NOSIGNAL);
 
 		if (sent < 0 && errno != EAGAIN && errno != EINTR) {
+			take(link, now); /* Its last words count. */
 			lose(link, now);
 			return;
 		}

@@ -128,7 +128,7 @@
 #define DTSS_MEMORY_BATCH_BYTES_MAX 67108864
 #define DTSS_MEMORY_EVENT_BYTES_DEFAULT 16777216  /* of events that it keeps: some 200,000 */
 #define DTSS_SQLITE_BATCH_BYTES_MAX 67108864      /* of batches that are kept for followers */
-#define DTSS_SQLITE_EVENT_BYTES_DEFAULT 268435456 /* of events that are kept: those of a million tasks */
+#define DTSS_SQLITE_EVENT_BYTES_DEFAULT 268435456 /* of events that are kept: of a million tasks or more */
 #define DTSS_EVENT_BYTES_MIN 65536                /* so that who watches has time to ask again */
 #define DTSS_EVENT_PAGE_BYTES_MAX 1048576         /* of events in one answer of a store, but for its last batch */
 #define DTSS_MEMORY_LOG_BYTES_MAX 268435456       /* then the stream that was silent longest is dropped */

@@ -34,6 +34,15 @@ enum dtss_worker_kind {
 #define DTSS_TAG_ON "dtss:on:"     /* then its name, or that of its host: for tasks that belong to one */
 #define DTSS_TAG_USER "dtss:user:" /* then the name of a user as whom it runs tasks: a task with a user requires it */
 
+/*
+ * A worker with one or more of these tags is given only tasks of the sorts that they name, so that agents and programs can
+ * share a store. One without any is given all.
+ */
+#define DTSS_TAG_TAKES "dtss:takes:"
+#define DTSS_TAG_TAKES_COMMANDS "dtss:takes:commands" /* tasks with argv */
+#define DTSS_TAG_TAKES_PAYLOADS "dtss:takes:payloads" /* tasks without */
+#define DTSS_TAG_TAKES_TAGGED "dtss:takes:tagged"     /* tasks without argv that require at least one tag */
+
 /* One attempt that a worker has, in its heartbeat. */
 struct dtss_held {
 	dtss_task_id task;

@@ -282,6 +282,8 @@ struct worker *roster_above(const struct dtss_sched *s, const char *after); /* N
 
 /* --- worker.c --- */
 struct worker *worker_find(const struct dtss_sched *s, const char *name);
+/* 1 and an attempt of that incarnation whose start was not reported, or 0. */
+int worker_unstarted(const struct dtss_sched *s, const char *name, uint64_t incarnation, struct dtss_held *ret_held);
 int worker_shape_make(struct dtss_sched *s, struct worker_shape *ret, const char *name, const char *address,
 		      const char *const *tags, size_t tag_count, const struct dtss_resource *resources,
 		      size_t resource_count);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "core/engine.h"
 #include "core/sentence.h"
+#include "core/takes.h"
 
 /* Why does it not run? One sentence. */
 
@@ -106,6 +107,24 @@ static void explain_user(const struct dtss_sched *s, struct dtss_explanation *e,
 		e->near = NULL;
 }
 
+/* 1: there are workers with all its tags, which take other sorts of tasks. */
+static int explain_sort(const struct dtss_sched *s, const struct requirement *n, struct sentence *out)
+{
+	const struct worker *w = s->first_worker;
+
+	while (w && (w->kind != DTSS_WORKER_AGENT || !pool_matches(&w->entry, &n->pool)))
+		w = w->next;
+	if (!w)
+		return 0;
+	DTSS_ASSERT(w->entry.refuses & n->pool.sort);
+	sentence_add(
+		out,
+		n->pool.sort == TAKES_COMMAND ?
+			"it is a command, and no worker that would fit runs commands: start a dtss-agent" :
+			"it has no command (argv), so it is for a program, and none is registered that would take it");
+	return 1;
+}
+
 /* Each tag is somewhere, but not all are at one place. */
 static void explain_tag_set(const struct requirement *n, struct sentence *out)
 {
@@ -191,7 +210,8 @@ static void explain_count(const struct dtss_sched *s, const struct requirement *
 	for (w = s->first_worker; w; w = w->next) {
 		const char *resource;
 
-		if (w->kind != DTSS_WORKER_AGENT || !pool_matches(&w->entry, &n->pool))
+		if (w->kind != DTSS_WORKER_AGENT || !pool_matches(&w->entry, &n->pool) ||
+		    (w->entry.refuses & n->pool.sort))
 			continue;
 		e->candidates++;
 		resource = short_resource(w, n);
@@ -220,7 +240,8 @@ static void explain_waits_for_worker(const struct dtss_sched *s, const struct re
 		return;
 	} else if (!e->candidates) {
 		e->why = DTSS_WHY_NO_TAG_SET;
-		explain_tag_set(n, out);
+		if (!explain_sort(s, n, out))
+			explain_tag_set(n, out);
 	} else if (!big) {
 		e->why = DTSS_WHY_RESOURCE;
 		sentence_quoted(out, "no worker has that much of ", e->subject, " in all");

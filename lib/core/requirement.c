@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "codec/spec.h"
 #include "core/engine.h"
+#include "core/takes.h"
 
 /* its own, that of the agents which know all its fields, and that of those which run tasks as its user */
 #define REQUIREMENT_TAGS_MAX (DTSS_TASK_TAGS_MAX + 2)
@@ -99,7 +100,7 @@ static struct requirement *requirement_make(struct dtss_sched *s, const struct d
 
 static uint64_t requirement_hash(const struct dtss_sched *s, const struct pool_requirement *pool)
 {
-	uint64_t hash = s->key0;
+	uint64_t hash = s->key0 + pool->sort;
 	uint32_t i;
 
 	for (i = 0; i < pool->tag_count; i++)
@@ -113,7 +114,7 @@ static int requirement_equal(const void *item, const void *key)
 {
 	const struct pool_requirement *a = &((const struct requirement *)item)->pool, *b = key;
 
-	return a->tag_count == b->tag_count && a->resource_count == b->resource_count &&
+	return a->sort == b->sort && a->tag_count == b->tag_count && a->resource_count == b->resource_count &&
 	       (!a->tag_count || memcmp(a->tags, b->tags, a->tag_count * sizeof *a->tags) == 0) &&
 	       (!a->resource_count ||
 		memcmp(a->resources, b->resources, a->resource_count * sizeof *a->resources) == 0);
@@ -125,11 +126,12 @@ static struct requirement *requirement_find_same(const struct dtss_sched *s, con
 }
 
 /* Nearly every task needs what others do: then nothing is made. NULL: there is none yet. */
-static struct requirement *requirement_find_parts(const struct dtss_sched *s, const struct dtss_task_spec *spec)
+static struct requirement *requirement_find_parts(const struct dtss_sched *s, const struct dtss_task_spec *spec,
+						  uint8_t sort)
 {
 	uint32_t tags[REQUIREMENT_TAGS_MAX];
 	struct pool_amount amounts[DTSS_RESOURCES_MAX];
-	struct pool_requirement key = { .tags = tags, .resources = amounts };
+	struct pool_requirement key = { .tags = tags, .resources = amounts, .sort = sort };
 	const struct intern *name;
 	size_t i;
 
@@ -151,17 +153,17 @@ static struct requirement *requirement_find_parts(const struct dtss_sched *s, co
 }
 
 /* Most need nothing. */
-static struct requirement *requirement_find(const struct dtss_sched *s, const struct dtss_task_spec *spec)
+static struct requirement *requirement_find(const struct dtss_sched *s, const struct dtss_task_spec *spec, uint8_t sort)
 {
-	static const struct pool_requirement nothing = { 0 };
+	const struct pool_requirement nothing = { .sort = sort };
 
-	return spec->tag_count || spec->resource_count ? requirement_find_parts(s, spec) :
+	return spec->tag_count || spec->resource_count ? requirement_find_parts(s, spec, sort) :
 							 requirement_find_same(s, &nothing);
 }
 
-static struct requirement *requirement_of(struct dtss_sched *s, const struct dtss_task_spec *spec)
+static struct requirement *requirement_of(struct dtss_sched *s, const struct dtss_task_spec *spec, uint8_t sort)
 {
-	struct requirement *n = requirement_find(s, spec);
+	struct requirement *n = requirement_find(s, spec, sort);
 
 	DTSS_ASSERT(s->requirements.count <= s->requirements.cap);
 	if (n) {
@@ -177,6 +179,7 @@ static struct requirement *requirement_of(struct dtss_sched *s, const struct dts
 		requirement_release(s, n);
 		return NULL;
 	}
+	n->pool.sort = sort;
 	n->hash = requirement_hash(s, &n->pool);
 	map_insert(&s->requirements, n->hash, n);
 	return n;
@@ -201,7 +204,7 @@ static struct requirement *requirement_with(struct dtss_sched *s, const struct d
 		memcpy(user + sizeof DTSS_TAG_USER - 1, spec->user, strlen(spec->user) + 1);
 		tags[with.tag_count++] = user;
 	}
-	return requirement_of(s, &with);
+	return requirement_of(s, &with, takes_sort_of(spec));
 }
 
 struct requirement *requirement_get(struct dtss_sched *s, const struct dtss_task_spec *spec)
@@ -209,7 +212,7 @@ struct requirement *requirement_get(struct dtss_sched *s, const struct dtss_task
 	const char *release = spec_release_tag(spec);
 
 	/* whoever names a user uses something of release 2 */
-	return release ? requirement_with(s, spec, release) : requirement_of(s, spec);
+	return release ? requirement_with(s, spec, release) : requirement_of(s, spec, takes_sort_of(spec));
 }
 
 void requirement_put(struct dtss_sched *s, struct requirement *n)

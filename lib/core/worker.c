@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "core/engine.h"
+#include "core/takes.h"
 
 static int worker_equal(const void *item, const void *name)
 {
@@ -16,6 +17,24 @@ uint32_t worker_used(const struct worker *w)
 	return w->leased + w->foreign + w->young_total + w->old_total;
 }
 
+int worker_unstarted(const struct dtss_sched *s, const char *name, uint64_t incarnation, struct dtss_held *ret_held)
+{
+	const struct worker *w = worker_find(s, name);
+	const struct task *t = w ? w->live : NULL;
+
+	DTSS_ASSERT(!w || (w->live != NULL) == (w->leased > 0));
+	while (t && (t->state != DTSS_TASK_LEASED || task_live(t)->incarnation != incarnation))
+		t = t->tries->next_live;
+	if (!t)
+		return 0;
+	DTSS_ASSERT(task_live(t)->worker == w);
+	ret_held->task.v = t->ready.id;
+	ret_held->fence = task_live(t)->fence;
+	ret_held->attempt = t->attempt_count;
+	ret_held->state = DTSS_ATTEMPT_LEASED;
+	return 1;
+}
+
 void worker_deafen(struct worker *w, uint64_t task, uint64_t fence)
 {
 	DTSS_ASSERT(!w->gone);
@@ -27,10 +46,13 @@ void worker_deafen(struct worker *w, uint64_t task, uint64_t fence)
 
 static void worker_adopt(struct worker *w, const struct worker_shape *shape)
 {
+	uint8_t takes = takes_named(shape->tags, shape->tag_count);
+
 	DTSS_ASSERT(shape->made);
 	DTSS_ASSERT(shape->tag_count <= shape->tag_cap && shape->resource_count <= shape->resource_cap);
 	w->shape = *shape;
 	worker_say(w);
+	w->entry.refuses = takes ? TAKES_ALL ^ takes : 0;
 	w->entry.tags = shape->tag_numbers;
 	w->entry.tag_count = (uint16_t)shape->tag_count;
 	w->entry.free_resources = shape->free;

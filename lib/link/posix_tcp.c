@@ -7,10 +7,13 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <unistd.h>
 #include "link/posix_wire.h"
 #include <dtss/error.h>
 
 /* To a dtssd, which has one port for all: a link begins there as an HTTP request that changes the protocol. */
+
+#define TCP_SILENCE_S 15 /* Half of a default lease leaves time to come back. */
 
 /* "host:8080", "[::1]:8080" */
 static int tcp_split(struct posix_wire *wire, char *ret_host, char *ret_port)
@@ -36,11 +39,62 @@ static int tcp_fail(struct posix_wire *wire, int error)
 			      wire->path, strerror(error));
 }
 
+/* A machine that is gone without a word is given up in time, so that the link is made again. */
+static void tcp_options(int fd)
+{
+	static const struct {
+		int level, name, value;
+	} options[] = {
+		{ IPPROTO_TCP, TCP_NODELAY, 1 },
+		{ SOL_SOCKET, SO_KEEPALIVE, 1 },
+#ifdef TCP_USER_TIMEOUT
+		{ IPPROTO_TCP, TCP_KEEPIDLE, TCP_SILENCE_S / 3 },
+		{ IPPROTO_TCP, TCP_KEEPINTVL, TCP_SILENCE_S / 3 },
+		{ IPPROTO_TCP, TCP_USER_TIMEOUT, TCP_SILENCE_S * 1000 },
+#endif
+	};
+	size_t i;
+
+	for (i = 0; i < sizeof options / sizeof options[0]; i++)
+		(void)setsockopt(fd, options[i].level, options[i].name, &options[i].value, sizeof options[i].value);
+}
+
+/* Nobody is there for sure only when each address says so, of those that this machine can use at all. */
+static void tcp_pass_over(struct posix_wire *wire, int error)
+{
+	if (wire->fd >= 0)
+		(void)close(wire->fd);
+	wire->fd = -1;
+	wire->address = wire->address->ai_next;
+	if (wire->failure == 0 || wire->failure == ECONNREFUSED)
+		wire->failure = error == EAFNOSUPPORT || error == EADDRNOTAVAIL ? wire->failure : error;
+}
+
+static void tcp_connect(struct posix_wire *wire, const struct addrinfo *to)
+{
+	wire->fd = socket(to->ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+	if (wire->fd >= 0)
+		tcp_options(wire->fd);
+	if (wire->fd < 0 || (connect(wire->fd, to->ai_addr, to->ai_addrlen) < 0 && errno != EINPROGRESS))
+		tcp_pass_over(wire, errno);
+}
+
+/* A name may have several addresses, as localhost has ::1 and 127.0.0.1, and a dtssd may listen on one alone. */
+static int tcp_next(struct posix_wire *wire)
+{
+	while (wire->fd < 0 && wire->address != NULL)
+		tcp_connect(wire, wire->address);
+	if (wire->fd < 0)
+		return tcp_fail(wire, wire->failure != 0 ? wire->failure : EADDRNOTAVAIL);
+	wire->state = POSIX_CONNECTING;
+	return DTSS_E_AGAIN;
+}
+
 int posix_tcp_begin(struct posix_wire *wire)
 {
 	char host[POSIX_TEXT_MAX], port[POSIX_TEXT_MAX];
 	struct addrinfo hints, *found;
-	int one = 1, error, rc = tcp_split(wire, host, port);
+	int error, rc = tcp_split(wire, host, port);
 
 	if (rc < 0)
 		return rc;
@@ -49,18 +103,17 @@ int posix_tcp_begin(struct posix_wire *wire)
 	error = getaddrinfo(host, port, &hints, &found);
 	if (error != 0)
 		return posix_wire_say(wire, DTSS_E_IO, POSIX_SCHEME "%s: %s", wire->path, gai_strerror(error));
-	wire->fd = socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-	if (wire->fd >= 0) {
-		(void)setsockopt(wire->fd, IPPROTO_TCP, TCP_NODELAY, &one, sizeof one);
-		(void)setsockopt(wire->fd, SOL_SOCKET, SO_KEEPALIVE, &one, sizeof one);
-		rc = connect(wire->fd, found->ai_addr, found->ai_addrlen);
-	}
-	error = errno;
-	freeaddrinfo(found);
-	if (wire->fd < 0 || (rc < 0 && error != EINPROGRESS))
-		return tcp_fail(wire, error);
-	wire->state = POSIX_CONNECTING;
-	return DTSS_E_AGAIN;
+	posix_tcp_forget(wire);
+	wire->address = wire->addresses = found;
+	wire->failure = 0;
+	return tcp_next(wire);
+}
+
+void posix_tcp_forget(struct posix_wire *wire)
+{
+	if (wire->addresses != NULL)
+		freeaddrinfo(wire->addresses);
+	wire->address = wire->addresses = NULL;
 }
 
 /* Short enough to go at once over a new connection. */
@@ -89,7 +142,10 @@ static int tcp_connected(struct posix_wire *wire)
 	len = sizeof error;
 	if (errno != ENOTCONN || getsockopt(wire->fd, SOL_SOCKET, SO_ERROR, &error, &len) < 0)
 		error = errno;
-	return error == 0 ? DTSS_E_AGAIN : tcp_fail(wire, error);
+	if (error == 0)
+		return DTSS_E_AGAIN;
+	tcp_pass_over(wire, error);
+	return tcp_next(wire);
 }
 
 /* Byte by byte: what comes behind the head belongs to the link. */

@@ -125,6 +125,7 @@ static void socket_close(struct dtss_wire *base)
 	struct posix_wire *wire = (struct posix_wire *)base;
 
 	socket_hang_up(base);
+	posix_tcp_forget(wire);
 	wire->mem->release(wire->mem->ctx, wire, sizeof *wire);
 }
 
@@ -138,6 +139,19 @@ static const struct dtss_wire_ops socket_ops = { sizeof(struct dtss_wire_ops),
 						 socket_wait,
 						 socket_why,
 						 socket_close };
+
+/* A program that changes its directory must find the same store when it dials again. */
+static void socket_keep_path(struct posix_wire *wire, const char *path)
+{
+	size_t at = 0, size = strlen(path) + 1;
+
+	if (wire->is_file && path[0] != '/' && getcwd(wire->path, sizeof wire->path - size) != NULL) {
+		at = strlen(wire->path);
+		if (at > 1)
+			wire->path[at++] = '/';
+	}
+	memcpy(wire->path + at, path, size);
+}
 
 int dtss_wire_open(struct dtss_wire **ret_wire, const char *path, const char *token, const struct dtss_mem *mem)
 {
@@ -159,7 +173,7 @@ int dtss_wire_open(struct dtss_wire **ret_wire, const char *path, const char *to
 	wire->mem = mem;
 	wire->fd = -1;
 	wire->is_file = is_file;
-	memcpy(wire->path, path, strlen(path) + 1);
+	socket_keep_path(wire, path);
 	if (token != NULL)
 		memcpy(wire->token, token, strlen(token) + 1);
 	*ret_wire = &wire->base;

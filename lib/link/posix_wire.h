@@ -24,6 +24,9 @@ struct posix_wire {
 	int fd; /* -1: there is no connection */
 	int state;
 	int is_file;
+	struct addrinfo *addresses; /* of the host */
+	struct addrinfo *address;   /* that which is being tried */
+	int failure;                /* the errno of those before it */
 	size_t head_len;            /* of the answer to the upgrade, so far */
 	char path[POSIX_TEXT_MAX];  /* of the file, or HOST:PORT */
 	char token[POSIX_TEXT_MAX]; /* "": none */
@@ -38,6 +41,7 @@ int posix_unix_connect(struct posix_wire *wire);
 /* posix_tcp.c: begins; goes on: 0, DTSS_E_AGAIN or an error. */
 int posix_tcp_begin(struct posix_wire *wire);
 int posix_tcp_go_on(struct posix_wire *wire);
+void posix_tcp_forget(struct posix_wire *wire); /* its addresses */
 /* posix_start.c: 0: somebody serves the file now. */
 int posix_start(struct posix_wire *wire);
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "codec/answer.h"
+#include "core/engine.h"
 #include "node/node.h"
 
 #define GUEST_ANSWER_MIN 512 /* most need no more room */
@@ -63,6 +64,26 @@ static void guest_free(struct dtss_guest *guest)
 	n->mem.release(n->mem.ctx, guest, sizeof *guest);
 }
 
+/* A program that said BYE has told of all that it began. The rest took no worker down, and must not count as lost. */
+static void guest_release(struct dtss_node *n, struct dtss_time now, const struct dtss_guest *guest)
+{
+	struct dtss_report report;
+	struct dtss_held held;
+	int rc = 0;
+
+	memset(&report, 0, sizeof report);
+	report.size = sizeof report;
+	report.kind = DTSS_REPORT_ENDED;
+	report.outcome.cause = DTSS_CAUSE_RELEASED;
+	report.outcome.detail = "the program left before it began";
+	while (rc == 0 && worker_unstarted(n->sched, guest->worker, guest->incarnation, &held)) {
+		report.task = held.task;
+		report.fence = held.fence;
+		report.attempt = held.attempt;
+		rc = node_engine_report(n, now, &report);
+	}
+}
+
 /*
  * Its worker is followed by one of the same name that has nothing and takes nothing, so that what it had is lost at once, and
  * nothing new is given to it.
@@ -73,6 +94,8 @@ static void guest_gone(struct dtss_node *n, struct dtss_time now, const struct d
 
 	if (n->sched == NULL || guest->incarnation == 0)
 		return;
+	if (guest->left && !guest->agent)
+		guest_release(n, now, guest);
 	memset(&last, 0, sizeof last);
 	last.size = sizeof last;
 	last.name = guest->worker;

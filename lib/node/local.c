@@ -209,3 +209,16 @@ int node_local_pump(struct dtss_node *n, struct dtss_time now)
 		(void)dtss_agent_tick(n->local.agent, now); /* it cannot fail */
 	return node_local_actions(n, now) || more;
 }
+
+/* Before BYE the scheduler hears of every start and end, for it takes back uncounted what was not started. */
+void node_local_last_word(struct dtss_node *n)
+{
+	struct dtss_time last;
+
+	if (n->local.agent == NULL || n->linked.state != LINKED_HERE)
+		return;
+	last.mono_ns = n->awake_ns;
+	last.wall_ns = (int64_t)(n->awake_ns + n->wall_offset);
+	(void)dtss_agent_tick(n->local.agent, last); /* it cannot fail */
+	(void)node_local_actions(n, last);
+}

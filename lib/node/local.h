@@ -52,6 +52,7 @@ struct node_local {
 
 int node_local_open(struct dtss_node *n, struct dtss_time now);
 void node_local_close(struct dtss_node *n);
+void node_local_last_word(struct dtss_node *n);
 int node_local_pump(struct dtss_node *n, struct dtss_time now);
 void node_local_message(struct dtss_node *n, struct dtss_time now, const struct dtss_message *message);
 

@@ -1,18 +1,23 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "codec/cut.h"
+#include "core/takes.h"
 #include "node/node.h"
 
 #define NODE_OPEN_ROUNDS 8 /* a store that answers at the next poll is led and loaded within two */
 
-static const char *const *node_open_strings(struct keep *k, const char *const *texts, size_t count)
+/* Commands in a shared store are for agents, unless a program says that it takes them. One more tag is for its release. */
+static void node_open_tags(struct dtss_node *n)
 {
-	const char **copy = keep_array(k, count, sizeof *copy);
-	size_t i;
+	struct dtss_node_config *c = &n->cfg;
+	size_t i, more = n->linked.wire != NULL && takes_named(c->tags, c->tag_count) == 0 &&
+			 c->tag_count < DTSS_WORKER_TAGS_MAX - 1;
+	const char **copy = keep_array(&n->keep, c->tag_count + more, sizeof *copy);
 
-	for (i = 0; copy != NULL && i < count; i++)
-		copy[i] = keep_string(k, texts[i]);
-	return copy;
+	for (i = 0; copy != NULL && i < c->tag_count + more; i++)
+		copy[i] = i < c->tag_count ? keep_string(&n->keep, c->tags[i]) : DTSS_TAG_TAKES_PAYLOADS;
+	c->tags = copy;
+	c->tag_count += more;
 }
 
 /* The configuration is the program's; what is needed later is copied. */
@@ -33,7 +38,7 @@ static int node_open_config(struct dtss_node *n)
 	if (c->worker == NULL)
 		c->worker = n->linked.wire != NULL ? "" : "local"; /* over a link it is told who it is */
 	c->worker = keep_string(&n->keep, c->worker);
-	c->tags = node_open_strings(&n->keep, c->tags, c->tag_count);
+	node_open_tags(n);
 	c->slots = c->slots != 0 ? c->slots : NODE_SLOTS_DEFAULT;
 	return n->keep.failed ? DTSS_E_NOMEM : 0;
 }
@@ -182,6 +187,7 @@ void dtss_node_close(struct dtss_node *node)
 	node_close_requests(node);
 	node_replies_drop(node);
 	node_guests_close(node);
+	node_local_last_word(node);
 	node_local_close(node);
 	node_linked_close(node);
 	node_engine_destroy(node);

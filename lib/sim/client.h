@@ -98,6 +98,7 @@ struct sim_job {
 	uint64_t parent_ids[SIM_PARENTS_MAX];
 	uint8_t when[SIM_PARENTS_MAX]; /* enum dtss_after_when */
 	uint32_t sibling; /* it waits for the next job too, which is submitted with it as that index; 0: it does not */
+	uint32_t command; /* 1: it has an argv too */
 	uint32_t tags, gpus, attempts_max, lost_max, multiplier, jitter, rules, queue, set;
 	uint32_t work; /* how long it runs, about, in tenths of a second */
 	uint32_t plan; /* bit set of 1 << enum sim_ask: still to be done */

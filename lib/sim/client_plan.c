@@ -53,6 +53,7 @@ static void plan_requirements(struct sim *s, struct sim_job *job)
 		job->gpus = 1 + (uint32_t)sim_choose(s, 2);
 	/* not drawn, so that the choices of older runs keep their meaning */
 	job->news = client_uses(s, USE_TAGS) && client_uses(s, USE_GPUS) && job->number % 3 == 0;
+	job->command = client_uses(s, USE_TAGS) && job->number % 3 == 1;
 	job->awaits = client_schedules(s) && job->number % 5 == 1;
 	if (client_uses(s, USE_PRIORITY)) {
 		job->priority = (int32_t)sim_choose(s, 5);

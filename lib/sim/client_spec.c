@@ -105,6 +105,7 @@ static void spec_labels(const struct sim_job *job, enum client_variant variant, 
 
 void client_spec(const struct sim_job *job, enum client_variant variant, struct client_spec *m)
 {
+	static const char *const argv[] = { "work" };
 	static const char work[512];
 	struct dtss_task_spec *spec = &m->spec;
 
@@ -118,6 +119,8 @@ void client_spec(const struct sim_job *job, enum client_variant variant, struct 
 	spec->queue = m->queue;
 	spec->payload = work; /* its length is how long it runs */
 	spec->payload_len = job->work;
+	spec->argv = argv;
+	spec->argc = job->command;
 	spec->priority = job->priority;
 	spec->timeout_ms = job->timeout_ms;
 	spec->start_deadline_ms = job->deadline_ms;

@@ -43,7 +43,8 @@
 #define JUDGE_ENDS_MAX 4  /* ends of one attempt that were reported */
 
 struct judge_requirement {
-	uint32_t tags; /* bit set */
+	uint32_t tags;           /* bit set */
+	uint32_t takers, choosy; /* likewise: a worker with a tag of choosy must have one of takers */
 	uint64_t amounts[JUDGE_RESOURCES_MAX];
 };
 

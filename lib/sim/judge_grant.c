@@ -120,7 +120,7 @@ static void grant_room(struct sim *s, uint64_t id, const struct judge_task *t, c
 	const struct judge_requirement *n = &s->judge.requirements[t->requirement];
 	uint32_t i;
 
-	if ((w->now.tags & n->tags) != n->tags && w->changes <= 1)
+	if (!judge_matches(w, n) && w->changes <= 1)
 		sim_violate(s, "S21", "a worker without the tags was given the task", id, w->now.number);
 	if (w->leased >= (w->changes > 1 ? w->most_tasks : w->now.max_tasks))
 		sim_violate(s, "S13", "more leases than slots", id, w->now.number);

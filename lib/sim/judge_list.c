@@ -72,10 +72,16 @@ uint32_t judge_requirement_intern(struct sim *s, const struct dtss_task_spec *sp
 		n.tags |= judge_tag_bit(s, "dtss:2"); /* S13: an older agent would ignore it */
 	if (spec->user)
 		n.tags |= judge_tag_bit(s, "dtss:user:u"); /* S21: nobody else may run it */
+	n.choosy = judge_tag_bit(s, "dtss:takes:commands");
+	n.choosy |= judge_tag_bit(s, "dtss:takes:payloads");
+	n.choosy |= judge_tag_bit(s, "dtss:takes:tagged");
+	n.takers = judge_tag_bit(s, spec->argc ? "dtss:takes:commands" : "dtss:takes:payloads");
+	if (!spec->argc && spec->tag_count)
+		n.takers |= judge_tag_bit(s, "dtss:takes:tagged");
 	for (i = 0; i < spec->resource_count; i++)
 		n.amounts[judge_resource(s, spec->resources[i].name)] = spec->resources[i].amount;
 	for (i = 0; i < j->requirement_count; i++)
-		if (j->requirements[i].tags == n.tags &&
+		if (j->requirements[i].tags == n.tags && j->requirements[i].takers == n.takers &&
 		    memcmp(j->requirements[i].amounts, n.amounts, sizeof n.amounts) == 0)
 			return i;
 	DTSS_ASSERT(j->requirement_count < JUDGE_REQUIREMENTS_MAX);
@@ -83,12 +89,16 @@ uint32_t judge_requirement_intern(struct sim *s, const struct dtss_task_spec *sp
 	return j->requirement_count++;
 }
 
+int judge_matches(const struct judge_worker *w, const struct judge_requirement *n)
+{
+	return (w->now.tags & n->tags) == n->tags && (!(w->now.tags & n->choosy) || (w->now.tags & n->takers));
+}
+
 int judge_fits(const struct judge_worker *w, const struct judge_requirement *n)
 {
 	uint32_t i;
 
-	if (!w->now.number || w->now.kind != DTSS_WORKER_AGENT || (w->now.tags & n->tags) != n->tags ||
-	    w->leased >= w->now.max_tasks)
+	if (!w->now.number || w->now.kind != DTSS_WORKER_AGENT || !judge_matches(w, n) || w->leased >= w->now.max_tasks)
 		return 0;
 	for (i = 0; i < JUDGE_RESOURCES_MAX; i++)
 		if (n->amounts[i] && w->taken[i] + n->amounts[i] > w->now.amounts[i])

@@ -12,10 +12,19 @@
 #define WORKER_UNANSWERED_MAX 3 /* heartbeats; then it turns to the next scheduler */
 #define WORKER_AGAIN_NS 1000
 
+/* In runs with tags some workers take one sort of tasks alone, as agents and programs do that share a store. */
+static const char *worker_takes(struct sim *s, uint32_t index)
+{
+	static const char *const sorts[] = { DTSS_TAG_TAKES_COMMANDS, DTSS_TAG_TAKES_PAYLOADS, DTSS_TAG_TAKES_TAGGED };
+
+	return client_uses(s, USE_TAGS) && index >= 3 && index < 6 ? sorts[index - 3] : NULL;
+}
+
 static void worker_start(struct sim *s, uint32_t index)
 {
 	struct sim_worker *w = &s->workers[index];
 	struct dtss_resource gpus = { "gpu", w->gpus };
+	const char *tags[sizeof w->tags / sizeof w->tags[0]];
 	struct dtss_agent_config cfg;
 	uint64_t wall_ms = (uint64_t)clock_now(s, SIM_PLACE_WORKERS + index).wall_ns / SIM_MS;
 
@@ -24,10 +33,12 @@ static void worker_start(struct sim *s, uint32_t index)
 	cfg.name = w->name;
 	w->incarnation = wall_ms > w->incarnation ? wall_ms : w->incarnation + 1;
 	cfg.incarnation = w->incarnation;
-	cfg.tags = w->tags;
+	cfg.tags = memcpy(tags, w->tags, sizeof tags);
 	cfg.tag_count = w->tag_count;
 	if (client_schedule_on_each(s, SIM_EACH_SCHEDULE))
 		cfg.tag_count++; /* its own tag; other runs keep workers that no tag tells apart */
+	else if (worker_takes(s, index))
+		tags[cfg.tag_count++] = worker_takes(s, index);
 	cfg.max_tasks = w->slots;
 	cfg.resources = &gpus;
 	cfg.resource_count = w->gpus ? 1 : 0;

@@ -243,6 +243,38 @@ START_TEST(what_is_no_store_stays_as_it_is)
 }
 END_TEST
 
+START_TEST(a_program_that_changes_its_directory_keeps_its_store)
+{
+	struct dtss_node_config config = { .size = sizeof config, .path = strrchr(shared.path, '/') + 1 };
+	struct dtss_node *node;
+
+	ck_assert_int_eq(chdir(shared.dir), 0);
+	ck_assert_int_eq(dtss_node_open(&node, &config, dtss_now()), 0);
+	ck_assert_int_eq(submit(node, 1), 0);
+	shared_says("mkdir elsewhere", "");
+	ck_assert_int_eq(chdir("elsewhere"), 0);
+	ck_assert_int_gt(shared_server(), 0);
+	ck_assert_int_eq(kill(shared_server(), SIGKILL), 0);
+	ck_assert_int_eq(submit(node, 2), 0);
+	shared_says("rmdir elsewhere && dtss ls --columns id | sort", "1\n2\n");
+	dtss_node_close(node);
+}
+END_TEST
+
+START_TEST(a_program_gets_no_command)
+{
+	struct dtss_node *node = shared_join();
+
+	shared_says("dtss submit -- true 2>/dev/null", "1\n");
+	ck_assert_int_eq(submit(node, 7), 0);
+	while (board->done == 0)
+		ck_assert_int_ge(work_once(node), 0);
+	ck_assert_int_eq(board->ends[7], 1);
+	shared_says("dtss why 1 | grep -c 'start a dtss-agent'", "1\n");
+	dtss_node_close(node);
+}
+END_TEST
+
 Suite *suite_story_shared_file(void)
 {
 	Suite *suite = suite_create("story/shared_file");
@@ -255,6 +287,8 @@ Suite *suite_story_shared_file(void)
 	tcase_add_test(tcase, commands_run_while_its_server_dies);
 	tcase_add_test(tcase, what_is_no_store_stays_as_it_is);
 	tcase_add_test(tcase, a_file_that_a_program_has_for_itself_is_not_shared);
+	tcase_add_test(tcase, a_program_that_changes_its_directory_keeps_its_store);
+	tcase_add_test(tcase, a_program_gets_no_command);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }

@@ -300,6 +300,44 @@ START_TEST(bytes_may_come_one_by_one)
 }
 END_TEST
 
+/* A program is given a task and closes, three times over, as often as an attempt may be lost. Gives the state after that. */
+static uint32_t state_after_three_that_leave(int begin)
+{
+	struct bridge b = { 0 };
+	dtss_task_id id = { 0 };
+	struct dtss_work work;
+	uint32_t state;
+
+	bridge_open(&b);
+	for (int i = 0; i < 3; i++) {
+		struct program p = { .name = "p" };
+
+		ck_assert_int_eq(bridge_join(&b, &p), 0);
+		if (i == 0)
+			ck_assert_int_eq(submit(&p, "a", &id), 0);
+		ck_assert_int_eq(dtss_node_slots(p.node, bridge_now(&b), 0), 0);
+		ck_assert_int_eq(dtss_node_take(p.node, bridge_now(&b), &work), 0);
+		ck_assert_int_eq(dtss_node_slots(p.node, bridge_now(&b), 1), 0);
+		dtss_node_step(p.node, bridge_now(&b));
+		bridge_pass(&b, 1);
+		ck_assert_uint_eq(bridge_state(&b, id), DTSS_TASK_LEASED);
+		if (begin)
+			take(&p, &work);
+		bridge_leave(&p);
+		bridge_pass(&b, 2000);
+	}
+	state = bridge_state(&b, id);
+	bridge_close(&b);
+	return state;
+}
+
+START_TEST(only_what_was_begun_is_lost_when_a_program_closes)
+{
+	ck_assert_uint_eq(state_after_three_that_leave(0), DTSS_TASK_READY);
+	ck_assert_uint_eq(state_after_three_that_leave(1), DTSS_TASK_QUARANTINED);
+}
+END_TEST
+
 Suite *suite_unit_node_linked(void)
 {
 	Suite *suite = suite_create("unit/node_linked");
@@ -316,6 +354,7 @@ Suite *suite_unit_node_linked(void)
 	tcase_add_test(tcase, a_connection_may_break_at_each_byte);
 	tcase_add_test(tcase, who_leads_may_die_at_each_byte);
 	tcase_add_test(tcase, bytes_may_come_one_by_one);
+	tcase_add_test(tcase, only_what_was_begun_is_lost_when_a_program_closes);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }

@@ -37,6 +37,7 @@ struct pool_entry {
 	uint32_t stamp;   /* of the last gift; 0: never */
 	uint8_t for_task; /* 1: may be chosen in this mode (online, not cordoned, of the right kind) */
 	uint8_t for_place;
+	uint8_t refuses; /* bit set of the sorts of requirements that it is not for */
 	uint16_t tag_count;
 	uint16_t resource_count;
 	const uint32_t *tags;
@@ -50,6 +51,7 @@ struct pool_requirement {
 	uint16_t tag_count;
 	uint16_t resource_count;
 	uint8_t mode;  /* enum pool_mode */
+	uint8_t sort;  /* one bit, or 0: no entry refuses it */
 	uint32_t view; /* the pool's; 0 at the beginning */
 };
 
@@ -74,7 +76,7 @@ struct pool_entry *pool_best(struct pool *p, struct pool_requirement *requiremen
 struct pool_entry *pool_best_scan(const struct pool *p, const struct pool_requirement *requirement);
 /* Has e all tags of the requirement, whatever its load? */
 int pool_matches(const struct pool_entry *e, const struct pool_requirement *requirement);
-/* Could e run it now: tags, mode, slot, resources? */
+/* Could e run it now: tags, sort, mode, slot, resources? */
 int pool_fits(const struct pool_entry *e, const struct pool_requirement *requirement);
 /* The requirement goes away: its view may be dropped. */
 void pool_requirement_fini(struct pool *p, struct pool_requirement *requirement);

@@ -58,6 +58,8 @@ int pool_fits(const struct pool_entry *e, const struct pool_requirement *require
 {
 	if ((pool_modes(e) >> requirement->mode & 1) == 0 || e->used >= e->max)
 		return 0;
+	if (e->refuses & requirement->sort)
+		return 0;
 	return pool_matches(e, requirement) && pool_has_resources(e, requirement);
 }
 

@@ -113,7 +113,7 @@ void pool_view_put(struct pool *p, struct pool_view *v)
  */
 void pool_view_make_whole(struct pool *p, uint32_t mode)
 {
-	struct pool_requirement requirement = { NULL, NULL, 0, 0, 0, 0 };
+	struct pool_requirement requirement = { 0 };
 	struct pool_view *v = p->whole[mode];
 
 	DTSS_ASSERT(mode < POOL_MODES);

@@ -1,0 +1,120 @@
+/* SPDX-License-Identifier: MIT */
+/* Large commits, as dtssd makes them: many rows in a statement, few writes, and the fsync in a thread. */
+#include <check.h>
+#include <poll.h>
+#include <sqlite3.h>
+#include <stdio.h>
+#include "dtssd/committer.h"
+#include "support/fault_vfs.h"
+#include "support/store_kit.h"
+
+Suite *suite_unit_committer(void);
+
+#define TASKS 700
+
+static struct store_kit k;
+
+static void set_up(void)
+{
+	fault_vfs_plan(&(struct fault_vfs_plan){ .call = FAULT_VFS_WRITE });
+	kit_open(&k, STORE_SQLITE);
+	committer_open(&k.store);
+}
+
+static void tear_down(void)
+{
+	kit_close(&k);
+}
+
+/* Odd tasks have finished, and some have long names. The thread has the batch when this returns. */
+static void begin_commit(void)
+{
+	struct dtss_store_done done = { .size = sizeof done };
+	char name[128];
+
+	for (uint64_t id = 1; id <= TASKS; id++) {
+		snprintf(name, sizeof name, "%0*d", id % 300 == 1 ? 100 : 1, (int)id);
+		kit_spec(&k, id, "q", name, NULL);
+		kit_attempt(&k, id, 1, id);
+		kit_task(&k, id, id % 2 ? DTSS_TASK_SUCCEEDED : DTSS_TASK_RUNNING, id % 2 ? DTSS_RECORD_DONE : 0);
+	}
+	ck_assert_int_eq(kit_submit_batch(&k), 0);
+	ck_assert_int_eq(k.store->ops->poll(k.store, &done), 0);
+}
+
+static int end_commit(void)
+{
+	struct pollfd fd = { .fd = k.store->ops->fd(k.store), .events = POLLIN };
+	struct dtss_store_done done = { .size = sizeof done };
+
+	ck_assert_int_ge(fd.fd, 0);
+	ck_assert_int_eq(poll(&fd, 1, -1), 1);
+	ck_assert_int_eq(k.store->ops->poll(k.store, &done), 1);
+	ck_assert_uint_eq(done.type, DTSS_STORE_COMMIT);
+	ck_assert_int_eq(k.store->ops->fd(k.store), -1);
+	return done.result;
+}
+
+static void all_are_there(void)
+{
+	struct dtss_store_done done;
+	uint64_t ids[TASKS];
+
+	kit_reopen(&k);
+	for (uint64_t id = 1; id <= TASKS; id++) {
+		ck_assert_int_eq(kit_get(&k, id, &done), 0);
+		ck_assert_uint_eq(done.u.rows.count, 3);
+	}
+	ck_assert_uint_eq(kit_walk(&k, (struct dtss_task_query){ .limit = 100, .queue = "q" }, ids, TASKS), TASKS / 2);
+	ck_assert_uint_eq(kit_walk(&k, (struct dtss_task_query){ .limit = 100, .name = "555" }, ids, TASKS), 1);
+}
+
+START_TEST(it_takes_a_few_writes)
+{
+	fault_vfs_plan(&(struct fault_vfs_plan){ .call = FAULT_VFS_WRITE });
+	begin_commit();
+	ck_assert_int_eq(end_commit(), 0);
+	ck_assert_int_le(fault_vfs_count(), 5);
+	all_are_there();
+}
+END_TEST
+
+START_TEST(a_read_meanwhile_is_answered_behind_it_and_sees_it)
+{
+	struct dtss_store_op get = { .size = sizeof get, .type = DTSS_STORE_GET, .u.get.id = TASKS };
+	struct dtss_store_done done;
+
+	begin_commit();
+	ck_assert_int_eq(k.store->ops->submit(k.store, &get, 99), 0);
+	ck_assert_int_eq(end_commit(), 0);
+	kit_wait(&k, &done);
+	ck_assert_uint_eq(done.token, 99);
+	ck_assert_int_eq(done.result, 0);
+}
+END_TEST
+
+START_TEST(a_full_disk_in_its_middle_leaves_nothing)
+{
+	struct dtss_store_done done;
+
+	fault_vfs_plan(&(struct fault_vfs_plan){ .call = FAULT_VFS_WRITE, .rc = SQLITE_FULL, .at = 2 });
+	begin_commit();
+	ck_assert_int_eq(end_commit(), DTSS_E_NOSPC);
+	ck_assert_int_eq(kit_get(&k, 1, &done), DTSS_E_NOT_FOUND);
+	begin_commit();
+	all_are_there(); /* Closing waits for the thread. */
+}
+END_TEST
+
+Suite *suite_unit_committer(void)
+{
+	Suite *suite = suite_create("unit/committer");
+	TCase *tcase = tcase_create("all");
+
+	tcase_add_checked_fixture(tcase, set_up, tear_down);
+	tcase_add_test(tcase, it_takes_a_few_writes);
+	tcase_add_test(tcase, a_read_meanwhile_is_answered_behind_it_and_sees_it);
+	tcase_add_test(tcase, a_full_disk_in_its_middle_leaves_nothing);
+	suite_add_tcase(suite, tcase);
+	return suite;
+}

@@ -1,0 +1,93 @@
+/* SPDX-License-Identifier: MIT */
+/* How a program dials a dtssd. */
+#include <arpa/inet.h>
+#include <check.h>
+#include <netdb.h>
+#include <stdio.h>
+#include <unistd.h>
+#include <dtss.h>
+#include "link/posix_wire.h"
+
+Suite *suite_unit_wire_tcp(void);
+
+/* A port on loopback that is ours, and refuses connections until it listens. */
+static int bound(struct sockaddr_in *ret_address)
+{
+	socklen_t len = sizeof *ret_address;
+	int fd = socket(AF_INET, SOCK_STREAM, 0);
+
+	*ret_address = (struct sockaddr_in){ .sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
+	ck_assert_int_eq(bind(fd, (struct sockaddr *)ret_address, len), 0);
+	ck_assert_int_eq(getsockname(fd, (struct sockaddr *)ret_address, &len), 0);
+	return fd;
+}
+
+static struct dtss_wire *wire_to(const struct sockaddr_in *address)
+{
+	struct dtss_wire *wire;
+	char path[64];
+
+	snprintf(path, sizeof path, "dtss://127.0.0.1:%u", ntohs(address->sin_port));
+	ck_assert_int_eq(dtss_wire_open(&wire, path, NULL, NULL), 0);
+	return wire;
+}
+
+/* Dials a host whose first address refuses. DTSS_E_AGAIN: it has asked the second for a link. */
+static int dial_two(int second_listens)
+{
+	struct sockaddr_in first, second;
+	int fds[] = { bound(&first), bound(&second) }, rc;
+	struct addrinfo next = { .ai_family = AF_INET, .ai_addr = (void *)&second, .ai_addrlen = sizeof second };
+	struct addrinfo head = { .ai_next = &next };
+	struct dtss_wire *wire = wire_to(&first);
+	struct posix_wire *inner = (struct posix_wire *)wire;
+	struct dtss_time now = dtss_now();
+
+	ck_assert(!second_listens || listen(fds[1], 1) == 0);
+	ck_assert_int_eq(wire->ops->dial(wire, now), DTSS_E_AGAIN);
+	inner->address = &head;
+	while ((rc = wire->ops->dial(wire, now)) == DTSS_E_AGAIN && inner->state == POSIX_CONNECTING)
+		wire->ops->wait(wire, 0, DTSS_NEVER, &now);
+	wire->ops->close(wire);
+	close(fds[0]);
+	close(fds[1]);
+	return rc;
+}
+
+START_TEST(each_address_of_a_host_is_tried)
+{
+	ck_assert_int_eq(dial_two(1), DTSS_E_AGAIN);
+	ck_assert_int_eq(dial_two(0), DTSS_E_NOT_FOUND);
+}
+END_TEST
+
+START_TEST(a_program_sleeps_while_the_server_does_not_answer)
+{
+	struct sockaddr_in address;
+	int fd = bound(&address);
+	struct dtss_node_config config = { .size = sizeof config, .wire = wire_to(&address) };
+	struct dtss_wire_ops never_waits = *config.wire->ops;
+	struct dtss_time now = dtss_now();
+	struct dtss_node *node;
+
+	never_waits.wait = NULL;
+	config.wire->ops = &never_waits;
+	ck_assert_int_eq(listen(fd, 1), 0);
+	ck_assert_int_eq(dtss_node_open(&node, &config, now), 0);
+	ck_assert_int_eq(dtss_node_step(node, now), 0);
+	ck_assert_uint_gt(dtss_node_next_ns(node), now.mono_ns);
+	dtss_node_close(node);
+	close(fd);
+}
+END_TEST
+
+Suite *suite_unit_wire_tcp(void)
+{
+	Suite *suite = suite_create("unit/wire_tcp");
+	TCase *tcase = tcase_create("all");
+
+	tcase_add_test(tcase, each_address_of_a_host_is_tried);
+	tcase_add_test(tcase, a_program_sleeps_while_the_server_does_not_answer);
+	suite_add_tcase(suite, tcase);
+	return suite;
+}
