@@ -207,7 +207,7 @@ static int left_has(const struct hub *h, const char *tag)
 	for (i = 0; i < h->tag_count; i++)
 		if (strcmp(h->tags[i], tag) == 0)
 			return 1;
-	return strncmp(tag, DTSS_TAG_RELEASE, strlen(DTSS_TAG_RELEASE)) == 0;
+	return strcmp(tag, DTSS_TAG_RELEASE_2) == 0;
 }
 
 static int left_is_ours(const struct hub *h, const struct dtss_task_view *view)
@@ -215,6 +215,8 @@ static int left_is_ours(const struct hub *h, const struct dtss_task_view *view)
 	size_t i;
 
 	if ((view->state == DTSS_TASK_DELAYED && view->attempt_count == 0) || view->spec->argc > 0)
+		return 0;
+	if (view->spec->tag_count == 0 && left_has(h, DTSS_TAG_TAKES_TAGGED))
 		return 0;
 	for (i = 0; i < view->spec->tag_count; i++)
 		if (!left_has(h, view->spec->tags[i]))

@@ -24,7 +24,8 @@ SIGNALS = (signal.SIGINT, signal.SIGTERM)
 LOOK_S = 0.05  # between two looks at signals and children
 CTRL_C_S = 2.0  # After Ctrl-C a worker waits so long for the server to store its last ends.
 RESTART_S = 1.0  # A child that has crashed is replaced so much later.
-TAGS_MAX = c.DTSS_WORKER_TAGS_MAX - 1  # The library adds one, for its release.
+TAGS_MAX = c.DTSS_WORKER_TAGS_MAX - 2  # One more is for the release, and one is TAKES_TAGGED.
+TAKES_TAGGED = "dtss:takes:tagged"  # Tasks that require no tag are for raw functions alone.
 COUNT_MAX = 10000  # of threads, of processes and of prefetched jobs
 
 _before: Dict[int, Any] = {}  # the program's signal handlers, while ours are in their place
@@ -105,7 +106,8 @@ def _signals(is_child: bool = False) -> Iterator[List[int]]:
 
 def _work_here(queue: Queue, threads: int, prefetch: int, until_idle: bool, parent: Optional[int]) -> None:
     name = next(iter(queue.tasks), "").rpartition(".")[0][:200] or "python"
-    hub = queue._hub if queue.path is None else Hub(queue.path, queue.token, name, _tags(queue), parent is not None)
+    tags = _tags(queue) + [TAKES_TAGGED] * all(task.shape.tags() for task in queue.tasks.values())
+    hub = queue._hub if queue.path is None else Hub(queue.path, queue.token, name, tags, parent is not None)
     worker = Worker(queue, hub, prefetch)
     try:
         with _signals(parent is not None) as heard:

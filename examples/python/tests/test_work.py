@@ -122,7 +122,6 @@ def test_a_worker_gets_only_what_fits_its_functions(place):
 
 
 def test_a_command_is_left_to_agents(place):
-    """It requires no tag, so it comes to this worker as well."""
     said = place.run("""
         from dtss._native import strings
         command = add._specs([("", b"")])
@@ -131,12 +130,11 @@ def test_a_command_is_left_to_agents(place):
     """)
     worker = place.begin("-m", "dtss", "work", "app:q")
     q = dtss.open(place.path / "jobs.db")
-    place.until(lambda: q._hub.task(int(said)).attempts >= 3)
     assert place.run("print(add.submit(1).result(timeout=10))") == "2\n"
     worker.terminate()
     assert worker.communicate(timeout=30) == ("", "")
     view = q._hub.task(int(said))
-    assert not view.ended and view.cause == "released"
+    assert not view.ended and view.attempts == 0
     q.close()
 
 
