@@ -15,6 +15,7 @@
 #include "common/unix_path.h"
 
 #define LINKS_EVENTS 256
+#define LINKS_LOOKS 8 /* of a round: who asks while others are read shares their commit */
 #define LINKS_READ 65536
 #define LINKS_BACKLOG 4096
 /* A process that dies closes its files some time before it can be seen that it has ended. */
@@ -345,10 +346,11 @@ static void look(struct links *l, const struct epoll_event *event, struct dtss_t
 void links_read(struct links *l, struct dtss_time now)
 {
 	struct epoll_event events[LINKS_EVENTS];
-	int count = epoll_wait(l->epoll, events, LINKS_EVENTS, 0);
+	int count;
 
-	for (int i = 0; i < count; i++)
-		look(l, &events[i], now);
+	for (int looks = 0; looks < LINKS_LOOKS && (count = epoll_wait(l->epoll, events, LINKS_EVENTS, 0)) > 0; looks++)
+		for (int i = 0; i < count; i++)
+			look(l, &events[i], now);
 	sweep(l, now);
 }
 

@@ -16,11 +16,12 @@ struct linked_line {
 	struct dtss_task_spec specs[PEER_BATCH_MAX];
 	char payloads[PEER_BATCH_MAX][PEER_PAYLOAD + 1];
 	uint64_t fences[PEER_BATCH_MAX];
+	unsigned taken;
 };
 
 static int linked_start(struct peer_server *server)
 {
-	return daemon_dtssd(&server->daemon, strcmp(server->peer->settings, "memory") == 0 ? "memory" : "sqlite", NULL);
+	return daemon_dtssd(&server->daemon, strcmp(server->peer->durable, "no") == 0 ? "memory" : "sqlite", NULL);
 }
 
 static int linked_open(struct line *line, unsigned batch)
@@ -65,27 +66,50 @@ static int linked_put(struct line *line, struct linked_line *l, unsigned count)
 	return answer.result;
 }
 
-static int linked_cycle(struct line *line, unsigned count)
+/* Takes them, and tells of their ends together. */
+static int linked_work(struct line *line, struct linked_line *l, unsigned count)
 {
-	struct linked_line *l = line->state;
 	struct dtss_work work;
-	unsigned taken = 0;
-	int rc = linked_put(line, l, count);
+	int rc = 0;
 
-	while (rc >= 0 && taken < count && !atomic_load(&line->server->stop)) {
+	while (rc >= 0 && l->taken < count && !atomic_load(&line->server->stop)) {
 		rc = dtss_node_take(l->node, dtss_now(), &work);
 		if (rc == 0)
 			rc = dtss_node_run(l->node, 100);
 		else if (rc == 1 && !work.stop)
-			l->fences[taken++] = work.fence;
+			l->fences[l->taken++] = work.fence;
 	}
-	for (unsigned i = 0; i < taken; i++) /* together; a mistake shows below */
+	for (unsigned i = 0; i < l->taken; i++) /* A mistake shows when they are waited for. */
 		(void)dtss_node_end(l->node, dtss_now(), l->fences[i], NULL);
-	for (unsigned i = 0; rc >= 0 && i < taken; i++) {
+	return rc;
+}
+
+/* A task counts when its end was acknowledged. */
+static int linked_finish(struct line *line, struct linked_line *l)
+{
+	int rc = 0;
+
+	for (unsigned i = 0; rc >= 0 && i < l->taken; i++) {
 		rc = dtss_node_finish(l->node, dtss_now(), l->fences[i], NULL);
 		atomic_fetch_add(&line->finished, rc == 0);
 	}
-	return rc < 0 ? -1 : 0;
+	l->taken = 0;
+	return rc;
+}
+
+static int linked_cycle(struct line *line, unsigned count)
+{
+	struct linked_line *l = line->state;
+
+	return linked_put(line, l, count) < 0 || linked_work(line, l, count) < 0 || linked_finish(line, l) < 0 ? -1 : 0;
+}
+
+/* As with gearmand, which answers no end: the next tasks are put without waiting for the ends of the last. */
+static int linked_cycle_pipelined(struct line *line, unsigned count)
+{
+	struct linked_line *l = line->state;
+
+	return linked_put(line, l, count) < 0 || linked_finish(line, l) < 0 || linked_work(line, l, count) < 0 ? -1 : 0;
 }
 
 static void linked_close(struct line *line)
@@ -96,11 +120,14 @@ static void linked_close(struct line *line)
 	free(l);
 }
 
-#define LINKED(how, last)                                                                                              \
+#define LINKED(how, last, way)                                                                                         \
 	{                                                                                                              \
 		.system = "linked", .settings = how, .durable = last, .program = "dtssd",                              \
-		.version_option = "--version", .start = linked_start, .open = linked_open, .cycle = linked_cycle,      \
+		.version_option = "--version", .start = linked_start, .open = linked_open, .cycle = way,               \
 		.close = linked_close, .own_connection = 1                                                             \
 	}
 
-const struct peer peers_linked[] = { LINKED("memory", "no"), LINKED("sqlite", "yes"), { 0 } };
+const struct peer peers_linked[] = { LINKED("memory", "no", linked_cycle),
+				     LINKED("memory,pipelined", "no", linked_cycle_pipelined),
+				     LINKED("sqlite", "yes", linked_cycle),
+				     { 0 } };

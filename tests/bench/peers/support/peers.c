@@ -118,7 +118,7 @@ static void peer_row(struct peers *p, const struct peer *peer, const char *versi
 	int durable = strcmp(peer->durable, "no") != 0, batched = batch > 1;
 	double per_s = m.tasks_per_s;
 
-	if (strcmp(peer->system, "linked") == 0)
+	if (strcmp(peer->system, "linked") == 0 && p->ours[durable][batched] == 0)
 		p->ours[durable][batched] = per_s;
 	bench_row(p->run);
 	bench_text(p->run, "system", peer->system);
@@ -188,6 +188,7 @@ static int peers(struct bench_run *run)
 	return rc;
 }
 
-static const struct bench bench_peers = { "peers", "put, take, finish: dtssd beside other systems", "SYSTEM, SYSTEM-DURABLE-single, SYSTEM-DURABLE-batched", peers };
+static const struct bench bench_peers = { "peers", "put, take, finish: dtssd beside other systems",
+					  "SYSTEM, SYSTEM-DURABLE-single, SYSTEM-DURABLE-batched", peers };
 
 const struct bench *const bench_list[] = { &bench_peers, NULL };
