@@ -111,6 +111,7 @@ static void agent_assign_accept(struct dtss_agent *a, struct agent_attempt *t)
 	for (i = 0; t->waits && i < a->count; i++) {
 		if (a->attempts[i] == t || a->attempts[i]->task.v != t->task.v)
 			continue;
+		DTSS_ASSERT(a->attempts[i]->task.v <= a->task_max);
 		a->attempts[i]->awaited = 1;
 		agent_stop(a, a->attempts[i], DTSS_CAUSE_LOST, 1);
 	}
