@@ -30,8 +30,6 @@ static int end_go_on(struct hub *h, struct hub_end *end, struct dtss_time now)
 
 	if (end->again_ns > now.mono_ns)
 		return 0;
-	if (end->state == HUB_END_NEW || end->again_ns != 0 || (end->state == HUB_END_RESULT && end->append.done))
-		h->due_ns = 0; /* The node is about to have something to send. */
 	end->again_ns = 0;
 	if (end->state == HUB_END_NEW && end->has_result)
 		end_append(h, end);
@@ -59,25 +57,27 @@ static int end_go_on(struct hub *h, struct hub_end *end, struct dtss_time now)
 	return !end_may_come(rc);
 }
 
-void hub_turn_ends(struct hub *h, struct dtss_time now)
+uint64_t hub_turn_ends(struct hub *h, struct dtss_time now)
 {
 	struct hub_end **link = &h->ends, *end;
+	uint64_t again_ns = DTSS_NEVER;
 
 	while ((end = *link) != NULL) {
 		if (!end_go_on(h, end, now)) {
-			if (end->again_ns != 0 && end->again_ns < h->due_ns)
-				h->due_ns = end->again_ns;
+			if (end->again_ns != 0 && end->again_ns < again_ns)
+				again_ns = end->again_ns;
 			link = &end->next;
 			continue;
 		}
 		*link = end->next;
 		h->end_count--;
 		free(end);
-		h->due_ns = 0;
+		again_ns = 0; /* A process that has to end may be waiting for this. */
 	}
 	h->ends_last = link;
 	if (h->ends == NULL)
 		pthread_cond_broadcast(&h->stored);
+	return again_ns;
 }
 
 static struct hub_end *end_new(uint64_t task, uint64_t fence, const char *result, size_t len)

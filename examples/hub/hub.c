@@ -39,14 +39,12 @@ void hub_turn_by(struct hub *h, uint64_t due_ns)
 	hub_wake(h);
 }
 
-/*
- * Taking reads from the connection too, so answers and ends are looked at after it. The node asks for a step after every
- * question about an end, so its deadline is read before those questions: else the thread would spin during each commit.
- */
+/* Taking reads from the connection too, so answers and ends are looked at after it. */
 void hub_turn(struct hub *h)
 {
 	struct dtss_answer answer = { .size = sizeof answer };
 	struct dtss_time now;
+	uint64_t again_ns;
 	int turns = 0;
 
 	do {
@@ -57,8 +55,10 @@ void hub_turn(struct hub *h)
 		hub_turn_stop(h, now);
 		while (dtss_node_answer(h->node, &answer) == 1)
 			hub_answered(h, &answer);
+		again_ns = hub_turn_ends(h, now);
 		h->due_ns = dtss_node_next_ns(h->node);
-		hub_turn_ends(h, now);
+		if (again_ns < h->due_ns)
+			h->due_ns = again_ns;
 	} while (++turns < HUB_TURNS_MAX && h->due_ns <= now.mono_ns);
 	if (!pthread_equal(pthread_self(), h->thread))
 		hub_wake(h);

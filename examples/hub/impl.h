@@ -84,7 +84,7 @@ int hub_enter(struct hub *hub);
 void hub_turn_by(struct hub *hub, uint64_t due_ns);
 /* With the lock: lets the node do what there is to do, and gives everybody what came for him. */
 void hub_turn(struct hub *hub);
-void hub_turn_ends(struct hub *hub, struct dtss_time now);       /* end.c */
+uint64_t hub_turn_ends(struct hub *hub, struct dtss_time now);   /* end.c: when they need another turn */
 int hub_end_as(struct hub *hub, uint64_t fence, uint32_t cause); /* end.c: with the lock */
 void hub_held_remove(struct hub *hub, uint64_t fence);           /* work.c */
 void hub_turn_takes(struct hub *hub, struct dtss_time now);      /* work.c */

@@ -14,6 +14,8 @@
 /* To a dtssd, which has one port for all: a link begins there as an HTTP request that changes the protocol. */
 
 #define TCP_SILENCE_S 15 /* Half of a default lease leaves time to come back. */
+#define TCP_HOST_MAX 64  /* an IPv6 address with its interface */
+#define TCP_ADDRESS_LINE "\r\nDtss-Address: %s %s\r\n"
 
 /* "host:8080", "[::1]:8080" */
 static int tcp_split(struct posix_wire *wire, char *ret_host, char *ret_port)
@@ -33,10 +35,13 @@ static int tcp_split(struct posix_wire *wire, char *ret_host, char *ret_port)
 	return 0;
 }
 
+/* X6: the scheduler behind a proxy that refuses may be alive, and give this worker's tasks to others. */
 static int tcp_fail(struct posix_wire *wire, int error)
 {
-	return posix_wire_say(wire, error == ECONNREFUSED ? DTSS_E_NOT_FOUND : DTSS_E_IO, POSIX_SCHEME "%s: %s",
-			      wire->path, strerror(error));
+	int nobody = error == ECONNREFUSED && !wire->proxied;
+
+	return posix_wire_say(wire, nobody ? DTSS_E_NOT_FOUND : DTSS_E_IO, POSIX_SCHEME "%s: %s", wire->path,
+			      strerror(error));
 }
 
 /* A machine that is gone without a word is given up in time, so that the link is made again. */
@@ -148,6 +153,18 @@ static int tcp_connected(struct posix_wire *wire)
 	return tcp_next(wire);
 }
 
+/* A dtssd says at which of its addresses the connection came in. */
+static int tcp_is_direct(const struct posix_wire *wire)
+{
+	char host[TCP_HOST_MAX], port[sizeof "65535"], line[sizeof host + sizeof port + sizeof TCP_ADDRESS_LINE];
+
+	if (getnameinfo(wire->address->ai_addr, wire->address->ai_addrlen, host, sizeof host, port, sizeof port,
+			NI_NUMERICHOST | NI_NUMERICSERV) != 0)
+		return 0;
+	(void)snprintf(line, sizeof line, TCP_ADDRESS_LINE, host, port);
+	return strstr(wire->head, line) != NULL;
+}
+
 /* Byte by byte: what comes behind the head belongs to the link. */
 static int tcp_answered(struct posix_wire *wire)
 {
@@ -167,6 +184,7 @@ static int tcp_answered(struct posix_wire *wire)
 		return posix_wire_say(wire, DTSS_E_CLOSED, POSIX_SCHEME "%s: the connection was closed", wire->path);
 	status = strncmp(wire->head, "HTTP/1.1 ", 9) == 0 ? atoi(wire->head + 9) : 0;
 	if (status == 101) {
+		wire->proxied = !tcp_is_direct(wire);
 		wire->state = POSIX_UP;
 		return 0;
 	}

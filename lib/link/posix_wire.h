@@ -24,6 +24,7 @@ struct posix_wire {
 	int fd; /* -1: there is no connection */
 	int state;
 	int is_file;
+	int proxied;                /* 1: the last link did not end at the address that was dialled */
 	struct addrinfo *addresses; /* of the host */
 	struct addrinfo *address;   /* that which is being tried */
 	int failure;                /* the errno of those before it */

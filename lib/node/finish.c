@@ -124,7 +124,9 @@ int dtss_node_end(struct dtss_node *node, struct dtss_time now, uint64_t fence, 
 	rc = node_finish_begin(node, now, fence, outcome, &taken);
 	if (rc < 0)
 		return rc;
-	node->dirty = 1;
+	if (!taken->polled)
+		node->dirty = 1; /* Only the first call leaves a report to send. */
+	taken->polled = 1;
 	if (taken->state != NODE_TAKEN_ACKED)
 		return node->state == DTSS_NODE_FAILED ? node->error : DTSS_E_AGAIN;
 	return node_finish_done(node, now, taken);

@@ -253,3 +253,19 @@ int node_guest_send(struct dtss_guest *guest, const struct dtss_message *message
 	node_guest_ready(guest);
 	return 0;
 }
+
+void node_guests_recall(struct dtss_node *n)
+{
+	struct dtss_message recall;
+	struct dtss_guest *guest;
+
+	memset(&recall, 0, sizeof recall);
+	recall.size = sizeof recall;
+	recall.type = DTSS_MESSAGE_ANSWER;
+	recall.u.answer.result = DTSS_E_AGAIN;
+	for (guest = n->guests.list; guest != NULL; guest = guest->next) {
+		recall.u.answer.incarnation = guest->incarnation;
+		if (guest->incarnation != 0 && !guest->broken)
+			(void)node_guest_send(guest, &recall); /* Without it the worker has its lease. */
+	}
+}

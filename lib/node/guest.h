@@ -72,8 +72,8 @@ uint64_t node_guest_hash(const struct dtss_node *n, const char *worker);
 int node_guest_agent_heard(struct dtss_guest *guest, const struct dtss_heartbeat *hb);
 /* A heartbeat came by any way: the agent's link is given up if it has only brought older ones. */
 void node_guest_agent_moved(struct dtss_node *n, const struct dtss_heartbeat *hb);
-/* Asks every linked agent for a heartbeat now. */
-void node_guest_agents_recall(struct dtss_node *n);
+/* Asks every linked worker, agent or program, for a heartbeat now. */
+void node_guests_recall(struct dtss_node *n);
 /* The guest that a message for a worker is meant for. NULL: it is for the transport. */
 struct dtss_guest *node_guest_route(const struct dtss_node *n, const char *worker, const struct dtss_message *message);
 /* As of a transport. */

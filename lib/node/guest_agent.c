@@ -86,19 +86,3 @@ struct dtss_guest *node_guest_route(const struct dtss_node *n, const char *worke
 		return program;
 	return guest_agent_find(n, worker, incarnation);
 }
-
-void node_guest_agents_recall(struct dtss_node *n)
-{
-	struct dtss_message recall;
-	struct dtss_guest *guest;
-
-	memset(&recall, 0, sizeof recall);
-	recall.size = sizeof recall;
-	recall.type = DTSS_MESSAGE_ANSWER;
-	recall.u.answer.result = DTSS_E_AGAIN;
-	for (guest = n->guests.list; guest != NULL; guest = guest->next) {
-		recall.u.answer.incarnation = guest->incarnation;
-		if (guest->agent && !guest->broken)
-			(void)node_guest_send(guest, &recall); /* Without it the agent has its lease. */
-	}
-}

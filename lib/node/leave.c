@@ -15,7 +15,7 @@ static int node_leave_begin(struct dtss_node *n, struct dtss_time now, uint64_t 
 		n->away_ms = away_ms;
 		n->leave_seq = dtss_sched_seq(n->sched);
 		n->dirty = 1;
-		node_guest_agents_recall(n);
+		node_guests_recall(n);
 	}
 	n->leaving = 1;
 	return 0;

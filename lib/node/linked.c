@@ -72,6 +72,8 @@ static int linked_dial(struct dtss_node *n, struct dtss_time now)
 
 	if (l->state != LINKED_AWAY || now.mono_ns < l->again_ns)
 		return 0;
+	if (!l->dialing)
+		l->dialed_ns = now.mono_ns;
 	rc = l->wire->ops->dial(l->wire, now);
 	l->dialing = rc == DTSS_E_AGAIN;
 	if (l->dialing)
@@ -79,7 +81,7 @@ static int linked_dial(struct dtss_node *n, struct dtss_time now)
 	if (rc == 0)
 		rc = linked_hello(n);
 	if (rc < 0) {
-		l->refused_ns = rc == DTSS_E_NOT_FOUND ? now.mono_ns : 0;
+		l->refused_ns = rc == DTSS_E_NOT_FOUND ? l->dialed_ns : 0;
 		linked_break(n, now, rc);
 		return 0;
 	}

@@ -34,7 +34,8 @@ struct node_linked {
 	size_t sent;
 	uint64_t again_ns; /* when to dial again; 0: now */
 	uint64_t again_ms;
-	uint64_t away_ns; /* since when nobody answers */
+	uint64_t dialed_ns; /* when the last connection was begun */
+	uint64_t away_ns;   /* since when nobody answers */
 	uint64_t
 		refused_ns; /* when a connection was begun that was refused, after which there was none; 0: it was not */
 	char client[LINK_CLIENT_MAX + 1];

@@ -170,11 +170,16 @@ static void node_local_acks(struct dtss_node *n, const struct dtss_message_answe
 			continue;
 		taken->state = NODE_TAKEN_ACKED;
 		taken->result = answer->acks[i].result;
+		n->local.news |= taken->polled;
 	}
 }
 
 void node_local_message(struct dtss_node *n, struct dtss_time now, const struct dtss_message *message)
 {
+	if (message->type == DTSS_MESSAGE_ANSWER && message->u.answer.number == 0) {
+		dtss_agent_again(n->local.agent, now); /* The scheduler leaves, and its answer will say for how long. */
+		return;
+	}
 	if (message->type == DTSS_MESSAGE_ANSWER)
 		node_local_acks(n, &message->u.answer);
 	if (dtss_agent_message(n->local.agent, now, message) == DTSS_E_NOMEM)

@@ -33,7 +33,7 @@ struct node_taken {
 	int32_t exit_code;
 	struct dtss_task_spec *spec;
 	uint32_t has_result; /* 1: it has left one */
-	uint32_t reserved;
+	uint32_t polled;     /* 1: dtss_node_end() was told to come again, so dtss_node_run() returns when it may */
 	struct node_book book;
 };
 

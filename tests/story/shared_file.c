@@ -261,6 +261,22 @@ START_TEST(a_program_that_changes_its_directory_keeps_its_store)
 }
 END_TEST
 
+START_TEST(a_loop_that_waits_for_an_end_is_woken_by_it)
+{
+	struct dtss_node *node = shared_join();
+	struct dtss_work work;
+	int rc;
+
+	ck_assert_int_eq(submit(node, 1), 0);
+	while (dtss_node_take(node, dtss_now(), &work) != 1)
+		ck_assert_int_ge(dtss_node_run(node, 10), 0);
+	while ((rc = dtss_node_end(node, dtss_now(), work.fence, NULL)) == DTSS_E_AGAIN)
+		ck_assert_int_eq(dtss_node_run(node, 20000), 1);
+	ck_assert_int_eq(rc, 0);
+	dtss_node_close(node);
+}
+END_TEST
+
 START_TEST(a_program_gets_no_command)
 {
 	struct dtss_node *node = shared_join();
@@ -289,6 +305,7 @@ Suite *suite_story_shared_file(void)
 	tcase_add_test(tcase, a_file_that_a_program_has_for_itself_is_not_shared);
 	tcase_add_test(tcase, a_program_that_changes_its_directory_keeps_its_store);
 	tcase_add_test(tcase, a_program_gets_no_command);
+	tcase_add_test(tcase, a_loop_that_waits_for_an_end_is_woken_by_it);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }

@@ -15,7 +15,8 @@ struct dtss_time bridge_now(const struct bridge *b)
 
 void bridge_start(struct bridge *b)
 {
-	struct dtss_node_config config = { .size = sizeof config, .worker = "lead" };
+	struct dtss_config sched = { .size = sizeof sched, .orphan_ms = b->orphan_ms };
+	struct dtss_node_config config = { .size = sizeof config, .worker = "lead", .sched = &sched };
 
 	ck_assert_ptr_null(b->lead);
 	ck_assert_int_eq(forgetful_open(&b->store, b->store.store == NULL, &config.store), 0);

@@ -27,6 +27,7 @@ struct bridge {
 	struct dtss_node *lead; /* NULL: nobody leads */
 	struct forgetful store;
 	uint64_t ns;
+	uint64_t orphan_ms; /* as in struct dtss_config */
 	/* faults */
 	size_t bytes;  /* that have passed over all wires */
 	size_t cut_at; /* then the connection breaks, once; 0: never */

@@ -61,6 +61,45 @@ START_TEST(each_address_of_a_host_is_tried)
 }
 END_TEST
 
+static int dial_to_the_end(struct dtss_wire *wire)
+{
+	struct dtss_time now = dtss_now();
+	int rc;
+
+	while ((rc = wire->ops->dial(wire, now)) == DTSS_E_AGAIN)
+		wire->ops->wait(wire, 0, DTSS_NEVER, &now);
+	return rc;
+}
+
+/* A server grants a link with that header, which its port and the suffix follow. Then it refuses connections. */
+static int refusal_after(const char *header, const char *suffix)
+{
+	struct sockaddr_in address;
+	int fd = bound(&address), link, rc;
+	struct dtss_wire *wire = wire_to(&address);
+
+	ck_assert_int_eq(listen(fd, 1), 0);
+	ck_assert_int_eq(wire->ops->dial(wire, dtss_now()), DTSS_E_AGAIN);
+	link = accept(fd, NULL, NULL);
+	dprintf(link, "HTTP/1.1 101 Switching Protocols\r\n%s %u%s\r\n\r\n", header, ntohs(address.sin_port), suffix);
+	ck_assert_int_eq(dial_to_the_end(wire), 0);
+	close(fd);
+	wire->ops->hang_up(wire);
+	rc = dial_to_the_end(wire);
+	close(link);
+	wire->ops->close(wire);
+	return rc;
+}
+
+START_TEST(a_proxy_that_refuses_does_not_prove_that_nobody_leads)
+{
+	ck_assert_int_eq(refusal_after("Dtss-Address: 127.0.0.1", ""), DTSS_E_NOT_FOUND);
+	ck_assert_int_eq(refusal_after("Dtss-Address: 127.0.0.1", "0"), DTSS_E_IO);
+	ck_assert_int_eq(refusal_after("Dtss-Address: 127.0.0.2", ""), DTSS_E_IO);
+	ck_assert_int_eq(refusal_after("Via: 127.0.0.1", ""), DTSS_E_IO);
+}
+END_TEST
+
 START_TEST(a_program_sleeps_while_the_server_does_not_answer)
 {
 	struct sockaddr_in address;
@@ -88,6 +127,7 @@ Suite *suite_unit_wire_tcp(void)
 
 	tcase_add_test(tcase, each_address_of_a_host_is_tried);
 	tcase_add_test(tcase, a_program_sleeps_while_the_server_does_not_answer);
+	tcase_add_test(tcase, a_proxy_that_refuses_does_not_prove_that_nobody_leads);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }

@@ -1,0 +1,121 @@
+/* SPDX-License-Identifier: MIT */
+/* A linked program that works on a task while its scheduler is slow, leaves or dies. */
+#include <check.h>
+#include "support/bridge.h"
+
+Suite *suite_unit_node_linked_work(void);
+
+static struct bridge bridge;
+static struct program program;
+static struct dtss_wire_ops ops;
+static struct dtss_work work;
+static int dial_result;
+
+static void pass(int turns, uint64_t ms)
+{
+	while (turns-- > 0) {
+		bridge_pass(&bridge, ms);
+		ck_assert_int_eq(dtss_node_step(program.node, bridge_now(&bridge)), 0);
+	}
+}
+
+static void setup(void)
+{
+	struct dtss_task_spec spec = { .size = sizeof spec };
+	dtss_task_id id;
+
+	bridge = (struct bridge){ .orphan_ms = 3600000 };
+	program = (struct program){ .name = "p" };
+	bridge_open(&bridge);
+	ck_assert_int_eq(bridge_join(&bridge, &program), 0);
+	ck_assert_int_eq(dtss_node_submit(program.node, bridge_now(&bridge), &spec, &id), 0);
+	while (dtss_node_take(program.node, bridge_now(&bridge), &work) != 1)
+		pass(1, 1);
+	pass(5, 1);
+	ops = *program.wire.ops;
+	program.wire.ops = &ops;
+}
+
+static void teardown(void)
+{
+	bridge_leave(&program);
+	bridge_close(&bridge);
+}
+
+static int dial_fails(struct dtss_wire *wire, struct dtss_time now)
+{
+	(void)wire;
+	(void)now;
+	return dial_result;
+}
+
+static void kill_for_good(int result)
+{
+	bridge_kill(&bridge);
+	ops.dial = dial_fails;
+	dial_result = result;
+}
+
+START_TEST(it_hears_of_a_leave_at_once)
+{
+	ck_assert_int_eq(dtss_node_leave(bridge.lead, bridge_now(&bridge), 600000), 1);
+	pass(5, 1);
+	ck_assert_int_eq(dtss_node_leave(bridge.lead, bridge_now(&bridge), 600000), 0);
+	kill_for_good(DTSS_E_IO);
+	pass(590, 1000);
+	ck_assert_int_eq(dtss_node_stopping(program.node, work.fence), 0);
+	pass(40, 1000);
+	ck_assert_int_eq(dtss_node_stopping(program.node, work.fence), 1);
+}
+END_TEST
+
+/* A scheduler may have started right after the first address of its host refused, and have counted the lease since. */
+START_TEST(a_refusal_counts_from_when_the_connection_was_begun)
+{
+	kill_for_good(DTSS_E_NOT_FOUND);
+	pass(100, 1000);
+	ck_assert_int_eq(dtss_node_stopping(program.node, work.fence), 0);
+	dial_result = DTSS_E_AGAIN;
+	pass(14, 1000);
+	dial_result = DTSS_E_NOT_FOUND;
+	pass(1, 1);
+	dial_result = DTSS_E_IO;
+	pass(14, 1000);
+	ck_assert_int_eq(dtss_node_stopping(program.node, work.fence), 1);
+}
+END_TEST
+
+START_TEST(its_attempt_survives_a_killed_scheduler)
+{
+	bridge_kill(&bridge);
+	pass(100, 1000);
+	ck_assert_int_eq(dtss_node_stopping(program.node, work.fence), 0);
+	ck_assert_int_eq(dtss_node_finish(program.node, bridge_now(&bridge), work.fence, NULL), 0);
+}
+END_TEST
+
+START_TEST(it_sleeps_while_an_end_is_on_its_way)
+{
+	ck_assert_int_eq(dtss_node_end(program.node, bridge_now(&bridge), work.fence, NULL), DTSS_E_AGAIN);
+	ck_assert_uint_eq(dtss_node_next_ns(program.node), 0);
+	pass(1, 0);
+	ck_assert_int_eq(dtss_node_end(program.node, bridge_now(&bridge), work.fence, NULL), DTSS_E_AGAIN);
+	ck_assert_uint_gt(dtss_node_next_ns(program.node), bridge.ns);
+	pass(1, 1);
+	ck_assert_int_eq(dtss_node_end(program.node, bridge_now(&bridge), work.fence, NULL), 0);
+}
+END_TEST
+
+Suite *suite_unit_node_linked_work(void)
+{
+	Suite *suite = suite_create("unit/node_linked_work");
+	TCase *tcase = tcase_create("all");
+
+	tcase_add_checked_fixture(tcase, setup, teardown);
+	tcase_add_test(tcase, it_hears_of_a_leave_at_once);
+	tcase_add_test(tcase, a_refusal_counts_from_when_the_connection_was_begun);
+	tcase_add_test(tcase, its_attempt_survives_a_killed_scheduler);
+	tcase_add_test(tcase, it_sleeps_while_an_end_is_on_its_way);
+	suite_add_tcase(suite, tcase);
+	return suite;
+}
