@@ -27,6 +27,7 @@ static void name(const char *c)
 	if (value < 0) printf("Err"), name(&#c[strlen("DTSS_E_")]), printf(" = known(%d, \"%s\")\n", value, text);
 #define STATE(c, value, text) if (value > 0) name(&#c[strlen("DTSS_TASK_")]), printf(" State = %d\n", value);
 #define TEXT(c, value, text) printf("%d: \"%s\",\n", value, text);
+#define STRING(go, c) puts(#go " = \"" c "\" // " #c)
 #define NUMBER(go, c) printf(#go " = %llu // " #c "\n", (unsigned long long)(c))
 
 int main(void)
@@ -83,6 +84,10 @@ int main(void)
 	NUMBER(causeLost, DTSS_CAUSE_LOST);
 	NUMBER(sentMax, DTSS_AGENT_SENT_MAX);
 	NUMBER(unheardMax, DTSS_AGENT_UNANSWERED_MAX);
+	NUMBER(tagsMax, DTSS_WORKER_TAGS_MAX);
+	STRING(takesCommands, DTSS_TAG_TAKES_COMMANDS);
+	STRING(takesPayloads, DTSS_TAG_TAKES_PAYLOADS);
+	STRING(takesTagged, DTSS_TAG_TAKES_TAGGED);
 	NUMBER(reportsMax, DTSS_HEARTBEAT_REPORTS_MAX);
 	puts(")");
 	return 0;

@@ -15,18 +15,24 @@ import (
 	"path/filepath"
 	"strings"
 	"syscall"
+	"time"
 )
 
 const (
 	scheme      = "dtss://"
 	startStatus = 64  // of a dtssd that could not serve the file: this, and the number of the error
 	socketPath  = 107 // what the path of a socket may have
+
+	silence = 15 * time.Second // A machine that is silent for so long is given up, with half a default lease left.
 )
+
+var tcp = net.Dialer{Timeout: silence, KeepAlive: silence / 3}
 
 // A connection to who leads, and what has come over it already.
 type wire struct {
 	net.Conn
-	in *bufio.Reader
+	in     *bufio.Reader
+	direct string // the scheduler's own IP:PORT; "": it is a file's, or behind a proxy
 }
 
 // embed begins a scheduler in this process; nil: it was built without one.
@@ -39,7 +45,7 @@ func dial(ctx context.Context, path, token string) (*wire, error) {
 		if err != nil {
 			return nil, err
 		}
-		return &wire{conn, bufio.NewReader(conn)}, nil
+		return &wire{Conn: conn, in: bufio.NewReader(conn)}, nil
 	}
 	if path == "" {
 		return nil, fail(-2, "path: expected a file or dtss://HOST:PORT; \"\" is in memory, with the build tag dtss_embed")
@@ -58,6 +64,16 @@ func dial(ctx context.Context, path, token string) (*wire, error) {
 		return nil, fail(-21, "%s: who served it is gone again", path)
 	}
 	return w, err
+}
+
+// anchored names the same store after the program has changed its directory. Unlike filepath.Abs it leaves ".." alone, which
+// may follow a symbolic link.
+func anchored(path string) string {
+	dir, err := os.Getwd()
+	if err != nil || path == "" || strings.HasPrefix(path, scheme) || filepath.IsAbs(path) {
+		return path
+	}
+	return dir + string(filepath.Separator) + path
 }
 
 // The file may not be there yet: then its directory is.
@@ -94,7 +110,7 @@ func dialFile(ctx context.Context, path string) (*wire, error) {
 	if err != nil {
 		return nil, fail(-15, "%s: %v", path, err)
 	}
-	return &wire{conn, bufio.NewReader(conn)}, nil
+	return &wire{Conn: conn, in: bufio.NewReader(conn)}, nil
 }
 
 // serve returns when somebody serves the file, or says why it cannot be.
@@ -131,7 +147,7 @@ func dialServer(ctx context.Context, path, token string) (*wire, error) {
 	if strings.ContainsAny(token, "\r\n") {
 		return nil, fail(-2, "token: expected one line")
 	}
-	conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", address)
+	conn, err := tcp.DialContext(ctx, "tcp", address)
 	if errors.Is(err, syscall.ECONNREFUSED) {
 		return nil, fail(-5, "%s: the connection was refused", path)
 	}
@@ -139,12 +155,22 @@ func dialServer(ctx context.Context, path, token string) (*wire, error) {
 		return nil, fail(-15, "%s: %v", path, err)
 	}
 	defer interrupt(ctx, conn)()
-	w := &wire{conn, bufio.NewReader(conn)}
+	w := &wire{Conn: conn, in: bufio.NewReader(conn)}
 	if err := w.upgrade(path, address, token); err != nil {
 		conn.Close()
 		return nil, err
 	}
 	return w, nil
+}
+
+// refuses says whether nobody listens at a scheduler's own address. The error of a dial by name does not prove that: it is
+// only that of the first of the name's addresses.
+func refuses(ctx context.Context, direct string) bool {
+	conn, err := tcp.DialContext(ctx, "tcp", direct)
+	if err == nil {
+		conn.Close()
+	}
+	return errors.Is(err, syscall.ECONNREFUSED)
 }
 
 func (w *wire) upgrade(path, address, token string) error {
@@ -157,13 +183,18 @@ func (w *wire) upgrade(path, address, token string) error {
 	}
 	lines := textproto.NewReader(w.in)
 	status, err := lines.ReadLine()
+	var header textproto.MIMEHeader
 	if err == nil {
-		_, err = lines.ReadMIMEHeader()
+		header, err = lines.ReadMIMEHeader()
 	}
 	switch {
 	case err != nil:
 		return fail(-21, "%s: %v", path, err)
 	case strings.HasPrefix(status, "HTTP/1.1 101"):
+		host, port, _ := strings.Cut(header.Get("Dtss-Address"), " ")
+		if own := net.JoinHostPort(host, port); own == w.RemoteAddr().String() {
+			w.direct = own
+		}
 		return nil
 	case strings.HasPrefix(status, "HTTP/1.1 401"):
 		return fail(-15, "%s: it wants a token, or another one: %s", path, status)

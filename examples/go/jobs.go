@@ -16,6 +16,9 @@ type Options struct {
 	Worker string   // the name of the program as a worker, if no other has it
 	Tags   []string // what that can do: it is given only tasks whose tags it has
 	Token  string   // that a dtss://HOST:PORT wants
+
+	// StopWait is how long a Work that ends waits for the server after its last handler has returned; 0: 5 seconds.
+	StopWait time.Duration
 }
 
 // Open joins those who share a file, or "dtss://HOST:PORT". Who serves the file is started when nobody does; when it is gone

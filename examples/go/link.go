@@ -7,7 +7,6 @@ import (
 	"errors"
 	"net"
 	"sort"
-	"strconv"
 	"sync"
 	"time"
 )
@@ -16,6 +15,7 @@ const (
 	againMin = 5 * time.Millisecond
 	againMax = time.Second
 	patience = time.Minute // of Open
+	stopWait = 5 * time.Second
 )
 
 // Jobs are what programs share that have opened the same. It may be used by any number of goroutines.
@@ -28,6 +28,7 @@ type Jobs struct {
 	options Options
 	done    chan struct{} // it was closed
 	gone    chan struct{} // nothing of it runs any more
+	writing sync.Mutex    // keeps the bytes in order; it is taken before mu
 
 	mu       sync.Mutex
 	conn     net.Conn // nil: nobody is there
@@ -60,7 +61,13 @@ type call struct {
 
 // Open is Open with options.
 func (o Options) Open(ctx context.Context, path string) (*Jobs, error) {
-	j := &Jobs{path: path, options: o, done: make(chan struct{}), gone: make(chan struct{}), more: make(chan struct{}, 1),
+	if o.StopWait < 0 {
+		return nil, fail(-2, "StopWait: %v, expected none or more", o.StopWait)
+	}
+	if o.StopWait == 0 {
+		o.StopWait = stopWait
+	}
+	j := &Jobs{path: anchored(path), options: o, done: make(chan struct{}), gone: make(chan struct{}),
 		asked: map[uint64]*call{}, vigils: map[uint64]*vigil{}}
 	begun := time.Now()
 	for again := againMin; ; again = later(again) {
@@ -91,7 +98,7 @@ func later(again time.Duration) time.Duration {
 func (j *Jobs) Close() error {
 	if conn := j.end(); conn != nil {
 		conn.SetWriteDeadline(time.Now().Add(againMax))
-		conn.Write(thing(kindBye, 2, func(*writer) {})) // without it, its end is noticed all the same
+		j.flush(conn)
 		conn.Close()
 	}
 	<-j.gone
@@ -106,6 +113,10 @@ func (j *Jobs) end() net.Conn {
 	case <-j.done:
 		return nil
 	default:
+		if j.worker != nil {
+			j.worker.lastWord()
+		}
+		j.send(thing(kindBye, 2, func(*writer) {}))
 		close(j.done)
 		return j.conn
 	}
@@ -188,10 +199,11 @@ func (j *Jobs) keep(w *wire) {
 		<-j.done
 		cancel()
 	}()
+	direct := ""
 	for again := time.Duration(0); ; {
 		if w != nil {
 			j.serve(w)
-			again = 0
+			again, direct = 0, w.direct
 		}
 		if j.path == "" { // what was in memory is gone with its scheduler
 			j.end()
@@ -209,12 +221,12 @@ func (j *Jobs) keep(w *wire) {
 		if often := j.greeting.heartbeat; again > often { // that nobody is there renews short leases
 			again = often
 		}
-		j.absent(err, since)
+		j.absent(err, since, errors.Is(err, ErrNotFound) && direct != "" && refuses(ctx, direct))
 	}
 }
 
 // absent takes note of why nobody is there.
-func (j *Jobs) absent(err error, since time.Time) {
+func (j *Jobs) absent(err error, since time.Time, nobodyLeads bool) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	j.why = err
@@ -224,14 +236,14 @@ func (j *Jobs) absent(err error, since time.Time) {
 	if errors.Is(err, ErrStale) { // the next greeting is that of a program without a worker
 		j.worker.lose(ErrStale)
 		j.worker = nil
-	} else if errors.Is(err, ErrNotFound) {
+	} else if nobodyLeads {
 		j.worker.alone(since)
 	}
 }
 
 // serve reads until the connection breaks.
 func (j *Jobs) serve(c *wire) {
-	over := make(chan struct{})
+	more, over := make(chan struct{}, 1), make(chan struct{})
 	defer close(over)
 	defer c.Close()
 	j.mu.Lock()
@@ -241,13 +253,13 @@ func (j *Jobs) serve(c *wire) {
 		return
 	default:
 	}
-	j.conn, j.out = c.Conn, nil
+	j.conn, j.out, j.more = c.Conn, nil, more
 	j.put()
 	if j.worker != nil {
 		j.worker.again()
 	}
 	j.mu.Unlock()
-	go j.write(c, over)
+	go j.write(c.Conn, more, over)
 	for {
 		kind, r, err := receive(c.in)
 		if err == nil {
@@ -274,26 +286,31 @@ func (j *Jobs) broken(err error) {
 	j.unsent = append(again, j.unsent...)
 }
 
-func (j *Jobs) write(c *wire, over chan struct{}) {
+func (j *Jobs) write(conn net.Conn, more, over chan struct{}) {
 	for {
 		select {
-		case <-j.more:
+		case <-more:
+			j.flush(conn)
 		case <-over:
 			return
 		}
-		j.mu.Lock()
-		var out []byte
-		if j.conn == c.Conn {
-			out, j.out = j.out, nil
-		}
-		j.mu.Unlock()
-		if len(out) == 0 {
-			continue
-		}
-		if _, err := c.Write(out); err != nil {
-			c.Close() // who reads notices
-			return
-		}
+	}
+}
+
+func (j *Jobs) flush(conn net.Conn) {
+	j.writing.Lock()
+	defer j.writing.Unlock()
+	j.mu.Lock()
+	var out []byte
+	if j.conn == conn {
+		out, j.out = j.out, nil
+	}
+	j.mu.Unlock()
+	if len(out) == 0 {
+		return
+	}
+	if _, err := conn.Write(out); err != nil {
+		conn.Close() // The reader notices.
 	}
 }
 
@@ -337,80 +354,4 @@ func (j *Jobs) take(kind uint8, r *reader) error {
 		j.put()
 	}
 	return nil
-}
-
-// ask has a request done once, however often the connection breaks meanwhile, and returns the body of its answer.
-func (j *Jobs) ask(ctx context.Context, kind uint32, body func(w *writer)) (*reader, error) {
-	return j.exchange(ctx, func(token uint64) []byte {
-		return thing(kindRequest, 2, func(w *writer) {
-			w.u64(token)
-			w.u32(kind)
-			w.u32(noText) // actor: who serves knows
-			if kind == askSubmit || kind == askCancel {
-				w.u8(1)
-				w.text(j.client + "." + strconv.FormatUint(token, 16))
-				w.text(j.client)
-				w.u64(uint64(kind))
-				w.u64(0)
-			} else {
-				w.u8(0)
-			}
-			body(w)
-		})
-	})
-}
-
-func (j *Jobs) exchange(ctx context.Context, frame func(token uint64) []byte) (*reader, error) {
-	c := &call{answer: make(chan *reader, 1)}
-	j.mu.Lock()
-	j.token++
-	c.token = j.token
-	c.frame = frame(c.token)
-	if len(c.frame) > frameMax {
-		j.mu.Unlock()
-		return nil, fail(-3, "a request of %d bytes", len(c.frame))
-	}
-	j.unsent = append(j.unsent, c)
-	j.put()
-	j.mu.Unlock()
-	select {
-	case r := <-c.answer:
-		return answered(r)
-	case <-ctx.Done():
-		j.mu.Lock()
-		defer j.mu.Unlock()
-		c.gone = true
-		return nil, &absence{ctx.Err(), j.why, j.conn == nil}
-	case <-j.done:
-		return nil, ErrClosed
-	}
-}
-
-// An absence is the end of a context, and why nobody answered until then.
-type absence struct {
-	error
-	why  error
-	away bool
-}
-
-func (a *absence) Error() string {
-	if !a.away || a.why == nil {
-		return a.error.Error()
-	}
-	return a.error.Error() + ": " + a.why.Error()
-}
-
-func (a *absence) Unwrap() error { return a.error }
-
-func answered(r *reader) (*reader, error) {
-	r.u32() // type
-	result := r.i32()
-	if result >= 0 {
-		return r, nil
-	}
-	field, expected := r.text(), r.text()
-	if field != "" && expected != "" {
-		field += ": "
-	}
-	return nil, fail(result, "%s", field+expected)
 }

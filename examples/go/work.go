@@ -59,7 +59,8 @@ func (j *Jobs) Work(ctx context.Context, n int, handle Handler) error {
 		j.mu.Unlock()
 		return fail(-8, "Work: it goes on already")
 	}
-	w.handle, w.slots, w.leaving = handle, n, false
+	storing, giveUp := context.WithCancel(context.Background())
+	w.handle, w.slots, w.leaving, w.storing = handle, n, false, storing
 	w.change()
 	j.mu.Unlock()
 
@@ -81,6 +82,7 @@ func (j *Jobs) Work(ctx context.Context, n int, handle Handler) error {
 		}
 		timer.Stop()
 	}
+	giveUp()
 	w.wait.Wait()
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -111,9 +113,11 @@ func (w *worker) run(a, before *Attempt) {
 		return
 	}
 	a.state, a.cancel = running, cancel
+	w.handling++
 	w.change()
 	w.j.mu.Unlock()
 	result, err := handle(ctx, a)
+	w.handled()
 	if err == nil && result != nil {
 		err = w.leaveResult(a, result)
 	}
@@ -122,10 +126,21 @@ func (w *worker) run(a, before *Attempt) {
 	w.end(a, err)
 }
 
+// handled notes that a handler has returned, from when the server has StopWait to store its end.
+func (w *worker) handled() {
+	w.j.mu.Lock()
+	defer w.j.mu.Unlock()
+	w.handling--
+	if w.leaving {
+		w.leaveBy = time.Now().Add(w.j.options.StopWait)
+		w.wake()
+	}
+}
+
 // leaveResult stores it, before the end is told. An attempt that somebody else has now leaves none, and its end is refused.
 func (w *worker) leaveResult(a *Attempt, result []byte) error {
 	for {
-		_, err := w.j.ask(context.Background(), askLogAppend, func(w *writer) {
+		_, err := w.j.ask(w.storing, askLogAppend, func(w *writer) {
 			w.u64(a.Task)
 			w.u64(a.Fence)
 			w.u32(streamResult)
@@ -133,13 +148,17 @@ func (w *worker) leaveResult(a *Attempt, result []byte) error {
 			w.u32(uint32(len(result)))
 			w.b = append(w.b, result...)
 		})
-		if errors.Is(err, ErrFenced) || errors.Is(err, ErrClosed) {
+		if errors.Is(err, ErrFenced) {
 			return nil
 		}
 		if !errors.Is(err, ErrUnknown) && !errors.Is(err, ErrNotLeader) && !errors.Is(err, ErrNoSpace) {
 			return err
 		}
-		time.Sleep(againMax) // who serves it says to come again
+		select {
+		case <-time.After(againMax): // The server says to come again.
+		case <-w.storing.Done():
+			return err
+		}
 	}
 }
 

@@ -4,7 +4,7 @@ package dtss
 
 import (
 	"bytes"
-	"sort"
+	"context"
 	"sync"
 	"time"
 )
@@ -27,6 +27,9 @@ type worker struct {
 	err     error     // it can be given nothing any more
 	wait    sync.WaitGroup
 	changed chan struct{}
+
+	handling int             // handlers that have not returned
+	storing  context.Context // ends when Work no longer waits for results to be stored
 
 	held    map[uint64]*Attempt // by fence
 	orphans int                 // that still run
@@ -94,7 +97,7 @@ func (w *worker) stop(a *Attempt, cause uint8) {
 func (w *worker) leave() {
 	w.j.mu.Lock()
 	defer w.j.mu.Unlock()
-	w.leaving, w.left, w.leaveBy = true, 0, time.Now().Add(w.lease)
+	w.leaving, w.left, w.leaveBy = true, 0, time.Now().Add(w.j.options.StopWait)
 	for _, a := range w.held {
 		w.halt(a, causeReleased)
 	}
@@ -139,9 +142,19 @@ func (w *worker) alone(since time.Time) {
 	}
 }
 
-// parted says whether nothing more can be on its way: what was given before it was known to leave has come before the answer.
+// parted says whether a worker that leaves is done: the server has confirmed every end and gives it nothing more, or has had its
+// time to do so.
 func (w *worker) parted(now time.Time) bool {
-	return (w.left != 0 && w.heard >= w.left) || now.After(w.leaveBy)
+	confirmed := len(w.held) == 0 && w.left != 0 && w.heard >= w.left
+	return w.leaving && w.handling == 0 && (confirmed || !now.Before(w.leaveBy))
+}
+
+// term is when an attempt is told to stop unless its lease is renewed.
+func (w *worker) term(a *Attempt) time.Time {
+	if w.grace >= a.lease*9/10 {
+		return a.from.Add(a.lease / 2)
+	}
+	return a.from.Add(a.lease*9/10 - w.grace)
 }
 
 // round does what is due: how long there is nothing to do then, and whether Work is over.
@@ -149,7 +162,7 @@ func (w *worker) round() (time.Duration, bool) {
 	w.j.mu.Lock()
 	defer w.j.mu.Unlock()
 	now := time.Now()
-	if w.err != nil || (w.leaving && len(w.held) == 0 && w.parted(now)) {
+	if w.err != nil || w.parted(now) {
 		return 0, true
 	}
 	next := w.beaten.Add(w.every)
@@ -163,125 +176,17 @@ func (w *worker) round() (time.Duration, bool) {
 		w.beat(now)
 		next = now.Add(w.every)
 	}
-	for fence, a := range w.held {
-		end := a.from.Add(a.lease*9/10 - w.grace)
-		if w.grace >= a.lease*9/10 {
-			end = a.from.Add(a.lease / 2)
-		}
-		switch {
-		case end.After(now):
-			if end.Before(next) {
-				next = end
-			}
-		case a.state != ended:
+	for _, a := range w.held {
+		if term := w.term(a); !term.After(now) {
 			w.halt(a, causeLost)
-		case w.leaving && now.After(a.from.Add(a.lease)):
-			delete(w.held, fence) // nobody wants to know how it ended
-			w.change()
+		} else if term.Before(next) {
+			next = term
 		}
+	}
+	if w.leaving && w.handling == 0 && w.leaveBy.Before(next) {
+		next = w.leaveBy
 	}
 	return next.Sub(now), false
-}
-
-func (w *worker) beat(now time.Time) {
-	w.news, w.beaten = false, now
-	if w.j.conn == nil {
-		return
-	}
-	w.number++
-	w.sent[w.number%sentMax] = now
-	if w.leaving && w.left == 0 {
-		w.left = w.number
-	}
-	held := make([]*Attempt, 0, len(w.held))
-	used := 0
-	for _, a := range w.held {
-		held = append(held, a)
-		if a.state != ended {
-			used++
-		}
-		if a.listed == 0 {
-			a.listed = w.number
-		}
-	}
-	sort.Slice(held, func(x, y int) bool { return held[x].Fence < held[y].Fence })
-	var reports writer
-	count := uint32(0)
-	for _, a := range held {
-		count += w.report(&reports, a, now, count)
-	}
-	w.j.send(thing(kindHeartbeat, 1, func(o *writer) { w.encode(o, held, used, reports.b, count) }))
-}
-
-func (w *worker) encode(o *writer, held []*Attempt, used int, reports []byte, count uint32) {
-	tags := append(append([]string{}, w.j.options.Tags...), knowsRelease)
-	slots, flags := w.slots, uint8(0)
-	if w.orphans > 0 {
-		slots = 0 // another store may give the same fences
-	}
-	if w.leaving {
-		flags = 1
-	}
-	o.b = append(o.b, w.identity...)
-	o.u64(w.incarnation)
-	o.u64(w.number)
-	o.u64(w.epoch)
-	o.u64(w.fence)
-	o.u64(uint64(time.Now().UnixNano()))
-	o.u8(1) // an agent
-	o.u8(flags)
-	o.u32(uint32(slots))
-	o.u32(uint32(used))
-	o.u32(uint32(len(tags)))
-	o.u32(0) // resources
-	o.u32(uint32(len(held)))
-	o.u32(count)
-	o.text(w.j.name)
-	o.u32(noText) // address
-	o.texts(tags)
-	for _, a := range held {
-		o.u64(a.Task)
-		o.u64(a.Fence)
-		o.u32(uint32(a.Number))
-		o.u8(a.state)
-	}
-	o.b = append(o.b, reports...)
-}
-
-// report says how many it has written: that it has begun, that it has ended.
-func (w *worker) report(o *writer, a *Attempt, now time.Time, count uint32) uint32 {
-	one := func(kind uint8) {
-		o.u64(a.Task)
-		o.u64(a.Fence)
-		o.u32(uint32(a.Number))
-		o.u8(kind)
-		if kind == 1 {
-			o.b = append(o.b, make([]byte, 1+4+4+4)...)
-			o.u32(noText)
-			return
-		}
-		o.u8(a.cause)
-		o.i32(a.exitCode)
-		o.u32(0)
-		o.u32(0)
-		o.given(a.detail)
-	}
-	n := uint32(0)
-	if count+2 > reportsMax {
-		w.news = true
-		return 0
-	}
-	if a.cancel != nil && !a.startAcked && now.Sub(a.startTold) >= tellAgain {
-		one(1)
-		a.startTold = now
-		n++
-	}
-	if a.state == ended && now.Sub(a.endTold) >= tellAgain {
-		one(2)
-		a.endTold = now
-		n++
-	}
-	return n
 }
 
 // take is what came for the worker.
@@ -318,6 +223,10 @@ func (w *worker) acknowledged(r *reader) {
 	if r.bad || incarnation != w.incarnation || number > w.number {
 		return
 	}
+	if number == 0 { // The scheduler leaves, and its next answer will say for how long.
+		w.change()
+		return
+	}
 	if !bytes.Equal(identity, w.identity) && !bytes.Equal(identity, make([]byte, 16)) {
 		if !bytes.Equal(w.identity, make([]byte, 16)) {
 			w.disown()
@@ -343,7 +252,9 @@ func (w *worker) acknowledged(r *reader) {
 		}
 		return
 	}
-	w.lease, w.every = time.Duration(lease)*time.Millisecond, time.Duration(every)*time.Millisecond
+	if result == 0 {
+		w.lease, w.every = time.Duration(lease)*time.Millisecond, time.Duration(every)*time.Millisecond
+	}
 	for n := r.u32(); n > 0 && !r.bad; n-- {
 		w.acked(r)
 	}
@@ -406,7 +317,7 @@ func (w *worker) assigned(r *reader, from time.Time) {
 	r.u32() // the length of what follows
 	a.specified(r.inner())
 	if r.bad || w.handle == nil || w.err != nil || w.orphans > 0 || incarnation != w.incarnation || epoch < w.epoch ||
-		a.Fence <= w.fence {
+		a.Fence <= w.fence || !time.Now().Before(w.term(a)) {
 		return // late, or twice, or not for this worker
 	}
 	w.follow(epoch)

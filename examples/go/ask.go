@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: MIT
+
+package dtss
+
+import (
+	"context"
+	"strconv"
+)
+
+// ask has a request done once, however often the connection breaks meanwhile, and returns the body of its answer.
+func (j *Jobs) ask(ctx context.Context, kind uint32, body func(w *writer)) (*reader, error) {
+	return j.exchange(ctx, func(token uint64) []byte {
+		return thing(kindRequest, 2, func(w *writer) {
+			w.u64(token)
+			w.u32(kind)
+			w.u32(noText) // actor: who serves knows
+			if kind == askSubmit || kind == askCancel {
+				w.u8(1)
+				w.text(j.client + "." + strconv.FormatUint(token, 16))
+				w.text(j.client)
+				w.u64(uint64(kind))
+				w.u64(0)
+			} else {
+				w.u8(0)
+			}
+			body(w)
+		})
+	})
+}
+
+func (j *Jobs) exchange(ctx context.Context, frame func(token uint64) []byte) (*reader, error) {
+	c := &call{answer: make(chan *reader, 1)}
+	j.mu.Lock()
+	j.token++
+	c.token = j.token
+	c.frame = frame(c.token)
+	if len(c.frame) > frameMax {
+		j.mu.Unlock()
+		return nil, fail(-3, "a request of %d bytes", len(c.frame))
+	}
+	j.unsent = append(j.unsent, c)
+	j.put()
+	j.mu.Unlock()
+	select {
+	case r := <-c.answer:
+		return answered(r)
+	case <-ctx.Done():
+		j.mu.Lock()
+		defer j.mu.Unlock()
+		c.gone = true
+		return nil, &absence{ctx.Err(), j.why, j.conn == nil}
+	case <-j.done:
+		return nil, ErrClosed
+	}
+}
+
+// An absence is the end of a context, and why nobody answered until then.
+type absence struct {
+	error
+	why  error
+	away bool
+}
+
+func (a *absence) Error() string {
+	if !a.away || a.why == nil {
+		return a.error.Error()
+	}
+	return a.error.Error() + ": " + a.why.Error()
+}
+
+func (a *absence) Unwrap() error { return a.error }
+
+func answered(r *reader) (*reader, error) {
+	r.u32() // type
+	result := r.i32()
+	if result >= 0 {
+		return r, nil
+	}
+	field, expected := r.text(), r.text()
+	if field != "" && expected != "" {
+		field += ": "
+	}
+	return nil, fail(result, "%s", field+expected)
+}

@@ -1,0 +1,132 @@
+// SPDX-License-Identifier: MIT
+
+package dtss
+
+import (
+	"sort"
+	"time"
+)
+
+// beat sends a heartbeat. Here and below the caller holds the lock.
+func (w *worker) beat(now time.Time) {
+	w.news, w.beaten = false, now
+	if w.j.conn == nil {
+		return
+	}
+	w.number++
+	w.sent[w.number%sentMax] = now
+	if w.leaving && w.left == 0 {
+		w.left = w.number
+	}
+	held := make([]*Attempt, 0, len(w.held))
+	used := 0
+	for _, a := range w.held {
+		held = append(held, a)
+		if a.state != ended {
+			used++
+		}
+		if a.listed == 0 {
+			a.listed = w.number
+		}
+	}
+	sort.Slice(held, func(x, y int) bool { return held[x].Fence < held[y].Fence })
+	var reports writer
+	count := uint32(0)
+	for _, a := range held {
+		count += w.report(&reports, a, now, count)
+	}
+	w.j.send(thing(kindHeartbeat, 1, func(o *writer) { w.encode(o, held, used, reports.b, count) }))
+}
+
+// lastWord reports every start and allows no other, since after a bye the scheduler takes back uncounted what was not started.
+func (w *worker) lastWord() {
+	for now := time.Now(); w.news; {
+		w.beat(now)
+	}
+	w.lose(ErrClosed)
+}
+
+// workerTags leaves commands to agents, unless the program says what it takes.
+func workerTags(own []string) []string {
+	tags := append(append([]string{}, own...), knowsRelease)
+	for _, tag := range own {
+		if tag == takesCommands || tag == takesPayloads || tag == takesTagged {
+			return tags
+		}
+	}
+	if len(tags) < tagsMax {
+		tags = append(tags, takesPayloads)
+	}
+	return tags
+}
+
+func (w *worker) encode(o *writer, held []*Attempt, used int, reports []byte, count uint32) {
+	tags := workerTags(w.j.options.Tags)
+	slots, flags := w.slots, uint8(0)
+	if w.orphans > 0 {
+		slots = 0 // another store may give the same fences
+	}
+	if w.leaving {
+		flags = 1
+	}
+	o.b = append(o.b, w.identity...)
+	o.u64(w.incarnation)
+	o.u64(w.number)
+	o.u64(w.epoch)
+	o.u64(w.fence)
+	o.u64(uint64(time.Now().UnixNano()))
+	o.u8(1) // an agent
+	o.u8(flags)
+	o.u32(uint32(slots))
+	o.u32(uint32(used))
+	o.u32(uint32(len(tags)))
+	o.u32(0) // resources
+	o.u32(uint32(len(held)))
+	o.u32(count)
+	o.text(w.j.name)
+	o.u32(noText) // address
+	o.texts(tags)
+	for _, a := range held {
+		o.u64(a.Task)
+		o.u64(a.Fence)
+		o.u32(uint32(a.Number))
+		o.u8(a.state)
+	}
+	o.b = append(o.b, reports...)
+}
+
+// report says how many it has written: that it has begun, that it has ended.
+func (w *worker) report(o *writer, a *Attempt, now time.Time, count uint32) uint32 {
+	one := func(kind uint8) {
+		o.u64(a.Task)
+		o.u64(a.Fence)
+		o.u32(uint32(a.Number))
+		o.u8(kind)
+		if kind == 1 {
+			o.b = append(o.b, make([]byte, 1+4+4+4)...)
+			o.u32(noText)
+			return
+		}
+		o.u8(a.cause)
+		o.i32(a.exitCode)
+		o.u32(0)
+		o.u32(0)
+		o.given(a.detail)
+	}
+	n := uint32(0)
+	if count+2 > reportsMax {
+		w.news = true
+		return 0
+	}
+	if a.cancel != nil && !a.startAcked && now.Sub(a.startTold) >= tellAgain {
+		one(1)
+		a.startTold = now
+		n++
+	}
+	if a.state == ended && now.Sub(a.endTold) >= tellAgain {
+		one(2)
+		a.endTold = now
+		n++
+	}
+	return n
+}
