@@ -110,23 +110,7 @@ static const struct dtss_event events[] = {
 static const char alice[] = "alice", bob[] = "bob";
 static const char *const actors[] = { alice, NULL, alice, bob };
 
-static const struct dtss_schedule schedule = {
-	.size = sizeof schedule,
-	.name = "backup",
-	.when = "30 2 * * Mon-Fri",
-	.zone = "Europe/Berlin",
-	.except = "2026-12-24",
-	.rules = DTSS_CRON_GAP_SKIP,
-	.missed = DTSS_MISSED_ALL,
-	.overlap = DTSS_OVERLAP_CANCEL,
-	.missed_max = 7,
-	.missed_ms = 3600000,
-	.splay_ms = 60000,
-	.begin_ns = SAMPLE_NS,
-	.end_ns = SAMPLE_NS + 1,
-	.task = &short_spec,
-	.each = "web",
-};
+static const struct dtss_schedule schedule = LINK_SAMPLE_SCHEDULE(&short_spec);
 static const struct dtss_schedule deployed = {
 	.size = sizeof deployed, .name = "deploy", .signal = "deployed", .task = &short_spec
 };

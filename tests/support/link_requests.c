@@ -53,23 +53,7 @@ static const struct dtss_heartbeat heartbeat = {
 };
 
 static const struct dtss_task_spec task = { .size = sizeof task, .name = "backup" };
-static const struct dtss_schedule schedule = {
-	.size = sizeof schedule,
-	.name = "backup",
-	.when = "30 2 * * Mon-Fri",
-	.zone = "Europe/Berlin",
-	.except = "2026-12-24",
-	.rules = DTSS_CRON_GAP_SKIP,
-	.missed = DTSS_MISSED_ALL,
-	.overlap = DTSS_OVERLAP_CANCEL,
-	.missed_max = 7,
-	.missed_ms = 3600000,
-	.splay_ms = 60000,
-	.begin_ns = SAMPLE_NS,
-	.end_ns = SAMPLE_NS + 1,
-	.task = &task,
-	.each = "web",
-};
+static const struct dtss_schedule schedule = LINK_SAMPLE_SCHEDULE(&task);
 
 static const struct dtss_schedule_request schedule_request = {
 	.size = sizeof schedule_request,

@@ -9,6 +9,14 @@
  * one more is a struct in which every word says something. All static storage. */
 #define LINK_TYPES_END 64 /* no type is greater */
 
+#define LINK_SAMPLE_SCHEDULE(spec)                                                                                     \
+	{                                                                                                              \
+		.size = sizeof(struct dtss_schedule), .name = "backup", .when = "30 2 * * Mon-Fri",                    \
+		.zone = "Europe/Berlin", .except = "2026-12-24", .rules = DTSS_CRON_GAP_SKIP,                          \
+		.missed = DTSS_MISSED_ALL, .overlap = DTSS_OVERLAP_CANCEL, .missed_max = 7, .missed_ms = 3600000,      \
+		.splay_ms = 60000, .begin_ns = SAMPLE_NS, .end_ns = SAMPLE_NS + 1, .task = (spec), .each = "web"       \
+	}
+
 /* 1: there is such a type. A compiler asks for those that are missing. */
 int link_type_known(uint32_t type);
 /* NULL: there is none. */
