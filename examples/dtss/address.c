@@ -7,6 +7,7 @@
 #include "dtss/home.h"
 
 #define URL_DEFAULT "http://127.0.0.1:8080"
+#define LINK_SCHEME "dtss://"
 
 static void address_headers(struct cli *cli)
 {
@@ -46,7 +47,6 @@ static int address_near(struct cli *cli, const char *path)
 {
 	struct problem p;
 
-	cli->named = cli->path ? "--path" : "DTSS_PATH";
 	cli->url = path;
 	if (near_open(&cli->near, path, &p) != 0) {
 		say("%s", p.sentence);
@@ -56,17 +56,36 @@ static int address_near(struct cli *cli, const char *path)
 	return 0;
 }
 
+/* A dtssd has one port for the links of programs and for HTTP. */
+static int address_link(struct cli *cli, const char *path)
+{
+	const char *host = path + strlen(LINK_SCHEME), *colon = strrchr(host, ':');
+
+	if (!colon || colon == host || !colon[1] || colon[1 + strspn(colon + 1, "0123456789")] ||
+	    strpbrk(host, "/@?#") ||
+	    snprintf(cli->path_url, sizeof cli->path_url, "http://%s", host) >= (int)sizeof cli->path_url) {
+		say("%s: expected " LINK_SCHEME "HOST:PORT in %s", path, cli->named);
+		return -1;
+	}
+	cli->url = cli->path_url;
+	return 0;
+}
+
 int address_find(struct cli *cli)
 {
 	const char *url = getenv("DTSS_URL"), *path = cli->path || cli->url ? cli->path : getenv("DTSS_PATH");
 	struct home home;
 	int found;
 
-	if (path && path[0])
-		return address_near(cli, path);
-	found = home_find(&home) == 0 && home_url(&home, cli->own_url) == 0;
-
 	cli->named = cli->url ? "--url" : url && url[0] ? "DTSS_URL" : NULL;
+	if (path && path[0]) {
+		cli->named = cli->path ? "--path" : "DTSS_PATH";
+		if (strncmp(path, LINK_SCHEME, strlen(LINK_SCHEME)) != 0)
+			return address_near(cli, path);
+		if (address_link(cli, path) != 0)
+			return -1;
+	}
+	found = home_find(&home) == 0 && home_url(&home, cli->own_url) == 0;
 	if (!cli->url)
 		cli->url = cli->named ? url : found ? cli->own_url : URL_DEFAULT;
 	if (strncmp(cli->url, "http://", 7) != 0 && strncmp(cli->url, "https://", 8) != 0) {

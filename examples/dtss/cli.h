@@ -37,8 +37,9 @@ struct cli {
 	const char *url;
 	const char *named; /* what says so: an option or a variable; NULL: nothing does */
 	char own_url[URL_LEN_MAX];
-	const char *path; /* of a store that programs share; NULL: none */
-	struct near near; /* whoever serves it */
+	char path_url[URL_LEN_MAX]; /* what --path dtss://HOST:PORT stands for */
+	const char *path;           /* of a store that programs share; NULL: none */
+	struct near near;           /* whoever serves it */
 	const char *token_file;
 	struct token token;
 	struct curl_slist *headers[3]; /* for a body of JSON, for NDJSON, for bytes */

@@ -139,7 +139,7 @@ static const struct {
 	  "submit ls show wait why cancel retry hold release rm workers drain cordon uncordon stats schedule.add schedule.edit schedule.ls "
 	  "schedule.show schedule.pause schedule.resume schedule.fire schedule.rm signal group.ls group.close" },
 	{ { "url", "URL", "the scheduler ($DTSS_URL, or http://127.0.0.1:8080)" }, "*" },
-	{ { "path", "FILE", "instead: the store that programs on this machine share ($DTSS_PATH)" }, "*" },
+	{ { "path", "FILE", "instead: a store that programs share, or dtss://HOST:PORT ($DTSS_PATH)" }, "*" },
 	{ { "token-file", "FILE", "whose first line to show it ($DTSS_TOKEN)" }, "*" },
 };
 
