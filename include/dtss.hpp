@@ -21,6 +21,7 @@
 #include <cstring>
 #include <exception>
 #include <functional>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <stdexcept>
@@ -65,7 +66,7 @@ struct problem {
 #ifdef DTSS_EXCEPTIONS
 class error : public std::runtime_error
 {
-public:
+      public:
 	explicit error(const problem &why) : std::runtime_error(why.text), code_(why.code)
 	{
 	}
@@ -74,7 +75,7 @@ public:
 		return code_;
 	}
 
-private:
+      private:
 	int code_;
 };
 #endif
@@ -94,8 +95,8 @@ struct task {
 	std::uint64_t timeout_ms; /* of one; 0: none */
 
 	task(std::string its_name = std::string(), std::string its_payload = std::string())
-		: name(std::move(its_name)), payload(std::move(its_payload)), priority(0), attempts(0), backoff_ms(0),
-		  timeout_ms(0)
+	    : name(std::move(its_name)), payload(std::move(its_payload)), priority(0), attempts(0), backoff_ms(0),
+	      timeout_ms(0)
 	{
 	}
 };
@@ -120,6 +121,8 @@ struct options {
 	std::string worker; /* its name; "": one is found */
 	std::vector<std::string> tags;
 	std::string token; /* that a dtss://HOST:PORT wants; "": none */
+	/* After stop(), and after each handler that returns then, the server has so long to store the ends. */
+	std::uint32_t stop_wait_ms = 5000;
 };
 
 namespace detail
@@ -147,7 +150,7 @@ inline const char *text(const std::string &s)
 /* A specification for as long as its task stays. */
 class spec_of
 {
-public:
+      public:
 	explicit spec_of(const task &t) : argv_(pointers(t.argv)), tags_(pointers(t.tags))
 	{
 		std::memset(&spec, 0, sizeof spec);
@@ -179,7 +182,7 @@ public:
 
 	dtss_task_spec spec;
 
-private:
+      private:
 	std::vector<const char *> argv_, tags_;
 	std::vector<dtss_after> after_;
 };
@@ -204,7 +207,7 @@ struct vigil {
  */
 class core
 {
-public:
+      public:
 	core() : node_(nullptr), fd_(-1), due_(0), closing_(false), stopped_(false), ending_(0), working_(0)
 	{
 		bell_[0] = bell_[1] = -1;
@@ -263,25 +266,36 @@ public:
 				why.text = message;
 			return;
 		}
+		stop_wait_ = std::chrono::milliseconds(o.stop_wait_ms);
 		keeper_ = std::thread(&core::keep, this);
 	}
 
-	void ask(dtss_request &request, const std::function<void(const dtss_answer &)> &take, problem &why)
+	/* A request for_work is given up with the work, and its outcome is then unknown. */
+	void ask(dtss_request &request, const std::function<void(const dtss_answer &)> &take, problem &why,
+		 bool for_work = false)
 	{
 		std::unique_lock<std::mutex> lock(mutex_);
 		call c = { &take, &why, false };
 		int rc;
 
 		request.size = sizeof request;
-		request.token = reinterpret_cast<std::uintptr_t>(&c);
+		request.token = ++token_;
 		rc = dtss_node_request(node_, dtss_now(), &request);
 		if (rc < 0) {
 			why.set(rc);
 			return;
 		}
+		calls_[request.token] = &c;
 		settle();
-		while (!c.done)
-			answered_.wait(lock);
+		while (!c.done && !(for_work && out_of_time())) {
+			if (for_work && stopped_)
+				(void)answered_.wait_until(lock, clock::time_point(give_up_at_));
+			else
+				answered_.wait(lock);
+		}
+		calls_.erase(request.token);
+		if (!c.done)
+			why.set(DTSS_E_UNKNOWN);
 	}
 
 	/* Looks at a task until it has ended. */
@@ -338,11 +352,18 @@ public:
 		return rc;
 	}
 
-	bool stopped()
+	void handler_returned()
 	{
 		std::lock_guard<std::mutex> lock(mutex_);
 
-		return stopped_;
+		give_up_at_ = clock::now() + stop_wait_;
+	}
+
+	bool given_up()
+	{
+		std::lock_guard<std::mutex> lock(mutex_);
+
+		return out_of_time();
 	}
 
 	bool stopping(std::uint64_t fence)
@@ -357,24 +378,27 @@ public:
 	void finish(std::uint64_t fence, const dtss_outcome &outcome)
 	{
 		std::unique_lock<std::mutex> lock(mutex_);
-		std::chrono::steady_clock::time_point begun = std::chrono::steady_clock::now();
 		int rc;
 
 		ending_++;
 		for (;;) {
 			rc = dtss_node_end(node_, dtss_now(), fence, &outcome);
 			settle();
-			if (rc != DTSS_E_AGAIN && rc != DTSS_E_UNKNOWN && rc != DTSS_E_NOMEM)
+			if ((rc != DTSS_E_AGAIN && rc != DTSS_E_UNKNOWN && rc != DTSS_E_NOMEM) || out_of_time())
 				break;
-			(void)stepped_.wait_for(lock, std::chrono::seconds(1));
-			if (stopped_ &&
-			    std::chrono::steady_clock::now() - begun > std::chrono::milliseconds(DTSS_LINK_PATIENCE_MS))
-				break;
+			(void)stepped_.wait_for(lock, std::chrono::milliseconds(100));
 		}
 		ending_--;
 	}
 
-private:
+      private:
+	typedef std::chrono::steady_clock clock;
+
+	bool out_of_time() const
+	{
+		return stopped_ && clock::now() >= give_up_at_;
+	}
+
 	void ring()
 	{
 		ssize_t written = write(bell_[1], "", 1); /* when it is full, it rings already */
@@ -407,8 +431,11 @@ private:
 
 	void hand_out(const dtss_answer &answer)
 	{
-		call *c = reinterpret_cast<call *>(static_cast<std::uintptr_t>(answer.token));
+		auto found = calls_.find(answer.token);
 
+		if (found == calls_.end())
+			return;
+		call *c = found->second;
 		if (answer.result < 0) {
 			c->why->set(answer.result, answer.problem.field != nullptr ? answer.problem.field : "");
 			if (answer.problem.expected != nullptr && answer.problem.expected[0] != '\0')
@@ -454,12 +481,15 @@ private:
 
 	void end_work(const problem &why)
 	{
-		if (!stopped_)
+		if (!stopped_) {
 			failed_ = why;
+			give_up_at_ = clock::now() + stop_wait_;
+		}
 		stopped_ = true;
 		(void)dtss_node_slots(node_, dtss_now(), 0);
 		settle();
 		work_came_.notify_all();
+		answered_.notify_all();
 		ended_.notify_all();
 	}
 
@@ -505,6 +535,10 @@ private:
 	bool closing_, stopped_;
 	int ending_; /* threads that report an end */
 	unsigned working_;
+	std::chrono::milliseconds stop_wait_{};
+	clock::time_point give_up_at_; /* once it is stopped */
+	std::uint64_t token_ = 0;
+	std::map<std::uint64_t, call *> calls_; /* that are waited for, by token */
 	std::vector<vigil *> vigils_;
 	problem failed_;
 	std::thread keeper_;
@@ -516,7 +550,7 @@ private:
 /* What a handler works on. */
 class attempt
 {
-public:
+      public:
 	std::uint64_t task() const
 	{
 		return task_;
@@ -590,12 +624,12 @@ public:
 		exit_code_ = exit_code;
 	}
 
-private:
+      private:
 	friend class detail::core;
 
 	attempt(detail::core &core, const dtss_work &work)
-		: core_(core), task_(work.task.v), fence_(work.fence), number_(work.attempt), spec_(nullptr),
-		  has_result_(false), exit_code_(0)
+	    : core_(core), task_(work.task.v), fence_(work.fence), number_(work.attempt), spec_(nullptr),
+	      has_result_(false), exit_code_(0)
 	{
 		bytes_.resize(dtss_spec_encode(work.spec, nullptr, 0));
 		(void)dtss_spec_encode(work.spec, bytes_.data(), bytes_.size());
@@ -637,11 +671,12 @@ private:
 		});
 	}
 
-	/* Its result is stored before its end is told. */
-	void leave_result()
+	/* Its result is stored before its end is told. False: the server did not answer in time. */
+	bool leave_result()
 	{
 		dtss_request request = dtss_request();
 		problem why;
+		bool unanswered;
 
 		request.type = DTSS_REQUEST_LOG_APPEND;
 		request.u.log_append.task.v = task_;
@@ -651,20 +686,23 @@ private:
 		request.u.log_append.chunk.len = result_.size();
 		do {
 			why = problem();
-			core_.ask(request, detail::ignore, why);
-		} while ((why.code == DTSS_E_UNKNOWN || why.code == DTSS_E_NOT_LEADER) &&
-			 !core_.stopped());           /* each took a while */
-		if (why && why.code != DTSS_E_FENCED) /* else the end will be refused, too */
+			core_.ask(request, detail::ignore, why, true);
+			unanswered = why.code == DTSS_E_UNKNOWN || why.code == DTSS_E_NOT_LEADER;
+		} while (unanswered && !core_.given_up());           /* each took a while */
+		if (why && !unanswered && why.code != DTSS_E_FENCED) /* else the end will be refused, too */
 			fail("its result was refused: " + why.text);
+		return !unanswered;
 	}
 
 	void end()
 	{
 		dtss_outcome outcome = dtss_outcome();
 
-		if (exit_code_ == 0 && has_result_)
-			leave_result();
-		outcome.cause = stopping() ? DTSS_CAUSE_CANCEL : DTSS_CAUSE_EXIT;
+		core_.handler_returned();
+		if (exit_code_ == 0 && has_result_ && !leave_result())
+			outcome.cause = DTSS_CAUSE_RELEASED;
+		else
+			outcome.cause = stopping() ? DTSS_CAUSE_CANCEL : DTSS_CAUSE_EXIT;
 		outcome.exit_code = exit_code_;
 		failure_.resize(std::min<std::size_t>(failure_.size(), DTSS_DETAIL_LEN_MAX));
 		outcome.detail = detail::text(failure_);
@@ -693,6 +731,8 @@ inline void core::work_on(const std::function<void(attempt &)> &handler)
 		dtss_work work;
 		int rc = dtss_node_take(node_, dtss_now(), &work);
 
+		if (ending_ > 0)
+			stepped_.notify_all();  /* Taking may have read the answer to an end. */
 		if (rc == 1 && !work.stop) {    /* who works on what is to be stopped asks by himself */
 			attempt a(*this, work); /* its specification is gone after the next call */
 
@@ -743,7 +783,7 @@ template <class F> void call_handler(F &f, attempt &a, std::false_type)
 /* Tasks, and workers for them. It is moved, not copied; its end waits for the handlers that run. */
 class node
 {
-public:
+      public:
 	node() = default;
 
 	/* The id of the task, which is stored from here on. */
@@ -874,7 +914,7 @@ public:
 	}
 #endif
 
-private:
+      private:
 	friend node open(const char *path, const options &o, problem &why);
 
 #ifdef DTSS_EXCEPTIONS

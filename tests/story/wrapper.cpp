@@ -73,9 +73,11 @@ static std::string handle(dtss::attempt &a)
 int main(int, char **argv)
 {
 	std::string path = argv[1], what = argv[2], line;
-	dtss::node jobs = dtss::open(path);
 	std::vector<std::uint64_t> ids;
+	dtss::options options;
 
+	options.stop_wait_ms = 200;
+	dtss::node jobs = dtss::open(path, options);
 	if (what == "work") {
 		jobs.work(std::stoi(argv[3]), handle);
 		while (std::getline(std::cin, line))

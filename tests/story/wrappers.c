@@ -137,6 +137,40 @@ START_TEST(work_goes_on_while_nobody_leads)
 }
 END_TEST
 
+/* Go and Python have this among their own tests. */
+START_TEST(cpp_stops_without_a_server)
+{
+	struct dtssd_run run = { 0 };
+	char command[512];
+
+	if (!begin(0))
+		return;
+	dtssd_start(&run, NULL);
+	snprintf(command, sizeof command,
+		 "S=dtss://127.0.0.1:%u; $P $S do meet 1 1 & "
+		 "{ until [ -s met ]; do sleep 0.01; done; kill -9 $! %d; echo >>met; } | timeout 20 $P $S work 1",
+		 run.port, (int)run.pid);
+	outside_ok(command, NULL);
+	dtssd_stop(&run, SIGKILL);
+	dtssd_clean(&run);
+}
+END_TEST
+
+START_TEST(the_command_line_takes_the_same_address)
+{
+	struct dtssd_run run = { 0 };
+	char store[64];
+
+	dtssd_start(&run, NULL);
+	snprintf(store, sizeof store, "dtss://127.0.0.1:%u", run.port);
+	setenv("S", store, 1);
+	outside_ok("DTSS_PATH=$S $DTSS_BUILD/dtss submit -- true 2>/dev/null", "1\n");
+	outside_ok("$DTSS_BUILD/dtss --path $S ls --columns id", "1\n");
+	outside_ok("$DTSS_BUILD/dtss --path $S/x ls 2>&1 | grep -c 'expected dtss://HOST:PORT'", "1\n");
+	dtssd_clean(&run);
+}
+END_TEST
+
 /* Whoever listens beside the file; 0: nobody. */
 static pid_t server(void)
 {
@@ -206,6 +240,8 @@ Suite *suite_story_wrappers(void)
 	tcase_add_loop_test(t, work_goes_on_while_nobody_leads, 0, LANGUAGES);
 	tcase_add_loop_test(t, its_server_is_killed_and_nothing_is_lost_or_done_twice, 0, LANGUAGES);
 	tcase_add_loop_test(t, a_server_that_is_gone_at_once_is_followed_by_another, 0, LANGUAGES);
+	tcase_add_test(t, cpp_stops_without_a_server);
+	tcase_add_test(t, the_command_line_takes_the_same_address);
 	suite_add_tcase(s, t);
 	return s;
 }
