@@ -196,6 +196,7 @@ int absence_tick(struct dtss_sched *s, struct dtss_time now); /* DTSS_E_NOMEM */
 int absence_told(const struct dtss_absence_record *r);        /* there is one to be stored */
 
 /* --- key.c --- */
+uint64_t key_spec_hash(const void *spec, size_t len);
 struct key *key_find(const struct dtss_sched *s, const char *queue, const char *text);
 struct key *key_new(struct dtss_sched *s, struct queue *q,
 		    const char *text); /* not yet in the table; NULL: no memory */
@@ -239,6 +240,7 @@ void group_replaced(struct dtss_sched *s, const struct task *successor, uint32_t
 /* Refuses prepared tasks that would wait for themselves through the end of a group: DTSS_E_INVALID, DTSS_E_NOMEM. */
 struct submit;
 int group_cycles(struct dtss_sched *s, const struct submit *in, const uint8_t *known, size_t made);
+int group_cycles_retry(struct dtss_sched *s, const struct dtss_task_spec *spec, struct task *t);
 
 /* --- group_lead.c --- */
 int groups_lead(struct dtss_sched *s); /* DTSS_E_NOMEM, DTSS_E_CORRUPT */
@@ -348,7 +350,6 @@ int lead_link(struct dtss_sched *s, struct task *t, struct worker *w);
 int restored_sound(const struct dtss_sched *s);
 
 /* --- submit.c; specifications are resolved --- */
-uint64_t submit_spec_hash(const void *spec, size_t len);
 /* Of what a key compares in it; bytes are its encoding. s->scratch is used. DTSS_E_NOMEM. */
 int submit_key_hash(struct dtss_sched *s, const struct dtss_task_spec *spec, const void *bytes, size_t len,
 		    uint64_t *ret_hash);

@@ -11,7 +11,7 @@
  *      parent ──► member ──► MEMBERS of its group ──► the group's last tasks ──► END of the group ──► waiters outside
  *                                      └──────────────────────────────────────────▲
  *
- * The search runs only for a submit that adds a waiting task to a group, when somebody waits for a group.
+ * The search runs only for a submit or a retry that adds a waiting task to a group, when somebody waits for a group.
  */
 #define CYCLE_TEXT_MAX 192 /* what a node hands on of it */
 #define CYCLE_NAME_MAX 22
@@ -30,6 +30,7 @@ struct vertex {
 	struct edge *edges;                /* that the search has not followed yet */
 	struct vertex *from, *to;          /* its neighbours on the path of the search */
 	struct vertex *older;              /* the list of all */
+	struct vertex *namesake;           /* the previous task of this submit with the same name and queue */
 	uint8_t kind, state;
 };
 
@@ -37,6 +38,7 @@ struct cycles {
 	struct dtss_sched *s;
 	const struct submit *in;
 	struct map vertices;
+	struct map names; /* the newest task of this submit for each name and queue */
 	struct vertex *newest;
 	int error; /* the first one stays */
 };
@@ -98,11 +100,52 @@ static struct vertex *edge_take(struct cycles *c, struct vertex *from)
 	return to;
 }
 
+static int namesake_equal(const void *item, const void *key)
+{
+	const struct vertex *a = item, *b = key;
+	const struct task *ta = a->object, *tb = b->object;
+
+	return ta->queue == tb->queue && strcmp(a->spec->name, b->spec->name) == 0;
+}
+
+static void namesake_link(struct cycles *c, struct vertex *v)
+{
+	const struct task *t = v->object;
+	uint64_t hash = hash_bytes((uintptr_t)t->queue, 0, v->spec->name, strlen(v->spec->name));
+
+	DTSS_ASSERT(v->kind == VERTEX_TASK);
+	DTSS_ASSERT(v->namesake == NULL);
+	v->namesake = map_find(&c->names, hash, namesake_equal, v);
+	if (v->namesake)
+		map_remove(&c->names, hash, v->namesake);
+	if (map_reserve(&c->names, &c->s->mem, 1) == 0)
+		map_insert(&c->names, hash, v);
+	else
+		c->error = DTSS_E_NOMEM;
+}
+
+/* A singleton waits for all older tasks of its name. An earlier singleton of this submit stands for those before it, which
+ * keeps the number of edges linear. */
+static void edges_to_singleton(struct cycles *c, struct vertex *v)
+{
+	const struct task *t = v->object, *before = t;
+	struct vertex *other;
+
+	DTSS_ASSERT(v->spec->singleton);
+	DTSS_ASSERT(t->state == DTSS_TASK_NEW);
+	for (other = v->namesake; other; other = other->namesake) {
+		edge_add(c, other, v);
+		if (other->spec->singleton)
+			return;
+	}
+	while (!c->error && (before = single_before(c->s, t, before->ready.id, 0)) != NULL)
+		edge_add(c, vertex_get(c, before, VERTEX_TASK), v);
+}
+
 /* A prepared task is linked to nothing yet, so its specification gives the edges that lead to it. */
 static void edges_to_prepared(struct cycles *c, const struct task *t, const struct dtss_task_spec *spec)
 {
 	const struct group *awaited = group_find(c->s, spec->after_group);
-	const struct task *before = spec->singleton ? single_before(c->s, t, t->ready.id, 0) : NULL;
 	struct vertex *v = vertex_get(c, t, VERTEX_TASK);
 	size_t i;
 
@@ -116,8 +159,9 @@ static void edges_to_prepared(struct cycles *c, const struct task *t, const stru
 		if (parent && (spec_when(spec, i) != DTSS_AFTER_STARTED || !parent->started_ns))
 			edge_add(c, vertex_get(c, parent, VERTEX_TASK), v);
 	}
-	if (before)
-		edge_add(c, vertex_get(c, before, VERTEX_TASK), v);
+	namesake_link(c, v);
+	if (spec->singleton)
+		edges_to_singleton(c, v);
 	if (awaited)
 		edge_add(c, vertex_get(c, awaited, awaited == t->group ? VERTEX_MEMBERS : VERTEX_END), v);
 }
@@ -181,14 +225,14 @@ static void vertex_say(struct sentence *out, const struct vertex *v)
 static int cycle_refuse(struct cycles *c, const struct vertex *on)
 {
 	const struct vertex *first = on, *v;
-	char *text = sched_view_room(c->s, CYCLE_TEXT_MAX);
+	char text[CYCLE_TEXT_MAX], *kept;
 	struct sentence out = { text, CYCLE_TEXT_MAX - 1 };
 
 	DTSS_ASSERT(on->to != NULL);
 	while (!first->spec && first->to != on)
 		first = first->to;
-	if (!text || !first->spec)
-		return text ? 0 : DTSS_E_NOMEM;
+	if (!first->spec)
+		return 0;
 	sentence_add(&out, "no cycle: ");
 	vertex_say(&out, first);
 	for (v = first->to; v != first; v = v->to) {
@@ -199,11 +243,15 @@ static int cycle_refuse(struct cycles *c, const struct vertex *on)
 	}
 	sentence_add(&out, " -> ");
 	vertex_say(&out, first);
+	kept = sched_view_room(c->s, sizeof text); /* Until here, a name may have pointed into a view. */
+	if (!kept)
+		return DTSS_E_NOMEM;
+	memcpy(kept, text, strlen(text) + 1);
 	return sched_problem(c->s, DTSS_E_INVALID,
 			     first->spec->after_count ? "after" :
 			     first->spec->after_group ? "after_group" :
 							"singleton",
-			     text, (size_t)(first->spec - c->in->specs));
+			     kept, (size_t)(first->spec - c->in->specs));
 }
 
 static void cycle_search(struct cycles *c, struct vertex *v)
@@ -256,6 +304,7 @@ static void cycles_fini(struct cycles *c)
 		sched_free(c->s, v, sizeof *v);
 	}
 	map_fini(&c->vertices, &c->s->mem);
+	map_fini(&c->names, &c->s->mem);
 }
 
 int group_cycles(struct dtss_sched *s, const struct submit *in, const uint8_t *known, size_t made)
@@ -266,6 +315,7 @@ int group_cycles(struct dtss_sched *s, const struct submit *in, const uint8_t *k
 	if (!cycles_possible(s, in, made))
 		return 0;
 	map_init(&c.vertices);
+	map_init(&c.names);
 	for (n = 0; n < in->count; n++) {
 		size_t i = in->order ? in->order[n] : n;
 
@@ -282,4 +332,20 @@ int group_cycles(struct dtss_sched *s, const struct submit *in, const uint8_t *k
 	}
 	cycles_fini(&c);
 	return c.error;
+}
+
+int group_cycles_retry(struct dtss_sched *s, const struct dtss_task_spec *spec, struct task *t)
+{
+	struct dtss_task_spec copy = *spec;
+	const struct submit in = { .specs = &copy, .count = 1 };
+	const uint8_t known = 0;
+	int error;
+
+	DTSS_ASSERT(s->prepared == NULL);
+	DTSS_ASSERT(t->group != NULL);
+	s->prepared = &t;
+	s->prepared_count = 0;
+	error = group_cycles(s, &in, &known, 1);
+	s->prepared = NULL;
+	return error;
 }

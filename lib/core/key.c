@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include "codec/wire.h"
 #include "core/engine.h"
 
 /*
@@ -145,4 +146,12 @@ void key_forget(struct dtss_sched *s, struct dtss_time now, struct key *k)
 	batch_mark_key(s, k);
 	batch_event(s, now, &e);
 	key_arm(s);
+}
+
+/* However it is written, a task is the same: its body counts. Of the first format all bytes, as in its stores' keys. */
+uint64_t key_spec_hash(const void *spec, size_t len)
+{
+	size_t from = ((const uint8_t *)spec)[4] == WIRE_FORMAT_FIRST ? 0 : WIRE_HEADER;
+
+	return hash_bytes(0x64747373u, 0x73706563u, (const uint8_t *)spec + from, len - from);
 }

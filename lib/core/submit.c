@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: MIT */
 #include "codec/spec.h"
-#include "codec/wire.h"
 #include "core/engine.h"
 
 /*
@@ -23,14 +22,6 @@ static int prepare_encode(struct dtss_sched *s, const struct dtss_task_spec *spe
 	return 0;
 }
 
-/* However it is written, a task is the same: its body counts. Of the first format all bytes, as in its stores' keys. */
-uint64_t submit_spec_hash(const void *spec, size_t len)
-{
-	size_t from = ((const uint8_t *)spec)[4] == WIRE_FORMAT_FIRST ? 0 : WIRE_HEADER;
-
-	return hash_bytes(0x64747373u, 0x73706563u, (const uint8_t *)spec + from, len - from);
-}
-
 int submit_key_hash(struct dtss_sched *s, const struct dtss_task_spec *spec, const void *bytes, size_t len,
 		    uint64_t *ret_hash)
 {
@@ -39,7 +30,7 @@ int submit_key_hash(struct dtss_sched *s, const struct dtss_task_spec *spec, con
 
 	if (error < 0)
 		return error;
-	*ret_hash = submit_spec_hash(error ? bytes : s->scratch, len);
+	*ret_hash = key_spec_hash(error ? bytes : s->scratch, len);
 	return 0;
 }
 
@@ -331,6 +322,8 @@ static int submit_one(struct dtss_sched *s, struct dtss_time now, const struct d
 {
 	int error = array_prepare(s, spec, t);
 
+	if (!error && t->group)
+		error = group_cycles_retry(s, spec, t);
 	if (!error)
 		error = submit_reserve(s, &t, 1);
 	if (error) {

@@ -296,6 +296,45 @@ START_TEST(two_groups_cannot_wait_for_each_other)
 }
 END_TEST
 
+START_TEST(a_singleton_waits_for_every_older_task_of_its_name_in_a_cycle_too)
+{
+	struct dtss_task_spec specs[3] = { member("b", NULL, "night"), member("b", NULL, NULL),
+					   member("b", &in_night, NULL) };
+	dtss_task_id ids[3];
+
+	submit("a", &in_night, NULL);
+	specs[2].singleton = 1;
+	ck_assert_int_eq(dtss_sched_submit_many(e.s, e.now, specs, 3, ids, NULL), DTSS_E_INVALID);
+	specs[0].singleton = specs[1].singleton = 1;
+	ck_assert_int_eq(dtss_sched_submit_many(e.s, e.now, specs, 3, ids, NULL), DTSS_E_INVALID);
+	ck_assert_str_eq(refusal(), "no cycle: b -> b -> b -> group \"night\" -> b");
+	specs[0].queue = "other";
+	ck_assert_int_eq(dtss_sched_submit_many(e.s, e.now, specs, 3, ids, NULL), 0);
+	submit("b", NULL, "night");
+	submit("b", NULL, NULL);
+	ck_assert_int_eq(dtss_sched_submit(e.s, e.now, &specs[2], ids), DTSS_E_INVALID);
+	ck_assert_str_eq(refusal(), "no cycle: b -> group \"night\" -> task 5 -> b");
+}
+END_TEST
+
+START_TEST(a_retry_that_would_close_a_cycle_is_refused)
+{
+	struct dtss_task_spec spec = member("b", &in_night, NULL);
+	dtss_task_id first, waiter, again;
+
+	spec.singleton = 1;
+	first = engine_submit(&e, &spec);
+	waiter = submit("b", NULL, "night");
+	ck_assert_int_eq(dtss_sched_cancel(e.s, e.now, first, NULL), 0);
+	ck_assert_int_eq(dtss_sched_retry(e.s, e.now, first, &spec, &again), DTSS_E_INVALID);
+	ck_assert_str_eq(refusal(), "no cycle: b -> group \"night\" -> task 2 -> b");
+	expect("night", DTSS_TASK_CANCELLED, 1, 1);
+	ck_assert_int_eq(dtss_sched_cancel(e.s, e.now, waiter, NULL), 0);
+	ck_assert_int_eq(dtss_sched_retry(e.s, e.now, first, &spec, &again), 0);
+	ck_assert_uint_eq(again.v, 3);
+}
+END_TEST
+
 Suite *suite_unit_group(void)
 {
 	Suite *s = suite_create("unit/group");
@@ -314,6 +353,8 @@ Suite *suite_unit_group(void)
 	tcase_add_test(tcase, the_group_that_ended_first_is_forgotten_first);
 	tcase_add_test(tcase, a_cycle_through_tasks_outside_of_the_group_is_spelt_out);
 	tcase_add_test(tcase, two_groups_cannot_wait_for_each_other);
+	tcase_add_test(tcase, a_singleton_waits_for_every_older_task_of_its_name_in_a_cycle_too);
+	tcase_add_test(tcase, a_retry_that_would_close_a_cycle_is_refused);
 	suite_add_tcase(s, tcase);
 	return s;
 }

@@ -165,13 +165,13 @@ END_TEST
 START_TEST(the_header_is_no_part_of_what_a_key_compares)
 {
 	size_t len = dtss_spec_encode(&spec, bytes, sizeof bytes);
-	uint64_t hash = submit_spec_hash(bytes, len);
+	uint64_t hash = key_spec_hash(bytes, len);
 
 	ck_assert_uint_eq(bytes[4], 2);
 	bytes[4] = 3; /* a later format that says the same */
-	ck_assert_uint_eq(submit_spec_hash(bytes, len), hash);
+	ck_assert_uint_eq(key_spec_hash(bytes, len), hash);
 	bytes[len - 1] ^= 1;
-	ck_assert_uint_ne(submit_spec_hash(bytes, len), hash);
+	ck_assert_uint_ne(key_spec_hash(bytes, len), hash);
 }
 END_TEST
 
