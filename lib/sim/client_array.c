@@ -12,6 +12,26 @@ int client_arrays(const struct sim *s)
 	return client_uses(s, USE_FAN) && client_uses(s, USE_PRIORITY);
 }
 
+/* Faults alone fail too few indices to exercise retries and followers, so in half of the runs every third attempt fails. */
+int client_array_fails(const struct sim *s, const struct dtss_task_spec *spec, uint64_t fence)
+{
+	return spec->array_of && s->faults_on && client_uses(s, USE_RETRY) && fence % 3 == 0;
+}
+
+/* Returns an index of that array which failed and was not retried, as a user would find it in a list, or else 0. */
+static uint64_t client_array_failed_index(const struct sim *s, uint64_t array)
+{
+	uint64_t id;
+
+	for (id = array + 1; id <= s->judge.task_count; id++) {
+		const struct judge_task *t = &s->judge.tasks[id];
+
+		if (t->array_of == array && t->state == DTSS_TASK_FAILED && !t->successor && !t->removed)
+			return id;
+	}
+	return 0;
+}
+
 void client_array_turn(struct sim *s)
 {
 	static const uint32_t verbs[] = { DTSS_REQUEST_GET,     DTSS_REQUEST_GET,     DTSS_REQUEST_HOLD,
@@ -19,6 +39,7 @@ void client_array_turn(struct sim *s)
 					  DTSS_REQUEST_RETRY,   DTSS_REQUEST_RETRY };
 	struct sim_client *c = &s->clients[0];
 	uint32_t which = c->array_turns++ % SIM_ARRAYS, verb = DTSS_REQUEST_SUBMIT;
+	uint64_t failed = 0;
 
 	c->array_ns = 0;
 	if (!s->faults_on)
@@ -29,7 +50,11 @@ void client_array_turn(struct sim *s)
 		verb = verbs[sim_choose(s, sizeof verbs / sizeof *verbs)];
 	if (verb == DTSS_REQUEST_RETRY && s->judge.task_count >= SIM_RETRIED_MAX)
 		verb = DTSS_REQUEST_GET;
-	if (verb == DTSS_REQUEST_RETRY && sim_choose(s, 2)) /* one index of it, if there is one */
+	if (verb == DTSS_REQUEST_GET && s->judge.task_count < SIM_RETRIED_MAX)
+		failed = client_array_failed_index(s, c->arrays[which]);
+	if (failed)
+		client_ask(s, 0, ASK_ARRAY, which, failed, DTSS_REQUEST_RETRY, 1);
+	else if (verb == DTSS_REQUEST_RETRY && sim_choose(s, 2)) /* one index of it, if there is one */
 		client_ask(s, 0, ASK_ARRAY, which, c->arrays[which] + 1 + sim_choose(s, 8), verb, 1);
 	else
 		client_ask(s, 0, ASK_ARRAY, which, c->arrays[which], verb, 0);
@@ -38,8 +63,10 @@ void client_array_turn(struct sim *s)
 void client_array_answer(struct sim *s, const struct sim_call *call, const struct sim_reply *reply)
 {
 	struct sim_client *c = &s->clients[0];
+	/* A quick client submits the last array while the first one, which it follows, still runs. */
+	int quick = call->more == DTSS_REQUEST_SUBMIT && reply && reply->result == 0 && client_uses(s, USE_RETRY);
 
-	c->array_ns = s->true_ns + (200 + sim_choose(s, 6000)) * SIM_MS;
+	c->array_ns = s->true_ns + (200 + sim_choose(s, 6000)) * SIM_MS / (quick ? 50 : 1);
 	if (reply && reply->result == 0 && !call->kind &&
 	    (call->more == DTSS_REQUEST_SUBMIT || call->more == DTSS_REQUEST_RETRY))
 		c->arrays[call->index] = reply->ids[0];
@@ -67,6 +94,7 @@ int client_array_deliver(struct sim *s, uint32_t scheduler, const struct sim_cal
 		spec.after = &lead;
 		spec.after_when = &each;
 		spec.after_count = 1;
+		spec.max_active = (uint64_t)client_uses(s, USE_CHAINS); /* With 1 it lags behind. */
 	}
 	r->type = call->more;
 	if (r->type == DTSS_REQUEST_SUBMIT) {

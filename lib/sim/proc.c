@@ -93,6 +93,8 @@ void proc_start(struct sim *s, uint32_t worker, const struct dtss_agent_start *s
 	p->fence = start->fence;
 	p->timeout_ms = spec->timeout_ms;
 	proc_draw(s, p, spec->payload_len);
+	if (client_array_fails(s, spec, p->fence))
+		p->exit_code = 1;
 	if (spec->timeout_ms && sim_fault(s, DTSS_SIM_FAULT_HANGS))
 		p->end_ns = DTSS_NEVER;
 	dtss_spec_free(spec, &s->arena.mem);
