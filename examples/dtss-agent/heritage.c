@@ -24,13 +24,12 @@ int heritage_init(struct heritage *h, const char *dir, uint64_t fence, const str
 	}
 	if (spec->after_count == 0)
 		return 0;
-	h->tasks = calloc(spec->after_count, sizeof *h->tasks);
-	h->names = calloc(spec->after_count, sizeof *h->names);
+	h->parts = calloc(spec->after_count, sizeof *h->parts);
 	h->asks = calloc(HERITAGE_ASKS, sizeof *h->asks);
-	if (!h->tasks || !h->names || !h->asks)
+	if (!h->parts || !h->asks)
 		return ENOMEM;
 	for (; h->count < spec->after_count; h->count++)
-		h->tasks[h->count] = spec->after[h->count].task.v;
+		h->parts[h->count].task = spec->after[h->count].task.v;
 	return 0;
 }
 
@@ -39,15 +38,14 @@ void heritage_fini(struct heritage *h, struct post_client *client)
 	for (size_t i = 0; h->asks && i < HERITAGE_ASKS; i++)
 		post_fini(client, &h->asks[i].post);
 	for (size_t i = 0; i < h->count; i++)
-		free(h->names[i]);
+		free(h->parts[i].name);
 	if (h->made) {
 		if (h->own >= 0)
 			close(h->own);
 		tree_remove_aside(h->place);
 	}
 	free(h->place);
-	free(h->tasks);
-	free(h->names);
+	free(h->parts);
 	free(h->asks);
 	*h = (struct heritage){ 0 };
 }
@@ -77,10 +75,10 @@ static int links_make(const struct heritage *h)
 	int err = 0;
 
 	for (size_t i = 0; !err && i < h->count; i++) {
-		const char *name = h->names[i] ? h->names[i] : "";
+		const char *name = h->parts[i].name ? h->parts[i].name : "";
 		char file[24];
 
-		snprintf(file, sizeof file, "%llu", (unsigned long long)h->tasks[i]);
+		snprintf(file, sizeof file, "%llu", (unsigned long long)h->parts[i].task);
 		if (name[0] != '.' && !strchr(name, '/') && name[strspn(name, "0123456789")] &&
 		    symlinkat(file, h->own, name) < 0 && errno != EEXIST)
 			err = errno;
@@ -108,22 +106,78 @@ static int file_make(const struct heritage *h, const char *file, const struct ac
 	return err;
 }
 
-/* A line of JSON that says whose it is, then the bytes. */
+/* Reads a line of JSON and moves *at behind it. Returns NULL if there is none. */
+static json_t *line_take(const struct post *post, size_t *at)
+{
+	const char *end = *at < post->len ? memchr(post->response + *at, '\n', post->len - *at) : NULL;
+	size_t from = *at;
+
+	if (!end)
+		return NULL;
+	*at = (size_t)(end + 1 - post->response);
+	return json_loadb(post->response + from, *at - from, 0, NULL);
+}
+
+/* Each result on a page of an array has a line of JSON in front, with its index and its length. */
+static int page_put(const struct heritage *h, const char *dir, const struct account *account, const struct post *post,
+		    size_t at)
+{
+	int err = 0;
+
+	if ((mkdirat(h->own, dir, 0700) < 0 && errno != EEXIST) ||
+	    (account->drop && fchownat(h->own, dir, account->uid, account->gid, AT_SYMLINK_NOFOLLOW) < 0))
+		return errno;
+	while (!err && at < post->len) {
+		json_t *line = line_take(post, &at);
+		json_int_t index = 0, len = 0;
+		int rc = json_unpack(line, "{s:I s:I}", "index", &index, "bytes", &len);
+		char file[48];
+
+		json_decref(line);
+		if (rc != 0 || (uint64_t)len > post->len - at)
+			return EBADMSG;
+		snprintf(file, sizeof file, "%s/%lld", dir, (long long)index);
+		err = file_make(h, file, account, post->response + at, (size_t)len);
+		at += (size_t)len;
+	}
+	return err;
+}
+
+static int pages_add(struct heritage *h, uint64_t task, json_int_t pages)
+{
+	struct heritage_part *parts;
+
+	if (pages > ARRAY_RESULTS_MAX)
+		return EBADMSG;
+	parts = realloc(h->parts, (h->count + (size_t)pages) * sizeof *parts);
+	if (!parts)
+		return ENOMEM;
+	h->parts = parts;
+	for (size_t page = 1; page < (size_t)pages; page++)
+		parts[h->count++] = (struct heritage_part){ task, page, NULL };
+	return 0;
+}
+
+/* A line of JSON that says whose it is, then the bytes, or a page of an array. */
 static int result_put(struct heritage *h, const struct heritage_ask *ask, const struct account *account)
 {
 	const struct post *post = &ask->post;
-	const char *end = post->len ? memchr(post->response, '\n', post->len) : NULL;
-	size_t head = end ? (size_t)(end + 1 - post->response) : 0;
-	json_t *whose = head ? json_loadb(post->response, head, 0, NULL) : NULL;
+	struct heritage_part *part = &h->parts[ask->part];
+	size_t head = 0;
+	json_t *whose = line_take(post, &head);
 	const char *name = json_string_value(json_object_get(whose, "name"));
+	json_int_t pages = json_integer_value(json_object_get(whose, "pages"));
 	char file[24];
 	int err = whose ? 0 : EBADMSG;
 
-	snprintf(file, sizeof file, "%llu", (unsigned long long)h->tasks[ask->task]);
+	snprintf(file, sizeof file, "%llu", (unsigned long long)part->task);
 	if (!err)
-		err = file_make(h, file, account, post->response + head, post->len - head);
-	if (!err && !h->names[ask->task] && !(h->names[ask->task] = strdup(name ? name : "")))
+		err = pages > 0 ? page_put(h, file, account, post, head) :
+				  file_make(h, file, account, post->response + head, post->len - head);
+	if (!err && part->page == 0 && !(part->name = strdup(name ? name : "")))
 		err = ENOMEM;
+	if (!err && part->page == 0 && pages > 1)
+		err = pages_add(h, part->task, pages);
 	json_decref(whose);
 	return err;
 }
@@ -161,9 +215,10 @@ static void ask_next(struct heritage *h, struct heritage_ask *ask, struct post_c
 	if (!ask->open && h->asked == h->count)
 		return;
 	if (!ask->open)
-		ask->task = h->asked++;
+		ask->part = h->asked++;
 	ask->open = 1;
-	snprintf(full, sizeof full, "%s&of=%llu", path, (unsigned long long)h->tasks[ask->task]);
+	snprintf(full, sizeof full, "%s&of=%llu&page=%zu", path, (unsigned long long)h->parts[ask->part].task,
+		 h->parts[ask->part].page);
 	if (post_begin(client, &ask->post, full, POST_BYTES, calloc(1, 1), 0, POST_TIMEOUT_MS) < 0)
 		ask_failed(h, ask, now_ns);
 }

@@ -12,22 +12,28 @@
  * The results of the tasks that an attempt's task waited for, and the place of the agent's own where they are:
  *
  *	POST .../result, for some at a time ──► PLACE/results/17, and a link to it by its task's name
+ *	                                        PLACE/results/42/7 for each index of an array, page by page
  *	                                        PLACE/result is for what the attempt leaves itself
  *
  * All of it is the agent's until the process begins: no other task of the same user can put a link where we write. From then
  * on it is the user's, and we write nothing there.
  */
+struct heritage_part {
+	uint64_t task;
+	size_t page; /* The first page of an array says how many there are; the others are then added as parts. */
+	char *name;  /* of a task that left something */
+};
+
 struct heritage_ask {
 	struct post post;
-	size_t task; /* which of them */
-	int open;    /* it has no answer yet */
+	size_t part;
+	int open; /* it has no answer yet */
 };
 
 struct heritage {
-	char *place;     /* NULL: the scheduler keeps no results */
-	uint64_t *tasks; /* those that it waited for */
+	char *place;                 /* NULL: the scheduler keeps no results */
+	struct heritage_part *parts; /* what is to be fetched */
 	size_t count;
-	char **names; /* of those that left something */
 	size_t asked; /* so many were, or are being asked for */
 	size_t answered;
 	int made;                  /* the place is there */

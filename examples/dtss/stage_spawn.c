@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
+#include "common/array_list.h"
 
 /* A process as an agent starts it: its command, its environment, and where results are. */
 
@@ -99,6 +100,32 @@ static int is_name(const char *name)
 	return name[0] && name[0] != '.' && !strchr(name, '/') && strspn(name, "0123456789") < strlen(name);
 }
 
+/* Links the result of that task, or of that index of it. Returns -1 if there is none. */
+static int link_result(const struct stage *s, size_t parent, uint64_t id, const char *to)
+{
+	char from[PATH_LEN_MAX + 48];
+
+	snprintf(from, sizeof from, "%s/results/%" PRIu64, s->root, id);
+	return stage_task(s, id) == parent && access(from, F_OK) == 0 ? symlink(from, to) : -1;
+}
+
+/* Makes a directory with the result of each index. Returns -1 if an agent would make none. */
+static int link_indices(const struct stage *s, size_t parent, const char *dir)
+{
+	uint32_t indices[ARRAY_RESULTS_MAX];
+	size_t count = array_list(s->specs[parent].array, indices);
+
+	if (count == 0 || mkdir(dir, 0700) != 0)
+		return -1;
+	for (size_t i = 0; i < count; i++) {
+		char to[PATH_LEN_MAX + 64];
+
+		snprintf(to, sizeof to, "%s/%" PRIu32, dir, indices[i]);
+		(void)link_result(s, parent, DTSS_ARRAY_TASK(s->ids[parent].v, indices[i]), to);
+	}
+	return 0;
+}
+
 /* Of those that it waited for: a file called by its id, and a link by its name. Of an array, an index gets its counterpart's. */
 static void link_results(const struct stage *s, const struct process *p, const struct dtss_task_spec *spec)
 {
@@ -106,12 +133,12 @@ static void link_results(const struct stage *s, const struct process *p, const s
 		char from[PATH_LEN_MAX + 48], to[PATH_LEN_MAX + DTSS_NAME_LEN_MAX + 16];
 		uint64_t id = spec->after[i].task.v;
 		size_t parent = stage_task(s, id);
+		int gathers = !spec->array_of && s->specs[parent].array;
 
-		snprintf(to, sizeof to, "%s/results/%" PRIu64, p->place, id);
+		snprintf(from, sizeof from, "%s/results/%" PRIu64, p->place, id);
 		if (spec->array_of && s->specs[parent].array)
 			id = DTSS_ARRAY_TASK(s->ids[parent].v, strtoull(spec->array, NULL, 10));
-		snprintf(from, sizeof from, "%s/results/%" PRIu64, s->root, id);
-		if (stage_task(s, id) != parent || access(from, F_OK) != 0 || symlink(from, to) != 0)
+		if ((gathers ? link_indices(s, parent, from) : link_result(s, parent, id, from)) != 0)
 			continue;
 		snprintf(to, sizeof to, "%s/results/%s", p->place, s->specs[parent].name);
 		if (is_name(s->specs[parent].name) && symlink(from, to) != 0 && errno != EEXIST)

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "common/array_list.h"
 
 /*
  * What a task has left for others:
@@ -14,8 +15,19 @@
  *	                  └─ well ──► LOG_READ ──► 200, or 404: it left nothing
  *
  * An agent asks for those of the tasks that its own waited for. It gets a line of JSON that says whose it is, then the bytes;
- * or 204 where others get an error. For an index, the result of an array is that of the same index there.
+ * or 204 where others get an error. For an index, the result of an array is that of the same index there. Any other task
+ * gets the results of all indices, a page to a request:
+ *
+ *	GET array ──► back along its retries to the first, which names all indices ──► each index of the page, as above
  */
+struct page {
+	uint64_t number;
+	uint32_t indices[ARRAY_RESULTS_PAGE];
+	size_t count, done;
+	size_t total; /* indices on all pages; 0 if the task is no array, or too large a one */
+	struct text body;
+};
+
 struct look {
 	uint64_t until_ns;
 	int agent;
@@ -24,6 +36,7 @@ struct look {
 	uint64_t array;        /* whose index is being looked at; else 0 */
 	uint64_t array_before; /* whose place that array took */
 	char name[DTSS_NAME_LEN_MAX + 1];
+	struct page page;
 };
 
 static void look_again(struct exchange *x);
@@ -37,12 +50,62 @@ static const struct json_field wait_fields[] = {
 };
 const struct json_shape api_result_query = { JSON_SHAPE("ResultQuery", wait_fields, uint64_t) };
 
+/* The reply takes the text over. */
+static void reply_result(struct exchange *x, struct text *t)
+{
+	text_add(t, "", 1); /* so that there are bytes, however empty it is */
+	reply_text(x, MHD_HTTP_OK, "application/octet-stream", t->failed ? NULL : t->bytes, t->len - 1);
+	if (t->failed)
+		text_fini(t);
+	*t = (struct text){ 0 };
+}
+
+static void put_whose(struct text *t, const struct look *look)
+{
+	text_open(t, '{');
+	text_put_number(t, "id", look->of);
+	text_put_string(t, "name", look->name);
+	if (look->page.total)
+		text_put_number(t, "pages", (look->page.total + ARRAY_RESULTS_PAGE - 1) / ARRAY_RESULTS_PAGE);
+	text_close(t, '}');
+	text_add(t, "\n", 1);
+}
+
+static void page_next(struct exchange *x)
+{
+	struct look *look = x->state;
+	struct page *page = &look->page;
+
+	if (page->done == 0)
+		put_whose(&page->body, look);
+	if (page->done == page->count) {
+		reply_result(x, &page->body);
+		return;
+	}
+	look->index = page->indices[page->done++];
+	x->task = look->of;
+	look_again(x);
+}
+
+static void page_add(struct look *look, const void *bytes, size_t len)
+{
+	char line[64];
+
+	snprintf(line, sizeof line, "{\"index\":%lld,\"bytes\":%zu}\n", (long long)look->index, len);
+	text_add(&look->page.body, line, strlen(line));
+	text_add(&look->page.body, len ? bytes : "", len);
+}
+
 /* 409: AGAIN when that may change, else STATE. */
 static void none(struct exchange *x, int code, const char *why)
 {
 	const struct look *look = x->state;
 	struct problem p = { 0 };
 
+	if (look->page.total) {
+		page_next(x);
+		return;
+	}
 	if (look->agent) {
 		reply_text(x, MHD_HTTP_NO_CONTENT, "application/octet-stream", calloc(1, 1), 0);
 		return;
@@ -53,7 +116,7 @@ static void none(struct exchange *x, int code, const char *why)
 
 static void result_read(struct exchange *x, size_t index, const struct dtss_answer *answer)
 {
-	const struct look *look = x->state;
+	struct look *look = x->state;
 	struct text t = { 0 };
 
 	(void)index;
@@ -65,18 +128,15 @@ static void result_read(struct exchange *x, size_t index, const struct dtss_answ
 		reply_refusal(x, answer, NULL);
 		return;
 	}
-	if (look->agent) {
-		text_open(&t, '{');
-		text_put_number(&t, "id", look->of);
-		text_put_string(&t, "name", look->name);
-		text_close(&t, '}');
-		text_add(&t, "\n", 1);
+	if (look->page.total) {
+		page_add(look, answer->u.log.data, answer->u.log.len);
+		page_next(x);
+		return;
 	}
+	if (look->agent)
+		put_whose(&t, look);
 	text_add(&t, answer->u.log.len ? answer->u.log.data : "", answer->u.log.len);
-	text_add(&t, "", 1); /* so that there are bytes, however empty it is */
-	reply_text(x, MHD_HTTP_OK, "application/octet-stream", t.failed ? NULL : t.bytes, t.len - 1);
-	if (t.failed)
-		text_fini(&t);
+	reply_result(x, &t);
 }
 
 static void not_ended(struct exchange *x, const struct dtss_task_view *task)
@@ -116,6 +176,32 @@ static int look_for_index(struct exchange *x, const struct dtss_task_view *task)
 	return 1;
 }
 
+/* Chooses the indices of the page. A retry has only some of them, so the oldest array that is still kept decides. Returns as
+ * look_for_index() does. */
+static int look_for_page(struct exchange *x, const struct dtss_task_view *task)
+{
+	struct look *look = x->state;
+	struct page *page = &look->page;
+	size_t first = (size_t)page->number * ARRAY_RESULTS_PAGE;
+	uint32_t all[ARRAY_RESULTS_MAX];
+
+	if (!task || !task->spec->array || task->spec->array_of)
+		return 0;
+	snprintf(look->name, sizeof look->name, "%s", task->spec->name ? task->spec->name : "");
+	page->total = array_list(task->spec->array, all);
+	for (page->count = 0; page->count < ARRAY_RESULTS_PAGE && first + page->count < page->total; page->count++)
+		page->indices[page->count] = all[first + page->count];
+	if (!page->total) {
+		none(x, DTSS_E_NOT_FOUND, "has too many indices");
+	} else if (task->retry_of.v) {
+		x->task = task->retry_of.v;
+		look_again(x);
+	} else {
+		page_next(x);
+	}
+	return 1;
+}
+
 static void task_looked_at(struct exchange *x, size_t index, const struct dtss_answer *answer)
 {
 	struct dtss_request request = { .type = DTSS_REQUEST_LOG_READ, .u.log_read.task = { x->task } };
@@ -125,8 +211,8 @@ static void task_looked_at(struct exchange *x, size_t index, const struct dtss_a
 	char what[32];
 
 	(void)index;
-	if (look->agent && look->index >= 0 && (answer->result == 0 || answer->result == DTSS_E_NOT_FOUND) &&
-	    look_for_index(x, answer->result == 0 ? task : NULL))
+	if (look->agent && (answer->result == 0 || answer->result == DTSS_E_NOT_FOUND) &&
+	    (look->index >= 0 ? look_for_index : look_for_page)(x, answer->result == 0 ? task : NULL))
 		return;
 	if (answer->result != 0) {
 		snprintf(what, sizeof what, "task %llu", (unsigned long long)x->task);
@@ -160,12 +246,21 @@ static void look_again(struct exchange *x)
 	exchange_ask(x, &request, task_looked_at);
 }
 
+static void look_free(void *state)
+{
+	struct look *look = state;
+
+	if (look)
+		text_fini(&look->page.body);
+	free(look);
+}
+
 static struct look *look_new(struct exchange *x)
 {
 	struct problem p = { 0 };
 
 	x->state = calloc(1, sizeof(struct look));
-	x->release = free;
+	x->release = look_free;
 	if (!x->state) {
 		problem_set(&p, DTSS_E_NOMEM, "%s", dtss_strerror(DTSS_E_NOMEM));
 		reply_problem(x, &p);
@@ -192,6 +287,7 @@ struct parent {
 	dtss_task_id task;
 	uint64_t fence;
 	dtss_task_id of;
+	uint64_t page;
 };
 static const struct json_field parent_fields[] = {
 	{ .name = "task",
@@ -214,6 +310,11 @@ static const struct json_field parent_fields[] = {
 	  .max = DTSS_TASK_ID_MAX,
 	  .flags = JSON_REQUIRED,
 	  .about = "a task that it waited for" },
+	{ .name = "page",
+	  .kind = &kind_number,
+	  JSON_AT(struct parent, page),
+	  .max = ARRAY_RESULTS_MAX / ARRAY_RESULTS_PAGE,
+	  .about = "of the results of an array's indices; 0" },
 };
 const struct json_shape api_parent_query = { JSON_SHAPE("ParentQuery", parent_fields, struct parent) };
 
@@ -256,6 +357,7 @@ void api_worker_result(struct exchange *x)
 	look->agent = 1;
 	look->index = index;
 	look->of = parent.of.v;
+	look->page.number = parent.page;
 	x->task = parent.of.v;
 	look_again(x);
 }

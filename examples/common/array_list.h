@@ -1,0 +1,12 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef COMMON_ARRAY_LIST_H
+#define COMMON_ARRAY_LIST_H
+
+#include <stddef.h>
+#include <stdint.h>
+#include "common/limits.h"
+
+/* Lists the indices of an accepted array, such as "1,5-9:2". Returns their number, or 0 if there are too many. */
+size_t array_list(const char *text, uint32_t ret_indices[ARRAY_RESULTS_MAX]);
+
+#endif
