@@ -9,7 +9,7 @@
  * scheduler as they are: it knows best what is wrong with one.
  */
 #define FILTER_VERBS "cancel retry hold release rm"
-#define FILTER_COMMANDS "ls wait " FILTER_VERBS /* whose name is here takes all of them */
+#define FILTER_COMMANDS "ls wait show logs why " FILTER_VERBS /* whose name is here takes all of them */
 
 /* Takes one for cli. NULL, or what is wrong with it. */
 const char *filter_set(struct cli *cli, const char *name, const char *value);
@@ -25,5 +25,7 @@ int filter_drop(struct cli *cli, const char *name);
 int filter_query(const struct cli *cli, char query[CALL_PATH_MAX]);
 /* For a command that needs ids or filters, and one of them alone. CLI_OK, or CLI_USAGE: told. */
 int filter_check(const struct cli *cli);
+/* Runs a command with the ids that were given, or with those of the tasks that the filters match. Returns its status. */
+int filter_select(struct cli *cli, int (*run)(struct cli *cli));
 
 #endif

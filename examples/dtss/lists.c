@@ -5,6 +5,7 @@
 #include <string.h>
 #include "common/log.h"
 #include "dtss/again.h"
+#include "dtss/filter.h"
 #include "dtss/table.h"
 #include "dtss/view.h"
 
@@ -164,7 +165,7 @@ void print_members(const json_t *object)
 	}
 }
 
-int command_show(struct cli *cli)
+static int show_each(struct cli *cli)
 {
 	struct call call = { 0 };
 	int status = CLI_OK;
@@ -186,6 +187,11 @@ int command_show(struct cli *cli)
 	}
 	call_fini(&call);
 	return status;
+}
+
+int command_show(struct cli *cli)
+{
+	return filter_select(cli, show_each);
 }
 
 int command_stats(struct cli *cli)

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "dtss/again.h"
+#include "dtss/filter.h"
 #include "dtss/merge.h"
 #include "dtss/view.h"
 #include "dtss/watch.h"
@@ -43,14 +44,16 @@ static int fetch_log(struct cli *cli, struct call *call, json_int_t id, uint64_t
 	return rc;
 }
 
-/* Who finds nothing looks for it there. */
-static void tell_retried(const json_t *task)
+/* A task that wrote nothing may have indices or a retry that did. */
+static void tell_elsewhere(const json_t *task)
 {
 	json_int_t next = task_number(task, "retried_by");
+	long long id = task_number(task, "id");
 
-	if (next > 0)
-		say("task %lld wrote nothing; it was retried, as %lld", (long long)task_number(task, "id"),
-		    (long long)next);
+	if (json_object_get(task, "indices"))
+		say("task %lld is an array: dtss logs --array %lld prints what its indices wrote", id, id);
+	else if (next > 0)
+		say("task %lld wrote nothing; it was retried, as %lld", id, (long long)next);
 }
 
 static void tell_nothing(const struct cli *cli, struct call *call, json_int_t id)
@@ -60,7 +63,7 @@ static void tell_nothing(const struct cli *cli, struct call *call, json_int_t id
 	snprintf(path, sizeof path, "/tasks/%lld", (long long)id);
 	call->quiet = 1;
 	if (call_ask(cli, call, "GET", path, NULL) == 0)
-		tell_retried(call->json);
+		tell_elsewhere(call->json);
 }
 
 static int follow(struct cli *cli, struct call *call, json_int_t id)
@@ -88,7 +91,7 @@ static int follow(struct cli *cli, struct call *call, json_int_t id)
 	plan.attempt += plan.attempt == 0;
 	end = watch_task(cli, &plan);
 	if (json_array_size(json_object_get(end, "attempts")) == 0)
-		tell_retried(end);
+		tell_elsewhere(end);
 	json_decref(end);
 	return end ? CLI_OK : CLI_FAILED;
 }
@@ -122,7 +125,7 @@ static int logs_of(struct cli *cli, json_int_t id)
 	return status;
 }
 
-int command_logs(struct cli *cli)
+static int logs_each(struct cli *cli)
 {
 	int status = CLI_OK;
 
@@ -135,4 +138,9 @@ int command_logs(struct cli *cli)
 			status = CLI_FAILED;
 	}
 	return status;
+}
+
+int command_logs(struct cli *cli)
+{
+	return filter_select(cli, logs_each);
 }

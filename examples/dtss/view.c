@@ -108,6 +108,10 @@ int task_status(const json_t *task, char *sentence, size_t cap)
 		return CLI_OK;
 	if (strcmp(state, "failed") == 0 && last)
 		return attempt_status(last, sentence, cap);
+	if (strcmp(state, "skipped") == 0 && task_number(task, "culprit") > 0) {
+		snprintf(sentence, cap, "skipped: dependency on task %lld", (long long)task_number(task, "culprit"));
+		return CLI_NOT_RUN;
+	}
 	if (json_object_get(task, "indices")) {
 		snprintf(sentence, cap, "%s: ", state);
 		indices_far(task, sentence + strlen(sentence), cap - strlen(sentence));

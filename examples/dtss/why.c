@@ -8,6 +8,7 @@
 #include "common/saved.h"
 #include "common/utf8.h"
 #include "dtss/again.h"
+#include "dtss/filter.h"
 #include "dtss/view.h"
 
 /* The last line that says something: most programs name there what went wrong. It ends with a NUL then. */
@@ -119,11 +120,16 @@ static int why_answered(struct cli *cli, json_int_t id, const struct call *call)
 	return CLI_OK;
 }
 
-int command_why(struct cli *cli)
+static int why_each(struct cli *cli)
 {
 	char verb[48] = "/explain";
 
 	if (cli->at)
 		snprintf(verb, sizeof verb, "/explain?at=%" PRIu64, cli->at);
 	return each_task(cli, "GET", verb, why_answered);
+}
+
+int command_why(struct cli *cli)
+{
+	return filter_select(cli, why_each);
 }

@@ -109,7 +109,7 @@ struct walk {
 	char *over;
 };
 
-/* "no cycle: load -> report -> load", as they would run. */
+/* "expected no cycle: load -> report -> load", as they would run. */
 static int refuse_cycle(const struct walk *walk, size_t from, size_t to)
 {
 	char text[SENTENCE_MAX] = "";
@@ -126,7 +126,7 @@ static int refuse_cycle(const struct walk *walk, size_t from, size_t to)
 		if (i == to)
 			break;
 	}
-	return workflow_wrong(walk->w, place(walk->w, from), "no cycle: %s", text);
+	return workflow_wrong(walk->w, place(walk->w, from), "expected no cycle: %s", text);
 }
 
 /* Without recursion, since a chain may be long. */

@@ -89,6 +89,19 @@ static void print_tasks(struct cli *cli, const json_t *tasks, const char *group)
 		puts(group);
 }
 
+/* The scheduler names a task that it refuses by its place in the request, as in "[3].after: ...". */
+static void tell_refusal(const struct cli *cli, const struct call *call, const struct workflow *w)
+{
+	const char *error = task_text(call->json, "error");
+	char *end = NULL;
+	size_t i = error[0] == '[' ? strtoul(error + 1, &end, 10) : SIZE_MAX;
+
+	if (i < json_array_size(w->tasks) && strncmp(end, "].", 2) == 0)
+		(void)workflow_wrong(w, w->said[i], "%s: %s", task_text(json_array_get(w->tasks, i), "name"), end + 2);
+	else
+		call_tell(cli, call);
+}
+
 int workflow_submit(struct cli *cli, struct call *call, struct workflow *w, const char *key)
 {
 	char group[DTSS_LABEL_VALUE_LEN_MAX + 1], own[WORKFLOW_KEY_LEN + 1];
@@ -107,8 +120,12 @@ int workflow_submit(struct cli *cli, struct call *call, struct workflow *w, cons
 		      key ? key : own);
 	body = json_dumps(w->tasks, JSON_COMPACT);
 	call->unread = !cli->json && !cli->waited;
+	call->quiet = 1;
 	rc = body ? call_persist(cli, call, "POST", "/tasks", body) : -1;
+	call->quiet = 0;
 	free(body);
+	if (rc != 0 && call->status)
+		tell_refusal(cli, call, w);
 	if (rc == 0)
 		print_tasks(cli, json_object_get(call->json, "tasks"), group);
 	if (rc == 0 && !w->has_last)

@@ -98,6 +98,42 @@ START_TEST(indices_find_the_results_of_what_their_array_waited_for)
 }
 END_TEST
 
+START_TEST(a_plain_task_finds_the_result_of_each_index_however_they_were_retried)
+{
+	cluster_open_with_agent(&c);
+	cli_shell(&c, &run,
+		  "mkdir play; cd play; cat >w <<'END'\ntasks:\n  map:\n    array: 0,2-70:2\n"
+		  "    run: i=$DTSS_ARRAY_INDEX; test $i = 6 || echo $i >$DTSS_RESULT; test ! -e bad$i\n"
+		  "  sum: {after: map, run: (cd $DTSS_RESULTS/map; grep . *) | sort -n >got}\nEND\n"
+		  "seq 0 2 70 | sed '/^6$/d; s/.*/&:&/' >want; touch bad4 bad68; dtss submit -f w --key 1 --wait; "
+		  "rm bad4; dtss retry '1[4]' >id; dtss wait 1; rm bad68; dtss retry --group w-1 >id; "
+		  "dtss wait --group w-1 && diff want got; dtss run --after 1 -- sh -c 'ls $DTSS_RESULTS/map | wc -l'; "
+		  "rm got; sed -i s/70:2/6:2/ w; dtss rehearse -f w --check 'head -n 3 want | cmp - got'");
+	ck_assert_str_eq(run.out, "w-1\n35\n5 runs, 0 wrong\n");
+	cli_shell(&c, &run,
+		  "for n in 3 10001; do a=$(dtss submit --name a --hold --array 1-$n true); dtss cancel $a; "
+		  "dtss run --after any:$a -- sh -c 'test -d $DTSS_RESULTS/a; echo $?'; done");
+	ck_assert_str_eq(run.out, "0\n1\n");
+	close_all();
+}
+END_TEST
+
+START_TEST(commands_that_read_tasks_take_filters)
+{
+	cluster_open_with_agent(&c);
+	cli_shell(
+		&c, &run,
+		"dtss submit --wait --group g --array 1-3 -- sh -c 'echo i$DTSS_ARRAY_INDEX; test $DTSS_ARRAY_INDEX != 2'; "
+		"dtss logs --array 1; dtss logs --group g --state failed; dtss show --array 1 | grep -c '^id '; "
+		"dtss why --array 1 --state failed | grep -c failed; dtss logs --name none; echo $?; "
+		"dtss logs --group h; echo $?; dtss logs --group g 1; echo $?; dtss logs 1");
+	ck_assert_str_eq(run.out, "1\ni1\ni2\ni3\ni2\n3\n1\n0\n1\n2\n");
+	ck_assert_ptr_nonnull(strstr(run.err, "there is no group h"));
+	ck_assert_ptr_nonnull(strstr(run.err, "task 1 is an array: dtss logs --array 1 prints"));
+	close_all();
+}
+END_TEST
+
 Suite *suite_story_cli_array(void)
 {
 	Suite *s = suite_create("story/cli_array");
@@ -108,6 +144,8 @@ Suite *suite_story_cli_array(void)
 	tcase_add_test(t, a_group_waits_for_the_array_that_took_the_place_of_another);
 	tcase_add_test(t, each_index_of_one_follows_that_of_another_whoever_dies);
 	tcase_add_test(t, indices_find_the_results_of_what_their_array_waited_for);
+	tcase_add_test(t, a_plain_task_finds_the_result_of_each_index_however_they_were_retried);
+	tcase_add_test(t, commands_that_read_tasks_take_filters);
 	suite_add_tcase(s, t);
 	return s;
 }

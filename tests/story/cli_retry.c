@@ -152,9 +152,9 @@ START_TEST(whoever_waits_for_what_was_skipped_waits_for_what_took_its_place)
 
 	night();
 	cli(&c, &run, "wait", "4", NULL);
-	ck_assert_str_eq(run.err, "dtss: task 4: skipped: dependency\n");
+	ck_assert_str_eq(run.err, "dtss: task 4: skipped: dependency on task 1\n");
 	cli_shell(&c, &run, "dtss retry 2 >again; dtss wait 6"); /* nothing was mended */
-	ck_assert_ptr_nonnull(strstr(run.err, ": skipped: dependency\n"));
+	ck_assert_ptr_nonnull(strstr(run.err, ": skipped: dependency on task "));
 	ck_assert_int_eq(run.status, 1);
 	ck_assert_int_eq(lines("second"), 0);
 	ck_assert_int_eq(close(creat(mended, 0600)), 0);

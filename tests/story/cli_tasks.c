@@ -223,7 +223,7 @@ START_TEST(tasks_are_shown_explained_and_steered)
 	cli(&c, &run, "cancel", "1", NULL);
 	ck_assert_str_eq(run.err, "dtss: task 1 has ended: it is cancelled\n");
 	cli(&c, &run, "run", "--after", "1", "true", NULL);
-	ck_assert_str_eq(run.err, "dtss: task 2: skipped: dependency\n");
+	ck_assert_str_eq(run.err, "dtss: task 2: skipped: dependency on task 1\n");
 	ck_assert_int_eq(run.status, 125);
 	cli(&c, &run, "retry", "1", NULL);
 	ck_assert_str_eq(run.out, "3\n");

@@ -78,8 +78,8 @@ END_TEST
 /* What is wrong, and what is said of it: no scheduler is needed. */
 static const char *const mistakes[][2] = {
 	{ "tasks:\n  a: {run: x, after: c}\n  b: {run: x, after: a}\n  c: {run: x, after: b}\n",
-	  "w:3: no cycle: a -> b -> c -> a\n" },
-	{ "tasks:\n  a: {run: x, after: a}\n", "w:2: no cycle: a -> a\n" },
+	  "w:3: expected no cycle: a -> b -> c -> a\n" },
+	{ "tasks:\n  a: {run: x, after: a}\n", "w:2: expected no cycle: a -> a\n" },
 	{ "tasks:\n  a: {run: cp a, b c}\n",
 	  "w:2: there is no \"b c\": within {}, a text that has a comma stands in quotes\n" },
 	{ "tasks:\n  extract: x\n  b: {run: x, after: extrct}\n",
@@ -234,6 +234,17 @@ START_TEST(a_long_chain_written_backwards_takes_linear_time)
 }
 END_TEST
 
+START_TEST(what_the_scheduler_refuses_is_named_with_file_and_line)
+{
+	cluster_open_with_agent(&c);
+	cli_shell(&c, &run,
+		  "printf 'tasks:\\n  a: x\\n  b: {run: x, after: 999}\\n' >w; dtss submit -f w; echo $?; dtss ls");
+	ck_assert_str_eq(run.out, "1\n");
+	ck_assert_str_eq(run.err, "dtss: w:3: b: after: expected ids of tasks that exist: there is no task 999\n");
+	close_all();
+}
+END_TEST
+
 Suite *suite_story_cli_workflow(void)
 {
 	Suite *s = suite_create("story/cli_workflow");
@@ -247,6 +258,7 @@ Suite *suite_story_cli_workflow(void)
 	tcase_add_test(tcase, every_example_of_the_page_is_one);
 	tcase_add_test(tcase, what_does_not_exist_is_named);
 	tcase_add_test(tcase, a_long_chain_written_backwards_takes_linear_time);
+	tcase_add_test(tcase, what_the_scheduler_refuses_is_named_with_file_and_line);
 	suite_add_tcase(s, tcase);
 	return s;
 }
