@@ -13,17 +13,19 @@
 
 /*
  * dtss schedule backfill: the slots of a span, less the excluded days, less those that have a task, are fired in their order.
- * So a backfill that was interrupted can be given again.
+ * So a backfill that was interrupted can be given again. The scheduler refuses a slot that got its task meanwhile.
  */
 #define BACKFILL_MAX 10000 /* slots of one command */
-#define DAY_LEN 10         /* 2026-12-24 */
+#define SECOND_NS INT64_C(1000000000)
+#define DAY_LEN 10 /* 2026-12-24 */
 
 struct backfill {
 	struct cli *cli;
 	const json_t *schedule;
 	const struct dtss_zone *clocks; /* NULL: UTC */
 	int64_t from_ns, to_ns;
-	json_t *slots; /* its names are the slots to fire */
+	json_int_t runs; /* of the schedule, as last heard */
+	json_t *slots;   /* its names are the slots to fire */
 };
 
 static int read_time(const struct backfill *b, const char *option, const char *text, int64_t *ns)
@@ -56,7 +58,7 @@ static int is_excluded(const struct backfill *b, int64_t slot_ns)
 	const char *first = task_text(b->schedule, "except");
 	char day[RFC3339_LEN];
 
-	rfc3339_format(day, slot_ns + dtss_zone_offset(b->clocks, slot_ns) * INT64_C(1000000000), 0);
+	rfc3339_format(day, slot_ns + dtss_zone_offset(b->clocks, slot_ns) * SECOND_NS, 0);
 	while (*first) {
 		size_t len = strspn(first, "0123456789-.");
 
@@ -75,17 +77,26 @@ static uint32_t dst_rules(const json_t *schedule)
 	       (strcmp(task_text(schedule, "dst_fold"), "both") == 0 ? DTSS_CRON_FOLD_BOTH : 0);
 }
 
-/* Returns the instant from which to look. An interval stays in step with its next slot, or it would meet none that ran. */
+/* Returns a slot of an interval. A paused one has no next, and a run by hand or by a signal falls on no whole second. */
+static int64_t known_slot(const struct backfill *b)
+{
+	static const char *const fields[] = { "next", "skipped", "last", "begin" };
+	int64_t ns;
+
+	for (size_t i = 0; i < sizeof fields / sizeof fields[0]; i++)
+		if (rfc3339_parse(task_text(b->schedule, fields[i]), &ns) == 0 && ns % SECOND_NS == 0)
+			return ns;
+	return rfc3339_parse(task_text(b->schedule, "created"), &ns) == 0 ? ns - ns % SECOND_NS : b->from_ns;
+}
+
+/* Returns the instant from which to look. An interval stays in step with its slots, or it would meet none that ran. */
 static int64_t before_first(const struct backfill *b, const struct dtss_cron *cron)
 {
-	int64_t every, next_ns, ahead;
+	int64_t every, ahead;
 
 	if (!strstr(task_text(b->schedule, "cron"), "@every") || dtss_cron_next(cron, NULL, 0, 0, &every) != 0)
 		return b->from_ns - 1;
-	if (rfc3339_parse(task_text(b->schedule, "next"), &next_ns) != 0 &&
-	    rfc3339_parse(task_text(b->schedule, "last"), &next_ns) != 0)
-		next_ns = b->from_ns;
-	ahead = (next_ns % every - b->from_ns % every + every) % every;
+	ahead = (known_slot(b) % every - b->from_ns % every + every) % every;
 	return b->from_ns + ahead - every;
 }
 
@@ -137,26 +148,40 @@ static int drop_those_that_ran(struct backfill *b)
 	return rc;
 }
 
-static int fire(const struct backfill *b, struct call *call, const char *slot)
+static void print_fired(struct backfill *b, const json_t *schedule, const char *slot)
 {
-	const json_int_t runs = task_number(call->json ? call->json : b->schedule, "runs");
+	if (task_number(schedule, "runs") == b->runs) /* A schedule for each worker may skip them all. */
+		printf("%s\tskipped: %s\n", slot, task_text(schedule, "skipped_for"));
+	else
+		printf("%s\t%lld\n", slot, (long long)task_number(schedule, "last_task"));
+	b->runs = task_number(schedule, "runs");
+}
+
+static int fire(struct backfill *b, struct call *call, const char *slot)
+{
 	char rest[RFC3339_LEN + 16], *path;
 	int rc;
 
 	snprintf(rest, sizeof rest, "/fire?slot=%s", slot);
 	path = schedule_path(task_text(b->schedule, "name"), rest);
-	rc = path ? call_persist(b->cli, call, "POST", path, NULL) : -1;
+	if (!path)
+		return -1;
+	rc = call_persist(b->cli, call, "POST", path, NULL);
 	free(path);
-	if (rc == 0 && task_number(call->json, "runs") == runs) /* A schedule for each worker may skip them all. */
-		printf("%s\tskipped: %s\n", slot, task_text(call->json, "skipped_for"));
-	else if (rc == 0)
-		printf("%s\t%lld\n", slot, (long long)task_number(call->json, "last_task"));
+	if (rc != 0 && call->status == 409) {
+		say("left out %s: it has a task by now, or the schedule is about to run it", slot);
+		return 0;
+	}
+	if (rc == 0)
+		print_fired(b, call->json, slot);
+	else if (call->status != 0)
+		call_tell(b->cli, call);
 	return rc;
 }
 
-static int fire_all(const struct backfill *b)
+static int fire_all(struct backfill *b)
 {
-	struct call call = { .once = 1 };
+	struct call call = { .once = 1, .quiet = 1 };
 	const char *slot;
 	json_t *value;
 	int rc = 0;
@@ -173,7 +198,7 @@ static int fire_all(const struct backfill *b)
 
 static int backfill(struct cli *cli, const json_t *schedule)
 {
-	struct backfill b = { .cli = cli, .schedule = schedule };
+	struct backfill b = { .cli = cli, .schedule = schedule, .runs = task_number(schedule, "runs") };
 	const char *tz = task_text(schedule, "tz");
 	struct problem p = { 0 };
 	struct zoneinfo zone;

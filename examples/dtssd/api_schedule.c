@@ -60,7 +60,7 @@ static const struct json_field page_fields[] = {
 const struct json_shape api_schedule_page_query = { JSON_SHAPE("SchedulePageQuery", page_fields, struct page_query) };
 
 static const struct json_field fire_fields[] = {
-	{ .name = "slot", .kind = &kind_time, .size = sizeof(int64_t), .about = "as if it were that time; now" },
+	{ .name = "slot", .kind = &kind_time, .size = sizeof(int64_t), .about = "a past time without a task; now" },
 };
 const struct json_shape api_schedule_fire_query = { JSON_SHAPE("ScheduleFireQuery", fire_fields, int64_t) };
 
@@ -88,6 +88,9 @@ static void schedule_refused(struct exchange *x, const struct dtss_answer *answe
 		reply_problem(x, &p);
 	} else if (answer->problem.field && strcmp(answer->problem.field, "when") == 0) {
 		problem_field(&p, answer->result, "cron", answer->problem.expected);
+		reply_problem(x, &p);
+	} else if (answer->problem.field && strcmp(answer->problem.field, "slot") == 0) {
+		problem_field(&p, answer->result, "slot", answer->problem.expected);
 		reply_problem(x, &p);
 	} else if (answer->result == DTSS_E_CONFLICT) {
 		problem_set(&p, DTSS_E_CONFLICT, "name: there is a schedule of that name already");

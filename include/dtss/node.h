@@ -310,6 +310,10 @@ DTSS_API uint64_t dtss_node_next_ns(const struct dtss_node *node);
  * store has not answered after DTSS_NODE_PUMP_MAX rounds: repeat it with the same key. */
 DTSS_API int dtss_node_submit(struct dtss_node *node, struct dtss_time now, const struct dtss_task_spec *spec,
 			      dtss_task_id *ret_id);
+/* Runs the schedules that have that signal and releases the tasks that await it. payload and key may be NULL. Returns 0 when
+ * the signal is durable. DTSS_E_INVALID, DTSS_E_FULL, DTSS_E_REUSED; DTSS_E_UNKNOWN: repeat it with the same key. */
+DTSS_API int dtss_node_signal(struct dtss_node *node, struct dtss_time now, const char *name, const char *payload,
+			      const char *key);
 /* 1 and an attempt, or 0: nothing to do now. */
 DTSS_API int dtss_node_take(struct dtss_node *node, struct dtss_time now, struct dtss_work *ret_work);
 /* For whoever works on it, as often as he likes: 1 when he should stop and finish it with DTSS_CAUSE_CANCEL, or 0, as of the

@@ -57,6 +57,12 @@ struct dtss_once {
 	uint64_t part;      /* of a request whose parts are done one by one: which this is, from 0 */
 };
 
+/* How far dtss_sched_signal() has come with one signal. The caller zeroes it before the first call. */
+struct dtss_signal_cursor {
+	uint64_t below; /* tasks with lower ids were there when the signal came */
+	uint64_t at;    /* the id at which the next call goes on */
+};
+
 enum dtss_action_type {
 	DTSS_ACTION_SEND = 1, /* a message to a worker */
 	DTSS_ACTION_EVENT = 2 /* a durable change, for whoever watches */
@@ -215,6 +221,10 @@ DTSS_API int dtss_sched_retry(struct dtss_sched *s, struct dtss_time now, dtss_t
 /* Keeps a task that waits from running, and lets it go again. DTSS_E_NOT_FOUND, DTSS_E_STATE. */
 DTSS_API int dtss_sched_hold(struct dtss_sched *s, struct dtss_time now, dtss_task_id id);
 DTSS_API int dtss_sched_release(struct dtss_sched *s, struct dtss_time now, dtss_task_id id);
+/* Releases the tasks that await that signal, some at a time. 1: call it again with the same cursor; 0: all have heard it.
+ * DTSS_E_INVALID, DTSS_E_TOO_BIG. */
+DTSS_API int dtss_sched_signal(struct dtss_sched *s, struct dtss_time now, const char *name,
+			       struct dtss_signal_cursor *cursor);
 /* A finished task leaves the store, with all its records and its output. state: how it ended, by the store, since the
  * engine does not hold it. DTSS_E_NOT_FOUND; DTSS_E_STATE: the engine still holds it. */
 DTSS_API int dtss_sched_remove(struct dtss_sched *s, struct dtss_time now, dtss_task_id id, uint32_t state);

@@ -89,7 +89,7 @@ enum dtss_schedule_verb {
 	DTSS_SCHEDULE_REMOVE = 2, /* name; its tasks stay */
 	DTSS_SCHEDULE_PAUSE = 3,
 	DTSS_SCHEDULE_RESUME = 4,
-	DTSS_SCHEDULE_FIRE = 5, /* now, whatever it is doing; slot_ns: for that slot */
+	DTSS_SCHEDULE_FIRE = 5, /* now, whatever it is doing; slot_ns: for that past slot, unless it has a task */
 	DTSS_SCHEDULE_GET = 6,
 	DTSS_SCHEDULE_LIST = 7,   /* by name, behind name, at most limit */
 	DTSS_SCHEDULE_SIGNAL = 9, /* name: of a signal, and payload: runs what has it; count says how many those are */

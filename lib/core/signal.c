@@ -4,6 +4,8 @@
 #include "codec/words.h"
 #include "core/snapshot.h"
 
+#define SIGNAL_STEP 256 /* tasks that one call looks at */
+
 /*
  * A task may wait for a signal beside its parents. It is found by the signal's name, as others are by theirs (find.h), and
  * that it has heard it stands in its record: its parents may take longer.
@@ -85,31 +87,56 @@ static void signal_hear(struct dtss_sched *s, struct dtss_time now, struct task 
 	batch_event(s, now, &e);
 }
 
-int signal_tell(struct dtss_sched *s, struct dtss_time now, const char *name, uint64_t below, uint64_t *at)
+/* Finds the next tasks that await it, and gets the memory that they need. 1: there may be more; DTSS_E_NOMEM. */
+static int signal_gather(struct dtss_sched *s, const char *name, struct dtss_signal_cursor *cursor,
+			 struct task *ret_tasks[SIGNAL_STEP], uint32_t *count)
 {
 	struct ids_wanted wanted = signal_wanted(name);
 	uint32_t looks;
 
 	DTSS_ASSERT(name[0] != 0);
+	DTSS_ASSERT(*count == 0);
+	for (looks = 0; looks < SIGNAL_STEP && *count < s->awaiting; looks++) {
+		struct task *t = ids_seek_up(&s->tasks, &wanted, &cursor->at);
+		int rc;
+
+		if (!t || t->ready.id >= cursor->below)
+			return 0;
+		rc = signal_is(s, t, name);
+		if (rc < 0 || (rc == 1 && !kin_get(s, t)))
+			return DTSS_E_NOMEM;
+		if (rc == 1)
+			ret_tasks[(*count)++] = t;
+	}
+	return *count < s->awaiting;
+}
+
+int dtss_sched_signal(struct dtss_sched *s, struct dtss_time now, const char *name, struct dtss_signal_cursor *cursor)
+{
+	struct task *tasks[SIGNAL_STEP];
+	struct dtss_signal_cursor next;
+	uint32_t count = 0, i;
+	int more;
+
+	DTSS_ASSERT(cursor != NULL);
 	if (!s->epoch)
 		return DTSS_E_NOT_LEADER;
 	s->answer_seq = DTSS_NEVER;
-	for (looks = 0; looks < SIGNAL_STEP && s->awaiting > 0; looks++) {
-		struct task *t = ids_seek_up(&s->tasks, &wanted, at);
-		int rc = t && t->ready.id < below ? signal_is(s, t, name) : -1;
-
-		if (!t || t->ready.id >= below)
-			return 0;
-		if (rc == 1 && (batch_reserve(s, 1, BATCH_BYTES) != 0 || !kin_get(s, t)))
-			rc = DTSS_E_NOMEM;
-		if (rc < 0) {
-			*at = t->ready.id;
-			return rc;
-		}
-		if (rc == 1)
-			signal_hear(s, now, t);
-	}
-	return s->awaiting > 0;
+	if (!name || !name[0])
+		return sched_problem(s, DTSS_E_INVALID, "name", "1 to 255 bytes", 0);
+	if (strlen(name) > DTSS_NAME_LEN_MAX)
+		return sched_problem(s, DTSS_E_TOO_BIG, "name", "1 to 255 bytes", 0);
+	next = *cursor;
+	if (next.below == 0)
+		next.below = s->meta.next_task;
+	more = signal_gather(s, name, &next, tasks, &count);
+	if (more < 0 || batch_reserve(s, count, (size_t)count * BATCH_BYTES) != 0)
+		return DTSS_E_NOMEM;
+	DTSS_ASSERT(count <= s->awaiting);
+	for (i = 0; i < count; i++)
+		signal_hear(s, now, tasks[i]);
+	*cursor = next;
+	return more;
 }
 
 int signal_awaited(const struct dtss_sched *s, const char *name, size_t most, size_t *ret_count, uint64_t *ret_below)

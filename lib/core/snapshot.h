@@ -111,11 +111,7 @@ int group_get(const struct dtss_sched *s, const char *name, struct dtss_group *r
 /* The first, with *at NULL, and then the next, as they came. No verb may come in between. */
 int group_next(const struct dtss_sched *s, const void **at, struct dtss_group *ret);
 
-/* signal.c, for the driver: what waits for that signal and has an id below that waits no more, some at a time. *at is 0 at
- * first, and then where it goes on. 1: there is more to do; DTSS_E_NOT_LEADER, DTSS_E_NOMEM. */
-#define SIGNAL_STEP 256
-int signal_tell(struct dtss_sched *s, struct dtss_time now, const char *name, uint64_t below, uint64_t *at);
-/* How many wait for it, but at most so many; all have ids below the last one. DTSS_E_NOMEM. */
+/* signal.c, for the driver: how many tasks await it, but at most so many; all have ids below *ret_below. DTSS_E_NOMEM. */
 int signal_awaited(const struct dtss_sched *s, const char *name, size_t most, size_t *ret_count, uint64_t *ret_below);
 
 /* For the driver, which records: nothing that a program could not learn by a query, but without changing its answer. */

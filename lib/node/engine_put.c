@@ -34,17 +34,17 @@ int node_engine_close(struct dtss_node *n, struct dtss_time now, const char *gro
 	return rc;
 }
 
-int node_engine_signal(struct dtss_node *n, struct dtss_time now, const char *name, uint64_t below, uint64_t *at)
+int node_engine_signal(struct dtss_node *n, struct dtss_time now, const char *name, struct dtss_signal_cursor *cursor)
 {
-	uint64_t from = *at;
-	int rc = signal_tell(n->sched, now, name, below, at);
+	const struct dtss_signal_cursor from = *cursor;
+	int rc = dtss_sched_signal(n->sched, now, name, cursor);
 	struct wire_out out;
 
 	if (rc < 0 || !node_trace_call(n, &out, TRACE_SIGNAL, 0, now, rc, PARTS_STRING_MIN + strlen(name) + 16))
 		return rc;
 	wire_put_string(&out, name);
-	wire_put64(&out, below);
-	wire_put64(&out, from);
+	wire_put64(&out, from.below);
+	wire_put64(&out, from.at);
 	node_trace_done(n, &out);
 	return rc;
 }

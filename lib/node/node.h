@@ -198,7 +198,7 @@ int node_engine_retry(struct dtss_node *n, struct dtss_time now, dtss_task_id id
 int node_engine_put(struct dtss_node *n, struct dtss_time now, const char *name, const void *data, size_t len);
 int node_engine_hold(struct dtss_node *n, struct dtss_time now, dtss_task_id id);
 int node_engine_release(struct dtss_node *n, struct dtss_time now, dtss_task_id id);
-int node_engine_signal(struct dtss_node *n, struct dtss_time now, const char *name, uint64_t below, uint64_t *at);
+int node_engine_signal(struct dtss_node *n, struct dtss_time now, const char *name, struct dtss_signal_cursor *cursor);
 int node_engine_remove(struct dtss_node *n, struct dtss_time now, dtss_task_id id, uint32_t state);
 int node_engine_heartbeat(struct dtss_node *n, struct dtss_time now, const struct dtss_heartbeat *heartbeat);
 int node_engine_report(struct dtss_node *n, struct dtss_time now, const struct dtss_report *report);

@@ -89,11 +89,13 @@ static int replay_close(struct dtss_replay *r, struct wire_in *in)
 static int replay_signal(struct dtss_replay *r, struct wire_in *in)
 {
 	const char *name = wire_get_string(in, DTSS_NAME_LEN_MAX);
-	uint64_t below = wire_get64(in), at = wire_get64(in);
+	struct dtss_signal_cursor cursor;
 
+	cursor.below = wire_get64(in);
+	cursor.at = wire_get64(in);
 	if (!replay_whole(in))
 		return 0;
-	return name[0] != 0 ? signal_tell(r->sched, r->info.now, name, below, &at) : DTSS_E_CORRUPT;
+	return name[0] != 0 ? dtss_sched_signal(r->sched, r->info.now, name, &cursor) : DTSS_E_CORRUPT;
 }
 
 static int replay_hold(struct dtss_replay *r, struct wire_in *in)

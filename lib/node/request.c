@@ -176,6 +176,9 @@ static void request_resume(struct dtss_node *n, struct dtss_time now, struct nod
 	case NODE_STAGE_LIST:
 		node_list_rows(n, r, done);
 		return;
+	case NODE_STAGE_FIRE:
+		schedule_fire_resume(n, now, r, done);
+		return;
 	case NODE_STAGE_EVENTS:
 		node_watch_done(n, r, done);
 		return;
@@ -207,7 +210,8 @@ static void request_act(struct dtss_node *n, struct dtss_time now, struct node_r
 	uint64_t before = n->sched != NULL ? snapshot_seq(n->sched) : 0;
 
 	if (request->type == DTSS_REQUEST_SUBMIT || request->type == DTSS_REQUEST_RETRY ||
-	    request->type == DTSS_REQUEST_REMOVE || request->type == DTSS_REQUEST_MANY)
+	    request->type == DTSS_REQUEST_REMOVE || request->type == DTSS_REQUEST_MANY ||
+	    request->type == DTSS_REQUEST_SCHEDULE)
 		r->actor = keep_string(&r->keep, request->actor); /* these may have to ask the store first */
 	if (node_request_is_once(request->type))
 		r->once = node_once_keep(&r->keep, request->once);

@@ -19,6 +19,7 @@ enum node_stage {
 	NODE_STAGE_LIST_STORED,  /* likewise, for history */
 	NODE_STAGE_LIST,         /* a page of history */
 	NODE_STAGE_LIST_MORE,    /* nothing was found so far: the next step looks further */
+	NODE_STAGE_FIRE,         /* history is searched for the task of a slot */
 	NODE_STAGE_LOG,          /* log bytes */
 	NODE_STAGE_EVENTS,       /* events of the past */
 	NODE_STAGE_ARRAY         /* indices of an array that did not succeed */
@@ -31,6 +32,7 @@ enum node_waited {
 };
 
 struct answer_held;
+struct node_fire;
 struct node_list;
 struct node_retention;
 struct node_many;
@@ -68,6 +70,7 @@ struct node_request {
 	uint8_t follower;           /* 1: nobody asked, but it was skipped because of one that was retried */
 	struct record_links links;  /* of the task that is the answer, or was asked for */
 	struct node_list *list;     /* LIST, FIND: list.c */
+	struct node_fire *fire;     /* SCHEDULE, for a past slot: schedule_fire.c */
 	struct node_many *many;     /* MANY: many.c */
 	struct node_array *array;   /* RETRY of one: array.c */
 	struct node_reopen *reopen; /* RETRY of an index or a continuation: array_reopen.c */

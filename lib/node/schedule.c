@@ -6,7 +6,6 @@
 #define SCHEDULE_STEP_MAX 1024                            /* decisions of one round */
 #define SCHEDULE_BACK_NS (INT64_C(3) * 3600 * 1000000000) /* a wall clock that was set back by more is believed */
 #define SCHEDULE_LOOK_MS 5000                             /* so soon a wall clock that was set is noticed */
-#define SCHEDULE_QUEUED_NS INT64_C(250000000)             /* between two looks whether an earlier task has ended */
 
 /* ---- what happens when it is time ---- */
 
@@ -170,7 +169,7 @@ int schedule_signal(struct dtss_node *n, struct dtss_time now, struct node_sched
 		slots_skip(slots, signal->at_ns, 1, DTSS_SLOT_RUNNING);
 	else
 		rc = signal_submit(n, now, one, signal->at_ns, signal->payload);
-	if (rc < 0 && rc != DTSS_E_NOMEM) {
+	if (rc < 0 && rc != DTSS_E_NOMEM && rc != DTSS_E_FULL) { /* No waiting would mend that. */
 		slots_skip(slots, signal->at_ns, 1, DTSS_SLOT_REFUSED);
 		rc = 0;
 	}
@@ -229,8 +228,10 @@ static int schedule_step(struct dtss_node *n, struct dtss_time now, struct node_
 {
 	struct slots before = one->slots;
 	struct decision d;
-	int rc;
+	int rc = schedule_owed_run(n, now, one);
 
+	if (rc != 0)
+		return rc;
 	rc = slots_believe(&one->slots, now.wall_ns);
 	if (rc == 0)
 		rc = schedule_each(n, now, one);
@@ -240,7 +241,8 @@ static int schedule_step(struct dtss_node *n, struct dtss_time now, struct node_
 		plan_decide(&one->plan, clocks(one), &one->slots, now.wall_ns, &d);
 		one->due_ns = d.slot_ns;
 		if (d.what == DECIDE_WAIT) {
-			if (one->slots.queued_ns != 0 && one->due_ns > now.wall_ns + SCHEDULE_QUEUED_NS)
+			if ((one->slots.queued_ns != 0 || one->owed.count > 0) &&
+			    one->due_ns > now.wall_ns + SCHEDULE_QUEUED_NS)
 				one->due_ns = now.wall_ns + SCHEDULE_QUEUED_NS;
 			return 0;
 		}
@@ -291,7 +293,7 @@ int node_schedules_run(struct dtss_node *n, struct dtss_time now)
 	schedules_follow(all, now.wall_ns);
 	schedule_zones_look(n, now);
 	rc = schedule_signals_run(n, now);
-	if (rc != 0)
+	if (rc < 0)
 		return rc;
 	while (all->count > 0 && all->heap[0]->due_ns <= now.wall_ns && budget-- > 0) {
 		struct node_schedule *one = all->heap[0];
@@ -303,7 +305,7 @@ int node_schedules_run(struct dtss_node *n, struct dtss_time now)
 			one->due_ns = now.wall_ns;
 		schedule_heap_moved(all, one);
 	}
-	return all->count > 0 && all->heap[0]->due_ns <= now.wall_ns;
+	return all->signals_due || (all->count > 0 && all->heap[0]->due_ns <= now.wall_ns);
 }
 
 uint64_t node_schedules_next_ns(const struct dtss_node *n)
@@ -311,7 +313,7 @@ uint64_t node_schedules_next_ns(const struct dtss_node *n)
 	const struct node_schedules *all = &n->schedules;
 	int64_t wall_ns = (int64_t)(n->awake_ns + n->wall_offset), left;
 
-	if (all->signals != NULL)
+	if (all->signals_due)
 		return 0;
 	if (all->notices > 0)
 		return all->notices_ns; /* which is soon, and then schedules are looked at, too */

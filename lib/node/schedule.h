@@ -4,7 +4,10 @@
 
 #include "schedule/schedule.h"
 
+#define SCHEDULE_QUEUED_NS INT64_C(250000000) /* between two looks whether a task has ended, or a queue has room */
+
 struct dtss_node;
+struct dtss_store_done;
 struct node_request;
 
 /*
@@ -28,9 +31,16 @@ struct each_live {
 	uint64_t task;
 };
 
+/* The signals that a schedule could not follow yet, because the queue was full: its own, behind slots.signal. */
+struct owed_runs {
+	uint64_t last; /* the number of the newest */
+	size_t count;
+};
+
 struct node_schedule {
 	struct plan plan;
 	struct slots slots;
+	struct owed_runs owed;
 	struct each_live *each; /* of one for each worker of a tag, by worker */
 	size_t each_count, each_cap;
 	const struct node_zone *zone; /* NULL: UTC */
@@ -45,6 +55,7 @@ struct node_schedules {
 	struct node_zone *zones;
 	struct node_signal *signals; /* as they came */
 	size_t signal_count;
+	int signals_due;        /* 1: one of them may have to be delivered or removed */
 	uint64_t changes;       /* of names */
 	uint64_t watched;       /* what agents are told of those for which they watch files; 0: there are none */
 	uint64_t look_ns;       /* when to read them anew; mono */
@@ -88,7 +99,21 @@ void schedule_list(struct dtss_node *n, struct node_request *r, const struct dts
 /* schedule_request.c */
 void node_schedule_request(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 			   const struct dtss_schedule_request *request);
-/* schedule.c, for it */
+/* Answers with that schedule as it stands, and remembers the request's key. */
+void schedule_answer(struct dtss_node *n, struct node_request *r, size_t at);
+void schedule_missing(struct dtss_node *n, struct node_request *r);
+/* Begins a change of the schedule of that name, or NULL. 1: the request was answered, as a repetition or with a refusal. */
+int schedule_change(struct dtss_node *n, struct dtss_time now, struct node_request *r, const char *name);
+
+/* schedule_fire.c. slot_ns 0: now. */
+void schedule_fire(struct dtss_node *n, struct dtss_time now, struct node_request *r, size_t at, int64_t slot_ns);
+/* done is a page of history, or NULL: the next page is to be asked for. */
+void schedule_fire_resume(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			  const struct dtss_store_done *done);
+/* Makes the requests that search for a task of that slot begin again; 0: of any slot. */
+void schedule_fires_outdate(struct dtss_node *n, int64_t slot_ns);
+
+/* schedule.c */
 struct node_schedule *schedule_find(const struct dtss_node *n, const char *name,
 				    size_t *ret_at); /* NULL: and where it belongs */
 int schedule_settle(struct dtss_node *n, struct dtss_time now,
@@ -102,7 +127,7 @@ int schedule_submit_file(struct dtss_node *n, struct dtss_time now, struct node_
 int schedule_task_since(const struct dtss_node *n, uint64_t task, int64_t wall_ns);
 void slots_skip(struct slots *slots, int64_t slot_ns, uint64_t count, uint32_t reason);
 int schedule_signal(struct dtss_node *n, struct dtss_time now, struct node_schedule *one, uint64_t number,
-		    const struct signal *signal); /* it has it */
+		    const struct signal *signal); /* DTSS_E_FULL, DTSS_E_NOMEM: nothing was done */
 int64_t slot_by_hand(int64_t wall_ns);
 int schedule_reserve(struct dtss_node *n); /* room for another. DTSS_E_NOMEM */
 void schedule_add(struct dtss_node *n, struct node_schedule *one);
@@ -120,7 +145,10 @@ void schedule_each_free(struct dtss_node *n, struct node_schedule *one);
 int schedule_signal_put(struct dtss_node *n, struct dtss_time now, const char *name, const char *payload,
 			size_t *ret_count,
 			size_t *ret_tasks); /* 0 and how many schedules have it; DTSS_E_FULL, DTSS_E_NOMEM */
-int schedule_signals_run(struct dtss_node *n, struct dtss_time now); /* 1: there is more to do; DTSS_E_NOMEM */
+int schedule_signals_run(struct dtss_node *n, struct dtss_time now); /* one step, if any is due; DTSS_E_NOMEM */
+/* Follows the oldest signal that it owes a run. 1: it did; 0: there is none, or still no room; DTSS_E_NOMEM. */
+int schedule_owed_run(struct dtss_node *n, struct dtss_time now, struct node_schedule *one);
+void schedule_owed_forget(struct node_schedules *all, struct node_schedule *one); /* it subscribes no longer */
 int schedule_signals_load(struct dtss_node *n);
 void schedule_signals_drop(struct dtss_node *n);
 

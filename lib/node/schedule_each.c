@@ -99,7 +99,7 @@ int schedule_each_load(struct dtss_node *n, struct node_schedule *one)
 
 	memset(&filter, 0, sizeof filter);
 	filter.states = (1u << DTSS_TASK_SUCCEEDED) - 1; /* and those before it */
-	filter.label_name = "schedule";
+	filter.label_name = SLOT_LABEL_SCHEDULE;
 	filter.label_value = one->plan.def.name;
 	while (one->plan.def.each != NULL && (rc = dtss_sched_task_next(n->sched, &filter, &view)) == 0) {
 		filter.after = view.id.v;

@@ -10,15 +10,15 @@
 
 /* ---- verbs ---- */
 
-static void schedule_answer(struct dtss_node *n, struct node_request *r, size_t at, size_t count)
+void schedule_answer(struct dtss_node *n, struct node_request *r, size_t at)
 {
-	schedule_view(n, r, at, count);
+	schedule_view(n, r, at, 1);
 	if (r->once != NULL)
 		node_once_end(n, r);
 	node_answer(n, r, 0, node_engine_seq(n));
 }
 
-static void schedule_missing(struct dtss_node *n, struct node_request *r)
+void schedule_missing(struct dtss_node *n, struct node_request *r)
 {
 	struct dtss_problem problem = { "name", "the name of a schedule", 0 };
 
@@ -37,12 +37,24 @@ static int same_times(const struct dtss_schedule *a, const struct dtss_schedule 
 	       a->begin_ns == b->begin_ns && a->end_ns == b->end_ns;
 }
 
+/* An edit gets room for both values first: the new progress beside the old definition would lose its signals. */
+static int schedule_write(struct dtss_node *n, struct dtss_time now, const struct node_schedule *one, int edit)
+{
+	char name[DTSS_VALUE_NAME_LEN_MAX + 1];
+	int rc = edit ? schedule_save_prepare(n, one) : schedule_save(n, now, one);
+
+	VALUE_NAME(name, "schedule/", one->plan.def.name);
+	if (rc == 0)
+		rc = node_engine_put(n, now, name, one->plan.bytes, one->plan.len);
+	return rc == 0 && edit ? schedule_save(n, now, one) : rc;
+}
+
 /* The definition in place of what was there; progress stays, and what comes from now on is the new one's. */
 static int schedule_replace(struct dtss_node *n, struct dtss_time now, struct node_schedule *made,
 			    struct node_schedule *old, size_t at)
 {
 	struct node_schedules *all = &n->schedules;
-	char name[DTSS_VALUE_NAME_LEN_MAX + 1];
+	int same_signal = old != NULL && same_text(old->plan.def.signal, made->plan.def.signal);
 	int rc = schedule_reserve(n);
 
 	if (rc == 0 && old != NULL) {
@@ -58,22 +70,24 @@ static int schedule_replace(struct dtss_node *n, struct dtss_time now, struct no
 			rc = schedule_each_load(n, made);
 	} else {
 		made->slots.created_ns = now.wall_ns;
-		made->slots.signal = node_engine_seq(n); /* earlier ones do not concern it */
 	}
+	if (!same_signal)
+		made->slots.signal = node_engine_seq(n); /* earlier ones do not concern it */
 	if (made->slots.decided_ns < now.wall_ns && (old == NULL || !same_times(&made->plan.def, &old->plan.def)))
 		made->slots.decided_ns = now.wall_ns;
 	made->due_ns = now.wall_ns;
 	if (rc == 0)
-		rc = schedule_save(n, now, made);
-	VALUE_NAME(name, "schedule/", made->plan.def.name);
-	if (rc == 0)
-		rc = node_engine_put(n, now, name, made->plan.bytes, made->plan.len);
+		rc = schedule_write(n, now, made, old != NULL);
 	if (rc != 0)
 		return rc;
 	if (old == NULL) {
 		schedule_add(n, made);
 		return 0;
 	}
+	if (same_signal)
+		made->owed = old->owed;
+	else
+		schedule_owed_forget(all, old);
 	schedule_leave(all, old);
 	all->names[at] = made;
 	schedule_enter(all, made);
@@ -152,7 +166,7 @@ static void schedule_put(struct dtss_node *n, struct dtss_time now, struct node_
 	if (rc != 0)
 		node_answer(n, r, rc, 0);
 	else
-		schedule_answer(n, r, at, 1);
+		schedule_answer(n, r, at);
 }
 
 static void schedule_remove(struct dtss_node *n, struct dtss_time now, struct node_request *r,
@@ -168,6 +182,7 @@ static void schedule_remove(struct dtss_node *n, struct dtss_time now, struct no
 	if (rc == 0)
 		rc = node_engine_put(n, now, name, NULL, 0);
 	if (rc == 0) {
+		schedule_owed_forget(all, one);
 		schedule_leave(all, one);
 		memmove(all->names + at, all->names + at + 1, (all->count - at) * sizeof *all->names);
 		all->changes++;
@@ -195,45 +210,7 @@ static void schedule_pause(struct dtss_node *n, struct dtss_time now, struct nod
 	if (rc != 0)
 		node_answer(n, r, rc, 0);
 	else
-		schedule_answer(n, r, at, 1);
-}
-
-/* By hand, whatever the time: its slot is now, but never one of the schedule's, which fall on whole seconds. */
-int64_t slot_by_hand(int64_t wall_ns)
-{
-	int64_t ms = wall_ns / NS_PER_MS_S;
-
-	return (ms % 1000 != 0 ? ms : ms - 1) * NS_PER_MS_S;
-}
-
-static void schedule_fire(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct node_schedule *one,
-			  size_t at, int64_t slot_ns)
-{
-	const int64_t last_ns = one->slots.last_ns;
-	int rc;
-
-	if (signal_file_needed(one->plan.def.signal, one->plan.task)) {
-		node_answer_invalid(n, r, "name",
-				    "a schedule that runs without a file: {} is the path of one that comes");
-		return;
-	}
-	slot_ns = slot_ns != 0 ? slot_ns : slot_by_hand(now.wall_ns);
-	if (one->plan.def.each == NULL) {
-		rc = schedule_submit(n, now, one, slot_ns, NULL, NULL);
-	} else if ((rc = schedule_settle(n, now, one)) == 0) { /* another slot may be under way */
-		one->slots.each_ns = slot_ns;
-		one->slots.each_after[0] = '\0';
-		rc = schedule_settle(n, now, one);
-	}
-
-	if (one->slots.last_ns < last_ns)
-		one->slots.last_ns = last_ns; /* what is made up for later does not make it the last */
-	if (rc == 0)
-		rc = schedule_save(n, now, one);
-	if (rc != 0)
-		node_answer(n, r, rc, 0);
-	else
-		schedule_answer(n, r, at, 1);
+		schedule_answer(n, r, at);
 }
 
 /* A file that has come for this schedule alone. It stays where it is while a pause lasts, and its agent comes again. */
@@ -255,12 +232,13 @@ static void schedule_file(struct dtss_node *n, struct dtss_time now, struct node
 	if (rc != 0)
 		node_answer_engine(n, r, rc, node_engine_seq(n));
 	else
-		schedule_answer(n, r, at, 1);
+		schedule_answer(n, r, at);
 }
 
 static void schedule_take_signal(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 				 const struct dtss_schedule_request *request)
 {
+	struct dtss_problem full = { "signal", "fewer signals whose runs wait for room in a queue", 0 };
 	size_t count = 0, tasks = 0;
 	int rc;
 
@@ -269,6 +247,8 @@ static void schedule_take_signal(struct dtss_node *n, struct dtss_time now, stru
 		return;
 	}
 	rc = schedule_signal_put(n, now, request->name, request->payload, &count, &tasks);
+	if (rc == DTSS_E_FULL)
+		node_answer_words(r, &full);
 	if (rc != 0) {
 		node_answer(n, r, rc, 0);
 		return;
@@ -280,26 +260,31 @@ static void schedule_take_signal(struct dtss_node *n, struct dtss_time now, stru
 	node_answer(n, r, 0, node_engine_seq(n));
 }
 
-/* What asks for a change: it is done once if its sender wants that, and who repeats it is told how things stand. 1: that was
- * answered, or a refusal. */
-static int schedule_change(struct dtss_node *n, struct dtss_time now, struct node_request *r,
-			   const struct dtss_schedule_request *request)
+/* A change is done once if its sender wants that, and who repeats it is told how things stand. */
+int schedule_change(struct dtss_node *n, struct dtss_time now, struct node_request *r, const char *name)
+{
+	size_t at;
+
+	if (n->quiet || r->keep.failed) { /* Without its copy of the key, the request could be done twice. */
+		node_answer(n, r, n->quiet ? DTSS_E_NOSPC : DTSS_E_NOMEM, 0);
+		return 1;
+	}
+	if (r->once != NULL && name != NULL && schedule_find(n, name, &at) != NULL)
+		schedule_view(n, r, at, 1);
+	return node_once_begin(n, now, r, 1);
+}
+
+/* 1: the request was answered. */
+static int schedule_admit(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			  const struct dtss_schedule_request *request)
 {
 	const char *name = request->schedule != NULL ? request->schedule->name : request->name;
-	size_t at;
 
 	if (request->what == DTSS_SCHEDULE_GET || request->what == DTSS_SCHEDULE_LIST) {
 		r->once = NULL;
 		return 0;
 	}
-	if (n->quiet) {
-		node_answer(n, r, DTSS_E_NOSPC, 0);
-		return 1;
-	}
-	if (r->once != NULL && name != NULL && request->what != DTSS_SCHEDULE_SIGNAL &&
-	    schedule_find(n, name, &at) != NULL)
-		schedule_view(n, r, at, 1);
-	return node_once_begin(n, now, r, 1);
+	return schedule_change(n, now, r, request->what != DTSS_SCHEDULE_SIGNAL ? name : NULL);
 }
 
 void node_schedule_request(struct dtss_node *n, struct dtss_time now, struct node_request *r,
@@ -313,7 +298,7 @@ void node_schedule_request(struct dtss_node *n, struct dtss_time now, struct nod
 		node_answer_invalid(n, r, "schedule", "a request that this library knows");
 		return;
 	}
-	if (schedule_change(n, now, r, &request))
+	if (schedule_admit(n, now, r, &request))
 		return;
 	if (request.what == DTSS_SCHEDULE_PUT || request.what == DTSS_SCHEDULE_ADD) {
 		schedule_put(n, now, r, request.what, request.schedule);
@@ -341,11 +326,11 @@ void node_schedule_request(struct dtss_node *n, struct dtss_time now, struct nod
 	else if (request.what == DTSS_SCHEDULE_PAUSE || request.what == DTSS_SCHEDULE_RESUME)
 		schedule_pause(n, now, r, one, at, request.what == DTSS_SCHEDULE_PAUSE);
 	else if (request.what == DTSS_SCHEDULE_FIRE)
-		schedule_fire(n, now, r, one, at, request.slot_ns);
+		schedule_fire(n, now, r, at, request.slot_ns);
 	else if (request.what == DTSS_SCHEDULE_FILE)
 		schedule_file(n, now, r, one, at, &request);
 	else if (request.what == DTSS_SCHEDULE_GET)
-		schedule_answer(n, r, at, 1);
+		schedule_answer(n, r, at);
 	else
 		node_answer_invalid(n, r, "what", "one of enum dtss_schedule_verb");
 }

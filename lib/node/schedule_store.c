@@ -85,6 +85,7 @@ int node_schedules_load(struct dtss_node *n, struct dtss_time now)
 	int rc;
 
 	DTSS_ASSERT(n->schedules.count == 0);
+	schedule_fires_outdate(n, 0); /* Another node may have led since they began. */
 	n->schedules.looked_ns = now.wall_ns;
 	n->schedules.task = n->mem.alloc(n->mem.ctx, sizeof *n->schedules.task);
 	if (n->schedules.task == NULL)

@@ -107,6 +107,20 @@ static int plan_check(const struct dtss_schedule *def, struct dtss_problem *prob
 	return check_files(def, problem);
 }
 
+/* The task of a slot is found by two labels, which the schedule must be able to add. */
+static int plan_check_task(const struct dtss_task_spec *task, struct dtss_problem *problem)
+{
+	int error = dtss_spec_check(task, problem);
+
+	if (error != 0)
+		return error;
+	if (task->label_count > DTSS_LABELS_MAX - 2 || slot_label(task, SLOT_LABEL) != NULL ||
+	    slot_label(task, SLOT_LABEL_SCHEDULE) != NULL)
+		return plan_refuse(problem, DTSS_E_INVALID, "task.labels",
+				   "at most 30, and neither schedule nor slot: the schedule adds those");
+	return 0;
+}
+
 int plan_import(struct dtss_schedule *ret_def, const struct dtss_schedule *theirs, struct dtss_problem *problem)
 {
 	int error = size_import(ret_def, sizeof *ret_def, theirs);
@@ -120,7 +134,7 @@ int plan_import(struct dtss_schedule *ret_def, const struct dtss_schedule *their
 	if (ret_def->each != NULL && ret_def->each[0] == '\0')
 		ret_def->each = NULL;
 	error = plan_check(ret_def, problem);
-	return error != 0 ? error : dtss_spec_check(ret_def->task, problem);
+	return error != 0 ? error : plan_check_task(ret_def->task, problem);
 }
 
 size_t plan_encode(const struct dtss_schedule *def, void *buf, size_t cap)

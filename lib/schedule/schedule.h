@@ -12,6 +12,9 @@
  */
 #define SLOT_LIVE_MAX 8      /* tasks that are looked at for an overlap */
 #define SLOT_COUNT_MAX 10000 /* slots that are counted when they are skipped together */
+#define SLOT_TEXT_MAX 32
+#define SLOT_LABEL "slot"
+#define SLOT_LABEL_SCHEDULE "schedule"
 #define NS_PER_MS_S INT64_C(1000000)
 
 /* How far it has come. */
@@ -95,8 +98,10 @@ struct slot_task {
 	const char *argv[DTSS_ARGC_MAX];
 	const char *tags[DTSS_TASK_TAGS_MAX];
 	char on[DTSS_TAG_LEN_MAX + 1];
-	char when[32];
+	char when[SLOT_TEXT_MAX];
 };
+const char *slot_label(const struct dtss_task_spec *spec, const char *name); /* its value, or NULL */
+void slot_text(char *at, int64_t ns); /* as its label has it, in at most SLOT_TEXT_MAX bytes */
 /* 1: agents send it, for a file; NULL is fine. */
 int signal_is_file(const char *signal);
 /* payload: what a signal brought, or NULL. */

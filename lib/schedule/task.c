@@ -18,6 +18,16 @@ int signal_file_needed(const char *signal, const struct dtss_task_spec *task)
 	return 0;
 }
 
+const char *slot_label(const struct dtss_task_spec *spec, const char *name)
+{
+	size_t i;
+
+	for (i = 0; i < spec->label_count; i++)
+		if (strcmp(spec->labels[i].name, name) == 0)
+			return spec->labels[i].value;
+	return NULL;
+}
+
 static char *put_digits(char *at, uint64_t number, int width)
 {
 	int i;
@@ -28,7 +38,7 @@ static char *put_digits(char *at, uint64_t number, int width)
 }
 
 /* RFC 3339, in UTC: it says the same everywhere. Milliseconds stand there if there are any: of what was run by hand. */
-static void put_instant(char *at, int64_t ns)
+void slot_text(char *at, int64_t ns)
 {
 	int64_t second = cron_floor(ns, INT64_C(1000000000)), day = cron_floor(second, CRON_DAY_S);
 	uint64_t of_day = (uint64_t)(second - day * CRON_DAY_S);
@@ -87,16 +97,16 @@ void slot_task_make(struct slot_task *ret, const struct plan *plan, int64_t slot
 {
 	struct dtss_task_spec *spec = &ret->spec;
 
-	put_instant(ret->when, slot_ns);
+	slot_text(ret->when, slot_ns);
 	*spec = *plan->task;
 	if (spec->name == NULL || spec->name[0] == '\0')
 		spec->name = plan->def.name;
-	spec->labels =
-		pair_add(ret->labels, DTSS_LABELS_MAX, spec->labels, &spec->label_count, "schedule", plan->def.name);
-	spec->labels = pair_add(ret->labels, DTSS_LABELS_MAX, spec->labels, &spec->label_count, "slot", ret->when);
+	spec->labels = pair_add(ret->labels, DTSS_LABELS_MAX, spec->labels, &spec->label_count, SLOT_LABEL_SCHEDULE,
+				plan->def.name);
+	spec->labels = pair_add(ret->labels, DTSS_LABELS_MAX, spec->labels, &spec->label_count, SLOT_LABEL, ret->when);
 	if (spec->argc > 0)
 		spec->env = pair_add(ret->env, DTSS_ENV_MAX, spec->env, &spec->env_count, "DTSS_SLOT", ret->when);
-	if (spec->argc > 0 && payload != NULL)
+	if (payload != NULL)
 		spec->env = pair_add(ret->env, DTSS_ENV_MAX, spec->env, &spec->env_count,
 				     signal_is_file(plan->def.signal) ? "DTSS_FILE" : "DTSS_PAYLOAD", payload);
 	if (payload != NULL && signal_is_file(plan->def.signal))

@@ -45,7 +45,8 @@ void client_schedule_turn(struct sim *s)
 	if (s->faults_on)
 		verb = c->schedule_turns <= SIM_SCHEDULES ? DTSS_SCHEDULE_PUT :
 							    verbs[sim_choose(s, sizeof verbs / sizeof *verbs)];
-	client_ask(s, 0, ASK_SCHEDULE, which, 0, verb, verb == DTSS_SCHEDULE_PUT ? (uint32_t)sim_choose(s, 24) : 0);
+	client_ask(s, 0, ASK_SCHEDULE, which, 0, verb,
+		   verb == DTSS_SCHEDULE_PUT ? (uint32_t)sim_choose(s, 24) : c->schedule_turns % 3);
 }
 
 void client_schedule_answer(struct sim *s)
@@ -83,6 +84,8 @@ int client_schedule_deliver(struct sim *s, uint32_t scheduler, const struct sim_
 	request.name = call->more == DTSS_SCHEDULE_LIST ? NULL : name;
 	if (call->more == DTSS_SCHEDULE_SIGNAL)
 		request.name = "go";
+	if (call->more == DTSS_SCHEDULE_FIRE && call->kind != 0)
+		request.slot_ns = SIM_PAST_SLOT_NS;
 	request.schedule = &def;
 	r->type = DTSS_REQUEST_SCHEDULE;
 	r->u.schedule = &request;

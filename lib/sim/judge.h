@@ -305,8 +305,8 @@ struct sim_judge {
 	uint32_t array_count;
 	uint64_t heard_below; /* tasks of lower ids may have heard a signal ... */
 	uint64_t told_below;  /* ... and these must, in the end */
-	int64_t signals;      /* that are stored, and not yet done with */
-	int64_t notices;      /* ends that wait to be told */
+	struct judge_signals signals;
+	int64_t notices; /* ends that wait to be told */
 	struct judge_deposed deposed[JUDGE_SCHEDULERS_MAX];
 	uint16_t ready[JUDGE_TASKS_MAX]; /* ids */
 	uint16_t live[JUDGE_TASKS_MAX];  /* ids of tasks with a live attempt */

@@ -36,7 +36,7 @@ const char *judge_each_task(struct sim *s, uint64_t id, const struct dtss_task_s
 		each->batch.must_end[worker] = each->last[worker];
 	each->last[worker] = id;
 	each->batch.given |= 1u << worker;
-	if (strchr(slot, '.') == NULL && strcmp(slot, each->batch.slot) != 0) {
+	if (!judge_slot_by_hand(slot) && strcmp(slot, each->batch.slot) != 0) {
 		each->batch.slots++;
 		snprintf(each->batch.slot, sizeof each->batch.slot, "%s", slot);
 	}

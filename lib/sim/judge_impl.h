@@ -58,6 +58,8 @@ void judge_retry_prepare(struct sim *s, const struct dtss_batch *b); /* of which
 void judge_retry_begins(struct sim *s, uint64_t id);                 /* any new task */
 void judge_retry_settle(struct sim *s, const struct dtss_batch *b);  /* it is over */
 void judge_blamed_event(struct sim *s, const struct dtss_event *e);
+void judge_signals_rest(struct sim *s);
+int judge_slot_by_hand(const char *slot);
 void judge_signal_record(struct sim *s, const struct dtss_value_record *r, uint32_t flags);
 void judge_heard_event(struct sim *s, const struct dtss_event *e);
 void judge_hears(struct sim *s, uint64_t id); /* S14: it waits no more for a signal */

@@ -20,6 +20,22 @@ static int64_t interval_ns(uint32_t which)
 	return (which ? 20 : 15) * INT64_C(1000000000);
 }
 
+int judge_slot_by_hand(const char *slot)
+{
+	return strchr(slot, '.') != NULL || strcmp(slot, SIM_PAST_SLOT) == 0;
+}
+
+/* A schedule for each worker makes several tasks for a slot, but all of them in one batch. */
+static void schedule_past_task(struct sim *s, struct judge_schedule *sch, uint64_t id, int on_each)
+{
+	uint64_t other = on_each ? sch->past_task_before : sch->past_task;
+
+	SOMETIMES(s, SIM_PROBE_SLOT_PAST);
+	if (other != 0 && !judge_task(s, other)->removed)
+		sim_violate(s, "S17", "a slot that has a task got another by hand", id, other);
+	sch->past_task = id;
+}
+
 /* A task was submitted that names one as its own. */
 void judge_schedule_task(struct sim *s, uint64_t id, const struct dtss_task_spec *spec)
 {
@@ -38,7 +54,9 @@ void judge_schedule_task(struct sim *s, uint64_t id, const struct dtss_task_spec
 	if (judge_task(s, id)->retry_of)
 		return; /* it did not make that one: somebody who retries an array met a task behind it */
 	sch->newest = id;
-	if (strchr(slot, '.') != NULL) {
+	if (strcmp(slot, SIM_PAST_SLOT) == 0)
+		schedule_past_task(s, sch, id, worker[0] != '\0');
+	if (judge_slot_by_hand(slot)) {
 		sch->by_hand++;
 		SOMETIMES(s, SIM_PROBE_SLOT_BY_HAND);
 		return;
@@ -73,8 +91,21 @@ static void schedule_read(struct sim *s, struct judge_schedule *sch, const struc
 	sch->now.queued = wire_get64(&in) != 0;
 	if (in.failed)
 		sim_violate(s, "S20", "the slots of a schedule cannot be decoded", 0, 0);
+	if (skipped_for == DTSS_SLOT_REFUSED && sch->now.signals > sch->was.signals &&
+	    sch->now.signals - sch->was.signals == sch->now.skips - sch->was.skips)
+		sim_violate(s, "S17", "a full queue made a schedule miss a signal", sch->now.signal, 0);
 	if (sch->now.skips > sch->was.skips && skipped_for <= DTSS_SLOT_PAUSED)
 		SOMETIMES(s, SIM_PROBE_SLOT_MISSED + skipped_for - DTSS_SLOT_MISSED);
+}
+
+/* 1: the definition has a signal. It is read anew here, as plan_encode() writes it. */
+static int schedule_subscribes(const struct dtss_value_record *r)
+{
+	struct wire_in in = wire_part((const uint8_t *)r->data + WIRE_HEADER, r->len - WIRE_HEADER);
+
+	(void)wire_take(&in, (size_t)wire_get32(&in) + 1); /* the name */
+	(void)wire_take(&in, (size_t)wire_get32(&in) + 1); /* the expression, which both schedules have */
+	return wire_get32(&in) != WIRE_NULL;
 }
 
 void judge_value_record(struct sim *s, const struct dtss_value_record *r, uint32_t flags)
@@ -86,6 +117,11 @@ void judge_value_record(struct sim *s, const struct dtss_value_record *r, uint32
 		judge_signal_record(s, r, flags);
 	if (strncmp(r->name, "group/t", 7) == 0)
 		judge_team_record(s, r);
+	if (strncmp(r->name, "schedule/s", 10) == 0) {
+		sch = &s->judge.schedules[r->name[10] - '0'];
+		sch->edited = 1;
+		sch->subscribes = !(flags & DTSS_RECORD_DELETE) && schedule_subscribes(r);
+	}
 	if (strncmp(r->name, "slots/s", 7) != 0)
 		return;
 	sch = &s->judge.schedules[r->name[7] - '0'];
@@ -122,7 +158,9 @@ static void schedule_settle(struct sim *s, uint32_t which)
 	accounted = client_schedule_on_each(s, which) ? judge_each_accounts(s, slots, told) : slots == told;
 	if (sch->now.runs - sch->was.runs != sch->made + sch->by_hand)
 		sim_violate(s, "S17", "a schedule does not know of its tasks", which, sch->now.runs);
-	if (sch->now.signal != sch->was.signal && !sch->by_hand && sch->now.signals == sch->was.signals)
+	if (sch->subscribes && sch->now.signal < s->judge.signals.removed)
+		sim_violate(s, "S17", "a signal left the store before a subscriber had it", which, sch->now.signal);
+	if (sch->now.signal != sch->was.signal && !sch->edited && !sch->by_hand && sch->now.signals == sch->was.signals)
 		sim_violate(s, "S17", "a signal was neither followed nor skipped", which, sch->now.signal);
 	if (now < was && was - now <= SCHEDULE_BACK_NS)
 		sim_violate(s, "S17", "a schedule went back", which, (uint64_t)(was - now));
@@ -160,6 +198,8 @@ void judge_schedule_settle(struct sim *s)
 		sch->was = sch->now;
 		sch->made = sch->by_hand = 0;
 		sch->again = 0;
+		sch->edited = 0;
+		sch->past_task_before = sch->past_task;
 	}
 }
 
@@ -180,8 +220,7 @@ void judge_schedule_rest(struct sim *s, struct dtss_time now)
 	const struct judge_clock *c = &s->judge.clocks[s->judge.reign.scheduler];
 	uint32_t i;
 
-	if (s->judge.signals > 0)
-		sim_violate(s, "S17", "a signal was forgotten", (uint64_t)s->judge.signals, 0);
+	judge_signals_rest(s);
 	if (c->count && s->true_ns < c->walls[(c->count - 1) % JUDGE_WALLS_MAX].since_ns + SCHEDULE_NOTICED_NS)
 		return;
 	for (i = 0; i < SIM_SCHEDULES; i++) {

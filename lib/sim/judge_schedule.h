@@ -3,7 +3,19 @@
 #define DTSS_SIM_JUDGE_SCHEDULE_H
 
 #include <stdint.h>
+#include <dtss/limits.h>
 #include <dtss/sim.h>
+
+/* Clients ask again and again for this slot, which is so old that no schedule comes to it by itself. */
+#define SIM_PAST_SLOT "1970-01-02T00:00:00Z"
+#define SIM_PAST_SLOT_NS (INT64_C(86400) * 1000000000)
+
+/* The signals that the store has, by their numbers. */
+struct judge_signals {
+	uint64_t stored[DTSS_SIGNALS_MAX];
+	uint32_t count;
+	uint64_t removed; /* the highest that has left the store */
+};
 
 /* What the store says of a schedule, when the last batch was over and now. */
 struct judge_schedule {
@@ -13,12 +25,15 @@ struct judge_schedule {
 		uint32_t queued;
 		int live;
 	} was, now;
-	uint32_t made, by_hand; /* tasks, in the batch under way */
-	uint64_t idle_ns;       /* since when none of its tasks lives; 0: one does */
-	uint64_t newest;        /* task */
-	uint64_t again;         /* a task whose slot is not after that of the one before; 0: none */
-	char slot[32];          /* of its last task, and the worker that this is for; "": none */
-	int left_over;          /* the clock was set back by hours while a slot waited in the queue */
+	uint32_t made, by_hand;               /* tasks, in the batch under way */
+	int edited;                           /* its definition stands in that batch */
+	int subscribes;                       /* to the signal */
+	uint64_t past_task, past_task_before; /* of SIM_PAST_SLOT: the newest, and the newest of earlier batches */
+	uint64_t idle_ns;                     /* since when none of its tasks lives; 0: one does */
+	uint64_t newest;                      /* task */
+	uint64_t again;                       /* a task whose slot is not after that of the one before; 0: none */
+	char slot[32];                        /* of its last task, and the worker that this is for; "": none */
+	int left_over;                        /* the clock was set back by hours while a slot waited in the queue */
 };
 
 /* The schedule that runs on each worker with a tag. Bit sets are of workers, by their index. */

@@ -180,6 +180,8 @@
 	X(SIM_PROBE_SLOT_MISSED, "a slot was skipped that nobody could run in time")                                   \
 	X(SIM_PROBE_SLOT_RUNNING, "a slot was skipped while an earlier task lived")                                    \
 	X(SIM_PROBE_SLOT_PAUSED, "a slot was skipped while its schedule was paused")                                   \
+	X(SIM_PROBE_SLOT_PAST, "a past slot was run by hand")                                                          \
+	X(SIM_PROBE_SIGNAL_OWED, "the run of a signal waited for room in the queue")                                   \
 	X(SIM_PROBE_SLOT_ON_EACH, "a slot came for each of several workers")                                           \
 	X(SIM_PROBE_FILE_STARTED, "a file started a task")                                                             \
 	X(SIM_PROBE_FILE_KNOWN, "a file was told again, and started nothing")                                          \

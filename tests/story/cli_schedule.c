@@ -292,20 +292,6 @@ START_TEST(an_edit_changes_what_it_names_and_an_empty_value_takes_away)
 }
 END_TEST
 
-START_TEST(a_backfill_leaves_out_excluded_days_and_what_has_a_task)
-{
-	cluster_open(&c, NULL);
-	cli_shell(&c, &run,
-		  "dtss schedule add --every 24h --begin 2200-01-01T06:00:00+09:00 --tz Asia/Tokyo "
-		  "--except 2026-01-01,2026-01-03..2026-01-04 true && "
-		  "dtss schedule backfill true --from 2026-01-01 --to 2026-01-03 && "
-		  "dtss schedule backfill true --from 2026-01-01 --to 2026-01-06");
-	ck_assert_str_eq(run.out, "true\n2026-01-01T21:00:00Z\t1\n2026-01-04T21:00:00Z\t2\n");
-	ck_assert_ptr_nonnull(strstr(run.err, "left out 1 of 2 times"));
-	close_all();
-}
-END_TEST
-
 START_TEST(a_signal_with_a_key_counts_once)
 {
 	cluster_open(&c, NULL);
@@ -373,7 +359,6 @@ Suite *suite_story_cli_schedule(void)
 	tcase_add_test(tcase, what_is_wrong_is_said_and_changes_nothing);
 	tcase_add_test(tcase, a_crontab_moves_in);
 	tcase_add_test(tcase, an_edit_changes_what_it_names_and_an_empty_value_takes_away);
-	tcase_add_test(tcase, a_backfill_leaves_out_excluded_days_and_what_has_a_task);
 	tcase_add_test(tcase, a_signal_with_a_key_counts_once);
 	tcase_add_test(tcase, a_second_import_doubles_nothing_and_keeps_edits);
 	tcase_add_test(tcase, a_line_beyond_a_limit_stops_the_whole_import);

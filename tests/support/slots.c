@@ -33,6 +33,8 @@ void slots_open(void)
 {
 	struct dtss_node_config cfg = { .size = sizeof cfg, .slots = 100, .zone = zone_bytes };
 
+	slots.sched.size = sizeof slots.sched;
+	cfg.sched = &slots.sched;
 	ck_assert_int_eq(dtss_sqlite_open(&cfg.store, path, NULL, 0), 0);
 	ck_assert_int_eq(dtss_node_open(&slots.node, &cfg, slots.now), 0);
 }
@@ -55,6 +57,7 @@ void slots_teardown(void)
 	char command[128];
 
 	dtss_node_close(slots.node);
+	memset(&slots.sched, 0, sizeof slots.sched);
 	snprintf(command, sizeof command, "rm -f %s*", path);
 	ck_assert_int_eq(system(command), 0);
 }

@@ -1,0 +1,67 @@
+/* SPDX-License-Identifier: MIT */
+#include <check.h>
+#include <string.h>
+#include "support/cli.h"
+
+Suite *suite_story_cli_backfill(void);
+
+static struct cluster c;
+static struct cli_run run;
+
+static void close_all(void)
+{
+	cli_free(&run);
+	cluster_close(&c);
+}
+
+START_TEST(a_backfill_leaves_out_excluded_days_and_what_has_a_task)
+{
+	cluster_open(&c, NULL);
+	cli_shell(&c, &run,
+		  "dtss schedule add --every 24h --begin 2200-01-01T06:00:00+09:00 --tz Asia/Tokyo "
+		  "--except 2026-01-01,2026-01-03..2026-01-04 true && "
+		  "dtss schedule backfill true --from 2026-01-01 --to 2026-01-03 && "
+		  "dtss schedule backfill true --from 2026-01-01 --to 2026-01-06");
+	ck_assert_str_eq(run.out, "true\n2026-01-01T21:00:00Z\t1\n2026-01-04T21:00:00Z\t2\n");
+	ck_assert_ptr_nonnull(strstr(run.err, "left out 1 of 2 times"));
+	close_all();
+}
+END_TEST
+
+/* S17 */
+START_TEST(backfills_at_once_make_one_task_a_slot)
+{
+	cluster_open(&c, NULL);
+	cli_shell(&c, &run,
+		  "dtss schedule add --cron @yearly true; for i in 1 2 3; do "
+		  "{ dtss schedule backfill true --from 1980-06-01 --to 2020-06-01 || echo failed; } >out$i & done; "
+		  "wait; cat out? | wc -l; cut -f1 out? | sort -u | wc -l; dtss schedule fire true");
+	ck_assert_str_eq(run.out, "true\n40\n40\n41\n");
+	close_all();
+}
+END_TEST
+
+START_TEST(a_paused_interval_that_was_run_by_hand_stays_in_step)
+{
+	cluster_open(&c, NULL);
+	cli_shell(&c, &run,
+		  "dtss schedule add --every 24h --begin 2200-01-01T06:00:00Z --tz UTC true && "
+		  "dtss schedule pause true && dtss schedule fire true && "
+		  "dtss schedule backfill true --from 2026-01-01 --to 2026-01-02");
+	ck_assert_str_eq(run.out, "true\n1\n2026-01-01T06:00:00Z\t2\n");
+	close_all();
+}
+END_TEST
+
+Suite *suite_story_cli_backfill(void)
+{
+	Suite *suite = suite_create("story/cli_backfill");
+	TCase *tcase = tcase_create("all");
+
+	tcase_set_timeout(tcase, 60);
+	tcase_add_test(tcase, a_backfill_leaves_out_excluded_days_and_what_has_a_task);
+	tcase_add_test(tcase, backfills_at_once_make_one_task_a_slot);
+	tcase_add_test(tcase, a_paused_interval_that_was_run_by_hand_stays_in_step);
+	suite_add_tcase(suite, tcase);
+	return suite;
+}

@@ -1,0 +1,88 @@
+/* SPDX-License-Identifier: MIT */
+#include <check.h>
+#include "node/node.h"
+#include "support/rig.h"
+
+Suite *suite_unit_node_schedule_each(void);
+
+#define HOUR_NS (3600 * INT64_C(1000000000))
+
+static struct rig r;
+
+static struct dtss_schedule_view schedule(uint32_t verb)
+{
+	const struct dtss_task_spec task = rig_spec("update");
+	const struct dtss_schedule def = { .size = sizeof def,
+					   .name = "a",
+					   .when = "@every 1h",
+					   .missed = DTSS_MISSED_ALL,
+					   .task = &task,
+					   .each = "web" };
+	const struct dtss_schedule_request what = { .size = sizeof what, .what = verb, .name = "a", .schedule = &def };
+	struct dtss_request request = rig_request(DTSS_REQUEST_SCHEDULE);
+	struct dtss_answer answer;
+
+	request.u.schedule = &what;
+	ck_assert_int_eq(rig_ask(&r, &request, &answer), 0);
+	return answer.u.schedules.views[0];
+}
+
+/* The rig has a transport for one worker only, so this goes to the engine. Without free slots, tasks live until cancelled. */
+static void beat(const char *name)
+{
+	static const char *const tag = "web";
+	const struct dtss_heartbeat hb = { .size = sizeof hb,
+					   .name = name,
+					   .incarnation = 1,
+					   .number = ++r.number,
+					   .kind = DTSS_WORKER_AGENT,
+					   .tags = &tag,
+					   .tag_count = 1 };
+
+	ck_assert_int_eq(node_engine_heartbeat(r.node, rig_now(&r), &hb), 0);
+	rig_step(&r);
+}
+
+/* Five slots were missed. Both workers get the first; then one falls silent, or is cordoned, and its task never ends. */
+START_TEST(an_absent_worker_does_not_stall_the_others_under_run_all)
+{
+	struct dtss_request cordon = { .size = sizeof cordon, .type = DTSS_REQUEST_CORDON, .u.worker = "absent" };
+	const int cordoned = _i;
+	struct dtss_answer answer;
+	int64_t first_ns;
+
+	rig_open(&r);
+	beat("absent");
+	beat("w");
+	first_ns = schedule(DTSS_SCHEDULE_PUT).next_ns;
+	r.wall_ns += 5 * HOUR_NS + HOUR_NS / 2;
+	rig_step(&r);
+	if (cordoned)
+		ck_assert_int_eq(rig_ask(&r, &cordon, &answer), 0);
+	for (unsigned slot = 0; slot < 5; slot++) {
+		struct dtss_schedule_view view;
+
+		for (int i = 0; i < 6; i++) {
+			if (cordoned)
+				beat("absent");
+			beat("w");
+			rig_pass(&r, 5000);
+		}
+		view = schedule(DTSS_SCHEDULE_GET);
+		ck_assert_int_eq(view.last_ns, first_ns + slot * HOUR_NS);
+		ck_assert_uint_eq(view.runs, 2 + slot);
+		ck_assert_int_eq(rig_ask_task(&r, DTSS_REQUEST_CANCEL, view.last_task, &answer), 0);
+	}
+	rig_close(&r);
+}
+END_TEST
+
+Suite *suite_unit_node_schedule_each(void)
+{
+	Suite *suite = suite_create("unit/node_schedule_each");
+	TCase *tcase = tcase_create("all");
+
+	tcase_add_loop_test(tcase, an_absent_worker_does_not_stall_the_others_under_run_all, 0, 2);
+	suite_add_tcase(suite, tcase);
+	return suite;
+}
