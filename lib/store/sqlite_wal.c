@@ -112,6 +112,47 @@ static const sqlite3_io_methods wal_methods = {
 	.xDeviceCharacteristics = wal_device,
 };
 
+/* A program's VFS may keep its state behind its struct, so its methods must get its own pointer and never ours. */
+static sqlite3_vfs *wal_below(sqlite3_vfs *vfs)
+{
+	return ((struct sqlite_vfs *)vfs)->real;
+}
+
+static int wal_delete(sqlite3_vfs *vfs, const char *name, int sync_directory)
+{
+	return wal_below(vfs)->xDelete(wal_below(vfs), name, sync_directory);
+}
+
+static int wal_access(sqlite3_vfs *vfs, const char *name, int flags, int *ret_result)
+{
+	return wal_below(vfs)->xAccess(wal_below(vfs), name, flags, ret_result);
+}
+
+static int wal_full_path(sqlite3_vfs *vfs, const char *name, int cap, char *ret_path)
+{
+	return wal_below(vfs)->xFullPathname(wal_below(vfs), name, cap, ret_path);
+}
+
+static int wal_randomness(sqlite3_vfs *vfs, int len, char *ret_bytes)
+{
+	return wal_below(vfs)->xRandomness(wal_below(vfs), len, ret_bytes);
+}
+
+static int wal_sleep(sqlite3_vfs *vfs, int us)
+{
+	return wal_below(vfs)->xSleep(wal_below(vfs), us);
+}
+
+static int wal_time(sqlite3_vfs *vfs, double *ret_days)
+{
+	return wal_below(vfs)->xCurrentTime(wal_below(vfs), ret_days);
+}
+
+static int wal_last_error(sqlite3_vfs *vfs, int cap, char *ret_text)
+{
+	return wal_below(vfs)->xGetLastError(wal_below(vfs), cap, ret_text);
+}
+
 /* Where overwriting is not powersafe, SQLite pads a commit and writes the rest after the sync: nothing may be held back there. */
 static int wal_open_plain(struct sqlite_vfs *vfs, const char *name, sqlite3_file *file, int flags, int *ret_flags)
 {
@@ -124,7 +165,7 @@ static int wal_open_plain(struct sqlite_vfs *vfs, const char *name, sqlite3_file
 
 static int wal_open(sqlite3_vfs *vfs, const char *name, sqlite3_file *file, int flags, int *ret_flags)
 {
-	sqlite3_vfs *real = ((struct sqlite_vfs *)vfs)->real;
+	sqlite3_vfs *real = wal_below(vfs);
 	struct wal_file *w = (struct wal_file *)file;
 	int rc;
 
@@ -152,10 +193,21 @@ int sqlite_vfs_register(struct sqlite_vfs *vfs)
 	if (vfs->real == NULL)
 		return SQLITE_CANTOPEN;
 	(void)snprintf(vfs->name, sizeof vfs->name, "dtss-%p", (void *)vfs);
-	vfs->base = *vfs->real;
-	vfs->base.zName = vfs->name;
-	vfs->base.szOsFile += (int)sizeof(struct wal_file);
-	vfs->base.xOpen = wal_open;
+	/* The store loads no extension, so it needs no methods for shared libraries. */
+	vfs->base = (sqlite3_vfs){
+		.iVersion = 1,
+		.szOsFile = vfs->real->szOsFile + (int)sizeof(struct wal_file),
+		.mxPathname = vfs->real->mxPathname,
+		.zName = vfs->name,
+		.xOpen = wal_open,
+		.xDelete = wal_delete,
+		.xAccess = wal_access,
+		.xFullPathname = wal_full_path,
+		.xRandomness = wal_randomness,
+		.xSleep = wal_sleep,
+		.xCurrentTime = wal_time,
+		.xGetLastError = vfs->real->xGetLastError != NULL ? wal_last_error : NULL,
+	};
 	return sqlite3_vfs_register(&vfs->base, 0);
 }
 

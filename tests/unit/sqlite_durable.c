@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <sched.h>
 #include <signal.h>
+#include <sqlite3.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -228,6 +229,47 @@ START_TEST(no_space_for_a_new_store_leaves_nothing)
 }
 END_TEST
 
+/* ---- a program's own VFS, whose methods find their state by the pointer that they are given ---- */
+
+static sqlite3_vfs own_vfs, *system_vfs;
+
+static sqlite3_vfs *below(sqlite3_vfs *vfs)
+{
+	ck_assert_ptr_eq(vfs, &own_vfs);
+	return system_vfs;
+}
+
+static int own_delete(sqlite3_vfs *vfs, const char *name, int sync_directory)
+{
+	return system_vfs->xDelete(below(vfs), name, sync_directory);
+}
+
+static int own_access(sqlite3_vfs *vfs, const char *name, int flags, int *ret_result)
+{
+	return system_vfs->xAccess(below(vfs), name, flags, ret_result);
+}
+
+static int own_full_path(sqlite3_vfs *vfs, const char *name, int cap, char *ret_path)
+{
+	return system_vfs->xFullPathname(below(vfs), name, cap, ret_path);
+}
+
+START_TEST(the_default_vfs_is_called_with_its_own_pointer)
+{
+	system_vfs = sqlite3_vfs_find(NULL);
+	own_vfs = *system_vfs;
+	own_vfs.zName = "own";
+	own_vfs.xDelete = own_delete;
+	own_vfs.xAccess = own_access;
+	own_vfs.xFullPathname = own_full_path;
+	ck_assert_int_eq(sqlite3_vfs_register(&own_vfs, 1), SQLITE_OK);
+	kit_open(&k, STORE_SQLITE);
+	kit_reopen(&k);
+	kit_close(&k);
+	ck_assert_int_eq(sqlite3_vfs_unregister(&own_vfs), SQLITE_OK);
+}
+END_TEST
+
 Suite *suite_unit_sqlite_durable(void)
 {
 	Suite *s = suite_create("unit/sqlite_durable");
@@ -237,6 +279,7 @@ Suite *suite_unit_sqlite_durable(void)
 	tcase_add_test(tc, a_full_file_system_is_refused_until_there_is_space);
 	tcase_add_test(tc, a_file_at_its_size_limit_is_refused_until_it_may_grow);
 	tcase_add_test(tc, no_space_for_a_new_store_leaves_nothing);
+	tcase_add_test(tc, the_default_vfs_is_called_with_its_own_pointer);
 	suite_add_tcase(s, tc);
 	return s;
 }
