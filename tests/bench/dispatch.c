@@ -10,6 +10,7 @@
 #include <sys/un.h>
 #include <sys/wait.h>
 #include <unistd.h>
+#include <dtss.h>
 #include "bench/support/daemon.h"
 #include "bench/support/web.h"
 
@@ -19,6 +20,7 @@
  *	start   one task after another, to a scheduler that is otherwise idle: from before its submit until it has begun;
  *	        until the submit is answered, which is HTTP and the commit;
  *	        and the same program from a bare posix_spawn(), which is the part of it that nobody can take away
+ *	link    the same, submitted by a program that has opened dtss://HOST:PORT
  *	true    many × `true`, and the same number at once from a loop of posix_spawn() and wait()
  */
 #define SLOTS 16
@@ -32,6 +34,8 @@ struct dispatch {
 	struct daemon dtssd;
 	struct daemon agent;
 	struct web web;
+	struct dtss_node *node; /* NULL: tasks are submitted by HTTP */
+	char program[512];
 	int socket; /* where tasks tell that they have begun */
 	struct sockaddr_un at;
 };
@@ -57,16 +61,31 @@ static double dispatch_began(const struct dispatch *d, uint64_t from_ns)
 	return (double)(began_ns - from_ns) / 1e6;
 }
 
+static int submit_by_http(struct dispatch *d)
+{
+	char body[1024];
+	int len = snprintf(body, sizeof body, "{\"argv\":[\"%s\",\"%s\"]}", d->program, d->at.sun_path);
+
+	return web_call(&d->web, "POST", "/api/v2/tasks", body, (size_t)len) == 201 ? 0 : -1;
+}
+
+static int submit_by_link(struct dispatch *d)
+{
+	const char *argv[] = { d->program, d->at.sun_path };
+	const struct dtss_task_spec spec = { .size = sizeof spec, .argv = argv, .argc = 2 };
+	dtss_task_id id;
+
+	return dtss_node_submit(d->node, dtss_now(), &spec, &id);
+}
+
 /* From before its submit until it has begun. */
 static double dispatch_one(struct dispatch *d, double *ret_answer_ms)
 {
-	char body[1024];
 	uint64_t from_ns;
-	int len = snprintf(body, sizeof body, "{\"argv\":[\"%s/bench-job\",\"%s\"]}", bench_build(), d->at.sun_path);
 
 	poll(NULL, 0, PACE_MS); /* a pace, so that what the last one left to do is done */
 	from_ns = bench_ns();
-	if (web_call(&d->web, "POST", "/api/v2/tasks", body, (size_t)len) != 201)
+	if ((d->node ? submit_by_link(d) : submit_by_http(d)) < 0)
 		return -1;
 	*ret_answer_ms = (double)(bench_ns() - from_ns) / 1e6;
 	return dispatch_began(d, from_ns);
@@ -74,15 +93,14 @@ static double dispatch_one(struct dispatch *d, double *ret_answer_ms)
 
 static double bare_one(struct dispatch *d)
 {
-	char program[512], *argv[] = { program, d->at.sun_path, NULL }, *env[] = { NULL };
+	char *argv[] = { d->program, d->at.sun_path, NULL }, *env[] = { NULL };
 	uint64_t from_ns;
 	double ms;
 	pid_t pid;
 
-	snprintf(program, sizeof program, "%s/bench-job", bench_build());
 	poll(NULL, 0, PACE_MS);
 	from_ns = bench_ns();
-	if (posix_spawn(&pid, program, NULL, NULL, argv, env) != 0)
+	if (posix_spawn(&pid, d->program, NULL, NULL, argv, env) != 0)
 		return -1;
 	ms = dispatch_began(d, from_ns);
 	return waitpid(pid, NULL, 0) == pid ? ms : -1;
@@ -109,7 +127,7 @@ static int dispatch_start(struct dispatch *d)
 			bench_add(&bare, alone);
 	}
 	bench_row(d->run);
-	bench_text(d->run, "case", "start");
+	bench_text(d->run, "case", d->node ? "link" : "start");
 	bench_count(d->run, "tasks", (uint64_t)count);
 	bench_figure(d->run, "p50_ms", bench_median(&ms));
 	bench_figure(d->run, "p99_ms", bench_p99(&ms));
@@ -119,6 +137,22 @@ static int dispatch_start(struct dispatch *d)
 	bench_samples_fini(&answers);
 	bench_samples_fini(&bare);
 	return 0;
+}
+
+static int dispatch_link(struct dispatch *d)
+{
+	char path[64];
+	const struct dtss_node_config config = { .size = sizeof config, .path = path };
+	int rc;
+
+	snprintf(path, sizeof path, "dtss://127.0.0.1:%u", d->dtssd.port);
+	rc = dtss_node_open(&d->node, &config, dtss_now());
+	if (rc < 0)
+		return bench_fail(d->run, "%s: %s", path, dtss_strerror(rc));
+	rc = dispatch_start(d);
+	dtss_node_close(d->node);
+	d->node = NULL;
+	return rc;
 }
 
 /* ---- many ---- */
@@ -196,6 +230,7 @@ static int dispatch(struct bench_run *run)
 
 	if (bench_built(run, "bench-job") != 0)
 		return -1;
+	snprintf(d.program, sizeof d.program, "%s/bench-job", bench_build());
 	rc = daemon_dtssd(&d.dtssd, "sqlite", NULL);
 	if (rc == 0)
 		rc = daemon_agent(&d.agent, &d.dtssd, "bench", SLOTS);
@@ -206,6 +241,8 @@ static int dispatch(struct bench_run *run)
 	web_init(&d.web, d.dtssd.port);
 	if (rc == 0 && bench_case(run, "start"))
 		rc = dispatch_start(&d);
+	if (rc == 0 && bench_case(run, "link"))
+		rc = dispatch_link(&d);
 	if (rc == 0 && bench_case(run, "true"))
 		rc = dispatch_true(&d);
 	web_fini(&d.web);
@@ -216,4 +253,4 @@ static int dispatch(struct bench_run *run)
 	return rc;
 }
 
-const struct bench bench_dispatch = { "dispatch", "from submit to a running process", "start,true", dispatch };
+const struct bench bench_dispatch = { "dispatch", "from submit to a running process", "start,link,true", dispatch };
