@@ -69,6 +69,12 @@ static int node_tick(struct dtss_node *n, struct dtss_time now)
 	return i > 0 || dtss_sched_next_ns(n->sched) == 0; /* it has more to do at once */
 }
 
+/* A poll syncs what the store was given. Output and results wait for this round's batch instead, and share its fsync. */
+static int node_append_waits(const struct dtss_node *n)
+{
+	return n->commit_serial == 0 && n->asked.head != NULL && n->asked.head->answer.type == DTSS_REQUEST_LOG_APPEND;
+}
+
 /* Messages come before the tick: a report that is here already must not lose against its own lease. */
 int node_round(struct dtss_node *n, struct dtss_time now)
 {
@@ -82,7 +88,8 @@ int node_round(struct dtss_node *n, struct dtss_time now)
 		return node_linked_round(n, now);
 	more = node_renew(n, now);
 	more |= node_wake(n, now);
-	more |= node_store_poll(n, now);
+	if (!node_append_waits(n))
+		more |= node_store_poll(n, now);
 	more |= node_local_pump(n, now);
 	more |= node_messages(n, now);
 	more |= node_tick(n, now);

@@ -106,6 +106,40 @@ START_TEST(it_sleeps_while_an_end_is_on_its_way)
 }
 END_TEST
 
+static struct dtss_store_ops store_ops;
+static int unsynced, syncs;
+
+static int counting_submit(struct dtss_store *store, const struct dtss_store_op *op, uint64_t token)
+{
+	unsynced |= op->type == DTSS_STORE_COMMIT || op->type == DTSS_STORE_LOG_APPEND;
+	return store_ops.submit(store, op, token);
+}
+
+/* SQLite syncs at the first poll after a write. */
+static int counting_poll(struct dtss_store *store, struct dtss_store_done *ret_done)
+{
+	syncs += unsynced;
+	unsynced = 0;
+	return store_ops.poll(store, ret_done);
+}
+
+START_TEST(a_result_shares_the_sync_of_what_came_with_it)
+{
+	struct dtss_task_spec spec = { .size = sizeof spec };
+	struct dtss_request submit = { .size = sizeof submit, .type = DTSS_REQUEST_SUBMIT };
+
+	store_ops = bridge.store.broken;
+	bridge.store.broken.submit = counting_submit;
+	bridge.store.broken.poll = counting_poll;
+	submit.u.submit.specs = &spec;
+	submit.u.submit.count = 1;
+	ck_assert_int_eq(dtss_node_request(program.node, bridge_now(&bridge), &submit), 0);
+	ck_assert_int_eq(dtss_node_result(program.node, bridge_now(&bridge), work.fence, "42", 2), 0);
+	ck_assert_int_eq(syncs, 1);
+	ck_assert_int_eq(unsynced, 0);
+}
+END_TEST
+
 Suite *suite_unit_node_linked_work(void)
 {
 	Suite *suite = suite_create("unit/node_linked_work");
@@ -116,6 +150,7 @@ Suite *suite_unit_node_linked_work(void)
 	tcase_add_test(tcase, a_refusal_counts_from_when_the_connection_was_begun);
 	tcase_add_test(tcase, its_attempt_survives_a_killed_scheduler);
 	tcase_add_test(tcase, it_sleeps_while_an_end_is_on_its_way);
+	tcase_add_test(tcase, a_result_shares_the_sync_of_what_came_with_it);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }
