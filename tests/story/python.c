@@ -8,14 +8,19 @@ Suite *suite_story_python(void);
 
 /* The first python3 that has pytest: the system's is the one that make deps equips. */
 #define PYTHON                                                                                                         \
-	"export PYTHONPATH=$DTSS_PYTHON PYTHONDONTWRITEBYTECODE=1; for p in python3 /usr/bin/python3; do "             \
+	"export PYTHONPATH=$PWD/package PYTHONDONTWRITEBYTECODE=1; for p in python3 /usr/bin/python3; do "             \
 	"$p -c 'import pytest' 2>/dev/null && break; done; "
 
+/* The tests start many interpreters and wait for real leases. So the package is compiled once, and two halves run side by side. */
 START_TEST(its_own_tests_pass)
 {
-	outside_ok(PYTHON "$p -c 'import pytest, flask' || echo 'make deps installs pytest, flask and gunicorn'", "");
-	outside_ok(PYTHON "$p -m pytest -q -p no:cacheprovider -o faulthandler_timeout=100 --basetemp=$PWD/tests "
-			  "$DTSS_SOURCE/examples/python/tests >said 2>&1 || { tail -c 4000 said; exit 1; }",
+	outside_ok(PYTHON "$p -c 'import pytest, flask' || echo 'make deps installs pytest, flask and gunicorn'; "
+			  "cp -RL $DTSS_PYTHON package && $p -m compileall -q package",
+		   "");
+	outside_ok(PYTHON "half() { $p -m pytest -q -p no:cacheprovider -o faulthandler_timeout=100 --basetemp=$PWD/$1 "
+			  "-k \"$2\" $DTSS_SOURCE/examples/python/tests >$1.said 2>&1 || "
+			  "{ echo failed; tail -c 2000 $1.said; }; }; "
+			  "half a test_work.py | { half b 'not test_work.py'; cat; }",
 		   "");
 }
 END_TEST

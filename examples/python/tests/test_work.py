@@ -152,14 +152,14 @@ def test_a_task_that_waits_does_not_wait_for_itself():
 
 
 def test_a_long_call_keeps_its_lease(place, server):
-    """usleep() holds the interpreter lock for three leases."""
+    """usleep() holds the interpreter lock for two leases."""
     place.write("app.py", f"""
         import ctypes, dtss
         q = dtss.open("{server.address}")
         @q.task
         def hold():
             with open("runs", "a") as file: file.write("x")
-            ctypes.PyDLL(None).usleep(3000000)
+            ctypes.PyDLL(None).usleep(2000000)
             return "held"
     """)
     assert place.run("job = hold.submit(); q.work(threads=2, until_idle=True); print(job.result())") == "held\n"
@@ -168,18 +168,21 @@ def test_a_long_call_keeps_its_lease(place, server):
 
 def test_sigterm_lets_work_finish(place):
     place.write("slow.py", """
-        import time
+        import os, time
         from app import q
+        from dtss._run import LOOK_S
         @q.task
         def slow():
             open("begun", "w").close()
-            time.sleep(1)
+            while not os.path.exists("sent"): time.sleep(0.01)
+            time.sleep(4 * LOOK_S)  # The worker has heard the signal by then.
             return "done"
     """)
     worker = place.begin("-m", "dtss", "work", "slow:q")
     number = place.run("import slow; print(slow.slow.submit().id)")
     place.until(lambda: (place.path / "begun").exists())
     worker.send_signal(signal.SIGTERM)
+    place.write("sent", "")
     assert worker.communicate(timeout=30) == ("", "") and worker.returncode == 0
     assert place.run(f"print(q.job({number}).result(timeout=1))") == "done\n"
 
