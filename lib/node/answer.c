@@ -81,10 +81,12 @@ void node_answer_engine(struct dtss_node *n, struct node_request *r, int result,
 	default:
 		break;
 	}
-	if (result >= 0 && r->once != NULL && r->once->part == ONCE_RECEIPT)
+	if (result >= 0 && r->once != NULL && r->once->part == ONCE_RECEIPT) {
 		node_receipt_end(n, r);
-	else if (result >= 0 && r->once != NULL)
+		seq = node_engine_seq(n); /* The receipt is new even when its tasks are known. */
+	} else if (result >= 0 && r->once != NULL) {
 		node_once_end(n, r);
+	}
 	node_answer(n, r, result, seq);
 }
 

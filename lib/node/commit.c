@@ -52,7 +52,6 @@ int node_commit(struct dtss_node *n, struct dtss_time now)
 	if (n->sched == NULL || n->quiet || n->commit_serial != 0)
 		return 0;
 	if (n->torn) {
-		n->torn = 0;
 		node_recover(n, now, DTSS_E_NOMEM);
 		return 1;
 	}

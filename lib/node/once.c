@@ -58,6 +58,10 @@ int node_once_begin(struct dtss_node *n, struct dtss_time now, struct node_reque
 	uint8_t *flags;
 	int rc;
 
+	if (r->keep.failed) { /* Its key could not be copied, which must not pass for a wrong key or for none. */
+		node_answer(n, r, DTSS_E_NOMEM, 0);
+		return 1;
+	}
 	if (r->once == NULL)
 		return 0;
 	if (r->once->part == ONCE_RECEIPT)

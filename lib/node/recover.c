@@ -182,6 +182,7 @@ void node_recover(struct dtss_node *n, struct dtss_time now, int error)
 {
 	DTSS_ASSERT(error < 0);
 	node_engine_destroy(n);
+	n->torn = 0;
 	n->away_ms = 0;
 	n->quiet = 0;
 	n->commit_serial = 0;

@@ -157,7 +157,11 @@ void arena_free(struct sim_arena *a, void *block, size_t size)
 
 static void *arena_op_alloc(void *ctx, size_t size)
 {
-	return arena_get(ctx, size);
+	struct sim_arena *a = ctx;
+
+	if (a->refuse_in > 0 && --a->refuse_in == 0)
+		return NULL;
+	return arena_get(a, size);
 }
 
 static void arena_op_release(void *ctx, void *block, size_t size)
@@ -167,7 +171,7 @@ static void arena_op_release(void *ctx, void *block, size_t size)
 
 static void *arena_op_realloc(void *ctx, void *block, size_t old_size, size_t new_size)
 {
-	void *moved = arena_get(ctx, new_size);
+	void *moved = arena_op_alloc(ctx, new_size);
 
 	if (!moved)
 		return NULL;

@@ -184,12 +184,13 @@ int client_submitted(struct sim *s, uint32_t number, uint64_t hash); /* 1: a job
 struct sim_job *client_job(struct sim *s, uint32_t number);          /* NULL: there is none */
 
 /* --- client_once.c --- */
+#define SIM_RECEIPT UINT64_MAX /* the part of a request that asks for a receipt */
 struct client_once {
 	struct dtss_once once;
 	char key[24];
 };
 int client_asks_once(const struct sim_call *call, const struct sim_job *job); /* job: of a call about one */
-const struct dtss_once *client_once(const struct sim_call *call, const struct sim_job *job,
+const struct dtss_once *client_once(const struct sim *s, const struct sim_call *call, const struct sim_job *job,
 				    struct client_once *ret); /* NULL: it does not */
 
 /* --- client_plan.c --- */

@@ -212,7 +212,7 @@ int client_deliver(struct sim *s, uint32_t scheduler, const struct sim_call *cal
 	memset(&r, 0, sizeof r);
 	r.size = sizeof r;
 	r.token = token;
-	r.once = client_once(call, job, &once);
+	r.once = client_once(s, call, job, &once);
 	judge_asked(s, scheduler, call, token);
 	switch (call->ask) {
 	case ASK_SUBMIT:

@@ -36,7 +36,18 @@ int client_asks_once(const struct sim_call *call, const struct sim_job *job)
 	return once_changes(call->ask) && (call->ask < ASK_DRAIN ? job->number : call->serial) % 2 == 1;
 }
 
-const struct dtss_once *client_once(const struct sim_call *call, const struct sim_job *job, struct client_once *ret)
+/* In a fifth of the runs jobs are submitted as an outbox does it. The network delivers old calls late, which the link of an
+ * outbox never does, so each submit is a client of its own. */
+static void once_receipt(const struct sim *s, const struct sim_call *call, struct dtss_once *once)
+{
+	if (call->ask != ASK_SUBMIT || s->sched_cfg.seed % 5 != 2)
+		return;
+	once->client = once->key;
+	once->part = SIM_RECEIPT;
+}
+
+const struct dtss_once *client_once(const struct sim *s, const struct sim_call *call, const struct sim_job *job,
+				    struct client_once *ret)
 {
 	if (!client_asks_once(call, job))
 		return NULL;
@@ -50,5 +61,6 @@ const struct dtss_once *client_once(const struct sim_call *call, const struct si
 	ret->once.key = ret->key;
 	ret->once.client = call->ask < ASK_DRAIN ? "j" : "c";
 	ret->once.hash = call->ask;
+	once_receipt(s, call, &ret->once);
 	return &ret->once;
 }

@@ -108,6 +108,7 @@ void judge_key_rest(struct sim *s, uint64_t now_ns);
 
 /* --- judge_once.c --- */
 void judge_once_record(struct sim *s, const struct dtss_once_record *r, uint32_t flags);
+void judge_receipt_record(struct sim *s, const struct dtss_value_record *r, uint32_t flags);
 void judge_once_lead(struct sim *s);
 void judge_once_settle(struct sim *s); /* the batch is over */
 void judge_once_replied(struct sim *s, const struct sim_call *call, const struct dtss_answer *a);

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdlib.h>
+#include "codec/wire.h"
 #include "sim/judge_impl.h"
+
+#define ONCE_RECEIPT_ENTRY 9 /* bytes for each task */
 
 /*
  * S30: what a request did stands beside it in the same batch, and for key_ttl no second time. Of those that are about a job
@@ -66,6 +69,33 @@ void judge_once_record(struct sim *s, const struct dtss_once_record *r, uint32_t
 	o->expires_ns = j->batch_ns ? j->batch_ns + j->cfg.key_ttl_ms * JUDGE_MS : 0;
 }
 
+/* A receipt has the key, a NUL, and an id and a flag for each task. Without tasks it only keeps its place in the table. */
+void judge_receipt_record(struct sim *s, const struct dtss_value_record *r, uint32_t flags)
+{
+	const char *key = strchr(r->name, ':') + 1;
+	struct judge_once *o = once_find(&s->judge, key);
+	const uint8_t *bytes = r->data;
+	size_t head = strlen(key) + 1, at;
+
+	if (o)
+		sim_violate(s, "S30", "a receipt was replaced or forgotten", strtoul(key + 1, NULL, 10), o->id);
+	if (o || flags & DTSS_RECORD_DELETE || r->len < head + ONCE_RECEIPT_ENTRY)
+		return;
+	for (at = head; at + ONCE_RECEIPT_ENTRY <= r->len; at += ONCE_RECEIPT_ENTRY)
+		judge_task(s, wire_load64(bytes + at))->once = 1;
+	o = once_make(&s->judge, key);
+	if (o)
+		o->id = wire_load64(bytes + head);
+}
+
+/* A receipt is stored before its answer is given, and never expires. */
+static void once_receipt_replied(struct sim *s, const struct judge_once *o, uint64_t id)
+{
+	SOMETIMES(s, SIM_PROBE_RECEIPT);
+	if (o ? o->id != id : s->judge.once_count < JUDGE_ONCES_MAX)
+		sim_violate(s, "S30", "an answer is not that of a stored receipt", id, o ? o->id : 0);
+}
+
 void judge_once_lead(struct sim *s)
 {
 	struct sim_judge *j = &s->judge;
@@ -100,13 +130,15 @@ void judge_once_replied(struct sim *s, const struct sim_call *call, const struct
 
 	if (a->result == DTSS_E_REUSED)
 		sim_violate(s, "S30", "a request is in conflict with itself", call->ask, call->serial);
-	if (a->result != 0 || call->ask >= ASK_DRAIN || !client_once(call, job, &once))
+	if (a->result != 0 || call->ask >= ASK_DRAIN || !client_once(s, call, job, &once))
 		return;
 	o = once_find(&s->judge, once.key);
 	if (a->type == DTSS_REQUEST_SUBMIT)
 		id = a->u.submit.ids[0].v;
 	if (a->type == DTSS_REQUEST_RETRY)
 		id = a->u.retry.v;
+	if (once.once.part == SIM_RECEIPT)
+		once_receipt_replied(s, o, id);
 	if (once_lives(&s->judge, o) && o->id != id)
 		sim_violate(s, "S30", "the same request has two answers", id, o->id);
 	if (id && id <= s->judge.asked[call->scheduler][a->token % JUDGE_ASKED_MAX].task_count)

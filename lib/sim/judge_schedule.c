@@ -115,6 +115,8 @@ void judge_value_record(struct sim *s, const struct dtss_value_record *r, uint32
 	judge_notice_value(s, r->name, flags);
 	if (strncmp(r->name, "signal/", 7) == 0)
 		judge_signal_record(s, r, flags);
+	if (strncmp(r->name, "receipt:", 8) == 0)
+		judge_receipt_record(s, r, flags);
 	if (strncmp(r->name, "group/t", 7) == 0)
 		judge_team_record(s, r);
 	if (strncmp(r->name, "schedule/s", 10) == 0) {

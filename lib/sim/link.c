@@ -12,6 +12,7 @@
  */
 #define LINK_ROUNDS 16 /* of one turn */
 #define LINK_BREAKS 23 /* after so many pieces, and up to LINK_MORE more; then after half as many again as had passed */
+#define LINK_BLOCKS 31 /* more than most submits allocate */
 #define LINK_MORE 40
 #define LINK_PIECE 97 /* bytes that pass at a time, when there are faults */
 
@@ -130,6 +131,23 @@ static int link_is_about_now(uint32_t type)
 	       type == DTSS_REQUEST_HEARTBEAT;
 }
 
+/* A receipt is written after its tasks are made, so a lack of memory between the two is the fault that could part them. Tasks
+ * that wait for others are spared, because they may reach the simulated disk, which counts on its memory. */
+static int link_direct(struct sim *s, struct dtss_node *node, struct dtss_time now, const struct dtss_request *r)
+{
+	int starves = s->faults_on && r->once && r->once->part == SIM_RECEIPT, error;
+	size_t i;
+
+	for (i = 0; starves && i < r->u.submit.count; i++)
+		starves = r->u.submit.specs[i].after_count == 0;
+	s->arena.refuse_in = starves ? (uint32_t)(1 + (s->sched_cfg.seed + r->token) % LINK_BLOCKS) : 0;
+	error = dtss_node_request(node, now, r);
+	if (starves && s->arena.refuse_in == 0)
+		SOMETIMES(s, SIM_PROBE_RECEIPT_NOMEM);
+	s->arena.refuse_in = 0;
+	return error;
+}
+
 int link_request(struct sim *s, uint32_t scheduler, const struct dtss_request *r)
 {
 	struct sim_scheduler *sc = &s->schedulers[scheduler];
@@ -137,7 +155,7 @@ int link_request(struct sim *s, uint32_t scheduler, const struct dtss_request *r
 	struct dtss_node_info info;
 
 	if (!sc->link.front || link_is_about_now(r->type))
-		return dtss_node_request(sc->node, now, r);
+		return link_direct(s, sc->node, now, r);
 	memset(&info, 0, sizeof info);
 	info.size = sizeof info;
 	dtss_node_info(sc->link.front, &info);

@@ -174,6 +174,8 @@
 	X(SIM_PROBE_KEY_PUSHED_OUT, "a key was forgotten for there were too many")                                     \
 	X(SIM_PROBE_KEY_USED_AGAIN, "a key that was forgotten was used again")                                         \
 	X(SIM_PROBE_ONCE_KNOWN, "a request came again, and had been done")                                             \
+	X(SIM_PROBE_RECEIPT, "a submit got a receipt")                                                                 \
+	X(SIM_PROBE_RECEIPT_NOMEM, "memory was refused during a submit with a receipt")                                \
 	X(SIM_PROBE_ONCE_FORGOTTEN, "a request was forgotten for its age")                                             \
 	X(SIM_PROBE_SLOT_RAN, "a slot of a schedule ran")                                                              \
 	X(SIM_PROBE_SLOT_BY_HAND, "a schedule was run by hand")                                                        \

@@ -62,8 +62,9 @@ struct sim_arena {
 	struct sim_chunk *chunks;
 	uint8_t *at;
 	size_t left;
-	size_t live; /* bytes; 0 at the end, or something leaked */
-	int failed;  /* a block could not be had; the run ends */
+	size_t live;        /* bytes; 0 at the end, or something leaked */
+	uint32_t refuse_in; /* Engines are refused the n-th block from now on; 0: none. */
+	int failed;         /* a block could not be had; the run ends */
 };
 
 void arena_init(struct sim_arena *a, const struct dtss_mem *from);

@@ -73,11 +73,30 @@ START_TEST(the_last_answer_of_each_client_never_expires)
 }
 END_TEST
 
+START_TEST(the_answer_about_a_known_task_waits_for_its_receipt)
+{
+	struct dtss_once once = { .size = sizeof once, .key = "one", .client = "a", .part = UINT64_MAX };
+	struct dtss_request request = { .size = sizeof request, .type = DTSS_REQUEST_SUBMIT, .once = &once };
+	struct dtss_task_spec spec = { .size = sizeof spec, .key = "k" };
+	dtss_task_id id;
+
+	expect("a", "before", 1, 1, 1);
+	ck_assert_int_eq(dtss_node_submit(node, now, &spec, &id), 0);
+	request.u.submit.specs = &spec;
+	request.u.submit.count = 1;
+	ck_assert_int_eq(dtss_node_request(node, now, &request), 0);
+	ck_assert_int_eq(dtss_node_answer(node, &answer), 0);
+	ck_assert_int_eq(dtss_node_step(node, now), 0);
+	ck_assert_int_eq(dtss_node_answer(node, &answer), 1);
+	ck_assert_uint_eq(answer.u.submit.ids[0].v, id.v);
+}
+END_TEST
+
 START_TEST(tasks_are_never_stored_without_their_receipt)
 {
 	for (size_t nth = 1, refused = 1; refused; nth++) {
 		memory.fail_at = memory.count + nth;
-		(void)submit("a", "one", 40);
+		ck_assert_int_ne(submit("a", "one", 40), DTSS_E_INVALID); /* An outbox would refuse the row for good. */
 		refused = memory.count >= memory.fail_at;
 		memory.fail_at = 0;
 		pass_a_day();
@@ -97,6 +116,7 @@ Suite *suite_unit_node_receipt(void)
 	tcase_add_checked_fixture(c, setup, teardown);
 	tcase_add_test(c, the_last_answer_of_each_client_never_expires);
 	tcase_add_test(c, tasks_are_never_stored_without_their_receipt);
+	tcase_add_test(c, the_answer_about_a_known_task_waits_for_its_receipt);
 	suite_add_tcase(s, c);
 	return s;
 }
