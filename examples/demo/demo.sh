@@ -30,17 +30,18 @@ clear_board() {
 
 # ---- what the tasks do --------------------------------------------------------------------------------------------
 
-# They get a copy of the sources, so that nobody who saves a file meanwhile is in the way. The pause is for the eye; one file
-# has bad luck twice.
+# They get a copy of the sources, so that nobody who saves a file meanwhile is in the way. The pause is for the eye; the first
+# file has bad luck twice.
 prepare() {
-	local flags libs
+	local flags libs sources
 	flags=$(pkg-config --cflags libcurl jansson yaml-0.1 2>/dev/null) libs=$(pkg-config --libs libcurl jansson yaml-0.1 2>/dev/null)
 	mkdir "$dir/src" && cd "$dir/src" && cp -r "$root/include" . && mkdir examples objects &&
 		cp -r "$root/examples/common" "$root/examples/dtss" examples || fail 'the sources cannot be copied'
+	sources=(examples/common/*.c examples/dtss/*.c)
 	cat >compile <<-END
 		#!/bin/sh
 		sleep 1
-		[ "\$1" != examples/common/away.c ] || [ \$DTSS_ATTEMPT = 3 ] || { echo 'bad luck' >&2; exit 1; }
+		[ "\$1" != ${sources[0]} ] || [ \$DTSS_ATTEMPT = 3 ] || { echo 'bad luck' >&2; exit 1; }
 		exec ${CC:-cc} -std=gnu11 -D_GNU_SOURCE -w -Iinclude -Iexamples $flags -c "\$1" -o "objects/\$DTSS_TASK.o"
 	END
 	cat >link <<-END
@@ -48,7 +49,7 @@ prepare() {
 		exec ${CC:-cc} objects/*.o $build/private/libdtss.a ${libs:--lcurl -ljansson -lyaml} -lm -o dtss
 	END
 	chmod +x compile link
-	printf './compile %s\n' examples/common/*.c examples/dtss/*.c >"$dir/commands.txt"
+	printf './compile %s\n' "${sources[@]}" >"$dir/commands.txt"
 }
 
 # ---- what is seen -------------------------------------------------------------------------------------------------
