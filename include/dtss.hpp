@@ -341,15 +341,20 @@ class core
 		end_work(problem());
 	}
 
-	/* f on the node, again while nobody answers. */
+	/* Calls f on the node, again while nobody answers. f holds the lock while it waits, so it is not begun without a server. */
 	template <class F> int surely(F f)
 	{
 		std::unique_lock<std::mutex> lock(mutex_);
-		int rc;
 
-		while (rc = f(node_), settle(), (rc == DTSS_E_UNKNOWN || rc == DTSS_E_NOT_LEADER) && !stopped_)
+		give_up_at_ = clock::now() + stop_wait_;
+		for (;;) {
+			int rc = server_is_away() ? DTSS_E_NOT_LEADER : f(node_);
+
+			settle();
+			if ((rc != DTSS_E_UNKNOWN && rc != DTSS_E_NOT_LEADER) || out_of_time())
+				return rc;
 			(void)stepped_.wait_for(lock, std::chrono::milliseconds(100));
-		return rc;
+		}
 	}
 
 	void handler_returned()
@@ -393,6 +398,17 @@ class core
 
       private:
 	typedef std::chrono::steady_clock clock;
+
+	bool server_is_away()
+	{
+		struct dtss_node_info info = {};
+
+		(void)dtss_node_step(node_, dtss_now());
+		settle();
+		ring(); /* The keeper tells the workers what that step has brought. */
+		dtss_node_info(node_, &info);
+		return info.state == DTSS_NODE_RECOVERING;
+	}
 
 	bool out_of_time() const
 	{

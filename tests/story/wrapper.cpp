@@ -47,10 +47,10 @@ static std::string handle(dtss::attempt &a)
 		}
 		return all;
 	}
-	if (a.name() == "meet") { /* the other one is elsewhere */
+	if (a.name() == "meet" || a.name() == "meet-step") { /* the other one is elsewhere */
 		for (note("met", a.payload()); lines("met") < 2; nap())
 			;
-		return "met";
+		return a.name() == "meet" ? "met" : a.step("after", [] { return "met"; });
 	}
 	if (a.name() == "slow") {
 		auto end = std::chrono::steady_clock::now() + std::chrono::milliseconds(2500);

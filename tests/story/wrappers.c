@@ -142,16 +142,20 @@ START_TEST(cpp_stops_without_a_server)
 {
 	struct dtssd_run run = { 0 };
 	char command[512];
+	FILE *worker;
 
 	if (!begin(0))
 		return;
 	dtssd_start(&run, NULL);
+	snprintf(command, sizeof command, "timeout 30 $P dtss://127.0.0.1:%u work 1", run.port);
+	worker = popen(command, "we");
 	snprintf(command, sizeof command,
-		 "S=dtss://127.0.0.1:%u; $P $S do meet 1 1 & "
-		 "{ until [ -s met ]; do sleep 0.01; done; kill -9 $! %d; echo >>met; } | timeout 20 $P $S work 1",
-		 run.port, (int)run.pid);
+		 "$P dtss://127.0.0.1:%u do %s 1 1 & until [ -s met ]; do sleep 0.01; done; kill $!", run.port,
+		 _i ? "meet-step" : "meet");
 	outside_ok(command, NULL);
 	dtssd_stop(&run, SIGKILL);
+	outside_ok("echo >>met", "");
+	ck_assert_int_eq(pclose(worker), 0);
 	dtssd_clean(&run);
 }
 END_TEST
@@ -240,7 +244,7 @@ Suite *suite_story_wrappers(void)
 	tcase_add_loop_test(t, work_goes_on_while_nobody_leads, 0, LANGUAGES);
 	tcase_add_loop_test(t, its_server_is_killed_and_nothing_is_lost_or_done_twice, 0, LANGUAGES);
 	tcase_add_loop_test(t, a_server_that_is_gone_at_once_is_followed_by_another, 0, LANGUAGES);
-	tcase_add_test(t, cpp_stops_without_a_server);
+	tcase_add_loop_test(t, cpp_stops_without_a_server, 0, 2);
 	tcase_add_test(t, the_command_line_takes_the_same_address);
 	suite_add_tcase(s, t);
 	return s;
