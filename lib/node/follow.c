@@ -188,6 +188,23 @@ static int node_follow_rows(struct dtss_node *n, struct dtss_time now, const str
 	return rc;
 }
 
+/* A retry may ask the store, which then takes back the memory of its last answer. So the page is gone through in a copy. */
+static int node_follow_page(struct dtss_node *n, struct dtss_time now, const struct dtss_record *records, size_t count)
+{
+	struct dtss_record *copy;
+	struct keep keep;
+	size_t i;
+	int rc;
+
+	keep_init(&keep, &n->mem);
+	copy = keep_bytes(&keep, records, count * sizeof *records);
+	for (i = 0; i < count && !keep.failed; i++)
+		copy[i].data = keep_bytes(&keep, records[i].data, records[i].len);
+	rc = keep.failed ? DTSS_E_NOMEM : node_follow_rows(n, now, copy, count);
+	keep_fini(&keep);
+	return rc;
+}
+
 void node_follow_done(struct dtss_node *n, struct dtss_time now, const struct dtss_store_done *done)
 {
 	struct node_follow *f = &n->follow;
@@ -197,7 +214,7 @@ void node_follow_done(struct dtss_node *n, struct dtss_time now, const struct dt
 	if (n->sched == NULL || n->quiet)
 		return;
 	if (rc == 0)
-		rc = node_follow_rows(n, now, done->u.rows.records, done->u.rows.count);
+		rc = node_follow_page(n, now, done->u.rows.records, done->u.rows.count);
 	if (rc == 0 && done->u.rows.next != 0 && done->u.rows.next <= f->after)
 		rc = DTSS_E_CORRUPT;
 	f->failed |= rc < 0;
