@@ -12,7 +12,7 @@
  * with each little thing. */
 void machine_bound_memory(void)
 {
-#ifdef __GLIBC__
+#if defined(__GLIBC__) && !defined(__SANITIZE_ADDRESS__) /* A sanitizer brings its own allocator. */
 	if (!mallopt(M_MMAP_THRESHOLD, MEMORY_LONG) || !mallopt(M_TRIM_THRESHOLD, MEMORY_SPARE))
 		log_line(LOG_WARNING, "memory of long requests may stay");
 #endif
@@ -42,6 +42,7 @@ int machine_signals(void)
 	sigaddset(&set, SIGINT);
 	sigaddset(&set, SIGHUP);
 	signal(SIGPIPE, SIG_IGN);
+	signal(SIGXFSZ, SIG_IGN); /* The store takes a limit of file sizes for a full disk. */
 	if (sigprocmask(SIG_BLOCK, &set, NULL) != 0)
 		return -1;
 	return signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);

@@ -28,6 +28,9 @@ static pid_t script_start(const char *name, const char *tmp, int out)
 		return pid;
 	if (setenv("TMPDIR", tmp, 1) != 0 || dup2(out, 1) < 0)
 		_exit(99);
+#ifdef __SANITIZE_ADDRESS__
+	setenv("LDFLAGS", "-fsanitize=address,undefined", 1); /* The demo links the library of this build. */
+#endif
 	execlp("bash", "bash", path, build, (char *)NULL);
 	_exit(98);
 }

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/resource.h>
 #include <sys/wait.h>
 #include <unistd.h>
 #include "support/shared.h"
@@ -233,6 +234,7 @@ START_TEST(a_file_that_a_program_has_for_itself_is_not_shared)
 	};
 	ck_assert_int_eq(dtss_node_open(&node, &config, dtss_now()), DTSS_E_BUSY);
 	ck_assert_ptr_nonnull(strstr(message, "does not share it"));
+	dtss_node_close(node);
 }
 END_TEST
 
@@ -291,6 +293,20 @@ START_TEST(a_program_gets_no_command)
 }
 END_TEST
 
+START_TEST(its_server_outlives_a_limit_of_file_sizes)
+{
+	struct dtss_node *node = shared_join();
+	pid_t server = shared_server();
+
+	ck_assert_int_gt(server, 0);
+	ck_assert_int_eq(submit(node, 1), 0);
+	ck_assert_int_eq(prlimit(server, RLIMIT_FSIZE, &(struct rlimit){ 4096, 4096 }, NULL), 0);
+	ck_assert_int_eq(submit(node, 2), DTSS_E_NOSPC);
+	ck_assert_int_eq(shared_server(), server);
+	dtss_node_close(node);
+}
+END_TEST
+
 Suite *suite_story_shared_file(void)
 {
 	Suite *suite = suite_create("story/shared_file");
@@ -306,6 +322,7 @@ Suite *suite_story_shared_file(void)
 	tcase_add_test(tcase, a_program_that_changes_its_directory_keeps_its_store);
 	tcase_add_test(tcase, a_program_gets_no_command);
 	tcase_add_test(tcase, a_loop_that_waits_for_an_end_is_woken_by_it);
+	tcase_add_test(tcase, its_server_outlives_a_limit_of_file_sizes);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }

@@ -90,8 +90,9 @@ static void same_lists(const struct dtss_answer *sample, const struct dtss_answe
 		ret_copy->u.workers.workers = sample->u.workers.workers;
 	} else if (sample->type == DTSS_REQUEST_EVENTS) {
 		ck_assert_uint_eq(got->u.events.count, sample->u.events.count);
-		ck_assert_mem_eq(got->u.events.events, sample->u.events.events,
-				 sample->u.events.count * sizeof *sample->u.events.events);
+		if (sample->u.events.count > 0)
+			ck_assert_mem_eq(got->u.events.events, sample->u.events.events,
+					 sample->u.events.count * sizeof *sample->u.events.events);
 		link_same_texts(sample->u.events.actors, got->u.events.actors, sample->u.events.count);
 		ret_copy->u.events.events = sample->u.events.events;
 		ret_copy->u.events.actors = sample->u.events.actors;
@@ -143,7 +144,8 @@ static void same_answer(const struct dtss_answer *sample, const struct dtss_answ
 		SEEN(u.many);
 	} else if (sample->type == DTSS_REQUEST_LOG_READ) {
 		ck_assert_uint_eq(got->u.log.len, sample->u.log.len);
-		ck_assert_mem_eq(got->u.log.data, sample->u.log.data, sample->u.log.len);
+		if (sample->u.log.len > 0)
+			ck_assert_mem_eq(got->u.log.data, sample->u.log.data, sample->u.log.len);
 		SEEN(u.log.data);
 	} else if (sample->type == DTSS_REQUEST_LOG_APPEND) {
 		SEEN(u.log.data); /* none */

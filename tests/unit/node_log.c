@@ -126,6 +126,7 @@ END_TEST
 
 START_TEST(bad_chunks_are_refused)
 {
+	static char too_many[DTSS_LOG_CHUNK_MAX + 1];
 	struct dtss_request request = rig_request(DTSS_REQUEST_LOG_APPEND);
 	struct dtss_answer answer;
 	struct rig r = { 0 };
@@ -138,8 +139,8 @@ START_TEST(bad_chunks_are_refused)
 	request.u.log_append.chunk.stream = 2;
 	ck_assert_int_eq(rig_ask(&r, &request, &answer), DTSS_E_INVALID);
 	ck_assert_str_eq(answer.problem.field, "data");
-	request.u.log_append.chunk.data = "";
-	request.u.log_append.chunk.len = DTSS_LOG_CHUNK_MAX + 1;
+	request.u.log_append.chunk.data = too_many;
+	request.u.log_append.chunk.len = sizeof too_many;
 	ck_assert_int_eq(rig_ask(&r, &request, &answer), DTSS_E_TOO_BIG);
 	ck_assert_str_eq(answer.problem.field, "len");
 	rig_close(&r);
