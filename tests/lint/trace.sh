@@ -10,7 +10,7 @@ queries='dtss_sched_task_get dtss_sched_task_next dtss_sched_worker_get dtss_sch
 around='dtss_sched_create dtss_sched_destroy dtss_sched_load dtss_sched_apply dtss_sched_snapshot dtss_sched_restore'
 
 # what the node calls instead, and what only it can call
-inner='dtss_sched_submit_many=retry_submit dtss_sched_retry=retry_task retry_blame retry_followed value_put signal_tell'
+inner='dtss_sched_submit_many=retry_submit dtss_sched_retry=retry_task retry_blame retry_followed value_put'
 
 for v in $verbs $inner; do
 	case " $queries $around " in *" $v "*) continue ;; esac
