@@ -13,6 +13,21 @@ void judge_absence_record(struct sim *s, const struct dtss_absence_record *r, ui
 	s->judge.absence = *r;
 }
 
+/* Its leave ended before the lead was stored, at that time at the latest: from then on it has time to confirm starts. */
+static void absence_heard_early(struct sim *s, uint32_t worker, uint64_t at_ns)
+{
+	struct sim_judge *j = &s->judge;
+	uint32_t i;
+
+	for (i = 0; i < j->list_count[JUDGE_LIVE]; i++) {
+		const struct judge_task *t = &j->tasks[j->live[i]];
+		struct judge_fence *f = judge_fence(s, t->fence);
+
+		if (t->worker == worker + 1 && f)
+			f->told_ns = at_ns;
+	}
+}
+
 void judge_absence_lead(struct sim *s)
 {
 	struct sim_judge *j = &s->judge;
@@ -27,6 +42,8 @@ void judge_absence_lead(struct sim *s)
 		int heard = h->epoch >= j->reign.epoch && h->last_ns >= j->reign.lead_ns; /* before that was stored */
 
 		j->workers[i].away = j->reign.away_ns && j->workers[i].leased && !heard;
+		if (j->reign.away_ns && heard)
+			absence_heard_early(s, i, h->last_ns);
 	}
 }
 
