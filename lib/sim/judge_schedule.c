@@ -49,6 +49,7 @@ void judge_schedule_task(struct sim *s, uint64_t id, const struct dtss_task_spec
 	}
 	sch = &s->judge.schedules[spec->name[1] - '0'];
 	judge_task(s, id)->schedule = (uint32_t)(sch - s->judge.schedules + 1);
+	sch->idle_ns = 0; /* The task may have ended before the leader rests again. */
 	if (client_schedule_on_each(s, judge_task(s, id)->schedule - 1))
 		worker = judge_each_task(s, id, spec);
 	if (judge_task(s, id)->retry_of)
