@@ -383,14 +383,15 @@ int json_read_poll(struct json_reader *r, const json_t *value, struct dtss_messa
 		messages[n++] = (struct dtss_message){ .size = sizeof *messages,
 						       .type = DTSS_MESSAGE_ANSWER,
 						       .u.answer = poll.answer };
-	for (size_t i = 0; i < poll.stop_count; i++)
-		messages[n++] = (struct dtss_message){ .size = sizeof *messages,
-						       .type = DTSS_MESSAGE_STOP,
-						       .u.stop = poll.stops[i] };
 	for (size_t i = 0; i < poll.assign_count; i++)
 		messages[n++] = (struct dtss_message){ .size = sizeof *messages,
 						       .type = DTSS_MESSAGE_ASSIGN,
 						       .u.assign = poll.assigns[i] };
+	/* Stops come last: the agent drops an assignment once it has seen a newer fence. */
+	for (size_t i = 0; i < poll.stop_count; i++)
+		messages[n++] = (struct dtss_message){ .size = sizeof *messages,
+						       .type = DTSS_MESSAGE_STOP,
+						       .u.stop = poll.stops[i] };
 	*ret_messages = messages;
 	*ret_count = n;
 	return 0;

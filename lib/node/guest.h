@@ -19,7 +19,7 @@
  */
 struct node_request;
 
-/* Assignments that are not yet in a guest's out, by growing fence: see guest_assign.c. */
+/* Assignments and stops that are not yet in a guest's out, by growing fence: see guest_assign.c. */
 struct guest_assigns {
 	struct guest_assign *first;
 	struct guest_assign *last;
@@ -79,6 +79,7 @@ struct dtss_guest *node_guest_route(const struct dtss_node *n, const char *worke
 /* As of a transport. */
 int node_guest_send(struct dtss_guest *guest, const struct dtss_message *message);
 int node_guest_assign(struct dtss_guest *guest, const struct dtss_message *message); /* likewise, for an ASSIGN */
+int node_guest_stop(struct dtss_guest *guest, const struct dtss_message *message);   /* likewise, for a STOP */
 /* Queued assignments go into its out while that is short. */
 void node_guest_assigns_flush(struct dtss_guest *guest);
 void node_guests_flush(struct dtss_node *n); /* likewise for all, when the engine has no further action */

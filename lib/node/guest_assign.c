@@ -5,6 +5,8 @@
  * A worker rejects an assignment that a newer one has overtaken, so a link carries them by growing fence and loses none. They
  * wait in a sorted queue in two cases. After the link's first heartbeat the engine repeats, newest first, what the last link
  * has lost. And a slow reader is given little at a time, so that the answers which renew its leases do not wait behind them.
+ *
+ * A worker counts the fence of a stop as seen, too. So a stop waits behind older assignments, in the place of its own.
  */
 #define GUEST_BACKLOG 65536 /* unread bytes, from which on assignments wait */
 
@@ -20,10 +22,20 @@ static int guest_is_behind(const struct dtss_guest *guest)
 	return link_stream_len(&guest->out) > GUEST_BACKLOG;
 }
 
-static int guest_assign_queue(struct dtss_guest *guest, const struct dtss_message *message)
+static void guest_assign_remove(struct dtss_guest *guest, struct guest_assign **at)
+{
+	struct guest_assign *a = *at;
+
+	DTSS_ASSERT(a != NULL && guest->assigns.count > 0);
+	*at = a->next;
+	guest->assigns.count--;
+	guest->node->mem.release(guest->node->mem.ctx, a, sizeof *a + a->len);
+}
+
+/* The queue keeps the newest message about each fence. */
+static int guest_assign_queue(struct dtss_guest *guest, uint64_t fence, const struct dtss_message *message)
 {
 	struct guest_assigns *q = &guest->assigns;
-	uint64_t fence = message->u.assign.fence;
 	struct guest_assign **at = q->first != NULL && q->last->fence < fence ? &q->last->next : &q->first, *a;
 	size_t len = dtss_message_encode(message, NULL, 0);
 
@@ -34,6 +46,8 @@ static int guest_assign_queue(struct dtss_guest *guest, const struct dtss_messag
 		return DTSS_E_NOMEM;
 	while (*at != NULL && (*at)->fence < fence)
 		at = &(*at)->next;
+	if (*at != NULL && (*at)->fence == fence)
+		guest_assign_remove(guest, at);
 	a->fence = fence;
 	a->len = dtss_message_encode(message, a->frame, len);
 	a->next = *at;
@@ -45,16 +59,6 @@ static int guest_assign_queue(struct dtss_guest *guest, const struct dtss_messag
 	return 0;
 }
 
-static void guest_assign_pop(struct dtss_guest *guest)
-{
-	struct guest_assign *a = guest->assigns.first;
-
-	DTSS_ASSERT(a != NULL && guest->assigns.count > 0);
-	guest->assigns.first = a->next;
-	guest->assigns.count--;
-	guest->node->mem.release(guest->node->mem.ctx, a, sizeof *a + a->len);
-}
-
 int node_guest_assign(struct dtss_guest *guest, const struct dtss_message *message)
 {
 	const struct dtss_message_assign *assign = &message->u.assign;
@@ -64,10 +68,22 @@ int node_guest_assign(struct dtss_guest *guest, const struct dtss_message *messa
 	if (!repeated)
 		q->highest_fence = assign->fence;
 	if (assign->heartbeat <= q->first_heartbeat)
-		return guest_assign_queue(guest, message);
+		return guest_assign_queue(guest, assign->fence, message);
 	if (q->first == NULL && !guest_is_behind(guest))
 		return node_guest_send(guest, message);
-	return repeated ? 0 : guest_assign_queue(guest, message); /* The first copy is still on its way. */
+	return repeated ? 0 :
+			  guest_assign_queue(guest, assign->fence, message); /* The first copy is still on its way. */
+}
+
+int node_guest_stop(struct dtss_guest *guest, const struct dtss_message *message)
+{
+	const struct guest_assign *first = guest->assigns.first;
+	uint64_t fence = message->u.stop.fence;
+
+	if (first != NULL && first->fence <= fence && guest_assign_queue(guest, fence, message) == 0)
+		return 0;
+	return node_guest_send(guest,
+			       message); /* Without room in the queue it overtakes, so that its task does not start. */
 }
 
 void node_guest_assigns_flush(struct dtss_guest *guest)
@@ -75,7 +91,7 @@ void node_guest_assigns_flush(struct dtss_guest *guest)
 	while (guest->assigns.first != NULL && !guest->broken && !guest_is_behind(guest)) {
 		guest->broken = link_stream_add(&guest->out, guest->assigns.first->frame, guest->assigns.first->len) !=
 				0;
-		guest_assign_pop(guest);
+		guest_assign_remove(guest, &guest->assigns.first);
 		node_guest_ready(guest);
 	}
 }
@@ -91,5 +107,5 @@ void node_guests_flush(struct dtss_node *n)
 void node_guest_assigns_fini(struct dtss_guest *guest)
 {
 	while (guest->assigns.first != NULL)
-		guest_assign_pop(guest);
+		guest_assign_remove(guest, &guest->assigns.first);
 }

@@ -14,6 +14,8 @@ void node_send(struct dtss_node *n, const char *peer, int local, const struct dt
 
 	if (guest != NULL && message->type == DTSS_MESSAGE_ASSIGN)
 		(void)node_guest_assign(guest, message);
+	else if (guest != NULL && message->type == DTSS_MESSAGE_STOP)
+		(void)node_guest_stop(guest, message);
 	else if (guest != NULL)
 		(void)node_guest_send(guest, message);
 	else if (transport != NULL)

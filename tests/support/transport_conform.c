@@ -231,6 +231,34 @@ START_TEST(several_messages_at_once_all_arrive)
 }
 END_TEST
 
+/* The agent would count the fence of the stop as seen, and drop the assignment. */
+START_TEST(a_stop_stays_behind_an_older_assignment)
+{
+	struct dtss_message m;
+	struct transport_pair p;
+	unsigned char *spec;
+	size_t len = make_spec(&spec, "hi");
+	uint32_t type;
+
+	pair_open(&p, _i);
+	fill_heartbeat(&m, 1);
+	send_ok(p.worker, NULL, &m);
+	(void)await(&p, _i, p.scheduler);
+	fill_assign(&m, spec, len);
+	send_ok(p.scheduler, TRANSPORT_WORKER, &m);
+	fill_stop(&m, m.u.assign.fence + 1);
+	send_ok(p.scheduler, TRANSPORT_WORKER, &m);
+	fill_answer(&m, 1);
+	send_ok(p.scheduler, TRANSPORT_WORKER, &m);
+	do
+		type = await(&p, _i, p.worker)->type;
+	while (type == DTSS_MESSAGE_ANSWER);
+	ck_assert_uint_eq(type, DTSS_MESSAGE_ASSIGN);
+	free(spec);
+	pair_close(&p, _i);
+}
+END_TEST
+
 START_TEST(a_message_for_nobody_reaches_nobody)
 {
 	const struct dtss_message *message;
@@ -312,6 +340,7 @@ Suite *transport_conform(const char *name, const struct transport_factory *facto
 				 what_is_sent_is_borrowed_for_the_call,
 				 the_biggest_specification_gets_through,
 				 several_messages_at_once_all_arrive,
+				 a_stop_stays_behind_an_older_assignment,
 				 a_message_for_nobody_reaches_nobody,
 				 a_descriptor_becomes_readable,
 				 either_end_may_go_first_and_with_messages_on_the_way };

@@ -247,6 +247,28 @@ START_TEST(a_full_fleet_leaves_room_for_programs)
 }
 END_TEST
 
+/* The first assignment fills the link, so the others wait. */
+START_TEST(a_stop_overtakes_only_newer_assignments_and_replaces_its_own)
+{
+	static char program[200000];
+	struct dtss_request cancel = { .size = sizeof cancel, .type = DTSS_REQUEST_CANCEL };
+	struct dtss_guest *guest = join(5, 1);
+
+	memset(program, 'x', sizeof program - 1);
+	for (int i = 0; i < 5; i++)
+		(void)submit(program);
+	for (cancel.u.task.v = 1; cancel.u.task.v <= 5; cancel.u.task.v += 2)
+		ck_assert_int_eq(dtss_node_request(node, now, &cancel), 0);
+	settle();
+	(void)submit("true");
+	ck_assert_uint_eq(hear(guest, DTSS_MESSAGE_ASSIGN).u.assign.fence, 1);
+	for (uint64_t fence = 1; fence <= 5; fence += 2) {
+		ck_assert_uint_eq(hear(guest, DTSS_MESSAGE_STOP).u.stop.fence, fence);
+		ck_assert_uint_eq(hear(guest, DTSS_MESSAGE_ASSIGN).u.assign.fence, fence + 1);
+	}
+}
+END_TEST
+
 Suite *suite_unit_node_guest_agent(void)
 {
 	Suite *suite = suite_create("unit/node_guest_agent");
@@ -262,6 +284,7 @@ Suite *suite_unit_node_guest_agent(void)
 	tcase_add_test(tcase, a_program_of_its_name_does_not_get_its_answers);
 	tcase_add_test(tcase, a_link_speaks_for_one_incarnation);
 	tcase_add_test(tcase, a_full_fleet_leaves_room_for_programs);
+	tcase_add_test(tcase, a_stop_overtakes_only_newer_assignments_and_replaces_its_own);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }
