@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Large commits, as dtssd makes them: many rows in a statement, few writes, and the fsync in a thread. */
 #include <check.h>
+#include <limits.h>
 #include <poll.h>
 #include <sqlite3.h>
 #include <stdio.h>
@@ -71,9 +72,10 @@ static void all_are_there(void)
 
 START_TEST(it_takes_a_few_writes)
 {
-	fault_vfs_plan(&(struct fault_vfs_plan){ .call = FAULT_VFS_WRITE });
+	fault_vfs_plan(&(struct fault_vfs_plan){ .call = FAULT_VFS_WRITE, .at = INT_MAX }); /* 0 counts nothing. */
 	begin_commit();
 	ck_assert_int_eq(end_commit(), 0);
+	ck_assert_int_gt(fault_vfs_count(), 0);
 	ck_assert_int_le(fault_vfs_count(), 5);
 	all_are_there();
 }
