@@ -160,7 +160,8 @@ static void daemon_link(struct agent_daemon *d)
 	} else if (link == AGENT_LINK_REFUSED && d->was_up) {
 		log_line(LOG_WARNING, "the scheduler at %s refuses this agent: %s; it is tried again", server, why);
 	} else if (status == 401) {
-		log_line(LOG_ERROR, "the scheduler at %s refuses the token; give its own with --token-file", server);
+		log_line(LOG_ERROR, "the scheduler at %s %s; give its own with --token-file", server,
+			 d->settings->token.text[0] ? "refuses the token" : "wants a token, and this agent has none");
 		d->over = d->status = 1;
 	} else if (link == AGENT_LINK_REFUSED) {
 		log_line(LOG_ERROR, "the scheduler at %s refuses this agent: %s", server, why);

@@ -2,6 +2,7 @@
 #include "dtssd/server.h"
 
 #include <arpa/inet.h>
+#include <stdio.h>
 #include <string.h>
 
 /* What happened, a line of JSON each. Only what an event says is there: a worker's event has no task. */
@@ -59,15 +60,38 @@ static void write_line(struct text *t, const struct dtss_event *event, const cha
 	text_add(t, "\n", 1);
 }
 
+struct event_query {
+	uint64_t after;
+	uint32_t limit;
+};
+
+/* A number from the future may be another store's, so its reader has to begin anew, like one who is too far behind. */
+static void reply_gone(struct exchange *x)
+{
+	const struct dtss_sched *sched = dtss_node_sched(x->server->node);
+	char expected[PROBLEM_EXPECTED_MAX] = "a newer event: what follows that one is not kept any more";
+	struct dtss_stats stats = { .size = sizeof stats };
+	struct event_query query = { 0 };
+	struct problem p = { 0 };
+
+	if (exchange_query(x, &query) != 0)
+		return;
+	if (sched)
+		dtss_sched_stats(sched, &stats);
+	if (sched && query.after > stats.seq)
+		snprintf(expected, sizeof expected, "at most %llu, the newest event of this store",
+			 (unsigned long long)stats.seq);
+	problem_field(&p, DTSS_E_COMPACTED, "after", expected);
+	reply_problem(x, &p);
+}
+
 static void events_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
 {
-	struct problem p = { 0 };
 	struct text t = { 0 };
 
 	(void)index;
 	if (answer->result == DTSS_E_COMPACTED) {
-		problem_field(&p, answer->result, "after", "a newer event: what follows that one is not kept any more");
-		reply_problem(x, &p);
+		reply_gone(x);
 		return;
 	}
 	if (answer->result != 0) {
@@ -79,11 +103,6 @@ static void events_answered(struct exchange *x, size_t index, const struct dtss_
 	/* none is an answer too */
 	reply_text(x, MHD_HTTP_OK, "application/x-ndjson", answer->u.events.count ? t.bytes : strdup(""), t.len);
 }
-
-struct event_query {
-	uint64_t after;
-	uint32_t limit;
-};
 
 #define QUERY(member) .name = #member, JSON_AT(struct event_query, member)
 static const struct json_field query_fields[] = {

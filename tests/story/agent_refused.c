@@ -114,6 +114,8 @@ START_TEST(a_wrong_token_is_told_and_ends_it)
 	token_file(&c, "wrong", "fedcba9876543210fedcba9876543210", path);
 	ck_assert_int_eq(cluster_wait(&c, cluster_agent(&c, CLUSTER_SAME, "two", "--token-file", path, NULL)), 1);
 	ck_assert_int_eq(cluster_log_count(&c, "two", "refuses the token; give its own with --token-file"), 1);
+	ck_assert_int_eq(cluster_wait(&c, cluster_agent(&c, CLUSTER_SAME, "three", NULL)), 1);
+	ck_assert_int_eq(cluster_log_count(&c, "three", "wants a token, and this agent has none"), 1);
 	cluster_close(&c);
 }
 END_TEST

@@ -229,6 +229,7 @@ START_TEST(events_go_on_where_the_last_answer_ended)
 	http_get(&reply, &run, "/api/v2/events?after=3"); /* of another store */
 	ck_assert_int_eq(reply.status, 410);
 	ck_assert_str_eq(http_text(&reply, "code"), "COMPACTED");
+	ck_assert_str_eq(http_text(&reply, "expected"), "at most 2, the newest event of this store");
 }
 END_TEST
 
