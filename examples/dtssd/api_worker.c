@@ -15,13 +15,42 @@ static const struct json_field page_fields[] = {
 };
 const struct json_shape api_worker_page = { JSON_SHAPE("WorkerPage", page_fields, struct dtss_answer), .tolerant = 1 };
 
+/* For a program whose link has closed, the node sends a last heartbeat: stopping, without slots or tags. A restart forgets
+ * that it was stopping. */
+static int has_exited(const struct dtss_worker_view *w)
+{
+	return w->kind == DTSS_WORKER_AGENT && w->max_tasks == 0 && w->tag_count == 0 &&
+	       (w->stopping || w->status != DTSS_WORKER_ONLINE);
+}
+
+/* The engine goes by silence alone, and would call such a program online for some seconds more. */
+static void reply_workers(struct exchange *x, const struct dtss_worker_view *workers, size_t count)
+{
+	struct dtss_worker_view *shown = calloc(count + 1, sizeof *shown);
+	struct dtss_answer page = { .result = shown ? 0 : DTSS_E_NOMEM, .u.workers = { shown, count } };
+
+	if (!shown) {
+		reply_refusal(x, &page, NULL);
+		return;
+	}
+	for (size_t i = 0; i < count; i++) {
+		shown[i] = workers[i];
+		if (has_exited(&workers[i])) {
+			shown[i].status = DTSS_WORKER_OFFLINE;
+			shown[i].stopping = 0;
+		}
+	}
+	reply_object(x, MHD_HTTP_OK, &api_worker_page, &page);
+	free(shown);
+}
+
 static void list_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
 {
 	(void)index;
 	if (answer->result != 0)
 		reply_refusal(x, answer, NULL);
 	else
-		reply_object(x, MHD_HTTP_OK, &api_worker_page, answer);
+		reply_workers(x, answer->u.workers.workers, answer->u.workers.count);
 }
 
 void api_workers_list(struct exchange *x)
