@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtss/address.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 #include "dtss/home.h"
 
 #define URL_DEFAULT "http://127.0.0.1:8080"
@@ -42,11 +44,24 @@ static int address_token(struct cli *cli, const struct home *own)
 	return rc;
 }
 
+/* Other commands would find nothing in a new store, so a missing file is a mistyped name. */
+static int adds_work(const struct cli *cli)
+{
+	int (*run)(struct cli *) = cli->command->run;
+
+	return run == command_run || run == command_submit || run == command_outbox || run == command_schedule_add ||
+	       (run == command_schedule_import && !cli->dry_run);
+}
+
 /* Its socket says who may, so that it wants no token. */
 static int address_near(struct cli *cli, const char *path)
 {
 	struct problem p;
 
+	if (!adds_work(cli) && access(path, F_OK) != 0 && errno == ENOENT) {
+		say("%s: there is no such store (%s); dtss submit would make one", path, cli->named);
+		return -1;
+	}
 	cli->url = path;
 	if (near_open(&cli->near, path, &p) != 0) {
 		say("%s", p.sentence);

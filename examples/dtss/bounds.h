@@ -25,7 +25,9 @@
 #define WAIT_PAGE_MIN 50   /* tasks for which a page of a list costs less than to look at each */
 #define WAIT_LOOK_MS 60000 /* all are looked at again after so long, whatever events say */
 #define WAIT_NEXT_MS 60000 /* so long what was skipped may take to be retried behind another: what never can be stays */
-#define SELECTION_MAX 1000000 /* tasks that show, logs and why take by filters: each is a request */
+#define FOLLOWERS_WAIT_MS 10000 /* so long retry --group waits to count the skipped tasks that follow */
+#define FOLLOWERS_LOOK_MS 50    /* between two looks at them */
+#define SELECTION_MAX 1000000   /* tasks that show, logs and why take by filters: each is a request */
 #define MERGE_TASKS_MAX 200  /* that are followed together: each takes a process, and a descriptor of the usual 1,024 */
 #define MERGE_LINE_MAX 65536 /* longer ones are cut in two */
 #define INPUT_CHUNK_MAX 262144 /* bytes of standard input in one request */

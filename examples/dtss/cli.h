@@ -152,6 +152,7 @@ const char *signal_set_key(struct cli *cli, const char *key); /* NULL, or why no
 int command_outbox(struct cli *cli);
 int command_schedule_import(struct cli *cli);
 int command_graph(struct cli *cli);
+int graph_is_file(const char *operand);
 int command_rehearse(struct cli *cli);
 int command_group_ls(struct cli *cli);
 int command_group_close(struct cli *cli);

@@ -2,6 +2,7 @@
 #include "dtss/columns.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include "common/nearest.h"
 #include "dtss/filter.h"
@@ -34,6 +35,13 @@ static void show_id(const struct column *column, const json_t *task, int people,
 		indices_name(task, buf, cap);
 	else
 		show_number(column, task, people, buf, cap);
+}
+
+static void show_index(const struct column *column, const json_t *task, int people, char *buf, size_t cap)
+{
+	buf[0] = '\0';
+	if (task_number(task, "array_of") > 0)
+		show_text(column, task, people, buf, cap);
 }
 
 static void show_indices(const struct column *column, const json_t *task, int people, char *buf, size_t cap)
@@ -163,6 +171,13 @@ static void key_number(const struct column *column, const json_t *task, char *bu
 			 buf, cap);
 }
 
+static void key_index(const struct column *column, const json_t *task, char *buf, size_t cap)
+{
+	show_index(column, task, 0, buf, cap);
+	if (buf[0])
+		sortable(atoll(buf), buf, cap);
+}
+
 static void key_text(const struct column *column, const json_t *task, char *buf, size_t cap)
 {
 	show_text(column, task, 0, buf, cap);
@@ -202,9 +217,10 @@ static const struct column columns[] = {
 	{ "retry_of", "RETRY OF", show_number, key_number, "retry_of", NULL },
 	{ "retried_by", "RETRIED BY", show_number, key_number, "retried_by", NULL },
 	{ "indices", "INDICES", show_indices, NULL, "indices", NULL },
+	{ "index", "INDEX", show_index, key_index, "array", NULL },
 };
 
-static const char plain[] = "id,state,name,queue,worker,tries,age,runtime,end,waits,created,started,finished,reason";
+#define PLAIN "id,state,name,queue,worker,tries,age,runtime,end,waits,created,started,finished,reason"
 
 /* ---- which ---- */
 
@@ -270,7 +286,7 @@ void columns_choose(struct columns *chosen, const struct cli *cli)
 	size_t kept = 0;
 
 	if (!cli->terminal)
-		text = plain;
+		text = cli->indices || filter_value(cli, "array") ? PLAIN ",index" : PLAIN;
 	else if (filter_states(cli, " leased running "))
 		text = "id,state,name,queue,worker,started,runtime";
 	else if (filter_states(cli, " blocked held delayed ready "))

@@ -216,11 +216,16 @@ static int graph_task(struct cli *cli, const char *text)
 	return CLI_FAILED;
 }
 
+int graph_is_file(const char *operand)
+{
+	return strcmp(operand, "-") == 0 || access(operand, F_OK) == 0;
+}
+
 int command_graph(struct cli *cli)
 {
 	const char *what = cli->operands[0];
 
-	if (strcmp(what, "-") == 0 || access(what, F_OK) == 0)
+	if (graph_is_file(what))
 		return graph_file(cli, what);
 	if (strspn(what, "0123456789[]") == strlen(what))
 		return graph_task(cli, what);

@@ -150,18 +150,24 @@ static int drop_last(void *ids, json_t *task)
 	return 0;
 }
 
-int group_lasts(const struct cli *cli, json_t *ids)
+struct cli group_members(const struct cli *cli)
 {
-	struct cli all = *cli, chosen = *cli;
+	struct cli all = *cli;
 
 	all.filter_count = 0;
 	(void)filter_set(&all, "group", filter_value(cli, "group"));
 	(void)filter_set(&all, "retried", "no");
 	(void)filter_set(&all, "indices", "no");
+	return all;
+}
+
+int group_lasts(const struct cli *cli, json_t *ids)
+{
+	struct cli all = group_members(cli), chosen = *cli;
+
 	if (pages_each(&all, PAGES_OLDEST, add_last, ids) != 0)
 		return -1;
-	(void)filter_set(&chosen, "state",
-			 "failed,expired,quarantined"); /* A retry means these unless others are named. */
+	(void)filter_set(&chosen, "state", FILTER_RETRY_STATES);
 	(void)filter_set(&chosen, "indices", "no");
 	return json_array_size(ids) == 0 || pages_each(&chosen, PAGES_OLDEST, drop_last, ids) == 0 ? 0 : -1;
 }

@@ -14,6 +14,8 @@ int group_lives(struct cli *cli, const char *name);
 /* Returns 0 if there is or was such a group, or -1: told. */
 int group_check(const struct cli *cli, const char *name);
 
+/* A copy of cli whose filters match all tasks of --group, less indices and those that were retried. */
+struct cli group_members(const struct cli *cli);
 /* 1: the task waits for all others of its own group, as finally does. */
 int group_is_last(const json_t *task);
 /* Appends the ids of the last tasks of --group that have ended and that a retry by cli's filters leaves out. 0, or -1: told. */

@@ -147,13 +147,22 @@ static int parse_program(struct cli *cli, int argc, char **argv)
 				 options_refuse("dtss", "no command %s", argv[at]));
 }
 
+static int needs_address(const struct cli *cli)
+{
+	int (*run)(struct cli *) = cli->command->run;
+
+	if (run == command_graph)
+		return !graph_is_file(cli->operands[0]);
+	return run != command_up && run != command_down && run != command_cron && run != command_step &&
+	       run != command_states && run != command_rehearse;
+}
+
 /* Whom to ask, and how to show it. 0, or told. */
 static int prepare(struct cli *cli)
 {
 	const char *color = getenv("NO_COLOR"), *term = getenv("TERM");
 
-	if (cli->command->run != command_up && cli->command->run != command_down && cli->command->run != command_cron &&
-	    cli->command->run != command_step && address_find(cli) != 0)
+	if (needs_address(cli) && address_find(cli) != 0)
 		return -1;
 	cli->terminal = isatty(STDOUT_FILENO);
 	cli->colour = cli->terminal && !(color && color[0]) && !(term && strcmp(term, "dumb") == 0);

@@ -7,6 +7,7 @@
 #include <dtss.h>
 #include "dtss/again.h"
 #include "dtss/filter.h"
+#include "dtss/followers.h"
 #include "dtss/group.h"
 #include "dtss/indices.h"
 #include "dtss/live.h"
@@ -103,14 +104,31 @@ static int retry_last(const struct cli *cli, struct many *m, json_int_t id)
 	return rc;
 }
 
+static int retry_and_count_followers(const struct cli *cli, struct many *m)
+{
+	json_t *ids = json_object();
+	json_int_t count = -1;
+
+	if (followers_find(cli, ids) == 0 && ask(cli, m, cli->dry_run) == 0)
+		count = m->found > 0 ? (json_int_t)json_object_size(ids) : 0;
+	if (count > 0 && !cli->dry_run)
+		count = followers_await(cli, ids);
+	json_decref(ids);
+	if (count < 0)
+		return -1;
+	m->found += count;
+	m->done += cli->dry_run ? 0 : count;
+	return 0;
+}
+
 /* The last tasks of a group run once more behind those that are retried. They are chosen first, so that none runs twice. */
 static int ask_group(const struct cli *cli, struct many *m)
 {
 	json_t *lasts = json_array();
-	int rc = strcmp(m->verb->command, "retry") == 0 ? group_lasts(cli, lasts) : 0;
+	int retry = strcmp(m->verb->command, "retry") == 0, rc = retry ? group_lasts(cli, lasts) : 0;
 
 	if (rc == 0)
-		rc = ask(cli, m, cli->dry_run);
+		rc = retry ? retry_and_count_followers(cli, m) : ask(cli, m, cli->dry_run);
 	if (rc == 0 && m->found == 0)
 		rc = group_check(cli, filter_value(cli, "group"));
 	for (size_t i = 0; rc == 0 && (cli->dry_run ? m->found : m->done) > 0 && i < json_array_size(lasts); i++)

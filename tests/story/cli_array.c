@@ -91,7 +91,7 @@ START_TEST(indices_find_the_results_of_what_their_array_waited_for)
 		"  d: {array: 1-3, after: b, run: cp $DTSS_RESULTS/b d$DTSS_ARRAY_INDEX}\nEND\n"
 		"dtss submit -f w --key 1 --wait; touch ok; dtss retry --group w-1; dtss wait --group w-1 && cat c? d? | xargs; "
 		"rm c? d?; dtss rehearse -f w --check 'grep -q a3 c3 && grep -q a1 d1'");
-	ck_assert_str_eq(run.out, "w-1\n2 tasks submitted again\na1 a2 a3 a1 a2 a3\n9 runs, 0 wrong\n");
+	ck_assert_str_eq(run.out, "w-1\n3 tasks submitted again\na1 a2 a3 a1 a2 a3\n9 runs, 0 wrong\n");
 	cli_shell(&c, &run, "dtss graph w-1 | sed -n '2,$s/ *succeeded.*//p'");
 	ck_assert_str_eq(run.out, "a\n  b\n    c\n    d\n");
 	close_all();
@@ -134,6 +134,17 @@ START_TEST(commands_that_read_tasks_take_filters)
 }
 END_TEST
 
+START_TEST(a_pipe_gets_the_index_behind_the_other_columns)
+{
+	cluster_open_with_agent(&c);
+	cli_shell(&c, &run,
+		  "dtss submit --wait --array 0,9,10 true; dtss ls --array 1 | cut -f 1,15; "
+		  "dtss ls --array 1 --sort -index --columns index; dtss ls | awk -F '\t' '{ print NF }'");
+	ck_assert_str_eq(run.out, "1\n2\t0\n11\t9\n12\t10\n10\n9\n0\n14\n");
+	close_all();
+}
+END_TEST
+
 Suite *suite_story_cli_array(void)
 {
 	Suite *s = suite_create("story/cli_array");
@@ -146,6 +157,7 @@ Suite *suite_story_cli_array(void)
 	tcase_add_test(t, indices_find_the_results_of_what_their_array_waited_for);
 	tcase_add_test(t, a_plain_task_finds_the_result_of_each_index_however_they_were_retried);
 	tcase_add_test(t, commands_that_read_tasks_take_filters);
+	tcase_add_test(t, a_pipe_gets_the_index_behind_the_other_columns);
 	suite_add_tcase(s, t);
 	return s;
 }

@@ -62,7 +62,7 @@ START_TEST(what_failed_is_done_again_and_finally_behind_it)
 		  "dtss retry --dry-run --group w-1; "
 		  "dtss retry --group w-1; dtss wait --group w-1; dtss group ls; dtss ls --retried --columns name");
 	ck_assert_str_eq(run.out,
-			 "w-1\n2 tasks would be submitted again\n2 tasks submitted again\nw-1\tended\t3\t3 succeeded\n"
+			 "w-1\n3 tasks would be submitted again\n3 tasks submitted again\nw-1\tended\t3\t3 succeeded\n"
 			 "a\nb\nfinally\na\nb\nfinally\n");
 	cli_shell(&c, &run, "rm mended; dtss submit -f w.yaml --key 2 --wait; echo $?");
 	ck_assert_ptr_nonnull(strstr(run.out, "w-2\n1\n"));
@@ -245,6 +245,20 @@ START_TEST(what_the_scheduler_refuses_is_named_with_file_and_line)
 }
 END_TEST
 
+START_TEST(a_retry_counts_the_skipped_tasks_that_follow_it)
+{
+	cluster_open_with_agent(&c);
+	save("w.yaml", "tasks:\n  a: test -e ok\n  b: {run: test -e ok, after: any:a}\n  c: {run: echo, after: a}\n"
+		       "  d: {run: echo, after: c}\n  both: {run: echo, after: [a, b]}\n");
+	cli_shell(&c, &run,
+		  "dtss submit -f w.yaml --key 1 --wait; touch ok; dtss retry --group w-1 --name a; "
+		  "dtss retry --group w-1 --json; dtss wait --group w-1; dtss group ls");
+	ck_assert_str_eq(run.out, "w-1\n3 tasks submitted again\n{\"found\":2,\"done\":2,\"left\":0}\n"
+				  "w-1\tended\t5\t5 succeeded\n");
+	close_all();
+}
+END_TEST
+
 Suite *suite_story_cli_workflow(void)
 {
 	Suite *s = suite_create("story/cli_workflow");
@@ -259,6 +273,7 @@ Suite *suite_story_cli_workflow(void)
 	tcase_add_test(tcase, what_does_not_exist_is_named);
 	tcase_add_test(tcase, a_long_chain_written_backwards_takes_linear_time);
 	tcase_add_test(tcase, what_the_scheduler_refuses_is_named_with_file_and_line);
+	tcase_add_test(tcase, a_retry_counts_the_skipped_tasks_that_follow_it);
 	suite_add_tcase(s, tcase);
 	return s;
 }

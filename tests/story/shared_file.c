@@ -307,6 +307,36 @@ START_TEST(its_server_outlives_a_limit_of_file_sizes)
 }
 END_TEST
 
+START_TEST(only_a_command_that_adds_work_makes_a_store)
+{
+	shared_says(
+		"for c in ls workers 'logs 1' 'cancel 1' 'graph g' 'schedule ls' 'schedule import --dry-run /dev/null'; "
+		"do dtss --path typo $c 2>&1 && echo fine; done | uniq -c | tr -s ' '; ls",
+		" 7 dtss: typo: there is no such store (--path); dtss submit would make one\n");
+	shared_says("dtss states | grep -q ready && echo 'tasks: {a: x}' | dtss graph -; ls", "a\n");
+	shared_says("dtss submit true 2>/dev/null; dtss ls --columns state", "1\nready\n");
+}
+END_TEST
+
+START_TEST(a_program_that_has_exited_is_offline)
+{
+	struct dtss_node *node = shared_join();
+
+	ck_assert_int_eq(submit(node, 1), 0);
+	while (board->done == 0)
+		ck_assert_int_ge(work_once(node), 0);
+	shared_says("dtss workers | cut -f 2", "online\n");
+	dtss_node_close(node);
+	shared_says("while dtss workers | cut -f 2 | grep -qx online; do sleep 0.01; done; dtss workers | cut -f 2",
+		    "offline\n");
+	ck_assert_int_gt(shared_server(), 0);
+	ck_assert_int_eq(kill(shared_server(), SIGKILL), 0);
+	while (shared_server() > 0)
+		shared_nap(1);
+	shared_says("dtss workers | cut -f 2", "offline\n");
+}
+END_TEST
+
 Suite *suite_story_shared_file(void)
 {
 	Suite *suite = suite_create("story/shared_file");
@@ -323,6 +353,8 @@ Suite *suite_story_shared_file(void)
 	tcase_add_test(tcase, a_program_gets_no_command);
 	tcase_add_test(tcase, a_loop_that_waits_for_an_end_is_woken_by_it);
 	tcase_add_test(tcase, its_server_outlives_a_limit_of_file_sizes);
+	tcase_add_test(tcase, only_a_command_that_adds_work_makes_a_store);
+	tcase_add_test(tcase, a_program_that_has_exited_is_offline);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }
