@@ -19,10 +19,13 @@
 
 #define TEST_TIMEOUT_S "60" /* under sanitizers, on a busy machine of two cores */
 #define JOBS_MAX 8          /* more would disturb those that wait for something to happen in time */
+#define RECALLED_MAX 10     /* failures that are printed again at the end, where a reader of a long log looks */
 
 struct shared {
 	atomic_int next; /* suite */
 	atomic_int checks, failures, errors;
+	atomic_int recalled;
+	char recall[RECALLED_MAX][400];
 };
 
 static int wanted(const char *name, char **names, int count)
@@ -75,6 +78,15 @@ static int run_in_turn(const struct suite **chosen)
 
 /* ---- side by side ---- */
 
+static void recall(struct shared *shared, TestResult *result)
+{
+	int at = atomic_fetch_add(&shared->recalled, 1);
+
+	if (at < RECALLED_MAX)
+		snprintf(shared->recall[at], sizeof shared->recall[at], "%s:%d: %s",
+			 tr_lfile(result) ? tr_lfile(result) : tr_tcname(result), tr_lno(result), tr_msg(result));
+}
+
 static void run_one(const struct suite *suite, struct shared *shared)
 {
 	SRunner *runner = srunner_create(suite->make());
@@ -84,8 +96,10 @@ static void run_one(const struct suite *suite, struct shared *shared)
 	srunner_run_all(runner, CK_SILENT);
 	failed = srunner_ntests_failed(runner);
 	results = srunner_failures(runner);
-	for (i = 0; i < failed; i++)
+	for (i = 0; i < failed; i++) {
 		errors += tr_rtype(results[i]) == CK_ERROR;
+		recall(shared, results[i]);
+	}
 	free(results);
 	printf(" %s\n", suite->name);
 	if (failed > 0)
@@ -115,6 +129,8 @@ static int run_beside(const struct suite **chosen, int count, int jobs)
 		atomic_fetch_add(&shared->errors, status != 0);
 	if (atomic_load(&shared->next) < count) /* there was no process */
 		atomic_fetch_add(&shared->errors, 1);
+	for (i = 0; i < RECALLED_MAX && shared->recall[i][0] != '\0'; i++)
+		printf("failed: %s\n", shared->recall[i]);
 	checks = atomic_load(&shared->checks);
 	failed = atomic_load(&shared->failures) + atomic_load(&shared->errors);
 	printf("%d%%: Checks: %d, Failures: %d, Errors: %d\n", checks > 0 ? 100 * (checks - failed) / checks : 0,
