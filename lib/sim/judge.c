@@ -194,7 +194,7 @@ static void judge_event(struct sim *s, uint32_t scheduler, const struct dtss_bat
 		judge_reign(s, scheduler, b->epoch, e);
 		break;
 	case DTSS_EVENT_LEAVE:
-		SOMETIMES(s, e->to ? SIM_PROBE_LEAVE_GRANTED : SIM_PROBE_LEAVE_OVER);
+		judge_leave_event(s, e);
 		break;
 	case DTSS_EVENT_BLAMED:
 		judge_blamed_event(s, e);

@@ -52,6 +52,18 @@ uint64_t judge_absence_ns(const struct sim *s, const struct judge_worker *w)
 	return w->away ? s->judge.reign.away_ns : 0;
 }
 
+/* The next leader will wait for nobody, so each worker must have heard from this one or have had its time. */
+void judge_leave_event(struct sim *s, const struct dtss_event *e)
+{
+	const struct sim_judge *j = &s->judge;
+	uint32_t i;
+
+	SOMETIMES(s, e->to ? SIM_PROBE_LEAVE_GRANTED : SIM_PROBE_LEAVE_OVER);
+	for (i = 0; i < j->worker_count && !e->to && j->silence_ns; i++)
+		if (j->silence_ns < judge_absence_ns(s, &j->workers[i]))
+			sim_violate(s, "S29", "a leave ended that a worker counts on", j->workers[i].now.number, 0);
+}
+
 /* From here on its leases decide, and they begin in full. */
 void judge_absence_heard(struct sim *s, struct judge_worker *w, const struct dtss_heartbeat *hb)
 {

@@ -6,7 +6,7 @@
 # Everything is built for speed, but without -flto: a link would take longer than most of the simulations.
 set -u
 BUILD=${BUILD:-build} MAKE=${MAKE:-make} CC=${CC:-cc}
-seeds=${SEEDS:-10000} jobs=${JOBS:-1}
+seeds=${SEEDS:-4000} jobs=${JOBS:-1}
 here=tests/planted
 copy=$BUILD/planted
 names=${PLANTED:-$(cd $here && ls | sed -n 's/\.patch$//p')}

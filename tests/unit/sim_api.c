@@ -187,13 +187,6 @@ START_TEST(without_a_violation_there_is_nothing_to_shrink)
 }
 END_TEST
 
-/* Under a sanitizer each block of the arena is an allocation, and a whole run for each would take many minutes. */
-#ifdef __SANITIZE_ADDRESS__
-#define FAILURE_AFTER(n) ((n) + 1 + (n) / 32)
-#else
-#define FAILURE_AFTER(n) ((n) + 1)
-#endif
-
 START_TEST(without_memory_it_says_so_and_leaks_nothing)
 {
 	struct fail_mem mem;
@@ -201,7 +194,7 @@ START_TEST(without_memory_it_says_so_and_leaks_nothing)
 
 	cfg.flags = DTSS_SIM_RECORD | DTSS_SIM_TIMELINE;
 	cfg.tasks_max = 1;
-	for (size_t n = 1; rc == DTSS_E_NOMEM; n = FAILURE_AFTER(n)) {
+	for (size_t n = 1; rc == DTSS_E_NOMEM; n++) {
 		fail_mem_init(&mem, n);
 		rc = dtss_sim_create(&sim, &cfg, &mem.mem);
 		if (rc == 0)
