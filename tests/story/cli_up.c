@@ -2,11 +2,13 @@
 #include <arpa/inet.h>
 #include <check.h>
 #include <netinet/in.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 #include "dtss/home.h"
 #include "dtss/up.h"
@@ -79,6 +81,18 @@ static unsigned port_of(int fd)
 	return ntohs(at.sin_port);
 }
 
+/* A process that dies gives up its locks before its sockets, so only its end says that its port is free. */
+static void crash(const struct service *s)
+{
+	pid_t pid = service_pid(s);
+	struct pollfd process = { .fd = (int)syscall(SYS_pidfd_open, pid, 0), .events = POLLIN };
+
+	ck_assert_int_ge(process.fd, 0);
+	ck_assert_int_eq(kill(pid, SIGKILL), 0);
+	ck_assert_int_eq(poll(&process, 1, -1), 1);
+	close(process.fd);
+}
+
 START_TEST(one_command_starts_and_one_ends_and_nothing_is_held_open)
 {
 	char wanted[512];
@@ -125,9 +139,7 @@ START_TEST(after_a_crash_it_starts_what_is_missing_where_it_was)
 	shell(UP "; dtss submit -- echo kept", 0);
 	ck_assert_int_eq(home_url(&home, url), 0);
 	agent = service_pid(&home.agent);
-	ck_assert_int_eq(kill(service_pid(&home.scheduler), SIGKILL), 0);
-	while (service_pid(&home.scheduler))
-		usleep(1000);
+	crash(&home.scheduler);
 	port = keep_port(url);
 	shell("dtss ls", 1);
 	snprintf(wanted, sizeof wanted, "dtss: no scheduler at %s: `dtss up` starts one\n", url);
@@ -140,25 +152,12 @@ START_TEST(after_a_crash_it_starts_what_is_missing_where_it_was)
 	ck_assert_int_eq(home_url(&home, again), 0);
 	ck_assert_str_eq(again, url);
 	ck_assert_int_eq(service_pid(&home.agent), agent);
-	ck_assert_int_eq(kill(agent, SIGKILL), 0);
-	while (service_pid(&home.agent))
-		usleep(1000);
+	crash(&home.agent);
 	shell("dtss up && dtss run -- echo again", 0);
 	ck_assert_ptr_nonnull(strstr(run.out, "\nagain\n"));
 	cli_free(&run);
 }
 END_TEST
-
-/* As a crash of one, or of the machine, ends them. */
-static void crash(const struct service *s)
-{
-	pid_t pid = service_pid(s);
-
-	ck_assert_int_gt(pid, 0);
-	ck_assert_int_eq(kill(pid, SIGKILL), 0);
-	while (service_pid(s))
-		usleep(1000);
-}
 
 START_TEST(what_was_chosen_stays_until_something_else_is)
 {
