@@ -1,18 +1,13 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "core/snapshot.h"
+#include "cron/cron.h"
 #include "node/node.h"
 
-#define SCHEDULE_STEP_MAX 1024                            /* decisions of one round */
-#define SCHEDULE_BACK_NS (INT64_C(3) * 3600 * 1000000000) /* a wall clock that was set back by more is believed */
-#define SCHEDULE_LOOK_MS 5000                             /* so soon a wall clock that was set is noticed */
+#define SCHEDULE_STEP_MAX 1024 /* decisions of one round */
+#define SCHEDULE_LOOK_MS 5000  /* so soon a wall clock that was set is noticed */
 
 /* ---- what happens when it is time ---- */
-
-static const struct dtss_zone *clocks(const struct node_schedule *one)
-{
-	return one->zone != NULL ? &one->zone->zone : NULL;
-}
 
 static int slot_lives(const struct dtss_node *n, uint64_t task)
 {
@@ -72,6 +67,8 @@ int schedule_submit(struct dtss_node *n, struct dtss_time now, struct node_sched
 	rc = node_engine_submit(n, now, &n->schedules.task->spec, NULL, 1, &id, &known);
 	if (rc < 0)
 		return rc;
+	if (slot_ns % CRON_SECOND_NS == 0) /* Other times are those of slot_by_hand(). */
+		spans_add(&slots->ran, slot_ns, slots->decided_ns);
 	slots->runs++;
 	slots->last_ns = slot_ns;
 	slots->last_task = id.v;
@@ -200,12 +197,17 @@ static int schedule_queued(struct dtss_node *n, struct dtss_time now, struct nod
 	return rc != 0 ? rc : 1;
 }
 
-/* A wall clock that was set back by little waits until it is there again; by more, it is believed. */
-static int slots_believe(struct slots *slots, int64_t wall_ns)
+/* Returns 1 if the schedule went back with the wall clock. It may then run a slot that a request is about to fire. */
+static int schedule_rewind(struct dtss_node *n, struct node_schedule *one, int64_t wall_ns)
 {
-	if (slots->decided_ns <= wall_ns + SCHEDULE_BACK_NS)
+	const struct timetable t = schedule_timetable(one);
+	int64_t position = timetable_position(&t, wall_ns);
+
+	if (position == one->slots.decided_ns)
 		return 0;
-	slots->decided_ns = wall_ns;
+	one->slots.decided_ns = position;
+	one->slots.clock_ns = wall_ns;
+	schedule_fires_outdate(n, 0);
 	return 1;
 }
 
@@ -227,18 +229,19 @@ static int slot_behind(const struct dtss_node *n, struct node_schedule *one, int
 static int schedule_step(struct dtss_node *n, struct dtss_time now, struct node_schedule *one)
 {
 	struct slots before = one->slots;
+	const struct timetable t = schedule_timetable(one);
 	struct decision d;
 	int rc = schedule_owed_run(n, now, one);
 
 	if (rc != 0)
 		return rc;
-	rc = slots_believe(&one->slots, now.wall_ns);
+	rc = schedule_rewind(n, one, now.wall_ns);
 	if (rc == 0)
 		rc = schedule_each(n, now, one);
 	if (rc == 0)
 		rc = schedule_queued(n, now, one);
 	if (rc == 0) {
-		plan_decide(&one->plan, clocks(one), &one->slots, now.wall_ns, &d);
+		timetable_decide(&t, now.wall_ns, &d);
 		one->due_ns = d.slot_ns;
 		if (d.what == DECIDE_WAIT) {
 			if ((one->slots.queued_ns != 0 || one->owed.count > 0) &&
@@ -255,6 +258,7 @@ static int schedule_step(struct dtss_node *n, struct dtss_time now, struct node_
 		else
 			rc = schedule_run(n, now, one, d.slot_ns);
 		one->slots.decided_ns = d.slot_ns;
+		one->slots.clock_ns = now.wall_ns;
 	}
 	if (rc >= 0)
 		rc = schedule_save(n, now, one);

@@ -65,6 +65,13 @@ struct node_schedules {
 	uint64_t notices_ns;    /* when to look at them again; mono */
 };
 
+static inline struct timetable schedule_timetable(const struct node_schedule *one)
+{
+	struct timetable t = { &one->plan, one->zone != NULL ? &one->zone->zone : NULL, &one->slots };
+
+	return t;
+}
+
 /* 0: there is nothing that could be due. */
 static inline int node_schedules_any(const struct node_schedules *all)
 {
@@ -93,14 +100,15 @@ void schedule_enter(struct node_schedules *all, struct node_schedule *one); /* t
 void schedule_leave(struct node_schedules *all, struct node_schedule *one);
 
 /* schedule_view.c: into the request's answer */
-void schedule_view(struct dtss_node *n, struct node_request *r, size_t at, size_t count);
-void schedule_list(struct dtss_node *n, struct node_request *r, const struct dtss_schedule_request *request);
+void schedule_view(struct dtss_node *n, struct dtss_time now, struct node_request *r, size_t at, size_t count);
+void schedule_list(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+		   const struct dtss_schedule_request *request);
 
 /* schedule_request.c */
 void node_schedule_request(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 			   const struct dtss_schedule_request *request);
 /* Answers with that schedule as it stands, and remembers the request's key. */
-void schedule_answer(struct dtss_node *n, struct node_request *r, size_t at);
+void schedule_answer(struct dtss_node *n, struct dtss_time now, struct node_request *r, size_t at);
 void schedule_missing(struct dtss_node *n, struct node_request *r);
 /* Begins a change of the schedule of that name, or NULL. 1: the request was answered, as a repetition or with a refusal. */
 int schedule_change(struct dtss_node *n, struct dtss_time now, struct node_request *r, const char *name);

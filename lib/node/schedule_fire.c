@@ -11,7 +11,7 @@
  *	          ▲                                                                  │
  *	          └───────────── another request fired that slot meanwhile ──────────┘
  *
- * The schedule itself never comes back to a slot that it is past, so only such requests can race with each other.
+ * The schedule itself comes back to a slot only when the clock is set back, and then the search begins again, too.
  */
 #define FIRE_PAGE 100 /* tasks of history that one step looks at */
 
@@ -72,7 +72,7 @@ static void fire_submit(struct dtss_node *n, struct dtss_time now, struct node_r
 	if (rc != 0)
 		node_answer_engine(n, r, rc, 0);
 	else
-		schedule_answer(n, r, at);
+		schedule_answer(n, now, r, at);
 }
 
 /* ---- the search for a task of the slot ---- */
@@ -153,8 +153,10 @@ static void fire_ask(struct dtss_node *n, struct node_request *r)
 /* A slot that has come may still wait: for its splay, for its turn, or for an earlier task. */
 static int fire_is_early(const struct node_schedule *one, int64_t slot_ns, int64_t wall_ns)
 {
+	const struct timetable t = schedule_timetable(one);
+
 	return slot_ns > wall_ns || slot_ns == one->slots.queued_ns ||
-	       slot_ns >= plan_next(&one->plan, one->zone != NULL ? &one->zone->zone : NULL, one->slots.decided_ns);
+	       slot_ns >= timetable_next(&t, one->slots.decided_ns);
 }
 
 static void fire_search(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct node_schedule *one)

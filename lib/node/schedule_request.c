@@ -10,9 +10,9 @@
 
 /* ---- verbs ---- */
 
-void schedule_answer(struct dtss_node *n, struct node_request *r, size_t at)
+void schedule_answer(struct dtss_node *n, struct dtss_time now, struct node_request *r, size_t at)
 {
-	schedule_view(n, r, at, 1);
+	schedule_view(n, now, r, at, 1);
 	if (r->once != NULL)
 		node_once_end(n, r);
 	node_answer(n, r, 0, node_engine_seq(n));
@@ -74,7 +74,7 @@ static int schedule_replace(struct dtss_node *n, struct dtss_time now, struct no
 	if (!same_signal)
 		made->slots.signal = node_engine_seq(n); /* earlier ones do not concern it */
 	if (made->slots.decided_ns < now.wall_ns && (old == NULL || !same_times(&made->plan.def, &old->plan.def)))
-		made->slots.decided_ns = now.wall_ns;
+		made->slots.decided_ns = made->slots.clock_ns = now.wall_ns;
 	made->due_ns = now.wall_ns;
 	if (rc == 0)
 		rc = schedule_write(n, now, made, old != NULL);
@@ -166,7 +166,7 @@ static void schedule_put(struct dtss_node *n, struct dtss_time now, struct node_
 	if (rc != 0)
 		node_answer(n, r, rc, 0);
 	else
-		schedule_answer(n, r, at);
+		schedule_answer(n, now, r, at);
 }
 
 static void schedule_remove(struct dtss_node *n, struct dtss_time now, struct node_request *r,
@@ -210,7 +210,7 @@ static void schedule_pause(struct dtss_node *n, struct dtss_time now, struct nod
 	if (rc != 0)
 		node_answer(n, r, rc, 0);
 	else
-		schedule_answer(n, r, at);
+		schedule_answer(n, now, r, at);
 }
 
 /* A file that has come for this schedule alone. It stays where it is while a pause lasts, and its agent comes again. */
@@ -232,7 +232,7 @@ static void schedule_file(struct dtss_node *n, struct dtss_time now, struct node
 	if (rc != 0)
 		node_answer_engine(n, r, rc, node_engine_seq(n));
 	else
-		schedule_answer(n, r, at);
+		schedule_answer(n, now, r, at);
 }
 
 static void schedule_take_signal(struct dtss_node *n, struct dtss_time now, struct node_request *r,
@@ -270,7 +270,7 @@ int schedule_change(struct dtss_node *n, struct dtss_time now, struct node_reque
 		return 1;
 	}
 	if (r->once != NULL && name != NULL && schedule_find(n, name, &at) != NULL)
-		schedule_view(n, r, at, 1);
+		schedule_view(n, now, r, at, 1);
 	return node_once_begin(n, now, r, 1);
 }
 
@@ -305,7 +305,7 @@ void node_schedule_request(struct dtss_node *n, struct dtss_time now, struct nod
 		return;
 	}
 	if (request.what == DTSS_SCHEDULE_LIST) {
-		schedule_list(n, r, &request);
+		schedule_list(n, now, r, &request);
 		node_answer(n, r, 0, node_engine_seq(n));
 		return;
 	}
@@ -330,7 +330,7 @@ void node_schedule_request(struct dtss_node *n, struct dtss_time now, struct nod
 	else if (request.what == DTSS_SCHEDULE_FILE)
 		schedule_file(n, now, r, one, at, &request);
 	else if (request.what == DTSS_SCHEDULE_GET)
-		schedule_answer(n, r, at);
+		schedule_answer(n, now, r, at);
 	else
 		node_answer_invalid(n, r, "what", "one of enum dtss_schedule_verb");
 }

@@ -34,6 +34,17 @@ int schedule_save(struct dtss_node *n, struct dtss_time now, const struct node_s
 	return node_engine_put(n, now, name, bytes, slots_encode(&one->slots, bytes, sizeof bytes));
 }
 
+/* A value that was stored without spans does not say which slots ran, so all up to the last run are taken to have. */
+static void slots_upgrade(struct slots *slots)
+{
+	if (slots->clock_ns != 0 || slots->ran.count > 0)
+		return;
+	slots->clock_ns = slots->decided_ns;
+	slots->ran.count = slots->runs > 0;
+	slots->ran.at[0].first_ns = slots->created_ns < slots->last_ns ? slots->created_ns : slots->last_ns;
+	slots->ran.at[0].last_ns = slots->last_ns;
+}
+
 static int load_one(struct dtss_node *n, struct dtss_time now, const char *name, const void *data, size_t len)
 {
 	struct node_schedule *one = n->mem.alloc(n->mem.ctx, sizeof *one);
@@ -49,6 +60,8 @@ static int load_one(struct dtss_node *n, struct dtss_time now, const char *name,
 		rc = value_get(n->sched, other, &data, &len);
 	if (rc == 0)
 		rc = slots_decode(&one->slots, data, len);
+	if (rc == 0)
+		slots_upgrade(&one->slots);
 	if (rc == 0)
 		rc = schedule_zone(n, now, one->plan.def.zone, &one->zone);
 	if (rc == 0)

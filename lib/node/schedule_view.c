@@ -4,12 +4,14 @@
 
 /* Schedules as they are shown. */
 
-static void view_make(struct node_request *r, struct dtss_schedule_view *v, const struct node_schedule *one)
+static void view_make(struct dtss_time now, struct node_request *r, struct dtss_schedule_view *v,
+		      const struct node_schedule *one)
 {
 	const struct slots *slots = &one->slots;
 	struct dtss_schedule *def = keep_take(&r->keep, sizeof *def);
 	struct dtss_task_spec *task = keep_take(&r->keep, sizeof *task);
-	int64_t next = plan_next_run(&one->plan, one->zone != NULL ? &one->zone->zone : NULL, slots->decided_ns);
+	const struct timetable t = schedule_timetable(one);
+	int64_t next = timetable_next_run(&t, timetable_position(&t, now.wall_ns));
 
 	memset(v, 0, sizeof *v);
 	if (r->keep.failed)
@@ -36,13 +38,13 @@ static void view_make(struct node_request *r, struct dtss_schedule_view *v, cons
 	v->skips = slots->skips;
 }
 
-void schedule_view(struct dtss_node *n, struct node_request *r, size_t at, size_t count)
+void schedule_view(struct dtss_node *n, struct dtss_time now, struct node_request *r, size_t at, size_t count)
 {
 	struct dtss_schedule_view *views = keep_array(&r->keep, count, sizeof *views);
 	size_t i;
 
 	for (i = 0; views != NULL && i < count; i++)
-		view_make(r, &views[i], n->schedules.names[at + i]);
+		view_make(now, r, &views[i], n->schedules.names[at + i]);
 	r->answer.u.schedules.views = views;
 	r->answer.u.schedules.count = count;
 }
@@ -55,7 +57,8 @@ static int list_has(const struct node_schedule *one, const char *signal)
 }
 
 /* Up to DTSS_LIST_BYTES_MAX, but at least one. */
-void schedule_list(struct dtss_node *n, struct node_request *r, const struct dtss_schedule_request *request)
+void schedule_list(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+		   const struct dtss_schedule_request *request)
 {
 	const struct node_schedules *all = &n->schedules;
 	size_t at = 0, limit = request->limit != 0 && request->limit < DTSS_LIST_MAX ? request->limit : DTSS_LIST_MAX;
@@ -75,7 +78,7 @@ void schedule_list(struct dtss_node *n, struct node_request *r, const struct dts
 	r->answer.u.schedules.count = views != NULL ? count : 0;
 	for (; views != NULL && count > 0; at++)
 		if (list_has(all->names[at], request->signal))
-			view_make(r, views++, all->names[at]), count--;
+			view_make(now, r, views++, all->names[at]), count--;
 	while (i < all->count && !list_has(all->names[i], request->signal))
 		i++;
 	r->answer.u.schedules.more = i < all->count;

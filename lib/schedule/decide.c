@@ -59,23 +59,6 @@ static int excluded(const struct plan *plan, const struct dtss_zone *zone, int64
 	return plan->def.except != NULL && days_have(plan->def.except, cron_floor(local, CRON_DAY_S));
 }
 
-#define LEFT_OUT_MAX 1000 /* days in a row, that are looked behind */
-
-int64_t plan_next_run(const struct plan *plan, const struct dtss_zone *zone, int64_t after_ns)
-{
-	int64_t slot = plan_next(plan, zone, after_ns), day = CRON_DAY_S * CRON_SECOND_NS;
-	int i;
-
-	for (i = 0; i < LEFT_OUT_MAX && slot != NONE && excluded(plan, zone, slot); i++) {
-		int64_t every = plan_next(plan, zone, slot) - slot;
-		int64_t left = day - (slot + dtss_zone_offset(zone, slot) * CRON_SECOND_NS) % day;
-
-		/* the last slot of that day: an interval goes on from there */
-		slot = plan_next(plan, zone, every < left ? slot + (left - 1) / every * every : slot);
-	}
-	return slot;
-}
-
 /* An interval counts from the instant that it is asked about, so that instant is moved back to be in step with a known slot. */
 static int64_t in_step(const struct plan *plan, int64_t slot, int64_t ns)
 {
@@ -84,28 +67,63 @@ static int64_t in_step(const struct plan *plan, int64_t slot, int64_t ns)
 	return every > 0 ? slot + cron_floor(ns - slot, every) * every : ns;
 }
 
+/* An interval stays in step when the clock is set back, so that its slots are the same ones as before. */
+int64_t timetable_position(const struct timetable *t, int64_t wall_ns)
+{
+	int64_t decided = t->slots->decided_ns;
+
+	if (decided <= wall_ns || t->slots->clock_ns <= wall_ns + SLOT_BACK_NS)
+		return decided;
+	return in_step(t->plan, cron_floor(decided, CRON_SECOND_NS) * CRON_SECOND_NS, wall_ns);
+}
+
+int64_t timetable_next(const struct timetable *t, int64_t after_ns)
+{
+	int64_t slot = plan_next(t->plan, t->zone, after_ns);
+	const struct span *ran;
+
+	while (slot != NONE && (ran = spans_find(&t->slots->ran, slot)) != NULL)
+		slot = plan_next(t->plan, t->zone, in_step(t->plan, slot, ran->last_ns));
+	return slot;
+}
+
+#define LEFT_OUT_MAX 1000 /* days in a row, that are looked behind */
+
+int64_t timetable_next_run(const struct timetable *t, int64_t after_ns)
+{
+	int64_t slot = timetable_next(t, after_ns), day = CRON_DAY_S * CRON_SECOND_NS;
+	int i;
+
+	for (i = 0; i < LEFT_OUT_MAX && slot != NONE && excluded(t->plan, t->zone, slot); i++) {
+		int64_t every = plan_next(t->plan, t->zone, slot) - slot;
+		int64_t left = day - (slot + dtss_zone_offset(t->zone, slot) * CRON_SECOND_NS) % day;
+
+		/* the last slot of that day: an interval goes on from there */
+		slot = timetable_next(t, every < left ? slot + (left - 1) / every * every : slot);
+	}
+	return slot;
+}
+
 /* How many slots are in (after_ns, end_ns), but no more than max. after_ns is in step. */
-static uint64_t slots_between(const struct plan *plan, const struct dtss_zone *zone, int64_t after_ns, int64_t end_ns,
-			      uint64_t max)
+static uint64_t slots_between(const struct timetable *t, int64_t after_ns, int64_t end_ns, uint64_t max)
 {
 	uint64_t count = 0;
 
-	while (count < max && (after_ns = plan_next(plan, zone, after_ns)) < end_ns)
+	while (count < max && (after_ns = timetable_next(t, after_ns)) < end_ns)
 		count++;
 	return count;
 }
 
 /* Of more than keep slots from that one on, the last that is followed by keep others before the end: halved, not counted,
  * for after a year there are millions. */
-static int64_t slots_but(const struct plan *plan, const struct dtss_zone *zone, int64_t slot, int64_t end_ns,
-			 uint64_t keep)
+static int64_t slots_but(const struct timetable *t, int64_t slot, int64_t end_ns, uint64_t keep)
 {
 	int64_t low = slot - 1, high = end_ns;
 
 	while (high - low > 1) {
 		int64_t middle = low + (high - low) / 2;
 
-		if (slots_between(plan, zone, in_step(plan, slot, middle), end_ns, keep + 1) > keep)
+		if (slots_between(t, in_step(t->plan, slot, middle), end_ns, keep + 1) > keep)
 			low = middle;
 		else
 			high = middle;
@@ -131,59 +149,55 @@ static void decide_skip(struct decision *d, int64_t last, uint64_t count, uint32
 }
 
 /* All slots from that one on that are before the end, but for the last ones. */
-static void decide_skip_but(struct decision *d, const struct plan *plan, const struct dtss_zone *zone, int64_t slot,
-			    int64_t end_ns, uint64_t keep, uint32_t reason)
+static void decide_skip_but(struct decision *d, const struct timetable *t, int64_t slot, int64_t end_ns, uint64_t keep,
+			    uint32_t reason)
 {
-	int64_t last = slots_but(plan, zone, slot, end_ns, keep);
+	int64_t last = slots_but(t, slot, end_ns, keep);
 
-	decide_skip(d, last, slots_between(plan, zone, in_step(plan, slot, slot - 1), last + 1, SLOT_COUNT_MAX),
-		    reason);
+	decide_skip(d, last, slots_between(t, in_step(t->plan, slot, slot - 1), last + 1, SLOT_COUNT_MAX), reason);
 }
 
 /* How many of the last missed slots run all the same. */
-static uint64_t missed_runs(const struct plan *plan, const struct dtss_zone *zone, int64_t slot, int64_t late_ns,
-			    int64_t wall_ns)
+static uint64_t missed_runs(const struct timetable *t, int64_t slot, int64_t late_ns, int64_t wall_ns)
 {
-	const struct dtss_schedule *def = &plan->def;
+	const struct dtss_schedule *def = &t->plan->def;
 
 	if (def->missed == DTSS_MISSED_ALL)
 		return def->missed_max ? def->missed_max : MISSED_MAX_DEFAULT;
 	/* one that has come just now runs for them all */
-	return def->missed == DTSS_MISSED_ONCE && plan_next(plan, zone, in_step(plan, slot, late_ns - 1)) > wall_ns;
+	return def->missed == DTSS_MISSED_ONCE && timetable_next(t, in_step(t->plan, slot, late_ns - 1)) > wall_ns;
 }
 
-static void decide_missed(const struct plan *plan, const struct dtss_zone *zone, int64_t slot, int64_t wall_ns,
-			  struct decision *d)
+static void decide_missed(const struct timetable *t, int64_t slot, int64_t wall_ns, struct decision *d)
 {
 	int64_t late = wall_ns - DTSS_SLOT_LATE_MS * NS_PER_MS_S;
-	int64_t oldest = wall_ns - (int64_t)plan->def.missed_ms * NS_PER_MS_S;
-	uint64_t runs = missed_runs(plan, zone, slot, late, wall_ns);
+	int64_t oldest = wall_ns - (int64_t)t->plan->def.missed_ms * NS_PER_MS_S;
+	uint64_t runs = missed_runs(t, slot, late, wall_ns);
 
-	if (plan->def.missed_ms > 0 && slot < oldest)
-		decide_skip_but(d, plan, zone, slot, oldest, 0, DTSS_SLOT_MISSED);
-	else if (slots_between(plan, zone, in_step(plan, slot, slot - 1), late, runs + 1) > runs)
-		decide_skip_but(d, plan, zone, slot, late, runs, DTSS_SLOT_MISSED);
+	if (t->plan->def.missed_ms > 0 && slot < oldest)
+		decide_skip_but(d, t, slot, oldest, 0, DTSS_SLOT_MISSED);
+	else if (slots_between(t, in_step(t->plan, slot, slot - 1), late, runs + 1) > runs)
+		decide_skip_but(d, t, slot, late, runs, DTSS_SLOT_MISSED);
 	else
-		decide_run(d, plan, slot);
+		decide_run(d, t->plan, slot);
 }
 
-void plan_decide(const struct plan *plan, const struct dtss_zone *zone, const struct slots *slots, int64_t wall_ns,
-		 struct decision *ret_decision)
+void timetable_decide(const struct timetable *t, int64_t wall_ns, struct decision *ret_decision)
 {
-	int64_t slot = plan_next(plan, zone, slots->decided_ns), late = wall_ns - DTSS_SLOT_LATE_MS * NS_PER_MS_S;
+	int64_t slot = timetable_next(t, t->slots->decided_ns), late = wall_ns - DTSS_SLOT_LATE_MS * NS_PER_MS_S;
 
 	memset(ret_decision, 0, sizeof *ret_decision);
 	ret_decision->slot_ns = slot;
-	if (slot == NONE || slot + splay_of(plan, slot) > wall_ns) {
+	if (slot == NONE || slot + splay_of(t->plan, slot) > wall_ns) {
 		ret_decision->what = DECIDE_WAIT;
-		ret_decision->slot_ns = slot == NONE ? NONE : slot + splay_of(plan, slot);
-	} else if (slots->paused) {
-		decide_skip_but(ret_decision, plan, zone, slot, wall_ns + 1, 0, DTSS_SLOT_PAUSED);
-	} else if (excluded(plan, zone, slot)) {
+		ret_decision->slot_ns = slot == NONE ? NONE : slot + splay_of(t->plan, slot);
+	} else if (t->slots->paused) {
+		decide_skip_but(ret_decision, t, slot, wall_ns + 1, 0, DTSS_SLOT_PAUSED);
+	} else if (excluded(t->plan, t->zone, slot)) {
 		decide_skip(ret_decision, slot, 1, DTSS_SLOT_EXCLUDED);
-	} else if (slot + splay_of(plan, slot) < late) {
-		decide_missed(plan, zone, slot, wall_ns, ret_decision);
+	} else if (slot + splay_of(t->plan, slot) < late) {
+		decide_missed(t, slot, wall_ns, ret_decision);
 	} else {
-		decide_run(ret_decision, plan, slot);
+		decide_run(ret_decision, t->plan, slot);
 	}
 }

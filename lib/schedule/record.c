@@ -9,7 +9,7 @@
 /* A definition and the state of a schedule as bytes, which grow as wire.h says. */
 
 enum schedule_news { SCHEDULE_NEWS_EACH = 1 };
-enum slots_news { SLOTS_NEWS_EACH = 1 };
+enum slots_news { SLOTS_NEWS_EACH = 1, SLOTS_NEWS_RAN = 2 };
 #define EXCEPT_LEN_MAX 4096
 #define WHEN_LEN_MAX 256
 #define DURATION_MAX (UINT64_C(366) * 86400 * 1000)
@@ -242,6 +242,38 @@ void plan_free(struct plan *plan, const struct dtss_mem *mem)
 
 /* ---- how far it has come ---- */
 
+static void spans_put(struct wire_out *out, const struct spans *spans)
+{
+	uint32_t i;
+
+	DTSS_ASSERT(spans->count <= SLOT_SPANS_MAX);
+	wire_put8(out, spans->count);
+	for (i = 0; i < spans->count; i++) {
+		wire_put64(out, (uint64_t)spans->at[i].first_ns);
+		wire_put64(out, (uint64_t)spans->at[i].last_ns);
+	}
+}
+
+static void spans_get(struct wire_in *in, struct spans *spans)
+{
+	struct span *at = spans->at;
+	uint32_t i;
+
+	spans->count = wire_in_range(in, wire_get8(in), 0, SLOT_SPANS_MAX);
+	for (i = 0; i < spans->count && !in->failed; i++) {
+		at[i].first_ns = (int64_t)wire_get64(in);
+		at[i].last_ns = (int64_t)wire_get64(in);
+		if (at[i].first_ns > at[i].last_ns || (i > 0 && at[i].first_ns <= at[i - 1].last_ns))
+			in->failed = 1;
+	}
+}
+
+static uint32_t slots_news_of(const struct slots *slots)
+{
+	return WIRE_NEWS_KIND | (slots->each_ns != 0 ? SLOTS_NEWS_EACH : 0) |
+	       (slots->clock_ns != 0 || slots->ran.count > 0 ? SLOTS_NEWS_RAN : 0);
+}
+
 size_t slots_encode(const struct slots *slots, void *buf, size_t cap)
 {
 	struct wire_out out;
@@ -264,17 +296,21 @@ size_t slots_encode(const struct slots *slots, void *buf, size_t cap)
 	wire_put8(&out, slots->live_count);
 	for (i = 0; i < slots->live_count; i++)
 		wire_put64(&out, slots->live[i]);
-	wire_put_news(&out, WIRE_NEWS_KIND | (slots->each_ns != 0 ? SLOTS_NEWS_EACH : 0));
+	wire_put_news(&out, slots_news_of(slots));
 	if (slots->each_ns != 0) {
 		wire_put64(&out, (uint64_t)slots->each_ns);
 		wire_put_string(&out, slots->each_after);
+	}
+	if (slots_news_of(slots) & SLOTS_NEWS_RAN) {
+		wire_put64(&out, (uint64_t)slots->clock_ns);
+		spans_put(&out, &slots->ran);
 	}
 	return wire_end(&out);
 }
 
 int slots_decode(struct slots *ret_slots, const void *data, size_t len)
 {
-	uint32_t i;
+	uint32_t i, news;
 	struct wire_in in;
 	int error = value_open(&in, data, len, WIRE_SLOTS);
 
@@ -296,12 +332,17 @@ int slots_decode(struct slots *ret_slots, const void *data, size_t len)
 	ret_slots->live_count = wire_in_range(&in, wire_get8(&in), 0, SLOT_LIVE_MAX);
 	for (i = 0; i < ret_slots->live_count && !in.failed; i++)
 		ret_slots->live[i] = wire_get64(&in);
-	if (wire_get_news(&in, WIRE_NEWS_KIND | SLOTS_NEWS_EACH) & SLOTS_NEWS_EACH) {
+	news = wire_get_news(&in, WIRE_NEWS_KIND | SLOTS_NEWS_EACH | SLOTS_NEWS_RAN);
+	if (news & SLOTS_NEWS_EACH) {
 		const char *after;
 
 		ret_slots->each_ns = (int64_t)wire_get64(&in);
 		after = wire_get_string(&in, DTSS_NAME_LEN_MAX);
 		memcpy(ret_slots->each_after, after != NULL ? after : "", after != NULL ? strlen(after) + 1 : 1);
+	}
+	if (news & SLOTS_NEWS_RAN) {
+		ret_slots->clock_ns = (int64_t)wire_get64(&in);
+		spans_get(&in, &ret_slots->ran);
 	}
 	return wire_close(&in);
 }

@@ -12,10 +12,25 @@
  */
 #define SLOT_LIVE_MAX 8      /* tasks that are looked at for an overlap */
 #define SLOT_COUNT_MAX 10000 /* slots that are counted when they are skipped together */
+#define SLOT_SPANS_MAX 8     /* spans of time in which slots ran; they are stored with every decision */
+#define SLOT_BACK_NS (INT64_C(3) * 3600 * 1000000000) /* A wall clock that is set back by more is believed. */
 #define SLOT_TEXT_MAX 32
 #define SLOT_LABEL "slot"
 #define SLOT_LABEL_SCHEDULE "schedule"
 #define NS_PER_MS_S INT64_C(1000000)
+
+/* Both ends belong to a span. */
+struct span {
+	int64_t first_ns, last_ns;
+};
+
+/* The spans are in order and do not overlap. */
+struct spans {
+	uint32_t count;
+	struct span at[SLOT_SPANS_MAX + 1]; /* spans_add() inserts before it merges. */
+};
+const struct span *spans_find(const struct spans *spans, int64_t slot_ns); /* NULL: the slot is in none */
+void spans_add(struct spans *spans, int64_t slot_ns, int64_t now_ns);
 
 /* How far it has come. */
 struct slots {
@@ -35,6 +50,8 @@ struct slots {
 	uint64_t live[SLOT_LIVE_MAX];           /* its last tasks that had not ended */
 	int64_t each_ns;                        /* a slot for which workers still get their tasks, by name; 0: none */
 	char each_after[DTSS_NAME_LEN_MAX + 1]; /* the last that was asked; "": none yet */
+	int64_t clock_ns;                       /* the wall clock when decided_ns was set; 0: not stored */
+	struct spans ran;                       /* Every slot that got a task is in one of these. */
 };
 
 /* A definition, decoded. */
@@ -79,12 +96,22 @@ struct decision {
 	uint64_t count;  /* SKIP: so many; at most SLOT_COUNT_MAX are counted */
 	uint32_t reason;
 };
-void plan_decide(const struct plan *plan, const struct dtss_zone *zone, const struct slots *slots, int64_t wall_ns,
-		 struct decision *ret_decision);
+
+/* All that says which slots a schedule still has. */
+struct timetable {
+	const struct plan *plan;
+	const struct dtss_zone *zone; /* NULL: UTC */
+	const struct slots *slots;
+};
+void timetable_decide(const struct timetable *t, int64_t wall_ns, struct decision *ret_decision);
+/* Returns the instant after which slots are to be decided: decided_ns, unless the clock was set back by hours. */
+int64_t timetable_position(const struct timetable *t, int64_t wall_ns);
 /* The next slot after that time, within begin and end, or INT64_MAX. */
 int64_t plan_next(const struct plan *plan, const struct dtss_zone *zone, int64_t after_ns);
-/* The same, but for days that are left out. */
-int64_t plan_next_run(const struct plan *plan, const struct dtss_zone *zone, int64_t after_ns);
+/* The same, but it passes over the spans in which slots ran. */
+int64_t timetable_next(const struct timetable *t, int64_t after_ns);
+/* The same, and it also passes over days that are left out. */
+int64_t timetable_next_run(const struct timetable *t, int64_t after_ns);
 
 /* days.c */
 int days_valid(const char *text);

@@ -32,6 +32,16 @@ uint64_t judge_counted(const struct sim *s, uint32_t scheduler, uint64_t at_ns);
 uint32_t judge_tag_bit(struct sim *s, const char *tag); /* 0: too many tags */
 uint32_t judge_resource(struct sim *s, const char *name);
 
+/* --- judge_slots.c --- */
+int64_t judge_slot_ns(const char *label);
+/* Returns a task between after and id that has the same schedule, slot and worker as id, or 0. */
+uint64_t judge_slot_twin(struct sim *s, uint64_t id, uint64_t after);
+void judge_spans_check(struct sim *s, uint32_t which);
+/* Counts the slots of (after_ns, until_ns] that lie in a span. */
+uint64_t judge_spans_count(const struct judge_spans *ran, int64_t every_ns, int64_t after_ns, int64_t until_ns);
+/* Returns the next slot that lies in none. */
+int64_t judge_spans_next(const struct judge_spans *ran, int64_t every_ns, int64_t after_ns);
+
 /* --- judge_spec.c --- */
 const char *judge_label(const struct dtss_task_spec *spec, const char *name); /* NULL: it has none */
 void judge_spec_record(struct sim *s, const struct dtss_spec_record *r, uint32_t flags);

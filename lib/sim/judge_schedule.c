@@ -63,6 +63,10 @@ void judge_schedule_task(struct sim *s, uint64_t id, const struct dtss_task_spec
 		return;
 	}
 	sch->made++;
+	judge_task(s, id)->slot_ns = judge_slot_ns(slot);
+	judge_task(s, id)->slot_worker = worker;
+	if (judge_slot_twin(s, id, sch->inherited) != 0)
+		sch->twice = id;
 	SOMETIMES(s, SIM_PROBE_SLOT_RAN);
 	if (sch->left_over) { /* it waited in the queue while the clock was set back: what comes is earlier */
 		sch->left_over = 0;
@@ -72,6 +76,24 @@ void judge_schedule_task(struct sim *s, uint64_t id, const struct dtss_task_spec
 	if (strcmp(place, sch->slot) <= 0)
 		sch->again = id;
 	memcpy(sch->slot, place, strlen(place) + 1);
+}
+
+static void schedule_read_spans(struct wire_in *in, struct judge_schedule *sch)
+{
+	struct judge_spans *ran = &sch->now.ran;
+	uint32_t i;
+
+	(void)wire_take(in, wire_get8(in) * sizeof(uint64_t)); /* the tasks that live */
+	if (wire_get32(in) & 1) {                              /* A slot for each worker is under way. */
+		(void)wire_get64(in);
+		(void)wire_take(in, (size_t)wire_get32(in) + 1);
+	}
+	sch->now.clock_ns = (int64_t)wire_get64(in);
+	ran->count = wire_in_range(in, wire_get8(in), 0, JUDGE_SPANS_MAX);
+	for (i = 0; i < ran->count && !in->failed; i++) {
+		ran->at[i].first_ns = (int64_t)wire_get64(in);
+		ran->at[i].last_ns = (int64_t)wire_get64(in);
+	}
 }
 
 /* How far one has come, as its value says: read anew here, as slots_encode() writes it. */
@@ -90,6 +112,7 @@ static void schedule_read(struct sim *s, struct judge_schedule *sch, const struc
 	sch->now.signals = wire_get64(&in); /* that were skipped */
 	sch->now.signal = wire_get64(&in);
 	sch->now.queued = wire_get64(&in) != 0;
+	schedule_read_spans(&in, sch);
 	if (in.failed)
 		sim_violate(s, "S20", "the slots of a schedule cannot be decoded", 0, 0);
 	if (skipped_for == DTSS_SLOT_REFUSED && sch->now.signals > sch->was.signals &&
@@ -149,15 +172,30 @@ void judge_schedule_prepare(struct sim *s)
 	}
 }
 
+/* Returns how many slots the batch had to decide. A span may have grown over some before their turn came. */
+static uint64_t schedule_due(const struct judge_schedule *sch, int64_t every, uint64_t told)
+{
+	int64_t was = sch->was.decided_ns, now = sch->now.decided_ns;
+	int64_t again = now < sch->reached_ns ? now : sch->reached_ns;
+	uint64_t all = now > was ? (uint64_t)(now / every - was / every) : 0;
+	uint64_t most = all - judge_spans_count(&sch->was.ran, every, was, again);
+	uint64_t least = all - judge_spans_count(&sch->now.ran, every, was, again);
+
+	if (told > most)
+		return most;
+	return told < least ? least : told;
+}
+
 static void schedule_settle(struct sim *s, uint32_t which)
 {
 	struct judge_schedule *sch = &s->judge.schedules[which];
 	int64_t every = interval_ns(which), was = sch->was.decided_ns, now = sch->now.decided_ns;
-	uint64_t slots = now > was ? (uint64_t)(now / every - was / every) : 0;
 	uint64_t told = sch->made + sch->now.skips - sch->was.skips + sch->now.queued - sch->was.queued;
+	uint64_t slots;
 	int accounted;
 
 	told -= sch->now.signals - sch->was.signals;
+	slots = schedule_due(sch, every, told);
 	accounted = client_schedule_on_each(s, which) ? judge_each_accounts(s, slots, told) : slots == told;
 	if (sch->now.runs - sch->was.runs != sch->made + sch->by_hand)
 		sim_violate(s, "S17", "a schedule does not know of its tasks", which, sch->now.runs);
@@ -165,7 +203,10 @@ static void schedule_settle(struct sim *s, uint32_t which)
 		sim_violate(s, "S17", "a signal left the store before a subscriber had it", which, sch->now.signal);
 	if (sch->now.signal != sch->was.signal && !sch->edited && !sch->by_hand && sch->now.signals == sch->was.signals)
 		sim_violate(s, "S17", "a signal was neither followed nor skipped", which, sch->now.signal);
-	if (now < was && was - now <= SCHEDULE_BACK_NS)
+	if (sch->twice)
+		sim_violate(s, "S17", "a slot got a second task", sch->twice, which);
+	judge_spans_check(s, which);
+	if (now < was && sch->was.clock_ns - now <= SCHEDULE_BACK_NS)
 		sim_violate(s, "S17", "a schedule went back", which, (uint64_t)(was - now));
 	if (now < was) {
 		sch->slot[0] = '\0';
@@ -198,9 +239,13 @@ void judge_schedule_settle(struct sim *s)
 			memset(&sch->now, 0, sizeof sch->now);
 			sch->left_over = 0;
 		}
+		if (!same)
+			sch->inherited = sch->newest;
+		if (!same || sch->reached_ns < sch->now.decided_ns)
+			sch->reached_ns = sch->now.decided_ns;
 		sch->was = sch->now;
 		sch->made = sch->by_hand = 0;
-		sch->again = 0;
+		sch->again = sch->twice = 0;
 		sch->edited = 0;
 		sch->past_task_before = sch->past_task;
 	}
@@ -228,7 +273,7 @@ void judge_schedule_rest(struct sim *s, struct dtss_time now)
 		return;
 	for (i = 0; i < SIM_SCHEDULES; i++) {
 		struct judge_schedule *sch = &s->judge.schedules[i];
-		int64_t every = interval_ns(i), next = (sch->was.decided_ns / every + 1) * every;
+		int64_t next = judge_spans_next(&sch->was.ran, interval_ns(i), sch->was.decided_ns);
 
 		if (sch->was.live && sch->was.decided_ns > now.wall_ns + SCHEDULE_BACK_NS)
 			sim_violate(s, "S17", "a schedule waits for a clock that was set back by hours", i, 0);

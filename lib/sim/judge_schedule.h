@@ -17,10 +17,20 @@ struct judge_signals {
 	uint64_t removed; /* the highest that has left the store */
 };
 
+/* The spans of time in which a schedule says that its slots ran. */
+#define JUDGE_SPANS_MAX 8
+struct judge_spans {
+	uint32_t count;
+	struct {
+		int64_t first_ns, last_ns;
+	} at[JUDGE_SPANS_MAX];
+};
+
 /* What the store says of a schedule, when the last batch was over and now. */
 struct judge_schedule {
 	struct {
-		int64_t decided_ns, created_ns;
+		int64_t decided_ns, created_ns, clock_ns;
+		struct judge_spans ran;
 		uint64_t runs, skips, signals, signal;
 		uint32_t queued;
 		int live;
@@ -31,6 +41,9 @@ struct judge_schedule {
 	uint64_t past_task, past_task_before; /* of SIM_PAST_SLOT: the newest, and the newest of earlier batches */
 	uint64_t idle_ns;                     /* since when none of its tasks lives; 0: one does */
 	uint64_t newest;                      /* task */
+	uint64_t inherited;                   /* tasks up to this one may be of a removed schedule of that name */
+	uint64_t twice;                       /* a task whose slot had one before; 0: none */
+	int64_t reached_ns;                   /* the highest decided_ns so far */
 	uint64_t again;                       /* a task whose slot is not after that of the one before; 0: none */
 	char slot[32];                        /* of its last task, and the worker that this is for; "": none */
 	int left_over;                        /* the clock was set back by hours while a slot waited in the queue */

@@ -44,6 +44,7 @@ sees() {
 		sleep 0.1
 	done
 }
+next() { dtss schedule show "$1" --json | grep -q "\"next\":\"$2" || fail "the next run of $1 is not $2"; }
 none() { ! slots "$1" | grep -qx "$2" || fail "$1 has slot $2"; }
 
 at '2026-03-29 00:58:57'
@@ -65,6 +66,17 @@ sees minute 2026-03-29T05:01:00Z
 none minute 2026-03-29T04:01:00Z
 at '2026-03-29 01:30:48' # more than three hours back: what comes is looked at anew, once the jump was noticed
 sees minute 2026-03-29T01:31:00Z
+again
+at '2026-03-29 04:59:30' # the slots of 05:00 and 05:01 come again, and have their tasks
+sees minute 2026-03-29T04:59:00Z
+next minute 2026-03-29T05:02:00
+at '2026-03-29 05:01:50'
+sees minute 2026-03-29T05:02:00Z
+at '2027-03-29 05:02:30' # a year ahead, and back: what was missed runs at its time
+sees minute 2027-03-29T05:02:00Z
+at '2026-03-29 05:02:50'
+next minute 2026-03-29T05:03:00
+sees minute 2026-03-29T05:03:00Z
 at '2026-10-25 00:29:57'
 sees night 2026-10-25T00:30:00Z # the first half past two
 again

@@ -366,6 +366,7 @@ const struct codec_sample codec_samples[] = {
 	{ "slots", encode_slots, again_slots },
 	{ "schedule_each", encode_schedule_each, again_schedule },
 	{ "slots_each", encode_slots_each, again_slots },
+	{ "slots_ran", encode_slots_ran, again_slots },
 	{ "signal", encode_signal, again_signal },
 	{ "record_task_links", encode_task_links, again_task_links },
 	{ "spec_array", encode_spec_array, again_spec },

@@ -77,6 +77,13 @@ size_t encode_slots_each(void *buf, size_t cap)
 	return slots_encode(&slots, buf, cap);
 }
 
+size_t encode_slots_ran(void *buf, size_t cap)
+{
+	static const struct slots slots = { .created_ns = 1, .clock_ns = 9, .ran = { 2, { { 2, 3 }, { 7, 7 } } } };
+
+	return slots_encode(&slots, buf, cap);
+}
+
 int again_slots(const void *data, size_t len, const struct dtss_mem *mem, void *buf, size_t *ret_len)
 {
 	struct slots *slots = mem->alloc(mem->ctx, sizeof *slots);
