@@ -36,8 +36,10 @@ const struct command commands[] = {
 	{ "stats", "", "Prints the scheduler's numbers.", 0, 0, command_stats },
 	{ "cron next", "EXPRESSION", "Prints when it is time by an expression as cron has it.", 1, INT_MAX,
 	  command_cron },
-	{ "schedule add", "[--] COMMAND [ARGUMENT]...", "Runs a command whenever it is time.", 1, INT_MAX,
-	  command_schedule_add },
+	{ "schedule add", "[--] COMMAND [ARGUMENT]...",
+	  "Runs a command whenever it is time.\n"
+	  "A name may stand first: dtss schedule add NAME --every 5s -- COMMAND",
+	  1, INT_MAX, command_schedule_add },
 	{ "schedule edit", "NAME [-- CMD [ARGUMENT]...]",
 	  "Changes a schedule; what is not said stays as it is.\n"
 	  "An empty value, as in --timeout '', takes a setting away.",

@@ -10,6 +10,7 @@
 #include "common/nearest.h"
 #include "dtss/address.h"
 #include "dtss/indices.h"
+#include "dtss/schedules.h"
 
 static int first_line(const char *text)
 {
@@ -40,7 +41,11 @@ static int parse_operands(struct cli *cli, const struct options *o, int argc, ch
 		if (rc < 0)
 			return rc;
 		at += rc;
-		if (!mixed || strcmp(argv[at - 1], "--") == 0 || at == argc)
+		if (strcmp(argv[at - 1], "--") == 0 || at == argc)
+			break;
+		if (cli->command->run == command_schedule_add && schedule_take_name(cli, argv + at, argc - at))
+			continue;
+		if (!mixed)
 			break;
 		cli->operands[cli->operand_count++] = argv[at];
 	}

@@ -100,6 +100,39 @@ void schedule_told(const struct cli *cli, const json_t *schedule)
 
 /* ---- what the command line says ---- */
 
+static int has_trigger(const struct cli *cli)
+{
+	return json_object_get(cli->schedule, "cron") || json_object_get(cli->schedule, "signal");
+}
+
+/* No command can begin before an option has said when it runs. Without "--", the word may be a command in the wrong place. */
+int schedule_take_name(struct cli *cli, char **words, int count)
+{
+	int dashes = 1;
+
+	while (dashes < count && strcmp(words[dashes], "--") != 0)
+		dashes++;
+	if (dashes == count || words[1][0] != '-' || json_object_get(cli->task, "name"))
+		return 0;
+	if (!has_trigger(cli))
+		return json_object_set_new(cli->task, "name", json_string(words[0])) == 0;
+	if (dashes == 1)
+		say("%.64s is taken as the command; a name stands before the options, or behind --name", words[0]);
+	return 0;
+}
+
+static int refuse_without_trigger(const struct cli *cli)
+{
+	static const char expected[] =
+		"expected --cron EXPRESSION, --every DURATION, --on-signal NAME or --on-file PATTERN";
+
+	if (cli->operand_count == 1)
+		return options_refuse("dtss schedule add", "%s", expected);
+	return options_refuse("dtss schedule add",
+			      "%s before the command \"%.64s\", as in: [NAME] --every 5s -- COMMAND", expected,
+			      cli->operands[0]);
+}
+
 /* --name is that of the schedule; its tasks are called so unless they say otherwise. */
 static int take_name(struct cli *cli)
 {
@@ -252,10 +285,8 @@ int command_schedule_add(struct cli *cli)
 	struct call call = { 0 };
 	int rc;
 
-	if (!json_object_get(cli->schedule, "cron") && !json_object_get(cli->schedule, "signal"))
-		return options_refuse(
-			"dtss schedule add",
-			"expected --cron EXPRESSION, --every DURATION, --on-signal NAME or --on-file PATTERN");
+	if (!has_trigger(cli))
+		return refuse_without_trigger(cli);
 	rc = take_name(cli);
 	if (rc == 0)
 		rc = take_zone(cli);

@@ -16,6 +16,8 @@ int schedules_each(struct cli *cli, int (*take)(void *ctx, const json_t *schedul
 int schedule_put(struct cli *cli, struct call *call, const json_t *schedule, int is_new);
 /* The members that a client may send, of what the API shows. NULL: out of memory. */
 json_t *schedule_definition(const json_t *view);
+/* Takes the first word of "schedule add NAME --every 5s -- COMMAND". 1: it did; 0: the words are the command. */
+int schedule_take_name(struct cli *cli, char **words, int count);
 /* Makes the words the command of cli's task. 0, or -1: told. */
 int schedule_take_command(struct cli *cli, char **words, int count);
 /* Binds a schedule for files, or for @reboot, to the machine of its task. 0, or -1: told. */

@@ -56,6 +56,21 @@ START_TEST(each_second_has_its_task_though_the_scheduler_is_killed)
 }
 END_TEST
 
+START_TEST(a_name_may_stand_before_the_options)
+{
+	cluster_open(&c, NULL);
+	cli_shell(&c, &run, "dtss schedule add tidy --every 5h -- rm -- x && dtss schedule show tidy --json");
+	ck_assert_ptr_nonnull(strstr(run.out, "[\"rm\",\"--\",\"x\"]"));
+	cli_shell(&c, &run, "dtss schedule add --every 5h rm -- x");
+	ck_assert_str_eq(run.out, "rm\n");
+	ck_assert_ptr_nonnull(strstr(run.err, "rm is taken as the command"));
+	cli_shell(&c, &run, "dtss schedule add cp --every 5h from to");
+	ck_assert_int_eq(run.status, 2);
+	ck_assert_ptr_nonnull(strstr(run.err, "before the command \"cp\""));
+	close_all();
+}
+END_TEST
+
 START_TEST(a_task_awaits_a_signal)
 {
 	struct cli_run other = { 0 };
@@ -350,6 +365,7 @@ Suite *suite_story_cli_schedule(void)
 
 	tcase_set_timeout(tcase, 60);
 	tcase_add_test(tcase, each_second_has_its_task_though_the_scheduler_is_killed);
+	tcase_add_test(tcase, a_name_may_stand_before_the_options);
 	tcase_add_test(tcase, a_task_awaits_a_signal);
 	tcase_add_test(tcase, its_last_result_is_that_of_what_was_retried);
 	tcase_add_test(tcase, a_schedule_can_be_looked_at_changed_and_run_by_hand);
