@@ -208,7 +208,7 @@ struct vigil {
 class core
 {
       public:
-	core() : node_(nullptr), fd_(-1), due_(0), closing_(false), stopped_(false), ending_(0), working_(0)
+	core() : node_(nullptr), fd_serial_(0), due_(0), closing_(false), stopped_(false), ending_(0), working_(0)
 	{
 		bell_[0] = bell_[1] = -1;
 	}
@@ -432,7 +432,7 @@ class core
 			tell(event);
 		while (dtss_node_answer(node_, &answer) == 1)
 			hand_out(answer);
-		if (dtss_node_next_ns(node_) < due_ || dtss_node_fd(node_) != fd_)
+		if (dtss_node_next_ns(node_) < due_ || dtss_node_fd_serial(node_) != fd_serial_)
 			ring();
 	}
 
@@ -486,7 +486,8 @@ class core
 				stepped_.notify_all();
 			/* one that has failed answers every request with its error */
 			due_ = rc < 0 ? dtss_now().mono_ns + 100000000 : dtss_node_next_ns(node_);
-			fd_ = fds[0].fd = dtss_node_fd(node_);
+			fd_serial_ = dtss_node_fd_serial(node_);
+			fds[0].fd = dtss_node_fd(node_);
 			lock.unlock();
 			(void)poll(fds, 2, wait_ms(due_));
 			while (read(bell_[0], rung, sizeof rung) > 0)
@@ -546,8 +547,8 @@ class core
 	std::condition_variable answered_, changed_, work_came_, stepped_, ended_;
 	dtss_node *node_;
 	int bell_[2];
-	int fd_;            /* the keeper sleeps on it, */
-	std::uint64_t due_; /* and until then */
+	std::uint64_t fd_serial_; /* the keeper sleeps on that descriptor, */
+	std::uint64_t due_;       /* and until then */
 	bool closing_, stopped_;
 	int ending_; /* threads that report an end */
 	unsigned working_;

@@ -16,7 +16,7 @@
 /* Somebody else's turn may have left less time than the thread waits for, or another connection. */
 static void hub_wake(struct hub *h)
 {
-	if (h->due_ns >= h->until_ns && dtss_node_fd(h->node) == h->fd && !h->closing)
+	if (h->due_ns >= h->until_ns && dtss_node_fd_serial(h->node) == h->fd_serial && !h->closing)
 		return;
 	h->until_ns = 0; /* once is enough */
 	while (write(h->wake[1], "", 1) < 0 && errno == EINTR)
@@ -70,7 +70,7 @@ static int hub_wait_ms(struct hub *h)
 	uint64_t next = h->due_ns, now = dtss_now().mono_ns, ms;
 
 	h->until_ns = next;
-	h->fd = dtss_node_fd(h->node);
+	h->fd_serial = dtss_node_fd_serial(h->node);
 	if (next <= now)
 		return 0;
 	ms = (next - now - 1) / HUB_NS_PER_MS + 1;
@@ -90,7 +90,7 @@ static void *hub_run(void *ctx)
 		if (fds[0].revents != 0 || h->due_ns <= dtss_now().mono_ns)
 			hub_turn(h);
 		ms = hub_wait_ms(h);
-		fds[0].fd = h->fd;
+		fds[0].fd = dtss_node_fd(h->node);
 		pthread_mutex_unlock(&h->lock);
 		if (poll(fds, 2, ms) > 0 && fds[1].revents != 0)
 			while (read(h->wake[0], drained, sizeof drained) == (ssize_t)sizeof drained)

@@ -48,9 +48,9 @@ struct hub {
 	pthread_t thread;
 	struct dtss_node *node;
 	int wake[2];
-	int fd;            /* what the thread waits for, ... */
-	uint64_t until_ns; /* ... and how long */
-	uint64_t due_ns;   /* when the node wants its next step */
+	uint64_t fd_serial; /* what the thread waits for, ... */
+	uint64_t until_ns;  /* ... and how long */
+	uint64_t due_ns;    /* when the node wants its next step */
 	int closing;
 	int works; /* It has had slots, so it is a worker. */
 	uint32_t slots;

@@ -376,6 +376,8 @@ DTSS_API int dtss_node_run(struct dtss_node *node, int timeout_ms);
 /* A descriptor that becomes readable when dtss_node_step() has something to do before dtss_node_next_ns(). -1: there is
  * none, or both store and transport have one; then dtss_node_run() waits for them. */
 DTSS_API int dtss_node_fd(const struct dtss_node *node);
+/* Changes whenever that descriptor may be another: a new connection often gets the number of the one before. */
+DTSS_API uint64_t dtss_node_fd_serial(const struct dtss_node *node);
 
 #ifdef __cplusplus
 }

@@ -34,6 +34,7 @@ static void linked_break(struct dtss_node *n, struct dtss_time now, int error)
 		l->again_ms = 0;
 	}
 	l->wire->ops->hang_up(l->wire);
+	l->fd_serial++;
 	l->state = LINKED_AWAY;
 	l->error = error;
 	link_stream_clear(&l->in);
@@ -75,6 +76,7 @@ static int linked_dial(struct dtss_node *n, struct dtss_time now)
 	if (!l->dialing)
 		l->dialed_ns = now.mono_ns;
 	rc = l->wire->ops->dial(l->wire, now);
+	l->fd_serial++;
 	l->dialing = rc == DTSS_E_AGAIN;
 	if (l->dialing)
 		return 0;

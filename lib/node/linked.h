@@ -32,7 +32,8 @@ struct node_linked {
 	struct link_stream out;
 	struct node_request *unsent; /* in asked: from here on */
 	size_t sent;
-	uint64_t again_ns; /* when to dial again; 0: now */
+	uint64_t fd_serial; /* calls that may have changed the wire's descriptor */
+	uint64_t again_ns;  /* when to dial again; 0: now */
 	uint64_t again_ms;
 	uint64_t dialed_ns; /* when the last connection was begun */
 	uint64_t away_ns;   /* since when nobody answers */

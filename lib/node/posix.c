@@ -54,6 +54,11 @@ int dtss_node_fd(const struct dtss_node *node)
 	return store >= 0 ? store : transport;
 }
 
+uint64_t dtss_node_fd_serial(const struct dtss_node *node)
+{
+	return node->linked.fd_serial;
+}
+
 /* Rounded up, so that the time has come when poll() returns. */
 static int posix_wait_ms(const struct dtss_node *n, uint64_t end_ns)
 {

@@ -1,0 +1,40 @@
+# SPDX-License-Identifier: MIT
+"""A connection breaks, and the thread that makes the next one is not the thread that waits for answers."""
+
+RELAY = """
+    import select, socket, threading
+
+    def relay():
+        while True:
+            near, far = listener.accept()[0], socket.socket(socket.AF_UNIX)
+            connections.append(near)
+            time.sleep(0.05)  # A slow scheduler: nothing has come yet when the waiting thread looks.
+            far.connect("jobs.db.sock")
+            while data := (ready := select.select([near, far], [], [])[0][0]).recv(65536):
+                (far if ready is near else near).sendall(data)
+            far.close()
+
+    add.submit(0)
+    connections, listener = [], socket.socket(socket.AF_UNIX)
+    listener.bind("relay.db.sock")
+    listener.listen()
+    os.sched_setaffinity(0, [min(os.sched_getaffinity(0))])
+    threading.Thread(target=relay, daemon=True).start()
+"""
+
+
+def test_a_call_that_makes_the_new_connection_gets_its_answer(place):
+    assert place.run(RELAY + """
+    def submit():
+        relayed = dtss.open("relay.db").task(name="nothing")(lambda: None)
+        relayed.submit()
+        for native in set(map(int, os.listdir("/proc/self/task"))) - {t.native_id for t in threading.enumerate()}:
+            os.sched_setscheduler(native, os.SCHED_BATCH, os.sched_param(0))  # The caller sees the break first.
+        for _ in range(5):
+            connections[-1].shutdown(socket.SHUT_RDWR)
+            print(relayed.submit().id)
+
+    caller = threading.Thread(target=submit, daemon=True)
+    caller.start()
+    caller.join(20)
+    """).split() == ["3", "4", "5", "6", "7"]
