@@ -68,6 +68,8 @@ int node_guest_welcome(struct dtss_guest *guest, struct dtss_time now, const uin
 void node_guest_unname(struct dtss_guest *guest);                                  /* others may have its name */
 struct dtss_guest *node_guest_find(const struct dtss_node *n, const char *worker); /* NULL: it is none's */
 uint64_t node_guest_hash(const struct dtss_node *n, const char *worker);
+/* A program has sent a heartbeat, which gets the name of its link: an alias if a newer program has used its own meanwhile. */
+void node_guest_program_heard(struct dtss_guest *guest, struct dtss_heartbeat *hb);
 /* A guest that said no HELLO has sent a heartbeat. An error: it is to be closed. */
 int node_guest_agent_heard(struct dtss_guest *guest, const struct dtss_heartbeat *hb);
 /* A heartbeat came by any way: the agent's link is given up if it has only brought older ones. */

@@ -52,6 +52,8 @@ static int guest_message(struct dtss_guest *guest, struct dtss_time now, const u
 	if (guest->client[0] == '\0')
 		rc = node_guest_agent_heard(guest, &message->u.heartbeat.heartbeat);
 	if (rc == 0 && n->sched != NULL && message->type == DTSS_MESSAGE_HEARTBEAT) {
+		if (!guest->agent)
+			node_guest_program_heard(guest, &message->u.heartbeat.heartbeat);
 		guest->incarnation = message->u.heartbeat.heartbeat.incarnation;
 		if (guest->assigns.first_heartbeat == 0)
 			guest->assigns.first_heartbeat = message->u.heartbeat.heartbeat.number;

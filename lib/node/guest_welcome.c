@@ -84,13 +84,66 @@ static void guest_client(struct dtss_node *n, char *ret_client)
 	ret_client[32] = '\0';
 }
 
-/* Its connection broke, and it was here again before anybody noticed. */
-static void guest_replace(struct dtss_node *n, const struct link_hello *hello)
+/* Returns 1 if no other program has the name. An old link of the same program, whose end nobody has noticed yet, loses it. */
+static int guest_name_reclaim(struct dtss_node *n, const char *name, const char *client)
 {
-	struct dtss_guest *old = node_guest_find(n, hello->worker);
+	struct dtss_guest *old = node_guest_find(n, name);
 
-	if (old != NULL && strcmp(old->client, hello->client) == 0)
+	if (old != NULL && strcmp(old->client, client) != 0)
+		return 0;
+	if (old != NULL)
 		node_guest_unname(old);
+	return 1;
+}
+
+/*
+ * A name is stored only with its first heartbeat, and is free again when its worker is offline. So a program may come back
+ * and find its name given away. It then works under an alias, which is unique and which every later node derives alike.
+ */
+static void guest_alias(const char *name, const char *client, char *ret_alias)
+{
+	size_t len = strlen(name), room = DTSS_NAME_LEN_MAX - LINK_CLIENT_MAX - 1;
+
+	if (len > room)
+		len = room;
+	memcpy(ret_alias, name, len);
+	ret_alias[len] = '-';
+	memcpy(ret_alias + len + 1, client, strlen(client) + 1);
+}
+
+static int guest_name_again(struct dtss_node *n, const struct link_hello *hello, char *ret_name)
+{
+	char alias[DTSS_NAME_LEN_MAX + 1];
+	struct dtss_worker_view view;
+
+	guest_alias(hello->worker, hello->client, alias);
+	if (dtss_sched_worker_get(n->sched, alias, &view) < 0 && guest_name_reclaim(n, hello->worker, hello->client))
+		memcpy(ret_name, hello->worker, strlen(hello->worker) + 1);
+	else if (hello->client[0] != '\0' && guest_name_reclaim(n, alias, hello->client))
+		memcpy(ret_name, alias, strlen(alias) + 1);
+	else
+		return DTSS_E_STALE;
+	return 0;
+}
+
+void node_guest_program_heard(struct dtss_guest *guest, struct dtss_heartbeat *hb)
+{
+	struct dtss_node *n = guest->node;
+	char alias[DTSS_NAME_LEN_MAX + 1];
+	struct dtss_worker_view view;
+
+	if (guest->worker[0] == '\0')
+		return;
+	hb->name = guest->worker;
+	if (guest->incarnation != 0 || dtss_sched_worker_get(n->sched, guest->worker, &view) < 0 ||
+	    view.incarnation <= hb->incarnation)
+		return;
+	guest_alias(guest->worker, guest->client, alias);
+	if (!guest_name_reclaim(n, alias, guest->client))
+		return;
+	node_guest_unname(guest);
+	memcpy(guest->worker, alias, strlen(alias) + 1);
+	map_insert(&n->guests.workers, node_guest_hash(n, guest->worker), guest);
 }
 
 static uint64_t guest_incarnation(struct dtss_node *n, struct dtss_time now, const char *worker)
@@ -113,14 +166,10 @@ static int guest_enter(struct dtss_guest *guest, const struct link_hello *hello)
 		return n->state == DTSS_NODE_FAILED ? n->error : DTSS_E_NOT_LEADER;
 	if (map_reserve(&n->guests.workers, &n->mem, 1) < 0)
 		return DTSS_E_NOMEM;
-	if (hello->again) {
-		guest_replace(n, hello);
-		if (node_guest_find(n, hello->worker) != NULL)
-			return DTSS_E_STALE;
-		memcpy(guest->worker, hello->worker, strlen(hello->worker) + 1);
-	} else {
+	if (!hello->again)
 		guest_name(n, hello->worker[0] != '\0' ? hello->worker : "program", guest->worker);
-	}
+	else if (guest_name_again(n, hello, guest->worker) < 0)
+		return DTSS_E_STALE;
 	map_insert(&n->guests.workers, node_guest_hash(n, guest->worker), guest);
 	if (hello->client[0] != '\0')
 		memcpy(guest->client, hello->client, strlen(hello->client) + 1);

@@ -140,6 +140,52 @@ START_TEST(a_result_shares_the_sync_of_what_came_with_it)
 }
 END_TEST
 
+static uint64_t take_new_task(struct program *p)
+{
+	struct dtss_task_spec spec = { .size = sizeof spec };
+	struct dtss_work taken;
+	dtss_task_id id;
+	int rc;
+
+	ck_assert_int_eq(dtss_node_submit(p->node, bridge_now(&bridge), &spec, &id), 0);
+	while ((rc = dtss_node_take(p->node, bridge_now(&bridge), &taken)) == 0)
+		bridge_pass(&bridge, 1);
+	ck_assert_int_eq(rc, 1);
+	return taken.fence;
+}
+
+/* The scheduler dies before it has stored a name, and the next gives it to another program, which stays or leaves. */
+START_TEST(it_works_on_when_its_name_was_given_away)
+{
+	struct program first = { .name = "q" }, second = { .name = "q" };
+	struct dtss_work none;
+	uint64_t fence;
+
+	ck_assert_int_eq(bridge_join(&bridge, &first), 0);
+	ck_assert_int_eq(dtss_node_take(first.node, bridge_now(&bridge), &none), 0);
+	bridge_kill(&bridge);
+	program.guest = first.guest = NULL;
+	bridge_pass(&bridge, 10);
+	ck_assert_int_eq(bridge_join(&bridge, &second), 0);
+	fence = take_new_task(&second);
+	if (_i) {
+		ck_assert_int_eq(dtss_node_finish(second.node, bridge_now(&bridge), fence, NULL), 0);
+		bridge_leave(&second);
+	}
+	fence = take_new_task(&first);
+	bridge_kill(&bridge);
+	first.guest = second.guest = NULL;
+	for (int i = 0; i < 100; i++) {
+		bridge_pass(&bridge, 100);
+		ck_assert_int_eq(dtss_node_step(first.node, bridge_now(&bridge)), 0);
+	}
+	ck_assert_int_eq(dtss_node_stopping(first.node, fence), 0);
+	ck_assert_int_eq(dtss_node_finish(first.node, bridge_now(&bridge), fence, NULL), 0);
+	bridge_leave(&first);
+	bridge_leave(&second);
+}
+END_TEST
+
 Suite *suite_unit_node_linked_work(void)
 {
 	Suite *suite = suite_create("unit/node_linked_work");
@@ -151,6 +197,7 @@ Suite *suite_unit_node_linked_work(void)
 	tcase_add_test(tcase, its_attempt_survives_a_killed_scheduler);
 	tcase_add_test(tcase, it_sleeps_while_an_end_is_on_its_way);
 	tcase_add_test(tcase, a_result_shares_the_sync_of_what_came_with_it);
+	tcase_add_loop_test(tcase, it_works_on_when_its_name_was_given_away, 0, 2);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }
