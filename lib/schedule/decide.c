@@ -157,15 +157,30 @@ static void decide_skip_but(struct decision *d, const struct timetable *t, int64
 	decide_skip(d, last, slots_between(t, in_step(t->plan, slot, slot - 1), last + 1, SLOT_COUNT_MAX), reason);
 }
 
-/* How many of the last missed slots run all the same. */
-static uint64_t missed_runs(const struct timetable *t, int64_t slot, int64_t late_ns, int64_t wall_ns)
+/* How many of the last missed slots the rule makes up for. */
+static uint64_t missed_cap(const struct timetable *t, int64_t slot, int64_t late_ns, int64_t wall_ns)
 {
 	const struct dtss_schedule *def = &t->plan->def;
 
 	if (def->missed == DTSS_MISSED_ALL)
 		return def->missed_max ? def->missed_max : MISSED_MAX_DEFAULT;
 	/* one that has come just now runs for them all */
-	return def->missed == DTSS_MISSED_ONCE && timetable_next(t, in_step(t->plan, slot, late_ns - 1)) > wall_ns;
+	return def->missed == DTSS_MISSED_ONCE &&
+	       plan_next(t->plan, t->zone, in_step(t->plan, slot, late_ns - 1)) > wall_ns;
+}
+
+/* Slots that ran count against the cap. Else a clock that was behind and is corrected would run stale ones in their place. */
+static uint64_t missed_runs(const struct timetable *t, int64_t slot, int64_t late_ns, int64_t wall_ns)
+{
+	static const struct slots none_ran = { 0 };
+	const struct timetable all = { t->plan, t->zone, &none_ran };
+	const struct spans *ran = &t->slots->ran;
+	uint64_t cap = missed_cap(t, slot, late_ns, wall_ns);
+
+	if (ran->count == 0 || ran->at[ran->count - 1].last_ns < slot ||
+	    slots_between(&all, in_step(t->plan, slot, slot - 1), late_ns, cap + 1) <= cap)
+		return cap;
+	return slots_between(t, slots_but(&all, slot, late_ns, cap), late_ns, cap);
 }
 
 static void decide_missed(const struct timetable *t, int64_t slot, int64_t wall_ns, struct decision *d)

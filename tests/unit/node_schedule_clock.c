@@ -88,6 +88,20 @@ START_TEST(slots_missed_by_a_clock_that_was_ahead_run_at_their_time)
 }
 END_TEST
 
+START_TEST(a_clock_that_was_behind_makes_up_for_nothing_if_the_last_slots_ran)
+{
+	slots_put("a", five_minutes[_i % 2],
+		  (struct dtss_schedule){ .missed = _i / 2 ? DTSS_MISSED_ALL : DTSS_MISSED_ONCE,
+					  .missed_max = 2,
+					  .overlap = DTSS_OVERLAP_ALLOW });
+	slots_pass(700);
+	clock_shows(-365 * 86400);
+	clock_shows(710);
+	ck_assert_uint_eq(slots_get("a")->runs, 2);
+	ck_assert_int_eq(slots_get("a")->next_ns, NOON + 900 * S);
+}
+END_TEST
+
 START_TEST(a_jump_is_measured_from_the_clock_and_not_from_the_slot)
 {
 	slots_put("a", "0 13 * * *", (struct dtss_schedule){ .missed = DTSS_MISSED_SKIP });
@@ -233,6 +247,7 @@ Suite *suite_unit_node_schedule_clock(void)
 	tcase_add_test(tcase, one_that_is_set_back_by_many_hours_is_believed);
 	tcase_add_loop_test(tcase, slots_that_ran_are_passed_over_when_the_clock_comes_again, 0, 2);
 	tcase_add_loop_test(tcase, slots_missed_by_a_clock_that_was_ahead_run_at_their_time, 0, 4);
+	tcase_add_loop_test(tcase, a_clock_that_was_behind_makes_up_for_nothing_if_the_last_slots_ran, 0, 4);
 	tcase_add_test(tcase, a_jump_is_measured_from_the_clock_and_not_from_the_slot);
 	tcase_add_test(tcase, catching_up_leaves_out_a_slot_that_was_fired_by_hand);
 	tcase_add_test(tcase, no_slot_runs_twice_after_more_jumps_than_there_are_spans);
