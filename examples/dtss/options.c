@@ -84,6 +84,10 @@ const char *option_set(void *ctx, const char *name, const char *value)
 
 	if (field && value && !value[0] && cli->command->run == command_schedule_edit)
 		return schedule_unset(cli, field->option.name);
+	if (field && object == cli->schedule && strcmp(field->name, "cron") == 0 && json_object_get(object, "cron"))
+		return "expected only one --cron or --every for a schedule";
+	if (field && object == cli->schedule && strcmp(field->name, "signal") == 0 && json_object_get(object, "signal"))
+		return "expected only one --on-signal or --on-file for a schedule";
 	if (field)
 		return set_field(cli, object, field, value);
 	if (!value)

@@ -71,6 +71,18 @@ START_TEST(a_name_may_stand_before_the_options)
 }
 END_TEST
 
+START_TEST(a_second_trigger_of_a_kind_is_refused)
+{
+	cluster_open(&c, NULL);
+	cli_shell(&c, &run,
+		  "dtss schedule add --cron @daily --every 5h true; "
+		  "dtss schedule add --on-signal go --on-file /in/ true; dtss schedule ls");
+	ck_assert_str_eq(run.out, "");
+	ck_assert_int_eq(cli_count(run.err, "expected only one"), 2);
+	close_all();
+}
+END_TEST
+
 START_TEST(a_task_awaits_a_signal)
 {
 	struct cli_run other = { 0 };
@@ -366,6 +378,7 @@ Suite *suite_story_cli_schedule(void)
 	tcase_set_timeout(tcase, 60);
 	tcase_add_test(tcase, each_second_has_its_task_though_the_scheduler_is_killed);
 	tcase_add_test(tcase, a_name_may_stand_before_the_options);
+	tcase_add_test(tcase, a_second_trigger_of_a_kind_is_refused);
 	tcase_add_test(tcase, a_task_awaits_a_signal);
 	tcase_add_test(tcase, its_last_result_is_that_of_what_was_retried);
 	tcase_add_test(tcase, a_schedule_can_be_looked_at_changed_and_run_by_hand);
