@@ -168,6 +168,8 @@ void judge_worker_event(struct sim *s, const struct dtss_event *e)
 		s->judge.silences++;
 	}
 	worker_probe(s, w);
+	if (w->next.incarnation > w->now.incarnation)
+		w->away = 0; /* A new process counts on no leave. It may have been heard before the lead was stored. */
 	if (w->next.incarnation != w->now.incarnation || w->next.max_tasks > w->most_tasks)
 		w->most_tasks = w->next.max_tasks;
 	w->now = w->next;
