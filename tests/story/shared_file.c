@@ -23,6 +23,7 @@ Suite *suite_story_shared_file(void);
 struct board {
 	atomic_int ready;
 	atomic_int begin;
+	atomic_int faults;    /* stops and kills of the server */
 	atomic_int done;      /* ends that were accepted */
 	atomic_int ends[ALL]; /* of each task */
 };
@@ -80,8 +81,11 @@ static int program(int number)
 	node = shared_join();
 	for (i = 0; i < TASKS && node && rc >= 0; i++)
 		rc = submit(node, number * TASKS + i);
-	while (node && rc >= 0 && board->done < ALL)
+	while (node && rc >= 0 && board->done < ALL) {
 		rc = work_once(node);
+		while (board->done > ALL / 2 && board->faults < 2) /* A fast machine would finish before them. */
+			shared_nap(1);
+	}
 	if (rc < 0)
 		fprintf(stderr, "program %d: %s\n", number, dtss_errname(rc));
 	dtss_node_close(node);
@@ -148,24 +152,24 @@ static void it_goes(void)
 START_TEST(eight_that_begin_at_once_share_it_while_its_server_dies)
 {
 	pid_t pids[PROGRAMS], pid;
-	int faults = 0;
 
 	begin_programs(pids);
-	for (; board->done < ALL; faults++) {
+	while (board->done < ALL) {
 		shared_nap(100);
 		pid = shared_server();
 		if (pid <= 0)
 			continue;
-		if (faults % 2) {
+		if (board->faults % 2) {
 			kill(pid, SIGKILL);
 		} else {
 			kill(pid, SIGSTOP);
 			shared_nap(200);
 			kill(pid, SIGCONT);
 		}
+		board->faults++;
 	}
 	end_programs(pids);
-	ck_assert_int_gt(faults, 1);
+	ck_assert_int_gt(board->faults, 1);
 }
 END_TEST
 

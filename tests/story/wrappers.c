@@ -189,15 +189,15 @@ static pid_t server(void)
 	return peer.pid;
 }
 
-START_TEST(its_server_is_killed_and_nothing_is_lost_or_done_twice)
+/* Returns how often the server was killed meanwhile. */
+static int hundred_marks_under_kills(void)
 {
 	struct timespec a_while = { 0, 2000000 };
 	struct stat marks = { 0 };
 	int kills = 0;
 	pid_t child, pid;
 
-	if (!begin(_i))
-		return;
+	outside_ok("rm -f marks over", "");
 	child = fork();
 	if (child == 0) {
 		with_workers(2, 2, "jobs.db", "$P jobs.db do mark 100 1 >results; touch over", "");
@@ -208,9 +208,19 @@ START_TEST(its_server_is_killed_and_nothing_is_lost_or_done_twice)
 		if (marks.st_size > 40 * kills && (pid = server()) > 0 && kill(pid, SIGKILL) == 0)
 			kills++;
 	}
-	ck_assert_int_gt(kills, 1);
+	ck_assert_int_eq(waitpid(child, NULL, 0), child);
 	outside_ok("seq 0 99 | cmp - results", "");
 	outside_ok("seq 0 99 >all; sort -n marks | cmp - all", "");
+	return kills;
+}
+
+/* The jobs may all be done while this process waits for a processor; then another hundred follow. */
+START_TEST(its_server_is_killed_and_nothing_is_lost_or_done_twice)
+{
+	if (!begin(_i))
+		return;
+	for (int round = 1; hundred_marks_under_kills() < 2; round++)
+		ck_assert_int_lt(round, 20);
 }
 END_TEST
 
