@@ -463,7 +463,7 @@ plain_archives := %/support.a %/libdtss.a %/libdtss-sqlite.a $(if $(filter unit/
 $(BUILD)/check: $(BUILD)/tests/main.o $(BUILD)/suites.o $(call objects,$(suites)) \
 		$(if $(plain_suites),$(filter $(plain_archives),$(archives)),$(archives))
 	$(call say,LD $@)
-	$(quiet)$(CC) $(CFLAGS) $(HARDEN_LINK) $(LDFLAGS) -pie -o $@ $(filter %.o,$^) \
+	$(quiet)$(CC) $(CFLAGS) $(HARDEN_LINK) $(LDFLAGS) -pie -Wl,--wrap=_mark_point -o $@ $(filter %.o,$^) \
 		-Wl,--start-group $(filter %.a,$^) -Wl,--end-group -Wl,--as-needed $(call package_libs,$(check_needs)) -lm
 
 check: $(BUILD)/check $(if $(plain_suites),,$(BUILD)/dtss-sim-strained $(BUILD)/probe $(chaos_parts) $(BUILD)/corpora all stage amalgamation python)

@@ -19,7 +19,8 @@
 
 #define TEST_TIMEOUT_S "60" /* under sanitizers, on a busy machine of two cores */
 #define JOBS_MAX 8          /* more would disturb those that wait for something to happen in time */
-#define RECALLED_MAX 10     /* failures that are printed again at the end, where a reader of a long log looks */
+#define MARKS_EXACT 2000
+#define RECALLED_MAX 10 /* failures that are printed again at the end, where a reader of a long log looks */
 
 struct shared {
 	atomic_int next; /* suite */
@@ -27,6 +28,20 @@ struct shared {
 	atomic_int recalled;
 	char recall[RECALLED_MAX][400];
 };
+
+/*
+ * Check writes the place of each assertion that holds to a file, so that it can say where a test crashed. For the tests that
+ * assert millions of times that takes longer than all else, so the linker sends it here and only some of the later ones pass.
+ */
+void __real__mark_point(const char *file, int line);
+void __wrap__mark_point(const char *file, int line);
+void __wrap__mark_point(const char *file, int line)
+{
+	static _Thread_local unsigned long marks;
+
+	if (++marks <= MARKS_EXACT || marks % MARKS_EXACT == 0)
+		__real__mark_point(file, line);
+}
 
 static int wanted(const char *name, char **names, int count)
 {

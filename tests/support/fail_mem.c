@@ -13,19 +13,16 @@ static int fail_mem_due(struct fail_mem *f)
 	return f->fail_at > 0 && (f->fail_on ? f->count >= f->fail_at : f->count == f->fail_at);
 }
 
-/* An assertion of Check writes to a file even when it holds, which costs more than the allocation: so there is none. */
 static void *fail_mem_alloc(void *ctx, size_t size)
 {
 	struct fail_mem *f = ctx;
 	unsigned char *block;
 
-	if (size == 0)
-		ck_abort_msg("no bytes were asked for");
+	ck_assert_uint_gt(size, 0);
 	if (fail_mem_due(f) || (f->most > 0 && size > f->most))
 		return NULL;
 	block = malloc(FAIL_MEM_HEADER + size);
-	if (block == NULL)
-		ck_abort_msg("no memory for %zu bytes", size);
+	ck_assert_ptr_nonnull(block);
 	memcpy(block, &size, sizeof size);
 	memset(block + FAIL_MEM_HEADER, FAIL_MEM_RUBBISH, size);
 	f->blocks++;
@@ -41,11 +38,9 @@ static void fail_mem_release(void *ctx, void *block, size_t size)
 	unsigned char *start = (unsigned char *)block - FAIL_MEM_HEADER;
 	size_t known;
 
-	if (block == NULL)
-		ck_abort_msg("NULL was released");
+	ck_assert_ptr_nonnull(block);
 	memcpy(&known, start, sizeof known);
-	if (known != size)
-		ck_abort_msg("a block of %zu bytes was released as one of %zu", known, size);
+	ck_assert_uint_eq(known, size);
 	f->blocks--;
 	f->bytes -= size;
 	memset(start, FAIL_MEM_RUBBISH, FAIL_MEM_HEADER + size);
