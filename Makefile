@@ -70,6 +70,9 @@ HARDEN := -fno-delete-null-pointer-checks $(call taken,-fstack-protector-strong 
 LDFLAGS ?=
 HARDEN_LINK := -Wl,-z,relro,-z,now,-z,noexecstack
 
+# gcc clears and copies a struct with "rep", whose start costs more than the whole call of the C library.
+STRINGOPS := $(call taken,-mstringop-strategy=libcall)
+
 ifdef SANITIZE
 CFLAGS ?= -O1 -g
 HARDEN := -fsanitize=$(SANITIZE) -fno-sanitize-recover=all -fno-omit-frame-pointer
@@ -160,7 +163,7 @@ PLAIN_TOO := $(call taken,-ffat-lto-objects)
 $(BUILD)/lib/%.o: lib/%.c
 	@mkdir -p $(@D)
 	$(call say,CC $<)
-	$(quiet)$(CC) $(C99) $(CFLAGS) $(HARDEN) $(PLAIN_TOO) -fPIC -fvisibility=hidden -Iinclude -Ilib $(depend) -c $< -o $@
+	$(quiet)$(CC) $(C99) $(CFLAGS) $(HARDEN) $(STRINGOPS) $(PLAIN_TOO) -fPIC -fvisibility=hidden -Iinclude -Ilib $(depend) -c $< -o $@
 
 $(BUILD)/%.a:
 	@mkdir -p $(@D)

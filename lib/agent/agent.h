@@ -148,6 +148,7 @@ struct dtss_agent {
 	struct dtss_report *reports;
 	size_t count;
 	size_t cap;
+	size_t alive; /* accepted and not ended */
 	size_t orphans;
 	uint64_t task_max; /* No attempt is of a task with a greater id. */
 	struct agent_attempt *agenda_first;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "agent/agent.h"
+#include "codec/spec.h"
 #include "core/check.h"
 
 /* Why an assignment is not taken; cause NONE: it is. */
@@ -12,9 +13,19 @@ struct agent_refusal {
 /* The run timeout is all that the engine needs to know of a specification. */
 static int agent_assign_read(struct dtss_agent *a, const struct dtss_message_assign *m, uint64_t *ret_timeout_ms)
 {
+	const struct agent_attempt *last = a->count > 0 ? a->attempts[a->count - 1] : NULL;
 	struct dtss_task_spec *spec;
-	int result = dtss_spec_decode(m->spec, m->spec_len, &a->mem, &spec);
+	int result;
 
+	if (!wire_whole(m->spec, m->spec_len))
+		return DTSS_E_CORRUPT;
+	/* Tasks that come together mostly differ in their payload alone. A longer one might be too long. */
+	if (last != NULL && last->spec != NULL && m->spec_len <= last->spec_len &&
+	    spec_alike(last->spec, last->spec_len, m->spec, m->spec_len)) {
+		*ret_timeout_ms = last->timeout_ms;
+		return 0;
+	}
+	result = spec_decode(m->spec, m->spec_len, &a->mem, &spec);
 	if (result < 0)
 		return result;
 	*ret_timeout_ms = spec->timeout_ms;
@@ -107,6 +118,7 @@ static void agent_assign_accept(struct dtss_agent *a, struct agent_attempt *t)
 
 	DTSS_ASSERT(t->fence > 0 && t->spec != NULL);
 	agent_attempt_apply(t, AGENT_IN_ACCEPT);
+	a->alive++;
 	agent_attempt_insert(a, t);
 	for (i = 0; t->waits && i < a->count; i++) {
 		if (a->attempts[i] == t || a->attempts[i]->task.v != t->task.v)
@@ -131,7 +143,7 @@ static int agent_assign_judge(struct dtss_agent *a, const struct dtss_message_as
 		ret_refusal->detail = "the worker is draining";
 		return 0;
 	}
-	if (!waits && a->count >= a->max_tasks && agent_used(a) >= a->max_tasks) {
+	if (!waits && a->alive >= a->max_tasks && agent_used(a) >= a->max_tasks) {
 		ret_refusal->cause = DTSS_CAUSE_REJECTED;
 		ret_refusal->detail = "the worker has no free slot";
 		return 0;

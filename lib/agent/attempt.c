@@ -58,8 +58,14 @@ int agent_attempt_alive(const struct agent_attempt *t)
 size_t agent_attempt_lower(const struct dtss_agent *a, uint64_t fence)
 {
 	size_t low = 0, high = a->count;
+	uint64_t guess;
 
 	DTSS_ASSERT(a->count <= a->cap);
+	if (high == 0 || a->attempts[high - 1]->fence < fence)
+		return high;
+	guess = fence - a->attempts[0]->fence; /* Fences that were given together follow each other. */
+	if (guess < high && a->attempts[guess]->fence == fence)
+		return (size_t)guess;
 	while (low < high) {
 		size_t middle = low + (high - low) / 2;
 

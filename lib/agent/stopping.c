@@ -34,6 +34,8 @@ void agent_end(struct dtss_agent *a, struct agent_attempt *t, uint32_t input)
 	agent_agenda_remove(a, t); /* a START or STOP that was not handed out is void */
 	agent_attempt_apply(t, input);
 	DTSS_ASSERT(t->state == AGENT_ENDED);
+	DTSS_ASSERT(a->alive > 0);
+	a->alive--;
 	agent_spec_release(a, t);
 	if (t->awaited)
 		agent_wake(a, t->task);
