@@ -27,9 +27,12 @@ struct node_patience node_patience(const struct dtss_node *n, struct dtss_time n
 int node_patient(struct dtss_node *n, struct node_patience *p)
 {
 	struct dtss_wire *wire = n->linked.wire;
-	int more = node_round(n, p->now);
 	uint64_t next;
+	int more;
 
+	n->linked.will_wait = 1;
+	more = node_round(n, p->now);
+	n->linked.will_wait = 0;
 	if (wire == NULL || wire->ops->wait == NULL)
 		return p->rounds-- > 1;
 	if (more)

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include <stdio.h>
 #include <string.h>
 #include "codec/wire.h"
 #include "core/config.h"
@@ -71,17 +72,11 @@ static void guest_name(struct dtss_node *n, const char *wanted, char *ret_name)
 	}
 }
 
-/* Who was never here: the epoch and the number of the guest in it, in hexadecimal. */
+/* A new client is named by the epoch and its number in it. The name is short, for each of its requests stores it three times. */
 static void guest_client(struct dtss_node *n, char *ret_client)
 {
-	uint64_t words[2];
-	size_t i;
-
-	words[0] = n->epoch;
-	words[1] = ++n->guests.number;
-	for (i = 0; i < 32; i++)
-		ret_client[i] = "0123456789abcdef"[words[i / 16] >> (60 - i % 16 * 4) & 15];
-	ret_client[32] = '\0';
+	(void)snprintf(ret_client, LINK_CLIENT_MAX + 1, "%llx.%llx", (unsigned long long)n->epoch,
+		       (unsigned long long)++n->guests.number);
 }
 
 /* Returns 1 if no other program has the name. An old link of the same program, whose end nobody has noticed yet, loses it. */

@@ -9,6 +9,7 @@
 #define LINKED_READS 64       /* of one round */
 #define LINKED_AGAIN_MS_MIN 5 /* between two attempts: a local one is back in no time */
 #define LINKED_AGAIN_MS_MAX 1000
+#define LINKED_FRESH_MS 1
 #define LINKED_LOOK_MS 2       /* for room to write */
 #define LINKED_DIAL_LOOK_MS 10 /* for a connection that is being made */
 
@@ -174,11 +175,14 @@ static int linked_read(struct dtss_node *n, struct dtss_time now)
 	int i, count = 0, rc = 0;
 	uint8_t *room;
 
+	if (l->will_wait && now.mono_ns < l->fresh_ns)
+		return 0; /* It would nearly always find nothing, and the wait sees what has come. */
 	for (i = 0; i < LINKED_READS && l->state != LINKED_AWAY && len > 0 && !l->drained; i++) {
 		room = link_stream_room(&l->in, LINKED_READ, &cap);
 		rc = room == NULL ? DTSS_E_NOMEM : l->wire->ops->read(l->wire, room, cap, &len);
 		if (rc == 0) {
 			l->drained = len < cap && l->wire->ops->wait != NULL;
+			l->fresh_ns = l->drained ? node_ns_after(now, LINKED_FRESH_MS) : 0;
 			link_stream_added(&l->in, len);
 			rc = linked_frames(n, now);
 		}
@@ -227,6 +231,7 @@ void node_linked_wait(struct dtss_node *n, uint64_t until_ns, struct dtss_time *
 
 	l->wire->ops->wait(l->wire, link_stream_len(&l->out) > 0, until_ns, ret_now);
 	l->drained = 0;
+	l->fresh_ns = 0;
 }
 
 /* Who waits by a descriptor of his own does not see when there is room to write again, and looks. */

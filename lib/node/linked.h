@@ -28,6 +28,8 @@ struct node_linked {
 	int32_t error;          /* of the last attempt to reach it */
 	int dialing;            /* 1: while it is away, a connection is being made */
 	int drained;            /* 1: all that had come was read */
+	int will_wait;          /* 1: the call under way goes on to wait for the connection */
+	uint64_t fresh_ns;      /* until then the last read counts as recent */
 	struct link_stream in;
 	struct link_stream out;
 	struct node_request *unsent; /* in asked: from here on */

@@ -44,6 +44,25 @@ static void linked_once(struct node_linked *l, struct dtss_time now, struct dtss
 	request->once = once;
 }
 
+/* The free end of the stream serves as scratch, so that most requests are encoded once. DTSS_E_TOO_BIG, DTSS_E_NOMEM. */
+static int linked_encode(struct node_linked *l, struct node_request *r, const struct dtss_request *request)
+{
+	size_t cap = 0;
+	uint8_t *room = link_stream_room(&l->out, 1, &cap);
+
+	r->frame_len = request_encode(request, room, cap);
+	if (r->frame_len > DTSS_LINK_FRAME_MAX)
+		return DTSS_E_TOO_BIG;
+	r->frame = keep_take(&r->keep, r->frame_len);
+	if (r->frame == NULL)
+		return DTSS_E_NOMEM;
+	if (r->frame_len <= cap)
+		memcpy(r->frame, room, r->frame_len);
+	else
+		(void)request_encode(request, r->frame, r->frame_len);
+	return 0;
+}
+
 void node_linked_ask(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 		     const struct dtss_request *request)
 {
@@ -51,7 +70,6 @@ void node_linked_ask(struct dtss_node *n, struct dtss_time now, struct node_requ
 	char key[LINKED_KEY_MAX + 1];
 	struct dtss_problem problem;
 	struct dtss_once once;
-	size_t len;
 	int rc;
 
 	/* its keys say who it is */
@@ -68,14 +86,11 @@ void node_linked_ask(struct dtss_node *n, struct dtss_time now, struct node_requ
 	r->serial = asked.token = ++n->serial;
 	r->begun = now;
 	linked_once(&n->linked, now, &asked, &once, key);
-	len = request_encode(&asked, NULL, 0);
-	r->frame = len <= DTSS_LINK_FRAME_MAX ? keep_take(&r->keep, len) : NULL;
-	r->frame_len = len;
-	if (r->frame == NULL) {
-		node_answer(n, r, len > DTSS_LINK_FRAME_MAX ? DTSS_E_TOO_BIG : DTSS_E_NOMEM, 0);
+	rc = linked_encode(&n->linked, r, &asked);
+	if (rc < 0) {
+		node_answer(n, r, rc, 0);
 		return;
 	}
-	(void)request_encode(&asked, r->frame, len);
 	node_linked_watch(n, now); /* first: else it could miss what comes between */
 	node_linked_push(n, r);
 }

@@ -122,7 +122,9 @@ int dtss_node_run(struct dtss_node *node, int timeout_ms)
 	if (timeout_ms >= 0)
 		end_ns = node_ns_after(now, (uint64_t)timeout_ms);
 	for (;;) {
+		node->linked.will_wait = now.mono_ns < end_ns;
 		rc = dtss_node_step(node, now);
+		node->linked.will_wait = 0;
 		if (posix_news(node))
 			return 1;
 		if (rc < 0 || now.mono_ns >= end_ns)
