@@ -2,22 +2,19 @@
 #include "dtssd/links.h"
 
 #include <errno.h>
-#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
 #include <sys/socket.h>
-#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
-#include "common/limits.h"
-#include "common/unix_path.h"
+#include "dtssd/file_socket.h"
 
 #define LINKS_EVENTS 256
-#define LINKS_LOOKS 8 /* of a round: who asks while others are read shares their commit */
+#define LINKS_LOOKS 8           /* of a round: who asks while others are read shares their commit */
+#define LINKS_ROUND_BYTES 32768 /* Then they are answered, while their tasks are still in the cache. */
 #define LINKS_READ 65536
-#define LINKS_BACKLOG 4096
 /* A process that dies closes its files some time before it can be seen that it has ended. */
 #define LINKS_END_MS 1000
 #define NS_PER_MS UINT64_C(1000000)
@@ -46,10 +43,9 @@ struct links {
 	size_t count;
 	size_t own; /* of them */
 	int epoll;
-	int listener; /* -1: none */
+	struct file_socket listener;
 	uint64_t due_ns;
-	char path[PATH_LEN_MAX + 8];
-	struct stat made; /* what stands there since we listen */
+	size_t round_bytes; /* that were read in this round */
 	unsigned char buffer[LINKS_READ];
 };
 
@@ -67,7 +63,7 @@ int links_open(struct links **ret_links, struct dtss_node *node, void (*http)(vo
 
 	if (!l)
 		return DTSS_E_NOMEM;
-	*l = (struct links){ .node = node, .http = http, .ctx = ctx, .listener = -1, .due_ns = DTSS_NEVER };
+	*l = (struct links){ .node = node, .http = http, .ctx = ctx, .listener.fd = -1, .due_ns = DTSS_NEVER };
 	l->epoll = epoll_create1(EPOLL_CLOEXEC);
 	if (l->epoll < 0) {
 		free(l);
@@ -81,32 +77,11 @@ int links_open(struct links **ret_links, struct dtss_node *node, void (*http)(vo
 
 int links_listen(struct links *l, const char *file, struct problem *p)
 {
-	mode_t mask = umask(0177);
-	int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0), rc = -1;
-
-	snprintf(l->path, sizeof l->path, "%s.sock", file);
-	if (fd >= 0 && (unlink(l->path) == 0 || errno == ENOENT))
-		rc = unix_bind(fd, l->path);
-	umask(mask);
-	if (rc == 0 && listen(fd, LINKS_BACKLOG) == 0 && watch(l, fd, EPOLLIN, l, EPOLL_CTL_ADD) == 0 &&
-	    lstat(l->path, &l->made) == 0) {
-		l->listener = fd;
+	if (file_socket_listen(&l->listener, file) == 0 && watch(l, l->listener.fd, EPOLLIN, l, EPOLL_CTL_ADD) == 0)
 		return 0;
-	}
-	problem_set(p, DTSS_E_IO, "cannot listen on %s: %s", l->path, strerror(errno));
-	if (fd >= 0)
-		close(fd);
+	problem_set(p, DTSS_E_IO, "cannot listen on %s: %s", l->listener.path, strerror(errno));
+	file_socket_close(&l->listener);
 	return DTSS_E_IO;
-}
-
-static int peer_process(int fd)
-{
-	struct ucred peer;
-	socklen_t len = sizeof peer;
-
-	if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &len) != 0 || peer.pid <= 0)
-		return -1;
-	return (int)syscall(SYS_pidfd_open, peer.pid, 0);
 }
 
 static size_t accept_all(struct links *l)
@@ -115,17 +90,15 @@ static size_t accept_all(struct links *l)
 	size_t count = 0;
 	int fd;
 
-	while ((fd = accept4(l->listener, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK)) >= 0) {
-		struct ucred peer = { 0 };
-		socklen_t len = sizeof peer;
+	while ((fd = accept4(l->listener.fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK)) >= 0) {
+		pid_t peer = file_socket_peer(fd);
 
-		getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &len);
-		snprintf(actor, sizeof actor, "process %d", (int)peer.pid);
+		snprintf(actor, sizeof actor, "process %d", (int)peer);
 		if (links_add(l, fd, actor, NULL, 0, (struct link_end){ 0 }) != 0) {
 			close(fd);
 			continue;
 		}
-		l->list->own = peer.pid == getpid();
+		l->list->own = peer == getpid();
 		l->own += l->list->own;
 		count += !l->list->own;
 	}
@@ -134,17 +107,13 @@ static size_t accept_all(struct links *l)
 
 int links_unlisten(struct links *l)
 {
-	struct stat there;
 	size_t late;
 
-	if (l->listener < 0)
+	if (l->listener.fd < 0)
 		return 0;
-	/* where the store was removed and made anew, another has its socket there by now */
-	if (lstat(l->path, &there) == 0 && there.st_ino == l->made.st_ino && there.st_dev == l->made.st_dev)
-		unlink(l->path);
+	file_socket_unlink(&l->listener);
 	late = accept_all(l);
-	close(l->listener);
-	l->listener = -1;
+	file_socket_close(&l->listener);
 	return late > 0;
 }
 
@@ -171,7 +140,7 @@ int links_add(struct links *l, int fd, const char *actor, const void *data, size
 			       .fd = fd,
 			       .events = EPOLLIN,
 			       .known = end.call != NULL };
-	link->process = end.call ? -1 : peer_process(fd);
+	link->process = end.call ? -1 : (int)syscall(SYS_pidfd_open, file_socket_peer(fd), 0);
 	if (link->process >= 0)
 		watch(l, link->process, EPOLLIN, (char *)link + 1, EPOLL_CTL_ADD);
 	if (l->list)
@@ -271,6 +240,7 @@ static void take(struct link *link, struct dtss_time now)
 			lose(link, now);
 			return;
 		}
+		link->links->round_bytes += len > 0 ? (size_t)len : 0;
 		if (len < LINKS_READ)
 			break;
 	}
@@ -343,14 +313,20 @@ static void look(struct links *l, const struct epoll_event *event, struct dtss_t
 	}
 }
 
+/* It takes few events at first, so that it can stop early: epoll puts the others first in the next round. */
 void links_read(struct links *l, struct dtss_time now)
 {
 	struct epoll_event events[LINKS_EVENTS];
-	int count;
+	int most = 2, count = 1;
 
-	for (int looks = 0; looks < LINKS_LOOKS && (count = epoll_wait(l->epoll, events, LINKS_EVENTS, 0)) > 0; looks++)
+	l->round_bytes = 0;
+	for (int looks = 0; looks < LINKS_LOOKS && count > 0 && l->round_bytes < LINKS_ROUND_BYTES; looks++) {
+		count = epoll_wait(l->epoll, events, most, 0);
 		for (int i = 0; i < count; i++)
 			look(l, &events[i], now);
+		if (l->round_bytes < LINKS_ROUND_BYTES / 8)
+			most = LINKS_EVENTS;
+	}
 	sweep(l, now);
 }
 
