@@ -46,6 +46,7 @@
 #define STAGE_FDS_MAX 4096         /* of all attempts of a rehearsal that run at a time */
 #define STAGE_CLIENTS_MAX 16       /* steps of one attempt at a time, in a rehearsal */
 #define STAGE_LOOK_MS 1000         /* so often a scheduler is called at least: its leases are ten times as long */
+#define STAGE_KILL_MS 5000         /* so long the killed children of an attempt may take to end */
 #define STAGE_BRIEF_MS 100         /* a kill by the clock would hit a shorter command at another place each time */
 #define STAGE_BESIDE_MAX 64        /* further attempts at a time, for tasks that wait for the start of another */
 #define STAGE_BYTES_MAX 1073741824 /* of a directory that is copied for each run */

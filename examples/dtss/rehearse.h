@@ -12,6 +12,7 @@
  *	rehearse.c       which moments there are, and what became of each
  *	stage.c          one run: scheduler, clock and processes; when nothing runs, the clock goes on to what is due next
  *	stage_spawn.c    a process, as an agent starts it
+ *	stage_session.c  its end, and that of its children
  *	stage_steps.c    what dtss step asks in it
  */
 struct moment {
@@ -88,6 +89,11 @@ void stage_saw(struct stage *s, size_t task, const char *step, uint64_t ns);
 struct process *stage_spawn(struct stage *s, const struct dtss_work *work, size_t task);
 void stage_result(struct stage *s, const struct process *p); /* it has succeeded */
 void process_free(struct process *p);
+
+/* stage_session.c */
+void process_kill(const struct process *p); /* before it is reaped */
+/* Afterwards: kills its children and waits for them, so that the next attempt finds their locks and ports free. */
+void process_end_session(const struct stage *s, const struct process *p);
 
 /* stage_steps.c */
 int steps_serve(struct process *p);

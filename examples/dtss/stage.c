@@ -119,7 +119,7 @@ void stage_kill(struct stage *s, struct process *p)
 		return;
 	s->over = 1;
 	p->killed = 1;
-	(void)kill(-p->pid, SIGKILL);
+	process_kill(p);
 }
 
 size_t stage_task(const struct stage *s, uint64_t id)
@@ -158,7 +158,7 @@ static int stop(struct stage *s, uint64_t fence)
 {
 	for (struct process *p = s->processes; p; p = p->next)
 		if (p->fence == fence)
-			(void)kill(-p->pid, SIGKILL);
+			process_kill(p);
 	return 0;
 }
 
@@ -216,7 +216,7 @@ static void reap(struct stage *s)
 			continue;
 		}
 		*at = p->next;
-		(void)kill(-p->pid, SIGKILL); /* what it has left behind */
+		process_end_session(s, p);
 		finish(s, p, status);
 		process_free(p);
 	}
@@ -309,8 +309,9 @@ void stage_fini(struct stage *s)
 		struct process *p = s->processes;
 
 		s->processes = p->next;
-		(void)kill(-p->pid, SIGKILL);
+		process_kill(p);
 		(void)waitpid(p->pid, NULL, 0);
+		process_end_session(s, p);
 		process_free(p);
 	}
 	while (s->recorded) {

@@ -62,7 +62,7 @@ static void become(const struct stage *s, const struct process *p, const struct 
 
 	snprintf(path, sizeof path, "%s/log", s->root);
 	out = open(path, O_WRONLY | O_CREAT | O_APPEND, 0600);
-	if (!argv || in < 0 || out < 0 || setpgid(0, 0) < 0 || dup2(in, 0) < 0 || dup2(out, 1) < 0 || dup2(out, 2) < 0)
+	if (!argv || in < 0 || out < 0 || setsid() < 0 || dup2(in, 0) < 0 || dup2(out, 1) < 0 || dup2(out, 2) < 0)
 		_exit(CLI_NOT_STARTED);
 	put_search();
 	for (size_t i = 0; i < work->spec->env_count; i++)
@@ -178,7 +178,6 @@ struct process *stage_spawn(struct stage *s, const struct dtss_work *work, size_
 	}
 	if (p->pid == 0)
 		become(s, p, work);
-	(void)setpgid(p->pid, p->pid); /* whoever is first */
 	p->pid_fd = (int)syscall(SYS_pidfd_open, p->pid, 0);
 	p->begin_ns = stage_now();
 	p->next = s->processes;

@@ -87,6 +87,31 @@ START_TEST(signals_and_resources_keep_their_order)
 }
 END_TEST
 
+/* The children inherit a lock. A large one is slow to die, and timeout(1) makes a process group of its own. */
+START_TEST(children_have_ended_before_the_next_attempt)
+{
+	static const char *const children[] = { "dd if=/dev/zero bs=64M count=1", "timeout 20 yes" };
+	char workflow[512];
+
+	cluster_open(&c, NULL);
+	for (size_t i = 0; i < sizeof children / sizeof children[0]; i++) {
+		snprintf(workflow, sizeof workflow,
+			 "tasks:\n"
+			 "  a: |\n"
+			 "    set -e; exec 9>lock; flock -n 9; mkfifo $$\n"
+			 "    %s 1<>$$ &\n"
+			 "    head -c 1 $$\n",
+			 children[i]);
+		rehearse(workflow, "--check 'flock -n lock true'");
+		ck_assert_msg(strcmp(run.out, "3 runs, 0 wrong\nw.yaml\n") == 0, "%s: %s%s", children[i], run.out,
+			      run.err);
+		ck_assert_str_eq(run.err, "");
+	}
+	cli_free(&run);
+	cluster_close(&c);
+}
+END_TEST
+
 START_TEST(each_index_of_an_array_has_its_own_steps)
 {
 	cluster_open(&c, NULL);
@@ -107,6 +132,7 @@ Suite *suite_story_cli_rehearse(void)
 	tcase_add_test(tcase, each_part_is_killed_and_what_it_did_twice_is_named);
 	tcase_add_test(tcase, what_does_no_harm_twice_is_fine);
 	tcase_add_test(tcase, signals_and_resources_keep_their_order);
+	tcase_add_test(tcase, children_have_ended_before_the_next_attempt);
 	tcase_add_test(tcase, each_index_of_an_array_has_its_own_steps);
 	suite_add_tcase(s, tcase);
 	return s;
