@@ -2,6 +2,7 @@
 /* Several programs open one file: real processes, and a real scheduler that the first of them begins. */
 #include <check.h>
 #include <dirent.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdatomic.h>
 #include <stdio.h>
@@ -322,6 +323,28 @@ START_TEST(only_a_command_that_adds_work_makes_a_store)
 }
 END_TEST
 
+/* Only a call that goes on to wait may leave out a read. The time stands still here, so the last read stays recent. */
+START_TEST(a_step_reads_however_recent_the_last_read_is)
+{
+	struct dtss_request request = { .size = sizeof request, .type = DTSS_REQUEST_STATS };
+	struct dtss_answer answer = { .size = sizeof answer };
+	struct dtss_node *node = shared_join();
+	struct pollfd link = { .fd = dtss_node_fd(node), .events = POLLIN };
+	struct dtss_time now;
+
+	ck_assert_int_ge(submit(node, 1), 0);
+	now = dtss_now();
+	ck_assert_int_eq(dtss_node_request(node, now, &request), 0);
+	ck_assert_int_eq(dtss_node_step(node, now), 0);
+	for (int steps = 0; dtss_node_answer(node, &answer) == 0; steps++) {
+		ck_assert_int_lt(steps, 3);
+		ck_assert_int_eq(poll(&link, 1, -1), 1);
+		ck_assert_int_eq(dtss_node_step(node, now), 0);
+	}
+	dtss_node_close(node);
+}
+END_TEST
+
 START_TEST(a_program_that_has_exited_is_offline)
 {
 	struct dtss_node *node = shared_join();
@@ -356,6 +379,7 @@ Suite *suite_story_shared_file(void)
 	tcase_add_test(tcase, a_program_that_changes_its_directory_keeps_its_store);
 	tcase_add_test(tcase, a_program_gets_no_command);
 	tcase_add_test(tcase, a_loop_that_waits_for_an_end_is_woken_by_it);
+	tcase_add_test(tcase, a_step_reads_however_recent_the_last_read_is);
 	tcase_add_test(tcase, its_server_outlives_a_limit_of_file_sizes);
 	tcase_add_test(tcase, only_a_command_that_adds_work_makes_a_store);
 	tcase_add_test(tcase, a_program_that_has_exited_is_offline);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
 #include <string.h>
+#include <dtss.h>
 #include "support/agent_story.h"
 
 Suite *suite_unit_agent_assign(void);
@@ -154,6 +155,56 @@ START_TEST(a_specification_that_cannot_be_read_is_rejected)
 }
 END_TEST
 
+/* The agent does not decode a specification that is like the one before, which has not started yet. */
+START_TEST(assignments_in_a_row_keep_their_own_timeouts)
+{
+	static const uint64_t timeouts_ms[] = { 300, 300, 0, 100 };
+	struct agent_story s;
+	uint64_t fence;
+
+	story_open(&s, 4);
+	story_answer(&s, 1, DTSS_OK);
+	s.answers = 1;
+	for (fence = 1; fence <= 4; fence++)
+		ck_assert_int_eq(story_assign(&s, fence, fence, timeouts_ms[fence - 1]), 0);
+	for (fence = 1; fence <= 4; fence++)
+		ck_assert_int_eq(story_started(&s, fence), 0);
+	story_skip(&s);
+	story_until(&s, 1000);
+	story_says(&s, "[ 100] term 4@4 timeout\n"
+		       "[ 300] term 1@1 timeout\n"
+		       "[ 300] term 2@2 timeout\n");
+	story_close(&s);
+}
+END_TEST
+
+START_TEST(a_damaged_payload_behind_a_whole_one_is_rejected)
+{
+	const struct dtss_task_spec spec = { .size = sizeof spec, .payload = "abc", .payload_len = 3 };
+	struct dtss_message message = { .size = sizeof message, .type = DTSS_MESSAGE_ASSIGN };
+	struct dtss_message_assign *assign = &message.u.assign;
+	struct dtss_time now = { 0, 0 };
+	struct agent_story s;
+	uint8_t bytes[512];
+
+	story_open(&s, 2);
+	story_answer(&s, 1, DTSS_OK);
+	story_skip(&s);
+	assign->incarnation = 5;
+	assign->spec = bytes;
+	assign->spec_len = dtss_spec_encode(&spec, bytes, sizeof bytes);
+	assign->task.v = assign->fence = 1;
+	ck_assert_int_eq(dtss_agent_message(s.agent, now, &message), 0);
+	bytes[assign->spec_len - 1] ^= 1;
+	assign->task.v = assign->fence = 2;
+	ck_assert_int_eq(dtss_agent_message(s.agent, now, &message), 0);
+	story_until(&s, 0);
+	story_says(&s, "[   0] start 1@1\n"
+		       "[   0] send 2: seen 2, used 1/2, leased 1@1, ended 2@2; report ended 2@2 rejected\n");
+	story_close(&s);
+}
+END_TEST
+
 START_TEST(what_is_no_message_for_agents)
 {
 	struct dtss_time now = { 0, 0 };
@@ -192,6 +243,8 @@ Suite *suite_unit_agent_assign(void)
 	tcase_add_test(tc, what_is_never_acknowledged_does_not_grow_without_bound);
 	tcase_add_test(tc, the_old_attempt_dies_before_the_new_one_starts);
 	tcase_add_test(tc, a_specification_that_cannot_be_read_is_rejected);
+	tcase_add_test(tc, assignments_in_a_row_keep_their_own_timeouts);
+	tcase_add_test(tc, a_damaged_payload_behind_a_whole_one_is_rejected);
 	tcase_add_test(tc, what_is_no_message_for_agents);
 	suite_add_tcase(suite, tc);
 	return suite;
