@@ -33,9 +33,11 @@ int rig_send(struct dtss_node *node, struct dtss_time now, const struct dtss_req
 static struct dtss_task_links *received_links(struct dtss_node *node, size_t *ret_count)
 {
 	struct dtss_task_links link = { .size = sizeof link }, *links = NULL;
+	size_t cap = 0;
 
 	for (*ret_count = 0; dtss_node_answer_links(node, *ret_count, &link) == 0; (*ret_count)++) {
-		links = realloc(links, (*ret_count + 1) * sizeof *links);
+		if (*ret_count == cap)
+			links = realloc(links, (cap = 2 * cap + 1) * sizeof *links);
 		ck_assert_ptr_nonnull(links);
 		links[*ret_count] = link;
 	}

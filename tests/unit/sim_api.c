@@ -213,6 +213,7 @@ Suite *suite_unit_sim_api(void)
 	Suite *suite = suite_create("unit_sim_api");
 	TCase *api = tcase_create("api");
 
+	tcase_set_timeout(api, 600); /* Under a sanitizer each block is an allocation, and each of them fails once. */
 	tcase_add_checked_fixture(api, init, fini);
 	tcase_add_test(api, a_bad_configuration_is_refused);
 	tcase_add_test(api, a_run_can_be_had_again_from_its_choices);
