@@ -13,6 +13,7 @@
 
 #define SPAWN_PATHS_MAX 64 /* directories of --path */
 #define HERE_SHOWN_MAX 120 /* bytes of a path in a remark on an attempt's end, which has others, too */
+#define CLOSER_FDS_MAX 32  /* removed directories that wait to be freed */
 #define TREE_DEPTH_MAX 256 /* of directories that a task left: each takes a descriptor while it is removed */
 
 #define ENVIRON_MAX 524288       /* of a process that may be an attempt's: a specification's, twice over */

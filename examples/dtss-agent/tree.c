@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
+#include "dtss-agent/closer.h"
 #include "dtss-agent/kin.h"
 #include "dtss-agent/limits.h"
 
@@ -59,9 +60,22 @@ int tree_remove(const char *path)
 	return tree_remove_at(AT_FDCWD, path, 0);
 }
 
+/*
+ * A file system frees a directory with its last descriptor, and may wait for the disk then: that is left to another thread.
+ * 1: the directory is gone.
+ */
+static int tree_remove_empty(const char *path)
+{
+	int fd = open(path, O_PATH | O_NOFOLLOW | O_CLOEXEC);
+	int gone = rmdir(path) == 0 || errno == ENOENT;
+
+	closer_close(fd);
+	return gone;
+}
+
 void tree_remove_aside(const char *path)
 {
-	if (rmdir(path) == 0 || errno == ENOENT || fork() != 0)
+	if (tree_remove_empty(path) || fork() != 0)
 		return; /* done, or being done; what cannot be done now is done at the next start */
 	(void)prctl(PR_SET_NAME, KIN_GUARD_NAME);
 	/* our lock, and the pipe whose end tells the guard that we have died, must not live on in it */

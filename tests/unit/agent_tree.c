@@ -78,6 +78,30 @@ START_TEST(nothing_is_fine)
 }
 END_TEST
 
+static int open_files(void)
+{
+	int count = 0;
+
+	for (int fd = 0; fd < 1024; fd++)
+		count += fcntl(fd, F_GETFD) >= 0;
+	return count;
+}
+
+START_TEST(an_empty_one_is_gone_at_once_and_leaves_no_descriptor)
+{
+	const int before = open_files();
+
+	for (int i = 0; i < 300; i++) {
+		ck_assert_int_eq(mkdir("empty", 0700), 0);
+		tree_remove_aside("empty");
+	}
+	ck_assert_int_lt(access("empty", F_OK), 0);
+	for (int ms = 0; ms < 30000 && open_files() > before; ms++)
+		usleep(1000);
+	ck_assert_int_eq(open_files(), before);
+}
+END_TEST
+
 Suite *suite_unit_agent_tree(void)
 {
 	Suite *suite = suite_create("unit/agent_tree");
@@ -88,6 +112,7 @@ Suite *suite_unit_agent_tree(void)
 	tcase_add_test(tcase, a_link_in_its_place_goes_alone);
 	tcase_add_test(tcase, closed_directories_are_opened);
 	tcase_add_test(tcase, nothing_is_fine);
+	tcase_add_test(tcase, an_empty_one_is_gone_at_once_and_leaves_no_descriptor);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }
