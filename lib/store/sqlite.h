@@ -12,7 +12,8 @@
 #include "store/sqlite_schema.h"
 
 #define SQLITE_FILE_PATH_MAX PATH_MAX
-#define SQLITE_CACHE "PRAGMA cache_size=-32768;" /* KiB */
+/* In KiB. The writer's is small: SQLite walks through all of it at most commits, and old pages are seldom written again. */
+#define SQLITE_CACHE "PRAGMA cache_size=-4096; PRAGMA cache_spill=-32768;"
 #define SQLITE_CACHE_LOAD "PRAGMA cache_size=-1024;"
 #define SQLITE_CACHE_LISTS "PRAGMA cache_size=-65536;" /* what the spans of 10,000,000 tasks take, and more */
 
@@ -323,13 +324,23 @@ int sqlite_events_read(struct sqlite_store *s, uint64_t seq, struct dtss_store_d
 int sqlite_follow(struct sqlite_store *s, uint64_t seq, struct dtss_store_done *done);
 void sqlite_events_forget(struct sqlite_store *s); /* what the last completion pointed to */
 
-/* ---- sqlite_pack.c: events in few bytes ---- */
+/* ---- sqlite_pack_events.c: events in few bytes ---- */
 
 /* Of an encoded batch, into as many bytes at most. The length; 0: it would not become shorter. */
-size_t sqlite_pack(const uint8_t *batch, size_t len, uint8_t *ret_row);
+size_t sqlite_pack_events(const uint8_t *batch, size_t len, uint8_t *ret_row);
 /* These two also take a row that is not packed. DTSS_E_CORRUPT. */
 size_t sqlite_unpacked_len(const uint8_t *row, size_t row_len);
-int sqlite_unpack(const uint8_t *row, size_t row_len, uint8_t *ret_batch);
+int sqlite_unpack_events(const uint8_t *row, size_t row_len, uint8_t *ret_batch);
+
+/* ---- sqlite_pack_record.c: the records of tasks in few bytes ---- */
+
+#define SQLITE_PACKED_MAX 2048 /* bytes of a record: a longer one would gain less than a twentieth */
+#define SQLITE_PACKED_ROOM (SQLITE_PACKED_MAX + 16)
+
+/* Both return the length of what they made; 0: the bytes are to be used as they are. */
+size_t sqlite_pack_record(const uint8_t *record, size_t len, uint8_t ret_row[SQLITE_PACKED_ROOM]);
+size_t sqlite_unpack_record(const uint8_t *row, size_t row_len, uint8_t ret_record[SQLITE_PACKED_ROOM]);
+int sqlite_unpacked_register(sqlite3 *db); /* the SQL function unpacked(row) */
 
 /* ---- sqlite_read.c ---- */
 

@@ -91,7 +91,7 @@ static int sqlite_encode(struct sqlite_store *s, const struct dtss_batch *batch,
 		s->encoded_cap = 3 * len;
 		(void)dtss_batch_encode(batch, room, len);
 	}
-	packed = batch->record_count == 0 ? sqlite_pack(s->encoded, len, s->encoded + len) : 0;
+	packed = batch->record_count == 0 ? sqlite_pack_events(s->encoded, len, s->encoded + len) : 0;
 	*ret_row = packed > 0 ? s->encoded + len : s->encoded;
 	*ret_len = packed > 0 ? packed : len;
 	return SQLITE_OK;
@@ -166,7 +166,7 @@ static int sqlite_batch_take(struct sqlite_store *s, sqlite3_stmt *st, size_t *t
 		s->batch_cap = cap;
 	}
 	*total += len;
-	error = sqlite_unpack(blob, row_len, bytes);
+	error = sqlite_unpack_events(blob, row_len, bytes);
 	if (error == DTSS_OK)
 		error = dtss_batch_decode(bytes, len, dtss_mem_libc(), &s->batches[s->batch_count]);
 	s->batch_count += error == DTSS_OK;

@@ -7,9 +7,8 @@
 #define SQLITE_STORE_PRAGMAS                                                                                           \
 	"PRAGMA synchronous=FULL;"            /* every commit is an fsync of the WAL */                                \
 	"PRAGMA journal_size_limit=67108864;" /* a WAL that one huge batch made long is cut again */                   \
-		SQLITE_CACHE                                                                                           \
-	"PRAGMA secure_delete=OFF;"  /* on in some builds: overwrites what is deleted, for nothing here */             \
-	"PRAGMA cell_size_check=ON;" /* damage is found when a page is read */                                         \
+	"PRAGMA secure_delete=OFF;"           /* on in some builds: overwrites what is deleted, for nothing here */    \
+	"PRAGMA cell_size_check=ON;"          /* damage is found when a page is read */                                \
 	"PRAGMA trusted_schema=OFF;"
 
 static const struct {
@@ -199,7 +198,7 @@ int sqlite_open_writer(struct sqlite_store *s)
 	if (rc == SQLITE_OK)
 		rc = sqlite_use_wal(s->writer);
 	if (rc == SQLITE_OK)
-		rc = sqlite3_exec(s->writer, SQLITE_STORE_PRAGMAS, NULL, NULL, NULL);
+		rc = sqlite3_exec(s->writer, SQLITE_STORE_PRAGMAS SQLITE_CACHE, NULL, NULL, NULL);
 	if (rc == SQLITE_OK)
 		(void)sqlite3_wal_hook(s->writer, sqlite_wal_length, s); /* in place of its own checkpoints */
 	return rc;
@@ -214,7 +213,7 @@ static int sqlite_open_reader(struct sqlite_store *s)
 	if (rc == SQLITE_OK)
 		rc = sqlite3_busy_timeout(s->reader, s->patience_ms);
 	if (rc == SQLITE_OK)
-		rc = sqlite3_exec(s->reader, SQLITE_STORE_PRAGMAS, NULL, NULL, NULL);
+		rc = sqlite3_exec(s->reader, SQLITE_STORE_PRAGMAS SQLITE_CACHE_LISTS, NULL, NULL, NULL);
 	return rc;
 }
 
@@ -222,6 +221,10 @@ int sqlite_prepare(struct sqlite_store *s, sqlite3 **ret_db)
 {
 	int i, rc = sqlite_rows_open(s);
 
+	if (rc == SQLITE_OK)
+		rc = sqlite_unpacked_register(s->writer);
+	if (rc == SQLITE_OK)
+		rc = sqlite_unpacked_register(s->reader);
 	for (i = 0; i < STATEMENTS && rc == SQLITE_OK; i++) {
 		*ret_db = sqlite_statements[i].connection == 'W' ? s->writer : s->reader;
 		rc = sqlite3_prepare_v3(*ret_db, sqlite_statements[i].text, -1, SQLITE_PREPARE_PERSISTENT,

@@ -38,6 +38,7 @@ struct sqlite_rows {
 	sqlite3_vtab table; /* first */
 	sqlite3_vtab_cursor cursor;
 	const struct sqlite_row *at, *end;
+	uint8_t data[SQLITE_PACKED_ROOM], first[SQLITE_PACKED_ROOM]; /* of the row that it is at */
 	size_t counts[SQLITE_LISTS];
 	struct sqlite_row lists[SQLITE_LISTS][ROWS_MAX];
 };
@@ -124,14 +125,22 @@ static sqlite3_int64 rows_number(const struct sqlite_row *row, int column)
 	}
 }
 
+/* NULL is SQL's NULL. SQLite has written a row before it asks for the next, so the room serves them all. */
+static void rows_record(sqlite3_context *result, const void *record, size_t len, uint8_t room[SQLITE_PACKED_ROOM])
+{
+	size_t packed = record != NULL ? sqlite_pack_record(record, len, room) : 0;
+
+	sqlite3_result_blob(result, packed > 0 ? room : record, (int)(packed > 0 ? packed : len), SQLITE_STATIC);
+}
+
 static int rows_column(sqlite3_vtab_cursor *cursor, sqlite3_context *result, int column)
 {
 	const struct sqlite_row *row = rows_of(cursor)->at;
 
 	if (column == ROWS_DATA)
-		sqlite3_result_blob(result, row->record->data, (int)row->record->len, SQLITE_STATIC);
+		rows_record(result, row->record->data, row->record->len, rows_of(cursor)->data);
 	else if (column == ROWS_FIRST)
-		sqlite3_result_blob(result, row->first, (int)row->first_len, SQLITE_STATIC); /* NULL is SQL's NULL */
+		rows_record(result, row->first, row->first_len, rows_of(cursor)->first);
 	else if (column == ROWS_QUEUE)
 		sqlite3_result_text(result, row->spec.queue, (int)row->spec.queue_len, SQLITE_STATIC);
 	else if (column == ROWS_NAME)

@@ -17,6 +17,7 @@
  * key, which is how they are read.
  *
  * task, spec and history have no constraints: with one, SQLite would keep a journal for each statement of sqlite_rows.c.
+ * Their records may be packed (sqlite_pack_record.c), and so are read through unpacked().
  *
  * In the history, finished is in nanoseconds since 1970, and size are the bytes of the task's records and output. successor
  * is the task that took its place, culprit the one because of which it was skipped; 0: none.
@@ -29,7 +30,7 @@
  *
  * gone has the fences of removed tasks whose output is still there: it goes piece by piece.
  *
- * event holds a row for each batch, without its records (sqlite_pack.c), and batch the newest ones whole, while somebody
+ * event holds a row for each batch, without its records (sqlite_pack_events.c), and batch the newest ones whole, while somebody
  * follows. total are the bytes of all that ever were in the table, this row included.
  */
 #define SQLITE_STORE_SCHEMA                                                                                            \
@@ -90,9 +91,10 @@
 	  "INSERT INTO tally VALUES(?1, ?2, ?3, ?4)"                                                                   \
 	  " ON CONFLICT(queue, state) DO UPDATE SET count = count + ?3, size = size + ?4")                             \
 	X(TALLY_DROP, W, "DELETE FROM tally WHERE queue = ?1 AND state = ?2 AND count = 0")                            \
-	X(SPEC_OF, W, "SELECT data FROM spec WHERE id = ?1")                                                           \
+	X(SPEC_OF, W, "SELECT unpacked(data) FROM spec WHERE id = ?1")                                                 \
 	X(FIRST_OF, W,                                                                                                 \
-	  "SELECT first FROM task WHERE id = ?1 UNION ALL SELECT first FROM history WHERE id = ?1 LIMIT 1")            \
+	  "SELECT unpacked(first) FROM task WHERE id = ?1"                                                             \
+	  " UNION ALL SELECT unpacked(first) FROM history WHERE id = ?1 LIMIT 1")                                      \
 	X(OTHERS_OF, W, "SELECT data FROM attempt WHERE id = ?1")                                                      \
 	X(OUTPUT_OF, W, "SELECT sum(length(data)) FROM log WHERE fence = ?1")                                          \
 	X(EVENT_PUT, W, "INSERT OR REPLACE INTO event VALUES(?1, ?2, ?3)")                                             \
@@ -116,22 +118,28 @@
 	X(GONE_NEXT, W, "SELECT fence FROM gone WHERE fence > ?1 ORDER BY fence LIMIT 1")                              \
 	X(GONE_DROP, W, "DELETE FROM gone WHERE fence = ?1")                                                           \
 	X(LOAD_META, R, "SELECT 0, value FROM meta WHERE key = 'record'")                                              \
-	X(LOAD_TASK, R, "SELECT t.id, s.data, t.data, t.first FROM task t LEFT JOIN spec s ON s.id = t.id")            \
+	X(LOAD_TASK, R,                                                                                                \
+	  "SELECT t.id, unpacked(s.data), unpacked(t.data), unpacked(t.first)"                                         \
+	  " FROM task t LEFT JOIN spec s ON s.id = t.id")                                                              \
 	X(LOAD_NAMED, R, "SELECT kind, data FROM named")                                                               \
-	X(TASK_GET, R, "SELECT data FROM task WHERE id = ?1 UNION ALL SELECT data FROM history WHERE id = ?1 LIMIT 1") \
-	X(SPEC_GET, R, "SELECT data FROM spec WHERE id = ?1")                                                          \
+	X(TASK_GET, R,                                                                                                 \
+	  "SELECT unpacked(data) FROM task WHERE id = ?1"                                                              \
+	  " UNION ALL SELECT unpacked(data) FROM history WHERE id = ?1 LIMIT 1")                                       \
+	X(SPEC_GET, R, "SELECT unpacked(data) FROM spec WHERE id = ?1")                                                \
 	X(FIRST_GET, R,                                                                                                \
-	  "SELECT first FROM (SELECT first FROM task WHERE id = ?1 UNION ALL SELECT first FROM history"                \
+	  "SELECT unpacked(first) FROM (SELECT first FROM task WHERE id = ?1 UNION ALL SELECT first FROM history"      \
 	  " WHERE id = ?1 LIMIT 1) WHERE first IS NOT NULL")                                                           \
 	X(ATTEMPT_GET, R, "SELECT data FROM attempt WHERE id = ?1 ORDER BY n")                                         \
 	X(SPAN_UP, R, "SELECT marks, words, n FROM span WHERE n >= ?1 AND first <= last ORDER BY n")                   \
 	X(SPAN_DOWN, R, "SELECT marks, words, n FROM span WHERE n <= ?1 AND first <= last ORDER BY n DESC")            \
 	X(SPAN_OF, R, "SELECT marks, words FROM span WHERE n = ?1")                                                    \
 	X(SPAN_WITHIN, R, "SELECT marks, words, n, first, last FROM span WHERE last >= ?1 AND first <= ?2")            \
-	X(COLUMNS_OF, R, "SELECT queue, name, data FROM history WHERE id = ?1")                                        \
+	X(COLUMNS_OF, R, "SELECT queue, name, unpacked(data) FROM history WHERE id = ?1")                              \
 	X(ENDED_OF, R, "SELECT queue, state, finished, size FROM history WHERE id = ?1")                               \
-	X(ROWS_OF, R, "SELECT id, queue, name, first, data FROM history WHERE id BETWEEN ?1 AND ?2")                   \
-	X(SPECS_OF, R, "SELECT id, data FROM spec WHERE id BETWEEN ?1 AND ?2")                                         \
+	X(NAMES_OF, R, "SELECT id, queue, name FROM history WHERE id BETWEEN ?1 AND ?2")                               \
+	X(ROWS_OF, R,                                                                                                  \
+	  "SELECT id, queue, name, unpacked(first), unpacked(data) FROM history WHERE id BETWEEN ?1 AND ?2")           \
+	X(SPECS_OF, R, "SELECT id, unpacked(data) FROM spec WHERE id BETWEEN ?1 AND ?2")                               \
 	X(TIME_UP, R,                                                                                                  \
 	  "SELECT id, finished FROM history WHERE (finished, id) > (?1, ?2) AND finished < ?3"                         \
 	  " ORDER BY finished, id")                                                                                    \

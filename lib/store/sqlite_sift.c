@@ -16,8 +16,6 @@ static int sift_worker(sqlite3_stmt *st, const char *wanted)
 	struct wire_in in = wire_part(sqlite3_column_blob(st, 3), (size_t)sqlite3_column_bytes(st, 3));
 	struct record_end end;
 
-	if (wanted == NULL)
-		return 1;
 	if (!record_end(sqlite3_column_blob(st, 4), (size_t)sqlite3_column_bytes(st, 4), &end) || end.attempts > 1)
 		return 1;
 	(void)wire_take(&in, RECORD_WORKER_AT);
@@ -56,7 +54,7 @@ static int sift_rows(struct sqlite_find *f, int statement, uint64_t first, uint8
 			*one = (uint8_t)sift_label(f, st);
 		else if (*one)
 			*one = sqlite_text_is(st, 1, q->queue) && sqlite_text_is(st, 2, q->name) &&
-			       sift_worker(st, q->worker);
+			       (q->worker == NULL || sift_worker(st, q->worker));
 	}
 	(void)sqlite3_reset(st); /* says the same again */
 	return rc == SQLITE_DONE ? DTSS_OK : sqlite_fail(f->s, f->s->reader, rc);
@@ -75,7 +73,7 @@ int sqlite_find_sift(struct sqlite_find *f, uint64_t first, const uint8_t *marks
 	if (count < SIFT_MIN)
 		return DTSS_OK;
 	if (q->queue != NULL || q->name != NULL || q->worker != NULL)
-		error = sift_rows(f, STATEMENT_ROWS_OF, first, ret_may);
+		error = sift_rows(f, q->worker != NULL ? STATEMENT_ROWS_OF : STATEMENT_NAMES_OF, first, ret_may);
 	if (error == DTSS_OK && (q->label_name != NULL || q->group != NULL))
 		error = sift_rows(f, STATEMENT_SPECS_OF, first, ret_may);
 	return error;

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <dtss/node.h>
+#include "store/sqlite.h"
 #include "support/store_kit.h"
 
 Suite *suite_unit_sqlite_format(void);
@@ -29,6 +30,7 @@ static int64_t ask(const char *sql)
 	int64_t value;
 
 	ck_assert_int_eq(sqlite3_open_v2(k.path, &db, SQLITE_OPEN_READONLY, NULL), SQLITE_OK);
+	ck_assert_int_eq(sqlite_unpacked_register(db), SQLITE_OK);
 	ck_assert_int_eq(sqlite3_prepare_v2(db, sql, -1, &st, NULL), SQLITE_OK);
 	ck_assert_int_eq(sqlite3_step(st), SQLITE_ROW);
 	value = sqlite3_column_int64(st, 0);
@@ -95,8 +97,8 @@ START_TEST(a_store_of_the_first_release_is_brought_up_to_date)
 	}
 	ck_assert_int_eq(ask("PRAGMA user_version"), 4);
 	ck_assert_int_eq(ask("SELECT count(*) FROM history WHERE finished > 0 OR queue = '' OR size < 100"), 0);
-	ck_assert_int_eq(ask("SELECT size - length(h.data) - length(first) - length(s.data) FROM history h JOIN spec s"
-			     " ON s.id = h.id WHERE h.id = 3"),
+	ck_assert_int_eq(ask("SELECT size - length(unpacked(h.data)) - length(unpacked(first)) - length(s.data)"
+			     " FROM history h JOIN spec s ON s.id = h.id WHERE h.id = 3"),
 			 7);                                                   /* its output */
 	ck_assert_int_eq(ask("SELECT value FROM meta WHERE key = 'kept'"), 1); /* nothing of it goes by itself */
 	/* back to the first release, and up to date again */
@@ -208,7 +210,7 @@ START_TEST(a_record_that_is_not_that_of_its_row_is_found)
 		"UPDATE task SET first = data WHERE id = 2",
 		"UPDATE attempt SET data = (SELECT data FROM task WHERE task.id = attempt.id) WHERE id = 1",
 		"UPDATE attempt SET data = (SELECT a.data FROM attempt a WHERE a.id = 3 - attempt.id)",
-		"UPDATE spec SET data = CAST(substr(data, 1, 60) || x'ff' || substr(data, 62) AS BLOB) WHERE id = 2",
+		"UPDATE spec SET data = CAST(substr(data, 1, 30) || x'ff' || substr(data, 32) AS BLOB) WHERE id = 2",
 	};
 	struct dtss_node_config cfg = { .size = sizeof cfg };
 	struct dtss_node *node;

@@ -8,6 +8,7 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include "store/sqlite.h"
 
 #define IMAGE_PAGE 4096
 #define IMAGE_BYTES_MAX (1 << 20)
@@ -71,6 +72,23 @@ static void fill(struct dtss_node *node)
 	spec.after = &after;
 	spec.after_count = 1;
 	ck_assert_int_eq(dtss_node_submit(node, at_ms(3), &spec, &id), 0);
+}
+
+/* Only a record that is not packed can be given the right sum in place. One finished and one live task stay packed. */
+static void unpack_records(void)
+{
+	sqlite3 *db;
+
+	ck_assert_int_eq(sqlite3_open(image.path, &db), SQLITE_OK);
+	ck_assert_int_eq(sqlite_unpacked_register(db), SQLITE_OK);
+	ck_assert_int_eq(sqlite3_exec(db,
+				      "UPDATE spec SET data = unpacked(data) WHERE id NOT IN (2, 4);"
+				      "UPDATE task SET data = unpacked(data), first = unpacked(first) WHERE id != 4;"
+				      "UPDATE history SET data = unpacked(data), first = unpacked(first) WHERE id != 2;"
+				      "VACUUM",
+				      NULL, NULL, NULL),
+			 SQLITE_OK);
+	ck_assert_int_eq(sqlite3_close(db), SQLITE_OK);
 }
 
 static void read_whole(void)
@@ -147,6 +165,7 @@ const struct image *image_get(void)
 	ck_assert_int_eq(dtss_node_open(&node, &cfg, at_ms(0)), 0);
 	fill(node);
 	dtss_node_close(node);
+	unpack_records();
 	read_whole();
 	find_records();
 	return &image;
