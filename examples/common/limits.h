@@ -77,13 +77,14 @@
 #define JSON_INTEGER_MAX 9007199254740992 /* 2^53: what every reader keeps */
 #define MEMORY_LONG 262144                /* bytes of one block: from here on it is mapped by itself */
 #define MEMORY_SPARE 4194304              /* freed bytes that are kept for what comes next */
-#define COMMIT_LARGE_RECORDS 128  /* of a batch that a thread commits: a smaller one would lose by the two wake-ups */
-#define BLOCKS_LEN_MAX 1032       /* bytes of a block that is kept: what a request needs is shorter */
-#define BLOCKS_KEPT_BYTES 2097152 /* of all that are kept: what a thousand tasks need together */
-#define STOP_MS 7000              /* begun requests may finish after SIGTERM; 10 s is promised */
-#define LEAVE_TELL_MS 2000        /* before that, agents with work are told that the scheduler goes */
-#define AWAY_MS_DEFAULT 600000    /* an upgrade, or a reboot */
-#define ORPHAN_MS_DEFAULT 3600000 /* somebody notices that the scheduler died, and starts it again */
+#define COMMIT_LARGE_RECORDS 128 /* of a batch that a thread commits: a smaller one would lose by the two wake-ups */
+#define COMMIT_COPY_BYTES_MAX 4194304 /* of a batch that is copied for that thread: some 5,000 tasks */
+#define BLOCKS_LEN_MAX 1032           /* bytes of a block that is kept: what a request needs is shorter */
+#define BLOCKS_KEPT_BYTES 2097152     /* of all that are kept: what a thousand tasks need together */
+#define STOP_MS 7000                  /* begun requests may finish after SIGTERM; 10 s is promised */
+#define LEAVE_TELL_MS 2000            /* before that, agents with work are told that the scheduler goes */
+#define AWAY_MS_DEFAULT 600000        /* an upgrade, or a reboot */
+#define ORPHAN_MS_DEFAULT 3600000     /* somebody notices that the scheduler died, and starts it again */
 
 #define LINK_PROBE_S 15 /* of silence on a link, before TCP asks whether its peer is there: five heartbeats */
 

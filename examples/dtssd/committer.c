@@ -7,14 +7,15 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 #include "common/limits.h"
+#include "dtssd/batch_copy.h"
 
 /*
- * The inner store takes a batch at submit and makes it durable at the next poll. The thread makes that one call, and until it
- * has, the store is its alone: any other operation waits for it.
+ * The inner store writes a batch at submit and makes it durable at the next poll. The thread makes both calls, or only the
+ * second if the batch cannot be copied. Until it has, the store is its alone: any other operation waits for it.
  *
- *      IDLE ── submit, large and first ──► DUE ── poll ──► BUSY ── the thread ──► DONE ── poll ──► IDLE
+ *      IDLE ── submit, large and first ──► BUSY ── the thread ──► DONE ── poll ──► IDLE
  */
-enum committer_state { COMMITTER_IDLE, COMMITTER_DUE, COMMITTER_BUSY, COMMITTER_DONE, COMMITTER_CLOSED };
+enum committer_state { COMMITTER_IDLE, COMMITTER_BUSY, COMMITTER_DONE, COMMITTER_CLOSED };
 
 struct committer {
 	struct dtss_store store; /* first */
@@ -28,6 +29,8 @@ struct committer {
 	_Atomic enum committer_state state;
 	struct dtss_store_done done; /* That of a commit points to nothing, so it outlives further calls. */
 	int polled;
+	int copied; /* 0: the inner store has the batch already */
+	struct batch_copy copy;
 };
 
 static void committer_enter(struct committer *c, enum committer_state state)
@@ -36,6 +39,15 @@ static void committer_enter(struct committer *c, enum committer_state state)
 	c->state = state;
 	pthread_mutex_unlock(&c->lock);
 	pthread_cond_signal(&c->changed);
+}
+
+/* A batch that the inner store refuses has failed, which its completion says. */
+static void committer_work(struct committer *c)
+{
+	struct dtss_store_op op = { .size = sizeof op, .type = DTSS_STORE_COMMIT, .u.commit = &c->copy.batch };
+
+	c->done.result = c->copied ? c->inner->ops->submit(c->inner, &op, c->done.token) : 0;
+	c->polled = c->done.result == 0 ? c->inner->ops->poll(c->inner, &c->done) : 1;
 }
 
 static void *committer_run(void *arg)
@@ -49,8 +61,7 @@ static void *committer_run(void *arg)
 		pthread_mutex_unlock(&c->lock);
 		if (c->state == COMMITTER_CLOSED)
 			return NULL;
-		c->done.size = sizeof c->done;
-		c->polled = c->inner->ops->poll(c->inner, &c->done);
+		committer_work(c);
 		committer_enter(c, COMMITTER_DONE);
 		eventfd_write(c->fd, 1); /* It fails only when its counter is full. */
 	}
@@ -86,12 +97,18 @@ static int committer_submit(struct dtss_store *store, const struct dtss_store_op
 {
 	struct committer *c = (struct committer *)store;
 	struct dtss_store *inner = committer_inner(store);
-	int rc = inner->ops->submit(inner, op, token);
+	int large = c->owed == 0 && op->type == DTSS_STORE_COMMIT && op->u.commit->record_count >= COMMIT_LARGE_RECORDS;
+	int rc;
 
+	c->copied = large && batch_copy(&c->copy, op->u.commit) == 0;
+	rc = c->copied ? 0 : inner->ops->submit(inner, op, token);
 	if (rc != 0)
 		return rc;
-	if (c->owed++ == 0 && op->type == DTSS_STORE_COMMIT && op->u.commit->record_count >= COMMIT_LARGE_RECORDS)
-		c->state = COMMITTER_DUE;
+	c->owed++;
+	if (large) {
+		c->done = (struct dtss_store_done){ .size = sizeof c->done, .token = token, .type = DTSS_STORE_COMMIT };
+		committer_enter(c, COMMITTER_BUSY);
+	}
 	return 0;
 }
 
@@ -104,8 +121,6 @@ static int committer_poll(struct dtss_store *store, struct dtss_store_done *ret_
 
 	if (state == COMMITTER_IDLE) {
 		rc = c->inner->ops->poll(c->inner, ret_done);
-	} else if (state == COMMITTER_DUE) {
-		committer_enter(c, COMMITTER_BUSY);
 	} else if (state == COMMITTER_DONE && eventfd_read(c->fd, &count) == 0) {
 		c->state = COMMITTER_IDLE;
 		*ret_done = c->done;
@@ -131,6 +146,7 @@ static void committer_close(struct dtss_store *store)
 	pthread_join(c->thread, NULL);
 	inner->ops->close(inner);
 	close(c->fd);
+	free(c->copy.room);
 	free(c);
 }
 

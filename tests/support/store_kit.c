@@ -9,7 +9,7 @@
 #include "fault_store.h"
 #include "store_kit.h"
 
-#define KIT_BYTES (4u << 20)
+#define KIT_BYTES (8u << 20)
 #define KIT_POLLS 1000000
 
 /* ---- stores ---- */

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: MIT */
-/* Large commits, as dtssd makes them: many rows in a statement, few writes, and the fsync in a thread. */
+/* Large commits, as dtssd makes them: many rows in a statement, few writes, and all that in a thread. */
 #include <check.h>
 #include <limits.h>
 #include <poll.h>
 #include <sqlite3.h>
 #include <stdio.h>
+#include "common/limits.h"
 #include "dtssd/committer.h"
 #include "support/fault_vfs.h"
 #include "support/store_kit.h"
@@ -14,11 +15,13 @@ Suite *suite_unit_committer(void);
 #define TASKS 700
 
 static struct store_kit k;
+static struct dtss_store *inner;
 
 static void set_up(void)
 {
 	fault_vfs_plan(&(struct fault_vfs_plan){ .call = FAULT_VFS_WRITE });
 	kit_open(&k, STORE_SQLITE);
+	inner = k.store;
 	committer_open(&k.store);
 }
 
@@ -30,7 +33,6 @@ static void tear_down(void)
 /* Odd tasks have finished, and some have long names. The thread has the batch when this returns. */
 static void begin_commit(void)
 {
-	struct dtss_store_done done = { .size = sizeof done };
 	char name[128];
 
 	for (uint64_t id = 1; id <= TASKS; id++) {
@@ -40,7 +42,6 @@ static void begin_commit(void)
 		kit_task(&k, id, id % 2 ? DTSS_TASK_SUCCEEDED : DTSS_TASK_RUNNING, id % 2 ? DTSS_RECORD_DONE : 0);
 	}
 	ck_assert_int_eq(kit_submit_batch(&k), 0);
-	ck_assert_int_eq(k.store->ops->poll(k.store, &done), 0);
 }
 
 static int end_commit(void)
@@ -52,6 +53,7 @@ static int end_commit(void)
 	ck_assert_int_eq(poll(&fd, 1, -1), 1);
 	ck_assert_int_eq(k.store->ops->poll(k.store, &done), 1);
 	ck_assert_uint_eq(done.type, DTSS_STORE_COMMIT);
+	ck_assert_uint_eq(done.token, k.token);
 	ck_assert_int_eq(k.store->ops->fd(k.store), -1);
 	return done.result;
 }
@@ -108,6 +110,45 @@ START_TEST(a_full_disk_in_its_middle_leaves_nothing)
 }
 END_TEST
 
+START_TEST(a_batch_too_long_to_be_copied_is_stored_too)
+{
+	const size_t payload_len = 200000;
+
+	for (uint64_t i = 0; i <= COMMIT_COPY_BYTES_MAX / payload_len; i++) {
+		kit_spec_payload(&k, 2 * TASKS + i, payload_len);
+		kit_task(&k, 2 * TASKS + i, DTSS_TASK_READY, 0);
+	}
+	begin_commit();
+	ck_assert_int_eq(end_commit(), 0);
+	all_are_there();
+	ck_assert_uint_eq(kit_find(&k, DTSS_RECORD_TASK, 2 * TASKS, 0, NULL, 0), DTSS_TASK_READY);
+}
+END_TEST
+
+static int refuse(struct dtss_store *store, const struct dtss_store_op *op, uint64_t token)
+{
+	(void)store;
+	(void)op;
+	(void)token;
+	return DTSS_E_NOMEM;
+}
+
+START_TEST(a_batch_that_the_store_refuses_has_failed_and_the_next_is_stored)
+{
+	const struct dtss_store_ops *real = inner->ops;
+	struct dtss_store_ops refusing = *real;
+
+	refusing.submit = refuse;
+	inner->ops = &refusing;
+	begin_commit();
+	ck_assert_int_eq(end_commit(), DTSS_E_NOMEM);
+	inner->ops = real;
+	begin_commit();
+	ck_assert_int_eq(end_commit(), 0);
+	all_are_there();
+}
+END_TEST
+
 Suite *suite_unit_committer(void)
 {
 	Suite *suite = suite_create("unit/committer");
@@ -117,6 +158,8 @@ Suite *suite_unit_committer(void)
 	tcase_add_test(tcase, it_takes_a_few_writes);
 	tcase_add_test(tcase, a_read_meanwhile_is_answered_behind_it_and_sees_it);
 	tcase_add_test(tcase, a_full_disk_in_its_middle_leaves_nothing);
+	tcase_add_test(tcase, a_batch_too_long_to_be_copied_is_stored_too);
+	tcase_add_test(tcase, a_batch_that_the_store_refuses_has_failed_and_the_next_is_stored);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }
