@@ -20,8 +20,10 @@ static void memory_forget(struct memory_store *m)
 	struct memory_task *t;
 
 	while ((t = memory_rows_gone(&m->rows)) != NULL) {
-		for (row = t->attempts; row != NULL; row = row->before) {
-			uint64_t fence = record_fence(row->record.data, row->record.len);
+		int any_output = m->log.streams.count + m->results.streams.count > 0;
+
+		for (row = t->attempts; any_output && row != NULL; row = row->before) {
+			uint64_t fence = record_fence(row->data, row->len);
 
 			memory_log_forget(&m->log, m->mem, fence);
 			memory_log_forget(&m->results, m->mem, fence);
@@ -53,7 +55,7 @@ static int memory_commit(struct memory_store *m, const struct dtss_batch *batch,
 	}
 	memory_ring_push(&m->events, m->mem, &events, batch->last_seq);
 	memory_ring_push(&m->followed, m->mem, &whole, batch->last_seq);
-	while (m->results.bytes > DTSS_MEMORY_RESULT_BYTES_MAX && memory_rows_drop_oldest(&m->rows))
+	while (m->results.bytes > DTSS_MEMORY_RESULT_BYTES_MAX && memory_rows_drop_oldest(&m->rows, m->mem))
 		memory_forget(m);
 	*ret_result = DTSS_OK;
 	return DTSS_OK;
@@ -150,8 +152,8 @@ static int memory_load(struct dtss_store *store, const void **ret_data, size_t *
 		memset(&m->cursor, 0, sizeof m->cursor);
 		return 0;
 	}
-	*ret_data = row->record.data;
-	*ret_len = row->record.len;
+	*ret_data = row->data;
+	*ret_len = row->len;
 	return 1;
 }
 

@@ -23,9 +23,14 @@
  */
 struct memory_row {
 	struct memory_row *before; /* of an ATTEMPT: the one before it */
-	int claimed;               /* 1: a record of the batch that is being committed will be written over it */
-	int inner;                 /* 1: it stands in the block of its task, and goes with that */
-	struct dtss_record record; /* key and data stand behind this struct */
+	uint32_t len;
+	uint32_t key_len;
+	uint32_t sub;
+	uint8_t kind;
+	uint8_t flags;
+	uint8_t claimed; /* 1: a record of the batch that is being committed will be written over it */
+	uint8_t inner;   /* 1: it stands in the block of its task, and goes with that */
+	uint8_t data[];  /* and behind them the key */
 };
 
 /* The rows that come with a new task stand behind it in one block: most tasks never need another. */
@@ -63,6 +68,13 @@ struct memory_row *memory_row_new(const struct dtss_mem *mem, struct memory_task
 void memory_row_fill(struct memory_row *row, const struct dtss_record *r);
 void memory_row_free(const struct dtss_mem *mem, struct memory_row *row);
 
+/* memory_table.c */
+struct memory_task *memory_table_find(const struct map *table, uint64_t id); /* NULL: neither live nor in the history */
+int memory_table_add(struct map *table, const struct dtss_mem *mem, struct memory_task *t); /* DTSS_E_NOMEM */
+void memory_table_remove(struct map *table, const struct dtss_mem *mem, const struct memory_task *t);
+struct memory_task *memory_table_next(const struct map *table, size_t *cursor); /* as map_next(); NULL at the end */
+void memory_table_fini(struct map *table, const struct dtss_mem *mem);          /* with its tasks */
+
 int memory_history_reserve(struct memory_history *h, const struct dtss_mem *mem, size_t extra); /* DTSS_E_NOMEM */
 void memory_history_add(struct memory_history *h, struct memory_task *t); /* room reserved before */
 void memory_history_remove(struct memory_history *h, struct memory_task *t);
@@ -70,7 +82,7 @@ size_t memory_history_after(const struct memory_history *h, uint64_t id); /* the
 void memory_history_fini(struct memory_history *h, const struct dtss_mem *mem);
 
 struct memory_rows {
-	struct map tasks;
+	struct map tasks; /* memory_table.c */
 	struct map named;
 	struct memory_row *meta;
 	struct memory_history history;
@@ -93,9 +105,7 @@ int memory_rows_commit(struct memory_rows *m, const struct dtss_mem *mem, const 
 /* A task that was dropped, to be freed, or NULL. */
 struct memory_task *memory_rows_gone(struct memory_rows *m);
 /* Drops the finished task that ended first. 0: there is none. */
-int memory_rows_drop_oldest(struct memory_rows *m);
-/* NULL: neither live nor in the history. */
-struct memory_task *memory_rows_task(const struct memory_rows *m, uint64_t id);
+int memory_rows_drop_oldest(struct memory_rows *m, const struct dtss_mem *mem);
 /* --- memory_walk.c --- */
 /* The records of the task, at most cap of them written. Returns how many there are. */
 size_t memory_rows_of(const struct memory_task *t, struct dtss_record *records, size_t cap);

@@ -14,17 +14,17 @@ struct dtss_ended memory_ended(const struct memory_task *t)
 	struct record_end end;
 	struct wire_in in;
 
-	if (record_end(t->task->record.data, t->task->record.len, &end)) {
+	if (record_end(t->task->data, t->task->len, &end)) {
 		ended.state = end.state;
 		ended.finished_ns = end.finished_ns;
 	}
-	ended.bytes = t->task->record.len;
+	ended.bytes = t->task->len;
 	for (row = t->attempts; row != NULL; row = row->before)
-		ended.bytes += row->record.len;
+		ended.bytes += row->len;
 	if (t->spec == NULL)
 		return ended;
-	ended.bytes += t->spec->record.len;
-	in = wire_part(t->spec->record.data, t->spec->record.len);
+	ended.bytes += t->spec->len;
+	in = wire_part(t->spec->data, t->spec->len);
 	(void)wire_take(&in, RECORD_SPEC_AT + SPEC_STRINGS_AT);
 	(void)words_get_text(&in); /* the name */
 	queue = words_get_text(&in);

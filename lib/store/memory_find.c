@@ -23,12 +23,12 @@ static int memory_may_pass(const struct dtss_task_query *q, const struct memory_
 {
 	struct record_end end;
 
-	if (t == NULL || t->task == NULL || !record_end(t->task->record.data, t->task->record.len, &end))
+	if (t == NULL || t->task == NULL || !record_end(t->task->data, t->task->len, &end))
 		return 0;
 	*ret_spot = query_spot(q, t->id, end.finished_ns);
 	return query_in_sets(q, end.state, end.cause) && query_in_time(q, end.finished_ns) &&
-	       (t->spec == NULL || words_match(q, (const char *)t->spec->record.data + RECORD_SPEC_AT,
-					       t->spec->record.len - RECORD_SPEC_AT));
+	       (t->spec == NULL ||
+		words_match(q, (const char *)t->spec->data + RECORD_SPEC_AT, t->spec->len - RECORD_SPEC_AT));
 }
 
 /* 1 when it passes, 0, or an error. */
@@ -141,7 +141,7 @@ static int memory_find_by_time(struct memory_store *m, struct memory_page *page)
 			break;
 		}
 		page->last = spots[i];
-		error = memory_page_add(m, page, memory_rows_task(&m->rows, spots[i].id));
+		error = memory_page_add(m, page, memory_table_find(&m->rows.tasks, spots[i].id));
 	}
 	m->mem->release(m->mem->ctx, spots, size);
 	return error;

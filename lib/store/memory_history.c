@@ -13,6 +13,13 @@ size_t memory_history_after(const struct memory_history *h, uint64_t id)
 {
 	size_t low = 0, high = h->slot_count;
 
+	/* Ids grow by one at least, which bounds the search from both ends. */
+	if (high == 0 || h->slots[high - 1].id <= id)
+		return high;
+	if (h->slots[high - 1].id - id < high)
+		low = high - (size_t)(h->slots[high - 1].id - id);
+	if (id >= h->slots[low].id && id - h->slots[low].id < high - low)
+		high = low + (size_t)(id - h->slots[low].id) + 1;
 	while (low < high) {
 		size_t middle = low + (high - low) / 2;
 
@@ -65,8 +72,7 @@ int memory_history_reserve(struct memory_history *h, const struct dtss_mem *mem,
 
 static void memory_history_place(struct memory_history *h, struct memory_task *t)
 {
-	int last = h->slot_count == 0 || h->slots[h->slot_count - 1].id < t->id;
-	size_t i = last ? h->slot_count : memory_history_after(h, t->id);
+	size_t i = memory_history_after(h, t->id);
 
 	if (i > 0 && h->slots[i - 1].id == t->id)
 		i--;

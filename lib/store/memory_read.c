@@ -37,7 +37,7 @@ int memory_collect(struct memory_store *m, const struct memory_task *t, size_t u
 
 static int memory_get(struct memory_store *m, uint64_t id, struct dtss_store_done *done)
 {
-	const struct memory_task *t = memory_rows_task(&m->rows, id);
+	const struct memory_task *t = memory_table_find(&m->rows.tasks, id);
 	int error;
 
 	if (t == NULL || t->task == NULL)

@@ -18,62 +18,47 @@ static uint64_t memory_rows_hash(const struct dtss_record *r)
 	return hash_bytes(0, r->kind, r->key, r->key_len);
 }
 
-static int memory_rows_task_equal(const void *item, const void *key)
-{
-	return ((const struct memory_task *)item)->id == *(const uint64_t *)key;
-}
-
 static int memory_rows_named_equal(const void *item, const void *key)
 {
-	const struct dtss_record *a = &((const struct memory_row *)item)->record, *b = key;
+	const struct memory_row *a = item;
+	const struct dtss_record *b = key;
 
-	return a->kind == b->kind && a->key_len == b->key_len && memcmp(a->key, b->key, a->key_len) == 0;
+	return a->kind == b->kind && a->key_len == b->key_len && memcmp(a->data + a->len, b->key, a->key_len) == 0;
 }
 
-/* Four neighbours stand in one cache line: they come, change and go together. */
-static uint64_t memory_rows_task_hash(uint64_t id)
-{
-	return (hash_word(id / 4) & ~UINT64_C(3)) | id % 4;
-}
-
-struct memory_task *memory_rows_task(const struct memory_rows *m, uint64_t id)
-{
-	return map_find(&m->tasks, memory_rows_task_hash(id), memory_rows_task_equal, &id);
-}
-
-/* Room in the map was reserved. */
 static struct memory_task *memory_rows_task_make(struct memory_rows *m, const struct dtss_mem *mem,
 						 const struct dtss_record *records, size_t count)
 {
 	struct memory_task *t = memory_task_new(mem, records, count);
 
-	if (t != NULL)
-		map_insert(&m->tasks, memory_rows_task_hash(t->id), t);
-	return t;
+	if (t == NULL || memory_table_add(&m->tasks, mem, t) == DTSS_OK)
+		return t;
+	memory_task_free(mem, t);
+	return NULL;
 }
 
-static void memory_rows_task_drop(struct memory_rows *m, struct memory_task *t)
+static void memory_rows_task_drop(struct memory_rows *m, const struct dtss_mem *mem, struct memory_task *t)
 {
 	if (t->done)
 		memory_history_remove(&m->history, t);
-	map_remove(&m->tasks, memory_rows_task_hash(t->id), t);
+	memory_table_remove(&m->tasks, mem, t);
 	t->older = m->gone;
 	m->gone = t;
 }
 
-static void memory_rows_task_drop_empty(struct memory_rows *m, uint64_t id)
+static void memory_rows_task_drop_empty(struct memory_rows *m, const struct dtss_mem *mem, uint64_t id)
 {
-	struct memory_task *t = memory_rows_task(m, id);
+	struct memory_task *t = memory_table_find(&m->tasks, id);
 
 	if (t != NULL && t->task == NULL && t->spec == NULL && t->attempts == NULL)
-		memory_rows_task_drop(m, t);
+		memory_rows_task_drop(m, mem, t);
 }
 
-int memory_rows_drop_oldest(struct memory_rows *m)
+int memory_rows_drop_oldest(struct memory_rows *m, const struct dtss_mem *mem)
 {
 	if (m->history.oldest == NULL)
 		return 0;
-	memory_rows_task_drop(m, m->history.oldest);
+	memory_rows_task_drop(m, mem, m->history.oldest);
 	return 1;
 }
 
@@ -105,9 +90,9 @@ static struct memory_row *memory_rows_claim(struct memory_rows *m, const struct 
 	else if (r->kind == DTSS_RECORD_TASK)
 		row = t->task;
 	else if (r->kind == DTSS_RECORD_ATTEMPT)
-		for (row = t->attempts; row != NULL && row->record.sub != r->sub;)
+		for (row = t->attempts; row != NULL && row->sub != r->sub;)
 			row = row->before;
-	if (row == NULL || row->claimed || row->record.len != r->len || r->key_len > 0)
+	if (row == NULL || row->claimed || row->len != r->len || r->key_len > 0)
 		return NULL;
 	row->claimed = 1;
 	return row;
@@ -124,7 +109,7 @@ static void memory_rows_abort(struct memory_rows *m, const struct dtss_mem *mem,
 		else
 			memory_row_free(mem, fresh[i].row);
 		if (memory_rows_is_task(&records[i]))
-			memory_rows_task_drop_empty(m, records[i].id);
+			memory_rows_task_drop_empty(m, mem, records[i].id);
 	}
 }
 
@@ -135,7 +120,7 @@ static int memory_rows_prepare_one(struct memory_rows *m, const struct dtss_mem 
 	int dropped = (r->flags & DTSS_RECORD_DELETE) != 0;
 
 	if (memory_rows_is_task(r)) {
-		f->task = before != NULL && before->id == r->id ? before : memory_rows_task(m, r->id);
+		f->task = before != NULL && before->id == r->id ? before : memory_table_find(&m->tasks, r->id);
 		if (f->task == NULL && !dropped)
 			f->task = memory_rows_task_make(m, mem, r, count);
 		if (f->task == NULL)
@@ -159,9 +144,7 @@ static int memory_rows_prepare(struct memory_rows *m, const struct dtss_mem *mem
 	memset(fresh, 0, count * sizeof fresh[0]);
 	for (i = 0; i < count; i++)
 		done += (records[i].flags & DTSS_RECORD_DONE) != 0;
-	error = map_reserve(&m->tasks, mem, count);
-	if (error == DTSS_OK)
-		error = map_reserve(&m->named, mem, count);
+	error = map_reserve(&m->named, mem, count);
 	if (error == DTSS_OK)
 		error = memory_history_reserve(&m->history, mem, done);
 	for (i = 0; i < count && error == DTSS_OK; i++)
@@ -187,10 +170,10 @@ static void memory_rows_put_attempt(const struct dtss_mem *mem, struct memory_ta
 {
 	struct memory_row **at = &t->attempts, *before;
 
-	while (*at != NULL && (*at)->record.sub > sub)
+	while (*at != NULL && (*at)->sub > sub)
 		at = &(*at)->before;
 	before = *at;
-	if (before != NULL && before->record.sub == sub) {
+	if (before != NULL && before->sub == sub) {
 		before = before->before;
 		memory_rows_put(mem, at, row != NULL ? row : before);
 	} else if (row != NULL) {
@@ -246,7 +229,8 @@ static void memory_rows_install(struct memory_rows *m, const struct dtss_mem *me
 }
 
 /* Tasks go last: until then the records of the batch point to them. */
-static void memory_rows_drop(struct memory_rows *m, const struct dtss_record *records, size_t count)
+static void memory_rows_drop(struct memory_rows *m, const struct dtss_mem *mem, const struct dtss_record *records,
+			     size_t count)
 {
 	struct memory_task *t;
 	size_t i;
@@ -254,15 +238,15 @@ static void memory_rows_drop(struct memory_rows *m, const struct dtss_record *re
 	for (i = 0; i < count; i++) {
 		int done = records[i].kind == DTSS_RECORD_TASK && (records[i].flags & DTSS_RECORD_DONE);
 
-		t = done ? memory_rows_task(m, records[i].id) : NULL;
+		t = done ? memory_table_find(&m->tasks, records[i].id) : NULL;
 		/* with DELETE it goes; or it was written again after it had been dropped, and is nothing whole */
 		if (t != NULL && ((records[i].flags & DTSS_RECORD_DELETE) || t->spec == NULL))
-			memory_rows_task_drop(m, t);
+			memory_rows_task_drop(m, mem, t);
 		else if (memory_rows_is_task(&records[i]) && (records[i].flags & DTSS_RECORD_DELETE))
-			memory_rows_task_drop_empty(m, records[i].id);
+			memory_rows_task_drop_empty(m, mem, records[i].id);
 	}
 	while (m->history.count > DTSS_MEMORY_HISTORY_MAX)
-		memory_rows_task_drop(m, m->history.oldest);
+		memory_rows_task_drop(m, mem, m->history.oldest);
 }
 
 int memory_rows_commit(struct memory_rows *m, const struct dtss_mem *mem, const struct dtss_record *records,
@@ -282,7 +266,7 @@ int memory_rows_commit(struct memory_rows *m, const struct dtss_mem *mem, const 
 		memory_rows_install(m, mem, &records[i], &fresh[i]);
 	mem->release(mem->ctx, fresh, count * sizeof fresh[0]);
 	if (error == DTSS_OK)
-		memory_rows_drop(m, records, count);
+		memory_rows_drop(m, mem, records, count);
 	return error;
 }
 
@@ -299,12 +283,10 @@ void memory_rows_fini(struct memory_rows *m, const struct dtss_mem *mem)
 	void *item;
 
 	DTSS_ASSERT(m->gone == NULL);
-	while (map_next(&m->tasks, &cursor, &item))
-		memory_task_free(mem, item);
-	for (cursor = 0; map_next(&m->named, &cursor, &item);)
+	while (map_next(&m->named, &cursor, &item))
 		memory_row_free(mem, item);
 	memory_row_free(mem, m->meta);
-	map_fini(&m->tasks, mem);
+	memory_table_fini(&m->tasks, mem);
 	map_fini(&m->named, mem);
 	memory_history_fini(&m->history, mem);
 }

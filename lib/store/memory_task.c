@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
+#include "core/check.h"
 #include "store/memory.h"
 
 /* The memory of tasks and rows. */
@@ -7,29 +8,29 @@
 #define MEMORY_TASK_BLOCK_MAX 4096 /* A long row gains nothing from sharing a block. */
 #define MEMORY_ROW_ALIGN 8
 
-static size_t memory_row_size(const struct dtss_record *r)
+static size_t memory_row_size(size_t bytes)
 {
-	return (sizeof(struct memory_row) + r->len + r->key_len + MEMORY_ROW_ALIGN - 1) / MEMORY_ROW_ALIGN *
-	       MEMORY_ROW_ALIGN;
+	return (sizeof(struct memory_row) + bytes + MEMORY_ROW_ALIGN - 1) / MEMORY_ROW_ALIGN * MEMORY_ROW_ALIGN;
 }
 
 void memory_row_fill(struct memory_row *row, const struct dtss_record *r)
 {
-	unsigned char *bytes = (unsigned char *)(row + 1);
-
+	DTSS_ASSERT(r->len + r->key_len < UINT32_MAX && r->kind <= UINT8_MAX && r->flags <= UINT8_MAX);
+	row->len = (uint32_t)r->len;
+	row->key_len = (uint32_t)r->key_len;
+	row->sub = r->sub;
+	row->kind = (uint8_t)r->kind;
+	row->flags = (uint8_t)r->flags;
 	row->claimed = 0;
-	row->record = *r;
-	memcpy(bytes, r->data, r->len);
-	row->record.data = bytes;
+	memcpy(row->data, r->data, r->len);
 	if (r->key_len > 0)
-		memcpy(bytes + r->len, r->key, r->key_len);
-	row->record.key = r->key_len > 0 ? bytes + r->len : NULL;
+		memcpy(row->data + r->len, r->key, r->key_len);
 }
 
 /* t is NULL for a row that is of no task. */
 struct memory_row *memory_row_new(const struct dtss_mem *mem, struct memory_task *t, const struct dtss_record *r)
 {
-	size_t size = memory_row_size(r);
+	size_t size = memory_row_size(r->len + r->key_len);
 	int inner = t != NULL && size <= (size_t)(t->size - t->used);
 	struct memory_row *row = inner ? (void *)((char *)t + t->used) : mem->alloc(mem->ctx, size);
 
@@ -38,7 +39,7 @@ struct memory_row *memory_row_new(const struct dtss_mem *mem, struct memory_task
 	if (inner)
 		t->used = (uint16_t)(t->used + size);
 	row->before = NULL;
-	row->inner = inner;
+	row->inner = (uint8_t)inner;
 	memory_row_fill(row, r);
 	return row;
 }
@@ -46,7 +47,7 @@ struct memory_row *memory_row_new(const struct dtss_mem *mem, struct memory_task
 void memory_row_free(const struct dtss_mem *mem, struct memory_row *row)
 {
 	if (row != NULL && !row->inner)
-		mem->release(mem->ctx, row, memory_row_size(&row->record));
+		mem->release(mem->ctx, row, memory_row_size(row->len + row->key_len));
 }
 
 /* The task of the first record, with room for that and for those of the same task that follow it. */
@@ -56,8 +57,8 @@ struct memory_task *memory_task_new(const struct dtss_mem *mem, const struct dts
 	struct memory_task *t;
 
 	for (i = 0; i < count && records[i].id == records->id; i++)
-		if (memory_row_size(&records[i]) <= MEMORY_TASK_BLOCK_MAX - size)
-			size += memory_row_size(&records[i]);
+		if (memory_row_size(records[i].len) <= MEMORY_TASK_BLOCK_MAX - size)
+			size += memory_row_size(records[i].len);
 	t = mem->alloc(mem->ctx, size);
 	if (t == NULL)
 		return NULL;

@@ -4,20 +4,27 @@
 /* The rows as they are read: those of one task, and all that are live. */
 enum memory_phase { MEMORY_PHASE_META = 0, MEMORY_PHASE_TASKS = 1, MEMORY_PHASE_NAMED = 2 };
 
+static struct dtss_record memory_record(const struct memory_task *t, const struct memory_row *row)
+{
+	return (struct dtss_record){
+		.kind = row->kind, .flags = row->flags, .id = t->id, .sub = row->sub, .data = row->data, .len = row->len
+	};
+}
+
 size_t memory_rows_of(const struct memory_task *t, struct dtss_record *records, size_t cap)
 {
 	const struct memory_row *row;
 	size_t count = 0, at;
 
 	if (t->task != NULL && count++ < cap)
-		records[0] = t->task->record;
+		records[0] = memory_record(t, t->task);
 	if (t->spec != NULL && count++ < cap)
-		records[count - 1] = t->spec->record;
+		records[count - 1] = memory_record(t, t->spec);
 	for (row = t->attempts; row != NULL; row = row->before)
 		count++;
 	for (row = t->attempts, at = count; row != NULL; row = row->before) {
 		if (--at < cap)
-			records[at] = row->record;
+			records[at] = memory_record(t, row);
 	}
 	return count;
 }
@@ -34,8 +41,6 @@ static struct memory_row *memory_rows_step(const struct memory_task *t, const st
 
 static const struct memory_row *memory_rows_next_live(const struct memory_rows *m, struct memory_cursor *cursor)
 {
-	void *item;
-
 	for (;;) {
 		if (cursor->task != NULL) {
 			cursor->row = memory_rows_step(cursor->task, cursor->row);
@@ -43,9 +48,9 @@ static const struct memory_row *memory_rows_next_live(const struct memory_rows *
 				return cursor->row;
 		}
 		do {
-			if (!map_next(&m->tasks, &cursor->slot, &item))
+			cursor->task = memory_table_next(&m->tasks, &cursor->slot);
+			if (cursor->task == NULL)
 				return NULL;
-			cursor->task = item;
 		} while (cursor->task->done);
 	}
 }
