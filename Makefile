@@ -71,7 +71,8 @@ LDFLAGS ?=
 HARDEN_LINK := -Wl,-z,relro,-z,now,-z,noexecstack
 
 # gcc clears and copies a struct with "rep", whose start costs more than the whole call of the C library.
-STRINGOPS := $(call taken,-mstringop-strategy=libcall)
+# The library binds its own calls (lib/libdtss.dynamic), so a compiler may inline them.
+TUNING := $(call taken,-mstringop-strategy=libcall -fno-semantic-interposition -fno-plt)
 
 ifdef SANITIZE
 CFLAGS ?= -O1 -g
@@ -163,7 +164,7 @@ PLAIN_TOO := $(call taken,-ffat-lto-objects)
 $(BUILD)/lib/%.o: lib/%.c
 	@mkdir -p $(@D)
 	$(call say,CC $<)
-	$(quiet)$(CC) $(C99) $(CFLAGS) $(HARDEN) $(STRINGOPS) $(PLAIN_TOO) -fPIC -fvisibility=hidden -Iinclude -Ilib $(depend) -c $< -o $@
+	$(quiet)$(CC) $(C99) $(CFLAGS) $(HARDEN) $(TUNING) $(PLAIN_TOO) -fPIC -fvisibility=hidden -Iinclude -Ilib $(depend) -c $< -o $@
 
 $(BUILD)/%.a:
 	@mkdir -p $(@D)

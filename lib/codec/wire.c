@@ -3,34 +3,6 @@
 #include "core/check.h"
 #include "core/hash.h"
 
-void wire_begin(struct wire_out *out, void *buf, size_t cap, uint32_t kind, uint32_t flags)
-{
-	uint8_t *p;
-
-	DTSS_ASSERT(buf != NULL || cap == 0);
-	DTSS_ASSERT(kind <= UINT8_MAX && flags <= UINT16_MAX);
-	out->buf = buf;
-	out->cap = cap;
-	out->len = 0;
-	p = wire_room(out, WIRE_HEADER);
-	if (p == NULL)
-		return;
-	wire_store32(p, 0);
-	p = wire_add8(p + 4, WIRE_FORMAT_FIRST);
-	p = wire_add8(p, kind);
-	p = wire_add16(p, flags);
-	wire_store32(p, 0);
-}
-
-size_t wire_finish(struct wire_out *out)
-{
-	DTSS_ASSERT(out->len >= WIRE_HEADER);
-	DTSS_ASSERT(out->len < UINT32_MAX);
-	if (out->len <= out->cap)
-		wire_store32(out->buf + 8, (uint32_t)out->len);
-	return out->len;
-}
-
 void wire_seal(uint8_t *data, size_t len)
 {
 	DTSS_ASSERT(len >= WIRE_HEADER);
@@ -64,20 +36,6 @@ void wire_put_news(struct wire_out *out, uint32_t news)
 	if (out->cap >= WIRE_HEADER)
 		out->buf[4] = WIRE_FORMAT_NEWS;
 	wire_put32(out, news);
-}
-
-void wire_put_string(struct wire_out *out, const char *s)
-{
-	size_t len;
-
-	if (s == NULL) {
-		wire_put32(out, WIRE_NULL);
-		return;
-	}
-	len = strlen(s);
-	DTSS_ASSERT(len < WIRE_NULL);
-	wire_put32(out, (uint32_t)len);
-	wire_put_bytes(out, s, len + 1);
 }
 
 static int wire_long(const uint8_t *data, size_t len)

@@ -6,6 +6,7 @@
 #include <stdint.h>
 #include <string.h>
 #include <dtss/error.h>
+#include "core/check.h"
 
 /*
  * What all encodings have in common. Numbers are little-endian and of fixed width.
@@ -93,16 +94,12 @@ struct wire_out {
 	size_t len;
 };
 
-void wire_begin(struct wire_out *out, void *buf, size_t cap, uint32_t kind, uint32_t flags);
 /* The length; fills in the header when all of it was written. */
 size_t wire_end(struct wire_out *out);
-/* The same but for the sum, which is made later: of two at once it takes little longer than of one. */
-size_t wire_finish(struct wire_out *out);
 void wire_seal(uint8_t *data, size_t len);
 void wire_seal_two(uint8_t *a, size_t a_len, uint8_t *b, size_t b_len);
 /* Behind the body: which new fields follow. 0: none, and the bytes stay those of the first format. */
 void wire_put_news(struct wire_out *out, uint32_t news);
-void wire_put_string(struct wire_out *out, const char *s); /* NULL is fine */
 
 /* Room for the next len bytes, or NULL: there is none. They are counted in any case. */
 static inline uint8_t *wire_room(struct wire_out *out, size_t len)
@@ -122,9 +119,10 @@ static inline uint8_t *wire_rest(const struct wire_out *out, size_t *ret_cap)
 
 static inline void wire_put8(struct wire_out *out, uint32_t v)
 {
-	if (out->len < out->cap)
-		out->buf[out->len] = (uint8_t)v;
-	out->len++;
+	size_t at = out->len++;
+
+	if (at < out->cap)
+		out->buf[at] = (uint8_t)v;
 }
 
 static inline void wire_store32(uint8_t *p, uint32_t v)
@@ -167,20 +165,19 @@ static inline void wire_put16(struct wire_out *out, uint32_t v)
 	wire_put8(out, v >> 8 & 0xff);
 }
 
+/* The length is counted before the bytes are stored: as far as a compiler knows, those might overwrite it. */
 static inline void wire_put32(struct wire_out *out, uint32_t v)
 {
-	if (out->len + 4 <= out->cap)
-		wire_store32(out->buf + out->len, v);
 	out->len += 4;
+	if (out->len <= out->cap)
+		wire_store32(out->buf + out->len - 4, v);
 }
 
 static inline void wire_put64(struct wire_out *out, uint64_t v)
 {
-	if (out->len + 8 <= out->cap) {
-		wire_store32(out->buf + out->len, (uint32_t)v);
-		wire_store32(out->buf + out->len + 4, (uint32_t)(v >> 32));
-	}
 	out->len += 8;
+	if (out->len <= out->cap)
+		(void)wire_add64(out->buf + out->len - 8, v);
 }
 
 /* The first thing that does not fit or is out of range sets failed; from then on everything read is 0 or NULL. */
@@ -337,6 +334,50 @@ static inline size_t wire_get_count(struct wire_in *in, size_t max, size_t min_s
 		return 0;
 	}
 	return count;
+}
+
+static inline void wire_begin(struct wire_out *out, void *buf, size_t cap, uint32_t kind, uint32_t flags)
+{
+	uint8_t *p;
+
+	DTSS_ASSERT(buf != NULL || cap == 0);
+	DTSS_ASSERT(kind <= UINT8_MAX && flags <= UINT16_MAX);
+	out->buf = buf;
+	out->cap = cap;
+	out->len = 0;
+	p = wire_room(out, WIRE_HEADER);
+	if (p == NULL)
+		return;
+	wire_store32(p, 0);
+	p = wire_add8(p + 4, WIRE_FORMAT_FIRST);
+	p = wire_add8(p, kind);
+	p = wire_add16(p, flags);
+	wire_store32(p, 0);
+}
+
+/* As wire_end() but for the sum, which is made later: of two at once it takes little longer than of one. */
+static inline size_t wire_finish(struct wire_out *out)
+{
+	DTSS_ASSERT(out->len >= WIRE_HEADER);
+	DTSS_ASSERT(out->len < UINT32_MAX);
+	if (out->len <= out->cap)
+		wire_store32(out->buf + 8, (uint32_t)out->len);
+	return out->len;
+}
+
+/* NULL is fine */
+static inline void wire_put_string(struct wire_out *out, const char *s)
+{
+	size_t len;
+
+	if (s == NULL) {
+		wire_put32(out, WIRE_NULL);
+		return;
+	}
+	len = strlen(s);
+	DTSS_ASSERT(len < WIRE_NULL);
+	wire_put32(out, (uint32_t)len);
+	wire_put_bytes(out, s, len + 1);
 }
 
 #endif

@@ -274,6 +274,10 @@ struct queue *queue_find(const struct dtss_sched *s, const char *name);
 void queue_put(struct dtss_sched *s, struct queue *q);
 struct policy *policy_get(struct dtss_sched *s, const struct dtss_retry *r);
 void policy_put(struct dtss_sched *s, struct policy *p);
+/* t, if the encoded specification is its own but for the payload, as mostly within one submit; else NULL. */
+const struct task *shared_twin(const struct task *t, const uint8_t *spec, size_t len);
+/* Gives t its policy and its requirement: those of its twin, if it has one. DTSS_E_NOMEM. */
+int shared_get(struct dtss_sched *s, const struct dtss_task_spec *spec, const struct task *twin, struct task *t);
 struct requirement *requirement_get(struct dtss_sched *s, const struct dtss_task_spec *spec);
 void requirement_put(struct dtss_sched *s, struct requirement *n);
 

@@ -18,11 +18,14 @@ __attribute__((target("sse4.2"))) static uint32_t crc_by_instruction(uint32_t cr
 {
 	uint64_t wide = ~crc;
 
-	for (; len >= 8; len -= 8, p += 8)
-		wide = __builtin_ia32_crc32di(wide, wire_load64(p));
-	for (crc = (uint32_t)wide; len > 0; len--)
-		crc = __builtin_ia32_crc32qi(crc, *p++);
-	return ~crc;
+	for (; len >= 16; len -= 16, p += 16)
+		wide = __builtin_ia32_crc32di(__builtin_ia32_crc32di(wide, wire_load64(p)), wire_load64(p + 8));
+	crc = (uint32_t)(len & 8 ? __builtin_ia32_crc32di(wide, wire_next64(&p)) : wide);
+	if (len & 4)
+		crc = __builtin_ia32_crc32si(crc, wire_next32(&p));
+	if (len & 2)
+		crc = __builtin_ia32_crc32hi(crc, (uint16_t)wire_next16(&p));
+	return ~(len & 1 ? __builtin_ia32_crc32qi(crc, *p) : crc);
 }
 #endif
 
@@ -136,8 +139,11 @@ void hash_crc32c_two(const void *a, size_t a_len, const void *b, size_t b_len, u
 	uint32_t x = ~(uint32_t)0, y = ~(uint32_t)0;
 
 #ifdef CRC_BY_INSTRUCTION
-	if (crc_has_instruction())
-		both = 0;
+	if (crc_has_instruction()) {
+		ret_crc[0] = crc_by_instruction(0, p, a_len);
+		ret_crc[1] = crc_by_instruction(0, q, b_len);
+		return;
+	}
 #endif
 	for (i = 0; i < both; i += 8) {
 		x = hash_crc_word(wire_load64(p + i), x);

@@ -69,6 +69,9 @@ int ids_reserve(struct ids *t, const struct dtss_mem *mem, uint64_t first, uint6
 	uint64_t page;
 
 	DTSS_ASSERT(first <= last);
+	if (first == last && first / IDS_PAGE - t->first_page < t->page_count &&
+	    t->pages[first / IDS_PAGE - t->first_page])
+		return 0;
 	if (ids_window(t, mem, first / IDS_PAGE, last / IDS_PAGE) != 0)
 		return DTSS_E_NOMEM;
 	for (page = first / IDS_PAGE; page <= last / IDS_PAGE; page++) {
@@ -94,15 +97,6 @@ void ids_set(struct ids *t, uint64_t id, void *item)
 	DTSS_ASSERT(p->used <= IDS_PAGE);
 	p->used += !p->at[id % IDS_PAGE];
 	p->at[id % IDS_PAGE] = item;
-}
-
-void *ids_get(const struct ids *t, uint64_t id)
-{
-	uint64_t page = id / IDS_PAGE;
-
-	if (page < t->first_page || page - t->first_page >= t->page_count || !t->pages[page - t->first_page])
-		return NULL;
-	return t->pages[page - t->first_page]->at[id % IDS_PAGE];
 }
 
 void ids_trim(struct ids *t, const struct dtss_mem *mem)

@@ -41,7 +41,6 @@ void ids_fini(struct ids *t, const struct dtss_mem *mem);
 int ids_reserve(struct ids *t, const struct dtss_mem *mem, uint64_t first, uint64_t last);
 void ids_set(struct ids *t, uint64_t id, void *item); /* in place of the one that was there, if any */
 void ids_clear(struct ids *t, const struct dtss_mem *mem, uint64_t id);
-void *ids_get(const struct ids *t, uint64_t id);     /* NULL: not there */
 void *ids_next(const struct ids *t, uint64_t after); /* the item with the smallest id above after, or NULL */
 /* The item with the smallest id from *at on, or NULL; *at is then behind it. To walk many: the next is found without
  * waiting for what is known only to the item. */
@@ -64,5 +63,15 @@ void *ids_seek_up(const struct ids *t, const struct ids_wanted *wanted, uint64_t
 void *ids_seek_down(const struct ids *t, const struct ids_wanted *wanted, uint64_t *at);
 /* Gives back reserved pages that nothing was put into. */
 void ids_trim(struct ids *t, const struct dtss_mem *mem);
+
+/* NULL: not there */
+static inline void *ids_get(const struct ids *t, uint64_t id)
+{
+	uint64_t page = id / IDS_PAGE;
+
+	if (page < t->first_page || page - t->first_page >= t->page_count || !t->pages[page - t->first_page])
+		return NULL;
+	return t->pages[page - t->first_page]->at[id % IDS_PAGE];
+}
 
 #endif

@@ -97,19 +97,6 @@ int map_reserve(struct map *m, const struct dtss_mem *mem, size_t extra)
 	return cap == m->cap || need == 0 ? DTSS_OK : map_grow(m, mem, cap);
 }
 
-void *map_find(const struct map *m, uint64_t hash, map_equal equal, const void *key)
-{
-	size_t i;
-
-	if (m->count == 0)
-		return NULL;
-	for (i = map_home(m, hash); m->slots[i].item != NULL; i = map_step(m, i)) {
-		if (m->slots[i].hash == hash && equal(m->slots[i].item, key))
-			return m->slots[i].item;
-	}
-	return NULL;
-}
-
 void map_insert(struct map *m, uint64_t hash, void *item)
 {
 	DTSS_ASSERT(item != NULL);

@@ -27,10 +27,23 @@ void map_init(struct map *m);
 void map_fini(struct map *m, const struct dtss_mem *mem);
 /* Room for that many more items, so that the next insertions cannot fail. DTSS_E_NOMEM. */
 int map_reserve(struct map *m, const struct dtss_mem *mem, size_t extra);
-void *map_find(const struct map *m, uint64_t hash, map_equal equal, const void *key); /* NULL: not there */
 void map_insert(struct map *m, uint64_t hash, void *item);       /* room reserved before; not there yet */
 void map_remove(struct map *m, uint64_t hash, const void *item); /* must be there */
 /* Any order: 1 and the next item from *cursor (0 to begin), or 0. The table must not change meanwhile. */
 int map_next(const struct map *m, size_t *cursor, void **ret_item);
+
+/* NULL: not there. It is inline so that the comparison is, too. */
+static inline void *map_find(const struct map *m, uint64_t hash, map_equal equal, const void *key)
+{
+	size_t i;
+
+	if (m->count == 0)
+		return NULL;
+	for (i = (size_t)hash & (m->cap - 1); m->slots[i].item != NULL; i = (i + 1) & (m->cap - 1)) {
+		if (m->slots[i].hash == hash && equal(m->slots[i].item, key))
+			return m->slots[i].item;
+	}
+	return NULL;
+}
 
 #endif

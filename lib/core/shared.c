@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include "codec/spec.h"
 #include "core/engine.h"
 
 /* What many tasks have in common is kept once: queues, retry policies, requirements. */
@@ -145,4 +146,26 @@ void policy_put(struct dtss_sched *s, struct policy *p)
 		return;
 	map_remove(&s->policies, p->hash, p);
 	sched_free(s, p, sizeof *p + p->retry.rule_count * sizeof *p->rules);
+}
+
+const struct task *shared_twin(const struct task *t, const uint8_t *spec, size_t len)
+{
+	DTSS_ASSERT(t->queue && t->policy && t->requirement);
+	return spec_alike(task_spec(t), t->spec_len, spec, len) ? t : NULL;
+}
+
+int shared_get(struct dtss_sched *s, const struct dtss_task_spec *spec, const struct task *twin, struct task *t)
+{
+	DTSS_ASSERT(!t->policy && !t->requirement);
+	DTSS_ASSERT(!twin || twin->queue == t->queue);
+	if (twin) {
+		t->policy = twin->policy;
+		t->policy->refs++;
+		t->requirement = twin->requirement;
+		t->requirement->refs++;
+		return 0;
+	}
+	t->policy = policy_get(s, &spec->retry);
+	t->requirement = t->policy ? requirement_get(s, spec) : NULL;
+	return t->requirement ? 0 : DTSS_E_NOMEM;
 }

@@ -12,17 +12,13 @@ static size_t size_of(const void *object)
 	return size;
 }
 
-int size_import(void *dst, size_t dst_size, const void *src)
+int size_import_other(void *dst, size_t dst_size, const void *src)
 {
 	const uint8_t *bytes = src;
 	size_t size = size_of(src), i;
 
 	DTSS_ASSERT(dst != src);
 	DTSS_ASSERT(dst_size >= sizeof size);
-	if (size == dst_size) {
-		memcpy(dst, src, size);
-		return DTSS_OK;
-	}
 	if (size < sizeof size)
 		return DTSS_E_INVALID;
 	for (i = dst_size; i < size; i++) {

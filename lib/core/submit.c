@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include "codec/record.h"
 #include "codec/spec.h"
 #include "core/engine.h"
 
@@ -98,8 +99,9 @@ static int prepare_key(struct dtss_sched *s, const struct dtss_task_spec *spec, 
 	return 0;
 }
 
-/* q: its queue, if there is one. */
-static int prepare_parts(struct dtss_sched *s, const struct dtss_task_spec *spec, struct queue *q, struct task *t)
+/* q: its queue, if there is one. twin: of shared_twin(). */
+static int prepare_parts(struct dtss_sched *s, const struct dtss_task_spec *spec, struct queue *q,
+			 const struct task *twin, struct task *t)
 {
 	DTSS_ASSERT(t->queue == NULL && t->requirement == NULL);
 	DTSS_ASSERT(t->record != NULL);
@@ -108,9 +110,7 @@ static int prepare_parts(struct dtss_sched *s, const struct dtss_task_spec *spec
 		return DTSS_E_NOMEM;
 	t->queue->prepared++;
 	notice_asked(s, spec);
-	t->policy = policy_get(s, &spec->retry);
-	t->requirement = t->policy ? requirement_get(s, spec) : NULL;
-	if (!t->requirement)
+	if (shared_get(s, spec, twin, t) != 0)
 		return DTSS_E_NOMEM;
 	if (s->requirements.count > s->cfg.requirements_max)
 		return sched_problem(s, DTSS_E_FULL, "tags", "fewer different requirements in use", 0);
@@ -148,7 +148,7 @@ static struct task *prepare_task(struct dtss_sched *s, const struct dtss_task_sp
 	body.u.spec.id = id;
 	body.u.spec.data = s->scratch;
 	body.u.spec.len = spec_len;
-	len = dtss_record_encode(&body, NULL, 0);
+	len = RECORD_SPEC_AT + spec_len;
 	t = sched_alloc(s, sizeof *t + len);
 	if (!t)
 		return NULL;
@@ -171,6 +171,7 @@ static struct task *prepare_task(struct dtss_sched *s, const struct dtss_task_sp
 static int task_prepare(struct dtss_sched *s, const struct dtss_task_spec *spec, const struct prepare *how,
 			struct task **ret_task, uint64_t *ret_known)
 {
+	const struct task *twin;
 	struct queue *q;
 	struct task *t;
 	size_t len = 0;
@@ -182,7 +183,8 @@ static int task_prepare(struct dtss_sched *s, const struct dtss_task_spec *spec,
 		error = prepare_key_known(s, spec, len, how->hash, ret_known);
 	if (error)
 		return error;
-	q = queue_find(s, spec->queue);
+	twin = how->before ? shared_twin(s->prepared[how->before - 1], s->scratch, len) : NULL;
+	q = twin ? twin->queue : queue_find(s, spec->queue);
 	error = prepare_full(s, q, how);
 	if (error)
 		return error;
@@ -191,7 +193,7 @@ static int task_prepare(struct dtss_sched *s, const struct dtss_task_spec *spec,
 		return DTSS_E_NOMEM;
 	error = after_prepare(s, spec, t);
 	if (!error)
-		error = prepare_parts(s, spec, q, t);
+		error = prepare_parts(s, spec, q, twin, t);
 	if (!error)
 		error = group_prepare(s, spec, t, !ret_known);
 	if (!error && ret_known)

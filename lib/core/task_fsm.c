@@ -38,6 +38,11 @@ int dtss_task_edge(uint32_t from, uint32_t to)
 	return from < DTSS_TASK_STATES && to < DTSS_TASK_STATES && (task_edges[from] & TO(to)) != 0;
 }
 
+int dtss_task_state_terminal(uint32_t state)
+{
+	return state >= DTSS_TASK_SUCCEEDED && state < DTSS_TASK_STATES;
+}
+
 int task_waits(uint32_t state)
 {
 	return state >= DTSS_TASK_BLOCKED && state <= DTSS_TASK_READY;
@@ -65,10 +70,11 @@ void task_move(struct dtss_sched *s, struct dtss_time now, struct task *t, uint3
 	struct attempt *a = t->attempt_count ? &t->tries->at[t->attempt_count - 1] : NULL;
 	struct dtss_event e = { 0 };
 	uint32_t from = t->state;
+	int ends = dtss_task_state_terminal(to);
 
 	DTSS_ASSERT(dtss_task_edge(from, to)); /* S9, S10 */
 	DTSS_ASSERT(!t->done);
-	if (t->tries && dtss_task_state_terminal(to))
+	if (t->tries && ends)
 		wall_note(s, now, t);
 	if (from == DTSS_TASK_READY)
 		dispatch_unqueue(s, t);
@@ -94,7 +100,7 @@ void task_move(struct dtss_sched *s, struct dtss_time now, struct task *t, uint3
 	}
 	batch_mark_task(s, t, MARK_TASK);
 	batch_event(s, now, &e);
-	if (dtss_task_state_terminal(to)) {
+	if (ends) {
 		t->finished_ns = now.wall_ns;
 		depend_unlink_all(s, t);
 		signal_forget(s, t);
@@ -107,5 +113,6 @@ void task_move(struct dtss_sched *s, struct dtss_time now, struct task *t, uint3
 	if (to == DTSS_TASK_READY)
 		dispatch_queue(s, t);
 	task_arm(s, now, t);
-	task_retire(s, now, t);
+	if (ends)
+		task_retire(s, now, t);
 }

@@ -57,6 +57,7 @@ struct node_guests {
 	struct node_queue watchers; /* requests for what has not happened yet */
 	struct map workers;         /* those that were welcomed, by the names of their workers */
 	struct map agents;          /* by name and incarnation */
+	struct dtss_guest *routed;  /* the program that got the last message, and mostly gets the next; or NULL */
 	size_t count;
 	uint64_t number; /* of the last that was told who it is */
 };
@@ -77,7 +78,7 @@ void node_guest_agent_moved(struct dtss_node *n, const struct dtss_heartbeat *hb
 /* Asks every linked worker, agent or program, for a heartbeat now. */
 void node_guests_recall(struct dtss_node *n);
 /* The guest that a message for a worker is meant for. NULL: it is for the transport. */
-struct dtss_guest *node_guest_route(const struct dtss_node *n, const char *worker, const struct dtss_message *message);
+struct dtss_guest *node_guest_route(struct dtss_node *n, const char *worker, const struct dtss_message *message);
 /* As of a transport. */
 int node_guest_send(struct dtss_guest *guest, const struct dtss_message *message);
 int node_guest_assign(struct dtss_guest *guest, const struct dtss_message *message); /* likewise, for an ASSIGN */

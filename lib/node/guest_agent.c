@@ -75,13 +75,17 @@ int node_guest_agent_heard(struct dtss_guest *guest, const struct dtss_heartbeat
 	return guest_agent_is(guest, &key) ? 0 : DTSS_E_CORRUPT;
 }
 
-struct dtss_guest *node_guest_route(const struct dtss_node *n, const char *worker, const struct dtss_message *message)
+struct dtss_guest *node_guest_route(struct dtss_node *n, const char *worker, const struct dtss_message *message)
 {
 	uint64_t incarnation = message->type == DTSS_MESSAGE_ANSWER ? message->u.answer.incarnation :
 			       message->type == DTSS_MESSAGE_ASSIGN ? message->u.assign.incarnation :
 								      message->u.stop.incarnation;
-	struct dtss_guest *program = node_guest_find(n, worker);
+	const struct agent_key key = { worker, incarnation };
+	struct dtss_guest *program = n->guests.routed;
 
+	if (program != NULL && guest_agent_is(program, &key))
+		return program;
+	program = n->guests.routed = node_guest_find(n, worker);
 	if (program != NULL && program->incarnation == incarnation)
 		return program;
 	return guest_agent_find(n, worker, incarnation);

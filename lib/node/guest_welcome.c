@@ -33,6 +33,7 @@ void node_guest_unname(struct dtss_guest *guest)
 
 	if (guest->worker[0] != '\0')
 		map_remove(guest->agent ? &g->agents : &g->workers, node_guest_hash(guest->node, guest->worker), guest);
+	g->routed = NULL;
 	guest->worker[0] = '\0';
 	guest->incarnation = 0;
 }

@@ -22,7 +22,6 @@ enum node_stop { NODE_STOP_NONE = 0, NODE_STOP_UNTOLD = 1, NODE_STOP_TOLD = 2 };
 struct node_taken {
 	struct node_taken *next;
 	struct node_taken *prev;
-	size_t size; /* with the bytes of the specification, which follow */
 	dtss_task_id task;
 	uint64_t fence;
 	uint32_t attempt;
@@ -31,7 +30,7 @@ struct node_taken {
 	int32_t result;
 	uint32_t cause; /* as it was reported */
 	int32_t exit_code;
-	struct dtss_task_spec *spec;
+	struct dtss_task_spec spec;
 	uint32_t has_result; /* 1: it has left one */
 	uint32_t polled;     /* 1: dtss_node_end() was told to come again, so dtss_node_run() returns when it may */
 	struct node_book book;

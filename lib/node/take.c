@@ -9,7 +9,7 @@ static void node_take_fill(const struct node_taken *taken, uint32_t stop, struct
 	ret_work->fence = taken->fence;
 	ret_work->attempt = taken->attempt;
 	ret_work->stop = stop;
-	ret_work->spec = taken->spec;
+	ret_work->spec = &taken->spec;
 }
 
 /* What has to be stopped comes before what is new. */

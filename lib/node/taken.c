@@ -29,20 +29,36 @@ static void taken_append(struct node_local *l, struct node_taken *taken)
 	map_insert(&l->by_fence, hash_word(taken->fence), taken);
 }
 
-/* The agent has checked the sum of the specification. Its strings point into the copy behind the attempt. */
+/* One block has the attempt, its specification and the bytes that this points into. The agent has checked them. */
+static struct node_taken *taken_new(const struct dtss_mem *mem, const struct dtss_agent_start *start)
+{
+	struct dtss_task_spec spec;
+	struct node_taken *taken;
+	struct wire_in in;
+	struct block b;
+	int rc = spec_enter(&in, start->spec, start->spec_len, &spec);
+
+	DTSS_ASSERT(rc == 0 && in.left > 0);
+	block_init(&b);
+	block_add(&b, 1, sizeof *taken);
+	block_add(&b, in.left, 1);
+	spec_measure(&b, &spec);
+	if (block_alloc(&b, mem) < 0)
+		return NULL;
+	taken = block_take(&b, 1, sizeof *taken);
+	taken->spec = spec;
+	in.p = memcpy(block_take(&b, in.left, 1), in.p, in.left);
+	rc = spec_get(&in, &b, &taken->spec);
+	DTSS_ASSERT(rc == 0);
+	return taken;
+}
+
 int node_taken_add(struct dtss_node *n, const struct dtss_agent_start *start)
 {
-	size_t size = sizeof(struct node_taken) + start->spec_len;
 	struct node_taken *taken;
 
-	if (map_reserve(&n->local.by_fence, &n->mem, 1) < 0 || (taken = n->mem.alloc(n->mem.ctx, size)) == NULL)
+	if (map_reserve(&n->local.by_fence, &n->mem, 1) < 0 || (taken = taken_new(&n->mem, start)) == NULL)
 		return DTSS_E_NOMEM;
-	memset(taken, 0, sizeof *taken);
-	if (spec_decode(memcpy(taken + 1, start->spec, start->spec_len), start->spec_len, &n->mem, &taken->spec) < 0) {
-		n->mem.release(n->mem.ctx, taken, size);
-		return DTSS_E_NOMEM;
-	}
-	taken->size = size;
 	taken->task = start->task;
 	taken->fence = start->fence;
 	taken->attempt = start->attempt;
@@ -92,6 +108,5 @@ void node_taken_free(struct dtss_node *n, struct node_taken *taken)
 	l->stops -= taken->stop == NODE_STOP_UNTOLD;
 	map_remove(&l->by_fence, hash_word(taken->fence), taken);
 	node_book_fini(n, &taken->book);
-	dtss_spec_free(taken->spec, &n->mem);
-	n->mem.release(n->mem.ctx, taken, taken->size);
+	block_free(taken, &n->mem);
 }
