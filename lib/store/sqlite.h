@@ -49,6 +49,9 @@ struct sqlite_spec {
 	size_t size; /* of the SPEC record */
 };
 
+#define SQLITE_PACKED_MAX 2048 /* bytes of a record that is packed: a longer one would gain less than a twentieth */
+#define SQLITE_PACKED_ROOM (SQLITE_PACKED_MAX + 16)
+
 #define SQLITE_SHORT_TEXT 48 /* most names and queues together are shorter */
 
 /* A row that waits to be written with others. Its records stay where they are until then. */
@@ -167,10 +170,11 @@ struct sqlite_store {
 	uint64_t run_first, run_length;    /* rows of live tasks that go: sqlite_record.c */
 	int early;                         /* 1: a record of the batch came before another that it needs */
 	int load_phase;
-	int load_column;             /* the next of the row that the reader stands on; 0: it stands on none */
-	uint64_t load_id;            /* of that row */
-	int load_tried;              /* its attempts but the first are still to come */
-	struct sqlite_block *blocks; /* what the last completion points to */
+	int load_column;                    /* the next of the row that the reader stands on; 0: it stands on none */
+	uint64_t load_id;                   /* of that row */
+	int load_tried;                     /* its attempts but the first are still to come */
+	uint8_t loaded[SQLITE_PACKED_ROOM]; /* the last record of the load, if it was packed */
+	struct sqlite_block *blocks;        /* what the last completion points to */
 	struct dtss_record *records;
 	size_t record_count;
 	size_t record_cap;
@@ -333,9 +337,6 @@ size_t sqlite_unpacked_len(const uint8_t *row, size_t row_len);
 int sqlite_unpack_events(const uint8_t *row, size_t row_len, uint8_t *ret_batch);
 
 /* ---- sqlite_pack_record.c: the records of tasks in few bytes ---- */
-
-#define SQLITE_PACKED_MAX 2048 /* bytes of a record: a longer one would gain less than a twentieth */
-#define SQLITE_PACKED_ROOM (SQLITE_PACKED_MAX + 16)
 
 /* Both return the length of what they made; 0: the bytes are to be used as they are. */
 size_t sqlite_pack_record(const uint8_t *record, size_t len, uint8_t ret_row[SQLITE_PACKED_ROOM]);

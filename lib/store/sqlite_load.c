@@ -31,13 +31,18 @@ static int sqlite_load_is(const uint8_t *record, size_t len, uint32_t kind, uint
 	return id == 0 || wire_get64(&in) == id;
 }
 
-/* The record stays where SQLite has it: until the statement steps, which the next call does. 0: the column is empty. */
+/* The record stays until the next call, which may step the statement. 0: the column is empty. */
 static int sqlite_load_column(struct sqlite_store *s, sqlite3_stmt *st, int column, uint32_t kind,
 			      const void **ret_data, size_t *ret_len)
 {
 	const void *blob = sqlite3_column_blob(st, column);
 	size_t len = (size_t)sqlite3_column_bytes(st, column);
+	size_t unpacked = blob != NULL ? sqlite_unpack_record(blob, len, s->loaded) : 0;
 
+	if (unpacked > 0) {
+		blob = s->loaded;
+		len = unpacked;
+	}
 	if (blob == NULL && sqlite3_column_type(st, column) == SQLITE_NULL)
 		return 0;
 	if (blob == NULL && len > 0)

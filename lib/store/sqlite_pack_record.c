@@ -26,39 +26,53 @@ struct packed_field {
 
 /* These tables are a part of the file's format. Head and tail each end with eight bytes, so that words can be loaded whole. */
 static const struct packed_field packed_task[] = {
-	{ 4, 0x201 }, { 4, 79 },                               /* header */
-	{ 8, 0 },     { 8, 0 },  { 3, 0 }, { 6, 0 }, { 2, 1 }, /* ids, state, counts */
-	{ 8, 0 },     { 8, 0 },  { 8, 0 }, { 8, 0 }, { 8, 0 }, /* times */
+	{ 4, 0x201 }, /* format, kind, flags */
+	{ 4, 79 },    /* length */
+	{ 8, 0 },     /* id */
+	{ 8, 0 },     /* retry of */
+	{ 3, 0 },     /* state, cause, done */
+	{ 6, 0 },     /* failed, lost and free attempts */
+	{ 2, 1 },     /* attempts */
+	{ 8, 0 },     /* created */
+	{ 8, 0 },     /* started */
+	{ 8, 0 },     /* finished */
+	{ 8, 0 },     /* due since */
+	{ 8, 0 },     /* due in */
 };
 static const struct packed_field packed_attempt[] = {
-	{ 4, 0x401 }, { 4, 0 }, /* header */
-	{ 8, 0 },     { 4, 1 },
-	{ 1, 4 }, /* id, number, state */
-	{ 8, 0 },     { 8, 0 },
-	{ 8, 0 }, /* fence, worker, incarnation */
-	{ 8, 0 },     { 8, 0 },
-	{ 8, 0 },                                /* times */
-	{ 8, 0 },     { 8, 0xffffffff00000000 }, /* tail: an outcome without detail */
+	{ 4, 0x401 },              /* format, kind, flags */
+	{ 4, 0 },                  /* length */
+	{ 8, 0 },                  /* id */
+	{ 4, 1 },                  /* number */
+	{ 1, 4 },                  /* state */
+	{ 8, 0 },                  /* fence */
+	{ 8, 0 },                  /* worker */
+	{ 8, 0 },                  /* incarnation */
+	{ 8, 0 },                  /* granted */
+	{ 8, 0 },                  /* started */
+	{ 8, 0 },                  /* ended */
+	{ 8, 0 },                  /* the tail: exit code, signal */
+	{ 8, 0xffffffff00000000 }, /* errno, no detail */
 };
 static const struct packed_field packed_spec[] = {
-	{ 4, 0x301 },
-	{ 4, 0 },
-	{ 8, 0 }, /* header, id */
-	{ 8, 0x100100000000 },
-	{ 4, 0 }, /* header of the specification */
-	{ 8, 0 },
-	{ 8, 0 },
-	{ 8, 0 },
-	{ 8, 0 }, /* flags and priority, times */
-	{ 8, 0x300000001 },
-	{ 8, 1000 },
-	{ 8, 300000 },
-	{ 5, 0x1000007d0 }, /* retry */
-	{ 8, 0 },
-	{ 8, 0 },
-	{ 8, 0 },
-	{ 4, 0 },
-	{ 8, 0 }, /* counts */
+	{ 4, 0x301 },          /* format, kind, flags */
+	{ 4, 0 },              /* length */
+	{ 8, 0 },              /* id */
+	{ 8, 0x100100000000 }, /* the specification's sum, format and kind */
+	{ 4, 0 },              /* its length */
+	{ 8, 0 },              /* flags, priority */
+	{ 8, 0 },              /* not before */
+	{ 8, 0 },              /* start deadline */
+	{ 8, 0 },              /* timeout */
+	{ 8, 0x300000001 },    /* attempts, losses */
+	{ 8, 1000 },           /* least backoff */
+	{ 8, 300000 },         /* greatest backoff */
+	{ 5, 0x1000007d0 },    /* multiplier, jitter */
+	{ 8, 0 },              /* tags, resources */
+	{ 8, 0 },              /* labels, environment */
+	{ 8, 0 },              /* arguments, dependencies */
+	{ 4, 0 },              /* rules */
+	{ 8, 0 },              /* lengths of payload and name */
 };
 
 struct packed_layout {
@@ -68,19 +82,11 @@ struct packed_layout {
 	size_t tail; /* and at its end */
 };
 
-static inline struct packed_layout packed_layout_of(uint32_t kind)
-{
-	switch (kind) {
-	case DTSS_RECORD_TASK:
-		return (struct packed_layout){ packed_task, sizeof packed_task / sizeof *packed_task, 79, 0 };
-	case DTSS_RECORD_ATTEMPT:
-		return (struct packed_layout){ packed_attempt, sizeof packed_attempt / sizeof *packed_attempt, 73, 16 };
-	case DTSS_RECORD_SPEC:
-		return (struct packed_layout){ packed_spec, sizeof packed_spec / sizeof *packed_spec, 129, 0 };
-	default:
-		return (struct packed_layout){ NULL, 0, 0, 0 };
-	}
-}
+static const struct packed_layout packed_layouts[] = {
+	[DTSS_RECORD_TASK] = { packed_task, sizeof packed_task / sizeof *packed_task, 79, 0 },
+	[DTSS_RECORD_ATTEMPT] = { packed_attempt, sizeof packed_attempt / sizeof *packed_attempt, 73, 16 },
+	[DTSS_RECORD_SPEC] = { packed_spec, sizeof packed_spec / sizeof *packed_spec, 129, 0 },
+};
 
 static inline uint64_t packed_load(const uint8_t *p, size_t width)
 {
@@ -107,11 +113,11 @@ static inline unsigned packed_put(uint8_t **to, uint64_t from_usual, uint64_t fr
 	return code + width;
 }
 
-/* It is inlined and unrolled for each layout, whose table then costs nothing: that is three times as fast. */
+/* It is inlined and unrolled for each layout, whose table then costs nothing. */
 __attribute__((always_inline)) static inline size_t packed_as(uint32_t kind, const uint8_t *record, size_t len,
 							      uint8_t *row)
 {
-	struct packed_layout l = packed_layout_of(kind);
+	struct packed_layout l = packed_layouts[kind];
 	uint8_t *to = row + PACKED_HEAD + (l.count + 1) / 2;
 	size_t i, at = 4, middle = len - l.head - l.tail;
 	uint64_t before = 0;
@@ -151,39 +157,52 @@ size_t sqlite_pack_record(const uint8_t *record, size_t len, uint8_t ret_row[SQL
 	}
 }
 
-static uint64_t packed_get(struct wire_in *in, size_t width)
+/* A word is loaded that ends with these bytes: the row's head is long enough for that. Beyond the row it gives 0. */
+static inline uint64_t packed_get(const uint8_t *row, size_t row_len, size_t *used, unsigned width)
 {
-	const uint8_t *p = wire_take(in, width);
+	*used += width;
+	return width > 0 && *used <= row_len ? wire_load64(row + *used - 8) >> (64 - 8 * width) : 0;
+}
+
+__attribute__((always_inline)) static inline size_t unpacked_as(uint32_t kind, const uint8_t *row, size_t row_len,
+								uint8_t *record)
+{
+	struct packed_layout l = packed_layouts[kind];
+	size_t i, at = 4, used = PACKED_HEAD + (l.count + 1) / 2;
 	uint64_t value = 0;
 
-	while (p != NULL && width > 0)
-		value = value << 8 | p[--width];
-	return value;
+	if (row_len < used)
+		return 0;
+	memcpy(record, row, 4);
+#pragma GCC unroll 18
+	for (i = 0; i < l.count; at += l.fields[i++].width) {
+		unsigned code = row[PACKED_HEAD + i / 2] >> i % 2 * 4 & 15;
+
+		if (code < PACKED_NEAR)
+			value = l.fields[i].usual ^ packed_get(row, row_len, &used, code);
+		else
+			value ^= packed_get(row, row_len, &used, code - PACKED_NEAR);
+		(void)wire_add64(record + at, value);
+	}
+	if (used > row_len || at + (row_len - used) > SQLITE_PACKED_MAX)
+		return 0;
+	memmove(record + l.head + (row_len - used), record + l.head, l.tail);
+	memcpy(record + l.head, row + used, row_len - used);
+	return at + (row_len - used);
 }
 
 size_t sqlite_unpack_record(const uint8_t *row, size_t row_len, uint8_t ret_record[SQLITE_PACKED_ROOM])
 {
-	struct packed_layout l = packed_layout_of(row_len >= PACKED_HEAD && row[4] == 0 ? row[5] : 0);
-	struct wire_in in = wire_part(row, row_len);
-	uint64_t value = 0;
-	size_t i, at = 4;
-
-	if (l.count == 0 || wire_take(&in, PACKED_HEAD + (l.count + 1) / 2) == NULL)
+	switch (row_len >= PACKED_HEAD && row[4] == 0 ? wire_kind(row) : 0) {
+	case DTSS_RECORD_TASK:
+		return unpacked_as(DTSS_RECORD_TASK, row, row_len, ret_record);
+	case DTSS_RECORD_ATTEMPT:
+		return unpacked_as(DTSS_RECORD_ATTEMPT, row, row_len, ret_record);
+	case DTSS_RECORD_SPEC:
+		return unpacked_as(DTSS_RECORD_SPEC, row, row_len, ret_record);
+	default:
 		return 0;
-	memcpy(ret_record, row, 4);
-	for (i = 0; i < l.count; at += l.fields[i++].width) {
-		unsigned code = row[PACKED_HEAD + i / 2] >> i % 2 * 4 & 15;
-
-		value = code >= PACKED_NEAR ? value : l.fields[i].usual;
-		if (code != 0)
-			value ^= packed_get(&in, code >= PACKED_NEAR ? code - PACKED_NEAR : code);
-		(void)wire_add64(ret_record + at, value);
 	}
-	if (in.failed || at + in.left > SQLITE_PACKED_MAX)
-		return 0;
-	memmove(ret_record + l.head + in.left, ret_record + l.head, l.tail);
-	memcpy(ret_record + l.head, in.p, in.left);
-	return at + in.left;
 }
 
 /* A row that cannot be unpacked is passed on too: whoever reads it as a record finds the damage. */

@@ -17,7 +17,7 @@
  * key, which is how they are read.
  *
  * task, spec and history have no constraints: with one, SQLite would keep a journal for each statement of sqlite_rows.c.
- * Their records may be packed (sqlite_pack_record.c), and so are read through unpacked().
+ * Their records may be packed (sqlite_pack_record.c), and so are read through unpacked(); a load saves that copy.
  *
  * In the history, finished is in nanoseconds since 1970, and size are the bytes of the task's records and output. successor
  * is the task that took its place, culprit the one because of which it was skipped; 0: none.
@@ -118,9 +118,7 @@
 	X(GONE_NEXT, W, "SELECT fence FROM gone WHERE fence > ?1 ORDER BY fence LIMIT 1")                              \
 	X(GONE_DROP, W, "DELETE FROM gone WHERE fence = ?1")                                                           \
 	X(LOAD_META, R, "SELECT 0, value FROM meta WHERE key = 'record'")                                              \
-	X(LOAD_TASK, R,                                                                                                \
-	  "SELECT t.id, unpacked(s.data), unpacked(t.data), unpacked(t.first)"                                         \
-	  " FROM task t LEFT JOIN spec s ON s.id = t.id")                                                              \
+	X(LOAD_TASK, R, "SELECT t.id, s.data, t.data, t.first FROM task t LEFT JOIN spec s ON s.id = t.id")            \
 	X(LOAD_NAMED, R, "SELECT kind, data FROM named")                                                               \
 	X(TASK_GET, R,                                                                                                 \
 	  "SELECT unpacked(data) FROM task WHERE id = ?1"                                                              \
