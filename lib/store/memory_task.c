@@ -15,7 +15,7 @@ static size_t memory_row_size(size_t bytes)
 
 void memory_row_fill(struct memory_row *row, const struct dtss_record *r)
 {
-	DTSS_ASSERT(r->len + r->key_len < UINT32_MAX && r->kind <= UINT8_MAX && r->flags <= UINT8_MAX);
+	DTSS_ASSERT(r->len + r->key_len < UINT32_MAX);
 	row->len = (uint32_t)r->len;
 	row->key_len = (uint32_t)r->key_len;
 	row->sub = r->sub;

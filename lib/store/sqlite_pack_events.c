@@ -88,7 +88,7 @@ size_t sqlite_pack_events(const uint8_t *batch, size_t len, uint8_t *ret_row)
 	uint8_t *to = ret_row + PACK_HEAD;
 	size_t at, run;
 
-	if (len < PACK_HEAD + 2 * BATCH_EVENT_BYTES)
+	if (len < PACK_HEAD + 2 * BATCH_EVENT_BYTES || len > INT32_MAX)
 		return 0;
 	memcpy(ret_row, batch, PACK_HEAD);
 	for (at = PACK_HEAD; at + PACK_WORD <= len; at += (run > 0 ? run : 1) * PACK_WORD) {
@@ -108,7 +108,9 @@ size_t sqlite_unpacked_len(const uint8_t *row, size_t row_len)
 {
 	size_t len = row_len > PACK_HEAD ? wire_load32(row + 8) : 0;
 
-	return len > row_len && len / PACK_WORD / PACK_RUN_MAX <= row_len / PACK_RUN_BYTES ? len : row_len;
+	return len > row_len && len <= INT32_MAX && len / PACK_WORD / PACK_RUN_MAX <= row_len / PACK_RUN_BYTES ?
+		       len :
+		       row_len;
 }
 
 int sqlite_unpack_events(const uint8_t *row, size_t row_len, uint8_t *ret_batch)
@@ -119,7 +121,8 @@ int sqlite_unpack_events(const uint8_t *row, size_t row_len, uint8_t *ret_batch)
 	if (row_len < PACK_HEAD)
 		return DTSS_E_CORRUPT;
 	memcpy(ret_batch, wire_take(&in, PACK_HEAD), PACK_HEAD);
-	for (at = PACK_HEAD; len > row_len && at + PACK_WORD <= len; at += (run > 0 ? run : 1) * PACK_WORD) {
+	for (at = PACK_HEAD; len > row_len && !in.failed && at + PACK_WORD <= len;
+	     at += (run > 0 ? run : 1) * PACK_WORD) {
 		run = unpack_run(&in, ret_batch, at, len);
 		if (run == 0)
 			(void)wire_add64(ret_batch + at,

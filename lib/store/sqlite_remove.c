@@ -53,9 +53,12 @@ static int sqlite_remove_output(struct sqlite_store *s, uint64_t fence)
 	return sqlite_run_with(s, STATEMENT_GONE_PUT, fence);
 }
 
+/* The fence of a damaged record may be that of another task, whose output must stay. */
 static int sqlite_remove_attempt(struct sqlite_store *s, const void *data, size_t len)
 {
-	uint64_t fence = data != NULL ? record_fence(data, len) : 0;
+	struct dtss_record whole;
+	uint64_t fence =
+		data != NULL && dtss_record_peek(data, len, &whole) != DTSS_E_CORRUPT ? record_fence(data, len) : 0;
 
 	return fence == 0 || fence > s->logged ? SQLITE_OK : sqlite_remove_output(s, fence);
 }

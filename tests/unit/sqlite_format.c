@@ -237,6 +237,32 @@ START_TEST(a_record_that_is_not_that_of_its_row_is_found)
 }
 END_TEST
 
+START_TEST(removing_a_task_whose_fence_is_damaged_leaves_the_output_of_others)
+{
+	sqlite3 *db;
+	uint64_t id, end;
+
+	for (id = 1; id <= 2; id++) {
+		kit_attempt(&k, id, 1, id);
+		kit_finished(&k, id, DTSS_TASK_SUCCEEDED, "x");
+	}
+	ck_assert_int_eq(kit_commit(&k), DTSS_OK);
+	ck_assert_int_eq(kit_append(&k, 2, 0, "kept", 4, &end), DTSS_OK);
+	ck_assert_int_eq(sqlite3_open(k.path, &db), SQLITE_OK);
+	ck_assert_int_eq(sqlite_unpacked_register(db), SQLITE_OK);
+	ck_assert_int_eq(sqlite3_exec(db,
+				      "UPDATE history SET first = CAST(substr(unpacked(first), 1, 25) || x'02' ||"
+				      " substr(unpacked(first), 27) AS BLOB) WHERE id = 1",
+				      NULL, NULL, NULL),
+			 SQLITE_OK);
+	ck_assert_int_eq(sqlite3_close(db), SQLITE_OK);
+	kit_task(&k, 1, DTSS_TASK_SUCCEEDED, DTSS_RECORD_DONE | DTSS_RECORD_DELETE);
+	ck_assert_int_eq(kit_commit(&k), DTSS_OK);
+	ck_assert_int_eq(ask("SELECT count(*) FROM history"), 1);
+	ck_assert_int_eq(ask("SELECT count(*) FROM log"), 1);
+}
+END_TEST
+
 Suite *suite_unit_sqlite_format(void)
 {
 	Suite *s = suite_create("unit/sqlite_format");
@@ -249,6 +275,7 @@ Suite *suite_unit_sqlite_format(void)
 	tcase_add_test(tc, a_first_attempt_goes_into_the_history_with_its_task);
 	tcase_add_test(tc, a_first_attempt_can_be_dropped);
 	tcase_add_loop_test(tc, a_record_that_is_not_that_of_its_row_is_found, 0, 9);
+	tcase_add_test(tc, removing_a_task_whose_fence_is_damaged_leaves_the_output_of_others);
 	suite_add_tcase(s, tc);
 	return s;
 }
