@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "bench/bench.h"
 
+#include <fcntl.h>
 #include <poll.h>
 #include <spawn.h>
 #include <stdio.h>
@@ -19,8 +20,9 @@
  *
  *	start   one task after another, to a scheduler that is otherwise idle: from before its submit until it has begun;
  *	        until the submit is answered, which is HTTP and the commit;
- *	        and the same program from a bare posix_spawn(), which is the part of it that nobody can take away
+ *	        and the same program from a bare posix_spawn(), and a bare fdatasync(): the parts that nobody can take away
  *	link    the same, submitted by a program that has opened dtss://HOST:PORT
+ *	memory  as link, to a scheduler whose store is in memory
  *	true    many × `true`, and the same number at once from a loop of posix_spawn() and wait()
  */
 #define SLOTS 16
@@ -106,7 +108,33 @@ static double bare_one(struct dispatch *d)
 	return waitpid(pid, NULL, 0) == pid ? ms : -1;
 }
 
-static int dispatch_start(struct dispatch *d)
+/* One byte is written over and synced, at the same pace: the least that a durable submit takes. */
+static double bare_sync_ms(const struct dispatch *d, int count)
+{
+	struct bench_samples ms = { 0 };
+	char path[256];
+	double median;
+	int fd;
+
+	snprintf(path, sizeof path, "%s/synced", d->dtssd.dir);
+	fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+	bench_must(fd, "open");
+	bench_reserve(&ms, (size_t)count);
+	for (int i = 0; i < count; i++) {
+		uint64_t from_ns;
+
+		poll(NULL, 0, PACE_MS);
+		from_ns = bench_ns();
+		bench_must(pwrite(fd, "x", 1, 0) == 1 && fdatasync(fd) == 0 ? 0 : DTSS_E_IO, "fdatasync");
+		bench_add(&ms, (double)(bench_ns() - from_ns) / 1e6);
+	}
+	close(fd);
+	median = bench_median(&ms);
+	bench_samples_fini(&ms);
+	return median;
+}
+
+static int dispatch_start(struct dispatch *d, const char *name)
 {
 	struct bench_samples ms = { 0 }, answers = { 0 }, bare = { 0 };
 	int count = bench_quick(d->run) ? 6 : 300;
@@ -127,19 +155,20 @@ static int dispatch_start(struct dispatch *d)
 			bench_add(&bare, alone);
 	}
 	bench_row(d->run);
-	bench_text(d->run, "case", d->node ? "link" : "start");
+	bench_text(d->run, "case", name);
 	bench_count(d->run, "tasks", (uint64_t)count);
 	bench_figure(d->run, "p50_ms", bench_median(&ms));
 	bench_figure(d->run, "p99_ms", bench_p99(&ms));
 	bench_figure(d->run, "answer_p50_ms", bench_median(&answers));
 	bench_figure(d->run, "bare_p50_ms", bench_median(&bare));
+	bench_figure(d->run, "sync_p50_ms", bare_sync_ms(d, count / 3));
 	bench_samples_fini(&ms);
 	bench_samples_fini(&answers);
 	bench_samples_fini(&bare);
 	return 0;
 }
 
-static int dispatch_link(struct dispatch *d)
+static int dispatch_link(struct dispatch *d, const char *name)
 {
 	char path[64];
 	const struct dtss_node_config config = { .size = sizeof config, .path = path };
@@ -149,7 +178,7 @@ static int dispatch_link(struct dispatch *d)
 	rc = dtss_node_open(&d->node, &config, dtss_now());
 	if (rc < 0)
 		return bench_fail(d->run, "%s: %s", path, dtss_strerror(rc));
-	rc = dispatch_start(d);
+	rc = dispatch_start(d, name);
 	dtss_node_close(d->node);
 	d->node = NULL;
 	return rc;
@@ -223,15 +252,13 @@ static int dispatch_true(struct dispatch *d)
 	return 0;
 }
 
-static int dispatch(struct bench_run *run)
+static int dispatch_with(struct bench_run *run, int durable)
 {
 	struct dispatch d = { .run = run, .socket = -1 };
 	int rc;
 
-	if (bench_built(run, "bench-job") != 0)
-		return -1;
 	snprintf(d.program, sizeof d.program, "%s/bench-job", bench_build());
-	rc = daemon_dtssd(&d.dtssd, "sqlite", NULL);
+	rc = daemon_dtssd(&d.dtssd, durable ? "sqlite" : "memory", NULL);
 	if (rc == 0)
 		rc = daemon_agent(&d.agent, &d.dtssd, "bench", SLOTS);
 	if (rc == 0)
@@ -239,11 +266,11 @@ static int dispatch(struct bench_run *run)
 	if (rc != 0)
 		bench_fail(run, "dtssd and dtss-agent did not start");
 	web_init(&d.web, d.dtssd.port);
-	if (rc == 0 && bench_case(run, "start"))
-		rc = dispatch_start(&d);
-	if (rc == 0 && bench_case(run, "link"))
-		rc = dispatch_link(&d);
-	if (rc == 0 && bench_case(run, "true"))
+	if (rc == 0 && durable && bench_case(run, "start"))
+		rc = dispatch_start(&d, "start");
+	if (rc == 0 && (!durable || bench_case(run, "link")))
+		rc = dispatch_link(&d, durable ? "link" : "memory");
+	if (rc == 0 && durable && bench_case(run, "true"))
 		rc = dispatch_true(&d);
 	web_fini(&d.web);
 	if (d.socket >= 0)
@@ -253,4 +280,12 @@ static int dispatch(struct bench_run *run)
 	return rc;
 }
 
-const struct bench bench_dispatch = { "dispatch", "from submit to a running process", "start,link,true", dispatch };
+static int dispatch(struct bench_run *run)
+{
+	if (bench_built(run, "bench-job") != 0 || dispatch_with(run, 1) != 0)
+		return -1;
+	return bench_case(run, "memory") ? dispatch_with(run, 0) : 0;
+}
+
+const struct bench bench_dispatch = { "dispatch", "from submit to a running process", "start,link,memory,true",
+				      dispatch };
