@@ -42,9 +42,13 @@ static void blocks_release(void *ctx, void *block, size_t size)
 	struct blocks *blocks = ctx;
 	size_t list = list_of(size);
 
-	if (size > BLOCKS_LEN_MAX || blocks->bytes + length_of(list) > KEPT_BYTES) {
+	if (size > BLOCKS_LEN_MAX || KEPT_BYTES == 0) {
 		free(block);
 		return;
+	}
+	if (blocks->bytes + length_of(list) > KEPT_BYTES) {
+		blocks_fini(blocks); /* Else lengths that nobody asks for any more would fill it for ever. */
+		blocks_init(blocks);
 	}
 	memcpy(block, &blocks->kept[list], sizeof block);
 	blocks->kept[list] = block;

@@ -13,7 +13,7 @@
  *	kept: [8] [24] [40] … [472] … [1032]      bytes: each is a length that malloc() rounds to anyway
  *	            │            │
  *	            ▼            ▼
- *	          free ─► free ─► free            BLOCKS_KEPT_BYTES in all; what is beyond goes back, and so does what is longer
+ *	          free ─► free ─► free            BLOCKS_KEPT_BYTES in all; then all go back. What is longer does at once
  *
  * One thread.
  */
