@@ -277,7 +277,7 @@ int sqlite_connect(struct sqlite_store *s, const struct sqlite_message *message)
 	rc = sqlite_open_writer(s);
 	db = s->writer;
 	if (rc == SQLITE_OK)
-		rc = sqlite_format(s->writer, &format);
+		rc = sqlite_format_raise(s->writer, &format);
 	if (rc == SQLITE_OK && format != SQLITE_FILE_VERSION)
 		return sqlite_refuse(s, message, format);
 	if (rc == SQLITE_OK) {

@@ -5,7 +5,7 @@
 /* The file's tables, and all that is said to them. */
 
 #define SQLITE_FILE_ID 0x44545353 /* "DTSS" */
-#define SQLITE_FILE_VERSION 4     /* 3 was never released */
+#define SQLITE_FILE_VERSION 5     /* 3 and 4 were never released */
 
 /*
  * To change the schema: 1. increase SQLITE_FILE_VERSION; 2. let sqlite_upgrade.c copy files of every version since the

@@ -40,6 +40,17 @@ int sqlite_format(sqlite3 *db, int *ret_format)
 	return sqlite3_finalize(st);
 }
 
+/* Format 4 is format 5 without packed records. Its readers would take those for damage, and so must refuse the file. */
+int sqlite_format_raise(sqlite3 *db, int *ret_format)
+{
+	int rc = sqlite_format(db, ret_format);
+
+	if (rc != SQLITE_OK || *ret_format != 4)
+		return rc;
+	*ret_format = 5;
+	return sqlite3_exec(db, "PRAGMA user_version=5", NULL, NULL, NULL);
+}
+
 static int sqlite_upgrade_say(const struct sqlite_message *message, sqlite3 *db, int rc)
 {
 	/* a table is missing, or a record in it is none */

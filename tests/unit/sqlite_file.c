@@ -179,12 +179,12 @@ END_TEST
 
 START_TEST(a_newer_format_is_refused)
 {
-	static const unsigned char newer[4] = { 0, 0, 0, 5 };
+	static const unsigned char newer[4] = { 0, 0, 0, 6 };
 
 	make_store();
 	change(60, newer, 4); /* user_version */
 	check_refused(DTSS_E_VERSION);
-	ck_assert_ptr_nonnull(strstr(message, "format 5"));
+	ck_assert_ptr_nonnull(strstr(message, "format 6"));
 }
 END_TEST
 

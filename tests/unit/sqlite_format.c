@@ -95,7 +95,7 @@ START_TEST(a_store_of_the_first_release_is_brought_up_to_date)
 		before = sum;
 		close_store();
 	}
-	ck_assert_int_eq(ask("PRAGMA user_version"), 4);
+	ck_assert_int_eq(ask("PRAGMA user_version"), 5);
 	ck_assert_int_eq(ask("SELECT count(*) FROM history WHERE finished > 0 OR queue = '' OR size < 100"), 0);
 	ck_assert_int_eq(ask("SELECT size - length(unpacked(h.data)) - length(unpacked(first)) - length(s.data)"
 			     " FROM history h JOIN spec s ON s.id = h.id WHERE h.id = 3"),
@@ -121,14 +121,14 @@ START_TEST(a_newer_format_is_refused_wherever_it_stands)
 	close_store();
 	ck_assert_int_eq(sqlite3_open(k.path, &db), SQLITE_OK);
 	ck_assert_int_eq(sqlite3_db_config(db, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, NULL), SQLITE_OK);
-	ck_assert_int_eq(sqlite3_exec(db, "PRAGMA user_version=5", NULL, NULL, NULL), SQLITE_OK);
+	ck_assert_int_eq(sqlite3_exec(db, "PRAGMA user_version=6", NULL, NULL, NULL), SQLITE_OK);
 	ck_assert_int_eq(sqlite3_close(db), SQLITE_OK);
 	ck_assert_int_eq(dtss_sqlite_open(&k.store, k.path, message, sizeof message), DTSS_E_VERSION);
-	ck_assert_msg(strstr(message, "format 5") != NULL, "%s", message);
+	ck_assert_msg(strstr(message, "format 6") != NULL, "%s", message);
 	snprintf(wal, sizeof wal, "%s-wal", k.path);
 	ck_assert_int_eq(stat(wal, &st), 0);
 	ck_assert_int_gt(st.st_size, 0);
-	ck_assert_int_eq(ask("PRAGMA user_version"), 5);
+	ck_assert_int_eq(ask("PRAGMA user_version"), 6);
 }
 END_TEST
 
@@ -237,6 +237,27 @@ START_TEST(a_record_that_is_not_that_of_its_row_is_found)
 }
 END_TEST
 
+START_TEST(format_4_is_read_and_raised_in_place)
+{
+	sqlite3 *db;
+
+	kit_attempt(&k, 1, 1, 7);
+	kit_finished(&k, 1, DTSS_TASK_SUCCEEDED, "x");
+	ck_assert_int_eq(kit_commit(&k), DTSS_OK);
+	ck_assert_int_eq(sqlite3_open(k.path, &db), SQLITE_OK);
+	ck_assert_int_eq(sqlite_unpacked_register(db), SQLITE_OK);
+	ck_assert_int_eq(sqlite3_exec(db,
+				      "UPDATE history SET data = unpacked(data), first = unpacked(first);"
+				      "UPDATE spec SET data = unpacked(data); PRAGMA user_version=4",
+				      NULL, NULL, NULL),
+			 SQLITE_OK);
+	ck_assert_int_eq(sqlite3_close(db), SQLITE_OK);
+	kit_reopen(&k);
+	check_attempts(1, 1, 7);
+	ck_assert_int_eq(ask("PRAGMA user_version"), 5);
+}
+END_TEST
+
 START_TEST(removing_a_task_whose_fence_is_damaged_leaves_the_output_of_others)
 {
 	sqlite3 *db;
@@ -276,6 +297,7 @@ Suite *suite_unit_sqlite_format(void)
 	tcase_add_test(tc, a_first_attempt_can_be_dropped);
 	tcase_add_loop_test(tc, a_record_that_is_not_that_of_its_row_is_found, 0, 9);
 	tcase_add_test(tc, removing_a_task_whose_fence_is_damaged_leaves_the_output_of_others);
+	tcase_add_test(tc, format_4_is_read_and_raised_in_place);
 	suite_add_tcase(s, tc);
 	return s;
 }
