@@ -66,6 +66,11 @@ int dtss_task_state_parse(const char *name)
 	return -1;
 }
 
+int dtss_task_state_terminal(uint32_t state)
+{
+	return state >= DTSS_TASK_SUCCEEDED && state < DTSS_TASK_STATES;
+}
+
 const char *dtss_worker_status_name(uint32_t status)
 {
 	switch (status) {

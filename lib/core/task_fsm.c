@@ -38,11 +38,6 @@ int dtss_task_edge(uint32_t from, uint32_t to)
 	return from < DTSS_TASK_STATES && to < DTSS_TASK_STATES && (task_edges[from] & TO(to)) != 0;
 }
 
-int dtss_task_state_terminal(uint32_t state)
-{
-	return state >= DTSS_TASK_SUCCEEDED && state < DTSS_TASK_STATES;
-}
-
 int task_waits(uint32_t state)
 {
 	return state >= DTSS_TASK_BLOCKED && state <= DTSS_TASK_READY;
