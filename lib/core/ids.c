@@ -69,8 +69,7 @@ int ids_reserve(struct ids *t, const struct dtss_mem *mem, uint64_t first, uint6
 	uint64_t page;
 
 	DTSS_ASSERT(first <= last);
-	if (first == last && first / IDS_PAGE - t->first_page < t->page_count &&
-	    t->pages[first / IDS_PAGE - t->first_page])
+	if (first == last && ids_page_find(t, first))
 		return 0;
 	if (ids_window(t, mem, first / IDS_PAGE, last / IDS_PAGE) != 0)
 		return DTSS_E_NOMEM;

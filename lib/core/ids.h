@@ -64,14 +64,20 @@ void *ids_seek_down(const struct ids *t, const struct ids_wanted *wanted, uint64
 /* Gives back reserved pages that nothing was put into. */
 void ids_trim(struct ids *t, const struct dtss_mem *mem);
 
-/* NULL: not there */
-static inline void *ids_get(const struct ids *t, uint64_t id)
+/* NULL: there is no room for that id yet. */
+static inline struct ids_page *ids_page_find(const struct ids *t, uint64_t id)
 {
 	uint64_t page = id / IDS_PAGE;
 
-	if (page < t->first_page || page - t->first_page >= t->page_count || !t->pages[page - t->first_page])
-		return NULL;
-	return t->pages[page - t->first_page]->at[id % IDS_PAGE];
+	return page >= t->first_page && page - t->first_page < t->page_count ? t->pages[page - t->first_page] : NULL;
+}
+
+/* NULL: not there */
+static inline void *ids_get(const struct ids *t, uint64_t id)
+{
+	const struct ids_page *page = ids_page_find(t, id);
+
+	return page ? page->at[id % IDS_PAGE] : NULL;
 }
 
 #endif

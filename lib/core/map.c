@@ -4,24 +4,6 @@
 
 #define MAP_CAP_MIN 16
 
-/*
- * Linear probing: an item stands in the first free slot at or after its home, hash & (cap - 1), going round at the end.
- * Between an item and its home no slot is empty; map_remove() keeps that by moving later items back.
- *
- *      home of a, b, c          home of d
- *          |                       |
- *      [ ][a][b][c][d][ ]   remove b:   [ ][a][c][ ][d][ ]     d is at home and stays
- */
-static size_t map_home(const struct map *m, uint64_t hash)
-{
-	return (size_t)hash & (m->cap - 1);
-}
-
-static size_t map_step(const struct map *m, size_t i)
-{
-	return (i + 1) & (m->cap - 1);
-}
-
 /* The slot is free, and the table is never full, so that the search ends. */
 static void map_place(struct map *m, uint64_t hash, void *item)
 {

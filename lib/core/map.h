@@ -32,6 +32,24 @@ void map_remove(struct map *m, uint64_t hash, const void *item); /* must be ther
 /* Any order: 1 and the next item from *cursor (0 to begin), or 0. The table must not change meanwhile. */
 int map_next(const struct map *m, size_t *cursor, void **ret_item);
 
+/*
+ * Linear probing: an item stands in the first free slot at or after its home, hash & (cap - 1), going round at the end.
+ * Between an item and its home no slot is empty; map_remove() keeps that by moving later items back.
+ *
+ *      home of a, b, c          home of d
+ *          |                       |
+ *      [ ][a][b][c][d][ ]   remove b:   [ ][a][c][ ][d][ ]     d is at home and stays
+ */
+static inline size_t map_home(const struct map *m, uint64_t hash)
+{
+	return (size_t)hash & (m->cap - 1);
+}
+
+static inline size_t map_step(const struct map *m, size_t i)
+{
+	return (i + 1) & (m->cap - 1);
+}
+
 /* NULL: not there. It is inline so that the comparison is, too. */
 static inline void *map_find(const struct map *m, uint64_t hash, map_equal equal, const void *key)
 {
@@ -39,7 +57,7 @@ static inline void *map_find(const struct map *m, uint64_t hash, map_equal equal
 
 	if (m->count == 0)
 		return NULL;
-	for (i = (size_t)hash & (m->cap - 1); m->slots[i].item != NULL; i = (i + 1) & (m->cap - 1)) {
+	for (i = map_home(m, hash); m->slots[i].item != NULL; i = map_step(m, i)) {
 		if (m->slots[i].hash == hash && equal(m->slots[i].item, key))
 			return m->slots[i].item;
 	}

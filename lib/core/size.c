@@ -4,21 +4,12 @@
 #include "core/check.h"
 #include "core/size.h"
 
-static size_t size_of(const void *object)
-{
-	size_t size;
-
-	memcpy(&size, object, sizeof size);
-	return size;
-}
-
-int size_import_other(void *dst, size_t dst_size, const void *src)
+int size_import_other(void *dst, size_t dst_size, const void *src, size_t size)
 {
 	const uint8_t *bytes = src;
-	size_t size = size_of(src), i;
+	size_t i;
 
-	DTSS_ASSERT(dst != src);
-	DTSS_ASSERT(dst_size >= sizeof size);
+	DTSS_ASSERT(size != dst_size);
 	if (size < sizeof size)
 		return DTSS_E_INVALID;
 	for (i = dst_size; i < size; i++) {

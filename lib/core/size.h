@@ -4,8 +4,9 @@
 
 #include <stddef.h>
 #include <string.h>
+#include "core/check.h"
 
-int size_import_other(void *dst, size_t dst_size, const void *src);
+int size_import_other(void *dst, size_t dst_size, const void *src, size_t size);
 
 /*
  * Takes over a public struct from a program that may have been compiled against an older or a newer header. Its first
@@ -16,9 +17,11 @@ static inline int size_import(void *dst, size_t dst_size, const void *src)
 {
 	size_t size;
 
+	DTSS_ASSERT(dst != src);
+	DTSS_ASSERT(dst_size >= sizeof size);
 	memcpy(&size, src, sizeof size);
 	if (size != dst_size)
-		return size_import_other(dst, dst_size, src);
+		return size_import_other(dst, dst_size, src, size);
 	memcpy(dst, src, dst_size);
 	return 0;
 }

@@ -37,7 +37,7 @@ int node_actions(struct dtss_node *n, struct dtss_time now)
 	int count = 0;
 
 	while (n->sched != NULL) {
-		if (n->event_count == n->event_cap && !node_event_room(n)) {
+		if (!node_event_room(n)) {
 			node_starve(n, now);
 			break;
 		}

@@ -251,9 +251,7 @@ int sqlite_prepare(struct sqlite_store *s, sqlite3 **ret_db);
 
 /* ---- sqlite_upgrade.c: stores that an older release wrote ---- */
 
-/* Of the tables, as the connection sees them. */
-int sqlite_format(sqlite3 *db, int *ret_format);
-/* The same, after the format was raised if that needs no copy. */
+/* The format of the tables, after it was raised if that needs no copy. */
 int sqlite_format_raise(sqlite3 *db, int *ret_format);
 /* Brings the store up to date if it is of an older format, before the first connection. */
 int sqlite_upgrade(const struct sqlite_message *message);

@@ -28,7 +28,7 @@
 	"INSERT INTO main.named SELECT 6, name, data FROM old.worker;"                                                 \
 	"INSERT INTO main.log SELECT fence, stream, offset, data FROM old.log;"
 
-int sqlite_format(sqlite3 *db, int *ret_format)
+static int sqlite_format(sqlite3 *db, int *ret_format)
 {
 	sqlite3_stmt *st;
 	int rc = sqlite3_prepare_v2(db, "PRAGMA user_version", -1, &st, NULL);

@@ -3,6 +3,7 @@
 #include <check.h>
 #include <limits.h>
 #include <poll.h>
+#include <semaphore.h>
 #include <sqlite3.h>
 #include <stdio.h>
 #include "common/limits.h"
@@ -125,6 +126,33 @@ START_TEST(a_batch_too_long_to_be_copied_is_stored_too)
 }
 END_TEST
 
+static const struct dtss_store_ops *ungated;
+static sem_t gate;
+
+static int submit_behind_gate(struct dtss_store *store, const struct dtss_store_op *op, uint64_t token)
+{
+	return sem_wait(&gate) == 0 ? ungated->submit(store, op, token) : DTSS_E_IO;
+}
+
+/* By the time the gate opens, the caller has also overwritten its batch. */
+START_TEST(neither_submit_nor_poll_waits_for_it)
+{
+	struct dtss_store_done done = { .size = sizeof done };
+	struct dtss_store_ops gated = *inner->ops;
+
+	ck_assert_int_eq(sem_init(&gate, 0, 0), 0);
+	ungated = inner->ops;
+	gated.submit = submit_behind_gate;
+	inner->ops = &gated;
+	begin_commit();
+	ck_assert_int_eq(k.store->ops->poll(k.store, &done), 0);
+	ck_assert_int_eq(sem_post(&gate), 0);
+	ck_assert_int_eq(end_commit(), 0);
+	inner->ops = ungated;
+	all_are_there();
+}
+END_TEST
+
 static int refuse(struct dtss_store *store, const struct dtss_store_op *op, uint64_t token)
 {
 	(void)store;
@@ -160,6 +188,7 @@ Suite *suite_unit_committer(void)
 	tcase_add_test(tcase, a_full_disk_in_its_middle_leaves_nothing);
 	tcase_add_test(tcase, a_batch_too_long_to_be_copied_is_stored_too);
 	tcase_add_test(tcase, a_batch_that_the_store_refuses_has_failed_and_the_next_is_stored);
+	tcase_add_test(tcase, neither_submit_nor_poll_waits_for_it);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }

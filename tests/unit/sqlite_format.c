@@ -39,6 +39,16 @@ static int64_t ask(const char *sql)
 	return value;
 }
 
+static void change(const char *sql)
+{
+	sqlite3 *db;
+
+	ck_assert_int_eq(sqlite3_open(k.path, &db), SQLITE_OK);
+	ck_assert_int_eq(sqlite_unpacked_register(db), SQLITE_OK);
+	ck_assert_int_eq(sqlite3_exec(db, sql, NULL, NULL, NULL), SQLITE_OK);
+	ck_assert_int_eq(sqlite3_close(db), SQLITE_OK);
+}
+
 static void check_attempts(uint64_t id, size_t attempts, uint64_t fence)
 {
 	struct dtss_store_done done;
@@ -239,19 +249,11 @@ END_TEST
 
 START_TEST(format_4_is_read_and_raised_in_place)
 {
-	sqlite3 *db;
-
 	kit_attempt(&k, 1, 1, 7);
 	kit_finished(&k, 1, DTSS_TASK_SUCCEEDED, "x");
 	ck_assert_int_eq(kit_commit(&k), DTSS_OK);
-	ck_assert_int_eq(sqlite3_open(k.path, &db), SQLITE_OK);
-	ck_assert_int_eq(sqlite_unpacked_register(db), SQLITE_OK);
-	ck_assert_int_eq(sqlite3_exec(db,
-				      "UPDATE history SET data = unpacked(data), first = unpacked(first);"
-				      "UPDATE spec SET data = unpacked(data); PRAGMA user_version=4",
-				      NULL, NULL, NULL),
-			 SQLITE_OK);
-	ck_assert_int_eq(sqlite3_close(db), SQLITE_OK);
+	change("UPDATE history SET data = unpacked(data), first = unpacked(first);"
+	       "UPDATE spec SET data = unpacked(data); PRAGMA user_version=4");
 	kit_reopen(&k);
 	check_attempts(1, 1, 7);
 	ck_assert_int_eq(ask("PRAGMA user_version"), 5);
@@ -260,7 +262,6 @@ END_TEST
 
 START_TEST(removing_a_task_whose_fence_is_damaged_leaves_the_output_of_others)
 {
-	sqlite3 *db;
 	uint64_t id, end;
 
 	for (id = 1; id <= 2; id++) {
@@ -269,14 +270,8 @@ START_TEST(removing_a_task_whose_fence_is_damaged_leaves_the_output_of_others)
 	}
 	ck_assert_int_eq(kit_commit(&k), DTSS_OK);
 	ck_assert_int_eq(kit_append(&k, 2, 0, "kept", 4, &end), DTSS_OK);
-	ck_assert_int_eq(sqlite3_open(k.path, &db), SQLITE_OK);
-	ck_assert_int_eq(sqlite_unpacked_register(db), SQLITE_OK);
-	ck_assert_int_eq(sqlite3_exec(db,
-				      "UPDATE history SET first = CAST(substr(unpacked(first), 1, 25) || x'02' ||"
-				      " substr(unpacked(first), 27) AS BLOB) WHERE id = 1",
-				      NULL, NULL, NULL),
-			 SQLITE_OK);
-	ck_assert_int_eq(sqlite3_close(db), SQLITE_OK);
+	change("UPDATE history SET first = CAST(substr(unpacked(first), 1, 25) || x'02' ||"
+	       " substr(unpacked(first), 27) AS BLOB) WHERE id = 1");
 	kit_task(&k, 1, DTSS_TASK_SUCCEEDED, DTSS_RECORD_DONE | DTSS_RECORD_DELETE);
 	ck_assert_int_eq(kit_commit(&k), DTSS_OK);
 	ck_assert_int_eq(ask("SELECT count(*) FROM history"), 1);
