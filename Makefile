@@ -93,6 +93,8 @@ missing = $(foreach p,$(1),$(shell $(PKG_CONFIG) --exists $(p) 2>/dev/null || ec
 package_cflags = $(foreach p,$(1),$(shell $(PKG_CONFIG) --cflags $(p) 2>/dev/null))
 package_libs = $(foreach p,$(1),$(shell $(PKG_CONFIG) --libs $(p) 2>/dev/null))
 
+# under DIRS,PATTERN: the matching files in DIRS and in all their subdirectories.
+under = $(sort $(foreach d,$(1),$(wildcard $(d)/$(2) $(d)/*/$(2) $(d)/*/*/$(2) $(d)/*/*/*/$(2))))
 objects = $(patsubst %.c,$(BUILD)/%.o,$(1))
 
 # One short line for each step; V=1 shows the commands instead, -s nothing.
@@ -143,14 +145,14 @@ clean:
 
 # ---- libdtss: a C compiler is enough ------------------------------------------------------------------------------
 
-core_sources := $(wildcard lib/core/*.c lib/core/pool/*.c lib/agent/*.c lib/codec/*.c lib/cron/*.c lib/schedule/*.c)
-lib_sources := $(core_sources) $(wildcard lib/link/*.c lib/node/*.c lib/transport/loop.c lib/store/memory*.c)
+core_sources := $(wildcard lib/base/*.c) $(call under,lib/core lib/agent lib/codec lib/cron lib/schedule,*.c)
+lib_sources := $(core_sources) $(call under,lib/base/os lib/link lib/node lib/transport,*.c) $(wildcard lib/store/memory*.c lib/store/memory/*.c)
 lib_objects := $(call objects,$(lib_sources))
 
 lib: $(addprefix $(BUILD)/,libdtss.a libdtss.so libdtss.pc dtss-config-version.cmake)
 
 # C99 alone, but for the files that are there to ask the system.
-$(call objects,$(wildcard lib/node/posix*.c lib/link/posix*.c)): C99 := $(C11)
+$(call objects,$(call under,lib,posix*.c)): C99 := $(C11)
 
 # Checksums by the processor, where it turns out to have the instruction. core.o and the amalgamation go without.
 $(call objects,lib/core/hash_crc.c): C99 += -DDTSS_CRC_INSTRUCTION
@@ -217,8 +219,8 @@ $(BUILD)/core.o: $(core_objects) tests/lint/core.sh
 
 # ---- amalgamation: the library in two files ------------------------------------------------------------------------
 
-portable_sources := $(filter-out lib/node/posix% lib/link/posix%,$(lib_sources))
-full_sources := $(filter lib/node/posix% lib/link/posix%,$(lib_sources)) $(wildcard lib/store/sqlite*.c) # with -DDTSS_FULL
+portable_sources := $(filter-out $(call under,lib,posix*.c),$(lib_sources))
+full_sources := $(call under,lib,posix*.c) $(call under,lib/store,sqlite*.c) # with -DDTSS_FULL
 amalgamate = $(quiet)mkdir -p $(@D) && awk -v version=$(version) -f lib/amalgamate.awk
 
 amalgamation: $(BUILD)/dtss.c
@@ -232,7 +234,7 @@ $(BUILD)/dtss.h: lib/amalgamate.awk include/dtss.h $(wildcard include/dtss/*.h)
 # ---- libdtss-sqlite and libdtss-sim -------------------------------------------------------------------------------
 
 missing_sqlite := $(call missing,sqlite3)
-sqlite_sources := $(wildcard lib/store/sqlite*.c)
+sqlite_sources := $(call under,lib/store,sqlite*.c)
 sqlite_libs := $(if $(sqlite_sources),$(if $(missing_sqlite),,$(addprefix $(BUILD)/libdtss-sqlite,.a .so .pc)))
 
 $(call objects,$(sqlite_sources)): C99 := $(C11)
@@ -240,7 +242,7 @@ $(BUILD)/private/libdtss-sqlite.a: $(call objects,$(sqlite_sources))
 $(BUILD)/libdtss-sqlite.so.$(version): LIBS := $(call package_libs,sqlite3)
 $(BUILD)/libdtss-sqlite.so.$(version): $(call objects,$(sqlite_sources)) $(BUILD)/libdtss.so
 
-sim_objects := $(call objects,$(wildcard lib/sim/*.c))
+sim_objects := $(call objects,$(call under,lib/sim,*.c))
 sim_libs := $(addprefix $(BUILD)/libdtss-sim,.a .so .pc)
 $(BUILD)/private/libdtss-sim.a: $(sim_objects)
 $(BUILD)/libdtss-sim.so.$(version): $(sim_objects) $(BUILD)/libdtss.so
@@ -316,7 +318,7 @@ $(foreach p,$(programs),$(eval missing_$(p) := $(call missing,$(needs_$(p)))))
 
 existing := $(foreach p,$(programs),$(if $(wildcard examples/$(p)/main.c),$(p)))
 built := $(foreach p,$(existing),$(if $(strip $(missing_$(p))),,$(p)))
-common_sources := $(wildcard examples/common/*.c)
+common_sources := $(call under,examples/common,*.c)
 examples_cflags := $(call package_cflags,libmicrohttpd jansson libcurl yaml-0.1)
 
 programs: $(sqlite_libs) $(sim_libs) $(addprefix $(BUILD)/,$(built))
@@ -333,7 +335,7 @@ $(BUILD)/common.a: $(call objects,$(common_sources))
 common_plain := $(call objects,examples/common/options.c examples/common/nearest.c) # what needs no package
 
 define program_rules
-$(BUILD)/$(1).a: $(call objects,$(filter-out %/main.c,$(wildcard examples/$(1)/*.c)))
+$(BUILD)/$(1).a: $(call objects,$(filter-out %/main.c,$(call under,examples/$(1),*.c)))
 $(BUILD)/$(1) $(BUILD)/movable/$(1): $(BUILD)/examples/$(1)/main.o $(BUILD)/$(1).a \
 		$(if $(needs_$(1)),$(BUILD)/common.a,$(common_plain) $(BUILD)/private/libdtss-sim.a) \
 		$(if $(filter sqlite3,$(needs_$(1))),$(BUILD)/private/libdtss-sqlite.a) $(BUILD)/private/libdtss.a
@@ -399,8 +401,11 @@ picture: all
 # ---- check: one runner, made from the list of test files ----------------------------------------------------------
 # tests/unit/map.c defines suite_unit_map(). Tests link the archives, so they reach private functions too.
 
-suites := $(if $(SUITES),$(SUITES:%=tests/%.c),$(sort $(wildcard $(addprefix tests/,$(addsuffix /*.c,unit conform story torture sim release)))))
-suite_names := $(patsubst sim_sim_%,sim_%,$(subst /,_,$(subst -,_,$(suites:tests/%.c=%))))
+all_suites := $(call under,tests/unit tests/story,*.c) $(sort $(wildcard $(patsubst %,tests/%/*.c,conform torture sim release)))
+suite_kind = $(word 2,$(subst /, ,$(1)))
+suites_of = $(or $(filter tests/$(1).c tests/$(1)/% tests/$(dir $(1))%/$(notdir $(1)).c,$(all_suites)),$(error no such suite: $(1)))
+suites := $(if $(SUITES),$(sort $(foreach s,$(SUITES),$(call suites_of,$(s)))),$(all_suites))
+suite_names := $(patsubst sim_sim_%,sim_%,$(subst -,_,$(foreach s,$(suites),$(call suite_kind,$(s))_$(basename $(notdir $(s))))))
 archives := $(BUILD)/support.a $(foreach p,$(built),$(BUILD)/$(p).a) $(if $(common_sources),$(BUILD)/common.a) \
 	$(addprefix $(BUILD)/private/,libdtss-sim.a $(notdir $(filter %.a,$(sqlite_libs))) libdtss.a)
 check_needs := check $(sort $(foreach p,$(programs),$(needs_$(p))))
@@ -427,7 +432,7 @@ $(BUILD)/tests/%.o: tests/%.c | equipped
 $(BUILD)/suites.o: $(BUILD)/suites.c
 	$(compile_test)
 
-$(BUILD)/support.a: $(call objects,$(filter-out %/probe.c,$(wildcard tests/support/*.c tests/torture/rows/*.c)))
+$(BUILD)/support.a: $(call objects,$(filter-out %/probe.c,$(call under,tests/support tests/torture/rows,*.c)))
 
 # What tests give to agents as a task.
 $(BUILD)/probe $(BUILD)/tests/support/probe.o: HARDEN := # it tells what it was given, not what a sanitizer does
@@ -580,7 +585,7 @@ fuzz_libs = -Wl,--start-group $(filter %.a,$^) -Wl,--end-group $(call package_li
 
 ifdef FUZZER
 # Comparisons lead to the values that decoders expect; in engines they are too many, and mean nothing.
-$(call objects,$(wildcard lib/core/*.c lib/core/pool/*.c lib/sim/*.c)): HARDEN += -fno-sanitize-coverage=trace-cmp
+$(call objects,$(wildcard lib/base/*.c) $(call under,lib/core lib/sim,*.c)): HARDEN += -fno-sanitize-coverage=trace-cmp
 else
 $(call objects,$(fuzz_sources)): fuzz_name = -DLLVMFuzzerTestOneInput=fuzz_$(basename $(@F))
 endif
