@@ -155,7 +155,7 @@ lib: $(addprefix $(BUILD)/,libdtss.a libdtss.so libdtss.pc dtss-config-version.c
 $(call objects,$(call under,lib,posix*.c)): C99 := $(C11)
 
 # Checksums by the processor, where it turns out to have the instruction. core.o and the amalgamation go without.
-$(call objects,lib/core/hash_crc.c): C99 += -DDTSS_CRC_INSTRUCTION
+$(call objects,lib/base/hash_crc.c): C99 += -DDTSS_CRC_INSTRUCTION
 
 COVERAGE ?= # flags for the engines alone; tests/proof/coverage.sh measures them
 $(call objects,$(core_sources)): C99 += $(COVERAGE)
@@ -381,15 +381,15 @@ python-needs:
 	@echo 'the Python package needs $(strip $(missing_dtssd)); make deps installs it' >&2; exit 1
 $(PACKAGE)/dtss/%: examples/python/dtss/%
 	@mkdir -p $(@D) && cp $< $@
-$(PACKAGE)/dtss/_declared.py: examples/python/declare.py examples/hub/hub.h $(wildcard include/dtss/*.h)
+$(PACKAGE)/dtss/_declared.py: examples/python/declare.py lib/runtime/hub.h $(wildcard include/dtss/*.h)
 	@mkdir -p $(@D)
 	$(call say,MAKE $@)
-	$(quiet)python3 $< examples/hub/hub.h include/dtss >$@
-$(PACKAGE)/dtss/libhub.so: $(wildcard examples/hub/*.[ch]) $(BUILD)/libdtss.a | $(call staged,$(headers))
+	$(quiet)python3 $< lib/runtime/hub.h include/dtss >$@
+$(PACKAGE)/dtss/libhub.so: $(wildcard lib/runtime/*.[ch]) $(BUILD)/libdtss.a | $(call staged,$(headers))
 	@mkdir -p $(@D)
 	$(call say,LD $@)
 	$(quiet)$(CC) $(C11) $(CFLAGS) $(HARDEN) -fPIC -shared $(HARDEN_LINK) $(LDFLAGS) -Wl,-z,defs,--exclude-libs,ALL \
-		-I$(BUILD)/stage/include -o $@ $(filter %.c %.a,$^) -pthread
+		-Iinclude -Ilib -o $@ $(filter %.c %.a,$^) -pthread
 $(PACKAGE)/dtss/dtssd: $(BUILD)/dtssd
 	@mkdir -p $(@D) && cp $< $@
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""Writes the declarations of _native.py from the headers: declare.py examples/hub/hub.h include/dtss >_declared.py"""
+"""Writes the declarations of _native.py from the headers: declare.py lib/runtime/hub.h include/dtss >_declared.py"""
 import re
 import sys
 from pathlib import Path

@@ -56,7 +56,7 @@ extern "C" {
 #endif
 
 /*
- * lib/node/posix_trace.c, in the amalgamation with DTSS_FULL: files DIR/NUMBER.trace of mode 0600; the directory is made if
+ * lib/node/trace/posix_trace.c, in the amalgamation with DTSS_FULL: files DIR/NUMBER.trace of mode 0600; the directory is made if
  * it is not there. Of more than bytes_max together (0: DTSS_TRACE_BYTES_DEFAULT) the oldest segments are deleted. On failure
  * message says what and why. DTSS_E_INVALID: bytes_max is below DTSS_TRACE_BYTES_MIN; DTSS_E_IO, DTSS_E_NOMEM.
  */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "agent/agent.h"
-#include "core/check.h"
+#include "base/check.h"
 
 /*
  * Work goes on without a scheduler while nobody else can have been given it. For so long its lease counts as renewed:
@@ -11,7 +11,7 @@
  *
  *      last answer ───── away_ms, orphan_ms ─────┬──── one more lease ──── dead
  *
- * lib/core/absence.c is the other side of it.
+ * lib/core/worker/absence.c is the other side of it.
  */
 uint64_t agent_lease_from_ns(const struct dtss_agent *a, const struct agent_attempt *t)
 {

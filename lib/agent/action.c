@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "agent/agent.h"
-#include "core/check.h"
+#include "base/check.h"
 
 static void agent_action_forget(struct dtss_agent *a, struct agent_attempt *t, struct dtss_agent_action *ret_action)
 {

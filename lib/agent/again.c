@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "agent/agent.h"
-#include "core/check.h"
+#include "base/check.h"
 
 void dtss_agent_again(struct dtss_agent *a, struct dtss_time now)
 {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "agent/agent.h"
-#include "core/check.h"
+#include "base/check.h"
 
 /* First in, first out; an attempt stands in it once, however much happened to it meanwhile. */
 void agent_agenda_add(struct dtss_agent *a, struct agent_attempt *t)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "agent/agent.h"
-#include "core/check.h"
+#include "base/check.h"
 
 static int agent_identity_known(const uint8_t *identity)
 {

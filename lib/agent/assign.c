@@ -2,7 +2,7 @@
 #include <string.h>
 #include "agent/agent.h"
 #include "codec/spec.h"
-#include "core/check.h"
+#include "base/check.h"
 
 /* Why an assignment is not taken; cause NONE: it is. */
 struct agent_refusal {

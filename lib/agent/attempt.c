@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "agent/agent.h"
-#include "core/check.h"
+#include "base/check.h"
 
 /* 0: no such edge. The drawing stands in agent.h. */
 static const uint8_t agent_attempt_next[AGENT_STATES][AGENT_INPUTS] = {

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "agent/agent.h"
-#include "core/check.h"
-#include "core/size.h"
+#include "base/check.h"
+#include "base/size.h"
 
 /* Not empty, and not longer than that. */
 static int agent_check_string(const char *string, size_t len_max)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "agent/agent.h"
-#include "core/check.h"
+#include "base/check.h"
 
 #define AGENT_NS_PER_MS UINT64_C(1000000)
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "agent/agent.h"
 #include "codec/cut.h"
-#include "core/check.h"
+#include "base/check.h"
 
 /*
  * The driver says how it ended, the engine knows why. Finished work is not thrown away: exit code 0 stays a success

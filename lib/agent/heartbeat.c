@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "agent/agent.h"
-#include "core/check.h"
+#include "base/check.h"
 
 /* Something that the scheduler should know at once. All changes before the next tick make one heartbeat. */
 void agent_changed(struct dtss_agent *a)

@@ -2,7 +2,7 @@
 #include <string.h>
 #include "agent/agent.h"
 #include "codec/cut.h"
-#include "core/check.h"
+#include "base/check.h"
 
 /*
  * An agent may be told to end while no scheduler is there, as when a machine is shut down. What became of its tasks would be

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "agent/agent.h"
-#include "core/check.h"
-#include "core/size.h"
+#include "base/check.h"
+#include "base/size.h"
 
 void agent_enter(struct dtss_agent *a, struct dtss_time now)
 {

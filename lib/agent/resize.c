@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "agent/agent.h"
-#include "core/check.h"
+#include "base/check.h"
 
 int dtss_agent_resize(struct dtss_agent *a, struct dtss_time now, uint32_t max_tasks)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "agent/agent.h"
-#include "core/check.h"
+#include "base/check.h"
 
 uint32_t dtss_agent_scheduler_release(const struct dtss_agent *a)
 {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "agent/agent.h"
-#include "core/check.h"
+#include "base/check.h"
 
 /* X6, since 0.1.0: the next attempt of a task starts when every older one on this host has ended. */
 static void agent_wake(struct dtss_agent *a, dtss_task_id task)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "agent/agent.h"
-#include "core/check.h"
+#include "base/check.h"
 
 /* Deadlines before reports: after a suspend the machine may wake up in the middle of somebody else's lease. */
 int dtss_agent_tick(struct dtss_agent *a, struct dtss_time now)

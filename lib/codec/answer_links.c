@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "codec/answer.h"
-#include "core/check.h"
+#include "base/check.h"
 
 /* How many tasks it has links of. */
 static size_t answer_tasks(const struct dtss_answer *a)

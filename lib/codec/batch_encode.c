@@ -2,8 +2,8 @@
 #include <dtss/store.h>
 #include "codec/parts.h"
 #include "codec/record.h"
-#include "core/check.h"
-#include "core/size.h"
+#include "base/check.h"
+#include "base/size.h"
 
 /* A store writes each of them, so the room is asked for at once. */
 void batch_put_event(struct wire_out *out, const struct dtss_event *event)

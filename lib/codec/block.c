@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "codec/block.h"
-#include "core/check.h"
+#include "base/check.h"
 
 void block_init(struct block *b)
 {

@@ -5,7 +5,7 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <dtss/mem.h>
-#include "core/check.h"
+#include "base/check.h"
 
 #define BLOCK_ALIGN 16 /* as much as any type of ours needs, on every machine */
 

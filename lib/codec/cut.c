@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "codec/cut.h"
-#include "core/check.h"
+#include "base/check.h"
 
 #define CUT_MARK "\xe2\x80\xa6" /* the ellipsis in UTF-8 */
 

@@ -2,7 +2,7 @@
 #include <stddef.h>
 #include <dtss/limits.h>
 #include "codec/indices.h"
-#include "core/check.h"
+#include "base/check.h"
 
 struct indices_range {
 	uint64_t first, last, step; /* last is one of them */

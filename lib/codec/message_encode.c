@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "codec/parts.h"
-#include "core/check.h"
-#include "core/size.h"
+#include "base/check.h"
+#include "base/size.h"
 #include <dtss/message.h>
 
 static void message_put_held(struct wire_out *out, const struct dtss_held *held)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "codec/order.h"
-#include "core/check.h"
+#include "base/check.h"
 
 const char *order_name(const void *array, size_t stride, size_t i)
 {

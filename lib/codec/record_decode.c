@@ -2,7 +2,7 @@
 #include "codec/block.h"
 #include "codec/parts.h"
 #include "codec/record.h"
-#include "core/check.h"
+#include "base/check.h"
 
 #define RECORD_RUN_BYTES 17 /* of each in a ONCE */
 #define RECORD_FLAGS ((uint32_t)(DTSS_RECORD_DELETE | DTSS_RECORD_DONE))

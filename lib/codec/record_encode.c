@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "codec/parts.h"
 #include "codec/record.h"
-#include "core/check.h"
+#include "base/check.h"
 
 /* Each transition writes these anew, so the room for all that has a fixed length is asked for at once. */
 #define RECORD_META_BYTES ((5 + DTSS_TASK_STATES + 3) * 8)

@@ -3,8 +3,8 @@
 #include "codec/problem.h"
 #include "codec/request.h"
 #include "codec/spec.h"
-#include "core/heartbeat.h"
-#include "core/size.h"
+#include "codec/heartbeat.h"
+#include "base/size.h"
 #include "schedule/schedule.h"
 
 /*

@@ -3,8 +3,8 @@
 #include "codec/parts.h"
 #include "codec/request.h"
 #include "codec/spec.h"
-#include "core/check.h"
-#include "core/size.h"
+#include "base/check.h"
+#include "base/size.h"
 #include "schedule/schedule.h"
 
 static void request_put_once(struct wire_out *out, const struct dtss_once *once)

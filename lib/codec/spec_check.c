@@ -5,7 +5,7 @@
 #include "codec/order.h"
 #include "codec/problem.h"
 #include "codec/spec.h"
-#include "core/check.h"
+#include "base/check.h"
 
 #define SPEC_TEXT_OF(x) #x
 #define SPEC_TEXT(x) SPEC_TEXT_OF(x)

@@ -4,7 +4,7 @@
 #include "codec/parts.h"
 #include "codec/spec.h"
 #include "codec/wire.h"
-#include "core/check.h"
+#include "base/check.h"
 
 #define SPEC_RULE_BYTES 13
 #define SPEC_GET_NUMBER(in, spec) wire_get64(in)

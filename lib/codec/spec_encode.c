@@ -3,8 +3,8 @@
 #include "codec/parts.h"
 #include "codec/spec.h"
 #include "codec/wire.h"
-#include "core/check.h"
-#include "core/size.h"
+#include "base/check.h"
+#include "base/size.h"
 
 static void spec_resolve_retry(struct dtss_retry *retry)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "codec/query.h"
-#include "core/size.h"
+#include "base/size.h"
 
 static int filter_string(const char *wanted, const char *s)
 {

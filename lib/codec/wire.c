@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "codec/wire.h"
-#include "core/check.h"
-#include "core/hash.h"
+#include "base/check.h"
+#include "base/hash.h"
 
 void wire_seal(uint8_t *data, size_t len)
 {

@@ -6,7 +6,7 @@
 #include <stdint.h>
 #include <string.h>
 #include <dtss/error.h>
-#include "core/check.h"
+#include "base/check.h"
 
 /*
  * What all encodings have in common. Numbers are little-endian and of fixed width.
@@ -51,18 +51,18 @@ enum wire_kind {
 	WIRE_SCHEDULE = 17, /* values of lib/schedule */
 	WIRE_SLOTS = 18,
 	WIRE_SIGNAL = 19,
-	WIRE_GROUP = 20,   /* a value of lib/core/group.c */
+	WIRE_GROUP = 20,   /* a value of lib/core/group/group.c */
 	WIRE_MESSAGE = 32, /* + enum dtss_message_type */
 	WIRE_ASSIGN = 40,  /* an ASSIGN that names a heartbeat: its number, then as the one without */
 	WIRE_BATCH = 48,
-	WIRE_STATE = 64,   /* a piece of a snapshot: lib/core/snapshot.h */
+	WIRE_STATE = 64,   /* a piece of a snapshot: lib/core/persist/snapshot.h */
 	WIRE_REQUEST = 80, /* request.h */
 	WIRE_ANSWER = 81,  /* answer.h */
 	WIRE_HELLO = 82,   /* a link: lib/link/hello.h */
 	WIRE_WELCOME = 83,
 	WIRE_BYE = 84,
 	WIRE_WATCH = 85,
-	WIRE_TRACE = 128 /* + enum trace_kind: lib/node/trace.h */
+	WIRE_TRACE = 128 /* + enum trace_kind: lib/node/trace/trace.h */
 };
 
 /* What came after the first release, in each kind: bits of wire_put_news(). Those of a specification are in spec.h. */

@@ -389,6 +389,6 @@ size_t encode_meta(const struct dtss_sched *s, void *buf, size_t cap);
 size_t encode_absence(const struct dtss_sched *s, void *buf, size_t cap);
 #define RECORD_SMALL_MAX 1024 /* every record but SPEC and WORKER fits */
 
-#include "core/depend.h"
+#include "core/deps/depend.h"
 
 #endif

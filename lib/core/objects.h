@@ -4,20 +4,20 @@
 
 #include <string.h>
 #include <dtss/sched.h>
-#include "core/batch.h"
-#include "core/check.h"
-#include "core/group.h"
-#include "core/hash.h"
-#include "core/ids.h"
-#include "core/intern.h"
-#include "core/kin.h"
-#include "core/map.h"
-#include "core/once.h"
+#include "core/persist/batch.h"
+#include "base/check.h"
+#include "core/group/group.h"
+#include "base/hash.h"
+#include "core/task/ids.h"
+#include "base/intern.h"
+#include "core/deps/kin.h"
+#include "base/map.h"
+#include "core/task/once.h"
 #include "core/pool/pool.h"
-#include "core/ready.h"
-#include "core/size.h"
-#include "core/wheel.h"
-#include "core/value.h"
+#include "core/dispatch/ready.h"
+#include "base/size.h"
+#include "base/wheel.h"
+#include "core/persist/value.h"
 
 /*
  * The engine's objects, and who points to whom:

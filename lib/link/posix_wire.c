@@ -7,7 +7,7 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
-#include "core/check.h"
+#include "base/check.h"
 #include "link/posix_wire.h"
 #include <dtss/error.h>
 

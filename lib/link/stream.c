@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "codec/wire.h"
-#include "core/check.h"
+#include "base/check.h"
 #include "link/stream.h"
 #include <dtss/limits.h>
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "node/node.h"
-#include "node/notice.h"
+#include "node/deps/notice.h"
 
 /* That there is no task of some id rests on everything. */
 uint64_t node_engine_seq(struct dtss_node *n)

@@ -4,20 +4,20 @@
 
 #include <dtss/agent.h>
 #include <dtss/node.h>
-#include "core/check.h"
-#include "core/size.h"
-#include "node/actor.h"
-#include "node/follow.h"
-#include "node/guest.h"
-#include "node/keep.h"
-#include "node/linked.h"
-#include "node/local.h"
-#include "node/log.h"
-#include "node/once.h"
-#include "node/queue.h"
-#include "node/request.h"
-#include "node/schedule.h"
-#include "node/steps.h"
+#include "base/check.h"
+#include "base/size.h"
+#include "node/request/actor.h"
+#include "node/deps/follow.h"
+#include "node/server/guest.h"
+#include "node/request/keep.h"
+#include "node/client/linked.h"
+#include "node/worker/local.h"
+#include "node/request/log.h"
+#include "node/request/once.h"
+#include "node/request/queue.h"
+#include "node/request/request.h"
+#include "node/schedule/schedule.h"
+#include "node/worker/steps.h"
 
 /*
  * One round of the node (round.c), from left to right. Nothing goes out on the right before `stored` has covered it.

@@ -2,7 +2,7 @@
 #include <string.h>
 #include "core/config.h"
 #include "node/node.h"
-#include "node/notice.h"
+#include "node/deps/notice.h"
 
 /*
  * Leading, loading, and what follows when a write goes wrong. Memory is ahead of the disk then, and nothing of it can be

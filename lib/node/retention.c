@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
-#include "core/snapshot.h"
+#include "core/persist/snapshot.h"
 #include "node/node.h"
 
 /*

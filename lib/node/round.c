@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "node/node.h"
-#include "node/notice.h"
+#include "node/deps/notice.h"
 
 uint64_t node_ns_after(struct dtss_time now, uint64_t ms)
 {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
-#include "core/hash.h"
+#include "base/hash.h"
 #include "cron/cron.h"
 #include "schedule/schedule.h"
 

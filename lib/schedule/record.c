@@ -2,8 +2,8 @@
 #include <string.h>
 #include "codec/spec.h"
 #include "codec/wire.h"
-#include "core/check.h"
-#include "core/size.h"
+#include "base/check.h"
+#include "base/size.h"
 #include "schedule/schedule.h"
 
 /* A definition and the state of a schedule as bytes, which grow as wire.h says. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
-#include "core/check.h"
+#include "base/check.h"
 #include "cron/cron.h"
 #include "schedule/schedule.h"
 

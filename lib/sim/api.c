@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdio.h>
 #include <string.h>
-#include "core/check.h"
+#include "base/check.h"
 #include "sim/shrink.h"
 #include "sim/sim.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
-#include "core/check.h"
+#include "base/check.h"
 #include "sim/sim.h"
 
 /* SplitMix64 (Steele, Lea, Flood 2014). */

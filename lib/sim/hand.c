@@ -2,7 +2,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include "sim/judge_impl.h"
+#include "sim/checker/judge_impl.h"
 
 /*
  * What an agent does for a process that has ended, before it tells the end. In one of four runs, so that the others keep

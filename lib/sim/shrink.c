@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
-#include "core/check.h"
+#include "base/check.h"
 #include "sim/shrink.h"
 
 #define SHRINK_COUNTS_MAX 4 /* tasks, workers, clients, schedulers */

@@ -3,12 +3,12 @@
 #define DTSS_SIM_PRIVATE_H
 
 #include <dtss.h>
-#include "core/check.h"
+#include "base/check.h"
 #include "sim/choose.h"
-#include "sim/client.h"
-#include "sim/disk.h"
+#include "sim/client/client.h"
+#include "sim/disk/disk.h"
 #include "sim/fault.h"
-#include "sim/judge.h"
+#include "sim/checker/judge.h"
 #include "sim/probes.h"
 #include "sim/timeline.h"
 

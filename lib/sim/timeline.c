@@ -2,7 +2,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
-#include "core/check.h"
+#include "base/check.h"
 #include "sim/sim.h"
 
 #define TIMELINE_TIME 16 /* up to a year in seconds, and microseconds */

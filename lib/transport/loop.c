@@ -3,7 +3,7 @@
 #include <dtss/error.h>
 #include <dtss/limits.h>
 #include <dtss/transport.h>
-#include "core/check.h"
+#include "base/check.h"
 
 /*
  * One pair, two ends, a queue of frames for each direction; the pair goes with the end that is closed last.

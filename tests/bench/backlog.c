@@ -3,7 +3,7 @@
 #include <string.h>
 #include "bench/bench.h"
 #include "bench/support/engine.h"
-#include "core/ready.h"
+#include "core/dispatch/ready.h"
 #include "support/rand.h"
 
 /*

@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "bench/bench.h"
-#include "core/wheel.h"
+#include "base/wheel.h"
 #include "support/rand.h"
 
 /*

@@ -2,7 +2,7 @@
 #include <check.h>
 #include <stdlib.h>
 #include "codec/wire.h"
-#include "core/snapshot.h"
+#include "core/persist/snapshot.h"
 #include "fuzz/support/fuzz.h"
 #include "support/onward.h"
 

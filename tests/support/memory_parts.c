@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
 #include <string.h>
-#include "core/hash.h"
+#include "base/hash.h"
 #include "support/codec_samples.h"
 #include "support/memory_case.h"
 #include "support/transport_samples.h"

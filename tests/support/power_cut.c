@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-#include "core/hash.h"
+#include "base/hash.h"
 #include "support/power.h"
 #include "support/power_record.h"
 

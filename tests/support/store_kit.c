@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-#include "core/hash.h"
+#include "base/hash.h"
 #include "fault_store.h"
 #include "store_kit.h"
 

@@ -2,7 +2,7 @@
 #include <check.h>
 #include <stdio.h>
 #include <string.h>
-#include "core/retry.h"
+#include "core/deps/retry.h"
 #include "support/engine.h"
 #include "support/rand.h"
 

@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <dtss.h>
-#include "core/retry.h"
+#include "core/deps/retry.h"
 #include "support/fail_mem.h"
 #include "support/rand.h"
 

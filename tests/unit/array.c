@@ -2,7 +2,7 @@
 #include <check.h>
 #include <string.h>
 #include "codec/indices.h"
-#include "core/retry.h"
+#include "core/deps/retry.h"
 #include "support/engine.h"
 
 Suite *suite_unit_array(void);

@@ -2,7 +2,7 @@
 #include <check.h>
 #include <stdlib.h>
 #include <string.h>
-#include "core/hash.h"
+#include "base/hash.h"
 #include "support/codec_samples.h"
 #include "support/fail_mem.h"
 

@@ -2,7 +2,7 @@
 #include <check.h>
 #include <stdio.h>
 #include <string.h>
-#include "core/snapshot.h"
+#include "core/persist/snapshot.h"
 #include "support/engine.h"
 
 Suite *suite_unit_group(void);

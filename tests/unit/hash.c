@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
 #include <string.h>
-#include "core/hash.h"
+#include "base/hash.h"
 
 Suite *suite_unit_hash(void);
 

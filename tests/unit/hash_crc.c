@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The library may make sums with an instruction. This is the plain C99 that other machines and the amalgamation have. */
 #include <check.h>
-#include "core/hash.h"
+#include "base/hash.h"
 
 static uint32_t plain_crc32c(uint32_t crc, const void *data, size_t len);
 static void plain_crc32c_two(const void *a, size_t a_len, const void *b, size_t b_len, uint32_t ret_crc[2]);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
-#include "core/ids.h"
+#include "core/task/ids.h"
 #include "support/fail_mem.h"
 
 Suite *suite_unit_ids(void);

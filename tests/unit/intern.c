@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
 #include <stdio.h>
-#include "core/intern.h"
+#include "base/intern.h"
 #include "support/fail_mem.h"
 
 Suite *suite_unit_intern(void);

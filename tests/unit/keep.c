@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
 #include <string.h>
-#include "node/keep.h"
+#include "node/request/keep.h"
 #include "support/fail_mem.h"
 #include "support/rand.h"
 

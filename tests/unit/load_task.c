@@ -5,7 +5,7 @@
 #include <string.h>
 #include "codec/wire.h"
 #include "core/engine.h"
-#include "core/snapshot.h"
+#include "core/persist/snapshot.h"
 #include "support/engine.h"
 
 Suite *suite_unit_load_task(void);

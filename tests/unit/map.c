@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
 #include <dtss/error.h>
-#include "core/hash.h"
-#include "core/map.h"
+#include "base/hash.h"
+#include "base/map.h"
 #include "support/fail_mem.h"
 
 Suite *suite_unit_map(void);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
 #include <string.h>
-#include "core/ready.h"
+#include "core/dispatch/ready.h"
 #include "support/rand.h"
 
 Suite *suite_unit_ready(void);

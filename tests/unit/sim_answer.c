@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
 #include <string.h>
-#include "sim/judge_impl.h"
+#include "sim/checker/judge_impl.h"
 
 /* The judge alone, told of what clients asked a scheduler that was deposed, and of its answers. */
 Suite *suite_unit_sim_answer(void);

@@ -2,7 +2,7 @@
 #include <check.h>
 #include <stdio.h>
 #include <string.h>
-#include "sim/judge_impl.h"
+#include "sim/checker/judge_impl.h"
 
 /* The judge alone, told of two workers and what a leader made of them: what it accepts, and what it does not. */
 Suite *suite_unit_sim_judge(void);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
-#include "sim/judge_impl.h"
+#include "sim/checker/judge_impl.h"
 
 /* What the judge knows of a worker that the leader has forgotten, and that came back. */
 Suite *suite_unit_sim_judge_forgotten(void);

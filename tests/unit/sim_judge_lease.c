@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
 #include <stdio.h>
-#include "sim/judge_impl.h"
+#include "sim/checker/judge_impl.h"
 
 /* When an attempt is to be told to end, by the judge and by the agent: they share no code. */
 Suite *suite_unit_sim_judge_lease(void);

@@ -3,7 +3,7 @@
 #include <stdint.h>
 #include <string.h>
 #include <dtss/error.h>
-#include "core/size.h"
+#include "base/size.h"
 
 Suite *suite_unit_size(void);
 

@@ -4,8 +4,8 @@
 #include <string.h>
 #include "codec/wire.h"
 #include "core/engine.h"
-#include "core/hash.h"
-#include "core/snapshot.h"
+#include "base/hash.h"
+#include "core/persist/snapshot.h"
 #include "support/engine.h"
 #include "support/onward.h"
 

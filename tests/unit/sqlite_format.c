@@ -6,7 +6,7 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <dtss/node.h>
-#include "store/sqlite.h"
+#include "store/sqlite/sqlite.h"
 #include "support/store_kit.h"
 
 Suite *suite_unit_sqlite_format(void);

@@ -2,8 +2,8 @@
 #include <check.h>
 #include <stdlib.h>
 #include <string.h>
-#include "core/hash.h"
-#include "store/sqlite.h"
+#include "base/hash.h"
+#include "store/sqlite/sqlite.h"
 
 Suite *suite_unit_sqlite_pack_events(void);
 

@@ -3,8 +3,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include "core/hash.h"
-#include "store/sqlite.h"
+#include "base/hash.h"
+#include "store/sqlite/sqlite.h"
 
 Suite *suite_unit_sqlite_pack_record(void);
 

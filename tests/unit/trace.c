@@ -8,7 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include <dtss.h>
-#include "core/hash.h"
+#include "base/hash.h"
 #include "support/rig.h"
 
 Suite *suite_unit_trace(void);

@@ -2,7 +2,7 @@
 #include <check.h>
 #include <string.h>
 #include "core/config.h"
-#include "node/trace.h"
+#include "node/trace/trace.h"
 #include "support/engine.h"
 
 Suite *suite_unit_trace_hostile(void);

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <dtss/time.h>
-#include "core/wheel.h"
+#include "base/wheel.h"
 #include "support/rand.h"
 
 Suite *suite_unit_wheel(void);

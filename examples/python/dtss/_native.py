@@ -56,7 +56,7 @@ def strings(texts: Iterable[str]) -> Any:
 
 
 class Hub:
-    """examples/hub/hub.h, with exceptions in place of numbers."""
+    """lib/runtime/hub.h, with exceptions in place of numbers."""
 
     def __init__(self, path: Optional[str], token: Optional[str], worker: Optional[str] = None,
                  tags: Iterable[str] = (), dies: bool = False) -> None:

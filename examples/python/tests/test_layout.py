@@ -20,7 +20,7 @@ def test_structs_have_the_layout_of_c(tmp_path):
                 lines.append(f'printf("{name}.{field} %zu %zu\\n", {place});')
                 expected.append(f"{name}.{field} {getattr(struct, field).offset} {getattr(struct, field).size}")
     (tmp_path / "layout.c").write_text('#include <stdio.h>\n#include "hub.h"\nint main(void) {%s}' % "\n".join(lines))
-    subprocess.run(["cc", "-I", ROOT / "include", "-I", ROOT / "examples/hub", "layout.c", "-o", "layout"],
+    subprocess.run(["cc", "-I", ROOT / "include", "-I", ROOT / "lib/runtime", "layout.c", "-o", "layout"],
                    cwd=tmp_path, check=True)
     said = subprocess.run([tmp_path / "layout"], stdout=subprocess.PIPE, text=True, check=True).stdout
     assert said.splitlines() == expected and len(expected) > 100

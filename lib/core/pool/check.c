@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "core/check.h"
+#include "base/check.h"
 #include "core/pool/impl.h"
 
 /* Every cache against the entries. Each check returns 1, or 0 and a slot by which to find what is wrong. */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "core/check.h"
+#include "base/check.h"
 #include "core/pool/impl.h"
 
 /*

@@ -2,7 +2,7 @@
 #ifndef DTSS_CORE_POOL_IMPL_H
 #define DTSS_CORE_POOL_IMPL_H
 
-#include "core/map.h"
+#include "base/map.h"
 #include "core/pool/pool.h"
 #include "core/pool/tree.h"
 

@@ -4,8 +4,8 @@
 #include <string.h>
 #include <dtss/error.h>
 #include <dtss/limits.h>
-#include "core/bits.h"
-#include "core/check.h"
+#include "base/bits.h"
+#include "base/check.h"
 #include "core/pool/impl.h"
 
 enum { POOL_WORD = 64 };

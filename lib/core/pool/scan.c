@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <dtss/policy.h>
-#include "core/check.h"
+#include "base/check.h"
 #include "core/pool/impl.h"
 
 /*

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
-#include "core/check.h"
-#include "core/hash.h"
+#include "base/check.h"
+#include "base/hash.h"
 #include "core/pool/impl.h"
 
 /*

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include <dtss/error.h>
-#include "core/check.h"
+#include "base/check.h"
 #include "core/pool/impl.h"
 
 enum { POOL_TABLE_MIN = 64 };

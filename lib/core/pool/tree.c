@@ -4,7 +4,7 @@
 #include <stddef.h>
 #include <string.h>
 #include <dtss/error.h>
-#include "core/check.h"
+#include "base/check.h"
 
 /*
  * A tournament tree (Knuth, The Art of Computer Programming 3, 5.4.1) with eight players a match. An item is a rank, and

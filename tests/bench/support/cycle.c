@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "bench/support/cycle.h"
-#include "core/check.h"
+#include "base/check.h"
 
 #define CYCLE_ROUND_NS 1000 /* of the cycle's own clock: so slow that no lease ends */
 

@@ -5,8 +5,8 @@
 #include <unistd.h>
 #include "bench/bench.h"
 #include "bench/support/raw_sqlite.h"
-#include "core/check.h"
-#include "store/sqlite.h"
+#include "base/check.h"
+#include "store/sqlite/sqlite.h"
 
 #define RAW_WAL_PAGES 4000 /* as many as the store lets it have */
 #define RAW_PAGE 4096

@@ -3,7 +3,7 @@
 #include <string.h>
 #include "bench/bench.h"
 #include "bench/support/tape.h"
-#include "core/check.h"
+#include "base/check.h"
 
 static struct tape *tape_of(struct dtss_store *store)
 {

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "codec/wire.h"
-#include "core/hash.h"
+#include "base/hash.h"
 #include "support/fail_mem.h"
 
 /* What a decoded object may take: its struct with the arrays of a worker, and what a byte of other arrays can stand for. */

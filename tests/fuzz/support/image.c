@@ -8,7 +8,7 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "store/sqlite.h"
+#include "store/sqlite/sqlite.h"
 
 #define IMAGE_PAGE 4096
 #define IMAGE_BYTES_MAX (1 << 20)

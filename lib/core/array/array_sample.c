@@ -1,0 +1,190 @@
+/* SPDX-License-Identifier: MIT */
+#include "codec/indices.h"
+#include "codec/spec.h"
+#include "core/engine.h"
+#include "core/deps/retry.h"
+
+/*
+ * The specification of an index: that of its array without what the array itself waits for, and with what tells the index
+ * apart. Only its number differs from one to the next, so it is made once:
+ *
+ *      [ struct array_index | env … DTSS_ARRAY_COUNT, INDEX, MAX, MIN, TASK | labels … dtss:array ]
+ *          └──► the array's, decoded, whose strings are used
+ *
+ * Where the array itself says COUNT, MAX and MIN, they stay: a retry has fewer indices, which still are so many of a whole.
+ */
+#define SAMPLE_DIGITS 14 /* of an id, and NUL */
+
+struct array_index {
+	struct dtss_task_spec spec;
+	struct dtss_task_spec *whole;
+	size_t size; /* of this block */
+	char index[SAMPLE_DIGITS], task[SAMPLE_DIGITS], count[SAMPLE_DIGITS], min[SAMPLE_DIGITS], max[SAMPLE_DIGITS];
+	struct dtss_after *after; /* as many as the array has */
+	uint8_t *when;
+	struct dtss_pair pairs[];
+};
+
+static void sample_number(char text[SAMPLE_DIGITS], uint64_t number)
+{
+	char digits[SAMPLE_DIGITS];
+	size_t count = 0, i;
+
+	DTSS_ASSERT(number <= DTSS_TASK_ID_MAX);
+	do {
+		digits[count++] = (char)('0' + number % 10);
+		number /= 10;
+	} while (number);
+	for (i = 0; i < count; i++)
+		text[i] = digits[count - 1 - i];
+	text[count] = 0;
+}
+
+/* env: room for all. */
+static void sample_env(struct array_index *m, struct dtss_pair *env)
+{
+	const struct dtss_pair own[SPEC_ARRAY_ENVS] = { { SPEC_ARRAY_ENV "COUNT", m->count },
+							{ SPEC_ARRAY_ENV "INDEX", m->index },
+							{ SPEC_ARRAY_ENV "MAX", m->max },
+							{ SPEC_ARRAY_ENV "MIN", m->min },
+							{ SPEC_ARRAY_ENV "TASK", m->task } };
+
+	size_t count = m->whole->env_count, i, j;
+
+	DTSS_ASSERT(count + SPEC_ARRAY_ENVS <= DTSS_ENV_MAX);
+	if (count)
+		memcpy(env, m->whole->env, count * sizeof *env);
+	for (i = 0; i < SPEC_ARRAY_ENVS; i++) {
+		for (j = 0; j < m->whole->env_count && strcmp(env[j].name, own[i].name) != 0; j++)
+			;
+		if (j == m->whole->env_count)
+			env[count++] = own[i];
+	}
+	DTSS_ASSERT(count <= DTSS_ENV_MAX);
+	m->spec.env = env;
+	m->spec.env_count = count;
+}
+
+static void sample_labels(struct array_index *m, struct dtss_pair *labels)
+{
+	DTSS_ASSERT(m->whole->label_count < DTSS_LABELS_MAX);
+	if (m->whole->label_count)
+		memcpy(labels, m->whole->labels, m->whole->label_count * sizeof *labels);
+	labels[m->whole->label_count].name = DTSS_LABEL_ARRAY;
+	labels[m->whole->label_count].value = m->task;
+	m->spec.labels = labels;
+	m->spec.label_count = m->whole->label_count + 1;
+	DTSS_ASSERT(m->spec.label_count <= DTSS_LABELS_MAX);
+}
+
+/* An index names the parents of its array so that it gets their results. All of that holds, since the array has begun, and an
+ * array that it follows has at least started. */
+static void sample_after(struct array_index *m)
+{
+	size_t i;
+
+	DTSS_ASSERT(m->whole->after_count <= DTSS_AFTER_MAX);
+	DTSS_ASSERT(m->spec.after_count == m->whole->after_count);
+	for (i = 0; i < m->whole->after_count; i++) {
+		uint32_t when = spec_when(m->whole, i);
+
+		m->when[i] = (uint8_t)(when == DTSS_AFTER_EACH ? DTSS_AFTER_STARTED : when);
+		m->after[i] = (struct dtss_after){ m->whole->after[i].task, after_held(m->when[i]), 0 };
+	}
+}
+
+static void sample_spec(struct array_index *m, const struct array *a)
+{
+	struct dtss_task_spec *spec = &m->spec;
+
+	*spec = *m->whole;
+	spec->key = NULL;
+	spec->after = spec->after_count ? m->after : NULL;
+	spec->after_when = spec->after_when ? m->when : NULL;
+	sample_after(m);
+	spec->awaits = NULL;
+	spec->singleton = 0;
+	spec->after_group = NULL;
+	spec->not_before_ns = 0;
+	spec->flags &= ~(uint32_t)DTSS_SPEC_HELD;
+	spec->notify_run = NULL;
+	spec->notify_on = 0;
+	spec->max_active = 0;
+	spec->max_failed = 0;
+	spec->array = m->index;
+	spec->array_of = a->task->ready.id;
+	sample_number(m->task, a->task->ready.id);
+	sample_number(m->count, indices_count(m->whole->array));
+	sample_number(m->min, indices_from(m->whole->array, 0));
+	sample_number(m->max, indices_last(m->whole->array));
+	sample_env(m, m->pairs);
+	sample_labels(m, m->pairs + spec->env_count);
+}
+
+static int sample_make(struct dtss_sched *s, struct array *a)
+{
+	struct dtss_task_spec *whole;
+	struct array_index *m;
+	size_t pairs, size;
+	int error = dtss_spec_decode(task_spec(a->task), a->task->spec_len, &s->mem, &whole);
+
+	if (error)
+		return error;
+	DTSS_ASSERT(whole->array && !whole->array_of);
+	DTSS_ASSERT(!a->sample);
+	pairs = whole->env_count + SPEC_ARRAY_ENVS + whole->label_count + SPEC_ARRAY_LABELS;
+	size = sizeof *m + pairs * sizeof *m->pairs + whole->after_count * (sizeof *m->after + sizeof *m->when);
+	m = sched_alloc(s, size);
+	if (!m) {
+		dtss_spec_free(whole, &s->mem);
+		return DTSS_E_NOMEM;
+	}
+	memset(m, 0, size);
+	m->size = size;
+	m->whole = whole;
+	m->after = (struct dtss_after *)(void *)(m->pairs + pairs);
+	m->when = (uint8_t *)(m->after + whole->after_count);
+	sample_spec(m, a);
+	a->sample = m;
+	return 0;
+}
+
+void array_sample_free(struct dtss_sched *s, struct array *a)
+{
+	if (!a->sample)
+		return;
+	DTSS_ASSERT(a->sample->whole != NULL);
+	DTSS_ASSERT(a->sample->size >= sizeof *a->sample);
+	dtss_spec_free(a->sample->whole, &s->mem);
+	sched_free(s, a->sample, a->sample->size);
+	a->sample = NULL;
+}
+
+uint64_t array_sample_next(const struct array *a, uint64_t from)
+{
+	DTSS_ASSERT(a->sample != NULL);
+	return indices_from(a->sample->whole->array, from);
+}
+
+int array_sample(struct dtss_sched *s, struct array *a, uint64_t from, const struct dtss_task_spec **ret_spec,
+		 uint64_t *ret_index)
+{
+	int error = a->sample ? 0 : sample_make(s, a);
+
+	if (error)
+		return error;
+	DTSS_ASSERT(a->sample != NULL);
+	*ret_index = indices_from(a->sample->whole->array, from);
+	DTSS_ASSERT(*ret_index != INDICES_END);
+	sample_number(a->sample->index, *ret_index);
+	if (a->lead_count) { /* else it waits for nobody */
+		sample_after(a->sample);
+		(void)follow_may(s, a, *ret_index, a->sample->after, a->sample->when);
+		/* Among equals the lower id goes first, so the whole lead would run before the first of these. */
+		a->sample->spec.priority = a->task->ready.priority;
+		if (a->sample->spec.priority < INT32_MAX && follow_competes(a))
+			a->sample->spec.priority++;
+	}
+	*ret_spec = &a->sample->spec;
+	return 0;
+}

@@ -1,0 +1,228 @@
+/* SPDX-License-Identifier: MIT */
+#include "codec/spec.h"
+#include "core/engine.h"
+#include "core/dispatch/takes.h"
+
+/* its own, that of the agents which know all its fields, and that of those which run tasks as its user */
+#define REQUIREMENT_TAGS_MAX (DTSS_TASK_TAGS_MAX + 2)
+
+/*
+ * The required tags and resources that many tasks share. One block:
+ *
+ *      [ struct requirement | resources | names of tags, names of resources | tag numbers ]
+ */
+static size_t requirement_size(size_t tags, size_t resources)
+{
+	return sizeof(struct requirement) + resources * sizeof(struct pool_amount) +
+	       (tags + resources) * sizeof(struct intern *) + tags * sizeof(uint32_t);
+}
+
+/* Insertion sort: both lists are short (DTSS_TASK_TAGS_MAX, DTSS_RESOURCES_MAX). */
+static uint16_t requirement_add_tag(uint32_t *tags, uint16_t count, uint32_t number)
+{
+	uint16_t i = count;
+
+	while (i && tags[i - 1] > number)
+		i--;
+	if (i && tags[i - 1] == number)
+		return count;
+	memmove(tags + i + 1, tags + i, (size_t)(count - i) * sizeof *tags);
+	tags[i] = number;
+	return (uint16_t)(count + 1);
+}
+
+static void requirement_add_resource(struct pool_amount *at, uint16_t count, uint32_t number, uint64_t amount)
+{
+	uint16_t i = count;
+
+	for (; i && at[i - 1].resource > number; i--)
+		at[i] = at[i - 1];
+	at[i].resource = number;
+	at[i].reserved = 0;
+	at[i].amount = amount;
+}
+
+static struct requirement *requirement_block(struct dtss_sched *s, size_t tags, size_t resources)
+{
+	struct requirement *n = sched_alloc(s, requirement_size(tags, resources));
+	struct pool_amount *amounts;
+
+	if (!n)
+		return NULL;
+	memset(n, 0, requirement_size(tags, resources));
+	n->size = requirement_size(tags, resources);
+	n->refs = 1;
+	amounts = (struct pool_amount *)(void *)(n + 1);
+	n->names = (struct intern **)(void *)(amounts + resources);
+	n->pool.resources = amounts;
+	n->pool.tags = (uint32_t *)(void *)(n->names + tags + resources);
+	n->pool.mode = POOL_TASK;
+	ready_init(&n->ready);
+	return n;
+}
+
+static void requirement_release(struct dtss_sched *s, struct requirement *n)
+{
+	uint32_t i;
+
+	for (i = 0; i < n->name_count; i++)
+		intern_put(i < n->tag_names ? &s->tags : &s->resources, &s->mem, n->names[i]);
+	sched_free(s, n, n->size);
+}
+
+static struct requirement *requirement_make(struct dtss_sched *s, const struct dtss_task_spec *spec)
+{
+	struct requirement *n = requirement_block(s, spec->tag_count, spec->resource_count);
+	struct intern *name;
+	size_t i;
+
+	for (i = 0; n && i < spec->tag_count + spec->resource_count; i++) {
+		int tag = i < spec->tag_count;
+
+		name = tag ? intern_get(&s->tags, &s->mem, spec->tags[i]) :
+			     intern_get(&s->resources, &s->mem, spec->resources[i - spec->tag_count].name);
+		if (!name) {
+			requirement_release(s, n);
+			return NULL;
+		}
+		n->names[n->name_count++] = name;
+		if (tag) {
+			n->tag_names++;
+			n->pool.tag_count =
+				requirement_add_tag((uint32_t *)n->pool.tags, n->pool.tag_count, name->number);
+			continue;
+		}
+		requirement_add_resource((struct pool_amount *)n->pool.resources, n->pool.resource_count++,
+					 name->number, spec->resources[i - spec->tag_count].amount);
+	}
+	return n;
+}
+
+static uint64_t requirement_hash(const struct dtss_sched *s, const struct pool_requirement *pool)
+{
+	uint64_t hash = s->key0 + pool->sort;
+	uint32_t i;
+
+	for (i = 0; i < pool->tag_count; i++)
+		hash = hash_word(hash ^ pool->tags[i]);
+	for (i = 0; i < pool->resource_count; i++)
+		hash = hash_word(hash_word(~hash ^ pool->resources[i].resource) ^ pool->resources[i].amount);
+	return hash;
+}
+
+static int requirement_equal(const void *item, const void *key)
+{
+	const struct pool_requirement *a = &((const struct requirement *)item)->pool, *b = key;
+
+	return a->sort == b->sort && a->tag_count == b->tag_count && a->resource_count == b->resource_count &&
+	       (!a->tag_count || memcmp(a->tags, b->tags, a->tag_count * sizeof *a->tags) == 0) &&
+	       (!a->resource_count ||
+		memcmp(a->resources, b->resources, a->resource_count * sizeof *a->resources) == 0);
+}
+
+static struct requirement *requirement_find_same(const struct dtss_sched *s, const struct pool_requirement *key)
+{
+	return map_find(&s->requirements, requirement_hash(s, key), requirement_equal, key);
+}
+
+/* Nearly every task needs what others do: then nothing is made. NULL: there is none yet. */
+static struct requirement *requirement_find_parts(const struct dtss_sched *s, const struct dtss_task_spec *spec,
+						  uint8_t sort)
+{
+	uint32_t tags[REQUIREMENT_TAGS_MAX];
+	struct pool_amount amounts[DTSS_RESOURCES_MAX];
+	struct pool_requirement key = { .tags = tags, .resources = amounts, .sort = sort };
+	const struct intern *name;
+	size_t i;
+
+	DTSS_ASSERT(spec->tag_count <= REQUIREMENT_TAGS_MAX);
+	DTSS_ASSERT(spec->resource_count <= DTSS_RESOURCES_MAX);
+	for (i = 0; i < spec->tag_count; i++) {
+		name = intern_find(&s->tags, spec->tags[i]);
+		if (!name)
+			return NULL;
+		key.tag_count = requirement_add_tag(tags, key.tag_count, name->number);
+	}
+	for (i = 0; i < spec->resource_count; i++) {
+		name = intern_find(&s->resources, spec->resources[i].name);
+		if (!name)
+			return NULL;
+		requirement_add_resource(amounts, key.resource_count++, name->number, spec->resources[i].amount);
+	}
+	return requirement_find_same(s, &key);
+}
+
+/* Most need nothing. */
+static struct requirement *requirement_find(const struct dtss_sched *s, const struct dtss_task_spec *spec, uint8_t sort)
+{
+	const struct pool_requirement nothing = { .sort = sort };
+
+	return spec->tag_count || spec->resource_count ? requirement_find_parts(s, spec, sort) :
+							 requirement_find_same(s, &nothing);
+}
+
+static struct requirement *requirement_of(struct dtss_sched *s, const struct dtss_task_spec *spec, uint8_t sort)
+{
+	struct requirement *n = requirement_find(s, spec, sort);
+
+	DTSS_ASSERT(s->requirements.count <= s->requirements.cap);
+	if (n) {
+		n->refs++;
+		return n;
+	}
+	n = requirement_make(s, spec);
+	if (!n)
+		return NULL;
+	/* with room in the heap, so that none of its tasks needs any to become ready */
+	if (map_reserve(&s->requirements, &s->mem, 1) != 0 ||
+	    sched_grow(s, (void **)&s->heap, &s->heap_cap, s->requirements.count + 1, sizeof *s->heap) != 0) {
+		requirement_release(s, n);
+		return NULL;
+	}
+	n->pool.sort = sort;
+	n->hash = requirement_hash(s, &n->pool);
+	map_insert(&s->requirements, n->hash, n);
+	return n;
+}
+
+/* With the tags that its agent must have beside those that it names. */
+static struct requirement *requirement_with(struct dtss_sched *s, const struct dtss_task_spec *spec,
+					    const char *release)
+{
+	char user[DTSS_TAG_LEN_MAX + 1] = DTSS_TAG_USER;
+	const char *tags[REQUIREMENT_TAGS_MAX];
+	struct dtss_task_spec with;
+
+	DTSS_ASSERT(spec->tag_count <= DTSS_TASK_TAGS_MAX);
+	if (spec->tag_count)
+		memcpy(tags, spec->tags, spec->tag_count * sizeof *tags);
+	with = *spec;
+	with.tags = tags;
+	tags[with.tag_count++] = release;
+	if (spec->user && spec->user[0]) {
+		DTSS_ASSERT(strlen(spec->user) <= DTSS_USER_LEN_MAX);
+		memcpy(user + sizeof DTSS_TAG_USER - 1, spec->user, strlen(spec->user) + 1);
+		tags[with.tag_count++] = user;
+	}
+	return requirement_of(s, &with, takes_sort_of(spec));
+}
+
+struct requirement *requirement_get(struct dtss_sched *s, const struct dtss_task_spec *spec)
+{
+	const char *release = spec_release_tag(spec);
+
+	/* whoever names a user uses something of release 2 */
+	return release ? requirement_with(s, spec, release) : requirement_of(s, spec, takes_sort_of(spec));
+}
+
+void requirement_put(struct dtss_sched *s, struct requirement *n)
+{
+	DTSS_ASSERT(n->refs > 0);
+	if (--n->refs)
+		return;
+	DTSS_ASSERT(n->ready.count == 0);
+	dispatch_remove_requirement(s, n);
+	map_remove(&s->requirements, n->hash, n);
+	pool_requirement_fini(s->pool, &n->pool);
+	requirement_release(s, n);
+}

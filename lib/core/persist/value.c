@@ -1,0 +1,237 @@
+/* SPDX-License-Identifier: MIT */
+#include "core/persist/snapshot.h"
+
+/*
+ * What programs on top of the engine must know after a restart, and in the same breath as what the engine did: the engine
+ * keeps it under a name, and does not look inside.
+ */
+static int value_equal(const void *item, const void *name)
+{
+	return strcmp(((const struct value *)item)->name, name) == 0;
+}
+
+struct value *value_find(const struct dtss_sched *s, const char *name)
+{
+	return map_find(&s->values, hash_bytes(s->key0, s->key1, name, strlen(name)), value_equal, name);
+}
+
+struct value *value_new(struct dtss_sched *s, const char *name)
+{
+	size_t len = strlen(name);
+	struct value *v;
+
+	DTSS_ASSERT(len > 0 && len <= DTSS_VALUE_NAME_LEN_MAX);
+	if (map_reserve(&s->values, &s->mem, 1) != 0)
+		return NULL;
+	v = sched_alloc(s, sizeof *v + len + 1);
+	if (!v)
+		return NULL;
+	memset(v, 0, sizeof *v);
+	v->hash = hash_bytes(s->key0, s->key1, name, len);
+	v->name_len = (uint32_t)len;
+	memcpy(v->name, name, len + 1);
+	DTSS_ASSERT(v->name[len] == 0);
+	return v;
+}
+
+void value_free(struct dtss_sched *s, struct value *v)
+{
+	sched_free(s, v->data, v->cap);
+	sched_free(s, v, sizeof *v + v->name_len + 1);
+}
+
+/* Room for so many bytes; what is there stays. */
+int value_room(struct dtss_sched *s, struct value *v, size_t len)
+{
+	DTSS_ASSERT((v->data == NULL) == (v->cap == 0));
+	DTSS_ASSERT(v->len <= v->cap);
+	return sched_grow(s, (void **)&v->data, &v->cap, len ? len : 1, 1);
+}
+
+void value_link(struct dtss_sched *s, struct value *v)
+{
+	DTSS_ASSERT((s->value_first == NULL) == (s->value_last == NULL));
+	v->next = NULL;
+	v->prev = s->value_last;
+	*(v->prev ? &v->prev->next : &s->value_first) = v;
+	s->value_last = v;
+	map_insert(&s->values, v->hash, v);
+	DTSS_ASSERT(s->values.count > 0);
+}
+
+void value_unlink(struct dtss_sched *s, struct value *v)
+{
+	DTSS_ASSERT(s->values.count > 0);
+	*(v->prev ? &v->prev->next : &s->value_first) = v->next;
+	*(v->next ? &v->next->prev : &s->value_last) = v->prev;
+	map_remove(&s->values, v->hash, v);
+	DTSS_ASSERT((s->value_first == NULL) == (s->values.count == 0));
+}
+
+void values_drop(struct dtss_sched *s)
+{
+	DTSS_ASSERT((s->value_first == NULL) == (s->values.count == 0));
+	while (s->value_first) {
+		struct value *v = s->value_first;
+
+		s->value_first = v->next;
+		value_free(s, v);
+	}
+	DTSS_ASSERT(s->value_first == NULL);
+}
+
+/* ---- the verb ---- */
+
+static int put_check(struct dtss_sched *s, const char *name, size_t len)
+{
+	if (!name || !name[0])
+		return sched_problem(s, DTSS_E_INVALID, "name", "1 to 400 bytes", 0);
+	if (strlen(name) > DTSS_VALUE_NAME_LEN_MAX)
+		return sched_problem(s, DTSS_E_TOO_BIG, "name", "1 to 400 bytes", 0);
+	if (len > DTSS_VALUE_BYTES_MAX)
+		return sched_problem(s, DTSS_E_TOO_BIG, "data", "at most 300000 bytes", 0);
+	return 0;
+}
+
+static int put_reserve(struct dtss_sched *s, size_t len)
+{
+	struct open_batch *o = &s->open;
+
+	DTSS_ASSERT(o->value_count <= o->value_cap);
+	if (batch_reserve(s, 1, VALUE_BYTES + len) != 0)
+		return DTSS_E_NOMEM;
+	return sched_grow(s, (void **)&o->values, &o->value_cap, o->value_count + 1, sizeof *o->values);
+}
+
+static void put_event(struct dtss_sched *s, struct dtss_time now, struct value *v)
+{
+	struct dtss_event e = { 0 };
+
+	DTSS_ASSERT(s->epoch > 0);
+	batch_mark_value(s, v);
+	e.type = DTSS_EVENT_VALUE;
+	e.to = !v->gone;
+	batch_event(s, now, &e);
+	DTSS_ASSERT(v->dirty);
+}
+
+static int put_remove(struct dtss_sched *s, struct dtss_time now, struct value *v)
+{
+	if (!v)
+		return DTSS_E_NOT_FOUND;
+	if (put_reserve(s, 0) != 0)
+		return DTSS_E_NOMEM;
+	DTSS_ASSERT(!v->gone);
+	value_unlink(s, v);
+	v->gone = 1;
+	put_event(s, now, v);
+	DTSS_ASSERT(v->dirty);
+	return 0;
+}
+
+int value_put(struct dtss_sched *s, struct dtss_time now, const char *name, const void *data, size_t len)
+{
+	struct value *v, *made = NULL;
+	int error;
+
+	if (!s->epoch)
+		return DTSS_E_NOT_LEADER;
+	s->answer_seq = DTSS_NEVER;
+	error = put_check(s, name, data ? len : 0);
+	if (error)
+		return error;
+	v = value_find(s, name);
+	if (!data)
+		return put_remove(s, now, v);
+	if (!v && s->values.count >= DTSS_VALUES_MAX)
+		return sched_problem(s, DTSS_E_FULL, "name", "at most 1000000 values", 0);
+	if (!v)
+		v = made = value_new(s, name);
+	if (!v || value_room(s, v, len) != 0 || put_reserve(s, len) != 0) {
+		if (made)
+			value_free(s, made);
+		return DTSS_E_NOMEM;
+	}
+	memcpy(v->data, data, len);
+	v->len = len;
+	if (made)
+		value_link(s, v);
+	put_event(s, now, v);
+	return 0;
+}
+
+/* Room once asked for stays, and what a submit takes of it was asked for here too. */
+int value_prepare(struct dtss_sched *s, const char *name, size_t len, size_t spec_len)
+{
+	struct value *v = value_find(s, name);
+	struct open_batch *o = &s->open;
+
+	DTSS_ASSERT(len <= DTSS_VALUE_BYTES_MAX);
+	if (!v || value_room(s, v, len) != 0 ||
+	    batch_reserve(s, 2, BATCH_BYTES + spec_len + RECORD_SMALL_MAX + 3 * VALUE_BYTES + len) != 0)
+		return DTSS_E_NOMEM;
+	/* and what is made for the task: its group, in the place of another */
+	return sched_grow(s, (void **)&o->values, &o->value_cap, o->value_count + group_room(s) + 3, sizeof *o->values);
+}
+
+/* ---- queries ---- */
+
+int value_get(const struct dtss_sched *s, const char *name, const void **ret_data, size_t *ret_len)
+{
+	const struct value *v = value_find(s, name);
+
+	if (!v)
+		return DTSS_E_NOT_FOUND;
+	*ret_data = v->data;
+	*ret_len = v->len;
+	return 0;
+}
+
+int value_after(const struct dtss_sched *s, const char *after, const char **ret_name, const void **ret_data,
+		size_t *ret_len)
+{
+	const struct value *v = after ? value_find(s, after) : NULL;
+
+	if (after && !v)
+		return DTSS_E_NOT_FOUND;
+	v = after ? v->next : s->value_first;
+	if (!v)
+		return DTSS_E_NOT_FOUND;
+	*ret_name = v->name;
+	*ret_data = v->data;
+	*ret_len = v->len;
+	return 0;
+}
+
+/* ---- from records ---- */
+
+void value_drop(struct dtss_sched *s, const char *name)
+{
+	struct value *v = value_find(s, name);
+
+	DTSS_ASSERT(s->epoch == 0);
+	DTSS_ASSERT(!v || !v->dirty);
+	if (!v)
+		return;
+	value_unlink(s, v);
+	value_free(s, v);
+}
+
+int value_load(struct dtss_sched *s, const struct dtss_value_record *r)
+{
+	struct value *v = value_find(s, r->name), *made = v ? NULL : value_new(s, r->name);
+
+	DTSS_ASSERT(s->epoch == 0);
+	DTSS_ASSERT(r->len <= DTSS_VALUE_BYTES_MAX);
+	v = v ? v : made;
+	if (!v || value_room(s, v, r->len) != 0) {
+		if (made)
+			value_free(s, made);
+		return DTSS_E_NOMEM;
+	}
+	memcpy(v->data, r->data, r->len);
+	v->len = r->len;
+	if (made)
+		value_link(s, v);
+	return 0;
+}

@@ -1,0 +1,87 @@
+/* SPDX-License-Identifier: MIT */
+#include "core/engine.h"
+#include "base/sentence.h"
+
+/* What a blocked task waits for in others, in words. */
+#define EXPLAIN_TASKS_MAX 8 /* the others are counted */
+#define EXPLAIN_MIXED UINT32_MAX
+
+static const char *const awaited[] = {
+	[DTSS_AFTER_OK] = " to succeed",    [DTSS_AFTER_ANY] = " to end",
+	[DTSS_AFTER_NOTOK] = " to fail",    [DTSS_AFTER_EXCEPT] = " to be failed by its worker",
+	[DTSS_AFTER_STARTED] = " to start", [AFTER_SINGLE] = " of the same name to end",
+};
+
+/* The same of all of them, or EXPLAIN_MIXED. */
+static uint32_t explain_common(const struct task *t)
+{
+	uint32_t when = EXPLAIN_MIXED, i;
+
+	for (i = 0; i < t->dep_count; i++) {
+		if (!t->deps[i].parent)
+			continue;
+		if (when != EXPLAIN_MIXED && when != t->deps[i].when)
+			return EXPLAIN_MIXED;
+		when = t->deps[i].when;
+	}
+	return when;
+}
+
+static void explain_tasks(const struct task *t, uint32_t common, struct sentence *out)
+{
+	uint32_t i, said = 0;
+
+	DTSS_ASSERT(t->waiting > 1);
+	for (i = 0; i < t->dep_count && said < EXPLAIN_TASKS_MAX; i++) {
+		const struct dep *d = &t->deps[i];
+
+		if (!d->parent)
+			continue;
+		sentence_add(out, said++ ? ", " : ": ");
+		sentence_number(out, d->parent->ready.id);
+		sentence_add(out, common == EXPLAIN_MIXED ? awaited[d->when] : "");
+	}
+	if (said == t->waiting)
+		return;
+	sentence_add(out, " and ");
+	sentence_number(out, t->waiting - said);
+	sentence_add(out, " more");
+}
+
+void explain_dependency(const struct task *t, struct dtss_explanation *e, struct sentence *out)
+{
+	uint32_t common = explain_common(t), i;
+
+	DTSS_ASSERT(t->waiting > 0 && t->waiting <= t->dep_count);
+	e->why = DTSS_WHY_DEPENDENCY;
+	e->count = t->waiting;
+	for (i = 0; i < t->dep_count && !e->task.v; i++)
+		if (t->deps[i].parent)
+			e->task.v = t->deps[i].parent->ready.id;
+	sentence_add(out, e->count == 1 ? "waits for task " : "waits for ");
+	sentence_number(out, e->count == 1 ? e->task.v : e->count);
+	sentence_add(out, e->count == 1 ? "" : " tasks");
+	sentence_add(out, common == EXPLAIN_MIXED ? "" : awaited[common]);
+	if (e->count > 1)
+		explain_tasks(t, common, out);
+	sentence_add(out, t->flags & TASK_AWAITS ? "; and for a signal" : "");
+	sentence_add(out, t->flags & TASK_AFTER_GROUP ? "; and for a group" : "");
+}
+
+void explain_group(const struct task *t, struct dtss_explanation *e, struct sentence *out)
+{
+	const struct group *g = t->kin->group;
+
+	DTSS_ASSERT(t->flags & TASK_AFTER_GROUP);
+	e->why = DTSS_WHY_GROUP;
+	e->subject = group_name(g);
+	e->count = g->live - (t->group == g ? g->lasts : 0);
+	if (!e->count && !g->closed) {
+		sentence_quoted(out, "waits until group ", e->subject, " is closed");
+		return;
+	}
+	sentence_quoted(out, "waits for the end of group ", e->subject, ", in which ");
+	sentence_number(out, e->count);
+	sentence_add(out, e->count == 1 ? " task lives" : " tasks live");
+	sentence_add(out, g->closed ? "" : ", and which is not closed");
+}

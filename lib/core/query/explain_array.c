@@ -1,0 +1,83 @@
+/* SPDX-License-Identifier: MIT */
+#include "core/engine.h"
+#include "base/sentence.h"
+
+/* What arrays have to do with a wait, in words. */
+
+static int explain_share_a_worker(const struct dtss_sched *s, const struct requirement *a, const struct requirement *b)
+{
+	const struct worker *w;
+
+	DTSS_ASSERT(a->ready.count > 0 && b->ready.count > 0);
+	for (w = s->first_worker; w; w = w->next)
+		if (w->entry.for_task && pool_matches(&w->entry, &a->pool) && pool_matches(&w->entry, &b->pool))
+			return 1;
+	return 0;
+}
+
+/* Returns the next task of that requirement if it is an index of another array, which gets a worker before t does. */
+static const struct task *explain_rival(const struct dtss_sched *s, const struct requirement *n, const struct task *t)
+{
+	const struct task *head = (const struct task *)ready_head(&n->ready);
+
+	DTSS_ASSERT(head != NULL);
+	if (!task_kin(head)->array || head->kin->array == task_kin(t)->array ||
+	    head->ready.priority < t->ready.priority ||
+	    (head->ready.priority == t->ready.priority && head->ready.id > t->ready.id))
+		return NULL;
+	return explain_share_a_worker(s, n, t->requirement) ? head : NULL;
+}
+
+/* The ids of indices were reserved with their array, so even those that have not begun come before a later task. */
+static void explain_overtaking(const struct dtss_sched *s, const struct task *t, struct sentence *out)
+{
+	const struct task *rival = explain_rival(s, t->requirement, t);
+	const struct requirement *n;
+	const struct array *a;
+	int64_t priority;
+
+	DTSS_ASSERT(t->state == DTSS_TASK_READY);
+	for (n = s->parked; n && !rival; n = n->next_parked)
+		rival = explain_rival(s, n, t);
+	if (!rival)
+		return;
+	a = rival->kin->array;
+	sentence_add(out, "; array ");
+	sentence_number(out, a->task->ready.id);
+	sentence_add(out, " comes first, with ");
+	sentence_number(
+		out, a->waiting + (a->origin ? 0 : a->task->kin->links.array.count - a->task->kin->links.array.begun));
+	sentence_add(out, " more to start");
+	priority = (int64_t)rival->ready.priority + 1;
+	if (priority > INT32_MAX)
+		return;
+	sentence_add(out, priority < 0 ? ": submit with --priority -" : ": submit with --priority ");
+	sentence_number(out, (uint64_t)(priority < 0 ? -priority : priority));
+	sentence_add(out, " to go before it");
+}
+
+void explain_array_ahead(const struct dtss_sched *s, const struct task *t, const struct dtss_explanation *e,
+			 struct sentence *out)
+{
+	if (s->array_count && e->why == DTSS_WHY_BUSY)
+		explain_overtaking(s, t, out);
+}
+
+void explain_array(const struct dtss_sched *s, const struct array *a, struct dtss_explanation *e, struct sentence *out)
+{
+	const struct record_array *far = &a->task->kin->links.array;
+
+	DTSS_ASSERT(a->task->state == DTSS_TASK_RUNNING);
+	e->why = DTSS_WHY_RUNNING;
+	array_tell(out, far, a->task->state);
+	if (a->origin) {
+		sentence_add(out, "; it runs only the retried indices of array ");
+		sentence_number(out, a->origin);
+	} else if (a->max_failed && far->failed >= a->max_failed && far->begun < far->count) {
+		sentence_add(out, ": too many failed for the others");
+	} else if (a->max_active && a->live >= a->max_active && far->begun < far->count) {
+		sentence_add(out, ", when one of those has ended");
+	}
+	if (a->first && a->first->state == DTSS_TASK_READY)
+		explain_overtaking(s, a->first, out);
+}

@@ -1,0 +1,157 @@
+/* SPDX-License-Identifier: MIT */
+#include "core/worker/absence.h"
+#include "core/persist/snapshot.h"
+
+/*
+ * Running work outlives its scheduler. One that goes in good order grants leave: whoever leads next gives no attempt away for
+ * so long, counted from when it begins, before its worker has heard from it:
+ *
+ *      leader 1   ... answers: away 600 s ── gone
+ *      worker     ─────────── works on ─────────────────────────── beat, epoch 1 ─► beat, epoch 2 ─► leases as always
+ *      leader 2                                 begins: waits up to 600 s ──────── answers ──┘
+ *
+ * The worker tells by the epoch in its heartbeat that an answer has arrived. Before that it may still count on the leave, and
+ * a leader that began to count a lease then would give away what runs. Workers end their work with the last lease after the
+ * leave; a tenth more is for clocks that differ.
+ *
+ * One that is killed grants nothing. Its port refuses then, which proves to an agent that nobody leads, and whoever does
+ * later begins with whole leases: so each refusal renews them. That holds while the next leader is found at the same door. At
+ * another one he is as good as away for those who still knock at the old, and waits as long as the one before him promised.
+ */
+static void absence_event(struct dtss_sched *s, struct dtss_time now, uint32_t from, uint32_t to)
+{
+	struct dtss_event e = { 0 };
+
+	e.type = DTSS_EVENT_LEAVE;
+	e.from = from;
+	e.to = to;
+	batch_mark_absence(s);
+	batch_event(s, now, &e);
+}
+
+int absence_told(const struct dtss_absence_record *r)
+{
+	return r->wait_ms || r->orphan_ms || r->door;
+}
+
+/* Every worker that has work is waited for. */
+static uint32_t absence_spread(struct dtss_sched *s)
+{
+	struct worker *w;
+	uint32_t count = 0;
+
+	DTSS_ASSERT(s->away_count == 0);
+	DTSS_ASSERT(s->worker_count == s->workers.count);
+	for (w = s->first_worker; w; w = w->next) {
+		w->away = w->live != NULL;
+		count += w->away;
+	}
+	return count;
+}
+
+void absence_lead(struct dtss_sched *s, struct dtss_time now)
+{
+	const struct dtss_absence_record old = s->absence;
+	uint64_t wait_ms = old.wait_ms;
+
+	DTSS_ASSERT(s->epoch > 0 && !s->leaving);
+	if (old.door != s->cfg.door && old.orphan_ms > wait_ms)
+		wait_ms = old.orphan_ms;
+	s->away_count = wait_ms ? absence_spread(s) : 0;
+	s->away_until_ns = s->away_count ? now.mono_ns + (wait_ms + wait_ms / 10 + s->cfg.lease_ms) * NS_PER_MS : 0;
+	s->absence.wait_ms = s->away_count ? wait_ms : 0;
+	s->absence.orphan_ms = s->cfg.orphan_ms;
+	s->absence.door = s->cfg.door;
+	if (memcmp(&old, &s->absence, sizeof old) != 0)
+		batch_mark_absence(s);
+	DTSS_ASSERT((s->away_count > 0) == (s->absence.wait_ms > 0));
+}
+
+void absence_over(struct dtss_sched *s, struct worker *w)
+{
+	if (!w->away)
+		return;
+	DTSS_ASSERT(s->away_count > 0);
+	DTSS_ASSERT(s->absence.wait_ms > 0);
+	w->away = 0;
+	if (--s->away_count == 0)
+		s->due_at_once = 1;
+}
+
+void absence_heard(struct dtss_sched *s, struct dtss_time now, struct worker *w, uint64_t epoch)
+{
+	struct task *t;
+
+	DTSS_ASSERT(w->kind == DTSS_WORKER_AGENT || !w->away);
+	if (!w->away || epoch < s->epoch)
+		return;
+	absence_over(s, w);
+	for (t = w->live; t; t = t->tries->next_live) {
+		t->tries->renewed_ns = now.mono_ns;
+		t->tries->phase_ns = now.mono_ns;
+		task_arm(s, now, t);
+	}
+}
+
+uint64_t absence_until_ns(const struct dtss_sched *s, const struct worker *w)
+{
+	return w->away ? s->away_until_ns : 0;
+}
+
+int absence_tick(struct dtss_sched *s, struct dtss_time now)
+{
+	struct worker *w;
+
+	DTSS_ASSERT(s->away_count == 0 || s->absence.wait_ms > 0);
+	DTSS_ASSERT(s->epoch > 0 && !s->leaving);
+	if (!s->absence.wait_ms || (s->away_count && now.mono_ns < s->away_until_ns))
+		return 0;
+	if (batch_reserve(s, 1, BATCH_BYTES) != 0)
+		return DTSS_E_NOMEM;
+	for (w = s->away_count ? s->first_worker : NULL; w; w = w->next)
+		w->away = 0;
+	s->away_count = 0;
+	s->absence.wait_ms = 0;
+	absence_event(s, now, 1, 0);
+	return 0;
+}
+
+int absence_restore(struct dtss_sched *s, struct worker *w, size_t count, struct wire_in *in)
+{
+	DTSS_ASSERT(s->epoch == 0);
+	DTSS_ASSERT(s->away_count <= s->worker_count);
+	s->away_count -= w->away;
+	w->away = (wire_get_news(in, SNAPSHOT_WORKER_AWAY) & SNAPSHOT_WORKER_AWAY) != 0;
+	s->away_count += w->away;
+	return in->failed || (w->away && !(count && s->absence.wait_ms)) ? DTSS_E_CORRUPT : 0;
+}
+
+int dtss_sched_leave(struct dtss_sched *s, struct dtss_time now, uint64_t away_ms)
+{
+	DTSS_ASSERT(s->away_count == 0 || s->absence.wait_ms > 0);
+	if (!s->epoch)
+		return DTSS_E_NOT_LEADER;
+	if (away_ms > DTSS_DURATION_MS_MAX)
+		return sched_problem(s, DTSS_E_TOO_BIG, "away_ms", "at most a year", 0);
+	if (batch_reserve(s, 1, BATCH_BYTES) != 0)
+		return DTSS_E_NOMEM;
+	s->answer_seq = DTSS_NEVER;
+	s->leaving = 1;
+	s->left_ns = now.mono_ns;
+	if (s->absence.wait_ms < away_ms) /* who was not heard yet counts on the one before */
+		s->absence.wait_ms = away_ms;
+	absence_event(s, now, 0, 1);
+	DTSS_ASSERT(dtss_sched_next_ns(s) == DTSS_NEVER);
+	return 0;
+}
+
+size_t absence_untold(const struct dtss_sched *s)
+{
+	const struct worker *w;
+	size_t count = 0;
+
+	DTSS_ASSERT(s->leaving);
+	for (w = s->first_worker; w; w = w->next)
+		count += w->live && w->status == DTSS_WORKER_ONLINE && w->last_seen_ns <= s->left_ns;
+	return count;
+}

@@ -1,0 +1,270 @@
+/* SPDX-License-Identifier: MIT */
+#include <string.h>
+#include "core/persist/snapshot.h"
+#include "node/node.h"
+
+/*
+ * A verb on all tasks that a query finds. The node asks itself, page by page, as a program would, and each of these parts is
+ * answered when it is stored:
+ *
+ *      r ──► FIND ──► a page ──► CANCEL, CANCEL, CANCEL … ──► FIND ──► …      until there are no more, or time is up
+ *                                    └─ answered: parts ─┘
+ *
+ * So what stands between two pages of one waits no longer than for one page. Tasks that come while it goes on are not
+ * concerned, or one that fails again and again would be retried for ever.
+ */
+#define NODE_MANY_PAGE 256  /* some ms, mostly of the store */
+#define NODE_MANY_LOOK 1000 /* the same when they are only counted */
+#define NODE_MANY_MS 1000   /* then it tells how far it is */
+
+struct node_many {
+	struct dtss_task_query query; /* after: the next page */
+	struct dtss_many_done done;
+	uint64_t until_ns;
+	int64_t begin_ns; /* by the wall clock */
+	uint64_t after;   /* where the last page began */
+	int64_t after_ns;
+	uint32_t verb;
+	uint32_t flags;
+	uint32_t parts; /* that are not answered */
+	int32_t error;
+};
+
+#define STATE(name) (UINT32_C(1) << DTSS_TASK_##name)
+#define STATES_WAITING (STATE(BLOCKED) | STATE(DELAYED) | STATE(READY))
+#define STATES_BAD (STATE(FAILED) | STATE(EXPIRED) | STATE(QUARANTINED))
+#define STATES_ENDED (STATES_BAD | STATE(SUCCEEDED) | STATE(CANCELLED) | STATE(SKIPPED))
+
+static const struct many_verb {
+	uint32_t type;
+	uint32_t states; /* that it can concern */
+	uint32_t meant;  /* when none are named */
+	const char *expected;
+} many_verbs[] = {
+	{ DTSS_REQUEST_CANCEL, STATES_WAITING | STATE(HELD) | STATE(LEASED) | STATE(RUNNING),
+	  STATES_WAITING | STATE(HELD) | STATE(LEASED) | STATE(RUNNING),
+	  "blocked, held, delayed, ready, leased or running: others have ended" },
+	{ DTSS_REQUEST_HOLD, STATES_WAITING, STATES_WAITING, "blocked, delayed or ready: others cannot be held" },
+	{ DTSS_REQUEST_RELEASE, STATE(HELD), STATE(HELD), "held" },
+	{ DTSS_REQUEST_RETRY, STATES_ENDED, STATES_BAD,
+	  "succeeded, failed, cancelled, skipped, expired or quarantined: others have not ended" },
+	{ DTSS_REQUEST_REMOVE, STATES_ENDED, STATES_ENDED,
+	  "succeeded, failed, cancelled, skipped, expired or quarantined: others have not ended" },
+};
+
+static const struct many_verb *many_verb(uint32_t type)
+{
+	size_t i;
+
+	for (i = 0; i < sizeof many_verbs / sizeof many_verbs[0]; i++)
+		if (many_verbs[i].type == type)
+			return &many_verbs[i];
+	return NULL;
+}
+
+/* ---- parts ---- */
+
+/* In the name of who asked. */
+static void many_ask(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct dtss_request *request)
+{
+	int refusal = node_refusal(n, request->type);
+	struct node_request *part;
+	uint64_t before;
+
+	if (refusal == 0)
+		refusal = node_actor_reserve(n, r->actor);
+	part = refusal == 0 ? node_request_new(n, 0, request->type) : NULL;
+	if (part == NULL) {
+		r->many->error = refusal != 0 ? refusal : DTSS_E_NOMEM;
+		return;
+	}
+	before = snapshot_seq(n->sched);
+	r->many->parts++;
+	part->whole = r;
+	part->actor = r->actor;
+	request->size = sizeof *request;
+	node_request_begin(n, now, part, request);
+	node_actor_did(n, r->actor, before);
+}
+
+static void many_look(struct dtss_node *n, struct dtss_time now, struct node_request *r)
+{
+	struct node_many *m = r->many;
+	struct dtss_request request;
+
+	memset(&request, 0, sizeof request);
+	request.type = DTSS_REQUEST_FIND;
+	request.u.find = &m->query;
+	m->after = m->query.after;
+	m->after_ns = m->query.after_ns;
+	many_ask(n, now, r, &request);
+}
+
+/* The last task of a group is there for when all others have ended, also because they were cancelled, and that may happen
+ * just now. Who names it, or finds it at work, means it. */
+static int many_spares(const struct node_many *m, const struct dtss_task_view *view)
+{
+	const char *awaited = view->spec->after_group, *group = group_of(view->spec);
+
+	if (m->verb != DTSS_REQUEST_CANCEL || awaited == NULL || group == NULL || strcmp(awaited, group) != 0 ||
+	    view->state == DTSS_TASK_HELD)
+		return 0;
+	return view->attempt_count == 0 || view->attempts[0].granted_ns >= m->begin_ns;
+}
+
+static void many_page(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_answer *page)
+{
+	struct node_many *m = r->many;
+	struct dtss_request request;
+	size_t i;
+
+	for (i = 0; i < page->u.list.count && m->error == 0; i++) {
+		const struct dtss_task_view *view = page->u.list.tasks[i];
+
+		if (view->id.v >= m->done.below || many_spares(m, view))
+			continue;
+		m->done.found++;
+		if (m->flags & DTSS_MANY_COUNT)
+			continue;
+		memset(&request, 0, sizeof request);
+		request.type = m->verb;
+		request.u.task = view->id;
+		many_ask(n, now, r, &request);
+	}
+	m->query.after = page->u.list.next;
+	m->query.after_ns = page->u.list.next_ns;
+}
+
+/* What changed meanwhile is no error: it is left as it is. */
+static void many_answered(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			  const struct node_request *part)
+{
+	struct node_many *m = r->many;
+	int32_t result = part->answer.result;
+
+	DTSS_ASSERT(m->parts > 0);
+	m->parts--;
+	if (result == 0 && part->answer.type == DTSS_REQUEST_FIND) {
+		many_page(n, now, r, &part->answer);
+	} else if (result == 0 && !part->known) {
+		m->done.done++;
+	} else if (result == 0 ||
+		   (part->answer.type != DTSS_REQUEST_FIND && (result == DTSS_E_STATE || result == DTSS_E_NOT_FOUND))) {
+		m->done.left++;
+	} else if (m->error == 0) {
+		m->error = result;
+		node_answer_words(r, &part->answer.problem);
+	}
+}
+
+/* ---- the whole ---- */
+
+/* What it did counts, also when it cannot go on: then the next time says why. */
+static void many_end(struct dtss_node *n, struct node_request *r)
+{
+	struct node_many *m = r->many;
+
+	node_queue_remove(r);
+	if (m->error != 0 && m->done.done == 0) {
+		node_answer(n, r, m->error, 0);
+		return;
+	}
+	if (m->error != 0) {
+		m->query.after = m->after;
+		m->query.after_ns = m->after_ns;
+	}
+	m->done.more = m->error != 0 || m->query.after != 0;
+	m->done.after = m->query.after;
+	m->done.after_ns = m->query.after_ns;
+	memset(&r->answer.problem, 0, sizeof r->answer.problem);
+	r->answer.u.many = &m->done;
+	node_answer(n, r, 0, 0);
+}
+
+static void many_go_on(struct dtss_node *n, struct dtss_time now, struct node_request *r)
+{
+	struct node_many *m = r->many;
+
+	if (m->error == 0 && m->query.after != 0 && now.mono_ns < m->until_ns)
+		many_look(n, now, r);
+	if (m->parts == 0)
+		many_end(n, r);
+}
+
+void node_many(struct dtss_node *n, struct dtss_time now)
+{
+	struct node_request *part, *r;
+
+	while ((part = n->parts.head) != NULL) {
+		node_queue_remove(part);
+		r = part->whole;
+		many_answered(n, now, r, part);
+		node_request_free(n, part);
+		if (r->many->parts > 0)
+			continue;
+		many_go_on(n, now, r);
+		return; /* a page in a step */
+	}
+}
+
+static int many_of_array(const struct dtss_task_query *query)
+{
+	return query->label_name != NULL && strcmp(query->label_name, DTSS_LABEL_ARRAY) == 0;
+}
+
+/* 0: what is wrong was answered. */
+static int many_check(struct dtss_node *n, struct node_request *r, struct dtss_many *in, struct dtss_task_query *query)
+{
+	const struct many_verb *verb = many_verb(in->verb);
+
+	if (verb == NULL)
+		node_answer_invalid(n, r, "verb", "cancel, retry, hold, release or remove");
+	else if (in->query == NULL || size_import(query, sizeof *query, in->query) != 0)
+		node_answer_invalid(n, r, "size", "a query that this library knows");
+	else if (query->states & ~verb->states)
+		node_answer_invalid(n, r, "state", verb->expected);
+	else if ((query->since_ns || query->until_ns) && !(verb->states & STATES_ENDED))
+		node_answer_invalid(n, r, "since", "none: it is about tasks that have ended");
+	else if (query->order != DTSS_ORDER_OLDEST)
+		node_answer_invalid(n, r, "order", "oldest");
+	else {
+		query->states = query->states != 0 ? query->states : verb->meant;
+		if (in->verb == DTSS_REQUEST_RETRY) /* what was is done already, and an array sees to its indices */
+			query->flags |= DTSS_FIND_NOT_RETRIED | (many_of_array(query) ? 0 : DTSS_FIND_NO_INDICES);
+		query->limit = in->flags & DTSS_MANY_COUNT ? NODE_MANY_LOOK : NODE_MANY_PAGE;
+		return 1;
+	}
+	return 0;
+}
+
+void node_many_begin(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+		     const struct dtss_request *request)
+{
+	struct dtss_task_query query;
+	struct dtss_many in;
+	struct node_many *m;
+
+	if (request->u.many == NULL || size_import(&in, sizeof in, request->u.many) != 0) {
+		node_answer_invalid(n, r, "size", "what this library knows");
+		return;
+	}
+	if (!many_check(n, r, &in, &query))
+		return;
+	r->many = m = keep_take(&r->keep, sizeof *m);
+	if (m != NULL)
+		keep_query(&r->keep, &m->query, &query);
+	if (r->keep.failed) {
+		node_answer(n, r, DTSS_E_NOMEM, 0);
+		return;
+	}
+	m->verb = in.verb;
+	m->flags = in.flags;
+	m->until_ns = node_ns_after(now, NODE_MANY_MS);
+	m->begin_ns = now.wall_ns;
+	m->done.size = sizeof m->done;
+	m->done.below = in.below != 0 ? in.below : snapshot_next_task(n->sched);
+	node_queue_push(&n->whole, r);
+	many_look(n, now, r);
+	if (m->parts == 0)
+		many_end(n, r);
+}

@@ -1,0 +1,96 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSS_NODE_GUEST_H
+#define DTSS_NODE_GUEST_H
+
+#include <dtss/link.h>
+#include <dtss/transport.h>
+#include "base/map.h"
+#include "link/hello.h"
+#include "link/stream.h"
+#include "node/request/queue.h"
+
+/*
+ * Programs that are linked to this node. Their requests are begun and answered like those of this process, and their workers
+ * are agents like others:
+ *
+ *      bytes ──► in ──┬─ HELLO ──────► WELCOME ──────────────────► out ──► bytes
+ *                     ├─ a request ──► node_request_begin() ─ ─ ─►  │
+ *                     └─ heartbeats ─► message.c ─ ─ ─ ─ ─ ─ ─ ─ ─► ┘
+ */
+struct node_request;
+
+/* Assignments and stops that are not yet in a guest's out, by growing fence: see guest_assign.c. */
+struct guest_assigns {
+	struct guest_assign *first;
+	struct guest_assign *last;
+	size_t count;
+	uint64_t highest_fence;   /* of all for this link */
+	uint64_t first_heartbeat; /* the number of the first that came over it */
+};
+
+struct dtss_guest {
+	struct dtss_node *node;
+	struct dtss_guest *prev; /* among all of them */
+	struct dtss_guest *next;
+	struct dtss_guest *next_ready; /* that have something to write */
+	struct link_stream in;
+	struct link_stream out;
+	struct guest_assigns assigns;
+	void *ctx;
+	char *actor;                      /* NULL: not told */
+	char client[LINK_CLIENT_MAX + 1]; /* "": it has not said HELLO */
+	char worker[DTSS_NAME_LEN_MAX + 1];
+	uint64_t incarnation; /* of its worker's last heartbeat; 0: it never took anything */
+	uint64_t heartbeat;   /* the number of that heartbeat, if it is an agent */
+	size_t asked;         /* requests that it waits for */
+	uint8_t agent;        /* 1: it began with a heartbeat, see guest_agent.c */
+	uint8_t ready;        /* 1: it is among those that have something to write */
+	uint8_t closed;       /* 1: nobody is there any more, but requests of it are under way */
+	uint8_t left;         /* 1: it said BYE */
+	uint8_t broken;       /* 1: an answer is missing: when it comes again, it asks again */
+};
+
+struct node_guests {
+	struct dtss_guest *list;
+	struct dtss_guest *ready;
+	struct dtss_guest *ready_last;
+	struct node_queue watchers; /* requests for what has not happened yet */
+	struct map workers;         /* those that were welcomed, by the names of their workers */
+	struct map agents;          /* by name and incarnation */
+	struct dtss_guest *routed;  /* the program that got the last message, and mostly gets the next; or NULL */
+	size_t count;
+	uint64_t number; /* of the last that was told who it is */
+};
+
+/* Something was put into its out. */
+void node_guest_ready(struct dtss_guest *guest);
+/* HELLO: it gets a WELCOME. Or an error: it is to be closed. */
+int node_guest_welcome(struct dtss_guest *guest, struct dtss_time now, const uint8_t *frame, size_t len);
+void node_guest_unname(struct dtss_guest *guest);                                  /* others may have its name */
+struct dtss_guest *node_guest_find(const struct dtss_node *n, const char *worker); /* NULL: it is none's */
+uint64_t node_guest_hash(const struct dtss_node *n, const char *worker);
+/* A program has sent a heartbeat, which gets the name of its link: an alias if a newer program has used its own meanwhile. */
+void node_guest_program_heard(struct dtss_guest *guest, struct dtss_heartbeat *hb);
+/* A guest that said no HELLO has sent a heartbeat. An error: it is to be closed. */
+int node_guest_agent_heard(struct dtss_guest *guest, const struct dtss_heartbeat *hb);
+/* A heartbeat came by any way: the agent's link is given up if it has only brought older ones. */
+void node_guest_agent_moved(struct dtss_node *n, const struct dtss_heartbeat *hb);
+/* Asks every linked worker, agent or program, for a heartbeat now. */
+void node_guests_recall(struct dtss_node *n);
+/* The guest that a message for a worker is meant for. NULL: it is for the transport. */
+struct dtss_guest *node_guest_route(struct dtss_node *n, const char *worker, const struct dtss_message *message);
+/* As of a transport. */
+int node_guest_send(struct dtss_guest *guest, const struct dtss_message *message);
+int node_guest_assign(struct dtss_guest *guest, const struct dtss_message *message); /* likewise, for an ASSIGN */
+int node_guest_stop(struct dtss_guest *guest, const struct dtss_message *message);   /* likewise, for a STOP */
+/* Queued assignments go into its out while that is short. */
+void node_guest_assigns_flush(struct dtss_guest *guest);
+void node_guests_flush(struct dtss_node *n); /* likewise for all, when the engine has no further action */
+void node_guest_assigns_fini(struct dtss_guest *guest);
+/* A request of a guest is answered, and is freed. */
+void node_guest_answer(struct dtss_node *n, struct node_request *r);
+int node_guest_watch(struct dtss_guest *guest, const uint8_t *frame, size_t len);
+int node_guests_tell(struct dtss_node *n);   /* who watches gets to know what is new */
+void node_guests_close(struct dtss_node *n); /* none is left */
+
+#endif

@@ -1,0 +1,209 @@
+/* SPDX-License-Identifier: MIT */
+#include <stdio.h>
+#include <string.h>
+#include "codec/wire.h"
+#include "core/config.h"
+#include "base/hash.h"
+#include "node/node.h"
+
+/* Who a guest is, and under which name its worker is known: of two programs that run the same code no two have one name. */
+
+static int guest_is_named(const void *item, const void *name)
+{
+	return strcmp(((const struct dtss_guest *)item)->worker, name) == 0;
+}
+
+uint64_t node_guest_hash(const struct dtss_node *n, const char *worker)
+{
+	const uint8_t *identity = n->store_info.identity; /* which nobody can choose */
+
+	return hash_bytes(wire_load64(identity), wire_load64(identity + 8), worker, strlen(worker));
+}
+
+struct dtss_guest *node_guest_find(const struct dtss_node *n, const char *worker)
+{
+	return n->guests.workers.count > 0 ?
+		       map_find(&n->guests.workers, node_guest_hash(n, worker), guest_is_named, worker) :
+		       NULL;
+}
+
+void node_guest_unname(struct dtss_guest *guest)
+{
+	struct node_guests *g = &guest->node->guests;
+
+	if (guest->worker[0] != '\0')
+		map_remove(guest->agent ? &g->agents : &g->workers, node_guest_hash(guest->node, guest->worker), guest);
+	g->routed = NULL;
+	guest->worker[0] = '\0';
+	guest->incarnation = 0;
+}
+
+/* Nobody works under that name, nor may come again to go on with what he did. */
+static int guest_name_is_free(struct dtss_node *n, const char *name)
+{
+	struct dtss_worker_view view;
+
+	if (strcmp(name, n->cfg.worker) == 0 || node_guest_find(n, name) != NULL)
+		return 0;
+	memset(&view, 0, sizeof view);
+	if (dtss_sched_worker_get(n->sched, name, &view) < 0)
+		return 1;
+	return view.leased == 0 && (view.stopping || view.status == DTSS_WORKER_OFFLINE) && !view.cordoned &&
+	       !view.draining;
+}
+
+/* "resize", "resize-2", "resize-3", ... */
+static void guest_name(struct dtss_node *n, const char *wanted, char *ret_name)
+{
+	char digits[24];
+	size_t len = strlen(wanted), at;
+	uint64_t number = 1, rest;
+
+	if (len > DTSS_NAME_LEN_MAX - sizeof digits)
+		len = DTSS_NAME_LEN_MAX - sizeof digits;
+	memcpy(ret_name, wanted, len);
+	ret_name[len] = '\0';
+	while (!guest_name_is_free(n, ret_name)) {
+		at = sizeof digits;
+		digits[--at] = '\0';
+		for (rest = ++number; rest > 0; rest /= 10)
+			digits[--at] = (char)('0' + rest % 10);
+		digits[--at] = '-';
+		memcpy(ret_name + len, digits + at, sizeof digits - at);
+	}
+}
+
+/* A new client is named by the epoch and its number in it. The name is short, for each of its requests stores it three times. */
+static void guest_client(struct dtss_node *n, char *ret_client)
+{
+	(void)snprintf(ret_client, LINK_CLIENT_MAX + 1, "%llx.%llx", (unsigned long long)n->epoch,
+		       (unsigned long long)++n->guests.number);
+}
+
+/* Returns 1 if no other program has the name. An old link of the same program, whose end nobody has noticed yet, loses it. */
+static int guest_name_reclaim(struct dtss_node *n, const char *name, const char *client)
+{
+	struct dtss_guest *old = node_guest_find(n, name);
+
+	if (old != NULL && strcmp(old->client, client) != 0)
+		return 0;
+	if (old != NULL)
+		node_guest_unname(old);
+	return 1;
+}
+
+/*
+ * A name is stored only with its first heartbeat, and is free again when its worker is offline. So a program may come back
+ * and find its name given away. It then works under an alias, which is unique and which every later node derives alike.
+ */
+static void guest_alias(const char *name, const char *client, char *ret_alias)
+{
+	size_t len = strlen(name), room = DTSS_NAME_LEN_MAX - LINK_CLIENT_MAX - 1;
+
+	if (len > room)
+		len = room;
+	memcpy(ret_alias, name, len);
+	ret_alias[len] = '-';
+	memcpy(ret_alias + len + 1, client, strlen(client) + 1);
+}
+
+static int guest_name_again(struct dtss_node *n, const struct link_hello *hello, char *ret_name)
+{
+	char alias[DTSS_NAME_LEN_MAX + 1];
+	struct dtss_worker_view view;
+
+	guest_alias(hello->worker, hello->client, alias);
+	if (dtss_sched_worker_get(n->sched, alias, &view) < 0 && guest_name_reclaim(n, hello->worker, hello->client))
+		memcpy(ret_name, hello->worker, strlen(hello->worker) + 1);
+	else if (hello->client[0] != '\0' && guest_name_reclaim(n, alias, hello->client))
+		memcpy(ret_name, alias, strlen(alias) + 1);
+	else
+		return DTSS_E_STALE;
+	return 0;
+}
+
+void node_guest_program_heard(struct dtss_guest *guest, struct dtss_heartbeat *hb)
+{
+	struct dtss_node *n = guest->node;
+	char alias[DTSS_NAME_LEN_MAX + 1];
+	struct dtss_worker_view view;
+
+	if (guest->worker[0] == '\0')
+		return;
+	hb->name = guest->worker;
+	if (guest->incarnation != 0 || dtss_sched_worker_get(n->sched, guest->worker, &view) < 0 ||
+	    view.incarnation <= hb->incarnation)
+		return;
+	guest_alias(guest->worker, guest->client, alias);
+	if (!guest_name_reclaim(n, alias, guest->client))
+		return;
+	node_guest_unname(guest);
+	memcpy(guest->worker, alias, strlen(alias) + 1);
+	map_insert(&n->guests.workers, node_guest_hash(n, guest->worker), guest);
+}
+
+static uint64_t guest_incarnation(struct dtss_node *n, struct dtss_time now, const char *worker)
+{
+	uint64_t incarnation = now.wall_ns > 0 ? (uint64_t)now.wall_ns / NODE_NS_PER_MS : 1;
+	struct dtss_worker_view view;
+
+	memset(&view, 0, sizeof view);
+	if (dtss_sched_worker_get(n->sched, worker, &view) == 0 && view.incarnation >= incarnation)
+		incarnation = view.incarnation + 1;
+	return incarnation;
+}
+
+/* 0, or why it cannot be welcomed now. */
+static int guest_enter(struct dtss_guest *guest, const struct link_hello *hello)
+{
+	struct dtss_node *n = guest->node;
+
+	if (n->sched == NULL)
+		return n->state == DTSS_NODE_FAILED ? n->error : DTSS_E_NOT_LEADER;
+	if (map_reserve(&n->guests.workers, &n->mem, 1) < 0)
+		return DTSS_E_NOMEM;
+	if (!hello->again)
+		guest_name(n, hello->worker[0] != '\0' ? hello->worker : "program", guest->worker);
+	else if (guest_name_again(n, hello, guest->worker) < 0)
+		return DTSS_E_STALE;
+	map_insert(&n->guests.workers, node_guest_hash(n, guest->worker), guest);
+	if (hello->client[0] != '\0')
+		memcpy(guest->client, hello->client, strlen(hello->client) + 1);
+	else
+		guest_client(n, guest->client);
+	return 0;
+}
+
+int node_guest_welcome(struct dtss_guest *guest, struct dtss_time now, const uint8_t *frame, size_t len)
+{
+	struct dtss_node *n = guest->node;
+	struct link_welcome welcome;
+	struct link_hello hello = { 0 };
+	size_t cap, size;
+	uint8_t *room;
+	int rc = link_hello_decode(frame, len, &hello);
+
+	if (rc < 0 && rc != DTSS_E_VERSION)
+		return rc;
+	if (guest->client[0] != '\0' || guest->agent)
+		return DTSS_E_CORRUPT; /* It has said who it is. */
+	memset(&welcome, 0, sizeof welcome);
+	welcome.result = rc < 0 ? rc : guest_enter(guest, &hello);
+	welcome.release = DTSS_RELEASE;
+	welcome.durability = n->store_info.durability;
+	memcpy(welcome.identity, n->store_info.identity, sizeof welcome.identity);
+	welcome.epoch = n->epoch;
+	welcome.incarnation = welcome.result == 0 ? guest_incarnation(n, now, guest->worker) : 0;
+	welcome.heartbeat_ms = config_heartbeat_ms(&n->sched_cfg);
+	welcome.kill_grace_ms = config_kill_grace_ms(&n->sched_cfg);
+	welcome.client = guest->client;
+	welcome.worker = guest->worker;
+	welcome.store = n->store->ops->name;
+	size = link_welcome_encode(&welcome, NULL, 0);
+	room = link_stream_room(&guest->out, size, &cap);
+	if (room == NULL)
+		return DTSS_E_NOMEM;
+	link_stream_added(&guest->out, link_welcome_encode(&welcome, room, cap));
+	node_guest_ready(guest);
+	return 0;
+}

@@ -1,0 +1,260 @@
+/* SPDX-License-Identifier: MIT */
+#include <string.h>
+#include "codec/parts.h"
+#include "core/deps/retry.h"
+#include "node/trace/replay.h"
+
+/* Each call that can be recorded, carried out again. Nothing is done before all of the frame was understood. */
+static int replay_lead(struct dtss_replay *r, struct wire_in *in)
+{
+	uint64_t epoch = wire_get64(in);
+
+	return replay_whole(in) ? dtss_sched_lead(r->sched, r->info.now, epoch) : 0;
+}
+
+static int replay_cancel(struct dtss_replay *r, struct wire_in *in)
+{
+	dtss_task_id id = { wire_get64(in) };
+
+	return replay_whole(in) ? dtss_sched_cancel(r->sched, r->info.now, id, NULL) : 0;
+}
+
+/* The runs of a ONCE, as they were told; 0: there are not so many. */
+static int replay_runs(struct wire_in *in, dtss_task_id *ids, uint8_t *flags, size_t count)
+{
+	size_t at = 0, run, i;
+	uint64_t id;
+	uint8_t flag;
+
+	while (at < count && !in->failed) {
+		id = wire_get64(in);
+		run = wire_get32(in);
+		flag = (uint8_t)wire_get8(in);
+		if (run == 0 || run > count - at || id > DTSS_TASK_ID_MAX)
+			return 0;
+		for (i = 0; i < run; i++, at++) {
+			ids[at].v = id != 0 ? id + i : 0;
+			flags[at] = flag;
+		}
+	}
+	return replay_whole(in);
+}
+
+static int replay_once(struct dtss_replay *r, struct wire_in *in)
+{
+	struct dtss_once once = { .size = sizeof once };
+	dtss_task_id *ids;
+	uint8_t *flags;
+	size_t count, size;
+	int rc;
+
+	once.key = wire_get_string(in, DTSS_NAME_LEN_MAX);
+	once.client = wire_get_optional(in, DTSS_NAME_LEN_MAX);
+	once.hash = wire_get64(in);
+	once.part = wire_get64(in);
+	count = wire_in_range(in, wire_get32(in), 1, DTSS_SUBMIT_MANY_MAX);
+	if (in->failed)
+		return DTSS_E_CORRUPT;
+	size = count * (sizeof *ids + sizeof *flags);
+	ids = r->mem.alloc(r->mem.ctx, size);
+	if (ids == NULL)
+		return DTSS_E_NOMEM;
+	flags = (uint8_t *)(ids + count);
+	rc = dtss_sched_once(r->sched, r->info.now, &once, ids, flags, count);
+	if (rc == 0)
+		rc = replay_runs(in, ids, flags, count) && dtss_sched_once_done(r->sched, r->info.now, ids, flags) ?
+			     0 :
+			     DTSS_E_CORRUPT;
+	r->mem.release(r->mem.ctx, ids, size);
+	return rc;
+}
+
+static int replay_put(struct dtss_replay *r, struct wire_in *in)
+{
+	const char *name = wire_get_string(in, DTSS_VALUE_NAME_LEN_MAX);
+	uint32_t there = wire_in_range(in, wire_get8(in), 0, 1);
+	size_t len = wire_get_count(in, DTSS_VALUE_BYTES_MAX, 1);
+	const void *data = wire_get_bytes(in, len);
+
+	return replay_whole(in) ? value_put(r->sched, r->info.now, name, there ? data : NULL, len) : 0;
+}
+
+static int replay_close(struct dtss_replay *r, struct wire_in *in)
+{
+	const char *name = wire_get_string(in, DTSS_NAME_LEN_MAX);
+
+	return replay_whole(in) ? group_close(r->sched, r->info.now, name) : 0;
+}
+
+static int replay_signal(struct dtss_replay *r, struct wire_in *in)
+{
+	const char *name = wire_get_string(in, DTSS_NAME_LEN_MAX);
+	struct dtss_signal_cursor cursor;
+
+	cursor.below = wire_get64(in);
+	cursor.at = wire_get64(in);
+	if (!replay_whole(in))
+		return 0;
+	return name[0] != 0 ? dtss_sched_signal(r->sched, r->info.now, name, &cursor) : DTSS_E_CORRUPT;
+}
+
+static int replay_hold(struct dtss_replay *r, struct wire_in *in)
+{
+	dtss_task_id id = { wire_get64(in) };
+
+	return replay_whole(in) ? dtss_sched_hold(r->sched, r->info.now, id) : 0;
+}
+
+static int replay_remove(struct dtss_replay *r, struct wire_in *in)
+{
+	dtss_task_id id = { wire_get64(in) };
+	uint32_t state = wire_get8(in);
+
+	return replay_whole(in) ? dtss_sched_remove(r->sched, r->info.now, id, state) : 0;
+}
+
+static int replay_release(struct dtss_replay *r, struct wire_in *in)
+{
+	dtss_task_id id = { wire_get64(in) };
+
+	return replay_whole(in) ? dtss_sched_release(r->sched, r->info.now, id) : 0;
+}
+
+static int replay_heartbeat(struct dtss_replay *r, struct wire_in *in)
+{
+	size_t len = in->left;
+	const void *bytes = wire_get_bytes(in, len);
+	struct dtss_message *message;
+	int rc = dtss_message_decode(bytes, len, &r->mem, &message);
+
+	if (rc < 0)
+		return rc;
+	rc = DTSS_E_CORRUPT;
+	if (message->type == DTSS_MESSAGE_HEARTBEAT)
+		rc = dtss_sched_heartbeat(r->sched, r->info.now, &message->u.heartbeat.heartbeat);
+	dtss_message_free(message, &r->mem);
+	return rc;
+}
+
+static int replay_report(struct dtss_replay *r, struct wire_in *in)
+{
+	struct dtss_report report;
+
+	memset(&report, 0, sizeof report);
+	report.size = sizeof report;
+	report.task.v = wire_get64(in);
+	report.fence = wire_get64(in);
+	report.attempt = wire_get32(in);
+	report.kind = wire_get8(in);
+	parts_get_outcome(in, &report.outcome);
+	return replay_whole(in) ? dtss_sched_report(r->sched, r->info.now, &report) : 0;
+}
+
+static int replay_place(struct dtss_replay *r, struct wire_in *in)
+{
+	size_t count = wire_get_count(in, DTSS_TASK_TAGS_MAX, PARTS_STRING_MIN);
+	const char *tags[DTSS_TASK_TAGS_MAX];
+	struct dtss_placement placement;
+
+	parts_get_strings(in, tags, count, DTSS_TAG_LEN_MAX);
+	return replay_whole(in) ? dtss_sched_place(r->sched, r->info.now, tags, count, &placement) : 0;
+}
+
+static int replay_drain(struct dtss_replay *r, struct wire_in *in)
+{
+	const char *name = wire_get_string(in, DTSS_NAME_LEN_MAX);
+
+	return replay_whole(in) ? dtss_sched_drain(r->sched, r->info.now, name) : 0;
+}
+
+static int replay_cordon(struct dtss_replay *r, struct wire_in *in)
+{
+	const char *name = wire_get_string(in, DTSS_NAME_LEN_MAX);
+
+	return replay_whole(in) ? dtss_sched_cordon(r->sched, r->info.now, name) : 0;
+}
+
+static int replay_uncordon(struct dtss_replay *r, struct wire_in *in)
+{
+	const char *name = wire_get_string(in, DTSS_NAME_LEN_MAX);
+
+	return replay_whole(in) ? dtss_sched_uncordon(r->sched, r->info.now, name) : 0;
+}
+
+static int replay_standstill(struct dtss_replay *r, struct wire_in *in)
+{
+	uint64_t ns = wire_get64(in);
+
+	return replay_whole(in) ? dtss_sched_standstill(r->sched, r->info.now, ns) : 0;
+}
+
+static int replay_leave(struct dtss_replay *r, struct wire_in *in)
+{
+	uint64_t away_ms = wire_get64(in);
+
+	return replay_whole(in) ? dtss_sched_leave(r->sched, r->info.now, away_ms) : 0;
+}
+
+static int replay_tick(struct dtss_replay *r, struct wire_in *in)
+{
+	return replay_whole(in) ? dtss_sched_tick(r->sched, r->info.now) : 0;
+}
+
+static int replay_batch(struct dtss_replay *r, struct wire_in *in)
+{
+	struct dtss_batch batch;
+
+	memset(&batch, 0, sizeof batch);
+	batch.size = sizeof batch;
+	if (!replay_whole(in))
+		return 0;
+	return snapshot_can_batch(r->sched) ? dtss_sched_batch(r->sched, &batch) : DTSS_E_CORRUPT;
+}
+
+static int replay_stored(struct dtss_replay *r, struct wire_in *in)
+{
+	uint64_t seq = wire_get64(in);
+
+	if (!replay_whole(in))
+		return 0;
+	if (!snapshot_can_store(r->sched, seq))
+		return DTSS_E_CORRUPT;
+	dtss_sched_stored(r->sched, r->info.now, seq);
+	return 0;
+}
+
+static int replay_actions(struct dtss_replay *r, struct wire_in *in)
+{
+	uint64_t calls = wire_get64(in);
+	struct dtss_action action;
+
+	if (!replay_whole(in))
+		return 0;
+	for (; calls > 0 && snapshot_actions(r->sched) > 0; calls--)
+		(void)dtss_sched_next_action(r->sched, &action); /* what was told then is told to nobody now */
+	return calls == 0 ? 0 : DTSS_E_BUG;
+}
+
+int replay_verb(struct dtss_replay *r, uint32_t kind, struct wire_in *in, uint32_t flags)
+{
+	static int (*const verbs[TRACE_KINDS])(struct dtss_replay *, struct wire_in *) = {
+		[TRACE_LEAD] = replay_lead,         [TRACE_CANCEL] = replay_cancel,
+		[TRACE_RETRY] = replay_retry,       [TRACE_HOLD] = replay_hold,
+		[TRACE_RELEASE] = replay_release,   [TRACE_HEARTBEAT] = replay_heartbeat,
+		[TRACE_REPORT] = replay_report,     [TRACE_PLACE] = replay_place,
+		[TRACE_DRAIN] = replay_drain,       [TRACE_CORDON] = replay_cordon,
+		[TRACE_UNCORDON] = replay_uncordon, [TRACE_TICK] = replay_tick,
+		[TRACE_BATCH] = replay_batch,       [TRACE_STORED] = replay_stored,
+		[TRACE_ACTIONS] = replay_actions,   [TRACE_STANDSTILL] = replay_standstill,
+		[TRACE_REMOVE] = replay_remove,     [TRACE_ONCE] = replay_once,
+		[TRACE_LEAVE] = replay_leave,       [TRACE_PUT] = replay_put,
+		[TRACE_SIGNAL] = replay_signal,     [TRACE_AGAIN] = replay_again,
+		[TRACE_BLAME] = replay_blame,       [TRACE_FOLLOWED] = replay_followed,
+		[TRACE_HASHES] = replay_hashes,     [TRACE_CLOSE] = replay_close,
+	};
+
+	DTSS_ASSERT(kind < TRACE_KINDS);
+	if (kind == TRACE_SUBMIT)
+		return replay_submit(r, in, flags);
+	return verbs[kind] != NULL ? verbs[kind](r, in) : wire_error(in);
+}

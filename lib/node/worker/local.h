@@ -1,0 +1,66 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSS_NODE_LOCAL_H
+#define DTSS_NODE_LOCAL_H
+
+#include <dtss/agent.h>
+#include <dtss/node.h>
+#include "base/map.h"
+#include "node/worker/steps.h"
+
+/* The worker in this process: an agent like others, at the other end of a loop. */
+enum node_taken_state {
+	NODE_TAKEN_NEW = 1, /* started by the agent, not yet given to the program */
+	NODE_TAKEN_GIVEN = 2,
+	NODE_TAKEN_ENDED = 3, /* its end is being reported */
+	NODE_TAKEN_ACKED = 4  /* result says what became of the report */
+};
+
+/* Whether the program is to stop an attempt, and whether it knows. */
+enum node_stop { NODE_STOP_NONE = 0, NODE_STOP_UNTOLD = 1, NODE_STOP_TOLD = 2 };
+
+/* An attempt of the worker in this process. */
+struct node_taken {
+	struct node_taken *next;
+	struct node_taken *prev;
+	dtss_task_id task;
+	uint64_t fence;
+	uint32_t attempt;
+	uint32_t state; /* enum node_taken_state */
+	uint32_t stop;  /* enum node_stop */
+	int32_t result;
+	uint32_t cause; /* as it was reported */
+	int32_t exit_code;
+	struct dtss_task_spec spec;
+	uint32_t has_result; /* 1: it has left one */
+	uint32_t polled;     /* 1: dtss_node_end() was told to come again, so dtss_node_run() returns when it may */
+	struct node_book book;
+};
+
+struct node_local {
+	struct dtss_transport *near; /* the scheduler's end of the loop */
+	struct dtss_transport *far;
+	struct dtss_agent *agent; /* NULL: nothing was ever taken */
+	struct node_taken *first; /* in the order of their start */
+	struct node_taken *fresh; /* the first that is NODE_TAKEN_NEW, as are all behind it */
+	struct node_taken *last;
+	struct map by_fence;
+	size_t stops;   /* that are NODE_STOP_UNTOLD */
+	uint32_t stale; /* 1: a newer incarnation is registered elsewhere */
+	uint32_t news;  /* 1: something came that the program has to look at */
+};
+
+int node_local_open(struct dtss_node *n, struct dtss_time now);
+void node_local_close(struct dtss_node *n);
+void node_local_last_word(struct dtss_node *n);
+int node_local_pump(struct dtss_node *n, struct dtss_time now);
+void node_local_message(struct dtss_node *n, struct dtss_time now, const struct dtss_message *message);
+
+/* taken.c */
+int node_taken_add(struct dtss_node *n, const struct dtss_agent_start *start); /* DTSS_E_NOMEM */
+void node_taken_give(struct dtss_node *n, struct node_taken *taken);
+void node_taken_stop(struct dtss_node *n, struct node_taken *taken);
+struct node_taken *node_taken_next_stop(struct dtss_node *n); /* each once; NULL: there is none */
+struct node_taken *node_taken_find(const struct dtss_node *n, uint64_t fence);
+void node_taken_free(struct dtss_node *n, struct node_taken *taken);
+
+#endif

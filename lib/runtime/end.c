@@ -1,0 +1,177 @@
+/* SPDX-License-Identifier: MIT */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include "runtime/impl.h"
+
+/* The ends of attempts are stored in the background, so that the thread that worked can take its next one. */
+
+#define HUB_AGAIN_NS UINT64_C(1000000000) /* what the store refused for now is tried again so much later */
+
+/* What may be otherwise in a while. */
+static int end_may_come(int error)
+{
+	return error == DTSS_E_NOT_LEADER || error == DTSS_E_UNKNOWN || error == DTSS_E_NOSPC || error == DTSS_E_FULL ||
+	       error == DTSS_E_NOMEM || error == DTSS_E_AGAIN || error == DTSS_E_IO;
+}
+
+static void end_append(struct hub *h, struct hub_end *end)
+{
+	end->append.request.type = DTSS_REQUEST_LOG_APPEND;
+	end->append.result = hub_begin(h, &end->append);
+	end->append.done = end->append.result < 0;
+	end->state = HUB_END_RESULT;
+}
+
+/* 1: it is over. */
+static int end_go_on(struct hub *h, struct hub_end *end, struct dtss_time now)
+{
+	int rc = 0;
+
+	if (end->again_ns > now.mono_ns)
+		return 0;
+	end->again_ns = 0;
+	if (end->state == HUB_END_NEW && end->has_result)
+		end_append(h, end);
+	if (end->state == HUB_END_RESULT) {
+		if (!end->append.done)
+			return 0;
+		rc = end->append.result;
+		if (end_may_come(rc)) {
+			end->state = HUB_END_NEW;
+			end->again_ns = now.mono_ns + HUB_AGAIN_NS;
+			return 0;
+		}
+		/* Whoever waits for the result must not take it for none. */
+		if (rc < 0 && rc != DTSS_E_FENCED && end->outcome.exit_code == 0) {
+			end->outcome.exit_code = 1;
+			snprintf(end->detail, sizeof end->detail, "its result cannot be stored: %s", dtss_strerror(rc));
+			end->outcome.detail = end->detail;
+		}
+	}
+	end->state = HUB_END_REPORTED;
+	rc = dtss_node_end(h->node, now, end->fence, &end->outcome);
+	hub_turn_events(h);
+	if (rc != DTSS_E_AGAIN && end_may_come(rc))
+		end->again_ns = now.mono_ns + HUB_AGAIN_NS;
+	return !end_may_come(rc);
+}
+
+uint64_t hub_turn_ends(struct hub *h, struct dtss_time now)
+{
+	struct hub_end **link = &h->ends, *end;
+	uint64_t again_ns = DTSS_NEVER;
+
+	while ((end = *link) != NULL) {
+		if (!end_go_on(h, end, now)) {
+			if (end->again_ns != 0 && end->again_ns < again_ns)
+				again_ns = end->again_ns;
+			link = &end->next;
+			continue;
+		}
+		*link = end->next;
+		h->end_count--;
+		free(end);
+		again_ns = 0; /* A process that has to end may be waiting for this. */
+	}
+	h->ends_last = link;
+	if (h->ends == NULL)
+		pthread_cond_broadcast(&h->stored);
+	return again_ns;
+}
+
+static struct hub_end *end_new(uint64_t task, uint64_t fence, const char *result, size_t len)
+{
+	struct hub_end *end = calloc(1, sizeof *end + len);
+	struct dtss_log_chunk *chunk;
+
+	if (end == NULL)
+		return NULL;
+	end->fence = fence;
+	end->has_result = result != NULL;
+	if (len > 0)
+		memcpy(end->result, result, len);
+	end->append.request.u.log_append.task.v = task;
+	chunk = &end->append.request.u.log_append.chunk;
+	chunk->fence = fence;
+	chunk->stream = DTSS_LOG_RESULT;
+	chunk->data = end->result;
+	chunk->len = len;
+	end->outcome.cause = DTSS_CAUSE_EXIT;
+	return end;
+}
+
+/* An attempt keeps its slot at the scheduler until its end arrives there, which bounds this list. */
+static int end_add(struct hub *h, struct hub_end *end)
+{
+	if (end == NULL)
+		return DTSS_E_NOMEM;
+	hub_held_remove(h, end->fence);
+	*h->ends_last = end;
+	h->ends_last = &end->next;
+	h->end_count++;
+	return 0;
+}
+
+int hub_end_as(struct hub *h, uint64_t fence, uint32_t cause)
+{
+	struct hub_end *end = end_new(0, fence, NULL, 0);
+
+	if (end != NULL)
+		end->outcome.cause = cause;
+	return end_add(h, end);
+}
+
+static int end_exit(struct hub *h, struct hub_end *end, const char *detail)
+{
+	if (end != NULL && detail != NULL) {
+		snprintf(end->detail, sizeof end->detail, "%s", detail);
+		end->outcome.exit_code = 1;
+		end->outcome.detail = end->detail;
+		end->append.request.u.log_append.chunk.stream = DTSS_LOG_STDERR;
+	}
+	return end_add(h, end);
+}
+
+int hub_finish(struct hub *h, uint64_t task, uint64_t fence, const char *text, size_t len, const char *detail)
+{
+	int rc = 0;
+
+	if (hub_enter(h) < 0)
+		return DTSS_E_CLOSED;
+	if (h->die_ns == 0) /* Otherwise it was reported as stopped. */
+		rc = end_exit(h, end_new(task, fence, text, len), detail);
+	if (h->prefetch > 0 && h->takes > 0)
+		hub_turn_by(h, dtss_now().mono_ns + HUB_GATHER_NS);
+	else
+		hub_turn(h);
+	pthread_mutex_unlock(&h->lock);
+	return rc;
+}
+
+int hub_give_back(struct hub *h, uint64_t fence)
+{
+	int rc = 0;
+
+	if (hub_enter(h) < 0)
+		return DTSS_E_CLOSED;
+	if (h->die_ns == 0)
+		rc = hub_end_as(h, fence, DTSS_CAUSE_RELEASED);
+	hub_turn(h);
+	pthread_mutex_unlock(&h->lock);
+	return rc;
+}
+
+int hub_flush(struct hub *h, int timeout_ms)
+{
+	struct timespec until = hub_until(timeout_ms);
+	int rc = 0;
+
+	if (hub_enter(h) < 0)
+		return DTSS_E_CLOSED;
+	while (h->ends != NULL && rc == 0)
+		rc = pthread_cond_timedwait(&h->stored, &h->lock, &until);
+	rc = h->end_count;
+	pthread_mutex_unlock(&h->lock);
+	return rc;
+}

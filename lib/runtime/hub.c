@@ -1,0 +1,273 @@
+/* SPDX-License-Identifier: MIT */
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+#include "runtime/impl.h"
+
+#define HUB_TURNS_MAX 16 /* of one call; the thread does the rest */
+#define HUB_NS_PER_MS 1000000
+
+/* Somebody else's turn may have left less time than the thread waits for, or another connection. */
+static void hub_wake(struct hub *h)
+{
+	if (h->due_ns >= h->until_ns && dtss_node_fd_serial(h->node) == h->fd_serial && !h->closing)
+		return;
+	h->until_ns = 0; /* once is enough */
+	while (write(h->wake[1], "", 1) < 0 && errno == EINTR)
+		;
+}
+
+int hub_enter(struct hub *h)
+{
+	pthread_mutex_lock(&h->lock);
+	if (!h->closing)
+		return 0;
+	pthread_mutex_unlock(&h->lock);
+	return DTSS_E_CLOSED;
+}
+
+void hub_turn_by(struct hub *h, uint64_t due_ns)
+{
+	if (due_ns < h->due_ns)
+		h->due_ns = due_ns;
+	hub_wake(h);
+}
+
+/* Taking reads from the connection too, so answers and ends are looked at after it. */
+void hub_turn(struct hub *h)
+{
+	struct dtss_answer answer = { .size = sizeof answer };
+	struct dtss_time now;
+	uint64_t again_ns;
+	int turns = 0;
+
+	do {
+		now = dtss_now();
+		(void)dtss_node_step(h->node, now); /* what goes wrong is told to those who ask */
+		hub_turn_events(h);
+		hub_turn_takes(h, now);
+		hub_turn_stop(h, now);
+		while (dtss_node_answer(h->node, &answer) == 1)
+			hub_answered(h, &answer);
+		again_ns = hub_turn_ends(h, now);
+		h->due_ns = dtss_node_next_ns(h->node);
+		if (again_ns < h->due_ns)
+			h->due_ns = again_ns;
+	} while (++turns < HUB_TURNS_MAX && h->due_ns <= now.mono_ns);
+	if (!pthread_equal(pthread_self(), h->thread))
+		hub_wake(h);
+}
+
+/* Until when the node, or an end that is to be tried again, wants nothing. */
+static int hub_wait_ms(struct hub *h)
+{
+	uint64_t next = h->due_ns, now = dtss_now().mono_ns, ms;
+
+	h->until_ns = next;
+	h->fd_serial = dtss_node_fd_serial(h->node);
+	if (next <= now)
+		return 0;
+	ms = (next - now - 1) / HUB_NS_PER_MS + 1;
+	return ms < INT_MAX ? (int)ms : INT_MAX;
+}
+
+static void *hub_run(void *ctx)
+{
+	struct hub *h = ctx;
+	struct pollfd fds[2] = { { .events = POLLIN }, { .events = POLLIN } };
+	char drained[64];
+	int ms;
+
+	fds[1].fd = h->wake[0];
+	pthread_mutex_lock(&h->lock);
+	while (!h->closing) {
+		if (fds[0].revents != 0 || h->due_ns <= dtss_now().mono_ns)
+			hub_turn(h);
+		ms = hub_wait_ms(h);
+		fds[0].fd = dtss_node_fd(h->node);
+		pthread_mutex_unlock(&h->lock);
+		if (poll(fds, 2, ms) > 0 && fds[1].revents != 0)
+			while (read(h->wake[0], drained, sizeof drained) == (ssize_t)sizeof drained)
+				;
+		pthread_mutex_lock(&h->lock);
+	}
+	pthread_mutex_unlock(&h->lock);
+	return NULL;
+}
+
+/* Signals are for the program's own threads. */
+static int hub_start(struct hub *h)
+{
+	sigset_t all, before;
+	int rc;
+
+	sigfillset(&all);
+	pthread_sigmask(SIG_SETMASK, &all, &before);
+	pthread_mutex_lock(&h->lock); /* it knows who it is before it begins */
+	rc = pthread_create(&h->thread, NULL, hub_run, h);
+	pthread_mutex_unlock(&h->lock);
+	pthread_sigmask(SIG_SETMASK, &before, NULL);
+	return rc == 0 ? 0 : DTSS_E_NOMEM;
+}
+
+int hub_pipe(int fds[2])
+{
+	int i;
+
+	if (pipe(fds) < 0) {
+		fds[0] = fds[1] = -1;
+		return DTSS_E_IO;
+	}
+	for (i = 0; i < 2; i++) {
+		(void)fcntl(fds[i], F_SETFL, O_NONBLOCK);
+		(void)fcntl(fds[i], F_SETFD, FD_CLOEXEC);
+	}
+	return 0;
+}
+
+static void hub_unpipe(int fds[2])
+{
+	if (fds[0] < 0)
+		return;
+	close(fds[0]);
+	close(fds[1]);
+	fds[0] = fds[1] = -1;
+}
+
+struct timespec hub_until(int ms)
+{
+	struct timespec until;
+
+	clock_gettime(HUB_CLOCK, &until);
+	until.tv_sec += ms / 1000;
+	until.tv_nsec += ms % 1000 * 1000000L;
+	until.tv_sec += until.tv_nsec / 1000000000;
+	until.tv_nsec %= 1000000000;
+	return until;
+}
+
+void hub_destroy(struct hub *h)
+{
+	size_t i;
+
+	dtss_node_close(h->node);
+	for (struct hub_end *end = h->ends, *next; end != NULL; end = next) {
+		next = end->next;
+		free(end);
+	}
+	for (struct hub_work *work = h->work, *next; work != NULL; work = next) {
+		next = work->next;
+		free(work);
+	}
+	hub_waiters_drop(h);
+	hub_unpipe(h->wake);
+	hub_unpipe(h->tell);
+	for (i = 0; i < h->tag_count; i++)
+		free((void *)h->tags[i]);
+	free(h->tags);
+	pthread_cond_destroy(&h->came);
+	pthread_cond_destroy(&h->stored);
+	pthread_condattr_destroy(&h->clock);
+	pthread_mutex_destroy(&h->lock);
+	free(h);
+}
+
+static int hub_copy_tags(struct hub *h, const struct hub_config *cfg)
+{
+	h->tags = calloc(cfg->tag_count + 1, sizeof *h->tags);
+	for (; h->tags != NULL && h->tag_count < cfg->tag_count; h->tag_count++) {
+		h->tags[h->tag_count] = strdup(cfg->tags[h->tag_count]);
+		if (h->tags[h->tag_count] == NULL)
+			return DTSS_E_NOMEM;
+	}
+	return h->tags != NULL ? 0 : DTSS_E_NOMEM;
+}
+
+static int hub_open_node(struct hub *h, const struct hub_config *cfg, char *message)
+{
+	struct dtss_node_config node = { .size = sizeof node };
+	int rc;
+
+	node.path = cfg->path;
+	node.token = cfg->token;
+	node.worker = cfg->worker;
+	node.tags = cfg->tags;
+	node.tag_count = cfg->tag_count;
+	node.message = message;
+	node.message_cap = message != NULL ? HUB_MESSAGE_MAX : 0;
+	rc = dtss_node_open(&h->node, &node, dtss_now());
+	if (rc < 0)
+		h->node = NULL;
+	if (rc < 0 && message != NULL && message[0] == '\0')
+		snprintf(message, HUB_MESSAGE_MAX, "%s", dtss_strerror(rc));
+	return rc;
+}
+
+/* Without its node: what hub_destroy() undoes. */
+static struct hub *hub_new(void)
+{
+	struct hub *h = calloc(1, sizeof *h);
+
+	if (h == NULL)
+		return NULL;
+	h->wake[0] = h->wake[1] = h->tell[0] = h->tell[1] = -1;
+	h->work_last = &h->work;
+	h->ends_last = &h->ends;
+	pthread_condattr_init(&h->clock);
+#ifndef __APPLE__
+	pthread_condattr_setclock(&h->clock, HUB_CLOCK);
+#endif
+	pthread_mutex_init(&h->lock, NULL);
+	pthread_cond_init(&h->came, &h->clock);
+	pthread_cond_init(&h->stored, &h->clock);
+	return h;
+}
+
+int hub_open(struct hub **ret_hub, const struct hub_config *cfg, char *message)
+{
+	struct hub *h = hub_new();
+	int rc;
+
+	if (h == NULL)
+		return DTSS_E_NOMEM;
+	h->dies = cfg->dies != 0;
+	rc = hub_copy_tags(h, cfg);
+	if (rc == 0)
+		rc = hub_pipe(h->wake);
+	if (rc == 0)
+		rc = hub_open_node(h, cfg, message);
+	if (rc == 0)
+		rc = hub_start(h);
+	if (rc < 0)
+		hub_destroy(h);
+	else
+		*ret_hub = h;
+	return rc;
+}
+
+void hub_close(struct hub *h)
+{
+	if (hub_enter(h) < 0)
+		return;
+	h->closing = 1;
+	hub_asks_drop(h);
+	hub_waiters_wake(h);
+	pthread_cond_broadcast(&h->came);
+	hub_wake(h);
+	pthread_mutex_unlock(&h->lock);
+	pthread_join(h->thread, NULL);
+	dtss_node_close(h->node);
+	h->node = NULL;
+}
+
+void hub_forked(struct hub *h)
+{
+	hub_unpipe(h->wake);
+	hub_unpipe(h->tell);
+}

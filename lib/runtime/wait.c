@@ -1,0 +1,177 @@
+/* SPDX-License-Identifier: MIT */
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <unistd.h>
+#include "runtime/impl.h"
+
+/*
+ * Who waits for the end of a task hears of it by the node's events. He asks about the task after he began to wait, so that he
+ * misses nothing; and again after a while, since a connection that breaks may take events with it.
+ *
+ *      hub_wait():  a thread that sleeps             ◄── came ──┐
+ *                                                               ├── hub_turn_events() ◄── node
+ *      hub_watch(): a descriptor, for an event loop  ◄── told ──┘
+ */
+struct hub_waiter {
+	struct hub_waiter *next;
+	uint64_t task;
+	pthread_cond_t came;
+	int is_thread;
+	int ended;
+};
+
+static struct hub_waiter **waiter_place(struct hub *h, uint64_t task)
+{
+	return &h->waiters[task % HUB_WAITERS];
+}
+
+static void waiter_end(struct hub *h, struct hub_waiter *w)
+{
+	w->ended = 1;
+	h->waiting--;
+	if (w->is_thread) {
+		pthread_cond_signal(&w->came);
+		return;
+	}
+	w->next = h->told;
+	h->told = w;
+	while (write(h->tell[1], "", 1) < 0 && errno == EINTR)
+		;
+}
+
+static void waiter_hear(struct hub *h, uint64_t task)
+{
+	struct hub_waiter **link = waiter_place(h, task), *w;
+
+	while ((w = *link) != NULL) {
+		if (w->task != task) {
+			link = &w->next;
+			continue;
+		}
+		*link = w->next;
+		waiter_end(h, w);
+	}
+}
+
+void hub_turn_events(struct hub *h)
+{
+	struct dtss_event event;
+
+	while (h->waiting > 0 && dtss_node_event(h->node, &event) == 1)
+		if (event.type == DTSS_EVENT_TASK && dtss_task_state_terminal(event.to))
+			waiter_hear(h, event.task);
+}
+
+static void waiter_add(struct hub *h, struct hub_waiter *w)
+{
+	w->next = *waiter_place(h, w->task);
+	*waiter_place(h, w->task) = w;
+	h->waiting++;
+	hub_turn_events(h); /* there are any from when the node was first asked for them */
+}
+
+static void waiter_remove(struct hub *h, struct hub_waiter *w)
+{
+	struct hub_waiter **link = waiter_place(h, w->task);
+
+	if (w->ended)
+		return;
+	while (*link != w)
+		link = &(*link)->next;
+	*link = w->next;
+	h->waiting--;
+}
+
+int hub_wait(struct hub *h, uint64_t task, int timeout_ms, struct hub_task *ret_task)
+{
+	struct hub_waiter w = { .task = task, .is_thread = 1 };
+	struct timespec until = hub_until(timeout_ms);
+	int rc;
+
+	if (hub_enter(h) < 0)
+		return DTSS_E_CLOSED;
+	pthread_cond_init(&w.came, &h->clock);
+	waiter_add(h, &w);
+	pthread_mutex_unlock(&h->lock);
+	rc = hub_task(h, task, ret_task);
+	pthread_mutex_lock(&h->lock);
+	if (rc == 0 && !dtss_task_state_terminal(ret_task->state)) {
+		while (!w.ended && rc == 0)
+			rc = pthread_cond_timedwait(&w.came, &h->lock, &until);
+		rc = w.ended; /* asked again when it may have changed */
+	}
+	waiter_remove(h, &w);
+	pthread_mutex_unlock(&h->lock);
+	pthread_cond_destroy(&w.came);
+	return rc == 1 ? hub_task(h, task, ret_task) : rc;
+}
+
+int hub_watch_fd(struct hub *h)
+{
+	int rc = 0;
+
+	pthread_mutex_lock(&h->lock);
+	if (h->tell[0] < 0)
+		rc = hub_pipe(h->tell);
+	pthread_mutex_unlock(&h->lock);
+	return rc < 0 ? rc : h->tell[0];
+}
+
+int hub_watch(struct hub *h, uint64_t task)
+{
+	struct hub_waiter *w;
+	int rc = DTSS_E_NOMEM;
+
+	if (hub_enter(h) < 0)
+		return DTSS_E_CLOSED;
+	w = calloc(1, sizeof *w);
+	if (w != NULL) {
+		w->task = task;
+		waiter_add(h, w);
+		hub_turn(h);
+		rc = 0;
+	}
+	pthread_mutex_unlock(&h->lock);
+	return rc;
+}
+
+int hub_watched(struct hub *h, uint64_t *ret_tasks, int max)
+{
+	struct hub_waiter *w;
+	char drained[64];
+	int count = 0;
+
+	pthread_mutex_lock(&h->lock);
+	while (read(h->tell[0], drained, sizeof drained) == (ssize_t)sizeof drained)
+		;
+	for (; count < max && (w = h->told) != NULL; count++) {
+		ret_tasks[count] = w->task;
+		h->told = w->next;
+		free(w);
+	}
+	pthread_mutex_unlock(&h->lock);
+	return count;
+}
+
+void hub_waiters_wake(struct hub *h)
+{
+	for (size_t i = 0; i < HUB_WAITERS; i++)
+		while (h->waiters[i] != NULL)
+			waiter_hear(h, h->waiters[i]->task);
+}
+
+void hub_waiters_drop(struct hub *h)
+{
+	struct hub_waiter *w;
+	size_t i;
+
+	for (i = 0; i <= HUB_WAITERS; i++) {
+		struct hub_waiter **list = i < HUB_WAITERS ? &h->waiters[i] : &h->told;
+
+		while ((w = *list) != NULL) {
+			*list = w->next;
+			free(w);
+		}
+	}
+}

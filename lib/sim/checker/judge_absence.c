@@ -1,0 +1,166 @@
+/* SPDX-License-Identifier: MIT */
+#include "sim/checker/judge_impl.h"
+
+/*
+ * S29: work outlives its scheduler. What a leader promised for when it is away is in its records, and the next one keeps it
+ * towards each worker that has not heard from that one; an agent goes on as long as it was told, and no longer.
+ */
+void judge_absence_record(struct sim *s, const struct dtss_absence_record *r, uint32_t flags)
+{
+	(void)flags;
+	if (r->wait_ms > s->judge.absence.wait_ms && r->wait_ms != SIM_AWAY_MS && r->wait_ms != s->judge.cfg.orphan_ms)
+		sim_violate(s, "S3", "workers are left what they have for longer than anybody said", r->wait_ms, 0);
+	s->judge.absence = *r;
+}
+
+/* Its leave ended before the lead was stored, at that time at the latest: from then on it has time to confirm starts. */
+static void absence_heard_early(struct sim *s, uint32_t worker, uint64_t at_ns)
+{
+	struct sim_judge *j = &s->judge;
+	uint32_t i;
+
+	for (i = 0; i < j->list_count[JUDGE_LIVE]; i++) {
+		const struct judge_task *t = &j->tasks[j->live[i]];
+		struct judge_fence *f = judge_fence(s, t->fence);
+
+		if (t->worker == worker + 1 && f)
+			f->told_ns = at_ns;
+	}
+}
+
+void judge_absence_lead(struct sim *s)
+{
+	struct sim_judge *j = &s->judge;
+	uint32_t i;
+
+	/* a tenth for clocks, and the lease with which workers end */
+	j->reign.away_ns = j->absence.wait_ms && j->reign.lead_ns ?
+				   j->reign.lead_ns + (j->absence.wait_ms * 11 / 10 + j->cfg.lease_ms) * JUDGE_MS :
+				   0;
+	for (i = 0; i < j->worker_count; i++) {
+		const struct judge_heard *h = &j->workers[i].heard[j->reign.scheduler];
+		int heard = h->epoch >= j->reign.epoch && h->last_ns >= j->reign.lead_ns; /* before that was stored */
+
+		j->workers[i].away = j->reign.away_ns && j->workers[i].leased && !heard;
+		if (j->reign.away_ns && heard)
+			absence_heard_early(s, i, h->last_ns);
+	}
+}
+
+uint64_t judge_absence_ns(const struct sim *s, const struct judge_worker *w)
+{
+	return w->away ? s->judge.reign.away_ns : 0;
+}
+
+/* The next leader will wait for nobody, so each worker must have heard from this one or have had its time. */
+void judge_leave_event(struct sim *s, const struct dtss_event *e)
+{
+	const struct sim_judge *j = &s->judge;
+	uint32_t i;
+
+	SOMETIMES(s, e->to ? SIM_PROBE_LEAVE_GRANTED : SIM_PROBE_LEAVE_OVER);
+	for (i = 0; i < j->worker_count && !e->to && j->silence_ns; i++)
+		if (j->silence_ns < judge_absence_ns(s, &j->workers[i]))
+			sim_violate(s, "S29", "a leave ended that a worker counts on", j->workers[i].now.number, 0);
+}
+
+/* From here on its leases decide, and they begin in full. */
+void judge_absence_heard(struct sim *s, struct judge_worker *w, const struct dtss_heartbeat *hb)
+{
+	struct sim_judge *j = &s->judge;
+	uint64_t now = judge_now(s, j->reign.scheduler).mono_ns;
+	uint32_t i;
+
+	if (!w->away || (hb->epoch < j->reign.epoch && hb->incarnation <= w->now.incarnation))
+		return;
+	w->away = 0;
+	for (i = 0; i < j->list_count[JUDGE_LIVE]; i++) {
+		struct judge_task *t = &j->tasks[j->live[i]];
+		struct judge_fence *f = judge_fence(s, t->fence);
+
+		if (t->worker != (uint32_t)(w - j->workers) + 1 || !f)
+			continue;
+		t->phase_ns = now;
+		f->renewed_max_ns = f->told_ns = now;
+	}
+}
+
+/* ---- the agent: times are true ones ---- */
+
+void judge_follow(struct sim *s, uint32_t worker, uint64_t epoch)
+{
+	struct judge_absent *a = &s->workers[worker].absent;
+
+	if (epoch <= a->epoch)
+		return;
+	a->epoch = epoch;
+	if (a->leave_ns > s->true_ns)
+		a->leave_ns = s->true_ns;
+}
+
+void judge_answered_leave(struct sim *s, uint32_t worker, const struct dtss_message_answer *m, uint64_t sent_ns)
+{
+	struct judge_absent *a = &s->workers[worker].absent;
+	uint64_t leave_ns = sent_ns + m->away_ms * JUDGE_MS;
+
+	if (m->epoch < a->epoch)
+		return;
+	if (m->away_ms && (m->epoch > a->leave_epoch || leave_ns > a->leave_ns)) {
+		a->leave_epoch = m->epoch;
+		a->leave_ns = leave_ns;
+	}
+	if (sent_ns <= a->answered_ns)
+		return;
+	a->answered_ns = sent_ns;
+	a->orphan_ns = m->orphan_ms ? sent_ns + m->orphan_ms * JUDGE_MS : 0;
+}
+
+uint64_t judge_lease_from(const struct sim *s, uint32_t worker, const struct judge_fence *f)
+{
+	const struct judge_absent *a = &s->workers[worker].absent;
+
+	return f->epoch <= a->leave_epoch && f->acked_true_ns < a->leave_ns ? a->leave_ns : f->acked_true_ns;
+}
+
+/* When its lease is nearly over, as far as is known here. */
+static uint64_t absence_over_ns(const struct sim *s, uint32_t worker, const struct judge_fence *f)
+{
+	uint64_t over_ns = judge_lease_from(s, worker, f) + s->sched_cfg.lease_ms * JUDGE_MS / 10 * 9;
+
+	return over_ns > f->term_ns ? over_ns : f->term_ns;
+}
+
+static void absence_renews(struct sim *s, uint32_t worker, struct judge_fence *f, uint64_t until_ns)
+{
+	uint64_t off = judge_term_ns(s->sched_cfg.lease_ms) / 50 + JUDGE_SLACK_NS;
+
+	if (!f || judge_lease_from(s, worker, f) >= until_ns)
+		return;
+	/* at that very time its agent alone knows which came first */
+	f->doubtful |= s->true_ns + off > absence_over_ns(s, worker, f) &&
+		       s->true_ns < absence_over_ns(s, worker, f) + off;
+	if (s->true_ns < absence_over_ns(s, worker, f)) /* what was over before may be another's */
+		f->acked_true_ns = until_ns;
+}
+
+void judge_refused(struct sim *s, uint32_t worker, uint64_t sent_ns)
+{
+	const struct sim_worker *w = &s->workers[worker];
+	const struct judge_worker *known = judge_worker_named(s, w->name);
+	const struct sim_judge *j = &s->judge;
+	uint64_t until_ns = sent_ns < w->absent.orphan_ns ? sent_ns : w->absent.orphan_ns;
+	size_t i;
+
+	if (until_ns)
+		SOMETIMES(s, SIM_PROBE_REFUSED);
+	for (i = 0; i < SIM_PROCS_MAX; i++)
+		if (w->procs[i].end_ns)
+			absence_renews(s, worker, judge_fence(s, w->procs[i].fence), until_ns);
+	for (i = 0; i < j->list_count[JUDGE_LIVE]; i++) {
+		struct judge_fence *f = judge_fence(s, j->tasks[j->live[i]].fence);
+
+		/* it has that too, and begins it when what is left of an older attempt has ended */
+		if (f && f->term_ns && !f->ran && &j->workers[f->worker] == known && f->incarnation == w->incarnation)
+			absence_renews(s, worker, f, until_ns);
+	}
+}

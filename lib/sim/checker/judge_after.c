@@ -1,0 +1,140 @@
+/* SPDX-License-Identifier: MIT */
+#include "sim/checker/judge_impl.h"
+
+/*
+ * What a task waits for in others: S14, S15. Here the table of dtss_workflow(7) stands a second time, by events alone. Of a
+ * task that was cancelled while it was leased, and of one whose last attempt was lost, nobody can tell from them whether it
+ * had begun to run: then both answers are right.
+ */
+enum { WAITS = 1, HOLDS = 2, NEVER = 4 };
+
+static const uint32_t after_ends[DTSS_AFTER_WHENS] = {
+	[DTSS_AFTER_OK] = 1u << DTSS_TASK_SUCCEEDED,
+	[DTSS_AFTER_EACH] = 1u << DTSS_TASK_SUCCEEDED,
+	[DTSS_AFTER_ANY] = UINT32_MAX,
+	[DTSS_AFTER_NOTOK] = 1u << DTSS_TASK_FAILED | 1u << DTSS_TASK_EXPIRED | 1u << DTSS_TASK_QUARANTINED,
+};
+
+/* Not by an end of its own. */
+static int after_failed_by_worker(const struct judge_task *p)
+{
+	return (p->state == DTSS_TASK_FAILED || p->state == DTSS_TASK_QUARANTINED) &&
+	       (p->cause == DTSS_CAUSE_START_FAILED || p->cause == DTSS_CAUSE_LOST_MAX ||
+		p->cause == DTSS_CAUSE_ATTEMPTS);
+}
+
+/* HOLDS: it has begun to run; NEVER: it has not. */
+static uint32_t after_ran(const struct judge_task *p)
+{
+	if (p->state == DTSS_TASK_CANCELLED ? p->ran : p->started_wall != 0)
+		return HOLDS;
+	if (p->perhaps_wall || (p->state == DTSS_TASK_CANCELLED && p->attempts))
+		return HOLDS | NEVER;
+	return NEVER;
+}
+
+static uint32_t after_answer(const struct judge_task *p, uint32_t when)
+{
+	int ended = p->state >= DTSS_TASK_SUCCEEDED;
+
+	if (when == JUDGE_AFTER_FOLLOWED || (when == DTSS_AFTER_EACH && !ended))
+		return HOLDS;
+	if (when == DTSS_AFTER_STARTED && !ended)
+		return p->started_wall ? HOLDS : p->perhaps_wall ? HOLDS | WAITS : WAITS;
+	if (when == DTSS_AFTER_STARTED)
+		return after_ran(p);
+	if (!ended)
+		return WAITS;
+	if (when == DTSS_AFTER_EXCEPT)
+		return after_failed_by_worker(p) ? HOLDS : NEVER;
+	if (when == DTSS_AFTER_NOTOK && p->state == DTSS_TASK_CANCELLED)
+		return after_ran(p);
+	return after_ends[when] >> p->state & 1 ? HOLDS : NEVER;
+}
+
+/* 1: an older one of its name is not over. Tasks of a schedule alone share one. */
+static uint32_t after_single(const struct sim_judge *j, const struct judge_task *t)
+{
+	uint64_t id = (uint64_t)(t - j->tasks), older;
+
+	for (older = 1; t->singleton && older < id; older++)
+		if (j->tasks[older].schedule == t->schedule &&
+		    (j->tasks[older].state < DTSS_TASK_SUCCEEDED || j->tasks[older].live))
+			return 1;
+	return 0;
+}
+
+uint32_t judge_missing(struct sim *s, const struct judge_task *t)
+{
+	uint32_t i, missing = after_single(&s->judge, t);
+
+	for (i = 0; i < t->after_count; i++)
+		missing += !(after_answer(judge_task(s, t->after[i]), t->when[i]) & HOLDS);
+	return missing;
+}
+
+int judge_doomed(struct sim *s, const struct judge_task *t)
+{
+	uint32_t i;
+
+	for (i = 0; i < t->after_count; i++)
+		if (after_answer(judge_task(s, t->after[i]), t->when[i]) == NEVER)
+			return 1;
+	return 0;
+}
+
+int judge_unsure(struct sim *s, const struct judge_task *t)
+{
+	uint32_t i;
+
+	for (i = 0; i < t->after_count; i++) {
+		uint32_t answer = after_answer(judge_task(s, t->after[i]), t->when[i]);
+
+		if (answer & (answer - 1))
+			return 1;
+	}
+	return 0;
+}
+
+int judge_in_vain(const struct judge_task *parent, uint32_t when)
+{
+	return (after_answer(parent, when) & NEVER) != 0;
+}
+
+int judge_stands_for(const struct sim_judge *j, uint64_t id, uint64_t other, uint32_t when)
+{
+	while (id != other) {
+		if (j->tasks[id].state == DTSS_TASK_SUCCEEDED || !judge_in_vain(&j->tasks[id], when) ||
+		    !j->tasks[id].successor)
+			return 0;
+		id = j->tasks[id].successor;
+	}
+	return judge_last_for(j, id, when) == id;
+}
+
+uint64_t judge_last_for(const struct sim_judge *j, uint64_t id, uint32_t when)
+{
+	while (j->tasks[id].state != DTSS_TASK_SUCCEEDED && after_answer(&j->tasks[id], when) == NEVER &&
+	       j->tasks[id].successor)
+		id = j->tasks[id].successor;
+	return id;
+}
+
+/* It goes on, or is granted: what did it wait for? */
+void judge_after_probe(struct sim *s, const struct judge_task *t)
+{
+	uint32_t i;
+
+	for (i = 0; i < t->after_count; i++) {
+		if (t->when[i] == DTSS_AFTER_ANY && judge_task(s, t->after[i])->state != DTSS_TASK_SUCCEEDED)
+			SOMETIMES(s, SIM_PROBE_AFTER_ANY);
+		if (t->when[i] == DTSS_AFTER_NOTOK)
+			SOMETIMES(s, SIM_PROBE_AFTER_NOTOK);
+		if (t->when[i] == DTSS_AFTER_EXCEPT)
+			SOMETIMES(s, SIM_PROBE_AFTER_EXCEPT);
+		if (t->when[i] == DTSS_AFTER_STARTED)
+			SOMETIMES(s, judge_task(s, t->after[i])->state < DTSS_TASK_SUCCEEDED ?
+					     SIM_PROBE_AFTER_START :
+					     SIM_PROBE_AFTER_START_ENDED);
+	}
+}

@@ -1,0 +1,88 @@
+/* SPDX-License-Identifier: MIT */
+#include <stdio.h>
+#include "sim/checker/judge_impl.h"
+
+/*
+ * S17, for a schedule that runs on each worker with a tag: every such worker that is not offline gets one task for a slot, or
+ * a skip is counted for it, and nobody else gets one. A simulated cluster is so small that all of a slot stands in one batch.
+ */
+
+/* Returns the index of the worker that the task is bound to, or the number of workers. */
+static uint32_t each_worker(const struct sim *s, const struct dtss_task_spec *spec)
+{
+	uint32_t i;
+
+	for (i = 0; i < s->worker_count; i++)
+		if (spec->tag_count == 1 && strcmp(spec->tags[0], s->workers[i].on) == 0)
+			break;
+	return i;
+}
+
+const char *judge_each_task(struct sim *s, uint64_t id, const struct dtss_task_spec *spec)
+{
+	struct judge_each *each = &s->judge.each;
+	const char *slot = judge_label(spec, "slot");
+	uint32_t worker = each_worker(s, spec);
+
+	if (worker == s->worker_count) {
+		sim_violate(s, "S17", "a task for each worker is bound to none", id, spec->tag_count);
+		return "";
+	}
+	if (judge_task(s, id)->retry_of) {
+		each->last[worker] = 0;
+		return "";
+	}
+	if (judge_label(spec, SIM_LABEL_ALONE) != NULL)
+		each->batch.must_end[worker] = each->last[worker];
+	each->last[worker] = id;
+	each->batch.given |= 1u << worker;
+	if (!judge_slot_by_hand(slot) && strcmp(slot, each->batch.slot) != 0) {
+		each->batch.slots++;
+		snprintf(each->batch.slot, sizeof each->batch.slot, "%s", slot);
+	}
+	return s->workers[worker].name;
+}
+
+/* A worker that changes within the batch may or may not have been there when the slot came. */
+void judge_each_prepare(struct sim *s)
+{
+	struct judge_each *each = &s->judge.each;
+	uint32_t i;
+
+	for (i = 0; each->batch.given && i < s->worker_count; i++) {
+		const struct judge_worker *w = judge_worker_named(s, s->workers[i].name);
+
+		if (w->changes > 0)
+			continue;
+		if (w->now.number && w->now.status != DTSS_WORKER_OFFLINE &&
+		    w->now.tags & judge_tag_bit(s, SIM_EACH_TAG))
+			each->batch.present++;
+		else if (each->batch.given >> i & 1)
+			sim_violate(s, "S17", "a slot made a task for a worker that is away or lacks the tag",
+				    each->last[i], i);
+	}
+	if (each->batch.present > 1)
+		SOMETIMES(s, SIM_PROBE_SLOT_ON_EACH);
+}
+
+int judge_each_accounts(const struct sim *s, uint64_t slots, uint64_t told)
+{
+	const struct judge_each *each = &s->judge.each;
+	uint64_t ran = each->batch.slots;
+
+	return ran <= slots && told >= ran * each->batch.present + (slots - ran);
+}
+
+void judge_each_settle(struct sim *s, int same_schedule)
+{
+	struct judge_each *each = &s->judge.each;
+	uint32_t i;
+
+	for (i = 0; same_schedule && i < s->worker_count; i++)
+		if (each->batch.must_end[i] && judge_task(s, each->batch.must_end[i])->state < DTSS_TASK_SUCCEEDED)
+			sim_violate(s, "S17", "two tasks of a schedule overlap on a worker", each->batch.must_end[i],
+				    each->last[i]);
+	if (!same_schedule)
+		memset(each->last, 0, sizeof each->last);
+	memset(&each->batch, 0, sizeof each->batch);
+}

@@ -1,0 +1,196 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSS_SIM_JUDGE_IMPL_H
+#define DTSS_SIM_JUDGE_IMPL_H
+
+#include <string.h>
+#include "base/check.h"
+#include "sim/sim.h"
+
+/* What the files of the judge offer to each other. since: 0.1, every identifier */
+#define JUDGE_MS UINT64_C(1000000)
+#define JUDGE_SLACK_NS (50 * JUDGE_MS) /* clocks are at most a hundredth off, and what is due is done at once */
+
+enum judge_list { JUDGE_NONE = 0, JUDGE_READY = 1, JUDGE_LIVE = 2, JUDGE_WAITS = 3 };
+
+/* --- judge.c --- */
+struct dtss_time judge_now(const struct sim *s, uint32_t scheduler);
+struct judge_task *judge_task(struct sim *s, uint64_t id);
+struct judge_fence *judge_fence(struct sim *s, uint64_t fence); /* NULL: too old, or never granted */
+struct judge_worker *judge_worker_number(struct sim *s, uint64_t number);
+struct judge_worker *judge_worker_named(struct sim *s, const char *name); /* made when there is none */
+
+/* --- judge_list.c --- */
+void judge_list_put(struct sim *s, uint64_t id, enum judge_list list);
+int judge_matches(const struct judge_worker *w, const struct judge_requirement *n); /* by its tags alone */
+/* By the worker's record, and what it runs: has it all tags, a free slot, and enough of each resource? */
+int judge_fits(const struct judge_worker *w, const struct judge_requirement *n);
+/* Beyond doubt online, open, and with a load that is known, at that time; ns is on the leader's clock. */
+int judge_open(const struct sim *s, const struct judge_worker *w, uint64_t at_ns, uint64_t at_true_ns);
+uint32_t judge_requirement_intern(struct sim *s, const struct dtss_task_spec *spec);
+/* A time on a scheduler's clock, as it counts since that stood still: what was decided before may be stored after. */
+uint64_t judge_counted(const struct sim *s, uint32_t scheduler, uint64_t at_ns);
+uint32_t judge_tag_bit(struct sim *s, const char *tag); /* 0: too many tags */
+uint32_t judge_resource(struct sim *s, const char *name);
+
+/* --- judge_slots.c --- */
+int64_t judge_slot_ns(const char *label);
+/* Returns a task between after and id that has the same schedule, slot and worker as id, or 0. */
+uint64_t judge_slot_twin(struct sim *s, uint64_t id, uint64_t after);
+void judge_spans_check(struct sim *s, uint32_t which);
+/* Counts the slots of (after_ns, until_ns] that lie in a span. */
+uint64_t judge_spans_count(const struct judge_spans *ran, int64_t every_ns, int64_t after_ns, int64_t until_ns);
+/* Returns the next slot that lies in none. */
+int64_t judge_spans_next(const struct judge_spans *ran, int64_t every_ns, int64_t after_ns);
+
+/* --- judge_spec.c --- */
+const char *judge_label(const struct dtss_task_spec *spec, const char *name); /* NULL: it has none */
+void judge_spec_record(struct sim *s, const struct dtss_spec_record *r, uint32_t flags);
+
+/* --- judge_task.c --- */
+void judge_task_event(struct sim *s, const struct dtss_event *e);
+void judge_attempt_event(struct sim *s, const struct dtss_event *e);
+void judge_retired_event(struct sim *s, const struct dtss_event *e);
+void judge_removed_event(struct sim *s, const struct dtss_event *e);
+void judge_task_record(struct sim *s, const struct dtss_task_record *r, uint32_t flags);
+
+/* --- judge_after.c: what it waits for in others --- */
+uint32_t judge_missing(struct sim *s, const struct judge_task *t); /* how much of it has not come */
+int judge_doomed(struct sim *s, const struct judge_task *t);       /* 1: some never will */
+int judge_unsure(struct sim *s, const struct judge_task *t);       /* 1: of some nobody can tell */
+int judge_in_vain(const struct judge_task *parent, uint32_t when); /* 1: or nobody can tell */
+/* What took the place of one for which others would wait in vain, up to the first for which they do not. */
+uint64_t judge_last_for(const struct sim_judge *j, uint64_t id, uint32_t when);
+int judge_stands_for(const struct sim_judge *j, uint64_t id, uint64_t other, uint32_t when); /* 1: other may be that */
+void judge_after_probe(struct sim *s, const struct judge_task *t);
+
+/* --- judge_retry.c --- */
+void judge_retry_prepare(struct sim *s, const struct dtss_batch *b); /* of which its new tasks are retries */
+void judge_retry_begins(struct sim *s, uint64_t id);                 /* any new task */
+void judge_retry_settle(struct sim *s, const struct dtss_batch *b);  /* it is over */
+void judge_blamed_event(struct sim *s, const struct dtss_event *e);
+void judge_signals_rest(struct sim *s);
+int judge_slot_by_hand(const char *slot);
+void judge_signal_record(struct sim *s, const struct dtss_value_record *r, uint32_t flags);
+void judge_heard_event(struct sim *s, const struct dtss_event *e);
+void judge_hears(struct sim *s, uint64_t id); /* S14: it waits no more for a signal */
+void judge_retry_replied(struct sim *s, uint64_t id, const struct dtss_answer *a, uint64_t task_count, int once);
+void judge_retry_view(struct sim *s, uint32_t scheduler, uint64_t id, uint64_t task_count);
+
+/* --- judge_grant.c --- */
+void judge_grant(struct sim *s, uint64_t id, const struct dtss_event *e);
+
+/* --- judge_attempt.c --- */
+void judge_attempt_record(struct sim *s, const struct dtss_attempt_record *r, uint32_t flags);
+/* It has ended with this event: does that follow from what was reported, and does the task go where its policy says? */
+void judge_attempt_ended(struct sim *s, uint64_t id, const struct dtss_event *e);
+void judge_attempt_free(struct sim *s, struct judge_task *t); /* its slot is free again */
+void judge_late_success(struct sim *s, uint64_t id, const struct dtss_event *e);
+
+/* --- judge_agent.c --- */
+uint64_t judge_term_ns(uint64_t lease_ms); /* so long after a lease began its process is told to end */
+
+void judge_superseded(struct sim *s, uint64_t fence);
+
+/* --- judge_absence.c --- */
+void judge_absence_record(struct sim *s, const struct dtss_absence_record *r, uint32_t flags);
+void judge_leave_event(struct sim *s, const struct dtss_event *e);
+void judge_absence_lead(struct sim *s); /* a leader begins, and who has work is waited for */
+/* The leader took a heartbeat that tells of this epoch. */
+void judge_absence_heard(struct sim *s, struct judge_worker *w, const struct dtss_heartbeat *hb);
+void judge_follow(struct sim *s, uint32_t worker, uint64_t epoch); /* its agent is told of that epoch */
+/* When its last lease began, or will begin once its scheduler has been away for as long as it said. */
+uint64_t judge_lease_from(const struct sim *s, uint32_t worker, const struct judge_fence *f);
+uint64_t judge_absence_ns(const struct sim *s, const struct judge_worker *w); /* on the leader's clock; 0: a lease */
+
+/* --- judge_worker.c --- */
+void judge_worker_record(struct sim *s, const struct dtss_worker_record *r, uint32_t flags);
+void judge_worker_prepare(struct sim *s, const struct dtss_batch *b); /* which of them change in it */
+void judge_worker_event(struct sim *s, const struct dtss_event *e);
+void judge_worker_settle(struct sim *s); /* the batch is over */
+
+/* --- judge_key.c --- */
+void judge_key_begin(struct sim *s, uint64_t id);
+void judge_key_ended(struct sim *s, uint64_t id, const struct dtss_event *e);
+void judge_key_event(struct sim *s, const struct dtss_event *e);
+void judge_key_lead(struct sim *s);
+void judge_key_record(struct sim *s, const struct dtss_key_record *r, uint32_t flags);
+void judge_key_settle(struct sim *s); /* the batch is over */
+void judge_key_rest(struct sim *s, uint64_t now_ns);
+
+/* --- judge_once.c --- */
+void judge_once_record(struct sim *s, const struct dtss_once_record *r, uint32_t flags);
+void judge_receipt_record(struct sim *s, const struct dtss_value_record *r, uint32_t flags);
+void judge_once_lead(struct sim *s);
+void judge_once_settle(struct sim *s); /* the batch is over */
+void judge_once_replied(struct sim *s, const struct sim_call *call, const struct dtss_answer *a);
+
+/* --- judge_each.c --- */
+const char *judge_each_task(struct sim *s, uint64_t id, const struct dtss_task_spec *spec); /* its worker's name */
+void judge_each_prepare(struct sim *s);
+/* 1: told, the tasks and skips of the batch, are enough for so many slots. */
+int judge_each_accounts(const struct sim *s, uint64_t slots, uint64_t told);
+void judge_each_settle(struct sim *s, int same_schedule); /* 0: it was added or removed in this batch */
+
+/* --- judge_file.c --- */
+void judge_file_task(struct sim *s, uint64_t id, const struct dtss_task_spec *spec);
+int judge_file_key(struct sim *s, const char *key, uint32_t flags); /* 1: the key of this record is a file's */
+void judge_file_settle(struct sim *s);
+void judge_file_replied(struct sim *s, const struct sim_call *call, int result, const struct judge_asked *asked);
+void judge_file_end(struct sim *s);
+
+/* --- judge_schedule.c --- */
+void judge_schedule_task(struct sim *s, uint64_t id, const struct dtss_task_spec *spec);
+void judge_value_record(struct sim *s, const struct dtss_value_record *r, uint32_t flags);
+void judge_schedule_prepare(struct sim *s);
+void judge_schedule_settle(struct sim *s); /* the batch is over */
+void judge_schedule_rest(struct sim *s, struct dtss_time now);
+
+/* --- judge_group.c --- */
+void judge_team_spec(struct sim *s, struct judge_task *t, const struct dtss_task_spec *spec);
+uint32_t judge_team_lives(struct sim *s, const struct judge_task *t); /* it must wait for a task of its group */
+void judge_team_record(struct sim *s, const struct dtss_value_record *r);
+void judge_team_settle(struct sim *s); /* the batch is over */
+/* --- judge_array.c --- */
+#define JUDGE_AFTER_FOLLOWED DTSS_AFTER_WHENS /* in place of DTSS_AFTER_EACH, once it goes on beside the other one */
+void judge_array_spec(struct sim *s, uint64_t id, const struct dtss_task_spec *spec); /* of one, or of an index */
+uint64_t judge_array_span(struct sim *s, uint64_t id);                                /* ids that it reserves */
+void judge_array_begins(struct sim *s, uint64_t id);                                  /* an index */
+void judge_array_ended(struct sim *s, uint64_t id, uint32_t state);                   /* any task */
+void judge_array_runs_on(struct sim *s, const struct dtss_event *e);
+void judge_array_cancelled(struct sim *s, uint64_t id); /* any task */
+void judge_array_settle(struct sim *s, const struct dtss_batch *b);
+void judge_array_rest(struct sim *s);
+
+/* --- judge_notice.c --- */
+void judge_notice_asked(struct judge_task *t, const struct dtss_task_spec *spec);
+void judge_notice_task(struct sim *s, uint64_t id, const struct dtss_task_spec *spec);
+void judge_notice_value(struct sim *s, const char *name, uint32_t flags);
+void judge_notice_event(struct sim *s, const struct dtss_event *e);
+void judge_notice_end(struct sim *s); /* of the run */
+
+/* --- judge_owed.c --- */
+void judge_owes(struct sim *s, const struct judge_worker *w, const struct dtss_heartbeat *hb); /* the leader took it */
+void judge_owes_no_more(struct sim *s, const struct dtss_message *m);                          /* it is told */
+
+/* --- judge_rest.c --- */
+uint64_t judge_continued(const struct sim *s, int64_t since_wall, uint64_t wait_ns);
+void judge_reign(struct sim *s, uint32_t scheduler, uint64_t epoch, const struct dtss_event *e);
+void judge_rest(struct sim *s, struct dtss_time now); /* the leader has nothing left to do */
+
+/* --- judge_view.c: S26 --- */
+uint32_t judge_why(struct sim *s, uint64_t id, struct dtss_time now, uint32_t *ret_count); /* 0: not known */
+void judge_view_stats(struct sim *s, const struct dtss_stats *stats);
+void judge_view_workers(struct sim *s, const struct dtss_answer *a, int rest);
+void judge_view_task(struct sim *s, const struct dtss_task_view *v, uint64_t since_seq, int rest);
+
+/* --- judge_watch.c: S19 --- */
+void judge_watch_committed(struct sim *s, const struct dtss_event *e);
+void judge_watch(struct sim *s);
+
+/* --- judge_fold.c: S20 --- */
+void judge_fold_apply(struct sim *s, const struct dtss_batch *b);
+void judge_fold_compare(struct sim *s, const struct dtss_sched *sched);
+void judge_fold_store(struct sim *s);
+void judge_meta_record(struct sim *s, const struct dtss_meta_record *r, uint32_t flags);
+
+#endif

@@ -1,0 +1,146 @@
+/* SPDX-License-Identifier: MIT */
+#include <stdlib.h>
+#include "codec/wire.h"
+#include "sim/checker/judge_impl.h"
+
+#define ONCE_RECEIPT_ENTRY 9 /* bytes for each task */
+
+/*
+ * S30: what a request did stands beside it in the same batch, and for key_ttl no second time. Of those that are about a job
+ * or a file there are too few for any to be pushed out.
+ */
+static struct judge_once *once_find(struct sim_judge *j, const char *key)
+{
+	uint32_t i;
+
+	for (i = 0; i < j->once_count; i++)
+		if (strcmp(j->onces[i].key, key) == 0)
+			return &j->onces[i];
+	return NULL;
+}
+
+static struct judge_once *once_make(struct sim_judge *j, const char *key)
+{
+	struct judge_once *o;
+
+	DTSS_ASSERT(strlen(key) < sizeof o->key);
+	if (j->once_count == JUDGE_ONCES_MAX)
+		return NULL;
+	o = &j->onces[j->once_count++];
+	memset(o, 0, sizeof *o);
+	memcpy(o->key, key, strlen(key) + 1);
+	return o;
+}
+
+/* Beyond doubt, at the end of the batch under way. */
+static int once_lives(const struct sim_judge *j, const struct judge_once *o)
+{
+	return o && o->live && j->event_ns && o->expires_ns && j->event_ns + JUDGE_SLACK_NS < o->expires_ns;
+}
+
+void judge_once_record(struct sim *s, const struct dtss_once_record *r, uint32_t flags)
+{
+	struct sim_judge *j = &s->judge;
+	int judged = r->key[0] == 'j' || judge_file_key(s, r->key, flags);
+	struct judge_once *o = judged ? once_find(j, r->key) : NULL;
+	uint64_t id;
+	size_t i;
+
+	for (i = 0; i < r->run_count; i++)
+		for (id = r->runs[i].id; id && id < r->runs[i].id + r->runs[i].count; id++)
+			judge_task(s, id)->once = 1;
+	if (!judged)
+		return;
+	if (once_lives(j, o))
+		sim_violate(s, "S30", flags & DTSS_RECORD_DELETE ? "a request was forgotten too early" : "done twice",
+			    strtoul(r->key + 1, NULL, 10), o->id);
+	if (flags & DTSS_RECORD_DELETE) {
+		SOMETIMES(s, SIM_PROBE_ONCE_FORGOTTEN);
+		if (o)
+			o->live = 0;
+		return;
+	}
+	o = o ? o : once_make(j, r->key);
+	if (!o)
+		return;
+	o->live = 1;
+	o->id = r->runs[0].id;
+	o->done_wall = r->done_ns;
+	o->expires_ns = j->batch_ns ? j->batch_ns + j->cfg.key_ttl_ms * JUDGE_MS : 0;
+}
+
+/* A receipt has the key, a NUL, and an id and a flag for each task. Without tasks it only keeps its place in the table. */
+void judge_receipt_record(struct sim *s, const struct dtss_value_record *r, uint32_t flags)
+{
+	const char *key = strchr(r->name, ':') + 1;
+	struct judge_once *o = once_find(&s->judge, key);
+	const uint8_t *bytes = r->data;
+	size_t head = strlen(key) + 1, at;
+
+	if (o)
+		sim_violate(s, "S30", "a receipt was replaced or forgotten", strtoul(key + 1, NULL, 10), o->id);
+	if (o || flags & DTSS_RECORD_DELETE || r->len < head + ONCE_RECEIPT_ENTRY)
+		return;
+	for (at = head; at + ONCE_RECEIPT_ENTRY <= r->len; at += ONCE_RECEIPT_ENTRY)
+		judge_task(s, wire_load64(bytes + at))->once = 1;
+	o = once_make(&s->judge, key);
+	if (o)
+		o->id = wire_load64(bytes + head);
+}
+
+/* A receipt is stored before its answer is given, and never expires. */
+static void once_receipt_replied(struct sim *s, const struct judge_once *o, uint64_t id)
+{
+	SOMETIMES(s, SIM_PROBE_RECEIPT);
+	if (o ? o->id != id : s->judge.once_count < JUDGE_ONCES_MAX)
+		sim_violate(s, "S30", "an answer is not that of a stored receipt", id, o ? o->id : 0);
+}
+
+void judge_once_lead(struct sim *s)
+{
+	struct sim_judge *j = &s->judge;
+	uint32_t i;
+
+	for (i = 0; i < j->once_count; i++)
+		j->onces[i].expires_ns = judge_continued(s, j->onces[i].done_wall, j->cfg.key_ttl_ms * JUDGE_MS);
+}
+
+/* The batch is over. A task without a key was submitted, or is a retry, by one call of its job's client; or follows one. */
+void judge_once_settle(struct sim *s)
+{
+	struct sim_judge *j = &s->judge;
+
+	for (; j->once_seen < j->task_count; j->once_seen++) {
+		const struct judge_task *t = judge_task(s, j->once_seen + 1);
+		const struct sim_job *job = client_job(s, t->job);
+
+		if (!t->key[0] && job && job->group && job->number % 2 == 1 && !t->once && !t->follows &&
+		    !(t->retry_of && judge_task(s, t->retry_of)->retry_free))
+			sim_violate(s, "S30", "done, and not remembered", j->once_seen + 1, t->job);
+	}
+}
+
+/* Each time it has the answer of the first, for as long as that is remembered. */
+void judge_once_replied(struct sim *s, const struct sim_call *call, const struct dtss_answer *a)
+{
+	const struct sim_job *job = &s->clients[call->client].jobs[call->ask < ASK_DRAIN ? call->index : 0];
+	const struct judge_once *o;
+	struct client_once once;
+	uint64_t id = 0;
+
+	if (a->result == DTSS_E_REUSED)
+		sim_violate(s, "S30", "a request is in conflict with itself", call->ask, call->serial);
+	if (a->result != 0 || call->ask >= ASK_DRAIN || !client_once(s, call, job, &once))
+		return;
+	o = once_find(&s->judge, once.key);
+	if (a->type == DTSS_REQUEST_SUBMIT)
+		id = a->u.submit.ids[0].v;
+	if (a->type == DTSS_REQUEST_RETRY)
+		id = a->u.retry.v;
+	if (once.once.part == SIM_RECEIPT)
+		once_receipt_replied(s, o, id);
+	if (once_lives(&s->judge, o) && o->id != id)
+		sim_violate(s, "S30", "the same request has two answers", id, o->id);
+	if (id && id <= s->judge.asked[call->scheduler][a->token % JUDGE_ASKED_MAX].task_count)
+		SOMETIMES(s, SIM_PROBE_ONCE_KNOWN);
+}

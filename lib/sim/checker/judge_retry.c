@@ -1,0 +1,192 @@
+/* SPDX-License-Identifier: MIT */
+#include "codec/record.h"
+#include "sim/checker/judge_impl.h"
+
+/*
+ * What a retry does: S2, S3, S14, S15, L1. The task leads to one successor, which has its key and does the same work, but
+ * waits for whoever stands for those that the old one waited for. What was skipped because of it is retried behind it.
+ */
+
+/* Of each TASK in the batch, before anything else is looked at. */
+void judge_retry_prepare(struct sim *s, const struct dtss_batch *b)
+{
+	struct dtss_record_body *body;
+	size_t i;
+
+	for (i = 0; i < b->record_count && !s->violation.id; i++) {
+		const struct dtss_record *r = &b->records[i];
+		struct record_links links;
+		struct judge_task *t;
+
+		if (r->kind != DTSS_RECORD_TASK || (r->flags & DTSS_RECORD_DELETE))
+			continue;
+		t = judge_task(s, r->id);
+		if (dtss_record_decode(r->data, r->len, &s->arena.mem, &body) != 0) {
+			sim_violate(s, "S20", "a stored record cannot be decoded", r->kind, r->id);
+			return;
+		}
+		links = record_links(r->data, r->len);
+		if (t->state == DTSS_TASK_NEW)
+			t->retry_of = body->u.task.retry_of;
+		t->said_successor = links.successor;
+		t->culprit = links.culprit;
+		dtss_record_free(body, &s->arena.mem);
+	}
+}
+
+/* Nobody asked for it, but for that of a task because of which it was skipped. */
+static int retry_follows_another(const struct sim_judge *j, const struct judge_task *t)
+{
+	return t->state == DTSS_TASK_SKIPPED && t->culprit && j->tasks[t->culprit].successor &&
+	       j->tasks[t->culprit].state != DTSS_TASK_SUCCEEDED;
+}
+
+void judge_retry_begins(struct sim *s, uint64_t id)
+{
+	const struct sim_judge *j = &s->judge;
+	const struct judge_task *t = judge_task(s, id);
+	const struct sim_job *job = client_job(s, t->job);
+	struct judge_task *old;
+	uint32_t i;
+
+	for (i = 0; job && i < job->parent_count; i++)
+		if (!judge_stands_for(j, job->parent_ids[i], t->after[i], t->when[i]))
+			sim_violate(s, "S14", "a task waits for another than who stands for its parent", id,
+				    t->after[i]);
+	if (job && job->sibling && j->tasks[t->after[i]].job != job->number + 1)
+		sim_violate(s, "S14", "a task waits for another than it was submitted with", id, t->after[i]);
+	if (job && job->sibling)
+		SOMETIMES(s, SIM_PROBE_SIBLING);
+	if (!t->retry_of)
+		return;
+	old = judge_task(s, t->retry_of);
+	if (t->retry_of >= id || old->state < DTSS_TASK_SUCCEEDED)
+		sim_violate(s, "S3", "a task was retried that has not ended", id, t->retry_of);
+	if (old->successor)
+		sim_violate(s, "S2", "a task was retried twice", t->retry_of, id);
+	if (!old->retry_asked && !retry_follows_another(j, old))
+		sim_violate(s, "S3", "a task was retried that nobody retried", id, t->retry_of);
+	judge_task(s, id)->follows = retry_follows_another(j, old);
+	if (!old->retry_asked)
+		SOMETIMES(s, old->culprit_changed ? SIM_PROBE_FOLLOWED_ANOTHER : SIM_PROBE_FOLLOWED);
+	old->successor = id;
+}
+
+/* One that waits for several which ended badly is skipped because of one of them, and then of another. */
+void judge_blamed_event(struct sim *s, const struct dtss_event *e)
+{
+	struct judge_task *t = judge_task(s, e->task);
+
+	if (t->state != DTSS_TASK_SKIPPED || t->successor || !t->retired)
+		sim_violate(s, "S15", "somebody else is to blame for a task that was not skipped", e->task, t->state);
+	t->culprit_changed = 1;
+}
+
+/* Did its job wait for that of the other, or for one that did? */
+static int retry_waited(struct sim *s, uint64_t id, uint64_t other)
+{
+	uint32_t job = judge_task(s, id)->job, wanted = judge_task(s, other)->job, at, i, round;
+	uint8_t marked[SIM_JOBS_MAX] = { 0 };
+	const struct sim_client *c = s->clients;
+
+	if (!job)
+		return 1; /* of an array: judge_array.c */
+	while (job > c->jobs_begin + c->job_count)
+		c++;
+	if (wanted <= c->jobs_begin || wanted > c->jobs_begin + c->job_count || wanted == job)
+		return 0;
+	marked[job - c->jobs_begin - 1] = 1;
+	for (round = 0; round < SIM_GROUP_MAX; round++) /* since one may wait for the next */
+		for (at = c->job_count; at-- > 0;) {
+			for (i = 0; marked[at] && i < c->jobs[at].parent_count; i++)
+				marked[c->jobs[at].parents[i]] = 1;
+			if (marked[at] && c->jobs[at].sibling)
+				marked[at + 1] = 1;
+		}
+	return marked[wanted - c->jobs_begin - 1];
+}
+
+/* The batch is over. */
+void judge_retry_settle(struct sim *s, const struct dtss_batch *b)
+{
+	const struct sim_judge *j = &s->judge;
+	size_t i;
+
+	for (i = 0; i < b->record_count && !s->violation.id; i++) {
+		uint64_t id = b->records[i].id;
+		const struct judge_task *t = &j->tasks[id];
+
+		if (b->records[i].kind != DTSS_RECORD_TASK || (b->records[i].flags & DTSS_RECORD_DELETE))
+			continue;
+		if (t->said_successor != t->successor)
+			sim_violate(s, "S2", "the record of a task leads to another than its retry", id, t->successor);
+		if (t->retry_of && j->tasks[t->retry_of].said_successor != id)
+			sim_violate(s, "S2", "the record of a task does not lead to its retry", t->retry_of, id);
+		if ((t->state == DTSS_TASK_SKIPPED) != (t->culprit != 0) ||
+		    (t->culprit && (j->tasks[t->culprit].state < DTSS_TASK_SUCCEEDED + !client_waits_otherwise(s) ||
+				    !retry_waited(s, id, t->culprit))))
+			sim_violate(s, "S15", "a task was not skipped because of that one", id, t->culprit);
+	}
+}
+
+/* 1: it will not come, or nobody can tell any more. */
+static int retry_hopeless(const struct sim_judge *j, uint64_t id, uint32_t when)
+{
+	uint64_t last = judge_last_for(j, id, when);
+
+	for (; id != last; id = j->tasks[id].successor)
+		if (j->tasks[id].removed)
+			return 1;
+	return judge_in_vain(&j->tasks[last], when) || j->tasks[last].removed;
+}
+
+/* L1: skipped, and none for whom it waits has ended badly since they were retried: it will be retried too. */
+uint32_t judge_left_behind(const struct sim *s)
+{
+	const struct sim_judge *j = &s->judge;
+	uint32_t i, left = 0;
+	uint64_t id;
+
+	for (id = 1; id <= j->task_count; id++) {
+		const struct judge_task *t = &j->tasks[id];
+
+		if (t->state != DTSS_TASK_SKIPPED || t->successor || t->removed)
+			continue;
+		for (i = 0; i < t->after_count; i++)
+			if (retry_hopeless(j, t->after[i], t->when[i]))
+				break;
+		left += i == t->after_count;
+	}
+	return left;
+}
+
+/* The answer to who asked for it: the newest in its place, or one that was when he asked; for once, when he first did. */
+void judge_retry_replied(struct sim *s, uint64_t id, const struct dtss_answer *a, uint64_t task_count, int once)
+{
+	const struct sim_judge *j = &s->judge;
+	uint64_t next = id, newer;
+
+	while (next && next != a->u.retry.v)
+		next = j->tasks[next].successor;
+	newer = next ? j->tasks[next].successor : 0;
+	if (!next || next == id)
+		sim_violate(s, "S1", "a retry was acknowledged before it was stored", id, a->u.retry.v);
+	else if (newer && newer <= task_count && !once)
+		sim_violate(s, "S2", "a retry was acknowledged that had been retried itself", a->u.retry.v, newer);
+	if (next && next <= task_count)
+		SOMETIMES(s, SIM_PROBE_RETRY_KNOWN);
+	if (next && j->tasks[next].retry_of != id)
+		SOMETIMES(s, SIM_PROBE_RETRY_KNOWN_SUCCESSOR);
+}
+
+/* S26: what is shown of it. */
+void judge_retry_view(struct sim *s, uint32_t scheduler, uint64_t id, uint64_t task_count)
+{
+	const struct judge_task *t = judge_task(s, id);
+	struct dtss_task_links links = { .size = sizeof links };
+
+	if (dtss_node_answer_links(s->schedulers[scheduler].answered, 0, &links) != 0)
+		sim_violate(s, "S26", "a task is shown without its links", id, 0);
+	if (links.retried_by.v ? links.retried_by.v != t->successor : t->successor && t->successor <= task_count)
+		sim_violate(s, "S26", "a task is shown with another successor", id, links.retried_by.v);
+}

@@ -1,0 +1,289 @@
+/* SPDX-License-Identifier: MIT */
+#include <stdio.h>
+#include "codec/wire.h"
+#include "sim/checker/judge_impl.h"
+
+/*
+ * S17: each slot of a schedule was run, skipped, or waits in its queue, and none twice:
+ *
+ *      slots in (decided before, decided now] = tasks of slots + skipped + queued, by the batch
+ *
+ * The intervals of the two are multiples of the true minute, so slots are counted here by a division.
+ */
+#define SCHEDULE_BACK_NS (INT64_C(3) * 3600 * 1000000000)
+#define SCHEDULE_NOTICED_NS (6 * UINT64_C(1000000000)) /* so soon a wall clock that was set is noticed */
+#define SCHEDULE_LOOKS_NS UINT64_C(1000000000)         /* and so soon, that a task has ended for which others wait */
+#define SCHEDULE_COUNT_MAX 10000                       /* more that are skipped at once are not counted */
+
+static int64_t interval_ns(uint32_t which)
+{
+	return (which ? 20 : 15) * INT64_C(1000000000);
+}
+
+int judge_slot_by_hand(const char *slot)
+{
+	return strchr(slot, '.') != NULL || strcmp(slot, SIM_PAST_SLOT) == 0;
+}
+
+/* A schedule for each worker makes several tasks for a slot, but all of them in one batch. */
+static void schedule_past_task(struct sim *s, struct judge_schedule *sch, uint64_t id, int on_each)
+{
+	uint64_t other = on_each ? sch->past_task_before : sch->past_task;
+
+	SOMETIMES(s, SIM_PROBE_SLOT_PAST);
+	if (other != 0 && !judge_task(s, other)->removed)
+		sim_violate(s, "S17", "a slot that has a task got another by hand", id, other);
+	sch->past_task = id;
+}
+
+/* A task was submitted that names one as its own. */
+void judge_schedule_task(struct sim *s, uint64_t id, const struct dtss_task_spec *spec)
+{
+	const char *slot = judge_label(spec, "slot"), *worker = "";
+	struct judge_schedule *sch;
+	char place[sizeof sch->slot];
+
+	if (slot == NULL || strlen(slot) >= sizeof sch->slot || (spec->name[1] != '0' && spec->name[1] != '1')) {
+		sim_violate(s, "S17", "a task of a schedule has no slot", id, 0);
+		return;
+	}
+	sch = &s->judge.schedules[spec->name[1] - '0'];
+	judge_task(s, id)->schedule = (uint32_t)(sch - s->judge.schedules + 1);
+	sch->idle_ns = 0; /* The task may have ended before the leader rests again. */
+	if (client_schedule_on_each(s, judge_task(s, id)->schedule - 1))
+		worker = judge_each_task(s, id, spec);
+	if (judge_task(s, id)->retry_of)
+		return; /* it did not make that one: somebody who retries an array met a task behind it */
+	sch->newest = id;
+	if (strcmp(slot, SIM_PAST_SLOT) == 0)
+		schedule_past_task(s, sch, id, worker[0] != '\0');
+	if (judge_slot_by_hand(slot)) {
+		sch->by_hand++;
+		SOMETIMES(s, SIM_PROBE_SLOT_BY_HAND);
+		return;
+	}
+	sch->made++;
+	judge_task(s, id)->slot_ns = judge_slot_ns(slot);
+	judge_task(s, id)->slot_worker = worker;
+	if (judge_slot_twin(s, id, sch->inherited) != 0)
+		sch->twice = id;
+	SOMETIMES(s, SIM_PROBE_SLOT_RAN);
+	if (sch->left_over) { /* it waited in the queue while the clock was set back: what comes is earlier */
+		sch->left_over = 0;
+		return;
+	}
+	snprintf(place, sizeof place, "%s%s", slot, worker); /* workers take their turns by name */
+	if (strcmp(place, sch->slot) <= 0)
+		sch->again = id;
+	memcpy(sch->slot, place, strlen(place) + 1);
+}
+
+static void schedule_read_spans(struct wire_in *in, struct judge_schedule *sch)
+{
+	struct judge_spans *ran = &sch->now.ran;
+	uint32_t i;
+
+	(void)wire_take(in, wire_get8(in) * sizeof(uint64_t)); /* the tasks that live */
+	if (wire_get32(in) & 1) {                              /* A slot for each worker is under way. */
+		(void)wire_get64(in);
+		(void)wire_take(in, (size_t)wire_get32(in) + 1);
+	}
+	sch->now.clock_ns = (int64_t)wire_get64(in);
+	ran->count = wire_in_range(in, wire_get8(in), 0, JUDGE_SPANS_MAX);
+	for (i = 0; i < ran->count && !in->failed; i++) {
+		ran->at[i].first_ns = (int64_t)wire_get64(in);
+		ran->at[i].last_ns = (int64_t)wire_get64(in);
+	}
+}
+
+/* How far one has come, as its value says: read anew here, as slots_encode() writes it. */
+static void schedule_read(struct sim *s, struct judge_schedule *sch, const struct dtss_value_record *r)
+{
+	struct wire_in in = wire_part((const uint8_t *)r->data + WIRE_HEADER, r->len - WIRE_HEADER);
+	uint32_t skipped_for;
+
+	sch->now.created_ns = (int64_t)wire_get64(&in);
+	sch->now.decided_ns = (int64_t)wire_get64(&in);
+	(void)wire_get8(&in); /* paused */
+	skipped_for = wire_get8(&in);
+	(void)wire_take(&in, 3 * sizeof(uint64_t)); /* the last that ran, its task, the last that was skipped */
+	sch->now.runs = wire_get64(&in);
+	sch->now.skips = wire_get64(&in);
+	sch->now.signals = wire_get64(&in); /* that were skipped */
+	sch->now.signal = wire_get64(&in);
+	sch->now.queued = wire_get64(&in) != 0;
+	schedule_read_spans(&in, sch);
+	if (in.failed)
+		sim_violate(s, "S20", "the slots of a schedule cannot be decoded", 0, 0);
+	if (skipped_for == DTSS_SLOT_REFUSED && sch->now.signals > sch->was.signals &&
+	    sch->now.signals - sch->was.signals == sch->now.skips - sch->was.skips)
+		sim_violate(s, "S17", "a full queue made a schedule miss a signal", sch->now.signal, 0);
+	if (sch->now.skips > sch->was.skips && skipped_for <= DTSS_SLOT_PAUSED)
+		SOMETIMES(s, SIM_PROBE_SLOT_MISSED + skipped_for - DTSS_SLOT_MISSED);
+}
+
+/* 1: the definition has a signal. It is read anew here, as plan_encode() writes it. */
+static int schedule_subscribes(const struct dtss_value_record *r)
+{
+	struct wire_in in = wire_part((const uint8_t *)r->data + WIRE_HEADER, r->len - WIRE_HEADER);
+
+	(void)wire_take(&in, (size_t)wire_get32(&in) + 1); /* the name */
+	(void)wire_take(&in, (size_t)wire_get32(&in) + 1); /* the expression, which both schedules have */
+	return wire_get32(&in) != WIRE_NULL;
+}
+
+void judge_value_record(struct sim *s, const struct dtss_value_record *r, uint32_t flags)
+{
+	struct judge_schedule *sch;
+
+	judge_notice_value(s, r->name, flags);
+	if (strncmp(r->name, "signal/", 7) == 0)
+		judge_signal_record(s, r, flags);
+	if (strncmp(r->name, "receipt:", 8) == 0)
+		judge_receipt_record(s, r, flags);
+	if (strncmp(r->name, "group/t", 7) == 0)
+		judge_team_record(s, r);
+	if (strncmp(r->name, "schedule/s", 10) == 0) {
+		sch = &s->judge.schedules[r->name[10] - '0'];
+		sch->edited = 1;
+		sch->subscribes = !(flags & DTSS_RECORD_DELETE) && schedule_subscribes(r);
+	}
+	if (strncmp(r->name, "slots/s", 7) != 0)
+		return;
+	sch = &s->judge.schedules[r->name[7] - '0'];
+	sch->now.live = !(flags & DTSS_RECORD_DELETE);
+	if (sch->now.live)
+		schedule_read(s, sch, r);
+}
+
+/* Its records were read, and its events come now: a new slot may have cancelled the tasks of earlier ones. */
+void judge_schedule_prepare(struct sim *s)
+{
+	uint32_t i;
+	uint64_t id;
+
+	judge_each_prepare(s);
+	for (i = 0; i < SIM_SCHEDULES; i++) {
+		struct judge_schedule *sch = &s->judge.schedules[i];
+
+		for (id = 1; sch->made + sch->by_hand > 0 && id < sch->newest; id++)
+			if (judge_task(s, id)->schedule == i + 1)
+				judge_task(s, id)->cancel_asked = 1;
+	}
+}
+
+/* Returns how many slots the batch had to decide. A span may have grown over some before their turn came. */
+static uint64_t schedule_due(const struct judge_schedule *sch, int64_t every, uint64_t told)
+{
+	int64_t was = sch->was.decided_ns, now = sch->now.decided_ns;
+	int64_t again = now < sch->reached_ns ? now : sch->reached_ns;
+	uint64_t all = now > was ? (uint64_t)(now / every - was / every) : 0;
+	uint64_t most = all - judge_spans_count(&sch->was.ran, every, was, again);
+	uint64_t least = all - judge_spans_count(&sch->now.ran, every, was, again);
+
+	if (told > most)
+		return most;
+	return told < least ? least : told;
+}
+
+static void schedule_settle(struct sim *s, uint32_t which)
+{
+	struct judge_schedule *sch = &s->judge.schedules[which];
+	int64_t every = interval_ns(which), was = sch->was.decided_ns, now = sch->now.decided_ns;
+	uint64_t told = sch->made + sch->now.skips - sch->was.skips + sch->now.queued - sch->was.queued;
+	uint64_t slots;
+	int accounted;
+
+	told -= sch->now.signals - sch->was.signals;
+	slots = schedule_due(sch, every, told);
+	accounted = client_schedule_on_each(s, which) ? judge_each_accounts(s, slots, told) : slots == told;
+	if (sch->now.runs - sch->was.runs != sch->made + sch->by_hand)
+		sim_violate(s, "S17", "a schedule does not know of its tasks", which, sch->now.runs);
+	if (sch->subscribes && sch->now.signal < s->judge.signals.removed)
+		sim_violate(s, "S17", "a signal left the store before a subscriber had it", which, sch->now.signal);
+	if (sch->now.signal != sch->was.signal && !sch->edited && !sch->by_hand && sch->now.signals == sch->was.signals)
+		sim_violate(s, "S17", "a signal was neither followed nor skipped", which, sch->now.signal);
+	if (sch->twice)
+		sim_violate(s, "S17", "a slot got a second task", sch->twice, which);
+	judge_spans_check(s, which);
+	if (now < was && sch->was.clock_ns - now <= SCHEDULE_BACK_NS)
+		sim_violate(s, "S17", "a schedule went back", which, (uint64_t)(was - now));
+	if (now < was) {
+		sch->slot[0] = '\0';
+		sch->left_over = sch->now.queued != 0;
+	}
+	if (now >= was && sch->again)
+		sim_violate(s, "S17", "a slot ran twice, or after a later one", sch->again, which);
+	if (now >= was && !accounted && (slots < SCHEDULE_COUNT_MAX || told < SCHEDULE_COUNT_MAX))
+		sim_violate(s, "S17", "a slot was forgotten, or decided twice", slots, told);
+}
+
+/* The batch is over. */
+void judge_schedule_settle(struct sim *s)
+{
+	uint32_t i;
+
+	if (s->judge.heard_below > s->judge.task_count + 1)
+		s->judge.heard_below = s->judge.task_count + 1;
+	for (i = 0; i < SIM_SCHEDULES && !s->violation.id; i++) {
+		struct judge_schedule *sch = &s->judge.schedules[i];
+		int same = sch->was.live && sch->now.live && sch->was.created_ns == sch->now.created_ns;
+
+		if (same)
+			schedule_settle(s, i);
+		else if (!sch->made)
+			sch->slot[0] = '\0';
+		if (client_schedule_on_each(s, i))
+			judge_each_settle(s, same);
+		if (!sch->now.live) {
+			memset(&sch->now, 0, sizeof sch->now);
+			sch->left_over = 0;
+		}
+		if (!same)
+			sch->inherited = sch->newest;
+		if (!same || sch->reached_ns < sch->now.decided_ns)
+			sch->reached_ns = sch->now.decided_ns;
+		sch->was = sch->now;
+		sch->made = sch->by_hand = 0;
+		sch->again = sch->twice = 0;
+		sch->edited = 0;
+		sch->past_task_before = sch->past_task;
+	}
+}
+
+/* One of its tasks has not ended: what was missed waits for that. */
+static int schedule_busy(struct sim *s, uint32_t which)
+{
+	uint64_t id;
+
+	for (id = 1; id <= s->judge.task_count; id++)
+		if (judge_task(s, id)->schedule == which + 1 && judge_task(s, id)->state < DTSS_TASK_SUCCEEDED)
+			return 1;
+	return 0;
+}
+
+/* The leader has nothing left to do: no slot that has come is undecided. */
+void judge_schedule_rest(struct sim *s, struct dtss_time now)
+{
+	const struct judge_clock *c = &s->judge.clocks[s->judge.reign.scheduler];
+	uint32_t i;
+
+	judge_signals_rest(s);
+	if (c->count && s->true_ns < c->walls[(c->count - 1) % JUDGE_WALLS_MAX].since_ns + SCHEDULE_NOTICED_NS)
+		return;
+	for (i = 0; i < SIM_SCHEDULES; i++) {
+		struct judge_schedule *sch = &s->judge.schedules[i];
+		int64_t next = judge_spans_next(&sch->was.ran, interval_ns(i), sch->was.decided_ns);
+
+		if (sch->was.live && sch->was.decided_ns > now.wall_ns + SCHEDULE_BACK_NS)
+			sim_violate(s, "S17", "a schedule waits for a clock that was set back by hours", i, 0);
+		if (schedule_busy(s, i))
+			sch->idle_ns = 0;
+		else if (!sch->idle_ns)
+			sch->idle_ns = s->true_ns;
+		if (sch->was.live && sch->idle_ns && s->true_ns > sch->idle_ns + SCHEDULE_LOOKS_NS &&
+		    now.wall_ns > next + SIM_SPLAY_MS * INT64_C(1000000) + INT64_C(1000000000))
+			sim_violate(s, "S17", "it was time for a slot, and nothing was decided", i,
+				    (uint64_t)(now.wall_ns - next) / JUDGE_MS);
+	}
+}

@@ -1,0 +1,232 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSS_STORE_MEMORY_H
+#define DTSS_STORE_MEMORY_H
+
+#include <stddef.h>
+#include <stdint.h>
+#include <dtss/error.h>
+#include <dtss/store.h>
+#include "base/map.h"
+
+/*
+ * The parts of the memory store. Each takes the allocator with the calls that need it, and reserves before it changes
+ * anything, so that a commit is all or nothing without memory too.
+ *
+ *      rows      tasks ──► memory_task ──► TASK, SPEC, ATTEMPTs (newest first)
+ *                named ──► KEY and WORKER rows
+ *                meta  ──► the one META row
+ *      history   finished tasks by id (for lists), and by when they finished (the oldest goes first)
+ *      ring      copies of the newest batches: of the events of all, and of all that is in them from the first time
+ *                that somebody follows
+ *      log       (fence, stream) ──► its bytes; the one that was silent longest goes first
+ *      results   likewise, what stays as long as its task
+ */
+struct memory_row {
+	struct memory_row *before; /* of an ATTEMPT: the one before it */
+	uint32_t len;
+	uint32_t key_len;
+	uint32_t sub;
+	uint8_t kind;
+	uint8_t flags;
+	uint8_t claimed; /* 1: a record of the batch that is being committed will be written over it */
+	uint8_t inner;   /* 1: it stands in the block of its task, and goes with that */
+	uint8_t data[];  /* and behind them the key */
+};
+
+/* The rows that come with a new task stand behind it in one block: most tasks never need another. */
+struct memory_task {
+	struct memory_task *older; /* in the history */
+	struct memory_task *newer;
+	struct memory_row *task;
+	struct memory_row *spec;
+	struct memory_row *attempts;
+	uint64_t id;
+	int done;
+	uint16_t size; /* of the block */
+	uint16_t used;
+};
+
+struct memory_slot {
+	uint64_t id;
+	struct memory_task *task; /* NULL: it was dropped */
+};
+
+struct memory_history {
+	struct memory_slot *slots; /* by id */
+	size_t slot_count;
+	size_t slot_cap;
+	size_t count; /* slots that have a task */
+	size_t first; /* none before has one: nearly always where the oldest stands */
+	struct memory_task *oldest;
+	struct memory_task *newest;
+};
+
+/* memory_task.c. Those that make something give NULL without memory. */
+struct memory_task *memory_task_new(const struct dtss_mem *mem, const struct dtss_record *records, size_t count);
+void memory_task_free(const struct dtss_mem *mem, struct memory_task *t);
+struct memory_row *memory_row_new(const struct dtss_mem *mem, struct memory_task *t, const struct dtss_record *r);
+void memory_row_fill(struct memory_row *row, const struct dtss_record *r);
+void memory_row_free(const struct dtss_mem *mem, struct memory_row *row);
+
+/* memory_table.c */
+struct memory_task *memory_table_find(const struct map *table, uint64_t id); /* NULL: neither live nor in the history */
+int memory_table_add(struct map *table, const struct dtss_mem *mem, struct memory_task *t); /* DTSS_E_NOMEM */
+void memory_table_remove(struct map *table, const struct dtss_mem *mem, const struct memory_task *t);
+struct memory_task *memory_table_next(const struct map *table, size_t *cursor); /* as map_next(); NULL at the end */
+void memory_table_fini(struct map *table, const struct dtss_mem *mem);          /* with its tasks */
+
+int memory_history_reserve(struct memory_history *h, const struct dtss_mem *mem, size_t extra); /* DTSS_E_NOMEM */
+void memory_history_add(struct memory_history *h, struct memory_task *t); /* room reserved before */
+void memory_history_remove(struct memory_history *h, struct memory_task *t);
+size_t memory_history_after(const struct memory_history *h, uint64_t id); /* the first slot beyond */
+void memory_history_fini(struct memory_history *h, const struct dtss_mem *mem);
+
+struct memory_rows {
+	struct map tasks; /* memory_table.c */
+	struct map named;
+	struct memory_row *meta;
+	struct memory_history history;
+	struct memory_task *gone; /* those that the last commit dropped */
+};
+
+/* Where load is. Zero to begin. */
+struct memory_cursor {
+	int phase;
+	size_t slot;
+	struct memory_task *task;
+	struct memory_row *row;
+};
+
+void memory_rows_init(struct memory_rows *m);
+void memory_rows_fini(struct memory_rows *m, const struct dtss_mem *mem);
+/* DTSS_E_NOMEM: nothing was changed. Afterwards memory_rows_gone() is to be called until it gives NULL. */
+int memory_rows_commit(struct memory_rows *m, const struct dtss_mem *mem, const struct dtss_record *records,
+		       size_t count);
+/* A task that was dropped, to be freed, or NULL. */
+struct memory_task *memory_rows_gone(struct memory_rows *m);
+/* Drops the finished task that ended first. 0: there is none. */
+int memory_rows_drop_oldest(struct memory_rows *m, const struct dtss_mem *mem);
+/* --- memory_walk.c --- */
+/* The records of the task, at most cap of them written. Returns how many there are. */
+size_t memory_rows_of(const struct memory_task *t, struct dtss_record *records, size_t cap);
+/* The next live row, or NULL at the end. */
+const struct memory_row *memory_rows_next(const struct memory_rows *m, struct memory_cursor *cursor);
+
+struct memory_batch {
+	struct dtss_batch *batch; /* and all that it points to, in one block */
+	size_t len;
+};
+
+struct memory_ring {
+	struct memory_batch *batches;
+	size_t cap;
+	size_t first;
+	size_t count;
+	size_t bytes;
+	size_t count_max;
+	uint64_t bytes_max;
+	uint64_t last_seq;
+	uint64_t unasked; /* bytes since somebody followed */
+	int on;           /* 0: no batch is copied */
+	int whole;        /* 0: without their records */
+};
+
+/* A copy of the batch, not yet in the ring; its batch is NULL when the ring is not on. DTSS_E_NOMEM. */
+int memory_ring_prepare(struct memory_ring *r, const struct dtss_mem *mem, const struct dtss_batch *batch,
+			struct memory_batch *ret_copy);
+/* It does not go into the ring after all. */
+void memory_ring_forget(const struct dtss_mem *mem, const struct memory_batch *copy);
+void memory_ring_push(struct memory_ring *r, const struct dtss_mem *mem, const struct memory_batch *copy,
+		      uint64_t last_seq);
+/* Where the first batch stands that goes beyond seq. DTSS_E_AGAIN, DTSS_E_COMPACTED. */
+int memory_ring_find(const struct memory_ring *r, uint64_t seq, size_t *ret_at);
+const struct dtss_batch *memory_ring_at(const struct memory_ring *r, size_t i);
+void memory_ring_fini(struct memory_ring *r, const struct dtss_mem *mem);
+
+struct memory_stream;
+
+struct memory_log {
+	struct map streams;
+	struct memory_stream *oldest; /* by its last append */
+	struct memory_stream *newest;
+	size_t bytes;
+	size_t bytes_max; /* then the one that was silent longest goes */
+};
+
+/* The result of a LOG_APPEND; *ret_offset is where the stream ends now. DTSS_E_NOMEM: nothing was changed. */
+int memory_log_append(struct memory_log *l, const struct dtss_mem *mem, const struct dtss_log_chunk *chunk,
+		      uint64_t *ret_offset);
+/* data and len of what is stored at the chunk's offset, at most its len. */
+void memory_log_read(const struct memory_log *l, struct dtss_log_chunk *chunk);
+void memory_log_forget(struct memory_log *l, const struct dtss_mem *mem, uint64_t fence);
+void memory_log_init(struct memory_log *l, size_t bytes_max);
+void memory_log_fini(struct memory_log *l, const struct dtss_mem *mem);
+
+/* An operation that waits for poll, with its query behind it. */
+struct memory_op {
+	struct memory_op *next;
+	size_t block_len;
+	uint64_t token;
+	uint32_t type;
+	int32_t result;
+	union {
+		uint64_t epoch;
+		uint64_t seq;
+		uint64_t id;
+		const struct dtss_task_query *query; /* LIST, FIND */
+		struct dtss_log_chunk log;
+	} u;
+};
+
+/* DTSS_E_INVALID, DTSS_E_TOO_BIG. */
+int memory_op_check(const struct dtss_store_op *op);
+struct memory_op *memory_op_new(const struct dtss_mem *mem, const struct dtss_store_op *op,
+				uint64_t token); /* or NULL */
+void memory_op_free(struct memory_op *o, const struct dtss_mem *mem);
+
+struct memory_store {
+	struct dtss_store base;
+	const struct dtss_mem *mem;
+	uint8_t identity[DTSS_IDENTITY_LEN];
+	uint64_t epoch;
+	int leads;
+	struct memory_rows rows;
+	struct memory_ring events;
+	struct memory_ring followed;
+	struct memory_log log;
+	struct memory_log results;
+	struct memory_cursor cursor;
+	struct memory_op *head; /* submitted and not yet polled */
+	struct memory_op **tail;
+	size_t op_count;
+	/* what the last completion points to */
+	struct dtss_record *records;
+	size_t record_cap;
+	struct dtss_ended *ended;
+	size_t ended_cap;
+	struct dtss_sum *sums;
+	size_t sum_cap;
+	const struct dtss_batch **batches;
+	size_t batch_cap;
+};
+
+/* Where the bytes of a stream are. */
+struct memory_log *memory_log_of(struct memory_store *m, uint32_t stream);
+
+/* memory_read.c: the answer of an operation that only reads; its result is in done. */
+void memory_read(struct memory_store *m, const struct memory_op *o, struct dtss_store_done *done);
+void memory_read_fini(struct memory_store *m);
+/* The records of a task, behind the used ones. DTSS_E_NOMEM. */
+int memory_collect(struct memory_store *m, const struct memory_task *t, size_t used, size_t *ret_count);
+
+/* Room for need elements, of which used are there. DTSS_E_NOMEM. */
+int memory_room(const struct memory_store *m, void **array, size_t *cap, size_t used, size_t need, size_t size);
+
+/* memory_find.c */
+int memory_find(struct memory_store *m, const struct dtss_task_query *q, struct dtss_store_done *done);
+
+/* memory_ended.c: finished tasks in few words, and how many there are */
+struct dtss_ended memory_ended(const struct memory_task *t);
+int memory_sums(struct memory_store *m, struct dtss_store_done *done);
+
+#endif

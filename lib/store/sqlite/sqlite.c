@@ -1,0 +1,256 @@
+/* SPDX-License-Identifier: MIT */
+#include <stdlib.h>
+#include <string.h>
+#include "store/sqlite/sqlite.h"
+
+/*
+ * The vtable. A write goes into the open transaction when it is submitted, straight from the caller's memory; the first
+ * poll after that commits. So everything that was submitted together shares one fsync.
+ *
+ *      submit  COMMIT ─┐                       poll ── COMMIT (fsync) ── answers
+ *      submit  LOG ────┼──► open transaction ──┘
+ *      submit  LOG ────┘    of the writer      poll ── GET, LIST, LOG_READ: the reader, after the commit
+ */
+
+/* ---- operations that wait for poll ---- */
+
+static int sqlite_op_check(const struct dtss_store_op *op)
+{
+	struct dtss_task_query query;
+
+	if (op->size < sizeof *op || op->type < DTSS_STORE_LEAD || op->type > DTSS_STORE_SUMS ||
+	    query_import(&query, op) < 0)
+		return DTSS_E_INVALID;
+	if (op->type == DTSS_STORE_LOG_APPEND && op->u.log.len > DTSS_LOG_CHUNK_MAX)
+		return DTSS_E_TOO_BIG;
+	return DTSS_OK;
+}
+
+static struct sqlite_op *sqlite_op_new(const struct dtss_store_op *op, uint64_t token)
+{
+	struct dtss_task_query query;
+	int asked = query_import(&query, op) > 0;
+	struct sqlite_op *o = calloc(1, sizeof *o + (asked ? query_size(&query) : 0));
+
+	if (o == NULL)
+		return NULL;
+	o->token = token;
+	o->type = op->type;
+	if (asked) {
+		o->u.query = query_copy(o + 1, &query);
+	} else if (op->type == DTSS_STORE_LOG_APPEND || op->type == DTSS_STORE_LOG_READ) {
+		o->u.log = op->u.log;
+	} else if (op->type == DTSS_STORE_GET) {
+		o->u.id = op->u.get.id;
+	} else if (op->type == DTSS_STORE_FOLLOW || op->type == DTSS_STORE_EVENTS) {
+		o->u.seq = op->u.follow.seq;
+	}
+	return o;
+}
+
+/* ---- leadership ends with the process, so that keeping it needs no write ---- */
+
+static int sqlite_renew(struct sqlite_store *s, uint32_t type, uint64_t epoch)
+{
+	struct sqlite_head *head = s->group_open ? &s->group : &s->head;
+
+	if (s->failed)
+		return s->failed;
+	if (!head->leads || epoch != head->epoch)
+		return DTSS_E_EPOCH;
+	if (type == DTSS_STORE_RESIGN)
+		s->head.leads = s->group.leads = 0;
+	return DTSS_OK;
+}
+
+static int sqlite_read(struct sqlite_store *s, const struct sqlite_op *o, struct dtss_store_done *done)
+{
+	int error = sqlite_ready(s);
+
+	if (error < 0)
+		return error;
+	switch (o->type) {
+	case DTSS_STORE_GET:
+		return sqlite_get(s, o->u.id, done);
+	case DTSS_STORE_LIST:
+	case DTSS_STORE_FIND:
+	case DTSS_STORE_ENDED:
+		return sqlite_find(s, o->u.query, done);
+	case DTSS_STORE_SUMS:
+		return sqlite_sums(s, done);
+	case DTSS_STORE_LOG_READ:
+		return sqlite_log_read(s, &o->u.log, done);
+	case DTSS_STORE_EVENTS:
+		return sqlite_events_read(s, o->u.seq, done);
+	}
+	return sqlite_follow(s, o->u.seq, done);
+}
+
+/* ---- the vtable ---- */
+
+static struct sqlite_store *sqlite_of(struct dtss_store *store)
+{
+	return (struct sqlite_store *)store;
+}
+
+static int sqlite_info(struct dtss_store *store, struct dtss_store_info *ret_info)
+{
+	memset(ret_info, 0, sizeof *ret_info);
+	ret_info->size = sizeof *ret_info;
+	memcpy(ret_info->identity, sqlite_of(store)->identity, DTSS_IDENTITY_LEN);
+	ret_info->durability = DTSS_DURABILITY_D2;
+	return DTSS_OK;
+}
+
+static int sqlite_submit(struct dtss_store *store, const struct dtss_store_op *op, uint64_t token)
+{
+	struct sqlite_store *s = sqlite_of(store);
+	struct sqlite_op *o;
+	int error = sqlite_op_check(op);
+
+	sqlite_forget(s);
+	if (error < 0)
+		return error;
+	if (s->op_count == DTSS_STORE_OPS_MAX)
+		return DTSS_E_FULL;
+	o = sqlite_op_new(op, token);
+	if (o == NULL)
+		return DTSS_E_NOMEM;
+	*s->last = o;
+	s->last = &o->next;
+	s->op_count++;
+	if (op->type == DTSS_STORE_LEAD || op->type == DTSS_STORE_COMMIT || op->type == DTSS_STORE_LOG_APPEND)
+		sqlite_write(s, op, o);
+	else if (op->type == DTSS_STORE_RENEW || op->type == DTSS_STORE_RESIGN)
+		o->result = sqlite_renew(s, op->type, op->u.renew.epoch);
+	return DTSS_OK;
+}
+
+static void sqlite_complete(struct sqlite_store *s, const struct sqlite_op *o, struct dtss_store_done *done)
+{
+	DTSS_ASSERT(!o->grouped);
+	memset(done, 0, sizeof *done);
+	done->size = sizeof *done;
+	done->token = o->token;
+	done->type = o->type;
+	done->result = o->result;
+	if (o->type == DTSS_STORE_LEAD)
+		done->u.epoch = o->u.epoch;
+	else if (o->type == DTSS_STORE_LOG_APPEND)
+		done->u.log = o->u.log;
+	else if (o->type > DTSS_STORE_COMMIT)
+		done->result = sqlite_read(s, o, done);
+}
+
+static int sqlite_poll(struct dtss_store *store, struct dtss_store_done *ret_done)
+{
+	struct sqlite_store *s = sqlite_of(store);
+	struct sqlite_op *o = s->first;
+
+	sqlite_forget(s);
+	if (o == NULL)
+		return 0;
+	sqlite_group_commit(s);
+	DTSS_ASSERT(s->op_count > 0);
+	s->first = o->next;
+	if (s->first == NULL)
+		s->last = &s->first;
+	s->op_count--;
+	sqlite_complete(s, o, ret_done);
+	free(o);
+	return 1;
+}
+
+static int sqlite_fd(struct dtss_store *store)
+{
+	(void)store;
+	return -1;
+}
+
+/* A transaction that nobody polled for is rolled back by closing. */
+static void sqlite_close(struct dtss_store *store)
+{
+	struct sqlite_store *s = sqlite_of(store);
+	struct sqlite_op *o;
+
+	while ((o = s->first) != NULL) {
+		s->first = o->next;
+		free(o);
+	}
+	sqlite_forget(s);
+	sqlite_disconnect(s);
+	free(s->records);
+	free(s->ended);
+	free(s->sums);
+	free(s->batches);
+	free(s->known);
+	free(s->index);
+	free(s->encoded);
+	sqlite_unlock(s);
+	free(s);
+}
+
+static const struct dtss_store_ops sqlite_ops = { sizeof(struct dtss_store_ops),
+						  "sqlite",
+						  sqlite_info,
+						  sqlite_load,
+						  sqlite_submit,
+						  sqlite_poll,
+						  sqlite_fd,
+						  sqlite_close };
+
+/* An existing lock is tried first: looking into a file that this process has open would drop SQLite's locks on it. A new
+ * one is made only next to a file that is ours, or where nothing is yet. */
+static int sqlite_open_file(struct sqlite_store *s, const struct sqlite_message *message)
+{
+	int error = sqlite_lock(s, message, 0);
+
+	if (error < 0)
+		return error;
+	error = sqlite_file_check(message);
+	if (error >= 0 && s->lock_fd < 0) {
+		error = sqlite_lock(s, message, 1);
+		if (error == DTSS_OK)
+			error = sqlite_file_check(message); /* another process may have made it meanwhile */
+	}
+	if (error == 1) {
+		error = sqlite_beside_check_new(message);
+		if (error == DTSS_OK)
+			error = sqlite_file_create(message);
+	}
+	if (error == DTSS_OK) {
+		sqlite_beside_protect(message);
+		error = sqlite_file_settle(message);
+	}
+	if (error == DTSS_OK)
+		error = sqlite_upgrade(message);
+	return error == DTSS_OK ? sqlite_connect_first(s, message) : error;
+}
+
+int dtss_sqlite_open(struct dtss_store **ret_store, const char *path, char *message, size_t message_cap)
+{
+	struct sqlite_message say = { message, message_cap, path };
+	struct sqlite_store *s = calloc(1, sizeof *s);
+	int error;
+
+	if (s == NULL)
+		return sqlite_say(&say, DTSS_E_NOMEM, "cannot open it: out of memory");
+	s->base.ops = &sqlite_ops;
+	s->lock_fd = -1;
+	s->last = &s->first;
+	s->event_bytes = DTSS_SQLITE_EVENT_BYTES_DEFAULT;
+	s->known = calloc(SQLITE_KNOWN_MAX, sizeof s->known[0]);
+	s->index = sqlite_index_new();
+	error = s->known != NULL && s->index != NULL ? sqlite_file_resolve(&say, path, s->path) :
+						       sqlite_say(&say, DTSS_E_NOMEM, "cannot open it: out of memory");
+	if (error == DTSS_OK) {
+		say.path = s->path;
+		error = sqlite_open_file(s, &say);
+	}
+	if (error < 0) {
+		sqlite_close(&s->base);
+		return error;
+	}
+	*ret_store = &s->base;
+	return DTSS_OK;
+}

@@ -1,0 +1,178 @@
+/* SPDX-License-Identifier: MIT */
+#include <errno.h>
+#include <fcntl.h>
+#include <pthread.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/file.h>
+#include <unistd.h>
+#include "store/sqlite/sqlite.h"
+
+/*
+ * Whose a store is: who has locked PATH.lock. The lock is that of the open file, which a forked child has too, and would
+ * keep when the parent is gone. So each child closes it when it begins, and leaves the rest alone: SQLite's connections
+ * must not be used in a child, nor closed.
+ *
+ *      parent   store ── fork() ──► child   the same store, without its lock, refusing everything
+ */
+static pthread_mutex_t lock_guard =
+	PTHREAD_MUTEX_INITIALIZER;       /* no fork comes between a lock and its place in the list */
+static struct sqlite_store *lock_stores; /* of this process, and of those it was forked from */
+static int lock_error;
+
+/* ---- a store in a child ---- */
+
+static int forked_info(struct dtss_store *store, struct dtss_store_info *ret_info)
+{
+	(void)store;
+	(void)ret_info;
+	return DTSS_E_FORKED;
+}
+
+static int forked_load(struct dtss_store *store, const void **ret_data, size_t *ret_len)
+{
+	(void)store;
+	(void)ret_data;
+	(void)ret_len;
+	return DTSS_E_FORKED;
+}
+
+static int forked_submit(struct dtss_store *store, const struct dtss_store_op *op, uint64_t token)
+{
+	(void)store;
+	(void)op;
+	(void)token;
+	return DTSS_E_FORKED;
+}
+
+static int forked_poll(struct dtss_store *store, struct dtss_store_done *ret_done)
+{
+	(void)store;
+	(void)ret_done;
+	return 0;
+}
+
+static int forked_fd(struct dtss_store *store)
+{
+	(void)store;
+	return -1;
+}
+
+/* It stays in the list, so that its file is known as one that this process cannot open. */
+static void forked_close(struct dtss_store *store)
+{
+	(void)store;
+}
+
+static const struct dtss_store_ops forked_ops = { sizeof(struct dtss_store_ops),
+						  "sqlite",
+						  forked_info,
+						  forked_load,
+						  forked_submit,
+						  forked_poll,
+						  forked_fd,
+						  forked_close };
+
+/* ---- fork ---- */
+
+static void lock_before_fork(void)
+{
+	(void)pthread_mutex_lock(&lock_guard); /* it is held by no caller of fork() */
+}
+
+static void lock_in_parent(void)
+{
+	(void)pthread_mutex_unlock(&lock_guard);
+}
+
+static void lock_in_child(void)
+{
+	struct sqlite_store *s;
+
+	for (s = lock_stores; s != NULL; s = s->next) {
+		if (s->lock_fd >= 0)
+			(void)close(s->lock_fd); /* the parent's lock stays */
+		s->lock_fd = -1;
+		s->base.ops = &forked_ops;
+	}
+	(void)pthread_mutex_unlock(&lock_guard);
+}
+
+static void lock_watch(void)
+{
+	lock_error = pthread_atfork(lock_before_fork, lock_in_parent, lock_in_child);
+}
+
+/* ---- the lock ---- */
+
+/* *ret_fd is -1 when there is none and create is not set. */
+static int lock_file(const struct sqlite_message *message, int create, int *ret_fd)
+{
+	char path[SQLITE_FILE_PATH_MAX + 8];
+	int fd, error;
+
+	if (snprintf(path, sizeof path, "%s.lock", message->path) < 0)
+		return DTSS_E_IO;
+	/* no link: two names would be one lock, or somebody else's file would be made */
+	fd = open(path, O_RDWR | O_CLOEXEC | O_NOFOLLOW | (create ? O_CREAT : 0), 0600);
+	if (fd < 0 && errno == ENOENT && !create)
+		return DTSS_OK;
+	if (fd < 0)
+		return sqlite_file_say(message, "cannot make its lock file");
+	if (flock(fd, LOCK_EX | LOCK_NB) < 0) {
+		error = errno == EWOULDBLOCK ?
+				sqlite_say(message, DTSS_E_BUSY, "the store is in use by another process") :
+				sqlite_file_say(message, "cannot lock it");
+		(void)close(fd);
+		return error;
+	}
+	*ret_fd = fd;
+	return DTSS_OK;
+}
+
+/* SQLite goes by what it knows of a file that this process has open, and in a child that is the parent's. */
+static int lock_is_parents(const char *path)
+{
+	const struct sqlite_store *s = lock_stores;
+
+	while (s != NULL && (s->base.ops != &forked_ops || strcmp(s->path, path) != 0))
+		s = s->next;
+	return s != NULL;
+}
+
+int sqlite_lock(struct sqlite_store *s, const struct sqlite_message *message, int create)
+{
+	static pthread_once_t once = PTHREAD_ONCE_INIT;
+	int error;
+
+	DTSS_ASSERT(s->lock_fd < 0);
+	if (pthread_once(&once, lock_watch) != 0 || lock_error != 0)
+		return sqlite_say(message, DTSS_E_NOMEM, "cannot open it: out of memory");
+	(void)pthread_mutex_lock(&lock_guard); /* it is held for a moment only */
+	if (lock_is_parents(s->path))
+		error = sqlite_say(message, DTSS_E_FORKED,
+				   "this process was forked from one that had the store open: start a new program");
+	else
+		error = lock_file(message, create, &s->lock_fd);
+	if (s->lock_fd >= 0) {
+		s->next = lock_stores;
+		lock_stores = s;
+	}
+	(void)pthread_mutex_unlock(&lock_guard);
+	return error;
+}
+
+void sqlite_unlock(struct sqlite_store *s)
+{
+	struct sqlite_store **link = &lock_stores;
+
+	if (s->lock_fd < 0)
+		return;
+	(void)pthread_mutex_lock(&lock_guard);
+	while (*link != s)
+		link = &(*link)->next;
+	*link = s->next;
+	(void)close(s->lock_fd); /* nothing was written to it */
+	s->lock_fd = -1;
+	(void)pthread_mutex_unlock(&lock_guard);
+}

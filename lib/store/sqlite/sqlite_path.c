@@ -1,0 +1,113 @@
+/* SPDX-License-Identifier: MIT */
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include "store/sqlite/sqlite.h"
+
+/* Where a store is, by all its links, and the files that stand beside it. */
+
+#define SQLITE_LINKS_MAX 40 /* as many as Linux follows */
+
+/* Where PATH is to be made: its directory must be there. */
+static int sqlite_file_place_of(const char *path, char *ret_path)
+{
+	char directory[SQLITE_FILE_PATH_MAX], real[SQLITE_FILE_PATH_MAX];
+	const char *slash = strrchr(path, '/'), *name = slash != NULL ? slash + 1 : path;
+	int len = slash == NULL ? snprintf(directory, sizeof directory, ".") :
+				  snprintf(directory, sizeof directory, "%.*s/", (int)(slash - path), path);
+
+	if (len < 0 || (size_t)len >= sizeof directory || name[0] == '\0') {
+		errno = name[0] == '\0' ? EINVAL : ENAMETOOLONG;
+		return -1;
+	}
+	if (realpath(directory, real) == NULL)
+		return -1;
+	len = snprintf(ret_path, SQLITE_FILE_PATH_MAX, "%s/%s", strcmp(real, "/") == 0 ? "" : real, name);
+	errno = ENAMETOOLONG;
+	return len < 0 || len >= SQLITE_FILE_PATH_MAX ? -1 : 0;
+}
+
+/* A link whose target is not there yet leads to where the store is to be made. 1: path was one, and is now what it says. */
+static int sqlite_file_follow(char *path)
+{
+	char target[SQLITE_FILE_PATH_MAX];
+	ssize_t len = readlink(path, target, sizeof target - 1);
+	size_t kept;
+
+	if (len < 0)
+		return errno == EINVAL || errno == ENOENT ? 0 : -1;
+	target[len] = '\0';
+	kept = target[0] == '/' ? 0 : (size_t)(strrchr(path, '/') + 1 - path);
+	errno = ENAMETOOLONG;
+	if (kept + (size_t)len >= SQLITE_FILE_PATH_MAX)
+		return -1;
+	memcpy(path + kept, target, (size_t)len + 1);
+	return 1;
+}
+
+static int sqlite_file_resolve_new(const char *path, char *ret_path)
+{
+	char next[SQLITE_FILE_PATH_MAX];
+	int links, rc = sqlite_file_place_of(path, ret_path);
+
+	for (links = 0; rc == 0 && links < SQLITE_LINKS_MAX; links++) {
+		rc = sqlite_file_follow(ret_path);
+		if (rc <= 0)
+			return rc;
+		memcpy(next, ret_path, sizeof next);
+		rc = sqlite_file_place_of(next, ret_path);
+	}
+	if (rc == 0)
+		errno = ELOOP;
+	return -1;
+}
+
+int sqlite_file_resolve(const struct sqlite_message *message, const char *path, char *ret_path)
+{
+	if (realpath(path, ret_path) != NULL)
+		return DTSS_OK;
+	if (errno != ENOENT || sqlite_file_resolve_new(path, ret_path) < 0)
+		return sqlite_file_say(message, "cannot open it");
+	return DTSS_OK;
+}
+
+/* ---- the files beside it ---- */
+
+static int sqlite_beside_name(const struct sqlite_message *message, const char *suffix, char *ret_path)
+{
+	int len = snprintf(ret_path, SQLITE_FILE_PATH_MAX + 8, "%s%s", message->path, suffix);
+
+	return len < 0 || len >= SQLITE_FILE_PATH_MAX + 8 ? -1 : 0;
+}
+
+/* SQLite takes what it finds as PATH-wal for the newest part of PATH, whichever store has written it. */
+int sqlite_beside_check_new(const struct sqlite_message *message)
+{
+	char path[SQLITE_FILE_PATH_MAX + 8];
+	struct stat st;
+
+	if (sqlite_beside_name(message, "-wal", path) < 0 || stat(path, &st) < 0 || st.st_size == 0)
+		return DTSS_OK;
+	return sqlite_say(
+		message, DTSS_E_CORRUPT,
+		"there is no store, but what was last written to one is in %s: put its file back, or, to begin"
+		" with an empty one, remove that",
+		path);
+}
+
+/* Tasks can hold secrets, and a copy that was put back may be readable for everybody. Who may not change it leaves it. */
+void sqlite_beside_protect(const struct sqlite_message *message)
+{
+	static const char *const suffixes[] = { "", "-wal", "-shm" };
+	char path[SQLITE_FILE_PATH_MAX + 8];
+	struct stat st;
+	size_t i;
+
+	for (i = 0; i < sizeof suffixes / sizeof suffixes[0]; i++)
+		if (sqlite_beside_name(message, suffixes[i], path) == 0 && lstat(path, &st) == 0 &&
+		    S_ISREG(st.st_mode) && (st.st_mode & 0777) != 0600)
+			(void)chmod(path, 0600);
+}

@@ -1,0 +1,200 @@
+/* SPDX-License-Identifier: MIT */
+#include <stdlib.h>
+#include <string.h>
+#include "store/sqlite/sqlite.h"
+
+#define SQLITE_BLOCK_SIZE 65536
+#define SQLITE_ROOM_MIN 64
+
+/* ---- what a completion points to ---- */
+
+void sqlite_forget(struct sqlite_store *s)
+{
+	struct sqlite_block *b;
+
+	while ((b = s->blocks) != NULL) {
+		s->blocks = b->next;
+		free(b);
+	}
+	s->record_count = s->ended_count = s->sum_count = 0;
+	sqlite_events_forget(s);
+}
+
+void *sqlite_bytes(struct sqlite_store *s, size_t len)
+{
+	struct sqlite_block *b = s->blocks;
+	unsigned char *bytes;
+
+	if (b == NULL || b->cap - b->used < len) {
+		size_t cap = len > SQLITE_BLOCK_SIZE ? len : SQLITE_BLOCK_SIZE;
+
+		b = malloc(sizeof *b + cap);
+		if (b == NULL)
+			return NULL;
+		b->next = s->blocks;
+		b->used = 0;
+		b->cap = cap;
+		s->blocks = b;
+	}
+	bytes = (unsigned char *)(b + 1) + b->used;
+	b->used += len;
+	return bytes;
+}
+
+struct sqlite_mark sqlite_mark(const struct sqlite_store *s)
+{
+	struct sqlite_mark mark = { s->blocks, s->blocks != NULL ? s->blocks->used : 0, s->record_count };
+
+	return mark;
+}
+
+void sqlite_rewind(struct sqlite_store *s, const struct sqlite_mark *mark)
+{
+	struct sqlite_block *b;
+
+	while (s->blocks != mark->block && s->blocks->next != mark->block) {
+		b = s->blocks;
+		s->blocks = b->next;
+		free(b);
+	}
+	if (s->blocks != NULL) /* one that is new stays, to be used at once */
+		s->blocks->used = s->blocks == mark->block ? mark->used : 0;
+	s->record_count = mark->count;
+}
+
+int sqlite_grow(void **array, size_t *cap, size_t count, size_t size)
+{
+	size_t more = *cap > 0 ? 2 * *cap : SQLITE_ROOM_MIN;
+	void *grown;
+
+	if (count < *cap)
+		return DTSS_OK;
+	grown = realloc(*array, more * size);
+	if (grown == NULL)
+		return DTSS_E_NOMEM;
+	*array = grown;
+	*cap = more;
+	return DTSS_OK;
+}
+
+/* ---- tasks ---- */
+
+int sqlite_damage(struct sqlite_store *s, int error)
+{
+	if (error == DTSS_E_CORRUPT || error == DTSS_E_VERSION)
+		s->failed = error;
+	return error;
+}
+
+/* The record in the first column of the row; bytes are its copy, and id and kind what it must say. */
+static int sqlite_record_take(struct sqlite_store *s, sqlite3_stmt *st, uint32_t kind, uint64_t id)
+{
+	const void *blob = sqlite3_column_blob(st, 0);
+	size_t len = (size_t)sqlite3_column_bytes(st, 0);
+	struct dtss_record *r;
+	void *bytes;
+	int error = sqlite_grow((void **)&s->records, &s->record_cap, s->record_count, sizeof *s->records);
+
+	if (error < 0)
+		return error;
+	bytes = blob != NULL ? sqlite_bytes(s, len) : NULL;
+	if (bytes == NULL)
+		return len > 0 ? DTSS_E_NOMEM : sqlite_damage(s, DTSS_E_CORRUPT);
+	memcpy(bytes, blob, len);
+	r = &s->records[s->record_count];
+	error = dtss_record_peek(bytes, len, r);
+	if (error == DTSS_OK && (r->kind != kind || r->id != id))
+		error = DTSS_E_CORRUPT;
+	if (error < 0)
+		return sqlite_damage(s, error);
+	s->record_count++;
+	return DTSS_OK;
+}
+
+/* Adds all records of the statement for that task. */
+static int sqlite_records_get(struct sqlite_store *s, int statement, uint32_t kind, uint64_t id)
+{
+	sqlite3_stmt *st = s->statements[statement];
+	int error = DTSS_OK, rc = sqlite3_bind_int64(st, 1, (sqlite3_int64)id);
+
+	if (rc == SQLITE_OK)
+		rc = sqlite3_step(st);
+	while (rc == SQLITE_ROW && error == DTSS_OK) {
+		error = sqlite_record_take(s, st, kind, id);
+		if (error == DTSS_OK)
+			rc = sqlite3_step(st);
+	}
+	(void)sqlite3_reset(st); /* says the same again */
+	return rc == SQLITE_ROW || rc == SQLITE_DONE ? error : sqlite_fail(s, s->reader, rc);
+}
+
+int sqlite_task_get(struct sqlite_store *s, uint64_t id)
+{
+	size_t from = s->record_count;
+	int error = sqlite_records_get(s, STATEMENT_TASK_GET, DTSS_RECORD_TASK, id);
+
+	if (error == DTSS_OK && s->record_count == from)
+		return DTSS_E_NOT_FOUND;
+	if (error == DTSS_OK)
+		error = sqlite_records_get(s, STATEMENT_SPEC_GET, DTSS_RECORD_SPEC, id);
+	if (error == DTSS_OK)
+		error = sqlite_records_get(s, STATEMENT_FIRST_GET, DTSS_RECORD_ATTEMPT, id);
+	return error == DTSS_OK ? sqlite_records_get(s, STATEMENT_ATTEMPT_GET, DTSS_RECORD_ATTEMPT, id) : error;
+}
+
+int sqlite_get(struct sqlite_store *s, uint64_t id, struct dtss_store_done *done)
+{
+	int error = sqlite_task_get(s, id);
+
+	done->u.rows.records = s->records;
+	done->u.rows.count = s->record_count;
+	return error;
+}
+
+/* ---- logs ---- */
+
+/* Copies what of the row is wanted; *got bytes from chunk->offset on are there already. */
+static void sqlite_log_take(sqlite3_stmt *st, const struct dtss_log_chunk *chunk, size_t len, unsigned char *bytes,
+			    size_t *got)
+{
+	uint64_t offset = (uint64_t)sqlite3_column_int64(st, 0), want = chunk->offset + *got;
+	const unsigned char *blob = sqlite3_column_blob(st, 1);
+	size_t size = (size_t)sqlite3_column_bytes(st, 1), skip;
+
+	if (blob == NULL || want < offset || want - offset >= size)
+		return;
+	skip = (size_t)(want - offset);
+	size -= skip;
+	if (size > len - *got)
+		size = len - *got;
+	memcpy(bytes + *got, blob + skip, size);
+	*got += size;
+}
+
+int sqlite_log_read(struct sqlite_store *s, const struct dtss_log_chunk *chunk, struct dtss_store_done *done)
+{
+	size_t len = chunk->len < DTSS_LOG_CHUNK_MAX ? chunk->len : DTSS_LOG_CHUNK_MAX, got = 0;
+	sqlite3_stmt *st = s->statements[STATEMENT_LOG_FROM];
+	unsigned char *bytes = sqlite_bytes(s, len);
+	int rc = sqlite3_bind_int64(st, 1, (sqlite3_int64)chunk->fence);
+
+	if (bytes == NULL)
+		return DTSS_E_NOMEM;
+	if (rc == SQLITE_OK)
+		rc = sqlite3_bind_int64(st, 2, chunk->stream);
+	if (rc == SQLITE_OK)
+		rc = sqlite3_bind_int64(st, 3, (sqlite3_int64)chunk->offset);
+	if (rc == SQLITE_OK)
+		rc = sqlite3_step(st);
+	while (rc == SQLITE_ROW && got < len) {
+		sqlite_log_take(st, chunk, len, bytes, &got);
+		rc = sqlite3_step(st);
+	}
+	(void)sqlite3_reset(st); /* says the same again */
+	if (rc != SQLITE_ROW && rc != SQLITE_DONE)
+		return sqlite_fail(s, s->reader, rc);
+	done->u.log = *chunk;
+	done->u.log.data = got > 0 ? bytes : NULL;
+	done->u.log.len = got;
+	return DTSS_OK;
+}

@@ -1,0 +1,211 @@
+/* SPDX-License-Identifier: MIT */
+#include <string.h>
+#include "store/sqlite/sqlite.h"
+
+#define SQLITE_LOG_STREAM_MAX (DTSS_LOG_STREAM_MAX + DTSS_LOG_NOTICE_MAX + DTSS_LOG_TAIL_MAX)
+#define SQLITE_WAL_PAGES_MAX 4000 /* then they are copied into the file; of 4 KiB each */
+
+/* ---- the open transaction: all that was written since the last poll ---- */
+
+/* Nothing of it was written, or nobody knows. */
+static void sqlite_group_end(struct sqlite_store *s, int error)
+{
+	struct sqlite_op *o;
+
+	for (o = s->first; o != NULL; o = o->next) {
+		if (o->grouped && error < 0)
+			o->result = error;
+		o->grouped = 0;
+	}
+	s->group_open = 0;
+	s->group_bytes = 0;
+}
+
+static int sqlite_group_fail(struct sqlite_store *s, int rc)
+{
+	int error = sqlite_fail(s, s->writer, rc);
+
+	DTSS_ASSERT(s->group_open);
+	/* after some errors SQLite has rolled back by itself */
+	if (!sqlite3_get_autocommit(s->writer)) {
+		rc = sqlite_run(s, STATEMENT_ROLLBACK);
+		if (rc != SQLITE_OK)
+			error = sqlite_fail(s, s->writer, rc);
+	}
+	s->swept = 0;
+	sqlite_wal_forget(s->writer);
+	sqlite_rows_forget(s);
+	sqlite_index_forget(s);
+	sqlite_tally_forget(s);
+	sqlite_group_end(s, error);
+	return error;
+}
+
+/* Opens one if there is none. */
+static int sqlite_group_begin(struct sqlite_store *s)
+{
+	int rc, error;
+
+	if (s->group_open)
+		return DTSS_OK;
+	error = sqlite_ready(s);
+	if (error < 0)
+		return error;
+	rc = sqlite_run(s, STATEMENT_BEGIN);
+	if (rc != SQLITE_OK)
+		return sqlite_fail(s, s->writer, rc);
+	s->group = s->head;
+	s->group_open = 1;
+	s->sweep_left = SQLITE_SWEEP_BYTES;
+	rc = sqlite_number_get(s, "epoch", &s->group.epoch);
+	return rc == SQLITE_OK ? DTSS_OK : sqlite_group_fail(s, rc == SQLITE_DONE ? SQLITE_CORRUPT : rc);
+}
+
+/*
+ * Not SQLite's own automatic one, which ignores what goes wrong: a failed fsync of the file must not be followed by using
+ * the WAL again. When there is no space the WAL simply grows on, until a commit finds none either.
+ */
+static void sqlite_checkpoint(struct sqlite_store *s)
+{
+	int rc;
+
+	if (s->wal_pages < SQLITE_WAL_PAGES_MAX)
+		return;
+	rc = sqlite3_wal_checkpoint_v2(s->writer, NULL, SQLITE_CHECKPOINT_PASSIVE, NULL, NULL);
+	if (rc != SQLITE_OK && (rc & 0xff) != SQLITE_BUSY && (rc & 0xff) != SQLITE_LOCKED)
+		(void)sqlite_fail(s, s->writer, rc); /* what was committed stays so */
+}
+
+void sqlite_group_commit(struct sqlite_store *s)
+{
+	int rc;
+
+	if (!s->group_open)
+		return;
+	rc = sqlite_sweep(s);
+	if (rc == SQLITE_OK)
+		rc = sqlite_index_write(s);
+	if (rc == SQLITE_OK)
+		rc = sqlite_tally_write(s);
+	if (rc == SQLITE_OK)
+		rc = sqlite_run(s, STATEMENT_COMMIT);
+	if (rc != SQLITE_OK) {
+		(void)sqlite_group_fail(s, rc); /* the operations have it */
+		return;
+	}
+	s->head = s->group;
+	sqlite_group_end(s, DTSS_OK);
+	sqlite_checkpoint(s);
+}
+
+/* ---- operations ---- */
+
+static int sqlite_lead(struct sqlite_store *s, const struct dtss_store_op *op, struct sqlite_op *o)
+{
+	uint64_t event_bytes = op->u.lead.event_bytes;
+
+	s->event_bytes = event_bytes > DTSS_EVENT_BYTES_MIN ? event_bytes : DTSS_EVENT_BYTES_MIN;
+	if (event_bytes == 0)
+		s->event_bytes = DTSS_SQLITE_EVENT_BYTES_DEFAULT;
+	s->group.epoch++;
+	s->group.leads = 1;
+	o->u.epoch = s->group.epoch;
+	return sqlite_number_put(s, "epoch", s->group.epoch);
+}
+
+static int sqlite_commit(struct sqlite_store *s, const struct dtss_batch *batch, struct sqlite_op *o)
+{
+	int rc;
+
+	if (!s->group.leads || batch->epoch != s->group.epoch) {
+		o->result = DTSS_E_EPOCH;
+		return SQLITE_OK;
+	}
+	rc = sqlite_records_write(s, batch);
+	if (rc == SQLITE_OK)
+		rc = sqlite_events_write(s, batch);
+	s->group.seq = batch->last_seq;
+	return rc == SQLITE_OK ? sqlite_number_put(s, "seq", batch->last_seq) : rc;
+}
+
+static int sqlite_log_bind(sqlite3_stmt *st, const struct dtss_log_chunk *chunk)
+{
+	int rc = sqlite3_bind_int64(st, 1, (sqlite3_int64)chunk->fence);
+
+	return rc == SQLITE_OK ? sqlite3_bind_int64(st, 2, chunk->stream) : rc;
+}
+
+static int sqlite_log_end(struct sqlite_store *s, const struct dtss_log_chunk *chunk, uint64_t *ret_end)
+{
+	sqlite3_stmt *st = s->statements[STATEMENT_LOG_END];
+	int rc = sqlite_log_bind(st, chunk);
+
+	*ret_end = 0;
+	if (rc != SQLITE_OK)
+		return rc;
+	rc = sqlite3_step(st);
+	if (rc == SQLITE_ROW)
+		*ret_end = (uint64_t)sqlite3_column_int64(st, 0);
+	(void)sqlite3_reset(st); /* says the same again */
+	return rc == SQLITE_ROW || rc == SQLITE_DONE ? SQLITE_OK : rc;
+}
+
+static int sqlite_log_put(struct sqlite_store *s, const struct dtss_log_chunk *chunk, uint64_t end)
+{
+	sqlite3_stmt *st = s->statements[STATEMENT_LOG_PUT];
+	size_t known = (size_t)(end - chunk->offset);
+	int rc = sqlite_log_bind(st, chunk);
+
+	DTSS_ASSERT(known < chunk->len);
+	if (rc == SQLITE_OK)
+		rc = sqlite3_bind_int64(st, 3, (sqlite3_int64)end);
+	if (rc == SQLITE_OK)
+		rc = sqlite3_bind_blob64(st, 4, (const char *)chunk->data + known, chunk->len - known, SQLITE_STATIC);
+	s->group_bytes += chunk->len - known;
+	if (chunk->fence > s->logged && chunk->fence <= INT64_MAX) /* no input */
+		s->logged = chunk->fence;
+	return rc == SQLITE_OK ? sqlite_run(s, STATEMENT_LOG_PUT) : rc;
+}
+
+static int sqlite_log_append(struct sqlite_store *s, const struct dtss_log_chunk *chunk, struct sqlite_op *o)
+{
+	uint64_t end;
+	int rc = sqlite_log_end(s, chunk, &end);
+
+	o->u.log.data = NULL;
+	o->u.log.offset = end;
+	if (rc != SQLITE_OK)
+		return rc;
+	if (chunk->offset > end) {
+		o->result = DTSS_E_OFFSET;
+		return SQLITE_OK;
+	}
+	if (chunk->len <= end - chunk->offset)
+		return SQLITE_OK; /* all of it is stored already */
+	if (chunk->offset + chunk->len > SQLITE_LOG_STREAM_MAX) {
+		o->result = DTSS_E_TOO_BIG;
+		return SQLITE_OK;
+	}
+	o->u.log.offset = chunk->offset + chunk->len;
+	return sqlite_log_put(s, chunk, end);
+}
+
+void sqlite_write(struct sqlite_store *s, const struct dtss_store_op *op, struct sqlite_op *o)
+{
+	int rc;
+
+	o->result = sqlite_group_begin(s);
+	if (o->result < 0)
+		return;
+	if (op->type == DTSS_STORE_LEAD)
+		rc = sqlite_lead(s, op, o);
+	else if (op->type == DTSS_STORE_COMMIT)
+		rc = sqlite_commit(s, op->u.commit, o);
+	else
+		rc = sqlite_log_append(s, &op->u.log, o);
+	o->grouped = 1;
+	if (rc != SQLITE_OK)
+		(void)sqlite_group_fail(s, rc); /* o has it */
+	else if (s->group_bytes > DTSS_STORE_GROUP_BYTES_MAX)
+		sqlite_group_commit(s);
+}
