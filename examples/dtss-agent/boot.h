@@ -4,8 +4,8 @@
 
 #include <stdint.h>
 #include "common/limits.h"
-#include "dtss-agent/post.h"
-#include "dtss-agent/transport.h"
+#include "dtss-agent/net/post.h"
+#include "dtss-agent/net/transport.h"
 
 /*
  * After the machine has started, what waits for that is told once: by the signal boot:NAME, where the name is that of the

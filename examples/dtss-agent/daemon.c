@@ -10,9 +10,9 @@
 #include <unistd.h>
 #include "common/clock.h"
 #include "common/log.h"
-#include "dtss-agent/last.h"
+#include "dtss-agent/net/last.h"
 #include "dtss-agent/limits.h"
-#include "dtss-agent/transport.h"
+#include "dtss-agent/net/transport.h"
 
 #define NS_PER_MS UINT64_C(1000000)
 #define ALONE_LATER_MS 60000 /* so much later than it was told, it is told again */

@@ -6,11 +6,11 @@
 #include <stdint.h>
 #include <dtss.h>
 #include "common/files.h"
-#include "dtss-agent/attempt.h"
+#include "dtss-agent/attempt/attempt.h"
 #include "dtss-agent/boot.h"
 #include "dtss-agent/machine.h"
-#include "dtss-agent/orphan_guard.h"
-#include "dtss-agent/watches.h"
+#include "dtss-agent/exec/orphan_guard.h"
+#include "dtss-agent/filewatch/watches.h"
 
 /* What the command line said. */
 struct settings {

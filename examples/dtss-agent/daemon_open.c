@@ -11,11 +11,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include "common/log.h"
-#include "dtss-agent/farewell.h"
-#include "dtss-agent/last.h"
+#include "dtss-agent/net/farewell.h"
+#include "dtss-agent/net/last.h"
 #include "dtss-agent/limits.h"
-#include "dtss-agent/transport.h"
-#include "dtss-agent/tree.h"
+#include "dtss-agent/net/transport.h"
+#include "dtss-agent/exec/tree.h"
 
 /* Kills what an agent of this name left running here, before anybody is told that there is a new one. */
 static int daemon_open_journal(struct agent_daemon *d, const char *base)

@@ -3,7 +3,7 @@
 
 #include <stdlib.h>
 #include <unistd.h>
-#include "dtss-agent/transport.h"
+#include "dtss-agent/net/transport.h"
 
 #define NS_PER_MS UINT64_C(1000000)
 

@@ -9,7 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 #include "common/units.h"
-#include "dtss-agent/cgroup.h"
+#include "dtss-agent/exec/cgroup.h"
 
 #define MILLI 1000
 #define CPUS_MAX 65536 /* in a mask; Linux knows 8,192 */

@@ -7,7 +7,7 @@
 #include <stddef.h>
 #include <stdint.h>
 #include "common/files.h"
-#include "common/json.h"
+#include "common/json/json.h"
 #include "common/near.h"
 #include "common/options.h"
 #include "dtss/bounds.h"

@@ -5,7 +5,7 @@
 #include <stddef.h>
 #include <stdio.h>
 #include <string.h>
-#include "dtss/filter.h"
+#include "dtss/tasks/filter.h"
 
 #define LENGTH(array) (sizeof(array) / sizeof((array)[0]))
 

@@ -8,9 +8,9 @@
 #include <dtss.h>
 #include "common/log.h"
 #include "common/nearest.h"
-#include "dtss/address.h"
-#include "dtss/indices.h"
-#include "dtss/schedules.h"
+#include "dtss/client/address.h"
+#include "dtss/tasks/indices.h"
+#include "dtss/schedule/schedules.h"
 
 static int first_line(const char *text)
 {

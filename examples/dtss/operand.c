@@ -4,10 +4,10 @@
 #include <stdlib.h>
 #include <string.h>
 #include <dtss.h>
-#include "dtss/again.h"
-#include "dtss/indices.h"
-#include "dtss/schedules.h"
-#include "dtss/view.h"
+#include "dtss/client/again.h"
+#include "dtss/tasks/indices.h"
+#include "dtss/schedule/schedules.h"
+#include "dtss/tasks/view.h"
 
 /* 0: told. */
 static json_int_t last_of_schedule(struct cli *cli, const char *name)

@@ -4,9 +4,9 @@
 #include <stdio.h>
 #include <string.h>
 #include <dtss.h>
-#include "dtss/columns.h"
-#include "dtss/filter.h"
-#include "dtss/up.h"
+#include "dtss/tasks/columns.h"
+#include "dtss/tasks/filter.h"
+#include "dtss/up/up.h"
 
 /* An option that is a field of what the command describes. */
 static const char *set_field(struct cli *cli, json_t *object, const struct json_field *field, const char *value)

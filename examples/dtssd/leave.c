@@ -7,7 +7,7 @@
 #include <sys/socket.h>
 #include "common/clock.h"
 #include "common/log.h"
-#include "dtssd/mail.h"
+#include "dtssd/http/mail.h"
 
 #define NS_PER_MS UINT64_C(1000000)
 

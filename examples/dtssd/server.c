@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "common/log.h"
-#include "dtssd/metrics.h"
+#include "dtssd/api/metrics.h"
 
 #define NS_PER_MS 1000000
 

@@ -7,8 +7,8 @@
 #include <microhttpd.h>
 #include <dtss.h>
 #include "common/files.h"
-#include "common/json.h"
-#include "dtssd/connection.h"
+#include "common/json/json.h"
+#include "dtssd/http/connection.h"
 
 struct exchange;
 struct links;

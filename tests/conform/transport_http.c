@@ -2,9 +2,9 @@
 #include <poll.h>
 #include <stdlib.h>
 #include "conform/transport.h"
-#include "dtss-agent/long_poll.h"
-#include "dtssd/listen.h"
-#include "dtssd/mail.h"
+#include "dtss-agent/net/long_poll.h"
+#include "dtssd/http/listen.h"
+#include "dtssd/http/mail.h"
 #include "support/transport_samples.h"
 
 /* The programs' transport: the daemon's end behind a real HTTP server, the agent's end with a real client. */

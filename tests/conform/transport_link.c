@@ -6,8 +6,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 #include "conform/transport.h"
-#include "dtss-agent/uplink.h"
-#include "dtssd/listen.h"
+#include "dtss-agent/net/uplink.h"
+#include "dtssd/http/listen.h"
 #include "link/stream.h"
 #include "support/transport_samples.h"
 

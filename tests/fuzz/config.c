@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-#include "dtssd/settings.h"
+#include "dtssd/config/settings.h"
 #include "fuzz/support/fuzz.h"
 
 /*

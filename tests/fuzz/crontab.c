@@ -3,7 +3,7 @@
 #include <dtss.h>
 #include <stdlib.h>
 #include <string.h>
-#include "dtss/crontab.h"
+#include "dtss/schedule/crontab.h"
 #include "fuzz/support/fuzz.h"
 
 /* Any text ends, line by line; each line is nothing, or wrong for a reason, or whole. */

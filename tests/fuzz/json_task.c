@@ -2,7 +2,7 @@
 #include <check.h>
 #include <stdlib.h>
 #include <string.h>
-#include "common/json.h"
+#include "common/json/json.h"
 #include "fuzz/support/fuzz.h"
 
 /*

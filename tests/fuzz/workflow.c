@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include "dtss/workflow.h"
+#include "dtss/workflow/workflow.h"
 #include "fuzz/support/fuzz.h"
 
 /*

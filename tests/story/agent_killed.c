@@ -11,7 +11,7 @@
 #include <time.h>
 #include <unistd.h>
 #include <dtss.h>
-#include "dtss-agent/cgroup.h"
+#include "dtss-agent/exec/cgroup.h"
 #include "support/cluster.h"
 
 Suite *suite_story_agent_killed(void);

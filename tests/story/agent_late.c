@@ -6,7 +6,7 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
-#include "dtss-agent/long_poll.h"
+#include "dtss-agent/net/long_poll.h"
 
 Suite *suite_story_agent_late(void);
 

@@ -10,8 +10,8 @@
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
-#include "dtss/home.h"
-#include "dtss/up.h"
+#include "dtss/up/home.h"
+#include "dtss/up/up.h"
 #include "support/cli.h"
 
 Suite *suite_story_cli_up(void);

@@ -19,7 +19,7 @@
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
-#include "dtss-agent/tree.h"
+#include "dtss-agent/exec/tree.h"
 
 #define CLUSTER_NOBODY_ID 65534
 #define CLUSTER_ARGS_MAX 40

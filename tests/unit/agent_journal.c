@@ -10,8 +10,8 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
-#include "dtss-agent/journal.h"
-#include "dtss-agent/tree.h"
+#include "dtss-agent/exec/journal.h"
+#include "dtss-agent/exec/tree.h"
 
 Suite *suite_unit_agent_journal(void);
 

@@ -8,8 +8,8 @@
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
-#include "dtss-agent/spawn.h"
-#include "dtss-agent/tree.h"
+#include "dtss-agent/exec/spawn.h"
+#include "dtss-agent/exec/tree.h"
 
 Suite *suite_unit_agent_spawn(void);
 

@@ -7,8 +7,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include <dtss.h>
-#include "dtss-agent/stream.h"
-#include "dtss-agent/tree.h"
+#include "dtss-agent/attempt/stream.h"
+#include "dtss-agent/exec/tree.h"
 #include "support/nobody.h"
 
 Suite *suite_unit_agent_stream(void);

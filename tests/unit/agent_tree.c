@@ -6,7 +6,7 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "dtss-agent/tree.h"
+#include "dtss-agent/exec/tree.h"
 
 Suite *suite_unit_agent_tree(void);
 

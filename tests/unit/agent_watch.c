@@ -8,8 +8,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include "dtss-agent/limits.h"
-#include "dtss-agent/tree.h"
-#include "dtss-agent/watch_dir.h"
+#include "dtss-agent/exec/tree.h"
+#include "dtss-agent/filewatch/watch_dir.h"
 
 Suite *suite_unit_agent_watch(void);
 

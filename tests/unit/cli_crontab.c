@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
 #include <string.h>
-#include "dtss/crontab.h"
+#include "dtss/schedule/crontab.h"
 
 Suite *suite_unit_cli_crontab(void);
 

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "dtss/cli.h"
-#include "dtss/columns.h"
+#include "dtss/tasks/columns.h"
 #include "support/dtssd.h"
 #include "support/page.h"
 

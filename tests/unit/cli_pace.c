@@ -2,7 +2,7 @@
 #include <check.h>
 #include <stdio.h>
 #include <string.h>
-#include "dtss/pace.h"
+#include "dtss/output/pace.h"
 
 Suite *suite_unit_cli_pace(void);
 

@@ -6,7 +6,7 @@
 #include <string.h>
 #include <sys/ioctl.h>
 #include <unistd.h>
-#include "dtss/table.h"
+#include "dtss/output/table.h"
 
 /* What a table looks like on a terminal so wide; the kernel hands it over in pieces. */
 static void print_on_terminal(struct table *t, unsigned short columns, const char *last, char *seen, size_t cap)

@@ -7,7 +7,7 @@
 #include <sqlite3.h>
 #include <stdio.h>
 #include "common/limits.h"
-#include "dtssd/committer.h"
+#include "dtssd/store/committer.h"
 #include "support/fault_vfs.h"
 #include "support/store_kit.h"
 

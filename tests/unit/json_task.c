@@ -2,7 +2,7 @@
 #include <check.h>
 #include <stdlib.h>
 #include <string.h>
-#include "common/json.h"
+#include "common/json/json.h"
 #include "support/sample.h"
 
 /* What the bad input over HTTP does not reach: the way back, and what goes on between scheduler and agent. */

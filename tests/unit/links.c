@@ -3,7 +3,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 #include "codec/request.h"
-#include "dtssd/links.h"
+#include "dtssd/link/links.h"
 #include "link/hello.h"
 
 Suite *suite_unit_links(void);

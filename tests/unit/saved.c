@@ -6,7 +6,7 @@
 #include <unistd.h>
 #include "common/files.h"
 #include "common/saved.h"
-#include "dtssd/settings.h"
+#include "dtssd/config/settings.h"
 
 /* Files as editors, spreadsheets and other systems save them. */
 

@@ -1,0 +1,78 @@
+/* SPDX-License-Identifier: MIT */
+#include "common/problem.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+#include "common/json/json.h"
+
+int problem_set(struct problem *p, int code, const char *fmt, ...)
+{
+	va_list args;
+
+	p->code = code;
+	p->field[0] = p->expected[0] = '\0';
+	va_start(args, fmt);
+	vsnprintf(p->sentence, sizeof p->sentence, fmt, args);
+	va_end(args);
+	return code;
+}
+
+int problem_field(struct problem *p, int code, const char *field, const char *expected)
+{
+	p->code = code;
+	snprintf(p->field, sizeof p->field, "%s", field);
+	snprintf(p->expected, sizeof p->expected, "%s", expected);
+	snprintf(p->sentence, sizeof p->sentence, "%s: expected %s", p->field, p->expected);
+	return code;
+}
+
+int problem_of(struct problem *p, int code, const struct dtss_problem *found, long element)
+{
+	const char *name = found->field ? found->field : "";
+	const char *expected = found->expected ? found->expected : "";
+	char field[PROBLEM_FIELD_MAX];
+
+	if (element >= 0)
+		snprintf(field, sizeof field, "[%ld]%s%s", element, name[0] ? "." : "", name);
+	else
+		snprintf(field, sizeof field, "%s", name);
+	if (expected[0])
+		return problem_field(p, code, field[0] ? field : "request", expected);
+	problem_set(p, code, "%s%s%s", field, field[0] ? ": " : "", dtss_strerror(code));
+	snprintf(p->field, sizeof p->field, "%s", field);
+	return code;
+}
+
+const char *problem_code_name(int code)
+{
+	const char *name = dtss_errname(code);
+
+	return name + (strncmp(name, "DTSS_E_", 7) == 0 ? 7 : strlen("DTSS_"));
+}
+
+static const struct json_field error_fields[] = {
+	{ .name = "error",
+	  .kind = &kind_text,
+	  JSON_AT(struct problem, sentence),
+	  .flags = JSON_WITHIN | JSON_ALWAYS | JSON_REQUIRED,
+	  .about = "what is wrong, and what was expected" },
+	{ .name = "code",
+	  .kind = &kind_result,
+	  JSON_AT(struct problem, code),
+	  .flags = JSON_REQUIRED,
+	  .about = "the library's name for it" },
+	{ .name = "field",
+	  .kind = &kind_text,
+	  JSON_AT(struct problem, field),
+	  .flags = JSON_WITHIN,
+	  .about = "where it is, when it is about one field" },
+	{ .name = "expected", .kind = &kind_text, JSON_AT(struct problem, expected), .flags = JSON_WITHIN },
+};
+const struct json_shape json_error = { JSON_SHAPE("Error", error_fields, struct problem), .tolerant = 1 };
+const struct json_shape json_error_brief = {
+	.name = "BriefError", .fields = error_fields, .count = 2, .size = sizeof(struct problem), .tolerant = 1
+};
+const struct json_shape json_error_v1 = {
+	.name = "V1Error", .fields = error_fields, .count = 1, .size = sizeof(struct problem), .tolerant = 1
+};

@@ -1,0 +1,271 @@
+/* SPDX-License-Identifier: MIT */
+#include "common/json/json.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include "common/nearest.h"
+
+#define SHOWN_MAX 80 /* bytes of a value that is refused: a longer one hides the sentence */
+
+struct json_block {
+	struct json_block *next;
+	max_align_t data[];
+};
+
+void json_reader_fini(struct json_reader *r)
+{
+	while (r->blocks) {
+		struct json_block *next = r->blocks->next;
+
+		free(r->blocks);
+		r->blocks = next;
+	}
+}
+
+void *json_reader_alloc(struct json_reader *r, size_t count, size_t size)
+{
+	struct json_block *block = NULL;
+
+	count = count ? count : 1;
+	if (count <= (SIZE_MAX / 2) / size)
+		block = malloc(sizeof *block + count * size); /* calloc() would pass by what was just freed */
+	if (!block) {
+		problem_set(&r->problem, DTSS_E_NOMEM, "%s", dtss_strerror(DTSS_E_NOMEM));
+		return NULL;
+	}
+	block->next = r->blocks;
+	r->blocks = block;
+	memset(block->data, 0, count * size);
+	return block->data;
+}
+
+/* jansson quotes the place at the end of its text: duplicate object key near '"name"'. */
+static void name_near(const char *text, char *name, size_t cap)
+{
+	const char *from = strstr(text, "near '\""), *to;
+
+	name[0] = '\0';
+	if (from && (to = strrchr(from += 7, '"')) && to > from)
+		snprintf(name, cap, "%.*s", (int)(to - from), from);
+}
+
+static void explain_syntax(struct problem *p, const json_error_t *error)
+{
+	char name[PROBLEM_FIELD_MAX];
+
+	switch (json_error_code(error)) {
+	case json_error_duplicate_key:
+		name_near(error->text, name, sizeof name);
+		problem_set(p, DTSS_E_INVALID, "duplicate field \"%s\": expected each field once", name);
+		snprintf(p->field, sizeof p->field, "%s", name);
+		snprintf(p->expected, sizeof p->expected, "each field once");
+		return;
+	case json_error_out_of_memory:
+		problem_set(p, DTSS_E_NOMEM, "%s", dtss_strerror(DTSS_E_NOMEM));
+		return;
+	default:
+		problem_set(p, DTSS_E_INVALID, "the body is not JSON: line %d, column %d: %s", error->line,
+			    error->column, error->text);
+		snprintf(p->expected, sizeof p->expected, "JSON");
+	}
+}
+
+/* Where the string that begins at i ends: at its quote, or behind all of it. */
+static size_t skip_string(const char *text, size_t len, size_t i)
+{
+	for (i++; i < len && text[i] != '"'; i++)
+		i += text[i] == '\\';
+	return i;
+}
+
+/* Whether arrays and objects are in each other deeper than that; what stands in strings does not count. */
+static int too_deep(const char *text, size_t len)
+{
+	static const int8_t steps[256] = { ['['] = 1, ['{'] = 1, [']'] = -1, ['}'] = -1 };
+	int depth = 0;
+
+	for (size_t i = 0; i < len; i++) {
+		if (text[i] == '"')
+			i = skip_string(text, len, i);
+		else if ((depth += steps[(unsigned char)text[i]]) > JSON_DEPTH_MAX)
+			return 1;
+		else if (depth < 0)
+			depth = 0;
+	}
+	return 0;
+}
+
+/* jansson steps over some of them, so that others would read another text than we did. */
+static int has_nul(struct problem *p, const char *text, size_t len)
+{
+	const char *nul = memchr(text, 0, len);
+
+	if (!nul)
+		return 0;
+	problem_set(p, DTSS_E_INVALID, "the body is not JSON: byte %zu is NUL", (size_t)(nul - text));
+	snprintf(p->expected, sizeof p->expected, "JSON");
+	return 1;
+}
+
+json_t *json_read_text(struct json_reader *r, const char *text, size_t len)
+{
+	const size_t flags = JSON_REJECT_DUPLICATES | JSON_DECODE_ANY | JSON_ALLOW_NUL;
+	json_error_t error;
+	size_t blank = 0; /* no further than len: a body of many lines has more behind it */
+	json_t *value;
+
+	if (has_nul(&r->problem, text, len))
+		return NULL;
+	if (len >= 3 && memcmp(text, "\xEF\xBB\xBF", 3) == 0) { /* a byte-order mark: the body was a file */
+		text += 3;
+		len -= 3;
+	}
+	while (blank < len && strchr(" \t\r\n", text[blank]))
+		blank++;
+	if (blank == len) {
+		problem_set(&r->problem, DTSS_E_INVALID, "the body is empty: expected a JSON object");
+		snprintf(r->problem.expected, sizeof r->problem.expected, "a JSON object");
+		return NULL;
+	}
+	if (too_deep(text, len)) {
+		problem_set(&r->problem, DTSS_E_INVALID, "the body is too deep: expected at most %d levels",
+			    JSON_DEPTH_MAX);
+		snprintf(r->problem.expected, sizeof r->problem.expected, "at most %d levels", JSON_DEPTH_MAX);
+		return NULL;
+	}
+	value = json_loadb(text, len, flags, &error);
+	/* an integer of more than 64 bits: read it as a real, so that its field can be named */
+	if (!value && json_error_code(&error) == json_error_numeric_overflow)
+		value = json_loadb(text, len, flags | JSON_DECODE_INT_AS_REAL, &error);
+	if (!value)
+		explain_syntax(&r->problem, &error);
+	return value;
+}
+
+/* As much as there is room for. */
+static void path_add(struct json_reader *r, const char *bytes, size_t len)
+{
+	size_t room = sizeof r->path - 1 - r->path_len;
+
+	len = len < room ? len : room;
+	memcpy(r->path + r->path_len, bytes, len);
+	r->path_len += len;
+	r->path[r->path_len] = '\0';
+}
+
+/* For each member of each element, seldom to be read: so without printf. */
+size_t json_path_push(struct json_reader *r, const char *name, long index)
+{
+	char digits[24], *at = digits + sizeof digits;
+	size_t mark = r->path_len;
+
+	if (index >= 0) {
+		*--at = ']';
+		do
+			*--at = (char)('0' + index % 10);
+		while ((index /= 10) > 0);
+		*--at = '[';
+		path_add(r, at, (size_t)(digits + sizeof digits - at));
+	} else {
+		path_add(r, ".", mark > 0);
+		path_add(r, name, strlen(name));
+	}
+	return mark;
+}
+
+void json_path_pop(struct json_reader *r, size_t mark)
+{
+	r->path[mark] = '\0';
+	r->path_len = mark;
+}
+
+int json_expected(struct json_reader *r, int code, const char *expected)
+{
+	if (r->path_len)
+		return problem_field(&r->problem, code, r->path, expected);
+	problem_set(&r->problem, code, "expected %s", expected);
+	snprintf(r->problem.expected, sizeof r->problem.expected, "%s", expected);
+	return code;
+}
+
+static int unknown_field(struct json_reader *r, const char *name, const struct json_shape *shape)
+{
+	struct nearest near = { name, NULL, 0 };
+	size_t mark;
+
+	for (size_t i = 0; i < shape->count; i++)
+		nearest_try(&near, shape->fields[i].name);
+	mark = json_path_push(r, name, -1);
+	if (near.best)
+		problem_set(&r->problem, DTSS_E_INVALID, "unknown field \"%s\" (did you mean \"%s\"?)", r->path,
+			    near.best);
+	else
+		problem_set(&r->problem, DTSS_E_INVALID, "unknown field \"%s\"", r->path);
+	snprintf(r->problem.field, sizeof r->problem.field, "%s", r->path);
+	snprintf(r->problem.expected, sizeof r->problem.expected, "%s", near.best ? near.best : "a known field");
+	json_path_pop(r, mark);
+	return DTSS_E_INVALID;
+}
+
+void json_show(struct json_reader *r, const json_t *value)
+{
+	size_t len = strlen(r->problem.sentence);
+	char *text;
+
+	if (r->shown || !r->problem.expected[0] || !value || json_is_object(value) || json_is_array(value))
+		return;
+	r->shown = 1;
+	text = json_dumps(value, JSON_ENCODE_ANY);
+	if (text && strlen(text) <= SHOWN_MAX)
+		snprintf(r->problem.sentence + len, sizeof r->problem.sentence - len, ", not %s", text);
+	free(text);
+}
+
+static int read_member(struct json_reader *r, const json_t *value, const struct json_field *field, void *base)
+{
+	size_t mark = json_path_push(r, field->name, -1);
+	int rc = (field->read ? field->read : field->kind->read)(r, value, field, base);
+
+	if (rc == 0)
+		json_path_pop(r, mark);
+	else
+		json_show(r, value);
+	return rc;
+}
+
+int json_read(struct json_reader *r, const json_t *value, const struct json_shape *shape, void *base)
+{
+	uint64_t there = 0; /* a bit for each field */
+	const char *key;
+	json_t *member;
+
+	if (!json_is_object(value))
+		return json_expected(r, DTSS_E_INVALID, "a JSON object");
+	json_object_foreach ((json_t *)value, key, member) {
+		size_t i = 0;
+		int rc;
+
+		while (i < shape->count && strcmp(shape->fields[i].name, key) != 0)
+			i++;
+		if (i == shape->count && r->lenient)
+			continue;
+		if (i == shape->count)
+			return unknown_field(r, key, shape);
+		there |= UINT64_C(1) << i;
+		rc = read_member(r, member, &shape->fields[i], base);
+		if (rc != 0)
+			return rc;
+	}
+	for (size_t i = 0; !r->lenient && i < shape->count; i++)
+		if ((shape->fields[i].flags & JSON_REQUIRED) && !(there >> i & 1))
+			return read_member(r, NULL, &shape->fields[i], base);
+	return 0;
+}
+
+const char *json_text_of(const json_t *value)
+{
+	const char *text = json_string_value(value);
+
+	return text && strlen(text) == json_string_length(value) ? text : NULL;
+}

@@ -1,0 +1,107 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef AGENT_ATTEMPT_H
+#define AGENT_ATTEMPT_H
+
+#include <signal.h>
+#include <dtss.h>
+#include "common/limits.h"
+#include "dtss-agent/exec/cgroup.h"
+#include "dtss-agent/attempt/heritage.h"
+#include "dtss-agent/attempt/input.h"
+#include "dtss-agent/exec/journal.h"
+#include "dtss-agent/exec/kin.h"
+#include "dtss-agent/attempt/result.h"
+#include "dtss-agent/exec/spawn.h"
+#include "dtss-agent/attempt/steps.h"
+#include "dtss-agent/attempt/stream.h"
+
+/*
+ *	INTENDED ──► STARTING ──► RUNNING ──► CLEARING ──► DELIVERING ──► ENDED ──► (FORGET)
+ *	 written      forked       exec'ed     its first    all are gone,   the engine
+ *	 down                                  process has  their output    was told
+ *	     │            │                    ended: kill  is not
+ *	     └────────────┴── cannot start ──► the others
+ */
+enum attempt_state {
+	ATTEMPT_INTENDED = 1,
+	ATTEMPT_STARTING,
+	ATTEMPT_RUNNING,
+	ATTEMPT_CLEARING,
+	ATTEMPT_DELIVERING,
+	ATTEMPT_ENDED
+};
+
+struct attempt {
+	struct attempt *next;
+	struct kin kin;
+	enum attempt_state state;
+	int stop; /* 1: was told to end, 2: is being killed */
+	int pidfd;
+	int exec_fd;
+	int exec_ready;           /* the last wait found that it has run, or why it has not */
+	struct spawn spawn;       /* until it has started */
+	struct input input;       /* stdin, if it has some */
+	struct stream streams[2]; /* stdout, stderr */
+	struct heritage heritage; /* what it gets from the tasks before it */
+	struct result result;     /* what it leaves to those after it */
+	struct steps steps;       /* what earlier attempts have done */
+	struct dtss_outcome outcome;
+	uint64_t oom_kills; /* of the whole machine, when it was started */
+	char detail[DTSS_DETAIL_LEN_MAX + 1];
+	int remarked;         /* it says all that there is to say */
+	uint64_t look_ns;     /* when to look again whether all are gone */
+	uint64_t clearing_ns; /* since when */
+	char *here;           /* the caller's directory; NULL: it has none, or was given another */
+	int here_err;         /* why it does not run there; 0: it does */
+	char *cwd;            /* where it runs else */
+	char *dir;            /* its own directory; NULL: it was given another */
+	char log_path[512];
+	char input_path[512];
+	char heritage_path[512];
+	char steps_path[512];
+};
+
+/* What all attempts share. */
+struct attempts {
+	struct attempt *first;
+	struct attempt *forgotten; /* nobody asks for them any more, but their directories are still there */
+	struct dtss_agent *engine;
+	struct post_client *client;
+	struct journal *journal;
+	const struct cgroup_home *cgroups;
+	const struct accounts *accounts;
+	int steps_fd;       /* an epoll: some attempt has something to say of its steps */
+	const char *search; /* --path */
+	const char *dir;    /* each gets a directory in it */
+	const char *worker; /* the name, as it stands in a URL */
+	int at_once;        /* one does not start, or needs results first: the next step sees to it */
+};
+
+/* Everything that can be found wrong before the intent is written. 0, or a positive errno with detail; the cause is set
+ * when it is the task's fault. */
+int attempt_prepare(struct attempt *a, const struct attempts *all, const struct dtss_agent_start *start);
+/* attempt_end.c: tells the engine how it ended. */
+void attempt_deliver(struct attempts *all, struct attempt *a, struct dtss_time now);
+/* It does not start. Unless something else is known, that is not the task's fault: another worker may have more luck. */
+void attempt_fail(struct attempt *a, int err, const char *detail);
+
+/* The engine's actions. */
+void attempt_start(struct attempts *all, struct dtss_time now, const struct dtss_agent_start *start);
+void attempt_stop(struct attempts *all, uint64_t fence, int force);
+/* 0: there is none of that fence. */
+int attempt_forget(struct attempts *all, uint64_t fence);
+/* Removes what the forgotten ones left: a file system may take its time. */
+void attempts_bury(struct attempts *all);
+/* Starts what was written to the journal. */
+void attempts_spawn(struct attempts *all, struct dtss_time now);
+/* A child of ours has ended, and is not yet reaped. 1: it was the first process of an attempt. */
+int attempts_exited(struct attempts *all, struct dtss_time now, const siginfo_t *info);
+/* Output, and what follows from the end of processes. Returns when to call it again without other news. */
+uint64_t attempts_step(struct attempts *all, struct dtss_time now);
+/* None has, and nobody takes output: each ends with what is known of it. */
+void attempts_settle(struct attempts *all, struct dtss_time now);
+/* Kills all, for at most wait_ms. The number of attempts of which a process still lives. */
+int attempts_kill(struct attempts *all, int wait_ms);
+void attempts_fini(struct attempts *all);
+
+#endif

@@ -1,0 +1,73 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss-agent/attempt/attempt.h"
+
+#include <errno.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+#include "common/log.h"
+#include "common/utf8.h"
+#include "common/words.h"
+#include "dtss-agent/limits.h"
+
+/* What is said of an attempt's end, when all are gone and what they left was delivered. */
+
+/* Another fact for people, behind what is known already. */
+static void attempt_remark(struct attempt *a, const char *fmt, ...)
+{
+	size_t len = strlen(a->detail);
+	va_list args;
+
+	if (len > 0 && len + 2 < sizeof a->detail)
+		len += (size_t)sprintf(a->detail + len, "; ");
+	va_start(args, fmt);
+	vsnprintf(a->detail + len, sizeof a->detail - len, fmt, args);
+	va_end(args);
+	a->outcome.detail = a->detail;
+}
+
+/* Most programs name there what went wrong. */
+static void attempt_words(struct attempt *a)
+{
+	size_t taken = strlen(a->detail) + sizeof "; " LAST_WORDS;
+	char line[DTSS_DETAIL_LEN_MAX + 1];
+
+	if (taken + LAST_WORDS_MIN > sizeof a->detail)
+		return;
+	stream_last_line(&a->streams[a->spawn.one_output ? 0 : 1], line, sizeof a->detail - taken);
+	if (line[0])
+		attempt_remark(a, LAST_WORDS "%s", line);
+}
+
+static void attempt_remarks(struct attempt *a)
+{
+	uint64_t lost = stream_lost(&a->streams[0]) + stream_lost(&a->streams[1]);
+	char name[HERE_SHOWN_MAX];
+
+	if (a->here_err)
+		attempt_remark(a, "it ran in a fresh directory: %s \"%s\"",
+			       a->here_err == ENOENT ? "this worker does not have the caller's" :
+						       "it may not enter the caller's",
+			       utf8_cut(name, sizeof name, a->here));
+	if (lost > 0) {
+		log_line(LOG_WARNING, "task %llu: %llu bytes of its output were not taken",
+			 (unsigned long long)a->kin.task, (unsigned long long)lost);
+		attempt_remark(a, "%llu bytes of its output could not be delivered", (unsigned long long)lost);
+	}
+	if (a->result.state != RESULT_NONE && a->result.state != RESULT_TAKEN) {
+		result_judge(&a->result, &a->outcome);
+		attempt_remark(a, "%s", a->result.why);
+	} else if (a->outcome.cause != DTSS_CAUSE_EXIT || a->outcome.exit_code != 0) {
+		attempt_words(a);
+	}
+}
+
+void attempt_deliver(struct attempts *all, struct attempt *a, struct dtss_time now)
+{
+	if (!a->remarked)
+		attempt_remarks(a);
+	a->remarked = 1;
+	a->state = ATTEMPT_ENDED;
+	if (dtss_agent_ended(all->engine, now, a->kin.fence, &a->outcome) == DTSS_E_NOMEM)
+		a->state = ATTEMPT_DELIVERING; /* tried again with the next step */
+}

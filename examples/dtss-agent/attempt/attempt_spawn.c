@@ -1,0 +1,222 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss-agent/attempt/attempt.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include "common/place.h"
+#include "common/utf8.h"
+#include "dtss-agent/machine.h"
+
+/*
+ *	prepare ──► intent ──► directory, group ──► fork ──► pid in the journal ──► exec
+ *	                                                     the child prepares itself
+ */
+
+/* The caller's directory, if it is one of ours: known by more than its name, which others may have too. */
+static int attempt_here(struct attempt *a, const struct dtss_task_spec *spec)
+{
+	const struct place theirs = { spec->here_boot, spec->here_host };
+	struct place ours;
+
+	if (!spec->here)
+		return 0;
+	a->here = strdup(spec->here);
+	if (place_of(spec->here, &ours) == 0 && place_same(&theirs, &ours))
+		a->spawn.here = a->here;
+	else
+		a->here_err = ENOENT;
+	return a->here ? 0 : ENOMEM;
+}
+
+/* The scheduler gives an agent only what its tags allow; it looks itself, too. */
+static int attempt_account(struct attempt *a, const struct accounts *accounts, const char *user)
+{
+	char name[DTSS_USER_LEN_MAX + 1];
+
+	a->spawn.account = accounts_of(accounts, user);
+	if (a->spawn.account)
+		return 0;
+	snprintf(a->detail, sizeof a->detail, "user: this agent does not run tasks as \"%s\"",
+		 utf8_cut(name, sizeof name, user));
+	return EPERM;
+}
+
+int attempt_prepare(struct attempt *a, const struct attempts *all, const struct dtss_agent_start *start)
+{
+	struct dtss_task_spec *spec = NULL;
+	int err;
+
+	err = dtss_spec_decode(start->spec, start->spec_len, dtss_mem_libc(), &spec) == 0 ? 0 : EBADMSG;
+	for (int i = 0; spec && i < 2; i++)
+		stream_limit(&a->streams[i], spec->output_max);
+	if (!err && (err = attempt_account(a, all->accounts, spec->user)) != 0) {
+		dtss_spec_free(spec, dtss_mem_libc());
+		return err; /* it is not the task's fault: another agent may */
+	}
+	if (!err && dtss_agent_scheduler_release(all->engine) >= 2)
+		err = heritage_init(&a->heritage, all->dir, a->kin.fence, spec);
+	a->spawn.place = a->heritage.place;
+	if (!err)
+		err = spawn_prepare(&a->spawn, start, spec, all->search, a->detail);
+	if (err)
+		a->outcome.cause = DTSS_CAUSE_START_FAILED;
+	else if (spec->cwd && spec->cwd[0])
+		err = (a->cwd = strdup(spec->cwd)) ? 0 : ENOMEM;
+	else if (spec)
+		err = attempt_here(a, spec);
+	a->spawn.one_output = spec && spec->one_output;
+	a->spawn.has_input = spec && spec->input;
+	dtss_spec_free(spec, dtss_mem_libc());
+	cgroup_name(all->cgroups, all->journal->incarnation, a->kin.fence, a->kin.cgroup);
+	return err;
+}
+
+/* Its own, unless it was given another. */
+static int attempt_directory(struct attempt *a, const struct attempts *all)
+{
+	const struct account *account = a->spawn.account;
+
+	if (a->cwd)
+		return 0;
+	if (asprintf(&a->dir, "%s/%llu", all->dir, (unsigned long long)a->kin.fence) < 0) {
+		a->dir = NULL;
+		return ENOMEM;
+	}
+	if (mkdir(a->dir, 0700) < 0 || (account->drop && chown(a->dir, account->uid, account->gid) < 0)) {
+		snprintf(a->detail, sizeof a->detail, "cannot make a directory for it: %s", strerror(errno));
+		return errno;
+	}
+	return (a->cwd = strdup(a->dir)) ? 0 : ENOMEM;
+}
+
+static int attempt_group(struct attempt *a)
+{
+	int err;
+
+	if (!a->kin.cgroup[0] || cgroup_make(a->kin.cgroup, &a->spawn.cgroup_fd) == 0)
+		return 0;
+	err = errno;
+	snprintf(a->detail, sizeof a->detail, "cannot make a control group for it: %s", strerror(err));
+	return err;
+}
+
+static int attempt_input(struct attempt *a)
+{
+	int ends[2];
+
+	if (!a->spawn.has_input)
+		return 0;
+	if (pipe2(ends, O_CLOEXEC) < 0)
+		return errno;
+	a->spawn.in = ends[0];
+	a->input.fd = ends[1];
+	return fcntl(ends[1], F_SETFL, O_NONBLOCK) < 0 ? errno : 0;
+}
+
+static int attempt_pipes(struct attempt *a)
+{
+	for (int i = 0; i < 2; i++) {
+		int ends[2];
+
+		if (i == 1 && a->spawn.one_output)
+			return (a->spawn.out[1] = fcntl(a->spawn.out[0], F_DUPFD_CLOEXEC, 0)) < 0 ? errno : 0;
+		if (pipe2(ends, O_CLOEXEC) < 0)
+			return errno;
+		a->streams[i].fd = ends[0];
+		a->spawn.out[i] = ends[1];
+		if (fcntl(ends[0], F_SETFL, O_NONBLOCK) < 0)
+			return errno;
+	}
+	return 0;
+}
+
+static int attempt_fork(struct attempts *all, struct attempt *a)
+{
+	struct spawned s;
+	int err;
+
+	a->spawn.in = a->spawn.out[0] = a->spawn.out[1] = -1;
+	err = attempt_input(a);
+	if (!err)
+		err = attempt_pipes(a);
+	if (!err)
+		err = spawn_fork(&a->spawn, &s);
+	if (a->spawn.in >= 0)
+		close(a->spawn.in);
+	for (int i = 0; i < 2; i++)
+		if (a->spawn.out[i] >= 0)
+			close(a->spawn.out[i]);
+	if (a->spawn.cgroup_fd >= 0)
+		close(a->spawn.cgroup_fd);
+	a->spawn.cgroup_fd = -1;
+	if (err)
+		return err;
+	a->oom_kills = machine_oom_kills(); /* It is read while the child prepares itself. */
+	a->kin.pid = s.pid;
+	a->kin.start = kin_start_of(s.pid);
+	a->pidfd = s.pidfd;
+	a->exec_fd = s.exec_fd;
+	a->state = ATTEMPT_STARTING;
+	err = -journal_pid(all->journal, a->kin.fence, a->kin.pid, a->kin.start);
+	if (!err && write(s.go_fd, "", 1) != 1)
+		err = errno;
+	close(s.go_fd); /* without the byte it ends by itself */
+	if (err)
+		attempt_fail(a, err, "");
+	return 0;
+}
+
+/* Its place is the user's only when all that is ours in it is there. */
+static int attempt_heritage(struct attempt *a, const struct attempts *all)
+{
+	int err = a->heritage.place ? heritage_make(&a->heritage) : 0;
+
+	if (!err && a->heritage.place)
+		err = steps_open(&a->steps, a->heritage.place, a->spawn.account, all->steps_fd);
+	return err ? err : heritage_give(&a->heritage, a->spawn.account, a->detail);
+}
+
+/* What it runs in: after the intent, so that whoever clears up knows of it. */
+static int attempt_place(struct attempt *a, const struct attempts *all)
+{
+	int err = attempt_heritage(a, all);
+
+	if (!err)
+		err = attempt_directory(a, all);
+	if (!err)
+		err = attempt_group(a);
+	a->spawn.cwd = a->cwd;
+	return err;
+}
+
+static void attempt_failed(struct attempts *all, struct attempt *a, struct dtss_time now, int err)
+{
+	attempt_fail(a, err, a->detail);
+	a->state = ATTEMPT_CLEARING;
+	a->look_ns = a->clearing_ns = now.mono_ns;
+	all->at_once = 1;
+}
+
+static int attempt_due(const struct attempt *a)
+{
+	return a->state == ATTEMPT_INTENDED && (a->stop || heritage_ready(&a->heritage));
+}
+
+void attempts_spawn(struct attempts *all, struct dtss_time now)
+{
+	for (struct attempt *a = all->first; a; a = a->next) {
+		int err;
+
+		if (!attempt_due(a))
+			continue;
+		err = a->stop ? ECANCELED : attempt_place(a, all);
+		if (!err)
+			err = attempt_fork(all, a);
+		if (err)
+			attempt_failed(all, a, now, err);
+	}
+}

@@ -1,0 +1,264 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss-agent/attempt/heritage.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <jansson.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include "common/away.h"
+#include "common/limits.h"
+#include "dtss-agent/limits.h"
+#include "dtss-agent/exec/tree.h"
+
+#define NS_PER_MS UINT64_C(1000000)
+
+int heritage_init(struct heritage *h, const char *dir, uint64_t fence, const struct dtss_task_spec *spec)
+{
+	if (asprintf(&h->place, "%s/%llu.own", dir, (unsigned long long)fence) < 0) {
+		h->place = NULL;
+		return ENOMEM;
+	}
+	if (spec->after_count == 0)
+		return 0;
+	h->parts = calloc(spec->after_count, sizeof *h->parts);
+	h->asks = calloc(HERITAGE_ASKS, sizeof *h->asks);
+	if (!h->parts || !h->asks)
+		return ENOMEM;
+	for (; h->count < spec->after_count; h->count++)
+		h->parts[h->count].task = spec->after[h->count].task.v;
+	return 0;
+}
+
+void heritage_fini(struct heritage *h, struct post_client *client)
+{
+	for (size_t i = 0; h->asks && i < HERITAGE_ASKS; i++)
+		post_fini(client, &h->asks[i].post);
+	for (size_t i = 0; i < h->count; i++)
+		free(h->parts[i].name);
+	if (h->made) {
+		if (h->own >= 0)
+			close(h->own);
+		tree_remove_aside(h->place);
+	}
+	free(h->place);
+	free(h->parts);
+	free(h->asks);
+	*h = (struct heritage){ 0 };
+}
+
+int heritage_make(struct heritage *h)
+{
+	char results[PATH_LEN_MAX];
+
+	if (h->made)
+		return 0;
+	if (mkdir(h->place, 0700) < 0)
+		return errno;
+	h->made = 1;
+	h->own = -1;
+	if (h->count == 0)
+		return 0;
+	snprintf(results, sizeof results, "%s/results", h->place);
+	if (mkdir(results, 0700) < 0)
+		return errno;
+	h->own = open(results, O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW);
+	return h->own < 0 ? errno : 0;
+}
+
+/* Names that say another place, or could be the number of a task, have no link; of several that are the same the first has. */
+static int links_make(const struct heritage *h)
+{
+	int err = 0;
+
+	for (size_t i = 0; !err && i < h->count; i++) {
+		const char *name = h->parts[i].name ? h->parts[i].name : "";
+		char file[24];
+
+		snprintf(file, sizeof file, "%llu", (unsigned long long)h->parts[i].task);
+		if (name[0] != '.' && !strchr(name, '/') && name[strspn(name, "0123456789")] &&
+		    symlinkat(file, h->own, name) < 0 && errno != EEXIST)
+			err = errno;
+	}
+	return err;
+}
+
+static int file_make(const struct heritage *h, const char *file, const struct account *account, const char *bytes,
+		     size_t len)
+{
+	int fd = openat(h->own, file, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600);
+	int err = fd < 0 ? errno : 0;
+
+	if (err)
+		return err == EEXIST ? 0 : err; /* it waited for the same task twice */
+	for (size_t at = 0; !err && at < len;) {
+		ssize_t n = write(fd, bytes + at, len - at);
+
+		err = n < 0 && errno != EINTR ? errno : 0;
+		at += n > 0 ? (size_t)n : 0;
+	}
+	if (!err && account->drop && fchown(fd, account->uid, account->gid) < 0)
+		err = errno;
+	close(fd);
+	return err;
+}
+
+/* Reads a line of JSON and moves *at behind it. Returns NULL if there is none. */
+static json_t *line_take(const struct post *post, size_t *at)
+{
+	const char *end = *at < post->len ? memchr(post->response + *at, '\n', post->len - *at) : NULL;
+	size_t from = *at;
+
+	if (!end)
+		return NULL;
+	*at = (size_t)(end + 1 - post->response);
+	return json_loadb(post->response + from, *at - from, 0, NULL);
+}
+
+/* Each result on a page of an array has a line of JSON in front, with its index and its length. */
+static int page_put(const struct heritage *h, const char *dir, const struct account *account, const struct post *post,
+		    size_t at)
+{
+	int err = 0;
+
+	if ((mkdirat(h->own, dir, 0700) < 0 && errno != EEXIST) ||
+	    (account->drop && fchownat(h->own, dir, account->uid, account->gid, AT_SYMLINK_NOFOLLOW) < 0))
+		return errno;
+	while (!err && at < post->len) {
+		json_t *line = line_take(post, &at);
+		json_int_t index = 0, len = 0;
+		int rc = json_unpack(line, "{s:I s:I}", "index", &index, "bytes", &len);
+		char file[48];
+
+		json_decref(line);
+		if (rc != 0 || (uint64_t)len > post->len - at)
+			return EBADMSG;
+		snprintf(file, sizeof file, "%s/%lld", dir, (long long)index);
+		err = file_make(h, file, account, post->response + at, (size_t)len);
+		at += (size_t)len;
+	}
+	return err;
+}
+
+static int pages_add(struct heritage *h, uint64_t task, json_int_t pages)
+{
+	struct heritage_part *parts;
+
+	if (pages > ARRAY_RESULTS_MAX)
+		return EBADMSG;
+	parts = realloc(h->parts, (h->count + (size_t)pages) * sizeof *parts);
+	if (!parts)
+		return ENOMEM;
+	h->parts = parts;
+	for (size_t page = 1; page < (size_t)pages; page++)
+		parts[h->count++] = (struct heritage_part){ task, page, NULL };
+	return 0;
+}
+
+/* A line of JSON that says whose it is, then the bytes, or a page of an array. */
+static int result_put(struct heritage *h, const struct heritage_ask *ask, const struct account *account)
+{
+	const struct post *post = &ask->post;
+	struct heritage_part *part = &h->parts[ask->part];
+	size_t head = 0;
+	json_t *whose = line_take(post, &head);
+	const char *name = json_string_value(json_object_get(whose, "name"));
+	json_int_t pages = json_integer_value(json_object_get(whose, "pages"));
+	char file[24];
+	int err = whose ? 0 : EBADMSG;
+
+	snprintf(file, sizeof file, "%llu", (unsigned long long)part->task);
+	if (!err)
+		err = pages > 0 ? page_put(h, file, account, post, head) :
+				  file_make(h, file, account, post->response + head, post->len - head);
+	if (!err && part->page == 0 && !(part->name = strdup(name ? name : "")))
+		err = ENOMEM;
+	if (!err && part->page == 0 && pages > 1)
+		err = pages_add(h, part->task, pages);
+	json_decref(whose);
+	return err;
+}
+
+static void ask_failed(struct heritage *h, const struct heritage_ask *ask, uint64_t now_ns)
+{
+	h->retry_ns = post_again_ns(&ask->post, &h->failures, now_ns);
+	if (now_ns - h->moved_ns > HERITAGE_MS_MAX * NS_PER_MS)
+		h->err = ETIMEDOUT;
+}
+
+static void ask_answered(struct heritage *h, struct heritage_ask *ask, const struct account *account, uint64_t now_ns)
+{
+	long status = ask->post.status;
+
+	ask->post.state = POST_IDLE;
+	if (status == 200 || status == 204) {
+		h->err = status == 200 ? result_put(h, ask, account) : 0;
+		h->failures = 0;
+		h->moved_ns = now_ns;
+		h->answered++;
+		ask->open = 0;
+	} else if (status >= 400 && status < 500 && status != 401 && away_of(status) == AWAY_NOT) {
+		h->err = ESTALE; /* somebody else has the task, which we are about to hear */
+	} else {
+		ask_failed(h, ask, now_ns);
+	}
+}
+
+static void ask_next(struct heritage *h, struct heritage_ask *ask, struct post_client *client, const char *path,
+		     uint64_t now_ns)
+{
+	char full[PATH_LEN_MAX];
+
+	if (!ask->open && h->asked == h->count)
+		return;
+	if (!ask->open)
+		ask->part = h->asked++;
+	ask->open = 1;
+	snprintf(full, sizeof full, "%s&of=%llu&page=%zu", path, (unsigned long long)h->parts[ask->part].task,
+		 h->parts[ask->part].page);
+	if (post_begin(client, &ask->post, full, POST_BYTES, calloc(1, 1), 0, POST_TIMEOUT_MS) < 0)
+		ask_failed(h, ask, now_ns);
+}
+
+void heritage_step(struct heritage *h, const struct account *account, struct post_client *client, const char *path,
+		   uint64_t now_ns, uint64_t *ret_again_ns)
+{
+	if (heritage_ready(h))
+		return;
+	h->moved_ns = h->moved_ns ? h->moved_ns : now_ns;
+	h->err = heritage_make(h);
+	for (size_t i = 0; i < HERITAGE_ASKS && !h->err; i++)
+		if (h->asks[i].post.state == POST_DONE)
+			ask_answered(h, &h->asks[i], account, now_ns);
+	for (size_t i = 0; i < HERITAGE_ASKS && !h->err && now_ns >= h->retry_ns; i++)
+		if (h->asks[i].post.state == POST_IDLE)
+			ask_next(h, &h->asks[i], client, path, now_ns);
+	if (!h->err && h->answered == h->count)
+		h->err = links_make(h);
+	if (h->retry_ns > now_ns && h->retry_ns < *ret_again_ns)
+		*ret_again_ns = h->retry_ns;
+}
+
+int heritage_ready(const struct heritage *h)
+{
+	return h->err || h->answered == h->count;
+}
+
+int heritage_give(struct heritage *h, const struct account *account, char detail[DTSS_DETAIL_LEN_MAX + 1])
+{
+	int err = h->err;
+
+	if (!h->place)
+		return 0;
+	if (!err && account->drop &&
+	    ((h->own >= 0 && fchown(h->own, account->uid, account->gid) < 0) ||
+	     chown(h->place, account->uid, account->gid) < 0))
+		err = errno;
+	if (err)
+		snprintf(detail, DTSS_DETAIL_LEN_MAX + 1, "cannot give it the results of the tasks before it: %s",
+			 strerror(err));
+	return err;
+}

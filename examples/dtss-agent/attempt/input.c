@@ -1,0 +1,95 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss-agent/attempt/input.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+#include "common/away.h"
+#include "common/limits.h"
+#include "dtss-agent/limits.h"
+
+void input_init(struct input *in)
+{
+	*in = (struct input){ .fd = -1 };
+}
+
+static void input_close(struct input *in, struct post_client *client)
+{
+	post_cancel(client, &in->post);
+	if (in->fd >= 0)
+		close(in->fd);
+	in->fd = -1;
+	in->full = 0;
+}
+
+void input_fini(struct input *in, struct post_client *client)
+{
+	input_close(in, client);
+	post_fini(client, &in->post);
+}
+
+/* 1: the answer has gone into the pipe, and there is room for more; 0: the pipe is full; -1: nobody reads it. */
+static int input_write(struct input *in)
+{
+	while (in->written < in->post.len) {
+		ssize_t n = write(in->fd, in->post.response + in->written, in->post.len - in->written);
+
+		in->full = n < 0 && errno == EAGAIN;
+		if (in->full)
+			return 0;
+		if (n < 0 && errno != EINTR)
+			return -1;
+		in->written += n > 0 ? (size_t)n : 0;
+	}
+	return 1;
+}
+
+static void input_failed(struct input *in, uint64_t now_ns)
+{
+	in->retry_ns = post_again_ns(&in->post, &in->failures, now_ns);
+	in->post.state = POST_IDLE;
+	in->post.len = in->written = 0;
+}
+
+static void input_ask(struct input *in, struct post_client *client, const char *path, uint64_t now_ns)
+{
+	char full[PATH_LEN_MAX];
+
+	in->taken += in->post.len;
+	in->post.len = in->written = 0;
+	snprintf(full, sizeof full, "%s&offset=%llu", path, (unsigned long long)in->taken);
+	if (post_begin(client, &in->post, full, POST_BYTES, calloc(1, 1), 0, POST_TIMEOUT_MS) < 0)
+		input_failed(in, now_ns);
+}
+
+void input_step(struct input *in, struct post_client *client, const char *path, uint64_t now_ns, uint64_t *ret_again_ns)
+{
+	long status = in->post.status;
+
+	if (in->fd < 0 || in->over || in->post.state == POST_BUSY)
+		return;
+	if (in->post.state == POST_DONE && status == 204) {
+		input_close(in, client); /* all of it was passed on */
+		return;
+	}
+	in->over = in->post.state == POST_DONE && status >= 400 && status < 500 && status != 401 &&
+		   away_of(status) == AWAY_NOT;
+	if (in->over)
+		return;
+	if (in->post.state == POST_DONE && status != 200)
+		input_failed(in, now_ns);
+	if (in->post.state == POST_DONE) {
+		int rc = input_write(in);
+
+		if (rc < 0)
+			input_close(in, client);
+		if (rc <= 0)
+			return;
+		in->failures = 0;
+	}
+	if (now_ns >= in->retry_ns)
+		input_ask(in, client, path, now_ns);
+	if (in->post.state != POST_BUSY && in->retry_ns < *ret_again_ns)
+		*ret_again_ns = in->retry_ns;
+}

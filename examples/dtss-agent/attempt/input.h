@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef AGENT_INPUT_H
+#define AGENT_INPUT_H
+
+#include <stddef.h>
+#include <stdint.h>
+#include "dtss-agent/net/post.h"
+
+/*
+ * What an attempt reads, on its way from the scheduler:
+ *
+ *	POST .../input, one request under way ──► pipe ──► the process
+ *
+ * It begins with the first byte each time. Its end closes the pipe; so does a process that reads no more.
+ */
+struct input {
+	int fd;         /* our end of the pipe; -1: closed, or there is none */
+	int full;       /* the pipe: more goes when there is room */
+	int over;       /* nobody knows the attempt any more: no more is asked for, and it is no end either */
+	size_t written; /* of the last answer */
+	uint64_t taken; /* bytes of all answers before it */
+	struct post post;
+	uint64_t retry_ns; /* not before */
+	uint32_t failures; /* in a row */
+};
+
+void input_init(struct input *in);
+void input_fini(struct input *in, struct post_client *client);
+/* Passes on what came to path's task, and asks for more; *ret_again_ns is when to call it again without other news. */
+void input_step(struct input *in, struct post_client *client, const char *path, uint64_t now_ns,
+		uint64_t *ret_again_ns);
+
+#endif

@@ -1,0 +1,144 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss-agent/attempt/result.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <jansson.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include "common/away.h"
+#include "common/limits.h"
+#include "common/utf8.h"
+#include "dtss-agent/limits.h"
+
+#define NS_PER_MS UINT64_C(1000000)
+
+void result_fini(struct result *r, struct post_client *client)
+{
+	post_fini(client, &r->post);
+	free(r->bytes);
+	*r = (struct result){ 0 };
+}
+
+static void result_refuse(struct result *r, const char *why)
+{
+	r->state = RESULT_REFUSED;
+	(void)utf8_cut(r->why, sizeof r->why, why);
+}
+
+/* 1 and the file's length, as far as it counts. Its bytes may be another user's: a link to a file of ours is none of his. */
+static int result_measure(struct result *r, int fd, const struct account *account)
+{
+	struct stat st;
+
+	if (fstat(fd, &st) < 0)
+		result_refuse(r, strerror(errno));
+	else if (!S_ISREG(st.st_mode) || (account->drop && st.st_uid != account->uid))
+		result_refuse(r, "expected a file of its own at $DTSS_RESULT");
+	else if (st.st_size > DTSS_RESULT_LEN_MAX)
+		snprintf(r->why, sizeof r->why, "it has %lld bytes, and may have %d", (long long)st.st_size,
+			 DTSS_RESULT_LEN_MAX);
+	else
+		return 1;
+	r->state = RESULT_REFUSED;
+	return 0;
+}
+
+static void result_load(struct result *r, int fd)
+{
+	ssize_t n = 1;
+
+	r->bytes = malloc(DTSS_RESULT_LEN_MAX);
+	if (!r->bytes) {
+		result_refuse(r, strerror(ENOMEM));
+		return;
+	}
+	while (r->len < DTSS_RESULT_LEN_MAX && n > 0) {
+		n = read(fd, r->bytes + r->len, DTSS_RESULT_LEN_MAX - r->len);
+		r->len += n > 0 ? (size_t)n : 0;
+	}
+	r->state = RESULT_WAITING;
+	if (n < 0)
+		result_refuse(r, strerror(errno));
+}
+
+void result_find(struct result *r, const char *place, const struct account *account)
+{
+	char path[PATH_LEN_MAX];
+	int fd;
+
+	snprintf(path, sizeof path, "%s/result", place);
+	fd = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+	if (fd < 0 && errno == ENOENT)
+		return;
+	if (fd < 0) {
+		result_refuse(r, errno == ELOOP ? "expected a file at $DTSS_RESULT, not a link" : strerror(errno));
+		return;
+	}
+	if (result_measure(r, fd, account))
+		result_load(r, fd);
+	close(fd);
+	(void)unlink(path); /* so that the place is empty, and quickly removed */
+}
+
+static void result_answered(struct result *r, uint64_t now_ns)
+{
+	long status = r->post.status;
+	json_t *answer;
+
+	r->post.state = POST_IDLE;
+	if (status >= 200 && status < 300) {
+		r->state = RESULT_TAKEN;
+	} else if (status == 409) {
+		r->state = RESULT_SUPERSEDED;
+	} else if (status >= 400 && status < 500 && status != 401 && away_of(status) == AWAY_NOT) {
+		answer = json_loadb(r->post.response ? r->post.response : "", r->post.len, 0, NULL);
+		result_refuse(r, json_is_string(json_object_get(answer, "error")) ?
+					 json_string_value(json_object_get(answer, "error")) :
+					 "the scheduler does not take it");
+		json_decref(answer);
+	} else {
+		r->retry_ns = post_again_ns(&r->post, &r->failures, now_ns);
+	}
+}
+
+int result_step(struct result *r, struct post_client *client, const char *path, uint64_t now_ns, uint64_t *ret_again_ns)
+{
+	char full[PATH_LEN_MAX];
+	char *body;
+
+	if (r->state == RESULT_WAITING && r->post.state == POST_DONE)
+		result_answered(r, now_ns);
+	r->moved_ns = r->moved_ns ? r->moved_ns : now_ns;
+	if (r->state != RESULT_WAITING || now_ns >= r->moved_ns + RESULT_GIVE_UP_MS * NS_PER_MS)
+		return 1;
+	if (r->post.state == POST_BUSY)
+		return 0;
+	if (now_ns >= r->retry_ns) {
+		body = r->bytes ? r->bytes : r->post.body;
+		r->bytes = r->post.body = NULL;
+		snprintf(full, sizeof full, "%s&stream=result", path);
+		if (post_begin(client, &r->post, full, POST_BYTES, body, r->len, POST_TIMEOUT_MS) < 0)
+			r->retry_ns = post_again_ns(&r->post, &r->failures, now_ns);
+	}
+	if (r->post.state != POST_BUSY && r->retry_ns < *ret_again_ns)
+		*ret_again_ns = r->retry_ns;
+	return 0;
+}
+
+void result_judge(struct result *r, struct dtss_outcome *outcome)
+{
+	char why[sizeof r->why];
+
+	if (r->state == RESULT_REFUSED) {
+		memcpy(why, r->why, sizeof why);
+		snprintf(r->why, sizeof r->why, "its result was not taken: %.100s", why);
+		outcome->exit_code = EXIT_RESULT_REFUSED;
+	} else if (r->state == RESULT_WAITING || r->state == RESULT_SUPERSEDED) {
+		snprintf(r->why, sizeof r->why, "it succeeded, but nobody took its result");
+		*outcome = (struct dtss_outcome){ .cause = DTSS_CAUSE_RELEASED };
+	}
+}

@@ -1,0 +1,355 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss-agent/attempt/steps.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/epoll.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include "common/away.h"
+#include "common/limits.h"
+#include "common/unix_path.h"
+#include "dtss-agent/limits.h"
+
+enum client_state {
+	CLIENT_SILENT = 0, /* it has not asked yet */
+	CLIENT_ASKS,       /* the book is not there yet */
+	CLIENT_WORKS,      /* it was told to do the step */
+	CLIENT_TELLS       /* its record is under way */
+};
+
+struct steps_client {
+	struct steps_client *next;
+	int fd;
+	enum client_state state;
+	size_t end;                       /* of its record in the book */
+	char name[DTSS_NAME_LEN_MAX + 1]; /* with its number, from CLIENT_WORKS on */
+};
+
+void steps_init(struct steps *s)
+{
+	*s = (struct steps){ .fd = -1 };
+}
+
+static int steps_watch(struct steps *s, int fd)
+{
+	struct epoll_event event = { .events = EPOLLIN, .data.ptr = s };
+
+	return epoll_ctl(s->epoll_fd, EPOLL_CTL_ADD, fd, &event) < 0 ? errno : 0;
+}
+
+int steps_open(struct steps *s, const char *place, const struct account *account, int epoll_fd)
+{
+	s->epoll_fd = epoll_fd;
+	if (asprintf(&s->path, "%s/steps", place) < 0) {
+		s->path = NULL;
+		return ENOMEM;
+	}
+	s->fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+	if (s->fd < 0)
+		return errno;
+	/* the socket's file gets the mode that the socket has */
+	if (fchmod(s->fd, 0600) < 0 || unix_bind(s->fd, s->path) < 0 || listen(s->fd, STEPS_CLIENTS_MAX) < 0 ||
+	    (account->drop && lchown(s->path, account->uid, account->gid) < 0))
+		return errno;
+	return steps_watch(s, s->fd);
+}
+
+static void client_free(struct steps_client *c)
+{
+	if (c->fd >= 0)
+		close(c->fd);
+	free(c);
+}
+
+static void clients_free(struct steps_client **first)
+{
+	while (*first) {
+		struct steps_client *c = *first;
+
+		*first = c->next;
+		client_free(c);
+	}
+}
+
+void steps_fini(struct steps *s, struct post_client *client)
+{
+	post_fini(client, &s->post);
+	clients_free(&s->clients);
+	clients_free(&s->passed);
+	if (s->fd >= 0)
+		close(s->fd);
+	if (s->path)
+		(void)unlink(s->path);
+	free(s->path);
+	free(s->book);
+	steps_init(s);
+}
+
+void steps_look(int epoll_fd)
+{
+	struct epoll_event events[64];
+	int n = epoll_wait(epoll_fd, events, 64, 0); /* of more the next round hears */
+
+	for (int i = 0; i < n; i++)
+		((struct steps *)events[i].data.ptr)->ready = 1;
+}
+
+/* ---- the book ---- */
+
+/* 1: it is there; 0: it is not, or cannot be read. */
+static int book_find(const struct steps *s, const char *name, struct dtss_step *ret_step)
+{
+	size_t used;
+
+	for (size_t at = 0; at < s->len; at += used) {
+		if (dtss_step_decode(s->book + at, s->len - at, ret_step, &used) < 0)
+			return 0;
+		if (strcmp(ret_step->name, name) == 0)
+			return 1;
+	}
+	return 0;
+}
+
+/* NULL, or why not. */
+static const char *book_add(struct steps *s, const struct dtss_step *step)
+{
+	size_t len = dtss_step_encode(step, NULL, 0);
+	char *more;
+
+	if (s->len + len > DTSS_STEPS_BYTES_MAX)
+		return "all steps of a task together have at most 1 MiB";
+	more = realloc(s->book, s->len + len);
+	if (!more)
+		return "the agent has no memory for it";
+	s->book = more;
+	s->len += dtss_step_encode(step, s->book + s->len, len);
+	return NULL;
+}
+
+/* ---- who asks ---- */
+
+static void client_say(struct steps_client *c, char what, const void *data, size_t len)
+{
+	char message[1 + DTSS_STEP_VALUE_LEN_MAX];
+
+	message[0] = what;
+	memcpy(message + 1, data, len);
+	(void)send(c->fd, message, 1 + len, MSG_NOSIGNAL | MSG_DONTWAIT); /* who has gone is found by recv() */
+}
+
+static void client_refuse(struct steps_client *c, const char *why)
+{
+	client_say(c, '-', why, strlen(why));
+	c->state = CLIENT_SILENT;
+}
+
+static int name_is_taken(const struct steps *s, const char *name)
+{
+	for (const struct steps_client *c = s->passed; c; c = c->next)
+		if (strcmp(c->name, name) == 0)
+			return 1;
+	for (const struct steps_client *c = s->clients; c; c = c->next)
+		if (c->state >= CLIENT_WORKS && strcmp(c->name, name) == 0)
+			return 1;
+	return 0;
+}
+
+static void name_pass(struct steps *s, const char *name)
+{
+	struct steps_client *c = calloc(1, sizeof *c);
+
+	if (!c)
+		return; /* used again, it is found to be done: better than not to go on */
+	c->fd = -1;
+	memcpy(c->name, name, sizeof c->name);
+	c->next = s->passed;
+	s->passed = c;
+}
+
+/* The book is there. */
+static void client_answer(struct steps *s, struct steps_client *c)
+{
+	char name[STEP_NAME_LEN_MAX + 1];
+	struct dtss_step step;
+
+	memcpy(name, c->name, sizeof name);
+	name[sizeof name - 1] = '\0';
+	for (int n = 2; name_is_taken(s, c->name); n++)
+		snprintf(c->name, sizeof c->name, "%s#%d", name, n);
+	if (book_find(s, c->name, &step)) {
+		if ((size_t)((const char *)step.value - s->book) > s->stored)
+			return; /* somebody told of it and went: it is on its way to the scheduler */
+		name_pass(s, c->name);
+		client_say(c, '=', step.value, step.value_len);
+		c->state = CLIENT_SILENT;
+	} else {
+		client_say(c, '!', c->name, strlen(c->name));
+		c->state = CLIENT_WORKS;
+	}
+}
+
+static void client_hears(struct steps *s, struct steps_client *c, const char *message, size_t len)
+{
+	const struct dtss_step step = { c->name, message + 1, len - 1 };
+	const char *why = s->over;
+
+	if (message[0] == '?' && c->state == CLIENT_SILENT && len > 1 && len - 1 <= STEP_NAME_LEN_MAX) {
+		memcpy(c->name, message + 1, len - 1);
+		c->name[len - 1] = '\0';
+		c->state = CLIENT_ASKS;
+		if (why)
+			client_refuse(c, why);
+	} else if (message[0] == '+' && c->state == CLIENT_WORKS && step.value_len <= DTSS_STEP_VALUE_LEN_MAX) {
+		why = why ? why : book_add(s, &step);
+		if (why)
+			client_refuse(c, why);
+		c->state = why ? c->state : CLIENT_TELLS;
+		c->end = s->len;
+	} else {
+		client_refuse(c, "this is not what dtss step says");
+	}
+}
+
+/* 0: it has gone. */
+static int client_listen(struct steps *s, struct steps_client *c)
+{
+	char message[2 + DTSS_STEP_VALUE_LEN_MAX];
+	ssize_t n = recv(c->fd, message, sizeof message, MSG_DONTWAIT);
+
+	if (n > 0)
+		client_hears(s, c, message, (size_t)n);
+	return n > 0 || (n < 0 && (errno == EAGAIN || errno == EINTR));
+}
+
+static void steps_accept(struct steps *s)
+{
+	size_t count = 0;
+	int fd;
+
+	for (const struct steps_client *c = s->clients; c; c = c->next)
+		count++;
+	while (count < STEPS_CLIENTS_MAX && (fd = accept4(s->fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK)) >= 0) {
+		struct steps_client *c = calloc(1, sizeof *c);
+
+		if (!c || steps_watch(s, fd) != 0) {
+			close(fd);
+			free(c);
+			return;
+		}
+		c->fd = fd;
+		c->next = s->clients;
+		s->clients = c;
+		count++;
+	}
+}
+
+static void steps_listen(struct steps *s)
+{
+	struct steps_client **at = &s->clients;
+
+	s->ready = 0;
+	steps_accept(s);
+	while (*at) {
+		struct steps_client *c = *at;
+
+		if (client_listen(s, c)) {
+			at = &c->next;
+			continue;
+		}
+		*at = c->next;
+		client_free(c);
+	}
+}
+
+/* ---- the scheduler ---- */
+
+static void steps_answered(struct steps *s, uint64_t now_ns)
+{
+	long status = s->post.status;
+
+	s->post.state = POST_IDLE;
+	if (status >= 200 && status < 300) {
+		s->failures = 0;
+		if (!s->loading) {
+			s->own += s->sending;
+			s->stored = s->own;
+		} else if (s->post.len == 0 || (s->book = malloc(s->post.len))) {
+			s->len = s->stored = s->post.len;
+			if (s->len > 0)
+				memcpy(s->book, s->post.response, s->len);
+			s->known = 1;
+		}
+	} else if (status >= 400 && status < 500 && status != 401 && away_of(status) == AWAY_NOT) {
+		s->over = status == 409 ? "this attempt is over: the scheduler records nothing of it any more" :
+					  "the scheduler does not record steps";
+	} else {
+		s->retry_ns = post_again_ns(&s->post, &s->failures, now_ns);
+	}
+}
+
+/* Who waits for that is told. */
+static void steps_tell(struct steps *s)
+{
+	for (struct steps_client *c = s->clients; c; c = c->next) {
+		if (s->over && (c->state == CLIENT_ASKS || c->state == CLIENT_TELLS)) {
+			client_refuse(c, s->over);
+		} else if (c->state == CLIENT_ASKS && s->known) {
+			client_answer(s, c);
+		} else if (c->state == CLIENT_TELLS && c->end <= s->stored) {
+			name_pass(s, c->name);
+			client_say(c, '=', "", 0);
+			c->state = CLIENT_SILENT;
+		}
+	}
+}
+
+static void steps_send(struct steps *s, struct post_client *client, const char *path, const char *log_path,
+		       uint64_t now_ns)
+{
+	char full[PATH_LEN_MAX], *body;
+
+	s->loading = !s->known;
+	s->sending = s->loading ? 0 : s->len - s->own;
+	body = malloc(s->sending + 1);
+	if (body && s->sending > 0)
+		memcpy(body, s->book + s->own, s->sending);
+	snprintf(full, sizeof full, s->loading ? "%s" : "%s&stream=steps&offset=%zu", s->loading ? path : log_path,
+		 s->own);
+	if (!body || post_begin(client, &s->post, full, POST_BYTES, body, s->sending, POST_TIMEOUT_MS) < 0)
+		s->retry_ns = post_again_ns(&s->post, &s->failures, now_ns);
+}
+
+/* 1: there is something to ask or to tell. */
+static int steps_wanted(const struct steps *s)
+{
+	const struct steps_client *c = s->clients;
+
+	if (s->over || s->known)
+		return !s->over && s->len > s->stored;
+	while (c && c->state != CLIENT_ASKS)
+		c = c->next;
+	return c != NULL;
+}
+
+void steps_step(struct steps *s, struct post_client *client, const char *path, const char *log_path, uint64_t now_ns,
+		uint64_t *ret_again_ns)
+{
+	if (s->fd < 0)
+		return;
+	if (s->ready)
+		steps_listen(s);
+	if (s->post.state == POST_DONE)
+		steps_answered(s, now_ns);
+	steps_tell(s);
+	if (!steps_wanted(s) || s->post.state == POST_BUSY)
+		return;
+	if (now_ns >= s->retry_ns)
+		steps_send(s, client, path, log_path, now_ns);
+	if (s->post.state != POST_BUSY && s->retry_ns < *ret_again_ns)
+		*ret_again_ns = s->retry_ns;
+}

@@ -1,0 +1,55 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef AGENT_STEPS_H
+#define AGENT_STEPS_H
+
+#include <stddef.h>
+#include <stdint.h>
+#include <dtss.h>
+#include "dtss-agent/exec/account.h"
+#include "dtss-agent/net/post.h"
+
+/*
+ * The steps of an attempt: `dtss step` asks here whether one is done, and tells when it is. So a task needs neither the
+ * scheduler's address nor its token.
+ *
+ *	dtss step ──"?resize"──► PLACE/steps ──► book ◄── POST .../steps, once: what earlier attempts have done
+ *	     │  ◄─"=VALUE" it is done; "!resize#2" do it; "-SENTENCE" an error
+ *	   command
+ *	     └─"+VALUE"──► book, longer by one ──► POST .../log ──acknowledged──► "="
+ *
+ * A name that was used before in this attempt gets the next number, however that step came to its end; one whose command
+ * failed keeps its own for the next try.
+ */
+struct steps_client;
+
+struct steps {
+	int fd; /* where it listens; -1: nowhere */
+	int epoll_fd;
+	int ready;  /* the last wait found that somebody has something to say */
+	char *path; /* of the socket */
+	char *book; /* as dtss_step_encode(), one behind the other */
+	size_t len;
+	size_t stored; /* so many of it are durable */
+	size_t own;    /* so many of it are stored with this attempt */
+	int known;     /* the book has what earlier attempts have done */
+	int loading;   /* the request under way asks for that */
+	size_t sending;
+	const char *over; /* why nothing is recorded any more; NULL: it is */
+	struct post post;
+	uint64_t retry_ns; /* not before */
+	uint32_t failures; /* in a row */
+	struct steps_client *clients;
+	struct steps_client *passed; /* what was done, or found to be, in this attempt */
+};
+
+void steps_init(struct steps *s);
+/* Listens in place, for the account alone, and lets epoll_fd know. 0, or a positive errno. */
+int steps_open(struct steps *s, const char *place, const struct account *account, int epoll_fd);
+void steps_fini(struct steps *s, struct post_client *client);
+/* Marks those to whom somebody has something to say. */
+void steps_look(int epoll_fd);
+/* path: what is known; log_path: where it is recorded. *ret_again_ns is when to call it again without other news. */
+void steps_step(struct steps *s, struct post_client *client, const char *path, const char *log_path, uint64_t now_ns,
+		uint64_t *ret_again_ns);
+
+#endif

@@ -1,0 +1,134 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss-agent/exec/account.h"
+
+#include <errno.h>
+#include <grp.h>
+#include <pwd.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+#include "common/saved.h"
+
+/* pw NULL: a user whom the system does not know, as in some containers. */
+static int account_describe(struct account *account, const struct passwd *pw)
+{
+	account->home = strdup(pw && pw->pw_dir[0] ? pw->pw_dir : "/");
+	if (pw)
+		account->name = strdup(pw->pw_name);
+	else if (asprintf(&account->name, "%u", (unsigned)getuid()) < 0)
+		account->name = NULL;
+	if (!account->home || !account->name)
+		return -1;
+	if (strlen(account->name) <= DTSS_USER_LEN_MAX)
+		snprintf(account->tag, sizeof account->tag, DTSS_TAG_USER "%s", account->name);
+	return 0;
+}
+
+int account_find(struct account *account, const char *name)
+{
+	const struct passwd *pw;
+
+	*account = (struct account){ .uid = getuid(), .gid = getgid() };
+	errno = 0;
+	pw = name ? getpwnam(name) : getpwuid(getuid());
+	if (!pw && name)
+		return errno ? -errno : -ENOENT;
+	if (account_describe(account, pw) < 0) {
+		account_fini(account);
+		return -ENOMEM;
+	}
+	if (!name)
+		return 0;
+	account->drop = geteuid() == 0;
+	account->uid = pw->pw_uid;
+	account->gid = pw->pw_gid;
+	(void)getgrouplist(name, account->gid, NULL, &account->group_count); /* -1: it only counts */
+	account->groups = calloc((size_t)account->group_count + 1, sizeof *account->groups);
+	if (!account->groups || getgrouplist(name, account->gid, account->groups, &account->group_count) < 0) {
+		account_fini(account);
+		return -ENOMEM;
+	}
+	return 0;
+}
+
+void account_fini(struct account *account)
+{
+	free(account->groups);
+	free(account->name);
+	free(account->home);
+	*account = (struct account){ 0 };
+}
+
+/* ---- all of them ---- */
+
+/* option: "--user" or "--users". NULL for name: the agent's own rights, which need no permission. */
+static int accounts_add(struct accounts *accounts, const char *option, const char *name, int allow_root,
+			char refusal[256])
+{
+	struct account *account = &accounts->all[accounts->count];
+	int rc;
+
+	if (accounts->count == ACCOUNTS_MAX) {
+		snprintf(refusal, 256, "%s: expected at most %d users", option, ACCOUNTS_MAX - 1);
+		return -1;
+	}
+	rc = account_find(account, name);
+	if (rc < 0) {
+		snprintf(refusal, 256, "%s %.64s: %s", option, name ? name : "",
+			 rc == -ENOENT ? "there is no such user" : strerror(-rc));
+		return -1;
+	}
+	accounts->count++;
+	if (!name)
+		return 0;
+	if (account->uid == 0 && !allow_root)
+		snprintf(refusal, 256,
+			 "%s %.64s: that is root; give --allow-root if the tasks may do anything on this machine",
+			 option, name);
+	else if (!account->drop && account->uid != geteuid())
+		snprintf(refusal, 256, "%s %.64s: only root can run tasks as another user", option, name);
+	else if (!account->tag[0] && strcmp(option, "--users") == 0)
+		snprintf(refusal, 256, "--users %.64s: expected names of at most %d bytes", name, DTSS_USER_LEN_MAX);
+	else
+		return 0;
+	return -1;
+}
+
+int accounts_open(struct accounts *accounts, const char *user, const char *users, int allow_root, char refusal[256])
+{
+	char *list = strdup(users ? users : ""), *rest = list, *name;
+	int rc = list ? accounts_add(accounts, "--user", user, allow_root, refusal) : -1;
+
+	if (!list)
+		snprintf(refusal, 256, "--users: %s", strerror(ENOMEM));
+	while (rc == 0 && users && (name = strsep(&rest, ","))) {
+		name = saved_trim(name);
+		if (!accounts_of(accounts, name))
+			rc = accounts_add(accounts, "--users", name, allow_root, refusal);
+	}
+	free(list);
+	return rc;
+}
+
+void accounts_close(struct accounts *accounts)
+{
+	while (accounts->count > 0)
+		account_fini(&accounts->all[--accounts->count]);
+}
+
+const struct account *accounts_of(const struct accounts *accounts, const char *user)
+{
+	for (size_t i = 0; i < accounts->count; i++)
+		if (!user || strcmp(accounts->all[i].name, user) == 0)
+			return &accounts->all[i];
+	return NULL;
+}
+
+int accounts_drop(const struct accounts *accounts)
+{
+	for (size_t i = 0; i < accounts->count; i++)
+		if (accounts->all[i].drop)
+			return 1;
+	return 0;
+}

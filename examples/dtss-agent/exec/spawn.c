@@ -1,0 +1,238 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss-agent/exec/spawn.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+#include "common/caller_env.h"
+#include "common/limits.h"
+#include "common/utf8.h"
+#include "dtss-agent/limits.h"
+
+#define SPAWN_NAME_MAX 150 /* bytes of a name or path in a sentence */
+#define ENV_OURS 6         /* DTSS_* */
+#define ENV_LOGIN 6        /* as of a login */
+
+#define LINE_ADVICE " (each word is an argument; sh -c takes a line)"
+
+/* kin.c finds processes by them. All else a task may say: whoever chooses its program chooses what that loads, too. */
+static int env_refused(const char *name)
+{
+	return strcmp(name, "DTSS_TASK") == 0 || strcmp(name, "DTSS_ATTEMPT") == 0 || strcmp(name, "DTSS_FENCE") == 0;
+}
+
+static int env_put(char **envp, size_t *n, const char *name, const char *value)
+{
+	return asprintf(&envp[*n], "%s=%s", name, value) < 0 ? (envp[*n] = NULL, ENOMEM) : ((*n)++, 0);
+}
+
+static int env_put_number(char **envp, size_t *n, const char *name, uint64_t value)
+{
+	char text[24];
+
+	snprintf(text, sizeof text, "%llu", (unsigned long long)value);
+	return env_put(envp, n, name, text);
+}
+
+/* What the task itself says, or else its caller's environment; NULL: neither. */
+static const char *env_value(const struct dtss_task_spec *spec, const char *caller, const char *name)
+{
+	size_t len = strlen(name);
+
+	for (size_t i = 0; i < spec->env_count; i++)
+		if (strcmp(spec->env[i].name, name) == 0)
+			return spec->env[i].value;
+	for (; caller; caller = caller_env_next(caller))
+		if (strncmp(caller, name, len) == 0 && caller[len] == '=')
+			return caller + len + 1;
+	return NULL;
+}
+
+static int env_put_caller(struct spawn *spawn, size_t *n, const struct dtss_task_spec *spec, const char *caller)
+{
+	int err = 0;
+
+	for (; !err && caller; caller = caller_env_next(caller)) {
+		char *name = strndup(caller, strcspn(caller, "="));
+
+		if (!name)
+			err = ENOMEM;
+		else if (!env_refused(name) && !env_value(spec, NULL, name))
+			err = env_put(spawn->envp, n, name, caller + strlen(name) + 1);
+		free(name);
+	}
+	return err;
+}
+
+/* What programs expect, as cron(8) sets it: nothing of the agent's own environment. The task's word goes before it. */
+static int env_put_login(struct spawn *spawn, size_t *n, const struct dtss_task_spec *spec, const char *caller,
+			 const char *search)
+{
+	const struct account *account = spawn->account;
+	const struct dtss_pair login[ENV_LOGIN] = {
+		{ "PATH", search },        { "HOME", account->home }, { "LOGNAME", account->name },
+		{ "USER", account->name }, { "SHELL", "/bin/sh" },    { "LANG", "C.UTF-8" },
+	};
+	int err = 0;
+
+	for (size_t i = 0; !err && i < ENV_LOGIN; i++)
+		if (!env_value(spec, caller, login[i].name))
+			err = env_put(spawn->envp, n, login[i].name, login[i].value);
+	return err;
+}
+
+/* Where results are. */
+static int env_put_place(struct spawn *spawn, size_t *n, const struct dtss_task_spec *spec)
+{
+	char path[PATH_LEN_MAX];
+	int err;
+
+	if (!spawn->place)
+		return 0;
+	snprintf(path, sizeof path, "%s/result", spawn->place);
+	err = env_put(spawn->envp, n, "DTSS_RESULT", path);
+	snprintf(path, sizeof path, "%s/steps", spawn->place);
+	if (!err)
+		err = env_put(spawn->envp, n, "DTSS_STEPS", path);
+	snprintf(path, sizeof path, "%s/results", spawn->place);
+	return err || spec->after_count == 0 ? err : env_put(spawn->envp, n, "DTSS_RESULTS", path);
+}
+
+static int spawn_environment(struct spawn *spawn, const struct dtss_agent_start *start,
+			     const struct dtss_task_spec *spec, const char *caller, const char *search,
+			     char detail[DTSS_DETAIL_LEN_MAX + 1])
+{
+	char name[SPAWN_NAME_MAX];
+	size_t n = 0, count = spec->env_count + ENV_OURS + ENV_LOGIN;
+	int err;
+
+	for (const char *at = caller; at; at = caller_env_next(at))
+		count++;
+	spawn->envp = calloc(count + 1, sizeof *spawn->envp);
+	if (!spawn->envp)
+		return ENOMEM;
+	err = env_put_number(spawn->envp, &n, "DTSS_TASK", start->task.v);
+	if (!err)
+		err = env_put_number(spawn->envp, &n, "DTSS_FENCE", start->fence);
+	if (!err)
+		err = env_put_number(spawn->envp, &n, "DTSS_ATTEMPT", start->attempt);
+	if (!err)
+		err = env_put_place(spawn, &n, spec);
+	if (!err)
+		err = env_put_login(spawn, &n, spec, caller, search);
+	if (!err)
+		err = env_put_caller(spawn, &n, spec, caller);
+	for (size_t i = 0; !err && i < spec->env_count; i++) {
+		if (env_refused(spec->env[i].name)) {
+			snprintf(detail, DTSS_DETAIL_LEN_MAX + 1, "env: the agent does not pass on \"%s\"",
+				 utf8_cut(name, sizeof name, spec->env[i].name));
+			return EPERM;
+		}
+		err = env_put(spawn->envp, &n, spec->env[i].name, spec->env[i].value);
+	}
+	return err;
+}
+
+static int spawn_search(struct spawn *spawn, size_t *n, const char *name, const char *search)
+{
+	for (size_t end = *n + SPAWN_PATHS_MAX; *search && *n < end;) {
+		size_t len = strcspn(search, ":");
+
+		if (len > 0 && search[0] == '/' &&
+		    asprintf(&spawn->paths[(*n)++], "%.*s/%s", (int)len, search, name) < 0) {
+			spawn->paths[*n - 1] = NULL;
+			return ENOMEM;
+		}
+		search += len + (search[len] == ':');
+	}
+	return 0;
+}
+
+/* A name without a slash is looked for where the task's own PATH says, and then --path; never in the current directory. */
+static int spawn_paths(struct spawn *spawn, const char *name, const char *own, const char *search)
+{
+	size_t n = 0;
+	int err = 0;
+
+	spawn->paths = calloc(2 * SPAWN_PATHS_MAX + 1, sizeof *spawn->paths);
+	if (!spawn->paths)
+		return ENOMEM;
+	if (strchr(name, '/'))
+		return (spawn->paths[0] = strdup(name)) ? 0 : ENOMEM;
+	if (own)
+		err = spawn_search(spawn, &n, name, own);
+	return err ? err : spawn_search(spawn, &n, name, search);
+}
+
+int spawn_prepare(struct spawn *spawn, const struct dtss_agent_start *start, const struct dtss_task_spec *spec,
+		  const char *search, char detail[DTSS_DETAIL_LEN_MAX + 1])
+{
+	char *caller;
+	int err;
+
+	if (spec->argc == 0) {
+		snprintf(detail, DTSS_DETAIL_LEN_MAX + 1, "argv: the task has none, so there is nothing to run");
+		return EINVAL;
+	}
+	spawn->argv = calloc(spec->argc + 1, sizeof *spawn->argv);
+	if (!spawn->argv)
+		return ENOMEM;
+	for (size_t i = 0; i < spec->argc; i++)
+		if (!(spawn->argv[i] = strdup(spec->argv[i])))
+			return ENOMEM;
+	caller = spec->here_env && !spawn->account->drop ? caller_env_find(spec->here_env) : NULL;
+	err = spawn_environment(spawn, start, spec, caller, search, detail);
+	if (!err)
+		err = spawn_paths(spawn, spec->argv[0], env_value(spec, caller, "PATH"), search);
+	free(caller);
+	return err;
+}
+
+static void free_strings(char **strings)
+{
+	for (char **s = strings; s && *s; s++)
+		free(*s);
+	free(strings);
+}
+
+void spawn_fini(struct spawn *spawn)
+{
+	free_strings(spawn->argv);
+	free_strings(spawn->envp);
+	free_strings(spawn->paths);
+	spawn->argv = spawn->envp = spawn->paths = NULL;
+}
+
+/* 1: a whole command line as one word, as one may give it to a shell. */
+static int is_line(char *const *argv)
+{
+	return strchr(argv[0], ' ') && !argv[1];
+}
+
+void spawn_explain(const struct spawn_failure *failure, const struct spawn *spawn, char detail[DTSS_DETAIL_LEN_MAX + 1])
+{
+	const char *why = strerror(failure->err);
+	char name[SPAWN_NAME_MAX];
+
+	switch (failure->step) {
+	case SPAWN_CGROUP:
+		snprintf(detail, DTSS_DETAIL_LEN_MAX + 1, "cannot enter the control group: %s", why);
+		break;
+	case SPAWN_ACCOUNT:
+		snprintf(detail, DTSS_DETAIL_LEN_MAX + 1, "cannot take on the user's rights: %s", why);
+		break;
+	case SPAWN_CWD:
+		snprintf(detail, DTSS_DETAIL_LEN_MAX + 1, "cwd: cannot enter \"%s\": %s",
+			 utf8_cut(name, sizeof name, spawn->cwd), why);
+		break;
+	case SPAWN_FILES:
+		snprintf(detail, DTSS_DETAIL_LEN_MAX + 1, "cannot set up its files: %s", why);
+		break;
+	default:
+		snprintf(detail, DTSS_DETAIL_LEN_MAX + 1, "argv: cannot run \"%s\": %s%s",
+			 utf8_cut(name, sizeof name, spawn->argv[0]), why,
+			 failure->err == ENOENT && is_line(spawn->argv) ? LINE_ADVICE : "");
+	}
+}

@@ -1,0 +1,59 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef AGENT_SPAWN_H
+#define AGENT_SPAWN_H
+
+#include <stddef.h>
+#include <sys/types.h>
+#include <dtss.h>
+#include "dtss-agent/exec/account.h"
+
+/* Everything that exec needs, made before fork: after it the C library may not be called. */
+struct spawn {
+	char **argv;
+	char **envp;
+	char **paths;      /* what to try, in order: one for a name with a slash */
+	const char *here;  /* the caller's directory; NULL: only cwd will do */
+	const char *cwd;   /* when that cannot be entered */
+	const char *place; /* where it finds and leaves results; NULL: it has none */
+	const struct account *account;
+	int one_output; /* both go where stdout goes */
+	int has_input;  /* else there is nothing to read */
+	int in;         /* stdin of the task; -1: /dev/null */
+	int out[2];     /* stdout and stderr of the task */
+	int cgroup_fd;  /* the directory of its group; -1: none */
+};
+
+/* A process that waits for a byte on go_fd. exec_fd then ends when it runs the task, or brings why it cannot. */
+struct spawned {
+	pid_t pid;
+	int pidfd;
+	int go_fd;
+	int exec_fd;
+};
+
+/* What comes out of exec_fd. */
+struct spawn_failure {
+	int err;
+	int step; /* enum spawn_step */
+};
+
+enum spawn_step {
+	SPAWN_CGROUP = 1,
+	SPAWN_ACCOUNT = 2,
+	SPAWN_CWD = 3,
+	SPAWN_FILES = 4,
+	SPAWN_EXEC = 5,
+	SPAWN_HERE = 6 /* no failure: it goes on, in cwd */
+};
+
+/* From the specification, and the attempt's numbers. 0 or a positive errno, and what is wrong in detail. */
+int spawn_prepare(struct spawn *spawn, const struct dtss_agent_start *start, const struct dtss_task_spec *spec,
+		  const char *search, char detail[DTSS_DETAIL_LEN_MAX + 1]);
+void spawn_fini(struct spawn *spawn);
+/* 0 or a positive errno. What spawn points to must stay until the process runs the task, or is about to end. */
+int spawn_fork(const struct spawn *spawn, struct spawned *ret_spawned);
+/* One sentence. */
+void spawn_explain(const struct spawn_failure *failure, const struct spawn *spawn,
+		   char detail[DTSS_DETAIL_LEN_MAX + 1]);
+
+#endif

@@ -1,0 +1,146 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss-agent/filewatch/told.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+#include "common/limits.h"
+#include "dtss-agent/limits.h"
+
+static struct told_line *told_at(const struct told *t, uint64_t id)
+{
+	size_t at = (size_t)(id & (t->cap - 1));
+
+	while (t->lines[at].id && t->lines[at].id != id)
+		at = (at + 1) & (t->cap - 1);
+	return &t->lines[at];
+}
+
+/* Another table, with all lines or those alone whose files are there. */
+static int told_move(struct told *t, size_t cap, int all)
+{
+	struct told old = *t;
+
+	t->lines = calloc(cap, sizeof *t->lines);
+	if (!t->lines) {
+		t->lines = old.lines;
+		return -ENOMEM;
+	}
+	t->cap = cap;
+	t->count = 0;
+	for (size_t i = 0; i < old.cap; i++) {
+		if (!old.lines[i].id || (!all && !old.lines[i].there))
+			continue;
+		*told_at(t, old.lines[i].id) = old.lines[i];
+		t->count++;
+	}
+	free(old.lines);
+	return 0;
+}
+
+static int told_put(struct told *t, uint64_t id, int there)
+{
+	struct told_line *line;
+
+	if (t->count * 2 >= t->cap && told_move(t, t->cap ? t->cap * 2 : 256, 1) < 0)
+		return -ENOMEM;
+	line = told_at(t, id);
+	t->count += line->id == 0;
+	*line = (struct told_line){ id, there };
+	return 0;
+}
+
+int told_open(struct told *t, const char *path)
+{
+	char line[64];
+	uint64_t id;
+	FILE *f;
+
+	*t = (struct told){ .fd = open(path, O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC | O_NOFOLLOW, 0600),
+			    .path = strdup(path) };
+	if (t->fd < 0)
+		return -errno;
+	f = fopen(path, "re");
+	if (!f || !t->path || told_move(t, 256, 1) < 0) {
+		if (f)
+			fclose(f);
+		return -ENOMEM;
+	}
+	while (fgets(line, sizeof line, f))
+		if (strlen(line) == 17 && sscanf(line, "%" SCNx64, &id) == 1 && id)
+			(void)told_put(t, id, 0); /* else it is told again, which the scheduler may notice */
+	fclose(f);
+	return 0;
+}
+
+void told_close(struct told *t)
+{
+	if (t->fd >= 0)
+		close(t->fd);
+	free(t->lines);
+	free(t->path);
+	*t = (struct told){ .fd = -1 };
+}
+
+int told_has(struct told *t, uint64_t id)
+{
+	struct told_line *line = told_at(t, id);
+
+	line->there = line->id != 0;
+	return line->there;
+}
+
+void told_gone(struct told *t, uint64_t id)
+{
+	told_at(t, id)->there = 0;
+}
+
+static int told_write(int fd, uint64_t id)
+{
+	char text[24];
+
+	snprintf(text, sizeof text, "%016" PRIx64 "\n", id);
+	return write(fd, text, 17) == 17 ? 0 : -1;
+}
+
+/* A new file takes the place of the old one when it is whole. */
+static void told_trim(struct told *t)
+{
+	char fresh[PATH_LEN_MAX + 64];
+	int fd, failed = 0;
+
+	if (t->count < TOLD_MAX || told_move(t, t->cap, 0) < 0)
+		return;
+	snprintf(fresh, sizeof fresh, "%s.new", t->path);
+	fd = open(fresh, O_RDWR | O_CREAT | O_TRUNC | O_APPEND | O_CLOEXEC | O_NOFOLLOW, 0600);
+	for (size_t i = 0; fd >= 0 && i < t->cap; i++)
+		failed |= t->lines[i].id && told_write(fd, t->lines[i].id) < 0;
+	if (fd < 0)
+		return; /* the old one is right, too, and only longer */
+	if (failed || fdatasync(fd) < 0 || rename(fresh, t->path) < 0) {
+		close(fd);
+		(void)unlink(fresh);
+		return;
+	}
+	close(t->fd);
+	t->fd = fd;
+}
+
+int told_add(struct told *t, uint64_t id)
+{
+	int rc = told_put(t, id, 1);
+
+	if (told_write(t->fd, id) < 0)
+		rc = -errno;
+	told_trim(t);
+	return rc;
+}
+
+void told_sync(const struct told *t)
+{
+	(void)fdatasync(t->fd); /* the scheduler knows the last ones, too */
+}

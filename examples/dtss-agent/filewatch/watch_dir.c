@@ -1,0 +1,359 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss-agent/filewatch/watch_dir.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fnmatch.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/inotify.h>
+#include <sys/stat.h>
+#include "common/limits.h"
+#include "common/log.h"
+#include "dtss-agent/limits.h"
+#include "dtss-agent/filewatch/watch_rights.h"
+
+#define NS_PER_MS UINT64_C(1000000)
+#define HASH_BEGIN UINT64_C(0xcbf29ce484222325)
+
+static uint64_t watch_hash(uint64_t hash, const void *data, size_t len) /* FNV-1a (Fowler, Noll, Vo) */
+{
+	const unsigned char *bytes = data;
+
+	for (size_t i = 0; i < len; i++)
+		hash = (hash ^ bytes[i]) * UINT64_C(0x100000001b3);
+	return hash;
+}
+
+static uint64_t text_hash(uint64_t hash, const char *text)
+{
+	return watch_hash(hash, text, strlen(text) + 1);
+}
+
+/* ---- the table of a directory ---- */
+
+static struct watch_file **file_place(const struct watch_dir *dir, const char *name)
+{
+	struct watch_file **at = &dir->files[text_hash(HASH_BEGIN, name) & (dir->cap - 1)];
+
+	while (*at && strcmp((*at)->name, name) != 0)
+		at = &(*at)->next;
+	return at;
+}
+
+static void dir_grow(struct watch_dir *dir)
+{
+	size_t cap = dir->cap * 2;
+	struct watch_file **files = calloc(cap, sizeof(*files));
+
+	if (!files)
+		return; /* it only takes longer */
+	for (size_t i = 0; i < dir->cap; i++) {
+		for (struct watch_file *file = dir->files[i], *next; file; file = next) {
+			struct watch_file **at = &files[text_hash(HASH_BEGIN, file->name) & (cap - 1)];
+
+			next = file->next;
+			file->next = *at;
+			*at = file;
+		}
+	}
+	free(dir->files);
+	dir->files = files;
+	dir->cap = cap;
+}
+
+static struct watch_file *file_add(struct watch_files *all, struct watch_dir *dir, const char *name)
+{
+	struct watch_file *file = *file_place(dir, name);
+	size_t len = strlen(name) + 1;
+
+	if (file)
+		return file;
+	if (all->count == WATCH_FILES_MAX && !all->full)
+		log_line(LOG_WARNING, "%s%s: more than %d files; the others wait until some have gone", dir->path,
+			 dir->pattern, WATCH_FILES_MAX);
+	all->full = all->count == WATCH_FILES_MAX;
+	file = all->full ? NULL : calloc(1, sizeof *file + len);
+	if (!file)
+		return NULL; /* the next look finds it again */
+	memcpy(file->name, name, len);
+	file->dir = dir;
+	if (dir->count >= dir->cap)
+		dir_grow(dir);
+	*file_place(dir, name) = file;
+	dir->count++;
+	all->count++;
+	return file;
+}
+
+/* One that stands in the queue is freed when its turn comes. */
+static void file_remove(struct watch_files *all, struct watch_file **at)
+{
+	struct watch_file *file = *at;
+
+	*at = file->next;
+	file->dir->count--;
+	all->count--;
+	if (file->state == WATCH_WHOLE)
+		file->state = WATCH_GONE;
+	else
+		free(file);
+}
+
+struct watch_dir *watch_dir_new(const struct watch *watch)
+{
+	const char *path = strchr(watch->signal, '/'), *name = path ? strrchr(path, '/') + 1 : NULL;
+	struct watch_dir *dir = path ? calloc(1, sizeof *dir) : NULL;
+
+	if (!dir)
+		return NULL;
+	*dir = (struct watch_dir){ .path = strndup(path, (size_t)(name - path)),
+				   .pattern = strdup(name[0] ? name : "*"),
+				   .cap = 64,
+				   .files = calloc(64, sizeof(*dir->files)),
+				   .wd = -1 };
+	if (dir->path && dir->pattern && dir->files) {
+		dir->watch = *watch;
+		return dir;
+	}
+	free(dir->path);
+	free(dir->pattern);
+	free(dir->files);
+	free(dir);
+	return NULL;
+}
+
+static void queue_drop(struct watch_files *all, const struct watch_dir *dir)
+{
+	struct watch_file **at = &all->first;
+
+	all->last = NULL;
+	while (*at) {
+		struct watch_file *file = *at;
+
+		if (file->dir != dir) {
+			all->last = file;
+			at = &file->queue;
+			continue;
+		}
+		*at = file->queue;
+		if (file->state == WATCH_GONE)
+			free(file);
+		else
+			file->state = WATCH_GROWING;
+	}
+}
+
+void watch_dir_free(struct watch_files *all, struct watch_dir *dir)
+{
+	queue_drop(all, dir);
+	for (size_t i = 0; i < dir->cap; i++)
+		while (dir->files[i])
+			file_remove(all, &dir->files[i]);
+	free(dir->files);
+	free(dir->watch.to);
+	free(dir->watch.signal);
+	free(dir->watch.groups);
+	free(dir->path);
+	free(dir->pattern);
+	free(dir);
+}
+
+/* ---- a file ---- */
+
+/* Its number as it is now, for its schedule: another one has not had it, though it may want the same. 0: there is no such
+ * file. */
+static uint64_t file_look(const struct watch_dir *dir, const char *name, struct stat *ret_st)
+{
+	char path[PATH_LEN_MAX + 256];
+	uint64_t facts[4], id;
+
+	if (snprintf(path, sizeof path, "%s%s", dir->path, name) >= (int)sizeof path || watch_enter(&dir->watch) != 0 ||
+	    stat(path, ret_st) < 0)
+		ret_st->st_mode = 0;
+	watch_leave(&dir->watch);
+	if (!S_ISREG(ret_st->st_mode))
+		return 0;
+	facts[0] = ret_st->st_ino;
+	facts[1] = (uint64_t)ret_st->st_size;
+	facts[2] = (uint64_t)ret_st->st_mtim.tv_sec;
+	facts[3] = (uint64_t)ret_st->st_mtim.tv_nsec;
+	id = watch_hash(text_hash(text_hash(HASH_BEGIN, dir->watch.to), path), facts, sizeof facts);
+	return id ? id : 1;
+}
+
+static int file_wanted(const struct watch_dir *dir, const char *name)
+{
+	return fnmatch(dir->pattern, name, FNM_PERIOD) == 0;
+}
+
+static void file_changed(struct watch_files *all, struct watch_file *file, uint64_t id, uint64_t now_ns)
+{
+	if (file->state == WATCH_TOLD)
+		told_gone(&all->told, file->id);
+	file->state = WATCH_GROWING;
+	file->id = id;
+	file->since_ns = now_ns;
+}
+
+static void file_whole(struct watch_files *all, struct watch_file *file)
+{
+	if (told_has(&all->told, file->id)) {
+		file->state = WATCH_TOLD;
+		return;
+	}
+	file->state = WATCH_WHOLE;
+	file->closed_at = all->writers.looks;
+	file->queue = NULL;
+	*(all->first ? &all->last->queue : &all->first) = file;
+	all->last = file;
+}
+
+/*
+ * Inotify tells of each writer that closes a file, and merges equal events, so it cannot say which was the last. One look at
+ * the processes serves all files that stand in the queue by then.
+ */
+static int file_has_writer(struct watch_files *all, const struct watch_file *file, const struct stat *st)
+{
+	if (file->closed_at == all->writers.looks)
+		writers_forget(&all->writers);
+	return writers_have(&all->writers, st->st_dev, st->st_ino);
+}
+
+/* Its writer may have written more and gone during the look at the processes, so the file is compared after that. */
+static int file_still_whole(struct watch_files *all, const struct watch_file *file, const struct stat *st)
+{
+	return !file_has_writer(all, file, st) && file_look(file->dir, file->name, &(struct stat){ 0 }) == file->id;
+}
+
+const struct watch_file *watch_files_next(struct watch_files *all, uint64_t now_ns)
+{
+	struct watch_file *file;
+	struct stat st;
+
+	while ((file = all->first)) {
+		uint64_t id = file->state == WATCH_WHOLE ? file_look(file->dir, file->name, &st) : 0;
+
+		all->first = file->queue;
+		if (file->state == WATCH_GONE) {
+			free(file);
+		} else if (id == file->id && told_has(&all->told, id)) {
+			file->state = WATCH_TOLD; /* It fits another pattern of the same schedule, too. */
+		} else if (id == file->id && file_still_whole(all, file, &st)) {
+			file->state = WATCH_TOLD;
+			return file;
+		} else {
+			file_changed(all, file, id, now_ns); /* or it has gone, which the next look finds */
+		}
+	}
+	return NULL;
+}
+
+void watch_dir_refused(struct watch_dir *dir, const char *name, uint64_t now_ns)
+{
+	struct watch_file *file = *file_place(dir, name);
+
+	if (!file || file->state != WATCH_TOLD)
+		return;
+	file->state = WATCH_GROWING;
+	file->since_ns = now_ns;
+}
+
+/* One that is created is open, and its writer will close it; a link makes a file appear whole. */
+void watch_dir_event(struct watch_files *all, struct watch_dir *dir, uint32_t mask, const char *name, uint64_t now_ns)
+{
+	struct watch_file *file;
+	struct stat st;
+	uint64_t id;
+
+	if ((mask & IN_ISDIR) || !file_wanted(dir, name))
+		return;
+	file = *file_place(dir, name);
+	if (mask & (IN_OPEN | IN_CLOSE_NOWRITE)) {
+		if (file)
+			file->open = (mask & IN_OPEN) != 0;
+		return;
+	}
+	id = file_look(dir, name, &st);
+	if (!id || (!file && !(file = file_add(all, dir, name))))
+		return;
+	file->look = dir->look;
+	file->closed_at = all->writers.looks;
+	if (file->state == WATCH_WHOLE)
+		file->id = id; /* it was whole before, and is again */
+	else if (id != file->id)
+		file_changed(all, file, id, now_ns);
+	if (mask & (IN_CLOSE_WRITE | IN_MOVED_TO))
+		file->open = 0;
+	if (file->state == WATCH_GROWING && ((mask & (IN_CLOSE_WRITE | IN_MOVED_TO)) || st.st_nlink > 1))
+		file_whole(all, file);
+}
+
+/* ---- all of a directory ---- */
+
+static void dir_entry(struct watch_files *all, struct watch_dir *dir, const char *name, uint64_t now_ns)
+{
+	struct watch_file *file;
+	uint64_t id;
+	struct stat st;
+
+	if (!file_wanted(dir, name) || !(id = file_look(dir, name, &st)) || !(file = file_add(all, dir, name)))
+		return;
+	file->look = dir->look;
+	if (file->state == WATCH_WHOLE)
+		return; /* its turn will tell */
+	if (id != file->id)
+		file_changed(all, file, id, now_ns);
+	if (file->state == WATCH_GROWING &&
+	    (told_has(&all->told, id) || (!file->open && now_ns - file->since_ns >= all->quiet_ns &&
+					  !writers_have(&all->writers, st.st_dev, st.st_ino))))
+		file_whole(all, file);
+}
+
+static void dir_forget_gone(struct watch_files *all, struct watch_dir *dir)
+{
+	for (size_t i = 0; i < dir->cap; i++) {
+		struct watch_file **at = &dir->files[i];
+
+		while (*at) {
+			if ((*at)->look == dir->look) {
+				at = &(*at)->next;
+				continue;
+			}
+			if ((*at)->state == WATCH_TOLD)
+				told_gone(&all->told, (*at)->id);
+			file_remove(all, at);
+		}
+	}
+}
+
+int watch_dir_look(struct watch_files *all, struct watch_dir *dir, uint64_t now_ns)
+{
+	int err = watch_enter(&dir->watch);
+	DIR *entries = err == 0 ? opendir(dir->path) : NULL;
+	struct dirent *entry;
+
+	if (err == 0 && !entries)
+		err = errno;
+	watch_leave(&dir->watch);
+	if (err != 0)
+		return err;
+	dir->look++;
+	writers_forget(&all->writers);
+	for (errno = 0; (entry = readdir(entries)); errno = 0)
+		dir_entry(all, dir, entry->d_name, now_ns);
+	err = errno;
+	closedir(entries);
+	if (err == 0)
+		dir_forget_gone(all, dir);
+	return err;
+}
+
+void watch_dir_lost(struct watch_dir *dir)
+{
+	for (size_t i = 0; i < dir->cap; i++)
+		for (struct watch_file *file = dir->files[i]; file; file = file->next)
+			file->open = 0;
+	dir->look_ns = 0;
+}

@@ -1,0 +1,75 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef AGENT_WATCH_DIR_H
+#define AGENT_WATCH_DIR_H
+
+#include <stddef.h>
+#include <stdint.h>
+#include "dtss-agent/filewatch/told.h"
+#include "dtss-agent/filewatch/watcher.h"
+#include "dtss-agent/filewatch/writers.h"
+
+/*
+ * The files of a directory that fit a pattern:
+ *
+ *	GROWING ──► WHOLE ──► TOLD ──► gone
+ *	   ▲          │         │
+ *	   └──────────┴─────────┘ it has changed
+ *
+ * A file is whole when it was closed after writing, moved or linked to its place, or when it has not changed for
+ * quiet_ns and nobody is known to have it open: by an event, or by looking at the processes. When its turn comes and a
+ * process still has it open for writing, it is growing again.
+ */
+enum watch_state { WATCH_GROWING, WATCH_WHOLE, WATCH_TOLD, WATCH_GONE /* while it stands in the queue */ };
+
+struct watch_file {
+	struct watch_file *next;  /* in its directory's table */
+	struct watch_file *queue; /* of those that are whole */
+	struct watch_dir *dir;
+	uint64_t id;        /* as of struct found */
+	uint64_t since_ns;  /* it has not changed */
+	uint32_t look;      /* the last in which it was there */
+	unsigned closed_at; /* writers.looks when it became whole: only a later look knows who still writes it */
+	uint8_t state;
+	uint8_t open; /* somebody has it open */
+	char name[];
+};
+
+struct watch_dir {
+	struct watch_dir *next;
+	struct watch watch;
+	char *path;    /* ends with '/' */
+	char *pattern; /* of names in it */
+	int wd;        /* of inotify; -1: it is not watched */
+	int refused;   /* errno, as it was told */
+	int fresh;     /* it stands in the newest list */
+	uint32_t look;
+	uint64_t look_ns; /* when to look at all of it */
+	struct watch_file **files;
+	size_t cap, count;
+};
+
+/* What all directories share. */
+struct watch_files {
+	struct watch_file *first, *last; /* those that are whole, in their order */
+	size_t count;
+	struct told told;
+	struct writers writers; /* who opened a file before it was watched is seen there alone */
+	uint64_t quiet_ns;
+	int full; /* that there are too many was told */
+};
+
+/* Takes over what the watch has. NULL: no memory, and it does not. */
+struct watch_dir *watch_dir_new(const struct watch *watch);
+void watch_dir_free(struct watch_files *all, struct watch_dir *dir);
+/* What inotify says of a name in it: its mask. */
+void watch_dir_event(struct watch_files *all, struct watch_dir *dir, uint32_t mask, const char *name, uint64_t now_ns);
+/* Looks at the whole of it. 0, or errno. */
+int watch_dir_look(struct watch_files *all, struct watch_dir *dir, uint64_t now_ns);
+/* Events were lost: nobody knows what is open. */
+void watch_dir_lost(struct watch_dir *dir);
+/* The next that is whole, and still is, which counts as told from now on; NULL: there is none. */
+const struct watch_file *watch_files_next(struct watch_files *all, uint64_t now_ns);
+/* Nobody wanted it: it is told again in a while. */
+void watch_dir_refused(struct watch_dir *dir, const char *name, uint64_t now_ns);
+
+#endif

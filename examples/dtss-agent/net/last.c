@@ -1,0 +1,66 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss-agent/net/last.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+#include "common/files.h"
+#include "common/log.h"
+
+static int last_fill(int fd, const struct dtss_message *message)
+{
+	size_t len = dtss_message_encode(message, NULL, 0), written = 0;
+	char *bytes = malloc(len);
+	ssize_t n = 1;
+
+	if (!bytes)
+		return -ENOMEM;
+	(void)dtss_message_encode(message, bytes, len);
+	while (written < len && n > 0) {
+		n = write(fd, bytes + written, len - written);
+		written += n > 0 ? (size_t)n : 0;
+	}
+	free(bytes);
+	return written < len || fsync(fd) < 0 ? -errno : 0;
+}
+
+/* Under another name until it is whole. Should the power go before the new name is durable, the tasks count as lost. */
+int last_write(const char *path, const struct dtss_message *message)
+{
+	char fresh[PATH_LEN_MAX + 16];
+	int fd, rc;
+
+	snprintf(fresh, sizeof fresh, "%s.new", path);
+	fd = open(fresh, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
+	if (fd < 0)
+		return -errno;
+	rc = last_fill(fd, message);
+	close(fd);
+	if (rc == 0 && rename(fresh, path) < 0)
+		rc = -errno;
+	if (rc < 0)
+		(void)unlink(fresh);
+	return rc;
+}
+
+void last_read(struct last *last, const char *path)
+{
+	struct problem problem;
+	size_t len;
+
+	*last = (struct last){ 0 };
+	if (access(path, F_OK) < 0)
+		return;
+	if (file_read(path, DTSS_MESSAGE_BYTES_MAX, &last->bytes, &len, &problem) != 0)
+		log_line(LOG_WARNING, "how the last tasks ended is not known: %s", problem.sentence);
+	else if (dtss_message_decode(last->bytes, len, dtss_mem_libc(), &last->message) != 0)
+		log_line(LOG_WARNING, "how the last tasks ended is not known: %s is damaged", path);
+}
+
+void last_fini(struct last *last)
+{
+	dtss_message_free(last->message, dtss_mem_libc());
+	free(last->bytes);
+}

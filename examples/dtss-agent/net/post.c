@@ -1,0 +1,295 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss-agent/net/post.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <dtss.h>
+#include "common/curl_http.h"
+#include "common/limits.h"
+#include "common/log.h"
+#include "dtss-agent/limits.h"
+
+static int post_header(struct curl_slist **list, const char *line)
+{
+	struct curl_slist *longer = curl_slist_append(*list, line);
+
+	if (!longer)
+		return -1;
+	*list = longer;
+	return 0;
+}
+
+static int post_headers(struct curl_slist **list, const char *type, const char *token)
+{
+	char line[2048];
+
+	snprintf(line, sizeof line, "Content-Type: %s", type);
+	if (post_header(list, line) < 0 || post_header(list, "Expect:") < 0)
+		return -1;
+	snprintf(line, sizeof line, "Authorization: Bearer %s", token);
+	return token[0] ? post_header(list, line) : 0;
+}
+
+int post_client_init(struct post_client *client, const char *server, const char *token)
+{
+	int is_file = !strstr(server, "://");
+	const char *url = is_file ? NEAR_URL : server;
+	size_t len = strlen(url);
+	struct problem p;
+
+	*client = (struct post_client){ .multi = curl_multi_init(), .base = strdup(url) };
+	if (is_file && near_open(&client->near, server, &p) != 0) {
+		log_line(LOG_ERROR, "%s", p.sentence);
+		post_client_fini(client);
+		return -1;
+	}
+	while (client->base && len > 0 && client->base[len - 1] == '/')
+		client->base[--len] = '\0';
+	if (!client->multi || !client->base ||
+	    post_headers(&client->headers[POST_JSON], "application/json", token) < 0 ||
+	    post_headers(&client->headers[POST_BYTES], "application/octet-stream", token) < 0) {
+		post_client_fini(client);
+		return -1;
+	}
+	return 0;
+}
+
+int post_client_token(struct post_client *client, const char *token)
+{
+	struct post_past *past = calloc(1, sizeof *past);
+	struct curl_slist *json = NULL, *bytes = NULL;
+
+	if (!past || post_headers(&json, "application/json", token) < 0 ||
+	    post_headers(&bytes, "application/octet-stream", token) < 0) {
+		curl_slist_free_all(json);
+		curl_slist_free_all(bytes);
+		free(past);
+		return -1;
+	}
+	past->next = client->past;
+	past->headers[POST_JSON] = client->headers[POST_JSON];
+	past->headers[POST_BYTES] = client->headers[POST_BYTES];
+	client->past = past;
+	client->headers[POST_JSON] = json;
+	client->headers[POST_BYTES] = bytes;
+	return 0;
+}
+
+const char *post_client_authorization(const struct post_client *client)
+{
+	const struct curl_slist *line = client->headers[POST_JSON];
+
+	while (line && strncmp(line->data, "Authorization:", strlen("Authorization:")) != 0)
+		line = line->next;
+	return line ? line->data : NULL;
+}
+
+void post_client_fini(struct post_client *client)
+{
+	for (struct post_past *past = client->past, *next; past; past = next) {
+		next = past->next;
+		curl_slist_free_all(past->headers[POST_JSON]);
+		curl_slist_free_all(past->headers[POST_BYTES]);
+		free(past);
+	}
+	if (client->multi)
+		(void)curl_multi_cleanup(client->multi);
+	curl_slist_free_all(client->headers[POST_JSON]);
+	curl_slist_free_all(client->headers[POST_BYTES]);
+	free(client->base);
+	near_close(&client->near);
+	*client = (struct post_client){ 0 };
+}
+
+static size_t post_receive(char *data, size_t one, size_t len, void *ctx)
+{
+	struct post *post = ctx;
+	size_t need = post->len + len * one + 1;
+
+	if (need > POST_RESPONSE_MAX)
+		return 0;
+	if (need > post->cap) {
+		char *more = realloc(post->response, need * 2);
+
+		if (!more)
+			return 0;
+		post->response = more;
+		post->cap = need * 2;
+	}
+	memcpy(post->response + post->len, data, len * one);
+	post->len += len * one;
+	post->response[post->len] = '\0';
+	return len * one;
+}
+
+/* "NAME: VALUE" CR LF; libcurl has a call for it since 7.83 alone. */
+static size_t post_field(char *line, size_t one, size_t len, void *ctx)
+{
+	static const char name[] = HTTP_ADDRESS ":";
+	struct post *post = ctx;
+	size_t at = sizeof name - 1, end = len * one;
+
+	if (end <= at || strncasecmp(line, name, at) != 0)
+		return len * one;
+	while (at < end && line[at] == ' ')
+		at++;
+	while (end > at && (line[end - 1] == '\r' || line[end - 1] == '\n'))
+		end--;
+	snprintf(post->address, sizeof post->address, "%.*s", (int)(end - at), line + at);
+	return len * one;
+}
+
+#define POST_SET(post, option, value) (curl_easy_setopt((post)->easy, option, value) == CURLE_OK)
+
+static int post_setup(struct post *post)
+{
+	post->easy = curl_easy_init();
+	return post->easy && POST_SET(post, CURLOPT_PRIVATE, post) &&
+	       POST_SET(post, CURLOPT_ERRORBUFFER, post->error) &&
+	       POST_SET(post, CURLOPT_WRITEFUNCTION, post_receive) && POST_SET(post, CURLOPT_WRITEDATA, post) &&
+	       POST_SET(post, CURLOPT_HEADERFUNCTION, post_field) && POST_SET(post, CURLOPT_HEADERDATA, post) &&
+	       POST_SET(post, CURLOPT_NOSIGNAL, 1L) &&
+	       POST_SET(post, CURLOPT_CONNECTTIMEOUT_MS, (long)POST_CONNECT_MS) &&
+	       curl_http_only(post->easy) == CURLE_OK && POST_SET(post, CURLOPT_PROXY, "") &&
+	       POST_SET(post, CURLOPT_POST, 1L);
+}
+
+int post_begin(struct post_client *client, struct post *post, const char *path, enum post_content content, char *body,
+	       size_t len, long timeout_ms)
+{
+	char *url = NULL;
+	int ok;
+
+	free(post->body);
+	post->body = body;
+	post->len = 0;
+	post->status = 0;
+	post->refused = 0;
+	post->begun_ns = dtss_now().mono_ns;
+	post->retry_after_ms = 0;
+	post->error[0] = post->address[0] = '\0';
+	if (post->response)
+		post->response[0] = '\0';
+	if ((!post->easy && !post_setup(post)) || asprintf(&url, "%s%s", client->base, path) < 0)
+		return -1;
+	post->key.next = client->headers[content];
+	ok = POST_SET(post, CURLOPT_URL, url) &&
+	     POST_SET(post, CURLOPT_HTTPHEADER, post->key.data ? &post->key : client->headers[content]) &&
+	     (body ? POST_SET(post, CURLOPT_POSTFIELDS, body) &&
+			      POST_SET(post, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)len) :
+		     POST_SET(post, CURLOPT_HTTPGET, 1L)) &&
+	     POST_SET(post, CURLOPT_TIMEOUT_MS, timeout_ms) &&
+	     (!client->near.socket[0] || POST_SET(post, CURLOPT_UNIX_SOCKET_PATH, client->near.socket)) &&
+	     curl_multi_add_handle(client->multi, post->easy) == CURLM_OK;
+	free(url);
+	if (!ok)
+		return -1;
+	post->state = POST_BUSY;
+	return 0;
+}
+
+/* TLS must not agree on HTTP/2, which has no upgrade. */
+int post_connect(struct post_client *client, struct post *post)
+{
+	post->connect_only = 1;
+	if (!post_setup(post) || !POST_SET(post, CURLOPT_CONNECT_ONLY, 1L) ||
+	    !POST_SET(post, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1))
+		return -1;
+	return post_begin(client, post, "/", POST_BYTES, NULL, 0, 0);
+}
+
+/* Bounded, since leases must be renewed. */
+static uint64_t post_retry_after(CURL *easy)
+{
+	curl_off_t seconds = 0;
+
+	if (curl_easy_getinfo(easy, CURLINFO_RETRY_AFTER, &seconds) != CURLE_OK || seconds <= 0)
+		return 0;
+	return seconds < RETRY_AFTER_MS_MAX / 1000 ? (uint64_t)seconds * 1000 : RETRY_AFTER_MS_MAX;
+}
+
+/* curl tells of the address that it tried last alone. But one that says nothing costs it POST_CONNECT_MS, or half of that when
+ * there are others: who is done much sooner was refused by each. */
+static int post_refused(const struct post *post, CURLcode result)
+{
+	uint64_t took_ms = (dtss_now().mono_ns - post->begun_ns) / 1000000;
+	long error = 0;
+
+	return result == CURLE_COULDNT_CONNECT && took_ms < POST_REFUSED_MS &&
+	       curl_easy_getinfo(post->easy, CURLINFO_OS_ERRNO, &error) == CURLE_OK && error == ECONNREFUSED;
+}
+
+uint64_t post_again_ns(const struct post *post, uint32_t *failures, uint64_t now_ns)
+{
+	uint64_t wait_ms = (uint64_t)RETRY_MS_MIN << (*failures < 5 ? *failures : 5);
+
+	++*failures;
+	wait_ms = wait_ms < RETRY_MS_MAX ? wait_ms : RETRY_MS_MAX;
+	return now_ns + (wait_ms > post->retry_after_ms ? wait_ms : post->retry_after_ms) * 1000000;
+}
+
+int post_direct(const struct post *post)
+{
+	char address[sizeof post->address];
+	char *host = NULL;
+	long port = 0;
+
+	if (curl_easy_getinfo(post->easy, CURLINFO_PRIMARY_IP, &host) != CURLE_OK || !host ||
+	    curl_easy_getinfo(post->easy, CURLINFO_PRIMARY_PORT, &port) != CURLE_OK)
+		return 0;
+	snprintf(address, sizeof address, "%s %ld", host, port);
+	return strcmp(address, post->address) == 0;
+}
+
+int post_step(struct post_client *client)
+{
+	int running, left, done = 0;
+	CURLMsg *msg;
+
+	(void)curl_multi_perform(client->multi, &running); /* what fails is told request by request */
+	while ((msg = curl_multi_info_read(client->multi, &left))) {
+		CURLcode result = msg->data.result;
+		CURL *easy = msg->easy_handle;
+		struct post *post = NULL;
+
+		if (msg->msg != CURLMSG_DONE)
+			continue;
+		(void)curl_easy_getinfo(easy, CURLINFO_PRIVATE, &post);
+		done++;
+		if (result == CURLE_OK && post->connect_only) {
+			post->state = POST_CONNECTED; /* Removing the handle would close the connection. */
+			continue;
+		}
+		if (result == CURLE_OK)
+			(void)curl_easy_getinfo(easy, CURLINFO_RESPONSE_CODE, &post->status);
+		else if (!post->error[0])
+			snprintf(post->error, sizeof post->error, "%s", curl_easy_strerror(result));
+		post->refused = post_refused(post, result);
+		if (result == CURLE_COULDNT_CONNECT)
+			near_again(&client->near);
+		post->retry_after_ms = post_retry_after(easy);
+		(void)curl_multi_remove_handle(client->multi, easy);
+		post->state = POST_DONE;
+	}
+	return done;
+}
+
+void post_cancel(struct post_client *client, struct post *post)
+{
+	if (post->state == POST_BUSY || post->state == POST_CONNECTED)
+		(void)curl_multi_remove_handle(client->multi, post->easy);
+	post->state = POST_IDLE;
+}
+
+void post_fini(struct post_client *client, struct post *post)
+{
+	post_cancel(client, post);
+	if (post->easy)
+		curl_easy_cleanup(post->easy);
+	free(post->body);
+	free(post->response);
+	*post = (struct post){ 0 };
+}

@@ -1,0 +1,133 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss/client/again.h"
+
+#include <string.h>
+#include <unistd.h>
+#include "common/away.h"
+#include "common/problem.h"
+#include "dtss/tasks/view.h"
+
+static uint64_t again_now_ms(void)
+{
+	return dtss_now().mono_ns / 1000000;
+}
+
+int again_pause(struct again *a, uint64_t limit_ms, uint64_t retry_after_ms)
+{
+	uint64_t now = again_now_ms(), pause_ms;
+
+	if (a->pause_ms == 0)
+		a->until_ms = now + limit_ms;
+	a->pause_ms = a->pause_ms == 0 ? BACKOFF_MS_MIN : a->pause_ms * 2;
+	if (a->pause_ms > BACKOFF_MS_MAX)
+		a->pause_ms = BACKOFF_MS_MAX;
+	pause_ms = retry_after_ms > a->pause_ms ? retry_after_ms : a->pause_ms;
+	if (now + pause_ms > a->until_ms)
+		return -1;
+	return (int)(pause_ms < RETRY_AFTER_MS_MAX ? pause_ms : RETRY_AFTER_MS_MAX);
+}
+
+/* 1: the answer is the scheduler's own, by its code, and not that of a proxy before it. */
+static int again_is_own(const char *code)
+{
+	for (int error = DTSS_E_NOMEM; strcmp(dtss_errname(error), "DTSS_E_?") != 0; error--)
+		if (strcmp(problem_code_name(error), code) == 0)
+			return 1;
+	return 0;
+}
+
+static enum away again_of(const struct call *call)
+{
+	static const char *const passing[] = { "NOT_LEADER", "AGAIN", "BUSY", "UNKNOWN", "CLOSED" };
+	const char *code = task_text(call->json, "code");
+
+	if (call->status == 0)
+		return AWAY_MAYBE;
+	if (!again_is_own(code))
+		return away_of(call->status);
+	for (size_t i = 0; i < sizeof passing / sizeof passing[0]; i++)
+		if (call->status == 503 && strcmp(code, passing[i]) == 0)
+			return i < 3 ? AWAY_UNTOUCHED : AWAY_MAYBE;
+	return AWAY_NOT; /* such as a full queue: that is for a person, or a script, to decide about */
+}
+
+int again_may(const struct call *call)
+{
+	enum away away = again_of(call);
+
+	return away == AWAY_UNTOUCHED || (away == AWAY_MAYBE && !call->once);
+}
+
+static int again_refused(const struct cli *cli, const struct call *call)
+{
+	if (call->quiet && call->status)
+		return -1;
+	call_tell(cli, call);
+	if (call->once && call->result != CURLE_COULDNT_CONNECT && again_of(call) == AWAY_MAYBE)
+		say("it may have been done all the same: look before you ask for it again");
+	return -1;
+}
+
+/* It may have been done, and must not be done twice. 1: the scheduler, once it is back, knows by the key whether it was;
+ * then its description has the header. */
+static int again_knows_keys(const struct cli *cli, struct call *call)
+{
+	struct call ask = { .reached = 1, .quiet = 1 };
+
+	if (call_persist(cli, &ask, "GET", "/openapi.json", NULL) == 0 && strstr(ask.text, ONCE_HEADER))
+		call->once = 0;
+	call_fini(&ask);
+	return !call->once;
+}
+
+static int again_until(const struct cli *cli, struct call *call, const char *method, const char *path,
+		       enum call_type type, const char *body, uint64_t limit_ms)
+{
+	struct again again = { 0 };
+
+	call->number++;
+	for (;;) {
+		int first = again.pause_ms == 0, pause_ms;
+
+		if (call_begin(cli, call, method, path, type, body) != 0)
+			return -1;
+		call_end(call, curl_easy_perform(call->easy));
+		if (call_succeeded(call))
+			return 0;
+		if (call->once && call->reached && again_of(call) == AWAY_MAYBE && again_knows_keys(cli, call))
+			limit_ms = AWAY_MS_MAX;
+		if (!again_may(call) || !call->reached || (call->status == 0 && limit_ms < AWAY_MS_MAX))
+			return again_refused(cli, call);
+		pause_ms = again_pause(&again, limit_ms, call->retry_after_ms);
+		if (pause_ms < 0)
+			return again_refused(cli, call);
+		if (first)
+			say("lost the scheduler at %s (%s): trying again until it is back, or Ctrl-C", cli->url,
+			    call->error);
+		usleep((useconds_t)pause_ms * 1000);
+	}
+}
+
+int call_fetch(const struct cli *cli, struct call *call, const char *path)
+{
+	return again_until(cli, call, "GET", path, CALL_JSON, NULL, ASK_MS_MAX);
+}
+
+int call_ask(const struct cli *cli, struct call *call, const char *method, const char *path, const char *body)
+{
+	if (again_until(cli, call, method, path, CALL_JSON, body, ASK_MS_MAX) != 0)
+		return -1;
+	return call->json ? 0 : again_refused(cli, call);
+}
+
+int call_persist(const struct cli *cli, struct call *call, const char *method, const char *path, const char *body)
+{
+	if (again_until(cli, call, method, path, CALL_JSON, body, AWAY_MS_MAX) != 0)
+		return -1;
+	return call->json ? 0 : again_refused(cli, call);
+}
+
+int call_persist_lines(const struct cli *cli, struct call *call, const char *method, const char *path, const char *body)
+{
+	return again_until(cli, call, method, path, CALL_LINES, body, AWAY_MS_MAX);
+}

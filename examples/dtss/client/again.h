@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSS_AGAIN_H
+#define DTSS_AGAIN_H
+
+#include "dtss/client/call.h"
+
+/* The pauses of one absence of the scheduler. A zeroed one: it is there. */
+struct again {
+	unsigned pause_ms; /* the last one */
+	uint64_t until_ms; /* then it is given up */
+};
+
+/* The scheduler did not answer. Gives how long to wait before asking again, in ms; -1: it would last longer than limit_ms
+ * in all. retry_after_ms is the server's own word, or 0. */
+int again_pause(struct again *a, uint64_t limit_ms, uint64_t retry_after_ms);
+
+/* 1: the scheduler is away, or not ready: the same question may have an answer later. */
+int again_may(const struct call *call);
+
+/* Asks, and asks again while a proxy or the scheduler says "in a moment", for up to ASK_MS_MAX. 0, or -1: it was an error,
+ * which was told. */
+int call_ask(const struct cli *cli, struct call *call, const char *method, const char *path, const char *body);
+/* The same for what is no JSON, such as a log. */
+int call_fetch(const struct cli *cli, struct call *call, const char *path);
+/* As call_ask(), for who waits for a task: goes on for up to AWAY_MS_MAX, also when a connection was lost; but not when
+ * nobody was there from the beginning. */
+int call_persist(const struct cli *cli, struct call *call, const char *method, const char *path, const char *body);
+/* Likewise, a body of many lines; so is the answer, in call->text. */
+int call_persist_lines(const struct cli *cli, struct call *call, const char *method, const char *path,
+		       const char *body);
+
+#endif

@@ -1,0 +1,195 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss/client/call.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+#include "common/away.h"
+#include "common/curl_http.h"
+#include "dtss/tasks/view.h"
+
+static const long keepalive_s = 10; /* a peer that vanished is noticed, however quiet a task is */
+
+int call_prepare(const struct cli *cli, CURL **easy, const char *method, const char *path)
+{
+	const char *base = cli->near.socket[0] ? NEAR_URL : cli->url;
+	size_t len = strlen(base);
+	char *url = NULL;
+	int ok;
+
+	near_again(&cli->near);
+	while (len > 0 && base[len - 1] == '/')
+		len--;
+	if (!*easy)
+		*easy = curl_easy_init();
+	if (!*easy || asprintf(&url, "%.*s/api/v2%s", (int)len, base, path) < 0) {
+		say("out of memory");
+		return -1;
+	}
+	curl_easy_reset(*easy);
+	ok = curl_easy_setopt(*easy, CURLOPT_URL, url) == CURLE_OK &&
+	     curl_easy_setopt(*easy, CURLOPT_CUSTOMREQUEST, method) == CURLE_OK &&
+	     curl_easy_setopt(*easy, CURLOPT_HTTPHEADER, cli->headers[CALL_JSON]) == CURLE_OK &&
+	     curl_easy_setopt(*easy, CURLOPT_NOSIGNAL, 1L) == CURLE_OK &&
+	     curl_easy_setopt(*easy, CURLOPT_CONNECTTIMEOUT_MS, (long)CALL_CONNECT_MS) == CURLE_OK &&
+	     curl_easy_setopt(*easy, CURLOPT_TCP_KEEPALIVE, 1L) == CURLE_OK &&
+	     curl_easy_setopt(*easy, CURLOPT_TCP_KEEPIDLE, keepalive_s) == CURLE_OK &&
+	     curl_easy_setopt(*easy, CURLOPT_TCP_KEEPINTVL, keepalive_s) == CURLE_OK &&
+	     curl_http_only(*easy) == CURLE_OK && curl_easy_setopt(*easy, CURLOPT_PROXY, "") == CURLE_OK;
+	ok = ok &&
+	     (!cli->near.socket[0] || curl_easy_setopt(*easy, CURLOPT_UNIX_SOCKET_PATH, cli->near.socket) == CURLE_OK);
+#if LIBCURL_VERSION_NUM >= 0x075700                            /* 7.87 */
+	(void)curl_easy_setopt(*easy, CURLOPT_QUICK_EXIT, 1L); /* who leaves does not wait for a name to be resolved */
+#endif
+	free(url);
+	if (!ok)
+		say("%s: curl cannot ask that", cli->url);
+	return ok ? 0 : -1;
+}
+
+static size_t call_receive(char *data, size_t one, size_t count, void *ctx)
+{
+	struct call *call = ctx;
+	size_t len = one * count, need = call->len + len + 1;
+
+	if (need > CALL_REPLY_MAX)
+		return 0;
+	if (need > call->cap) {
+		char *more = realloc(call->text, need * 2);
+
+		if (!more)
+			return 0;
+		call->text = more;
+		call->cap = need * 2;
+	}
+	memcpy(call->text + call->len, data, len);
+	call->len += len;
+	call->text[call->len] = '\0';
+	return len;
+}
+
+/* So that it is done once, whoever sends it again: we, libcurl when a connection has died, or a proxy. Bytes say by
+ * themselves where they belong. */
+static struct curl_slist *call_headers(const struct cli *cli, struct call *call, const char *method,
+				       enum call_type type)
+{
+	if (strcmp(method, "GET") == 0 || type == CALL_BYTES || (!call->client[0] && task_new_key(call->client) != 0))
+		return cli->headers[type];
+	if (call->own_key)
+		snprintf(call->key_line, sizeof call->key_line, ONCE_HEADER ": \"%s\"", call->own_key);
+	else
+		snprintf(call->key_line, sizeof call->key_line, ONCE_HEADER ": \"%s/%u\"", call->client, call->number);
+	call->key = (struct curl_slist){ .data = call->key_line, .next = cli->headers[type] };
+	return &call->key;
+}
+
+int call_begin(const struct cli *cli, struct call *call, const char *method, const char *path, enum call_type type,
+	       const char *body)
+{
+	json_decref(call->json);
+	call->json = NULL;
+	call->status = 0;
+	call->error[0] = '\0';
+	call->len = 0;
+	if (call->text)
+		call->text[0] = '\0';
+	if (call_prepare(cli, &call->easy, method, path) != 0)
+		return -1;
+	(void)curl_easy_setopt(call->easy, CURLOPT_TIMEOUT_MS, (long)CALL_TIMEOUT_MS); /* these cannot fail */
+	(void)curl_easy_setopt(call->easy, CURLOPT_HTTPHEADER, call_headers(cli, call, method, type));
+	(void)curl_easy_setopt(call->easy, CURLOPT_WRITEFUNCTION, call_receive);
+	(void)curl_easy_setopt(call->easy, CURLOPT_WRITEDATA, call);
+	(void)curl_easy_setopt(call->easy, CURLOPT_ERRORBUFFER, call->error);
+	(void)curl_easy_setopt(call->easy, CURLOPT_PRIVATE, call);
+	call_left_out(call->easy, &call->left_out);
+	if (body) {
+		(void)curl_easy_setopt(call->easy, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)strlen(body));
+		(void)curl_easy_setopt(call->easy, CURLOPT_POSTFIELDS, body);
+	}
+	return 0;
+}
+
+static size_t left_out_header(char *line, size_t one, size_t count, void *ctx)
+{
+	const size_t len = strlen(LEFT_OUT_HEADER);
+	uint64_t *left_out = ctx;
+
+	if (count > len && strncasecmp(line, LEFT_OUT_HEADER, len) == 0 && line[len] == ':')
+		*left_out = strtoull(line + len + 1, NULL, 10); /* the line ends with CR LF */
+	return one * count;
+}
+
+void call_left_out(CURL *easy, uint64_t *ret)
+{
+	*ret = 0;
+	(void)curl_easy_setopt(easy, CURLOPT_HEADERFUNCTION, left_out_header); /* these cannot fail */
+	(void)curl_easy_setopt(easy, CURLOPT_HEADERDATA, ret);
+}
+
+uint64_t call_retry_after(CURL *easy)
+{
+	curl_off_t seconds = 0;
+
+	if (curl_easy_getinfo(easy, CURLINFO_RETRY_AFTER, &seconds) != CURLE_OK || seconds <= 0)
+		return 0;
+	return (seconds < AWAY_MS_MAX / 1000 ? (uint64_t)seconds : AWAY_MS_MAX / 1000) * 1000;
+}
+
+void call_end(struct call *call, CURLcode result)
+{
+	curl_off_t connected = 0;
+	long sent = 0;
+
+	call->result = result;
+	call->retry_after_ms = call_retry_after(call->easy);
+	if (curl_easy_getinfo(call->easy, CURLINFO_CONNECT_TIME_T, &connected) == CURLE_OK && connected > 0)
+		call->reached = 1; /* also when it went before it was asked anything */
+	if (curl_easy_getinfo(call->easy, CURLINFO_REQUEST_SIZE, &sent) == CURLE_OK && sent > 0)
+		call->reached = 1;
+	if (result == CURLE_OK)
+		(void)curl_easy_getinfo(call->easy, CURLINFO_RESPONSE_CODE, &call->status);
+	if (call->status)
+		snprintf(call->error, sizeof call->error, "it answers with status %ld", call->status);
+	else if (!call->error[0])
+		snprintf(call->error, sizeof call->error, "%s", curl_easy_strerror(result));
+	if (call->len > 0)
+		call->json = call->unread && call->status == 201 ? json_null() :
+								   json_loadb(call->text, call->len, 0, NULL);
+}
+
+void call_fini(struct call *call)
+{
+	if (call->easy)
+		curl_easy_cleanup(call->easy);
+	json_decref(call->json);
+	free(call->text);
+	*call = (struct call){ 0 };
+}
+
+int call_succeeded(const struct call *call)
+{
+	return call->status >= 200 && call->status < 300;
+}
+
+void call_tell(const struct cli *cli, const struct call *call)
+{
+	const char *error = task_text(call->json, "error");
+
+	if (call->status == 0 && !cli->named)
+		say("no scheduler at %s: `dtss up` starts one", cli->url);
+	else if (call->status == 0)
+		say("no scheduler answers at %s (%s): start dtssd there, or name another with --url or DTSS_URL",
+		    cli->url, call->error);
+	else if (call->status == 401)
+		say("the scheduler at %s %s: give its token with --token-file or DTSS_TOKEN", cli->url,
+		    cli->token.text[0] ? "does not know this token" : "wants a token");
+	else if (error[0])
+		say("%s", error);
+	else if (away_of(call->status) != AWAY_NOT)
+		say("the scheduler at %s is away, says what stands before it, with status %ld: is it running?",
+		    cli->url, call->status);
+	else
+		say("%s answers with status %ld, which is not what a scheduler says: %s", cli->url, call->status,
+		    cli->named ? "is --url right?" : "`dtss up` starts one");
+}

@@ -1,0 +1,63 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss/client/pages.h"
+
+#include <stdio.h>
+#include <string.h>
+#include "dtss/client/again.h"
+#include "dtss/tasks/filter.h"
+#include "dtss/tasks/view.h"
+
+/* Asked for a parameter that older releases do not have: 0, and it is asked without one that nobody gave. Everything else is
+ * told. */
+static int refused(struct cli *cli, const struct call *call)
+{
+	const char *error = task_text(call->json, "error");
+
+	if (call->status == 400 && strncmp(error, "unknown parameter ", 18) == 0) {
+		if (strncmp(error + 18, "\"order\"", 7) == 0)
+			return PAGES_UNKNOWN;
+		if (strncmp(error + 18, "\"retried\"", 9) == 0 && filter_drop(cli, "retried"))
+			return 0;
+		if (strncmp(error + 18, "\"indices\"", 9) == 0 && filter_drop(cli, "indices"))
+			return 0; /* it has no arrays */
+		say("the scheduler at %s is of an older release than this dtss: it has no filter %s", cli->url,
+		    error + 18);
+	} else if (call->status) {
+		call_tell(cli, call);
+	}
+	return -1;
+}
+
+int pages_each(struct cli *cli, enum pages_order order, int (*take)(void *ctx, json_t *task), void *ctx)
+{
+	size_t size = order == PAGES_NEWEST && cli->limit && cli->limit < LIST_PAGE ? cli->limit : LIST_PAGE;
+	char path[CALL_PATH_MAX + 128], query[CALL_PATH_MAX];
+	struct call call = { .quiet = 1 };
+	json_int_t after = 0;
+	int rc = 0, over = 0;
+
+	while (rc == 0 && !over) {
+		json_t *task, *next;
+		size_t i;
+
+		if (filter_query(cli, query) != 0) {
+			rc = -1;
+			break;
+		}
+		snprintf(path, sizeof path, "/tasks?limit=%zu&after=%lld%s%s", size, (long long)after,
+			 order == PAGES_NEWEST ? "&order=newest" : "", query);
+		rc = call_ask(cli, &call, "GET", path, NULL);
+		if (rc != 0) {
+			rc = refused(cli, &call);
+			continue;
+		}
+		json_array_foreach (json_object_get(call.json, "tasks"), i, task)
+			if (!over)
+				over = take(ctx, task);
+		next = json_object_get(call.json, "next");
+		after = json_integer_value(next);
+		over |= !json_is_integer(next);
+	}
+	call_fini(&call);
+	return rc;
+}

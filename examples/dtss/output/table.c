@@ -1,0 +1,106 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss/output/table.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <unistd.h>
+#include "common/log.h"
+#include "common/utf8.h"
+
+/* The widest columns give way until a line fits into the terminal, or nothing could be read any more. */
+static void shrink(const struct table *t, size_t *widths)
+{
+	struct winsize size = { 0 };
+	size_t line = 0, widest;
+
+	if (ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) != 0 || size.ws_col == 0)
+		return;
+	for (size_t i = 0; i < t->columns; i++)
+		line += widths[i] + (i > 0 ? 2 : 0);
+	for (; line > size.ws_col; line--) {
+		widest = 0;
+		for (size_t i = 1; i < t->columns; i++)
+			widest = widths[i] > widths[widest] ? i : widest;
+		if (widths[widest] <= TABLE_WIDTH_MIN)
+			return;
+		widths[widest]--;
+	}
+}
+
+void table_add(struct table *t, const char *const *texts)
+{
+	char clean[LOG_LINE_MAX];
+
+	if (t->count + t->columns > t->cap && t->cli->terminal) {
+		size_t cap = t->cap ? t->cap * 2 : 64 * t->columns;
+		void *more = realloc(t->cells, cap * sizeof *t->cells);
+
+		if (!more)
+			abort(); /* a list that could not be shown whole would be a wrong one */
+		t->cells = more;
+		t->cap = cap;
+	}
+	for (size_t i = 0; i < t->columns; i++) {
+		log_escape(clean, sizeof clean, texts[i][0] ? texts[i] : "-");
+		if (!t->cli->terminal)
+			printf("%s%c", clean, i + 1 == t->columns ? '\n' : '\t');
+		else if (!(t->cells[t->count++] = strdup(clean)))
+			abort();
+	}
+}
+
+/* Words whose colour says what a person looks for. */
+static const char *word_colour(const char *text)
+{
+	static const char *const words[][2] = {
+		{ "succeeded", "\033[32m" }, { "online", "\033[32m" },     { "running", "\033[36m" },
+		{ "leased", "\033[36m" },    { "failed", "\033[31m" },     { "quarantined", "\033[31m" },
+		{ "expired", "\033[31m" },   { "offline", "\033[31m" },    { "cancelled", "\033[33m" },
+		{ "skipped", "\033[33m" },   { "suspicious", "\033[33m" }, { "delayed", "\033[33m" },
+	};
+
+	for (size_t i = 0; i < sizeof words / sizeof words[0]; i++)
+		if (strcmp(words[i][0], text) == 0)
+			return words[i][1];
+	return NULL;
+}
+
+static void print_cell(const char *text, size_t width, int last, int colour)
+{
+	const char *paint = colour ? word_colour(text) : NULL, *cut;
+	size_t taken = utf8_width(text, width, &cut);
+	int short_of = *cut != '\0';
+
+	if (short_of) /* and a cell for the mark that says so */
+		taken = utf8_width(text, width - 1, &cut) + 1;
+	printf("%s%.*s%s%s", paint ? paint : "", (int)(cut - text), text, short_of ? "\xE2\x80\xA6" : "",
+	       paint ? "\033[0m" : "");
+	printf("%*s", last ? 0 : (int)(width - taken) + 2, last ? "\n" : "");
+}
+
+void table_print(struct table *t)
+{
+	size_t widths[COLUMNS_MAX] = { 0 }, w;
+	const char *cut;
+
+	if (!t->cli->terminal)
+		return;
+	for (size_t i = 0; i < t->columns; i++)
+		widths[i] = strlen(t->heads[i]);
+	for (size_t i = 0; i < t->count; i++) {
+		w = utf8_width(t->cells[i], TABLE_WIDTH_MAX, &cut);
+		widths[i % t->columns] = w > widths[i % t->columns] ? w : widths[i % t->columns];
+	}
+	shrink(t, widths);
+	for (size_t i = 0; i < t->columns; i++)
+		print_cell(t->heads[i], widths[i], i + 1 == t->columns, 0);
+	for (size_t i = 0; i < t->count; i++) {
+		print_cell(t->cells[i], widths[i % t->columns], (i + 1) % t->columns == 0, t->cli->colour);
+		free(t->cells[i]);
+	}
+	free(t->cells);
+	t->cells = NULL;
+	t->count = t->cap = 0;
+}

@@ -1,0 +1,93 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss/run/caller.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include "common/caller_env.h"
+#include "common/place.h"
+#include "dtss/tasks/view.h"
+
+/* Steals the value. */
+static int caller_set(struct cli *cli, const char *name, json_t *value)
+{
+	if (json_object_set_new(cli->task, name, value) == 0)
+		return 0;
+	say("out of memory");
+	return -1;
+}
+
+/* The worker has another directory of its own, so a relative path would mean nothing there. */
+static int caller_absolute(struct cli *cli, const char *cwd, const char *here)
+{
+	char *path = NULL;
+	int rc;
+
+	if (!here) {
+		say("--cwd: the current directory has no name: %s", strerror(errno));
+		return -1;
+	}
+	while (strncmp(cwd, "./", 2) == 0)
+		cwd += 2 + strspn(cwd + 2, "/");
+	if (cwd[0] == '\0' || strcmp(cwd, ".") == 0)
+		return caller_set(cli, "cwd", json_string(here));
+	rc = asprintf(&path, "%s/%s", here, cwd);
+	rc = rc < 0 ? -1 : caller_set(cli, "cwd", json_string(path));
+	free(path);
+	return rc;
+}
+
+static int caller_here(struct cli *cli, const char *here)
+{
+	struct place place;
+	json_t *name = here ? json_string(here) : NULL; /* NULL: JSON cannot carry it, and it runs in a fresh one */
+
+	if (!name || place_of(".", &place) < 0) {
+		json_decref(name);
+		say("the current directory has no name that a worker could know: the command runs in a fresh one");
+		return 0;
+	}
+	if (caller_set(cli, "here", name) != 0 ||
+	    caller_set(cli, "here_boot", json_integer((json_int_t)place.boot)) != 0)
+		return -1;
+	return caller_set(cli, "here_host", json_integer((json_int_t)place.host));
+}
+
+int caller_place(struct cli *cli)
+{
+	const char *cwd = json_string_value(json_object_get(cli->task, "cwd"));
+	char *here;
+	int rc;
+
+	if (cwd && cwd[0] == '\0')
+		return json_object_del(cli->task, "cwd"); /* a fresh one, whoever has ours */
+	if (cwd && cwd[0] == '/')
+		return 0;
+	here = get_current_dir_name();
+	rc = cwd ? caller_absolute(cli, cwd, here) : caller_here(cli, here);
+	free(here);
+	return rc;
+}
+
+int caller_output(struct cli *cli)
+{
+	struct stat out, err;
+
+	if (fstat(STDOUT_FILENO, &out) < 0 || fstat(STDERR_FILENO, &err) < 0 || out.st_dev != err.st_dev ||
+	    out.st_ino != err.st_ino)
+		return 0;
+	return caller_set(cli, "one_output", json_true());
+}
+
+int caller_env(struct cli *cli)
+{
+	uint64_t number;
+	int rc = cli->no_env ? -ENOENT : caller_env_keep(&number);
+
+	if (rc == -E2BIG)
+		say("the environment is longer than %d bytes, so the command gets that of its worker", CALLER_ENV_MAX);
+	return rc == 0 ? caller_set(cli, "here_env", json_integer((json_int_t)number)) : 0; /* it can do without */
+}

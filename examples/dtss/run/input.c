@@ -1,0 +1,137 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss/run/input.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/random.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
+#include <unistd.h>
+#include <dtss.h>
+#include "dtss/client/again.h"
+#include "dtss/tasks/view.h"
+
+/* Nobody types into it, and it is not /dev/null. */
+static int has_input(void)
+{
+	struct stat st;
+
+	if (isatty(STDIN_FILENO) || fstat(STDIN_FILENO, &st) < 0 || S_ISDIR(st.st_mode))
+		return 0;
+	return !(S_ISCHR(st.st_mode) && st.st_rdev == makedev(1, 3));
+}
+
+/* Reads once, if that does not wait. */
+static void input_read(struct input *in)
+{
+	struct pollfd fd = { STDIN_FILENO, POLLIN, 0 };
+	ssize_t n;
+
+	if (in->ended || in->len > 0 || poll(&fd, 1, 0) != 1)
+		return;
+	n = read(STDIN_FILENO, in->buf, INPUT_CHUNK_MAX);
+	if (n < 0 && (errno == EINTR || errno == EAGAIN))
+		return;
+	if (n < 0)
+		say("standard input ends here: %s", strerror(errno));
+	in->ended = n <= 0;
+	in->len = n > 0 ? (size_t)n : 0;
+}
+
+int input_open(struct cli *cli, struct input *in)
+{
+	uint64_t number = 0;
+
+	if (cli->no_input || !has_input())
+		return 0;
+	in->buf = malloc(INPUT_CHUNK_MAX);
+	if (!in->buf || getrandom(&number, sizeof number, 0) != sizeof number) {
+		say("%s", strerror(errno));
+		return -1;
+	}
+	input_read(in);
+	in->open = !in->ended;
+	if (!in->open)
+		return 0;
+	/* An agent of the first release gives its tasks nothing to read, which is fine for those that have nothing. */
+	if (json_object_set_new(cli->task, "input", json_integer((json_int_t)(number % DTSS_INPUT_MAX + 1))) == 0 &&
+	    json_object_set_new(cli->task, "input_min", json_integer((json_int_t)in->len)) == 0)
+		return 0;
+	say("out of memory");
+	return -1;
+}
+
+void input_close(struct input *in, CURLM *multi)
+{
+	if (in->waiting)
+		(void)curl_multi_remove_handle(multi, in->call.easy);
+	call_fini(&in->call);
+	free(in->buf);
+	*in = (struct input){ 0 };
+}
+
+int input_wanted(const struct input *in)
+{
+	return in->open && !in->waiting && in->len == 0 && !in->ended;
+}
+
+static void input_pause(struct input *in, uint64_t now_ms)
+{
+	in->pause_ms = in->pause_ms ? in->pause_ms * 2 : BACKOFF_MS_MIN;
+	in->pause_ms = in->pause_ms < BACKOFF_MS_MAX ? in->pause_ms : BACKOFF_MS_MAX;
+	in->resume_ms = now_ms + in->pause_ms;
+}
+
+int input_step(const struct cli *cli, struct input *in, CURLM *multi, json_int_t id, uint64_t now_ms)
+{
+	char path[128];
+
+	if (!in->open || in->waiting || id == 0 || now_ms < in->resume_ms)
+		return 0;
+	input_read(in);
+	if (in->len == 0 && !in->ended)
+		return 0;
+	snprintf(path, sizeof path, "/tasks/%lld/input?offset=%llu&end=%d", (long long)id,
+		 (unsigned long long)in->offset, in->ended);
+	if (call_begin(cli, &in->call, "POST", path, CALL_BYTES, "") != 0)
+		return -1;
+	(void)curl_easy_setopt(in->call.easy, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)in->len); /* these cannot fail */
+	(void)curl_easy_setopt(in->call.easy, CURLOPT_POSTFIELDS, in->buf);
+	if (curl_multi_add_handle(multi, in->call.easy) != CURLM_OK) {
+		say("out of memory");
+		return -1;
+	}
+	in->waiting = 1;
+	return 0;
+}
+
+int input_answered(struct input *in, CURLcode result, uint64_t now_ms)
+{
+	json_int_t offset;
+
+	in->waiting = 0;
+	call_end(&in->call, result);
+	offset = task_number(in->call.json, "offset");
+	if (call_succeeded(&in->call)) {
+		in->pause_ms = 0;
+		in->offset += in->len;
+		in->len = 0;
+		in->open = !in->ended;
+		return 0;
+	}
+	if (again_may(&in->call)) {
+		input_pause(in, now_ms);
+		return 0;
+	}
+	in->open = 0;
+	if (in->call.status == 413)
+		say("standard input is longer than %d bytes, the most that a task can read", DTSS_LOG_STREAM_MAX);
+	else if (in->call.status == 409 && offset >= 0 && json_object_get(in->call.json, "offset"))
+		say("the scheduler has lost a part of standard input");
+	else
+		return 0; /* the task has ended, without wanting the rest */
+	return -1;
+}

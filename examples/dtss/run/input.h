@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSS_INPUT_H
+#define DTSS_INPUT_H
+
+#include "dtss/client/call.h"
+
+/*
+ * Our standard input, on its way to a task. It is read when the scheduler has taken what was read before, so a program that
+ * writes to dtss waits as it would for the command itself.
+ */
+struct input {
+	int open;    /* there may be more */
+	int ended;   /* nothing follows buf */
+	int waiting; /* for the answer to buf */
+	char *buf;   /* INPUT_CHUNK_MAX bytes */
+	size_t len;
+	uint64_t offset;    /* of the first of them */
+	uint64_t resume_ms; /* not before */
+	unsigned pause_ms;  /* the last one; 0: the scheduler is there */
+	struct call call;
+};
+
+/* Looks what standard input is, reads what is there already, and says in cli->task that there is some. A terminal, an empty
+ * file and -n are no input. 0, or -1, which was told. */
+int input_open(struct cli *cli, struct input *in);
+void input_close(struct input *in, CURLM *multi);
+/* 1: it should be waited for. */
+int input_wanted(const struct input *in);
+/* Reads what is there, and sends it to the task. 0, or -1: no memory, which was told. */
+int input_step(const struct cli *cli, struct input *in, CURLM *multi, json_int_t id, uint64_t now_ms);
+/* Its request is over. 0; or -1, once: the task cannot have all of it, which was told. */
+int input_answered(struct input *in, CURLcode result, uint64_t now_ms);
+
+#endif

@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss/cli.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include "dtss/run/caller.h"
+#include "dtss/tasks/indices.h"
+#include "dtss/run/input.h"
+#include "dtss/tasks/view.h"
+#include "dtss/run/watch.h"
+
+int command_run(struct cli *cli)
+{
+	struct watch_plan plan = { .attempt = 1, .streams = WATCH_STDOUT | WATCH_STDERR };
+	char sentence[SENTENCE_MAX], *body = NULL;
+	int status = CLI_NOT_RUN;
+	struct input input = { 0 };
+	json_t *task = NULL;
+
+	if (indices_after(cli) == 0 && caller_place(cli) == 0 && caller_env(cli) == 0 && caller_output(cli) == 0 &&
+	    input_open(cli, &input) == 0 && task_complete(cli, &body) == 0) {
+		plan.body = body;
+		plan.input = &input;
+		task = watch_task(cli, &plan);
+	}
+	if (task) {
+		status = task_status(task, sentence, sizeof sentence);
+		if (!sentence[0]) /* the status is the command's own; but something may have been otherwise than here */
+			task_remark(task, sentence, sizeof sentence);
+		if (sentence[0])
+			say("task %lld: %s", (long long)task_number(task, "id"), sentence);
+	}
+	json_decref(task);
+	free(body);
+	return status;
+}

@@ -1,0 +1,314 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss/cli.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include "dtss/client/again.h"
+#include "dtss/run/caller.h"
+#include "dtss/tasks/indices.h"
+#include "dtss/run/jobs.h"
+#include "dtss/run/parting.h"
+#include "dtss/tasks/view.h"
+#include "dtss/tasks/wait.h"
+#include "dtss/workflow/workflow.h"
+
+/* What a submit of many tasks has come to. */
+struct progress {
+	size_t taken;
+	size_t refused;
+	int full; /* the scheduler takes no more for now */
+};
+
+/* An id, or with --json the whole. Who waits for a file at a terminal has no use for thousands of them. */
+static void print_submitted(const struct cli *cli, const json_t *task)
+{
+	if (cli->json)
+		print_json(task);
+	else if (!cli->waited || !cli->terminal || cli->operand_count > 0)
+		printf("%lld\n", (long long)task_number(task, "id"));
+	if (cli->waited)
+		task_set_add(cli->waited, task_number(task, "id"), 0);
+}
+
+/* ---- a file, each task for itself ---- */
+
+/* What holds for every further line too, is said once. */
+static void take_refusal(const json_t *outcome, json_int_t line, struct progress *progress)
+{
+	int full = strcmp(task_text(outcome, "code"), "FULL") == 0;
+
+	progress->refused++;
+	if (progress->refused <= JOBS_TOLD_MAX && !progress->full)
+		say("line %lld: %s", (long long)line,
+		    json_is_object(outcome) ? task_text(outcome, "error") : "no answer");
+	progress->full |= full;
+}
+
+static void take_outcome(const struct cli *cli, const struct jobs *jobs, size_t i, const char *text,
+			 struct progress *progress)
+{
+	json_t *outcome = json_loads(text, 0, NULL);
+
+	if (json_is_object(outcome) && !json_object_get(outcome, "error")) {
+		print_submitted(cli, outcome);
+		progress->taken++;
+	} else {
+		take_refusal(outcome, json_integer_value(json_array_get(jobs->lines, i)), progress);
+	}
+	json_decref(outcome);
+}
+
+/* Tasks from i on, as lines of JSON; gives the first that is not among them, or 0: out of memory. */
+static size_t slice(const json_t *tasks, size_t i, char **ret_body)
+{
+	size_t len = 0, first = i;
+	FILE *out = open_memstream(ret_body, &len);
+
+	while (out && i < json_array_size(tasks) && i - first < SLICE_TASKS_MAX && ftello(out) < SLICE_BYTES_MAX) {
+		if (json_dumpf(json_array_get(tasks, i++), out, JSON_COMPACT) != 0 || fputc('\n', out) == EOF)
+			first = i = SIZE_MAX;
+	}
+	return out && fclose(out) == 0 && i != SIZE_MAX ? i : 0;
+}
+
+static int submit_each(struct cli *cli, struct call *call, const struct jobs *jobs, struct progress *progress)
+{
+	size_t count = json_array_size(jobs->tasks), next = 0;
+
+	while (next < count && !progress->full) {
+		size_t i = next;
+		char *body = NULL, *rest, *line;
+		int rc = -1;
+
+		next = slice(jobs->tasks, i, &body);
+		if (next == 0)
+			say("out of memory");
+		else
+			rc = call_persist_lines(cli, call, "POST", "/tasks", body);
+		free(body);
+		if (rc != 0)
+			return -1;
+		for (rest = call->text; i < next; i++) {
+			line = strsep(&rest, "\n");
+			take_outcome(cli, jobs, i, line ? line : "", progress);
+		}
+		if (fflush(stdout) != 0)
+			return -1; /* told at the end */
+	}
+	return 0;
+}
+
+/* ---- a file with an array, which is taken whole or not at all ---- */
+
+static int submit_whole(struct cli *cli, struct call *call, const struct jobs *jobs, struct progress *progress)
+{
+	char *body = json_dumps(jobs->tasks, JSON_COMPACT);
+	int rc = body ? call_persist(cli, call, "POST", "/tasks", body) : -1;
+	json_t *task;
+	size_t i;
+
+	if (!body)
+		say("out of memory");
+	free(body);
+	if (rc != 0)
+		return -1;
+	json_array_foreach (json_object_get(call->json, "tasks"), i, task)
+		print_submitted(cli, task);
+	progress->taken = i;
+	return 0;
+}
+
+/* ---- a workflow ---- */
+
+static int submit_workflow(struct cli *cli, struct call *call, char *text, size_t len)
+{
+	char *key = json_string_value(json_object_get(cli->task, "key")) ?
+			    strdup(json_string_value(json_object_get(cli->task, "key"))) :
+			    NULL;
+	struct workflow w = { 0 };
+	int rc;
+
+	json_object_del(cli->task, "key");
+	rc = caller_place(cli) != 0 || caller_env(cli) != 0 ? -1 : 0;
+	if (rc == 0)
+		rc = workflow_read(cli, strcmp(cli->file, "-") == 0 ? "stdin" : cli->file, text, len, &w);
+	else
+		free(text);
+	if (rc == 0)
+		rc = workflow_submit(cli, call, &w, key);
+	workflow_fini(&w);
+	free(key);
+	return rc == 0 ? CLI_OK : CLI_FAILED;
+}
+
+/* ---- a file ---- */
+
+static int submit_jobs(struct cli *cli, struct call *call, char *text, size_t len)
+{
+	const char *given = json_string_value(json_object_get(cli->task, "key"));
+	struct progress progress = { 0 };
+	char key[DTSS_NAME_LEN_MAX + 1];
+	struct jobs jobs = { NULL, NULL };
+	size_t count;
+	int rc;
+
+	if (given)
+		snprintf(key, sizeof key, "%s", given);
+	else if (task_new_key(key) != 0)
+		return CLI_FAILED;
+	json_object_del(cli->task, "key"); /* each task has its own */
+	rc = cli->lines && (caller_place(cli) != 0 || caller_env(cli) != 0) ? -1 : 0;
+	if (rc == 0)
+		rc = jobs_read(cli, &jobs, text, len);
+	count = json_array_size(jobs.tasks);
+	if (rc == 0 && (rc = jobs_give_keys(&jobs, key)) == 0) {
+		parting_words("to go on, submit the same file with --key %s: what was taken is not taken again", key);
+		rc = (jobs.lines ? submit_each : submit_whole)(cli, call, &jobs, &progress);
+	}
+	if (progress.taken > 0 && progress.taken < count)
+		say("%zu of %zu tasks were submitted; to go on, submit the same file with --key %s: what was taken is "
+		    "not taken again",
+		    progress.taken, count, key);
+	parting_words("%s", ""); /* whoever stops waiting has lost nothing */
+	jobs_fini(&jobs);
+	return rc == 0 && progress.refused == 0 ? CLI_OK : CLI_FAILED;
+}
+
+static int submit_file(struct cli *cli, struct call *call)
+{
+	char *text = NULL;
+	size_t len = 0;
+	int rc;
+
+	if (jobs_text(cli, &text, &len) != 0)
+		return CLI_FAILED;
+	if (cli->file && workflow_is(text))
+		return submit_workflow(cli, call, text, len);
+	rc = submit_jobs(cli, call, text, len);
+	free(text);
+	return rc;
+}
+
+/* ---- a command ---- */
+
+/* With its key it may be said again and again, until there is an answer. */
+static int submit_command(struct cli *cli, struct call *call)
+{
+	char *body = NULL, *plain = NULL;
+	int rc = caller_place(cli);
+
+	if (rc == 0)
+		rc = caller_env(cli);
+	if (rc == 0)
+		rc = task_complete(cli, &body);
+
+	call->quiet = 1;
+	if (rc == 0)
+		rc = call_persist(cli, call, "POST", "/tasks", body);
+	if (rc != 0 && (plain = task_plain(cli, call)))
+		rc = call_persist(cli, call, "POST", "/tasks", plain);
+	if (rc == 0)
+		print_submitted(cli, call->json);
+	else if (call->status)
+		call_tell(cli, call);
+	free(plain);
+	free(body);
+	return rc == 0 ? CLI_OK : CLI_FAILED;
+}
+
+static void print_range(const struct task_set *set)
+{
+	if (set->count == 1)
+		printf("%lld\n", (long long)set->tasks[0].id);
+	else
+		printf("%zu tasks, %lld to %lld\n", set->count, (long long)set->tasks[0].id,
+		       (long long)set->tasks[set->count - 1].id);
+}
+
+/* ---- a command, for each worker of a tag ---- */
+
+static int worker_has(const json_t *worker, const char *wanted)
+{
+	json_t *tag;
+	size_t i;
+
+	json_array_foreach (json_object_get(worker, "tags"), i, tag)
+		if (strcmp(json_string_value(tag), wanted) == 0)
+			return strcmp(task_text(worker, "kind"), "agent") == 0 &&
+			       strcmp(task_text(worker, "status"), "online") == 0;
+	return 0;
+}
+
+/* The task as it is, for that worker alone. NULL: no memory. */
+static json_t *task_for(const struct cli *cli, const char *worker)
+{
+	json_t *task = json_copy(cli->task), *tags = json_copy(json_object_get(cli->task, "tags"));
+	char on[DTSS_TAG_LEN_MAX + 1], own[2 * DTSS_NAME_LEN_MAX + 2];
+
+	snprintf(on, sizeof on, DTSS_TAG_ON "%s", worker);
+	snprintf(own, sizeof own, "%s-%s", task_text(cli->task, "key"), worker);
+	if (!tags)
+		tags = json_array();
+	if (json_array_append_new(tags, json_string(on)) != 0 || json_object_set_new(task, "tags", tags) != 0 ||
+	    json_object_set_new(task, "key", json_string(own)) != 0) {
+		json_decref(task);
+		return NULL;
+	}
+	return task;
+}
+
+/* Those that are there now, taken whole or not at all. */
+static int submit_on_each(struct cli *cli, struct call *call)
+{
+	struct jobs jobs = { json_array(), NULL };
+	struct progress progress = { 0 };
+	json_t *worker, *task;
+	char *body = NULL;
+	size_t i;
+	int rc = caller_place(cli);
+
+	if (rc == 0)
+		rc = task_complete(cli, &body);
+	free(body);
+	if (rc == 0)
+		rc = call_ask(cli, call, "GET", "/workers", NULL);
+	json_array_foreach (rc == 0 ? json_object_get(call->json, "workers") : NULL, i, worker)
+		if (worker_has(worker, cli->on) && (task = task_for(cli, task_text(worker, "name"))))
+			json_array_append_new(jobs.tasks, task);
+	if (rc == 0 && json_array_size(jobs.tasks) == 0) {
+		say("no worker that is online has tag \"%s\"", cli->on);
+		rc = -1;
+	}
+	if (rc == 0)
+		rc = submit_whole(cli, call, &jobs, &progress);
+	json_decref(jobs.tasks);
+	return rc == 0 ? CLI_OK : CLI_FAILED;
+}
+
+int command_submit(struct cli *cli)
+{
+	size_t keys = json_object_get(cli->task, "key") != NULL;
+	struct call call = { 0 };
+	struct task_set set = { .since_ns = dtss_now().wall_ns };
+	int status;
+
+	if ((cli->operand_count > 0) + (cli->file != NULL) + (cli->lines != NULL) != 1)
+		return options_refuse("dtss submit", "expected a command, --file or --lines, and one of them alone");
+	if (cli->file && json_object_size(cli->task) > keys)
+		return options_refuse("dtss submit", "--file: the file says what its tasks are: expected --key alone");
+	if (cli->on && cli->operand_count == 0)
+		return options_refuse("dtss submit", "--on-each: expected a command");
+	if (indices_after(cli) != 0)
+		return CLI_FAILED;
+	cli->waited = cli->wait ? &set : NULL;
+	status = cli->on                ? submit_on_each(cli, &call) :
+		 cli->operand_count > 0 ? submit_command(cli, &call) :
+					  submit_file(cli, &call);
+	call_fini(&call);
+	if (set.count > 0 && cli->terminal && cli->operand_count == 0 && !cli->json)
+		print_range(&set);
+	if (set.count > 0 && wait_for(cli, &set) != CLI_OK)
+		status = CLI_FAILED;
+	return status;
+}

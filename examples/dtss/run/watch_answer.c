@@ -1,0 +1,158 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss/run/watch_impl.h"
+
+#include <stdio.h>
+#include <string.h>
+#include "dtss/run/input.h"
+#include "dtss/run/parting.h"
+#include "dtss/tasks/view.h"
+
+static void watch_fail(struct watch *w)
+{
+	call_tell(w->cli, &w->call);
+	w->over = 1;
+}
+
+static void watch_pause(struct watch *w, uint64_t retry_after_ms)
+{
+	int pause_ms = again_pause(&w->again, AWAY_MS_MAX, retry_after_ms);
+
+	if (pause_ms < 0) {
+		say("the scheduler at %s was away for too long; what it has accepted goes on without dtss",
+		    w->cli->url);
+		w->over = 1;
+	}
+	w->resume_ms = watch_ms() + (uint64_t)(pause_ms < 0 ? 0 : pause_ms);
+}
+
+void watch_lost(struct watch *w, const char *reason, uint64_t retry_after_ms)
+{
+	if (w->leaving && w->id == 0) { /* nobody wants the task any more, if it is there at all */
+		watch_part(w);
+		return;
+	}
+	if (!w->plan->body) /* then a signal ends dtss as always */
+		parting_words("task %lld goes on without dtss", (long long)w->id);
+	if (w->again.pause_ms == 0)
+		say("lost the scheduler at %s (%s): trying again until it is back, or Ctrl-C", w->cli->url, reason);
+	watch_pause(w, retry_after_ms);
+}
+
+int watch_all_ended(const struct watch *w)
+{
+	size_t ended = 0;
+
+	for (size_t i = 0; i < w->follow_count; i++)
+		ended += w->follows[i].ended && w->follows[i].len == 0;
+	return ended == w->follow_count;
+}
+
+/* Begins with an attempt, or goes on with it. */
+static void watch_attempt(struct watch *w, unsigned attempt, int ended)
+{
+	for (size_t i = 0; i < w->follow_count; i++) {
+		w->follows[i].ended = 0;
+		w->follows[i].taken = attempt == w->attempt ? w->follows[i].taken : 0;
+	}
+	w->attempt = attempt;
+	w->attempt_ended = ended;
+}
+
+/* ---- questions and answers ---- */
+
+void watch_ask(struct watch *w, enum question question)
+{
+	static const char *const suffixes[] = { [ASK_CANCEL] = "/cancel", [ASK_TASK] = "", [ASK_EXPLAIN] = "/explain" };
+	int submit = question == ASK_SUBMIT, post = submit || question == ASK_CANCEL;
+	char path[64] = "/tasks";
+
+	if (!submit)
+		snprintf(path, sizeof path, "/tasks/%lld%s", (long long)w->id, suffixes[question]);
+	w->call.number = question;
+	if (call_begin(w->cli, &w->call, post ? "POST" : "GET", path, CALL_JSON,
+		       submit ? (w->plain ? w->plain : w->plan->body) : NULL) != 0 ||
+	    curl_multi_add_handle(w->multi, w->call.easy) != CURLM_OK) {
+		w->over = 1;
+		return;
+	}
+	w->asking = question;
+	w->look_ms = watch_ms() + LOOK_MS;
+}
+
+static void watch_explained(struct watch *w)
+{
+	int over = strcmp(task_text(w->call.json, "why"), "finished") == 0 ||
+		   strcmp(task_text(w->call.json, "why"), "running") == 0;
+
+	w->explain_ms = over || tell_waiting(w->call.json) ? UINT64_MAX : watch_ms() + EXPLAIN_AGAIN_MS;
+}
+
+/* The follows have ended: because the attempt has, or because the scheduler is stopping. If not, it is back. */
+static void watch_looked(struct watch *w)
+{
+	const json_t *task = w->call.json, *attempts = json_object_get(task, "attempts");
+	const json_t *attempt = json_array_get(attempts, w->attempt - 1);
+	int later = json_array_size(attempts) > w->attempt, final = task_is_final(task);
+	int ended = later || strcmp(task_text(attempt, "state"), "ended") == 0;
+
+	if (!watch_all_ended(w)) { /* who has cancelled it does not wait for all that it had written */
+		if (w->leaving && final && w->drain_ms && watch_ms() > w->drain_ms) {
+			w->task = json_incref(w->call.json);
+			w->over = 1;
+		}
+		w->drain_ms = w->drain_ms || !final ? w->drain_ms : watch_ms() + DRAIN_MS;
+		return;
+	}
+	if (!ended && !final) {
+		watch_pause(w, 0);
+		watch_attempt(w, w->attempt, 0);
+	} else if (!w->attempt_ended) {
+		watch_attempt(w, w->attempt, 1);
+	} else if ((final && !later) || w->plan->one_attempt) {
+		w->task = json_incref(w->call.json);
+		w->over = 1;
+	} else {
+		w->explain_ms = tell_again(w->id, attempt) ? watch_ms() + EXPLAIN_MS : UINT64_MAX;
+		watch_attempt(w, w->attempt + 1, 0);
+	}
+}
+
+/* A scheduler of the first release gives tasks nothing to read. */
+static void watch_plain(struct watch *w)
+{
+	if (!w->plan->input)
+		return;
+	if (w->plan->input->len > 0)
+		say("the scheduler is of an older release: the command cannot read what is piped in");
+	input_close(w->plan->input, w->multi);
+}
+
+void watch_answered(struct watch *w)
+{
+	enum question question = w->asking;
+
+	w->asking = ASK_NOTHING;
+	if (!call_succeeded(&w->call) || !w->call.json) {
+		if (question == ASK_CANCEL && w->call.status == 409)
+			w->over = w->deaf, w->cancel = 0; /* it has ended */
+		else if (again_may(&w->call) && w->call.reached)
+			watch_lost(w, w->call.error, w->call.retry_after_ms);
+		else if (question == ASK_SUBMIT && !w->plain && (w->plain = task_plain(w->cli, &w->call)))
+			watch_plain(w);
+		else
+			watch_fail(w);
+		return;
+	}
+	w->again.pause_ms = 0;
+	if (question == ASK_SUBMIT) {
+		w->id = task_number(w->call.json, "id");
+		w->explain_ms = watch_ms() + EXPLAIN_MS;
+	} else if (question == ASK_CANCEL) {
+		w->cancel = 0;
+		w->over = w->deaf;
+	} else if (question == ASK_EXPLAIN) {
+		watch_explained(w);
+	} else {
+		watch_looked(w);
+	}
+}

@@ -1,0 +1,72 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSS_WATCH_IMPL_H
+#define DTSS_WATCH_IMPL_H
+
+#include "dtss/client/again.h"
+#include "dtss/run/follow.h"
+#include "dtss/run/watch.h"
+
+/*
+ *	submit ──► follow stdout and stderr of attempt n ──both ended──► look at the task
+ *	                 │                 ▲                              │  │
+ *	                 │                 └──── n goes on: again ────────┘  └─ n has ended: read what is left, look again
+ *	                 └─ not started after a while: explain                          │
+ *	                                                                 n + 1 ◄────────┴──────► the task has ended
+ *
+ * A follow ends with its attempt, or when the scheduler stops: hence the looks, and the reading of what is left. When
+ * there is no answer, or a connection is lost, the same is done again after a pause: a submit has a key, a follow begins
+ * behind what was taken. One question is under way at a time, besides the follows; nothing waits but watch_wait().
+ */
+enum question { ASK_NOTHING, ASK_SUBMIT, ASK_CANCEL, ASK_TASK, ASK_EXPLAIN };
+
+struct watch {
+	struct cli *cli;
+	const struct watch_plan *plan;
+	CURLM *multi;
+	struct call call;
+	enum question asking;
+	json_int_t id;
+	unsigned attempt;
+	int attempt_ended; /* it cannot write any more: what is left is being read */
+	struct follow follows[2];
+	size_t follow_count;
+	struct again again;  /* its pause is 0: the scheduler is there */
+	uint64_t resume_ms;  /* nothing is begun before */
+	uint64_t explain_ms; /* UINT64_MAX: no more */
+	int signals;         /* a signalfd, or -1 */
+	int cancel;          /* to be asked for */
+	int leaving;         /* a signal came */
+	int deaf;            /* nobody reads any more what it writes: this ends as by SIGPIPE */
+	uint64_t look_ms;    /* when to look at the task, while leaving */
+	uint64_t drain_ms;   /* until then what it had written is shown; 0: it has not ended */
+	int over;
+	uint64_t left_out; /* bytes that came too late for */
+	json_t *task;      /* as it ended */
+	char *plain;       /* what is submitted to an older scheduler; NULL: it is none */
+};
+
+/* ---- watch.c ---- */
+
+uint64_t watch_ms(void);
+
+/* ---- watch_answer.c ---- */
+
+/* Begins with a question, or tells why not and ends. */
+void watch_ask(struct watch *w, enum question question);
+/* That one has an answer, or none. */
+void watch_answered(struct watch *w);
+/* The scheduler is away. What was under way is begun again after a pause. */
+void watch_lost(struct watch *w, const char *reason, uint64_t retry_after_ms);
+/* All that the attempt wrote has been passed on. */
+int watch_all_ended(const struct watch *w);
+
+/* ---- watch_leave.c ---- */
+
+/* Nobody wants the task any more. */
+void watch_cancel(struct watch *w);
+/* Ends with a word on what becomes of it. */
+void watch_part(struct watch *w);
+/* The first signal cancels, and the end of the task is waited for; after the second nothing is. */
+void watch_signals(struct watch *w);
+
+#endif

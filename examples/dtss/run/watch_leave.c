@@ -1,0 +1,61 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss/run/watch_impl.h"
+
+#include <sys/signalfd.h>
+#include <unistd.h>
+
+/* 1: the scheduler may have heard of the task, though it has not said so. */
+static int watch_was_sent(const struct watch *w)
+{
+	long sent = 0;
+
+	if (w->asking == ASK_SUBMIT)
+		(void)curl_easy_getinfo(w->call.easy, CURLINFO_REQUEST_SIZE, &sent);
+	return sent > 0 || w->call.reached;
+}
+
+void watch_part(struct watch *w)
+{
+	w->over = 1;
+	if (w->id && w->cancel)
+		say("task %lld may go on: dtss cancel %lld ends it when the scheduler is back", (long long)w->id,
+		    (long long)w->id);
+	else if (w->id)
+		say("task %lld is cancelled, and may take a moment to end", (long long)w->id);
+	else if (watch_was_sent(w))
+		say("the scheduler has not said whether it took the task: if it did, dtss ls has it");
+	else
+		say("nothing was submitted");
+}
+
+void watch_cancel(struct watch *w)
+{
+	w->leaving = 1;
+	if (!w->plan->body)
+		w->over = 1;
+	else if (w->id == 0 && (w->asking == ASK_NOTHING || !watch_was_sent(w)))
+		watch_part(w);
+	else
+		w->cancel = 1;
+}
+
+void watch_signals(struct watch *w)
+{
+	struct signalfd_siginfo info;
+
+	if (w->signals < 0 || read(w->signals, &info, sizeof info) != sizeof info)
+		return;
+	if (w->leaving) {
+		watch_part(w);
+		return;
+	}
+	watch_cancel(w);
+	if (w->over)
+		return;
+	if (w->again.pause_ms)
+		say("the scheduler is away: task %lld is cancelled when it is back; Ctrl-C again leaves at once, and "
+		    "the task goes on",
+		    (long long)w->id);
+	else if (isatty(STDERR_FILENO))
+		say("cancelling the task; Ctrl-C again leaves at once");
+}

@@ -1,0 +1,232 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss/schedule/schedules.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include "common/rfc3339.h"
+#include "common/zoneinfo.h"
+#include "dtss/client/again.h"
+#include "dtss/tasks/filter.h"
+#include "dtss/client/pages.h"
+#include "dtss/tasks/view.h"
+
+/*
+ * dtss schedule backfill: the slots of a span, less the excluded days, less those that have a task, are fired in their order.
+ * So a backfill that was interrupted can be given again. The scheduler refuses a slot that got its task meanwhile.
+ */
+#define BACKFILL_MAX 10000 /* slots of one command */
+#define SECOND_NS INT64_C(1000000000)
+#define DAY_LEN 10 /* 2026-12-24 */
+
+struct backfill {
+	struct cli *cli;
+	const json_t *schedule;
+	const struct dtss_zone *clocks; /* NULL: UTC */
+	int64_t from_ns, to_ns;
+	json_int_t runs; /* of the schedule, as last heard */
+	json_t *slots;   /* its names are the slots to fire */
+};
+
+static int read_time(const struct backfill *b, const char *option, const char *text, int64_t *ns)
+{
+	if (!text || zoneinfo_time(text, b->clocks, ns) == 0)
+		return 0;
+	say("%s: expected a time such as '2027-01-05 03:00', not \"%.64s\"", option, text);
+	return -1;
+}
+
+static int read_span(struct backfill *b)
+{
+	const int64_t now_ns = dtss_now().wall_ns;
+
+	b->from_ns = b->to_ns = now_ns;
+	if (read_time(b, "--from", b->cli->cron.from, &b->from_ns) != 0 ||
+	    read_time(b, "--to", b->cli->cron.to, &b->to_ns) != 0)
+		return -1;
+	if (b->to_ns > now_ns)
+		b->to_ns = now_ns;
+	if (b->from_ns < b->to_ns)
+		return 0;
+	say("--from: expected a time that is over, and before the end");
+	return -1;
+}
+
+/* The scheduler has checked the days, and such dates compare as texts. */
+static int is_excluded(const struct backfill *b, int64_t slot_ns)
+{
+	const char *first = task_text(b->schedule, "except");
+	char day[RFC3339_LEN];
+
+	rfc3339_format(day, slot_ns + dtss_zone_offset(b->clocks, slot_ns) * SECOND_NS, 0);
+	while (*first) {
+		size_t len = strspn(first, "0123456789-.");
+
+		if (len >= DAY_LEN && memcmp(day, first, DAY_LEN) >= 0 &&
+		    memcmp(day, first + len - DAY_LEN, DAY_LEN) <= 0)
+			return 1;
+		first += len > 0 ? len : 1;
+	}
+	return 0;
+}
+
+static uint32_t dst_rules(const json_t *schedule)
+{
+	return (strcmp(task_text(schedule, "dst_gap"), "skip") == 0 ? DTSS_CRON_GAP_SKIP : 0) |
+	       (strcmp(task_text(schedule, "dst_fold"), "second") == 0 ? DTSS_CRON_FOLD_SECOND : 0) |
+	       (strcmp(task_text(schedule, "dst_fold"), "both") == 0 ? DTSS_CRON_FOLD_BOTH : 0);
+}
+
+/* Returns a slot of an interval. A paused one has no next, and a run by hand or by a signal falls on no whole second. */
+static int64_t known_slot(const struct backfill *b)
+{
+	static const char *const fields[] = { "next", "skipped", "last", "begin" };
+	int64_t ns;
+
+	for (size_t i = 0; i < sizeof fields / sizeof fields[0]; i++)
+		if (rfc3339_parse(task_text(b->schedule, fields[i]), &ns) == 0 && ns % SECOND_NS == 0)
+			return ns;
+	return rfc3339_parse(task_text(b->schedule, "created"), &ns) == 0 ? ns - ns % SECOND_NS : b->from_ns;
+}
+
+/* Returns the instant from which to look. An interval stays in step with its slots, or it would meet none that ran. */
+static int64_t before_first(const struct backfill *b, const struct dtss_cron *cron)
+{
+	int64_t every, ahead;
+
+	if (!strstr(task_text(b->schedule, "cron"), "@every") || dtss_cron_next(cron, NULL, 0, 0, &every) != 0)
+		return b->from_ns - 1;
+	ahead = (known_slot(b) % every - b->from_ns % every + every) % every;
+	return b->from_ns + ahead - every;
+}
+
+static int list_slots(struct backfill *b)
+{
+	char slot[RFC3339_LEN];
+	struct dtss_cron cron;
+	int64_t at;
+
+	if (dtss_cron_parse(&cron, task_text(b->schedule, "cron"), NULL) != 0) {
+		say("%s has no times: expected a schedule with --cron or --every", task_text(b->schedule, "name"));
+		return -1;
+	}
+	at = before_first(b, &cron);
+	for (int count = 0; dtss_cron_next(&cron, b->clocks, dst_rules(b->schedule), at, &at) == 0 && at < b->to_ns;
+	     count++) {
+		rfc3339_format(slot, at, 0);
+		if (count == BACKFILL_MAX) {
+			say("more than %d times: expected a shorter span, such as --to %s", BACKFILL_MAX, slot);
+			return -1;
+		}
+		if (!is_excluded(b, at) && json_object_set_new(b->slots, slot, json_true()) != 0) {
+			say("out of memory");
+			return -1;
+		}
+	}
+	return 0;
+}
+
+static int drop_slot_of(void *slots, json_t *task)
+{
+	json_object_del(slots, task_text(json_object_get(task, "labels"), "slot"));
+	return json_object_size(slots) == 0;
+}
+
+static int drop_those_that_ran(struct backfill *b)
+{
+	const size_t all = json_object_size(b->slots);
+	char label[sizeof "schedule=" + DTSS_NAME_LEN_MAX];
+	int rc;
+
+	snprintf(label, sizeof label, "schedule=%s", task_text(b->schedule, "name"));
+	(void)filter_set(b->cli, "label", label); /* It is the only filter. */
+	rc = pages_each(b->cli, PAGES_NEWEST, drop_slot_of, b->slots);
+	(void)filter_drop(b->cli, "label");
+	if (rc == 0 && json_object_size(b->slots) < all)
+		say("left out %zu of %zu times, for which there is a task; dtss retry runs one again",
+		    all - json_object_size(b->slots), all);
+	return rc;
+}
+
+static void print_fired(struct backfill *b, const json_t *schedule, const char *slot)
+{
+	if (task_number(schedule, "runs") == b->runs) /* A schedule for each worker may skip them all. */
+		printf("%s\tskipped: %s\n", slot, task_text(schedule, "skipped_for"));
+	else
+		printf("%s\t%lld\n", slot, (long long)task_number(schedule, "last_task"));
+	b->runs = task_number(schedule, "runs");
+}
+
+static int fire(struct backfill *b, struct call *call, const char *slot)
+{
+	char rest[RFC3339_LEN + 16], *path;
+	int rc;
+
+	snprintf(rest, sizeof rest, "/fire?slot=%s", slot);
+	path = schedule_path(task_text(b->schedule, "name"), rest);
+	if (!path)
+		return -1;
+	rc = call_persist(b->cli, call, "POST", path, NULL);
+	free(path);
+	if (rc != 0 && call->status == 409) {
+		say("left out %s: it has a task by now, or the schedule is about to run it", slot);
+		return 0;
+	}
+	if (rc == 0)
+		print_fired(b, call->json, slot);
+	else if (call->status != 0)
+		call_tell(b->cli, call);
+	return rc;
+}
+
+static int fire_all(struct backfill *b)
+{
+	struct call call = { .once = 1, .quiet = 1 };
+	const char *slot;
+	json_t *value;
+	int rc = 0;
+
+	json_object_foreach (b->slots, slot, value) {
+		if (b->cli->dry_run)
+			puts(slot);
+		else if ((rc = fire(b, &call, slot)) != 0)
+			break;
+	}
+	call_fini(&call);
+	return rc;
+}
+
+static int backfill(struct cli *cli, const json_t *schedule)
+{
+	struct backfill b = { .cli = cli, .schedule = schedule, .runs = task_number(schedule, "runs") };
+	const char *tz = task_text(schedule, "tz");
+	struct problem p = { 0 };
+	struct zoneinfo zone;
+	int rc;
+
+	if (zoneinfo_open(&zone, tz[0] ? tz : "UTC", &p) != 0) {
+		say("%s", p.sentence);
+		return -1;
+	}
+	b.clocks = zone.bytes ? &zone.zone : NULL;
+	b.slots = json_object();
+	rc = read_span(&b) == 0 && list_slots(&b) == 0 && drop_those_that_ran(&b) == 0 ? fire_all(&b) : -1;
+	json_decref(b.slots);
+	zoneinfo_close(&zone);
+	return rc;
+}
+
+int command_schedule_backfill(struct cli *cli)
+{
+	struct call call = { 0 };
+	char *path;
+	int rc;
+
+	if (!cli->cron.from)
+		return options_refuse("dtss schedule backfill", "expected --from TIME");
+	path = schedule_path(cli->operands[0], "");
+	rc = path && call_ask(cli, &call, "GET", path, NULL) == 0 ? backfill(cli, call.json) : -1;
+	free(path);
+	call_fini(&call);
+	return rc == 0 ? CLI_OK : CLI_FAILED;
+}

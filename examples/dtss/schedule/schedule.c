@@ -1,0 +1,341 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss/schedule/schedules.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+#include "common/zoneinfo.h"
+#include "dtss/client/again.h"
+#include "dtss/run/caller.h"
+#include "dtss/tasks/view.h"
+
+/* dtss schedule add, and dtss signal. */
+#define FILE_LEN (sizeof DTSS_SIGNAL_FILE - 1)
+#define ON_LEN (sizeof DTSS_TAG_ON - 1)
+
+char *schedule_path(const char *name, const char *rest)
+{
+	char *escaped = curl_easy_escape(NULL, name, 0), *path = NULL;
+
+	if (!escaped || asprintf(&path, "/schedules/%s%s", escaped, rest) < 0) {
+		say("out of memory");
+		path = NULL;
+	}
+	curl_free(escaped);
+	return path;
+}
+
+void schedule_words(const json_t *schedule, char *buf, size_t cap)
+{
+	const char *when = task_text(schedule, "cron"), *zone = task_text(schedule, "tz");
+	const char *signal = task_text(schedule, "signal");
+	struct dtss_cron cron;
+	size_t len = 0;
+
+	if (strncmp(signal, DTSS_SIGNAL_FILE, FILE_LEN) == 0 && strchr(signal, '/'))
+		len = (size_t)snprintf(buf, cap, "for each file %s on %.*s%s", strchr(signal, '/'),
+				       (int)strcspn(signal + FILE_LEN, ":"), signal + FILE_LEN,
+				       when[0] ? "; and " : "");
+	else if (strncmp(signal, SCHEDULE_BOOT, strlen(SCHEDULE_BOOT)) == 0)
+		len = (size_t)snprintf(buf, cap, "whenever %s has started%s", signal + strlen(SCHEDULE_BOOT),
+				       when[0] ? "; and " : "");
+	else if (signal[0])
+		len = (size_t)snprintf(buf, cap, "whenever %s is signalled%s", signal, when[0] ? "; and " : "");
+	if (!when[0] || len >= cap)
+		return;
+	buf += len;
+	cap -= len;
+	if (dtss_cron_parse(&cron, when, NULL) != 0) { /* of a newer release */
+		snprintf(buf, cap, "%s", when);
+		return;
+	}
+	len = (size_t)dtss_cron_words(&cron, buf, cap);
+	if (len < cap && strncmp(when, "@every", 6) != 0)
+		snprintf(buf + len, cap - len, ", %s", zone[0] ? zone : "UTC");
+}
+
+json_t *schedule_definition(const json_t *view)
+{
+	json_t *definition = json_object();
+
+	for (size_t i = 0; i < json_schedule.count; i++) {
+		const char *name = json_schedule.fields[i].name;
+
+		if (json_object_get(view, name))
+			json_object_set(definition, name, json_object_get(view, name));
+	}
+	return definition;
+}
+
+int schedule_put(struct cli *cli, struct call *call, const json_t *schedule, int is_new)
+{
+	char *body = json_dumps(schedule, JSON_COMPACT);
+	int rc = -1;
+
+	if (!body)
+		say("out of memory");
+	else
+		rc = call_persist(cli, call, "POST", is_new ? "/schedules?new=1" : "/schedules", body);
+	free(body);
+	return rc;
+}
+
+/* The name alone, for scripts; people are told how it was understood. */
+void schedule_told(const struct cli *cli, const json_t *schedule)
+{
+	char words[SENTENCE_MAX], next[32];
+
+	if (cli->json) {
+		print_json(schedule);
+		return;
+	}
+	printf("%s\n", task_text(schedule, "name"));
+	if (!cli->terminal)
+		return;
+	schedule_words(schedule, words, sizeof words);
+	task_when(schedule, "next", next, sizeof next);
+	say("%s%s%s", words, next[0] ? "; next " : "", next);
+}
+
+/* ---- what the command line says ---- */
+
+static int has_trigger(const struct cli *cli)
+{
+	return json_object_get(cli->schedule, "cron") || json_object_get(cli->schedule, "signal");
+}
+
+/* No command can begin before an option has said when it runs. Without "--", the word may be a command in the wrong place. */
+int schedule_take_name(struct cli *cli, char **words, int count)
+{
+	int dashes = 1;
+
+	while (dashes < count && strcmp(words[dashes], "--") != 0)
+		dashes++;
+	if (dashes == count || words[1][0] != '-' || json_object_get(cli->task, "name"))
+		return 0;
+	if (!has_trigger(cli))
+		return json_object_set_new(cli->task, "name", json_string(words[0])) == 0;
+	if (dashes == 1)
+		say("%.64s is taken as the command; a name stands before the options, or behind --name", words[0]);
+	return 0;
+}
+
+static int refuse_without_trigger(const struct cli *cli)
+{
+	static const char expected[] =
+		"expected --cron EXPRESSION, --every DURATION, --on-signal NAME or --on-file PATTERN";
+
+	if (cli->operand_count == 1)
+		return options_refuse("dtss schedule add", "%s", expected);
+	return options_refuse("dtss schedule add",
+			      "%s before the command \"%.64s\", as in: [NAME] --every 5s -- COMMAND", expected,
+			      cli->operands[0]);
+}
+
+/* --name is that of the schedule; its tasks are called so unless they say otherwise. */
+static int take_name(struct cli *cli)
+{
+	const char *given = json_string_value(json_object_get(cli->task, "name"));
+	const char *slash = cli->operands[0] ? strrchr(cli->operands[0], '/') : NULL;
+	const char *own = slash && slash[1] ? slash + 1 : cli->operands[0];
+	int rc = json_object_set_new(cli->schedule, "name", json_string(given ? given : own));
+
+	json_object_del(cli->task, "name");
+	if (rc != 0)
+		say("--name: expected text in UTF-8");
+	return rc;
+}
+
+/* Whose clocks count: this machine's, by a name that the scheduler knows too. */
+static int take_zone(struct cli *cli)
+{
+	struct problem p = { 0 };
+	struct zoneinfo zone;
+	int rc;
+
+	if (json_object_get(cli->schedule, "tz"))
+		return 0;
+	if (zoneinfo_open(&zone, NULL, &p) != 0) {
+		say("%s", p.sentence);
+		return -1;
+	}
+	rc = zone.name[0] ? 0 : -1;
+	if (rc != 0)
+		say("nobody knows what this machine's time zone is called: expected --tz ZONE");
+	else if (strcmp(zone.name, "UTC") != 0 && strcmp(zone.name, "Etc/UTC") != 0)
+		rc = json_object_set_new(cli->schedule, "tz", json_string(zone.name));
+	zoneinfo_close(&zone);
+	return rc;
+}
+
+int schedule_take_command(struct cli *cli, char **words, int count)
+{
+	json_t *argv = json_array();
+
+	for (int i = 0; i < count; i++) {
+		if (json_array_append_new(argv, json_string(words[i])) != 0) {
+			say("argument %d: expected text in UTF-8, which JSON can carry", i + 1);
+			json_decref(argv);
+			return -1;
+		}
+	}
+	return json_object_set_new(cli->task, "argv", argv);
+}
+
+/* ---- files ---- */
+
+/* The worker that the task is for; NULL: any. */
+static const char *task_on(const json_t *task)
+{
+	json_t *tag;
+	size_t i;
+
+	json_array_foreach (json_object_get(task, "tags"), i, tag)
+		if (strncmp(json_string_value(tag), DTSS_TAG_ON, ON_LEN) == 0)
+			return json_string_value(tag) + ON_LEN;
+	return NULL;
+}
+
+/* A file is where it is: the task runs there, on this machine if nothing else was said. */
+static int take_host(json_t *task, char host[DTSS_NAME_LEN_MAX + 1])
+{
+	json_t *tags = json_object_get(task, "tags");
+	char tag[DTSS_TAG_LEN_MAX + 1];
+
+	if (gethostname(host, DTSS_NAME_LEN_MAX) != 0 ||
+	    snprintf(tag, sizeof tag, DTSS_TAG_ON "%s", host) >= (int)sizeof tag) {
+		say("this machine has no name that would do: expected --on WORKER");
+		return -1;
+	}
+	if (!tags)
+		json_object_set_new(task, "tags", tags = json_array());
+	return json_array_append_new(tags, json_string(tag));
+}
+
+/* The scheduler refuses what would lose a file. This one it could not tell from what find(1) takes. */
+static int files_refuse(const json_t *schedule)
+{
+	json_t *word;
+	size_t i;
+
+	json_array_foreach (json_object_get(json_object_get(schedule, "task"), "argv"), i, word) {
+		const char *text = json_string_value(word);
+
+		if (strstr(text, "{}") && strcmp(text, "{}") != 0) {
+			say("\"%.64s\": {} is the path as an argument of its own; a shell finds it as \"$DTSS_FILE\"",
+			    text);
+			return -1;
+		}
+	}
+	return 0;
+}
+
+/* "file:/in/" and a pattern becomes "file:WORKER:/in/…" or "file:WORKER:USER:/in/…": agents know themselves by that. */
+static int take_files(json_t *schedule)
+{
+	const char *signal = task_text(schedule, "signal"), *path = strchr(signal, '/');
+	json_t *task = json_object_get(schedule, "task");
+	char host[DTSS_NAME_LEN_MAX + 1] = "", *made = NULL;
+	const char *on = task_on(task), *user = task_text(task, "user");
+	int rc;
+
+	if (strncmp(signal, DTSS_SIGNAL_FILE, FILE_LEN) != 0 || !path)
+		return 0;
+	if (files_refuse(schedule) != 0)
+		return -1;
+	if (!on && path - signal > (ptrdiff_t)FILE_LEN) /* of one that is changed, and whose task may run anywhere */
+		snprintf(host, sizeof host, "%.*s", (int)strcspn(signal + FILE_LEN, ":"), signal + FILE_LEN);
+	else if (!on && take_host(task, host) != 0)
+		return -1;
+	rc = asprintf(&made, DTSS_SIGNAL_FILE "%s:%s%s%s", on ? on : host, user, user[0] ? ":" : "", path);
+	if (rc >= 0)
+		rc = json_object_set_new(schedule, "signal", json_string(made));
+	free(made);
+	return rc;
+}
+
+/* "@reboot" becomes the signal that the agent of the task's machine sends when that has started. */
+static int take_reboot(json_t *schedule)
+{
+	json_t *task = json_object_get(schedule, "task");
+	char host[DTSS_NAME_LEN_MAX + 1] = "";
+	const char *signal = task_text(schedule, "signal");
+
+	if (strcmp(task_text(schedule, "cron"), "@reboot") != 0)
+		return 0;
+	if ((signal[0] && strncmp(signal, SCHEDULE_BOOT, strlen(SCHEDULE_BOOT)) != 0) ||
+	    task_text(schedule, "each")[0]) {
+		say("@reboot is the signal of one machine: expected no --on-signal, --on-file or --on-each beside it");
+		return -1;
+	}
+	if (!task_on(task) && take_host(task, host) != 0)
+		return -1;
+	json_object_del(schedule, "cron");
+	return json_object_set_new(schedule, "signal", json_sprintf(SCHEDULE_BOOT "%s", task_on(task)));
+}
+
+int schedule_bind(json_t *schedule)
+{
+	return take_reboot(schedule) == 0 ? take_files(schedule) : -1;
+}
+
+int command_schedule_add(struct cli *cli)
+{
+	struct call call = { 0 };
+	int rc;
+
+	if (!has_trigger(cli))
+		return refuse_without_trigger(cli);
+	rc = take_name(cli);
+	if (rc == 0)
+		rc = take_zone(cli);
+	if (rc == 0)
+		rc = caller_place(cli);
+	if (rc == 0)
+		rc = schedule_take_command(cli, cli->operands, cli->operand_count);
+	if (rc == 0)
+		rc = json_object_set(cli->schedule, "task", cli->task);
+	if (rc == 0)
+		rc = schedule_bind(cli->schedule);
+	if (rc == 0 && (rc = schedule_put(cli, &call, cli->schedule, 1)) != 0 && call.status == 409)
+		say("--name gives this one another; dtss schedule edit %s changes the other",
+		    task_text(cli->schedule, "name"));
+	if (rc == 0)
+		schedule_told(cli, call.json);
+	call_fini(&call);
+	return rc == 0 ? CLI_OK : CLI_FAILED;
+}
+
+/* ---- a signal ---- */
+
+const char *signal_set_key(struct cli *cli, const char *key)
+{
+	size_t len = 0;
+
+	while ((unsigned char)key[len] >= ' ' && key[len] != '\177')
+		len++;
+	cli->key = key;
+	return len == 0 || len > DTSS_NAME_LEN_MAX || key[len] ? "expected 1 to 255 bytes without control characters" :
+								 NULL;
+}
+
+int command_signal(struct cli *cli)
+{
+	struct call call = { .once = 1, .own_key = cli->key };
+	char *name = curl_easy_escape(NULL, cli->operands[0], 0), *path = NULL;
+	int rc = name ? asprintf(&path, "/signals/%s", name) : -1;
+
+	if (rc < 0)
+		say("out of memory");
+	else
+		rc = call_persist(cli, &call, "POST", path, cli->operand_count > 1 ? cli->operands[1] : "");
+	if (rc == 0 && cli->json)
+		print_json(call.json);
+	else if (rc == 0 && task_number(call.json, "schedules") + task_number(call.json, "tasks") == 0)
+		say("no schedule and no task waits for %s", cli->operands[0]);
+	curl_free(name);
+	free(rc >= 0 || path ? path : NULL);
+	call_fini(&call);
+	return rc == 0 ? CLI_OK : CLI_FAILED;
+}

@@ -1,0 +1,125 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss/schedule/schedules.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include "dtss/client/again.h"
+#include "dtss/run/caller.h"
+#include "dtss/tasks/view.h"
+
+/* dtss schedule edit: the definition that the scheduler has, less the options that were given empty, plus the others. */
+
+const char *schedule_unset(struct cli *cli, const char *option)
+{
+	if (!cli->unset)
+		cli->unset = json_object();
+	return json_object_set_new(cli->unset, option, json_true()) == 0 ? NULL : "out of memory";
+}
+
+static int tag_is_on(const json_t *tag)
+{
+	return strncmp(json_string_value(tag), DTSS_TAG_ON, strlen(DTSS_TAG_ON)) == 0;
+}
+
+/* The list of tags holds both --on and --tag; this removes one kind and leaves the other. */
+static void tags_remove(json_t *tags, int on)
+{
+	for (size_t i = json_array_size(tags); i-- > 0;)
+		if (tag_is_on(json_array_get(tags, i)) == on)
+			json_array_remove(tags, i);
+}
+
+/* Returns the member of its field that an option stands for; NULL: it stands for the whole field. */
+static const char *option_member(const char *option)
+{
+	static const char *const members[][2] = {
+		{ "group", DTSS_LABEL_GROUP }, { "cpus", "cpu" }, { "mem", "memory" }, { "gpus", "gpu" },
+		{ "retries", "attempts_max" },
+	};
+
+	for (size_t i = 0; i < sizeof members / sizeof members[0]; i++)
+		if (strcmp(option, members[i][0]) == 0)
+			return members[i][1];
+	return NULL;
+}
+
+static void unset(struct cli *cli, json_t *definition, const char *option)
+{
+	json_t *said;
+	const char *field = command_field(cli, option, &said)->name, *member = option_member(option);
+	json_t *object = said == cli->task ? json_object_get(definition, "task") : definition;
+
+	if (strcmp(field, "tags") == 0)
+		tags_remove(json_object_get(object, field), strcmp(option, "on") == 0);
+	else if (member)
+		json_object_del(json_object_get(object, field), member);
+	else
+		json_object_del(object, field);
+	if (strcmp(field, "notify_run") == 0)
+		json_object_del(object, "notify_on");
+}
+
+/* Variables, labels and resources change by name; new tags replace the old ones of their kind. */
+static int merge_task(json_t *task, json_t *said)
+{
+	json_t *tags = json_object_get(task, "tags"), *new_tags = json_object_get(said, "tags"), *tag;
+	size_t i;
+
+	json_array_foreach (new_tags, i, tag)
+		tags_remove(tags, tag_is_on(tag));
+	if (tags && new_tags && json_array_extend(new_tags, tags) != 0)
+		return -1;
+	return json_object_update_recursive(task, said);
+}
+
+static int merge(struct cli *cli, json_t *definition)
+{
+	const char *option;
+	json_t *value;
+
+	json_object_foreach (cli->unset, option, value)
+		unset(cli, definition, option);
+	/* The default for times would drop signals, so the scheduler chooses anew. */
+	if (json_object_get(cli->schedule, "signal") && !task_text(definition, "signal")[0] &&
+	    strcmp(task_text(definition, "overlap"), "skip") == 0)
+		json_object_del(definition, "overlap");
+	if ((cli->operand_count > 1 || json_object_get(cli->task, "cwd")) && caller_place(cli) != 0)
+		return -1;
+	if (cli->operand_count > 1 && schedule_take_command(cli, cli->operands + 1, cli->operand_count - 1) != 0)
+		return -1;
+	if (json_object_update(definition, cli->schedule) != 0 ||
+	    merge_task(json_object_get(definition, "task"), cli->task) != 0) {
+		say("out of memory");
+		return -1;
+	}
+	return schedule_bind(definition);
+}
+
+int command_schedule_edit(struct cli *cli)
+{
+	struct call call = { 0 };
+	json_t *definition = NULL;
+	char *path;
+	int rc;
+
+	if (json_object_get(cli->task, "name") || json_object_get(cli->unset, "name"))
+		return options_refuse("dtss schedule edit", "--name: a schedule keeps its name");
+	if (json_object_size(cli->schedule) + json_object_size(cli->task) == 0 && !cli->unset &&
+	    cli->operand_count == 1)
+		return options_refuse("dtss schedule edit",
+				      "expected an option that says what to change, or a command");
+	path = schedule_path(cli->operands[0], "");
+	rc = path ? call_ask(cli, &call, "GET", path, NULL) : -1;
+	if (rc == 0) {
+		definition = schedule_definition(call.json);
+		rc = merge(cli, definition);
+	}
+	if (rc == 0)
+		rc = schedule_put(cli, &call, definition, 0);
+	if (rc == 0)
+		schedule_told(cli, call.json);
+	json_decref(definition);
+	free(path);
+	call_fini(&call);
+	return rc == 0 ? CLI_OK : CLI_FAILED;
+}

@@ -1,0 +1,306 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss/tasks/columns.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include "common/nearest.h"
+#include "dtss/tasks/filter.h"
+#include "dtss/tasks/indices.h"
+#include "dtss/tasks/view.h"
+
+#define LENGTH(array) (sizeof(array) / sizeof((array)[0]))
+
+/* ---- what is shown ---- */
+
+static void show_text(const struct column *column, const json_t *task, int people, char *buf, size_t cap)
+{
+	(void)people;
+	snprintf(buf, cap, "%s", task_text(task, column->member));
+}
+
+static void show_number(const struct column *column, const json_t *task, int people, char *buf, size_t cap)
+{
+	const json_t *number = json_object_get(task, column->member);
+
+	(void)people;
+	buf[0] = '\0';
+	if (json_is_integer(number))
+		snprintf(buf, cap, "%lld", (long long)json_integer_value(number));
+}
+
+static void show_id(const struct column *column, const json_t *task, int people, char *buf, size_t cap)
+{
+	if (people)
+		indices_name(task, buf, cap);
+	else
+		show_number(column, task, people, buf, cap);
+}
+
+static void show_index(const struct column *column, const json_t *task, int people, char *buf, size_t cap)
+{
+	buf[0] = '\0';
+	if (task_number(task, "array_of") > 0)
+		show_text(column, task, people, buf, cap);
+}
+
+static void show_indices(const struct column *column, const json_t *task, int people, char *buf, size_t cap)
+{
+	(void)column;
+	(void)people;
+	indices_far(task, buf, cap);
+}
+
+static void show_time(const struct column *column, const json_t *task, int people, char *buf, size_t cap)
+{
+	if (people)
+		task_when(task, column->member, buf, cap);
+	else
+		show_text(column, task, people, buf, cap);
+}
+
+static void show_span(const struct column *column, const json_t *task, int people, char *buf, size_t cap)
+{
+	(void)people;
+	task_span(task, column->member, column->until, buf, cap);
+}
+
+static void show_command(const struct column *column, const json_t *task, int people, char *buf, size_t cap)
+{
+	const json_t *argv = json_object_get(task, "argv");
+
+	(void)column;
+	if (people && json_array_size(argv) == 3 &&
+	    strcmp(json_string_value(json_array_get(argv, 0)), "/bin/sh") == 0 &&
+	    strcmp(json_string_value(json_array_get(argv, 1)), "-c") == 0)
+		snprintf(buf, cap, "%s", json_string_value(json_array_get(argv, 2)));
+	else
+		task_command(task, buf, cap);
+}
+
+static void show_name(const struct column *column, const json_t *task, int people, char *buf, size_t cap)
+{
+	char far[COMMAND_TEXT_MAX / 2];
+
+	show_text(column, task, people, buf, cap);
+	if (!buf[0])
+		show_command(column, task, people, buf, cap);
+	indices_far(task, far, sizeof far);
+	if (people && far[0])
+		snprintf(buf + strlen(buf), cap - strlen(buf), " (%s)", far);
+}
+
+static void show_tries(const struct column *column, const json_t *task, int people, char *buf, size_t cap)
+{
+	(void)people;
+	snprintf(buf, cap, "%zu", json_array_size(json_object_get(task, column->member)));
+}
+
+static void show_end(const struct column *column, const json_t *task, int people, char *buf, size_t cap)
+{
+	(void)column;
+	(void)people;
+	task_end(task, buf, cap);
+}
+
+static void show_reason(const struct column *column, const json_t *task, int people, char *buf, size_t cap)
+{
+	(void)column;
+	(void)people;
+	task_remark(task, buf, cap);
+	if (task_words(task)[0])
+		snprintf(buf, cap, "%s", task_words(task));
+}
+
+/* "17,18", or "team=a,urgent=yes". */
+static void show_many(const struct column *column, const json_t *task, int people, char *buf, size_t cap)
+{
+	json_t *many = json_object_get(task, column->member), *one;
+	const char *name;
+	size_t len = 0, i;
+
+	(void)people;
+	buf[0] = '\0';
+	json_array_foreach (many, i, one)
+		if (len < cap)
+			len += (size_t)(json_is_string(one) ? snprintf(buf + len, cap - len, "%s%s", len ? "," : "",
+								       json_string_value(one)) :
+							      snprintf(buf + len, cap - len, "%s%lld", len ? "," : "",
+								       (long long)json_integer_value(one)));
+	json_object_foreach (many, name, one)
+		if (len < cap)
+			len += (size_t)snprintf(buf + len, cap - len, "%s%s=%s", len ? "," : "", name,
+						json_string_value(one) ? json_string_value(one) : "");
+}
+
+/* What must happen before it starts. */
+static void show_waits(const struct column *column, const json_t *task, int people, char *buf, size_t cap)
+{
+	static const struct column due = { .member = "due_at" };
+	const char *state = task_text(task, "state");
+
+	buf[0] = '\0';
+	if (strcmp(state, "blocked") == 0 && json_object_get(task, "after"))
+		show_many(column, task, people, buf, cap);
+	else if (strcmp(state, "blocked") == 0 && task_text(task, "after_group")[0])
+		snprintf(buf, cap, "group %s", task_text(task, "after_group"));
+	else if (strcmp(state, "blocked") == 0)
+		snprintf(buf, cap, "signal %s", task_text(task, "awaits"));
+	else if (strcmp(state, "held") == 0)
+		snprintf(buf, cap, "release");
+	else if (strcmp(state, "delayed") == 0)
+		show_time(&due, task, people, buf, cap);
+	else if (strcmp(state, "ready") == 0)
+		snprintf(buf, cap, "worker");
+}
+
+/* ---- what it is sorted by ---- */
+
+static void sortable(int64_t number, char *buf, size_t cap)
+{
+	snprintf(buf, cap, "%020llu", (unsigned long long)number + (UINT64_C(1) << 63));
+}
+
+static void key_number(const struct column *column, const json_t *task, char *buf, size_t cap)
+{
+	const json_t *member = json_object_get(task, column->member);
+
+	buf[0] = '\0';
+	if (member)
+		sortable(json_is_integer(member) ? json_integer_value(member) : (json_int_t)json_array_size(member),
+			 buf, cap);
+}
+
+static void key_index(const struct column *column, const json_t *task, char *buf, size_t cap)
+{
+	show_index(column, task, 0, buf, cap);
+	if (buf[0])
+		sortable(atoll(buf), buf, cap);
+}
+
+static void key_text(const struct column *column, const json_t *task, char *buf, size_t cap)
+{
+	show_text(column, task, 0, buf, cap);
+}
+
+static void key_span(const struct column *column, const json_t *task, char *buf, size_t cap)
+{
+	int64_t span_ns = task_span_ns(task, column->member, column->until);
+
+	buf[0] = '\0';
+	if (span_ns >= 0)
+		sortable(span_ns, buf, cap);
+}
+
+static const struct column columns[] = {
+	{ "id", "ID", show_id, key_number, "id", NULL },
+	{ "state", "STATE", show_text, NULL, "state", NULL },
+	{ "name", "NAME", show_name, NULL, "name", NULL },
+	{ "queue", "QUEUE", show_text, NULL, "queue", NULL },
+	{ "worker", "WORKER", show_text, NULL, "worker", NULL },
+	{ "tries", "TRIES", show_tries, key_number, "attempts", NULL },
+	{ "age", "AGE", show_span, key_span, "created_at", NULL },
+	{ "runtime", "RUNTIME", show_span, key_span, "started_at", "finished_at" },
+	{ "end", "END", show_end, NULL, NULL, NULL },
+	{ "waits", "WAITS FOR", show_waits, NULL, "after", NULL },
+	{ "created", "CREATED", show_time, key_text, "created_at", NULL },
+	{ "started", "STARTED", show_time, key_text, "started_at", NULL },
+	{ "finished", "FINISHED", show_time, key_text, "finished_at", NULL },
+	{ "reason", "REASON", show_reason, NULL, NULL, NULL },
+	/* up to here for programs, which count them: new ones go behind these */
+	{ "command", "COMMAND", show_command, NULL, "argv", NULL },
+	{ "labels", "LABELS", show_many, NULL, "labels", NULL },
+	{ "tags", "TAGS", show_many, NULL, "tags", NULL },
+	{ "key", "KEY", show_text, NULL, "key", NULL },
+	{ "priority", "PRIORITY", show_number, key_number, "priority", NULL },
+	{ "cause", "CAUSE", show_text, NULL, "cause", NULL },
+	{ "retry_of", "RETRY OF", show_number, key_number, "retry_of", NULL },
+	{ "retried_by", "RETRIED BY", show_number, key_number, "retried_by", NULL },
+	{ "indices", "INDICES", show_indices, NULL, "indices", NULL },
+	{ "index", "INDEX", show_index, key_index, "array", NULL },
+};
+
+#define PLAIN "id,state,name,queue,worker,tries,age,runtime,end,waits,created,started,finished,reason"
+
+/* ---- which ---- */
+
+void columns_names(char *buf, size_t cap)
+{
+	size_t len = 0;
+
+	for (size_t i = 0; i < LENGTH(columns) && len < cap; i++)
+		len += (size_t)snprintf(buf + len, cap - len, "%s%s", i ? ", " : "", columns[i].name);
+}
+
+static const struct column *column_find(const char *name, size_t len)
+{
+	for (size_t i = 0; i < LENGTH(columns); i++)
+		if (strlen(columns[i].name) == len && strncasecmp(columns[i].name, name, len) == 0)
+			return &columns[i];
+	return NULL;
+}
+
+static const char *no_column(const char *name, size_t len, char sentence[PROBLEM_SENTENCE_MAX])
+{
+	char word[64], names[PROBLEM_SENTENCE_MAX - 128];
+	struct nearest near = { word, NULL, 0 };
+
+	snprintf(word, sizeof word, "%.*s", (int)(len < sizeof word ? len : sizeof word - 1), name);
+	for (size_t i = 0; i < LENGTH(columns); i++)
+		nearest_try(&near, columns[i].name);
+	columns_names(names, sizeof names);
+	snprintf(sentence, PROBLEM_SENTENCE_MAX, "there is no column \"%s\"%s%s%s: expected some of %s", word,
+		 near.best ? " (did you mean " : "", near.best ? near.best : "", near.best ? "?)" : "", names);
+	return sentence;
+}
+
+const char *columns_parse(struct columns *chosen, const char *text, int sort, char sentence[PROBLEM_SENTENCE_MAX])
+{
+	chosen->count = 0;
+	for (const char *at = text;;) {
+		size_t len;
+
+		at += strspn(at, " ");
+		chosen->descending[chosen->count] = sort && at[0] == '-';
+		at += sort && at[0] == '-';
+		len = strcspn(at, ", ");
+		chosen->all[chosen->count] = column_find(at, len);
+		if (!chosen->all[chosen->count])
+			return no_column(at, len, sentence);
+		at += len;
+		at += strspn(at, " ");
+		if (at[0] == '\0') {
+			chosen->count++;
+			return NULL;
+		}
+		if (at[0] != ',' || ++chosen->count == COLUMNS_MAX)
+			return "expected up to 16 columns with commas between them";
+		at++;
+	}
+}
+
+void columns_choose(struct columns *chosen, const struct cli *cli)
+{
+	const char *text = "id,state,name,queue,worker,tries,age,runtime,end";
+	char unused[PROBLEM_SENTENCE_MAX];
+	size_t kept = 0;
+
+	if (!cli->terminal)
+		text = cli->indices || filter_value(cli, "array") ? PLAIN ",index" : PLAIN;
+	else if (filter_states(cli, " leased running "))
+		text = "id,state,name,queue,worker,started,runtime";
+	else if (filter_states(cli, " blocked held delayed ready "))
+		text = "id,state,name,queue,age,waits";
+	else if (filter_states(cli, " failed quarantined "))
+		text = "id,state,name,worker,finished,end,reason";
+	else if (filter_states(cli, " succeeded failed cancelled skipped expired quarantined "))
+		text = "id,state,name,queue,worker,finished,runtime,end";
+	(void)columns_parse(chosen, text, 0, unused);
+	for (size_t i = 0; i < chosen->count; i++) { /* what a filter says of all of them needs no column */
+		const char *value = filter_value(cli, chosen->all[i]->name);
+
+		if (!cli->terminal || !value || strcmp(chosen->all[i]->name, "name") == 0 || strchr(value, ','))
+			chosen->all[kept++] = chosen->all[i];
+	}
+	chosen->count = kept;
+}

@@ -1,0 +1,87 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss/tasks/filter.h"
+
+#include <stdio.h>
+#include <string.h>
+
+const char *filter_set(struct cli *cli, const char *name, const char *value)
+{
+	if (!value[0])
+		return "empty: expected what to look for"; /* as of a variable that a script did not set */
+	if (filter_value(cli, name))
+		return "given before: expected it once";
+	cli->filters[cli->filter_count].name = name;
+	cli->filters[cli->filter_count++].value = value;
+	return NULL;
+}
+
+const char *filter_value(const struct cli *cli, const char *name)
+{
+	for (size_t i = 0; i < cli->filter_count; i++)
+		if (strcmp(cli->filters[i].name, name) == 0)
+			return cli->filters[i].value;
+	return NULL;
+}
+
+int filter_states(const struct cli *cli, const char *among)
+{
+	const char *states = filter_value(cli, "state");
+
+	while (states && *states) {
+		size_t len = strcspn(states, ", ");
+		char word[32];
+
+		snprintf(word, sizeof word, " %.*s ", (int)(len < 28 ? len : 28), states);
+		if (!strstr(among, word))
+			return 0;
+		states += len;
+		states += strspn(states, ", ");
+	}
+	return states != NULL;
+}
+
+void filter_retried(struct cli *cli)
+{
+	if (!cli->retried && filter_states(cli, " failed cancelled skipped expired quarantined "))
+		(void)filter_set(cli, "retried", "no");
+}
+
+int filter_drop(struct cli *cli, const char *name)
+{
+	for (size_t i = 0; i < cli->filter_count; i++)
+		if (strcmp(cli->filters[i].name, name) == 0) {
+			cli->filters[i] = cli->filters[--cli->filter_count];
+			return 1;
+		}
+	return 0;
+}
+
+int filter_query(const struct cli *cli, char query[CALL_PATH_MAX])
+{
+	size_t len = 0;
+
+	query[0] = '\0';
+	for (size_t i = 0; i < cli->filter_count; i++) {
+		char *escaped = curl_easy_escape(NULL, cli->filters[i].value, 0);
+
+		len += (size_t)snprintf(query + len, CALL_PATH_MAX - len, "&%s=%s", cli->filters[i].name,
+					escaped ? escaped : "");
+		curl_free(escaped);
+		if (!escaped || len >= CALL_PATH_MAX) {
+			say("the filters are too long");
+			return -1;
+		}
+	}
+	return 0;
+}
+
+int filter_check(const struct cli *cli)
+{
+	char program[32];
+
+	if ((cli->operand_count > 0) + (cli->filter_count > 0) + cli->all == 1)
+		return CLI_OK;
+	snprintf(program, sizeof program, "dtss %s", cli->command->name);
+	return options_refuse(program, "expected ids of tasks, or filters such as --queue%s, and one of them alone",
+			      cli->command->run == command_task_verb ? ", or --all" : "");
+}

@@ -1,0 +1,172 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss/tasks/indices.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include "dtss/client/again.h"
+#include "dtss/tasks/filter.h"
+#include "dtss/tasks/view.h"
+
+/* ---- 42[7] ---- */
+
+/* An index that was retried may belong to a continuation; its label still names the array that made it. */
+static json_int_t array_of(const json_t *task)
+{
+	return task_number(task, "array_of") > 0 ? atoll(task_text(json_object_get(task, "labels"), DTSS_LABEL_ARRAY)) :
+						   0;
+}
+
+/* A continuation stands for the indices of the array that it continues, and any other array for its own. 0: told. */
+static json_int_t origin_of(struct cli *cli, json_int_t array)
+{
+	struct call call = { .quiet = 1 };
+	json_int_t origin = 0;
+	char path[64];
+
+	snprintf(path, sizeof path, "/tasks/%lld", (long long)array);
+	if (call_ask(cli, &call, "GET", path, NULL) == 0)
+		origin = atoll(task_text(json_object_get(call.json, "labels"), DTSS_LABEL_CONTINUES));
+	if (origin <= 0 || origin > array)
+		origin = call.status ? array : 0;
+	call_fini(&call);
+	return origin;
+}
+
+int indices_check(const struct cli *cli)
+{
+	struct call call = { 0 };
+	char path[64];
+	int rc;
+
+	snprintf(path, sizeof path, "/tasks/%lld", atoll(filter_value(cli, "array")));
+	rc = call_ask(cli, &call, "GET", path, NULL);
+	if (rc == 0 && !json_object_get(call.json, "indices")) {
+		say("task %s is no array", filter_value(cli, "array"));
+		rc = -1;
+	}
+	call_fini(&call);
+	return rc;
+}
+
+int indices_filter(struct cli *cli)
+{
+	static char origin[24];
+	const char *text = filter_value(cli, "array");
+	int64_t array;
+
+	if (!text || option_number(text, 1, DTSS_TASK_ID_MAX, &array) != 0)
+		return 0;
+	array = origin_of(cli, array);
+	snprintf(origin, sizeof origin, "%lld", (long long)array);
+	(void)filter_drop(cli, "array");
+	(void)filter_set(cli, "array", origin);
+	return array > 0 ? 0 : -1;
+}
+
+json_int_t indices_id(struct cli *cli, const char *text)
+{
+	struct call call = { .quiet = 1 };
+	json_int_t id, next;
+	int64_t array, index;
+	char path[64];
+	int rc;
+
+	if (option_index(text, &array, &index) != 0)
+		return -1;
+	array = origin_of(cli, array);
+	if (array == 0)
+		return 0;
+	next = id = DTSS_ARRAY_TASK(array, index);
+	do {
+		id = next;
+		snprintf(path, sizeof path, "/tasks/%lld", (long long)id);
+		rc = call_ask(cli, &call, "GET", path, NULL);
+		next = rc == 0 ? task_number(call.json, "retried_by") : 0;
+	} while (next > id);
+	if (rc != 0 && call.status != 404) {
+		call_tell(cli, &call);
+		id = 0;
+	} else if (rc != 0 || array_of(call.json) != array) {
+		say("%.64s: there is no such index, or it has not begun: see dtss why %lld", text, (long long)array);
+		id = 0;
+	}
+	call_fini(&call);
+	return id;
+}
+
+int indices_after(struct cli *cli)
+{
+	json_t *after = json_object_get(cli->task, "after"), *element;
+	size_t i;
+
+	json_array_foreach (after, i, element) {
+		const char *text = json_string_value(element), *colon = text ? strchr(text, ':') : NULL;
+		const char *task = colon ? colon + 1 : text;
+		json_int_t id;
+
+		if (!task || !strchr(task, '['))
+			continue;
+		id = indices_id(cli, task);
+		if (id <= 0 ||
+		    json_array_set_new(after, i, json_sprintf("%.*s%lld", (int)(task - text), text, (long long)id)) !=
+			    0)
+			return -1;
+	}
+	return 0;
+}
+
+void indices_name(const json_t *task, char *buf, size_t cap)
+{
+	json_int_t array = array_of(task);
+
+	if (array > 0)
+		snprintf(buf, cap, "%lld[%s]", (long long)array, task_text(task, "array"));
+	else
+		snprintf(buf, cap, "%lld", (long long)task_number(task, "id"));
+}
+
+/* ---- how far ---- */
+
+static size_t number(const json_t *indices, const char *member)
+{
+	json_int_t value = task_number(indices, member);
+
+	return value > 0 ? (size_t)value : 0;
+}
+
+void indices_far(const json_t *task, char *buf, size_t cap)
+{
+	static const char *const words[] = { "failed", "cancelled", "skipped" };
+	const json_t *indices = json_object_get(task, "indices");
+	size_t ended = number(indices, "succeeded"), len;
+
+	buf[0] = '\0';
+	if (!indices)
+		return;
+	for (size_t i = 0; i < sizeof words / sizeof words[0]; i++)
+		ended += number(indices, words[i]);
+	len = (size_t)snprintf(buf, cap, "%zu of %zu ended", ended, number(indices, "count"));
+	for (size_t i = 0; i < sizeof words / sizeof words[0] && len < cap; i++)
+		if (number(indices, words[i]) > 0)
+			len += (size_t)snprintf(buf + len, cap - len, ", %zu %s", number(indices, words[i]), words[i]);
+}
+
+int indices_seen(const json_t *task, struct task_set *ret_counts)
+{
+	const json_t *indices = json_object_get(task, "indices");
+	size_t *counts = ret_counts->counts, ended;
+
+	if (!indices)
+		return 0;
+	counts[DTSS_TASK_SUCCEEDED] = number(indices, "succeeded");
+	counts[DTSS_TASK_FAILED] = number(indices, "failed");
+	counts[DTSS_TASK_CANCELLED] = number(indices, "cancelled");
+	counts[DTSS_TASK_SKIPPED] = number(indices, "skipped");
+	ended = counts[DTSS_TASK_SUCCEEDED] + counts[DTSS_TASK_FAILED] + counts[DTSS_TASK_CANCELLED] +
+		counts[DTSS_TASK_SKIPPED];
+	ret_counts->count = number(indices, "count");
+	counts[task_is_final(task) ? DTSS_TASK_CANCELLED : DTSS_TASK_RUNNING] += number(indices, "begun") - ended;
+	counts[task_is_final(task) ? TASK_SET_GONE : DTSS_TASK_BLOCKED] += ret_counts->count - number(indices, "begun");
+	return 1;
+}

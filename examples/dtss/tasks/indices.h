@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSS_INDICES_H
+#define DTSS_INDICES_H
+
+#include "dtss/cli.h"
+#include "dtss/tasks/task_set.h"
+
+/* The task that "42[7]" names: whoever has that index of the array now. 0: told; -1: it is no such name. */
+json_int_t indices_id(struct cli *cli, const char *text);
+/* What the task waits for has such names from the command line: makes ids of them. -1: told. */
+int indices_after(struct cli *cli);
+/* That name of a task, or its id. */
+void indices_name(const json_t *task, char *buf, size_t cap);
+/* "370 of 1000 ended, 1 failed"; empty: it is no array. */
+void indices_far(const json_t *task, char *buf, size_t cap);
+/* Its indices, as if each had been seen. 0: it is no array. */
+int indices_seen(const json_t *task, struct task_set *ret_counts);
+/* Makes a filter --array that names a continuation name the array that made the indices. 0, or -1: told. */
+int indices_filter(struct cli *cli);
+/* Returns 0 if the filter --array names an array, or -1: told. */
+int indices_check(const struct cli *cli);
+
+#endif

@@ -1,0 +1,208 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss/cli.h"
+
+#include <stdio.h>
+#include <string.h>
+#include "common/log.h"
+#include "dtss/client/again.h"
+#include "dtss/tasks/filter.h"
+#include "dtss/output/table.h"
+#include "dtss/tasks/view.h"
+
+static const char *number_text(char *buf, size_t cap, json_int_t number)
+{
+	snprintf(buf, cap, "%lld", (long long)number);
+	return buf;
+}
+
+/* ---- workers ---- */
+
+static const char *join(char *buf, size_t cap, const json_t *array)
+{
+	size_t len = 0, i;
+	const json_t *one;
+
+	buf[0] = '\0';
+	json_array_foreach (array, i, one) {
+		const char *text = json_string_value(one);
+
+		if (len < cap)
+			len += (size_t)snprintf(buf + len, cap - len, "%s%s", i ? "," : "", text ? text : "");
+	}
+	return buf;
+}
+
+/* "2 cpus, 7.8G mem, gpu=2": each as the option of dtss run has it. */
+static const char *resources_text(char *buf, size_t cap, const json_t *resources)
+{
+	const char *name;
+	json_t *amount;
+	size_t len = 0;
+
+	buf[0] = '\0';
+	json_object_foreach ((json_t *)resources, name, amount) {
+		double number = (double)json_integer_value(amount);
+
+		if (len >= cap)
+			break;
+		if (len > 0)
+			len += (size_t)snprintf(buf + len, cap - len, ", ");
+		if (len < cap && strcmp(name, "cpu") == 0)
+			len += (size_t)snprintf(buf + len, cap - len, "%g cpus", number / 1000);
+		else if (len < cap && strcmp(name, "memory") == 0)
+			len += (size_t)snprintf(buf + len, cap - len, "%.1fG mem", number / (1 << 30));
+		else if (len < cap)
+			len += (size_t)snprintf(buf + len, cap - len, "%s=%.0f", name, number);
+	}
+	return buf;
+}
+
+int command_workers(struct cli *cli)
+{
+	struct table t = { cli,
+			   { "NAME", "STATUS", "TASKS", "SLOTS", "TAGS", "ADDRESS", "SEEN", "RESOURCES" },
+			   .columns = cli->terminal ? 8 : 7 }; /* programs count on those of the first release */
+	char status[64], used[24], slots[24], tags[TABLE_CELL_MAX], seen[32], resources[TABLE_CELL_MAX];
+	struct call call = { 0 };
+	const json_t *worker;
+	size_t i;
+
+	if (call_ask(cli, &call, "GET", "/workers", NULL) != 0) {
+		call_fini(&call);
+		return CLI_FAILED;
+	}
+	if (cli->json)
+		print_json(call.json);
+	json_array_foreach (cli->json ? NULL : json_object_get(call.json, "workers"), i, worker) {
+		snprintf(status, sizeof status, "%s%s%s%s", task_text(worker, "status"),
+			 json_is_true(json_object_get(worker, "draining")) ? ",draining" : "",
+			 json_is_true(json_object_get(worker, "cordoned")) ? ",cordoned" : "",
+			 json_is_true(json_object_get(worker, "stopping")) ? ",stopping" : "");
+		number_text(used, sizeof used, task_number(worker, "used"));
+		number_text(slots, sizeof slots, task_number(worker, "max_tasks"));
+		task_span(worker, "last_seen_at", NULL, seen, sizeof seen);
+		table_add(&t, (const char *[]){ task_text(worker, "name"), status, used, slots,
+						join(tags, sizeof tags, json_object_get(worker, "tags")),
+						task_text(worker, "address"), seen,
+						resources_text(resources, sizeof resources,
+							       json_object_get(worker, "resources")) });
+	}
+	table_print(&t);
+	call_fini(&call);
+	return CLI_OK;
+}
+
+/* ---- show, stats: whatever members there are ---- */
+
+static void print_text(const char *text)
+{
+	char clean[LOG_LINE_MAX];
+
+	log_escape(clean, sizeof clean, text);
+	fputs(clean, stdout);
+}
+
+static void print_value(const json_t *value)
+{
+	const char *name;
+	json_t *one;
+	size_t i;
+
+	if (json_is_string(value)) {
+		print_text(json_string_value(value));
+	} else if (json_is_object(value)) {
+		json_object_foreach ((json_t *)value, name, one) {
+			print_text(name);
+			putchar('=');
+			print_value(one);
+			putchar(' ');
+		}
+	} else if (json_is_array(value)) {
+		json_array_foreach (value, i, one) {
+			fputs(i ? " " : "", stdout);
+			print_value(one);
+		}
+	} else {
+		json_dumpf(value, stdout, JSON_ENCODE_ANY);
+	}
+}
+
+static void print_attempts(const struct cli *cli, const json_t *attempts)
+{
+	struct table t = { cli, { "ATTEMPT", "STATE", "WORKER", "END", "WAITED", "RUNTIME", "DETAIL" }, .columns = 7 };
+	char number[24], end[64], waited[32], span[32];
+	const json_t *a;
+	size_t i;
+
+	json_array_foreach (attempts, i, a) {
+		number_text(number, sizeof number, task_number(a, "attempt"));
+		task_end(a, end, sizeof end);
+		task_span(a, "granted_at", task_text(a, "started_at")[0] ? "started_at" : "ended_at", waited,
+			  sizeof waited);
+		task_span(a, "started_at", "ended_at", span, sizeof span);
+		table_add(&t, (const char *[]){ number, task_text(a, "state"), task_text(a, "worker"), end, waited,
+						span, task_text(a, "detail") });
+	}
+	table_print(&t);
+}
+
+void print_members(const json_t *object)
+{
+	char command[COMMAND_TEXT_MAX];
+	const char *name;
+	json_t *value;
+
+	json_object_foreach ((json_t *)object, name, value) {
+		if (strcmp(name, "attempts") == 0)
+			continue;
+		printf("%-18s", name);
+		task_command(object, command, sizeof command);
+		if (strcmp(name, "argv") == 0)
+			print_text(command);
+		else
+			print_value(value);
+		putchar('\n');
+	}
+}
+
+static int show_each(struct cli *cli)
+{
+	struct call call = { 0 };
+	int status = CLI_OK;
+	char path[64];
+
+	for (int i = 0; i < cli->operand_count; i++) {
+		json_int_t id = operand_id(cli, cli->operands[i]);
+
+		snprintf(path, sizeof path, "/tasks/%lld", (long long)id);
+		if (id == 0 || call_ask(cli, &call, "GET", path, NULL) != 0) {
+			status = CLI_FAILED;
+		} else if (cli->json) {
+			print_json(call.json);
+		} else {
+			fputs(i ? "\n" : "", stdout);
+			print_members(call.json);
+			print_attempts(cli, json_object_get(call.json, "attempts"));
+		}
+	}
+	call_fini(&call);
+	return status;
+}
+
+int command_show(struct cli *cli)
+{
+	return filter_select(cli, show_each);
+}
+
+int command_stats(struct cli *cli)
+{
+	struct call call = { 0 };
+	int rc = call_ask(cli, &call, "GET", "/stats", NULL);
+
+	if (rc == 0 && cli->json)
+		print_json(call.json);
+	else if (rc == 0)
+		print_members(call.json);
+	call_fini(&call);
+	return rc == 0 ? CLI_OK : CLI_FAILED;
+}

@@ -1,0 +1,149 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss/cli.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <dtss.h>
+#include "dtss/tasks/columns.h"
+#include "dtss/tasks/filter.h"
+#include "dtss/client/pages.h"
+#include "dtss/tasks/rows.h"
+#include "dtss/output/table.h"
+
+/*
+ * Who reads everything gets each task as it comes, by growing id. To be sorted they are all gathered first. Otherwise the
+ * newest are asked for, and shown the other way round: where a person looks is the end.
+ */
+struct list {
+	struct cli *cli;
+	struct columns columns;
+	struct rows rows;
+	struct table table;
+	int gather;        /* into rows */
+	uint64_t until_ms; /* so long those are counted that a terminal does not show; 0: they are not */
+	int uncounted;     /* there were more then */
+	size_t printed;
+};
+
+static uint64_t list_ms(void)
+{
+	return dtss_now().mono_ns / 1000000;
+}
+
+/* ---- out ---- */
+
+static void print_cells(struct list *list, const char *const *cells)
+{
+	if (!list->cli->json)
+		table_add(&list->table, cells);
+	else if (list->cli->json_lines)
+		puts(cells[0]);
+	else
+		printf("%s%s", list->printed ? "," : "{\"tasks\":[", cells[0]);
+	list->printed++;
+}
+
+static void print_rows(struct list *list, int backwards)
+{
+	const char *cells[COLUMNS_MAX];
+
+	rows_sort(&list->rows);
+	for (size_t i = 0; i < list->rows.count; i++) {
+		const char *at = list->rows.all[backwards ? list->rows.count - 1 - i : i];
+
+		for (size_t j = 0; j < list->rows.cells; j++, at = row_next(at))
+			cells[j] = at;
+		print_cells(list, cells);
+	}
+}
+
+static void print_end(struct list *list, int sorted)
+{
+	size_t more = list->rows.seen - list->rows.count;
+
+	if (!list->cli->json)
+		table_print(&list->table);
+	else if (!list->cli->json_lines)
+		printf("%s],\"next\":null}\n", list->printed ? "" : "{\"tasks\":[");
+	if (!list->cli->terminal || list->cli->limit || more == 0)
+		return;
+	fflush(stdout);
+	fprintf(stderr, "the %s %zu of %s%zu: --limit shows more, and a pipe gets all\n", sorted ? "first" : "newest",
+		list->rows.count, list->uncounted ? "more than " : "", list->rows.seen);
+}
+
+/* ---- in ---- */
+
+static int take(void *ctx, json_t *task)
+{
+	struct list *list = ctx;
+	char texts[COLUMNS_MAX][COMMAND_TEXT_MAX], *dump = NULL;
+	const char *cells[COLUMNS_MAX];
+
+	if (list->gather && !list->rows.sort && list->rows.count == list->rows.limit) {
+		list->rows.seen++;
+		list->uncounted = list_ms() >= list->until_ms;
+		return list->uncounted;
+	}
+	if (list->cli->json) {
+		cells[0] = dump = json_dumps(task, JSON_COMPACT);
+		if (!dump)
+			abort(); /* as in table_add() */
+	}
+	for (size_t i = 0; i < list->columns.count && !dump; i++) {
+		const struct column *column = list->columns.all[i];
+
+		column->show(column, task, list->cli->terminal, texts[i], sizeof texts[i]);
+		cells[i] = texts[i];
+	}
+	if (list->gather)
+		rows_add(&list->rows, task, cells);
+	else
+		print_cells(list, cells);
+	free(dump);
+	return list->gather && !list->rows.sort && list->until_ms == 0 && list->rows.count == list->rows.limit;
+}
+
+/* The newest first; a scheduler that cannot say them is asked for all. */
+static int read_newest(struct list *list)
+{
+	static struct columns newest;
+	char unused[PROBLEM_SENTENCE_MAX];
+	int rc = pages_each(list->cli, PAGES_NEWEST, take, list);
+
+	if (rc != PAGES_UNKNOWN)
+		return rc;
+	(void)columns_parse(&newest, "-id", 1, unused);
+	list->rows.sort = &newest;
+	return pages_each(list->cli, PAGES_OLDEST, take, list);
+}
+
+int command_ls(struct cli *cli)
+{
+	struct list list = { .cli = cli, .table.cli = cli };
+	int sorted = cli->sort.count > 0, rc;
+
+	filter_retried(cli);
+	if (!cli->indices && !filter_value(cli, "array") && !filter_value(cli, "label"))
+		(void)filter_set(cli, "indices", "no");
+	if (cli->columns.count > 0)
+		list.columns = cli->columns;
+	else
+		columns_choose(&list.columns, cli);
+	for (size_t i = 0; i < list.columns.count; i++)
+		list.table.heads[i] = list.columns.all[i]->head;
+	list.table.columns = list.columns.count;
+	list.rows.cells = cli->json ? 1 : list.columns.count;
+	list.rows.sort = sorted ? &cli->sort : NULL;
+	list.rows.limit = cli->limit ? cli->limit : cli->terminal ? LIST_PAGE_SHOWN : 0;
+	list.until_ms = cli->terminal && !cli->limit ? list_ms() + LIST_COUNT_MS : 0;
+	list.gather = sorted || list.rows.limit > 0;
+	rc = sorted || !list.gather ? pages_each(cli, PAGES_OLDEST, take, &list) : read_newest(&list);
+	if (rc == 0) {
+		print_rows(&list, !sorted);
+		print_end(&list, sorted);
+	}
+	rows_fini(&list.rows);
+	return rc == 0 ? CLI_OK : CLI_FAILED;
+}

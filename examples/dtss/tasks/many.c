@@ -1,0 +1,216 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss/tasks/many.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+#include <dtss.h>
+#include "dtss/client/again.h"
+#include "dtss/tasks/filter.h"
+#include "dtss/tasks/followers.h"
+#include "dtss/workflow/group.h"
+#include "dtss/tasks/indices.h"
+#include "dtss/output/live.h"
+#include "dtss/tasks/view.h"
+
+/*
+ * The scheduler works through the tasks, and answers in between, so that a person sees how far it is and no proxy loses its
+ * patience. What it did is not done again, so each of these requests may be repeated.
+ */
+struct many {
+	const struct many_verb *verb;
+	json_int_t found;
+	json_int_t done;
+	json_int_t left;
+	json_int_t meant; /* how many it will be; 0: nobody wants to see that */
+};
+
+static const struct many_verb {
+	const char *command;
+	const char *route;
+	const char *would; /* be */
+	int live;          /* only tasks that have not ended */
+	json_int_t few;    /* of more a person is asked whether he means them */
+} verbs[] = {
+	{ "cancel", "cancel", "cancelled", 1, MANY_FEW },
+	{ "retry", "retry", "submitted again", 0, INT64_MAX },
+	{ "hold", "hold", "held", 1, INT64_MAX },
+	{ "release", "release", "released", 1, INT64_MAX },
+	{ "rm", "remove", "removed", 0, 0 },
+};
+
+static const struct many_verb *find_verb(const struct cli *cli)
+{
+	size_t i = 0;
+
+	while (strcmp(verbs[i].command, cli->command->name) != 0)
+		i++;
+	return &verbs[i];
+}
+
+static void add(struct many *m, const json_t *answer)
+{
+	m->found += task_number(answer, "found");
+	m->done += task_number(answer, "done");
+	m->left += task_number(answer, "left");
+}
+
+static void show(const struct many *m)
+{
+	char line[SENTENCE_MAX];
+
+	if (!m->meant)
+		return;
+	snprintf(line, sizeof line, "%s %lld of %lld", m->verb->would, (long long)m->done, (long long)m->meant);
+	live_show(line);
+}
+
+/* 0, or -1: told. */
+static int ask(const struct cli *cli, struct many *m, int dry_run)
+{
+	char query[CALL_PATH_MAX], path[CALL_PATH_MAX + 256], next[128] = "";
+	struct call call = { 0 };
+	int rc = filter_query(cli, query);
+
+	do {
+		snprintf(path, sizeof path, "/tasks/%s?dry_run=%s%s%s%s%s", m->verb->route, dry_run ? "yes" : "no",
+			 cli->all ? "&all=yes" : "", next[0] ? "&after=" : "", next, query);
+		if (rc == 0)
+			rc = call_ask(cli, &call, "POST", path, NULL);
+		if (rc != 0)
+			break;
+		add(m, call.json);
+		show(m);
+		snprintf(next, sizeof next, "%s", task_text(call.json, "next"));
+	} while (next[0]);
+	live_show("");
+	call_fini(&call);
+	return rc;
+}
+
+static int retry_last(const struct cli *cli, struct many *m, json_int_t id)
+{
+	struct call call = { .once = 1 };
+	char path[64];
+	int rc;
+
+	m->found++;
+	if (cli->dry_run)
+		return 0;
+	snprintf(path, sizeof path, "/tasks/%lld/retry", (long long)id);
+	rc = call_ask(cli, &call, "POST", path, NULL);
+	m->done += rc == 0;
+	call_fini(&call);
+	return rc;
+}
+
+static int retry_and_count_followers(const struct cli *cli, struct many *m)
+{
+	json_t *ids = json_object();
+	json_int_t count = -1;
+
+	if (followers_find(cli, ids) == 0 && ask(cli, m, cli->dry_run) == 0)
+		count = m->found > 0 ? (json_int_t)json_object_size(ids) : 0;
+	if (count > 0 && !cli->dry_run)
+		count = followers_await(cli, ids);
+	json_decref(ids);
+	if (count < 0)
+		return -1;
+	m->found += count;
+	m->done += cli->dry_run ? 0 : count;
+	return 0;
+}
+
+/* The last tasks of a group run once more behind those that are retried. They are chosen first, so that none runs twice. */
+static int ask_group(const struct cli *cli, struct many *m)
+{
+	json_t *lasts = json_array();
+	int retry = strcmp(m->verb->command, "retry") == 0, rc = retry ? group_lasts(cli, lasts) : 0;
+
+	if (rc == 0)
+		rc = retry ? retry_and_count_followers(cli, m) : ask(cli, m, cli->dry_run);
+	if (rc == 0 && m->found == 0)
+		rc = group_check(cli, filter_value(cli, "group"));
+	for (size_t i = 0; rc == 0 && (cli->dry_run ? m->found : m->done) > 0 && i < json_array_size(lasts); i++)
+		rc = retry_last(cli, m, json_integer_value(json_array_get(lasts, i)));
+	json_decref(lasts);
+	return rc;
+}
+
+static const char *tasks(json_int_t count)
+{
+	return count == 1 ? "task" : "tasks";
+}
+
+static void print(const struct cli *cli, const struct many *m)
+{
+	json_t *sum;
+
+	if (!cli->json) {
+		printf("%lld %s %s%s\n", (long long)(cli->dry_run ? m->found : m->done),
+		       tasks(cli->dry_run ? m->found : m->done), cli->dry_run ? "would be " : "", m->verb->would);
+		return;
+	}
+	sum = json_pack("{s:I s:I s:I}", "found", m->found, "done", m->done, "left", m->left);
+	print_json(sum);
+	json_decref(sum);
+}
+
+/* Who cannot answer, such as a script, is not asked. */
+static int is_meant(const struct cli *cli, const struct many_verb *verb, json_int_t found)
+{
+	char answer[16] = "";
+
+	if (found <= verb->few || cli->yes || !isatty(STDIN_FILENO)) {
+		if (found > MANY_FEW)
+			say("%lld tasks will be %s", (long long)found, verb->would);
+		return 1;
+	}
+	fprintf(stderr, "dtss: %lld %s will be %s: go on? [y/N] ", (long long)found, tasks(found), verb->would);
+	if (fgets(answer, sizeof answer, stdin) && (answer[0] == 'y' || answer[0] == 'Y'))
+		return 1;
+	say("nothing was done");
+	return 0;
+}
+
+int many_indices(struct cli *cli, json_int_t array)
+{
+	struct many m = { .verb = find_verb(cli) };
+	char id[24];
+	int rc;
+
+	snprintf(id, sizeof id, "%lld", (long long)array);
+	(void)filter_set(cli, "array", id);
+	rc = ask(cli, &m, 0);
+	(void)filter_drop(cli, "array");
+	return rc;
+}
+
+int many_run(struct cli *cli)
+{
+	struct many m = { .verb = find_verb(cli) }, before = m;
+	int rc;
+
+	if (m.verb->live && (filter_value(cli, "since") || filter_value(cli, "until"))) {
+		say("--since and --until are about when tasks ended: those cannot be %s", m.verb->would);
+		return CLI_USAGE;
+	}
+	if (!m.verb->live)
+		filter_retried(cli);
+	if (!cli->dry_run && live_is_on()) { /* who sits there can still stop it */
+		if (ask(cli, &before, 1) != 0)
+			return CLI_FAILED;
+		if (!is_meant(cli, m.verb, before.found))
+			return CLI_FAILED;
+		m.meant = before.found;
+	}
+	rc = filter_value(cli, "group") ? ask_group(cli, &m) : ask(cli, &m, cli->dry_run);
+	if (rc == 0 && m.found == 0 && filter_value(cli, "array"))
+		rc = indices_check(cli);
+	if (rc == 0 || m.done > 0)
+		print(cli, &m);
+	if (m.left > 0)
+		say("%lld %s changed meanwhile and stayed as %s", (long long)m.left, tasks(m.left),
+		    m.left == 1 ? "it was" : "they were");
+	return rc == 0 ? CLI_OK : CLI_FAILED;
+}

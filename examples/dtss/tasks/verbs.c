@@ -1,0 +1,138 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss/cli.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <dtss.h>
+#include "dtss/client/again.h"
+#include "dtss/tasks/filter.h"
+#include "dtss/tasks/many.h"
+#include "dtss/tasks/view.h"
+
+int each_task(struct cli *cli, const char *method, const char *verb,
+	      int (*answered)(struct cli *cli, json_int_t id, const struct call *call))
+{
+	struct call call = { .once = strcmp(method, "GET") != 0 };
+	int status = CLI_OK;
+	char path[96];
+
+	for (int i = 0; i < cli->operand_count; i++) {
+		json_int_t id = operand_id(cli, cli->operands[i]);
+
+		snprintf(path, sizeof path, "/tasks/%lld%s", (long long)id, verb);
+		if (id == 0 || call_ask(cli, &call, method, path, NULL) != 0)
+			status = CLI_FAILED;
+		else if (cli->json)
+			print_json(call.json);
+		else if (answered(cli, id, &call) != CLI_OK)
+			status = CLI_FAILED;
+	}
+	call_fini(&call);
+	return status;
+}
+
+/* It was retried before: nothing was done, which is what whoever repeats a command wants; else he learns what to do. */
+static void tell_known(json_int_t id, const json_t *newest)
+{
+	long long next = (long long)task_number(newest, "id");
+	const char *state = task_text(newest, "state");
+
+	if (task_is_final(newest) && strcmp(state, "succeeded") != 0)
+		say("task %lld was retried before, as %lld, which is %s: dtss retry %lld does it once more",
+		    (long long)id, next, state, next);
+	else
+		say("task %lld was retried before, as %lld, which is %s", (long long)id, next, state);
+}
+
+static int verb_answered(struct cli *cli, json_int_t id, const struct call *call)
+{
+	if (strcmp(cli->command->name, "retry") != 0)
+		return CLI_OK;
+	printf("%lld\n", (long long)task_number(call->json, "id"));
+	if (call->status == 200)
+		tell_known(id, call->json);
+	return CLI_OK;
+}
+
+/* 1: the verb could be done to it. */
+static int verb_fits(const struct cli *cli, const json_t *task)
+{
+	const char *verb = cli->command->name;
+	int state = dtss_task_state_parse(task_text(task, "state"));
+
+	if (strcmp(verb, "release") == 0)
+		return state == DTSS_TASK_HELD;
+	if (strcmp(verb, "hold") == 0)
+		return dtss_task_edge((uint32_t)state, DTSS_TASK_HELD);
+	return task_is_final(task) == (strcmp(verb, "cancel") != 0);
+}
+
+static int verb_would(struct cli *cli, json_int_t id, const struct call *call)
+{
+	if (verb_fits(cli, call->json))
+		return CLI_OK;
+	say("task %lld is %s", (long long)id, task_text(call->json, "state"));
+	return CLI_FAILED;
+}
+
+/* An array goes with all that stands for it; first these, so that who is interrupted can say the same again. */
+static int remove_indices(struct cli *cli)
+{
+	struct call call = { .quiet = 1 };
+	int status = CLI_OK;
+	char path[64];
+
+	for (int i = 0; i < cli->operand_count && status == CLI_OK; i++) {
+		json_int_t id = operand_id(cli, cli->operands[i]);
+
+		snprintf(path, sizeof path, "/tasks/%lld", (long long)id);
+		if (id == 0)
+			status = CLI_FAILED;
+		else if (call_ask(cli, &call, "GET", path, NULL) == 0 && json_object_get(call.json, "indices") &&
+			 task_is_final(call.json))
+			status = many_indices(cli, id) == 0 ? CLI_OK : CLI_FAILED;
+	}
+	call_fini(&call);
+	return status;
+}
+
+int command_task_verb(struct cli *cli)
+{
+	int status = filter_check(cli);
+	char verb[32];
+
+	if (status != CLI_OK)
+		return status;
+	if (cli->operand_count == 0)
+		return many_run(cli);
+	if (cli->dry_run)
+		return each_task(cli, "GET", "", verb_would);
+	if (strcmp(cli->command->name, "rm") == 0 && remove_indices(cli) != CLI_OK)
+		return CLI_FAILED;
+	snprintf(verb, sizeof verb, "/%s", strcmp(cli->command->name, "rm") == 0 ? "remove" : cli->command->name);
+	return each_task(cli, "POST", verb, verb_answered);
+}
+
+int command_worker_verb(struct cli *cli)
+{
+	struct call call = { .once = 1 };
+	int status = CLI_OK;
+	char path[1024];
+
+	for (int i = 0; i < cli->operand_count; i++) {
+		char *name = curl_easy_escape(NULL, cli->operands[i], 0);
+		int len = snprintf(path, sizeof path, "/workers/%s/%s", name ? name : "", cli->command->name);
+
+		curl_free(name);
+		if (len >= (int)sizeof path) {
+			say("%.64s...: no worker has so long a name", cli->operands[i]);
+			status = CLI_FAILED;
+		} else if (call_ask(cli, &call, "POST", path, NULL) != 0) {
+			status = CLI_FAILED;
+		} else if (cli->json) {
+			print_json(call.json);
+		}
+	}
+	call_fini(&call);
+	return status;
+}

@@ -1,0 +1,336 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss/tasks/view.h"
+#include "common/log.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/random.h>
+#include <time.h>
+#include <dtss.h>
+#include "common/rfc3339.h"
+#include "common/utf8.h"
+#include "common/words.h"
+#include "dtss/tasks/indices.h"
+
+const char *task_text(const json_t *object, const char *name)
+{
+	const char *text = json_string_value(json_object_get(object, name));
+
+	return text ? text : "";
+}
+
+json_int_t task_number(const json_t *object, const char *name)
+{
+	const json_t *number = json_object_get(object, name);
+
+	return json_is_integer(number) ? json_integer_value(number) : -1;
+}
+
+int task_is_final(const json_t *task)
+{
+	int state = dtss_task_state_parse(task_text(task, "state"));
+
+	return state >= 0 && dtss_task_state_terminal((uint32_t)state);
+}
+
+void task_end(const json_t *object, char *buf, size_t cap)
+{
+	const char *cause = task_text(object, "cause");
+	json_int_t code = task_number(object, "exit_code"), signal = task_number(object, "signal");
+
+	if (strcmp(cause, "exit") == 0 && code >= 0)
+		snprintf(buf, cap, "exit %lld", (long long)code);
+	else if (strcmp(cause, "signal") == 0 && signal > 0)
+		snprintf(buf, cap, "signal %lld", (long long)signal);
+	else
+		snprintf(buf, cap, "%s", cause);
+}
+
+static const json_t *last_attempt(const json_t *task)
+{
+	const json_t *attempts = json_object_get(task, "attempts");
+
+	return json_array_get(attempts, json_array_size(attempts) - 1);
+}
+
+const char *task_words(const json_t *task)
+{
+	const char *words = strstr(task_text(last_attempt(task), "detail"), LAST_WORDS);
+
+	return words ? words + strlen(LAST_WORDS) : "";
+}
+
+static void attempt_remark(const json_t *attempt, char *buf, size_t cap)
+{
+	char *words;
+
+	snprintf(buf, cap, "%s", task_text(attempt, "detail"));
+	if ((words = strstr(buf, LAST_WORDS)))
+		words[words - buf < 2 ? 0 : -2] = '\0'; /* and the "; " before them */
+}
+
+void task_remark(const json_t *task, char *buf, size_t cap)
+{
+	attempt_remark(last_attempt(task), buf, cap);
+}
+
+/* The status of a last attempt that a shell would have had a status for; else 125. */
+static int attempt_status(const json_t *attempt, char *sentence, size_t cap)
+{
+	const char *cause = task_text(attempt, "cause");
+	json_int_t code = task_number(attempt, "exit_code"), signal = task_number(attempt, "signal");
+	int started = strcmp(cause, "start_failed") != 0;
+	char detail[SENTENCE_MAX];
+
+	if (strcmp(cause, "exit") == 0 && code > 0 && code < 256)
+		return (int)code;
+	if (strcmp(cause, "signal") == 0 && signal > 0)
+		return CLI_SIGNAL + (int)signal;
+	if (strcmp(cause, "timeout") == 0)
+		cause = "timed out";
+	attempt_remark(attempt, detail, sizeof detail);
+	snprintf(sentence, cap, "%s%s%s", started || !detail[0] ? cause : "", started && detail[0] ? ": " : "", detail);
+	if (!started)
+		return task_number(attempt, "err") == ENOENT && strncmp(detail, "cwd:", 4) != 0 ? CLI_NOT_FOUND :
+												  CLI_NOT_STARTED;
+	return signal > 0 ? CLI_SIGNAL + (int)signal : CLI_NOT_RUN;
+}
+
+int task_status(const json_t *task, char *sentence, size_t cap)
+{
+	const json_t *last = last_attempt(task);
+	const char *state = task_text(task, "state"), *cause = task_text(task, "cause");
+
+	sentence[0] = '\0';
+	if (strcmp(state, "succeeded") == 0)
+		return CLI_OK;
+	if (strcmp(state, "failed") == 0 && last)
+		return attempt_status(last, sentence, cap);
+	if (strcmp(state, "skipped") == 0 && task_number(task, "culprit") > 0) {
+		snprintf(sentence, cap, "skipped: dependency on task %lld", (long long)task_number(task, "culprit"));
+		return CLI_NOT_RUN;
+	}
+	if (json_object_get(task, "indices")) {
+		snprintf(sentence, cap, "%s: ", state);
+		indices_far(task, sentence + strlen(sentence), cap - strlen(sentence));
+		return CLI_NOT_RUN;
+	}
+	snprintf(sentence, cap, "%s%s%s", state, strcmp(cause, "cancel") == 0 || !cause[0] ? "" : ": ",
+		 strcmp(cause, "cancel") == 0 ? "" : cause);
+	return CLI_NOT_RUN;
+}
+
+/* 1: the text has what a terminal must not see as it is, and what plain quotes cannot say otherwise. */
+static int has_unsafe(const char *text)
+{
+	uint32_t point;
+
+	for (size_t len; (len = utf8_decode(text, &point)) > 0; text += len)
+		if (utf8_unsafe(point))
+			return 1;
+	return 0;
+}
+
+/* $'a\nb', which bash, zsh and ksh read back as it was. */
+static void quote_unsafe(FILE *out, const char *text)
+{
+	static const char escapes[] = "\n\t\r\\'", letters[] = "ntr\\'";
+	uint32_t point;
+
+	fputs("$'", out);
+	for (size_t len; (len = utf8_decode(text, &point)) > 0; text += len) {
+		const char *escape = strchr(escapes, text[0]);
+
+		if (escape)
+			fprintf(out, "\\%c", letters[escape - escapes]);
+		else if (!utf8_unsafe(point))
+			fwrite(text, 1, len, out);
+		else
+			for (size_t i = 0; i < len; i++)
+				fprintf(out, "\\%03o", (unsigned char)text[i]);
+	}
+	fputc('\'', out);
+}
+
+/* As a shell would need it. */
+static void quote(FILE *out, const char *text)
+{
+	static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_@%+=:,./-";
+
+	if (text[0] && strspn(text, plain) == strlen(text)) {
+		fputs(text, out);
+		return;
+	}
+	if (has_unsafe(text)) {
+		quote_unsafe(out, text);
+		return;
+	}
+	fputc('\'', out);
+	for (; *text; text++)
+		fputs(*text == '\'' ? "'\\''" : (char[]){ *text, '\0' }, out);
+	fputc('\'', out);
+}
+
+void task_command(const json_t *task, char *buf, size_t cap)
+{
+	FILE *out = fmemopen(buf, cap, "w");
+	const json_t *word;
+	size_t i;
+
+	buf[0] = '\0';
+	if (!out)
+		return;
+	json_array_foreach (json_object_get(task, "argv"), i, word) {
+		fputs(i ? " " : "", out);
+		quote(out, json_string_value(word) ? json_string_value(word) : "");
+	}
+	(void)fclose(out); /* what does not fit is cut */
+	buf[cap - 1] = '\0';
+}
+
+int64_t task_span_ns(const json_t *object, const char *from, const char *to)
+{
+	int64_t begin, end = dtss_now().wall_ns;
+
+	if (rfc3339_parse(task_text(object, from), &begin) != 0)
+		return -1;
+	if (to && task_text(object, to)[0] && rfc3339_parse(task_text(object, to), &end) != 0)
+		return -1;
+	return end > begin ? end - begin : 0;
+}
+
+void span_text(int64_t ns, char *buf, size_t cap)
+{
+	int64_t s = ns / 1000000000;
+
+	if (s < 1)
+		snprintf(buf, cap, "%dms", (int)(ns / 1000000));
+	else if (s < 60)
+		snprintf(buf, cap, "%d.%ds", (int)s, (int)(ns / 100000000 % 10));
+	else if (s < 3600)
+		snprintf(buf, cap, "%dm%02ds", (int)(s / 60), (int)(s % 60));
+	else if (s < 86400)
+		snprintf(buf, cap, "%dh%02dm", (int)(s / 3600), (int)(s / 60 % 60));
+	else
+		snprintf(buf, cap, "%lldd%02dh", (long long)(s / 86400), (int)(s / 3600 % 24));
+}
+
+void task_span(const json_t *object, const char *from, const char *to, char *buf, size_t cap)
+{
+	int64_t span_ns = task_span_ns(object, from, to);
+
+	buf[0] = '\0';
+	if (span_ns >= 0)
+		span_text(span_ns, buf, cap);
+}
+
+void task_when(const json_t *object, const char *member, char *buf, size_t cap)
+{
+	int64_t wall_ns, now_ns = dtss_now().wall_ns;
+	struct tm then, now;
+	const char *format = "%Y-%m-%d";
+	time_t at, today;
+
+	buf[0] = '\0';
+	if (rfc3339_parse(task_text(object, member), &wall_ns) != 0)
+		return;
+	at = (time_t)(wall_ns / 1000000000);
+	today = (time_t)(now_ns / 1000000000);
+	if (!localtime_r(&at, &then) || !localtime_r(&today, &now))
+		return;
+	if (then.tm_year == now.tm_year && then.tm_yday == now.tm_yday)
+		format = "%H:%M:%S";
+	else if (at < today + 6 * 86400 && at > today - 6 * 86400)
+		format = "%a %H:%M";
+	else if (then.tm_year == now.tm_year)
+		format = "%b %e %H:%M";
+	(void)strftime(buf, cap, format, &then);
+}
+
+int task_new_key(char key[TASK_KEY_LEN])
+{
+	uint64_t noise[2];
+
+	if (getrandom(noise, sizeof noise, 0) != sizeof noise)
+		return -1;
+	snprintf(key, TASK_KEY_LEN, "dtss-%016llx%016llx", (unsigned long long)noise[0], (unsigned long long)noise[1]);
+	return 0;
+}
+
+static int task_give_key(json_t *task)
+{
+	char key[TASK_KEY_LEN];
+
+	if (json_object_get(task, "key"))
+		return 0;
+	return task_new_key(key) == 0 ? json_object_set_new(task, "key", json_string(key)) : -1;
+}
+
+int tell_waiting(const json_t *explanation)
+{
+	static const char *const waits[] = { "held",       "dependency", "delayed",  "no_workers", "no_tag",
+					     "no_tag_set", "not_online", "resource", "busy",       "signal" };
+	char clean[LOG_LINE_MAX];
+
+	for (size_t i = 0; i < sizeof waits / sizeof waits[0]; i++) {
+		if (strcmp(task_text(explanation, "why"), waits[i]) == 0) {
+			log_escape(clean, sizeof clean, task_text(explanation, "text"));
+			fprintf(stderr, "waiting: %s\n", clean + (strncmp(clean, "waits ", 6) == 0 ? 6 : 0));
+			return 1;
+		}
+	}
+	return 0;
+}
+
+int tell_again(json_int_t id, const json_t *attempt)
+{
+	static const char *const ends[][2] = { { "lost", "was lost" },
+					       { "released", "gave it back" },
+					       { "rejected", "could not take it" } };
+	char end[64];
+
+	for (size_t i = 0; i < sizeof ends / sizeof ends[0]; i++) {
+		if (strcmp(task_text(attempt, "cause"), ends[i][0]) == 0) {
+			say("task %lld: worker %s %s: it starts again", (long long)id, task_text(attempt, "worker"),
+			    ends[i][1]);
+			return 1;
+		}
+	}
+	task_end(attempt, end, sizeof end);
+	say("task %lld: attempt %lld ended with %s: it starts again", (long long)id,
+	    (long long)task_number(attempt, "attempt"), end);
+	return 0;
+}
+
+char *task_plain(struct cli *cli, const struct call *call)
+{
+	const char unknown[] = "unknown field \"";
+	int fewer = 0;
+
+	if (call->status != 400 || strncmp(task_text(call->json, "error"), unknown, sizeof unknown - 1) != 0)
+		return NULL;
+	for (size_t i = 0; i < json_task.count; i++)
+		fewer |= (json_task.fields[i].flags & JSON_CALLED) &&
+			 json_object_del(cli->task, json_task.fields[i].name) == 0;
+	return fewer ? json_dumps(cli->task, JSON_COMPACT) : NULL;
+}
+
+int task_complete(struct cli *cli, char **ret_body)
+{
+	json_t *argv = json_array();
+
+	for (int i = 0; i < cli->operand_count; i++) {
+		if (json_array_append_new(argv, json_string(cli->operands[i])) != 0) {
+			say("argument %d: expected text in UTF-8, which JSON can carry", i + 1);
+			json_decref(argv);
+			return -1;
+		}
+	}
+	if (json_object_set_new(cli->task, "argv", argv) == 0 && task_give_key(cli->task) == 0)
+		*ret_body = json_dumps(cli->task, JSON_COMPACT);
+	if (!*ret_body)
+		say("out of memory");
+	return *ret_body ? 0 : -1;
+}

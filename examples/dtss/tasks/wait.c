@@ -1,0 +1,358 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss/tasks/wait.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+#include <dtss.h>
+#include "dtss/client/again.h"
+#include "dtss/tasks/filter.h"
+#include "dtss/tasks/indices.h"
+#include "dtss/output/live.h"
+#include "dtss/output/pace.h"
+#include "dtss/run/parting.h"
+#include "dtss/tasks/view.h"
+
+/*
+ * First each task is looked at. Then a few are looked at again and again; of many the events tell, which cost the scheduler
+ * nothing for a task that waits. Whatever those cannot tell, a whole look finds from time to time.
+ *
+ *	look ──► tell what has ended ──all──► over
+ *	  ▲                 │
+ *	  └── events ◄── pause
+ */
+struct wait {
+	struct cli *cli;
+	struct task_set *set;
+	struct call call;
+	struct pace pace;
+	uint64_t begin_ms;
+	uint64_t look_ms; /* when all are to be looked at again */
+	uint64_t seq;     /* the last event that was seen */
+	int no_events;    /* the scheduler is of a release without them */
+	size_t told;      /* so many of the set, in its order */
+	size_t failed;
+	uint64_t next_ms; /* since then what takes the place of the next to be told has been expected; 0: it is not */
+	int shown;        /* a line on the terminal */
+	struct wait_meant meant;
+};
+
+static uint64_t wait_ms(void)
+{
+	return dtss_now().mono_ns / 1000000;
+}
+
+static uint32_t state_of(const json_t *task, const char *member)
+{
+	int state = dtss_task_state_parse(task_text(task, member));
+
+	return state > 0 ? (uint32_t)state : 0;
+}
+
+/* ---- looks ---- */
+
+/* Leaves it in w->call. 0, or -1: told, and there is no use in going on. */
+static int look_at(struct wait *w, json_int_t id)
+{
+	char path[64];
+	int rc;
+
+	snprintf(path, sizeof path, "/tasks/%lld", (long long)id);
+	rc = call_persist(w->cli, &w->call, "GET", path, NULL);
+	task_set_see(w->set, id, rc == 0 ? state_of(w->call.json, "state") : TASK_SET_GONE);
+	return rc == 0 || w->call.status == 404 ? 0 : -1;
+}
+
+static const struct task_set_one *nth(const struct wait *w, size_t i)
+{
+	return &w->set->tasks[w->set->by_id[i]];
+}
+
+/* How many would come with a page of the list that begins with this one. */
+static size_t near_by(const struct wait *w, size_t i)
+{
+	size_t end = task_set_from(w->set, nth(w, i)->id + LIST_PAGE), count = 0;
+
+	for (; i < end; i++)
+		count += !task_set_over(nth(w, i)->state);
+	return count;
+}
+
+/* Gives the first that was not looked at, or 0: told. */
+static size_t look_at_page(struct wait *w, size_t i)
+{
+	char path[96];
+	json_t *page, *task;
+	size_t first = i, at;
+	int rc = 0;
+
+	snprintf(path, sizeof path, "/tasks?limit=%d&after=%lld", LIST_PAGE, (long long)nth(w, i)->id - 1);
+	if (call_persist(w->cli, &w->call, "GET", path, NULL) != 0)
+		return 0;
+	page = json_incref(w->call.json);
+	json_array_foreach (json_object_get(page, "tasks"), at, task) {
+		json_int_t id = task_number(task, "id");
+
+		for (; rc == 0 && i < w->set->count && nth(w, i)->id < id; i++) /* it is not there: that is told */
+			rc = task_set_over(nth(w, i)->state) ? 0 : look_at(w, nth(w, i)->id);
+		task_set_see(w->set, id, state_of(task, "state"));
+		i = task_set_from(w->set, id + 1);
+	}
+	json_decref(page);
+	if (rc == 0 && i == first)
+		rc = look_at(w, nth(w, i++)->id);
+	return rc == 0 ? i : 0;
+}
+
+static int look_at_all(struct wait *w)
+{
+	size_t i = 0;
+
+	while (i < w->set->count) {
+		if (task_set_over(nth(w, i)->state)) {
+			i++;
+		} else if (near_by(w, i) < WAIT_PAGE_MIN) {
+			if (look_at(w, nth(w, i++)->id) != 0)
+				return -1;
+		} else if ((i = look_at_page(w, i)) == 0) {
+			return -1;
+		}
+	}
+	return 0;
+}
+
+/* ---- events ---- */
+
+/* What happens from here on will be among the events. */
+static int events_from_here(struct wait *w)
+{
+	if (call_persist(w->cli, &w->call, "GET", "/stats", NULL) != 0)
+		return -1;
+	w->seq = (uint64_t)task_number(w->call.json, "seq");
+	return 0;
+}
+
+static size_t take_events(struct wait *w)
+{
+	char *rest = w->call.text, *line;
+	size_t count = 0;
+
+	while ((line = strsep(&rest, "\n")) && line[0]) {
+		json_t *event = json_loads(line, 0, NULL);
+
+		w->seq = (uint64_t)task_number(event, "seq");
+		if (strcmp(task_text(event, "type"), "task") == 0)
+			task_set_see(w->set, task_number(event, "task"), state_of(event, "to"));
+		json_decref(event);
+		count++;
+	}
+	return count;
+}
+
+/* 0, or -1: told. When there are none to be had, the next look is at all. */
+static int read_events(struct wait *w)
+{
+	char path[64];
+	int rc;
+
+	do {
+		snprintf(path, sizeof path, "/events?after=%" PRIu64, w->seq);
+		w->call.quiet = 1;
+		rc = call_persist_lines(w->cli, &w->call, "GET", path, NULL);
+		w->call.quiet = 0;
+		if (rc != 0) {
+			w->no_events |= w->call.status == 404;
+			w->look_ms = 0;
+			return w->call.status >= 400 && w->call.status < 500 ? 0 : -1;
+		}
+	} while (w->call.len > 0 && take_events(w) == DTSS_EVENTS_MAX);
+	return 0;
+}
+
+/* 0, or -1: told. */
+static int refresh(struct wait *w)
+{
+	uint64_t begin_ms = wait_ms();
+
+	if (task_set_live(w->set) <= WAIT_FEW)
+		return look_at_all(w);
+	if (!w->no_events && begin_ms < w->look_ms)
+		return read_events(w);
+	if ((!w->no_events && events_from_here(w) != 0) || look_at_all(w) != 0)
+		return -1;
+	w->look_ms = wait_ms() + WAIT_LOOK_MS + (wait_ms() - begin_ms) * WAIT_COST;
+	return 0;
+}
+
+/* ---- what is said ---- */
+
+static int is_told(const struct wait *w)
+{
+	return w->cli->operand_count > 0 || w->failed <= JOBS_TOLD_MAX;
+}
+
+/* 0, or -1: told. */
+static int tell(struct wait *w, const struct task_set_one *one)
+{
+	char sentence[SENTENCE_MAX], end[64];
+	const char *words;
+
+	if (one->state == DTSS_TASK_SKIPPED) {
+		if (look_at(w, one->id) != 0)
+			return -1;
+		if (wait_as_meant(w->cli, w->call.json, &w->meant)) {
+			if (w->cli->json)
+				print_json(w->call.json);
+			return 0;
+		}
+	}
+	w->failed += one->state != DTSS_TASK_SUCCEEDED;
+	if (one->state == TASK_SET_GONE || (!w->cli->json && (one->state == DTSS_TASK_SUCCEEDED || !is_told(w))))
+		return 0;
+	if (look_at(w, one->id) != 0)
+		return -1;
+	if (w->cli->json && w->call.json) {
+		live_show("");
+		print_json(w->call.json);
+	}
+	if (one->state == DTSS_TASK_SUCCEEDED || one->state == TASK_SET_GONE || !is_told(w))
+		return 0;
+	task_end(w->call.json, end, sizeof end);
+	(void)task_status(w->call.json, sentence, sizeof sentence);
+	words = task_words(w->call.json);
+	say("task %lld: %s%s%s", (long long)one->id, sentence[0] ? sentence : end, words[0] ? ": " : "", words);
+	return 0;
+}
+
+/* Whoever names a task or a group means what it has come to, so what took its place is waited for. 1: that has not ended, or is not
+ * there yet; 0: nothing more comes; -1: told. */
+static int goes_on(struct wait *w, size_t i)
+{
+	const struct task_set_one *one = &w->set->tasks[i];
+	json_int_t next = 1;
+
+	if ((w->cli->operand_count == 0 && !filter_value(w->cli, "group")) || one->state == DTSS_TASK_SUCCEEDED)
+		return 0;
+	while (next > 0) {
+		if (look_at(w, one->id) != 0)
+			return -1;
+		next = wait_next(w->cli, w->call.json);
+		if (next > 0) {
+			say("task %lld was retried, as %lld", (long long)one->id, (long long)next);
+			task_set_replace(w->set, i, next);
+			w->next_ms = 0;
+		}
+	}
+	if (next != WAIT_NEXT_SOON)
+		return !task_set_over(one->state);
+	w->next_ms = w->next_ms ? w->next_ms : wait_ms();
+	return wait_ms() - w->next_ms < WAIT_NEXT_MS;
+}
+
+static int tell_ended(struct wait *w)
+{
+	int rc = 0;
+
+	while (rc == 0 && w->told < w->set->count && task_set_over(w->set->tasks[w->told].state)) {
+		rc = goes_on(w, w->told);
+		if (rc == 0)
+			rc = tell(w, &w->set->tasks[w->told++]);
+	}
+	return rc < 0 ? -1 : 0;
+}
+
+/* Why the first of those that wait does, when none runs. */
+static void explain(struct wait *w, char *buf, size_t cap)
+{
+	size_t len = strlen(buf);
+	char path[64];
+
+	for (size_t i = w->told; i < w->set->count; i++) {
+		if (task_set_over(w->set->tasks[i].state))
+			continue;
+		snprintf(path, sizeof path, "/tasks/%lld/explain", (long long)w->set->tasks[i].id);
+		if (call_persist(w->cli, &w->call, "GET", path, NULL) == 0)
+			snprintf(buf + len, cap - len, ": %s", task_text(w->call.json, "text"));
+		return;
+	}
+}
+
+/* Of one array its indices are told. */
+static const struct task_set *shown_set(const struct wait *w, struct task_set *indices)
+{
+	return w->set->count == 1 && indices_seen(w->call.json, indices) ? indices : w->set;
+}
+
+static void show(struct wait *w, uint64_t now)
+{
+	struct task_set indices = { 0 };
+	const struct task_set *set = shown_set(w, &indices);
+	size_t running = set->counts[DTSS_TASK_LEASED] + set->counts[DTSS_TASK_RUNNING];
+	char line[SENTENCE_MAX];
+
+	pace_note(&w->pace, now, set->count - task_set_live(set));
+	if (!live_is_on())
+		return;
+	pace_line(&w->pace, now, set, line, sizeof line);
+	if (running == 0 && now - w->begin_ms > EXPLAIN_AGAIN_MS)
+		explain(w, line, sizeof line);
+	live_show(line);
+	w->shown = 1;
+}
+
+/* What it has come to, for who has watched it. */
+static void show_end(struct wait *w)
+{
+	char line[SENTENCE_MAX], span[32];
+	struct task_set indices = { 0 };
+
+	live_show("");
+	if (!w->shown || w->told < w->set->count)
+		return;
+	span_text((int64_t)(wait_ms() - w->begin_ms) * 1000000, span, sizeof span);
+	pace_line(&w->pace, 0, shown_set(w, &indices), line, sizeof line);
+	fprintf(stderr, "%s, after %s\n", line, span);
+}
+
+/* The longer it takes, the less often; and looks at many tasks are never most of the scheduler's work. */
+static void pause_after(const struct wait *w, uint64_t asked_ms)
+{
+	uint64_t now = wait_ms(), pause_ms = (now - w->begin_ms) / WAIT_COST;
+
+	pause_ms = pause_ms < WAIT_MS_MIN ? WAIT_MS_MIN : pause_ms > WAIT_MS_MAX ? WAIT_MS_MAX : pause_ms;
+	if (w->no_events && pause_ms < (now - asked_ms) * WAIT_COST)
+		pause_ms = (now - asked_ms) * WAIT_COST;
+	usleep((useconds_t)pause_ms * 1000);
+}
+
+int wait_for(struct cli *cli, struct task_set *set)
+{
+	struct wait w = { .cli = cli, .set = set, .begin_ms = wait_ms() };
+	int rc;
+
+	if (set->count == 1)
+		parting_words("task %lld goes on without dtss", (long long)set->tasks[0].id);
+	else
+		parting_words("what has not ended goes on without dtss");
+	task_set_sort(set);
+	fflush(stdout); /* ids of what was submitted, which others may want at once */
+	for (;;) {
+		uint64_t asked_ms = wait_ms();
+
+		rc = refresh(&w);
+		if (rc == 0)
+			rc = tell_ended(&w);
+		if (rc != 0 || w.told == set->count)
+			break;
+		show(&w, asked_ms);
+		pause_after(&w, asked_ms);
+	}
+	show_end(&w);
+	if (!is_told(&w))
+		wait_tell_rest(cli, set, w.failed);
+	call_fini(&w.call);
+	task_set_fini(set);
+	return rc == 0 && w.failed == 0 ? CLI_OK : CLI_FAILED;
+}

@@ -1,0 +1,106 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss/tasks/filter.h"
+#include "dtss/workflow/group.h"
+#include "dtss/client/pages.h"
+#include "dtss/tasks/view.h"
+#include "dtss/tasks/wait.h"
+
+/* dtss wait: which tasks those are. */
+
+static int add(void *ctx, json_t *task)
+{
+	int state = dtss_task_state_parse(task_text(task, "state"));
+
+	task_set_add(ctx, task_number(task, "id"), state > 0 ? (uint32_t)state : 0);
+	return 0;
+}
+
+static json_int_t last_id(const struct task_set *set)
+{
+	return set->count > 0 ? set->tasks[set->count - 1].id : 0; /* the oldest came first */
+}
+
+/* What came into a group while others of it were waited for. */
+struct later {
+	struct task_set set;
+	json_int_t after;
+};
+
+static int add_later(void *ctx, json_t *task)
+{
+	struct later *later = ctx;
+
+	return task_number(task, "id") > later->after ? add(&later->set, task) : 0;
+}
+
+/* An array tells of its indices, but not of one that was retried and runs by itself. */
+static int find_living(struct cli *cli, struct task_set *set)
+{
+	int rc;
+
+	(void)filter_drop(cli, "indices");
+	(void)filter_set(cli, "state", "blocked,held,delayed,ready,leased,running");
+	rc = pages_each(cli, PAGES_OLDEST, add, set);
+	(void)filter_drop(cli, "state");
+	(void)filter_set(cli, "indices", "no");
+	return rc;
+}
+
+static int wait_for_more(struct cli *cli, const char *group, json_int_t after, int status)
+{
+	int lives = group != NULL;
+
+	while (lives) {
+		struct later later = { .after = after };
+
+		lives = group_lives(cli, group);
+		if (pages_each(cli, PAGES_OLDEST, add_later, &later) != 0)
+			return CLI_FAILED;
+		if (later.set.count > 0)
+			after = last_id(&later.set);
+		else if (find_living(cli, &later.set) != 0)
+			return CLI_FAILED;
+		if (later.set.count == 0)
+			continue;
+		lives = 1;
+		status = wait_for(cli, &later.set) == CLI_OK ? status : CLI_FAILED;
+	}
+	return status;
+}
+
+int command_wait(struct cli *cli)
+{
+	struct task_set set = { 0 };
+	int64_t begin_ns = dtss_now().wall_ns;
+	int status = filter_check(cli), chosen = cli->operand_count == 0;
+	const char *group = chosen ? filter_value(cli, "group") : NULL;
+	int whole = group && cli->filter_count == 1; /* then also what is added to it meanwhile */
+
+	if (chosen)
+		(void)filter_set(cli, "retried", "no"); /* what took their place counts */
+	if (group)
+		(void)filter_set(cli, "indices", "no"); /* their array counts, or what took its place */
+	for (int i = 0; status == CLI_OK && i < cli->operand_count; i++) {
+		json_int_t id = operand_id(cli, cli->operands[i]);
+
+		if (id == 0)
+			status = CLI_USAGE;
+		task_set_add(&set, id, 0);
+	}
+	if (status == CLI_OK && chosen && pages_each(cli, PAGES_OLDEST, add, &set) != 0)
+		status = CLI_FAILED;
+	if (status == CLI_OK && set.count == 0) {
+		if (!group || group_check(cli, group) == 0)
+			say("there is no such task");
+		status = CLI_FAILED;
+	}
+	if ((filter_value(cli, "state") || filter_value(cli, "cause")) && task_set_live(&set) == set.count)
+		set.since_ns = begin_ns;
+	if (status == CLI_OK) {
+		json_int_t last = last_id(&set);
+
+		return wait_for_more(cli, whole ? group : NULL, last, wait_for(cli, &set));
+	}
+	task_set_fini(&set);
+	return status;
+}

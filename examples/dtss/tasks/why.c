@@ -1,0 +1,135 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss/cli.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include "common/log.h"
+#include "common/saved.h"
+#include "common/utf8.h"
+#include "dtss/client/again.h"
+#include "dtss/tasks/filter.h"
+#include "dtss/tasks/view.h"
+
+/* The last line that says something: most programs name there what went wrong. It ends with a NUL then. */
+static const char *last_line(char *text)
+{
+	const char *last = "";
+	char *rest = text, *line;
+
+	while ((line = saved_line(&rest)))
+		if ((line = saved_trim(line))[0])
+			last = line;
+	return last;
+}
+
+/* What it wrote last: its end has that, unless an agent of the first release ran it. */
+static void print_words(const struct cli *cli, struct call *call)
+{
+	char path[64], clean[LOG_LINE_MAX], line[SENTENCE_MAX];
+	int one = json_is_true(json_object_get(call->json, "one_output"));
+
+	utf8_cut(line, sizeof line, task_words(call->json));
+	snprintf(path, sizeof path, "/tasks/%lld/log?stream=%s", (long long)task_number(call->json, "id"),
+		 one ? "stdout" : "stderr");
+	if (!line[0] && call_fetch(cli, call, path) == 0 && call->len > 0)
+		utf8_cut(line, sizeof line, last_line(call->text));
+	log_escape(clean, sizeof clean, line);
+	printf("%s%s", clean[0] ? "; its last words: " : "", clean);
+}
+
+#define END_MAX 64 /* with what stands behind it */
+
+/* The end was the command's own; but the agent may know more of it, such as why its result was not taken. */
+static void own_end(const json_t *task, char *buf, size_t cap)
+{
+	char end[END_MAX - 2], remark[SENTENCE_MAX];
+
+	task_end(task, end, sizeof end);
+	task_remark(task, remark, sizeof remark);
+	snprintf(buf, cap, "%s%s%s", end, remark[0] ? ": " : "", remark);
+}
+
+/* How it failed, behind what the scheduler says; nothing when that is not to be had. */
+static void print_failure(const struct cli *cli, json_int_t id)
+{
+	char path[64], sentence[END_MAX + SENTENCE_MAX], clean[LOG_LINE_MAX];
+	struct call call = { 0 };
+
+	snprintf(path, sizeof path, "/tasks/%lld", (long long)id);
+	if (call_ask(cli, &call, "GET", path, NULL) == 0) {
+		(void)task_status(call.json, sentence, sizeof sentence);
+		if (!sentence[0])
+			own_end(call.json, sentence, sizeof sentence);
+		log_escape(clean, sizeof clean, sentence);
+		printf(", %s", clean);
+		print_words(cli, &call);
+	}
+	call_fini(&call);
+}
+
+/* Because of whom it was skipped, and how that one ended, if that is still to be had. */
+static void print_culprit(const struct cli *cli, json_int_t id)
+{
+	static const char *const ends[][2] = { { "succeeded", " succeeded" },
+					       { "failed", " failed" },
+					       { "cancelled", " was cancelled" },
+					       { "expired", " expired" },
+					       { "quarantined", " was quarantined" } };
+	const char *end = " ended otherwise", *state;
+	struct call call = { 0 };
+	char path[64];
+
+	snprintf(path, sizeof path, "/tasks/%lld", (long long)id);
+	state = call_ask(cli, &call, "GET", path, NULL) == 0 ? task_text(call.json, "state") : "";
+	for (size_t i = 0; i < sizeof ends / sizeof ends[0]; i++)
+		end = strcmp(state, ends[i][0]) == 0 ? ends[i][1] : end;
+	printf(", because task %lld%s", (long long)id, end);
+	call_fini(&call);
+}
+
+/* What it has to do with others. */
+static void print_links(const struct cli *cli, const json_t *answer)
+{
+	json_int_t culprit = task_number(answer, "culprit"), next = task_number(answer, "retried_by");
+
+	if (culprit > 0)
+		print_culprit(cli, culprit);
+	if (next > 0)
+		printf("; retried as %lld", (long long)next);
+}
+
+static int why_answered(struct cli *cli, json_int_t id, const struct call *call)
+{
+	const json_t *answer = call->json;
+	char clean[LOG_LINE_MAX];
+
+	(void)id;
+
+	log_escape(clean, sizeof clean, task_text(answer, "text"));
+	if (cli->operand_count > 1)
+		printf("%lld: ", (long long)task_number(answer, "id"));
+	if (cli->at)
+		printf("%s: ", task_text(answer, "time"));
+	fputs(clean, stdout);
+	if (!cli->at && !json_object_get(answer, "indices") && strcmp(task_text(answer, "why"), "finished") == 0 &&
+	    strstr(clean, "failed"))
+		print_failure(cli, task_number(answer, "id"));
+	print_links(cli, answer);
+	putchar('\n');
+	return CLI_OK;
+}
+
+static int why_each(struct cli *cli)
+{
+	char verb[48] = "/explain";
+
+	if (cli->at)
+		snprintf(verb, sizeof verb, "/explain?at=%" PRIu64, cli->at);
+	return each_task(cli, "GET", verb, why_answered);
+}
+
+int command_why(struct cli *cli)
+{
+	return filter_select(cli, why_each);
+}

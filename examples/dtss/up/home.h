@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSS_HOME_H
+#define DTSS_HOME_H
+
+#include "dtss/up/service.h"
+
+/* The user's own scheduler and agent, as dtss up starts them, and where they are found: in the state directory. */
+struct home {
+	char dir[PATH_LEN_MAX];
+	char token_file[PATH_LEN_MAX + 32];
+	struct service scheduler;
+	struct service agent;
+	int lock_fd;             /* of home_open() */
+	char path[PATH_LEN_MAX]; /* where the agent looks for programs: see chosen.h */
+};
+
+/* Looks, and makes nothing. 0, or -1: this user has no state directory. */
+int home_find(struct home *h);
+/* Where its scheduler serves, or did last. 0, or -1: it has none. */
+int home_url(const struct home *h, char url[URL_LEN_MAX]);
+
+/* Makes what is missing, and keeps other calls of dtss up and down away until home_close(). 0, or -1: told. */
+int home_open(struct home *h);
+void home_close(struct home *h);
+
+#endif

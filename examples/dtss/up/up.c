@@ -1,0 +1,338 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss/up/up.h"
+
+#include <errno.h>
+#include <limits.h>
+#include <netinet/in.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+#include <dtss.h>
+#include "dtss/client/address.h"
+#include "dtss/client/call.h"
+#include "dtss/up/chosen.h"
+#include "dtss/up/home.h"
+#include "dtss/tasks/view.h"
+
+#define ARGS_MAX (2 * UP_OPTIONS_MAX + 16)
+#define HOST "127.0.0.1"
+#define LENGTH(array) (sizeof(array) / sizeof((array)[0]))
+
+static const char *const scheduler_options[] = { "--listen", "--config" };
+static const char *const agent_options[] = { "--slots", "--tags", "--resource", "--users" };
+
+static const char agent_grace[] =
+	"waits for tasks that run: they have 10 s, and what has not ended then runs again after the next dtss up";
+
+static const char *find_option(const char *const *options, size_t count, const char *name)
+{
+	for (size_t i = 0; i < count; i++)
+		if (strcmp(options[i] + 2, name) == 0)
+			return options[i];
+	return NULL;
+}
+
+const char *up_option(const char *name)
+{
+	const char *option = find_option(scheduler_options, LENGTH(scheduler_options), name);
+
+	return option ? option : find_option(agent_options, LENGTH(agent_options), name);
+}
+
+const char *up_set(struct cli *cli, const char *name, const char *value)
+{
+	if (cli->up_count == UP_OPTIONS_MAX)
+		return "too many options";
+	cli->up[cli->up_count].option = up_option(name);
+	cli->up[cli->up_count++].value = value;
+	cli->up_given = cli->up_count;
+	return NULL;
+}
+
+static int is_for_agent(const char *option)
+{
+	return find_option(agent_options, LENGTH(agent_options), option + 2) != NULL;
+}
+
+/* ---- with what they are started ---- */
+
+static int port_is_free(unsigned port)
+{
+	struct sockaddr_in at = { .sin_family = AF_INET,
+				  .sin_port = htons((uint16_t)port),
+				  .sin_addr = { htonl(INADDR_LOOPBACK) } };
+	int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0), one = 1, rc;
+
+	if (fd < 0)
+		return 0;
+	rc = setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &one, sizeof one); /* as the scheduler will */
+	if (rc == 0)
+		rc = bind(fd, (struct sockaddr *)&at, sizeof at);
+	close(fd);
+	return rc == 0;
+}
+
+unsigned up_port(const char *before, unsigned first)
+{
+	unsigned port = 0;
+
+	if (sscanf(before, "http://" HOST ":%5u", &port) == 1 && port > 0 && port_is_free(port))
+		return port;
+	for (port = first; port < first + PORT_COUNT; port++)
+		if (port_is_free(port))
+			return port;
+	return 0;
+}
+
+static size_t add(char **args, size_t n, const char *option, const char *value)
+{
+	args[n] = (char *)option;
+	args[n + 1] = (char *)value;
+	return n + 2;
+}
+
+static size_t add_options(const struct cli *cli, int for_agent, char **args, size_t n)
+{
+	for (size_t i = 0; i < cli->up_count; i++)
+		if (is_for_agent(cli->up[i].option) == for_agent)
+			n = add(args, n, cli->up[i].option, cli->up[i].value);
+	return n;
+}
+
+/* Any port will do, so it stays the one that others know. */
+static int takes_any_port(const struct cli *cli)
+{
+	for (size_t i = 0; i < cli->up_count; i++)
+		if (strcmp(cli->up[i].option, "--listen") == 0)
+			return strcmp(cli->up[i].value, HOST ":0") == 0;
+	return 0;
+}
+
+static int start_scheduler(const struct cli *cli, struct home *h)
+{
+	char *args[ARGS_MAX] = { NULL }, before[URL_LEN_MAX] = "", listen[32];
+	size_t n = add_options(cli, 0, args, 1);
+	int any = takes_any_port(cli);
+
+	(void)home_url(h, before);
+	snprintf(listen, sizeof listen, HOST ":%u", up_port(before, any ? 0 : PORT_FIRST));
+	if (n == 1 || any) /* else it is said there */
+		n = add(args, n, "--listen", listen);
+	n = add(args, n, "--token-file", h->token_file);
+	(void)add(args, n, "--log-file", h->scheduler.log);
+	return service_start(&h->scheduler, args);
+}
+
+static int start_agent(const struct cli *cli, struct home *h)
+{
+	char *args[ARGS_MAX] = { NULL }, host[DTSS_NAME_LEN_MAX + 1] = "";
+	size_t n = add_options(cli, 1, args, 1);
+
+	chosen_path(h->path);
+	if (gethostname(host, sizeof host - 1) == 0 && host[0])
+		n = add(args, n, "--name", host);
+	if (h->path[0])
+		n = add(args, n, "--path", h->path);
+	n = add(args, n, "--server", cli->url);
+	n = add(args, n, "--token-file", h->token_file);
+	n = add(args, n, "--log-file", h->agent.log);
+	if (geteuid() == 0) /* who may read the token is root already */
+		args[n] = (char *)"--allow-root";
+	return service_start(&h->agent, args);
+}
+
+/* ---- until they serve ---- */
+
+/* 1: the agent, if it is one of since_ms or later, is known there; and what to say about it. */
+static int agent_serves(const struct cli *cli, const struct home *h, struct call *call, uint64_t since_ms,
+			char about[SENTENCE_MAX])
+{
+	char args[SERVICE_ARGS_MAX];
+	const char *name = service_option(&h->agent, "--name", NULL, args);
+	const json_t *worker;
+	size_t i;
+
+	if (!name || call_begin(cli, call, "GET", "/workers", CALL_JSON, NULL) != 0)
+		return 0;
+	call_end(call, curl_easy_perform(call->easy));
+	json_array_foreach (json_object_get(call->json, "workers"), i, worker) {
+		if (strcmp(task_text(worker, "name"), name) != 0 ||
+		    strcmp(task_text(worker, "status"), "online") != 0 ||
+		    task_number(worker, "incarnation") < (json_int_t)since_ms)
+			continue;
+		snprintf(about, SENTENCE_MAX, "agent %s with %lld slots", name,
+			 (long long)task_number(worker, "max_tasks"));
+		return 1;
+	}
+	return 0;
+}
+
+/* Waits until the scheduler says where it is, or, with room for what to say about it, until the agent is known there. 0, or
+ * -1: told. */
+static int wait_until(struct cli *cli, struct home *h, char *about, uint64_t since_ms)
+{
+	struct service *s = about ? &h->agent : &h->scheduler;
+	uint64_t until_ns = dtss_now().mono_ns + SERVICE_START_MS * UINT64_C(1000000);
+	struct call call = { 0 };
+	int done;
+
+	while (!(done = about ? agent_serves(cli, h, &call, since_ms, about) : home_url(h, cli->own_url) == 0)) {
+		if (service_failed(s))
+			break;
+		if (call.status == 401) {
+			say("%s has changed since dtssd was started: end that with dtss down first", h->token_file);
+			break;
+		}
+		if (dtss_now().mono_ns > until_ns) {
+			say("%s has started, but does not serve after %d s: see %s", s->program,
+			    SERVICE_START_MS / 1000, s->log);
+			break;
+		}
+		usleep(SERVICE_LOOK_MS * 1000);
+	}
+	call_fini(&call);
+	return done ? 0 : -1;
+}
+
+/* ---- dtss up ---- */
+
+/* 0: what was asked for is what runs, or can be started. */
+static int check_options(const struct cli *cli, const struct home *h)
+{
+	char args[SERVICE_ARGS_MAX];
+
+	for (size_t i = 0; i < (cli->defaults ? cli->up_count : cli->up_given); i++) {
+		const char *option = cli->up[i].option, *value = cli->up[i].value;
+		const struct service *s = is_for_agent(option) ? &h->agent : &h->scheduler;
+		int wanted = i < cli->up_given;
+
+		if (service_pid(s) == 0 || (service_option(s, option, value, args) != NULL) == wanted)
+			continue;
+		say("%s runs already, %s %s %s: end it with dtss down first", s->program, wanted ? "without" : "with",
+		    option, value);
+		return -1;
+	}
+	if (service_pid(&h->scheduler) >= 0 && service_pid(&h->agent) >= 0)
+		return 0;
+	say("%s is in use on another machine, or in a container: set XDG_STATE_HOME to another directory", h->dir);
+	return -1;
+}
+
+/* An agent that outlived a crash goes on, unless the scheduler had to go elsewhere. */
+static int bring_agent(struct cli *cli, struct home *h, char about[SENTENCE_MAX])
+{
+	char args[SERVICE_ARGS_MAX];
+	const char *server = service_option(&h->agent, "--server", NULL, args);
+	uint64_t since_ms = 0;
+
+	if (server && strcmp(server, cli->url) != 0 && service_end(&h->agent, agent_grace) != 0)
+		return -1;
+	if (service_pid(&h->agent) == 0) {
+		since_ms = (uint64_t)(dtss_now().wall_ns / 1000000);
+		if (start_agent(cli, h) != 0)
+			return -1;
+	}
+	return wait_until(cli, h, about, since_ms);
+}
+
+/* 0: the options hold, with those of before that nobody has changed. */
+static int settle_options(struct cli *cli, struct home *h)
+{
+	char text[SENTENCE_MAX];
+
+	if (check_options(cli, h) != 0)
+		return -1;
+	if (cli->defaults)
+		cli->up_count = cli->up_given;
+	if (cli->up_count == cli->up_given || (service_pid(&h->scheduler) && service_pid(&h->agent)))
+		return 0;
+	chosen_text(cli, text, sizeof text);
+	say("as before, with %s; --defaults forgets that", text);
+	return 0;
+}
+
+static int bring_up(struct cli *cli, struct home *h)
+{
+	char about[SENTENCE_MAX];
+
+	if (settle_options(cli, h) != 0 || (service_pid(&h->scheduler) == 0 && start_scheduler(cli, h) != 0) ||
+	    wait_until(cli, h, NULL, 0) != 0)
+		return -1;
+	cli->url = cli->own_url;
+	cli->token_file = h->token_file;
+	if (address_find(cli) != 0)
+		return -1;
+	if (bring_agent(cli, h, about) != 0) {
+		if (h->scheduler.child > 0) /* nothing is left of what did not work */
+			(void)service_end(&h->scheduler, "dtssd ends");
+		return -1;
+	}
+	printf("scheduler at %s, %s; state and logs in %s\n", cli->url, about, h->dir);
+	chosen_write(cli, h);
+	return 0;
+}
+
+/* It runs in another directory. 0, or -1: told. */
+static int resolve_config(struct cli *cli)
+{
+	static char path[PATH_MAX]; /* as long as the options that point to it */
+
+	for (size_t i = 0; i < cli->up_count; i++) {
+		if (strcmp(cli->up[i].option, "--config") != 0)
+			continue;
+		if (!realpath(cli->up[i].value, path)) {
+			say("--config %s: %s", cli->up[i].value, strerror(errno));
+			return -1;
+		}
+		cli->up[i].value = path;
+	}
+	return 0;
+}
+
+int command_up(struct cli *cli)
+{
+	const char *url = getenv("DTSS_URL");
+	char *before = NULL;
+	struct home home;
+	int rc;
+
+	if (cli->url || cli->token_file) {
+		say("--url and --token-file are about a scheduler that runs already: --listen says where yours serves");
+		return CLI_USAGE;
+	}
+	if (resolve_config(cli) != 0)
+		return CLI_USAGE;
+	if (home_open(&home) != 0)
+		return CLI_FAILED;
+	rc = chosen_read(cli, &home, &before);
+	if (rc == 0)
+		rc = bring_up(cli, &home);
+	free(before);
+	home_close(&home);
+	if (rc == 0 && url && url[0] && strcmp(url, cli->own_url) != 0 && fflush(stdout) == 0)
+		say("DTSS_URL is set, so other commands ask %s: unset it to use yours", url);
+	return rc == 0 ? CLI_OK : CLI_FAILED;
+}
+
+/* ---- dtss down ---- */
+
+int command_down(struct cli *cli)
+{
+	struct home home;
+	int any, rc;
+
+	(void)cli;
+	if (home_open(&home) != 0)
+		return CLI_FAILED;
+	any = service_pid(&home.scheduler) || service_pid(&home.agent);
+	rc = service_end(&home.agent, agent_grace);
+	if (rc == 0) /* the agent has told it all */
+		rc = service_end(&home.scheduler, "dtssd finishes what it has begun");
+	if (rc == 0)
+		printf(any ? "scheduler and agent have ended; what waits is kept in %s\n" :
+			     "nothing runs that dtss up has started; its state is in %s\n",
+		       home.dir);
+	home_close(&home);
+	return rc == 0 ? CLI_OK : CLI_FAILED;
+}

@@ -1,0 +1,233 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss/workflow/graph.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+#include "dtss/client/again.h"
+#include "dtss/tasks/filter.h"
+#include "dtss/workflow/group.h"
+#include "dtss/tasks/indices.h"
+#include "dtss/run/jobs.h"
+#include "dtss/client/pages.h"
+#include "dtss/tasks/view.h"
+#include "dtss/workflow/workflow.h"
+
+/* A workflow as a picture: from its file, or as the scheduler has it. */
+
+static void nodes_new(struct graph *g, size_t count)
+{
+	g->nodes = calloc(count + 1, sizeof *g->nodes);
+	g->count = count;
+	if (!g->nodes)
+		abort();
+}
+
+static void graph_fini(struct graph *g)
+{
+	for (size_t i = 0; i < g->count; i++)
+		free(g->nodes[i].edges);
+	free(g->nodes);
+}
+
+/* From tasks, each behind those that it waits for. from: which task an element of after names; SIZE_MAX: none of them. */
+static void fill(struct graph *g, const json_t *tasks, const json_t *index,
+		 size_t (*from)(const json_t *index, const json_t *element))
+{
+	nodes_new(g, json_array_size(tasks));
+	for (size_t i = 0; i < g->count; i++) {
+		const json_t *task = json_array_get(tasks, i), *after = json_object_get(task, "after");
+		const json_t *whens = json_object_get(task, "after_when");
+		struct graph_node *n = &g->nodes[i];
+
+		n->name = task_text(task, "name");
+		n->state = task_text(task, "state");
+		n->edges = calloc(json_array_size(after) + 1, sizeof *n->edges);
+		if (!n->edges)
+			abort();
+		for (size_t e = 0; e < json_array_size(after); e++) {
+			const json_t *element = json_array_get(after, e);
+			const char *when = json_is_object(element) ? task_text(element, "when") :
+								     json_string_value(json_array_get(whens, e));
+			size_t at = from(index, element);
+
+			if (at < g->count)
+				n->edges[n->edge_count++] = (struct graph_edge){ at, when ? when : "ok" };
+		}
+	}
+}
+
+/* ---- from a file ---- */
+
+static size_t by_name(const json_t *index, const json_t *element)
+{
+	const json_t *at = json_object_get(index, workflow_awaited(element));
+
+	return at ? (size_t)json_integer_value(at) : SIZE_MAX;
+}
+
+static int graph_file(struct cli *cli, const char *path)
+{
+	struct workflow w = { 0 };
+	struct graph g = { 0 };
+	json_t *tasks, *index;
+	char *text = NULL;
+	size_t len = 0;
+
+	cli->file = path;
+	if (jobs_text(cli, &text, &len) != 0)
+		return CLI_FAILED;
+	if (workflow_read(cli, path, text, len, &w) != 0 || workflow_check(&w) != 0) {
+		workflow_fini(&w);
+		return CLI_FAILED;
+	}
+	tasks = w.ordered;
+	index = json_object();
+	for (size_t i = 0; i < json_array_size(tasks); i++)
+		json_object_set_new(index, task_text(json_array_get(tasks, i), "name"), json_integer((json_int_t)i));
+	fill(&g, tasks, index, by_name);
+	g.name = w.name;
+	if (w.has_last)
+		g.nodes[g.count - 1].last = 1;
+	(cli->dot ? graph_dot(&g) : graph_tree(&g));
+	graph_fini(&g);
+	json_decref(index);
+	workflow_fini(&w);
+	return CLI_OK;
+}
+
+/* ---- from the scheduler ---- */
+
+static void key_of(json_int_t id, char key[24])
+{
+	snprintf(key, 24, "%lld", (long long)id);
+}
+
+static size_t by_id(const json_t *index, const json_t *element)
+{
+	const json_t *at;
+	char key[24];
+
+	key_of(json_integer_value(element), key);
+	at = json_object_get(index, key);
+	return at ? (size_t)json_integer_value(at) : SIZE_MAX;
+}
+
+/* A retry stands where the first task of its line stood, and with that one's edges, so retries do not change the picture. */
+struct found {
+	json_t *tasks, *lasts; /* those that wait for all others are drawn behind them */
+	json_t *index;         /* from each id to a place in tasks */
+};
+
+static int place(struct found *found, json_t *task)
+{
+	size_t at = by_id(found->index, json_object_get(task, "retry_of"));
+	json_t *old = json_array_get(found->tasks, at);
+	char key[24];
+
+	key_of(task_number(task, "id"), key);
+	json_object_set_new(found->index, key, json_integer((json_int_t)(old ? at : json_array_size(found->tasks))));
+	if (!old)
+		return json_array_append(found->tasks, task);
+	(void)json_object_set(task, "after", json_object_get(old, "after"));
+	(void)json_object_set(task, "after_when", json_object_get(old, "after_when"));
+	return json_array_set(found->tasks, at, task);
+}
+
+static int add(void *ctx, json_t *task)
+{
+	struct found *found = ctx;
+	char command[COMMAND_TEXT_MAX];
+
+	task_command(task, command, sizeof command);
+	if (!task_text(task, "name")[0])
+		json_object_set_new(task, "name", json_string(command));
+	return group_is_last(task) ? json_array_append(found->lasts, task) : place(found, task);
+}
+
+/* How it stands, beside its state. */
+static void add_words(struct graph_node *n, const json_t *task)
+{
+	char end[32], span[24];
+
+	task_end(task, end, sizeof end);
+	task_span(task, "started_at", "finished_at", span, sizeof span);
+	snprintf(n->words, sizeof n->words, "%s%s%s", span, span[0] && strcmp(n->state, "failed") == 0 ? ", " : "",
+		 strcmp(n->state, "failed") == 0 ? end : "");
+	if (json_object_get(task, "indices"))
+		indices_far(task, n->words, sizeof n->words);
+	n->last = group_is_last(task);
+}
+
+static int graph_group(struct cli *cli, const char *name)
+{
+	char path[CALL_PATH_MAX], counts[256];
+	struct call call = { 0 };
+	struct graph g = { .name = name };
+	struct found found = { json_array(), json_array(), json_object() };
+	json_t *tasks = found.tasks, *index = found.index;
+	int rc = group_path(path, name, "");
+
+	if (rc == 0)
+		rc = call_ask(cli, &call, "GET", path, NULL);
+	if (call.status == 404)
+		say("there is no file of that name either");
+	if (rc == 0 && (filter_set(cli, "group", name) || filter_set(cli, "indices", "no")))
+		rc = -1;
+	if (rc == 0)
+		rc = pages_each(cli, PAGES_OLDEST, add, &found);
+	for (size_t i = 0; i < json_array_size(found.lasts); i++)
+		(void)place(&found, json_array_get(found.lasts, i));
+	json_decref(found.lasts);
+	if (rc == 0) {
+		fill(&g, tasks, index, by_id);
+		for (size_t i = 0; i < g.count; i++)
+			add_words(&g.nodes[i], json_array_get(tasks, i));
+		group_counts(call.json, counts, sizeof counts);
+		if (!cli->dot)
+			printf("%s: %s\n", name, counts);
+		(cli->dot ? graph_dot(&g) : graph_tree(&g));
+		graph_fini(&g);
+	}
+	json_decref(index);
+	json_decref(tasks);
+	call_fini(&call);
+	return rc == 0 ? CLI_OK : CLI_FAILED;
+}
+
+/* Of a task, that to which it belongs. */
+static int graph_task(struct cli *cli, const char *text)
+{
+	json_int_t id = operand_id(cli, text);
+	struct call call = { 0 };
+	char path[64], group[DTSS_LABEL_VALUE_LEN_MAX + 1] = "";
+
+	snprintf(path, sizeof path, "/tasks/%lld", (long long)id);
+	if (id == 0 || call_ask(cli, &call, "GET", path, NULL) != 0) {
+		call_fini(&call);
+		return CLI_FAILED;
+	}
+	snprintf(group, sizeof group, "%s", task_text(json_object_get(call.json, "labels"), DTSS_LABEL_GROUP));
+	call_fini(&call);
+	if (group[0])
+		return graph_group(cli, group);
+	say("task %lld belongs to no group", (long long)id);
+	return CLI_FAILED;
+}
+
+int graph_is_file(const char *operand)
+{
+	return strcmp(operand, "-") == 0 || access(operand, F_OK) == 0;
+}
+
+int command_graph(struct cli *cli)
+{
+	const char *what = cli->operands[0];
+
+	if (graph_is_file(what))
+		return graph_file(cli, what);
+	if (strspn(what, "0123456789[]") == strlen(what))
+		return graph_task(cli, what);
+	return graph_group(cli, what);
+}

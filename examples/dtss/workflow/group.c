@@ -1,0 +1,173 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss/workflow/group.h"
+
+#include <stdio.h>
+#include <string.h>
+#include "dtss/client/again.h"
+#include "dtss/tasks/filter.h"
+#include "dtss/client/pages.h"
+#include "dtss/output/table.h"
+#include "dtss/tasks/view.h"
+
+int group_path(char path[CALL_PATH_MAX], const char *name, const char *rest)
+{
+	char *escaped = curl_easy_escape(NULL, name, 0);
+	int len = snprintf(path, CALL_PATH_MAX, "/groups/%s%s", escaped ? escaped : "", rest);
+
+	curl_free(escaped);
+	if (escaped && name[0] && len < CALL_PATH_MAX)
+		return 0;
+	say("expected the name of a group");
+	return -1;
+}
+
+void group_counts(const json_t *group, char *buf, size_t cap)
+{
+	const char *state;
+	json_t *count;
+	size_t len = 0;
+
+	buf[0] = '\0';
+	json_object_foreach (json_object_get(group, "tasks"), state, count)
+		if (len < cap && strcmp(state, "all") != 0 && json_integer_value(count) > 0)
+			len += (size_t)snprintf(buf + len, cap - len, "%s%lld %s", len ? ", " : "",
+						(long long)json_integer_value(count), state);
+}
+
+static void add_group(struct table *t, const json_t *group)
+{
+	char all[24], counts[TABLE_CELL_MAX];
+
+	snprintf(all, sizeof all, "%lld", (long long)task_number(json_object_get(group, "tasks"), "all"));
+	group_counts(group, counts, sizeof counts);
+	table_add(t, (const char *[]){ task_text(group, "name"),
+				       json_is_true(json_object_get(group, "ended"))  ? "ended" :
+				       json_is_true(json_object_get(group, "closed")) ? "closed" :
+											"open",
+				       all, counts });
+}
+
+int command_group_ls(struct cli *cli)
+{
+	struct table t = { cli, { "NAME", "STATE", "TASKS", "OF WHICH" }, .columns = 4 };
+	char path[CALL_PATH_MAX] = "/groups", after[CALL_PATH_MAX];
+	struct call call = { 0 };
+	int rc;
+
+	while ((rc = call_ask(cli, &call, "GET", path, NULL)) == 0) {
+		const char *next = task_text(call.json, "next");
+		json_t *group;
+		size_t i;
+
+		if (cli->json)
+			print_json(call.json);
+		json_array_foreach (cli->json ? NULL : json_object_get(call.json, "groups"), i, group)
+			add_group(&t, group);
+		if (!next[0])
+			break;
+		rc = group_path(after, next, "");
+		snprintf(path, sizeof path, "/groups?after=%.*s", CALL_PATH_MAX - 32, after + strlen("/groups/"));
+		if (rc != 0)
+			break;
+	}
+	table_print(&t);
+	call_fini(&call);
+	return rc == 0 ? CLI_OK : CLI_FAILED;
+}
+
+int command_group_close(struct cli *cli)
+{
+	int status = CLI_OK;
+
+	for (int i = 0; i < cli->operand_count; i++) {
+		char path[CALL_PATH_MAX];
+		struct call call = { 0 };
+
+		if (group_path(path, cli->operands[i], "/close") != 0 ||
+		    call_persist(cli, &call, "POST", path, NULL) != 0)
+			status = CLI_FAILED;
+		else if (cli->json)
+			print_json(call.json);
+		call_fini(&call);
+	}
+	return status;
+}
+
+int group_lives(struct cli *cli, const char *name)
+{
+	char path[CALL_PATH_MAX];
+	struct call call = { .quiet = 1 };
+	json_int_t live = 0;
+
+	if (group_path(path, name, "") == 0 && call_persist(cli, &call, "GET", path, NULL) == 0)
+		for (uint32_t state = DTSS_TASK_BLOCKED; state < DTSS_TASK_SUCCEEDED; state++)
+			live += task_number(json_object_get(call.json, "tasks"), dtss_task_state_name(state));
+	call_fini(&call);
+	return live > 0;
+}
+
+static int note_one(void *ctx, json_t *task)
+{
+	*(int *)ctx = task != NULL;
+	return 1;
+}
+
+/* The scheduler forgets old groups before their tasks, and may remove the tasks of a group that it still knows. */
+int group_check(const struct cli *cli, const char *name)
+{
+	char path[CALL_PATH_MAX];
+	struct call call = { .quiet = 1 };
+	struct cli asks = *cli;
+	int known = group_path(path, name, "") == 0 && call_ask(cli, &call, "GET", path, NULL) == 0;
+
+	call_fini(&call);
+	asks.filter_count = 0;
+	if (!known && !filter_set(&asks, "group", name) && pages_each(&asks, PAGES_OLDEST, note_one, &known) == 0 &&
+	    !known)
+		say("there is no group %s: dtss group ls lists them", name);
+	return known ? 0 : -1;
+}
+
+/* ---- last tasks ---- */
+
+int group_is_last(const json_t *task)
+{
+	const char *awaited = task_text(task, "after_group");
+
+	return awaited[0] && strcmp(awaited, task_text(json_object_get(task, "labels"), DTSS_LABEL_GROUP)) == 0;
+}
+
+static int add_last(void *ids, json_t *task)
+{
+	return group_is_last(task) && task_is_final(task) ? json_array_append(ids, json_object_get(task, "id")) : 0;
+}
+
+static int drop_last(void *ids, json_t *task)
+{
+	for (size_t i = 0; i < json_array_size(ids); i++)
+		if (json_equal(json_array_get(ids, i), json_object_get(task, "id")))
+			return json_array_remove(ids, i);
+	return 0;
+}
+
+struct cli group_members(const struct cli *cli)
+{
+	struct cli all = *cli;
+
+	all.filter_count = 0;
+	(void)filter_set(&all, "group", filter_value(cli, "group"));
+	(void)filter_set(&all, "retried", "no");
+	(void)filter_set(&all, "indices", "no");
+	return all;
+}
+
+int group_lasts(const struct cli *cli, json_t *ids)
+{
+	struct cli all = group_members(cli), chosen = *cli;
+
+	if (pages_each(&all, PAGES_OLDEST, add_last, ids) != 0)
+		return -1;
+	(void)filter_set(&chosen, "state", FILTER_RETRY_STATES);
+	(void)filter_set(&chosen, "indices", "no");
+	return json_array_size(ids) == 0 || pages_each(&chosen, PAGES_OLDEST, drop_last, ids) == 0 ? 0 : -1;
+}

@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSS_GROUP_H
+#define DTSS_GROUP_H
+
+#include "dtss/client/call.h"
+
+/* "/groups/NAME" and the rest. 0, or -1: told. */
+int group_path(char path[CALL_PATH_MAX], const char *name, const char *rest);
+/* "3 running, 1 failed", of a group as the API shows it. */
+void group_counts(const json_t *group, char *buf, size_t cap);
+/* 1: a task in it has not ended. */
+int group_lives(struct cli *cli, const char *name);
+
+/* Returns 0 if there is or was such a group, or -1: told. */
+int group_check(const struct cli *cli, const char *name);
+
+/* A copy of cli whose filters match all tasks of --group, less indices and those that were retried. */
+struct cli group_members(const struct cli *cli);
+/* 1: the task waits for all others of its own group, as finally does. */
+int group_is_last(const json_t *task);
+/* Appends the ids of the last tasks of --group that have ended and that a retry by cli's filters leaves out. 0, or -1: told. */
+int group_lasts(const struct cli *cli, json_t *ids);
+
+#endif

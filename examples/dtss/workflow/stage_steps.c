@@ -1,0 +1,163 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss/workflow/rehearse.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+#include "common/unix_path.h"
+
+/* The other end of dtss step, see step.c, which an agent is elsewhere. */
+
+int steps_serve(struct process *p)
+{
+	char path[PATH_LEN_MAX + 8];
+
+	for (size_t i = 0; i < STAGE_CLIENTS_MAX; i++)
+		p->clients[i].fd = -1;
+	snprintf(path, sizeof path, "%s/steps", p->place);
+	p->steps_fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+	return p->steps_fd < 0 || unix_bind(p->steps_fd, path) < 0 || listen(p->steps_fd, STAGE_CLIENTS_MAX) < 0 ? -1 :
+														   0;
+}
+
+static void client_close(struct client *c)
+{
+	if (c->fd >= 0)
+		close(c->fd);
+	c->fd = -1;
+	c->begin_ns = 0;
+}
+
+int steps_running(const struct process *p)
+{
+	for (size_t i = 0; i < STAGE_CLIENTS_MAX; i++)
+		if (p->clients[i].begin_ns)
+			return 1;
+	return 0;
+}
+
+void steps_close(struct process *p)
+{
+	for (size_t i = 0; i < STAGE_CLIENTS_MAX; i++)
+		client_close(&p->clients[i]);
+	if (p->steps_fd >= 0)
+		close(p->steps_fd);
+	p->steps_fd = -1;
+	for (size_t i = 0; i < p->asked; i++)
+		free(p->names[i]);
+	free(p->names);
+	p->names = NULL;
+	p->asked = 0;
+}
+
+/* A name that is used again in the same attempt is numbered. */
+static void number(struct process *p, struct client *c, const char *name)
+{
+	size_t used = 1;
+
+	for (size_t i = 0; i < p->asked; i++)
+		used += strcmp(p->names[i], name) == 0;
+	p->names = realloc(p->names, (p->asked + 1) * sizeof *p->names);
+	if (!p->names || !(p->names[p->asked++] = strdup(name)))
+		abort();
+	if (used == 1)
+		snprintf(c->name, sizeof c->name, "%.255s", name);
+	else
+		snprintf(c->name, sizeof c->name, "%.240s#%zu", name, used);
+}
+
+static const struct recorded *find(const struct stage *s, uint64_t id, const char *name)
+{
+	const struct recorded *r = s->recorded;
+
+	while (r && (r->id != id || strcmp(r->name, name) != 0))
+		r = r->next;
+	return r;
+}
+
+static int is_moment(const struct stage *s, const struct process *p, const struct client *c)
+{
+	return !s->over && s->moment->task == p->task && s->moment->step && strcmp(s->moment->step, c->name) == 0;
+}
+
+static void record(struct stage *s, const struct process *p, const struct client *c, const char *value, size_t len)
+{
+	struct recorded *r = malloc(sizeof *r + strlen(c->name) + 1);
+
+	if (!r)
+		abort();
+	r->next = s->recorded;
+	r->id = p->id;
+	r->len = len;
+	memcpy(r->value, value, len);
+	memcpy(r->name, c->name, strlen(c->name) + 1);
+	s->recorded = r;
+	stage_saw(s, p->task, c->name, stage_now() - c->begin_ns);
+}
+
+static void answer(struct client *c, char what, const char *value, size_t len)
+{
+	char message[1 + DTSS_STEP_VALUE_LEN_MAX];
+
+	message[0] = what;
+	memcpy(message + 1, value, len);
+	if (send(c->fd, message, 1 + len, MSG_NOSIGNAL) < 0)
+		client_close(c);
+}
+
+static void step_begins(struct stage *s, struct process *p, struct client *c, const char *name)
+{
+	const struct recorded *r;
+
+	number(p, c, name);
+	r = find(s, p->id, c->name);
+	if (r) {
+		answer(c, '=', r->value, r->len);
+		return;
+	}
+	c->begin_ns = stage_now();
+	if (is_moment(s, p, c) && !s->moment->late)
+		p->kill_ns = c->begin_ns + s->moment->wait_ns;
+	if (p->kill_ns == c->begin_ns)
+		stage_kill(s, p);
+	else
+		answer(c, '!', "", 0);
+}
+
+static void hear(struct stage *s, struct process *p, struct client *c, const char *message, size_t len)
+{
+	if (message[0] == '?') {
+		step_begins(s, p, c, message + 1);
+	} else if (message[0] == '^') {
+		answer(c, stage_signal(s, message + 1) == 0 ? '=' : '-', "", 0);
+	} else if (is_moment(s, p, c)) { /* it was quicker than last time, or this is what was waited for */
+		stage_kill(s, p);
+	} else {
+		record(s, p, c, message + 1, len - 1);
+		c->begin_ns = 0;
+		answer(c, '=', "", 0);
+	}
+}
+
+void steps_look(struct stage *s, struct process *p)
+{
+	char message[2 + DTSS_STEP_VALUE_LEN_MAX];
+	size_t i;
+
+	for (i = 0; i < STAGE_CLIENTS_MAX && p->steps_fd >= 0; i++)
+		if (p->clients[i].fd < 0)
+			p->clients[i].fd = accept4(p->steps_fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
+	for (i = 0; i < STAGE_CLIENTS_MAX; i++) {
+		struct client *c = &p->clients[i];
+		ssize_t n = c->fd < 0 || p->killed ? -1 : recv(c->fd, message, sizeof message - 1, 0);
+
+		if (n == 0)
+			client_close(c);
+		if (n <= 0)
+			continue;
+		message[n] = '\0';
+		hear(s, p, c, message, (size_t)n);
+	}
+}

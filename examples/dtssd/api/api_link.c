@@ -1,0 +1,75 @@
+/* SPDX-License-Identifier: MIT */
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <string.h>
+#include <strings.h>
+#include "dtssd/leave.h"
+#include "dtssd/link/links.h"
+#include "dtssd/server.h"
+
+/* A program goes on in frames over the connection that began as this request: see dtss_link(7). */
+#define LINK_PROTOCOL "dtss"
+
+static void upgraded_end(void *ctx)
+{
+	MHD_upgrade_action(ctx, MHD_UPGRADE_ACTION_CLOSE);
+}
+
+/* Frames leave at once, and the kernel finds a peer that has vanished. A Unix socket needs neither, and refuses. */
+static void tune(int fd)
+{
+	const int on = 1, probe_s = LINK_PROBE_S;
+
+	if (setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on) != 0)
+		return;
+	(void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &probe_s, sizeof probe_s);
+	(void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &probe_s, sizeof probe_s);
+	(void)setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
+}
+
+static void upgraded(void *cls, struct MHD_Connection *connection, void *req_cls, const char *extra, size_t len,
+		     MHD_socket fd, struct MHD_UpgradeResponseHandle *handle)
+{
+	struct server *s = cls;
+	char actor[DTSS_ACTOR_LEN_MAX + 1];
+	struct link_end end = { upgraded_end, handle };
+
+	(void)connection;
+	tune(fd);
+	if (links_add(s->links, fd, exchange_actor(req_cls, actor, sizeof actor), extra, len, end) != 0)
+		upgraded_end(handle);
+}
+
+/* A link shows its token only once, and is a request that never ends by itself. */
+void api_link_sweep(struct server *s)
+{
+	if (!s->links || (!s->stopping && strcmp(s->link_token.text, s->token->text) == 0))
+		return;
+	s->link_token = *s->token;
+	links_end_upgraded(s->links, s->now);
+}
+
+void api_link(struct exchange *x)
+{
+	const char *wanted = MHD_lookup_connection_value(x->connection, MHD_HEADER_KIND, MHD_HTTP_HEADER_UPGRADE);
+	struct MHD_Response *response;
+	struct problem p;
+
+	if (!wanted || strcasecmp(wanted, LINK_PROTOCOL) != 0) {
+		problem_set(&p, DTSS_E_INVALID,
+			    "expected the headers \"Connection: Upgrade\" and \"Upgrade: " LINK_PROTOCOL "\"");
+		reply_status(x, MHD_HTTP_UPGRADE_REQUIRED, &p);
+		MHD_add_response_header(x->response, MHD_HTTP_HEADER_UPGRADE, LINK_PROTOCOL);
+		return;
+	}
+	api_link_sweep(x->server); /* A link that has shown the new token must not end with the old ones. */
+	response = MHD_create_response_for_upgrade(upgraded, x->server);
+	if (!response) {
+		problem_set(&p, DTSS_E_NOMEM, "out of memory");
+		reply_problem(x, &p);
+		return;
+	}
+	MHD_add_response_header(response, MHD_HTTP_HEADER_UPGRADE, LINK_PROTOCOL);
+	reply_response(x, MHD_HTTP_SWITCHING_PROTOCOLS, response);
+	leave_tell_address(x);
+}

@@ -1,0 +1,147 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtssd/api/listing.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+/* Lists of tasks. What is asked for lives as long as the exchange. */
+
+/* ---- the page ---- */
+
+struct page {
+	struct json_shown *tasks;
+	size_t count;
+	uint64_t next; /* 0: that was all */
+};
+
+/* null at the end, so that whoever asks for page after page need not know whether it is there. */
+static void next_write(struct text *t, const struct json_field *field, const void *base)
+{
+	uint64_t next = ((const struct page *)base)->next;
+
+	text_key(t, field->name);
+	if (next)
+		text_number(t, next);
+	else
+		text_json(t, "null", 4);
+}
+
+static const struct json_field page_fields[] = {
+	{ .name = "tasks",
+	  .kind = &kind_objects,
+	  JSON_MANY(struct page, tasks, count),
+	  .flags = JSON_ALWAYS | JSON_REQUIRED,
+	  .of = &json_task_view },
+	{ .name = "next",
+	  .kind = &kind_number,
+	  .write = next_write,
+	  JSON_AT(struct page, next),
+	  .flags = JSON_NULLABLE,
+	  .about = "after which the next page begins; null: that was all" },
+};
+const struct json_shape api_task_page = { JSON_SHAPE("TaskPage", page_fields, struct page), .tolerant = 1 };
+
+static void list_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+{
+	struct page page = { .next = answer->u.list.next };
+	struct problem p;
+
+	(void)index;
+	if (answer->result != 0) {
+		reply_refusal(x, answer, NULL);
+		return;
+	}
+	page.tasks = calloc(answer->u.list.count + 1, sizeof *page.tasks);
+	if (!page.tasks) {
+		problem_set(&p, DTSS_E_NOMEM, "%s", dtss_strerror(DTSS_E_NOMEM));
+		reply_problem(x, &p);
+		return;
+	}
+	for (; page.count < answer->u.list.count; page.count++)
+		page.tasks[page.count] = shown_task(x, answer->u.list.tasks[page.count], page.count);
+	reply_object(x, MHD_HTTP_OK, &api_task_page, &page);
+	free(page.tasks);
+}
+
+/* ---- what is asked for ---- */
+
+struct query {
+	struct listing_query filters;
+	uint32_t order;
+	uint32_t limit;
+	uint64_t after;
+};
+
+static const char *const orders[] = { "oldest", "newest" };
+static const struct json_words order_words = { orders, DTSS_ORDER_OLDEST, DTSS_ORDER_NEWEST + 1 };
+
+#define QUERY(member) .name = #member, JSON_AT(struct query, member)
+static const struct json_field query_fields[] = {
+	LISTING_FILTERS(struct query, filters),
+	LISTING_ENDED(struct query, filters),
+	{ QUERY(order), .kind = &kind_word, .words = &order_words, .about = "which come first; oldest" },
+	{ QUERY(after), .kind = &kind_number, .max = DTSS_TASK_ID_MAX, .about = "the page before's next; 0" },
+	{ QUERY(limit), .kind = &kind_number, .min = 1, .max = DTSS_LIST_MAX, .about = "tasks a page; 100" },
+};
+const struct json_shape api_list_query = { JSON_SHAPE("ListQuery", query_fields, struct query) };
+
+static int read_query(struct exchange *x, struct listing *l)
+{
+	struct query query = { .limit = LIST_LIMIT_DEFAULT };
+
+	if (exchange_query(x, &query) != 0 || listing_read(x, &query.filters, l) != 0)
+		return DTSS_E_INVALID;
+	l->query.limit = query.limit;
+	l->query.order = query.order;
+	l->query.after = query.after;
+	return 0;
+}
+
+/* ---- asking ---- */
+
+static void ask_list(struct exchange *x)
+{
+	const struct listing *l = x->state;
+	struct dtss_request request = { .type = DTSS_REQUEST_FIND, .u.find = &l->query };
+
+	exchange_ask(x, &request, list_answered);
+}
+
+/* The last task of the page before: where it stands in a list by time is when it finished. */
+static void last_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+{
+	struct listing *l = x->state;
+	char what[96];
+
+	(void)index;
+	if (answer->result != 0) {
+		snprintf(what, sizeof what, "task %llu, behind which the page begins: ask for the first page again",
+			 (unsigned long long)l->query.after);
+		reply_refusal(x, answer, what);
+		return;
+	}
+	l->query.after_ns = answer->u.task->finished_ns;
+	ask_list(x);
+}
+
+void api_tasks_list(struct exchange *x)
+{
+	struct dtss_request last = { .type = DTSS_REQUEST_GET };
+	struct listing *l = calloc(1, sizeof *l);
+	struct problem p;
+
+	if (!l) {
+		problem_set(&p, DTSS_E_NOMEM, "%s", dtss_strerror(DTSS_E_NOMEM));
+		reply_problem(x, &p);
+		return;
+	}
+	x->state = l;
+	x->release = free;
+	if (read_query(x, l) != 0)
+		return;
+	last.u.task.v = l->query.after;
+	if (l->query.after && (l->query.since_ns || l->query.until_ns))
+		exchange_ask(x, &last, last_answered);
+	else
+		ask_list(x);
+}

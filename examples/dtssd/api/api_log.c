@@ -1,0 +1,373 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtssd/server.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include "dtssd/api/pass.h"
+
+/*
+ *	GET task ──► which attempt? ──none, follow──► wait ──► again
+ *	                  │
+ *	                  ▼
+ *	   passed on? ► LOG_READ ──bytes──► reader copies them out ──► LOG_READ …
+ *	                  │
+ *	                  ├─ nothing, ended ──► LOG_READ of the end behind what is left out, if there is one ──► the response ends
+ *	                  └─ nothing yet ──► wait until there is news of the task, at most FOLLOW_WAIT_MS ──► again
+ *
+ * Where the middle is left out, offsets count what is kept, as they always did; with whole=1 they count what was written.
+ */
+
+/* The line before the end of a stream, as its agent wrote it. */
+struct rest {
+	int looked; /* for it */
+	int there;
+	uint64_t head;     /* bytes before what is left out */
+	uint64_t left_out; /* bytes */
+	uint64_t notice;   /* bytes of the sentence that says so */
+	uint64_t line;     /* and of the line itself */
+	uint64_t at;       /* of the next byte to read; 0: not yet */
+};
+
+struct follow {
+	struct follower me; /* attempt 0: the last, as soon as there is one */
+	int whole;
+	int follow;
+	int streaming; /* the head has been sent */
+	int over;      /* nothing more comes */
+	int cut;       /* because the store could not be read: the client must see that it is not whole */
+	struct rest rest;
+	struct server *server;
+	char *data; /* read and not yet copied out */
+	size_t len;
+	size_t at;
+};
+
+static void follow_look(struct exchange *x);
+
+static void follow_free(void *state)
+{
+	struct follow *f = state;
+
+	follower_remove(f->server, &f->me);
+	free(f->data);
+	free(f);
+}
+
+static void follow_end(struct exchange *x)
+{
+	struct follow *f = x->state;
+
+	f->over = 1;
+	if (f->streaming)
+		exchange_resume(x);
+	else
+		reply_text(x, MHD_HTTP_OK, "text/plain; charset=utf-8", calloc(1, 1), 0);
+}
+
+/* Looks again when there is news, or from time to time: only so a client that has left is noticed. */
+static void follow_due(struct exchange *x)
+{
+	if (x->server->stopping || exchange_left(x))
+		follow_end(x);
+	else
+		follow_look(x);
+}
+
+static ssize_t follow_read(void *cls, uint64_t pos, char *buf, size_t max)
+{
+	struct exchange *x = cls;
+	struct follow *f = x->state;
+	size_t n = f->len - f->at < max ? f->len - f->at : max;
+
+	(void)pos;
+	if (n > 0) {
+		memcpy(buf, f->data + f->at, n);
+		f->at += n;
+		return (ssize_t)n;
+	}
+	if (f->over)
+		return f->cut ? MHD_CONTENT_READER_END_WITH_ERROR : MHD_CONTENT_READER_END_OF_STREAM;
+	x->suspended = 1;
+	MHD_suspend_connection(x->connection);
+	follow_look(x);
+	return 0;
+}
+
+/* ---- the end, behind what is left out ---- */
+
+static void ask_log(struct exchange *x, uint32_t stream, uint64_t offset,
+		    void (*answered)(struct exchange *x, size_t index, const struct dtss_answer *answer))
+{
+	struct dtss_request request = { .type = DTSS_REQUEST_LOG_READ, .u.log_read.task = { x->task } };
+	const struct follow *f = x->state;
+
+	request.u.log_read.attempt = f->me.attempt;
+	request.u.log_read.chunk =
+		(struct dtss_log_chunk){ .stream = stream, .offset = offset, .len = FOLLOW_CHUNK_MAX };
+	exchange_ask(x, &request, answered);
+}
+
+static void ask_rest(struct exchange *x, uint64_t offset,
+		     void (*answered)(struct exchange *x, size_t index, const struct dtss_answer *answer))
+{
+	const struct follow *f = x->state;
+
+	ask_log(x, f->me.stream == DTSS_LOG_STDOUT ? DTSS_LOG_STDOUT_REST : DTSS_LOG_STDERR_REST, offset, answered);
+}
+
+static void rest_read(struct rest *rest, const struct dtss_answer *answer)
+{
+	unsigned long long head, left_out, notice;
+	char line[128];
+	int len = 0;
+
+	rest->looked = 1;
+	snprintf(line, sizeof line, "%.*s", answer->u.log.len < 127 ? (int)answer->u.log.len : 127,
+		 answer->u.log.data ? (const char *)answer->u.log.data : "");
+	rest->there = sscanf(line, "%llu %llu %llu %*u%n", &head, &left_out, &notice, &len) == 3 && line[len] == '\n';
+	if (rest->there)
+		*rest = (struct rest){ 1, 1, head, left_out, notice, (uint64_t)len + 1, 0 };
+}
+
+/* What of it he will never see. */
+static uint64_t rest_missing(const struct follow *f)
+{
+	uint64_t beyond = f->me.offset > f->rest.head ? f->me.offset - f->rest.head : 0;
+
+	return f->rest.there && beyond < f->rest.left_out ? f->rest.left_out - beyond : 0;
+}
+
+/* He goes on where he is; who misses something gets the sentence that says so, and all of the end. */
+static uint64_t rest_begin(const struct follow *f)
+{
+	uint64_t beyond = f->me.offset > f->rest.head ? f->me.offset - f->rest.head : 0;
+
+	if (!f->whole)
+		return f->rest.line + beyond;
+	return f->rest.line + (rest_missing(f) ? 0 : f->rest.notice + beyond - f->rest.left_out);
+}
+
+/* ---- the stream ---- */
+
+static void follow_stream(struct exchange *x)
+{
+	struct follow *f = x->state;
+	struct MHD_Response *response =
+		MHD_create_response_from_callback(MHD_SIZE_UNKNOWN, FOLLOW_CHUNK_MAX, follow_read, x, NULL);
+	char missing[24];
+
+	if (!response) {
+		follow_end(x);
+		return;
+	}
+	MHD_add_response_header(response, MHD_HTTP_HEADER_CONTENT_TYPE, "text/plain; charset=utf-8");
+	if (f->whole && rest_missing(f)) {
+		snprintf(missing, sizeof missing, "%llu", (unsigned long long)rest_missing(f));
+		MHD_add_response_header(response, LEFT_OUT_HEADER, missing);
+	}
+	if (f->whole && f->follow)
+		follower_add(x->server, &f->me);
+	f->streaming = 1;
+	reply_response(x, MHD_HTTP_OK, response);
+}
+
+static void follow_deliver(struct exchange *x, const struct dtss_answer *answer)
+{
+	struct follow *f = x->state;
+
+	memcpy(f->data, answer->u.log.data, answer->u.log.len);
+	f->len = answer->u.log.len;
+	f->at = 0;
+	exchange_resume(x);
+}
+
+/* The store has its troubles: what is there is not lost, so try again. */
+static void follow_troubled(struct exchange *x)
+{
+	struct follow *f = x->state;
+
+	f->cut = !f->follow;
+	if (f->follow && !x->server->stopping)
+		exchange_wait(x, FOLLOW_WAIT_MS, follow_due);
+	else
+		follow_end(x);
+}
+
+static void rest_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+{
+	struct follow *f = x->state;
+
+	(void)index;
+	if (answer->result != 0) {
+		follow_troubled(x);
+	} else if (f->rest.at) {
+		f->rest.at += answer->u.log.len;
+		if (answer->u.log.len > 0)
+			follow_deliver(x, answer);
+		else
+			follow_end(x);
+	} else {
+		rest_read(&f->rest, answer);
+		f->rest.at = f->rest.there ? rest_begin(f) : 0;
+		if (f->whole && f->follow &&
+		    rest_missing(f)) /* he asks again without follow, and is told what is missing */
+			follow_end(x);
+		else if (f->rest.at)
+			ask_rest(x, f->rest.at, rest_answered);
+		else
+			follow_end(x);
+	}
+}
+
+static void read_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+{
+	struct follow *f = x->state;
+
+	(void)index;
+	if (answer->result != 0) {
+		follow_troubled(x);
+	} else if (answer->u.log.len > 0) {
+		f->me.offset += answer->u.log.len;
+		follow_deliver(x, answer);
+	} else if (answer->u.log.ended) {
+		ask_rest(x, 0, rest_answered);
+	} else if (!f->follow) {
+		follow_end(x);
+	} else {
+		exchange_wait(x, FOLLOW_WAIT_MS, follow_due);
+	}
+}
+
+/* Before the head of a response that is to say what is missing. */
+static void missing_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+{
+	struct follow *f = x->state;
+
+	(void)index;
+	if (answer->result == 0)
+		rest_read(&f->rest, answer);
+	follow_stream(x);
+}
+
+static void task_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+{
+	const struct dtss_task_view *view = answer->u.task;
+	struct follow *f = x->state;
+	struct problem p = { 0 };
+
+	(void)index;
+	if (answer->result != 0) {
+		if (answer->result == DTSS_E_NOT_FOUND)
+			problem_set(&p, DTSS_E_NOT_FOUND, "there is no task %s", x->segment);
+		else
+			problem_of(&p, answer->result, &answer->problem, -1);
+		reply_problem(x, &p);
+	} else if (view->attempt_count >= (f->me.attempt ? f->me.attempt : 1)) {
+		if (!f->me.attempt)
+			f->me.attempt = view->attempts[view->attempt_count - 1].attempt;
+		if (f->whole && !f->follow)
+			ask_rest(x, 0, missing_answered);
+		else
+			follow_stream(x);
+	} else if (f->follow && !dtss_task_state_terminal(view->state)) {
+		exchange_wait(x, FOLLOW_WAIT_MS, follow_due);
+	} else if (f->me.attempt) {
+		problem_set(&p, DTSS_E_NOT_FOUND, "there is no attempt %u of task %s", f->me.attempt, x->segment);
+		reply_problem(x, &p);
+	} else {
+		follow_end(x);
+	}
+}
+
+static void follow_look(struct exchange *x)
+{
+	struct follow *f = x->state;
+	struct dtss_request request = { .type = DTSS_REQUEST_GET, .u.task = { x->task } };
+
+	if (!f->streaming) {
+		exchange_ask(x, &request, task_answered);
+		return;
+	}
+	if (f->rest.at) {
+		ask_rest(x, f->rest.at, rest_answered);
+		return;
+	}
+	f->len = f->whole && f->follow ? follower_take(x->server, &f->me, f->data, FOLLOW_CHUNK_MAX) : 0;
+	f->at = 0;
+	if (f->len > 0)
+		exchange_resume(x);
+	else
+		ask_log(x, f->me.stream, f->me.offset, read_answered);
+}
+
+struct query {
+	uint32_t attempt;
+	uint32_t stream;
+	uint32_t follow;
+	uint32_t whole;
+	uint64_t offset;
+};
+
+static const char *const stream_names[] = { NULL,          "stdout",      "stderr", NULL,   NULL,
+					    "stdout-rest", "stderr-rest", "result", "steps" };
+static const struct json_words read_streams = { stream_names, 1, 3 };
+const struct json_words api_streams = { stream_names, 1, sizeof stream_names / sizeof stream_names[0] };
+
+static const struct json_field query_fields[] = {
+	{ .name = "attempt",
+	  .kind = &kind_number,
+	  JSON_AT(struct query, attempt),
+	  .min = 1,
+	  .max = DTSS_ATTEMPTS_MAX,
+	  .about = "the last when it is missing" },
+	{ .name = "stream",
+	  .kind = &kind_word,
+	  JSON_AT(struct query, stream),
+	  .words = &read_streams,
+	  .about = "stdout when it is missing" },
+	{ .name = "offset",
+	  .kind = &kind_number,
+	  JSON_AT(struct query, offset),
+	  .max = INT64_MAX,
+	  .about = "the first byte; 0" },
+	{ .name = "follow",
+	  .kind = &kind_number,
+	  JSON_AT(struct query, follow),
+	  .max = 1,
+	  .about = "1: until the attempt has ended, as it is written" },
+	{ .name = "whole",
+	  .kind = &kind_number,
+	  JSON_AT(struct query, whole),
+	  .max = 1,
+	  .about = "1: with follow=1 what is not kept, too; and offset counts what was written" },
+};
+const struct json_shape api_log_query = { JSON_SHAPE("LogQuery", query_fields, struct query) };
+
+void api_task_log(struct exchange *x)
+{
+	struct query query = { .stream = 1 };
+	struct problem p = { 0 };
+	struct follow *f;
+	dtss_task_id id;
+
+	if (exchange_task(x, &id) != 0 || exchange_query(x, &query) != 0)
+		return;
+	f = calloc(1, sizeof *f);
+	if (!f || !(f->data = malloc(FOLLOW_CHUNK_MAX))) {
+		free(f);
+		problem_set(&p, DTSS_E_NOMEM, "%s", dtss_strerror(DTSS_E_NOMEM));
+		reply_problem(x, &p);
+		return;
+	}
+	f->me = (struct follower){
+		.task = id.v, .attempt = query.attempt, .stream = query.stream, .offset = query.offset
+	};
+	f->server = x->server;
+	f->follow = (int)query.follow;
+	f->whole = (int)query.whole;
+	x->task = id.v;
+	x->state = f;
+	x->release = follow_free;
+	follow_look(x);
+}

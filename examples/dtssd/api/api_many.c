@@ -1,0 +1,183 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtssd/api/listing.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/*
+ * A verb on all tasks that filters let through. The node answers in between, so that nobody waits for long; then "next" is to
+ * be said again as "after", and it goes on there. It has all that the node needs for that:
+ *
+ *	next = after "." after_ns "." below
+ */
+struct many {
+	struct listing listing;
+	struct dtss_many many;
+};
+
+struct many_query {
+	struct listing_query filters; /* first */
+	const char *after;
+	uint32_t dry_run;
+	uint32_t all;
+};
+
+static const char *const choices[] = { "no", "yes" };
+static const struct json_words choice_words = { choices, 0, 2 };
+
+#define MANY_FIELDS                                                                                                    \
+	LISTING_FILTERS(struct many_query, filters),                                                                   \
+		{ .name = "after",                                                                                     \
+		  .kind = &kind_text,                                                                                  \
+		  JSON_AT(struct many_query, after),                                                                   \
+		  .about = "next of the answer before" },                                                              \
+		{ .name = "all",                                                                                       \
+		  .kind = &kind_word,                                                                                  \
+		  JSON_AT(struct many_query, all),                                                                     \
+		  .words = &choice_words,                                                                              \
+		  .about = "yes: all tasks; else there must be a filter" },                                            \
+	{                                                                                                              \
+		.name = "dry_run", .kind = &kind_word, JSON_AT(struct many_query, dry_run), .words = &choice_words,    \
+		.about = "yes: they are only counted"                                                                  \
+	}
+
+/* Only what has ended has a time at which it did. */
+static const struct json_field live_fields[] = { MANY_FIELDS };
+static const struct json_field ended_fields[] = { MANY_FIELDS, LISTING_ENDED(struct many_query, filters) };
+const struct json_shape api_many_live_query = { JSON_SHAPE("ManyLiveQuery", live_fields, struct many_query) };
+const struct json_shape api_many_ended_query = { JSON_SHAPE("ManyEndedQuery", ended_fields, struct many_query) };
+
+/* ---- what was done ---- */
+
+static void next_write(struct text *t, const struct json_field *field, const void *base)
+{
+	const struct dtss_many_done *done = base;
+	char next[80];
+
+	text_key(t, field->name);
+	snprintf(next, sizeof next, "%" PRIu64 ".%" PRId64 ".%" PRIu64, done->after, done->after_ns, done->below);
+	if (done->more)
+		text_string(t, next);
+	else
+		text_json(t, "null", 4);
+}
+
+#define COUNT(member) .name = #member, .kind = &kind_number, JSON_AT(struct dtss_many_done, member)
+#define THERE (JSON_ALWAYS | JSON_REQUIRED)
+
+static const struct json_field done_fields[] = {
+	{ COUNT(found), .flags = THERE, .about = "tasks that the filters let through" },
+	{ COUNT(done), .flags = THERE },
+	{ COUNT(left), .flags = THERE, .about = "they had changed when their turn came" },
+	{ .name = "next",
+	  .kind = &kind_text,
+	  .write = next_write,
+	  JSON_AT(struct dtss_many_done, after),
+	  .flags = JSON_NULLABLE,
+	  .about = "what to say as after, to go on; null: that was all" },
+};
+const struct json_shape api_many_done = { JSON_SHAPE("ManyDone", done_fields, struct dtss_many_done), .tolerant = 1 };
+
+static void many_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+{
+	(void)index;
+	if (answer->result != 0)
+		reply_refusal(x, answer, NULL);
+	else
+		reply_object(x, MHD_HTTP_OK, &api_many_done, answer->u.many);
+}
+
+/* ---- what is to be done ---- */
+
+static int refuse(struct exchange *x, const char *field, const char *expected)
+{
+	struct problem p = { 0 };
+
+	problem_field(&p, DTSS_E_INVALID, field, expected);
+	reply_problem(x, &p);
+	return DTSS_E_INVALID;
+}
+
+/* A filter that is there and empty is a mistake, such as a variable that a script did not set; and so may be no filter. */
+static int many_check(struct exchange *x, const struct many_query *query)
+{
+	const struct json_shape *known = x->route->query;
+	size_t given = 0;
+
+	for (size_t i = 0; i < known->count; i++) {
+		const char *name = known->fields[i].name;
+		const char *text = MHD_lookup_connection_value(x->connection, MHD_GET_ARGUMENT_KIND, name);
+
+		if (text && !text[0])
+			return refuse(x, name, "a value");
+		given += text && known->fields[i].offset < sizeof query->filters;
+	}
+	if (given == 0 && !query->all)
+		return refuse(x, "all", "a filter, such as queue; or all=yes for every task");
+	return 0;
+}
+
+static int many_after(struct exchange *x, const char *text, struct many *m)
+{
+	int end = 0;
+
+	if (!text)
+		return 0;
+	if (sscanf(text, "%" SCNu64 ".%" SCNd64 ".%" SCNu64 "%n", &m->listing.query.after, &m->listing.query.after_ns,
+		   &m->many.below, &end) != 3 ||
+	    text[end])
+		return refuse(x, "after", "next of the answer before");
+	return 0;
+}
+
+static void many(struct exchange *x, uint32_t verb)
+{
+	struct many *m = calloc(1, sizeof *m);
+	struct dtss_request request = { .type = DTSS_REQUEST_MANY };
+	struct many_query query = { 0 };
+	struct problem p;
+
+	if (!m) {
+		problem_set(&p, DTSS_E_NOMEM, "%s", dtss_strerror(DTSS_E_NOMEM));
+		reply_problem(x, &p);
+		return;
+	}
+	x->state = m;
+	x->release = free;
+	if (exchange_query(x, &query) != 0 || many_check(x, &query) != 0 ||
+	    listing_read(x, &query.filters, &m->listing) != 0 || many_after(x, query.after, m) != 0)
+		return;
+	m->many.size = sizeof m->many;
+	m->many.verb = verb;
+	m->many.flags = query.dry_run ? DTSS_MANY_COUNT : 0;
+	m->many.query = &m->listing.query;
+	request.u.many = &m->many;
+	exchange_ask(x, &request, many_answered);
+}
+
+void api_tasks_cancel(struct exchange *x)
+{
+	many(x, DTSS_REQUEST_CANCEL);
+}
+
+void api_tasks_retry(struct exchange *x)
+{
+	many(x, DTSS_REQUEST_RETRY);
+}
+
+void api_tasks_hold(struct exchange *x)
+{
+	many(x, DTSS_REQUEST_HOLD);
+}
+
+void api_tasks_release(struct exchange *x)
+{
+	many(x, DTSS_REQUEST_RELEASE);
+}
+
+void api_tasks_remove(struct exchange *x)
+{
+	many(x, DTSS_REQUEST_REMOVE);
+}

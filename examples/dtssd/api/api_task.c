@@ -1,0 +1,219 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtssd/server.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include "dtssd/api/past.h"
+
+/* ---- one task ---- */
+
+static void refuse_task(struct exchange *x, const struct dtss_answer *answer)
+{
+	struct problem p = { 0 };
+	char what[64];
+
+	snprintf(what, sizeof what, "task %.20s", x->segment);
+	if (answer->result != DTSS_E_STATE) {
+		reply_refusal(x, answer, what);
+		return;
+	}
+	problem_of_answer(&p, x->server, answer, -1);
+	if (strcmp(p.expected, "a task that has ended") == 0)
+		snprintf(p.sentence, sizeof p.sentence, "%s has not ended", what);
+	else if (strcmp(p.expected, "a task that has not ended") == 0)
+		snprintf(p.sentence, sizeof p.sentence, "%s has ended", what);
+	else
+		snprintf(p.sentence, sizeof p.sentence, "%s is not %s", what, p.expected);
+	reply_problem(x, &p);
+}
+
+struct json_shown shown_task(const struct exchange *x, const struct dtss_task_view *task, size_t of_answer)
+{
+	struct json_shown shown = { task, { .size = sizeof shown.links } };
+
+	(void)dtss_node_answer_links(x->server->node, of_answer, &shown.links); /* else it has none */
+	return shown;
+}
+
+static void reply_task(struct exchange *x, unsigned status, const struct dtss_answer *answer)
+{
+	struct json_shown shown = shown_task(x, answer->u.task, 0);
+
+	if (answer->result != 0)
+		refuse_task(x, answer);
+	else
+		reply_object(x, status, &json_task_view, &shown);
+}
+
+static void get_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+{
+	(void)index;
+	reply_task(x, MHD_HTTP_OK, answer);
+}
+
+/* Asks something about the task in the path. */
+static void ask_task(struct exchange *x, uint32_t type,
+		     void (*answered)(struct exchange *x, size_t index, const struct dtss_answer *answer))
+{
+	struct dtss_request request = { .type = type };
+
+	if (exchange_task(x, &request.u.task) == 0)
+		exchange_ask(x, &request, answered);
+}
+
+void api_task_get(struct exchange *x)
+{
+	ask_task(x, DTSS_REQUEST_GET, get_answered);
+}
+
+static void explain_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+{
+	struct json_explained explained = { .why = answer->u.explanation, .links = shown_task(x, NULL, 0).links };
+
+	(void)index;
+	if (answer->result != 0)
+		refuse_task(x, answer);
+	else if (exchange_task(x, &explained.task) == 0)
+		reply_object(x, MHD_HTTP_OK, &json_explained, &explained);
+}
+
+static const struct json_field explain_fields[] = {
+	{ .name = "at",
+	  .kind = &kind_number,
+	  .size = sizeof(uint64_t),
+	  .min = 1,
+	  .max = JSON_INTEGER_MAX,
+	  .about = "the event after which it was so; now" },
+};
+const struct json_shape api_explain_query = { JSON_SHAPE("ExplainQuery", explain_fields, uint64_t) };
+
+void api_task_explain(struct exchange *x)
+{
+	dtss_task_id id;
+	uint64_t at = 0;
+
+	if (exchange_query(x, &at) != 0)
+		return;
+	if (at == 0)
+		ask_task(x, DTSS_REQUEST_EXPLAIN, explain_answered);
+	else if (exchange_task(x, &id) == 0)
+		past_explain(x, id.v, at);
+}
+
+/* The engine holds no task of that id: it has ended, or there never was one. */
+static void ended_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+{
+	struct problem p;
+
+	(void)index;
+	if (answer->result != 0) {
+		refuse_task(x, answer);
+		return;
+	}
+	problem_set(&p, DTSS_E_STATE, "task %s has ended: it %s %s", x->segment,
+		    answer->u.task->state == DTSS_TASK_SUCCEEDED || answer->u.task->state == DTSS_TASK_FAILED ? "has" :
+														"is",
+		    dtss_task_state_name(answer->u.task->state));
+	reply_problem(x, &p);
+}
+
+/* After cancel, hold and release comes the task as it is now. */
+static void verb_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+{
+	struct dtss_request request = { .type = DTSS_REQUEST_GET };
+
+	(void)index;
+	if (answer->result != 0 && answer->result != DTSS_E_NOT_FOUND)
+		refuse_task(x, answer);
+	else if (exchange_task(x, &request.u.task) == 0)
+		exchange_ask(x, &request, answer->result == 0 ? get_answered : ended_answered);
+}
+
+void api_task_cancel(struct exchange *x)
+{
+	ask_task(x, DTSS_REQUEST_CANCEL, verb_answered);
+}
+
+void api_task_hold(struct exchange *x)
+{
+	ask_task(x, DTSS_REQUEST_HOLD, verb_answered);
+}
+
+void api_task_release(struct exchange *x)
+{
+	ask_task(x, DTSS_REQUEST_RELEASE, verb_answered);
+}
+
+static void retried_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+{
+	(void)index;
+	reply_task(x, MHD_HTTP_CREATED, answer);
+}
+
+/* 200 when it was retried before, as for a key that is known. */
+static void retry_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+{
+	struct dtss_request request = { .type = DTSS_REQUEST_GET, .u.task = answer->u.retry };
+	int known = shown_task(x, NULL, 0).links.known != 0;
+	struct problem p;
+
+	(void)index;
+	if (answer->result == DTSS_E_NOT_FOUND && strcmp(answer->problem.field, "after") == 0) {
+		problem_set(&p, DTSS_E_NOT_FOUND, "task %s waited for a task that was removed: submit it anew",
+			    x->segment);
+		reply_problem(x, &p);
+	} else if (answer->result != 0) {
+		refuse_task(x, answer);
+	} else {
+		exchange_ask(x, &request, known ? get_answered : retried_answered);
+	}
+}
+
+void api_task_retry(struct exchange *x)
+{
+	ask_task(x, DTSS_REQUEST_RETRY, retry_answered);
+}
+
+static const struct json_field removed_fields[] = {
+	{ .name = "id", .kind = &kind_number, .size = sizeof(dtss_task_id), .flags = JSON_ALWAYS | JSON_REQUIRED },
+};
+const struct json_shape api_task_removed = { JSON_SHAPE("RemovedTask", removed_fields, dtss_task_id), .tolerant = 1 };
+
+/* It could not be removed. */
+static void live_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+{
+	struct problem p;
+
+	(void)index;
+	if (answer->result != 0)
+		refuse_task(x, answer);
+	else if (dtss_task_state_terminal(answer->u.task->state))
+		problem_set(&p, DTSS_E_STATE, "task %s is %s, but a process of it may still run", x->segment,
+			    dtss_task_state_name(answer->u.task->state));
+	else
+		problem_set(&p, DTSS_E_STATE, "task %s has not ended: it is %s", x->segment,
+			    dtss_task_state_name(answer->u.task->state));
+	if (answer->result == 0)
+		reply_problem(x, &p);
+}
+
+static void remove_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+{
+	struct dtss_request request = { .type = DTSS_REQUEST_GET };
+
+	(void)index;
+	if (answer->result != 0 && answer->result != DTSS_E_STATE)
+		refuse_task(x, answer);
+	else if (exchange_task(x, &request.u.task) != 0)
+		return;
+	else if (answer->result != 0)
+		exchange_ask(x, &request, live_answered);
+	else
+		reply_object(x, MHD_HTTP_OK, &api_task_removed, &request.u.task);
+}
+
+void api_task_remove(struct exchange *x)
+{
+	ask_task(x, DTSS_REQUEST_REMOVE, remove_answered);
+}

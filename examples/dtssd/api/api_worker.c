@@ -1,0 +1,281 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtssd/server.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include "dtssd/http/mail.h"
+#include "dtssd/api/pass.h"
+
+static const struct json_field page_fields[] = {
+	{ .name = "workers",
+	  .kind = &kind_objects,
+	  JSON_MANY(struct dtss_answer, u.workers.workers, u.workers.count),
+	  .flags = JSON_ALWAYS | JSON_REQUIRED,
+	  .of = &json_worker },
+};
+const struct json_shape api_worker_page = { JSON_SHAPE("WorkerPage", page_fields, struct dtss_answer), .tolerant = 1 };
+
+/* For a program whose link has closed, the node sends a last heartbeat: stopping, without slots or tags. A restart forgets
+ * that it was stopping. */
+static int has_exited(const struct dtss_worker_view *w)
+{
+	return w->kind == DTSS_WORKER_AGENT && w->max_tasks == 0 && w->tag_count == 0 &&
+	       (w->stopping || w->status != DTSS_WORKER_ONLINE);
+}
+
+/* The engine goes by silence alone, and would call such a program online for some seconds more. */
+static void reply_workers(struct exchange *x, const struct dtss_worker_view *workers, size_t count)
+{
+	struct dtss_worker_view *shown = calloc(count + 1, sizeof *shown);
+	struct dtss_answer page = { .result = shown ? 0 : DTSS_E_NOMEM, .u.workers = { shown, count } };
+
+	if (!shown) {
+		reply_refusal(x, &page, NULL);
+		return;
+	}
+	for (size_t i = 0; i < count; i++) {
+		shown[i] = workers[i];
+		if (has_exited(&workers[i])) {
+			shown[i].status = DTSS_WORKER_OFFLINE;
+			shown[i].stopping = 0;
+		}
+	}
+	reply_object(x, MHD_HTTP_OK, &api_worker_page, &page);
+	free(shown);
+}
+
+static void list_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+{
+	(void)index;
+	if (answer->result != 0)
+		reply_refusal(x, answer, NULL);
+	else
+		reply_workers(x, answer->u.workers.workers, answer->u.workers.count);
+}
+
+void api_workers_list(struct exchange *x)
+{
+	struct dtss_request request = { .type = DTSS_REQUEST_WORKERS };
+
+	exchange_ask(x, &request, list_answered);
+}
+
+static const struct json_field name_fields[] = {
+	{ .name = "name", .kind = &kind_text, JSON_AT(struct exchange, segment), .flags = JSON_REQUIRED },
+};
+const struct json_shape api_worker_name = { JSON_SHAPE("WorkerName", name_fields, struct exchange), .tolerant = 1 };
+
+static void verb_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+{
+	char what[DTSS_NAME_LEN_MAX + 16];
+
+	(void)index;
+	if (answer->result == 0) {
+		reply_object(x, MHD_HTTP_OK, &api_worker_name, x);
+		return;
+	}
+	snprintf(what, sizeof what, "worker %s", x->segment);
+	reply_refusal(x, answer, what);
+}
+
+static void worker_verb(struct exchange *x, uint32_t type)
+{
+	struct dtss_request request = { .type = type, .u.worker = x->segment };
+
+	exchange_ask(x, &request, verb_answered);
+}
+
+void api_worker_drain(struct exchange *x)
+{
+	worker_verb(x, DTSS_REQUEST_DRAIN);
+}
+
+void api_worker_cordon(struct exchange *x)
+{
+	worker_verb(x, DTSS_REQUEST_CORDON);
+}
+
+void api_worker_uncordon(struct exchange *x)
+{
+	worker_verb(x, DTSS_REQUEST_UNCORDON);
+}
+
+/* ---- for agents ---- */
+
+static const struct json_field poll_fields[] = {
+	{ .name = "wait_ms",
+	  .kind = &kind_number,
+	  .size = sizeof(uint64_t),
+	  .max = DTSS_DURATION_MS_MAX,
+	  .about = "how long the answer may wait for work, at most 3000; 0" },
+};
+const struct json_shape api_poll_query = { JSON_SHAPE("PollQuery", poll_fields, uint64_t) };
+
+void api_worker_poll(struct exchange *x)
+{
+	struct mail *mail = calloc(1, sizeof *mail);
+	struct problem p = { 0 };
+	uint64_t wait_ms = 0;
+	int rc = 0;
+
+	if (!mail) {
+		problem_set(&p, DTSS_E_NOMEM, "%s", dtss_strerror(DTSS_E_NOMEM));
+		reply_problem(x, &p);
+		return;
+	}
+	if (exchange_query(x, &wait_ms) != 0) {
+		mail_free(mail);
+		return;
+	}
+	mail->body = json_read_text(&mail->reader, x->body ? x->body : "", x->body_len);
+	exchange_drop_body(x);
+	rc = mail->body ? json_read_heartbeat(&mail->reader, mail->body, &mail->message) : -1;
+	if (rc == 0 && strcmp(mail->message.u.heartbeat.heartbeat.name, x->segment) != 0)
+		rc = problem_field(&mail->reader.problem, DTSS_E_INVALID, "name", "the name in the path");
+	if (rc == 0 && x->server->stopping)
+		rc = problem_set(&mail->reader.problem, DTSS_E_CLOSED, "the scheduler is stopping");
+	if (rc == 0)
+		rc = mail_deliver(x->server->mail, mail, x, wait_ms < POLL_WAIT_MS_MAX ? wait_ms : POLL_WAIT_MS_MAX,
+				  &mail->reader.problem);
+	if (rc == 0)
+		return;
+	reply_problem(x, &mail->reader.problem);
+	mail_free(mail);
+}
+
+static const struct json_field length_fields[] = {
+	{ .name = "offset",
+	  .kind = &kind_number,
+	  JSON_AT(struct dtss_answer, u.log.offset),
+	  .flags = JSON_ALWAYS | JSON_REQUIRED,
+	  .about = "the length that is stored" },
+};
+const struct json_shape api_log_length = { JSON_SHAPE("LogLength", length_fields, struct dtss_answer), .tolerant = 1 };
+
+/* Bytes are missing before those that came. */
+struct gap {
+	const struct problem *problem;
+	const struct dtss_answer *answer;
+};
+static const struct json_field gap_fields[] = {
+	{ .kind = &kind_members, JSON_AT(struct gap, problem), .of = &json_error_brief },
+	{ .kind = &kind_members, JSON_AT(struct gap, answer), .of = &api_log_length },
+};
+const struct json_shape api_log_gap = { JSON_SHAPE("LogGap", gap_fields, struct gap), .tolerant = 1 };
+
+void log_appended(struct exchange *x, size_t index, const struct dtss_answer *answer)
+{
+	struct problem p = { 0 };
+
+	(void)index;
+	if (answer->result == 0) {
+		server_touch(x->server, x->task);
+		reply_object(x, MHD_HTTP_OK, &api_log_length, answer);
+		return;
+	}
+	problem_of_answer(&p, x->server, answer, -1);
+	if (answer->result == DTSS_E_OFFSET)
+		reply_object(x, MHD_HTTP_CONFLICT, &api_log_gap, &(struct gap){ &p, answer });
+	else if (answer->result == DTSS_E_TOO_BIG)
+		reply_status(x, MHD_HTTP_CONTENT_TOO_LARGE, &p);
+	else
+		reply_refusal(x, answer, NULL);
+}
+
+/* A worker writes and reads for itself alone. Of what the engine does not hold the node says that it is over. */
+int log_of_another(struct exchange *x, dtss_task_id task, uint64_t fence)
+{
+	struct dtss_sched *sched = dtss_node_sched(x->server->node);
+	struct dtss_task_view view;
+	struct problem p = { 0 };
+
+	if (!sched || dtss_sched_task_get(sched, task, &view) != 0)
+		return 0;
+	for (size_t i = 0; i < view.attempt_count; i++) {
+		if (view.attempts[i].fence != fence || strcmp(view.attempts[i].worker, x->segment) == 0)
+			continue;
+		problem_set(&p, DTSS_E_FENCED, "fence: this attempt is not of worker %s", x->segment);
+		reply_problem(x, &p);
+		return 1;
+	}
+	return 0;
+}
+
+/* Its number; 0: the engine does not hold it any more. */
+static uint32_t attempt_of(const struct exchange *x, dtss_task_id task, uint64_t fence)
+{
+	struct dtss_sched *sched = dtss_node_sched(x->server->node);
+	struct dtss_task_view view;
+
+	if (!sched || dtss_sched_task_get(sched, task, &view) != 0)
+		return 0;
+	for (size_t i = 0; i < view.attempt_count; i++)
+		if (view.attempts[i].fence == fence)
+			return view.attempts[i].attempt;
+	return 0;
+}
+
+struct append {
+	struct dtss_request request;
+	uint32_t pass;
+};
+#define APPEND(member) JSON_AT(struct append, request.u.log_append.member)
+static const struct json_field append_fields[] = {
+	{ .name = "task",
+	  .kind = &kind_number,
+	  APPEND(task),
+	  .min = 1,
+	  .max = DTSS_TASK_ID_MAX,
+	  .flags = JSON_REQUIRED },
+	{ .name = "fence",
+	  .kind = &kind_number,
+	  APPEND(chunk.fence),
+	  .min = 1,
+	  .max = INT64_MAX,
+	  .flags = JSON_REQUIRED,
+	  .about = "of the attempt" },
+	{ .name = "stream",
+	  .kind = &kind_word,
+	  APPEND(chunk.stream),
+	  .words = &api_streams,
+	  .about = "stdout when it is missing" },
+	{ .name = "offset",
+	  .kind = &kind_number,
+	  APPEND(chunk.offset),
+	  .max = INT64_MAX,
+	  .about = "where the first byte belongs; 0" },
+	{ .name = "pass",
+	  .kind = &kind_number,
+	  JSON_AT(struct append, pass),
+	  .max = 1,
+	  .about = "1: to those who follow, and not kept" },
+};
+const struct json_shape api_append_query = { JSON_SHAPE("AppendQuery", append_fields, struct append) };
+
+void api_worker_log(struct exchange *x)
+{
+	struct append append = { .request = { .type = DTSS_REQUEST_LOG_APPEND } };
+	struct dtss_request *request = &append.request;
+	struct dtss_log_chunk *chunk = &request->u.log_append.chunk;
+	struct problem p = { 0 };
+
+	chunk->stream = DTSS_LOG_STDOUT;
+	if (exchange_query(x, &append) != 0)
+		return;
+	if (x->body_len > DTSS_LOG_CHUNK_MAX) {
+		problem_set(&p, DTSS_E_TOO_BIG, "the body is too long: expected at most %d bytes", DTSS_LOG_CHUNK_MAX);
+		reply_status(x, MHD_HTTP_CONTENT_TOO_LARGE, &p);
+		return;
+	}
+	if (log_of_another(x, request->u.log_append.task, chunk->fence))
+		return;
+	if (append.pass) {
+		pass_bring(x, request->u.log_append.task.v, attempt_of(x, request->u.log_append.task, chunk->fence),
+			   chunk->stream, chunk->offset);
+		return;
+	}
+	chunk->data = x->body_len ? x->body : "";
+	chunk->len = x->body_len;
+	x->task = request->u.log_append.task.v;
+	exchange_ask(x, request, log_appended);
+}

@@ -1,0 +1,140 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtssd/api/listing.h"
+
+#include <stdio.h>
+#include <string.h>
+#include "common/nearest.h"
+#include "common/rfc3339.h"
+#include "common/saved.h"
+#include "common/units.h"
+
+/* The words that a set may have. */
+struct choice {
+	const char *field;
+	const char *(*name)(uint32_t number);
+	uint32_t first;
+	uint32_t end;
+};
+
+static const struct choice states = { "state", dtss_task_state_name, DTSS_TASK_BLOCKED, DTSS_TASK_STATES };
+static const struct choice causes = { "cause", dtss_cause_name, DTSS_CAUSE_EXIT, DTSS_CAUSE_RULE + 1 };
+
+static const char *const retried_names[] = { NULL, "yes", "no" };
+const struct json_words listing_retried = { retried_names, DTSS_FIND_RETRIED, DTSS_FIND_NOT_RETRIED + 1 };
+static const char *const indices_names[] = { [DTSS_FIND_NO_INDICES] = "no" };
+const struct json_words listing_indices = { indices_names, DTSS_FIND_NO_INDICES, DTSS_FIND_NO_INDICES + 1 };
+
+static int unknown_word(struct exchange *x, const struct choice *of, const char *word)
+{
+	struct nearest near = { word, NULL, 0 };
+	struct problem p;
+	char all[PROBLEM_EXPECTED_MAX];
+	size_t len = 0;
+
+	for (uint32_t i = of->first; i < of->end && len < sizeof all; i++) {
+		nearest_try(&near, of->name(i));
+		len += (size_t)snprintf(all + len, sizeof all - len, "%s%s", len ? ", " : "", of->name(i));
+	}
+	problem_set(&p, DTSS_E_INVALID, "%s: there is no %s \"%s\"%s%s%s: expected one or several of %s", of->field,
+		    of->field, word, near.best ? " (did you mean " : "", near.best ? near.best : "",
+		    near.best ? "?)" : "", all);
+	snprintf(p.field, sizeof p.field, "%s", of->field);
+	snprintf(p.expected, sizeof p.expected, "%s", all);
+	reply_problem(x, &p);
+	return DTSS_E_INVALID;
+}
+
+/* "ready,running" -> a bit set. 0, or 400 has been replied. */
+static int read_set(struct exchange *x, const struct choice *of, const char *at, uint64_t *ret_set)
+{
+	*ret_set = 0;
+	while (at && *at) {
+		size_t len = strcspn(at, ",");
+		char text[32], *word;
+		uint32_t i = of->first;
+
+		snprintf(text, sizeof text, "%.*s", (int)(len < sizeof text ? len : sizeof text - 1), at);
+		word = saved_trim(text);
+		while (i < of->end && strcmp(of->name(i), word) != 0)
+			i++;
+		if (i == of->end)
+			return unknown_word(x, of, word);
+		*ret_set |= UINT64_C(1) << i;
+		at += len + (at[len] == ',');
+	}
+	return 0;
+}
+
+static int refuse(struct exchange *x, const char *field, const char *expected)
+{
+	struct problem p = { 0 };
+
+	problem_field(&p, DTSS_E_INVALID, field, expected);
+	reply_problem(x, &p);
+	return DTSS_E_INVALID;
+}
+
+/* "name" or "name=value", cut in two where it stands. */
+static int read_label(struct exchange *x, const char *text, struct listing *l)
+{
+	char *equals;
+
+	if (!text)
+		return 0;
+	if (strlen(text) >= sizeof l->label || text[0] == '=')
+		return refuse(x, "label", "NAME or NAME=VALUE");
+	memcpy(l->label, text, strlen(text) + 1);
+	equals = strchr(l->label, '=');
+	l->query.label_name = l->label;
+	if (equals) {
+		*equals = '\0';
+		l->query.label_value = equals + 1;
+	}
+	return 0;
+}
+
+/* Each index has a label that says whose it is. */
+static int read_array(struct exchange *x, uint64_t array, struct listing *l)
+{
+	if (array == 0)
+		return 0;
+	if (l->query.label_name)
+		return refuse(x, "array", "no label beside it");
+	snprintf(l->array, sizeof l->array, "%llu", (unsigned long long)array);
+	l->query.label_name = DTSS_LABEL_ARRAY;
+	l->query.label_value = l->array;
+	return 0;
+}
+
+/* A time, or how long ago by the scheduler's clock. */
+static int read_instant(struct exchange *x, const char *field, const char *text, int64_t *ret_ns)
+{
+	int64_t ms;
+
+	if (!text || rfc3339_parse(text, ret_ns) == 0)
+		return 0;
+	if (units_time_ms(text, DTSS_DURATION_MS_MAX, &ms) != 0)
+		return refuse(x, field, "a time such as 2026-01-31T08:00:00Z, or how long ago, such as 12h or 7d");
+	*ret_ns = x->server->now.wall_ns - ms * 1000000;
+	return 0;
+}
+
+int listing_read(struct exchange *x, const struct listing_query *filters, struct listing *l)
+{
+	uint64_t state_set;
+
+	if (read_set(x, &states, filters->state, &state_set) != 0 ||
+	    read_set(x, &causes, filters->cause, &l->query.causes) != 0 || read_label(x, filters->label, l) != 0 ||
+	    read_array(x, filters->array, l) != 0 ||
+	    read_instant(x, "since", filters->since, &l->query.since_ns) != 0 ||
+	    read_instant(x, "until", filters->until, &l->query.until_ns) != 0)
+		return DTSS_E_INVALID;
+	l->query.size = sizeof l->query;
+	l->query.states = (uint32_t)state_set;
+	l->query.queue = filters->queue;
+	l->query.name = filters->name;
+	l->query.worker = filters->worker;
+	l->query.group = filters->group;
+	l->query.flags = filters->retried | filters->indices;
+	return 0;
+}

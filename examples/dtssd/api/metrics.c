@@ -1,0 +1,225 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtssd/api/metrics.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include "common/utf8.h"
+#include "dtssd/server.h"
+
+/*
+ * GET /metrics, in the text format 0.0.4 of Prometheus. Everything is counted when it happens, so that a look costs the
+ * same however many tasks there are; and it does not wait for the store, since a full disk is what one wants to see.
+ */
+#define LABEL_MAX (3 * 2 * DTSS_NAME_LEN_MAX + 1) /* each byte a U+FFFD; or an escape */
+
+void metrics_request(struct metrics *metrics, const struct route *route, unsigned status)
+{
+	size_t i = route ? (size_t)(route - routes) : METRICS_ROUTES_MAX;
+	unsigned code = status - METRICS_CODES_FROM;
+
+	if (!metrics)
+		return;
+	metrics->requests[i < METRICS_ROUTES_MAX ? i : METRICS_ROUTES_MAX - 1][code < METRICS_CODES ? code : 0]++;
+}
+
+static void family(FILE *out, const char *name, const char *type, const char *help)
+{
+	fprintf(out, "# HELP dtss_%s %s\n# TYPE dtss_%s %s\n", name, help, name, type);
+}
+
+static void single(FILE *out, const char *name, const char *type, const char *help, uint64_t value)
+{
+	family(out, name, type, help);
+	fprintf(out, "dtss_%s %llu\n", name, (unsigned long long)value);
+}
+
+/* Users name queues. NULL: "", which is how Prometheus says that there is none. */
+static const char *label(char out[LABEL_MAX], const char *name)
+{
+	char sound[3 * DTSS_NAME_LEN_MAX + 1];
+	size_t len = 0;
+
+	utf8_repair(sound, name ? name : "");
+	for (const char *at = sound; *at; at++) {
+		if (*at == '\\' || *at == '"' || *at == '\n')
+			out[len++] = '\\';
+		out[len++] = *at;
+		if (*at == '\n')
+			out[len - 1] = 'n';
+	}
+	out[len] = '\0';
+	return out;
+}
+
+/* Class i counts what took up to first_us * factor^i; the last one what took longer. labels is "" or ends with a comma. */
+struct histogram {
+	const char *name;
+	const uint64_t *counts;
+	size_t classes;
+	uint64_t sum_us;
+	uint64_t first_us;
+	unsigned factor;
+};
+
+static void histogram_put(FILE *out, const struct histogram *h, const char *labels)
+{
+	int len = (int)strlen(labels);
+	uint64_t bound_us = h->first_us, total = 0;
+
+	for (size_t i = 0; i + 1 < h->classes; i++, bound_us *= h->factor)
+		fprintf(out, "dtss_%s_bucket{%sle=\"%.9g\"} %llu\n", h->name, labels, (double)bound_us / 1e6,
+			(unsigned long long)(total += h->counts[i]));
+	total += h->counts[h->classes - 1];
+	fprintf(out, "dtss_%s_bucket{%sle=\"+Inf\"} %llu\n", h->name, labels, (unsigned long long)total);
+	if (len)
+		fprintf(out, "dtss_%s_sum{%.*s} ", h->name, len - 1, labels);
+	else
+		fprintf(out, "dtss_%s_sum ", h->name);
+	fprintf(out, "%llu.%06llu\n", (unsigned long long)(h->sum_us / 1000000),
+		(unsigned long long)(h->sum_us % 1000000));
+	if (len)
+		fprintf(out, "dtss_%s_count{%.*s} ", h->name, len - 1, labels);
+	else
+		fprintf(out, "dtss_%s_count ", h->name);
+	fprintf(out, "%llu\n", (unsigned long long)total);
+}
+
+static void spans_put(FILE *out, const char *name, const struct dtss_spans *spans, const char *labels)
+{
+	const struct histogram h = { name, spans->counts, DTSS_SPANS, spans->sum_us, 1000, 4 };
+
+	histogram_put(out, &h, labels);
+}
+
+/* ---- what the engine counts ---- */
+
+static void queue_states(FILE *out, const struct dtss_sched *sched, const char *name, uint32_t from, uint32_t to)
+{
+	struct dtss_queue_stats stats = { .size = sizeof stats };
+	char queue[LABEL_MAX];
+
+	for (size_t i = 0; dtss_sched_queue_stats(sched, i, &stats) == 0; i++)
+		for (uint32_t state = from; state < to; state++)
+			fprintf(out, "dtss_%s{queue=\"%s\",state=\"%s\"} %llu\n", name, label(queue, stats.queue),
+				dtss_task_state_name(state), (unsigned long long)stats.tasks[state]);
+}
+
+static void queues(FILE *out, const struct dtss_sched *sched)
+{
+	struct dtss_queue_stats stats = { .size = sizeof stats };
+	char queue[LABEL_MAX], labels[LABEL_MAX + 16];
+
+	family(out, "tasks", "gauge", "Unfinished tasks by queue and state.");
+	queue_states(out, sched, "tasks", DTSS_TASK_BLOCKED, DTSS_TASK_SUCCEEDED);
+	family(out, "tasks_finished_total", "counter", "Tasks that have ended, by queue and final state.");
+	queue_states(out, sched, "tasks_finished_total", DTSS_TASK_SUCCEEDED, DTSS_TASK_STATES);
+	family(out, "tasks_submitted_total", "counter", "Tasks that were taken, by queue.");
+	for (size_t i = 0; dtss_sched_queue_stats(sched, i, &stats) == 0; i++)
+		fprintf(out, "dtss_tasks_submitted_total{queue=\"%s\"} %llu\n", label(queue, stats.queue),
+			(unsigned long long)stats.tasks[0]);
+	family(out, "task_wait_seconds", "histogram", "From when a task could run until a worker was given it.");
+	for (size_t i = 0; dtss_sched_queue_stats(sched, i, &stats) == 0; i++) {
+		snprintf(labels, sizeof labels, "queue=\"%s\",", label(queue, stats.queue));
+		spans_put(out, "task_wait_seconds", &stats.waits, labels);
+	}
+}
+
+static void attempts(FILE *out, const struct dtss_sched *sched)
+{
+	static const char *const causes[] = {
+#define CAUSE_NAME(cause, value, name) [value] = name,
+		DTSS_CAUSE_MAP(CAUSE_NAME)
+#undef CAUSE_NAME
+	};
+	struct dtss_attempt_stats stats = { .size = sizeof stats };
+
+	dtss_sched_attempt_stats(sched, &stats);
+	family(out, "attempts_total", "counter", "Attempts that have ended, by how.");
+	fprintf(out, "dtss_attempts_total{outcome=\"succeeded\"} %llu\n", (unsigned long long)stats.succeeded);
+	for (size_t cause = DTSS_CAUSE_EXIT; cause <= DTSS_CAUSE_CANCEL; cause++)
+		fprintf(out, "dtss_attempts_total{outcome=\"%s\"} %llu\n", causes[cause],
+			(unsigned long long)stats.others[cause]);
+	family(out, "task_dispatch_seconds", "histogram", "From when a worker was given a task until it ran there.");
+	spans_put(out, "task_dispatch_seconds", &stats.starts, "");
+}
+
+static void workers(FILE *out, const struct dtss_sched *sched)
+{
+	struct dtss_stats stats = { .size = sizeof stats };
+
+	dtss_sched_stats(sched, &stats);
+	family(out, "workers", "gauge", "Workers by status.");
+	for (uint32_t status = DTSS_WORKER_ONLINE; status < DTSS_WORKER_STATUSES; status++)
+		fprintf(out, "dtss_workers{status=\"%s\"} %llu\n", dtss_worker_status_name(status),
+			(unsigned long long)stats.workers[status]);
+	single(out, "worker_slots", "gauge", "How many tasks the workers that are online can run at once.",
+	       stats.slots);
+	single(out, "worker_slots_used", "gauge", "How many of these slots are taken.", stats.used);
+}
+
+/* ---- what the daemon counts ---- */
+
+static void commits(FILE *out, const struct metrics *m)
+{
+	const struct histogram h = { "store_commit_seconds", m->commits, METRICS_COMMIT_CLASSES, m->commits_us,
+				     METRICS_COMMIT_US_MIN,  2 };
+
+	family(out, h.name, "histogram", "How long it took until a batch of changes was durable.");
+	histogram_put(out, &h, "");
+	single(out, "store_commit_failures_total", "counter", "Commits that the store refused, or did not confirm.",
+	       m->commits_failed);
+}
+
+static void requests(FILE *out, const struct metrics *m)
+{
+	family(out, "http_requests_total", "counter", "HTTP requests that were answered, by route and status.");
+	for (size_t i = 0; i < METRICS_ROUTES_MAX; i++) {
+		const struct route *route = i < route_count ? &routes[i] : NULL;
+
+		for (unsigned code = 0; code < METRICS_CODES; code++)
+			if (m->requests[i][code])
+				fprintf(out, "dtss_http_requests_total{method=\"%s\",route=\"%s\",code=\"%u\"} %llu\n",
+					route ? route->method : "", route ? route->path : "", code + METRICS_CODES_FROM,
+					(unsigned long long)m->requests[i][code]);
+	}
+}
+
+static void all(FILE *out, const struct server *server)
+{
+	struct dtss_node_info info = { .size = sizeof info };
+	const struct dtss_sched *sched = dtss_node_sched(server->node); /* NULL: it is being loaded */
+
+	dtss_node_info(server->node, &info);
+	family(out, "build_info", "gauge", "The release that runs.");
+	fprintf(out, "dtss_build_info{version=\"%s\"} 1\n", dtss_version());
+	single(out, "leader", "gauge", "1 when this scheduler leads and its store takes writes.",
+	       info.state == DTSS_NODE_LEADING);
+	single(out, "leader_epoch", "gauge", "Grows each time that a scheduler begins to lead.", info.epoch);
+	if (sched) {
+		queues(out, sched);
+		attempts(out, sched);
+		workers(out, sched);
+	}
+	commits(out, server->metrics);
+	requests(out, server->metrics);
+}
+
+void api_metrics(struct exchange *x)
+{
+	char *text = NULL;
+	size_t len = 0;
+	FILE *out = open_memstream(&text, &len);
+	int lost = out == NULL;
+
+	if (out) {
+		all(out, x->server);
+		lost = ferror(out) != 0;
+		lost |= fclose(out) != 0;
+	}
+	if (lost) {
+		free(text);
+		text = NULL; /* which says that there was no memory */
+	}
+	reply_text(x, MHD_HTTP_OK, "text/plain; version=0.0.4; charset=utf-8", text, len);
+}

@@ -1,0 +1,150 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtssd/api/pass.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include "dtssd/server.h"
+
+static int follows(const struct follower *f, const struct pass *pass)
+{
+	return f->task == pass->task && f->attempt == pass->attempt && f->stream == pass->stream;
+}
+
+static void pass_free(void *state)
+{
+	struct pass *pass = state, **at = &pass->exchange->server->passes;
+
+	while (*at && *at != pass)
+		at = &(*at)->next;
+	if (*at)
+		*at = pass->next;
+	free(pass);
+}
+
+static void pass_refuse(struct exchange *x, unsigned status, const char *why)
+{
+	struct problem p = { 0 };
+
+	problem_set(&p, DTSS_E_NOT_FOUND, "%s", why);
+	reply_status(x, status, &p);
+}
+
+static void pass_reply(struct exchange *x, uint64_t offset)
+{
+	const struct dtss_answer answer = { .u.log.offset = offset };
+
+	reply_object(x, MHD_HTTP_OK, &api_log_length, &answer);
+}
+
+/* Those who have not taken all of it; *ret_count: of so many. */
+static size_t pass_behind(const struct server *s, const struct pass *pass, size_t *ret_count)
+{
+	size_t behind = 0;
+
+	*ret_count = 0;
+	for (const struct follower *f = s->followers; f; f = f->next) {
+		if (!follows(f, pass))
+			continue;
+		++*ret_count;
+		behind += f->offset < pass->offset + pass->exchange->body_len;
+	}
+	return behind;
+}
+
+/* Answers the agent when there is nothing to wait for any more. */
+static void pass_look(struct server *s, struct pass *pass)
+{
+	struct exchange *x = pass->exchange;
+	size_t count, behind = pass_behind(s, pass, &count);
+
+	if (x->status)
+		return;
+	if (count == 0)
+		pass_refuse(x, MHD_HTTP_GONE, "nobody follows any more");
+	else if (behind == 0)
+		pass_reply(x, pass->offset + x->body_len);
+	else if (s->now.mono_ns >= pass->until_ns || s->stopping)
+		pass_reply(x, pass->offset); /* it brings the same again: whoever has it takes nothing twice */
+	else
+		return;
+}
+
+static void pass_due(struct exchange *x)
+{
+	struct pass *pass = x->state;
+
+	pass_look(x->server, pass);
+	if (!x->status)
+		exchange_wait(x, FOLLOW_WAIT_MS, pass_due);
+}
+
+void pass_bring(struct exchange *x, uint64_t task, uint32_t attempt, uint32_t stream, uint64_t offset)
+{
+	struct pass *pass = calloc(1, sizeof *pass);
+	struct server *s = x->server;
+	struct problem p = { 0 };
+	size_t count;
+
+	if (!pass) {
+		problem_set(&p, DTSS_E_NOMEM, "%s", dtss_strerror(DTSS_E_NOMEM));
+		reply_problem(x, &p);
+		return;
+	}
+	*pass = (struct pass){ s->passes, x, task, attempt, stream, offset, 0 };
+	s->passes = pass;
+	x->state = pass;
+	x->release = pass_free;
+	(void)pass_behind(s, pass, &count);
+	if (count == 0) {
+		pass_refuse(x, MHD_HTTP_NOT_FOUND, "nobody follows");
+		return;
+	}
+	pass->until_ns = s->now.mono_ns + INPUT_WAIT_MS * UINT64_C(1000000);
+	exchange_wait(x, FOLLOW_WAIT_MS, pass_due);
+	server_touch(s, task);
+}
+
+void follower_add(struct server *s, struct follower *f)
+{
+	f->next = s->followers;
+	s->followers = f;
+}
+
+static void passes_look(struct server *s, const struct follower *f)
+{
+	for (struct pass *pass = s->passes, *next; pass; pass = next) {
+		next = pass->next;
+		if (follows(f, pass))
+			pass_look(s, pass);
+	}
+}
+
+void follower_remove(struct server *s, struct follower *f)
+{
+	struct follower **at = &s->followers;
+
+	while (*at && *at != f)
+		at = &(*at)->next;
+	if (!*at)
+		return;
+	*at = f->next;
+	passes_look(s, f);
+}
+
+size_t follower_take(struct server *s, struct follower *f, char *buf, size_t cap)
+{
+	for (const struct pass *pass = s->passes; pass; pass = pass->next) {
+		const struct exchange *x = pass->exchange;
+		uint64_t end = pass->offset + x->body_len;
+		size_t n;
+
+		if (!follows(f, pass) || x->status || f->offset < pass->offset || f->offset >= end)
+			continue;
+		n = end - f->offset < cap ? (size_t)(end - f->offset) : cap;
+		memcpy(buf, x->body + (f->offset - pass->offset), n);
+		f->offset += n;
+		passes_look(s, f);
+		return n;
+	}
+	return 0;
+}

@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSSD_USERS_H
+#define DTSSD_USERS_H
+
+#include "common/problem.h"
+#include "dtssd/auth/owner.h"
+
+/*
+ * Whom a scheduler without a token serves, since whoever reaches it can run commands as its agents: its own user and root;
+ * and when it runs in the group dtss, as the service does, the members of that.
+ */
+#define USERS_GROUP "dtss"
+
+struct users {
+	struct owners owners;
+	int grouped;
+};
+
+/* 0 and a line in the log; or the problem: this machine does not tell who connects. */
+int users_open(struct users *u, int listen_fd, struct problem *p);
+/* 1: the user at the other end is served. Else who it is, or USERS_NOBODY: nobody on this machine. */
+#define USERS_NOBODY ((uid_t)-1)
+int users_serve(struct users *u, int fd, uid_t *ret_uid);
+void users_refuse(const struct users *u, uid_t uid, struct problem *p);
+void users_close(struct users *u);
+
+#endif

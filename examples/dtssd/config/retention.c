@@ -1,0 +1,135 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtssd/config/retention.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include "common/log.h"
+#include "common/nearest.h"
+#include "common/saved.h"
+#include "common/units.h"
+
+#define EXAMPLE "such as 7d, 100000 or 20G, or forever"
+
+/* What a text says; the rules' strings stand in it. */
+struct rules {
+	struct dtss_retention retention;
+	struct dtss_retention_rule all[DTSS_RETENTION_RULES_MAX];
+	char *text;
+};
+
+/* ---- reading ---- */
+
+static int unknown_word(const char *word, struct problem *p)
+{
+	struct nearest near = { word, NULL, 0 };
+
+	for (uint32_t i = DTSS_TASK_SUCCEEDED; i < DTSS_TASK_STATES; i++)
+		nearest_try(&near, dtss_task_state_name(i));
+	if (near.best)
+		return problem_set(p, DTSS_E_INVALID, "there is no \"%.40s\" (did you mean %s?)", word, near.best);
+	return problem_set(p, DTSS_E_INVALID,
+			   "expected a state that tasks end in, queue=NAME, or how much to keep, " EXAMPLE
+			   ", not \"%.40s\"",
+			   word);
+}
+
+/* A plain number is how many; with a unit it is a time, or bytes. */
+static int read_word(struct dtss_retention_rule *rule, char *word, int *limited, struct problem *p)
+{
+	int state = dtss_task_state_parse(word);
+	int plain = word[strspn(word, "0123456789")] == '\0';
+	int64_t number;
+
+	if (state >= 0 && dtss_task_state_terminal((uint32_t)state)) {
+		rule->states |= UINT32_C(1) << state;
+		return 0;
+	}
+	if (strncmp(word, "queue=", 6) == 0 && word[6]) {
+		rule->queue = word + 6;
+		return 0;
+	}
+	*limited = 1;
+	if (strcmp(word, "forever") == 0)
+		return 0;
+	if (!plain && units_time_ms(word, DTSS_DURATION_MS_MAX, &number) == 0)
+		rule->age_ms = (uint64_t)number;
+	else if (units_amount(word, INT64_MAX, &number) == 0)
+		*(plain ? &rule->count_max : &rule->bytes_max) = (uint64_t)number;
+	else
+		return unknown_word(word, p);
+	return 0;
+}
+
+static int read_rule(struct dtss_retention_rule *rule, char *text, struct problem *p)
+{
+	int limited = 0, rc = 0;
+	char *rest = NULL;
+
+	for (char *word = strtok_r(text, " \t", &rest); word && rc == 0; word = strtok_r(NULL, " \t", &rest))
+		rc = read_word(rule, word, &limited, p);
+	if (rc == 0 && !limited)
+		return problem_set(p, DTSS_E_INVALID, "expected rules that say how much to keep, " EXAMPLE);
+	return rc;
+}
+
+static int read_rules(const char *text, struct rules *rules, struct problem *p)
+{
+	char *rule, *rest;
+	int rc = 0;
+
+	memset(rules, 0, sizeof *rules);
+	rules->text = rest = strdup(text);
+	if (!rest)
+		return problem_set(p, DTSS_E_NOMEM, "out of memory");
+	rules->retention.size = sizeof rules->retention;
+	rules->retention.rules = rules->all;
+	while (rc == 0 && (rule = strsep(&rest, ","))) {
+		if (rules->retention.rule_count == DTSS_RETENTION_RULES_MAX)
+			return problem_set(p, DTSS_E_TOO_BIG, "expected at most %d rules", DTSS_RETENTION_RULES_MAX);
+		rc = read_rule(&rules->all[rules->retention.rule_count++], rule, p);
+	}
+	return rc;
+}
+
+int retention_check(const char *text, struct problem *p)
+{
+	struct rules *rules = calloc(1, sizeof *rules);
+	int rc = rules ? read_rules(text, rules, p) : problem_set(p, DTSS_E_NOMEM, "out of memory");
+
+	if (rules)
+		free(rules->text);
+	free(rules);
+	return rc;
+}
+
+/* ---- telling the node ---- */
+
+int retention_promised(struct dtss_store *store)
+{
+	struct dtss_store_op op = { .size = sizeof op, .type = DTSS_STORE_SUMS };
+	struct dtss_store_done done = { .size = sizeof done };
+
+	return store->ops->submit(store, &op, 1) == 0 && store->ops->poll(store, &done) == 1 && done.result == 0 &&
+	       (done.u.sums.flags & DTSS_SUMS_KEPT) != 0;
+}
+
+void retention_apply(struct dtss_node *node, const char *text, int promised)
+{
+	struct rules *rules = calloc(1, sizeof *rules);
+	struct problem p;
+	int rc = rules ? read_rules(text ? text : RETENTION_DEFAULT, rules, &p) : DTSS_E_NOMEM;
+
+	if (!text && promised)
+		log_line(
+			LOG_INFO,
+			"this store has kept every finished task, and goes on until keep is set, such as \"" RETENTION_DEFAULT
+			"\": see dtssd.conf(5)");
+	if (rc == 0)
+		rc = dtss_node_retention(node, !text && promised ? NULL : &rules->retention);
+	if (rc != 0)
+		log_line(LOG_WARNING, "how long tasks are kept stays as it was: %s", dtss_strerror(rc));
+	if (rules)
+		free(rules->text);
+	free(rules);
+}

@@ -1,0 +1,385 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtssd/config/settings.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include "common/files.h"
+#include "common/nearest.h"
+#include "common/saved.h"
+#include "dtssd/config/conf_line.h"
+#include "dtssd/http/listen.h"
+#include "dtssd/config/retention.h"
+
+#define LIMIT(member) offsetof(struct settings, member), sizeof(((struct settings *)0)->member)
+#define LENGTH(array) (sizeof(array) / sizeof((array)[0]))
+#define DEFAULT_LISTEN "127.0.0.1:8080"
+
+const struct option_def settings_options[] = {
+	{ "listen", "HOST:PORT", "where to listen (" DEFAULT_LISTEN "); port 0 takes a free one" },
+	{ "store", "STORE", "memory, or sqlite:PATH (sqlite:STATE_DIR/dtssd.db)" },
+	{ "for", "FILE", "serve that store to programs of this user, in the background, as long as they need it" },
+	{ "config", "FILE", "more settings, see dtssd.conf(5)" },
+	{ "trace", "DIR", "where to record what happens, or off (PATH.trace, beside the database)" },
+	{ "token-file", "FILE", "whose first line every request must bring" },
+	{ "open-loopback", NULL, "without a token, serve every user of this machine" },
+	{ "log-format", "FORMAT", "text or json (text)" },
+	{ "log-file", "FILE", "where to log, 8 MiB and as much in FILE.old (stderr)" },
+};
+const size_t settings_option_count = LENGTH(settings_options);
+
+/* Keys of the file alone: numbers. */
+static const struct limit {
+	const char *name;
+	size_t offset;
+	size_t size;
+	uint64_t min;
+	uint64_t max;
+} limits[] = {
+	{ "tasks_max", LIMIT(sched.tasks_max), 1, 100000000 },
+	{ "queue_tasks_max", LIMIT(sched.queue_tasks_max), 1, 100000000 },
+	{ "workers_max", LIMIT(sched.workers_max), 1, 1000000 },
+	{ "keys_max", LIMIT(sched.keys_max), 1, 100000000 },
+	{ "queues_max", LIMIT(sched.queues_max), 1, 1000000 },
+	{ "lease_ms", LIMIT(sched.lease_ms), 1000, DTSS_DURATION_MS_MAX },
+	{ "heartbeat_ms", LIMIT(sched.heartbeat_ms), 100, DTSS_DURATION_MS_MAX },
+	{ "suspicious_ms", LIMIT(sched.suspicious_ms), 100, DTSS_DURATION_MS_MAX },
+	{ "offline_ms", LIMIT(sched.offline_ms), 100, DTSS_DURATION_MS_MAX },
+	{ "kill_grace_ms", LIMIT(sched.kill_grace_ms), 1, DTSS_DURATION_MS_MAX },
+	{ "placement_grace_ms", LIMIT(sched.placement_grace_ms), 1, DTSS_DURATION_MS_MAX },
+	{ "key_ttl_ms", LIMIT(sched.key_ttl_ms), 1, DTSS_DURATION_MS_MAX },
+	{ "worker_forget_ms", LIMIT(sched.worker_forget_ms), 1, DTSS_DURATION_MS_MAX },
+	{ "away_ms", LIMIT(away_ms), 0, DTSS_DURATION_MS_MAX },
+	{ "orphan_ms", LIMIT(sched.orphan_ms), 0, DTSS_DURATION_MS_MAX },
+	{ "event_bytes_max", LIMIT(event_bytes_max), DTSS_EVENT_BYTES_MIN, JSON_INTEGER_MAX },
+	{ "trace_bytes_max", LIMIT(trace_bytes_max), DTSS_TRACE_BYTES_MIN, TRACE_BYTES_MAX },
+	{ "http_head_ms", LIMIT(http.head_ms), 1, HTTP_MS_MAX },
+	{ "http_body_ms", LIMIT(http.body_ms), 1, HTTP_MS_MAX },
+	{ "http_body_ms_max", LIMIT(http.body_ms_max), 1, HTTP_MS_MAX },
+	{ "http_idle_ms", LIMIT(http.idle_ms), 1, HTTP_MS_MAX },
+	{ "http_write_ms", LIMIT(http.write_ms), 1, HTTP_MS_MAX },
+	{ "http_connections_max", LIMIT(http.connections_max), 1, 1000000 },
+	{ "http_address_connections_max", LIMIT(http.address_connections_max), 1, 1000000 },
+	{ "http_requests_max", LIMIT(http.requests_max), 1, 1000000 },
+};
+
+static const char *const placements[] = { "least_load", "round_robin", "pack" };
+
+/* ---- one setting ---- */
+
+/* The command line is read first: what it set stays. */
+static const char *set_text(char **where, const char *value, int keep)
+{
+	if (keep && *where)
+		return NULL;
+	free(*where);
+	*where = strdup(value);
+	return *where ? NULL : "out of memory";
+}
+
+/* As an option it has no value, and means yes. */
+static const char *set_yes(int *where, const char *value)
+{
+	int yes = !value || strcasecmp(value, "yes") == 0;
+
+	*where |= yes;
+	return yes || strcasecmp(value, "no") == 0 ? NULL : "expected yes or no";
+}
+
+static const char *set_option(struct settings *s, const char *name, const char *value, int from_file)
+{
+	if (strcmp(name, "listen") == 0)
+		return listen_is_address(value) ? set_text(&s->listen, value, from_file) :
+						  "expected HOST:PORT, the port 0 to 65535";
+	if (strcmp(name, "store") == 0)
+		return strcasecmp(value, "memory") == 0                  ? set_text(&s->store, "memory", from_file) :
+		       strncasecmp(value, "sqlite:", 7) == 0 && value[7] ? set_text(&s->store, value, from_file) :
+									   "expected memory or sqlite:PATH";
+	if (strcmp(name, "for") == 0)
+		return from_file ? "it is an option of the command line" :
+		       value[0]  ? set_text(&s->file, value, 0) :
+				   "expected a file";
+	if (strcmp(name, "token-file") == 0)
+		return set_text(&s->token_file, value, from_file);
+	if (strcmp(name, "open-loopback") == 0)
+		return set_yes(&s->open_loopback, value);
+	if (strcmp(name, "log-file") == 0)
+		return value[0] ? set_text(&s->log_file, value, from_file) : "expected a file";
+	if (strcmp(name, "trace") == 0)
+		return !value[0] ? "expected a directory, or off" :
+				   set_text(&s->trace, strcasecmp(value, "off") == 0 ? "off" : value, from_file);
+	if (strcmp(name, "config") == 0)
+		return from_file ? "a configuration file names no other" : set_text(&s->config, value, 0);
+	if (strcasecmp(value, "text") != 0 && strcasecmp(value, "json") != 0)
+		return "expected text or json";
+	if (!from_file || !s->log_format_set)
+		s->log_format = strcasecmp(value, "json") == 0 ? LOG_JSON : LOG_TEXT;
+	s->log_format_set |= !from_file;
+	return NULL;
+}
+
+static const char *set_from_options(void *ctx, const char *name, const char *value)
+{
+	return set_option(ctx, name, value, 0);
+}
+
+static int set_placement(struct settings *s, const char *value)
+{
+	for (uint32_t i = 0; i < LENGTH(placements); i++) {
+		if (strcasecmp(value, placements[i]) == 0) {
+			s->sched.placement = i;
+			return 0;
+		}
+	}
+	return -1;
+}
+
+static int set_limit(struct settings *s, const struct limit *limit, const char *value)
+{
+	uint64_t number = strtoull(value, NULL, 10);
+	uint32_t narrow = (uint32_t)number;
+	char *where = (char *)s + limit->offset;
+
+	if (!value[0] || strspn(value, "0123456789") != strlen(value) || strlen(value) > 18 || number < limit->min ||
+	    number > limit->max)
+		return -1;
+	memcpy(where, limit->size == sizeof narrow ? (void *)&narrow : (void *)&number, limit->size);
+	return 0;
+}
+
+/* ---- the file ---- */
+
+static const char *const other_keys[] = { "placement", "hosts", "keep" };
+
+#define OPTION_KEYS 9 /* settings_options */
+#define KEYS (OPTION_KEYS + LENGTH(limits) + LENGTH(other_keys))
+
+struct place {
+	const char *file;
+	int line;
+	int lines[KEYS]; /* where each key stands; 0: nowhere yet */
+};
+
+_Static_assert(LENGTH(settings_options) == OPTION_KEYS, "each option is a key");
+
+static const char *key_name(size_t i)
+{
+	if (i < OPTION_KEYS)
+		return settings_options[i].name;
+	i -= OPTION_KEYS;
+	return i < LENGTH(limits) ? limits[i].name : other_keys[i - LENGTH(limits)];
+}
+
+static int bad_value(struct problem *p, const struct place *at, const char *key, const char *expected)
+{
+	return problem_set(p, DTSS_E_INVALID, "%s:%d: %s: %s", at->file, at->line, key, expected);
+}
+
+static int refuse_value(struct problem *p, const struct place *at, const char *key, const char *refusal,
+			const char *value)
+{
+	char sentence[PROBLEM_SENTENCE_MAX];
+
+	if (strncmp(refusal, "expected", strlen("expected")) != 0)
+		return bad_value(p, at, key, refusal);
+	snprintf(sentence, sizeof sentence, "%s, not \"%.80s\"", refusal, value);
+	return bad_value(p, at, key, sentence);
+}
+
+static int unknown_key(struct problem *p, const struct place *at, const char *key)
+{
+	struct nearest near = { key, NULL, 0 };
+
+	for (size_t i = 0; i < KEYS; i++)
+		nearest_try(&near, key_name(i));
+	if (near.best)
+		return problem_set(p, DTSS_E_INVALID, "%s:%d: unknown key %s (did you mean %s?)", at->file, at->line,
+				   key, near.best);
+	return problem_set(p, DTSS_E_INVALID, "%s:%d: unknown key %s", at->file, at->line, key);
+}
+
+static int set_key(struct settings *s, const struct place *at, size_t i, const char *value, struct problem *p)
+{
+	char expected[PROBLEM_EXPECTED_MAX];
+	const char *key = key_name(i);
+	struct problem word;
+
+	if (i < OPTION_KEYS) {
+		const char *refusal = set_option(s, key, value, 1);
+
+		return refusal ? refuse_value(p, at, key, refusal, value) : 0;
+	}
+	if (i - OPTION_KEYS < LENGTH(limits)) {
+		const struct limit *limit = &limits[i - OPTION_KEYS];
+
+		snprintf(expected, sizeof expected, "expected an integer, %llu..%llu", (unsigned long long)limit->min,
+			 (unsigned long long)limit->max);
+		return set_limit(s, limit, value) == 0 ? 0 : refuse_value(p, at, key, expected, value);
+	}
+	if (strcmp(key, "keep") == 0 && retention_check(value, &word) != 0)
+		return bad_value(p, at, key, word.sentence);
+	if (strcmp(key, "placement") != 0)
+		return set_text(key[0] == 'h' ? &s->hosts : &s->keep, value, 0) ?
+			       bad_value(p, at, key, "out of memory") :
+			       0;
+	return set_placement(s, value) == 0 ?
+		       0 :
+		       refuse_value(p, at, key, "expected least_load, round_robin or pack", value);
+}
+
+static int read_line(struct settings *s, struct place *at, char *text, struct problem *p)
+{
+	struct conf_line line;
+	const char *refusal = conf_line_read(text, &line);
+	size_t i = 0;
+
+	if (refusal || !line.key)
+		return refusal ? bad_value(p, at, line.key, refusal) : 0;
+	while (i < KEYS && !conf_key_is(line.key, key_name(i)))
+		i++;
+	if (i == KEYS)
+		return unknown_key(p, at, line.key);
+	if (at->lines[i]) /* one of both has no effect: nobody who wrote them wants that */
+		fprintf(stderr, "dtssd: %s:%d: %s stands in line %d too: remove one of them\n", at->file, at->line,
+			key_name(i), at->lines[i]);
+	at->lines[i] = at->line;
+	return set_key(s, at, i, line.value, p);
+}
+
+static int read_file(struct settings *s, struct problem *p)
+{
+	struct place at = { .file = s->config };
+	char *text = NULL, *rest, *line;
+	size_t len;
+	int rc = saved_read(s->config, CONFIG_BYTES_MAX, &text, &len, p);
+
+	rest = text;
+	while (rc == 0 && (line = saved_line(&rest))) {
+		at.line++;
+		rc = read_line(s, &at, line, p);
+	}
+	free(text);
+	return rc;
+}
+
+/* As options_parse(); with the problem when it is the file's. */
+static int read_all(struct settings *s, int argc, char **argv, struct problem *p)
+{
+	const struct options options = {
+		.program = "dtssd",
+		.operands = "",
+		.summary = "The scheduler daemon of libdtss: the HTTP API over a durable store.",
+		.defs = settings_options,
+		.count = settings_option_count,
+		.set = set_from_options,
+		.ctx = s,
+	};
+	int rc;
+
+	p->sentence[0] = '\0';
+	s->sched.size = sizeof s->sched;
+	s->http = http_limits_default;
+	s->away_ms = AWAY_MS_DEFAULT;
+	s->sched.orphan_ms = ORPHAN_MS_DEFAULT; /* memory and SQLite: no other machine can lead */
+	rc = options_parse(&options, argc, argv);
+	if (rc < 0)
+		return rc;
+	if (rc < argc)
+		return -1 - options_refuse("dtssd", "unexpected argument %s", argv[rc]);
+	if (s->config && (read_file(s, p) != 0 || settings_check(s, p) != 0))
+		return -1 - OPTIONS_EXIT_USAGE;
+	if (!s->listen && set_text(&s->listen, DEFAULT_LISTEN, 0))
+		return -2;
+	return rc;
+}
+
+int settings_read(struct settings *s, int argc, char **argv)
+{
+	struct problem p;
+	int rc = read_all(s, argc, argv, &p);
+
+	return p.sentence[0] ? -1 - options_refuse("dtssd", "%s", p.sentence) : rc;
+}
+
+/* ---- once more, while it runs ---- */
+
+int settings_again(struct settings *fresh, int argc, char **argv, struct problem *p)
+{
+	if (read_all(fresh, argc, argv, p) >= 0)
+		return 0;
+	return p->sentence[0] ? p->code : problem_set(p, DTSS_E_NOMEM, "out of memory");
+}
+
+static int tell_change(const char *key, int live)
+{
+	log_line(live ? LOG_INFO : LOG_WARNING, "%s has changed%s", key, live ? "" : ": that needs a restart");
+	return 1;
+}
+
+static int adopt_text(const char *key, char **where, char **fresh, int live)
+{
+	char *old = *where;
+
+	if (strcmp(old ? old : "", *fresh ? *fresh : "") == 0)
+		return 0;
+	if (live) {
+		*where = *fresh;
+		*fresh = old;
+	}
+	return tell_change(key, live);
+}
+
+static int adopt_limit(struct settings *s, const struct settings *fresh, const struct limit *limit)
+{
+	/* sockets and libmicrohttpd were told the others when they were opened; the engine and the store theirs */
+	static const char *const lively[] = { "http_head_ms", "http_body_ms", "http_body_ms_max", "http_requests_max",
+					      "away_ms" };
+	char *old = (char *)s + limit->offset;
+	const char *new = (const char *)fresh + limit->offset;
+	int live = 0;
+
+	if (memcmp(old, new, limit->size) == 0)
+		return 0;
+	for (size_t i = 0; i < LENGTH(lively); i++)
+		live |= strcmp(limit->name, lively[i]) == 0;
+	if (live)
+		memcpy(old, new, limit->size);
+	return tell_change(limit->name, live);
+}
+
+int settings_adopt(struct settings *s, struct settings *fresh)
+{
+	int tokens = s->token_file && fresh->token_file; /* whether there is one decides where it may listen */
+	int changes = adopt_text("listen", &s->listen, &fresh->listen, 0) +
+		      adopt_text("store", &s->store, &fresh->store, 0) +
+		      adopt_text("trace", &s->trace, &fresh->trace, 0) +
+		      adopt_text("token-file", &s->token_file, &fresh->token_file, tokens) +
+		      adopt_text("log-file", &s->log_file, &fresh->log_file, 0) +
+		      adopt_text("hosts", &s->hosts, &fresh->hosts, 1) + adopt_text("keep", &s->keep, &fresh->keep, 1);
+
+	if (s->log_format != fresh->log_format) {
+		s->log_format = fresh->log_format;
+		changes += tell_change("log-format", 1);
+	}
+	if (s->open_loopback != fresh->open_loopback)
+		changes += tell_change("open-loopback", 0);
+	if (s->sched.placement != fresh->sched.placement)
+		changes += tell_change("placement", 0);
+	for (size_t i = 0; i < LENGTH(limits); i++)
+		changes += adopt_limit(s, fresh, &limits[i]);
+	return changes;
+}
+
+void settings_fini(struct settings *s)
+{
+	free(s->listen);
+	free(s->store);
+	free(s->file);
+	free(s->config);
+	free(s->token_file);
+	free(s->log_file);
+	free(s->hosts);
+	free(s->keep);
+	free(s->trace);
+}

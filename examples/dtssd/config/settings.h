@@ -1,0 +1,45 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSSD_SETTINGS_H
+#define DTSSD_SETTINGS_H
+
+#include <dtss.h>
+#include "common/log.h"
+#include "common/options.h"
+#include "common/problem.h"
+#include "dtssd/http/connection.h"
+
+/* What the command line and the configuration file say. Strings are owned. */
+struct settings {
+	char *listen; /* "HOST:PORT" */
+	char *store;  /* "memory", "sqlite:PATH"; NULL: in the state directory */
+	char *file;   /* it serves that one, without HTTP; NULL: it does not */
+	char *config;
+	char *token_file;
+	int open_loopback;
+	enum log_format log_format;
+	int log_format_set;       /* on the command line */
+	char *log_file;           /* NULL: stderr */
+	char *trace;              /* "off", a directory; NULL: beside the database */
+	uint64_t trace_bytes_max; /* 0: the default */
+	uint64_t event_bytes_max; /* 0: the store's default */
+	char *hosts;              /* names with commas between them */
+	uint64_t away_ms;         /* how long agents are left their work when it goes in good order */
+	char *keep;               /* retention.h; NULL: the default */
+	struct http_limits http;
+	struct dtss_config sched;
+};
+
+extern const struct option_def settings_options[];
+extern const size_t settings_option_count;
+
+/* What the file says must go together. 0, or the problem. */
+int settings_check(const struct settings *s, struct problem *p);
+/* The command line over the file over the defaults. As options_parse(): below zero the program ends. */
+int settings_read(struct settings *settings, int argc, char **argv);
+/* The same once more into a zeroed one, which is given back with settings_fini() in any case. 0, or the problem. */
+int settings_again(struct settings *fresh, int argc, char **argv, struct problem *p);
+/* Logs what is different, and takes over what can change while it runs: so many changes. */
+int settings_adopt(struct settings *settings, struct settings *fresh);
+void settings_fini(struct settings *settings);
+
+#endif

@@ -1,0 +1,213 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtssd/http/connection.h"
+
+#include <linux/tcp.h>
+#include <netinet/in.h>
+#include <stdlib.h>
+#include <sys/ioctl.h>
+#include <sys/socket.h>
+#include "common/limits.h"
+#include "common/log.h"
+
+#define NS_PER_MS UINT64_C(1000000)
+#define CLOSE_WAIT 8 /* TCP_CLOSE_WAIT, which <linux/tcp.h> leaves out: the peer has said its last */
+
+const struct http_limits http_limits_default = {
+	.head_ms = HTTP_HEAD_MS,
+	.body_ms = HTTP_BODY_MS,
+	.body_ms_max = HTTP_BODY_MS_MAX,
+	.idle_ms = HTTP_IDLE_MS,
+	.write_ms = HTTP_WRITE_MS,
+	.connections_max = HTTP_CONNECTIONS_MAX,
+	.address_connections_max = HTTP_CONNECTIONS_MAX,
+	.requests_max = HTTP_REQUESTS_MAX,
+};
+
+/* ---- deadlines ---- */
+
+static int is_pressed(const struct connections *all)
+{
+	return all->open > all->limits->connections_max / 4 * 3;
+}
+
+static uint64_t state_ms(const struct connection *c)
+{
+	const struct http_limits *limits = c->all->limits;
+	uint64_t ms = limits->body_ms + c->body_len * 1000 / HTTP_BODY_RATE;
+
+	if (c->state == CONNECTION_HEAD)
+		return limits->head_ms;
+	if (c->state == CONNECTION_BODY)
+		return ms < limits->body_ms_max ? ms : limits->body_ms_max;
+	return is_pressed(c->all) && limits->idle_ms > HTTP_IDLE_PRESSED_MS ? HTTP_IDLE_PRESSED_MS : limits->idle_ms;
+}
+
+static uint64_t deadline_ns(const struct connection *c)
+{
+	return c->since_ns + state_ms(c) * NS_PER_MS;
+}
+
+/* Soon at first, then rarely, and all of them together. */
+static uint64_t next_look_ns(const struct connection *c)
+{
+	uint64_t now_ns = c->all->now->mono_ns, every_ns = now_ns - c->since_ns;
+	uint64_t min_ns = HTTP_SWEEP_MS * NS_PER_MS, max_ns = c->all->limits->head_ms * NS_PER_MS / HTTP_HEAD_LOOKS;
+
+	every_ns = every_ns > max_ns ? max_ns : every_ns;
+	every_ns = every_ns < min_ns ? min_ns : every_ns;
+	return (now_ns / every_ns + 1) * every_ns;
+}
+
+static void connections_expect(struct connections *all, const struct connection *c)
+{
+	uint64_t end_ns = deadline_ns(c), due_ns = c->look_ns < end_ns ? c->look_ns : end_ns;
+
+	if (due_ns < all->due_ns)
+		all->due_ns = due_ns;
+}
+
+static void connection_unlink(struct connection *c)
+{
+	*(c->prev ? &c->prev->next : &c->all->first) = c->next;
+	if (c->next)
+		c->next->prev = c->prev;
+	c->prev = c->next = NULL;
+}
+
+static void connection_link(struct connection *c)
+{
+	c->next = c->all->first;
+	if (c->next)
+		c->next->prev = c;
+	c->all->first = c;
+}
+
+void connection_enter(struct connection *c, enum connection_state state)
+{
+	if (c->state != CONNECTION_BUSY && state == CONNECTION_BUSY)
+		connection_unlink(c);
+	else if (c->state == CONNECTION_BUSY && state != CONNECTION_BUSY)
+		connection_link(c);
+	c->state = state;
+	if (state == CONNECTION_BUSY)
+		return;
+	c->since_ns = c->all->now->mono_ns;
+	c->received = CONNECTION_UNSEEN;
+	c->body_len = 0;
+	c->look_ns = next_look_ns(c);
+	connections_expect(c->all, c);
+}
+
+static void shut(struct connection *c, const char *why)
+{
+	log_line(LOG_DEBUG, "http: a connection is closed: %s", why);
+	shutdown(c->fd, SHUT_RDWR); /* it fails only when the peer has gone */
+	connection_enter(c, CONNECTION_BUSY);
+}
+
+/*
+ * What libmicrohttpd does not tell, or does not see: that the first line of a head has begun, which may come byte by byte;
+ * and that the peer has closed, when it did so together with its last bytes.
+ */
+static void look(struct connection *c)
+{
+	struct tcp_info info = { 0 };
+	socklen_t len = sizeof info;
+	int unread = 1;
+
+	c->look_ns = next_look_ns(c);
+	if (getsockopt(c->fd, IPPROTO_TCP, TCP_INFO, &info, &len) != 0)
+		return;
+	if (info.tcpi_state == CLOSE_WAIT && ioctl(c->fd, FIONREAD, &unread) == 0 && unread == 0)
+		shut(c, "the client has left");
+	else if (c->state == CONNECTION_IDLE && c->received != CONNECTION_UNSEEN &&
+		 c->received != info.tcpi_bytes_received)
+		connection_enter(c, CONNECTION_HEAD);
+	else
+		c->received = info.tcpi_bytes_received;
+}
+
+void connections_sweep(struct connections *all)
+{
+	static const char *const lates[] = { "no request came", "its head is late", "its body is late" };
+	uint64_t now_ns = all->now->mono_ns;
+	struct connection *next;
+
+	if (now_ns < all->due_ns)
+		return;
+	all->due_ns = DTSS_NEVER;
+	for (struct connection *c = all->first; c; c = next) {
+		next = c->next;
+		if (deadline_ns(c) <= now_ns)
+			shut(c, lates[c->state]);
+		else if (c->look_ns <= now_ns)
+			look(c);
+		if (c->state != CONNECTION_BUSY)
+			connections_expect(all, c);
+	}
+	if (all->due_ns < now_ns + HTTP_SWEEP_MS * NS_PER_MS)
+		all->due_ns = now_ns + HTTP_SWEEP_MS * NS_PER_MS;
+}
+
+/* ---- who is there ---- */
+
+void connections_init(struct connections *all, const struct http_limits *limits, const struct dtss_time *now)
+{
+	*all = (struct connections){ .limits = limits, .now = now, .due_ns = DTSS_NEVER };
+}
+
+/* It came by the socket beside the store, whose mode says who may. */
+static int is_near(int fd)
+{
+	struct sockaddr_storage here = { 0 };
+	socklen_t len = sizeof here;
+
+	return getsockname(fd, (struct sockaddr *)&here, &len) == 0 && here.ss_family == AF_UNIX;
+}
+
+static struct connection *connection_create(struct connections *all, struct MHD_Connection *mhd)
+{
+	struct connection *c = calloc(1, sizeof *c);
+
+	if (!c)
+		return NULL;
+	c->all = all;
+	c->fd = MHD_get_connection_info(mhd, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
+	c->state = CONNECTION_BUSY; /* and so in no list */
+	all->open++;
+	connection_enter(c, CONNECTION_IDLE);
+	c->received = 0;
+	c->near = is_near(c->fd);
+	c->refused = !c->near && all->users &&
+		     !users_serve(all->users, c->fd, &c->user); /* now: it may soon be closed */
+	if (is_pressed(all))
+		all->due_ns = all->now->mono_ns; /* idle ones have less time now */
+	return c;
+}
+
+static void connection_destroy(struct connection *c)
+{
+	connection_enter(c, CONNECTION_BUSY);
+	c->all->open--;
+	free(c);
+}
+
+void connection_notify(void *cls, struct MHD_Connection *mhd, void **context, enum MHD_ConnectionNotificationCode code)
+{
+	if (code == MHD_CONNECTION_NOTIFY_STARTED) {
+		*context = connection_create(cls, mhd);
+	} else if (*context) {
+		connection_destroy(*context);
+		*context = NULL;
+	}
+}
+
+struct connection *connection_of(struct MHD_Connection *mhd)
+{
+	return MHD_get_connection_info(mhd, MHD_CONNECTION_INFO_SOCKET_CONTEXT)->socket_context;
+}
+
+int connection_is_last(const struct connection *c)
+{
+	return c->requests >= c->all->limits->requests_max;
+}

@@ -1,0 +1,75 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSSD_CONNECTION_H
+#define DTSSD_CONNECTION_H
+
+#include <stddef.h>
+#include <stdint.h>
+#include <microhttpd.h>
+#include <dtss.h>
+#include "dtssd/auth/users.h"
+
+/*
+ * How long each connection has been at what it does. libmicrohttpd reads and writes, and knows one deadline: for a client
+ * that sends nothing at all. Whoever is slow in another way is found here, and its socket is shut down; libmicrohttpd
+ * sees that and closes, with TLS as without.
+ *
+ *	                 first byte          whole head         last byte
+ *	CONNECTION_IDLE ────────────► _HEAD ────────────► _BODY ──────────► _BUSY
+ *	       ▲                                                              │ answered
+ *	       └──────────────────────────────────────────────────────────────┘
+ */
+enum connection_state { CONNECTION_IDLE, CONNECTION_HEAD, CONNECTION_BODY, CONNECTION_BUSY };
+
+/* Deadlines in ms, and numbers; 0 is not allowed. */
+struct http_limits {
+	uint32_t head_ms;
+	uint32_t body_ms;
+	uint32_t body_ms_max;
+	uint32_t idle_ms;
+	uint32_t write_ms;
+	uint32_t connections_max;
+	uint32_t address_connections_max;
+	uint32_t requests_max; /* of a connection */
+};
+
+extern const struct http_limits http_limits_default;
+
+struct connection {
+	struct connections *all;
+	struct connection *prev, *next; /* of those that wait for their client */
+	int fd;
+	enum connection_state state;
+	uint64_t since_ns; /* of the state */
+	uint64_t look_ns;  /* when to ask the kernel about it */
+	uint64_t received; /* bytes, as the kernel said then; or CONNECTION_UNSEEN */
+	uint64_t body_len; /* bytes of the body that have come */
+	uint32_t requests;
+	int near;    /* it came by the socket beside the store */
+	int refused; /* its user is not served */
+	uid_t user;  /* when it is refused */
+};
+
+#define CONNECTION_UNSEEN UINT64_MAX
+
+struct connections {
+	const struct http_limits *limits;
+	const struct dtss_time *now;
+	struct users *users;      /* who is served; NULL: whoever comes */
+	struct connection *first; /* all but the busy ones: those have no deadline */
+	size_t open;
+	uint64_t due_ns; /* no deadline is earlier */
+};
+
+void connections_init(struct connections *all, const struct http_limits *limits, const struct dtss_time *now);
+/* Shuts down whoever is late. */
+void connections_sweep(struct connections *all);
+
+/* MHD_OPTION_NOTIFY_CONNECTION; cls is the connections, the socket's context one of them. */
+void connection_notify(void *cls, struct MHD_Connection *mhd, void **context, enum MHD_ConnectionNotificationCode code);
+/* NULL: there was no memory for it. */
+struct connection *connection_of(struct MHD_Connection *mhd);
+void connection_enter(struct connection *c, enum connection_state state);
+/* 1: no further request is taken from it. */
+int connection_is_last(const struct connection *c);
+
+#endif

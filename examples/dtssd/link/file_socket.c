@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtssd/link/file_socket.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <sys/socket.h>
+#include <unistd.h>
+#include "common/unix_path.h"
+
+#define FILE_SOCKET_BACKLOG 4096
+
+int file_socket_listen(struct file_socket *s, const char *file)
+{
+	mode_t mask = umask(0177);
+	int rc = -1;
+
+	snprintf(s->path, sizeof s->path, "%s.sock", file);
+	s->fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+	if (s->fd >= 0 && (unlink(s->path) == 0 || errno == ENOENT))
+		rc = unix_bind(s->fd, s->path);
+	umask(mask);
+	return rc == 0 && listen(s->fd, FILE_SOCKET_BACKLOG) == 0 ? lstat(s->path, &s->made) : -1;
+}
+
+/* Where the store was removed and made anew, another scheduler has its socket there by now. */
+void file_socket_unlink(const struct file_socket *s)
+{
+	struct stat there;
+
+	if (lstat(s->path, &there) == 0 && there.st_ino == s->made.st_ino && there.st_dev == s->made.st_dev)
+		unlink(s->path);
+}
+
+void file_socket_close(struct file_socket *s)
+{
+	if (s->fd >= 0)
+		close(s->fd);
+	s->fd = -1;
+}
+
+pid_t file_socket_peer(int fd)
+{
+	struct ucred peer;
+	socklen_t len = sizeof peer;
+
+	return getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &len) == 0 ? peer.pid : 0;
+}

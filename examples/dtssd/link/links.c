@@ -1,0 +1,373 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtssd/link/links.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/epoll.h>
+#include <sys/socket.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+#include "dtssd/link/file_socket.h"
+
+#define LINKS_EVENTS 256
+#define LINKS_LOOKS 8           /* of a round: who asks while others are read shares their commit */
+#define LINKS_ROUND_BYTES 32768 /* Then they are answered, while their tasks are still in the cache. */
+#define LINKS_READ 65536
+/* A process that dies closes its files some time before it can be seen that it has ended. */
+#define LINKS_END_MS 1000
+#define NS_PER_MS UINT64_C(1000000)
+
+/* A program, and its process when it runs here: it may end while a child of it has the connection, too. */
+struct link {
+	struct links *links;
+	struct link *prev, *next;
+	struct dtss_guest *guest;
+	struct link_end end;
+	int fd;      /* -1: it is over, and waits to be seen as ended */
+	int process; /* a pidfd; -1: it is elsewhere */
+	int blocked; /* it takes no more now */
+	uint32_t events;
+	int dead;  /* its process has ended */
+	int own;   /* that is this one, which looks after outboxes */
+	int known; /* it speaks as a link does */
+	uint64_t until_ns;
+};
+
+struct links {
+	struct dtss_node *node;
+	void (*http)(void *ctx, int fd);
+	void *ctx;
+	struct link *list;
+	size_t count;
+	size_t own; /* of them */
+	int epoll;
+	struct file_socket listener;
+	uint64_t due_ns;
+	size_t round_bytes; /* that were read in this round */
+	unsigned char buffer[LINKS_READ];
+};
+
+/* Where it points tells which descriptor of a link has news: the link itself, or its process. */
+static int watch(struct links *l, int fd, uint32_t events, void *who, int op)
+{
+	struct epoll_event event = { .events = events, .data.ptr = who };
+
+	return epoll_ctl(l->epoll, op, fd, &event);
+}
+
+int links_open(struct links **ret_links, struct dtss_node *node, void (*http)(void *ctx, int fd), void *ctx)
+{
+	struct links *l = calloc(1, sizeof *l);
+
+	if (!l)
+		return DTSS_E_NOMEM;
+	*l = (struct links){ .node = node, .http = http, .ctx = ctx, .listener.fd = -1, .due_ns = DTSS_NEVER };
+	l->epoll = epoll_create1(EPOLL_CLOEXEC);
+	if (l->epoll < 0) {
+		free(l);
+		return DTSS_E_IO;
+	}
+	*ret_links = l;
+	return 0;
+}
+
+/* ---- the socket beside the file ---- */
+
+int links_listen(struct links *l, const char *file, struct problem *p)
+{
+	if (file_socket_listen(&l->listener, file) == 0 && watch(l, l->listener.fd, EPOLLIN, l, EPOLL_CTL_ADD) == 0)
+		return 0;
+	problem_set(p, DTSS_E_IO, "cannot listen on %s: %s", l->listener.path, strerror(errno));
+	file_socket_close(&l->listener);
+	return DTSS_E_IO;
+}
+
+static size_t accept_all(struct links *l)
+{
+	char actor[32];
+	size_t count = 0;
+	int fd;
+
+	while ((fd = accept4(l->listener.fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK)) >= 0) {
+		pid_t peer = file_socket_peer(fd);
+
+		snprintf(actor, sizeof actor, "process %d", (int)peer);
+		if (links_add(l, fd, actor, NULL, 0, (struct link_end){ 0 }) != 0) {
+			close(fd);
+			continue;
+		}
+		l->list->own = peer == getpid();
+		l->own += l->list->own;
+		count += !l->list->own;
+	}
+	return count;
+}
+
+int links_unlisten(struct links *l)
+{
+	size_t late;
+
+	if (l->listener.fd < 0)
+		return 0;
+	file_socket_unlink(&l->listener);
+	late = accept_all(l);
+	file_socket_close(&l->listener);
+	return late > 0;
+}
+
+/* ---- a link ---- */
+
+int links_add(struct links *l, int fd, const char *actor, const void *data, size_t len, struct link_end end)
+{
+	struct link *link = calloc(1, sizeof *link);
+	struct dtss_guest_config config = { .size = sizeof config, .actor = actor, .ctx = link };
+	int rc = link ? dtss_guest_open(&link->guest, l->node, &config) : DTSS_E_NOMEM;
+
+	if (rc == 0 && watch(l, fd, EPOLLIN, link, EPOLL_CTL_ADD) != 0) {
+		dtss_guest_close(link->guest, dtss_now(), DTSS_GUEST_AWAY);
+		rc = DTSS_E_IO;
+	}
+	if (rc != 0) {
+		free(link);
+		return rc;
+	}
+	*link = (struct link){ .links = l,
+			       .next = l->list,
+			       .guest = link->guest,
+			       .end = end,
+			       .fd = fd,
+			       .events = EPOLLIN,
+			       .known = end.call != NULL };
+	link->process = end.call ? -1 : (int)syscall(SYS_pidfd_open, file_socket_peer(fd), 0);
+	if (link->process >= 0)
+		watch(l, link->process, EPOLLIN, (char *)link + 1, EPOLL_CTL_ADD);
+	if (l->list)
+		l->list->prev = link;
+	l->list = link;
+	l->count++;
+	if (len > 0 && dtss_guest_read(link->guest, dtss_now(), data, len) != 0)
+		shutdown(fd, SHUT_RDWR); /* which is seen in the next round */
+	return 0;
+}
+
+/* Nobody speaks or listens there any more. */
+static void hang_up(struct link *link)
+{
+	if (link->fd < 0)
+		return;
+	watch(link->links, link->fd, 0, NULL, EPOLL_CTL_DEL);
+	if (link->end.call)
+		link->end.call(link->end.ctx);
+	else
+		close(link->fd);
+	link->fd = -1;
+}
+
+static void finish(struct link *link, struct dtss_time now)
+{
+	struct links *l = link->links;
+
+	hang_up(link);
+	if (link->process >= 0)
+		close(link->process);
+	dtss_guest_close(link->guest, now, link->dead ? DTSS_GUEST_GONE : DTSS_GUEST_AWAY);
+	*(link->prev ? &link->prev->next : &l->list) = link->next;
+	if (link->next)
+		link->next->prev = link->prev;
+	l->count--;
+	l->own -= (size_t)link->own;
+	free(link);
+}
+
+/* Its connection is over. Whether its process ends too is known in a moment; the sweep does the rest. */
+static void lose(struct link *link, struct dtss_time now)
+{
+	hang_up(link);
+	link->until_ns = now.mono_ns + (link->process < 0 || link->dead ? 0 : LINKS_END_MS * NS_PER_MS);
+	if (link->until_ns < link->links->due_ns)
+		link->links->due_ns = link->until_ns;
+}
+
+/* Who sends more than he takes answers for is not read from, until he has. */
+static void await(struct link *link)
+{
+	uint32_t events = (dtss_guest_full(link->guest) ? 0 : EPOLLIN) | (link->blocked ? EPOLLOUT : 0);
+
+	if (events != link->events)
+		watch(link->links, link->fd, events, link, EPOLL_CTL_MOD);
+	link->events = events;
+}
+
+/* A link begins with a header whose fifth byte is the number of a format, and a request of HTTP with text. */
+static int speaks_http(const unsigned char *bytes, ssize_t len)
+{
+	return len > 4 && bytes[4] >= ' ';
+}
+
+/* It is no link: the connection goes on elsewhere. */
+static void hand_over(struct link *link, struct dtss_time now)
+{
+	int fd = dup(link->fd);
+
+	lose(link, now);
+	link->until_ns = now.mono_ns;
+	link->links->due_ns = now.mono_ns;
+	if (fd >= 0)
+		link->links->http(link->links->ctx, fd);
+}
+
+static void take(struct link *link, struct dtss_time now)
+{
+	unsigned char *buffer = link->links->buffer;
+	ssize_t len = 1;
+
+	if (!link->known) {
+		len = recv(link->fd, buffer, LINKS_READ, MSG_DONTWAIT | MSG_PEEK);
+		if (speaks_http(buffer, len)) {
+			hand_over(link, now);
+			return;
+		}
+		link->known = len > 4;
+		len = 1;
+	}
+
+	while (len > 0 && !dtss_guest_full(link->guest)) {
+		len = recv(link->fd, buffer, LINKS_READ, MSG_DONTWAIT);
+		if (len == 0 || (len < 0 && errno != EAGAIN && errno != EINTR) ||
+		    (len > 0 && dtss_guest_read(link->guest, now, buffer, (size_t)len) != 0)) {
+			lose(link, now);
+			return;
+		}
+		link->links->round_bytes += len > 0 ? (size_t)len : 0;
+		if (len < LINKS_READ)
+			break;
+	}
+	await(link);
+}
+
+static void give(struct link *link, struct dtss_time now)
+{
+	int was_full = dtss_guest_full(link->guest), blocked = 0;
+	const void *data;
+	size_t len;
+
+	while (!blocked && (data = dtss_guest_data(link->guest, &len)) && len > 0) {
+		ssize_t sent = send(link->fd, data, len, MSG_DONTWAIT | MSG_NOSIGNAL);
+
+		if (sent < 0 && errno != EAGAIN && errno != EINTR) {
+			take(link, now); /* Its last words count. */
+			lose(link, now);
+			return;
+		}
+		blocked = sent < (ssize_t)len;
+		dtss_guest_written(link->guest, sent > 0 ? (size_t)sent : 0);
+	}
+	if (!data || (was_full && !dtss_guest_full(link->guest) && dtss_guest_read(link->guest, now, "", 0) != 0)) {
+		lose(link, now);
+		return;
+	}
+	link->blocked = blocked;
+	await(link);
+}
+
+/* ---- a round ---- */
+
+/* Those whose process was given its time to end. */
+static void sweep(struct links *l, struct dtss_time now)
+{
+	struct link *next;
+
+	if (now.mono_ns < l->due_ns)
+		return;
+	l->due_ns = DTSS_NEVER;
+	for (struct link *link = l->list; link; link = next) {
+		next = link->next;
+		if (link->fd < 0 && link->until_ns <= now.mono_ns)
+			finish(link, now);
+		else if (link->fd < 0 && link->until_ns < l->due_ns)
+			l->due_ns = link->until_ns;
+	}
+}
+
+static void look(struct links *l, const struct epoll_event *event, struct dtss_time now)
+{
+	int is_process = (uintptr_t)event->data.ptr & 1;
+	struct link *link = (void *)((char *)event->data.ptr - is_process);
+
+	if (event->data.ptr == l) {
+		accept_all(l);
+	} else if (is_process) {
+		if (link->fd >= 0)
+			take(link, now); /* what it said before it ended counts */
+		link->dead = 1;
+		lose(link, now);
+	} else if (link->fd >= 0) {
+		if (event->events & EPOLLOUT)
+			give(link, now);
+		if (link->fd >= 0 && event->events & (EPOLLHUP | EPOLLERR) && dtss_guest_full(link->guest))
+			lose(link, now);
+		else if (link->fd >= 0 && event->events & ~(uint32_t)EPOLLOUT)
+			take(link, now);
+	}
+}
+
+/* It takes few events at first, so that it can stop early: epoll puts the others first in the next round. */
+void links_read(struct links *l, struct dtss_time now)
+{
+	struct epoll_event events[LINKS_EVENTS];
+	int most = 2, count = 1;
+
+	l->round_bytes = 0;
+	for (int looks = 0; looks < LINKS_LOOKS && count > 0 && l->round_bytes < LINKS_ROUND_BYTES; looks++) {
+		count = epoll_wait(l->epoll, events, most, 0);
+		for (int i = 0; i < count; i++)
+			look(l, &events[i], now);
+		if (l->round_bytes < LINKS_ROUND_BYTES / 8)
+			most = LINKS_EVENTS;
+	}
+	sweep(l, now);
+}
+
+void links_write(struct links *l, struct dtss_time now)
+{
+	struct link *link;
+
+	while ((link = dtss_guest_next(l->node)))
+		if (link->fd >= 0 && !link->blocked)
+			give(link, now);
+}
+
+void links_end_upgraded(struct links *l, struct dtss_time now)
+{
+	for (struct link *link = l->list; link; link = link->next)
+		if (link->end.call)
+			lose(link, now);
+}
+
+int links_fd(const struct links *l)
+{
+	return l->epoll;
+}
+
+uint64_t links_next_ns(const struct links *l)
+{
+	return l->due_ns;
+}
+
+size_t links_count(const struct links *l)
+{
+	return l->count - l->own;
+}
+
+void links_close(struct links *l, struct dtss_time now)
+{
+	if (!l)
+		return;
+	links_unlisten(l);
+	while (l->list)
+		finish(l->list, now);
+	close(l->epoll);
+	free(l);
+}

@@ -1,0 +1,178 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtssd/link/shared.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+#include "common/log.h"
+#include "common/problem.h"
+#include "common/unix_path.h"
+
+#define NS_PER_MS UINT64_C(1000000)
+#define OTHERS_MS 20 /* between two looks at whoever has the file */
+
+/* ---- the background ---- */
+
+int shared_begin(struct shared *s)
+{
+	char status = EXIT_FAILURE;
+	int fds[2];
+	pid_t pid;
+
+	*s = (struct shared){ .mark = -1 };
+	(void)close_range(3, ~0U, 0); /* those of the program that began it */
+	if (pipe2(fds, O_CLOEXEC) != 0 || (pid = fork()) < 0) {
+		log_line(LOG_ERROR, "%s", strerror(errno));
+		return EXIT_FAILURE;
+	}
+	if (pid > 0) {
+		close(fds[1]);
+		return read(fds[0], &status, 1) == 1 ? status : EXIT_FAILURE;
+	}
+	close(fds[0]);
+	s->told = fds[1];
+	(void)setsid();
+	signal(SIGHUP, SIG_IGN); /* whoever began it may log out */
+	return -1;
+}
+
+static void tell(const struct shared *s, int status)
+{
+	char word = (char)status;
+
+	if (write(s->told, &word, 1) != 1)
+		log_line(LOG_WARNING, "whoever began this has gone");
+}
+
+void shared_fail(const struct shared *s, int error)
+{
+	tell(s, ALONE_STATUS - error);
+	_exit(EXIT_FAILURE);
+}
+
+void shared_ready(struct shared *s)
+{
+	char log[PATH_LEN_MAX + 8];
+
+	snprintf(log, sizeof log, "%s.log", s->path);
+	if (log_to(log) != 0 || chdir("/") != 0 || !freopen("/dev/null", "w", stdout)) {
+		log_line(LOG_ERROR, "%s: %s", log, strerror(errno));
+		shared_fail(s, DTSS_E_IO);
+	}
+	tell(s, 0);
+	close(s->told);
+}
+
+/* ---- the file ---- */
+
+/* Its directory has to be there; the file is made. */
+static int find_file(struct shared *s, const char *file)
+{
+	char directory[PATH_LEN_MAX], *real = realpath(file, NULL);
+	const char *name = strrchr(file, '/');
+	size_t len = name ? (size_t)(name - file) + 1 : 1;
+
+	if (!real && errno == ENOENT && len < sizeof directory) {
+		snprintf(directory, sizeof directory, "%.*s", (int)len, name ? file : ".");
+		real = realpath(directory, NULL);
+		name = name ? name + 1 : file;
+	} else {
+		name = "";
+	}
+	if (!real || snprintf(s->path, sizeof s->path, "%s%s%s", real, name[0] && strcmp(real, "/") != 0 ? "/" : "",
+			      name) >= (int)sizeof s->path) {
+		log_line(LOG_ERROR, "%s: %s", file, real ? "its path is too long" : strerror(errno));
+		free(real);
+		return -1;
+	}
+	free(real);
+	return 0;
+}
+
+static int is_served(const struct shared *s)
+{
+	char path[PATH_LEN_MAX + 8];
+	int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0), rc;
+
+	snprintf(path, sizeof path, "%s.sock", s->path);
+	rc = unix_connect(fd, path);
+	close(fd);
+	return rc == 0;
+}
+
+/*
+ * Who serves a file, or is about to, has locked a byte of the store's lock file. So one that another server has not let go yet is
+ * waited for, and one that a program has for itself is not.
+ *
+ * 1: it is ours to serve; 0: somebody else's.
+ */
+static int mark_file(struct shared *s)
+{
+	struct flock byte = { .l_type = F_WRLCK, .l_whence = SEEK_SET, .l_len = 1 };
+	char path[PATH_LEN_MAX + 8];
+
+	snprintf(path, sizeof path, "%s.lock", s->path);
+	if (s->mark < 0) {
+		s->mark = open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600);
+		s->marked = s->mark >= 0;
+	}
+	if (s->mark < 0)
+		s->mark = open(path, O_RDWR | O_CLOEXEC | O_NOFOLLOW);
+	return s->mark < 0 || fcntl(s->mark, F_OFD_SETLK, &byte) == 0;
+}
+
+/* It is no store: nothing is left beside it. */
+static void unmark_file(const struct shared *s)
+{
+	char path[PATH_LEN_MAX + 8];
+
+	snprintf(path, sizeof path, "%s.lock", s->path);
+	if (s->marked)
+		unlink(path);
+}
+
+/* 1: somebody else serves it; 0: it is ours; or an error. */
+static int take_file(struct shared *s, struct dtss_store **ret_store)
+{
+	char message[PROBLEM_SENTENCE_MAX] = "";
+	uint64_t begun_ns = dtss_now().mono_ns, waited_ms;
+	int rc = DTSS_E_BUSY, ours = 0;
+
+	for (;;) {
+		ours = ours || mark_file(s);
+		if (ours)
+			rc = dtss_sqlite_open(ret_store, s->path, message, sizeof message);
+		if (rc != DTSS_E_BUSY)
+			break;
+		if (is_served(s))
+			return 1;
+		waited_ms = (dtss_now().mono_ns - begun_ns) / NS_PER_MS;
+		if (waited_ms >= (ours ? ALONE_BUSY_MS : ALONE_OTHERS_MS))
+			break;
+		poll(NULL, 0, OTHERS_MS);
+	}
+	if (rc != 0 && rc != DTSS_E_BUSY)
+		unmark_file(s);
+	if (rc != 0)
+		log_line(LOG_ERROR, "%s: %s%s", s->path, message[0] ? message : dtss_strerror(rc),
+			 rc == DTSS_E_BUSY ? ", which does not share it" : "");
+	return rc;
+}
+
+void shared_take(struct shared *s, const char *file, struct dtss_store **ret_store)
+{
+	int rc = find_file(s, file) == 0 ? take_file(s, ret_store) : DTSS_E_IO;
+
+	if (rc < 0)
+		shared_fail(s, rc);
+	if (rc == 0)
+		return;
+	tell(s, 0);
+	_exit(EXIT_SUCCESS);
+}

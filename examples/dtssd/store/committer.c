@@ -1,0 +1,188 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtssd/store/committer.h"
+
+#include <pthread.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <sys/eventfd.h>
+#include <unistd.h>
+#include "common/limits.h"
+#include "dtssd/store/batch_copy.h"
+
+/*
+ * The inner store writes a batch at submit and makes it durable at the next poll. The thread makes both calls, or only the
+ * second if the batch cannot be copied. Until it has, the store is its alone: any other operation waits for it.
+ *
+ *      IDLE ── submit, large and first ──► BUSY ── the thread ──► DONE ── poll ──► IDLE
+ */
+enum committer_state { COMMITTER_IDLE, COMMITTER_BUSY, COMMITTER_DONE, COMMITTER_CLOSED };
+
+struct committer {
+	struct dtss_store store; /* first */
+	struct dtss_store_ops ops;
+	struct dtss_store *inner;
+	size_t owed; /* operations whose completions were not handed out yet */
+	int fd;      /* readable while it is DONE */
+	pthread_t thread;
+	pthread_mutex_t lock;
+	pthread_cond_t changed;
+	_Atomic enum committer_state state;
+	struct dtss_store_done done; /* That of a commit points to nothing, so it outlives further calls. */
+	int polled;
+	int copied; /* 0: the inner store has the batch already */
+	struct batch_copy copy;
+};
+
+static void committer_enter(struct committer *c, enum committer_state state)
+{
+	pthread_mutex_lock(&c->lock);
+	c->state = state;
+	pthread_mutex_unlock(&c->lock);
+	pthread_cond_signal(&c->changed);
+}
+
+/* A batch that the inner store refuses has failed, which its completion says. */
+static void committer_work(struct committer *c)
+{
+	struct dtss_store_op op = { .size = sizeof op, .type = DTSS_STORE_COMMIT, .u.commit = &c->copy.batch };
+
+	c->done.result = c->copied ? c->inner->ops->submit(c->inner, &op, c->done.token) : 0;
+	c->polled = c->done.result == 0 ? c->inner->ops->poll(c->inner, &c->done) : 1;
+}
+
+static void *committer_run(void *arg)
+{
+	struct committer *c = arg;
+
+	for (;;) {
+		pthread_mutex_lock(&c->lock);
+		while (c->state != COMMITTER_BUSY && c->state != COMMITTER_CLOSED)
+			pthread_cond_wait(&c->changed, &c->lock);
+		pthread_mutex_unlock(&c->lock);
+		if (c->state == COMMITTER_CLOSED)
+			return NULL;
+		committer_work(c);
+		committer_enter(c, COMMITTER_DONE);
+		eventfd_write(c->fd, 1); /* It fails only when its counter is full. */
+	}
+}
+
+/* The inner store, as soon as the thread does not use it. */
+static struct dtss_store *committer_inner(struct dtss_store *store)
+{
+	struct committer *c = (struct committer *)store;
+
+	pthread_mutex_lock(&c->lock);
+	while (c->state == COMMITTER_BUSY)
+		pthread_cond_wait(&c->changed, &c->lock);
+	pthread_mutex_unlock(&c->lock);
+	return c->inner;
+}
+
+static int committer_info(struct dtss_store *store, struct dtss_store_info *ret_info)
+{
+	struct dtss_store *inner = committer_inner(store);
+
+	return inner->ops->info(inner, ret_info);
+}
+
+static int committer_load(struct dtss_store *store, const void **ret_data, size_t *ret_len)
+{
+	struct dtss_store *inner = committer_inner(store);
+
+	return inner->ops->load(inner, ret_data, ret_len);
+}
+
+static int committer_submit(struct dtss_store *store, const struct dtss_store_op *op, uint64_t token)
+{
+	struct committer *c = (struct committer *)store;
+	struct dtss_store *inner = committer_inner(store);
+	int large = c->owed == 0 && op->type == DTSS_STORE_COMMIT && op->u.commit->record_count >= COMMIT_LARGE_RECORDS;
+	int rc;
+
+	c->copied = large && batch_copy(&c->copy, op->u.commit) == 0;
+	rc = c->copied ? 0 : inner->ops->submit(inner, op, token);
+	if (rc != 0)
+		return rc;
+	c->owed++;
+	if (large) {
+		c->done = (struct dtss_store_done){ .size = sizeof c->done, .token = token, .type = DTSS_STORE_COMMIT };
+		committer_enter(c, COMMITTER_BUSY);
+	}
+	return 0;
+}
+
+static int committer_poll(struct dtss_store *store, struct dtss_store_done *ret_done)
+{
+	struct committer *c = (struct committer *)store;
+	enum committer_state state = c->state;
+	eventfd_t count;
+	int rc = 0;
+
+	if (state == COMMITTER_IDLE) {
+		rc = c->inner->ops->poll(c->inner, ret_done);
+	} else if (state == COMMITTER_DONE && eventfd_read(c->fd, &count) == 0) {
+		c->state = COMMITTER_IDLE;
+		*ret_done = c->done;
+		rc = c->polled;
+	}
+	c->owed -= rc == 1;
+	return rc;
+}
+
+static int committer_fd(struct dtss_store *store)
+{
+	struct committer *c = (struct committer *)store;
+
+	return c->state >= COMMITTER_BUSY ? c->fd : -1;
+}
+
+static void committer_close(struct dtss_store *store)
+{
+	struct committer *c = (struct committer *)store;
+	struct dtss_store *inner = committer_inner(store);
+
+	committer_enter(c, COMMITTER_CLOSED);
+	pthread_join(c->thread, NULL);
+	inner->ops->close(inner);
+	close(c->fd);
+	free(c->copy.room);
+	free(c);
+}
+
+/* Signals are for the main thread, which reads them from a descriptor. */
+static int committer_start(struct committer *c)
+{
+	sigset_t all, before;
+	int error;
+
+	sigfillset(&all);
+	pthread_sigmask(SIG_SETMASK, &all, &before);
+	error = pthread_create(&c->thread, NULL, committer_run, c);
+	pthread_sigmask(SIG_SETMASK, &before, NULL);
+	return error;
+}
+
+void committer_open(struct dtss_store **store)
+{
+	struct committer *c = malloc(sizeof *c);
+
+	if (!c)
+		return;
+	*c = (struct committer){
+		.store.ops = &c->ops,
+		.ops = { sizeof c->ops, (*store)->ops->name, committer_info, committer_load, committer_submit,
+			 committer_poll, committer_fd, committer_close },
+		.inner = *store,
+		.fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK),
+		.lock = PTHREAD_MUTEX_INITIALIZER,
+		.changed = PTHREAD_COND_INITIALIZER,
+	};
+	if (c->fd >= 0 && committer_start(c) == 0) {
+		*store = &c->store;
+		return;
+	}
+	if (c->fd >= 0)
+		close(c->fd);
+	free(c);
+}
