@@ -399,7 +399,7 @@ picture: all
 	@bash examples/demo/picture.sh $(BUILD) >$(BUILD)/session.svg && cp $(BUILD)/session.svg examples/demo/
 
 # ---- check: one runner, made from the list of test files ----------------------------------------------------------
-# tests/unit/map.c defines suite_unit_map(). Tests link the archives, so they reach private functions too.
+# tests/unit/base/map.c defines suite_unit_map(). Tests link the archives, so they reach private functions too.
 
 all_suites := $(call under,tests/unit tests/story,*.c) $(sort $(wildcard $(patsubst %,tests/%/*.c,conform torture sim release)))
 suite_kind = $(word 2,$(subst /, ,$(1)))

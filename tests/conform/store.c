@@ -2,7 +2,7 @@
 /* What every store does, over every implementation, and over each of them behind a shim. */
 #include <check.h>
 #include <string.h>
-#include "support/store_kit.h"
+#include "support/store/store_kit.h"
 
 Suite *suite_conform_store(void);
 

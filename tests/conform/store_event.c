@@ -2,7 +2,7 @@
 /* The log of events, and batches for who follows: over every store, and over each of them behind a shim. */
 #include <check.h>
 #include <string.h>
-#include "support/store_kit.h"
+#include "support/store/store_kit.h"
 
 Suite *suite_conform_store_event(void);
 

@@ -4,8 +4,8 @@
  * way says, and never a part; and a caller that looks, and repeats what is missing, comes to the same end.
  */
 #include <check.h>
-#include "support/fault_store.h"
-#include "support/store_kit.h"
+#include "support/store/fault_store.h"
+#include "support/store/store_kit.h"
 
 Suite *suite_conform_store_fault(void);
 

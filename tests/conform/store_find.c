@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "support/rand.h"
-#include "support/store_kit.h"
+#include "support/store/store_kit.h"
 
 Suite *suite_conform_store_find(void);
 

@@ -2,7 +2,7 @@
 /* Lists of finished tasks, over every store. */
 #include <check.h>
 #include <stdio.h>
-#include "support/store_kit.h"
+#include "support/store/store_kit.h"
 
 Suite *suite_conform_store_list(void);
 

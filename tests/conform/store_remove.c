@@ -2,7 +2,7 @@
 /* Finished tasks that leave the history, over every store. */
 #include <check.h>
 #include <stdlib.h>
-#include "support/store_kit.h"
+#include "support/store/store_kit.h"
 
 Suite *suite_conform_store_remove(void);
 

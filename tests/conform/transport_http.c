@@ -5,7 +5,7 @@
 #include "dtss-agent/net/long_poll.h"
 #include "dtssd/http/listen.h"
 #include "dtssd/http/mail.h"
-#include "support/transport_samples.h"
+#include "support/transport/transport_samples.h"
 
 /* The programs' transport: the daemon's end behind a real HTTP server, the agent's end with a real client. */
 

@@ -9,7 +9,7 @@
 #include "dtss-agent/net/uplink.h"
 #include "dtssd/http/listen.h"
 #include "link/stream.h"
-#include "support/transport_samples.h"
+#include "support/transport/transport_samples.h"
 
 /* The agent's end of a link. The real other end is a node, which is no transport, so a bare socket stands in for it. */
 

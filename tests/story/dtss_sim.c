@@ -7,7 +7,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 #include "dtss-sim/tool.h"
-#include "support/forgetful_store.h"
+#include "support/store/forgetful_store.h"
 
 Suite *suite_story_dtss_sim(void);
 

@@ -3,7 +3,7 @@
 #define TESTS_SUPPORT_BRIDGE_H
 
 #include <dtss.h>
-#include "support/forgetful_store.h"
+#include "support/store/forgetful_store.h"
 
 /*
  * Programs that are linked to a node, all in one thread and in virtual time:

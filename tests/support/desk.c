@@ -6,7 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 #include "support/desk.h"
-#include "support/power.h"
+#include "support/store/power.h"
 
 #define DESK_MS INT64_C(1000000)
 

@@ -3,7 +3,7 @@
 #define TESTS_SUPPORT_RIG_H
 
 #include <dtss.h>
-#include "support/gate_store.h"
+#include "support/store/gate_store.h"
 #include "support/mirror_trace.h"
 
 /*

@@ -4,7 +4,7 @@
 #include <string.h>
 #include "codec/answer.h"
 #include "codec/request.h"
-#include "support/link_samples.h"
+#include "support/codec/link_samples.h"
 #include "support/rig_bytes.h"
 
 int rig_send(struct dtss_node *node, struct dtss_time now, const struct dtss_request *request)

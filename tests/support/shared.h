@@ -3,7 +3,7 @@
 #define TESTS_SUPPORT_SHARED_H
 
 #include <sys/types.h>
-#include "support/store_kit.h"
+#include "support/store/store_kit.h"
 
 /* A store's file that real programs share, and whoever serves it. */
 extern struct store_kit shared;

@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <dtss.h>
-#include "support/memory_case.h"
+#include "support/memory/memory_case.h"
 
 Suite *suite_torture_memory(void);
 

@@ -8,8 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include "support/desk.h"
-#include "support/fault_vfs.h"
-#include "support/power.h"
+#include "support/store/fault_vfs.h"
+#include "support/store/power.h"
 
 Suite *suite_torture_node_power(void);
 

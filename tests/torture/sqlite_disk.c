@@ -10,8 +10,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
-#include "support/fault_vfs.h"
-#include "support/store_kit.h"
+#include "support/store/fault_vfs.h"
+#include "support/store/store_kit.h"
 
 Suite *suite_torture_sqlite_disk(void);
 

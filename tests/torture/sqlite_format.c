@@ -2,8 +2,8 @@
 /* Every call on the disk fails once while a file of the first release is brought up to date: it is then whole, the one or the other. */
 #include <check.h>
 #include <sqlite3.h>
-#include "support/fault_vfs.h"
-#include "support/store_kit.h"
+#include "support/store/fault_vfs.h"
+#include "support/store/store_kit.h"
 
 Suite *suite_torture_sqlite_format(void);
 

@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include "support/desk.h"
-#include "support/power.h"
+#include "support/store/power.h"
 
 Suite *suite_torture_sqlite_memory(void);
 

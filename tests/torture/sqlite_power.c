@@ -11,8 +11,8 @@
 #include <string.h>
 #include <unistd.h>
 #include "support/desk.h"
-#include "support/fault_vfs.h"
-#include "support/power.h"
+#include "support/store/fault_vfs.h"
+#include "support/store/power.h"
 
 Suite *suite_torture_sqlite_power(void);
 

@@ -1,0 +1,116 @@
+/* SPDX-License-Identifier: MIT */
+#include "schedule/schedule.h"
+#include "support/codec/codec_samples.h"
+
+/* What a node keeps of its schedules. */
+
+size_t encode_schedule(void *buf, size_t cap)
+{
+	const struct dtss_schedule schedule = {
+		.size = sizeof schedule,
+		.name = "backup",
+		.when = "30 2 * * Mon-Fri",
+		.signal = "deployed",
+		.zone = "Europe/Berlin",
+		.except = "2026-12-24 2026-12-31..2027-01-01",
+		.rules = DTSS_CRON_GAP_SKIP | DTSS_CRON_FOLD_BOTH,
+		.missed = DTSS_MISSED_ALL,
+		.overlap = DTSS_OVERLAP_CANCEL,
+		.missed_max = 7,
+		.missed_ms = 3600000,
+		.splay_ms = 60000,
+		.begin_ns = 1700000000000000000,
+		.end_ns = 1800000000000000000,
+		.task = &sample_spec,
+	};
+
+	return plan_encode(&schedule, buf, cap);
+}
+
+size_t encode_schedule_each(void *buf, size_t cap)
+{
+	const struct dtss_schedule schedule = {
+		.size = sizeof schedule, .name = "update", .when = "@daily", .task = &sample_spec, .each = "web"
+	};
+
+	return plan_encode(&schedule, buf, cap);
+}
+
+int again_schedule(const void *data, size_t len, const struct dtss_mem *mem, void *buf, size_t *ret_len)
+{
+	struct plan plan;
+	int error = plan_decode(&plan, data, len, mem);
+
+	if (error < 0)
+		return error;
+	*ret_len = plan_encode(&plan.def, buf, CODEC_SAMPLE_BYTES);
+	plan_free(&plan, mem);
+	return DTSS_OK;
+}
+
+size_t encode_slots(void *buf, size_t cap)
+{
+	static const struct slots slots = {
+		.created_ns = 1700000000000000001,
+		.decided_ns = 1700000000000000002,
+		.paused = 1,
+		.skipped_for = DTSS_SLOT_PAUSED,
+		.last_ns = 1700000000000000003,
+		.last_task = 4,
+		.skipped_ns = 1700000000000000005,
+		.runs = 6,
+		.skips = 7,
+		.signal_skips = 1,
+		.signal = 8,
+		.queued_ns = 1700000000000000009,
+		.live_count = 2,
+		.live = { 3, 4 },
+	};
+
+	return slots_encode(&slots, buf, cap);
+}
+
+size_t encode_slots_each(void *buf, size_t cap)
+{
+	static const struct slots slots = { .created_ns = 1, .each_ns = 1700000000000000000, .each_after = "w17" };
+
+	return slots_encode(&slots, buf, cap);
+}
+
+size_t encode_slots_ran(void *buf, size_t cap)
+{
+	static const struct slots slots = { .created_ns = 1, .clock_ns = 9, .ran = { 2, { { 2, 3 }, { 7, 7 } } } };
+
+	return slots_encode(&slots, buf, cap);
+}
+
+int again_slots(const void *data, size_t len, const struct dtss_mem *mem, void *buf, size_t *ret_len)
+{
+	struct slots *slots = mem->alloc(mem->ctx, sizeof *slots);
+	int error = slots ? slots_decode(slots, data, len) : DTSS_E_NOMEM;
+
+	if (error == DTSS_OK)
+		*ret_len = slots_encode(slots, buf, CODEC_SAMPLE_BYTES);
+	if (slots)
+		mem->release(mem->ctx, slots, sizeof *slots);
+	return error;
+}
+
+size_t encode_signal(void *buf, size_t cap)
+{
+	static const struct signal signal = { "deployed", "version 7", 1700000000123000000, 42 };
+
+	return signal_encode(&signal, buf, cap);
+}
+
+int again_signal(const void *data, size_t len, const struct dtss_mem *mem, void *buf, size_t *ret_len)
+{
+	struct signal *signal = mem->alloc(mem->ctx, sizeof *signal);
+	int error = signal ? signal_decode(signal, data, len) : DTSS_E_NOMEM;
+
+	if (error == DTSS_OK)
+		*ret_len = signal_encode(signal, buf, CODEC_SAMPLE_BYTES);
+	if (signal)
+		mem->release(mem->ctx, signal, sizeof *signal);
+	return error;
+}

@@ -1,0 +1,162 @@
+/* SPDX-License-Identifier: MIT */
+#include <check.h>
+#include <string.h>
+#include "support/codec/link_same.h"
+#include "support/codec/link_samples.h"
+
+static void same_attempts(const struct dtss_attempt_view *sample, const struct dtss_attempt_view *got, size_t count)
+{
+	struct dtss_attempt_view copy;
+
+	for (; count > 0; count--, sample++, got++) {
+		BEGIN(got);
+		TEXT(worker);
+		TEXT(outcome.detail);
+		END();
+	}
+}
+
+static void same_task(const struct dtss_task_view *sample, const struct dtss_task_view *got)
+{
+	struct dtss_task_view copy;
+
+	BEGIN(got);
+	link_same_spec(sample->spec, got->spec);
+	SEEN(spec);
+	ck_assert_uint_eq(got->attempt_count, sample->attempt_count);
+	same_attempts(sample->attempts, got->attempts, sample->attempt_count);
+	SEEN(attempts);
+	END();
+}
+
+static void same_explanation(const struct dtss_explanation *sample, const struct dtss_explanation *got)
+{
+	struct dtss_explanation copy;
+
+	BEGIN(got);
+	TEXT(subject);
+	TEXT(near);
+	TEXT(text);
+	END();
+}
+
+static void same_worker(const struct dtss_worker_view *sample, const struct dtss_worker_view *got)
+{
+	struct dtss_worker_view copy;
+
+	BEGIN(got);
+	TEXT(name);
+	TEXT(address);
+	ck_assert_uint_eq(got->tag_count, sample->tag_count);
+	link_same_texts(sample->tags, got->tags, sample->tag_count);
+	SEEN(tags);
+	ck_assert_uint_eq(got->resource_count, sample->resource_count);
+	link_same_resources(sample->resources, got->resources, sample->resource_count);
+	SEEN(resources);
+	END();
+}
+
+static void same_schedule_view(const struct dtss_schedule_view *sample, const struct dtss_schedule_view *got)
+{
+	struct dtss_schedule_view copy;
+
+	BEGIN(got);
+	link_same_schedule(sample->schedule, got->schedule);
+	SEEN(schedule);
+	END();
+}
+
+static void same_group(const struct dtss_group *sample, const struct dtss_group *got)
+{
+	struct dtss_group copy;
+
+	BEGIN(got);
+	TEXT(name);
+	END();
+}
+
+/* With arrays, whose counts are compared with all else. */
+static void same_lists(const struct dtss_answer *sample, const struct dtss_answer *got, struct dtss_answer *ret_copy)
+{
+	size_t i;
+
+	if (sample->type == DTSS_REQUEST_LIST || sample->type == DTSS_REQUEST_FIND) {
+		for (i = 0; i < sample->u.list.count && i < got->u.list.count; i++)
+			same_task(sample->u.list.tasks[i], got->u.list.tasks[i]);
+		ret_copy->u.list.tasks = sample->u.list.tasks;
+	} else if (sample->type == DTSS_REQUEST_WORKERS) {
+		for (i = 0; i < sample->u.workers.count && i < got->u.workers.count; i++)
+			same_worker(&sample->u.workers.workers[i], &got->u.workers.workers[i]);
+		ret_copy->u.workers.workers = sample->u.workers.workers;
+	} else if (sample->type == DTSS_REQUEST_EVENTS) {
+		ck_assert_uint_eq(got->u.events.count, sample->u.events.count);
+		if (sample->u.events.count > 0)
+			ck_assert_mem_eq(got->u.events.events, sample->u.events.events,
+					 sample->u.events.count * sizeof *sample->u.events.events);
+		link_same_texts(sample->u.events.actors, got->u.events.actors, sample->u.events.count);
+		ret_copy->u.events.events = sample->u.events.events;
+		ret_copy->u.events.actors = sample->u.events.actors;
+	} else if (sample->type == DTSS_REQUEST_SCHEDULE && sample->u.schedules.views != NULL) {
+		for (i = 0; i < sample->u.schedules.count && i < got->u.schedules.count; i++)
+			same_schedule_view(&sample->u.schedules.views[i], &got->u.schedules.views[i]);
+		ret_copy->u.schedules.views = sample->u.schedules.views;
+	} else if (sample->type == DTSS_REQUEST_GROUP || sample->type == DTSS_REQUEST_GROUPS) {
+		for (i = 0; i < sample->u.groups.count && i < got->u.groups.count; i++)
+			same_group(&sample->u.groups.groups[i], &got->u.groups.groups[i]);
+		ret_copy->u.groups.groups = sample->u.groups.groups;
+	}
+}
+
+static void same_answer(const struct dtss_answer *sample, const struct dtss_answer *got)
+{
+	struct dtss_answer copy;
+
+	BEGIN(got);
+	TEXT(problem.field);
+	TEXT(problem.expected);
+	if (sample->result == 0)
+		same_lists(sample, got, &copy);
+	if (sample->result < 0) {
+		END();
+		return;
+	}
+	if (sample->type == DTSS_REQUEST_SUBMIT) {
+		ck_assert_uint_eq(got->u.submit.count, sample->u.submit.count);
+		ck_assert_mem_eq(got->u.submit.ids, sample->u.submit.ids,
+				 sample->u.submit.count * sizeof(dtss_task_id));
+		SEEN(u.submit.ids);
+		ck_assert_mem_eq(got->u.submit.known, sample->u.submit.known, sample->u.submit.count);
+		SEEN(u.submit.known);
+	} else if (sample->type == DTSS_REQUEST_GET) {
+		same_task(sample->u.task, got->u.task);
+		SEEN(u.task);
+	} else if (sample->type == DTSS_REQUEST_EXPLAIN) {
+		same_explanation(sample->u.explanation, got->u.explanation);
+		SEEN(u.explanation);
+	} else if (sample->type == DTSS_REQUEST_PLACE) {
+		TEXT(u.placement.worker);
+		TEXT(u.placement.address);
+	} else if (sample->type == DTSS_REQUEST_STATS) {
+		ck_assert_mem_eq(got->u.stats, sample->u.stats, sizeof *sample->u.stats);
+		SEEN(u.stats);
+	} else if (sample->type == DTSS_REQUEST_MANY) {
+		ck_assert_mem_eq(got->u.many, sample->u.many, sizeof *sample->u.many);
+		SEEN(u.many);
+	} else if (sample->type == DTSS_REQUEST_LOG_READ) {
+		ck_assert_uint_eq(got->u.log.len, sample->u.log.len);
+		if (sample->u.log.len > 0)
+			ck_assert_mem_eq(got->u.log.data, sample->u.log.data, sample->u.log.len);
+		SEEN(u.log.data);
+	} else if (sample->type == DTSS_REQUEST_LOG_APPEND) {
+		SEEN(u.log.data); /* none */
+	}
+	END();
+}
+
+void link_same_answer(const struct answer_held *sample, const struct answer_held *got)
+{
+	same_answer(&sample->answer, &got->answer);
+	ck_assert_uint_eq(got->link_count, sample->link_count);
+	if (sample->link_count > 0)
+		ck_assert_mem_eq(got->links, sample->links, sample->link_count * sizeof *sample->links);
+}
