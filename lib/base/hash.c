@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
-#include "codec/wire.h"
+#include "base/bytes.h"
 #include "base/hash.h"
 
 static inline uint64_t hash_rotate(uint64_t x, unsigned bits)

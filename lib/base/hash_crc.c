@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "codec/wire.h"
+#include "base/bytes.h"
 #include "base/hash.h"
 
 /*

@@ -4,7 +4,7 @@
 #include "codec/parts.h"
 #include "codec/record.h"
 #include "codec/spec.h"
-#include "schedule/schedule.h"
+#include "codec/schedule_record.h"
 
 #define ANSWER_TAIL_BYTES                                                                                              \
 	28 /* behind the last element of a list: where it goes on, how many links there are, news, arrays */

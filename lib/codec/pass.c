@@ -3,7 +3,7 @@
 #include "codec/parts.h"
 #include "codec/pass.h"
 #include "codec/spec.h"
-#include "schedule/schedule.h"
+#include "codec/schedule_record.h"
 
 static int pass_error(const struct pass *p)
 {

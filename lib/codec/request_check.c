@@ -5,7 +5,7 @@
 #include "codec/spec.h"
 #include "codec/heartbeat.h"
 #include "base/size.h"
-#include "schedule/schedule.h"
+#include "codec/schedule_record.h"
 
 /*
  * What a program may say to a node, and bytes cannot: the node would refuse it, in the same words.

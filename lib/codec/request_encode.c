@@ -5,7 +5,7 @@
 #include "codec/spec.h"
 #include "base/check.h"
 #include "base/size.h"
-#include "schedule/schedule.h"
+#include "codec/schedule_record.h"
 
 static void request_put_once(struct wire_out *out, const struct dtss_once *once)
 {

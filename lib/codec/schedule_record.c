@@ -4,7 +4,8 @@
 #include "codec/wire.h"
 #include "base/check.h"
 #include "base/size.h"
-#include "schedule/schedule.h"
+#include "codec/schedule_record.h"
+#include "cron/cron.h"
 
 /* A definition and the state of a schedule as bytes, which grow as wire.h says. */
 
@@ -13,6 +14,31 @@ enum slots_news { SLOTS_NEWS_EACH = 1, SLOTS_NEWS_RAN = 2 };
 #define EXCEPT_LEN_MAX 4096
 #define WHEN_LEN_MAX 256
 #define DURATION_MAX (UINT64_C(366) * 86400 * 1000)
+
+int signal_is_file(const char *signal)
+{
+	return signal != NULL && strncmp(signal, DTSS_SIGNAL_FILE, sizeof DTSS_SIGNAL_FILE - 1) == 0;
+}
+
+int signal_file_needed(const char *signal, const struct dtss_task_spec *task)
+{
+	size_t i;
+
+	for (i = 0; signal_is_file(signal) && i < task->argc; i++)
+		if (strcmp(task->argv[i], "{}") == 0)
+			return 1;
+	return 0;
+}
+
+const char *slot_label(const struct dtss_task_spec *spec, const char *name)
+{
+	size_t i;
+
+	for (i = 0; i < spec->label_count; i++)
+		if (strcmp(spec->labels[i].name, name) == 0)
+			return spec->labels[i].value;
+	return NULL;
+}
 
 /* Reads the header of a value of that kind, which has no flags. */
 static int value_enter(struct wire_in *in, const void *data, size_t len, uint32_t kind)

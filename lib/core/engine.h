@@ -2,6 +2,7 @@
 #ifndef DTSS_CORE_ENGINE_H
 #define DTSS_CORE_ENGINE_H
 
+#include "core/driver.h"
 #include "core/objects.h"
 
 /* What the files of the engine offer to each other. */
@@ -218,7 +219,6 @@ void notice_asked(struct dtss_sched *s, const struct dtss_task_spec *spec);
 
 /* --- group.c --- */
 const char *group_name(const struct group *g);
-const char *group_of(const struct dtss_task_spec *spec);                /* NULL: it is in none */
 struct group *group_find(const struct dtss_sched *s, const char *name); /* NULL: there is none */
 /* Records that any transition may write. Each is written once a batch at most. One that is made may take the place of
  * another, whose record then goes. */
@@ -288,8 +288,6 @@ struct worker *roster_above(const struct dtss_sched *s, const char *after); /* N
 
 /* --- worker.c --- */
 struct worker *worker_find(const struct dtss_sched *s, const char *name);
-/* 1 and an attempt of that incarnation whose start was not reported, or 0. */
-int worker_unstarted(const struct dtss_sched *s, const char *name, uint64_t incarnation, struct dtss_held *ret_held);
 int worker_shape_make(struct dtss_sched *s, struct worker_shape *ret, const char *name, const char *address,
 		      const char *const *tags, size_t tag_count, const struct dtss_resource *resources,
 		      size_t resource_count);

@@ -106,6 +106,11 @@ struct zone_rule {
 int zone_rule_read(struct zone_rule *ret_rule, const char *text, size_t len);
 void zone_rule_span(const struct zone_rule *rule, int64_t utc, struct zone_span *ret_span);
 
+/* ---- days.c ---- */
+
+int days_valid(const char *text);
+int days_have(const char *text, int64_t day); /* day counts from 1970-01-01 */
+
 /* ---- zone.c ---- */
 
 /* What stands in struct dtss_zone: where things are in its bytes, and the rule for what comes later. */

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: MIT */
 #include "cron/cron.h"
-#include "schedule/schedule.h"
 
 /* "2026-12-24 2026-12-31..2027-01-02": days and ranges of them, between blanks, commas or line ends. */
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "core/worker/absence.h"
+#include "core/driver.h"
 #include "node/node.h"
 
 /* A scheduler that goes in good order. Its leave is told when it is stored, like everything else; and should the store fail

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "codec/cut.h"
-#include "core/dispatch/takes.h"
+#include "core/driver.h"
 #include "node/node.h"
 
 #define NODE_OPEN_ROUNDS 8 /* a store that answers at the next poll is led and loaded within two */

@@ -2,32 +2,11 @@
 #include <errno.h>
 #include <limits.h>
 #include <poll.h>
-#include <time.h>
 #include "node/node.h"
 
-/* The one file of the library that asks the system for anything but memory. */
+/* Drives a node with the real clock, and waits on its descriptors with poll(). */
 
 #define POSIX_BLIND_MS 10 /* how long to wait for a transport that has no descriptor */
-
-#ifdef CLOCK_BOOTTIME
-#define POSIX_MONO CLOCK_BOOTTIME /* runs on in suspend, as leases do elsewhere */
-#else
-#define POSIX_MONO CLOCK_MONOTONIC
-#endif
-
-struct dtss_time dtss_now(void)
-{
-	struct timespec mono, wall;
-	struct dtss_time now;
-	int rc = clock_gettime(POSIX_MONO, &mono);
-
-	DTSS_ASSERT(rc == 0);
-	rc = clock_gettime(CLOCK_REALTIME, &wall);
-	DTSS_ASSERT(rc == 0);
-	now.mono_ns = (uint64_t)mono.tv_sec * 1000000000u + (uint64_t)mono.tv_nsec;
-	now.wall_ns = (int64_t)wall.tv_sec * 1000000000 + (int64_t)wall.tv_nsec;
-	return now;
-}
 
 static int posix_store_fd(const struct dtss_node *n)
 {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
-#include "core/config.h"
+#include "core/driver.h"
 #include "node/node.h"
 #include "node/deps/notice.h"
 

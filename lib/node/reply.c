@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
-#include "core/config.h"
+#include "core/driver.h"
 #include "node/node.h"
 
 /* Agents of the first release refuse what they do not know, so it is named only to those that can read it. */

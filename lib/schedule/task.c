@@ -3,31 +3,6 @@
 #include "cron/cron.h"
 #include "schedule/schedule.h"
 
-int signal_is_file(const char *signal)
-{
-	return signal != NULL && strncmp(signal, DTSS_SIGNAL_FILE, sizeof DTSS_SIGNAL_FILE - 1) == 0;
-}
-
-int signal_file_needed(const char *signal, const struct dtss_task_spec *task)
-{
-	size_t i;
-
-	for (i = 0; signal_is_file(signal) && i < task->argc; i++)
-		if (strcmp(task->argv[i], "{}") == 0)
-			return 1;
-	return 0;
-}
-
-const char *slot_label(const struct dtss_task_spec *spec, const char *name)
-{
-	size_t i;
-
-	for (i = 0; i < spec->label_count; i++)
-		if (strcmp(spec->labels[i].name, name) == 0)
-			return spec->labels[i].value;
-	return NULL;
-}
-
 static char *put_digits(char *at, uint64_t number, int width)
 {
 	int i;

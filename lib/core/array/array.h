@@ -6,8 +6,6 @@
 
 struct task;
 struct array_index;
-struct record_array;
-struct sentence;
 
 /*
  * An array is a task that never runs. Its indices are tasks like all others, made while it runs, a few at a time:
@@ -43,8 +41,5 @@ struct array {
 	struct task *kept,
 		*kept_last; /* indices that did not succeed, while somebody follows; likewise by before and behind */
 };
-
-/* array_tell.c: how far one is that is in this state, "of its 9 indices, 3 succeeded, 2 failed". */
-void array_tell(struct sentence *out, const struct record_array *far, uint32_t state);
 
 #endif

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <dtss/task.h>
 #include "codec/record.h"
-#include "core/array/array.h"
+#include "core/driver.h"
 #include "base/check.h"
 #include "base/sentence.h"
 

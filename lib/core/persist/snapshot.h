@@ -90,40 +90,4 @@ int restore_children(struct dtss_sched *s, struct wire_in *in);
 int restore_starting(struct dtss_sched *s, struct wire_in *in);
 struct task *restore_find(const struct dtss_sched *s, uint64_t id); /* restore.c */
 
-/*
- * A value of a program on top of the engine, such as a schedule: durable in the batch that holds what the verbs around the
- * call did. data NULL removes it. DTSS_E_NOT_FOUND, DTSS_E_INVALID, DTSS_E_TOO_BIG, DTSS_E_FULL.
- */
-int value_put(struct dtss_sched *s, struct dtss_time now, const char *name, const void *data, size_t len);
-/* The value of that name; or of the first behind it, whose name ret_name then is. after NULL: from the beginning, in the order
- * in which they were first put. DTSS_E_NOT_FOUND. */
-int value_get(const struct dtss_sched *s, const char *name, const void **ret_data, size_t *ret_len);
-int value_after(const struct dtss_sched *s, const char *after, const char **ret_name, const void **ret_data,
-		size_t *ret_len);
-/* value.c, for the driver: room for a value of up to len bytes, and for a submit of so many before it, so that
- * value_put() cannot fail then. DTSS_E_NOMEM. */
-int value_prepare(struct dtss_sched *s, const char *name, size_t len, size_t spec_len);
-
-/* group.c, for the driver. DTSS_E_NOT_FOUND, DTSS_E_NOMEM. */
-struct dtss_group;
-int group_close(struct dtss_sched *s, struct dtss_time now, const char *name);
-int group_get(const struct dtss_sched *s, const char *name, struct dtss_group *ret);
-/* The first, with *at NULL, and then the next, as they came. No verb may come in between. */
-int group_next(const struct dtss_sched *s, const void **at, struct dtss_group *ret);
-
-/* signal.c, for the driver: how many tasks await it, but at most so many; all have ids below *ret_below. DTSS_E_NOMEM. */
-int signal_awaited(const struct dtss_sched *s, const char *name, size_t most, size_t *ret_count, uint64_t *ret_below);
-
-/* For the driver, which records: nothing that a program could not learn by a query, but without changing its answer. */
-int snapshot_quiet(const struct dtss_sched *s); /* 1: nothing is under way, dtss_sched_snapshot() can begin */
-int snapshot_leads(const struct dtss_sched *s);
-int snapshot_can_batch(const struct dtss_sched *s);               /* dtss_sched_batch() may be called */
-int snapshot_can_store(const struct dtss_sched *s, uint64_t seq); /* so may dtss_sched_stored() */
-uint64_t snapshot_seq(const struct dtss_sched *s);                /* the last event */
-uint64_t snapshot_next_task(const struct dtss_sched *s);          /* the id of the next task */
-uint64_t snapshot_latest(const struct dtss_sched *s);             /* no time it was restored with is later */
-uint64_t snapshot_broken(const struct dtss_sched *s);             /* how often a tick ended for lack of memory */
-size_t snapshot_actions(const struct dtss_sched *s);              /* that can be handed out */
-const void *snapshot_spec(const struct dtss_sched *s, uint64_t id, size_t *ret_len); /* of a task that it holds */
-
 #endif

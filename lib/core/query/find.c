@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "core/query/find.h"
+#include "core/engine.h"
 
 /*
  * The table of ids knows in which of its pages there is nothing to be found: see ids.h. In the others each task that has

@@ -2,7 +2,10 @@
 #ifndef DTSS_CORE_FIND_H
 #define DTSS_CORE_FIND_H
 
-#include "core/engine.h"
+#include <dtss/sched.h>
+#include "core/task/ids.h"
+
+struct task;
 
 /*
  * Which of the engine's tasks pass a query, in its order: where they stand, not what they are. For dtss_sched_task_next(),

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "core/query/find.h"
+#include "core/engine.h"
 
 /*
  * A view is one block that lasts until the next call:

@@ -1,5 +1,4 @@
 /* SPDX-License-Identifier: MIT */
-#include "core/worker/absence.h"
 #include "core/persist/snapshot.h"
 
 /*

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "codec/indices.h"
-#include "core/query/find.h"
+#include "core/driver.h"
 #include "node/node.h"
 
 /*

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
-#include "core/array/array.h"
+#include "core/driver.h"
 #include "base/sentence.h"
 #include "node/node.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "codec/wire.h"
-#include "core/persist/snapshot.h"
+#include "core/driver.h"
 #include "node/node.h"
 
 /*

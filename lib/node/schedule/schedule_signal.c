@@ -2,7 +2,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include "core/persist/snapshot.h"
+#include "core/driver.h"
 #include "node/node.h"
 
 /*

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
-#include "core/persist/snapshot.h"
+#include "core/driver.h"
 #include "node/node.h"
 
 /* Schedules as values of the engine: how their progress is saved, and how a new leader loads them. */

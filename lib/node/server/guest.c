@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "codec/answer.h"
-#include "core/engine.h"
+#include "core/driver.h"
 #include "node/node.h"
 
 #define GUEST_ANSWER_MIN 512 /* most need no more room */

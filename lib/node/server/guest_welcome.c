@@ -2,7 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "codec/wire.h"
-#include "core/config.h"
+#include "core/driver.h"
 #include "base/hash.h"
 #include "node/node.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "codec/parts.h"
-#include "core/persist/snapshot.h"
+#include "core/driver.h"
 #include "node/request/group.h"
 #include "node/node.h"
 #include "node/trace/trace.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
-#include "core/deps/retry.h"
+#include "core/driver.h"
 #include "node/trace/replay.h"
 
 /* What a node recorded (trace.c, engine.c), carried out again. Nothing is done before all of a frame was understood. */

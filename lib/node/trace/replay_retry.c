@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "core/deps/retry.h"
+#include "core/driver.h"
 #include "node/trace/replay.h"
 
 /* Retries of a trace, and what follows them. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "codec/indices.h"
-#include "core/deps/retry.h"
+#include "core/driver.h"
 #include "node/trace/replay.h"
 
 /* A submit of a trace, which may stand in several frames: their specifications are kept until all are there. */

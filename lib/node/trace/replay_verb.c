@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "codec/parts.h"
-#include "core/deps/retry.h"
+#include "core/driver.h"
 #include "node/trace/replay.h"
 
 /* Each call that can be recorded, carried out again. Nothing is done before all of the frame was understood. */

@@ -3,7 +3,7 @@
 #define DTSS_NODE_TRACE_H
 
 #include "codec/wire.h"
-#include "core/persist/snapshot.h"
+#include "core/driver.h"
 
 /*
  * A segment is a sequence of frames as wire.h says:

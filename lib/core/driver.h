@@ -1,0 +1,64 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSS_CORE_DRIVER_H
+#define DTSS_CORE_DRIVER_H
+
+/*
+ * The engine's private interface to its driver, lib/node, in addition to <dtss/sched.h>. The node includes no other
+ * header of lib/core, so it cannot see the engine's data structures.
+ */
+#include <dtss/sched.h>
+#include "base/sentence.h"
+#include "codec/record.h"
+#include "core/config.h"
+#include "core/deps/retry.h"
+#include "core/dispatch/takes.h"
+#include "core/query/find.h"
+#include "core/task/notice.h"
+
+/*
+ * A value of a program on top of the engine, such as a schedule: durable in the batch that holds what the verbs around the
+ * call did. data NULL removes it. DTSS_E_NOT_FOUND, DTSS_E_INVALID, DTSS_E_TOO_BIG, DTSS_E_FULL.
+ */
+int value_put(struct dtss_sched *s, struct dtss_time now, const char *name, const void *data, size_t len);
+/* The value of that name; or of the first behind it, whose name ret_name then is. after NULL: from the beginning, in the order
+ * in which they were first put. DTSS_E_NOT_FOUND. */
+int value_get(const struct dtss_sched *s, const char *name, const void **ret_data, size_t *ret_len);
+int value_after(const struct dtss_sched *s, const char *after, const char **ret_name, const void **ret_data,
+		size_t *ret_len);
+/* value.c, for the driver: room for a value of up to len bytes, and for a submit of so many before it, so that
+ * value_put() cannot fail then. DTSS_E_NOMEM. */
+int value_prepare(struct dtss_sched *s, const char *name, size_t len, size_t spec_len);
+
+/* group.c, for the driver. DTSS_E_NOT_FOUND, DTSS_E_NOMEM. */
+struct dtss_group;
+int group_close(struct dtss_sched *s, struct dtss_time now, const char *name);
+int group_get(const struct dtss_sched *s, const char *name, struct dtss_group *ret);
+/* The first, with *at NULL, and then the next, as they came. No verb may come in between. */
+int group_next(const struct dtss_sched *s, const void **at, struct dtss_group *ret);
+
+/* signal.c, for the driver: how many tasks await it, but at most so many; all have ids below *ret_below. DTSS_E_NOMEM. */
+int signal_awaited(const struct dtss_sched *s, const char *name, size_t most, size_t *ret_count, uint64_t *ret_below);
+
+/* For the driver, which records: nothing that a program could not learn by a query, but without changing its answer. */
+int snapshot_quiet(const struct dtss_sched *s); /* 1: nothing is under way, dtss_sched_snapshot() can begin */
+int snapshot_leads(const struct dtss_sched *s);
+int snapshot_can_batch(const struct dtss_sched *s);               /* dtss_sched_batch() may be called */
+int snapshot_can_store(const struct dtss_sched *s, uint64_t seq); /* so may dtss_sched_stored() */
+uint64_t snapshot_seq(const struct dtss_sched *s);                /* the last event */
+uint64_t snapshot_next_task(const struct dtss_sched *s);          /* the id of the next task */
+uint64_t snapshot_latest(const struct dtss_sched *s);             /* no time it was restored with is later */
+uint64_t snapshot_broken(const struct dtss_sched *s);             /* how often a tick ended for lack of memory */
+size_t snapshot_actions(const struct dtss_sched *s);              /* that can be handed out */
+const void *snapshot_spec(const struct dtss_sched *s, uint64_t id, size_t *ret_len); /* of a task that it holds */
+
+const char *group_of(const struct dtss_task_spec *spec); /* NULL: it is in none */
+
+/* 1 and an attempt of that incarnation whose start was not reported, or 0. */
+int worker_unstarted(const struct dtss_sched *s, const char *name, uint64_t incarnation, struct dtss_held *ret_held);
+/* After dtss_sched_leave(): the number of busy online workers that have not sent a heartbeat since. */
+size_t absence_untold(const struct dtss_sched *s);
+
+/* array_tell.c: how far one is that is in this state, "of its 9 indices, 3 succeeded, 2 failed". */
+void array_tell(struct sentence *out, const struct record_array *far, uint32_t state);
+
+#endif
