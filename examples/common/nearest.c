@@ -113,3 +113,14 @@ void nearest_try(struct nearest *n, const char *known)
 	n->best = known;
 	n->distance = d;
 }
+
+void nearest_try_any(struct nearest *n, const char *known)
+{
+	size_t word_len = strnlen(n->word, NEAREST_LEN_MAX), known_len = strnlen(known, NEAREST_LEN_MAX);
+	unsigned d = strncmp(n->word, known, word_len) == 0 ? 0 : distance(n->word, word_len, known, known_len);
+
+	if (n->best && d >= n->distance)
+		return;
+	n->best = known;
+	n->distance = d;
+}

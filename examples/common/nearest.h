@@ -10,5 +10,7 @@ struct nearest {
 };
 
 void nearest_try(struct nearest *n, const char *known);
+/* Like nearest_try(), but accepts a name however different it is. A name that starts with the word is preferred. */
+void nearest_try_any(struct nearest *n, const char *known);
 
 #endif

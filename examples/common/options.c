@@ -11,7 +11,15 @@
 #include "common/nearest.h"
 
 #define OPTIONS_MAX 48
-#define SHOWN_MAX 80 /* bytes of a value that is refused: a longer one hides the sentence */
+#define SHOWN_MAX 80   /* bytes of a value that is refused: a longer one hides the sentence */
+#define HELP_COLUMN 29 /* where the description of an option starts */
+#define HELP_TEXT_MAX 512
+#define BUILTINS (sizeof builtins / sizeof builtins[0])
+
+static const struct option_def builtins[] = {
+	{ "version", NULL, "print the version and exit" },
+	{ "help", NULL, "print this help and exit" },
+};
 
 enum { OPTION_HELP = 'h', OPTION_VERSION = 'V', OPTION_FIRST = 256 };
 
@@ -54,39 +62,136 @@ int option_index(const char *text, int64_t *ret_array, int64_t *ret_index)
 	return strcmp(end, "]") == 0 ? 0 : -1;
 }
 
-static void help(const struct options *o)
-{
-	printf("usage: %s [OPTION]...%s%s\n%s\n\n", o->program, o->operands[0] ? " " : "", o->operands, o->summary);
-	for (size_t i = 0; i < o->count; i++) {
-		const struct option_def *def = &o->defs[i];
-		int width = 24 - (int)strlen(def->name);
-
-		printf("  --%s%s%-*s %s\n", def->name, def->value ? " " : "", def->value ? width - 1 : width,
-		       def->value ? def->value : "", def->help);
-	}
-	printf("  --%-24s %s\n  --%-24s %s\n", "version", "print the version", "help", "print this");
-}
-
-static int unknown(const struct options *o, const char *word)
-{
-	const char *name = word + strspn(word, "-");
-	char bare[64];
-	struct nearest near = { bare, NULL, 0 };
-
-	snprintf(bare, sizeof bare, "%.*s", (int)strcspn(name, "="), name);
-	for (size_t i = 0; i < o->count; i++)
-		nearest_try(&near, o->defs[i].name);
-	if (near.best)
-		return options_refuse(o->program, "unknown option %s (did you mean --%s?)", word, near.best);
-	return options_refuse(o->program, "unknown option %s", word);
-}
-
 /* The short form of an option; 0: it has none. */
 static int letter_of(const struct option_def *def)
 {
 	const char *at = strstr(def->help, "(-");
 
 	return at && at[2] && at[3] == ')' ? at[2] : 0;
+}
+
+/* A word that starts with a dash stays with the word before it, so that no wrapped line looks like an option line. */
+static int word_length(const char *text)
+{
+	size_t len = strspn(text, " ");
+
+	do {
+		len += strspn(text + len, " ");
+		len += strcspn(text + len, " \n");
+	} while (text[len + strspn(text + len, " ")] == '-');
+	return (int)len;
+}
+
+/* Prints one line of text, starting at column and wrapping to indent. Returns the text after that line. */
+static const char *print_wrapped(const char *text, int column, int indent)
+{
+	for (int first = 1; *text && *text != '\n'; first = 0) {
+		int len = word_length(text);
+
+		if (!first && column + len > OPTIONS_HELP_WIDTH) {
+			text += strspn(text, " ");
+			len = word_length(text);
+			column = printf("\n%*s", indent, "") - 1;
+		}
+		column += printf("%.*s", len, text);
+		text += len;
+	}
+	putchar('\n');
+	return text + (*text == '\n');
+}
+
+static void print_option(const struct option_def *def)
+{
+	const char *rest = def->help;
+	char text[HELP_TEXT_MAX];
+	int column = printf("  ");
+
+	if (letter_of(def)) {
+		const char *mark = strstr(def->help, "(-");
+		int before = (int)(mark - def->help) - (mark > def->help && mark[-1] == ' ');
+
+		snprintf(text, sizeof text, "%.*s%s", before, def->help, mark + strlen("(-f)"));
+		rest = text;
+		column += printf("-%c, ", letter_of(def));
+	}
+	column += printf("--%s%s%s", def->name, def->value ? " " : "", def->value ? def->value : "");
+	column += printf("  %*s", column + 2 < HELP_COLUMN ? HELP_COLUMN - column - 2 : 0, "");
+	for (rest = print_wrapped(rest, column, HELP_COLUMN); *rest;)
+		rest = print_wrapped(rest, printf("%*s", HELP_COLUMN, ""), HELP_COLUMN);
+}
+
+/* Prints the options of a group that are not marked in shown, and marks them. Returns how many it printed. */
+static size_t print_group(const struct options *o, const struct option_group *group, char *shown)
+{
+	size_t count = 0, len;
+
+	for (const char *name = group->names; *name; name += len + strspn(name + len, " ")) {
+		len = strcspn(name, " ");
+		for (size_t i = 0; i < o->count; i++) {
+			if (shown[i] || strncmp(o->defs[i].name, name, len) != 0 || o->defs[i].name[len])
+				continue;
+			if (count++ == 0)
+				printf("\n%s:\n", group->title);
+			print_option(&o->defs[i]);
+			shown[i] = 1;
+		}
+	}
+	return count;
+}
+
+static void print_examples(const struct option_example *examples)
+{
+	printf("\nExamples:\n");
+	for (const struct option_example *example = examples; example->text; example++) {
+		char text[HELP_TEXT_MAX];
+
+		snprintf(text, sizeof text, "%s:", example->text);
+		print_wrapped(text, printf("  "), 3);
+		for (const char *line = example->command; *line; line += *line == '\n') {
+			int len = (int)strcspn(line, "\n");
+
+			printf("    %.*s\n", len, line);
+			line += len;
+		}
+	}
+}
+
+static void help(const struct options *o)
+{
+	char shown[OPTIONS_MAX] = { 0 };
+	size_t grouped = 0;
+
+	printf("usage: %s [OPTION]...%s%s\n", o->program, o->operands[0] ? " " : "", o->operands);
+	for (const char *text = o->summary; *text;)
+		text = print_wrapped(text, 0, text[0] == ' ' ? 4 : 0);
+	for (const struct option_group *group = o->groups; group && group->title; group++)
+		grouped += print_group(o, group, shown);
+	printf("\n%s:\n", grouped ? "Other options" : "Options");
+	for (size_t i = 0; i < o->count; i++)
+		if (!shown[i])
+			print_option(&o->defs[i]);
+	for (size_t i = 0; i < BUILTINS; i++)
+		print_option(&builtins[i]);
+	if (o->examples && o->examples->text)
+		print_examples(o->examples);
+}
+
+static int unknown(const struct options *o, const char *word)
+{
+	const char *name = word + strspn(word, "-");
+	char bare[64];
+	struct nearest near = { bare, NULL, 0 }, any = near;
+
+	snprintf(bare, sizeof bare, "%.*s", (int)strcspn(name, "="), name);
+	for (size_t i = 0; i < o->count + BUILTINS; i++) {
+		const char *known = i < o->count ? o->defs[i].name : builtins[i - o->count].name;
+
+		nearest_try(&near, known);
+		nearest_try_any(&any, known);
+	}
+	if (near.best)
+		return options_refuse(o->program, "unknown option %s (did you mean --%s?)", word, near.best);
+	return options_refuse(o->program, "unknown option %s (the closest match is --%s)", word, any.best);
 }
 
 /* The number of the option that a letter stands for, or the letter itself: nobody's. */
@@ -134,6 +239,9 @@ static int apply(const struct options *o, int found, const char *word)
 	if (missing >= OPTION_FIRST)
 		return -1 - options_refuse(o->program, "--%s needs a value: %s", o->defs[missing - OPTION_FIRST].name,
 					   o->defs[missing - OPTION_FIRST].value);
+	if (found == '?' && optopt >= OPTION_FIRST)
+		return -1 -
+		       options_refuse(o->program, "--%s does not take a value", o->defs[optopt - OPTION_FIRST].name);
 	if (found < OPTION_FIRST)
 		return -1 - unknown(o, word);
 	def = &o->defs[found - OPTION_FIRST];

@@ -12,6 +12,18 @@ struct option_def {
 	const char *help;  /* one line, with the default; "(-f)" in it makes that a short form */
 };
 
+/* A heading in the help. Options that belong to no group come last. A group without any option is not printed. */
+struct option_group {
+	const char *title; /* "Storage", without the colon; NULL ends the table */
+	const char *names; /* option names in display order, separated by spaces: "store sync" */
+};
+
+/* An entry of the "Examples:" section of the help. */
+struct option_example {
+	const char *text;    /* "Listen on port 9000", without the colon; NULL ends the table */
+	const char *command; /* printed without wrapping; it may have several lines, but none may start with a dash */
+};
+
 struct options {
 	const char *program;  /* "dtssd", or "dtss run" */
 	const char *operands; /* "-- COMMAND [ARGUMENT]…"; "" when there are none */
@@ -21,9 +33,12 @@ struct options {
 	/* NULL: fine; else a sentence. value is NULL when the option has none. */
 	const char *(*set)(void *ctx, const char *name, const char *value);
 	void *ctx;
+	const struct option_group *groups;     /* optional */
+	const struct option_example *examples; /* optional */
 };
 
 #define OPTIONS_EXIT_USAGE 2
+#define OPTIONS_HELP_WIDTH 100 /* longer lines of the help are wrapped */
 
 /*
  * Everything up to the first operand. Gives the index of that, or minus the exit status plus 1: -1 after --help and

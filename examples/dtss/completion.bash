@@ -4,7 +4,7 @@
 
 # The options of a command, as it says itself; of dtss when there is none.
 _dtss_options() {
-	dtss $1 --help 2>/dev/null | sed -n 's/^  \(--[a-z-]*\).*/\1/p'
+	dtss $1 --help 2>/dev/null | sed -n 's/^  \(-[a-z], \)\{0,1\}\(--[a-z-]*\).*/\2/p'
 }
 
 _dtss_commands='run submit ls show logs result step wait why cancel retry hold release rm workers drain cordon uncordon stats states graph rehearse group cron schedule signal outbox up down'
