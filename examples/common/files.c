@@ -54,7 +54,7 @@ int statedir_open(char path[PATH_LEN_MAX], struct problem *p)
 	if (statedir_name(path) != 0)
 		return problem_set(p, DTSS_E_INVALID, "neither XDG_STATE_HOME nor HOME is set: set one of them");
 	if (make_parents(path) != 0)
-		return problem_set(p, DTSS_E_IO, "the state directory %s cannot be made: %s", path, strerror(errno));
+		return problem_set(p, DTSS_E_IO, "cannot create the state directory %s: %s", path, strerror(errno));
 	return 0;
 }
 
@@ -66,7 +66,7 @@ int file_read(const char *path, size_t max, char **ret_text, size_t *ret_len, st
 	int rc = 0;
 
 	if (!text || ferror(file))
-		rc = problem_set(p, DTSS_E_IO, "%s cannot be read: %s", path, strerror(errno));
+		rc = problem_set(p, DTSS_E_IO, "cannot read %s: %s", path, strerror(errno));
 	else if (len > max)
 		rc = problem_set(p, DTSS_E_TOO_BIG, "%s is longer than %zu bytes", path, max);
 	if (file)
@@ -86,11 +86,12 @@ int token_set(struct token *token, const char *text, struct problem *p)
 	size_t len = strlen(text);
 
 	if (len < TOKEN_LEN_MIN || len > TOKEN_LEN_MAX)
-		return problem_set(p, DTSS_E_INVALID, "a token has %d to %d characters, this one has %zu",
+		return problem_set(p, DTSS_E_INVALID, "the token must be %d to %d characters long, but it has %zu",
 				   TOKEN_LEN_MIN, TOKEN_LEN_MAX, len);
 	for (size_t i = 0; i < len; i++)
 		if (text[i] <= ' ' || text[i] > '~')
-			return problem_set(p, DTSS_E_INVALID, "a token has printable ASCII characters only, no spaces");
+			return problem_set(p, DTSS_E_INVALID,
+					   "the token must contain only printable ASCII characters and no spaces");
 	memset(token, 0, sizeof *token);
 	memcpy(token->text, text, len);
 	return 0;
@@ -114,9 +115,10 @@ int token_read(struct token *token, const char *path, struct problem *p)
 	if (rc != 0 || stat(path, &st) != 0)
 		return rc;
 	if (st.st_mode & (S_IWGRP | S_IWOTH))
-		return problem_set(p, DTSS_E_INVALID, "others may write the token file %s: chmod 600 it", path);
+		return problem_set(p, DTSS_E_INVALID,
+				   "the token file %s is writable by other users; run chmod 600 on it", path);
 	if (st.st_mode & (S_IRGRP | S_IROTH))
-		log_line(LOG_WARNING, "others may read the token file %s: chmod 600 it", path);
+		log_line(LOG_WARNING, "the token file %s is readable by other users; run chmod 600 on it", path);
 	return 0;
 }
 

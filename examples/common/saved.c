@@ -33,10 +33,10 @@ static int refuse_encoding(const char *path, const char *text, size_t len, struc
 	size_t line = 1;
 
 	if (wide)
-		return problem_set(p, DTSS_E_INVALID, "%s is in %s: save it as UTF-8", path, wide);
+		return problem_set(p, DTSS_E_INVALID, "%s is encoded in %s; save it as UTF-8", path, wide);
 	for (const char *at = text; *at; at++)
 		line += *at == '\n' || (*at == '\r' && at[1] != '\n');
-	return problem_set(p, DTSS_E_INVALID, "%s:%zu: there is a NUL: expected text in UTF-8", path, line);
+	return problem_set(p, DTSS_E_INVALID, "%s:%zu: unexpected NUL byte; the file must be UTF-8 text", path, line);
 }
 
 int saved_read(const char *path, size_t max, char **ret_text, size_t *ret_len, struct problem *p)

@@ -41,9 +41,9 @@ static int zoneinfo_unknown(const char *name, struct problem *p)
 			nearest_try(&near, strsep(&line, "\t"));
 	}
 	if (near.best)
-		problem_set(p, DTSS_E_NOT_FOUND, "there is no time zone %.64s (did you mean %s?)", name, near.best);
+		problem_set(p, DTSS_E_NOT_FOUND, "unknown time zone %.64s (did you mean %s?)", name, near.best);
 	else
-		problem_set(p, DTSS_E_NOT_FOUND, "there is no time zone %.64s: expected a name such as Europe/Berlin",
+		problem_set(p, DTSS_E_NOT_FOUND, "unknown time zone %.64s: expected a name such as Europe/Berlin",
 			    name);
 	free(text);
 	return DTSS_E_NOT_FOUND;
@@ -60,7 +60,7 @@ static int zoneinfo_load(struct zoneinfo *zone, const char *path, struct problem
 	if (rc == 0)
 		return 0;
 	zoneinfo_close(zone);
-	return problem_set(p, rc, "%s is no time zone: %s", path, dtss_strerror(rc));
+	return problem_set(p, rc, "%s is not a valid time zone file: %s", path, dtss_strerror(rc));
 }
 
 /* As the system's link to it says: /usr/share/zoneinfo/Europe/Berlin. */

@@ -216,7 +216,7 @@ START_TEST(options_that_are_wrong)
 	ck_assert_int_eq(dtssd_fails(err, sizeof err, "--token-file", file_with("short", "abc\n"), NULL), 2);
 	says("16 to 1024 characters");
 	ck_assert_int_eq(dtssd_fails(err, sizeof err, "--token-file", in_dir("none"), NULL), 2);
-	says("cannot be read");
+	says("cannot read ");
 	ck_assert_int_eq(dtssd_fails(err, sizeof err, "--version", NULL), 0);
 	says("dtssd (libdtss) " DTSS_VERSION);
 }

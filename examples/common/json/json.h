@@ -141,7 +141,7 @@ void json_path_pop(struct json_reader *r, size_t mark);
 /* The text of a string that is to be one of several words; NULL: it is no string, or has a NUL within. */
 const char *json_text_of(const json_t *value);
 
-/* json_view.c: the release that a tag of an agent's own accord names; 0: people gave it. */
+/* json_worker.c: the release that a tag of an agent's own accord names; 0: people gave it. */
 uint32_t json_release_of(const char *tag);
 /* 1: an agent gives itself that tag. */
 int json_tag_is_own(const char *tag);
@@ -174,11 +174,14 @@ extern const struct json_shape json_schedule_view;  /* struct dtss_schedule_view
 /* json_error.c: struct problem; the brief one has no field, and that of v1 is the sentence alone. */
 extern const struct json_shape json_error, json_error_brief, json_error_v1;
 
+/* json_identity.c: the identity of a store, as a field. */
+extern const struct json_kind kind_identity;
+
 /* json_indices.c: struct dtss_indices, as a field. */
 extern const struct json_kind kind_indices;
 extern const struct json_shape json_indices;
 
-/* json_view.c: what is answered. */
+/* json_view.c and json_worker.c: response bodies. */
 extern const struct json_shape json_task_view; /* struct json_shown */
 struct json_shown {
 	const struct dtss_task_view *task;

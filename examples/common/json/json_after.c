@@ -57,14 +57,15 @@ int json_after_kind(struct problem *p, const char *text)
 
 /* ---- one of them ---- */
 
-#define EXPECTED "the id of a task, such as 12 or \"notok:12\""
+#define EXPECTED "a task ID such as 12 or \"notok:12\""
 
 static int named_read(struct json_reader *r, const char *name, long element, struct dtss_after *after)
 {
 	struct json_named *named;
 
 	if (!r->among)
-		return json_expected(r, DTSS_E_INVALID, EXPECTED "; names are for tasks of the same array");
+		return json_expected(r, DTSS_E_INVALID,
+				     EXPECTED "; a name can only refer to a task in the same JSON array");
 	named = json_reader_alloc(r, 1, sizeof *named);
 	if (!named)
 		return DTSS_E_NOMEM;
@@ -122,7 +123,10 @@ static json_t *task_describe(const struct json_field *field)
 
 static const struct json_kind kind_task = { task_read, NULL, task_describe, NULL };
 static const struct json_field said_fields[] = {
-	{ .name = "task", .kind = &kind_task, .flags = JSON_REQUIRED, .about = "its id, or its name" },
+	{ .name = "task",
+	  .kind = &kind_task,
+	  .flags = JSON_REQUIRED,
+	  .about = "ID of the dependency, or its name if it is submitted in the same JSON array" },
 	{ .name = "when", .kind = &kind_word, JSON_AT(struct said, when), .words = &whens },
 };
 static const struct json_shape said_shape = { JSON_SHAPE(NULL, said_fields, struct said) };
@@ -153,7 +157,7 @@ static int after_read(struct json_reader *r, const json_t *value, const struct j
 
 	(void)field;
 	if (!json_is_array(value))
-		return json_expected(r, DTSS_E_INVALID, "an array of task ids");
+		return json_expected(r, DTSS_E_INVALID, "an array of task IDs");
 	if (!after || !when)
 		return DTSS_E_NOMEM;
 	for (size_t i = 0; i < count; i++) {
@@ -170,7 +174,7 @@ static int after_read(struct json_reader *r, const json_t *value, const struct j
 	spec->after = after;
 	spec->after_count = count;
 	if (any && spec->after_when)
-		return json_expected(r, DTSS_E_INVALID, "ids alone beside after_when");
+		return json_expected(r, DTSS_E_INVALID, "task IDs without conditions, because after_when is also set");
 	if (any)
 		spec->after_when = when;
 	return 0;
@@ -213,9 +217,9 @@ static int after_take(struct problem *p, json_t *task, const struct json_field *
 	whom = after_split(text, &when);
 	named = option_index(whom, &id, &index) == 0;
 	if (!named && option_number(whom, 1, DTSS_TASK_ID_MAX, &id) != 0)
-		return problem_set(
-			p, DTSS_E_INVALID,
-			"expected the id of a task, alone or behind ok:, any:, notok:, except:, started: or each:, such as notok:12");
+		return problem_set(p, DTSS_E_INVALID,
+				   "expected a task ID such as 12 or notok:12 (the optional prefix is ok:, any:, "
+				   "notok:, except:, started: or each:)");
 	if (!all && json_object_set_new(task, field->name, json_array()) == 0)
 		all = json_object_get(task, field->name);
 	if (json_array_append_new(all, when == DTSS_AFTER_OK && !named ? json_integer(id) : json_string(text)) == 0)
@@ -237,7 +241,8 @@ static int when_read(struct json_reader *r, const json_t *value, const struct js
 	(void)field;
 	if (!json_is_array(value) || spec->after_when)
 		return json_expected(r, DTSS_E_INVALID,
-				     spec->after_when ? "nothing, since after says it" : "an array of words");
+				     spec->after_when ? "no after_when, because after already contains conditions" :
+							"an array of conditions such as \"ok\" or \"notok\"");
 	if (!when)
 		return DTSS_E_NOMEM;
 	for (size_t i = 0; i < count; i++) {
@@ -283,7 +288,7 @@ int json_after_check(struct json_reader *r, const json_t *task, const struct dts
 	if (!said || json_array_size(said) == spec->after_count)
 		return 0;
 	(void)json_path_push(r, "after_when", -1);
-	return json_expected(r, DTSS_E_INVALID, "a word for each task in after");
+	return json_expected(r, DTSS_E_INVALID, "one condition for each task in after");
 }
 
 /* ---- names ---- */
@@ -310,9 +315,10 @@ static int name_refuse(struct json_reader *r, const struct json_named *named, co
 	for (size_t i = 0; i < count; i++)
 		nearest_try(&near, names[i].name);
 	if (near.best && strcmp(near.best, named->name) == 0)
-		snprintf(expected, sizeof expected, "the name of one task: several are called \"%.64s\"", named->name);
+		snprintf(expected, sizeof expected, "a unique task name, but several tasks are named \"%.64s\"",
+			 named->name);
 	else
-		snprintf(expected, sizeof expected, "the name of a task of this array, not \"%.64s\"%s%.64s%s",
+		snprintf(expected, sizeof expected, "the name of a task in this request, not \"%.64s\"%s%.64s%s",
 			 named->name, near.best ? " (did you mean \"" : "", near.best ? near.best : "",
 			 near.best ? "\"?)" : "");
 	return json_expected(r, DTSS_E_INVALID, expected);

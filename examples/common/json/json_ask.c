@@ -20,7 +20,7 @@ static int cpus_take(struct problem *p, json_t *task, const struct json_field *f
 	int64_t milli;
 
 	if (units_milli(text, DTSS_RESOURCE_AMOUNT_MAX, &milli) != 0)
-		return problem_set(p, DTSS_E_INVALID, "expected a number of processors such as 2 or 0.5");
+		return problem_set(p, DTSS_E_INVALID, "expected a number of CPUs such as 2 or 0.5");
 	return ask(p, task, field, "cpu", milli);
 }
 
@@ -38,7 +38,7 @@ static int gpus_take(struct problem *p, json_t *task, const struct json_field *f
 	int64_t count;
 
 	if (option_number(text, 1, DTSS_RESOURCE_AMOUNT_MAX, &count) != 0)
-		return problem_set(p, DTSS_E_INVALID, "expected a number from 1");
+		return problem_set(p, DTSS_E_INVALID, "expected a positive integer");
 	return ask(p, task, field, "gpu", count);
 }
 
@@ -48,7 +48,7 @@ static int in_take(struct problem *p, json_t *task, const struct json_field *fie
 	int64_t ms;
 
 	if (units_time_ms(text, DTSS_DURATION_MS_MAX, &ms) != 0)
-		return problem_set(p, DTSS_E_INVALID, "expected a time such as 90s or 2h");
+		return problem_set(p, DTSS_E_INVALID, "expected a duration such as 90s or 2h");
 	rfc3339_format(instant, dtss_now().wall_ns + ms * 1000000, 9);
 	return kind_time.take(p, task, field, instant);
 }
@@ -75,19 +75,21 @@ static int group_take(struct problem *p, json_t *task, const struct json_field *
 static const struct json_field asked_fields[] = {
 	{ .name = "not_before",
 	  .kind = &kind_time,
-	  .option = { "at", "TIME", "not before it is 16:30, or '2027-01-05 03:00', by this machine's clocks" } },
+	  .option = { "at", "TIME", "delay the start until local TIME, e.g. 16:30 or '2027-01-05 03:00'" } },
 	{ .name = "not_before",
 	  .take = in_take,
-	  .option = { "in", "DURATION", "not before so long from now: 90s, 2h" } },
-	{ .name = "tags", .take = on_take, .option = { "on", "WORKER", "on that worker, or on any of that host" } },
+	  .option = { "in", "DURATION", "delay the start by DURATION, e.g. 90s or 2h" } },
+	{ .name = "tags",
+	  .take = on_take,
+	  .option = { "on", "WORKER", "run only on this worker, or on a worker of this host" } },
 	{ .name = "labels",
 	  .take = group_take,
-	  .option = { "group", "NAME", "it belongs to that group; the same as --label group=NAME" } },
+	  .option = { "group", "NAME", "add the task to a group (same as --label group=NAME)" } },
+	{ .name = "resources", .take = cpus_take, .option = { "cpus", "NUMBER", "reserve CPUs, e.g. 2 or 0.5" } },
+	{ .name = "resources", .take = memory_take, .option = { "mem", "SIZE", "reserve memory, e.g. 8G" } },
 	{ .name = "resources",
-	  .take = cpus_take,
-	  .option = { "cpus", "NUMBER", "processors that it needs, such as 2 or 0.5" } },
-	{ .name = "resources", .take = memory_take, .option = { "mem", "SIZE", "memory that it needs, such as 8G" } },
-	{ .name = "resources", .take = gpus_take, .option = { "gpus", "NUMBER", "the same as --resource gpu=NUMBER" } },
+	  .take = gpus_take,
+	  .option = { "gpus", "NUMBER", "reserve GPUs (same as --resource gpu=NUMBER)" } },
 };
 const struct json_shape json_task_asked = { .fields = asked_fields,
 					    .count = sizeof asked_fields / sizeof asked_fields[0] };

@@ -7,10 +7,10 @@
 #define INDICES(member) .name = #member, .kind = &kind_number, JSON_AT(struct dtss_indices, member)
 
 static const struct json_field indices_fields[] = {
-	{ INDICES(count), .flags = THERE, .about = "how many there are" },
-	{ INDICES(begun), .flags = THERE, .about = "each of these is a task" },
+	{ INDICES(count), .flags = THERE, .about = "Total number of indices in the task array" },
+	{ INDICES(begun), .flags = THERE, .about = "Number of indices for which a task has been created" },
 	{ INDICES(succeeded), .flags = THERE },
-	{ INDICES(failed), .flags = THERE, .about = "or expired, or quarantined" },
+	{ INDICES(failed), .flags = THERE, .about = "Number of indices that failed, expired or were quarantined" },
 	{ INDICES(cancelled), .flags = THERE },
 	{ INDICES(skipped), .flags = THERE },
 };

@@ -97,7 +97,7 @@ static int number_take(struct problem *p, json_t *task, const struct json_field 
 	int64_t number;
 
 	if (option_number(text, field->min, field->max, &number) != 0)
-		return problem_set(p, DTSS_E_INVALID, "expected a number, %lld to %lld", (long long)field->min,
+		return problem_set(p, DTSS_E_INVALID, "expected an integer from %lld to %lld", (long long)field->min,
 				   (long long)field->max);
 	return put_number(p, task, field, number);
 }
@@ -109,7 +109,8 @@ static int ms_take(struct problem *p, json_t *task, const struct json_field *fie
 	if (strcmp(text, "0") == 0 && field->min == 0) /* as for timeout(1): there is none, also where there was one */
 		return put_number(p, task, field, 0);
 	if (units_time_ms(text, field->max, &ms) != 0)
-		return problem_set(p, DTSS_E_INVALID, "expected a time such as 90s, 500ms or 2h, up to a year");
+		return problem_set(p, DTSS_E_INVALID,
+				   "expected a duration such as 90s, 500ms or 2h (at most one year)");
 	return put_number(p, task, field, ms);
 }
 
@@ -118,7 +119,7 @@ static int bytes_take(struct problem *p, json_t *task, const struct json_field *
 	int64_t bytes;
 
 	if (units_amount(text, field->max, &bytes) != 0)
-		return problem_set(p, DTSS_E_INVALID, "expected a size such as 4096, 64K or 16M, up to %lld bytes",
+		return problem_set(p, DTSS_E_INVALID, "expected a size such as 4096, 64K or 16M (at most %lld bytes)",
 				   (long long)field->max);
 	return put_number(p, task, field, bytes);
 }
@@ -166,7 +167,7 @@ const struct json_kind kind_truth = { truth_read, truth_write, truth_describe, t
 
 /* ---- instants ---- */
 
-static const char time_expected[] = "a time in RFC 3339, such as \"2026-01-31T08:00:00Z\"";
+static const char time_expected[] = "an RFC 3339 time such as \"2026-01-31T08:00:00Z\"";
 
 static int time_read(struct json_reader *r, const json_t *value, const struct json_field *field, void *base)
 {
@@ -219,7 +220,7 @@ static int time_take(struct problem *p, json_t *task, const struct json_field *f
 	zoneinfo_close(&zone);
 	if (rc != 0)
 		return problem_set(p, DTSS_E_INVALID,
-				   "expected a time such as 2025-12-14T16:30:00Z, or by this machine's clocks 16:30 or "
+				   "expected a time such as 2025-12-14T16:30:00Z, or a local time such as 16:30 or "
 				   "\"2025-12-14 16:30\"");
 	rfc3339_format(instant, wall_ns, wall_ns % 1000000000 ? 9 : 0);
 	if (json_object_set_new(task, field->name, json_string(instant)) == 0)

@@ -15,43 +15,6 @@
 #define ASSIGN(member) .name = #member, JSON_AT(struct dtss_message_assign, member), .flags = JSON_ALWAYS
 #define STOP(member) .name = #member, JSON_AT(struct dtss_message_stop, member), .flags = JSON_ALWAYS
 
-/* ---- special: the 16 bytes that a store is known by ---- */
-
-static int identity_read(struct json_reader *r, const json_t *value, const struct json_field *field, void *base)
-{
-	static const char hex[] = "0123456789abcdef";
-	const char *text = json_text_of(value);
-	uint8_t *identity = (uint8_t *)base + field->offset;
-
-	if (!text || strlen(text) != 2 * DTSS_IDENTITY_LEN || strspn(text, hex) != 2 * DTSS_IDENTITY_LEN)
-		return json_expected(r, DTSS_E_INVALID, "32 hexadecimal digits");
-	for (size_t i = 0; i < DTSS_IDENTITY_LEN; i++)
-		identity[i] = (uint8_t)((strchr(hex, text[2 * i]) - hex) << 4 | (strchr(hex, text[2 * i + 1]) - hex));
-	return 0;
-}
-
-static void identity_write(struct text *t, const struct json_field *field, const void *base)
-{
-	static const char digits[] = "0123456789abcdef";
-	const uint8_t *identity = (const uint8_t *)base + field->offset;
-	char text[2 * DTSS_IDENTITY_LEN + 1];
-
-	for (size_t i = 0; i < DTSS_IDENTITY_LEN; i++) {
-		text[2 * i] = digits[identity[i] >> 4];
-		text[2 * i + 1] = digits[identity[i] & 15];
-	}
-	text[2 * DTSS_IDENTITY_LEN] = '\0';
-	text_put_string(t, field->name, text);
-}
-
-static json_t *identity_describe(const struct json_field *field)
-{
-	(void)field;
-	return json_pack("{s:s, s:s}", "type", "string", "pattern", "^[0-9a-f]{32}$");
-}
-
-static const struct json_kind kind_identity = { identity_read, identity_write, identity_describe, NULL };
-
 /* ---- special: a specification, which the engines have as bytes ---- */
 
 /* The agent's engine takes the bytes of a specification, so that its journal and a C program's look the same. */
@@ -142,7 +105,7 @@ static const struct json_field held_fields[] = {
 	  .kind = &kind_word,
 	  JSON_AT(struct dtss_held, state),
 	  .words = &json_attempt_states,
-	  .about = "ended: its report is not yet acknowledged" },
+	  .about = "State of the attempt; ended means that its report has not been acknowledged yet" },
 };
 static const struct json_shape held = { JSON_SHAPE("Held", held_fields, struct dtss_held) };
 
@@ -151,7 +114,11 @@ static const struct json_field report_fields[] = {
 	{ .name = "fence", .kind = &kind_number, REPORT(fence), .min = 1, .max = INT64_MAX },
 	{ .name = "attempt", .kind = &kind_number, REPORT(attempt), .min = 1, .max = DTSS_ATTEMPTS_MAX },
 	{ .name = "kind", .kind = &kind_word, REPORT(kind), .words = &report_kinds },
-	{ .name = "cause", .kind = &kind_word, REPORT(outcome.cause), .words = &json_causes, .about = "of ended" },
+	{ .name = "cause",
+	  .kind = &kind_word,
+	  REPORT(outcome.cause),
+	  .words = &json_causes,
+	  .about = "Why the attempt ended; used when kind is ended" },
 	{ .name = "exit_code", .kind = &kind_number, REPORT(outcome.exit_code), .min = INT32_MIN, .max = INT32_MAX },
 	{ .name = "signal", .kind = &kind_number, REPORT(outcome.signal), .min = 0, .max = 128 },
 	{ .name = "err",
@@ -159,11 +126,11 @@ static const struct json_field report_fields[] = {
 	  REPORT(outcome.err),
 	  .min = 0,
 	  .max = INT32_MAX,
-	  .about = "the errno, when it could not be started" },
+	  .about = "The errno value, if the process could not be started" },
 	{ .name = "detail",
 	  .kind = &kind_text,
 	  REPORT(outcome.detail),
-	  .about = "a sentence on its end, and its last words when it failed" },
+	  .about = "Explanation of the outcome; after a failure it includes the last line of stderr" },
 };
 static const struct json_shape report = { JSON_SHAPE("Report", report_fields, struct dtss_report) };
 
@@ -175,70 +142,74 @@ static const struct json_field heartbeat_fields[] = {
 	  .min = 1,
 	  .max = INT64_MAX,
 	  .flags = JSON_REQUIRED,
-	  .about = "of two agents with one name the greater wins" },
+	  .about = "Identifies one run of the agent; of two agents with the same name, the higher "
+		   "incarnation wins" },
 	{ .name = "number",
 	  .kind = &kind_number,
 	  BEAT(number),
 	  .max = INT64_MAX,
 	  .flags = JSON_ALWAYS,
-	  .about = "grows by one with each heartbeat" },
+	  .about = "Sequence number; increases by one with each heartbeat" },
 	{ .name = "epoch",
 	  .kind = &kind_number,
 	  BEAT(epoch),
 	  .max = INT64_MAX,
 	  .flags = JSON_ALWAYS,
-	  .about = "the highest that it has seen" },
+	  .about = "Highest leader epoch that the agent has seen" },
 	{ .name = "fence_seen",
 	  .kind = &kind_number,
 	  BEAT(fence_seen),
 	  .max = INT64_MAX,
 	  .flags = JSON_ALWAYS,
-	  .about = "the highest that it has seen" },
+	  .about = "Highest fencing token that the agent has seen" },
 	{ .name = "identity",
 	  .kind = &kind_identity,
 	  JSON_AT(struct dtss_message_heartbeat, identity),
-	  .about = "of the store that it belongs to; zeros: none yet" },
+	  .about = "Identity of the store that the agent is registered with; all zeros before registration" },
 	{ .name = "stopping",
 	  .kind = &kind_truth,
 	  BEAT(flags),
 	  .bit = DTSS_HEARTBEAT_STOPPING,
 	  .flags = JSON_ALWAYS,
-	  .about = "it takes no more work" },
+	  .about = "True if the agent is shutting down and accepts no new tasks" },
 	{ .name = "max_tasks",
 	  .kind = &kind_number,
 	  BEAT(max_tasks),
 	  .max = DTSS_WORKER_TASKS_MAX,
 	  .flags = JSON_ALWAYS,
-	  .about = "its slots" },
+	  .about = "Number of slots: how many tasks the worker can run at once" },
 	{ .name = "used",
 	  .kind = &kind_number,
 	  BEAT(used),
 	  .max = UINT32_MAX,
 	  .flags = JSON_ALWAYS,
-	  .about = "of them" },
-	{ .name = "address", .kind = &kind_text, BEAT(address), .about = "for clients of v1" },
+	  .about = "Number of slots in use" },
+	{ .name = "address",
+	  .kind = &kind_text,
+	  BEAT(address),
+	  .about = "Address that /api/v1 returns to clients for this worker" },
 	{ .name = "tags", .kind = &kind_texts, BEAT_MANY(tags, tag_count) },
 	{ .name = "resources",
 	  .kind = &kind_resources,
 	  BEAT_MANY(resources, resource_count),
-	  .about = "what it has in all" },
+	  .about = "Total amount of each resource that the worker offers" },
 	{ .name = "held",
 	  .kind = &kind_objects,
 	  BEAT_MANY(held, held_count),
 	  .of = &held,
-	  .about = "the attempts whose leases are renewed" },
+	  .about = "Attempts that the agent holds; the heartbeat renews their leases" },
 	{ .name = "sent_wall_ns",
 	  .kind = &kind_number,
 	  BEAT(sent_wall_ns),
 	  .max = INT64_MAX,
 	  .flags = JSON_ALWAYS,
-	  .about = "its own clock" },
+	  .about = "The agent's wall clock when it sent the heartbeat, in nanoseconds since 1970" },
 	{ .name = "reports",
 	  .kind = &kind_objects,
 	  JSON_MANY(struct dtss_message_heartbeat, reports, report_count),
 	  .flags = JSON_ALWAYS,
 	  .of = &report,
-	  .about = "what became of attempts, until it is acknowledged" },
+	  .about = "Reports about attempts; the agent repeats each report until it is acknowledged" },
 };
 const struct json_shape json_heartbeat = { JSON_SHAPE("Heartbeat", heartbeat_fields, struct dtss_message_heartbeat) };
 
@@ -264,55 +235,60 @@ static const struct json_field ack_fields[] = {
 	{ ACK(task), .kind = &kind_number, .max = DTSS_TASK_ID_MAX },
 	{ ACK(fence), .kind = &kind_number, .max = INT64_MAX },
 	{ ACK(kind), .kind = &kind_word, .words = &report_kinds },
-	{ ACK(result), .kind = &kind_result, .about = "OK; or FENCED: it came too late" },
+	{ ACK(result), .kind = &kind_result, .about = "OK, or FENCED if the report arrived too late" },
 };
 static const struct json_shape ack = { JSON_SHAPE("Ack", ack_fields, struct dtss_ack), .tolerant = 1 };
 
 static const struct json_field answer_fields[] = {
-	{ ANSWER(number), .kind = &kind_number, .max = INT64_MAX, .about = "of the heartbeat that it answers" },
+	{ ANSWER(number), .kind = &kind_number, .max = INT64_MAX,
+	  .about = "Sequence number of the heartbeat that this response belongs to" },
 	{ ANSWER(incarnation), .kind = &kind_number, .max = INT64_MAX },
 	{ ANSWER(epoch), .kind = &kind_number, .max = INT64_MAX },
 	{ ANSWER(identity), .kind = &kind_identity },
 	{ ANSWER(result), .kind = &kind_result,
-	  .about = "OK: the leases are renewed; STALE: a newer incarnation is there, and the agent must end" },
+	  .about = "OK if the leases were renewed; STALE if a newer incarnation has registered and this "
+		   "agent must exit" },
 	{ ANSWER(lease_ms), .kind = &kind_number, .max = INT64_MAX },
-	{ ANSWER(heartbeat_ms), .kind = &kind_number, .max = INT64_MAX, .about = "how often to send one" },
-	{ ANSWER(release), .kind = &kind_number, .max = UINT32_MAX, .since = "0.2", .about = "of the scheduler" },
+	{ ANSWER(heartbeat_ms), .kind = &kind_number, .max = INT64_MAX,
+	  .about = "Interval at which the agent should send heartbeats" },
+	{ ANSWER(release), .kind = &kind_number, .max = UINT32_MAX, .since = "0.2",
+	  .about = "Release number of the scheduler" },
 	{ .name = "away_ms",
 	  .kind = &kind_number,
 	  JSON_AT(struct dtss_message_answer, away_ms),
 	  .max = DTSS_DURATION_MS_MAX,
 	  .since = "0.2",
-	  .about = "the scheduler goes, and nobody gives away for so long what the agent has" },
+	  .about = "Set when the scheduler shuts down: the agent's tasks will not be reassigned for this long" },
 	{ .name = "orphan_ms",
 	  .kind = &kind_number,
 	  JSON_AT(struct dtss_message_answer, orphan_ms),
 	  .max = DTSS_DURATION_MS_MAX,
 	  .since = "0.2",
-	  .about = "so long work may go on while connections are refused" },
+	  .about = "How long tasks may keep running while the scheduler's port refuses connections" },
 	{ .name = "watched",
 	  .kind = &kind_number,
 	  JSON_AT(struct dtss_message_answer, watched),
 	  .max = JSON_INTEGER_MAX,
 	  .since = "0.2",
-	  .about = "another number when the schedules change that wait for files" },
+	  .about = "Changes whenever the schedules that watch for files change" },
 	{ .name = "acks",
 	  .kind = &kind_objects,
 	  JSON_MANY(struct dtss_message_answer, acks, ack_count),
 	  .flags = JSON_ALWAYS,
 	  .of = &ack,
-	  .about = "reports that need not be sent again" },
+	  .about = "Acknowledged reports, which the agent can stop sending" },
 };
 const struct json_shape json_answer = { JSON_SHAPE("Answer", answer_fields, struct dtss_message_answer),
 					.tolerant = 1 };
 
 static const struct json_field assign_fields[] = {
 	{ ASSIGN(task), .kind = &kind_number, .max = DTSS_TASK_ID_MAX },
-	{ ASSIGN(fence), .kind = &kind_number, .max = INT64_MAX, .about = "to be named with everything about it" },
+	{ ASSIGN(fence), .kind = &kind_number, .max = INT64_MAX,
+	  .about = "Fencing token; the agent includes it in every message about this attempt" },
 	{ ASSIGN(attempt), .kind = &kind_number, .max = UINT32_MAX },
 	{ ASSIGN(epoch), .kind = &kind_number, .max = INT64_MAX },
 	{ ASSIGN(incarnation), .kind = &kind_number, .max = INT64_MAX },
-	{ ASSIGN(lease_ms), .kind = &kind_number, .max = INT64_MAX, .about = "what is left of its lease" },
+	{ ASSIGN(lease_ms), .kind = &kind_number, .max = INT64_MAX, .about = "Remaining duration of the lease" },
 	{ ASSIGN(spec), .kind = &kind_object, .read = spec_read, .write = spec_write, .of = &json_task },
 	{ .name = "spec_bytes",
 	  .kind = &kind_text,
@@ -320,7 +296,8 @@ static const struct json_field assign_fields[] = {
 	  .write = spec_bytes_write,
 	  JSON_AT(struct dtss_message_assign, spec),
 	  .since = "0.2",
-	  .about = "if JSON cannot hold it as it is: dtss_spec_encode(3) in hexadecimal digits" },
+	  .about = "Output of dtss_spec_encode(3) in hexadecimal; present if JSON cannot represent the "
+		   "task specification exactly" },
 };
 static const struct json_shape assignment = { JSON_SHAPE("Assignment", assign_fields, struct dtss_message_assign),
 					      .tolerant = 1 };
@@ -357,8 +334,8 @@ static const struct json_field poll_fields[] = {
 	{ .name = "error",
 	  .kind = &kind_text,
 	  JSON_AT(struct poll, error),
-	  .about = "with 409: why this incarnation must end" },
-	{ .name = "code", .kind = &kind_text, JSON_AT(struct poll, code), .about = "likewise: STALE" },
+	  .about = "With status 409: why this incarnation of the agent must exit" },
+	{ .name = "code", .kind = &kind_text, JSON_AT(struct poll, code), .about = "With status 409: STALE" },
 	{ .name = "answer", .kind = &kind_object, JSON_AT(struct poll, answer), .of = &json_answer },
 	{ .name = "assign", .kind = &kind_objects, JSON_MANY(struct poll, assigns, assign_count), .of = &assignment },
 	{ .name = "stop", .kind = &kind_objects, JSON_MANY(struct poll, stops, stop_count), .of = &json_stop },

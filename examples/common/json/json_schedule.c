@@ -26,7 +26,7 @@ static int every_take(struct problem *p, json_t *schedule, const struct json_fie
 
 	snprintf(expression, sizeof expression, "@every %.70s", text);
 	if (dtss_cron_parse(&(struct dtss_cron){ 0 }, expression, NULL) != 0)
-		return problem_set(p, DTSS_E_INVALID, "expected a time such as 90s or 2h");
+		return problem_set(p, DTSS_E_INVALID, "expected a duration such as 90s or 2h");
 	return kind_text.take(p, schedule, field, expression);
 }
 
@@ -54,11 +54,14 @@ static int file_check_typed(struct problem *p, const char *text)
 		if (!one[0])
 			rc = problem_set(p, DTSS_E_INVALID, "expected a pattern such as '/in/*.csv'");
 		else if (strchr(one + strcspn(one, "["), '/'))
-			rc = problem_set(p, DTSS_E_INVALID, "expected wildcards in the last part of the path alone");
+			rc = problem_set(p, DTSS_E_INVALID,
+					 "expected wildcards only in the last component of the path");
 		else if (text[0] == '{' && (one[0] == '/' || one[0] == '~'))
 			rc = problem_set(p, DTSS_E_INVALID, "expected the leading / or ~/ before the braces");
 		else if (one[0] == '~' && one[1] != '/' && strchr(one, '/'))
-			rc = problem_set(p, DTSS_E_INVALID, "expected ~/ for your home, or the whole path of another");
+			rc = problem_set(
+				p, DTSS_E_INVALID,
+				"expected ~/ for your own home directory, or an absolute path for another user's");
 	}
 	return rc;
 }
@@ -87,7 +90,7 @@ static int file_take(struct problem *p, json_t *schedule, const struct json_fiel
 	if (rc != 0)
 		return rc;
 	if (!dir || strlen(dir) > DTSS_NAME_LEN_MAX)
-		return problem_set(p, DTSS_E_INVALID, "expected a shorter path, that begins with /");
+		return problem_set(p, DTSS_E_INVALID, "expected a shorter, absolute path");
 	for (; *dir; *end++ = *dir++)
 		if (*dir == '{')
 			*end++ = '\\';
@@ -113,7 +116,8 @@ static int signal_read(struct json_reader *r, const json_t *value, const struct 
 		return rc;
 	path = strchr(signal, '/');
 	if (!path || path[-1] != ':' || path == signal + strlen(DTSS_SIGNAL_FILE))
-		return json_expected(r, DTSS_E_INVALID, "a worker and a whole path, such as file:web1:/in/*.csv");
+		return json_expected(r, DTSS_E_INVALID,
+				     "a worker name and an absolute path, such as file:web1:/in/*.csv");
 	rc = file_pattern_expand(&patterns, path, &p);
 	return rc == 0 ? 0 : problem_set(&r->problem, rc, "%s: %s", field->name, p.sentence);
 }
@@ -147,10 +151,12 @@ static int cron_read(struct json_reader *r, const json_t *value, const struct js
 }
 
 static const struct json_field asked_fields[] = {
-	{ .name = "cron", .take = every_take, .option = { "every", "DURATION", "again and again, such as 90s or 2h" } },
+	{ .name = "cron",
+	  .take = every_take,
+	  .option = { "every", "DURATION", "run at a fixed interval, e.g. 90s or 2h" } },
 	{ .name = "signal",
 	  .take = file_take,
-	  .option = { "on-file", "PATTERN", "for each file that comes, such as '/in/*.csv'; {} is its path" } },
+	  .option = { "on-file", "PATTERN", "run once per matching file, e.g. '/in/*.csv'; {} stands for its path" } },
 };
 const struct json_shape json_schedule_asked = { .fields = asked_fields,
 						.count = sizeof asked_fields / sizeof asked_fields[0] };
@@ -201,7 +207,7 @@ static int task_read(struct json_reader *r, const json_t *value, const struct js
 
 	(void)field;
 	if (!json_is_object(value))
-		return json_expected(r, DTSS_E_INVALID, "a task");
+		return json_expected(r, DTSS_E_INVALID, "a task specification (a JSON object)");
 	if (!spec)
 		return DTSS_E_NOMEM;
 	schedule->task = spec;
@@ -225,31 +231,36 @@ static json_t *task_describe(const struct json_field *field)
 static const struct json_kind kind_task = { task_read, task_write, task_describe, NULL };
 
 static const struct json_field schedule_fields[] = {
-	{ .name = "name", .kind = &kind_text, AT(name), .min = 1, .flags = THERE, .about = "its own" },
+	{ .name = "name",
+	  .kind = &kind_text,
+	  AT(name),
+	  .min = 1,
+	  .flags = THERE,
+	  .about = "Unique name of the schedule" },
 	{ .name = "cron",
 	  .kind = &kind_text,
 	  .read = cron_read,
 	  .take = cron_take,
 	  AT(when),
 	  .min = 1,
-	  .about = "when it is time, as dtss_cron_parse(3) reads it; or there is a signal",
-	  .option = { "cron", "EXPRESSION", "when it is time, such as '30 2 * * Mon-Fri'" } },
+	  .about = "Cron expression, see dtss_cron_parse(3); required unless signal is set",
+	  .option = { "cron", "EXPRESSION", "run on a cron expression, e.g. '30 2 * * Mon-Fri'" } },
 	{ .name = "signal",
 	  .kind = &kind_text,
 	  .read = signal_read,
 	  AT(signal),
-	  .about = "it runs whenever that comes",
-	  .option = { "on-signal", "NAME", "whenever dtss signal NAME comes" } },
+	  .about = "Name of a signal that triggers the schedule",
+	  .option = { "on-signal", "NAME", "run on each 'dtss signal NAME'" } },
 	{ .name = "tz",
 	  .kind = &kind_text,
 	  AT(zone),
-	  .about = "whose clocks count, such as Europe/Berlin; else UTC",
-	  .option = { "tz", "ZONE", "by its clocks (this machine's)" } },
+	  .about = "Time zone of the expression, such as Europe/Berlin (default: UTC)",
+	  .option = { "tz", "ZONE", "time zone of the expression (default: local)" } },
 	{ .name = "except",
 	  .kind = &kind_text,
 	  AT(except),
-	  .about = "days on which it does not run: 2026-12-24 2026-12-31..2027-01-01",
-	  .option = { "except", "DAYS", "not on these, such as '2026-12-24 2026-12-31..2027-01-01'" } },
+	  .about = "Days on which the schedule does not run, such as 2026-12-24 2026-12-31..2027-01-01",
+	  .option = { "except", "DAYS", "skip these days, e.g. '2026-12-24 2026-12-31..2027-01-01'" } },
 	{ .name = "dst_gap",
 	  .kind = &kind_word,
 	  .read = rules_read,
@@ -257,8 +268,10 @@ static const struct json_field schedule_fields[] = {
 	  AT(rules),
 	  .flags = JSON_ALWAYS,
 	  .words = &gap,
-	  .about = "what clocks skip",
-	  .option = { "dst-gap", "RULE", "what clocks skip: run_at_transition or skip (run_at_transition)" } },
+	  .about = "How to handle a scheduled time that a daylight saving change skips (default: "
+		   "run_at_transition)",
+	  .option = { "dst-gap", "RULE",
+		      "if a DST change skips the time: run_at_transition or skip (default: run_at_transition)" } },
 	{ .name = "dst_fold",
 	  .kind = &kind_word,
 	  .read = rules_read,
@@ -266,56 +279,66 @@ static const struct json_field schedule_fields[] = {
 	  AT(rules),
 	  .flags = JSON_ALWAYS,
 	  .words = &fold,
-	  .about = "what comes twice",
-	  .option = { "dst-fold", "RULE", "what comes twice: first, second or both (first)" } },
+	  .about = "Which occurrence runs when a daylight saving change repeats a scheduled time "
+		   "(default: first)",
+	  .option = { "dst-fold", "RULE",
+		      "if a DST change repeats the time: first, second or both (default: first)" } },
 	{ .name = "missed",
 	  .kind = &kind_word,
 	  AT(missed),
 	  .flags = JSON_ALWAYS,
 	  .words = &missed,
-	  .about = "slots that came while nobody could run them",
-	  .option = { "missed", "RULE", "what nobody could run in time: run_once, skip or run_all (run_once)" } },
+	  .about = "Catch-up policy for scheduled times that were missed during downtime (default: run_once)",
+	  .option = { "missed", "RULE", "catch-up after downtime: run_once, skip or run_all (default: run_once)" } },
 	{ .name = "missed_max",
 	  .kind = &kind_number,
 	  AT(missed_max),
 	  .max = DTSS_MISSED_RUNS_MAX,
-	  .about = "of run_all: so many; 100",
-	  .option = { "missed-max", "NUMBER", "of run_all: at most so many (100)" } },
+	  .about = "Maximum number of catch-up runs with run_all (default: 100)",
+	  .option = { "missed-max", "NUMBER", "maximum catch-up runs with run_all (default: 100)" } },
 	{ .name = "missed_ms",
 	  .kind = &kind_ms,
 	  AT(missed_ms),
 	  .max = DTSS_DURATION_MS_MAX,
-	  .about = "older ones are left out; 0: none",
-	  .option = { "missed-within", "DURATION", "nothing older" } },
+	  .about = "Missed times older than this are not caught up (default: 0, no limit)",
+	  .option = { "missed-within", "DURATION",
+		      "catch up only on times missed within DURATION (default: no limit)" } },
 	{ .name = "overlap",
 	  .kind = &kind_word,
 	  AT(overlap),
 	  .flags = JSON_ALWAYS,
 	  .words = &overlap,
-	  .about = "while an earlier task lives; skip, but allow with a signal",
-	  .option = { "overlap", "RULE", "while an earlier one runs: skip, allow, queue_one or cancel_old (skip)" } },
+	  .about = "What to do if the task of an earlier run is unfinished (default: skip, or allow if "
+		   "signal is set)",
+	  .option = { "overlap", "RULE",
+		      "if the previous run is unfinished: skip, allow, queue_one or cancel_old (default: "
+		      "skip; allow for signals and files)" } },
 	{ .name = "splay_ms",
 	  .kind = &kind_ms,
 	  AT(splay_ms),
 	  .max = DTSS_DURATION_MS_MAX,
-	  .about = "each slot runs up to so much later",
-	  .option = { "splay", "DURATION", "each time up to so much later, so that not all run at once" } },
+	  .about = "Delay each run by up to this long, to spread the load",
+	  .option = { "splay", "DURATION", "delay each run by up to DURATION, to spread the load" } },
 	{ .name = "begin",
 	  .kind = &kind_time,
 	  AT(begin_ns),
-	  .about = "no slot before",
-	  .option = { "begin", "TIME", "not before" } },
+	  .about = "No run is scheduled before this time",
+	  .option = { "begin", "TIME", "do not run before TIME" } },
 	{ .name = "end",
 	  .kind = &kind_time,
 	  AT(end_ns),
-	  .about = "no slot from then on",
-	  .option = { "end", "TIME", "not from then on" } },
+	  .about = "No run is scheduled at or after this time",
+	  .option = { "end", "TIME", "do not run at or after TIME" } },
 	{ .name = "each",
 	  .kind = &kind_text,
 	  AT(each),
-	  .about = "a task for each worker that has this tag and is online then",
-	  .option = { "on-each", "TAG", "once on each worker that has this tag, and is there" } },
-	{ .name = "task", .kind = &kind_task, AT(task), .flags = THERE, .about = "what it submits" },
+	  .about = "A tag; each run submits one task for every online worker that has this tag",
+	  .option = { "on-each", "TAG", "run once on every online worker that has TAG" } },
+	{ .name = "task",
+	  .kind = &kind_task,
+	  AT(task),
+	  .flags = THERE,
+	  .about = "Specification of the task that each run submits" },
 };
 const struct json_shape json_schedule = { JSON_SHAPE("Schedule", schedule_fields, struct dtss_schedule) };
 
@@ -332,19 +355,22 @@ static void reason_write(struct text *t, const struct json_field *field, const v
 static const struct json_field view_fields[] = {
 	{ .kind = &kind_members, VIEW(schedule), .of = &json_schedule },
 	{ .name = "paused", .kind = &kind_truth, VIEW(paused), .flags = THERE },
-	{ .name = "created", .kind = &kind_time, VIEW(created_ns), .about = "when it was put first" },
-	{ .name = "next", .kind = &kind_time, VIEW(next_ns), .about = "the next slot" },
-	{ .name = "last", .kind = &kind_time, VIEW(last_ns), .about = "the last that ran" },
+	{ .name = "created", .kind = &kind_time, VIEW(created_ns), .about = "When the schedule was created" },
+	{ .name = "next", .kind = &kind_time, VIEW(next_ns), .about = "Next scheduled time" },
+	{ .name = "last", .kind = &kind_time, VIEW(last_ns), .about = "Most recent scheduled time that ran" },
 	{ .name = "last_task", .kind = &kind_number, VIEW(last_task) },
 	{ .name = "runs", .kind = &kind_number, VIEW(runs), .flags = THERE },
 	{ .name = "skips", .kind = &kind_number, VIEW(skips), .flags = THERE },
-	{ .name = "skipped", .kind = &kind_time, VIEW(skipped_ns), .about = "the last slot that was skipped" },
+	{ .name = "skipped",
+	  .kind = &kind_time,
+	  VIEW(skipped_ns),
+	  .about = "Most recent scheduled time that was skipped" },
 	{ .name = "skipped_for",
 	  .kind = &kind_word,
 	  .write = reason_write,
 	  VIEW(skipped_for),
 	  .words = &reasons,
-	  .about = "why" },
+	  .about = "Why that scheduled time was skipped" },
 };
 const struct json_shape json_schedule_view = { JSON_SHAPE("ScheduleView", view_fields, struct dtss_schedule_view),
 					       .tolerant = 1 };

@@ -24,7 +24,7 @@ static const void *get_array(const void *base, const struct json_field *field, s
 
 static int bad_text(struct problem *p)
 {
-	return problem_set(p, DTSS_E_INVALID, "expected text in UTF-8");
+	return problem_set(p, DTSS_E_INVALID, "expected UTF-8 text");
 }
 
 /* ---- a text ---- */
@@ -191,7 +191,7 @@ static int pairs_read(struct json_reader *r, const json_t *value, const struct j
 	json_t *member;
 
 	if (!json_is_object(value))
-		return json_expected(r, DTSS_E_INVALID, "an object of strings");
+		return json_expected(r, DTSS_E_INVALID, "an object with string values");
 	pairs = json_reader_alloc(r, count, sizeof *pairs);
 	if (!pairs)
 		return DTSS_E_NOMEM;
@@ -261,7 +261,7 @@ static int resources_read(struct json_reader *r, const json_t *value, const stru
 	json_t *member;
 
 	if (!json_is_object(value))
-		return json_expected(r, DTSS_E_INVALID, "an object of names and amounts");
+		return json_expected(r, DTSS_E_INVALID, "an object that maps resource names to amounts");
 	resources = json_reader_alloc(r, count, sizeof *resources);
 	if (!resources)
 		return DTSS_E_NOMEM;
@@ -315,7 +315,7 @@ static int resources_take(struct problem *p, json_t *task, const struct json_fie
 	if (!name)
 		return problem_set(p, DTSS_E_INVALID, "expected NAME=AMOUNT");
 	if (option_number(value, 1, DTSS_RESOURCE_AMOUNT_MAX, &amount) != 0)
-		problem_set(p, DTSS_E_INVALID, "expected NAME=AMOUNT, the amount from 1");
+		problem_set(p, DTSS_E_INVALID, "expected NAME=AMOUNT with a positive integer as AMOUNT");
 	else if ((rc = json_object_set_new(part_of(task, field->name, json_object()), name, json_integer(amount))) != 0)
 		problem_set(p, DTSS_E_INVALID, "expected a name in UTF-8");
 	free(name);

@@ -39,7 +39,7 @@ static int multiplier_read(struct json_reader *r, const json_t *value, const str
 
 	(void)field;
 	if (!json_is_number(value) || !(times >= 1 && times <= DTSS_MULTIPLIER_MILLI_MAX / 1000.0))
-		return json_expected(r, DTSS_E_INVALID, "a number, 1..1000");
+		return json_expected(r, DTSS_E_INVALID, "a number from 1 to 1000");
 	retry->multiplier_milli = (uint32_t)lround(times * 1000);
 	return 0;
 }
@@ -98,7 +98,7 @@ static int retries_take(struct problem *p, json_t *task, const struct json_field
 	int64_t retries;
 
 	if (option_number(text, 0, DTSS_ATTEMPTS_MAX - 1, &retries) != 0)
-		return problem_set(p, DTSS_E_INVALID, "expected a number, 0 to %d", DTSS_ATTEMPTS_MAX - 1);
+		return problem_set(p, DTSS_E_INVALID, "expected an integer from 0 to %d", DTSS_ATTEMPTS_MAX - 1);
 	if (json_object_set_new(task, field->name, json_pack("{s:I}", "attempts_max", (json_int_t)retries + 1)) == 0)
 		return 0;
 	return problem_set(p, DTSS_E_NOMEM, "%s", dtss_strerror(DTSS_E_NOMEM));
@@ -113,7 +113,8 @@ static int env_take(struct problem *p, json_t *task, const struct json_field *fi
 	int rc;
 
 	if (!value && text[0] && !strchr(text, '='))
-		return problem_set(p, DTSS_E_INVALID, "there is no variable %.64s here: expected NAME=VALUE", text);
+		return problem_set(p, DTSS_E_INVALID,
+				   "environment variable %.64s is not set; export it or use NAME=VALUE", text);
 	if (value && asprintf(&pair, "%s=%s", text, value) < 0)
 		return problem_set(p, DTSS_E_NOMEM, "%s", dtss_strerror(DTSS_E_NOMEM));
 	rc = kind_pairs.take(p, task, field, pair ? pair : text);
@@ -172,10 +173,10 @@ static int ended_take(struct problem *p, json_t *task, const struct json_field *
 			continue;
 		json_decref(words);
 		return problem_set(p, DTSS_E_INVALID,
-				   "expected some of succeeded, failed, cancelled, skipped, expired, "
-				   "quarantined, with commas between them");
+				   "expected a comma-separated list of succeeded, failed, cancelled, skipped, expired "
+				   "or quarantined");
 	}
-	return json_object_set_new(task, field->name, words) == 0 ? 0 : problem_set(p, DTSS_E_NOMEM, "no memory");
+	return json_object_set_new(task, field->name, words) == 0 ? 0 : problem_set(p, DTSS_E_NOMEM, "out of memory");
 }
 
 /* ---- special: the command line has indices and how many at a time in one, as people know it: 1-1000%50 ---- */
@@ -187,7 +188,7 @@ static int array_take(struct problem *p, json_t *task, const struct json_field *
 
 	if (percent && option_number(percent + 1, 1, DTSS_ARRAY_INDEX_MAX, &most) != 0)
 		return problem_set(p, DTSS_E_INVALID,
-				   "expected indices such as 1-1000, and behind %% how many at a time");
+				   "expected a positive concurrency limit after %%, as in 1-1000%%10");
 	if (json_object_set_new(task, field->name,
 				json_stringn(text, percent ? (size_t)(percent - text) : strlen(text))) == 0 &&
 	    (!percent || json_object_set_new(task, "max_active", json_integer(most)) == 0))
@@ -209,11 +210,11 @@ static const struct json_field rule_fields[] = {
 	  JSON_AT(struct dtss_retry_rule, causes),
 	  .words = &json_attempt_causes,
 	  .flags = JSON_ALWAYS,
-	  .about = "how the attempt ended; none: in any way" },
+	  .about = "Causes that the rule matches; an empty array matches any cause" },
 	{ RULE(exit_min), .kind = &kind_number, .write = exit_bound_write, .min = INT32_MIN, .max = INT32_MAX,
-	  .about = "the lowest exit code" },
+	  .about = "Lowest exit code that the rule matches" },
 	{ RULE(exit_max), .kind = &kind_number, .write = exit_bound_write, .min = INT32_MIN, .max = INT32_MAX,
-	  .about = "the highest exit code" },
+	  .about = "Highest exit code that the rule matches" },
 	{ RULE(action), .kind = &kind_word, .words = &actions, .flags = JSON_REQUIRED },
 };
 static const struct json_shape rule_shape = { JSON_SHAPE("Rule", rule_fields, struct dtss_retry_rule) };
@@ -221,73 +222,87 @@ static const struct json_shape rule_shape = { JSON_SHAPE("Rule", rule_fields, st
 /* A zero that somebody wrote down is no default: it is out of range. */
 static const struct json_field retry_fields[] = {
 	{ RETRY(attempts_max), .kind = &kind_number, .min = 1, .max = DTSS_ATTEMPTS_MAX,
-	  .about = "so many may fail; 1" },
+	  .about = "The task fails after this many failed attempts (default: 1)" },
 	{ RETRY(lost_max), .kind = &kind_number, .min = 1, .max = DTSS_ATTEMPTS_MAX,
-	  .about = "workers that it may take down; 3" },
+	  .about = "The task is quarantined after this many attempts were lost with their worker (default: 3)" },
 	{ RETRY(backoff_ms_min), .kind = &kind_ms, .min = 1, .max = DTSS_DURATION_MS_MAX,
-	  .about = "before the second attempt; 1000" },
-	{ RETRY(backoff_ms_max), .kind = &kind_ms, .min = 1, .max = DTSS_DURATION_MS_MAX, .about = "at most; 300000" },
-	{ .name = "multiplier", .kind = &kind_multiplier, .about = "of the backoff after each failure; 2" },
+	  .about = "Delay before the second attempt (default: 1000)" },
+	{ RETRY(backoff_ms_max), .kind = &kind_ms, .min = 1, .max = DTSS_DURATION_MS_MAX,
+	  .about = "Maximum delay between attempts (default: 300000)" },
+	{ .name = "multiplier",
+	  .kind = &kind_multiplier,
+	  .about = "Factor by which the delay grows after each failure (default: 2)" },
 	{ .name = "jitter",
 	  .kind = &kind_truth,
 	  .read = jitter_read,
 	  .write = jitter_write,
-	  .about = "adds up to a quarter to each backoff; true" },
+	  .about = "Add a random amount of up to 25% to each delay (default: true)" },
 	{ .name = "rules",
 	  .kind = &kind_objects,
 	  JSON_MANY(struct dtss_retry, rules, rule_count),
 	  .of = &rule_shape,
-	  .about = "the first that matches decides" },
+	  .about = "Rules for specific outcomes; the first matching rule applies" },
 };
 static const struct json_shape retry = { JSON_SHAPE("Retry", retry_fields, struct dtss_retry) };
 
 static const struct json_field task_fields[] = {
-	PLAIN(name, kind_text, 0, 0, NULL, "for people and for filters",
-	      OPTION("name", "NAME", "a name to find it by")),
-	PLAIN(key, kind_text, 0, 0, NULL, "the caller's own id, unique in the queue: the same task is submitted once",
-	      OPTION("key", "KEY", "the same key and the same task: submitted once")),
-	PLAIN(queue, kind_text, 0, 0, NULL, "the queue; default", OPTION("queue", "QUEUE", "the queue (default)")),
+	PLAIN(name, kind_text, 0, 0, NULL, "Name for display and filtering",
+	      OPTION("name", "NAME", "name the task, for display and filtering")),
+	PLAIN(key, kind_text, 0, 0, NULL,
+	      "Idempotency key, unique within the queue; resubmitting the same task with the same "
+	      "key returns the existing task",
+	      OPTION("key", "KEY", "idempotency key: resubmitting returns the existing task")),
+	PLAIN(queue, kind_text, 0, 0, NULL, "Queue name (default: \"default\")",
+	      OPTION("queue", "QUEUE", "submit to QUEUE (default: default)")),
 	{ .name = "argv",
 	  .kind = &kind_texts,
 	  JSON_MANY(struct dtss_task_spec, argv, argc),
 	  .min = 1,
 	  .flags = JSON_REQUIRED,
-	  .about = "the program and its arguments; no shell looks at them" }, /* the operands of dtss run */
+	  .about = "Program and arguments; executed directly, without a shell" }, /* the operands of dtss run */
 	{ .name = "env",
 	  .kind = &kind_pairs,
 	  .take = env_take,
 	  JSON_MANY(struct dtss_task_spec, env, env_count),
-	  .about = "variables of its environment",
-	  .option = { "env", "NAME[=VALUE]", "a variable of its environment, or one as it is here; may be repeated" } },
-	PLAIN(cwd, kind_text, 0, 0, NULL, "where to run, on the worker; else here, or a fresh directory",
-	      OPTION("cwd", "DIR", "where to run, on the worker (here, if it has that)")),
-	MANY(tags, tag_count, kind_texts, 0, "a worker must have all of them",
-	     OPTION("tag", "TAG", "a worker must have it; may be repeated")),
-	MANY(resources, resource_count, kind_resources, 0, "a worker must have that much of each free",
-	     OPTION("resource", "NAME=AMOUNT", "what a worker must have free; may be repeated")),
-	PLAIN(priority, kind_number, INT32_MIN, INT32_MAX, NULL, "higher goes first; 0",
-	      OPTION("priority", "NUMBER", "higher goes first (0)")),
+	  .about = "Environment variables to set",
+	  .option = { "env", "NAME[=VALUE]", "set an environment variable, or copy yours (repeatable)" } },
+	PLAIN(cwd, kind_text, 0, 0, NULL,
+	      "Working directory on the worker (default: the directory in the field here, or a new "
+	      "temporary directory)",
+	      OPTION("cwd", "DIR",
+		     "working directory on the worker (default: the current one if the worker has it, "
+		     "else a temporary one)")),
+	MANY(tags, tag_count, kind_texts, 0, "Tags that a worker must have to run the task",
+	     OPTION("tag", "TAG", "require a worker that has TAG (repeatable)")),
+	MANY(resources, resource_count, kind_resources, 0, "Amount of each resource to reserve on the worker",
+	     OPTION("resource", "NAME=AMOUNT", "reserve AMOUNT of a worker resource (repeatable)")),
+	PLAIN(priority, kind_number, INT32_MIN, INT32_MAX, NULL, "Tasks with a higher priority run first (default: 0)",
+	      OPTION("priority", "NUMBER", "set the priority; higher runs first (default: 0)")),
 	{ .name = "not_before",
 	  .kind = &kind_time,
 	  JSON_AT(struct dtss_task_spec, not_before_ns),
-	  .about = "it waits until then",
-	  .option = { "not-before", "TIME", "it waits until then, such as 2026-01-31T08:00:00Z" } },
-	PLAIN(timeout_ms, kind_ms, 0, DTSS_DURATION_MS_MAX, NULL, "of each attempt; 0: none",
-	      OPTION("timeout", "TIME", "of each attempt, such as 90s, 500ms, 2h")),
-	PLAIN(start_deadline_ms, kind_ms, 0, DTSS_DURATION_MS_MAX, NULL, "from submit to the first start; 0: none",
-	      OPTION("start-deadline", "TIME", "it expires when it has not started by then")),
+	  .about = "Earliest time at which the task may start",
+	  .option = { "not-before", "TIME", "delay the start until TIME, e.g. 2026-01-31T08:00:00Z" } },
+	PLAIN(timeout_ms, kind_ms, 0, DTSS_DURATION_MS_MAX, NULL, "Time limit for each attempt (default: 0, no limit)",
+	      OPTION("timeout", "TIME", "time limit per attempt, e.g. 90s or 2h (default: none)")),
+	PLAIN(start_deadline_ms, kind_ms, 0, DTSS_DURATION_MS_MAX, NULL,
+	      "The task expires if it has not started this long after submission (default: 0, no deadline)",
+	      OPTION("start-deadline", "TIME", "expire the task unless it starts within TIME, e.g. 10m")),
 	PLAIN(output_max, kind_bytes, 0, DTSS_LOG_STREAM_MAX, "0.2",
-	      "bytes kept of each stream of an attempt; 0: 16 MiB",
-	      OPTION("output-max", "SIZE", "of each stream that is kept, such as 64K, 4M (16M)")),
-	PLAIN(user, kind_text, 0, 0, "0.2", "whose rights it has, of those whom agents accept",
-	      OPTION("user", "NAME", "with the rights of that user, where an agent accepts it")),
-	PLAIN(awaits, kind_text, 0, 0, "0.2", "it is blocked until a signal of that name comes",
-	      OPTION("await", "SIGNAL", "it is blocked until dtss signal SIGNAL")),
+	      "Bytes of output to keep per stream and attempt (default: 0, meaning 16 MiB)",
+	      OPTION("output-max", "SIZE", "output to keep per stream, e.g. 64K (default: 16M)")),
+	PLAIN(user, kind_text, 0, 0, "0.2",
+	      "User to run the task as; only agents that allow this user receive the task",
+	      OPTION("user", "NAME", "run as user NAME, on an agent that allows it")),
+	PLAIN(awaits, kind_text, 0, 0, "0.2", "Name of a signal; the task is blocked until that signal is sent",
+	      OPTION("await", "SIGNAL", "block the task until 'dtss signal SIGNAL'")),
 	PLAIN(after_group, kind_text, 0, 0, "0.2",
-	      "it is blocked until that group has ended; its own: all others in it",
-	      OPTION("after-group", "GROUP", "it is blocked until that group has ended, however that went")),
-	PLAIN(notify_run, kind_text, 0, 0, "0.2", "a command for /bin/sh, which runs as a task when this one has ended",
-	      OPTION("notify-run", "COMMAND", "run that when it has ended, with what became of it in DTSS_ENDED_*")),
+	      "Name of a group; the task is blocked until that group has finished, or, if it is a "
+	      "member, until all other members have",
+	      OPTION("after-group", "GROUP", "start after GROUP has finished, whatever the outcome")),
+	PLAIN(notify_run, kind_text, 0, 0, "0.2",
+	      "Shell command that runs with /bin/sh as a separate task when this task finishes",
+	      OPTION("notify-run", "COMMAND", "run COMMAND when the task finishes; DTSS_ENDED_* holds the outcome")),
 	{ .name = "notify_on",
 	  .kind = &kind_word_set,
 	  .read = ended_read,
@@ -296,58 +311,69 @@ static const struct json_field task_fields[] = {
 	  JSON_AT(struct dtss_task_spec, notify_on),
 	  .words = &ended,
 	  .since = "0.2",
-	  .about = "only when it ends so; failed stands for expired and quarantined, too",
-	  .option = { "notify-on", "STATE,STATE", "only when it ends so, such as failed (always)" } },
+	  .about = "Terminal states that trigger notify_run; failed includes expired and quarantined",
+	  .option = { "notify-on", "STATE,STATE", "limit --notify-run to these states, e.g. failed (default: all)" } },
 	{ .name = "array",
 	  .kind = &kind_text,
 	  .take = array_take,
 	  JSON_AT(struct dtss_task_spec, array),
 	  .since = "0.2",
-	  .about = "the same once for each of these indices, such as 1-1000, 0-99:10 or 1,5,9-12",
-	  .option = { "array", "INDICES", "once for each, such as 1-1000, 0-99:10 or 1,5,9%2 (two at a time)" } },
+	  .about = "Indices of a task array, such as 1-1000, 0-99:10 or 1,5,9-12; the task runs once per index",
+	  .option = { "array", "INDICES", "run once per index, e.g. 1-1000, 0-99:10 or 1,5,9%2 (two at a time)" } },
 	PLAIN(max_active, kind_number, 0, DTSS_ARRAY_INDEX_MAX, "0.2",
-	      "of an array: so many indices at a time; 0: as many as there are workers for",
-	      OPTION("max-active", "NUMBER", "of an array: so many at a time")),
+	      "Maximum number of array indices that are active at once (default: 0, no limit)",
+	      OPTION("max-active", "NUMBER", "run at most NUMBER array indices at once")),
 	PLAIN(max_failed, kind_number, 0, DTSS_ARRAY_INDEX_MAX, "0.2",
-	      "of an array: when so many have failed, no further one begins; 0: all do",
-	      OPTION("max-failed", "NUMBER", "of an array: when so many have failed, no further one begins")),
-	CALLED(array_of, kind_number, DTSS_TASK_ID_MAX, "of an index, said by the scheduler: its array"),
-	CALLED(here, kind_text, 0, "the caller's directory: it runs there where the worker has the same one"),
-	CALLED(here_boot, kind_number, JSON_INTEGER_MAX, "what that is known by until the machine starts again"),
-	CALLED(here_host, kind_number, JSON_INTEGER_MAX, "what that is known by also after it"),
-	CALLED(one_output, kind_truth, 0, "stderr goes with stdout, so that their order stays"),
-	CALLED(input, kind_number, DTSS_INPUT_MAX, "the number of its standard input; 0: it is empty"),
-	CALLED(input_min, kind_number, DTSS_LOG_STREAM_MAX, "so many bytes of it there are at least"),
-	CALLED(here_env, kind_number, JSON_INTEGER_MAX, "the number of the caller's environment, which stays there"),
+	      "Start no further array indices after this many have failed (default: 0, no limit)",
+	      OPTION("max-failed", "NUMBER", "start no more array indices after NUMBER have failed")),
+	CALLED(array_of, kind_number, DTSS_TASK_ID_MAX,
+	       "ID of the task array that this index belongs to; set by the scheduler"),
+	CALLED(here, kind_text, 0,
+	       "The submitter's current directory; the task runs in it if the worker has the same directory"),
+	CALLED(here_boot, kind_number, JSON_INTEGER_MAX,
+	       "Fingerprint of the directory in the field here, valid until the machine reboots"),
+	CALLED(here_host, kind_number, JSON_INTEGER_MAX,
+	       "Fingerprint of the directory in the field here, valid across reboots"),
+	CALLED(one_output, kind_truth, 0, "Merge stderr into stdout, which preserves the order of the output"),
+	CALLED(input, kind_number, DTSS_INPUT_MAX,
+	       "Random number that identifies the task's standard input (default: 0, empty input)"),
+	CALLED(input_min, kind_number, DTSS_LOG_STREAM_MAX, "Minimum length of the standard input in bytes"),
+	CALLED(here_env, kind_number, JSON_INTEGER_MAX,
+	       "Number that identifies the submitter's environment, which stays in a file on the "
+	       "submitter's machine"),
 	{ .name = "after",
 	  .kind = &kind_after,
-	  .about =
-		  "tasks that must succeed first, or as after_when says; in an array also by name, and \"notok:12\" for "
-		  "both; answers have ids alone",
+	  .about = "Dependencies, which must succeed first unless after_when sets another condition. In "
+		   "a request, an entry can include the condition (\"notok:12\") or name a task in the "
+		   "same JSON array. Responses contain only IDs.",
 	  .option = { "after", "ID",
-		      "a task that must succeed first, or any:ID, notok:ID, except:ID, started:ID, each:ID; may be repeated" } },
-	PLAIN(singleton, kind_truth, 0, 0, "0.2", "it waits until no older task of its name and queue is left",
-	      OPTION("singleton", NULL, "it waits until no older task of its --name and queue is left")),
+		      "start after task ID succeeds; other conditions: any:ID, notok:ID, except:ID, "
+		      "started:ID, each:ID (repeatable)" } },
+	PLAIN(singleton, kind_truth, 0, 0, "0.2",
+	      "Block the task until all older tasks with the same name and queue have finished",
+	      OPTION("singleton", NULL, "wait for older tasks with the same --name and queue")),
 	{ .name = "after_when",
 	  .kind = &kind_after_when,
 	  .flags = JSON_BESIDE,
 	  .since = "0.2",
-	  .about = "what is awaited of each of them: success, any end, a failure, one of its machine, or its start" },
+	  .about = "Condition for each entry of after: ok (it succeeded), any (it finished), notok (it "
+		   "failed), except (an infrastructure failure ended it), started (it started) or "
+		   "each (the same array index succeeded)" },
 	{ .name = "retry",
 	  .kind = &kind_object,
 	  .take = retries_take,
 	  JSON_AT(struct dtss_task_spec, retry),
 	  .of = &retry,
-	  .about = "what happens when an attempt fails",
-	  .option = { "retries", "NUMBER", "further attempts when one fails (0)" } },
-	MANY(labels, label_count, kind_pairs, 0, "for finding",
-	     OPTION("label", "NAME=VALUE", "a label to find it by; may be repeated")),
+	  .about = "Retry policy for failed attempts",
+	  .option = { "retries", "NUMBER", "retry up to NUMBER times after a failure (default: 0)" } },
+	MANY(labels, label_count, kind_pairs, 0, "Name-value pairs for filtering",
+	     OPTION("label", "NAME=VALUE", "add a label for filtering (repeatable)")),
 	{ .name = "hold",
 	  .kind = &kind_truth,
 	  JSON_AT(struct dtss_task_spec, flags),
 	  .bit = DTSS_SPEC_HELD,
-	  .about = "it waits for a release",
-	  .option = { "hold", NULL, "it waits until dtss release" } },
+	  .about = "Submit the task in the held state; it does not run until it is released",
+	  .option = { "hold", NULL, "hold the task until 'dtss release'" } },
 };
 const struct json_shape json_task = { JSON_SHAPE("Spec", task_fields, struct dtss_task_spec) };
 

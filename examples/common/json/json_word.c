@@ -86,8 +86,9 @@ static int word_take(struct problem *p, json_t *task, const struct json_field *f
 	struct json_reader r = { 0 };
 
 	if (value && word_find(field->words, value) >= 0)
-		return json_object_set_new(task, field->name, value) == 0 ? 0 :
-									    problem_set(p, DTSS_E_NOMEM, "no memory");
+		return json_object_set_new(task, field->name, value) == 0 ?
+			       0 :
+			       problem_set(p, DTSS_E_NOMEM, "out of memory");
 	json_decref(value);
 	(void)word_refuse(&r, "", field->words);
 	return problem_set(p, DTSS_E_INVALID, "expected %s", r.problem.expected);
@@ -110,7 +111,7 @@ static int result_read(struct json_reader *r, const json_t *value, const struct 
 			return 0;
 		}
 	}
-	return json_expected(r, DTSS_E_INVALID, "a result, such as \"OK\"");
+	return json_expected(r, DTSS_E_INVALID, "a result code such as \"OK\"");
 }
 
 static void result_write(struct text *t, const struct json_field *field, const void *base)

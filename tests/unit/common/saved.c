@@ -85,11 +85,11 @@ static const struct {
 	size_t len;
 	const char *sentence; /* behind the file's name; NULL: none */
 } texts[] = {
-	{ BYTES("\xFF\xFEl\0i\0\n\0"), " is in UTF-16: save it as UTF-8" },
-	{ BYTES("\xFE\xFF\0l\0i\0\n"), " is in UTF-16: save it as UTF-8" },
-	{ BYTES("l\0i\0s\0t\0e\0n\0"), " is in UTF-16: save it as UTF-8" },
-	{ BYTES("\xFF\xFE\0\0l\0\0\0"), " is in UTF-32: save it as UTF-8" },
-	{ BYTES("a = b\r\nc = d and\0 more of it\n"), ":2: there is a NUL: expected text in UTF-8" },
+	{ BYTES("\xFF\xFEl\0i\0\n\0"), " is encoded in UTF-16; save it as UTF-8" },
+	{ BYTES("\xFE\xFF\0l\0i\0\n"), " is encoded in UTF-16; save it as UTF-8" },
+	{ BYTES("l\0i\0s\0t\0e\0n\0"), " is encoded in UTF-16; save it as UTF-8" },
+	{ BYTES("\xFF\xFE\0\0l\0\0\0"), " is encoded in UTF-32; save it as UTF-8" },
+	{ BYTES("a = b\r\nc = d and\0 more of it\n"), ":2: unexpected NUL byte; the file must be UTF-8 text" },
 	{ BYTES(""), NULL },
 	{ BYTES("\xEF\xBB\xBF"), NULL },
 };

@@ -1,0 +1,145 @@
+/* SPDX-License-Identifier: MIT */
+#include "common/json/json.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define THERE (JSON_ALWAYS | JSON_REQUIRED)
+#define WORKER(member) JSON_AT(struct dtss_worker_view, member)
+#define WORD(name, value, text) [value] = text,
+#define WORDS(names, from)                                                                                             \
+	{                                                                                                              \
+		names, from, sizeof(names) / sizeof((names)[0])                                                        \
+	}
+
+static void skew_write(struct text *t, const struct json_field *field, const void *base)
+{
+	text_put_integer(t, field->name, ((const struct dtss_worker_view *)base)->skew_ns / 1000000);
+}
+
+uint32_t json_release_of(const char *tag)
+{
+	size_t len = sizeof DTSS_TAG_RELEASE - 1;
+
+	return strncmp(tag, DTSS_TAG_RELEASE, len) == 0 ? (uint32_t)strtoul(tag + len, NULL, 10) : 0;
+}
+
+static int tag_is_user(const char *tag)
+{
+	return strncmp(tag, DTSS_TAG_USER, sizeof DTSS_TAG_USER - 1) == 0;
+}
+
+int json_tag_is_own(const char *tag)
+{
+	return json_release_of(tag) > 0 || strncmp(tag, DTSS_TAG_ON, sizeof DTSS_TAG_ON - 1) == 0 || tag_is_user(tag) ||
+	       strncmp(tag, DTSS_TAG_TAKES, sizeof DTSS_TAG_TAKES - 1) == 0;
+}
+
+/* Those that people gave it. */
+static void tags_write(struct text *t, const struct json_field *field, const void *base)
+{
+	const struct dtss_worker_view *view = base;
+
+	text_key(t, field->name);
+	text_open(t, '[');
+	for (size_t i = 0; i < view->tag_count; i++)
+		if (!json_tag_is_own(view->tags[i]))
+			text_string(t, view->tags[i]);
+	text_close(t, ']');
+}
+
+static void users_write(struct text *t, const struct json_field *field, const void *base)
+{
+	const struct dtss_worker_view *view = base;
+
+	text_key(t, field->name);
+	text_open(t, '[');
+	for (size_t i = 0; i < view->tag_count; i++)
+		if (tag_is_user(view->tags[i]))
+			text_string(t, view->tags[i] + sizeof DTSS_TAG_USER - 1);
+	text_close(t, ']');
+}
+
+static void release_write(struct text *t, const struct json_field *field, const void *base)
+{
+	const struct dtss_worker_view *view = base;
+	uint32_t release = 1;
+
+	for (size_t i = 0; i < view->tag_count; i++)
+		if (json_release_of(view->tags[i]) > release)
+			release = json_release_of(view->tags[i]);
+	if (view->kind == DTSS_WORKER_AGENT)
+		text_put_number(t, field->name, release);
+}
+
+static const char *const worker_kind_names[] = { NULL, "agent", "placement" };
+static const struct json_words worker_kinds = WORDS(worker_kind_names, DTSS_WORKER_AGENT);
+static const char *const worker_status_names[] = { DTSS_WORKER_STATUS_MAP(WORD) };
+const struct json_words json_worker_statuses = WORDS(worker_status_names, DTSS_WORKER_ONLINE);
+
+static const struct json_field worker_fields[] = {
+	{ .name = "name", .kind = &kind_text, WORKER(name), .flags = THERE },
+	{ .name = "kind", .kind = &kind_word, WORKER(kind), .flags = THERE, .words = &worker_kinds },
+	{ .name = "status", .kind = &kind_word, WORKER(status), .flags = THERE, .words = &json_worker_statuses },
+	{ .name = "number",
+	  .kind = &kind_number,
+	  WORKER(number),
+	  .flags = THERE,
+	  .about = "Number that identifies the worker in events" },
+	{ .name = "incarnation", .kind = &kind_number, WORKER(incarnation), .flags = THERE },
+	{ .name = "draining", .kind = &kind_truth, WORKER(draining), .flags = THERE },
+	{ .name = "cordoned", .kind = &kind_truth, WORKER(cordoned), .flags = THERE },
+	{ .name = "stopping",
+	  .kind = &kind_truth,
+	  WORKER(stopping),
+	  .flags = THERE,
+	  .about = "True if the agent is shutting down" },
+	{ .name = "max_tasks",
+	  .kind = &kind_number,
+	  WORKER(max_tasks),
+	  .flags = THERE,
+	  .about = "Number of slots: how many tasks the worker can run at once" },
+	{ .name = "used",
+	  .kind = &kind_number,
+	  WORKER(used),
+	  .flags = THERE,
+	  .about = "Number of slots in use, as reported by the worker" },
+	{ .name = "leased",
+	  .kind = &kind_number,
+	  WORKER(leased),
+	  .flags = THERE,
+	  .about = "Number of attempts leased to the worker" },
+	{ .name = "address", .kind = &kind_text, WORKER(address) },
+	{ .name = "tags",
+	  .kind = &kind_texts,
+	  .write = tags_write,
+	  JSON_MANY(struct dtss_worker_view, tags, tag_count),
+	  .flags = THERE },
+	{ .name = "users",
+	  .kind = &kind_texts,
+	  .write = users_write,
+	  JSON_MANY(struct dtss_worker_view, tags, tag_count),
+	  .flags = JSON_ALWAYS,
+	  .since = "0.2",
+	  .about = "Users that the worker can run tasks as" },
+	{ .name = "release",
+	  .kind = &kind_number,
+	  .write = release_write,
+	  JSON_AT(struct dtss_worker_view, tag_count),
+	  .flags = JSON_ALWAYS,
+	  .since = "0.2",
+	  .about = "Release number of the agent; determines which task features it supports" },
+	{ .name = "resources",
+	  .kind = &kind_resources,
+	  JSON_MANY(struct dtss_worker_view, resources, resource_count),
+	  .flags = THERE,
+	  .about = "Total amount of each resource that the worker offers" },
+	{ .name = "last_seen_at", .kind = &kind_time_ms, WORKER(last_seen_ns) },
+	{ .name = "skew_ms",
+	  .kind = &kind_number,
+	  .write = skew_write,
+	  WORKER(skew_ns),
+	  .flags = THERE,
+	  .about = "The worker's clock minus the scheduler's clock" },
+};
+const struct json_shape json_worker = { JSON_SHAPE("Worker", worker_fields, struct dtss_worker_view), .tolerant = 1 };
