@@ -1,0 +1,54 @@
+# SPDX-License-Identifier: MIT
+# The programs. Each is a main.c plus an archive of its other files, which the tests link too.
+
+programs := dtssd dtss-agent dtss dtss-sim
+needs_dtssd := libmicrohttpd jansson $(sort sqlite3 $(backend_needs))
+needs_dtss-agent := libcurl jansson
+needs_dtss := libcurl jansson yaml-0.1
+$(foreach p,$(programs),$(eval missing_$(p) := $(strip $(call missing,$(needs_$(p))))))
+
+common_plain := $(call objects,examples/common/options.c examples/common/nearest.c) # these need no package
+links_dtssd := $(BUILD)/common.a $(backend_archives)
+links_dtss-agent := $(BUILD)/common.a
+links_dtss := $(BUILD)/common.a
+links_dtss-sim := $(common_plain) $(BUILD)/private/libdtss-sim.a
+
+built := $(foreach p,$(programs),$(if $(missing_$(p)),,$(p)))
+examples_cflags := $(call package_cflags,$(sort $(foreach p,$(programs),$(needs_$(p)))))
+
+.PHONY: programs demo cluster picture
+programs: $(foreach l,$(extra_libraries),$(addprefix $(BUILD)/$(l),.a .so .pc)) $(addprefix $(BUILD)/,$(built))
+	@$(foreach n,$(backends) $(programs),$(if $(missing_$(n)),\
+		echo 'skipped: $(if $(filter $(n),$(backends)),libdtss-)$(n) needs $(missing_$(n)); run make deps';)):
+
+# Programs are compiled against the staged headers, so they cannot use private ones.
+staged_headers := $(addprefix $(BUILD)/stage/,include/dtss.h include/dtss.hpp $(wildcard include/dtss/*.h))
+$(BUILD)/examples/%.o: examples/%.c | $(staged_headers)
+	@mkdir -p $(@D)
+	$(call say,CC $<)
+	$(quiet)$(CC) $(C11) $(CFLAGS) $(HARDEN) -fPIE -I$(BUILD)/stage/include -Iexamples $(examples_cflags) \
+		$(depend) -c $< -o $@
+
+$(BUILD)/common.a: $(call objects,$(call under,examples/common,*.c))
+
+define program_rules
+$(BUILD)/$(1).a: $(call objects,$(filter-out %/main.c,$(call under,examples/$(1),*.c)))
+$(BUILD)/$(1) $(BUILD)/movable/$(1): $(BUILD)/examples/$(1)/main.o $(BUILD)/$(1).a $(links_$(1)) $(BUILD)/private/libdtss.a
+	$$(call link,$$(RPATH) -pie $$^ $$(as_needed) $(call package_libs,$(needs_$(1))) -lm)
+endef
+$(foreach p,$(programs),$(eval $(call program_rules,$(p))))
+
+# dtss-sim-strained uses the placement indexes even for a few workers, and compares each choice with a linear scan.
+strained := $(patsubst lib/%.c,$(BUILD)/strained/%.o,$(wildcard lib/core/pool/*.c))
+$(BUILD)/strained/%.o: lib/%.c
+	@mkdir -p $(@D)
+	$(call say,CC $< (strained))
+	$(quiet)$(CC) $(C99) $(CFLAGS) $(HARDEN) -DDTSS_POOL_STRAINED -fPIE -Iinclude -Ilib $(depend) -c $< -o $@
+$(BUILD)/dtss-sim-strained: $(BUILD)/examples/dtss-sim/main.o $(strained) $(BUILD)/dtss-sim.a $(common_plain) \
+		$(BUILD)/private/libdtss-sim.a $(BUILD)/private/libdtss.a
+	$(call link,-pie $^)
+
+demo cluster: all
+	@bash examples/demo/$@.sh $(BUILD)
+picture: all
+	@bash examples/demo/picture.sh $(BUILD) >$(BUILD)/session.svg && cp $(BUILD)/session.svg examples/demo/

@@ -1,0 +1,28 @@
+# SPDX-License-Identifier: MIT
+# The Python package, laid out in $(PACKAGE) as it is imported and installed.
+
+PACKAGE ?= $(BUILD)/python
+python_files := $(patsubst examples/python/%,$(PACKAGE)/%,$(wildcard examples/python/dtss/*)) \
+	$(addprefix $(PACKAGE)/dtss/,_declared.py libhub.so dtssd)
+.PHONY: python python-needs
+
+# A sanitized build would need a sanitized interpreter, so the package is skipped then.
+python: $(if $(SANITIZE),,$(if $(strip $(missing_dtssd)),python-needs,$(python_files)))
+python-needs:
+	$(call require,the Python package,$(missing_dtssd))
+$(PACKAGE)/dtss/%: examples/python/dtss/%
+	@mkdir -p $(@D) && cp $< $@
+$(PACKAGE)/dtss/_declared.py: examples/python/declare.py lib/runtime/hub.h $(wildcard include/dtss/*.h)
+	@mkdir -p $(@D)
+	$(call say,MAKE $@)
+	$(quiet)python3 $< lib/runtime/hub.h include/dtss >$@
+
+# libhub.so exports the functions of lib/runtime, which Python calls through ctypes, and hides the rest of libdtss.
+runtime_objects := $(call objects,$(call under,lib/runtime,*.c))
+$(runtime_objects): VISIBILITY :=
+hub_flags := -shared -Wl,-z,defs,--exclude-libs,ALL -pthread
+$(PACKAGE)/dtss/libhub.so: $(runtime_objects) $(BUILD)/private/libdtss.a
+	$(call link,$(hub_flags) $^)
+
+$(PACKAGE)/dtss/dtssd: $(BUILD)/dtssd
+	@mkdir -p $(@D) && cp $< $@

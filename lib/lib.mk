@@ -1,0 +1,112 @@
+# SPDX-License-Identifier: MIT
+# The libraries. libdtss itself needs only a C compiler.
+
+# The pure modules do no I/O and read no clock. Files named posix*.c and lib/runtime use the operating system.
+core_sources := $(sort $(wildcard lib/base/*.c)) $(call under,$(addprefix lib/,cron codec core agent schedule),*.c)
+lib_sources := $(filter-out lib/sim/% $(foreach b,$(backends),lib/store/$(b)/%),$(call under,lib,*.c))
+posix_sources := $(filter lib/runtime/% $(call under,lib,posix*.c),$(lib_sources))
+lib_objects := $(call objects,$(lib_sources))
+
+.PHONY: lib amalgamation
+lib: $(addprefix $(BUILD)/,libdtss.a libdtss.so libdtss.pc dtss-config-version.cmake)
+
+$(call objects,$(posix_sources)): C99 := $(C11)
+
+# Use the CRC instruction if the CPU has it at run time. core.o and the amalgamation use portable code.
+$(call objects,lib/base/hash_crc.c): C99 += -DDTSS_CRC_INSTRUCTION
+
+COVERAGE ?= # extra flags for the pure modules, set by tests/proof/coverage.sh
+$(call objects,$(core_sources)): C99 += $(COVERAGE)
+
+# Keep machine code in the objects under -flto, so that any compiler can link the static libraries.
+PLAIN_TOO := $(call taken,-ffat-lto-objects)
+
+VISIBILITY := -fvisibility=hidden
+$(BUILD)/lib/%.o: lib/%.c
+	@mkdir -p $(@D)
+	$(call say,CC $<)
+	$(quiet)$(CC) $(C99) $(CFLAGS) $(HARDEN) $(TUNING) $(PLAIN_TOO) -fPIC $(VISIBILITY) -Iinclude -Ilib $(depend) -c $< -o $@
+
+$(BUILD)/%.a:
+	@mkdir -p $(@D)
+	$(call say,AR $@)
+	$(quiet)rm -f $@ && $(AR) rcs $@ $^
+
+# Installed archives must not clash with a program's own symbols, so private functions get the prefix dtss_private_.
+# Tests and our own programs link the archives in $(BUILD)/private, which keep the original names.
+binutil = $(shell $(CC) -print-prog-name=$(1)) # asks the compiler, to support cross builds
+$(BUILD)/private/libdtss.a: $(lib_objects)
+$(patsubst %,$(BUILD)/%.a,libdtss libdtss-sim $(backends:%=libdtss-%)): $(BUILD)/%.a: $(BUILD)/private/%.a
+	$(call say,NAMES $@)
+	$(quiet)$(call binutil,nm) -g --defined-only $< | awk 'NF == 3 && $$3 !~ /^(dtss)?_/ { print $$3, "dtss_private_" $$3 }' >$<.names
+	$(quiet)$(call binutil,objcopy) --remove-section='.gnu.lto_*' --redefine-syms=$<.names $< $@
+
+# Shared libraries: the versioned file and its two symbolic links.
+$(BUILD)/libdtss.so.$(version): LIBS := -pthread # a part of the C library since glibc 2.34
+$(BUILD)/libdtss.so.$(version): $(lib_objects) lib/libdtss.dynamic
+$(BUILD)/%.so.$(version): lib/%.map
+	$(call say,LD $@)
+	$(quiet)$(CC) -shared $(CFLAGS) $(HARDEN_LINK) $(LDFLAGS) -Wl,-z,defs -Wl,-soname,$*.so.$(soversion) \
+		-Wl,--version-script=$< $(addprefix -Wl$(comma)--dynamic-list=,$(filter %.dynamic,$^)) \
+		-o $@ $(filter %.o %.so,$^) $(LIBS)
+$(BUILD)/%.so.$(soversion): $(BUILD)/%.so.$(version)
+	@ln -sf $(<F) $@
+$(BUILD)/%.so: $(BUILD)/%.so.$(soversion)
+	@ln -sf $(<F) $@
+
+write_version = $(quiet)mkdir -p $(@D) && sed 's|@VERSION@|$(version)|' $< >$@
+$(BUILD)/%.pc: pkgconfig/%.pc.in include/dtss/version.h
+	$(write_version)
+$(BUILD)/%.cmake: pkgconfig/cmake/%.cmake.in include/dtss/version.h
+	$(write_version)
+
+# ---- core.o: the pure modules, for systems with a minimal C library -----------------------------------------------
+
+core_objects := $(patsubst lib/%.c,$(BUILD)/core/%.o,$(core_sources))
+
+$(BUILD)/core/%.o: lib/%.c
+	@mkdir -p $(@D)
+	$(call say,CC $< (core.o))
+	$(quiet)$(CC) $(C99) -O2 -fno-pie -U_FORTIFY_SOURCE -fno-stack-protector -Iinclude -Ilib $(depend) -c $< -o $@
+
+$(BUILD)/core.o: $(core_objects) tests/lint/core.sh
+	$(call say,LD $@)
+	$(quiet)$(LD) -r -o $@ $(core_objects)
+	$(quiet)sh tests/lint/core.sh $@
+
+# ---- amalgamation: the library in two files ------------------------------------------------------------------------
+
+portable_sources := $(filter-out $(posix_sources),$(lib_sources))
+full_sources := $(posix_sources) $(call under,lib/store/sqlite,*.c) # compiled only with -DDTSS_FULL
+amalgamate = $(quiet)mkdir -p $(@D) && awk -v version=$(version) -f lib/amalgamate.awk
+
+amalgamation: $(BUILD)/dtss.c
+$(BUILD)/dtss.c: $(BUILD)/dtss.h lib/amalgamate.awk $(portable_sources) $(full_sources) $(call under,lib,*.h)
+	$(call say,ONE $@)
+	$(amalgamate) $(portable_sources) full=1 $(full_sources) >$@
+$(BUILD)/dtss.h: lib/amalgamate.awk include/dtss.h $(wildcard include/dtss/*.h)
+	$(call say,ONE $@)
+	$(amalgamate) include/dtss.h >$@
+
+# ---- libdtss-NAME for each optional backend -----------------------------------------------------------------------
+
+define backend_rules
+missing_$(1) := $(strip $(call missing,$(needs_$(1))))
+$(2): C99 := $(C11) $(call package_cflags,$(needs_$(1)))
+$(BUILD)/private/libdtss-$(1).a: $(2)
+$(BUILD)/libdtss-$(1).so.$(version): LIBS := $(call package_libs,$(needs_$(1)))
+$(BUILD)/libdtss-$(1).so.$(version): $(2) $(BUILD)/libdtss.so
+endef
+$(foreach b,$(backends),$(eval $(call backend_rules,$(b),$(call objects,$(call under,lib/store/$(b),*.c)))))
+
+built_backends := $(foreach b,$(backends),$(if $(missing_$(b)),,$(b)))
+backend_archives := $(built_backends:%=$(BUILD)/private/libdtss-%.a)
+backend_needs := $(foreach b,$(built_backends),$(needs_$(b)))
+
+# ---- libdtss-sim --------------------------------------------------------------------------------------------------
+
+sim_objects := $(call objects,$(call under,lib/sim,*.c))
+$(BUILD)/private/libdtss-sim.a: $(sim_objects)
+$(BUILD)/libdtss-sim.so.$(version): $(sim_objects) $(BUILD)/libdtss.so
+
+extra_libraries := libdtss-sim $(built_backends:%=libdtss-%)

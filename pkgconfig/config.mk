@@ -1,0 +1,78 @@
+# SPDX-License-Identifier: MIT
+# Variables that users can set, compiler flags, and functions that the other makefiles share.
+
+BUILD ?= build
+PREFIX ?= /usr/local
+BINDIR ?= $(PREFIX)/bin
+LIBDIR ?= $(PREFIX)/lib
+INCLUDEDIR ?= $(PREFIX)/include
+DATADIR ?= $(PREFIX)/share
+MANDIR ?= $(DATADIR)/man
+DESTDIR ?=
+STAGE ?= $(BUILD)/stage
+CC ?= cc
+PKG_CONFIG ?= pkg-config
+
+.DELETE_ON_ERROR:
+.SUFFIXES:
+MAKEFLAGS += -r
+
+version := $(shell sed -n 's/^\#define DTSS_VERSION "\(.*\)"/\1/p' include/dtss/version.h)
+soversion := $(firstword $(subst ., ,$(version)))
+
+# taken FLAGS: the flags that the compiler accepts. They are probed together first, which saves time.
+takes = $(shell $(CC) -Werror $(1) -x c -c /dev/null -o /dev/null 2>/dev/null && echo yes)
+taken = $(if $(call takes,$(1)),$(1),$(foreach f,$(1),$(if $(call takes,$(f)),$(f))))
+
+# Warnings are errors only in CI, so that a newer compiler does not break the build for users.
+WERROR ?= $(if $(CI),-Werror)
+WARN := -Wall -Wextra $(WERROR) -Wshadow -Wstrict-prototypes -Wmissing-prototypes
+HARDEN := -fno-delete-null-pointer-checks $(call taken,-fstack-protector-strong -fstack-clash-protection \
+	-fcf-protection=full -ftrivial-auto-var-init=zero -fzero-call-used-regs=used-gpr -Wtrampolines -Wbidi-chars=any)
+LDFLAGS ?=
+HARDEN_LINK := -Wl,-z,relro,-z,now,-z,noexecstack
+
+# gcc clears and copies a struct with "rep", whose startup costs more than a call to the C library.
+# The library binds its own calls (lib/libdtss.dynamic), so a compiler may inline them.
+TUNING := $(call taken,-mstringop-strategy=libcall -fno-semantic-interposition -fno-plt)
+
+ifdef SANITIZE
+CFLAGS ?= -O1 -g
+HARDEN := -fsanitize=$(SANITIZE) -fno-sanitize-recover=all -fno-omit-frame-pointer
+HARDEN_LINK := -fsanitize=$(SANITIZE)
+else
+CFLAGS ?= -O2 -g
+HARDEN += -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=$(if $(call taken,-O2 -D_FORTIFY_SOURCE=3),3,2)
+endif
+HARDEN += $(call taken,-ffile-prefix-map=$(CURDIR)=.) # for reproducible builds
+
+C99 := -std=c99 -pedantic $(WARN)
+C11 := -std=c11 -D_GNU_SOURCE $(WARN)
+depend = -MMD -MP -MT $@ -MF $(@:.o=.d)
+
+# These take a list of pkg-config names.
+missing = $(foreach p,$(1),$(shell $(PKG_CONFIG) --exists $(p) 2>/dev/null || echo $(p)))
+package_cflags = $(foreach p,$(1),$(shell $(PKG_CONFIG) --cflags $(p) 2>/dev/null))
+package_libs = $(foreach p,$(1),$(shell $(PKG_CONFIG) --libs $(p) 2>/dev/null))
+
+# under DIRS,PATTERN: the matching files in DIRS and in all their subdirectories.
+under = $(sort $(foreach d,$(1),$(wildcard $(d)/$(2) $(d)/*/$(2) $(d)/*/*/$(2) $(d)/*/*/*/$(2))))
+objects = $(patsubst %.c,$(BUILD)/%.o,$(1))
+
+# Print one short line per step. V=1 prints the commands instead, and -s prints nothing.
+quiet := $(if $(V),,@)
+say = $(if $(V)$(findstring s,$(firstword -$(MAKEFLAGS))),,@echo '  $(1)')
+
+# require WHAT,MISSING: a recipe that fails if packages are missing.
+require = @$(if $(strip $(2)),echo '$(1) needs $(strip $(2)); run make deps' >&2; exit 1,:)
+
+# link ARGUMENTS: a recipe that links a program.
+define link
+@mkdir -p $(@D)
+$(call say,LD $@)
+$(quiet)$(CC) $(CFLAGS) $(HARDEN_LINK) $(LDFLAGS) -o $@ $(1)
+endef
+
+as_needed := -Wl,--as-needed
+comma := ,
+.PHONY: FORCE

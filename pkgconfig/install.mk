@@ -1,0 +1,76 @@
+# SPDX-License-Identifier: MIT
+# Installation and packaging. One manifest of SOURCE:DESTINATION pairs drives install, uninstall and the stage, which is
+# an installation of the libraries in $(BUILD)/stage for tests.
+
+.PHONY: stage install uninstall all-packages deb dist
+
+in = $(foreach f,$(2),$(f):$(1)/$(notdir $(f)))
+manifest_of = $(call in,lib,$(addprefix $(BUILD)/$(1).,a so so.$(soversion) so.$(version))) \
+	$(call in,lib/pkgconfig,$(BUILD)/$(1).pc)
+headers := $(call in,include,include/dtss.h include/dtss.hpp) $(call in,include/dtss,$(wildcard include/dtss/*.h))
+found_by := $(BUILD)/libdtss.pc:lib/pkgconfig/dtss.pc \
+	$(call in,lib/cmake/dtss,pkgconfig/cmake/dtss-config.cmake $(BUILD)/dtss-config-version.cmake)
+libraries := $(headers) $(found_by) $(foreach l,libdtss $(extra_libraries),$(call manifest_of,$(l)))
+manifest = $(libraries) $(call in,bin,$(addprefix $(BUILD)/,$(built))) \
+	$(if $(filter dtss,$(built)),examples/dtss/completion.bash:share/bash-completion/completions/dtss) \
+	$(call in,share/gocode/src/dtss,examples/go/go.mod $(filter-out %_test.go,$(wildcard examples/go/*.go))) \
+	$(foreach m,$(wildcard man/*.[1-8]),$(m):share/man/man$(subst .,,$(suffix $(m)))/$(notdir $(m)))
+
+source = $(firstword $(subst :, ,$(1)))
+destination = $(lastword $(subst :, ,$(1)))
+staged = $(foreach m,$(1),$(BUILD)/stage/$(call destination,$(m)))
+
+stage: $(call staged,$(libraries))
+define stage_rule
+$(call staged,$(1)): $(call source,$(1))
+	@mkdir -p $$(@D) && cp -Pf $$< $$@
+endef
+$(foreach m,$(libraries),$(eval $(call stage_rule,$(m))))
+
+# SOURCE:DESTINATION of every installed file, with the directory variables applied.
+place = $(patsubst bin/%,$(BINDIR)/%,$(patsubst lib/%,$(LIBDIR)/%,$(patsubst include/%,$(INCLUDEDIR)/%,\
+	$(patsubst share/%,$(DATADIR)/%,$(patsubst share/man/%,$(MANDIR)/%,$(1))))))
+installed = $(foreach m,$(manifest),$(call source,$(m)):$(DESTDIR)$(strip $(call place,$(call destination,$(m)))))
+
+# The files for pkg-config and CMake use relative paths for directories under PREFIX, so an installation can be moved.
+below := $(patsubst $(PREFIX)/%,%,$(filter $(PREFIX)/%,$(LIBDIR)))
+above = $(if $(below),$(1)/$(shell echo $(below) | sed 's|[^/][^/]*|..|g'),$(PREFIX))
+pc_place = sed -e 's|^prefix=.*|prefix=$(call above,$${pcfiledir}/..)|' \
+	-e 's|^includedir=.*|includedir=$(INCLUDEDIR:$(PREFIX)/%=$${prefix}/%)|'
+cmake_place = sed -e 's|^set(dtss_prefix .*|set(dtss_prefix "$(call above,$${dtss_libdir})")|' \
+	-e 's|^set(dtss_includedir .*|set(dtss_includedir "$(INCLUDEDIR:$(PREFIX)/%=$${dtss_prefix}/%)")|'
+
+# Refresh the loader's cache if it covers LIBDIR. ldconfig -vNX only lists the directories.
+install: all
+	@for m in $(installed); do \
+		from=$${m%%:*} to=$${m#*:}; mkdir -p "$${to%/*}" && rm -f "$$to" || exit 1; \
+		case $$to in \
+			*.pc) $(pc_place) "$$from" >"$$to" ;; \
+			*.cmake) $(cmake_place) "$$from" >"$$to" ;; \
+			*) cp -P "$$from" "$$to" ;; \
+		esac || exit 1; \
+		[ -L "$$to" ] || chmod $$([ -x "$$to" ] && echo 755 || echo 644) "$$to"; \
+	done
+	@[ -n "$(DESTDIR)" ] || { PATH="$$PATH:/usr/sbin:/sbin"; \
+		for d in $$(ldconfig -vNX 2>/dev/null | sed -n 's|^\(/[^:]*\):.*|\1|p'); do \
+			[ ! "$$d" -ef "$(LIBDIR)" ] || { ldconfig 2>/dev/null; exit 0; }; \
+		done; \
+		echo 'install: the dynamic loader does not search $(LIBDIR); link with -Wl,-rpath,$(LIBDIR), or set LD_LIBRARY_PATH'; }
+uninstall:
+	@for m in $(installed); do rm -f "$${m#*:}"; done
+	@rmdir "$(DESTDIR)$(INCLUDEDIR)/dtss" "$(DESTDIR)$(LIBDIR)/cmake/dtss" "$(DESTDIR)$(DATADIR)/gocode/src/dtss" 2>/dev/null || :
+
+# ---- binary packages ----------------------------------------------------------------------------------------------
+
+all-packages:
+	$(call require,packaging,$(sort $(foreach n,$(backends) $(programs),$(missing_$(n)))))
+
+deb: all-packages all
+	@rm -rf $(BUILD)/deb
+	@BUILD=$(BUILD) MAKE='$(MAKE)' sh pkgconfig/deb/make.sh
+
+# These programs search their own directory for libraries first. RPATH, unlike RUNPATH, also covers indirect dependencies.
+movable := $(addprefix $(BUILD)/movable/,dtss dtssd dtss-agent)
+$(movable): RPATH := -Wl,--disable-new-dtags,-rpath,'$$ORIGIN'
+dist: all-packages $(movable)
+	@BUILD=$(BUILD) sh pkgconfig/dist/make.sh $(movable)

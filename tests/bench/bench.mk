@@ -1,0 +1,68 @@
+# SPDX-License-Identifier: MIT
+# Benchmarks. The file tests/bench/NAME.c defines bench_NAME.
+
+.PHONY: bench bench-peers bench-python bench-plot
+
+bench_names := $(patsubst tests/bench/%.c,%,$(sort $(wildcard tests/bench/*.c)))
+
+$(BUILD)/bench_list.c: FORCE
+	@mkdir -p $(@D)
+	@{ echo '#include "bench/support/run.h"'; \
+	for b in $(bench_names); do echo "extern const struct bench bench_$$b;"; done; \
+	echo 'const struct bench *const bench_list[] = {'; \
+	for b in $(bench_names); do echo "&bench_$$b,"; done; \
+	echo 'NULL };'; } >$@.new
+	$(replace_if_changed)
+$(BUILD)/bench_list.o: $(BUILD)/bench_list.c
+	$(compile_test)
+$(BUILD)/dtss-bench: $(BUILD)/bench_list.o $(call objects,$(wildcard tests/bench/*.c tests/bench/support/*.c)) $(archives)
+	$(call link,-pie $(call test_inputs,$(check_needs)))
+
+# Benchmarks start these programs: a baseline HTTP server and a task.
+bench_parts := $(addprefix $(BUILD)/,bench-constant bench-job)
+$(bench_parts): $(BUILD)/bench-%: $(BUILD)/tests/bench/programs/%.o
+	$(call link,-pie $< $(as_needed) $(call package_libs,libmicrohttpd))
+
+# make check verifies that the benchmarks run, not how fast they are.
+check-programs: $(BUILD)/dtss-bench $(bench_parts)
+
+bench: $(BUILD)/dtss-bench $(bench_parts) all
+	@DTSS_BUILD=$(abspath $(BUILD)) $(BUILD)/dtss-bench $(NAME)
+
+# ---- bench-peers: tests/bench/peers/NAME.c defines peers_NAME; linked runs first -------------------------------------
+
+peer_names := linked $(filter-out linked,$(patsubst tests/bench/peers/%.c,%,$(sort $(wildcard tests/bench/peers/*.c))))
+peer_objects := $(call objects,$(wildcard tests/bench/peers/*.c tests/bench/peers/support/*.c tests/bench/support/*.c))
+$(call objects,tests/bench/peers/postgres.c): examples_cflags += $(call package_cflags,libpq)
+
+$(BUILD)/peer_lists.c: $(wildcard tests/bench/peers/*.c)
+	@mkdir -p $(@D)
+	@{ echo '#include "bench/peers/support/peer.h"'; \
+	for p in $(peer_names); do echo "extern const struct peer peers_$$p[];"; done; \
+	echo 'const struct peer *const peer_lists[] = {'; \
+	for p in $(peer_names); do echo "peers_$$p,"; done; \
+	echo 'NULL };'; } >$@
+$(BUILD)/peer_lists.o: $(BUILD)/peer_lists.c
+	$(compile_test)
+$(BUILD)/bench-peers: $(BUILD)/peer_lists.o $(peer_objects) $(archives)
+	$(call link,-pie $(call test_inputs,$(check_needs) libpq))
+
+# A second make is needed to detect the packages that the first one installs.
+bench-peers:
+	@$(MAKE) --no-print-directory deps-peers
+	@$(MAKE) --no-print-directory $(BUILD)/bench-peers all
+	@DTSS_BUILD=$(abspath $(BUILD)) $(BUILD)/bench-peers $(NAME)
+
+# RQ and Celery are installed for the system's Python.
+bench-python: python
+	@$(if $(filter burn,$(NAME)),:,$(MAKE) --no-print-directory deps-peers)
+	@PYTHONPATH=$(abspath $(PACKAGE)) /usr/bin/python3 tests/bench/programs/python.py $(NAME)
+
+# FIGURES names the saved output of "dtss-bench --plain place" and "bench-peers --plain". Without it, both run first.
+bench-plot:
+	@$(if $(FIGURES),,$(MAKE) --no-print-directory bench NAME='--plain place' >$(BUILD)/plot.figures && \
+		$(MAKE) --no-print-directory bench-peers NAME=--plain >>$(BUILD)/plot.figures)
+	@for f in place peers; do \
+		awk -f tests/bench/plot_$$f.awk $(or $(FIGURES),$(BUILD)/plot.figures) >$(BUILD)/$$f.svg.new && \
+			mv $(BUILD)/$$f.svg.new $(BUILD)/$$f.svg && echo '  $(BUILD)'/$$f.svg || exit 1; \
+	done

@@ -1,0 +1,22 @@
+# SPDX-License-Identifier: MIT
+# make chaos: kill, suspend and partition real processes.
+
+.PHONY: chaos
+chaos_parts := $(addprefix $(BUILD)/,chaos chaos-job nth_fsync.so)
+chaos_sources := $(filter-out %/job.c %/nth_fsync.c,$(wildcard tests/chaos/*.c))
+check-programs: $(chaos_parts)
+
+$(BUILD)/chaos: $(call objects,$(chaos_sources)) $(BUILD)/common.a $(built_backends:%=$(BUILD)/libdtss-%.a) $(BUILD)/libdtss.a
+	$(call link,-pie $(call test_inputs,libcurl jansson yaml-0.1 $(backend_needs)))
+
+# The task program and the preloaded library are built without sanitizers.
+$(BUILD)/chaos-job $(BUILD)/nth_fsync.so: HARDEN :=
+$(BUILD)/chaos-job $(BUILD)/nth_fsync.so: HARDEN_LINK :=
+$(BUILD)/chaos-job: $(BUILD)/tests/chaos/job.o
+	$(call link,-pie $<)
+$(BUILD)/tests/chaos/nth_fsync.o: C11 += -fPIC
+$(BUILD)/nth_fsync.so: $(BUILD)/tests/chaos/nth_fsync.o
+	$(call link,-shared $< -ldl)
+
+chaos: $(chaos_parts) all
+	@DTSS_BUILD=$(abspath $(BUILD)) $(BUILD)/chaos --seconds $(or $(SECONDS),100) --points 3 $(if $(SEED),--seed $(SEED)) --plain

@@ -1,0 +1,112 @@
+# SPDX-License-Identifier: MIT
+# make check: one runner for all suites. The file tests/KIND/.../NAME.c defines suite_KIND_NAME().
+
+SUITES ?=
+.PHONY: check check-needs asan without-go proof planted
+
+all_suites := $(call under,tests/unit tests/story,*.c) $(sort $(wildcard $(patsubst %,tests/%/*.c,conform torture sim release)))
+# An entry of SUITES is a directory (unit/core), a file without .c (unit/base/map), or a kind and a name (unit/map).
+suite_kind = $(word 2,$(subst /, ,$(1)))
+suites_of = $(or $(filter tests/$(1).c tests/$(1)/% tests/$(dir $(1))%/$(notdir $(1)).c,$(all_suites)),$(error unknown suite "$(1)" in SUITES; see the files and directories in tests/))
+suites := $(if $(SUITES),$(sort $(foreach s,$(SUITES),$(call suites_of,$(s)))),$(all_suites))
+suite_names := $(patsubst sim_sim_%,sim_%,$(subst -,_,$(foreach s,$(suites),$(call suite_kind,$(s))_$(basename $(notdir $(s))))))
+
+# Tests link the archives, so they can call private functions.
+archives := $(BUILD)/support.a $(built:%=$(BUILD)/%.a) $(BUILD)/common.a $(BUILD)/private/libdtss-sim.a $(backend_archives) \
+	$(BUILD)/private/libdtss.a
+check_needs := check $(sort $(foreach n,$(programs) $(backends),$(needs_$(n))))
+missing_check := $(call missing,$(check_needs))
+
+check-needs:
+	$(call require,make check,$(missing_check))
+
+# test_inputs PACKAGES: the linker arguments of a test program.
+test_inputs = $(filter %.o,$^) -Wl,--start-group $(filter %.a,$^) -Wl,--end-group $(as_needed) \
+	$(call package_libs,$(1)) -lpthread -lm
+
+# Generated tables are replaced only when they change, so that their objects are not rebuilt.
+replace_if_changed = @cmp -s $@.new $@ && rm $@.new || mv $@.new $@
+
+$(BUILD)/suites.c: FORCE
+	@mkdir -p $(@D)
+	@{ echo '#include "suites.h"'; \
+	for s in $(suite_names); do echo "Suite *suite_$$s(void);"; done; \
+	echo 'const struct suite suites[] = {'; \
+	for s in $(suite_names); do echo "{ \"$$s\", suite_$$s },"; done; \
+	echo '{ NULL, NULL } };'; } >$@.new
+	$(replace_if_changed)
+
+compile_test = $(quiet)$(CC) $(C11) $(fuzz_name) $(CFLAGS) $(HARDEN) -fPIE -Iinclude -Ilib -Itests -Iexamples \
+	$(examples_cflags) $(call package_cflags,check) $(depend) -c $< -o $@
+$(BUILD)/tests/%.o: tests/%.c | check-needs
+	@mkdir -p $(@D)
+	$(call say,CC $<)
+	$(compile_test)
+$(BUILD)/suites.o: $(BUILD)/suites.c
+	$(compile_test)
+
+$(BUILD)/support.a: $(call objects,$(filter-out %/probe.c,$(call under,tests/support tests/torture/rows,*.c)))
+
+# probe is the task that tests give to agents. It reports its environment, which a sanitizer would change.
+$(BUILD)/probe $(BUILD)/tests/support/probe.o: HARDEN :=
+$(BUILD)/probe: HARDEN_LINK :=
+$(BUILD)/probe: $(BUILD)/tests/support/probe.o
+	$(call link,-pie $< $(call package_libs,jansson))
+
+# If SUITES names only unit tests of the library, the programs are not built.
+plain_suites := $(if $(filter-out unit/%,$(or $(SUITES),all)),,$(if $(shell grep -lE \
+	'DTSS_(BUILD|STAGE)|#include "(common|dtss[a-z-]*|support/(agent_story|cli|cluster|described|dtssd|outside|raw))[./]' $(suites)),,yes))
+plain_archives := %/support.a %/libdtss.a $(backend_archives) $(if $(filter tests/unit/sim/%,$(suites)),%/libdtss-sim.a)
+
+wrap_marks := -Wl,--wrap=_mark_point
+$(BUILD)/check: $(BUILD)/tests/main.o $(BUILD)/suites.o $(call objects,$(suites)) \
+		$(if $(plain_suites),$(filter $(plain_archives),$(archives)),$(archives))
+	$(call link,-pie $(wrap_marks) $(call test_inputs,$(check_needs)))
+
+# The makefiles in the subdirectories add the programs that their tests run to check-programs.
+.PHONY: check-programs
+check-programs: $(BUILD)/dtss-sim-strained $(BUILD)/probe all stage amalgamation python
+check: $(BUILD)/check $(if $(plain_suites),,check-programs)
+	@DTSS_BUILD=$(abspath $(BUILD)) DTSS_STAGE=$(abspath $(STAGE)) DTSS_SOURCE=$(CURDIR) DTSS_PYTHON=$(abspath $(PACKAGE)) \
+		CHECK_JOBS=$(JOBS) $(BUILD)/check
+
+# The stage and the Python package are built without sanitizers, because tests link them as users do.
+asan: stage python
+	@$(MAKE) --no-print-directory BUILD=$(BUILD)/asan STAGE=$(BUILD)/stage PACKAGE=$(BUILD)/python SANITIZE=address,undefined check
+
+# ---- test programs for the wrappers, built as users build them ----------------------------------------------------
+
+go := $(shell command -v go)
+check-programs: $(BUILD)/wrapper-cpp $(BUILD)/wrapper-python $(if $(go),$(BUILD)/wrapper-go,without-go)
+without-go:
+	@echo 'skipped: the tests of examples/go need go; run make deps-proof'
+
+$(BUILD)/wrapper-cpp: tests/story/wrapper.cpp $(STAGE)/include/dtss.hpp $(STAGE)/lib/libdtss.a | stage
+	$(call say,CXX $<)
+	$(quiet)$(CXX) -std=c++11 -Wall -Wextra $(WERROR) -O1 -I$(STAGE)/include $< $(STAGE)/lib/libdtss.a -pthread -o $@
+$(BUILD)/wrapper-python: tests/story/wrapper.py
+	@mkdir -p $(@D) && printf '#!/bin/sh\nPYTHONPATH=$$DTSS_PYTHON exec "%s" "%s" "$$@"\n' \
+		"$$(python3 -c 'import sys; print(sys.executable)')" $(abspath $<) >$@ && chmod +x $@
+$(BUILD)/wrapper-go: tests/story/wrapper.go $(wildcard examples/go/*.go)
+	$(call say,GO $<)
+	@mkdir -p $(BUILD)/go && cp $< $(BUILD)/go/main.go
+	@printf 'module wrapper\ngo 1.18\nrequire dtss v0.0.0\nreplace dtss => %s\n' $(CURDIR)/examples/go >$(BUILD)/go/go.mod
+	$(quiet)cd $(BUILD)/go && GOFLAGS= GOPROXY=off GOCACHE=$(abspath $(BUILD))/go/cache go build -buildvcs=false -o $(abspath $@) .
+
+# ---- long runs ----------------------------------------------------------------------------------------------------
+
+# Without PART, list the parts with their last results. Some parts take JOBS=N.
+parts := $(patsubst tests/proof/%.sh,%,$(sort $(wildcard tests/proof/*.sh)))
+proof:
+	@mkdir -p $(BUILD)/proof
+	@$(if $(PART),,for p in $(parts); do \
+		echo "$$p: $$(tail -n 1 $(BUILD)/proof/$$p.figures 2>/dev/null || echo 'not run yet; run make proof PART='$$p)"; done)
+	@for p in $(PART); do \
+		rm -f $(BUILD)/proof/$$p.failed; \
+		{ BUILD=$(BUILD) CC='$(CC)' MAKE='$(MAKE)' sh tests/proof/$$p.sh || touch $(BUILD)/proof/$$p.failed; } | \
+			tee $(BUILD)/proof/$$p.figures; \
+		[ ! -e $(BUILD)/proof/$$p.failed ] || exit 1; \
+	done
+
+planted:
+	@BUILD=$(BUILD) CC='$(CC)' MAKE='$(MAKE)' sh tests/planted/run.sh
