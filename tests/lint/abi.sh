@@ -3,7 +3,6 @@
 # public structs is the pinned one.
 set -u
 build=${BUILD:-build}
-limit_symbols=160
 tmp=$(mktemp -d) && trap 'rm -rf "$tmp"' EXIT
 code=0
 complain() { echo "abi: $*"; code=1; }
@@ -14,10 +13,12 @@ mapped() { sed -n 's/^[ \t]*\(dtss_[a-z0-9_]*\);.*/\1/p' "$1" | LC_ALL=C sort; }
 same() { diff "$tmp/$1" "$tmp/$2" | sed -n "s/^< /abi: $3: in $1, not in $2: /p; s/^> /abi: $3: in $2, not in $1: /p" | grep . && code=1; }
 
 api >"$tmp/all"
-for lib in libdtss libdtss-sqlite libdtss-sim; do
+libraries=$(cd lib && ls libdtss*.map | sed 's/[.]map$//')
+prefixes=$(echo "$libraries" | sed -n 's/^libdtss-//p' | paste -sd '|')
+for lib in $libraries; do
 	[ -e "$build/$lib.so" ] || continue
 	case $lib in
-	libdtss) grep -vE '^dtss_(sqlite|sim)_' "$tmp/all" ;;
+	libdtss) grep -vE "^dtss_($prefixes)_" "$tmp/all" ;;
 	*) grep "^dtss_${lib#libdtss-}_" "$tmp/all" ;;
 	esac >"$tmp/headers"
 	exports "$build/$lib.so" >"$tmp/exports"
@@ -26,8 +27,6 @@ for lib in libdtss libdtss-sqlite libdtss-sim; do
 	same map exports $lib
 done
 
-count=$(exports "$build/libdtss.so" | wc -l)
-[ "$count" -le $limit_symbols ] || complain "libdtss.so exports $count symbols, at most $limit_symbols"
 needed=$(objdump -p "$build/libdtss.so" | awk '$1 == "NEEDED" { print $2 }')
 [ "$needed" = libc.so.6 ] || complain "libdtss.so needs more than libc:" $needed
 

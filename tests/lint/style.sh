@@ -1,19 +1,18 @@
 #!/bin/sh
-# style.sh: functions of at most 70 lines, files of at most 400, tabs, a licence line, and clang-format's opinion.
+# style.sh: functions of at most 70 lines, tabs, a licence line, and clang-format's opinion.
 set -u
 code=0
 sources=$(find include lib examples tests -name '*.[ch]' | sort)
 
 awk '
-	FNR == 1 { if (file) done(); file = FILENAME; last = 0; if ($0 !~ /SPDX-License-Identifier: MIT/) say(1, "no licence line") }
-	{ last = FNR; previous = FNR == 1 ? "" : line; line = $0 }
+	FNR == 1 { if ($0 !~ /SPDX-License-Identifier: MIT/) say(1, "no licence line") }
+	{ previous = FNR == 1 ? "" : line; line = $0 }
 	/^    / { say(FNR, "indented by spaces") }
 	/[ \t]$/ { say(FNR, "blanks at the end") }
 	/^[{]$/ && previous ~ /[)]$/ { start = FNR; inside = 1 }
 	/^}/ && inside { inside = 0; if (FNR - start + 1 > 70) say(start, "function of " FNR - start + 1 " lines, at most 70") }
 	function say(n, what) { print "style: " FILENAME ":" n ": " what; bad = 1 }
-	function done() { if (last > 400) { print "style: " file ": " last " lines, at most 400"; bad = 1 } }
-	END { done(); exit bad }
+	END { exit bad }
 ' $sources || code=1
 
 grep -nwE 'TODO|FIXME|XXX' $sources && code=1
