@@ -1,0 +1,49 @@
+#!/bin/sh
+# SPDX-License-Identifier: MIT
+# layers.sh: includes and calls follow the module order in lib/README.md, programs use only public headers, no directory
+# has more than 40 C files, and tests/unit mirrors the source directories.
+set -u
+build=${BUILD:-build}
+
+# A module may use itself and the modules in earlier groups. Modules in one group (joined by commas) are independent.
+order='base cron codec core,agent,schedule,link,store,transport node runtime,sim'
+
+# Both functions print lines of the form "SOURCE_FILE USED_PATH".
+includes() {
+	grep -rHE --include='*.[ch]' '^#[[:space:]]*include' lib examples |
+		sed -nE 's/^([^:]*):[^"<]*("([^"]*)"|<([^>]*\.\.[^>]*)>).*/\1 \3\4/p'
+}
+calls() {
+	find lib -name '*.c' | sed "s|\(.*\)c$|$build/\1o|" | while read -r object; do
+		[ ! -e "$object" ] || echo "$object" # A backend is not built if its package is missing.
+	done | xargs nm -Ag | sed "s|^$build/||; s/[.]o:/.c /" | awk '
+		$(NF - 1) == "U" { used[$1 " " $NF]; next }
+		{ home[$NF] = substr($1, length("lib/") + 1) }
+		END { for (use in used) { split(use, part); if (part[2] in home) print part[1], home[part[2]] ":" part[2] } }'
+}
+
+check_order() {
+	awk -v order="$order" '
+		BEGIN { for (i = split(order, group); i; i--) for (j = split(group[i], name, ","); j; j--) rank[name[j]] = i }
+		function reject(reason) { print $1 " uses " $2 ": " reason }
+		{ split($1, from, "/"); split($2, to, "/"); user = from[2]; used = to[1] }
+		$2 ~ /[.][.]\// { reject("write the path from lib/ or examples/"); next }
+		from[1] == "examples" {
+			if (used != user && used != "common") reject("a program may use only include/, its own directory and common/")
+			next
+		}
+		!(user in rank) || !(used in rank) { reject("unknown module; add it to the order in tests/lint/layers.sh"); next }
+		used != user && rank[used] >= rank[user] { reject(user " may not depend on " used); next }
+		used == "core" && user != "core" && $2 ~ /[.]h$/ && $2 != "core/driver.h" { reject("include core/driver.h instead") }'
+}
+
+{
+	{ includes; calls; } | check_order
+	find lib examples tests -name '*.c' | sed 's|/[^/]*$||' | sort | uniq -c |
+		awk '$1 > 40 { print $2 " has " $1 " C files; the limit is 40, so group them by topic" }'
+	find tests/unit -name '*.c' | sed 's|^tests/unit||; s|/[^/]*$||' | sort -u | while read -r directory; do
+		[ -n "$directory" ] && { [ -d "lib$directory" ] || [ -d "examples$directory" ]; } ||
+			echo "tests/unit$directory has tests but matches no directory in lib/ or examples/"
+	done
+} | sed 's/^/layers: /' | grep . && exit 1
+exit 0

@@ -1,0 +1,10 @@
+#!/bin/sh
+# SPDX-License-Identifier: MIT
+# planted.sh: every mutation in tests/planted still applies to the sources.
+set -u
+code=0
+command -v patch >/dev/null || { echo 'planted: skipped, patch is not installed; run make deps-proof'; [ -z "${CI:-}" ]; exit; }
+for file in tests/planted/*.patch; do
+	patch -p1 -s -f --dry-run <"$file" >/dev/null 2>&1 || { echo "planted: $file no longer applies; update it"; code=1; }
+done
+exit $code

@@ -1,0 +1,46 @@
+#!/bin/sh
+# SPDX-License-Identifier: MIT
+# tidy.sh: run clang-tidy on C and C++ files and ShellCheck on shell scripts, except for the files in exempt.txt.
+set -u
+export LC_ALL=C
+tmp=$(mktemp -d) && trap 'rm -rf "$tmp"' EXIT
+code=0
+
+grep -v '^#' tests/lint/exempt.txt | sort >"$tmp/exempt"
+# The headers of a release are frozen copies.
+find .ci include lib examples man pkgconfig tests -path 'tests/release/*/include' -prune -o -type f -print | sort >"$tmp/all"
+comm -13 "$tmp/all" "$tmp/exempt" | sed 's|.*|tidy: & does not exist; update its line in tests/lint/exempt.txt|' | grep . && code=1
+comm -23 "$tmp/all" "$tmp/exempt" >"$tmp/new"
+
+# Outside CI, a missing tool is reported but is not a failure.
+installed() {
+	command -v "$1" >/dev/null && return
+	echo "tidy: skipped $1, which is not installed; run make deps-proof"
+	[ -z "${CI:-}" ] || code=1
+	return 1
+}
+
+# tidy PATTERN FLAG...: check the new files that match PATTERN, one process per CPU.
+tidy() {
+	pattern=$1
+	shift
+	# shellcheck disable=SC2086 # PACKAGE_CFLAGS is a list of flags.
+	grep -E "$pattern" "$tmp/new" | xargs -r -P "$(nproc)" -I{} clang-tidy-14 --quiet {} -- "$@" \
+		-Iinclude -Ilib -Iexamples -Itests ${PACKAGE_CFLAGS:-} >"$tmp/log" 2>&1 || code=1
+	grep -v '^[0-9]* warnings\{0,1\} generated' "$tmp/log"
+}
+
+if installed clang-tidy-14; then
+	tidy '[.][ch]$' -x c -std=c11 -D_GNU_SOURCE
+	tidy '[.](cpp|hpp|cc)$' -x c++ -std=c++11
+fi
+if installed shellcheck; then
+	while read -r file; do
+		case $file in
+		*/corpus/*) ;;
+		*.sh | *.bash) echo "$file" ;;
+		*) head -n 1 "$file" | grep -aqE '^#!.*[/ ](ba|da)?sh( |$)' && echo "$file" ;;
+		esac
+	done <"$tmp/new" | xargs -r shellcheck --format=gcc || code=1
+fi
+exit $code
