@@ -111,7 +111,7 @@ static int walk_is_there(struct wire_in *in, struct walk *w, const char *when)
 {
 	if (*when == '\0')
 		return 1;
-	if (strcmp(when, ", if done") == 0)
+	if (strcmp(when, ", if ok") == 0)
 		return walk_value(w, "result", 6) == 0;
 	ck_assert_msg(strncmp(when, ", bit ", 6) == 0, "what is \"%s\"?", when);
 	walk_news(in, w);
@@ -120,15 +120,15 @@ static int walk_is_there(struct wire_in *in, struct walk *w, const char *when)
 
 static void walk_by_type(struct wire_in *in, struct walk *w)
 {
-	int answer = strcmp(w->t->rows[w->first].table, "answer") == 0;
+	int answer = strcmp(w->t->rows[w->first].table, "response") == 0;
 	uint64_t type = walk_value(w, "type", 4);
 	size_t i;
 
 	if (answer && walk_value(w, "result", 6) != 0) {
-		walk_table(w->t, in, "refusal");
+		walk_table(w->t, in, "error");
 		return;
 	}
-	for (i = page_table(w->t, "Types"); strcmp(w->t->rows[i].table, "Types") == 0; i++) {
+	for (i = page_table(w->t, "Request types"); strcmp(w->t->rows[i].table, "Request types") == 0; i++) {
 		if ((uint64_t)atoi(w->t->rows[i].cells[0]) != type)
 			continue;
 		w->t->rows[i].seen = 1;
@@ -221,8 +221,8 @@ void page_walk(struct page_tables *t, const uint8_t *data, size_t len)
 	struct wire_in in = wire_part(data, len);
 	size_t i;
 
-	for (i = page_table(t, "Kinds"); i < t->count; i++)
-		if (strcmp(t->rows[i].table, "Kinds") == 0 && atoi(t->rows[i].cells[0]) == data[5])
+	for (i = page_table(t, "Frame kinds"); i < t->count; i++)
+		if (strcmp(t->rows[i].table, "Frame kinds") == 0 && atoi(t->rows[i].cells[0]) == data[5])
 			break;
 	ck_assert_msg(i < t->count, "there is no kind %d", data[5]);
 	t->rows[i].seen = 1;

@@ -8,8 +8,8 @@
 /*
  * dtss_link(7) as its readers take it who write a client with it: its tables lead through bytes, field by field.
  *
- *      .Ss once
- *      .It key Ta text Ta no other request of anybody has it
+ *      .Ss idempotency
+ *      .It key Ta text Ta the idempotency key, unique across all requests of all clients
  */
 struct page_row {
 	const char *table;

@@ -77,7 +77,7 @@ END_TEST
 #define NAME_OF(kind, member, max) #member,
 #define NAMES(table, list) static const char *const table##_names[] = { list(NAME_OF) NULL };
 #define TABLES(X)                                                                                                      \
-	X(once, FIELDS_ONCE)                                                                                           \
+	X(idempotency, FIELDS_ONCE)                                                                                    \
 	X(filter, FIELDS_FILTER)                                                                                       \
 	X(query, FIELDS_QUERY)                                                                                         \
 	X(many, FIELDS_MANY)                                                                                           \
@@ -91,7 +91,7 @@ END_TEST
 	X(many_done, FIELDS_MANY_DONE)                                                                                 \
 	X(scheduled, FIELDS_SCHEDULE)                                                                                  \
 	X(group, FIELDS_GROUP)                                                                                         \
-	X(link, FIELDS_LINKS)                                                                                          \
+	X(lineage, FIELDS_LINKS)                                                                                       \
 	X(array, FIELDS_INDICES)
 TABLES(NAMES)
 
@@ -233,8 +233,8 @@ START_TEST(requests_have_their_numbers_where_the_page_says)
 	HAS("event", a->u.events.events[3], type);
 	HAS("events", a->u.events, last);
 	page_walk(&page, bytes, answer_encode(&refusal.answer, NULL, 0, 0, bytes, sizeof bytes));
-	HAS("refusal", refusal.answer.problem, index);
-	ck_assert_uint_eq(page_row(&page, "refusal", "subject")->value, refusal.answer.u.submit.conflict.v);
+	HAS("error", refusal.answer.problem, index);
+	ck_assert_uint_eq(page_row(&page, "error", "subject")->value, refusal.answer.u.submit.conflict.v);
 	page_tables_close(&page);
 }
 END_TEST
@@ -277,11 +277,11 @@ static void has_numbers(const char *item, const char *const *names, const uint32
 
 START_TEST(the_page_has_the_numbers_of_the_headers)
 {
-	HAS_NUMBERS("states", DTSS_TASK_STATE_MAP, 1); /* the first is not seen */
+	HAS_NUMBERS("task states", DTSS_TASK_STATE_MAP, 1); /* the first is not seen */
 	HAS_NUMBERS("causes", DTSS_CAUSE_MAP, 0);
-	HAS_NUMBERS("statuses", DTSS_WORKER_STATUS_MAP, 0);
-	HAS_NUMBERS("events", DTSS_EVENT_MAP, 0);
-	HAS_NUMBERS("slots", DTSS_SLOT_MAP, 0);
+	HAS_NUMBERS("worker statuses", DTSS_WORKER_STATUS_MAP, 0);
+	HAS_NUMBERS("event types", DTSS_EVENT_MAP, 0);
+	HAS_NUMBERS("skip reasons (skipped_for)", DTSS_SLOT_MAP, 0);
 }
 END_TEST
 
