@@ -11,18 +11,18 @@
 #define DTSS_ERROR_MAP(X)                                                                                              \
 	X(DTSS_OK, 0, "success")                                                                                       \
 	X(DTSS_E_NOMEM, -1, "out of memory; nothing was changed")                                                      \
-	X(DTSS_E_INVALID, -2, "an argument is not valid")                                                              \
-	X(DTSS_E_TOO_BIG, -3, "an argument is over its limit")                                                         \
+	X(DTSS_E_INVALID, -2, "invalid argument")                                                                      \
+	X(DTSS_E_TOO_BIG, -3, "an argument exceeds its limit")                                                         \
 	X(DTSS_E_FULL, -4, "a table or queue is full; it may work later")                                              \
-	X(DTSS_E_NOT_FOUND, -5, "there is no such object")                                                             \
-	X(DTSS_E_CONFLICT, -6, "the key is already used for another task")                                             \
-	X(DTSS_E_FENCED, -7, "the fence is stale: this attempt was superseded or has ended")                           \
-	X(DTSS_E_STATE, -8, "the state of the object does not allow it")                                               \
+	X(DTSS_E_NOT_FOUND, -5, "not found")                                                                           \
+	X(DTSS_E_CONFLICT, -6, "the idempotency key is already used by a different task")                              \
+	X(DTSS_E_FENCED, -7, "stale fencing token: the attempt was superseded or has ended")                           \
+	X(DTSS_E_STATE, -8, "the operation is not allowed in the current state")                                       \
 	X(DTSS_E_NO_WORKER, -9, "no available worker matching requirements")                                           \
-	X(DTSS_E_STALE, -10, "a newer incarnation of this worker is registered")                                       \
+	X(DTSS_E_STALE, -10, "a newer process has registered under this worker's name")                                \
 	X(DTSS_E_EPOCH, -11, "another scheduler leads with a newer epoch")                                             \
 	X(DTSS_E_NOT_LEADER, -12, "this scheduler does not lead")                                                      \
-	X(DTSS_E_CORRUPT, -13, "the data is damaged")                                                                  \
+	X(DTSS_E_CORRUPT, -13, "the data is corrupt")                                                                  \
 	X(DTSS_E_VERSION, -14, "the data was written by a newer version")                                              \
 	X(DTSS_E_IO, -15, "input or output failed")                                                                    \
 	X(DTSS_E_BUSY, -16, "the store is in use by another process")                                                  \
@@ -31,12 +31,12 @@
 	X(DTSS_E_COMPACTED, -19, "the requested history has been compacted")                                           \
 	X(DTSS_E_AGAIN, -20, "not now; try again")                                                                     \
 	X(DTSS_E_CLOSED, -21, "the object is closed")                                                                  \
-	X(DTSS_E_BUG, -22, "an internal invariant does not hold; please report it")                                    \
-	X(DTSS_E_UNSUPPORTED, -23, "not supported here")                                                               \
-	X(DTSS_E_NOT_OURS, -24, "the file is not a store of this library")                                             \
-	X(DTSS_E_OFFSET, -25, "the offset does not follow what is stored")                                             \
-	X(DTSS_E_FORKED, -26, "the object belongs to the process that this one was forked from")                       \
-	X(DTSS_E_REUSED, -27, "the key was already used for another request")
+	X(DTSS_E_BUG, -22, "internal error in libdtss; please report it as a bug")                                     \
+	X(DTSS_E_UNSUPPORTED, -23, "operation not supported")                                                          \
+	X(DTSS_E_NOT_OURS, -24, "the file is not a libdtss store")                                                     \
+	X(DTSS_E_OFFSET, -25, "the offset is past the end of the stored data")                                         \
+	X(DTSS_E_FORKED, -26, "a handle opened before a fork cannot be used in the child process")                     \
+	X(DTSS_E_REUSED, -27, "the idempotency key was already used for a different request")
 
 enum dtss_error {
 #define DTSS_ERROR_ENUM(name, value, text) name = value,

@@ -335,7 +335,7 @@ static size_t answer_put_refusal(const struct dtss_answer *answer, void *buf, si
 	refusal.type = answer->type;
 	refusal.result = DTSS_E_TOO_BIG;
 	refusal.problem.field = "";
-	refusal.problem.expected = "an answer of at most 67108864 bytes";
+	refusal.problem.expected = "a response of at most 67108864 bytes";
 	return answer_encode(&refusal, NULL, 0, 0, buf, cap);
 }
 

@@ -34,7 +34,7 @@ static int heartbeat_check_resources(const struct dtss_heartbeat *hb, struct dts
 			return problem_say(ret, DTSS_E_TOO_BIG, "resources", "amounts of at most 2^52", i);
 		for (j = 0; j < i; j++)
 			if (strcmp(hb->resources[j].name, r->name) == 0)
-				return problem_say(ret, DTSS_E_INVALID, "resources", "each name once", i);
+				return problem_say(ret, DTSS_E_INVALID, "resources", "unique resource names", i);
 	}
 	return 0;
 }
@@ -44,17 +44,18 @@ int heartbeat_check(const struct dtss_heartbeat *hb, struct dtss_problem *ret)
 	int error;
 
 	if (!hb->name || !*hb->name)
-		return problem_say(ret, DTSS_E_INVALID, "worker_id", "not empty", 0);
+		return problem_say(ret, DTSS_E_INVALID, "worker_id", "a non-empty string", 0);
 	if (strlen(hb->name) > DTSS_NAME_LEN_MAX)
 		return problem_say(ret, DTSS_E_TOO_BIG, "worker_id", "at most 255 bytes", 0);
 	if (hb->kind != DTSS_WORKER_AGENT && hb->kind != DTSS_WORKER_PLACEMENT)
-		return problem_say(ret, DTSS_E_INVALID, "kind", "1 or 2", 0);
+		return problem_say(ret, DTSS_E_INVALID, "kind", "1 (DTSS_WORKER_AGENT) or 2 (DTSS_WORKER_PLACEMENT)",
+				   0);
 	if (hb->max_tasks > DTSS_WORKER_TASKS_MAX)
 		return problem_say(ret, DTSS_E_TOO_BIG, "max_tasks", "0..65535", 0);
 	if (hb->address && strlen(hb->address) > DTSS_ADDRESS_LEN_MAX)
 		return problem_say(ret, DTSS_E_TOO_BIG, "address", "at most 255 bytes", 0);
 	if (hb->kind == DTSS_WORKER_AGENT && !hb->incarnation)
-		return problem_say(ret, DTSS_E_INVALID, "incarnation", "greater than 0", 0);
+		return problem_say(ret, DTSS_E_INVALID, "incarnation", "a number greater than 0", 0);
 	if (hb->held_count > HEARTBEAT_HELD_MAX)
 		return problem_say(ret, DTSS_E_TOO_BIG, "held", "at most 131070 attempts", hb->held_count);
 	error = heartbeat_check_tags(hb, ret);

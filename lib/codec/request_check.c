@@ -17,7 +17,7 @@ static int request_check_specs(const struct dtss_task_spec *specs, size_t count,
 	int error;
 
 	if (specs == NULL || count == 0 || count > DTSS_SUBMIT_MANY_MAX)
-		return problem_say(ret, DTSS_E_INVALID, "tasks", "1 to 10000 specifications", 0);
+		return problem_say(ret, DTSS_E_INVALID, "tasks", "1 to 10000 task specifications", 0);
 	for (i = 0; i < count; i++) {
 		if (spec_resolve(&spec, (const void *)((const char *)specs + i * specs->size)) < 0)
 			error = problem_say(ret, DTSS_E_INVALID, "size", "sizeof(struct dtss_task_spec)", 0);
@@ -36,7 +36,8 @@ static int request_check_query(const struct dtss_task_query *query, struct dtss_
 	struct dtss_task_query known;
 
 	return query == NULL || size_import(&known, sizeof known, query) < 0 ?
-		       problem_say(ret, DTSS_E_INVALID, "size", "a query that this library knows", 0) :
+		       problem_say(ret, DTSS_E_INVALID, "size",
+				   "a query whose struct size this library version supports", 0) :
 		       DTSS_OK;
 }
 
@@ -45,7 +46,7 @@ static int request_check_many(const struct dtss_many *many, struct dtss_problem 
 	struct dtss_many known;
 
 	if (many == NULL || size_import(&known, sizeof known, many) < 0)
-		return problem_say(ret, DTSS_E_INVALID, "size", "what this library knows", 0);
+		return problem_say(ret, DTSS_E_INVALID, "size", "a struct size that this library version supports", 0);
 	return request_check_query(known.query, ret);
 }
 
@@ -66,7 +67,7 @@ static int request_check_schedule(const struct dtss_schedule_request *request, s
 	struct dtss_schedule def;
 
 	if (request == NULL || size_import(&known, sizeof known, request) < 0)
-		return problem_say(ret, DTSS_E_INVALID, "schedule", "a request that this library knows", 0);
+		return problem_say(ret, DTSS_E_INVALID, "schedule", "a request that this library version supports", 0);
 	return known.schedule != NULL ? plan_import(&def, known.schedule, ret) : DTSS_OK;
 }
 
@@ -77,9 +78,11 @@ int request_check(const struct dtss_request *request, struct dtss_problem *ret_p
 
 	if (size_import(&r, sizeof r, request) < 0 || r.type < DTSS_REQUEST_SUBMIT || r.type > REQUEST_TYPE_LAST ||
 	    (r.type > DTSS_REQUEST_MANY && r.type < DTSS_REQUEST_SCHEDULE))
-		return problem_say(ret_problem, DTSS_E_INVALID, "type", "a request that this library knows", 0);
+		return problem_say(ret_problem, DTSS_E_INVALID, "type", "a request that this library version supports",
+				   0);
 	if (r.once != NULL && size_import(&once, sizeof once, r.once) < 0)
-		return problem_say(ret_problem, DTSS_E_INVALID, "once", "a size that this library knows", 0);
+		return problem_say(ret_problem, DTSS_E_INVALID, "once",
+				   "a struct size that this library version supports", 0);
 	switch (r.type) {
 	case DTSS_REQUEST_SUBMIT:
 		return request_check_specs(r.u.submit.specs, r.u.submit.count, ret_problem);
@@ -93,7 +96,8 @@ int request_check(const struct dtss_request *request, struct dtss_problem *ret_p
 		return request_check_schedule(r.u.schedule, ret_problem);
 	case DTSS_REQUEST_LOG_APPEND:
 		if (r.u.log_append.chunk.data == NULL && r.u.log_append.chunk.len > 0)
-			return problem_say(ret_problem, DTSS_E_INVALID, "data", "the bytes to append", 0);
+			return problem_say(ret_problem, DTSS_E_INVALID, "data",
+					   "a non-NULL pointer to the data to append", 0);
 		return DTSS_OK;
 	default:
 		return DTSS_OK;

@@ -72,16 +72,16 @@ static int check_words(const struct dtss_schedule *def, struct dtss_problem *pro
 	if (def->signal != NULL && (def->signal[0] == '\0' || strlen(def->signal) > DTSS_NAME_LEN_MAX))
 		return plan_refuse(problem, DTSS_E_INVALID, "signal", "1 to 255 bytes");
 	if (def->signal != NULL && def->overlap == DTSS_OVERLAP_QUEUE)
-		return plan_refuse(problem, DTSS_E_INVALID, "overlap", "with a signal: skip, allow or cancel_old");
+		return plan_refuse(problem, DTSS_E_INVALID, "overlap", "skip, allow or cancel_old with a signal");
 	if (def->zone != NULL && strlen(def->zone) > DTSS_NAME_LEN_MAX)
-		return plan_refuse(problem, DTSS_E_INVALID, "zone", "a name such as Europe/Berlin");
+		return plan_refuse(problem, DTSS_E_INVALID, "zone", "a time zone name such as Europe/Berlin");
 	if (def->except != NULL && (strlen(def->except) > EXCEPT_LEN_MAX || !days_valid(def->except)))
 		return plan_refuse(problem, DTSS_E_INVALID, "except",
-				   "days such as 2026-12-24 or 2026-12-24..2027-01-01");
+				   "dates such as 2026-12-24 or 2026-12-24..2027-01-01");
 	if (def->when == NULL && def->signal != NULL)
 		return 0;
 	if (def->when == NULL || strlen(def->when) > WHEN_LEN_MAX)
-		return plan_refuse(problem, DTSS_E_INVALID, "when", "an expression of at most 256 bytes");
+		return plan_refuse(problem, DTSS_E_INVALID, "when", "a cron expression of at most 256 bytes");
 	if (dtss_cron_parse(&cron, def->when, &wrong) != 0)
 		return plan_refuse(problem, DTSS_E_INVALID, "when", wrong.reason);
 	return 0;
@@ -92,10 +92,10 @@ static int check_files(const struct dtss_schedule *def, struct dtss_problem *pro
 {
 	if (signal_is_file(def->signal) && def->overlap == DTSS_OVERLAP_SKIP)
 		return plan_refuse(problem, DTSS_E_INVALID, "overlap",
-				   "allow: skip would lose each file that comes while another is worked on");
+				   "allow, because skip would drop files that arrive while a task is running");
 	if (def->when != NULL && signal_file_needed(def->signal, def->task))
 		return plan_refuse(problem, DTSS_E_INVALID, "when",
-				   "none: {} is the path of a file, and there is none when it is time");
+				   "no cron expression, because {} needs a file path and a timed run has no file");
 	return 0;
 }
 
@@ -106,7 +106,7 @@ static int plan_check(const struct dtss_schedule *def, struct dtss_problem *prob
 	if (error != 0)
 		return error;
 	if (def->rules > 7)
-		return plan_refuse(problem, DTSS_E_INVALID, "rules", "bits of enum dtss_cron_rule");
+		return plan_refuse(problem, DTSS_E_INVALID, "rules", "a combination of enum dtss_cron_rule flags");
 	if (def->missed > DTSS_MISSED_ALL)
 		return plan_refuse(problem, DTSS_E_INVALID, "missed", "run_once, skip or run_all");
 	if (def->overlap > DTSS_OVERLAP_CANCEL)
@@ -115,21 +115,21 @@ static int plan_check(const struct dtss_schedule *def, struct dtss_problem *prob
 		return plan_refuse(problem, DTSS_E_INVALID, "each", "a tag of 1 to 64 bytes");
 	if (def->each != NULL && (def->signal != NULL || def->overlap == DTSS_OVERLAP_QUEUE))
 		return plan_refuse(problem, DTSS_E_INVALID, def->signal != NULL ? "signal" : "overlap",
-				   def->signal != NULL ? "none, for each worker of a tag" :
-							 "for each worker of a tag: skip, allow or cancel_old");
+				   def->signal != NULL ? "no signal when \"each\" is set" :
+							 "skip, allow or cancel_old when \"each\" is set");
 	if (def->missed_max > DTSS_MISSED_RUNS_MAX)
 		return plan_refuse(problem, DTSS_E_INVALID, "missed_max", "at most 1000");
 	if (def->missed_ms > DURATION_MAX || def->splay_ms > DURATION_MAX)
 		return plan_refuse(problem, DTSS_E_INVALID, def->missed_ms > DURATION_MAX ? "missed_ms" : "splay_ms",
 				   "at most a year");
 	if (def->end_ns != 0 && def->end_ns <= def->begin_ns)
-		return plan_refuse(problem, DTSS_E_INVALID, "end", "a time after the beginning");
+		return plan_refuse(problem, DTSS_E_INVALID, "end", "a time later than the schedule's start");
 	if (def->task == NULL)
-		return plan_refuse(problem, DTSS_E_INVALID, "task", "a task");
+		return plan_refuse(problem, DTSS_E_INVALID, "task", "a task specification");
 	if (def->task->key != NULL)
-		return plan_refuse(problem, DTSS_E_INVALID, "task.key", "none: each slot has a task of its own");
+		return plan_refuse(problem, DTSS_E_INVALID, "task.key", "no key, because each run is a new task");
 	if (def->task->after_count > 0)
-		return plan_refuse(problem, DTSS_E_INVALID, "task.after", "none: those tasks have long ended by then");
+		return plan_refuse(problem, DTSS_E_INVALID, "task.after", "no dependencies in a scheduled task");
 	return check_files(def, problem);
 }
 
@@ -143,7 +143,7 @@ static int plan_check_task(const struct dtss_task_spec *task, struct dtss_proble
 	if (task->label_count > DTSS_LABELS_MAX - 2 || slot_label(task, SLOT_LABEL) != NULL ||
 	    slot_label(task, SLOT_LABEL_SCHEDULE) != NULL)
 		return plan_refuse(problem, DTSS_E_INVALID, "task.labels",
-				   "at most 30, and neither schedule nor slot: the schedule adds those");
+				   "at most 30 labels, none named \"schedule\" or \"slot\" (both are reserved)");
 	return 0;
 }
 
@@ -152,7 +152,7 @@ int plan_import(struct dtss_schedule *ret_def, const struct dtss_schedule *their
 	int error = size_import(ret_def, sizeof *ret_def, theirs);
 
 	if (error != 0)
-		return plan_refuse(problem, error, "schedule", "a schedule");
+		return plan_refuse(problem, error, "schedule", "a schedule definition");
 	if (ret_def->signal != NULL && ret_def->signal[0] == '\0')
 		ret_def->signal = NULL;
 	if (ret_def->signal != NULL && ret_def->when != NULL && ret_def->when[0] == '\0')

@@ -28,7 +28,7 @@ static int spec_check_nonempty(struct dtss_problem *ret, const char *field, size
 			       const char *at_most)
 {
 	if (s == NULL || s[0] == '\0')
-		return problem_say(ret, DTSS_E_INVALID, field, "not empty", index);
+		return problem_say(ret, DTSS_E_INVALID, field, "a non-empty string", index);
 	return spec_check_text(ret, field, index, s, max, at_most);
 }
 
@@ -49,7 +49,7 @@ static int spec_check_array(struct dtss_problem *ret, const char *field, const v
 	if (count > max)
 		return problem_say(ret, DTSS_E_TOO_BIG, field, at_most, max);
 	if (count > 0 && array == NULL)
-		return problem_say(ret, DTSS_E_INVALID, field, "not NULL", 0);
+		return problem_say(ret, DTSS_E_INVALID, field, "a non-NULL array", 0);
 	return DTSS_OK;
 }
 
@@ -113,7 +113,7 @@ static int spec_check_argv(const struct dtss_task_spec *spec, struct dtss_proble
 	for (i = 0; i < spec->argc && error == DTSS_OK; i++)
 		error = spec_check_long(ret, "argv", i, spec->argv[i]);
 	if (error == DTSS_OK && spec->argc > 0 && spec->argv[0][0] == '\0')
-		error = problem_say(ret, DTSS_E_INVALID, "argv", "a program name first, not empty", 0);
+		error = problem_say(ret, DTSS_E_INVALID, "argv", "a non-empty program name as the first element", 0);
 	return error;
 }
 
@@ -125,7 +125,7 @@ static int spec_check_env(const struct dtss_task_spec *spec, struct dtss_problem
 	for (i = 0; i < spec->env_count && error == DTSS_OK; i++) {
 		error = spec_check_long(ret, "env", i, spec->env[i].name);
 		if (error == DTSS_OK && (spec->env[i].name[0] == '\0' || strchr(spec->env[i].name, '=') != NULL))
-			error = problem_say(ret, DTSS_E_INVALID, "env", "names that are not empty and have no '='", i);
+			error = problem_say(ret, DTSS_E_INVALID, "env", "non-empty variable names without '='", i);
 		if (error == DTSS_OK)
 			error = spec_check_long(ret, "env", i, spec->env[i].value);
 	}
@@ -194,15 +194,17 @@ static int spec_check_after(const struct dtss_task_spec *spec, struct dtss_probl
 	for (i = 0; i < spec->after_count && error == DTSS_OK; i++) {
 		if (after[i].task.v == 0 ||
 		    (after[i].task.v > DTSS_TASK_ID_MAX && !spec_is_sibling(after[i].task.v, DTSS_SUBMIT_MANY_MAX)))
-			error = problem_say(ret, DTSS_E_INVALID, "after", "the id of a task", i);
+			error = problem_say(ret, DTSS_E_INVALID, "after", "the ID of a task", i);
 		else if (after[i].reserved != 0 || !spec_is_outcome(after[i].outcome))
-			error = problem_say(ret, DTSS_E_INVALID, "after", "an outcome that is a final state, or 0", i);
+			error = problem_say(ret, DTSS_E_INVALID, "after", "an outcome that is a terminal state, or 0",
+					    i);
 		else if (spec_when(spec, i) >= DTSS_AFTER_WHENS)
 			error = problem_say(ret, DTSS_E_INVALID, "after_when",
 					    "ok, any, notok, except, started or each", i);
 		else if (spec_when(spec, i) == DTSS_AFTER_EACH &&
 			 (spec->array == NULL || spec->array[0] == '\0' || spec->array_of != 0))
-			error = problem_say(ret, DTSS_E_INVALID, "after_when", "each only of an array", i);
+			error = problem_say(ret, DTSS_E_INVALID, "after_when",
+					    "a condition other than \"each\", which is only for array tasks", i);
 	}
 	return error;
 }
@@ -232,9 +234,9 @@ static int spec_check_notify(const struct dtss_task_spec *spec, struct dtss_prob
 	const uint64_t final = (UINT64_C(1) << DTSS_TASK_STATES) - (UINT64_C(1) << DTSS_TASK_SUCCEEDED);
 
 	if ((spec->notify_on & ~final) != 0)
-		return problem_say(ret, DTSS_E_INVALID, "notify_on", "final states", 0);
+		return problem_say(ret, DTSS_E_INVALID, "notify_on", "terminal states only", 0);
 	if (spec->notify_on != 0 && (spec->notify_run == NULL || spec->notify_run[0] == '\0'))
-		return problem_say(ret, DTSS_E_INVALID, "notify_on", "a notify_run, too", 0);
+		return problem_say(ret, DTSS_E_INVALID, "notify_on", "notify_run to be set as well", 0);
 	return spec->notify_run != NULL ? spec_check_long(ret, "notify_run", 0, spec->notify_run) : DTSS_OK;
 }
 
@@ -246,18 +248,18 @@ static int spec_check_array_names(const struct dtss_task_spec *spec, struct dtss
 	for (i = 0; i < spec->label_count; i++)
 		if (strcmp(spec->labels[i].name, DTSS_LABEL_ARRAY) == 0)
 			return problem_say(ret, DTSS_E_INVALID, "labels",
-					   "no label " DTSS_LABEL_ARRAY ": each index gets one", i);
+					   "no label named " DTSS_LABEL_ARRAY " (reserved in arrays)", i);
 	for (i = 0; i < spec->env_count; i++)
 		if (strcmp(spec->env[i].name, SPEC_ARRAY_ENV "INDEX") == 0 ||
 		    strcmp(spec->env[i].name, SPEC_ARRAY_ENV "TASK") == 0)
 			return problem_say(ret, DTSS_E_INVALID, "env",
 					   "no " SPEC_ARRAY_ENV "INDEX and no " SPEC_ARRAY_ENV
-					   "TASK: each index gets them",
+					   "TASK (reserved in arrays)",
 					   i);
 	if (spec->label_count + SPEC_ARRAY_LABELS > DTSS_LABELS_MAX && spec_array_origin(spec) == 0)
-		return problem_say(ret, DTSS_E_TOO_BIG, "labels", "one less than other tasks: an array adds one", 0);
+		return problem_say(ret, DTSS_E_TOO_BIG, "labels", "at most 31 labels, because an array adds one", 0);
 	if (spec->env_count + SPEC_ARRAY_ENVS > DTSS_ENV_MAX)
-		return problem_say(ret, DTSS_E_TOO_BIG, "env", "five less than other tasks: an array adds them", 0);
+		return problem_say(ret, DTSS_E_TOO_BIG, "env", "at most 1019 variables, because an array adds five", 0);
 	return DTSS_OK;
 }
 
@@ -270,24 +272,23 @@ static int spec_check_indices(const struct dtss_task_spec *spec, struct dtss_pro
 	if (array[0] == '\0')
 		return spec->array_of | spec->max_active | spec->max_failed ?
 			       problem_say(ret, DTSS_E_INVALID, "array",
-					   "the indices that max_active, max_failed and "
-					   "array_of are about",
-					   0) :
+					   "array indices when max_active, max_failed or array_of is set", 0) :
 			       DTSS_OK;
 	error = spec_check_text(ret, "array", 0, array, DTSS_ARRAY_LEN_MAX, SPEC_AT_MOST_BYTES(DTSS_ARRAY_LEN_MAX));
 	if (error < 0)
 		return error;
 	count = indices_count(array);
 	if (count == 0)
-		return problem_say(ret, DTSS_E_INVALID, "array",
-				   "indices that grow, such as 1-1000, 0-99:10 or 1,5,9-12, up to " SPEC_TEXT(
-					   DTSS_ARRAY_INDEX_MAX),
-				   0);
+		return problem_say(
+			ret, DTSS_E_INVALID, "array",
+			"ascending indices such as 1-1000, 0-99:10 or 1,5,9-12, up to " SPEC_TEXT(DTSS_ARRAY_INDEX_MAX),
+			0);
 	if (spec->array_of == 0)
 		return spec_check_array_names(spec, ret);
 	if (count != 1 || spec->max_active != 0 || spec->max_failed != 0)
-		return problem_say(ret, DTSS_E_INVALID, "array", "one index of an array", 0);
-	return spec_check_range(ret, "array_of", spec->array_of, DTSS_TASK_ID_MAX, "the id of a task");
+		return problem_say(ret, DTSS_E_INVALID, "array",
+				   "a single index and no max_active or max_failed when array_of is set", 0);
+	return spec_check_range(ret, "array_of", spec->array_of, DTSS_TASK_ID_MAX, "the ID of a task");
 }
 
 /* How it was called. */
@@ -298,7 +299,7 @@ static int spec_check_call(const struct dtss_task_spec *spec, struct dtss_proble
 	if (error == DTSS_OK)
 		error = spec_check_range(ret, "input", spec->input, DTSS_INPUT_MAX, "0.." SPEC_TEXT(DTSS_INPUT_MAX));
 	if (error == DTSS_OK && spec->input_min > 0 && spec->input == 0)
-		error = problem_say(ret, DTSS_E_INVALID, "input_min", "0 without an input", 0);
+		error = problem_say(ret, DTSS_E_INVALID, "input_min", "0 when the task has no input", 0);
 	if (error == DTSS_OK)
 		error = spec_check_range(ret, "input_min", spec->input_min, DTSS_LOG_STREAM_MAX,
 					 "0.." SPEC_TEXT(DTSS_LOG_STREAM_MAX));
@@ -323,9 +324,9 @@ static int spec_check_retry(const struct dtss_retry *retry, struct dtss_problem 
 		error = problem_say(ret, DTSS_E_INVALID, "retry.backoff_ms_max", "at least retry.backoff_ms_min", 0);
 	if (error == DTSS_OK)
 		error = spec_check_range(ret, "retry.multiplier", retry->multiplier_milli, DTSS_MULTIPLIER_MILLI_MAX,
-					 "1..1000 times");
+					 "a factor from 1 to 1000");
 	if (error == DTSS_OK && retry->multiplier_milli < 1000)
-		error = problem_say(ret, DTSS_E_INVALID, "retry.multiplier", "1..1000 times", 0);
+		error = problem_say(ret, DTSS_E_INVALID, "retry.multiplier", "a factor from 1 to 1000", 0);
 	if (error == DTSS_OK && retry->jitter > DTSS_JITTER_OFF)
 		error = problem_say(ret, DTSS_E_INVALID, "retry.jitter", "on or off", 0);
 	return error;
@@ -344,9 +345,10 @@ static int spec_check_rules(const struct dtss_retry *retry, struct dtss_problem 
 			error = problem_say(ret, DTSS_E_INVALID, "retry.rules", "causes that end an attempt", i);
 		else if (rule->action < DTSS_RETRY_RETRY || rule->action > DTSS_RETRY_QUARANTINE)
 			error = problem_say(ret, DTSS_E_INVALID, "retry.rules",
-					    "an action: retry, fail, ignore or quarantine", i);
+					    "the action retry, fail, ignore or quarantine", i);
 		else if (rule->exit_min > rule->exit_max)
-			error = problem_say(ret, DTSS_E_INVALID, "retry.rules", "exit_min at most exit_max", i);
+			error = problem_say(ret, DTSS_E_INVALID, "retry.rules",
+					    "exit_min to be no greater than exit_max", i);
 	}
 	return error;
 }
@@ -388,7 +390,7 @@ int dtss_spec_check(const struct dtss_task_spec *spec, struct dtss_problem *ret_
 	if (error < 0)
 		return error;
 	if (spec_encode(&resolved, NULL, 0) > DTSS_SPEC_BYTES_MAX)
-		return problem_say(ret_problem, DTSS_E_TOO_BIG, "", SPEC_AT_MOST_BYTES(DTSS_SPEC_BYTES_MAX) " in all",
+		return problem_say(ret_problem, DTSS_E_TOO_BIG, "", SPEC_AT_MOST_BYTES(DTSS_SPEC_BYTES_MAX) " in total",
 				   0);
 	return DTSS_OK;
 }

@@ -27,25 +27,29 @@ static void verify_attempts(const struct dtss_sched *s, const struct task *t, st
 	uint32_t i;
 
 	for (i = 0; i < t->attempt_count; i++) {
-		verify(v, t->tries->at[i].fence > fence, "S6", "fences of a task grow", id, 0);
+		verify(v, t->tries->at[i].fence > fence, "S6", "a task's fencing tokens must increase", id, 0);
 		verify(v, i + 1 == t->attempt_count || t->tries->at[i].state == DTSS_ATTEMPT_ENDED, "S4",
-		       "only the last attempt is live", id, 0);
+		       "only a task's last attempt may be active", id, 0);
 		fence = t->tries->at[i].fence;
 	}
-	verify(v, fence <= s->meta.fence, "S6", "no fence is above the last granted", id, 0);
+	verify(v, fence <= s->meta.fence, "S6", "no fencing token may exceed the last one granted", id, 0);
 	verify(v, t->attempt_count <= DTSS_ATTEMPTS_MAX && t->failed_count <= t->policy->retry.attempts_max, "S11",
-	       "attempts are bounded", id, 0);
-	verify(v, t->lost_count <= t->policy->retry.lost_max, "S11", "losses are bounded", id, 0);
+	       "the attempt count must not exceed its limit", id, 0);
+	verify(v, t->lost_count <= t->policy->retry.lost_max, "S11", "the lost attempt count must not exceed lost_max",
+	       id, 0);
 	if (t->state == DTSS_TASK_LEASED)
-		verify(v, a && a->state == DTSS_ATTEMPT_LEASED, "S9", "a leased task has a leased attempt", id, 0);
+		verify(v, a && a->state == DTSS_ATTEMPT_LEASED, "S9", "a leased task must have a leased attempt", id,
+		       0);
 	else if (t->state == DTSS_TASK_RUNNING && !array_own(t))
-		verify(v, a && a->state == DTSS_ATTEMPT_RUNNING, "S9", "a running task has a running attempt", id, 0);
+		verify(v, a && a->state == DTSS_ATTEMPT_RUNNING, "S9", "a running task must have a running attempt", id,
+		       0);
 	else if (dtss_task_state_terminal(t->state))
-		verify(v, !a || a->state == DTSS_ATTEMPT_STOPPING, "S10", "a finished task runs nothing", id, 0);
+		verify(v, !a || a->state == DTSS_ATTEMPT_STOPPING, "S10",
+		       "a finished task must not have a running attempt", id, 0);
 	else
-		verify(v, !a, "S9", "a waiting task has no live attempt", id, 0);
+		verify(v, !a, "S9", "a waiting task must not have an active attempt", id, 0);
 	if (a && a->sent)
-		verify(v, t->timer.link != NULL, "L2", "a lease has a timer", id, 0);
+		verify(v, t->timer.link != NULL, "L2", "a lease must have a timer", id, 0);
 }
 
 static void verify_array(const struct array *a, struct verify *v)
@@ -58,13 +62,13 @@ static void verify_array(const struct array *a, struct verify *v)
 		live++;
 		waiting += (uint64_t)task_waits(t->state);
 		verify(v, t->kin->array == a && !dtss_task_state_terminal(t->state), "S35",
-		       "an index is where its array says", t->ready.id, 0);
+		       "an array must list only its own unfinished indices", t->ready.id, 0);
 	}
-	verify(v, live == a->live && waiting == a->waiting, "S35", "indices are counted", id, 0);
+	verify(v, live == a->live && waiting == a->waiting, "S35", "an array's counters must match its indices", id, 0);
 	verify(v, far->succeeded + far->failed + far->cancelled + far->skipped + live == far->begun, "S35",
-	       "what has begun and not ended is active", id, 0);
+	       "an array's started indices must be active or finished", id, 0);
 	verify(v, !dtss_task_state_terminal(a->task->state) || !live || a->task->state == DTSS_TASK_CANCELLED, "S35",
-	       "an array ends after its indices", id, 0);
+	       "an array must not finish before its indices", id, 0);
 }
 
 static void verify_task(const struct dtss_sched *s, const struct task *t, struct verify *v)
@@ -72,26 +76,27 @@ static void verify_task(const struct dtss_sched *s, const struct task *t, struct
 	uint64_t id = t->ready.id;
 	uint32_t i, waiting = 0;
 
-	verify(v, id < s->meta.next_task, "S3", "ids were given out", id, 0);
-	verify(v, (t->ready.queued != 0) == (t->state == DTSS_TASK_READY), "L4", "just the ready tasks are queued", id,
-	       0);
+	verify(v, id < s->meta.next_task, "S3", "a task ID must be below the next ID to assign", id, 0);
+	verify(v, (t->ready.queued != 0) == (t->state == DTSS_TASK_READY), "L4",
+	       "a task must be queued if and only if it is ready", id, 0);
 	for (i = 0; i < t->dep_count; i++)
 		waiting += t->deps[i].parent != NULL;
-	verify(v, waiting == t->waiting, "S14", "missing dependencies are counted", id, 0);
+	verify(v, waiting == t->waiting, "S14", "the count of unmet dependencies must be correct", id, 0);
 	verify(v, !task_blocked(t) || t->state == DTSS_TASK_BLOCKED || t->state == DTSS_TASK_HELD, "S14",
-	       "what waits for a task or a signal is blocked or held", id, 0);
+	       "a task that waits for a task or signal must be blocked or held", id, 0);
 	verify(v, task_blocked(t) || t->flags & TASK_AFTER_GROUP || t->state != DTSS_TASK_BLOCKED, "L1",
-	       "a blocked task waits for something", id, 0);
+	       "a blocked task must be waiting for something", id, 0);
 	if (t->state == DTSS_TASK_DELAYED)
-		verify(v, t->timer.link != NULL, "L1", "a delayed task has a timer", id, 0);
+		verify(v, t->timer.link != NULL, "L1", "a delayed task must have a timer", id, 0);
 	if (dtss_task_state_terminal(t->state))
-		verify(v, depend_told(t) || t->resolving, "S15", "children of a finished task are being told", id, 0);
+		verify(v, depend_told(t) || t->resolving, "S15", "the dependents of a finished task must be notified",
+		       id, 0);
 	else if (t->started_ns)
-		verify(v, !task_kin(t)->at_start || task_kin(t)->starting, "L1", "who waits for a start is told of it",
-		       id, 0);
+		verify(v, !task_kin(t)->at_start || task_kin(t)->starting, "L1",
+		       "dependents that wait for a task to start must be notified", id, 0);
 	if (t->key)
-		verify(v, dtss_task_state_terminal(t->state) || t->key->task == t, "S2", "a key belongs to its task",
-		       id, 0);
+		verify(v, dtss_task_state_terminal(t->state) || t->key->task == t, "S2",
+		       "an idempotency key must refer to its task", id, 0);
 	if (array_own(t))
 		verify_array(array_own(t), v);
 	verify_attempts(s, t, v);
@@ -120,10 +125,12 @@ static void verify_tasks(const struct dtss_sched *s, struct verify *v)
 		live[t->state]++;
 		verify_task(s, t, v);
 	}
-	verify(v, count == s->task_count, "S23", "live tasks are counted", 0, 0);
+	verify(v, count == s->task_count, "S23", "the count of unfinished tasks must be correct", 0, 0);
 	for (state = DTSS_TASK_BLOCKED; state < DTSS_TASK_SUCCEEDED; state++) {
-		verify(v, live[state] == s->stats.live[state], "S23", "tasks are counted by state", 0, 0);
-		verify(v, live[state] == verify_tallied(s, state) || !s->epoch, "S23", "and by queue", 0, 0);
+		verify(v, live[state] == s->stats.live[state], "S23", "the task counts per state must be correct", 0,
+		       0);
+		verify(v, live[state] == verify_tallied(s, state) || !s->epoch, "S23",
+		       "the task counts per queue must be correct", 0, 0);
 	}
 }
 
@@ -136,8 +143,8 @@ static void verify_worker(const struct dtss_sched *s, const struct worker *w, st
 	for (t = w->live; t; t = t->tries->next_live) {
 		leased++;
 		running += task_live(t) && task_live(t)->incarnation == w->incarnation;
-		verify(v, task_live(t) && task_live(t)->worker == w, "S23", "a live attempt is where it says",
-		       t->ready.id, w->number);
+		verify(v, task_live(t) && task_live(t)->worker == w, "S23",
+		       "an active attempt must be listed under its own worker", t->ready.id, w->number);
 		for (i = 0; i < w->shape.resource_count; i++) {
 			uint16_t j;
 
@@ -146,13 +153,15 @@ static void verify_worker(const struct dtss_sched *s, const struct worker *w, st
 					taken[i] += t->requirement->pool.resources[j].amount;
 		}
 	}
-	verify(v, leased == w->leased, "S23", "leases of a worker are counted", 0, w->number);
-	verify(v, !w->away || (leased && s->absence.wait_ms), "S29", "who is waited for has work", 0, w->number);
-	verify(v, running <= w->most_tasks, "S13", "no more leases than slots", 0, w->number);
+	verify(v, leased == w->leased, "S23", "a worker's lease count must be correct", 0, w->number);
+	verify(v, !w->away || (leased && s->absence.wait_ms), "S29",
+	       "a worker awaited after downtime must hold a lease", 0, w->number);
+	verify(v, running <= w->most_tasks, "S13", "a worker must not have more leases than slots", 0, w->number);
 	for (i = 0; i < w->shape.resource_count; i++)
-		verify(v, taken[i] == w->shape.taken[i], "S23", "resources of a worker are counted", 0, w->number);
+		verify(v, taken[i] == w->shape.taken[i], "S23", "a worker's resource usage must match its attempts", 0,
+		       w->number);
 	verify(v, w->timer.link != NULL || w->status == DTSS_WORKER_OFFLINE || !s->epoch, "L2",
-	       "a worker's silence is watched", 0, w->number);
+	       "a worker that is not offline must have a heartbeat timer", 0, w->number);
 }
 
 static void verify_once(const struct dtss_sched *s, struct verify *v)
@@ -164,12 +173,13 @@ static void verify_once(const struct dtss_sched *s, struct verify *v)
 	for (o = s->once_first; o; o = o->next, count++) {
 		runs += o->run_count;
 		clients += o->client->first == o ? o->client->runs : 0;
-		verify(v, !s->epoch || !o->next || o->seq <= o->next->seq, "S30", "requests stand as they were done", 0,
-		       0);
-		verify(v, once_valid(o->runs, o->run_count), "S30", "a request was done once", 0, 0);
+		verify(v, !s->epoch || !o->next || o->seq <= o->next->seq, "S30",
+		       "idempotent requests must be listed in execution order", 0, 0);
+		verify(v, once_valid(o->runs, o->run_count), "S30", "an idempotent request must be executed only once",
+		       0, 0);
 	}
-	verify(v, runs == s->once_runs && runs == clients && count == s->onces.count, "S23", "requests are counted", 0,
-	       0);
+	verify(v, runs == s->once_runs && runs == clients && count == s->onces.count, "S23",
+	       "the count of idempotent requests must be correct", 0, 0);
 }
 
 size_t dtss_sched_check(const struct dtss_sched *s, struct dtss_violation *ret_violations, size_t cap)
@@ -189,18 +199,21 @@ size_t dtss_sched_check(const struct dtss_sched *s, struct dtss_violation *ret_v
 		away += w->away;
 		slots += w->status == DTSS_WORKER_ONLINE ? w->max_tasks : 0;
 		used += w->status == DTSS_WORKER_ONLINE ? worker_used(w) : 0;
-		verify(&v, roster_above(s, w->name->text) == w->next, "S26", "workers are listed by name", 0,
-		       w->number);
+		verify(&v, roster_above(s, w->name->text) == w->next, "S26", "the worker list must be sorted by name",
+		       0, w->number);
 	}
-	verify(&v, roster_above(s, "") == s->first_worker, "S26", "the list of workers begins with the first", 0, 0);
+	verify(&v, roster_above(s, "") == s->first_worker, "S26", "the worker list must begin with the first name", 0,
+	       0);
 	for (k = s->key_head; k; k = k->next, keys++)
-		verify(&v, !k->next || k->expires_ns <= k->next->expires_ns, "S2", "keys leave oldest first", k->id, 0);
+		verify(&v, !k->next || k->expires_ns <= k->next->expires_ns, "S2",
+		       "idempotency keys must expire oldest first", k->id, 0);
 	verify_once(s, &v);
-	verify(&v, slots == s->stats.slots && used == s->stats.used, "S23", "slots are counted", 0, 0);
-	verify(&v, away == s->away_count, "S29", "those who are waited for are counted", 0, 0);
-	verify(&v, keys == s->key_count, "S23", "keys are counted", 0, 0);
-	verify(&v, s->stored_seq <= s->closed_seq && s->closed_seq <= s->meta.seq, "S19", "seq only grows", 0, 0);
-	verify(&v, s->closed_seq + s->open.event_count == s->meta.seq, "S19", "events have no gaps", 0, 0);
-	verify(&v, pool_check(s->pool, &slot), "S21", "placement's caches agree with the workers", 0, slot);
+	verify(&v, slots == s->stats.slots && used == s->stats.used, "S23", "the slot counts must be correct", 0, 0);
+	verify(&v, away == s->away_count, "S29", "the count of workers awaited after downtime must be correct", 0, 0);
+	verify(&v, keys == s->key_count, "S23", "the count of idempotency keys must be correct", 0, 0);
+	verify(&v, s->stored_seq <= s->closed_seq && s->closed_seq <= s->meta.seq, "S19",
+	       "sequence numbers must never decrease", 0, 0);
+	verify(&v, s->closed_seq + s->open.event_count == s->meta.seq, "S19", "event numbers must have no gaps", 0, 0);
+	verify(&v, pool_check(s->pool, &slot), "S21", "the placement caches must match the workers", 0, slot);
 	return v.count;
 }

@@ -34,12 +34,12 @@ static const struct field_def {
 	uint32_t last;  /* the greatest that may be written: Sunday is 7 too */
 	uint32_t cycle; /* a range may lead over the end: Fri-Mon */
 } field_defs[] = {
-	[CRON_SECOND] = { "seconds are 0 to 59", NULL, 0, 0, 59, 59, 0 },
-	[CRON_MINUTE] = { "minutes are 0 to 59", NULL, 0, 0, 59, 59, 0 },
-	[CRON_HOUR] = { "hours are 0 to 23", NULL, 0, 0, 23, 23, 0 },
-	[CRON_DAY] = { "days of a month are 1 to 31, or L for the last", NULL, 0, 1, 31, 31, 0 },
-	[CRON_MONTH] = { "months are 1 to 12, or Jan to Dec", month_names, 12, 1, 12, 12, 12 },
-	[CRON_WEEKDAY] = { "weekdays are 0 to 7, or Sun to Sat", weekday_names, 7, 0, 6, 7, 7 },
+	[CRON_SECOND] = { "the second must be 0 to 59", NULL, 0, 0, 59, 59, 0 },
+	[CRON_MINUTE] = { "the minute must be 0 to 59", NULL, 0, 0, 59, 59, 0 },
+	[CRON_HOUR] = { "the hour must be 0 to 23", NULL, 0, 0, 23, 23, 0 },
+	[CRON_DAY] = { "the day of the month must be 1 to 31, or L for the last day", NULL, 0, 1, 31, 31, 0 },
+	[CRON_MONTH] = { "the month must be 1 to 12, or Jan to Dec", month_names, 12, 1, 12, 12, 12 },
+	[CRON_WEEKDAY] = { "the weekday must be 0 to 7, or Sun to Sat", weekday_names, 7, 0, 6, 7, 7 },
 };
 
 /* The part of a field that is being read. */
@@ -159,7 +159,7 @@ static int read_nth(struct field *f, uint32_t first, uint32_t last)
 	uint32_t nth = 0;
 
 	if (take_char(f, '#')) {
-		if (read_number(f, 1, 5, "expected 1 to 5 behind '#'", &nth) < 0)
+		if (read_number(f, 1, 5, "expected 1 to 5 after '#'", &nth) < 0)
 			return -1;
 	} else if (!take_char(f, 'l')) {
 		return 0;
@@ -186,7 +186,8 @@ static int read_last(struct field *f)
 		f->e->near_days |= 1;
 		return 1;
 	}
-	if (take_char(f, '-') && read_number(f, 1, 30, "expected 1 to 30 days before the last", &value) < 0)
+	if (take_char(f, '-') &&
+	    read_number(f, 1, 30, "expected 1 to 30 after 'L-' (days before the last day)", &value) < 0)
 		return -1;
 	f->e->days_left |= UINT32_C(1) << value;
 	return 1;
@@ -195,7 +196,7 @@ static int read_last(struct field *f)
 static int read_step(struct field *f, uint32_t *ret_step)
 {
 	*ret_step = 1;
-	return take_char(f, '/') ? read_number(f, 1, 100000, "expected a step from 1", ret_step) : 0;
+	return take_char(f, '/') ? read_number(f, 1, 100000, "expected a step of 1 to 100000 after '/'", ret_step) : 0;
 }
 
 /* Reads what follows the '-' of a range. The end of one that wraps is counted on into the next cycle. */
@@ -264,7 +265,7 @@ const char *cron_read_field(struct cron_expr *e, enum cron_field_kind kind, cons
 		if (rc == 0)
 			rc = read_range(&f);
 		if (rc >= 0 && *f.at != ',' && !is_end(*f.at))
-			rc = refuse(&f, f.at, f.at == from ? f.def->reason : "this does not belong there");
+			rc = refuse(&f, f.at, f.at == from ? f.def->reason : "unexpected character");
 		if (rc < 0) {
 			problem->at = (size_t)(f.wrong - text);
 			problem->reason = f.reason;

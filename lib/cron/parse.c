@@ -64,7 +64,7 @@ static int parse_fields(struct cron_expr *e, const char *text, struct dtss_cron_
 
 	if (count < 5)
 		return wrong(problem, text, text + strlen(text),
-			     "expected 5 fields: minute, hour, day, month and weekday; or 6 with seconds before them");
+			     "expected 5 fields (minute, hour, day, month, weekday), or 6 with seconds first");
 	e->seconds = count > 5 ? 0 : 1;
 	for (; kind <= CRON_WEEKDAY; kind++) {
 		days = kind == CRON_DAY ? at : days;
@@ -74,8 +74,8 @@ static int parse_fields(struct cron_expr *e, const char *text, struct dtss_cron_
 		at = skip_blanks(at);
 	}
 	if (*at)
-		return wrong(problem, text, at, "expected nothing behind the weekday");
-	return can_match(e) ? 0 : wrong(problem, text, days, "there is never such a day");
+		return wrong(problem, text, at, "unexpected text after the weekday field");
+	return can_match(e) ? 0 : wrong(problem, text, days, "this date never occurs");
 }
 
 /* ---- words ---- */
@@ -83,7 +83,7 @@ static int parse_fields(struct cron_expr *e, const char *text, struct dtss_cron_
 /* "90s", "1h30m"; a bare number is seconds. */
 static int parse_every(struct cron_expr *e, const char *text, const char *at, struct dtss_cron_problem *problem)
 {
-	static const char *const reason = "expected a time from a second to ten years, such as 90s or 1h30m";
+	static const char *const reason = "expected an interval from 1 second to 10 years, such as 90s or 1h30m";
 	static const char units[] = "smhdw";
 	static const int64_t sizes[] = { 1, 60, 3600, CRON_DAY_S, 7 * CRON_DAY_S };
 	const char *from = at;
@@ -150,7 +150,7 @@ static int parse_word(struct cron_expr *e, const char *text, const char *at, str
 	if (len == 3 && memcmp(at, "@at", 3) == 0)
 		return parse_once(e, text, rest, problem);
 	if (*rest)
-		return wrong(problem, text, rest, "expected nothing behind the word");
+		return wrong(problem, text, rest, "unexpected text after the @ keyword");
 	if (len == 7 && memcmp(at, "@reboot", 7) == 0) {
 		e->kind = CRON_REBOOT;
 		return 0;
@@ -159,7 +159,8 @@ static int parse_word(struct cron_expr *e, const char *text, const char *at, str
 		if (strlen(words[i].word) == len && memcmp(words[i].word, at, len) == 0)
 			return parse_fields(e, words[i].fields, problem);
 	return wrong(problem, text, at,
-		     "expected @hourly, @daily, @weekly, @monthly, @yearly, @every TIME, @at TIME or @reboot");
+		     "expected @hourly, @daily, @weekly, @monthly, @yearly, @every INTERVAL, @at "
+		     "TIME or @reboot");
 }
 
 int dtss_cron_parse(struct dtss_cron *ret_cron, const char *text, struct dtss_cron_problem *problem)

@@ -166,7 +166,7 @@ static void put_hours(struct cron_text *t, const struct cron_expr *e)
 		cron_put(t, step == 2 ? "nd hour" : step == 3 ? "rd hour" : "th hour");
 		return;
 	}
-	cron_put(t, " of the hours ");
+	cron_put(t, " during hours ");
 	for (uint32_t hour = first, i = 0; hour <= last; hour++) {
 		if (e->hours >> hour & 1) {
 			cron_put_between(t, i++, cron_count(e->hours), " and ");

@@ -96,7 +96,7 @@ int posix_start(struct posix_wire *wire)
 	pid_t pid, ended;
 
 	if (pipe(fds) < 0)
-		return posix_wire_say(wire, DTSS_E_IO, "%s: cannot be served: %s", wire->path, strerror(errno));
+		return posix_wire_say(wire, DTSS_E_IO, "%s: cannot start dtssd: %s", wire->path, strerror(errno));
 	(void)fcntl(fds[0], F_SETFD, FD_CLOEXEC);
 	(void)fcntl(fds[1], F_SETFD, FD_CLOEXEC);
 	error = start_spawn(wire, fds[1], &pid);
@@ -104,8 +104,8 @@ int posix_start(struct posix_wire *wire)
 	if (error != 0) {
 		(void)close(fds[0]);
 		return posix_wire_say(wire, error == ENOMEM ? DTSS_E_NOMEM : DTSS_E_UNSUPPORTED,
-				      "%s: nobody serves it, and dtssd cannot be started: %s", wire->path,
-				      strerror(error));
+				      "%s: no scheduler is serving this file, and dtssd cannot be started: %s",
+				      wire->path, strerror(error));
 	}
 	do
 		ended = waitpid(pid, &status, 0);
@@ -117,5 +117,5 @@ int posix_start(struct posix_wire *wire)
 		return 0;
 	why = start_reason(said);
 	return posix_wire_say(wire, start_error(status, why[0] == '\0'), "%s",
-			      why[0] != '\0' ? why : "dtssd was killed before it served the file");
+			      why[0] != '\0' ? why : "dtssd was killed before it started serving the file");
 }

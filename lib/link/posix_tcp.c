@@ -176,7 +176,7 @@ static int tcp_answered(struct posix_wire *wire)
 		if (wire->head_len >= 4 && strcmp(wire->head + wire->head_len - 4, "\r\n\r\n") == 0)
 			break;
 		if (wire->head_len == sizeof wire->head - 1)
-			return posix_wire_say(wire, DTSS_E_IO, POSIX_SCHEME "%s: this is no dtssd", wire->path);
+			return posix_wire_say(wire, DTSS_E_IO, POSIX_SCHEME "%s: the server is not dtssd", wire->path);
 	}
 	if (got < 0 && (errno == EAGAIN || errno == EINTR))
 		return DTSS_E_AGAIN;
@@ -190,7 +190,7 @@ static int tcp_answered(struct posix_wire *wire)
 	}
 	wire->head[strcspn(wire->head, "\r")] = '\0';
 	return posix_wire_say(wire, status == 503 ? DTSS_E_NOT_LEADER : DTSS_E_IO, POSIX_SCHEME "%s: %s%s", wire->path,
-			      status == 401 ? "it wants a token, or another one: " : "", wire->head);
+			      status == 401 ? "the token is missing or wrong: " : "", wire->head);
 }
 
 int posix_tcp_go_on(struct posix_wire *wire)

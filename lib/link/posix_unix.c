@@ -37,8 +37,8 @@ static int unix_file(struct posix_wire *wire, char *ret_path, size_t cap)
 	}
 	if (len >= 0 && (size_t)len < cap)
 		return 0;
-	return posix_wire_say(wire, DTSS_E_IO, "%s: cannot be opened: %s", wire->path,
-			      len < 0 ? strerror(errno) : "its path is too long");
+	return posix_wire_say(wire, DTSS_E_IO, "%s: cannot open the file: %s", wire->path,
+			      len < 0 ? strerror(errno) : "the path is too long");
 }
 
 /* A path that is too long for a socket begins at a descriptor of its directory, which gets *ret_dir. */
@@ -98,6 +98,7 @@ int posix_unix_connect(struct posix_wire *wire)
 	if (wire->fd >= 0)
 		return 0;
 	if (errno == ENOENT || errno == ECONNREFUSED)
-		return posix_wire_say(wire, DTSS_E_NOT_FOUND, "%s: nobody serves it", wire->path);
-	return posix_wire_say(wire, DTSS_E_IO, "%s: cannot speak to who serves it: %s", wire->path, strerror(errno));
+		return posix_wire_say(wire, DTSS_E_NOT_FOUND, "%s: no scheduler is serving this file", wire->path);
+	return posix_wire_say(wire, DTSS_E_IO, "%s: cannot connect to the scheduler that serves this file: %s",
+			      wire->path, strerror(errno));
 }

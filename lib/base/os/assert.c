@@ -7,6 +7,6 @@
 void dtss_assert_failed(const char *file, int line, const char *condition)
 {
 	/* Nothing is left to do for an error on stderr; the abort says enough. */
-	(void)fprintf(stderr, "%s:%d: libdtss: this must hold: %s\n", file, line, condition);
+	(void)fprintf(stderr, "%s:%d: libdtss: assertion failed: %s\n", file, line, condition);
 	abort();
 }

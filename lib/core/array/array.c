@@ -147,14 +147,14 @@ int array_prepare(struct dtss_sched *s, const struct dtss_task_spec *spec, struc
 	if (spec->array_of)
 		return kin_get(s, t) ? 0 : DTSS_E_NOMEM;
 	if (t->spec_len + SPEC_ARRAY_BYTES > DTSS_SPEC_BYTES_MAX)
-		return sched_problem(s, DTSS_E_TOO_BIG, "", "at most 261632 bytes in all, of an array", 0);
+		return sched_problem(s, DTSS_E_TOO_BIG, "", "at most 261632 bytes in total for an array", 0);
 	error = array_new(s, spec, t);
 	if (error)
 		return error;
 	t->kin->links.array.count = indices_count(spec->array);
 	DTSS_ASSERT(array_own(t) != NULL);
 	if (t->ready.id + array_own(t)->span > DTSS_TASK_ID_MAX)
-		return sched_problem(s, DTSS_E_FULL, "id", "ids that were not yet used, for all indices", 0);
+		return sched_problem(s, DTSS_E_FULL, "id", "enough unused task IDs for all indices", 0);
 	return array_own(t)->origin ? reopen_prepare(s, array_own(t)) : 0;
 }
 

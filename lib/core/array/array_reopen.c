@@ -18,7 +18,7 @@ int reopen_prepare(struct dtss_sched *s, const struct array *a)
 	DTSS_ASSERT(a->task->state == DTSS_TASK_NEW);
 	if (a->origin > a->task->kin->retry_of)
 		return sched_problem(s, DTSS_E_INVALID, "labels",
-				     "no label " DTSS_LABEL_CONTINUES ": the scheduler gives it", 0);
+				     "no label named " DTSS_LABEL_CONTINUES " (reserved for the scheduler)", 0);
 	if (s->task_count + 2 > s->cfg.tasks_max) /* Without room for the index, it would only fail again. */
 		return sched_problem(s, DTSS_E_FULL, "tasks", "fewer unfinished tasks", 0);
 	return 0;

@@ -19,14 +19,15 @@ void array_tell(struct sentence *out, const struct record_array *far, uint32_t s
 	uint64_t ended = far->succeeded + far->failed + far->cancelled + far->skipped;
 
 	DTSS_ASSERT(far->count > 0);
-	sentence_add(out, "of its ");
+	sentence_add(out, "array of ");
 	sentence_number(out, far->count);
-	sentence_add(out, far->count == 1 ? " index, " : " indices, ");
+	sentence_add(out, far->count == 1 ? " index: " : " indices: ");
 	sentence_number(out, far->succeeded);
 	sentence_add(out, " succeeded");
 	tell_part(out, far->failed, " failed");
-	tell_part(out, far->cancelled, " were cancelled");
-	tell_part(out, far->skipped, " were skipped");
-	tell_part(out, far->begun - ended, dtss_task_state_terminal(state) ? " are cancelled" : " have begun");
-	tell_part(out, far->count - far->begun, dtss_task_state_terminal(state) ? " never began" : " are to begin");
+	tell_part(out, far->cancelled, " cancelled");
+	tell_part(out, far->skipped, " skipped");
+	tell_part(out, far->begun - ended, dtss_task_state_terminal(state) ? " being cancelled" : " active");
+	tell_part(out, far->count - far->begun,
+		  dtss_task_state_terminal(state) ? " never started" : " not started yet");
 }

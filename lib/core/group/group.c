@@ -172,9 +172,10 @@ int group_prepare(struct dtss_sched *s, const struct dtss_task_spec *spec, struc
 	DTSS_ASSERT(t->group == NULL && t->state == DTSS_TASK_NEW);
 	DTSS_ASSERT(!g || g->lasts <= g->live);
 	if (g && g->closed && g->live == g->lasts && !again)
-		return sched_problem(s, DTSS_E_STATE, "group", "a group that has not ended", 0);
+		return sched_problem(s, DTSS_E_STATE, "group", "a group that has not finished", 0);
 	if (!g && name && s->values.count >= DTSS_VALUES_MAX)
-		return sched_problem(s, DTSS_E_FULL, "group", "fewer groups and schedules", 0);
+		return sched_problem(s, DTSS_E_FULL, "group", "fewer groups and schedules (the limit has been reached)",
+				     0);
 	if (!g && name) {
 		g = group_make(s, name);
 		if (!g)
@@ -188,7 +189,7 @@ int group_prepare(struct dtss_sched *s, const struct dtss_task_spec *spec, struc
 	if (!spec->after_group || s->unlinked)
 		return 0;
 	if (!group_find(s, spec->after_group) && !again)
-		return sched_problem(s, DTSS_E_NOT_FOUND, "after_group", "a group that exists", 0);
+		return sched_problem(s, DTSS_E_NOT_FOUND, "after_group", "the name of an existing group", 0);
 	return kin_get(s, t) ? 0 : DTSS_E_NOMEM;
 }
 

@@ -233,7 +233,7 @@ static int cycle_refuse(struct cycles *c, const struct vertex *on)
 		first = first->to;
 	if (!first->spec)
 		return 0;
-	sentence_add(&out, "no cycle: ");
+	sentence_add(&out, "no cycle, found ");
 	vertex_say(&out, first);
 	for (v = first->to; v != first; v = v->to) {
 		if (v->object == v->to->object)

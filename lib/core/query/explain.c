@@ -82,7 +82,7 @@ static void explain_on(const struct dtss_sched *s, struct dtss_explanation *e, s
 	const size_t prefix = sizeof DTSS_TAG_ON - 1;
 
 	e->near = nearest_tag(s, e->subject, prefix);
-	sentence_quoted(out, "no worker and no host is called ", e->subject + prefix, "");
+	sentence_quoted(out, "no worker or host is named ", e->subject + prefix, "");
 	if (e->near && strncmp(e->near, DTSS_TAG_ON, prefix) == 0)
 		sentence_quoted(out, " (did you mean ", e->near + prefix, "?)");
 	else
@@ -100,7 +100,7 @@ static void explain_user(const struct dtss_sched *s, struct dtss_explanation *e,
 	const size_t prefix = sizeof DTSS_TAG_USER - 1;
 
 	e->near = nearest_tag(s, e->subject, prefix);
-	sentence_quoted(out, "no agent runs tasks as user ", e->subject + prefix, "");
+	sentence_quoted(out, "no agent can run tasks as user ", e->subject + prefix, "");
 	if (e->near && is_user(e->near))
 		sentence_quoted(out, " (did you mean ", e->near + prefix, "?)");
 	else
@@ -117,11 +117,9 @@ static int explain_sort(const struct dtss_sched *s, const struct requirement *n,
 	if (!w)
 		return 0;
 	DTSS_ASSERT(w->entry.refuses & n->pool.sort);
-	sentence_add(
-		out,
-		n->pool.sort == TAKES_COMMAND ?
-			"it is a command, and no worker that would fit runs commands: start a dtss-agent" :
-			"it has no command (argv), so it is for a program, and none is registered that would take it");
+	sentence_add(out, n->pool.sort == TAKES_COMMAND ?
+				  "the task is a command, but no matching worker runs commands; start a dtss-agent" :
+				  "the task has no command (argv), and no connected client is registered to handle it");
 	return 1;
 }
 
@@ -133,12 +131,13 @@ static void explain_tag_set(const struct requirement *n, struct sentence *out)
 	DTSS_ASSERT(n->tag_names <= n->name_count);
 	for (i = 0; i < n->tag_names; i++) {
 		if (is_user(n->names[i]->text)) {
-			sentence_quoted(out, "no agent that runs tasks as user ",
-					n->names[i]->text + sizeof DTSS_TAG_USER - 1, " has all the other tags");
+			sentence_quoted(out, "no agent that can run tasks as user ",
+					n->names[i]->text + sizeof DTSS_TAG_USER - 1,
+					" has all the other required tags");
 			return;
 		}
 	}
-	sentence_add(out, n->tag_names ? "no worker has all the tags at once" : "no agent is registered");
+	sentence_add(out, n->tag_names ? "no single worker has all the required tags" : "no agent is registered");
 }
 
 /* 1: no worker has one of the tags; of several the first by bytes, whoever named them first. */
@@ -165,9 +164,9 @@ static int explain_tag(const struct dtss_sched *s, const struct requirement *n, 
 		return 1;
 	}
 	if (strncmp(e->subject, DTSS_TAG_RELEASE, sizeof DTSS_TAG_RELEASE - 1) == 0) {
-		sentence_add(out, "it uses what agents know from release ");
+		sentence_add(out, "the task needs an agent of release ");
 		sentence_add(out, e->subject + sizeof DTSS_TAG_RELEASE - 1);
-		sentence_add(out, " on, and all that are registered are older");
+		sentence_add(out, " or later, but all registered agents are older");
 		return 1;
 	}
 	e->near = nearest_tag(s, e->subject, 0);
@@ -244,21 +243,20 @@ static void explain_waits_for_worker(const struct dtss_sched *s, const struct re
 			explain_tag_set(n, out);
 	} else if (!big) {
 		e->why = DTSS_WHY_RESOURCE;
-		sentence_quoted(out, "no worker has that much of ", e->subject, " in all");
+		sentence_quoted(out, "no matching worker has enough of resource ", e->subject, ", even when idle");
 	} else if (!open) {
 		e->why = DTSS_WHY_NOT_ONLINE;
 		e->subject = NULL;
-		sentence_add(out, "the workers that would fit are offline, silent, stopping, drained or cordoned");
+		sentence_add(out, "all matching workers are offline, unresponsive, stopping, drained or cordoned");
 	} else if (n->parked || !pool_best((struct pool *)s->pool, (struct pool_requirement *)&n->pool)) {
 		e->why = DTSS_WHY_BUSY;
 		e->subject = NULL;
 		sentence_number(out, open);
-		sentence_add(out,
-			     open == 1 ? " worker would fit, and it is full" : " workers would fit, and all are full");
+		sentence_add(out, open == 1 ? " worker matches, but it is busy" : " workers match, but all are busy");
 	} else {
 		e->why = DTSS_WHY_DISPATCHING;
 		e->subject = NULL;
-		sentence_add(out, "it goes out with the next tick, or after tasks that come before it");
+		sentence_add(out, "the task is about to be assigned to a worker, after any tasks ahead of it");
 	}
 }
 
@@ -273,9 +271,8 @@ static void explain_delayed(const struct task *t, struct dtss_time now, struct d
 		left = wall;
 	e->why = DTSS_WHY_DELAYED;
 	e->count = left / NS_PER_MS;
-	sentence_add(out, t->attempt_count ? "backs off after an attempt, for " : "may not start before a time, for ");
+	sentence_add(out, t->attempt_count ? "retry backoff ends in " : "the earliest start time is in ");
 	sentence_span(out, e->count);
-	sentence_add(out, " more");
 }
 
 /* Work that its worker is silent about goes to another one, but not at once. */
@@ -286,9 +283,8 @@ static void explain_silence(const struct dtss_sched *s, const struct task *t, st
 
 	if (task_live(t)->worker->status == DTSS_WORKER_ONLINE)
 		return;
-	sentence_add(out, ", which is silent, and is waited for for ");
+	sentence_add(out, ", which is not responding; the scheduler gives up on it in ");
 	sentence_span(out, until_ns > now.mono_ns ? (until_ns - now.mono_ns) / NS_PER_MS : 0);
-	sentence_add(out, " more");
 }
 
 static void explain_attempt(const struct dtss_sched *s, const struct task *t, struct dtss_time now,
@@ -299,7 +295,7 @@ static void explain_attempt(const struct dtss_sched *s, const struct task *t, st
 	DTSS_ASSERT(a != NULL && a->worker_name != NULL);
 	e->why = t->state == DTSS_TASK_RUNNING ? DTSS_WHY_RUNNING : DTSS_WHY_LEASED;
 	e->subject = a->worker_name->text;
-	sentence_quoted(out, t->state == DTSS_TASK_RUNNING ? "runs on " : "was given to ", e->subject,
+	sentence_quoted(out, t->state == DTSS_TASK_RUNNING ? "running on worker " : "assigned to worker ", e->subject,
 			t->state == DTSS_TASK_RUNNING ? "" : ", which has not yet confirmed the start");
 	if (t->state == DTSS_TASK_RUNNING)
 		explain_silence(s, t, now, out);
@@ -319,7 +315,7 @@ int dtss_sched_explain(struct dtss_sched *s, struct dtss_time now, dtss_task_id 
 		return DTSS_E_NOT_LEADER; /* it decides nothing, so it has no reasons */
 	s->answer_seq = DTSS_NEVER;
 	if (!t)
-		return sched_problem(s, DTSS_E_NOT_FOUND, "id", "the id of a task", 0);
+		return sched_problem(s, DTSS_E_NOT_FOUND, "id", "the ID of a task", 0);
 	text = sched_view_room(s, EXPLAIN_TEXT_MAX + DTSS_NAME_LEN_MAX + 1);
 	if (!text)
 		return DTSS_E_NOMEM;
@@ -330,7 +326,7 @@ int dtss_sched_explain(struct dtss_sched *s, struct dtss_time now, dtss_task_id 
 	e.text = text;
 	if (dtss_task_state_terminal(t->state)) {
 		e.why = DTSS_WHY_FINISHED;
-		sentence_add(&out, "it has ended: ");
+		sentence_add(&out, "the task has ended: ");
 		sentence_add(&out, dtss_task_state_name(t->state));
 		if (array_own(t)) {
 			sentence_add(&out, "; ");
@@ -338,7 +334,7 @@ int dtss_sched_explain(struct dtss_sched *s, struct dtss_time now, dtss_task_id 
 		}
 	} else if (t->state == DTSS_TASK_HELD) {
 		e.why = DTSS_WHY_HELD;
-		sentence_add(&out, "it is held");
+		sentence_add(&out, "the task is on hold until it is released");
 	} else if (t->state == DTSS_TASK_BLOCKED && !t->waiting && !(t->flags & TASK_AWAITS)) {
 		explain_group(t, &e, &out);
 	} else if (t->state == DTSS_TASK_BLOCKED && !t->waiting) {

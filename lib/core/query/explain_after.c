@@ -8,8 +8,8 @@
 
 static const char *const awaited[] = {
 	[DTSS_AFTER_OK] = " to succeed",    [DTSS_AFTER_ANY] = " to end",
-	[DTSS_AFTER_NOTOK] = " to fail",    [DTSS_AFTER_EXCEPT] = " to be failed by its worker",
-	[DTSS_AFTER_STARTED] = " to start", [AFTER_SINGLE] = " of the same name to end",
+	[DTSS_AFTER_NOTOK] = " to fail",    [DTSS_AFTER_EXCEPT] = " to fail because of its worker",
+	[DTSS_AFTER_STARTED] = " to start", [AFTER_SINGLE] = " with the same name to end",
 };
 
 /* The same of all of them, or EXPLAIN_MIXED. */
@@ -64,8 +64,8 @@ void explain_dependency(const struct task *t, struct dtss_explanation *e, struct
 	sentence_add(out, common == EXPLAIN_MIXED ? "" : awaited[common]);
 	if (e->count > 1)
 		explain_tasks(t, common, out);
-	sentence_add(out, t->flags & TASK_AWAITS ? "; and for a signal" : "");
-	sentence_add(out, t->flags & TASK_AFTER_GROUP ? "; and for a group" : "");
+	sentence_add(out, t->flags & TASK_AWAITS ? ", and for a signal" : "");
+	sentence_add(out, t->flags & TASK_AFTER_GROUP ? ", and for a group" : "");
 }
 
 void explain_group(const struct task *t, struct dtss_explanation *e, struct sentence *out)
@@ -80,8 +80,8 @@ void explain_group(const struct task *t, struct dtss_explanation *e, struct sent
 		sentence_quoted(out, "waits until group ", e->subject, " is closed");
 		return;
 	}
-	sentence_quoted(out, "waits for the end of group ", e->subject, ", in which ");
+	sentence_quoted(out, "waits for group ", e->subject, ", which has ");
 	sentence_number(out, e->count);
-	sentence_add(out, e->count == 1 ? " task lives" : " tasks live");
-	sentence_add(out, g->closed ? "" : ", and which is not closed");
+	sentence_add(out, e->count == 1 ? " unfinished task" : " unfinished tasks");
+	sentence_add(out, g->closed ? "" : " and is not closed");
 }

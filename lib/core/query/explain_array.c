@@ -44,16 +44,16 @@ static void explain_overtaking(const struct dtss_sched *s, const struct task *t,
 	a = rival->kin->array;
 	sentence_add(out, "; array ");
 	sentence_number(out, a->task->ready.id);
-	sentence_add(out, " comes first, with ");
+	sentence_add(out, " is ahead in the queue with ");
 	sentence_number(
 		out, a->waiting + (a->origin ? 0 : a->task->kin->links.array.count - a->task->kin->links.array.begun));
 	sentence_add(out, " more to start");
 	priority = (int64_t)rival->ready.priority + 1;
 	if (priority > INT32_MAX)
 		return;
-	sentence_add(out, priority < 0 ? ": submit with --priority -" : ": submit with --priority ");
+	sentence_add(out, priority < 0 ? "; submit with --priority -" : "; submit with --priority ");
 	sentence_number(out, (uint64_t)(priority < 0 ? -priority : priority));
-	sentence_add(out, " to go before it");
+	sentence_add(out, " to run first");
 }
 
 void explain_array_ahead(const struct dtss_sched *s, const struct task *t, const struct dtss_explanation *e,
@@ -71,12 +71,12 @@ void explain_array(const struct dtss_sched *s, const struct array *a, struct dts
 	e->why = DTSS_WHY_RUNNING;
 	array_tell(out, far, a->task->state);
 	if (a->origin) {
-		sentence_add(out, "; it runs only the retried indices of array ");
+		sentence_add(out, "; this array runs only the retried indices of array ");
 		sentence_number(out, a->origin);
 	} else if (a->max_failed && far->failed >= a->max_failed && far->begun < far->count) {
-		sentence_add(out, ": too many failed for the others");
+		sentence_add(out, "; max_failed is reached, so no more will start");
 	} else if (a->max_active && a->live >= a->max_active && far->begun < far->count) {
-		sentence_add(out, ", when one of those has ended");
+		sentence_add(out, "; max_active is reached, so the next starts when one ends");
 	}
 	if (a->first && a->first->state == DTSS_TASK_READY)
 		explain_overtaking(s, a->first, out);

@@ -13,7 +13,7 @@ int dtss_sched_cancel(struct dtss_sched *s, struct dtss_time now, dtss_task_id i
 		return DTSS_E_NOT_LEADER;
 	s->answer_seq = DTSS_NEVER;
 	if (!t)
-		return sched_problem(s, DTSS_E_NOT_FOUND, "id", "the id of a task that has not ended", 0);
+		return sched_problem(s, DTSS_E_NOT_FOUND, "id", "the ID of an unfinished task", 0);
 	if (dtss_task_state_terminal(t->state))
 		return sched_problem(s, DTSS_E_STATE, "state", "a task that has not ended", 0);
 	if (batch_reserve(s, 2, 2 * BATCH_BYTES) != 0)

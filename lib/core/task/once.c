@@ -155,7 +155,8 @@ static int once_check(struct dtss_sched *s, const struct dtss_once *in, size_t c
 	if (in->client && strlen(in->client) > DTSS_NAME_LEN_MAX)
 		return sched_problem(s, DTSS_E_TOO_BIG, "client", "at most 255 bytes", 0);
 	if (!count || count > DTSS_SUBMIT_MANY_MAX || in->part > DTSS_ONCE_PARTS_MAX - count)
-		return sched_problem(s, DTSS_E_TOO_BIG, "part", "1 to 10000 at once, of at most 1000000", 0);
+		return sched_problem(s, DTSS_E_TOO_BIG, "part",
+				     "1 to 10000 parts per call and at most 1000000 in total", 0);
 	return 0;
 }
 
@@ -171,7 +172,7 @@ int dtss_sched_once(struct dtss_sched *s, struct dtss_time now, const struct dts
 	s->answer_seq = DTSS_NEVER;
 	once_cancel(s);
 	if (size_import(&in, sizeof in, once) != 0)
-		return sched_problem(s, DTSS_E_INVALID, "size", "a version that this library knows", 0);
+		return sched_problem(s, DTSS_E_INVALID, "size", "a struct size that this library version supports", 0);
 	error = once_check(s, &in, count);
 	if (error)
 		return error;
@@ -179,7 +180,7 @@ int dtss_sched_once(struct dtss_sched *s, struct dtss_time now, const struct dts
 	if (o && o->expires_ns <= now.mono_ns)
 		o = NULL;
 	if (o && o->request != in.hash)
-		return sched_problem(s, DTSS_E_REUSED, "key", "a key that no other request has", 0);
+		return sched_problem(s, DTSS_E_REUSED, "key", "an idempotency key that no other request has used", 0);
 	if (o && once_answer(o, in.part, ret_ids, ret_flags, count)) {
 		s->answer_seq = o->seq;
 		return 1;

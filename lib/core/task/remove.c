@@ -70,11 +70,11 @@ int dtss_sched_remove(struct dtss_sched *s, struct dtss_time now, dtss_task_id i
 		return DTSS_E_NOT_LEADER;
 	s->answer_seq = DTSS_NEVER;
 	if (!id.v || id.v >= s->meta.next_task || removal_is_pending(s, id.v))
-		return sched_problem(s, DTSS_E_NOT_FOUND, "id", "the id of a task", 0);
+		return sched_problem(s, DTSS_E_NOT_FOUND, "id", "the ID of a task", 0);
 	if (task_any(s, id.v))
 		return sched_problem(s, DTSS_E_STATE, "state", "a task that has ended", 0);
 	if (!dtss_task_state_terminal(state))
-		return sched_problem(s, DTSS_E_INVALID, "state", "how it ended", 0);
+		return sched_problem(s, DTSS_E_INVALID, "state", "the task's terminal state", 0);
 	if (batch_reserve(s, 1, BATCH_TASK_BYTES) != 0 || map_reserve(&s->removals, &s->mem, 1) != 0)
 		return DTSS_E_NOMEM;
 	m = sched_alloc(s, sizeof *m);

@@ -11,9 +11,10 @@ static int report_check(struct dtss_sched *s, const struct dtss_report *r)
 	if (r->kind == DTSS_REPORT_STARTED)
 		return 0;
 	if (r->kind != DTSS_REPORT_ENDED)
-		return sched_problem(s, DTSS_E_INVALID, "kind", "1 or 2", 0);
+		return sched_problem(s, DTSS_E_INVALID, "kind", "1 (DTSS_REPORT_STARTED) or 2 (DTSS_REPORT_ENDED)", 0);
 	if (o->cause < DTSS_CAUSE_EXIT || o->cause > DTSS_CAUSE_CANCEL)
-		return sched_problem(s, DTSS_E_INVALID, "outcome.cause", "exit to cancel", 0);
+		return sched_problem(s, DTSS_E_INVALID, "outcome.cause",
+				     "a cause from DTSS_CAUSE_EXIT to DTSS_CAUSE_CANCEL", 0);
 	if (o->signal > 255)
 		return sched_problem(s, DTSS_E_INVALID, "outcome.signal", "0..255", 0);
 	if (o->detail && strlen(o->detail) > DTSS_DETAIL_LEN_MAX)
@@ -117,7 +118,7 @@ int dtss_sched_report(struct dtss_sched *s, struct dtss_time now, const struct d
 		return DTSS_E_NOT_LEADER;
 	s->answer_seq = DTSS_NEVER;
 	if (size_import(&r, sizeof r, report) != 0)
-		return sched_problem(s, DTSS_E_INVALID, "size", "a version that this library knows", 0);
+		return sched_problem(s, DTSS_E_INVALID, "size", "a struct size that this library version supports", 0);
 	error = report_check(s, &r);
 	if (error)
 		return error;

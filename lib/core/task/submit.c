@@ -13,7 +13,7 @@ static int prepare_encode(struct dtss_sched *s, const struct dtss_task_spec *spe
 	size_t len = spec_encode(spec, s->scratch, s->scratch_cap);
 
 	if (len > DTSS_SPEC_BYTES_MAX)
-		return sched_problem(s, DTSS_E_TOO_BIG, "", "at most 262144 bytes in all", 0);
+		return sched_problem(s, DTSS_E_TOO_BIG, "", "at most 262144 bytes in total", 0);
 	*ret_len = len;
 	if (len <= s->scratch_cap)
 		return 0;
@@ -51,7 +51,8 @@ static int prepare_key_known(struct dtss_sched *s, const struct dtss_task_spec *
 	*ret_known = k->id;
 	if (k->spec_hash == hash)
 		return 1; /* S2 */
-	return sched_problem(s, DTSS_E_CONFLICT, "key", "a key that is not used for another specification", 0);
+	return sched_problem(s, DTSS_E_CONFLICT, "key",
+			     "an idempotency key that is not already used by a different task", 0);
 }
 
 struct prepare {
@@ -74,7 +75,9 @@ static int prepare_full(struct dtss_sched *s, const struct queue *q, const struc
 		return sched_problem(s, DTSS_E_FULL, "queue", "fewer waiting tasks in the queue", 0);
 	if (!q && s->queues.count >= s->cfg.queues_max)
 		return sched_problem(s, DTSS_E_FULL, "queue", "fewer queues in use", 0);
-	return how->id <= DTSS_TASK_ID_MAX ? 0 : sched_problem(s, DTSS_E_FULL, "id", "an id that was not yet used", 0);
+	return how->id <= DTSS_TASK_ID_MAX ?
+		       0 :
+		       sched_problem(s, DTSS_E_FULL, "id", "an unused task ID, but none is left", 0);
 }
 
 static int prepare_key(struct dtss_sched *s, const struct dtss_task_spec *spec, uint64_t hash, struct task *t)
@@ -113,7 +116,8 @@ static int prepare_parts(struct dtss_sched *s, const struct dtss_task_spec *spec
 	if (shared_get(s, spec, twin, t) != 0)
 		return DTSS_E_NOMEM;
 	if (s->requirements.count > s->cfg.requirements_max)
-		return sched_problem(s, DTSS_E_FULL, "tags", "fewer different requirements in use", 0);
+		return sched_problem(s, DTSS_E_FULL, "tags",
+				     "fewer distinct combinations of tags and resources among unfinished tasks", 0);
 	if (ids_reserve(&s->tasks, &s->mem, t->ready.id, t->ready.id) != 0)
 		return DTSS_E_NOMEM;
 	return 0;
@@ -175,9 +179,9 @@ static int task_prepare(struct dtss_sched *s, const struct dtss_task_spec *spec,
 	struct queue *q;
 	struct task *t;
 	size_t len = 0;
-	int error = ret_known && spec->array_of ?
-			    sched_problem(s, DTSS_E_INVALID, "array_of", "0: only the array itself is submitted", 0) :
-			    prepare_encode(s, spec, &len);
+	int error = ret_known && spec->array_of ? sched_problem(s, DTSS_E_INVALID, "array_of",
+								"0 (submit the array, not its individual indices)", 0) :
+						  prepare_encode(s, spec, &len);
 
 	if (!error && ret_known)
 		error = prepare_key_known(s, spec, len, how->hash, ret_known);

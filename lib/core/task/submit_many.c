@@ -6,7 +6,8 @@
 int submit_import(struct dtss_sched *s, const struct dtss_task_spec *specs, size_t index, struct dtss_task_spec *ret)
 {
 	if (spec_resolve(ret, (const void *)((const char *)specs + index * specs->size)) != 0)
-		return sched_problem(s, DTSS_E_INVALID, "size", "a version that this library knows", index);
+		return sched_problem(s, DTSS_E_INVALID, "size", "a struct size that this library version supports",
+				     index);
 	return 0;
 }
 

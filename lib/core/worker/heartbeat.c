@@ -358,7 +358,7 @@ static int heartbeat_import(struct dtss_sched *s, struct dtss_time now, const st
 	struct dtss_heartbeat hb;
 
 	if (size_import(&hb, sizeof hb, heartbeat) != 0)
-		return sched_problem(s, DTSS_E_INVALID, "size", "a version that this library knows", 0);
+		return sched_problem(s, DTSS_E_INVALID, "size", "a struct size that this library version supports", 0);
 	return heartbeat_take(s, now, &hb);
 }
 

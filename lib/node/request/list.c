@@ -124,7 +124,7 @@ void node_list_begin(struct dtss_node *n, struct node_request *r, const struct d
 	if (request->type == DTSS_REQUEST_LIST) {
 		q = query_of(&request->u.list);
 	} else if (request->u.find == NULL || size_import(&q, sizeof q, request->u.find) != 0) {
-		node_answer_invalid(n, r, "size", "a query that this library knows");
+		node_answer_invalid(n, r, "size", "a query whose struct size this library version supports");
 		return;
 	}
 	if (!node_list_check(n, r, &q))
@@ -191,7 +191,8 @@ void node_list_ask(struct dtss_node *n, struct node_request *r)
 		rc = node_list_ask_old(n, r);
 	if (rc == DTSS_E_INVALID) {
 		node_answer_invalid(
-			n, r, "", "a list by state, queue, name or label, the oldest first: this store knows no other");
+			n, r, "",
+			"a filter by state, queue, name or label, oldest first (all that this store supports)");
 		return;
 	}
 	if (rc < 0) {

@@ -16,7 +16,7 @@ static int node_log_check(struct dtss_node *n, struct node_request *r, const str
 	struct dtss_problem problem;
 
 	if (chunk->stream < DTSS_LOG_STDOUT || chunk->stream > DTSS_LOG_STEPS) {
-		node_answer_invalid(n, r, "stream", "1 (stdout) to 8, as enum dtss_log_stream");
+		node_answer_invalid(n, r, "stream", "an enum dtss_log_stream value from 1 (stdout) to 8");
 		return 0;
 	}
 	if (chunk->stream == DTSS_LOG_RESULT)
@@ -31,7 +31,7 @@ static int node_log_check(struct dtss_node *n, struct node_request *r, const str
 	if (chunk->stream == DTSS_LOG_STEPS && r->answer.type == DTSS_REQUEST_LOG_APPEND &&
 	    chunk->offset + chunk->len > DTSS_STEPS_BYTES_MAX) {
 		problem.field = "offset";
-		problem.expected = "at most 1048576 bytes of steps";
+		problem.expected = "at most 1048576 bytes of step results";
 		problem.index = 0;
 		node_answer_problem(n, r, DTSS_E_TOO_BIG, &problem);
 		return 0;
@@ -86,7 +86,7 @@ void node_log_append(struct dtss_node *n, struct node_request *r, const struct d
 	if (!node_log_check(n, r, &chunk))
 		return;
 	if (chunk.data == NULL && chunk.len > 0) {
-		node_answer_invalid(n, r, "data", "the bytes to append");
+		node_answer_invalid(n, r, "data", "a non-NULL pointer to the data to append");
 		return;
 	}
 	if (node_log_is_input(chunk.stream))
@@ -134,7 +134,7 @@ void node_log_read(struct dtss_node *n, struct node_request *r, const struct dts
 
 static void node_log_none(struct dtss_node *n, struct node_request *r, uint64_t seq)
 {
-	const struct dtss_problem problem = { "result", "an attempt that has left one", 0 };
+	const struct dtss_problem problem = { "result", "an attempt that stored a result", 0 };
 
 	node_answer_words(r, &problem);
 	node_answer(n, r, DTSS_E_NOT_FOUND, seq);
@@ -169,7 +169,7 @@ void node_log_task(struct dtss_node *n, struct node_request *r, const struct dts
 	}
 	if (attempt == NULL && r->attempt != 0) {
 		problem.field = "attempt";
-		problem.expected = "the number of an attempt of this task";
+		problem.expected = "the number of an existing attempt of this task";
 		problem.index = 0;
 		node_answer_problem(n, r, DTSS_E_NOT_FOUND, &problem);
 		return;

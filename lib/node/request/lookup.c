@@ -45,7 +45,7 @@ static void node_lookup_unknown(struct dtss_node *n, struct node_request *r)
 		return;
 	}
 	problem.field = "id";
-	problem.expected = "the id of a task";
+	problem.expected = "the ID of a task";
 	problem.index = 0;
 	node_answer_problem(n, r, DTSS_E_NOT_FOUND, &problem);
 }

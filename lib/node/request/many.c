@@ -43,13 +43,13 @@ static const struct many_verb {
 } many_verbs[] = {
 	{ DTSS_REQUEST_CANCEL, STATES_WAITING | STATE(HELD) | STATE(LEASED) | STATE(RUNNING),
 	  STATES_WAITING | STATE(HELD) | STATE(LEASED) | STATE(RUNNING),
-	  "blocked, held, delayed, ready, leased or running: others have ended" },
-	{ DTSS_REQUEST_HOLD, STATES_WAITING, STATES_WAITING, "blocked, delayed or ready: others cannot be held" },
+	  "an unfinished state: blocked, held, delayed, ready, leased or running" },
+	{ DTSS_REQUEST_HOLD, STATES_WAITING, STATES_WAITING, "a state that can be held: blocked, delayed or ready" },
 	{ DTSS_REQUEST_RELEASE, STATE(HELD), STATE(HELD), "held" },
 	{ DTSS_REQUEST_RETRY, STATES_ENDED, STATES_BAD,
-	  "succeeded, failed, cancelled, skipped, expired or quarantined: others have not ended" },
+	  "a terminal state: succeeded, failed, cancelled, skipped, expired or quarantined" },
 	{ DTSS_REQUEST_REMOVE, STATES_ENDED, STATES_ENDED,
-	  "succeeded, failed, cancelled, skipped, expired or quarantined: others have not ended" },
+	  "a terminal state: succeeded, failed, cancelled, skipped, expired or quarantined" },
 };
 
 static const struct many_verb *many_verb(uint32_t type)
@@ -220,11 +220,11 @@ static int many_check(struct dtss_node *n, struct node_request *r, struct dtss_m
 	if (verb == NULL)
 		node_answer_invalid(n, r, "verb", "cancel, retry, hold, release or remove");
 	else if (in->query == NULL || size_import(query, sizeof *query, in->query) != 0)
-		node_answer_invalid(n, r, "size", "a query that this library knows");
+		node_answer_invalid(n, r, "size", "a query whose struct size this library version supports");
 	else if (query->states & ~verb->states)
 		node_answer_invalid(n, r, "state", verb->expected);
 	else if ((query->since_ns || query->until_ns) && !(verb->states & STATES_ENDED))
-		node_answer_invalid(n, r, "since", "none: it is about tasks that have ended");
+		node_answer_invalid(n, r, "since", "no time range, because it applies only to finished tasks");
 	else if (query->order != DTSS_ORDER_OLDEST)
 		node_answer_invalid(n, r, "order", "oldest");
 	else {
@@ -245,7 +245,7 @@ void node_many_begin(struct dtss_node *n, struct dtss_time now, struct node_requ
 	struct node_many *m;
 
 	if (request->u.many == NULL || size_import(&in, sizeof in, request->u.many) != 0) {
-		node_answer_invalid(n, r, "size", "what this library knows");
+		node_answer_invalid(n, r, "size", "a struct size that this library version supports");
 		return;
 	}
 	if (!many_check(n, r, &in, &query))

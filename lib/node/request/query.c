@@ -57,7 +57,7 @@ void node_explain_task(struct dtss_node *n, struct node_request *r, const struct
 	struct sentence out = { text, QUERY_TEXT_MAX - 1 };
 
 	if (text != NULL) {
-		sentence_add(&out, "it has ended: ");
+		sentence_add(&out, "the task has ended: ");
 		sentence_add(&out, dtss_task_state_name(view->state));
 		if (r->links.array.count > 0) {
 			sentence_add(&out, "; ");

@@ -50,7 +50,8 @@ int node_receipt_begin(struct dtss_node *n, struct dtss_time now, struct node_re
 
 	if (r->answer.type != DTSS_REQUEST_SUBMIT || !receipt_is_name(r->once->key) ||
 	    !receipt_is_name(r->once->client)) {
-		node_answer_invalid(n, r, "once", "for a receipt: a submit, with a key and a client of 1 to 255 bytes");
+		node_answer_invalid(n, r, "once",
+				    "a submit request with a key and a client of 1 to 255 bytes each (for a receipt)");
 		return 1;
 	}
 	r->begun = now;

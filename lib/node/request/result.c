@@ -19,7 +19,7 @@ int node_result_check(struct dtss_node *n, struct node_request *r, const struct 
 	struct dtss_problem problem;
 
 	if (chunk->offset != 0) {
-		node_answer_invalid(n, r, "offset", "0: a result is one piece");
+		node_answer_invalid(n, r, "offset", "0, because a result cannot be split into chunks");
 		return 0;
 	}
 	if (chunk->len <= DTSS_RESULT_LEN_MAX || r->answer.type == DTSS_REQUEST_LOG_READ)

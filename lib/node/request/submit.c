@@ -87,7 +87,7 @@ void node_submit_begin(struct dtss_node *n, struct dtss_time now, struct node_re
 	size_t count = request->u.submit.count;
 
 	if (specs == NULL || count == 0 || count > DTSS_SUBMIT_MANY_MAX) {
-		node_answer_invalid(n, r, "tasks", "1 to 10000 specifications");
+		node_answer_invalid(n, r, "tasks", "1 to 10000 task specifications");
 		return;
 	}
 	node_submit_run(n, now, r, specs, count);

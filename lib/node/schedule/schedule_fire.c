@@ -55,7 +55,7 @@ static void fire_submit(struct dtss_node *n, struct dtss_time now, struct node_r
 
 	if (signal_file_needed(one->plan.def.signal, one->plan.task)) {
 		node_answer_invalid(n, r, "name",
-				    "a schedule that runs without a file: {} is the path of one that comes");
+				    "a schedule that can run without a file, but this one uses {} for a file path");
 		return;
 	}
 	if (one->plan.def.each == NULL) {
@@ -98,7 +98,7 @@ static int fire_compare(struct node_request *r, const struct dtss_task_view *vie
 
 	if (name == NULL || strcmp(name, r->fire->name) != 0)
 		return 0;
-	snprintf(expected, sizeof expected, "a time without a task; this one has task %llu",
+	snprintf(expected, sizeof expected, "a scheduled time that has no task yet, but it has task %llu",
 		 (unsigned long long)view->id.v);
 	node_answer_words(r, &problem);
 	return DTSS_E_CONFLICT;
@@ -161,7 +161,7 @@ static int fire_is_early(const struct node_schedule *one, int64_t slot_ns, int64
 
 static void fire_search(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct node_schedule *one)
 {
-	struct dtss_problem early = { "slot", "a time that is over, and that the schedule will not run by itself", 0 };
+	struct dtss_problem early = { "slot", "a time in the past that the schedule will not run automatically", 0 };
 	int rc = schedule_settle(n, now, one);
 
 	r->fire->after = 0;
@@ -222,7 +222,7 @@ void schedule_fire(struct dtss_node *n, struct dtss_time now, struct node_reques
 		return;
 	}
 	if (slot_ns % CRON_SECOND_NS != 0) {
-		node_answer_invalid(n, r, "slot", "a whole second");
+		node_answer_invalid(n, r, "slot", "a time in whole seconds");
 		return;
 	}
 	r->fire = keep_take(&r->keep, sizeof *r->fire);

@@ -119,7 +119,7 @@ static int schedule_decode(struct dtss_node *n, const struct dtss_schedule *def,
 static void schedule_put(struct dtss_node *n, struct dtss_time now, struct node_request *r, uint32_t what,
 			 const struct dtss_schedule *theirs)
 {
-	struct dtss_problem problem = { "schedule", "a schedule", 0 };
+	struct dtss_problem problem = { "schedule", "a schedule definition", 0 };
 	struct node_schedule *made = NULL, *old;
 	const struct node_zone *zone = NULL;
 	struct dtss_schedule def;
@@ -128,7 +128,7 @@ static void schedule_put(struct dtss_node *n, struct dtss_time now, struct node_
 
 	if (rc == 0 && schedule_zone(n, now, def.zone, &zone) != 0) {
 		problem.field = "zone";
-		problem.expected = "a time zone that this system knows";
+		problem.expected = "a time zone that is installed on the scheduler's host";
 		rc = DTSS_E_INVALID;
 	}
 	if (rc != 0) {
@@ -138,7 +138,7 @@ static void schedule_put(struct dtss_node *n, struct dtss_time now, struct node_
 	old = schedule_find(n, def.name, &at);
 	if (old != NULL && what == DTSS_SCHEDULE_ADD) {
 		problem.field = "name";
-		problem.expected = "a name that no schedule has";
+		problem.expected = "a name that no other schedule uses";
 		node_answer_problem(n, r, DTSS_E_CONFLICT, &problem);
 		return;
 	}
@@ -155,7 +155,7 @@ static void schedule_put(struct dtss_node *n, struct dtss_time now, struct node_
 		    plan_next(&made->plan, zone != NULL ? &zone->zone : NULL, now.wall_ns) == INT64_MAX) {
 			schedule_free(n, made);
 			problem.field = "when";
-			problem.expected = "a time that is still to come";
+			problem.expected = "an expression with at least one run time in the future";
 			node_answer_problem(n, r, DTSS_E_INVALID, &problem);
 			return;
 		}
@@ -217,7 +217,7 @@ static void schedule_pause(struct dtss_node *n, struct dtss_time now, struct nod
 static void schedule_file(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct node_schedule *one,
 			  size_t at, const struct dtss_schedule_request *request)
 {
-	struct dtss_problem problem = { "name", "a schedule that waits for files, and is not paused", 0 };
+	struct dtss_problem problem = { "name", "a schedule that watches files and is not paused", 0 };
 	int rc;
 
 	if (request->payload == NULL || strlen(request->payload) > DTSS_SIGNAL_LEN_MAX) {
@@ -238,7 +238,8 @@ static void schedule_file(struct dtss_node *n, struct dtss_time now, struct node
 static void schedule_take_signal(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 				 const struct dtss_schedule_request *request)
 {
-	struct dtss_problem full = { "signal", "fewer signals whose runs wait for room in a queue", 0 };
+	struct dtss_problem full = { "signal", "fewer pending signals (too many runs are waiting for space in a queue)",
+				     0 };
 	size_t count = 0, tasks = 0;
 	int rc;
 
@@ -295,7 +296,7 @@ void node_schedule_request(struct dtss_node *n, struct dtss_time now, struct nod
 	size_t at;
 
 	if (theirs == NULL || size_import(&request, sizeof request, theirs) != 0) {
-		node_answer_invalid(n, r, "schedule", "a request that this library knows");
+		node_answer_invalid(n, r, "schedule", "a request that this library version supports");
 		return;
 	}
 	if (schedule_admit(n, now, r, &request))
@@ -332,5 +333,5 @@ void node_schedule_request(struct dtss_node *n, struct dtss_time now, struct nod
 	else if (request.what == DTSS_SCHEDULE_GET)
 		schedule_answer(n, now, r, at);
 	else
-		node_answer_invalid(n, r, "what", "one of enum dtss_schedule_verb");
+		node_answer_invalid(n, r, "what", "an enum dtss_schedule_verb value");
 }

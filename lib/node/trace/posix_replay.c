@@ -34,11 +34,13 @@ static int posix_differs(const struct posix_replay *p, int error, size_t at)
 	info.size = sizeof info;
 	dtss_replay_info(p->replay, &info);
 	if (info.segments == 0)
-		(void)snprintf(text, sizeof text, "is no trace: %s", dtss_strerror(error));
+		(void)snprintf(text, sizeof text, "not a trace file: %s", dtss_strerror(error));
 	else
 		(void)snprintf(text, sizeof text,
-			       "at byte %zu, after %" PRIu64 " calls, event %" PRIu64 " and a %s: %s", at, info.verbs,
-			       info.seq, info.verb[0] != '\0' ? info.verb : "head", dtss_strerror(error));
+			       "replay failed at byte %zu, after %" PRIu64 " calls, at event %" PRIu64
+			       " (last call: %s): %s",
+			       at, info.verbs, info.seq, info.verb[0] != '\0' ? info.verb : "head",
+			       dtss_strerror(error));
 	posix_say(p->message, p->cap, p->path, text);
 	return error;
 }
@@ -128,7 +130,8 @@ static int posix_compacted(const struct posix_replay *p, uint64_t oldest)
 {
 	char text[96];
 
-	(void)snprintf(text, sizeof text, "compacted: the oldest recorded event is %" PRIu64, oldest);
+	(void)snprintf(text, sizeof text, "the trace has been compacted: the oldest recorded event is %" PRIu64,
+		       oldest);
 	posix_say(p->message, p->cap, text, NULL);
 	return DTSS_E_COMPACTED;
 }
@@ -138,8 +141,8 @@ static int posix_gap(const struct posix_replay *p, int newest)
 	char text[96];
 
 	(void)snprintf(text, sizeof text,
-		       newest ? "event %" PRIu64 " was not made yet, or not yet recorded" :
-				"event %" PRIu64 " was made while nothing was recorded",
+		       newest ? "event %" PRIu64 " has not happened or is not recorded yet" :
+				"event %" PRIu64 " happened while tracing was off",
 		       p->until);
 	posix_say(p->message, p->cap, text, NULL);
 	return newest ? DTSS_E_NOT_FOUND : DTSS_E_COMPACTED;
@@ -168,7 +171,7 @@ static int posix_at(const struct posix_replay *p, int dir, const struct posix_se
 	}
 	if (oldest != 0)
 		return posix_compacted(p, oldest);
-	posix_say(p->message, p->cap, p->path, "nothing was recorded yet");
+	posix_say(p->message, p->cap, p->path, "the trace is empty");
 	return DTSS_E_NOT_FOUND;
 }
 
@@ -178,7 +181,7 @@ static int posix_all(const struct posix_replay *p, int dir, const struct posix_s
 	int rc = 0;
 
 	if (s->count == 0) {
-		posix_say(p->message, p->cap, p->path, "no trace is there");
+		posix_say(p->message, p->cap, p->path, "no trace found");
 		return DTSS_E_NOT_FOUND;
 	}
 	for (i = 0; i < s->count && rc >= 0; i++)

@@ -201,7 +201,7 @@ int dtss_trace_open(struct dtss_trace **ret_trace, const char *dir, uint64_t byt
 	mem = mem != NULL ? mem : dtss_mem_libc();
 	bytes_max = bytes_max != 0 ? bytes_max : DTSS_TRACE_BYTES_DEFAULT;
 	if (bytes_max < DTSS_TRACE_BYTES_MIN) {
-		posix_say(message, message_cap, "a trace of less than 65536 bytes", NULL);
+		posix_say(message, message_cap, "the trace size limit must be at least 65536 bytes", NULL);
 		return DTSS_E_INVALID;
 	}
 	t = mem->alloc(mem->ctx, sizeof *t);

@@ -234,15 +234,16 @@ int dtss_sqlite_open(struct dtss_store **ret_store, const char *path, char *mess
 	int error;
 
 	if (s == NULL)
-		return sqlite_say(&say, DTSS_E_NOMEM, "cannot open it: out of memory");
+		return sqlite_say(&say, DTSS_E_NOMEM, "cannot open the store: out of memory");
 	s->base.ops = &sqlite_ops;
 	s->lock_fd = -1;
 	s->last = &s->first;
 	s->event_bytes = DTSS_SQLITE_EVENT_BYTES_DEFAULT;
 	s->known = calloc(SQLITE_KNOWN_MAX, sizeof s->known[0]);
 	s->index = sqlite_index_new();
-	error = s->known != NULL && s->index != NULL ? sqlite_file_resolve(&say, path, s->path) :
-						       sqlite_say(&say, DTSS_E_NOMEM, "cannot open it: out of memory");
+	error = s->known != NULL && s->index != NULL ?
+			sqlite_file_resolve(&say, path, s->path) :
+			sqlite_say(&say, DTSS_E_NOMEM, "cannot open the store: out of memory");
 	if (error == DTSS_OK) {
 		say.path = s->path;
 		error = sqlite_open_file(s, &say);

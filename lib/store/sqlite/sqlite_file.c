@@ -77,7 +77,7 @@ static int sqlite_file_check_length(const struct sqlite_message *message, const 
 		    sqlite_file_number(header, SQLITE_FILE_PAGES_VALID_FOR) ||
 	    (uint64_t)size >= page * pages)
 		return DTSS_OK;
-	return sqlite_say(message, DTSS_E_CORRUPT, "the store is damaged: it has %llu bytes of %llu",
+	return sqlite_say(message, DTSS_E_CORRUPT, "the store is corrupt: the file has %llu bytes, expected %llu",
 			  (unsigned long long)size, (unsigned long long)(page * pages));
 }
 
@@ -86,15 +86,17 @@ static int sqlite_file_check_header(const struct sqlite_message *message, const 
 	uint32_t version = sqlite_file_number(header, SQLITE_FILE_USER_VERSION);
 
 	if (size < SQLITE_FILE_HEADER || memcmp(header, SQLITE_FILE_MAGIC, sizeof SQLITE_FILE_MAGIC) != 0)
-		return sqlite_say(message, DTSS_E_NOT_OURS, "not a store: it is no SQLite database");
+		return sqlite_say(message, DTSS_E_NOT_OURS, "not a store: the file is not an SQLite database");
 	if (sqlite_file_number(header, SQLITE_FILE_APPLICATION) != SQLITE_FILE_ID)
 		return sqlite_say(message, DTSS_E_NOT_OURS,
-				  "not a store: it is the SQLite database of another program");
+				  "not a store: this SQLite database belongs to another program");
 	if (version > SQLITE_FILE_VERSION)
-		return sqlite_say(message, DTSS_E_VERSION, "the store has format %lu, this version knows up to %d",
+		return sqlite_say(message, DTSS_E_VERSION,
+				  "the store has format %lu, but this version supports formats up to %d",
 				  (unsigned long)version, SQLITE_FILE_VERSION);
 	if (version == 0 || version == 1) /* 1 was never released */
-		return sqlite_say(message, DTSS_E_CORRUPT, "the store is damaged: its header has no format");
+		return sqlite_say(message, DTSS_E_CORRUPT,
+				  "the store is corrupt: its header has no valid format version");
 	return sqlite_file_check_length(message, header, size);
 }
 
@@ -104,10 +106,10 @@ static int sqlite_file_read_header(const struct sqlite_message *message, unsigne
 	ssize_t got;
 
 	if (fd < 0)
-		return sqlite_file_say(message, "cannot open it");
+		return sqlite_file_say(message, "cannot open the store");
 	memset(header, 0, SQLITE_FILE_HEADER);
 	got = pread(fd, header, SQLITE_FILE_HEADER, 0);
-	return close(fd) < 0 || got < 0 ? sqlite_file_say(message, "cannot read it") : DTSS_OK;
+	return close(fd) < 0 || got < 0 ? sqlite_file_say(message, "cannot read the store") : DTSS_OK;
 }
 
 int sqlite_file_format(const struct sqlite_message *message)
@@ -125,9 +127,9 @@ int sqlite_file_check(const struct sqlite_message *message)
 	int error;
 
 	if (stat(message->path, &st) < 0)
-		return errno == ENOENT ? 1 : sqlite_file_say(message, "cannot open it");
+		return errno == ENOENT ? 1 : sqlite_file_say(message, "cannot open the store");
 	if (!S_ISREG(st.st_mode))
-		return sqlite_say(message, DTSS_E_NOT_OURS, "not a store: it is no regular file");
+		return sqlite_say(message, DTSS_E_NOT_OURS, "not a store: the path is not a regular file");
 	if (st.st_size == 0)
 		return 1;
 	error = sqlite_file_read_header(message, header);
@@ -165,7 +167,7 @@ static int sqlite_file_fill(const struct sqlite_message *message, const char *pa
 	if (rc == SQLITE_OK)
 		rc = sqlite3_exec(db, sql, NULL, NULL, NULL);
 	if (rc != SQLITE_OK)
-		error = sqlite_say(message, sqlite_error(db, rc), "cannot make a store there: %s", sqlite3_errmsg(db));
+		error = sqlite_say(message, sqlite_error(db, rc), "cannot create the store: %s", sqlite3_errmsg(db));
 	rc = sqlite3_close(db);
 	DTSS_ASSERT(rc == SQLITE_OK);
 	return error;
@@ -178,10 +180,10 @@ int sqlite_file_new(const struct sqlite_message *message, char *ret_path)
 	if (snprintf(ret_path, SQLITE_FILE_PATH_MAX + 8, "%s.new", message->path) < 0)
 		return DTSS_E_IO;
 	if (unlink(ret_path) < 0 && errno != ENOENT) /* of somebody who was killed at this */
-		return sqlite_file_say(message, "cannot make a store there");
+		return sqlite_file_say(message, "cannot create the store");
 	fd = open(ret_path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 	if (fd < 0 || close(fd) < 0)
-		return sqlite_file_say(message, "cannot make a store there");
+		return sqlite_file_say(message, "cannot create the store");
 	error = sqlite_file_fill(message, ret_path);
 	if (error < 0)
 		(void)unlink(ret_path);
@@ -193,7 +195,7 @@ int sqlite_file_place(const struct sqlite_message *message, const char *path)
 	int error = DTSS_OK;
 
 	if (rename(path, message->path) < 0 || sqlite_file_sync_directory(message->path) < 0) {
-		error = sqlite_file_say(message, "cannot make a store there");
+		error = sqlite_file_say(message, "cannot create the store");
 		(void)unlink(path);
 	}
 	return error;
@@ -241,7 +243,7 @@ int sqlite_file_settle(const struct sqlite_message *message)
 		return DTSS_OK;
 	room = malloc(SQLITE_FILE_ROOM + (size_t)vfs->szOsFile);
 	if (room == NULL)
-		return sqlite_say(message, DTSS_E_NOMEM, "cannot open it: out of memory");
+		return sqlite_say(message, DTSS_E_NOMEM, "cannot open the store: out of memory");
 	wal = (sqlite3_file *)(void *)(room + SQLITE_FILE_ROOM);
 	memset(wal, 0, (size_t)vfs->szOsFile);
 	if (rc == SQLITE_OK)
@@ -253,6 +255,6 @@ int sqlite_file_settle(const struct sqlite_message *message)
 	free(room);
 	if (rc == SQLITE_OK)
 		return DTSS_OK;
-	return sqlite_say(message, rc == SQLITE_FULL ? DTSS_E_NOSPC : DTSS_E_IO, "cannot write its WAL: %s",
-			  sqlite3_errstr(rc));
+	return sqlite_say(message, rc == SQLITE_FULL ? DTSS_E_NOSPC : DTSS_E_IO,
+			  "cannot write the store's write-ahead log: %s", sqlite3_errstr(rc));
 }

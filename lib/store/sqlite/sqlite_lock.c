@@ -118,11 +118,11 @@ static int lock_file(const struct sqlite_message *message, int create, int *ret_
 	if (fd < 0 && errno == ENOENT && !create)
 		return DTSS_OK;
 	if (fd < 0)
-		return sqlite_file_say(message, "cannot make its lock file");
+		return sqlite_file_say(message, "cannot create the store's lock file");
 	if (flock(fd, LOCK_EX | LOCK_NB) < 0) {
 		error = errno == EWOULDBLOCK ?
 				sqlite_say(message, DTSS_E_BUSY, "the store is in use by another process") :
-				sqlite_file_say(message, "cannot lock it");
+				sqlite_file_say(message, "cannot lock the store");
 		(void)close(fd);
 		return error;
 	}
@@ -147,11 +147,12 @@ int sqlite_lock(struct sqlite_store *s, const struct sqlite_message *message, in
 
 	DTSS_ASSERT(s->lock_fd < 0);
 	if (pthread_once(&once, lock_watch) != 0 || lock_error != 0)
-		return sqlite_say(message, DTSS_E_NOMEM, "cannot open it: out of memory");
+		return sqlite_say(message, DTSS_E_NOMEM, "cannot open the store: out of memory");
 	(void)pthread_mutex_lock(&lock_guard); /* it is held for a moment only */
 	if (lock_is_parents(s->path))
-		error = sqlite_say(message, DTSS_E_FORKED,
-				   "this process was forked from one that had the store open: start a new program");
+		error = sqlite_say(
+			message, DTSS_E_FORKED,
+			"the parent process had the store open when it forked; call exec() before opening it");
 	else
 		error = lock_file(message, create, &s->lock_fd);
 	if (s->lock_fd >= 0) {

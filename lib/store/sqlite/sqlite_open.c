@@ -264,8 +264,8 @@ static int sqlite_refuse(struct sqlite_store *s, const struct sqlite_message *me
 {
 	s->failed = format > SQLITE_FILE_VERSION ? DTSS_E_VERSION : DTSS_E_CORRUPT;
 	sqlite_disconnect(s);
-	return sqlite_say(message, s->failed, "the store has format %d, this version knows up to %d", format,
-			  SQLITE_FILE_VERSION);
+	return sqlite_say(message, s->failed, "the store has format %d, but this version supports formats up to %d",
+			  format, SQLITE_FILE_VERSION);
 }
 
 int sqlite_connect(struct sqlite_store *s, const struct sqlite_message *message)
@@ -293,7 +293,8 @@ int sqlite_connect(struct sqlite_store *s, const struct sqlite_message *message)
 	if (rc == SQLITE_OK)
 		return DTSS_OK;
 	error = sqlite_error(db, rc);
-	(void)sqlite_say(message, error, error == DTSS_E_CORRUPT ? "the store is damaged: %s" : "cannot open it: %s",
+	(void)sqlite_say(message, error,
+			 error == DTSS_E_CORRUPT ? "the store is corrupt: %s" : "cannot open the store: %s",
 			 sqlite3_errmsg(db));
 	sqlite_disconnect(s);
 	return error;

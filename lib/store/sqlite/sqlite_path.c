@@ -70,7 +70,7 @@ int sqlite_file_resolve(const struct sqlite_message *message, const char *path, 
 	if (realpath(path, ret_path) != NULL)
 		return DTSS_OK;
 	if (errno != ENOENT || sqlite_file_resolve_new(path, ret_path) < 0)
-		return sqlite_file_say(message, "cannot open it");
+		return sqlite_file_say(message, "cannot open the store");
 	return DTSS_OK;
 }
 
@@ -91,11 +91,10 @@ int sqlite_beside_check_new(const struct sqlite_message *message)
 
 	if (sqlite_beside_name(message, "-wal", path) < 0 || stat(path, &st) < 0 || st.st_size == 0)
 		return DTSS_OK;
-	return sqlite_say(
-		message, DTSS_E_CORRUPT,
-		"there is no store, but what was last written to one is in %s: put its file back, or, to begin"
-		" with an empty one, remove that",
-		path);
+	return sqlite_say(message, DTSS_E_CORRUPT,
+			  "the store is missing, but its write-ahead log %s exists; restore the store "
+			  "file, or remove the log to start with an empty store",
+			  path);
 }
 
 /* Tasks can hold secrets, and a copy that was put back may be readable for everybody. Who may not change it leaves it. */

@@ -56,7 +56,7 @@ static int sqlite_upgrade_say(const struct sqlite_message *message, sqlite3 *db,
 	/* a table is missing, or a record in it is none */
 	int error = rc == SQLITE_ERROR ? DTSS_E_CORRUPT : sqlite_error(db, rc);
 
-	return sqlite_say(message, error, "cannot bring it up to date: %s", sqlite3_errmsg(db));
+	return sqlite_say(message, error, "cannot upgrade the store: %s", sqlite3_errmsg(db));
 }
 
 /* Puts what stands in its WAL into the old file, so that this is all of it. Returns its format. */
@@ -162,7 +162,7 @@ static int sqlite_upgrade_copy(const struct sqlite_message *message, const char 
 			free(s->index);
 		}
 		free(s);
-		return sqlite_say(message, DTSS_E_NOMEM, "cannot bring it up to date: out of memory");
+		return sqlite_say(message, DTSS_E_NOMEM, "cannot upgrade the store: out of memory");
 	}
 	memcpy(s->path, path, strlen(path) + 1);
 	rc = sqlite_upgrade_fill(s, message->path, &db);
@@ -224,7 +224,7 @@ int sqlite_upgrade(const struct sqlite_message *message)
 		return error;
 	error = sqlite_upgrade_copy(message, path);
 	if (error == DTSS_OK && (sqlite_upgrade_own(message->path, path) < 0 || sqlite_upgrade_keep(message->path) < 0))
-		error = sqlite_file_say(message, "cannot keep a copy of it");
+		error = sqlite_file_say(message, "cannot back up the store before upgrading it");
 	if (error == DTSS_OK)
 		return sqlite_file_place(message, path);
 	(void)unlink(path);

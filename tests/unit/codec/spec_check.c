@@ -85,13 +85,13 @@ START_TEST(queue_key_and_cwd_are_not_empty)
 	spec.name = "";
 	accepted();
 	spec.queue = "";
-	refused(DTSS_E_INVALID, "queue", "not empty", 0);
+	refused(DTSS_E_INVALID, "queue", "a non-empty string", 0);
 	spec.queue = NULL;
 	spec.key = "";
-	refused(DTSS_E_INVALID, "key", "not empty", 0);
+	refused(DTSS_E_INVALID, "key", "a non-empty string", 0);
 	spec.key = NULL;
 	spec.cwd = "";
-	refused(DTSS_E_INVALID, "cwd", "not empty", 0);
+	refused(DTSS_E_INVALID, "cwd", "a non-empty string", 0);
 }
 END_TEST
 
@@ -153,9 +153,9 @@ START_TEST(the_multiplier_is_1_to_1000)
 	spec.retry.multiplier_milli = 1000000;
 	accepted();
 	spec.retry.multiplier_milli = 999;
-	refused(DTSS_E_INVALID, "retry.multiplier", "1..1000 times", 0);
+	refused(DTSS_E_INVALID, "retry.multiplier", "a factor from 1 to 1000", 0);
 	spec.retry.multiplier_milli = 1000001;
-	refused(DTSS_E_TOO_BIG, "retry.multiplier", "1..1000 times", 0);
+	refused(DTSS_E_TOO_BIG, "retry.multiplier", "a factor from 1 to 1000", 0);
 }
 END_TEST
 
@@ -187,13 +187,13 @@ START_TEST(a_payload_fits_into_the_whole)
 	spec.payload_len = DTSS_SPEC_BYTES_MAX - empty;
 	accepted();
 	spec.payload_len++;
-	refused(DTSS_E_TOO_BIG, "", "at most 262144 bytes in all", 0);
+	refused(DTSS_E_TOO_BIG, "", "at most 262144 bytes in total", 0);
 	spec.payload_len = DTSS_SPEC_BYTES_MAX + 1;
 	ck_assert_int_eq(dtss_spec_check(&spec, &problem), DTSS_E_TOO_BIG);
 	ck_assert_str_eq(problem.field, "payload");
 	spec.payload_len = 1;
 	spec.payload = NULL;
-	refused(DTSS_E_INVALID, "payload", "not NULL", 0);
+	refused(DTSS_E_INVALID, "payload", "a non-NULL array", 0);
 }
 END_TEST
 

@@ -93,7 +93,7 @@ START_TEST(elements_must_be_there)
 
 	*count = 1;
 	memset((char *)&spec + arrays[_i].array, 0, sizeof(void *));
-	refused(DTSS_E_INVALID, arrays[_i].field, "not NULL", 0);
+	refused(DTSS_E_INVALID, arrays[_i].field, "a non-NULL array", 0);
 }
 END_TEST
 
@@ -105,9 +105,9 @@ START_TEST(a_tag_is_1_to_64_bytes)
 	strings[1] = tag;
 	refused(DTSS_E_TOO_BIG, "tags", "at most 64 bytes", 1);
 	strings[1] = "";
-	refused(DTSS_E_INVALID, "tags", "not empty", 1);
+	refused(DTSS_E_INVALID, "tags", "a non-empty string", 1);
 	strings[1] = NULL;
-	refused(DTSS_E_INVALID, "tags", "not empty", 1);
+	refused(DTSS_E_INVALID, "tags", "a non-empty string", 1);
 }
 END_TEST
 
@@ -125,7 +125,7 @@ START_TEST(a_program_has_a_name)
 	strings[1] = "";
 	accepted();
 	strings[0] = "";
-	refused(DTSS_E_INVALID, "argv", "a program name first, not empty", 0);
+	refused(DTSS_E_INVALID, "argv", "a non-empty program name as the first element", 0);
 	strings[0] = names[0];
 	strings[1] = NULL;
 	refused(DTSS_E_INVALID, "argv", "a string", 1);
@@ -138,9 +138,9 @@ START_TEST(an_environment_name_can_be_set)
 	pairs[1].value = "";
 	accepted();
 	pairs[1].name = "A=B";
-	refused(DTSS_E_INVALID, "env", "names that are not empty and have no '='", 1);
+	refused(DTSS_E_INVALID, "env", "non-empty variable names without '='", 1);
 	pairs[1].name = "";
-	refused(DTSS_E_INVALID, "env", "names that are not empty and have no '='", 1);
+	refused(DTSS_E_INVALID, "env", "non-empty variable names without '='", 1);
 	pairs[1].name = names[1];
 	pairs[1].value = NULL;
 	refused(DTSS_E_INVALID, "env", "a string", 1);
@@ -159,7 +159,7 @@ START_TEST(a_label_has_a_name_and_a_short_value)
 	pairs[0].name = name;
 	refused(DTSS_E_TOO_BIG, "labels", "at most 255 bytes", 0);
 	pairs[0].name = "";
-	refused(DTSS_E_INVALID, "labels", "not empty", 0);
+	refused(DTSS_E_INVALID, "labels", "a non-empty string", 0);
 }
 END_TEST
 
@@ -174,7 +174,7 @@ START_TEST(a_resource_is_at_least_1_and_exact)
 	refused(DTSS_E_INVALID, "resources", "1..4503599627370496", 1);
 	resources[1].amount = 1;
 	resources[1].name = "";
-	refused(DTSS_E_INVALID, "resources", "not empty", 1);
+	refused(DTSS_E_INVALID, "resources", "a non-empty string", 1);
 }
 END_TEST
 
@@ -201,12 +201,12 @@ START_TEST(after_names_tasks_and_final_states)
 	after[1].outcome = DTSS_TASK_EXPIRED;
 	accepted();
 	after[1].task.v++;
-	refused(DTSS_E_INVALID, "after", "the id of a task", 1);
+	refused(DTSS_E_INVALID, "after", "the ID of a task", 1);
 	after[1].task.v = 0;
-	refused(DTSS_E_INVALID, "after", "the id of a task", 1);
+	refused(DTSS_E_INVALID, "after", "the ID of a task", 1);
 	after[1].task.v = 1;
 	after[1].outcome = DTSS_TASK_RUNNING;
-	refused(DTSS_E_INVALID, "after", "an outcome that is a final state, or 0", 1);
+	refused(DTSS_E_INVALID, "after", "an outcome that is a terminal state, or 0", 1);
 }
 END_TEST
 
@@ -224,13 +224,13 @@ START_TEST(rules_are_few_and_make_sense)
 	refused(DTSS_E_TOO_BIG, "retry.rules", "at most 16", DTSS_RULES_MAX);
 	spec.retry.rule_count = 2;
 	rules[1].action = 5;
-	refused(DTSS_E_INVALID, "retry.rules", "an action: retry, fail, ignore or quarantine", 1);
+	refused(DTSS_E_INVALID, "retry.rules", "the action retry, fail, ignore or quarantine", 1);
 	rules[1].action = DTSS_RETRY_RETRY;
 	rules[1].causes = 1u << DTSS_CAUSE_CANCEL;
 	refused(DTSS_E_INVALID, "retry.rules", "causes that end an attempt", 1);
 	rules[1].causes = 1u << DTSS_CAUSE_LOST;
 	rules[1].exit_min = 256;
-	refused(DTSS_E_INVALID, "retry.rules", "exit_min at most exit_max", 1);
+	refused(DTSS_E_INVALID, "retry.rules", "exit_min to be no greater than exit_max", 1);
 }
 END_TEST
 

@@ -34,8 +34,7 @@ START_TEST(an_agent_that_would_ignore_it_is_not_given_the_task)
 
 	ck_assert_uint_eq(engine_state(&e, id), DTSS_TASK_READY);
 	ck_assert_str_eq(engine_text(&e, id),
-			 "it uses what agents know from release 2 on, and all that are registered are "
-			 "older");
+			 "the task needs an agent of release 2 or later, but all registered agents are older");
 	now = engine_join(&e, "now", 8, DTSS_TAG_RELEASE_2);
 	ck_assert_uint_eq(engine_state(&e, id), DTSS_TASK_LEASED);
 	ck_assert_ptr_eq(engine_holder(&e, id), now);
@@ -96,7 +95,7 @@ START_TEST(a_user_is_for_agents_that_accept_it)
 	ck_assert_uint_eq(engine_state(&e, id), DTSS_TASK_READY);
 	(void)join_for("other", DTSS_TAG_USER "alicia");
 	ck_assert_uint_eq(engine_state(&e, id), DTSS_TASK_READY);
-	ck_assert_str_eq(engine_text(&e, id), "no agent runs tasks as user \"alice\" (did you mean \"alicia\"?)");
+	ck_assert_str_eq(engine_text(&e, id), "no agent can run tasks as user \"alice\" (did you mean \"alicia\"?)");
 	now = join_for("hers", DTSS_TAG_USER "alice");
 	ck_assert_uint_eq(engine_state(&e, id), DTSS_TASK_LEASED);
 	ck_assert_ptr_eq(engine_holder(&e, id), now);
@@ -104,7 +103,8 @@ START_TEST(a_user_is_for_agents_that_accept_it)
 	spec.tag_count = 1;
 	id = engine_submit(&e, &spec);
 	engine_pump(&e);
-	ck_assert_str_eq(engine_text(&e, id), "no agent that runs tasks as user \"alice\" has all the other tags");
+	ck_assert_str_eq(engine_text(&e, id),
+			 "no agent that can run tasks as user \"alice\" has all the other required tags");
 }
 END_TEST
 

@@ -16,7 +16,7 @@ static const char *const said[][2] = {
 	{ "0 */2 * * *", "every 2 hours" },
 	{ "15 */3 * * *", "at minute 15 of every 3rd hour" },
 	{ "0 6,18 * * *", "every day at 06:00 and 18:00" },
-	{ "*/10 1,5,7 * * *", "every 10 minutes of the hours 1, 5 and 7" },
+	{ "*/10 1,5,7 * * *", "every 10 minutes during hours 1, 5 and 7" },
 	{ "0 0 1,15,L * *", "on the 1st, 15th and last day of the month at 00:00" },
 	{ "0 0 1-7 1 *", "on the 1st to 7th of January at 00:00" },
 	{ "0 0 22,23,31 * *", "on the 22nd, 23rd and 31st of the month at 00:00" },

@@ -62,7 +62,7 @@ START_TEST(a_payload_waits_for_a_program_that_takes_it)
 	untagged = submit(NULL, NULL);
 	for (int i = 0; i < 3; i++)
 		ck_assert_ptr_eq(engine_holder(&e, submit(NULL, "resize")), python);
-	ck_assert_ptr_nonnull(strstr(engine_text(&e, untagged), "it is for a program"));
+	ck_assert_ptr_nonnull(strstr(engine_text(&e, untagged), "no connected client is registered to handle it"));
 	python->tags[0] = DTSS_TAG_TAKES_PAYLOADS;
 	ck_assert_int_eq(engine_beat(&e, python), 0);
 	ck_assert_ptr_eq(engine_holder(&e, untagged), python);

@@ -149,7 +149,7 @@ START_TEST(the_last_of_a_group_waits_for_all_others_and_closes_it)
 	engine_exit(&e, a, 1);
 	ck_assert_int_eq(dtss_sched_cancel(e.s, e.now, more, NULL), 0);
 	engine_ended(&e, more, &(struct dtss_outcome){ .cause = DTSS_CAUSE_CANCEL });
-	ck_assert_str_eq(engine_text(&e, last), "waits for the end of group \"night\", in which 1 task lives");
+	ck_assert_str_eq(engine_text(&e, last), "waits for group \"night\", which has 1 unfinished task");
 	ck_assert_int_eq(dtss_sched_cancel(e.s, e.now, b, NULL), 0);
 	engine_pump(&e);
 	ck_assert_uint_eq(engine_state(&e, last), DTSS_TASK_LEASED);
@@ -272,7 +272,7 @@ START_TEST(a_cycle_through_tasks_outside_of_the_group_is_spelt_out)
 	after.task = submit("last", &in_night, "night");
 	after.task = engine_submit(&e, &outside);
 	ck_assert_int_eq(dtss_sched_submit(e.s, e.now, &inside, &id), DTSS_E_INVALID);
-	ck_assert_str_eq(refusal(), "no cycle: x -> group \"night\" -> task 2 -> task 3 -> x");
+	ck_assert_str_eq(refusal(), "no cycle, found x -> group \"night\" -> task 2 -> task 3 -> x");
 	expect("night", DTSS_TASK_BLOCKED, 1, 2);
 	after.task = first;
 	ck_assert_int_eq(dtss_sched_submit(e.s, e.now, &inside, &id), 0);
@@ -287,7 +287,7 @@ START_TEST(two_groups_cannot_wait_for_each_other)
 
 	submit("a", &in_night, NULL);
 	ck_assert_int_eq(dtss_sched_submit_many(e.s, e.now, specs, 2, ids, NULL), DTSS_E_INVALID);
-	ck_assert_str_eq(refusal(), "no cycle: b -> group \"day\" -> c -> group \"night\" -> b");
+	ck_assert_str_eq(refusal(), "no cycle, found b -> group \"day\" -> c -> group \"night\" -> b");
 	ck_assert_int_eq(dtss_sched_submit(e.s, e.now, &specs[0], ids), 0);
 	ck_assert_int_eq(dtss_sched_submit(e.s, e.now, &specs[1], ids), DTSS_E_INVALID);
 	specs[1] = member("b", &in_night, NULL);
@@ -307,13 +307,13 @@ START_TEST(a_singleton_waits_for_every_older_task_of_its_name_in_a_cycle_too)
 	ck_assert_int_eq(dtss_sched_submit_many(e.s, e.now, specs, 3, ids, NULL), DTSS_E_INVALID);
 	specs[0].singleton = specs[1].singleton = 1;
 	ck_assert_int_eq(dtss_sched_submit_many(e.s, e.now, specs, 3, ids, NULL), DTSS_E_INVALID);
-	ck_assert_str_eq(refusal(), "no cycle: b -> b -> b -> group \"night\" -> b");
+	ck_assert_str_eq(refusal(), "no cycle, found b -> b -> b -> group \"night\" -> b");
 	specs[0].queue = "other";
 	ck_assert_int_eq(dtss_sched_submit_many(e.s, e.now, specs, 3, ids, NULL), 0);
 	submit("b", NULL, "night");
 	submit("b", NULL, NULL);
 	ck_assert_int_eq(dtss_sched_submit(e.s, e.now, &specs[2], ids), DTSS_E_INVALID);
-	ck_assert_str_eq(refusal(), "no cycle: b -> group \"night\" -> task 5 -> b");
+	ck_assert_str_eq(refusal(), "no cycle, found b -> group \"night\" -> task 5 -> b");
 }
 END_TEST
 
@@ -327,7 +327,7 @@ START_TEST(a_retry_that_would_close_a_cycle_is_refused)
 	waiter = submit("b", NULL, "night");
 	ck_assert_int_eq(dtss_sched_cancel(e.s, e.now, first, NULL), 0);
 	ck_assert_int_eq(dtss_sched_retry(e.s, e.now, first, &spec, &again), DTSS_E_INVALID);
-	ck_assert_str_eq(refusal(), "no cycle: b -> group \"night\" -> task 2 -> b");
+	ck_assert_str_eq(refusal(), "no cycle, found b -> group \"night\" -> task 2 -> b");
 	expect("night", DTSS_TASK_CANCELLED, 1, 1);
 	ck_assert_int_eq(dtss_sched_cancel(e.s, e.now, waiter, NULL), 0);
 	ck_assert_int_eq(dtss_sched_retry(e.s, e.now, first, &spec, &again), 0);

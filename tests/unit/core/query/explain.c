@@ -88,7 +88,7 @@ START_TEST(the_tags_exist_but_not_together)
 {
 	engine_join(&e, "a", 1, "gpu");
 	engine_join(&e, "b", 1, "eu");
-	expect(submit_tags("gpu", "eu"), DTSS_WHY_NO_TAG_SET, "no worker has all the tags at once");
+	expect(submit_tags("gpu", "eu"), DTSS_WHY_NO_TAG_SET, "no single worker has all the required tags");
 }
 END_TEST
 
@@ -101,13 +101,13 @@ START_TEST(nobody_has_that_much)
 	engine_beat(&e, a);
 	spec.resources = &want;
 	spec.resource_count = 1;
-	expect(submit(), DTSS_WHY_RESOURCE, "no worker has that much of \"mem\" in all");
+	expect(submit(), DTSS_WHY_RESOURCE, "no matching worker has enough of resource \"mem\", even when idle");
 }
 END_TEST
 
 START_TEST(those_that_would_fit_are_away)
 {
-	const char *text = "the workers that would fit are offline, silent, stopping, drained or cordoned";
+	const char *text = "all matching workers are offline, unresponsive, stopping, drained or cordoned";
 	struct engine_agent *a = engine_join(&e, "a", 1, NULL);
 	dtss_task_id id;
 
@@ -130,9 +130,9 @@ START_TEST(those_that_would_fit_are_busy)
 	engine_join(&e, "a", 1, NULL);
 	submit();
 	id = submit();
-	expect(id, DTSS_WHY_BUSY, "1 worker would fit, and it is full");
+	expect(id, DTSS_WHY_BUSY, "1 worker matches, but it is busy");
 	engine_join(&e, "b", 1, NULL);
-	expect(submit(), DTSS_WHY_BUSY, "2 workers would fit, and all are full");
+	expect(submit(), DTSS_WHY_BUSY, "2 workers match, but all are busy");
 }
 END_TEST
 
@@ -142,13 +142,13 @@ START_TEST(it_is_about_to_go)
 
 	engine_join(&e, "a", 1, NULL);
 	id = engine_submit(&e, &spec);
-	expect(id, DTSS_WHY_DISPATCHING, "it goes out with the next tick, or after tasks that come before it");
+	expect(id, DTSS_WHY_DISPATCHING, "the task is about to be assigned to a worker, after any tasks ahead of it");
 	engine_pump(&e);
-	expect(id, DTSS_WHY_LEASED, "was given to \"a\", which has not yet confirmed the start");
+	expect(id, DTSS_WHY_LEASED, "assigned to worker \"a\", which has not yet confirmed the start");
 	engine_started(&e, id);
-	expect(id, DTSS_WHY_RUNNING, "runs on \"a\"");
+	expect(id, DTSS_WHY_RUNNING, "running on worker \"a\"");
 	ck_assert_int_eq(dtss_sched_cancel(e.s, e.now, id, NULL), 0);
-	expect(id, DTSS_WHY_FINISHED, "it has ended: cancelled");
+	expect(id, DTSS_WHY_FINISHED, "the task has ended: cancelled");
 }
 END_TEST
 
@@ -174,11 +174,11 @@ START_TEST(it_waits_for_a_time_or_for_somebody)
 
 	spec.not_before_ns = e.now.wall_ns + 1500000000;
 	id = submit();
-	expect(id, DTSS_WHY_DELAYED, "may not start before a time, for 1500 ms more");
+	expect(id, DTSS_WHY_DELAYED, "the earliest start time is in 1500 ms");
 	spec.not_before_ns = e.now.wall_ns + INT64_C(33702972000000);
-	expect(submit(), DTSS_WHY_DELAYED, "may not start before a time, for 9 hours more");
+	expect(submit(), DTSS_WHY_DELAYED, "the earliest start time is in 9 hours");
 	ck_assert_int_eq(dtss_sched_hold(e.s, e.now, id), 0);
-	expect(id, DTSS_WHY_HELD, "it is held");
+	expect(id, DTSS_WHY_HELD, "the task is on hold until it is released");
 	spec.not_before_ns = 0;
 	spec.retry.attempts_max = 2;
 	spec.retry.jitter = DTSS_JITTER_OFF;
@@ -186,7 +186,7 @@ START_TEST(it_waits_for_a_time_or_for_somebody)
 	id = submit();
 	engine_exit(&e, id, 1);
 	engine_pass(&e, 300);
-	expect(id, DTSS_WHY_DELAYED, "backs off after an attempt, for 700 ms more");
+	expect(id, DTSS_WHY_DELAYED, "retry backoff ends in 700 ms");
 }
 END_TEST
 
@@ -203,10 +203,10 @@ START_TEST(it_is_told_the_same_after_a_restart)
 	spec.resource_count = 2;
 	big = submit();
 	expect(tagged, DTSS_WHY_NO_TAG, "no worker has tag \"aa\"");
-	expect(big, DTSS_WHY_RESOURCE, "no worker has that much of \"iron\" in all");
+	expect(big, DTSS_WHY_RESOURCE, "no matching worker has enough of resource \"iron\", even when idle");
 	engine_restart(&e);
 	expect(tagged, DTSS_WHY_NO_TAG, "no worker has tag \"aa\"");
-	expect(big, DTSS_WHY_RESOURCE, "no worker has that much of \"iron\" in all");
+	expect(big, DTSS_WHY_RESOURCE, "no matching worker has enough of resource \"iron\", even when idle");
 }
 END_TEST
 

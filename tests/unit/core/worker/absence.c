@@ -85,7 +85,9 @@ START_TEST(it_says_so)
 	engine_restart(&e);
 	e.agents[0].silent = 1;
 	engine_pass(&e, 30000);
-	ck_assert_str_eq(engine_text(&e, id), "runs on \"w\", which is silent, and is waited for for 11 minutes more");
+	ck_assert_str_eq(engine_text(&e, id),
+			 "running on worker \"w\", which is not responding; the scheduler gives up on "
+			 "it in 11 minutes");
 }
 END_TEST
 

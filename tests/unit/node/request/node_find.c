@@ -206,7 +206,7 @@ START_TEST(a_store_that_knows_lists_alone_lists)
 	q.order = DTSS_ORDER_NEWEST;
 	request.u.find = &q;
 	ck_assert_int_eq(rig_ask(&r, &request, &answer), DTSS_E_INVALID);
-	ck_assert_ptr_nonnull(strstr(answer.problem.expected, "this store knows no other"));
+	ck_assert_ptr_nonnull(strstr(answer.problem.expected, "all that this store supports"));
 	rig_close(&r);
 }
 END_TEST

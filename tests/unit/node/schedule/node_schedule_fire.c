@@ -24,7 +24,7 @@ START_TEST(a_slot_that_ran_is_refused_and_a_skipped_one_runs_once)
 	slots_open();
 	fire("a", NOON + 60 * S, DTSS_E_CONFLICT);
 	fire("a", NOON + 120 * S, DTSS_E_CONFLICT);
-	ck_assert_str_eq(slots.answer.problem.expected, "a time without a task; this one has task 2");
+	ck_assert_str_eq(slots.answer.problem.expected, "a scheduled time that has no task yet, but it has task 2");
 	slots_works("");
 }
 END_TEST
