@@ -1,22 +1,31 @@
 #!/bin/sh
 # SPDX-License-Identifier: MIT
-# facts.sh SOURCE BUILD STAGE: what programs, scripts and people hold on to, a fact a line: numbers of constants, layouts of
-# structs, exported functions, commands and their options. tests/release/VERSION/facts.txt is this for a release, and each
-# line of it stays true for ever.
+# facts.sh SOURCE BUILD STAGE [FILE]: prints the names and numbers that programs and scripts depend on, one fact per line:
+# constants, struct layouts, exported functions, commands, options and dtssd.conf settings. tests/release/VERSION/facts.txt
+# is this output for a release, and each of its lines must remain true.
+#
+# Layouts and limits are printed for the names that any facts.txt, or FILE, mentions.
 set -u
-source=$1 build=$2 stage=$3
-export LC_ALL=C LD_LIBRARY_PATH="$stage/lib"
+source=$1 build=$2 stage=$3 more=${4:-/dev/null} python=unused
+here=$(cd "${0%/*}" && pwd)
+# shellcheck source=tests/release/common.sh
+. "$here/common.sh"
 
-constants() { # NAME = 1, and X(NAME, 1, ...), wherever the lines are broken; limits may be raised
+constants() { # NAME = 1 and X(NAME, 1, ...), wherever the lines are broken; then the macros that are strings
 	cat "$source"/include/dtss/*.h | tr -s '\n\t\\ ' ' ' |
 		grep -oE '(X\(DTSS_[A-Z0-9_]+, |DTSS_[A-Z0-9_]+ = )-?[0-9]+' | sed 's/^X(//; s/ =//; s/,//'
+	sed -n '/^#define DTSS_VERSION /d; s/^#define \(DTSS_[A-Z0-9_]*\)  *\("[^"]*"\).*/\1 \2/p' "$source"/include/dtss/*.h
 }
 
-layout() { # a struct that begins with its size may grow, and so may what stands in the union of struct dtss_message
-	exe=$(mktemp) || exit 1
-	${CC:-cc} -std=c99 -I"$source/include" "$source/tests/abi/layout.c" -o "$exe" && "$exe" |
-		awk '/^struct / { name = $2; size = $0; next } size { if ($0 != name ".size 0" && name !~ /^dtss_message_/) print size; size = "" } { print }'
-	rm -f "$exe"
+layouts_and_limits() { # a limit may be raised, so its fact is a lower bound
+	cat "$here"/[0-9]*/facts.txt "$more" | awk '
+		BEGIN { print "#include <stddef.h>\n#include <stdio.h>\n#include <dtss.h>\nint main(void)\n{" }
+		function show(name, value) { if (!seen[name]++) print "printf(\"" name " %zu\\n\", " value ");" }
+		/^struct dtss_/ { show("struct " $2, "sizeof(struct " $2 ")") }
+		/^dtss_[a-z_]*\./ { dot = index($1, "."); show($1, "offsetof(struct " substr($1, 1, dot - 1) ", " substr($1, dot + 1) ")") }
+		/^DTSS_[A-Z0-9_]* >= / && !seen[$0]++ { print "if (" $0 ") puts(\"" $0 "\");" }
+		END { print "}" }' >"$tmp/layout.c"
+	${CC:-cc} -std=c99 -I"$source/include" "$tmp/layout.c" -o "$tmp/layout" && "$tmp/layout"
 }
 
 functions() {
@@ -25,15 +34,41 @@ functions() {
 	done
 }
 
-options() { # PROGRAM [COMMAND]: its options, and whether they take a value
-	"$build/$@" --help | sed -nE "s/^ *(-[a-z], )?(--[a-z0-9-]+)( [A-Z][^ ]*)?.*/$* \2\3/p" | sed -E 's/(--[^ ]*) .*/\1 VALUE/'
+help_of() { # PROGRAM [COMMAND]...: its help, without the examples
+	path=$build/$1
+	shift
+	"$path" "$@" --help | sed '/^Examples:/,$d'
+}
+
+options() { # PROGRAM [COMMAND]...: its options, whether they take a value, and their short forms
+	help_of "$@" | awk -v command="$*" '
+		!/^ +(-[a-zA-Z], )?--[a-z]/ { next }
+		{ letter = match($0, /\(-[a-zA-Z]\)/) ? substr($0, RSTART + 1, 2) : "" } # as 0.2 shows a short form
+		$1 ~ /^-.,$/ { letter = substr($1, 1, 2); sub(/-., /, "") }
+		{ print command, $1 ($0 ~ /^ +[^ ]+ [A-Z]/ ? " VALUE" : "") }
+		letter { print command, letter, "is", $1 }'
+}
+
+commands() { # PROGRAM: its commands, such as "ls" and "schedule add", with their options
+	help_of "$1" | sed -nE 's/^  ([a-z]+( [a-z]+)?)(  +[a-zA-Z]| [A-Z]).*/\1/p' | while read -r command subcommand; do
+		echo "$1 $command${subcommand:+ $subcommand}"
+		options "$1" "$command" ${subcommand:+"$subcommand"}
+	done
+}
+
+settings() { # the lines of settings.txt with which dtssd starts
+	echo 0123456789abcdef0123456789abcdef >"$tmp/token" && chmod 600 "$tmp/token"
+	grep '^[a-z]' "$here/settings.txt" | while read -r setting; do
+		echo "$setting" >"$tmp/dtssd.conf"
+		start_scheduler --config dtssd.conf && echo "dtssd.conf $setting"
+		stop_scheduler
+	done
 }
 
 constants
-layout
+layouts_and_limits
 functions
-for program in dtssd dtss-agent dtss; do options $program; done
-for command in $("$build/dtss" --help | sed -n 's/^  \([a-z][a-z]*\)  *[A-Z].*/\1/p'); do
-	echo "dtss $command"
-	options dtss "$command"
-done
+for program in dtssd dtss-agent dtss dtss-sim; do options $program; done
+commands dtss
+commands dtss-sim
+settings

@@ -1,204 +1,208 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * What record.py has kept of each release: requests with their answers, and the store that they left. Today's dtssd gives
- * the same answers to the same requests, and for that store. It may say more; what was there is there, with its value.
+ * Replays the HTTP requests that record.py recorded for each release. The current dtssd must give the same responses,
+ * both when it starts empty and when it opens the store that the release wrote. A response may have additional members.
+ *
+ * Each line of http.jsonl belongs to one part:
+ *
+ *      part      empty store   recorded store
+ *      make      yes                            creates the state
+ *      look      yes           yes              reads the state
+ *      numbers   yes                            describes the running process
+ *      resume                  yes              continues the unfinished work
  */
 #include <check.h>
-#include <glob.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
+#include "release/recorded.h"
 #include "support/dtssd.h"
 
 Suite *suite_release_http(void);
 
 #define LOOKS_MAX 300
-/* When the first release recorded its answers, the last retry was task 16. What was skipped because of the old one follows it
- * today, as task 17, and is blocked; so whoever came later has the next number. */
-#define FOLLOWED_AFTER 16
 
 static struct dtssd_run run;
 static struct http_reply reply;
-static int stored; /* times too are the recorded ones */
 
-static int is_time(const char *text)
+static int is_part(const json_t *line, const char *part)
 {
-	size_t len = strlen(text);
-
-	return len >= strlen("2026-01-01T00:00:00Z") && text[10] == 'T' && text[len - 1] == 'Z';
+	return strcmp(recorded_text(line, "part"), part) == 0;
 }
 
-/* Sentences for people may be better ones, and some numbers are of the moment. */
-static int may_differ(const char *name, const json_t *was, const json_t *is)
+static json_t *from_bytes(const char *bytes, size_t len)
 {
-	static const char *const names[] = { "error",   "expected", "text", "identity", "lease_ms",
-					     "skew_ms", "count",    "seq",  "version",  NULL };
+	char *hex = calloc(2 * len + 1, 1);
+	json_t *string;
 
-	for (size_t i = 0; names[i]; i++)
-		if (strcmp(name, names[i]) == 0)
-			return 1;
-	return !stored && json_is_string(was) && is_time(json_string_value(was)) && is_time(json_string_value(is));
+	ck_assert_ptr_nonnull(hex);
+	for (size_t i = 0; i < len; i++)
+		(void)snprintf(hex + 2 * i, 3, "%02x", (unsigned char)bytes[i]);
+	string = json_string(hex);
+	free(hex);
+	return string;
 }
 
-static json_int_t with_follower(const char *name, json_int_t was)
+/* Returns the request body, or NULL if there is none. The caller frees it. */
+static char *request_body(const json_t *line, size_t *ret_len)
 {
-	int more = strcmp(name, "id") == 0 ? was > FOLLOWED_AFTER :
-					     strcmp(name, "submitted") == 0 || strcmp(name, "blocked") == 0;
+	const json_t *body = json_object_get(line, "body");
+	const char *raw = json_string_value(body), *hex = recorded_text(line, "body_hex");
+	char *bytes = NULL;
 
-	return stored ? was : was + more;
-}
-
-/* 1: all that was there is there; of an array, in whatever order. */
-static int still_has(const char *name, const json_t *was, const json_t *is)
-{
-	const char *member;
-	size_t i, k, found = 0;
-	json_t *one, *other;
-
-	if (json_typeof(was) != json_typeof(is) && !(json_is_boolean(was) && json_is_boolean(is)))
-		return 0;
-	if (may_differ(name, was, is))
-		return 1;
-	if (json_is_object(was)) {
-		json_object_foreach ((json_t *)was, member, one) {
-			other = json_object_get(is, member);
-			if (!other || !still_has(member, one, other))
-				return 0;
-		}
-		return 1;
+	if (hex[0]) {
+		*ret_len = strlen(hex) / 2;
+		bytes = malloc(*ret_len);
+		ck_assert_ptr_nonnull(bytes);
+		for (size_t i = 0; i < *ret_len; i++)
+			bytes[i] = (char)strtol((char[]){ hex[2 * i], hex[2 * i + 1], '\0' }, NULL, 16);
+		return bytes;
 	}
-	if (json_is_integer(was))
-		return with_follower(name, json_integer_value(was)) == json_integer_value(is);
-	if (!json_is_array(was))
-		return json_equal(was, is);
-	json_array_foreach (was, i, one) {
-		for (k = 0; k < json_array_size(is) && !still_has(name, one, json_array_get(is, k)); k++)
-			;
-		found += k < json_array_size(is);
-	}
-	return found == json_array_size(was);
+	if (raw && strncmp(raw, "$DIR", strlen("$DIR")) == 0)
+		ck_assert_int_ge(asprintf(&bytes, "%s%s", run.dir, raw + strlen("$DIR")), 0);
+	else if (!json_is_null(body))
+		bytes = raw ? strdup(raw) : json_dumps(body, JSON_COMPACT);
+	*ret_len = bytes ? strlen(bytes) : 0;
+	return bytes;
 }
 
-/* As JSON; lines of it as an array; what is none as a string. */
-static json_t *answer(int lines)
+static int sends_lines(const json_t *line)
 {
-	json_t *all = lines      ? json_array() :
-		      reply.json ? json_incref(reply.json) :
-				   json_string(reply.body ? reply.body : "");
-	char *text = reply.body, *line;
-
-	while (lines && (line = strsep(&text, "\n")))
-		if (line[0])
-			json_array_append_new(all, json_loads(line, 0, NULL));
-	return all;
+	return recorded_text(line, "body")[0] == '{';
 }
 
-/* 1: the answer is still the recorded one; *ret_say is what it is now. */
-static int ask_again(const json_t *line, char **ret_say)
+static void send_request(const json_t *line)
 {
-	json_t *body = json_object_get(line, "body"), *is;
-	const char *raw = json_string_value(body), *path = json_string_value(json_object_get(line, "path"));
-	int lines = raw && raw[0] == '{', same, end = 0;
-	long long id;
-	char now[256];
-	char *sent = raw ? strdup(raw) : json_is_null(body) ? NULL : json_dumps(body, JSON_COMPACT);
+	const char *path = recorded_text(line, "path"), *key = recorded_text(line, "key"), *prefix = "/api/v2/tasks/";
+	char target[256], header[256], *rest = NULL, *body;
+	long long id = strncmp(path, prefix, strlen(prefix)) == 0 ? strtoll(path + strlen(prefix), &rest, 10) : 0;
+	size_t len;
 
-	if (sscanf(path, "/api/v2/tasks/%lld%n", &id, &end) == 1 && end > 0)
-		snprintf(now, sizeof now, "/api/v2/tasks/%lld%s", (long long)with_follower("id", id), path + end);
+	if (id > 0)
+		(void)snprintf(target, sizeof target, "%s%lld%s", prefix, (long long)recorded_number("id", id), rest);
 	else
-		snprintf(now, sizeof now, "%s", path);
-	http_call(&reply, &run, json_string_value(json_object_get(line, "method")), now,
-		  lines ? "Content-Type: application/x-ndjson" : "Content-Type: application/json", sent,
-		  sent ? strlen(sent) : 0);
-	is = answer(lines);
-	same = reply.status == json_integer_value(json_object_get(line, "status")) &&
-	       still_has("", json_object_get(line, "answer"), is);
-	free(*ret_say);
-	*ret_say = json_dumps(is, JSON_ENCODE_ANY);
+		(void)snprintf(target, sizeof target, "%s", path);
+	if (key[0])
+		(void)snprintf(header, sizeof header, "Idempotency-Key: %s", key);
+	else
+		(void)snprintf(header, sizeof header, "Content-Type: application/%s",
+			       sends_lines(line) ? "x-ndjson" : "json");
+	body = request_body(line, &len);
+	http_call(&reply, &run, recorded_text(line, "method"), target, header, body, len);
+	free(body);
+}
+
+/* Returns 1 if each pattern matches a line of the text. */
+static int has_lines(const json_t *patterns, const char *text)
+{
+	const json_t *pattern;
+	size_t i, found = 0;
+
+	json_array_foreach (patterns, i, pattern) {
+		char *copy = strdup(text), *rest = copy, *line;
+
+		while ((line = strsep(&rest, "\n")) && !recorded_matches(json_string_value(pattern), line))
+			;
+		found += line != NULL;
+		free(copy);
+	}
+	return found == json_array_size(patterns);
+}
+
+static int is_recorded_response(const json_t *line)
+{
+	const json_t *hex = json_object_get(line, "answer_hex"), *lines = json_object_get(line, "has_lines");
+	const char *type = recorded_text(line, "type"), *text = reply.body ? reply.body : "";
+	char header[128];
+	json_t *is;
+	int same;
+
+	(void)snprintf(header, sizeof header, "Content-Type: %s\r\n", type);
+	if (reply.status != json_integer_value(json_object_get(line, "status")) ||
+	    (type[0] && !strcasestr(reply.headers, header)))
+		return 0;
+	if (lines)
+		return has_lines(lines, text);
+	if (hex)
+		is = from_bytes(text, reply.len);
+	else if (sends_lines(line) || strstr(type, "ndjson"))
+		is = recorded_json_lines(text);
+	else
+		is = reply.json ? json_incref(reply.json) : json_string(text);
+	same = recorded_same("", hex ? hex : json_object_get(line, "answer"), is);
 	json_decref(is);
-	free(sent);
 	return same;
 }
 
-/* A line of http.jsonl, if it is of that part. What only looks may have to wait: a start deadline passes. */
-static void check_line(const char *text, const char *part)
+/* A GET is repeated for a while, because the scheduler makes some changes after it has responded. */
+static void replay(const json_t *line)
 {
-	json_t *line = json_loads(text, 0, NULL);
 	const struct timespec pause = { 0, 10000000 };
-	int tries, wanted;
-	char *say = NULL;
+	int tries = strcmp(recorded_text(line, "method"), "GET") == 0 ? LOOKS_MAX : 1;
 
-	ck_assert_ptr_nonnull(line);
-	wanted = !part || strcmp(json_string_value(json_object_get(line, "part")), part) == 0;
-	tries = strcmp(json_string_value(json_object_get(line, "method")), "GET") == 0 ? LOOKS_MAX : 1;
-	while (wanted && !ask_again(line, &say)) {
-		ck_assert_msg(--tries > 0, "it was\n%s\nand is now %ld\n%s", text, reply.status, say);
+	for (send_request(line); !is_recorded_response(line); send_request(line)) {
+		ck_assert_msg(--tries > 0, "%s %s: the status is %ld, the response\n%.1500s\nbut recorded is\n%.1500s",
+			      recorded_text(line, "method"), recorded_text(line, "path"), reply.status,
+			      reply.body ? reply.body : "", json_dumps(line, JSON_COMPACT));
 		nanosleep(&pause, NULL);
 	}
-	free(say);
-	json_decref(line);
 }
 
-static void ask_all_again(const char *path, const char *part)
+/* Starts dtssd with the settings of the release, on an empty store or on a copy of the recorded one. */
+static void start(const char *release, int stored)
 {
-	char *text = file_text(path), *at = text, *line;
+	char command[1200], config[512];
 
-	while ((line = strsep(&at, "\n")))
-		if (line[0])
-			check_line(line, part);
-	free(text);
+	(void)snprintf(config, sizeof config, "%s/dtssd.conf", release);
+	dtssd_start(&run, recorded_legacy ? NULL : "--config", config, NULL);
+	(void)snprintf(command, sizeof command, ": >%s/empty.db", run.dir);
+	ck_assert_int_eq(system(command), 0);
+	if (!stored)
+		return;
+	ck_assert_int_eq(dtssd_stop(&run, SIGTERM), 0);
+	(void)snprintf(command, sizeof command, "rm -rf %s/s.db* && cat '%s/store.db' >%s/s.db", run.dir, release,
+		       run.dir);
+	ck_assert_int_eq(system(command), 0);
+	dtssd_again(&run, recorded_legacy ? NULL : "--config", config, NULL);
 }
 
-/* The kept files of that name, one of each release. */
-static void each_release(const char *name, void (*check)(const char *path))
+static void replay_all(const char *release, int stored)
 {
-	const char *source = getenv("DTSS_SOURCE");
-	char pattern[512];
-	glob_t found;
+	json_t *lines = recorded_load(release, "http.jsonl"), *line;
+	size_t i;
 
-	snprintf(pattern, sizeof pattern, "%s/tests/release/*/%s", source ? source : ".", name);
-	ck_assert_msg(glob(pattern, 0, NULL, &found) == 0, "%s: nothing is there", pattern);
-	for (size_t i = 0; i < found.gl_pathc; i++)
-		check(found.gl_pathv[i]);
-	globfree(&found);
-}
-
-static void check_requests(const char *path)
-{
-	stored = 0;
-	dtssd_start(&run, NULL);
-	ask_all_again(path, NULL);
+	start(release, stored);
+	json_array_foreach (lines, i, line) {
+		recorded_other_store = !stored && (recorded_legacy || is_part(line, "look"));
+		if (is_part(line, "look") || is_part(line, "resume") == stored)
+			replay(line);
+	}
 	dtssd_clean(&run);
+	http_free(&reply);
+	json_decref(lines);
+}
+
+static void check_requests(const char *release)
+{
+	replay_all(release, 0);
+}
+
+static void check_store(const char *release)
+{
+	replay_all(release, 1);
 }
 
 START_TEST(requests_of_each_release_have_the_same_answers)
 {
-	each_release("http.jsonl", check_requests);
-	http_free(&reply);
+	recorded_each("http.jsonl", check_requests);
 }
 END_TEST
 
-static void check_store(const char *path)
-{
-	char command[1200], requests[512];
-
-	stored = 1;
-	dtssd_start(&run, NULL);
-	ck_assert_int_eq(dtssd_stop(&run, SIGTERM), 0);
-	snprintf(command, sizeof command, "rm -rf %s/s.db* && cp %s %s/s.db", run.dir, path, run.dir);
-	ck_assert_int_eq(system(command), 0);
-	dtssd_again(&run, NULL);
-	snprintf(requests, sizeof requests, "%.*s/http.jsonl", (int)(strrchr(path, '/') - path), path);
-	ask_all_again(requests, "look");
-	dtssd_clean(&run);
-}
-
 START_TEST(the_store_of_each_release_is_whole)
 {
-	each_release("store.db", check_store);
-	http_free(&reply);
+	recorded_each("store.db", check_store);
 }
 END_TEST
 

@@ -1,22 +1,23 @@
 /* SPDX-License-Identifier: MIT */
+/* Runs programs.sh for each kind of file that a release has recorded. */
 #include <check.h>
 #include <stdio.h>
-#include <stdlib.h>
+#include "support/outside.h"
 
 Suite *suite_release_programs(void);
 
+static const char *const files[] = { "facts.txt",  "program.c",  "program.cpp",
+				     "program.go", "program.py", "scheduler.trace" };
+
 START_TEST(programs_of_each_release_are_still_served)
 {
-	FILE *script = popen("sh \"$DTSS_SOURCE/tests/release/programs.sh\" \"$DTSS_SOURCE\" \"$DTSS_BUILD\" "
-			     "\"$DTSS_STAGE\" 2>&1",
-			     "r");
-	char said[8192];
-	size_t len;
+	char command[256];
 
-	ck_assert_ptr_nonnull(script);
-	len = fread(said, 1, sizeof said - 1, script);
-	said[len] = '\0';
-	ck_assert_msg(pclose(script) == 0 && len == 0, "%s", said);
+	(void)snprintf(command, sizeof command,
+		       "sh \"$DTSS_SOURCE/tests/release/programs.sh\" \"$DTSS_SOURCE\" \"$DTSS_BUILD\" \"$DTSS_STAGE\" "
+		       "\"$DTSS_PYTHON\" %s",
+		       files[_i]);
+	outside_ok(command, "");
 }
 END_TEST
 
@@ -25,7 +26,7 @@ Suite *suite_release_programs(void)
 	Suite *suite = suite_create("release/programs");
 	TCase *tcase = tcase_create("all");
 
-	tcase_add_test(tcase, programs_of_each_release_are_still_served);
+	tcase_add_loop_test(tcase, programs_of_each_release_are_still_served, 0, sizeof files / sizeof files[0]);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }

@@ -1,18 +1,32 @@
 #!/bin/sh
 # SPDX-License-Identifier: MIT
-# programs.sh SOURCE BUILD STAGE: is what was built against each release still served? Each fact of it is still one, and its
-# program, built with its headers, does the same with the shared library of STAGE. Says what is not so.
+# programs.sh SOURCE BUILD STAGE PYTHON NAME: checks the file NAME of each release against the current build, and prints
+# the differences. Each line of facts.txt must still be true. A program or a trace must still produce its recorded output.
 set -u
-source=$1 build=$2 stage=$3 code=0
-export LC_ALL=C LD_LIBRARY_PATH="$stage/lib"
-tmp=$(mktemp -d) && trap 'rm -rf "$tmp"' EXIT || exit 1
+source=$1 build=$2 stage=$3 python=$4 name=$5 code=0
+# shellcheck source=tests/release/common.sh
+. "$source/tests/release/common.sh"
+export GOCACHE="$build/go/cache"
 
-sh "$source/tests/release/facts.sh" "$source" "$build" "$stage" | sort >"$tmp/facts"
-for release in "$source"/tests/release/[0-9]*; do
-	version=${release##*/}
-	sort "$release/facts.txt" | comm -23 - "$tmp/facts" | sed "s/^/no longer so since $version: /" | grep . && code=1
-	${CC:-cc} -std=c99 -I"$release/include" "$release/program.c" -L"$stage/lib" -ldtss -o "$tmp/program" || code=1
-	timeout 20 "$tmp/program" >"$tmp/said" || { echo "the program of $version ends with $?"; code=1; }
-	diff "$release/program.txt" "$tmp/said" || { echo "the program of $version has said something else"; code=1; }
+check_facts() { # FILE
+	[ -e "$tmp/facts" ] || sh "$source/tests/release/facts.sh" "$source" "$build" "$stage" | sort -u >"$tmp/facts"
+	sort -u "$1" | comm -23 - "$tmp/facts" | sed "s|^|${1#"$source"/}: no longer true: |" | grep . && code=1
+}
+
+check_output() { # FILE [INCLUDE_DIR]
+	output_of "$@" >"$tmp/output" || { echo "$*: failed with exit status $?"; code=1; }
+	diff "$(expected_of "$1")" "$tmp/output" || { echo "$*: the output differs from the recorded one"; code=1; }
+}
+
+for file in "$source"/tests/release/[0-9]*/"$name"; do
+	case $name in
+	facts.txt) check_facts "$file" ;;
+	program.c | program.cpp) # a binary from the release must still run, and its source must still compile
+		check_output "$file"
+		check_output "$file" "$stage/include"
+		;;
+	program.go) ! command -v go >/dev/null || check_output "$file" ;; # make check reports a missing go
+	*) check_output "$file" ;;
+	esac
 done
 exit $code

@@ -1,15 +1,22 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
-"""record.py BUILD DIR: what a release says and stores, for the releases after it.
+"""record.py BUILD DIR: record how the programs in BUILD respond to scenario.py. record.sh calls it.
 
-Runs BUILD/dtssd on a fresh store and plays the requests below. DIR gets http.jsonl, a line for each request with its
-answer, and store.db, in which each state of a task, each end of an attempt and each kind of record is left. It is run once,
-with the programs of the release; tests/release/http.c plays the lines again to the dtssd of today.
+DIR receives http.jsonl (requests and responses), store.db and scheduler.trace (the state that the requests left),
+outbox.sql, and cli.jsonl (commands and their output). http.c and cli.c replay them against the current programs.
+
+The store is written with the clock set 60 years ahead. Otherwise its idempotency keys and finished tasks would expire,
+and the tests would start to fail a day after the recording.
 """
+import contextlib
+import ctypes
+import datetime
 import json
+import os
 import pathlib
+import re
 import shutil
-import signal
+import sqlite3
 import subprocess
 import sys
 import tempfile
@@ -17,133 +24,217 @@ import time
 import urllib.error
 import urllib.request
 
-TASKS = "/api/v2/tasks"
-FULL = {
-    "name": "full", "key": "order-1", "queue": "nightly", "argv": ["sh", "-c", "echo \u00e9; exit 7"], "env": {"A": "1"},
-    "cwd": "/tmp", "tags": ["gpu"], "resources": {"memory_mb": 512}, "priority": 5, "not_before": "2026-01-01T00:00:00Z",
-    "timeout_ms": 60000, "start_deadline_ms": 86400000, "labels": {"team": "x", "empty": ""}, "hold": False,
-    "retry": {"attempts_max": 3, "backoff_ms_min": 300000, "backoff_ms_max": 300000, "multiplier": 1.5, "jitter": False,
-              "lost_max": 2, "rules": [{"on": ["exit"], "exit_min": 1, "exit_max": 3, "action": "fail"}]},
-}
+import scenario
+
+ANY = "<*>"  # Stands for a value that is not pinned. See recorded.h.
+PROSE = {"error", "expected", "text"}
+VOLATILE = {"identity", "lease_ms", "skew_ms", "watched", "version", "release", "here", "here_boot", "here_host",
+            "here_env"}
+AHEAD = datetime.timedelta(days=60 * 365)
 
 
-def beat(agent, number, held=(), reports=(), **more):
-    """A heartbeat, as an agent of 0.1.0 sends it."""
-    body = {"name": agent, "incarnation": 1, "number": number, "epoch": 1 if number > 1 else 0, "fence_seen": 0,
-            "max_tasks": 8, "used": len(held), "address": "10.0.0.1:9000", "tags": [agent, "gpu"],
-            "resources": {"memory_mb": 2048}, "stopping": False, "held": list(held), "sent_wall_ns": 1765000100000000000,
-            "reports": list(reports), **more}
-    return ("POST", f"/api/v2/workers/{agent}/poll?wait_ms=0", body)
+@contextlib.contextmanager
+def running(*argv, **options):
+    with subprocess.Popen(argv, stdout=subprocess.PIPE, text=True, **options) as process:
+        try:
+            yield process
+        finally:
+            process.terminate()
 
 
-def held(*tasks, state="running"):
-    return [{"task": t, "fence": t, "attempt": 1, "state": state} for t in tasks]
+@contextlib.contextmanager
+def scheduler(build, to, store=None, env=None):
+    """Run dtssd in a temporary directory, on a copy of the store if one is given. Yields its URL and the process."""
+    with tempfile.TemporaryDirectory() as tmp, contextlib.chdir(tmp):
+        pathlib.Path("empty.db").touch()
+        if store:
+            shutil.copy(store, "store.db")
+        with running(build / "dtssd", "--listen", "127.0.0.1:0", "--store", "sqlite:store.db",
+                     "--config", to / "dtssd.conf", env=env) as dtssd:
+            yield dtssd.stdout.readline().split()[-1], dtssd
 
 
-def report(task, kind, **outcome):
-    return {"task": task, "fence": task, "attempt": 1, "kind": kind, **outcome}
+def future_clock():
+    preload = subprocess.check_output(["faketime", "-m", "-f", "+0", "printenv", "LD_PRELOAD"], text=True).strip()
+    return {**os.environ, "LD_PRELOAD": preload, "FAKETIME": f"+{AHEAD.days}d", "FAKETIME_DONT_FAKE_MONOTONIC": "1"}
 
 
-def submit(**task):
-    return ("POST", TASKS, {"argv": ["true"], **task})
+def step_encoder(build):
+    class Step(ctypes.Structure):
+        _fields_ = [("name", ctypes.c_char_p), ("value", ctypes.c_char_p), ("value_len", ctypes.c_size_t)]
+
+    def encode(name, value):
+        buffer = ctypes.create_string_buffer(512)
+        size = ctypes.CDLL(build / "libdtss.so").dtss_step_encode(ctypes.byref(Step(name, value, len(value))), buffer,
+                                                                  ctypes.c_size_t(len(buffer)))
+        return buffer.raw[:size]
+    return encode
 
 
-def plain(number):
-    """Task and fence are the same number as long as each task is given away once, and in order."""
-    return submit(name=f"n{number}", tags=["a"])
-
-
-# Tasks 1 to 8 are given to agent a, and end or do not.
-GIVEN = [
-    ("POST", TASKS, FULL), ("POST", TASKS, FULL), submit(key="order-1", queue="nightly"),
-    submit(name="quarantined", key="once", tags=["a"], retry={"rules": [{"on": ["exit"], "action": "quarantine"}]}),
-    *[plain(n) for n in range(3, 9)],
-    beat("a", 1),
-    beat("a", 2, held(*range(1, 8)), [report(n, "started") for n in range(1, 8)]),
-    ("POST", "/api/v2/workers/a/log?task=3&fence=3&stream=stdout&offset=0", "hello\n"),
-    ("POST", "/api/v2/workers/a/log?task=3&fence=3&stream=stderr&offset=0", "oops\n"),
-    ("POST", "/api/v2/workers/a/log?task=3&fence=3&stream=stdout&offset=99", "a gap"),
-    beat("a", 3, held(*range(1, 6), state="ended") + held(6, 7), [
-        report(1, "ended", cause="exit", exit_code=7), report(2, "ended", cause="exit", exit_code=1),
-        report(3, "ended", cause="exit", exit_code=0), report(4, "ended", cause="signal", signal=9),
-        report(5, "ended", cause="timeout", signal=15)]),
-    beat("a", 4, held(6, 7), [report(3, "ended", cause="exit", exit_code=0)]),
-    ("POST", TASKS + "/1/hold", None), # else its state would depend on when the store is opened
-    ("POST", TASKS + "/7/cancel", None),
-    beat("a", 5, held(6, 7)),
-]
-# Each state that needs no agent, and what a client may do with a task.
-WAITING = [
-    submit(name="blocked", after=[6]), submit(name="skipped", after=[4]), submit(name="held", hold=True),
-    submit(name="delayed", not_before="2100-01-01T00:00:00Z"), submit(name="ready", tags=["nobody"]),
-    submit(name="cancelled", hold=True), ("POST", TASKS + "/14/cancel", None), ("POST", TASKS + "/14/cancel", None),
-    submit(name="expired", tags=["nobody"], start_deadline_ms=500), ("POST", TASKS + "/4/retry", None),
-    ("POST", TASKS + "/13/hold", None), ("POST", TASKS + "/13/release", None),
-    ("POST", TASKS, [{"argv": ["true"], "hold": True}, {"argv": ["true"], "hold": True}]),
-    ("POST", TASKS, '{"argv":["true"],"hold":true}\n{"argv":[]}\n'),
-    submit(retry={"attempts_max": 0}), submit(nonsense=1), ("GET", TASKS + "/4711", None),
-    ("POST", "/api/v1/heartbeat", {"worker_id": "v1", "address": "10.0.0.2:80", "current_tasks": 1, "max_tasks": 2,
-                                   "resource_tags": ["old"]}),
-    ("POST", "/api/v1/schedule", {"task_id": "t", "required_tags": ["old"]}), ("GET", "/api/v1/workers", None),
-    beat("b", 1, tags=["b"]), ("POST", "/api/v2/workers/b/drain", None), ("POST", "/api/v2/workers/b/uncordon", None),
-    ("POST", "/api/v2/workers/b/cordon", None),
-]
-# What can be asked again of the store alone.
-LOOKS = [
-    *[("GET", f"{TASKS}/{n}", None) for n in range(1, 20)],
-    *[("GET", f"{TASKS}/{n}/explain", None) for n in (1, 4, 8, 9, 10, 11, 12, 13)],
-    ("GET", TASKS + "?limit=1000", None), ("GET", TASKS + "?state=failed,skipped", None),
-    ("GET", TASKS + "?queue=nightly&label=team=x", None), ("GET", TASKS + "?name=ready&after=2&limit=5", None),
-    ("GET", TASKS + "/3/log", None), ("GET", TASKS + "/3/log?stream=stderr&attempt=1&offset=1", None),
-    ("POST", TASKS, FULL),
-]
-NUMBERS = [("GET", path, None) for path in ("/api/v2/workers", "/api/v2/stats", "/healthz", "/readyz")]
-
-
-def ask(url, method, path, body):
-    """Gives the status, and the answer as JSON, as a list of that for lines, or as text."""
-    data = body if body is None or isinstance(body, str) else json.dumps(body)
-    lines = isinstance(body, str) and body.startswith("{")
-    kind = "application/x-ndjson" if lines else "application/json"
-    request = urllib.request.Request(url + path, (data or "").encode() if method == "POST" else None, {"Content-Type": kind},
-                                     method=method)
+def is_clock_reading(value, offset):
     try:
-        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request) as answer:
-            status, text = answer.status, answer.read().decode()
+        then = datetime.datetime.strptime(value[:19], "%Y-%m-%dT%H:%M:%S").replace(tzinfo=datetime.timezone.utc)
+    except (TypeError, ValueError):
+        return False
+    return abs(then.timestamp() - offset.total_seconds() - time.time()) < 3600
+
+
+def pinned(value, stored):
+    """Replace messages and volatile values with ANY. With stored=True, timestamps that come from the store remain."""
+    if isinstance(value, list):
+        return [pinned(item, stored) for item in value]
+    if not isinstance(value, dict):
+        volatile = is_clock_reading(value, datetime.timedelta()) or not stored and is_clock_reading(value, AHEAD)
+        return ANY if volatile and isinstance(value, str) else value
+    # A scheduler moves the timestamps of an unfinished attempt back if they lie in its future.
+    stored = stored and all(attempt["state"] == "ended" for attempt in value.get("attempts", ()))
+    loose = PROSE | VOLATILE | ({"count"} if value.get("why") == "delayed" else {"seq"} if "live" in value else set())
+    return {name: ANY if name in loose else pinned(item, stored) for name, item in value.items()}
+
+
+def routes(openapi):
+    """Reduce the OpenAPI document to the names that generated clients use."""
+    return {"paths": {path: {method: {} for method in item} for path, item in openapi["paths"].items()},
+            "components": {"schemas": {name: {} for name in openapi["components"]["schemas"]}}}
+
+
+def series(metrics):
+    """Reduce the metrics to the type of each one and the name and labels of its first series."""
+    lines = re.sub(r'version="[^"]*"', f'version="{ANY}"', metrics).splitlines()
+    return [text for line, after in zip(lines, lines[1:]) if line.startswith("# TYPE")
+            for text in ([line] if after.startswith("#") else [line, f"{after.rsplit(' ', 1)[0]} {ANY}"])]
+
+
+def response(path, kind, data):
+    if path == "/metrics":
+        return {"has_lines": series(data.decode())}
+    if "ndjson" in kind:
+        return {"answer": [json.loads(line) for line in data.splitlines()]}
+    if "json" not in kind:
+        return {"answer_hex": data.hex()} if "/steps?" in path else {"answer": data.decode()}
+    value = json.loads(data)
+    return {"answer": routes(value) if "paths" in value else value}
+
+
+def ask(url, method, path, body, key=None):
+    """Send a request and return its line of http.jsonl."""
+    line = {"method": method, "path": path, **({"body_hex": body.hex()} if isinstance(body, bytes) else {"body": body})}
+    headers = {"Content-Type": "application/x-ndjson" if isinstance(body, str) and body[0] == "{" else
+               "application/json"}
+    if key:
+        line["key"] = headers["Idempotency-Key"] = key
+    if isinstance(body, str):
+        body = body.replace("$DIR", os.getcwd()).encode()
+    elif isinstance(body, (dict, list)):  # The same bytes as http.c sends, because an idempotency key hashes them.
+        body = json.dumps(body, separators=(",", ":"), ensure_ascii=False).encode()
+    request = urllib.request.Request(url + path, (body or b"") if method == "POST" else None, headers, method=method)
+    try:
+        reply = urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request)
     except urllib.error.HTTPError as error:
-        status, text = error.code, error.read().decode()
-    try:
-        return status, [json.loads(line) for line in text.splitlines()] if lines else json.loads(text)
-    except ValueError:
-        return status, text
+        reply = error
+    with reply:
+        kind = reply.headers.get("Content-Type", "")
+        return {**line, "status": reply.status, "type": kind, **response(path, kind, reply.read())}
 
 
-def play(url, part, requests, out):
-    for method, path, body in requests:
-        status, answer = ask(url, method, path, body)
-        out.write(json.dumps({"part": part, "method": method, "path": path, "body": body, "status": status,
-                              "answer": answer}, ensure_ascii=False) + "\n")
+def until(url, path, state):
+    for _ in range(1000):
+        line = ask(url, "GET", path, None)
+        if line["answer"].get("state") == state:
+            return {**line, "answer": {"id": line["answer"]["id"], "state": state}}
+        time.sleep(0.01)
+    sys.exit(f"{path} did not become {state}: {line}")
+
+
+def without_races(line):
+    """Drop the parts of a response that depend on timing. A later request checks them."""
+    body = line["body"] if isinstance(line.get("body"), dict) else {}
+    if body.get("start_deadline_ms") == 1:  # The task may have expired already.
+        line["answer"] = {"id": line["answer"]["id"]}
+    if any(report["kind"] == "ended" for report in body.get("reports", ())):  # The next task may be assigned later.
+        line["answer"].pop("assign", None)
+    return line
+
+
+def play(url, part, requests):
+    lines = []
+    for request in requests:
+        line = until(url, *request[1:]) if request[0] == "UNTIL" else without_races(ask(url, *request))
+        if line["path"].startswith("/api/v1/") and line["status"] >= 400:
+            # The messages of /api/v1 are stable, except for the part that comes from the JSON parser.
+            line["answer"]["error"] = re.sub(r"line \d+, column .*", ANY, line["answer"]["error"])
+        elif "answer" in line:
+            line["answer"] = pinned(line["answer"], part == "look")
+        lines.append({"part": part, **line})
+    return lines
+
+
+def check_routes(lines):
+    paths = next(line for line in lines if line["path"].endswith("openapi.json"))["answer"]["paths"]
+    for path, methods in paths.items():
+        for method in methods:
+            pattern = method.upper() + " " + re.sub(r"{\w+}", "[^/]+", path) + r"(\?.*)?"
+            if not any(re.fullmatch(pattern, f"{line['method']} {line['path']}") for line in lines):
+                sys.exit(f"scenario.py has no request for {method.upper()} {path}")
+
+
+def write_lines(path, lines):
+    path.write_text("".join(json.dumps(line, separators=(",", ":"), ensure_ascii=False) + "\n" for line in lines))
+
+
+def record_http(build, to):
+    with scheduler(build, to, env=future_clock()) as (url, dtssd):
+        lines = play(url, "make", scenario.GIVEN + scenario.WAITING + scenario.added_in_0_2(step_encoder(build)))
+        lines += play(url, "look", scenario.LOOKS) + play(url, "numbers", scenario.NUMBERS)
+        dtssd.terminate()
+        dtssd.wait()
+        shutil.copyfile("store.db", to / "store.db")
+        [trace] = pathlib.Path("store.db.trace").iterdir()
+        shutil.copyfile(trace, to / "scheduler.trace")
+    with scheduler(build, to, to / "store.db") as (url, _):
+        lines += play(url, "resume", scenario.RESUME)
+    check_routes(lines)
+    write_lines(to / "http.jsonl", lines)
+    return next(line for line in lines if line["path"].endswith("/outboxes"))["answer"]["sql"]
+
+
+def record_outbox(schema, to):
+    with contextlib.closing(sqlite3.connect(":memory:")) as db:
+        db.executescript(schema)
+        db.execute("INSERT INTO dtss_outbox(task, ref) VALUES (?, zeroblob(16))",
+                   [json.dumps({"name": "mail", "argv": ["echo", "mailed"], "tags": ["x"]})])
+        (to / "outbox.sql").write_text("\n".join(db.iterdump()) + "\n")
+
+
+def run_command(env, command, volatile=None):
+    """Run a command and return its line of cli.jsonl."""
+    done = subprocess.run(command, shell=True, env=env, stdin=subprocess.DEVNULL, capture_output=True, text=True,
+                          timeout=30)
+    line = {"command": command, "status": done.returncode}
+    if done.returncode and done.stderr:
+        line["has_message"] = True
+    if "--json" in command:
+        return {**line, "json": pinned([json.loads(text) for text in done.stdout.splitlines()], True)}
+    return {**line, "stdout": re.sub(volatile, ANY, done.stdout) if volatile else done.stdout}
+
+
+def record_cli(build, to):
+    with scheduler(build, to, to / "store.db") as (url, _):
+        env = {"PATH": f"{build}:{os.environ['PATH']}", "DTSS_URL": url, "RELEASE": str(to), "TZ": "UTC",
+               "XDG_STATE_HOME": os.path.abspath("state")}
+        with running(build / "dtss-agent", "--server", url, "--name", "w", "--tags", "x,steps", "--slots", "2",
+                     "--work-dir", os.path.abspath("work"), "--path", f"{build}:/usr/bin:/bin",
+                     *(["--allow-root"] if os.getuid() == 0 else []), env=env):
+            write_lines(to / "cli.jsonl", [run_command(env, *([command] if isinstance(command, str) else command))
+                                           for command in scenario.COMMANDS])
 
 
 def main(build, to):
-    pathlib.Path(to).mkdir(parents=True, exist_ok=True)
-    with tempfile.TemporaryDirectory() as tmp, open(f"{to}/http.jsonl", "w") as out:
-        dtssd = subprocess.Popen([f"{build}/dtssd", "--listen", "127.0.0.1:0", "--store", f"sqlite:{tmp}/store.db"],
-                                 stdout=subprocess.PIPE, text=True)
-        try:
-            url = dtssd.stdout.readline().split()[-1]
-            play(url, "make", GIVEN + WAITING, out)
-            while ask(url, "GET", TASKS + "/15", None)[1]["state"] != "expired":
-                time.sleep(0.01)
-            play(url, "look", LOOKS, out)
-            play(url, "numbers", NUMBERS, out)
-        finally:
-            dtssd.send_signal(signal.SIGTERM)
-            dtssd.wait()
-        shutil.copy(f"{tmp}/store.db", f"{to}/store.db")
+    record_outbox(record_http(build, to), to)
+    record_cli(build, to)
 
 
 if __name__ == "__main__":
     if len(sys.argv) != 3:
         sys.exit(__doc__)
-    main(*sys.argv[1:])
+    main(*(pathlib.Path(name).resolve() for name in sys.argv[1:]))

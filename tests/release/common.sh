@@ -1,0 +1,62 @@
+# shellcheck shell=sh
+# SPDX-License-Identifier: MIT
+# Functions for facts.sh, programs.sh and record.sh. The caller sets source, build, stage and python before it reads this file.
+: "${source:?}" "${build:?}" "${stage:?}" "${python:?}"
+export LC_ALL=C LD_LIBRARY_PATH="$stage/lib"
+scheduler=''
+tmp=$(mktemp -d) || exit 1
+trap 'stop_scheduler; rm -rf "$tmp"' EXIT
+trap 'exit 130' INT TERM HUP
+
+# start_scheduler [OPTION]...: starts dtssd in $tmp and sets address. Fails if dtssd does not start.
+start_scheduler() {
+	rm -f "$tmp/out" && mkfifo "$tmp/out" || exit 1
+	(cd "$tmp" && exec "$build/dtssd" --listen 127.0.0.1:0 --store memory "$@" >out 2>>dtssd.log) &
+	scheduler=$!
+	read -r address <"$tmp/out" && address=${address#listening on http://}
+}
+
+stop_scheduler() {
+	[ -z "$scheduler" ] || { kill "$scheduler" 2>/dev/null; wait "$scheduler"; }
+	scheduler=''
+}
+
+# linked COMMAND...: runs the command in $tmp, with the address of a new scheduler as its last argument.
+linked() {
+	rm -rf "$tmp"/*.db*
+	start_scheduler --store sqlite:store.db || { cat "$tmp/dtssd.log" >&2; return 1; }
+	(cd "$tmp" && timeout 30 "$@" "dtss://$address")
+	set -- $?
+	stop_scheduler
+	return "$1"
+}
+
+# output_of FILE [INCLUDE_DIR]: builds and runs a program of a release, or replays its trace. C and C++ programs are compiled
+# with the headers of their release unless INCLUDE_DIR is given.
+output_of() {
+	case $1 in
+	*.c)
+		${CC:-cc} -std=c99 -I"${2:-${1%/*}/include}" "$1" -L"$stage/lib" -ldtss -o "$tmp/program" && timeout 30 "$tmp/program"
+		;;
+	*.cpp)
+		${CXX:-c++} -std=c++11 -I"${2:-${1%/*}/include}" "$1" -L"$stage/lib" -ldtss -pthread -o "$tmp/program" &&
+			linked "$tmp/program"
+		;;
+	*.go)
+		cp "$1" "$tmp/main.go"
+		printf 'module program\ngo 1.18\nrequire dtss v0.0.0\nreplace dtss => "%s"\n' "$source/examples/go" >"$tmp/go.mod"
+		(cd "$tmp" && GOFLAGS='' GOPROXY=off GOCACHE=${GOCACHE:-$tmp/cache} go build -buildvcs=false -o program .) &&
+			linked "$tmp/program"
+		;;
+	*.py) linked env PYTHONDONTWRITEBYTECODE=1 PYTHONPATH="$python" python3 "$1" ;;
+	*.trace) "$build/dtss-sim" replay --plain "$1" ;;
+	esac
+}
+
+# expected_of FILE: prints the name of the file that holds the recorded output.
+expected_of() {
+	case $1 in
+	*.c) echo "${1%.c}.txt" ;;
+	*) echo "$1.txt" ;;
+	esac
+}

@@ -1,0 +1,213 @@
+# SPDX-License-Identifier: MIT
+"""The requests and commands that record.py runs against a release. Extend them when a release adds a feature.
+
+A request is (METHOD, PATH, BODY) or (METHOD, PATH, BODY, IDEMPOTENCY_KEY). ("UNTIL", PATH, STATE) repeats a GET until
+the task is in that state.
+"""
+TASKS = "/api/v2/tasks"
+FULL = {
+    "name": "full", "key": "order-1", "queue": "nightly", "argv": ["sh", "-c", "echo \u00e9; exit 7"],
+    "env": {"A": "1"}, "cwd": "/tmp", "tags": ["gpu"], "resources": {"memory_mb": 512}, "priority": 5,
+    "not_before": "2026-01-01T00:00:00Z", "timeout_ms": 60000, "start_deadline_ms": 86400000,
+    "labels": {"team": "x", "empty": ""}, "hold": False,
+    "retry": {"attempts_max": 3, "backoff_ms_min": 300000, "backoff_ms_max": 300000, "multiplier": 1.5,
+              "jitter": False, "lost_max": 2,
+              "rules": [{"on": ["exit"], "exit_min": 1, "exit_max": 3, "action": "fail"}]},
+}
+
+
+def beat(agent, number, held=(), reports=(), **more):
+    """Return the request for one heartbeat of a simulated agent."""
+    body = {"name": agent, "incarnation": 1, "number": number, "epoch": 1 if number > 1 else 0, "fence_seen": 0,
+            "max_tasks": 8, "used": len(held), "address": "10.0.0.1:9000", "tags": [agent, "gpu"],
+            "resources": {"memory_mb": 2048}, "stopping": False, "held": list(held),
+            "sent_wall_ns": 1765000100000000000, "reports": list(reports), **more}
+    return ("POST", f"/api/v2/workers/{agent}/poll?wait_ms=0", body)
+
+
+def held(*tasks, state="running"):
+    return [{"task": t, "fence": t, "attempt": 1, "state": state} for t in tasks]
+
+
+def report(task, kind, **outcome):
+    return {"task": task, "fence": task, "attempt": 1, "kind": kind, **outcome}
+
+
+def submit(**task):
+    return ("POST", TASKS, {"argv": ["true"], **task})
+
+
+def plain(number):
+    """The task's ID equals its fencing token as long as each task is assigned once, in order."""
+    return submit(name=f"n{number}", tags=["a"])
+
+
+# Tasks 1 to 8 are assigned to agent a. Together they cover each outcome of an attempt.
+GIVEN = [
+    ("POST", TASKS, FULL), ("POST", TASKS, FULL), submit(key="order-1", queue="nightly"),
+    submit(name="quarantined", key="once", tags=["a"], retry={"rules": [{"on": ["exit"], "action": "quarantine"}]}),
+    *[plain(n) for n in range(3, 9)],
+    beat("a", 1),
+    beat("a", 2, held(*range(1, 8)), [report(n, "started") for n in range(1, 8)]),
+    ("POST", "/api/v2/workers/a/log?task=3&fence=3&stream=stdout&offset=0", "hello\n"),
+    ("POST", "/api/v2/workers/a/log?task=3&fence=3&stream=stderr&offset=0", "oops\n"),
+    ("POST", "/api/v2/workers/a/log?task=3&fence=3&stream=stdout&offset=99", "a gap"),
+    beat("a", 3, held(*range(1, 6), state="ended") + held(6, 7), [
+        report(1, "ended", cause="exit", exit_code=7), report(2, "ended", cause="exit", exit_code=1),
+        report(3, "ended", cause="exit", exit_code=0), report(4, "ended", cause="signal", signal=9),
+        report(5, "ended", cause="timeout", signal=15)]),
+    beat("a", 4, held(6, 7), [report(3, "ended", cause="exit", exit_code=0)]),
+    ("POST", TASKS + "/1/hold", None),  # Otherwise its state would depend on when the store is opened.
+    ("POST", TASKS + "/7/cancel", None),
+    beat("a", 5, held(6, 7)),
+]
+# Each state that needs no agent, and each operation on a single task.
+WAITING = [
+    submit(name="blocked", after=[6]), submit(name="skipped", after=[4]), submit(name="held", hold=True),
+    submit(name="delayed", not_before="2100-01-01T00:00:00Z"), submit(name="ready", tags=["nobody"]),
+    submit(name="cancelled", hold=True), ("POST", TASKS + "/14/cancel", None), ("POST", TASKS + "/14/cancel", None),
+    submit(name="expired", tags=["nobody"], start_deadline_ms=1), ("GET", TASKS + "/15/result?wait_ms=15000", None),
+    ("POST", TASKS + "/4/retry", None), ("UNTIL", TASKS + "/17", "blocked"),
+    ("POST", TASKS + "/13/hold", None), ("POST", TASKS + "/13/release", None),
+    ("POST", TASKS, [{"argv": ["true"], "hold": True}, {"argv": ["true"], "hold": True}]),
+    ("POST", TASKS, '{"argv":["true"],"hold":true}\n{"argv":[]}\n'),
+    submit(retry={"attempts_max": 0}), submit(nonsense=1), ("GET", TASKS + "/4711", None),
+    ("POST", "/api/v1/heartbeat", {"worker_id": "v1", "address": "10.0.0.2:80", "current_tasks": 1, "max_tasks": 2,
+                                   "resource_tags": ["old"]}),
+    ("POST", "/api/v1/schedule", {"task_id": "t", "required_tags": ["old"]}), ("GET", "/api/v1/workers", None),
+    ("POST", "/api/v1/schedule", {"task_id": "t", "required_tags": ["nobody"]}), ("POST", "/api/v1/heartbeat", "?"),
+    ("POST", "/api/v1/heartbeat", {}), ("POST", "/api/v1/schedule", "?"), ("GET", "/api/v1/schedule", None),
+    beat("b", 1, tags=["b"]), ("POST", "/api/v2/workers/b/drain", None), ("POST", "/api/v2/workers/b/uncordon", None),
+    ("POST", "/api/v2/workers/b/cordon", None),
+]
+
+NIGHTLY = {"name": "nightly", "cron": "30 2 * * Mon-Fri", "tz": "UTC", "except": "2100-01-04", "dst_gap": "skip",
+           "dst_fold": "both", "missed": "run_all", "missed_max": 5, "missed_ms": 3600000, "overlap": "queue_one",
+           "splay_ms": 1000, "begin": "2100-01-01T00:00:00Z", "end": "2101-01-01T00:00:00Z",
+           "task": {"argv": ["backup"], "queue": "cron", "tags": ["nobody"]}}
+ONCE = submit(name="once", hold=True) + ("client/1",)
+DEPLOYED = ("POST", "/api/v2/signals/deployed", "v2", "client/2")
+KEYED = submit(name="producer", key="report-1", tags=["c"], labels={"group": "done"}, input=7)
+
+
+def beat_c(number, running=(), ended=()):
+    """A heartbeat of agent c, which supports the features of 0.2. Attempts are (task, fence[, exit code])."""
+    attempts = [{"task": a[0], "fence": a[1], "attempt": 1} for a in (*running, *ended)]
+    reports = [{**a, "kind": "started"} for a in attempts]
+    reports += [{"task": t, "fence": f, "attempt": 1, "kind": "ended", "cause": "exit", "exit_code": code}
+                for t, f, code in ended]
+    states = [{**a, "state": "running" if i < len(running) else "ended"} for i, a in enumerate(attempts)]
+    return beat("c", number, states, reports, tags=["c", "steps", "dtss:2"])
+
+
+def agent_c(route, task, fence, body=None, query=""):
+    return ("POST", f"/api/v2/workers/c/{route}?task={task}&fence={fence}{query}", body)
+
+
+def post(path, body=None):
+    return ("POST", "/api/v2/" + path, body)
+
+
+def get(*paths):
+    return [("GET", path if path.startswith("/") else "/api/v2/" + path, None) for path in paths]
+
+
+def added_in_0_2(encode_step):
+    """Results, input, steps, arrays, groups, schedules, signals, idempotency keys and bulk operations."""
+    return [
+        beat_c(1), KEYED,  # task 21
+        submit(name="stepper", tags=["steps"], argv=["sh", "-c", "dtss step --keep fetch -- echo again"]),  # 22
+        beat_c(2), beat_c(3, [(21, 10), (22, 11)]),
+        post("tasks/21/input?offset=0&end=1", "in\n"), post("tasks/21/input?offset=9", "a gap"),
+        agent_c("input", 21, 10, query="&offset=0"), agent_c("input", 21, 10, query="&offset=3"),
+        agent_c("log", 21, 10, "42\n", "&stream=result&offset=0"),
+        agent_c("log", 22, 11, encode_step(b"fetch", b"recorded\n"), "&stream=steps&offset=0"),
+        *get("tasks/21/result"), beat_c(4, ended=[(21, 10, 0), (22, 11, 1)]),
+        agent_c("log", 21, 10, "late", "&stream=stdout&offset=0"), post("groups/done/close"),
+        submit(labels={"group": "done"}),
+        submit(name="array", array="1-3", max_active=1, max_failed=2, tags=["c"], after=[21],
+               labels={"group": "open"}),  # 23, with the indices 25 to 27
+        ("UNTIL", TASKS + "/25", "leased"), beat_c(5), agent_c("result", 25, 12, query="&of=21"),
+        agent_c("steps", 25, 12), agent_c("log", 25, 12, "1\n", "&stream=result&offset=0"),
+        beat_c(6, ended=[(25, 12, 0)]), ("UNTIL", TASKS + "/26", "leased"), beat_c(7), beat_c(8, [(26, 13)]),
+        submit(name="last", after_group="open", labels={"group": "open"}, tags=["nobody"]),  # 28
+        post("tasks", [{"name": "first", "argv": ["true"], "awaits": "later", "tags": ["nobody"], "singleton": True},
+                       {"name": "alarm", "argv": ["true"], "after": ["notok:first"], "user": "alice",
+                        "output_max": 4096, "notify_run": "true", "notify_on": ["failed"]}]),  # 29 and 30
+        ONCE, ONCE, submit(name="other") + ("client/1",),  # 31
+        post("schedules", NIGHTLY), post("schedules?new=1", NIGHTLY), post("schedules", {**NIGHTLY, "cron": "?"}),
+        post("schedules/nightly/fire?slot=2026-01-01T02:30:00Z"),  # 32
+        post("schedules/nightly/pause"), post("schedules/nightly/resume"), post("schedules/nightly/pause"),
+        post("schedules", {"name": "deploy", "signal": "deployed", "task": {"argv": ["deploy"], "tags": ["nobody"]}}),
+        DEPLOYED, ("UNTIL", TASKS + "/33", "ready"), DEPLOYED,
+        post("schedules", {"name": "files", "signal": "file:c:/in/*.csv",
+                           "task": {"argv": ["import", "{}"], "tags": ["nobody"]}}),
+        post("schedules/files/file", "/in/a.csv"), ("UNTIL", TASKS + "/34", "ready"), post("schedules/files/remove"),
+        post("tasks", [{"argv": ["true"], "queue": "bulk", "tags": ["nobody"]}] * 2),  # 35 and 36
+        *[post(f"tasks/{operation}?queue=bulk") for operation in ("hold", "release", "cancel")],
+        post("tasks/retry?queue=bulk&state=cancelled&dry_run=yes"), post("tasks/35/remove"), post("tasks/31/remove"),
+        post("tasks/remove?queue=bulk"), post("tasks/cancel"),
+    ]
+
+
+# These responses depend on the store alone, so they must be the same, timestamps included, after a restart.
+LOOKS = [
+    *get("tasks?limit=1000", "tasks/3", "tasks/23", "tasks/35", "tasks?state=skipped,expired",
+         "tasks?queue=nightly&label=team=x", "tasks?name=ready&after=2&limit=5", "tasks?array=23&order=newest&limit=1",
+         "tasks?group=open&indices=no", "tasks?worker=a&cause=timeout", "tasks?retried=yes&state=failed",
+         "tasks/3/log", "tasks/3/log?stream=stderr&attempt=1&offset=1", "tasks/21/result", "tasks/25/result",
+         "tasks/3/result", "tasks/22/result", "schedules", "schedules/nightly", "schedules/files",
+         "schedules?signal=dep&limit=1", "groups", "groups/done", "groups/none", "events?after=0&limit=4"),
+    *get(*[f"tasks/{n}/explain" for n in (1, 4, 8, 9, 10, 11, 12, 13, 23, 29)]),
+    ("POST", TASKS, FULL), KEYED, ONCE, DEPLOYED,
+]
+# These describe the running process.
+NUMBERS = [*get("workers", "stats", "openapi.json", "link", "none", "/metrics", "/healthz", "/readyz"),
+           post("outboxes", "$DIR/empty.db")]
+# After a restart on the recorded store, the work continues.
+RESUME = [
+    beat_c(9, [(26, 13)]), beat_c(10, ended=[(26, 13, 0)]), ("UNTIL", TASKS + "/27", "leased"), beat_c(11),
+    beat_c(12, ended=[(27, 14, 0)]), ("UNTIL", TASKS + "/23", "succeeded"), ("UNTIL", TASKS + "/28", "ready"),
+    post("tasks/22/retry"), ("UNTIL", TASKS + "/37", "leased"), beat_c(13), agent_c("steps", 37, 15),
+    post("signals/later"), ("UNTIL", TASKS + "/29", "ready"), post("signals/deployed", "v3"),
+    ("UNTIL", TASKS + "/38", "ready"), post("schedules/nightly/fire?slot=2026-01-01T02:30:00Z"),
+    post("schedules/nightly/resume"), *get("groups"),
+]
+
+AFTER_COUNT = r"(?<=\d ).+"
+# Shell commands, run in order against the recorded store and a real agent named w. Their exit status and stdout are
+# recorded. In a tuple, the second member is a regular expression for the parts of the output that may differ.
+COMMANDS = [
+    "dtss ls | cut -f1-6,9", ("dtss ls --name n3", r"(?<=\ta\t1\t)[^\t]+"),
+    "dtss ls --indices --group open --columns id,index,state,indices,labels,tags",
+    "dtss ls --sort -priority,id --limit 2 --columns id,key,priority,cause,retry_of,retried_by,command",
+    "dtss ls --state failed --retried --columns id,end,retried_by", "dtss ls --json --name n3",
+    "dtss ls --jsonl --group done", "dtss show --json 23", "dtss show 3", "dtss why --json 29", "dtss logs 3",
+    "dtss logs --stderr 3", "dtss result 21", "dtss result '23[1]'", "dtss result 22", "dtss wait 3", "dtss wait 5",
+    "dtss wait --json 21", "dtss show 4711", "dtss ls --no-such-option", "dtss no-such-command",
+    "dtss group ls", "dtss group ls --json", "dtss schedule ls", "dtss schedule show --json deploy",
+    "dtss cron next -n 2 --tz UTC --from 2027-01-01T00:00:00Z '30 2 * * Mon-Fri'", "dtss cron next '?'",
+    "dtss states", "dtss retry 22", "dtss wait 22 && dtss logs 37",
+    "dtss run --tag x --after 21 -- sh -c 'cat \"$DTSS_RESULTS/producer\"; exit 7'",
+    ("dtss workers | grep '^w'", r"[^\t]+(?=\n)"), "dtss cordon w", "dtss drain w", "dtss uncordon w",
+    "echo in | dtss run --tag x -- cat", "dtss run --tag x -- no-such-program", "dtss run --no-such-option",
+    "dtss run --tag x -- sh -c 'kill -9 $$'",
+    "dtss run --tag x --env A=b -- sh -c 'echo $A $DTSS_TASK $DTSS_ATTEMPT $DTSS_FENCE'",
+    "dtss submit --hold --key k --tag x -- true", "dtss submit --json --hold --key k --tag x -- true",
+    "dtss submit --key k -- false", "dtss release 43", "dtss wait 43", "dtss rm 43",
+    "dtss submit --wait --tag x --array 1-2 -- sh -c 'echo $DTSS_ARRAY_INDEX'", "dtss logs --array 44",
+    "printf 'true\\nfalse\\n' | dtss submit --queue lines --tag nobody --lines -",
+    ("dtss hold --queue lines", AFTER_COUNT), ("dtss cancel --dry-run --queue lines", AFTER_COUNT),
+    "dtss cancel --json --queue lines", ("dtss retry --queue lines --state cancelled", AFTER_COUNT),
+    "dtss schedule add --name s --cron @daily --tz UTC --begin 2100-01-01T00:00:00Z --tag x -- echo fired",
+    "dtss schedule edit s --retries 1", "dtss schedule pause s", "dtss schedule resume s", "dtss schedule fire s",
+    "dtss wait s && dtss logs s",
+    "dtss schedule backfill --dry-run --from 2026-01-01T00:00:00Z --to 2026-01-03T00:00:00Z s", "dtss schedule rm s",
+    "dtss signal --json nobody-waits", "dtss group close open",
+    'dtss submit --key k -f "$RELEASE/workflow.yaml" --set day=monday', "dtss wait --group etl-k",
+    "dtss ls --group etl-k --columns id,name,state,tags,labels,command", "dtss logs --group etl-k",
+    'dtss submit -f "$RELEASE/workflow.yaml"', "dtss stats | grep -E '^(totals|grants|epoch) '",
+    "python3 -c 'import sqlite3, sys; sqlite3.connect(\"app.db\").executescript(sys.stdin.read())' "
+    '<"$RELEASE/outbox.sql" && dtss outbox app.db',
+    'while found=$(dtss ls --name mail) && [ -z "$found" ]; do :; done; dtss wait --name mail && dtss logs --name mail',
+]
