@@ -70,11 +70,17 @@ static int letter_of(const struct option_def *def)
 	return at && at[2] && at[3] == ')' ? at[2] : 0;
 }
 
-/* A word that starts with a dash stays with the word before it, so that no wrapped line looks like an option line. */
+/*
+ * A word that starts with a dash stays with the word before it, so that no wrapped line looks like an option line.
+ * "(default:" stays with the word after it.
+ */
 static int word_length(const char *text)
 {
+	static const char mark[] = "(default:";
 	size_t len = strspn(text, " ");
 
+	if (strncmp(text + len, mark, strlen(mark)) == 0)
+		len += strlen(mark);
 	do {
 		len += strspn(text + len, " ");
 		len += strcspn(text + len, " \n");

@@ -115,6 +115,8 @@ struct command {
 extern const struct command commands[];
 extern const size_t command_count;
 const struct command *command_find(const char *name);
+/* Returns 1 if the command is in a list such as "run schedule.add". */
+int command_is_among(const struct command *command, const char *names);
 /* The options of a command; NULL: of dtss itself. Gives how many. */
 size_t command_options(const struct command *command, struct option_def defs[COMMAND_OPTIONS_MAX]);
 /* The field that an option of its command says, and of which object; NULL: it says something else. */

@@ -10,68 +10,119 @@
 #define LENGTH(array) (sizeof(array) / sizeof((array)[0]))
 
 const struct command commands[] = {
-	{ "run", "[--] COMMAND [ARGUMENT]...", "Runs a command on a worker, as if it ran here.", 1, INT_MAX,
-	  command_run },
-	{ "submit", "[--] COMMAND [ARGUMENT]...", "Submits a command, or tasks from a file, and prints their ids.", 0,
-	  INT_MAX, command_submit },
-	{ "ls", "", "Lists tasks, the newest last; an array is one of them.", 0, 0, command_ls },
-	{ "show", "[ID]...", "Prints all that is known of a task.", 0, INT_MAX, command_show },
-	{ "logs", "[ID]...", "Prints what tasks wrote.", 0, INT_MAX, command_logs },
-	{ "result", "ID", "Prints what a task has left for others.", 1, 1, command_result },
-	{ "step", "NAME -- CMD [ARGUMENT]...", "In a task: runs a command unless an earlier attempt has.", 2, INT_MAX,
-	  command_step },
-	{ "wait", "[ID]...", "Waits until tasks have ended; 0 if all succeeded.", 0, INT_MAX, command_wait },
-	{ "why", "[ID]...", "Says why a task does not run, or did not after an event.", 0, INT_MAX, command_why },
-	{ "cancel", "[ID]...", "Cancels tasks.", 0, INT_MAX, command_task_verb },
-	{ "retry", "[ID]...", "Does tasks again that have ended, and prints the new ids.", 0, INT_MAX,
-	  command_task_verb },
-	{ "hold", "[ID]...", "Keeps tasks from being given to a worker.", 0, INT_MAX, command_task_verb },
-	{ "release", "[ID]...", "Ends a hold.", 0, INT_MAX, command_task_verb },
-	{ "rm", "[ID]...", "Removes tasks that have ended, with their output.", 0, INT_MAX, command_task_verb },
-	{ "workers", "", "Lists the workers.", 0, 0, command_workers },
-	{ "drain", "WORKER...", "Gives workers no new work; what runs there may finish.", 1, INT_MAX,
+	{ "run", "[--] COMMAND [ARGUMENT]...",
+	  "Run a command on a worker and stream its output.\n"
+	  "Standard input is forwarded, and dtss exits with the command's status. Ctrl-C cancels the task.",
+	  1, INT_MAX, command_run },
+	{ "submit", "[--] COMMAND [ARGUMENT]...",
+	  "Submit a command, a workflow or a file of tasks and print the IDs.\n"
+	  "For a workflow, the name of its group is printed instead.",
+	  0, INT_MAX, command_submit },
+	{ "ls", "",
+	  "List tasks, newest last.\n"
+	  "An array is listed as one task unless you give --indices.",
+	  0, 0, command_ls },
+	{ "show", "[ID]...",
+	  "Show the details and attempts of tasks.\n"
+	  "Select tasks by ID or with filters. A schedule's name stands for its latest task.",
+	  0, INT_MAX, command_show },
+	{ "logs", "[ID]...",
+	  "Print the output of tasks.\n"
+	  "Select tasks by ID or with filters. A schedule's name stands for its latest task.",
+	  0, INT_MAX, command_logs },
+	{ "result", "ID", "Print the result that a task stored in $DTSS_RESULT.", 1, 1, command_result },
+	{ "step", "NAME -- CMD [ARGUMENT]...",
+	  "Run a command inside a task, unless an earlier attempt completed that step.", 2, INT_MAX, command_step },
+	{ "wait", "[ID]...",
+	  "Wait for tasks to finish; exit with 0 if all of them succeeded.\n"
+	  "Select tasks by ID or with filters. A schedule's name stands for its latest task.",
+	  0, INT_MAX, command_wait },
+	{ "why", "[ID]...",
+	  "Explain why a task is not running, or why it failed.\n"
+	  "Select tasks by ID or with filters. A schedule's name stands for its latest task.",
+	  0, INT_MAX, command_why },
+	{ "cancel", "[ID]...",
+	  "Cancel tasks and stop their processes.\n"
+	  "Select tasks by ID, with filters or with --all.",
+	  0, INT_MAX, command_task_verb },
+	{ "retry", "[ID]...",
+	  "Retry finished tasks as new tasks.\n"
+	  "Given IDs, print the new IDs. Given filters or --all, print the number of retried tasks; without "
+	  "--state, they select only failed, expired and quarantined tasks.",
+	  0, INT_MAX, command_task_verb },
+	{ "hold", "[ID]...",
+	  "Keep waiting tasks from starting until you release them.\n"
+	  "Select tasks by ID, with filters or with --all.",
+	  0, INT_MAX, command_task_verb },
+	{ "release", "[ID]...",
+	  "Release held tasks so that they can start.\n"
+	  "Select tasks by ID, with filters or with --all.",
+	  0, INT_MAX, command_task_verb },
+	{ "rm", "[ID]...",
+	  "Remove finished tasks and their output.\n"
+	  "Select tasks by ID, with filters or with --all.",
+	  0, INT_MAX, command_task_verb },
+	{ "workers", "", "List the workers and their status.", 0, 0, command_workers },
+	{ "drain", "WORKER...", "Stop assigning tasks to workers and let their running tasks finish.", 1, INT_MAX,
 	  command_worker_verb },
-	{ "cordon", "WORKER...", "Keeps new work away from workers.", 1, INT_MAX, command_worker_verb },
-	{ "uncordon", "WORKER...", "Ends drain and cordon.", 1, INT_MAX, command_worker_verb },
-	{ "stats", "", "Prints the scheduler's numbers.", 0, 0, command_stats },
-	{ "cron next", "EXPRESSION", "Prints when it is time by an expression as cron has it.", 1, INT_MAX,
-	  command_cron },
+	{ "cordon", "WORKER...", "Mark workers as unavailable for new tasks.", 1, INT_MAX, command_worker_verb },
+	{ "uncordon", "WORKER...", "Let drained or cordoned workers receive tasks again.", 1, INT_MAX,
+	  command_worker_verb },
+	{ "stats", "", "Print the scheduler's statistics.", 0, 0, command_stats },
+	{ "cron next", "EXPRESSION", "Show the next run times of a cron expression.", 1, INT_MAX, command_cron },
 	{ "schedule add", "[--] COMMAND [ARGUMENT]...",
-	  "Runs a command whenever it is time.\n"
-	  "A name may stand first: dtss schedule add NAME --every 5s -- COMMAND",
+	  "Run a command at scheduled times, on a signal or for each new file.\n"
+	  "You can put the schedule's name first: dtss schedule add NAME --every 5s -- COMMAND",
 	  1, INT_MAX, command_schedule_add },
 	{ "schedule edit", "NAME [-- CMD [ARGUMENT]...]",
-	  "Changes a schedule; what is not said stays as it is.\n"
-	  "An empty value, as in --timeout '', takes a setting away.",
+	  "Change the settings or the command of a schedule.\n"
+	  "Settings that you do not specify are kept. An empty value, as in --timeout '', removes a setting.",
 	  1, INT_MAX, command_schedule_edit },
-	{ "schedule ls", "", "Lists the schedules.", 0, 0, command_schedule_ls },
-	{ "schedule show", "NAME...", "Prints all that is known of a schedule.", 1, INT_MAX, command_schedule_show },
-	{ "schedule pause", "NAME...", "Skips whatever is due, until dtss schedule resume.", 1, INT_MAX,
+	{ "schedule ls", "", "List the schedules with their next and last runs.", 0, 0, command_schedule_ls },
+	{ "schedule show", "NAME...", "Show the details of schedules.", 1, INT_MAX, command_schedule_show },
+	{ "schedule pause", "NAME...", "Pause schedules; runs that become due are skipped.", 1, INT_MAX,
 	  command_schedule_verb },
-	{ "schedule resume", "NAME...", "Ends a pause.", 1, INT_MAX, command_schedule_verb },
-	{ "schedule fire", "NAME...", "Runs it now, and prints the id of its task.", 1, INT_MAX,
+	{ "schedule resume", "NAME...", "Resume paused schedules.", 1, INT_MAX, command_schedule_verb },
+	{ "schedule fire", "NAME...", "Run schedules now and print the task IDs.", 1, INT_MAX, command_schedule_verb },
+	{ "schedule rm", "NAME...", "Remove schedules; their existing tasks are kept.", 1, INT_MAX,
 	  command_schedule_verb },
-	{ "schedule rm", "NAME...", "Ends a schedule; its tasks stay.", 1, INT_MAX, command_schedule_verb },
-	{ "schedule backfill", "NAME", "Runs it for each time of a span that is over.", 1, 1,
-	  command_schedule_backfill },
+	{ "schedule backfill", "NAME",
+	  "Run a schedule for each scheduled time in a past period.\n"
+	  "Times that already have a task are skipped.",
+	  1, 1, command_schedule_backfill },
 	{ "schedule import", "FILE",
-	  "Makes schedules of the lines of a crontab; - is stdin.\nCron itself still runs these lines until they are taken out of the crontab.",
+	  "Create a schedule for each job in a crontab.\n"
+	  "Use - as FILE to read stdin. Cron keeps running the jobs until you remove them from the crontab.",
 	  1, 1, command_schedule_import },
 	{ "outbox", "FILE",
-	  "Takes over tasks that an application submits in transactions of its own.\n"
-	  "FILE is its SQLite database; the line that is printed makes the table there.",
+	  "Accept tasks that an application submits in its own SQLite transactions.\n"
+	  "FILE is the application's database. The printed SQL statement creates the outbox table in it.",
 	  1, 1, command_outbox },
-	{ "signal", "NAME [PAYLOAD]", "Runs the schedules and tasks that wait for this signal.", 1, 2, command_signal },
-	{ "graph", "FILE|GROUP|ID", "Draws a workflow: its tasks, whom they wait for, and how they stand.", 1, 1,
-	  command_graph },
-	{ "rehearse", "", "Runs a workflow here again and again, and kills each of its parts once.", 0, 0,
-	  command_rehearse },
-	{ "group ls", "", "Lists the groups, and how their tasks stand.", 0, 0, command_group_ls },
-	{ "group close", "GROUP...", "Says that no more tasks come: it ends when those in it have.", 1, INT_MAX,
-	  command_group_close },
-	{ "states", "", "Prints the states of a task and what may follow each.", 0, 0, command_states },
-	{ "up", "", "Starts a scheduler and an agent of your own, in the background.", 0, 0, command_up },
-	{ "down", "", "Ends them; what waits stays for the next dtss up.", 0, 0, command_down },
+	{ "signal", "NAME [PAYLOAD]", "Send a named signal to the schedules and tasks that wait for it.", 1, 2,
+	  command_signal },
+	{ "graph", "FILE|GROUP|ID",
+	  "Show the dependencies and task states of a workflow.\n"
+	  "Give a workflow file, the name of a group, or the ID of a task in a group.",
+	  1, 1, command_graph },
+	{ "rehearse", "",
+	  "Test on this machine whether a workflow survives crashes.\n"
+	  "The workflow runs many times, each time in a fresh copy of the current directory. After a normal first "
+	  "run, each run kills one task or step and compares the outcome with the first run.",
+	  0, 0, command_rehearse },
+	{ "group ls", "", "List the groups and count their tasks by state.", 0, 0, command_group_ls },
+	{ "group close", "GROUP...",
+	  "Close groups, so that they end when their tasks have finished.\n"
+	  "A group that has ended accepts only retries of its tasks.",
+	  1, INT_MAX, command_group_close },
+	{ "states", "", "Print the task states and the transitions between them.", 0, 0, command_states },
+	{ "up", "",
+	  "Start your own scheduler and agent in the background.\n"
+	  "The options are saved and apply to later calls until you override them.",
+	  0, 0, command_up },
+	{ "down", "",
+	  "Stop the scheduler and agent that dtss up started.\n"
+	  "Running tasks get 10 seconds to finish. Unfinished tasks run after the next dtss up.",
+	  0, 0, command_down },
 };
 const size_t command_count = LENGTH(commands);
 
@@ -80,69 +131,89 @@ static const struct {
 	struct option_def def;
 	const char *commands;
 } options[] = {
-	{ { "name", "NAME", "tasks of that name" }, FILTER_COMMANDS },
-	{ { "queue", "QUEUE", "tasks of that queue" }, FILTER_COMMANDS },
-	{ { "label", "NAME[=VALUE]", "tasks with that label" }, FILTER_COMMANDS },
-	{ { "state", "STATE,STATE", "tasks in one of these states" }, FILTER_COMMANDS },
-	{ { "cause", "CAUSE,CAUSE", "tasks that are there for one of these reasons" }, FILTER_COMMANDS },
-	{ { "worker", "WORKER", "tasks that were given to that worker" }, FILTER_COMMANDS },
-	{ { "array", "ID", "the indices of that array" }, FILTER_COMMANDS },
-	{ { "group", "GROUP", "tasks of that group" }, FILTER_COMMANDS },
-	{ { "since", "TIME", "tasks that ended then or later: a time, or so long ago (12h)" }, FILTER_COMMANDS },
-	{ { "until", "TIME", "tasks that ended before, likewise" }, FILTER_COMMANDS },
-	{ { "retried", NULL, "also what failed and was retried" }, "ls rm" },
-	{ { "indices", NULL, "also each index of an array, as a task of its own" }, "ls" },
-	{ { "all", NULL, "all tasks" }, FILTER_VERBS },
-	{ { "dry-run", NULL, "only say how many those are" }, FILTER_VERBS },
-	{ { "yes", NULL, "do not ask first, as is done on a terminal (-y)" }, "cancel rm" },
-	{ { "limit", "NUMBER", "at most so many (on a terminal 100, else all)" }, "ls" },
-	{ { "sort", "COLUMN,COLUMN", "by these; -COLUMN: the greatest first" }, "ls" },
-	{ { "columns", "COLUMN,COLUMN", "show these" }, "ls" },
-	{ { "jsonl", NULL, "print each task as a line of JSON" }, "ls" },
+	{ { "name", "NAME", "select tasks with this name" }, FILTER_COMMANDS },
+	{ { "queue", "QUEUE", "select tasks in this queue" }, FILTER_COMMANDS },
+	{ { "label", "NAME[=VALUE]", "select tasks with this label" }, FILTER_COMMANDS },
+	{ { "state", "STATE,STATE", "select tasks in one of these states, such as running,failed" }, FILTER_COMMANDS },
+	{ { "cause", "CAUSE,CAUSE", "select tasks whose state has one of these causes, such as timeout" },
+	  FILTER_COMMANDS },
+	{ { "worker", "WORKER", "select tasks that are or were assigned to this worker" }, FILTER_COMMANDS },
+	{ { "array", "ID", "select the indices of this array" }, FILTER_COMMANDS },
+	{ { "group", "GROUP", "select tasks in this group" }, FILTER_COMMANDS },
+	{ { "since", "TIME",
+	    "select tasks that finished at or after TIME, which is an RFC 3339 time or an age such as 12h" },
+	  FILTER_COMMANDS },
+	{ { "until", "TIME", "select tasks that finished before TIME" }, FILTER_COMMANDS },
+	{ { "retried", NULL, "with --state, include unsuccessful tasks that were already retried" }, "ls rm" },
+	{ { "indices", NULL, "also list each index of an array as a separate task" }, "ls" },
+	{ { "all", NULL, "select all tasks" }, FILTER_VERBS },
+	{ { "dry-run", NULL, "report what would be affected, but change nothing" }, FILTER_VERBS },
+	{ { "yes", NULL, "do not ask for confirmation on a terminal (-y)" }, "cancel rm" },
+	{ { "limit", "NUMBER", "list at most NUMBER tasks (default: 100 on a terminal, otherwise all)" }, "ls" },
+	{ { "sort", "COLUMN,COLUMN", "sort by these columns; write -COLUMN for descending order" }, "ls" },
+	{ { "columns", "COLUMN,COLUMN", "show these columns, such as id,state,name,runtime" }, "ls" },
+	{ { "jsonl", NULL, "print each task as one line of JSON" }, "ls" },
 	{ { "file", "FILE",
-	    "a workflow, see dtss_workflow(5); or tasks in JSON: one, an array, or one a line; - is stdin (-f)" },
+	    "read a workflow (see dtss_workflow(5)) or JSON tasks from FILE: one object, an array, or one object per "
+	    "line; use - for stdin (-f)" },
 	  "submit" },
-	{ { "set", "NAME=VALUE", "a value of the workflow in the file; may be repeated" }, "submit graph rehearse" },
-	{ { "file", "FILE", "the workflow, see dtss_workflow(5) (-f)" }, "rehearse" },
-	{ { "check", "COMMAND", "for the shell: it fails when what came of it is wrong" }, "rehearse" },
-	{ { "lines", "FILE", "a command for the shell in each line; - is stdin" }, "submit" },
-	{ { "wait", NULL, "until all have ended, as dtss wait does" }, "submit" },
-	{ { "wait", NULL, "until it has ended" }, "result" },
-	{ { "keep", NULL, "record what it prints, up to 4 KiB, and print that again" }, "step" },
-	{ { "on-each", "TAG", "once on each worker that has this tag, and is there" }, "submit" },
-	{ { "no-input", NULL, "it reads nothing (-n)" }, "run" },
-	{ { "no-env", NULL, "it has its worker's environment, also where this one could be had" }, "run submit" },
-	{ { "follow", NULL, "until it ends, as it is written (-f)" }, "logs" },
-	{ { "attempt", "NUMBER", "of that attempt (the last)" }, "logs" },
-	{ { "tail", "NUMBER", "only the last lines, so many" }, "logs" },
-	{ { "stderr", NULL, "what it wrote to stderr (stdout)" }, "logs" },
-	{ { "at", "EVENT", "as it was after the event of that number" }, "why" },
-	{ { "number", "NUMBER", "so many times (5) (-n)" }, "cron.next" },
-	{ { "tz", "ZONE", "by its clocks (this machine's)" }, "cron.next" },
-	{ { "from", "TIME", "after that (now)" }, "cron.next" },
-	{ { "dst-gap", "RULE", "what clocks skip: run_at_transition or skip (run_at_transition)" }, "cron.next" },
-	{ { "dst-fold", "RULE", "what comes twice: first, second or both (first)" }, "cron.next" },
-	{ { "from", "TIME", "the beginning, such as '2027-01-05 03:00'" }, "schedule.backfill" },
-	{ { "to", "TIME", "the end, which is not within (now)" }, "schedule.backfill" },
-	{ { "dry-run", NULL, "only say what would be done" }, "schedule.backfill schedule.import" },
-	{ { "key", "KEY", "sent again with the same key, it does nothing" }, "signal" },
-	{ { "prune", NULL, "remove what has gone from the file" }, "schedule.import" },
-	{ { "system", NULL, "a column of users stands before the commands, as in /etc/crontab" }, "schedule.import" },
-	{ { "on", "WORKER", "they run there (on this machine)" }, "schedule.import" },
-	{ { "dot", NULL, "as a drawing for dot(1)" }, "states graph" },
-	{ { "slots", "NUMBER", "tasks at a time (the number of CPUs)" }, "up" },
-	{ { "tags", "TAG,TAG", "what this machine has; tasks may ask for tags (none)" }, "up" },
-	{ { "resource", "NAME=AMOUNT", "what tasks may ask for, such as gpu=2" }, "up" },
-	{ { "users", "NAME,NAME", "of root: whom tasks may name with --user" }, "up" },
-	{ { "listen", "HOST:PORT", "where the scheduler serves (127.0.0.1:8080, or the next free port)" }, "up" },
-	{ { "config", "FILE", "its settings, see dtssd.conf(5)" }, "up" },
-	{ { "defaults", NULL, "forget what was said here in earlier calls, which else holds" }, "up" },
-	{ { "json", NULL, "print what the API says" },
+	{ { "set", "NAME=VALUE", "set a parameter of the workflow (repeatable)" }, "submit graph rehearse" },
+	{ { "file", "FILE", "read the workflow from FILE; see dtss_workflow(5) (-f)" }, "rehearse" },
+	{ { "check", "COMMAND",
+	    "run this shell command after each run; a nonzero exit status means that the outcome is wrong" },
+	  "rehearse" },
+	{ { "lines", "FILE", "submit each line of FILE as a shell command; use - for stdin" }, "submit" },
+	{ { "wait", NULL, "wait for the submitted tasks to finish, like dtss wait" }, "submit" },
+	{ { "wait", NULL, "wait for the task to finish first" }, "result" },
+	{ { "keep", NULL, "record the command's stdout (at most 4 KiB) and print it again when the step is skipped" },
+	  "step" },
+	{ { "on-each", "TAG", "submit one task for each online worker that has this tag" }, "submit" },
+	{ { "no-input", NULL, "do not forward standard input to the command (-n)" }, "run" },
+	{ { "no-env", NULL, "always use the worker's environment (default: a task on this machine inherits yours)" },
+	  "run submit" },
+	{ { "follow", NULL, "keep printing new output until the task finishes (-f)" }, "logs" },
+	{ { "attempt", "NUMBER", "print the output of this attempt (default: the latest)" }, "logs" },
+	{ { "tail", "NUMBER", "print only the last NUMBER lines" }, "logs" },
+	{ { "stderr", NULL, "print the task's stderr instead of its stdout" }, "logs" },
+	{ { "at", "EVENT", "explain the state just after this event number (dtss stats prints the latest as seq)" },
+	  "why" },
+	{ { "number", "NUMBER", "show NUMBER run times (default: 5) (-n)" }, "cron.next" },
+	{ { "tz", "ZONE", "time zone of the expression (default: local)" }, "cron.next" },
+	{ { "from", "TIME", "show the run times after TIME (default: now)" }, "cron.next" },
+	{ { "dst-gap", "RULE",
+	    "handle a time that a daylight saving change skips: run_at_transition or skip (default: "
+	    "run_at_transition)" },
+	  "cron.next" },
+	{ { "dst-fold", "RULE",
+	    "handle a time that a daylight saving change repeats: first, second or both (default: first)" },
+	  "cron.next" },
+	{ { "from", "TIME", "start of the period, such as '2027-01-05 03:00' (required)" }, "schedule.backfill" },
+	{ { "to", "TIME", "end of the period, exclusive (default: now)" }, "schedule.backfill" },
+	{ { "dry-run", NULL, "print what would be done, but change nothing" }, "schedule.backfill schedule.import" },
+	{ { "key", "KEY", "idempotency key: a signal sent again with the same KEY is ignored" }, "signal" },
+	{ { "prune", NULL, "remove the schedules of jobs that are no longer in the file" }, "schedule.import" },
+	{ { "system", NULL, "expect a user name before each command, as in /etc/crontab" }, "schedule.import" },
+	{ { "on", "WORKER", "run the jobs on this worker or host (default: this machine)" }, "schedule.import" },
+	{ { "dot", NULL, "print a graph in the DOT language of Graphviz" }, "states graph" },
+	{ { "slots", "NUMBER", "run up to NUMBER tasks at a time (default: the number of CPUs)" }, "up" },
+	{ { "tags", "TAG,TAG", "give the agent tags that tasks can require (default: none)" }, "up" },
+	{ { "resource", "NAME=AMOUNT", "offer a resource that tasks can request, such as gpu=2 (repeatable)" }, "up" },
+	{ { "users", "NAME,NAME", "let tasks run as these users with --user (requires root)" }, "up" },
+	{ { "listen", "HOST:PORT", "listen on this address (default: 127.0.0.1:8080, or the next free port)" }, "up" },
+	{ { "config", "FILE", "read the scheduler's settings from FILE; see dtssd.conf(5)" }, "up" },
+	{ { "defaults", NULL, "discard the options saved by earlier calls of dtss up" }, "up" },
+	{ { "json", NULL, "print the API response as JSON" },
 	  "submit ls show wait why cancel retry hold release rm workers drain cordon uncordon stats schedule.add schedule.edit schedule.ls "
 	  "schedule.show schedule.pause schedule.resume schedule.fire schedule.rm signal group.ls group.close" },
-	{ { "url", "URL", "the scheduler ($DTSS_URL, or http://127.0.0.1:8080)" }, "*" },
-	{ { "path", "FILE", "instead: a store that programs share, or dtss://HOST:PORT ($DTSS_PATH)" }, "*" },
-	{ { "token-file", "FILE", "whose first line to show it ($DTSS_TOKEN)" }, "*" },
+	{ { "url", "URL",
+	    "connect to the scheduler at URL (default: $DTSS_URL, then the one that dtss up started, then "
+	    "http://127.0.0.1:8080)" },
+	  "*" },
+	{ { "path", "FILE", "use a shared store file or dtss://HOST:PORT instead of --url (default: $DTSS_PATH)" },
+	  "*" },
+	{ { "token-file", "FILE",
+	    "read the bearer token from the first line of FILE (default: the token in $DTSS_TOKEN)" },
+	  "*" },
 };
 
 const struct command *command_find(const char *name)
@@ -166,6 +237,11 @@ static int words_have(const char *words, const char *command)
 		if ((at == words || at[-1] == ' ') && (at[len] == '\0' || at[len] == ' '))
 			return 1;
 	return 0;
+}
+
+int command_is_among(const struct command *command, const char *names)
+{
+	return words_have(names, command->name);
 }
 
 /* Whose options are those of an object that it describes. */
@@ -212,8 +288,12 @@ size_t command_options(const struct command *command, struct option_def defs[COM
 	const struct described *where;
 	size_t count = 0;
 
-	while ((field = field_option(command, field, &where)))
-		defs[count++] = field->option;
+	while ((field = field_option(command, field, &where))) {
+		defs[count] = field->option;
+		if (strcmp(field->option.name, "name") == 0 && command_is_among(command, SCHEDULED))
+			defs[count].help = "name a new schedule (default: the name of the program)";
+		count++;
+	}
 	for (size_t i = 0; i < LENGTH(options); i++)
 		if (options[i].commands[0] == '*' || (command && words_have(options[i].commands, command->name)))
 			defs[count++] = options[i].def;

@@ -7,28 +7,10 @@
 #include <unistd.h>
 #include <dtss.h>
 #include "common/log.h"
-#include "common/nearest.h"
 #include "dtss/client/address.h"
+#include "dtss/help.h"
 #include "dtss/tasks/indices.h"
 #include "dtss/schedule/schedules.h"
-
-static int first_line(const char *text)
-{
-	return (int)strcspn(text, "\n");
-}
-
-/* dtss --help: the commands stand where other programs have one sentence. */
-static const char *overview(char *text, size_t cap)
-{
-	size_t len = (size_t)snprintf(text, cap, "Runs commands on the workers of a dtssd scheduler.\n\n");
-
-	for (size_t i = 0; i < command_count && len < cap; i++)
-		len += (size_t)snprintf(text + len, cap - len, "  %-15s %.*s\n", commands[i].name,
-					first_line(commands[i].summary), commands[i].summary);
-	if (len < cap)
-		snprintf(text + len, cap - len, "\ndtss help COMMAND says more.");
-	return text;
-}
 
 /* The operands are gathered in front of argv, so that options may stand behind them; but not where one is a command. */
 static int parse_operands(struct cli *cli, const struct options *o, int argc, char **argv)
@@ -68,6 +50,8 @@ static int parse_command(struct cli *cli, int argc, char **argv)
 		.count = command_options(command, defs),
 		.set = option_set,
 		.ctx = cli,
+		.groups = help_groups(command),
+		.examples = help_examples(command),
 	};
 	int rc;
 
@@ -76,7 +60,7 @@ static int parse_command(struct cli *cli, int argc, char **argv)
 	if (rc != 0)
 		return rc;
 	if (cli->operand_count < command->operands_min)
-		return -1 - options_refuse(program, "expected %s", command->operands);
+		return -1 - options_refuse(program, "missing argument: expected %s", command->operands);
 	if (cli->operand_count > command->operands_max)
 		return -1 - options_refuse(program, "unexpected argument %s", cli->operands[command->operands_max]);
 	return 0;
@@ -85,9 +69,8 @@ static int parse_command(struct cli *cli, int argc, char **argv)
 /* Of a command with two words, such as "cron next". 1: it is one; 0: none begins so; else as options_parse(). */
 static int command_second(struct cli *cli, const char *first, const char *word)
 {
-	struct nearest near = { word, NULL, 0 };
-	size_t len = strlen(first), at = 0;
-	char known[256] = "";
+	size_t len = strlen(first);
+	int known = 0;
 
 	for (size_t i = 0; i < command_count; i++) {
 		const char *name = commands[i].name;
@@ -98,21 +81,14 @@ static int command_second(struct cli *cli, const char *first, const char *word)
 			cli->command = &commands[i];
 			return 1;
 		}
-		at += (size_t)snprintf(known + at, sizeof known - at, "%s%s", at > 0 ? ", " : "", name + len + 1);
-		nearest_try(&near, name + len + 1);
+		known = 1;
 	}
-	if (known[0] && strcmp(word, "--help") == 0) {
-		for (size_t i = 0; i < command_count; i++)
-			if (strncmp(commands[i].name, first, len) == 0 && commands[i].name[len] == ' ')
-				printf("  dtss %-18s %.*s\n", commands[i].name, first_line(commands[i].summary),
-				       commands[i].summary);
-		return -1;
-	}
-	if (!known[0])
+	if (!known)
 		return 0;
-	return -1 - (near.best ? options_refuse("dtss", "no command %s %s (did you mean %s %s?)", first, word, first,
-						near.best) :
-				 options_refuse("dtss", "expected %s %s", first, known));
+	if (strcmp(word, "--help") != 0)
+		return -1 - help_unknown_subcommand(first, word);
+	help_subcommands(first);
+	return -1;
 }
 
 /* dtss [OPTION]... COMMAND: as options_parse(), the index of the command. */
@@ -123,18 +99,19 @@ static int parse_program(struct cli *cli, int argc, char **argv)
 	const struct options o = {
 		.program = "dtss",
 		.operands = "COMMAND",
-		.summary = overview(text, sizeof text),
+		.summary = help_overview(text, sizeof text),
 		.defs = defs,
 		.count = command_options(NULL, defs),
 		.set = option_set,
 		.ctx = cli,
+		.groups = help_groups(NULL),
+		.examples = help_examples(NULL),
 	};
 	char *help[] = { argv[0], (char *)"--help", NULL };
 	int at = options_parse(&o, argc, argv), second;
-	struct nearest near = { NULL, NULL, 0 };
 
 	if (at >= argc)
-		return -1 - options_refuse("dtss", "expected a command");
+		return -1 - options_refuse("dtss", "no command given");
 	if (at > 0 && strcmp(argv[at], "help") == 0 && at + 1 >= argc)
 		return options_parse(&o, 2, help);
 	if (at > 0 && strcmp(argv[at], "help") == 0) {
@@ -145,11 +122,7 @@ static int parse_program(struct cli *cli, int argc, char **argv)
 		return at;
 	if (at > 0 && (second = command_second(cli, argv[at], at + 1 < argc ? argv[at + 1] : "")) != 0)
 		return second > 0 ? at + 1 : second;
-	near.word = argv[at];
-	for (size_t i = 0; i < command_count; i++)
-		nearest_try(&near, commands[i].name);
-	return -1 - (near.best ? options_refuse("dtss", "no command %s (did you mean %s?)", argv[at], near.best) :
-				 options_refuse("dtss", "no command %s", argv[at]));
+	return -1 - help_unknown(argv[at]);
 }
 
 static int needs_address(const struct cli *cli)
@@ -180,7 +153,7 @@ static int finish(struct cli *cli, int status)
 	int lost = ferror(stdout) || fflush(stdout) != 0;
 
 	if (lost)
-		say("what should be printed could not be written");
+		say("cannot write to standard output");
 	json_decref(cli->task);
 	json_decref(cli->schedule);
 	json_decref(cli->unset);

@@ -1,0 +1,179 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss/help.h"
+
+#include <stdio.h>
+#include <string.h>
+#include "common/nearest.h"
+#include "dtss/tasks/filter.h"
+
+#define LENGTH(array) (sizeof(array) / sizeof((array)[0]))
+#define WORD_MAX 32
+
+/* ---- commands by topic ---- */
+
+static const struct {
+	const char *title;
+	const char *commands; /* in display order; "schedule" stands for all of its subcommands */
+} topics[] = {
+	{ "Run", "run submit wait step outbox" },      { "Inspect", "ls show logs result why states" },
+	{ "Control", "cancel retry hold release rm" }, { "Schedules", "schedule cron signal" },
+	{ "Workflows", "graph rehearse group" },       { "Cluster", "up down workers drain cordon uncordon stats" },
+};
+
+/* Copies the next word of a list and advances the list. Returns 0 at its end. */
+static int next_word(const char **list, char word[WORD_MAX])
+{
+	size_t len = strcspn(*list, " ");
+
+	snprintf(word, WORD_MAX, "%.*s", (int)len, *list);
+	*list += len + strspn(*list + len, " ");
+	return len > 0;
+}
+
+static int starts_with_word(const char *name, const char *word)
+{
+	return strcspn(name, " ") == strlen(word) && strncmp(name, word, strlen(word)) == 0;
+}
+
+static void list_commands(FILE *out, const char *first)
+{
+	for (const struct command *c = commands; c < commands + command_count; c++)
+		if (starts_with_word(c->name, first))
+			fprintf(out, "  %-18s %.*s\n", c->name, (int)strcspn(c->summary, "\n"), c->summary);
+}
+
+const char *help_overview(char *text, size_t cap)
+{
+	static const char purpose[] = "Run commands on the workers of a dtssd scheduler.";
+	FILE *out = fmemopen(text, cap, "w");
+	char word[WORD_MAX];
+
+	if (!out)
+		return purpose;
+	fprintf(out, "%s\n", purpose);
+	for (size_t i = 0; i < LENGTH(topics); i++) {
+		fprintf(out, "\n%s:\n", topics[i].title);
+		for (const char *list = topics[i].commands; next_word(&list, word);)
+			list_commands(out, word);
+	}
+	fputs("\nUse \"dtss help COMMAND\" to see the options and examples of a command.", out);
+	(void)fclose(out);
+	text[cap - 1] = '\0';
+	return text;
+}
+
+void help_subcommands(const char *first)
+{
+	printf("usage: dtss %s SUBCOMMAND\n\n", first);
+	list_commands(stdout, first);
+	printf("\nUse \"dtss help %s SUBCOMMAND\" to see the options and examples of a subcommand.\n", first);
+}
+
+/* ---- options by purpose ---- */
+
+#define CONNECTION "url path token-file"
+
+static const struct option_group task_groups[] = {
+	{ "Triggers", "cron every on-signal on-file" },
+	{ "Calendar", "tz begin end except splay dst-gap dst-fold" },
+	{ "Catch-up and overlap", "missed missed-max missed-within overlap" },
+	{ "Tasks from a file", "file lines set" },
+	{ "Identification", "name key queue group label" },
+	{ "Process environment", "cwd env no-env user no-input output-max" },
+	{ "Placement and resources", "on on-each tag cpus mem gpus resource priority" },
+	{ "Start conditions", "at in not-before after after-group await singleton hold" },
+	{ "Retries and time limits", "retries timeout start-deadline" },
+	{ "Arrays", "array max-active max-failed" },
+	{ "Notification", "notify-run notify-on" },
+	{ "Output", "wait json" },
+	{ "Connection", CONNECTION },
+	{ NULL, NULL },
+};
+
+static const struct option_group filter_groups[] = {
+	{ "Filters (a task must match all that you give)",
+	  "state name queue label group worker array cause since until" },
+	{ "Selection", "all retried indices limit" },
+	{ "Confirmation", "dry-run yes" },
+	{ "Output", "follow tail stderr attempt at sort columns json jsonl" },
+	{ "Connection", CONNECTION },
+	{ NULL, NULL },
+};
+
+/* These commands accept the connection options like all others, but do not talk to a scheduler that they name. */
+static const struct option_group local_groups[] = {
+	{ "Agent", "slots tags resource users" },
+	{ "Scheduler", "listen config" },
+	{ "Options", "defaults file set check keep dot number tz from dst-gap dst-fold" },
+	{ "Connection (not used by this command)", CONNECTION },
+	{ NULL, NULL },
+};
+
+static const struct option_group plain_groups[] = {
+	{ "Options", "from to on system prune dry-run key set wait dot json" },
+	{ "Connection", CONNECTION },
+	{ NULL, NULL },
+};
+
+const struct option_group *help_groups(const struct command *command)
+{
+	if (!command)
+		return plain_groups;
+	if (command_is_among(command, "run submit schedule.add schedule.edit"))
+		return task_groups;
+	if (command_is_among(command, FILTER_COMMANDS))
+		return filter_groups;
+	return command_is_among(command, "up down cron.next step states rehearse") ? local_groups : plain_groups;
+}
+
+/* ---- suggestions ---- */
+
+static int refuse(const char *prefix, const char *word, const struct nearest *near, const struct nearest *any)
+{
+	if (near->best)
+		return options_refuse("dtss", "unknown command %s%s (did you mean %s%s?)", prefix, word, prefix,
+				      near->best);
+	return options_refuse("dtss", "unknown command %s%s (the closest match is %s%s)", prefix, word, prefix,
+			      any->best);
+}
+
+int help_unknown(const char *word)
+{
+	struct nearest near = { word, NULL, 0 }, any = near;
+	char firsts[COMMANDS_MAX][WORD_MAX];
+
+	for (size_t i = 0; i < command_count && i < COMMANDS_MAX; i++) {
+		const char *name = commands[i].name;
+
+		(void)next_word(&name, firsts[i]);
+		nearest_try(&near, firsts[i]);
+		nearest_try_any(&any, firsts[i]);
+	}
+	/* "dtss backfill" means "dtss schedule backfill", unless the word is a synonym of another command. */
+	for (size_t i = 0; i < command_count && !(near.best && near.distance == 0); i++) {
+		const char *space = strchr(commands[i].name, ' ');
+
+		if (space && strcmp(space + 1, word) == 0)
+			near = (struct nearest){ word, commands[i].name, 0 };
+	}
+	return refuse("", word, &near, &any);
+}
+
+int help_unknown_subcommand(const char *first, const char *word)
+{
+	struct nearest near = { word, NULL, 0 }, any = near;
+	char prefix[WORD_MAX], known[SENTENCE_MAX] = "";
+	size_t len = (size_t)snprintf(prefix, sizeof prefix, "%s ", first);
+
+	for (const struct command *c = commands; c < commands + command_count; c++) {
+		if (strncmp(c->name, prefix, len) != 0)
+			continue;
+		snprintf(known + strlen(known), sizeof known - strlen(known), "%s%s", known[0] ? ", " : "",
+			 c->name + len);
+		nearest_try(&near, c->name + len);
+		nearest_try_any(&any, c->name + len);
+	}
+	if (!word[0] || word[0] == '-')
+		return options_refuse("dtss", "%s needs a subcommand: %s", first, known);
+	return refuse(prefix, word, &near, &any);
+}

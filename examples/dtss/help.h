@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSS_HELP_H
+#define DTSS_HELP_H
+
+#include "dtss/cli.h"
+
+/* Writes the summary of dtss --help, which lists the commands by topic, and returns text. */
+const char *help_overview(char *text, size_t cap);
+/* Prints the commands that start with a word such as "schedule". */
+void help_subcommands(const char *first);
+/* These return tables for struct options. A NULL command stands for dtss itself. */
+const struct option_group *help_groups(const struct command *command);
+const struct option_example *help_examples(const struct command *command);
+/* Reports an unknown command and suggests the nearest one. Returns CLI_USAGE. */
+int help_unknown(const char *word);
+/* The same for the word after first, which is "" if it is missing. */
+int help_unknown_subcommand(const char *first, const char *word);
+
+#endif
