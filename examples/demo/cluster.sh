@@ -21,11 +21,11 @@ moves() {
 
 # Times are short, so that a killed agent is noticed within seconds; see dtssd.conf(5).
 cluster_open() {
-	build=$(cd "$1" && pwd) || fail "there is no directory $1: run make first"
+	build=$(cd "$1" && pwd) || fail "directory $1 does not exist; run make first"
 	for program in dtssd dtss-agent dtss; do
-		[ -x "$build/$program" ] || fail "$build/$program is missing: make says which package it needs"
+		[ -x "$build/$program" ] || fail "$build/$program is missing; run make to see which package it needs"
 	done
-	dir=$(mktemp -d "${TMPDIR:-/tmp}/dtss-$me.XXXXXX") || fail 'no temporary directory can be made'
+	dir=$(mktemp -d "${TMPDIR:-/tmp}/dtss-$me.XXXXXX") || fail 'cannot create a temporary directory'
 	trap cluster_close EXIT
 	trap 'exit 130' INT
 	trap 'exit 143' TERM HUP
@@ -37,7 +37,7 @@ cluster_open() {
 	dtss=$build/dtss
 	agent_start a red,green; agent_start b green,blue; agent_start c blue,red
 	until [ "$("$dtss" workers 2>/dev/null | grep -c '\<online\>')" = 3 ]; do
-		moves 'agents start' "the agents do not come online within $patience_s seconds"
+		moves 'agents start' "the agents did not come online within $patience_s seconds"
 		sleep 0.1
 	done
 }
@@ -47,8 +47,8 @@ scheduler_start() {
 	"$build/dtssd" --listen "$1" --store "sqlite:$dir/store.db" --config "$dir/dtssd.conf" >"$dir/url" 2>>"$dir/dtssd.log" &
 	scheduler=$!
 	until grep -q '^listening on ' "$dir/url"; do
-		alive "$scheduler" || fail 'dtssd does not start'
-		moves "dtssd $scheduler starts" "dtssd does not listen within $patience_s seconds"
+		alive "$scheduler" || fail 'dtssd failed to start'
+		moves "dtssd $scheduler starts" "dtssd did not start listening within $patience_s seconds"
 		sleep 0.05
 	done
 }
@@ -98,7 +98,8 @@ cluster_close() {
 me=cluster
 cluster_open "${1:-build}"
 cat <<END
-A scheduler and three agents of four slots run until Ctrl-C. In another shell:
+A scheduler and three agents with four slots each are running. Press Ctrl-C to stop them.
+Try these commands in another shell:
 
     export DTSS_URL=$DTSS_URL PATH=$build:\$PATH
     dtss workers
@@ -108,10 +109,10 @@ A scheduler and three agents of four slots run until Ctrl-C. In another shell:
     dtss ls
     curl $DTSS_URL/api/v2/tasks
 
-Logs and the store are in $dir and go with it.
+The logs and the store are in $dir, which is removed on exit.
 END
 while alive "$scheduler"; do
 	sleep 1 &
 	wait $! # a signal ends this at once
 done
-fail 'dtssd has ended'
+fail 'dtssd exited unexpectedly'

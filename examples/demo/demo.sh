@@ -36,12 +36,12 @@ prepare() {
 	local flags libs sources
 	flags=$(pkg-config --cflags libcurl jansson yaml-0.1 2>/dev/null) libs=$(pkg-config --libs libcurl jansson yaml-0.1 2>/dev/null)
 	mkdir "$dir/src" && cd "$dir/src" && cp -r "$root/include" . && mkdir examples objects &&
-		cp -r "$root/examples/common" "$root/examples/dtss" examples || fail 'the sources cannot be copied'
-	sources=(examples/common/*.c examples/dtss/*.c)
+		cp -r "$root/examples/common" "$root/examples/dtss" examples || fail 'cannot copy the sources'
+	mapfile -t sources < <(find examples/common examples/dtss -name '*.c' | sort)
 	cat >compile <<-END
 		#!/bin/sh
 		sleep 1
-		[ "\$1" != ${sources[0]} ] || [ \$DTSS_ATTEMPT = 3 ] || { echo 'bad luck' >&2; exit 1; }
+		[ "\$1" != ${sources[0]} ] || [ \$DTSS_ATTEMPT = 3 ] || { echo 'simulated failure' >&2; exit 1; }
 		exec ${CC:-cc} -std=gnu11 -D_GNU_SOURCE -w -Iinclude -Iexamples $flags -c "\$1" -o "objects/\$DTSS_TASK.o"
 	END
 	cat >link <<-END
@@ -57,7 +57,7 @@ prepare() {
 # Asks for the tasks, and shows them. What was known stays while the scheduler is away.
 look() {
 	local id state worker tries command quarter
-	alive "$scheduler" || fail 'dtssd has ended'
+	alive "$scheduler" || fail 'dtssd exited unexpectedly'
 	if "$dtss" ls --columns id,state,worker,tries,command >"$dir/table.new" 2>/dev/null; then
 		mv "$dir/table.new" "$dir/table"
 		runs=([a]= [b]= [c]=) succeeded=0 submitted=0 running=0
@@ -79,7 +79,7 @@ look() {
 		last_quarter=$quarter
 		tell "$succeeded of $total_count tasks have succeeded"
 	fi
-	moves "$running $succeeded" "nothing has moved for $patience_s seconds: $succeeded of $total_count tasks have succeeded"
+	moves "$running $succeeded" "no progress for $patience_s seconds: $succeeded of $total_count tasks have succeeded"
 }
 
 show_board() {
@@ -87,7 +87,7 @@ show_board() {
 	[ $board = 0 ] || printf '\e[%dA\r' $board
 	for worker in a b c; do
 		what=${runs[$worker]} colour=$green
-		[ $worker != b ] || [ -n "$agent_b" ] || { what="killed${what:+; its lease must end first for $what}"; colour=$red; }
+		[ $worker != b ] || [ -n "$agent_b" ] || { what="killed${what:+; waiting for the leases to expire: $what}"; colour=$red; }
 		printf '  worker %s  %s%s%s\e[K\n' $worker "$colour" "${what:0:width}" "$plain"
 	done
 	printf -v bar '%40s' ''
@@ -107,14 +107,14 @@ kill_scheduler() {
 	local succeeded_before=$succeeded submitted_before=$submitted
 	cp "$dir/table" "$dir/table.before"
 	killed "$scheduler"
-	tell "kill -9 scheduler: $succeeded of $submitted tasks had succeeded, $running ran"
+	tell "kill -9 scheduler: $succeeded of $submitted tasks had succeeded, $running were running"
 	sleep 0.5
 	scheduler_start "${DTSS_URL#http://}"
 	submitted=0 succeeded=0
 	until look; [ "$submitted" != 0 ]; do sleep 0.1; done
-	[ "$submitted" = "$submitted_before" ] || fail 'tasks were lost with the scheduler'
-	[ "$succeeded" -ge "$succeeded_before" ] || fail 'results were lost with the scheduler'
-	tell "started again, it knows all $submitted tasks and $succeeded results$(went_on && echo '; what ran went on')"
+	[ "$submitted" = "$submitted_before" ] || fail 'tasks were lost when the scheduler was killed'
+	[ "$succeeded" -ge "$succeeded_before" ] || fail 'results were lost when the scheduler was killed'
+	tell "scheduler restarted: it recovered all $submitted tasks and $succeeded results$(went_on && echo '; running tasks were not interrupted')"
 }
 
 # None of the tasks that ran has been begun anew.
@@ -146,14 +146,14 @@ check_orphans() {
 	"$dtss" ls --columns id,state,worker,tries | awk -F'\t' -v list="$dir/orphans" '
 		BEGIN { while ((getline id <list) > 0) { orphan[id] = 1; left++ } }
 		($1 in orphan) && $2 == "succeeded" && $3 != "b" && $4 > 1 { left-- }
-		END { exit left != 0 }' || fail "what worker b ran has not been done elsewhere: $(paste -sd' ' "$dir/orphans")"
-	tell "what worker b was compiling was compiled elsewhere, after its lease"
+		END { exit left != 0 }' || fail "the tasks of worker b did not succeed on another worker: $(paste -sd' ' "$dir/orphans")"
+	tell "other workers took over the tasks of worker b after its leases expired"
 }
 
 check_unlucky() {
 	"$dtss" show "$unlucky" | awk -F'\t' 'NF > 4 { print $4 }' | paste -sd, >"$dir/ends"
 	[ "$(cat "$dir/ends")" = 'exit 1,exit 1,exit 0' ] || fail "task $unlucky ended with $(cat "$dir/ends")"
-	tell "task $unlucky had bad luck twice, and succeeded at its third attempt"
+	tell "task $unlucky failed twice on purpose and succeeded on its third attempt"
 }
 
 # Every task is accounted for, and every worker has had its share.
@@ -162,40 +162,40 @@ check_table() {
 		$1 == "succeeded" { good++; ran[$2]++ }
 		END { printf "a %d, b %d, c %d", ran["a"], ran["b"], ran["c"]
 			exit !(NR == want && good == want && ran["a"] && ran["b"] && ran["c"]) }' >"$dir/shares" ||
-		fail "not every task has succeeded, or a worker has run none: $(cat "$dir/shares")"
-	tell "all $total_count tasks have succeeded, each once: $(cat "$dir/shares")"
+		fail "a task did not succeed, or a worker ran no task: $(cat "$dir/shares")"
+	tell "all $total_count tasks succeeded exactly once; tasks per worker: $(cat "$dir/shares")"
 }
 
 # The program that they built does what the one does that make has built.
 check_program() {
 	local columns=id,state,command,worker,tries,runtime,end
 	"$dtss" ls --columns $columns >"$dir/expected"
-	"$dir/src/dtss" ls --columns $columns | cmp -s - "$dir/expected" || fail 'the dtss that the workers built is not the one of make'
-	tell 'the dtss that they built works like the one of make. It says:'
+	"$dir/src/dtss" ls --columns $columns | cmp -s - "$dir/expected" || fail 'the dtss built by the workers behaves differently from the one built by make'
+	tell 'the dtss built by the workers behaves like the one built by make. Its task list ends with:'
 	"$dir/src/dtss" ls --columns $columns --limit 5
 }
 
 check_nothing_left() {
 	local process processes
-	cd "$root" || fail "$root has gone"
+	cd "$root" || fail "cannot change to $root"
 	cluster_stop
 	processes=(/proc/[0-9]*/cmdline) # before grep is one of them
 	process=$(grep -lF "$dir" "${processes[@]}" 2>/dev/null)
-	[ -z "$process" ] || fail "left behind: $process"
+	[ -z "$process" ] || fail "a process is still running: $process"
 	rm -rf "$dir"
-	[ ! -e "$dir" ] || fail "$dir is left behind"
-	tell 'no process and no file is left behind'
+	[ ! -e "$dir" ] || fail "cannot remove $dir"
+	tell 'all processes have stopped and all temporary files are removed'
 }
 
-tell 'three workers compile dtss; the scheduler and one of them get killed'
+tell 'three workers compile dtss while the scheduler and one worker are killed'
 cluster_open "${1:-build}"
 prepare
 file_count=$(wc -l <"$dir/commands.txt") total_count=$((file_count + 1))
 # --no-env: a compiler that is killed leaves files in its TMPDIR, which is to be nobody's
-"$dtss" submit --no-env --retries 2 --lines "$dir/commands.txt" >"$dir/ids" || fail 'the tasks were not taken'
+"$dtss" submit --no-env --retries 2 --lines "$dir/commands.txt" >"$dir/ids" || fail 'cannot submit the compile tasks'
 unlucky=$(head -n 1 "$dir/ids")
 tell "\$ dtss submit --retries 2 --lines commands.txt  # $file_count files to compile"
-total=$("$dtss" submit --no-env $(sed 's/^/--after=/' "$dir/ids") -- ./link) || fail 'the last task was not taken'
+total=$("$dtss" submit --no-env $(sed 's/^/--after=/' "$dir/ids") -- ./link) || fail 'cannot submit the link task'
 tell "\$ dtss submit --after ... ./link  # $("$dtss" why "$total")"
 
 until_succeeded $((file_count / 6))

@@ -23,7 +23,7 @@ while IFS= read -r line <&3; do
 	printf '$ %s\n' "$line"
 	eval "$line"
 	status=$?
-	[ $status -le 1 ] || { echo "session: status $status: $line" >&2; exit $status; }
+	[ $status -le 1 ] || { echo "session: command exited with status $status: $line" >&2; exit $status; }
 done 3< <(awk -v section="$section" '
 	/^## / { at = substr($0, 4) }
 	/^```/ { code = !code }
