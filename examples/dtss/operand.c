@@ -20,7 +20,7 @@ static json_int_t last_of_schedule(struct cli *cli, const char *name)
 	if (rc == 0 && id <= 0)
 		say("schedule %s has not run yet", name);
 	else if (call.status == 404)
-		say("%.64s: expected the id of a task, or the name of a schedule; dtss ls --name finds tasks by theirs",
+		say("\"%.64s\" is not a task ID or the name of a schedule; to find a task by name, use dtss ls --name",
 		    name);
 	else if (rc != 0 && call.status)
 		call_tell(cli, &call);
@@ -41,6 +41,6 @@ json_int_t operand_id(struct cli *cli, const char *text)
 		return id;
 	if (text[0] && text[digits] && cli->command->run != command_task_verb)
 		return last_of_schedule(cli, text);
-	say("%.64s: expected the id of a task, a number from 1", text);
+	say("invalid task ID \"%.64s\": expected a positive integer", text);
 	return 0;
 }

@@ -85,9 +85,9 @@ const char *option_set(void *ctx, const char *name, const char *value)
 	if (field && value && !value[0] && cli->command->run == command_schedule_edit)
 		return schedule_unset(cli, field->option.name);
 	if (field && object == cli->schedule && strcmp(field->name, "cron") == 0 && json_object_get(object, "cron"))
-		return "expected only one --cron or --every for a schedule";
+		return "a schedule can have only one --cron or --every";
 	if (field && object == cli->schedule && strcmp(field->name, "signal") == 0 && json_object_get(object, "signal"))
-		return "expected only one --on-signal or --on-file for a schedule";
+		return "a schedule can have only one --on-signal or --on-file";
 	if (field)
 		return set_field(cli, object, field, value);
 	if (!value)
@@ -103,13 +103,13 @@ const char *option_set(void *ctx, const char *name, const char *value)
 	}
 	if (strcmp(name, "at") == 0) {
 		if (option_number(value, 1, INT64_C(1) << 53, &number) != 0)
-			return "expected the number of an event, from 1";
+			return "expected an event number of 1 or more";
 		cli->at = (uint64_t)number;
 		return NULL;
 	}
 	if (strcmp(name, "limit") == 0 || strcmp(name, "attempt") == 0 || strcmp(name, "tail") == 0) {
 		if (option_number(value, 1, DTSS_TASKS_MAX_DEFAULT, &number) != 0)
-			return "expected a number from 1";
+			return "expected a positive integer";
 		*(name[0] == 'l' ? &cli->limit : name[0] == 'a' ? &cli->attempt : &cli->tail) = (uint64_t)number;
 		return NULL;
 	}

@@ -39,7 +39,7 @@ static void cut(const char *verb, const char *operand)
 	proxy_cut(&p, 1);
 	cli(&c, &run, "--url", p.url, verb, operand, NULL);
 	ck_assert_msg(run.status == 0, "%s: %s", verb, run.err);
-	ck_assert_ptr_nonnull(strstr(run.err, "lost the scheduler"));
+	ck_assert_ptr_nonnull(strstr(run.err, "); retrying (press Ctrl-C to stop)"));
 }
 
 static long long submitted(void)
@@ -86,7 +86,7 @@ START_TEST(a_scheduler_of_the_first_release_is_asked_once)
 	proxy_cut(&p, 1);
 	cli(&c, &run, "--url", p.url, "retry", "1", NULL);
 	ck_assert_int_eq(run.status, 1);
-	ck_assert_ptr_nonnull(strstr(run.err, "it may have been done all the same"));
+	ck_assert_ptr_nonnull(strstr(run.err, "the scheduler may have applied the request anyway"));
 	ck_assert_int_eq(submitted(), 2);
 }
 END_TEST

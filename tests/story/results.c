@@ -109,7 +109,7 @@ START_TEST(it_waits_for_a_scheduler_that_is_away)
 		"dtss run -- sh -c 'echo begun; until [ -e '$PWD'/go ]; do sleep 0.01; done; echo 7 >$DTSS_RESULT; : >'$PWD'/done'");
 	cli_says(&run, 0, "begun\n");
 	cluster_scheduler_kill(&c);
-	cli_says(&run, 1, "lost the scheduler");
+	cli_says(&run, 1, "); retrying (press Ctrl-C to stop)");
 	cli_shell_aside(&c, ": >go; until [ -e done ]; do sleep 0.01; done");
 	cluster_scheduler_start(&c);
 	cli_end(&c, &run);

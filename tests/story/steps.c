@@ -113,7 +113,7 @@ START_TEST(it_waits_for_a_scheduler_that_is_away)
 		"0.01; done; dtss step --keep a -- echo 1; echo over'");
 	cli_says(&run, 0, "begun\n");
 	cluster_scheduler_kill(&c);
-	cli_says(&run, 1, "lost the scheduler");
+	cli_says(&run, 1, "); retrying (press Ctrl-C to stop)");
 	cli_shell_aside(&c, ": >go");
 	cluster_scheduler_start(&c);
 	cli_end(&c, &run);
@@ -126,10 +126,10 @@ START_TEST(outside_of_a_task_it_only_runs)
 {
 	cli_shell(&c, &run, "dtss step a -- sh -c 'echo ran; exit 3'");
 	ck_assert_str_eq(run.out, "ran\n");
-	ck_assert_str_eq(run.err, "dtss: this is no task, so nobody remembers that a is done\n");
+	ck_assert_str_eq(run.err, "dtss: not running inside a task, so step a will run but will not be recorded\n");
 	ck_assert_int_eq(run.status, 3);
 	cli_shell(&c, &run, "dtss step 'a#1' -- true");
-	ck_assert_ptr_nonnull(strstr(run.err, "is no name of a step"));
+	ck_assert_ptr_nonnull(strstr(run.err, "invalid step name"));
 	ck_assert_int_eq(run.status, 125);
 }
 END_TEST

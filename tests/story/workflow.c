@@ -129,7 +129,7 @@ static const struct {
 	const char *body, *error;
 } wrong[] = {
 	{ "[{\"name\":\"a\",\"argv\":[\"a\"],\"after\":[\"b\"]},{\"name\":\"b\",\"argv\":[\"b\"],\"after\":[\"a\"]}]",
-	  "[0].after: expected no cycle: a -> b -> a" },
+	  "[0].after: dependency cycle: a -> b -> a" },
 	{ "[{\"name\":\"extract\",\"argv\":[\"a\"]},{\"argv\":[\"b\"],\"after\":[\"ok:extrct\"]}]",
 	  "[1].after[0]: expected the name of a task of this array, not \"extrct\" (did you mean \"extract\"?)" },
 	{ "[{\"name\":\"a\",\"argv\":[\"a\"]},{\"name\":\"a\",\"argv\":[\"b\"]},{\"argv\":[\"c\"],\"after\":[\"a\"]}]",

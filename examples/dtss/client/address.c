@@ -59,7 +59,8 @@ static int address_near(struct cli *cli, const char *path)
 	struct problem p;
 
 	if (!adds_work(cli) && access(path, F_OK) != 0 && errno == ENOENT) {
-		say("%s: there is no such store (%s); dtss submit would make one", path, cli->named);
+		say("store %s does not exist (from %s); check the path, or run dtss submit to create it", path,
+		    cli->named);
 		return -1;
 	}
 	cli->url = path;
@@ -79,7 +80,7 @@ static int address_link(struct cli *cli, const char *path)
 	if (!colon || colon == host || !colon[1] || colon[1 + strspn(colon + 1, "0123456789")] ||
 	    strpbrk(host, "/@?#") ||
 	    snprintf(cli->path_url, sizeof cli->path_url, "http://%s", host) >= (int)sizeof cli->path_url) {
-		say("%s: expected " LINK_SCHEME "HOST:PORT in %s", path, cli->named);
+		say("invalid address \"%s\" in %s: expected " LINK_SCHEME "HOST:PORT", path, cli->named);
 		return -1;
 	}
 	cli->url = cli->path_url;
@@ -104,7 +105,7 @@ int address_find(struct cli *cli)
 	if (!cli->url)
 		cli->url = cli->named ? url : found ? cli->own_url : URL_DEFAULT;
 	if (strncmp(cli->url, "http://", 7) != 0 && strncmp(cli->url, "https://", 8) != 0) {
-		say("%s: expected http://HOST:PORT in --url or DTSS_URL", cli->url);
+		say("invalid URL \"%s\" in --url or DTSS_URL: expected http://HOST:PORT", cli->url);
 		return -1;
 	}
 	if (address_token(cli, found && strcmp(cli->url, cli->own_url) == 0 ? &home : NULL) != 0)

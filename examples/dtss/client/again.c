@@ -64,7 +64,7 @@ static int again_refused(const struct cli *cli, const struct call *call)
 		return -1;
 	call_tell(cli, call);
 	if (call->once && call->result != CURLE_COULDNT_CONNECT && again_of(call) == AWAY_MAYBE)
-		say("it may have been done all the same: look before you ask for it again");
+		say("the scheduler may have applied the request anyway; check before you repeat it");
 	return -1;
 }
 
@@ -102,7 +102,7 @@ static int again_until(const struct cli *cli, struct call *call, const char *met
 		if (pause_ms < 0)
 			return again_refused(cli, call);
 		if (first)
-			say("lost the scheduler at %s (%s): trying again until it is back, or Ctrl-C", cli->url,
+			say("scheduler at %s is unavailable (%s); retrying (press Ctrl-C to stop)", cli->url,
 			    call->error);
 		usleep((useconds_t)pause_ms * 1000);
 	}

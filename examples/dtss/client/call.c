@@ -44,7 +44,7 @@ int call_prepare(const struct cli *cli, CURL **easy, const char *method, const c
 #endif
 	free(url);
 	if (!ok)
-		say("%s: curl cannot ask that", cli->url);
+		say("cannot set up an HTTP request to %s", cli->url);
 	return ok ? 0 : -1;
 }
 
@@ -150,7 +150,7 @@ void call_end(struct call *call, CURLcode result)
 	if (result == CURLE_OK)
 		(void)curl_easy_getinfo(call->easy, CURLINFO_RESPONSE_CODE, &call->status);
 	if (call->status)
-		snprintf(call->error, sizeof call->error, "it answers with status %ld", call->status);
+		snprintf(call->error, sizeof call->error, "HTTP %ld", call->status);
 	else if (!call->error[0])
 		snprintf(call->error, sizeof call->error, "%s", curl_easy_strerror(result));
 	if (call->len > 0)
@@ -177,19 +177,19 @@ void call_tell(const struct cli *cli, const struct call *call)
 	const char *error = task_text(call->json, "error");
 
 	if (call->status == 0 && !cli->named)
-		say("no scheduler at %s: `dtss up` starts one", cli->url);
+		say("no scheduler is running at %s; start one with `dtss up`", cli->url);
 	else if (call->status == 0)
-		say("no scheduler answers at %s (%s): start dtssd there, or name another with --url or DTSS_URL",
-		    cli->url, call->error);
+		say("cannot reach the scheduler at %s (%s); start dtssd there, or change --url or DTSS_URL", cli->url,
+		    call->error);
 	else if (call->status == 401)
-		say("the scheduler at %s %s: give its token with --token-file or DTSS_TOKEN", cli->url,
-		    cli->token.text[0] ? "does not know this token" : "wants a token");
+		say("scheduler at %s %s; pass its token with --token-file or DTSS_TOKEN", cli->url,
+		    cli->token.text[0] ? "rejected the token" : "requires a token");
 	else if (error[0])
 		say("%s", error);
 	else if (away_of(call->status) != AWAY_NOT)
-		say("the scheduler at %s is away, says what stands before it, with status %ld: is it running?",
+		say("scheduler at %s is unavailable: the proxy returned HTTP %ld; check that dtssd is running",
 		    cli->url, call->status);
 	else
-		say("%s answers with status %ld, which is not what a scheduler says: %s", cli->url, call->status,
-		    cli->named ? "is --url right?" : "`dtss up` starts one");
+		say("server at %s does not look like a scheduler (HTTP %ld); %s", cli->url, call->status,
+		    cli->named ? "check --url or DTSS_URL" : "start one with `dtss up`");
 }

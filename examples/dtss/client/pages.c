@@ -20,8 +20,7 @@ static int refused(struct cli *cli, const struct call *call)
 			return 0;
 		if (strncmp(error + 18, "\"indices\"", 9) == 0 && filter_drop(cli, "indices"))
 			return 0; /* it has no arrays */
-		say("the scheduler at %s is of an older release than this dtss: it has no filter %s", cli->url,
-		    error + 18);
+		say("scheduler at %s is older than this dtss and does not support the filter %s", cli->url, error + 18);
 	} else if (call->status) {
 		call_tell(cli, call);
 	}

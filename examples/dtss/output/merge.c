@@ -99,7 +99,7 @@ int merge_each(struct cli *cli, int (*print)(struct cli *cli, json_int_t id))
 	int status = CLI_OK;
 
 	if (count > MERGE_TASKS_MAX) {
-		say("%zu tasks cannot be followed at the same time: expected at most %d", count, MERGE_TASKS_MAX);
+		say("cannot follow %zu tasks at once; the limit is %d", count, MERGE_TASKS_MAX);
 		return CLI_FAILED;
 	}
 	sources = calloc(count, sizeof *sources);

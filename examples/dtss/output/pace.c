@@ -52,13 +52,13 @@ static void about(uint64_t ms, char *buf, size_t cap)
 	unsigned long long s = ms / 1000 + 1;
 
 	if (s <= 90)
-		snprintf(buf, cap, ", about %llu s", s <= 10 ? s : (s + 5) / 10 * 10);
+		snprintf(buf, cap, ", about %llu s left", s <= 10 ? s : (s + 5) / 10 * 10);
 	else if (s < 90 * 60)
-		snprintf(buf, cap, ", about %llu min", (s + 30) / 60);
+		snprintf(buf, cap, ", about %llu min left", (s + 30) / 60);
 	else if (s < 36 * 3600)
-		snprintf(buf, cap, ", about %llu h", (s + 1800) / 3600);
+		snprintf(buf, cap, ", about %llu h left", (s + 1800) / 3600);
 	else
-		snprintf(buf, cap, ", about %llu days", (s + 43200) / 86400);
+		snprintf(buf, cap, ", about %llu days left", (s + 43200) / 86400);
 }
 
 void pace_line(const struct pace *pace, uint64_t now_ms, const struct task_set *set, char *buf, size_t cap)
@@ -75,7 +75,7 @@ void pace_line(const struct pace *pace, uint64_t now_ms, const struct task_set *
 		{ "cancelled", set->counts[DTSS_TASK_CANCELLED], 0 },
 		{ "skipped", set->counts[DTSS_TASK_SKIPPED], 0 },
 		{ "expired", set->counts[DTSS_TASK_EXPIRED], 0 },
-		{ "gone", set->counts[TASK_SET_GONE], 0 },
+		{ "removed", set->counts[TASK_SET_GONE], 0 },
 	};
 	uint64_t left_ms = pace_left(pace, now_ms, set);
 	size_t len = 0;

@@ -27,7 +27,7 @@ static int caller_absolute(struct cli *cli, const char *cwd, const char *here)
 	int rc;
 
 	if (!here) {
-		say("--cwd: the current directory has no name: %s", strerror(errno));
+		say("--cwd: cannot determine the current directory: %s", strerror(errno));
 		return -1;
 	}
 	while (strncmp(cwd, "./", 2) == 0)
@@ -47,7 +47,7 @@ static int caller_here(struct cli *cli, const char *here)
 
 	if (!name || place_of(".", &place) < 0) {
 		json_decref(name);
-		say("the current directory has no name that a worker could know: the command runs in a fresh one");
+		say("cannot pass the current directory to a worker; the command will run in a temporary directory");
 		return 0;
 	}
 	if (caller_set(cli, "here", name) != 0 ||
@@ -88,6 +88,7 @@ int caller_env(struct cli *cli)
 	int rc = cli->no_env ? -ENOENT : caller_env_keep(&number);
 
 	if (rc == -E2BIG)
-		say("the environment is longer than %d bytes, so the command gets that of its worker", CALLER_ENV_MAX);
+		say("your environment is larger than %d bytes; the command will use the worker's environment instead",
+		    CALLER_ENV_MAX);
 	return rc == 0 ? caller_set(cli, "here_env", json_integer((json_int_t)number)) : 0; /* it can do without */
 }

@@ -77,10 +77,12 @@ const char *follow_done(struct follow *f, CURLM *multi, CURLcode result)
 	f->refused = result == CURLE_OK && status != 404 && status >= 400 && status < 500 &&
 		     away_of(status) == AWAY_NOT;
 	if (f->refused)
-		say("the scheduler refuses to tell what the task writes, with status %ld", status);
+		say("cannot read the task's output: the scheduler returned HTTP %ld", status);
 	if (f->ended)
 		return NULL;
-	return result == CURLE_OK ? "it is not ready" : f->error[0] ? f->error : curl_easy_strerror(result);
+	return result == CURLE_OK ? "not ready to serve the task's output" :
+	       f->error[0]        ? f->error :
+				    curl_easy_strerror(result);
 }
 
 int follow_flush(struct follow *f)
@@ -94,7 +96,7 @@ int follow_flush(struct follow *f)
 			return 0;
 		if (n < 0) {
 			if (errno != EPIPE)
-				say("what the task writes cannot be passed on: %s", strerror(errno));
+				say("cannot write the task's output: %s", strerror(errno));
 			f->deaf = 1;
 			n = (ssize_t)f->len;
 		}

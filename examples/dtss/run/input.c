@@ -36,7 +36,7 @@ static void input_read(struct input *in)
 	if (n < 0 && (errno == EINTR || errno == EAGAIN))
 		return;
 	if (n < 0)
-		say("standard input ends here: %s", strerror(errno));
+		say("cannot read standard input: %s; the task's input ends here", strerror(errno));
 	in->ended = n <= 0;
 	in->len = n > 0 ? (size_t)n : 0;
 }
@@ -128,9 +128,9 @@ int input_answered(struct input *in, CURLcode result, uint64_t now_ms)
 	}
 	in->open = 0;
 	if (in->call.status == 413)
-		say("standard input is longer than %d bytes, the most that a task can read", DTSS_LOG_STREAM_MAX);
+		say("standard input exceeds the limit of %d bytes for a task", DTSS_LOG_STREAM_MAX);
 	else if (in->call.status == 409 && offset >= 0 && json_object_get(in->call.json, "offset"))
-		say("the scheduler has lost a part of standard input");
+		say("the scheduler lost part of the task's standard input");
 	else
 		return 0; /* the task has ended, without wanting the rest */
 	return -1;

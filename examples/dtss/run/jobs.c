@@ -25,7 +25,7 @@ static int jobs_add(struct jobs *jobs, json_t *task, size_t line)
 }
 
 #define EXAMPLE "{\"argv\": [\"sleep\", \"5\"]}"
-#define NOT_UTF8 "expected text in UTF-8, not in an older encoding such as Windows-1252: save the file as UTF-8"
+#define NOT_UTF8 "invalid UTF-8; the file may use another encoding such as Windows-1252, so save it as UTF-8"
 
 static int refuse_line(size_t line, const char *what)
 {
@@ -57,10 +57,10 @@ static int refuse_json(const char *at, size_t line, const json_error_t *error)
 		return refuse_line(line + (size_t)error->line - 1, NOT_UTF8);
 	if (at[0] != '{' && at[0] != '[')
 		say("line %zu: expected a task in JSON, such as " EXAMPLE
-		    "; --lines takes a file that has a command for the shell in each line",
+		    "; for a file with one shell command per line, use --lines",
 		    line);
 	else
-		say("line %zu: this is not JSON: %s", line + (size_t)error->line - 1, error->text);
+		say("line %zu: invalid JSON: %s", line + (size_t)error->line - 1, error->text);
 	return -1;
 }
 
@@ -149,7 +149,7 @@ static int read_commands(struct cli *cli, struct jobs *jobs, char *text)
 	char *rest = text, *command;
 
 	if (line > 0)
-		return refuse_line(line, "there is a carriage return within: expected one command in each line");
+		return refuse_line(line, "carriage return in the middle of the line; expected one command per line");
 	for (size_t first = 1; (command = shell_line(&rest, &line)); first = line + 1) {
 		const char *word = skip_blanks(command, &ignored);
 
@@ -202,8 +202,8 @@ static int check_tasks(const struct cli *cli, const struct jobs *jobs)
 			say("%s", p.sentence);
 	}
 	if (wrong > 0)
-		say("%zu of %zu tasks %s wrong: none was submitted%s", wrong, count, wrong == 1 ? "is" : "are",
-		    cli->file ? "; a task is such as " EXAMPLE : "");
+		say("%zu of %zu tasks %s invalid, so nothing was submitted%s", wrong, count, wrong == 1 ? "is" : "are",
+		    cli->file ? "; a valid task looks like " EXAMPLE : "");
 	return wrong > 0 ? -1 : 0;
 }
 
@@ -231,7 +231,7 @@ int jobs_read(struct cli *cli, struct jobs *jobs, char *text, size_t len)
 	*jobs = (struct jobs){ json_array(), json_array() };
 	rc = cli->lines ? read_commands(cli, jobs, text) : read_values(jobs, text, len);
 	if (rc == 0 && json_array_size(jobs->tasks) == 0) {
-		say("%s: there is no task in %s", option, path);
+		say("%s: %s contains no tasks", option, path);
 		rc = -1;
 	}
 	return rc == 0 ? check_tasks(cli, jobs) : rc;

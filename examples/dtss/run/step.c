@@ -34,7 +34,7 @@ static int step_connect(struct step *step, const char *path)
 	step->fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0);
 	if (step->fd >= 0 && unix_connect(step->fd, path) == 0)
 		return 0;
-	say("the agent does not answer at $DTSS_STEPS (%s), so nothing is run", strerror(errno));
+	say("cannot connect to the agent at $DTSS_STEPS (%s); the step was not run", strerror(errno));
 	return -1;
 }
 
@@ -55,7 +55,8 @@ static char step_ask(struct step *step, char what, const char *data, size_t len)
 	step->message[step->len] = '\0';
 	if (n > 0 && step->message[0] != '-')
 		return step->message[0];
-	say("%s", n > 0 ? step->message + 1 : "the agent has gone, or this attempt is over");
+	say("%s",
+	    n > 0 ? step->message + 1 : "lost the connection to the agent: it has stopped, or this attempt has ended");
 	return 0;
 }
 
@@ -121,7 +122,7 @@ static int step_do(struct step *step, char **argv, int keep)
 	int status = step_run(step, argv, keep);
 
 	if (step->too_long)
-		say("it printed more than %d bytes, the most that is kept: it is not recorded",
+		say("the command's output exceeds the --keep limit of %d bytes; the step was not recorded",
 		    DTSS_STEP_VALUE_LEN_MAX);
 	if (status != 0 || step->too_long) {
 		fwrite(step->value, 1, step->value_len, stdout);
@@ -153,12 +154,14 @@ int command_step(struct cli *cli)
 
 	cli->operands[cli->operand_count] = NULL; /* they were moved together */
 	if (!name[0] || strlen(name) > STEP_NAME_MAX || strchr(name, '#')) {
-		say("\"%.64s\" is no name of a step: expected 1 to %d bytes without #", name, STEP_NAME_MAX);
+		say("invalid step name \"%.64s\": expected 1 to %d bytes without #", name, STEP_NAME_MAX);
 		return CLI_NOT_RUN;
 	}
 	if (!path || !path[0]) {
-		say("%s, so nobody remembers that %s is done",
-		    getenv("DTSS_TASK") ? "this agent, or its scheduler, is of release 0.1" : "this is no task", name);
+		say("%s, so step %s will run but will not be recorded",
+		    getenv("DTSS_TASK") ? "the agent or its scheduler is version 0.1, which has no steps" :
+					  "not running inside a task",
+		    name);
 		step_exec(cli->operands + 1);
 	}
 	if (step_connect(&step, path) == 0) {

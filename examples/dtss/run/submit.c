@@ -41,7 +41,8 @@ static void take_refusal(const json_t *outcome, json_int_t line, struct progress
 	progress->refused++;
 	if (progress->refused <= JOBS_TOLD_MAX && !progress->full)
 		say("line %lld: %s", (long long)line,
-		    json_is_object(outcome) ? task_text(outcome, "error") : "no answer");
+		    json_is_object(outcome) ? task_text(outcome, "error") :
+					      "the scheduler sent no response for this task");
 	progress->full |= full;
 }
 
@@ -163,12 +164,14 @@ static int submit_jobs(struct cli *cli, struct call *call, char *text, size_t le
 		rc = jobs_read(cli, &jobs, text, len);
 	count = json_array_size(jobs.tasks);
 	if (rc == 0 && (rc = jobs_give_keys(&jobs, key)) == 0) {
-		parting_words("to go on, submit the same file with --key %s: what was taken is not taken again", key);
+		parting_words(
+			"to resume, submit the same file with --key %s; tasks that were accepted are not duplicated",
+			key);
 		rc = (jobs.lines ? submit_each : submit_whole)(cli, call, &jobs, &progress);
 	}
 	if (progress.taken > 0 && progress.taken < count)
-		say("%zu of %zu tasks were submitted; to go on, submit the same file with --key %s: what was taken is "
-		    "not taken again",
+		say("%zu of %zu tasks were submitted; to resume, submit the same file with --key %s; "
+		    "tasks that were accepted are not duplicated",
 		    progress.taken, count, key);
 	parting_words("%s", ""); /* whoever stops waiting has lost nothing */
 	jobs_fini(&jobs);
@@ -277,7 +280,7 @@ static int submit_on_each(struct cli *cli, struct call *call)
 		if (worker_has(worker, cli->on) && (task = task_for(cli, task_text(worker, "name"))))
 			json_array_append_new(jobs.tasks, task);
 	if (rc == 0 && json_array_size(jobs.tasks) == 0) {
-		say("no worker that is online has tag \"%s\"", cli->on);
+		say("no online worker has the tag \"%s\"", cli->on);
 		rc = -1;
 	}
 	if (rc == 0)
@@ -294,11 +297,12 @@ int command_submit(struct cli *cli)
 	int status;
 
 	if ((cli->operand_count > 0) + (cli->file != NULL) + (cli->lines != NULL) != 1)
-		return options_refuse("dtss submit", "expected a command, --file or --lines, and one of them alone");
+		return options_refuse("dtss submit", "specify exactly one of a command, --file or --lines");
 	if (cli->file && json_object_size(cli->task) > keys)
-		return options_refuse("dtss submit", "--file: the file says what its tasks are: expected --key alone");
+		return options_refuse("dtss submit",
+				      "--key is the only task option allowed with --file; put the others in the file");
 	if (cli->on && cli->operand_count == 0)
-		return options_refuse("dtss submit", "--on-each: expected a command");
+		return options_refuse("dtss submit", "--on-each requires a command, not --file or --lines");
 	if (indices_after(cli) != 0)
 		return CLI_FAILED;
 	cli->waited = cli->wait ? &set : NULL;

@@ -173,7 +173,7 @@ json_t *watch_task(struct cli *cli, const struct watch_plan *plan)
 	if (w.deaf && signal(SIGPIPE, SIG_DFL) != SIG_ERR)
 		(void)raise(SIGPIPE);
 	if (w.left_out)
-		say("task %lld: %llu bytes from the middle of what it wrote were not kept, and are missing",
-		    (long long)w.id, (unsigned long long)w.left_out);
+		say("task %lld: output truncated: %llu bytes are missing from the middle", (long long)w.id,
+		    (unsigned long long)w.left_out);
 	return w.task;
 }

@@ -18,7 +18,7 @@ static void watch_pause(struct watch *w, uint64_t retry_after_ms)
 	int pause_ms = again_pause(&w->again, AWAY_MS_MAX, retry_after_ms);
 
 	if (pause_ms < 0) {
-		say("the scheduler at %s was away for too long; what it has accepted goes on without dtss",
+		say("scheduler at %s was unavailable for too long; giving up, but a submitted task is not cancelled",
 		    w->cli->url);
 		w->over = 1;
 	}
@@ -32,9 +32,9 @@ void watch_lost(struct watch *w, const char *reason, uint64_t retry_after_ms)
 		return;
 	}
 	if (!w->plan->body) /* then a signal ends dtss as always */
-		parting_words("task %lld goes on without dtss", (long long)w->id);
+		parting_words("stopped waiting; task %lld was not cancelled", (long long)w->id);
 	if (w->again.pause_ms == 0)
-		say("lost the scheduler at %s (%s): trying again until it is back, or Ctrl-C", w->cli->url, reason);
+		say("scheduler at %s is unavailable (%s); retrying (press Ctrl-C to stop)", w->cli->url, reason);
 	watch_pause(w, retry_after_ms);
 }
 
@@ -123,7 +123,7 @@ static void watch_plain(struct watch *w)
 	if (!w->plan->input)
 		return;
 	if (w->plan->input->len > 0)
-		say("the scheduler is of an older release: the command cannot read what is piped in");
+		say("the scheduler is too old to forward standard input; the command gets no input");
 	input_close(w->plan->input, w->multi);
 }
 

@@ -18,12 +18,12 @@ void watch_part(struct watch *w)
 {
 	w->over = 1;
 	if (w->id && w->cancel)
-		say("task %lld may go on: dtss cancel %lld ends it when the scheduler is back", (long long)w->id,
-		    (long long)w->id);
+		say("task %lld may still be running; run dtss cancel %lld when the scheduler is available",
+		    (long long)w->id, (long long)w->id);
 	else if (w->id)
-		say("task %lld is cancelled, and may take a moment to end", (long long)w->id);
+		say("task %lld was cancelled and may take a moment to stop", (long long)w->id);
 	else if (watch_was_sent(w))
-		say("the scheduler has not said whether it took the task: if it did, dtss ls has it");
+		say("the scheduler did not confirm the submission; use dtss ls to check whether the task exists");
 	else
 		say("nothing was submitted");
 }
@@ -53,9 +53,9 @@ void watch_signals(struct watch *w)
 	if (w->over)
 		return;
 	if (w->again.pause_ms)
-		say("the scheduler is away: task %lld is cancelled when it is back; Ctrl-C again leaves at once, and "
-		    "the task goes on",
+		say("the scheduler is unavailable; waiting to cancel task %lld (press Ctrl-C again to exit "
+		    "without cancelling)",
 		    (long long)w->id);
 	else if (isatty(STDERR_FILENO))
-		say("cancelling the task; Ctrl-C again leaves at once");
+		say("cancelling the task (press Ctrl-C again to exit without waiting)");
 }

@@ -48,7 +48,7 @@ static int read_span(struct backfill *b)
 		b->to_ns = now_ns;
 	if (b->from_ns < b->to_ns)
 		return 0;
-	say("--from: expected a time that is over, and before the end");
+	say("--from must be in the past and earlier than --to");
 	return -1;
 }
 
@@ -107,7 +107,8 @@ static int list_slots(struct backfill *b)
 	int64_t at;
 
 	if (dtss_cron_parse(&cron, task_text(b->schedule, "cron"), NULL) != 0) {
-		say("%s has no times: expected a schedule with --cron or --every", task_text(b->schedule, "name"));
+		say("schedule %s has no scheduled times; backfill needs a schedule with --cron or --every",
+		    task_text(b->schedule, "name"));
 		return -1;
 	}
 	at = before_first(b, &cron);
@@ -115,7 +116,8 @@ static int list_slots(struct backfill *b)
 	     count++) {
 		rfc3339_format(slot, at, 0);
 		if (count == BACKFILL_MAX) {
-			say("more than %d times: expected a shorter span, such as --to %s", BACKFILL_MAX, slot);
+			say("the period has more than %d scheduled times; shorten it, for example with --to %s",
+			    BACKFILL_MAX, slot);
 			return -1;
 		}
 		if (!is_excluded(b, at) && json_object_set_new(b->slots, slot, json_true()) != 0) {
@@ -143,7 +145,7 @@ static int drop_those_that_ran(struct backfill *b)
 	rc = pages_each(b->cli, PAGES_NEWEST, drop_slot_of, b->slots);
 	(void)filter_drop(b->cli, "label");
 	if (rc == 0 && json_object_size(b->slots) < all)
-		say("left out %zu of %zu times, for which there is a task; dtss retry runs one again",
+		say("skipped %zu of %zu scheduled times that already have a task; use dtss retry to run one again",
 		    all - json_object_size(b->slots), all);
 	return rc;
 }
@@ -169,7 +171,7 @@ static int fire(struct backfill *b, struct call *call, const char *slot)
 	rc = call_persist(b->cli, call, "POST", path, NULL);
 	free(path);
 	if (rc != 0 && call->status == 409) {
-		say("left out %s: it has a task by now, or the schedule is about to run it", slot);
+		say("skipped %s: this time already has a task, or the schedule is about to run it", slot);
 		return 0;
 	}
 	if (rc == 0)
@@ -223,7 +225,7 @@ int command_schedule_backfill(struct cli *cli)
 	int rc;
 
 	if (!cli->cron.from)
-		return options_refuse("dtss schedule backfill", "expected --from TIME");
+		return options_refuse("dtss schedule backfill", "--from TIME is required");
 	path = schedule_path(cli->operands[0], "");
 	rc = path && call_ask(cli, &call, "GET", path, NULL) == 0 ? backfill(cli, call.json) : -1;
 	free(path);

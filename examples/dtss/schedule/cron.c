@@ -19,7 +19,7 @@ static int expression_join(const struct cli *cli, char *text, size_t cap)
 	for (int i = 0; i < cli->operand_count; i++) {
 		len += (size_t)snprintf(text + len, cap - len, "%s%s", i > 0 ? " " : "", cli->operands[i]);
 		if (len >= cap) {
-			say("an expression has at most %zu characters", cap - 1);
+			say("the cron expression is longer than %zu characters", cap - 1);
 			return -1;
 		}
 	}
@@ -73,7 +73,7 @@ static int next_print(const struct cli *cli, const struct dtss_cron *cron, const
 	char words[SENTENCE_MAX];
 
 	if (cli->cron.from && zoneinfo_time(cli->cron.from, clocks, &now) != 0) {
-		say("--from: expected a time such as 2027-01-05 03:00, not \"%.64s\"", cli->cron.from);
+		say("--from: expected a time such as '2027-01-05 03:00', not \"%.64s\"", cli->cron.from);
 		return CLI_USAGE;
 	}
 	if (isatty(STDERR_FILENO)) {
@@ -86,7 +86,7 @@ static int next_print(const struct cli *cli, const struct dtss_cron *cron, const
 	}
 	if (shown > 0)
 		return CLI_OK;
-	say("it is never time again");
+	say("the expression has no future run times");
 	return CLI_FAILED;
 }
 
@@ -139,7 +139,7 @@ const char *cron_set(struct cli *cli, const char *name, const char *value)
 	}
 	if (strcmp(name, "number") == 0) {
 		if (option_number(value, 1, INT32_MAX, &count) != 0)
-			return "expected a number from 1";
+			return "expected a positive integer";
 		cli->cron.count = (uint64_t)count;
 		return NULL;
 	}

@@ -97,7 +97,7 @@ static void read_job(char *text, int system, struct crontab_line *line)
 			break;
 	}
 	line->kind = CRONTAB_WRONG;
-	line->reason = "expected five fields and a command";
+	line->reason = "expected five time fields and a command";
 	if (!*at)
 		return;
 	at[-1] = '\0';
@@ -105,7 +105,7 @@ static void read_job(char *text, int system, struct crontab_line *line)
 	if (system) {
 		user = at;
 		at = cut_word(at);
-		line->reason = "expected a user and a command";
+		line->reason = "expected a user name and a command after the time fields";
 	}
 	if (!*at)
 		return;

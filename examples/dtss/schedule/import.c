@@ -143,7 +143,8 @@ static void check_job(struct import *im, const struct crontab_line *line, const 
 	if (rc == 0 && (rc = dtss_spec_check(def.task, &found)) != 0)
 		problem_of(&r.problem, rc, &found, -1);
 	if (rc == 0 && strlen(line->when) > CRONTAB_WHEN_MAX)
-		rc = problem_set(&r.problem, DTSS_E_TOO_BIG, "expected times of at most %d bytes", CRONTAB_WHEN_MAX);
+		rc = problem_set(&r.problem, DTSS_E_TOO_BIG, "the cron expression is longer than %d bytes",
+				 CRONTAB_WHEN_MAX);
 	if (rc != 0)
 		wrong(im, line->number, r.problem.sentence);
 	json_reader_fini(&r);
@@ -159,7 +160,9 @@ static void take_job(struct import *im, const struct crontab_line *line, const c
 		 im->cli->on ? im->cli->on : im->host);
 	line_name(im, line, name, sizeof name);
 	if (!line->user && strncmp(line->command, "root ", 5) == 0)
-		say("line %zu: a user seems to stand before the command: --system is for such files", line->number);
+		say("line %zu: the command seems to start with a user name; "
+		    "use --system for a crontab with a user column",
+		    line->number);
 	task = json_pack("{s:o, s:o, s:s, s:[s], s:{s:s}}", "argv", arguments(im, line), "env", environment(im, line),
 			 "cwd", home(im, line), "tags", on, "labels", "crontab", im->source);
 	if (task && line->user)
@@ -169,7 +172,7 @@ static void take_job(struct import *im, const struct crontab_line *line, const c
 	schedule = json_pack("{s:s, s:s, s:s, s:s, s:o}", "name", name, at_boot ? "signal" : "cron",
 			     at_boot ? boot : line->when, "missed", "skip", "overlap", "allow", "task", task);
 	if (!schedule) {
-		wrong(im, line->number, "expected text in UTF-8");
+		wrong(im, line->number, "invalid UTF-8");
 		return;
 	}
 	if (zone[0] && strcmp(zone, "UTC") != 0 && strcmp(zone, "Etc/UTC") != 0)
@@ -193,9 +196,10 @@ static void take_line(struct import *im, const struct crontab_line *line, const 
 		take_job(im, line, variable(im, "CRON_TZ", local_zone));
 	} else if (line->kind == CRONTAB_VARIABLE) {
 		if (json_object_set_new(im->variables, line->name, json_string(line->value)) != 0)
-			wrong(im, line->number, "expected text in UTF-8");
+			wrong(im, line->number, "invalid UTF-8");
 		if (strcmp(line->name, "MAILTO") == 0 && line->value[0])
-			printf("%zu\tleft out\tnobody is mailed: dtss logs has what a task wrote\n", line->number);
+			printf("%zu\tleft out\tMAILTO is not supported; use dtss logs to read the output\n",
+			       line->number);
 		if (strcmp(line->name, "CRON_TZ") == 0 && zoneinfo_open(&zone, line->value, &p) != 0)
 			wrong(im, line->number, p.sentence);
 		else if (strcmp(line->name, "CRON_TZ") == 0)
@@ -244,7 +248,7 @@ int command_schedule_import(struct cli *cli)
 	char path[PATH_MAX] = "";
 
 	if (cli->on && (!cli->on[0] || strlen(cli->on) > DTSS_TAG_LEN_MAX - strlen(DTSS_TAG_ON)))
-		return options_refuse("dtss schedule import", "--on: expected a name of 1 to 56 bytes");
+		return options_refuse("dtss schedule import", "--on: expected a worker or host name of 1 to 56 bytes");
 	im.variables = json_object();
 	im.wanted = json_object();
 	im.numbers = json_object();

@@ -138,16 +138,19 @@ static int put_line(struct import *im, struct call *call, json_t *line, long lon
 {
 	const char *name = task_text(line, "name");
 	const json_t *there = json_object_get(im->there, name);
+	const char *unchanged = im->cli->terminal ? "unchanged" : "as it was"; /* Scripts match the second form. */
 	char words[SENTENCE_MAX];
 	json_t *whole;
 	int rc, same;
 
 	if (!there && other && does_the_same(line, other)) {
-		printf("%lld\tleft out\t%s does the same, of %s\n", number, task_text(other, "name"), source_of(other));
+		printf("%lld\tleft out\tduplicate of schedule %s (from %s)\n", number, task_text(other, "name"),
+		       source_of(other));
 		return 0;
 	}
 	if (!there && other)
-		say("line %lld: %s, of %s, runs this command too; dtss schedule rm ends it if this line takes its place",
+		say("line %lld: schedule %s (from %s) runs the same command; "
+		    "if this line replaces it, remove it with dtss schedule rm",
 		    number, task_text(other, "name"), source_of(other));
 	whole = there ? merged(line, there) : json_incref(line);
 	same = json_equal(whole, there);
@@ -157,7 +160,7 @@ static int put_line(struct import *im, struct call *call, json_t *line, long lon
 		return -1;
 	im->taken += !same;
 	schedule_words(line, words, sizeof words);
-	printf("%lld\t%s\t%s\t%s\n", number, same ? "as it was" : there ? "changed" : "added", name, words);
+	printf("%lld\t%s\t%s\t%s\n", number, same ? unchanged : there ? "changed" : "added", name, words);
 	json_object_del(im->there, name); /* What stays there has gone from the file. */
 	return 0;
 }
@@ -195,8 +198,8 @@ static int remove_gone(struct import *im, struct call *call)
 		printf("-\tremoved\t%s\n", name);
 	}
 	if (gone > 0 && !im->cli->prune)
-		say("%zu of its schedules %s not in this file any more: --prune removes %s", gone,
-		    gone > 1 ? "are" : "is", gone > 1 ? "them" : "it");
+		say("%zu previously imported %s no longer in this file; use --prune to remove %s", gone,
+		    gone > 1 ? "schedules are" : "schedule is", gone > 1 ? "them" : "it");
 	return 0;
 }
 
@@ -210,9 +213,9 @@ int import_apply(struct import *im)
 	if (rc == 0)
 		rc = remove_gone(im, &call);
 	if (rc == 0 && im->cli->dry_run)
-		say("nothing was changed");
+		say("dry run: nothing was changed");
 	else if (rc == 0 && im->taken > 0) /* else each of them runs twice, and nobody knows why */
-		say("cron itself still runs these lines until they are taken out of the crontab");
+		say("cron still runs these jobs too; remove them from the crontab so that they do not run twice");
 	call_fini(&call);
 	return rc;
 }

@@ -38,10 +38,10 @@ void schedule_words(const json_t *schedule, char *buf, size_t cap)
 				       (int)strcspn(signal + FILE_LEN, ":"), signal + FILE_LEN,
 				       when[0] ? "; and " : "");
 	else if (strncmp(signal, SCHEDULE_BOOT, strlen(SCHEDULE_BOOT)) == 0)
-		len = (size_t)snprintf(buf, cap, "whenever %s has started%s", signal + strlen(SCHEDULE_BOOT),
+		len = (size_t)snprintf(buf, cap, "when %s boots%s", signal + strlen(SCHEDULE_BOOT),
 				       when[0] ? "; and " : "");
 	else if (signal[0])
-		len = (size_t)snprintf(buf, cap, "whenever %s is signalled%s", signal, when[0] ? "; and " : "");
+		len = (size_t)snprintf(buf, cap, "on signal %s%s", signal, when[0] ? "; and " : "");
 	if (!when[0] || len >= cap)
 		return;
 	buf += len;
@@ -95,7 +95,7 @@ void schedule_told(const struct cli *cli, const json_t *schedule)
 		return;
 	schedule_words(schedule, words, sizeof words);
 	task_when(schedule, "next", next, sizeof next);
-	say("%s%s%s", words, next[0] ? "; next " : "", next);
+	say("%s%s%s", words, next[0] ? "; next run: " : "", next);
 }
 
 /* ---- what the command line says ---- */
@@ -117,7 +117,9 @@ int schedule_take_name(struct cli *cli, char **words, int count)
 	if (!has_trigger(cli))
 		return json_object_set_new(cli->task, "name", json_string(words[0])) == 0;
 	if (dashes == 1)
-		say("%.64s is taken as the command; a name stands before the options, or behind --name", words[0]);
+		say("treating \"%.64s\" as the command; "
+		    "to name the schedule, put the name before the options or use --name",
+		    words[0]);
 	return 0;
 }
 
@@ -143,7 +145,7 @@ static int take_name(struct cli *cli)
 
 	json_object_del(cli->task, "name");
 	if (rc != 0)
-		say("--name: expected text in UTF-8");
+		say("--name: invalid UTF-8");
 	return rc;
 }
 
@@ -162,7 +164,7 @@ static int take_zone(struct cli *cli)
 	}
 	rc = zone.name[0] ? 0 : -1;
 	if (rc != 0)
-		say("nobody knows what this machine's time zone is called: expected --tz ZONE");
+		say("cannot determine the name of the local time zone; specify --tz ZONE");
 	else if (strcmp(zone.name, "UTC") != 0 && strcmp(zone.name, "Etc/UTC") != 0)
 		rc = json_object_set_new(cli->schedule, "tz", json_string(zone.name));
 	zoneinfo_close(&zone);
@@ -175,7 +177,7 @@ int schedule_take_command(struct cli *cli, char **words, int count)
 
 	for (int i = 0; i < count; i++) {
 		if (json_array_append_new(argv, json_string(words[i])) != 0) {
-			say("argument %d: expected text in UTF-8, which JSON can carry", i + 1);
+			say("argument %d of the command is not valid UTF-8", i + 1);
 			json_decref(argv);
 			return -1;
 		}
@@ -205,7 +207,7 @@ static int take_host(json_t *task, char host[DTSS_NAME_LEN_MAX + 1])
 
 	if (gethostname(host, DTSS_NAME_LEN_MAX) != 0 ||
 	    snprintf(tag, sizeof tag, DTSS_TAG_ON "%s", host) >= (int)sizeof tag) {
-		say("this machine has no name that would do: expected --on WORKER");
+		say("this machine's host name is unavailable or too long; specify --on WORKER");
 		return -1;
 	}
 	if (!tags)
@@ -223,7 +225,7 @@ static int files_refuse(const json_t *schedule)
 		const char *text = json_string_value(word);
 
 		if (strstr(text, "{}") && strcmp(text, "{}") != 0) {
-			say("\"%.64s\": {} is the path as an argument of its own; a shell finds it as \"$DTSS_FILE\"",
+			say("\"%.64s\": {} must be a separate argument; in a shell command, use \"$DTSS_FILE\" for the path",
 			    text);
 			return -1;
 		}
@@ -266,7 +268,7 @@ static int take_reboot(json_t *schedule)
 		return 0;
 	if ((signal[0] && strncmp(signal, SCHEDULE_BOOT, strlen(SCHEDULE_BOOT)) != 0) ||
 	    task_text(schedule, "each")[0]) {
-		say("@reboot is the signal of one machine: expected no --on-signal, --on-file or --on-each beside it");
+		say("@reboot cannot be combined with --on-signal, --on-file or --on-each");
 		return -1;
 	}
 	if (!task_on(task) && take_host(task, host) != 0)
@@ -299,7 +301,7 @@ int command_schedule_add(struct cli *cli)
 	if (rc == 0)
 		rc = schedule_bind(cli->schedule);
 	if (rc == 0 && (rc = schedule_put(cli, &call, cli->schedule, 1)) != 0 && call.status == 409)
-		say("--name gives this one another; dtss schedule edit %s changes the other",
+		say("choose another name with --name, or change the existing schedule with dtss schedule edit %s",
 		    task_text(cli->schedule, "name"));
 	if (rc == 0)
 		schedule_told(cli, call.json);
@@ -333,7 +335,7 @@ int command_signal(struct cli *cli)
 	if (rc == 0 && cli->json)
 		print_json(call.json);
 	else if (rc == 0 && task_number(call.json, "schedules") + task_number(call.json, "tasks") == 0)
-		say("no schedule and no task waits for %s", cli->operands[0]);
+		say("no schedule or task is waiting for signal %s", cli->operands[0]);
 	curl_free(name);
 	free(rc >= 0 || path ? path : NULL);
 	call_fini(&call);

@@ -103,11 +103,10 @@ int command_schedule_edit(struct cli *cli)
 	int rc;
 
 	if (json_object_get(cli->task, "name") || json_object_get(cli->unset, "name"))
-		return options_refuse("dtss schedule edit", "--name: a schedule keeps its name");
+		return options_refuse("dtss schedule edit", "--name: a schedule cannot be renamed");
 	if (json_object_size(cli->schedule) + json_object_size(cli->task) == 0 && !cli->unset &&
 	    cli->operand_count == 1)
-		return options_refuse("dtss schedule edit",
-				      "expected an option that says what to change, or a command");
+		return options_refuse("dtss schedule edit", "nothing to change: specify an option or a new command");
 	path = schedule_path(cli->operands[0], "");
 	rc = path ? call_ask(cli, &call, "GET", path, NULL) : -1;
 	if (rc == 0) {

@@ -159,7 +159,7 @@ static int fired(struct cli *cli, const json_t *schedule)
 {
 	(void)cli;
 	if (task_text(schedule, "each")[0] && strcmp(task_text(schedule, "skipped"), task_text(schedule, "last")) > 0) {
-		say("%s: no worker with tag \"%s\" got a task: %s", task_text(schedule, "name"),
+		say("schedule %s created no task for any worker with tag \"%s\": %s", task_text(schedule, "name"),
 		    task_text(schedule, "each"), task_text(schedule, "skipped_for"));
 		return -1;
 	}

@@ -249,7 +249,7 @@ static const char *no_column(const char *name, size_t len, char sentence[PROBLEM
 	for (size_t i = 0; i < LENGTH(columns); i++)
 		nearest_try(&near, columns[i].name);
 	columns_names(names, sizeof names);
-	snprintf(sentence, PROBLEM_SENTENCE_MAX, "there is no column \"%s\"%s%s%s: expected some of %s", word,
+	snprintf(sentence, PROBLEM_SENTENCE_MAX, "unknown column \"%s\"%s%s%s; the columns are %s", word,
 		 near.best ? " (did you mean " : "", near.best ? near.best : "", near.best ? "?)" : "", names);
 	return sentence;
 }
@@ -274,7 +274,7 @@ const char *columns_parse(struct columns *chosen, const char *text, int sort, ch
 			return NULL;
 		}
 		if (at[0] != ',' || ++chosen->count == COLUMNS_MAX)
-			return "expected up to 16 columns with commas between them";
+			return "expected up to 20 column names separated by commas";
 		at++;
 	}
 }

@@ -7,9 +7,9 @@
 const char *filter_set(struct cli *cli, const char *name, const char *value)
 {
 	if (!value[0])
-		return "empty: expected what to look for"; /* as of a variable that a script did not set */
+		return "the value must not be empty"; /* as of a variable that a script did not set */
 	if (filter_value(cli, name))
-		return "given before: expected it once";
+		return "this filter can be given only once";
 	cli->filters[cli->filter_count].name = name;
 	cli->filters[cli->filter_count++].value = value;
 	return NULL;
@@ -82,6 +82,7 @@ int filter_check(const struct cli *cli)
 	if ((cli->operand_count > 0) + (cli->filter_count > 0) + cli->all == 1)
 		return CLI_OK;
 	snprintf(program, sizeof program, "dtss %s", cli->command->name);
-	return options_refuse(program, "expected ids of tasks, or filters such as --queue%s, and one of them alone",
-			      cli->command->run == command_task_verb ? ", or --all" : "");
+	return options_refuse(program, "specify either task IDs or filters such as --queue%s",
+			      cli->command->run == command_task_verb ? " or --all, but only one of the three" :
+								       ", but not both");
 }

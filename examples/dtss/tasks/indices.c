@@ -42,7 +42,7 @@ int indices_check(const struct cli *cli)
 	snprintf(path, sizeof path, "/tasks/%lld", atoll(filter_value(cli, "array")));
 	rc = call_ask(cli, &call, "GET", path, NULL);
 	if (rc == 0 && !json_object_get(call.json, "indices")) {
-		say("task %s is no array", filter_value(cli, "array"));
+		say("task %s is not an array", filter_value(cli, "array"));
 		rc = -1;
 	}
 	call_fini(&call);
@@ -88,7 +88,7 @@ json_int_t indices_id(struct cli *cli, const char *text)
 		call_tell(cli, &call);
 		id = 0;
 	} else if (rc != 0 || array_of(call.json) != array) {
-		say("%.64s: there is no such index, or it has not begun: see dtss why %lld", text, (long long)array);
+		say("array index %.64s does not exist or has not started; see dtss why %lld", text, (long long)array);
 		id = 0;
 	}
 	call_fini(&call);

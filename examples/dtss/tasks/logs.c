@@ -39,7 +39,7 @@ static int fetch_log(struct cli *cli, struct call *call, json_int_t id, uint64_t
 		call_tell(cli, call);
 	}
 	if (call->left_out)
-		say("task %lld: %llu bytes from the middle of what it wrote were not kept", (long long)id,
+		say("task %lld: output truncated: %llu bytes are missing from the middle", (long long)id,
 		    (unsigned long long)call->left_out);
 	return rc;
 }
@@ -51,9 +51,9 @@ static void tell_elsewhere(const json_t *task)
 	long long id = task_number(task, "id");
 
 	if (json_object_get(task, "indices"))
-		say("task %lld is an array: dtss logs --array %lld prints what its indices wrote", id, id);
+		say("task %lld is an array; use dtss logs --array %lld to print the output of its indices", id, id);
 	else if (next > 0)
-		say("task %lld wrote nothing; it was retried, as %lld", id, (long long)next);
+		say("task %lld has no output; it was retried as task %lld", id, (long long)next);
 }
 
 static void tell_nothing(const struct cli *cli, struct call *call, json_int_t id)

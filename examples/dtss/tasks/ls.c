@@ -69,8 +69,8 @@ static void print_end(struct list *list, int sorted)
 	if (!list->cli->terminal || list->cli->limit || more == 0)
 		return;
 	fflush(stdout);
-	fprintf(stderr, "the %s %zu of %s%zu: --limit shows more, and a pipe gets all\n", sorted ? "first" : "newest",
-		list->rows.count, list->uncounted ? "more than " : "", list->rows.seen);
+	fprintf(stderr, "showing the %s %zu of %s%zu tasks; use --limit to see more, or a pipe to get all\n",
+		sorted ? "first" : "newest", list->rows.count, list->uncounted ? "more than " : "", list->rows.seen);
 }
 
 /* ---- in ---- */

@@ -166,10 +166,10 @@ static int is_meant(const struct cli *cli, const struct many_verb *verb, json_in
 			say("%lld tasks will be %s", (long long)found, verb->would);
 		return 1;
 	}
-	fprintf(stderr, "dtss: %lld %s will be %s: go on? [y/N] ", (long long)found, tasks(found), verb->would);
+	fprintf(stderr, "dtss: %lld %s will be %s. Continue? [y/N] ", (long long)found, tasks(found), verb->would);
 	if (fgets(answer, sizeof answer, stdin) && (answer[0] == 'y' || answer[0] == 'Y'))
 		return 1;
-	say("nothing was done");
+	say("aborted; no task was changed");
 	return 0;
 }
 
@@ -192,7 +192,7 @@ int many_run(struct cli *cli)
 	int rc;
 
 	if (m.verb->live && (filter_value(cli, "since") || filter_value(cli, "until"))) {
-		say("--since and --until are about when tasks ended: those cannot be %s", m.verb->would);
+		say("--since and --until select finished tasks, which cannot be %s", m.verb->would);
 		return CLI_USAGE;
 	}
 	if (!m.verb->live)
@@ -210,7 +210,7 @@ int many_run(struct cli *cli)
 	if (rc == 0 || m.done > 0)
 		print(cli, &m);
 	if (m.left > 0)
-		say("%lld %s changed meanwhile and stayed as %s", (long long)m.left, tasks(m.left),
-		    m.left == 1 ? "it was" : "they were");
+		say("%lld %s changed state during the operation and %s left alone", (long long)m.left, tasks(m.left),
+		    m.left == 1 ? "was" : "were");
 	return rc == 0 ? CLI_OK : CLI_FAILED;
 }

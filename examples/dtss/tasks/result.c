@@ -38,6 +38,6 @@ int command_result(struct cli *cli)
 	if (id == 0)
 		return CLI_FAILED;
 	if (cli->wait)
-		parting_words("task %lld goes on without dtss", (long long)id);
+		parting_words("stopped waiting; task %lld was not cancelled", (long long)id);
 	return result_of(cli, id);
 }

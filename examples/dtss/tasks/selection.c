@@ -23,7 +23,7 @@ static int select_ids(struct cli *cli, json_t *ids)
 	if (pages_each(cli, PAGES_OLDEST, add_id, ids) != 0)
 		return -1;
 	if (json_array_size(ids) > SELECTION_MAX) {
-		say("more than %d tasks match: expected narrower filters", SELECTION_MAX);
+		say("more than %d tasks match; use narrower filters", SELECTION_MAX);
 		return -1;
 	}
 	if (json_array_size(ids) > 0)
@@ -31,7 +31,7 @@ static int select_ids(struct cli *cli, json_t *ids)
 	if ((filter_value(cli, "group") && group_check(cli, filter_value(cli, "group")) != 0) ||
 	    (filter_value(cli, "array") && indices_check(cli) != 0))
 		return -1;
-	say("no task matches");
+	say("no tasks match the filters");
 	return 0;
 }
 

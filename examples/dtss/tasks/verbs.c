@@ -38,10 +38,10 @@ static void tell_known(json_int_t id, const json_t *newest)
 	const char *state = task_text(newest, "state");
 
 	if (task_is_final(newest) && strcmp(state, "succeeded") != 0)
-		say("task %lld was retried before, as %lld, which is %s: dtss retry %lld does it once more",
+		say("task %lld was already retried as task %lld (state: %s); to retry again, run dtss retry %lld",
 		    (long long)id, next, state, next);
 	else
-		say("task %lld was retried before, as %lld, which is %s", (long long)id, next, state);
+		say("task %lld was already retried as task %lld (state: %s)", (long long)id, next, state);
 }
 
 static int verb_answered(struct cli *cli, json_int_t id, const struct call *call)
@@ -71,7 +71,8 @@ static int verb_would(struct cli *cli, json_int_t id, const struct call *call)
 {
 	if (verb_fits(cli, call->json))
 		return CLI_OK;
-	say("task %lld is %s", (long long)id, task_text(call->json, "state"));
+	say("cannot %s task %lld in state %s", strcmp(cli->command->name, "rm") == 0 ? "remove" : cli->command->name,
+	    (long long)id, task_text(call->json, "state"));
 	return CLI_FAILED;
 }
 
@@ -125,7 +126,7 @@ int command_worker_verb(struct cli *cli)
 
 		curl_free(name);
 		if (len >= (int)sizeof path) {
-			say("%.64s...: no worker has so long a name", cli->operands[i]);
+			say("worker name \"%.64s...\" is too long", cli->operands[i]);
 			status = CLI_FAILED;
 		} else if (call_ask(cli, &call, "POST", path, NULL) != 0) {
 			status = CLI_FAILED;

@@ -109,7 +109,8 @@ int task_status(const json_t *task, char *sentence, size_t cap)
 	if (strcmp(state, "failed") == 0 && last)
 		return attempt_status(last, sentence, cap);
 	if (strcmp(state, "skipped") == 0 && task_number(task, "culprit") > 0) {
-		snprintf(sentence, cap, "skipped: dependency on task %lld", (long long)task_number(task, "culprit"));
+		snprintf(sentence, cap, "skipped because of its dependency on task %lld",
+			 (long long)task_number(task, "culprit"));
 		return CLI_NOT_RUN;
 	}
 	if (json_object_get(task, "indices")) {
@@ -287,19 +288,19 @@ int tell_waiting(const json_t *explanation)
 int tell_again(json_int_t id, const json_t *attempt)
 {
 	static const char *const ends[][2] = { { "lost", "was lost" },
-					       { "released", "gave it back" },
-					       { "rejected", "could not take it" } };
+					       { "released", "released the task" },
+					       { "rejected", "rejected the task" } };
 	char end[64];
 
 	for (size_t i = 0; i < sizeof ends / sizeof ends[0]; i++) {
 		if (strcmp(task_text(attempt, "cause"), ends[i][0]) == 0) {
-			say("task %lld: worker %s %s: it starts again", (long long)id, task_text(attempt, "worker"),
+			say("task %lld: worker %s %s; retrying", (long long)id, task_text(attempt, "worker"),
 			    ends[i][1]);
 			return 1;
 		}
 	}
 	task_end(attempt, end, sizeof end);
-	say("task %lld: attempt %lld ended with %s: it starts again", (long long)id,
+	say("task %lld: attempt %lld ended with %s; retrying", (long long)id,
 	    (long long)task_number(attempt, "attempt"), end);
 	return 0;
 }
@@ -323,7 +324,7 @@ int task_complete(struct cli *cli, char **ret_body)
 
 	for (int i = 0; i < cli->operand_count; i++) {
 		if (json_array_append_new(argv, json_string(cli->operands[i])) != 0) {
-			say("argument %d: expected text in UTF-8, which JSON can carry", i + 1);
+			say("argument %d of the command is not valid UTF-8", i + 1);
 			json_decref(argv);
 			return -1;
 		}

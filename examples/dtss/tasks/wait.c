@@ -240,7 +240,7 @@ static int goes_on(struct wait *w, size_t i)
 			return -1;
 		next = wait_next(w->cli, w->call.json);
 		if (next > 0) {
-			say("task %lld was retried, as %lld", (long long)one->id, (long long)next);
+			say("task %lld was retried as task %lld", (long long)one->id, (long long)next);
 			task_set_replace(w->set, i, next);
 			w->next_ms = 0;
 		}
@@ -313,7 +313,7 @@ static void show_end(struct wait *w)
 		return;
 	span_text((int64_t)(wait_ms() - w->begin_ms) * 1000000, span, sizeof span);
 	pace_line(&w->pace, 0, shown_set(w, &indices), line, sizeof line);
-	fprintf(stderr, "%s, after %s\n", line, span);
+	fprintf(stderr, "%s (waited %s)\n", line, span);
 }
 
 /* The longer it takes, the less often; and looks at many tasks are never most of the scheduler's work. */
@@ -333,9 +333,9 @@ int wait_for(struct cli *cli, struct task_set *set)
 	int rc;
 
 	if (set->count == 1)
-		parting_words("task %lld goes on without dtss", (long long)set->tasks[0].id);
+		parting_words("stopped waiting; task %lld was not cancelled", (long long)set->tasks[0].id);
 	else
-		parting_words("what has not ended goes on without dtss");
+		parting_words("stopped waiting; the unfinished tasks were not cancelled");
 	task_set_sort(set);
 	fflush(stdout); /* ids of what was submitted, which others may want at once */
 	for (;;) {

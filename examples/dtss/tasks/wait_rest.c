@@ -54,7 +54,7 @@ void wait_tell_rest(const struct cli *cli, const struct task_set *set, size_t fa
 				 dtss_task_state_name(state));
 	put(words, "state", states);
 	task_command(task, command, sizeof command);
-	say("%zu of %zu tasks did not succeed%s%s%s", failed, set->count, states[0] ? ": " : "",
-	    states[0] ? command : "", states[0] ? " has them" : ""); /* else they were removed meanwhile */
+	say("%zu of %zu tasks did not succeed%s%s", failed, set->count, states[0] ? "; list them with: " : "",
+	    states[0] ? command : ""); /* else they were removed meanwhile */
 	json_decref(task);
 }

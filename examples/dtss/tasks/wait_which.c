@@ -91,7 +91,7 @@ int command_wait(struct cli *cli)
 		status = CLI_FAILED;
 	if (status == CLI_OK && set.count == 0) {
 		if (!group || group_check(cli, group) == 0)
-			say("there is no such task");
+			say("no tasks match the filters");
 		status = CLI_FAILED;
 	}
 	if ((filter_value(cli, "state") || filter_value(cli, "cause")) && task_set_live(&set) == set.count)

@@ -35,7 +35,7 @@ static void print_words(const struct cli *cli, struct call *call)
 	if (!line[0] && call_fetch(cli, call, path) == 0 && call->len > 0)
 		utf8_cut(line, sizeof line, last_line(call->text));
 	log_escape(clean, sizeof clean, line);
-	printf("%s%s", clean[0] ? "; its last words: " : "", clean);
+	printf("%s%s", clean[0] ? "; last output: " : "", clean);
 }
 
 #define END_MAX 64 /* with what stands behind it */
@@ -76,7 +76,7 @@ static void print_culprit(const struct cli *cli, json_int_t id)
 					       { "cancelled", " was cancelled" },
 					       { "expired", " expired" },
 					       { "quarantined", " was quarantined" } };
-	const char *end = " ended otherwise", *state;
+	const char *end = " did not end as required", *state;
 	struct call call = { 0 };
 	char path[64];
 
@@ -96,7 +96,7 @@ static void print_links(const struct cli *cli, const json_t *answer)
 	if (culprit > 0)
 		print_culprit(cli, culprit);
 	if (next > 0)
-		printf("; retried as %lld", (long long)next);
+		printf("; retried as task %lld", (long long)next);
 }
 
 static int why_answered(struct cli *cli, json_int_t id, const struct call *call)

@@ -36,7 +36,7 @@ static int chosen_add(struct cli *cli, struct home *h, const char *option, const
 	if (!known || is_given(cli, known))
 		return 0;
 	if (cli->up_count == UP_OPTIONS_MAX) {
-		say("too many options, together with those of before: --defaults forgets them");
+		say("too many options, including the saved ones; use --defaults to discard the saved options");
 		return -1;
 	}
 	cli->up[cli->up_count].option = known;
@@ -109,7 +109,7 @@ void chosen_write(const struct cli *cli, const struct home *h)
 	if (file)
 		ok = fclose(file) == 0 && ok;
 	if (!ok || rename(fresh, path) != 0)
-		say("%s cannot be written, so the next dtss up will not know these options: %s", path, strerror(errno));
+		say("cannot save the options for the next dtss up in %s: %s", path, strerror(errno));
 }
 
 /* ---- where programs are ---- */

@@ -35,10 +35,10 @@ static int home_check(const struct home *h)
 	if (stat(h->dir, &st) != 0)
 		say("%s: %s", h->dir, strerror(errno));
 	else if (st.st_uid != geteuid())
-		say("the state directory %s belongs to another user: set XDG_STATE_HOME to a directory of yours",
+		say("the state directory %s belongs to another user; set XDG_STATE_HOME to a directory that you own",
 		    h->dir);
 	else if (st.st_mode & (S_IWGRP | S_IWOTH))
-		say("others may write the state directory %s: chmod 700 it", h->dir);
+		say("the state directory %s is writable by other users; fix this with chmod 700", h->dir);
 	else
 		return 0;
 	return -1;
@@ -56,7 +56,7 @@ static int home_lock(struct home *h)
 		if (errno != EWOULDBLOCK && errno != EINTR)
 			break;
 		if (ms >= SERVICE_OTHERS_MS) {
-			say("another dtss up or dtss down is still at work in %s", h->dir);
+			say("another dtss up or dtss down is still running in %s", h->dir);
 			return -1;
 		}
 		usleep(SERVICE_LOOK_MS * 1000);
@@ -81,7 +81,7 @@ static int home_token(const struct home *h)
 		snprintf(text + 2 * i, 4, "%02x\n", secret[i]);
 	ok = ok && write(fd, text, sizeof text - 1) == sizeof text - 1 && rename(fresh, h->token_file) == 0;
 	if (!ok)
-		say("%s cannot be made: %s", h->token_file, strerror(errno));
+		say("cannot create %s: %s", h->token_file, strerror(errno));
 	if (fd >= 0)
 		close(fd);
 	return ok ? 0 : -1;

@@ -110,7 +110,7 @@ static _Noreturn void service_become(const struct service *s, char **args)
 	if (setsid() >= 0 && service_open_files(s) == 0 && chdir("/") == 0)
 		execvp(args[0], args);
 	dprintf(2, "%s: %s\n", s->program,
-		errno == ENOENT ? "there is no such program beside dtss, nor in PATH" : strerror(errno));
+		errno == ENOENT ? "program not found in the directory of dtss or in PATH" : strerror(errno));
 	_exit(127);
 }
 
@@ -128,7 +128,7 @@ int service_start(struct service *s, char **args)
 		service_become(s, args);
 	if (s->child > 0)
 		return 0;
-	say("%s cannot be started: %s", s->program, strerror(errno));
+	say("cannot start %s: %s", s->program, strerror(errno));
 	return -1;
 }
 
@@ -162,9 +162,9 @@ int service_failed(struct service *s)
 	s->child = 0;
 	words = service_last_words(s, text);
 	if (words[0])
-		say("%s does not start: %s", s->program, words);
+		say("%s failed to start: %s", s->program, words);
 	else
-		say("%s does not start, and has not said why in %s", s->program, s->log);
+		say("%s failed to start and logged no error in %s", s->program, s->log);
 	return 1;
 }
 
@@ -177,17 +177,18 @@ int service_end(const struct service *s, const char *meanwhile)
 	int over = 0;
 
 	if (pid < 0) {
-		say("%s runs on another machine, or in a container, that shares %s: end it there", s->program, s->run);
+		say("%s is running on another machine or in a container that shares %s; stop it there", s->program,
+		    s->run);
 		return -1;
 	}
 	if (pid == 0 || service_pid(s) != pid) /* the descriptor may be that of whoever got its number next */
 		over = 1;
 	else if (process.fd < 0 || syscall(SYS_pidfd_send_signal, process.fd, SIGTERM, NULL, 0) < 0)
-		say("%s, process %d, cannot be ended: %s", s->program, (int)pid, strerror(errno));
+		say("cannot stop %s (PID %d): %s", s->program, (int)pid, strerror(errno));
 	else if (!(over = poll(&process, 1, SERVICE_MOMENT_MS) > 0)) {
 		say("%s", meanwhile);
 		if (!(over = poll(&process, 1, SERVICE_END_MS) > 0))
-			say("%s, process %d, does not end: see %s", s->program, (int)pid, s->log);
+			say("%s (PID %d) did not stop in time; see %s", s->program, (int)pid, s->log);
 	}
 	if (process.fd >= 0)
 		close(process.fd);

@@ -23,7 +23,7 @@ static const char *const scheduler_options[] = { "--listen", "--config" };
 static const char *const agent_options[] = { "--slots", "--tags", "--resource", "--users" };
 
 static const char agent_grace[] =
-	"waits for tasks that run: they have 10 s, and what has not ended then runs again after the next dtss up";
+	"waiting up to 10s for running tasks; unfinished tasks will run again after the next dtss up";
 
 static const char *find_option(const char *const *options, size_t count, const char *name)
 {
@@ -181,12 +181,12 @@ static int wait_until(struct cli *cli, struct home *h, char *about, uint64_t sin
 		if (service_failed(s))
 			break;
 		if (call.status == 401) {
-			say("%s has changed since dtssd was started: end that with dtss down first", h->token_file);
+			say("the token in %s has changed since dtssd started; run dtss down first", h->token_file);
 			break;
 		}
 		if (dtss_now().mono_ns > until_ns) {
-			say("%s has started, but does not serve after %d s: see %s", s->program,
-			    SERVICE_START_MS / 1000, s->log);
+			say("%s started but is not ready after %ds; see %s", s->program, SERVICE_START_MS / 1000,
+			    s->log);
 			break;
 		}
 		usleep(SERVICE_LOOK_MS * 1000);
@@ -209,13 +209,13 @@ static int check_options(const struct cli *cli, const struct home *h)
 
 		if (service_pid(s) == 0 || (service_option(s, option, value, args) != NULL) == wanted)
 			continue;
-		say("%s runs already, %s %s %s: end it with dtss down first", s->program, wanted ? "without" : "with",
+		say("%s is already running %s %s %s; run dtss down first", s->program, wanted ? "without" : "with",
 		    option, value);
 		return -1;
 	}
 	if (service_pid(&h->scheduler) >= 0 && service_pid(&h->agent) >= 0)
 		return 0;
-	say("%s is in use on another machine, or in a container: set XDG_STATE_HOME to another directory", h->dir);
+	say("%s is in use on another machine or in a container; set XDG_STATE_HOME to another directory", h->dir);
 	return -1;
 }
 
@@ -248,7 +248,7 @@ static int settle_options(struct cli *cli, struct home *h)
 	if (cli->up_count == cli->up_given || (service_pid(&h->scheduler) && service_pid(&h->agent)))
 		return 0;
 	chosen_text(cli, text, sizeof text);
-	say("as before, with %s; --defaults forgets that", text);
+	say("using saved options: %s (discard them with --defaults)", text);
 	return 0;
 }
 
@@ -265,7 +265,7 @@ static int bring_up(struct cli *cli, struct home *h)
 		return -1;
 	if (bring_agent(cli, h, about) != 0) {
 		if (h->scheduler.child > 0) /* nothing is left of what did not work */
-			(void)service_end(&h->scheduler, "dtssd ends");
+			(void)service_end(&h->scheduler, "waiting for dtssd to stop");
 		return -1;
 	}
 	printf("scheduler at %s, %s; state and logs in %s\n", cli->url, about, h->dir);
@@ -298,7 +298,7 @@ int command_up(struct cli *cli)
 	int rc;
 
 	if (cli->url || cli->token_file) {
-		say("--url and --token-file are about a scheduler that runs already: --listen says where yours serves");
+		say("--url and --token-file cannot be used with dtss up; use --listen to set the scheduler's address");
 		return CLI_USAGE;
 	}
 	if (resolve_config(cli) != 0)
@@ -311,7 +311,7 @@ int command_up(struct cli *cli)
 	free(before);
 	home_close(&home);
 	if (rc == 0 && url && url[0] && strcmp(url, cli->own_url) != 0 && fflush(stdout) == 0)
-		say("DTSS_URL is set, so other commands ask %s: unset it to use yours", url);
+		say("DTSS_URL is set, so other commands will connect to %s; unset it to use this scheduler", url);
 	return rc == 0 ? CLI_OK : CLI_FAILED;
 }
 
@@ -328,10 +328,10 @@ int command_down(struct cli *cli)
 	any = service_pid(&home.scheduler) || service_pid(&home.agent);
 	rc = service_end(&home.agent, agent_grace);
 	if (rc == 0) /* the agent has told it all */
-		rc = service_end(&home.scheduler, "dtssd finishes what it has begun");
+		rc = service_end(&home.scheduler, "waiting for dtssd to finish its requests and stop");
 	if (rc == 0)
-		printf(any ? "scheduler and agent have ended; what waits is kept in %s\n" :
-			     "nothing runs that dtss up has started; its state is in %s\n",
+		printf(any ? "scheduler and agent stopped; unfinished tasks are kept in %s\n" :
+			     "no scheduler or agent from dtss up is running; the state directory is %s\n",
 		       home.dir);
 	home_close(&home);
 	return rc == 0 ? CLI_OK : CLI_FAILED;

@@ -172,7 +172,7 @@ static int graph_group(struct cli *cli, const char *name)
 	if (rc == 0)
 		rc = call_ask(cli, &call, "GET", path, NULL);
 	if (call.status == 404)
-		say("there is no file of that name either");
+		say("no file with that name exists either");
 	if (rc == 0 && (filter_set(cli, "group", name) || filter_set(cli, "indices", "no")))
 		rc = -1;
 	if (rc == 0)
@@ -212,7 +212,7 @@ static int graph_task(struct cli *cli, const char *text)
 	call_fini(&call);
 	if (group[0])
 		return graph_group(cli, group);
-	say("task %lld belongs to no group", (long long)id);
+	say("task %lld is not in a group", (long long)id);
 	return CLI_FAILED;
 }
 

@@ -17,7 +17,7 @@ int group_path(char path[CALL_PATH_MAX], const char *name, const char *rest)
 	curl_free(escaped);
 	if (escaped && name[0] && len < CALL_PATH_MAX)
 		return 0;
-	say("expected the name of a group");
+	say("the group name is empty or too long");
 	return -1;
 }
 
@@ -49,7 +49,7 @@ static void add_group(struct table *t, const json_t *group)
 
 int command_group_ls(struct cli *cli)
 {
-	struct table t = { cli, { "NAME", "STATE", "TASKS", "OF WHICH" }, .columns = 4 };
+	struct table t = { cli, { "NAME", "STATE", "TASKS", "BY STATE" }, .columns = 4 };
 	char path[CALL_PATH_MAX] = "/groups", after[CALL_PATH_MAX];
 	struct call call = { 0 };
 	int rc;
@@ -124,7 +124,7 @@ int group_check(const struct cli *cli, const char *name)
 	asks.filter_count = 0;
 	if (!known && !filter_set(&asks, "group", name) && pages_each(&asks, PAGES_OLDEST, note_one, &known) == 0 &&
 	    !known)
-		say("there is no group %s: dtss group ls lists them", name);
+		say("group %s does not exist; use dtss group ls to list the groups", name);
 	return known ? 0 : -1;
 }
 

@@ -64,8 +64,8 @@ static int measure(void)
 		fts_close(tree);
 	if (bytes <= STAGE_BYTES_MAX)
 		return 0;
-	say("this directory has more than 1 GiB, and is copied for each run: call it from one that has only what the "
-	    "tasks need");
+	say("the current directory is larger than 1 GiB and would be copied for each run; "
+	    "use a directory with only the files that the tasks need");
 	return -1;
 }
 
@@ -84,7 +84,7 @@ static int make_root(char root[PATH_LEN_MAX])
 	if (mkdir(results, 0700) == 0 &&
 	    run_program((char *[]){ "cp", "-a", "--reflink=auto", ".", work, NULL }, NULL) == 0)
 		return 0;
-	say("this directory could not be copied to %s", work);
+	say("cannot copy the current directory to %s", work);
 	return -1;
 }
 
@@ -117,9 +117,9 @@ static const char *name_of(const struct rehearsal *r, size_t task)
 static void describe(const struct rehearsal *r, const struct moment *m, char *buf, size_t cap)
 {
 	snprintf(buf, cap, "%s%s%s, killed %s", name_of(r, m->task), m->step ? ", step " : "", m->step ? m->step : "",
-		 m->late    ? "between its end and its record" :
-		 m->wait_ns ? "in the middle" :
-			      "as it begins");
+		 m->late    ? "after it finished but before that was recorded" :
+		 m->wait_ns ? "halfway through" :
+			      "at its start");
 }
 
 /* What came of it: "" when all is well. */
@@ -131,14 +131,14 @@ static void judge(struct rehearsal *r, const struct stage *s, char *buf, size_t 
 	buf[0] = '\0';
 	for (size_t i = 0; r->states && i < r->count && !buf[0]; i++)
 		if (s->states[i] != r->states[i])
-			snprintf(buf, cap, "%s is %s, not %s", name_of(r, i), dtss_task_state_name(s->states[i]),
-				 dtss_task_state_name(r->states[i]));
+			snprintf(buf, cap, "task %s ended in state %s instead of %s", name_of(r, i),
+				 dtss_task_state_name(s->states[i]), dtss_task_state_name(r->states[i]));
 	if (buf[0] || !r->cli->check)
 		return;
 	snprintf(work, sizeof work, "%s/work", s->root);
 	status = run_program((char *[]){ "/bin/sh", "-c", (char *)r->cli->check, NULL }, work);
 	if (status != 0)
-		snprintf(buf, cap, "the check ends with %d", status);
+		snprintf(buf, cap, "the check exited with status %d", status);
 }
 
 /* A workflow may be rehearsed with a task that fails, but that must not pass for a success. */
@@ -146,7 +146,7 @@ static void tell_failed(const struct rehearsal *r, const struct stage *s)
 {
 	for (size_t i = 0; i < r->count; i++)
 		if (s->states[i] == DTSS_TASK_FAILED)
-			say("%s fails although nobody is killed, so what needs its success is not rehearsed",
+			say("task %s fails even when nothing is killed, so the tasks that need it to succeed are not tested",
 			    name_of(r, i));
 }
 
@@ -155,7 +155,7 @@ static int run(struct rehearsal *r, const struct moment *m)
 {
 	static const struct moment none = { .task = SIZE_MAX };
 	struct stage s = { .moment = m ? m : &none, .slots = r->slots };
-	char what[SENTENCE_MAX] = "as it is", wrong[SENTENCE_MAX] = "";
+	char what[SENTENCE_MAX] = "first run, nothing is killed", wrong[SENTENCE_MAX] = "";
 	int rc = make_root(s.root);
 
 	if (m)
@@ -177,7 +177,7 @@ static int run(struct rehearsal *r, const struct moment *m)
 		s.states = NULL;
 	}
 	if (wrong[0] && !m) {
-		say("nobody was killed, and %s", wrong);
+		say("%s in the first run, in which nothing was killed", wrong);
 		show_log(s.root);
 		rc = -1;
 	} else if (wrong[0] && r->wrong == r->named) {
@@ -242,7 +242,8 @@ static void tell_stand_in(const struct dtss_task_spec *specs, size_t count)
 	for (size_t i = 0; i < count; i++)
 		for (size_t n = 0; n < specs[i].tag_count; n++) {
 			if (!json_object_get(told, specs[i].tags[n]))
-				say("%s needs tag %s: this machine stands in", specs[i].name, specs[i].tags[n]);
+				say("task %s requires tag %s; running it on this machine anyway", specs[i].name,
+				    specs[i].tags[n]);
 			json_object_set_new(told, specs[i].tags[n], json_true());
 		}
 	json_decref(told);
@@ -297,7 +298,7 @@ static int rehearse(struct rehearsal *r)
 		rc = run_all(r);
 	}
 	if (rc == 0)
-		printf("%zu runs, %zu wrong\n", r->runs, r->wrong);
+		printf("%zu runs, %zu %s found\n", r->runs, r->wrong, r->wrong == 1 ? "problem" : "problems");
 	for (size_t i = 0; i < r->seen_count; i++)
 		free(r->seen[i].step);
 	free(r->seen);
@@ -315,7 +316,7 @@ int command_rehearse(struct cli *cli)
 	int rc;
 
 	if (!cli->file)
-		return options_refuse("dtss rehearse", "expected --file");
+		return options_refuse("dtss rehearse", "--file FILE is required");
 	stage_signals();
 	rc = measure() != 0 || jobs_text(cli, &text, &len) != 0 ? -1 : 0;
 	if (rc == 0)

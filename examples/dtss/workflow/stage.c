@@ -272,7 +272,7 @@ static int go_on(struct stage *s)
 			return stage_signal(s, awaits);
 	}
 	if (due == DTSS_NEVER) {
-		say("a task waits for what never comes in a rehearsal");
+		say("cannot finish the rehearsal: a task is waiting for a condition that will never be met");
 		return -1;
 	}
 	s->ahead_ns += due > now ? due - now : 0;

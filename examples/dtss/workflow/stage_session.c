@@ -58,7 +58,7 @@ void process_end_session(const struct stage *s, const struct process *p)
 	(void)kill(-p->pid, SIGKILL);
 	while (kill_members(p->pid) > 0) {
 		if (stage_now() >= until_ns) {
-			say("%s has left a process that does not end although it was killed", s->specs[p->task].name);
+			say("task %s left a process that did not exit after SIGKILL", s->specs[p->task].name);
 			return;
 		}
 		usleep(1000);

@@ -95,19 +95,19 @@ static struct node *refuse_yaml(struct reader *r)
 	size_t line = at->line + 1;
 
 	if (r->yaml.error == YAML_READER_ERROR)
-		return refuse(r, line_of(r->text, r->text + r->yaml.problem_offset), "expected text in UTF-8: %s",
+		return refuse(r, line_of(r->text, r->text + r->yaml.problem_offset), "expected UTF-8 text: %s",
 			      r->yaml.problem);
 	if (strncmp(r->text, "```", 3) == 0 || strncmp(r->text, "//", 2) == 0)
-		return refuse(r, 1, "a line that begins with %s is neither YAML nor JSON: leave it out",
+		return refuse(r, 1, "a line that starts with %s is not valid YAML or JSON; remove it",
 			      r->text[0] == '/' ? "//" : "```");
 	if (strstr(r->text, ":\xC2\xA0"))
 		return refuse(r, line_of(r->text, strstr(r->text, ":\xC2\xA0")),
-			      "there is a no-break space (U+00A0) behind a colon: YAML wants a blank there");
+			      "no-break space (U+00A0) after a colon; replace it with a normal space");
 	if (begins_with_tab(r->text, line))
-		return refuse(r, line, "there is a tab in front of a word: YAML wants blanks there");
+		return refuse(r, line, "tab in the indentation; YAML requires spaces");
 	if (r->yaml.problem && strcmp(r->yaml.problem, "mapping values are not allowed in this context") == 0)
-		return refuse(r, line, "there is a second \": \" in the line: put quotes around what it belongs to");
-	return refuse(r, line, "this is not YAML: %s%s%s", r->yaml.problem ? r->yaml.problem : "it ends too early",
+		return refuse(r, line, "unexpected \": \" in a value; put the value in quotes");
+	return refuse(r, line, "invalid YAML: %s%s%s", r->yaml.problem ? r->yaml.problem : "unexpected end of file",
 		      r->yaml.context ? " " : "", r->yaml.context ? r->yaml.context : "");
 }
 
@@ -185,7 +185,7 @@ static int merge(struct reader *r, struct node *map, json_t *seen, const struct 
 		return 0;
 	}
 	if (from->kind != NODE_MAP) {
-		(void)refuse(r, from->line, "<<: expected an alias of names with values, such as *common");
+		(void)refuse(r, from->line, "<<: expected an alias of a mapping, such as *common");
 		return -1;
 	}
 	for (size_t i = 0; i < from->count; i += 2) {
@@ -210,11 +210,12 @@ static int check_keys(struct reader *r, struct node *map, json_t *seen)
 		json_t *before = key->kind == NODE_TEXT ? json_object_get(seen, key->text) : NULL;
 
 		if (key->kind != NODE_TEXT) {
-			(void)refuse(r, key->line, "expected a name: put quotes around what has braces or brackets");
+			(void)refuse(r, key->line,
+				     "a key must be a string; put text that contains braces or brackets in quotes");
 			return -1;
 		}
 		if (before) {
-			(void)refuse(r, key->line, "%s stands in line %lld already", key->text,
+			(void)refuse(r, key->line, "duplicate key %s (first defined on line %lld)", key->text,
 				     (long long)json_integer_value(before));
 			return -1;
 		}
@@ -247,7 +248,7 @@ static struct node *read_text(struct reader *r, const yaml_event_t *event)
 	struct node *n = node_new(r, event, NODE_TEXT);
 
 	if (memchr(event->data.scalar.value, '\0', event->data.scalar.length))
-		return refuse(r, n->line, "there is a NUL in this text");
+		return refuse(r, n->line, "a string must not contain a NUL character");
 	n->text = copy(r->tree, event->data.scalar.value, event->data.scalar.length);
 	n->quoted = event->data.scalar.style != YAML_PLAIN_SCALAR_STYLE;
 	return n;
@@ -271,7 +272,8 @@ static struct node *read_alias(struct reader *r, const yaml_event_t *event)
 		a = a->next;
 	if (!a || !a->nodes)
 		return refuse(r, event->start_mark.line + 1,
-			      a ? "*%s: it would stand within itself" : "*%s: there is no &%s before", name, name);
+			      a ? "alias *%s is used inside its own anchor" : "alias *%s has no earlier anchor &%s",
+			      name, name);
 	r->tree->nodes += a->nodes;
 	return a->node;
 }
@@ -302,7 +304,7 @@ static struct node *read_node(struct reader *r, yaml_event_t *event)
 	struct node *n;
 
 	if (r->depth == TREE_DEPTH_MAX)
-		return refuse(r, line, "more than %d levels within each other", TREE_DEPTH_MAX);
+		return refuse(r, line, "lists and mappings are nested more than %d levels deep", TREE_DEPTH_MAX);
 	r->depth++;
 	n = event->type == YAML_ALIAS_EVENT         ? read_alias(r, event) :
 	    event->type == YAML_SCALAR_EVENT        ? read_text(r, event) :
@@ -310,7 +312,8 @@ static struct node *read_node(struct reader *r, yaml_event_t *event)
 						      read_list(r, event);
 	r->depth--;
 	if (n && r->tree->nodes > TREE_NODES_MAX)
-		return refuse(r, line, "more than %d words and lists, with what aliases repeat", TREE_NODES_MAX);
+		return refuse(r, line, "the file has more than %d YAML nodes after aliases are expanded",
+			      TREE_NODES_MAX);
 	if (n && a) {
 		a->node = n;
 		a->nodes = r->tree->nodes - before;
@@ -330,7 +333,7 @@ static int read_document(struct reader *r)
 
 		type = event.type;
 		if (type == YAML_DOCUMENT_START_EVENT && r->tree->top)
-			(void)refuse(r, line, "a second document begins here: expected one in a file");
+			(void)refuse(r, line, "a second YAML document starts here; a file must contain only one");
 		else if (type != YAML_STREAM_START_EVENT && type != YAML_DOCUMENT_START_EVENT &&
 			 type != YAML_DOCUMENT_END_EVENT && type != YAML_STREAM_END_EVENT)
 			r->tree->top = read_node(r, &event);

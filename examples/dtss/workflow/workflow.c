@@ -88,7 +88,7 @@ static json_t *read_set(struct cli *cli, const struct workflow *w, const struct 
 	const char *name;
 
 	if (said && said->kind != NODE_MAP && (said->kind != NODE_TEXT || said->text[0])) {
-		(void)workflow_wrong(w, said, "set: expected names with values, such as {day: today}");
+		(void)workflow_wrong(w, said, "set: expected a mapping of parameters, such as {day: today}");
 		json_decref(set);
 		return NULL;
 	}
@@ -97,7 +97,8 @@ static json_t *read_set(struct cli *cli, const struct workflow *w, const struct 
 		const json_t *given = json_object_get(asked, said->items[i]->text);
 
 		if (!given && (at->kind != NODE_TEXT || (!at->quoted && !at->text[0]))) {
-			(void)workflow_wrong(w, at, "expected --set %s=VALUE", said->items[i]->text);
+			(void)workflow_wrong(w, at, "this parameter has no default; specify --set %s=VALUE",
+					     said->items[i]->text);
 			json_decref(set);
 			return NULL;
 		}
@@ -111,7 +112,7 @@ static json_t *read_set(struct cli *cli, const struct workflow *w, const struct 
 			continue;
 		for (size_t i = 0; said && i < said->count; i += 2)
 			nearest_try(&near, said->items[i]->text);
-		say("--set: %s has no value %s%s%s%s", w->path, name, near.best ? " (did you mean " : "",
+		say("--set: %s has no parameter %s%s%s%s", w->path, name, near.best ? " (did you mean " : "",
 		    near.best ? near.best : "", near.best ? "?)" : "");
 		json_decref(set);
 		return NULL;
@@ -143,8 +144,9 @@ static int check_command(const struct workflow *w, const struct node *run, const
 
 	json_object_foreach (run && run->kind == NODE_TEXT ? (json_t *)set : NULL, name, value)
 		if (!json_object_get(json_object_get(task, "env"), name) && reads_unset(run->text, name))
-			return workflow_wrong(w, run, "the shell does not know $%s: hand it over with env: {%s: $%s}",
-					      name, name, name);
+			return workflow_wrong(
+				w, run, "parameter $%s is not expanded in a shell command; pass it with env: {%s: $%s}",
+				name, name, name);
 	return 0;
 }
 
@@ -154,7 +156,7 @@ static int add(struct workflow *w, const char *name, const struct node *said, co
 
 	w->said[json_array_size(w->tasks)] = said;
 	if (json_array_append_new(w->tasks, task) != 0 || json_object_set_new(task, "name", json_string(name)) != 0)
-		return workflow_wrong(w, said, "a name in UTF-8 is expected");
+		return workflow_wrong(w, said, "the task name is not valid UTF-8");
 	if (workflow_task(w, said, set, task) != 0)
 		return -1;
 	return check_command(w, said->kind == NODE_MAP ? tree_get(said, "run") : said, set, task);
@@ -183,15 +185,17 @@ static int read_common(struct workflow *w, const json_t *set, json_t *common)
 		if (is_own(top->items[i]->text))
 			continue;
 		if (strstr(of_one, word))
-			return workflow_wrong(w, top->items[i], "%s belongs to one task, below tasks",
-					      top->items[i]->text);
+			return workflow_wrong(
+				w, top->items[i],
+				"%s cannot be set for the whole workflow; move it into a task under \"tasks:\"",
+				top->items[i]->text);
 		if (workflow_member(w, top->items[i], top->items[i + 1], set, common) != 0)
 			return -1;
 	}
 	return 0;
 }
 
-#define EXAMPLE "such as\ntasks:\n  build: make\n  test: {run: make test, after: build}"
+#define EXAMPLE "for example tasks: {build: make, test: {run: make test, after: build}}"
 
 /* The outline comes first: without it, the name of a task would be taken for a misspelt option. */
 static int check_shape(const struct workflow *w)
@@ -200,18 +204,18 @@ static int check_shape(const struct workflow *w)
 	const struct node *tasks = top->kind == NODE_LIST ? top : tree_get(top, "tasks");
 
 	if (top->kind == NODE_TEXT)
-		return workflow_wrong(
-			w, top,
-			"expected \"tasks:\" and below it each task with its name, such as \"build: make\"; "
-			"--lines takes a file that has a command for the shell in each line");
-	if (!tasks)
 		return workflow_wrong(w, top,
-				      "there is no \"tasks:\": the tasks stand indented below that line, " EXAMPLE);
+				      "expected \"tasks:\" followed by named tasks, such as \"build: make\"; "
+				      "for a file with one shell command per line, use --lines");
+	if (!tasks)
+		return workflow_wrong(w, top, "missing \"tasks:\" with the tasks indented below it; " EXAMPLE);
 	if (tasks->kind != NODE_MAP || tasks->count == 0)
-		return workflow_wrong(w, tasks, "expected tasks, each with its name and what it does%s, " EXAMPLE,
-				      tasks->kind == NODE_LIST ? ", not a list: leave out the \"- \"" : ", indented");
+		return workflow_wrong(w, tasks, "tasks: expected a mapping of task names to commands%s; " EXAMPLE,
+				      tasks->kind == NODE_LIST ? ", not a list (remove each \"- \")" :
+								 ", indented below \"tasks:\"");
 	if (tasks->count / 2 + (tree_get(top, "finally") != NULL) > DTSS_SUBMIT_MANY_MAX)
-		return workflow_wrong(w, tasks, "expected at most %d tasks; one with \"array:\" stands for many",
+		return workflow_wrong(w, tasks,
+				      "a workflow can have at most %d tasks; use \"array:\" to run one task many times",
 				      DTSS_SUBMIT_MANY_MAX);
 	return 0;
 }
@@ -229,7 +233,7 @@ static int read_tasks(struct workflow *w, const json_t *set, const json_t *commo
 	w->has_last = last != NULL;
 	if (tree_get(tasks, "finally")) /* As an ordinary task it would clean up while the others still work. */
 		return workflow_wrong(w, tree_get(tasks, "finally"),
-				      "finally stands beside tasks, not below: leave out its indentation");
+				      "\"finally\" must be at the same level as \"tasks\"; remove its indentation");
 	return last ? add(w, "finally", last, common, set) : 0;
 }
 

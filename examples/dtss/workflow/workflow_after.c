@@ -54,15 +54,16 @@ static int unknown(const struct workflow *w, size_t task, const char *name, cons
 	json_t *index;
 
 	if (w->has_last && strcmp(name, "finally") == 0)
-		return workflow_wrong(w, place(w, task), "nothing can wait for finally, which runs behind all others");
+		return workflow_wrong(w, place(w, task),
+				      "a task cannot depend on \"finally\", which runs after all other tasks");
 	if (colon && (is_id(colon + 1) || json_object_get(names, colon + 1)) && json_after_kind(&p, name) != 0)
 		return workflow_wrong(w, place(w, task), "%s", p.sentence);
 	json_object_foreach ((json_t *)names, known, index)
 		nearest_try(&near, known);
-	return workflow_wrong(w, place(w, task), "there is no task %s%s%s%s", name, near.best ? " (did you mean " : "",
+	return workflow_wrong(w, place(w, task), "unknown task %s%s%s%s", name, near.best ? " (did you mean " : "",
 			      near.best ? near.best : "",
 			      near.best           ? "?)" :
-			      strpbrk(name, ", ") ? ": several stand in a list, such as [a, b]" :
+			      strpbrk(name, ", ") ? "; write several dependencies as a list, such as [a, b]" :
 						    "");
 }
 
@@ -87,7 +88,7 @@ static int name_all(struct workflow *w, size_t task, const json_t *names)
 		else if (!json_object_get(names, name)) /* else it only looks as if there were a word in front */
 			name = split(name, &when);
 		if (when && strcmp(when, "each") == 0 && !is_array(w, json_object_get(names, name)))
-			return workflow_wrong(w, place(w, task), "each:%s: that task has no array of indices", name);
+			return workflow_wrong(w, place(w, task), "each:%s: that task is not an array", name);
 		if (!when && !strchr(name, ':') && !is_id(name) && json_object_get(names, name))
 			continue; /* A plain name is the cheapest to send and to read. */
 		if (json_object_get(names, name))
@@ -126,7 +127,7 @@ static int refuse_cycle(const struct walk *walk, size_t from, size_t to)
 		if (i == to)
 			break;
 	}
-	return workflow_wrong(walk->w, place(walk->w, from), "expected no cycle: %s", text);
+	return workflow_wrong(walk->w, place(walk->w, from), "dependency cycle: %s", text);
 }
 
 /* Without recursion, since a chain may be long. */

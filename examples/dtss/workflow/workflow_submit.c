@@ -111,12 +111,12 @@ int workflow_submit(struct cli *cli, struct call *call, struct workflow *w, cons
 	if (rc == 0 && !key && new_key(own) != 0)
 		return -1;
 	if (rc == 0 && snprintf(group, sizeof group, "%s-%s", w->name, key ? key : own) >= (int)sizeof group) {
-		say("%s: name: expected fewer bytes", w->path);
+		say("%s: the workflow's name and key are too long for a group name", w->path);
 		rc = -1;
 	}
 	if (rc != 0 || workflow_group(w, group) != 0)
 		return -1;
-	parting_words("to go on, submit the same file with --key %s: what was taken is not taken again",
+	parting_words("to resume, submit the same file with --key %s; tasks that were accepted are not duplicated",
 		      key ? key : own);
 	body = json_dumps(w->tasks, JSON_COMPACT);
 	call->unread = !cli->json && !cli->waited;

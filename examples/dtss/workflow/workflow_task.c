@@ -47,10 +47,11 @@ static const char *filled(const struct workflow *w, const struct node *n, const 
 		return json_string_value(value);
 	json_object_foreach ((json_t *)set, known, value)
 		nearest_try(&near, known);
-	(void)workflow_wrong(
-		w, n,
-		"set has no value %s%s%s%s; a shell's variables belong into a text for the shell, and $%s is the word itself",
-		name, near.best ? " (did you mean " : "", near.best ? near.best : "", near.best ? "?)" : "", n->text);
+	(void)workflow_wrong(w, n,
+			     "unknown parameter %s%s%s%s; declare it under \"set:\", use a shell command to read an "
+			     "environment variable, or write $%s for the literal text",
+			     name, near.best ? " (did you mean " : "", near.best ? near.best : "",
+			     near.best ? "?)" : "", n->text);
 	return NULL;
 }
 
@@ -58,7 +59,7 @@ static json_t *text_of(const struct workflow *w, const struct node *n, const jso
 {
 	const char *text = n->kind != NODE_TEXT ? NULL : set ? filled(w, n, set) : n->text;
 
-	return text ? json_string(text) : n->kind != NODE_TEXT ? refuse(w, n, "a text") : NULL;
+	return text ? json_string(text) : n->kind != NODE_TEXT ? refuse(w, n, "a string") : NULL;
 }
 
 /* ---- by the schema of a field ---- */
@@ -73,7 +74,7 @@ static json_t *integer_of(const struct workflow *w, const struct node *n)
 	json_int_t number = strtoll(n->kind == NODE_TEXT ? n->text : "", &end, 10);
 
 	if (!digits[0] || *end || strspn(digits, "0123456789") < strlen(digits))
-		return refuse(w, n, "a whole number, such as 10");
+		return refuse(w, n, "an integer, such as 10");
 	return json_integer(number);
 }
 
@@ -122,7 +123,7 @@ static json_t *member_of(const struct workflow *w, const struct node *key, const
 		json_decref(schema);
 		return converted;
 	}
-	(void)workflow_wrong(w, key, "there is no \"%s\"%s%s%s", key->text, near.best ? " (did you mean " : "",
+	(void)workflow_wrong(w, key, "unknown key \"%s\"%s%s%s", key->text, near.best ? " (did you mean " : "",
 			     near.best ? near.best : "", near.best ? "?)" : "");
 	return NULL;
 }
@@ -145,7 +146,7 @@ static json_t *map_of(const struct workflow *w, const struct node *n, const json
 	if (n->kind == NODE_MAP)
 		return map;
 	json_decref(map);
-	return refuse(w, n, "names with values, such as {name: value}");
+	return refuse(w, n, "a mapping, such as {name: value}");
 }
 
 static json_t *convert(const struct workflow *w, const struct node *n, const json_t *schema,
@@ -186,12 +187,13 @@ static int check_list(const struct workflow *w, const struct node *value)
 
 	if (first && first->kind == NODE_MAP)
 		return workflow_wrong(w, first,
-				      "expected a program here; members such as \"run:\" have no \"- \" in front");
+				      "expected a program name; remove the \"- \" before keys such as \"run:\"");
 	if (first && first->kind == NODE_TEXT && !first->quoted && strchr(first->text, ' '))
 		return workflow_wrong(
 			w, first,
-			"a list is one program and its arguments: write commands as lines below \"run: |\", "
-			"or put \"%s\" in quotes if a program has that name",
+			"a list must be one program and its arguments; "
+			"write several commands as lines below \"run: |\", or put \"%s\" in quotes if it is the "
+			"name of a program",
 			first->text);
 	return 0;
 }
@@ -211,7 +213,7 @@ static int put_command(const struct workflow *w, const struct node *value, const
 		return json_object_set_new(task, "argv", argv);
 	json_decref(argv);
 	if (value->kind == NODE_MAP || value->count == 0)
-		(void)refuse(w, value, "a text for the shell, or a list of a program and its arguments");
+		(void)refuse(w, value, "a shell command, or a list of a program and its arguments");
 	return -1;
 }
 
@@ -268,9 +270,10 @@ static int refuse_member(const struct workflow *w, const struct node *key, const
 	(void)find(&json_task, key->text, 1, &near);
 	(void)find(&json_task_asked, key->text, 1, &near);
 	if (is_empty(value) && !near.best) /* {run: cp a, b c}: YAML ends the command at the comma */
-		return workflow_wrong(w, key, "there is no \"%s\": within {}, a text that has a comma stands in quotes",
+		return workflow_wrong(w, key,
+				      "unknown key \"%s\"; inside {}, put a string that contains a comma in quotes",
 				      key->text);
-	return workflow_wrong(w, key, "there is no \"%s\"%s%s%s", key->text, near.best ? " (did you mean " : "",
+	return workflow_wrong(w, key, "unknown key \"%s\"%s%s%s", key->text, near.best ? " (did you mean " : "",
 			      near.best ? near.best : "", near.best ? "?)" : "");
 }
 
@@ -281,7 +284,7 @@ static int put_after(const struct workflow *w, const struct node *value, json_t 
 		if (value->kind == NODE_MAP || value->items[i]->kind != NODE_TEXT)
 			return workflow_wrong(
 				w, value->items[i],
-				"after: expected names such as load or notok:load, without a blank behind the colon");
+				"after: expected task names such as load or notok:load, with no space after the colon");
 	return put(task, "after", list_of(w, value, NULL, NULL, NULL));
 }
 
@@ -313,16 +316,18 @@ int workflow_member(const struct workflow *w, const struct node *key, const stru
 int workflow_task(const struct workflow *w, const struct node *said, const json_t *set, json_t *task)
 {
 	if (is_empty(said))
-		return workflow_wrong(w, said, "expected what it is to do, behind its name or indented below it");
+		return workflow_wrong(
+			w, said, "the task has no command; write one after its name, or \"run:\" indented below it");
 	if (said->kind != NODE_MAP)
 		return put_command(w, said, set, task);
 	for (size_t i = 0; i < said->count; i += 2) {
 		const char *key = said->items[i]->text;
 
 		if (strcmp(key, "name") == 0 || strcmp(key, "key") == 0 || strcmp(key, "group") == 0)
-			return workflow_wrong(w, said->items[i], "%s: the workflow gives it", key);
+			return workflow_wrong(w, said->items[i], "%s cannot be set on a task; the workflow assigns it",
+					      key);
 		if (workflow_member(w, said->items[i], said->items[i + 1], set, task) != 0)
 			return -1;
 	}
-	return json_object_get(task, "argv") ? 0 : workflow_wrong(w, said, "expected run: what it is to do");
+	return json_object_get(task, "argv") ? 0 : workflow_wrong(w, said, "the task has no command; add \"run:\"");
 }

@@ -91,7 +91,7 @@ START_TEST(indices_find_the_results_of_what_their_array_waited_for)
 		"  d: {array: 1-3, after: b, run: cp $DTSS_RESULTS/b d$DTSS_ARRAY_INDEX}\nEND\n"
 		"dtss submit -f w --key 1 --wait; touch ok; dtss retry --group w-1; dtss wait --group w-1 && cat c? d? | xargs; "
 		"rm c? d?; dtss rehearse -f w --check 'grep -q a3 c3 && grep -q a1 d1'");
-	ck_assert_str_eq(run.out, "w-1\n3 tasks submitted again\na1 a2 a3 a1 a2 a3\n9 runs, 0 wrong\n");
+	ck_assert_str_eq(run.out, "w-1\n3 tasks submitted again\na1 a2 a3 a1 a2 a3\n9 runs, 0 problems found\n");
 	cli_shell(&c, &run, "dtss graph w-1 | sed -n '2,$s/ *succeeded.*//p'");
 	ck_assert_str_eq(run.out, "a\n  b\n    c\n    d\n");
 	close_all();
@@ -109,7 +109,7 @@ START_TEST(a_plain_task_finds_the_result_of_each_index_however_they_were_retried
 		  "rm bad4; dtss retry '1[4]' >id; dtss wait 1; rm bad68; dtss retry --group w-1 >id; "
 		  "dtss wait --group w-1 && diff want got; dtss run --after 1 -- sh -c 'ls $DTSS_RESULTS/map | wc -l'; "
 		  "rm got; sed -i s/70:2/6:2/ w; dtss rehearse -f w --check 'head -n 3 want | cmp - got'");
-	ck_assert_str_eq(run.out, "w-1\n35\n5 runs, 0 wrong\n");
+	ck_assert_str_eq(run.out, "w-1\n35\n5 runs, 0 problems found\n");
 	cli_shell(&c, &run,
 		  "for n in 3 10001; do a=$(dtss submit --name a --hold --array 1-$n true); dtss cancel $a; "
 		  "dtss run --after any:$a -- sh -c 'test -d $DTSS_RESULTS/a; echo $?'; done");
@@ -129,7 +129,7 @@ START_TEST(commands_that_read_tasks_take_filters)
 		"dtss logs --group h; echo $?; dtss logs --group g 1; echo $?; dtss logs 1");
 	ck_assert_str_eq(run.out, "1\ni1\ni2\ni3\ni2\n3\n1\n0\n1\n2\n");
 	ck_assert_ptr_nonnull(strstr(run.err, "there is no group h"));
-	ck_assert_ptr_nonnull(strstr(run.err, "task 1 is an array: dtss logs --array 1 prints"));
+	ck_assert_ptr_nonnull(strstr(run.err, "task 1 is an array; use dtss logs --array 1 to print"));
 	close_all();
 }
 END_TEST

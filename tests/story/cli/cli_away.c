@@ -57,11 +57,11 @@ START_TEST(the_second_signal_leaves_a_task_that_cannot_be_cancelled)
 	cli_start(&c, &run, "run", c.probe, "print", "on", "sleep", "600", NULL);
 	cli_says(&run, 0, "on\n");
 	cluster_scheduler_kill(&c);
-	cli_says(&run, 1, "lost the scheduler");
+	cli_says(&run, 1, "); retrying (press Ctrl-C to stop)");
 	interrupt();
-	cli_says(&run, 1, "the scheduler is away: task 1 is cancelled when it is back; Ctrl-C again leaves at once");
+	cli_says(&run, 1, "the scheduler is unavailable; waiting to cancel task 1 (press Ctrl-C again to exit");
 	interrupt();
-	ends_with(125, "dtss: task 1 may go on: dtss cancel 1 ends it when the scheduler is back\n");
+	ends_with(125, "dtss: task 1 may still be running; run dtss cancel 1 when the scheduler is available\n");
 }
 END_TEST
 
@@ -70,9 +70,9 @@ START_TEST(the_first_signal_cancels_when_the_scheduler_is_back)
 	cli_start(&c, &run, "run", c.probe, "print", "on", "sleep", "600", NULL);
 	cli_says(&run, 0, "on\n");
 	cluster_scheduler_kill(&c);
-	cli_says(&run, 1, "lost the scheduler");
+	cli_says(&run, 1, "); retrying (press Ctrl-C to stop)");
 	interrupt();
-	cli_says(&run, 1, "is cancelled when it is back");
+	cli_says(&run, 1, "is unavailable; waiting to cancel task");
 	cluster_scheduler_start(&c);
 	ends_with(125, "dtss: task 1: cancelled\n");
 }
@@ -90,7 +90,8 @@ START_TEST(who_leaves_before_an_answer_is_told_what_may_be)
 	ck_assert_int_eq(read(client, &byte, 1), 1);
 	ck_assert_int_eq(kill(run.pid, SIGTERM), 0);
 	interrupt();
-	ends_with(125, "dtss: the scheduler has not said whether it took the task: if it did, dtss ls has it\n");
+	ends_with(125,
+		  "dtss: the scheduler did not confirm the submission; use dtss ls to check whether the task exists\n");
 	close(client);
 	close(silent);
 }
@@ -139,7 +140,7 @@ static void looks_on(const char *script, int stream, const char *first, const ch
 	cli_shell_start(&c, &run, script);
 	cli_says(&run, stream, first);
 	cluster_scheduler_kill(&c);
-	cli_says(&run, 1, "lost the scheduler");
+	cli_says(&run, 1, "); retrying (press Ctrl-C to stop)");
 	interrupt();
 	ends_with(128 + SIGINT, last);
 	cluster_scheduler_start(&c);
@@ -149,8 +150,9 @@ START_TEST(who_only_looks_on_leaves_at_once)
 {
 	(void)cluster_probe(&c, NULL, "exit", "3", NULL);
 	(void)cluster_probe(&c, NULL, "print", "on", "sleep", "600", NULL);
-	looks_on("exec dtss wait 1 2", 1, "task 1: exit 3\n", "dtss: what has not ended goes on without dtss\n");
-	looks_on("exec dtss logs --follow 2", 0, "on\n", "dtss: task 2 goes on without dtss\n");
+	looks_on("exec dtss wait 1 2", 1, "task 1: exit 3\n",
+		 "dtss: stopped waiting; the unfinished tasks were not cancelled\n");
+	looks_on("exec dtss logs --follow 2", 0, "on\n", "dtss: stopped waiting; task 2 was not cancelled\n");
 }
 END_TEST
 
@@ -163,7 +165,7 @@ START_TEST(a_log_is_followed_through_an_absence)
 	cli_start(&c, &run, "logs", "--follow", "1", NULL);
 	cli_says(&run, 0, "on\n");
 	cluster_scheduler_kill(&c);
-	cli_says(&run, 1, "lost the scheduler");
+	cli_says(&run, 1, "); retrying (press Ctrl-C to stop)");
 	cluster_scheduler_start(&c);
 	touch("go");
 	cli_end(&c, &run);
@@ -181,7 +183,7 @@ START_TEST(it_is_told_that_a_task_starts_again)
 	cli_start(&c, &run, "run", "sh", "-c", script, NULL);
 	cli_says(&run, 0, "first\n");
 	cluster_kill(&c, c.agents[0], SIGKILL);
-	cli_says(&run, 1, "dtss: task 1: worker one was lost: it starts again\nwaiting: ");
+	cli_says(&run, 1, "dtss: task 1: worker one was lost; retrying\nwaiting: ");
 	(void)cluster_agent(&c, CLUSTER_SAME, "two", "--grace", "1", NULL);
 	cli_end(&c, &run);
 	ck_assert_str_eq(run.out, "first\nsecond\n");

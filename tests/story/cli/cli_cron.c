@@ -26,9 +26,9 @@ static const struct {
 	  2 },
 	{ "--tz Europe/Berlim @daily", "", "there is no time zone Europe/Berlim (did you mean Europe/Berlin?)", 2 },
 	{ "--tz ../../../etc/passwd @daily", "", "there is no time zone", 2 },
-	{ "--tz UTC --from soon @daily", "", "--from: expected a time such as 2027-01-05 03:00", 2 },
+	{ "--tz UTC --from soon @daily", "", "--from: expected a time such as '2027-01-05 03:00'", 2 },
 	{ "--tz UTC --dst-gap jump @daily", "", "expected run_at_transition or skip", 2 },
-	{ "--tz UTC '@at 2020-01-01'", "", "it is never time again", 1 },
+	{ "--tz UTC '@at 2020-01-01'", "", "the expression has no future run times", 1 },
 };
 
 START_TEST(it_says_when_it_is_time)

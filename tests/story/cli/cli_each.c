@@ -42,7 +42,7 @@ START_TEST(a_command_is_submitted_once_for_each)
 	ck_assert_int_eq(cli_count(run.out, "\n"), 4); /* the second of the last waits for ever */
 	ck_assert_ptr_nonnull(strstr(run.out, "1\n2\n"));
 	cli_shell(&c, &run, "dtss submit --on-each mail true");
-	ck_assert_str_eq(run.err, "dtss: no worker that is online has tag \"mail\"\n");
+	ck_assert_str_eq(run.err, "dtss: no online worker has the tag \"mail\"\n");
 	ck_assert_int_eq(run.status, 1);
 	close_all();
 }
@@ -74,7 +74,7 @@ START_TEST(a_schedule_runs_on_each_that_is_there)
 		  "dtss schedule add --cron '0 0 1 1 *' --on-each mail --name m -- true && dtss schedule fire m; "
 		  "dtss schedule show m | grep skipped_for");
 	ck_assert_ptr_nonnull(strstr(run.out, "skipped_for       away\n"));
-	ck_assert_str_eq(run.err, "dtss: m: no worker with tag \"mail\" got a task: away\n");
+	ck_assert_str_eq(run.err, "dtss: schedule m created no task for any worker with tag \"mail\": away\n");
 	cli_shell(&c, &run, "dtss schedule add --on-signal go --on-each web -- true");
 	ck_assert_ptr_nonnull(strstr(run.err, "signal: expected none, for each worker of a tag"));
 	close_all();

@@ -116,7 +116,7 @@ static const struct {
 	{ "--on-signal file:in -- cat {}", "signal: expected a worker and a whole path", 1 },
 	{ "--on-file in/ --overlap skip -- cat {}", "overlap: expected allow: skip would lose each file", 1 },
 	{ "--on-file in/ --cron @daily -- cat {}", "cron: expected none: {} is the path of a file", 1 },
-	{ "--on-file in/ -- sh -c 'cat {}'", "a shell finds it as \"$DTSS_FILE\"", 1 },
+	{ "--on-file in/ -- sh -c 'cat {}'", "in a shell command, use \"$DTSS_FILE\"", 1 },
 };
 
 START_TEST(what_cannot_be_watched_is_refused)

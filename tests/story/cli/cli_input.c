@@ -81,7 +81,7 @@ START_TEST(a_restart_of_the_scheduler_loses_no_input)
 			"'head -n 1000 | tail -n 1; cat | wc -l'");
 	cli_says(&run, 0, "1000\n");
 	cluster_scheduler_kill(&c);
-	cli_says(&run, 1, "lost the scheduler");
+	cli_says(&run, 1, "); retrying (press Ctrl-C to stop)");
 	cluster_scheduler_start(&c);
 	cli_shell_aside(&c, ": >go");
 	cli_end(&c, &run);
@@ -94,7 +94,7 @@ END_TEST
 START_TEST(what_is_too_long_is_refused_and_ends_the_command)
 {
 	cli_shell(&c, &run, "head -c 16777217 /dev/zero | dtss run -- sh -c 'cat >/dev/null && echo whole'");
-	ck_assert_ptr_nonnull(strstr(run.err, "standard input is longer than 16777216 bytes"));
+	ck_assert_ptr_nonnull(strstr(run.err, "standard input exceeds the limit of 16777216 bytes"));
 	ck_assert_str_eq(run.out, "");
 	ck_assert_int_eq(run.status, 125);
 }

@@ -133,7 +133,7 @@ START_TEST(a_list_is_sorted_by_any_column)
 	cli(&c, &run, "ls", "--sort", "-age", "--columns", "ID,Name", NULL);
 	ck_assert_str_eq(run.out, "1\tb\n2\ta\n3\tc\n4\ta\n");
 	cli(&c, &run, "ls", "--sort", "runtme", NULL);
-	ck_assert_ptr_nonnull(strstr(run.err, "there is no column \"runtme\" (did you mean runtime?)"));
+	ck_assert_ptr_nonnull(strstr(run.err, "unknown column \"runtme\" (did you mean runtime?)"));
 	ck_assert_int_eq(run.status, 2);
 	cli(&c, &run, "ls", "--columns", "id,", NULL);
 	ck_assert_int_eq(run.status, 2);

@@ -118,11 +118,13 @@ START_TEST(who_sits_there_is_asked_before_anything_is_lost)
 {
 	cluster_open(&c, NULL);
 	submit(21, "night", "true");
-	ck_assert_ptr_nonnull(strstr(at_terminal("n\n", "dtss cancel --all", 1),
-				     "dtss: 21 tasks will be cancelled: go on? [y/N] dtss: nothing was done"));
-	ck_assert_ptr_nonnull(strstr(at_terminal("y\n", "dtss cancel --all", 0), "go on? [y/N] "));
+	ck_assert_ptr_nonnull(
+		strstr(at_terminal("n\n", "dtss cancel --all", 1),
+		       "dtss: 21 tasks will be cancelled. Continue? [y/N] dtss: aborted; no task was changed"));
+	ck_assert_ptr_nonnull(strstr(at_terminal("y\n", "dtss cancel --all", 0), "Continue? [y/N] "));
 	ck_assert_str_eq(run.out, "21 tasks cancelled\n");
-	ck_assert_ptr_nonnull(strstr(at_terminal("\n", "dtss rm --state cancelled", 1), "nothing was done"));
+	ck_assert_ptr_nonnull(
+		strstr(at_terminal("\n", "dtss rm --state cancelled", 1), "aborted; no task was changed"));
 	ck_assert_ptr_null(strstr(at_terminal("", "dtss rm --all --yes", 0), "[y/N]"));
 	ck_assert_str_eq(run.out, "21 tasks removed\n");
 	ck_assert_ptr_null(strstr(at_terminal("", "dtss rm --all", 0), "[y/N]")); /* there is none */
@@ -137,7 +139,7 @@ START_TEST(nothing_is_meant_by_accident)
 	submit(3, "night", "true");
 	for (size_t i = 0; i < sizeof verbs / sizeof verbs[0]; i++) {
 		cli(&c, &run, verbs[i], NULL);
-		ck_assert_ptr_nonnull(strstr(run.err, "expected ids of tasks, or filters such as --queue, or --all"));
+		ck_assert_ptr_nonnull(strstr(run.err, "specify either task IDs or filters such as --queue or --all"));
 		ck_assert_int_eq(run.status, 2);
 		cli(&c, &run, verbs[i], "--queue", "", NULL);
 		ck_assert_ptr_nonnull(strstr(run.err, "--queue: empty"));
@@ -148,7 +150,7 @@ START_TEST(nothing_is_meant_by_accident)
 	cli(&c, &run, "cancel", "--state", "failed", NULL);
 	says("", "dtss: state: expected blocked, held, delayed, ready, leased or running: others have ended\n", 1);
 	cli(&c, &run, "cancel", "--since", "1h", NULL);
-	says("", "dtss: --since and --until are about when tasks ended: those cannot be cancelled\n", 2);
+	says("", "dtss: --since and --until select finished tasks, which cannot be cancelled\n", 2);
 	cli(&c, &run, "cancel", "--dry-run", "1", "2", NULL);
 	says("", "", 0);
 	cli(&c, &run, "rm", "--dry-run", "1", NULL);

@@ -10,7 +10,7 @@ Suite *suite_story_cli_output(void);
 
 /* Of a stream 64 KiB are kept, so that little is much: 32 of its beginning, and 32 of its end. */
 #define MUCH "--output-max 64K -- seq 100000" /* 588,895 bytes */
-#define LEFT "523359 bytes from the middle of what it wrote were not kept"
+#define LEFT "output truncated: 523359 bytes are missing from the middle"
 
 static struct cli_run run;
 static struct cluster c;
@@ -78,7 +78,7 @@ START_TEST(a_restart_of_the_scheduler_is_no_gap)
 	cluster_file_appears(&c, "all");
 	cli_shell_aside(&c, "until grep -q '^50000$' all; do sleep 0.01; done");
 	cluster_scheduler_kill(&c);
-	cli_says(&run, 1, "lost the scheduler");
+	cli_says(&run, 1, "); retrying (press Ctrl-C to stop)");
 	cluster_scheduler_start(&c);
 	cli_shell_aside(&c, ": >go");
 	cli_end(&c, &run);

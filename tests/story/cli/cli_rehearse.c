@@ -40,13 +40,14 @@ START_TEST(each_part_is_killed_and_what_it_did_twice_is_named)
 		 "  flaky: {run: test $DTSS_ATTEMPT -gt 1, after: pay}\n"
 		 "finally: rm -f mail\n",
 		 "--check 'test $(wc -l <ledger) = 1'");
-	ck_assert_msg(strstr(run.out,
-			     "pay, step charge, killed between its end and its record: the check ends with 1\n") !=
-			      NULL,
-		      "%s%s", run.out, run.err);
+	ck_assert_msg(
+		strstr(run.out,
+		       "pay, step charge, killed after it finished but before that was recorded: the check exited with status 1\n") !=
+			NULL,
+		"%s%s", run.out, run.err);
 	ck_assert_ptr_null(strstr(run.out, "mail,"));
 	ck_assert_ptr_null(strstr(run.out, "finally,"));
-	ck_assert_ptr_nonnull(strstr(run.out, "13 runs, 1 wrong"));
+	ck_assert_ptr_nonnull(strstr(run.out, "13 runs, 1 problem found"));
 	ck_assert_ptr_nonnull(strstr(run.out, " wrong\nw.yaml\n")); /* and nothing is left behind */
 	ck_assert_int_eq(run.status, 1);
 	cli_free(&run);
@@ -58,10 +59,11 @@ START_TEST(what_does_no_harm_twice_is_fine)
 {
 	cluster_open(&c, NULL);
 	rehearse("tasks:\n  a: echo a >a\n  b: {run: cat a >b, after: a}\n", "--check 'cmp a b'");
-	ck_assert_str_eq(run.out, "5 runs, 0 wrong\nw.yaml\n");
+	ck_assert_str_eq(run.out, "5 runs, 0 problems found\nw.yaml\n");
 	ck_assert_int_eq(run.status, 0);
 	rehearse("tasks:\n  a: echo oh no >&2\n", "--check false");
-	ck_assert_str_eq(run.err, "dtss: nobody was killed, and the check ends with 1\noh no\n");
+	ck_assert_str_eq(run.err,
+			 "dtss: the check exited with status 1 in the first run, in which nothing was killed\noh no\n");
 	ck_assert_int_eq(run.status, 1);
 	cli_free(&run);
 	cluster_close(&c);
@@ -76,12 +78,12 @@ START_TEST(signals_and_resources_keep_their_order)
 		 "  hears: {run: cp a b, await: ready}\n"
 		 "  sends: echo a >a && dtss signal ready\n",
 		 "--check 'cmp a c'");
-	ck_assert_str_eq(run.err, "dtss: late needs tag gpu: this machine stands in\n");
-	ck_assert_str_eq(run.out, "7 runs, 0 wrong\nw.yaml\n");
+	ck_assert_str_eq(run.err, "dtss: task late requires tag gpu; running it on this machine anyway\n");
+	ck_assert_str_eq(run.out, "7 runs, 0 problems found\nw.yaml\n");
 	rehearse("resources: {gpu: 1}\ntasks:\n  a: flock -n gpu sleep 0.03\n  b: flock -n gpu sleep 0.03\n", "");
 	ck_assert_str_eq(run.err, "");
 	rehearse("tasks:\n  a: exit 1\n", "");
-	ck_assert_ptr_nonnull(strstr(run.err, "a fails although nobody is killed"));
+	ck_assert_ptr_nonnull(strstr(run.err, "task a fails even when nothing is killed"));
 	cli_free(&run);
 	cluster_close(&c);
 }
@@ -103,8 +105,8 @@ START_TEST(children_have_ended_before_the_next_attempt)
 			 "    head -c 1 $$\n",
 			 children[i]);
 		rehearse(workflow, "--check 'flock -n lock true'");
-		ck_assert_msg(strcmp(run.out, "3 runs, 0 wrong\nw.yaml\n") == 0, "%s: %s%s", children[i], run.out,
-			      run.err);
+		ck_assert_msg(strcmp(run.out, "3 runs, 0 problems found\nw.yaml\n") == 0, "%s: %s%s", children[i],
+			      run.out, run.err);
 		ck_assert_str_eq(run.err, "");
 	}
 	cli_free(&run);
@@ -117,7 +119,7 @@ START_TEST(each_index_of_an_array_has_its_own_steps)
 	cluster_open(&c, NULL);
 	rehearse("tasks:\n  a:\n    array: 1-2%1\n    run: dtss step make -- touch $DTSS_ARRAY_INDEX\n",
 		 "--check 'cmp 1 2'");
-	ck_assert_str_eq(run.out, "5 runs, 0 wrong\nw.yaml\n");
+	ck_assert_str_eq(run.out, "5 runs, 0 problems found\nw.yaml\n");
 	cli_free(&run);
 	cluster_close(&c);
 }

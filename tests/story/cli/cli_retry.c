@@ -102,7 +102,7 @@ START_TEST(what_failed_is_done_once_more_with_all_that_waited_for_it)
 		if (round == 0)
 			snprintf(first, sizeof first, "%s", run.out);
 		ck_assert_str_eq(run.out, first);
-		ck_assert_int_eq(strstr(run.err, "task 1 was retried before, as ") != NULL, round > 0);
+		ck_assert_int_eq(strstr(run.err, "task 1 was already retried as task ") != NULL, round > 0);
 	}
 	for (id = 1; id <= FAILED + FAILED * EACH; id++)
 		done_again(id);
@@ -129,7 +129,7 @@ START_TEST(what_was_retried_says_so)
 	cli(&c, &run, "why", "1", NULL);
 	ck_assert_ptr_nonnull(strstr(run.out, "it has ended: failed, exit 1; retried as "));
 	cli(&c, &run, "retry", "1", NULL);
-	ck_assert_ptr_nonnull(strstr(run.err, ", which is failed: dtss retry "));
+	ck_assert_ptr_nonnull(strstr(run.err, " (state: failed); to retry again, run dtss retry "));
 	ck_assert_int_eq(lines("first"), FAILED + 1);
 	cli(&c, &run, "show", "1", NULL);
 	ck_assert_ptr_nonnull(strstr(run.out, "retried_by "));
@@ -148,18 +148,18 @@ END_TEST
 
 START_TEST(whoever_waits_for_what_was_skipped_waits_for_what_took_its_place)
 {
-	static const char line[] = "dtss: task 4 wrote nothing; it was retried, as ";
+	static const char line[] = "dtss: task 4 has no output; it was retried as task ";
 
 	night();
 	cli(&c, &run, "wait", "4", NULL);
-	ck_assert_str_eq(run.err, "dtss: task 4: skipped: dependency on task 1\n");
+	ck_assert_str_eq(run.err, "dtss: task 4: skipped because of its dependency on task 1\n");
 	cli_shell(&c, &run, "dtss retry 2 >again; dtss wait 6"); /* nothing was mended */
-	ck_assert_ptr_nonnull(strstr(run.err, ": skipped: dependency on task "));
+	ck_assert_ptr_nonnull(strstr(run.err, ": skipped because of its dependency on task "));
 	ck_assert_int_eq(run.status, 1);
 	ck_assert_int_eq(lines("second"), 0);
 	ck_assert_int_eq(close(creat(mended, 0600)), 0);
 	cli_shell(&c, &run, "dtss retry 1 >again; dtss wait 4 5 1");
-	ck_assert_ptr_nonnull(strstr(run.err, "dtss: task 4 was retried, as "));
+	ck_assert_ptr_nonnull(strstr(run.err, "dtss: task 4 was retried as task "));
 	ck_assert_int_eq(cli_count(run.err, "\n"), 3);
 	ck_assert_int_eq(run.status, 0);
 	ck_assert_int_eq(lines("second"), EACH);

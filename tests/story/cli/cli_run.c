@@ -104,7 +104,7 @@ START_TEST(what_cannot_be_run_has_the_status_that_a_shell_gives)
 	close(refusing);
 	ck_assert_int_eq(run.status, 125);
 	ck_assert_int_eq(cli_count(run.err, "\n"), 1);
-	ck_assert_ptr_nonnull(strstr(run.err, "start dtssd there, or name another with --url or DTSS_URL"));
+	ck_assert_ptr_nonnull(strstr(run.err, "start dtssd there, or change --url or DTSS_URL"));
 	cli_free(&run);
 	cluster_close(&c);
 }
@@ -171,7 +171,7 @@ START_TEST(a_signal_cancels_and_a_second_one_leaves)
 	cli_start(&c, &run, "run", "--tag", "nobody", "true", NULL);
 	cli_says(&run, 1, "waiting:");
 	cluster_scheduler_kill(&c); /* so the first one cannot be followed */
-	cli_says(&run, 1, "lost the scheduler");
+	cli_says(&run, 1, "); retrying (press Ctrl-C to stop)");
 	ck_assert_int_eq(kill(run.pid, SIGTERM), 0);
 	ck_assert_int_eq(kill(run.pid, SIGINT), 0);
 	cli_end(&c, &run);
@@ -219,7 +219,7 @@ START_TEST(it_survives_the_scheduler_without_losing_or_repeating_a_byte)
 	cli_says(&run, 1, "one\n");
 	for (int i = 0; i < 2; i++) {
 		cluster_kill(&c, c.scheduler, i ? SIGTERM : SIGKILL);
-		cli_says(&run, 1, "lost the scheduler");
+		cli_says(&run, 1, "); retrying (press Ctrl-C to stop)");
 		cluster_scheduler_start(&c);
 		touch(&c, rounds[i]);
 		if (i == 0)
@@ -231,7 +231,7 @@ START_TEST(it_survives_the_scheduler_without_losing_or_repeating_a_byte)
 	ck_assert_str_eq(run.out + 100000 + 4 + 100000, "two\nthree\n");
 	ck_assert_int_eq(cli_count(run.err, "one\n"), 1);
 	ck_assert_int_eq(cli_count(run.err, "two\n"), 1);
-	ck_assert_int_le(cli_count(run.err, "lost the scheduler"), 2);
+	ck_assert_int_le(cli_count(run.err, "); retrying (press Ctrl-C to stop)"), 2);
 	cli_free(&run);
 	cluster_close(&c);
 }
@@ -246,7 +246,7 @@ START_TEST(attempts_follow_each_other_and_the_last_one_counts)
 	cli(&c, &run, "run", "--retries", "1", "sh", "-c", "echo attempt $DTSS_ATTEMPT; exit $((4 + DTSS_ATTEMPT))",
 	    NULL);
 	ck_assert_str_eq(run.out, "attempt 1\nattempt 2\n");
-	ck_assert_str_eq(run.err, "dtss: task 1: attempt 1 ended with exit 5: it starts again\n");
+	ck_assert_str_eq(run.err, "dtss: task 1: attempt 1 ended with exit 5; retrying\n");
 	ck_assert_int_eq(run.status, 6);
 	cli_free(&run);
 	cluster_close(&c);

@@ -63,7 +63,7 @@ START_TEST(a_name_may_stand_before_the_options)
 	ck_assert_ptr_nonnull(strstr(run.out, "[\"rm\",\"--\",\"x\"]"));
 	cli_shell(&c, &run, "dtss schedule add --every 5h rm -- x");
 	ck_assert_str_eq(run.out, "rm\n");
-	ck_assert_ptr_nonnull(strstr(run.err, "rm is taken as the command"));
+	ck_assert_ptr_nonnull(strstr(run.err, "treating \"rm\" as the command"));
 	cli_shell(&c, &run, "dtss schedule add cp --every 5h from to");
 	ck_assert_int_eq(run.status, 2);
 	ck_assert_ptr_nonnull(strstr(run.err, "before the command \"cp\""));
@@ -78,7 +78,7 @@ START_TEST(a_second_trigger_of_a_kind_is_refused)
 		  "dtss schedule add --cron @daily --every 5h true; "
 		  "dtss schedule add --on-signal go --on-file /in/ true; dtss schedule ls");
 	ck_assert_str_eq(run.out, "");
-	ck_assert_int_eq(cli_count(run.err, "expected only one"), 2);
+	ck_assert_int_eq(cli_count(run.err, "a schedule can have only one"), 2);
 	close_all();
 }
 END_TEST
@@ -93,7 +93,7 @@ START_TEST(a_task_awaits_a_signal)
 		  "dtss submit --await go --after 1 -- echo then && dtss why 2");
 	ck_assert_str_eq(run.out, "1\n2\n3\nwaits for signal \"go\"\n");
 	cli_shell(&c, &run, "dtss signal stop");
-	ck_assert_ptr_nonnull(strstr(run.err, "no task waits for stop"));
+	ck_assert_ptr_nonnull(strstr(run.err, "no schedule or task is waiting for signal stop"));
 	cli_shell(&c, &run,
 		  "dtss why 3 && dtss signal go && dtss submit --await go -- true && dtss wait 2 && dtss logs 2");
 	ck_assert_str_eq(run.out, "waits for task 1 to succeed; and for a signal\n4\nthere\n");
@@ -183,10 +183,9 @@ START_TEST(the_last_run_is_at_hand)
 		  "dtss schedule fire sad && dtss wait sad; dtss schedule ls | cut -f8; dtss logs sad; dtss why sad; "
 		  "dtss logs gone; dtss cancel sad");
 	ck_assert_str_eq(run.out, "sad\n1\nfailed, exit 3\nno disk\nit has ended: failed, exit 3\n");
-	ck_assert_str_eq(run.err,
-			 "dtss: schedule sad has not run yet\ndtss: task 1: exit 3\n"
-			 "dtss: gone: expected the id of a task, or the name of a schedule; dtss ls --name finds tasks "
-			 "by theirs\ndtss: sad: expected the id of a task, a number from 1\n");
+	ck_assert_str_eq(run.err, "dtss: schedule sad has not run yet\ndtss: task 1: exit 3\n"
+				  "dtss: \"gone\" is not a task ID or the name of a schedule; to find a task by name, "
+				  "use dtss ls --name\ndtss: invalid task ID \"sad\": expected a positive integer\n");
 	close_all();
 }
 END_TEST
@@ -200,7 +199,7 @@ START_TEST(a_signal_runs_what_waits_for_it_once)
 		  "dtss schedule add --on-signal other -- true && dtss schedule show a");
 	ck_assert_ptr_nonnull(strstr(run.out, "whenever deployed is signalled\n"));
 	cli_shell(&c, &run, "dtss signal nothing");
-	ck_assert_str_eq(run.err, "dtss: no schedule and no task waits for nothing\n");
+	ck_assert_str_eq(run.err, "dtss: no schedule or task is waiting for signal nothing\n");
 	cli_shell(&c, &run,
 		  "dtss signal deployed 'version 7' && dtss wait --label schedule=a && "
 		  "dtss wait --label schedule=b && dtss ls | wc -l && dtss logs 1 && dtss logs 2");
@@ -223,17 +222,17 @@ static const struct {
 	{ "add --every 1h --tz Europe/Berlim -- true", "(did you mean Europe/Berlin?)", 1 },
 	{ "add --every 1h -- taken", "there is a schedule of that name already", 1 },
 	{ "add --cron '@at 2020-01-01' -- true", "cron: expected a time that is still to come", 1 },
-	{ "add --cron @reboot --on-signal go -- true", "@reboot is the signal of one machine", 1 },
+	{ "add --cron @reboot --on-signal go -- true", "@reboot cannot be combined with --on-signal", 1 },
 	{ "add --on-signal go --except today -- true", "except: expected days such as 2026-12-24", 1 },
 	{ "add --every 1h --on '' -- true", "--on: expected a name of 1 to", 2 },
 	{ "import --on '' tab", "--on: expected a name of 1 to", 2 },
 	{ "edit taken --every ''", "cron: expected an expression, or a signal", 1 },
-	{ "backfill taken --from 2001-01-01", "more than 10000 times: expected a shorter span", 1 },
-	{ "edit taken --name other", "a schedule keeps its name", 2 },
-	{ "edit taken", "expected an option that says what to change", 2 },
+	{ "backfill taken --from 2001-01-01", "more than 10000 scheduled times; shorten it", 1 },
+	{ "edit taken --name other", "a schedule cannot be renamed", 2 },
+	{ "edit taken", "nothing to change: specify an option", 2 },
 	{ "edit nobody --every 1h", "there is no schedule nobody", 1 },
 	{ "fire nobody", "there is no schedule nobody", 1 },
-	{ "backfill taken", "expected --from TIME", 2 },
+	{ "backfill taken", "--from TIME is required", 2 },
 };
 
 START_TEST(what_is_wrong_is_said_and_changes_nothing)
@@ -267,12 +266,13 @@ static const char *import(const char *crontab, const char *options)
 START_TEST(a_crontab_moves_in)
 {
 	static const char still[] =
-		"dtss: cron itself still runs these lines until they are taken out of the crontab\n";
+		"dtss: cron still runs these jobs too; remove them from the crontab so that they do not run twice\n";
 
 	cluster_open_with_agent(&c);
 	ck_assert_str_eq(import("0 0 * * *\n0 99 * * * x\n1 1 * * * fine\n", ""), "");
 	ck_assert_int_eq(run.status, 1);
-	ck_assert_ptr_nonnull(strstr(run.err, "tab:1: expected five fields and a command\ntab:2: hours are 0 to 23\n"));
+	ck_assert_ptr_nonnull(
+		strstr(run.err, "tab:1: expected five time fields and a command\ntab:2: hours are 0 to 23\n"));
 	ck_assert_ptr_nonnull(strstr(import("CRON_TZ=Asia/Tokyo\r\nGREETING=hello\r\n\r\n30 2 * * 1  cat; echo "
 					    "$GREETING 100\\%%one%two\r\n@hourly /bin/true\r\n",
 					    ""),
@@ -294,7 +294,7 @@ START_TEST(a_crontab_moves_in)
 	cli_shell(&c, &run, "cp tab copy && dtss schedule import copy");
 	ck_assert_msg(strstr(run.out, "1\tleft out\ttrue-") && strstr(run.out, "/tab\n"), "%s%s", run.out, run.err);
 	cli_shell(&c, &run, "dtss schedule import --help");
-	ck_assert_ptr_nonnull(strstr(run.out, "\nCron itself still runs these lines until "));
+	ck_assert_ptr_nonnull(strstr(run.out, " Cron keeps running the jobs until you remove "));
 	cli_shell(&c, &run, "dtss schedule ls");
 	ck_assert_int_eq(cli_count(run.out, "\n"), 1);
 	close_all();
@@ -343,7 +343,7 @@ START_TEST(a_second_import_doubles_nothing_and_keeps_edits)
 		  "dtss schedule ls | cut -f 2; dtss schedule ls --json | grep -c 'overlap.:.skip.*\"a\":\"b\"'");
 	ck_assert_str_eq(run.out, "@daily\n0 3 * * *\n2\n");
 	cli_shell(&c, &run, "echo '@hourly boot' | dtss schedule import --dry-run -");
-	ck_assert_ptr_nonnull(strstr(run.err, "/tab, runs this command too"));
+	ck_assert_ptr_nonnull(strstr(run.err, "/tab) runs the same command"));
 	close_all();
 }
 END_TEST
@@ -355,7 +355,8 @@ START_TEST(a_line_beyond_a_limit_stops_the_whole_import)
 		&c, &run,
 		"printf '@daily fine\\n@daily %0300000d\\n%0300d * * * * x\\n' 0 0 | dtss schedule import - || dtss schedule ls");
 	ck_assert_str_eq(run.out, "");
-	ck_assert_msg(strstr(run.err, "-:2: ") && strstr(run.err, "-:3: expected times of at most 256"), "%s", run.err);
+	ck_assert_msg(strstr(run.err, "-:2: ") && strstr(run.err, "-:3: the cron expression is longer than 256"), "%s",
+		      run.err);
 	close_all();
 }
 END_TEST

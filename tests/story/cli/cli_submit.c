@@ -79,13 +79,13 @@ static const struct {
 	  "dtss: unknown field \"[1].arg\" (did you mean \"argv\"?)\n" },
 	{ "--file", "{\"command\":\"make\"}",
 	  "dtss: line 1: unknown field \"command\" (did you mean \"argv\"?)\n"
-	  "dtss: 1 of 1 tasks is wrong: none was submitted; a task is such as {\"argv\": [\"sleep\", \"5\"]}\n" },
+	  "dtss: 1 of 1 tasks is invalid, so nothing was submitted; a valid task looks like {\"argv\": [\"sleep\", \"5\"]}\n" },
 	{ "--file", "{\"argv\":[", "dtss: line 1: this is not JSON: " },
 	{ "--file", "\n{\"argv\":[\"gr\xFC\xDF\"]}", "dtss: line 2: expected text in UTF-8" },
 	{ "--file", "\n\n", "dtss: --file: there is no task in " },
 	{ "--lines", "# nothing\n\n", "dtss: --lines: there is no task in " },
 	{ "--lines", "echo a\necho gr\xFC\xDF\n", "dtss: line 2: expected text in UTF-8" },
-	{ "--lines", "echo a\necho b\rrm c\n", "dtss: line 2: there is a carriage return within" },
+	{ "--lines", "echo a\necho b\rrm c\n", "dtss: line 2: carriage return in the middle of the line" },
 };
 
 START_TEST(a_mark_in_front_does_not_count_over_http_either)
@@ -148,7 +148,7 @@ START_TEST(the_same_file_is_new_work_and_with_its_key_it_goes_on)
 	ck_assert_ptr_nonnull(strstr(run.err, "dtss: line 2: queue: "));
 	ck_assert_ptr_null(strstr(run.err, "line 3"));
 	ck_assert_ptr_nonnull(
-		strstr(run.err, "1 of 3 tasks were submitted; to go on, submit the same file with --key k"));
+		strstr(run.err, "1 of 3 tasks were submitted; to resume, submit the same file with --key k"));
 	cli(&c, &run, "cancel", "1", "2", NULL);
 	cli(&c, &run, "submit", "--key", "k", "--lines", file_with("echo 1\necho 2\necho 3\n"), NULL);
 	ck_assert_str_eq(run.out, "5\n6\n7\n");

@@ -70,7 +70,7 @@ START_TEST(wait_goes_on_when_the_scheduler_is_back)
 	cli_start(&c, &run, "wait", "1", "2", NULL);
 	cli_says(&run, 1, "task 1: exit 1"); /* so the scheduler has answered it */
 	cluster_scheduler_kill(&c);
-	cli_says(&run, 1, "lost the scheduler");
+	cli_says(&run, 1, "); retrying (press Ctrl-C to stop)");
 	cluster_scheduler_start(&c);
 	close(creat(go, 0600));
 	cli_end(&c, &run);
@@ -124,7 +124,7 @@ START_TEST(what_strangers_wrote_is_harmless_on_a_terminal)
 	cli(&c, &run, "show", "1", NULL);
 	ck_assert_ptr_null(strchr(run.out, '\033'));
 	cli(&c, &run, "submit", "--name", "\xff", "true", NULL);
-	ck_assert_ptr_nonnull(strstr(run.err, "--name: expected text in UTF-8"));
+	ck_assert_ptr_nonnull(strstr(run.err, "--name: invalid UTF-8"));
 	ck_assert_int_eq(run.status, 2);
 	close_all();
 }
@@ -146,7 +146,7 @@ START_TEST(what_failed_says_how)
 	cli(&c, &run, "ls", "--state", "failed", "--columns", "id,reason", NULL);
 	ck_assert_msg(begins(run.out, "1\tno such\\x1b thing\n2\t-\n3\t"), "%s", run.out);
 	cli(&c, &run, "why", "1", NULL);
-	ck_assert_str_eq(run.out, "it has ended: failed, exit 3; its last words: no such\\x1b thing\n");
+	ck_assert_str_eq(run.out, "it has ended: failed, exit 3; last output: no such\\x1b thing\n");
 	cli(&c, &run, "why", "2", "3", "4", NULL);
 	ck_assert(begins(run.out, "2: it has ended: failed, signal 9\n3: it has ended: failed, "));
 	ck_assert_ptr_nonnull(strstr(run.out, "no-such-program"));
@@ -223,7 +223,7 @@ START_TEST(tasks_are_shown_explained_and_steered)
 	cli(&c, &run, "cancel", "1", NULL);
 	ck_assert_str_eq(run.err, "dtss: task 1 has ended: it is cancelled\n");
 	cli(&c, &run, "run", "--after", "1", "true", NULL);
-	ck_assert_str_eq(run.err, "dtss: task 2: skipped: dependency on task 1\n");
+	ck_assert_str_eq(run.err, "dtss: task 2: skipped because of its dependency on task 1\n");
 	ck_assert_int_eq(run.status, 125);
 	cli(&c, &run, "retry", "1", NULL);
 	ck_assert_str_eq(run.out, "3\n");
@@ -292,7 +292,7 @@ START_TEST(a_token_is_asked_for_and_taken)
 	chmod(path, 0600);
 	dtssd_start(&d, "--token-file", path, NULL);
 	cli(&c, &run, "--url", d.url, "ls", NULL);
-	ck_assert_ptr_nonnull(strstr(run.err, "wants a token: give its token with --token-file or DTSS_TOKEN"));
+	ck_assert_ptr_nonnull(strstr(run.err, "requires a token; pass its token with --token-file or DTSS_TOKEN"));
 	ck_assert_int_eq(cli_count(run.err, "\n"), 1);
 	ck_assert_int_eq(run.status, 1);
 	cli(&c, &run, "run", "--url", d.url, "true", NULL);
@@ -302,7 +302,7 @@ START_TEST(a_token_is_asked_for_and_taken)
 	ck_assert_int_eq(run.status, 0);
 	setenv("DTSS_TOKEN", "fedcba9876543210fedcba9876543210", 1);
 	cli(&c, &run, "ls", "--url", d.url, NULL);
-	ck_assert_ptr_nonnull(strstr(run.err, "does not know this token"));
+	ck_assert_ptr_nonnull(strstr(run.err, "rejected the token"));
 	unsetenv("DTSS_TOKEN");
 	ck_assert_int_eq(dtssd_stop(&d, SIGTERM), 0);
 	dtssd_clean(&d);
@@ -333,11 +333,12 @@ START_TEST(mistakes_are_told_with_what_was_meant)
 {
 	cluster_open(&c, NULL);
 	cli(&c, &run, "rum", "true", NULL);
-	ck_assert_str_eq(run.err, "dtss: no command rum (did you mean run?); try dtss --help\n");
+	ck_assert_str_eq(run.err, "dtss: unknown command rum (did you mean run?); try dtss --help\n");
 	cli(&c, &run, "list", NULL); /* as others call it */
-	ck_assert_str_eq(run.err, "dtss: no command list (did you mean ls?); try dtss --help\n");
+	ck_assert_str_eq(run.err, "dtss: unknown command list (did you mean ls?); try dtss --help\n");
 	cli(&c, &run, "schedule", "delete", "backup", NULL);
-	ck_assert_str_eq(run.err, "dtss: no command schedule delete (did you mean schedule rm?); try dtss --help\n");
+	ck_assert_str_eq(run.err,
+			 "dtss: unknown command schedule delete (did you mean schedule rm?); try dtss --help\n");
 	cli(&c, &run, "submit", "--workdir", "x", "true", NULL);
 	ck_assert_ptr_nonnull(strstr(run.err, "unknown option --workdir (did you mean --cwd?)"));
 	ck_assert_int_eq(run.status, 2);

@@ -124,8 +124,7 @@ START_TEST(called_again_or_at_the_same_time_it_starts_one_of_each)
 	ck_assert_msg(cli_count(run.out, "\n") == 1, "%s", run.out);
 	shell("dtss up | cmp - 1", 0);
 	shell(UP " --slots 7", 1);
-	ck_assert_ptr_nonnull(
-		strstr(run.err, "dtss-agent runs already, without --slots 7: end it with dtss down first"));
+	ck_assert_ptr_nonnull(strstr(run.err, "dtss-agent is already running without --slots 7; run dtss down first"));
 	cli_free(&run);
 }
 END_TEST
@@ -142,7 +141,7 @@ START_TEST(after_a_crash_it_starts_what_is_missing_where_it_was)
 	crash(&home.scheduler);
 	port = keep_port(url);
 	shell("dtss ls", 1);
-	snprintf(wanted, sizeof wanted, "dtss: no scheduler at %s: `dtss up` starts one\n", url);
+	snprintf(wanted, sizeof wanted, "dtss: no scheduler is running at %s; start one with `dtss up`\n", url);
 	ck_assert_str_eq(run.err, wanted);
 	shell("dtss run -- true", 125);
 	ck_assert_str_eq(run.err, wanted);
@@ -161,8 +160,8 @@ END_TEST
 
 START_TEST(what_was_chosen_stays_until_something_else_is)
 {
-	const char *before = "dtss: as before, with --slots 3 --tags gpu,x --resource disk=5 --listen 127.0.0.1:0; "
-			     "--defaults forgets that\n";
+	const char *before = "dtss: using saved options: --slots 3 --tags gpu,x --resource disk=5 --listen 127.0.0.1:0 "
+			     "(discard them with --defaults)\n";
 
 	shell("dtss up --slots 3 --tags gpu,x --resource disk=5 --listen 127.0.0.1:0", 0);
 	ck_assert_str_eq(run.err, "");
@@ -179,14 +178,14 @@ START_TEST(what_was_chosen_stays_until_something_else_is)
 	ck_assert_str_eq(run.err, "");
 	shell("dtss down; dtss up --slots many; dtss up --slots 2 --tags x", 0);
 	ck_assert_ptr_nonnull(strstr(run.out, " with 2 slots;"));
-	ck_assert_ptr_nonnull(strstr(run.err, "\ndtss: as before, with --resource disk=5 --listen 127.0.0.1:0; "));
+	ck_assert_ptr_nonnull(strstr(run.err, "\ndtss: using saved options: --resource disk=5 --listen 127.0.0.1:0 "));
 	shell("dtss up --defaults", 1);
-	ck_assert_str_eq(run.err, "dtss: dtss-agent runs already, with --slots 2: end it with dtss down first\n");
+	ck_assert_str_eq(run.err, "dtss: dtss-agent is already running with --slots 2; run dtss down first\n");
 	shell("dtss down; " UP " --defaults", 0);
 	ck_assert_str_eq(run.err, "");
 	crash(&home.agent);
 	shell("dtss up", 0);
-	ck_assert_str_eq(run.err, "dtss: as before, with --listen 127.0.0.1:0; --defaults forgets that\n");
+	ck_assert_str_eq(run.err, "dtss: using saved options: --listen 127.0.0.1:0 (discard them with --defaults)\n");
 	cli_free(&run);
 }
 END_TEST
@@ -224,17 +223,17 @@ START_TEST(what_does_not_start_says_why_and_leaves_nothing)
 	ck_assert_int_eq(listen(port, 1), 0);
 	snprintf(script, sizeof script, "dtss up --listen 127.0.0.1:%u", port_of(port));
 	shell(script, 1);
-	ck_assert_ptr_nonnull(strstr(run.err, "dtss: dtssd does not start: cannot listen on 127.0.0.1:"));
+	ck_assert_ptr_nonnull(strstr(run.err, "dtss: dtssd failed to start: cannot listen on 127.0.0.1:"));
 	ck_assert_int_eq(cli_count(run.err, "\n"), 1);
 	close(port);
 	shell(UP " --slots many", 1);
-	ck_assert_ptr_nonnull(strstr(run.err, "dtss: dtss-agent does not start: --slots: expected a number"));
+	ck_assert_ptr_nonnull(strstr(run.err, "dtss: dtss-agent failed to start: --slots: expected a number"));
 	ck_assert_int_eq(service_pid(&home.scheduler) + service_pid(&home.agent), 0);
 	shell("dtss up --config none", 2);
 	shell("cp \"$(command -v dtss)\" . && PATH=/usr/bin:/bin ./dtss up --listen 127.0.0.1:0", 1);
-	ck_assert_ptr_nonnull(strstr(run.err, "there is no such program beside dtss, nor in PATH"));
+	ck_assert_ptr_nonnull(strstr(run.err, "program not found in the directory of dtss or in PATH"));
 	shell("chmod 777 state/dtss; " UP, 1);
-	ck_assert_ptr_nonnull(strstr(run.err, "others may write the state directory"));
+	ck_assert_ptr_nonnull(strstr(run.err, "is writable by other users; fix this with chmod 700"));
 	shell("chmod 700 state/dtss", 0);
 	cli_free(&run);
 }

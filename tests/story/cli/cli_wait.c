@@ -88,10 +88,10 @@ START_TEST(nothing_to_wait_for_is_no_success)
 {
 	cluster_open(&c, NULL);
 	cli(&c, &run, "wait", "--queue", "nigth", NULL);
-	ck_assert_str_eq(run.err, "dtss: there is no such task\n");
+	ck_assert_str_eq(run.err, "dtss: no tasks match the filters\n");
 	ck_assert_int_eq(run.status, 1);
 	cli(&c, &run, "wait", NULL);
-	ck_assert_ptr_nonnull(strstr(run.err, "expected ids of tasks, or filters"));
+	ck_assert_ptr_nonnull(strstr(run.err, "specify either task IDs or filters"));
 	ck_assert_int_eq(run.status, 2);
 	cli(&c, &run, "wait", "1", "--queue", "night", NULL);
 	ck_assert_int_eq(run.status, 2);

@@ -78,48 +78,51 @@ END_TEST
 /* What is wrong, and what is said of it: no scheduler is needed. */
 static const char *const mistakes[][2] = {
 	{ "tasks:\n  a: {run: x, after: c}\n  b: {run: x, after: a}\n  c: {run: x, after: b}\n",
-	  "w:3: expected no cycle: a -> b -> c -> a\n" },
-	{ "tasks:\n  a: {run: x, after: a}\n", "w:2: expected no cycle: a -> a\n" },
+	  "w:3: dependency cycle: a -> b -> c -> a\n" },
+	{ "tasks:\n  a: {run: x, after: a}\n", "w:2: dependency cycle: a -> a\n" },
 	{ "tasks:\n  a: {run: cp a, b c}\n",
-	  "w:2: there is no \"b c\": within {}, a text that has a comma stands in quotes\n" },
+	  "w:2: unknown key \"b c\"; inside {}, put a string that contains a comma in quotes\n" },
 	{ "tasks:\n  extract: x\n  b: {run: x, after: extrct}\n",
 	  "w:3: there is no task extrct (did you mean extract?)\n" },
 	{ "tasks:\n  a: {run: x, after: finally}\nfinally: y\n",
-	  "w:2: nothing can wait for finally, which runs behind all others\n" },
+	  "w:2: a task cannot depend on \"finally\", which runs after all other tasks\n" },
 	{ "tasks:\n  a:\n    run: x\n    timeut: 5s\n", "w:4: there is no \"timeut\" (did you mean timeout?)\n" },
 	{ "tasks:\n  a: {run: x, retry: {attempts: 3}}\n",
 	  "w:2: there is no \"attempts\" (did you mean attempts_max?)\n" },
-	{ "tasks:\n  a:\n\trun: x\n", "w:3: there is a tab in front of a word: YAML wants blanks there\n" },
+	{ "tasks:\n  a:\n\trun: x\n", "w:3: tab in the indentation; YAML requires spaces\n" },
 	{ "tasks:\n  a: x\n  a: y\n", "w:3: a stands in line 2 already\n" },
-	{ "tasks:\n  a: echo b: c\n",
-	  "w:2: there is a second \": \" in the line: put quotes around what it belongs to\n" },
+	{ "tasks:\n  a: echo b: c\n", "w:2: unexpected \": \" in a value; put the value in quotes\n" },
 	{ "tasks:\n  a: {run: x, timeout: soon}\n", "w:2: expected a time such as 90s, 500ms or 2h, up to a year\n" },
-	{ "tasks:\n  a: {run: x, timeout_ms: 1e3}\n", "w:2: expected a whole number, such as 10, not \"1e3\"\n" },
-	{ "tasks:\n  a: {after: 12}\n", "w:2: expected run: what it is to do\n" },
+	{ "tasks:\n  a: {run: x, timeout_ms: 1e3}\n", "w:2: expected an integer, such as 10, not \"1e3\"\n" },
+	{ "tasks:\n  a: {after: 12}\n", "w:2: the task has no command; add \"run:\"\n" },
 	{ "set: {day: }\ntasks:\n  a: [x, $day]\n", "w:1: expected --set day=VALUE\n" },
-	{ "set: {day: 1}\ntasks:\n  a: [x, $dya]\n", "w:3: set has no value dya (did you mean day?); " },
-	{ "set: [day]\ntasks: {a: x}\n", "w:1: set: expected names with values" },
-	{ "tasks: [x]\n", "w:1: expected tasks, each with its name and what it does" },
-	{ "tasks:\n  - name: a\n    run: x\n", "w:2: expected tasks, each with its name and what it does, not a list" },
-	{ "tasks:\n  a:\n    - make all\n    - make test\n", "w:3: a list is one program and its arguments" },
-	{ "tasks:\n  a:\n    - run: x\n", "w:3: expected a program here; members such as \"run:\" have no \"- \"" },
-	{ "tasks:\n  a:\n  run: x\n", "w:2: expected what it is to do" },
-	{ "build: make\n", "w:1: there is no \"tasks:\"" },
+	{ "set: {day: 1}\ntasks:\n  a: [x, $dya]\n", "w:3: unknown parameter dya (did you mean day?); " },
+	{ "set: [day]\ntasks: {a: x}\n", "w:1: set: expected a mapping of parameters" },
+	{ "tasks: [x]\n", "w:1: tasks: expected a mapping of task names to commands" },
+	{ "tasks:\n  - name: a\n    run: x\n", "w:2: tasks: expected a mapping of task names to commands, not a list" },
+	{ "tasks:\n  a:\n    - make all\n    - make test\n", "w:3: a list must be one program and its arguments" },
+	{ "tasks:\n  a:\n    - run: x\n",
+	  "w:3: expected a program name; remove the \"- \" before keys such as \"run:\"" },
+	{ "tasks:\n  a:\n  run: x\n", "w:2: the task has no command; write one after its name" },
+	{ "build: make\n", "w:1: missing \"tasks:\"" },
 	{ "tasks:\n  a: x\n  b: {run: x, after: failed:a}\n",
 	  "w:3: expected ok, any, notok, except, started or each before the colon, not \"failed\" (did you mean notok?)" },
-	{ "tasks:\n  a: x\n  finally: y\n", "w:3: finally stands beside tasks" },
+	{ "tasks:\n  a: x\n  finally: y\n", "w:3: \"finally\" must be at the same level as \"tasks\"" },
 	{ "tasks:\n  a: x\nfinaly: y\n", "w:3: there is no \"finaly\" (did you mean finally?)" },
 	{ "tasks:\n  a: x\n  b: {run: y, after: [notok: a]}\n",
-	  "w:3: after: expected names such as load or notok:load" },
-	{ "tasks:\n  a: x\n  b: {run: y, array: 1-2, after: each:a}\n", "w:3: each:a: that task has no array" },
-	{ "set: {day: 1}\ntasks:\n  a: day=2; echo $day\n  b: ls --day ${day}\n", "w:4: the shell does not know $day" },
-	{ "```yaml\ntasks: {a: x}\n```\n", "w:1: a line that begins with ``` is neither" },
-	{ "tasks:\n  a: x\n  b:\u00A0y\n  c: z\n", "w:3: there is a no-break space" },
+	  "w:3: after: expected task names such as load or notok:load" },
+	{ "tasks:\n  a: x\n  b: {run: y, array: 1-2, after: each:a}\n", "w:3: each:a: that task is not an array" },
+	{ "set: {day: 1}\ntasks:\n  a: day=2; echo $day\n  b: ls --day ${day}\n",
+	  "w:4: parameter $day is not expanded in a shell command" },
+	{ "```yaml\ntasks: {a: x}\n```\n", "w:1: a line that starts with ``` is not valid" },
+	{ "tasks:\n  a: x\n  b:\u00A0y\n  c: z\n", "w:3: no-break space (U+00A0) after a colon" },
 	{ "tasks:\n  a: \xE9 x\n", "w:2: expected text in UTF-8" },
 	{ "make\nmake test\n", "w:1: expected \"tasks:\"" },
-	{ "tasks:\n  a: x\n---\ntasks:\n  b: y\n", "w:3: a second document begins here: expected one in a file\n" },
-	{ "tasks: &t\n  a: *t\n", "w:2: *t: it would stand within itself\n" },
-	{ "after: 1\ntasks:\n  a: x\n", "w:1: after belongs to one task, below tasks\n" },
+	{ "tasks:\n  a: x\n---\ntasks:\n  b: y\n",
+	  "w:3: a second YAML document starts here; a file must contain only one\n" },
+	{ "tasks: &t\n  a: *t\n", "w:2: alias *t is used inside its own anchor\n" },
+	{ "after: 1\ntasks:\n  a: x\n",
+	  "w:1: after cannot be set for the whole workflow; move it into a task under \"tasks:\"\n" },
 	{ "a: &a [x,x,x,x,x,x,x,x,x]\nb: &b [*a,*a,*a,*a,*a,*a,*a,*a]\nc: &c [*b,*b,*b,*b,*b,*b,*b,*b]\n"
 	  "d: &d [*c,*c,*c,*c,*c,*c,*c,*c]\ne: &e [*d,*d,*d,*d,*d,*d,*d,*d]\nf: &f [*e,*e,*e,*e,*e,*e,*e,*e]\n"
 	  "g: [*f,*f,*f,*f,*f,*f]\n",
@@ -193,7 +196,7 @@ START_TEST(every_example_of_the_page_is_one)
 		if (strstr(at, "tasks:")) {
 			save("w", at);
 			cli_shell(&c, &run, "dtss graph --set db=x w");
-			if (strstr(run.err, "has no value db"))
+			if (strstr(run.err, "has no parameter db"))
 				cli_shell(&c, &run, "dtss graph w");
 			ck_assert_msg(run.status == 0, "%s: %s", at, run.err);
 			count++;
@@ -213,11 +216,11 @@ START_TEST(what_does_not_exist_is_named)
 		&c, &run,
 		"for verb in cancel retry; do dtss $verb --group nihgt; echo $?; done; dtss submit --after 9999 true");
 	ck_assert_str_eq(run.out, "1\n1\n");
-	ck_assert_str_eq(run.err, "dtss: there is no group nihgt: dtss group ls lists them\n"
-				  "dtss: there is no group nihgt: dtss group ls lists them\n"
+	ck_assert_str_eq(run.err, "dtss: group nihgt does not exist; use dtss group ls to list the groups\n"
+				  "dtss: group nihgt does not exist; use dtss group ls to list the groups\n"
 				  "dtss: after: expected ids of tasks that exist: there is no task 9999\n");
 	cli_shell(&c, &run, "dtss cancel --array $(dtss submit true)");
-	ck_assert_str_eq(run.err, "dtss: task 1 is no array\n");
+	ck_assert_str_eq(run.err, "dtss: task 1 is not an array\n");
 	ck_assert_int_eq(run.status, 1);
 	close_all();
 }

@@ -31,10 +31,12 @@ static const struct {
 	{ "0 0 * * * mail -s 50\\% x%one%two",
 	  0,
 	  { .kind = CRONTAB_JOB, .when = "0 0 * * *", .command = "mail -s 50% x", .input = "one\ntwo" } },
-	{ "0 0 * * *", 0, { .kind = CRONTAB_WRONG, .reason = "expected five fields and a command" } },
-	{ "0 0 * * * root", 1, { .kind = CRONTAB_WRONG, .reason = "expected a user and a command" } },
+	{ "0 0 * * *", 0, { .kind = CRONTAB_WRONG, .reason = "expected five time fields and a command" } },
+	{ "0 0 * * * root",
+	  1,
+	  { .kind = CRONTAB_WRONG, .reason = "expected a user name and a command after the time fields" } },
 	{ "0 25 * * * x", 0, { .kind = CRONTAB_WRONG, .reason = "hours are 0 to 23" } },
-	{ "hello", 0, { .kind = CRONTAB_WRONG, .reason = "expected five fields and a command" } },
+	{ "hello", 0, { .kind = CRONTAB_WRONG, .reason = "expected five time fields and a command" } },
 };
 
 static void same(const char *a, const char *b)
