@@ -36,7 +36,7 @@ static void boot_told(struct boot *b)
 
 	b->wanted = 0;
 	if (!f || fprintf(f, "%s\n", b->id) < 0)
-		log_line(LOG_WARNING, "cannot write %s: the next start of this agent counts as one of the machine",
+		log_line(LOG_WARNING, "cannot write %s; the next start of this agent will be treated as a reboot",
 			 b->file);
 	if (f)
 		fclose(f);

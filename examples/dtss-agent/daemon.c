@@ -39,7 +39,7 @@ static void daemon_reap(struct agent_daemon *d, struct dtss_time now)
 			continue;
 		(void)waitpid(info.si_pid, NULL, 0);
 		if (info.si_pid == d->guard.pid && guard_start(&d->guard, &d->journal) < 0)
-			log_line(LOG_WARNING, "the guard process died and cannot be started again");
+			log_line(LOG_WARNING, "the guard process died and cannot be restarted");
 	}
 }
 
@@ -63,10 +63,13 @@ static void daemon_told_to_end(struct agent_daemon *d, struct dtss_time now)
 	}
 	dtss_agent_stats(d->engine, &stats);
 	if (d->signals == 1)
-		log_line(LOG_INFO, "ending: %s may go on for %llu s, and what is left then is given back",
+		log_line(LOG_INFO,
+			 "shutting down: waiting for %s for up to %llu s; unfinished tasks then return to the "
+			 "scheduler",
 			 daemon_tasks(stats.running, tasks), (unsigned long long)grace_ms / 1000);
 	else
-		log_line(LOG_INFO, "ending at once, and giving back %s", daemon_tasks(stats.running, tasks));
+		log_line(LOG_INFO, "shutting down immediately and returning %s to the scheduler",
+			 daemon_tasks(stats.running, tasks));
 	(void)dtss_agent_drain(d->engine, now, grace_ms); /* it cannot fail */
 	for (struct attempt *a = d->attempts.first; a && d->signals > 1; a = a->next)
 		if (a->stop == 1) /* one that had SIGTERM already; the others get their STOP now */
@@ -83,13 +86,13 @@ static void daemon_reload(struct agent_daemon *d)
 	struct token token = { 0 };
 
 	if (!path)
-		log_line(LOG_INFO, "SIGHUP: there is no token file to read again; options need a restart");
+		log_line(LOG_INFO, "SIGHUP: no token file to reload; changing options requires a restart");
 	else if (token_read(&token, path, &problem) < 0)
-		log_line(LOG_ERROR, "SIGHUP: the token stays as it is: %s", problem.sentence);
+		log_line(LOG_ERROR, "SIGHUP: reload failed, keeping the current token: %s", problem.sentence);
 	else if (post_client_token(&d->client, token.text) < 0)
-		log_line(LOG_ERROR, "SIGHUP: the token stays as it is: out of memory");
+		log_line(LOG_ERROR, "SIGHUP: reload failed, keeping the current token: out of memory");
 	else
-		log_line(LOG_INFO, "SIGHUP: the token was read again; options need a restart");
+		log_line(LOG_INFO, "SIGHUP: reloaded the token; changing options requires a restart");
 }
 
 static void daemon_signals(struct agent_daemon *d, struct dtss_time now)
@@ -131,10 +134,12 @@ static void daemon_last(struct agent_daemon *d)
 	int rc = last ? last_write(d->last, last) : 0;
 
 	if (rc < 0) {
-		log_line(LOG_ERROR, "how the last tasks ended will not be known: %s: %s", d->last, strerror(-rc));
+		log_line(LOG_ERROR, "cannot save the unreported task outcomes, so they are lost: %s: %s", d->last,
+			 strerror(-rc));
 		d->status = 1;
 	} else if (last) {
-		log_line(LOG_INFO, "no scheduler was there to be told how %s ended: the next start of this agent does",
+		log_line(LOG_INFO,
+			 "could not report the outcome of %s to a scheduler; the agent will retry on its next start",
 			 daemon_tasks((uint32_t)last->u.heartbeat.report_count, tasks));
 	}
 }
@@ -152,19 +157,20 @@ static void daemon_link(struct agent_daemon *d)
 		return;
 	d->link = (int)link;
 	if (link == AGENT_LINK_UP) {
-		log_line(LOG_INFO, d->was_up ? "the scheduler at %s is back" : "registered at %s", server);
+		log_line(LOG_INFO,
+			 d->was_up ? "reconnected to the scheduler at %s" : "registered with the scheduler at %s",
+			 server);
 		d->was_up = 1;
 	} else if (link == AGENT_LINK_DOWN) {
-		log_line(LOG_WARNING, "cannot reach the scheduler at %s: %s; it is tried again until it is there",
-			 server, why);
+		log_line(LOG_WARNING, "cannot reach the scheduler at %s: %s; retrying until it responds", server, why);
 	} else if (link == AGENT_LINK_REFUSED && d->was_up) {
-		log_line(LOG_WARNING, "the scheduler at %s refuses this agent: %s; it is tried again", server, why);
+		log_line(LOG_WARNING, "the scheduler at %s rejected this agent: %s; retrying", server, why);
 	} else if (status == 401) {
-		log_line(LOG_ERROR, "the scheduler at %s %s; give its own with --token-file", server,
-			 d->settings->token.text[0] ? "refuses the token" : "wants a token, and this agent has none");
+		log_line(LOG_ERROR, "the scheduler at %s %s; pass the scheduler's token with --token-file", server,
+			 d->settings->token.text[0] ? "rejected the token" : "requires a token");
 		d->over = d->status = 1;
 	} else if (link == AGENT_LINK_REFUSED) {
-		log_line(LOG_ERROR, "the scheduler at %s refuses this agent: %s", server, why);
+		log_line(LOG_ERROR, "the scheduler at %s rejected this agent: %s", server, why);
 		d->over = d->status = 1;
 	}
 }
@@ -173,7 +179,7 @@ static void daemon_link(struct agent_daemon *d)
 static void daemon_result(struct agent_daemon *d, int32_t result)
 {
 	if (result != d->result && result != DTSS_OK && result != DTSS_E_STALE && result != DTSS_E_STATE)
-		log_line(LOG_WARNING, "the scheduler does not take this agent's heartbeats: %s", dtss_strerror(result));
+		log_line(LOG_WARNING, "the scheduler rejects this agent's heartbeats: %s", dtss_strerror(result));
 	d->result = result;
 }
 
@@ -190,7 +196,7 @@ static void daemon_messages(struct agent_daemon *d, struct dtss_time now)
 			d->watched = message->u.answer.watched;
 		}
 		if (rc < 0)
-			log_line(LOG_WARNING, "a message from the scheduler was dropped: %s", dtss_strerror(rc));
+			log_line(LOG_WARNING, "dropped a message from the scheduler: %s", dtss_strerror(rc));
 	}
 	if (agent_transport_wants_heartbeat(d->transport))
 		dtss_agent_again(d->engine, now);
@@ -201,10 +207,10 @@ static void daemon_messages(struct agent_daemon *d, struct dtss_time now)
 
 static void daemon_stale(struct agent_daemon *d, struct dtss_time now)
 {
-	log_line(
-		LOG_ERROR,
-		"a newer agent called %s is registered at %s: this one stops; choose another --name if both are wanted",
-		d->settings->name, d->settings->server);
+	log_line(LOG_ERROR,
+		 "a newer agent named %s has registered at %s, so this agent is stopping; to run "
+		 "both, use a different --name",
+		 d->settings->name, d->settings->server);
 	d->stale = d->status = 1;
 	d->end_ns = now.mono_ns + (d->settings->grace_ms + STOP_REPORT_MS) * NS_PER_MS;
 }
@@ -232,7 +238,7 @@ static void daemon_action(struct agent_daemon *d, struct dtss_time now, const st
 		break;
 	case DTSS_AGENT_RESET:
 		log_line(LOG_WARNING,
-			 "the scheduler has another store: all tasks are stopped, and this agent registers anew");
+			 "the scheduler is using a different store; stopping all tasks and registering again");
 		break;
 	default:
 		break;
@@ -250,9 +256,9 @@ static void daemon_tell_standstill(struct agent_daemon *d)
 	if (stood_ns == d->stood_ns)
 		return;
 	dtss_agent_stats(d->engine, &stats);
-	log_line(LOG_WARNING, "this agent stood still for %llu s%s",
+	log_line(LOG_WARNING, "the agent stalled or was suspended for %llu s%s",
 		 (unsigned long long)((stood_ns - d->stood_ns + 500000000) / 1000000000),
-		 stats.running > 0 ? "; it asks whether what runs here may go on" : "");
+		 stats.running > 0 ? "; asking the scheduler whether the running tasks may continue" : "");
 	d->stood_ns = stood_ns;
 }
 
@@ -265,9 +271,8 @@ static void daemon_tell_alone(struct agent_daemon *d, struct dtss_time now, uint
 	dtss_agent_stats(d->engine, &stats);
 	if (stats.running == 0 || (d->alone_ns && until_ns < d->alone_ns + ALONE_LATER_MS * NS_PER_MS))
 		return;
-	log_line(LOG_INFO, "%s %s on without a scheduler, until about %s at the latest",
-		 daemon_tasks(stats.running, tasks), stats.running == 1 ? "goes" : "go",
-		 clock_text(now, until_ns, until));
+	log_line(LOG_INFO, "%s can keep running without a scheduler until about %s at the latest",
+		 daemon_tasks(stats.running, tasks), clock_text(now, until_ns, until));
 	d->alone_ns = until_ns;
 }
 
@@ -332,7 +337,7 @@ int agent_daemon_run(struct agent_daemon *d)
 			agent_daemon_wait(d, until_ns);
 	}
 	if (attempts_kill(&d->attempts, JOURNAL_KILL_MS) > 0)
-		log_line(LOG_WARNING, "some processes cannot be killed; the next start tries again");
+		log_line(LOG_WARNING, "cannot kill some task processes; the agent will retry on its next start");
 	else
 		attempts_settle(&d->attempts, dtss_now());
 	daemon_last(d);

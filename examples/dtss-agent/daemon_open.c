@@ -28,8 +28,7 @@ static int daemon_open_journal(struct agent_daemon *d, const char *base)
 	snprintf(path, sizeof path, "%s.journal", base);
 	rc = journal_open(&d->journal, path, JOURNAL_LOCK_MS);
 	if (rc == -EBUSY) {
-		log_line(LOG_ERROR,
-			 "an agent called %s is already running with %s; choose another --name or --work-dir",
+		log_line(LOG_ERROR, "an agent named %s is already running in %s; choose another --name or --work-dir",
 			 d->settings->name, d->settings->work_dir);
 		return 1;
 	}
@@ -38,16 +37,17 @@ static int daemon_open_journal(struct agent_daemon *d, const char *base)
 		return 1;
 	}
 	if (d->journal.damaged > 0)
-		log_line(LOG_WARNING, "%zu damaged lines in %s were passed over", d->journal.damaged, path);
+		log_line(LOG_WARNING, "skipped %zu damaged lines in %s", d->journal.damaged, path);
 	count = d->journal.count;
 	left = journal_exterminate(&d->journal, JOURNAL_KILL_MS);
 	if (left > 0) {
-		log_line(LOG_ERROR, "processes of %d tasks of an earlier run cannot be killed; see %s", left, path);
+		log_line(LOG_ERROR, "cannot kill the processes of %d tasks left by a previous run; see %s", left, path);
 		return 1;
 	}
 	if (count > 0)
 		log_line(LOG_WARNING,
-			 "the last agent of this name did not end properly: %zu of its tasks were cleared up", count);
+			 "the previous agent with this name did not shut down cleanly; cleaned up %zu of its tasks",
+			 count);
 	least = d->journal.incarnation + 2; /* The number between is for the farewell of the last agent. */
 	rc = journal_begin(&d->journal, wall_ms > least ? wall_ms : least);
 	if (rc < 0)
@@ -72,12 +72,13 @@ static int daemon_open_way(const struct agent_daemon *d, const struct account *a
 		snprintf(part, sizeof part, "%.*s", (int)(end - d->settings->work_dir), d->settings->work_dir);
 		if (stat(part, &st) == 0 && daemon_may_pass(account, &st))
 			continue;
-		log_line(LOG_ERROR, "--work-dir: user %s cannot enter %s", account->name, part);
+		log_line(LOG_ERROR, "--work-dir: user %s has no permission to enter %s", account->name, part);
 		return 2;
 	}
 	if (account->drop && stat(d->settings->work_dir, &st) == 0 && !daemon_may_pass(account, &st) &&
 	    chmod(d->settings->work_dir, (st.st_mode & 07777) | 0011) < 0) {
-		log_line(LOG_ERROR, "--work-dir: cannot let user %s enter it: %s", account->name, strerror(errno));
+		log_line(LOG_ERROR, "--work-dir: cannot give user %s access to the directory: %s", account->name,
+			 strerror(errno));
 		return 2;
 	}
 	return 0;
@@ -91,7 +92,7 @@ static int daemon_open_dir(struct agent_daemon *d, const char *base)
 		log_line(LOG_WARNING, "cannot remove all of %s: %s", d->dir, strerror(errno));
 	if ((mkdir(d->dir, 0711) < 0 && errno != EEXIST) ||
 	    chmod(d->dir, accounts_drop(&d->accounts) ? 0711 : 0700) < 0) {
-		log_line(LOG_ERROR, "cannot make the directory %s: %s", d->dir, strerror(errno));
+		log_line(LOG_ERROR, "cannot create the directory %s: %s", d->dir, strerror(errno));
 		return 1;
 	}
 	return 0;
@@ -165,7 +166,7 @@ static int daemon_open_engine(struct agent_daemon *d)
 	int rc;
 
 	if (config.tag_count == 0) {
-		log_line(LOG_ERROR, "--users: expected no more than %d users and --tags in all",
+		log_line(LOG_ERROR, "--users: expected at most %d entries in --users and --tags combined",
 			 DTSS_WORKER_TAGS_MAX - 3);
 		return 2;
 	}
@@ -174,7 +175,7 @@ static int daemon_open_engine(struct agent_daemon *d)
 	rc = dtss_agent_create(&d->engine, &config, dtss_mem_libc());
 	last_fini(&last);
 	if (rc < 0) {
-		log_line(LOG_ERROR, "the options do not fit together: %s", dtss_strerror(rc));
+		log_line(LOG_ERROR, "invalid combination of options: %s", dtss_strerror(rc));
 		return 2;
 	}
 	dtss_agent_stats(d->engine, &stats);
@@ -215,7 +216,7 @@ static void daemon_open_boots(struct agent_daemon *d, const char *base)
 
 int agent_daemon_open(struct agent_daemon *d, const struct settings *settings)
 {
-	static const char *const kinds[] = { "none; tasks are found by their session and environment", "version 1",
+	static const char *const kinds[] = { "none (tracking task processes by session and environment)", "version 1",
 					     "version 2" };
 	char base[PATH_LEN_MAX];
 	int rc;
@@ -235,7 +236,7 @@ int agent_daemon_open(struct agent_daemon *d, const struct settings *settings)
 	    (rc = daemon_open_client(d)) != 0 || (rc = daemon_open_guard(d)) != 0)
 		return rc;
 	if (geteuid() == 0 && (!d->accounts.all[0].drop || d->accounts.all[0].uid == 0))
-		log_line(LOG_WARNING, "tasks run as root, and may do anything on this machine");
+		log_line(LOG_WARNING, "tasks run as root and have full control of this machine");
 	daemon_open_boots(d, base);
 	if (watches_init(&d->watches, &d->accounts, settings->name, base, settings->file_quiet_ms) < 0) {
 		log_line(LOG_ERROR, "out of memory");
@@ -254,11 +255,11 @@ int agent_daemon_open(struct agent_daemon *d, const struct settings *settings)
 		.steps_fd = epoll_create1(EPOLL_CLOEXEC),
 	};
 	if (d->attempts.steps_fd < 0) {
-		log_line(LOG_ERROR, "cannot listen to tasks: %s", strerror(errno));
+		log_line(LOG_ERROR, "cannot set up polling for task steps: %s", strerror(errno));
 		return 1;
 	}
-	log_line(LOG_INFO, "agent %s with %u slots, state in %s, control groups: %s", settings->name, settings->slots,
-		 settings->work_dir, kinds[d->cgroups.version]);
+	log_line(LOG_INFO, "starting agent %s with %u slots, work directory %s, control groups: %s", settings->name,
+		 settings->slots, settings->work_dir, kinds[d->cgroups.version]);
 	return 0;
 }
 

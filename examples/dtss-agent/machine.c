@@ -30,10 +30,10 @@ const char *machine_offer(struct machine *m, char *text)
 	if (!equals || equals == text || equals - text > DTSS_NAME_LEN_MAX)
 		return "expected NAME=AMOUNT, such as gpu=2";
 	if (units_amount(equals + 1, DTSS_RESOURCE_AMOUNT_MAX, &amount) != 0)
-		return "expected NAME=AMOUNT, the amount a number from 1, or a size such as 8G";
+		return "expected NAME=AMOUNT, where AMOUNT is a positive integer or a size such as 8G";
 	*equals = '\0';
 	if (machine_find(m, text))
-		return "it was given before";
+		return "the same resource is specified twice";
 	if (m->count == DTSS_RESOURCES_MAX - 2)
 		return "expected at most 14 resources";
 	m->resources[m->count++] = (struct dtss_resource){ .name = text, .amount = (uint64_t)amount };

@@ -15,24 +15,45 @@
 #define PATH_DEFAULT "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
 static const struct option_def defs[] = {
-	{ "server", "URL", "the scheduler, or the file of a store (http://127.0.0.1:8080)" },
-	{ "name", "NAME", "how it knows this agent (the host's name)" },
-	{ "tags", "TAG,TAG", "what this machine has; tasks may ask for tags (none)" },
-	{ "slots", "NUMBER", "tasks at a time (the number of CPUs)" },
-	{ "resource", "NAME=AMOUNT", "what tasks may ask for beside cpu and memory, such as gpu=2; may be repeated" },
-	{ "address", "HOST:PORT", "where this machine serves placements of /api/v1 (nowhere)" },
-	{ "work-dir", "DIR", "journal and the tasks' directories (the state directory)" },
-	{ "path", "PATH", "where programs are looked up (" PATH_DEFAULT ")" },
-	{ "user", "NAME", "run the tasks as this user (the agent's own)" },
-	{ "users", "NAME,NAME", "whom tasks may name with --user: they run as that user (only as --user)" },
-	{ "allow-root", NULL, "run the tasks as root" },
-	{ "token-file", "FILE", "what to show the scheduler (nothing)" },
-	{ "poll", NULL, "poll for work over HTTP, and never ask for a link" },
-	{ "grace", "SECONDS", "between SIGTERM and SIGKILL, and for tasks when the agent ends (10)" },
+	{ "server", "URL",
+	  "connect to the scheduler at URL, or to a shared store file such as ./jobs.db "
+	  "(default: http://127.0.0.1:8080)" },
+	{ "name", "NAME", "register under this worker name (default: the host name)" },
+	{ "tags", "TAG,TAG", "advertise tags that tasks can require (default: none)" },
+	{ "slots", "NUMBER", "run up to NUMBER tasks at once (default: the number of CPUs)" },
+	{ "resource", "NAME=AMOUNT",
+	  "offer a resource, e.g. gpu=2; cpu and memory are detected automatically (repeatable)" },
+	{ "address", "HOST:PORT", "advertise this address to /api/v1 placement clients (default: none)" },
+	{ "work-dir", "DIR",
+	  "keep the journal and task directories in DIR (default: $XDG_STATE_HOME/dtss or "
+	  "~/.local/state/dtss; /var/lib/dtss for root)" },
+	{ "path", "PATH", "search PATH for programs (default: " PATH_DEFAULT ")" },
+	{ "user", "NAME", "run tasks as user NAME (default: the agent's user)" },
+	{ "users", "NAME,NAME", "let tasks choose one of these users with their --user option (default: none)" },
+	{ "allow-root", NULL, "allow tasks to run as root" },
+	{ "token-file", "FILE", "read the bearer token from FILE (default: no token)" },
+	{ "poll", NULL, "poll for work over HTTP instead of using the link protocol" },
+	{ "grace", "SECONDS",
+	  "wait this long between SIGTERM and SIGKILL, and for running tasks at shutdown (default: 10)" },
 	{ "file-quiet", "SECONDS",
-	  "a file that a schedule waits for is whole when it does not change for so long (10)" },
-	{ "log-format", "FORMAT", "text or json, on stderr (text)" },
-	{ "log-file", "FILE", "where to log, 8 MiB and as much in FILE.old (stderr)" },
+	  "treat a watched file as complete after it is unchanged for this long (default: 10)" },
+	{ "log-format", "FORMAT", "log as text or json (default: text)" },
+	{ "log-file", "FILE", "log to FILE and rotate it to FILE.old at 8 MiB (default: stderr)" },
+};
+
+static const struct option_group groups[] = {
+	{ "Connection", "server token-file name poll address" },
+	{ "Capacity", "slots tags resource" },
+	{ "Task execution", "user users allow-root work-dir path grace file-quiet" },
+	{ "Logging", "log-format log-file" },
+	{ NULL, NULL },
+};
+
+static const struct option_example examples[] = {
+	{ "Run up to four tasks at once for the scheduler on this machine", "dtss-agent --slots 4" },
+	{ "Offer two GPUs to a remote scheduler",
+	  "dtss-agent --server http://10.0.0.1:8080 --token-file token --tags cuda --resource gpu=2" },
+	{ NULL, NULL },
 };
 
 static const char *read_number(const char *value, uint64_t min, uint64_t max, uint64_t *ret)
@@ -56,7 +77,7 @@ static const char *read_tag(struct settings *s, char *tag)
 {
 	tag = saved_unquote(saved_trim(tag));
 	if (!tag[0] || strlen(tag) > DTSS_TAG_LEN_MAX)
-		return "expected tags of 1 to 64 bytes, with commas between them";
+		return "expected a comma-separated list of tags of 1 to 64 bytes each";
 	if (!saved_is_utf8(tag))
 		return "expected tags in UTF-8";
 	if (s->tag_count == DTSS_WORKER_TAGS_MAX)
@@ -102,10 +123,10 @@ static const char *read_name(struct settings *s, const char *value)
 
 	s->name = value;
 	if (len == 0 || len > DTSS_NAME_LEN_MAX - 32 || value[0] == '.' || strcspn(value, "/") < len)
-		return "expected 1 to 223 bytes without a slash, and no dot in front";
+		return "expected a name of 1 to 223 bytes with no slash and no leading dot";
 	for (size_t i = 0; i < len; i++)
 		if ((unsigned char)value[i] <= ' ' || value[i] == 0x7f)
-			return "expected no spaces and no control characters";
+			return "expected a name without spaces or control characters";
 	return NULL;
 }
 
@@ -118,7 +139,7 @@ static const char *read_path(struct settings *s, const char *value)
 	s->path = value;
 	return value[0] == '/' && count <= SPAWN_PATHS_MAX ?
 		       NULL :
-		       "expected up to 64 absolute directories with colons between them";
+		       "expected a colon-separated list of up to 64 absolute directories";
 }
 
 /* The name of a host is none: it would be made. */
@@ -139,7 +160,7 @@ static const char *set(void *ctx, const char *name, const char *value)
 		s->server = value;
 		refusal = strncmp(value, "http://", 7) == 0 || strncmp(value, "https://", 8) == 0 || is_file(value) ?
 				  NULL :
-				  "expected http://HOST:PORT, or the file of a store such as ./jobs.db";
+				  "expected http://HOST:PORT, or the path of a store file such as ./jobs.db";
 	} else if (strcmp(name, "name") == 0) {
 		refusal = read_name(s, value);
 	} else if (strcmp(name, "tags") == 0) {
@@ -175,7 +196,7 @@ static const char *set(void *ctx, const char *name, const char *value)
 		s->token_file = value;
 	} else if (strcmp(name, "log-file") == 0) {
 		s->log_file = value;
-		refusal = value[0] ? NULL : "expected a file";
+		refusal = value[0] ? NULL : "expected a file name";
 	} else {
 		s->log_json = strcmp(value, "json") == 0;
 		refusal = s->log_json || strcmp(value, "text") == 0 ? NULL : "expected text or json";
@@ -221,13 +242,13 @@ static int complete(struct settings *s)
 
 	if (geteuid() == 0 && !s->user && !s->allow_root) {
 		fprintf(stderr,
-			PROGRAM ": as root, tasks could do anything on this machine: give --user NAME to run them as "
-				"somebody else, or --allow-root if that is wanted\n");
+			PROGRAM ": refusing to run tasks as root; use --user NAME to run them as another user, or "
+				"--allow-root to give them full control of this machine\n");
 		return 2;
 	}
 	if (!s->name) {
 		if (gethostname(host, sizeof host - 1) < 0 || (refusal = read_name(s, host)) != NULL)
-			return options_refuse(PROGRAM, "this host has no name that would do: give --name");
+			return options_refuse(PROGRAM, "the host name is not a valid worker name; set one with --name");
 	}
 	tag_on(s, by_name, s->name);
 	if (gethostname(host, sizeof host - 1) == 0 && strcmp(host, s->name) != 0)
@@ -271,18 +292,20 @@ int main(int argc, char **argv)
 	const struct options options = {
 		.program = PROGRAM,
 		.operands = "",
-		.summary = "Runs tasks that a dtssd scheduler gives to this machine.",
+		.summary = "Run the tasks that a dtssd scheduler assigns to this machine.",
 		.defs = defs,
 		.count = sizeof defs / sizeof defs[0],
 		.set = set,
 		.ctx = &settings,
+		.groups = groups,
+		.examples = examples,
 	};
 	int rc = files_standard() < 0 ? -2 : options_parse(&options, argc, argv);
 
 	if (rc < 0)
 		rc = options_status(rc);
 	else if (rc < argc)
-		rc = options_refuse(PROGRAM, "unexpected operand %s", argv[rc]);
+		rc = options_refuse(PROGRAM, "unexpected argument %s", argv[rc]);
 	else
 		rc = serve(&settings);
 	free(settings.tag_text);

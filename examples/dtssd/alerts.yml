@@ -1,4 +1,4 @@
-# Alerts for Prometheus, on the metrics that dtssd(8) describes. In prometheus.yml:
+# Prometheus alerting rules for the metrics described in dtssd(8). Load them in prometheus.yml:
 #   rule_files: [/etc/prometheus/dtss-alerts.yml]
 groups:
   - name: dtss
@@ -8,35 +8,35 @@ groups:
         for: 2m
         labels: { severity: critical }
         annotations:
-          summary: No scheduler answers Prometheus
-          description: It does not run, or Prometheus does not bring its token.
+          summary: Prometheus cannot scrape any dtssd scheduler
+          description: Check that dtssd is running and that the scrape job sends the scheduler's bearer token.
       - alert: DtssNotLeading
         expr: max(dtss_leader) == 0
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: No scheduler takes work
-          description: "{{ $labels.instance }}/readyz says why."
+          summary: No scheduler is the leader, so no tasks are accepted or assigned
+          description: "Request {{ $labels.instance }}/readyz to see the reason."
       - alert: DtssStoreFails
         expr: increase(dtss_store_commit_failures_total[5m]) > 0
         labels: { severity: critical }
         annotations:
-          summary: The store of {{ $labels.instance }} does not take every write
-          description: A full disk is the usual cause; dtssd goes on by itself when there is space.
+          summary: Commits to the store are failing on {{ $labels.instance }}
+          description: The usual cause is a full disk. In that case dtssd recovers automatically once space is free.
       - alert: DtssStoreSlow
         expr: histogram_quantile(0.95, sum by (instance, le) (rate(dtss_store_commit_seconds_bucket[5m]))) > 0.25
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: One write of twenty takes {{ $value | humanizeDuration }} on {{ $labels.instance }}
-          description: Each submit waits for one. Look at what else writes to that disk.
+          summary: The 95th percentile of store commit time is {{ $value | humanizeDuration }} on {{ $labels.instance }}
+          description: Every task submission waits for a commit. Check for other processes that write to the same disk.
       - alert: DtssNoWorkers
         expr: sum by (instance) (dtss_tasks{state="ready"}) > 0 and on (instance) dtss_worker_slots == 0
         for: 2m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $value }} tasks wait, and no worker is online"
-          description: "`dtss workers` says since when."
+          summary: "{{ $value }} tasks are ready, but no worker is online"
+          description: "Run `dtss workers` to see when each worker was last seen."
       - alert: DtssQueueStands
         expr: >
           sum by (instance, queue) (dtss_tasks{state="ready"}) > 0
@@ -44,8 +44,8 @@ groups:
         for: 30m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $value }} tasks wait in queue {{ $labels.queue }}, and none has started for half an hour"
-          description: "`dtss why ID` says what they wait for: often a tag or a resource that no worker has."
+          summary: "{{ $value }} tasks are ready in queue {{ $labels.queue }}, but none has started for 30 minutes"
+          description: "Run `dtss why ID` on one of the tasks. A common cause is a required tag or resource that no worker has."
       - alert: DtssTasksFail
         expr: >
           sum by (instance, queue) (increase(dtss_tasks_finished_total{state=~"failed|quarantined"}[15m])) > 5
@@ -54,11 +54,11 @@ groups:
           > 0.2 * sum by (instance, queue) (increase(dtss_tasks_finished_total[15m]))
         labels: { severity: warning }
         annotations:
-          summary: More than one task of five fails in queue {{ $labels.queue }}
-          description: "`dtss ls --state failed --queue {{ $labels.queue }}` says how."
+          summary: More than 20% of tasks are failing in queue {{ $labels.queue }}
+          description: "Run `dtss ls --state failed --queue {{ $labels.queue }}` to list the failures."
       - alert: DtssWorkersVanish
         expr: increase(dtss_attempts_total{outcome="lost"}[15m]) > 0
         labels: { severity: warning }
         annotations:
-          summary: Work was lost with a worker, and is done again
-          description: "`dtss workers` has those that are offline."
+          summary: Task attempts were lost with their worker
+          description: "The scheduler runs the affected tasks again. Run `dtss workers` to see which workers are offline."

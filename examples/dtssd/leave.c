@@ -69,8 +69,8 @@ void leave_begin(struct server *s, uint64_t away_ms)
 		return;
 	s->leave_ns = s->now.mono_ns + LEAVE_TELL_MS * NS_PER_MS;
 	mail_recall(s->mail);
-	log_line(LOG_INFO, "%llu %s on without a scheduler, until about %s at the latest", tasks,
-		 tasks == 1 ? "task goes" : "tasks go",
+	log_line(LOG_INFO, "%llu %s keep running without a scheduler until about %s at the latest", tasks,
+		 tasks == 1 ? "task can" : "tasks can",
 		 clock_text(s->now, s->now.mono_ns + away_ms * NS_PER_MS, until));
 }
 
@@ -84,6 +84,6 @@ void leave_over(const struct server *s)
 	unsigned long long tasks = leave_running(s);
 
 	if (tasks > 0)
-		log_line(LOG_INFO, "%llu %s running when the last scheduler went: %s waited for", tasks,
-			 tasks == 1 ? "task was" : "tasks were", tasks == 1 ? "its agent is" : "their agents are");
+		log_line(LOG_INFO, "%llu %s running when the previous scheduler stopped; waiting for %s to reconnect",
+			 tasks, tasks == 1 ? "task was" : "tasks were", tasks == 1 ? "its agent" : "their agents");
 }

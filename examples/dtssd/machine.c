@@ -14,7 +14,8 @@ void machine_bound_memory(void)
 {
 #if defined(__GLIBC__) && !defined(__SANITIZE_ADDRESS__) /* A sanitizer brings its own allocator. */
 	if (!mallopt(M_MMAP_THRESHOLD, MEMORY_LONG) || !mallopt(M_TRIM_THRESHOLD, MEMORY_SPARE))
-		log_line(LOG_WARNING, "memory of long requests may stay");
+		log_line(LOG_WARNING,
+			 "cannot configure malloc: memory used by large requests may not be returned to the system");
 #endif
 }
 
@@ -26,10 +27,11 @@ unsigned machine_connections(unsigned wanted)
 		return wanted;
 	files.rlim_cur = files.rlim_max;
 	if (setrlimit(RLIMIT_NOFILE, &files) != 0)
-		log_line(LOG_WARNING, "cannot raise the number of open files");
+		log_line(LOG_WARNING, "cannot raise the limit on open files");
 	if (getrlimit(RLIMIT_NOFILE, &files) != 0 || files.rlim_cur >= wanted + HTTP_FILES_KEPT)
 		return wanted;
-	log_line(LOG_WARNING, "only %llu files may be open", (unsigned long long)files.rlim_cur);
+	log_line(LOG_WARNING, "the limit on open files is only %llu, which restricts the number of connections",
+		 (unsigned long long)files.rlim_cur);
 	return files.rlim_cur > 2 * HTTP_FILES_KEPT ? (unsigned)files.rlim_cur - HTTP_FILES_KEPT : HTTP_FILES_KEPT;
 }
 

@@ -81,14 +81,14 @@ static int open_store(struct dtssd *d, struct dtss_store **ret_store)
 			log_line(LOG_ERROR, "%s", p.sentence);
 			return rc;
 		}
-		log_line(LOG_INFO, "state directory %s", statedir);
+		log_line(LOG_INFO, "using the state directory %s", statedir);
 		snprintf(path, sizeof path, "%s/dtssd.db", statedir);
 	}
 	rc = dtss_sqlite_open(ret_store, path, message, sizeof message);
 	if (rc != 0)
 		log_line(LOG_ERROR, "cannot open the store: %s", message[0] ? message : dtss_strerror(rc));
 	else
-		log_line(LOG_INFO, "store sqlite:%s", path);
+		log_line(LOG_INFO, "using the store sqlite:%s", path);
 	snprintf(d->trace, sizeof d->trace, "%s.trace", path);
 	if (rc == 0 && !realpath(path, d->file))
 		d->file[0] = '\0';
@@ -108,7 +108,7 @@ static int open_trace(struct dtssd *d, struct dtss_trace **ret_trace)
 		return 0;
 	rc = dtss_trace_open(ret_trace, d->trace, d->settings.trace_bytes_max, NULL, message, sizeof message);
 	if (rc == 0)
-		log_line(LOG_INFO, "trace %s", d->trace);
+		log_line(LOG_INFO, "recording a trace in %s", d->trace);
 	else
 		log_line(named ? LOG_ERROR : LOG_WARNING, "cannot record a trace: %s", message);
 	if (rc != 0)
@@ -160,7 +160,7 @@ static int open_links(struct dtssd *d)
 		return 0;
 	if (links_listen(d->server.links, d->file, &p) == 0)
 		return outboxes_open(&d->server.outboxes, d->server.node, d->file);
-	log_line(d->settings.file ? LOG_ERROR : LOG_WARNING, "programs cannot share the store: %s", p.sentence);
+	log_line(d->settings.file ? LOG_ERROR : LOG_WARNING, "cannot share the store with programs: %s", p.sentence);
 	return d->settings.file ? -1 : 0;
 }
 
@@ -195,7 +195,7 @@ static int open_server(struct dtssd *d)
 	d->http.connections_max = machine_connections(d->settings.http.connections_max);
 	if (d->signal_fd >= 0 && server_open(&d->server, d->listen_fd, &d->http) == 0)
 		return 0;
-	log_line(LOG_ERROR, "cannot serve HTTP on this machine");
+	log_line(LOG_ERROR, "cannot start the HTTP server");
 	return -1;
 }
 
@@ -221,7 +221,7 @@ static int start(struct dtssd *d)
 		return EXIT_FAILURE;
 	if (d->settings.file) {
 		shared_ready(&d->shared);
-		log_line(LOG_INFO, "serves %s", d->file);
+		log_line(LOG_INFO, "serving %s", d->file);
 		return 0;
 	}
 	printf("listening on %s\n", where);
@@ -265,7 +265,7 @@ static void reload(struct dtssd *d)
 
 	if (settings_again(&fresh, d->argc, d->argv, &p) != 0 ||
 	    (fresh.token_file && token_read(&token, fresh.token_file, &p) != 0)) {
-		log_line(LOG_ERROR, "SIGHUP: the settings stay as they are: %s", p.sentence);
+		log_line(LOG_ERROR, "SIGHUP: reload failed, keeping the current settings: %s", p.sentence);
 		settings_fini(&fresh);
 		return;
 	}
@@ -280,7 +280,7 @@ static void reload(struct dtssd *d)
 	d->http = d->settings.http;
 	d->http.connections_max = connections_max;
 	log_open("dtssd", d->settings.log_format, LOG_INFO);
-	log_line(LOG_INFO, "SIGHUP: the settings were read again, %d changes", changes);
+	log_line(LOG_INFO, "SIGHUP: reloaded the settings, %d changed", changes);
 	settings_fini(&fresh);
 }
 

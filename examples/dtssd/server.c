@@ -192,7 +192,7 @@ int exchange_task(struct exchange *x, dtss_task_id *ret_id)
 		ret_id->v = strtoull(x->segment, NULL, 10);
 		return 0;
 	}
-	problem_set(&p, DTSS_E_NOT_FOUND, "there is no task %s: an id is a number, such as 17", x->segment);
+	problem_set(&p, DTSS_E_NOT_FOUND, "there is no task %s: a task ID is a number, such as 17", x->segment);
 	reply_problem(x, &p);
 	return DTSS_E_NOT_FOUND;
 }

@@ -202,6 +202,8 @@ void reply_status(struct exchange *x, unsigned status, const struct problem *p);
 void problem_of_answer(struct problem *p, const struct server *s, const struct dtss_answer *answer, long element);
 /* An answer with result < 0: what, for example "task 17", goes into the sentence of NOT_FOUND. */
 void reply_refusal(struct exchange *x, const struct dtss_answer *answer, const char *what);
+/* Returns 1 if the request path is under /api/v1/. */
+int reply_is_v1(const struct exchange *x);
 /* The HTTP status of an error. */
 unsigned reply_status_of(int code);
 

@@ -8,7 +8,7 @@
 
 static void tell_state(const struct server *s, struct told *told)
 {
-	static const char *const names[] = { "?",       "loading",    "standby: another scheduler leads",
+	static const char *const names[] = { "?",       "loading",    "standby: another scheduler is the leader",
 					     "leading", "recovering", "failed" };
 	struct dtss_node_info info = { .size = sizeof info };
 
@@ -36,9 +36,9 @@ static void tell_memory(const struct server *s, struct told *told)
 		return;
 	told->starved = !told->starved;
 	if (told->starved)
-		log_line(LOG_WARNING, "memory was refused: some work waits for it");
+		log_line(LOG_WARNING, "out of memory: some work is delayed until memory is available");
 	else
-		log_line(LOG_INFO, "there is memory again");
+		log_line(LOG_INFO, "memory is available again");
 }
 
 /* Stopped, suspended, or held up: nobody else is to blame, and people want to know. */
@@ -47,7 +47,8 @@ static void tell_standstill(const struct server *s, struct told *told)
 	uint64_t stood_ns = dtss_node_stood_ns(s->node);
 
 	if (stood_ns > told->stood_ns)
-		log_line(LOG_WARNING, "this scheduler stood still for %llu s: no lease counts that time",
+		log_line(LOG_WARNING,
+			 "the scheduler stalled or was suspended for %llu s; this time does not count against leases",
 			 (unsigned long long)((stood_ns - told->stood_ns + NS_PER_MS * 500) / (NS_PER_MS * 1000)));
 	told->stood_ns = stood_ns;
 }
@@ -61,9 +62,9 @@ static void tell_trace(const struct server *s, struct told *told)
 		return;
 	told->trace_error = info.trace_error;
 	if (info.trace_error)
-		log_line(LOG_WARNING, "trace: not recorded: %s", dtss_strerror(info.trace_error));
+		log_line(LOG_WARNING, "trace: cannot record: %s", dtss_strerror(info.trace_error));
 	else
-		log_line(LOG_INFO, "trace: recorded again");
+		log_line(LOG_INFO, "trace: recording resumed");
 }
 
 void tell_news(const struct server *s, struct told *told)

@@ -11,7 +11,7 @@ work=$(mktemp -d "$out/XXXXXX")
 trap 'rm -rf "$work"' EXIT
 umask 022
 
-command -v dpkg-shlibdeps >/dev/null || { echo 'deb needs dpkg-dev; make deps installs it' >&2; exit 1; }
+command -v dpkg-shlibdeps >/dev/null || { echo 'make deb requires dpkg-dev; run make deps to install it' >&2; exit 1; }
 version=$(sed -n 's/^#define DTSS_VERSION "\(.*\)"/\1/p' "$source/include/dtss/version.h")
 machine=$(dpkg-architecture -qDEB_HOST_MULTIARCH)
 maintainer="${DEBFULLNAME:-libdtss contributors} <${DEBEMAIL:-libdtss@example.org}>"
@@ -60,7 +60,7 @@ find debian/libdtss-dev -name '*.a' -exec strip -R .comment -R .note --strip-deb
 for package in libdtss0 libdtss-dev dtss; do
 	to=debian/$package
 	mkdir -p "$to/DEBIAN" "$to/usr/share/doc/$package"
-	{ printf 'Licence of libdtss and of these packages:\n\n'; cat "$source/LICENSE"; } >"$to/usr/share/doc/$package/copyright"
+	{ printf 'License of libdtss and of these packages:\n\n'; cat "$source/LICENSE"; } >"$to/usr/share/doc/$package/copyright"
 	gzip -9nc debian/changelog >"$to/usr/share/doc/$package/changelog.gz"
 	find "$to" -path '*/man/*' -type f -exec gzip -9n {} +
 done

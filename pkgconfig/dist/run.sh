@@ -10,11 +10,11 @@ done
 name=${self##*/}
 
 refuse() { # WHAT THIS MACHINE HAS
-	echo "$name: this archive needs glibc 2.@MINOR@ or newer, and this machine has $1; build it here from its sources" >&2
+	echo "$name: this archive needs glibc 2.@MINOR@ or newer, and this machine has $1; build libdtss from source instead" >&2
 	exit 127
 }
 [ -e @LOADER@ ] || refuse 'another C library'
 has=$(getconf GNU_LIBC_VERSION 2>/dev/null) # where nothing tells, the loader will
 case $has in 'glibc 2.'*) has=${has#glibc 2.} && [ "${has%%.*}" -ge @MINOR@ ] || refuse "glibc 2.$has" ;; esac
-[ -e /proc/self/exe ] || { echo "$name: /proc is not mounted, from which programs know where their libraries are" >&2; exit 127; }
+[ -e /proc/self/exe ] || { echo "$name: cannot locate the bundled libraries because /proc is not mounted" >&2; exit 127; }
 exec "${self%/*}/../lib/dtss/$name" "$@"

@@ -182,10 +182,10 @@ END_TEST
 START_TEST(only_loopback_without_a_token)
 {
 	ck_assert_int_eq(dtssd_fails(err, sizeof err, "--listen", "0.0.0.0:0", "--store", "memory", NULL), 2);
-	says("not loopback");
+	says("not a loopback address");
 	says("--token-file");
 	ck_assert_int_eq(dtssd_fails(err, sizeof err, "--listen", ":0", "--store", "memory", NULL), 2);
-	says("not loopback");
+	says("not a loopback address");
 }
 END_TEST
 
@@ -227,20 +227,19 @@ static const struct {
 	const char *words;
 } bad_files[] = {
 	{ "lease_ms = 30000\nlese_ms = 1\n", "conf:2: unknown key lese_ms (did you mean lease_ms?)" },
-	{ "lease_ms = soon\n", "conf:1: lease_ms: expected an integer, 1000..31536000000, not \"soon\"" },
+	{ "lease_ms = soon\n", "conf:1: lease_ms: expected an integer from 1000 to 31536000000, not \"soon\"" },
 	{ "lease_ms\n", "conf:1: lease_ms: expected KEY = VALUE" },
 	{ "placement = best\n", "conf:1: placement: expected least_load, round_robin or pack, not \"best\"" },
 	{ "store = nowhere\n", "conf:1: store: expected memory or sqlite:PATH" },
-	{ "tasks_max = 0\n", "conf:1: tasks_max: expected an integer, 1.." },
-	{ "lease_ms = 2000\nheartbeat_ms = 401\n",
-	  "conf: heartbeat_ms: expected at most a fifth of lease_ms, which is 400" },
-	{ "log-format = \"text\nlease_ms = 5000\n", "conf:1: log-format: the quote before the value is not closed" },
-	{ "store = \"memory\" or so\n", "conf:1: store: expected nothing but a comment behind the closing quote" },
-	{ "store = sqlite:/srv/\xFC.db\n", "conf:1: store: this is not in UTF-8, but in an older encoding" },
+	{ "tasks_max = 0\n", "conf:1: tasks_max: expected an integer from 1 to " },
+	{ "lease_ms = 2000\nheartbeat_ms = 401\n", "conf: heartbeat_ms: expected at most 400 (one fifth of lease_ms)" },
+	{ "log-format = \"text\nlease_ms = 5000\n", "conf:1: log-format: the value has no closing quote" },
+	{ "store = \"memory\" or so\n", "conf:1: store: expected only a comment after the closing quote" },
+	{ "store = sqlite:/srv/\xFC.db\n", "conf:1: store: the line is not valid UTF-8 (it may be Windows-1252)" },
 	{ "[dtssd]\n", "conf:1: [dtssd]: expected KEY = VALUE" },
 	{ "# old Mac\rlese_ms = 1\r", "conf:2: unknown key lese_ms" },
-	{ "lease_ms = 5000\n\nLEASE_MS = soon\n", "conf:3: lease_ms stands in line 1 too" },
-	{ "suspicious_ms = 30000\n", "conf: suspicious_ms: expected at most offline_ms, which is 20000" },
+	{ "lease_ms = 5000\n\nLEASE_MS = soon\n", "conf:3: lease_ms is also set on line 1" },
+	{ "suspicious_ms = 30000\n", "conf: suspicious_ms: expected at most 20000 (the value of offline_ms)" },
 };
 
 START_TEST(a_configuration_that_is_wrong)
@@ -323,7 +322,7 @@ START_TEST(a_store_that_is_newer_or_damaged)
 	scribble(100, junk, sizeof junk);
 	ck_assert_int_eq(
 		dtssd_fails(err, sizeof err, "--listen", "127.0.0.1:0", "--store", store_at(in_dir("s.db")), NULL), 1);
-	says("damaged");
+	says("the store is corrupt");
 }
 END_TEST
 

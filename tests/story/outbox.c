@@ -199,7 +199,7 @@ START_TEST(a_file_that_is_made_anew_is_still_an_outbox)
 		sqlite3_close(db);
 	}
 	shared_says("dtss ls --columns name | sort", "order-1\norder-2\n");
-	shared_says("for f in app.db . $DTSS_PATH; do dtss outbox $f; done 2>&1 | grep -c 'own SQLite file'; "
+	shared_says("for f in app.db . $DTSS_PATH; do dtss outbox $f; done 2>&1 | grep -c 'application.s SQLite file'; "
 		    "wc -l <$DTSS_PATH.outboxes",
 		    "2\n1\n");
 }

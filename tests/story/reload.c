@@ -55,12 +55,12 @@ START_TEST(a_hangup_reads_the_settings_again)
 	http_post(&reply, &run, "/api/v2/tasks", "{\"argv\":[\"true\"]}");
 	host_gets("Host: one.example", 200);
 	write_file("hosts = two.example\nlease_ms = 60000\n");
-	hang_up("SIGHUP: the settings were read again, 2 changes");
-	hang_up("lease_ms has changed: that needs a restart");
+	hang_up("SIGHUP: reloaded the settings, 2 changed");
+	hang_up("lease_ms has changed; restart dtssd to apply it");
 	host_gets("Host: one.example", 421);
 	host_gets("Host: two.example", 200); /* and the task is still there */
 	write_file("hosts = one.example\nlease = 60000\n");
-	hang_up("SIGHUP: the settings stay as they are: ");
+	hang_up("SIGHUP: reload failed, keeping the current settings: ");
 	hang_up("/conf:2: unknown key lease");
 	host_gets("Host: two.example", 200);
 	http_free(&reply);
@@ -78,7 +78,7 @@ START_TEST(a_hangup_does_not_end_an_agent)
 	agent = cluster_agent(&c, CLUSTER_SAME, "one", NULL);
 	cluster_agent_online(&c, "one");
 	ck_assert_int_eq(kill(agent, SIGHUP), 0);
-	cluster_log_has(&c, "one", "SIGHUP: there is no token file to read again");
+	cluster_log_has(&c, "one", "SIGHUP: no token file to reload");
 	json_decref(cluster_until(&c, cluster_probe(&c, NULL, "exit", "0", NULL), "succeeded"));
 	cluster_close(&c);
 }
@@ -101,13 +101,13 @@ START_TEST(a_token_is_changed_without_an_end)
 	cluster_scheduler_start(&c);
 	cluster_path(&c, "token", path);
 	agent = cluster_agent(&c, CLUSTER_SAME, "one", "--token-file", path, NULL);
-	cluster_log_has(&c, "one", "linked to the scheduler");
+	cluster_log_has(&c, "one", "link to the scheduler established");
 	write_file("fedcba9876543210fedcba9876543210\n");
 	ck_assert_int_eq(kill(c.scheduler, SIGHUP), 0);
-	cluster_log_has(&c, "one", "refuses this agent");
+	cluster_log_has(&c, "one", "rejected this agent");
 	ck_assert_int_eq(kill(agent, SIGHUP), 0);
-	cluster_log_has(&c, "one", "SIGHUP: the token was read again");
-	cluster_log_has(&c, "one", "is back");
+	cluster_log_has(&c, "one", "SIGHUP: reloaded the token");
+	cluster_log_has(&c, "one", "reconnected to the scheduler");
 	cluster_close(&c);
 }
 END_TEST

@@ -112,7 +112,7 @@ START_TEST(a_store_that_kept_everything_goes_on_until_somebody_says_so)
 	begin();
 	promise();
 	dtssd_again(&run, NULL);
-	ck_assert(says("this store has kept every finished task, and goes on until keep is set"));
+	ck_assert(says("this store keeps all finished tasks; to remove old ones, set keep"));
 	cancelled(3);
 	ck_assert_int_eq(dtssd_stop(&run, SIGTERM), 0);
 	configure("keep = 1\n");
@@ -134,9 +134,9 @@ static void refused(const char *line, const char *wanted)
 START_TEST(a_rule_that_says_nothing_is_refused)
 {
 	begin();
-	refused("keep = 7d, succeded 3d\n", "/conf:1: keep: there is no \"succeded\" (did you mean succeeded?)");
-	refused("keep = failed\n", "/conf:1: keep: expected rules that say how much to keep, such as 7d");
-	refused("keep = 7d,\n", "expected rules that say how much to keep");
+	refused("keep = 7d, succeded 3d\n", "/conf:1: keep: unknown state \"succeded\" (did you mean succeeded?)");
+	refused("keep = failed\n", "/conf:1: keep: expected a limit in every rule, such as 7d");
+	refused("keep = 7d,\n", "expected a limit in every rule");
 	refused("keep = ready 7d\n", "not \"ready\"");
 	dtssd_again(&run, NULL);
 	end();

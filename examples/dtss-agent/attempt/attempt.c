@@ -144,7 +144,8 @@ void attempt_stop(struct attempts *all, uint64_t fence, int force)
 	if (force)
 		(void)attempt_kill(all, a); /* repeated until its first process has ended */
 	else if (kin_signal(&a->kin, attempt_scope(all, a), SIGTERM) < 0)
-		log_line(LOG_ERROR, "task %llu: cannot read /proc to end it", (unsigned long long)a->kin.task);
+		log_line(LOG_ERROR, "task %llu: cannot send SIGTERM because /proc is unreadable",
+			 (unsigned long long)a->kin.task);
 }
 
 /*
@@ -196,7 +197,7 @@ static void attempt_clear(struct attempts *all, struct attempt *a, struct dtss_t
 	if (living != 0) {
 		a->look_ns = now.mono_ns + KILL_AGAIN_MS * NS_PER_MS;
 		if (now.mono_ns - a->clearing_ns > JOURNAL_KILL_MS * NS_PER_MS) {
-			log_line(LOG_WARNING, "task %llu: %d of its processes cannot be killed",
+			log_line(LOG_WARNING, "task %llu: cannot kill %d of its processes",
 				 (unsigned long long)a->kin.task, living);
 			a->clearing_ns = now.mono_ns;
 		}

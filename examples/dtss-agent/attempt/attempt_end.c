@@ -50,7 +50,7 @@ static void attempt_remarks(struct attempt *a)
 						       "it may not enter the caller's",
 			       utf8_cut(name, sizeof name, a->here));
 	if (lost > 0) {
-		log_line(LOG_WARNING, "task %llu: %llu bytes of its output were not taken",
+		log_line(LOG_WARNING, "task %llu: %llu bytes of output could not be delivered to the scheduler",
 			 (unsigned long long)a->kin.task, (unsigned long long)lost);
 		attempt_remark(a, "%llu bytes of its output could not be delivered", (unsigned long long)lost);
 	}

@@ -122,10 +122,10 @@ static const char *book_add(struct steps *s, const struct dtss_step *step)
 	char *more;
 
 	if (s->len + len > DTSS_STEPS_BYTES_MAX)
-		return "all steps of a task together have at most 1 MiB";
+		return "the steps of a task are limited to 1 MiB in total";
 	more = realloc(s->book, s->len + len);
 	if (!more)
-		return "the agent has no memory for it";
+		return "the agent is out of memory";
 	s->book = more;
 	s->len += dtss_step_encode(step, s->book + s->len, len);
 	return NULL;
@@ -211,7 +211,7 @@ static void client_hears(struct steps *s, struct steps_client *c, const char *me
 		c->state = why ? c->state : CLIENT_TELLS;
 		c->end = s->len;
 	} else {
-		client_refuse(c, "this is not what dtss step says");
+		client_refuse(c, "the agent received an invalid step request");
 	}
 }
 
@@ -285,7 +285,7 @@ static void steps_answered(struct steps *s, uint64_t now_ns)
 			s->known = 1;
 		}
 	} else if (status >= 400 && status < 500 && status != 401 && away_of(status) == AWAY_NOT) {
-		s->over = status == 409 ? "this attempt is over: the scheduler records nothing of it any more" :
+		s->over = status == 409 ? "this attempt has ended, so the scheduler no longer records its steps" :
 					  "the scheduler does not record steps";
 	} else {
 		s->retry_ns = post_again_ns(&s->post, &s->failures, now_ns);

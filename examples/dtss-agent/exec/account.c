@@ -76,7 +76,7 @@ static int accounts_add(struct accounts *accounts, const char *option, const cha
 	rc = account_find(account, name);
 	if (rc < 0) {
 		snprintf(refusal, 256, "%s %.64s: %s", option, name ? name : "",
-			 rc == -ENOENT ? "there is no such user" : strerror(-rc));
+			 rc == -ENOENT ? "no such user" : strerror(-rc));
 		return -1;
 	}
 	accounts->count++;
@@ -84,7 +84,7 @@ static int accounts_add(struct accounts *accounts, const char *option, const cha
 		return 0;
 	if (account->uid == 0 && !allow_root)
 		snprintf(refusal, 256,
-			 "%s %.64s: that is root; give --allow-root if the tasks may do anything on this machine",
+			 "%s %.64s: this user is root; add --allow-root to give tasks full control of this machine",
 			 option, name);
 	else if (!account->drop && account->uid != geteuid())
 		snprintf(refusal, 256, "%s %.64s: only root can run tasks as another user", option, name);

@@ -71,8 +71,9 @@ static struct watch_file *file_add(struct watch_files *all, struct watch_dir *di
 	if (file)
 		return file;
 	if (all->count == WATCH_FILES_MAX && !all->full)
-		log_line(LOG_WARNING, "%s%s: more than %d files; the others wait until some have gone", dir->path,
-			 dir->pattern, WATCH_FILES_MAX);
+		log_line(LOG_WARNING,
+			 "%s%s: reached the limit of %d watched files; further files wait until some are removed",
+			 dir->path, dir->pattern, WATCH_FILES_MAX);
 	all->full = all->count == WATCH_FILES_MAX;
 	file = all->full ? NULL : calloc(1, sizeof *file + len);
 	if (!file)

@@ -60,10 +60,10 @@ static void drain(int fd)
 static void dir_tell(const struct watcher *w, struct watch_dir *dir, int err)
 {
 	if (err && err != dir->refused)
-		log_line(LOG_WARNING, "cannot look for %s%s: %s; tried again every %d s", dir->path, dir->pattern,
+		log_line(LOG_WARNING, "cannot watch %s%s: %s; retrying every %d s", dir->path, dir->pattern,
 			 strerror(err), (int)(w->scan_ns / NS_PER_MS / 1000));
 	else if (!err && dir->refused)
-		log_line(LOG_INFO, "looks for %s%s again", dir->path, dir->pattern);
+		log_line(LOG_INFO, "watching %s%s again", dir->path, dir->pattern);
 	dir->refused = err;
 }
 
@@ -173,7 +173,8 @@ static void hand_over(struct watcher *w)
 	if (turn == TURN_OWNER)
 		return;
 	if (turn == TURN_TAKEN && told_add(&w->files.told, w->found.id) < 0)
-		log_line(LOG_WARNING, "cannot write %s: files may be told again after a restart", w->files.told.path);
+		log_line(LOG_WARNING, "cannot write %s; files may be reported again after a restart",
+			 w->files.told.path);
 	for (struct watch_dir *dir = w->dirs; dir && turn == TURN_REFUSED; dir = dir->next)
 		if (strcmp(dir->watch.to, w->found.to) == 0)
 			watch_dir_refused(dir, strrchr(w->found.path, '/') + 1, dtss_now().mono_ns);

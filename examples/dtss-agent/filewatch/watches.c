@@ -59,7 +59,7 @@ static int watch_make(const struct watches *w, const char *signal, struct watch 
 		snprintf(user, sizeof user, "%.*s", (int)(path - rest - 1), rest);
 	account = accounts_of(w->accounts, user[0] ? user : NULL);
 	if (!account) {
-		log_line(LOG_WARNING, "%s: this agent does nothing as user %s", signal, user);
+		log_line(LOG_WARNING, "not watching %s: this agent does not run tasks as user %s", signal, user);
 		return 0;
 	}
 	*ret = (struct watch){ .signal = strdup(signal),
@@ -91,7 +91,7 @@ static int list_add(struct watches *w, const json_t *schedule, const char *signa
 	int rc;
 
 	if (w->list->count == WATCHES_MAX) {
-		log_line(LOG_WARNING, "more than %d patterns of files: not for %s", WATCHES_MAX, signal);
+		log_line(LOG_WARNING, "reached the limit of %d file patterns; not watching %s", WATCHES_MAX, signal);
 		return 0;
 	}
 	rc = watch_make(w, signal, &watch);
@@ -112,7 +112,7 @@ static int list_add_expanded(struct watches *w, const json_t *schedule, const ch
 	struct problem p = { 0 };
 
 	if (file_pattern_expand(&patterns, signal + head, &p) != 0) {
-		log_line(LOG_WARNING, "%s is not watched: %s", signal, p.sentence);
+		log_line(LOG_WARNING, "not watching %s: %s", signal, p.sentence);
 		return 0;
 	}
 	for (size_t i = 0; i < patterns.count; i++)
@@ -169,7 +169,7 @@ static int take_page(struct watches *w, char ret_after[DTSS_NAME_LEN_MAX + 1])
 static void list_end(struct watches *w)
 {
 	if (!w->watcher && w->list->count > 0 && !(w->watcher = watcher_start(w->told, w->quiet_ms))) {
-		log_line(LOG_ERROR, "cannot look for files: %s", strerror(errno));
+		log_line(LOG_ERROR, "cannot start the file watcher: %s", strerror(errno));
 		return; /* and tries again */
 	}
 	w->have = w->asked;
@@ -238,7 +238,8 @@ static void tell_step(struct watches *w, struct post_client *client, uint64_t no
 		w->tell.state = POST_IDLE;
 		rc = told(&w->tell);
 		if (rc == 0 && w->tell.status != 404 && w->tell.status != 409) /* it has gone, or is paused */
-			log_line(LOG_WARNING, "%s was refused: %.200s", w->found.path, w->tell.response);
+			log_line(LOG_WARNING, "the scheduler rejected the file %s: %.200s", w->found.path,
+				 w->tell.response);
 		if (rc >= 0)
 			watcher_done(w->watcher, rc);
 		else

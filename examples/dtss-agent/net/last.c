@@ -54,9 +54,11 @@ void last_read(struct last *last, const char *path)
 	if (access(path, F_OK) < 0)
 		return;
 	if (file_read(path, DTSS_MESSAGE_BYTES_MAX, &last->bytes, &len, &problem) != 0)
-		log_line(LOG_WARNING, "how the last tasks ended is not known: %s", problem.sentence);
+		log_line(LOG_WARNING, "cannot recover the task outcomes saved by the previous run: %s",
+			 problem.sentence);
 	else if (dtss_message_decode(last->bytes, len, dtss_mem_libc(), &last->message) != 0)
-		log_line(LOG_WARNING, "how the last tasks ended is not known: %s is damaged", path);
+		log_line(LOG_WARNING, "cannot recover the task outcomes saved by the previous run: %s is damaged",
+			 path);
 }
 
 void last_fini(struct last *last)

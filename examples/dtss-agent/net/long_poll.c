@@ -145,7 +145,7 @@ static void long_poll_failed(struct long_poll *t, long status)
 	if (sentence)
 		snprintf(t->why, sizeof t->why, "%s", sentence);
 	else
-		snprintf(t->why, sizeof t->why, "it answers with HTTP status %ld", status);
+		snprintf(t->why, sizeof t->why, "the server returned HTTP %ld", status);
 }
 
 /* The refusal of an older incarnation carries the answer that says so: that is for the engine. 1: it is one. */
@@ -176,7 +176,8 @@ static int long_poll_take(struct long_poll *t, struct post *post)
 	if (!t->value || json_read_poll(&t->reader, t->value, &t->messages, &t->count) != 0) {
 		t->status = post->status;
 		t->link = AGENT_LINK_DOWN;
-		snprintf(t->why, sizeof t->why, "its answer is none of ours: %.400s", t->reader.problem.sentence);
+		snprintf(t->why, sizeof t->why, "the response is not from a dtssd scheduler: %.400s",
+			 t->reader.problem.sentence);
 		long_poll_drop_answer(t);
 		return 0;
 	}

@@ -54,7 +54,7 @@ static void transport_back_off(struct agent_transport *t)
 static void transport_fall_back(struct agent_transport *t)
 {
 	if (!t->told)
-		log_line(LOG_INFO, "no link to the scheduler: %s; work is polled for until there is one",
+		log_line(LOG_INFO, "no link to the scheduler: %s; polling over HTTP until a link is available",
 			 uplink_why(t->link));
 	t->told = 1;
 	t->wants_heartbeat |= t->way >= WAY_TRYING;
@@ -77,7 +77,7 @@ static void transport_follow_link(struct agent_transport *t)
 /* The scheduler sends again over the link what a poll under way would have brought. */
 static void transport_linked(struct agent_transport *t)
 {
-	log_line(LOG_INFO, "linked to the scheduler: work is pushed");
+	log_line(LOG_INFO, "link to the scheduler established; tasks are pushed instead of polled");
 	long_poll_reset(t->polls);
 	t->way = WAY_LINKED;
 	t->linked_ns = dtss_now().mono_ns;

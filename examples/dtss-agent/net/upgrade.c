@@ -142,11 +142,11 @@ static void upgrade_answered(struct upgrade *u, const char *head, size_t len)
 	char status[4] = "", why[64];
 
 	if (sscanf(head, "HTTP/1.%*1[01] %3[0-9]", status) != 1) {
-		upgrade_close(u, "the answer to the upgrade is not HTTP");
+		upgrade_close(u, "the response to the upgrade request is not HTTP");
 		return;
 	}
 	if (strcmp(status, "101") != 0) {
-		snprintf(why, sizeof why, "the upgrade is answered with HTTP status %s", status);
+		snprintf(why, sizeof why, "the upgrade request failed with HTTP %s", status);
 		upgrade_close(u, why);
 		return;
 	}
@@ -165,7 +165,7 @@ static void upgrade_asking(struct upgrade *u)
 		*end = '\0';
 		upgrade_answered(u, u->in.bytes, (size_t)(end - u->in.bytes) + 4);
 	} else if (u->in.len > HTTP_HEAD_MAX) {
-		upgrade_close(u, "the answer to the upgrade is too long");
+		upgrade_close(u, "the response to the upgrade request is too long");
 	}
 }
 

@@ -117,7 +117,7 @@ static void uplink_exchange(struct uplink *l)
 		uplink_expect(l, l->silence_ms);
 	upgrade_write(&l->connection);
 	if (dtss_now().mono_ns >= uplink_deadline_ns(l))
-		upgrade_close(&l->connection, "nothing answers there");
+		upgrade_close(&l->connection, "timed out waiting for a response");
 }
 
 static void uplink_fill(struct uplink *l)
@@ -133,7 +133,7 @@ static void uplink_fill(struct uplink *l)
 		return;
 	uplink_drop_messages(l);
 	upgrade_used(&l->connection, l->connection.in.len);
-	upgrade_close(&l->connection, "a frame cannot be read");
+	upgrade_close(&l->connection, "received an invalid frame");
 }
 
 static void uplink_answered(struct uplink *l, struct dtss_message_answer *answer)

@@ -22,20 +22,30 @@ static const struct json_words types = { type_names, DTSS_EVENT_TASK, sizeof typ
 #define TOLD (JSON_ALWAYS | JSON_REQUIRED)
 
 static const struct json_field line_fields[] = {
-	{ .name = "seq", .kind = &kind_number, EVENT(seq), .flags = TOLD, .about = "its number; there are no gaps" },
+	{ .name = "seq",
+	  .kind = &kind_number,
+	  EVENT(seq),
+	  .flags = TOLD,
+	  .about = "Sequence number of the event; the sequence has no gaps" },
 	{ .name = "time", .kind = &kind_time_ms, EVENT(wall_ns), .flags = TOLD },
 	{ .name = "type", .kind = &kind_word, EVENT(type), .flags = TOLD, .words = &types },
 	{ .name = "task", .kind = &kind_number, EVENT(task) },
 	{ .name = "attempt", .kind = &kind_number, EVENT(attempt) },
-	{ .name = "fence", .kind = &kind_number, EVENT(fence), .about = "of the attempt" },
-	{ .name = "worker", .kind = &kind_number, EVENT(worker), .about = "the number that the worker has" },
+	{ .name = "fence", .kind = &kind_number, EVENT(fence), .about = "Fencing token of the attempt" },
+	{ .name = "worker",
+	  .kind = &kind_number,
+	  EVENT(worker),
+	  .about = "Number of the worker, as listed by GET /api/v2/workers" },
 	{ .name = "from",
 	  .kind = &kind_text,
 	  JSON_AT(struct line, from),
-	  .about = "a task's state, a worker's status" },
+	  .about = "Previous state of the task or previous status of the worker" },
 	{ .name = "to", .kind = &kind_text, JSON_AT(struct line, to) },
 	{ .name = "cause", .kind = &kind_word, EVENT(cause), .words = &json_causes },
-	{ .name = "by", .kind = &kind_text, JSON_AT(struct line, by), .about = "who asked for it" },
+	{ .name = "by",
+	  .kind = &kind_text,
+	  JSON_AT(struct line, by),
+	  .about = "Client that requested the change; absent if the scheduler made it on its own" },
 };
 const struct json_shape api_event = { JSON_SHAPE("Event", line_fields, struct line), .tolerant = 1 };
 
@@ -69,7 +79,8 @@ struct event_query {
 static void reply_gone(struct exchange *x)
 {
 	const struct dtss_sched *sched = dtss_node_sched(x->server->node);
-	char expected[PROBLEM_EXPECTED_MAX] = "a newer event: what follows that one is not kept any more";
+	char expected[PROBLEM_EXPECTED_MAX] =
+		"a more recent event number, because the events after this one are no longer stored";
 	struct dtss_stats stats = { .size = sizeof stats };
 	struct event_query query = { 0 };
 	struct problem p = { 0 };
@@ -79,7 +90,7 @@ static void reply_gone(struct exchange *x)
 	if (sched)
 		dtss_sched_stats(sched, &stats);
 	if (sched && query.after > stats.seq)
-		snprintf(expected, sizeof expected, "at most %llu, the newest event of this store",
+		snprintf(expected, sizeof expected, "at most %llu, the number of the latest event in this store",
 			 (unsigned long long)stats.seq);
 	problem_field(&p, DTSS_E_COMPACTED, "after", expected);
 	reply_problem(x, &p);
@@ -106,8 +117,10 @@ static void events_answered(struct exchange *x, size_t index, const struct dtss_
 
 #define QUERY(member) .name = #member, JSON_AT(struct event_query, member)
 static const struct json_field query_fields[] = {
-	{ QUERY(after), .kind = &kind_number, .max = JSON_INTEGER_MAX, .about = "the last event that was seen; 0" },
-	{ QUERY(limit), .kind = &kind_number, .min = 1, .max = DTSS_EVENTS_MAX, .about = "events in an answer; 10000" },
+	{ QUERY(after), .kind = &kind_number, .max = JSON_INTEGER_MAX,
+	  .about = "Return the events after this sequence number (default: 0)" },
+	{ QUERY(limit), .kind = &kind_number, .min = 1, .max = DTSS_EVENTS_MAX,
+	  .about = "Maximum number of events to return (default: 10000)" },
 };
 const struct json_shape api_event_query = { JSON_SHAPE("EventQuery", query_fields, struct event_query) };
 

@@ -13,10 +13,12 @@ static const struct json_words group_states = { state_names, DTSS_TASK_NEW, DTSS
 #define GROUP(member) .name = #member, JSON_AT(struct dtss_group, member), .flags = JSON_ALWAYS | JSON_REQUIRED
 static const struct json_field group_fields[] = {
 	{ GROUP(name), .kind = &kind_text },
-	{ GROUP(closed), .kind = &kind_truth, .about = "it ends as soon as nothing in it lives" },
-	{ GROUP(ended), .kind = &kind_truth, .about = "it is closed, and nothing does" },
+	{ GROUP(closed), .kind = &kind_truth,
+	  .about = "True if the group is closed: it finishes as soon as all of its tasks have finished" },
+	{ GROUP(ended), .kind = &kind_truth,
+	  .about = "True if the group is closed and all of its tasks have finished" },
 	{ GROUP(tasks), .kind = &kind_counts, .words = &group_states,
-	  .about = "by state, but for those that were retried; also what was removed meanwhile" },
+	  .about = "Task counts by state; removed tasks are included, tasks replaced by a retry are not" },
 };
 const struct json_shape api_group = { JSON_SHAPE("Group", group_fields, struct dtss_group), .tolerant = 1 };
 
@@ -34,7 +36,7 @@ static const struct json_field page_fields[] = {
 	{ .name = "next",
 	  .kind = &kind_text,
 	  JSON_AT(struct groups, next),
-	  .about = "there are more: ask for those after it" },
+	  .about = "Present if there are more groups; pass it as the parameter after to get the next page" },
 };
 const struct json_shape api_group_page = { JSON_SHAPE("GroupPage", page_fields, struct groups), .tolerant = 1 };
 
@@ -43,13 +45,16 @@ struct page_query {
 	uint32_t limit;
 };
 static const struct json_field query_fields[] = {
-	{ .name = "after", .kind = &kind_text, JSON_AT(struct page_query, after), .about = "those behind that name" },
+	{ .name = "after",
+	  .kind = &kind_text,
+	  JSON_AT(struct page_query, after),
+	  .about = "Return the groups that follow the group with this name" },
 	{ .name = "limit",
 	  .kind = &kind_number,
 	  JSON_AT(struct page_query, limit),
 	  .min = 1,
 	  .max = DTSS_LIST_MAX,
-	  .about = "at most so many; 1000" },
+	  .about = "Maximum number of groups to return (default: 1000)" },
 };
 const struct json_shape api_group_page_query = { JSON_SHAPE("GroupPageQuery", query_fields, struct page_query) };
 

@@ -25,8 +25,12 @@ static const struct json_field input_fields[] = {
 	  .kind = &kind_number,
 	  JSON_AT(struct query, offset),
 	  .max = DTSS_LOG_STREAM_MAX,
-	  .about = "where the first byte belongs; 0" },
-	{ .name = "end", .kind = &kind_number, JSON_AT(struct query, end), .max = 1, .about = "1: nothing follows" },
+	  .about = "Position in the input at which to store the body, in bytes (default: 0)" },
+	{ .name = "end",
+	  .kind = &kind_number,
+	  JSON_AT(struct query, end),
+	  .max = 1,
+	  .about = "Set to 1 to mark the end of the input" },
 };
 const struct json_shape api_input_query = { JSON_SHAPE("InputQuery", input_fields, struct query) };
 
@@ -47,7 +51,8 @@ static void input_appended(struct exchange *x, size_t index, const struct dtss_a
 
 	if (answer->result == DTSS_E_FENCED) {
 		problem_set(&p, DTSS_E_FENCED,
-			    "task %s reads nothing more: it has ended, or was submitted without input", x->segment);
+			    "task %s accepts no more input: it has finished, or it was submitted without input",
+			    x->segment);
 		reply_problem(x, &p);
 		return;
 	}
@@ -105,12 +110,12 @@ static const struct json_field take_fields[] = {
 	  .min = 1,
 	  .max = INT64_MAX,
 	  .flags = JSON_REQUIRED,
-	  .about = "of the attempt" },
+	  .about = "Fencing token of the attempt" },
 	{ .name = "offset",
 	  .kind = &kind_number,
 	  JSON_AT(struct take, offset),
 	  .max = DTSS_LOG_STREAM_MAX,
-	  .about = "the first byte; 0" },
+	  .about = "Byte offset to read from (default: 0)" },
 };
 const struct json_shape api_take_query = { JSON_SHAPE("TakeQuery", take_fields, struct take) };
 

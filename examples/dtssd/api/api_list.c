@@ -37,7 +37,7 @@ static const struct json_field page_fields[] = {
 	  .write = next_write,
 	  JSON_AT(struct page, next),
 	  .flags = JSON_NULLABLE,
-	  .about = "after which the next page begins; null: that was all" },
+	  .about = "Pass this as the parameter after to get the next page; null on the last page" },
 };
 const struct json_shape api_task_page = { JSON_SHAPE("TaskPage", page_fields, struct page), .tolerant = 1 };
 
@@ -79,9 +79,11 @@ static const struct json_words order_words = { orders, DTSS_ORDER_OLDEST, DTSS_O
 static const struct json_field query_fields[] = {
 	LISTING_FILTERS(struct query, filters),
 	LISTING_ENDED(struct query, filters),
-	{ QUERY(order), .kind = &kind_word, .words = &order_words, .about = "which come first; oldest" },
-	{ QUERY(after), .kind = &kind_number, .max = DTSS_TASK_ID_MAX, .about = "the page before's next; 0" },
-	{ QUERY(limit), .kind = &kind_number, .min = 1, .max = DTSS_LIST_MAX, .about = "tasks a page; 100" },
+	{ QUERY(order), .kind = &kind_word, .words = &order_words, .about = "Sort order (default: oldest)" },
+	{ QUERY(after), .kind = &kind_number, .max = DTSS_TASK_ID_MAX,
+	  .about = "The value of next from the previous page (default: 0, the first page)" },
+	{ QUERY(limit), .kind = &kind_number, .min = 1, .max = DTSS_LIST_MAX,
+	  .about = "Maximum number of tasks per page (default: 100)" },
 };
 const struct json_shape api_list_query = { JSON_SHAPE("ListQuery", query_fields, struct query) };
 
@@ -115,7 +117,7 @@ static void last_answered(struct exchange *x, size_t index, const struct dtss_an
 
 	(void)index;
 	if (answer->result != 0) {
-		snprintf(what, sizeof what, "task %llu, behind which the page begins: ask for the first page again",
+		snprintf(what, sizeof what, "task %llu to continue the listing from; request the first page again",
 			 (unsigned long long)l->query.after);
 		reply_refusal(x, answer, what);
 		return;

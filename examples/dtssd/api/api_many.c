@@ -32,15 +32,15 @@ static const struct json_words choice_words = { choices, 0, 2 };
 		{ .name = "after",                                                                                     \
 		  .kind = &kind_text,                                                                                  \
 		  JSON_AT(struct many_query, after),                                                                   \
-		  .about = "next of the answer before" },                                                              \
+		  .about = "The value of next from the previous response" },                                           \
 		{ .name = "all",                                                                                       \
 		  .kind = &kind_word,                                                                                  \
 		  JSON_AT(struct many_query, all),                                                                     \
 		  .words = &choice_words,                                                                              \
-		  .about = "yes: all tasks; else there must be a filter" },                                            \
+		  .about = "Set to yes to select all tasks; otherwise a filter is required" },                         \
 	{                                                                                                              \
 		.name = "dry_run", .kind = &kind_word, JSON_AT(struct many_query, dry_run), .words = &choice_words,    \
-		.about = "yes: they are only counted"                                                                  \
+		.about = "Set to yes to count the matching tasks without changing them"                                \
 	}
 
 /* Only what has ended has a time at which it did. */
@@ -68,15 +68,16 @@ static void next_write(struct text *t, const struct json_field *field, const voi
 #define THERE (JSON_ALWAYS | JSON_REQUIRED)
 
 static const struct json_field done_fields[] = {
-	{ COUNT(found), .flags = THERE, .about = "tasks that the filters let through" },
+	{ COUNT(found), .flags = THERE, .about = "Number of tasks that matched the filters" },
 	{ COUNT(done), .flags = THERE },
-	{ COUNT(left), .flags = THERE, .about = "they had changed when their turn came" },
+	{ COUNT(left), .flags = THERE,
+	  .about = "Number of matching tasks left alone because their state had changed in the meantime" },
 	{ .name = "next",
 	  .kind = &kind_text,
 	  .write = next_write,
 	  JSON_AT(struct dtss_many_done, after),
 	  .flags = JSON_NULLABLE,
-	  .about = "what to say as after, to go on; null: that was all" },
+	  .about = "Pass this as the parameter after to continue; null when the operation is complete" },
 };
 const struct json_shape api_many_done = { JSON_SHAPE("ManyDone", done_fields, struct dtss_many_done), .tolerant = 1 };
 
@@ -111,11 +112,11 @@ static int many_check(struct exchange *x, const struct many_query *query)
 		const char *text = MHD_lookup_connection_value(x->connection, MHD_GET_ARGUMENT_KIND, name);
 
 		if (text && !text[0])
-			return refuse(x, name, "a value");
+			return refuse(x, name, "a value that is not empty");
 		given += text && known->fields[i].offset < sizeof query->filters;
 	}
 	if (given == 0 && !query->all)
-		return refuse(x, "all", "a filter, such as queue; or all=yes for every task");
+		return refuse(x, "all", "a filter such as queue, or all=yes to select every task");
 	return 0;
 }
 
@@ -128,7 +129,7 @@ static int many_after(struct exchange *x, const char *text, struct many *m)
 	if (sscanf(text, "%" SCNu64 ".%" SCNd64 ".%" SCNu64 "%n", &m->listing.query.after, &m->listing.query.after_ns,
 		   &m->many.below, &end) != 3 ||
 	    text[end])
-		return refuse(x, "after", "next of the answer before");
+		return refuse(x, "after", "the value of \"next\" from the previous response");
 	return 0;
 }
 

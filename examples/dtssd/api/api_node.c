@@ -47,11 +47,11 @@ static const char *not_ready(const struct server *s, const struct dtss_node_info
 {
 	*ret_code = s->stopping ? DTSS_E_CLOSED : DTSS_E_NOT_LEADER;
 	if (s->stopping)
-		return "it is stopping";
+		return "the scheduler is shutting down";
 	if (info->state == DTSS_NODE_LOADING)
-		return "it is loading its store";
+		return "the scheduler is loading its store";
 	if (info->state == DTSS_NODE_STANDBY)
-		return "another scheduler leads";
+		return "another scheduler is the leader";
 	*ret_code = info->state != DTSS_NODE_LEADING ? info->error : s->now.mono_ns < s->trouble_ns ? s->trouble : 0;
 	return *ret_code ? dtss_strerror(*ret_code) : NULL;
 }
@@ -67,7 +67,8 @@ struct health {
 #define HEALTH(member) .name = #member, JSON_AT(struct health, member), .flags = JSON_ALWAYS | JSON_REQUIRED
 static const struct json_field health_fields[] = {
 	{ HEALTH(status), .kind = &kind_text },
-	{ HEALTH(durability), .kind = &kind_text, .about = "D0: memory; D2: on the disk before it is answered" },
+	{ HEALTH(durability), .kind = &kind_text,
+	  .about = "D0: the store is in memory. D2: every write is on disk before it is acknowledged." },
 	{ HEALTH(leader), .kind = &kind_truth },
 	{ HEALTH(version), .kind = &kind_text },
 	{ HEALTH(store), .kind = &kind_text },
@@ -97,7 +98,7 @@ static const struct json_field readiness_fields[] = {
 	  .kind = &kind_text,
 	  JSON_AT(struct readiness, status),
 	  .flags = JSON_REQUIRED,
-	  .about = "ready, or not ready and why" },
+	  .about = "Either \"ready\" or \"not ready\"; in the second case, error gives the reason" },
 	{ .kind = &kind_members, JSON_AT(struct readiness, problem), .of = &json_error_brief },
 };
 const struct json_shape api_readiness = { JSON_SHAPE("Readiness", readiness_fields, struct readiness), .tolerant = 1 };

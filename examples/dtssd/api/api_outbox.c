@@ -11,7 +11,7 @@ static const struct json_field made_fields[] = {
 	  .kind = &kind_text,
 	  JSON_AT(struct outbox_made, sql),
 	  .flags = JSON_REQUIRED,
-	  .about = "makes the table there" },
+	  .about = "SQL that creates the outbox table in the application's database" },
 };
 const struct json_shape api_outbox_made = { JSON_SHAPE("Outbox", made_fields, struct outbox_made), .tolerant = 1 };
 
@@ -22,7 +22,8 @@ void api_outbox(struct exchange *x)
 	struct problem p;
 
 	if (!x->server->outboxes)
-		problem_set(&p, DTSS_E_UNSUPPORTED, "a store in memory takes no outboxes");
+		problem_set(&p, DTSS_E_UNSUPPORTED,
+			    "outboxes need a SQLite store, but this scheduler uses --store memory");
 	else if (outboxes_add(x->server->outboxes, x->body ? x->body : "", &p) == 0) {
 		reply_object(x, MHD_HTTP_OK, &api_outbox_made, &made);
 		return;

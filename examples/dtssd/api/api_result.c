@@ -46,7 +46,7 @@ static const struct json_field wait_fields[] = {
 	  .kind = &kind_number,
 	  .size = sizeof(uint64_t),
 	  .max = RESULT_WAIT_MS_MAX,
-	  .about = "how long the answer may wait for the task's end; 0" },
+	  .about = "How long to wait for the task to finish (default: 0)" },
 };
 const struct json_shape api_result_query = { JSON_SHAPE("ResultQuery", wait_fields, uint64_t) };
 
@@ -121,7 +121,7 @@ static void result_read(struct exchange *x, size_t index, const struct dtss_answ
 
 	(void)index;
 	if (answer->result == DTSS_E_NOT_FOUND) {
-		none(x, DTSS_E_NOT_FOUND, "has left no result");
+		none(x, DTSS_E_NOT_FOUND, "did not produce a result");
 		return;
 	}
 	if (answer->result != 0) {
@@ -148,7 +148,7 @@ static void not_ended(struct exchange *x, const struct dtss_task_view *task)
 		exchange_wait(x, FOLLOW_WAIT_MS, look_again);
 		return;
 	}
-	snprintf(why, sizeof why, "has not ended: it is %s", dtss_task_state_name(task->state));
+	snprintf(why, sizeof why, "has not finished (state: %s)", dtss_task_state_name(task->state));
 	none(x, DTSS_E_AGAIN, why);
 }
 
@@ -217,7 +217,7 @@ static void task_looked_at(struct exchange *x, size_t index, const struct dtss_a
 	if (answer->result != 0) {
 		snprintf(what, sizeof what, "task %llu", (unsigned long long)x->task);
 		if (answer->result == DTSS_E_NOT_FOUND && look->agent)
-			none(x, DTSS_E_NOT_FOUND, "is gone");
+			none(x, DTSS_E_NOT_FOUND, "no longer exists");
 		else
 			reply_refusal(x, answer, what);
 		return;
@@ -226,7 +226,7 @@ static void task_looked_at(struct exchange *x, size_t index, const struct dtss_a
 	if (!dtss_task_state_terminal(task->state)) {
 		not_ended(x, task);
 	} else if (task->state == DTSS_TASK_SUCCEEDED && links.indices.count > 0) {
-		none(x, DTSS_E_NOT_FOUND, "is an array: each index has a result of its own, as ID[INDEX]");
+		none(x, DTSS_E_NOT_FOUND, "is an array: each index has its own result; request it as ID[INDEX]");
 	} else if (task->state == DTSS_TASK_SUCCEEDED) {
 		snprintf(look->name, sizeof look->name, "%s", task->spec->name ? task->spec->name : "");
 		request.u.log_read.chunk.stream = DTSS_LOG_RESULT;
@@ -302,19 +302,19 @@ static const struct json_field parent_fields[] = {
 	  .min = 1,
 	  .max = INT64_MAX,
 	  .flags = JSON_REQUIRED,
-	  .about = "of the attempt" },
+	  .about = "Fencing token of the attempt" },
 	{ .name = "of",
 	  .kind = &kind_number,
 	  JSON_AT(struct parent, of),
 	  .min = 1,
 	  .max = DTSS_TASK_ID_MAX,
 	  .flags = JSON_REQUIRED,
-	  .about = "a task that it waited for" },
+	  .about = "ID of the dependency whose result to fetch" },
 	{ .name = "page",
 	  .kind = &kind_number,
 	  JSON_AT(struct parent, page),
 	  .max = ARRAY_RESULTS_MAX / ARRAY_RESULTS_PAGE,
-	  .about = "of the results of an array's indices; 0" },
+	  .about = "Page number, if the dependency is a task array (default: 0)" },
 };
 const struct json_shape api_parent_query = { JSON_SHAPE("ParentQuery", parent_fields, struct parent) };
 
@@ -346,8 +346,9 @@ void api_worker_result(struct exchange *x)
 	if (exchange_query(x, &parent) != 0)
 		return;
 	if (dtss_node_sched(x->server->node) && !parent_is(x, &parent, &index)) {
-		problem_set(&p, DTSS_E_FENCED, "worker %s has no attempt %llu of a task that waited for task %llu",
-			    x->segment, (unsigned long long)parent.fence, (unsigned long long)parent.of.v);
+		problem_set(&p, DTSS_E_FENCED,
+			    "worker %s holds no attempt with fencing token %llu that depends on task %llu", x->segment,
+			    (unsigned long long)parent.fence, (unsigned long long)parent.of.v);
 		reply_problem(x, &p);
 		return;
 	}

@@ -20,7 +20,7 @@ static const struct json_field schedules_fields[] = {
 	{ .name = "next",
 	  .kind = &kind_text,
 	  JSON_AT(struct schedules, next),
-	  .about = "there are more: ask for those after it" },
+	  .about = "Present if there are more schedules; pass it as the parameter after to get the next page" },
 };
 const struct json_shape api_schedule_page = { JSON_SHAPE("SchedulePage", schedules_fields, struct schedules),
 					      .tolerant = 1 };
@@ -35,7 +35,7 @@ static const struct json_field put_fields[] = {
 	  .kind = &kind_number,
 	  JSON_AT(struct put_query, is_new),
 	  .max = 1,
-	  .about = "1: refused if there is one of its name" },
+	  .about = "Set to 1 to fail with status 409 instead of replacing a schedule with the same name" },
 };
 const struct json_shape api_schedule_put_query = { JSON_SHAPE("SchedulePutQuery", put_fields, struct put_query) };
 
@@ -45,22 +45,28 @@ struct page_query {
 	uint32_t limit;
 };
 static const struct json_field page_fields[] = {
-	{ .name = "after", .kind = &kind_text, JSON_AT(struct page_query, after), .about = "those behind that name" },
+	{ .name = "after",
+	  .kind = &kind_text,
+	  JSON_AT(struct page_query, after),
+	  .about = "Return the schedules whose names sort after this name" },
 	{ .name = "signal",
 	  .kind = &kind_text,
 	  JSON_AT(struct page_query, signal),
-	  .about = "those whose signal begins so" },
+	  .about = "Return only the schedules whose signal starts with this prefix" },
 	{ .name = "limit",
 	  .kind = &kind_number,
 	  JSON_AT(struct page_query, limit),
 	  .min = 1,
 	  .max = DTSS_LIST_MAX,
-	  .about = "at most so many" },
+	  .about = "Maximum number of schedules to return" },
 };
 const struct json_shape api_schedule_page_query = { JSON_SHAPE("SchedulePageQuery", page_fields, struct page_query) };
 
 static const struct json_field fire_fields[] = {
-	{ .name = "slot", .kind = &kind_time, .size = sizeof(int64_t), .about = "a past time without a task; now" },
+	{ .name = "slot",
+	  .kind = &kind_time,
+	  .size = sizeof(int64_t),
+	  .about = "Past scheduled time to run; it must not have a task yet (default: now)" },
 };
 const struct json_shape api_schedule_fire_query = { JSON_SHAPE("ScheduleFireQuery", fire_fields, int64_t) };
 
@@ -68,7 +74,7 @@ static const struct json_field file_fields[] = {
 	{ .name = "created",
 	  .kind = &kind_time,
 	  .size = sizeof(int64_t),
-	  .about = "as the schedule says it, for another one may have its name by now" },
+	  .about = "Creation time of the schedule; distinguishes it from a newer schedule with the same name" },
 };
 const struct json_shape api_schedule_file_query = { JSON_SHAPE("ScheduleFileQuery", file_fields, int64_t) };
 
@@ -93,7 +99,7 @@ static void schedule_refused(struct exchange *x, const struct dtss_answer *answe
 		problem_field(&p, answer->result, "slot", answer->problem.expected);
 		reply_problem(x, &p);
 	} else if (answer->result == DTSS_E_CONFLICT) {
-		problem_set(&p, DTSS_E_CONFLICT, "name: there is a schedule of that name already");
+		problem_set(&p, DTSS_E_CONFLICT, "name: a schedule with this name already exists");
 		reply_problem(x, &p);
 	} else {
 		reply_refusal(x, answer, NULL);
@@ -141,7 +147,8 @@ static void put(struct exchange *x, struct json_reader *r, uint32_t verb, struct
 	struct zoneinfo zone;
 
 	if (!schedule->when && !schedule->signal) {
-		problem_field(&r->problem, DTSS_E_INVALID, "cron", "an expression, or a signal");
+		problem_field(&r->problem, DTSS_E_INVALID, "cron",
+			      "a cron expression, or the field \"signal\" instead");
 		reply_problem(x, &r->problem);
 		return;
 	}
@@ -242,7 +249,7 @@ void api_schedule_file(struct exchange *x)
 		return;
 	}
 	if (!path || strlen(path) != x->body_len) {
-		problem_set(&p, DTSS_E_INVALID, "the body: expected a path");
+		problem_set(&p, DTSS_E_INVALID, "request body: expected a file path");
 		reply_problem(x, &p);
 	} else {
 		exchange_ask(x, &request, one_answered);
@@ -264,12 +271,12 @@ static const struct json_field sent_fields[] = {
 	  .kind = &kind_number,
 	  JSON_AT(struct sent, schedules),
 	  .flags = JSON_ALWAYS | JSON_REQUIRED,
-	  .about = "how many it runs" },
+	  .about = "Number of schedules that the signal triggered" },
 	{ .name = "tasks",
 	  .kind = &kind_number,
 	  JSON_AT(struct sent, tasks),
 	  .flags = JSON_ALWAYS | JSON_REQUIRED,
-	  .about = "how many waited for it; of more than 1,000, that" },
+	  .about = "Number of tasks that were waiting for the signal; counted up to 1,000" },
 };
 const struct json_shape api_signal_sent = { JSON_SHAPE("Signal", sent_fields, struct sent), .tolerant = 1 };
 
@@ -296,7 +303,7 @@ void api_signal(struct exchange *x)
 
 	schedule.payload = payload;
 	if (x->body_len > 0 && (!payload || strlen(payload) != x->body_len || !saved_is_utf8(payload))) {
-		problem_set(&p, DTSS_E_INVALID, "the body: expected text in UTF-8 without NUL");
+		problem_set(&p, DTSS_E_INVALID, "request body: expected UTF-8 text without NUL bytes");
 		reply_problem(x, &p);
 	} else {
 		exchange_ask(x, &request, signal_answered);

@@ -20,7 +20,7 @@ static const struct json_field attempt_fields[] = {
 	  .min = 1,
 	  .max = INT64_MAX,
 	  .flags = JSON_REQUIRED,
-	  .about = "of the attempt" },
+	  .about = "Fencing token of the attempt" },
 };
 const struct json_shape api_attempt_query = { JSON_SHAPE("AttemptQuery", attempt_fields, struct attempt_of) };
 
@@ -43,7 +43,7 @@ void api_worker_steps(struct exchange *x)
 	if (exchange_query(x, &of) != 0 || log_of_another(x, of.task, of.fence))
 		return;
 	if (sched && !dtss_sched_fence_live(sched, of.task, of.fence)) {
-		problem_set(&p, DTSS_E_FENCED, "fence: this attempt is over");
+		problem_set(&p, DTSS_E_FENCED, "fence: the attempt with this fencing token has ended");
 		reply_problem(x, &p);
 		return;
 	}

@@ -195,13 +195,13 @@ static void explain_refusal(const struct exchange *x, struct problem *p, const s
 	if (element >= 0)
 		snprintf(field, sizeof field, "[%ld].key", element);
 	if (answer->u.submit.conflict.v == 0) {
-		problem_field(p, DTSS_E_CONFLICT, field, "a key that no other task of this request has");
+		problem_field(p, DTSS_E_CONFLICT, field, "a key that is unique within this request");
 		return;
 	}
-	problem_set(p, DTSS_E_CONFLICT, "%s: already used for task %llu, which has another specification", field,
+	problem_set(p, DTSS_E_CONFLICT, "%s: already used for task %llu, which has a different specification", field,
 		    (unsigned long long)answer->u.submit.conflict.v);
 	snprintf(p->field, sizeof p->field, "%s", field);
-	snprintf(p->expected, sizeof p->expected, "a key that is new, or the specification of task %llu",
+	snprintf(p->expected, sizeof p->expected, "a new key, or the same specification as task %llu",
 		 (unsigned long long)answer->u.submit.conflict.v);
 }
 
@@ -244,7 +244,7 @@ static void submit_all(struct exchange *x, struct json_reader *r, const json_t *
 
 	if (count == 0 || count > DTSS_SUBMIT_MANY_MAX) {
 		problem_set(&r->problem, count ? DTSS_E_TOO_BIG : DTSS_E_INVALID,
-			    "expected an array of 1..%d tasks, not %zu", DTSS_SUBMIT_MANY_MAX, count);
+			    "expected an array of 1 to %d tasks, not %zu", DTSS_SUBMIT_MANY_MAX, count);
 		reply_problem(x, &r->problem);
 		return;
 	}

@@ -20,9 +20,9 @@ static void refuse_task(struct exchange *x, const struct dtss_answer *answer)
 	}
 	problem_of_answer(&p, x->server, answer, -1);
 	if (strcmp(p.expected, "a task that has ended") == 0)
-		snprintf(p.sentence, sizeof p.sentence, "%s has not ended", what);
+		snprintf(p.sentence, sizeof p.sentence, "%s has not finished", what);
 	else if (strcmp(p.expected, "a task that has not ended") == 0)
-		snprintf(p.sentence, sizeof p.sentence, "%s has ended", what);
+		snprintf(p.sentence, sizeof p.sentence, "%s has already finished", what);
 	else
 		snprintf(p.sentence, sizeof p.sentence, "%s is not %s", what, p.expected);
 	reply_problem(x, &p);
@@ -84,7 +84,7 @@ static const struct json_field explain_fields[] = {
 	  .size = sizeof(uint64_t),
 	  .min = 1,
 	  .max = JSON_INTEGER_MAX,
-	  .about = "the event after which it was so; now" },
+	  .about = "Explain the task as it was just after the event with this sequence number (default: now)" },
 };
 const struct json_shape api_explain_query = { JSON_SHAPE("ExplainQuery", explain_fields, uint64_t) };
 
@@ -111,9 +111,7 @@ static void ended_answered(struct exchange *x, size_t index, const struct dtss_a
 		refuse_task(x, answer);
 		return;
 	}
-	problem_set(&p, DTSS_E_STATE, "task %s has ended: it %s %s", x->segment,
-		    answer->u.task->state == DTSS_TASK_SUCCEEDED || answer->u.task->state == DTSS_TASK_FAILED ? "has" :
-														"is",
+	problem_set(&p, DTSS_E_STATE, "task %s has already finished (state: %s)", x->segment,
 		    dtss_task_state_name(answer->u.task->state));
 	reply_problem(x, &p);
 }
@@ -160,7 +158,8 @@ static void retry_answered(struct exchange *x, size_t index, const struct dtss_a
 
 	(void)index;
 	if (answer->result == DTSS_E_NOT_FOUND && strcmp(answer->problem.field, "after") == 0) {
-		problem_set(&p, DTSS_E_NOT_FOUND, "task %s waited for a task that was removed: submit it anew",
+		problem_set(&p, DTSS_E_NOT_FOUND,
+			    "cannot retry task %s: one of its dependencies was removed; submit it as a new task",
 			    x->segment);
 		reply_problem(x, &p);
 	} else if (answer->result != 0) {
@@ -189,10 +188,10 @@ static void live_answered(struct exchange *x, size_t index, const struct dtss_an
 	if (answer->result != 0)
 		refuse_task(x, answer);
 	else if (dtss_task_state_terminal(answer->u.task->state))
-		problem_set(&p, DTSS_E_STATE, "task %s is %s, but a process of it may still run", x->segment,
-			    dtss_task_state_name(answer->u.task->state));
+		problem_set(&p, DTSS_E_STATE, "task %s is %s, but one of its processes may still be running",
+			    x->segment, dtss_task_state_name(answer->u.task->state));
 	else
-		problem_set(&p, DTSS_E_STATE, "task %s has not ended: it is %s", x->segment,
+		problem_set(&p, DTSS_E_STATE, "task %s has not finished (state: %s)", x->segment,
 			    dtss_task_state_name(answer->u.task->state));
 	if (answer->result == 0)
 		reply_problem(x, &p);

@@ -37,7 +37,11 @@ static const struct json_field beat_fields[] = {
 	{ .name = "resource_tags", .kind = &kind_texts, JSON_MANY(struct beat, tags, tag_count) },
 	{ .name = "max_tasks", .kind = &kind_number, BEAT(max_tasks), .max = DTSS_WORKER_TASKS_MAX },
 	{ .name = "current_tasks", .kind = &kind_number, BEAT(current_tasks), .max = INT32_MAX },
-	{ .name = "timestamp", .kind = &kind_number, BEAT(timestamp), .max = INT64_MAX, .about = "in seconds" },
+	{ .name = "timestamp",
+	  .kind = &kind_number,
+	  BEAT(timestamp),
+	  .max = INT64_MAX,
+	  .about = "Unix time in seconds" },
 };
 const struct json_shape api_v1_beat = { JSON_SHAPE("V1Heartbeat", beat_fields, struct beat), .tolerant = 1 };
 

@@ -107,7 +107,7 @@ static const struct json_field poll_fields[] = {
 	  .kind = &kind_number,
 	  .size = sizeof(uint64_t),
 	  .max = DTSS_DURATION_MS_MAX,
-	  .about = "how long the answer may wait for work, at most 3000; 0" },
+	  .about = "How long to wait for work; values above 3000 count as 3000 (default: 0)" },
 };
 const struct json_shape api_poll_query = { JSON_SHAPE("PollQuery", poll_fields, uint64_t) };
 
@@ -131,9 +131,10 @@ void api_worker_poll(struct exchange *x)
 	exchange_drop_body(x);
 	rc = mail->body ? json_read_heartbeat(&mail->reader, mail->body, &mail->message) : -1;
 	if (rc == 0 && strcmp(mail->message.u.heartbeat.heartbeat.name, x->segment) != 0)
-		rc = problem_field(&mail->reader.problem, DTSS_E_INVALID, "name", "the name in the path");
+		rc = problem_field(&mail->reader.problem, DTSS_E_INVALID, "name",
+				   "the same worker name as in the URL path");
 	if (rc == 0 && x->server->stopping)
-		rc = problem_set(&mail->reader.problem, DTSS_E_CLOSED, "the scheduler is stopping");
+		rc = problem_set(&mail->reader.problem, DTSS_E_CLOSED, "the scheduler is shutting down");
 	if (rc == 0)
 		rc = mail_deliver(x->server->mail, mail, x, wait_ms < POLL_WAIT_MS_MAX ? wait_ms : POLL_WAIT_MS_MAX,
 				  &mail->reader.problem);
@@ -148,7 +149,7 @@ static const struct json_field length_fields[] = {
 	  .kind = &kind_number,
 	  JSON_AT(struct dtss_answer, u.log.offset),
 	  .flags = JSON_ALWAYS | JSON_REQUIRED,
-	  .about = "the length that is stored" },
+	  .about = "Number of bytes stored so far" },
 };
 const struct json_shape api_log_length = { JSON_SHAPE("LogLength", length_fields, struct dtss_answer), .tolerant = 1 };
 
@@ -194,7 +195,7 @@ int log_of_another(struct exchange *x, dtss_task_id task, uint64_t fence)
 	for (size_t i = 0; i < view.attempt_count; i++) {
 		if (view.attempts[i].fence != fence || strcmp(view.attempts[i].worker, x->segment) == 0)
 			continue;
-		problem_set(&p, DTSS_E_FENCED, "fence: this attempt is not of worker %s", x->segment);
+		problem_set(&p, DTSS_E_FENCED, "fence: this attempt does not belong to worker %s", x->segment);
 		reply_problem(x, &p);
 		return 1;
 	}
@@ -233,22 +234,22 @@ static const struct json_field append_fields[] = {
 	  .min = 1,
 	  .max = INT64_MAX,
 	  .flags = JSON_REQUIRED,
-	  .about = "of the attempt" },
+	  .about = "Fencing token of the attempt" },
 	{ .name = "stream",
 	  .kind = &kind_word,
 	  APPEND(chunk.stream),
 	  .words = &api_streams,
-	  .about = "stdout when it is missing" },
+	  .about = "Output stream (default: stdout)" },
 	{ .name = "offset",
 	  .kind = &kind_number,
 	  APPEND(chunk.offset),
 	  .max = INT64_MAX,
-	  .about = "where the first byte belongs; 0" },
+	  .about = "Position in the stream at which to store the body, in bytes (default: 0)" },
 	{ .name = "pass",
 	  .kind = &kind_number,
 	  JSON_AT(struct append, pass),
 	  .max = 1,
-	  .about = "1: to those who follow, and not kept" },
+	  .about = "Set to 1 to forward the body to clients that follow the output, without storing it" },
 };
 const struct json_shape api_append_query = { JSON_SHAPE("AppendQuery", append_fields, struct append) };
 

@@ -33,7 +33,7 @@ void problem_of_answer(struct problem *p, const struct server *s, const struct d
 
 	problem_of(p, answer->result, &answer->problem, element);
 	if (answer->result == DTSS_E_REUSED)
-		problem_field(p, DTSS_E_REUSED, ONCE_HEADER, "a key that no other request had");
+		problem_field(p, DTSS_E_REUSED, ONCE_HEADER, "a key that has not been used for a different request");
 	len = strlen(p->sentence);
 	for (size_t i = 0; i < sizeof all / sizeof all[0]; i++)
 		if (strcmp(p->expected, all[i].expected) == 0)

@@ -35,9 +35,8 @@ static int unknown_word(struct exchange *x, const struct choice *of, const char 
 		nearest_try(&near, of->name(i));
 		len += (size_t)snprintf(all + len, sizeof all - len, "%s%s", len ? ", " : "", of->name(i));
 	}
-	problem_set(&p, DTSS_E_INVALID, "%s: there is no %s \"%s\"%s%s%s: expected one or several of %s", of->field,
-		    of->field, word, near.best ? " (did you mean " : "", near.best ? near.best : "",
-		    near.best ? "?)" : "", all);
+	problem_set(&p, DTSS_E_INVALID, "%s: unknown %s \"%s\"%s%s%s: expected one or more of %s", of->field, of->field,
+		    word, near.best ? " (did you mean " : "", near.best ? near.best : "", near.best ? "?)" : "", all);
 	snprintf(p.field, sizeof p.field, "%s", of->field);
 	snprintf(p.expected, sizeof p.expected, "%s", all);
 	reply_problem(x, &p);
@@ -99,7 +98,7 @@ static int read_array(struct exchange *x, uint64_t array, struct listing *l)
 	if (array == 0)
 		return 0;
 	if (l->query.label_name)
-		return refuse(x, "array", "no label beside it");
+		return refuse(x, "array", "either array or label, not both");
 	snprintf(l->array, sizeof l->array, "%llu", (unsigned long long)array);
 	l->query.label_name = DTSS_LABEL_ARRAY;
 	l->query.label_value = l->array;
@@ -114,7 +113,7 @@ static int read_instant(struct exchange *x, const char *field, const char *text,
 	if (!text || rfc3339_parse(text, ret_ns) == 0)
 		return 0;
 	if (units_time_ms(text, DTSS_DURATION_MS_MAX, &ms) != 0)
-		return refuse(x, field, "a time such as 2026-01-31T08:00:00Z, or how long ago, such as 12h or 7d");
+		return refuse(x, field, "a time such as 2026-01-31T08:00:00Z, or an age such as 12h or 7d");
 	*ret_ns = x->server->now.wall_ns - ms * 1000000;
 	return 0;
 }

@@ -28,33 +28,33 @@ extern const struct json_words listing_retried, listing_indices;
 		.name = #member, .kind = &kind_text, JSON_AT(type, filters.member), .about = text                      \
 	}
 #define LISTING_FILTERS(type, filters)                                                                                 \
-	LISTING_FILTER(type, filters, state, "one state, or several with commas"),                                     \
-		LISTING_FILTER(type, filters, cause, "why they are where they are; one, or several with commas"),      \
+	LISTING_FILTER(type, filters, state, "Comma-separated list of states"),                                        \
+		LISTING_FILTER(type, filters, cause, "Comma-separated list of causes"),                                \
 		LISTING_FILTER(type, filters, queue, NULL), LISTING_FILTER(type, filters, name, NULL),                 \
-		LISTING_FILTER(type, filters, label, "NAME or NAME=VALUE"),                                            \
-		LISTING_FILTER(type, filters, worker, "one of their attempts is or was there"),                        \
+		LISTING_FILTER(type, filters, label, "Label, as NAME or NAME=VALUE"),                                  \
+		LISTING_FILTER(type, filters, worker, "Only tasks that have or had an attempt on this worker"),        \
 		{ .name = "array",                                                                                     \
 		  .kind = &kind_number,                                                                                \
 		  JSON_AT(type, filters.array),                                                                        \
 		  .max = DTSS_TASK_ID_MAX,                                                                             \
-		  .about = "the indices of this array, instead of a label",                                            \
+		  .about = "Only the indices of this task array; cannot be combined with label",                       \
 		  .since = "0.2" },                                                                                    \
 	{                                                                                                              \
-		.name = "group", .kind = &kind_text, JSON_AT(type, filters.group), .about = "those of that group",     \
-		.since = "0.2"                                                                                         \
+		.name = "group", .kind = &kind_text, JSON_AT(type, filters.group),                                     \
+		.about = "Only tasks in this group", .since = "0.2"                                                    \
 	}
 #define LISTING_ENDED(type, filters) /* for lists of what has ended */                                                 \
-	LISTING_FILTER(type, filters, since, "finished then or later: a time, or how long ago, such as 12h"),          \
-		LISTING_FILTER(type, filters, until, "finished before, likewise"),                                     \
+	LISTING_FILTER(type, filters, since, "Only tasks finished at or after this time or age, e.g. 12h"),            \
+		LISTING_FILTER(type, filters, until, "Only tasks finished before this time or age"),                   \
 		{ .name = "retried",                                                                                   \
 		  .kind = &kind_word,                                                                                  \
 		  .words = &listing_retried,                                                                           \
 		  JSON_AT(type, filters.retried),                                                                      \
-		  .about = "yes: only tasks whose place another took; no: none of them",                               \
+		  .about = "yes: only tasks replaced by a retry; no: exclude those tasks",                             \
 		  .since = "0.2" },                                                                                    \
 	{                                                                                                              \
 		.name = "indices", .kind = &kind_word, .words = &listing_indices, JSON_AT(type, filters.indices),      \
-		.about = "no: an array is one task, without its indices", .since = "0.2"                               \
+		.about = "no: list each task array as one task, without its indices", .since = "0.2"                   \
 	}
 
 /* The same for the library; it points into the request. */

@@ -112,13 +112,13 @@ static void queues(FILE *out, const struct dtss_sched *sched)
 
 	family(out, "tasks", "gauge", "Unfinished tasks by queue and state.");
 	queue_states(out, sched, "tasks", DTSS_TASK_BLOCKED, DTSS_TASK_SUCCEEDED);
-	family(out, "tasks_finished_total", "counter", "Tasks that have ended, by queue and final state.");
+	family(out, "tasks_finished_total", "counter", "Finished tasks by queue and terminal state.");
 	queue_states(out, sched, "tasks_finished_total", DTSS_TASK_SUCCEEDED, DTSS_TASK_STATES);
-	family(out, "tasks_submitted_total", "counter", "Tasks that were taken, by queue.");
+	family(out, "tasks_submitted_total", "counter", "Accepted tasks by queue.");
 	for (size_t i = 0; dtss_sched_queue_stats(sched, i, &stats) == 0; i++)
 		fprintf(out, "dtss_tasks_submitted_total{queue=\"%s\"} %llu\n", label(queue, stats.queue),
 			(unsigned long long)stats.tasks[0]);
-	family(out, "task_wait_seconds", "histogram", "From when a task could run until a worker was given it.");
+	family(out, "task_wait_seconds", "histogram", "Time from a task becoming ready to its assignment to a worker.");
 	for (size_t i = 0; dtss_sched_queue_stats(sched, i, &stats) == 0; i++) {
 		snprintf(labels, sizeof labels, "queue=\"%s\",", label(queue, stats.queue));
 		spans_put(out, "task_wait_seconds", &stats.waits, labels);
@@ -135,12 +135,13 @@ static void attempts(FILE *out, const struct dtss_sched *sched)
 	struct dtss_attempt_stats stats = { .size = sizeof stats };
 
 	dtss_sched_attempt_stats(sched, &stats);
-	family(out, "attempts_total", "counter", "Attempts that have ended, by how.");
+	family(out, "attempts_total", "counter", "Finished attempts by outcome.");
 	fprintf(out, "dtss_attempts_total{outcome=\"succeeded\"} %llu\n", (unsigned long long)stats.succeeded);
 	for (size_t cause = DTSS_CAUSE_EXIT; cause <= DTSS_CAUSE_CANCEL; cause++)
 		fprintf(out, "dtss_attempts_total{outcome=\"%s\"} %llu\n", causes[cause],
 			(unsigned long long)stats.others[cause]);
-	family(out, "task_dispatch_seconds", "histogram", "From when a worker was given a task until it ran there.");
+	family(out, "task_dispatch_seconds", "histogram",
+	       "Time from the assignment of a task to its start on the worker.");
 	spans_put(out, "task_dispatch_seconds", &stats.starts, "");
 }
 
@@ -153,9 +154,8 @@ static void workers(FILE *out, const struct dtss_sched *sched)
 	for (uint32_t status = DTSS_WORKER_ONLINE; status < DTSS_WORKER_STATUSES; status++)
 		fprintf(out, "dtss_workers{status=\"%s\"} %llu\n", dtss_worker_status_name(status),
 			(unsigned long long)stats.workers[status]);
-	single(out, "worker_slots", "gauge", "How many tasks the workers that are online can run at once.",
-	       stats.slots);
-	single(out, "worker_slots_used", "gauge", "How many of these slots are taken.", stats.used);
+	single(out, "worker_slots", "gauge", "Total task slots on online workers.", stats.slots);
+	single(out, "worker_slots_used", "gauge", "Task slots in use on online workers.", stats.used);
 }
 
 /* ---- what the daemon counts ---- */
@@ -165,15 +165,15 @@ static void commits(FILE *out, const struct metrics *m)
 	const struct histogram h = { "store_commit_seconds", m->commits, METRICS_COMMIT_CLASSES, m->commits_us,
 				     METRICS_COMMIT_US_MIN,  2 };
 
-	family(out, h.name, "histogram", "How long it took until a batch of changes was durable.");
+	family(out, h.name, "histogram", "Time to commit a batch of changes durably.");
 	histogram_put(out, &h, "");
-	single(out, "store_commit_failures_total", "counter", "Commits that the store refused, or did not confirm.",
+	single(out, "store_commit_failures_total", "counter", "Commits that failed or that the store did not confirm.",
 	       m->commits_failed);
 }
 
 static void requests(FILE *out, const struct metrics *m)
 {
-	family(out, "http_requests_total", "counter", "HTTP requests that were answered, by route and status.");
+	family(out, "http_requests_total", "counter", "HTTP responses by method, route and status code.");
 	for (size_t i = 0; i < METRICS_ROUTES_MAX; i++) {
 		const struct route *route = i < route_count ? &routes[i] : NULL;
 
@@ -191,11 +191,12 @@ static void all(FILE *out, const struct server *server)
 	const struct dtss_sched *sched = dtss_node_sched(server->node); /* NULL: it is being loaded */
 
 	dtss_node_info(server->node, &info);
-	family(out, "build_info", "gauge", "The release that runs.");
+	family(out, "build_info", "gauge", "Always 1; the label gives the version of dtssd.");
 	fprintf(out, "dtss_build_info{version=\"%s\"} 1\n", dtss_version());
-	single(out, "leader", "gauge", "1 when this scheduler leads and its store takes writes.",
+	single(out, "leader", "gauge", "1 if this scheduler is the leader and its store accepts writes, otherwise 0.",
 	       info.state == DTSS_NODE_LEADING);
-	single(out, "leader_epoch", "gauge", "Grows each time that a scheduler begins to lead.", info.epoch);
+	single(out, "leader_epoch", "gauge", "Leader epoch; increases each time a scheduler becomes the leader.",
+	       info.epoch);
 	if (sched) {
 		queues(out, sched);
 		attempts(out, sched);

@@ -50,7 +50,7 @@ int once_admit(struct exchange *x)
 		return 0;
 	len = unquote(&field.value);
 	if (field.count > 1 || len == 0 || len > DTSS_NAME_LEN_MAX) {
-		problem_field(&p, DTSS_E_INVALID, ONCE_HEADER, "one, of 1 to 255 bytes");
+		problem_field(&p, DTSS_E_INVALID, ONCE_HEADER, "a single header with a value of 1 to 255 bytes");
 		reply_problem(x, &p);
 		return -1;
 	}

@@ -10,12 +10,13 @@ static const struct {
 	const char *about;
 	const struct json_shape *gives;
 } others[] = {
-	{ api_tasks_submit, "200", "The key is known, and this is its task", &json_task_view },
-	{ api_task_retry, "200", "It was retried before, and this has its place", &json_task_view },
-	{ api_worker_poll, "409", "A newer incarnation is there", &json_poll },
-	{ api_worker_log, "409", "Bytes are missing before these, or the attempt is over", &api_log_gap },
-	{ api_task_input, "409", "Bytes are missing before these, or the task reads no more", &api_log_gap },
-	{ api_readyz, "503", "It is not ready", &api_readiness },
+	{ api_tasks_submit, "200", "A task with this key already exists and is returned", &json_task_view },
+	{ api_task_retry, "200", "The task was already retried; the latest retry is returned", &json_task_view },
+	{ api_worker_poll, "409", "A newer incarnation of this agent has registered", &json_poll },
+	{ api_worker_log, "409", "The offset is beyond the stored output, or the attempt has ended", &api_log_gap },
+	{ api_task_input, "409", "The offset is beyond the stored input, or the task accepts no more input",
+	  &api_log_gap },
+	{ api_readyz, "503", "The scheduler is not ready", &api_readiness },
 };
 
 static json_t *reference(const struct json_shape *shape)
@@ -47,11 +48,13 @@ static json_t *parameters_of(const struct route *route)
 	if (segment)
 		json_array_append_new(array, segment);
 	if (route->flags & ROUTE_ONCE)
-		json_array_append_new(array,
-				      json_pack("{s:s, s:s, s:b, s:s, s:{s:s, s:i, s:i}}", "name", ONCE_HEADER, "in",
-						"header", "required", 0, "description",
-						"Done once, however often it is sent with the same key", "schema",
-						"type", "string", "minLength", 1, "maxLength", DTSS_NAME_LEN_MAX + 2));
+		json_array_append_new(
+			array,
+			json_pack(
+				"{s:s, s:s, s:b, s:s, s:{s:s, s:i, s:i}}", "name", ONCE_HEADER, "in", "header",
+				"required", 0, "description",
+				"Idempotency key: a request that is repeated with the same key takes effect only once",
+				"schema", "type", "string", "minLength", 1, "maxLength", DTSS_NAME_LEN_MAX + 2));
 	query = route->query ? json_describe(route->query) : NULL;
 	for (size_t i = 0; query && i < route->query->count; i++) {
 		const struct json_field *field = &route->query->fields[i];
@@ -105,7 +108,7 @@ static json_t *responses_of(const struct route *route)
 			      route->handle == api_tasks_submit || route->handle == api_task_retry ? "201" :
 												     "200";
 	json_t *all = json_pack("{s:{s:s, s:o}, s:{s:s, s:{s:{s:o}}}}", success, "description", "Success", "content",
-				answer_of(route), "default", "description", "An error", "content", "application/json",
+				answer_of(route), "default", "description", "Error", "content", "application/json",
 				"schema", reference(route->flags & ROUTE_V1 ? &json_error_v1 : &json_error));
 
 	for (size_t i = 0; i < sizeof others / sizeof others[0]; i++)

@@ -60,7 +60,7 @@ static void pass_look(struct server *s, struct pass *pass)
 	if (x->status)
 		return;
 	if (count == 0)
-		pass_refuse(x, MHD_HTTP_GONE, "nobody follows any more");
+		pass_refuse(x, MHD_HTTP_GONE, "no client is following this output any longer");
 	else if (behind == 0)
 		pass_reply(x, pass->offset + x->body_len);
 	else if (s->now.mono_ns >= pass->until_ns || s->stopping)
@@ -96,7 +96,7 @@ void pass_bring(struct exchange *x, uint64_t task, uint32_t attempt, uint32_t st
 	x->release = pass_free;
 	(void)pass_behind(s, pass, &count);
 	if (count == 0) {
-		pass_refuse(x, MHD_HTTP_NOT_FOUND, "nobody follows");
+		pass_refuse(x, MHD_HTTP_NOT_FOUND, "no client is following this output");
 		return;
 	}
 	pass->until_ns = s->now.mono_ns + INPUT_WAIT_MS * UINT64_C(1000000);

@@ -38,11 +38,11 @@ static int past_gone(struct past *p, struct dtss_sched *sched, struct dtss_expla
 
 	dtss_sched_stats(sched, &stats);
 	if (p->task.v > stats.totals[0])
-		return problem_set(&p->problem, DTSS_E_NOT_FOUND, "there was no task %llu at event %llu",
+		return problem_set(&p->problem, DTSS_E_NOT_FOUND, "task %llu did not exist at event %llu",
 				   (unsigned long long)p->task.v, (unsigned long long)p->seq);
 	memset(e, 0, sizeof *e);
 	e->why = DTSS_WHY_FINISHED;
-	e->text = "it had ended by then";
+	e->text = "the task had already finished at that time";
 	return 0;
 }
 
@@ -134,12 +134,14 @@ void past_explain(struct exchange *x, uint64_t id, uint64_t seq)
 	if (sched)
 		dtss_sched_stats(sched, &stats);
 	if (!x->server->trace) {
-		rc = problem_set(&p, DTSS_E_UNSUPPORTED, "this scheduler records no trace: see dtssd.conf(5)");
+		rc = problem_set(&p, DTSS_E_UNSUPPORTED,
+				 "this scheduler does not record a trace; enable it with --trace, see dtssd.conf(5)");
 	} else if (sched && seq > stats.seq) {
-		snprintf(expected, sizeof expected, "an event that was made: 1..%llu", (unsigned long long)stats.seq);
+		snprintf(expected, sizeof expected, "an existing event number, 1 to %llu",
+			 (unsigned long long)stats.seq);
 		rc = problem_field(&p, DTSS_E_INVALID, "at", expected);
 	} else if (x->server->past) {
-		rc = problem_set(&p, DTSS_E_AGAIN, "another look into the past is under way: try again soon");
+		rc = problem_set(&p, DTSS_E_AGAIN, "another request is replaying the trace; try again shortly");
 	} else {
 		rc = past_begin(x, id, seq);
 		if (rc != 0)

@@ -105,7 +105,7 @@ void admit(struct exchange *x, const char *method, const char *version)
 		reply_status(x, MHD_HTTP_UNAUTHORIZED, &p);
 		MHD_add_response_header(x->response, MHD_HTTP_HEADER_WWW_AUTHENTICATE, "Bearer");
 	} else if (!open && x->peer->refused) {
-		users_refuse(x->server->users, x->peer->user, &p);
+		(reply_is_v1(x) ? users_refuse_v1 : users_refuse)(x->server->users, x->peer->user, &p);
 		reply_status(x, MHD_HTTP_FORBIDDEN, &p);
 	} else if (!open && from_web_page(x)) {
 		problem_set(&p, DTSS_E_INVALID, "web pages may not use a scheduler that has no token");

@@ -59,11 +59,11 @@ int users_open(struct users *u, int listen_fd, struct problem *p)
 	owners_open(&u->owners, listen_fd);
 	if (u->owners.way == OWNER_UNTOLD)
 		return problem_set(p, DTSS_E_UNSUPPORTED,
-				   "this machine does not tell who connects, and whoever reaches a scheduler can run "
-				   "commands: give a --token-file, or --open-loopback to serve all its users");
-	log_line(LOG_INFO, "without a token: serves %s%s", served(u, text),
+				   "cannot identify the users of local connections on this system, and any client can "
+				   "run commands; use --token-file, or --open-loopback to allow all local users");
+	log_line(LOG_INFO, "no token is set: accepting requests only from %s%s", served(u, text),
 		 u->owners.way == OWNER_LISTED ?
-			 "; who they are is read in /proc/net/tcp, as socket diagnostics are refused" :
+			 "; identifying users through /proc/net/tcp because socket diagnostics are unavailable" :
 			 "");
 	return 0;
 }
@@ -77,7 +77,7 @@ int users_serve(struct users *u, int fd, uid_t *ret_uid)
 	return *ret_uid == 0 || *ret_uid == geteuid() || (u->grouped && is_member(*ret_uid, getegid()));
 }
 
-void users_refuse(const struct users *u, uid_t uid, struct problem *p)
+void users_refuse_v1(const struct users *u, uid_t uid, struct problem *p)
 {
 	char name[USER_NAME_MAX], text[SERVED_MAX];
 
@@ -88,6 +88,18 @@ void users_refuse(const struct users *u, uid_t uid, struct problem *p)
 		    uid == USERS_NOBODY ? "" : user_name(uid, name), served(u, text),
 		    u->grouped ? "join that group" :
 				 "let it run in the group " USERS_GROUP ", whose members it serves");
+}
+
+void users_refuse(const struct users *u, uid_t uid, struct problem *p)
+{
+	char name[USER_NAME_MAX], text[SERVED_MAX];
+
+	problem_set(p, DTSS_E_INVALID,
+		    "access denied for %s%s: this scheduler has no token, so it accepts only %s; %s, or start dtssd "
+		    "with --token-file or --open-loopback",
+		    uid == USERS_NOBODY ? "a connection that no local user owns" : "user ",
+		    uid == USERS_NOBODY ? "" : user_name(uid, name), served(u, text),
+		    u->grouped ? "join that group" : "run dtssd in the group " USERS_GROUP " to accept its members");
 }
 
 void users_close(struct users *u)

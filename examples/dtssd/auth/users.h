@@ -22,6 +22,8 @@ int users_open(struct users *u, int listen_fd, struct problem *p);
 #define USERS_NOBODY ((uid_t)-1)
 int users_serve(struct users *u, int fd, uid_t *ret_uid);
 void users_refuse(const struct users *u, uid_t uid, struct problem *p);
+/* The same refusal for /api/v1, whose responses never change. */
+void users_refuse_v1(const struct users *u, uid_t uid, struct problem *p);
 void users_close(struct users *u);
 
 #endif

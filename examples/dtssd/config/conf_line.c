@@ -40,10 +40,10 @@ static const char *read_value(char *text, char **ret)
 	}
 	end = strstr(text + len, quote);
 	if (!end)
-		return "the quote before the value is not closed";
+		return "the value has no closing quote";
 	behind = saved_trim(end + strlen(quote));
 	if (behind[0] && !begins_comment(behind))
-		return "expected nothing but a comment behind the closing quote";
+		return "expected only a comment after the closing quote";
 	*end = '\0';
 	*ret = text + len;
 	return NULL;
@@ -65,7 +65,7 @@ const char *conf_line_read(char *line, struct conf_line *ret)
 	ret->key = saved_trim(key);
 	refusal = read_value(saved_trim(equals + 1), &ret->value);
 	if (!refusal && (!saved_is_utf8(ret->key) || !saved_is_utf8(ret->value)))
-		refusal = "this is not in UTF-8, but in an older encoding such as Windows-1252: save the file as UTF-8";
+		refusal = "the line is not valid UTF-8 (it may be Windows-1252); save the file as UTF-8";
 	return refusal;
 }
 

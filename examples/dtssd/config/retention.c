@@ -9,7 +9,7 @@
 #include "common/saved.h"
 #include "common/units.h"
 
-#define EXAMPLE "such as 7d, 100000 or 20G, or forever"
+#define EXAMPLE "such as 7d, 100000, 20G or forever"
 
 /* What a text says; the rules' strings stand in it. */
 struct rules {
@@ -27,11 +27,9 @@ static int unknown_word(const char *word, struct problem *p)
 	for (uint32_t i = DTSS_TASK_SUCCEEDED; i < DTSS_TASK_STATES; i++)
 		nearest_try(&near, dtss_task_state_name(i));
 	if (near.best)
-		return problem_set(p, DTSS_E_INVALID, "there is no \"%.40s\" (did you mean %s?)", word, near.best);
+		return problem_set(p, DTSS_E_INVALID, "unknown state \"%.40s\" (did you mean %s?)", word, near.best);
 	return problem_set(p, DTSS_E_INVALID,
-			   "expected a state that tasks end in, queue=NAME, or how much to keep, " EXAMPLE
-			   ", not \"%.40s\"",
-			   word);
+			   "expected a terminal state, queue=NAME, or a limit " EXAMPLE ", not \"%.40s\"", word);
 }
 
 /* A plain number is how many; with a unit it is a time, or bytes. */
@@ -69,7 +67,7 @@ static int read_rule(struct dtss_retention_rule *rule, char *text, struct proble
 	for (char *word = strtok_r(text, " \t", &rest); word && rc == 0; word = strtok_r(NULL, " \t", &rest))
 		rc = read_word(rule, word, &limited, p);
 	if (rc == 0 && !limited)
-		return problem_set(p, DTSS_E_INVALID, "expected rules that say how much to keep, " EXAMPLE);
+		return problem_set(p, DTSS_E_INVALID, "expected a limit in every rule, " EXAMPLE);
 	return rc;
 }
 
@@ -123,12 +121,12 @@ void retention_apply(struct dtss_node *node, const char *text, int promised)
 	if (!text && promised)
 		log_line(
 			LOG_INFO,
-			"this store has kept every finished task, and goes on until keep is set, such as \"" RETENTION_DEFAULT
-			"\": see dtssd.conf(5)");
+			"this store keeps all finished tasks; to remove old ones, set keep to a value such as \"" RETENTION_DEFAULT
+			"\", see dtssd.conf(5)");
 	if (rc == 0)
 		rc = dtss_node_retention(node, !text && promised ? NULL : &rules->retention);
 	if (rc != 0)
-		log_line(LOG_WARNING, "how long tasks are kept stays as it was: %s", dtss_strerror(rc));
+		log_line(LOG_WARNING, "cannot apply the setting keep; retention is unchanged: %s", dtss_strerror(rc));
 	if (rules)
 		free(rules->text);
 	free(rules);

@@ -9,6 +9,7 @@
 #include "common/nearest.h"
 #include "common/saved.h"
 #include "dtssd/config/conf_line.h"
+#include "dtssd/config/help.h"
 #include "dtssd/http/listen.h"
 #include "dtssd/config/retention.h"
 
@@ -17,15 +18,24 @@
 #define DEFAULT_LISTEN "127.0.0.1:8080"
 
 const struct option_def settings_options[] = {
-	{ "listen", "HOST:PORT", "where to listen (" DEFAULT_LISTEN "); port 0 takes a free one" },
-	{ "store", "STORE", "memory, or sqlite:PATH (sqlite:STATE_DIR/dtssd.db)" },
-	{ "for", "FILE", "serve that store to programs of this user, in the background, as long as they need it" },
-	{ "config", "FILE", "more settings, see dtssd.conf(5)" },
-	{ "trace", "DIR", "where to record what happens, or off (PATH.trace, beside the database)" },
-	{ "token-file", "FILE", "whose first line every request must bring" },
-	{ "open-loopback", NULL, "without a token, serve every user of this machine" },
-	{ "log-format", "FORMAT", "text or json (text)" },
-	{ "log-file", "FILE", "where to log, 8 MiB and as much in FILE.old (stderr)" },
+	{ "listen", "HOST:PORT", "listen on this address; port 0 picks a free port (default: " DEFAULT_LISTEN ")" },
+	{ "store", "STORE",
+	  "store tasks in \"sqlite:PATH\" or \"memory\" (default: dtssd.db in "
+	  "$XDG_STATE_HOME/dtss or ~/.local/state/dtss; /var/lib/dtss for root)" },
+	{ "for", "FILE",
+	  "serve the store FILE in the background to this user's programs, without HTTP; exit when idle" },
+	{ "config", "FILE", "read more settings from FILE, see dtssd.conf(5)" },
+	{ "trace", "DIR",
+	  "record a replayable trace in DIR, or \"off\" (default: the database path plus "
+	  ".trace; off for a memory store)" },
+	{ "token-file", "FILE",
+	  "require the bearer token in the first line of FILE; needed to listen on a "
+	  "non-loopback address" },
+	{ "open-loopback", NULL,
+	  "without a token, accept all local users (default: only root and the user who runs "
+	  "dtssd, plus the group dtss if dtssd runs in it)" },
+	{ "log-format", "FORMAT", "log as text or json (default: text)" },
+	{ "log-file", "FILE", "log to FILE and rotate it to FILE.old at 8 MiB (default: stderr)" },
 };
 const size_t settings_option_count = LENGTH(settings_options);
 
@@ -91,26 +101,26 @@ static const char *set_option(struct settings *s, const char *name, const char *
 {
 	if (strcmp(name, "listen") == 0)
 		return listen_is_address(value) ? set_text(&s->listen, value, from_file) :
-						  "expected HOST:PORT, the port 0 to 65535";
+						  "expected HOST:PORT with a port from 0 to 65535";
 	if (strcmp(name, "store") == 0)
 		return strcasecmp(value, "memory") == 0                  ? set_text(&s->store, "memory", from_file) :
 		       strncasecmp(value, "sqlite:", 7) == 0 && value[7] ? set_text(&s->store, value, from_file) :
 									   "expected memory or sqlite:PATH";
 	if (strcmp(name, "for") == 0)
-		return from_file ? "it is an option of the command line" :
+		return from_file ? "this option is allowed only on the command line" :
 		       value[0]  ? set_text(&s->file, value, 0) :
-				   "expected a file";
+				   "expected a file name";
 	if (strcmp(name, "token-file") == 0)
 		return set_text(&s->token_file, value, from_file);
 	if (strcmp(name, "open-loopback") == 0)
 		return set_yes(&s->open_loopback, value);
 	if (strcmp(name, "log-file") == 0)
-		return value[0] ? set_text(&s->log_file, value, from_file) : "expected a file";
+		return value[0] ? set_text(&s->log_file, value, from_file) : "expected a file name";
 	if (strcmp(name, "trace") == 0)
 		return !value[0] ? "expected a directory, or off" :
 				   set_text(&s->trace, strcasecmp(value, "off") == 0 ? "off" : value, from_file);
 	if (strcmp(name, "config") == 0)
-		return from_file ? "a configuration file names no other" : set_text(&s->config, value, 0);
+		return from_file ? "a configuration file cannot include another one" : set_text(&s->config, value, 0);
 	if (strcasecmp(value, "text") != 0 && strcasecmp(value, "json") != 0)
 		return "expected text or json";
 	if (!from_file || !s->log_format_set)
@@ -213,8 +223,8 @@ static int set_key(struct settings *s, const struct place *at, size_t i, const c
 	if (i - OPTION_KEYS < LENGTH(limits)) {
 		const struct limit *limit = &limits[i - OPTION_KEYS];
 
-		snprintf(expected, sizeof expected, "expected an integer, %llu..%llu", (unsigned long long)limit->min,
-			 (unsigned long long)limit->max);
+		snprintf(expected, sizeof expected, "expected an integer from %llu to %llu",
+			 (unsigned long long)limit->min, (unsigned long long)limit->max);
 		return set_limit(s, limit, value) == 0 ? 0 : refuse_value(p, at, key, expected, value);
 	}
 	if (strcmp(key, "keep") == 0 && retention_check(value, &word) != 0)
@@ -241,8 +251,8 @@ static int read_line(struct settings *s, struct place *at, char *text, struct pr
 	if (i == KEYS)
 		return unknown_key(p, at, line.key);
 	if (at->lines[i]) /* one of both has no effect: nobody who wrote them wants that */
-		fprintf(stderr, "dtssd: %s:%d: %s stands in line %d too: remove one of them\n", at->file, at->line,
-			key_name(i), at->lines[i]);
+		fprintf(stderr, "dtssd: %s:%d: %s is also set on line %d; remove one of the two lines\n", at->file,
+			at->line, key_name(i), at->lines[i]);
 	at->lines[i] = at->line;
 	return set_key(s, at, i, line.value, p);
 }
@@ -269,11 +279,13 @@ static int read_all(struct settings *s, int argc, char **argv, struct problem *p
 	const struct options options = {
 		.program = "dtssd",
 		.operands = "",
-		.summary = "The scheduler daemon of libdtss: the HTTP API over a durable store.",
+		.summary = "Run the libdtss scheduler: accept tasks over HTTP, store them and assign them to agents.",
 		.defs = settings_options,
 		.count = settings_option_count,
 		.set = set_from_options,
 		.ctx = s,
+		.groups = help_groups,
+		.examples = help_examples,
 	};
 	int rc;
 
@@ -313,7 +325,7 @@ int settings_again(struct settings *fresh, int argc, char **argv, struct problem
 
 static int tell_change(const char *key, int live)
 {
-	log_line(live ? LOG_INFO : LOG_WARNING, "%s has changed%s", key, live ? "" : ": that needs a restart");
+	log_line(live ? LOG_INFO : LOG_WARNING, "%s has changed%s", key, live ? "" : "; restart dtssd to apply it");
 	return 1;
 }
 

@@ -10,11 +10,11 @@ int settings_check(const struct settings *s, struct problem *p)
 	uint64_t offline_ms = c->offline_ms ? c->offline_ms : DTSS_OFFLINE_MS_DEFAULT;
 
 	if (c->heartbeat_ms > often_ms)
-		return problem_set(p, DTSS_E_INVALID,
-				   "%s: heartbeat_ms: expected at most a fifth of lease_ms, which is %llu", s->config,
-				   (unsigned long long)often_ms);
+		return problem_set(p, DTSS_E_INVALID, "%s: heartbeat_ms: expected at most %llu (one fifth of lease_ms)",
+				   s->config, (unsigned long long)often_ms);
 	if (suspicious_ms > offline_ms)
-		return problem_set(p, DTSS_E_INVALID, "%s: suspicious_ms: expected at most offline_ms, which is %llu",
-				   s->config, (unsigned long long)offline_ms);
+		return problem_set(p, DTSS_E_INVALID,
+				   "%s: suspicious_ms: expected at most %llu (the value of offline_ms)", s->config,
+				   (unsigned long long)offline_ms);
 	return 0;
 }

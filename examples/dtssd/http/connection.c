@@ -100,7 +100,7 @@ void connection_enter(struct connection *c, enum connection_state state)
 
 static void shut(struct connection *c, const char *why)
 {
-	log_line(LOG_DEBUG, "http: a connection is closed: %s", why);
+	log_line(LOG_DEBUG, "http: closing a connection: %s", why);
 	shutdown(c->fd, SHUT_RDWR); /* it fails only when the peer has gone */
 	connection_enter(c, CONNECTION_BUSY);
 }
@@ -119,7 +119,7 @@ static void look(struct connection *c)
 	if (getsockopt(c->fd, IPPROTO_TCP, TCP_INFO, &info, &len) != 0)
 		return;
 	if (info.tcpi_state == CLOSE_WAIT && ioctl(c->fd, FIONREAD, &unread) == 0 && unread == 0)
-		shut(c, "the client has left");
+		shut(c, "the client disconnected");
 	else if (c->state == CONNECTION_IDLE && c->received != CONNECTION_UNSEEN &&
 		 c->received != info.tcpi_bytes_received)
 		connection_enter(c, CONNECTION_HEAD);
@@ -129,7 +129,8 @@ static void look(struct connection *c)
 
 void connections_sweep(struct connections *all)
 {
-	static const char *const lates[] = { "no request came", "its head is late", "its body is late" };
+	static const char *const lates[] = { "idle timeout", "timeout while reading the request headers",
+					     "timeout while reading the request body" };
 	uint64_t now_ns = all->now->mono_ns;
 	struct connection *next;
 

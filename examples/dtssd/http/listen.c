@@ -68,8 +68,8 @@ int listen_open(const char *host_port, int anywhere, unsigned write_ms, char *wh
 	if (!anywhere && !is_loopback(found)) {
 		freeaddrinfo(found);
 		return -options_refuse("dtssd",
-				       "--listen %s is not loopback, and whoever reaches a scheduler can run commands: "
-				       "give a --token-file",
+				       "--listen %s is not a loopback address, and any client that connects can run "
+				       "commands; set a token with --token-file",
 				       host_port);
 	}
 	fd = bind_to(found, write_ms, &port);
@@ -77,7 +77,7 @@ int listen_open(const char *host_port, int anywhere, unsigned write_ms, char *wh
 	if (fd < 0) {
 		fprintf(stderr, "dtssd: cannot listen on %s: %s%s\n", host_port, strerror(errno),
 			errno == EADDRINUSE ?
-				"; choose another port with --listen HOST:PORT (port 0 takes a free one)" :
+				"; choose another port with --listen HOST:PORT (port 0 picks a free port)" :
 				"");
 		return -EXIT_FAILURE;
 	}

@@ -169,8 +169,8 @@ static void poll_due(struct exchange *x)
 		return;
 	}
 	outbox_take(box);
-	problem_set(&p, DTSS_E_NOT_LEADER, "the heartbeat was not answered: the scheduler %s",
-		    x->server->stopping ? "is stopping" : "is not ready");
+	problem_set(&p, DTSS_E_NOT_LEADER, "cannot process the heartbeat: the scheduler %s",
+		    x->server->stopping ? "is shutting down" : "is not ready");
 	reply_problem(x, &p);
 }
 
@@ -202,7 +202,7 @@ int mail_deliver(struct mailroom *room, struct mail *mail, struct exchange *x, u
 	struct outbox *box = outbox_make(room, beat->name, beat->incarnation);
 
 	if (!box)
-		return problem_set(p, DTSS_E_FULL, "too many workers have come and gone in the last minute");
+		return problem_set(p, DTSS_E_FULL, "too many different agents have polled in the last minute");
 	if (box->poll)
 		poll_superseded(box);
 	box->poll = x;

@@ -90,11 +90,14 @@ void reply_object(struct exchange *x, unsigned status, const struct json_shape *
 	reply_written(x, status, &t);
 }
 
+int reply_is_v1(const struct exchange *x)
+{
+	return strncmp(x->path, "/api/v1/", strlen("/api/v1/")) == 0;
+}
+
 void reply_status(struct exchange *x, unsigned status, const struct problem *p)
 {
-	int v1 = strncmp(x->path, "/api/v1/", strlen("/api/v1/")) == 0;
-
-	reply_object(x, status, v1 ? &json_error_v1 : &json_error, p);
+	reply_object(x, status, reply_is_v1(x) ? &json_error_v1 : &json_error, p);
 }
 
 void reply_problem(struct exchange *x, const struct problem *p)

@@ -59,7 +59,7 @@ void server_adopt(void *ctx, int fd)
 	struct sockaddr_un here = { .sun_family = AF_UNIX };
 
 	if (MHD_add_connection(s->daemon, fd, (const struct sockaddr *)&here, sizeof here) != MHD_YES)
-		log_line(LOG_WARNING, "a connection cannot be served: %s", strerror(errno));
+		log_line(LOG_WARNING, "cannot accept a connection: %s", strerror(errno));
 	s->resumed = 1;
 }
 

@@ -47,7 +47,7 @@ static void tell(const struct shared *s, int status)
 	char word = (char)status;
 
 	if (write(s->told, &word, 1) != 1)
-		log_line(LOG_WARNING, "whoever began this has gone");
+		log_line(LOG_WARNING, "cannot report the startup status: the parent process has exited");
 }
 
 void shared_fail(const struct shared *s, int error)
@@ -87,7 +87,7 @@ static int find_file(struct shared *s, const char *file)
 	}
 	if (!real || snprintf(s->path, sizeof s->path, "%s%s%s", real, name[0] && strcmp(real, "/") != 0 ? "/" : "",
 			      name) >= (int)sizeof s->path) {
-		log_line(LOG_ERROR, "%s: %s", file, real ? "its path is too long" : strerror(errno));
+		log_line(LOG_ERROR, "%s: %s", file, real ? "the path is too long" : strerror(errno));
 		free(real);
 		return -1;
 	}

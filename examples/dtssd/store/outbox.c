@@ -129,7 +129,7 @@ static void remember(struct outboxes *o, const char *path)
 		 (unsigned long long)text_hash(TEXT_HASH, path, strlen(path)));
 	box->next = o->list;
 	o->list = box;
-	log_line(LOG_INFO, "outbox %s", path);
+	log_line(LOG_INFO, "watching the outbox in %s", path);
 }
 
 /* Lines are added at its end alone. */
@@ -176,7 +176,7 @@ static void *run(void *ctx)
 	config.wire = o->wire;
 	if (dtss_node_open(&o->node, &config, dtss_now()) != 0) {
 		if (!atomic_load(&o->stop))
-			log_line(LOG_ERROR, "outboxes are not looked after: the store's socket does not answer");
+			log_line(LOG_ERROR, "cannot process outboxes: the store's socket does not respond");
 		return NULL;
 	}
 	while (!atomic_load(&o->stop))
@@ -255,7 +255,7 @@ static int list_add(const struct outboxes *o, FILE *list, const char *path, stru
 			return 0;
 	}
 	if (count >= OUTBOX_FILES_MAX)
-		return problem_set(p, DTSS_E_TOO_BIG, "%s: a store has at most %d outboxes", o->paths,
+		return problem_set(p, DTSS_E_TOO_BIG, "%s: a store can have at most %d outboxes", o->paths,
 				   OUTBOX_FILES_MAX);
 	if (fprintf(list, "%s%s\n", whole ? "" : "\n", path) < 0 || fflush(list) != 0 || fsync(fileno(list)) != 0 ||
 	    sync_directory(o->file) != 0)
@@ -271,11 +271,15 @@ int outboxes_add(struct outboxes *o, const char *path, struct problem *p)
 	int rc;
 
 	if (path[0] != '/' || strpbrk(path, "\r\n"))
-		return problem_set(p, DTSS_E_INVALID, "%s: expected the whole path of a SQLite file", path);
+		return problem_set(p, DTSS_E_INVALID, "%s: expected the absolute path of a SQLite file", path);
 	if (!realpath(path, real) || stat(real, &st) != 0 || access(real, R_OK | W_OK) != 0)
-		return problem_set(p, DTSS_E_INVALID, "%s, on the scheduler's machine: %s", path, strerror(errno));
+		return problem_set(p, DTSS_E_INVALID, "cannot access %s on the scheduler's machine: %s", path,
+				   strerror(errno));
 	if (!S_ISREG(st.st_mode) || strcmp(real, o->file) == 0)
-		return problem_set(p, DTSS_E_INVALID, "%s: expected the application's own SQLite file", path);
+		return problem_set(
+			p, DTSS_E_INVALID,
+			"%s: expected the application's SQLite file, not a special file or the scheduler's store",
+			path);
 	list = fopen(o->paths, "a+e");
 	if (!list)
 		return problem_set(p, DTSS_E_IO, "%s: %s", o->paths, strerror(errno));

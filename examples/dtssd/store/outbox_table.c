@@ -198,6 +198,7 @@ int outbox_table_refuse(struct outbox_table *table, int64_t id, const char *reas
 				       reason, (long long)id));
 
 	if (rc == 0)
-		log_line(LOG_WARNING, "%s: row %lld of dtss_outbox is no task: %s", table->path, (long long)id, reason);
+		log_line(LOG_WARNING, "%s: row %lld of dtss_outbox was rejected: %s", table->path, (long long)id,
+			 reason);
 	return rc;
 }

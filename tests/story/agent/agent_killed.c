@@ -111,7 +111,7 @@ START_TEST(the_next_start_kills_what_the_journal_lists)
 	cluster_kill(&c, agent, SIGKILL);
 	ck_assert_int_eq(cluster_strays(&c), 6);
 	agent = cluster_agent(&c, (enum cluster_rights)_i, "one", "--slots", "2", NULL);
-	cluster_log_has(&c, "one", "2 of its tasks were cleared up");
+	cluster_log_has(&c, "one", "cleaned up 2 of its tasks");
 	while (incarnation_of(&c) == incarnation)
 		usleep(10000);
 	ck_assert_int_gt(incarnation_of(&c), incarnation);
@@ -127,7 +127,7 @@ START_TEST(its_tasks_are_not_free_while_their_processes_live)
 
 	cluster_open(&c, "lease_ms = 300000\nheartbeat_ms = 200\nsuspicious_ms = 1500\n");
 	agent = cluster_agent(&c, CLUSTER_SAME, "one", "--slots", "2", NULL);
-	cluster_log_has(&c, "one", "linked to the scheduler");
+	cluster_log_has(&c, "one", "link to the scheduler established");
 	run_families(&c);
 	guard = guard_of(agent);
 	ck_assert_int_gt(guard, 0);
@@ -235,7 +235,7 @@ START_TEST(without_a_scheduler_tasks_end_in_time)
 	cluster_scheduler_kill(&c);
 	cluster_no_strays(&c);
 	cluster_scheduler_start(&c);
-	cluster_log_has(&c, "one", "is back");
+	cluster_log_has(&c, "one", "reconnected to the scheduler");
 	while (json_array_size(json_object_get(task = cluster_until(&c, id, "running"), "attempts")) < 2) {
 		json_decref(task); /* the end of the first is still to be told */
 		usleep(10000);
@@ -334,7 +334,7 @@ START_TEST(it_is_back_soon_after_the_scheduler)
 	json_decref(cluster_until(&c, id, "succeeded"));
 	clock_gettime(CLOCK_MONOTONIC, &end);
 	ck_assert_int_lt(end.tv_sec - begin.tv_sec, 10);
-	ck_assert_int_eq(cluster_log_count(&c, "one", "is back"), 1);
+	ck_assert_int_eq(cluster_log_count(&c, "one", "reconnected to the scheduler"), 1);
 	cluster_close(&c);
 }
 END_TEST

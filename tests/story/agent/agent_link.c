@@ -11,7 +11,7 @@
 
 Suite *suite_story_agent_link(void);
 
-#define LINKED "linked to the scheduler"
+#define LINKED "link to the scheduler established"
 #define QUICK "lease_ms = 6000\nheartbeat_ms = 200\n"
 #define SLOW "lease_ms = 300000\nheartbeat_ms = 60000\n" /* no test waits so long */
 
@@ -25,7 +25,7 @@ static pid_t agent_by(struct cluster *c, enum way way)
 	snprintf(file, sizeof file, "%s/store.db", c->store);
 	agent = cluster_agent(c, CLUSTER_SAME, "one", "--server", way == BY_FILE ? file : c->url, "--grace", "1",
 			      way == BY_POLLS ? "--poll" : NULL, NULL);
-	cluster_log_has(c, "one", way == BY_POLLS ? "registered at" : LINKED);
+	cluster_log_has(c, "one", way == BY_POLLS ? "registered with the scheduler at" : LINKED);
 	return agent;
 }
 
@@ -92,7 +92,7 @@ START_TEST(it_polls_until_a_proxy_passes_the_link)
 	proxy_links(&p, (enum proxy_links)_i);
 	(void)cluster_agent(&c, CLUSTER_SAME, "one", "--server", p.url, NULL);
 	go_and_succeed_at_once(&c, run_until_go(&c));
-	cluster_log_has(&c, "one", _i == PROXY_STRIPS ? "HTTP status 426" : "nothing answers there");
+	cluster_log_has(&c, "one", _i == PROXY_STRIPS ? "failed with HTTP 426" : "timed out waiting for a response");
 	ck_assert_int_eq(cluster_log_count(&c, "one", LINKED), 0);
 	proxy_links(&p, PROXY_PASSES);
 	cluster_log_has(&c, "one", LINKED);
@@ -131,7 +131,7 @@ START_TEST(an_orderly_stop_is_told_and_waits_for_no_link)
 	id = run_until_go(&c);
 	cluster_kill(&c, c.scheduler, SIGTERM);
 	ck_assert_int_eq(cluster_log_count(&c, "dtssd", "stopped"), 1);
-	cluster_log_has(&c, "one", "1 task goes on without a scheduler");
+	cluster_log_has(&c, "one", "1 task can keep running without a scheduler");
 	cluster_scheduler_start(&c);
 	go_and_succeed_at_once(&c, id);
 	if (_i)
@@ -151,7 +151,7 @@ START_TEST(a_refusing_port_lets_work_go_on)
 	(void)agent_by(&c, _i ? BY_POLLS : BY_PORT);
 	id = run_until_go(&c);
 	cluster_scheduler_kill(&c);
-	cluster_log_has(&c, "one", "1 task goes on without a scheduler");
+	cluster_log_has(&c, "one", "1 task can keep running without a scheduler");
 	cluster_scheduler_start(&c);
 	go_and_succeed_at_once(&c, id);
 	cluster_close(&c);

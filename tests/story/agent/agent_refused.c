@@ -28,7 +28,7 @@ START_TEST(the_newer_of_two_agents_of_a_name_wins)
 	json_decref(cluster_until(&c, id, "running"));
 	(void)cluster_agent(&c, CLUSTER_SAME, "one", "--work-dir", other, NULL);
 	ck_assert_int_eq(cluster_wait(&c, older), 1);
-	cluster_log_has(&c, "one", "a newer agent called one is registered");
+	cluster_log_has(&c, "one", "a newer agent named one has registered");
 	json_decref(cluster_until(&c, id, "running")); /* by the newer */
 	cluster_close(&c);
 }
@@ -77,7 +77,7 @@ START_TEST(an_unreachable_scheduler_is_waited_for)
 	hang_up(&c, 1);
 	cluster_scheduler_start(&c);
 	cluster_agent_online(&c, "one");
-	cluster_log_has(&c, "one", "registered at");
+	cluster_log_has(&c, "one", "registered with the scheduler at");
 	ck_assert_int_eq(cluster_log_count(&c, "one", "cannot reach"), 1);
 	cluster_close(&c);
 }
@@ -110,12 +110,13 @@ START_TEST(a_wrong_token_is_told_and_ends_it)
 	ck_assert_int_eq(fclose(f), 0);
 	cluster_scheduler_start(&c);
 	(void)cluster_agent(&c, CLUSTER_SAME, "one", "--token-file", path, NULL);
-	cluster_log_has(&c, "one", "registered at");
+	cluster_log_has(&c, "one", "registered with the scheduler at");
 	token_file(&c, "wrong", "fedcba9876543210fedcba9876543210", path);
 	ck_assert_int_eq(cluster_wait(&c, cluster_agent(&c, CLUSTER_SAME, "two", "--token-file", path, NULL)), 1);
-	ck_assert_int_eq(cluster_log_count(&c, "two", "refuses the token; give its own with --token-file"), 1);
+	ck_assert_int_eq(
+		cluster_log_count(&c, "two", "rejected the token; pass the scheduler's token with --token-file"), 1);
 	ck_assert_int_eq(cluster_wait(&c, cluster_agent(&c, CLUSTER_SAME, "three", NULL)), 1);
-	ck_assert_int_eq(cluster_log_count(&c, "three", "wants a token, and this agent has none"), 1);
+	ck_assert_int_eq(cluster_log_count(&c, "three", "requires a token; pass the scheduler's token"), 1);
 	cluster_close(&c);
 }
 END_TEST
@@ -127,11 +128,11 @@ struct bad {
 static const struct bad bads[] = {
 	{ "--slots", "0", "--slots: expected a number from 1 to 65535" },
 	{ "--slots", "many", "--slots: expected a number from 1 to 65535" },
-	{ "--tags", "a,,b", "--tags: expected tags of 1 to 64 bytes" },
-	{ "--path", "bin", "--path: expected up to 64 absolute directories" },
+	{ "--tags", "a,,b", "--tags: expected a comma-separated list of tags of 1 to 64 bytes" },
+	{ "--path", "bin", "--path: expected a colon-separated list of up to 64 absolute directories" },
 	{ "--server", "localhost", "--server: expected http://HOST:PORT" },
 	{ "--name", "a/b", "--name: expected" },
-	{ "--user", "no-such-user", "there is no such user" },
+	{ "--user", "no-such-user", "--user no-such-user: no such user" },
 	{ "--token-file", "/no/such/file", "--token-file" },
 	{ "--slost", "4", "did you mean --slots?" },
 };
@@ -163,7 +164,7 @@ START_TEST(as_root_it_wants_to_know_whose_the_tasks_are)
 	if (getuid() != 0)
 		return;
 	ck_assert_ptr_nonnull(build);
-	snprintf(command, sizeof command, "%s/dtss-agent 2>&1 | grep -q 'give --user NAME'", build);
+	snprintf(command, sizeof command, "%s/dtss-agent 2>&1 | grep -q 'use --user NAME'", build);
 	ck_assert_int_eq(system(command), 0);
 }
 END_TEST

@@ -111,7 +111,7 @@ START_TEST(sigterm_lets_tasks_finish)
 	id = cluster_probe(&c, NULL, "wait", go, "print", "done", "exit", "5", NULL);
 	json_decref(cluster_until(&c, id, "running"));
 	ck_assert_int_eq(kill(agent, SIGTERM), 0);
-	cluster_log_has(&c, "one", "may go on for 60 s");
+	cluster_log_has(&c, "one", "for up to 60 s");
 	close(open(go, O_WRONLY | O_CREAT, 0666));
 	ck_assert_int_eq(cluster_wait(&c, agent), 0);
 	task = cluster_until(&c, id, "failed");
@@ -162,7 +162,7 @@ START_TEST(a_second_signal_is_at_once)
 	json_decref(cluster_until(&c, cluster_probe(&c, NULL, "sleep", "1000", NULL), "running"));
 	begin = now_s();
 	ck_assert_int_eq(kill(agent, SIGTERM), 0);
-	cluster_log_has(&c, "one", "may go on");
+	cluster_log_has(&c, "one", "shutting down: waiting for");
 	ck_assert_int_eq(kill(agent, SIGINT), 0);
 	(void)cluster_wait(&c, agent);
 	ck_assert(now_s() - begin < 15);
@@ -185,7 +185,7 @@ START_TEST(a_second_signal_gives_back_what_ignores_sigterm)
 	cluster_file_appears(&c, "ready");
 	json_decref(cluster_until(&c, id, "running"));
 	ck_assert_int_eq(kill(agent, SIGTERM), 0);
-	cluster_log_has(&c, "one", "may go on");
+	cluster_log_has(&c, "one", "shutting down: waiting for");
 	ck_assert_int_eq(kill(agent, SIGTERM), 0);
 	ck_assert_int_eq(cluster_wait(&c, agent), 0);
 	ck_assert_int_eq(cluster_strays(&c), 0);

@@ -58,7 +58,7 @@ static const struct {
 	{ "{\"argv\":[\"true\"]} x", "INVALID", NULL, "not JSON" },
 	{ "7", "INVALID", NULL, "expected a JSON object" },
 	{ "null", "INVALID", NULL, "expected a JSON object" },
-	{ "[]", "INVALID", NULL, "1..10000" },
+	{ "[]", "INVALID", NULL, "1 to 10000" },
 	{ "[7]", "INVALID", "[0]", "expected a JSON object" },
 	{ "{\"argv\":[\"true\"],\"argv\":[\"false\"]}", "INVALID", "argv", "duplicate field" },
 	{ "{\"argv\":[\"true\"],\"env\":{\"A\":\"1\",\"A\":\"2\"}}", "INVALID", "A", "duplicate field" },
@@ -77,7 +77,7 @@ static const struct {
 	{ "{\"argv\":[\"true\"],\"retry\":{\"attempts_max\":0}}", "INVALID", "retry.attempts_max", "1..1000, not 0" },
 	{ "{\"argv\":[\"true\"],\"retry\":{\"attempts_max\":1001}}", "INVALID", "retry.attempts_max", "1..1000" },
 	{ "{\"argv\":[\"true\"],\"retry\":{\"attempts_max\":\"3\"}}", "INVALID", "retry.attempts_max", "an integer" },
-	{ "{\"argv\":[\"true\"],\"retry\":{\"multiplier\":0.5}}", "INVALID", "retry.multiplier", "1..1000" },
+	{ "{\"argv\":[\"true\"],\"retry\":{\"multiplier\":0.5}}", "INVALID", "retry.multiplier", "from 1 to 1000" },
 	{ "{\"argv\":[\"true\"],\"retry\":{\"jitter\":1}}", "INVALID", "retry.jitter", "true or false" },
 	{ "{\"argv\":[\"true\"],\"retry\":{\"rules\":[{\"on\":[\"exlt\"]}]}}", "INVALID", "retry.rules[0].on", "exit" },
 	{ "{\"argv\":[\"true\"],\"retry\":{\"rules\":[{\"on\":[\"exit\\u0000\"]}]}}", "INVALID", "retry.rules[0].on",
@@ -200,7 +200,7 @@ START_TEST(paths_methods_and_parameters)
 	http_get(&reply, &run, "/api/v2/tasks?limit=0");
 	is_error(400, "INVALID", "limit", "1..1000");
 	http_get(&reply, &run, "/api/v2/tasks?since=1h&after=17");
-	is_error(404, "NOT_FOUND", NULL, "ask for the first page again");
+	is_error(404, "NOT_FOUND", NULL, "request the first page again");
 	http_get(&reply, &run, "/api/v2/tasks?limit=1001");
 	is_error(400, "INVALID", "limit", "1..1000");
 	http_get(&reply, &run, "/api/v2/tasks?after=x");
@@ -226,13 +226,13 @@ START_TEST(a_task_that_has_ended)
 {
 	http_post(&reply, &run, TASKS, "{\"argv\":[\"true\"]}");
 	http_post(&reply, &run, "/api/v2/tasks/1/retry", "");
-	is_error(409, "STATE", "state", "task 1 has not ended");
+	is_error(409, "STATE", "state", "task 1 has not finished");
 	http_post(&reply, &run, "/api/v2/tasks/1/cancel", "");
 	ck_assert_int_eq(reply.status, 200);
 	http_post(&reply, &run, "/api/v2/tasks/1/cancel", "");
-	is_error(409, "STATE", NULL, "has ended");
+	is_error(409, "STATE", NULL, "has already finished");
 	http_post(&reply, &run, "/api/v2/tasks/1/hold", "");
-	is_error(409, "STATE", NULL, "has ended");
+	is_error(409, "STATE", NULL, "has already finished");
 }
 END_TEST
 
@@ -265,7 +265,8 @@ static const struct {
 	const char *field;
 	const char *sentence;
 } bad_polls[] = {
-	{ "/api/v2/workers/a/poll", "{\"name\":\"b\",\"incarnation\":1}", "name", "the name in the path" },
+	{ "/api/v2/workers/a/poll", "{\"name\":\"b\",\"incarnation\":1}", "name",
+	  "the same worker name as in the URL path" },
 	{ "/api/v2/workers/a/poll", "{\"name\":\"a\"}", "incarnation", "above 0" },
 	{ "/api/v2/workers/a/poll", "{\"incarnation\":1}", "name", "not empty" },
 	{ "/api/v2/workers/a/poll", "{\"name\":\"a\",\"incarnation\":1,\"max_tasks\":65536}", "max_tasks", "65535" },

@@ -64,7 +64,7 @@ START_TEST(an_array_is_taken_whole_or_not_at_all)
 	http_get(&reply, &run, TASKS);
 	ck_assert_uint_eq(json_array_size(json_object_get(reply.json, "tasks")), 0);
 	submit("[{\"argv\":[\"true\"],\"key\":\"k\"},{\"argv\":[\"false\"],\"key\":\"k\"}]", 409);
-	ck_assert_str_eq(http_text(&reply, "error"), "[1].key: expected a key that no other task of this request has");
+	ck_assert_str_eq(http_text(&reply, "error"), "[1].key: expected a key that is unique within this request");
 	submit("[{\"argv\":[\"true\"]},{\"argv\":[\"false\"]}]", 201);
 	ck_assert_int_eq(http_int(&reply, "tasks.0.id") + 1, http_int(&reply, "tasks.1.id"));
 	ck_assert_str_eq(http_text(&reply, "tasks.1.argv.0"), "false");
@@ -229,7 +229,7 @@ START_TEST(events_go_on_where_the_last_answer_ended)
 	http_get(&reply, &run, "/api/v2/events?after=3"); /* of another store */
 	ck_assert_int_eq(reply.status, 410);
 	ck_assert_str_eq(http_text(&reply, "code"), "COMPACTED");
-	ck_assert_str_eq(http_text(&reply, "expected"), "at most 2, the newest event of this store");
+	ck_assert_str_eq(http_text(&reply, "expected"), "at most 2, the number of the latest event in this store");
 }
 END_TEST
 

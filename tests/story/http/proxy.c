@@ -73,7 +73,7 @@ START_TEST(an_agent_goes_on_from_its_first_poll)
 		proxy_answer(&p, 2, words[i]);
 		agent = cluster_agent(&c, CLUSTER_SAME, name, "--server", p.url, "--grace", "1", NULL);
 		cluster_agent_online(&c, name);
-		ck_assert_int_eq(cluster_log_count(&c, name, "it is tried again until it is there"), 1);
+		ck_assert_int_eq(cluster_log_count(&c, name, "retrying until it responds"), 1);
 		cluster_path(&c, words[i], go);
 		id = cluster_probe(&c, NULL, "print", "on", "wait", go, "write", "100000", NULL);
 		json_decref(cluster_until(&c, id, "running"));
