@@ -50,7 +50,7 @@ START_TEST(run_goes_on_until_the_scheduler_is_back)
 		cli_end(&c, &run);
 		ck_assert_str_eq(run.out, "one\ntwo\n");
 		ck_assert_int_eq(run.status, 3);
-		ck_assert_ptr_nonnull(strstr(run.err, "lost the scheduler"));
+		ck_assert_ptr_nonnull(strstr(run.err, "); retrying (press Ctrl-C to stop)"));
 	}
 	cli_free(&run);
 	close_both(&c, &p);
@@ -105,7 +105,7 @@ START_TEST(questions_are_asked_again)
 		proxy_answer(&p, 1, words[i % WORDS]);
 		cli(&c, &run, "--url", p.url, questions[i][0], questions[i][1], NULL);
 		ck_assert_int_eq(run.status, 0);
-		ck_assert_ptr_nonnull(strstr(run.err, "lost the scheduler"));
+		ck_assert_ptr_nonnull(strstr(run.err, "); retrying (press Ctrl-C to stop)"));
 	}
 	proxy_answer(&p, 2, words[0]);
 	cli(&c, &run, "--url", p.url, "wait", "1", NULL);
@@ -134,7 +134,7 @@ START_TEST(what_may_have_been_done_is_not_done_twice)
 		cli(&c, &run, "--url", p.url, "retry", "1", NULL);
 		ck_assert_int_eq(run.status, unsure);
 		ck_assert_int_eq(run.out_len > 0, !unsure);
-		ck_assert_int_eq(strstr(run.err, "it may have been done all the same") != NULL, unsure);
+		ck_assert_int_eq(strstr(run.err, "the scheduler may have applied the request anyway") != NULL, unsure);
 	}
 	cli_free(&run);
 	close_both(&c, &p);
@@ -153,7 +153,7 @@ START_TEST(it_comes_again_when_it_is_asked_to)
 	cli(&c, &run, "--url", p.url, "ls", NULL);
 	ck_assert_int_eq(run.status, 1);
 	ck_assert_int_eq(p.answered, 1);
-	ck_assert_ptr_nonnull(strstr(run.err, "is away, says what stands before it, with status 503"));
+	ck_assert_ptr_nonnull(strstr(run.err, "is unavailable: the proxy returned HTTP 503"));
 	proxy_answer(&p, 2, "503 Away\r\nRetry-After: 1");
 	cli(&c, &run, "--url", p.url, "ls", NULL);
 	ck_assert_int_eq(run.status, 0);
