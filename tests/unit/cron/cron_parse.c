@@ -42,7 +42,7 @@ static const struct {
 	{ "0 0 31 4,6,9,11 *", 4, "never" },
 	{ "0 0 31W 2 *", 4, "never" },
 	{ "@hurly", 0, "expected @hourly" },
-	{ "@daily now", 7, "expected nothing" },
+	{ "@daily now", 7, "unexpected text after the @ keyword" },
 	{ "@every", 6, "such as 90s" },
 	{ "@every 0s", 7, "such as 90s" },
 	{ "@every 5 minutes", 9, "such as 90s" },
