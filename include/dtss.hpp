@@ -251,7 +251,7 @@ class core
 		cfg.message = message;
 		cfg.message_cap = sizeof message;
 		if (pipe(bell_) < 0) {
-			why.set(DTSS_E_IO, "pipe");
+			why.set(DTSS_E_IO, "cannot create a pipe");
 			return;
 		}
 		for (int fd : bell_) {
@@ -668,7 +668,7 @@ class attempt
 		} catch (const std::exception &e) {
 			fail(e.what());
 		} catch (...) {
-			fail("it threw something that is no std::exception");
+			fail("the handler threw an exception that is not a std::exception");
 		}
 #else
 		handler(*this);
@@ -707,7 +707,7 @@ class attempt
 			unanswered = why.code == DTSS_E_UNKNOWN || why.code == DTSS_E_NOT_LEADER;
 		} while (unanswered && !core_.given_up());           /* each took a while */
 		if (why && !unanswered && why.code != DTSS_E_FENCED) /* else the end will be refused, too */
-			fail("its result was refused: " + why.text);
+			fail("the result could not be stored: " + why.text);
 		return !unanswered;
 	}
 

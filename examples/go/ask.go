@@ -36,7 +36,7 @@ func (j *Jobs) exchange(ctx context.Context, frame func(token uint64) []byte) (*
 	c.frame = frame(c.token)
 	if len(c.frame) > frameMax {
 		j.mu.Unlock()
-		return nil, fail(-3, "a request of %d bytes", len(c.frame))
+		return nil, fail(-3, "the request is too large (%d bytes)", len(c.frame))
 	}
 	j.unsent = append(j.unsent, c)
 	j.put()

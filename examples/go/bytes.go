@@ -119,14 +119,14 @@ func receive(from io.Reader) (uint8, *reader, error) {
 	}
 	n := binary.LittleEndian.Uint32(head[8:])
 	if n < headerLen || n > frameMax {
-		return 0, nil, fail(-13, "a message of %d bytes", n)
+		return 0, nil, fail(-13, "received a message with an invalid length (%d bytes)", n)
 	}
 	b := make([]byte, n-headerLen)
 	if _, err := io.ReadFull(from, b); err != nil {
 		return 0, nil, err
 	}
 	if crc32.Update(crc32.Checksum(head[4:], castagnoli), castagnoli, b) != binary.LittleEndian.Uint32(head[:]) {
-		return 0, nil, fail(-13, "a message with a wrong sum")
+		return 0, nil, fail(-13, "received a message with a wrong checksum")
 	}
 	return head[5], &reader{b: b}, nil
 }

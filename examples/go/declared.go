@@ -4,7 +4,7 @@
 
 package dtss
 
-// Every error that there is.
+// The errors of libdtss; see the man page dtss_errname(3). Test for them with errors.Is.
 var (
 	ErrNoMemory    = known(-1, "out of memory; nothing was changed")
 	ErrInvalid     = known(-2, "invalid argument")
@@ -35,7 +35,7 @@ var (
 	ErrReused      = known(-27, "the idempotency key was already used for a different request")
 )
 
-// The states of man page dtss_task_states(7).
+// The task states; see the man page dtss_task_states(7).
 const (
 	Blocked     State = 1
 	Held        State = 2
@@ -67,7 +67,7 @@ var stateNames = [...]string{
 	12: "quarantined",
 }
 
-// What a process has written.
+// The output streams that Jobs.Output can read.
 const (
 	Stdout = 1 // DTSS_LOG_STDOUT
 	Stderr = 2 // DTSS_LOG_STDERR

@@ -48,7 +48,7 @@ func dial(ctx context.Context, path, token string) (*wire, error) {
 		return &wire{Conn: conn, in: bufio.NewReader(conn)}, nil
 	}
 	if path == "" {
-		return nil, fail(-2, "path: expected a file or dtss://HOST:PORT; \"\" is in memory, with the build tag dtss_embed")
+		return nil, fail(-2, "path: expected a file or dtss://HOST:PORT; an empty path (in-memory) requires the build tag dtss_embed")
 	}
 	if strings.HasPrefix(path, scheme) {
 		return dialServer(ctx, path, token)
@@ -61,7 +61,7 @@ func dial(ctx context.Context, path, token string) (*wire, error) {
 		return nil, err
 	}
 	if w, err = dialFile(ctx, path); errors.Is(err, ErrNotFound) {
-		return nil, fail(-21, "%s: who served it is gone again", path)
+		return nil, fail(-21, "%s: dtssd was started, but is no longer serving this file", path)
 	}
 	return w, err
 }
@@ -105,7 +105,7 @@ func dialFile(ctx context.Context, path string) (*wire, error) {
 	}
 	conn, err := (&net.Dialer{}).DialContext(ctx, "unix", socket)
 	if errors.Is(err, syscall.ENOENT) || errors.Is(err, syscall.ECONNREFUSED) {
-		return nil, fail(-5, "%s: nobody serves it", path)
+		return nil, fail(-5, "%s: no scheduler is serving this file", path)
 	}
 	if err != nil {
 		return nil, fail(-15, "%s: %v", path, err)
@@ -133,7 +133,7 @@ func serve(ctx context.Context, path string) error {
 		return fail(code, "%s", line)
 	}
 	if err != nil {
-		return fail(-23, "%s: nobody serves it, and dtssd cannot be started: %v", path, err)
+		return fail(-23, "%s: no scheduler is serving this file, and dtssd cannot be started: %v", path, err)
 	}
 	return nil
 }
@@ -145,7 +145,7 @@ func dialServer(ctx context.Context, path, token string) (*wire, error) {
 		return nil, fail(-2, "%s: expected dtss://HOST:PORT", path)
 	}
 	if strings.ContainsAny(token, "\r\n") {
-		return nil, fail(-2, "token: expected one line")
+		return nil, fail(-2, "the token must not contain a line break")
 	}
 	conn, err := tcp.DialContext(ctx, "tcp", address)
 	if errors.Is(err, syscall.ECONNREFUSED) {
@@ -197,7 +197,7 @@ func (w *wire) upgrade(path, address, token string) error {
 		}
 		return nil
 	case strings.HasPrefix(status, "HTTP/1.1 401"):
-		return fail(-15, "%s: it wants a token, or another one: %s", path, status)
+		return fail(-15, "%s: the token is missing or wrong: %s", path, status)
 	case strings.HasPrefix(status, "HTTP/1.1 503"):
 		return fail(-12, "%s: %s", path, status)
 	}

@@ -18,14 +18,14 @@ func init() {
 	embed = func() (net.Conn, error) {
 		var node *C.struct_dtss_node
 		if rc := C.dtss_node_open(&node, nil, C.dtss_now()); rc < 0 {
-			return nil, fail(int(rc), "in memory")
+			return nil, fail(int(rc), "cannot start the in-memory scheduler")
 		}
 		config := C.struct_dtss_guest_config{ctx: unsafe.Pointer(node)}
 		config.size = C.size_t(unsafe.Sizeof(config))
 		e := &engine{node: node, in: make(chan []byte)}
 		if rc := C.dtss_guest_open(&e.guest, node, &config); rc < 0 {
 			C.dtss_node_close(node)
-			return nil, fail(int(rc), "in memory")
+			return nil, fail(int(rc), "cannot start the in-memory scheduler")
 		}
 		here, there := net.Pipe()
 		e.conn = there

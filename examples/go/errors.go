@@ -4,11 +4,10 @@ package dtss
 
 import "fmt"
 
-// An Error is why something was refused. errors.Is(err, dtss.ErrConflict) holds for each that has its number, whatever it
-// is about.
+// An Error is a libdtss error code with context. Test for a code with errors.Is, as in errors.Is(err, dtss.ErrConflict).
 type Error struct {
-	Code  int    // as in man page dtss_errname(3)
-	About string // what was wrong, and what is expected; "": nothing to say
+	Code  int    // error code; see the man page dtss_errname(3)
+	About string // context, such as the invalid field and the expected value; may be empty
 	text  string
 }
 
@@ -19,7 +18,7 @@ func (e *Error) Error() string {
 	return e.About + ": " + e.text
 }
 
-// Is compares their numbers.
+// Is reports whether target is an *Error with the same Code.
 func (e *Error) Is(target error) bool {
 	t, ok := target.(*Error)
 	return ok && t.Code == e.Code
@@ -40,7 +39,7 @@ func fail(code int, format string, args ...interface{}) *Error {
 	return e
 }
 
-// A TaskError says that a task did not succeed.
+// A TaskError reports that a task finished without succeeding.
 type TaskError struct {
 	Task uint64
 	Outcome

@@ -1,7 +1,13 @@
 // SPDX-License-Identifier: MIT
 
-// Package dtss submits tasks and works on them, with all programs that name the same file or the same scheduler. It speaks
-// as man page dtss_link(7) says and needs nothing but the standard library; dtss_go(7) is its manual.
+// Package dtss is the Go client of the libdtss task scheduler. It submits tasks and runs them as a worker. Programs that
+// open the same store file or the same scheduler share their tasks.
+//
+//	jobs, err := dtss.Open(ctx, "jobs.db") // or "dtss://host:8080"
+//	go jobs.Work(ctx, 4, dtss.Names{"greet": dtss.Func(hello)}.Handle)
+//	greeting, err := dtss.Call[string](ctx, jobs, dtss.Task{Name: "greet"}, "world")
+//
+// The package uses only the standard library. See the man page dtss_go(7) for a guide and dtss_link(7) for the protocol.
 package dtss
 
 import (
@@ -11,41 +17,46 @@ import (
 	"time"
 )
 
-// Options for Open. Zero is the default everywhere.
+// Options configures a connection; see Options.Open. The zero value of each field selects its default.
 type Options struct {
-	Worker string   // the name of the program as a worker, if no other has it
-	Tags   []string // what that can do: it is given only tasks whose tags it has
-	Token  string   // that a dtss://HOST:PORT wants
+	Worker string   // name to register as a worker, unless another worker already has it
+	Tags   []string // the worker's tags; it receives a task only if it has all of the task's tags
+	Token  string   // bearer token for a dtss://HOST:PORT scheduler
 
-	// StopWait is how long a Work that ends waits for the server after its last handler has returned; 0: 5 seconds.
+	// StopWait is how long Work, when it shuts down, waits for the scheduler to record outcomes after the last
+	// handler has returned. The default is 5 seconds.
 	StopWait time.Duration
 }
 
-// Open joins those who share a file, or "dtss://HOST:PORT". Who serves the file is started when nobody does; when it is gone
-// later, calls wait until it is there again. "" is in memory, for this Jobs alone: that needs libdtss, and the build tag
-// dtss_embed.
+// Open connects to a scheduler. The path is a store file, "dtss://HOST:PORT", or empty.
+//
+// For a file, Open starts dtssd if no scheduler is serving the file yet. If the scheduler becomes unavailable later, calls
+// wait until it is back.
+//
+// An empty path creates an in-memory scheduler that only the returned Jobs can use. This requires libdtss and the build
+// tag dtss_embed.
 func Open(ctx context.Context, path string) (*Jobs, error) {
 	return Options{}.Open(ctx, path)
 }
 
-// A Task is what to run. Zero is the default everywhere.
+// A Task is a task specification to submit. The zero value of each field selects its default.
 type Task struct {
 	Name     string
 	Payload  []byte
 	Queue    string
-	Key      string   // unique in the queue: with it a second submit makes nothing new
-	Argv     []string // for agents, which run processes
+	Key      string   // idempotency key, unique within the queue; submitting it again creates no new task
+	Argv     []string // command for an agent to run
 	Env      map[string]string
-	Dir      string            // of the process; "": the agent's choice
-	Tags     []string          // a worker must have all of them
-	Needs    map[string]uint64 // resources, of which it must have that much free
-	Labels   map[string]string // to be found by
+	Dir      string            // working directory of the command; if empty, the agent chooses
+	Tags     []string          // tags that the worker must have
+	Needs    map[string]uint64 // resource amounts that must be free on the worker
+	Labels   map[string]string // labels for filtering tasks
 	After    []uint64          // tasks that must succeed first
-	Priority int               // higher first
-	Attempts int               // at most so many; 0: 1
-	Backoff  time.Duration
-	Timeout  time.Duration // of one attempt
-	Start    time.Time     // not before
+	Priority int               // tasks with a higher priority run first
+	Attempts int               // maximum number of attempts; the default is 1
+	Backoff  time.Duration     // delay before the first retry
+	Timeout  time.Duration     // time limit for one attempt
+	Start    time.Time         // earliest start time
 }
 
 func ms(d time.Duration) uint64 {
@@ -55,11 +66,11 @@ func ms(d time.Duration) uint64 {
 func (t *Task) check() error {
 	switch {
 	case t.Priority != int(int32(t.Priority)):
-		return fail(-2, "Priority: %d is not one of 32 bits", t.Priority)
+		return fail(-2, "Priority is %d, which does not fit in an int32", t.Priority)
 	case t.Attempts < 0:
-		return fail(-2, "Attempts: %d, expected none or more", t.Attempts)
+		return fail(-2, "Attempts is %d, but must not be negative", t.Attempts)
 	case t.Backoff < 0 || t.Timeout < 0:
-		return fail(-2, "Backoff, Timeout: expected none or more")
+		return fail(-2, "Backoff and Timeout must not be negative")
 	}
 	return nil
 }
@@ -114,7 +125,7 @@ func (t *Task) encode(w *writer) {
 	w.b = append(w.b, t.Payload...)
 }
 
-// Submit returns when the tasks are stored, all of them or none.
+// Submit stores the tasks atomically and returns their IDs in the same order.
 func (j *Jobs) Submit(ctx context.Context, tasks ...Task) ([]uint64, error) {
 	for i := range tasks {
 		if err := tasks[i].check(); err != nil {
@@ -135,12 +146,12 @@ func (j *Jobs) Submit(ctx context.Context, tasks ...Task) ([]uint64, error) {
 		ids = append(ids, r.u64())
 	}
 	if r.bad || len(ids) != len(tasks) {
-		return nil, fail(-13, "%d ids for %d tasks", len(ids), len(tasks))
+		return nil, fail(-13, "the scheduler returned %d IDs for %d tasks", len(ids), len(tasks))
 	}
 	return ids, nil
 }
 
-// A State of a task. Those from Succeeded on are final.
+// A State is the state of a task. Succeeded and all greater values are terminal states.
 type State uint8
 
 func (s State) String() string {
@@ -150,15 +161,15 @@ func (s State) String() string {
 	return fmt.Sprintf("state %d", uint8(s))
 }
 
-// An Outcome is what has become of a task so far.
+// An Outcome describes a task's current state and its last attempt.
 type Outcome struct {
 	State    State
-	Attempts int    // that were begun
-	ExitCode int    // of the last
-	Detail   string // a sentence about its end
+	Attempts int    // number of attempts so far
+	ExitCode int    // exit code of the last attempt
+	Detail   string // message about how the last attempt ended, such as the handler's error
 }
 
-// Get says how a task is now.
+// Get returns the task's current state without waiting for it to finish.
 func (j *Jobs) Get(ctx context.Context, id uint64) (Outcome, error) {
 	var o Outcome
 	r, err := j.ask(ctx, askGet, func(w *writer) { w.u64(id) })
@@ -179,12 +190,12 @@ func (j *Jobs) Get(ctx context.Context, id uint64) (Outcome, error) {
 		o.Detail = r.text()
 	}
 	if r.bad {
-		return o, fail(-13, "task %d: its answer is too short", id)
+		return o, fail(-13, "task %d: the scheduler's response is truncated", id)
 	}
 	return o, nil
 }
 
-// Wait returns when the task has ended, in whatever way.
+// Wait blocks until the task reaches a terminal state. A failed task is not an error; check Outcome.State.
 func (j *Jobs) Wait(ctx context.Context, id uint64) (Outcome, error) {
 	for {
 		o, err := j.look(ctx, id)
@@ -212,8 +223,8 @@ func (j *Jobs) look(ctx context.Context, id uint64) (Outcome, error) {
 	}
 }
 
-// Result waits for the end of the task and returns what it left, nil when that is nothing. A *TaskError says that it did not
-// succeed.
+// Result waits for the task to finish and returns its result, or nil if it stored none. If the task did not succeed, the
+// error is a *TaskError.
 func (j *Jobs) Result(ctx context.Context, id uint64) ([]byte, error) {
 	o, err := j.Wait(ctx, id)
 	if err != nil {
@@ -240,7 +251,8 @@ func (j *Jobs) Result(ctx context.Context, id uint64) ([]byte, error) {
 	return append([]byte{}, r.take(uint64(n))...), nil
 }
 
-// Output returns what the last attempt has written to Stdout or Stderr so far, as far as the beginning is kept.
+// Output returns the last attempt's output so far on stream, which is Stdout or Stderr. If the log was truncated, Output
+// returns only its beginning.
 func (j *Jobs) Output(ctx context.Context, id uint64, stream uint32) ([]byte, error) {
 	var all []byte
 	for {
@@ -263,7 +275,7 @@ func (j *Jobs) Output(ctx context.Context, id uint64, stream uint32) ([]byte, er
 	}
 }
 
-// Cancel ends a task, and stops who works on it.
+// Cancel cancels a task. If the task is running, its worker is told to stop it.
 func (j *Jobs) Cancel(ctx context.Context, id uint64) error {
 	_, err := j.ask(ctx, askCancel, func(w *writer) { w.u64(id) })
 	return err

@@ -18,12 +18,12 @@ const (
 	stopWait = 5 * time.Second
 )
 
-// Jobs are what programs share that have opened the same. It may be used by any number of goroutines.
-//
-//	ask ── unsent ── put ──► asked, out ── write ══► ══ read ── answer ──► ask returns
-//	         ▲                 │
-//	         └── it breaks ────┘ and is asked again: each is done once
+// Jobs is a connection to a scheduler. It is safe for concurrent use by multiple goroutines. If the connection breaks,
+// Jobs reconnects and resends the pending requests; the scheduler executes each request only once.
 type Jobs struct {
+	//	ask ── unsent ── put ──► asked, out ── write ══► ══ read ── answer ──► ask returns
+	//	         ▲                 │
+	//	         └── it breaks ────┘ and is asked again: each is done once
 	path    string
 	options Options
 	done    chan struct{} // it was closed
@@ -59,10 +59,10 @@ type call struct {
 	gone   bool // nobody waits for it
 }
 
-// Open is Open with options.
+// Open is like the function Open, but uses these options.
 func (o Options) Open(ctx context.Context, path string) (*Jobs, error) {
 	if o.StopWait < 0 {
-		return nil, fail(-2, "StopWait: %v, expected none or more", o.StopWait)
+		return nil, fail(-2, "StopWait is %v, but must not be negative", o.StopWait)
 	}
 	if o.StopWait == 0 {
 		o.StopWait = stopWait
@@ -94,7 +94,8 @@ func later(again time.Duration) time.Duration {
 	return again * 2
 }
 
-// Close ends all that goes on here. What this program worked on is given to others at once.
+// Close closes the connection and ends all calls in progress. Tasks that this program was running become available to
+// other workers immediately.
 func (j *Jobs) Close() error {
 	if conn := j.end(); conn != nil {
 		conn.SetWriteDeadline(time.Now().Add(againMax))
@@ -170,7 +171,7 @@ func (j *Jobs) greet(c *wire) error {
 		return fail(-21, "%s: %v", j.path, err)
 	}
 	if kind != kindWelcome {
-		return fail(-13, "%s: no welcome", j.path)
+		return fail(-13, "%s: the scheduler did not send a welcome message", j.path)
 	}
 	result := r.i32()
 	if result < 0 {
@@ -182,7 +183,7 @@ func (j *Jobs) greet(c *wire) error {
 	g.grace = time.Duration(r.u64()) * time.Millisecond
 	client, name := r.text(), r.text()
 	if r.bad {
-		return fail(-13, "%s: a short welcome", j.path)
+		return fail(-13, "%s: the scheduler's welcome message is truncated", j.path)
 	}
 	j.mu.Lock()
 	defer j.mu.Unlock()

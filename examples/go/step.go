@@ -28,8 +28,10 @@ type book struct {
 
 type attemptKey struct{}
 
-// Step calls f and records what it returned, as JSON, before it returns that. When an earlier attempt of the task has recorded
-// a step of that name, f is not called. ctx is that of the handler; elsewhere f is called and nobody remembers it.
+// Step calls f, stores its result as JSON, and returns the result. If an earlier attempt of the task already stored a step
+// with this name, Step returns the stored result without calling f.
+//
+// Pass the handler's context as ctx. With any other context, Step calls f and stores nothing.
 func Step[T any](ctx context.Context, name string, f func() (T, error)) (T, error) {
 	var value T
 	a, _ := ctx.Value(attemptKey{}).(*Attempt)
@@ -58,7 +60,7 @@ func Step[T any](ctx context.Context, name string, f func() (T, error)) (T, erro
 		return value, fail(-2, "step %q: %v", name, err)
 	}
 	if len(text) > stepMax {
-		return value, fail(-3, "step %q: a value of %d bytes, at most %d", name, len(text), stepMax)
+		return value, fail(-3, "step %q: the result is %d bytes, but the limit is %d", name, len(text), stepMax)
 	}
 	return value, a.record(ctx, name, text)
 }
@@ -67,19 +69,19 @@ func Step[T any](ctx context.Context, name string, f func() (T, error)) (T, erro
 func (b *book) find(name string) ([]byte, error) {
 	for rest := b.steps; len(rest) > 0; {
 		if rest[0] != stepFormat {
-			return nil, fail(-14, "the steps of this task")
+			return nil, fail(-14, "cannot read the task's stored steps")
 		}
 		end := -1
 		if len(rest) > stepHeadSize {
 			end = bytes.IndexByte(rest[stepHeadSize:], 0)
 		}
 		if end < 0 {
-			return nil, fail(-13, "the steps of this task")
+			return nil, fail(-13, "cannot read the task's stored steps")
 		}
 		from := stepHeadSize + end + 1
 		to := from + int(rest[1]) + int(rest[2])<<8
 		if to > len(rest) {
-			return nil, fail(-13, "the steps of this task")
+			return nil, fail(-13, "cannot read the task's stored steps")
 		}
 		if string(rest[stepHeadSize:stepHeadSize+end]) == name {
 			return rest[from:to:to], nil
@@ -138,7 +140,7 @@ func (a *Attempt) record(ctx context.Context, name string, value []byte) error {
 		steps := append(a.book.steps, stepFormat, byte(len(value)), byte(len(value)>>8))
 		steps = append(append(append(steps, name...), 0), value...)
 		if len(steps) > stepsMax {
-			return fail(-3, "step %q: all of this task would have %d bytes, at most %d", name, len(steps), stepsMax)
+			return fail(-3, "step %q: the task's steps would total %d bytes, but the limit is %d", name, len(steps), stepsMax)
 		}
 		_, err := a.jobs.ask(ctx, askLogAppend, func(w *writer) {
 			w.u64(a.Task)

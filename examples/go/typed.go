@@ -7,18 +7,18 @@ import (
 	"encoding/json"
 )
 
-// Names has a handler for each name of a task.
+// Names maps task names to their handlers. Pass its Handle method to Jobs.Work.
 type Names map[string]Handler
 
-// Handle is a Handler. A task with another name fails.
+// Handle calls the handler for the attempt's task name. The attempt fails if there is none.
 func (n Names) Handle(ctx context.Context, a *Attempt) ([]byte, error) {
 	if h := n[a.Name]; h != nil {
 		return h(ctx, a)
 	}
-	return nil, fail(-5, "nobody here knows how to %q", a.Name)
+	return nil, fail(-5, "no handler for task name %q", a.Name)
 }
 
-// Func makes a handler of a function, whose argument is the payload and whose result that of the task, both as JSON.
+// Func returns a Handler that decodes the task's payload from JSON, calls f, and encodes f's result as JSON.
 func Func[In, Out any](f func(context.Context, In) (Out, error)) Handler {
 	return func(ctx context.Context, a *Attempt) ([]byte, error) {
 		var in In
@@ -33,7 +33,8 @@ func Func[In, Out any](f func(context.Context, In) (Out, error)) Handler {
 	}
 }
 
-// Call submits a task for such a function, waits for its end and returns its result.
+// Call submits t with in as its JSON payload, waits for the task to finish, and decodes its JSON result. It is the
+// counterpart of Func.
 func Call[Out any](ctx context.Context, j *Jobs, t Task, in any) (out Out, err error) {
 	if t.Payload, err = json.Marshal(in); err != nil {
 		return out, fail(-2, "payload: %v", err)

@@ -8,16 +8,18 @@ import (
 	"time"
 )
 
-// A Handler works on an attempt. What it returns is the result of the task, and nil is none. With an error the attempt has
-// failed, and is tried again if the task has attempts left. ctx is done when it is to stop: the task was cancelled or has run
-// into its timeout, Work ends, or the lease does because nobody could be reached.
+// A Handler runs one attempt and returns the task's result, or nil for no result. If it returns an error, the attempt
+// fails, and the task is retried if it has attempts left.
+//
+// The handler should return when ctx is done. That happens when the task is cancelled or times out, when Work shuts down,
+// or when the lease expires because the scheduler is unreachable.
 type Handler func(ctx context.Context, a *Attempt) ([]byte, error)
 
-// An Attempt is one try of a task.
+// An Attempt is one execution of a task.
 type Attempt struct {
 	Task    uint64
-	Number  int    // from 1
-	Fence   uint64 // grows with every attempt of every task: what is worked on can refuse one that comes too late
+	Number  int    // attempt number, starting at 1
+	Fence   uint64 // fencing token; it increases with every attempt, so other systems can reject stale writes
 	Name    string
 	Payload []byte
 	Argv    []string
@@ -43,11 +45,12 @@ type Attempt struct {
 	lease  time.Duration
 }
 
-// Work has handle work on n tasks at a time, until ctx is done or the program cannot be given any: errors.Is(err, ErrStale),
-// another has its name. What was not finished then is given back, and does not count as tried.
+// Work runs up to n tasks at a time, calling handle for each attempt. It returns when ctx is done or the worker can no
+// longer receive tasks; ErrStale means that another process has registered under the worker's name. Unfinished attempts are
+// returned to the scheduler and do not count toward a task's attempt limit.
 func (j *Jobs) Work(ctx context.Context, n int, handle Handler) error {
 	if n < 1 || n > 65535 {
-		return fail(-2, "n: %d, expected 1 to 65535", n)
+		return fail(-2, "Work: n is %d, but must be 1 to 65535", n)
 	}
 	j.mu.Lock()
 	w := j.worker
@@ -57,7 +60,7 @@ func (j *Jobs) Work(ctx context.Context, n int, handle Handler) error {
 	}
 	if w.handle != nil {
 		j.mu.Unlock()
-		return fail(-8, "Work: it goes on already")
+		return fail(-8, "Work is already running")
 	}
 	storing, giveUp := context.WithCancel(context.Background())
 	w.handle, w.slots, w.leaving, w.storing = handle, n, false, storing

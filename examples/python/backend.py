@@ -12,7 +12,7 @@ ROOT = Path(__file__).resolve().parents[2]
 METADATA = """Metadata-Version: 2.1
 Name: dtss
 Version: {version}
-Summary: Functions that run later, elsewhere, and again when they fail
+Summary: Task queue for Python functions, with retries, dependencies and cron schedules
 License: MIT
 Requires-Python: >=3.8
 """
@@ -28,13 +28,14 @@ dtss = dtss.testing
 
 def make() -> Path:
     if not (ROOT / "Makefile").exists():
-        raise SystemExit("it is built in the library's repository: pip install 'git+URL#subdirectory=examples/python'")
+        raise SystemExit("dtss must be built inside the libdtss repository; "
+                         "use: pip install 'git+URL#subdirectory=examples/python'")
     try:
         subprocess.run(["make", "-s", "-j2", "python"], cwd=ROOT, check=True)
     except FileNotFoundError:
-        raise SystemExit("the package needs make and a C compiler") from None
+        raise SystemExit("building dtss requires make and a C compiler") from None
     except subprocess.CalledProcessError:
-        raise SystemExit("the library cannot be built: see above") from None
+        raise SystemExit("building libdtss failed; see the output above") from None
     return ROOT / "build/python"
 
 
@@ -64,4 +65,4 @@ def build_wheel(wheel_directory, config_settings=None, metadata_directory=None):
 
 
 def build_sdist(sdist_directory, config_settings=None):
-    raise SystemExit("there is no package of sources: install from the repository")
+    raise SystemExit("dtss has no source distribution; install it from the repository")

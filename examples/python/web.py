@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 """
-A web server that answers at once, and workers that do what takes long. They share jobs.db:
+A web server that responds immediately and leaves slow work to background workers. Both use jobs.db:
 
     gunicorn --preload --workers 4 web:app
     python3 -m dtss work web:q --processes 2

@@ -1,5 +1,20 @@
 # SPDX-License-Identifier: MIT
-"""Functions that run later, elsewhere and again when they fail. Man page dtss_python(7) has examples."""
+"""
+A task queue: run Python functions in background workers, with retries, dependencies and schedules.
+
+    import dtss
+    q = dtss.open("jobs.db")
+
+    @q.task(retries=3)
+    def resize(path, width):
+        return f"{path} is {width} wide"
+
+    job = resize.submit("a.png", 200)
+    q.work(until_idle=True)  # or, in another process: python -m dtss work tasks:q
+    print(job.result())
+
+A task is a registered function, and a job is one submitted call of it. See the man page dtss_python(7).
+"""
 from __future__ import annotations
 
 import asyncio
@@ -43,7 +58,7 @@ WAIT_S = 0.25  # A wait for a job is cut into slices of this length, so that Ctr
 
 
 class Failed(Error):
-    """A job has ended, and not well: state says how, and detail why."""
+    """Raised by Job.result() if the job did not succeed. `state` is its terminal state and `detail` is the error."""
 
     def __init__(self, job: Job[Any], view: View) -> None:
         super().__init__(f"{job} {view.state}: {view.detail or view.cause}")
@@ -51,12 +66,16 @@ class Failed(Error):
 
 
 class Job(Generic[R]):
-    """A call that was submitted. Its number is enough to find it again: q.job(7)."""
+    """
+    A handle for one submitted call of a task.
+
+    Call result() or use `await job` to get the return value. Queue.job(id) returns a handle for an existing job.
+    """
 
     __slots__ = ("queue", "_id", "_raw")
 
     def __init__(self, queue: Queue, id: Union[int, Callable[[], Optional[int]]], raw: bool = False) -> None:
-        """A job in an outbox has, for its number, a function that gives None until the scheduler has taken it."""
+        """Use Task.submit() or Queue.job() instead. With tx=, `id` is a function that polls for the job's ID."""
         self.queue, self._id, self._raw = queue, id, raw
 
     def __repr__(self) -> str:
@@ -64,7 +83,7 @@ class Job(Generic[R]):
 
     @property
     def id(self) -> int:
-        """A job that was submitted with tx= gets it just after the commit, and raises Uncommitted before."""
+        """The job's ID. A job submitted with tx= gets it just after the commit; until then, Uncommitted is raised."""
         return self._resolve(None)
 
     def _resolve(self, timeout: Optional[float]) -> int:
@@ -75,25 +94,30 @@ class Job(Generic[R]):
         self.queue._join()
         while (id := source()) is None:
             if time.monotonic() >= until:
-                raise TimeoutError(f"the scheduler has not taken the job from its outbox after {patience} s")
+                raise TimeoutError(f"the scheduler did not read the job from the outbox within {patience} s")
             time.sleep(0.005)
         self._id = id
         return id
 
     @property
     def state(self) -> str:
-        """ready, running, succeeded, failed, ...: as `dtss ls` shows it."""
+        """The job's current state as `dtss ls` shows it, such as "ready", "running", "succeeded" or "failed"."""
         return self._view().state
 
     def why(self) -> str:
-        """Why it does not run, in a sentence."""
+        """Return a sentence that explains the job's state, such as why it is not running yet."""
         return self.queue._hub.why(self.id)
 
     def cancel(self) -> None:
+        """Cancel the job. If it is running, current().stopping becomes true inside its function."""
         self.queue._hub.cancel(self.id)
 
     def result(self, timeout: Optional[float] = None) -> R:
-        """What the function returned, as often as it is asked for. Failed, or TimeoutError after so many seconds."""
+        """
+        Wait for the job to finish and return its function's return value. You can call this more than once.
+
+        Raises Failed if the job did not succeed, and TimeoutError if it has not finished after `timeout` seconds.
+        """
         until = None if timeout is None else time.monotonic() + timeout
         view, attempt = self.queue._hub.task(self._resolve(timeout)), current()
         if not view.ended:  # a task that waits lends its slot, so that it does not wait for itself
@@ -101,7 +125,7 @@ class Job(Generic[R]):
                 while not view.ended:
                     left = WAIT_S if until is None else until - time.monotonic()
                     if left <= 0:
-                        raise TimeoutError(f"{self} has not ended after {timeout} s")
+                        raise TimeoutError(f"{self} did not finish within {timeout} s")
                     view = self.queue._hub.task(self.id, int(min(left, WAIT_S) * 1000) + 1)
         return self._result(view)
 
@@ -132,25 +156,27 @@ def _done(future: asyncio.Future[None]) -> None:
 
 
 class Progress(NamedTuple):
+    """Job counts of a batch. `done` counts all finished jobs, and `failed` those of them that did not succeed."""
+
     done: int
     failed: int
     total: int
 
 
 class Jobs(List[Job[R]]):
-    """Many calls of one function, in their order."""
+    """The list of jobs that Task.submit_many() returns, in submission order. `group` is their group's name."""
 
     def __init__(self, jobs: Iterable[Job[R]], group: str) -> None:
         super().__init__(jobs)
         self.group = group  # as `dtss group` has it
 
     def progress(self) -> Progress:
-        """Now: how many have ended, and how many of these have failed."""
+        """Return the current counts of finished and failed jobs."""
         counts = self[0].queue._hub.group(self.group) if self else []
         return Progress(sum(counts[c.DTSS_TASK_SUCCEEDED:]), sum(counts[c.DTSS_TASK_FAILED:]), len(self))
 
     def follow(self, pause: float = 0.2) -> Iterator[Progress]:
-        """Again whenever it has changed, until all have ended."""
+        """Yield the progress now and after each change until all jobs have finished. Poll every `pause` seconds."""
         last = self.progress()
         yield last
         while last.done < last.total:
@@ -161,12 +187,13 @@ class Jobs(List[Job[R]]):
             last = now
 
     def results(self, timeout: Optional[float] = None) -> List[R]:
+        """Wait up to `timeout` seconds in total and return all results in order. Raises like Job.result()."""
         until = None if timeout is None else time.monotonic() + timeout
         return [job.result(until and max(0.001, until - time.monotonic())) for job in self]
 
 
 class Task(Generic[P, R]):
-    """A function that can be called here, or submitted."""
+    """A function registered with @Queue.task. Call it to run it directly, or use submit() to run it on a worker."""
 
     def __init__(self, queue: Queue, function: Callable[P, R], shape: Shape, options: Options) -> None:
         functools.update_wrapper(self, function)
@@ -177,7 +204,11 @@ class Task(Generic[P, R]):
         return self.function(*args, **kwargs)
 
     def submit(self, *args: P.args, **kwargs: P.kwargs) -> Job[R]:
-        """When it returns, the job is stored. With tx=, a sqlite3 connection, it is stored when that commits."""
+        """
+        Submit a call with these arguments, which must be JSON values, and return its Job once it is stored.
+
+        Pass a sqlite3 connection as tx= to store the job when, and only if, that connection's transaction commits.
+        """
         named = cast(Dict[str, Any], kwargs)
         tx = named.pop("tx", self._options.tx)
         call = self.shape.pack(args, named)
@@ -186,14 +217,15 @@ class Task(Generic[P, R]):
         return Job(self.queue, self.queue._hub.submit(self._specs([call]), 1)[0], self._raw)
 
     async def asubmit(self, *args: P.args, **kwargs: P.kwargs) -> Job[R]:
+        """Like submit(), for use in asyncio code."""
         if cast(Dict[str, Any], kwargs).get("tx", self._options.tx) is not None:
             return self.submit(*args, **kwargs)  # A connection belongs to the thread that opened it.
         return await aside(functools.partial(self.submit, *args, **kwargs))
 
     def submit_many(self, calls: Iterable[Tuple[Any, ...]]) -> Jobs[R]:
-        """Of many calls, each a tuple of arguments; stored 10,000 at a time."""
+        """Submit one job for each tuple of arguments in `calls`. The jobs are stored in batches of 10,000."""
         if self._options.tx is not None:
-            raise Error("submit_many takes no tx=: submit each job with it, and the commit stores them together")
+            raise Error("submit_many() does not support tx=; call submit(..., tx=) for each job and commit once")
         group, ids, left = f"{self.name[:200]}-{uuid.uuid4().hex[:12]}", [], iter(calls)
         while batch := [self._pack_one_of_many(call) for call in itertools.islice(left, SUBMIT_MANY_MAX)]:
             ids += self.queue._hub.submit(self._specs(batch, group), len(batch))
@@ -201,7 +233,7 @@ class Task(Generic[P, R]):
 
     def _pack_one_of_many(self, call: Any) -> Tuple[str, bytes]:
         if not isinstance(call, (tuple, list)):
-            raise TypeError(f"{self.name}: submit_many needs a tuple of arguments for each call, not {call!r}")
+            raise TypeError(f"{self.name}: submit_many() needs a tuple of arguments for each call, not {call!r}")
         return self.shape.pack(tuple(call), {})
 
     def _specs(self, calls: List[Tuple[str, bytes]], group: Optional[str] = None) -> Any:
@@ -214,19 +246,32 @@ class Task(Generic[P, R]):
         return self.queue._outboxes.insert(tx, as_json(made[0]), call[1])
 
     def options(self, **changes: Any) -> Task[P, R]:
-        """The same function, submitted otherwise: resize.options(delay=60, key="a.png").submit("a.png", 200)"""
+        """
+        Return a copy of this task that submits jobs with different options.
+
+            resize.options(delay=60, key="a.png").submit("a.png", 200)
+
+        In addition to retries, backoff, timeout and priority (see Queue.task), the options are:
+            delay  seconds to wait before the job may start
+            key    idempotency key: submitting the same call with the same key again returns the same job
+            after  jobs that must succeed before this job starts
+            tx     sqlite3 connection whose transaction stores the job
+
+        You can change `timeout` only if the task was registered with one.
+        """
         if changes.get("timeout") is not None and self.queue.tasks[self.name]._options.timeout is None:
-            raise Error(f"{self.name}: threads may run it, which cannot be stopped; give @q.task a timeout= first")
+            raise Error(f"{self.name}: options(timeout=) requires a timeout= in @q.task, "
+                        "because a task without one may run in a thread, which cannot be stopped")
         return Task(self.queue, self.function, self.shape, self._options.changed(changes))
 
 
 class Queue:
-    """Where jobs are, and the functions that they call."""
+    """A job queue and the tasks registered with it. Create one with dtss.open()."""
 
     def __init__(self, path: Optional[str] = None, token: Optional[str] = None, name: str = "default") -> None:
         if path is not None and not path.startswith("dtss://"):
             if not path or "://" in path:
-                raise Error(f"{path!r}: expected a file or dtss://HOST:PORT")
+                raise Error(f"{path!r}: expected a file path or dtss://HOST:PORT")
             path = os.path.realpath(path)  # It stays the same store when the program changes its directory.
         self.path, self.token, self.name = path, token, name
         self._outboxes = Outboxes(path, token)
@@ -246,13 +291,13 @@ class Queue:
     def _join(self) -> Hub:
         with self._lock:
             if self._elsewhere:
-                raise Error("jobs in memory are their process's, and this one was forked from it: open a file")
+                raise Error("an in-memory queue cannot be used after a fork; pass a file path to dtss.open()")
             if self._own is None:
                 self._own = Hub(self.path, self.token)
             return self._own
 
     def close(self) -> None:
-        """What it needs it opens again."""
+        """Close the connection to the store. The next call that needs it opens it again."""
         with self._lock:
             hub, self._own = self._own, None
         if hub is not None:
@@ -292,21 +337,32 @@ class Queue:
 
     def task(self, function: Any = None, *, name: Optional[str] = None, raw: bool = False, **options: Any) -> Any:
         """
-        Makes a function a task. Options: retries, how often it is tried again; backoff, seconds before the first time;
-        timeout, seconds that it may run; priority, the higher goes first; raw, it takes and returns bytes, not JSON.
+        Register a function as a task. Use it as a decorator: @q.task or @q.task(retries=3).
+
+        Options:
+            name      task name (default: the function's module and name)
+            retries   number of retries after a failure (default: 0)
+            backoff   seconds before the first retry; the delay doubles with each retry (default: 1)
+            timeout   seconds that one attempt may run; requires work(processes=N) (default: no limit)
+            priority  jobs with a higher priority run first (default: 0)
+            raw       the function takes and returns bytes instead of JSON values (default: False)
         """
         if function is None:
             return functools.partial(self.task, name=name, raw=raw, **options)
         shape = (RawShape if raw else Shape)(name or name_of(function), function)
         if "tx" in shape.signature.parameters:
-            raise Error(f"{shape.name}: tx= is the transaction of submit(), so the parameter needs another name")
+            raise Error(f"{shape.name}: the parameter name tx is reserved for submit(tx=); rename the parameter")
         task = Task(self, function, shape, Options().changed(options))
         if self.tasks.setdefault(task.name, task) is not task:
-            raise Error(f"{task.name}: there are two tasks of that name; give one of them another with name=")
+            raise Error(f"{task.name}: a task with this name is already registered; use name= to choose another")
         return task
 
     def every(self, when: str) -> Callable[[Callable[[], R]], Task[[], R]]:
-        """Submits it whenever it is time, as crontab(5) has it: one schedule, however many processes say it."""
+        """
+        Run a function without arguments on a cron schedule, in UTC. Use it as a decorator: @q.every("*/5 * * * *").
+
+        work() creates the schedule under the task's name. There is one schedule, however many workers start.
+        """
         def decorate(function: Any) -> Any:
             task = function if isinstance(function, Task) else self.task(function)
             task.shape.pack((), {})
@@ -315,7 +371,12 @@ class Queue:
         return decorate
 
     def step(self, function: F) -> F:
-        """Within a task: what it returned is remembered, and not done again when the task is tried again."""
+        """
+        Make a function a step of the tasks that call it. Use it as a decorator: @q.step.
+
+        The step's return value (JSON, at most 4 KiB) is stored. When the job is retried, a completed step returns the
+        stored value and does not run again. Outside a job, the function is called normally.
+        """
         @functools.wraps(function)
         def step(*args: Any, **kwargs: Any) -> Any:
             attempt = current()
@@ -323,10 +384,18 @@ class Queue:
         return cast(F, step)
 
     def job(self, id: int, *, raw: bool = False) -> Job[Any]:
+        """Return a handle for the job with this ID. With raw=True, its result is returned as bytes."""
         return Job(self, int(id), raw)
 
     def work(self, threads: int = 1, *, processes: int = 0, prefetch: int = 0, until_idle: bool = False) -> None:
-        """Until it is interrupted or terminated, and has ended what it began; until_idle: until nothing is left."""
+        """
+        Run jobs until SIGINT or SIGTERM arrives, then wait for the running jobs and return.
+
+        threads     number of threads that run jobs
+        processes   number of child processes, each running one job at a time; required for tasks with a timeout
+        prefetch    number of extra jobs to fetch in advance, which speeds up very short jobs
+        until_idle  also return when no jobs are left
+        """
         work(self, threads, processes, prefetch, until_idle)
 
 
@@ -343,5 +412,12 @@ os.register_at_fork(after_in_child=_forked)
 
 def open(path: Union[str, os.PathLike[str], None] = None, *, token: Optional[str] = None,
          queue: str = "default") -> Queue:
-    """A file, "dtss://HOST:PORT", or nothing: then in memory, for this process alone."""
+    """
+    Open a job queue.
+
+    path   a store file that processes on this host share, "dtss://HOST:PORT" for a remote scheduler, or None for an
+           in-memory queue that only this process can use
+    token  bearer token for a remote scheduler
+    queue  name of the queue that jobs are submitted to
+    """
     return Queue(None if path is None else os.fspath(path), token, queue)

@@ -7,6 +7,12 @@ from typing import Any
 
 from . import Error, Queue
 
+EXAMPLES = """Examples:
+  python -m dtss work tasks:q                    run jobs from the queue q in tasks.py
+  python -m dtss work app.tasks:q --processes 4  run four jobs at a time, each in its own process
+  python -m dtss work tasks:q --until-idle       run the pending jobs, then exit
+
+See the man page dtss_python(7)."""
 
 def find(where: str) -> Queue:
     module, _, names = where.partition(":")
@@ -15,22 +21,28 @@ def find(where: str) -> Queue:
     except ModuleNotFoundError as error:
         if module and not f"{module}.".startswith(f"{error.name}."):
             raise  # The module is there, and lacks another.
-        raise Error(f"{where}: there is no module {module!r}; for q in tasks.py, write tasks:q") from None
+        raise Error(f"{where}: no module named {module!r}; for the queue q in tasks.py, use tasks:q") from None
     for name in (names or "q").split("."):
         found = getattr(found, name, None)
     if not isinstance(found, Queue):
-        raise Error(f"{where}: expected MODULE:QUEUE, where QUEUE = dtss.open(...)")
+        raise Error(f"{where}: expected MODULE:QUEUE, where QUEUE is a variable set to dtss.open(...)")
     return found
 
 
 def main() -> int:
-    parser = argparse.ArgumentParser(prog="python -m dtss")
-    work = parser.add_subparsers(dest="command", required=True).add_parser("work", help="works on what is submitted")
-    work.add_argument("queue", metavar="MODULE:QUEUE", help="such as app.tasks:q")
-    work.add_argument("--threads", type=int, default=1)
-    work.add_argument("--processes", type=int, default=0, help="one job in each at a time: then a timeout can end it")
-    work.add_argument("--prefetch", type=int, default=0, help="keeps so many more jobs at hand: for very short ones")
-    work.add_argument("--until-idle", action="store_true", help="ends when nothing is left")
+    verbatim = argparse.RawDescriptionHelpFormatter
+    parser = argparse.ArgumentParser(prog="python -m dtss", description="Run workers for a dtss job queue.",
+                                     epilog=EXAMPLES, formatter_class=verbatim)
+    work = parser.add_subparsers(dest="command", required=True).add_parser(
+        "work", help="run jobs from a queue", description="Run jobs from a queue until SIGINT or SIGTERM arrives.",
+        epilog=EXAMPLES, formatter_class=verbatim)
+    work.add_argument("queue", metavar="MODULE:QUEUE", help="module and variable of the queue, such as app.tasks:q")
+    work.add_argument("--threads", type=int, default=1, metavar="N", help="run jobs in N threads (default: 1)")
+    work.add_argument("--processes", type=int, default=0, metavar="N",
+                      help="run jobs in N child processes instead of threads; required for tasks with a timeout")
+    work.add_argument("--prefetch", type=int, default=0, metavar="N",
+                      help="fetch N extra jobs in advance, which speeds up very short jobs (default: 0)")
+    work.add_argument("--until-idle", action="store_true", help="exit when no jobs are left")
     given = parser.parse_args()
     sys.path.insert(0, "")
     try:

@@ -23,12 +23,17 @@ os.register_at_fork(after_in_child=lambda: _attempt.set(None))  # The job stays 
 
 
 def current() -> Optional[Attempt]:
-    """The attempt that this thread works on, or None outside of a job."""
+    """Return the Attempt that the calling thread is running, or None outside a job."""
     return _attempt.get()
 
 
 class Attempt:
-    """A job, seen from within its function: job is its id, number counts from 1, and fence only ever grows."""
+    """
+    One execution of a job. Call dtss.current() inside a task's function to get it.
+
+    `job` is the job's ID, `number` is the attempt number (starting at 1), and `fence` is the fencing token, which
+    increases with every attempt.
+    """
 
     def __init__(self, hub: Hub, work: Work, lend: Callable[[], ContextManager[Any]]) -> None:
         self.job, self.number, self.fence = work.task, work.attempt, work.fence
@@ -37,7 +42,7 @@ class Attempt:
 
     @property
     def stopping(self) -> bool:
-        """The job was cancelled or has lost its lease, so the function should return."""
+        """True if the job was cancelled or has lost its lease. The function should then return."""
         return self._hub.stopping(self._work)
 
     def _run(self, task: Task[Any, Any]) -> None:
@@ -47,7 +52,8 @@ class Attempt:
             value = task.function(*arguments, **named)
             result = task.shape.pack_result(asyncio.run(value) if inspect.iscoroutine(value) else value)
             if result is not None and len(result) > c.DTSS_RESULT_LEN_MAX:
-                raise Error(f"the result of {task.name} has {len(result)} bytes of at most {c.DTSS_RESULT_LEN_MAX}")
+                raise Error(f"the result of {task.name} is {len(result)} bytes; "
+                            f"the limit is {c.DTSS_RESULT_LEN_MAX}")
         except BaseException as error:
             log.exception("job %d (%s) failed in attempt %d", self.job, task.name, self.number)
             detail = "".join(traceback.format_exception_only(type(error), error)).strip()
@@ -65,6 +71,7 @@ class Attempt:
         if known is None:
             known = to_json(function(*args, **kwargs), f"the result of step {name}")
             if len(known) > c.DTSS_STEP_VALUE_LEN_MAX:
-                raise Error(f"the result of step {name} has {len(known)} bytes of at most {c.DTSS_STEP_VALUE_LEN_MAX}")
+                raise Error(f"the result of step {name} is {len(known)} bytes; "
+                            f"the limit is {c.DTSS_STEP_VALUE_LEN_MAX}")
             self._hub.record(self._work, name, known)
         return from_json(known)

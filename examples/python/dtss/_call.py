@@ -21,7 +21,8 @@ def name_of(function: Callable[..., Any]) -> str:
         main = sys.modules[module]
         spec, path = getattr(main, "__spec__", None), getattr(main, "__file__", None)
         if spec is None and path is None:
-            raise Error(f"{function.__qualname__}: no worker can import it from here; give the task a name=")
+            raise Error(f"{function.__qualname__}: the function is not in an importable module; "
+                        "name the task with @q.task(name=...)")
         module = spec.name if spec is not None else _module_of(path or "")
     return f"{module}.{function.__qualname__}".replace(".<locals>", "")
 
@@ -41,10 +42,10 @@ def to_json(value: Any, what: str) -> bytes:
         text = _encode(value)
         if _decode(text) == value:
             return text.encode()
-        problem = "would come back as another value"
+        problem = "it would change when converted to JSON and back"
     except (TypeError, ValueError, RecursionError) as error:
         problem = str(error)
-    raise Error(f"{what} is not JSON: {problem} ({type(value).__name__})")
+    raise Error(f"{what} is not a JSON value: {problem} ({type(value).__name__})")
 
 
 def from_json(text: Optional[bytes]) -> Any:
@@ -118,7 +119,7 @@ class RawShape(Shape):
     def __init__(self, name: str, function: Callable[..., Any]) -> None:
         super().__init__(name, function)
         if len(self.parameters) != 1 or not self._ordinary:
-            raise Error(f"{name}: a raw task has one parameter, the payload")
+            raise Error(f"{name}: a raw task must have exactly one parameter, the payload")
 
     def tags(self) -> List[str]:
         return []
@@ -134,5 +135,5 @@ class RawShape(Shape):
 
     def _bytes(self, value: Any, what: str) -> bytes:
         if not isinstance(value, bytes):
-            raise Error(f"the {what} of {self.name} is {type(value).__name__}: a raw task needs bytes")
+            raise Error(f"the {what} of {self.name} is {type(value).__name__}, but a raw task requires bytes")
         return value

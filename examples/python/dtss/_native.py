@@ -17,11 +17,11 @@ c.declare(_lib)
 
 
 class Error(Exception):
-    """What was refused, or cannot be done."""
+    """Base class of the exceptions that this package defines."""
 
 
 class Refused(Error):
-    """By the library: code is its number, which man page dtss_errname(3) explains."""
+    """The library rejected the request. `code` is the error code; see the man page dtss_errname(3)."""
 
     def __init__(self, code: int, message: str = "") -> None:
         super().__init__(message or c.ERRORS.get(code, f"error {code}"))

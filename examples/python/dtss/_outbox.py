@@ -22,10 +22,10 @@ LOCKED_S = 1.0  # A reader waits so long for the lock of the application's file.
 
 
 class Uncommitted(Error):
-    """A job that was submitted with tx= does not exist before the commit, nor after a rollback."""
+    """The job was submitted with tx=, and its transaction is still open or was rolled back."""
 
     def __str__(self) -> str:
-        return "the job's transaction has not committed: commit it first, or it was rolled back"
+        return "the job does not exist: its transaction has not been committed yet, or was rolled back"
 
 
 class Outboxes:
@@ -38,14 +38,14 @@ class Outboxes:
     def insert(self, tx: sqlite3.Connection, task: str, payload: bytes) -> Callable[[], Optional[int]]:
         """Returns a function that gives the job's id, or None while the row waits for the scheduler."""
         if not self.store:
-            raise Error("tx= needs jobs that outlast the program: open a file or dtss://HOST:PORT")
+            raise Error("tx= does not work with an in-memory queue; pass a file path or a dtss:// URL to dtss.open()")
         if not isinstance(tx, sqlite3.Connection):
             raise TypeError(f"tx: expected a sqlite3.Connection, not {type(tx).__name__}")
         with closing(tx.cursor()) as cursor:
             cursor.row_factory = None
             file, ref = os.fsdecode(cursor.execute("PRAGMA database_list").fetchall()[0][2]), os.urandom(16)
             if not file:
-                raise Error("tx: the scheduler cannot read a database in memory; connect to a file")
+                raise Error("tx: the scheduler cannot read an in-memory database; connect to a database file")
             if file not in self._schemas:
                 self._schemas[file] = self._register(file).split(";")
             for statement in self._schemas[file]:  # A rollback may have taken the table with it.
@@ -120,8 +120,8 @@ def _job_id(tx: sqlite3.Connection, file: str, row: int, ref: bytes) -> Optional
     if found is None:
         if _select(file, "SELECT 1 FROM sqlite_sequence WHERE name = 'dtss_outbox' AND seq >= ? "
                          "AND NOT EXISTS (SELECT 1 FROM dtss_outbox WHERE id = ?)", row, row):
-            raise Error(f"the job's id is not known any more: row {row} was removed from dtss_outbox in {file}")
+            raise Error(f"the job's ID is no longer available: row {row} was removed from dtss_outbox in {file}")
         raise Uncommitted()
     if found[1] is not None:
-        raise Error(f"the scheduler refused the job: {found[1]}")
+        raise Error(f"the scheduler rejected the job: {found[1]}")
     return None if found[0] is None else int(found[0])

@@ -50,22 +50,24 @@ def work(queue: Queue, threads: int, processes: int, prefetch: int, until_idle: 
         finally:
             queue._working.release()
     else:
-        raise Error("jobs in memory have one work() at a time: give it more threads")
+        raise Error("an in-memory queue allows only one work() call at a time; use threads= to run more jobs")
 
 
 def _check(queue: Queue, threads: int, processes: int, prefetch: int) -> None:
     for name, count, least in ("threads", threads, 1), ("processes", processes, 0), ("prefetch", prefetch, 0):
         if not isinstance(count, int) or not least <= count <= COUNT_MAX:
-            raise Error(f"{name}={count!r}: expected {least} to {COUNT_MAX}")
+            raise Error(f"{name}={count!r}: expected an integer from {least} to {COUNT_MAX}")
     if processes and queue.path is None:
-        raise Error("what is in memory is for one process: work(threads=...), or open a file")
+        raise Error("processes= does not work with an in-memory queue; use threads= or give dtss.open() a file")
     if processes and (threads > 1 or prefetch):
-        raise Error("each of processes= has one job at a time, so it goes with neither threads= nor prefetch=")
+        raise Error("processes= cannot be combined with threads= or prefetch=: each process runs one job at a time")
     if queue.path is not None and len(_tags(queue)) > TAGS_MAX:
-        raise Error(f"a worker has at most {TAGS_MAX} tasks and optional parameters, not {len(_tags(queue))}")
+        raise Error(f"too many tasks for one worker: the tasks and their optional parameters add up to "
+                    f"{len(_tags(queue))}, and the limit is {TAGS_MAX}")
     for task in queue.tasks.values():
         if task._options.timeout is not None and not processes:
-            raise Error(f"{task.name} has a timeout: only a process can be stopped, so work(processes=...) is needed")
+            raise Error(f"{task.name} has a timeout, and a thread cannot be stopped; "
+                        "use work(processes=N) or --processes N")
 
 
 def _tags(queue: Queue) -> List[str]:
@@ -129,13 +131,14 @@ def _work_here(queue: Queue, threads: int, prefetch: int, until_idle: bool, pare
 def _finish(worker: Worker, heard: List[int]) -> None:
     """Functions get all the time that they need. The server gets a limited time to store how they ended."""
     if worker.running and signal.SIGINT in heard:
-        log.warning("dtss: waiting for %d running job(s); Ctrl-C again stops at once", len(worker.running))
+        log.warning("dtss: waiting for %d running job(s); press Ctrl-C again to stop immediately", len(worker.running))
     since = time.monotonic()
     while not worker.drained.wait(LOOK_S):
         if worker.running:
             since = time.monotonic()
         elif time.monotonic() - since > (CTRL_C_S if signal.SIGINT in heard else c.DTSS_LINK_PATIENCE_MS / 1000):
-            log.warning("dtss: %s does not answer, so the last jobs may run again", worker.queue.path)
+            log.warning("dtss: %s is not responding; jobs whose outcome was not recorded may run again",
+                        worker.queue.path)
             return
 
 
@@ -154,7 +157,7 @@ def _supervise(queue: Queue, processes: int, until_idle: bool) -> None:
                     if code == c.HUB_STOPPED:
                         starts.append(0.0)
                     elif not heard and (code != 0 or not until_idle):
-                        log.warning("dtss: worker %d has ended (%d), and is followed by another", child, code)
+                        log.warning("dtss: worker process %d exited with status %d; starting a new one", child, code)
                         starts.append(time.monotonic() + RESTART_S)
             for child in children:
                 os.kill(child, heard[0])

@@ -28,13 +28,13 @@ class Options(NamedTuple):
     def changed(self, changes: Dict[str, Any]) -> "Options":
         for name, value in changes.items():
             if name not in self._fields:
-                raise TypeError(f"{name}: there is no such option; there are {', '.join(self._fields)}")
+                raise TypeError(f"{name}: unknown option; the options are {', '.join(self._fields)}")
             if name in NUMBERS and (name, value) != ("timeout", None):
                 kind, least = NUMBERS[name]
                 if not isinstance(value, (int, kind)) or not least <= changes[name] <= NUMBER_MAX:
                     raise ValueError(f"{name}={value!r}: expected {kind.__name__} from {least} to {NUMBER_MAX}")
             if name == "key" and value is not None and (not isinstance(value, str) or "\0" in value):
-                raise ValueError(f"key={value!r}: expected str without NUL")
+                raise ValueError(f"key={value!r}: expected a string without NUL characters")
         return self._replace(**changes)
 
 

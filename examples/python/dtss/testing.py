@@ -1,13 +1,14 @@
 # SPDX-License-Identifier: MIT
 """
-For tests with pytest: with the fixture dtss_inline a job runs while it is submitted, in the test's own thread.
+The pytest fixture dtss_inline, which runs each job in the test's own thread as soon as it is submitted.
 
     def test_resize(dtss_inline):
         assert resize.submit("a.png", 200).result() == "a-200.png"
 
-Arguments, results and steps go through JSON as in earnest, and what fails is tried again at once.
-After dtss_inline.kill = True each job is killed twice at each of its steps: when it is done and not yet remembered, and
-when it is.
+Arguments, results and step values are converted to JSON and back, as in production. Retries happen without delay.
+
+Set dtss_inline.kill = True to simulate crashes. Each job is then killed twice at each step: once after the step has run
+but before its result is stored, and once after the result is stored.
 """
 from __future__ import annotations
 
@@ -28,11 +29,11 @@ from ._native import Hub, Refused, View, Work
 
 
 class Killed(BaseException):
-    """Stands for kill -9, so no task should catch it."""
+    """Simulates kill -9. A task must not catch it."""
 
 
 class Run:
-    """A job: what it came to, and its steps."""
+    """The outcome and the stored steps of one job."""
 
     def __init__(self, id: int, group: str) -> None:
         self.id, self.group = id, group
@@ -43,7 +44,7 @@ class Run:
 
 
 class Inline:
-    """In place of the hub of each queue, with the functions that jobs and workers call."""
+    """The value of the dtss_inline fixture. It replaces the scheduler connection of every queue."""
 
     def __init__(self) -> None:
         self.kill = False
@@ -95,7 +96,7 @@ class Inline:
         return self._run(id).result
 
     def why(self, id: int) -> str:
-        return f"it has {self._run(id).view.state}"
+        return f"the task has ended: {self._run(id).view.state}"
 
     def cancel(self, id: int) -> None:
         self._run(id)
@@ -128,7 +129,7 @@ class Inline:
         self._run(work.task).view = View("failed", True, "exit", work.attempt, detail)
 
     def later(self, task: Task[Any, Any], tx: sqlite3.Connection, call: Tuple[str, bytes]) -> Callable[[], int]:
-        """Stands for the outbox: the job runs when it is asked about, or at work(), if tx has committed by then."""
+        """Simulate the outbox: once tx has committed, the job runs when it is queried or when work() is called."""
         ref = uuid.uuid4().hex
         tx.execute("CREATE TEMP TABLE IF NOT EXISTS dtss_inline(ref TEXT)")
         tx.execute("INSERT INTO dtss_inline VALUES (?)", (ref,))
@@ -151,6 +152,7 @@ class Inline:
 
 @pytest.fixture
 def dtss_inline(monkeypatch: pytest.MonkeyPatch) -> Iterator[Inline]:
+    """Run each job in the test's own thread as soon as it is submitted."""
     inline = Inline()
     monkeypatch.setattr(Queue, "_hub", property(inline.of))
     monkeypatch.setattr(Queue, "_join", lambda queue: inline.of(queue))

@@ -48,7 +48,7 @@ def test_a_worker_without_its_server_neither_spins_nor_outlasts_ctrl_c(place, se
     place.write("go", "")
     os.killpg(worker.pid, signal.SIGINT)
     out, err = worker.communicate(timeout=15)
-    assert "does not answer, so the last jobs may run again" in err and float(out) < 0.3
+    assert "is not responding; jobs whose outcome was not recorded may run again" in err and float(out) < 0.3
 
 
 @pytest.mark.parametrize("how", ["prefetch=5", "processes=1"])

@@ -62,7 +62,7 @@ def test_it_is_killed_at_each_step(dtss_inline):
 
 
 def test_types_are_those_of_earnest(dtss_inline):
-    with pytest.raises(dtss.Error, match="count is not JSON"):
+    with pytest.raises(dtss.Error, match="count is not a JSON value"):
         parts.submit((1,))
     jobs = parts.submit_many([(1,), (2,)])
     assert jobs.progress() == (2, 0, 2) and jobs.results() == [{"total": [0]}, {"total": [0, 1]}]

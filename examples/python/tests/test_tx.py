@@ -37,7 +37,7 @@ def test_a_result_is_refused_before_the_commit_and_after_a_rollback(shop):
     q, echo, db = shop
     db.execute("BEGIN")
     undone = echo.submit("undone", tx=db)
-    with pytest.raises(dtss.Uncommitted, match="commit it first"):
+    with pytest.raises(dtss.Uncommitted, match="has not been committed yet"):
         undone.result()
     db.rollback()
     with db:
@@ -58,7 +58,7 @@ def test_options_mean_the_same(shop):
         same, other = task.submit(1, tx=db), task.submit(2, tx=db)
         late = echo.options(delay=3600, tx=db).submit(3)
     assert same.id == task.submit(1).id and late.state == "delayed"
-    with pytest.raises(dtss.Error, match="refused the job: key"):
+    with pytest.raises(dtss.Error, match="rejected the job: key"):
         other.result()
 
 
@@ -68,13 +68,13 @@ def test_what_cannot_work_is_refused_before_the_commit(shop):
         echo.options(retries=5000).submit(1, tx=db)
     with pytest.raises(TypeError, match="sqlite3.Connection, not Cursor"):
         echo.submit(1, tx=db.cursor())
-    with pytest.raises(dtss.Error, match="in memory"):
+    with pytest.raises(dtss.Error, match="in-memory database"):
         echo.submit(1, tx=sqlite3.connect(":memory:"))
     with pytest.raises(dtss.Error, match="^tx: /.*application's own"):
         echo.submit(1, tx=sqlite3.connect("jobs.db"))
-    with pytest.raises(dtss.Error, match="open a file"):
+    with pytest.raises(dtss.Error, match="pass a file path"):
         dtss.open().task(lambda: 1).submit(tx=db)
-    with pytest.raises(dtss.Error, match="another name"):
+    with pytest.raises(dtss.Error, match="rename the parameter"):
         q.task(lambda tx: 1)
     assert not db.in_transaction
 

@@ -50,7 +50,7 @@ def test_what_is_not_json_is_refused_by_name():
     def task(size, *rest):
         pass
 
-    for call, message in [((b"",), "t: argument size is not JSON: .*bytes"), (((1, 2),), "size.*tuple"),
+    for call, message in [((b"",), "t: argument size is not a JSON value: .*bytes"), (((1, 2),), "size.*tuple"),
                           (({1: 2},), "size.*dict"), ((float("nan"),), "size.*float"), ((1, {2}), "rest.*set")]:
         with pytest.raises(dtss.Error, match=message):
             task.submit(*call)
@@ -72,9 +72,9 @@ def test_a_result_that_is_not_json_is_a_failure():
 
     jobs = task.submit("set"), task.submit("long")
     q.work(until_idle=True)
-    with pytest.raises(dtss.Failed, match="the result of t is not JSON.*set"):
+    with pytest.raises(dtss.Failed, match="the result of t is not a JSON value.*set"):
         jobs[0].result()
-    with pytest.raises(dtss.Failed, match="70002 bytes of at most 65536"):
+    with pytest.raises(dtss.Failed, match="70002 bytes; the limit is 65536"):
         jobs[1].result()
     q.close()
 
@@ -92,7 +92,7 @@ def test_a_task_is_named_as_workers_import_it(place):
     for arguments in (["-m", "pack.jobs"], ["pack/jobs.py"]):
         assert place.begin(*arguments).communicate()[0] == "pack.jobs.one\n"
     out, err = place.begin("-c", "import dtss\n@dtss.open().task\ndef f(): pass").communicate()
-    assert "f: no worker can import it from here; give the task a name=" in err
+    assert "f: the function is not in an importable module; name the task with @q.task(name=...)" in err
 
 
 def test_a_worker_gets_only_what_fits_its_functions(place):
@@ -223,7 +223,7 @@ def test_a_worker_that_dies_is_followed_by_another(place):
     program = place.begin("-c", "from fatal import fatal, q; job = fatal.submit(); "
                                 "q.work(processes=2, until_idle=True); print(job.result())")
     out, err = program.communicate(timeout=60)
-    assert out == "survived\n" and "has ended (-9), and is followed by another" in err
+    assert out == "survived\n" and "exited with status -9; starting a new one" in err
 
 
 def test_a_step_that_is_done_is_not_repeated(place):
@@ -336,12 +336,12 @@ def test_memory_is_not_shared_with_a_child(place):
 def test_result_waits_so_long():
     q = dtss.open()
     job = q.task(name="t")(lambda: 1).submit()
-    with pytest.raises(TimeoutError, match="job 1 has not ended after 0.05 s"):
+    with pytest.raises(TimeoutError, match="job 1 did not finish within 0.05 s"):
         job.result(timeout=0.05)
     job.cancel()
     with pytest.raises(dtss.Failed, match="job 1 cancelled"):
         job.result()
-    with pytest.raises(dtss.Refused, match="there is no such object"):
+    with pytest.raises(dtss.Refused, match="^not found$"):
         q.job(99).result()
     q.close()
 
@@ -355,7 +355,7 @@ def test_bad_options_are_refused_by_name():
         q.work(0)
     with pytest.raises(TypeError, match="a tuple of arguments"):
         q.task(lambda a, b: 1).submit_many(["ab"])
-    with pytest.raises(dtss.Error, match="give @q.task a timeout="):
+    with pytest.raises(dtss.Error, match="requires a timeout= in @q.task"):
         q.task(name="t")(lambda: 1).options(timeout=1)
     q.every("61 * * * *")(q.tasks["t"])
     with pytest.raises(dtss.Error, match="t: every..61 .*0 to 59"):
@@ -382,6 +382,6 @@ def test_memory_has_one_worker():
     q = dtss.open()
     job = q.task(lambda: q.work()).submit()
     q.work(until_idle=True)
-    with pytest.raises(dtss.Failed, match="one work.. at a time"):
+    with pytest.raises(dtss.Failed, match="one work.. call at a time"):
         job.result()
     q.close()
