@@ -19,7 +19,7 @@ static void exhaust_tell(struct tool *t, const struct dtss_sim *sim, uint64_t se
 	cfg.choice_count = dtss_sim_choices(sim, &cfg.choices);
 	printf("violation %s seed %" PRIu64 ": %s\n", v.id, v.seed, v.text);
 	if (t->sum.violations++ == 0 && test_write(t, &v, &cfg, path, sizeof path) == 0)
-		printf("%s replays it\n", path);
+		printf("wrote a test that reproduces the violation: %s\n", path);
 }
 
 /* All combinations for one cluster. 0, or an error. */
@@ -60,8 +60,7 @@ int exhaust_main(int argc, char **argv)
 				 .depth = 6,
 				 .dir = "." };
 	int rc = settings_parse(&t, "dtss-sim exhaust",
-				"Goes through every combination of the first decisions in a tiny cluster.", 1, argc,
-				argv);
+				"Test every combination of the first random choices in a tiny cluster.", 1, argc, argv);
 
 	if (rc < 0)
 		return options_status(rc);

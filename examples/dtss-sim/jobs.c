@@ -60,7 +60,7 @@ void job_assert_failed(const char *file, int line, const char *condition)
 	memset(&r, 0, sizeof r);
 	r.violation.seed = running;
 	snprintf(r.violation.id, sizeof r.violation.id, ASSERT);
-	snprintf(r.violation.text, sizeof r.violation.text, "%s:%d: this must hold: %s", file, line, condition);
+	snprintf(r.violation.text, sizeof r.violation.text, "%s:%d: assertion failed: %s", file, line, condition);
 	_exit(write(results_fd, &r, sizeof r) == (ssize_t)sizeof r ? 0 : 1);
 }
 
@@ -182,8 +182,8 @@ static int job_died(struct jobs *j, struct job *job)
 	if (rc != 0 || !WIFSIGNALED(status))
 		return -1;
 	snprintf(r.violation.id, sizeof r.violation.id, WTERMSIG(status) == SIGALRM ? "hang" : "crash");
-	snprintf(r.violation.text, sizeof r.violation.text, "the process ended by signal %d (%s)", WTERMSIG(status),
-		 strsignal(WTERMSIG(status)));
+	snprintf(r.violation.text, sizeof r.violation.text, "the process was killed by signal %d (%s)",
+		 WTERMSIG(status), strsignal(WTERMSIG(status)));
 	sum_add(&job->span->sum, &r);
 	return 0;
 }
@@ -283,7 +283,7 @@ int jobs_run(struct tool *t)
 	}
 	progress(t, 1);
 	if (failed || busy < 0)
-		perror("dtss-sim: jobs");
+		perror("dtss-sim: cannot run the simulation processes");
 	jobs_end(j);
 	free(j->spans);
 	free(j);

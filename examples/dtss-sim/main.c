@@ -11,31 +11,40 @@ static const struct {
 	int (*main)(int argc, char **argv);
 	const char *summary;
 } commands[] = {
-	{ "run", run_main, "runs many seeds, each a cluster with faults of its own" },
-	{ "exhaust", exhaust_main, "goes through every combination of the first decisions" },
-	{ "replay", replay_main, "carries out a recorded trace again" },
+	{ "run", run_main, "simulate one cluster with random faults per seed" },
+	{ "exhaust", exhaust_main, "test every combination of the first random choices in a tiny cluster" },
+	{ "replay", replay_main, "replay a trace that dtssd recorded" },
 };
 #define COMMANDS (sizeof commands / sizeof *commands)
+
+static const struct option_example examples[] = {
+	{ "Simulate 1000 clusters", "dtss-sim run --seeds 1000" },
+	{ "Show what happens in one seed", "dtss-sim run --seed 4711 --seeds 1 --timeline" },
+	{ NULL, NULL },
+};
 
 static const char *no_option(void *ctx, const char *name, const char *value)
 {
 	(void)ctx;
 	(void)name;
 	(void)value;
-	return "not known";
+	return "unknown option";
 }
 
 static int parse(int argc, char **argv)
 {
 	char text[1024];
-	size_t len =
-		(size_t)snprintf(text, sizeof text, "Runs libdtss in simulated clusters and checks its promises.\n\n");
-	struct options o = { .program = "dtss-sim", .operands = "COMMAND", .summary = text, .set = no_option };
+	size_t len = (size_t)snprintf(text, sizeof text,
+				      "Run libdtss in simulated clusters with injected faults and check its "
+				      "guarantees.\n\nCommands:\n");
+	struct options o = {
+		.program = "dtss-sim", .operands = "COMMAND", .summary = text, .set = no_option, .examples = examples
+	};
 
 	for (size_t i = 0; i < COMMANDS; i++)
 		len += (size_t)snprintf(text + len, sizeof text - len, "  %-9s %s\n", commands[i].name,
 					commands[i].summary);
-	snprintf(text + len, sizeof text - len, "\ndtss-sim COMMAND --help says more.");
+	snprintf(text + len, sizeof text - len, "\nRun dtss-sim COMMAND --help for the options of a command.");
 	return options_parse(&o, argc, argv);
 }
 
@@ -43,7 +52,7 @@ static int parse(int argc, char **argv)
 void dtss_assert_failed(const char *file, int line, const char *condition)
 {
 	job_assert_failed(file, line, condition);
-	fprintf(stderr, "%s:%d: this must hold: %s\n", file, line, condition);
+	fprintf(stderr, "%s:%d: assertion failed: %s\n", file, line, condition);
 	abort();
 }
 
@@ -55,18 +64,19 @@ int main(int argc, char **argv)
 	if (at < 0)
 		return options_status(at);
 	if (at >= argc)
-		return options_refuse("dtss-sim", "expected a command");
+		return options_refuse("dtss-sim", "expected a command: run, exhaust or replay");
 	for (size_t i = 0; i < COMMANDS; i++)
 		if (strcmp(argv[at], commands[i].name) == 0) {
 			status = commands[i].main(argc - at, argv + at);
 			if (!ferror(stdout) && fflush(stdout) == 0)
 				return status;
-			fprintf(stderr, "dtss-sim: what should be printed could not be written\n");
+			fprintf(stderr, "dtss-sim: cannot write to standard output\n");
 			return status ? status : TOOL_FAILED;
 		}
 	near.word = argv[at];
 	for (size_t i = 0; i < COMMANDS; i++)
 		nearest_try(&near, commands[i].name);
-	return near.best ? options_refuse("dtss-sim", "no command %s (did you mean %s?)", argv[at], near.best) :
-			   options_refuse("dtss-sim", "no command %s", argv[at]);
+	return near.best ? options_refuse("dtss-sim", "unknown command %s (did you mean %s?)", argv[at], near.best) :
+			   options_refuse("dtss-sim", "unknown command %s; the commands are run, exhaust and replay",
+					  argv[at]);
 }

@@ -23,9 +23,9 @@ static void replay_tell(struct dtss_replay *replay, int plain)
 	if (!plain) {
 		printf("recorded by libdtss %s\n", info.version);
 		printf("%" PRIu64 " segments, %" PRIu64 " calls, %" PRIu64 " events; %" PRIu64
-		       " digests were the same as when it was recorded\n",
+		       " digests match the recording\n",
 		       info.segments, info.verbs, info.events, info.marks);
-		printf("the last event is %" PRIu64 ", the digest %016" PRIx64 "\n", info.seq, digest);
+		printf("last event %" PRIu64 ", final digest %016" PRIx64 "\n", info.seq, digest);
 		return;
 	}
 	printf("replay verbs=%" PRIu64 " events=%" PRIu64 " seq=%" PRIu64 " digest=%016" PRIx64 "\n", info.verbs,
@@ -52,23 +52,29 @@ static int replay_path(const char *path, int plain)
 
 int replay_main(int argc, char **argv)
 {
-	static const struct option_def defs[] = { { "plain", NULL, "one line, for programs" } };
+	static const struct option_def defs[] = { { "plain", NULL, "print one machine-readable line" } };
+	static const struct option_example examples[] = {
+		{ "Replay the trace in the directory jobs.db.trace", "dtss-sim replay jobs.db.trace" },
+		{ NULL, NULL },
+	};
 	int plain = 0, at;
 	const struct options o = {
 		.program = "dtss-sim replay",
 		.operands = "PATH",
-		.summary = "Carries out a trace again, a file or a directory of them, and prints the digest.",
+		.summary = "Replay a trace (a file or a directory of trace files) and print the digest "
+			   "of the final state.",
 		.defs = defs,
 		.count = 1,
 		.set = set_plain,
 		.ctx = &plain,
+		.examples = examples,
 	};
 
 	at = options_parse(&o, argc, argv);
 	if (at < 0)
 		return options_status(at);
 	if (at + 1 != argc)
-		return options_refuse("dtss-sim replay",
-				      at == argc ? "expected a file or a directory" : "expected one file or directory");
+		return options_refuse("dtss-sim replay", at == argc ? "expected the path of a trace file or directory" :
+								      "expected only one trace file or directory");
 	return replay_path(argv[at], plain);
 }

@@ -101,12 +101,12 @@ static const char *load(struct tool *t, FILE *file)
 
 	settings_line(t, settings);
 	if (!fgets(line, sizeof line, file) || strcmp(line, FORMAT) != 0)
-		return "not the state of a run";
+		return "not a dtss-sim state file";
 	if (!fgets(line, sizeof line, file) || strcmp(line, settings) != 0)
-		return "the run had other settings, or was of another version";
+		return "the saved run used different options or a different version of dtss-sim";
 	while (fgets(line, sizeof line, file))
 		if (load_line(t, line, &told) != 0)
-			return "its probes are of another version, or it is damaged";
+			return "the file is corrupt or was written by a different version of dtss-sim";
 	return NULL;
 }
 

@@ -11,25 +11,61 @@ enum { FOR_RUN = 1, FOR_EXHAUST = 2, FOR_BOTH = 3 };
 static const struct {
 	struct option_def def;
 	int commands;
+	const char *exhaust_help; /* replaces def.help where exhaust has a different default */
 } settings[] = {
-	{ { "seeds", "NUMBER", "how many seeds (1000; exhaust: 1)" }, FOR_BOTH },
-	{ { "seed", "NUMBER", "the first seed (1)" }, FOR_BOTH },
-	{ { "depth", "NUMBER", "how many decisions are gone through (6)" }, FOR_EXHAUST },
-	{ { "jobs", "NUMBER", "how many processes share the seeds (1)" }, FOR_RUN },
-	{ { "schedulers", "NUMBER", "at most so many schedulers (3; exhaust: 2)" }, FOR_BOTH },
-	{ { "workers", "NUMBER", "at most so many workers (8; exhaust: 2)" }, FOR_BOTH },
-	{ { "clients", "NUMBER", "at most so many clients (3; exhaust: 1)" }, FOR_BOTH },
-	{ { "tasks", "NUMBER", "at most so many tasks (512; exhaust: 1)" }, FOR_BOTH },
-	{ { "without", "CLASS,...", "these classes of faults never strike" }, FOR_BOTH },
-	{ { "only", "CLASS,...", "no others do" }, FOR_BOTH },
-	{ { "until-violation", NULL, "stop at the first violation" }, FOR_RUN },
-	{ { "resume", "FILE", "go on where the run of this file stopped; made if it is not there" }, FOR_RUN },
-	{ { "tests", "DIRECTORY", "where tests that replay violations are written (.)" }, FOR_BOTH },
-	{ { "timeline", NULL, "show whole timelines, not their ends" }, FOR_RUN },
-	{ { "brief", NULL, "a line for each violation: not shown, made smaller or written" }, FOR_RUN },
-	{ { "plain", NULL, "no progress, and a last line for programs" }, FOR_RUN },
+	{ { "seeds", "NUMBER", "run this many seeds (default: 1000)" }, FOR_BOTH, "run this many seeds (default: 1)" },
+	{ { "seed", "NUMBER", "start at this seed (default: 1)" }, FOR_BOTH, NULL },
+	{ { "depth", "NUMBER", "enumerate this many choices at the start of each run (default: 6)" },
+	  FOR_EXHAUST,
+	  NULL },
+	{ { "jobs", "NUMBER", "run seeds in this many parallel processes (default: 1)" }, FOR_RUN, NULL },
+	{ { "schedulers", "NUMBER", "simulate at most this many schedulers (default: 3)" },
+	  FOR_BOTH,
+	  "simulate at most this many schedulers (default: 2)" },
+	{ { "workers", "NUMBER", "simulate at most this many workers (default: 8)" },
+	  FOR_BOTH,
+	  "simulate at most this many workers (default: 2)" },
+	{ { "clients", "NUMBER", "simulate at most this many clients (default: 3)" },
+	  FOR_BOTH,
+	  "simulate at most this many clients (default: 1)" },
+	{ { "tasks", "NUMBER", "submit at most this many tasks (default: 512)" },
+	  FOR_BOTH,
+	  "submit at most this many tasks (default: 1)" },
+	{ { "without", "CLASS,...", "disable these fault classes, such as drop,crash" }, FOR_BOTH, NULL },
+	{ { "only", "CLASS,...", "enable only these fault classes" }, FOR_BOTH, NULL },
+	{ { "until-violation", NULL, "stop at the first violation" }, FOR_RUN, NULL },
+	{ { "resume", "FILE", "save progress in FILE, and resume from FILE if it exists" }, FOR_RUN, NULL },
+	{ { "tests", "DIRECTORY", "write C tests that reproduce violations to DIRECTORY (default: .)" },
+	  FOR_BOTH,
+	  NULL },
+	{ { "timeline", NULL, "print the whole timeline of a violation, or of the run with --seeds 1" },
+	  FOR_RUN,
+	  NULL },
+	{ { "brief", NULL, "print one line per violation; do not shrink it or write a test" }, FOR_RUN, NULL },
+	{ { "plain", NULL, "hide the progress display and end with a machine-readable line" }, FOR_RUN, NULL },
 };
 #define SETTINGS (sizeof settings / sizeof *settings)
+
+static const struct option_group groups[] = {
+	{ "Seeds", "seeds seed depth jobs until-violation resume" },
+	{ "Cluster size", "schedulers workers clients tasks" },
+	{ "Faults", "without only" },
+	{ "Output", "tests timeline brief plain" },
+	{ NULL, NULL },
+};
+
+static const struct option_example run_examples[] = {
+	{ "Run a million seeds on four cores, and resume after an interruption",
+	  "dtss-sim run --seeds 1000000 --jobs 4 --resume state" },
+	{ "Show what happens in one seed", "dtss-sim run --seed 4711 --seeds 1 --timeline" },
+	{ "Inject only network faults", "dtss-sim run --only drop,duplicate,replay,slow,cut" },
+	{ NULL, NULL },
+};
+
+static const struct option_example exhaust_examples[] = {
+	{ "Enumerate the first 8 choices in each of 4 clusters", "dtss-sim exhaust --seeds 4 --depth 8" },
+	{ NULL, NULL },
+};
 
 static const char *const fault_names[DTSS_SIM_FAULTS] = {
 #define NAME(enumerator, value, text, what) [value] = text,
@@ -73,7 +109,7 @@ static const char *set_faults(struct tool *t, const char *list, int only)
 		t->cfg.faults_off |= only ? ~faults & ((UINT64_C(1) << DTSS_SIM_FAULTS) - 1) : faults;
 		return NULL;
 	}
-	len = (size_t)snprintf(refusal, sizeof refusal, "expected classes with commas between them, of");
+	len = (size_t)snprintf(refusal, sizeof refusal, "expected a comma-separated list of these fault classes:");
 	for (uint32_t i = 0; i < DTSS_SIM_FAULTS && len < sizeof refusal; i++)
 		len += (size_t)snprintf(refusal + len, sizeof refusal - len, " %s", fault_names[i]);
 	return refusal;
@@ -88,7 +124,7 @@ static const char *set_number(const char *value, uint64_t min, uint64_t max, uin
 	*ret = strtoull(value, &end, 10);
 	if (!errno && end != value && !*end && value[0] != '-' && *ret >= min && *ret <= max)
 		return NULL;
-	snprintf(refusal, sizeof refusal, "expected a number, %llu to %llu", (unsigned long long)min,
+	snprintf(refusal, sizeof refusal, "expected a number from %llu to %llu", (unsigned long long)min,
 		 (unsigned long long)max);
 	return refusal;
 }
@@ -149,14 +185,24 @@ static const char *set(void *ctx, const char *name, const char *value)
 int settings_parse(struct tool *t, const char *program, const char *summary, int exhaust, int argc, char **argv)
 {
 	struct option_def defs[SETTINGS];
-	struct options o = {
-		.program = program, .operands = "", .summary = summary, .defs = defs, .set = set, .ctx = t
-	};
+	struct options o = { .program = program,
+			     .operands = "",
+			     .summary = summary,
+			     .defs = defs,
+			     .set = set,
+			     .ctx = t,
+			     .groups = groups,
+			     .examples = exhaust ? exhaust_examples : run_examples };
 	int at;
 
-	for (size_t i = 0; i < SETTINGS; i++)
-		if (settings[i].commands & (exhaust ? FOR_EXHAUST : FOR_RUN))
-			defs[o.count++] = settings[i].def;
+	for (size_t i = 0; i < SETTINGS; i++) {
+		if (!(settings[i].commands & (exhaust ? FOR_EXHAUST : FOR_RUN)))
+			continue;
+		defs[o.count] = settings[i].def;
+		if (exhaust && settings[i].exhaust_help)
+			defs[o.count].help = settings[i].exhaust_help;
+		o.count++;
+	}
 	at = options_parse(&o, argc, argv);
 	if (at > 0 && at < argc)
 		return -1 - options_refuse(program, "unexpected argument %s", argv[at]);

@@ -57,13 +57,14 @@ void sum_print(const struct tool *t)
 	const struct sum *sum = &t->sum;
 	uint64_t simulated_s = sum->simulated_ns / 1000000000, ms = sum->elapsed_ms ? sum->elapsed_ms : 1;
 
-	printf("seeds      %" PRIu64 " in %" PRIu64 ".%" PRIu64 " s: %" PRIu64 " a second\n", sum->seeds, ms / 1000,
+	printf("seeds      %" PRIu64 " in %" PRIu64 ".%" PRIu64 " s: %" PRIu64 " per second\n", sum->seeds, ms / 1000,
 	       ms / 100 % 10, sum->seeds * 1000 / ms);
-	printf("events     %" PRIu64 ": %" PRIu64 " a seed\n", sum->events, sum->seeds ? sum->events / sum->seeds : 0);
-	printf("simulated  %" PRIu64 " s: %" PRIu64 " a second\n", simulated_s, simulated_s * 1000 / ms);
-	printf("probes     %u of %u\n", (unsigned)sum_probes(sum), (unsigned)probe_count());
-	print_probes(sum, 0, 1, "never");
-	print_probes(sum, 1, RARE, "less than ten times");
+	printf("events     %" PRIu64 ": %" PRIu64 " per seed\n", sum->events,
+	       sum->seeds ? sum->events / sum->seeds : 0);
+	printf("simulated  %" PRIu64 " s: %" PRIu64 " per second\n", simulated_s, simulated_s * 1000 / ms);
+	printf("probes     %u of %u rare situations reached\n", (unsigned)sum_probes(sum), (unsigned)probe_count());
+	print_probes(sum, 0, 1, "never reached");
+	print_probes(sum, 1, RARE, "reached fewer than 10 times");
 	printf("violations %" PRIu64 "\n", sum->violations);
 	if (t->plain)
 		printf("sim seeds=%" PRIu64 " events=%" PRIu64 " simulated_s=%" PRIu64 " probes=%u violations=%" PRIu64

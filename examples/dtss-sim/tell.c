@@ -62,9 +62,9 @@ static void print_written(const struct tool *t, const struct violation *v, const
 	char path[4096];
 
 	if (test_write(t, v, cfg, path, sizeof path) == 0)
-		printf("%s replays it\n", path);
+		printf("wrote a test that reproduces the violation: %s\n", path);
 	else
-		printf("%s: %s\n", path, strerror(errno));
+		printf("cannot write the test %s: %s\n", path, strerror(errno));
 }
 
 /* How many choices a run needs to be told. */

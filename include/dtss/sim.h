@@ -30,43 +30,43 @@ struct dtss_sim;
 	X(DTSS_SIM_FAULT_DUPLICATE, 1, "duplicate", "a message arrives twice")                                         \
 	X(DTSS_SIM_FAULT_REPLAY, 2, "replay", "a message arrives again, minutes later")                                \
 	X(DTSS_SIM_FAULT_SLOW, 3, "slow", "a message takes up to a minute")                                            \
-	X(DTSS_SIM_FAULT_QUEUE, 4, "queue", "few messages fit on the way to a place")                                  \
-	X(DTSS_SIM_FAULT_SEND_FULL, 5, "send_full", "a transport takes no message")                                    \
-	X(DTSS_SIM_FAULT_COMMIT_UNKNOWN, 6, "commit_unknown", "written, and the answer says unknown")                  \
-	X(DTSS_SIM_FAULT_COMMIT_LOST, 7, "commit_lost", "not written, and the answer says unknown")                    \
-	X(DTSS_SIM_FAULT_COMMIT_NOSPC, 8, "commit_nospc", "not written for want of space")                             \
-	X(DTSS_SIM_FAULT_COMMIT_IO, 9, "commit_io", "not written, and the store has failed")                           \
-	X(DTSS_SIM_FAULT_COMMIT_SYNC, 10, "commit_sync", "the sync failed, and the write is there all the same")       \
-	X(DTSS_SIM_FAULT_COMMIT_SLOW, 11, "commit_slow", "the answer takes seconds")                                   \
+	X(DTSS_SIM_FAULT_QUEUE, 4, "queue", "a network queue holds only a few messages")                               \
+	X(DTSS_SIM_FAULT_SEND_FULL, 5, "send_full", "a transport refuses a message")                                   \
+	X(DTSS_SIM_FAULT_COMMIT_UNKNOWN, 6, "commit_unknown", "a write succeeds but is reported as unknown")           \
+	X(DTSS_SIM_FAULT_COMMIT_LOST, 7, "commit_lost", "a write is lost and is reported as unknown")                  \
+	X(DTSS_SIM_FAULT_COMMIT_NOSPC, 8, "commit_nospc", "a write fails because the disk is full")                    \
+	X(DTSS_SIM_FAULT_COMMIT_IO, 9, "commit_io", "a write fails with an I/O error")                                 \
+	X(DTSS_SIM_FAULT_COMMIT_SYNC, 10, "commit_sync", "a sync fails but the write persists")                        \
+	X(DTSS_SIM_FAULT_COMMIT_SLOW, 11, "commit_slow", "the store takes seconds to respond")                         \
 	X(DTSS_SIM_FAULT_COMMIT_LATE, 12, "commit_late", "the write reaches the store seconds later")                  \
 	X(DTSS_SIM_FAULT_COMMIT_HANG, 13, "commit_hang", "the write reaches the store minutes later")                  \
-	X(DTSS_SIM_FAULT_COMMIT_CRASH, 14, "commit_crash", "the scheduler dies before, while or after")                \
-	X(DTSS_SIM_FAULT_COMMIT_PAUSE, 15, "commit_pause", "the scheduler stops between check and write, and goes on") \
-	X(DTSS_SIM_FAULT_COMMIT_POWER, 16, "commit_power", "the power is cut before, while or after")                  \
+	X(DTSS_SIM_FAULT_COMMIT_CRASH, 14, "commit_crash", "a scheduler crashes around a commit")                      \
+	X(DTSS_SIM_FAULT_COMMIT_PAUSE, 15, "commit_pause", "a scheduler pauses between check and write")               \
+	X(DTSS_SIM_FAULT_COMMIT_POWER, 16, "commit_power", "the power is cut around a commit")                         \
 	X(DTSS_SIM_FAULT_STEP_CRASH, 17, "step_crash", "a scheduler dies before a step")                               \
-	X(DTSS_SIM_FAULT_WORKER_CRASH, 18, "worker_crash", "a worker dies before a turn")                              \
-	X(DTSS_SIM_FAULT_WORKER_PAUSE, 19, "worker_pause", "a worker stops before a turn, and goes on")                \
+	X(DTSS_SIM_FAULT_WORKER_CRASH, 18, "worker_crash", "a worker dies before a step")                              \
+	X(DTSS_SIM_FAULT_WORKER_PAUSE, 19, "worker_pause", "a worker pauses before a step")                            \
 	X(DTSS_SIM_FAULT_START_FAILS, 20, "start_fails", "a process cannot be started")                                \
-	X(DTSS_SIM_FAULT_START_SLOW, 21, "start_slow", "it takes long to start")                                       \
+	X(DTSS_SIM_FAULT_START_SLOW, 21, "start_slow", "a process is slow to start")                                   \
 	X(DTSS_SIM_FAULT_FAILS, 22, "fails", "a process ends with an exit code")                                       \
-	X(DTSS_SIM_FAULT_SIGNAL, 23, "signal", "a signal ends it")                                                     \
-	X(DTSS_SIM_FAULT_OOM, 24, "oom", "it is killed for its memory")                                                \
-	X(DTSS_SIM_FAULT_IGNORES_TERM, 25, "ignores_term", "it ignores the signal to end")                             \
-	X(DTSS_SIM_FAULT_HANGS, 26, "hangs", "it does not end by itself, but for its timeout")                         \
-	X(DTSS_SIM_FAULT_CUT, 27, "cut", "one link, one way or both")                                                  \
-	X(DTSS_SIM_FAULT_ISOLATE, 28, "isolate", "one place, from all others")                                         \
-	X(DTSS_SIM_FAULT_PARTITION, 29, "partition", "two groups, or two ends that still share a third")               \
-	X(DTSS_SIM_FAULT_FLAP, 30, "flap", "a link, again and again")                                                  \
-	X(DTSS_SIM_FAULT_STORE_CUT, 31, "store_cut", "a scheduler from the store, and from nothing else")              \
-	X(DTSS_SIM_FAULT_STORE_FULL, 32, "store_full", "no space, for a while")                                        \
-	X(DTSS_SIM_FAULT_POWER, 33, "power", "everything but some workers")                                            \
+	X(DTSS_SIM_FAULT_SIGNAL, 23, "signal", "a process is killed by a signal")                                      \
+	X(DTSS_SIM_FAULT_OOM, 24, "oom", "a process is killed for using too much memory")                              \
+	X(DTSS_SIM_FAULT_IGNORES_TERM, 25, "ignores_term", "a process ignores SIGTERM")                                \
+	X(DTSS_SIM_FAULT_HANGS, 26, "hangs", "a process hangs until its timeout")                                      \
+	X(DTSS_SIM_FAULT_CUT, 27, "cut", "a network link is cut in one or both directions")                            \
+	X(DTSS_SIM_FAULT_ISOLATE, 28, "isolate", "one host is cut off from all others")                                \
+	X(DTSS_SIM_FAULT_PARTITION, 29, "partition", "the network is fully or partially partitioned")                  \
+	X(DTSS_SIM_FAULT_FLAP, 30, "flap", "a network link goes down and up repeatedly")                               \
+	X(DTSS_SIM_FAULT_STORE_CUT, 31, "store_cut", "a scheduler is cut off from the store only")                     \
+	X(DTSS_SIM_FAULT_STORE_FULL, 32, "store_full", "the disk is full for a while")                                 \
+	X(DTSS_SIM_FAULT_POWER, 33, "power", "all hosts except some workers lose power")                               \
 	X(DTSS_SIM_FAULT_CRASH, 34, "crash", "a scheduler dies")                                                       \
-	X(DTSS_SIM_FAULT_PAUSE, 35, "pause", "a scheduler stops, perhaps for longer than its lease, and goes on")      \
+	X(DTSS_SIM_FAULT_PAUSE, 35, "pause", "a scheduler pauses, possibly for longer than its lease")                 \
 	X(DTSS_SIM_FAULT_CLOSE, 36, "close", "a scheduler is shut down, and started again")                            \
 	X(DTSS_SIM_FAULT_DRAIN, 37, "drain", "an agent is shut down, and started again")                               \
-	X(DTSS_SIM_FAULT_WORKER_DOWN, 38, "worker_down", "a worker dies, or stops for a while")                        \
-	X(DTSS_SIM_FAULT_WALL, 39, "wall", "a wall clock is set, by milliseconds to years")                            \
-	X(DTSS_SIM_FAULT_STALL, 40, "stall", "a clock stands still, where clocks are wild")
+	X(DTSS_SIM_FAULT_WORKER_DOWN, 38, "worker_down", "a worker dies or pauses")                                    \
+	X(DTSS_SIM_FAULT_WALL, 39, "wall", "a wall clock jumps by milliseconds to years")                              \
+	X(DTSS_SIM_FAULT_STALL, 40, "stall", "a clock stalls (only in runs with unreliable clocks)")
 
 enum dtss_sim_fault {
 #define DTSS_SIM_FAULT_ENUM(name, value, text, what) name = value,

@@ -53,7 +53,7 @@ static void fault_cut(struct sim *s, uint64_t until_ns)
 {
 	uint32_t a = SIM_PLACE_SCHEDULERS + fault_scheduler(s), b = fault_place(s);
 
-	sim_say(s, a, "the link to place %u is cut", (unsigned)b);
+	sim_say(s, a, "the link to host %u is cut", (unsigned)b);
 	switch (sim_choose(s, 3)) {
 	case 0:
 		fault_cut_both(s, a, b, until_ns);
@@ -87,7 +87,7 @@ static void fault_partition(struct sim *s, uint64_t until_ns)
 	int partial = (int)sim_choose(s, 2);
 	uint32_t i, j;
 
-	sim_say(s, SIM_PLACE_STORE, "the network falls apart");
+	sim_say(s, SIM_PLACE_STORE, "the network is partitioned");
 	for (i = 0; i < s->scheduler_count; i++) {
 		uint64_t links = partial ? sim_choose(s, UINT64_C(1) << SIM_PLACES) : (sides >> i & 1 ? ~sides : sides);
 
@@ -119,7 +119,7 @@ static void fault_store_cut(struct sim *s, uint64_t until_ns)
 {
 	uint32_t a = SIM_PLACE_SCHEDULERS + fault_scheduler(s);
 
-	sim_say(s, a, "is cut from the store");
+	sim_say(s, a, "is cut off from the store");
 	fault_cut_both(s, a, SIM_PLACE_STORE, until_ns);
 }
 
@@ -141,7 +141,7 @@ static void fault_stall(struct sim *s)
 
 	if (!s->wild || s->clocks[place].rate == 0)
 		return;
-	sim_say(s, place, "its clock stands still");
+	sim_say(s, place, "its clock stalls");
 	item = agenda_item(s, SIM_ITEM_CLOCK, place, place);
 	item->serial = s->clocks[place].rate;
 	clock_set_rate(s, place, 0);
@@ -170,7 +170,7 @@ static void fault_wall(struct sim *s)
 	clock_step_wall(s, place);
 	if (place < s->scheduler_count)
 		judge_wall(s, place);
-	sim_say(s, place, "its wall clock is set");
+	sim_say(s, place, "its wall clock jumps");
 }
 
 /* One scheduler, for some time. */
@@ -272,7 +272,7 @@ static void fault_tail_scheduler(struct sim *s, uint32_t index)
 	default:
 		break;
 	}
-	sim_say(s, place, "is cut for good");
+	sim_say(s, place, "is cut off permanently");
 	fault_cut_one(s, place, SIM_PLACE_STORE, DTSS_NEVER);
 	for (i = 0; i < SIM_PLACE_STORE; i++)
 		if (sim_choose(s, 2))
@@ -293,7 +293,7 @@ static void fault_tail_worker(struct sim *s, uint32_t index)
 		return;
 	}
 	ways = 1 + (uint32_t)sim_choose(s, 3);
-	sim_say(s, place, "is cut for good");
+	sim_say(s, place, "is cut off permanently");
 	for (i = 0; i < s->scheduler_count; i++) {
 		if (ways & 1)
 			fault_cut_one(s, place, SIM_PLACE_SCHEDULERS + i, DTSS_NEVER);

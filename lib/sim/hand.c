@@ -174,8 +174,7 @@ static void hand_judge(struct sim *s, const struct sim_hand *l)
 
 		if (f->task == l->task && f->fence && f->fence < l->fence && f->stepped_ns &&
 		    f->stepped_ns < l->asked_ns && !hand_has(l->steps, l->step_count, f->fence))
-			sim_violate(s, "S31", "a step that was recorded is not known to a later attempt", l->fence,
-				    f->fence);
+			sim_violate(s, "S31", "a later attempt cannot see a stored step", l->fence, f->fence);
 	}
 }
 
@@ -242,7 +241,7 @@ void hand_answer(struct sim *s, const struct sim_call *call, const struct sim_re
 	else if (reply && reply->result == DTSS_E_FENCED)
 		hand_refused(s, l);
 	else if (reply && reply->result == DTSS_E_CORRUPT)
-		sim_violate(s, "S31", "what was recorded cannot be read", l->task, l->fence);
+		sim_violate(s, "S31", "a stored step cannot be read", l->task, l->fence);
 	else if (s->true_ns - l->begun_ns > HAND_GIVE_UP_NS)
 		hand_refused(s, l);
 	else
@@ -280,6 +279,6 @@ void hand_end(struct sim *s, uint64_t id)
 	len = (size_t)snprintf(expected, sizeof expected, "%llu", (unsigned long long)f->fence);
 	if (disk_inner(s, &op, &done) != 0 || done.u.log.len != len + 4 ||
 	    memcmp((const char *)done.u.log.data + 4, expected, len) != 0)
-		sim_violate(s, "S31", "a task succeeded, and its result is not whole", id, f->fence);
+		sim_violate(s, "S31", "a succeeded task has an incomplete result", id, f->fence);
 	SOMETIMES(s, SIM_PROBE_RESULT_LEFT);
 }

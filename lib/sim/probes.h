@@ -13,8 +13,8 @@
 	X(SIM_PROBE_HELD_DELAYED, "a delayed task was held")                                                           \
 	X(SIM_PROBE_HELD_READY, "a ready task was held")                                                               \
 	X(SIM_PROBE_HELD_AFTER_LOSS, "a task was held after its attempt was lost")                                     \
-	X(SIM_PROBE_RELEASED_TO_BLOCKED, "a released task still waited for others")                                    \
-	X(SIM_PROBE_RELEASED_TO_DELAYED, "a released task still backed off, or waited for its time")                   \
+	X(SIM_PROBE_RELEASED_TO_BLOCKED, "a released task still had unmet dependencies")                               \
+	X(SIM_PROBE_RELEASED_TO_DELAYED, "a released task was still in backoff or before its start time")              \
 	X(SIM_PROBE_RELEASED_TO_READY, "a released task was ready")                                                    \
 	X(SIM_PROBE_CANCEL_BLOCKED, "a blocked task was cancelled")                                                    \
 	X(SIM_PROBE_CANCEL_HELD, "a held task was cancelled")                                                          \
@@ -22,187 +22,187 @@
 	X(SIM_PROBE_CANCEL_READY, "a ready task was cancelled")                                                        \
 	X(SIM_PROBE_CANCEL_LEASED, "a task was cancelled before its start was confirmed")                              \
 	X(SIM_PROBE_CANCEL_RUNNING, "a running task was cancelled")                                                    \
-	X(SIM_PROBE_CANCEL_UNTOLD, "a task was cancelled whose assignment had not yet left")                           \
-	X(SIM_PROBE_CANCEL_PARENT, "a task was cancelled that others wait for")                                        \
+	X(SIM_PROBE_CANCEL_UNTOLD, "a task was cancelled before its assignment was sent")                              \
+	X(SIM_PROBE_CANCEL_PARENT, "a task with dependents was cancelled")                                             \
 	X(SIM_PROBE_SKIPPED, "a task was skipped")                                                                     \
 	X(SIM_PROBE_SKIPPED_HELD, "a held task was skipped")                                                           \
-	X(SIM_PROBE_SKIPPED_CASCADE, "a task was skipped because its parent was")                                      \
-	X(SIM_PROBE_DOOMED_AT_SUBMIT, "a task was submitted whose parent had ended badly")                             \
-	X(SIM_PROBE_PARENT_DONE_AT_SUBMIT, "a task was submitted whose parents had all succeeded")                     \
-	X(SIM_PROBE_FAN_IN_READY, "the last of several parents succeeded")                                             \
-	X(SIM_PROBE_CHAIN_READY, "the only parent succeeded")                                                          \
-	X(SIM_PROBE_AFTER_ANY, "a task went on after another that did not succeed")                                    \
-	X(SIM_PROBE_AFTER_NOTOK, "a task went on because another failed")                                              \
-	X(SIM_PROBE_AFTER_EXCEPT, "a task went on because a worker failed another")                                    \
-	X(SIM_PROBE_AFTER_START, "a task went on while the one ran for whose start it waited")                         \
-	X(SIM_PROBE_AFTER_START_ENDED, "a task went on after a start, and that one had ended")                         \
-	X(SIM_PROBE_SIBLING, "a task waited for one that was submitted with it")                                       \
+	X(SIM_PROBE_SKIPPED_CASCADE, "a task was skipped because its dependency was skipped")                          \
+	X(SIM_PROBE_DOOMED_AT_SUBMIT, "a task was submitted after its dependency had failed")                          \
+	X(SIM_PROBE_PARENT_DONE_AT_SUBMIT, "a task was submitted after all its dependencies succeeded")                \
+	X(SIM_PROBE_FAN_IN_READY, "the last of several dependencies succeeded")                                        \
+	X(SIM_PROBE_CHAIN_READY, "a task's only dependency succeeded")                                                 \
+	X(SIM_PROBE_AFTER_ANY, "a task was unblocked by a dependency that did not succeed")                            \
+	X(SIM_PROBE_AFTER_NOTOK, "a task was unblocked because its dependency failed")                                 \
+	X(SIM_PROBE_AFTER_EXCEPT, "a task was unblocked because its dependency's worker failed")                       \
+	X(SIM_PROBE_AFTER_START, "a 'started' dependency was met while it was running")                                \
+	X(SIM_PROBE_AFTER_START_ENDED, "a 'started' dependency was met after it had finished")                         \
+	X(SIM_PROBE_SIBLING, "a task depended on another in the same submission")                                      \
 	X(SIM_PROBE_SINGLETON_WAITS, "a singleton waited for an older one")                                            \
-	X(SIM_PROBE_SKIPPED_BY_SUCCESS, "a task was skipped because another succeeded")                                \
-	X(SIM_PROBE_CHILD_DELAYED, "a task waited for its time after its parents")                                     \
-	X(SIM_PROBE_EXPIRED, "a start deadline passed before any grant")                                               \
+	X(SIM_PROBE_SKIPPED_BY_SUCCESS, "a task was skipped because its dependency succeeded")                         \
+	X(SIM_PROBE_CHILD_DELAYED, "a task waited for its start time after its dependencies")                          \
+	X(SIM_PROBE_EXPIRED, "a start deadline passed before any lease was granted")                                   \
 	X(SIM_PROBE_EXPIRED_AFTER_GRANT, "a start deadline passed after an attempt that never started")                \
 	X(SIM_PROBE_EXPIRED_HELD, "a start deadline passed while the task was held")                                   \
 	X(SIM_PROBE_EXPIRED_BLOCKED, "a start deadline passed while the task was blocked")                             \
-	X(SIM_PROBE_DEADLINE_OVER_LEADERS, "a start deadline passed under another leader than it began under")         \
+	X(SIM_PROBE_DEADLINE_OVER_LEADERS, "a start deadline spanned a leader change")                                 \
 	X(SIM_PROBE_NOT_BEFORE, "a task started after its not_before")                                                 \
-	X(SIM_PROBE_BACKOFF_OVER_LEADERS, "a backoff ended under another leader than it began under")                  \
-	X(SIM_PROBE_BACKOFF_OVER_ON_LEAD, "a backoff was over when a leader began")                                    \
+	X(SIM_PROBE_BACKOFF_OVER_LEADERS, "a backoff spanned a leader change")                                         \
+	X(SIM_PROBE_BACKOFF_OVER_ON_LEAD, "a backoff had already expired when a leader took over")                     \
 	X(SIM_PROBE_SECOND_BACKOFF, "a task backed off a second time")                                                 \
-	X(SIM_PROBE_BACKOFF_AT_MAX, "a backoff was as long as it can be")                                              \
-	X(SIM_PROBE_FREE_BACKOFF_LONG, "ends that count nowhere were backed off for seconds")                          \
-	X(SIM_PROBE_RETIRED_LATER, "a task left the engine in a later batch than it ended in")                         \
+	X(SIM_PROBE_BACKOFF_AT_MAX, "a backoff reached its maximum")                                                   \
+	X(SIM_PROBE_FREE_BACKOFF_LONG, "repeated uncounted attempts caused a backoff of seconds")                      \
+	X(SIM_PROBE_RETIRED_LATER, "a finished task was evicted from the engine in a later batch")                     \
 	X(SIM_PROBE_REMOVED, "a task was removed from the store")                                                      \
 	X(SIM_PROBE_REMOVED_MANY, "several tasks were removed by one request")                                         \
-	X(SIM_PROBE_REMOVE_REFUSED, "a task could not be removed while a process of it may run")
+	X(SIM_PROBE_REMOVE_REFUSED, "a removal was refused because the task might still be running")
 
 #define SIM_PROBE_ATTEMPT_MAP(X)                                                                                       \
 	X(SIM_PROBE_END_EXIT, "an attempt ended with an exit code")                                                    \
 	X(SIM_PROBE_END_SIGNAL, "an attempt ended by a signal")                                                        \
-	X(SIM_PROBE_END_TIMEOUT, "an attempt was stopped for its timeout")                                             \
+	X(SIM_PROBE_END_TIMEOUT, "an attempt was stopped by its timeout")                                              \
 	X(SIM_PROBE_END_START_FAILED, "an attempt could not be started")                                               \
 	X(SIM_PROBE_END_OOM, "an attempt ran out of memory")                                                           \
 	X(SIM_PROBE_END_REJECTED, "an attempt was rejected")                                                           \
 	X(SIM_PROBE_END_RELEASED, "an attempt was given back by a draining worker")                                    \
 	X(SIM_PROBE_END_LOST, "an attempt was lost")                                                                   \
-	X(SIM_PROBE_END_CANCEL, "an attempt was stopped for a cancel")                                                 \
-	X(SIM_PROBE_RULE_FAIL, "a rule failed a task")                                                                 \
-	X(SIM_PROBE_RULE_IGNORE, "a rule ignored a failure")                                                           \
-	X(SIM_PROBE_RULE_QUARANTINE, "a rule quarantined a task")                                                      \
-	X(SIM_PROBE_LOST_BY_INCARNATION, "a new incarnation cost the old one its attempts")                            \
+	X(SIM_PROBE_END_CANCEL, "an attempt was stopped by a cancellation")                                            \
+	X(SIM_PROBE_RULE_FAIL, "a retry rule failed a task")                                                           \
+	X(SIM_PROBE_RULE_IGNORE, "a retry rule ignored a failure")                                                     \
+	X(SIM_PROBE_RULE_QUARANTINE, "a retry rule quarantined a task")                                                \
+	X(SIM_PROBE_LOST_BY_INCARNATION, "a worker restarted and its attempts were lost")                              \
 	X(SIM_PROBE_LOST_LEASED, "a lease ran out before its start was confirmed")                                     \
 	X(SIM_PROBE_LOST_RUNNING, "the lease of a running attempt ran out")                                            \
-	X(SIM_PROBE_LOST_STILL_RUNS, "an attempt was lost whose process still ran")                                    \
-	X(SIM_PROBE_LOST_REPORTED, "a worker said itself that an attempt was lost")                                    \
+	X(SIM_PROBE_LOST_STILL_RUNS, "an attempt was lost while its process was still running")                        \
+	X(SIM_PROBE_LOST_REPORTED, "a worker reported its own attempt as lost")                                        \
 	X(SIM_PROBE_LOST_TWICE, "a task was lost a second time")                                                       \
 	X(SIM_PROBE_UNLISTED, "an attempt was taken back because its worker did not list it")                          \
 	X(SIM_PROBE_NEVER_CONFIRMED, "an attempt was taken back because its start was never confirmed")                \
-	X(SIM_PROBE_TIMEOUT_BACKSTOP, "the engine itself ended an attempt long after its timeout")                     \
-	X(SIM_PROBE_ATTEMPTS_USED, "a task failed with its last attempt")                                              \
+	X(SIM_PROBE_TIMEOUT_BACKSTOP, "the scheduler ended an attempt long after its timeout")                         \
+	X(SIM_PROBE_ATTEMPTS_USED, "a task failed after using all its attempts")                                       \
 	X(SIM_PROBE_FAILED_AT_ONCE, "a task failed with its only attempt")                                             \
 	X(SIM_PROBE_QUARANTINED, "a task was quarantined")                                                             \
 	X(SIM_PROBE_SUCCESS_AFTER_LOSS, "a task succeeded after a loss")                                               \
 	X(SIM_PROBE_SUCCESS_AFTER_RETRY, "a task succeeded after a failure")                                           \
-	X(SIM_PROBE_FIVE_ATTEMPTS, "a task was granted for the fifth time")                                            \
-	X(SIM_PROBE_END_BEFORE_START, "an end was reported before its start was")                                      \
+	X(SIM_PROBE_FIVE_ATTEMPTS, "a task was leased for the fifth time")                                             \
+	X(SIM_PROBE_END_BEFORE_START, "an attempt's outcome was reported before its start")                            \
 	X(SIM_PROBE_STOPPING_ENDED, "the attempt of a cancelled task was reported ended")                              \
 	X(SIM_PROBE_STOPPING_LOST, "the attempt of a cancelled task was lost")                                         \
 	X(SIM_PROBE_SUCCESS_AFTER_CANCEL, "an attempt succeeded after its task was cancelled")                         \
 	X(SIM_PROBE_LATE_SUCCESS, "a late success was accepted")                                                       \
-	X(SIM_PROBE_LATE_SUCCESS_HELD, "a late success was accepted of a task that was held meanwhile")                \
-	X(SIM_PROBE_STALE_REPORT, "a report came of an attempt that had ended")                                        \
-	X(SIM_PROBE_STALE_SUCCESS, "a success was reported of an attempt that was superseded")                         \
-	X(SIM_PROBE_REPORTED_TWICE, "an end was reported twice")                                                       \
+	X(SIM_PROBE_LATE_SUCCESS_HELD, "a late success was accepted for a task that had been held")                    \
+	X(SIM_PROBE_STALE_REPORT, "a report arrived for an attempt that had ended")                                    \
+	X(SIM_PROBE_STALE_SUCCESS, "a superseded attempt reported success")                                            \
+	X(SIM_PROBE_REPORTED_TWICE, "an outcome was reported twice")                                                   \
 	X(SIM_PROBE_REPORT_FENCED, "a worker was told that its report is stale")                                       \
-	X(SIM_PROBE_STARTED_TOO_LATE, "a process was started whose attempt had ended")                                 \
-	X(SIM_PROBE_TIMEOUT_PASSED, "a process was told to end for its run timeout")                                   \
-	X(SIM_PROBE_TIMEOUT_IGNORED, "a process was killed that ignored the end of its run timeout")                   \
-	X(SIM_PROBE_TIMEOUT_SUCCESS, "a process exited with 0 after it was told to end for its run timeout")           \
-	X(SIM_PROBE_CANCEL_SUCCESS, "a process exited with 0 after it was told to end for a cancel")                   \
-	X(SIM_PROBE_FENCED_SUCCESS, "a process exited with 0 after it was told to end for its lease or a drain")       \
-	X(SIM_PROBE_ASSIGNED_BESIDE_RUNNING, "an assignment came while an older attempt of its task ran there")        \
-	X(SIM_PROBE_ASSIGNED_BESIDE_STOPPING, "an assignment came while an older attempt of its task was stopping")
+	X(SIM_PROBE_STARTED_TOO_LATE, "a process was started after its attempt had ended")                             \
+	X(SIM_PROBE_TIMEOUT_PASSED, "a process was told to stop because it timed out")                                 \
+	X(SIM_PROBE_TIMEOUT_IGNORED, "a timed-out process ignored the stop signal and was killed")                     \
+	X(SIM_PROBE_TIMEOUT_SUCCESS, "a process exited with 0 after being stopped by a timeout")                       \
+	X(SIM_PROBE_CANCEL_SUCCESS, "a process exited with 0 after being stopped by a cancellation")                   \
+	X(SIM_PROBE_FENCED_SUCCESS, "a process exited with 0 after a stop for lease expiry or a drain")                \
+	X(SIM_PROBE_ASSIGNED_BESIDE_RUNNING, "a task was assigned to a worker running its older attempt")              \
+	X(SIM_PROBE_ASSIGNED_BESIDE_STOPPING, "a task was assigned to a worker stopping its older attempt")
 
 #define SIM_PROBE_WORKER_MAP(X)                                                                                        \
-	X(SIM_PROBE_ASSIGNED, "a task was given out")                                                                  \
+	X(SIM_PROBE_ASSIGNED, "a task was assigned to a worker")                                                       \
 	X(SIM_PROBE_ASSIGNED_AGAIN, "an assignment was repeated")                                                      \
-	X(SIM_PROBE_STOP_CANCEL, "a worker was told to stop for a cancel")                                             \
-	X(SIM_PROBE_STOP_TIMEOUT, "a worker was told to stop for a timeout")                                           \
-	X(SIM_PROBE_STOP_SUPERSEDED, "a worker was told to stop what is not its own any more")                         \
-	X(SIM_PROBE_STOP_UNHEARD, "a worker ran on what it had been told to stop")                                     \
+	X(SIM_PROBE_STOP_CANCEL, "a worker was told to stop a cancelled attempt")                                      \
+	X(SIM_PROBE_STOP_TIMEOUT, "a worker was told to stop a timed-out attempt")                                     \
+	X(SIM_PROBE_STOP_SUPERSEDED, "a worker was told to stop a superseded attempt")                                 \
+	X(SIM_PROBE_STOP_UNHEARD, "a worker kept running an attempt it was told to stop")                              \
 	X(SIM_PROBE_ANSWERED_STALE, "a worker was told that a newer incarnation is registered")                        \
-	X(SIM_PROBE_ANSWERED_EPOCH, "a worker had seen a newer epoch than the scheduler that it asked")                \
-	X(SIM_PROBE_HEARTBEAT_TAKEN, "a heartbeat was new")                                                            \
-	X(SIM_PROBE_HEARTBEAT_OLD, "a heartbeat was old, or came twice")                                               \
-	X(SIM_PROBE_HEARTBEAT_STALE, "a heartbeat came of an incarnation that is gone")                                \
-	X(SIM_PROBE_FOREIGN_WORK, "a worker had work that is not in the books")                                        \
-	X(SIM_PROBE_AGENT_STOPPING, "an agent said that it is shutting down")                                          \
+	X(SIM_PROBE_ANSWERED_EPOCH, "a worker contacted a scheduler with an outdated epoch")                           \
+	X(SIM_PROBE_HEARTBEAT_TAKEN, "a heartbeat was accepted")                                                       \
+	X(SIM_PROBE_HEARTBEAT_OLD, "a heartbeat was outdated or duplicated")                                           \
+	X(SIM_PROBE_HEARTBEAT_STALE, "a heartbeat arrived from a replaced worker process")                             \
+	X(SIM_PROBE_FOREIGN_WORK, "a worker reported work unknown to the scheduler")                                   \
+	X(SIM_PROBE_AGENT_STOPPING, "an agent reported that it is shutting down")                                      \
 	X(SIM_PROBE_OFFLINE, "an idle worker went offline")                                                            \
 	X(SIM_PROBE_OFFLINE_WITH_WORK, "a worker went offline with work")                                              \
 	X(SIM_PROBE_WORKER_BACK, "an offline worker came back")                                                        \
 	X(SIM_PROBE_WORKER_FORGOTTEN, "a worker was forgotten")                                                        \
-	X(SIM_PROBE_WORKER_SHRANK, "a worker came to have fewer slots")                                                \
-	X(SIM_PROBE_NEW_INCARNATION, "a worker came as a new incarnation")                                             \
-	X(SIM_PROBE_NEW_INCARNATION_BUSY, "a worker with leases came as a new incarnation")                            \
+	X(SIM_PROBE_WORKER_SHRANK, "a worker reduced its slots")                                                       \
+	X(SIM_PROBE_NEW_INCARNATION, "a worker restarted")                                                             \
+	X(SIM_PROBE_NEW_INCARNATION_BUSY, "a worker restarted while it held leases")                                   \
 	X(SIM_PROBE_DRAINED, "a worker was drained")                                                                   \
 	X(SIM_PROBE_DRAINED_BUSY, "a worker was drained while it had work")                                            \
 	X(SIM_PROBE_CORDONED, "a worker was cordoned")                                                                 \
-	X(SIM_PROBE_UNCORDONED, "a worker was let go again")                                                           \
-	X(SIM_PROBE_DRAINED_NEW_INCARNATION, "a drained worker came as a new incarnation")                             \
+	X(SIM_PROBE_UNCORDONED, "a worker was uncordoned")                                                             \
+	X(SIM_PROBE_DRAINED_NEW_INCARNATION, "a drained worker restarted")                                             \
 	X(SIM_PROBE_WORKER_FULL, "a worker became full")                                                               \
-	X(SIM_PROBE_WORKER_RESOURCE_USED_UP, "the last of a resource was taken")                                       \
-	X(SIM_PROBE_PLACED_AMONG_SEVERAL, "several workers fitted")                                                    \
-	X(SIM_PROBE_PLACED_TIE, "several workers fitted equally well")                                                 \
-	X(SIM_PROBE_PASSED_ONE_THAT_FITS_NOWHERE, "a task was granted past a better one that fits nowhere")            \
-	X(SIM_PROBE_GRANT_SAME_WORKER, "a task was given to the worker that it had before")                            \
-	X(SIM_PROBE_GRANT_OTHER_WORKER, "a task was given to another worker than before")                              \
-	X(SIM_PROBE_GRANT_BESIDE_STOPPING, "a worker got work while it still stopped some")                            \
-	X(SIM_PROBE_GRANT_ROUND_ROBIN, "work was given in turn")                                                       \
-	X(SIM_PROBE_GRANT_PACK, "work was given to the fullest")                                                       \
+	X(SIM_PROBE_WORKER_RESOURCE_USED_UP, "a worker's resource was used up")                                        \
+	X(SIM_PROBE_PLACED_AMONG_SEVERAL, "several workers matched a task")                                            \
+	X(SIM_PROBE_PLACED_TIE, "several workers matched a task equally well")                                         \
+	X(SIM_PROBE_PASSED_ONE_THAT_FITS_NOWHERE, "a task overtook an earlier one that fits no worker")                \
+	X(SIM_PROBE_GRANT_SAME_WORKER, "a task was reassigned to its previous worker")                                 \
+	X(SIM_PROBE_GRANT_OTHER_WORKER, "a task was reassigned to a different worker")                                 \
+	X(SIM_PROBE_GRANT_BESIDE_STOPPING, "a worker got a task while it was stopping another")                        \
+	X(SIM_PROBE_GRANT_ROUND_ROBIN, "a task was placed round-robin")                                                \
+	X(SIM_PROBE_GRANT_PACK, "a task was placed on the fullest worker")                                             \
 	X(SIM_PROBE_READY_AT_REST, "a task had to wait for a worker")                                                  \
 	X(SIM_PROBE_ALL_DONE, "a scheduler had nothing to do")
 
 #define SIM_PROBE_CLIENT_MAP(X)                                                                                        \
-	X(SIM_PROBE_LINK_ANSWERS, "an answer came over a link")                                                        \
-	X(SIM_PROBE_LINK_BREAKS, "a link broke")                                                                       \
-	X(SIM_PROBE_DONE_GET, "a task was shown")                                                                      \
+	X(SIM_PROBE_LINK_ANSWERS, "a response arrived over the link protocol")                                         \
+	X(SIM_PROBE_LINK_BREAKS, "a link connection broke")                                                            \
+	X(SIM_PROBE_DONE_GET, "a task was fetched")                                                                    \
 	X(SIM_PROBE_DONE_CANCEL, "a cancel was acknowledged")                                                          \
 	X(SIM_PROBE_DONE_HOLD, "a hold was acknowledged")                                                              \
 	X(SIM_PROBE_DONE_RELEASE, "a release was acknowledged")                                                        \
 	X(SIM_PROBE_DONE_RETRY, "a retry was acknowledged")                                                            \
 	X(SIM_PROBE_DONE_EXPLAIN, "a task was explained")                                                              \
-	X(SIM_PROBE_RETRY_SUCCEEDED, "a task was retried that had succeeded")                                          \
-	X(SIM_PROBE_RETRY_FAILED, "a task was retried that had failed")                                                \
-	X(SIM_PROBE_RETRY_CANCELLED, "a task was retried that was cancelled")                                          \
-	X(SIM_PROBE_RETRY_SKIPPED, "a task was retried that was skipped")                                              \
-	X(SIM_PROBE_RETRY_EXPIRED, "a task was retried that had expired")                                              \
-	X(SIM_PROBE_RETRY_QUARANTINED, "a task was retried that was quarantined")                                      \
-	X(SIM_PROBE_RETRY_HISTORY, "a task was retried that had left the engine")                                      \
-	X(SIM_PROBE_RETRY_KNOWN, "a task was retried that had been retried")                                           \
-	X(SIM_PROBE_RETRY_KNOWN_SUCCESSOR, "a task was retried whose retry had been retried")                          \
-	X(SIM_PROBE_FOLLOWED, "a task was skipped, and followed the retry of another")                                 \
-	X(SIM_PROBE_FOLLOWED_ANOTHER, "a task waited for two that failed, and followed the later retry")               \
-	X(SIM_PROBE_KEY_MOVED, "a key went along with a retry")                                                        \
-	X(SIM_PROBE_CANCEL_TOO_LATE, "a cancel came after the end")                                                    \
+	X(SIM_PROBE_RETRY_SUCCEEDED, "a succeeded task was retried")                                                   \
+	X(SIM_PROBE_RETRY_FAILED, "a failed task was retried")                                                         \
+	X(SIM_PROBE_RETRY_CANCELLED, "a cancelled task was retried")                                                   \
+	X(SIM_PROBE_RETRY_SKIPPED, "a skipped task was retried")                                                       \
+	X(SIM_PROBE_RETRY_EXPIRED, "an expired task was retried")                                                      \
+	X(SIM_PROBE_RETRY_QUARANTINED, "a quarantined task was retried")                                               \
+	X(SIM_PROBE_RETRY_HISTORY, "a task was retried after its eviction from the engine")                            \
+	X(SIM_PROBE_RETRY_KNOWN, "a retry was requested for an already retried task")                                  \
+	X(SIM_PROBE_RETRY_KNOWN_SUCCESSOR, "a retry was requested for a task whose retry had been retried")            \
+	X(SIM_PROBE_FOLLOWED, "a skipped task was retried along with its failed dependency")                           \
+	X(SIM_PROBE_FOLLOWED_ANOTHER, "a task with two failed dependencies followed the later retry")                  \
+	X(SIM_PROBE_KEY_MOVED, "an idempotency key moved to a task's retry")                                           \
+	X(SIM_PROBE_CANCEL_TOO_LATE, "a cancellation arrived after the task had finished")                             \
 	X(SIM_PROBE_HOLD_REFUSED, "a hold was refused")                                                                \
 	X(SIM_PROBE_RELEASE_REFUSED, "a release was refused")                                                          \
 	X(SIM_PROBE_RETRY_REFUSED, "a retry was refused")                                                              \
-	X(SIM_PROBE_KEY_KNOWN_LIVE, "a key was repeated while its task lived")                                         \
-	X(SIM_PROBE_KEY_KNOWN_ENDED, "a key was repeated after its task had ended")                                    \
-	X(SIM_PROBE_KEY_KNOWN_HISTORY, "a key was repeated after its task had left the engine")                        \
-	X(SIM_PROBE_KEY_EXPIRED, "a key was forgotten for its age")                                                    \
-	X(SIM_PROBE_KEY_PUSHED_OUT, "a key was forgotten for there were too many")                                     \
-	X(SIM_PROBE_KEY_USED_AGAIN, "a key that was forgotten was used again")                                         \
-	X(SIM_PROBE_ONCE_KNOWN, "a request came again, and had been done")                                             \
+	X(SIM_PROBE_KEY_KNOWN_LIVE, "an idempotency key was repeated while its task was unfinished")                   \
+	X(SIM_PROBE_KEY_KNOWN_ENDED, "an idempotency key was repeated after its task had finished")                    \
+	X(SIM_PROBE_KEY_KNOWN_HISTORY, "an idempotency key was repeated after its task was evicted")                   \
+	X(SIM_PROBE_KEY_EXPIRED, "an idempotency key expired")                                                         \
+	X(SIM_PROBE_KEY_PUSHED_OUT, "an idempotency key was dropped because there were too many")                      \
+	X(SIM_PROBE_KEY_USED_AGAIN, "a dropped idempotency key was used again")                                        \
+	X(SIM_PROBE_ONCE_KNOWN, "an already executed request was repeated")                                            \
 	X(SIM_PROBE_RECEIPT, "a submit got a receipt")                                                                 \
-	X(SIM_PROBE_RECEIPT_NOMEM, "memory was refused during a submit with a receipt")                                \
-	X(SIM_PROBE_ONCE_FORGOTTEN, "a request was forgotten for its age")                                             \
-	X(SIM_PROBE_SLOT_RAN, "a slot of a schedule ran")                                                              \
-	X(SIM_PROBE_SLOT_BY_HAND, "a schedule was run by hand")                                                        \
-	X(SIM_PROBE_SLOT_MISSED, "a slot was skipped that nobody could run in time")                                   \
-	X(SIM_PROBE_SLOT_RUNNING, "a slot was skipped while an earlier task lived")                                    \
-	X(SIM_PROBE_SLOT_PAUSED, "a slot was skipped while its schedule was paused")                                   \
-	X(SIM_PROBE_SLOT_PAST, "a past slot was run by hand")                                                          \
-	X(SIM_PROBE_SIGNAL_OWED, "the run of a signal waited for room in the queue")                                   \
-	X(SIM_PROBE_SLOT_ON_EACH, "a slot came for each of several workers")                                           \
-	X(SIM_PROBE_FILE_STARTED, "a file started a task")                                                             \
-	X(SIM_PROBE_FILE_KNOWN, "a file was told again, and started nothing")                                          \
-	X(SIM_PROBE_FILE_PUT_OFF, "a file had to wait for the end of a pause, or for room")                            \
-	X(SIM_PROBE_HEARD, "a signal came that a task awaited")                                                        \
-	X(SIM_PROBE_HEARD_EARLY, "a signal came before what else its task waits for")                                  \
-	X(SIM_PROBE_NOTICE, "an end was told by a task")                                                               \
-	X(SIM_PROBE_NOTICE_LATER, "an end was told later, for there was no room")                                      \
-	X(SIM_PROBE_SIGNAL, "a signal came that schedules have")                                                       \
-	X(SIM_PROBE_CONFLICT, "a key was used for another specification")                                              \
-	X(SIM_PROBE_INVALID_REFUSED, "a specification was refused")                                                    \
-	X(SIM_PROBE_UNKNOWN_PARENT, "a task was refused for a parent that nobody knows")                               \
+	X(SIM_PROBE_RECEIPT_NOMEM, "an allocation failed during a submit with a receipt")                              \
+	X(SIM_PROBE_ONCE_FORGOTTEN, "the record of an idempotent request expired")                                     \
+	X(SIM_PROBE_SLOT_RAN, "a schedule ran at its scheduled time")                                                  \
+	X(SIM_PROBE_SLOT_BY_HAND, "a schedule was run manually")                                                       \
+	X(SIM_PROBE_SLOT_MISSED, "a scheduled run was skipped because it was too late")                                \
+	X(SIM_PROBE_SLOT_RUNNING, "a scheduled run was skipped because an earlier one was unfinished")                 \
+	X(SIM_PROBE_SLOT_PAUSED, "a scheduled run was skipped because its schedule was paused")                        \
+	X(SIM_PROBE_SLOT_PAST, "a past scheduled time was run manually")                                               \
+	X(SIM_PROBE_SIGNAL_OWED, "a run triggered by a signal waited for space in the queue")                          \
+	X(SIM_PROBE_SLOT_ON_EACH, "a schedule ran on each of several workers")                                         \
+	X(SIM_PROBE_FILE_STARTED, "a watched file triggered a task")                                                   \
+	X(SIM_PROBE_FILE_KNOWN, "a watched file was reported again and triggered nothing")                             \
+	X(SIM_PROBE_FILE_PUT_OFF, "a watched file waited for a paused schedule or a full queue")                       \
+	X(SIM_PROBE_HEARD, "a signal arrived for a waiting task")                                                      \
+	X(SIM_PROBE_HEARD_EARLY, "a signal arrived before the task's other dependencies were met")                     \
+	X(SIM_PROBE_NOTICE, "a notification task was created for a finished task")                                     \
+	X(SIM_PROBE_NOTICE_LATER, "a notification task was postponed for lack of space")                               \
+	X(SIM_PROBE_SIGNAL, "a signal arrived that schedules subscribe to")                                            \
+	X(SIM_PROBE_CONFLICT, "an idempotency key was reused for a different task")                                    \
+	X(SIM_PROBE_INVALID_REFUSED, "an invalid task specification was refused")                                      \
+	X(SIM_PROBE_UNKNOWN_PARENT, "a task with an unknown dependency was refused")                                   \
 	X(SIM_PROBE_QUEUE_FULL, "a queue was full")                                                                    \
 	X(SIM_PROBE_GROUP, "several tasks were submitted at once")                                                     \
-	X(SIM_PROBE_GROUP_KNOWN, "several tasks were submitted at once, and some were known")                          \
-	X(SIM_PROBE_CALL_UNKNOWN, "a client got no answer")                                                            \
-	X(SIM_PROBE_CLIENT_LOST_JOB, "a client gave up a submit without a key")                                        \
-	X(SIM_PROBE_ORPHAN_TASK, "a task was done that its client gave up")                                            \
-	X(SIM_PROBE_ANSWER_NOT_LEADER, "a client asked a scheduler that does not lead")                                \
+	X(SIM_PROBE_GROUP_KNOWN, "a batch submission contained tasks that already existed")                            \
+	X(SIM_PROBE_CALL_UNKNOWN, "a client got no response")                                                          \
+	X(SIM_PROBE_CLIENT_LOST_JOB, "a client abandoned a submit that had no idempotency key")                        \
+	X(SIM_PROBE_ORPHAN_TASK, "a task ran although its client had abandoned the submit")                            \
+	X(SIM_PROBE_ANSWER_NOT_LEADER, "a client contacted a scheduler that is not the leader")                        \
 	X(SIM_PROBE_ANSWER_UNKNOWN, "a client was told that the outcome is unknown")                                   \
 	X(SIM_PROBE_ANSWER_NOSPC, "a client was told that the disk is full")                                           \
 	X(SIM_PROBE_ANSWER_IO, "a client was told that the disk has failed")                                           \
@@ -210,54 +210,54 @@
 	X(SIM_PROBE_LOG_FENCED, "log bytes of a stale attempt were refused")                                           \
 	X(SIM_PROBE_LOG_OTHER, "log bytes were refused for another reason")                                            \
 	X(SIM_PROBE_LOG_READ, "a log was read")                                                                        \
-	X(SIM_PROBE_LIST_PAGE, "a page was not the last")                                                              \
-	X(SIM_PROBE_LIST_LAST_PAGE, "a page was the last")                                                             \
+	X(SIM_PROBE_LIST_PAGE, "a page of a task list had a following page")                                           \
+	X(SIM_PROBE_LIST_LAST_PAGE, "the last page of a task list was read")                                           \
 	X(SIM_PROBE_LIST_COMPLETE, "a list was read to its end")                                                       \
 	X(SIM_PROBE_LIST_UNDER_INSERTS, "tasks were submitted while a list was read")                                  \
-	X(SIM_PROBE_PLACED, "a placement was given")                                                                   \
-	X(SIM_PROBE_PLACE_NOBODY, "there was nobody for a placement")                                                  \
-	X(SIM_PROBE_STATS_AT_REST, "the counts were compared")                                                         \
-	X(SIM_PROBE_WORKERS_AT_REST, "the workers were compared")                                                      \
-	X(SIM_PROBE_WHY_FINISHED, "explained: it has ended")                                                           \
-	X(SIM_PROBE_WHY_RUNNING, "explained: it runs")                                                                 \
-	X(SIM_PROBE_WHY_LEASED, "explained: it was given out")                                                         \
-	X(SIM_PROBE_WHY_HELD, "explained: it is held")                                                                 \
-	X(SIM_PROBE_WHY_DEPENDENCY, "explained: it waits for others")                                                  \
-	X(SIM_PROBE_WHY_DELAYED, "explained: it waits for a time")                                                     \
-	X(SIM_PROBE_WHY_NO_WORKERS, "explained: there are no workers")                                                 \
-	X(SIM_PROBE_WHY_NO_TAG, "explained: no worker has the tag")                                                    \
-	X(SIM_PROBE_WHY_NO_TAG_SET, "explained: no worker has all the tags")                                           \
-	X(SIM_PROBE_WHY_NOT_ONLINE, "explained: those that would fit take no work")                                    \
-	X(SIM_PROBE_WHY_RESOURCE, "explained: no worker has that much of a resource")                                  \
-	X(SIM_PROBE_WHY_BUSY, "explained: those that would fit are full")                                              \
-	X(SIM_PROBE_WHY_DISPATCHING, "explained: it is about to go out")                                               \
-	X(SIM_PROBE_WHY_SIGNAL, "explained: it waits for a signal")                                                    \
-	X(SIM_PROBE_WHY_GROUP, "explained: it waits for the end of a group")                                           \
-	X(SIM_PROBE_TEAM_LAST, "the last of a group went on when all others had ended")                                \
-	X(SIM_PROBE_TEAM_AGAIN, "a group that had ended lives once more")                                              \
-	X(SIM_PROBE_STOOD_STILL, "a scheduler noticed that it had stood still")                                        \
-	X(SIM_PROBE_AGENT_STOOD_STILL, "an agent noticed that it had stood still")                                     \
-	X(SIM_PROBE_LEAVE_GRANTED, "a scheduler granted leave before it went")                                         \
-	X(SIM_PROBE_LEAVE_OVER, "all that were on leave were heard, or their time was over")                           \
-	X(SIM_PROBE_LEAVE_USED, "work outlived a scheduler for longer than its lease")                                 \
-	X(SIM_PROBE_REFUSED, "an agent found that nobody leads")                                                       \
-	X(SIM_PROBE_GIVEN_BACK, "an agent gave back what it had ended for want of answers")                            \
-	X(SIM_PROBE_NEWS_GRANTED, "a task that older agents do not know passed one by")
+	X(SIM_PROBE_PLACED, "a placement request returned a worker")                                                   \
+	X(SIM_PROBE_PLACE_NOBODY, "a placement request found no worker")                                               \
+	X(SIM_PROBE_STATS_AT_REST, "the statistics were checked while the cluster was idle")                           \
+	X(SIM_PROBE_WORKERS_AT_REST, "the worker list was checked while the cluster was idle")                         \
+	X(SIM_PROBE_WHY_FINISHED, "explain: the task has finished")                                                    \
+	X(SIM_PROBE_WHY_RUNNING, "explain: the task is running")                                                       \
+	X(SIM_PROBE_WHY_LEASED, "explain: the task is assigned to a worker")                                           \
+	X(SIM_PROBE_WHY_HELD, "explain: the task is held")                                                             \
+	X(SIM_PROBE_WHY_DEPENDENCY, "explain: the task waits for dependencies")                                        \
+	X(SIM_PROBE_WHY_DELAYED, "explain: the task is delayed")                                                       \
+	X(SIM_PROBE_WHY_NO_WORKERS, "explain: there are no workers")                                                   \
+	X(SIM_PROBE_WHY_NO_TAG, "explain: no worker has the tag")                                                      \
+	X(SIM_PROBE_WHY_NO_TAG_SET, "explain: no worker has all the tags")                                             \
+	X(SIM_PROBE_WHY_NOT_ONLINE, "explain: all matching workers are unavailable")                                   \
+	X(SIM_PROBE_WHY_RESOURCE, "explain: no worker has enough of a resource")                                       \
+	X(SIM_PROBE_WHY_BUSY, "explain: all matching workers are busy")                                                \
+	X(SIM_PROBE_WHY_DISPATCHING, "explain: the task is about to be assigned")                                      \
+	X(SIM_PROBE_WHY_SIGNAL, "explain: the task waits for a signal")                                                \
+	X(SIM_PROBE_WHY_GROUP, "explain: the task waits for a group to finish")                                        \
+	X(SIM_PROBE_TEAM_LAST, "a group's final task was unblocked after all others finished")                         \
+	X(SIM_PROBE_TEAM_AGAIN, "a finished group became active again")                                                \
+	X(SIM_PROBE_STOOD_STILL, "a scheduler detected that it had been suspended")                                    \
+	X(SIM_PROBE_AGENT_STOOD_STILL, "an agent detected that it had been suspended")                                 \
+	X(SIM_PROBE_LEAVE_GRANTED, "a scheduler announced a grace period before shutting down")                        \
+	X(SIM_PROBE_LEAVE_OVER, "a grace period ended: all workers reconnected or it expired")                         \
+	X(SIM_PROBE_LEAVE_USED, "an attempt survived scheduler downtime longer than its lease")                        \
+	X(SIM_PROBE_REFUSED, "an agent found that there is no leader")                                                 \
+	X(SIM_PROBE_GIVEN_BACK, "an agent returned an attempt it stopped for lack of responses")                       \
+	X(SIM_PROBE_NEWS_GRANTED, "a task that needs a newer agent bypassed an older agent")
 
 #define SIM_PROBE_STORE_MAP(X)                                                                                         \
-	X(SIM_PROBE_LEAD_GIVEN, "a scheduler was given the lead")                                                      \
-	X(SIM_PROBE_LEAD_RESIGNED, "a lead was resigned")                                                              \
-	X(SIM_PROBE_LEAD_OF_DEAD_OVER, "a lead was given when the term of a dead leader was over")                     \
-	X(SIM_PROBE_LEAD_OVER_COMMIT, "lead was given while a commit of another was in flight")                        \
+	X(SIM_PROBE_LEAD_GIVEN, "a scheduler became the leader")                                                       \
+	X(SIM_PROBE_LEAD_RESIGNED, "a leader resigned")                                                                \
+	X(SIM_PROBE_LEAD_OF_DEAD_OVER, "a scheduler took over after a dead leader's term expired")                     \
+	X(SIM_PROBE_LEAD_OVER_COMMIT, "a scheduler took over while another's commit was in flight")                    \
 	X(SIM_PROBE_SAME_EPOCH_AGAIN, "a leader recovered in its own epoch")                                           \
-	X(SIM_PROBE_SAME_LEADER_AGAIN, "a leader came again with a new epoch")                                         \
+	X(SIM_PROBE_SAME_LEADER_AGAIN, "a former leader took over again with a new epoch")                             \
 	X(SIM_PROBE_OTHER_LEADER, "another scheduler took over")                                                       \
-	X(SIM_PROBE_MANY_LEADERS, "leaders began more than three times")                                               \
-	X(SIM_PROBE_LEAD_WITH_WORK, "a leader began while attempts were live")                                         \
-	X(SIM_PROBE_LEAD_WITH_STOPPING, "a leader began while an attempt was being stopped")                           \
-	X(SIM_PROBE_LEAD_WITH_BACKOFF, "a leader began while a task backed off")                                       \
-	X(SIM_PROBE_LEAD_WITH_BLOCKED, "a leader began while a task was blocked")                                      \
-	X(SIM_PROBE_LEAD_WITH_UNTOLD, "a leader began while a parent had ended and its children were not told")        \
+	X(SIM_PROBE_MANY_LEADERS, "a leader took over more than three times")                                          \
+	X(SIM_PROBE_LEAD_WITH_WORK, "a leader took over while attempts were active")                                   \
+	X(SIM_PROBE_LEAD_WITH_STOPPING, "a leader took over while an attempt was being stopped")                       \
+	X(SIM_PROBE_LEAD_WITH_BACKOFF, "a leader took over while a task was in backoff")                               \
+	X(SIM_PROBE_LEAD_WITH_BLOCKED, "a leader took over while a task was blocked")                                  \
+	X(SIM_PROBE_LEAD_WITH_UNTOLD, "a leader took over before a finished task's dependents were updated")           \
 	X(SIM_PROBE_COMMIT_UNKNOWN, "a commit was stored, and reported as unknown")                                    \
 	X(SIM_PROBE_DEPOSED_REFUSED, "a write of a deposed leader was refused")                                        \
 	X(SIM_PROBE_BATCH_OF_DEAD, "a batch was stored after its scheduler died")                                      \
@@ -267,18 +267,18 @@
 	X(SIM_PROBE_POWER_BACK, "the power came back")                                                                 \
 	X(SIM_PROBE_POWER_LIMBO, "the power was cut while a write was not synced")                                     \
 	X(SIM_PROBE_POWER_TORN, "a write was torn")                                                                    \
-	X(SIM_PROBE_POWER_KEPT, "a write survived that was not synced")                                                \
-	X(SIM_PROBE_OPENED_AGAIN, "a scheduler was opened on what others had stored")                                  \
-	X(SIM_PROBE_STEPS_FOUND, "an attempt found steps of earlier ones")                                             \
-	X(SIM_PROBE_RESULT_LEFT, "a task that succeeded had left a result")                                            \
-	X(SIM_PROBE_RESULT_REFUSED, "a result came too late")                                                          \
-	X(SIM_PROBE_ARRAY_FULL, "as many indices of an array were active as may be")                                   \
-	X(SIM_PROBE_ARRAY_GIVEN_UP, "an array ended before all indices had begun")                                     \
+	X(SIM_PROBE_POWER_KEPT, "an unsynced write survived a power cut")                                              \
+	X(SIM_PROBE_OPENED_AGAIN, "a scheduler started from an existing store")                                        \
+	X(SIM_PROBE_STEPS_FOUND, "an attempt found steps stored by earlier attempts")                                  \
+	X(SIM_PROBE_RESULT_LEFT, "a succeeded task had stored a result")                                               \
+	X(SIM_PROBE_RESULT_REFUSED, "a result was refused because it arrived too late")                                \
+	X(SIM_PROBE_ARRAY_FULL, "an array reached max_active")                                                         \
+	X(SIM_PROBE_ARRAY_GIVEN_UP, "an array finished before all its indices had started")                            \
 	X(SIM_PROBE_ARRAY_SUCCEEDED, "all indices of an array succeeded")                                              \
 	X(SIM_PROBE_ARRAY_FAILED, "an index of an array did not succeed")                                              \
 	X(SIM_PROBE_ARRAY_CANCELLED, "an array was cancelled while indices were active")                               \
-	X(SIM_PROBE_ARRAY_FOLLOWS, "an array followed another one, index by index")                                    \
-	X(SIM_PROBE_ARRAY_INDEX_RETRIED, "an index was retried while its array went on")                               \
+	X(SIM_PROBE_ARRAY_FOLLOWS, "an array depended on another array index by index")                                \
+	X(SIM_PROBE_ARRAY_INDEX_RETRIED, "an index was retried while its array was running")                           \
 	X(SIM_PROBE_ARRAY_REOPENED, "an index was retried after its array had ended")                                  \
 	X(SIM_PROBE_ARRAY_RETRIED, "an array was retried")                                                             \
 	X(SIM_PROBE_LONG_RUN, "a run had more than a thousand durable changes")

@@ -59,7 +59,7 @@ static void run_leader(struct sim *s)
 	for (i = 0; i < s->scheduler_count; i++)
 		if (scheduler_leads(s, i))
 			return;
-	sim_violate(s, "L3", "nobody leads, though the faults stopped two terms ago", s->disk.epoch, s->core);
+	sim_violate(s, "L3", "there is no leader two terms after the faults stopped", s->disk.epoch, s->core);
 }
 
 static void run_tail(struct sim *s)

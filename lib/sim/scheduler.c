@@ -126,7 +126,7 @@ void scheduler_pause(struct sim *s, uint32_t index, uint64_t for_ns)
 	if (!sc->node || sc->paused_ns > s->true_ns)
 		return;
 	s->counts.pauses++;
-	sim_say(s, SIM_PLACE_SCHEDULERS + index, "stops for %llu ms", (unsigned long long)(for_ns / SIM_MS));
+	sim_say(s, SIM_PLACE_SCHEDULERS + index, "pauses for %llu ms", (unsigned long long)(for_ns / SIM_MS));
 	sc->paused_ns = s->true_ns + for_ns;
 	scheduler_wake(s, index);
 }

@@ -101,7 +101,7 @@ static void worker_send(struct sim *s, uint32_t index, const struct dtss_message
 	if (++w->unanswered > WORKER_UNANSWERED_MAX && s->scheduler_count > 1) {
 		w->scheduler = (w->scheduler + 1) % s->scheduler_count;
 		w->unanswered = 1;
-		sim_say(s, SIM_PLACE_WORKERS + index, "turns to s%u", (unsigned)w->scheduler);
+		sim_say(s, SIM_PLACE_WORKERS + index, "switches to s%u", (unsigned)w->scheduler);
 	}
 	w->sent_ns = clock_now(s, SIM_PLACE_WORKERS + index).mono_ns;
 	w->sent_true = s->true_ns;
@@ -127,7 +127,8 @@ static void worker_actions(struct sim *s, uint32_t index)
 			break;
 		case DTSS_AGENT_STALE:
 		case DTSS_AGENT_RESET:
-			sim_violate(s, "agent", "nobody else has this name, and there is one store", index, a.type);
+			sim_violate(s, "agent", "an agent was wrongly told that it is stale or the store was reset",
+				    index, a.type);
 			break;
 		default:
 			break;
@@ -165,7 +166,7 @@ void worker_pause(struct sim *s, uint32_t index, uint64_t for_ns)
 	if (!w->agent || w->paused_ns > s->true_ns)
 		return;
 	s->counts.pauses++;
-	sim_say(s, SIM_PLACE_WORKERS + index, "stops for %llu ms", (unsigned long long)(for_ns / SIM_MS));
+	sim_say(s, SIM_PLACE_WORKERS + index, "pauses for %llu ms", (unsigned long long)(for_ns / SIM_MS));
 	w->paused_ns = s->true_ns + for_ns;
 	for (i = 0; i < SIM_PROCS_MAX; i++)
 		w->procs[i].excused = 1; /* nobody was there to stop it in time */

@@ -128,18 +128,18 @@ static void refuses(const char *args, const char *said)
 START_TEST(a_bad_option_names_itself)
 {
 	refuses("", "expected a command");
-	refuses("runn", "no command runn (did you mean run?)");
+	refuses("runn", "unknown command runn (did you mean run?)");
 	refuses("run --sede 4", "unknown option --sede (did you mean --seed?)");
 	refuses("run --seeds many", "--seeds: expected a number");
-	refuses("run --seeds 0", "--seeds: expected a number, 1 to");
-	refuses("run --seeds -1", "--seeds: expected a number, 1 to");
-	refuses("run --jobs 1000", "--jobs: expected a number, 1 to 64");
-	refuses("run --schedulers 4", "--schedulers: expected a number, 1 to 3");
-	refuses("run --without drop,rain", "--without: expected classes with commas between them, of drop ");
-	refuses("run --only ''", "--only: expected classes");
+	refuses("run --seeds 0", "--seeds: expected a number from 1 to");
+	refuses("run --seeds -1", "--seeds: expected a number from 1 to");
+	refuses("run --jobs 1000", "--jobs: expected a number from 1 to 64");
+	refuses("run --schedulers 4", "--schedulers: expected a number from 1 to 3");
+	refuses("run --without drop,rain", "--without: expected a comma-separated list of these fault classes: drop ");
+	refuses("run --only ''", "--only: expected a comma-separated list of these fault classes");
 	refuses("run 7", "unexpected argument 7");
 	refuses("run --resume", "--resume needs a value: FILE");
-	refuses("exhaust --depth 65", "--depth: expected a number, 1 to 64");
+	refuses("exhaust --depth 65", "--depth: expected a number from 1 to 64");
 	refuses("exhaust --jobs 2", "unknown option --jobs");
 }
 END_TEST
@@ -150,6 +150,10 @@ START_TEST(help_and_version_are_there)
 	ck_assert_ptr_nonnull(strstr(output, "exhaust"));
 	ck_assert_int_eq(run(output, "$S run --help"), 0);
 	ck_assert_ptr_nonnull(strstr(output, "--until-violation"));
+	ck_assert_ptr_nonnull(strstr(output, "workers (default: 8)"));
+	ck_assert_ptr_nonnull(strstr(output, "\nExamples:\n"));
+	ck_assert_int_eq(run(output, "$S exhaust --help"), 0);
+	ck_assert_ptr_nonnull(strstr(output, "workers (default: 2)"));
 	ck_assert_int_eq(run(output, "$S --version"), 0);
 	ck_assert_ptr_nonnull(strstr(output, dtss_version()));
 }
@@ -179,9 +183,9 @@ START_TEST(a_state_of_other_settings_is_refused)
 {
 	ck_assert_int_eq(run(output, "$S run --seeds 5 --resume state"), 0);
 	ck_assert_int_eq(run(output, "$S run --seeds 5 --workers 2 --resume state"), 2);
-	ck_assert_ptr_nonnull(strstr(output, "state: the run had other settings"));
+	ck_assert_ptr_nonnull(strstr(output, "state: the saved run used different options"));
 	ck_assert_int_eq(run(output, "echo something >other; $S run --resume other"), 2);
-	ck_assert_ptr_nonnull(strstr(output, "other: not the state of a run"));
+	ck_assert_ptr_nonnull(strstr(output, "other: not a dtss-sim state file"));
 	ck_assert_int_eq(run(output, "$S run --resume /nowhere/state --seeds 1"), 3);
 	ck_assert_ptr_nonnull(strstr(output, "/nowhere/state: No such file"));
 }

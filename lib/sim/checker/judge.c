@@ -129,7 +129,7 @@ void judge_lead(struct sim *s, uint32_t scheduler, uint64_t epoch)
 		    s->schedulers[i].disk.head->type == DTSS_STORE_COMMIT)
 			SOMETIMES(s, SIM_PROBE_LEAD_OVER_COMMIT);
 	if (*owner)
-		sim_violate(s, "S8", "an epoch was given twice", epoch, scheduler);
+		sim_violate(s, "S8", "the same epoch was granted twice", epoch, scheduler);
 	*owner = (uint8_t)(scheduler + 1);
 	SOMETIMES(s, SIM_PROBE_LEAD_GIVEN);
 }
@@ -140,7 +140,7 @@ static void judge_chain(struct sim *s, uint32_t scheduler, const struct dtss_bat
 
 	if (b->first_seq != j->last_seq + 1 || b->prev_hash != j->last_hash || b->last_seq < b->first_seq ||
 	    b->event_count != b->last_seq - b->first_seq + 1)
-		sim_violate(s, "S19", "a batch does not follow the one before", b->first_seq, j->last_seq);
+		sim_violate(s, "S19", "a batch does not continue the previous batch", b->first_seq, j->last_seq);
 	if (b->epoch < j->last_epoch)
 		sim_violate(s, "S7", "an older epoch was accepted", b->epoch, j->last_epoch);
 	if (b->epoch < JUDGE_EPOCHS_MAX && j->epoch_of[b->epoch] && j->epoch_of[b->epoch] != scheduler + 1)
@@ -165,7 +165,7 @@ static void judge_event(struct sim *s, uint32_t scheduler, const struct dtss_bat
 	const struct dtss_event *e = &b->events[i];
 
 	if (e->seq != b->first_seq + i)
-		sim_violate(s, "S19", "events have gaps", e->seq, b->first_seq + i);
+		sim_violate(s, "S19", "event numbers have a gap", e->seq, b->first_seq + i);
 	judge_watch_committed(s, e);
 	judge_event_time(s, scheduler, e);
 	if (i == 0)
@@ -205,7 +205,7 @@ static void judge_event(struct sim *s, uint32_t scheduler, const struct dtss_bat
 	case DTSS_EVENT_VALUE:
 		break;
 	default:
-		sim_violate(s, "S19", "an event of no known type", e->seq, e->type);
+		sim_violate(s, "S19", "an event has an unknown type", e->seq, e->type);
 	}
 }
 

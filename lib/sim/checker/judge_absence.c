@@ -9,7 +9,7 @@ void judge_absence_record(struct sim *s, const struct dtss_absence_record *r, ui
 {
 	(void)flags;
 	if (r->wait_ms > s->judge.absence.wait_ms && r->wait_ms != SIM_AWAY_MS && r->wait_ms != s->judge.cfg.orphan_ms)
-		sim_violate(s, "S3", "workers are left what they have for longer than anybody said", r->wait_ms, 0);
+		sim_violate(s, "S3", "a downtime grace period is longer than requested", r->wait_ms, 0);
 	s->judge.absence = *r;
 }
 
@@ -61,7 +61,8 @@ void judge_leave_event(struct sim *s, const struct dtss_event *e)
 	SOMETIMES(s, e->to ? SIM_PROBE_LEAVE_GRANTED : SIM_PROBE_LEAVE_OVER);
 	for (i = 0; i < j->worker_count && !e->to && j->silence_ns; i++)
 		if (j->silence_ns < judge_absence_ns(s, &j->workers[i]))
-			sim_violate(s, "S29", "a leave ended that a worker counts on", j->workers[i].now.number, 0);
+			sim_violate(s, "S29", "a grace period ended while a worker still relied on it",
+				    j->workers[i].now.number, 0);
 }
 
 /* From here on its leases decide, and they begin in full. */

@@ -76,7 +76,7 @@ void judge_beside(struct sim *s, uint32_t worker, const struct dtss_agent_start 
 
 	for (i = 0; i < SIM_PROCS_MAX; i++)
 		if (w->procs[i].end_ns && w->procs[i].task == start->task.v)
-			sim_violate(s, "X6", "an attempt was started beside an older one on the same machine",
+			sim_violate(s, "X6", "an attempt started while an older one ran on the same machine",
 				    start->task.v, w->procs[i].fence);
 }
 
@@ -130,12 +130,11 @@ void judge_reported(struct sim *s, const struct dtss_report *r)
 	if (!f || r->kind != DTSS_REPORT_ENDED)
 		return;
 	if (!f->ran && (cause == DTSS_CAUSE_EXIT || cause == DTSS_CAUSE_SIGNAL || cause == DTSS_CAUSE_OOM))
-		sim_violate(s, "X3", "a process is said to have ended that did not", r->task.v, r->fence);
+		sim_violate(s, "X3", "a running process was reported as ended", r->task.v, r->fence);
 	if (f->ran && f->stop_cause == DTSS_CAUSE_TIMEOUT && cause == DTSS_CAUSE_EXIT && r->outcome.exit_code == 0)
-		sim_violate(s, "X3", "a success is reported of what was told to end for its timeout", r->task.v,
-			    r->fence);
+		sim_violate(s, "X3", "a timed-out attempt was reported as successful", r->task.v, r->fence);
 	else if (f->ran && cause != agent_cause(f))
-		sim_violate(s, "X3", "an end is reported with another cause than it had", r->task.v,
+		sim_violate(s, "X3", "an outcome was reported with the wrong cause", r->task.v,
 			    (uint64_t)agent_cause(f) << 8 | cause);
 }
 
@@ -150,8 +149,7 @@ void judge_overdue(struct sim *s, uint32_t worker)
 		const struct sim_proc *p = &w->procs[i];
 
 		if (p->end_ns && !p->term_ns && p->timeout_ns && p->timeout_ns <= now)
-			sim_violate(s, "X2", "a process runs on after its run timeout, and was not told to end",
-				    p->task, p->fence);
+			sim_violate(s, "X2", "a process was not told to stop after its timeout", p->task, p->fence);
 	}
 }
 
@@ -171,15 +169,13 @@ static void agent_lease_over(struct sim *s, uint32_t worker, const struct sim_pr
 	if (!f->stop_cause && s->true_ns > s->workers[worker].absent.answered_ns + s->sched_cfg.lease_ms * JUDGE_MS)
 		SOMETIMES(s, SIM_PROBE_LEAVE_USED);
 	if (f->stop_cause == DTSS_CAUSE_LOST && !f->superseded && s->true_ns + off < term_ns)
-		sim_violate(s, "S29", "work was ended for want of answers before anybody could have it", p->task,
-			    p->fence);
+		sim_violate(s, "S29", "an agent without responses stopped an attempt too early", p->task, p->fence);
 	if (term_ns < f->term_ns)
 		term_ns = f->term_ns;
 	if (term_ns < s->workers[worker].patience_ns)
 		term_ns = s->workers[worker].patience_ns;
 	if (s->true_ns > term_ns + off)
-		sim_violate(s, "X6", "a process was told to end long after its lease was nearly over", p->task,
-			    p->fence);
+		sim_violate(s, "X6", "a process was stopped too late for its expiring lease", p->task, p->fence);
 }
 
 /* It is told to end now, or has ended by itself: X2, its agent woke up for its run timeout. Excused is who was stopped
@@ -191,8 +187,7 @@ void judge_outlived(struct sim *s, uint32_t worker, const struct sim_proc *p)
 	if (p->term_ns || p->excused)
 		return;
 	if (p->timeout_ns && now > p->timeout_ns + JUDGE_SLACK_NS)
-		sim_violate(s, "X2", "the end of a run timeout was noticed long after it", p->task,
-			    (now - p->timeout_ns) / SIM_MS);
+		sim_violate(s, "X2", "a timeout was detected too late", p->task, (now - p->timeout_ns) / SIM_MS);
 	if (!s->wild)
 		agent_lease_over(s, worker, p);
 }

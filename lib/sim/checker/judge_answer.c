@@ -111,11 +111,12 @@ static void replied_submit(struct sim *s, const struct sim_call *call, const str
 		if (!t || t->state == DTSS_TASK_NEW)
 			sim_violate(s, "S1", "a task was acknowledged before it was stored", id, job[i].number);
 		else if (t->asked_hash != job[i].hash[v])
-			sim_violate(s, "S2", "a task was acknowledged that is another one", id, t->job);
+			sim_violate(s, "S2", "a submit was acknowledged with the ID of a different task", id, t->job);
 		else if (a->u.submit.known[i] && !job[i].keyed)
-			sim_violate(s, "S2", "known by a key that it does not have", id, job[i].number);
+			sim_violate(s, "S2", "a task without an idempotency key was reported as a duplicate", id,
+				    job[i].number);
 		else if (!a->u.submit.known[i] && id <= asked->task_count && !client_asks_once(call, job))
-			sim_violate(s, "S2", "a task is called new that was there before", id, job[i].number);
+			sim_violate(s, "S2", "an existing task was reported as new", id, job[i].number);
 		else if (a->u.submit.known[i])
 			SOMETIMES(s, t->retired                      ? SIM_PROBE_KEY_KNOWN_HISTORY :
 				     t->state >= DTSS_TASK_SUCCEEDED ? SIM_PROBE_KEY_KNOWN_ENDED :
@@ -154,7 +155,7 @@ static void replied_submit_error(struct sim *s, const struct sim_call *call, con
 	}
 	if (a->result == DTSS_E_INVALID || (a->result == DTSS_E_NOT_FOUND && !replied_younger(job, call->ask, asked)) ||
 	    (a->result == DTSS_E_TOO_BIG && !replied_too_many(s, job)))
-		sim_violate(s, "S24", "a submit that is right was refused", job->number, (uint64_t)-a->result);
+		sim_violate(s, "S24", "a valid submit was refused", job->number, (uint64_t)-a->result);
 	if (a->result == DTSS_E_FULL)
 		SOMETIMES(s, SIM_PROBE_QUEUE_FULL);
 	if (a->result != DTSS_E_CONFLICT)
@@ -162,7 +163,8 @@ static void replied_submit_error(struct sim *s, const struct sim_call *call, con
 	SOMETIMES(s, SIM_PROBE_CONFLICT);
 	job += call->ask == ASK_SUBMIT ? a->problem.index : 0;
 	if (!job->keyed || (!job->hash[CLIENT_OTHER] && call->ask != ASK_CONFLICT))
-		sim_violate(s, "S2", "a key is in conflict with itself", job->number, a->u.submit.conflict.v);
+		sim_violate(s, "S2", "an identical resubmission was reported as a key conflict", job->number,
+			    a->u.submit.conflict.v);
 }
 
 static void replied_retry(struct sim *s, const struct judge_task *t)
@@ -201,12 +203,12 @@ static void replied_verb(struct sim *s, const struct sim_call *call, const struc
 	const struct judge_task *t = judge_task(s, id);
 
 	if (a->result == 0 && call->ask == ASK_CANCEL && t->state != DTSS_TASK_CANCELLED)
-		sim_violate(s, "S22", "a cancel was acknowledged, and the task is not cancelled", id, t->state);
+		sim_violate(s, "S22", "a cancel was acknowledged, but the task is not cancelled", id, t->state);
 	if (a->result == 0 && call->ask == ASK_RETRY)
 		judge_retry_replied(s, id, a, asked->task_count,
 				    client_asks_once(call, &s->clients[call->client].jobs[call->index]));
 	if (a->result == DTSS_E_STATE && call->ask == ASK_CANCEL && t->state < DTSS_TASK_SUCCEEDED)
-		sim_violate(s, "S22", "a cancel was refused, and the task has not ended", id, t->state);
+		sim_violate(s, "S22", "a cancel of an unfinished task was refused", id, t->state);
 	if (a->result == DTSS_E_NOT_FOUND && id <= asked->task_count && !t->remove_asked &&
 	    (t->state < DTSS_TASK_SUCCEEDED || replied_reads(call->ask)))
 		sim_violate(s, "S1", "an acknowledged task is gone", id, t->state);
@@ -295,12 +297,12 @@ static void replied_explain(struct sim *s, const struct sim_call *call, const st
 	if (!asked->why)
 		return;
 	if (e->why != asked->why && !(asked->why == DTSS_WHY_NO_TAG && e->why == DTSS_WHY_NO_TAG_SET))
-		sim_violate(s, "S26", "explain tells something that is not so", asked_task(s, call),
+		sim_violate(s, "S26", "explain returned the wrong reason", asked_task(s, call),
 			    (uint64_t)e->why << 8 | asked->why);
 	if ((asked->why == DTSS_WHY_DEPENDENCY || asked->why == DTSS_WHY_GROUP) && e->count != asked->count)
-		sim_violate(s, "S26", "explain counts tasks that are not waited for", e->count, asked->count);
+		sim_violate(s, "S26", "explain returned the wrong number of dependencies", e->count, asked->count);
 	if (asked->why == DTSS_WHY_DELAYED && (e->count > asked->count + 1 || e->count + 1 < asked->count))
-		sim_violate(s, "S26", "explain tells a wait that is not so", e->count, asked->count);
+		sim_violate(s, "S26", "explain returned the wrong delay", e->count, asked->count);
 }
 
 static void replied_probe(struct sim *s, int32_t result)
@@ -321,7 +323,8 @@ void judge_replied(struct sim *s, uint32_t scheduler, const struct sim_call *cal
 
 	judge_once_replied(s, call, a);
 	if (a->result == DTSS_E_BUG || a->result == DTSS_E_CORRUPT)
-		sim_violate(s, "P9", "a scheduler says that it is broken", call->ask, (uint64_t)-a->result);
+		sim_violate(s, "P9", "a scheduler returned DTSS_E_BUG or DTSS_E_CORRUPT", call->ask,
+			    (uint64_t)-a->result);
 	replied_probe(s, a->result);
 	if (call->ask <= ASK_INVALID && a->result == 0)
 		replied_submit(s, call, a, asked);

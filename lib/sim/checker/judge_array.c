@@ -80,12 +80,12 @@ static void array_retried(struct sim *s, struct judge_array *a, const struct jud
 	uint32_t rest = old->all & ~old->good;
 
 	if (a->all != (rest && !a->origin ? rest : old->all))
-		sim_violate(s, "S35", "the retry of an array does not do what did not succeed", a->id, a->all);
+		sim_violate(s, "S35", "an array's retry does not cover its unsuccessful indices", a->id, a->all);
 	SOMETIMES(s, a->origin ? SIM_PROBE_ARRAY_REOPENED : SIM_PROBE_ARRAY_RETRIED);
 	if (!a->origin)
 		return;
 	if (a->origin != (old->origin ? old->origin : old->id))
-		sim_violate(s, "S35", "an array continues another than the one whose place it takes", a->id, a->origin);
+		sim_violate(s, "S35", "a retried array refers to the wrong original array", a->id, a->origin);
 	*a = *old;
 	a->id = own.id;
 	a->origin = own.origin;
@@ -101,7 +101,7 @@ static void array_index_alone(struct sim *s, uint64_t id)
 	while (!head->removed && head->successor && array_of(s, head->successor)->origin)
 		head = judge_task(s, head->successor);
 	if (!head->removed && !head->successor && head->state != DTSS_TASK_SUCCEEDED)
-		sim_violate(s, "S35", "an index was retried, and its array does not count it", id, head->state);
+		sim_violate(s, "S35", "an array does not count a retried index", id, head->state);
 }
 
 static void array_new(struct sim *s, uint64_t id, const struct dtss_task_spec *spec)
@@ -134,7 +134,7 @@ void judge_array_spec(struct sim *s, uint64_t id, const struct dtss_task_spec *s
 	t->array_index = spec->array_of ? (uint32_t)strtoul(spec->array, NULL, 10) : 0;
 	if (spec->array_of &&
 	    (!(a = array_of(s, spec->array_of)) || (!t->retry_of && spec->array_of + 1 + t->array_index != id)))
-		sim_violate(s, "S35", "an index has not the id that was reserved for it", id, spec->array_of);
+		sim_violate(s, "S35", "an array index does not have its reserved ID", id, spec->array_of);
 }
 
 /* Its indices wait for those of an array that has not ended; for one that has, it waits as a whole. */
@@ -173,9 +173,9 @@ static void array_stands_behind(struct sim *s, const struct judge_array *a, uint
 	const struct judge_array *lead = a->lead ? array_of(s, a->lead) : NULL;
 
 	if (judge_task(s, id)->after_count != judge_task(s, a->id)->after_count)
-		sim_violate(s, "S35", "an index does not name the parents of its array", id, a->id);
+		sim_violate(s, "S35", "an array index lacks the dependencies of its array", id, a->id);
 	if (lead && lead->all & bit && !(lead->once & bit) && judge_task(s, id)->when[0] != DTSS_AFTER_OK)
-		sim_violate(s, "S35", "an index does not wait for that of the array which it follows", id, a->lead);
+		sim_violate(s, "S35", "an index does not wait for the same index of its dependency", id, a->lead);
 }
 
 static uint32_t *array_ends(struct judge_array *a, uint32_t state)
@@ -222,13 +222,14 @@ void judge_array_begins(struct sim *s, uint64_t id)
 		return;
 	}
 	if (judge_task(s, head)->state != DTSS_TASK_RUNNING)
-		sim_violate(s, "S35", "an index begins, and its array does not run", id, judge_task(s, head)->state);
+		sim_violate(s, "S35", "an index started while its array was not running", id,
+			    judge_task(s, head)->state);
 	if (bit != array_lowest(a->all & ~a->begun))
-		sim_violate(s, "S35", "an index begins twice, or is none, or not the next", id, a->begun);
+		sim_violate(s, "S35", "an index started twice or out of order, or does not exist", id, a->begun);
 	if (a->max_active && a->live >= a->max_active)
-		sim_violate(s, "S35", "more indices are active than may be", id, a->live);
+		sim_violate(s, "S35", "an array exceeded max_active", id, a->live);
 	if (a->max_failed && a->failed >= a->max_failed)
-		sim_violate(s, "S35", "an index begins after too many failed", id, a->failed);
+		sim_violate(s, "S35", "an index started after max_failed was reached", id, a->failed);
 	array_stands_behind(s, a, id, bit);
 	a->begun |= bit;
 	a->live++;
@@ -265,12 +266,12 @@ void judge_array_runs_on(struct sim *s, const struct dtss_event *e)
 	const struct judge_task *t = judge_task(s, e->task);
 
 	if (e->to == DTSS_TASK_DELAYED ? !t->hold_asked : e->to == DTSS_TASK_CANCELLED && !t->cancel_asked)
-		sim_violate(s, "S3", "an array was held or cancelled by nobody", e->task, e->to);
+		sim_violate(s, "S3", "an array was held or cancelled without a request", e->task, e->to);
 	if (e->to == DTSS_TASK_DELAYED || e->to == DTSS_TASK_CANCELLED)
 		return;
 	if (a->live || !array_over(a) || (e->to == DTSS_TASK_SUCCEEDED) != (a->good == a->all) ||
 	    (e->to != DTSS_TASK_SUCCEEDED && e->to != DTSS_TASK_FAILED))
-		sim_violate(s, "S35", "an array does not end as its indices did", e->task, e->to);
+		sim_violate(s, "S35", "an array's terminal state does not match its indices", e->task, e->to);
 	if (a->begun != a->all)
 		SOMETIMES(s, SIM_PROBE_ARRAY_GIVEN_UP);
 	SOMETIMES(s, e->to == DTSS_TASK_SUCCEEDED ? SIM_PROBE_ARRAY_SUCCEEDED : SIM_PROBE_ARRAY_FAILED);
@@ -305,7 +306,7 @@ void judge_array_settle(struct sim *s, const struct dtss_batch *b)
 				    far.succeeded != a->succeeded || far.failed != a->failed ||
 				    far.cancelled != a->cancelled || far.skipped != a->skipped :
 			far.count != 0)
-			sim_violate(s, "S35", "the record of an array does not say how far it is", r->id, far.begun);
+			sim_violate(s, "S35", "an array's stored progress is wrong", r->id, far.begun);
 	}
 }
 
@@ -329,11 +330,11 @@ void judge_array_rest(struct sim *s)
 		int room = !a->max_active || a->live < a->max_active;
 
 		if (state == DTSS_TASK_CANCELLED && a->live)
-			sim_violate(s, "S35", "an array was cancelled, and an index goes on", a->id, a->live);
+			sim_violate(s, "S35", "an index continued after its array was cancelled", a->id, a->live);
 		if (state != DTSS_TASK_RUNNING || s->sched_cfg.tasks_max || s->sched_cfg.queue_tasks_max ||
 		    (a->lead && array_goes_on(s, a->lead)))
 			continue;
 		if (array_over(a) ? !a->live : room)
-			sim_violate(s, "S35", "an array could go on, and does not", a->id, a->live);
+			sim_violate(s, "S35", "an array is stuck although it could make progress", a->id, a->live);
 	}
 }

@@ -20,7 +20,7 @@ void judge_attempt_record(struct sim *s, const struct dtss_attempt_record *r, ui
 		f->incarnation = v->incarnation;
 	}
 	if (f->task != r->id || f->attempt != v->attempt || f->incarnation != v->incarnation)
-		sim_violate(s, "S6", "one fence, two attempts", v->fence, r->id);
+		sim_violate(s, "S6", "two attempts have the same fencing token", v->fence, r->id);
 	if (f->record_state == DTSS_ATTEMPT_ENDED && f->record.cause != v->outcome.cause &&
 	    f->record.cause != DTSS_CAUSE_LOST)
 		sim_violate(s, "S10", "the outcome of an attempt changed", r->id, v->fence);
@@ -82,7 +82,7 @@ static void attempt_lost(struct sim *s, const struct judge_task *t, const struct
 		return;
 	}
 	if (now && now < judge_absence_ns(s, w))
-		sim_violate(s, "S29", "work was given away that its worker was left with", f->fence,
+		sim_violate(s, "S29", "an attempt was taken from its worker during a grace period", f->fence,
 			    (judge_absence_ns(s, w) - now) / JUDGE_MS);
 	SOMETIMES(s, t->live == DTSS_ATTEMPT_LEASED ? SIM_PROBE_LOST_LEASED : SIM_PROBE_LOST_RUNNING);
 	if (attempt_runs(s, w, f->fence))
@@ -90,11 +90,11 @@ static void attempt_lost(struct sim *s, const struct judge_task *t, const struct
 	/* a heartbeat may have come after it was decided, and before that was stored */
 	if (now && f->renewed_ns && f->renewed_ns <= now && f->renewed_true_ns <= s->judge.event_true &&
 	    now < f->renewed_ns + lease)
-		sim_violate(s, f->stood ? "S29" : "L2", "a lease was lost before its time", f->fence,
+		sim_violate(s, f->stood ? "S29" : "L2", "a lease expired too early", f->fence,
 			    (f->renewed_ns + lease - now) / JUDGE_MS);
 	if (f->acked_true_ns && f->acked_true_ns < s->judge.event_true && !s->wild &&
 	    s->judge.event_true < f->acked_true_ns + lease - lease / 32)
-		sim_violate(s, "L2", "a lease was lost that its worker was told to be renewed", f->fence, 0);
+		sim_violate(s, "L2", "a lease expired although its renewal was acknowledged", f->fence, 0);
 }
 
 /* By what it told the leader, its worker never heard of it: it gets nothing more until it shows that it hears. */
@@ -282,7 +282,7 @@ void judge_attempt_ended(struct sim *s, uint64_t id, const struct dtss_event *e)
 	if (o->cause == DTSS_CAUSE_LOST || !attempt_was_reported(f, o))
 		s->judge.workers[t->worker - 1].heard[s->judge.reign.scheduler].fuzzy = 1;
 	if (f && !attempt_was_reported(f, o) && !attempt_concluded(s, t, f, o->cause))
-		sim_violate(s, "S5", "an end that nobody reported was accepted", id, o->cause);
+		sim_violate(s, "S5", "an outcome was recorded that no worker reported", id, o->cause);
 	attempt_began(t, f, o, e);
 	if (o->cause == DTSS_CAUSE_LOST && f && attempt_was_reported(f, o))
 		SOMETIMES(s, SIM_PROBE_LOST_REPORTED);
@@ -296,7 +296,7 @@ void judge_attempt_ended(struct sim *s, uint64_t id, const struct dtss_event *e)
 		/* S29: its agent may have said so, or the lease was over before; where it went tells which */
 		to = attempt_decide(s, t, o, f && attempt_was_reported(f, o) && e->to == DTSS_TASK_DELAYED);
 		if (to != e->to)
-			sim_violate(s, "S11", "after an end the task goes where its policy does not send it", id,
+			sim_violate(s, "S11", "a task's state after an attempt contradicts its retry policy", id,
 				    (uint64_t)e->to << 8 | to);
 		if (to == DTSS_TASK_DELAYED)
 			attempt_backs_off(s, t, e);
@@ -312,9 +312,9 @@ void judge_late_success(struct sim *s, uint64_t id, const struct dtss_event *e)
 	const struct dtss_outcome success = { DTSS_CAUSE_EXIT, 0, 0, 0, NULL };
 
 	if (!t->lost_last || e->fence != t->fence)
-		sim_violate(s, "S5", "a late success was accepted, and the attempt was not lost", id, e->fence);
+		sim_violate(s, "S5", "a late success was accepted for an attempt that was not lost", id, e->fence);
 	if (f && !attempt_was_reported(f, &success))
-		sim_violate(s, "S5", "a success that nobody reported was accepted", id, e->fence);
+		sim_violate(s, "S5", "a success was recorded that no worker reported", id, e->fence);
 	if (!t->started_wall)
 		t->started_wall = e->wall_ns;
 	SOMETIMES(s, t->state == DTSS_TASK_HELD ? SIM_PROBE_LATE_SUCCESS_HELD : SIM_PROBE_LATE_SUCCESS);

@@ -25,7 +25,7 @@ const char *judge_each_task(struct sim *s, uint64_t id, const struct dtss_task_s
 	uint32_t worker = each_worker(s, spec);
 
 	if (worker == s->worker_count) {
-		sim_violate(s, "S17", "a task for each worker is bound to none", id, spec->tag_count);
+		sim_violate(s, "S17", "a per-worker scheduled task is not bound to a worker", id, spec->tag_count);
 		return "";
 	}
 	if (judge_task(s, id)->retry_of) {
@@ -58,7 +58,7 @@ void judge_each_prepare(struct sim *s)
 		    w->now.tags & judge_tag_bit(s, SIM_EACH_TAG))
 			each->batch.present++;
 		else if (each->batch.given >> i & 1)
-			sim_violate(s, "S17", "a slot made a task for a worker that is away or lacks the tag",
+			sim_violate(s, "S17", "a schedule chose a worker that is unavailable or lacks the tag",
 				    each->last[i], i);
 	}
 	if (each->batch.present > 1)

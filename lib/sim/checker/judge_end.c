@@ -18,19 +18,19 @@ static void end_tasks(struct sim *s)
 		if (t->state < DTSS_TASK_SUCCEEDED)
 			sim_violate(s, "L1", "a task did not end after the faults stopped", id, t->state);
 		if (t->state == DTSS_TASK_SUCCEEDED && judge_doomed(s, t))
-			sim_violate(s, "S15", "a child succeeded that waited in vain", id, 0);
+			sim_violate(s, "S15", "a task succeeded although a dependency could not be met", id, 0);
 		if (t->state == DTSS_TASK_SUCCEEDED)
 			hand_end(s, id);
 		if (t->state == DTSS_TASK_SKIPPED && !judge_doomed(s, t) && !judge_unsure(s, t))
-			sim_violate(s, "S15", "skipped, and all came that it waits for in others", id, 0);
+			sim_violate(s, "S15", "a task was skipped although all its dependencies were met", id, 0);
 	}
 }
 
 static void end_retries(struct sim *s)
 {
 	if (judge_left_behind(s))
-		sim_violate(s, "L1", "a task was skipped because of another, and not retried with it",
-			    judge_left_behind(s), 0);
+		sim_violate(s, "L1", "a skipped task was not retried with its failed dependency", judge_left_behind(s),
+			    0);
 }
 
 static void end_orphan(struct sim *s, uint32_t job)
@@ -53,11 +53,12 @@ static void end_jobs(struct sim *s)
 			if (job->ended == UINT32_MAX)
 				end_orphan(s, job->number);
 			if (!job->ended)
-				sim_violate(s, job->id ? "L1" : "L5", "a client never learned what became of its job",
+				sim_violate(s, job->id ? "L1" : "L5", "a client never learned the outcome of its task",
 					    job->number, job->id);
 			else if (job->id && job->ended < DTSS_TASK_STATES &&
 				 judge_task(s, job->id)->state != job->ended)
-				sim_violate(s, "S26", "a client saw another end than the disk", job->id, job->ended);
+				sim_violate(s, "S26", "a client saw an outcome that differs from the stored one",
+					    job->id, job->ended);
 		}
 }
 
@@ -69,7 +70,7 @@ static void end_commits(struct sim *s)
 
 	if (j->batches > COMMITS_PER_CHANGE * changes + COMMITS_PER_SILENCE * j->silences + s->counts.drains * 8 +
 				 s->counts.agent_crashes * 8 + s->counts.calls)
-		sim_violate(s, "L7", "more commits than anybody caused", j->batches, changes);
+		sim_violate(s, "L7", "there were more commits than the workload explains", j->batches, changes);
 }
 
 static void end_counts(struct sim *s)
@@ -81,12 +82,12 @@ static void end_counts(struct sim *s)
 		leased += j->workers[i].leased;
 		for (n = 0; n < JUDGE_RESOURCES_MAX && !j->workers[i].leased; n++)
 			if (j->workers[i].taken[n])
-				sim_violate(s, "S23", "resources are taken, and nothing runs", i, n);
+				sim_violate(s, "S23", "resources are in use although nothing is running", i, n);
 	}
 	for (i = 1; i <= j->task_count; i++)
 		leased -= j->tasks[i].live != 0;
 	if (leased)
-		sim_violate(s, "S23", "leases are counted, and there are none", leased, 0);
+		sim_violate(s, "S23", "the lease count is not 0 although there are no leases", leased, 0);
 }
 
 void judge_end(struct sim *s)

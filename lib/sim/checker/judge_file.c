@@ -20,7 +20,7 @@ void judge_file_task(struct sim *s, uint64_t id, const struct dtss_task_spec *sp
 	struct judge_file *file = spec->argc == 2 ? file_named(s, spec->argv[1]) : NULL;
 
 	if (file == NULL) {
-		sim_violate(s, "S17", "a task was started for a file that nobody found", id, spec->argc);
+		sim_violate(s, "S17", "a task was started for a file that was never reported", id, spec->argc);
 	} else if (!judge_task(s, id)->retry_of) {
 		file->task = id;
 		file->started++;
@@ -45,7 +45,7 @@ void judge_file_settle(struct sim *s)
 		struct judge_file *file = &s->judge.files[i];
 
 		if (file->started > file->remembered)
-			sim_violate(s, "S17", "a file started two tasks, or is not remembered", i, file->task);
+			sim_violate(s, "S17", "a watched file started two tasks or was not recorded", i, file->task);
 		file->started = file->remembered = 0;
 	}
 }
@@ -57,7 +57,7 @@ void judge_file_replied(struct sim *s, const struct sim_call *call, int result, 
 	if (call->more != DTSS_SCHEDULE_FILE)
 		return;
 	if (result == 0 && !task)
-		sim_violate(s, "S17", "a file was acknowledged, and started no task", call->index, 0);
+		sim_violate(s, "S17", "a watched file was acknowledged but started no task", call->index, 0);
 	if (result == 0 && task <= asked->task_count)
 		SOMETIMES(s, SIM_PROBE_FILE_KNOWN);
 	if (result == DTSS_E_STATE || result == DTSS_E_FULL)
@@ -69,5 +69,5 @@ void judge_file_end(struct sim *s)
 	const struct sim_files *files = &s->clients[0].files;
 
 	if (files->taken < files->found)
-		sim_violate(s, "L5", "a file was never taken", files->taken, 0);
+		sim_violate(s, "L5", "a watched file was never accepted", files->taken, 0);
 }

@@ -20,7 +20,7 @@ void judge_fold_compare(struct sim *s, const struct dtss_sched *sched)
 		return;
 	j->compared_seq = j->last_seq;
 	if (dtss_sched_digest(sched) != dtss_sched_digest(j->shadow))
-		sim_violate(s, "S20", "leader and standby differ", j->last_seq, 0);
+		sim_violate(s, "S20", "the states of the leader and the standby differ", j->last_seq, 0);
 }
 
 void judge_meta_record(struct sim *s, const struct dtss_meta_record *r, uint32_t flags)
@@ -30,18 +30,20 @@ void judge_meta_record(struct sim *s, const struct dtss_meta_record *r, uint32_t
 
 	(void)flags;
 	if (r->seq != j->last_seq || r->hash != j->last_hash)
-		sim_violate(s, "S20", "seq or hash is not that of the last batch", r->seq, j->last_seq);
+		sim_violate(s, "S20", "the stored seq or hash does not match the last batch", r->seq, j->last_seq);
 	if (r->fence != j->last_fence)
-		sim_violate(s, "S6", "the stored fence is not the last that was granted", r->fence, j->last_fence);
+		sim_violate(s, "S6", "the stored fencing token is not the last one granted", r->fence, j->last_fence);
 	if (r->next_task != j->task_count + 1)
-		sim_violate(s, "S3", "the next id does not follow the last", r->next_task, j->task_count);
+		sim_violate(s, "S3", "the stored next task ID does not follow the last one", r->next_task,
+			    j->task_count);
 	if (r->next_worker <= j->last_number)
-		sim_violate(s, "S3", "the number of a worker would be used again", r->next_worker, j->last_number);
+		sim_violate(s, "S3", "a worker number would be reused", r->next_worker, j->last_number);
 	if (r->grants != j->grants || r->retries != j->retries || r->losses != j->losses)
-		sim_violate(s, "S23", "a total is not the fold of the events", r->grants, j->grants);
+		sim_violate(s, "S23", "a stored total does not match the event history", r->grants, j->grants);
 	for (i = 0; i < DTSS_TASK_STATES; i++)
 		if (r->totals[i] != j->totals[i])
-			sim_violate(s, "S23", "a total by state is not the fold of the events", i, r->totals[i]);
+			sim_violate(s, "S23", "a stored total by state does not match the event history", i,
+				    r->totals[i]);
 }
 
 /* S12: since when and how long, once the record tells. */
@@ -70,9 +72,9 @@ static void fold_instants(struct sim *s, struct judge_task *t, const struct dtss
 {
 	if (fold_moved(s, t->created_wall, r->created_ns) || (!r->started_ns) != (!t->started_wall) ||
 	    (t->started_wall && fold_moved(s, t->started_wall, r->started_ns)))
-		sim_violate(s, "S20", "a time of a task is not that of its event", r->id, 0);
+		sim_violate(s, "S20", "a task's timestamp does not match its event", r->id, 0);
 	if (r->started_ns && (r->created_ns > r->started_ns || (r->finished_ns && r->started_ns > r->finished_ns)))
-		sim_violate(s, "P11", "a task began before it was there, or ended before it began", r->id, 0);
+		sim_violate(s, "P11", "a task's submit, start and end times are out of order", r->id, 0);
 	t->created_wall = r->created_ns;
 	t->started_wall = r->started_ns;
 }
@@ -82,25 +84,26 @@ void judge_task_record(struct sim *s, const struct dtss_task_record *r, uint32_t
 	struct judge_task *t = judge_task(s, r->id);
 
 	if (((flags & DTSS_RECORD_DELETE) != 0) != t->removed)
-		sim_violate(s, "S20", "a task is removed without its event, or stays with it", r->id, flags);
+		sim_violate(s, "S20", "a task's removal does not match the event history", r->id, flags);
 	if (t->removed)
 		return;
 	if (r->state != t->state || r->cause != t->cause)
 		sim_violate(s, t->state >= DTSS_TASK_SUCCEEDED ? "S10" : "S20",
-			    "the record of a task is not the fold of its events", r->id, r->state);
+			    "a task's record does not match its events", r->id, r->state);
 	if (r->attempt_count != t->attempts || r->lost_count != t->lost)
-		sim_violate(s, "S11", "attempts or losses are counted wrong", r->id, r->lost_count);
+		sim_violate(s, "S11", "a task's count of attempts or lost attempts is wrong", r->id, r->lost_count);
 	if (r->failed_count != t->failed || r->free_count != t->free)
-		sim_violate(s, "S11", "failures are counted wrong", r->id, (uint64_t)r->failed_count << 16 | t->failed);
+		sim_violate(s, "S11", "a task's failure count is wrong", r->id,
+			    (uint64_t)r->failed_count << 16 | t->failed);
 	if (((flags & DTSS_RECORD_DONE) != 0) != t->retired)
-		sim_violate(s, "S20", "a task leaves without its event, or stays with it", r->id, flags);
+		sim_violate(s, "S20", "a task's eviction does not match the event history", r->id, flags);
 	if (!t->started_wall && r->started_ns)
 		t->started_wall = t->perhaps_wall;
 	fold_instants(s, t, r);
 	if (t->state >= DTSS_TASK_SUCCEEDED && r->finished_ns != t->finished_wall)
-		sim_violate(s, "S10", "the time of the end is not that of its event", r->id, 0);
+		sim_violate(s, "S10", "a task's end time does not match its event", r->id, 0);
 	if (r->retry_of != t->retry_of)
-		sim_violate(s, "S10", "a task became the retry of another", r->id, r->retry_of);
+		sim_violate(s, "S10", "a task's retry_of changed", r->id, r->retry_of);
 	if (t->wait_ns)
 		fold_wait(s, t, r);
 }
@@ -158,13 +161,13 @@ void judge_fold_store(struct sim *s)
 	for (id = 1; id <= j->task_count; id++)
 		live += j->tasks[id].state != DTSS_TASK_NEW && !j->tasks[id].retired;
 	if (more < 0 || f.seq != j->last_seq)
-		sim_violate(s, "S1", "what was stored last is not there", f.seq, j->last_seq);
+		sim_violate(s, "S1", "the last stored batch is missing", f.seq, j->last_seq);
 	if (f.tasks != live || f.specs != live)
-		sim_violate(s, "S1", "an acknowledged task is gone, or one that ended is back", f.tasks, live);
+		sim_violate(s, "S1", "an acknowledged task is missing, or a finished one reappeared", f.tasks, live);
 	if (f.keys != j->finished_keys)
-		sim_violate(s, "S2", "a stored key is gone, or one that was forgotten is back", f.keys,
+		sim_violate(s, "S2", "a stored idempotency key is missing, or a dropped one reappeared", f.keys,
 			    j->finished_keys);
 	if (fresh && dtss_sched_digest(fresh) != dtss_sched_digest(j->shadow))
-		sim_violate(s, "S20", "the stored state is not the fold of the batches", j->last_seq, 0);
+		sim_violate(s, "S20", "the stored state does not match the committed batches", j->last_seq, 0);
 	dtss_sched_destroy(fresh);
 }

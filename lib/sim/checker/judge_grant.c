@@ -43,7 +43,7 @@ static void grant_order(struct sim *s, uint64_t id, const struct judge_task *t)
 			fits |= bit;
 		asked |= bit;
 		if (u->requirement == t->requirement || fits & bit) {
-			sim_violate(s, "S21", "a task was granted before a better one", id, j->ready[i]);
+			sim_violate(s, "S21", "a task was assigned before one that is ahead of it", id, j->ready[i]);
 			return;
 		}
 		SOMETIMES(s, SIM_PROBE_PASSED_ONE_THAT_FITS_NOWHERE);
@@ -79,7 +79,8 @@ static void grant_placement(struct sim *s, const struct judge_task *t, const str
 		if (!grant_prefers(s, w, v) && !grant_prefers(s, v, w))
 			SOMETIMES(s, SIM_PROBE_PLACED_TIE);
 		if (grant_prefers(s, v, w))
-			sim_violate(s, "S21", "another worker was to be preferred", s->judge.last_fence, v->now.number);
+			sim_violate(s, "S21", "the placement policy should have chosen another worker",
+				    s->judge.last_fence, v->now.number);
 	}
 	if (old)
 		SOMETIMES(s, SIM_PROBE_NEWS_GRANTED);
@@ -100,19 +101,19 @@ static void grant_allowed(struct sim *s, uint64_t id, const struct judge_worker 
 	if (w->changes > 1)
 		return;
 	if (w->now.draining || w->now.cordoned)
-		sim_violate(s, "S13", "work for a worker that is drained or cordoned", id, w->now.number);
+		sim_violate(s, "S13", "a task was assigned to a drained or cordoned worker", id, w->now.number);
 	if (w->now.status != DTSS_WORKER_ONLINE)
-		sim_violate(s, "S13", "work for a worker that is offline", id, w->now.number);
+		sim_violate(s, "S13", "a task was assigned to an offline worker", id, w->now.number);
 	if (!now || !r->lead_ns)
 		return;
 	if (h->stopping && h->last_ns >= r->lead_ns && h->any_true_ns <= s->judge.event_true &&
 	    h->incarnation == w->now.incarnation)
-		sim_violate(s, "S13", "work for an agent that is shutting down", id, w->now.number);
+		sim_violate(s, "S13", "a task was assigned to an agent that is shutting down", id, w->now.number);
 	for (i = 0; i < JUDGE_HEARD_MAX; i++)
 		if (h->ring[i] && h->ring[i] >= r->lead_ns && h->ring[i] <= now && now < h->ring[i] + patience)
 			return;
 	if (h->ring_count < JUDGE_HEARD_MAX || h->ring[h->ring_count % JUDGE_HEARD_MAX] < now)
-		sim_violate(s, "S13", "work for a worker that is silent", id, w->now.number);
+		sim_violate(s, "S13", "a task was assigned to an unresponsive worker", id, w->now.number);
 }
 
 static void grant_room(struct sim *s, uint64_t id, const struct judge_task *t, const struct judge_worker *w)
@@ -123,10 +124,10 @@ static void grant_room(struct sim *s, uint64_t id, const struct judge_task *t, c
 	if (!judge_matches(w, n) && w->changes <= 1)
 		sim_violate(s, "S21", "a worker without the tags was given the task", id, w->now.number);
 	if (w->leased >= (w->changes > 1 ? w->most_tasks : w->now.max_tasks))
-		sim_violate(s, "S13", "more leases than slots", id, w->now.number);
+		sim_violate(s, "S13", "a worker has more leases than slots", id, w->now.number);
 	for (i = 0; i < JUDGE_RESOURCES_MAX && w->changes <= 1; i++)
 		if (n->amounts[i] && w->taken[i] + n->amounts[i] > w->now.amounts[i])
-			sim_violate(s, "S13", "more of a resource than there is", id, w->now.number);
+			sim_violate(s, "S13", "a worker's resource is overcommitted", id, w->now.number);
 	for (i = 0; i < JUDGE_RESOURCES_MAX; i++)
 		if (n->amounts[i] && w->taken[i] + n->amounts[i] == w->now.amounts[i])
 			SOMETIMES(s, SIM_PROBE_WORKER_RESOURCE_USED_UP);
@@ -140,11 +141,11 @@ static void grant_fence(struct sim *s, uint64_t id, const struct dtss_event *e, 
 	struct judge_fence *f = judge_fence(s, e->fence);
 
 	if (e->fence != s->judge.last_fence + 1 || e->fence <= t->fence)
-		sim_violate(s, "S6", "a fence was granted twice, or went back", id, e->fence);
+		sim_violate(s, "S6", "a fencing token was granted twice or decreased", id, e->fence);
 	if (e->attempt != t->attempts + 1 || !f || f->task != id)
-		sim_violate(s, "S6", "a grant without its attempt", id, e->fence);
+		sim_violate(s, "S6", "a lease was granted without an attempt record", id, e->fence);
 	if (e->incarnation != w->now.incarnation && w->changes <= 1)
-		sim_violate(s, "S13", "work for an incarnation that is gone", id, e->incarnation);
+		sim_violate(s, "S13", "a task was assigned to a replaced worker process", id, e->incarnation);
 	if (s->violation.id)
 		return;
 	f->live = 1;
@@ -176,11 +177,11 @@ void judge_grant(struct sim *s, uint64_t id, const struct dtss_event *e)
 	uint32_t i;
 
 	if (!w) {
-		sim_violate(s, "S13", "work for a worker that is not registered", id, e->worker);
+		sim_violate(s, "S13", "a task was assigned to an unregistered worker", id, e->worker);
 		return;
 	}
 	if (judge_missing(s, t))
-		sim_violate(s, "S14", "granted before what it waits for in others", id, 0);
+		sim_violate(s, "S14", "a task was assigned before its dependencies were met", id, 0);
 	judge_after_probe(s, t);
 	grant_fence(s, id, e, t, w);
 	grant_allowed(s, id, w);

@@ -63,5 +63,5 @@ void judge_team_settle(struct sim *s)
 	for (team = 1; team < JUDGE_TEAMS_MAX; team++)
 		for (state = DTSS_TASK_SUCCEEDED; state < DTSS_TASK_STATES; state++)
 			if (j->teams[team].ended[state] != counts[team][state])
-				sim_violate(s, "S23", "the tasks of a group are counted wrong", team, state);
+				sim_violate(s, "S23", "a group's task count is wrong", team, state);
 }

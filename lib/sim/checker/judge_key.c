@@ -26,7 +26,7 @@ static int key_moves(struct sim *s, uint64_t id)
 	struct judge_key *k = key_find(s, NULL, NULL, t->retry_of);
 
 	if ((k != NULL) != (t->key[0] != 0))
-		sim_violate(s, "S2", "a key does not name the retry", t->retry_of, id);
+		sim_violate(s, "S2", "an idempotency key does not refer to the task's retry", t->retry_of, id);
 	if (!k)
 		return 0;
 	if (k->finished_order)
@@ -50,7 +50,7 @@ void judge_key_begin(struct sim *s, uint64_t id)
 	if (!t->key[0])
 		return;
 	if (k) {
-		sim_violate(s, "S2", "one key, two tasks", k->task, id);
+		sim_violate(s, "S2", "two tasks have the same idempotency key", k->task, id);
 		return;
 	}
 	for (i = 0; i < j->key_count && j->keys[i].task; i++)
@@ -89,14 +89,15 @@ void judge_key_event(struct sim *s, const struct dtss_event *e)
 	uint32_t i;
 
 	if (!k || !k->finished_order) {
-		sim_violate(s, "S2", "a key was forgotten whose task has not ended", e->task, 0);
+		sim_violate(s, "S2", "the idempotency key of an unfinished task was dropped", e->task, 0);
 		return;
 	}
 	for (i = 0; i < j->key_count; i++)
 		if (j->keys[i].task && j->keys[i].finished_order && j->keys[i].finished_order < k->finished_order)
-			sim_violate(s, "S2", "a key was forgotten before an older one", e->task, j->keys[i].task);
+			sim_violate(s, "S2", "an idempotency key was dropped before an older one", e->task,
+				    j->keys[i].task);
 	if (!many && j->event_ns && k->expires_ns && j->event_ns < k->expires_ns)
-		sim_violate(s, "S2", "a key was forgotten too early", e->task,
+		sim_violate(s, "S2", "an idempotency key was dropped too early", e->task,
 			    (k->expires_ns - j->event_ns) / JUDGE_MS);
 	SOMETIMES(s, many ? SIM_PROBE_KEY_PUSHED_OUT : SIM_PROBE_KEY_EXPIRED);
 	judge_task(s, e->task)->key_gone = 1;
@@ -138,7 +139,7 @@ void judge_key_record(struct sim *s, const struct dtss_key_record *r, uint32_t f
 		if (k && k->finished_order)
 			k->dropped = 1;
 	} else if (!k || k->task != r->id || !k->finished_order || k->finished_wall != r->finished_ns) {
-		sim_violate(s, "S20", "the record of a key is not the fold of its events", r->id, 0);
+		sim_violate(s, "S20", "an idempotency key's record does not match its events", r->id, 0);
 	} else {
 		s->judge.keys_dropped -= k->dropped;
 		k->dropped = 0;
@@ -150,7 +151,7 @@ void judge_key_record(struct sim *s, const struct dtss_key_record *r, uint32_t f
 void judge_key_settle(struct sim *s)
 {
 	if (s->judge.keys_dropped)
-		sim_violate(s, "S2", "the record of a key was dropped, and no event says so", s->judge.keys_dropped,
+		sim_violate(s, "S2", "an idempotency key's record was dropped without an event", s->judge.keys_dropped,
 			    s->judge.last_seq);
 }
 
@@ -160,9 +161,9 @@ void judge_key_rest(struct sim *s, uint64_t now_ns)
 	uint32_t i;
 
 	if (j->finished_keys > s->judge.cfg.keys_max)
-		sim_violate(s, "S24", "more keys are remembered than keys_max", j->finished_keys, 0);
+		sim_violate(s, "S24", "the number of idempotency keys exceeds keys_max", j->finished_keys, 0);
 	for (i = 0; i < j->key_count; i++)
 		if (j->keys[i].task && j->keys[i].finished_order && j->keys[i].expires_ns &&
 		    now_ns > j->keys[i].expires_ns)
-			sim_violate(s, "S2", "a key is remembered for too long", j->keys[i].task, 0);
+			sim_violate(s, "S2", "an idempotency key was kept for too long", j->keys[i].task, 0);
 }

@@ -174,7 +174,7 @@ static void told_assign(struct sim *s, uint32_t scheduler, const struct dtss_mes
 	struct judge_fence *f = judge_fence(s, a->fence);
 
 	if (a->fence > s->judge.last_fence || (f && f->task != a->task.v)) {
-		sim_violate(s, "S11", "a task was given out before that was stored", a->task.v, a->fence);
+		sim_violate(s, "S11", "an assignment was sent before it was stored", a->task.v, a->fence);
 		return;
 	}
 	if (!f)
@@ -200,7 +200,8 @@ static void told_acks(struct sim *s, uint32_t scheduler, const struct dtss_messa
 		if (!f || !f->live)
 			continue;
 		if (ack->result == 0 && ack->kind == DTSS_REPORT_ENDED)
-			sim_violate(s, "S1", "an end was acknowledged before it was stored", ack->task.v, ack->fence);
+			sim_violate(s, "S1", "an outcome was acknowledged before it was stored", ack->task.v,
+				    ack->fence);
 		if (ack->result == 0 && judge_task(s, f->task)->live == DTSS_ATTEMPT_LEASED)
 			sim_violate(s, "S1", "a start was acknowledged before it was stored", ack->task.v, ack->fence);
 		if (ack->result == DTSS_E_FENCED && scheduler == r->scheduler && a->epoch == r->epoch)
@@ -219,8 +220,7 @@ static void told_answer(struct sim *s, uint32_t scheduler, const char *worker, c
 		SOMETIMES(s, SIM_PROBE_ANSWERED_EPOCH);
 	if (a->result == 0 && a->epoch < h->epoch && a->incarnation == h->epoch_incarnation &&
 	    a->number >= h->epoch_number)
-		sim_violate(s, "S7", "a deposed leader took a heartbeat that knows of a newer epoch", a->epoch,
-			    h->epoch);
+		sim_violate(s, "S7", "a deposed leader accepted a heartbeat with a newer epoch", a->epoch, h->epoch);
 	told_acks(s, scheduler, a);
 }
 
@@ -301,7 +301,8 @@ void judge_started(struct sim *s, uint32_t worker, const struct dtss_agent_start
 	size_t n;
 
 	if (start->fence > s->judge.last_fence)
-		sim_violate(s, "S11", "a process starts whose grant is not stored", start->task.v, start->fence);
+		sim_violate(s, "S11", "a process started although its lease is not stored", start->task.v,
+			    start->fence);
 	if (f && !f->live)
 		SOMETIMES(s, SIM_PROBE_STARTED_TOO_LATE);
 	judge_beside(s, worker, start);
@@ -317,7 +318,7 @@ void judge_started(struct sim *s, uint32_t worker, const struct dtss_agent_start
 				sim_violate(s, "X6", "two attempts of a task run at once", p->task, p->fence);
 		}
 	if (slots > at->slots && !s->wild)
-		sim_violate(s, "S13", "more processes than the machine has slots", slots, at->slots);
+		sim_violate(s, "S13", "a machine runs more processes than it has slots", slots, at->slots);
 }
 
 /* Its agent had the time to stop it: it may not run on when its grace is over. */
@@ -326,7 +327,6 @@ void judge_ended(struct sim *s, const struct sim_proc *p, const struct dtss_outc
 	uint64_t grace = WORKER_KILL_GRACE_MS * SIM_MS;
 
 	if (!p->excused && !s->wild && p->term_ns && s->true_ns > p->term_ns + grace + grace / 50 + JUDGE_SLACK_NS)
-		sim_violate(s, "X2", "a process that ignores its end was not killed after its grace", p->task,
-			    p->fence);
+		sim_violate(s, "X2", "a process was not killed after its grace period", p->task, p->fence);
 	judge_exited(s, p, o);
 }

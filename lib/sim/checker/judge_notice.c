@@ -23,7 +23,7 @@ void judge_notice_task(struct sim *s, uint64_t id, const struct dtss_task_spec *
 	if (judge_task(s, id)->retry_of)
 		return; /* that is told once more by somebody who retries an array, and met it behind that */
 	if (of == 0 || of >= id || judge_task(s, of)->told++)
-		sim_violate(s, "S32", "an end was told twice, or of no task", id, of);
+		sim_violate(s, "S32", "a notification was created twice or for an unknown task", id, of);
 	judge_task(s, id)->notice_of = of;
 	SOMETIMES(s, SIM_PROBE_NOTICE);
 }
@@ -38,7 +38,7 @@ void judge_notice_value(struct sim *s, const char *name, uint32_t flags)
 	t->tell_later = !(flags & DTSS_RECORD_DELETE);
 	s->judge.notices += t->tell_later ? 1 : -1;
 	if (!t->tell_later && !t->told)
-		sim_violate(s, "S32", "an end was forgotten before it was told", strtoul(name + 7, NULL, 16), 0);
+		sim_violate(s, "S32", "a pending notification was dropped", strtoul(name + 7, NULL, 16), 0);
 	SOMETIMES(s, SIM_PROBE_NOTICE_LATER);
 }
 
@@ -48,15 +48,15 @@ void judge_notice_event(struct sim *s, const struct dtss_event *e)
 	const struct judge_task *t = judge_task(s, e->task);
 
 	if (t->notice_of && e->from == DTSS_TASK_NEW && judge_task(s, t->notice_of)->state < DTSS_TASK_SUCCEEDED)
-		sim_violate(s, "S32", "an end was told that there is not", e->task, t->notice_of);
+		sim_violate(s, "S32", "a notification was created for an unfinished task", e->task, t->notice_of);
 	if (e->to < DTSS_TASK_SUCCEEDED)
 		return;
 	if ((t->notify >> e->to & 1) != (uint32_t)(t->told || t->tell_later))
-		sim_violate(s, "S32", "an end was not told, or nobody wanted that", e->task, e->to);
+		sim_violate(s, "S32", "a notification is missing or was not requested", e->task, e->to);
 }
 
 void judge_notice_end(struct sim *s)
 {
 	if (s->judge.notices)
-		sim_violate(s, "S32", "an end was never told", (uint64_t)s->judge.notices, 0);
+		sim_violate(s, "S32", "a pending notification was never created", (uint64_t)s->judge.notices, 0);
 }

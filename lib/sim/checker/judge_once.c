@@ -52,7 +52,9 @@ void judge_once_record(struct sim *s, const struct dtss_once_record *r, uint32_t
 	if (!judged)
 		return;
 	if (once_lives(j, o))
-		sim_violate(s, "S30", flags & DTSS_RECORD_DELETE ? "a request was forgotten too early" : "done twice",
+		sim_violate(s, "S30",
+			    flags & DTSS_RECORD_DELETE ? "an idempotent request's record was dropped too early" :
+							 "an idempotent request was executed twice",
 			    strtoul(r->key + 1, NULL, 10), o->id);
 	if (flags & DTSS_RECORD_DELETE) {
 		SOMETIMES(s, SIM_PROBE_ONCE_FORGOTTEN);
@@ -93,7 +95,7 @@ static void once_receipt_replied(struct sim *s, const struct judge_once *o, uint
 {
 	SOMETIMES(s, SIM_PROBE_RECEIPT);
 	if (o ? o->id != id : s->judge.once_count < JUDGE_ONCES_MAX)
-		sim_violate(s, "S30", "an answer is not that of a stored receipt", id, o ? o->id : 0);
+		sim_violate(s, "S30", "a response does not match a stored receipt", id, o ? o->id : 0);
 }
 
 void judge_once_lead(struct sim *s)
@@ -116,7 +118,8 @@ void judge_once_settle(struct sim *s)
 
 		if (!t->key[0] && job && job->group && job->number % 2 == 1 && !t->once && !t->follows &&
 		    !(t->retry_of && judge_task(s, t->retry_of)->retry_free))
-			sim_violate(s, "S30", "done, and not remembered", j->once_seen + 1, t->job);
+			sim_violate(s, "S30", "an idempotent request was executed but not recorded", j->once_seen + 1,
+				    t->job);
 	}
 }
 
@@ -129,7 +132,8 @@ void judge_once_replied(struct sim *s, const struct sim_call *call, const struct
 	uint64_t id = 0;
 
 	if (a->result == DTSS_E_REUSED)
-		sim_violate(s, "S30", "a request is in conflict with itself", call->ask, call->serial);
+		sim_violate(s, "S30", "an identical repeated request was reported as a conflict", call->ask,
+			    call->serial);
 	if (a->result != 0 || call->ask >= ASK_DRAIN || !client_once(s, call, job, &once))
 		return;
 	o = once_find(&s->judge, once.key);
@@ -140,7 +144,7 @@ void judge_once_replied(struct sim *s, const struct sim_call *call, const struct
 	if (once.once.part == SIM_RECEIPT)
 		once_receipt_replied(s, o, id);
 	if (once_lives(&s->judge, o) && o->id != id)
-		sim_violate(s, "S30", "the same request has two answers", id, o->id);
+		sim_violate(s, "S30", "the same request got two different responses", id, o->id);
 	if (id && id <= s->judge.asked[call->scheduler][a->token % JUDGE_ASKED_MAX].task_count)
 		SOMETIMES(s, SIM_PROBE_ONCE_KNOWN);
 }

@@ -110,25 +110,25 @@ static void rest_live(struct sim *s, uint64_t id, uint64_t now)
 		return;
 	if (s->judge.quiet && t->live_seq > s->judge.reign.seq && t->live == DTSS_ATTEMPT_STOPPING && f->told_ns &&
 	    !f->stop_told)
-		sim_violate(s, "S22", "a task was cancelled, and nobody was told to stop it", id, f->fence);
+		sim_violate(s, "S22", "the worker of a cancelled task was not told to stop it", id, f->fence);
 	if (s->judge.quiet && t->live == DTSS_ATTEMPT_STOPPING && f->stop_owed == s->judge.reign.count)
-		sim_violate(s, "S22", "a worker still runs what was cancelled, and was not told again", id, f->fence);
+		sim_violate(s, "S22", "the stop message for a cancelled task was not resent", id, f->fence);
 	if (s->judge.quiet && t->live_seq > s->judge.reign.seq && t->live == DTSS_ATTEMPT_LEASED && !f->told_ns)
-		sim_violate(s, "L4", "a task was granted, and not given out", id, f->fence);
+		sim_violate(s, "L4", "a lease was granted, but no assignment was sent", id, f->fence);
 	if (s->judge.quiet && t->live == DTSS_ATTEMPT_LEASED && f->assign_owed == s->judge.reign.count &&
 	    now + JUDGE_MS <= f->told_ns + c->lease_ms * JUDGE_MS) /* what is left is told in whole milliseconds */
-		sim_violate(s, "L4", "a worker never got its assignment, and was not told again", id, f->fence);
+		sim_violate(s, "L4", "a lost assignment was not resent", id, f->fence);
 	if (f->forgotten)
-		sim_violate(s, "L2", "an attempt that its worker has no more is still waited for", id, f->fence);
+		sim_violate(s, "L2", "an attempt is still active although its worker dropped it", id, f->fence);
 	if (s->judge.workers[t->worker - 1].now.incarnation > f->incarnation)
-		sim_violate(s, "L2", "an attempt of an incarnation that is gone is still there", id, f->fence);
+		sim_violate(s, "L2", "an attempt of a replaced worker process is still active", id, f->fence);
 	if (f->told_ns && f->renewed_max_ns && now > f->renewed_max_ns + c->lease_ms * JUDGE_MS)
 		sim_violate(s, "L2", "a lease was not reclaimed in time", id,
 			    (now - f->renewed_max_ns) / JUDGE_MS - c->lease_ms);
 	if (t->live == DTSS_ATTEMPT_LEASED && f->told_ns && now > f->told_ns + c->start_confirm_ms * JUDGE_MS)
-		sim_violate(s, "L2", "a start that was never confirmed is still waited for", id, f->fence);
+		sim_violate(s, "L2", "an attempt whose start was never confirmed is still active", id, f->fence);
 	if (t->live == DTSS_ATTEMPT_RUNNING && t->timeout_ms && t->phase_ns && now > t->phase_ns + most * JUDGE_MS)
-		sim_violate(s, "L2", "an attempt runs on long after its timeout", id, f->fence);
+		sim_violate(s, "L2", "an attempt is still running long after its timeout", id, f->fence);
 }
 
 static void rest_deadline(struct sim *s, uint64_t id, uint64_t now)
@@ -136,7 +136,7 @@ static void rest_deadline(struct sim *s, uint64_t id, uint64_t now)
 	const struct judge_task *t = judge_task(s, id);
 
 	if (t->deadline_ns && !t->started_wall && now > t->deadline_ns)
-		sim_violate(s, "S18", "a start deadline passed, and the task did not expire", id,
+		sim_violate(s, "S18", "a task did not expire at its start deadline", id,
 			    (now - t->deadline_ns) / JUDGE_MS);
 }
 
@@ -147,18 +147,18 @@ static void rest_waits(struct sim *s, uint64_t id, struct dtss_time now)
 
 	rest_deadline(s, id, now.mono_ns);
 	if ((t->state == DTSS_TASK_BLOCKED || t->state == DTSS_TASK_HELD) && judge_doomed(s, t))
-		sim_violate(s, "S15", "a child waits in vain, and was not skipped", id, 0);
+		sim_violate(s, "S15", "a task whose dependency cannot be met was not skipped", id, 0);
 	if (t->awaits && !t->heard && t->state != DTSS_TASK_DELAYED) {
 		if (id < s->judge.told_below)
-			sim_violate(s, "S14", "a task did not hear the signal that it awaits", id, s->judge.told_below);
+			sim_violate(s, "S14", "a task missed the signal that it waits for", id, s->judge.told_below);
 		return;
 	}
 	if (t->state == DTSS_TASK_BLOCKED && !judge_missing(s, t) && !judge_unsure(s, t) && !judge_team_lives(s, t))
-		sim_violate(s, "L1", "blocked, and all came that it waits for in others", id, 0);
+		sim_violate(s, "L1", "a task is blocked although all its dependencies are met", id, 0);
 	if (t->state != DTSS_TASK_DELAYED || (t->wait_ns && (!t->due_ns || t->due_ns >= now.mono_ns)))
 		return;
 	if (!t->not_before_ns || (!jumped && !s->wild && now.wall_ns > t->not_before_ns + REST_WALL_SLACK))
-		sim_violate(s, "S18", "a task is delayed beyond its time", id, 0);
+		sim_violate(s, "S18", "a task is still delayed after its start time", id, 0);
 }
 
 /* L4: nobody who could take it stands by. */
@@ -179,8 +179,8 @@ static void rest_ready(struct sim *s, uint64_t now)
 		for (n = 0; n < j->worker_count; n++)
 			if (judge_fits(&j->workers[n], &j->requirements[t->requirement]) &&
 			    judge_open(s, &j->workers[n], now, s->true_ns))
-				sim_violate(s, "L4", "a task waits, and a worker that fits it is idle", j->ready[i],
-					    j->workers[n].now.number);
+				sim_violate(s, "L4", "a task is waiting although a matching worker is idle",
+					    j->ready[i], j->workers[n].now.number);
 		SOMETIMES(s, SIM_PROBE_READY_AT_REST);
 	}
 }
@@ -197,7 +197,7 @@ static void rest_workers(struct sim *s, uint64_t now)
 		from = from > r->lead_ns ? from : r->lead_ns;
 		if (w->now.number && w->now.status == DTSS_WORKER_ONLINE && r->lead_ns &&
 		    now > from + s->judge.cfg.offline_ms * JUDGE_MS)
-			sim_violate(s, "S18", "a silent worker is still called online", w->now.number,
+			sim_violate(s, "S18", "an unresponsive worker is still marked online", w->now.number,
 				    (now - from) / JUDGE_MS);
 	}
 }
@@ -214,7 +214,8 @@ void judge_rest(struct sim *s, struct dtss_time now)
 	for (i = 0; i < j->list_count[JUDGE_WAITS]; i++)
 		rest_waits(s, j->waits[i], now);
 	if (j->quiet && j->strangers)
-		sim_violate(s, "S5", "a worker was not told to stop what is not its own", j->strangers, j->reign.count);
+		sim_violate(s, "S5", "a worker was not told to stop a superseded attempt", j->strangers,
+			    j->reign.count);
 	rest_ready(s, now.mono_ns);
 	rest_workers(s, now.mono_ns);
 	judge_key_rest(s, now.mono_ns);

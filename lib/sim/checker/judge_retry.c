@@ -51,21 +51,21 @@ void judge_retry_begins(struct sim *s, uint64_t id)
 
 	for (i = 0; job && i < job->parent_count; i++)
 		if (!judge_stands_for(j, job->parent_ids[i], t->after[i], t->when[i]))
-			sim_violate(s, "S14", "a task waits for another than who stands for its parent", id,
+			sim_violate(s, "S14", "a task does not depend on its dependency's current retry", id,
 				    t->after[i]);
 	if (job && job->sibling && j->tasks[t->after[i]].job != job->number + 1)
-		sim_violate(s, "S14", "a task waits for another than it was submitted with", id, t->after[i]);
+		sim_violate(s, "S14", "a task's dependencies differ from those submitted", id, t->after[i]);
 	if (job && job->sibling)
 		SOMETIMES(s, SIM_PROBE_SIBLING);
 	if (!t->retry_of)
 		return;
 	old = judge_task(s, t->retry_of);
 	if (t->retry_of >= id || old->state < DTSS_TASK_SUCCEEDED)
-		sim_violate(s, "S3", "a task was retried that has not ended", id, t->retry_of);
+		sim_violate(s, "S3", "an unfinished task was retried", id, t->retry_of);
 	if (old->successor)
 		sim_violate(s, "S2", "a task was retried twice", t->retry_of, id);
 	if (!old->retry_asked && !retry_follows_another(j, old))
-		sim_violate(s, "S3", "a task was retried that nobody retried", id, t->retry_of);
+		sim_violate(s, "S3", "a task was retried without a request", id, t->retry_of);
 	judge_task(s, id)->follows = retry_follows_another(j, old);
 	if (!old->retry_asked)
 		SOMETIMES(s, old->culprit_changed ? SIM_PROBE_FOLLOWED_ANOTHER : SIM_PROBE_FOLLOWED);
@@ -78,7 +78,7 @@ void judge_blamed_event(struct sim *s, const struct dtss_event *e)
 	struct judge_task *t = judge_task(s, e->task);
 
 	if (t->state != DTSS_TASK_SKIPPED || t->successor || !t->retired)
-		sim_violate(s, "S15", "somebody else is to blame for a task that was not skipped", e->task, t->state);
+		sim_violate(s, "S15", "the failed dependency of a task that is not skipped changed", e->task, t->state);
 	t->culprit_changed = 1;
 }
 
@@ -119,13 +119,13 @@ void judge_retry_settle(struct sim *s, const struct dtss_batch *b)
 		if (b->records[i].kind != DTSS_RECORD_TASK || (b->records[i].flags & DTSS_RECORD_DELETE))
 			continue;
 		if (t->said_successor != t->successor)
-			sim_violate(s, "S2", "the record of a task leads to another than its retry", id, t->successor);
+			sim_violate(s, "S2", "a task's record refers to the wrong retry", id, t->successor);
 		if (t->retry_of && j->tasks[t->retry_of].said_successor != id)
-			sim_violate(s, "S2", "the record of a task does not lead to its retry", t->retry_of, id);
+			sim_violate(s, "S2", "a task's record does not refer to its retry", t->retry_of, id);
 		if ((t->state == DTSS_TASK_SKIPPED) != (t->culprit != 0) ||
 		    (t->culprit && (j->tasks[t->culprit].state < DTSS_TASK_SUCCEEDED + !client_waits_otherwise(s) ||
 				    !retry_waited(s, id, t->culprit))))
-			sim_violate(s, "S15", "a task was not skipped because of that one", id, t->culprit);
+			sim_violate(s, "S15", "a task's record names the wrong failed dependency", id, t->culprit);
 	}
 }
 
@@ -172,7 +172,7 @@ void judge_retry_replied(struct sim *s, uint64_t id, const struct dtss_answer *a
 	if (!next || next == id)
 		sim_violate(s, "S1", "a retry was acknowledged before it was stored", id, a->u.retry.v);
 	else if (newer && newer <= task_count && !once)
-		sim_violate(s, "S2", "a retry was acknowledged that had been retried itself", a->u.retry.v, newer);
+		sim_violate(s, "S2", "a retry request returned a task that was already retried", a->u.retry.v, newer);
 	if (next && next <= task_count)
 		SOMETIMES(s, SIM_PROBE_RETRY_KNOWN);
 	if (next && j->tasks[next].retry_of != id)
@@ -188,5 +188,5 @@ void judge_retry_view(struct sim *s, uint32_t scheduler, uint64_t id, uint64_t t
 	if (dtss_node_answer_links(s->schedulers[scheduler].answered, 0, &links) != 0)
 		sim_violate(s, "S26", "a task is shown without its links", id, 0);
 	if (links.retried_by.v ? links.retried_by.v != t->successor : t->successor && t->successor <= task_count)
-		sim_violate(s, "S26", "a task is shown with another successor", id, links.retried_by.v);
+		sim_violate(s, "S26", "a task is shown with the wrong retry", id, links.retried_by.v);
 }

@@ -32,7 +32,7 @@ static void schedule_past_task(struct sim *s, struct judge_schedule *sch, uint64
 
 	SOMETIMES(s, SIM_PROBE_SLOT_PAST);
 	if (other != 0 && !judge_task(s, other)->removed)
-		sim_violate(s, "S17", "a slot that has a task got another by hand", id, other);
+		sim_violate(s, "S17", "a manual run duplicated the task of a scheduled time", id, other);
 	sch->past_task = id;
 }
 
@@ -44,7 +44,7 @@ void judge_schedule_task(struct sim *s, uint64_t id, const struct dtss_task_spec
 	char place[sizeof sch->slot];
 
 	if (slot == NULL || strlen(slot) >= sizeof sch->slot || (spec->name[1] != '0' && spec->name[1] != '1')) {
-		sim_violate(s, "S17", "a task of a schedule has no slot", id, 0);
+		sim_violate(s, "S17", "a scheduled task has no scheduled time", id, 0);
 		return;
 	}
 	sch = &s->judge.schedules[spec->name[1] - '0'];
@@ -114,7 +114,7 @@ static void schedule_read(struct sim *s, struct judge_schedule *sch, const struc
 	sch->now.queued = wire_get64(&in) != 0;
 	schedule_read_spans(&in, sch);
 	if (in.failed)
-		sim_violate(s, "S20", "the slots of a schedule cannot be decoded", 0, 0);
+		sim_violate(s, "S20", "a schedule's run history cannot be decoded", 0, 0);
 	if (skipped_for == DTSS_SLOT_REFUSED && sch->now.signals > sch->was.signals &&
 	    sch->now.signals - sch->was.signals == sch->now.skips - sch->was.skips)
 		sim_violate(s, "S17", "a full queue made a schedule miss a signal", sch->now.signal, 0);
@@ -198,24 +198,25 @@ static void schedule_settle(struct sim *s, uint32_t which)
 	slots = schedule_due(sch, every, told);
 	accounted = client_schedule_on_each(s, which) ? judge_each_accounts(s, slots, told) : slots == told;
 	if (sch->now.runs - sch->was.runs != sch->made + sch->by_hand)
-		sim_violate(s, "S17", "a schedule does not know of its tasks", which, sch->now.runs);
+		sim_violate(s, "S17", "a schedule's run count does not match its tasks", which, sch->now.runs);
 	if (sch->subscribes && sch->now.signal < s->judge.signals.removed)
-		sim_violate(s, "S17", "a signal left the store before a subscriber had it", which, sch->now.signal);
+		sim_violate(s, "S17", "a signal was deleted before a schedule had processed it", which,
+			    sch->now.signal);
 	if (sch->now.signal != sch->was.signal && !sch->edited && !sch->by_hand && sch->now.signals == sch->was.signals)
-		sim_violate(s, "S17", "a signal was neither followed nor skipped", which, sch->now.signal);
+		sim_violate(s, "S17", "a schedule neither ran nor skipped a signal", which, sch->now.signal);
 	if (sch->twice)
-		sim_violate(s, "S17", "a slot got a second task", sch->twice, which);
+		sim_violate(s, "S17", "a scheduled time got a second task", sch->twice, which);
 	judge_spans_check(s, which);
 	if (now < was && sch->was.clock_ns - now <= SCHEDULE_BACK_NS)
-		sim_violate(s, "S17", "a schedule went back", which, (uint64_t)(was - now));
+		sim_violate(s, "S17", "a schedule moved back in time", which, (uint64_t)(was - now));
 	if (now < was) {
 		sch->slot[0] = '\0';
 		sch->left_over = sch->now.queued != 0;
 	}
 	if (now >= was && sch->again)
-		sim_violate(s, "S17", "a slot ran twice, or after a later one", sch->again, which);
+		sim_violate(s, "S17", "a scheduled time ran twice or out of order", sch->again, which);
 	if (now >= was && !accounted && (slots < SCHEDULE_COUNT_MAX || told < SCHEDULE_COUNT_MAX))
-		sim_violate(s, "S17", "a slot was forgotten, or decided twice", slots, told);
+		sim_violate(s, "S17", "a scheduled time was missed or processed twice", slots, told);
 }
 
 /* The batch is over. */
@@ -283,7 +284,7 @@ void judge_schedule_rest(struct sim *s, struct dtss_time now)
 			sch->idle_ns = s->true_ns;
 		if (sch->was.live && sch->idle_ns && s->true_ns > sch->idle_ns + SCHEDULE_LOOKS_NS &&
 		    now.wall_ns > next + SIM_SPLAY_MS * INT64_C(1000000) + INT64_C(1000000000))
-			sim_violate(s, "S17", "it was time for a slot, and nothing was decided", i,
+			sim_violate(s, "S17", "a scheduled time passed without being run or skipped", i,
 				    (uint64_t)(now.wall_ns - next) / JUDGE_MS);
 	}
 }

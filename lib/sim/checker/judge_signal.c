@@ -61,7 +61,7 @@ void judge_signals_rest(struct sim *s)
 	for (i = 0; i < all->count; i++) {
 		SOMETIMES(s, SIM_PROBE_SIGNAL_OWED);
 		if (all->stored[i] <= followed)
-			sim_violate(s, "S17", "a signal was forgotten", all->stored[i], 0);
+			sim_violate(s, "S17", "a signal was dropped", all->stored[i], 0);
 	}
 }
 
@@ -72,7 +72,7 @@ void judge_hears(struct sim *s, uint64_t id)
 	if (!t->awaits || t->heard)
 		return;
 	if (id >= s->judge.heard_below)
-		sim_violate(s, "S14", "a task went on before the signal that it awaits", id, s->judge.heard_below);
+		sim_violate(s, "S14", "a task was unblocked before its signal arrived", id, s->judge.heard_below);
 	t->heard = 1;
 	SOMETIMES(s, SIM_PROBE_HEARD);
 }
@@ -82,7 +82,7 @@ void judge_heard_event(struct sim *s, const struct dtss_event *e)
 	const struct judge_task *t = judge_task(s, e->task);
 
 	if (!t->awaits || t->heard || t->state != e->from || e->from != e->to)
-		sim_violate(s, "S14", "a task heard what it does not await", e->task, t->state);
+		sim_violate(s, "S14", "a task received a signal that it does not wait for", e->task, t->state);
 	judge_hears(s, e->task);
 	SOMETIMES(s, SIM_PROBE_HEARD_EARLY);
 }

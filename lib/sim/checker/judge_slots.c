@@ -51,7 +51,7 @@ void judge_spans_check(struct sim *s, uint32_t which)
 		return;
 	for (i = 0; i < ran->count; i++)
 		if (!slot_has_run(s, which, ran->at[i].first_ns) || !slot_has_run(s, which, ran->at[i].last_ns))
-			sim_violate(s, "S17", "a schedule remembers a slot that never ran", which, i);
+			sim_violate(s, "S17", "a schedule records a run that never happened", which, i);
 }
 
 uint64_t judge_spans_count(const struct judge_spans *ran, int64_t every_ns, int64_t after_ns, int64_t until_ns)

@@ -30,7 +30,7 @@ static void spec_after(struct sim *s, uint64_t id, struct judge_task *t, const s
 		t->after[i] = spec->after[i].task.v;
 		t->when[i] = spec->after_when ? spec->after_when[i] : DTSS_AFTER_OK;
 		if (!t->after[i] || t->after[i] >= id)
-			sim_violate(s, "S15", "a task waits for one that came after it", id, t->after[i]);
+			sim_violate(s, "S15", "a task depends on a newer task", id, t->after[i]);
 		else
 			judge_task(s, t->after[i])->parent = 1;
 	}
@@ -78,7 +78,7 @@ void judge_spec_record(struct sim *s, const struct dtss_spec_record *r, uint32_t
 	else if (spec->name[0] == 'a')
 		judge_array_spec(s, id, spec);
 	else if (!client_submitted(s, t->job, t->asked_hash))
-		sim_violate(s, "S3", "a task that nobody submitted", id, t->job);
+		sim_violate(s, "S3", "a task exists that no client submitted", id, t->job);
 	judge_notice_asked(t, spec);
 	t->requirement = judge_requirement_intern(s, spec);
 	t->priority = spec->priority;

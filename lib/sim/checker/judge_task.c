@@ -28,19 +28,21 @@ static void task_later(struct sim *s, const struct judge_task *t, const struct d
 	int later = t->not_before_ns > e->wall_ns || (t->wait_ns && t->due_ns > now_ns) || t->array;
 
 	if (judge_missing(s, t))
-		sim_violate(s, "S14", "a task became ready before what it waits for in others", e->task, e->to);
+		sim_violate(s, "S14", "a task became ready before its dependencies were met", e->task, e->to);
 	if (judge_team_lives(s, t))
-		sim_violate(s, "S14", "the last of a group ran before all others had ended", e->task, t->team);
+		sim_violate(s, "S14", "a group's final task ran before all others had finished", e->task, t->team);
 	if (t->state == DTSS_TASK_BLOCKED && t->last)
 		SOMETIMES(s, SIM_PROBE_TEAM_LAST);
 	if (t->state == DTSS_TASK_BLOCKED)
 		judge_hears(s, e->task);
 	else if (t->awaits && !t->heard)
-		sim_violate(s, "S14", "a task became ready before the signal that it awaits", e->task, e->to);
+		sim_violate(s, "S14", "a task became ready before its signal arrived", e->task, e->to);
 	if (!now_ns || (t->wait_ns && !t->due_ns))
 		return;
 	if (later != (e->to == DTSS_TASK_DELAYED))
-		sim_violate(s, "S18", later ? "ready before its time" : "delayed without a reason", e->task, e->to);
+		sim_violate(s, "S18",
+			    later ? "a task became ready before its start time" : "a task was delayed without a reason",
+			    e->task, e->to);
 }
 
 static void task_begins(struct sim *s, struct judge_task *t, const struct dtss_event *e)
@@ -49,7 +51,7 @@ static void task_begins(struct sim *s, struct judge_task *t, const struct dtss_e
 	uint32_t to = DTSS_TASK_READY;
 
 	if ((e->task != j->task_count + 1 && (!t->array_of || t->retry_of)) || !t->spec_seen)
-		sim_violate(s, "S3", "a task out of nothing", e->task, j->task_count);
+		sim_violate(s, "S3", "a new task has an unexpected ID or no specification", e->task, j->task_count);
 	if (!t->array_of || t->retry_of)
 		j->task_count += 1 + judge_array_span(s, e->task);
 	if (t->array_of)
@@ -85,7 +87,7 @@ static void task_begins(struct sim *s, struct judge_task *t, const struct dtss_e
 static void task_expires(struct sim *s, const struct judge_task *t, const struct dtss_event *e)
 {
 	if (!t->deadline_ms || t->started_wall || e->cause != DTSS_CAUSE_DEADLINE)
-		sim_violate(s, "S18", "a task expired that has no deadline any more", e->task, e->cause);
+		sim_violate(s, "S18", "a task expired without an active start deadline", e->task, e->cause);
 	else if (s->judge.event_ns && t->deadline_ns && s->judge.event_ns < t->deadline_ns)
 		sim_violate(s, "S18", "a task expired before its deadline", e->task,
 			    (t->deadline_ns - s->judge.event_ns) / JUDGE_MS);
@@ -126,7 +128,7 @@ static void task_skipped(struct sim *s, const struct judge_task *t, const struct
 	uint32_t i;
 
 	if (!judge_doomed(s, t) && !judge_unsure(s, t))
-		sim_violate(s, "S15", "skipped, and all that it waits for in others may still come", e->task, 0);
+		sim_violate(s, "S15", "a task was skipped although its dependencies can still be met", e->task, 0);
 	SOMETIMES(s, t->state == DTSS_TASK_HELD ? SIM_PROBE_SKIPPED_HELD : SIM_PROBE_SKIPPED);
 	for (i = 0; i < t->after_count; i++) {
 		if (judge_task(s, t->after[i])->state == DTSS_TASK_SKIPPED)
@@ -142,7 +144,7 @@ static void task_waits_on(struct sim *s, struct judge_task *t, const struct dtss
 	switch (e->to) {
 	case DTSS_TASK_HELD:
 		if (!t->hold_asked)
-			sim_violate(s, "S3", "a task was held that nobody held", e->task, 0);
+			sim_violate(s, "S3", "a task was held without a request", e->task, 0);
 		SOMETIMES(s, t->lost_last                  ? SIM_PROBE_HELD_AFTER_LOSS :
 			     t->state == DTSS_TASK_BLOCKED ? SIM_PROBE_HELD_BLOCKED :
 			     t->state == DTSS_TASK_DELAYED ? SIM_PROBE_HELD_DELAYED :
@@ -150,7 +152,7 @@ static void task_waits_on(struct sim *s, struct judge_task *t, const struct dtss
 		break;
 	case DTSS_TASK_CANCELLED:
 		if (!t->cancel_asked)
-			sim_violate(s, "S3", "a task was cancelled that nobody cancelled", e->task, 0);
+			sim_violate(s, "S3", "a task was cancelled without a request", e->task, 0);
 		SOMETIMES(s, SIM_PROBE_CANCEL_BLOCKED + t->state - DTSS_TASK_BLOCKED);
 		break;
 	case DTSS_TASK_SKIPPED:
@@ -167,13 +169,13 @@ static void task_waits_on(struct sim *s, struct judge_task *t, const struct dtss
 		break;
 	case DTSS_TASK_BLOCKED:
 		if (!t->after_count && !t->awaits && !t->singleton && !t->last)
-			sim_violate(s, "S15", "blocked, and it waits for nothing", e->task, 0);
+			sim_violate(s, "S15", "a task is blocked but waits for nothing", e->task, 0);
 		if (!t->release_asked)
-			sim_violate(s, "S9", "a held task was let go", e->task, e->to);
+			sim_violate(s, "S9", "a held task was released without a request", e->task, e->to);
 		break;
 	default:
 		if (t->state == DTSS_TASK_HELD && !t->release_asked)
-			sim_violate(s, "S9", "a held task was let go", e->task, e->to);
+			sim_violate(s, "S9", "a held task was released without a request", e->task, e->to);
 		if (t->state == DTSS_TASK_DELAYED)
 			task_wakes(s, t, e);
 		else
@@ -186,17 +188,18 @@ static void task_runs_on(struct sim *s, struct judge_task *t, const struct dtss_
 	struct judge_fence *f = judge_fence(s, t->fence);
 
 	if (e->fence != t->fence || e->attempt != t->attempts)
-		sim_violate(s, "S5", "a transition by another attempt than the last", e->task, e->fence);
+		sim_violate(s, "S5", "an attempt other than the last changed a task's state", e->task, e->fence);
 	if (e->to == DTSS_TASK_RUNNING) {
 		if (f && !f->started_reported)
-			sim_violate(s, "S5", "running, and its worker never said so", e->task, e->fence);
+			sim_violate(s, "S5", "a task is running, but its worker never reported the start", e->task,
+				    e->fence);
 		t->live = DTSS_ATTEMPT_RUNNING;
 		t->phase_ns = s->judge.silence_ns;
 		if (!t->started_wall)
 			t->started_wall = e->wall_ns;
 	} else if (e->to == DTSS_TASK_CANCELLED) {
 		if (!t->cancel_asked)
-			sim_violate(s, "S3", "a task was cancelled that nobody cancelled", e->task, 0);
+			sim_violate(s, "S3", "a task was cancelled without a request", e->task, 0);
 		SOMETIMES(s, t->live == DTSS_ATTEMPT_LEASED ? SIM_PROBE_CANCEL_LEASED : SIM_PROBE_CANCEL_RUNNING);
 		t->live = DTSS_ATTEMPT_STOPPING;
 		t->live_seq = e->seq;
@@ -244,14 +247,14 @@ void judge_task_event(struct sim *s, const struct dtss_event *e)
 	struct judge_task *t = judge_task(s, e->task);
 
 	if (e->from != t->state)
-		sim_violate(s, "S19", "an event does not follow the one before", e->task, e->from);
+		sim_violate(s, "S19", "a task's event does not continue from its previous state", e->task, e->from);
 	if (t->state >= DTSS_TASK_SUCCEEDED || t->retired)
-		sim_violate(s, "S10", "an edge leaves a terminal state", e->task, e->to);
+		sim_violate(s, "S10", "a task left a terminal state", e->task, e->to);
 	else if (e->to >= DTSS_TASK_STATES || !(judge_edges[t->state] & TO(e->to)))
-		sim_violate(s, "S9", "not an edge of the table", e->from, e->to);
+		sim_violate(s, "S9", "a task made an illegal state transition", e->from, e->to);
 	else if ((t->state == DTSS_TASK_DELAYED && e->to == DTSS_TASK_RUNNING) !=
 		 (t->array && !t->live && e->to == DTSS_TASK_RUNNING))
-		sim_violate(s, "S9", "only an array runs without a worker", e->task, e->to);
+		sim_violate(s, "S9", "a task that is not an array is running without a worker", e->task, e->to);
 	if (s->violation.id)
 		return;
 	if (t->state == DTSS_TASK_NEW)
@@ -285,7 +288,7 @@ void judge_retired_event(struct sim *s, const struct dtss_event *e)
 	struct judge_task *t = judge_task(s, e->task);
 
 	if (t->retired || t->state < DTSS_TASK_SUCCEEDED || t->live || e->from != t->state || e->to != t->state)
-		sim_violate(s, "S10", "a task left that has not ended", e->task, e->to);
+		sim_violate(s, "S10", "an unfinished task was evicted from the engine", e->task, e->to);
 	t->retired = 1;
 	if (s->judge.batches != t->ended_batch)
 		SOMETIMES(s, SIM_PROBE_RETIRED_LATER);
@@ -296,9 +299,9 @@ void judge_removed_event(struct sim *s, const struct dtss_event *e)
 	struct judge_task *t = judge_task(s, e->task);
 
 	if (!t->retired || t->removed || e->from != t->state)
-		sim_violate(s, "S10", "a task was removed that has not ended, or is gone", e->task, e->from);
+		sim_violate(s, "S10", "an unfinished or already removed task was removed", e->task, e->from);
 	if (!t->remove_asked)
-		sim_violate(s, "S3", "a task was removed that nobody removed", e->task, 0);
+		sim_violate(s, "S3", "a task was removed without a request", e->task, 0);
 	t->removed = 1;
 	SOMETIMES(s, SIM_PROBE_REMOVED);
 }

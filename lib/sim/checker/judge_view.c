@@ -32,13 +32,13 @@ void judge_view_task(struct sim *s, const struct dtss_task_view *v, uint64_t sin
 		sim_violate(s, "S26", "a task is shown in a state that it was not in", v->id.v, v->state);
 	if (v->spec->priority != t->priority || v->spec->after_count != t->after_count ||
 	    strcmp(v->spec->queue, t->queue) != 0 || v->retry_of.v != t->retry_of)
-		sim_violate(s, "S26", "a task is shown with another specification", v->id.v, 0);
+		sim_violate(s, "S26", "a task is shown with the wrong specification", v->id.v, 0);
 	if (!rest || t->past[(t->past_count - 1) % JUDGE_PAST_MAX].seq > since_seq)
 		return;
 	if (v->failed_count != t->failed || v->lost_count != t->lost || v->attempt_count != t->attempts)
-		sim_violate(s, "S26", "the counts of a task are shown wrong", v->id.v, v->failed_count);
+		sim_violate(s, "S26", "a task's reported counters are wrong", v->id.v, v->failed_count);
 	if (t->state == DTSS_TASK_CANCELLED && t->live && !v->stopping)
-		sim_violate(s, "S26", "an attempt is being stopped, and that is not shown", v->id.v, 0);
+		sim_violate(s, "S26", "a stopping attempt is not shown as stopping", v->id.v, 0);
 }
 
 void judge_view_stats(struct sim *s, const struct dtss_stats *stats)
@@ -52,18 +52,19 @@ void judge_view_stats(struct sim *s, const struct dtss_stats *stats)
 			live[j->tasks[id].state]++;
 	for (i = DTSS_TASK_BLOCKED; i < DTSS_TASK_SUCCEEDED; i++)
 		if (stats->live[i] != live[i])
-			sim_violate(s, "S23", "tasks by state are counted wrong", i, stats->live[i]);
+			sim_violate(s, "S23", "the reported task counts by state are wrong", i, stats->live[i]);
 	for (i = 0; i < DTSS_TASK_STATES; i++)
 		if (stats->totals[i] != j->totals[i])
-			sim_violate(s, "S23", "totals are shown wrong", i, stats->totals[i]);
+			sim_violate(s, "S23", "the reported totals are wrong", i, stats->totals[i]);
 	if (stats->grants != j->grants || stats->retries != j->retries || stats->losses != j->losses)
-		sim_violate(s, "S23", "grants, retries or losses are shown wrong", stats->grants, j->grants);
+		sim_violate(s, "S23", "the reported counts of leases, retries or losses are wrong", stats->grants,
+			    j->grants);
 	for (i = 0; i < j->worker_count; i++)
 		workers += j->workers[i].now.number != 0;
 	for (i = 0; i < DTSS_WORKER_STATUSES; i++)
 		workers -= stats->workers[i];
 	if (workers)
-		sim_violate(s, "S23", "workers are counted wrong", workers, 0);
+		sim_violate(s, "S23", "the reported worker counts are wrong", workers, 0);
 	SOMETIMES(s, SIM_PROBE_STATS_AT_REST);
 }
 
@@ -82,9 +83,9 @@ void judge_view_workers(struct sim *s, const struct dtss_answer *a, int rest)
 		if (v->number != w->now.number || v->incarnation != w->now.incarnation ||
 		    v->max_tasks != w->now.max_tasks || !v->draining != !w->now.draining ||
 		    !v->cordoned != !w->now.cordoned)
-			sim_violate(s, "S26", "a worker is shown other than it is stored", v->number, w->now.number);
+			sim_violate(s, "S26", "a reported worker differs from its record", v->number, w->now.number);
 		if (v->leased != w->leased)
-			sim_violate(s, "S23", "the leases of a worker are counted wrong", v->leased, w->leased);
+			sim_violate(s, "S23", "a worker's reported lease count is wrong", v->leased, w->leased);
 		SOMETIMES(s, SIM_PROBE_WORKERS_AT_REST);
 	}
 }

@@ -34,7 +34,7 @@ static void watch_batch(struct sim *s, const struct dtss_batch *b)
 		if (b->events[i].seq <= j->watched_seq)
 			continue;
 		if (b->events[i].seq != j->watched_seq + 1)
-			sim_violate(s, "S19", "who watches misses an event", b->events[i].seq, j->watched_seq);
+			sim_violate(s, "S19", "an event watcher missed an event", b->events[i].seq, j->watched_seq);
 		j->watched_seq = b->events[i].seq;
 		j->watched_sum = watch_add(j->watched_sum, &b->events[i]);
 	}
@@ -60,7 +60,7 @@ void judge_watch(struct sim *s)
 	if (s->violation.id)
 		return;
 	if (error != DTSS_E_AGAIN || j->watched_seq != j->last_seq)
-		sim_violate(s, "S19", "who watches does not get to the end", j->watched_seq, j->last_seq);
+		sim_violate(s, "S19", "an event watcher did not reach the last event", j->watched_seq, j->last_seq);
 	else if (j->watched_sum != j->committed_sum)
-		sim_violate(s, "S19", "who watches sees other events than were committed", j->watched_seq, 0);
+		sim_violate(s, "S19", "an event watcher saw events that were not committed", j->watched_seq, 0);
 }

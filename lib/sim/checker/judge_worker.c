@@ -84,7 +84,7 @@ static void worker_offline(struct sim *s, const struct judge_worker *w)
 	SOMETIMES(s, w->leased ? SIM_PROBE_OFFLINE_WITH_WORK : SIM_PROBE_OFFLINE);
 	if (now && r->lead_ns && h->last_true_ns <= s->judge.event_true &&
 	    now < from + s->judge.cfg.offline_ms * JUDGE_MS)
-		sim_violate(s, "S18", "a worker was called offline too early", w->now.number, (now - from) / JUDGE_MS);
+		sim_violate(s, "S18", "a worker was marked offline too early", w->now.number, (now - from) / JUDGE_MS);
 }
 
 /* What the leader had heard from it is gone too: an older heartbeat that comes late is taken for news of a new worker. Only
@@ -96,7 +96,7 @@ static void worker_forgotten(struct sim *s, struct judge_worker *w, const struct
 	uint32_t status = w->changes > 1 ? e->from : w->now.status;
 
 	if (w->leased || status != DTSS_WORKER_OFFLINE || w->now.draining || w->now.cordoned)
-		sim_violate(s, "S23", "a worker was forgotten that is still needed", w->now.number, w->leased);
+		sim_violate(s, "S23", "a worker was dropped while it was still needed", w->now.number, w->leased);
 	SOMETIMES(s, SIM_PROBE_WORKER_FORGOTTEN);
 	memset(&w->now, 0, sizeof w->now);
 	w->given = 0; /* when it comes back it is new: nobody there remembers its turns */
@@ -143,7 +143,7 @@ void judge_worker_event(struct sim *s, const struct dtss_event *e)
 	int fresh;
 
 	if (!w || !w->next.number) {
-		sim_violate(s, "S20", "a worker changed without its record", e->worker, e->seq);
+		sim_violate(s, "S20", "a worker changed, but its record was not written", e->worker, e->seq);
 		return;
 	}
 	if (w->next.number != e->worker) {
@@ -152,11 +152,11 @@ void judge_worker_event(struct sim *s, const struct dtss_event *e)
 	}
 	fresh = w->now.number != e->worker;
 	if (fresh && e->worker <= s->judge.last_number)
-		sim_violate(s, "S3", "the number of a worker was used again", e->worker, s->judge.last_number);
+		sim_violate(s, "S3", "a worker number was reused", e->worker, s->judge.last_number);
 	if (!fresh && w->next.incarnation < w->now.incarnation)
-		sim_violate(s, "S13", "an older incarnation took over", e->worker, w->next.incarnation);
+		sim_violate(s, "S13", "an older worker process replaced a newer one", e->worker, w->next.incarnation);
 	if ((w->next.draining && !w->drain_asked) || (w->next.cordoned && !w->cordon_asked))
-		sim_violate(s, "S3", "a worker was drained that nobody drained", e->worker, 0);
+		sim_violate(s, "S3", "a worker was drained without a request", e->worker, 0);
 	if (fresh)
 		s->judge.last_number = e->worker;
 	if (!e->to) {
@@ -174,5 +174,5 @@ void judge_worker_event(struct sim *s, const struct dtss_event *e)
 		w->most_tasks = w->next.max_tasks;
 	w->now = w->next;
 	if (w->changes == 1 && (w->now.status == DTSS_WORKER_OFFLINE) != (e->to == DTSS_WORKER_OFFLINE))
-		sim_violate(s, "S20", "the record of a worker is not what its event says", e->worker, e->to);
+		sim_violate(s, "S20", "a worker's record does not match its event", e->worker, e->to);
 }

@@ -68,7 +68,7 @@ static int deliver_invalid(struct sim *s, uint32_t scheduler, const struct sim_j
 	error = dtss_node_request(s->schedulers[scheduler].node, clock_now(s, SIM_PLACE_SCHEDULERS + scheduler), r);
 	/* it may find just then that it no longer leads */
 	if (sched && dtss_node_sched(s->schedulers[scheduler].node) == sched && dtss_sched_digest_all(sched) != before)
-		sim_violate(s, "S25", "a request that was refused left a trace", kind, job->number);
+		sim_violate(s, "S25", "a refused request changed the scheduler's state", kind, job->number);
 	return error;
 }
 

@@ -99,7 +99,8 @@ static void other_listed(struct sim *s, struct sim_listing *l)
 		if (t->array_of || t->state == DTSS_TASK_NEW)
 			continue; /* an index may have begun meanwhile, and not each number is one */
 		if (!t->remove_asked && wanted != (int)(l->seen[id / 64] >> id % 64 & 1))
-			sim_violate(s, "S26", "a list misses a task, or has one that was not asked for", id, l->queue);
+			sim_violate(s, "S26", "a task list omits a task or includes one that does not match", id,
+				    l->queue);
 	}
 	SOMETIMES(s, SIM_PROBE_LIST_COMPLETE);
 	if (s->judge.task_count > l->from)
@@ -116,12 +117,12 @@ static void other_page(struct sim *s, struct sim_listing *l, const struct sim_re
 
 		DTSS_ASSERT(id < 64 * sizeof l->seen / sizeof *l->seen);
 		if (id <= l->after || l->seen[id / 64] & bit)
-			sim_violate(s, "S26", "a list gives a task twice, or out of order", id, l->after);
+			sim_violate(s, "S26", "a task list has a duplicate or is out of order", id, l->after);
 		l->seen[id / 64] |= bit;
 		l->after = id;
 	}
 	if (reply->next && reply->next < l->after)
-		sim_violate(s, "S26", "a cursor goes back", reply->next, l->after);
+		sim_violate(s, "S26", "a list cursor moved backward", reply->next, l->after);
 	l->after = reply->next;
 	if (!reply->next)
 		other_listed(s, l);

@@ -170,7 +170,7 @@ void journal_settle(struct sim *s)
 	DTSS_ASSERT(journal_frame(s, d->synced) == d->journal_len - d->synced);
 	error = journal_apply(s, d->journal + d->synced, 0);
 	if (error)
-		sim_violate(s, "S1", "a write that was begun cannot be read", (uint64_t)-error, 0);
+		sim_violate(s, "S1", "an unsynced write cannot be read", (uint64_t)-error, 0);
 	d->synced = d->journal_len;
 }
 
@@ -206,7 +206,7 @@ static void journal_replay(struct sim *s)
 		int error = journal_apply(s, d->journal + at, at < d->synced);
 
 		if (error)
-			sim_violate(s, "S1", "what was synced cannot be read", at, (uint64_t)-error);
+			sim_violate(s, "S1", "synced data cannot be read", at, (uint64_t)-error);
 		at += len;
 	}
 	if (at < d->journal_len)
@@ -214,7 +214,7 @@ static void journal_replay(struct sim *s)
 	else if (at > d->synced)
 		SOMETIMES(s, SIM_PROBE_POWER_KEPT);
 	if (at < d->synced)
-		sim_violate(s, "S1", "what was synced is damaged", at, d->synced);
+		sim_violate(s, "S1", "synced data is corrupt", at, d->synced);
 	d->journal_len = at;
 	d->synced = at;
 }
