@@ -205,7 +205,8 @@ def test_a_timeout_ends_the_process_and_needs_one(place):
         try: jobs[0].result()
         except dtss.Failed as error: print(error)
     """).splitlines()
-    assert said == ["endless.endless has a timeout: only a process can be stopped, so work(processes=...) is needed",
+    assert said == ["endless.endless has a timeout, and a thread cannot be stopped; "
+                    "use work(processes=N) or --processes N",
                     "2", "job 1 failed: timeout"]
 
 
@@ -321,7 +322,7 @@ def test_a_task_may_fork(place):
 
 
 def test_memory_is_not_shared_with_a_child(place):
-    assert "open a file" in place.run("""
+    assert "cannot be used after a fork; pass a file path" in place.run("""
         m = dtss.open()
         task = m.task(name="t")(lambda: 1)
         task.submit()
