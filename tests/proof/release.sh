@@ -98,7 +98,18 @@ upgrade() { # PROGRAMS of the release
 	upgrades=$((upgrades + 1))
 }
 
-$MAKE -s --no-print-directory BUILD="$BUILD" CC="$CC" all || exit 1
+# The C++, Go and Python programs of a release, built with the wrappers of one version, use the scheduler of the other.
+wrappers() ( # RELEASE_DIR, then SOURCE and BUILD of the wrappers, then PROGRAMS of the scheduler
+	source=$2 stage=$3/stage python=$3/python build=$4 code=0
+	# shellcheck source=tests/release/common.sh
+	. tests/release/common.sh
+	for file in "$1"/program.cpp "$1"/program.go "$1"/program.py; do
+		[ ! -e "$file" ] || output_of "$file" "$stage/include" | diff "$(expected_of "$file")" - || code=1
+	done
+	exit $code
+)
+
+$MAKE -s --no-print-directory BUILD="$BUILD" CC="$CC" all stage python || exit 1
 for release in tests/release/[0-9]*; do
 	version=${release##*/}
 	mkdir "$dir/$version"
@@ -113,6 +124,13 @@ for release in tests/release/[0-9]*; do
 	done
 	what="upgrade from $version"
 	upgrade "$old"
+	[ -e "$release/program.py" ] || continue # 0.1.0 has no wrappers
+	$MAKE -s --no-print-directory -C "$dir/$version" BUILD=build CC="$CC" stage python || exit 1
+	what="wrappers of $version, scheduler of today"
+	wrappers "$PWD/$release" "$dir/$version" "$old" "$today" || wrong 'the output differs'
+	what="wrappers of today, scheduler of $version"
+	wrappers "$PWD/$release" "$PWD" "$today" "$old" || wrong 'the output differs'
+	mixtures=$((mixtures + 2))
 done
 [ $bad = 0 ] || tail -n 5 "$dir"/*.log
 echo "release releases=$releases mixtures=$mixtures upgrades=$upgrades violations=$bad"

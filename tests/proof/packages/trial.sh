@@ -26,7 +26,7 @@ alone() {
 	dtss up >/dev/null || wrong 'dtss up fails'
 	expect 'a first command' hello "$(dtss run -- echo hello)"
 	dtss down >/dev/null || wrong 'dtss down fails'
-	man dtss | grep -q 'run commands on the workers' || wrong 'man dtss shows nothing'
+	man dtss | grep -q 'submit, inspect and control tasks' || wrong 'man dtss shows nothing'
 }
 
 units() {
