@@ -75,7 +75,7 @@ START_TEST(a_value_comes_again)
 	task("",
 	     "dtss step --keep big -- head -c 4097 /dev/zero | wc -c; dtss step --keep full -- head -c 4096 /dev/zero | wc -c");
 	ck_assert_str_eq(run.out, "4097\n4096\n");
-	ck_assert_ptr_nonnull(strstr(run.err, "more than 4096 bytes"));
+	ck_assert_ptr_nonnull(strstr(run.err, "exceeds the --keep limit of 4096 bytes"));
 }
 END_TEST
 

@@ -35,7 +35,8 @@ START_TEST(an_agent_of_root_runs_tasks_as_those_that_it_accepts)
 	cli_shell(&c, &run, "dtss run -n id -un; dtss run -n --user nobody id -un; dtss run -n --user bin id -un");
 	ck_assert_str_eq(run.out, "nobody\nnobody\nbin\n");
 	cli_shell(&c, &run, "dtss why $(dtss submit --user games true); dtss why $(dtss submit --user root true)");
-	ck_assert_str_eq(run.out, "no agent runs tasks as user \"games\"\nno agent runs tasks as user \"root\"\n");
+	ck_assert_str_eq(run.out,
+			 "no agent can run tasks as user \"games\"\nno agent can run tasks as user \"root\"\n");
 	cli_shell(&c, &run, "dtss workers --json | grep -o '\"users\": *\\[[^]]*\\]' | tr -d ' '");
 	ck_assert_str_eq(run.out, "\"users\":[\"bin\",\"daemon\",\"nobody\"]\n");
 	close_all();
@@ -51,7 +52,7 @@ START_TEST(an_agent_of_somebody_else_accepts_its_own_user_alone)
 	(void)cluster_agent(&c, CLUSTER_NOBODY, "one", NULL);
 	cluster_agent_online(&c, "one");
 	cli_shell(&c, &run, "dtss run -n --user nobody id -un; id=$(dtss submit --user root id -un); dtss why $id");
-	ck_assert_str_eq(run.out, "nobody\nno agent runs tasks as user \"root\"\n");
+	ck_assert_str_eq(run.out, "nobody\nno agent can run tasks as user \"root\"\n");
 	(void)cluster_agent(&c, CLUSTER_SAME, "two", NULL);
 	cli_shell(&c, &run, "dtss wait 2 && dtss logs 2");
 	ck_assert_str_eq(run.out, "root\n");

@@ -37,7 +37,7 @@ START_TEST(a_failure_is_cleaned_up_and_a_start_is_enough)
 		"n=$(dtss submit --after $a -- echo never); dtss wait $c; dtss logs $c; dtss why $n;"
 		"r=$(dtss submit -- sh -c 'until [ -e go ]; do sleep 0.01; done'); s=$(dtss submit --cwd . --after started:$r -- touch go);"
 		"dtss submit --cwd . --after any:$r --wait -- true");
-	ck_assert_ptr_nonnull(strstr(run.out, "cleaned\nit has ended: skipped, because task 1 failed\n"));
+	ck_assert_ptr_nonnull(strstr(run.out, "cleaned\nthe task has ended: skipped, because task 1 failed\n"));
 	ck_assert_int_eq(run.status, 0);
 }
 END_TEST
@@ -50,7 +50,7 @@ START_TEST(why_says_what_each_waits_for)
 		"dtss why $(dtss submit --after notok:$a -- true);"
 		"dtss why $(dtss submit --after $a --after started:$b -- true); dtss release $a; dtss wait $a; dtss why 3");
 	ck_assert_str_eq(run.out, "waits for task 1 to fail\nwaits for 2 tasks: 1 to succeed, 2 to start\n"
-				  "it has ended: skipped, because task 1 succeeded\n");
+				  "the task has ended: skipped, because task 1 succeeded\n");
 	cli(&c, &run, "submit", "--after", "maybe:1", "--", "true", NULL);
 	ck_assert_ptr_nonnull(strstr(run.err, "--after: expected ok, any, notok, except, started or each before"));
 }
@@ -62,7 +62,7 @@ START_TEST(one_runs_at_a_time)
 		  "for i in 1 2 3; do dtss submit --name b --singleton --cwd . -- sh -c 'mkdir one && rmdir one'; done;"
 		  "dtss wait --name b; dtss submit --singleton -- true");
 	ck_assert_str_eq(run.out, "1\n2\n3\n");
-	ck_assert_ptr_nonnull(strstr(run.err, "singleton: expected a name, too"));
+	ck_assert_ptr_nonnull(strstr(run.err, "singleton: expected the task to have a name"));
 	cli_shell(&c, &run,
 		  "dtss schedule add --cron '0 0 1 1 *' --name yearly --singleton -- true"); /* they have its name */
 	ck_assert_int_eq(run.status, 0);
@@ -129,20 +129,21 @@ static const struct {
 	const char *body, *error;
 } wrong[] = {
 	{ "[{\"name\":\"a\",\"argv\":[\"a\"],\"after\":[\"b\"]},{\"name\":\"b\",\"argv\":[\"b\"],\"after\":[\"a\"]}]",
-	  "[0].after: dependency cycle: a -> b -> a" },
+	  "[0].after: expected no cycle, found a -> b -> a" },
 	{ "[{\"name\":\"extract\",\"argv\":[\"a\"]},{\"argv\":[\"b\"],\"after\":[\"ok:extrct\"]}]",
-	  "[1].after[0]: expected the name of a task of this array, not \"extrct\" (did you mean \"extract\"?)" },
+	  "[1].after[0]: expected the name of a task in this request, not \"extrct\" (did you mean \"extract\"?)" },
 	{ "[{\"name\":\"a\",\"argv\":[\"a\"]},{\"name\":\"a\",\"argv\":[\"b\"]},{\"argv\":[\"c\"],\"after\":[\"a\"]}]",
-	  "[2].after[0]: expected the name of one task: several are called \"a\"" },
+	  "[2].after[0]: expected a unique task name, but several tasks are named \"a\"" },
 	{ "{\"argv\":[\"a\"],\"after\":[\"b\"]}",
-	  "after[0]: expected the id of a task, such as 12 or \"notok:12\"; names are for tasks of the same array, not "
+	  "after[0]: expected a task ID such as 12 or \"notok:12\"; a name can only refer to a task in the same JSON array, not "
 	  "\"b\"" },
 	{ "{\"argv\":[\"a\"],\"after\":[{\"task\":1,\"when\":\"later\"}]}",
 	  "after[0].when: expected one of: ok, any, notok, except, started, each, not \"later\"" },
 	{ "{\"argv\":[\"a\"],\"after\":[{\"when\":\"ok\"}]}", "after[0].task: expected an integer above 0" },
-	{ "{\"argv\":[\"a\"],\"after\":[1],\"after_when\":[]}", "after_when: expected a word for each task in after" },
+	{ "{\"argv\":[\"a\"],\"after\":[1],\"after_when\":[]}",
+	  "after_when: expected one condition for each task in after" },
 	{ "{\"argv\":[\"a\"],\"after\":[\"any:1\"],\"after_when\":[\"ok\"]}",
-	  "after_when: expected nothing, since after says it" },
+	  "after_when: expected no after_when, because after already contains conditions" },
 };
 
 START_TEST(what_is_wrong_is_named)

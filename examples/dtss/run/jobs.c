@@ -231,7 +231,7 @@ int jobs_read(struct cli *cli, struct jobs *jobs, char *text, size_t len)
 	*jobs = (struct jobs){ json_array(), json_array() };
 	rc = cli->lines ? read_commands(cli, jobs, text) : read_values(jobs, text, len);
 	if (rc == 0 && json_array_size(jobs->tasks) == 0) {
-		say("%s: %s contains no tasks", option, path);
+		say("%s: no tasks found in %s", option, path);
 		rc = -1;
 	}
 	return rc == 0 ? check_tasks(cli, jobs) : rc;

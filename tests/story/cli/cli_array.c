@@ -28,9 +28,10 @@ START_TEST(an_array_is_one_task_whose_indices_have_a_second_name)
 	cli_shell(&c, &run,
 		  "touch ok; dtss retry 1; dtss wait 8; dtss ls --array 8 --columns id,state; dtss logs '8[3]'; "
 		  "dtss why 8; dtss logs '1[4]'; dtss submit --array 3-1 -- true; dtss run --array 1 -- true");
-	ck_assert_str_eq(run.out, "8\n12\tsucceeded\n3 of 3\nit has ended: succeeded; of its 1 index, 1 succeeded\n");
+	ck_assert_str_eq(run.out,
+			 "8\n12\tsucceeded\n3 of 3\nthe task has ended: succeeded; array of 1 index: 1 succeeded\n");
 	ck_assert_ptr_nonnull(strstr(run.err, "dtss: 1[4]: there is no such index"));
-	ck_assert_ptr_nonnull(strstr(run.err, "dtss: array: expected indices that grow"));
+	ck_assert_ptr_nonnull(strstr(run.err, "dtss: array: expected ascending indices"));
 	ck_assert_ptr_nonnull(strstr(run.err, "dtss run: unknown option --array"));
 	cli_shell(&c, &run, "dtss rm 1; dtss ls --indices --columns id");
 	ck_assert_str_eq(run.out, "8\n12\n");
@@ -63,7 +64,7 @@ START_TEST(each_index_of_one_follows_that_of_another_whoever_dies)
 	cli_shell(&c, &run,
 		  "dtss submit --hold --array 0-3 -- sh -c 'test $DTSS_ARRAY_INDEX != 2'; "
 		  "dtss submit --array 0-3 --after each:1 -- sh -c 'echo $DTSS_ARRAY_INDEX'; dtss why 6");
-	ck_assert_str_eq(run.out, "1\n6\nof its 4 indices, 0 succeeded, 4 are to begin\n");
+	ck_assert_str_eq(run.out, "1\n6\narray of 4 indices: 0 succeeded, 4 not started yet\n");
 	cluster_scheduler_kill(&c);
 	cluster_scheduler_start(&c);
 	cli_shell(&c, &run, "dtss release 1; dtss wait 6; dtss ls --array 6 --columns state; dtss logs '6[3]'");
@@ -74,7 +75,7 @@ START_TEST(each_index_of_one_follows_that_of_another_whoever_dies)
 		  "dtss submit --after '6[4]' -- true; dtss submit --after '6[]' -- true");
 	ck_assert_str_eq(run.out, "both\n");
 	ck_assert_ptr_nonnull(strstr(run.err, "dtss: 6[4]: there is no such index"));
-	ck_assert_ptr_nonnull(strstr(run.err, "dtss submit: --after: expected the id of a task"));
+	ck_assert_ptr_nonnull(strstr(run.err, "dtss submit: --after: expected a task ID"));
 	close_all();
 }
 END_TEST
@@ -128,7 +129,7 @@ START_TEST(commands_that_read_tasks_take_filters)
 		"dtss why --array 1 --state failed | grep -c failed; dtss logs --name none; echo $?; "
 		"dtss logs --group h; echo $?; dtss logs --group g 1; echo $?; dtss logs 1");
 	ck_assert_str_eq(run.out, "1\ni1\ni2\ni3\ni2\n3\n1\n0\n1\n2\n");
-	ck_assert_ptr_nonnull(strstr(run.err, "there is no group h"));
+	ck_assert_ptr_nonnull(strstr(run.err, "group h does not exist"));
 	ck_assert_ptr_nonnull(strstr(run.err, "task 1 is an array; use dtss logs --array 1 to print"));
 	close_all();
 }

@@ -23,7 +23,7 @@ START_TEST(a_backfill_leaves_out_excluded_days_and_what_has_a_task)
 		  "dtss schedule backfill true --from 2026-01-01 --to 2026-01-03 && "
 		  "dtss schedule backfill true --from 2026-01-01 --to 2026-01-06");
 	ck_assert_str_eq(run.out, "true\n2026-01-01T21:00:00Z\t1\n2026-01-04T21:00:00Z\t2\n");
-	ck_assert_ptr_nonnull(strstr(run.err, "left out 1 of 2 times"));
+	ck_assert_ptr_nonnull(strstr(run.err, "skipped 1 of 2 scheduled times"));
 	close_all();
 }
 END_TEST

@@ -76,7 +76,7 @@ START_TEST(a_schedule_runs_on_each_that_is_there)
 	ck_assert_ptr_nonnull(strstr(run.out, "skipped_for       away\n"));
 	ck_assert_str_eq(run.err, "dtss: schedule m created no task for any worker with tag \"mail\": away\n");
 	cli_shell(&c, &run, "dtss schedule add --on-signal go --on-each web -- true");
-	ck_assert_ptr_nonnull(strstr(run.err, "signal: expected none, for each worker of a tag"));
+	ck_assert_ptr_nonnull(strstr(run.err, "signal: expected no signal when \"each\" is set"));
 	close_all();
 }
 END_TEST

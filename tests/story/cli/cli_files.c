@@ -109,13 +109,14 @@ static const struct {
 	const char *arguments, *err;
 	int status;
 } wrong[] = {
-	{ "--on-file '/in/*/a' -- cat {}", "--on-file: expected wildcards in the last part of the path alone", 2 },
+	{ "--on-file '/in/*/a' -- cat {}", "--on-file: expected wildcards only in the last component of the path", 2 },
 	{ "--on-file '' -- cat {}", "--on-file: expected", 2 },
 	{ "--on-file '{/a,/b}/*' -- cat {}", "--on-file: expected the leading / or ~/ before the braces", 2 },
-	{ "--on-file '~bob/in/*' -- cat {}", "--on-file: expected ~/ for your home", 2 },
-	{ "--on-signal file:in -- cat {}", "signal: expected a worker and a whole path", 1 },
-	{ "--on-file in/ --overlap skip -- cat {}", "overlap: expected allow: skip would lose each file", 1 },
-	{ "--on-file in/ --cron @daily -- cat {}", "cron: expected none: {} is the path of a file", 1 },
+	{ "--on-file '~bob/in/*' -- cat {}", "--on-file: expected ~/ for your own home", 2 },
+	{ "--on-signal file:in -- cat {}", "signal: expected a worker name and an absolute path", 1 },
+	{ "--on-file in/ --overlap skip -- cat {}", "overlap: expected allow, because skip would drop files", 1 },
+	{ "--on-file in/ --cron @daily -- cat {}", "cron: expected no cron expression, because {} needs a file path",
+	  1 },
 	{ "--on-file in/ -- sh -c 'cat {}'", "in a shell command, use \"$DTSS_FILE\"", 1 },
 };
 
@@ -138,7 +139,7 @@ START_TEST(what_cannot_be_watched_is_refused)
 		  "HOME=/home/me dtss schedule add --on-file '~/in/*.csv' --name h -- true && dtss schedule show h");
 	ck_assert_msg(strstr(run.out, ":/home/me/in/*.csv\n"), "%s%s", run.out, run.err);
 	cli_shell(&c, &run, "dtss schedule add --on-file in/ --name s -- cat {} && dtss schedule fire s");
-	ck_assert_msg(strstr(run.err, "{} is the path of one that comes"), "%s", run.err);
+	ck_assert_msg(strstr(run.err, "this one uses {} for a file path"), "%s", run.err);
 	ck_assert_int_ne(run.status, 0);
 	close_all();
 }
@@ -152,7 +153,7 @@ START_TEST(a_schedule_that_is_changed_to_files_lets_them_overlap)
 		  "dtss schedule edit --on-file in/ t && dtss schedule show --json t");
 	ck_assert_msg(strstr(run.out, "\"allow\""), "%s%s", run.out, run.err);
 	cli_shell(&c, &run, "dtss schedule edit --overlap skip t");
-	ck_assert_msg(strstr(run.err, "overlap: expected allow: skip would lose each file"), "%s", run.err);
+	ck_assert_msg(strstr(run.err, "overlap: expected allow, because skip would drop files"), "%s", run.err);
 	close_all();
 }
 END_TEST

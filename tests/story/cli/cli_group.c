@@ -22,7 +22,7 @@ START_TEST(a_group_is_counted_waited_for_and_has_a_last_task)
 		"dtss submit --hold --group night -- true && dtss submit --group night -- false && "
 		"dtss submit --group night --after-group night -- echo last && dtss wait 2; dtss group ls && dtss why 3");
 	ck_assert_str_eq(run.out, "1\n2\n3\nnight\tclosed\t3\t1 blocked, 1 held, 1 failed\n"
-				  "waits for the end of group \"night\", in which 1 task lives\n");
+				  "waits for group \"night\", which has 1 unfinished task\n");
 	cluster_scheduler_kill(&c);
 	cluster_scheduler_start(&c);
 	cli_shell(&c, &run, "dtss release --group night; dtss wait --group night; dtss logs 3; dtss group ls");

@@ -109,7 +109,8 @@ START_TEST(a_command_has_the_environment_that_is_here)
 	prints("A=4 dtss run --no-env --env A -- sh -c 'echo $A'", "4\n");
 	cli_shell(&c, &run, "dtss run --env NOWHERE -- true");
 	ck_assert_int_eq(run.status, 125);
-	ck_assert_ptr_nonnull(strstr(run.err, "--env: there is no variable NOWHERE here: expected NAME=VALUE"));
+	ck_assert_ptr_nonnull(
+		strstr(run.err, "--env: environment variable NOWHERE is not set; export it or use NAME=VALUE"));
 }
 END_TEST
 

@@ -78,7 +78,7 @@ START_TEST(a_pipe_gets_all_and_a_terminal_a_page_that_says_so)
 	(void)on_terminal(ls);
 	ck_assert_int_eq(cli_count(seen, "\n"), 101);
 	ck_assert_ptr_nonnull(strstr(seen, "\r\n1051  "));
-	ck_assert_msg(strncmp(run.err, "the newest 100 of 1150: ", 24) == 0, "%s", run.err);
+	ck_assert_msg(strncmp(run.err, "showing the newest 100 of 1150 tasks; ", 38) == 0, "%s", run.err);
 	close_all();
 }
 END_TEST

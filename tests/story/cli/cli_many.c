@@ -142,13 +142,13 @@ START_TEST(nothing_is_meant_by_accident)
 		ck_assert_ptr_nonnull(strstr(run.err, "specify either task IDs or filters such as --queue or --all"));
 		ck_assert_int_eq(run.status, 2);
 		cli(&c, &run, verbs[i], "--queue", "", NULL);
-		ck_assert_ptr_nonnull(strstr(run.err, "--queue: empty"));
+		ck_assert_ptr_nonnull(strstr(run.err, "--queue: the value must not be empty"));
 		ck_assert_int_eq(run.status, 2);
 		cli(&c, &run, verbs[i], "--queue", "night", "1", NULL);
 		ck_assert_int_eq(run.status, 2);
 	}
 	cli(&c, &run, "cancel", "--state", "failed", NULL);
-	says("", "dtss: state: expected blocked, held, delayed, ready, leased or running: others have ended\n", 1);
+	says("", "dtss: state: expected an unfinished state: blocked, held, delayed, ready, leased or running\n", 1);
 	cli(&c, &run, "cancel", "--since", "1h", NULL);
 	says("", "dtss: --since and --until select finished tasks, which cannot be cancelled\n", 2);
 	cli(&c, &run, "cancel", "--dry-run", "1", "2", NULL);

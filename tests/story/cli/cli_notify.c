@@ -48,8 +48,8 @@ START_TEST(an_end_is_told_with_what_happened)
 	ck_assert_str_eq(run.out, "6 yearly failed exit 1 1 yearly one\n");
 	cli_shell(&c, &run,
 		  "dtss submit --notify-run true --notify-on running -- true; dtss submit --notify-on failed -- true");
-	ck_assert_ptr_nonnull(strstr(run.err, "--notify-on: expected some of succeeded, failed"));
-	ck_assert_ptr_nonnull(strstr(run.err, "notify_on: expected a notify_run, too"));
+	ck_assert_ptr_nonnull(strstr(run.err, "--notify-on: expected a comma-separated list of succeeded, failed"));
+	ck_assert_ptr_nonnull(strstr(run.err, "notify_on: expected notify_run to be set as well"));
 	close_all();
 }
 END_TEST

@@ -48,7 +48,7 @@ START_TEST(each_part_is_killed_and_what_it_did_twice_is_named)
 	ck_assert_ptr_null(strstr(run.out, "mail,"));
 	ck_assert_ptr_null(strstr(run.out, "finally,"));
 	ck_assert_ptr_nonnull(strstr(run.out, "13 runs, 1 problem found"));
-	ck_assert_ptr_nonnull(strstr(run.out, " wrong\nw.yaml\n")); /* and nothing is left behind */
+	ck_assert_ptr_nonnull(strstr(run.out, " found\nw.yaml\n")); /* and nothing is left behind */
 	ck_assert_int_eq(run.status, 1);
 	cli_free(&run);
 	cluster_close(&c);

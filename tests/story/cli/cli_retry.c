@@ -122,12 +122,12 @@ START_TEST(what_was_retried_says_so)
 
 	night();
 	cli(&c, &run, "why", "4", NULL);
-	ck_assert_str_eq(run.out, "it has ended: skipped, because task 1 failed\n");
+	ck_assert_str_eq(run.out, "the task has ended: skipped, because task 1 failed\n");
 	cli(&c, &run, "retry", "1", NULL);
 	snprintf(id, sizeof id, "%ld", strtol(run.out, &end, 10));
 	json_decref(cluster_until(&c, strtoull(id, NULL, 10), "failed")); /* nothing was mended */
 	cli(&c, &run, "why", "1", NULL);
-	ck_assert_ptr_nonnull(strstr(run.out, "it has ended: failed, exit 1; retried as "));
+	ck_assert_ptr_nonnull(strstr(run.out, "the task has ended: failed, exit 1; retried as "));
 	cli(&c, &run, "retry", "1", NULL);
 	ck_assert_ptr_nonnull(strstr(run.err, " (state: failed); to retry again, run dtss retry "));
 	ck_assert_int_eq(lines("first"), FAILED + 1);

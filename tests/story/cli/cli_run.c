@@ -90,7 +90,7 @@ START_TEST(what_cannot_be_run_has_the_status_that_a_shell_gives)
 	ck_assert_int_eq(run.status, 126);
 	cli(&c, &run, "run", "--timeout", "soon", "true", NULL);
 	ck_assert_int_eq(run.status, 125);
-	ck_assert_ptr_nonnull(strstr(run.err, "--timeout: expected a time"));
+	ck_assert_ptr_nonnull(strstr(run.err, "--timeout: expected a duration"));
 	cli(&c, &run, "run", NULL);
 	ck_assert_int_eq(run.status, 125);
 	cli(&c, &run, "run", "--tag", "", "true", NULL);

@@ -96,7 +96,7 @@ START_TEST(a_task_awaits_a_signal)
 	ck_assert_ptr_nonnull(strstr(run.err, "no schedule or task is waiting for signal stop"));
 	cli_shell(&c, &run,
 		  "dtss why 3 && dtss signal go && dtss submit --await go -- true && dtss wait 2 && dtss logs 2");
-	ck_assert_str_eq(run.out, "waits for task 1 to succeed; and for a signal\n4\nthere\n");
+	ck_assert_str_eq(run.out, "waits for task 1 to succeed, and for a signal\n4\nthere\n");
 	/* the third has heard it, though it waits for the first; the fourth came too late */
 	cluster_scheduler_kill(&c);
 	cluster_scheduler_start(&c);
@@ -182,7 +182,7 @@ START_TEST(the_last_run_is_at_hand)
 		  "dtss schedule add --every 1d --name sad -- sh -c 'echo no disk; exit 3' && dtss logs sad; "
 		  "dtss schedule fire sad && dtss wait sad; dtss schedule ls | cut -f8; dtss logs sad; dtss why sad; "
 		  "dtss logs gone; dtss cancel sad");
-	ck_assert_str_eq(run.out, "sad\n1\nfailed, exit 3\nno disk\nit has ended: failed, exit 3\n");
+	ck_assert_str_eq(run.out, "sad\n1\nfailed, exit 3\nno disk\nthe task has ended: failed, exit 3\n");
 	ck_assert_str_eq(run.err, "dtss: schedule sad has not run yet\ndtss: task 1: exit 3\n"
 				  "dtss: \"gone\" is not a task ID or the name of a schedule; to find a task by name, "
 				  "use dtss ls --name\ndtss: invalid task ID \"sad\": expected a positive integer\n");
@@ -197,7 +197,7 @@ START_TEST(a_signal_runs_what_waits_for_it_once)
 		  "dtss schedule add --on-signal deployed --name a -- sh -c 'echo a $DTSS_PAYLOAD' && "
 		  "dtss schedule add --on-signal deployed --name b -- echo b && "
 		  "dtss schedule add --on-signal other -- true && dtss schedule show a");
-	ck_assert_ptr_nonnull(strstr(run.out, "whenever deployed is signalled\n"));
+	ck_assert_ptr_nonnull(strstr(run.out, "on signal deployed\n"));
 	cli_shell(&c, &run, "dtss signal nothing");
 	ck_assert_str_eq(run.err, "dtss: no schedule or task is waiting for signal nothing\n");
 	cli_shell(&c, &run,
@@ -214,16 +214,17 @@ static const struct {
 	int status;
 } wrong[] = {
 	{ "add -- true", "expected --cron EXPRESSION, --every DURATION, --on-signal NAME or --on-file PATTERN", 2 },
-	{ "add --cron '0 25 * * *' -- true", "--cron: hours are 0 to 23, at \"25 * * *\"", 2 },
-	{ "add --cron '0 0 30 2 *' -- true", "there is never such a day", 2 },
-	{ "add --every soon -- true", "--every: expected a time such as 90s or 2h", 2 },
+	{ "add --cron '0 25 * * *' -- true", "--cron: the hour must be 0 to 23, at \"25 * * *\"", 2 },
+	{ "add --cron '0 0 30 2 *' -- true", "this date never occurs", 2 },
+	{ "add --every soon -- true", "--every: expected a duration such as 90s or 2h", 2 },
 	{ "add --every 1h --missed never -- true", "--missed: expected run_once, skip, run_all", 2 },
-	{ "add --every 1h --except today -- true", "except: expected days such as 2026-12-24", 1 },
+	{ "add --every 1h --except today -- true", "except: expected dates such as 2026-12-24", 1 },
 	{ "add --every 1h --tz Europe/Berlim -- true", "(did you mean Europe/Berlin?)", 1 },
 	{ "add --every 1h -- taken", "there is a schedule of that name already", 1 },
-	{ "add --cron '@at 2020-01-01' -- true", "cron: expected a time that is still to come", 1 },
+	{ "add --cron '@at 2020-01-01' -- true",
+	  "cron: expected an expression with at least one run time in the future", 1 },
 	{ "add --cron @reboot --on-signal go -- true", "@reboot cannot be combined with --on-signal", 1 },
-	{ "add --on-signal go --except today -- true", "except: expected days such as 2026-12-24", 1 },
+	{ "add --on-signal go --except today -- true", "except: expected dates such as 2026-12-24", 1 },
 	{ "add --every 1h --on '' -- true", "--on: expected a name of 1 to", 2 },
 	{ "import --on '' tab", "--on: expected a name of 1 to", 2 },
 	{ "edit taken --every ''", "cron: expected an expression, or a signal", 1 },
@@ -272,7 +273,7 @@ START_TEST(a_crontab_moves_in)
 	ck_assert_str_eq(import("0 0 * * *\n0 99 * * * x\n1 1 * * * fine\n", ""), "");
 	ck_assert_int_eq(run.status, 1);
 	ck_assert_ptr_nonnull(
-		strstr(run.err, "tab:1: expected five time fields and a command\ntab:2: hours are 0 to 23\n"));
+		strstr(run.err, "tab:1: expected five time fields and a command\ntab:2: the hour must be 0 to 23\n"));
 	ck_assert_ptr_nonnull(strstr(import("CRON_TZ=Asia/Tokyo\r\nGREETING=hello\r\n\r\n30 2 * * 1  cat; echo "
 					    "$GREETING 100\\%%one%two\r\n@hourly /bin/true\r\n",
 					    ""),
@@ -292,7 +293,7 @@ START_TEST(a_crontab_moves_in)
 	ck_assert_ptr_nonnull(strstr(import("@daily /bin/true\n", ""), "1\tas it was\ttrue-"));
 	ck_assert_str_eq(run.err, "");
 	cli_shell(&c, &run, "cp tab copy && dtss schedule import copy");
-	ck_assert_msg(strstr(run.out, "1\tleft out\ttrue-") && strstr(run.out, "/tab\n"), "%s%s", run.out, run.err);
+	ck_assert_msg(strstr(run.out, "1\tleft out\ttrue-") && strstr(run.out, "/tab)\n"), "%s%s", run.out, run.err);
 	cli_shell(&c, &run, "dtss schedule import --help");
 	ck_assert_ptr_nonnull(strstr(run.out, " Cron keeps running the jobs until you remove "));
 	cli_shell(&c, &run, "dtss schedule ls");

@@ -74,17 +74,17 @@ static const struct {
 	  "dtss: line 1: argv: expected an array of at least one string\n" },
 	{ "--file", "{\"argv\":[\"a\"]}\n\n{\"argv\":[]}\n",
 	  "dtss: line 3: argv: expected an array of at least one string\n" },
-	{ "--file", "{\"argv\":[\"a\"]}\n{\"argv\":[\"b\"],}\n", "dtss: line 2: this is not JSON: " },
+	{ "--file", "{\"argv\":[\"a\"]}\n{\"argv\":[\"b\"],}\n", "dtss: line 2: invalid JSON: " },
 	{ "--file", "[{\"argv\":[\"a\"]},{\"arg\":[\"b\"]}]",
 	  "dtss: unknown field \"[1].arg\" (did you mean \"argv\"?)\n" },
 	{ "--file", "{\"command\":\"make\"}",
 	  "dtss: line 1: unknown field \"command\" (did you mean \"argv\"?)\n"
 	  "dtss: 1 of 1 tasks is invalid, so nothing was submitted; a valid task looks like {\"argv\": [\"sleep\", \"5\"]}\n" },
-	{ "--file", "{\"argv\":[", "dtss: line 1: this is not JSON: " },
-	{ "--file", "\n{\"argv\":[\"gr\xFC\xDF\"]}", "dtss: line 2: expected text in UTF-8" },
-	{ "--file", "\n\n", "dtss: --file: there is no task in " },
-	{ "--lines", "# nothing\n\n", "dtss: --lines: there is no task in " },
-	{ "--lines", "echo a\necho gr\xFC\xDF\n", "dtss: line 2: expected text in UTF-8" },
+	{ "--file", "{\"argv\":[", "dtss: line 1: invalid JSON: " },
+	{ "--file", "\n{\"argv\":[\"gr\xFC\xDF\"]}", "dtss: line 2: invalid UTF-8" },
+	{ "--file", "\n\n", "dtss: --file: no tasks found in " },
+	{ "--lines", "# nothing\n\n", "dtss: --lines: no tasks found in " },
+	{ "--lines", "echo a\necho gr\xFC\xDF\n", "dtss: line 2: invalid UTF-8" },
 	{ "--lines", "echo a\necho b\rrm c\n", "dtss: line 2: carriage return in the middle of the line" },
 };
 

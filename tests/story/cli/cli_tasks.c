@@ -107,7 +107,7 @@ START_TEST(ls_has_the_newest_and_what_the_filters_let_through)
 	cli(&c, &run, "ls", "--state", "cancelled, failed", NULL);
 	ck_assert(begins(run.out, "1\tcancelled\t"));
 	cli(&c, &run, "ls", "--limit", "none", NULL);
-	ck_assert(begins(run.err, "dtss ls: --limit: expected a number from 1, not \"none\""));
+	ck_assert(begins(run.err, "dtss ls: --limit: expected a positive integer, not \"none\""));
 	cli(&c, &run, "ls", "--json", "--limit", "1", NULL);
 	ck_assert(begins(run.out, "{\"tasks\":[{\"id\":3,"));
 	close_all();
@@ -124,7 +124,7 @@ START_TEST(what_strangers_wrote_is_harmless_on_a_terminal)
 	cli(&c, &run, "show", "1", NULL);
 	ck_assert_ptr_null(strchr(run.out, '\033'));
 	cli(&c, &run, "submit", "--name", "\xff", "true", NULL);
-	ck_assert_ptr_nonnull(strstr(run.err, "--name: invalid UTF-8"));
+	ck_assert_ptr_nonnull(strstr(run.err, "--name: expected UTF-8 text"));
 	ck_assert_int_eq(run.status, 2);
 	close_all();
 }
@@ -146,11 +146,11 @@ START_TEST(what_failed_says_how)
 	cli(&c, &run, "ls", "--state", "failed", "--columns", "id,reason", NULL);
 	ck_assert_msg(begins(run.out, "1\tno such\\x1b thing\n2\t-\n3\t"), "%s", run.out);
 	cli(&c, &run, "why", "1", NULL);
-	ck_assert_str_eq(run.out, "it has ended: failed, exit 3; last output: no such\\x1b thing\n");
+	ck_assert_str_eq(run.out, "the task has ended: failed, exit 3; last output: no such\\x1b thing\n");
 	cli(&c, &run, "why", "2", "3", "4", NULL);
-	ck_assert(begins(run.out, "2: it has ended: failed, signal 9\n3: it has ended: failed, "));
+	ck_assert(begins(run.out, "2: the task has ended: failed, signal 9\n3: the task has ended: failed, "));
 	ck_assert_ptr_nonnull(strstr(run.out, "no-such-program"));
-	ck_assert_ptr_nonnull(strstr(run.out, "\n4: it has ended: succeeded\n"));
+	ck_assert_ptr_nonnull(strstr(run.out, "\n4: the task has ended: succeeded\n"));
 	close_all();
 }
 END_TEST
@@ -266,7 +266,7 @@ START_TEST(workers_are_listed_and_drained)
 	cli(&c, &run, "workers", NULL);
 	ck_assert(begins(run.out, "one\tonline,draining\t"));
 	cli_start(&c, &run, "run", "true", NULL);
-	cli_says(&run, 1, "waiting: the workers that would fit are ");
+	cli_says(&run, 1, "waiting: all matching workers are ");
 	cli(&c, &other, "uncordon", "one", NULL);
 	cli_end(&c, &run);
 	ck_assert_int_eq(run.status, 0);

@@ -113,7 +113,7 @@ START_TEST(one_command_starts_and_one_ends_and_nothing_is_held_open)
 	shell("dtss down", 0);
 	ck_assert_int_eq(service_pid(&home.scheduler) + service_pid(&home.agent), 0);
 	shell("dtss down", 0);
-	ck_assert_ptr_nonnull(strstr(run.out, "nothing runs"));
+	ck_assert_ptr_nonnull(strstr(run.out, "no scheduler or agent from dtss up is running"));
 	cli_free(&run);
 }
 END_TEST

@@ -43,7 +43,7 @@ START_TEST(filters_say_what_is_waited_for)
 	ck_assert_int_eq(run.status, 0);
 	cli(&c, &run, "wait", "--queue", "bad", NULL);
 	ck_assert_ptr_nonnull(strstr(run.err, "dtss: task 61: exit 1\ndtss: task 62: exit 1\n"));
-	ck_assert_ptr_nonnull(strstr(run.err, "\ndtss: 25 of 30 tasks did not succeed: "));
+	ck_assert_ptr_nonnull(strstr(run.err, "\ndtss: 25 of 30 tasks did not succeed; list them with: "));
 	ck_assert_int_eq(cli_count(run.err, "\n"), 21);
 	ck_assert_str_eq(run.out, "");
 	ck_assert_int_eq(run.status, 1);
@@ -57,7 +57,7 @@ END_TEST
 /* What the last line names lists these tasks, all and no others. */
 static void names(const char *begin, int count)
 {
-	const char *line = strstr(run.err, begin), *end = line ? strstr(line, " has them\n") : NULL;
+	const char *line = strstr(run.err, begin), *end = line ? strchr(line + 1, '\n') : NULL;
 	char script[512];
 
 	ck_assert_msg(end != NULL, "%s", run.err);
@@ -74,12 +74,12 @@ START_TEST(it_names_a_list_of_what_did_not_succeed)
 	ck_assert_str_eq(run.out, "1\n2\n");
 	submit_lines(30, "two words", "[ $n -gt 25 ]");
 	cli(&c, &run, "wait", "--queue", "two words", NULL);
-	names("\ndtss: 26 of 31 tasks did not succeed: ", 26);
+	names("\ndtss: 26 of 31 tasks did not succeed; list them with: ", 26);
 	cli_shell(&c, &run,
 		  "for i in $(seq 25); do echo false; done | dtss submit --wait --queue 'two words' --lines -");
-	names("\ndtss: 25 of 25 tasks did not succeed: ", 25);
+	names("\ndtss: 25 of 25 tasks did not succeed; list them with: ", 25);
 	cli(&c, &run, "wait", "--state", "failed", NULL);
-	names("\ndtss: 51 of 51 tasks did not succeed: ", 51);
+	names("\ndtss: 51 of 51 tasks did not succeed; list them with: ", 51);
 	close_all();
 }
 END_TEST

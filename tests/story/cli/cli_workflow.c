@@ -83,19 +83,20 @@ static const char *const mistakes[][2] = {
 	{ "tasks:\n  a: {run: cp a, b c}\n",
 	  "w:2: unknown key \"b c\"; inside {}, put a string that contains a comma in quotes\n" },
 	{ "tasks:\n  extract: x\n  b: {run: x, after: extrct}\n",
-	  "w:3: there is no task extrct (did you mean extract?)\n" },
+	  "w:3: unknown task extrct (did you mean extract?)\n" },
 	{ "tasks:\n  a: {run: x, after: finally}\nfinally: y\n",
 	  "w:2: a task cannot depend on \"finally\", which runs after all other tasks\n" },
-	{ "tasks:\n  a:\n    run: x\n    timeut: 5s\n", "w:4: there is no \"timeut\" (did you mean timeout?)\n" },
+	{ "tasks:\n  a:\n    run: x\n    timeut: 5s\n", "w:4: unknown key \"timeut\" (did you mean timeout?)\n" },
 	{ "tasks:\n  a: {run: x, retry: {attempts: 3}}\n",
-	  "w:2: there is no \"attempts\" (did you mean attempts_max?)\n" },
+	  "w:2: unknown key \"attempts\" (did you mean attempts_max?)\n" },
 	{ "tasks:\n  a:\n\trun: x\n", "w:3: tab in the indentation; YAML requires spaces\n" },
-	{ "tasks:\n  a: x\n  a: y\n", "w:3: a stands in line 2 already\n" },
+	{ "tasks:\n  a: x\n  a: y\n", "w:3: duplicate key a (first defined on line 2)\n" },
 	{ "tasks:\n  a: echo b: c\n", "w:2: unexpected \": \" in a value; put the value in quotes\n" },
-	{ "tasks:\n  a: {run: x, timeout: soon}\n", "w:2: expected a time such as 90s, 500ms or 2h, up to a year\n" },
+	{ "tasks:\n  a: {run: x, timeout: soon}\n",
+	  "w:2: expected a duration such as 90s, 500ms or 2h (at most one year)\n" },
 	{ "tasks:\n  a: {run: x, timeout_ms: 1e3}\n", "w:2: expected an integer, such as 10, not \"1e3\"\n" },
 	{ "tasks:\n  a: {after: 12}\n", "w:2: the task has no command; add \"run:\"\n" },
-	{ "set: {day: }\ntasks:\n  a: [x, $day]\n", "w:1: expected --set day=VALUE\n" },
+	{ "set: {day: }\ntasks:\n  a: [x, $day]\n", "w:1: this parameter has no default; specify --set day=VALUE\n" },
 	{ "set: {day: 1}\ntasks:\n  a: [x, $dya]\n", "w:3: unknown parameter dya (did you mean day?); " },
 	{ "set: [day]\ntasks: {a: x}\n", "w:1: set: expected a mapping of parameters" },
 	{ "tasks: [x]\n", "w:1: tasks: expected a mapping of task names to commands" },
@@ -108,7 +109,7 @@ static const char *const mistakes[][2] = {
 	{ "tasks:\n  a: x\n  b: {run: x, after: failed:a}\n",
 	  "w:3: expected ok, any, notok, except, started or each before the colon, not \"failed\" (did you mean notok?)" },
 	{ "tasks:\n  a: x\n  finally: y\n", "w:3: \"finally\" must be at the same level as \"tasks\"" },
-	{ "tasks:\n  a: x\nfinaly: y\n", "w:3: there is no \"finaly\" (did you mean finally?)" },
+	{ "tasks:\n  a: x\nfinaly: y\n", "w:3: unknown key \"finaly\" (did you mean finally?)" },
 	{ "tasks:\n  a: x\n  b: {run: y, after: [notok: a]}\n",
 	  "w:3: after: expected task names such as load or notok:load" },
 	{ "tasks:\n  a: x\n  b: {run: y, array: 1-2, after: each:a}\n", "w:3: each:a: that task is not an array" },
@@ -116,7 +117,7 @@ static const char *const mistakes[][2] = {
 	  "w:4: parameter $day is not expanded in a shell command" },
 	{ "```yaml\ntasks: {a: x}\n```\n", "w:1: a line that starts with ``` is not valid" },
 	{ "tasks:\n  a: x\n  b:\u00A0y\n  c: z\n", "w:3: no-break space (U+00A0) after a colon" },
-	{ "tasks:\n  a: \xE9 x\n", "w:2: expected text in UTF-8" },
+	{ "tasks:\n  a: \xE9 x\n", "w:2: expected UTF-8 text" },
 	{ "make\nmake test\n", "w:1: expected \"tasks:\"" },
 	{ "tasks:\n  a: x\n---\ntasks:\n  b: y\n",
 	  "w:3: a second YAML document starts here; a file must contain only one\n" },
@@ -126,7 +127,7 @@ static const char *const mistakes[][2] = {
 	{ "a: &a [x,x,x,x,x,x,x,x,x]\nb: &b [*a,*a,*a,*a,*a,*a,*a,*a]\nc: &c [*b,*b,*b,*b,*b,*b,*b,*b]\n"
 	  "d: &d [*c,*c,*c,*c,*c,*c,*c,*c]\ne: &e [*d,*d,*d,*d,*d,*d,*d,*d]\nf: &f [*e,*e,*e,*e,*e,*e,*e,*e]\n"
 	  "g: [*f,*f,*f,*f,*f,*f]\n",
-	  "w:7: more than 1000000 words" },
+	  "w:7: the file has more than 1000000 YAML nodes" },
 };
 
 START_TEST(a_mistake_is_named_with_its_line)
@@ -218,7 +219,7 @@ START_TEST(what_does_not_exist_is_named)
 	ck_assert_str_eq(run.out, "1\n1\n");
 	ck_assert_str_eq(run.err, "dtss: group nihgt does not exist; use dtss group ls to list the groups\n"
 				  "dtss: group nihgt does not exist; use dtss group ls to list the groups\n"
-				  "dtss: after: expected ids of tasks that exist: there is no task 9999\n");
+				  "dtss: after: expected IDs of existing tasks, but there is no task 9999\n");
 	cli_shell(&c, &run, "dtss cancel --array $(dtss submit true)");
 	ck_assert_str_eq(run.err, "dtss: task 1 is not an array\n");
 	ck_assert_int_eq(run.status, 1);
@@ -243,7 +244,7 @@ START_TEST(what_the_scheduler_refuses_is_named_with_file_and_line)
 	cli_shell(&c, &run,
 		  "printf 'tasks:\\n  a: x\\n  b: {run: x, after: 999}\\n' >w; dtss submit -f w; echo $?; dtss ls");
 	ck_assert_str_eq(run.out, "1\n");
-	ck_assert_str_eq(run.err, "dtss: w:3: b: after: expected ids of tasks that exist: there is no task 999\n");
+	ck_assert_str_eq(run.err, "dtss: w:3: b: after: expected IDs of existing tasks, but there is no task 999\n");
 	close_all();
 }
 END_TEST

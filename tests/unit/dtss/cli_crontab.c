@@ -35,7 +35,7 @@ static const struct {
 	{ "0 0 * * * root",
 	  1,
 	  { .kind = CRONTAB_WRONG, .reason = "expected a user name and a command after the time fields" } },
-	{ "0 25 * * * x", 0, { .kind = CRONTAB_WRONG, .reason = "hours are 0 to 23" } },
+	{ "0 25 * * * x", 0, { .kind = CRONTAB_WRONG, .reason = "the hour must be 0 to 23" } },
 	{ "hello", 0, { .kind = CRONTAB_WRONG, .reason = "expected five time fields and a command" } },
 };
 

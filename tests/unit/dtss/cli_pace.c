@@ -45,9 +45,9 @@ START_TEST(an_estimate_comes_when_there_is_a_rate)
 	see(5, 7, DTSS_TASK_SUCCEEDED);
 	see(8, 8, DTSS_TASK_FAILED);
 	see(9, 12, DTSS_TASK_RUNNING);
-	ck_assert_str_eq(line_at(20000), "running 4, waiting 88, done 7, failed 1, about 4 min");
+	ck_assert_str_eq(line_at(20000), "running 4, waiting 88, done 7, failed 1, about 4 min left");
 	/* and while nothing ends it grows */
-	ck_assert_str_eq(line_at(80000), "running 4, waiting 88, done 7, failed 1, about 15 min");
+	ck_assert_str_eq(line_at(80000), "running 4, waiting 88, done 7, failed 1, about 15 min left");
 }
 END_TEST
 
@@ -59,7 +59,7 @@ START_TEST(what_does_not_run_may_take_any_time)
 	see(1, 50, DTSS_TASK_SUCCEEDED);
 	ck_assert_str_eq(line_at(50000), "running 0, waiting 50, done 50");
 	see(51, 52, DTSS_TASK_RUNNING);
-	ck_assert_str_eq(line_at(51000), "running 2, waiting 48, done 50, about 50 s");
+	ck_assert_str_eq(line_at(51000), "running 2, waiting 48, done 50, about 50 s left");
 	see(100, 100, DTSS_TASK_HELD);
 	ck_assert_str_eq(line_at(52000), "running 2, waiting 48, done 50");
 	see(51, 98, DTSS_TASK_SKIPPED);
