@@ -144,8 +144,8 @@ static int put_line(struct import *im, struct call *call, json_t *line, long lon
 	int rc, same;
 
 	if (!there && other && does_the_same(line, other)) {
-		printf("%lld\tleft out\tduplicate of schedule %s (from %s)\n", number, task_text(other, "name"),
-		       source_of(other));
+		printf("%lld\tleft out\t%s already runs this job (imported from %s)\n", number,
+		       task_text(other, "name"), source_of(other));
 		return 0;
 	}
 	if (!there && other)

@@ -30,7 +30,7 @@ START_TEST(an_array_is_one_task_whose_indices_have_a_second_name)
 		  "dtss why 8; dtss logs '1[4]'; dtss submit --array 3-1 -- true; dtss run --array 1 -- true");
 	ck_assert_str_eq(run.out,
 			 "8\n12\tsucceeded\n3 of 3\nthe task has ended: succeeded; array of 1 index: 1 succeeded\n");
-	ck_assert_ptr_nonnull(strstr(run.err, "dtss: 1[4]: there is no such index"));
+	ck_assert_ptr_nonnull(strstr(run.err, "dtss: array index 1[4] does not exist"));
 	ck_assert_ptr_nonnull(strstr(run.err, "dtss: array: expected ascending indices"));
 	ck_assert_ptr_nonnull(strstr(run.err, "dtss run: unknown option --array"));
 	cli_shell(&c, &run, "dtss rm 1; dtss ls --indices --columns id");
@@ -74,7 +74,7 @@ START_TEST(each_index_of_one_follows_that_of_another_whoever_dies)
 		  "id=$(dtss submit --after '6[3]' --after 'notok:1[2]' -- echo both); dtss wait $id; dtss logs $id; "
 		  "dtss submit --after '6[4]' -- true; dtss submit --after '6[]' -- true");
 	ck_assert_str_eq(run.out, "both\n");
-	ck_assert_ptr_nonnull(strstr(run.err, "dtss: 6[4]: there is no such index"));
+	ck_assert_ptr_nonnull(strstr(run.err, "dtss: array index 6[4] does not exist"));
 	ck_assert_ptr_nonnull(strstr(run.err, "dtss submit: --after: expected a task ID"));
 	close_all();
 }

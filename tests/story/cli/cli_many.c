@@ -154,7 +154,7 @@ START_TEST(nothing_is_meant_by_accident)
 	cli(&c, &run, "cancel", "--dry-run", "1", "2", NULL);
 	says("", "", 0);
 	cli(&c, &run, "rm", "--dry-run", "1", NULL);
-	says("", "dtss: task 1 is ready\n", 1);
+	says("", "dtss: cannot remove task 1 in state ready\n", 1);
 	cli(&c, &run, "ls", "--state", "ready", NULL);
 	ck_assert_int_eq(cli_count(run.out, "\n"), 3);
 }

@@ -226,7 +226,7 @@ static const struct {
 	{ "add --cron @reboot --on-signal go -- true", "@reboot cannot be combined with --on-signal", 1 },
 	{ "add --on-signal go --except today -- true", "except: expected dates such as 2026-12-24", 1 },
 	{ "add --every 1h --on '' -- true", "--on: expected a name of 1 to", 2 },
-	{ "import --on '' tab", "--on: expected a name of 1 to", 2 },
+	{ "import --on '' tab", "--on: expected a worker or host name of 1 to", 2 },
 	{ "edit taken --every ''", "cron: expected an expression, or a signal", 1 },
 	{ "backfill taken --from 2001-01-01", "more than 10000 scheduled times; shorten it", 1 },
 	{ "edit taken --name other", "a schedule cannot be renamed", 2 },

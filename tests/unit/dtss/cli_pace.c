@@ -65,7 +65,7 @@ START_TEST(what_does_not_run_may_take_any_time)
 	see(51, 98, DTSS_TASK_SKIPPED);
 	see(99, 99, DTSS_TASK_CANCELLED);
 	see(100, 100, TASK_SET_GONE);
-	ck_assert_str_eq(line_at(53000), "done 50, cancelled 1, skipped 48, gone 1");
+	ck_assert_str_eq(line_at(53000), "done 50, cancelled 1, skipped 48, removed 1");
 	task_set_fini(&set);
 }
 END_TEST
