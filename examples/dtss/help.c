@@ -115,7 +115,7 @@ static const struct option_group plain_groups[] = {
 	{ NULL, NULL },
 };
 
-const struct option_group *help_groups(const struct command *command)
+const struct option_group *help_groups_for(const struct command *command)
 {
 	if (!command)
 		return plain_groups;

@@ -9,8 +9,8 @@ const char *help_overview(char *text, size_t cap);
 /* Prints the commands that start with a word such as "schedule". */
 void help_subcommands(const char *first);
 /* These return tables for struct options. A NULL command stands for dtss itself. */
-const struct option_group *help_groups(const struct command *command);
-const struct option_example *help_examples(const struct command *command);
+const struct option_group *help_groups_for(const struct command *command);
+const struct option_example *help_examples_for(const struct command *command);
 /* Reports an unknown command and suggests the nearest one. Returns CLI_USAGE. */
 int help_unknown(const char *word);
 /* The same for the word after first, which is "" if it is missing. */

@@ -131,7 +131,7 @@ static const struct {
 						      "dtss up --slots 4" } } },
 };
 
-const struct option_example *help_examples(const struct command *command)
+const struct option_example *help_examples_for(const struct command *command)
 {
 	for (size_t i = 0; i < sizeof examples / sizeof examples[0]; i++)
 		if (strcmp(examples[i].command, command ? command->name : "") == 0)

@@ -50,8 +50,8 @@ static int parse_command(struct cli *cli, int argc, char **argv)
 		.count = command_options(command, defs),
 		.set = option_set,
 		.ctx = cli,
-		.groups = help_groups(command),
-		.examples = help_examples(command),
+		.groups = help_groups_for(command),
+		.examples = help_examples_for(command),
 	};
 	int rc;
 
@@ -104,8 +104,8 @@ static int parse_program(struct cli *cli, int argc, char **argv)
 		.count = command_options(NULL, defs),
 		.set = option_set,
 		.ctx = cli,
-		.groups = help_groups(NULL),
-		.examples = help_examples(NULL),
+		.groups = help_groups_for(NULL),
+		.examples = help_examples_for(NULL),
 	};
 	char *help[] = { argv[0], (char *)"--help", NULL };
 	int at = options_parse(&o, argc, argv), second;

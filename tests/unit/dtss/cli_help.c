@@ -143,7 +143,7 @@ START_TEST(each_command_ends_its_help_with_an_example_whose_options_exist)
 		ck_assert_int_eq(dtss(commands[i].name, "--help"), 0);
 		at = strstr(output, "\n\nExamples:\n");
 		ck_assert_msg(at && !strstr(at + 2, "\n\n"), "dtss %s does not end with examples", commands[i].name);
-		for (const struct option_example *e = help_examples(&commands[i]); e->text; e++)
+		for (const struct option_example *e = help_examples_for(&commands[i]); e->text; e++)
 			for (at = e->command; (at = strstr(at, "dtss ")); at++)
 				uses += check_call(at + strlen("dtss ")) == &commands[i];
 		ck_assert_msg(uses > 0, "no example uses dtss %s", commands[i].name);
