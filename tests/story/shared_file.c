@@ -317,7 +317,7 @@ START_TEST(only_a_command_that_adds_work_makes_a_store)
 	shared_says(
 		"for c in ls workers 'logs 1' 'cancel 1' 'graph g' 'schedule ls' 'schedule import --dry-run /dev/null'; "
 		"do dtss --path typo $c 2>&1 && echo fine; done | uniq -c | tr -s ' '; ls",
-		" 7 dtss: typo: there is no such store (--path); dtss submit would make one\n");
+		" 7 dtss: store typo does not exist (from --path); check the path, or run dtss submit to create it\n");
 	shared_says("dtss states | grep -q ready && echo 'tasks: {a: x}' | dtss graph -; ls", "a\n");
 	shared_says("dtss submit true 2>/dev/null; dtss ls --columns state", "1\nready\n");
 }
