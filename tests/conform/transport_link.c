@@ -150,9 +150,9 @@ START_TEST(the_upgrade_has_the_path_and_the_token_of_other_requests)
 END_TEST
 
 static const char *const strangers[][2] = {
-	{ "HTTP/1.1 404 Not Found\r\nContent-Length: 15\r\n\r\nno such address", "HTTP status 404" },
+	{ "HTTP/1.1 404 Not Found\r\nContent-Length: 15\r\n\r\nno such address", "failed with HTTP 404" },
 	{ "220 ready\r\n\r\n", "is not HTTP" },
-	{ SWITCHING "this is no frame at all", "cannot be read" },
+	{ SWITCHING "this is no frame at all", "received an invalid frame" },
 };
 
 START_TEST(what_is_no_link_is_hung_up_on)

@@ -98,9 +98,9 @@ START_TEST(a_killed_scheduler_leaves_a_trace_that_explains)
 	ck_assert_int_eq(ask(&run, 1, third, text, sizeof text), 200);
 	ck_assert_str_eq(text, "the task has ended: cancelled");
 	ck_assert_int_eq(ask(&run, 1, 1, text, sizeof text), 404);
-	ck_assert_str_eq(text, "there was no task 1 at event 1");
+	ck_assert_str_eq(text, "task 1 did not exist at event 1");
 	ck_assert_int_eq(ask(&run, 1, third + 1, text, sizeof text), 400);
-	ck_assert_ptr_nonnull(strstr(text, "at: expected an event that was made"));
+	ck_assert_ptr_nonnull(strstr(text, "at: expected an existing event number"));
 	snprintf(options, sizeof options, "--url %s why --at %lld 1", run.url, second);
 	ck_assert_int_eq(said(line, "%s %s", "dtss", options), 0);
 	ck_assert_ptr_nonnull(strstr(line, "Z: the task is on hold until it is released\n"));
@@ -141,7 +141,7 @@ START_TEST(what_is_older_than_the_ring_was_compacted)
 	ck_assert_int_eq(ask(&run, 1, 2, text, sizeof text), 410);
 	ck_assert_ptr_nonnull(strstr(text, "compacted: the oldest recorded event is "));
 	ck_assert_int_eq(ask(&run, 1, seq_of(&run), text, sizeof text), 200);
-	ck_assert_str_eq(text, "it had ended by then");
+	ck_assert_str_eq(text, "the task had already finished at that time");
 	http_free(&reply);
 	ck_assert_int_eq(dtssd_stop(&run, SIGTERM), 0);
 	dtssd_clean(&run);
@@ -158,7 +158,7 @@ START_TEST(a_scheduler_without_a_trace_says_so)
 	dtssd_start(&run, "--trace", "off", NULL);
 	http_post(&reply, &run, "/api/v2/tasks", "{\"argv\":[\"true\"]}");
 	ck_assert_int_eq(ask(&run, 1, 1, text, sizeof text), 400);
-	ck_assert_str_eq(text, "this scheduler records no trace: see dtssd.conf(5)");
+	ck_assert_str_eq(text, "this scheduler does not record a trace; enable it with --trace, see dtssd.conf(5)");
 	snprintf(path, sizeof path, "%s/s.db.trace", run.dir);
 	ck_assert_int_ne(stat(path, &st), 0);
 	http_free(&reply);

@@ -70,7 +70,7 @@ def test_what_cannot_work_is_refused_before_the_commit(shop):
         echo.submit(1, tx=db.cursor())
     with pytest.raises(dtss.Error, match="in-memory database"):
         echo.submit(1, tx=sqlite3.connect(":memory:"))
-    with pytest.raises(dtss.Error, match="^tx: /.*application's own"):
+    with pytest.raises(dtss.Error, match="^tx: /.*application's SQLite file"):
         echo.submit(1, tx=sqlite3.connect("jobs.db"))
     with pytest.raises(dtss.Error, match="pass a file path"):
         dtss.open().task(lambda: 1).submit(tx=db)
