@@ -103,7 +103,7 @@ int hub_check(const struct dtss_task_spec *spec, char *message)
 	return rc;
 }
 
-static void keep_task(struct hub_ask *ask, const struct dtss_answer *answer)
+static void hub_copy_task(struct hub_ask *ask, const struct dtss_answer *answer)
 {
 	const struct dtss_task_view *view = answer->u.task;
 	struct hub_task *task = ask->out;
@@ -123,7 +123,7 @@ static void keep_task(struct hub_ask *ask, const struct dtss_answer *answer)
 
 int hub_task(struct hub *h, uint64_t task, struct hub_task *ret_task)
 {
-	struct hub_ask ask = { .keep = keep_task, .out = ret_task };
+	struct hub_ask ask = { .keep = hub_copy_task, .out = ret_task };
 
 	ask.request.u.task.v = task;
 	return hub_ask(h, &ask, DTSS_REQUEST_GET);
