@@ -5,7 +5,7 @@ command -v go >/dev/null || { echo "go: nothing is looked at without go; make de
 build=$(cd "${BUILD:-build}" && pwd)
 export GOFLAGS= GOPROXY=off GOCACHE="$build/go/cache" PATH="$build:$PATH"
 code=0
-gofmt -l examples/go tests/story | sed 's/^/go: gofmt would change /' | grep . && code=1
+gofmt -l examples/go tests | sed 's/^/go: gofmt would change /' | grep . && code=1
 cd examples/go || exit 1
 { go vet ./... && go vet ../../tests/story/wrapper.go; } 2>&1 | sed 's/^/go: /' | grep . && code=1
 said=$(go test -race . 2>&1) || { echo "$said"; code=1; }

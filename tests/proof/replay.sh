@@ -10,7 +10,7 @@ traces=${TRACES:-}
 mkdir -p "$B"
 rm -rf "$B/work"*
 $MAKE -s --no-print-directory BUILD="$BUILD" all || exit 1
-sources="lib/core/*.c lib/core/pool/*.c lib/agent/*.c lib/codec/*.c lib/node/*.c lib/transport/loop.c lib/store/memory*.c
+sources="$(find lib -name '*.c' | grep -vE '^lib/(sim|runtime|store/sqlite)/')
 	examples/common/options.c examples/common/nearest.c examples/dtss-sim/replay.c tests/proof/replay_main.c"
 flags="-std=c11 -D_GNU_SOURCE -g -Iinclude -Ilib -Iexamples"
 
