@@ -49,13 +49,13 @@ static void away(int signal_number, const char *config, const char *said)
 /* The port does not count here: an agent that did not hear of the leave could not go on. */
 START_TEST(an_upgrade_costs_running_work_nothing)
 {
-	away(SIGTERM, SHORT "orphan_ms = 0\n", "without a scheduler, until about ");
+	away(SIGTERM, SHORT "orphan_ms = 0\n", "without a scheduler until about ");
 }
 END_TEST
 
 START_TEST(a_scheduler_that_was_killed_costs_running_work_nothing)
 {
-	away(SIGKILL, SHORT, "without a scheduler, until about ");
+	away(SIGKILL, SHORT, "without a scheduler until about ");
 }
 END_TEST
 
@@ -118,7 +118,7 @@ START_TEST(a_reboot_charges_nobody_and_forgets_no_end)
 	cluster_kill(&c, c.scheduler, SIGTERM);
 	ck_assert_int_eq(kill(c.agents[0], SIGTERM), 0);
 	ck_assert_int_eq(cluster_wait(&c, c.agents[0]), 0);
-	cluster_log_has(&c, "one", "no scheduler was there to be told how 3 tasks ended");
+	cluster_log_has(&c, "one", "could not report the outcome of 3 tasks to a scheduler");
 	cluster_scheduler_start(&c);
 	(void)cluster_agent(&c, CLUSTER_SAME, "one", "--slots", "3", NULL);
 	ended_with(&c, well, 0);

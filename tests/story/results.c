@@ -59,12 +59,12 @@ END_TEST
 
 START_TEST(who_asks_for_none_is_told_why)
 {
-	refuses("dtss run -- true; dtss result 1", "task 1 has left no result");
+	refuses("dtss run -- true; dtss result 1", "task 1 did not produce a result");
 	refuses("dtss result 99", "there is no task 99");
 	cli_shell(&c, &run, "dtss run -- sh -c 'echo 1 >$DTSS_RESULT; false'");
 	refuses("dtss result 2", "task 2 did not succeed, so it has no result");
 	refuses("dtss result --wait 2", "task 2 did not succeed, so it has no result");
-	refuses("dtss submit --hold -- true >id; dtss result 3", "task 3 has not ended: it is held");
+	refuses("dtss submit --hold -- true >id; dtss result 3", "task 3 has not finished (state: held)");
 }
 END_TEST
 

@@ -16,7 +16,7 @@ START_TEST(a_pause_costs_healthy_work_nothing)
 	cluster_open(&c, "lease_ms = 2500\nheartbeat_ms = 500\nsuspicious_ms = 1000\noffline_ms = 2000\n");
 	(void)cluster_agent(&c, CLUSTER_SAME, "one", "--slots", "1", NULL);
 	(void)cluster_agent(&c, CLUSTER_SAME, "two", "--slots", "1", "--poll", NULL);
-	cluster_log_has(&c, "one", "linked to the scheduler");
+	cluster_log_has(&c, "one", "link to the scheduler established");
 	cluster_agent_online(&c, "two");
 	for (int i = 0; i < 2; i++)
 		ids[i] = cluster_probe(&c, NULL, "sleep", "6", "exit", "0", NULL);
@@ -28,7 +28,7 @@ START_TEST(a_pause_costs_healthy_work_nothing)
 	ck_assert_int_eq(kill(c.agents[0], SIGCONT), 0);
 	ck_assert_int_eq(kill(c.agents[1], SIGCONT), 0);
 	ck_assert_int_eq(kill(c.scheduler, SIGCONT), 0);
-	cluster_log_has(&c, "one", "this agent stood still for ");
+	cluster_log_has(&c, "one", "the agent stalled or was suspended for ");
 	for (int i = 0; i < 2; i++) {
 		task = cluster_until(&c, ids[i], "end");
 		ck_assert_str_eq(cluster_text(task, "state"), "succeeded");

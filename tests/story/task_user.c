@@ -63,8 +63,8 @@ END_TEST
 static const struct {
 	const char *users, *sentence;
 } wrong[] = {
-	{ "bin,no-such-user", "--users no-such-user: there is no such user" },
-	{ "bin,,daemon", "--users : there is no such user" },
+	{ "bin,no-such-user", "--users no-such-user: no such user" },
+	{ "bin,,daemon", "--users : no such user" },
 };
 
 START_TEST(users_that_cannot_be_are_refused_by_name)

@@ -47,7 +47,7 @@ START_TEST(others_are_refused_and_hear_the_ways_on)
 	if (geteuid() != 0)
 		return;
 	get_as(NOBODY, STATS, 403);
-	says("user nobody is not served");
+	says("access denied for user nobody");
 	says("--token-file");
 	says("--open-loopback");
 	says("group dtss");
@@ -97,7 +97,7 @@ START_TEST(an_agent_of_another_user_ends_and_says_why)
 		return;
 	cluster_open(&c, NULL);
 	ck_assert_int_eq(cluster_wait(&c, cluster_agent(&c, CLUSTER_NOBODY, "w", NULL)), 1);
-	cluster_log_has(&c, "w", "refuses this agent: user nobody is not served");
+	cluster_log_has(&c, "w", "rejected this agent: access denied for user nobody");
 	cluster_close(&c);
 }
 END_TEST

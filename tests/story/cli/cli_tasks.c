@@ -100,7 +100,7 @@ START_TEST(ls_has_the_newest_and_what_the_filters_let_through)
 	ck_assert(begins(run.out, "1\tcancelled\t"));
 	cli(&c, &run, "ls", "--state", "redy", NULL);
 	ck_assert_str_eq(run.err,
-			 "dtss: state: there is no state \"redy\" (did you mean ready?): expected one or several of "
+			 "dtss: state: unknown state \"redy\" (did you mean ready?): expected one or more of "
 			 "blocked, held, delayed, ready, leased, running, succeeded, failed, cancelled, skipped, "
 			 "expired, quarantined\n");
 	ck_assert_int_eq(run.status, 1);
@@ -216,12 +216,12 @@ START_TEST(tasks_are_shown_explained_and_steered)
 	cli(&c, &run, "release", "1", NULL);
 	ck_assert_str_eq(run.err, "dtss: task 1 is not held\n");
 	cli(&c, &run, "retry", "1", NULL);
-	ck_assert_str_eq(run.err, "dtss: task 1 has not ended\n");
+	ck_assert_str_eq(run.err, "dtss: task 1 has not finished\n");
 	cli(&c, &run, "cancel", "1", "4711", NULL);
 	ck_assert_str_eq(run.err, "dtss: there is no task 4711\n");
 	ck_assert_int_eq(run.status, 1);
 	cli(&c, &run, "cancel", "1", NULL);
-	ck_assert_str_eq(run.err, "dtss: task 1 has ended: it is cancelled\n");
+	ck_assert_str_eq(run.err, "dtss: task 1 has already finished (state: cancelled)\n");
 	cli(&c, &run, "run", "--after", "1", "true", NULL);
 	ck_assert_str_eq(run.err, "dtss: task 2: skipped because of its dependency on task 1\n");
 	ck_assert_int_eq(run.status, 125);
@@ -241,7 +241,7 @@ START_TEST(what_has_ended_can_be_removed)
 	ck_assert_uint_eq(cluster_probe(&c, NULL, "wait", go, NULL), 2);
 	json_decref(cluster_until(&c, 2, "running"));
 	cli(&c, &run, "rm", "1", "2", "3", NULL);
-	ck_assert_str_eq(run.err, "dtss: task 2 has not ended: it is running\ndtss: there is no task 3\n");
+	ck_assert_str_eq(run.err, "dtss: task 2 has not finished (state: running)\ndtss: there is no task 3\n");
 	ck_assert_int_eq(run.status, 1);
 	cli(&c, &run, "logs", "1", NULL);
 	ck_assert_str_eq(run.err, "dtss: there is no task 1\n");
