@@ -110,7 +110,7 @@ struct walk {
 	char *over;
 };
 
-/* "expected no cycle: load -> report -> load", as they would run. */
+/* "dependency cycle: load -> report -> load", as they would run. */
 static int refuse_cycle(const struct walk *walk, size_t from, size_t to)
 {
 	char text[SENTENCE_MAX] = "";
