@@ -73,9 +73,9 @@ START_TEST(a_task_whose_result_is_not_taken_has_failed)
 {
 	cli_shell(&c, &run, "dtss run -- sh -c 'head -c 65537 /dev/zero >$DTSS_RESULT'");
 	ck_assert_int_eq(run.status, 73);
-	ck_assert_ptr_nonnull(strstr(run.err, "its result was not taken: it has 65537 bytes, and may have 65536"));
+	ck_assert_ptr_nonnull(strstr(run.err, "result rejected: 65537 bytes exceed the limit of 65536"));
 	cli_shell(&c, &run, "dtss why 1");
-	ck_assert_ptr_nonnull(strstr(run.out, "failed, exit 73: its result was not taken: it has 65537 bytes"));
+	ck_assert_ptr_nonnull(strstr(run.out, "failed, exit 73: result rejected: 65537 bytes"));
 	cli_shell(&c, &run, "dtss run -- sh -c 'ln -s /etc/hostname $DTSS_RESULT'");
 	ck_assert_int_eq(run.status, 73);
 	ck_assert_ptr_nonnull(strstr(run.err, "not a link"));

@@ -45,14 +45,14 @@ static void attempt_remarks(struct attempt *a)
 	char name[HERE_SHOWN_MAX];
 
 	if (a->here_err)
-		attempt_remark(a, "it ran in a fresh directory: %s \"%s\"",
-			       a->here_err == ENOENT ? "this worker does not have the caller's" :
-						       "it may not enter the caller's",
+		attempt_remark(a, "ran in a temporary directory: %s \"%s\"",
+			       a->here_err == ENOENT ? "this worker does not have the submitter's directory" :
+						       "no permission to enter the submitter's directory",
 			       utf8_cut(name, sizeof name, a->here));
 	if (lost > 0) {
 		log_line(LOG_WARNING, "task %llu: %llu bytes of output could not be delivered to the scheduler",
 			 (unsigned long long)a->kin.task, (unsigned long long)lost);
-		attempt_remark(a, "%llu bytes of its output could not be delivered", (unsigned long long)lost);
+		attempt_remark(a, "%llu bytes of output could not be delivered", (unsigned long long)lost);
 	}
 	if (a->result.state != RESULT_NONE && a->result.state != RESULT_TAKEN) {
 		result_judge(&a->result, &a->outcome);

@@ -87,7 +87,7 @@ static int attempt_directory(struct attempt *a, const struct attempts *all)
 		return ENOMEM;
 	}
 	if (mkdir(a->dir, 0700) < 0 || (account->drop && chown(a->dir, account->uid, account->gid) < 0)) {
-		snprintf(a->detail, sizeof a->detail, "cannot make a directory for it: %s", strerror(errno));
+		snprintf(a->detail, sizeof a->detail, "cannot create the task's directory: %s", strerror(errno));
 		return errno;
 	}
 	return (a->cwd = strdup(a->dir)) ? 0 : ENOMEM;
@@ -100,7 +100,7 @@ static int attempt_group(struct attempt *a)
 	if (!a->kin.cgroup[0] || cgroup_make(a->kin.cgroup, &a->spawn.cgroup_fd) == 0)
 		return 0;
 	err = errno;
-	snprintf(a->detail, sizeof a->detail, "cannot make a control group for it: %s", strerror(err));
+	snprintf(a->detail, sizeof a->detail, "cannot create the task's control group: %s", strerror(err));
 	return err;
 }
 

@@ -258,7 +258,7 @@ int heritage_give(struct heritage *h, const struct account *account, char detail
 	     chown(h->place, account->uid, account->gid) < 0))
 		err = errno;
 	if (err)
-		snprintf(detail, DTSS_DETAIL_LEN_MAX + 1, "cannot give it the results of the tasks before it: %s",
+		snprintf(detail, DTSS_DETAIL_LEN_MAX + 1, "cannot provide the results of the task's dependencies: %s",
 			 strerror(err));
 	return err;
 }

@@ -37,9 +37,9 @@ static int result_measure(struct result *r, int fd, const struct account *accoun
 	if (fstat(fd, &st) < 0)
 		result_refuse(r, strerror(errno));
 	else if (!S_ISREG(st.st_mode) || (account->drop && st.st_uid != account->uid))
-		result_refuse(r, "expected a file of its own at $DTSS_RESULT");
+		result_refuse(r, "$DTSS_RESULT must be a regular file owned by the task's user");
 	else if (st.st_size > DTSS_RESULT_LEN_MAX)
-		snprintf(r->why, sizeof r->why, "it has %lld bytes, and may have %d", (long long)st.st_size,
+		snprintf(r->why, sizeof r->why, "%lld bytes exceed the limit of %d", (long long)st.st_size,
 			 DTSS_RESULT_LEN_MAX);
 	else
 		return 1;
@@ -75,7 +75,7 @@ void result_find(struct result *r, const char *place, const struct account *acco
 	if (fd < 0 && errno == ENOENT)
 		return;
 	if (fd < 0) {
-		result_refuse(r, errno == ELOOP ? "expected a file at $DTSS_RESULT, not a link" : strerror(errno));
+		result_refuse(r, errno == ELOOP ? "$DTSS_RESULT must be a regular file, not a link" : strerror(errno));
 		return;
 	}
 	if (result_measure(r, fd, account))
@@ -98,7 +98,7 @@ static void result_answered(struct result *r, uint64_t now_ns)
 		answer = json_loadb(r->post.response ? r->post.response : "", r->post.len, 0, NULL);
 		result_refuse(r, json_is_string(json_object_get(answer, "error")) ?
 					 json_string_value(json_object_get(answer, "error")) :
-					 "the scheduler does not take it");
+					 "the scheduler refused to store it");
 		json_decref(answer);
 	} else {
 		r->retry_ns = post_again_ns(&r->post, &r->failures, now_ns);
@@ -135,10 +135,11 @@ void result_judge(struct result *r, struct dtss_outcome *outcome)
 
 	if (r->state == RESULT_REFUSED) {
 		memcpy(why, r->why, sizeof why);
-		snprintf(r->why, sizeof r->why, "its result was not taken: %.100s", why);
+		snprintf(r->why, sizeof r->why, "result rejected: %.100s", why);
 		outcome->exit_code = EXIT_RESULT_REFUSED;
 	} else if (r->state == RESULT_WAITING || r->state == RESULT_SUPERSEDED) {
-		snprintf(r->why, sizeof r->why, "it succeeded, but nobody took its result");
+		snprintf(r->why, sizeof r->why,
+			 "the command succeeded, but its result could not be delivered to the scheduler");
 		*outcome = (struct dtss_outcome){ .cause = DTSS_CAUSE_RELEASED };
 	}
 }

@@ -15,7 +15,7 @@
 #define ENV_OURS 6         /* DTSS_* */
 #define ENV_LOGIN 6        /* as of a login */
 
-#define LINE_ADVICE " (each word is an argument; sh -c takes a line)"
+#define LINE_ADVICE " (no shell is used; run a command line with sh -c)"
 
 /* kin.c finds processes by them. All else a task may say: whoever chooses its program chooses what that loads, too. */
 static int env_refused(const char *name)
@@ -126,7 +126,7 @@ static int spawn_environment(struct spawn *spawn, const struct dtss_agent_start 
 		err = env_put_caller(spawn, &n, spec, caller);
 	for (size_t i = 0; !err && i < spec->env_count; i++) {
 		if (env_refused(spec->env[i].name)) {
-			snprintf(detail, DTSS_DETAIL_LEN_MAX + 1, "env: the agent does not pass on \"%s\"",
+			snprintf(detail, DTSS_DETAIL_LEN_MAX + 1, "env: a task is not allowed to set \"%s\"",
 				 utf8_cut(name, sizeof name, spec->env[i].name));
 			return EPERM;
 		}
@@ -173,7 +173,7 @@ int spawn_prepare(struct spawn *spawn, const struct dtss_agent_start *start, con
 	int err;
 
 	if (spec->argc == 0) {
-		snprintf(detail, DTSS_DETAIL_LEN_MAX + 1, "argv: the task has none, so there is nothing to run");
+		snprintf(detail, DTSS_DETAIL_LEN_MAX + 1, "argv: the task has no command to run");
 		return EINVAL;
 	}
 	spawn->argv = calloc(spec->argc + 1, sizeof *spawn->argv);
@@ -221,14 +221,14 @@ void spawn_explain(const struct spawn_failure *failure, const struct spawn *spaw
 		snprintf(detail, DTSS_DETAIL_LEN_MAX + 1, "cannot enter the control group: %s", why);
 		break;
 	case SPAWN_ACCOUNT:
-		snprintf(detail, DTSS_DETAIL_LEN_MAX + 1, "cannot take on the user's rights: %s", why);
+		snprintf(detail, DTSS_DETAIL_LEN_MAX + 1, "cannot switch to the task's user: %s", why);
 		break;
 	case SPAWN_CWD:
 		snprintf(detail, DTSS_DETAIL_LEN_MAX + 1, "cwd: cannot enter \"%s\": %s",
 			 utf8_cut(name, sizeof name, spawn->cwd), why);
 		break;
 	case SPAWN_FILES:
-		snprintf(detail, DTSS_DETAIL_LEN_MAX + 1, "cannot set up its files: %s", why);
+		snprintf(detail, DTSS_DETAIL_LEN_MAX + 1, "cannot set up the task's file descriptors: %s", why);
 		break;
 	default:
 		snprintf(detail, DTSS_DETAIL_LEN_MAX + 1, "argv: cannot run \"%s\": %s%s",

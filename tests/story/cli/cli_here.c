@@ -71,7 +71,7 @@ START_TEST(a_directory_is_known_by_more_than_its_name)
 
 	ck_assert_ptr_nonnull(strstr(out, "/agent-one/"));
 	ck_assert_str_eq(cluster_text(json_array_get(json_object_get(task, "attempts"), 0), "detail"),
-			 "it ran in a fresh directory: this worker does not have the caller's \"/tmp\"");
+			 "ran in a temporary directory: this worker does not have the submitter's directory \"/tmp\"");
 	free(out);
 	json_decref(task);
 }
@@ -85,7 +85,8 @@ START_TEST(who_may_not_enter_it_runs_elsewhere_and_says_so)
 	cluster_agent_online(&c, "other");
 	cli_shell(&c, &run, "mkdir -m 700 mine; cd mine; dtss run --tag other -- pwd; dtss run --tag other -- false");
 	ck_assert_ptr_nonnull(strstr(run.out, "/agent-other/"));
-	ck_assert_ptr_nonnull(strstr(run.err, "it ran in a fresh directory: it may not enter the caller's"));
+	ck_assert_ptr_nonnull(
+		strstr(run.err, "ran in a temporary directory: no permission to enter the submitter's directory"));
 	ck_assert_int_eq(run.status, 1);
 }
 END_TEST
