@@ -1,13 +1,13 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
 #
-# picture.sh BUILD >FILE.svg: what the README shows under "What to do next", as it looks in a terminal. Readable on light and
+# picture.sh BUILD >FILE.svg: what the README shows under "Workflows", as it looks in a terminal. Readable on light and
 # on dark pages.
 set -eu
 here=$(dirname "${BASH_SOURCE[0]}")
 columns=108
 
-TERM=xterm NO_COLOR= script -qec "stty cols $columns; bash '$here/session.sh' '$1' 'What to do next'" /dev/null |
+TERM=xterm NO_COLOR= script -qec "stty cols $columns; bash '$here/session.sh' '$1' 'Workflows'" /dev/null |
 	awk -v columns=$columns '
 	function escaped(s) { gsub(/&/, "\\&amp;", s); gsub(/</, "\\&lt;", s); gsub(/>/, "\\&gt;", s); return s }
 	# Colours become classes: c31 is what a terminal shows for ESC[31m.

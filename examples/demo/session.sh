@@ -1,9 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
 #
-# session.sh BUILD [SECTION]: types what the README shows in a section, or before the first one, into a shell, and prints what
-# comes. It does so in a fresh directory with links to the sources, and with a scheduler and an agent that end with it.
-# `make picture` draws what it prints; a test looks whether all of it works.
+# session.sh BUILD SECTION: run the commands of a README section, and print each with its output. They run in a temporary
+# directory that holds the README's workflow file, with a private scheduler and agent. `make picture` and a test use this.
 set -u
 build=$(cd "$1" && pwd) source=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd) section=${2-}
 dir=$(mktemp -d "${TMPDIR:-/tmp}/dtss-session.XXXXXX") && cd "$dir" || exit 1
@@ -13,11 +12,10 @@ trap '"$build/dtss" down >/dev/null 2>&1; rm -rf "$dir"' EXIT
 trap 'exit 130' INT
 trap 'exit 143' TERM HUP
 
-# The goals of make are tried elsewhere; here they only have to be there.
-ln -s "$source"/{LICENSE,README.md,man} .
-sed -n '1s/.*/all:/p; s/^#: make  *\([a-z-]*\)  .*/\1:/p' "$source/Makefile" >Makefile
+sed -n '/^```yaml$/,/^```$/{/^```/!p}' "$source/README.md" >report.yaml
 mkdir build && ln -s "$build"/{dtss,dtssd,dtss-agent} build
-"$build/dtss" up --listen 127.0.0.1:0 >/dev/null || exit 1 # on any port; who types dtss up is told where it is
+"$build/dtss" up --listen 127.0.0.1:0 >/dev/null || exit 1 # on a free port; a later dtss up only prints its address
+PATH=$build:$PATH
 
 while IFS= read -r line <&3; do
 	printf '$ %s\n' "$line"

@@ -214,8 +214,8 @@ DTSS_API int dtss_sched_submit_many(struct dtss_sched *s, struct dtss_time now, 
 				    size_t count, dtss_task_id *ret_ids, uint8_t *ret_known);
 /* DTSS_E_NOT_FOUND, DTSS_E_STATE: it has ended. *ret_stopping (may be NULL): 1 when an attempt must still be stopped. */
 DTSS_API int dtss_sched_cancel(struct dtss_sched *s, struct dtss_time now, dtss_task_id id, int *ret_stopping);
-/* The specification of a finished task again, without its key, as a new task. spec: dtss_spec_encode() of it when the
- * engine no longer holds it, with what became of its dependencies; else NULL. DTSS_E_NOT_FOUND, DTSS_E_STATE, DTSS_E_FULL. */
+/* Submits a finished task again as a new task, which takes over its key. spec is NULL while the engine holds the task;
+ * otherwise it is the stored specification, with the outcomes of its dependencies. DTSS_E_NOT_FOUND, DTSS_E_STATE, DTSS_E_FULL. */
 DTSS_API int dtss_sched_retry(struct dtss_sched *s, struct dtss_time now, dtss_task_id id,
 			      const struct dtss_task_spec *spec, dtss_task_id *ret_id);
 /* Keeps a task that waits from running, and lets it go again. DTSS_E_NOT_FOUND, DTSS_E_STATE. */

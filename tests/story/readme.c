@@ -22,33 +22,30 @@ static void read_section(const char *section)
 	ck_assert_msg(run.status == 0, "%s", run.out);
 }
 
-START_TEST(the_first_screen_runs_a_command)
+START_TEST(the_quick_start_runs_a_command)
 {
 	ck_assert_ptr_nonnull(mkdtemp(c.dir));
-	read_section("");
-	ck_assert_ptr_nonnull(strstr(run.out, "$ build/dtss up\nscheduler at http://"));
-	ck_assert_ptr_nonnull(strstr(run.out, "$ build/dtss run -- make\nmake: "));
+	read_section("Command line");
+	ck_assert_msg(strstr(run.out, "$ dtss up\nscheduler at http://") != NULL, "%s", run.out);
+	ck_assert_msg(strstr(run.out, "$ dtss run -- echo hello\nhello\n") != NULL, "%s", run.out);
 	ck_assert_msg(cli_count(run.out, "dtss: ") == 0, "%s", run.out);
 	cli_free(&run);
 	ck_assert_int_eq(remove(c.dir), 0); /* nothing is left there */
 }
 END_TEST
 
-START_TEST(the_second_screen_has_a_night_with_failures_and_mends_it)
+START_TEST(the_workflow_fails_and_is_repaired)
 {
-	int failed, mended = 0;
-	char *last;
+	const char *logs, *fix, *cause;
 
 	ck_assert_ptr_nonnull(mkdtemp(c.dir));
-	read_section("What to do next");
-	failed = cli_count(run.out, "\ndtss: task ");
-	ck_assert_int_gt(failed, 0);
-	ck_assert_msg(cli_count(run.out, "\ndtss: ") == failed, "%s", run.out);
-	last = strstr(run.out, "$ dtss ls\n");
-	ck_assert_ptr_nonnull(last);
-	for (char *line = strtok(last, "\n"); line; line = strtok(NULL, "\n"))
-		mended += strstr(line, "\tsucceeded\t") && strstr(line, ">build/man/");
-	ck_assert_int_eq(mended, failed);
+	read_section("Workflows");
+	logs = strstr(run.out, "$ dtss logs");
+	fix = strstr(run.out, "$ mkdir out");
+	ck_assert_msg(logs != NULL && fix != NULL, "%s", run.out);
+	cause = strstr(logs, "out/sorted.txt");
+	ck_assert_msg(cause != NULL && cause < fix, "the logs do not show the cause: %s", run.out);
+	ck_assert_msg(strstr(fix, "cat top.txt\n100\n99\n98\n") != NULL, "%s", run.out);
 	cli_free(&run);
 	ck_assert_int_eq(remove(c.dir), 0);
 }
@@ -59,8 +56,8 @@ Suite *suite_story_readme(void)
 	Suite *s = suite_create("story/readme");
 	TCase *t = tcase_create("readme");
 
-	tcase_add_test(t, the_first_screen_runs_a_command);
-	tcase_add_test(t, the_second_screen_has_a_night_with_failures_and_mends_it);
+	tcase_add_test(t, the_quick_start_runs_a_command);
+	tcase_add_test(t, the_workflow_fails_and_is_repaired);
 	suite_add_tcase(s, t);
 	return s;
 }
