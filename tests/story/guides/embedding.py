@@ -1,0 +1,34 @@
+# SPDX-License-Identifier: MIT
+"""Save the listings of dtss_embedding(7), run its shell sessions, and compare the output with the page."""
+
+import re
+
+from guide import Shell, blocks, require, session, source, write
+
+
+def any_violation(text):
+    """The seed and the guarantee that expose a bug change whenever the simulator does."""
+    return re.sub(r"seed \d+ violates [A-Z]\d+", "seed N violates X", text)
+
+
+def main():
+    programs, commands = [], []
+    for block in blocks(source("dtss_embedding.7")):
+        listing = re.match(r"/\* (\w+\.[ch]) \*/\n", block)
+        if listing:
+            write(listing[1], block)
+            programs += re.findall(r"(\w+)\.c", listing[1])
+        commands += session(block)
+    require(len(programs) == 5, f"expected five programs, found {programs}")
+    for program in programs:
+        require(any(command.startswith("./" + program) for command, _ in commands), f"the page never runs {program}")
+
+    with Shell() as shell:
+        shell.expect('cc() { command cc -std=c99 -pedantic -Wall -Wextra -Werror "$@"; }')
+        for command, shown in commands:
+            result = shell.expect(command)
+            require(any_violation(result.out) == any_violation(shown) and not result.err,
+                    f"{command}\nthe page shows {shown!r}, got {result}")
+
+
+main()

@@ -1,0 +1,89 @@
+# SPDX-License-Identifier: MIT
+"""Extract listings, shell sessions and tables from a man page, and run commands in one persistent shell."""
+
+import os
+import re
+import signal
+import subprocess
+import tempfile
+from collections import namedtuple
+
+Result = namedtuple("Result", "status out err")
+COMMAND_TIMEOUT_SECONDS = 60
+
+
+def source(page):
+    with open(os.path.join(os.environ["DTSS_SOURCE"], "man", page), encoding="utf-8") as file:
+        return file.read().replace("\\\n", "")
+
+
+def unescape(text):
+    escapes = {"\\e": "\\", "\\&": "", "\\-": "-", "\\ ": " ", "\\(dq": '"', "\\(aq": "'"}
+    return re.sub(r"\\(\(..|.)", lambda match: escapes[match[0]], text)
+
+
+def blocks(text):
+    """Return the literal blocks of mdoc source."""
+    return [unescape(block) for block in re.findall(r"^\.Bd -literal.*?\n(.*?)^\.Ed$", text, re.M | re.S)]
+
+
+def session(block):
+    """Return (command, shown output) for each "$ " line. A command includes its continuation lines or here-document."""
+    pattern = r"^\$ (.*<<'EOF'\n(?:.*\n)*?EOF|(?:.*\\\n)*.*)\n((?:(?!\$ ).*\n)*)"
+    return re.findall(pattern, block, re.M)
+
+
+def write(name, text):
+    with open(name, "w", encoding="utf-8") as file:
+        file.write(text)
+
+
+def require(condition, message):
+    if not condition:
+        raise SystemExit(message)
+
+
+class Shell:
+    """A shell that keeps its variables, its directory and $? between commands, as a terminal does."""
+
+    def __enter__(self):
+        env = {name: value for name, value in os.environ.items() if name not in ("DTSS_URL", "DTSS_PATH", "DTSS_TOKEN")}
+        env.update(PATH=env["DTSS_BUILD"] + ":" + env["PATH"], HOME=os.getcwd(),
+                   XDG_STATE_HOME=os.path.abspath("state"))
+        self.files = tempfile.mkdtemp(dir=os.getcwd())
+        self.status = 0
+        self.process = subprocess.Popen(["sh"], stdin=subprocess.PIPE, stdout=subprocess.PIPE, env=env, text=True,
+                                        start_new_session=True)
+        return self
+
+    def __exit__(self, *error):
+        # A scheduler from "dtss up" outlives the shell, so it must be stopped even if a check has failed.
+        os.killpg(self.process.pid, signal.SIGKILL)
+        self.process.wait()
+        for directory, _, names in os.walk("."):
+            if "up.options" in names:
+                env = dict(os.environ, XDG_STATE_HOME=os.path.abspath(os.path.dirname(directory)))
+                subprocess.run([env["DTSS_BUILD"] + "/dtss", "down"], env=env, capture_output=True, check=False)
+
+    def run(self, command):
+        def expire(*_):
+            raise SystemExit(f"{command}: timed out")
+
+        signal.signal(signal.SIGALRM, expire)
+        signal.alarm(COMMAND_TIMEOUT_SECONDS)
+        self.process.stdin.write(f"(exit {self.status}); {{ {command}\n}} "
+                                 f"</dev/null >{self.files}/out 2>{self.files}/err\necho $?\n")
+        self.process.stdin.flush()
+        line = self.process.stdout.readline()
+        signal.alarm(0)
+        require(line, f"{command}: the shell exited")
+        self.status = int(line)
+        with open(self.files + "/out", encoding="utf-8") as out, open(self.files + "/err", encoding="utf-8") as err:
+            return Result(self.status, out.read(), err.read())
+
+    def expect(self, command, out=None, status=0):
+        """Run a command, check its exit status and, unless out is None, its standard output."""
+        result = self.run(command)
+        require(result.status == status and out in (None, result.out),
+                f"{command}\nexpected status {status} and output {out!r}, got {result}")
+        return result

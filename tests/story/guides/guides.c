@@ -1,0 +1,68 @@
+/* SPDX-License-Identifier: MIT */
+#include <stdio.h>
+#include "support/outside.h"
+
+Suite *suite_story_guides(void);
+
+/* Each script in this directory extracts the examples from one man page and runs them in an empty directory. */
+static void run_script(const char *script, const char *argument)
+{
+	char command[256];
+	int len = snprintf(command, sizeof command, "python3 -B \"$DTSS_SOURCE/tests/story/guides/%s\" %s", script,
+			   argument);
+
+	ck_assert(len > 0 && (size_t)len < sizeof command);
+	outside_ok(command, "");
+}
+
+START_TEST(the_tutorial_works_from_top_to_bottom)
+{
+	run_script("tutorial.py", "");
+}
+END_TEST
+
+START_TEST(the_embedding_programs_print_the_documented_output)
+{
+	run_script("embedding.py", "");
+}
+END_TEST
+
+START_TEST(the_cron_equivalents_work)
+{
+	run_script("migrating.py", "cron");
+}
+END_TEST
+
+START_TEST(the_celery_equivalents_work)
+{
+	run_script("migrating.py", "celery");
+}
+END_TEST
+
+START_TEST(the_slurm_equivalents_work)
+{
+	run_script("migrating.py", "slurm");
+}
+END_TEST
+
+START_TEST(the_gnu_parallel_equivalents_work)
+{
+	run_script("migrating.py", "parallel");
+}
+END_TEST
+
+Suite *suite_story_guides(void)
+{
+	Suite *s = suite_create("story/guides");
+	TCase *t = tcase_create("guides");
+
+	tcase_add_checked_fixture(t, outside_enter, outside_leave);
+	tcase_add_test(t, the_tutorial_works_from_top_to_bottom);
+	tcase_add_test(t, the_embedding_programs_print_the_documented_output);
+	tcase_add_test(t, the_cron_equivalents_work);
+	tcase_add_test(t, the_celery_equivalents_work);
+	tcase_add_test(t, the_slurm_equivalents_work);
+	tcase_add_test(t, the_gnu_parallel_equivalents_work);
+	suite_add_tcase(s, t);
+	return s;
+}
