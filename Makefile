@@ -12,7 +12,7 @@
 #: make python        build the Python package in build/python
 #: make html          render the manual to build/html/index.html
 #: make amalgamation  combine the library into two files, build/dtss.c and build/dtss.h
-#: make build/core.o  link the engines into one object that needs only mem* and str* functions
+#: make build/core.o  build the scheduling logic as one object file, which needs only libc's string functions
 #: make clean         remove build/
 #:
 #: Try it
@@ -34,14 +34,16 @@
 #: make format        format the C sources with clang-format
 #: make chaos         kill, suspend and partition real processes for two minutes; takes SECONDS=N and SEED=N
 #: make fuzz T=60     run each libFuzzer target for T seconds; TARGET="record batch" selects targets
-#: make planted       check that the simulator detects each mutation in tests/planted; takes PLANTED=NAME and JOBS=N
-#: make proof         list the long test runs; PART=NAME runs or resumes one
+#: make planted       insert each known bug from tests/planted and check that the simulator finds it;
+#:                    PLANTED=NAME selects one, and JOBS=N sets the number of processes
+#: make proof         list the long-running test suites; PART=NAME runs or resumes one
 #: make deps-proof    like deps, plus the linters and compilers that lint, fuzz and proof need
 #: make picture       regenerate examples/demo/session.svg, the terminal session in the README
 #:
 #: Measure
 #: make bench         run the benchmarks; NAME="place timers" selects some
-#: make bench-peers   install other queues and compare dtssd with them; NAME="peers:redis,dtssd" selects some
+#: make bench-peers   compare dtssd with Redis, PostgreSQL, Gearman and beanstalkd, after installing their Debian
+#:                    packages; NAME="peers:redis,dtssd" selects some
 #: make bench-python  compare the Python package with RQ and Celery; NAME=burn runs 1,000,000 empty jobs instead
 #: make bench-plot    plot the placement and peer benchmarks as SVG; FIGURES=FILE uses saved --plain output
 #: make deps-bench    like deps, plus wrk for the HTTP benchmark

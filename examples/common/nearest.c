@@ -58,6 +58,7 @@ static const struct {
 	{ "cwd", " dir directory workdir working_dir working_directory working-directory chdir " },
 	{ "after", " depends depends_on depends-on dependencies dependency deps requires needs " },
 	{ "retry", " retries max_retries " },
+	{ "retries", " retry max-retries " },
 	{ "mem", " memory ram " },
 	{ "in", " delay " },
 	/* kinds of dependencies */

@@ -60,7 +60,8 @@ int exhaust_main(int argc, char **argv)
 				 .depth = 6,
 				 .dir = "." };
 	int rc = settings_parse(&t, "dtss-sim exhaust",
-				"Test every combination of the first random choices in a tiny cluster.", 1, argc, argv);
+				"Simulate a tiny cluster with every outcome of its first --depth random decisions.", 1,
+				argc, argv);
 
 	if (rc < 0)
 		return options_status(rc);

@@ -12,7 +12,7 @@ static const struct {
 	const char *summary;
 } commands[] = {
 	{ "run", run_main, "simulate one cluster with random faults per seed" },
-	{ "exhaust", exhaust_main, "test every combination of the first random choices in a tiny cluster" },
+	{ "exhaust", exhaust_main, "simulate a tiny cluster exhaustively instead of randomly" },
 	{ "replay", replay_main, "replay a trace that dtssd recorded" },
 };
 #define COMMANDS (sizeof commands / sizeof *commands)

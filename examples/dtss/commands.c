@@ -32,7 +32,9 @@ const struct command commands[] = {
 	  0, INT_MAX, command_logs },
 	{ "result", "ID", "Print the result that a task stored in $DTSS_RESULT.", 1, 1, command_result },
 	{ "step", "NAME -- CMD [ARGUMENT]...",
-	  "Run a command inside a task, unless an earlier attempt completed that step.", 2, INT_MAX, command_step },
+	  "Mark a step in a task's script, so that a retry does not repeat it.\n"
+	  "Run CMD, or skip it if it succeeded in an earlier attempt of the same task.",
+	  2, INT_MAX, command_step },
 	{ "wait", "[ID]...",
 	  "Wait for tasks to finish; exit with 0 if all of them succeeded.\n"
 	  "Select tasks by ID or with filters. A schedule's name stands for its latest task.",
@@ -47,8 +49,8 @@ const struct command commands[] = {
 	  0, INT_MAX, command_task_verb },
 	{ "retry", "[ID]...",
 	  "Retry finished tasks as new tasks.\n"
-	  "Given IDs, print the new IDs. Given filters or --all, print the number of retried tasks; without "
-	  "--state, they select only failed, expired and quarantined tasks.",
+	  "Tasks that were skipped because of them run again too. Filters and --all select failed, expired and "
+	  "quarantined tasks, unless you give --state. The output is the new IDs if you give IDs, and otherwise a count.",
 	  0, INT_MAX, command_task_verb },
 	{ "hold", "[ID]...",
 	  "Keep waiting tasks from starting until you release them.\n"
@@ -65,7 +67,8 @@ const struct command commands[] = {
 	{ "workers", "", "List the workers and their status.", 0, 0, command_workers },
 	{ "drain", "WORKER...", "Stop assigning tasks to workers and let their running tasks finish.", 1, INT_MAX,
 	  command_worker_verb },
-	{ "cordon", "WORKER...", "Mark workers as unavailable for new tasks.", 1, INT_MAX, command_worker_verb },
+	{ "cordon", "WORKER...", "Stop assigning tasks to workers, as drain does, but list them as cordoned.", 1,
+	  INT_MAX, command_worker_verb },
 	{ "uncordon", "WORKER...", "Let drained or cordoned workers receive tasks again.", 1, INT_MAX,
 	  command_worker_verb },
 	{ "stats", "", "Print the scheduler's statistics.", 0, 0, command_stats },
@@ -111,13 +114,15 @@ const struct command commands[] = {
 	  0, 0, command_rehearse },
 	{ "group ls", "", "List the groups and count their tasks by state.", 0, 0, command_group_ls },
 	{ "group close", "GROUP...",
-	  "Close groups, so that they end when their tasks have finished.\n"
-	  "A group that has ended accepts only retries of its tasks.",
+	  "Declare that all tasks of a group have been submitted.\n"
+	  "Tasks that wait for the group start once it is closed and all its tasks have finished. After that, the "
+	  "group accepts only retries of its tasks. Workflow groups are closed automatically.",
 	  1, INT_MAX, command_group_close },
 	{ "states", "", "Print the task states and the transitions between them.", 0, 0, command_states },
 	{ "up", "",
 	  "Start your own scheduler and agent in the background.\n"
-	  "The options are saved and apply to later calls until you override them.",
+	  "The options are saved and apply to later calls until you override them. HTTP clients other than dtss "
+	  "need the bearer token from the file token in the state directory, whose path is printed.",
 	  0, 0, command_up },
 	{ "down", "",
 	  "Stop the scheduler and agent that dtss up started.\n"
@@ -144,7 +149,7 @@ static const struct {
 	    "select tasks that finished at or after TIME, which is an RFC 3339 time or an age such as 12h" },
 	  FILTER_COMMANDS },
 	{ { "until", "TIME", "select tasks that finished before TIME" }, FILTER_COMMANDS },
-	{ { "retried", NULL, "with --state, include unsuccessful tasks that were already retried" }, "ls rm" },
+	{ { "retried", NULL, "include failures that have been retried, which --state normally hides" }, "ls rm" },
 	{ { "indices", NULL, "also list each index of an array as a separate task" }, "ls" },
 	{ { "all", NULL, "select all tasks" }, FILTER_VERBS },
 	{ { "dry-run", NULL, "report what would be affected, but change nothing" }, FILTER_VERBS },
@@ -169,13 +174,16 @@ static const struct {
 	  "step" },
 	{ { "on-each", "TAG", "submit one task for each online worker that has this tag" }, "submit" },
 	{ { "no-input", NULL, "do not forward standard input to the command (-n)" }, "run" },
-	{ { "no-env", NULL, "always use the worker's environment (default: a task on this machine inherits yours)" },
+	{ { "no-env", NULL,
+	    "do not pass on your environment (by default, only a task that runs on this machine gets it)" },
 	  "run submit" },
 	{ { "follow", NULL, "keep printing new output until the task finishes (-f)" }, "logs" },
 	{ { "attempt", "NUMBER", "print the output of this attempt (default: the latest)" }, "logs" },
 	{ { "tail", "NUMBER", "print only the last NUMBER lines" }, "logs" },
 	{ { "stderr", NULL, "print the task's stderr instead of its stdout" }, "logs" },
-	{ { "at", "EVENT", "explain the state just after this event number (dtss stats prints the latest as seq)" },
+	{ { "at", "EVENT",
+	    "explain a past state of the task, at entry number EVENT of the scheduler's event log; dtss stats shows "
+	    "the newest number as seq" },
 	  "why" },
 	{ { "number", "NUMBER", "show NUMBER run times (default: 5) (-n)" }, "cron.next" },
 	{ { "tz", "ZONE", "time zone of the expression (default: local)" }, "cron.next" },

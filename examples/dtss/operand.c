@@ -20,8 +20,7 @@ static json_int_t last_of_schedule(struct cli *cli, const char *name)
 	if (rc == 0 && id <= 0)
 		say("schedule %s has not run yet", name);
 	else if (call.status == 404)
-		say("\"%.64s\" is not a task ID or the name of a schedule; to find a task by name, use dtss ls --name",
-		    name);
+		say("\"%.64s\" is not a task ID or the name of a schedule; select tasks with --name or --group", name);
 	else if (rc != 0 && call.status)
 		call_tell(cli, &call);
 	free(path);

@@ -236,7 +236,8 @@ static int spec_check_notify(const struct dtss_task_spec *spec, struct dtss_prob
 	if ((spec->notify_on & ~final) != 0)
 		return problem_say(ret, DTSS_E_INVALID, "notify_on", "terminal states only", 0);
 	if (spec->notify_on != 0 && (spec->notify_run == NULL || spec->notify_run[0] == '\0'))
-		return problem_say(ret, DTSS_E_INVALID, "notify_on", "notify_run to be set as well", 0);
+		return problem_say(ret, DTSS_E_INVALID, "notify_on",
+				   "a command to run; add --notify-run (in JSON: notify_run)", 0);
 	return spec->notify_run != NULL ? spec_check_long(ret, "notify_run", 0, spec->notify_run) : DTSS_OK;
 }
 
@@ -271,8 +272,10 @@ static int spec_check_indices(const struct dtss_task_spec *spec, struct dtss_pro
 
 	if (array[0] == '\0')
 		return spec->array_of | spec->max_active | spec->max_failed ?
-			       problem_say(ret, DTSS_E_INVALID, "array",
-					   "array indices when max_active, max_failed or array_of is set", 0) :
+			       problem_say(
+				       ret, DTSS_E_INVALID, "array",
+				       "indices such as --array 1-10, because max_active, max_failed and array_of apply only to arrays",
+				       0) :
 			       DTSS_OK;
 	error = spec_check_text(ret, "array", 0, array, DTSS_ARRAY_LEN_MAX, SPEC_AT_MOST_BYTES(DTSS_ARRAY_LEN_MAX));
 	if (error < 0)

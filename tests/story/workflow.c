@@ -52,7 +52,7 @@ START_TEST(why_says_what_each_waits_for)
 	ck_assert_str_eq(run.out, "waits for task 1 to fail\nwaits for 2 tasks: 1 to succeed, 2 to start\n"
 				  "the task has ended: skipped, because task 1 succeeded\n");
 	cli(&c, &run, "submit", "--after", "maybe:1", "--", "true", NULL);
-	ck_assert_ptr_nonnull(strstr(run.err, "--after: expected ok, any, notok, except, started or each before"));
+	ck_assert_ptr_nonnull(strstr(run.err, "--after: unknown condition \""));
 }
 END_TEST
 
@@ -135,7 +135,7 @@ static const struct {
 	{ "[{\"name\":\"a\",\"argv\":[\"a\"]},{\"name\":\"a\",\"argv\":[\"b\"]},{\"argv\":[\"c\"],\"after\":[\"a\"]}]",
 	  "[2].after[0]: expected a unique task name, but several tasks are named \"a\"" },
 	{ "{\"argv\":[\"a\"],\"after\":[\"b\"]}",
-	  "after[0]: expected a task ID such as 12 or \"notok:12\"; a name can only refer to a task in the same JSON array, not "
+	  "after[0]: expected a task ID such as 12 or \"notok:12\" (names work only within a JSON array of tasks), not "
 	  "\"b\"" },
 	{ "{\"argv\":[\"a\"],\"after\":[{\"task\":1,\"when\":\"later\"}]}",
 	  "after[0].when: expected one of: ok, any, notok, except, started, each, not \"later\"" },

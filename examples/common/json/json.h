@@ -105,6 +105,7 @@ struct json_shape {
 #define JSON_SHAPE(title, table, structure)                                                                            \
 	.name = title, .fields = table, .count = sizeof(table) / sizeof((table)[0]), .size = sizeof(structure)
 /* Where a member of a structure is: JSON_AT(struct dtss_report, fence). */
+/* NOLINTNEXTLINE(bugprone-sizeof-expression): the member may be a pointer. */
 #define JSON_AT(structure, member) .offset = offsetof(structure, member), .size = sizeof(((structure *)0)->member)
 #define JSON_MANY(structure, member, length) JSON_AT(structure, member), .count = offsetof(structure, length)
 

@@ -51,7 +51,7 @@ int json_after_kind(struct problem *p, const char *text)
 	for (size_t i = 0; i < DTSS_AFTER_WHENS; i++)
 		nearest_try(&near, when_names[i]);
 	return problem_set(p, DTSS_E_INVALID,
-			   "expected ok, any, notok, except, started or each before the colon, not \"%s\"%s%s%s", word,
+			   "unknown condition \"%s\"%s%s%s; use ok, any, notok, except, started or each", word,
 			   near.best ? " (did you mean " : "", near.best ? near.best : "", near.best ? "?)" : "");
 }
 
@@ -64,8 +64,7 @@ static int named_read(struct json_reader *r, const char *name, long element, str
 	struct json_named *named;
 
 	if (!r->among)
-		return json_expected(r, DTSS_E_INVALID,
-				     EXPECTED "; a name can only refer to a task in the same JSON array");
+		return json_expected(r, DTSS_E_INVALID, EXPECTED " (names work only within a JSON array of tasks)");
 	named = json_reader_alloc(r, 1, sizeof *named);
 	if (!named)
 		return DTSS_E_NOMEM;

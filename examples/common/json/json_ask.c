@@ -81,7 +81,7 @@ static const struct json_field asked_fields[] = {
 	  .option = { "in", "DURATION", "delay the start by DURATION, e.g. 90s or 2h" } },
 	{ .name = "tags",
 	  .take = on_take,
-	  .option = { "on", "WORKER", "run only on this worker, or on a worker of this host" } },
+	  .option = { "on", "WORKER", "run only on the worker or host named WORKER" } },
 	{ .name = "labels",
 	  .take = group_take,
 	  .option = { "group", "NAME", "add the task to a group (same as --label group=NAME)" } },

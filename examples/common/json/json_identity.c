@@ -5,13 +5,15 @@
 
 /* The 16 bytes that identify a store, as 32 hexadecimal digits. */
 
+enum { DIGITS = 2 * DTSS_IDENTITY_LEN };
+
 static int identity_read(struct json_reader *r, const json_t *value, const struct json_field *field, void *base)
 {
 	static const char hex[] = "0123456789abcdef";
 	const char *text = json_text_of(value);
 	uint8_t *identity = (uint8_t *)base + field->offset;
 
-	if (!text || strlen(text) != 2 * DTSS_IDENTITY_LEN || strspn(text, hex) != 2 * DTSS_IDENTITY_LEN)
+	if (!text || strlen(text) != DIGITS || strspn(text, hex) != DIGITS)
 		return json_expected(r, DTSS_E_INVALID, "32 hexadecimal digits");
 	for (size_t i = 0; i < DTSS_IDENTITY_LEN; i++)
 		identity[i] = (uint8_t)((strchr(hex, text[2 * i]) - hex) << 4 | (strchr(hex, text[2 * i + 1]) - hex));
@@ -22,13 +24,13 @@ static void identity_write(struct text *t, const struct json_field *field, const
 {
 	static const char digits[] = "0123456789abcdef";
 	const uint8_t *identity = (const uint8_t *)base + field->offset;
-	char text[2 * DTSS_IDENTITY_LEN + 1];
+	char text[DIGITS + 1];
 
 	for (size_t i = 0; i < DTSS_IDENTITY_LEN; i++) {
 		text[2 * i] = digits[identity[i] >> 4];
 		text[2 * i + 1] = digits[identity[i] & 15];
 	}
-	text[2 * DTSS_IDENTITY_LEN] = '\0';
+	text[DIGITS] = '\0';
 	text_put_string(t, field->name, text);
 }
 

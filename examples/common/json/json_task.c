@@ -282,7 +282,7 @@ static const struct json_field task_fields[] = {
 	  .kind = &kind_time,
 	  JSON_AT(struct dtss_task_spec, not_before_ns),
 	  .about = "Earliest time at which the task may start",
-	  .option = { "not-before", "TIME", "delay the start until TIME, e.g. 2026-01-31T08:00:00Z" } },
+	  .option = { "not-before", "TIME", "same as --at; both also accept RFC 3339, e.g. 2026-01-31T08:00:00Z" } },
 	PLAIN(timeout_ms, kind_ms, 0, DTSS_DURATION_MS_MAX, NULL, "Time limit for each attempt (default: 0, no limit)",
 	      OPTION("timeout", "TIME", "time limit per attempt, e.g. 90s or 2h (default: none)")),
 	PLAIN(start_deadline_ms, kind_ms, 0, DTSS_DURATION_MS_MAX, NULL,
@@ -299,7 +299,8 @@ static const struct json_field task_fields[] = {
 	PLAIN(after_group, kind_text, 0, 0, "0.2",
 	      "Name of a group; the task is blocked until that group has finished, or, if it is a "
 	      "member, until all other members have",
-	      OPTION("after-group", "GROUP", "start after GROUP has finished, whatever the outcome")),
+	      OPTION("after-group", "GROUP",
+		     "start after GROUP is closed (see dtss group close) and all its tasks have finished")),
 	PLAIN(notify_run, kind_text, 0, 0, "0.2",
 	      "Shell command that runs with /bin/sh as a separate task when this task finishes",
 	      OPTION("notify-run", "COMMAND", "run COMMAND when the task finishes; DTSS_ENDED_* holds the outcome")),
@@ -347,8 +348,9 @@ static const struct json_field task_fields[] = {
 		   "a request, an entry can include the condition (\"notok:12\") or name a task in the "
 		   "same JSON array. Responses contain only IDs.",
 	  .option = { "after", "ID",
-		      "start after task ID succeeds; other conditions: any:ID, notok:ID, except:ID, "
-		      "started:ID, each:ID (repeatable)" } },
+		      "start after task ID succeeds (repeatable). A prefix changes the condition: any:ID (it finished), "
+		      "notok:ID (it failed), except:ID (it failed for an infrastructure reason), started:ID (it started), "
+		      "each:ID (its array index with the same number succeeded)" } },
 	PLAIN(singleton, kind_truth, 0, 0, "0.2",
 	      "Block the task until all older tasks with the same name and queue have finished",
 	      OPTION("singleton", NULL, "wait for older tasks with the same --name and queue")),

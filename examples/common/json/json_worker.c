@@ -6,7 +6,7 @@
 
 #define THERE (JSON_ALWAYS | JSON_REQUIRED)
 #define WORKER(member) JSON_AT(struct dtss_worker_view, member)
-#define WORD(name, value, text) [value] = text,
+#define WORD(name, value, text) [value] = (text),
 #define WORDS(names, from)                                                                                             \
 	{                                                                                                              \
 		names, from, sizeof(names) / sizeof((names)[0])                                                        \

@@ -77,12 +77,15 @@ int filter_query(const struct cli *cli, char query[CALL_PATH_MAX])
 
 int filter_check(const struct cli *cli)
 {
+	int ways = (cli->operand_count > 0) + (cli->filter_count > 0) + cli->all;
 	char program[32];
 
-	if ((cli->operand_count > 0) + (cli->filter_count > 0) + cli->all == 1)
+	if (ways == 1)
 		return CLI_OK;
 	snprintf(program, sizeof program, "dtss %s", cli->command->name);
-	return options_refuse(program, "specify either task IDs or filters such as --queue%s",
-			      cli->command->run == command_task_verb ? " or --all, but only one of the three" :
-								       ", but not both");
+	if (ways == 0)
+		return options_refuse(program, "no tasks selected; give task IDs or a filter such as --queue%s",
+				      cli->command->run == command_task_verb ? ", or use --all" : "");
+	return options_refuse(program, cli->all ? "--all cannot be combined with task IDs or filters" :
+						  "task IDs cannot be combined with filters");
 }

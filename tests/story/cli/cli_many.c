@@ -139,7 +139,8 @@ START_TEST(nothing_is_meant_by_accident)
 	submit(3, "night", "true");
 	for (size_t i = 0; i < sizeof verbs / sizeof verbs[0]; i++) {
 		cli(&c, &run, verbs[i], NULL);
-		ck_assert_ptr_nonnull(strstr(run.err, "specify either task IDs or filters such as --queue or --all"));
+		ck_assert_ptr_nonnull(
+			strstr(run.err, "no tasks selected; give task IDs or a filter such as --queue, or use --all"));
 		ck_assert_int_eq(run.status, 2);
 		cli(&c, &run, verbs[i], "--queue", "", NULL);
 		ck_assert_ptr_nonnull(strstr(run.err, "--queue: the value must not be empty"));

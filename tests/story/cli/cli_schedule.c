@@ -183,9 +183,10 @@ START_TEST(the_last_run_is_at_hand)
 		  "dtss schedule fire sad && dtss wait sad; dtss schedule ls | cut -f8; dtss logs sad; dtss why sad; "
 		  "dtss logs gone; dtss cancel sad");
 	ck_assert_str_eq(run.out, "sad\n1\nfailed, exit 3\nno disk\nthe task has ended: failed, exit 3\n");
-	ck_assert_str_eq(run.err, "dtss: schedule sad has not run yet\ndtss: task 1: exit 3\n"
-				  "dtss: \"gone\" is not a task ID or the name of a schedule; to find a task by name, "
-				  "use dtss ls --name\ndtss: invalid task ID \"sad\": expected a positive integer\n");
+	ck_assert_str_eq(
+		run.err,
+		"dtss: schedule sad has not run yet\ndtss: task 1: exit 3\n"
+		"dtss: \"gone\" is not a task ID or the name of a schedule; select tasks with --name or --group\ndtss: invalid task ID \"sad\": expected a positive integer\n");
 	close_all();
 }
 END_TEST

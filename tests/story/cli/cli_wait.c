@@ -91,7 +91,7 @@ START_TEST(nothing_to_wait_for_is_no_success)
 	ck_assert_str_eq(run.err, "dtss: no tasks match the filters\n");
 	ck_assert_int_eq(run.status, 1);
 	cli(&c, &run, "wait", NULL);
-	ck_assert_ptr_nonnull(strstr(run.err, "specify either task IDs or filters"));
+	ck_assert_ptr_nonnull(strstr(run.err, "no tasks selected; give task IDs or a filter"));
 	ck_assert_int_eq(run.status, 2);
 	cli(&c, &run, "wait", "1", "--queue", "night", NULL);
 	ck_assert_int_eq(run.status, 2);

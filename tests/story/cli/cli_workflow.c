@@ -107,7 +107,7 @@ static const char *const mistakes[][2] = {
 	{ "tasks:\n  a:\n  run: x\n", "w:2: the task has no command; write one after its name" },
 	{ "build: make\n", "w:1: missing \"tasks:\"" },
 	{ "tasks:\n  a: x\n  b: {run: x, after: failed:a}\n",
-	  "w:3: expected ok, any, notok, except, started or each before the colon, not \"failed\" (did you mean notok?)" },
+	  "w:3: unknown condition \"failed\" (did you mean notok?); use ok, any, notok, except, started or each" },
 	{ "tasks:\n  a: x\n  finally: y\n", "w:3: \"finally\" must be at the same level as \"tasks\"" },
 	{ "tasks:\n  a: x\nfinaly: y\n", "w:3: unknown key \"finaly\" (did you mean finally?)" },
 	{ "tasks:\n  a: x\n  b: {run: y, after: [notok: a]}\n",
