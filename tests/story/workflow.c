@@ -52,7 +52,7 @@ START_TEST(why_says_what_each_waits_for)
 	ck_assert_str_eq(run.out, "waits for task 1 to fail\nwaits for 2 tasks: 1 to succeed, 2 to start\n"
 				  "the task has ended: skipped, because task 1 succeeded\n");
 	cli(&c, &run, "submit", "--after", "maybe:1", "--", "true", NULL);
-	ck_assert_ptr_nonnull(strstr(run.err, "--after: unknown condition \""));
+	ck_assert_ptr_nonnull(strstr(run.err, "--after: unknown condition \"maybe\""));
 }
 END_TEST
 
