@@ -1,22 +1,25 @@
 /* SPDX-License-Identifier: MIT */
 #include "agent/agent.h"
+#include "agent/interrupt.h"
 #include "codec/cut.h"
 #include "base/check.h"
 
 /*
- * The driver says how it ended, the engine knows why. Finished work is not thrown away: exit code 0 stays a success
- * although the attempt was being released or fenced. It does not when the run timeout passed or somebody cancelled it.
+ * X3: a process that handles the stop signal may exit with code 0 and leave its work unfinished. Once the driver has been
+ * told to stop an attempt, the reason for stopping therefore replaces the cause that the driver reports.
  */
 static uint32_t agent_ended_cause(const struct agent_attempt *t, const struct dtss_outcome *outcome)
 {
-	int success = outcome->cause == DTSS_CAUSE_EXIT && outcome->exit_code == 0;
+	DTSS_ASSERT(!t->stop_given || t->cause != DTSS_CAUSE_NONE);
+	return t->stop_given ? t->cause : outcome->cause;
+}
 
-	if (!t->stop_given)
-		return outcome->cause; /* it was quicker than the signal */
-	DTSS_ASSERT(t->cause != DTSS_CAUSE_NONE);
-	if (success && (t->cause == DTSS_CAUSE_RELEASED || t->cause == DTSS_CAUSE_LOST))
-		return outcome->cause;
-	return t->cause;
+void agent_not_interrupted(struct dtss_agent *a, uint64_t fence)
+{
+	struct agent_attempt *t = agent_attempt_find(a, fence);
+
+	if (t != NULL && (t->cause == DTSS_CAUSE_RELEASED || t->cause == DTSS_CAUSE_LOST))
+		t->stop_given = 0;
 }
 
 int dtss_agent_ended(struct dtss_agent *a, struct dtss_time now, uint64_t fence, const struct dtss_outcome *outcome)

@@ -13,6 +13,7 @@
 #include "core/deps/retry.h"
 #include "core/dispatch/takes.h"
 #include "core/query/find.h"
+#include "core/rules.h"
 #include "core/task/notice.h"
 
 /*

@@ -7,6 +7,12 @@
 
 /* What the files of the engine offer to each other. */
 
+/* Returns 1 unless the engine replays a trace of an earlier release than that; see rules.h. */
+static inline int sched_since(const struct dtss_sched *s, enum sched_rules rules)
+{
+	return s->rules >= rules;
+}
+
 /* --- sched.c: memory --- */
 void *sched_alloc(struct dtss_sched *s, size_t size);
 void sched_free(struct dtss_sched *s, void *block, size_t size);

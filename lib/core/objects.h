@@ -15,6 +15,7 @@
 #include "core/task/once.h"
 #include "core/pool/pool.h"
 #include "core/dispatch/ready.h"
+#include "core/rules.h"
 #include "base/size.h"
 #include "base/wheel.h"
 #include "core/persist/value.h"
@@ -378,7 +379,7 @@ struct dtss_sched {
 	uint8_t *scratch; /* for encoding one record */
 	size_t scratch_cap;
 	int due_at_once, notices;     /* 1: a tick has work left; and: the end of a task is to be told */
-	int unlinked;                 /* 1: repeats what the first release did: core/retry.h */
+	enum sched_rules rules;       /* The release whose decisions this engine makes. */
 	int restoring;                /* 1: the volatile part of a snapshot has begun: no record comes any more */
 	uint64_t restored_ns;         /* the latest time in it */
 	uint64_t broken_ticks;        /* that ended for lack of memory: the same again would not have */

@@ -72,6 +72,7 @@ int dtss_sched_create(struct dtss_sched **ret_sched, const struct dtss_config *c
 	memset(s, 0, sizeof *s);
 	s->mem = *mem;
 	s->cfg = c;
+	s->rules = RULES_CURRENT;
 	s->key0 = hash_word(c.seed + 1);
 	s->key1 = hash_word(c.seed + 2);
 	s->meta.next_task = 1;
@@ -97,6 +98,13 @@ int dtss_sched_create(struct dtss_sched **ret_sched, const struct dtss_config *c
 	}
 	*ret_sched = s;
 	return 0;
+}
+
+void sched_use_rules(struct dtss_sched *s, enum sched_rules rules)
+{
+	DTSS_ASSERT(s->epoch == 0 && s->successors.count == 0);
+	DTSS_ASSERT(rules >= RULES_0_1 && rules <= RULES_CURRENT);
+	s->rules = rules;
 }
 
 static void sched_drop_open(struct dtss_sched *s)

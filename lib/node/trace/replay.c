@@ -59,6 +59,14 @@ static int replay_time(struct dtss_replay *r, struct wire_in *in, uint64_t since
 	return 0;
 }
 
+/* Releases 0.1 and 0.2 did not record their rules, but differ in one flag. */
+static uint32_t replay_rules(uint32_t flags)
+{
+	if (flags >> TRACE_RULES_SHIFT != 0)
+		return flags >> TRACE_RULES_SHIFT;
+	return flags & TRACE_LINKED ? RULES_0_2 : RULES_0_1;
+}
+
 static int replay_head(struct dtss_replay *r, struct wire_in *in, uint32_t flags)
 {
 	const void *magic = wire_get_bytes(in, TRACE_MAGIC_LEN);
@@ -72,6 +80,8 @@ static int replay_head(struct dtss_replay *r, struct wire_in *in, uint32_t flags
 	trace_get_config_news(in, &cfg);
 	if (rc < 0 || !replay_whole(in) || memcmp(magic, TRACE_MAGIC, TRACE_MAGIC_LEN) != 0)
 		return DTSS_E_CORRUPT;
+	if (replay_rules(flags) > RULES_CURRENT)
+		return DTSS_E_VERSION;
 	r->continues = flags & TRACE_CONTINUES && r->sched != NULL && snapshot_leads(r->sched) && !r->broken &&
 		       seq == r->info.seq;
 	if (r->continues)
@@ -81,8 +91,7 @@ static int replay_head(struct dtss_replay *r, struct wire_in *in, uint32_t flags
 	rc = dtss_sched_create(&r->sched, &cfg, &r->mem);
 	if (rc < 0)
 		return rc == DTSS_E_INVALID ? DTSS_E_CORRUPT : rc;
-	if (!(flags & TRACE_LINKED))
-		retry_unlinked(r->sched);
+	sched_use_rules(r->sched, (enum sched_rules)replay_rules(flags));
 	memcpy(r->version, version, strlen(version) + 1);
 	r->info.segments++;
 	r->info.seq = seq;

@@ -138,7 +138,7 @@ static void trace_mark(struct dtss_node *n, struct dtss_time now)
 void node_trace_begin(struct dtss_node *n, struct dtss_time now)
 {
 	struct node_trace *t = &n->trace;
-	uint32_t flags = (t->on ? TRACE_CONTINUES : 0) | TRACE_LINKED;
+	uint32_t flags = (t->on ? TRACE_CONTINUES : 0) | TRACE_LINKED | RULES_CURRENT << TRACE_RULES_SHIFT;
 	int rc;
 
 	DTSS_ASSERT(n->sched != NULL && snapshot_quiet(n->sched));

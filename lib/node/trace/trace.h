@@ -23,8 +23,8 @@
  *
  * A trace can be cut off anywhere: what is not a whole frame ends it.
  *
- * A frame is changed as wire.h says. A change in what a call does with the same arguments needs no new format: the
- * replay finds that the results differ, and info.version tells which library it takes.
+ * A frame is changed as wire.h says. A change in what a call does with the same arguments needs no new format: HEAD
+ * names the rules of the recording release (core/rules.h), and the replay follows them.
  */
 #define TRACE_MAGIC "dtss-trace\n"
 #define TRACE_MAGIC_LEN 12
@@ -78,6 +78,7 @@ enum trace_head_news { TRACE_HEAD_ABSENCE = 1 }; /* orphan_ms and door, of the c
 
 /* HEAD: the engine of the segment before went on; it links tasks, which that of the first release did not */
 enum trace_head_flag { TRACE_CONTINUES = 1, TRACE_LINKED = 2 };
+#define TRACE_RULES_SHIFT 8                /* Since 0.3, the upper byte of the flags of HEAD is an enum sched_rules. */
 enum trace_submit_flag { TRACE_MORE = 1 }; /* SUBMIT: the rest of it is in the next frame */
 
 #define TRACE_PREFIX_BYTES 28 /* of a call: time, result, seq */

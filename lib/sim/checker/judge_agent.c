@@ -113,12 +113,10 @@ void judge_exited(struct sim *s, const struct sim_proc *p, const struct dtss_out
 								   SIM_PROBE_FENCED_SUCCESS);
 }
 
-/* Finished work counts, but when its time was over or nobody wanted it any more. */
+/* An attempt that was told to stop ended for that reason, whatever its exit code. */
 static uint32_t agent_cause(const struct judge_fence *f)
 {
-	int finished = agent_succeeded(f) && (f->stop_cause == DTSS_CAUSE_LOST || f->stop_cause == DTSS_CAUSE_RELEASED);
-
-	return f->stop_cause && !finished ? f->stop_cause : f->end_cause;
+	return f->stop_cause ? f->stop_cause : f->end_cause;
 }
 
 /* X3, where an agent says it: what comes later may be of a fence that is not in the books any more. */
@@ -131,8 +129,8 @@ void judge_reported(struct sim *s, const struct dtss_report *r)
 		return;
 	if (!f->ran && (cause == DTSS_CAUSE_EXIT || cause == DTSS_CAUSE_SIGNAL || cause == DTSS_CAUSE_OOM))
 		sim_violate(s, "X3", "a running process was reported as ended", r->task.v, r->fence);
-	if (f->ran && f->stop_cause == DTSS_CAUSE_TIMEOUT && cause == DTSS_CAUSE_EXIT && r->outcome.exit_code == 0)
-		sim_violate(s, "X3", "a timed-out attempt was reported as successful", r->task.v, r->fence);
+	if (f->ran && f->stop_cause && cause == DTSS_CAUSE_EXIT && r->outcome.exit_code == 0)
+		sim_violate(s, "X3", "an interrupted attempt was reported as successful", r->task.v, r->fence);
 	else if (f->ran && cause != agent_cause(f))
 		sim_violate(s, "X3", "an outcome was reported with the wrong cause", r->task.v,
 			    (uint64_t)agent_cause(f) << 8 | cause);

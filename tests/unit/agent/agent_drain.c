@@ -56,7 +56,7 @@ START_TEST(a_second_signal_is_at_once)
 }
 END_TEST
 
-START_TEST(released_work_that_had_finished_is_a_success)
+START_TEST(interrupted_work_is_released_whatever_its_exit_code)
 {
 	struct agent_story s;
 
@@ -67,7 +67,7 @@ START_TEST(released_work_that_had_finished_is_a_success)
 	story_says(&s, "[   0] term 7@1 released\n"
 		       "[   0] term 8@2 released\n"
 		       "[   0] send 4: seen 2, used 2/3 stopping, stopping 7@1, stopping 8@2\n"
-		       "[   0] send 5: seen 2, used 1/3 stopping, ended 7@1, stopping 8@2; report ended 7@1 exit 0\n"
+		       "[   0] send 5: seen 2, used 1/3 stopping, ended 7@1, stopping 8@2; report ended 7@1 released\n"
 		       "[   0] forget 7@1\n"
 		       "[   0] send 6: seen 2, used 0/3 stopping, ended 8@2; report ended 8@2 released 1\n"
 		       "[   0] forget 8@2\n");
@@ -130,7 +130,7 @@ Suite *suite_unit_agent_drain(void)
 
 	tcase_add_test(tc, what_runs_may_finish_within_the_grace);
 	tcase_add_test(tc, a_second_signal_is_at_once);
-	tcase_add_test(tc, released_work_that_had_finished_is_a_success);
+	tcase_add_test(tc, interrupted_work_is_released_whatever_its_exit_code);
 	tcase_add_test(tc, new_work_is_given_back);
 	tcase_add_test(tc, what_had_not_begun_is_given_back_at_once);
 	tcase_add_test(tc, another_number_of_slots);
