@@ -166,7 +166,7 @@ static struct group *group_make(struct dtss_sched *s, const char *name)
 /* again: it is a retry of a task that was in it before. */
 int group_prepare(struct dtss_sched *s, const struct dtss_task_spec *spec, struct task *t, int again)
 {
-	const char *name = s->unlinked ? NULL : group_of(spec);
+	const char *name = sched_since(s, RULES_0_2) ? group_of(spec) : NULL;
 	struct group *g = group_find(s, name);
 
 	DTSS_ASSERT(t->group == NULL && t->state == DTSS_TASK_NEW);
@@ -186,7 +186,7 @@ int group_prepare(struct dtss_sched *s, const struct dtss_task_spec *spec, struc
 		g->prepared++;
 		group_rest(s, g);
 	}
-	if (!spec->after_group || s->unlinked)
+	if (!spec->after_group || !sched_since(s, RULES_0_2))
 		return 0;
 	if (!group_find(s, spec->after_group) && !again)
 		return sched_problem(s, DTSS_E_NOT_FOUND, "after_group", "the name of an existing group", 0);
@@ -246,7 +246,7 @@ void group_admit(struct dtss_sched *s, const struct dtss_task_spec *spec, struct
 			group_evict(s);
 		}
 	}
-	if (spec->after_group && !s->unlinked)
+	if (spec->after_group && sched_since(s, RULES_0_2))
 		group_await(s, t, group_find(s, spec->after_group));
 	if (g && t->kin && t->kin->group == g && !g->closed) {
 		g->closed = 1; /* what waits for all others of a group is its last */
