@@ -227,6 +227,8 @@ int agent_daemon_open(struct agent_daemon *d, const struct settings *settings)
 		return 2;
 	}
 	snprintf(d->last, sizeof d->last, "%s.last", base);
+	(void)prctl(PR_SET_NAME,
+		    KIN_AGENT_NAME); /* Task processes are found by this name, whatever the file is called. */
 	if (daemon_open_signals(d) < 0) {
 		log_line(LOG_ERROR, "cannot set up signals: %s", strerror(errno));
 		return 1;

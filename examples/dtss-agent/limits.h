@@ -5,6 +5,7 @@
 /* Every bound of the agent, with its reason; those of the three programs together are in common/limits.h. */
 
 #define CGROUP_PATH_MAX 512   /* the deepest of containers stay far below */
+#define CGROUP_DEPTH_MAX 32   /* levels of groups that a task nests; each takes a descriptor during removal */
 #define JOURNAL_LINE_MAX 1024 /* such a path, and some numbers */
 #define JOURNAL_GONE_MAX 1000 /* attempts that have ended, before the journal is written anew */
 #define JOURNAL_ROOM 262144   /* their lines, with paths of usual length; beyond it the file grows line by line */
@@ -18,6 +19,7 @@
 
 #define ENVIRON_MAX 524288       /* of a process that may be an attempt's: a specification's, twice over */
 #define KILL_AGAIN_MS 10         /* between two looks at what must die */
+#define KILL_UNSURE_MS 2000      /* for repeating an inconclusive search, which busy neighbors could prolong forever */
 #define STREAM_READ_SIZE 65536   /* at once: what a pipe holds */
 #define STREAM_READ_MAX 262144   /* read from one pipe before the others have their turn */
 #define STREAM_CHUNK_MAX 262144  /* bytes of output in one request */

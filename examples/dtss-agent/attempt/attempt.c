@@ -125,11 +125,11 @@ static void attempt_exec(struct attempts *all, struct attempt *a, struct dtss_ti
 /* ---- ending ---- */
 
 /* While its first process is not reaped, nobody else's group can have that number; and no fork escapes a group's signal. */
-static int attempt_kill(const struct attempts *all, const struct attempt *a)
+static int attempt_kill(const struct attempts *all, const struct attempt *a, uint64_t waited_ms)
 {
 	if (a->pidfd >= 0)
 		(void)kill(-a->kin.pid, SIGKILL); /* there may be none: then it has not made its session yet */
-	return kin_kill(&a->kin, attempt_scope(all, a));
+	return kin_kill(&a->kin, attempt_scope(all, a), waited_ms);
 }
 
 void attempt_stop(struct attempts *all, uint64_t fence, int force)
@@ -142,8 +142,8 @@ void attempt_stop(struct attempts *all, uint64_t fence, int force)
 	if (a->state == ATTEMPT_INTENDED)
 		return;
 	if (force)
-		(void)attempt_kill(all, a); /* repeated until its first process has ended */
-	else if (kin_signal(&a->kin, attempt_scope(all, a), SIGTERM) < 0)
+		(void)attempt_kill(all, a, 0); /* repeated until its first process has ended */
+	else if (kin_signal(&a->kin, attempt_scope(all, a), SIGTERM) == -1)
 		log_line(LOG_ERROR, "task %llu: cannot send SIGTERM because /proc is unreadable",
 			 (unsigned long long)a->kin.task);
 }
@@ -190,7 +190,7 @@ int attempts_exited(struct attempts *all, struct dtss_time now, const siginfo_t 
 
 static void attempt_clear(struct attempts *all, struct attempt *a, struct dtss_time now)
 {
-	int living = a->kin.pid ? attempt_kill(all, a) : 0;
+	int living = a->kin.pid ? attempt_kill(all, a, (now.mono_ns - a->clearing_ns) / NS_PER_MS) : 0;
 
 	if (living == 0 && cgroup_remove(a->kin.cgroup) < 0)
 		living = 1;
@@ -225,7 +225,7 @@ static uint64_t attempt_step(struct attempts *all, struct attempt *a, struct dts
 	if (a->state == ATTEMPT_STARTING && a->exec_ready)
 		attempt_exec(all, a, now);
 	if (a->stop == 2 && attempt_alive(a) && a->state != ATTEMPT_CLEARING && now.mono_ns >= a->look_ns) {
-		(void)attempt_kill(all, a);
+		(void)attempt_kill(all, a, 0);
 		a->look_ns = now.mono_ns + KILL_AGAIN_MS * NS_PER_MS;
 	}
 	for (int i = 0; i < 2; i++)
@@ -283,7 +283,7 @@ int attempts_kill(struct attempts *all, int wait_ms)
 		int left = 0;
 
 		for (struct attempt *a = all->first; a; a = a->next)
-			left += attempt_alive(a) && attempt_kill(all, a) != 0;
+			left += attempt_alive(a) && attempt_kill(all, a, (uint64_t)waited) != 0;
 		if (left == 0 || waited >= wait_ms)
 			return left;
 		(void)nanosleep(&pause, NULL);

@@ -8,8 +8,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/random.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include <dtss.h>
 
 static int cgroup_open(const char *path, const char *file, int flags)
 {
@@ -152,6 +154,8 @@ static int cgroup_try(struct cgroup_home *home, int version)
 
 void cgroup_probe(struct cgroup_home *home)
 {
+	if (getrandom(&home->token, sizeof home->token, GRND_NONBLOCK) != sizeof home->token)
+		home->token = dtss_now().mono_ns ^ (uint64_t)getpid() << 40; /* Early in a boot there is no entropy. */
 	if (cgroup_try(home, 2) < 0 && cgroup_try(home, 1) < 0)
 		*home = (struct cgroup_home){ 0 };
 }
@@ -160,8 +164,8 @@ void cgroup_name(const struct cgroup_home *home, uint64_t incarnation, uint64_t 
 {
 	path[0] = '\0';
 	if (home->version)
-		snprintf(path, CGROUP_PATH_MAX, "%.*s/dtss-%llu-%llu", CGROUP_PATH_MAX - 64, home->path,
-			 (unsigned long long)incarnation, (unsigned long long)fence);
+		snprintf(path, CGROUP_PATH_MAX, "%.*s/dtss-%llu-%llu-%016llx", CGROUP_PATH_MAX - 65, home->path,
+			 (unsigned long long)incarnation, (unsigned long long)fence, (unsigned long long)home->token);
 }
 
 int cgroup_make(char path[CGROUP_PATH_MAX], int *ret_fd)
@@ -170,7 +174,7 @@ int cgroup_make(char path[CGROUP_PATH_MAX], int *ret_fd)
 
 	if (!path[0])
 		return -1;
-	if (mkdir(path, 0755) == 0 || errno == EEXIST) {
+	if (mkdir(path, 0755) == 0) {
 		fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 		if (fd < 0)
 			(void)cgroup_remove(path);
@@ -212,41 +216,91 @@ void cgroup_freeze(const char *path, int frozen)
 				   frozen ? "FROZEN" : "THAWED"); /* version 2 has no such file */
 }
 
-size_t cgroup_pids(const char *path, pid_t **ret_pids)
+static DIR *cgroup_list(int parent, const char *name)
 {
-	char full[CGROUP_PATH_MAX + 64];
-	size_t count = 0, cap = 0;
-	pid_t *pids = NULL;
+	int fd = openat(parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+	DIR *dir = fd < 0 ? NULL : fdopendir(fd);
+
+	if (fd >= 0 && !dir)
+		close(fd);
+	return dir;
+}
+
+/* Returns the name of the next nested group, or NULL after the last one. */
+static const char *cgroup_next(DIR *dir)
+{
+	const struct dirent *entry;
+
+	while ((entry = readdir(dir)))
+		if (entry->d_type == DT_DIR && strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0)
+			return entry->d_name;
+	return NULL;
+}
+
+static void cgroup_collect(int parent, const char *name, int depth, pid_t **pids, size_t *count)
+{
+	DIR *dir = depth <= CGROUP_DEPTH_MAX ? cgroup_list(parent, name) : NULL;
+	int fd = dir ? openat(dirfd(dir), "cgroup.procs", O_RDONLY | O_CLOEXEC) : -1;
+	FILE *f = fd < 0 ? NULL : fdopen(fd, "r");
 	long pid;
-	FILE *f;
 
-	snprintf(full, sizeof full, "%s/cgroup.procs", path);
-	f = fopen(full, "re");
 	while (f && fscanf(f, "%ld", &pid) == 1) {
-		if (count == cap) {
-			pid_t *more = realloc(pids, (cap + 64) * sizeof *pids);
+		pid_t *more = *count % 64 == 0 ? realloc(*pids, (*count + 64) * sizeof **pids) : *pids;
 
-			if (!more)
-				break;
-			pids = more;
-			cap += 64;
-		}
-		pids[count++] = (pid_t)pid;
+		if (!more)
+			break;
+		*pids = more;
+		more[(*count)++] = (pid_t)pid;
 	}
 	if (f)
 		fclose(f);
-	*ret_pids = pids;
+	else if (fd >= 0)
+		close(fd);
+	while (dir && (name = cgroup_next(dir)))
+		cgroup_collect(dirfd(dir), name, depth + 1, pids, count);
+	if (dir)
+		closedir(dir);
+}
+
+size_t cgroup_pids(const char *path, pid_t **ret_pids)
+{
+	size_t count = 0;
+
+	*ret_pids = NULL;
+	cgroup_collect(AT_FDCWD, path, 0, ret_pids, &count);
 	return count;
+}
+
+/* Returns 0 if the group is gone, EBUSY if a process is still in it, or another errno if waiting will not help. */
+static int cgroup_prune(int parent, const char *name, int depth)
+{
+	const char *nested;
+	int err = 0;
+	DIR *dir;
+
+	if (unlinkat(parent, name, AT_REMOVEDIR) == 0 || errno == ENOENT)
+		return 0;
+	if (errno != EBUSY)
+		return errno;
+	dir = depth <= CGROUP_DEPTH_MAX ? cgroup_list(parent, name) : NULL;
+	if (!dir)
+		return ENOTEMPTY;
+	while ((nested = cgroup_next(dir))) {
+		int result = cgroup_prune(dirfd(dir), nested, depth + 1);
+
+		if (result != 0 && err != EBUSY)
+			err = result;
+	}
+	closedir(dir);
+	if (err == 0 && unlinkat(parent, name, AT_REMOVEDIR) < 0)
+		err = errno;
+	return err;
 }
 
 /* A process that is dead, and a zombie already, may take a moment until it is out of its group. */
 int cgroup_remove(const char *path)
 {
-	struct stat st;
-
-	if (!path[0] || rmdir(path) == 0 || errno != EBUSY)
-		return 0;
-	return stat(path, &st) == 0 && st.st_nlink <= 2 ? -1 : 0;
+	return path[0] && cgroup_prune(AT_FDCWD, path, 0) == EBUSY ? -1 : 0;
 }
 
 /* The least of what a file says in our group and in those above it. In a container the uppermost is the container's own. */

@@ -12,6 +12,7 @@
 #include <sys/file.h>
 #include <time.h>
 #include <unistd.h>
+#include <dtss.h>
 #include "dtss-agent/exec/cgroup.h"
 #include "dtss-agent/limits.h"
 
@@ -285,9 +286,14 @@ int journal_gone(struct journal *j, uint64_t fence)
 
 int journal_exterminate(struct journal *j, int wait_ms)
 {
+	const uint64_t begin_ns = dtss_now().mono_ns;
+
 	for (int waited = 0;; waited += 5) {
+		uint64_t elapsed_ms = waited >= wait_ms ? KILL_UNSURE_MS : (dtss_now().mono_ns - begin_ns) / 1000000;
+
 		for (size_t i = 0; i < j->count;) {
-			if (kin_kill(&j->live[i], KIN_ORPHANED) != 0 || cgroup_remove(j->live[i].cgroup) < 0) {
+			if (kin_kill(&j->live[i], KIN_ORPHANED, elapsed_ms) != 0 ||
+			    cgroup_remove(j->live[i].cgroup) < 0) {
 				i++;
 				continue;
 			}

@@ -18,8 +18,9 @@ struct proc {
 	pid_t pid;
 	pid_t parent;
 	pid_t session;
-	char state;
-	char agent; /* 1: an agent, 2: a guard */
+	char dead;    /* all of its threads have exited */
+	char has_env; /* it has a nonempty environment, or exec is still setting one up */
+	char agent;   /* 1: an agent, 2: a guard */
 	char member;
 };
 
@@ -27,6 +28,7 @@ struct proc_table {
 	struct proc *rows; /* by pid */
 	size_t count;
 	size_t cap;
+	int unsure; /* an environment was unreadable because its process was in exec */
 };
 
 static ssize_t proc_read(pid_t pid, const char *name, char *buf, size_t cap)
@@ -46,25 +48,43 @@ static ssize_t proc_read(pid_t pid, const char *name, char *buf, size_t cap)
 	return len;
 }
 
+/* Field numbers in /proc/PID/stat. */
+enum {
+	STAT_PARENT = 4,
+	STAT_SESSION = 6,
+	STAT_THREADS = 20,
+	STAT_START = 22,
+	STAT_MEMORY = 23,
+	STAT_CODE = 26, /* the address of the program, which exec sets after the environment */
+	STAT_ENV_START = 50,
+	STAT_ENV_END = 51
+};
+
 /* The name in parentheses may hold anything, parentheses too: the last one counts. */
 static int proc_stat(pid_t pid, struct proc *ret_proc)
 {
-	char buf[1024], *open_paren, *close_paren;
-	unsigned long long start;
-	int parent, session;
-	char state;
+	char buf[2048], *open_paren, *close_paren, *at;
+	unsigned long long field[STAT_ENV_END + 1];
 
 	if (proc_read(pid, "stat", buf, sizeof buf) <= 0)
 		return -1;
 	open_paren = strchr(buf, '(');
 	close_paren = strrchr(buf, ')');
-	if (!open_paren || !close_paren || close_paren < open_paren)
+	if (!open_paren || !close_paren || close_paren < open_paren || strlen(close_paren) < sizeof ") S")
 		return -1;
-	if (sscanf(close_paren + 1, " %c %d %*d %d %*d %*d %*u %*u %*u %*u %*u %*u %*u %*d %*d %*d %*d %*d %*d %llu",
-		   &state, &parent, &session, &start) != 4)
-		return -1;
+	at = close_paren + strlen(") S");
+	for (int i = STAT_PARENT; i <= STAT_ENV_END; i++)
+		field[i] = strtoull(at, &at, 10);
 	*close_paren = '\0';
-	*ret_proc = (struct proc){ .start = start, .pid = pid, .parent = parent, .session = session, .state = state };
+	*ret_proc = (struct proc){
+		.start = field[STAT_START],
+		.pid = pid,
+		.parent = (pid_t)field[STAT_PARENT],
+		.session = (pid_t)field[STAT_SESSION],
+		.dead = strchr("ZX", close_paren[2]) && field[STAT_THREADS] <= 1,
+		.has_env = field[STAT_MEMORY] > 0 &&
+			   (field[STAT_CODE] == 0 || field[STAT_ENV_END] > field[STAT_ENV_START]),
+	};
 	if (strcmp(open_paren + 1, KIN_AGENT_NAME) == 0)
 		ret_proc->agent = 1;
 	else if (strcmp(open_paren + 1, KIN_GUARD_NAME) == 0)
@@ -148,12 +168,16 @@ static int env_has_number(const char *env, size_t len, const char *name, uint64_
 	return memmem(env, len, want, want_len) != NULL;
 }
 
-static int proc_has_fence(pid_t pid, const struct kin *kin)
+/* During exec, /proc shows an empty environment. That says nothing about the process, so it marks the table unsure. */
+static int proc_has_fence(struct proc_table *t, pid_t pid, const struct kin *kin)
 {
 	char *env = malloc(ENVIRON_MAX);
 	ssize_t len = env ? proc_read(pid, "environ", env + 1, ENVIRON_MAX - 1) : -1;
+	struct proc now;
 	int has = 0;
 
+	if (len == 0 && proc_stat(pid, &now) == 0 && now.has_env)
+		t->unsure = 1;
 	if (len > 0) {
 		env[0] = '\0'; /* so that the first entry has one in front too */
 		has = env_has_number(env, (size_t)len + 1, "DTSS_TASK", kin->task) &&
@@ -164,7 +188,7 @@ static int proc_has_fence(pid_t pid, const struct kin *kin)
 }
 
 /* May it be found by what it carries? With KIN_ORPHANED only where no living agent answers for it. */
-static int kin_owns(const struct proc_table *t, const struct kin *kin, enum kin_scope scope, const struct proc *p)
+static int kin_owns(struct proc_table *t, const struct kin *kin, enum kin_scope scope, const struct proc *p)
 {
 	const struct proc *leader = kin->pid ? proc_find(t, kin->pid) : NULL;
 	pid_t agent;
@@ -180,7 +204,7 @@ static int kin_owns(const struct proc_table *t, const struct kin *kin, enum kin_
 		return 0;
 	if (scope == KIN_ALONE || (scope == KIN_OURS && kin->pid && p->session == kin->pid && !leader))
 		return 1;
-	return proc_has_fence(p->pid, kin);
+	return proc_has_fence(t, p->pid, kin);
 }
 
 static void kin_mark(struct proc_table *t, const struct kin *kin, enum kin_scope scope)
@@ -210,6 +234,31 @@ static void kin_mark(struct proc_table *t, const struct kin *kin, enum kin_scope
 	} while (changed);
 }
 
+/*
+ * A process that forks and exits during the search leaves a child that is not in the table. The agent adopts that
+ * child and reaps nothing while it searches, so a second listing shows it, even if it has exited too. If the agent is
+ * dead or has not adopted the child yet, the child's environment identifies it.
+ */
+static int kin_has_newcomer(struct proc_table *t, const struct kin *kin, enum kin_scope scope)
+{
+	DIR *dir = opendir("/proc");
+	const struct dirent *entry;
+	const pid_t agent = scope == KIN_ORPHANED ? 0 : getpid();
+	int found = !dir;
+
+	while (!found && (entry = readdir(dir))) {
+		pid_t pid = (pid_t)strtol(entry->d_name, NULL, 10);
+		struct proc proc;
+
+		if (pid <= 0 || proc_find(t, pid) || proc_stat(pid, &proc) < 0)
+			continue;
+		found = proc.parent == agent || (proc_agent(t, &proc) == agent && proc_has_fence(t, pid, kin));
+	}
+	if (dir)
+		closedir(dir);
+	return found;
+}
+
 /* The pid may be another's by now: hold it first, then look whether it is still the one that was found. */
 static void kin_send(const struct proc *proc, int signal_number)
 {
@@ -234,17 +283,19 @@ int kin_signal(const struct kin *kin, enum kin_scope scope, int signal_number)
 	}
 	kin_mark(&t, kin, scope);
 	for (size_t i = 0; i < t.count; i++) {
-		if (!t.rows[i].member || t.rows[i].state == 'Z' || t.rows[i].state == 'X')
+		if (!t.rows[i].member || t.rows[i].dead)
 			continue;
 		living++;
 		if (signal_number)
 			kin_send(&t.rows[i], signal_number);
 	}
+	if (living == 0 && !kin->cgroup[0] && (kin_has_newcomer(&t, kin, scope) || t.unsure))
+		living = KIN_UNSURE;
 	free(t.rows);
 	return living;
 }
 
-int kin_kill(const struct kin *kin, enum kin_scope scope)
+int kin_kill(const struct kin *kin, enum kin_scope scope, uint64_t waited_ms)
 {
 	int living;
 
@@ -255,5 +306,5 @@ int kin_kill(const struct kin *kin, enum kin_scope scope)
 	cgroup_freeze(kin->cgroup, 1);
 	living = kin_signal(kin, scope, SIGKILL);
 	cgroup_freeze(kin->cgroup, 0);
-	return living;
+	return living == KIN_UNSURE && waited_ms >= KILL_UNSURE_MS ? 0 : living;
 }

@@ -30,10 +30,19 @@ enum kin_scope {
 #define KIN_AGENT_NAME "dtss-agent"
 #define KIN_GUARD_NAME "dtss-guard" /* our own helpers, which are nobody's kin */
 
-/* Sends the signal to all that live (0: to none) through pidfds, and returns how many live; -1: /proc cannot be read. */
+/* No process was found, but one may have been missed because it was calling fork or exec during the search. */
+#define KIN_UNSURE (-2)
+
+/*
+ * Sends the signal (0: none) to the attempt's live processes. Returns their number, KIN_UNSURE, or -1 if /proc is
+ * unreadable.
+ */
 int kin_signal(const struct kin *kin, enum kin_scope scope, int signal_number);
-/* Kills once whatever lives; call it again until it returns 0: none lives any more. */
-int kin_kill(const struct kin *kin, enum kin_scope scope);
+/*
+ * Kills the processes that it finds. Call it again until it returns 0, passing the time since the first call: after
+ * KILL_UNSURE_MS, an inconclusive search counts as an empty one.
+ */
+int kin_kill(const struct kin *kin, enum kin_scope scope, uint64_t waited_ms);
 /* When the process started; 0: there is none. */
 uint64_t kin_start_of(pid_t pid);
 

@@ -55,16 +55,18 @@ START_TEST(nothing_outlives_its_task)
 	uint64_t id, other;
 
 	open_with_agent(&c, _i);
-	other = cluster_probe(&c, NULL, "gone", "1000", "sleep", "1000", NULL);
-	json_decref(cluster_until(&c, other, "running"));
+	other = cluster_probe(&c, NULL, "gone", "1000", "touch", "../../../ready", "sleep", "1000", NULL);
+	cluster_file_appears(&c, "ready");
 	id = cluster_probe(&c, NULL, "hold", "1000", "gone", "1000", "print", "x", "exit", "3", NULL);
 	task = cluster_until(&c, id, "failed");
 	ck_assert_int_eq(cluster_number(task, "exit_code"), 3);
 	json_decref(task);
-	while (cluster_strays(&c) > 2) /* those of the other task are still there */
+	ck_assert_int_le(cluster_strays(&c), 2);
+	for (int i = 0; cluster_strays(&c) != 2; i++) { /* A process has no command line while it is in exec. */
+		ck_assert_msg(i < CLUSTER_WAIT_MS / 10, "the other task has %d processes", cluster_strays(&c));
 		usleep(10000);
+	}
 	json_decref(cluster_until(&c, other, "running"));
-	ck_assert_int_eq(cluster_strays(&c), 2);
 	cluster_close(&c);
 }
 END_TEST

@@ -215,6 +215,7 @@ START_TEST(the_tasks_of_a_living_agent_are_its_own)
 	pid_t agent, found;
 	struct journal j;
 	char byte;
+	int living;
 
 	ck_assert_int_eq(pipe2(ends, O_CLOEXEC), 0);
 	agent = fork();
@@ -234,7 +235,9 @@ START_TEST(the_tasks_of_a_living_agent_are_its_own)
 	close(ends[0]);
 	open_begun(&j, 5);
 	intend(&j, 1);
-	ck_assert_int_eq(kin_signal(&j.live[0], KIN_ORPHANED, 0), 0);
+	while ((living = kin_signal(&j.live[0], KIN_ORPHANED, 0)) == KIN_UNSURE)
+		continue;
+	ck_assert_int_eq(living, 0);
 	ck_assert_int_eq(journal_exterminate(&j, 0), 0);
 	ck_assert_int_eq(waitpid(agent, NULL, WNOHANG), 0);
 	ck_assert_int_eq(prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0), 0);
