@@ -59,6 +59,8 @@ int worker_unstarted(const struct dtss_sched *s, const char *name, uint64_t inca
 /* After dtss_sched_leave(): the number of busy online workers that have not sent a heartbeat since. */
 size_t absence_untold(const struct dtss_sched *s);
 
+/* explain.c: describes a terminal state, with its cause and remedy where the state alone does not tell them. */
+void explain_outcome(struct sentence *out, uint32_t state, uint32_t cause);
 /* array_tell.c: how far one is that is in this state, "array of 9 indices: 3 succeeded, 2 failed". */
 void array_tell(struct sentence *out, const struct record_array *far, uint32_t state);
 

@@ -254,9 +254,9 @@ const struct json_shape json_stats = { JSON_SHAPE("Stats", stats_fields, struct 
 
 #define WHY(member) JSON_AT(struct dtss_explanation, member)
 
-static const char *const why_names[] = { NULL,         "finished", "running",    "leased",      "held",
-					 "dependency", "delayed",  "no_workers", "no_tag",      "no_tag_set",
-					 "not_online", "resource", "busy",       "dispatching", "signal" };
+static const char *const why_names[] = { NULL,      "finished",    "running", "leased",     "held",       "dependency",
+					 "delayed", "no_workers",  "no_tag",  "no_tag_set", "not_online", "resource",
+					 "busy",    "dispatching", "signal",  "group" };
 static const struct json_words whys = WORDS(why_names, DTSS_WHY_FINISHED);
 
 static const struct json_field why_fields[] = {

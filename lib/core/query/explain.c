@@ -176,88 +176,32 @@ static int explain_tag(const struct dtss_sched *s, const struct requirement *n, 
 	return 1;
 }
 
-/* The resource of which the worker has too little in all, of several the first by bytes; or NULL. */
-static const char *short_resource(const struct worker *w, const struct requirement *n)
-{
-	const char *first = NULL;
-	uint32_t i, j;
-
-	DTSS_ASSERT(w->shape.resource_count <= w->shape.resource_cap);
-	for (i = 0; i < n->pool.resource_count; i++) {
-		uint64_t have = 0;
-
-		for (j = 0; j < w->shape.resource_count; j++)
-			if (w->shape.amounts[j].resource == n->pool.resources[i].resource)
-				have = w->shape.amounts[j].amount;
-		if (have >= n->pool.resources[i].amount)
-			continue;
-		for (j = n->tag_names; j < n->name_count; j++)
-			if (n->names[j]->number == n->pool.resources[i].resource &&
-			    (!first || strcmp(n->names[j]->text, first) < 0))
-				first = n->names[j]->text;
-	}
-	return first;
-}
-
-static void explain_count(const struct dtss_sched *s, const struct requirement *n, struct dtss_explanation *e,
-			  uint32_t *ret_big, uint32_t *ret_open)
-{
-	const struct worker *w;
-
-	DTSS_ASSERT(n->tag_names <= n->name_count);
-	*ret_big = *ret_open = 0;
-	for (w = s->first_worker; w; w = w->next) {
-		const char *resource;
-
-		if (w->kind != DTSS_WORKER_AGENT || !pool_matches(&w->entry, &n->pool) ||
-		    (w->entry.refuses & n->pool.sort))
-			continue;
-		e->candidates++;
-		resource = short_resource(w, n);
-		if (resource) {
-			e->subject = resource;
-			continue;
-		}
-		++*ret_big;
-		if (w->entry.for_task)
-			++*ret_open;
-	}
-	DTSS_ASSERT(*ret_open <= *ret_big && *ret_big <= e->candidates);
-}
-
 static void explain_waits_for_worker(const struct dtss_sched *s, const struct requirement *n,
 				     struct dtss_explanation *e, struct sentence *out)
 {
-	uint32_t big, open;
-
 	DTSS_ASSERT(n->ready.count > 0);
-	explain_count(s, n, e, &big, &open);
 	if (!s->worker_count) {
 		e->why = DTSS_WHY_NO_WORKERS;
 		sentence_add(out, "no worker is registered");
-	} else if (!e->candidates && explain_tag(s, n, e, out)) {
-		return;
-	} else if (!e->candidates) {
+	} else if (!explain_workers(s, n, e, out) && !explain_tag(s, n, e, out)) {
 		e->why = DTSS_WHY_NO_TAG_SET;
 		if (!explain_sort(s, n, out))
 			explain_tag_set(n, out);
-	} else if (!big) {
-		e->why = DTSS_WHY_RESOURCE;
-		sentence_quoted(out, "no matching worker has enough of resource ", e->subject, ", even when idle");
-	} else if (!open) {
-		e->why = DTSS_WHY_NOT_ONLINE;
-		e->subject = NULL;
-		sentence_add(out, "all matching workers are offline, unresponsive, stopping, drained or cordoned");
-	} else if (n->parked || !pool_best((struct pool *)s->pool, (struct pool_requirement *)&n->pool)) {
-		e->why = DTSS_WHY_BUSY;
-		e->subject = NULL;
-		sentence_number(out, open);
-		sentence_add(out, open == 1 ? " worker matches, but it is busy" : " workers match, but all are busy");
-	} else {
-		e->why = DTSS_WHY_DISPATCHING;
-		e->subject = NULL;
-		sentence_add(out, "the task is about to be assigned to a worker, after any tasks ahead of it");
 	}
+}
+
+void explain_outcome(struct sentence *out, uint32_t state, uint32_t cause)
+{
+	sentence_add(out, "the task has ended: ");
+	sentence_add(out, dtss_task_state_name(state));
+	if (state == DTSS_TASK_EXPIRED)
+		sentence_add(out, ", because it did not start before its start deadline");
+	else if (state == DTSS_TASK_QUARANTINED && cause == DTSS_CAUSE_LOST_MAX)
+		sentence_add(out, ", because too many of its attempts lost their worker (retry.lost_max); "
+				  "check whether it crashes workers or exhausts their memory, then retry it");
+	else if (state == DTSS_TASK_QUARANTINED)
+		sentence_add(out, ", because the outcome of its last attempt matched a quarantine rule (retry.rules); "
+				  "fix the cause, then retry it");
 }
 
 static void explain_delayed(const struct task *t, struct dtss_time now, struct dtss_explanation *e,
@@ -326,8 +270,7 @@ int dtss_sched_explain(struct dtss_sched *s, struct dtss_time now, dtss_task_id 
 	e.text = text;
 	if (dtss_task_state_terminal(t->state)) {
 		e.why = DTSS_WHY_FINISHED;
-		sentence_add(&out, "the task has ended: ");
-		sentence_add(&out, dtss_task_state_name(t->state));
+		explain_outcome(&out, t->state, t->cause);
 		if (array_own(t)) {
 			sentence_add(&out, "; ");
 			array_tell(&out, &t->kin->links.array, t->state);

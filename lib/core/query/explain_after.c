@@ -77,7 +77,7 @@ void explain_group(const struct task *t, struct dtss_explanation *e, struct sent
 	e->subject = group_name(g);
 	e->count = g->live - (t->group == g ? g->lasts : 0);
 	if (!e->count && !g->closed) {
-		sentence_quoted(out, "waits until group ", e->subject, " is closed");
+		sentence_quoted(out, "waits until group ", e->subject, " is closed (see dtss group close)");
 		return;
 	}
 	sentence_quoted(out, "waits for group ", e->subject, ", which has ");

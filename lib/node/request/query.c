@@ -47,7 +47,7 @@ void node_explain_begin(struct dtss_node *n, struct dtss_time now, struct node_r
 	node_answer_engine(n, r, rc, dtss_sched_seq(n->sched));
 }
 
-#define QUERY_TEXT_MAX 256
+#define QUERY_TEXT_MAX 512
 
 /* The one thing that there is to say about history. */
 void node_explain_task(struct dtss_node *n, struct node_request *r, const struct dtss_task_view *view)
@@ -57,8 +57,7 @@ void node_explain_task(struct dtss_node *n, struct node_request *r, const struct
 	struct sentence out = { text, QUERY_TEXT_MAX - 1 };
 
 	if (text != NULL) {
-		sentence_add(&out, "the task has ended: ");
-		sentence_add(&out, dtss_task_state_name(view->state));
+		explain_outcome(&out, view->state, view->cause);
 		if (r->links.array.count > 0) {
 			sentence_add(&out, "; ");
 			array_tell(&out, &r->links.array, view->state);

@@ -59,7 +59,9 @@ START_TEST(a_group_ends_when_it_is_closed)
 		&c, &run,
 		"dtss submit --group g -- true; dtss submit --after-group g -- true; dtss wait --group g; dtss why 2; "
 		"dtss group close g; dtss wait 2 && dtss ls --columns id,state; dtss group close none");
-	ck_assert_str_eq(run.out, "1\n2\nwaits until group \"g\" is closed\n1\tsucceeded\n2\tsucceeded\n");
+	ck_assert_str_eq(
+		run.out,
+		"1\n2\nwaits until group \"g\" is closed (see dtss group close)\n1\tsucceeded\n2\tsucceeded\n");
 	ck_assert_ptr_nonnull(strstr(run.err, "there is no group none"));
 	close_all();
 }

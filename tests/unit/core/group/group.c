@@ -129,7 +129,7 @@ START_TEST(who_waits_for_a_group_runs_when_it_has_ended)
 	engine_join(&e, "w", 3, NULL);
 	engine_exit(&e, a, 1);
 	ck_assert_uint_eq(engine_state(&e, after), DTSS_TASK_BLOCKED);
-	ck_assert_str_eq(engine_text(&e, after), "waits until group \"night\" is closed");
+	ck_assert_str_eq(engine_text(&e, after), "waits until group \"night\" is closed (see dtss group close)");
 	engine_restart(&e);
 	close_group("night");
 	engine_beat(&e, &e.agents[0]);

@@ -5,6 +5,10 @@
 
 Suite *suite_unit_explain(void);
 
+#define TOO_SMALL "; request less, or add a worker that has enough"
+#define UNAVAILABLE "all matching workers are unavailable: \"a\" is "
+#define BUSY(workers) "all matching workers are busy: " workers "; wait, or add a worker"
+
 static struct engine e;
 static struct dtss_task_spec spec;
 
@@ -101,25 +105,59 @@ START_TEST(nobody_has_that_much)
 	engine_beat(&e, a);
 	spec.resources = &want;
 	spec.resource_count = 1;
-	expect(submit(), DTSS_WHY_RESOURCE, "no matching worker has enough of resource \"mem\", even when idle");
+	expect(submit(), DTSS_WHY_RESOURCE,
+	       "the task needs mem=100, but the largest matching worker has mem=64" TOO_SMALL);
+}
+END_TEST
+
+static void join_with(const char *name, uint64_t millicpus, const char *other, uint64_t amount)
+{
+	struct engine_agent *a = engine_agent(&e, name, 8, NULL);
+
+	a->resources[a->resource_count++] = (struct dtss_resource){ "cpu", millicpus };
+	a->resources[a->resource_count++] = (struct dtss_resource){ other, amount };
+	engine_beat(&e, a);
+}
+
+START_TEST(a_missing_combination_is_not_blamed_on_one_resource)
+{
+	struct dtss_resource want[] = { { "gpu", 1 }, { "cpu", 8000 } };
+
+	join_with("big", 16000, "disk", 1);
+	join_with("card", 2500, "gpu", 1);
+	spec.resources = want;
+	spec.resource_count = 2;
+	expect(submit(), DTSS_WHY_RESOURCE,
+	       "no single worker has 8 CPUs and gpu=1: \"big\" has gpu=0, \"card\" has 2.5 CPUs" TOO_SMALL);
+}
+END_TEST
+
+START_TEST(a_busy_worker_is_described_by_the_resource_in_use)
+{
+	struct dtss_resource want[] = { { "cpu", 50 }, { "memory", UINT64_C(3) << 29 } };
+
+	join_with("a", 4000, "memory", UINT64_C(2) << 30);
+	spec.resources = want;
+	spec.resource_count = 2;
+	submit();
+	expect(submit(), DTSS_WHY_BUSY, BUSY("\"a\" has 512M of memory free and the task needs 1.5G of memory"));
 }
 END_TEST
 
 START_TEST(those_that_would_fit_are_away)
 {
-	const char *text = "all matching workers are offline, unresponsive, stopping, drained or cordoned";
 	struct engine_agent *a = engine_join(&e, "a", 1, NULL);
 	dtss_task_id id;
 
 	ck_assert_int_eq(dtss_sched_cordon(e.s, e.now, "a"), 0);
 	id = submit();
-	expect(id, DTSS_WHY_NOT_ONLINE, text);
+	expect(id, DTSS_WHY_NOT_ONLINE, UNAVAILABLE "cordoned (undo with dtss uncordon)");
 	ck_assert_int_eq(dtss_sched_uncordon(e.s, e.now, "a"), 0);
 	a->flags = DTSS_HEARTBEAT_STOPPING;
 	engine_beat(&e, a);
-	expect(id, DTSS_WHY_NOT_ONLINE, text);
+	expect(id, DTSS_WHY_NOT_ONLINE, UNAVAILABLE "shutting down");
 	engine_restart(&e);
-	expect(id, DTSS_WHY_NOT_ONLINE, text);
+	expect(id, DTSS_WHY_NOT_ONLINE, UNAVAILABLE "not responding");
 }
 END_TEST
 
@@ -130,9 +168,9 @@ START_TEST(those_that_would_fit_are_busy)
 	engine_join(&e, "a", 1, NULL);
 	submit();
 	id = submit();
-	expect(id, DTSS_WHY_BUSY, "1 worker matches, but it is busy");
+	expect(id, DTSS_WHY_BUSY, BUSY("\"a\" has no free slot (it has 1)"));
 	engine_join(&e, "b", 1, NULL);
-	expect(submit(), DTSS_WHY_BUSY, "2 workers match, but all are busy");
+	expect(submit(), DTSS_WHY_BUSY, BUSY("\"a\" has no free slot (it has 1), \"b\" has no free slot (it has 1)"));
 }
 END_TEST
 
@@ -203,10 +241,10 @@ START_TEST(it_is_told_the_same_after_a_restart)
 	spec.resource_count = 2;
 	big = submit();
 	expect(tagged, DTSS_WHY_NO_TAG, "no worker has tag \"aa\"");
-	expect(big, DTSS_WHY_RESOURCE, "no matching worker has enough of resource \"iron\", even when idle");
+	expect(big, DTSS_WHY_RESOURCE, "the task needs iron=9, but the largest matching worker has iron=0" TOO_SMALL);
 	engine_restart(&e);
 	expect(tagged, DTSS_WHY_NO_TAG, "no worker has tag \"aa\"");
-	expect(big, DTSS_WHY_RESOURCE, "no matching worker has enough of resource \"iron\", even when idle");
+	expect(big, DTSS_WHY_RESOURCE, "the task needs iron=9, but the largest matching worker has iron=0" TOO_SMALL);
 }
 END_TEST
 
@@ -244,6 +282,8 @@ Suite *suite_unit_explain(void)
 	tcase_add_test(c, a_tag_that_left_with_its_worker_is_not_proposed);
 	tcase_add_test(c, the_tags_exist_but_not_together);
 	tcase_add_test(c, nobody_has_that_much);
+	tcase_add_test(c, a_missing_combination_is_not_blamed_on_one_resource);
+	tcase_add_test(c, a_busy_worker_is_described_by_the_resource_in_use);
 	tcase_add_test(c, those_that_would_fit_are_away);
 	tcase_add_test(c, those_that_would_fit_are_busy);
 	tcase_add_test(c, it_is_about_to_go);
