@@ -9,6 +9,7 @@
 #include "dtss/tasks/filter.h"
 #include "dtss/workflow/group.h"
 #include "dtss/tasks/indices.h"
+#include "dtss/run/caller.h"
 #include "dtss/run/jobs.h"
 #include "dtss/client/pages.h"
 #include "dtss/tasks/view.h"
@@ -76,9 +77,9 @@ static int graph_file(struct cli *cli, const char *path)
 	size_t len = 0;
 
 	cli->file = path;
-	if (jobs_text(cli, &text, &len) != 0)
+	if (caller_place(cli) != 0 || jobs_text(cli, &text, &len) != 0)
 		return CLI_FAILED;
-	if (workflow_read(cli, path, text, len, &w) != 0 || workflow_check(&w) != 0) {
+	if (workflow_read(cli, path, text, len, &w) != 0 || workflow_preview(&w, NULL) != 0) {
 		workflow_fini(&w);
 		return CLI_FAILED;
 	}
@@ -88,8 +89,8 @@ static int graph_file(struct cli *cli, const char *path)
 		json_object_set_new(index, task_text(json_array_get(tasks, i), "name"), json_integer((json_int_t)i));
 	fill(&g, tasks, index, by_name);
 	g.name = w.name;
-	if (w.has_last)
-		g.nodes[g.count - 1].last = 1;
+	for (size_t i = g.count - (size_t)w.has_last; i < g.count; i++)
+		g.nodes[i].last = 1;
 	(cli->dot ? graph_dot(&g) : graph_tree(&g));
 	graph_fini(&g);
 	json_decref(index);
@@ -227,6 +228,8 @@ int command_graph(struct cli *cli)
 
 	if (graph_is_file(what))
 		return graph_file(cli, what);
+	if (json_object_size(cli->set) > 0)
+		return options_refuse("dtss graph", "--set requires a workflow file, but there is no file %s", what);
 	if (strspn(what, "0123456789[]") == strlen(what))
 		return graph_task(cli, what);
 	return graph_group(cli, what);

@@ -1,203 +1,125 @@
 /* SPDX-License-Identifier: MIT */
-#include "dtss/workflow/workflow.h"
+#include "dtss/workflow/reader.h"
 
-#include <ctype.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include "common/nearest.h"
-#include "common/saved.h"
+#include "dtss/workflow/typography.h"
 
-int workflow_wrong(const struct workflow *w, const struct node *at, const char *fmt, ...)
+/* The structure of a workflow file, and the messages about it. */
+
+/* ---- messages ---- */
+
+/* A character that only looks like a space or a quote is the likely cause of any error on its line. */
+static int report(const struct workflow *w, size_t line, const char *message)
 {
-	char sentence[SENTENCE_MAX];
-	va_list ap;
+	const char *start = typography_line(w->text, line);
+	const char *found = strstr(message, "(U+") ? NULL : typography_in_text(start, strcspn(start, "\r\n"));
 
-	va_start(ap, fmt);
-	vsnprintf(sentence, sizeof sentence, fmt, ap);
-	va_end(ap);
-	say("%s:%zu: %s", w->path, at->line, sentence);
+	say("%s:%zu: %s%s%s", w->path, line, message, found ? "; note that this line contains a " : "",
+	    found ? found : "");
 	return -1;
 }
 
-void workflow_fini(struct workflow *w)
+int workflow_wrong(const struct workflow *w, const struct node *at, const char *fmt, ...)
 {
-	json_decref(w->tasks);
-	json_decref(w->ordered);
-	tree_fini(&w->tree);
-	free((void *)w->said);
-	free((char *)w->name);
-	free(w->text);
-	*w = (struct workflow){ 0 };
+	char message[SENTENCE_MAX];
+	va_list ap;
+
+	va_start(ap, fmt);
+	vsnprintf(message, sizeof message, fmt, ap);
+	va_end(ap);
+	return report(w, at->line, message);
 }
 
-/* Before there were workflows, a file had tasks in JSON, perhaps behind comments. */
+int workflow_too_big(const struct workflow *w, const struct node *at)
+{
+	return workflow_wrong(w, at,
+			      "the tasks take more than %d MiB with the defaults and parameters copied into each; "
+			      "use \"array:\", move shared values into a file, or split the workflow",
+			      HTTP_BODY_MAX >> 20);
+}
+
+void workflow_warn(struct workflow *w, const struct node *at, const char *fmt, ...)
+{
+	char message[SENTENCE_MAX];
+	va_list ap;
+
+	va_start(ap, fmt);
+	vsnprintf(message, sizeof message, fmt, ap);
+	va_end(ap);
+	if (json_object_size(w->warnings) < JOBS_TOLD_MAX && !json_object_get(w->warnings, message))
+		json_object_set_new_nocheck(w->warnings, message, json_integer((json_int_t)at->line));
+}
+
+static void print_warnings(const struct workflow *w)
+{
+	const char *message;
+	json_t *line;
+
+	json_object_foreach (w->warnings, message, line)
+		say("%s:%lld: warning: %s", w->path, (long long)json_integer_value(line), message);
+}
+
+/* ---- workflows and plain JSON tasks ---- */
+
+/* Searches the first JSON object without parsing it, so that a workflow with a syntax error is reported as a workflow. */
+static int has_tasks_key(const char *text)
+{
+	size_t depth = 0;
+
+	for (const char *at = text; *at; at++) {
+		const char *key = *at == '"' ? "\"tasks\"" : "tasks";
+
+		if (depth == 1 && strncasecmp(at, key, strlen(key)) == 0 &&
+		    at[strlen(key) + strspn(at + strlen(key), " \t\r\n")] == ':')
+			return 1;
+		if (*at == '"') {
+			for (at++; *at && *at != '"'; at++)
+				at += at[0] == '\\' && at[1];
+			if (!*at)
+				break;
+		} else if (*at == '{' || *at == '[') {
+			depth++;
+		} else if ((*at == '}' || *at == ']') && --depth == 0) {
+			break;
+		}
+	}
+	return 0;
+}
+
 int workflow_is(const char *text)
 {
-	json_t *first;
-	int is = 1;
-
-	while (*text) {
-		size_t blank = saved_blank(text);
-
-		if (!blank && text[0] != '#' && text[0] != ';' && strncmp(text, "//", 2) != 0)
-			break;
-		text += blank ? blank : strcspn(text, "\r\n");
-	}
-	if (text[0] != '{' && text[0] != '[')
-		return text[0] != '\0';
-	first = json_loads(text, JSON_DISABLE_EOF_CHECK, NULL);
-	is = json_is_object(first) && json_object_get(first, "tasks");
-	json_decref(first);
-	return is;
+	text = tree_skip_comments(text);
+	if (text[0] != '{')
+		return text[0] != '[' && text[0] != '\0';
+	return has_tasks_key(text) ||
+	       strncmp(tree_skip_comments(text + 1), "\xE2\x80", 2) == 0; /* typographic quotes */
 }
 
-/* JSON writes what has no place in 16 bits as two halves, \ud83d\ude00, which YAML does not know. */
-static void join_halves(char *text)
-{
-	char *to = text;
-
-	for (const char *at = text; *at;) {
-		unsigned high, low;
-
-		if (at[0] == '\\' && at[1] == 'u' && sscanf(at, "\\u%4x\\u%4x", &high, &low) == 2 &&
-		    high >> 10 == 0x36 && low >> 10 == 0x37) {
-			unsigned point = 0x10000 + ((high & 0x3ff) << 10) + (low & 0x3ff);
-
-			*to++ = (char)(0xf0 | point >> 18);
-			*to++ = (char)(0x80 | (point >> 12 & 0x3f));
-			*to++ = (char)(0x80 | (point >> 6 & 0x3f));
-			*to++ = (char)(0x80 | (point & 0x3f));
-			at += 12;
-		} else {
-			if (at[0] == '\\' && at[1])
-				*to++ = *at++;
-			*to++ = *at++;
-		}
-	}
-	*to = '\0';
-}
-
-/* ---- set ---- */
-
-/* What the file says of them, and what the command line does: NULL: told. */
-static json_t *read_set(struct cli *cli, const struct workflow *w, const struct node *said)
-{
-	json_t *set = json_object(), *asked = json_object_get(cli->set, "set"), *value;
-	const char *name;
-
-	if (said && said->kind != NODE_MAP && (said->kind != NODE_TEXT || said->text[0])) {
-		(void)workflow_wrong(w, said, "set: expected a mapping of parameters, such as {day: today}");
-		json_decref(set);
-		return NULL;
-	}
-	for (size_t i = 0; said && i < said->count; i += 2) {
-		const struct node *at = said->items[i + 1];
-		const json_t *given = json_object_get(asked, said->items[i]->text);
-
-		if (!given && (at->kind != NODE_TEXT || (!at->quoted && !at->text[0]))) {
-			(void)workflow_wrong(w, at, "this parameter has no default; specify --set %s=VALUE",
-					     said->items[i]->text);
-			json_decref(set);
-			return NULL;
-		}
-		json_object_set_new(set, said->items[i]->text,
-				    json_string(given ? json_string_value(given) : at->text));
-	}
-	json_object_foreach (asked, name, value) {
-		struct nearest near = { name, NULL, 0 };
-
-		if (json_object_get(set, name))
-			continue;
-		for (size_t i = 0; said && i < said->count; i += 2)
-			nearest_try(&near, said->items[i]->text);
-		say("--set: %s has no parameter %s%s%s%s", w->path, name, near.best ? " (did you mean " : "",
-		    near.best ? near.best : "", near.best ? "?)" : "");
-		json_decref(set);
-		return NULL;
-	}
-	return set;
-}
-
-/* ---- tasks ---- */
-
-/* 1: the text for the shell reads that variable before it mentions the name in any other way, such as to set it. */
-static int reads_unset(const char *text, const char *name)
-{
-	size_t len = strlen(name);
-
-	for (const char *at = text; len > 0 && (at = strstr(at, name)); at += len) {
-		int before = at > text ? (unsigned char)at[-1] : ' ', behind = (unsigned char)at[len];
-
-		if (!isalnum(before) && !strchr("_-/.", before) && !isalnum(behind) && behind != '_')
-			return before == '$' || (before == '{' && at > text + 1 && at[-2] == '$');
-	}
-	return 0;
-}
-
-/* Values never become a part of a text for the shell, which would take "rm -r out/$day" for "rm -r out/". */
-static int check_command(const struct workflow *w, const struct node *run, const json_t *set, const json_t *task)
-{
-	const char *name;
-	json_t *value;
-
-	json_object_foreach (run && run->kind == NODE_TEXT ? (json_t *)set : NULL, name, value)
-		if (!json_object_get(json_object_get(task, "env"), name) && reads_unset(run->text, name))
-			return workflow_wrong(
-				w, run, "parameter $%s is not expanded in a shell command; pass it with env: {%s: $%s}",
-				name, name, name);
-	return 0;
-}
-
-static int add(struct workflow *w, const char *name, const struct node *said, const json_t *common, const json_t *set)
-{
-	json_t *task = json_deep_copy(common);
-
-	w->said[json_array_size(w->tasks)] = said;
-	if (json_array_append_new(w->tasks, task) != 0 || json_object_set_new(task, "name", json_string(name)) != 0)
-		return workflow_wrong(w, said, "the task name is not valid UTF-8");
-	if (workflow_task(w, said, set, task) != 0)
-		return -1;
-	return check_command(w, said->kind == NODE_MAP ? tree_get(said, "run") : said, set, task);
-}
-
-static int is_own(const char *key)
-{
-	static const char *const own[] = { "name", "set", "tasks", "finally" };
-
-	for (size_t i = 0; i < sizeof own / sizeof own[0]; i++)
-		if (strcmp(key, own[i]) == 0)
-			return 1;
-	return 0;
-}
-
-/* All other members hold for each task that does not say otherwise. */
-static int read_common(struct workflow *w, const json_t *set, json_t *common)
-{
-	static const char of_one[] = " after after_when after_group array key run argv group ";
-	const struct node *top = w->tree.top;
-
-	for (size_t i = 0; i < top->count; i += 2) {
-		char word[64];
-
-		snprintf(word, sizeof word, " %.60s ", top->items[i]->text);
-		if (is_own(top->items[i]->text))
-			continue;
-		if (strstr(of_one, word))
-			return workflow_wrong(
-				w, top->items[i],
-				"%s cannot be set for the whole workflow; move it into a task under \"tasks:\"",
-				top->items[i]->text);
-		if (workflow_member(w, top->items[i], top->items[i + 1], set, common) != 0)
-			return -1;
-	}
-	return 0;
-}
+/* ---- the file ---- */
 
 #define EXAMPLE "for example tasks: {build: make, test: {run: make test, after: build}}"
 
-/* The outline comes first: without it, the name of a task would be taken for a misspelt option. */
+/* Returns the definition of the final task of this key, or NULL. An empty one is probably an indentation mistake. */
+static const struct node *final_task(const struct workflow *w, const struct workflow_key *key)
+{
+	const struct node *task = key->type == KEY_FINAL_TASK ? tree_get(w->tree.top, key->name) : NULL;
+
+	return task && (node_is_empty(task) || !node_is_absent(task)) ? task : NULL;
+}
+
+static size_t final_count(const struct workflow *w)
+{
+	size_t count = 0;
+
+	for (const struct workflow_key *key = workflow_keys(); key->name; key++)
+		count += final_task(w, key) != NULL;
+	return count;
+}
+
+/* The outline is checked first: without "tasks:", the name of a task would be reported as an unknown key. */
 static int check_shape(const struct workflow *w)
 {
 	const struct node *top = w->tree.top ? w->tree.top : &(struct node){ .line = 1 };
@@ -207,72 +129,116 @@ static int check_shape(const struct workflow *w)
 		return workflow_wrong(w, top,
 				      "expected \"tasks:\" followed by named tasks, such as \"build: make\"; "
 				      "for a file with one shell command per line, use --lines");
+	for (size_t i = 0; !tasks && i < top->count; i += 2) {
+		char hint[SENTENCE_MAX];
+
+		workflow_key_hint(top->items[i]->text, KEY_IN_FILE, hint, sizeof hint);
+		if (strstr(hint, "tasks:") || strstr(hint, "tasks?"))
+			return workflow_wrong(w, top->items[i], "unknown key \"%s\"%s; " EXAMPLE, top->items[i]->text,
+					      hint);
+	}
 	if (!tasks)
 		return workflow_wrong(w, top, "missing \"tasks:\" with the tasks indented below it; " EXAMPLE);
 	if (tasks->kind != NODE_MAP || tasks->count == 0)
 		return workflow_wrong(w, tasks, "tasks: expected a mapping of task names to commands%s; " EXAMPLE,
 				      tasks->kind == NODE_LIST ? ", not a list (remove each \"- \")" :
 								 ", indented below \"tasks:\"");
-	if (tasks->count / 2 + (tree_get(top, "finally") != NULL) > DTSS_SUBMIT_MANY_MAX)
+	if (tasks->count / 2 + final_count(w) > DTSS_SUBMIT_MANY_MAX)
 		return workflow_wrong(w, tasks,
 				      "a workflow can have at most %d tasks; use \"array:\" to run one task many times",
 				      DTSS_SUBMIT_MANY_MAX);
 	return 0;
 }
 
-static int read_tasks(struct workflow *w, const json_t *set, const json_t *common)
+static int read_task(struct workflow *w, const struct node *name, const struct node *definition, const json_t *defaults)
 {
-	const struct node *tasks = tree_get(w->tree.top, "tasks"), *last = tree_get(w->tree.top, "finally");
+	const struct workflow_key *key = workflow_key_find(name->text);
+	json_t *checked;
 
-	w->said = calloc(tasks->count / 2 + 1, sizeof *w->said);
-	if (!w->said)
-		abort();
-	for (size_t i = 0; i < tasks->count; i += 2)
-		if (add(w, tasks->items[i]->text, tasks->items[i + 1], common, set) != 0)
-			return -1;
-	w->has_last = last != NULL;
-	if (tree_get(tasks, "finally")) /* As an ordinary task it would clean up while the others still work. */
-		return workflow_wrong(w, tree_get(tasks, "finally"),
-				      "\"finally\" must be at the same level as \"tasks\"; remove its indentation");
-	return last ? add(w, "finally", last, common, set) : 0;
+	if (key && key->type == KEY_FINAL_TASK) /* As an ordinary task, it would run while the others still work. */
+		return workflow_wrong(w, definition,
+				      "\"%s\" must be at the same level as \"tasks\"; remove its indentation",
+				      name->text);
+	checked = parameters_text(w, name, TEXT_KEY);
+	if (!checked)
+		return -1;
+	json_decref(checked);
+	return workflow_add_task(w, name->text, definition, defaults, 0);
 }
 
-/* "/srv/jobs/etl.yaml" -> "etl" */
-static char *name_of(const struct workflow *w)
+static int read_tasks(struct workflow *w, const json_t *base)
 {
-	const struct node *said = tree_get(w->tree.top, "name");
+	const struct node *tasks = tree_get(w->tree.top, "tasks");
+	json_t *own = task_settings_read(w, w->tree.top, KEY_IN_FILE), *defaults = task_settings_merge(base, own);
+	int rc = own ? 0 : -1;
+
+	w->has_last = (int)final_count(w);
+	w->said = calloc(tasks->count / 2 + (size_t)w->has_last, sizeof *w->said);
+	if (!w->said)
+		abort();
+	for (size_t i = 0; rc == 0 && i < tasks->count; i += 2)
+		rc = read_task(w, tasks->items[i], tasks->items[i + 1], defaults);
+	for (const struct workflow_key *key = workflow_keys(); rc == 0 && key->name; key++)
+		if (final_task(w, key))
+			rc = workflow_add_task(w, key->name, final_task(w, key), defaults, 1);
+	json_decref(own);
+	json_decref(defaults);
+	return rc;
+}
+
+/* The default for "/srv/jobs/etl.yaml" is "etl". */
+static int read_name(struct workflow *w)
+{
+	const struct node *name = tree_get(w->tree.top, "name");
 	const char *slash = strrchr(w->path, '/'), *base = slash ? slash + 1 : w->path;
 	size_t len = strcspn(base, ".");
+	json_t *text = NULL;
 
-	if (said && said->kind == NODE_TEXT && said->text[0])
-		return strdup(said->text);
-	return len > 0 ? strndup(base, len) : strdup("workflow");
+	if (name && !node_is_absent(name)) {
+		if (name->kind != NODE_TEXT)
+			return workflow_wrong(w, name, "name: expected a string, not a list or a mapping");
+		text = parameters_text(w, name, TEXT_VALUE);
+		if (!text)
+			return -1;
+	}
+	w->name = json_string_length(text) > 0 ? strdup(json_string_value(text)) :
+		  len > 0                      ? strndup(base, len) :
+						 strdup("workflow");
+	json_decref(text);
+	return 0;
 }
 
 int workflow_read(struct cli *cli, const char *path, char *text, size_t len, struct workflow *w)
 {
-	json_t *common = json_deep_copy(cli->task), *set = NULL;
-	int rc;
+	*w = (struct workflow){ .path = path,
+				.text = text,
+				.tasks = json_array(),
+				.ordered = json_array(),
+				.tasks_0_2 = json_array(),
+				.parameters = json_object(),
+				.exported = json_object(),
+				.warnings = json_object() };
+	if (tree_parse(&w->tree, text, len) != 0)
+		return report(w, w->tree.line, w->tree.problem);
+	if (check_shape(w) != 0 ||
+	    parameters_read(w, tree_get(w->tree.top, "set"), json_object_get(cli->set, "set")) != 0 ||
+	    read_name(w) != 0 || read_tasks(w, cli->task) != 0 || workflow_after(w) != 0)
+		return -1;
+	print_warnings(w);
+	return 0;
+}
 
-	*w = (struct workflow){ .path = path, .text = text, .tasks = json_array(), .ordered = json_array() };
-	if (strchr("{[", text[strspn(text, " \t\r\n")])) {
-		join_halves(text);
-		len = strlen(text);
-	}
-	rc = tree_parse(&w->tree, text, len);
-	if (rc != 0)
-		say("%s:%zu: %s", path, w->tree.line, w->tree.problem);
-	else
-		rc = check_shape(w);
-	if (rc == 0)
-		rc = (set = read_set(cli, w, tree_get(w->tree.top, "set"))) ? 0 : -1;
-	if (rc == 0)
-		rc = read_common(w, set, common);
-	if (rc == 0)
-		rc = read_tasks(w, set, common);
-	if (rc == 0)
-		w->name = name_of(w);
-	json_decref(common);
-	json_decref(set);
-	return rc == 0 ? workflow_after(w) : -1;
+void workflow_fini(struct workflow *w)
+{
+	json_decref(w->tasks);
+	json_decref(w->ordered);
+	json_decref(w->tasks_0_2);
+	json_decref(w->parameters);
+	json_decref(w->exported);
+	json_decref(w->warnings);
+	tree_fini(&w->tree);
+	free((void *)w->said);
+	free((char *)w->name);
+	free(w->text);
+	*w = (struct workflow){ 0 };
 }

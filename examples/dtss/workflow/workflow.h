@@ -6,45 +6,49 @@
 #include "dtss/workflow/tree.h"
 
 /*
- * A workflow as somebody writes it, see dtss_workflow(5):
- *
- *	text ──► tree ──► tasks, as a request has them, each with its name; whom they wait for is known, and no cycle among them
+ * A workflow file, as dtss_workflow(5) describes it, resolved into the tasks of a request. Functions that return -1 have
+ * printed an error. See reader.h for the parts of the reader.
  */
 struct workflow {
-	const char *path; /* for people: where it was read from */
+	const char *path; /* for messages */
 	char *text;
 	struct tree tree;
-	const char *name; /* what its groups are called after */
-	json_t *tasks;    /* an array of objects, in the order of the file; the last one is finally, if there is one */
-	json_t *ordered;  /* the same, each behind those that it waits for */
-	const struct node **said; /* where each stands */
-	int has_last;
+	const char *name;         /* the base of its groups' names */
+	json_t *tasks;            /* an array of objects in the order of the file, followed by the final tasks */
+	json_t *ordered;          /* the same objects, each after its dependencies */
+	const struct node **said; /* the definition of each task */
+	int has_last;             /* the number of final tasks, such as finally */
+	json_t *tasks_0_2;        /* each task as release 0.2 resolved it, to match its idempotency key */
+	json_t *parameters;       /* their values, by name */
+	json_t *exported;         /* the parameters that are also environment variables */
+	json_t *warnings;         /* maps each message to its first line */
+	size_t bytes;             /* of the tasks as JSON */
+	size_t substituted;       /* bytes that parameter references have added */
 };
 
-/* From the text of that file, which it takes over, with the values of --set. 0, or -1: told. To be ended in any case. */
+/*
+ * Reads the text, which it takes over, with the parameters of --set. The members of cli->task are defaults for every task.
+ * Call workflow_fini() whatever the result.
+ */
 int workflow_read(struct cli *cli, const char *path, char *text, size_t len, struct workflow *ret);
 void workflow_fini(struct workflow *w);
-/* 1: the text is one, and not the tasks in JSON that were there before workflows. */
+/* Returns 1 if the text is a workflow, and 0 if it is empty or holds plain JSON tasks. */
 int workflow_is(const char *text);
-/* Says what is wrong at that place: "etl.yaml:7: …". -1. */
+/* Prints an error with its location, as in "etl.yaml:7: ...". Returns -1. */
 int workflow_wrong(const struct workflow *w, const struct node *at, const char *fmt, ...)
 	__attribute__((format(printf, 3, 4)));
 
-/* workflow_task.c: what one of them says, into an object as a request has it; what it leaves open is that of common. */
-int workflow_task(const struct workflow *w, const struct node *said, const json_t *set, json_t *task);
-/* A member that holds for all tasks. */
-int workflow_member(const struct workflow *w, const struct node *key, const struct node *value, const json_t *set,
-		    json_t *task);
-
-/* workflow_after.c: whom they wait for, by their names. 0, or -1: told. */
+/* workflow_after.c: resolves the names of dependencies and rejects cycles. */
 int workflow_after(struct workflow *w);
-/* Whom that element of after names: the words in front of it are skipped. */
+/* Returns the name in an element of after, without its condition. */
 const char *workflow_awaited(const json_t *element);
 
-/* workflow_submit.c: tells what the scheduler would refuse, with its line. 0, or -1. */
+/* workflow_submit.c: reports what the scheduler would reject, with line numbers. */
 int workflow_check(const struct workflow *w);
-/* They are that group, and each has its key. 0, or -1. */
+/* Puts the tasks into that group, and gives each its idempotency key. */
 int workflow_group(const struct workflow *w, const char *group);
+/* Does everything that workflow_submit() does before it sends the tasks. key may be NULL. */
+int workflow_preview(const struct workflow *w, const char *key);
 int workflow_submit(struct cli *cli, struct call *call, struct workflow *w, const char *key);
 
 #endif

@@ -53,9 +53,10 @@ static int unknown(const struct workflow *w, size_t task, const char *name, cons
 	struct problem p;
 	json_t *index;
 
-	if (w->has_last && strcmp(name, "finally") == 0)
-		return workflow_wrong(w, place(w, task),
-				      "a task cannot depend on \"finally\", which runs after all other tasks");
+	for (size_t i = json_array_size(w->tasks) - (size_t)w->has_last; i < json_array_size(w->tasks); i++)
+		if (strcmp(name, json_string_value(json_object_get(json_array_get(w->tasks, i), "name"))) == 0)
+			return workflow_wrong(w, place(w, task),
+					      "a task cannot depend on \"%s\", which runs after all other tasks", name);
 	if (colon && (is_id(colon + 1) || json_object_get(names, colon + 1)) && json_after_kind(&p, name) != 0)
 		return workflow_wrong(w, place(w, task), "%s", p.sentence);
 	json_object_foreach ((json_t *)names, known, index)

@@ -1,14 +1,16 @@
 /* SPDX-License-Identifier: MIT */
-#include "dtss/workflow/workflow.h"
+#include "dtss/workflow/reader.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
 #include "dtss/client/again.h"
+#include "dtss/client/pages.h"
 #include "dtss/workflow/group.h"
 #include "dtss/run/jobs.h"
 #include "dtss/run/parting.h"
+#include "dtss/tasks/filter.h"
 #include "dtss/tasks/task_set.h"
 #include "dtss/tasks/view.h"
 
@@ -16,6 +18,9 @@
  * A workflow is submitted as a group of its own, whole or not at all. Its name and the key of the submit name the group and,
  * with theirs, the keys of its tasks; so the same once more finds what is there.
  */
+
+#define GROUP_SIZE (DTSS_LABEL_VALUE_LEN_MAX + 1)
+#define OLD_KEYS_ROUNDS_MAX 16 /* requests that match idempotency keys of release 0.2 */
 
 int workflow_check(const struct workflow *w)
 {
@@ -46,8 +51,8 @@ int workflow_group(const struct workflow *w, const char *group)
 		    json_object_set_new(task, "key", json_sprintf("%s/%s", group, task_text(task, "name"))) != 0)
 			return -1;
 	}
-	if (w->has_last)
-		json_object_set_new(json_array_get(w->tasks, i - 1), "after_group", json_string(group));
+	for (size_t last = i - (size_t)w->has_last; last < i; last++)
+		json_object_set_new(json_array_get(w->tasks, last), "after_group", json_string(group));
 	return 0;
 }
 
@@ -89,41 +94,145 @@ static void print_tasks(struct cli *cli, const json_t *tasks, const char *group)
 		puts(group);
 }
 
-/* The scheduler names a task that it refuses by its place in the request, as in "[3].after: ...". */
-static void tell_refusal(const struct cli *cli, const struct call *call, const struct workflow *w)
+/* The scheduler names a task that it rejects by its position in the request, as in "[3].after: ...". */
+static size_t refused_task(const struct call *call, const char **ret_reason)
 {
 	const char *error = task_text(call->json, "error");
 	char *end = NULL;
 	size_t i = error[0] == '[' ? strtoul(error + 1, &end, 10) : SIZE_MAX;
 
-	if (i < json_array_size(w->tasks) && strncmp(end, "].", 2) == 0)
-		(void)workflow_wrong(w, w->said[i], "%s: %s", task_text(json_array_get(w->tasks, i), "name"), end + 2);
+	if (!end || strncmp(end, "].", 2) != 0)
+		return SIZE_MAX;
+	*ret_reason = end + 2;
+	return i;
+}
+
+static void tell_refusal(const struct cli *cli, const struct call *call, const struct workflow *w)
+{
+	const char *reason = "";
+	size_t i = refused_task(call, &reason);
+
+	if (i < json_array_size(w->tasks))
+		(void)workflow_wrong(w, w->said[i], "%s: %s", task_text(json_array_get(w->tasks, i), "name"), reason);
 	else
 		call_tell(cli, call);
 }
 
+static int post(struct cli *cli, struct call *call, const json_t *tasks)
+{
+	char *body = json_dumps(tasks, JSON_COMPACT);
+	int rc;
+
+	if (!body)
+		abort();
+	call->unread = !cli->json && !cli->waited;
+	call->quiet = 1;
+	rc = call_persist(cli, call, "POST", "/tasks", body);
+	call->quiet = 0;
+	free(body);
+	return rc;
+}
+
+/* ---- idempotency keys of release 0.2 ---- */
+
+static int note_key(void *keys, json_t *task)
+{
+	return json_object_set_new(keys, task_text(task, "key"), json_true());
+}
+
+/* Gives task i the form that it had in release 0.2. Returns 1 if that changes the task. */
+static int use_old_form(const struct workflow *w, json_t *tasks, size_t i)
+{
+	static const char *const assigned[] = { "key", "labels", "after_group" };
+	json_t *task = json_array_get(tasks, i), *old = json_array_get(w->tasks_0_2, i);
+
+	for (size_t k = 0; task && k < sizeof assigned / sizeof assigned[0]; k++)
+		if (json_object_get(task, assigned[k]))
+			json_object_set(old, assigned[k], json_object_get(task, assigned[k]));
+	return task && !json_equal(task, old) && json_array_set(tasks, i, old) == 0;
+}
+
+static size_t conflicting_task(const struct call *call)
+{
+	const char *reason;
+
+	if (strcmp(task_text(call->json, "code"), "CONFLICT") != 0)
+		return SIZE_MAX;
+	return task_text(call->json, "error")[0] == '[' ? refused_task(call, &reason) : 0;
+}
+
+/*
+ * Release 0.2 resolved some files into other tasks, for example without the parameters in the environment. After a conflict,
+ * tasks whose keys are taken are sent in that form. All others keep theirs, so no task is ever created in the old form.
+ * If the scheduler accepts that, returns 0 with its response in call->json.
+ */
+static int post_old_forms(struct cli *cli, struct call *call, const struct workflow *w, const char *group)
+{
+	json_t *tasks = json_copy(w->tasks), *keys = json_object();
+	struct cli members = *cli;
+	struct call again = { 0 };
+	int rc = -1, changed = use_old_form(w, tasks, conflicting_task(call));
+
+	members.filter_count = 0;
+	if (changed && !filter_set(&members, "group", group) && !filter_set(&members, "indices", "no"))
+		changed = pages_each(&members, PAGES_OLDEST, note_key, keys) == 0;
+	for (size_t i = 0; changed && i < json_array_size(tasks); i++)
+		if (json_object_get(keys, task_text(json_array_get(tasks, i), "key")))
+			(void)use_old_form(w, tasks, i);
+	/* A key outlives a task that was removed, so the list may have missed some. */
+	for (int round = 0; changed && round < OLD_KEYS_ROUNDS_MAX; round++) {
+		rc = post(cli, &again, tasks);
+		changed = rc != 0 && use_old_form(w, tasks, conflicting_task(&again));
+	}
+	if (rc == 0) {
+		json_decref(call->json);
+		call->json = json_incref(again.json);
+	}
+	call_fini(&again);
+	json_decref(tasks);
+	json_decref(keys);
+	return rc;
+}
+
+/* ---- submitting ---- */
+
+/* reserve is the number of bytes that will still be added to each task. */
+static int prepare(const struct workflow *w, const char *key, size_t reserve, char group[GROUP_SIZE])
+{
+	size_t count = json_array_size(w->tasks);
+
+	if (snprintf(group, GROUP_SIZE, "%s-%s", w->name, key) >= GROUP_SIZE) {
+		say("%s: the workflow's name and key are too long for a group name", w->path);
+		return -1;
+	}
+	if (workflow_group(w, group) != 0) {
+		say("%s: the workflow's name is not valid UTF-8; set \"name:\" in the file", w->path);
+		return -1;
+	}
+	if (json_dumpb(w->tasks, NULL, 0, JSON_COMPACT) + count * reserve > HTTP_BODY_MAX)
+		return workflow_too_big(w, w->said[count - 1]);
+	return workflow_check(w);
+}
+
+int workflow_preview(const struct workflow *w, const char *key)
+{
+	char group[GROUP_SIZE];
+
+	return prepare(w, key ? key : "XXXXXX", strlen(",\"here_env\":9007199254740992"), group);
+}
+
 int workflow_submit(struct cli *cli, struct call *call, struct workflow *w, const char *key)
 {
-	char group[DTSS_LABEL_VALUE_LEN_MAX + 1], own[WORKFLOW_KEY_LEN + 1];
-	char *body;
-	int rc = workflow_check(w);
+	char group[GROUP_SIZE], own[WORKFLOW_KEY_LEN + 1];
+	int rc;
 
-	if (rc == 0 && !key && new_key(own) != 0)
-		return -1;
-	if (rc == 0 && snprintf(group, sizeof group, "%s-%s", w->name, key ? key : own) >= (int)sizeof group) {
-		say("%s: the workflow's name and key are too long for a group name", w->path);
-		rc = -1;
-	}
-	if (rc != 0 || workflow_group(w, group) != 0)
+	if ((!key && new_key(own) != 0) || prepare(w, key ? key : own, 0, group) != 0)
 		return -1;
 	parting_words("to resume, submit the same file with --key %s; tasks that were accepted are not duplicated",
 		      key ? key : own);
-	body = json_dumps(w->tasks, JSON_COMPACT);
-	call->unread = !cli->json && !cli->waited;
-	call->quiet = 1;
-	rc = body ? call_persist(cli, call, "POST", "/tasks", body) : -1;
-	call->quiet = 0;
-	free(body);
+	rc = post(cli, call, w->tasks);
+	if (rc != 0 && key)
+		rc = post_old_forms(cli, call, w, group);
 	if (rc != 0 && call->status)
 		tell_refusal(cli, call, w);
 	if (rc == 0)

@@ -1,333 +1,250 @@
 /* SPDX-License-Identifier: MIT */
-#include "dtss/workflow/workflow.h"
+#include "dtss/workflow/reader.h"
 
 #include <stdio.h>
 #include <string.h>
-#include "common/nearest.h"
 
-/*
- * A task of a workflow has the members of the API, as their table describes them, and the options of dtss run, which take
- * words as people say them:
- *
- *	timeout_ms: 5000     retry: {attempts_max: 3}     tags: [gpu]
- *	timeout: 5s          retries: 2                   tag: gpu        mem: 8G
- */
-static json_t *refuse(const struct workflow *w, const struct node *at, const char *expected)
+/* Combines the keys of a mapping into settings, and the settings of the file and of a task into a task. */
+
+/* ---- the keys of one mapping ---- */
+
+static int refuse_key(const struct workflow *w, const struct node *name, const struct node *value, unsigned scope)
 {
-	if (at->kind == NODE_TEXT && strlen(at->text) < 40)
-		(void)workflow_wrong(w, at, "expected %s, not \"%s\"", expected, at->text);
-	else
-		(void)workflow_wrong(w, at, "expected %s", expected);
-	return NULL;
+	const struct workflow_key *key = workflow_key_find(name->text);
+	char hint[SENTENCE_MAX];
+
+	if (key && (key->scope == 0 || key->type == KEY_NAME))
+		return workflow_wrong(w, name, "%s cannot be set %s; the workflow assigns it", name->text,
+				      scope == KEY_IN_TASK ? "on a task" : "in the file");
+	if (key && scope == KEY_IN_FILE)
+		return workflow_wrong(w, name,
+				      "%s cannot be set for the whole workflow; move it into a task under \"tasks:\"",
+				      name->text);
+	if (key)
+		return workflow_wrong(w, name, "%s cannot be set on a task; move it to the top level", name->text);
+	workflow_key_hint(name->text, scope, hint, sizeof hint);
+	if (node_is_empty(value) && !hint[0]) /* In {run: cp a, b c}, YAML ends the command at the comma. */
+		snprintf(hint, sizeof hint, "; inside {}, put a string that contains a comma in quotes");
+	return workflow_wrong(w, name, "unknown key \"%s\"%s", name->text, hint);
 }
 
-static int is_empty(const struct node *n)
+static const char *combine_pairs(json_t *earlier, json_t *pairs)
 {
-	return n->kind == NODE_TEXT && !n->quoted && n->text[0] == '\0';
-}
-
-/* ---- values of --set ---- */
-
-/* They fill a word that is nothing but "$NAME", as a whole. NULL: told. */
-static const char *filled(const struct workflow *w, const struct node *n, const json_t *set)
-{
-	const char *name = n->text + 1;
-	struct nearest near = { name, NULL, 0 };
-	const char *known;
+	const char *name, *conflict = NULL;
 	json_t *value;
 
-	if (n->text[0] != '$' || !name[0])
-		return n->text;
-	if (name[0] == '$')
-		return name;
-	if (strspn(name, "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz_0123456789") < strlen(name))
-		return n->text;
-	value = json_object_get(set, name);
-	if (value)
-		return json_string_value(value);
-	json_object_foreach ((json_t *)set, known, value)
-		nearest_try(&near, known);
-	(void)workflow_wrong(w, n,
-			     "unknown parameter %s%s%s%s; declare it under \"set:\", use a shell command to read an "
-			     "environment variable, or write $%s for the literal text",
-			     name, near.best ? " (did you mean " : "", near.best ? near.best : "",
-			     near.best ? "?)" : "", n->text);
-	return NULL;
-}
-
-static json_t *text_of(const struct workflow *w, const struct node *n, const json_t *set)
-{
-	const char *text = n->kind != NODE_TEXT ? NULL : set ? filled(w, n, set) : n->text;
-
-	return text ? json_string(text) : n->kind != NODE_TEXT ? refuse(w, n, "a string") : NULL;
-}
-
-/* ---- by the schema of a field ---- */
-
-static json_t *convert(const struct workflow *w, const struct node *n, const json_t *schema,
-		       const struct json_shape *of, const json_t *set);
-
-static json_t *integer_of(const struct workflow *w, const struct node *n)
-{
-	const char *digits = n->kind == NODE_TEXT ? n->text + (n->text[0] == '-') : "";
-	char *end = NULL;
-	json_int_t number = strtoll(n->kind == NODE_TEXT ? n->text : "", &end, 10);
-
-	if (!digits[0] || *end || strspn(digits, "0123456789") < strlen(digits))
-		return refuse(w, n, "an integer, such as 10");
-	return json_integer(number);
-}
-
-static json_t *truth_of(const struct workflow *w, const struct node *n)
-{
-	static const char *const words[] = { "false", "true", "no", "yes", "off", "on" };
-
-	for (size_t i = 0; n->kind == NODE_TEXT && i < sizeof words / sizeof words[0]; i++)
-		if (strcasecmp(n->text, words[i]) == 0)
-			return json_boolean(i % 2);
-	return refuse(w, n, "true or false");
-}
-
-static json_t *list_of(const struct workflow *w, const struct node *n, const json_t *schema,
-		       const struct json_shape *of, const json_t *set)
-{
-	const json_t *items = json_object_get(schema, "items");
-	json_t *list = json_array();
-
-	for (size_t i = 0; i < (n->kind == NODE_LIST ? n->count : 1); i++) {
-		json_t *one = convert(w, n->kind == NODE_LIST ? n->items[i] : n, items, of, set);
-
-		if (!one || json_array_append_new(list, one) != 0) {
-			json_decref(list);
-			return NULL;
-		}
+	json_object_foreach (pairs, name, value) {
+		if (!json_object_get(earlier, name))
+			json_object_set(earlier, name, value);
+		else if (!json_equal(json_object_get(earlier, name), value))
+			conflict = name;
 	}
-	return list;
+	return conflict;
 }
 
-/* The members of another object, as its own table has them. */
-static json_t *member_of(const struct workflow *w, const struct node *key, const struct node *value,
-			 const struct json_shape *of)
+/*
+ * Adds the members of one key to those of the earlier keys. Several keys can set one member, as timeout and timeout_ms do.
+ * Returns the name of a member that would get two values, or NULL.
+ */
+static const char *combine(json_t *settings, json_t *members)
 {
-	struct nearest near = { key->text, NULL, 0 };
+	int has_command = json_object_get(settings, "argv") || json_object_get(settings, SETTING_SCRIPT);
+	const char *name, *conflict = NULL;
+	json_t *value;
 
-	for (size_t i = 0; i < of->count; i++) {
-		json_t *schema, *converted;
+	json_object_foreach (members, name, value) {
+		json_t *earlier = json_object_get(settings, name);
 
-		if (strcmp(of->fields[i].name, key->text) != 0) {
-			nearest_try(&near, of->fields[i].name);
-			continue;
-		}
-		schema = of->fields[i].kind->describe(&of->fields[i]);
-		converted = convert(w, value, schema, of->fields[i].of, NULL);
-		json_decref(schema);
-		return converted;
+		if (has_command && (strcmp(name, "argv") == 0 || strcmp(name, SETTING_SCRIPT) == 0))
+			conflict = "the command";
+		else if (!earlier)
+			json_object_set(settings, name, value);
+		else if (json_is_object(earlier) && json_is_object(value))
+			conflict = combine_pairs(earlier, value);
+		else if (strcmp(name, "tags") == 0)
+			json_array_extend(earlier, value);
+		else if (!json_equal(earlier, value))
+			conflict = name;
 	}
-	(void)workflow_wrong(w, key, "unknown key \"%s\"%s%s%s", key->text, near.best ? " (did you mean " : "",
-			     near.best ? near.best : "", near.best ? "?)" : "");
-	return NULL;
+	return conflict;
 }
 
-static json_t *map_of(const struct workflow *w, const struct node *n, const json_t *schema, const struct json_shape *of,
-		      const json_t *set)
+static int read_key(struct workflow *w, const struct node *map, size_t i, unsigned scope, json_t *settings)
 {
-	const json_t *each = json_object_get(schema, "additionalProperties");
-	json_t *map = json_object();
-
-	for (size_t i = 0; n->kind == NODE_MAP && i < n->count; i += 2) {
-		const struct node *key = n->items[i], *value = n->items[i + 1];
-		json_t *one = json_is_object(each) ? convert(w, value, each, NULL, set) : member_of(w, key, value, of);
-
-		if (!one || json_object_set_new(map, key->text, one) != 0) {
-			json_decref(map);
-			return NULL;
-		}
-	}
-	if (n->kind == NODE_MAP)
-		return map;
-	json_decref(map);
-	return refuse(w, n, "a mapping, such as {name: value}");
-}
-
-static json_t *convert(const struct workflow *w, const struct node *n, const json_t *schema,
-		       const struct json_shape *of, const json_t *set)
-{
-	const char *type = json_string_value(json_object_get(schema, "type"));
-
-	if (json_object_get(schema, "$ref") || (type && strcmp(type, "object") == 0))
-		return map_of(w, n, schema, of, set);
-	if (!type || strcmp(type, "string") == 0)
-		return text_of(w, n, set);
-	if (strcmp(type, "array") == 0)
-		return list_of(w, n, schema, of, set);
-	return strcmp(type, "boolean") == 0 ? truth_of(w, n) : integer_of(w, n);
-}
-
-/* ---- members ---- */
-
-static int put(json_t *task, const char *name, json_t *value)
-{
-	json_t *there = json_object_get(task, name);
+	const struct node *name = map->items[i], *value = map->items[i + 1];
+	const struct workflow_key *key = workflow_key_find(name->text);
+	const char *conflict;
+	json_t *members;
 	int rc;
 
-	if (!value)
-		return -1;
-	if (!json_is_object(there) && !json_is_array(there))
-		return json_object_set_new(task, name, value);
-	/* What holds for all tasks is completed by what one says. */
-	rc = json_is_object(there) ? json_object_update(there, value) : json_array_extend(there, value);
-	json_decref(value);
+	if (!key || !(key->scope & scope))
+		return refuse_key(w, name, value, scope);
+	if (node_is_absent(value) && strcmp(key->name, "cwd") == 0 && value->text[0] == '~')
+		return workflow_wrong(w, value, "cwd: ~ is not expanded; write the absolute path");
+	if (node_is_absent(value))
+		return 0;
+	members = json_object();
+	rc = workflow_value(w, key, value, members);
+	if (rc == 0 && json_object_get(json_object_get(members, "labels"), DTSS_LABEL_GROUP))
+		rc = workflow_wrong(w, value, "the label " DTSS_LABEL_GROUP " cannot be set; the workflow assigns it");
+	conflict = rc == 0 ? combine(settings, members) : NULL;
+	if (conflict && i < map->own) /* A key from "<<" gives way. */
+		rc = workflow_wrong(w, name, "%s and an earlier key both set %s; remove one of them", name->text,
+				    conflict);
+	json_decref(members);
 	return rc;
 }
 
-/* Other tools take a list for commands that run one after another, or for the members of a task. */
-static int check_list(const struct workflow *w, const struct node *value)
+json_t *task_settings_read(struct workflow *w, const struct node *map, unsigned scope)
 {
-	const struct node *first = value->kind == NODE_LIST && value->count > 0 ? value->items[0] : NULL;
+	json_t *settings = json_object();
 
-	if (first && first->kind == NODE_MAP)
-		return workflow_wrong(w, first,
-				      "expected a program name; remove the \"- \" before keys such as \"run:\"");
-	if (first && first->kind == NODE_TEXT && !first->quoted && strchr(first->text, ' '))
-		return workflow_wrong(
-			w, first,
-			"a list must be one program and its arguments; "
-			"write several commands as lines below \"run: |\", or put \"%s\" in quotes if it is the "
-			"name of a program",
-			first->text);
-	return 0;
-}
-
-/* A text is for the shell; a list is a program and its arguments, which nobody takes apart. */
-static int put_command(const struct workflow *w, const struct node *value, const json_t *set, json_t *task)
-{
-	json_t *argv;
-
-	if (check_list(w, value) != 0)
-		return -1;
-	argv = value->kind == NODE_TEXT ? json_pack("[s,s,s]", "/bin/sh", "-c", value->text) : json_array();
-	for (size_t i = 0; value->kind == NODE_LIST && i < value->count; i++)
-		if (json_array_append_new(argv, text_of(w, value->items[i], set)) != 0)
-			break;
-	if (json_array_size(argv) == (value->kind == NODE_TEXT ? 3 : value->count) && json_array_size(argv) > 0)
-		return json_object_set_new(task, "argv", argv);
-	json_decref(argv);
-	if (value->kind == NODE_MAP || value->count == 0)
-		(void)refuse(w, value, "a shell command, or a list of a program and its arguments");
-	return -1;
-}
-
-/* "as_here": its names are those of options too. */
-static int is_option(const struct json_field *field, const char *name)
-{
-	const char *option = field->option.name;
-
-	while (option && *option && (*option == *name || (*option == '-' && *name == '_')))
-		option++, name++;
-	return option && !*option && !*name;
-}
-
-static int put_option(const struct workflow *w, const struct json_field *field, const struct node *value, json_t *task)
-{
-	struct problem p = { 0 };
-	json_t *truth;
-
-	if (!field->option.value) {
-		truth = truth_of(w, value);
-		return truth && json_is_true(truth) ? json_object_set_new(task, field->name, truth) : truth ? 0 : -1;
+	for (size_t i = 0; i < map->count; i += 2) {
+		if (scope == KEY_IN_FILE && workflow_key_is_extension(map->items[i]->text))
+			continue;
+		if (read_key(w, map, i, scope, settings) != 0) {
+			json_decref(settings);
+			return NULL;
+		}
 	}
-	for (size_t i = 0; i < (value->kind == NODE_LIST ? value->count : 1); i++) {
-		const struct node *one = value->kind == NODE_LIST ? value->items[i] : value;
-
-		if (one->kind != NODE_TEXT)
-			return refuse(w, one, field->option.value) ? 0 : -1;
-		if ((field->take ? field->take : field->kind->take)(&p, task, field, one->text) != 0)
-			return workflow_wrong(w, one, "%s", p.sentence);
-	}
-	return 0;
+	return settings;
 }
 
-static const struct json_field *find(const struct json_shape *shape, const char *name, int option, struct nearest *near)
-{
-	for (size_t i = 0; i < shape->count; i++) {
-		const struct json_field *field = &shape->fields[i];
+/* ---- defaults ---- */
 
-		if (option ? is_option(field, name) : strcmp(field->name, name) == 0)
-			return field;
-		if (near && !(field->flags & JSON_CALLED))
-			nearest_try(near, option && field->option.name ? field->option.name : field->name);
+/* Mappings and tags are merged, and anything else is replaced. The result shares no list or mapping with the defaults. */
+json_t *task_settings_merge(const json_t *defaults, const json_t *own)
+{
+	json_t *merged = json_object(), *value;
+	const char *name;
+
+	json_object_foreach ((json_t *)defaults, name, value)
+		json_object_set_new(merged, name,
+				    json_is_object(value) || json_is_array(value) ? json_copy(value) :
+										    json_incref(value));
+	json_object_foreach ((json_t *)own, name, value) {
+		json_t *inherited = json_object_get(merged, name);
+
+		if (json_is_object(inherited) && json_is_object(value))
+			json_object_update(inherited, value);
+		else if (inherited && strcmp(name, "tags") == 0)
+			json_array_extend(inherited, value);
+		else
+			json_object_set(merged, name, value);
 	}
+	return merged;
+}
+
+/* ---- a task ---- */
+
+/* Of two commands, the first counts: the other one comes from a merge key. */
+static const struct node *command_node(const struct node *definition)
+{
+	for (size_t i = 0; definition->kind == NODE_MAP && i < definition->count; i += 2) {
+		const struct workflow_key *key = workflow_key_find(definition->items[i]->text);
+
+		if (key->type == KEY_COMMAND && !node_is_absent(definition->items[i + 1]))
+			return definition->items[i + 1];
+	}
+	return definition;
+}
+
+static json_t *own_settings(struct workflow *w, const struct node *definition)
+{
+	json_t *own;
+
+	if (node_is_absent(definition)) {
+		(void)workflow_wrong(
+			w, definition,
+			"the task has no command; write one after its name, or \"run:\" indented below it");
+		return NULL;
+	}
+	if (definition->kind == NODE_MAP)
+		return task_settings_read(w, definition, KEY_IN_TASK);
+	own = json_object();
+	if (workflow_value(w, workflow_key_find("run"), definition, own) == 0)
+		return own;
+	json_decref(own);
 	return NULL;
 }
 
-/* The nearest word is looked for only now, since that costs more than reading a task. */
-static int refuse_member(const struct workflow *w, const struct node *key, const struct node *value)
+static int check_command(const struct workflow *w, const struct node *definition, const json_t *own)
 {
-	struct nearest near = { key->text, NULL, 0 };
+	const char *script = json_string_value(json_object_get(own, SETTING_SCRIPT));
 
-	nearest_try(&near, tree_get(w->tree.top, key->text) == value ? "finally" : "run");
-	(void)find(&json_task, key->text, 0, &near);
-	(void)find(&json_task, key->text, 1, &near);
-	(void)find(&json_task_asked, key->text, 1, &near);
-	if (is_empty(value) && !near.best) /* {run: cp a, b c}: YAML ends the command at the comma */
-		return workflow_wrong(w, key,
-				      "unknown key \"%s\"; inside {}, put a string that contains a comma in quotes",
-				      key->text);
-	return workflow_wrong(w, key, "unknown key \"%s\"%s%s%s", key->text, near.best ? " (did you mean " : "",
-			      near.best ? near.best : "", near.best ? "?)" : "");
-}
-
-/* The names stay as they are written until all tasks are known: workflow_after.c. */
-static int put_after(const struct workflow *w, const struct node *value, json_t *task)
-{
-	for (size_t i = 0; i < value->count; i++)
-		if (value->kind == NODE_MAP || value->items[i]->kind != NODE_TEXT)
-			return workflow_wrong(
-				w, value->items[i],
-				"after: expected task names such as load or notok:load, with no space after the colon");
-	return put(task, "after", list_of(w, value, NULL, NULL, NULL));
-}
-
-int workflow_member(const struct workflow *w, const struct node *key, const struct node *value, const json_t *set,
-		    json_t *task)
-{
-	const struct json_field *field, *option;
-	json_t *schema, *converted;
-
-	if (strcmp(key->text, "run") == 0 || strcmp(key->text, "argv") == 0)
-		return is_empty(value) ? 0 : put_command(w, value, set, task);
-	if (strcmp(key->text, "after") == 0)
-		return is_empty(value) ? 0 : put_after(w, value, task);
-	field = find(&json_task, key->text, 0, NULL);
-	option = find(&json_task, key->text, 1, NULL);
-	option = option ? option : find(&json_task_asked, key->text, 1, NULL);
-	if (!field && !option)
-		return refuse_member(w, key, value);
-	if (is_empty(value))
-		return 0;
-	if (option && (value->kind != NODE_MAP || !field))
-		return put_option(w, option, value, task);
-	schema = field->kind->describe(field);
-	converted = convert(w, value, schema, field->of, strcmp(key->text, "env") == 0 ? set : NULL);
-	json_decref(schema);
-	return put(task, key->text, converted);
-}
-
-int workflow_task(const struct workflow *w, const struct node *said, const json_t *set, json_t *task)
-{
-	if (is_empty(said))
+	if (!script && !json_object_get(own, "argv"))
+		return workflow_wrong(w, definition, "the task has no command; add \"run:\"");
+	if (json_object_get(own, SETTING_SHELL) && (!script || script_has_shebang(script)))
 		return workflow_wrong(
-			w, said, "the task has no command; write one after its name, or \"run:\" indented below it");
-	if (said->kind != NODE_MAP)
-		return put_command(w, said, set, task);
-	for (size_t i = 0; i < said->count; i += 2) {
-		const char *key = said->items[i]->text;
+			w, tree_get(definition, "shell"), "shell has no effect, because %s; remove one of the two",
+			script ? "the script starts with #!" : "a command that is a list runs without a shell");
+	return 0;
+}
 
-		if (strcmp(key, "name") == 0 || strcmp(key, "key") == 0 || strcmp(key, "group") == 0)
-			return workflow_wrong(w, said->items[i], "%s cannot be set on a task; the workflow assigns it",
-					      key);
-		if (workflow_member(w, said->items[i], said->items[i + 1], set, task) != 0)
-			return -1;
+/* A final task must run even if the workflow is cancelled before it starts, so it inherits nothing that could prevent that. */
+static int make_final(struct workflow *w, const struct node *definition, const json_t *own, json_t *task)
+{
+	static const char *const obstacles[] = { "start_deadline_ms", "hold", "awaits", "max_active", "max_failed" };
+	const json_t *dependency;
+	int conditional = json_integer_value(json_object_get(own, "start_deadline_ms")) > 0;
+	size_t i;
+
+	if (json_object_get(own, "after_group"))
+		return workflow_wrong(w, definition,
+				      "after_group cannot be set on this task, which waits for its own group");
+	for (i = 0; i < sizeof obstacles / sizeof obstacles[0]; i++)
+		if (!json_object_get(own, obstacles[i]) &&
+		    !(json_object_get(own, "array") && strstr(obstacles[i], "max_")))
+			(void)json_object_del(task, obstacles[i]);
+	json_array_foreach (json_object_get(own, "after"), i, dependency)
+		conditional |= strncmp(json_string_value(dependency), "any:", strlen("any:")) != 0;
+	if (conditional)
+		workflow_warn(w, definition,
+			      "%s may not run, because it has its own start_deadline or a dependency without any:",
+			      json_string_value(json_object_get(task, "name")));
+	return 0;
+}
+
+/* Turns the members that exist only in settings into members of a task, and notes the task as release 0.2 had it. */
+static int resolve(struct workflow *w, const struct node *definition, json_t *task)
+{
+	json_t *script = json_object_get(task, SETTING_SCRIPT), *worker = json_object_get(task, SETTING_WORKER);
+	json_t *argv = script ? script_command(w, command_node(definition), json_object_get(task, SETTING_SHELL)) :
+				NULL;
+
+	if (script && !argv)
+		return -1;
+	if (script)
+		json_object_set_new(task, "argv", json_pack("[s,s,O]", "/bin/sh", "-c", script));
+	if (worker && json_array_extend(json_object_get(task, "tags"), worker) != 0)
+		json_object_set(task, "tags", worker);
+	(void)json_object_del(task, SETTING_SCRIPT);
+	(void)json_object_del(task, SETTING_SHELL);
+	(void)json_object_del(task, SETTING_WORKER);
+	json_array_append_new(w->tasks_0_2, json_copy(task));
+	if (argv)
+		json_object_set_new(task, "argv", argv);
+	return parameters_export(w, command_node(definition), task);
+}
+
+int workflow_add_task(struct workflow *w, const char *name, const struct node *definition, const json_t *defaults,
+		      int is_final)
+{
+	json_t *own = own_settings(w, definition), *task;
+	int rc = own ? check_command(w, definition, own) : -1;
+
+	if (rc != 0) {
+		json_decref(own);
+		return -1;
 	}
-	return json_object_get(task, "argv") ? 0 : workflow_wrong(w, said, "the task has no command; add \"run:\"");
+	task = task_settings_merge(defaults, own);
+	w->said[json_array_size(w->tasks)] = definition;
+	json_array_append_new(w->tasks, task);
+	json_object_set_new(task, "name", json_string(name));
+	rc = resolve(w, definition, task);
+	if (rc == 0 && is_final)
+		rc = make_final(w, definition, own, task);
+	json_decref(own);
+	w->bytes += json_dumpb(task, NULL, 0, JSON_COMPACT);
+	return rc == 0 && w->bytes > HTTP_BODY_MAX ? workflow_too_big(w, definition) : rc;
 }

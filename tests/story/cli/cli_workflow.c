@@ -113,8 +113,8 @@ static const char *const mistakes[][2] = {
 	{ "tasks:\n  a: x\n  b: {run: y, after: [notok: a]}\n",
 	  "w:3: after: expected task names such as load or notok:load" },
 	{ "tasks:\n  a: x\n  b: {run: y, array: 1-2, after: each:a}\n", "w:3: each:a: that task is not an array" },
-	{ "set: {day: 1}\ntasks:\n  a: day=2; echo $day\n  b: ls --day ${day}\n",
-	  "w:4: parameter $day is not expanded in a shell command" },
+	{ "set: {day: 1}\ntasks:\n  a: day=2; echo $day\n  b: ls --day ${{ day }}\n",
+	  "w:4: ${{ day }} is not substituted in a shell command" },
 	{ "```yaml\ntasks: {a: x}\n```\n", "w:1: a line that starts with ``` is not valid" },
 	{ "tasks:\n  a: x\n  b:\u00A0y\n  c: z\n", "w:3: no-break space (U+00A0) after a colon" },
 	{ "tasks:\n  a: \xE9 x\n", "w:2: expected UTF-8 text" },
@@ -204,7 +204,7 @@ START_TEST(every_example_of_the_page_is_one)
 		}
 		at = end + 1;
 	}
-	ck_assert_int_eq(count, 3);
+	ck_assert_int_eq(count, 4);
 	free(page);
 	close_all();
 }

@@ -1,0 +1,175 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss/workflow/keys.h"
+
+#include <ctype.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include "common/nearest.h"
+
+#define KEYS_MAX 128
+#define LENGTH(array) (sizeof(array) / sizeof((array)[0]))
+#define KEY(word, as, where, text)                                                                                     \
+	{                                                                                                              \
+		.name = (word), .type = (as), .scope = (where), .about = (text)                                        \
+	}
+
+/*
+ * Every member of a task and every option of dtss run is also a key, with a type that follows from its definition. This
+ * table has the other keys, and those whose type or scope differs.
+ */
+static const struct workflow_key declared[] = {
+	KEY("tasks", KEY_TASKS, KEY_IN_FILE, "The tasks, by name"),
+	KEY("name", KEY_NAME, KEY_IN_FILE, "Base of the group's name (default: the file name up to its first dot)"),
+	KEY("set", KEY_PARAMETERS, KEY_IN_FILE, "Parameters and their defaults; one without a default is required"),
+	KEY("finally", KEY_FINAL_TASK, KEY_IN_FILE, "A task that runs after all others, whatever their outcomes"),
+	KEY("run", KEY_COMMAND, KEY_IN_TASK, "A shell script, or a list of a program and its arguments"),
+	KEY("argv", KEY_COMMAND, KEY_IN_TASK, "The same as run"),
+	KEY("shell", KEY_SHELL, KEY_ANYWHERE,
+	    "Program that runs scripts, such as bash -euo pipefail (default: /bin/sh)"),
+	KEY("after", KEY_DEPENDENCIES, KEY_IN_TASK, "Dependencies, such as load, notok:load or any:load"),
+	KEY("after_when", KEY_MEMBER, KEY_IN_TASK, NULL),
+	KEY("after_group", KEY_SINGLE, KEY_IN_TASK, NULL),
+	KEY("array", KEY_JOINED, KEY_IN_TASK, NULL),
+	KEY("notify_on", KEY_JOINED, KEY_ANYWHERE, NULL),
+	KEY("notify_run", KEY_SCRIPT, KEY_ANYWHERE, NULL),
+	KEY("on", KEY_WORKER, KEY_ANYWHERE, NULL),
+	KEY("key", KEY_SINGLE, 0, NULL),
+	KEY("group", KEY_SINGLE, 0, NULL),
+};
+
+static int same_name(const char *a, const char *b)
+{
+	while (*a && (*a == *b || (*a == '-' && *b == '_') || (*a == '_' && *b == '-')))
+		a++, b++;
+	return !*a && !*b;
+}
+
+/* Returns the entry of that name, or the one that ends the table. */
+static size_t position(const struct workflow_key *keys, const char *name)
+{
+	size_t i = 0;
+
+	while (keys[i].name && !same_name(keys[i].name, name))
+		i++;
+	return i;
+}
+
+static struct workflow_key *entry(struct workflow_key *keys, const char *name, enum key_type type, const char *about)
+{
+	size_t i = position(keys, name);
+
+	if (i == KEYS_MAX)
+		abort();
+	if (!keys[i].name)
+		keys[i] = (struct workflow_key)KEY(name, type, KEY_ANYWHERE, NULL);
+	if (!keys[i].about)
+		keys[i].about = about;
+	return &keys[i];
+}
+
+static void add_options(struct workflow_key *keys, const struct json_shape *shape)
+{
+	for (const struct json_field *field = shape->fields; field < shape->fields + shape->count; field++) {
+		const struct option_def *option = &field->option;
+		enum key_type type;
+
+		if (!option->name)
+			continue;
+		type = !option->value ? KEY_FLAG : strstr(option->help, "(repeatable)") ? KEY_REPEATED : KEY_SINGLE;
+		entry(keys, option->name, type, option->help)->option = field;
+	}
+}
+
+const struct workflow_key *workflow_keys(void)
+{
+	static struct workflow_key keys[KEYS_MAX + 1];
+
+	if (keys[0].name)
+		return keys;
+	memcpy(keys, declared, sizeof declared);
+	add_options(keys, &json_task);
+	add_options(keys, &json_task_asked);
+	for (const struct json_field *field = json_task.fields; field < json_task.fields + json_task.count; field++)
+		entry(keys, field->name, KEY_MEMBER, field->about)->member = field;
+	return keys;
+}
+
+const struct workflow_key *workflow_key_find(const char *name)
+{
+	const struct workflow_key *keys = workflow_keys(), *key = keys + position(keys, name);
+
+	return key->name ? key : NULL;
+}
+
+int workflow_key_is_extension(const char *name)
+{
+	return strncmp(name, "x-", 2) == 0 || strcmp(name, "$schema") == 0;
+}
+
+/* ---- hints ---- */
+
+/* Keys of Dagu, GitHub Actions, GitLab CI and Compose, in lowercase and without dashes or underscores. */
+static const struct {
+	const char *words; /* with a space on both sides of each */
+	const char *hint;
+} foreign[] = {
+	{ " steps jobs services stages ", "; define tasks under a top-level \"tasks:\", each with one \"run:\"" },
+	{ " command commands cmd cmds script exec entrypoint ", " (did you mean run?)" },
+	{ " args arguments ", "; write the program and its arguments as a list, such as run: [prog, arg]" },
+	{ " params parameters inputs vars ",
+	  "; declare parameters under a top-level \"set:\", such as set: {day: today}" },
+	{ " needs depends dependson dependencies deps requires ", " (did you mean after?)" },
+	{ " environment variables ", " (did you mean env?)" },
+	{ " envfile dotenv secrets ", "; set variables with \"env:\", or read the file in the script" },
+	{ " dir workdir workingdir workingdirectory ", " (did you mean cwd?)" },
+	{ " timeoutminutes timeoutsec timeoutseconds ", "; use \"timeout:\" with a unit, such as timeout: 10m" },
+	{ " retrypolicy restart maxretries attempts ", "; use \"retries:\", such as retries: 3" },
+	{ " runson workerselector ", "; use \"on:\" for a worker's name or \"tag:\" for a tag" },
+	{ " if when condition precondition preconditions ",
+	  "; test the condition in the script, or use a dependency such as after: notok:load" },
+	{ " continueon continueonerror allowfailure ", "; let the next task use a dependency such as after: any:load" },
+	{ " handleron afterscript onexit ",
+	  "; use a top-level \"finally:\" or a dependency such as after: notok:load" },
+	{ " mailon ", "; use \"notify_run:\" and \"notify_on:\"" },
+	{ " strategy matrix parallel ", "; use \"array:\", such as array: 1-10, and read $DTSS_ARRAY_INDEX" },
+	{ " schedule cron repeatpolicy ", "; use dtss schedule add to run a workflow at scheduled times" },
+	{ " image container uses executor build volumes ports ",
+	  "; tasks run directly on a worker, so call a tool such as docker in \"run:\"" },
+	{ " output outputs ", "; write the result to the file $DTSS_RESULT, and read it from $DTSS_RESULTS/NAME" },
+	{ " defaults default ", "; put defaults such as \"shell:\" directly at the top level" },
+	{ " description version ", "; remove it, or turn it into a comment" },
+};
+
+static const char *foreign_hint(const char *name)
+{
+	char word[64] = " ";
+	size_t len = 1;
+
+	for (; *name && len < sizeof word - 2; name++)
+		if (*name != '-' && *name != '_')
+			word[len++] = (char)tolower((unsigned char)*name);
+	word[len] = ' ';
+	for (size_t i = 0; i < LENGTH(foreign); i++)
+		if (strstr(foreign[i].words, word))
+			return foreign[i].hint;
+	return NULL;
+}
+
+void workflow_key_hint(const char *name, unsigned scope, char *buf, size_t cap)
+{
+	const char *hint = strchr(name, ' ') ? NULL : foreign_hint(name);
+	struct nearest near = { name, NULL, 0 };
+
+	for (const struct workflow_key *key = workflow_keys(); key->name; key++)
+		if ((key->scope & scope) && !(key->member && (key->member->flags & JSON_CALLED)))
+			nearest_try(&near, key->name);
+	if (hint)
+		snprintf(buf, cap, "%s", hint);
+	else if (near.best && strcasecmp(near.best, name) == 0)
+		snprintf(buf, cap, " (did you mean %s?); keys are lowercase", near.best);
+	else if (near.best)
+		snprintf(buf, cap, " (did you mean %s?)", near.best);
+	else
+		snprintf(buf, cap, "%s", workflow_key_is_extension(name) ? "; x- keys belong at the top level" : "");
+}

@@ -1,0 +1,66 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSS_READER_H
+#define DTSS_READER_H
+
+#include "dtss/workflow/keys.h"
+#include "dtss/workflow/workflow.h"
+
+/*
+ * The parts of the workflow reader. Functions that return -1 or NULL have printed an error.
+ *
+ *	tree*.c          parse YAML or JSON into nodes
+ *	keys.c           the table of keys, with the type and scope of each
+ *	workflow.c       the structure of the file
+ *	values.c         converts one value, by the type of its key, into members of a task
+ *	parameters.c     declares, substitutes and exports parameters
+ *	script.c         chooses the interpreter of a script
+ *	workflow_task.c  combines the keys of one mapping, and a task's settings with the file's defaults
+ *
+ * The settings of a mapping are a JSON object with the members of a task. These members exist only in settings:
+ */
+#define SETTING_SCRIPT "script" /* a command that is a string */
+#define SETTING_SHELL "shell"   /* an array of words */
+#define SETTING_WORKER "on"     /* an array of tags */
+
+/* workflow.c: notes a warning, which is printed once if the file has no error. */
+void workflow_warn(struct workflow *w, const struct node *at, const char *fmt, ...)
+	__attribute__((format(printf, 3, 4)));
+/* Reports that the tasks do not fit into one request. Returns -1. */
+int workflow_too_big(const struct workflow *w, const struct node *at);
+
+/* values.c: stores the value of a key in empty settings. */
+int workflow_value(struct workflow *w, const struct workflow_key *key, const struct node *value, json_t *settings);
+
+/* parameters.c: reads "set", which may be NULL, and the values given on the command line. */
+int parameters_read(struct workflow *w, const struct node *declared, json_t *given);
+enum text_use {
+	TEXT_VALUE,   /* ${{ NAME }} is substituted */
+	TEXT_WORD,    /* and so is a $NAME that is the whole text */
+	TEXT_SCRIPT,  /* for a shell, which reads parameters from its environment */
+	TEXT_PROGRAM, /* for another interpreter */
+	TEXT_KEY      /* a name, which cannot use parameters */
+};
+/* Returns a scalar as a JSON string, with the parameters that its use allows. */
+json_t *parameters_text(struct workflow *w, const struct node *n, enum text_use use);
+/* Returns 1 if the text has the form $NAME. */
+int parameters_is_whole(const char *text);
+/* Makes the parameters available to a task's command and to its notify_run. Replaces members and does not modify them. */
+int parameters_export(const struct workflow *w, const struct node *at, json_t *task);
+
+/* script.c: returns the position of the script in a command such as [sh, -c, SCRIPT], or 0. */
+size_t script_position(const json_t *argv);
+/* Returns the words of a command line that has no quotes. */
+json_t *script_words(const char *text, size_t len);
+/* Returns the command that runs a script. shell may be NULL. */
+json_t *script_command(struct workflow *w, const struct node *script, const json_t *shell);
+int script_has_shebang(const char *text);
+
+/* workflow_task.c: reads the task settings of a mapping, which is the file or a task. */
+json_t *task_settings_read(struct workflow *w, const struct node *map, unsigned scope);
+/* Returns defaults overridden by own. */
+json_t *task_settings_merge(const json_t *defaults, const json_t *own);
+/* Appends a task to w->tasks. */
+int workflow_add_task(struct workflow *w, const char *name, const struct node *definition, const json_t *defaults,
+		      int is_final);
+
+#endif

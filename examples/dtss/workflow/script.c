@@ -1,0 +1,187 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss/workflow/reader.h"
+
+#include <stdio.h>
+#include <string.h>
+#include "common/text.h"
+
+/* Turns a script into a command. The script's first line decides, then "shell", and otherwise /bin/sh runs it. */
+
+#define BLANKS " \t\r\n"
+
+static const char *word_at(const json_t *words, size_t i)
+{
+	const char *word = json_string_value(json_array_get(words, i));
+
+	return word ? word : "";
+}
+
+static const char *base_name(const char *path)
+{
+	return strrchr(path, '/') ? strrchr(path, '/') + 1 : path;
+}
+
+static int is_shell(const char *program)
+{
+	static const char *const shells[] = { "sh", "bash", "dash", "ash", "ksh", "mksh", "zsh" };
+
+	for (size_t i = 0; i < sizeof shells / sizeof shells[0]; i++)
+		if (strcmp(base_name(program), shells[i]) == 0)
+			return 1;
+	return 0;
+}
+
+/* Returns 1 if the word is a cluster of short options, such as -euc, that includes the letter. */
+static int has_option(const char *word, char letter)
+{
+	return word[0] == '-' && word[1] != '-' && memchr(word, letter, strcspn(word, BLANKS ";"));
+}
+
+/* The shell may follow another program, as in [timeout, 5, bash, -o, pipefail, -c, SCRIPT]. */
+size_t script_position(const json_t *argv)
+{
+	int in_shell = 0, has_script = 0;
+
+	for (size_t i = 0; i < json_array_size(argv); i++) {
+		const char *word = word_at(argv, i);
+
+		if (in_shell && (word[0] == '-' || word[0] == '+')) {
+			has_script |= has_option(word, 'c');
+			i += word[1] != '-' && strchr("oO", word[strlen(word) - 1]);
+		} else if (has_script) {
+			return i;
+		} else {
+			in_shell = is_shell(word);
+		}
+	}
+	return 0;
+}
+
+json_t *script_words(const char *text, size_t len)
+{
+	json_t *words = json_array();
+
+	for (size_t at = strspn(text, BLANKS); at < len && json_array_size(words) <= DTSS_ARGC_MAX;
+	     at += strspn(text + at, BLANKS)) {
+		size_t word = strcspn(text + at, BLANKS);
+
+		json_array_append_new(words, json_stringn(text + at, word));
+		at += word;
+	}
+	return words;
+}
+
+int script_has_shebang(const char *text)
+{
+	return strncmp(text + strspn(text, BLANKS), "#!", 2) == 0;
+}
+
+/* ---- scripts that continue after a failure ---- */
+
+static int sets_errexit(const char *text)
+{
+	for (const char *at = text; (at = strstr(at, "set ")); at++) {
+		if (at > text && !strchr(BLANKS ";", at[-1]))
+			continue;
+		for (at += strlen("set"); *at == ' '; at += strcspn(at, BLANKS ";")) {
+			at += strspn(at, " ");
+			if (has_option(at, 'e') || strncmp(at, "errexit", strlen("errexit")) == 0)
+				return 1;
+		}
+		if (!*at)
+			break;
+	}
+	return 0;
+}
+
+/* A line that ends with an operator or a backslash continues on the next line. */
+static int has_several_commands(const char *text)
+{
+	int complete = 0;
+
+	for (text += strspn(text, BLANKS); *text; text += strspn(text, BLANKS)) {
+		size_t len = strcspn(text, "\n"), last = len - 1;
+
+		while (strchr(BLANKS, text[last]))
+			last--;
+		if (text[0] != '#' && complete)
+			return 1;
+		if (text[0] != '#')
+			complete = !strchr("\\|", text[last]) && !(last > 0 && strncmp(text + last - 1, "&&", 2) == 0);
+		text += len;
+	}
+	return 0;
+}
+
+/* ---- interpreters ---- */
+
+/* Skips a leading "env" with its options and variables. */
+static const char *interpreter_of(const json_t *words)
+{
+	size_t i = strcmp(base_name(word_at(words, 0)), "env") == 0;
+
+	while (i > 0 && (word_at(words, i)[0] == '-' || strchr(word_at(words, i), '=')))
+		i++;
+	return base_name(word_at(words, i));
+}
+
+/* Returns the option that takes a script, or NULL. It differs between programs: "perl -c" only checks the syntax. */
+static const char *script_option(const char *interpreter)
+{
+	if (is_shell(interpreter) || strncmp(interpreter, "python", strlen("python")) == 0)
+		return "-c";
+	return strcmp(interpreter, "node") == 0 || strcmp(interpreter, "nodejs") == 0 ? "-e" : NULL;
+}
+
+/* Other interpreters get a file name, as they do from the kernel. A here-document leaves no file behind. */
+static json_t *command_with_file(json_t *words, const char *text)
+{
+	unsigned long long mark = text_hash(TEXT_HASH, text, strlen(text));
+	json_t *wrapper = json_sprintf("exec \"$@\" /dev/fd/9 9<<'END_%llx'\n%s\nEND_%llx\n", mark, text, mark);
+	json_t *argv = json_pack("[s,s,o,s]", "/bin/sh", "-c", wrapper, "sh");
+
+	json_array_extend(argv, words);
+	return argv;
+}
+
+static json_t *command_of(json_t *words, const char *text)
+{
+	const char *option = script_option(interpreter_of(words)), *last = word_at(words, json_array_size(words) - 1);
+	json_t *argv;
+
+	if (!option && strcmp(last, "-c") != 0 && strcmp(last, "-e") != 0)
+		return command_with_file(words, text);
+	argv = json_copy(words);
+	if (strcmp(last, "-") == 0 || strcmp(last, "--") == 0)
+		json_array_remove(argv, json_array_size(argv) - 1);
+	if (option && !(has_option(last, option[1]) && last[strlen(last) - 1] == option[1]))
+		json_array_append_new(argv, json_string(option));
+	json_array_append_new(argv, json_string(text));
+	return argv;
+}
+
+json_t *script_command(struct workflow *w, const struct node *script, const json_t *shell)
+{
+	const char *text = script->text, *first = text + strspn(text, BLANKS), *rest = first + strcspn(first, "\n");
+	int shebang = script_has_shebang(text);
+	json_t *words = shebang ? script_words(first + 2, (size_t)(rest - first) - 2) :
+			shell   ? json_incref((json_t *)shell) :
+				  json_pack("[s]", "/bin/sh");
+	json_t *checked = NULL, *argv = NULL;
+
+	if (shebang && (json_array_size(words) == 0 || !rest[strspn(rest, BLANKS)]))
+		(void)workflow_wrong(w, script,
+				     "expected an interpreter after #! and commands on the following lines; "
+				     "write the script below \"run: |\"");
+	else
+		checked = parameters_text(w, script, is_shell(interpreter_of(words)) ? TEXT_SCRIPT : TEXT_PROGRAM);
+	if (checked && !shebang && !shell && has_several_commands(text) && !sets_errexit(text))
+		workflow_warn(w, script,
+			      "a script with several lines continues after a line fails; start it with \"set -e\", "
+			      "or choose a shell, as in \"shell: bash -euo pipefail\"");
+	if (checked)
+		argv = command_of(words, text);
+	json_decref(checked);
+	json_decref(words);
+	return argv;
+}

@@ -1,0 +1,216 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss/workflow/tree.h"
+
+#include <jansson.h>
+#include <stdlib.h>
+#include <string.h>
+#include <yaml.h>
+#include "dtss/workflow/typography.h"
+
+/* Builds a tree from YAML. */
+
+#define TAG_PREFIX "tag:yaml.org,2002:"
+
+struct anchor {
+	struct node *node;   /* NULL until the node is complete */
+	size_t nodes, bytes; /* that an alias adds to the document */
+};
+
+struct reader {
+	struct tree *tree;
+	yaml_parser_t yaml;
+	const char *text;
+	json_t *names; /* maps the name of an anchor to its index */
+	struct anchor *anchors;
+	size_t anchor_count;
+	unsigned depth;
+};
+
+/* ---- syntax errors ---- */
+
+static size_t line_of(const char *text, const char *at)
+{
+	size_t line = 1;
+
+	for (; text < at && *text; text++)
+		line += *text == '\n' || (*text == '\r' && text[1] != '\n');
+	return line;
+}
+
+/* Explains the most common mistakes, and passes on the parser's message for the others. */
+static void refuse_syntax(struct reader *r)
+{
+	const char *problem = r->yaml.problem ? r->yaml.problem : "unexpected end of file";
+	const char *context = r->yaml.context ? r->yaml.context : "", *space = strstr(r->text, ":\xC2\xA0");
+	size_t line = r->yaml.problem_mark.line + 1;
+	const char *start = typography_line(r->text, line);
+	struct tree *t = r->tree;
+
+	if (r->yaml.error == YAML_READER_ERROR)
+		tree_refuse(t, line_of(r->text, r->text + r->yaml.problem_offset), "expected UTF-8 text: %s", problem);
+	else if (strncmp(r->text, "```", 3) == 0 || strncmp(r->text, "//", 2) == 0)
+		tree_refuse(t, 1, "a line that starts with %s is not valid YAML or JSON; remove it",
+			    r->text[0] == '/' ? "//" : "```");
+	else if (space)
+		tree_refuse(t, line_of(r->text, space),
+			    "no-break space (U+00A0) after a colon; replace it with a normal space");
+	else if (start[strspn(start, " ")] == '\t')
+		tree_refuse(t, line, "tab in the indentation; YAML requires spaces");
+	else if (strstr(context, "flow") && memmem(start, strcspn(start, "\r\n"), "${", 2))
+		tree_refuse(t, line,
+			    "inside [] or {}, put a value that contains braces in quotes, as in \"${{ day }}\"");
+	else if (strcmp(problem, "mapping values are not allowed in this context") == 0)
+		tree_refuse(t, line, "unexpected \": \" in a value; put the value in quotes");
+	else
+		tree_refuse(t, line, "invalid YAML: %s%s%s", problem, context[0] ? " " : "", context);
+}
+
+static int parse(struct reader *r, yaml_event_t *event)
+{
+	if (yaml_parser_parse(&r->yaml, event))
+		return 0;
+	refuse_syntax(r);
+	return -1;
+}
+
+/* ---- nodes ---- */
+
+static struct node *read_node(struct reader *r, const yaml_event_t *event);
+
+static struct node *read_items(struct reader *r, struct node *n, yaml_event_type_t end)
+{
+	yaml_event_t event;
+
+	while (parse(r, &event) == 0) {
+		struct node *item = event.type == end ? n : read_node(r, &event);
+
+		yaml_event_delete(&event);
+		if (!item)
+			return NULL;
+		if (item == n)
+			return n->kind == NODE_MAP ? tree_close_map(r->tree, n) : n;
+		tree_add(r->tree, n, item);
+	}
+	return NULL;
+}
+
+/* The standard tags only restate a type. Any other tag is more likely the start of a command, as in "! grep". */
+static struct node *apply_tag(struct reader *r, struct node *n, const char *tag)
+{
+	static const char *const standard[] = { "str",       "int", "float", "bool", "null",
+						"timestamp", "seq", "map",   "merge" };
+	const char *type = strncmp(tag, TAG_PREFIX, strlen(TAG_PREFIX)) == 0 ? tag + strlen(TAG_PREFIX) : NULL;
+
+	for (size_t i = 0; type && i < sizeof standard / sizeof standard[0]; i++) {
+		if (strcmp(type, standard[i]) != 0)
+			continue;
+		n->quoted |= strcmp(type, "str") == 0;
+		if (n->kind == NODE_TEXT && strcmp(type, "null") == 0)
+			n->kind = NODE_NULL;
+		return n;
+	}
+	return tree_refuse(r->tree, n->line,
+			   "YAML reads \"%s%.64s\" as a tag, which is not supported; "
+			   "put a value that starts with ! in quotes",
+			   type ? "!!" : "", type ? type : tag);
+}
+
+static struct node *read_value(struct reader *r, const yaml_event_t *event)
+{
+	int scalar = event->type == YAML_SCALAR_EVENT, map = event->type == YAML_MAPPING_START_EVENT;
+	const yaml_char_t *tag = scalar ? event->data.scalar.tag :
+				 map    ? event->data.mapping_start.tag :
+					  event->data.sequence_start.tag;
+	enum node_kind kind = scalar ? NODE_TEXT : map ? NODE_MAP : NODE_LIST;
+	struct node *n = tree_node(r->tree, kind, event->start_mark.line + 1, r->depth);
+
+	if (!n || (tag && !apply_tag(r, n, (const char *)tag)))
+		return NULL;
+	if (scalar) {
+		n->quoted |= event->data.scalar.style != YAML_PLAIN_SCALAR_STYLE;
+		return tree_scalar(r->tree, n, (const char *)event->data.scalar.value, event->data.scalar.length);
+	}
+	r->depth++;
+	n = read_items(r, n, map ? YAML_MAPPING_END_EVENT : YAML_SEQUENCE_END_EVENT);
+	r->depth--;
+	return n;
+}
+
+/* ---- anchors ---- */
+
+static struct node *read_alias(struct reader *r, const yaml_event_t *event)
+{
+	const char *name = (const char *)event->data.alias.anchor;
+	const json_t *index = json_object_get(r->names, name);
+	size_t line = event->start_mark.line + 1;
+	const struct anchor *a;
+
+	if (!index || !r->anchors)
+		return tree_refuse(r->tree, line, "alias *%s has no earlier anchor &%s", name, name);
+	a = &r->anchors[json_integer_value(index)];
+	if (!a->node)
+		return tree_refuse(r->tree, line, "alias *%s is used inside its own anchor", name);
+	return tree_count(r->tree, line, a->nodes, a->bytes) == 0 ? a->node : NULL;
+}
+
+static struct node *read_anchored(struct reader *r, const yaml_event_t *event, const char *name)
+{
+	size_t index = r->anchor_count++, nodes = r->tree->nodes, bytes = r->tree->bytes;
+	struct node *n;
+
+	/* An anchor takes more memory than a node does. */
+	if (tree_count(r->tree, event->start_mark.line + 1, 1, 0) != 0)
+		return NULL;
+	if (!r->anchors || (index & (index - 1)) == 0) {
+		struct anchor *more = realloc(r->anchors, (2 * index + 1) * sizeof *more);
+
+		if (!more)
+			abort();
+		r->anchors = more;
+	}
+	r->anchors[index].node = NULL;
+	json_object_set_new(r->names, name, json_integer((json_int_t)index));
+	n = read_value(r, event);
+	r->anchors[index] = (struct anchor){ n, r->tree->nodes - nodes - 1, r->tree->bytes - bytes };
+	return n;
+}
+
+static struct node *read_node(struct reader *r, const yaml_event_t *event)
+{
+	const yaml_char_t *anchor;
+
+	if (event->type == YAML_ALIAS_EVENT)
+		return read_alias(r, event);
+	anchor = event->type == YAML_SCALAR_EVENT        ? event->data.scalar.anchor :
+		 event->type == YAML_MAPPING_START_EVENT ? event->data.mapping_start.anchor :
+							   event->data.sequence_start.anchor;
+	return anchor ? read_anchored(r, event, (const char *)anchor) : read_value(r, event);
+}
+
+/* ---- the document ---- */
+
+int tree_parse_yaml(struct tree *t, const char *text, size_t len)
+{
+	struct reader r = { .tree = t, .text = text, .names = json_object() };
+	yaml_event_type_t type = YAML_NO_EVENT;
+	yaml_event_t event;
+
+	if (!yaml_parser_initialize(&r.yaml))
+		abort();
+	yaml_parser_set_input_string(&r.yaml, (const unsigned char *)text, len);
+	yaml_parser_set_encoding(&r.yaml, YAML_UTF8_ENCODING);
+	while (!t->line && type != YAML_STREAM_END_EVENT && parse(&r, &event) == 0) {
+		type = event.type;
+		if (type == YAML_DOCUMENT_START_EVENT && t->top)
+			tree_refuse(t, event.start_mark.line + 1,
+				    "a second YAML document starts here; a file must contain only one");
+		else if (type != YAML_STREAM_START_EVENT && type != YAML_DOCUMENT_START_EVENT &&
+			 type != YAML_DOCUMENT_END_EVENT && type != YAML_STREAM_END_EVENT)
+			t->top = read_node(&r, &event);
+		yaml_event_delete(&event);
+	}
+	yaml_parser_delete(&r.yaml);
+	json_decref(r.names);
+	free(r.anchors);
+	return t->line ? -1 : 0;
+}
