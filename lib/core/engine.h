@@ -75,6 +75,14 @@ const uint8_t *task_spec(const struct task *t);
 void task_retire(struct dtss_sched *s, struct dtss_time now, struct task *t); /* if it may leave */
 void task_unlink_live(struct task *t);
 
+/* --- stopping.c --- */
+void stopping_begin(struct dtss_sched *s, struct task *t); /* The task has just finished, or was loaded and joined. */
+void stopping_end(struct dtss_sched *s, struct task *t);   /* Does nothing while its work goes on. */
+void stopping_attempt_ended(struct dtss_sched *s, struct task *t);
+void stopping_join(struct dtss_sched *s, struct task *t, const struct dtss_task_spec *spec); /* The task was loaded. */
+/* Returns the stopping task that t replaces, or NULL. With or_stopped, one that is still loaded after it stopped will do. */
+struct task *stopping_predecessor(const struct dtss_sched *s, const struct task *t, int or_stopped);
+
 /* --- attempt.c, backoff.c --- */
 int attempt_reserve(struct dtss_sched *s, struct task *t, uint32_t count); /* room for so many */
 void attempt_link(struct dtss_sched *s, struct task *t, struct worker *w); /* the last attempt is on that worker */
@@ -148,9 +156,16 @@ void array_free(struct dtss_sched *s, struct task *t);
 void array_moved(struct dtss_sched *s, struct task *t, uint32_t from); /* it has kin->array */
 struct array *array_of(const struct dtss_sched *s, uint64_t id);       /* NULL: it takes no index any more */
 void array_again(struct dtss_sched *s, struct array *a, uint32_t old); /* an index, in place of one that had ended so */
+void array_changed(struct dtss_sched *s, struct array *a);             /* One of its indices has moved or stopped. */
 void array_arm(struct dtss_sched *s, const struct array *a);
 void array_begin(struct dtss_sched *s, struct dtss_time now, struct task *t);
 int array_step(struct dtss_sched *s, struct dtss_time now, struct task *t); /* its timer fired; DTSS_E_NOMEM */
+
+/* --- array_gate.c --- */
+enum array_gate array_gate(const struct dtss_sched *s, const struct task *t); /* May that ready task be assigned? */
+void array_gate_divert(struct dtss_sched *s, struct task *t); /* Takes an index whose gate is closed out of dispatch. */
+void array_gate_update(struct dtss_sched *s, struct array *a);         /* A gate may have opened. */
+int array_gives_up(const struct dtss_sched *s, const struct array *a); /* 1: max_failed stops all remaining indices. */
 
 /* --- array_follow.c --- */
 int array_followed(const struct array *a); /* somebody still needs it */

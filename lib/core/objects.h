@@ -97,7 +97,7 @@ struct dep {
 	struct task *child;
 	struct task *parent;      /* NULL: resolved */
 	struct dep *next, **link; /* in the parent's list */
-	uint8_t when;             /* enum dtss_after_when, or AFTER_SINGLE */
+	uint8_t when;             /* enum dtss_after_when, AFTER_SINGLE or AFTER_STOPPED */
 };
 
 struct attempt {
@@ -143,6 +143,7 @@ enum loaded { LOADED_TASK = 1, LOADED_SPEC = 2, LOADED_MORE = 4, LOADED_JOINED =
 /* In the same byte: what it waits for beside its parents. */
 #define TASK_AWAITS 32      /* a signal */
 #define TASK_AFTER_GROUP 64 /* the end of a group */
+#define TASK_STOPPING 128   /* It was cancelled, and its work has not stopped yet; see task/stopping.c. */
 
 /*
  * A backlog is millions of these, so what only some have stands in blocks of their own (bytes, with pointers of 8):
@@ -197,6 +198,11 @@ int group_blocks(const struct task *t); /* it waits for a group, which has not e
 static inline int task_blocked(const struct task *t)
 {
 	return t->waiting || t->flags & TASK_AWAITS || (t->flags & TASK_AFTER_GROUP && group_blocks(t));
+}
+
+static inline int task_stopping(const struct task *t)
+{
+	return (t->flags & TASK_STOPPING) != 0;
 }
 
 /* Its live or stopping attempt, or NULL. */

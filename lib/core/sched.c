@@ -150,13 +150,14 @@ static void sched_drop_tasks(struct dtss_sched *s)
 	uint64_t at;
 
 	/* unlink first: nothing may point to a task that is gone */
-	for (at = 0; (t = ids_walk(&s->tasks, &at)) != NULL;)
+	for (at = 0; (t = ids_walk(&s->tasks, &at)) != NULL;) {
 		depend_forget(t);
+		if (t->ready.queued)
+			dispatch_unqueue(s, t);
+	}
 	for (at = 0; (t = ids_walk(&s->tasks, &at)) != NULL;) {
 		ids_clear(&s->tasks, &s->mem, t->ready.id);
 		task_unlink_live(t);
-		if (t->ready.queued)
-			dispatch_unqueue(s, t);
 		task_free(s, t);
 	}
 }

@@ -55,16 +55,18 @@ static void verify_attempts(const struct dtss_sched *s, const struct task *t, st
 static void verify_array(const struct array *a, struct verify *v)
 {
 	const struct record_array *far = &a->task->kin->links.array;
-	uint64_t id = a->task->ready.id, live = 0, waiting = 0;
+	uint64_t id = a->task->ready.id, live = 0, waiting = 0, started = 0;
 	const struct task *t;
 
 	for (t = a->first; t; t = t->kin->behind) {
 		live++;
+		started += t->attempt_count > 0;
 		waiting += (uint64_t)task_waits(t->state);
 		verify(v, t->kin->array == a && !dtss_task_state_terminal(t->state), "S35",
 		       "an array must list only its own unfinished indices", t->ready.id, 0);
 	}
-	verify(v, live == a->live && waiting == a->waiting, "S35", "an array's counters must match its indices", id, 0);
+	verify(v, live == a->live && waiting == a->waiting && started == a->started, "S35",
+	       "an array's counters must match its indices", id, 0);
 	verify(v, far->succeeded + far->failed + far->cancelled + far->skipped + live == far->begun, "S35",
 	       "an array's started indices must be active or finished", id, 0);
 	verify(v, !dtss_task_state_terminal(a->task->state) || !live || a->task->state == DTSS_TASK_CANCELLED, "S35",

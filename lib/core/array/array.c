@@ -31,7 +31,7 @@ int array_stays(const struct task *t)
 {
 	const struct array *a = array_own(t);
 
-	return a ? a->live || a->kept || array_followed(a) : t->kin && array_keeps(t);
+	return a ? a->live || a->stopping || a->kept || array_followed(a) : t->kin && array_keeps(t);
 }
 
 /* ---- memory ---- */
@@ -50,6 +50,8 @@ static int array_new(struct dtss_sched *s, const struct dtss_task_spec *spec, st
 		return DTSS_E_NOMEM;
 	memset(a, 0, sizeof *a);
 	a->task = t;
+	ready_init(&a->gated[0]);
+	ready_init(&a->gated[1]);
 	s->array_count++;
 	a->max_active = spec->max_active;
 	a->max_failed = spec->max_failed;
@@ -69,6 +71,8 @@ static void array_leave(struct array *a, struct task *t)
 	k->array = NULL;
 	k->before = k->behind = NULL;
 	a->live--;
+	a->started -= t->attempt_count > 0;
+	a->retried -= k->retry_of != 0;
 	a->waiting -= (uint64_t)task_waits(t->state);
 	DTSS_ASSERT((a->first == NULL) == (a->live == 0));
 }
@@ -133,6 +137,8 @@ static void array_join(struct array *a, struct task *t)
 	*(before ? &before->kin->behind : &a->first) = t;
 	*(k->behind ? &k->behind->kin->before : &a->last) = t;
 	a->live++;
+	a->started += t->attempt_count > 0;
+	a->retried += k->retry_of != 0;
 	a->waiting += (uint64_t)task_waits(t->state);
 	DTSS_ASSERT(a->first && a->last);
 }
@@ -227,10 +233,11 @@ static int array_wants(const struct dtss_sched *s, const struct array *a)
 	if (a->task->state != DTSS_TASK_RUNNING)
 		return a->task->state == DTSS_TASK_CANCELLED && a->live > 0;
 	if (!array_more(a))
-		return a->live == 0;
+		return a->live + a->stopping == 0 || array_gives_up(s, a);
 	if (a->lead_count && a->sample && !follow_may(s, a, array_sample_next(a, array_far(a)->next), NULL, NULL))
 		return 0;
-	return (!a->max_active || a->live < a->max_active) && a->waiting < ARRAY_AHEAD && !array_keeps_too_many(a);
+	return (!a->max_active || a->live + a->stopping < a->max_active) && a->waiting < ARRAY_AHEAD &&
+	       !array_keeps_too_many(a);
 }
 
 void array_arm(struct dtss_sched *s, const struct array *a)
@@ -251,11 +258,13 @@ void array_moved(struct dtss_sched *s, struct task *t, uint32_t from)
 	if (a->task == t) {
 		if (dtss_task_state_terminal(t->state) && (a->followers || a->lead_count))
 			follow_tell(s, a);
+		array_gate_update(s, a);
 		return;
 	}
 	DTSS_ASSERT(a->live > 0);
 	a->waiting += (uint64_t)task_waits(t->state);
 	a->waiting -= (uint64_t)task_waits(from);
+	a->started += t->state == DTSS_TASK_LEASED && t->attempt_count == 1;
 	if (dtss_task_state_terminal(t->state)) {
 		array_leave(a, t);
 		++*array_ended(array_far(a), t->state);
@@ -267,6 +276,13 @@ void array_moved(struct dtss_sched *s, struct task *t, uint32_t from)
 		if (a->followers)
 			follow_tell(s, a);
 	}
+	array_changed(s, a);
+}
+
+void array_changed(struct dtss_sched *s, struct array *a)
+{
+	array_gate_update(s, a);
+	stopping_end(s, a->task);
 	if (dtss_task_state_terminal(a->task->state) && !a->live)
 		wheel_set(&s->wheel, &a->task->timer, 0); /* it may leave */
 	else if (!task_waits(a->task->state))
@@ -282,6 +298,10 @@ void array_again(struct dtss_sched *s, struct array *a, uint32_t old)
 		return;
 	--*ended;
 	batch_mark_task(s, a->task, MARK_TASK);
+	if (!sched_since(s, RULES_0_3))
+		return;
+	a->task->kin->links.tolerated = a->max_failed ? array_far(a)->failed : 0;
+	array_changed(s, a);
 }
 
 /* ---- what it does ---- */
@@ -368,11 +388,13 @@ int array_step(struct dtss_sched *s, struct dtss_time now, struct task *t)
 		return array_wants(s, a) ? array_next(s, now, a) : 0;
 	if (t->state == DTSS_TASK_CANCELLED && a->live)
 		return dtss_sched_cancel(s, now, (dtss_task_id){ a->first->ready.id }, NULL);
-	if (batch_reserve(s, 1, BATCH_BYTES) != 0)
+	if (batch_reserve(s, 2, 2 * BATCH_BYTES) != 0)
 		return DTSS_E_NOMEM;
 	if (dtss_task_state_terminal(t->state))
 		task_retire(s, now, t);
-	else if (!a->live)
+	else if (array_gives_up(s, a))
+		task_move(s, now, a->first, DTSS_TASK_CANCELLED, DTSS_CAUSE_DEPENDENCY);
+	else if (!a->live && !a->stopping)
 		array_end(s, now, a);
 	return 0;
 }

@@ -3,6 +3,7 @@
 #define DTSS_CORE_ARRAY_H
 
 #include <stdint.h>
+#include "core/dispatch/ready.h"
 
 struct task;
 struct array_index;
@@ -25,11 +26,18 @@ struct array_lead {
 	struct array_lead *next, **link; /* of those who follow it */
 };
 
+/* Why a ready index may not start; see array_gate.c. */
+enum array_gate { GATE_OPEN, GATE_NOT_RUNNING, GATE_MAX_FAILED, GATE_MAX_ACTIVE };
+
 struct array {
 	struct task *task;
 	struct task *first, *last; /* by kin.before and kin.behind */
 	uint64_t live;             /* how many those are */
 	uint64_t waiting;          /* of them, for a worker or a time */
+	uint64_t started;          /* of them, those that have had an attempt */
+	uint64_t retried;          /* of them, those that are retries */
+	uint64_t stopping;         /* Cancelled indices whose attempts have not ended; these are not in live. */
+	struct ready gated[2];     /* Ready indices that may not start: [0] first runs, [1] retries. */
 	uint64_t max_active, max_failed;
 	uint64_t span;              /* ids that it reserves behind its own */
 	uint64_t origin;            /* of a continuation: the array that made its indices; else 0 */

@@ -124,6 +124,11 @@ void dispatch_unqueue(struct dtss_sched *s, struct task *t)
 	struct requirement *n = t->requirement;
 	int head = ready_head(&n->ready) == &t->ready;
 
+	if (t->kin && t->kin->gated) {
+		ready_remove(t->kin->gated, &t->ready);
+		t->kin->gated = NULL;
+		return;
+	}
 	DTSS_ASSERT(t->ready.queued && t->requirement->ready.count > 0);
 	if (n->ready.count == 1)
 		dispatch_remove_requirement(s, n);
@@ -237,6 +242,10 @@ int dispatch_run(struct dtss_sched *s, struct dtss_time now, size_t *budget)
 
 		if (!e) {
 			dispatch_park(s, n);
+			continue;
+		}
+		if (t->kin && array_gate(s, t) != GATE_OPEN) {
+			array_gate_divert(s, t);
 			continue;
 		}
 		if (batch_reserve(s, 1, BATCH_BYTES) != 0 || attempt_reserve(s, t, t->attempt_count + 1) != 0)

@@ -64,6 +64,7 @@ static int lead_blocked(const struct task *t)
  * loaded may have told it already, and then tells it the same once more. */
 static int lead_deps(struct dtss_sched *s, struct task *t, const struct dtss_task_spec *spec)
 {
+	struct task *predecessor;
 	uint32_t linked = 0;
 	size_t i, deps = 0;
 
@@ -79,7 +80,8 @@ static int lead_deps(struct dtss_sched *s, struct task *t, const struct dtss_tas
 	for (i = 0; i < spec->after_count; i++)
 		deps += spec_when(spec, i) != DTSS_AFTER_EACH && task_any(s, spec->after[i].task.v) != NULL;
 	signal_await(s, t, spec);
-	deps += spec->singleton != 0;
+	predecessor = stopping_predecessor(s, t, 1);
+	deps += (size_t)(spec->singleton != 0) + (predecessor != NULL);
 	if (!deps)
 		return t->state == DTSS_TASK_BLOCKED && !lead_blocked(t) ? DTSS_E_CORRUPT : 0;
 	t->deps = sched_alloc(s, deps * sizeof *t->deps);
@@ -95,6 +97,8 @@ static int lead_deps(struct dtss_sched *s, struct task *t, const struct dtss_tas
 		if (parent)
 			depend_link(t, &t->deps[linked++], parent, spec_when(spec, i));
 	}
+	if (predecessor)
+		depend_link(t, &t->deps[linked++], predecessor, AFTER_STOPPED);
 	DTSS_ASSERT(linked + (spec->singleton != 0) == t->dep_count && t->waiting == linked);
 	if (spec->singleton)
 		depend_single(t, single_before(s, t, t->ready.id, 1));
@@ -182,6 +186,8 @@ static int lead_more(struct dtss_sched *s, struct task *t, struct dtss_time now)
 		error = lead_deps(s, t, spec);
 	if (!error)
 		error = array_lead(s, spec, t);
+	if (!error)
+		stopping_join(s, t, spec);
 	if (spec && spec->start_deadline_ms)
 		t->deadline_ns =
 			now.mono_ns + lead_left(t->created_ns, spec->start_deadline_ms * NS_PER_MS, now.wall_ns);
@@ -197,7 +203,8 @@ static int lead_join(struct dtss_sched *s, struct task *t, struct dtss_time now)
 
 	if (!lead_whole(s, t))
 		return DTSS_E_CORRUPT;
-	if ((t->flags & LOADED_MORE) || t->state == DTSS_TASK_BLOCKED)
+	if ((t->flags & LOADED_MORE) || t->state == DTSS_TASK_BLOCKED ||
+	    (t->state == DTSS_TASK_HELD && task_kin(t)->retry_of))
 		error = lead_more(s, t, now);
 	if (!error && !lead_sound(s, t))
 		error = DTSS_E_CORRUPT;
@@ -228,6 +235,8 @@ static void lead_part(struct dtss_sched *s, struct task *t)
 	signal_forget(s, t);
 	group_forget(s, t);
 	t->group = NULL;
+	if (t->kin)
+		t->kin->stops_in = 0;
 }
 
 static void lead_attempt(struct task *t, struct dtss_time now)

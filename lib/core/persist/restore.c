@@ -37,6 +37,8 @@ static int restore_join(struct dtss_sched *s, struct task *t)
 		error = array_lead(s, spec, t);
 	if (!error && spec)
 		error = group_join(s, t, spec);
+	if (!error && spec)
+		stopping_join(s, t, spec);
 	dtss_spec_free(spec, &s->mem);
 	if (error || !lead_sound(s, t))
 		return error ? error : DTSS_E_CORRUPT;

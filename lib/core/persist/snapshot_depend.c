@@ -69,7 +69,7 @@ int restore_deps(struct dtss_sched *s, struct task *t, uint32_t count)
 	DTSS_ASSERT(t->waiting == 0);
 	if (!count)
 		return 0;
-	if (count > DTSS_AFTER_MAX + 1)
+	if (count > DTSS_AFTER_MAX + 2)
 		return DTSS_E_CORRUPT;
 	t->deps = sched_alloc(s, count * sizeof *t->deps);
 	if (!t->deps)
@@ -95,7 +95,7 @@ int restore_children(struct dtss_sched *s, struct wire_in *in)
 		struct task *child = restore_find(s, wire_get64(&one));
 		uint32_t index = wire_get32(&one), when = whens ? whens[count] : DTSS_AFTER_OK;
 
-		if (when > AFTER_SINGLE || !child || index >= child->dep_count || child->deps[index].parent ||
+		if (when > AFTER_STOPPED || !child || index >= child->dep_count || child->deps[index].parent ||
 		    (child->state != DTSS_TASK_BLOCKED && child->state != DTSS_TASK_HELD) ||
 		    child->ready.id <= parent->ready.id)
 			return DTSS_E_CORRUPT; /* S15 */

@@ -258,5 +258,6 @@ void attempt_end(struct dtss_sched *s, struct dtss_time now, struct task *t, con
 	e.cause = o->cause;
 	batch_mark_task(s, t, MARK_TASK);
 	batch_event(s, now, &e);
+	stopping_attempt_ended(s, t);
 	task_retire(s, now, t);
 }

@@ -328,6 +328,8 @@ static int submit_one(struct dtss_sched *s, struct dtss_time now, const struct d
 {
 	int error = array_prepare(s, spec, t);
 
+	if (!error)
+		error = after_prepare_retry(s, t);
 	if (!error && t->group)
 		error = group_cycles_retry(s, spec, t);
 	if (!error)

@@ -35,6 +35,7 @@ void task_enter(struct dtss_sched *s, struct task *t, uint64_t now_ns)
 	if (task_waits(t->state))
 		t->queue->waiting++;
 	tally_loaded(t, now_ns);
+	stopping_begin(s, t);
 	if (t->state == DTSS_TASK_READY)
 		dispatch_queue(s, t);
 }
@@ -225,7 +226,7 @@ void task_retire(struct dtss_sched *s, struct dtss_time now, struct task *t)
 	if (t->done || !dtss_task_state_terminal(t->state) || task_live(t) || t->resolving || task_kin(t)->waits ||
 	    array_stays(t))
 		return;
-	if (depend_awaited(t)) { /* by a singleton, which waited for this */
+	if (depend_awaited(t)) { /* by those that waited for its work to stop */
 		depend_enqueue(s, t);
 		return;
 	}

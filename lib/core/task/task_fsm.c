@@ -77,6 +77,8 @@ void task_move(struct dtss_sched *s, struct dtss_time now, struct task *t, uint3
 	tally_move(now, t, from, to);
 	t->state = (uint8_t)to;
 	t->cause = (uint8_t)cause;
+	if (ends)
+		stopping_begin(s, t);
 	if (t->group)
 		group_moved(s, t, from, to);
 	if (t->kin && t->kin->group)

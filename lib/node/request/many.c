@@ -44,7 +44,8 @@ static const struct many_verb {
 	{ DTSS_REQUEST_CANCEL, STATES_WAITING | STATE(HELD) | STATE(LEASED) | STATE(RUNNING),
 	  STATES_WAITING | STATE(HELD) | STATE(LEASED) | STATE(RUNNING),
 	  "an unfinished state: blocked, held, delayed, ready, leased or running" },
-	{ DTSS_REQUEST_HOLD, STATES_WAITING, STATES_WAITING, "a state that can be held: blocked, delayed or ready" },
+	{ DTSS_REQUEST_HOLD, STATES_WAITING, STATES_WAITING | STATE(RUNNING),
+	  "a state that can be held: blocked, delayed or ready" },
 	{ DTSS_REQUEST_RELEASE, STATE(HELD), STATE(HELD), "held" },
 	{ DTSS_REQUEST_RETRY, STATES_ENDED, STATES_BAD,
 	  "a terminal state: succeeded, failed, cancelled, skipped, expired or quarantined" },
@@ -106,6 +107,8 @@ static int many_spares(const struct node_many *m, const struct dtss_task_view *v
 {
 	const char *awaited = view->spec->after_group, *group = group_of(view->spec);
 
+	if (m->verb == DTSS_REQUEST_HOLD) /* Of the running tasks, only an array can be held. */
+		return view->state == DTSS_TASK_RUNNING && view->attempt_count > 0;
 	if (m->verb != DTSS_REQUEST_CANCEL || awaited == NULL || group == NULL || strcmp(awaited, group) != 0 ||
 	    view->state == DTSS_TASK_HELD)
 		return 0;

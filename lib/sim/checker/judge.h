@@ -107,6 +107,7 @@ struct judge_task {
 	uint8_t when[JUDGE_AFTER_MAX]; /* enum dtss_after_when */
 	uint8_t ran;                   /* it had begun when it ended */
 	uint8_t singleton;
+	uint8_t on_hold; /* as submitted, or as requested last */
 	int64_t created_wall, started_wall, perhaps_wall, finished_wall, since_wall;
 	uint64_t wait_ns, wait_low_ns, wait_high_ns; /* a backoff, and between what it must be; wait_ns 0: none */
 	uint8_t wait_fresh;                          /* only the bounds are known yet */
@@ -127,8 +128,9 @@ struct judge_array {
 	uint32_t live;             /* begun, and not ended */
 	uint32_t succeeded, failed, cancelled, skipped;
 	uint32_t max_active, max_failed;
-	uint64_t origin; /* of a continuation: the array that made its indices */
-	uint64_t lead;   /* whom it follows; 0: nobody */
+	uint32_t tolerated; /* failed, at the latest retry of an index */
+	uint64_t origin;    /* of a continuation: the array that made its indices */
+	uint64_t lead;      /* whom it follows; 0: nobody */
 };
 
 /* An attempt: what is known of its process, and what was reported of it. */

@@ -66,10 +66,15 @@ static uint32_t after_single(const struct sim_judge *j, const struct judge_task 
 
 uint32_t judge_missing(struct sim *s, const struct judge_task *t)
 {
-	uint32_t i, missing = after_single(&s->judge, t);
+	uint32_t i, missing = after_single(&s->judge, t) + (uint32_t)judge_predecessor_stopping(&s->judge, t);
 
-	for (i = 0; i < t->after_count; i++)
-		missing += !(after_answer(judge_task(s, t->after[i]), t->when[i]) & HOLDS);
+	for (i = 0; i < t->after_count; i++) {
+		const struct judge_task *parent = judge_task(s, t->after[i]);
+		int needs_end = t->when[i] == DTSS_AFTER_ANY || t->when[i] == DTSS_AFTER_NOTOK;
+
+		missing += !(after_answer(parent, t->when[i]) & HOLDS) ||
+			   (needs_end && judge_stopping(&s->judge, parent));
+	}
 	return missing;
 }
 

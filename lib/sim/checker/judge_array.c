@@ -205,6 +205,7 @@ static void array_again(struct sim *s, struct judge_task *t)
 	}
 	t->cancel_asked |= head->state == DTSS_TASK_CANCELLED;
 	--*array_ends(a, old->state);
+	a->tolerated = a->failed;
 	if (old->state == DTSS_TASK_SUCCEEDED)
 		a->good &= ~(UINT32_C(1) << t->array_index);
 	a->live++;
@@ -226,7 +227,7 @@ void judge_array_begins(struct sim *s, uint64_t id)
 			    judge_task(s, head)->state);
 	if (bit != array_lowest(a->all & ~a->begun))
 		sim_violate(s, "S35", "an index started twice or out of order, or does not exist", id, a->begun);
-	if (a->max_active && a->live >= a->max_active)
+	if (a->max_active && judge_array_active(&s->judge, head) >= a->max_active)
 		sim_violate(s, "S35", "an array exceeded max_active", id, a->live);
 	if (a->max_failed && a->failed >= a->max_failed)
 		sim_violate(s, "S35", "an index started after max_failed was reached", id, a->failed);
@@ -269,7 +270,8 @@ void judge_array_runs_on(struct sim *s, const struct dtss_event *e)
 		sim_violate(s, "S3", "an array was held or cancelled without a request", e->task, e->to);
 	if (e->to == DTSS_TASK_DELAYED || e->to == DTSS_TASK_CANCELLED)
 		return;
-	if (a->live || !array_over(a) || (e->to == DTSS_TASK_SUCCEEDED) != (a->good == a->all) ||
+	if (judge_array_active(&s->judge, e->task) || !array_over(a) ||
+	    (e->to == DTSS_TASK_SUCCEEDED) != (a->good == a->all) ||
 	    (e->to != DTSS_TASK_SUCCEEDED && e->to != DTSS_TASK_FAILED))
 		sim_violate(s, "S35", "an array's terminal state does not match its indices", e->task, e->to);
 	if (a->begun != a->all)
@@ -327,14 +329,15 @@ void judge_array_rest(struct sim *s)
 	for (i = 0; i < j->array_count; i++) {
 		const struct judge_array *a = &j->arrays[i];
 		uint32_t state = j->tasks[a->id].state;
-		int room = !a->max_active || a->live < a->max_active;
+		uint32_t active = state == DTSS_TASK_RUNNING ? judge_array_active(j, a->id) : 0;
+		int room = !a->max_active || active < a->max_active;
 
 		if (state == DTSS_TASK_CANCELLED && a->live)
 			sim_violate(s, "S35", "an index continued after its array was cancelled", a->id, a->live);
 		if (state != DTSS_TASK_RUNNING || s->sched_cfg.tasks_max || s->sched_cfg.queue_tasks_max ||
 		    (a->lead && array_goes_on(s, a->lead)))
 			continue;
-		if (array_over(a) ? !a->live : room)
+		if (array_over(a) ? !active : room)
 			sim_violate(s, "S35", "an array is stuck although it could make progress", a->id, a->live);
 	}
 }

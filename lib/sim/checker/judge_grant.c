@@ -36,7 +36,7 @@ static void grant_order(struct sim *s, uint64_t id, const struct judge_task *t)
 		const struct judge_task *u = &j->tasks[j->ready[i]];
 		uint64_t bit = UINT64_C(1) << u->requirement;
 
-		if (j->ready[i] == id || !grant_better(u, j->ready[i], t, id))
+		if (j->ready[i] == id || !grant_better(u, j->ready[i], t, id) || judge_gated(j, u))
 			continue;
 		if (!(asked & bit) && u->requirement != t->requirement &&
 		    grant_somebody_fits(s, &j->requirements[u->requirement]))
@@ -182,6 +182,8 @@ void judge_grant(struct sim *s, uint64_t id, const struct dtss_event *e)
 	}
 	if (judge_missing(s, t))
 		sim_violate(s, "S14", "a task was assigned before its dependencies were met", id, 0);
+	if (judge_gated(&s->judge, t))
+		sim_violate(s, "S35", "an index started despite its array's hold or limits", id, t->array_of);
 	judge_after_probe(s, t);
 	grant_fence(s, id, e, t, w);
 	grant_allowed(s, id, w);

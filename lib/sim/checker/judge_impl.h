@@ -63,6 +63,13 @@ uint64_t judge_last_for(const struct sim_judge *j, uint64_t id, uint32_t when);
 int judge_stands_for(const struct sim_judge *j, uint64_t id, uint64_t other, uint32_t when); /* 1: other may be that */
 void judge_after_probe(struct sim *s, const struct judge_task *t);
 
+/* --- judge_stopping.c --- */
+int judge_stopping(const struct sim_judge *j, const struct judge_task *t); /* It is cancelled, but its work goes on. */
+int judge_predecessor_stopping(const struct sim_judge *j, const struct judge_task *t);
+uint32_t judge_array_active(const struct sim_judge *j, uint64_t array); /* Its unfinished and stopping indices. */
+int judge_too_many_failed(const struct sim_judge *j, const struct judge_task *t); /* max_failed stops that index. */
+int judge_gated(const struct sim_judge *j, const struct judge_task *t); /* Its array does not let it start now. */
+
 /* --- judge_retry.c --- */
 void judge_retry_prepare(struct sim *s, const struct dtss_batch *b); /* of which its new tasks are retries */
 void judge_retry_begins(struct sim *s, uint64_t id);                 /* any new task */

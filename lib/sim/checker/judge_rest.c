@@ -173,7 +173,7 @@ static void rest_ready(struct sim *s, uint64_t now)
 		uint64_t bit = UINT64_C(1) << t->requirement;
 
 		rest_deadline(s, j->ready[i], now);
-		if (asked & bit)
+		if (asked & bit || judge_gated(j, t))
 			continue;
 		asked |= bit;
 		for (n = 0; n < j->worker_count; n++)

@@ -62,6 +62,8 @@ void judge_retry_begins(struct sim *s, uint64_t id)
 	old = judge_task(s, t->retry_of);
 	if (t->retry_of >= id || old->state < DTSS_TASK_SUCCEEDED)
 		sim_violate(s, "S3", "an unfinished task was retried", id, t->retry_of);
+	if (t->held_asked != old->on_hold && !(t->array && j->arrays[t->array - 1].origin))
+		sim_violate(s, "S9", "a retry did not keep its task's latest hold state", id, t->retry_of);
 	if (old->successor)
 		sim_violate(s, "S2", "a task was retried twice", t->retry_of, id);
 	if (!old->retry_asked && !retry_follows_another(j, old))

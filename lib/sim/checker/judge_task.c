@@ -62,6 +62,7 @@ static void task_begins(struct sim *s, struct judge_task *t, const struct dtss_e
 	t->deadline_ns = DTSS_NEVER;
 	if (t->deadline_ms)
 		t->deadline_ns = j->event_ns ? j->event_ns + t->deadline_ms * JUDGE_MS : 0;
+	t->on_hold = t->held_asked;
 	t->heard = t->retry_of && judge_task(s, t->retry_of)->heard;
 	if (judge_doomed(s, t) ||
 	    (!t->held_asked && (judge_missing(s, t) || (t->awaits && !t->heard) || judge_team_lives(s, t))))
@@ -141,6 +142,8 @@ static void task_skipped(struct sim *s, const struct judge_task *t, const struct
 static void task_waits_on(struct sim *s, struct judge_task *t, const struct dtss_event *e)
 {
 	task_let_go(s, t, e);
+	if (e->to < DTSS_TASK_SUCCEEDED)
+		t->on_hold = e->to == DTSS_TASK_HELD;
 	switch (e->to) {
 	case DTSS_TASK_HELD:
 		if (!t->hold_asked)
@@ -151,7 +154,7 @@ static void task_waits_on(struct sim *s, struct judge_task *t, const struct dtss
 							     SIM_PROBE_HELD_READY);
 		break;
 	case DTSS_TASK_CANCELLED:
-		if (!t->cancel_asked)
+		if (!t->cancel_asked && !judge_too_many_failed(&s->judge, t))
 			sim_violate(s, "S3", "a task was cancelled without a request", e->task, 0);
 		SOMETIMES(s, SIM_PROBE_CANCEL_BLOCKED + t->state - DTSS_TASK_BLOCKED);
 		break;
@@ -168,7 +171,7 @@ static void task_waits_on(struct sim *s, struct judge_task *t, const struct dtss
 		judge_grant(s, e->task, e);
 		break;
 	case DTSS_TASK_BLOCKED:
-		if (!t->after_count && !t->awaits && !t->singleton && !t->last)
+		if (!t->after_count && !t->awaits && !t->singleton && !t->last && !t->retry_of)
 			sim_violate(s, "S15", "a task is blocked but waits for nothing", e->task, 0);
 		if (!t->release_asked)
 			sim_violate(s, "S9", "a held task was released without a request", e->task, e->to);

@@ -143,6 +143,11 @@ uint32_t judge_why(struct sim *s, uint64_t id, struct dtss_time now, uint32_t *r
 		*ret_count = (uint32_t)((t->due_ns - now.mono_ns) / JUDGE_MS);
 		return DTSS_WHY_DELAYED;
 	case DTSS_TASK_READY:
+		*ret_count = 1;
+		if (judge_gated(&s->judge, t))
+			return judge_task(s, t->array_of)->state == DTSS_TASK_HELD ? DTSS_WHY_HELD :
+										     DTSS_WHY_DEPENDENCY;
+		*ret_count = 0;
 		why = why_ready(s, &s->judge.requirements[t->requirement], now.mono_ns);
 		/* it may be granted with the tick that follows */
 		return why == DTSS_WHY_BUSY && s->judge.dirty ? 0 : why;

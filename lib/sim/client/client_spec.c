@@ -162,7 +162,9 @@ uint64_t client_spec_asked(struct sim *s, const struct dtss_task_spec *spec, int
 		return 0;
 	client_spec(job, CLIENT_PLAIN, &made);
 	asked.after = made.after;
-	if (retry)
+	if (retry) {
 		asked.key = made.spec.key;
+		asked.flags = made.spec.flags;
+	}
 	return spec_encoded_hash(&asked);
 }

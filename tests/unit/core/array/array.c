@@ -203,7 +203,8 @@ START_TEST(who_cancels_it_cancels_what_has_begun_and_nothing_more_begins)
 	ck_assert_uint_eq(engine_state(&e, index_of(id, 0)), DTSS_TASK_CANCELLED);
 	ck_assert_uint_eq(engine_state(&e, index_of(id, 100)), DTSS_TASK_CANCELLED);
 	ck_assert_uint_eq(engine_state(&e, index_of(id, 999)), 0);
-	ck_assert_int_eq(engine_cause_end(&e, index_of(id, 0), DTSS_CAUSE_CANCEL), 0);
+	for (uint64_t i = 0; i < 8; i++)
+		ck_assert_int_eq(engine_cause_end(&e, index_of(id, i), DTSS_CAUSE_CANCEL), 0);
 	ck_assert_int_eq(dtss_sched_cancel(e.s, e.now, id, NULL), DTSS_E_NOT_FOUND);
 }
 END_TEST

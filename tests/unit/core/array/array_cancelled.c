@@ -38,6 +38,7 @@ START_TEST(an_index_of_what_was_cancelled_is_retried_by_itself)
 	engine_pass(&e, 100);
 	ck_assert_uint_eq(engine_state(&e, index), DTSS_TASK_CANCELLED);
 	ck_assert_int_eq(dtss_sched_retry(e.s, e.now, index, NULL, &retry), 0);
+	ck_assert_int_eq(engine_cause_end(&e, index, DTSS_CAUSE_CANCEL), 0);
 	engine_pass(&e, 100);
 	ck_assert_uint_eq(engine_state(&e, retry), DTSS_TASK_LEASED);
 	engine_takeover(&e);
