@@ -37,10 +37,13 @@ struct record_links {
 	uint32_t follows;   /* 1: what was skipped because of the task that it retries is still to be submitted again */
 	uint32_t heard;     /* 1: the signal came that it waits for */
 	struct record_array array;
+	uint64_t tolerated; /* An array's failures at its latest retry of an index; they do not stop retried indices. */
+	uint64_t hold;      /* TASK_NEWS_HELD or TASK_NEWS_RELEASED after the latest such request; otherwise 0. */
 };
 
-#define RECORD_LINKS 4       /* numbers, in the order of enum task_news */
-#define RECORD_ARRAY 7       /* numbers of an array, behind all others */
+#define RECORD_LINKS 4                                   /* numbers, in the order of enum task_news */
+#define RECORD_ARRAY 7                                   /* numbers of an array, behind all others */
+#define RECORD_NUMBERS (RECORD_LINKS + RECORD_ARRAY + 1) /* The last one is tolerated. */
 #define RECORD_TASK_VALUE 59 /* bytes of a TASK's value, behind its id; then come the links */
 
 static inline struct record_links record_links_of(const uint64_t *values, uint32_t news)
@@ -61,6 +64,8 @@ static inline struct record_links record_links_of(const uint64_t *values, uint32
 	links.array.failed = array[4];
 	links.array.cancelled = array[5];
 	links.array.skipped = array[6];
+	links.tolerated = values[RECORD_NUMBERS - 1];
+	links.hold = news & (TASK_NEWS_HELD | TASK_NEWS_RELEASED);
 	return links;
 }
 
@@ -69,7 +74,7 @@ static inline struct record_links record_links(const void *data, size_t len)
 {
 	const uint8_t *p = (const uint8_t *)data + WIRE_HEADER + 8 + RECORD_TASK_VALUE,
 		      *end = (const uint8_t *)data + len;
-	uint64_t values[RECORD_LINKS + RECORD_ARRAY] = { 0 };
+	uint64_t values[RECORD_NUMBERS] = { 0 };
 	uint32_t news = 0, i;
 
 	if (((const uint8_t *)data)[4] == WIRE_FORMAT_NEWS && end - p >= 4)
@@ -79,6 +84,8 @@ static inline struct record_links record_links(const void *data, size_t len)
 			values[i] = wire_next64(&p);
 	for (i = RECORD_LINKS; news & TASK_NEWS_ARRAY && i < RECORD_LINKS + RECORD_ARRAY && end - p >= 8; i++)
 		values[i] = wire_next64(&p);
+	if (news & TASK_NEWS_TOLERATED && end - p >= 8)
+		values[RECORD_NUMBERS - 1] = wire_next64(&p);
 	return record_links_of(values, news);
 }
 

@@ -116,15 +116,20 @@ static int record_array_sound(const struct record_array *a)
 static void record_get_links(struct wire_in *in, uint64_t id, struct record_links *links)
 {
 	uint32_t news =
-		wire_get_news(in, ((1u << RECORD_LINKS) - 1) | TASK_NEWS_FOLLOWS | TASK_NEWS_HEARD | TASK_NEWS_ARRAY);
-	uint64_t values[RECORD_LINKS + RECORD_ARRAY] = { 0 };
+		wire_get_news(in, ((1u << RECORD_LINKS) - 1) | TASK_NEWS_FOLLOWS | TASK_NEWS_HEARD | TASK_NEWS_HELD |
+					  TASK_NEWS_RELEASED | TASK_NEWS_ARRAY | TASK_NEWS_TOLERATED);
+	uint64_t values[RECORD_NUMBERS] = { 0 };
 	uint32_t i;
 
 	for (i = 0; i < RECORD_LINKS; i++)
 		values[i] = news >> i & 1 ? wire_get64(in) : 0;
 	for (; news & TASK_NEWS_ARRAY && i < RECORD_LINKS + RECORD_ARRAY; i++)
 		values[i] = wire_get64(in);
+	if (news & TASK_NEWS_TOLERATED)
+		values[RECORD_NUMBERS - 1] = wire_get64(in);
 	*links = record_links_of(values, news);
+	if (links->tolerated > links->array.count || links->hold == (TASK_NEWS_HELD | TASK_NEWS_RELEASED))
+		in->failed = 1;
 	if (news & TASK_NEWS_ARRAY && !record_array_sound(&links->array))
 		in->failed = 1;
 	if ((links->successor && links->successor <= id) || links->successor > DTSS_TASK_ID_MAX ||

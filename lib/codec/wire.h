@@ -81,7 +81,10 @@ enum task_news {
 	TASK_NEWS_KEY_HASH = 8,
 	TASK_NEWS_FOLLOWS = 16, /* says all */
 	TASK_NEWS_HEARD = 32,   /* likewise */
-	TASK_NEWS_ARRAY = 65536 /* it is one: how far, behind all other numbers */
+	TASK_NEWS_HELD = 64,
+	TASK_NEWS_RELEASED = 128,
+	TASK_NEWS_ARRAY = 65536,     /* it is one: how far, behind all other numbers */
+	TASK_NEWS_TOLERATED = 131072 /* one number, after those of the array */
 };
 enum links_news {
 	LINKS_NEWS_INDICES = 1

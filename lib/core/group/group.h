@@ -30,6 +30,7 @@ struct group {
 	uint64_t counts[DTSS_TASK_STATES];
 	uint64_t live;     /* unfinished tasks */
 	uint64_t lasts;    /* of them, those that wait for the others */
+	uint64_t stopping; /* Cancelled tasks whose work has not stopped yet; each also counts in refs. */
 	uint64_t refs;     /* tasks that wait for it, or may once more when they are held */
 	uint64_t prepared; /* tasks of the submit under way */
 	uint64_t seq;      /* the event with which the last of its tasks ended */

@@ -13,7 +13,7 @@ int group_blocks(const struct task *t)
 
 	DTSS_ASSERT(t->flags & TASK_AFTER_GROUP);
 	DTSS_ASSERT(g->lasts <= g->live);
-	return !g->closed || g->live > (t->group == g ? g->lasts : 0);
+	return !g->closed || g->stopping || g->live > (t->group == g ? g->lasts : 0);
 }
 
 static void wait_link(struct task *t)

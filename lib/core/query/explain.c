@@ -291,7 +291,8 @@ int dtss_sched_explain(struct dtss_sched *s, struct dtss_time now, dtss_task_id 
 	} else if (t->state == DTSS_TASK_DELAYED) {
 		explain_delayed(t, now, &e, &out);
 	} else if (t->state == DTSS_TASK_READY) {
-		explain_waits_for_worker(s, t->requirement, &e, &out);
+		if (!explain_gate(s, t, &e, &out))
+			explain_waits_for_worker(s, t->requirement, &e, &out);
 		explain_array_ahead(s, t, &e, &out);
 	} else if (array_own(t)) {
 		explain_array(s, array_own(t), &e, &out);

@@ -10,6 +10,7 @@ static const char *const awaited[] = {
 	[DTSS_AFTER_OK] = " to succeed",    [DTSS_AFTER_ANY] = " to end",
 	[DTSS_AFTER_NOTOK] = " to fail",    [DTSS_AFTER_EXCEPT] = " to fail because of its worker",
 	[DTSS_AFTER_STARTED] = " to start", [AFTER_SINGLE] = " with the same name to end",
+	[AFTER_STOPPED] = " to stop",
 };
 
 /* The same of all of them, or EXPLAIN_MIXED. */
@@ -75,7 +76,7 @@ void explain_group(const struct task *t, struct dtss_explanation *e, struct sent
 	DTSS_ASSERT(t->flags & TASK_AFTER_GROUP);
 	e->why = DTSS_WHY_GROUP;
 	e->subject = group_name(g);
-	e->count = g->live - (t->group == g ? g->lasts : 0);
+	e->count = g->live + g->stopping - (t->group == g ? g->lasts : 0);
 	if (!e->count && !g->closed) {
 		sentence_quoted(out, "waits until group ", e->subject, " is closed (see dtss group close)");
 		return;

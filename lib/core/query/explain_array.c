@@ -73,11 +73,11 @@ void explain_array(const struct dtss_sched *s, const struct array *a, struct dts
 	if (a->origin) {
 		sentence_add(out, "; this array runs only the retried indices of array ");
 		sentence_number(out, a->origin);
-	} else if (a->max_failed && far->failed >= a->max_failed && far->begun < far->count) {
+	} else if (a->max_failed && far->failed >= a->max_failed && (far->begun < far->count || a->live > a->started)) {
 		sentence_add(out, "; max_failed is reached, so no more will start");
 	} else if (a->max_active && a->live >= a->max_active && far->begun < far->count) {
 		sentence_add(out, "; max_active is reached, so the next starts when one ends");
 	}
-	if (a->first && a->first->state == DTSS_TASK_READY)
+	if (a->first && a->first->state == DTSS_TASK_READY && !a->first->kin->gated)
 		explain_overtaking(s, a->first, out);
 }

@@ -32,7 +32,7 @@ uint32_t judge_team_lives(struct sim *s, const struct judge_task *t)
 			    (other->state == DTSS_TASK_BLOCKED || other->state == DTSS_TASK_HELD);
 
 		count += other != t && other->team == t->team && other->state != DTSS_TASK_NEW &&
-			 other->state < DTSS_TASK_SUCCEEDED && !waits;
+			 (other->state < DTSS_TASK_SUCCEEDED || judge_stopping(j, other)) && !waits;
 	}
 	return count;
 }

@@ -209,7 +209,7 @@ static int again_record(const void *data, size_t len, const struct dtss_mem *mem
 /* What a struct dtss_task_record has no room for. */
 static size_t encode_task_links(void *buf, size_t cap)
 {
-	static const struct record_links links = { 43, 41, 40, 4711, 1, 1, { 0 } };
+	static const struct record_links links = { 43, 41, 40, 4711, 1, 1, { 0 }, 0, 0 };
 	struct dtss_task_record task = sample_task.u.task;
 	size_t len = record_encode_task(&task, sample_task.flags, &links, buf, cap);
 
@@ -223,6 +223,18 @@ static size_t encode_task_array(void *buf, size_t cap)
 	static const struct record_links links = { .array = { 11, 9, 90, 4, 2, 1, 1 } };
 	struct dtss_task_record task = sample_task.u.task;
 	size_t len = record_encode_task(&task, sample_task.flags, &links, buf, cap);
+
+	if (len <= cap)
+		wire_seal(buf, len);
+	return len;
+}
+
+static size_t encode_task_held(void *buf, size_t cap)
+{
+	static const struct record_links links = { .array = { 11, 9, 90, 4, 2, 1, 1 },
+						   .tolerated = 2,
+						   .hold = TASK_NEWS_HELD };
+	size_t len = record_encode_task(&sample_task.u.task, sample_task.flags, &links, buf, cap);
 
 	if (len <= cap)
 		wire_seal(buf, len);
@@ -372,6 +384,7 @@ const struct codec_sample codec_samples[] = {
 	{ "spec_array", encode_spec_array, again_spec },
 	{ "spec_index", encode_spec_index, again_spec },
 	{ "record_task_array", encode_task_array, again_task_links },
+	{ "record_task_held", encode_task_held, again_task_links },
 	CODEC_REQUEST_MAP(SAMPLE_REQUEST)
 		CODEC_ANSWER_MAP(SAMPLE_ANSWER){ "answer_refusal", encode_refusal, again_answer },
 };

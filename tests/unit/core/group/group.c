@@ -151,7 +151,7 @@ START_TEST(the_last_of_a_group_waits_for_all_others_and_closes_it)
 	engine_ended(&e, more, &(struct dtss_outcome){ .cause = DTSS_CAUSE_CANCEL });
 	ck_assert_str_eq(engine_text(&e, last), "waits for group \"night\", which has 1 unfinished task");
 	ck_assert_int_eq(dtss_sched_cancel(e.s, e.now, b, NULL), 0);
-	engine_pump(&e);
+	engine_ended(&e, b, &(struct dtss_outcome){ .cause = DTSS_CAUSE_CANCEL });
 	ck_assert_uint_eq(engine_state(&e, last), DTSS_TASK_LEASED);
 	ck_assert_uint_eq(engine_state(&e, second), DTSS_TASK_BLOCKED);
 	engine_restart(&e);
