@@ -12,6 +12,11 @@
 #define JOURNAL_LOCK_MS 3000  /* so long may the guard of a killed agent need to clear up */
 #define JOURNAL_KILL_MS 5000  /* then only a process that hangs in the kernel is left */
 
+#define FILES_RESERVED 48 /* descriptors for the journal, the scheduler, the file watcher and the task being started */
+#define FILES_PER_SLOT 10 /* three pipes, a pidfd, the steps socket, two spool files and three connections */
+#define CAPACITY_GROW_MS 2000 /* between two increases of the offered slots after a shortage */
+#define CAPACITY_LOG_MS 60000 /* between two warnings about tasks that could not be started */
+
 #define SPAWN_PATHS_MAX 64 /* directories of --path */
 #define HERE_SHOWN_MAX 120 /* bytes of a path in a remark on an attempt's end, which has others, too */
 #define CLOSER_FDS_MAX 32  /* removed directories that wait to be freed */
@@ -59,6 +64,13 @@
 #define WATCH_SCAN_SHARE 100    /* of its time such a look takes one part at most */
 #define WATCH_QUIET_MS 10000    /* a file is whole when it does not change for so long, if nobody says that or else */
 #define WATCH_QUIET_MS_MAX 86400000
+#define WATCH_SETTLE_MS 200   /* before a closed file is reported, so that an upload can set its times and mode */
+#define WATCH_RETIME_MS 5000  /* after a report, in which new timestamps alone are part of the same upload */
+#define WATCH_OPEN_MS 3600000 /* that events alone keep an unchanged file open; inotify may have merged two closes */
+#define WATCH_REPEAT_MS 10000 /* after a report, in which a change may be the work of the triggered task */
+#define WATCH_REPEATS_FREE 4  /* such reports in a row before the file backs off */
+#define WATCH_BACKOFF_MS_MIN 1000
+#define WATCH_BACKOFF_MS_MAX 300000
 #define WATCH_END_MS 1000 /* a directory that hangs does not hold up the end for longer */
 #define TOLD_SYNC_MAX 500 /* files that are told before that is on the disk: the scheduler knows the last 1,000 */
 #define TOLD_MAX 2000000  /* files that are remembered, some 100 MB: at least half of them have gone */

@@ -140,6 +140,32 @@ int told_add(struct told *t, uint64_t id)
 	return rc;
 }
 
+/* The IDs of a file form a chain: first arrival, first departure, second arrival, and so on. */
+static uint64_t told_successor(uint64_t id)
+{
+	id = (id ^ id >> 32) * UINT64_C(0x9e3779b97f4a7c15) + 1;
+	return id ? id : 1;
+}
+
+void told_left(struct told *t, uint64_t id)
+{
+	const uint64_t departure = told_successor(id);
+
+	if (!told_has(t, departure))
+		(void)told_add(
+			t,
+			departure); /* If the write fails, the departure is still remembered until the agent exits. */
+	told_gone(t, departure);
+	told_gone(t, id);
+}
+
+uint64_t told_arrival(struct told *t, uint64_t id)
+{
+	while (told_has(t, told_successor(id)))
+		id = told_successor(told_successor(id));
+	return id;
+}
+
 void told_sync(const struct told *t)
 {
 	(void)fdatasync(t->fd); /* the scheduler knows the last ones, too */

@@ -8,7 +8,7 @@
 /*
  * For which files a signal was sent, over restarts: a file with a line for each, the id of struct found in hexadecimal
  * digits. It stays when the file has gone, for a directory may only not be mounted; of more than TOLD_MAX those go whose
- * files were not seen lately.
+ * files were not seen lately. When a reported file leaves its directory, a line with an ID derived from its own records that.
  */
 struct told_line {
 	uint64_t id; /* 0: this place is free */
@@ -28,6 +28,10 @@ void told_close(struct told *t);
 /* 1: it was told, and is there. */
 int told_has(struct told *t, uint64_t id);
 void told_gone(struct told *t, uint64_t id);
+/* Records that a reported file has left its directory, so that its next arrival is reported too. */
+void told_left(struct told *t, uint64_t id);
+/* Returns the ID of a file's current arrival, given the ID of its first one. */
+uint64_t told_arrival(struct told *t, uint64_t id);
 /* 0, or a negative errno: it is remembered until the end alone. */
 int told_add(struct told *t, uint64_t id);
 void told_sync(const struct told *t);

@@ -3,6 +3,7 @@
 
 #include <dirent.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <fnmatch.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -125,10 +126,33 @@ struct watch_dir *watch_dir_new(const struct watch *watch)
 	return NULL;
 }
 
+/* Moves the held files to the front of the queue, where each is reported or held again. */
+static void queue_release(struct watch_files *all)
+{
+	while (all->held) {
+		struct watch_file *file = all->held;
+
+		all->held = file->queue;
+		if (!all->first)
+			all->last = file;
+		file->queue = all->first;
+		all->first = file;
+	}
+}
+
+static void queue_hold(struct watch_files *all, struct watch_file *file, uint64_t due_ns)
+{
+	if (!all->held || due_ns < all->held_ns)
+		all->held_ns = due_ns;
+	file->queue = all->held;
+	all->held = file;
+}
+
 static void queue_drop(struct watch_files *all, const struct watch_dir *dir)
 {
 	struct watch_file **at = &all->first;
 
+	queue_release(all);
 	all->last = NULL;
 	while (*at) {
 		struct watch_file *file = *at;
@@ -165,7 +189,7 @@ void watch_dir_free(struct watch_files *all, struct watch_dir *dir)
 
 /* Its number as it is now, for its schedule: another one has not had it, though it may want the same. 0: there is no such
  * file. */
-static uint64_t file_look(const struct watch_dir *dir, const char *name, struct stat *ret_st)
+static uint64_t file_look(struct watch_files *all, const struct watch_dir *dir, const char *name, struct stat *ret_st)
 {
 	char path[PATH_LEN_MAX + 256];
 	uint64_t facts[4], id;
@@ -181,7 +205,7 @@ static uint64_t file_look(const struct watch_dir *dir, const char *name, struct 
 	facts[2] = (uint64_t)ret_st->st_mtim.tv_sec;
 	facts[3] = (uint64_t)ret_st->st_mtim.tv_nsec;
 	id = watch_hash(text_hash(text_hash(HASH_BEGIN, dir->watch.to), path), facts, sizeof facts);
-	return id ? id : 1;
+	return told_arrival(&all->told, id ? id : 1);
 }
 
 static int file_wanted(const struct watch_dir *dir, const char *name)
@@ -196,6 +220,7 @@ static void file_changed(struct watch_files *all, struct watch_file *file, uint6
 	file->state = WATCH_GROWING;
 	file->id = id;
 	file->since_ns = now_ns;
+	file->retimed = 0;
 }
 
 static void file_whole(struct watch_files *all, struct watch_file *file)
@@ -225,30 +250,69 @@ static int file_has_writer(struct watch_files *all, const struct watch_file *fil
 /* Its writer may have written more and gone during the look at the processes, so the file is compared after that. */
 static int file_still_whole(struct watch_files *all, const struct watch_file *file, const struct stat *st)
 {
-	return !file_has_writer(all, file, st) && file_look(file->dir, file->name, &(struct stat){ 0 }) == file->id;
+	return !file_has_writer(all, file, st) &&
+	       file_look(all, file->dir, file->name, &(struct stat){ 0 }) == file->id;
+}
+
+static void file_report(struct watch_file *file, uint64_t now_ns)
+{
+	file->state = WATCH_TOLD;
+	activity_reported(&file->activity, now_ns);
+	if (file->activity.reports == WATCH_REPEATS_FREE)
+		log_line(
+			LOG_WARNING,
+			"%s%s changed right after each of its last %d triggers, so further triggers are delayed by up to "
+			"%d s; if the task modifies this file, make it write to a path that is not watched",
+			file->dir->path, file->name, WATCH_REPEATS_FREE - 1, WATCH_BACKOFF_MS_MAX / 1000);
+}
+
+/* Decides on a whole file that has reached the head of the queue. Returns 1 if it is to be reported. */
+static int file_take_turn(struct watch_files *all, struct watch_file *file, uint64_t now_ns)
+{
+	struct stat st;
+	const uint64_t id = file_look(all, file->dir, file->name, &st);
+	const int retimed = file->retimed && !file->activity.written;
+
+	file->retimed = 0;
+	if (id && id == file->id && told_has(&all->told, id)) {
+		file->state = WATCH_TOLD; /* It fits another pattern of the same schedule, too. */
+	} else if (!id || id != file->id || file->activity.writing || !file_still_whole(all, file, &st)) {
+		file_changed(all, file, id, now_ns); /* or it has gone, which the next look finds */
+	} else if (retimed) {
+		file->state = WATCH_TOLD;
+		(void)told_add(&all->told, id); /* If the write fails, the file is reported again after a restart. */
+	} else {
+		file_report(file, now_ns);
+		return 1;
+	}
+	return 0;
 }
 
 const struct watch_file *watch_files_next(struct watch_files *all, uint64_t now_ns)
 {
 	struct watch_file *file;
-	struct stat st;
 
-	while ((file = all->first)) {
-		uint64_t id = file->state == WATCH_WHOLE ? file_look(file->dir, file->name, &st) : 0;
+	if (now_ns >= all->held_ns)
+		queue_release(all);
+	while ((file = all->first) && now_ns >= file->since_ns + all->settle_ns) {
+		const uint64_t due_ns = activity_due_ns(&file->activity);
 
 		all->first = file->queue;
-		if (file->state == WATCH_GONE) {
+		if (file->state == WATCH_GONE)
 			free(file);
-		} else if (id == file->id && told_has(&all->told, id)) {
-			file->state = WATCH_TOLD; /* It fits another pattern of the same schedule, too. */
-		} else if (id == file->id && file_still_whole(all, file, &st)) {
-			file->state = WATCH_TOLD;
+		else if (now_ns < due_ns)
+			queue_hold(all, file, due_ns);
+		else if (file_take_turn(all, file, now_ns))
 			return file;
-		} else {
-			file_changed(all, file, id, now_ns); /* or it has gone, which the next look finds */
-		}
 	}
 	return NULL;
+}
+
+uint64_t watch_files_due_ns(const struct watch_files *all)
+{
+	const uint64_t due_ns = all->first ? all->first->since_ns + all->settle_ns : UINT64_MAX;
+
+	return all->held && all->held_ns < due_ns ? all->held_ns : due_ns;
 }
 
 void watch_dir_refused(struct watch_dir *dir, const char *name, uint64_t now_ns)
@@ -259,9 +323,60 @@ void watch_dir_refused(struct watch_dir *dir, const char *name, uint64_t now_ns)
 		return;
 	file->state = WATCH_GROWING;
 	file->since_ns = now_ns;
+	file->activity.reports = 0;
 }
 
-/* One that is created is open, and its writer will close it; a link makes a file appear whole. */
+/* The entry stays until the next scan, so that a file that keeps leaving and returning backs off. */
+static void file_left(struct watch_files *all, struct watch_file *file)
+{
+	if (file->state == WATCH_TOLD) {
+		told_left(&all->told, file->id);
+		file->state = WATCH_GROWING;
+	}
+	file->id = 0;
+}
+
+/* A queued file keeps its place. It is reported in its new form only if that form is complete too. */
+static void file_requeue(struct watch_files *all, struct watch_file *file, uint64_t id, int complete, uint64_t now_ns)
+{
+	const int backing_off = activity_due_ns(&file->activity) != 0;
+
+	if (id != file->id)
+		activity_changed(&file->activity, now_ns);
+	if (backing_off && activity_due_ns(&file->activity) == 0)
+		all->held_ns = 0;
+	file->id = complete ? id : 0;
+}
+
+static void file_event(struct watch_files *all, struct watch_file *file, uint32_t mask, uint64_t id,
+		       const struct stat *st, uint64_t now_ns)
+{
+	/* A created file is open and its writer will close it, but a link makes a file appear whole. */
+	const int complete = (mask & (IN_CLOSE_WRITE | IN_MOVED_TO)) || ((mask & IN_CREATE) && st->st_nlink > 1);
+	const int same_size = st->st_size == file->size;
+	int retimed = 0;
+
+	activity_event(&file->activity, mask, st->st_size > file->size);
+	file->size = st->st_size;
+	file->look = file->dir->look;
+	file->closed_at = all->writers.looks;
+	if (file->state == WATCH_WHOLE) {
+		file_requeue(all, file, id, complete || (file->id && !(mask & IN_CREATE)), now_ns);
+		return;
+	}
+	if (id != file->id) {
+		retimed = file->state == WATCH_TOLD && (mask & IN_ATTRIB) && same_size &&
+			  activity_just_reported(&file->activity, now_ns);
+		activity_changed(&file->activity, now_ns);
+		file_changed(all, file, id, now_ns);
+		file->retimed = (uint8_t)retimed;
+	}
+	if (file->state == WATCH_GROWING && (complete || retimed)) {
+		file->since_ns = now_ns;
+		file_whole(all, file);
+	}
+}
+
 void watch_dir_event(struct watch_files *all, struct watch_dir *dir, uint32_t mask, const char *name, uint64_t now_ns)
 {
 	struct watch_file *file;
@@ -271,24 +386,20 @@ void watch_dir_event(struct watch_files *all, struct watch_dir *dir, uint32_t ma
 	if ((mask & IN_ISDIR) || !file_wanted(dir, name))
 		return;
 	file = *file_place(dir, name);
-	if (mask & (IN_OPEN | IN_CLOSE_NOWRITE)) {
+	if (mask & (IN_MOVED_FROM | IN_DELETE)) {
 		if (file)
-			file->open = (mask & IN_OPEN) != 0;
+			file_left(all, file);
 		return;
 	}
-	id = file_look(dir, name, &st);
-	if (!id || (!file && !(file = file_add(all, dir, name))))
-		return;
-	file->look = dir->look;
-	file->closed_at = all->writers.looks;
-	if (file->state == WATCH_WHOLE)
-		file->id = id; /* it was whole before, and is again */
-	else if (id != file->id)
-		file_changed(all, file, id, now_ns);
-	if (mask & (IN_CLOSE_WRITE | IN_MOVED_TO))
-		file->open = 0;
-	if (file->state == WATCH_GROWING && ((mask & (IN_CLOSE_WRITE | IN_MOVED_TO)) || st.st_nlink > 1))
-		file_whole(all, file);
+	/* Further writes say nothing new, so a large upload costs no stat() for each block. */
+	if ((mask & (IN_OPEN | IN_CLOSE_NOWRITE)) || ((mask & IN_MODIFY) && file && file->activity.writing))
+		id = 0;
+	else
+		id = file_look(all, dir, name, &st);
+	if (id && (file || (file = file_add(all, dir, name))))
+		file_event(all, file, mask, id, &st, now_ns);
+	else if (file)
+		activity_event(&file->activity, mask, 0);
 }
 
 /* ---- all of a directory ---- */
@@ -296,24 +407,41 @@ void watch_dir_event(struct watch_files *all, struct watch_dir *dir, uint32_t ma
 static void dir_entry(struct watch_files *all, struct watch_dir *dir, const char *name, uint64_t now_ns)
 {
 	struct watch_file *file;
-	uint64_t id;
+	uint64_t id, idle_ns;
 	struct stat st;
 
-	if (!file_wanted(dir, name) || !(id = file_look(dir, name, &st)) || !(file = file_add(all, dir, name)))
+	if (!file_wanted(dir, name) || !(id = file_look(all, dir, name, &st)) || !(file = file_add(all, dir, name)))
 		return;
 	file->look = dir->look;
-	if (file->state == WATCH_WHOLE)
-		return; /* its turn will tell */
-	if (id != file->id)
+	if (file->state == WATCH_WHOLE) {
+		file_requeue(all, file, id, id == file->id, now_ns); /* Its turn decides the rest. */
+		return;
+	}
+	file->size = st.st_size;
+	if (id != file->id) {
+		activity_changed(&file->activity, now_ns);
 		file_changed(all, file, id, now_ns);
+	}
+	idle_ns = now_ns - file->since_ns;
 	if (file->state == WATCH_GROWING &&
-	    (told_has(&all->told, id) || (!file->open && now_ns - file->since_ns >= all->quiet_ns &&
-					  !writers_have(&all->writers, st.st_dev, st.st_ino))))
+	    (told_has(&all->told, id) || (idle_ns >= all->quiet_ns && !activity_busy(&file->activity, idle_ns) &&
+					  !writers_have(&all->writers, st.st_dev, st.st_ino)))) {
+		file->activity.writing = 0;
 		file_whole(all, file);
+	}
 }
 
-static void dir_forget_gone(struct watch_files *all, struct watch_dir *dir)
+/*
+ * A file has left only if its name is certainly missing from the same directory as before. A directory that was
+ * unmounted or replaced, or a failed stat(), must not make old files trigger again.
+ */
+static void dir_forget_gone(struct watch_files *all, struct watch_dir *dir, int fd)
 {
+	struct stat st = { 0 };
+	const int same = fstat(fd, &st) == 0 && st.st_dev == dir->dev && st.st_ino == dir->ino;
+
+	dir->dev = st.st_dev;
+	dir->ino = st.st_ino;
 	for (size_t i = 0; i < dir->cap; i++) {
 		struct watch_file **at = &dir->files[i];
 
@@ -322,7 +450,9 @@ static void dir_forget_gone(struct watch_files *all, struct watch_dir *dir)
 				at = &(*at)->next;
 				continue;
 			}
-			if ((*at)->state == WATCH_TOLD)
+			if (same && fstatat(fd, (*at)->name, &st, AT_SYMLINK_NOFOLLOW) < 0 && errno == ENOENT)
+				file_left(all, *at);
+			else if ((*at)->state == WATCH_TOLD)
 				told_gone(&all->told, (*at)->id);
 			file_remove(all, at);
 		}
@@ -345,9 +475,9 @@ int watch_dir_look(struct watch_files *all, struct watch_dir *dir, uint64_t now_
 	for (errno = 0; (entry = readdir(entries)); errno = 0)
 		dir_entry(all, dir, entry->d_name, now_ns);
 	err = errno;
-	closedir(entries);
 	if (err == 0)
-		dir_forget_gone(all, dir);
+		dir_forget_gone(all, dir, dirfd(entries));
+	closedir(entries);
 	return err;
 }
 
@@ -355,6 +485,6 @@ void watch_dir_lost(struct watch_dir *dir)
 {
 	for (size_t i = 0; i < dir->cap; i++)
 		for (struct watch_file *file = dir->files[i]; file; file = file->next)
-			file->open = 0;
+			activity_event(&file->activity, IN_Q_OVERFLOW, 0);
 	dir->look_ns = 0;
 }

@@ -4,6 +4,7 @@
 
 #include <stddef.h>
 #include <stdint.h>
+#include "dtss-agent/filewatch/activity.h"
 #include "dtss-agent/filewatch/told.h"
 #include "dtss-agent/filewatch/watcher.h"
 #include "dtss-agent/filewatch/writers.h"
@@ -17,7 +18,8 @@
  *
  * A file is whole when it was closed after writing, moved or linked to its place, or when it has not changed for
  * quiet_ns and nobody is known to have it open: by an event, or by looking at the processes. When its turn comes and a
- * process still has it open for writing, it is growing again.
+ * process still has it open for writing, it is growing again. Its turn comes settle_ns after it became whole, or
+ * later if it keeps triggering.
  */
 enum watch_state { WATCH_GROWING, WATCH_WHOLE, WATCH_TOLD, WATCH_GONE /* while it stands in the queue */ };
 
@@ -25,12 +27,14 @@ struct watch_file {
 	struct watch_file *next;  /* in its directory's table */
 	struct watch_file *queue; /* of those that are whole */
 	struct watch_dir *dir;
-	uint64_t id;        /* as of struct found */
-	uint64_t since_ns;  /* it has not changed */
+	uint64_t id;       /* as of struct found */
+	uint64_t since_ns; /* it has not changed */
+	off_t size;
+	struct activity activity;
 	uint32_t look;      /* the last in which it was there */
 	unsigned closed_at; /* writers.looks when it became whole: only a later look knows who still writes it */
 	uint8_t state;
-	uint8_t open; /* somebody has it open */
+	uint8_t retimed; /* it is queued only because its timestamps changed just after it was reported */
 	char name[];
 };
 
@@ -42,6 +46,8 @@ struct watch_dir {
 	int wd;        /* of inotify; -1: it is not watched */
 	int refused;   /* errno, as it was told */
 	int fresh;     /* it stands in the newest list */
+	dev_t dev;     /* of the directory at the last scan */
+	ino_t ino;
 	uint32_t look;
 	uint64_t look_ns; /* when to look at all of it */
 	struct watch_file **files;
@@ -51,10 +57,12 @@ struct watch_dir {
 /* What all directories share. */
 struct watch_files {
 	struct watch_file *first, *last; /* those that are whole, in their order */
+	struct watch_file *held;         /* whole, but backing off */
+	uint64_t held_ns;                /* when the first of those is due */
 	size_t count;
 	struct told told;
 	struct writers writers; /* who opened a file before it was watched is seen there alone */
-	uint64_t quiet_ns;
+	uint64_t quiet_ns, settle_ns;
 	int full; /* that there are too many was told */
 };
 
@@ -69,6 +77,8 @@ int watch_dir_look(struct watch_files *all, struct watch_dir *dir, uint64_t now_
 void watch_dir_lost(struct watch_dir *dir);
 /* The next that is whole, and still is, which counts as told from now on; NULL: there is none. */
 const struct watch_file *watch_files_next(struct watch_files *all, uint64_t now_ns);
+/* After watch_files_next() has returned NULL: when to call it again, or UINT64_MAX if no file is waiting. */
+uint64_t watch_files_due_ns(const struct watch_files *all);
 /* Nobody wanted it: it is told again in a while. */
 void watch_dir_refused(struct watch_dir *dir, const char *name, uint64_t now_ns);
 

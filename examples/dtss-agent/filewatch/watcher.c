@@ -20,8 +20,8 @@
 
 #define NS_PER_MS UINT64_C(1000000)
 #define EVENTS                                                                                                         \
-	(IN_CREATE | IN_CLOSE_WRITE | IN_MOVED_TO | IN_OPEN | IN_CLOSE_NOWRITE | IN_DELETE_SELF | IN_MOVE_SELF |       \
-	 IN_ONLYDIR)
+	(IN_CREATE | IN_MODIFY | IN_ATTRIB | IN_CLOSE_WRITE | IN_MOVED_TO | IN_MOVED_FROM | IN_DELETE | IN_OPEN |      \
+	 IN_CLOSE_NOWRITE | IN_DELETE_SELF | IN_MOVE_SELF | IN_ONLYDIR | IN_EXCL_UNLINK)
 
 /* Who may touch the file in the middle. */
 enum turn { TURN_WATCHER, TURN_OWNER /* it is found, and not yet done */, TURN_TAKEN, TURN_REFUSED };
@@ -34,7 +34,8 @@ struct watcher {
 	atomic_int over;
 	int to_thread, to_owner; /* eventfds */
 	/* of the thread alone */
-	int inotify;
+	int inotify; /* -1 while none is available */
+	int limit_logged;
 	struct watch_dir *dirs;
 	struct watch_files files;
 	uint64_t scan_ns; /* between two looks at a directory */
@@ -80,6 +81,25 @@ static void dir_set_wd(struct watcher *w, struct watch_dir *dir, int wd)
 		(void)inotify_rm_watch(w->inotify, old); /* it may have gone with its directory */
 }
 
+/* Returns the watch descriptor, or -1 if the directory can only be scanned. */
+static int dir_subscribe(struct watcher *w, const struct watch_dir *dir)
+{
+	int wd;
+
+	if (w->inotify < 0)
+		w->inotify = inotify_init1(IN_CLOEXEC | IN_NONBLOCK);
+	wd = w->inotify < 0 ? -1 : inotify_add_watch(w->inotify, dir->path, EVENTS);
+	if (wd < 0 && !w->limit_logged && (w->inotify < 0 || errno == ENOSPC)) {
+		log_line(LOG_WARNING,
+			 "cannot use inotify for %s: %s; scanning every %d s instead; check the sysctl fs.inotify.%s",
+			 dir->path, errno == ENOSPC ? "too many watches" : strerror(errno),
+			 (int)(w->scan_ns / NS_PER_MS / 1000),
+			 w->inotify < 0 ? "max_user_instances" : "max_user_watches");
+		w->limit_logged = 1;
+	}
+	return wd;
+}
+
 /* Inotify first, so that nothing is missed between the two; where it cannot, looking will do. Another directory may have this
  * name by now. */
 static void dir_look(struct watcher *w, struct watch_dir *dir)
@@ -88,7 +108,7 @@ static void dir_look(struct watcher *w, struct watch_dir *dir)
 	int err = watch_enter(&dir->watch);
 
 	if (!err)
-		dir_set_wd(w, dir, inotify_add_watch(w->inotify, dir->path, EVENTS));
+		dir_set_wd(w, dir, dir_subscribe(w, dir));
 	if (!err)
 		err = watch_dir_look(&w->files, dir, begin_ns);
 	watch_leave(&dir->watch);
@@ -138,7 +158,7 @@ static void take_event(struct watcher *w, const struct inotify_event *event, uin
 	for (struct watch_dir *dir = w->dirs; dir; dir = dir->next) {
 		if (event->mask & IN_Q_OVERFLOW)
 			watch_dir_lost(dir);
-		if (dir->wd != event->wd)
+		if (dir->wd < 0 || dir->wd != event->wd)
 			continue;
 		if (event->len > 0)
 			watch_dir_event(&w->files, dir, event->mask, event->name, now_ns);
@@ -202,9 +222,9 @@ static void hand_over(struct watcher *w)
 static void *watch_thread(void *arg)
 {
 	struct watcher *w = arg;
-	struct pollfd fds[2] = { { .fd = w->to_thread, .events = POLLIN }, { .fd = w->inotify, .events = POLLIN } };
 
 	while (!atomic_load(&w->over)) {
+		struct pollfd fds[2] = { { .fd = w->to_thread, .events = POLLIN }, { .events = POLLIN } };
 		uint64_t now_ns = dtss_now().mono_ns, next_ns = now_ns + 3600 * 1000 * NS_PER_MS;
 
 		take_list(w);
@@ -216,6 +236,9 @@ static void *watch_thread(void *arg)
 				next_ns = dir->look_ns;
 		}
 		hand_over(w);
+		if (atomic_load(&w->turn) == TURN_WATCHER && watch_files_due_ns(&w->files) < next_ns)
+			next_ns = watch_files_due_ns(&w->files);
+		fds[1].fd = w->inotify;
 		now_ns = dtss_now().mono_ns;
 		(void)poll(fds, 2, next_ns > now_ns ? (int)((next_ns - now_ns) / NS_PER_MS) + 1 : 0);
 		drain(w->to_thread);
@@ -265,11 +288,12 @@ struct watcher *watcher_start(const char *told, uint64_t quiet_ms)
 	if (!w)
 		return NULL;
 	w->files.quiet_ns = quiet_ms * NS_PER_MS;
+	w->files.settle_ns = WATCH_SETTLE_MS * NS_PER_MS;
 	w->scan_ns = (quiet_ms < WATCH_SCAN_MS ? quiet_ms : WATCH_SCAN_MS) * NS_PER_MS;
 	w->to_thread = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	w->to_owner = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-	w->inotify = inotify_init1(IN_CLOEXEC | IN_NONBLOCK);
-	err = w->to_thread < 0 || w->to_owner < 0 || w->inotify < 0 ? errno : -told_open(&w->files.told, told);
+	w->inotify = w->files.told.fd = -1;
+	err = w->to_thread < 0 || w->to_owner < 0 ? errno : -told_open(&w->files.told, told);
 	if (err == 0)
 		err = pthread_create(&w->thread, NULL, watch_thread, w);
 	if (err == 0)

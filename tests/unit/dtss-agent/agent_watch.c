@@ -292,6 +292,145 @@ START_TEST(a_file_with_two_writers_is_whole_when_both_have_closed_it)
 }
 END_TEST
 
+/* No process has the file open here, which is how a writer looks that /proc hides from the agent. */
+START_TEST(a_reader_that_closes_does_not_complete_a_file_that_is_being_written)
+{
+	put("a.csv", "");
+	event(IN_CREATE, "a.csv");
+	event(IN_OPEN, "a.csv");
+	if (_i == 0) { /* The writer has not written yet. */
+		event(IN_OPEN, "a.csv");
+	} else { /* Inotify has merged the two opens. */
+		put("a.csv", "1");
+		event(IN_MODIFY, "a.csv");
+	}
+	event(IN_CLOSE_NOWRITE, "a.csv");
+	look(60);
+	look(60);
+	ck_assert_str_eq(next(), "");
+	event(IN_CLOSE_WRITE, "a.csv");
+	ck_assert_str_eq(next(), "a.csv");
+}
+END_TEST
+
+START_TEST(a_writer_that_opened_before_the_watch_is_known_by_its_writes)
+{
+	put("a.csv", "1");
+	look(0);
+	put("a.csv", "2");
+	event(IN_MODIFY, "a.csv");
+	look(60);
+	ck_assert_str_eq(next(), "");
+	look(WATCH_OPEN_MS / 1000); /* Its close never arrives. */
+	ck_assert_str_eq(next(), "a.csv");
+}
+END_TEST
+
+START_TEST(a_file_that_arrives_again_is_reported_again_with_another_id)
+{
+	uint64_t id = 0;
+
+	put("away", "1");
+	look(0);
+	for (int i = 0; i < 4; i++) {
+		const struct watch_file *file;
+
+		ck_assert_int_eq(rename("in/away", "in/a.csv"), 0);
+		if (i % 2 == 0)
+			event(IN_MOVED_TO, "a.csv");
+		look(60);
+		look(60);
+		file = watch_files_next(&files, now_ns);
+		ck_assert_ptr_nonnull(file);
+		ck_assert_uint_ne(file->id, id);
+		id = file->id;
+		ck_assert_int_eq(told_add(&files.told, id), 0);
+		end();
+		begin();
+		look(60);
+		look(60);
+		ck_assert_str_eq(next(), "");
+		ck_assert_int_eq(rename("in/a.csv", "in/away"), 0);
+		if (i < 2)
+			event(IN_MOVED_FROM, "a.csv");
+		else
+			look(1);
+		end();
+		begin();
+	}
+}
+END_TEST
+
+static void write_and_close(const char *name)
+{
+	event(IN_OPEN, name);
+	put(name, "1");
+	event(IN_MODIFY, name);
+	event(IN_CLOSE_WRITE, name);
+}
+
+static void set_times(time_t seconds, uint32_t mask)
+{
+	const struct timespec times[2] = { { seconds, 0 }, { seconds, 0 } };
+
+	ck_assert_int_eq(utimensat(AT_FDCWD, "in/a.csv", times, 0), 0);
+	event(mask, "a.csv");
+}
+
+START_TEST(timestamps_that_follow_an_upload_do_not_trigger_again)
+{
+	files.settle_ns = SECOND;
+	write_and_close("a.csv");
+	ck_assert_str_eq(next(), "");
+	ck_assert_uint_eq(watch_files_due_ns(&files), now_ns + SECOND);
+	set_times(1000, IN_MODIFY);
+	look(1);
+	ck_assert_str_eq(next(), "a.csv");
+	look(2);
+	set_times(2000, IN_ATTRIB);
+	event(IN_CLOSE_WRITE, "a.csv");
+	look(1);
+	ck_assert_str_eq(next(), "");
+	look(60);
+	ck_assert_str_eq(next(), "");
+	set_times(3000, IN_ATTRIB); /* Much later, touch is a request to run again. */
+	event(IN_CLOSE_WRITE, "a.csv");
+	look(1);
+	ck_assert_str_eq(next(), "a.csv");
+	set_times(4000, IN_ATTRIB); /* A write of the same size must not be mistaken for new timestamps. */
+	event(IN_MODIFY, "a.csv");
+	event(IN_CLOSE_WRITE, "a.csv");
+	look(1);
+	ck_assert_str_eq(next(), "a.csv");
+}
+END_TEST
+
+START_TEST(a_file_that_keeps_triggering_itself_backs_off)
+{
+	uint64_t delay = 1;
+
+	for (int i = 0; i < WATCH_REPEATS_FREE; i++) {
+		write_and_close("a.csv");
+		ck_assert_str_eq(next(), "a.csv");
+	}
+	for (int i = 0; i < 12; i++) {
+		write_and_close("a.csv");
+		ck_assert_str_eq(next(), "");
+		ck_assert_uint_eq(watch_files_due_ns(&files), now_ns + delay * SECOND);
+		look(delay);
+		ck_assert_str_eq(next(), "a.csv");
+		delay = delay * 2 < 300 ? delay * 2 : 300;
+	}
+	write_and_close("a.csv");
+	write_and_close("b.csv");
+	ck_assert_str_eq(next(), "b.csv");
+	look(WATCH_REPEAT_MS / 1000 + 1);
+	ck_assert_str_eq(next(), "");
+	write_and_close("a.csv"); /* This is too late to be the task's doing. */
+	ck_assert_str_eq(next(), "a.csv");
+}
+END_TEST
+
 Suite *suite_unit_agent_watch(void)
 {
 	Suite *s = suite_create("unit/agent_watch");
@@ -310,6 +449,11 @@ Suite *suite_unit_agent_watch(void)
 	tcase_add_test(tc, what_nobody_wants_now_comes_again);
 	tcase_add_test(tc, what_has_gone_before_its_turn_is_not_told);
 	tcase_add_test(tc, a_file_with_two_writers_is_whole_when_both_have_closed_it);
+	tcase_add_loop_test(tc, a_reader_that_closes_does_not_complete_a_file_that_is_being_written, 0, 2);
+	tcase_add_test(tc, a_writer_that_opened_before_the_watch_is_known_by_its_writes);
+	tcase_add_test(tc, a_file_that_arrives_again_is_reported_again_with_another_id);
+	tcase_add_test(tc, timestamps_that_follow_an_upload_do_not_trigger_again);
+	tcase_add_test(tc, a_file_that_keeps_triggering_itself_backs_off);
 	suite_add_tcase(s, tc);
 	return s;
 }
