@@ -13,6 +13,9 @@
 #include "common/files.h"
 #include "common/place.h"
 
+#define UMASK_KEY "umask="
+#define UMASK_SIZE (1 + sizeof UMASK_KEY "0000")
+
 extern char **environ;
 
 /* ---- where it is ---- */
@@ -74,9 +77,11 @@ static int compare(const void *a, const void *b)
 /* 0, or a negative errno. */
 static int env_gather(char **ret_text, size_t *ret_len)
 {
-	size_t count = 0, len = 0;
+	const mode_t mask = umask(077); /* It can be read only by setting it. */
+	size_t count = 0, len = UMASK_SIZE;
 	char **sorted, *text;
 
+	umask(mask);
 	while (environ && environ[count])
 		len += strlen(environ[count++]) + 1;
 	if (len > CALLER_ENV_MAX)
@@ -96,8 +101,9 @@ static int env_gather(char **ret_text, size_t *ret_len)
 		if (!is_own(sorted[i]))
 			len = (size_t)(stpcpy(text + len, sorted[i]) + 1 - text);
 	free(sorted);
+	snprintf(text + len, UMASK_SIZE, "%c" UMASK_KEY "%04o", 0, (unsigned)mask & 0777);
 	*ret_text = text;
-	*ret_len = len;
+	*ret_len = len + UMASK_SIZE;
 	return 0;
 }
 
@@ -184,7 +190,17 @@ static char *env_read(const char *path, size_t *ret_len)
 	return text;
 }
 
-char *caller_env_find(uint64_t number)
+static void env_umask(const char *text, size_t len, mode_t *ret_umask)
+{
+	const char *at = text;
+
+	while (*at)
+		at += strlen(at) + 1;
+	if (at + UMASK_SIZE <= text + len && strncmp(at + 1, UMASK_KEY, strlen(UMASK_KEY)) == 0)
+		*ret_umask = (mode_t)strtoul(at + 1 + strlen(UMASK_KEY), NULL, 8) & 0777;
+}
+
+char *caller_env_find(uint64_t number, mode_t *ret_umask)
 {
 	char dir[PATH_LEN_MAX + 8], path[PATH_LEN_MAX + 48], *text;
 	uint64_t sum = 0;
@@ -194,8 +210,11 @@ char *caller_env_find(uint64_t number)
 		return NULL;
 	env_path(dir, number, path);
 	text = env_read(path, &len);
-	if (text && text[0] && env_number(dir, text, len, &sum) == 0 && sum == number)
-		return text;
+	if (text && env_number(dir, text, len, &sum) == 0 && sum == number) {
+		env_umask(text, len, ret_umask);
+		if (text[0])
+			return text;
+	}
 	free(text);
 	return NULL;
 }

@@ -302,6 +302,7 @@ static void daemon_round(struct agent_daemon *d, uint64_t *ret_until_ns)
 	daemon_messages(d, now);
 	daemon_alone(d, now);
 	*ret_until_ns = attempts_step(&d->attempts, now);
+	capacity_step(&d->capacity, d->engine, now, ret_until_ns);
 	(void)dtss_agent_tick(d->engine, now);
 	d->attempts.at_once = 0;
 	while (dtss_agent_next_action(d->engine, &action)) {

@@ -20,7 +20,7 @@ struct settings {
 	const char *tags[DTSS_WORKER_TAGS_MAX];
 	size_t tag_count;
 	struct machine machine;
-	uint32_t slots;
+	uint32_t slots; /* 0: one for each usable CPU */
 	uint64_t grace_ms, file_quiet_ms;
 	const char *path;
 	const char *user;
@@ -42,6 +42,7 @@ struct agent_daemon {
 	struct post_client client;
 	struct journal journal;
 	struct guard guard;
+	struct capacity capacity;
 	struct cgroup_home cgroups;
 	struct accounts accounts;
 	struct boot boots[2]; /* for the host, and for the worker if that has another name */

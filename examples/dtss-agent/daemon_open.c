@@ -15,6 +15,7 @@
 #include "dtss-agent/net/last.h"
 #include "dtss-agent/limits.h"
 #include "dtss-agent/net/transport.h"
+#include "dtss-agent/exec/kernel.h"
 #include "dtss-agent/exec/tree.h"
 
 /* Kills what an agent of this name left running here, before anybody is told that there is a new one. */
@@ -157,7 +158,7 @@ static int daemon_open_engine(struct agent_daemon *d)
 		.tag_count = agent_daemon_tags(d, tags),
 		.resources = s->machine.resources,
 		.resource_count = s->machine.count,
-		.max_tasks = s->slots,
+		.max_tasks = d->capacity.slots,
 		.kill_grace_ms = s->grace_ms,
 		.release = DTSS_RELEASE,
 	};
@@ -233,9 +234,10 @@ int agent_daemon_open(struct agent_daemon *d, const struct settings *settings)
 		log_line(LOG_ERROR, "cannot set up signals: %s", strerror(errno));
 		return 1;
 	}
-	if ((rc = daemon_open_accounts(d)) != 0 || (rc = daemon_open_journal(d, base)) != 0 ||
-	    (rc = daemon_open_dir(d, base)) != 0 || (rc = daemon_open_engine(d)) != 0 ||
-	    (rc = daemon_open_client(d)) != 0 || (rc = daemon_open_guard(d)) != 0)
+	capacity_init(&d->capacity, settings->slots ? settings->slots : machine_slots());
+	if ((rc = kernel_check()) != 0 || (rc = daemon_open_accounts(d)) != 0 ||
+	    (rc = daemon_open_journal(d, base)) != 0 || (rc = daemon_open_dir(d, base)) != 0 ||
+	    (rc = daemon_open_engine(d)) != 0 || (rc = daemon_open_client(d)) != 0 || (rc = daemon_open_guard(d)) != 0)
 		return rc;
 	if (geteuid() == 0 && (!d->accounts.all[0].drop || d->accounts.all[0].uid == 0))
 		log_line(LOG_WARNING, "tasks run as root and have full control of this machine");
@@ -249,6 +251,7 @@ int agent_daemon_open(struct agent_daemon *d, const struct settings *settings)
 		.engine = d->engine,
 		.client = &d->client,
 		.journal = &d->journal,
+		.capacity = &d->capacity,
 		.cgroups = &d->cgroups,
 		.accounts = &d->accounts,
 		.search = settings->path,
@@ -261,7 +264,7 @@ int agent_daemon_open(struct agent_daemon *d, const struct settings *settings)
 		return 1;
 	}
 	log_line(LOG_INFO, "starting agent %s with %u slots, work directory %s, control groups: %s", settings->name,
-		 settings->slots, settings->work_dir, kinds[d->cgroups.version]);
+		 d->capacity.slots, settings->work_dir, kinds[d->cgroups.version]);
 	return 0;
 }
 

@@ -86,20 +86,28 @@ static long long cpu_of_1(const char *path)
 	return machine_quota(strtoll(quota, NULL, 10), strtoll(period, NULL, 10));
 }
 
-static long long memory_of_2(const char *path)
+/* Returns the lower of two amounts, where a negative one means unlimited. */
+static long long machine_lower(long long a, long long b)
+{
+	return a < 0 || (b >= 0 && b < a) ? b : a;
+}
+
+static long long memory_in(const char *path, const char *file)
 {
 	char text[32]; /* "max" or a number */
 
-	if (machine_read(path, "memory.max", text, sizeof text) < 0 || text[0] == 'm')
-		return -1;
-	return strtoll(text, NULL, 10);
+	return machine_read(path, file, text, sizeof text) < 0 || text[0] == 'm' ? -1 : strtoll(text, NULL, 10);
+}
+
+/* Above memory.high, the kernel throttles a group so heavily that the memory is of no use to tasks. */
+static long long memory_of_2(const char *path)
+{
+	return machine_lower(memory_in(path, "memory.max"), memory_in(path, "memory.high"));
 }
 
 static long long memory_of_1(const char *path)
 {
-	char text[32]; /* without a limit it is about 2^63 */
-
-	return machine_read(path, "memory.limit_in_bytes", text, sizeof text) < 0 ? -1 : strtoll(text, NULL, 10);
+	return memory_in(path, "memory.limit_in_bytes"); /* Without a limit, it is about 2^63. */
 }
 
 /* On which processors the agent may run. */
@@ -127,6 +135,14 @@ void machine_look(struct machine *m)
 	machine_found(m, "cpu", machine_cpus() * MILLI, cgroup_limit("cpu", cpu_of_2, cpu_of_1));
 	machine_found(m, "memory", (long long)sysconf(_SC_PHYS_PAGES) * sysconf(_SC_PAGESIZE),
 		      cgroup_limit("memory", memory_of_2, memory_of_1));
+}
+
+uint32_t machine_slots(void)
+{
+	long long cpu = machine_lower(machine_cpus() * MILLI, cgroup_limit("cpu", cpu_of_2, cpu_of_1));
+	long long slots = cpu > 0 ? (cpu + MILLI - 1) / MILLI : 1;
+
+	return (uint32_t)machine_lower(slots, DTSS_WORKER_TASKS_MAX);
 }
 
 uint64_t machine_oom_kills(void)

@@ -17,6 +17,8 @@ struct machine {
 const char *machine_offer(struct machine *m, char *text);
 /* Adds what can be found, unless it was offered. */
 void machine_look(struct machine *m);
+/* Returns the default number of slots: the CPUs that the affinity mask and CPU quotas allow, rounded up. */
+uint32_t machine_slots(void);
 /* How often the kernel has killed for want of memory, on the whole machine. 0: it does not say. */
 uint64_t machine_oom_kills(void);
 

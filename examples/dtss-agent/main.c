@@ -20,7 +20,7 @@ static const struct option_def defs[] = {
 	  "(default: http://127.0.0.1:8080)" },
 	{ "name", "NAME", "register under this worker name (default: the host name)" },
 	{ "tags", "TAG,TAG", "advertise tags that tasks can require (default: none)" },
-	{ "slots", "NUMBER", "run up to NUMBER tasks at once (default: the number of CPUs)" },
+	{ "slots", "NUMBER", "run up to NUMBER tasks at once (default: the number of usable CPUs)" },
 	{ "resource", "NAME=AMOUNT",
 	  "offer a resource, e.g. gpu=2; cpu and memory are detected automatically (repeatable)" },
 	{ "address", "HOST:PORT", "advertise this address to /api/v1 placement clients (default: none)" },
@@ -281,10 +281,8 @@ static int serve(struct settings *s)
 
 int main(int argc, char **argv)
 {
-	long cpus = sysconf(_SC_NPROCESSORS_ONLN);
 	struct settings settings = {
 		.server = "http://127.0.0.1:8080",
-		.slots = cpus > 0 && cpus <= DTSS_WORKER_TASKS_MAX ? (uint32_t)cpus : 1,
 		.grace_ms = DTSS_KILL_GRACE_MS_DEFAULT,
 		.file_quiet_ms = WATCH_QUIET_MS,
 		.path = PATH_DEFAULT,

@@ -16,7 +16,7 @@ ldd "$@" | awk '$3 ~ /^\// && $1 !~ /^lib(c|m|mvec|resolv|pthread|dl|rt|util|anl
 strip "$to"/lib/dtss/*
 chmod 755 "$to"/lib/dtss/*
 
-minor=$(getconf GNU_LIBC_VERSION | sed 's/.* 2\.\([0-9]*\).*/\1/')
+minor=$(sh "$here/glibc.sh" "$to"/lib/dtss/*)
 loader=$(readelf -l "$1" | sed -n 's/.*interpreter: \(.*\)]/\1/p')
 for program in "$@"; do
 	sed "s|@MINOR@|$minor|; s|@LOADER@|$loader|" "$here/run.sh" >"$to/bin/${program##*/}"

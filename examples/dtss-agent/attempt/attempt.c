@@ -11,6 +11,7 @@
 #include "common/log.h"
 #include "dtss-agent/limits.h"
 #include "dtss-agent/machine.h"
+#include "dtss-agent/exec/kernel.h"
 #include "dtss-agent/exec/tree.h"
 
 #define NS_PER_MS UINT64_C(1000000)
@@ -46,6 +47,17 @@ void attempt_fail(struct attempt *a, int err, const char *detail)
 	if (detail != a->detail || !detail[0])
 		snprintf(a->detail, sizeof a->detail, "%s", detail[0] ? detail : strerror(err));
 	a->outcome.detail = a->detail;
+}
+
+void attempt_rejected(struct attempts *all, const struct attempt *a, struct dtss_time now)
+{
+	uint32_t running = 0;
+
+	if (a->outcome.cause != DTSS_CAUSE_REJECTED)
+		return;
+	for (const struct attempt *other = all->first; other; other = other->next)
+		running += other->kin.pid && other->state != ATTEMPT_ENDED && other != a;
+	capacity_rejected(all->capacity, all->engine, now, &a->outcome, running);
 }
 
 static void attempt_gone(struct attempts *all, const struct attempt *a)
@@ -92,6 +104,7 @@ void attempt_start(struct attempts *all, struct dtss_time now, const struct dtss
 		snprintf(a->detail, sizeof a->detail, "cannot write the journal: %s", strerror(err));
 	if (err) {
 		attempt_fail(a, err, a->detail);
+		attempt_rejected(all, a, now);
 		a->state = ATTEMPT_DELIVERING;
 	}
 	if (err || !heritage_ready(&a->heritage))
@@ -116,6 +129,7 @@ static void attempt_exec(struct attempts *all, struct attempt *a, struct dtss_ti
 			a->outcome.cause = DTSS_CAUSE_START_FAILED;
 		spawn_explain(&failure, &a->spawn, a->detail);
 		attempt_fail(a, failure.err, a->detail);
+		attempt_rejected(all, a, now);
 	} else if (a->outcome.cause == DTSS_CAUSE_NONE) {
 		(void)dtss_agent_started(all->engine, now, a->kin.fence); /* not found: a STOP for it comes */
 	}
@@ -170,7 +184,7 @@ int attempts_exited(struct attempts *all, struct dtss_time now, const siginfo_t 
 	if (!a)
 		return 0;
 	(void)kill(-a->kin.pid, SIGKILL);
-	(void)waitid(P_PIDFD, (id_t)a->pidfd, &reaped, WEXITED | WNOHANG);
+	(void)waitid(KERNEL_P_PIDFD, (id_t)a->pidfd, &reaped, WEXITED | WNOHANG);
 	close(a->pidfd);
 	a->pidfd = -1;
 	if (a->state == ATTEMPT_STARTING)

@@ -5,6 +5,7 @@
 #include <signal.h>
 #include <dtss.h>
 #include "common/limits.h"
+#include "dtss-agent/capacity.h"
 #include "dtss-agent/exec/cgroup.h"
 #include "dtss-agent/attempt/heritage.h"
 #include "dtss-agent/attempt/input.h"
@@ -68,6 +69,7 @@ struct attempts {
 	struct dtss_agent *engine;
 	struct post_client *client;
 	struct journal *journal;
+	struct capacity *capacity;
 	const struct cgroup_home *cgroups;
 	const struct accounts *accounts;
 	int steps_fd;       /* an epoll: some attempt has something to say of its steps */
@@ -84,6 +86,8 @@ int attempt_prepare(struct attempt *a, const struct attempts *all, const struct 
 void attempt_deliver(struct attempts *all, struct attempt *a, struct dtss_time now);
 /* It does not start. Unless something else is known, that is not the task's fault: another worker may have more luck. */
 void attempt_fail(struct attempt *a, int err, const char *detail);
+/* Call this after attempt_fail(). If this machine is the cause, it logs that and may reduce the offered slots. */
+void attempt_rejected(struct attempts *all, const struct attempt *a, struct dtss_time now);
 
 /* The engine's actions. */
 void attempt_start(struct attempts *all, struct dtss_time now, const struct dtss_agent_start *start);

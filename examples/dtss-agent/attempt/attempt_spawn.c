@@ -60,6 +60,7 @@ int attempt_prepare(struct attempt *a, const struct attempts *all, const struct 
 	if (!err && dtss_agent_scheduler_release(all->engine) >= 2)
 		err = heritage_init(&a->heritage, all->dir, a->kin.fence, spec);
 	a->spawn.place = a->heritage.place;
+	a->spawn.open_files = all->capacity->inherited.rlim_max ? &all->capacity->inherited : NULL;
 	if (!err)
 		err = spawn_prepare(&a->spawn, start, spec, all->search, a->detail);
 	if (err)
@@ -104,13 +105,30 @@ static int attempt_group(struct attempt *a)
 	return err;
 }
 
+/* Opening /dev/stdin, /dev/stdout or /dev/stderr checks the permissions of the pipe, so the task's user must own it. */
+static int attempt_pipe(const struct attempt *a, int ends[2])
+{
+	const struct account *account = a->spawn.account;
+	int err;
+
+	if (pipe2(ends, O_CLOEXEC) < 0)
+		return -1;
+	if (!account->drop || fchown(ends[0], account->uid, account->gid) == 0)
+		return 0;
+	err = errno;
+	close(ends[0]);
+	close(ends[1]);
+	errno = err;
+	return -1;
+}
+
 static int attempt_input(struct attempt *a)
 {
 	int ends[2];
 
 	if (!a->spawn.has_input)
 		return 0;
-	if (pipe2(ends, O_CLOEXEC) < 0)
+	if (attempt_pipe(a, ends) < 0)
 		return errno;
 	a->spawn.in = ends[0];
 	a->input.fd = ends[1];
@@ -124,10 +142,11 @@ static int attempt_pipes(struct attempt *a)
 
 		if (i == 1 && a->spawn.one_output)
 			return (a->spawn.out[1] = fcntl(a->spawn.out[0], F_DUPFD_CLOEXEC, 0)) < 0 ? errno : 0;
-		if (pipe2(ends, O_CLOEXEC) < 0)
+		if (attempt_pipe(a, ends) < 0)
 			return errno;
 		a->streams[i].fd = ends[0];
 		a->spawn.out[i] = ends[1];
+		steps_note_output(&a->steps, i, ends[1]);
 		if (fcntl(ends[0], F_SETFL, O_NONBLOCK) < 0)
 			return errno;
 	}
@@ -218,5 +237,7 @@ void attempts_spawn(struct attempts *all, struct dtss_time now)
 			err = attempt_fork(all, a);
 		if (err)
 			attempt_failed(all, a, now, err);
+		if (err && !a->stop)
+			attempt_rejected(all, a, now);
 	}
 }

@@ -59,6 +59,14 @@ int steps_open(struct steps *s, const char *place, const struct account *account
 	return steps_watch(s, s->fd);
 }
 
+void steps_note_output(struct steps *s, int stream, int fd)
+{
+	struct stat st;
+
+	if (fstat(fd, &st) == 0)
+		s->outputs[stream] = st.st_ino;
+}
+
 static void client_free(struct steps_client *c)
 {
 	if (c->fd >= 0)
@@ -210,6 +218,11 @@ static void client_hears(struct steps *s, struct steps_client *c, const char *me
 			client_refuse(c, why);
 		c->state = why ? c->state : CLIENT_TELLS;
 		c->end = s->len;
+	} else if (message[0] == '|' && c->state == CLIENT_SILENT && len == 1 + sizeof s->outputs[0]) {
+		uint64_t inode;
+
+		memcpy(&inode, message + 1, sizeof inode);
+		client_say(c, inode == s->outputs[0] || inode == s->outputs[1] ? '=' : '!', "", 0);
 	} else {
 		client_refuse(c, "the agent received an invalid step request");
 	}

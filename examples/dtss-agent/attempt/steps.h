@@ -17,6 +17,8 @@
  *	   command
  *	     └─"+VALUE"──► book, longer by one ──► POST .../log ──acknowledged──► "="
  *
+ * "|INODE" asks whether a pipe carries the task's own output, and gets "=" or "!". Release 0.2 responds with an error.
+ *
  * A name that was used before in this attempt gets the next number, however that step came to its end; one whose command
  * failed keeps its own for the next try.
  */
@@ -34,7 +36,8 @@ struct steps {
 	int known;     /* the book has what earlier attempts have done */
 	int loading;   /* the request under way asks for that */
 	size_t sending;
-	const char *over; /* why nothing is recorded any more; NULL: it is */
+	const char *over;    /* why nothing is recorded any more; NULL: it is */
+	uint64_t outputs[2]; /* the inodes of the task's stdout and stderr pipes */
 	struct post post;
 	uint64_t retry_ns; /* not before */
 	uint32_t failures; /* in a row */
@@ -45,6 +48,8 @@ struct steps {
 void steps_init(struct steps *s);
 /* Listens in place, for the account alone, and lets epoll_fd know. 0, or a positive errno. */
 int steps_open(struct steps *s, const char *place, const struct account *account, int epoll_fd);
+/* Records that fd is the task's stdout (stream 0) or stderr (stream 1). */
+void steps_note_output(struct steps *s, int stream, int fd);
 void steps_fini(struct steps *s, struct post_client *client);
 /* Marks those to whom somebody has something to say. */
 void steps_look(int epoll_fd);

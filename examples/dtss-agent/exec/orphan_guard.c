@@ -5,25 +5,22 @@
 #include <fcntl.h>
 #include <signal.h>
 #include <sys/prctl.h>
-#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
+#include "common/descriptors.h"
 #include "dtss-agent/limits.h"
 
 /* It keeps nothing open but the pipe and the lock: a new agent waits for the lock until all is cleared up. */
 static void guard_close_others(int life_fd, int lock_fd)
 {
-	unsigned low = (unsigned)(life_fd < lock_fd ? life_fd : lock_fd),
-		 high = (unsigned)(life_fd < lock_fd ? lock_fd : life_fd);
+	int low = life_fd < lock_fd ? life_fd : lock_fd, high = life_fd < lock_fd ? lock_fd : life_fd;
 	int null = open("/dev/null", O_RDWR);
 
 	for (int fd = 0; null >= 0 && fd < 3; fd++)
 		(void)dup2(null, fd);
-	if (low > 3)
-		(void)syscall(SYS_close_range, 3u, low - 1, 0);
-	if (high > low + 1)
-		(void)syscall(SYS_close_range, low + 1, high - 1, 0);
-	(void)syscall(SYS_close_range, high + 1, ~0u, 0);
+	descriptors_close(3, low - 1);
+	descriptors_close(low + 1, high - 1);
+	descriptors_close(high + 1, DESCRIPTOR_LAST);
 }
 
 static void guard_run(struct guard *guard, int life_fd, struct journal *journal)

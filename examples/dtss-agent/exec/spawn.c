@@ -12,6 +12,7 @@
 #include "dtss-agent/limits.h"
 
 #define SPAWN_NAME_MAX 150 /* bytes of a name or path in a sentence */
+#define SPAWN_UMASK 022    /* unless the task has its caller's environment */
 #define ENV_OURS 6         /* DTSS_* */
 #define ENV_LOGIN 6        /* as of a login */
 
@@ -182,7 +183,8 @@ int spawn_prepare(struct spawn *spawn, const struct dtss_agent_start *start, con
 	for (size_t i = 0; i < spec->argc; i++)
 		if (!(spawn->argv[i] = strdup(spec->argv[i])))
 			return ENOMEM;
-	caller = spec->here_env && !spawn->account->drop ? caller_env_find(spec->here_env) : NULL;
+	spawn->umask = SPAWN_UMASK;
+	caller = spec->here_env && !spawn->account->drop ? caller_env_find(spec->here_env, &spawn->umask) : NULL;
 	err = spawn_environment(spawn, start, spec, caller, search, detail);
 	if (!err)
 		err = spawn_paths(spawn, spec->argv[0], env_value(spec, caller, "PATH"), search);

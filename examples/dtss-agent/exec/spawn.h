@@ -3,6 +3,7 @@
 #define AGENT_SPAWN_H
 
 #include <stddef.h>
+#include <sys/resource.h>
 #include <sys/types.h>
 #include <dtss.h>
 #include "dtss-agent/exec/account.h"
@@ -16,6 +17,8 @@ struct spawn {
 	const char *cwd;   /* when that cannot be entered */
 	const char *place; /* where it finds and leaves results; NULL: it has none */
 	const struct account *account;
+	const struct rlimit *open_files; /* the task's limit; NULL: the agent's */
+	mode_t umask;
 	int one_output; /* both go where stdout goes */
 	int has_input;  /* else there is nothing to read */
 	int in;         /* stdin of the task; -1: /dev/null */

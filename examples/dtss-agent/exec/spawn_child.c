@@ -71,11 +71,11 @@ static int child_account(const struct account *account)
 	return account->uid != 0 && syscall(CHILD_SETRESUID, 0, 0, 0) == 0 ? -1 : 0;
 }
 
-static int child_limits(void)
+static int child_limits(const struct spawn *spawn)
 {
 	const struct rlimit none = { 0, 0 };
 
-	umask(022); /* as everywhere: others read what is built, as they always did */
+	umask(spawn->umask);
 	return setrlimit(RLIMIT_CORE, &none);
 }
 
@@ -98,8 +98,12 @@ static int child_files(const struct spawn *spawn)
 
 	if (in < 0 || dup2(in, 0) < 0 || dup2(spawn->out[0], 1) < 0 || dup2(spawn->out[1], 2) < 0)
 		return -1;
+	if (spawn->open_files && setrlimit(RLIMIT_NOFILE, spawn->open_files) < 0 && errno != EPERM)
+		return -1; /* EPERM means that the hard limit has been lowered since the agent started. */
+#ifdef SYS_close_range
 	if (syscall(SYS_close_range, 3u, ~0u, CLOSE_RANGE_CLOEXEC) == 0)
 		return 0;
+#endif
 	for (int fd = 3; fd < 65536; fd++) /* before Linux 5.11 */
 		(void)fcntl(fd, F_SETFD, FD_CLOEXEC);
 	return 0;
@@ -134,7 +138,7 @@ void spawn_child_run(const struct spawn_child *c)
 		child_fail(c->exec_fd, SPAWN_FILES);
 	if (spawn->cgroup_fd >= 0 && (errno = cgroup_enter(spawn->cgroup_fd)) != 0)
 		child_fail(c->exec_fd, SPAWN_CGROUP);
-	if (child_limits() < 0 || child_account(spawn->account) < 0 || prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) < 0)
+	if (child_limits(spawn) < 0 || child_account(spawn->account) < 0 || prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) < 0)
 		child_fail(c->exec_fd, SPAWN_ACCOUNT);
 	child_directory(spawn, c->exec_fd);
 	if (child_files(spawn) < 0)

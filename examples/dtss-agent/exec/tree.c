@@ -7,8 +7,8 @@
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 #include <unistd.h>
+#include "common/descriptors.h"
 #include "dtss-agent/exec/closer.h"
 #include "dtss-agent/exec/kin.h"
 #include "dtss-agent/limits.h"
@@ -79,6 +79,6 @@ void tree_remove_aside(const char *path)
 		return; /* done, or being done; what cannot be done now is done at the next start */
 	(void)prctl(PR_SET_NAME, KIN_GUARD_NAME);
 	/* our lock, and the pipe whose end tells the guard that we have died, must not live on in it */
-	(void)syscall(SYS_close_range, 3u, ~0u, 0);
+	descriptors_close(3, DESCRIPTOR_LAST);
 	_exit(tree_remove(path) < 0);
 }

@@ -2,15 +2,20 @@
 #include "dtss/cli.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 #include <dtss.h>
 #include "common/unix_path.h"
+
+/* The value of a step that wrote to a redirected file without --keep. It is readable because release 0.2 prints it. */
+#define STEP_WROTE_FILE "dtss: this step was skipped, and its output had not been recorded\n"
 
 /*
  * A part of a task's work, which its agent remembers once it is done:
@@ -38,8 +43,8 @@ static int step_connect(struct step *step, const char *path)
 	return -1;
 }
 
-/* Says it, and waits for the answer, however long the scheduler is away. What came begins so; 0: told. */
-static char step_ask(struct step *step, char what, const char *data, size_t len)
+/* Sends a request and waits for the response, however long the scheduler is unavailable. Returns its first byte, or 0. */
+static char step_request(struct step *step, char what, const char *data, size_t len)
 {
 	ssize_t n;
 
@@ -53,10 +58,18 @@ static char step_ask(struct step *step, char what, const char *data, size_t len)
 	while (n < 0 && errno == EINTR);
 	step->len = n > 0 ? (size_t)n : 0;
 	step->message[step->len] = '\0';
-	if (n > 0 && step->message[0] != '-')
-		return step->message[0];
-	say("%s",
-	    n > 0 ? step->message + 1 : "lost the connection to the agent: it has stopped, or this attempt has ended");
+	return step->message[0];
+}
+
+/* Like step_request(), but prints an error and returns 0 if the request fails. */
+static char step_ask(struct step *step, char what, const char *data, size_t len)
+{
+	char response = step_request(step, what, data, len);
+
+	if (response && response != '-')
+		return response;
+	say("%s", response ? step->message + 1 :
+			     "lost the connection to the agent: it has stopped, or this attempt has ended");
 	return 0;
 }
 
@@ -117,9 +130,49 @@ static int step_run(struct step *step, char **argv, int keep)
 	return WIFEXITED(status) ? WEXITSTATUS(status) : CLI_SIGNAL + WTERMSIG(status);
 }
 
+/* Returns the size of stdout if it is a file that the shell truncates in every attempt, and otherwise -1. */
+static off_t stdout_file_size(void)
+{
+	struct stat st;
+
+	if (fstat(STDOUT_FILENO, &st) < 0 || !S_ISREG(st.st_mode) || (fcntl(STDOUT_FILENO, F_GETFL) & O_APPEND))
+		return -1;
+	return st.st_size;
+}
+
+/* Returns 1 if stdout leads to another command. The task's own output is a pipe too, which only the agent can identify. */
+static int stdout_is_piped(struct step *step)
+{
+	struct stat st;
+	uint64_t inode;
+
+	if (fstat(STDOUT_FILENO, &st) < 0 || !(S_ISFIFO(st.st_mode) || S_ISSOCK(st.st_mode)))
+		return 0;
+	inode = st.st_ino;
+	return step_request(step, '|', (const char *)&inode, sizeof inode) == '!';
+}
+
+/* Prints the recorded output of a completed step, or warns if the script expects output that was not recorded. */
+static void step_skip(struct step *step, const char *name, int keep)
+{
+	const int wrote_file = step->len == sizeof STEP_WROTE_FILE && strcmp(step->message + 1, STEP_WROTE_FILE) == 0;
+
+	if (wrote_file)
+		say("warning: step %s was skipped, so the file that its output is redirected to lacks that output; "
+		    "redirect inside the step: dtss step %s -- sh -c 'COMMAND >FILE'",
+		    name, name);
+	else if (step->len > 1)
+		fwrite(step->message + 1, 1, step->len - 1, stdout);
+	else if (!keep && stdout_is_piped(step))
+		say("warning: step %s was skipped, so the pipe or $(...) that reads its output gets nothing; use --keep, "
+		    "or move the pipe inside the step: dtss step %s -- sh -c 'COMMAND | COMMAND'",
+		    name, name);
+}
+
 static int step_do(struct step *step, char **argv, int keep)
 {
-	int status = step_run(step, argv, keep);
+	const off_t size = stdout_file_size();
+	const int status = step_run(step, argv, keep);
 
 	if (step->too_long)
 		say("the command's output exceeds the --keep limit of %d bytes; the step was not recorded",
@@ -128,6 +181,8 @@ static int step_do(struct step *step, char **argv, int keep)
 		fwrite(step->value, 1, step->value_len, stdout);
 		return status ? status : CLI_NOT_RUN;
 	}
+	if (!keep && stdout_file_size() != size)
+		return step_ask(step, '+', STEP_WROTE_FILE, strlen(STEP_WROTE_FILE)) == '=' ? CLI_OK : CLI_NOT_RUN;
 	if (step_ask(step, '+', step->value, step->value_len) != '=')
 		return CLI_NOT_RUN;
 	fwrite(step->value, 1, step->value_len, stdout);
@@ -167,7 +222,7 @@ int command_step(struct cli *cli)
 	if (step_connect(&step, path) == 0) {
 		switch (step_ask(&step, '?', name, strlen(name))) {
 		case '=':
-			fwrite(step.message + 1, 1, step.len - 1, stdout);
+			step_skip(&step, name, cli->keep);
 			status = CLI_OK;
 			break;
 		case '!':

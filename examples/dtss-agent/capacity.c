@@ -1,0 +1,65 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss-agent/capacity.h"
+
+#include <errno.h>
+#include "common/log.h"
+#include "dtss-agent/limits.h"
+
+#define NS_PER_MS UINT64_C(1000000)
+
+void capacity_init(struct capacity *c, uint32_t wanted)
+{
+	const rlim_t needed = FILES_RESERVED + (rlim_t)wanted * FILES_PER_SLOT;
+	struct rlimit files;
+
+	*c = (struct capacity){ .slots = wanted, .offered = wanted };
+	if (getrlimit(RLIMIT_NOFILE, &c->inherited) < 0)
+		return;
+	files = (struct rlimit){ c->inherited.rlim_max, c->inherited.rlim_max };
+	if (setrlimit(RLIMIT_NOFILE, &files) < 0)
+		files = c->inherited;
+	if (files.rlim_cur >= needed)
+		return;
+	c->slots = 1;
+	if (files.rlim_cur >= FILES_RESERVED + FILES_PER_SLOT)
+		c->slots = (uint32_t)((files.rlim_cur - FILES_RESERVED) / FILES_PER_SLOT);
+	c->offered = c->slots;
+	log_line(LOG_WARNING,
+		 "offering %u of %u slots because the limit on open files is %llu; raise it to %llu with ulimit -n or "
+		 "LimitNOFILE=",
+		 c->slots, wanted, (unsigned long long)files.rlim_cur, (unsigned long long)needed);
+}
+
+static void capacity_offer(struct capacity *c, struct dtss_agent *engine, struct dtss_time now, uint32_t slots)
+{
+	c->offered = slots;
+	c->grow_ns = now.mono_ns + CAPACITY_GROW_MS * NS_PER_MS;
+	(void)dtss_agent_resize(engine, now, slots); /* The number is within the limit. */
+}
+
+void capacity_rejected(struct capacity *c, struct dtss_agent *engine, struct dtss_time now,
+		       const struct dtss_outcome *outcome, uint32_t running)
+{
+	const int err = outcome->err;
+
+	if (err == EMFILE || err == ENFILE || err == EAGAIN || err == ENOMEM) {
+		uint32_t slots = running > 0 ? running : 1;
+
+		capacity_offer(c, engine, now, slots < c->offered ? slots : c->offered);
+	}
+	if (now.mono_ns < c->quiet_ns)
+		return;
+	c->quiet_ns = now.mono_ns + CAPACITY_LOG_MS * NS_PER_MS;
+	log_line(LOG_WARNING, "cannot start a task: %s; returning it to the scheduler and offering %u of %u slots",
+		 outcome->detail, c->offered, c->slots);
+}
+
+void capacity_step(struct capacity *c, struct dtss_agent *engine, struct dtss_time now, uint64_t *ret_again_ns)
+{
+	const uint32_t more = c->offered + (c->offered + 3) / 4;
+
+	if (c->offered < c->slots && now.mono_ns >= c->grow_ns)
+		capacity_offer(c, engine, now, more < c->slots ? more : c->slots);
+	if (c->offered < c->slots && c->grow_ns < *ret_again_ns)
+		*ret_again_ns = c->grow_ns;
+}

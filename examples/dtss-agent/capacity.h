@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef AGENT_CAPACITY_H
+#define AGENT_CAPACITY_H
+
+#include <stdint.h>
+#include <sys/resource.h>
+#include <dtss.h>
+
+/* Keeps the slots that the agent offers within what its limits on open files, processes and memory let it serve. */
+struct capacity {
+	uint32_t slots;          /* the most that it offers */
+	uint32_t offered;        /* fewer than slots after a shortage */
+	uint64_t grow_ns;        /* when to offer more again */
+	uint64_t quiet_ns;       /* until when further rejections are not logged */
+	struct rlimit inherited; /* the limit on open files before it was raised, which tasks get */
+};
+
+/* Raises the limit on open files, and reduces the wanted slots with a warning if the limit is still too low. */
+void capacity_init(struct capacity *c, uint32_t wanted);
+/* Logs a task that this machine could not start. After a shortage, offers only as many slots as there are running tasks. */
+void capacity_rejected(struct capacity *c, struct dtss_agent *engine, struct dtss_time now,
+		       const struct dtss_outcome *outcome, uint32_t running);
+/* Gradually offers withdrawn slots again. Lowers *ret_again_ns to the time of the next increase. */
+void capacity_step(struct capacity *c, struct dtss_agent *engine, struct dtss_time now, uint64_t *ret_again_ns);
+
+#endif

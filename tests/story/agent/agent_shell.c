@@ -1,0 +1,112 @@
+/* SPDX-License-Identifier: MIT */
+/* Shell idioms behave in a task as they do at a prompt, or the task's log explains why they cannot. */
+#include <check.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+#include "support/cli.h"
+
+Suite *suite_story_agent_shell(void);
+
+static struct cluster c;
+static struct cli_run run;
+
+static void setup(void)
+{
+	cluster_open(&c, "heartbeat_ms = 500\n");
+	(void)cluster_agent(&c, CLUSTER_SAME, "one", "--grace", "1", NULL);
+	cluster_agent_online(&c, "one");
+}
+
+static void teardown(void)
+{
+	cli_free(&run);
+	cluster_close(&c);
+}
+
+START_TEST(another_user_can_open_the_standard_streams_by_name)
+{
+	if (getuid() != 0)
+		return;
+	(void)cluster_agent(&c, CLUSTER_SAME, "two", "--user", "nobody", NULL);
+	cli_shell(&c, &run,
+		  "echo in | dtss run --user nobody -- sh -ec 'cat /dev/stdin >/dev/stdout; echo err >/dev/stderr'");
+	ck_assert_str_eq(run.out, "in\n");
+	ck_assert_ptr_nonnull(strstr(run.err, "err\n"));
+	ck_assert_int_eq(run.status, 0);
+	cli_shell(&c, &run, "dtss run --user nobody -- sh -ec 'echo a >/dev/fd/1; echo b >/dev/stderr' 2>&1");
+	ck_assert_str_eq(run.out, "a\nb\n");
+}
+END_TEST
+
+START_TEST(a_task_gets_the_umask_along_with_the_environment)
+{
+	cli_shell(&c, &run,
+		  "umask 077; dtss run -- touch secret; dtss run --no-env -- touch plain; "
+		  "umask 002; dtss wait $(echo 'touch shared' | dtss submit --lines -) >/dev/null; "
+		  "stat -c %a secret plain shared; dtss run -- env | grep -c ^umask");
+	ck_assert_str_eq(run.out, "600\n644\n664\n0\n");
+}
+END_TEST
+
+static const struct {
+	const char *line, *warning;
+} skipped[] = {
+	{ "dtss step d -- echo data >dump", "dtss step d -- sh -c 'COMMAND >FILE'" },
+	{ "{ echo head; dtss step d -- echo data; } >dump", "dtss step d -- sh -c 'COMMAND >FILE'" },
+	{ "dtss step d -- echo data | cat >dump", "dtss step d -- sh -c 'COMMAND | COMMAND'" },
+	{ "value=$(dtss step d -- echo data)", "use --keep" },
+	{ "dtss step d -- echo data", NULL },
+	{ "dtss step d -- true >dump; dtss step e -- echo data >/dev/null", NULL },
+	{ "dtss step d -- echo data >>dump; [ $(cat dump) = data ]", NULL },
+	{ "dtss step --keep d -- echo data >dump; [ $(cat dump) = data ]", NULL },
+	{ "dtss step d -- sh -c \"echo data >dump\"; [ $(cat dump) = data ]", NULL },
+};
+
+START_TEST(a_skipped_step_warns_if_its_output_is_missed)
+{
+	char script[512];
+
+	snprintf(script, sizeof script,
+		 "dtss run --retries 1 -- sh -ec '%s; [ $DTSS_ATTEMPT = 2 ]' && ! grep -s dtss dump", skipped[_i].line);
+	cli_shell(&c, &run, script);
+	ck_assert_msg(run.status == 0, "%s", run.err);
+	ck_assert_int_eq(cli_count(run.err, "warning: step d was skipped"), skipped[_i].warning != NULL);
+	ck_assert_int_eq(cli_count(run.err, "warning"), skipped[_i].warning != NULL);
+	ck_assert_msg(!skipped[_i].warning || strstr(run.err, skipped[_i].warning), "%s", run.err);
+}
+END_TEST
+
+static const char *const self_triggers[] = {
+	"sed -i s/a/b/ {}",
+	"sh -c 'mv \"$DTSS_FILE\" away; mv away \"$DTSS_FILE\"'",
+};
+
+START_TEST(a_task_that_triggers_itself_is_named_in_the_log)
+{
+	char script[256];
+
+	snprintf(script, sizeof script, "mkdir in && dtss schedule add --on-file 'in/*.csv' -- %s", self_triggers[_i]);
+	cli_shell(&c, &run, script);
+	cluster_file_appears(&c, "work/agent-one.files");
+	cli_shell(&c, &run, "echo a >in/a.csv");
+	cluster_log_has(&c, "one", "/in/a.csv changed right after each of its last 3 triggers");
+	cluster_tasks(&c, "state=succeeded", 4);
+	cli_shell(&c, &run, "dtss schedule ls | cut -f1 | xargs dtss schedule rm");
+	ck_assert_int_eq(run.status, 0);
+}
+END_TEST
+
+Suite *suite_story_agent_shell(void)
+{
+	Suite *suite = suite_create("story/agent_shell");
+	TCase *tcase = tcase_create("all");
+
+	tcase_add_checked_fixture(tcase, setup, teardown);
+	tcase_add_test(tcase, another_user_can_open_the_standard_streams_by_name);
+	tcase_add_test(tcase, a_task_gets_the_umask_along_with_the_environment);
+	tcase_add_loop_test(tcase, a_skipped_step_warns_if_its_output_is_missed, 0, sizeof skipped / sizeof skipped[0]);
+	tcase_add_loop_test(tcase, a_task_that_triggers_itself_is_named_in_the_log, 0, 2);
+	suite_add_tcase(suite, tcase);
+	return suite;
+}

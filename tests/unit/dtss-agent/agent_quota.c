@@ -1,0 +1,79 @@
+/* SPDX-License-Identifier: MIT */
+/* The limits of control groups, read from a stand-in for /sys/fs/cgroup that only the test process sees. */
+#include <check.h>
+#include <mntent.h>
+#include <sched.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/mount.h>
+#include <unistd.h>
+#include "dtss-agent/machine.h"
+
+Suite *suite_unit_agent_quota(void);
+
+static void put(const char *path, const char *text)
+{
+	FILE *f = fopen(path, "we");
+
+	ck_assert_ptr_nonnull(f);
+	fputs(text, f);
+	ck_assert_int_eq(fclose(f), 0);
+}
+
+/* Covers the version 2 hierarchy with an empty directory and changes into it. Returns 0 if that is not permitted. */
+static int enter_stand_in(void)
+{
+	const struct mntent *entry;
+	FILE *mounts;
+	int entered;
+
+	if (unshare(CLONE_NEWNS) < 0 || mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0)
+		return 0;
+	mounts = setmntent("/proc/self/mounts", "re");
+	ck_assert_ptr_nonnull(mounts);
+	while ((entry = getmntent(mounts)) && strcmp(entry->mnt_type, "cgroup2") != 0)
+		continue;
+	entered = entry && mount("none", entry->mnt_dir, "tmpfs", 0, NULL) == 0 && chdir(entry->mnt_dir) == 0;
+	endmntent(mounts);
+	return entered;
+}
+
+static uint64_t detected_memory(void)
+{
+	struct machine machine = { 0 };
+
+	machine_look(&machine);
+	ck_assert_str_eq(machine.resources[1].name, "memory");
+	return machine.resources[1].amount;
+}
+
+START_TEST(slots_and_memory_follow_the_lowest_limit)
+{
+	uint32_t unlimited;
+
+	if (!enter_stand_in()) {
+		fputs("skipped: cannot mount a stand-in for control groups\n", stderr);
+		return;
+	}
+	unlimited = machine_slots();
+	put("cpu.max", "50000 100000\n");
+	ck_assert_uint_eq(machine_slots(), 1);
+	put("cpu.max", "150000 100000\n");
+	ck_assert_uint_eq(machine_slots(), unlimited < 2 ? unlimited : 2);
+	put("memory.max", "max\n");
+	put("memory.high", "2097152\n");
+	ck_assert_uint_eq(detected_memory(), 2097152);
+	put("memory.max", "1048576\n");
+	ck_assert_uint_eq(detected_memory(), 1048576);
+}
+END_TEST
+
+Suite *suite_unit_agent_quota(void)
+{
+	Suite *suite = suite_create("unit/agent_quota");
+	TCase *tcase = tcase_create("all");
+
+	tcase_add_test(tcase, slots_and_memory_follow_the_lowest_limit);
+	suite_add_tcase(suite, tcase);
+	return suite;
+}
