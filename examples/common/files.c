@@ -58,24 +58,70 @@ int statedir_open(char path[PATH_LEN_MAX], struct problem *p)
 	return 0;
 }
 
+static int file_too_long(const char *path, size_t max, struct problem *p)
+{
+	if (max < 1048576 || max % 1048576 != 0)
+		return problem_set(p, DTSS_E_TOO_BIG, "%s is longer than the limit of %zu bytes", path, max);
+	return problem_set(p, DTSS_E_TOO_BIG, "%s is longer than the limit of %zu bytes (%zu MiB)", path, max,
+			   max / 1048576);
+}
+
+/* Counts the bytes that remain, up to a little more than max. */
+static size_t file_skip(FILE *file, size_t max)
+{
+	char buffer[16384];
+	size_t len = 0, got = 1;
+
+	while (len <= max && got > 0)
+		len += got = fread(buffer, 1, sizeof buffer, file);
+	return len;
+}
+
+/* Reads up to max + 1 bytes. A small file takes one allocation, so that no copy of a token is left behind. */
+static char *file_contents(FILE *file, size_t expected, size_t max, size_t *ret_len)
+{
+	size_t room = expected > CONFIG_BYTES_MAX ? expected : CONFIG_BYTES_MAX, len = 0;
+	char *text = NULL, *grown;
+
+	for (;; room *= 2) {
+		room = room < max ? room : max;
+		grown = realloc(text, room + 2);
+		if (!grown) {
+			free(text);
+			*ret_len =
+				len + file_skip(file, max - len); /* If it is too long, more memory would not help. */
+			errno = ENOMEM;
+			return NULL;
+		}
+		text = grown;
+		len += fread(text + len, 1, room + 1 - len, file);
+		if (len <= room || room == max)
+			break;
+	}
+	text[len] = '\0';
+	*ret_len = len;
+	return text;
+}
+
 int file_read(const char *path, size_t max, char **ret_text, size_t *ret_len, struct problem *p)
 {
 	FILE *file = fopen(path, "re");
-	char *text = file ? malloc(max + 2) : NULL;
-	size_t len = text ? fread(text, 1, max + 1, file) : 0;
+	struct stat st;
+	off_t size = file && fstat(fileno(file), &st) == 0 && S_ISREG(st.st_mode) ? st.st_size : 0;
+	size_t len = 0;
+	char *text = file && size <= (off_t)max ? file_contents(file, (size_t)size, max, &len) : NULL;
 	int rc = 0;
 
-	if (!text || ferror(file))
+	if (size > (off_t)max || len > max)
+		rc = file_too_long(path, max, p);
+	else if (!text || ferror(file))
 		rc = problem_set(p, DTSS_E_IO, "cannot read %s: %s", path, strerror(errno));
-	else if (len > max)
-		rc = problem_set(p, DTSS_E_TOO_BIG, "%s is longer than %zu bytes", path, max);
 	if (file)
 		fclose(file);
 	if (rc != 0) {
 		free(text);
 		return rc;
 	}
-	text[len] = '\0';
 	*ret_text = text;
 	*ret_len = len;
 	return 0;

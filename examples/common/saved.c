@@ -2,6 +2,7 @@
 #include "common/saved.h"
 
 #include <stdint.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include "common/files.h"
@@ -47,7 +48,7 @@ int saved_read(const char *path, size_t max, char **ret_text, size_t *ret_len, s
 
 	if (rc != 0)
 		return rc;
-	if (wide_encoding(text, len) || strlen(text) != len) {
+	if (strlen(text) != len || wide_encoding(text, len < 4 ? len : 4)) {
 		rc = refuse_encoding(path, text, len, p);
 		free(text);
 		return rc;
@@ -90,8 +91,8 @@ size_t saved_blank(const char *text)
 {
 	static const char *const wide[] = { "\xC2\xA0", "\xE2\x80\x8B", "\xE3\x80\x80", MARK };
 
-	if (text[0] && strchr(" \t\r\n\v\f", text[0]))
-		return 1;
+	if ((unsigned char)text[0] < 0x80)
+		return text[0] == ' ' || (text[0] >= '\t' && text[0] <= '\r');
 	for (size_t i = 0; i < sizeof wide / sizeof wide[0]; i++)
 		if (strncmp(text, wide[i], strlen(wide[i])) == 0)
 			return strlen(wide[i]);
@@ -142,4 +143,53 @@ char *saved_unquote(char *text)
 		return text;
 	*end = '\0';
 	return saved_trim(text + len);
+}
+
+/* ---- characters that only look like ASCII ---- */
+
+enum saved_lookalike saved_lookalike(const char *text, char ret_name[SAVED_NAME_MAX])
+{
+	static const struct {
+		uint32_t first, last;
+		enum saved_lookalike kind;
+		const char *name;
+	} table[] = {
+		{ 0x001A, 0x001A, SAVED_INVISIBLE, "DOS end-of-file character" },
+		{ 0x00A0, 0x00A0, SAVED_INVISIBLE, "no-break space" },
+		{ 0x00AD, 0x00AD, SAVED_INVISIBLE, "soft hyphen" },
+		{ 0x2000, 0x200A, SAVED_RARE, "typographic space" },
+		{ 0x200B, 0x200B, SAVED_INVISIBLE, "zero-width space" },
+		{ 0x200C, 0x200D, SAVED_RARE, "zero-width joining character" },
+		{ 0x200E, 0x200F, SAVED_RARE, "text direction mark" },
+		{ 0x2010, 0x2015, SAVED_DASH, "typographic dash" },
+		{ 0x2018, 0x201F, SAVED_QUOTE, "typographic quote" },
+		{ 0x2028, 0x2029, SAVED_INVISIBLE, "Unicode line separator" },
+		{ 0x202A, 0x202E, SAVED_RARE, "text direction mark" },
+		{ 0x202F, 0x202F, SAVED_RARE, "narrow no-break space" },
+		{ 0x205F, 0x205F, SAVED_RARE, "typographic space" },
+		{ 0x2060, 0x2060, SAVED_INVISIBLE, "word joiner" },
+		{ 0x2066, 0x2069, SAVED_RARE, "text direction mark" },
+		{ 0x2212, 0x2212, SAVED_DASH, "typographic minus sign" },
+		{ 0x3000, 0x3000, SAVED_RARE, "ideographic space" },
+		{ 0xFEFF, 0xFEFF, SAVED_INVISIBLE, "byte-order mark" },
+	};
+	uint32_t point;
+
+	if ((text[0] >= ' ' && text[0] <= '~') || utf8_decode(text, &point) == 0)
+		return SAVED_PLAIN;
+	for (size_t i = 0; i < sizeof table / sizeof table[0]; i++) {
+		if (point >= table[i].first && point <= table[i].last) {
+			snprintf(ret_name, SAVED_NAME_MAX, "%s (U+%04X)", table[i].name, (unsigned)point);
+			return table[i].kind;
+		}
+	}
+	return SAVED_PLAIN;
+}
+
+const char *saved_find_lookalike(const char *text, size_t len, char ret_name[SAVED_NAME_MAX])
+{
+	for (size_t i = 0; i < len && text[i]; i++)
+		if (saved_lookalike(text + i, ret_name) != SAVED_PLAIN)
+			return text + i;
+	return NULL;
 }

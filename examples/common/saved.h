@@ -25,4 +25,22 @@ char *saved_unquote(char *text);
 /* 1: the text is UTF-8. */
 int saved_is_utf8(const char *text);
 
+#define SAVED_NOT_UTF8 "invalid UTF-8; the file may use another encoding such as Windows-1252, so save it as UTF-8"
+#define SAVED_RETYPE "delete it, or retype it in a plain text editor"
+#define SAVED_NAME_MAX 48
+
+/* Characters that word processors and web pages put in place of ASCII, or that cannot be seen. */
+enum saved_lookalike {
+	SAVED_PLAIN,
+	SAVED_INVISIBLE,
+	SAVED_RARE, /* also invisible, but normal in some languages and in generated file names */
+	SAVED_QUOTE,
+	SAVED_DASH
+};
+
+/* Classifies the first character. Unless it is plain, ret_name receives a name such as "no-break space (U+00A0)". */
+enum saved_lookalike saved_lookalike(const char *text, char ret_name[SAVED_NAME_MAX]);
+/* Returns the first such character in the first len bytes, or NULL. */
+const char *saved_find_lookalike(const char *text, size_t len, char ret_name[SAVED_NAME_MAX]);
+
 #endif

@@ -5,15 +5,15 @@
 #include <dtss.h>
 #include "common/problem.h"
 
-/* A time zone of this machine, from the directory that TZDIR names, or /usr/share/zoneinfo. */
+/* A time zone from the database in $TZDIR or /usr/share/zoneinfo, or from a POSIX rule such as "JST-9". */
 struct zoneinfo {
 	struct dtss_zone zone;
-	char *bytes; /* NULL: UTC */
+	char *bytes; /* NULL for the name "UTC" */
 	size_t len;
-	char name[64]; /* "Europe/Berlin"; "" when a link does not say it */
+	char name[64]; /* reopens the same zone; "" if the local zone could not be identified */
 };
 
-/* name NULL: that of TZ, or of /etc/localtime. 0, or a negative DTSS_E_* with the problem. */
+/* Opens a zone, or the local one ($TZ, then /etc/localtime) if name is NULL. Returns 0 or a negative DTSS_E_*. */
 int zoneinfo_open(struct zoneinfo *ret_zone, const char *name, struct problem *p);
 void zoneinfo_close(struct zoneinfo *zone);
 /* For struct dtss_node_config: keeps what was asked for last. */
