@@ -43,6 +43,8 @@ static int read_word(struct dtss_retention_rule *rule, char *word, int *limited,
 		rule->states |= UINT32_C(1) << state;
 		return 0;
 	}
+	if (strncmp(word, "queue=\"", 7) == 0 || strncmp(word, "queue='", 7) == 0)
+		return problem_set(p, DTSS_E_INVALID, "expected a queue name without quotes, not %.40s", word + 6);
 	if (strncmp(word, "queue=", 6) == 0 && word[6]) {
 		rule->queue = word + 6;
 		return 0;

@@ -238,6 +238,17 @@ static int set_key(struct settings *s, const struct place *at, size_t i, const c
 		       refuse_value(p, at, key, "expected least_load, round_robin or pack", value);
 }
 
+/* A path may contain any character. Elsewhere, a no-break space would silently become part of a host or queue name. */
+static int check_characters(const struct place *at, const char *key, const char *text, struct problem *p)
+{
+	char name[SAVED_NAME_MAX];
+
+	if (strcmp(key, "store") == 0 || strcmp(key, "trace") == 0 || strstr(key, "-file") ||
+	    !saved_find_lookalike(text, strlen(text), name))
+		return 0;
+	return problem_set(p, DTSS_E_INVALID, "%s:%d: %s: unexpected %s; " SAVED_RETYPE, at->file, at->line, key, name);
+}
+
 static int read_line(struct settings *s, struct place *at, char *text, struct problem *p)
 {
 	struct conf_line line;
@@ -248,6 +259,8 @@ static int read_line(struct settings *s, struct place *at, char *text, struct pr
 		return refusal ? bad_value(p, at, line.key, refusal) : 0;
 	while (i < KEYS && !conf_key_is(line.key, key_name(i)))
 		i++;
+	if (check_characters(at, i == KEYS ? line.key : key_name(i), i == KEYS ? line.key : line.value, p) != 0)
+		return DTSS_E_INVALID;
 	if (i == KEYS)
 		return unknown_key(p, at, line.key);
 	if (at->lines[i]) /* one of both has no effect: nobody who wrote them wants that */
