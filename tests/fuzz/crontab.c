@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "dtss/schedule/crontab.h"
+#include "dtss/schedule/crontab_command.h"
 #include "fuzz/support/fuzz.h"
 
 /* Any text ends, line by line; each line is nothing, or wrong for a reason, or whole. */
@@ -12,6 +13,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	char *text = calloc(1, size + 1);
 	struct crontab tab = { .rest = text, .system = size % 2 == 1 };
 	struct crontab_line line;
+	struct crontab_command facts;
 	size_t number = 0;
 
 	memcpy(text, data, size);
@@ -19,8 +21,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		ck_assert_uint_eq(line.number, ++number);
 		ck_assert(line.kind != CRONTAB_WRONG || line.reason);
 		ck_assert(line.kind != CRONTAB_VARIABLE || (line.name && line.value));
-		if (line.kind == CRONTAB_JOB)
-			ck_assert(dtss_cron_parse(&(struct dtss_cron){ 0 }, line.when, NULL) == 0 && line.command[0]);
+		if (line.kind != CRONTAB_JOB)
+			continue;
+		ck_assert(dtss_cron_parse(&(struct dtss_cron){ 0 }, line.when, NULL) == 0 && line.command[0]);
+		crontab_command_inspect(line.command, &facts);
+		ck_assert(facts.program[0] && crontab_command_foreground(line.command) > 0);
 	}
 	ck_assert_uint_le(number, size);
 	free(text);

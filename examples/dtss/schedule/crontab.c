@@ -1,9 +1,23 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtss/schedule/crontab.h"
 
+#include <ctype.h>
 #include <dtss.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include "common/saved.h"
+#include "dtss/run/shell_text.h"
+#include "dtss/schedule/crontab_command.h"
+
+uint64_t crontab_hash(uint64_t hash, const char *text)
+{
+	do
+		hash = (hash ^ (unsigned char)*text) * UINT64_C(0x100000001b3);
+	while (*text++);
+	return hash;
+}
 
 static char *skip_blanks(char *at)
 {
@@ -31,22 +45,47 @@ static char *unquote(char *text)
 	return text + 1;
 }
 
-/* "NAME = value": a name has no blank, unless it is quoted, so what has one before its '=' is a job. */
-static int read_variable(char *text, struct crontab_line *line)
+/* Returns -1 with the problem if the first len bytes have a character that only looks like ASCII. */
+static int check_ascii(struct crontab *tab, const char *text, size_t len)
 {
-	char *equals = strchr(text, '='), *end = equals;
+	char name[SAVED_NAME_MAX];
 
-	if (!equals || equals == text)
+	if (!saved_find_lookalike(text, len, name))
 		return 0;
+	return problem_set(&tab->problem, -1, "unexpected %s; " SAVED_RETYPE, name);
+}
+
+/* Returns the end of NAME in "NAME = value", or NULL. Only a quoted name may contain a blank; otherwise it is a job. */
+static const char *variable_name_end(const char *text)
+{
+	const char *end = strchr(text, '=');
+
+	if (!end || end == text)
+		return NULL;
 	while (end > text && (end[-1] == ' ' || end[-1] == '\t'))
 		end--;
-	if (text[0] != '"' && text[0] != '\'' && strcspn(text, " \t") < (size_t)(end - text))
-		return 0;
-	*end = '\0';
+	return text[0] != '"' && text[0] != '\'' && strcspn(text, " \t") < (size_t)(end - text) ? NULL : end;
+}
+
+int crontab_is_job(const char *text)
+{
+	for (size_t len; (len = saved_blank(text)) > 0;)
+		text += len;
+	return text[0] && text[0] != '#' && !variable_name_end(text);
+}
+
+static int read_variable(struct crontab *tab, char *text, struct crontab_line *line)
+{
+	size_t name_len = (size_t)(variable_name_end(text) - text);
+	char *value = saved_trim(strchr(text, '=') + 1);
+
+	if (check_ascii(tab, text, name_len) != 0 || check_ascii(tab, value, 1) != 0)
+		return -1;
+	text[name_len] = '\0';
 	line->kind = CRONTAB_VARIABLE;
 	line->name = unquote(text);
-	line->value = unquote(saved_trim(equals + 1));
-	return 1;
+	line->value = unquote(value);
+	return 0;
 }
 
 /* What is behind the first '%' is input, in which further ones are line ends; "\%" is a '%'. */
@@ -83,51 +122,188 @@ static char *join_fields(char *text)
 	return text;
 }
 
-static void read_job(char *text, int system, struct crontab_line *line)
+/* ---- random ranges ---- */
+
+/* Parses one bound of a random range, a number or a name. Returns -1 if it is invalid. */
+static long read_bound(const char **at, size_t field, long otherwise)
+{
+	const char *names = field == 3 ? "---janfebmaraprmayjunjulaugsepoctnovdec" :
+			    field == 4 ? "sunmontuewedthufrisat" :
+					 "";
+	char *end;
+	long value;
+
+	for (size_t i = 0; isalpha((unsigned char)**at) && names[i]; i += 3) {
+		if (strncasecmp(*at, names + i, 3) == 0) {
+			*at += 3;
+			return (long)i / 3;
+		}
+	}
+	if (!isdigit((unsigned char)**at))
+		return isalpha((unsigned char)**at) ? -1 : otherwise;
+	value = strtol(*at, &end, 10);
+	*at = end;
+	return value;
+}
+
+/* Writes one value of "10~20", or a range with a random offset for "10~20/5". Returns -1 if the range is invalid. */
+static int pick(const char *at, size_t field, uint64_t random, char *out, size_t cap)
+{
+	static const struct {
+		long min, max, usual_max;
+	} bounds[] = { { 0, 59, 59 }, { 0, 23, 23 }, { 1, 31, 28 }, { 1, 12, 12 }, { 0, 7, 6 } };
+	long first = read_bound(&at, field, bounds[field].min), last, step = 0, count;
+
+	if (*at++ != '~')
+		return -1;
+	last = read_bound(&at, field, *at == '/' && field == 2 ? 31 : bounds[field].usual_max);
+	if (*at == '/') {
+		at++;
+		step = read_bound(&at, 0, -1);
+		if (step < 1)
+			return -1;
+	}
+	if (!strchr(", ", *at) || first < bounds[field].min || first > last || last > bounds[field].max)
+		return -1;
+	count = step > 0 && step <= last - first ? step : last - first + 1;
+	first += (long)(random % (uint64_t)count);
+	return step > 0 ? snprintf(out, cap, "%ld-%ld/%ld", first, last, step) : snprintf(out, cap, "%ld", first);
+}
+
+/* Copies the time fields to tab->when. The choices depend only on the seed, so a second import changes nothing. */
+static int expand_ranges(struct crontab *tab, const char *at, uint64_t seed)
+{
+	size_t field = 0, used = 0;
+
+	while (*at && used < sizeof tab->when) {
+		size_t len = strchr(", ", *at) ? 1 : strcspn(at, ", "), room = sizeof tab->when - used;
+		int written;
+
+		seed = crontab_hash(seed, "~");
+		if (memchr(at, '~', len))
+			written = pick(at, field, seed >> 24, tab->when + used, room);
+		else
+			written = snprintf(tab->when + used, room, "%.*s", (int)len, at);
+		if (written < 0)
+			return problem_set(
+				&tab->problem, -1,
+				"invalid random range \"%.*s\": expected LOW~HIGH within the limits of the field",
+				len < 32 ? (int)len : 32, at);
+		used += (size_t)written;
+		field += *at == ' ';
+		at += len;
+	}
+	if (used >= sizeof tab->when)
+		return problem_set(&tab->problem, -1, "the cron expression is longer than %d bytes", CRONTAB_WHEN_MAX);
+	return 0;
+}
+
+/* ---- a job ---- */
+
+/* Returns the text after the time fields. Keywords are converted to lowercase. */
+static char *skip_time(char *text)
+{
+	int fields = 5;
+
+	if (text[0] == '@') {
+		for (char *at = text; *at && !isblank((unsigned char)*at); at++)
+			*at = (char)tolower((unsigned char)*at);
+		fields = strncmp(text, "@every", 6) == 0 && isblank((unsigned char)text[6]) ? 2 : 1;
+	}
+	for (; fields > 0; fields--)
+		text = skip_blanks(text + strcspn(text, " \t"));
+	return text;
+}
+
+/* Returns 1 if the word cannot be a program or a user, but continues the time, such as "*", "Mon-Fri" or "30m". */
+static int is_time_field(const char *when, const char *word, int system)
+{
+	size_t len = strcspn(word, " \t"), digits = strspn(word, "0123456789");
+	char expression[80];
+
+	if (strncmp(when, "@every", 6) == 0)
+		return digits > 0 && digits + 1 == len && strchr("smhdw", word[digits]);
+	if (system && digits == len && len > 2) /* a user ID */
+		return 0;
+	if (word[0] != '/' && word[0] != '-' && strspn(word, "0123456789*?,/-") == len)
+		return 1;
+	snprintf(expression, sizeof expression, "* * * * %.*s", len < 64 ? (int)len : 64, word);
+	return strcspn(word, "-,#") < len && dtss_cron_parse(&(struct dtss_cron){ 0 }, expression, NULL) == 0;
+}
+
+static int read_time(struct crontab *tab, char *text, const char *rest, struct crontab_line *line)
 {
 	struct dtss_cron_problem problem;
-	struct dtss_cron cron;
-	char *at, *user = NULL;
 
-	text += text[0] == '-'; /* some have one in front of what is not to be logged */
-	at = text;
-	for (int fields = text[0] == '@' ? 1 : 5; fields > 0; fields--) {
-		at = skip_blanks(at + strcspn(at, " \t"));
-		if (!*at && fields > 1)
-			break;
-	}
-	line->kind = CRONTAB_WRONG;
-	line->reason = "expected five time fields and a command";
+	if (is_time_field(text, rest, tab->system))
+		return problem_set(
+			&tab->problem, -1,
+			"\"%.*s\" looks like another time field, but a crontab has five fields (no seconds or "
+			"year) or one @ keyword; remove the extra field, or use dtss schedule add --cron",
+			(int)strcspn(rest, " \t"), rest);
+	if (expand_ranges(tab, join_fields(text), crontab_hash(tab->seed, rest)) != 0)
+		return -1;
+	line->when = tab->when;
+	if (dtss_cron_parse(&(struct dtss_cron){ 0 }, line->when, &problem) == 0)
+		return 0;
+	if (strcmp(problem.reason, "this date never occurs") != 0)
+		return problem_set(&tab->problem, -1, "%s", problem.reason);
+	line->kind = CRONTAB_DISABLED;
+	return 0;
+}
+
+static int read_job(struct crontab *tab, char *text, struct crontab_line *line)
+{
+	const char *command;
+	char *at;
+	int single;
+
+	text += text[0] == '-'; /* In cronie, this turns off logging. */
+	at = skip_time(text);
+	if (check_ascii(tab, text, (size_t)(at - text) + (tab->system ? strcspn(at, " \t") : 0)) != 0)
+		return -1;
 	if (!*at)
-		return;
+		return problem_set(&tab->problem, -1, "expected five time fields and a command");
 	at[-1] = '\0';
-	line->when = join_fields(text);
-	if (system) {
-		user = at;
-		at = cut_word(at);
-		line->reason = "expected a user name and a command after the time fields";
-	}
-	if (!*at)
-		return;
-	if (dtss_cron_parse(&cron, line->when, &problem) != 0) {
-		line->reason = problem.reason;
-		return;
-	}
-	line->user = user;
-	read_command(at, line);
 	line->kind = CRONTAB_JOB;
-	line->reason = NULL;
+	if (read_time(tab, text, at, line) != 0)
+		return -1;
+	if (line->kind == CRONTAB_DISABLED)
+		return 0;
+	if (tab->system) {
+		line->user = at;
+		at = cut_word(at);
+		if (!*at || strchr(line->user, '/'))
+			return problem_set(&tab->problem, -1,
+					   "expected a user name and a command after the time fields");
+	}
+	read_command(at, line);
+	command = crontab_command_skip_flags(line->command, &single);
+	if (command[0] == '-' || !command[0])
+		return problem_set(&tab->problem, -1,
+				   "expected a command, not \"%.32s\"; only the flags -n, -q and -s may precede it",
+				   command);
+	return shell_check_characters(command, &tab->problem);
 }
 
 int crontab_next(struct crontab *tab, struct crontab_line *ret_line)
 {
 	char *text = saved_line(&tab->rest);
+	int rc;
 
 	if (!text)
 		return 0;
 	*ret_line = (struct crontab_line){ .kind = CRONTAB_NOTHING, .number = ++tab->number };
 	text = saved_trim(text);
-	if (text[0] && text[0] != '#' && !read_variable(text, ret_line))
-		read_job(text, tab->system, ret_line);
+	if (!text[0] || text[0] == '#')
+		return 1;
+	if (!saved_is_utf8(text))
+		rc = problem_set(&tab->problem, -1, SAVED_NOT_UTF8);
+	else
+		rc = crontab_is_job(text) ? read_job(tab, text, ret_line) : read_variable(tab, text, ret_line);
+	if (rc != 0)
+		*ret_line = (struct crontab_line){ .kind = CRONTAB_WRONG,
+						   .number = tab->number,
+						   .reason = tab->problem.sentence };
 	return 1;
 }

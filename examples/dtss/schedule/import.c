@@ -7,11 +7,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <sys/stat.h>
 #include <unistd.h>
 #include "common/saved.h"
 #include "common/zoneinfo.h"
-#include "dtss/schedule/crontab.h"
 #include "dtss/schedule/schedules.h"
 #include "dtss/tasks/view.h"
 
@@ -25,53 +25,55 @@
  * may move, and its time may change.
  */
 #define CRONTAB_BYTES_MAX 1048576
-#define CRONTAB_WHEN_MAX 256         /* bytes of an expression that a schedule takes */
-#define CRONTAB_PATH "/usr/bin:/bin" /* as cron has it */
+#define CRONTAB_PATH "/usr/bin:/bin" /* cron's default */
+#define RANDOM_DELAY_MAX 1440000
 
 static void wrong(struct import *im, size_t line, const char *reason)
 {
 	fprintf(stderr, "%s:%zu: %s\n", im->file, line, reason);
-	im->wrong = 1;
+	im->errors++;
 }
 
 /* ---- a line ---- */
 
-static const char *variable(const struct import *im, const char *name, const char *otherwise)
+const char *import_variable(const struct import *im, const char *name, const char *otherwise)
 {
 	const char *value = json_string_value(json_object_get(im->variables, name));
 
 	return value ? value : otherwise;
 }
 
-/* What cron gives a command, and what the lines above say. Of another user the agent there knows the home. */
-static json_t *environment(const struct import *im, const struct crontab_line *line)
+/* Returns cron's variables and those of the lines above. For another user, the agent supplies HOME and LOGNAME. */
+static json_t *environment(struct import *im, const struct crontab_line *line)
 {
-	static const char *const not_theirs[] = { "MAILTO", "MAILFROM", "CRON_TZ", "RANDOM_DELAY" };
-	json_t *env = json_pack("{s:s, s:s}", "SHELL", "/bin/sh", "PATH", CRONTAB_PATH);
+	static const char *const for_cron[] = { "MAILTO", "MAILFROM", "CRON_TZ", "RANDOM_DELAY" };
 
+	if (im->env)
+		return im->env;
+	im->env = json_pack("{s:s, s:s}", "SHELL", "/bin/sh", "PATH", CRONTAB_PATH);
 	if (!line->user) {
-		json_object_set_new(env, "HOME", json_string(im->owner ? im->owner->pw_dir : "/"));
-		json_object_set_new(env, "LOGNAME", json_string(im->owner ? im->owner->pw_name : ""));
+		json_object_set_new(im->env, "HOME", json_string(im->home));
+		json_object_set_new(im->env, "LOGNAME", json_string(im->owner));
 	}
-	json_object_update(env, im->variables);
-	for (size_t i = 0; i < sizeof not_theirs / sizeof not_theirs[0]; i++)
-		json_object_del(env, not_theirs[i]);
-	return env;
+	json_object_update(im->env, im->variables);
+	for (size_t i = 0; i < sizeof for_cron / sizeof for_cron[0]; i++)
+		json_object_del(im->env, for_cron[i]);
+	return im->env;
 }
 
-/* Where cron runs it. Users such as nobody have a home that does not exist, and their jobs run all the same. */
+/* Returns the job's directory. Users such as nobody have a home that does not exist, and their jobs run anyway. */
 static const char *home(const struct import *im, const struct crontab_line *line)
 {
-	const struct passwd *user = line->user ? getpwnam(line->user) : im->owner;
-	int has_home = user && (access(user->pw_dir, F_OK) == 0 || errno != ENOENT);
+	const struct passwd *user = line->user ? getpwnam(line->user) : NULL;
+	const char *dir = user ? user->pw_dir : line->user ? "/" : im->home;
 
-	return variable(im, "HOME", has_home ? user->pw_dir : "/");
+	return import_variable(im, "HOME", access(dir, F_OK) == 0 || errno != ENOENT ? dir : "/");
 }
 
-/* Through the shell that SHELL names, with what is behind '%' as its input. NULL: one of the texts is no UTF-8. */
-static json_t *arguments(const struct import *im, const struct crontab_line *line)
+/* Through the shell that SHELL names, with what is behind '%' as its input. */
+static json_t *arguments(const struct import *im, const struct crontab_line *line, const char *command)
 {
-	const char *shell = variable(im, "SHELL", "/bin/sh");
+	const char *shell = import_variable(im, "SHELL", "/bin/sh");
 	const char *words[16] = { NULL };
 	size_t count = 0;
 	json_t *argv = json_array();
@@ -87,7 +89,7 @@ static json_t *arguments(const struct import *im, const struct crontab_line *lin
 		words[count++] = shell;
 		words[count++] = "-c";
 	}
-	words[count++] = line->command;
+	words[count++] = command;
 	for (size_t i = 0; i < count; i++) {
 		if (json_array_append_new(argv, json_string(words[i])) != 0) {
 			json_decref(argv);
@@ -97,39 +99,29 @@ static json_t *arguments(const struct import *im, const struct crontab_line *lin
 	return argv;
 }
 
-#define NAME_LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_"
-
-/* Returns the program of a command, as far as it can be typed as an operand without quotes. */
-static const char *program_of(const char *command, int *ret_len)
+/* Returns the number in a name such as "backup.sh-3fa2c1". It depends on the host, the file, the user and the command. */
+static unsigned name_number(const struct import *im, const struct crontab_line *line, json_int_t repeat)
 {
-	const char *word = command + strspn(command, "({ \t"), *slash = memrchr(word, '/', strcspn(word, " \t;|&<>()"));
-	size_t len;
+	uint64_t hash = crontab_hash(CRONTAB_HASH_START + (uint64_t)repeat, im->source);
 
-	word = slash ? slash + 1 : word;
-	if (strspn(word, NAME_LETTERS) == 0)
-		word = "job";
-	len = strspn(word, NAME_LETTERS ".-");
-	*ret_len = len < 64 ? (int)len : 64;
-	return word;
+	hash = crontab_hash(crontab_hash(hash, line->user ? line->user : ""), line->command);
+	return (unsigned)(crontab_hash(hash, line->input ? line->input : "") >> 40);
 }
 
-/* "backup.sh-3fa2c1": its program, and a number that its host, file, user and command give. */
-static void line_name(const struct import *im, const struct crontab_line *line, char *name, size_t cap)
+static void name_job(struct import *im, const struct crontab_line *line, const char *program, struct import_job *job)
 {
-	int len;
-	const char *program = program_of(line->command, &len);
-	unsigned again = 0;
+	const char *word = line->command + strspn(line->command, "({ \t");
+	char first[CRONTAB_PROGRAM_MAX], key[IMPORT_NAME_MAX];
+	json_int_t repeat;
+	unsigned number;
 
-	do {
-		const char *const parts[] = { im->source, line->user ? line->user : "", line->command,
-					      line->input ? line->input : "" };
-		uint64_t hash = UINT64_C(0xcbf29ce484222325) + again++; /* FNV-1a (Fowler, Noll, Vo) */
-
-		for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++)
-			for (const char *at = parts[i]; at == parts[i] || at[-1]; at++)
-				hash = (hash ^ (unsigned char)*at) * UINT64_C(0x100000001b3);
-		snprintf(name, cap, "%.*s-%06x", len, program, (unsigned)(hash >> 40));
-	} while (json_object_get(im->wanted, name)); /* the same command twice */
+	crontab_command_name(word, strcspn(word, " \t;|&<>()"), first);
+	snprintf(key, sizeof key, "%s-%06x", first, name_number(im, line, 0));
+	repeat = json_integer_value(json_object_get(im->repeats, key));
+	json_object_set_new(im->repeats, key, json_integer(repeat + 1));
+	number = name_number(im, line, repeat);
+	snprintf(job->old_name, sizeof job->old_name, "%s-%06x", first, number);
+	json_object_set_new(job->schedule, "name", json_sprintf("%s-%06x", program, number));
 }
 
 /* What the scheduler would refuse is found here, before any line has been imported. */
@@ -142,69 +134,100 @@ static void check_job(struct import *im, const struct crontab_line *line, const 
 
 	if (rc == 0 && (rc = dtss_spec_check(def.task, &found)) != 0)
 		problem_of(&r.problem, rc, &found, -1);
-	if (rc == 0 && strlen(line->when) > CRONTAB_WHEN_MAX)
-		rc = problem_set(&r.problem, DTSS_E_TOO_BIG, "the cron expression is longer than %d bytes",
-				 CRONTAB_WHEN_MAX);
 	if (rc != 0)
 		wrong(im, line->number, r.problem.sentence);
 	json_reader_fini(&r);
 }
 
-static void take_job(struct import *im, const struct crontab_line *line, const char *zone)
+/* Returns the definition without its name, or NULL. */
+static json_t *define(struct import *im, const struct crontab_line *line, const char *command, const char *zone)
 {
-	char name[128], on[DTSS_TAG_LEN_MAX + 1], boot[DTSS_TAG_LEN_MAX + 8];
+	const char *host = im->cli->on ? im->cli->on : im->host;
+	json_int_t delay = strtoll(import_variable(im, "RANDOM_DELAY", "0"), NULL, 10);
+	char on[DTSS_TAG_LEN_MAX + 1], boot[DTSS_TAG_LEN_MAX + 8];
+	int at_boot = strcmp(line->when, "@reboot") == 0;
 	json_t *task, *schedule;
-	int at_boot;
 
-	snprintf(on, sizeof on, DTSS_TAG_ON "%.*s", (int)(sizeof on - sizeof DTSS_TAG_ON),
-		 im->cli->on ? im->cli->on : im->host);
-	line_name(im, line, name, sizeof name);
-	if (!line->user && strncmp(line->command, "root ", 5) == 0)
-		say("line %zu: the command seems to start with a user name; "
-		    "use --system for a crontab with a user column",
-		    line->number);
-	task = json_pack("{s:o, s:o, s:s, s:[s], s:{s:s}}", "argv", arguments(im, line), "env", environment(im, line),
-			 "cwd", home(im, line), "tags", on, "labels", "crontab", im->source);
+	snprintf(on, sizeof on, DTSS_TAG_ON "%.*s", (int)(sizeof on - sizeof DTSS_TAG_ON), host);
+	snprintf(boot, sizeof boot, SCHEDULE_BOOT "%s", on + sizeof DTSS_TAG_ON - 1); /* The agent there sends it. */
+	task = json_pack("{s:o, s:O, s:s, s:[s], s:{s:s}}", "argv", arguments(im, line, command), "env",
+			 environment(im, line), "cwd", home(im, line), "tags", on, "labels", "crontab", im->source);
 	if (task && line->user)
 		json_object_set_new(task, "user", json_string(line->user));
-	snprintf(boot, sizeof boot, SCHEDULE_BOOT "%s", on + sizeof DTSS_TAG_ON - 1); /* the agent there sends it */
-	at_boot = strcmp(line->when, "@reboot") == 0;
-	schedule = json_pack("{s:s, s:s, s:s, s:s, s:o}", "name", name, at_boot ? "signal" : "cron",
-			     at_boot ? boot : line->when, "missed", "skip", "overlap", "allow", "task", task);
-	if (!schedule) {
-		wrong(im, line->number, "invalid UTF-8");
-		return;
-	}
+	schedule = json_pack("{s:s, s:s, s:s, s:o}", at_boot ? "signal" : "cron", at_boot ? boot : line->when, "missed",
+			     "skip", "overlap", "allow", "task", task);
 	if (zone[0] && strcmp(zone, "UTC") != 0 && strcmp(zone, "Etc/UTC") != 0)
 		json_object_set_new(schedule, "tz", json_string(zone));
-	if (atoi(variable(im, "RANDOM_DELAY", "0")) > 0)
-		json_object_set_new(schedule, "splay_ms",
-				    json_integer((json_int_t)60000 * atoi(variable(im, "RANDOM_DELAY", "0"))));
-	check_job(im, line, schedule);
-	json_object_set_new(im->wanted, name, schedule);
-	json_object_set_new(im->numbers, name, json_integer((json_int_t)line->number));
+	if (delay > 0)
+		json_object_set_new(schedule, "splay_ms", json_integer(60000 * delay));
+	return schedule;
 }
 
-static void take_line(struct import *im, const struct crontab_line *line, const char *local_zone)
+static void take_job(struct import *im, const struct crontab_line *line, const char *zone)
 {
-	struct problem p = { 0 };
+	int single;
+	const char *typed = crontab_command_skip_flags(line->command, &single);
+	char *command = strndup(typed, crontab_command_foreground(typed));
+	struct import_job job = { .line = line->number, .schedule = command ? define(im, line, command, zone) : NULL };
+	struct crontab_command facts;
+
+	if (!job.schedule) {
+		wrong(im, line->number,
+		      "out of memory, or the path of the file or the home directory is not valid UTF-8");
+		free(command);
+		return;
+	}
+	if (single)
+		json_object_set_new(job.schedule, "overlap", json_string("skip"));
+	if (strcmp(command, typed) != 0)
+		say("line %zu: the final & is dropped, because a background process would be killed at once; "
+		    "the task lasts as long as the command",
+		    line->number);
+	crontab_command_inspect(command, &facts);
+	import_warn(im, line, command, &facts);
+	name_job(im, line, facts.program, &job);
+	check_job(im, line, job.schedule);
+	im->jobs[im->count++] = job;
+	free(command);
+}
+
+/* Returns 0, or a negative value with the problem. */
+static int check_variable(const struct import *im, const struct crontab_line *line, struct problem *p)
+{
+	static const char *const special[] = { "CRON_TZ", "RANDOM_DELAY", "MAILTO", "SHELL", "PATH", "HOME" };
+	const char *name = line->name, *value = line->value;
 	struct zoneinfo zone;
 
-	if (line->kind == CRONTAB_WRONG) {
-		wrong(im, line->number, line->reason);
-	} else if (line->kind == CRONTAB_JOB) {
-		take_job(im, line, variable(im, "CRON_TZ", local_zone));
-	} else if (line->kind == CRONTAB_VARIABLE) {
-		if (json_object_set_new(im->variables, line->name, json_string(line->value)) != 0)
-			wrong(im, line->number, "invalid UTF-8");
-		if (strcmp(line->name, "MAILTO") == 0 && line->value[0])
-			printf("%zu\tleft out\tMAILTO is not supported; use dtss logs to read the output\n",
-			       line->number);
-		if (strcmp(line->name, "CRON_TZ") == 0 && zoneinfo_open(&zone, line->value, &p) != 0)
-			wrong(im, line->number, p.sentence);
-		else if (strcmp(line->name, "CRON_TZ") == 0)
-			zoneinfo_close(&zone);
-	}
+	for (size_t i = 0; i < sizeof special / sizeof special[0]; i++)
+		if (strcasecmp(name, special[i]) == 0 && strcmp(name, special[i]) != 0)
+			say("line %zu: %s is an ordinary variable, because names are case-sensitive; did you mean %s?",
+			    line->number, name, special[i]);
+	if (strcmp(name, "MAILTO") == 0 && value[0])
+		printf("%zu\tleft out\tMAILTO is not supported; use dtss logs to read the output\n", line->number);
+	if (strcmp(name, "RANDOM_DELAY") == 0 &&
+	    (value[strspn(value, "0123456789")] || strtoll(value, NULL, 10) > RANDOM_DELAY_MAX))
+		return problem_set(p, -1, "RANDOM_DELAY must be 0 to %d minutes, not \"%.32s\"", RANDOM_DELAY_MAX,
+				   value);
+	if (json_object_size(im->variables) >= DTSS_ENV_MAX && !json_object_get(im->variables, name))
+		return problem_set(p, -1, "a crontab can set at most %d variables", DTSS_ENV_MAX);
+	if (strcmp(name, "CRON_TZ") != 0)
+		return 0;
+	if (zoneinfo_open(&zone, value, p) != 0)
+		return -1;
+	zoneinfo_close(&zone);
+	return 0;
+}
+
+static void take_variable(struct import *im, const struct crontab_line *line)
+{
+	struct problem p = { 0 };
+
+	if (check_variable(im, line, &p) != 0)
+		wrong(im, line->number, p.sentence);
+	else if (json_object_set_new(im->variables, line->name, json_string(line->value)) != 0)
+		wrong(im, line->number, "out of memory");
+	json_decref(im->env);
+	im->env = NULL;
 }
 
 /* ---- all of it ---- */
@@ -214,60 +237,115 @@ static int is_system(const struct cli *cli, const char *path)
 	return cli->system || strcmp(path, "/etc/crontab") == 0 || strncmp(path, "/etc/cron.d/", 12) == 0;
 }
 
-/* 0, or told. */
-static int read_lines(struct import *im, const char *path)
+/* Makes room for the jobs. Returns 0, or -1 after printing an error. */
+static int reserve_jobs(struct import *im, const char *text)
 {
-	struct crontab tab = { .system = is_system(im->cli, path) };
+	char *copy = strdup(text), *rest = copy;
+	size_t count = 0;
+
+	for (const char *line; (line = saved_line(&rest));)
+		count += crontab_is_job(line) != 0;
+	if (count > DTSS_SCHEDULES_MAX)
+		say("%s has %zu jobs, but the limit is %d schedules", im->file, count, DTSS_SCHEDULES_MAX);
+	else if (!copy || !(im->jobs = calloc(count + 1, sizeof *im->jobs)))
+		say("out of memory");
+	free(copy);
+	return im->jobs ? 0 : -1;
+}
+
+/* Finds the zone of the jobs that have no CRON_TZ. If there is none, the name is empty and p has the reason. */
+static void default_zone(const struct cli *cli, struct zoneinfo *zone, struct problem *p)
+{
+	if (zoneinfo_open(zone, cli->cron.zone, p) != 0)
+		zone->name[0] = '\0';
+	else if (!zone->name[0])
+		problem_set(p, -1, "cannot determine the name of the local time zone");
+	zoneinfo_close(zone);
+}
+
+/* Returns 0, or -1 after printing an error. */
+static int take_lines(struct import *im, struct crontab *tab)
+{
 	struct crontab_line line;
 	struct problem p = { 0 };
 	struct zoneinfo zone;
+
+	default_zone(im->cli, &zone, &p);
+	if (!zone.name[0] && im->cli->cron.zone) {
+		say("--tz: %s", p.sentence);
+		return -1;
+	}
+	while (im->errors < JOBS_TOLD_MAX && crontab_next(tab, &line)) {
+		if (line.kind == CRONTAB_JOB && !zone.name[0] && !import_variable(im, "CRON_TZ", NULL)) {
+			say("%s; specify --tz ZONE, or set CRON_TZ in the crontab", p.sentence);
+			return -1;
+		}
+		if (line.kind == CRONTAB_JOB)
+			take_job(im, &line, import_variable(im, "CRON_TZ", zone.name));
+		else if (line.kind == CRONTAB_VARIABLE)
+			take_variable(im, &line);
+		else if (line.kind == CRONTAB_DISABLED)
+			printf("%zu\tleft out\tthe line is disabled: the date in \"%s\" never occurs\n", line.number,
+			       line.when);
+		else if (line.kind == CRONTAB_WRONG)
+			wrong(im, line.number, line.reason);
+	}
+	if (im->errors == JOBS_TOLD_MAX)
+		say("stopped after %d errors", JOBS_TOLD_MAX);
+	return im->errors > 0 ? -1 : 0;
+}
+
+/* Returns 0, or -1 after printing an error. */
+static int read_lines(struct import *im, const char *path)
+{
+	struct crontab tab = { .system = is_system(im->cli, path),
+			       .seed = crontab_hash(CRONTAB_HASH_START, im->cli->on ? im->cli->on : im->host) };
+	struct problem p = { 0 };
 	char *text = NULL;
 	size_t len;
+	int rc;
 
-	if (saved_read(strcmp(im->file, "-") == 0 ? "/dev/stdin" : im->file, CRONTAB_BYTES_MAX, &text, &len, &p) != 0 ||
-	    zoneinfo_open(&zone, NULL, &p) != 0) {
+	if (saved_read(strcmp(im->file, "-") == 0 ? "/dev/stdin" : im->file, CRONTAB_BYTES_MAX, &text, &len, &p) != 0) {
 		say("%s", p.sentence);
-		free(text);
 		return -1;
 	}
 	tab.rest = text;
-	while (crontab_next(&tab, &line))
-		take_line(im, &line, zone.name);
-	zoneinfo_close(&zone);
+	rc = reserve_jobs(im, text) == 0 ? take_lines(im, &tab) : -1;
 	free(text);
-	if (im->wrong)
+	if (rc != 0)
 		say("nothing was imported");
-	return im->wrong ? -1 : 0;
+	return rc;
 }
 
 int command_schedule_import(struct cli *cli)
 {
-	struct import im = { .cli = cli, .file = cli->operands[0], .owner = getpwuid(getuid()) };
+	struct import im = { .cli = cli, .file = cli->operands[0] };
+	const struct passwd *owner = getpwuid(getuid());
 	struct stat st;
 	int from_stdin = strcmp(im.file, "-") == 0 || (stat(im.file, &st) == 0 && !S_ISREG(st.st_mode)), rc = -1;
 	char path[PATH_MAX] = "";
 
 	if (cli->on && (!cli->on[0] || strlen(cli->on) > DTSS_TAG_LEN_MAX - strlen(DTSS_TAG_ON)))
 		return options_refuse("dtss schedule import", "--on: expected a worker or host name of 1 to 56 bytes");
+	snprintf(im.owner, sizeof im.owner, "%s", owner ? owner->pw_name : "");
+	snprintf(im.home, sizeof im.home, "%s", owner ? owner->pw_dir : "/");
 	im.variables = json_object();
-	im.wanted = json_object();
-	im.numbers = json_object();
-	im.there = json_object();
-	im.elsewhere = json_object();
+	im.repeats = json_object();
 	if (gethostname(im.host, sizeof im.host - 1) < 0)
 		snprintf(im.host, sizeof im.host, "localhost");
 	if (!from_stdin && !realpath(im.file, path))
 		say("%s: %s", im.file, strerror(errno));
 	else if (asprintf(&im.source, "%s:%s", cli->on ? cli->on : im.host,
-			  from_stdin ? (im.owner ? im.owner->pw_name : "-") : path) < 0)
+			  from_stdin ? (owner ? im.owner : "-") : path) < 0)
 		im.source = NULL;
 	else if (read_lines(&im, path) == 0)
 		rc = import_apply(&im);
+	for (size_t i = 0; i < im.count; i++)
+		json_decref(im.jobs[i].schedule);
+	free(im.jobs);
 	free(im.source);
 	json_decref(im.variables);
-	json_decref(im.wanted);
-	json_decref(im.numbers);
-	json_decref(im.there);
-	json_decref(im.elsewhere);
+	json_decref(im.env);
+	json_decref(im.repeats);
 	return rc == 0 ? CLI_OK : CLI_FAILED;
 }

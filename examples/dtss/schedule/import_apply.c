@@ -8,113 +8,152 @@
 #include "dtss/schedule/schedules.h"
 #include "dtss/tasks/view.h"
 
-static int same_members(const json_t *a, const json_t *b, const char *const *names)
-{
-	for (; *names; names++) {
-		const json_t *one = json_object_get(a, *names), *other = json_object_get(b, *names);
+/*
+ * A line is matched with the schedule of an earlier import by its contents, not by its name: names shift when one of
+ * several lines with the same command is removed, and release 0.2 chose other names. Every lookup uses a hash table.
+ */
+#define KEY_MAX 20
 
-		if (!one != !other || (one && !json_equal((json_t *)one, (json_t *)other)))
-			return 0;
-	}
-	return 1;
-}
+struct apply {
+	struct import *im;
+	struct call call;
+	json_t *names;     /* every name that is in use */
+	json_t *unmatched; /* by name: the definitions from this crontab that no line has matched yet */
+	json_t *own;       /* by job key and by command key: a stack of names from this crontab */
+	json_t *others;    /* by job key and by command key: the name and source of a schedule from another crontab */
+	size_t changes;
+};
 
 static const char *const times[] = { "cron", "signal", "tz", NULL };
 
-static int same_command(const json_t *a, const json_t *b)
+static uint64_t hash_members(uint64_t hash, const json_t *object, const char *const *names)
 {
-	static const char *const names[] = { "argv", "tags", "user", NULL };
+	for (; *names; names++) {
+		const json_t *member = json_object_get(object, *names);
+		char *text = member ? json_dumps(member, JSON_ENCODE_ANY | JSON_SORT_KEYS) : NULL;
 
-	return same_members(json_object_get(a, "task"), json_object_get(b, "task"), names);
-}
-
-/* The same command at the same time in the same place. */
-static int does_the_same(const json_t *a, const json_t *b)
-{
-	static const char *const names[] = { "env", "cwd", NULL };
-
-	return same_members(a, b, times) && same_command(a, b) &&
-	       same_members(json_object_get(a, "task"), json_object_get(b, "task"), names);
-}
-
-static const char *source_of(const json_t *schedule)
-{
-	return task_text(json_object_get(json_object_get(schedule, "task"), "labels"), "crontab");
-}
-
-static int take_there(void *ctx, const json_t *schedule)
-{
-	struct import *im = ctx;
-	const char *key;
-	json_t *wanted;
-
-	if (strcmp(source_of(schedule), im->source) == 0)
-		json_object_set_new(im->there, task_text(schedule, "name"), schedule_definition(schedule));
-	else if (source_of(schedule)[0])
-		json_object_foreach (im->wanted, key, wanted)
-			if (same_command(wanted, schedule) &&
-			    !does_the_same(wanted, json_object_get(im->elsewhere, key)))
-				json_object_set_new(im->elsewhere, key, schedule_definition(schedule));
-	return 0;
-}
-
-/* Returns the line that has this name by now, or NULL. */
-static json_t *line_named(const struct import *im, const char *name)
-{
-	const char *key;
-	json_t *line;
-
-	json_object_foreach (im->wanted, key, line)
-		if (strcmp(task_text(line, "name"), name) == 0)
-			return line;
-	return NULL;
-}
-
-/*
- * Lines with the same command are named in their order, so one that comes or goes shifts the names of the others. A line takes
- * the name of the schedule that does its work already, and gives its own to the line that had that.
- */
-static void keep_name(const struct import *im, json_t *line)
-{
-	const char *name;
-	json_t *there, *holder;
-
-	if (does_the_same(line, json_object_get(im->there, task_text(line, "name"))))
-		return;
-	json_object_foreach (im->there, name, there) {
-		if (!does_the_same(line, there))
-			continue;
-		holder = line_named(im, name);
-		if (holder && does_the_same(holder, there))
-			continue;
-		if (holder)
-			json_object_set(holder, "name", json_object_get(line, "name"));
-		json_object_set_new(line, "name", json_string(name));
-		return;
+		hash = crontab_hash(hash, text ? text : "");
+		free(text);
 	}
+	return hash;
 }
 
-/* A line that has changed, and whose name has shifted, takes a schedule of its command that no other line has. */
-static void adopt_name(const struct import *im, json_t *line)
+/* Equal for the same command at the same time in the same place. */
+static const char *job_key(const json_t *schedule, char key[KEY_MAX])
 {
-	const char *name;
-	json_t *there;
+	static const char *const names[] = { "argv", "tags", "user", "env", "cwd", NULL };
+	uint64_t hash = hash_members(CRONTAB_HASH_START, schedule, times);
 
-	if (json_object_get(im->there, task_text(line, "name")))
+	snprintf(key, KEY_MAX, "j%llx",
+		 (unsigned long long)hash_members(hash, json_object_get(schedule, "task"), names));
+	return key;
+}
+
+/* Equal for the same command, host and user. Release 0.2 stored the flags and the final & as part of the command. */
+static const char *command_key(const json_t *schedule, char key[KEY_MAX])
+{
+	static const char *const names[] = { "tags", "user", NULL };
+	const json_t *task = json_object_get(schedule, "task"), *argv = json_object_get(task, "argv");
+	uint64_t hash = hash_members(CRONTAB_HASH_START, task, names);
+	const char *word = "";
+	char *command;
+	int single;
+
+	for (size_t i = 0; json_is_string(json_array_get(argv, i)); i++) {
+		hash = crontab_hash(hash, word);
+		word = json_string_value(json_array_get(argv, i));
+	}
+	word = crontab_command_skip_flags(word, &single);
+	command = strndup(word, crontab_command_foreground(word));
+	snprintf(key, KEY_MAX, "c%llx", (unsigned long long)crontab_hash(hash, command ? command : word));
+	free(command);
+	return key;
+}
+
+static int index_schedule(struct apply *a, const char *key, const char *name, const char *source)
+{
+	if (strcmp(source, a->im->source) != 0)
+		return json_object_set_new(a->others, key, json_pack("{s:s, s:s}", "name", name, "source", source));
+	if (!json_object_get(a->own, key))
+		json_object_set_new(a->own, key, json_array());
+	return json_array_append_new(json_object_get(a->own, key), json_string(name));
+}
+
+static int take_existing(void *ctx, const json_t *schedule)
+{
+	const char *source = task_text(json_object_get(json_object_get(schedule, "task"), "labels"), "crontab");
+	const char *name = task_text(schedule, "name");
+	struct apply *a = ctx;
+	char key[KEY_MAX];
+	int rc = json_object_set_new(a->names, name, json_true());
+
+	if (rc == 0 && source[0])
+		rc = index_schedule(a, job_key(schedule, key), name, source);
+	if (rc == 0 && source[0])
+		rc = index_schedule(a, command_key(schedule, key), name, source);
+	if (rc == 0 && strcmp(source, a->im->source) == 0)
+		rc = json_object_set_new(a->unmatched, name, schedule_definition(schedule));
+	if (rc != 0)
+		say("out of memory");
+	return rc;
+}
+
+typedef const char *key_function(const json_t *schedule, char key[KEY_MAX]);
+
+/* Matches the job with the schedule of this name, provided that their keys are equal. key_of may be NULL. */
+static void match(struct apply *a, struct import_job *job, const char *name, key_function *key_of)
+{
+	json_t *existing = job->existing ? NULL : json_object_get(a->unmatched, name);
+	char one[KEY_MAX], other[KEY_MAX];
+
+	if (!existing || (key_of && strcmp(key_of(job->schedule, one), key_of(existing, other)) != 0))
 		return;
-	json_object_foreach (im->there, name, there) {
-		if (same_command(line, there) && !line_named(im, name)) {
-			json_object_set_new(line, "name", json_string(name));
-			return;
+	job->existing = json_incref(existing);
+	json_object_del(a->unmatched, name);
+}
+
+/* Among schedules with equal keys, a job prefers the one that has its name. */
+static void match_all(struct apply *a, key_function *key_of)
+{
+	struct import_job *end = a->im->jobs + a->im->count;
+	char key[KEY_MAX];
+
+	for (struct import_job *job = a->im->jobs; job < end; job++) {
+		match(a, job, task_text(job->schedule, "name"), key_of);
+		match(a, job, job->old_name, key_of);
+	}
+	for (struct import_job *job = a->im->jobs; key_of && job < end; job++) {
+		json_t *stack = job->existing ? NULL : json_object_get(a->own, key_of(job->schedule, key));
+
+		for (size_t size = json_array_size(stack); size > 0 && !job->existing; size--) {
+			match(a, job, json_string_value(json_array_get(stack, size - 1)), NULL);
+			json_array_remove(stack, size - 1);
 		}
 	}
+}
+
+/* A new schedule must not replace another one whose name happens to be the same. */
+static void choose_name(struct apply *a, const struct import_job *job)
+{
+	char name[IMPORT_NAME_MAX];
+	uint64_t hash = CRONTAB_HASH_START + job->line;
+
+	snprintf(name, sizeof name, "%s", task_text(job->schedule, "name"));
+	while (json_object_get(a->names, name)) {
+		hash = crontab_hash(hash, name);
+		snprintf(strrchr(name, '-'), sizeof "-123456", "-%06x", (unsigned)(hash >> 40));
+	}
+	json_object_set_new(job->schedule, "name", json_string(name));
+	json_object_set_new(a->names, name, json_true());
 }
 
 /* A crontab has no words for these, so what an edit has made of them stays. */
 static void keep_edits(json_t *whole, const json_t *there)
 {
 	json_object_set(whole, "missed", json_object_get(there, "missed"));
-	json_object_set(whole, "overlap", json_object_get(there, "overlap"));
+	json_object_set(whole, "name", json_object_get(there, "name"));
+	if (strcmp(task_text(whole, "overlap"), "skip") != 0) /* The line has no -s. */
+		json_object_set(whole, "overlap", json_object_get(there, "overlap"));
 	json_object_set(json_object_get(whole, "task"), "labels",
 			json_object_get(json_object_get(there, "task"), "labels"));
 }
@@ -133,65 +172,66 @@ static json_t *merged(const json_t *line, const json_t *there)
 	return whole;
 }
 
-/* other is a schedule of another crontab with the same command, or NULL. */
-static int put_line(struct import *im, struct call *call, json_t *line, long long number, const json_t *other)
+/* Returns 1 if a schedule from another crontab already runs this job. */
+static int is_duplicate(const struct apply *a, const struct import_job *job)
 {
-	const char *name = task_text(line, "name");
-	const json_t *there = json_object_get(im->there, name);
-	const char *unchanged = im->cli->terminal ? "unchanged" : "as it was"; /* Scripts match the second form. */
+	char key[KEY_MAX];
+	const json_t *other = json_object_get(a->others, job_key(job->schedule, key));
+
+	if (other) {
+		printf("%zu\tleft out\t%s already runs this job (imported from %s)\n", job->line,
+		       task_text(other, "name"), task_text(other, "source"));
+		return 1;
+	}
+	other = json_object_get(a->others, command_key(job->schedule, key));
+	if (other)
+		say("line %zu: schedule %s (from %s) runs the same command; "
+		    "if this line replaces it, remove it with dtss schedule rm",
+		    job->line, task_text(other, "name"), task_text(other, "source"));
+	return 0;
+}
+
+static int put_job(struct apply *a, const struct import_job *job)
+{
+	struct cli *cli = a->im->cli;
+	const char *unchanged = cli->terminal ? "unchanged" : "as it was"; /* Scripts match the second form. */
 	char words[SENTENCE_MAX];
 	json_t *whole;
 	int rc, same;
 
-	if (!there && other && does_the_same(line, other)) {
-		printf("%lld\tleft out\t%s already runs this job (imported from %s)\n", number,
-		       task_text(other, "name"), source_of(other));
+	if (!job->existing && is_duplicate(a, job))
 		return 0;
+	if (!job->existing)
+		choose_name(a, job);
+	whole = job->existing ? merged(job->schedule, job->existing) : json_incref(job->schedule);
+	same = json_equal(whole, job->existing);
+	rc = same || cli->dry_run ? 0 : schedule_put(cli, &a->call, whole, 0);
+	if (rc == 0) {
+		a->changes += !same;
+		schedule_words(job->schedule, words, sizeof words);
+		printf("%zu\t%s\t%s\t%s\n", job->line,
+		       same          ? unchanged :
+		       job->existing ? "changed" :
+				       "added",
+		       task_text(whole, "name"), words);
 	}
-	if (!there && other)
-		say("line %lld: schedule %s (from %s) runs the same command; "
-		    "if this line replaces it, remove it with dtss schedule rm",
-		    number, task_text(other, "name"), source_of(other));
-	whole = there ? merged(line, there) : json_incref(line);
-	same = json_equal(whole, there);
-	rc = same || im->cli->dry_run ? 0 : schedule_put(im->cli, call, whole, 0);
 	json_decref(whole);
-	if (rc != 0)
-		return -1;
-	im->taken += !same;
-	schedule_words(line, words, sizeof words);
-	printf("%lld\t%s\t%s\t%s\n", number, same ? unchanged : there ? "changed" : "added", name, words);
-	json_object_del(im->there, name); /* What stays there has gone from the file. */
-	return 0;
+	return rc;
 }
 
-static int put_all(struct import *im, struct call *call)
+static int remove_gone(struct apply *a)
 {
-	const char *key;
-	json_t *line;
-
-	json_object_foreach (im->wanted, key, line)
-		keep_name(im, line);
-	json_object_foreach (im->wanted, key, line)
-		adopt_name(im, line);
-	json_object_foreach (im->wanted, key, line)
-		if (put_line(im, call, line, task_number(im->numbers, key), json_object_get(im->elsewhere, key)) != 0)
-			return -1;
-	return 0;
-}
-
-static int remove_gone(struct import *im, struct call *call)
-{
+	const struct import *im = a->im;
 	const char *name;
 	json_t *schedule;
-	size_t gone = json_object_size(im->there);
+	size_t gone = json_object_size(a->unmatched);
 
-	json_object_foreach (im->cli->prune ? im->there : NULL, name, schedule) {
+	json_object_foreach (im->cli->prune ? a->unmatched : NULL, name, schedule) {
 		char *path;
 		int rc;
 
 		path = schedule_path(name, "/remove");
-		rc = !path ? -1 : im->cli->dry_run ? 0 : call_persist(im->cli, call, "POST", path, NULL);
+		rc = !path ? -1 : im->cli->dry_run ? 0 : call_persist(im->cli, &a->call, "POST", path, NULL);
 		free(path);
 		if (rc != 0)
 			return -1;
@@ -205,17 +245,31 @@ static int remove_gone(struct import *im, struct call *call)
 
 int import_apply(struct import *im)
 {
-	struct call call = { 0 };
-	int rc = schedules_each(im->cli, take_there, im);
+	struct apply a = { .im = im,
+			   .names = json_object(),
+			   .unmatched = json_object(),
+			   .own = json_object(),
+			   .others = json_object() };
+	int rc = schedules_each(im->cli, take_existing, &a);
 
+	match_all(&a, job_key);
+	match_all(&a, command_key);
+	match_all(&a, NULL); /* The command or the tags were changed with dtss schedule edit. */
+	for (size_t i = 0; i < im->count; i++) {
+		if (rc == 0)
+			rc = put_job(&a, &im->jobs[i]);
+		json_decref(im->jobs[i].existing);
+	}
 	if (rc == 0)
-		rc = put_all(im, &call);
-	if (rc == 0)
-		rc = remove_gone(im, &call);
+		rc = remove_gone(&a);
 	if (rc == 0 && im->cli->dry_run)
 		say("dry run: nothing was changed");
-	else if (rc == 0 && im->taken > 0) /* else each of them runs twice, and nobody knows why */
+	else if (rc == 0 && a.changes > 0)
 		say("cron still runs these jobs too; remove them from the crontab so that they do not run twice");
-	call_fini(&call);
+	call_fini(&a.call);
+	json_decref(a.names);
+	json_decref(a.unmatched);
+	json_decref(a.own);
+	json_decref(a.others);
 	return rc;
 }

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
+#include <stdlib.h>
 #include <string.h>
 #include "dtss/schedule/crontab.h"
+#include "dtss/schedule/crontab_command.h"
 
 Suite *suite_unit_cli_crontab(void);
 
@@ -36,6 +38,11 @@ static const struct {
 	  1,
 	  { .kind = CRONTAB_WRONG, .reason = "expected a user name and a command after the time fields" } },
 	{ "0 25 * * * x", 0, { .kind = CRONTAB_WRONG, .reason = "the hour must be 0 to 23" } },
+	{ "@every 5m poll", 0, { .kind = CRONTAB_JOB, .when = "@every 5m", .command = "poll" } },
+	{ "@Daily x", 0, { .kind = CRONTAB_JOB, .when = "@daily", .command = "x" } },
+	{ "5~5 3 * jan~Jan * x", 0, { .kind = CRONTAB_JOB, .when = "5 3 * 1 *", .command = "x" } },
+	{ "0 0 31 2 * x", 0, { .kind = CRONTAB_DISABLED, .when = "0 0 31 2 *" } },
+	{ "0 0 * * * 7z a x", 0, { .kind = CRONTAB_JOB, .when = "0 0 * * *", .command = "7z a x" } },
 	{ "hello", 0, { .kind = CRONTAB_WRONG, .reason = "expected five time fields and a command" } },
 };
 
@@ -86,6 +93,53 @@ START_TEST(a_file_may_come_from_another_system)
 }
 END_TEST
 
+START_TEST(a_random_range_takes_every_value_within_its_bounds)
+{
+	uint64_t seen = 0;
+
+	for (uint64_t seed = 0; seed < 300; seed++) {
+		char text[] = "10~20 3 * * * x";
+		struct crontab tab = { .rest = text, .seed = crontab_hash(seed, "host") };
+		struct crontab_line line;
+
+		ck_assert_int_eq(crontab_next(&tab, &line), 1);
+		seen |= UINT64_C(1) << strtol(line.when, NULL, 10);
+	}
+	ck_assert_uint_eq(seen, UINT64_C(0x7FF) << 10);
+}
+END_TEST
+
+static const struct {
+	const char *command, *program, *privileged;
+	int background;
+} commands[] = {
+	{ "cd /srv && ./backup.sh --all >log 2>&1", "backup.sh", NULL, 0 },
+	{ "test -x /usr/sbin/anacron || { cd / && run-parts /etc/cron.daily; }", "run-parts", NULL, 0 },
+	{ "[ -x /bin/a ] && LANG=C nice -n 19 ionice -c3 timeout 1h /bin/a", "a", NULL, 0 },
+	{ "flock -w 5 /tmp/lock -c 'sleep 3; sync.sh'", "sync.sh", NULL, 0 },
+	{ "cd $(dirname /a/b) && /usr/bin/python3 -u report.py", "report.py", NULL, 0 },
+	{ "python3 -c 'print(1 & 2)'", "python3", NULL, 0 },
+	{ "sudo -u postgres pg_dump db", "pg_dump", "sudo", 0 },
+	{ "bash -lc 'cd /x; /usr/bin/sudo make'", "make", "sudo", 0 },
+	{ "echo $(doas id)", "echo", "doas", 0 },
+	{ "ssh host sudo reboot", "ssh", NULL, 0 },
+	{ "curl 'http://h/?a=1&b=2' # & sudo", "curl", NULL, 0 },
+	{ "(serve &) >/dev/null", "serve", NULL, 1 },
+	{ "one & two & wait", "one", NULL, 0 },
+	{ "$JOB", "job", NULL, 0 },
+};
+
+START_TEST(the_real_program_and_its_hazards_are_found)
+{
+	struct crontab_command facts;
+
+	crontab_command_inspect(commands[_i].command, &facts);
+	ck_assert_str_eq(facts.program, commands[_i].program);
+	same(facts.privileged, commands[_i].privileged);
+	ck_assert_int_eq(facts.background, commands[_i].background);
+}
+END_TEST
+
 Suite *suite_unit_cli_crontab(void)
 {
 	Suite *suite = suite_create("unit/cli_crontab");
@@ -93,6 +147,8 @@ Suite *suite_unit_cli_crontab(void)
 
 	tcase_add_loop_test(tcase, lines_are_read_as_cron_reads_them, 0, sizeof lines / sizeof lines[0]);
 	tcase_add_test(tcase, a_file_may_come_from_another_system);
+	tcase_add_test(tcase, a_random_range_takes_every_value_within_its_bounds);
+	tcase_add_loop_test(tcase, the_real_program_and_its_hazards_are_found, 0, sizeof commands / sizeof commands[0]);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }

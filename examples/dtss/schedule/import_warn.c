@@ -1,0 +1,94 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss/schedule/import.h"
+
+#include <limits.h>
+#include <pwd.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define USER_LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-."
+#define USER_LEN_MAX 32
+
+static int is_program(const struct import *im, const char *word)
+{
+	static const char *const builtins[] = { ".",    "cd",    "command", "eval",  "exec", "export", "for",
+						"if",   "set",   "source",  "time",  "trap", "ulimit", "umask",
+						"case", "unset", "until",   "while", "echo", "test" };
+	const char *dirs = import_variable(im, "PATH", "/usr/bin:/bin");
+	char path[PATH_MAX];
+
+	for (size_t i = 0; i < sizeof builtins / sizeof builtins[0]; i++)
+		if (strcmp(word, builtins[i]) == 0)
+			return 1;
+	for (size_t len; *dirs; dirs += len + (dirs[len] == ':')) {
+		len = strcspn(dirs, ":");
+		snprintf(path, sizeof path, "%.*s/%s", (int)len, dirs, word);
+		if (access(path, X_OK) == 0)
+			return 1;
+	}
+	return 0;
+}
+
+/* The user may exist only on another host, so a word that is no program counts too if a command seems to follow it. */
+static void warn_user_column(const struct import *im, const struct crontab_line *line, const char *command)
+{
+	size_t len = strspn(command, USER_LETTERS), gap = strspn(command + len, " \t");
+	const char *next = command + len + gap;
+	int has_tab = memchr(command + len, '\t', gap) != NULL, is_user;
+	char word[USER_LEN_MAX + 1];
+
+	if (len == 0 || len > USER_LEN_MAX || gap == 0 || strchr("-;&|<>", next[0]))
+		return;
+	snprintf(word, sizeof word, "%.*s", (int)len, command);
+	is_user = strcmp(word, "root") == 0 || getpwnam(word);
+	if (is_user ? has_tab || strcmp(word, "root") == 0 || !is_program(im, word) :
+		      (has_tab || next[0] == '/' || strncmp(next, "cd ", 3) == 0) && !is_program(im, word))
+		say("line %zu: the command seems to start with a user name (%s)%s; "
+		    "use --system for a crontab with a user column",
+		    line->number, word, is_user ? "" : " or with a program that is not in the crontab's PATH");
+}
+
+static int shell_redirects_both(const struct import *im)
+{
+	const char *shell = import_variable(im, "SHELL", "/bin/sh");
+	char path[PATH_MAX];
+
+	if (!im->cli->on && realpath(shell, path))
+		shell = path;
+	return strstr(shell, "bash") || strstr(shell, "zsh") || strstr(shell, "busybox");
+}
+
+void import_warn(const struct import *im, const struct crontab_line *line, const char *command,
+		 const struct crontab_command *facts)
+{
+	static const char killed[] = "all processes of a task are killed when its command exits";
+	size_t number = line->number, len = strcspn(command, " \t");
+	char expression[32];
+
+	snprintf(expression, sizeof expression, "* * * * %.*s", len < 16 ? (int)len : 16, command);
+	if (!line->user && command[len] && dtss_cron_parse(&(struct dtss_cron){ 0 }, expression, NULL) == 0)
+		say("line %zu: \"%s\" looks like a sixth time field, but a crontab has five, so it runs as the command",
+		    number, expression + strlen("* * * * "));
+	else if (!line->user)
+		warn_user_column(im, line, command);
+	else if (!im->cli->on && !getpwnam(line->user))
+		say("line %zu: this host has no user \"%.64s\"; with --system, a user name precedes each command",
+		    number, line->user);
+	if (facts->background)
+		say("line %zu: the command starts a background process with &, but %s; "
+		    "remove the &, or add wait after it",
+		    number, killed);
+	if (facts->redirects_both && !shell_redirects_both(im))
+		say("line %zu: in a POSIX shell, &> starts a background process, but %s; "
+		    "write >FILE 2>&1, or set SHELL=/bin/bash",
+		    number, killed);
+	if (facts->detaches)
+		say("line %zu: %s may start a background process, but %s; run the program in the foreground", number,
+		    facts->detaches, killed);
+	if (facts->privileged)
+		say("line %zu: %s may fail, because tasks run with no-new-privileges (set-user-ID programs gain no "
+		    "rights); to run the job as another user, import it with --system and a user column",
+		    number, facts->privileged);
+}

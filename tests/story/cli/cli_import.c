@@ -1,0 +1,191 @@
+/* SPDX-License-Identifier: MIT */
+#include <check.h>
+#include <dtss.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include "support/cli.h"
+
+Suite *suite_story_cli_import(void);
+
+static struct cluster c;
+static struct cli_run run;
+
+static void open_all(void)
+{
+	cluster_open(&c, NULL);
+}
+
+static void close_all(void)
+{
+	cli_free(&run);
+	cluster_close(&c);
+}
+
+static void import(const char *crontab, const char *options)
+{
+	char script[1000];
+
+	snprintf(script, sizeof script, "cat >tab <<'END'\n%s\nEND\ndtss schedule import %s tab", crontab, options);
+	cli_shell(&c, &run, script);
+}
+
+static void assert_has(const char *text, const char *wanted)
+{
+	ck_assert_msg(strstr(text, wanted), "no \"%s\" in:\n%s%s", wanted, run.out, run.err);
+}
+
+START_TEST(a_line_that_would_change_its_meaning_is_reported)
+{
+	static const struct {
+		const char *line, *options, *message;
+		int status;
+	} lines[] = {
+		{ "0 0 3 * * * true", "", "tab:1: \"*\" looks like another time field", 1 },
+		{ "0 30 14 * * MON-FRI root true", "--system", "\"MON-FRI\" looks like another time field", 1 },
+		{ "0 3 * * * 2027 true", "", "\"2027\" looks like another time field", 1 },
+		{ "@every 1h 30m true", "", "\"30m\" looks like another time field", 1 },
+		{ "0 0 3 * * Fri true", "", "\"Fri\" looks like a sixth time field", 0 },
+		{ "0 3 * * * -x true", "", "only the flags -n, -q and -s", 1 },
+		{ "20~10 3 * * * true", "", "invalid random range \"20~10\"", 1 },
+		{ "0 3 * * *\troot\ttrue", "", "start with a user name (root)", 0 },
+		{ "@daily nobody true", "", "start with a user name (nobody)", 0 },
+		{ "@daily deploy-9 /bin/true", "", "start with a user name (deploy-9)", 0 },
+		{ "@daily /bin/echo hi", "--system", "expected a user name and a command", 1 },
+		{ "@daily cd / && true", "--system", "no user \"cd\"", 0 },
+		{ "@daily true & true", "", "starts a background process with &", 0 },
+		{ "@daily true &>log", "--on web1", "&> starts a background process", 0 },
+		{ "@reboot screen -dm true", "", "screen may start a background process", 0 },
+		{ "@daily cd / && sudo true", "", "sudo may fail, because tasks run with no-new-privileges", 0 },
+		{ "RANDOM_DELAY=soon", "", "RANDOM_DELAY must be", 1 },
+		{ "cron_tz=Asia/Tokyo", "", "did you mean CRON_TZ?", 0 },
+	};
+	char options[64];
+
+	for (size_t i = 0; i < sizeof lines / sizeof lines[0]; i++) {
+		snprintf(options, sizeof options, "--dry-run %s", lines[i].options);
+		import(lines[i].line, options);
+		assert_has(run.err, lines[i].message);
+		ck_assert_int_eq(run.status, lines[i].status);
+	}
+	import("SHELL=/bin/bash\n@daily\tcat\t/etc/hosts &>log\n@daily cd /; true >&2 && echo 'a & sudo'", "--dry-run");
+	ck_assert_str_eq(run.err, "dtss: dry run: nothing was changed\n");
+}
+END_TEST
+
+START_TEST(flags_and_a_final_ampersand_keep_their_meaning)
+{
+	cluster_agent(&c, CLUSTER_SAME, "one", NULL);
+	import("0 0 29 2 * -n -s sh -c 'sleep 0.1; echo complete; exit 3' &", "");
+	assert_has(run.err, "the final & is dropped");
+	cli_shell(&c, &run,
+		  "dtss wait $(dtss schedule fire $(dtss schedule ls | cut -f 1)); echo $?; dtss logs 1; "
+		  "dtss schedule ls --json | grep -c '\"overlap\":\"skip\"'");
+	ck_assert_str_eq(run.out, "1\ncomplete\n1\n");
+}
+END_TEST
+
+START_TEST(extensions_are_imported_and_stay_the_same)
+{
+	static const char tab[] = "10~20 3 * * * cd / && ./a.sh\n@every 5m b\n0 0 31 2 * c\n~/15 ~ * * * d";
+
+	import(tab, "");
+	assert_has(run.out, "1\tadded\ta.sh-");
+	assert_has(run.out, "2\tadded\tb-");
+	assert_has(run.out, "3\tleft out\tthe line is disabled");
+	import(tab, "");
+	ck_assert_int_eq(cli_count(run.out, "\tas it was\t"), 3);
+}
+END_TEST
+
+static void add_old(const char *name, const char *command, const char *source)
+{
+	json_t *schedule = json_pack("{s:s, s:s, s:{s:[sss], s:[s], s:{s:s}}}", "name", name, "cron", "@daily", "task",
+				     "argv", "/bin/sh", "-c", command, "tags", DTSS_TAG_ON "web1", "labels", "crontab",
+				     source);
+	char *body = json_dumps(schedule, 0);
+	long status;
+
+	json_decref(cluster_call(&c, "POST", "/api/v2/schedules", body, &status));
+	ck_assert_int_lt(status, 300);
+	json_decref(schedule);
+	free(body);
+}
+
+START_TEST(schedules_of_release_0_2_are_recognized)
+{
+	char *dir = realpath(c.dir, NULL), source[256];
+
+	snprintf(source, sizeof source, "web1:%s/tab", dir);
+	free(dir);
+	add_old("cd-1c6233", "cd /srv && ./backup", source);
+	add_old("job-77ab01", "-n ./report &", source);
+	import("@daily cd /srv && ./backup\n@daily -n ./report &", "--on web1");
+	cli_shell(&c, &run, "dtss schedule ls | cut -f 1; dtss schedule ls --json | grep -c '\"./report\"'");
+	ck_assert_str_eq(run.out, "cd-1c6233\njob-77ab01\n1\n");
+}
+END_TEST
+
+START_TEST(an_edited_schedule_of_release_0_2_is_recognized_by_its_name)
+{
+	char *dir = realpath(c.dir, NULL), source[256], parts[300], name[16];
+	uint64_t hash = UINT64_C(0xcbf29ce484222325);
+	int len;
+
+	snprintf(source, sizeof source, "web1:%s/tab", dir);
+	free(dir);
+	/* Release 0.2 hashed the source, the user, the command and the input, each with its NUL. */
+	len = snprintf(parts, sizeof parts, "%s%c%ccd / && x%c", source, 0, 0, 0);
+	for (int i = 0; i <= len; i++)
+		hash = (hash ^ (unsigned char)parts[i]) * UINT64_C(0x100000001b3);
+	snprintf(name, sizeof name, "cd-%06x", (unsigned)(hash >> 40));
+	add_old(name, "edited", source);
+	import("@daily cd / && x", "--on web1");
+	assert_has(run.out, "1\tchanged\tcd-");
+}
+END_TEST
+
+START_TEST(identical_lines_get_a_schedule_each)
+{
+	cli_shell(&c, &run,
+		  "yes '@daily true' | head -n 50 >tab; dtss schedule import tab | grep -c added; sed -i 1,10d tab; "
+		  "dtss schedule import --prune tab | grep -c 'as it was'; dtss schedule ls | wc -l");
+	ck_assert_str_eq(run.out, "50\n40\n40\n");
+}
+END_TEST
+
+START_TEST(the_local_zone_is_identified_or_requested)
+{
+	cli_shell(&c, &run,
+		  "echo '30 2 * * * true' >tab; cp /usr/share/zoneinfo/Asia/Tokyo zone; export TZ=$PWD/zone; "
+		  "dtss schedule import tab; TZ=JST-9 dtss schedule import tab; dtss schedule ls | cut -f 3");
+	assert_has(run.out, "02:30, Asia/Tokyo\n");
+	assert_has(run.out, "T17:30:00.000Z\n");
+	assert_has(run.out, "02:30, JST-9\n");
+	cli_shell(&c, &run, "TZ=$PWD/zone TZDIR=/nonexistent dtss schedule import tab");
+	assert_has(run.err, "specify --tz ZONE");
+	ck_assert_int_eq(run.status, 1);
+	cli_shell(&c, &run, "TZ=Nowhere dtss schedule import --tz Europe/Berlin tab");
+	assert_has(run.out, "02:30, Europe/Berlin\n");
+	cli_shell(&c, &run, "export TZ=UTC0; dtss schedule add s --every 1h -- true && dtss submit --at 16:30 -- true");
+	ck_assert_str_eq(run.out, "s\n1\n");
+}
+END_TEST
+
+Suite *suite_story_cli_import(void)
+{
+	Suite *suite = suite_create("story/cli_import");
+	TCase *tcase = tcase_create("all");
+
+	tcase_set_timeout(tcase, 120);
+	tcase_add_checked_fixture(tcase, open_all, close_all);
+	tcase_add_test(tcase, a_line_that_would_change_its_meaning_is_reported);
+	tcase_add_test(tcase, flags_and_a_final_ampersand_keep_their_meaning);
+	tcase_add_test(tcase, extensions_are_imported_and_stay_the_same);
+	tcase_add_test(tcase, schedules_of_release_0_2_are_recognized);
+	tcase_add_test(tcase, an_edited_schedule_of_release_0_2_is_recognized_by_its_name);
+	tcase_add_test(tcase, identical_lines_get_a_schedule_each);
+	tcase_add_test(tcase, the_local_zone_is_identified_or_requested);
+	suite_add_tcase(suite, tcase);
+	return suite;
+}
