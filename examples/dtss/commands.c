@@ -199,6 +199,7 @@ static const struct {
 	{ { "to", "TIME", "end of the period, exclusive (default: now)" }, "schedule.backfill" },
 	{ { "dry-run", NULL, "print what would be done, but change nothing" }, "schedule.backfill schedule.import" },
 	{ { "key", "KEY", "idempotency key: a signal sent again with the same KEY is ignored" }, "signal" },
+	{ { "tz", "ZONE", "time zone of the jobs that have no CRON_TZ (default: local)" }, "schedule.import" },
 	{ { "prune", NULL, "remove the schedules of jobs that are no longer in the file" }, "schedule.import" },
 	{ { "system", NULL, "expect a user name before each command, as in /etc/crontab" }, "schedule.import" },
 	{ { "on", "WORKER", "run the jobs on this worker or host (default: this machine)" }, "schedule.import" },

@@ -118,7 +118,7 @@ const char *option_set(void *ctx, const char *name, const char *value)
 
 		return columns_parse(sort ? &cli->sort : &cli->columns, value, sort, cli->problem.sentence);
 	}
-	if (cli->command && (cli->command->run == command_cron || strcmp(name, "from") == 0))
+	if (cli->command && (cli->command->run == command_cron || strcmp(name, "from") == 0 || strcmp(name, "tz") == 0))
 		return cron_set(cli, name, value);
 	if (cli->command && cli->command->run == command_up)
 		return up_set(cli, name, value);

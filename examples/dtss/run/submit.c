@@ -55,34 +55,37 @@ static void take_outcome(const struct cli *cli, const struct jobs *jobs, size_t 
 		print_submitted(cli, outcome);
 		progress->taken++;
 	} else {
-		take_refusal(outcome, json_integer_value(json_array_get(jobs->lines, i)), progress);
+		take_refusal(outcome, (json_int_t)jobs_line(jobs, i), progress);
 	}
 	json_decref(outcome);
 }
 
 /* Tasks from i on, as lines of JSON; gives the first that is not among them, or 0: out of memory. */
-static size_t slice(const json_t *tasks, size_t i, char **ret_body)
+static size_t slice(const struct jobs *jobs, size_t i, char **ret_body)
 {
 	size_t len = 0, first = i;
 	FILE *out = open_memstream(ret_body, &len);
 
-	while (out && i < json_array_size(tasks) && i - first < SLICE_TASKS_MAX && ftello(out) < SLICE_BYTES_MAX) {
-		if (json_dumpf(json_array_get(tasks, i++), out, JSON_COMPACT) != 0 || fputc('\n', out) == EOF)
+	while (out && i < jobs->count && i - first < SLICE_TASKS_MAX && ftello(out) < SLICE_BYTES_MAX) {
+		json_t *task = jobs_task(jobs, i++);
+
+		if (json_dumpf(task, out, JSON_COMPACT) != 0 || fputc('\n', out) == EOF)
 			first = i = SIZE_MAX;
+		json_decref(task);
 	}
 	return out && fclose(out) == 0 && i != SIZE_MAX ? i : 0;
 }
 
 static int submit_each(struct cli *cli, struct call *call, const struct jobs *jobs, struct progress *progress)
 {
-	size_t count = json_array_size(jobs->tasks), next = 0;
+	size_t count = jobs->count, next = 0;
 
 	while (next < count && !progress->full) {
 		size_t i = next;
 		char *body = NULL, *rest, *line;
 		int rc = -1;
 
-		next = slice(jobs->tasks, i, &body);
+		next = slice(jobs, i, &body);
 		if (next == 0)
 			say("out of memory");
 		else
@@ -150,7 +153,7 @@ static int submit_jobs(struct cli *cli, struct call *call, char *text, size_t le
 	const char *given = json_string_value(json_object_get(cli->task, "key"));
 	struct progress progress = { 0 };
 	char key[DTSS_NAME_LEN_MAX + 1];
-	struct jobs jobs = { NULL, NULL };
+	struct jobs jobs = { 0 };
 	size_t count;
 	int rc;
 
@@ -162,7 +165,7 @@ static int submit_jobs(struct cli *cli, struct call *call, char *text, size_t le
 	rc = cli->lines && (caller_place(cli) != 0 || caller_env(cli) != 0) ? -1 : 0;
 	if (rc == 0)
 		rc = jobs_read(cli, &jobs, text, len);
-	count = json_array_size(jobs.tasks);
+	count = jobs.count;
 	if (rc == 0 && (rc = jobs_give_keys(&jobs, key)) == 0) {
 		parting_words(
 			"to resume, submit the same file with --key %s; tasks that were accepted are not duplicated",
@@ -264,7 +267,7 @@ static json_t *task_for(const struct cli *cli, const char *worker)
 /* Those that are there now, taken whole or not at all. */
 static int submit_on_each(struct cli *cli, struct call *call)
 {
-	struct jobs jobs = { json_array(), NULL };
+	struct jobs jobs = { .tasks = json_array() };
 	struct progress progress = { 0 };
 	json_t *worker, *task;
 	char *body = NULL;
