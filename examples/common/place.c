@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include "common/limits.h"
+#include "common/statx.h"
 
 /*
  *	boot = kernel's boot, device, inode      a container has its host's boot and devices

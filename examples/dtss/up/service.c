@@ -12,6 +12,7 @@
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
+#include "common/descriptors.h"
 #include "dtss/cli.h"
 
 void service_init(struct service *s, const char *dir, const char *program)
@@ -93,7 +94,8 @@ static int service_open_files(const struct service *s)
 	log = open(s->log, O_WRONLY | O_CREAT | O_APPEND | O_NOFOLLOW, 0600);
 	if (log < 0 || dup2(log, 2) < 0 || null < 0 || dup2(null, 0) < 0 || run < 0 || dup2(run, 1) < 0)
 		return -1;
-	closefrom(3); /* before the lock, which would go with the first descriptor of that file */
+	descriptors_close(3,
+			  DESCRIPTOR_LAST); /* before the lock, which would go with the first descriptor of that file */
 	return fcntl(1, F_SETLK, &whole) < 0 ? -1 : 0;
 }
 

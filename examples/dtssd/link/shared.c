@@ -10,6 +10,7 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
+#include "common/descriptors.h"
 #include "common/log.h"
 #include "common/problem.h"
 #include "common/unix_path.h"
@@ -26,7 +27,7 @@ int shared_begin(struct shared *s)
 	pid_t pid;
 
 	*s = (struct shared){ .mark = -1 };
-	(void)close_range(3, ~0U, 0); /* those of the program that began it */
+	descriptors_close(3, DESCRIPTOR_LAST); /* those of the program that began it */
 	if (pipe2(fds, O_CLOEXEC) != 0 || (pid = fork()) < 0) {
 		log_line(LOG_ERROR, "%s", strerror(errno));
 		return EXIT_FAILURE;
