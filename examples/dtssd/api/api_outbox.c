@@ -1,32 +1,186 @@
 /* SPDX-License-Identifier: MIT */
+#include "dtssd/api/api_outbox.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
 #include "dtssd/store/outbox.h"
 #include "dtssd/store/outbox_table.h"
-#include "dtssd/server.h"
 
 struct outbox_made {
-	const char *sql;
+	const char *sql, *read_only_sql, *prune_sql;
 };
 static const struct json_field made_fields[] = {
 	{ .name = "sql",
 	  .kind = &kind_text,
 	  JSON_AT(struct outbox_made, sql),
 	  .flags = JSON_REQUIRED,
-	  .about = "SQL that creates the outbox table in the application's database" },
+	  .about = "SQL that creates a write-back outbox table in the application's database" },
+	{ .name = "read_only_sql",
+	  .kind = &kind_text,
+	  JSON_AT(struct outbox_made, read_only_sql),
+	  .flags = JSON_REQUIRED,
+	  .about = "SQL that creates a read-only outbox table instead" },
+	{ .name = "prune_sql",
+	  .kind = &kind_text,
+	  JSON_AT(struct outbox_made, prune_sql),
+	  .flags = JSON_ALWAYS,
+	  .about = "SQL that deletes the processed rows of a read-only outbox; empty if there are none" },
 };
 const struct json_shape api_outbox_made = { JSON_SHAPE("Outbox", made_fields, struct outbox_made), .tolerant = 1 };
+
+struct listed {
+	const char *path, *problem, *processed_ref;
+	struct outbox_status status;
+};
+static const struct json_field listed_fields[] = {
+	{ .name = "path",
+	  .kind = &kind_text,
+	  JSON_AT(struct listed, path),
+	  .flags = JSON_REQUIRED,
+	  .about = "Path of the application's database" },
+	{ .name = "problem",
+	  .kind = &kind_text,
+	  JSON_AT(struct listed, problem),
+	  .flags = JSON_ALWAYS,
+	  .about = "Why rows are waiting; empty if nothing is wrong" },
+	{ .name = "processed_ref",
+	  .kind = &kind_text,
+	  JSON_AT(struct listed, processed_ref),
+	  .flags = JSON_ALWAYS,
+	  .about = "Hexadecimal ref of the row up to which a read-only outbox has been processed; empty if none" },
+};
+static const struct json_shape listed_shape = { JSON_SHAPE("OutboxStatus", listed_fields, struct listed),
+						.tolerant = 1 };
+
+struct page {
+	const struct listed *outboxes;
+	size_t count;
+};
+static const struct json_field page_fields[] = {
+	{ .name = "outboxes",
+	  .kind = &kind_objects,
+	  JSON_MANY(struct page, outboxes, count),
+	  .of = &listed_shape,
+	  .flags = JSON_ALWAYS | JSON_REQUIRED,
+	  .about = "The registered outboxes, oldest first" },
+};
+const struct json_shape api_outbox_page = { JSON_SHAPE("OutboxList", page_fields, struct page), .tolerant = 1 };
+
+struct row {
+	uint64_t task_id;
+	const char *rejected;
+};
+static const struct json_field row_fields[] = {
+	{ .name = "task_id",
+	  .kind = &kind_number,
+	  JSON_AT(struct row, task_id),
+	  .flags = JSON_ALWAYS,
+	  .about = "ID of the row's task; 0 if the row is unknown, still waiting or rejected" },
+	{ .name = "rejected",
+	  .kind = &kind_text,
+	  JSON_AT(struct row, rejected),
+	  .flags = JSON_ALWAYS,
+	  .about = "Why the row was rejected; empty if it was not" },
+};
+const struct json_shape api_outbox_row = { JSON_SHAPE("OutboxRow", row_fields, struct row), .tolerant = 1 };
+
+static int check_store(const struct exchange *x, struct problem *p)
+{
+	if (x->server->outboxes)
+		return 0;
+	return problem_set(p, DTSS_E_UNSUPPORTED,
+			   "outboxes need a SQLite store, but this scheduler uses --store memory");
+}
+
+/*
+ * The last processed row stays in the table. Its random ref proves that the rows before it are the ones that the scheduler has
+ * seen, so the statement deletes nothing in a file that has been replaced in the meantime.
+ */
+static void write_prune_sql(char *sql, size_t cap, const struct outbox_row_name *processed)
+{
+	sql[0] = '\0';
+	if (processed->id != 0)
+		snprintf(
+			sql, cap,
+			"DELETE FROM dtss_outbox WHERE id < (SELECT id FROM dtss_outbox WHERE id = %lld AND " OUTBOX_REF_SQL
+			" = '%s');",
+			(long long)processed->id, processed->ref);
+}
 
 /* The body is the path of an application's SQLite file. */
 void api_outbox(struct exchange *x)
 {
-	const struct outbox_made made = { OUTBOX_SQL };
+	char prune[256];
+	const struct outbox_made made = { OUTBOX_SQL, OUTBOX_READ_ONLY_SQL, prune };
+	struct outbox_status status;
 	struct problem p;
 
-	if (!x->server->outboxes)
-		problem_set(&p, DTSS_E_UNSUPPORTED,
-			    "outboxes need a SQLite store, but this scheduler uses --store memory");
-	else if (outboxes_add(x->server->outboxes, x->body ? x->body : "", &p) == 0) {
-		reply_object(x, MHD_HTTP_OK, &api_outbox_made, &made);
+	if (check_store(x, &p) != 0 || outboxes_add(x->server->outboxes, x->body ? x->body : "", &status, &p) != 0) {
+		reply_problem(x, &p);
 		return;
 	}
-	reply_problem(x, &p);
+	write_prune_sql(prune, sizeof prune, &status.processed);
+	reply_object(x, MHD_HTTP_OK, &api_outbox_made, &made);
+}
+
+static int reply_list(struct exchange *x, const struct outbox_list *list, struct problem *p)
+{
+	struct listed *all = calloc(list->count + 1, sizeof *all);
+	const struct page page = { all, list->count };
+
+	if (!all)
+		return problem_set(p, DTSS_E_NOMEM, "%s", dtss_strerror(DTSS_E_NOMEM));
+	for (size_t i = 0; i < list->count; i++) {
+		outboxes_status(x->server->outboxes, list->paths[i], &all[i].status);
+		all[i].path = list->paths[i];
+		all[i].problem = all[i].status.problem;
+		all[i].processed_ref = all[i].status.processed.id != 0 ? all[i].status.processed.ref : "";
+	}
+	reply_object(x, MHD_HTTP_OK, &api_outbox_page, &page);
+	free(all);
+	return 0;
+}
+
+void api_outboxes_list(struct exchange *x)
+{
+	struct outbox_list list = { .count = 0 };
+	struct problem p;
+
+	if ((x->server->outboxes && outboxes_list(x->server->outboxes, &list, &p) != 0) ||
+	    reply_list(x, &list, &p) != 0)
+		reply_problem(x, &p);
+	outbox_list_clear(&list);
+}
+
+/* The body is the path, and the response lists the remaining outboxes. */
+void api_outbox_remove(struct exchange *x)
+{
+	struct problem p;
+
+	if (check_store(x, &p) != 0 || outboxes_remove(x->server->outboxes, x->body ? x->body : "", &p) != 0)
+		reply_problem(x, &p);
+	else
+		api_outboxes_list(x);
+}
+
+static int check_ref(const char *ref, struct problem *p)
+{
+	size_t len = strspn(ref, "0123456789abcdefABCDEF");
+
+	if (ref[len] == '\0' && len < OUTBOX_REF_CAP)
+		return 0;
+	return problem_set(p, DTSS_E_INVALID, "%s: expected a row's ref as at most 32 hexadecimal digits", ref);
+}
+
+void api_outbox_row_get(struct exchange *x)
+{
+	struct outbox_outcome outcome;
+	struct problem p;
+
+	if (check_store(x, &p) != 0 || check_ref(x->segment, &p) != 0 ||
+	    outboxes_outcome(x->server->outboxes, x->segment, &outcome, &p) != 0)
+		reply_problem(x, &p);
+	else
+		reply_object(x, MHD_HTTP_OK, &api_outbox_row, &(struct row){ outcome.task_id, outcome.error });
 }

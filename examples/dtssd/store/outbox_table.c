@@ -1,57 +1,27 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtssd/store/outbox_table.h"
 
-#include <poll.h>
 #include <sqlite3.h>
 #include <stdio.h>
 #include <string.h>
 #include "common/log.h"
 
-#define BATCH_BYTES (4 << 20) /* A batch ends behind the row that reaches this size. */
-#define ROWS_KEPT 100000      /* So many accepted rows stay, to tell the application their task ids. */
-#define LOCKED_MS 20          /* One locked file holds up the others no longer than this. */
+#define BATCH_BYTES (4 << 20) /* A batch ends after the row that reaches this size. */
+#define SCAN_ROWS 2000 /* A read looks at no more rows than this, because it holds up the application's commits. */
 
-/* SQLite's own handler sleeps ever longer, and would miss the short gaps between a busy application's transactions. */
-static int wait_for_lock(void *ctx, int tries)
+enum column { COLUMN_ID, COLUMN_TASK, COLUMN_PAYLOAD, COLUMN_REF, COLUMN_CREATED };
+
+static int file_failed(struct outbox_table *table)
 {
-	(void)ctx;
-	poll(NULL, 0, 1);
-	return tries < LOCKED_MS;
+	return outbox_file_failed(&table->file, table->file.db);
 }
 
-/* A lock is no trouble, and neither is a table that the application has not made yet. */
-static int complain(struct outbox_table *table)
+static int ledger_failed(struct outbox_table *table)
 {
-	if (!table->complained && sqlite3_errcode(table->db) != SQLITE_BUSY &&
-	    strcmp(sqlite3_errmsg(table->db), "no such table: dtss_outbox") != 0) {
-		log_line(LOG_WARNING, "outbox %s: %s", table->path, sqlite3_errmsg(table->db));
-		table->complained = 1;
-	}
-	return DTSS_E_AGAIN;
-}
+	int rc = outbox_file_failed(&table->file, table->ledger->db);
 
-void outbox_table_close(struct outbox_table *table)
-{
-	sqlite3_close(table->db);
-	table->db = NULL;
-}
-
-static int table_open(struct outbox_table *table)
-{
-	struct stat st = { 0 };
-
-	if (stat(table->path, &st) != 0 || st.st_ino != table->opened.st_ino || st.st_dev != table->opened.st_dev)
-		outbox_table_close(table);
-	if (table->db)
-		return 0;
-	table->opened = st;
-	if (sqlite3_open_v2(table->path, &table->db, SQLITE_OPEN_READWRITE, NULL) == SQLITE_OK) {
-		sqlite3_busy_handler(table->db, wait_for_lock, NULL);
-		return 0;
-	}
-	complain(table);
-	outbox_table_close(table);
-	return DTSS_E_AGAIN;
+	sqlite3_exec(table->ledger->db, "ROLLBACK", NULL, NULL, NULL);
+	return rc;
 }
 
 /* ---- reading ---- */
@@ -72,22 +42,23 @@ static int row_read_task(struct outbox_row *row, int has_payload, struct dtss_ta
 	return rc;
 }
 
-static int row_read(struct outbox_row *row, sqlite3_stmt *select, struct dtss_task_spec *ret_spec)
+static int row_read(struct outbox_row *row, const char *ref, sqlite3_stmt *select, struct dtss_task_spec *ret_spec)
 {
-	const char *text = (const char *)sqlite3_column_text(select, 1);
-	const char *ref = (const char *)sqlite3_column_text(select, 3);
+	const char *text;
 	int rc;
 
-	*row = (struct outbox_row){ .payload = sqlite3_value_dup(sqlite3_column_value(select, 2)) };
-	if (!text || !ref || !row->payload)
+	*row = (struct outbox_row){ .text = sqlite3_value_dup(sqlite3_column_value(select, COLUMN_TASK)),
+				    .payload = sqlite3_value_dup(sqlite3_column_value(select, COLUMN_PAYLOAD)) };
+	text = (const char *)sqlite3_column_text(select, COLUMN_TASK);
+	if (!text || !row->text || !row->payload)
 		return DTSS_E_NOMEM;
-	row->task = json_read_text(&row->reader, text, (size_t)sqlite3_column_bytes(select, 1));
+	row->task = json_read_text(&row->reader, text, (size_t)sqlite3_column_bytes(select, COLUMN_TASK));
 	if (!row->task)
 		return row->reader.problem.code;
 	rc = row_read_task(row, sqlite3_value_type(row->payload) != SQLITE_NULL, ret_spec);
 	if (rc != 0)
 		return rc;
-	snprintf(row->key, sizeof row->key, "outbox-%.32s", ref);
+	snprintf(row->key, sizeof row->key, "outbox-%s", ref);
 	ret_spec->key = ret_spec->key ? ret_spec->key : row->key;
 	ret_spec->payload = sqlite3_value_blob(row->payload);
 	ret_spec->payload_len = (size_t)sqlite3_value_bytes(row->payload);
@@ -98,6 +69,7 @@ static void row_clear(struct outbox_row *row)
 {
 	json_reader_fini(&row->reader);
 	json_decref(row->task);
+	sqlite3_value_free(row->text);
 	sqlite3_value_free(row->payload);
 }
 
@@ -107,52 +79,143 @@ void outbox_batch_clear(struct outbox_batch *batch)
 		row_clear(&batch->rows[--batch->count]);
 }
 
-/* A bad row ends the batch, and is refused when it is the first of the next. */
-static int batch_fill(struct outbox_batch *batch, sqlite3_stmt *select)
+/* Moves the pass beyond a row that has been processed or has to wait. */
+static void pass_over(struct outbox_table *table, const struct outbox_row_name *name, int waits)
 {
-	size_t bytes = 0;
+	table->stall.skipped += (uint64_t)waits;
+	if (table->stall.skipped > 0)
+		table->from = name->id + 1;
+	else
+		table->processed = *name;
+}
 
-	batch->first = sqlite3_column_int64(select, 0);
-	do {
-		struct outbox_row *row = &batch->rows[batch->count];
-		int rc = row_read(row, select, &batch->specs[batch->count]);
+/*
+ * Adds the current row to the batch, or passes over it if the batch is still empty. Returns 1 to continue, 0 if the batch
+ * ends before this row, or an error. A bad row ends the batch, and is rejected when it is the first of the next.
+ */
+static int batch_add(struct outbox_table *table, struct outbox_batch *batch, sqlite3_stmt *select)
+{
+	struct outbox_row_name *name = &batch->names[batch->count];
+	struct outbox_row *row = &batch->rows[batch->count];
+	const char *ref = (const char *)sqlite3_column_text(select, COLUMN_REF);
+	int done, rc;
 
-		if (rc != 0) {
+	if (!ref)
+		return DTSS_E_NOMEM;
+	name->id = sqlite3_column_int64(select, COLUMN_ID);
+	name->created = sqlite3_column_double(select, COLUMN_CREATED);
+	snprintf(name->ref, sizeof name->ref, "%s", ref);
+	if (batch->count > 0 && name->id != name[-1].id + 1)
+		return 0;
+	done = table->read_only ? outbox_ledger_has(table->ledger, &table->account, name) : 0;
+	if (done < 0)
+		return ledger_failed(table);
+	if (!done) {
+		rc = row_read(row, ref, select, &batch->specs[batch->count]);
+		if (rc == 0 ? !outbox_stall_has(&table->stall, batch->specs[batch->count].queue) : batch->count == 0) {
 			batch->problem = row->reader.problem;
-			row_clear(row);
-			return batch->count > 0 ? 0 : rc;
+			batch->count++;
+			return rc == 0 ? 1 : rc;
 		}
-		bytes += (size_t)sqlite3_column_bytes(select, 1) + batch->specs[batch->count++].payload_len;
-	} while (batch->count < OUTBOX_BATCH_ROWS && bytes < BATCH_BYTES && sqlite3_step(select) == SQLITE_ROW &&
-		 sqlite3_column_int64(select, 0) == batch->first + (int64_t)batch->count);
+		row_clear(row);
+	}
+	if (batch->count > 0)
+		return 0;
+	pass_over(table, name, !done);
+	return 1;
+}
+
+static int batch_fill(struct outbox_table *table, struct outbox_batch *batch)
+{
+	static const char write_back[] = "SELECT id, task, payload, " OUTBOX_REF_SQL ", 0 FROM dtss_outbox "
+					 "WHERE id >= ? AND " OUTBOX_WAITS " ORDER BY id";
+	static const char read_only[] = "SELECT id, task, payload, " OUTBOX_REF_SQL ", created FROM dtss_outbox "
+					"WHERE id >= ? ORDER BY id";
+	int64_t from = table->processed.id != 0 ? table->processed.id + 1 : table->oldest;
+	sqlite3_stmt *select;
+	size_t bytes = 0;
+	int rc = 1;
+
+	if (sqlite3_prepare_v2(table->file.db, table->read_only ? read_only : write_back, -1, &select, NULL) !=
+	    SQLITE_OK)
+		return file_failed(table);
+	sqlite3_bind_int64(select, 1, table->stall.skipped > 0 ? table->from : from);
+	for (int seen = 0; rc == 1 && seen < SCAN_ROWS && batch->count < OUTBOX_BATCH_ROWS && bytes < BATCH_BYTES;
+	     seen++) {
+		int step = sqlite3_step(select);
+
+		batch->last = step == SQLITE_DONE;
+		rc = step == SQLITE_ROW ? batch_add(table, batch, select) : batch->last ? 0 : file_failed(table);
+		if (rc == 1 && batch->count > 0)
+			bytes += (size_t)sqlite3_column_bytes(select, COLUMN_TASK) +
+				 batch->specs[batch->count - 1].payload_len;
+	}
+	sqlite3_finalize(select);
+	return rc < 0 ? rc : 0;
+}
+
+/* Only the first row of the last submit matches the store's receipt, so a new scheduler must continue at that row. */
+static int load_account(struct outbox_table *table)
+{
+	if (table->account.number == 0 && outbox_ledger_load(table->ledger, table->file.path, &table->account) != 0)
+		return ledger_failed(table);
+	if (!table->resumed) {
+		table->from = table->account.position;
+		table->stall.skipped = table->from != 0;
+		table->resumed = 1;
+	}
 	return 0;
 }
 
 int outbox_table_read(struct outbox_table *table, struct outbox_batch *ret_batch)
 {
-	static const char sql[] = "SELECT id, task, payload, lower(hex(ref)) FROM dtss_outbox WHERE " OUTBOX_WAITS
-				  " ORDER BY id";
-	sqlite3_stmt *select = NULL;
+	static const char sql[] =
+		"SELECT NOT EXISTS (SELECT 1 FROM pragma_table_info('dtss_outbox') WHERE name = 'task_id'), "
+		"(SELECT min(id) FROM dtss_outbox), "
+		"EXISTS (SELECT 1 FROM dtss_outbox WHERE id = ? AND " OUTBOX_REF_SQL " = ?)";
+	sqlite3_stmt *survey;
 	int rc;
 
-	if (table_open(table) != 0)
+	ret_batch->last = 0;
+	if (load_account(table) != 0)
 		return DTSS_E_AGAIN;
-	rc = sqlite3_prepare_v2(table->db, sql, -1, &select, NULL);
-	if (rc == SQLITE_OK)
-		rc = sqlite3_step(select);
-	if (rc == SQLITE_DONE)
-		table->complained = 0;
-	rc = rc == SQLITE_ROW ? batch_fill(ret_batch, select) : rc == SQLITE_DONE ? 0 : complain(table);
-	sqlite3_finalize(select);
+	if (sqlite3_prepare_v2(table->file.db, sql, -1, &survey, NULL) != SQLITE_OK) {
+		ret_batch->last = strcmp(sqlite3_errmsg(table->file.db), "no such table: dtss_outbox") == 0;
+		return ret_batch->last ? 0 : file_failed(table); /* The application may create the table later. */
+	}
+	sqlite3_bind_int64(survey, 1, table->processed.id);
+	sqlite3_bind_text(survey, 2, table->processed.ref, -1, SQLITE_TRANSIENT);
+	rc = sqlite3_step(survey) == SQLITE_ROW ? 0 : file_failed(table);
+	if (rc == 0) { /* The unfinished statement keeps the read transaction open. */
+		table->read_only = sqlite3_column_int(survey, 0);
+		table->oldest = sqlite3_column_int64(survey, 1);
+		if (!table->read_only || !sqlite3_column_int(survey, 2))
+			table->processed.id = 0; /* The file was replaced, so any of its rows may be new. */
+		rc = batch_fill(table, ret_batch);
+	}
+	sqlite3_finalize(survey);
 	return rc;
+}
+
+void outbox_table_rewind(struct outbox_table *table)
+{
+	table->stall.count = 0;
+	table->stall.skipped = 0;
 }
 
 /* ---- writing ---- */
 
+int outbox_table_prepare(struct outbox_table *table, const struct outbox_batch *batch)
+{
+	int64_t position = table->stall.skipped > 0 ? batch->names[0].id : 0;
+
+	return outbox_ledger_set_position(table->ledger, &table->account, position) == 0 ? 0 : ledger_failed(table);
+}
+
 /* The statement is given from sqlite3_mprintf(), and freed here. */
 static int table_run(struct outbox_table *table, char *sql)
 {
-	int rc = sql && sqlite3_exec(table->db, sql, NULL, NULL, NULL) == SQLITE_OK ? 0 : complain(table);
+	int rc = sql && sqlite3_exec(table->file.db, sql, NULL, NULL, NULL) == SQLITE_OK ? 0 : file_failed(table);
 
 	sqlite3_free(sql);
 	return rc;
@@ -162,12 +225,12 @@ static int accept_rows(struct outbox_table *table, int64_t first, const dtss_tas
 {
 	static const char sql[] = "UPDATE dtss_outbox SET task_id = ?, task = '', payload = NULL WHERE id = ?";
 	sqlite3_stmt *update = NULL;
-	int rc = sqlite3_prepare_v2(table->db, sql, -1, &update, NULL) == SQLITE_OK ? 0 : complain(table);
+	int rc = sqlite3_prepare_v2(table->file.db, sql, -1, &update, NULL) == SQLITE_OK ? 0 : file_failed(table);
 
 	for (size_t i = 0; i < count && rc == 0; i++) {
 		sqlite3_bind_int64(update, 1, (int64_t)ids[i].v);
 		sqlite3_bind_int64(update, 2, first + (int64_t)i);
-		rc = sqlite3_step(update) == SQLITE_DONE ? 0 : complain(table);
+		rc = sqlite3_step(update) == SQLITE_DONE ? 0 : file_failed(table);
 		sqlite3_reset(update);
 	}
 	sqlite3_finalize(update);
@@ -175,30 +238,54 @@ static int accept_rows(struct outbox_table *table, int64_t first, const dtss_tas
 }
 
 /* The next submit replaces the store's receipt, so this transaction must survive a power cut in every journal mode. */
-int outbox_table_accept(struct outbox_table *table, int64_t first, const dtss_task_id *ids, size_t count)
+static int write_back(struct outbox_table *table, int64_t first, const dtss_task_id *ids, size_t count)
 {
 	int rc =
 		table_run(table, sqlite3_mprintf("PRAGMA synchronous = EXTRA; BEGIN IMMEDIATE;"
 						 "DELETE FROM dtss_outbox WHERE id < %lld - %d AND task_id IS NOT NULL",
-						 (long long)first, ROWS_KEPT));
+						 (long long)first, OUTBOX_ROWS_KEPT));
 
 	if (rc == 0)
 		rc = accept_rows(table, first, ids, count);
-	if (rc == 0 && sqlite3_exec(table->db, "COMMIT", NULL, NULL, NULL) != SQLITE_OK)
-		rc = complain(table);
+	if (rc == 0 && sqlite3_exec(table->file.db, "COMMIT", NULL, NULL, NULL) != SQLITE_OK)
+		rc = file_failed(table);
 	if (rc != 0)
-		sqlite3_exec(table->db, "ROLLBACK", NULL, NULL, NULL);
+		sqlite3_exec(table->file.db, "ROLLBACK", NULL, NULL, NULL);
 	return rc;
 }
 
-int outbox_table_refuse(struct outbox_table *table, int64_t id, const char *reason)
+int outbox_table_accept(struct outbox_table *table, const struct outbox_batch *batch, const dtss_task_id *ids,
+			size_t count)
 {
-	int rc = table_run(
-		table, sqlite3_mprintf("PRAGMA synchronous = EXTRA; UPDATE dtss_outbox SET error = %Q WHERE id = %lld",
-				       reason, (long long)id));
+	int64_t first = batch->names[0].id, keep_from = first > OUTBOX_ROWS_KEPT ? first - OUTBOX_ROWS_KEPT : 0;
 
+	if (!table->read_only)
+		return write_back(table, first, ids, count);
+	if (keep_from > table->oldest) /* A row keeps its entry for as long as it is in the table. */
+		keep_from = table->oldest;
+	if (count > batch->count) /* The receipt can name rows that a restore has removed. */
+		count = batch->count;
+	if (outbox_ledger_accept(table->ledger, &table->account, batch->names, ids, count, keep_from) != 0)
+		return ledger_failed(table);
+	for (size_t i = 0; i < count; i++)
+		pass_over(table, &batch->names[i], 0);
+	return 0;
+}
+
+int outbox_table_reject(struct outbox_table *table, const struct outbox_batch *batch)
+{
+	const char *reason = batch->problem.sentence;
+	long long id = batch->names[0].id;
+	int rc = 0;
+
+	if (!table->read_only)
+		rc = table_run(table, sqlite3_mprintf("PRAGMA synchronous = EXTRA; "
+						      "UPDATE dtss_outbox SET error = %Q WHERE id = %lld",
+						      reason, id));
+	else if (outbox_ledger_reject(table->ledger, &table->account, &batch->names[0], reason, batch->rows[0].text,
+				      batch->rows[0].payload) != 0)
+		rc = ledger_failed(table);
 	if (rc == 0)
-		log_line(LOG_WARNING, "%s: row %lld of dtss_outbox was rejected: %s", table->path, (long long)id,
-			 reason);
+		log_line(LOG_WARNING, "%s: row %lld of dtss_outbox was rejected: %s", table->file.path, id, reason);
 	return rc;
 }

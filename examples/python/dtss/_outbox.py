@@ -11,7 +11,7 @@ import sqlite3
 import time
 from contextlib import closing, suppress
 from pathlib import Path
-from typing import Any, Callable, Dict, List, Optional
+from typing import Any, Callable, Dict, Optional, Tuple
 
 from ._declared import DTSS_LINK_PATIENCE_MS
 from ._native import Error
@@ -19,6 +19,9 @@ from ._native import Error
 SCHEME = "dtss://"
 PATIENCE_S = DTSS_LINK_PATIENCE_MS / 1000
 LOCKED_S = 1.0  # A reader waits so long for the lock of the application's file.
+ROWS_KEPT = 100_000  # The scheduler knows the task ID of a row until this many more rows were added.
+PRUNE_ROWS, PRUNE_S = 100, 1.0  # Processed rows are deleted after this many inserts or this time, whichever is first.
+PRUNE_WAIT_S = 0.1  # The application's transaction waits no longer than this to learn which rows it can delete.
 
 
 class Uncommitted(Error):
@@ -28,12 +31,28 @@ class Uncommitted(Error):
         return "the job does not exist: its transaction has not been committed yet, or was rolled back"
 
 
+class _Table:
+    """The outbox table of a registered file."""
+
+    def __init__(self, registration: Dict[str, str]) -> None:
+        # A scheduler of release 0.2 supports only write-back tables.
+        self.schema = registration.get("read_only_sql", registration["sql"]).split(";")
+        self.inserts, self.pruned_at = 0, time.monotonic()
+
+    def prune_is_due(self) -> bool:
+        self.inserts += 1
+        if self.inserts < PRUNE_ROWS and time.monotonic() - self.pruned_at < PRUNE_S:
+            return False
+        self.inserts, self.pruned_at = 0, time.monotonic()
+        return True
+
+
 class Outboxes:
     """The outboxes of one store."""
 
     def __init__(self, store: Optional[str], token: Optional[str]) -> None:
         self.store, self.token = store or "", token
-        self._schemas: Dict[str, List[str]] = {}  # of each file that the store was told about
+        self._tables: Dict[str, _Table] = {}
 
     def insert(self, tx: sqlite3.Connection, task: str, payload: bytes) -> Callable[[], Optional[int]]:
         """Returns a function that gives the job's id, or None while the row waits for the scheduler."""
@@ -46,52 +65,110 @@ class Outboxes:
             file, ref = os.fsdecode(cursor.execute("PRAGMA database_list").fetchall()[0][2]), os.urandom(16)
             if not file:
                 raise Error("tx: the scheduler cannot read an in-memory database; connect to a database file")
-            if file not in self._schemas:
-                self._schemas[file] = self._register(file).split(";")
-            for statement in self._schemas[file]:  # A rollback may have taken the table with it.
+            prune = self._register(file).get("prune_sql")
+            for statement in self._tables[file].schema:  # A rollback may have taken the table with it.
                 cursor.execute(statement)
+            if prune:
+                cursor.execute(prune)
             cursor.execute("INSERT INTO dtss_outbox(task, payload, ref) VALUES (?, ?, ?)", (task, payload, ref))
-            return functools.partial(_job_id, tx, file, cursor.lastrowid, ref)
+            return functools.partial(self._job_id, tx, file, cursor.lastrowid, ref)
 
     def waiting(self) -> bool:
         """Whether a committed row has not been taken yet, as far as this machine can tell."""
-        files = set(self._schemas)
+        files = set(self._tables)
         if self.store and not self.store.startswith(SCHEME):
             with suppress(FileNotFoundError):
                 files.update(os.fsdecode(Path(self.store + ".outboxes").read_bytes()).splitlines())
         for file in files:
-            with suppress(sqlite3.Error, ValueError):  # The scheduler cannot read that file either.
-                if _select(file, "SELECT 1 FROM dtss_outbox WHERE task_id IS NULL AND error IS NULL LIMIT 1"):
+            try:
+                if self._has_waiting_row(file):
                     return True
+            except (sqlite3.Error, ValueError) as error:
+                if "locked" in str(error):  # With any other error, the scheduler cannot read the file either.
+                    return True
+            except (OSError, http.client.HTTPException):  # The scheduler is restarting.
+                return True
         return False
 
-    def _register(self, file: str) -> str:
-        """Has the store remember the file, and returns the SQL that makes the table."""
+    def _has_waiting_row(self, file: str) -> bool:
+        if _writes_back(file):
+            return bool(_select(file, "SELECT 1 FROM dtss_outbox WHERE task_id IS NULL AND error IS NULL LIMIT 1"))
+        newest = _select(file, "SELECT substr(lower(hex(ref)), 1, 32) FROM dtss_outbox ORDER BY id DESC LIMIT 1")
+        return newest is not None and any(
+            outbox["processed_ref"] != newest[0] and os.path.realpath(file) == outbox["path"]
+            for outbox in self._request("GET", "/outboxes").get("outboxes", []))
+
+    def _job_id(self, tx: sqlite3.Connection, file: str, row: int, ref: bytes) -> Optional[int]:
+        try:
+            task_id, rejected = self._outcome(file, row, ref)
+        except sqlite3.OperationalError as error:
+            if "locked" not in str(error):
+                raise Error(f"{file}: {error}") from None
+            with suppress(sqlite3.ProgrammingError):  # The connection was closed.
+                if tx.in_transaction:
+                    raise Uncommitted() from None
+            return None
+        except (OSError, http.client.HTTPException):  # The scheduler is restarting.
+            return None
+        if rejected:
+            raise Error(f"the scheduler rejected the job: {rejected}")
+        return task_id or None
+
+    def _outcome(self, file: str, row: int, ref: bytes) -> Tuple[Optional[int], Optional[str]]:
+        """Return the task ID and the reason for a rejection. A rollback frees the row's ID, so its ref is compared."""
+        if _writes_back(file):
+            found = _select(file, "SELECT task_id, error FROM dtss_outbox WHERE id = ? AND ref = ?", row, ref)
+            if found is not None:
+                return found[0], found[1]
+        else:  # The table is read first, because a row is deleted only after the scheduler has recorded it.
+            committed = _select(file, "SELECT 1 FROM dtss_outbox WHERE id = ? AND ref = ?", row, ref)
+            entry = self._request("GET", f"/outboxes/rows/{ref.hex()}")
+            if committed and "error" in entry:
+                raise Error(f"{file}: {entry['error']}")
+            if committed or entry.get("task_id") or entry.get("rejected"):
+                return entry["task_id"], entry["rejected"]
+        if _select(file, "SELECT 1 FROM sqlite_sequence WHERE name = 'dtss_outbox' AND seq >= ? "
+                         "AND NOT EXISTS (SELECT 1 FROM dtss_outbox WHERE id = ?)",
+                   row if _writes_back(file) else row + ROWS_KEPT, row):
+            raise Error(f"the job's ID is no longer available: row {row} was removed from dtss_outbox in {file}")
+        raise Uncommitted()
+
+    def _register(self, file: str) -> Dict[str, str]:
+        """Register the file on first use and whenever it is time to prune. Return the response, if there is one."""
+        if file in self._tables:
+            with suppress(OSError, http.client.HTTPException, ValueError):  # An outbox works without a scheduler.
+                if self._tables[file].prune_is_due():
+                    return self._request("POST", "/outboxes", os.fsencode(file), PRUNE_WAIT_S)
+            return {}
         until = time.monotonic() + PATIENCE_S
-        headers = {"Authorization": f"Bearer {self.token}"} if self.token else {}
         while True:
             try:
-                with closing(self._connect()) as server:
-                    server.request("POST", "/api/v2/outboxes", os.fsencode(file), headers)
-                    text = server.getresponse().read()
+                registration = self._request("POST", "/outboxes", os.fsencode(file))
                 break
             except (OSError, http.client.HTTPException) as error:
                 if time.monotonic() >= until:
                     raise Error(f"{self.store}: {error}") from None
                 time.sleep(0.05)
-        answer = json.loads(text)
-        if "sql" not in answer:
-            raise Error(f"tx: {answer['error']}")
-        return str(answer["sql"])
+        if "sql" not in registration:
+            raise Error(f"tx: {registration['error']}")
+        self._tables[file] = _Table(registration)
+        return registration
 
-    def _connect(self) -> http.client.HTTPConnection:
+    def _request(self, method: str, path: str, body: Optional[bytes] = None,
+                 timeout: float = PATIENCE_S) -> Dict[str, Any]:
+        headers = {"Authorization": f"Bearer {self.token}"} if self.token else {}
+        with closing(self._connect(timeout)) as server:
+            server.request(method, "/api/v2" + path, body, headers)
+            return dict(json.loads(server.getresponse().read()))
+
+    def _connect(self, timeout: float) -> http.client.HTTPConnection:
         if self.store.startswith(SCHEME):
-            return http.client.HTTPConnection(self.store[len(SCHEME):].rstrip("/"), timeout=PATIENCE_S)
+            return http.client.HTTPConnection(self.store[len(SCHEME):].rstrip("/"), timeout=timeout)
         server = http.client.HTTPConnection("localhost")
         place = os.open(self.store + ".sock", os.O_PATH)  # Its path may be too long for a socket's address.
         try:
             server.sock = socket.socket(socket.AF_UNIX)
-            server.sock.settimeout(PATIENCE_S)
+            server.sock.settimeout(timeout)
             server.sock.connect(f"/proc/self/fd/{place}")
         finally:
             os.close(place)
@@ -106,22 +183,6 @@ def _select(file: str, sql: str, *values: Any) -> Any:
         return reader.execute(sql, values).fetchone()
 
 
-def _job_id(tx: sqlite3.Connection, file: str, row: int, ref: bytes) -> Optional[int]:
-    """A rollback frees the row's id for another, so the row is known by its ref too."""
-    try:
-        found = _select(file, "SELECT task_id, error FROM dtss_outbox WHERE id = ? AND ref = ?", row, ref)
-    except sqlite3.OperationalError as error:
-        if "locked" not in str(error):
-            raise Error(f"{file}: {error}") from None
-        with suppress(sqlite3.ProgrammingError):  # The connection was closed.
-            if tx.in_transaction:
-                raise Uncommitted() from None
-        return None
-    if found is None:
-        if _select(file, "SELECT 1 FROM sqlite_sequence WHERE name = 'dtss_outbox' AND seq >= ? "
-                         "AND NOT EXISTS (SELECT 1 FROM dtss_outbox WHERE id = ?)", row, row):
-            raise Error(f"the job's ID is no longer available: row {row} was removed from dtss_outbox in {file}")
-        raise Uncommitted()
-    if found[1] is not None:
-        raise Error(f"the scheduler rejected the job: {found[1]}")
-    return None if found[0] is None else int(found[0])
+def _writes_back(file: str) -> bool:
+    """Whether the scheduler writes task IDs into the table, instead of only reading it."""
+    return bool(_select(file, "SELECT 1 FROM pragma_table_info('dtss_outbox') WHERE name = 'task_id'"))

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 """Jobs that are submitted in the application's own transaction."""
 import sqlite3
+import time
 
 import dtss
 import pytest
@@ -86,3 +87,50 @@ def test_a_dtssd_on_this_machine_has_outboxes_too(place, server):
     q.work(until_idle=True)
     assert job.result(timeout=0) == 1
     q.close()
+
+
+@pytest.mark.parametrize("mode", ["wal", "delete"])
+def test_a_transaction_that_reads_before_it_writes_is_never_locked_out(shop, mode):
+    q, echo, db = shop
+    db.executescript(f"PRAGMA journal_mode = {mode}; PRAGMA synchronous = OFF; CREATE TABLE orders(id)")
+    jobs = []
+    for number in range(1000):
+        db.execute("BEGIN")
+        db.execute("SELECT count(*) FROM orders").fetchall()
+        time.sleep(0.0005)  # This gives another writer the chance to get in between.
+        db.execute("INSERT INTO orders VALUES (?)", (number,))
+        jobs.append(echo.submit(number, tx=db))
+        db.commit()
+    assert [job.id for job in jobs[::111]] == list(range(1, 1001, 111))
+
+
+def test_inserts_prune_processed_rows_and_their_jobs_keep_their_ids(shop):
+    q, echo, db = shop
+    with db:
+        jobs = [echo.submit(number, tx=db) for number in range(50)]
+    q.work(until_idle=True)
+    with db:
+        for number in range(100):
+            echo.submit(number, tx=db)
+    assert db.execute("SELECT min(id), max(id) FROM dtss_outbox").fetchall() == [(50, 150)]
+    assert [job.result(timeout=0) for job in jobs] == list(range(50))
+
+
+def test_a_table_of_release_0_2_keeps_its_write_back(shop):
+    q, echo, db = shop
+    db.execute("CREATE TABLE dtss_outbox(id INTEGER PRIMARY KEY AUTOINCREMENT, task TEXT NOT NULL, payload BLOB, "
+               "ref BLOB NOT NULL DEFAULT (randomblob(16)), task_id INTEGER, error TEXT)")
+    with db:
+        job = echo.submit("old", tx=db)
+    q.work(until_idle=True)
+    assert job.result(timeout=0) == "old"
+    assert db.execute("SELECT task_id FROM dtss_outbox").fetchall() == [(job.id,)]
+
+
+def test_a_key_with_a_delay_names_the_same_job(shop):
+    q, echo, db = shop
+    with db:
+        first, same, other = (echo.options(key="k", delay=delay, tx=db).submit(1) for delay in (3600, 3600, 7200))
+    assert first.id == same.id
+    with pytest.raises(dtss.Error, match=f"belongs to task {first.id}"):
+        other.result()

@@ -1,0 +1,62 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSSD_OUTBOX_LEDGER_H
+#define DTSSD_OUTBOX_LEDGER_H
+
+#include <stdint.h>
+#include "common/problem.h"
+
+struct sqlite3_value;
+
+#define OUTBOX_REF_CAP 33       /* for the first 16 bytes of a row's ref in hexadecimal */
+#define OUTBOX_ROWS_KEPT 100000 /* The task ID of a row is available until this many more rows were added. */
+
+/*
+ * The ledger is the scheduler's own SQLite file FILE.outboxes.db. It records what became of the rows of read-only outboxes.
+ * A row is identified by its random ref, because an application that restores a backup reuses row IDs.
+ *
+ * The functions that take a ledger return 0, or -1 with the error in ledger->db.
+ */
+struct outbox_ledger {
+	char path[PATH_LEN_MAX + 16];
+	struct sqlite3 *db;
+	struct sqlite3_stmt *find, *add;
+};
+
+/* The ledger's record of one outbox. */
+struct outbox_account {
+	int64_t number;   /* 0 until it is loaded */
+	int64_t position; /* the first row of the last submit if older rows were left waiting, otherwise 0 */
+	/* Rows with an ID and a creation time up to these were processed, and their entries have been deleted. */
+	int64_t forgotten_id;
+	double forgotten_created;
+};
+
+struct outbox_row_name {
+	int64_t id;
+	double created;
+	char ref[OUTBOX_REF_CAP];
+};
+
+struct outbox_outcome {
+	uint64_t task_id;                 /* 0 if the row has not become a task */
+	char error[PROBLEM_SENTENCE_MAX]; /* why the row was rejected, or "" */
+};
+
+/* Creates the ledger and the account if they do not exist. */
+int outbox_ledger_load(struct outbox_ledger *ledger, const char *path, struct outbox_account *ret_account);
+void outbox_ledger_close(struct outbox_ledger *ledger);
+int outbox_ledger_set_position(struct outbox_ledger *ledger, struct outbox_account *account, int64_t position);
+/* Returns 1 if the row has been processed. */
+int outbox_ledger_has(struct outbox_ledger *ledger, const struct outbox_account *account,
+		      const struct outbox_row_name *row);
+/* Records the rows' task IDs, and deletes the entries of rows with IDs below keep_from. */
+int outbox_ledger_accept(struct outbox_ledger *ledger, struct outbox_account *account,
+			 const struct outbox_row_name *rows, const dtss_task_id *ids, size_t count, int64_t keep_from);
+/* The entry keeps the row's contents, because the application will delete the row. */
+int outbox_ledger_reject(struct outbox_ledger *ledger, const struct outbox_account *account,
+			 const struct outbox_row_name *row, const char *reason, const struct sqlite3_value *task,
+			 const struct sqlite3_value *payload);
+/* Uses a connection of its own, so any thread may call it. Returns 0 or DTSS_E_IO. */
+int outbox_ledger_outcome(const char *path, const char *ref, struct outbox_outcome *ret_outcome, struct problem *p);
+
+#endif

@@ -1,0 +1,258 @@
+/* SPDX-License-Identifier: MIT */
+/* Living with an outbox: copying the database, full queues, read-only tables and removal. */
+#include <check.h>
+#include <signal.h>
+#include <sqlite3.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+#include "support/shared.h"
+
+Suite *suite_story_outbox_use(void);
+
+enum kind { WRITE_BACK, READ_ONLY, KINDS };
+
+#define NAMES "dtss ls --columns name | xargs"
+#define UNTIL(condition) "until " condition "; do sleep 0.01; done; "
+#define UNTIL_TASK(name) UNTIL("dtss ls --name " name " | grep -q .")
+
+static const char *in_directory(const char *name)
+{
+	static char path[sizeof shared.path + 32];
+
+	(void)snprintf(path, sizeof path, "%s/%s", shared.dir, name);
+	return path;
+}
+
+static sqlite3 *open_database(const char *name)
+{
+	sqlite3 *db;
+
+	ck_assert_int_eq(sqlite3_open(in_directory(name), &db), SQLITE_OK);
+	sqlite3_busy_timeout(db, 10000);
+	return db;
+}
+
+static void run_sql(sqlite3 *db, const char *sql)
+{
+	ck_assert_msg(sqlite3_exec(db, sql, NULL, NULL, NULL) == SQLITE_OK, "%s", sqlite3_errmsg(db));
+}
+
+static void run_in(const char *name, const char *sql)
+{
+	sqlite3 *db = open_database(name);
+
+	run_sql(db, sql);
+	sqlite3_close(db);
+}
+
+static int number_in(const char *name, const char *sql)
+{
+	sqlite3 *db = open_database(name);
+	sqlite3_stmt *select;
+	int number;
+
+	ck_assert_int_eq(sqlite3_prepare_v2(db, sql, -1, &select, NULL), SQLITE_OK);
+	ck_assert_int_eq(sqlite3_step(select), SQLITE_ROW);
+	number = sqlite3_column_int(select, 0);
+	sqlite3_finalize(select);
+	sqlite3_close(db);
+	return number;
+}
+
+/* Runs the SQL that dtss outbox prints. */
+static void register_app(int kind)
+{
+	char sql[1024] = "";
+	FILE *file;
+
+	run_in("app.db", "PRAGMA journal_mode = WAL");
+	shared_says(kind == READ_ONLY ? "dtss outbox --read-only app.db >sql" : "dtss outbox app.db >sql", "");
+	file = fopen(in_directory("sql"), "r");
+	ck_assert_ptr_nonnull(file);
+	ck_assert_uint_gt(fread(sql, 1, sizeof sql - 1, file), 0);
+	(void)fclose(file);
+	run_in("app.db", sql);
+}
+
+/* Each character is the name of a task, and letters that differ only in case have the same queue. */
+static void insert(const char *names)
+{
+	sqlite3 *db = open_database("app.db");
+	char sql[256];
+
+	run_sql(db, "BEGIN IMMEDIATE");
+	for (; *names; names++) {
+		(void)snprintf(
+			sql, sizeof sql,
+			"INSERT INTO dtss_outbox(task) VALUES ('{\"name\": \"%c\", \"queue\": \"%c\", \"argv\": [\"true\"]}')",
+			*names, *names | ' ');
+		run_sql(db, sql);
+	}
+	run_sql(db, "COMMIT");
+	sqlite3_close(db);
+}
+
+static void kill_server(void)
+{
+	pid_t server = shared_server();
+
+	if (server > 0)
+		kill(server, SIGKILL);
+	while (shared_server() > 0)
+		shared_nap(1);
+}
+
+/* Idempotency keys expire at once, so that they cannot hide a row that is submitted twice. */
+static void restart_server(void)
+{
+	kill_server();
+	shared_says("printf 'key_ttl_ms = 1\\nqueue_tasks_max = 1\\n' >conf; dtssd --for $DTSS_PATH --config conf", "");
+}
+
+START_TEST(a_stopped_application_can_copy_and_restore_its_database)
+{
+	sqlite3 *app;
+
+	restart_server();
+	register_app(_i);
+	app = open_database("app.db");
+	run_sql(app, "CREATE TABLE orders(id); INSERT INTO orders VALUES (1)");
+	insert("a");
+	shared_says(UNTIL_TASK("a"), "");
+	sqlite3_close(app);
+	insert("b");
+	shared_says(UNTIL_TASK("b"), "");
+	while (_i == WRITE_BACK && number_in("app.db", "SELECT count(task_id) FROM dtss_outbox") < 2)
+		shared_nap(1);
+	shared_says(UNTIL("[ ! -e app.db-wal ]") "cp app.db copy.db", "");
+	ck_assert_int_eq(number_in("copy.db", "SELECT count(*) FROM orders"), 1);
+
+	run_in("app.db", "INSERT INTO orders VALUES (2)");
+	insert("c");
+	shared_says(UNTIL_TASK("c") "dtss cancel --all >said && dtss rm --all >said", "");
+	while (_i == WRITE_BACK && number_in("app.db", "SELECT count(task_id) FROM dtss_outbox") < 3)
+		shared_nap(1);
+	shared_says(UNTIL("[ ! -e app.db-wal ]") "cp copy.db app.db", "");
+	ck_assert_int_eq(number_in("app.db",
+				   "SELECT count(*) FROM orders, pragma_integrity_check WHERE integrity_check = 'ok'"),
+			 1);
+	insert("de"); /* The first of these has the row ID that c had. */
+	shared_says(UNTIL_TASK("e") NAMES, "d e\n");
+}
+END_TEST
+
+START_TEST(a_full_queue_holds_up_only_its_own_rows)
+{
+	restart_server();
+	register_app(_i);
+	insert("aAbac");
+	shared_says(UNTIL_TASK("c") NAMES, "a b c\n");
+	shared_says("dtss outbox --list | grep -c 'app.db.*queue \"a\" are waiting'", "1\n");
+	shared_says("dtss cancel 1 >said; " UNTIL_TASK("A") NAMES, "a b c A\n");
+	shared_says("dtss cancel 4 >said; " UNTIL("dtss outbox --list | grep -q ok$") NAMES, "a b c A a\n");
+	shared_says("grep -c 'queue \"a\" are waiting' $DTSS_PATH.log", "1\n");
+}
+END_TEST
+
+/* The trigger stops the scheduler between storing b and recording its outcome, while the older row A is waiting. */
+START_TEST(a_row_that_overtook_a_full_queue_is_submitted_once_after_a_crash)
+{
+	const char *records = _i == READ_ONLY ? "ledger" : "app.db";
+
+	restart_server();
+	register_app(_i);
+	insert("aA");
+	shared_says(UNTIL("dtss outbox --list | grep -q waiting") "ln -s $DTSS_PATH.outboxes.db ledger", "");
+	run_in(records,
+	       _i == READ_ONLY ?
+		       "CREATE TRIGGER stuck BEFORE INSERT ON entries BEGIN SELECT raise(ABORT, 'x'); END" :
+		       "CREATE TRIGGER stuck BEFORE UPDATE ON dtss_outbox BEGIN SELECT raise(ABORT, 'x'); END");
+	insert("b");
+	shared_says(UNTIL_TASK("b") "dtss cancel --all >said && dtss rm --all >said", "");
+	kill_server();
+	run_in(records, "DROP TRIGGER stuck");
+	restart_server();
+	shared_says(UNTIL_TASK("A"), "");
+	insert("c");
+	shared_says(UNTIL_TASK("c") NAMES, "A c\n");
+}
+END_TEST
+
+START_TEST(a_read_only_outbox_is_not_changed_and_its_application_prunes_it)
+{
+	register_app(READ_ONLY);
+	kill_server();
+	insert("ab");
+	run_in("app.db", "INSERT INTO dtss_outbox(task) VALUES ('{\"nam\": 1}')");
+	insert("c");
+	shared_says("cp app.db before; " UNTIL_TASK("c") "cmp app.db before", "");
+	shared_says("ln -s $DTSS_PATH.outboxes.db ledger; " UNTIL("dtss outbox --read-only app.db | grep -q 'id = 4'"),
+		    "");
+	register_app(READ_ONLY);
+	ck_assert_int_eq(number_in("app.db", "SELECT sum(id) FROM dtss_outbox"), 4);
+	ck_assert_int_eq(
+		number_in("ledger", "SELECT id FROM entries WHERE error LIKE '%nam%' AND task = '{\"nam\": 1}'"), 3);
+}
+END_TEST
+
+START_TEST(an_old_backup_is_not_submitted_again_after_its_entries_are_deleted)
+{
+	restart_server();
+	register_app(READ_ONLY);
+	insert("ab");
+	shared_says(UNTIL_TASK("b") UNTIL("[ ! -e app.db-wal ]") "cp app.db copy.db", "");
+	run_in("app.db", "DELETE FROM dtss_outbox; UPDATE sqlite_sequence SET seq = 200000");
+	insert("c");
+	shared_says(
+		UNTIL("dtss outbox --read-only app.db | grep -q 'id = 200001'") "dtss cancel --all >said && dtss rm --all >said; ln -s $DTSS_PATH.outboxes.db ledger",
+		"");
+	ck_assert_int_eq(number_in("ledger", "SELECT count(*) FROM entries"), 1);
+	shared_says(UNTIL("[ ! -e app.db-wal ]") "cp copy.db app.db", "");
+	insert("d");
+	shared_says(UNTIL_TASK("d") NAMES, "d\n");
+}
+END_TEST
+
+START_TEST(a_removed_outbox_keeps_its_rows_until_it_is_registered_again)
+{
+	register_app(_i);
+	insert("a");
+	shared_says(UNTIL_TASK("a") "dtss outbox --remove app.db && dtss outbox --list", "");
+	insert("b");
+	shared_says(UNTIL("grep -q 'no longer watching' $DTSS_PATH.log") NAMES, "a\n");
+	kill_server();
+	shared_says(NAMES "; dtss outbox --remove app.db 2>&1 | grep -c 'not a registered outbox'", "a\n1\n");
+	register_app(_i);
+	shared_says(UNTIL_TASK("b") NAMES, "a b\n");
+}
+END_TEST
+
+START_TEST(an_outbox_can_be_removed_after_its_directory_is_gone)
+{
+	shared_says("mkdir old && touch old/app.db && dtss outbox old/app.db >sql && rm -r old && "
+		    "dtss outbox --list | grep -c /old/app.db && dtss outbox --remove old/app.db && dtss outbox --list",
+		    "1\n");
+	shared_says(
+		"for o in '' '--list x' '--remove' '--remove --read-only x'; do dtss outbox $o 2>said; echo $?; done",
+		"2\n2\n2\n2\n");
+}
+END_TEST
+
+Suite *suite_story_outbox_use(void)
+{
+	Suite *suite = suite_create("story/outbox_use");
+	TCase *tcase = tcase_create("all");
+
+	tcase_add_checked_fixture(tcase, shared_set_up, shared_tear_down);
+	tcase_set_timeout(tcase, 40);
+	tcase_add_loop_test(tcase, a_stopped_application_can_copy_and_restore_its_database, 0, KINDS);
+	tcase_add_loop_test(tcase, a_full_queue_holds_up_only_its_own_rows, 0, KINDS);
+	tcase_add_loop_test(tcase, a_row_that_overtook_a_full_queue_is_submitted_once_after_a_crash, 0, KINDS);
+	tcase_add_test(tcase, a_read_only_outbox_is_not_changed_and_its_application_prunes_it);
+	tcase_add_test(tcase, an_old_backup_is_not_submitted_again_after_its_entries_are_deleted);
+	tcase_add_loop_test(tcase, a_removed_outbox_keeps_its_rows_until_it_is_registered_again, 0, KINDS);
+	tcase_add_test(tcase, an_outbox_can_be_removed_after_its_directory_is_gone);
+	suite_add_tcase(suite, tcase);
+	return suite;
+}
