@@ -97,6 +97,9 @@ struct cli {
 		uint64_t count; /* 0: some */
 		uint32_t rules;
 	} cron;
+	struct {
+		int list, remove, read_only;
+	} outbox;
 	struct task_set *waited; /* of submit --wait: what was submitted; or NULL */
 	/* operands */
 	char **operands;

@@ -97,10 +97,10 @@ const struct command commands[] = {
 	  "Create a schedule for each job in a crontab.\n"
 	  "Use - as FILE to read stdin. Cron keeps running the jobs until you remove them from the crontab.",
 	  1, 1, command_schedule_import },
-	{ "outbox", "FILE",
+	{ "outbox", "[FILE]",
 	  "Accept tasks that an application submits in its own SQLite transactions.\n"
 	  "FILE is the application's database. The printed SQL statement creates the outbox table in it.",
-	  1, 1, command_outbox },
+	  0, 1, command_outbox },
 	{ "signal", "NAME [PAYLOAD]", "Send a named signal to the schedules and tasks that wait for it.", 1, 2,
 	  command_signal },
 	{ "graph", "FILE|GROUP|ID",
@@ -200,6 +200,9 @@ static const struct {
 	{ { "dry-run", NULL, "print what would be done, but change nothing" }, "schedule.backfill schedule.import" },
 	{ { "key", "KEY", "idempotency key: a signal sent again with the same KEY is ignored" }, "signal" },
 	{ { "tz", "ZONE", "time zone of the jobs that have no CRON_TZ (default: local)" }, "schedule.import" },
+	{ { "read-only", NULL, "print SQL that creates or prunes a table which the scheduler only reads" }, "outbox" },
+	{ { "list", NULL, "list the registered outboxes and their status" }, "outbox" },
+	{ { "remove", NULL, "stop taking tasks from FILE; the file is not changed" }, "outbox" },
 	{ { "prune", NULL, "remove the schedules of jobs that are no longer in the file" }, "schedule.import" },
 	{ { "system", NULL, "expect a user name before each command, as in /etc/crontab" }, "schedule.import" },
 	{ { "on", "WORKER", "run the jobs on this worker or host (default: this machine)" }, "schedule.import" },

@@ -44,6 +44,12 @@ static const char *set_flag(struct cli *cli, const char *name)
 		cli->indices = 1;
 	else if (strcmp(name, "stderr") == 0)
 		cli->from_stderr = 1;
+	else if (strcmp(name, "list") == 0)
+		cli->outbox.list = 1;
+	else if (strcmp(name, "remove") == 0)
+		cli->outbox.remove = 1;
+	else if (strcmp(name, "read-only") == 0)
+		cli->outbox.read_only = 1;
 	else if (strcmp(name, "prune") == 0)
 		cli->prune = 1;
 	else if (strcmp(name, "system") == 0)

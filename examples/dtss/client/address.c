@@ -49,7 +49,8 @@ static int adds_work(const struct cli *cli)
 {
 	int (*run)(struct cli *) = cli->command->run;
 
-	return run == command_run || run == command_submit || run == command_outbox || run == command_schedule_add ||
+	return run == command_run || run == command_submit || run == command_schedule_add ||
+	       (run == command_outbox && !cli->outbox.list && !cli->outbox.remove) ||
 	       (run == command_schedule_import && !cli->dry_run);
 }
 

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "dtssd/api/api_outbox.h"
 
 #define V2 "/api/v2"
 
@@ -89,6 +90,12 @@ const struct route routes[] = {
 	  "Close a group, so that it finishes when all of its tasks have finished", NULL, &api_group },
 	{ "POST", V2 "/outboxes", api_outbox, 0, NULL,
 	  "Register an outbox to take tasks from; the body is the path of its SQLite file", NULL, &api_outbox_made },
+	{ "GET", V2 "/outboxes", api_outboxes_list, 0, NULL, "List the registered outboxes", NULL, &api_outbox_page },
+	{ "POST", V2 "/outboxes/remove", api_outbox_remove, 0, NULL,
+	  "Stop taking tasks from an outbox; the body is the path of its SQLite file", NULL, &api_outbox_page },
+	{ "GET", V2 "/outboxes/rows/{name}", api_outbox_row_get, 0, NULL,
+	  "Get the task ID of a row of a read-only outbox; the name is the row's ref in hexadecimal", NULL,
+	  &api_outbox_row },
 	{ "GET", V2 "/link", api_link, 0, NULL, "Upgrade the connection to the link protocol, see dtss_link(7)", NULL,
 	  NULL },
 	{ "GET", V2 "/events", api_events, 0, &api_event_query, "List events as NDJSON", NULL, &api_event },

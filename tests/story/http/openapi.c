@@ -193,7 +193,18 @@ START_TEST(what_is_described_is_what_comes)
 					   "Assignment.spec_bytes",
 					   "Answer.watched",
 					   "POST /api/v2/outboxes 200", /* see story/outbox */
+					   "GET /api/v2/outboxes 200",
+					   "POST /api/v2/outboxes/remove 200",
+					   "GET /api/v2/outboxes/rows/{name} 200",
 					   "Outbox.sql",
+					   "Outbox.read_only_sql",
+					   "Outbox.prune_sql",
+					   "OutboxList.outboxes",
+					   "OutboxStatus.path",
+					   "OutboxStatus.problem",
+					   "OutboxStatus.processed_ref",
+					   "OutboxRow.task_id",
+					   "OutboxRow.rejected",
 					   "Spec.array_of", /* of an index, which begins at a worker */
 					   NULL };
 	static const char *const of_arrays[] = { "array", "array_of", "max_active", "max_failed" };
