@@ -11,13 +11,17 @@ void capacity_init(struct capacity *c, uint32_t wanted)
 {
 	const rlim_t needed = FILES_RESERVED + (rlim_t)wanted * FILES_PER_SLOT;
 	struct rlimit files;
+	rlim_t spare;
 
-	*c = (struct capacity){ .slots = wanted, .offered = wanted };
+	*c = (struct capacity){ .slots = wanted, .offered = wanted, .downloads = HERITAGE_ASKS };
 	if (getrlimit(RLIMIT_NOFILE, &c->inherited) < 0)
 		return;
 	files = (struct rlimit){ c->inherited.rlim_max, c->inherited.rlim_max };
 	if (setrlimit(RLIMIT_NOFILE, &files) < 0)
 		files = c->inherited;
+	spare = files.rlim_cur > needed ? (files.rlim_cur - needed) / wanted : 0;
+	if (spare < HERITAGE_ASKS - CONNECTIONS_PER_SLOT)
+		c->downloads = CONNECTIONS_PER_SLOT + (uint32_t)spare;
 	if (files.rlim_cur >= needed)
 		return;
 	c->slots = 1;

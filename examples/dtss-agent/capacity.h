@@ -10,6 +10,7 @@
 struct capacity {
 	uint32_t slots;          /* the most that it offers */
 	uint32_t offered;        /* fewer than slots after a shortage */
+	uint32_t downloads;      /* how many results of dependencies one attempt may fetch at a time */
 	uint64_t grow_ns;        /* when to offer more again */
 	uint64_t quiet_ns;       /* until when further rejections are not logged */
 	struct rlimit inherited; /* the limit on open files before it was raised, which tasks get */

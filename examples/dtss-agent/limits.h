@@ -13,9 +13,10 @@
 #define JOURNAL_KILL_MS 5000  /* then only a process that hangs in the kernel is left */
 
 #define FILES_RESERVED 48 /* descriptors for the journal, the scheduler, the file watcher and the task being started */
-#define FILES_PER_SLOT 10 /* three pipes, a pidfd, the steps socket, two spool files and three connections */
-#define CAPACITY_GROW_MS 2000 /* between two increases of the offered slots after a shortage */
-#define CAPACITY_LOG_MS 60000 /* between two warnings about tasks that could not be started */
+#define CONNECTIONS_PER_SLOT 3                    /* one for each standard stream */
+#define FILES_PER_SLOT (7 + CONNECTIONS_PER_SLOT) /* three pipes, a pidfd, the steps socket and two spool files */
+#define CAPACITY_GROW_MS 2000                     /* between two increases of the offered slots after a shortage */
+#define CAPACITY_LOG_MS 60000                     /* between two warnings about tasks that could not be started */
 
 #define SPAWN_PATHS_MAX 64 /* directories of --path */
 #define HERE_SHOWN_MAX 120 /* bytes of a path in a remark on an attempt's end, which has others, too */

@@ -59,6 +59,7 @@ int attempt_prepare(struct attempt *a, const struct attempts *all, const struct 
 	}
 	if (!err && dtss_agent_scheduler_release(all->engine) >= 2)
 		err = heritage_init(&a->heritage, all->dir, a->kin.fence, spec);
+	a->heritage.parallel = all->capacity->downloads;
 	a->spawn.place = a->heritage.place;
 	a->spawn.open_files = all->capacity->inherited.rlim_max ? &all->capacity->inherited : NULL;
 	if (!err)

@@ -233,7 +233,7 @@ void heritage_step(struct heritage *h, const struct account *account, struct pos
 	for (size_t i = 0; i < HERITAGE_ASKS && !h->err; i++)
 		if (h->asks[i].post.state == POST_DONE)
 			ask_answered(h, &h->asks[i], account, now_ns);
-	for (size_t i = 0; i < HERITAGE_ASKS && !h->err && now_ns >= h->retry_ns; i++)
+	for (size_t i = 0; i < h->parallel && !h->err && now_ns >= h->retry_ns; i++)
 		if (h->asks[i].post.state == POST_IDLE)
 			ask_next(h, &h->asks[i], client, path, now_ns);
 	if (!h->err && h->answered == h->count)

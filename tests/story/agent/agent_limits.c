@@ -84,6 +84,10 @@ START_TEST(few_open_files_mean_fewer_slots_and_no_wasted_attempts)
 		  "yes 'echo $DTSS_ATTEMPT; echo >&2; sleep .05' | head -n 60 | dtss submit --lines - >ids && "
 		  "xargs dtss wait <ids >/dev/null; xargs dtss logs <ids | sort -u | tr -d '\\n'");
 	ck_assert_str_eq(run.out, "1");
+	cli_shell(
+		&c, &run,
+		"yes true | head -n 24 | dtss submit --lines - $(head -n 20 ids | sed 's/^/--after /') | xargs dtss wait");
+	ck_assert_int_eq(run.status, 0);
 	ck_assert_int_eq(cluster_log_count(&c, "one", "cannot start a task"), 0);
 }
 END_TEST
