@@ -3,9 +3,12 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include "common/caller_env.h"
 #include "common/limits.h"
 #include "common/statx.h"
 
@@ -60,4 +63,49 @@ int place_of(const char *path, struct place *ret_place)
 int place_same(const struct place *a, const struct place *b)
 {
 	return (a->boot && a->boot == b->boot) || (a->host && a->host == b->host);
+}
+
+/* Machines that were cloned from one image can share a machine ID, and containers often have none. */
+uint64_t place_machine(void)
+{
+	const uint64_t id = place_identity("/etc/machine-id");
+	char name[HOST_NAME_MAX + 1] = "";
+
+	(void)gethostname(name, sizeof name - 1);
+	return place_number(place_mix(UINT64_C(14695981039346656037), name, strlen(name)), &id, sizeof id);
+}
+
+/* here_env is the machine's fingerprint, or names a file that exists only on the submitter's machine. */
+static int submitted_on_this_machine(const struct dtss_task_spec *spec)
+{
+	char *env;
+	int found;
+
+	if (spec->here_env == 0)
+		return 0;
+	env = caller_env_find(spec->here_env);
+	found = env != NULL;
+	free(env);
+	return found || spec->here_env == place_machine();
+}
+
+static int is_scheduled(const struct dtss_task_spec *spec)
+{
+	for (size_t i = 0; i < spec->label_count; i++)
+		if (strcmp(spec->labels[i].name, "schedule") == 0)
+			return 1;
+	return 0;
+}
+
+/* A deployment replaces a directory and keeps its path. Nobody watches a scheduled task, so it must not fall back. */
+enum place_use place_use(const struct dtss_task_spec *spec)
+{
+	const struct place theirs = { spec->here_boot, spec->here_host };
+	struct place ours = { 0, 0 };
+
+	if (is_scheduled(spec) && spec->here_env == place_machine())
+		return PLACE_REQUIRED;
+	if (place_of(spec->here, &ours) != 0)
+		return PLACE_MISSING;
+	return place_same(&theirs, &ours) || submitted_on_this_machine(spec) ? PLACE_PREFERRED : PLACE_MISSING;
 }

@@ -3,6 +3,7 @@
 #define COMMON_PLACE_H
 
 #include <stdint.h>
+#include <dtss/task.h>
 
 /*
  * What a directory is known by, so that two processes can tell whether they mean the same one: a client, and an agent that
@@ -16,5 +17,16 @@ struct place {
 /* 0, or a negative errno. */
 int place_of(const char *path, struct place *ret_place);
 int place_same(const struct place *a, const struct place *b);
+
+/* Returns the fingerprint of this machine, which survives reboots. A schedule carries it in here_env. */
+uint64_t place_machine(void);
+
+/* How an agent treats the submitter's directory. */
+enum place_use {
+	PLACE_MISSING,   /* This worker does not have it. */
+	PLACE_PREFERRED, /* The task runs there if it may enter it. */
+	PLACE_REQUIRED   /* The task runs there or fails. */
+};
+enum place_use place_use(const struct dtss_task_spec *spec); /* spec->here must be set. */
 
 #endif

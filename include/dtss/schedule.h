@@ -48,6 +48,10 @@ enum dtss_slot {
 		DTSS_SLOT_ENUM_END = 16
 };
 
+#define DTSS_SCHEDULE_TASKS_MAX 1000    /* tasks of a scheduled workflow */
+#define DTSS_SCHEDULE_BYTES_MAX 1048576 /* its encoded definition */
+#define DTSS_SCHEDULE_RUN_MARK "@"      /* A run's group is named SCHEDULE@ID, after the ID of its first task. */
+
 /* Zero is the default everywhere. */
 struct dtss_schedule {
 	size_t size;
@@ -66,6 +70,8 @@ struct dtss_schedule {
 	int64_t end_ns;      /* no slot from then on; 0: for ever */
 	const struct dtss_task_spec *task; /* it gets the labels schedule and slot, and DTSS_SLOT in its environment */
 	const char *each; /* a task for each worker that has this tag and is online then; NULL: one task */
+	/* A workflow: task points to this many specifications, and each run submits them as one group. 0: a single task. */
+	size_t task_count;
 };
 
 /* A schedule as it stands. */
@@ -77,7 +83,7 @@ struct dtss_schedule_view {
 	int64_t created_ns;
 	int64_t next_ns;        /* the next slot; 0: there is none */
 	int64_t last_ns;        /* the last that ran; 0: none */
-	dtss_task_id last_task; /* and its task */
+	dtss_task_id last_task; /* and its task; of a workflow, the first */
 	int64_t skipped_ns;     /* the last that was skipped; 0: none */
 	uint64_t runs;          /* so many slots ran */
 	uint64_t skips;         /* and were skipped */

@@ -9,7 +9,7 @@
 
 /* A definition and the state of a schedule as bytes, which grow as wire.h says. */
 
-enum schedule_news { SCHEDULE_NEWS_EACH = 1 };
+enum schedule_news { SCHEDULE_NEWS_EACH = 1, SCHEDULE_NEWS_WORKFLOW = 2 };
 enum slots_news { SLOTS_NEWS_EACH = 1, SLOTS_NEWS_RAN = 2 };
 #define EXCEPT_LEN_MAX 4096
 #define WHEN_LEN_MAX 256
@@ -20,13 +20,14 @@ int signal_is_file(const char *signal)
 	return signal != NULL && strncmp(signal, DTSS_SIGNAL_FILE, sizeof DTSS_SIGNAL_FILE - 1) == 0;
 }
 
-int signal_file_needed(const char *signal, const struct dtss_task_spec *task)
+int plan_needs_file(const struct dtss_schedule *def)
 {
-	size_t i;
+	size_t task, i;
 
-	for (i = 0; signal_is_file(signal) && i < task->argc; i++)
-		if (strcmp(task->argv[i], "{}") == 0)
-			return 1;
+	for (task = 0; signal_is_file(def->signal) && task < plan_task_count(def); task++)
+		for (i = 0; i < plan_task(def, task)->argc; i++)
+			if (strcmp(plan_task(def, task)->argv[i], "{}") == 0)
+				return 1;
 	return 0;
 }
 
@@ -93,7 +94,7 @@ static int check_files(const struct dtss_schedule *def, struct dtss_problem *pro
 	if (signal_is_file(def->signal) && def->overlap == DTSS_OVERLAP_SKIP)
 		return plan_refuse(problem, DTSS_E_INVALID, "overlap",
 				   "allow, because skip would drop files that arrive while a task is running");
-	if (def->when != NULL && signal_file_needed(def->signal, def->task))
+	if (def->when != NULL && plan_needs_file(def))
 		return plan_refuse(problem, DTSS_E_INVALID, "when",
 				   "no cron expression, because {} needs a file path and a timed run has no file");
 	return 0;
@@ -126,18 +127,19 @@ static int plan_check(const struct dtss_schedule *def, struct dtss_problem *prob
 		return plan_refuse(problem, DTSS_E_INVALID, "end", "a time later than the schedule's start");
 	if (def->task == NULL)
 		return plan_refuse(problem, DTSS_E_INVALID, "task", "a task specification");
-	if (def->task->key != NULL)
-		return plan_refuse(problem, DTSS_E_INVALID, "task.key", "no key, because each run is a new task");
-	if (def->task->after_count > 0)
-		return plan_refuse(problem, DTSS_E_INVALID, "task.after", "no dependencies in a scheduled task");
-	return check_files(def, problem);
+	return 0;
 }
 
 /* The task of a slot is found by two labels, which the schedule must be able to add. */
 static int plan_check_task(const struct dtss_task_spec *task, struct dtss_problem *problem)
 {
-	int error = dtss_spec_check(task, problem);
+	int error;
 
+	if (task->key != NULL)
+		return plan_refuse(problem, DTSS_E_INVALID, "task.key", "no key, because each run is a new task");
+	if (task->after_count > 0)
+		return plan_refuse(problem, DTSS_E_INVALID, "task.after", "no dependencies in a scheduled task");
+	error = dtss_spec_check(task, problem);
 	if (error != 0)
 		return error;
 	if (task->label_count > DTSS_LABELS_MAX - 2 || slot_label(task, SLOT_LABEL) != NULL ||
@@ -160,13 +162,30 @@ int plan_import(struct dtss_schedule *ret_def, const struct dtss_schedule *their
 	if (ret_def->each != NULL && ret_def->each[0] == '\0')
 		ret_def->each = NULL;
 	error = plan_check(ret_def, problem);
-	return error != 0 ? error : plan_check_task(ret_def->task, problem);
+	if (error == 0)
+		error = ret_def->task_count > 0 ? plan_check_workflow(ret_def, problem) :
+						  plan_check_task(ret_def->task, problem);
+	return error != 0 ? error : check_files(ret_def, problem);
+}
+
+/* The total length, then the specifications one after another. */
+static void plan_put_tasks(struct wire_out *out, const struct dtss_schedule *def)
+{
+	size_t i, len = 0, cap;
+
+	for (i = 0; i < plan_task_count(def); i++)
+		len += dtss_spec_encode(plan_task(def, i), NULL, 0);
+	wire_put32(out, (uint32_t)len);
+	for (i = 0; i < plan_task_count(def); i++) {
+		uint8_t *room = wire_rest(out, &cap);
+
+		out->len += dtss_spec_encode(plan_task(def, i), room, cap);
+	}
 }
 
 size_t plan_encode(const struct dtss_schedule *def, void *buf, size_t cap)
 {
 	struct wire_out out;
-	size_t len;
 
 	wire_begin(&out, buf, cap, WIRE_SCHEDULE, 0);
 	wire_put_string(&out, def->name);
@@ -182,14 +201,13 @@ size_t plan_encode(const struct dtss_schedule *def, void *buf, size_t cap)
 	wire_put64(&out, def->splay_ms);
 	wire_put64(&out, (uint64_t)def->begin_ns);
 	wire_put64(&out, (uint64_t)def->end_ns);
-	len = dtss_spec_encode(def->task, NULL, 0);
-	wire_put32(&out, (uint32_t)len);
-	if (out.len + len <= out.cap)
-		(void)dtss_spec_encode(def->task, out.buf + out.len, len);
-	out.len += len;
-	wire_put_news(&out, WIRE_NEWS_KIND | (def->each != NULL ? SCHEDULE_NEWS_EACH : 0));
+	plan_put_tasks(&out, def);
+	wire_put_news(&out, WIRE_NEWS_KIND | (def->each != NULL ? SCHEDULE_NEWS_EACH : 0) |
+				    (def->task_count > 0 ? SCHEDULE_NEWS_WORKFLOW : 0));
 	if (def->each != NULL)
 		wire_put_string(&out, def->each);
+	if (def->task_count > 0)
+		wire_put32(&out, (uint32_t)def->task_count);
 	return wire_end(&out);
 }
 
@@ -197,6 +215,7 @@ int plan_enter(const void *data, size_t len, struct dtss_schedule *ret_def, cons
 {
 	struct wire_in in;
 	struct dtss_schedule *def = ret_def;
+	uint32_t news;
 	int error = value_enter(&in, data, len, WIRE_SCHEDULE);
 
 	if (error != 0)
@@ -216,10 +235,13 @@ int plan_enter(const void *data, size_t len, struct dtss_schedule *ret_def, cons
 	def->splay_ms = wire_get64(&in);
 	def->begin_ns = (int64_t)wire_get64(&in);
 	def->end_ns = (int64_t)wire_get64(&in);
-	*ret_len = wire_get_count(&in, DTSS_SPEC_BYTES_MAX, 1);
+	*ret_len = wire_get_count(&in, DTSS_SCHEDULE_BYTES_MAX, 1);
 	*ret_spec = wire_get_bytes(&in, *ret_len);
-	if (wire_get_news(&in, WIRE_NEWS_KIND | SCHEDULE_NEWS_EACH) & SCHEDULE_NEWS_EACH)
+	news = wire_get_news(&in, WIRE_NEWS_KIND | SCHEDULE_NEWS_EACH | SCHEDULE_NEWS_WORKFLOW);
+	if (news & SCHEDULE_NEWS_EACH)
 		def->each = wire_get_string(&in, DTSS_TAG_LEN_MAX);
+	if (news & SCHEDULE_NEWS_WORKFLOW)
+		def->task_count = wire_in_range(&in, wire_get32(&in), 1, DTSS_SCHEDULE_TASKS_MAX);
 	return wire_close(&in);
 }
 
@@ -233,7 +255,8 @@ static int plan_read(struct plan *plan, const struct dtss_mem *mem)
 
 	if (error != 0)
 		return error;
-	error = dtss_spec_decode(spec, len, mem, &plan->task);
+	error = def->task_count > 0 ? plan_decode_workflow(plan, spec, len, mem) :
+				      dtss_spec_decode(spec, len, mem, &plan->task);
 	def->task = plan->task;
 	if (error == 0 && def->when != NULL && dtss_cron_parse(&plan->cron, def->when, NULL) != 0)
 		error = DTSS_E_CORRUPT;

@@ -48,7 +48,7 @@ struct slots {
 /* A definition, decoded. */
 struct plan {
 	struct dtss_schedule def;
-	struct dtss_task_spec *task;
+	struct dtss_task_spec *task; /* plan_task_count() of them */
 	struct dtss_cron cron;
 	uint8_t *bytes; /* what def points into */
 	size_t len;
@@ -63,7 +63,17 @@ int plan_decode(struct plan *ret_plan, const void *data, size_t len, const struc
 /* Of one whose sum was checked: its definition, which points into data, and the bytes of its task. Likewise, but for memory. */
 int plan_enter(const void *data, size_t len, struct dtss_schedule *ret_def, const void **ret_spec, size_t *ret_len);
 void plan_free(struct plan *plan, const struct dtss_mem *mem);
-int signal_file_needed(const char *signal, const struct dtss_task_spec *task); /* an argument is the path of a file */
+int plan_needs_file(const struct dtss_schedule *def); /* 1: an argument stands for the path of a file */
+
+static inline size_t plan_task_count(const struct dtss_schedule *def)
+{
+	return def->task_count > 0 ? def->task_count : 1;
+}
+
+/* schedule_workflow.c */
+const struct dtss_task_spec *plan_task(const struct dtss_schedule *def, size_t index);
+int plan_check_workflow(const struct dtss_schedule *def, struct dtss_problem *problem); /* The index is the task's. */
+int plan_decode_workflow(struct plan *plan, const void *data, size_t len, const struct dtss_mem *mem);
 
 #define SLOTS_BYTES_MAX 640
 size_t slots_encode(const struct slots *slots, void *buf, size_t cap);

@@ -52,8 +52,10 @@ struct slot_task {
 	char when[SLOT_TEXT_MAX];
 };
 void slot_text(char *at, int64_t ns); /* as its label has it, in at most SLOT_TEXT_MAX bytes */
-/* payload: what a signal brought, or NULL. */
-void slot_task_make(struct slot_task *ret, const struct plan *plan, int64_t slot_ns, const char *payload);
+/* index: which task of a workflow, or 0. payload: what a signal brought, or NULL. */
+void slot_task_make(struct slot_task *ret, const struct plan *plan, size_t index, int64_t slot_ns, const char *payload);
+/* Makes it a member of a run's group. Unless it waits for that group, it waits for the group previous, if not NULL. */
+void slot_task_join(struct slot_task *task, const char *group, const char *previous);
 /* For that worker alone. 0, or DTSS_E_TOO_BIG: its name, or the tags in all. */
 int slot_task_on(struct slot_task *task, const char *worker);
 

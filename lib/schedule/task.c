@@ -68,12 +68,12 @@ static void put_path(struct slot_task *ret, const char *path)
 	spec->argv = ret->argv;
 }
 
-void slot_task_make(struct slot_task *ret, const struct plan *plan, int64_t slot_ns, const char *payload)
+void slot_task_make(struct slot_task *ret, const struct plan *plan, size_t index, int64_t slot_ns, const char *payload)
 {
 	struct dtss_task_spec *spec = &ret->spec;
 
 	slot_text(ret->when, slot_ns);
-	*spec = *plan->task;
+	*spec = plan->task[index];
 	if (spec->name == NULL || spec->name[0] == '\0')
 		spec->name = plan->def.name;
 	spec->labels = pair_add(ret->labels, DTSS_LABELS_MAX, spec->labels, &spec->label_count, SLOT_LABEL_SCHEDULE,
@@ -86,6 +86,15 @@ void slot_task_make(struct slot_task *ret, const struct plan *plan, int64_t slot
 				     signal_is_file(plan->def.signal) ? "DTSS_FILE" : "DTSS_PAYLOAD", payload);
 	if (payload != NULL && signal_is_file(plan->def.signal))
 		put_path(ret, payload);
+}
+
+void slot_task_join(struct slot_task *task, const char *group, const char *previous)
+{
+	struct dtss_task_spec *spec = &task->spec;
+
+	spec->labels =
+		pair_add(task->labels, DTSS_LABELS_MAX, spec->labels, &spec->label_count, DTSS_LABEL_GROUP, group);
+	spec->after_group = spec->after_group != NULL ? group : previous;
 }
 
 int slot_task_on(struct slot_task *task, const char *worker)

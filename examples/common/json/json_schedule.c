@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "common/json/json.h"
+#include "common/json/json_schedule.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -34,12 +34,19 @@ static int every_take(struct problem *p, json_t *schedule, const struct json_fie
 static const char *file_dir(const char **text, char dir[DTSS_NAME_LEN_MAX + 1])
 {
 	const char *home = getenv("HOME");
+	char *typed;
+	int fits;
 
 	if (strncmp(*text, "~/", 2) == 0) {
 		*text += 2;
 		return home && home[0] == '/' ? home : NULL;
 	}
-	return (*text)[0] == '/' ? "" : getcwd(dir, DTSS_NAME_LEN_MAX + 1);
+	if ((*text)[0] == '/')
+		return "";
+	typed = get_current_dir_name(); /* Unlike getcwd(), this keeps a symbolic link that a deployment may switch. */
+	fits = typed && snprintf(dir, DTSS_NAME_LEN_MAX + 1, "%s", typed) <= DTSS_NAME_LEN_MAX;
+	free(typed);
+	return fits ? dir : NULL;
 }
 
 /* Checks the pattern as it was typed: in the directory that is put before it, a bracket is no wildcard. */
@@ -218,6 +225,8 @@ static void task_write(struct text *t, const struct json_field *field, const voi
 {
 	const struct dtss_schedule *schedule = base;
 
+	if (schedule->task_count > 0)
+		return;
 	text_key(t, field->name);
 	json_write(t, &json_task, schedule->task);
 }
@@ -337,8 +346,13 @@ static const struct json_field schedule_fields[] = {
 	{ .name = "task",
 	  .kind = &kind_task,
 	  AT(task),
-	  .flags = THERE,
-	  .about = "Specification of the task that each run submits" },
+	  .about = "Specification of the task that each run submits; required unless tasks is set" },
+	{ .name = "tasks",
+	  .kind = &kind_workflow,
+	  AT(task_count),
+	  .since = "0.3",
+	  .about = "A workflow of up to 1,000 named tasks, which each run submits as one group. They refer to each "
+		   "other by name in after, and to that group by the schedule's name in after_group." },
 };
 const struct json_shape json_schedule = { JSON_SHAPE("Schedule", schedule_fields, struct dtss_schedule) };
 
@@ -352,6 +366,18 @@ static void reason_write(struct text *t, const struct json_field *field, const v
 		kind_word.write(t, field, base);
 }
 
+static void last_group_write(struct text *t, const struct json_field *field, const void *base)
+{
+	const struct dtss_schedule_view *view = base;
+	char name[DTSS_NAME_LEN_MAX + 24];
+
+	if (view->schedule->task_count == 0 || view->last_task.v == 0)
+		return;
+	snprintf(name, sizeof name, "%s" DTSS_SCHEDULE_RUN_MARK "%llu", view->schedule->name,
+		 (unsigned long long)view->last_task.v);
+	text_put_string(t, field->name, name);
+}
+
 static const struct json_field view_fields[] = {
 	{ .kind = &kind_members, VIEW(schedule), .of = &json_schedule },
 	{ .name = "paused", .kind = &kind_truth, VIEW(paused), .flags = THERE },
@@ -359,6 +385,11 @@ static const struct json_field view_fields[] = {
 	{ .name = "next", .kind = &kind_time, VIEW(next_ns), .about = "Next scheduled time" },
 	{ .name = "last", .kind = &kind_time, VIEW(last_ns), .about = "Most recent scheduled time that ran" },
 	{ .name = "last_task", .kind = &kind_number, VIEW(last_task) },
+	{ .name = "last_group",
+	  .kind = &kind_text,
+	  .write = last_group_write,
+	  .since = "0.3",
+	  .about = "Group of the most recent run, if the schedule has a workflow" },
 	{ .name = "runs", .kind = &kind_number, VIEW(runs), .flags = THERE },
 	{ .name = "skips", .kind = &kind_number, VIEW(skips), .flags = THERE },
 	{ .name = "skipped",

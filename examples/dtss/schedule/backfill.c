@@ -152,10 +152,11 @@ static int drop_those_that_ran(struct backfill *b)
 
 static void print_fired(struct backfill *b, const json_t *schedule, const char *slot)
 {
+	printf("%s\t", slot);
 	if (task_number(schedule, "runs") == b->runs) /* A schedule for each worker may skip them all. */
-		printf("%s\tskipped: %s\n", slot, task_text(schedule, "skipped_for"));
+		printf("skipped: %s\n", task_text(schedule, "skipped_for"));
 	else
-		printf("%s\t%lld\n", slot, (long long)task_number(schedule, "last_task"));
+		schedule_print_run(schedule);
 	b->runs = task_number(schedule, "runs");
 }
 

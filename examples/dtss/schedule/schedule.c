@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+#include "common/json/json_schedule.h"
+#include "common/place.h"
 #include "common/zoneinfo.h"
 #include "dtss/client/again.h"
 #include "dtss/run/caller.h"
@@ -105,6 +107,21 @@ static int has_trigger(const struct cli *cli)
 	return json_object_get(cli->schedule, "cron") || json_object_get(cli->schedule, "signal");
 }
 
+static int mentions_file(char **words, int count)
+{
+	for (int i = 1; i < count; i++)
+		if (strncmp(words[i], "-f", 2) == 0 || strncmp(words[i], "--file", 6) == 0)
+			return 1;
+	return 0;
+}
+
+static int ends_with_yaml(const char *word)
+{
+	const char *dot = strrchr(word, '.');
+
+	return dot && (strcmp(dot, ".yaml") == 0 || strcmp(dot, ".yml") == 0);
+}
+
 /* No command can begin before an option has said when it runs. Without "--", the word may be a command in the wrong place. */
 int schedule_take_name(struct cli *cli, char **words, int count)
 {
@@ -112,11 +129,11 @@ int schedule_take_name(struct cli *cli, char **words, int count)
 
 	while (dashes < count && strcmp(words[dashes], "--") != 0)
 		dashes++;
-	if (dashes == count || words[1][0] != '-' || json_object_get(cli->task, "name"))
+	if (json_object_get(cli->task, "name") || (count > 1 && words[1][0] != '-'))
 		return 0;
-	if (!has_trigger(cli))
+	if (cli->file || (!has_trigger(cli) && (dashes < count || mentions_file(words, count))))
 		return json_object_set_new(cli->task, "name", json_string(words[0])) == 0;
-	if (dashes == 1)
+	if ((dashes == 1 && count > 1) || (count == 3 && mentions_file(words, count) && ends_with_yaml(words[2])))
 		say("treating \"%.64s\" as the command; "
 		    "to name the schedule, put the name before the options or use --name",
 		    words[0]);
@@ -128,7 +145,7 @@ static int refuse_without_trigger(const struct cli *cli)
 	static const char expected[] =
 		"expected --cron EXPRESSION, --every DURATION, --on-signal NAME or --on-file PATTERN";
 
-	if (cli->operand_count == 1)
+	if (cli->operand_count <= 1)
 		return options_refuse("dtss schedule add", "%s", expected);
 	return options_refuse("dtss schedule add",
 			      "%s before the command \"%.64s\", as in: [NAME] --every 5s -- COMMAND", expected,
@@ -139,9 +156,10 @@ static int refuse_without_trigger(const struct cli *cli)
 static int take_name(struct cli *cli)
 {
 	const char *given = json_string_value(json_object_get(cli->task, "name"));
-	const char *slash = cli->operands[0] ? strrchr(cli->operands[0], '/') : NULL;
-	const char *own = slash && slash[1] ? slash + 1 : cli->operands[0];
-	int rc = json_object_set_new(cli->schedule, "name", json_string(given ? given : own));
+	const char *program = cli->operand_count > 0 ? cli->operands[0] : NULL;
+	const char *slash = program ? strrchr(program, '/') : NULL;
+	const char *own = slash && slash[1] ? slash + 1 : program;
+	int rc = given || own ? json_object_set_new(cli->schedule, "name", json_string(given ? given : own)) : 0;
 
 	json_object_del(cli->task, "name");
 	if (rc != 0)
@@ -169,6 +187,16 @@ static int take_zone(struct cli *cli)
 		rc = json_object_set_new(cli->schedule, "tz", json_string(zone.name));
 	zoneinfo_close(&zone);
 	return rc;
+}
+
+/* A schedule passes no environment, so here_env is free to tell an agent that it runs on the same machine. */
+int schedule_place(struct cli *cli)
+{
+	if (caller_place(cli) != 0)
+		return -1;
+	if (!json_object_get(cli->task, "here"))
+		return 0;
+	return json_object_set_new(cli->task, "here_env", json_integer((json_int_t)place_machine()));
 }
 
 int schedule_take_command(struct cli *cli, char **words, int count)
@@ -216,12 +244,12 @@ static int take_host(json_t *task, char host[DTSS_NAME_LEN_MAX + 1])
 }
 
 /* The scheduler refuses what would lose a file. This one it could not tell from what find(1) takes. */
-static int files_refuse(const json_t *schedule)
+static int files_refuse(const json_t *task)
 {
 	json_t *word;
 	size_t i;
 
-	json_array_foreach (json_object_get(json_object_get(schedule, "task"), "argv"), i, word) {
+	json_array_foreach (json_object_get(task, "argv"), i, word) {
 		const char *text = json_string_value(word);
 
 		if (strstr(text, "{}") && strcmp(text, "{}") != 0) {
@@ -237,15 +265,16 @@ static int files_refuse(const json_t *schedule)
 static int take_files(json_t *schedule)
 {
 	const char *signal = task_text(schedule, "signal"), *path = strchr(signal, '/');
-	json_t *task = json_object_get(schedule, "task");
+	json_t *task = json_schedule_task(schedule, 0);
 	char host[DTSS_NAME_LEN_MAX + 1] = "", *made = NULL;
 	const char *on = task_on(task), *user = task_text(task, "user");
 	int rc;
 
 	if (strncmp(signal, DTSS_SIGNAL_FILE, FILE_LEN) != 0 || !path)
 		return 0;
-	if (files_refuse(schedule) != 0)
-		return -1;
+	for (size_t i = 0; i < json_schedule_task_count(schedule); i++)
+		if (files_refuse(json_schedule_task(schedule, i)) != 0)
+			return -1;
 	if (!on && path - signal > (ptrdiff_t)FILE_LEN) /* of one that is changed, and whose task may run anywhere */
 		snprintf(host, sizeof host, "%.*s", (int)strcspn(signal + FILE_LEN, ":"), signal + FILE_LEN);
 	else if (!on && take_host(task, host) != 0)
@@ -260,7 +289,7 @@ static int take_files(json_t *schedule)
 /* "@reboot" becomes the signal that the agent of the task's machine sends when that has started. */
 static int take_reboot(json_t *schedule)
 {
-	json_t *task = json_object_get(schedule, "task");
+	json_t *task = json_schedule_task(schedule, 0);
 	char host[DTSS_NAME_LEN_MAX + 1] = "";
 	const char *signal = task_text(schedule, "signal");
 
@@ -277,9 +306,34 @@ static int take_reboot(json_t *schedule)
 	return json_object_set_new(schedule, "signal", json_sprintf(SCHEDULE_BOOT "%s", task_on(task)));
 }
 
+/* The tasks of a workflow run on the machine that has the file or has booted, unless they ask for another worker. */
+static int bind_workflow(const json_t *schedule)
+{
+	const char *signal = task_text(schedule, "signal"), *worker = strchr(signal, ':');
+	json_t *task;
+	size_t i;
+
+	if (strncmp(signal, DTSS_SIGNAL_FILE, FILE_LEN) != 0 &&
+	    strncmp(signal, SCHEDULE_BOOT, strlen(SCHEDULE_BOOT)) != 0)
+		return 0;
+	json_array_foreach (json_object_get(schedule, "tasks"), i, task)
+		if (json_array_size(json_object_get(task, "tags")) == 0 &&
+		    json_object_set_new(task, "tags",
+					json_pack("[s+%]", DTSS_TAG_ON, worker + 1, strcspn(worker + 1, ":"))) != 0)
+			return -1;
+	return 0;
+}
+
 int schedule_bind(json_t *schedule)
 {
-	return take_reboot(schedule) == 0 ? take_files(schedule) : -1;
+	return take_reboot(schedule) == 0 && take_files(schedule) == 0 ? bind_workflow(schedule) : -1;
+}
+
+static int take_task(struct cli *cli)
+{
+	if (schedule_place(cli) != 0 || schedule_take_command(cli, cli->operands, cli->operand_count) != 0)
+		return -1;
+	return json_object_set(cli->schedule, "task", cli->task);
 }
 
 int command_schedule_add(struct cli *cli)
@@ -287,17 +341,18 @@ int command_schedule_add(struct cli *cli)
 	struct call call = { 0 };
 	int rc;
 
+	if (cli->operand_count == 0 && !cli->file)
+		return options_refuse("dtss schedule add", "missing argument: expected %s or --file FILE",
+				      cli->command->operands);
 	if (!has_trigger(cli))
 		return refuse_without_trigger(cli);
+	if (schedule_check_options(cli, cli->file != NULL, cli->operand_count > 0) != CLI_OK)
+		return CLI_USAGE;
 	rc = take_name(cli);
 	if (rc == 0)
 		rc = take_zone(cli);
 	if (rc == 0)
-		rc = caller_place(cli);
-	if (rc == 0)
-		rc = schedule_take_command(cli, cli->operands, cli->operand_count);
-	if (rc == 0)
-		rc = json_object_set(cli->schedule, "task", cli->task);
+		rc = cli->file ? schedule_take_workflow(cli, cli->schedule) : take_task(cli);
 	if (rc == 0)
 		rc = schedule_bind(cli->schedule);
 	if (rc == 0 && (rc = schedule_put(cli, &call, cli->schedule, 1)) != 0 && call.status == 409)

@@ -4,7 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include "dtss/client/again.h"
-#include "dtss/run/caller.h"
 #include "dtss/tasks/view.h"
 
 /* dtss schedule edit: the definition that the scheduler has, less the options that were given empty, plus the others. */
@@ -43,6 +42,15 @@ static const char *option_member(const char *option)
 	return NULL;
 }
 
+/* An empty --cwd selects a temporary directory, as it does for a new schedule. */
+static void forget_directory(json_t *task)
+{
+	static const char *const members[] = { "here", "here_boot", "here_host", "here_env" };
+
+	for (size_t i = 0; i < sizeof members / sizeof members[0]; i++)
+		json_object_del(task, members[i]);
+}
+
 static void unset(struct cli *cli, json_t *definition, const char *option)
 {
 	json_t *said;
@@ -57,6 +65,8 @@ static void unset(struct cli *cli, json_t *definition, const char *option)
 		json_object_del(object, field);
 	if (strcmp(field, "notify_run") == 0)
 		json_object_del(object, "notify_on");
+	if (strcmp(field, "cwd") == 0)
+		forget_directory(object);
 }
 
 /* Variables, labels and resources change by name; new tags replace the old ones of their kind. */
@@ -77,21 +87,26 @@ static int merge(struct cli *cli, json_t *definition)
 	const char *option;
 	json_t *value;
 
+	if (cli->operand_count > 1 && json_object_del(definition, "tasks") == 0)
+		json_object_set_new(definition, "task", json_object());
 	json_object_foreach (cli->unset, option, value)
 		unset(cli, definition, option);
 	/* The default for times would drop signals, so the scheduler chooses anew. */
 	if (json_object_get(cli->schedule, "signal") && !task_text(definition, "signal")[0] &&
 	    strcmp(task_text(definition, "overlap"), "skip") == 0)
 		json_object_del(definition, "overlap");
-	if ((cli->operand_count > 1 || json_object_get(cli->task, "cwd")) && caller_place(cli) != 0)
+	if ((cli->operand_count > 1 || json_object_get(cli->task, "cwd")) && !json_object_get(cli->unset, "cwd") &&
+	    schedule_place(cli) != 0)
 		return -1;
 	if (cli->operand_count > 1 && schedule_take_command(cli, cli->operands + 1, cli->operand_count - 1) != 0)
 		return -1;
 	if (json_object_update(definition, cli->schedule) != 0 ||
-	    merge_task(json_object_get(definition, "task"), cli->task) != 0) {
+	    (json_object_get(definition, "task") && merge_task(json_object_get(definition, "task"), cli->task) != 0)) {
 		say("out of memory");
 		return -1;
 	}
+	if (cli->file && schedule_take_workflow(cli, definition) != 0)
+		return -1;
 	return schedule_bind(definition);
 }
 
@@ -99,19 +114,21 @@ int command_schedule_edit(struct cli *cli)
 {
 	struct call call = { 0 };
 	json_t *definition = NULL;
+	int rc, has_workflow, status = CLI_OK;
 	char *path;
-	int rc;
 
 	if (json_object_get(cli->task, "name") || json_object_get(cli->unset, "name"))
 		return options_refuse("dtss schedule edit", "--name: a schedule cannot be renamed");
 	if (json_object_size(cli->schedule) + json_object_size(cli->task) == 0 && !cli->unset &&
-	    cli->operand_count == 1)
+	    cli->operand_count == 1 && !cli->file && json_object_size(cli->set) == 0)
 		return options_refuse("dtss schedule edit", "nothing to change: specify an option or a new command");
 	path = schedule_path(cli->operands[0], "");
 	rc = path ? call_ask(cli, &call, "GET", path, NULL) : -1;
 	if (rc == 0) {
 		definition = schedule_definition(call.json);
-		rc = merge(cli, definition);
+		has_workflow = cli->file || (json_object_get(definition, "tasks") && cli->operand_count == 1);
+		status = schedule_check_options(cli, has_workflow, cli->operand_count > 1);
+		rc = status == CLI_OK ? merge(cli, definition) : -1;
 	}
 	if (rc == 0)
 		rc = schedule_put(cli, &call, definition, 0);
@@ -120,5 +137,5 @@ int command_schedule_edit(struct cli *cli)
 	json_decref(definition);
 	free(path);
 	call_fini(&call);
-	return rc == 0 ? CLI_OK : CLI_FAILED;
+	return rc == 0 || status != CLI_OK ? status : CLI_FAILED;
 }

@@ -5,7 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 #include "dtss/client/again.h"
+#include "dtss/client/pages.h"
 #include "dtss/output/table.h"
+#include "dtss/tasks/filter.h"
 #include "dtss/tasks/view.h"
 
 int schedules_each(struct cli *cli, int (*take)(void *ctx, const json_t *schedule), void *ctx)
@@ -54,6 +56,10 @@ static void result_text(const struct cli *cli, const json_t *schedule, char *buf
 	char path[64], end[64];
 
 	buf[0] = '\0';
+	if (task_text(schedule, "last_group")[0]) {
+		schedule_run_outcome(cli, task_text(schedule, "last_group"), buf, cap);
+		return;
+	}
 	while (id > 0) {
 		snprintf(path, sizeof path, "/tasks/%lld", (long long)id);
 		if (call_ask(cli, &call, "GET", path, NULL) != 0)
@@ -80,7 +86,7 @@ static int add_row(void *ctx, const json_t *schedule)
 		return 0;
 	}
 	snprintf(when, sizeof when, "%s%s%s", cron, cron[0] && signal[0] ? "; " : "", signal);
-	task_command(json_object_get(schedule, "task"), command, sizeof command);
+	schedule_command_text(schedule, command, sizeof command);
 	when_text(t->cli, schedule, "next", next);
 	when_text(t->cli, schedule, "last", last);
 	snprintf(runs, sizeof runs, "%lld", (long long)task_number(schedule, "runs"));
@@ -117,26 +123,45 @@ static int each_schedule(struct cli *cli, const char *method, const char *rest,
 
 		if (!path || call_ask(cli, &call, method, path, NULL) != 0)
 			status = CLI_FAILED;
-		else if (cli->json)
-			print_json(call.json);
 		else if (answered && answered(cli, call.json) != 0)
 			status = CLI_FAILED;
+		else if (cli->json)
+			print_json(call.json);
 		free(path);
 	}
 	call_fini(&call);
 	return status;
 }
 
+static void show_tasks(const json_t *tasks)
+{
+	char command[COMMAND_TEXT_MAX];
+	json_t *task, *line;
+	size_t i;
+
+	json_array_foreach (tasks, i, task) {
+		task_command(task, command, sizeof command);
+		line = json_pack("{s:s++}", "task", task_text(task, "name"), ": ", command);
+		print_members(line);
+		json_decref(line);
+	}
+}
+
 static int show(struct cli *cli, const json_t *schedule)
 {
-	static const char *const not_shown[] = { "argv", "here", "here_boot", "here_host" };
-	json_t *plain = json_copy((json_t *)schedule), *task = json_copy(json_object_get(schedule, "task"));
+	static const char *const not_shown[] = { "argv", "here", "here_boot", "here_host", "here_env" };
+	json_t *plain, *task;
 	char words[SENTENCE_MAX], command[COMMAND_TEXT_MAX], result[96];
 
+	if (cli->json)
+		return 0;
+	plain = json_copy((json_t *)schedule);
+	task = json_copy(json_object_get(schedule, "task"));
 	result_text(cli, schedule, result, sizeof result);
 	json_object_del(plain, "task");
+	json_object_del(plain, "tasks");
 	schedule_words(schedule, words, sizeof words);
-	task_command(task, command, sizeof command);
+	schedule_command_text(schedule, command, sizeof command);
 	for (size_t i = 0; i < sizeof not_shown / sizeof not_shown[0]; i++)
 		json_object_del(task, not_shown[i]);
 	print_members(plain);
@@ -144,6 +169,7 @@ static int show(struct cli *cli, const json_t *schedule)
 	printf("%-18s%s\n%-18s%s\n", "command", command, "in words", words);
 	if (result[0])
 		printf("%-18s%s\n", "last result", result);
+	show_tasks(json_object_get(schedule, "tasks"));
 	json_decref(plain);
 	json_decref(task);
 	return 0;
@@ -154,16 +180,43 @@ int command_schedule_show(struct cli *cli)
 	return each_schedule(cli, "GET", "", show);
 }
 
+static int take_first_id(void *ctx, json_t *task)
+{
+	*(json_int_t *)ctx = task_number(task, "id");
+	return 1;
+}
+
+/* A manual run ignores the overlap rule, except in a schedule for each worker. */
+static void warn_of_overlap(const struct cli *cli, const json_t *schedule)
+{
+	char label[sizeof "schedule=" + DTSS_NAME_LEN_MAX];
+	struct cli asks = *cli;
+	json_int_t oldest = 0;
+
+	if (strcmp(task_text(schedule, "overlap"), "allow") == 0 || task_text(schedule, "each")[0])
+		return;
+	snprintf(label, sizeof label, "schedule=%s", task_text(schedule, "name"));
+	(void)filter_set(&asks, "label", label);
+	(void)filter_set(&asks, "state", "blocked,held,delayed,ready,leased,running");
+	if (pages_each(&asks, PAGES_OLDEST, take_first_id, &oldest) == 0 && oldest > 0 &&
+	    oldest < task_number(schedule, "last_task"))
+		say("warning: schedule %s has an unfinished earlier run (task %lld); the new run may overlap with it, "
+		    "because --overlap %s does not apply to manual runs",
+		    task_text(schedule, "name"), (long long)oldest, task_text(schedule, "overlap"));
+}
+
 /* A schedule for each worker may skip them all; its last task is then an older one. */
 static int fired(struct cli *cli, const json_t *schedule)
 {
-	(void)cli;
+	warn_of_overlap(cli, schedule);
+	if (cli->json)
+		return 0;
 	if (task_text(schedule, "each")[0] && strcmp(task_text(schedule, "skipped"), task_text(schedule, "last")) > 0) {
 		say("schedule %s created no task for any worker with tag \"%s\": %s", task_text(schedule, "name"),
 		    task_text(schedule, "each"), task_text(schedule, "skipped_for"));
 		return -1;
 	}
-	printf("%lld\n", (long long)task_number(schedule, "last_task"));
+	schedule_print_run(schedule);
 	return 0;
 }
 

@@ -18,11 +18,27 @@ int schedule_put(struct cli *cli, struct call *call, const json_t *schedule, int
 json_t *schedule_definition(const json_t *view);
 /* Takes the first word of "schedule add NAME --every 5s -- COMMAND". 1: it did; 0: the words are the command. */
 int schedule_take_name(struct cli *cli, char **words, int count);
+/* Gives cli's task the current directory, which it must then use on this machine. 0, or -1 after an error message. */
+int schedule_place(struct cli *cli);
 /* Makes the words the command of cli's task. 0, or -1: told. */
 int schedule_take_command(struct cli *cli, char **words, int count);
 /* Binds a schedule for files, or for @reboot, to the machine of its task. 0, or -1: told. */
 int schedule_bind(json_t *schedule);
 /* Prints what the scheduler has answered to a put. */
 void schedule_told(const struct cli *cli, const json_t *schedule);
+
+/* schedule_workflow.c */
+/* Rejects the options that do not fit the presence or absence of a workflow. CLI_OK or CLI_USAGE. */
+int schedule_check_options(const struct cli *cli, int has_workflow, int has_command);
+/* Sets the definition's tasks from --file, and its name if it has none. 0, or -1 after an error message. */
+int schedule_take_workflow(struct cli *cli, json_t *definition);
+/* If the only operand names a workflow schedule, replaces it by a filter for the group of the most recent run. */
+void schedule_select_last_run(struct cli *cli);
+/* Prints a line with the group of the most recent run, or with the ID of its task. */
+void schedule_print_run(const json_t *schedule);
+/* Writes the command of a schedule, or a summary of its workflow. */
+void schedule_command_text(const json_t *schedule, char *buf, size_t cap);
+/* Writes the outcome of a workflow's run, such as "failed", or "" if the scheduler no longer knows the group. */
+void schedule_run_outcome(const struct cli *cli, const char *group, char *buf, size_t cap);
 
 #endif

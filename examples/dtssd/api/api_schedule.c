@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtssd/server.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "common/json/json_schedule.h"
 #include "common/saved.h"
 #include "common/zoneinfo.h"
 
@@ -140,51 +142,117 @@ static void ask(struct exchange *x, uint32_t what)
 
 /* ---- a new one, or a change ---- */
 
-static void put(struct exchange *x, struct json_reader *r, uint32_t verb, struct dtss_schedule *schedule)
+/* The parsed request, which lives as long as the exchange. */
+struct put {
+	struct json_reader reader;
+	json_t *body;
+	uint32_t verb;
+};
+
+static void put_free(void *state)
 {
-	const struct dtss_schedule_request what = { .size = sizeof what, .what = verb, .schedule = schedule };
-	struct dtss_request request = { .type = DTSS_REQUEST_SCHEDULE, .u.schedule = &what };
+	struct put *put = state;
+
+	json_reader_fini(&put->reader);
+	json_decref(put->body);
+	free(put);
+}
+
+static int is_about(const struct dtss_answer *answer, const char *prefix)
+{
+	return answer->result != 0 && answer->problem.field &&
+	       strncmp(answer->problem.field, prefix, strlen(prefix)) == 0;
+}
+
+/* Only the node knows whether it has a stored copy of the zone. If it has none, the system says what is missing. */
+static int explain_zone(const struct put *put, struct problem *p)
+{
 	struct zoneinfo zone;
 
-	if (!schedule->when && !schedule->signal) {
-		problem_field(&r->problem, DTSS_E_INVALID, "cron",
-			      "a cron expression, or the field \"signal\" instead");
-		reply_problem(x, &r->problem);
+	if (zoneinfo_open(&zone, json_string_value(json_object_get(put->body, "tz")), p) != 0)
+		return 1;
+	zoneinfo_close(&zone);
+	return 0;
+}
+
+/* The node reports a task of a workflow as "task.FIELD" and an index. */
+static void explain_task(const struct dtss_answer *answer, struct problem *p)
+{
+	char field[PROBLEM_FIELD_MAX];
+
+	snprintf(field, sizeof field, "tasks[%zu]%s", answer->problem.index, answer->problem.field + strlen("task"));
+	problem_field(p, answer->result, field, answer->problem.expected);
+}
+
+static void put_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+{
+	const struct put *put = x->state;
+	struct problem p = { 0 };
+
+	if (is_about(answer, "task.") && json_object_get(put->body, "tasks")) {
+		explain_task(answer, &p);
+	} else if (!is_about(answer, "zone") || !explain_zone(put, &p)) {
+		one_answered(x, index, answer);
 		return;
 	}
-	if (schedule->zone && (!schedule->zone[0] || strcmp(schedule->zone, "UTC") == 0))
-		schedule->zone = NULL;
-	if (schedule->zone &&
-	    zoneinfo_open(&zone, schedule->zone, &r->problem) != 0) { /* which says what may be meant */
-		reply_problem(x, &r->problem);
-		return;
-	}
-	if (schedule->zone)
-		zoneinfo_close(&zone);
-	exchange_ask(x, &request, one_answered);
+	reply_problem(x, &p);
+}
+
+/* stored is the schedule that is being replaced, or NULL. */
+static void put_send(struct exchange *x, const struct dtss_schedule *stored)
+{
+	struct put *put = x->state;
+	struct dtss_schedule schedule = { .size = sizeof schedule };
+	const struct dtss_schedule_request what = { .size = sizeof what, .what = put->verb, .schedule = &schedule };
+	struct dtss_request request = { .type = DTSS_REQUEST_SCHEDULE, .u.schedule = &what };
+
+	if (json_read_schedule(&put->reader, put->body, stored, &schedule) != 0)
+		reply_problem(x, &put->reader.problem);
+	else
+		exchange_ask(x, &request, put_answered);
+}
+
+static void stored_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+{
+	(void)index;
+	if (answer->result == 0 || answer->result == DTSS_E_NOT_FOUND || answer->result == DTSS_E_INVALID)
+		put_send(x, answer->result == 0 ? answer->u.schedules.views->schedule : NULL);
+	else
+		schedule_refused(x, answer);
+}
+
+static void ask_stored(struct exchange *x, const char *name)
+{
+	const struct dtss_schedule_request get = { .size = sizeof get, .what = DTSS_SCHEDULE_GET, .name = name };
+	struct dtss_request request = { .type = DTSS_REQUEST_SCHEDULE, .u.schedule = &get };
+
+	exchange_ask(x, &request, stored_answered);
 }
 
 void api_schedules_put(struct exchange *x)
 {
-	struct dtss_schedule schedule = { .size = sizeof schedule };
-	struct json_reader r = { 0 };
 	struct put_query query = { 0 };
-	json_t *body;
+	struct problem p = { 0 };
+	struct put *put;
 
 	if (exchange_query(x, &query) != 0)
 		return;
-	body = json_read_text(&r, x->body ? x->body : "", x->body_len);
-
-	if (body && json_read(&r, body, &json_schedule, &schedule) == 0) {
-		if (schedule.signal && schedule.signal[0] && !json_is_string(json_object_get(body, "overlap")))
-			schedule.overlap =
-				DTSS_OVERLAP_ALLOW; /* Each signal brings something else, so none is dropped unasked. */
-		put(x, &r, query.is_new ? DTSS_SCHEDULE_ADD : DTSS_SCHEDULE_PUT, &schedule);
-	} else {
-		reply_problem(x, &r.problem);
+	put = calloc(1, sizeof *put);
+	if (!put) {
+		problem_set(&p, DTSS_E_NOMEM, "%s", dtss_strerror(DTSS_E_NOMEM));
+		reply_problem(x, &p);
+		return;
 	}
-	json_reader_fini(&r);
-	json_decref(body);
+	x->state = put;
+	x->release = put_free;
+	put->verb = query.is_new ? DTSS_SCHEDULE_ADD : DTSS_SCHEDULE_PUT;
+	put->body = json_read_text(&put->reader, x->body ? x->body : "", x->body_len);
+	if (!put->body)
+		reply_problem(x, &put->reader.problem);
+	else if (!query.is_new && json_schedule_lacks_command(put->body))
+		ask_stored(x, json_string_value(json_object_get(put->body, "name")));
+	else
+		put_send(x, NULL);
 	exchange_drop_body(x);
 }
 

@@ -27,15 +27,18 @@ int schedule_task_since(const struct dtss_node *n, uint64_t task, int64_t wall_n
 }
 
 /* Which of its tasks still live; and what took the place of the last one, if somebody retried that. */
-static void slots_prune(const struct dtss_node *n, struct slots *slots)
+static void slots_prune(const struct dtss_node *n, struct node_schedule *one)
 {
-	uint64_t retry = retry_newest(n->sched, (dtss_task_id){ slots->last_task }).v;
-	int retried = retry != slots->last_task && slot_lives(n, retry);
+	struct slots *slots = &one->slots;
+	const int is_workflow = one->plan.def.task_count > 0; /* Its retries stay in the run's group. */
+	uint64_t retry = is_workflow ? slots->last_task : retry_newest(n->sched, (dtss_task_id){ slots->last_task }).v;
+	int retried = is_workflow ? workflow_run_is_active(n, one, retry) :
+				    retry != slots->last_task && slot_lives(n, retry);
 	uint32_t i, kept = 0;
 
 	for (i = 0; i < slots->live_count; i++) {
 		retried &= slots->live[i] != retry;
-		if (slot_lives(n, slots->live[i]))
+		if (slot_lives(n, slots->live[i]) || workflow_run_is_active(n, one, slots->live[i]))
 			slots->live[kept++] = slots->live[i];
 	}
 	if (retried && kept < SLOT_LIVE_MAX)
@@ -51,20 +54,29 @@ void slots_skip(struct slots *slots, int64_t slot_ns, uint64_t count, uint32_t r
 }
 
 /* The room for both is asked for before: a slot whose task is there must not come again. */
-int schedule_submit(struct dtss_node *n, struct dtss_time now, struct node_schedule *one, int64_t slot_ns,
-		    const char *payload, const char *worker)
+static int submit_task(struct dtss_node *n, struct dtss_time now, const struct node_schedule *one,
+		       const struct schedule_run *run, dtss_task_id *ret_id)
 {
-	struct slots *slots = &one->slots;
-	dtss_task_id id;
 	uint8_t known;
-	int rc;
 
 	if (schedule_save_prepare(n, one) != 0)
 		return DTSS_E_NOMEM;
-	slot_task_make(n->schedules.task, &one->plan, slot_ns, payload);
-	if (worker != NULL && slot_task_on(n->schedules.task, worker) != 0)
+	slot_task_make(n->schedules.task, &one->plan, 0, run->slot_ns, run->payload);
+	if (run->worker != NULL && slot_task_on(n->schedules.task, run->worker) != 0)
 		return DTSS_E_TOO_BIG;
-	rc = node_engine_submit(n, now, &n->schedules.task->spec, NULL, 1, &id, &known);
+	if (run->in_order)
+		n->schedules.task->spec.singleton = 1;
+	return node_engine_submit(n, now, &n->schedules.task->spec, NULL, 1, ret_id, &known);
+}
+
+static int submit_run(struct dtss_node *n, struct dtss_time now, struct node_schedule *one,
+		      const struct schedule_run *run)
+{
+	const int64_t slot_ns = run->slot_ns;
+	struct slots *slots = &one->slots;
+	dtss_task_id id;
+	int rc = (one->plan.def.task_count > 0 ? workflow_run_submit : submit_task)(n, now, one, run, &id);
+
 	if (rc < 0)
 		return rc;
 	if (slot_ns % CRON_SECOND_NS == 0) /* Other times are those of slot_by_hand(). */
@@ -76,6 +88,22 @@ int schedule_submit(struct dtss_node *n, struct dtss_time now, struct node_sched
 		memmove(slots->live, slots->live + 1, --slots->live_count * sizeof *slots->live);
 	slots->live[slots->live_count++] = id.v;
 	return 0;
+}
+
+int schedule_submit(struct dtss_node *n, struct dtss_time now, struct node_schedule *one, int64_t slot_ns,
+		    const char *payload, const char *worker)
+{
+	const struct schedule_run run = { slot_ns, payload, worker, 0 };
+
+	return submit_run(n, now, one, &run);
+}
+
+int schedule_submit_past(struct dtss_node *n, struct dtss_time now, struct node_schedule *one, int64_t slot_ns)
+{
+	const struct schedule_run run = { slot_ns, NULL, NULL, one->plan.def.overlap != DTSS_OVERLAP_ALLOW };
+
+	slots_prune(n, one);
+	return submit_run(n, now, one, &run);
 }
 
 /* What the engine refuses is skipped: it would refuse it again. 0, or DTSS_E_NOMEM, and nothing was done. */
@@ -90,14 +118,20 @@ static int schedule_try(struct dtss_node *n, struct dtss_time now, struct node_s
 }
 
 /* All but the one that was submitted just now. If that was refused, they go on. */
-static void cancel_others(struct dtss_node *n, struct dtss_time now, struct slots *slots, uint64_t runs)
+static void cancel_others(struct dtss_node *n, struct dtss_time now, struct node_schedule *one, uint64_t runs)
 {
+	struct slots *slots = &one->slots;
 	uint32_t i;
 
 	if (slots->runs == runs)
 		return;
-	for (i = 0; i + 1 < slots->live_count; i++)
-		(void)node_engine_cancel(n, now, (dtss_task_id){ slots->live[i] }, NULL); /* it may have ended */
+	for (i = 0; i + 1 < slots->live_count; i++) {
+		if (workflow_run_is_active(n, one, slots->live[i]))
+			workflow_run_cancel(n, now, one, slots->live[i]);
+		else
+			(void)node_engine_cancel(n, now, (dtss_task_id){ slots->live[i] },
+						 NULL); /* it may have ended */
+	}
 	slots->live[0] = slots->last_task;
 	slots->live_count = 1;
 }
@@ -114,12 +148,12 @@ static int schedule_run(struct dtss_node *n, struct dtss_time now, struct node_s
 		slots->each_after[0] = '\0';
 		return 0;
 	}
-	slots_prune(n, slots);
+	slots_prune(n, one);
 	if (slots->live_count == 0 || one->plan.def.overlap == DTSS_OVERLAP_ALLOW)
 		return schedule_try(n, now, one, slot_ns);
 	if (one->plan.def.overlap == DTSS_OVERLAP_CANCEL) {
 		rc = schedule_try(n, now, one, slot_ns);
-		cancel_others(n, now, slots, runs);
+		cancel_others(n, now, one, runs);
 		return rc;
 	}
 	if (one->plan.def.overlap == DTSS_OVERLAP_QUEUE && slots->queued_ns == 0)
@@ -138,7 +172,7 @@ static int signal_submit(struct dtss_node *n, struct dtss_time now, struct node_
 	int rc = schedule_submit(n, now, one, at_ns, payload, NULL);
 
 	if (one->plan.def.overlap == DTSS_OVERLAP_CANCEL)
-		cancel_others(n, now, &one->slots, runs);
+		cancel_others(n, now, one, runs);
 	return rc;
 }
 
@@ -147,7 +181,7 @@ int schedule_submit_file(struct dtss_node *n, struct dtss_time now, struct node_
 {
 	int rc;
 
-	slots_prune(n, &one->slots);
+	slots_prune(n, one);
 	rc = signal_submit(n, now, one, slot_by_hand(now.wall_ns), path);
 	return rc == 0 ? schedule_save(n, now, one) : rc;
 }
@@ -158,7 +192,7 @@ int schedule_signal(struct dtss_node *n, struct dtss_time now, struct node_sched
 	struct slots before = one->slots, *slots = &one->slots;
 	int rc = 0;
 
-	slots_prune(n, slots);
+	slots_prune(n, one);
 	slots->signal = number;
 	if (slots->paused)
 		slots_skip(slots, signal->at_ns, 1, DTSS_SLOT_PAUSED);
@@ -187,7 +221,7 @@ static int schedule_queued(struct dtss_node *n, struct dtss_time now, struct nod
 
 	if (slot == 0)
 		return 0;
-	slots_prune(n, slots);
+	slots_prune(n, one);
 	if (slots->live_count > 0 && one->plan.def.overlap == DTSS_OVERLAP_QUEUE)
 		return 0;
 	slots->queued_ns = 0;
@@ -221,7 +255,9 @@ static int slot_behind(const struct dtss_node *n, struct node_schedule *one, int
 
 	if (one->plan.def.each != NULL)
 		return schedule_each_behind(n, one, came_ns);
-	slots_prune(n, slots);
+	slots_prune(n, one);
+	if (slots->live_count > 0 && workflow_run_is_active(n, one, slots->live[slots->live_count - 1]))
+		return workflow_run_since(n, one, slots->live[slots->live_count - 1], came_ns);
 	return slots->live_count > 0 ? schedule_task_since(n, slots->live[slots->live_count - 1], came_ns) : 0;
 }
 
@@ -307,6 +343,7 @@ int node_schedules_run(struct dtss_node *n, struct dtss_time now)
 			return rc;
 		if (rc == 1)
 			one->due_ns = now.wall_ns;
+		budget -= (int)one->plan.def.task_count;
 		schedule_heap_moved(all, one);
 	}
 	return all->signals_due || (all->count > 0 && all->heap[0]->due_ns <= now.wall_ns);

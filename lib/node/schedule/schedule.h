@@ -65,6 +65,14 @@ struct node_schedules {
 	uint64_t notices_ns;    /* when to look at them again; mono */
 };
 
+/* One run that is about to be submitted. */
+struct schedule_run {
+	int64_t slot_ns;
+	const char *payload; /* of a signal, or the path of a file; NULL: none */
+	const char *worker;  /* NULL: any */
+	int in_order;        /* 1: it waits until the earlier runs have finished */
+};
+
 static inline struct timetable schedule_timetable(const struct node_schedule *one)
 {
 	struct timetable t = { &one->plan, one->zone != NULL ? &one->zone->zone : NULL, &one->slots };
@@ -89,6 +97,18 @@ uint64_t node_schedules_next_ns(const struct dtss_node *n); /* mono */
 int schedule_save(struct dtss_node *n, struct dtss_time now, const struct node_schedule *one);
 /* Makes room for a task and the schedule_save() that follows it, which then cannot fail. DTSS_E_NOMEM. */
 int schedule_save_prepare(struct dtss_node *n, const struct node_schedule *one);
+/* The same for count tasks of a workflow, whose specifications have so many bytes in total. */
+int schedule_save_prepare_many(struct dtss_node *n, const struct node_schedule *one, size_t count, size_t bytes);
+
+/* schedule_workflow.c. A run is identified by the ID of its first task. */
+int workflow_run_submit(struct dtss_node *n, struct dtss_time now, const struct node_schedule *one,
+			const struct schedule_run *run, dtss_task_id *ret_first);
+/* Returns 0 if the run has finished, or if it is not the run of a workflow. */
+int workflow_run_is_active(const struct dtss_node *n, const struct node_schedule *one, uint64_t run);
+/* As schedule_task_since(), for an active run. */
+int workflow_run_since(const struct dtss_node *n, const struct node_schedule *one, uint64_t run, int64_t wall_ns);
+/* Cancels the run's tasks, except for those that wait for the rest of the run in order to clean up. */
+void workflow_run_cancel(struct dtss_node *n, struct dtss_time now, const struct node_schedule *one, uint64_t run);
 
 /* schedule_heap.c */
 void schedule_heap_insert(struct node_schedules *all, struct node_schedule *one); /* there is room */
@@ -129,6 +149,8 @@ int schedule_settle(struct dtss_node *n, struct dtss_time now,
 /* worker NULL: any */
 int schedule_submit(struct dtss_node *n, struct dtss_time now, struct node_schedule *one, int64_t slot_ns,
 		    const char *payload, const char *worker);
+/* Submits a run for a past scheduled time. Unless runs may overlap, it waits for the earlier ones. */
+int schedule_submit_past(struct dtss_node *n, struct dtss_time now, struct node_schedule *one, int64_t slot_ns);
 /* Returns the error of the submit, and then nothing was done. */
 int schedule_submit_file(struct dtss_node *n, struct dtss_time now, struct node_schedule *one, const char *path);
 /* 1: that living task was submitted at wall_ns or later; DTSS_E_NOMEM. */

@@ -53,13 +53,14 @@ static void fire_submit(struct dtss_node *n, struct dtss_time now, struct node_r
 	const int64_t last_ns = one->slots.last_ns;
 	int rc;
 
-	if (signal_file_needed(one->plan.def.signal, one->plan.task)) {
+	if (plan_needs_file(&one->plan.def)) {
 		node_answer_invalid(n, r, "name",
 				    "a schedule that can run without a file, but this one uses {} for a file path");
 		return;
 	}
 	if (one->plan.def.each == NULL) {
-		rc = schedule_submit(n, now, one, slot_ns, NULL, NULL);
+		rc = r->fire != NULL ? schedule_submit_past(n, now, one, slot_ns) :
+				       schedule_submit(n, now, one, slot_ns, NULL, NULL);
 	} else if ((rc = schedule_settle(n, now, one)) == 0) { /* another slot may be under way */
 		one->slots.each_ns = slot_ns;
 		one->slots.each_after[0] = '\0';

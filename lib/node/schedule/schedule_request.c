@@ -66,6 +66,8 @@ static int schedule_replace(struct dtss_node *n, struct dtss_time now, struct no
 		rc = schedule_settle(n, now, old);
 		old->plan.def = def;
 		made->slots = old->slots;
+		if ((def.task_count > 0) != (made->plan.def.task_count > 0))
+			made->slots.last_task = 0; /* Clients derive the last run's group from it. */
 		if (rc == 0)
 			rc = schedule_each_load(n, made);
 	} else {

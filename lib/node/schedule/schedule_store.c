@@ -25,6 +25,14 @@ int schedule_save_prepare(struct dtss_node *n, const struct node_schedule *one)
 	return value_prepare(n->sched, name, SLOTS_BYTES_MAX, one->plan.len);
 }
 
+int schedule_save_prepare_many(struct dtss_node *n, const struct node_schedule *one, size_t count, size_t bytes)
+{
+	char name[SCHEDULE_NAME_MAX];
+
+	value_name(name, progress, one->plan.def.name);
+	return value_prepare_many(n->sched, name, SLOTS_BYTES_MAX, count, bytes);
+}
+
 int schedule_save(struct dtss_node *n, struct dtss_time now, const struct node_schedule *one)
 {
 	char name[SCHEDULE_NAME_MAX];

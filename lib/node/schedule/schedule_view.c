@@ -9,9 +9,10 @@ static void view_make(struct dtss_time now, struct node_request *r, struct dtss_
 {
 	const struct slots *slots = &one->slots;
 	struct dtss_schedule *def = keep_take(&r->keep, sizeof *def);
-	struct dtss_task_spec *task = keep_take(&r->keep, sizeof *task);
+	struct dtss_task_spec *task = keep_array(&r->keep, plan_task_count(&one->plan.def), sizeof *task);
 	const struct timetable t = schedule_timetable(one);
 	int64_t next = timetable_next_run(&t, timetable_position(&t, now.wall_ns));
+	size_t i;
 
 	memset(v, 0, sizeof *v);
 	if (r->keep.failed)
@@ -23,7 +24,8 @@ static void view_make(struct dtss_time now, struct node_request *r, struct dtss_
 	def->zone = keep_string(&r->keep, def->zone);
 	def->except = keep_string(&r->keep, def->except);
 	def->each = keep_string(&r->keep, def->each);
-	keep_spec(&r->keep, task, one->plan.task);
+	for (i = 0; i < plan_task_count(def); i++)
+		keep_spec(&r->keep, &task[i], &one->plan.task[i]);
 	def->task = task;
 	v->size = sizeof *v;
 	v->schedule = def;

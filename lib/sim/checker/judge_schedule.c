@@ -236,6 +236,8 @@ void judge_schedule_settle(struct sim *s)
 			sch->slot[0] = '\0';
 		if (client_schedule_on_each(s, i))
 			judge_each_settle(s, same);
+		if (client_schedule_has_workflow(s, i))
+			judge_workflow_settle(s, same);
 		if (!sch->now.live) {
 			memset(&sch->now, 0, sizeof sch->now);
 			sch->left_over = 0;

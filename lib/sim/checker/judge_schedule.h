@@ -10,6 +10,16 @@
 #define SIM_PAST_SLOT "1970-01-02T00:00:00Z"
 #define SIM_PAST_SLOT_NS (INT64_C(86400) * 1000000000)
 
+/* In some runs this schedule has a workflow: a first task, one that follows it, and a last one. */
+#define SIM_WORKFLOW_SCHEDULE 0
+#define SIM_WORKFLOW_TASKS 3
+
+struct sim;
+struct dtss_task_spec;
+int client_schedule_has_workflow(const struct sim *s, uint32_t which);
+int judge_workflow_task(struct sim *s, uint64_t id, const struct dtss_task_spec *spec);
+void judge_workflow_settle(struct sim *s, int same_schedule);
+
 /* The signals that the store has, by their numbers. */
 struct judge_signals {
 	uint64_t stored[DTSS_SIGNALS_MAX];
@@ -42,6 +52,7 @@ struct judge_schedule {
 	uint64_t idle_ns;                     /* since when none of its tasks lives; 0: one does */
 	uint64_t newest;                      /* task */
 	uint64_t inherited;                   /* tasks up to this one may be of a removed schedule of that name */
+	uint64_t runs_checked;                /* The runs of a workflow up to this task were checked. */
 	uint64_t twice;                       /* a task whose slot had one before; 0: none */
 	int64_t reached_ns;                   /* the highest decided_ns so far */
 	uint64_t again;                       /* a task whose slot is not after that of the one before; 0: none */

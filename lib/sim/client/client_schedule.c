@@ -31,6 +31,32 @@ static void schedule_on_each(struct dtss_schedule *def, struct dtss_task_spec *t
 	task->label_count = def->overlap != DTSS_OVERLAP_ALLOW;
 }
 
+int client_schedule_has_workflow(const struct sim *s, uint32_t which)
+{
+	return which == SIM_WORKFLOW_SCHEDULE && client_schedules(s) && client_uses(s, USE_PLACES);
+}
+
+/* The last task either waits for the whole group, which closes it, or is an ordinary dependent. */
+static void schedule_workflow(struct dtss_schedule *def, struct dtss_task_spec tasks[SIM_WORKFLOW_TASKS], int has_final)
+{
+	static const struct dtss_after first = { .task = { DTSS_TASK_SIBLING } };
+	static const struct dtss_pair alone = { SIM_LABEL_ALONE, "1" };
+
+	tasks[0] = *def->task;
+	tasks[0].singleton = 0;
+	tasks[0].labels = &alone;
+	tasks[0].label_count = def->overlap == DTSS_OVERLAP_SKIP || def->overlap == DTSS_OVERLAP_QUEUE;
+	tasks[1] = tasks[0];
+	tasks[1].name = "w1";
+	tasks[1].after = &first;
+	tasks[1].after_count = 1;
+	tasks[2] = tasks[has_final ? 0 : 1];
+	tasks[2].name = "w2";
+	tasks[2].after_group = has_final ? def->name : NULL;
+	def->task = tasks;
+	def->task_count = SIM_WORKFLOW_TASKS;
+}
+
 void client_schedule_turn(struct sim *s)
 {
 	static const uint32_t verbs[] = { DTSS_SCHEDULE_PUT,    DTSS_SCHEDULE_PUT,    DTSS_SCHEDULE_PAUSE,
@@ -61,6 +87,7 @@ int client_schedule_deliver(struct sim *s, uint32_t scheduler, const struct sim_
 	struct dtss_schedule_request request = { .size = sizeof request };
 	struct dtss_schedule def = { .size = sizeof def };
 	struct dtss_task_spec task = { .size = sizeof task };
+	struct dtss_task_spec workflow[SIM_WORKFLOW_TASKS];
 	char name[8];
 
 	snprintf(name, sizeof name, "s%u", (unsigned)call->index);
@@ -80,6 +107,8 @@ int client_schedule_deliver(struct sim *s, uint32_t scheduler, const struct sim_
 	def.task = &task;
 	if (client_schedule_on_each(s, call->index))
 		schedule_on_each(&def, &task);
+	if (client_schedule_has_workflow(s, call->index))
+		schedule_workflow(&def, workflow, call->kind % 5 < 3);
 	request.what = call->more;
 	request.name = call->more == DTSS_SCHEDULE_LIST ? NULL : name;
 	if (call->more == DTSS_SCHEDULE_SIGNAL)

@@ -20,23 +20,22 @@ MESSAGES = {
     "dtss schedule add": r"\Anightly\n\Z",
     "dtss schedule edit": r"\Anightly\n\Z",
     "dtss wait": r"\A\Z",
-    "dtss why": r"(?s)skipped.*\b14\b",
+    "dtss why": r"(?s)skipped.*\b12\b",
     "dtss logs --stderr": r"inbox/sales\.txt",
     "dtss retry --group": r"",
 }
 
 # For claims in the prose: after the command, a further command and its output.
 CLAIMS = {
-    "dtss why 17": ("cat report.txt", "3 products\n12 sold\n"),
-    'dtss wait --group "$group"': ('dtss ls --group "$group" --state succeeded | wc -l', "4\n"),
-    "dtss retry 13": ("dtss wait 22 && dtss ls --name publish --state succeeded | wc -l", "3\n"),
+    "dtss why 15": ("cat report.txt", "3 products\n12 sold\n"),
+    "dtss wait --group nightly@12": ("dtss ls --group nightly@12 --state succeeded | wc -l", "4\n"),
+    "dtss wait nightly": ("dtss ls --label schedule=nightly | wc -l", "4\n"),
 }
 
 # The exit statuses of successive runs of the commands that can fail.
 STATUSES = {
     "dtss run -- sh -c 'exit 3'": [3],
-    "dtss wait nightly": [0, 1, 0],
-    "dtss wait nightly 2>/dev/null": [1],
+    "dtss wait nightly 2>/dev/null": [1, 1],
 }
 
 

@@ -1,0 +1,172 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss/schedule/schedules.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include "dtss/client/again.h"
+#include "dtss/run/jobs.h"
+#include "dtss/tasks/filter.h"
+#include "dtss/tasks/view.h"
+#include "dtss/workflow/group.h"
+#include "dtss/workflow/workflow.h"
+
+/* Schedules that run a workflow. The file is read here, once; the scheduler stores the resulting list of tasks. */
+
+/* ---- options ---- */
+
+static int has_task_options(const struct cli *cli)
+{
+	struct cli copy = *cli;
+	const char *option;
+	json_t *value, *object;
+
+	json_object_foreach (cli->unset, option, value)
+		if (command_field(&copy, option, &object) && object == cli->task)
+			return 1;
+	return json_object_size(cli->task) > (json_object_get(cli->task, "name") ? 1U : 0U);
+}
+
+int schedule_check_options(const struct cli *cli, int has_workflow, int has_command)
+{
+	char program[32];
+
+	snprintf(program, sizeof program, "dtss %s", cli->command->name);
+	if (json_object_size(cli->set) > 0 && !cli->file)
+		return options_refuse(program,
+				      "--set requires --file, because parameters are applied when the file is read");
+	if (!has_workflow)
+		return CLI_OK;
+	if (has_command)
+		return options_refuse(program, "specify either a command or --file, not both");
+	if (json_object_get(cli->schedule, "each"))
+		return options_refuse(program, "--on-each requires a command, not a workflow");
+	if (has_task_options(cli))
+		return options_refuse(program,
+				      "task options such as --timeout, --env and --on do not apply to a workflow; "
+				      "put them in the workflow file and pass it with --file");
+	return CLI_OK;
+}
+
+/* ---- the file ---- */
+
+/* Returns why the task cannot be part of every run, or NULL. */
+static const char *find_obstacle(const json_t *task, const char *schedule)
+{
+	if (json_object_get(task, "not_before"))
+		return "a start time (at, in or not_before) cannot be used in a scheduled workflow, "
+		       "because it would be the same for every run";
+	if (json_object_get(task, "after_group") && strcmp(task_text(task, "after_group"), schedule) != 0)
+		return "after_group cannot be used in a scheduled workflow, because it would be the same for every run";
+	return NULL;
+}
+
+/* The schedule's name stands for the group of each run. The scheduler adds the label, and runs need no keys. */
+static int make_template(const struct workflow *w, const char *schedule)
+{
+	json_t *task;
+	size_t i;
+
+	if (json_array_size(w->tasks) > DTSS_SCHEDULE_TASKS_MAX) {
+		say("%s: a scheduled workflow can have at most %d tasks, not %zu; use \"array:\" to run one task many times",
+		    w->path, DTSS_SCHEDULE_TASKS_MAX, json_array_size(w->tasks));
+		return -1;
+	}
+	if (workflow_check(w) != 0 || workflow_group(w, schedule) != 0)
+		return -1;
+	json_array_foreach (w->tasks, i, task) {
+		const char *obstacle = find_obstacle(task, schedule);
+
+		if (obstacle)
+			return workflow_wrong(w, w->said[i], "%s: %s", task_text(task, "name"), obstacle);
+		json_object_del(task, "key");
+		json_object_del(json_object_get(task, "labels"), DTSS_LABEL_GROUP);
+	}
+	return 0;
+}
+
+int schedule_take_workflow(struct cli *cli, json_t *definition)
+{
+	struct workflow w = { 0 };
+	char *text = NULL;
+	size_t len = 0;
+	int rc;
+
+	if (schedule_place(cli) != 0 || jobs_text(cli, &text, &len) != 0)
+		return -1;
+	rc = workflow_read(cli, strcmp(cli->file, "-") == 0 ? "stdin" : cli->file, text, len, &w);
+	if (rc == 0 && !json_object_get(definition, "name") &&
+	    json_object_set_new(definition, "name", json_string(w.name)) != 0) {
+		say("%s: the workflow's name is not valid UTF-8; specify --name", w.path);
+		rc = -1;
+	}
+	if (rc == 0)
+		rc = make_template(&w, task_text(definition, "name"));
+	if (rc == 0) {
+		json_object_del(definition, "task");
+		rc = json_object_set(definition, "tasks", w.tasks);
+	}
+	workflow_fini(&w);
+	return rc;
+}
+
+/* ---- the schedule's name as an operand ---- */
+
+void schedule_select_last_run(struct cli *cli)
+{
+	static char group[DTSS_LABEL_VALUE_LEN_MAX + 1];
+	struct call call = { .quiet = 1 };
+	char *path;
+
+	if (!command_is_among(cli->command, "wait show logs why") || cli->operand_count != 1 || cli->filter_count > 0 ||
+	    cli->operands[0][strspn(cli->operands[0], "0123456789[]")] == '\0')
+		return;
+	path = schedule_path(cli->operands[0], "");
+	if (path && call_ask(cli, &call, "GET", path, NULL) == 0 && task_text(call.json, "last_group")[0]) {
+		snprintf(group, sizeof group, "%s", task_text(call.json, "last_group"));
+		(void)filter_set(cli, "group", group);
+		cli->operand_count = 0;
+	}
+	free(path);
+	call_fini(&call);
+}
+
+/* ---- output ---- */
+
+void schedule_print_run(const json_t *schedule)
+{
+	if (task_text(schedule, "last_group")[0])
+		puts(task_text(schedule, "last_group"));
+	else
+		printf("%lld\n", (long long)task_number(schedule, "last_task"));
+}
+
+void schedule_command_text(const json_t *schedule, char *buf, size_t cap)
+{
+	const size_t count = json_array_size(json_object_get(schedule, "tasks"));
+
+	if (count == 0)
+		task_command(json_object_get(schedule, "task"), buf, cap);
+	else
+		snprintf(buf, cap, "workflow of %zu %s", count, count == 1 ? "task" : "tasks");
+}
+
+/* The first state that a task is in decides. A task is skipped because of a failure, or as its condition intends. */
+void schedule_run_outcome(const struct cli *cli, const char *group, char *buf, size_t cap)
+{
+	static const char *const outcomes[][2] = {
+		{ "running", "running" },     { "leased", "running" },      { "ready", "ready" },
+		{ "delayed", "delayed" },     { "held", "held" },           { "blocked", "blocked" },
+		{ "failed", "failed" },       { "expired", "failed" },      { "quarantined", "failed" },
+		{ "cancelled", "cancelled" }, { "succeeded", "succeeded" },
+	};
+	struct call call = { .quiet = 1 };
+	char path[CALL_PATH_MAX];
+
+	buf[0] = '\0';
+	if (group_path(path, group, "") == 0 && call_ask(cli, &call, "GET", path, NULL) == 0)
+		for (size_t i = 0; !buf[0] && i < sizeof outcomes / sizeof outcomes[0]; i++)
+			if (task_number(json_object_get(call.json, "tasks"), outcomes[i][0]) > 0)
+				snprintf(buf, cap, "%s", outcomes[i][1]);
+	call_fini(&call);
+}

@@ -1,0 +1,189 @@
+/* SPDX-License-Identifier: MIT */
+/* dtss schedule with a workflow file. */
+#include <check.h>
+#include <string.h>
+#include "support/cli.h"
+
+Suite *suite_story_cli_schedule_workflow(void);
+
+#define NEVER "--cron '0 0 1 1 *' --begin 2200-01-01T00:00:00Z --tz UTC"
+#define UNTIL(condition) "until " condition "; do sleep 0.02; done; "
+
+static struct cli_run run;
+static struct cluster c;
+
+static void setup(void)
+{
+	cluster_open_with_agent(&c);
+}
+
+static void teardown(void)
+{
+	cli_free(&run);
+	cluster_close(&c);
+}
+
+static void prints(const char *script, const char *out)
+{
+	cli_shell(&c, &run, script);
+	ck_assert_msg(strcmp(run.out, out) == 0, "%s\nprinted \"%s\" and \"%s\"", script, run.out, run.err);
+}
+
+static void refuses(const char *script, int status, const char *message)
+{
+	cli_shell(&c, &run, script);
+	ck_assert_msg(run.status == status && strstr(run.err, message), "%s: %d, %s", script, run.status, run.err);
+}
+
+START_TEST(a_run_is_a_group_with_its_outcome_in_the_list)
+{
+	prints("printf '%s\\n' 'set: {db: test}' 'env: {DB: $db}' 'tasks:' "
+	       "'  b: {run: echo b $DB $DTSS_SLOT >>log; test -e fine, after: a}' '  a: echo a $DB $DTSS_SLOT >>log' "
+	       "'finally: echo finally $DB $DTSS_SLOT >>log' >etl.yaml; "
+	       "dtss schedule add nightly " NEVER " -f etl.yaml --set db=prod; rm etl.yaml; "
+	       "dtss schedule fire nightly; dtss wait --group nightly@1; dtss wait nightly; echo $?; "
+	       "cut -d' ' -f1,2 log; cut -d' ' -f3 log | uniq | grep -c Z; dtss schedule ls | cut -f1,5-",
+	       "nightly\nnightly@1\n1\na prod\nb prod\nfinally prod\n1\nnightly\t1\t0\tworkflow of 3 tasks\tfailed\n");
+	prints("touch fine; dtss retry --group nightly@1 >/dev/null; dtss wait nightly; echo $?; dtss schedule ls | cut -f8",
+	       "0\nsucceeded\n");
+}
+END_TEST
+
+START_TEST(an_edit_keeps_or_replaces_the_tasks)
+{
+	prints("echo 'tasks: {a: exit 1, b: {run: echo old >>log, after: \"notok:a\"}}' >etl.yaml; "
+	       "dtss schedule add " NEVER " -f etl.yaml; dtss schedule edit etl --tz Asia/Tokyo; "
+	       "dtss wait --group $(dtss schedule fire etl); cat log",
+	       "etl\netl\nold\n");
+	prints("echo 'tasks: {c: echo new >>log}' | dtss schedule edit etl -f -; "
+	       "dtss wait --group $(dtss schedule fire etl); dtss schedule show etl | grep '^task '; "
+	       "dtss schedule edit etl -- sh -c 'echo command >>log'; dtss wait $(dtss schedule fire etl); "
+	       "dtss schedule edit etl -f etl.yaml; dtss wait --group $(dtss schedule fire etl); cat log",
+	       "etl\ntask              c: /bin/sh -c 'echo new >>log'\netl\netl\nold\nnew\ncommand\nold\n");
+}
+END_TEST
+
+START_TEST(every_task_gets_the_file_or_the_payload)
+{
+	prints("mkdir in; echo data >in/x.csv; printf '%s\\n' 'on: one' 'tasks:' '  a: {run: [cp, \"{}\", copy]}' "
+	       "'finally: cat $DTSS_FILE copy >tmp; mv tmp both' >file.yaml; "
+	       "dtss schedule add --on-file 'in/*.csv' -f file.yaml; " UNTIL("test -e both") "cat both",
+	       "file\ndata\ndata\n");
+	prints("echo 'tasks: {a: echo $DTSS_PAYLOAD >a, b: {run: echo $DTSS_PAYLOAD >>a; mv a b, after: a}}' >s.yaml; "
+	       "dtss schedule add --on-signal go -f s.yaml; dtss signal go v2; " UNTIL("test -e b") "cat b",
+	       "s\nv2\nv2\n");
+}
+END_TEST
+
+START_TEST(a_backfill_runs_its_days_in_order)
+{
+	prints("echo 'tasks: {a: echo a $DTSS_SLOT >>log, b: {run: echo b $DTSS_SLOT >>log, after: a}}' >w.yaml; "
+	       "dtss schedule add " NEVER " -f w.yaml; dtss cordon one >/dev/null; "
+	       "dtss schedule backfill w --from 2020-01-01 --to 2021-06-01; dtss ls --state ready | wc -l; "
+	       "dtss uncordon one >/dev/null; dtss wait --group w@3; cut -c1-6 log; "
+	       "dtss schedule backfill w --from 2020-01-01 --to 2021-06-01",
+	       "w\n2020-01-01T00:00:00Z\tw@1\n2021-01-01T00:00:00Z\tw@3\n1\na 2020\nb 2020\na 2021\nb 2021\n");
+	prints("dtss schedule add one " NEVER " --tag absent -- true; "
+	       "dtss schedule backfill one --from 2020-01-01 --to 2022-06-01 | wc -l; dtss ls --state ready | wc -l",
+	       "one\n3\n1\n");
+}
+END_TEST
+
+START_TEST(a_manual_run_warns_if_it_overlaps_against_the_rule)
+{
+	prints("echo 'tasks: {a: {run: \"true\", tags: [absent]}}' >w.yaml; dtss schedule add " NEVER " -f w.yaml; "
+	       "dtss schedule add one " NEVER " --tag absent -- true; "
+	       "dtss schedule add free " NEVER " --tag absent --overlap allow -- true; "
+	       "dtss schedule fire w one free free",
+	       "w\none\nfree\nw@1\n2\n3\n4\n");
+	ck_assert_ptr_null(strstr(run.err, "overlap"));
+	prints("dtss schedule fire w one", "w@5\n6\n");
+	ck_assert_ptr_nonnull(strstr(run.err, "schedule w has an unfinished earlier run (task 1)"));
+	ck_assert_ptr_nonnull(strstr(run.err, "schedule one has an unfinished earlier run (task 2)"));
+}
+END_TEST
+
+START_TEST(what_cannot_apply_to_a_workflow_is_rejected)
+{
+	prints("echo 'tasks: {a: \"true\"}' >w.yaml; dtss schedule add " NEVER " -f w.yaml", "w\n");
+	refuses("dtss schedule add x " NEVER " -f w.yaml --timeout 1h", 2, "do not apply to a workflow");
+	refuses("dtss schedule add x " NEVER " -f w.yaml --on-each web", 2, "--on-each requires a command");
+	refuses("dtss schedule add x " NEVER " -f w.yaml -- true", 2, "not both");
+	refuses("dtss schedule add x " NEVER " --set a=b -- true", 2, "--set requires --file");
+	refuses("dtss schedule add x " NEVER " --set a=b -f w.yaml", 1, "has no parameter");
+	refuses("dtss schedule edit w --retries 2", 2, "do not apply to a workflow");
+	refuses("dtss schedule edit w --timeout ''", 2, "do not apply to a workflow");
+	refuses("dtss schedule edit w --set a=b", 2, "--set requires --file");
+	refuses("echo 'tasks: {a: {run: x, in: 1h}}' | dtss schedule edit w -f -", 1, "stdin:1: a: a start time");
+	refuses("echo 'tasks: {a: {run: x, after_group: g}}' | dtss schedule edit w -f -", 1, "a: after_group");
+	refuses("echo 'tasks: {a: x, b: {run: x, labels: {slot: y}}}' | dtss schedule edit w -f -", 1,
+		"tasks[1].labels");
+	prints("dtss schedule ls | cut -f1,7", "w\tworkflow of 1 task\n");
+}
+END_TEST
+
+START_TEST(a_thousand_tasks_fit_and_survive_a_crash)
+{
+	prints("tasks() { echo 'tags: [absent]'; echo tasks:; seq $1 | sed 's|.*|  load-&: ./load.sh --table sales_& --from s3://bucket/raw|'; }; "
+	       "tasks 1000 >big.yaml; tasks 1001 >more.yaml; dtss schedule add " NEVER
+	       " -f big.yaml; dtss schedule fire big",
+	       "big\nbig@1\n");
+	refuses("dtss schedule edit big -f more.yaml", 1, "at most 1000 tasks, not 1001");
+	cluster_scheduler_kill(&c);
+	cluster_scheduler_start(&c);
+	prints("dtss schedule fire big; dtss group ls | cut -f1-3",
+	       "big@1001\nbig@1\tclosed\t1000\nbig@1001\tclosed\t1000\n");
+}
+END_TEST
+
+static json_t *post(const char *path, const char *body, long expected)
+{
+	long status;
+	json_t *response = cluster_call(&c, "POST", path, body, &status);
+
+	ck_assert_msg(status == expected, "%ld: %s", status, cluster_text(response, "error"));
+	return response;
+}
+
+START_TEST(a_workflow_is_scheduled_over_http)
+{
+	json_t *response;
+
+	json_decref(post("/api/v2/schedules",
+			 "{\"name\":\"h\",\"signal\":\"never\",\"tasks\":[{\"name\":\"a\",\"argv\":[\"false\"]},"
+			 "{\"name\":\"b\",\"argv\":[\"true\"],\"after\":[\"a\"]},"
+			 "{\"name\":\"z\",\"argv\":[\"true\"],\"after_group\":\"h\"}]}",
+			 200));
+	response = post("/api/v2/schedules/h/fire", NULL, 200);
+	ck_assert_str_eq(cluster_text(response, "last_group"), "h@1");
+	json_decref(response);
+	json_decref(cluster_until(&c, 2, "skipped"));
+	json_decref(cluster_until(&c, 3, "succeeded"));
+	response = post("/api/v2/schedules",
+			"{\"name\":\"h\",\"signal\":\"s\",\"tasks\":[{\"name\":\"a\",\"argv\":[\"x\"],\"after\":[1]}]}",
+			400);
+	ck_assert_str_eq(cluster_text(response, "field"), "tasks[0].after");
+	json_decref(response);
+	json_decref(post("/api/v2/schedules", "{\"name\":\"h\",\"signal\":\"s\",\"tasks\":[]}", 400));
+	json_decref(post("/api/v2/schedules", "{\"name\":\"h\",\"signal\":\"s\",\"tasks\":[{\"name\":\"a\"}]}", 400));
+}
+END_TEST
+
+Suite *suite_story_cli_schedule_workflow(void)
+{
+	Suite *suite = suite_create("story/cli_schedule_workflow");
+	TCase *tcase = tcase_create("all");
+
+	tcase_set_timeout(tcase, 60);
+	tcase_add_checked_fixture(tcase, setup, teardown);
+	tcase_add_test(tcase, a_run_is_a_group_with_its_outcome_in_the_list);
+	tcase_add_test(tcase, an_edit_keeps_or_replaces_the_tasks);
+	tcase_add_test(tcase, every_task_gets_the_file_or_the_payload);
+	tcase_add_test(tcase, a_backfill_runs_its_days_in_order);
+	tcase_add_test(tcase, a_manual_run_warns_if_it_overlaps_against_the_rule);
+	tcase_add_test(tcase, what_cannot_apply_to_a_workflow_is_rejected);
+	tcase_add_test(tcase, a_thousand_tasks_fit_and_survive_a_crash);
+	tcase_add_test(tcase, a_workflow_is_scheduled_over_http);
+	suite_add_tcase(suite, tcase);
+	return suite;
+}

@@ -1,0 +1,277 @@
+/* SPDX-License-Identifier: MIT */
+/* Schedules that run a workflow, through the C API. */
+#include <check.h>
+#include <stdio.h>
+#include <string.h>
+#include "support/slots.h"
+
+Suite *suite_unit_node_schedule_workflow(void);
+
+#define MINUTELY "* * * * *"
+
+static const struct dtss_after after_first = { .task = { DTSS_TASK_SIBLING } };
+static const struct dtss_after after_second = { .task = { DTSS_TASK_SIBLING + 1 } };
+static const struct dtss_after after_third = { .task = { DTSS_TASK_SIBLING + 2 } };
+static struct dtss_task_spec tasks[3];
+static struct dtss_work work;
+
+static void setup(void)
+{
+	slots_setup();
+	tasks[0] = (struct dtss_task_spec){ .size = sizeof tasks[0], .name = "extract" };
+	tasks[1] = (struct dtss_task_spec){
+		.size = sizeof tasks[0], .name = "load", .after = &after_first, .after_count = 1
+	};
+	tasks[2] = (struct dtss_task_spec){ .size = sizeof tasks[0], .name = "finally", .after_group = "etl" };
+}
+
+static const struct dtss_schedule_view *put(struct dtss_schedule def, int result)
+{
+	def.size = sizeof def;
+	def.name = "etl";
+	def.when = def.signal ? NULL : MINUTELY;
+	def.task = def.task ? def.task : tasks;
+	def.task_count = def.task_count ? def.task_count : 3;
+	return slots_ask(&(struct dtss_schedule_request){ .what = DTSS_SCHEDULE_PUT, .schedule = &def }, result);
+}
+
+static const char *value_of(const struct dtss_pair *pairs, size_t count, const char *name)
+{
+	for (size_t i = 0; i < count; i++)
+		if (strcmp(pairs[i].name, name) == 0)
+			return pairs[i].value;
+	return "";
+}
+
+/* Takes the next task, which must be "NAME GROUP", or "" if none may be ready. */
+static void take(const char *expected)
+{
+	char found[300] = "";
+
+	slots_pass(0.001);
+	if (dtss_node_take(slots.node, slots.now, &work) == 1)
+		(void)snprintf(found, sizeof found, "%s %s", work.spec->name,
+			       value_of(work.spec->labels, work.spec->label_count, "group"));
+	ck_assert_str_eq(found, expected);
+}
+
+/* Runs the next task, and checks that no other one is ready meanwhile. */
+static void run_alone(const char *expected)
+{
+	uint64_t fence;
+
+	take(expected);
+	fence = work.fence;
+	take("");
+	ck_assert_int_eq(dtss_node_finish(slots.node, slots.now, fence, NULL), 0);
+}
+
+static void restart(void)
+{
+	dtss_node_close(slots.node);
+	slots_open();
+}
+
+START_TEST(a_run_is_one_group_and_survives_a_restart)
+{
+	put((struct dtss_schedule){ 0 }, 0);
+	restart();
+	slots_pass(61);
+	restart();
+	run_alone("extract etl@1");
+	run_alone("load etl@1");
+	run_alone("finally etl@1");
+	take("");
+	ck_assert_uint_eq(slots_get("etl")->runs, 1);
+	ck_assert_uint_eq(slots_get("etl")->schedule->task_count, 3);
+	ck_assert_str_eq(slots_get("etl")->schedule->task[2].after_group, "etl");
+}
+END_TEST
+
+START_TEST(a_time_is_skipped_while_any_task_of_the_group_is_unfinished)
+{
+	put((struct dtss_schedule){ .task_count = 2 }, 0); /* No final task closes this group. */
+	slots_pass(61);
+	run_alone("extract etl@1");
+	restart();
+	slots_pass(60);
+	ck_assert_uint_eq(slots_get("etl")->skipped_for, DTSS_SLOT_RUNNING);
+	run_alone("load etl@1");
+	slots_pass(60);
+	take("extract etl@3");
+}
+END_TEST
+
+START_TEST(a_queued_run_starts_after_the_final_task)
+{
+	put((struct dtss_schedule){ .overlap = DTSS_OVERLAP_QUEUE }, 0);
+	slots_pass(121);
+	run_alone("extract etl@1");
+	slots_pass(1);
+	run_alone("load etl@1");
+	slots_pass(1);
+	run_alone("finally etl@1");
+	slots_pass(1);
+	take("extract etl@4");
+}
+END_TEST
+
+START_TEST(a_new_run_cancels_the_old_group_but_not_its_final_task)
+{
+	put((struct dtss_schedule){ .overlap = DTSS_OVERLAP_CANCEL }, 0);
+	slots_pass(121);
+	restart(); /* The tasks are then handed out by ID. */
+	take("finally etl@1");
+	take("extract etl@4");
+	take("");
+}
+END_TEST
+
+START_TEST(missed_runs_are_caught_up_one_group_at_a_time)
+{
+	put((struct dtss_schedule){ .missed = DTSS_MISSED_ALL, .task_count = 2 }, 0);
+	slots.now.wall_ns += 130 * S;
+	slots_pass(6);
+	run_alone("extract etl@1");
+	slots_pass(1);
+	run_alone("load etl@1");
+	slots_pass(1);
+	run_alone("extract etl@3");
+	ck_assert_uint_eq(slots_get("etl")->skips, 0);
+}
+END_TEST
+
+static void fire(const char *name, int64_t slot_ns, int result)
+{
+	slots_ask(&(struct dtss_schedule_request){ .what = DTSS_SCHEDULE_FIRE, .name = name, .slot_ns = slot_ns },
+		  result);
+}
+
+START_TEST(past_runs_of_a_workflow_wait_for_each_other)
+{
+	put((struct dtss_schedule){ 0 }, 0);
+	fire("etl", NOON - 120 * S, 0);
+	fire("etl", NOON - 60 * S, 0);
+	fire("etl", NOON - 60 * S, DTSS_E_CONFLICT);
+	run_alone("extract etl@1");
+	run_alone("load etl@1");
+	run_alone("finally etl@1");
+	run_alone("extract etl@4");
+}
+END_TEST
+
+START_TEST(past_runs_of_a_task_overlap_only_if_that_is_allowed)
+{
+	slots_put("one", MINUTELY, (struct dtss_schedule){ .overlap = (uint32_t)_i });
+	fire("one", NOON - 120 * S, 0);
+	fire("one", NOON - 60 * S, 0);
+	if (_i == DTSS_OVERLAP_ALLOW)
+		take("one ");
+	else
+		run_alone("one ");
+	take("one ");
+}
+END_TEST
+
+START_TEST(every_task_gets_the_payload)
+{
+	put((struct dtss_schedule){ .signal = "go", .overlap = DTSS_OVERLAP_ALLOW, .task_count = 2 }, 0);
+	ck_assert_int_eq(dtss_node_signal(slots.node, slots.now, "go", "v2", NULL), 0);
+	run_alone("extract etl@1");
+	take("load etl@1");
+	ck_assert_str_eq(value_of(work.spec->env, work.spec->env_count, "DTSS_PAYLOAD"), "v2");
+	ck_assert_str_ne(value_of(work.spec->labels, work.spec->label_count, "slot"), "");
+}
+END_TEST
+
+START_TEST(a_run_that_does_not_fit_leaves_no_task)
+{
+	slots.sched.tasks_max = 4;
+	restart();
+	put((struct dtss_schedule){ .overlap = DTSS_OVERLAP_ALLOW }, 0);
+	slots_pass(121);
+	ck_assert_uint_eq(slots_get("etl")->skipped_for, DTSS_SLOT_REFUSED);
+	run_alone("extract etl@1");
+}
+END_TEST
+
+/* Makes a change to the second task, checks that it is rejected, and takes it back. */
+static void rejects(struct dtss_task_spec second, const char *field)
+{
+	const struct dtss_task_spec before = tasks[1];
+
+	second.size = sizeof second;
+	second.name = second.name ? second.name : "load";
+	tasks[1] = second;
+	put((struct dtss_schedule){ 0 }, DTSS_E_INVALID);
+	ck_assert_str_eq(slots.answer.problem.field, field);
+	ck_assert_uint_eq(slots.answer.problem.index, 1);
+	tasks[1] = before;
+}
+
+START_TEST(what_no_run_could_submit_is_rejected_at_once)
+{
+	const struct dtss_after outside = { .task = { 7 } };
+	const struct dtss_pair group = { "group", "mine" };
+
+	rejects((struct dtss_task_spec){ .name = "extract" }, "task.name");
+	rejects((struct dtss_task_spec){ .name = "" }, "task.name");
+	rejects((struct dtss_task_spec){ .key = "k" }, "task.key");
+	rejects((struct dtss_task_spec){ .queue = "" }, "queue");
+	rejects((struct dtss_task_spec){ .not_before_ns = NOON }, "task.not_before");
+	rejects((struct dtss_task_spec){ .after_group = "other" }, "task.after_group");
+	rejects((struct dtss_task_spec){ .labels = &group, .label_count = 1 }, "task.labels");
+	rejects((struct dtss_task_spec){ .after = &outside, .after_count = 1 }, "task.after");
+	rejects((struct dtss_task_spec){ .after = &after_second, .after_count = 1 }, "task.after");
+	rejects((struct dtss_task_spec){ .after = &after_third, .after_count = 1 }, "task.after");
+	put((struct dtss_schedule){ .each = "web" }, DTSS_E_INVALID);
+	tasks[0].after = &after_second;
+	tasks[0].after_count = 1;
+	put((struct dtss_schedule){ 0 }, DTSS_E_INVALID);
+}
+END_TEST
+
+START_TEST(the_largest_workflow_runs_and_a_larger_one_is_rejected)
+{
+	static struct dtss_task_spec many[DTSS_SCHEDULE_TASKS_MAX + 1];
+	static char names[DTSS_SCHEDULE_TASKS_MAX + 1][8];
+	static char payload[DTSS_SPEC_BYTES_MAX / 2];
+
+	for (size_t i = 0; i <= DTSS_SCHEDULE_TASKS_MAX; i++) {
+		(void)snprintf(names[i], sizeof names[i], "t%zu", i);
+		many[i] = (struct dtss_task_spec){
+			.size = sizeof many[0], .name = names[i], .payload = payload, .payload_len = 900
+		};
+	}
+	put((struct dtss_schedule){ .task = many, .task_count = DTSS_SCHEDULE_TASKS_MAX + 1 }, DTSS_E_TOO_BIG);
+	put((struct dtss_schedule){ .task = many, .task_count = DTSS_SCHEDULE_TASKS_MAX }, 0);
+	many[0].payload_len = sizeof payload;
+	put((struct dtss_schedule){ .task = many, .task_count = DTSS_SCHEDULE_TASKS_MAX }, DTSS_E_TOO_BIG);
+	restart();
+	fire("etl", 0, 0);
+	fire("etl", 0, 0);
+	ck_assert_uint_eq(slots_get("etl")->last_task.v, DTSS_SCHEDULE_TASKS_MAX + 1);
+}
+END_TEST
+
+Suite *suite_unit_node_schedule_workflow(void)
+{
+	Suite *suite = suite_create("unit/node_schedule_workflow");
+	TCase *tcase = tcase_create("all");
+
+	tcase_set_timeout(tcase, 60);
+	tcase_add_checked_fixture(tcase, setup, slots_teardown);
+	tcase_add_test(tcase, a_run_is_one_group_and_survives_a_restart);
+	tcase_add_test(tcase, a_time_is_skipped_while_any_task_of_the_group_is_unfinished);
+	tcase_add_test(tcase, a_queued_run_starts_after_the_final_task);
+	tcase_add_test(tcase, a_new_run_cancels_the_old_group_but_not_its_final_task);
+	tcase_add_test(tcase, missed_runs_are_caught_up_one_group_at_a_time);
+	tcase_add_test(tcase, past_runs_of_a_workflow_wait_for_each_other);
+	tcase_add_loop_test(tcase, past_runs_of_a_task_overlap_only_if_that_is_allowed, 0, DTSS_OVERLAP_CANCEL + 1);
+	tcase_add_test(tcase, every_task_gets_the_payload);
+	tcase_add_test(tcase, a_run_that_does_not_fit_leaves_no_task);
+	tcase_add_test(tcase, what_no_run_could_submit_is_rejected_at_once);
+	tcase_add_test(tcase, the_largest_workflow_runs_and_a_larger_one_is_rejected);
+	suite_add_tcase(suite, tcase);
+	return suite;
+}
