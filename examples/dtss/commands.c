@@ -74,11 +74,12 @@ const struct command commands[] = {
 	{ "stats", "", "Print the scheduler's statistics.", 0, 0, command_stats },
 	{ "cron next", "EXPRESSION", "Show the next run times of a cron expression.", 1, INT_MAX, command_cron },
 	{ "schedule add", "[--] COMMAND [ARGUMENT]...",
-	  "Run a command at scheduled times, on a signal or for each new file.\n"
-	  "You can put the schedule's name first: dtss schedule add NAME --every 5s -- COMMAND",
-	  1, INT_MAX, command_schedule_add },
+	  "Run a command or a workflow at scheduled times, on a signal or for each new file.\n"
+	  "You can put the schedule's name first: dtss schedule add NAME --every 5s -- COMMAND\n"
+	  "To schedule a workflow, give --file FILE instead of a command.",
+	  0, INT_MAX, command_schedule_add },
 	{ "schedule edit", "NAME [-- CMD [ARGUMENT]...]",
-	  "Change the settings or the command of a schedule.\n"
+	  "Change the settings, the command or the workflow of a schedule.\n"
 	  "Settings that you do not specify are kept. An empty value, as in --timeout '', removes a setting.",
 	  1, INT_MAX, command_schedule_edit },
 	{ "schedule ls", "", "List the schedules with their next and last runs.", 0, 0, command_schedule_ls },
@@ -86,7 +87,8 @@ const struct command commands[] = {
 	{ "schedule pause", "NAME...", "Pause schedules; runs that become due are skipped.", 1, INT_MAX,
 	  command_schedule_verb },
 	{ "schedule resume", "NAME...", "Resume paused schedules.", 1, INT_MAX, command_schedule_verb },
-	{ "schedule fire", "NAME...", "Run schedules now and print the task IDs.", 1, INT_MAX, command_schedule_verb },
+	{ "schedule fire", "NAME...", "Run schedules now and print the task IDs or group names.", 1, INT_MAX,
+	  command_schedule_verb },
 	{ "schedule rm", "NAME...", "Remove schedules; their existing tasks are kept.", 1, INT_MAX,
 	  command_schedule_verb },
 	{ "schedule backfill", "NAME",
@@ -162,8 +164,10 @@ static const struct {
 	    "read a workflow (see dtss_workflow(5)) or JSON tasks from FILE: one object, an array, or one object per "
 	    "line; use - for stdin (-f)" },
 	  "submit" },
-	{ { "set", "NAME=VALUE", "set a parameter of the workflow (repeatable)" }, "submit graph rehearse" },
-	{ { "file", "FILE", "read the workflow from FILE; see dtss_workflow(5) (-f)" }, "rehearse" },
+	{ { "set", "NAME=VALUE", "set a parameter of the workflow (repeatable)" },
+	  "submit graph rehearse schedule.add schedule.edit" },
+	{ { "file", "FILE", "read the workflow from FILE; see dtss_workflow(5) (-f)" },
+	  "rehearse schedule.add schedule.edit" },
 	{ { "check", "COMMAND",
 	    "run this shell command after each run; a nonzero exit status means that the outcome is wrong" },
 	  "rehearse" },

@@ -142,6 +142,7 @@ static int prepare(struct cli *cli)
 
 	if (needs_address(cli) && address_find(cli) != 0)
 		return -1;
+	schedule_select_last_run(cli);
 	cli->terminal = isatty(STDOUT_FILENO);
 	cli->colour = cli->terminal && !(color && color[0]) && !(term && strcmp(term, "dumb") == 0);
 	return 0;

@@ -17,7 +17,11 @@ static json_int_t last_of_schedule(struct cli *cli, const char *name)
 	int rc = path ? call_ask(cli, &call, "GET", path, NULL) : -1;
 	json_int_t id = rc == 0 ? task_number(call.json, "last_task") : 0;
 
-	if (rc == 0 && id <= 0)
+	if (rc == 0 && task_text(call.json, "last_group")[0]) {
+		say("schedule %s runs a workflow; its last run is the group %s", name,
+		    task_text(call.json, "last_group"));
+		id = 0;
+	} else if (rc == 0 && id <= 0)
 		say("schedule %s has not run yet", name);
 	else if (call.status == 404)
 		say("\"%.64s\" is not a task ID or the name of a schedule; select tasks with --name or --group", name);

@@ -106,8 +106,8 @@
 #define DTSS_INPUT_FENCE(number) (UINT64_MAX - (number)) /* greater than that of any attempt */
 
 /* values */
-#define DTSS_VALUE_NAME_LEN_MAX 400 /* of programs on top of the engine: a kind, a slash, and a name */
-#define DTSS_VALUE_BYTES_MAX 300000 /* a specification, and what belongs to it */
+#define DTSS_VALUE_NAME_LEN_MAX 400  /* of programs on top of the engine: a kind, a slash, and a name */
+#define DTSS_VALUE_BYTES_MAX 1048576 /* the tasks of a scheduled workflow */
 #define DTSS_VALUES_MAX 1000000
 #define DTSS_GROUPS_MAX 10000 /* then the counts go of the one whose last task ended first */
 

@@ -134,10 +134,23 @@ void pass_spec(struct pass *p, struct dtss_task_spec *spec, int sound)
 	pass_spec_at(p, data, len, spec, sound);
 }
 
+struct dtss_task_spec *pass_workflow(struct pass *p, const void *data, size_t len, size_t count, int sound)
+{
+	struct dtss_task_spec *tasks = pass_array(p, count, sizeof *tasks), first;
+	struct wire_in outer = p->in;
+	size_t i;
+
+	p->in = wire_part(data, len);
+	for (i = 0; i < count && !p->in.failed; i++)
+		pass_spec(p, tasks != NULL ? &tasks[i] : &first, sound);
+	outer.failed |= p->in.failed || p->in.left != 0;
+	p->in = outer;
+	return tasks;
+}
+
 const struct dtss_schedule *pass_schedule(struct pass *p, int sound)
 {
 	struct dtss_schedule *schedule = pass_array(p, 1, sizeof *schedule), first;
-	struct dtss_task_spec *task = pass_array(p, 1, sizeof *task), first_task;
 	struct dtss_schedule *to = schedule != NULL ? schedule : &first;
 	const void *spec = NULL;
 	size_t len, spec_len = 0;
@@ -147,8 +160,7 @@ const struct dtss_schedule *pass_schedule(struct pass *p, int sound)
 		p->in.failed = 1;
 		return NULL;
 	}
-	pass_spec_at(p, spec, spec_len, task != NULL ? task : &first_task, sound);
-	to->task = task;
+	to->task = pass_workflow(p, spec, spec_len, plan_task_count(to), sound);
 	return schedule;
 }
 

@@ -40,6 +40,8 @@ const struct dtss_resource *pass_resources(struct pass *p, size_t count);
 /* One that spec_put() wrote. sound: it came from a scheduler, and must be as dtss_spec_encode() makes them; else anybody's,
  * and dtss_spec_check() is still to see it. */
 void pass_spec(struct pass *p, struct dtss_task_spec *spec, int sound);
+/* Reads count specifications that fill data, which is separate from p->in. */
+struct dtss_task_spec *pass_workflow(struct pass *p, const void *data, size_t len, size_t count, int sound);
 /* One of plan_encode(), with its task. */
 const struct dtss_schedule *pass_schedule(struct pass *p, int sound);
 /* That of a message of dtss_message_encode(). */

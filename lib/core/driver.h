@@ -29,6 +29,8 @@ int value_after(const struct dtss_sched *s, const char *after, const char **ret_
 /* value.c, for the driver: room for a value of up to len bytes, and for a submit of so many before it, so that
  * value_put() cannot fail then. DTSS_E_NOMEM. */
 int value_prepare(struct dtss_sched *s, const char *name, size_t len, size_t spec_len);
+/* The same for a submit of count tasks that form one group, and for closing that group. */
+int value_prepare_many(struct dtss_sched *s, const char *name, size_t len, size_t count, size_t spec_bytes);
 
 /* group.c, for the driver. DTSS_E_NOT_FOUND, DTSS_E_NOMEM. */
 struct dtss_group;

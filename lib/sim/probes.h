@@ -184,6 +184,7 @@
 	X(SIM_PROBE_SLOT_PAUSED, "a scheduled run was skipped because its schedule was paused")                        \
 	X(SIM_PROBE_SLOT_PAST, "a past scheduled time was run manually")                                               \
 	X(SIM_PROBE_SIGNAL_OWED, "a run triggered by a signal waited for space in the queue")                          \
+	X(SIM_PROBE_SLOT_WORKFLOW, "a schedule ran a workflow")                                                        \
 	X(SIM_PROBE_SLOT_ON_EACH, "a schedule ran on each of several workers")                                         \
 	X(SIM_PROBE_FILE_STARTED, "a watched file triggered a task")                                                   \
 	X(SIM_PROBE_FILE_KNOWN, "a watched file was reported again and triggered nothing")                             \

@@ -19,13 +19,15 @@
 /* The caller's directory, if it is one of ours: known by more than its name, which others may have too. */
 static int attempt_here(struct attempt *a, const struct dtss_task_spec *spec)
 {
-	const struct place theirs = { spec->here_boot, spec->here_host };
-	struct place ours;
+	enum place_use use;
 
 	if (!spec->here)
 		return 0;
+	use = place_use(spec);
+	if (use == PLACE_REQUIRED)
+		return (a->cwd = strdup(spec->here)) ? 0 : ENOMEM;
 	a->here = strdup(spec->here);
-	if (place_of(spec->here, &ours) == 0 && place_same(&theirs, &ours))
+	if (use == PLACE_PREFERRED)
 		a->spawn.here = a->here;
 	else
 		a->here_err = ENOENT;

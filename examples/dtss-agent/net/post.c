@@ -177,6 +177,7 @@ int post_begin(struct post_client *client, struct post *post, const char *path, 
 		return -1;
 	post->key.next = client->headers[content];
 	ok = POST_SET(post, CURLOPT_URL, url) &&
+	     POST_SET(post, CURLOPT_PATH_AS_IS, 1L) && /* A schedule may be named "..". */
 	     POST_SET(post, CURLOPT_HTTPHEADER, post->key.data ? &post->key : client->headers[content]) &&
 	     (body ? POST_SET(post, CURLOPT_POSTFIELDS, body) &&
 			      POST_SET(post, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)len) :

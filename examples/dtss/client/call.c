@@ -29,6 +29,7 @@ int call_prepare(const struct cli *cli, CURL **easy, const char *method, const c
 	}
 	curl_easy_reset(*easy);
 	ok = curl_easy_setopt(*easy, CURLOPT_URL, url) == CURLE_OK &&
+	     curl_easy_setopt(*easy, CURLOPT_PATH_AS_IS, 1L) == CURLE_OK && /* A name may be "." or "..". */
 	     curl_easy_setopt(*easy, CURLOPT_CUSTOMREQUEST, method) == CURLE_OK &&
 	     curl_easy_setopt(*easy, CURLOPT_HTTPHEADER, cli->headers[CALL_JSON]) == CURLE_OK &&
 	     curl_easy_setopt(*easy, CURLOPT_NOSIGNAL, 1L) == CURLE_OK &&

@@ -89,7 +89,7 @@ static int put_check(struct dtss_sched *s, const char *name, size_t len)
 	if (strlen(name) > DTSS_VALUE_NAME_LEN_MAX)
 		return sched_problem(s, DTSS_E_TOO_BIG, "name", "1 to 400 bytes", 0);
 	if (len > DTSS_VALUE_BYTES_MAX)
-		return sched_problem(s, DTSS_E_TOO_BIG, "data", "at most 300000 bytes", 0);
+		return sched_problem(s, DTSS_E_TOO_BIG, "data", "at most 1048576 bytes", 0);
 	return 0;
 }
 
@@ -172,6 +172,15 @@ int value_prepare(struct dtss_sched *s, const char *name, size_t len, size_t spe
 		return DTSS_E_NOMEM;
 	/* and what is made for the task: its group, in the place of another */
 	return sched_grow(s, (void **)&o->values, &o->value_cap, o->value_count + group_room(s) + 3, sizeof *o->values);
+}
+
+int value_prepare_many(struct dtss_sched *s, const char *name, size_t len, size_t count, size_t spec_bytes)
+{
+	DTSS_ASSERT(count > 0);
+	DTSS_ASSERT(count <= DTSS_SUBMIT_MANY_MAX);
+	if (batch_reserve(s, 2 * count + 4, spec_bytes + (count + 4) * BATCH_BYTES + len) != 0)
+		return DTSS_E_NOMEM;
+	return value_prepare(s, name, len, 0);
 }
 
 /* ---- queries ---- */

@@ -28,10 +28,12 @@ uint32_t judge_team_lives(struct sim *s, const struct judge_task *t)
 
 	for (id = 1; t->last && !t->attempts && id <= j->task_count; id++) {
 		const struct judge_task *other = &j->tasks[id];
-		int waits = other->last && !other->attempts &&
+		int waits = other->last && !other->attempts && other->awaited_run == other->run &&
+			    t->run == other->run &&
 			    (other->state == DTSS_TASK_BLOCKED || other->state == DTSS_TASK_HELD);
 
-		count += other != t && other->team == t->team && other->state != DTSS_TASK_NEW &&
+		count += other != t && other->team == t->team && other->run == t->awaited_run &&
+			 other->state != DTSS_TASK_NEW &&
 			 (other->state < DTSS_TASK_SUCCEEDED || judge_stopping(j, other)) && !waits;
 	}
 	return count;

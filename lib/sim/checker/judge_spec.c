@@ -69,7 +69,9 @@ void judge_spec_record(struct sim *s, const struct dtss_spec_record *r, uint32_t
 	t->job = strtoul(spec->name[0] == 'j' ? spec->name + 1 : "0", NULL, 10) & 0xffff;
 	t->spec_hash = client_spec_hash(r->data, r->len);
 	t->asked_hash = client_spec_asked(s, spec, t->retry_of != 0);
-	if (spec->name[0] == 's')
+	if (judge_workflow_task(s, id, spec))
+		t->job = 0;
+	else if (spec->name[0] == 's')
 		judge_schedule_task(s, id, spec);
 	else if (spec->name[0] == 'f')
 		judge_file_task(s, id, spec);

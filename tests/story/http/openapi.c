@@ -179,6 +179,10 @@ static const struct step {
 	{ "POST", TASKS "/cancel?array=1&dry_run=yes", "", 200 },
 	{ "POST", TASKS "/retry?array=1&indices=no&dry_run=yes", "", 200 },
 	{ "POST", TASKS "/remove?array=1&indices=no&dry_run=yes", "", 200 },
+	/* a scheduled workflow */
+	{ "POST", SCHEDULES, "{\"name\":\"w\",\"cron\":\"@yearly\",\"tasks\":[{\"name\":\"a\",\"argv\":[\"a\"]}]}",
+	  200 },
+	{ "POST", SCHEDULES "/w/fire", "", 200 },
 };
 
 START_TEST(what_is_described_is_what_comes)

@@ -36,6 +36,21 @@ size_t encode_schedule_each(void *buf, size_t cap)
 	return plan_encode(&schedule, buf, cap);
 }
 
+size_t encode_schedule_workflow(void *buf, size_t cap)
+{
+	const struct dtss_after first = { .task = { DTSS_TASK_SIBLING } };
+	const struct dtss_task_spec tasks[] = {
+		{ .size = sizeof tasks[0], .name = "extract" },
+		{ .size = sizeof tasks[0], .name = "load", .after = &first, .after_count = 1 },
+		{ .size = sizeof tasks[0], .name = "finally", .after_group = "etl" },
+	};
+	const struct dtss_schedule schedule = {
+		.size = sizeof schedule, .name = "etl", .when = "@daily", .task = tasks, .task_count = 3
+	};
+
+	return plan_encode(&schedule, buf, cap);
+}
+
 int again_schedule(const void *data, size_t len, const struct dtss_mem *mem, void *buf, size_t *ret_len)
 {
 	struct plan plan;

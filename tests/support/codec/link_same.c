@@ -58,7 +58,10 @@ void link_same_schedule(const struct dtss_schedule *sample, const struct dtss_sc
 	TEXT(zone);
 	TEXT(except);
 	TEXT(each);
-	link_same_spec(sample->task, got->task);
+	ck_assert_uint_eq(got->task_count, sample->task_count);
+	SEEN(task_count);
+	for (size_t i = 0; i == 0 || i < sample->task_count; i++)
+		link_same_spec(&sample->task[i], &got->task[i]);
 	SEEN(task);
 	END();
 }
