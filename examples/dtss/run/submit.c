@@ -6,6 +6,7 @@
 #include <string.h>
 #include "dtss/client/again.h"
 #include "dtss/run/caller.h"
+#include "dtss/run/dry_run.h"
 #include "dtss/tasks/indices.h"
 #include "dtss/run/jobs.h"
 #include "dtss/run/parting.h"
@@ -191,7 +192,7 @@ static int submit_file(struct cli *cli, struct call *call)
 		return CLI_FAILED;
 	if (cli->file && workflow_is(text))
 		return submit_workflow(cli, call, text, len);
-	rc = submit_jobs(cli, call, text, len);
+	rc = submit_check_set(cli) == 0 ? submit_jobs(cli, call, text, len) : CLI_FAILED;
 	free(text);
 	return rc;
 }
@@ -306,6 +307,10 @@ int command_submit(struct cli *cli)
 				      "--key is the only task option allowed with --file; put the others in the file");
 	if (cli->on && cli->operand_count == 0)
 		return options_refuse("dtss submit", "--on-each requires a command, not --file or --lines");
+	if (!cli->file && submit_check_set(cli) != 0)
+		return CLI_USAGE;
+	if (cli->dry_run)
+		return submit_dry_run(cli);
 	if (indices_after(cli) != 0)
 		return CLI_FAILED;
 	cli->waited = cli->wait ? &set : NULL;

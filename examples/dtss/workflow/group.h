@@ -21,4 +21,7 @@ int group_is_last(const json_t *task);
 /* Appends the ids of the last tasks of --group that have ended and that a retry by cli's filters leaves out. 0, or -1: told. */
 int group_lasts(const struct cli *cli, json_t *ids);
 
+/* group_operands.c: runs the command, once more for each operand that names a group. Returns the worst exit status. */
+int group_run_command(struct cli *cli);
+
 #endif

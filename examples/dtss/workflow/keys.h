@@ -46,5 +46,7 @@ void workflow_key_hint(const char *name, unsigned scope, char *buf, size_t cap);
 int workflow_key_is_extension(const char *name);
 /* schema.c: returns the JSON Schema of a workflow file. */
 json_t *workflow_schema(void);
+struct cli;
+int command_schema(struct cli *cli);
 
 #endif

@@ -188,7 +188,7 @@ static json_t *substitute(struct workflow *w, const struct node *n, const char *
 	json_t *value = json_true();
 
 	if (!out)
-		abort();
+		tree_out_of_memory();
 	for (const char *at = text; value && *at; at++) {
 		size_t reference = parse_reference(at, name);
 
@@ -208,7 +208,7 @@ static json_t *substitute(struct workflow *w, const struct node *n, const char *
 		}
 	}
 	if (fclose(out) != 0)
-		abort();
+		tree_out_of_memory();
 	value = value ? json_stringn(result, len) : NULL;
 	free(result);
 	return value;
@@ -305,7 +305,7 @@ static json_t *with_assignments(const struct workflow *w, const char *script)
 	FILE *out = open_memstream(&text, &len);
 
 	if (!out)
-		abort();
+		tree_out_of_memory();
 	for (const char *rest = script; len <= DTSS_SPEC_BYTES_MAX && (rest = next_variable(w, rest, name));) {
 		const char *value = json_string_value(json_object_get(w->exported, name));
 
@@ -320,7 +320,7 @@ static json_t *with_assignments(const struct workflow *w, const char *script)
 	}
 	fputs(script, out);
 	if (fclose(out) != 0)
-		abort();
+		tree_out_of_memory();
 	result = json_stringn(text, len);
 	json_decref(done);
 	free(text);

@@ -141,13 +141,21 @@ static void judge(struct rehearsal *r, const struct stage *s, char *buf, size_t 
 		snprintf(buf, cap, "the check exited with status %d", status);
 }
 
-/* A workflow may be rehearsed with a task that fails, but that must not pass for a success. */
-static void tell_failed(const struct rehearsal *r, const struct stage *s)
+/* Runs that fail in the same way as the first one would prove nothing. Returns 0, or -1 after printing an error. */
+static int check_baseline(const struct rehearsal *r, const struct stage *s)
 {
-	for (size_t i = 0; i < r->count; i++)
-		if (s->states[i] == DTSS_TASK_FAILED)
-			say("task %s fails even when nothing is killed, so the tasks that need it to succeed are not tested",
-			    name_of(r, i));
+	int rc = 0;
+
+	for (size_t i = 0; i < r->count; i++) {
+		if (s->states[i] == DTSS_TASK_SUCCEEDED || s->states[i] == DTSS_TASK_SKIPPED)
+			continue;
+		say("task %s fails even when nothing is killed (its state is %s); fix it and rehearse again",
+		    name_of(r, i), dtss_task_state_name(s->states[i]));
+		rc = -1;
+	}
+	if (rc != 0)
+		show_log(s->root);
+	return rc;
 }
 
 /* Without a moment it is what the others are compared with. 0, or -1: told. */
@@ -163,12 +171,13 @@ static int run(struct rehearsal *r, const struct moment *m)
 	live_show(what);
 	if (rc == 0)
 		rc = stage_run(&s, r->specs, r->count);
+	if (rc == 0 && !m)
+		rc = check_baseline(r, &s);
 	if (rc == 0)
 		judge(r, &s, wrong, sizeof wrong);
 	live_show("");
 	r->runs++;
 	if (rc == 0 && !m) {
-		tell_failed(r, &s);
 		r->seen = s.seen;
 		r->seen_count = s.seen_count;
 		r->states = s.states;
@@ -308,6 +317,29 @@ static int rehearse(struct rehearsal *r)
 	return rc;
 }
 
+/* The tasks and the check command inherit this environment, which must not lead them to a real scheduler. */
+static int isolate(void)
+{
+	if (setenv("DTSS_URL", REHEARSAL_URL, 1) == 0 && setenv("DTSS_REHEARSAL", "1", 1) == 0 &&
+	    unsetenv("DTSS_PATH") == 0 && unsetenv("DTSS_TOKEN") == 0 && unsetenv("DTSS_STEPS") == 0)
+		return 0;
+	say("cannot set the environment: %s", strerror(errno));
+	return -1;
+}
+
+int rehearsal_forbids(const struct cli *cli, int needs_address)
+{
+	const char *url = getenv("DTSS_URL"), *path = getenv("DTSS_PATH");
+	int named = cli->url || cli->path || (path && path[0]) || (url && url[0] && strcmp(url, REHEARSAL_URL) != 0);
+
+	if (!getenv("DTSS_REHEARSAL") || !(command_is_among(cli->command, "up down") || (needs_address && !named)))
+		return 0;
+	say("dtss %s is not available in a rehearsal, which has no scheduler to connect to; "
+	    "skip the command if $DTSS_REHEARSAL is set",
+	    cli->command->name);
+	return 1;
+}
+
 int command_rehearse(struct cli *cli)
 {
 	struct rehearsal r = { .cli = cli };
@@ -325,6 +357,8 @@ int command_rehearse(struct cli *cli)
 		rc = workflow_check(&r.w);
 	if (rc == 0)
 		rc = workflow_group(&r.w, r.w.name);
+	if (rc == 0)
+		rc = isolate();
 	if (rc == 0)
 		rc = rehearse(&r);
 	workflow_fini(&r.w);

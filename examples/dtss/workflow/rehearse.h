@@ -74,6 +74,11 @@ struct stage {
 	uint32_t *states; /* how each task ended */
 };
 
+/* DTSS_URL in a rehearsal. No client can connect to it, and none falls back to a default while it is set. */
+#define REHEARSAL_URL "rehearsal://no-scheduler"
+/* Returns 1 after printing an error if this command runs in a rehearsal and would reach a scheduler that it does not name. */
+int rehearsal_forbids(const struct cli *cli, int needs_address);
+
 /* Runs them in root/work. 0, or -1: told. */
 int stage_run(struct stage *s, const struct dtss_task_spec *specs, size_t count);
 void stage_fini(struct stage *s);

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "common/saved.h"
-#include "dtss/bounds.h"
+#include "dtss/cli.h"
 #include "dtss/workflow/typography.h"
 
 /* The nodes of a tree, and the rules and limits that YAML and JSON share. */
@@ -22,6 +22,12 @@ struct tree_block {
 
 /* ---- memory ---- */
 
+void tree_out_of_memory(void)
+{
+	say("out of memory while reading the workflow");
+	exit(CLI_FAILED);
+}
+
 static void *take(struct tree *t, size_t size)
 {
 	struct tree_block *block = t->blocks;
@@ -32,7 +38,7 @@ static void *take(struct tree *t, size_t size)
 
 		block = calloc(1, sizeof *block + room);
 		if (!block)
-			abort(); /* Nothing has been submitted yet. */
+			tree_out_of_memory();
 		block->next = t->blocks;
 		block->size = room;
 		t->blocks = block;

@@ -42,6 +42,9 @@ int node_is_absent(const struct node *n);
 /* Returns the text after leading blanks and comment lines. */
 const char *tree_skip_comments(const char *text);
 
+/* Prints an error and exits. Nothing has been submitted while a file is being read. */
+_Noreturn void tree_out_of_memory(void);
+
 /* For the parsers. Functions that return a node return NULL after they have set the problem. */
 struct node *tree_refuse(struct tree *t, size_t line, const char *fmt, ...) __attribute__((format(printf, 3, 4)));
 /* Counts nodes and bytes against the limits. Returns 0 or -1. */

@@ -165,7 +165,7 @@ static struct node *read_anchored(struct reader *r, const yaml_event_t *event, c
 		struct anchor *more = realloc(r->anchors, (2 * index + 1) * sizeof *more);
 
 		if (!more)
-			abort();
+			tree_out_of_memory();
 		r->anchors = more;
 	}
 	r->anchors[index].node = NULL;
@@ -196,7 +196,7 @@ int tree_parse_yaml(struct tree *t, const char *text, size_t len)
 	yaml_event_t event;
 
 	if (!yaml_parser_initialize(&r.yaml))
-		abort();
+		tree_out_of_memory();
 	yaml_parser_set_input_string(&r.yaml, (const unsigned char *)text, len);
 	yaml_parser_set_encoding(&r.yaml, YAML_UTF8_ENCODING);
 	while (!t->line && type != YAML_STREAM_END_EVENT && parse(&r, &event) == 0) {

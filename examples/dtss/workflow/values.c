@@ -9,9 +9,11 @@
 
 /* Converts the value of a key by the key's type. Every part of a value is either used or rejected. */
 
+#define SHOWN_MAX 40 /* A longer value would hide the rest of an error message. */
+
 static json_t *refuse(const struct workflow *w, const struct node *at, const char *expected)
 {
-	if (at->kind == NODE_TEXT && strlen(at->text) < 40)
+	if (at->kind == NODE_TEXT && strlen(at->text) < SHOWN_MAX)
 		(void)workflow_wrong(w, at, "expected %s, not \"%s\"", expected, at->text);
 	else
 		(void)workflow_wrong(w, at, "expected %s%s", expected,
@@ -31,6 +33,17 @@ static size_t item_count(const struct node *n)
 static const struct node *item_at(const struct node *n, size_t i)
 {
 	return n->kind == NODE_LIST ? n->items[i] : n;
+}
+
+/* Stops a value that no task could hold before it takes memory. The exact limit of each member is checked later. */
+static int check_count(const struct workflow *w, const struct node *n, const char *name, size_t most)
+{
+	size_t count = n->kind == NODE_MAP ? n->count / 2 : n->count;
+
+	return count <= most ?
+		       0 :
+		       workflow_wrong(w, n, "%s: a task cannot hold more than %zu items here, but there are %zu", name,
+				      most, count);
 }
 
 /* Steals the item. Frees the list and returns NULL if there is no item. */
@@ -145,6 +158,8 @@ static json_t *map_of(struct workflow *w, const struct node *n, const json_t *sc
 			strcmp(field->name, "retry") == 0 ?
 				"a mapping such as {attempts_max: 4}; for a number of retries, write \"retries: 3\"" :
 				"a mapping, such as {name: value}");
+	if (check_count(w, n, field->name, DTSS_ENV_MAX) != 0)
+		return NULL;
 	map = json_object();
 	for (size_t i = 0; i < n->count; i += 2) {
 		const struct node *key = n->items[i], *value = n->items[i + 1];
@@ -176,6 +191,8 @@ static json_t *convert(struct workflow *w, const struct node *n, const json_t *s
 		return scalar_of(w, n, parse_integer, "an integer, such as 10");
 	if (strcmp(type, "number") == 0)
 		return scalar_of(w, n, parse_number, "a number, such as 1.5");
+	if (check_count(w, n, field->name, field->kind == &kind_objects ? DTSS_RULES_MAX : DTSS_AFTER_MAX) != 0)
+		return NULL;
 	list = json_array();
 	for (size_t i = 0; list && i < item_count(n); i++)
 		list = append(list, convert(w, item_at(n, i), json_object_get(schema, "items"), field));
@@ -199,6 +216,8 @@ static int take(const struct workflow *w, const struct node *at, const struct js
 
 	if ((option->take ? option->take : option->kind->take)(&p, settings, option, text) == 0)
 		return 0;
+	if (strncmp(p.sentence, "expected", strlen("expected")) == 0 && strlen(text) < SHOWN_MAX)
+		return workflow_wrong(w, at, "%s, not \"%s\"", p.sentence, text);
 	return workflow_wrong(w, at, "%s", p.sentence);
 }
 
@@ -216,6 +235,8 @@ static json_t *option_text(struct workflow *w, const struct workflow_key *key, c
 /* Each item of a repeatable option adds an element or a pair. An item that adds none has replaced an earlier one. */
 static int read_options(struct workflow *w, const struct workflow_key *key, const struct node *value, json_t *settings)
 {
+	if (check_count(w, value, key->name, DTSS_ENV_MAX) != 0)
+		return -1;
 	for (size_t i = 0; i < item_count(value); i++) {
 		json_t *text = option_text(w, key, item_at(value, i)), *pairs;
 		int rc = text ? take(w, item_at(value, i), key->option, json_string_value(text), settings) : -1;
@@ -254,7 +275,7 @@ static int read_joined(struct workflow *w, const struct workflow_key *key, const
 	int rc = item_count(value) > 0 ? 0 : workflow_wrong(w, value, "%s: expected at least one item", key->name);
 
 	if (!out)
-		abort();
+		tree_out_of_memory();
 	for (size_t i = 0; rc == 0 && i < item_count(value); i++) {
 		json_t *text = option_text(w, key, item_at(value, i));
 
@@ -264,7 +285,7 @@ static int read_joined(struct workflow *w, const struct workflow_key *key, const
 		json_decref(text);
 	}
 	if (fclose(out) != 0)
-		abort();
+		tree_out_of_memory();
 	if (rc == 0 && len > DTSS_ARRAY_LEN_MAX + sizeof "%9999999")
 		rc = workflow_wrong(w, value, "%s: expected at most %d bytes", key->name, DTSS_ARRAY_LEN_MAX);
 	if (rc == 0)

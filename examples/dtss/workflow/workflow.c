@@ -175,7 +175,7 @@ static int read_tasks(struct workflow *w, const json_t *base)
 	w->has_last = (int)final_count(w);
 	w->said = calloc(tasks->count / 2 + (size_t)w->has_last, sizeof *w->said);
 	if (!w->said)
-		abort();
+		tree_out_of_memory();
 	for (size_t i = 0; rc == 0 && i < tasks->count; i += 2)
 		rc = read_task(w, tasks->items[i], tasks->items[i + 1], defaults);
 	for (const struct workflow_key *key = workflow_keys(); rc == 0 && key->name; key++)
@@ -208,7 +208,19 @@ static int read_name(struct workflow *w)
 	return 0;
 }
 
-int workflow_read(struct cli *cli, const char *path, char *text, size_t len, struct workflow *w)
+static json_malloc_t json_allocate;
+
+/* A failed allocation would otherwise drop a member of a task unnoticed. */
+static void *allocate_or_exit(size_t size)
+{
+	void *block = json_allocate(size);
+
+	if (!block)
+		tree_out_of_memory();
+	return block;
+}
+
+static int read_file(struct cli *cli, const char *path, char *text, size_t len, struct workflow *w)
 {
 	*w = (struct workflow){ .path = path,
 				.text = text,
@@ -226,6 +238,18 @@ int workflow_read(struct cli *cli, const char *path, char *text, size_t len, str
 		return -1;
 	print_warnings(w);
 	return 0;
+}
+
+int workflow_read(struct cli *cli, const char *path, char *text, size_t len, struct workflow *w)
+{
+	json_free_t release;
+	int rc;
+
+	json_get_alloc_funcs(&json_allocate, &release);
+	json_set_alloc_funcs(allocate_or_exit, release);
+	rc = read_file(cli, path, text, len, w);
+	json_set_alloc_funcs(json_allocate, release);
+	return rc;
 }
 
 void workflow_fini(struct workflow *w)

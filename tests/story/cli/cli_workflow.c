@@ -93,7 +93,7 @@ static const char *const mistakes[][2] = {
 	{ "tasks:\n  a: x\n  a: y\n", "w:3: duplicate key a (first defined on line 2)\n" },
 	{ "tasks:\n  a: echo b: c\n", "w:2: unexpected \": \" in a value; put the value in quotes\n" },
 	{ "tasks:\n  a: {run: x, timeout: soon}\n",
-	  "w:2: expected a duration such as 90s, 500ms or 2h (at most one year)\n" },
+	  "w:2: expected a duration such as 90s, 500ms or 2h (at most one year), not \"soon\"\n" },
 	{ "tasks:\n  a: {run: x, timeout_ms: 1e3}\n", "w:2: expected an integer, such as 10, not \"1e3\"\n" },
 	{ "tasks:\n  a: {after: 12}\n", "w:2: the task has no command; add \"run:\"\n" },
 	{ "set: {day: }\ntasks:\n  a: [x, $day]\n", "w:1: this parameter has no default; specify --set day=VALUE\n" },

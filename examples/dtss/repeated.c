@@ -1,0 +1,100 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss/repeated.h"
+
+#include <stdio.h>
+#include <string.h>
+#include "dtss/cli.h"
+
+/* Options only append to arrays, so the copy can share them. */
+static json_t *snapshot(json_t *object)
+{
+	json_t *copy = json_object(), *value;
+	const char *name;
+
+	json_object_foreach (object, name, value)
+		json_object_set_new(copy, name, json_is_object(value) ? json_copy(value) : json_incref(value));
+	return copy;
+}
+
+/* Returns the name of a member of before that has another value in after, or NULL. */
+static const char *replaced(json_t *before, const json_t *after)
+{
+	const char *name, *found = NULL;
+	json_t *value;
+
+	json_object_foreach (before, name, value) {
+		const json_t *now = json_object_get(after, name);
+
+		if (json_is_object(value) && json_is_object(now))
+			found = replaced(value, now);
+		else if (now && now != value && !json_equal(now, value))
+			found = name;
+		if (found)
+			break;
+	}
+	return found;
+}
+
+/* The connection options are exempt, because an alias may set one before the command and the user another after it. */
+static int takes_one_value(struct cli *cli, const char *name)
+{
+	struct option_def defs[COMMAND_OPTIONS_MAX];
+	size_t count = command_options(NULL, defs);
+	const struct json_field *field;
+	json_t *object;
+
+	for (size_t i = 0; i < count; i++)
+		if (strcmp(defs[i].name, name) == 0)
+			return 0;
+	field = command_field(cli, name, &object);
+	if (field && strcmp(field->name, "tags") == 0)
+		return 0; /* Each --on adds a tag. */
+	count = command_options(cli->command, defs);
+	for (size_t i = 0; i < count; i++)
+		if (strcmp(defs[i].name, name) == 0)
+			return !strstr(defs[i].help, "(repeatable)");
+	return 0;
+}
+
+/* Notes the value, and returns the one that the option had before, or NULL. */
+static const char *earlier_value(const char *name, const char *value)
+{
+	static struct {
+		const char *name, *value;
+	} given[COMMAND_OPTIONS_MAX];
+	size_t i = 0;
+
+	while (i < COMMAND_OPTIONS_MAX - 1 && given[i].name && strcmp(given[i].name, name) != 0)
+		i++;
+	if (given[i].name)
+		return given[i].value;
+	given[i].name = name;
+	given[i].value = value;
+	return NULL;
+}
+
+const char *option_set_once(void *ctx, const char *name, const char *value)
+{
+	struct cli *cli = ctx;
+	json_t *object = cli->set, *before;
+	const char *refusal, *earlier, *member;
+
+	if (!value)
+		return option_set(ctx, name, value);
+	(void)command_field(cli, name, &object);
+	before = snapshot(object);
+	refusal = option_set(ctx, name, value);
+	earlier = refusal || !takes_one_value(cli, name) ? NULL : earlier_value(name, value);
+	member = refusal || earlier ? NULL : replaced(before, object);
+	if (earlier && strcmp(earlier, value) != 0) {
+		snprintf(cli->problem.sentence, sizeof cli->problem.sentence,
+			 "this option takes one value, but it was given both \"%.64s\" and \"%.64s\"", earlier, value);
+		refusal = cli->problem.sentence;
+	} else if (member) {
+		snprintf(cli->problem.sentence, sizeof cli->problem.sentence,
+			 "an earlier option has set %.64s to another value; remove one of the two", member);
+		refusal = cli->problem.sentence;
+	}
+	json_decref(before);
+	return refusal;
+}

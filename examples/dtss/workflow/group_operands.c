@@ -1,0 +1,80 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss/workflow/group.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include "dtss/client/again.h"
+#include "dtss/schedule/schedules.h"
+#include "dtss/tasks/filter.h"
+
+/* The name of a group in place of a task ID, as in "dtss wait etl-x7k2qm", means the same as --group. */
+
+/* Returns 1 or 0, or -1 if the scheduler is unreachable, which was reported. */
+static int exists(const struct cli *cli, const char *path)
+{
+	struct call call = { .quiet = 1 };
+	int found = path && call_ask(cli, &call, "GET", path, NULL) == 0;
+
+	if (path && !found && call.status == 0)
+		found = -1;
+	call_fini(&call);
+	return found;
+}
+
+/* A schedule of the same name comes first, for the commands that accept one. */
+static int is_group(const struct cli *cli, const char *operand)
+{
+	char path[CALL_PATH_MAX], *schedule;
+	int64_t array, index;
+	int found;
+
+	if (!operand[strspn(operand, "0123456789")] || option_index(operand, &array, &index) == 0 ||
+	    strlen(operand) > DTSS_LABEL_VALUE_LEN_MAX || group_path(path, operand, "") != 0)
+		return 0;
+	found = exists(cli, path);
+	if (found != 1 || cli->command->run == command_task_verb)
+		return found;
+	schedule = schedule_path(operand, "");
+	found = exists(cli, schedule);
+	free(schedule);
+	return found < 0 ? -1 : !found;
+}
+
+static int run_for_group(const struct cli *cli, const char *group)
+{
+	struct cli one = *cli;
+
+	one.operand_count = 0;
+	if (filter_set(&one, "group", group))
+		return options_refuse("dtss", "group %s cannot be combined with --group", group);
+	return cli->command->run(&one);
+}
+
+int group_run_command(struct cli *cli)
+{
+	int count = command_is_among(cli->command, FILTER_COMMANDS) ? cli->operand_count : 0;
+	int ids = 0, groups = 0, status = CLI_OK;
+	char **names = calloc((size_t)count + 1, sizeof *names);
+
+	if (!names)
+		abort();
+	for (int i = 0; i < count && status == CLI_OK; i++) {
+		int found = is_group(cli, cli->operands[i]);
+
+		status = found < 0 ? CLI_FAILED : CLI_OK;
+		if (found > 0)
+			names[groups++] = cli->operands[i];
+		else
+			cli->operands[ids++] = cli->operands[i];
+	}
+	cli->operand_count -= groups;
+	if (status == CLI_OK && (groups == 0 || ids > 0))
+		status = cli->command->run(cli);
+	for (int i = 0; i < groups && status != CLI_USAGE; i++) {
+		int next = run_for_group(cli, names[i]);
+
+		status = next > status ? next : status;
+	}
+	free(names);
+	return status;
+}
