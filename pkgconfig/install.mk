@@ -11,8 +11,10 @@ headers := $(call in,include,include/dtss.h include/dtss.hpp) $(call in,include/
 found_by := $(BUILD)/libdtss.pc:lib/pkgconfig/dtss.pc \
 	$(call in,lib/cmake/dtss,pkgconfig/cmake/dtss-config.cmake $(BUILD)/dtss-config-version.cmake)
 libraries := $(headers) $(found_by) $(foreach l,libdtss $(extra_libraries),$(call manifest_of,$(l)))
+workflow_schema := $(if $(filter dtss,$(built)),$(BUILD)/workflow.schema.json)
 manifest = $(libraries) $(call in,bin,$(addprefix $(BUILD)/,$(built))) \
 	$(if $(filter dtss,$(built)),examples/dtss/completion.bash:share/bash-completion/completions/dtss) \
+	$(call in,share/dtss,$(workflow_schema)) \
 	$(call in,share/gocode/src/dtss,examples/go/go.mod $(filter-out %_test.go,$(wildcard examples/go/*.go))) \
 	$(foreach m,$(wildcard man/*.[1-8]),$(m):share/man/man$(subst .,,$(suffix $(m)))/$(notdir $(m)))
 
@@ -40,8 +42,11 @@ pc_place = sed -e 's|^prefix=.*|prefix=$(call above,$${pcfiledir}/..)|' \
 cmake_place = sed -e 's|^set(dtss_prefix .*|set(dtss_prefix "$(call above,$${dtss_libdir})")|' \
 	-e 's|^set(dtss_includedir .*|set(dtss_includedir "$(INCLUDEDIR:$(PREFIX)/%=$${dtss_prefix}/%)")|'
 
+$(BUILD)/workflow.schema.json: $(BUILD)/dtss
+	@$< workflow schema >$@.new && mv $@.new $@
+
 # Refresh the loader's cache if it covers LIBDIR. ldconfig -vNX only lists the directories.
-install: all
+install: all $(workflow_schema)
 	@for m in $(installed); do \
 		from=$${m%%:*} to=$${m#*:}; mkdir -p "$${to%/*}" && rm -f "$$to" || exit 1; \
 		case $$to in \
@@ -58,7 +63,8 @@ install: all
 		echo 'install: the dynamic loader does not search $(LIBDIR); link with -Wl,-rpath,$(LIBDIR), or set LD_LIBRARY_PATH'; }
 uninstall:
 	@for m in $(installed); do rm -f "$${m#*:}"; done
-	@rmdir "$(DESTDIR)$(INCLUDEDIR)/dtss" "$(DESTDIR)$(LIBDIR)/cmake/dtss" "$(DESTDIR)$(DATADIR)/gocode/src/dtss" 2>/dev/null || :
+	@rmdir "$(DESTDIR)$(INCLUDEDIR)/dtss" "$(DESTDIR)$(LIBDIR)/cmake/dtss" "$(DESTDIR)$(DATADIR)/gocode/src/dtss" \
+		"$(DESTDIR)$(DATADIR)/dtss" 2>/dev/null || :
 
 # ---- binary packages ----------------------------------------------------------------------------------------------
 

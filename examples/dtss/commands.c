@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "dtss/tasks/filter.h"
+#include "dtss/workflow/keys.h"
 
 #define LENGTH(array) (sizeof(array) / sizeof((array)[0]))
 
@@ -114,6 +115,7 @@ const struct command commands[] = {
 	  "The workflow runs many times, each time in a fresh copy of the current directory. After a normal first "
 	  "run, each run kills one task or step and compares the outcome with the first run.",
 	  0, 0, command_rehearse },
+	{ "workflow schema", "", "Print the JSON Schema of workflow files, for editors.", 0, 0, command_schema },
 	{ "group ls", "", "List the groups and count their tasks by state.", 0, 0, command_group_ls },
 	{ "group close", "GROUP...",
 	  "Declare that all tasks of a group have been submitted.\n"
@@ -172,6 +174,8 @@ static const struct {
 	    "run this shell command after each run; a nonzero exit status means that the outcome is wrong" },
 	  "rehearse" },
 	{ { "lines", "FILE", "submit each line of FILE as a shell command; use - for stdin" }, "submit" },
+	{ { "dry-run", NULL, "print each task's command, environment and dependencies, but submit nothing" },
+	  "submit" },
 	{ { "wait", NULL, "wait for the submitted tasks to finish, like dtss wait" }, "submit" },
 	{ { "wait", NULL, "wait for the task to finish first" }, "result" },
 	{ { "keep", NULL, "record the command's stdout (at most 4 KiB) and print it again when the step is skipped" },

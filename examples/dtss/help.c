@@ -15,9 +15,9 @@ static const struct {
 	const char *title;
 	const char *commands; /* in display order; "schedule" stands for all of its subcommands */
 } topics[] = {
-	{ "Run", "run submit wait step outbox" },      { "Inspect", "ls show logs result why states" },
-	{ "Control", "cancel retry hold release rm" }, { "Schedules", "schedule cron signal" },
-	{ "Workflows", "graph rehearse group" },       { "Cluster", "up down workers drain cordon uncordon stats" },
+	{ "Run", "run submit wait step outbox" },         { "Inspect", "ls show logs result why states" },
+	{ "Control", "cancel retry hold release rm" },    { "Schedules", "schedule cron signal" },
+	{ "Workflows", "graph rehearse group workflow" }, { "Cluster", "up down workers drain cordon uncordon stats" },
 };
 
 /* Copies the next word of a list and advances the list. Returns 0 at its end. */
@@ -85,7 +85,7 @@ static const struct option_group task_groups[] = {
 	{ "Retries and time limits", "retries timeout start-deadline" },
 	{ "Arrays", "array max-active max-failed" },
 	{ "Notification", "notify-run notify-on" },
-	{ "Output", "wait json" },
+	{ "Output", "dry-run wait json" },
 	{ "Connection", CONNECTION },
 	{ NULL, NULL },
 };
@@ -123,7 +123,8 @@ const struct option_group *help_groups_for(const struct command *command)
 		return task_groups;
 	if (command_is_among(command, FILTER_COMMANDS))
 		return filter_groups;
-	return command_is_among(command, "up down cron.next step states rehearse") ? local_groups : plain_groups;
+	return command_is_among(command, "up down cron.next step states rehearse workflow.schema") ? local_groups :
+												     plain_groups;
 }
 
 /* ---- suggestions ---- */

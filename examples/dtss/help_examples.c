@@ -119,6 +119,7 @@ static const struct {
 	{ "rehearse",
 	  { { "Check that a workflow writes exactly one line to ledger, whichever task is killed",
 	      "dtss rehearse --file pay.yaml --check 'test $(wc -l <ledger) = 1'" } } },
+	{ "workflow schema", { { "Save the schema for an editor", "dtss workflow schema >workflow.schema.json" } } },
 	{ "group ls", { { "List the groups", "dtss group ls" } } },
 	{ "group close",
 	  { { "Close a group, so that the tasks submitted with --after-group reports can start",

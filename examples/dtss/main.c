@@ -10,7 +10,11 @@
 #include "dtss/client/address.h"
 #include "dtss/help.h"
 #include "dtss/tasks/indices.h"
+#include "dtss/repeated.h"
 #include "dtss/schedule/schedules.h"
+#include "dtss/workflow/group.h"
+#include "dtss/workflow/keys.h"
+#include "dtss/workflow/rehearse.h"
 
 /* The operands are gathered in front of argv, so that options may stand behind them; but not where one is a command. */
 static int parse_operands(struct cli *cli, const struct options *o, int argc, char **argv)
@@ -48,7 +52,7 @@ static int parse_command(struct cli *cli, int argc, char **argv)
 		.summary = command->summary,
 		.defs = defs,
 		.count = command_options(command, defs),
-		.set = option_set,
+		.set = option_set_once,
 		.ctx = cli,
 		.groups = help_groups_for(command),
 		.examples = help_examples_for(command),
@@ -129,6 +133,8 @@ static int needs_address(const struct cli *cli)
 {
 	int (*run)(struct cli *) = cli->command->run;
 
+	if (run == command_schema || (run == command_submit && cli->dry_run))
+		return 0;
 	if (run == command_graph)
 		return !graph_is_file(cli->operands[0]);
 	return run != command_up && run != command_down && run != command_cron && run != command_step &&
@@ -140,6 +146,8 @@ static int prepare(struct cli *cli)
 {
 	const char *color = getenv("NO_COLOR"), *term = getenv("TERM");
 
+	if (rehearsal_forbids(cli, needs_address(cli)))
+		return -1;
 	if (needs_address(cli) && address_find(cli) != 0)
 		return -1;
 	schedule_select_last_run(cli);
@@ -182,7 +190,7 @@ int main(int argc, char **argv)
 	if (rc >= 0 && cli.command->run == command_signal && getenv("DTSS_REHEARSAL"))
 		return finish(&cli, step_signal(cli.operands[0]));
 	if (rc >= 0 && prepare(&cli) == 0)
-		return finish(&cli, indices_filter(&cli) == 0 ? cli.command->run(&cli) : CLI_FAILED);
+		return finish(&cli, indices_filter(&cli) == 0 ? group_run_command(&cli) : CLI_FAILED);
 	status = rc < 0 ? options_status(rc) : CLI_USAGE;
 	if (status == CLI_USAGE && cli.command && cli.command->run == command_run)
 		status = CLI_NOT_RUN; /* 2 would look like the command's own */
