@@ -176,9 +176,12 @@ void server_answers(struct server *s)
 		}
 		take_answer(ask->exchange, ask->index, &answer);
 	}
-	while (dtss_node_event(s->node, &event) == 1)
+	while (dtss_node_event(s->node, &event) == 1) {
+		incidents_event(s, &event);
 		if (event.task)
 			server_touch(s, event.task);
+	}
+	incidents_flush(s);
 }
 
 /* ---- the path ---- */

@@ -9,6 +9,7 @@
 #include "common/files.h"
 #include "common/json/json.h"
 #include "dtssd/http/connection.h"
+#include "dtssd/incidents.h"
 
 struct exchange;
 struct links;
@@ -43,6 +44,7 @@ struct server {
 	struct past *past;               /* a look into it that is under way; or NULL */
 	struct metrics *metrics;
 	struct connections connections;
+	struct incidents incidents;
 	struct dtss_time now;        /* of this round of the loop */
 	uint64_t round;              /* its number, above 0 */
 	size_t requests;             /* that have come in it */

@@ -104,16 +104,20 @@ void admit(struct exchange *x, const char *method, const char *version)
 		problem_set(&p, DTSS_E_INVALID, "no valid token: send \"Authorization: Bearer TOKEN\"");
 		reply_status(x, MHD_HTTP_UNAUTHORIZED, &p);
 		MHD_add_response_header(x->response, MHD_HTTP_HEADER_WWW_AUTHENTICATE, "Bearer");
+		incidents_denied(x, "the bearer token is missing or wrong");
 	} else if (!open && x->peer->refused) {
 		(reply_is_v1(x) ? users_refuse_v1 : users_refuse)(x->server->users, x->peer->user, &p);
 		reply_status(x, MHD_HTTP_FORBIDDEN, &p);
+		incidents_denied(x, p.sentence);
 	} else if (!open && from_web_page(x)) {
 		problem_set(&p, DTSS_E_INVALID, "web pages may not use a scheduler that has no token");
 		reply_status(x, MHD_HTTP_FORBIDDEN, &p);
+		incidents_denied(x, p.sentence);
 	} else if (!open && !host_is_ours(x)) {
 		problem_set(&p, DTSS_E_INVALID,
 			    "Host: expected an address, localhost, or one of the names in the setting hosts");
 		reply_status(x, MHD_HTTP_MISDIRECTED_REQUEST, &p);
+		incidents_denied(x, p.sentence);
 	} else if (!x->route && allow[0]) {
 		problem_set(&p, DTSS_E_UNSUPPORTED, "%s is not allowed here: expected %s", method, allow);
 		reply_status(x, MHD_HTTP_METHOD_NOT_ALLOWED, &p);

@@ -1,0 +1,105 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtssd/incidents.h"
+
+#include <inttypes.h>
+#include <netdb.h>
+#include <stdio.h>
+#include "common/log.h"
+#include "dtssd/server.h"
+
+#define WINDOW_NS (INCIDENT_WINDOW_S * UINT64_C(1000000000))
+
+static const char *const kind_names[INCIDENT_KINDS] = {
+	[INCIDENT_OFFLINE] = "workers that went offline",
+	[INCIDENT_ONLINE] = "workers that came back",
+	[INCIDENT_LOST] = "lost attempts",
+	[INCIDENT_QUARANTINE] = "quarantined tasks",
+	[INCIDENT_DENIED] = "denied requests",
+};
+
+void incidents_flush(struct server *s)
+{
+	for (size_t kind = 0; kind < INCIDENT_KINDS; kind++) {
+		struct incident_window *window = &s->incidents.windows[kind];
+
+		if (window->count == 0 || s->now.mono_ns - window->start_ns < WINDOW_NS)
+			continue;
+		if (window->count > INCIDENT_LINES_MAX)
+			log_line(LOG_WARNING, "%" PRIu64 " more %s were not logged", window->count - INCIDENT_LINES_MAX,
+				 kind_names[kind]);
+		window->count = 0;
+	}
+}
+
+/* Counts an incident, and returns 1 if it may be logged. */
+static int within_limit(struct server *s, enum incident_kind kind)
+{
+	struct incident_window *window = &s->incidents.windows[kind];
+
+	incidents_flush(s);
+	if (window->count++ == 0)
+		window->start_ns = s->now.mono_ns;
+	if (window->count == INCIDENT_LINES_MAX + 1)
+		log_line(LOG_WARNING, "too many %s; further ones are only counted for up to %d s", kind_names[kind],
+			 INCIDENT_WINDOW_S);
+	return window->count <= INCIDENT_LINES_MAX;
+}
+
+/* The result is valid until the next call on the engine. */
+static const char *worker_name(const struct server *s, uint64_t number)
+{
+	struct dtss_sched *sched = dtss_node_sched(s->node);
+	struct dtss_worker_view worker = { 0 };
+
+	while (sched && dtss_sched_worker_next(sched, worker.name, &worker) == 0)
+		if (worker.number == number)
+			return worker.name;
+	return "(unknown)";
+}
+
+static void worker_changed(struct server *s, const struct dtss_event *e)
+{
+	if (e->to == DTSS_WORKER_OFFLINE && e->from != DTSS_WORKER_OFFLINE && within_limit(s, INCIDENT_OFFLINE))
+		log_line(LOG_WARNING, "worker %s is offline: it has stopped sending heartbeats",
+			 worker_name(s, e->worker));
+	if (e->from == DTSS_WORKER_OFFLINE && e->to == DTSS_WORKER_ONLINE && within_limit(s, INCIDENT_ONLINE))
+		log_line(LOG_INFO, "worker %s is online again", worker_name(s, e->worker));
+}
+
+static void task_changed(struct server *s, const struct dtss_event *e)
+{
+	if ((e->cause == DTSS_CAUSE_LOST || e->cause == DTSS_CAUSE_LOST_MAX) && within_limit(s, INCIDENT_LOST))
+		log_line(LOG_WARNING, "task %" PRIu64 ": attempt %" PRIu32 " on worker %s was lost", e->task,
+			 e->attempt, worker_name(s, e->worker));
+	if (e->to == DTSS_TASK_QUARANTINED && within_limit(s, INCIDENT_QUARANTINE))
+		log_line(LOG_WARNING, "task %" PRIu64 " is quarantined, because %s; see dtss why %" PRIu64, e->task,
+			 e->cause == DTSS_CAUSE_LOST_MAX ? "too many of its attempts were lost" :
+							   "a retry rule matched",
+			 e->task);
+}
+
+void incidents_event(struct server *s, const struct dtss_event *event)
+{
+	if (event->type == DTSS_EVENT_WORKER)
+		worker_changed(s, event);
+	else if (event->type == DTSS_EVENT_TASK &&
+		 (event->from == DTSS_TASK_LEASED || event->from == DTSS_TASK_RUNNING))
+		task_changed(s, event);
+}
+
+void incidents_denied(const struct exchange *x, const char *reason)
+{
+	const union MHD_ConnectionInfo *info =
+		MHD_get_connection_info(x->connection, MHD_CONNECTION_INFO_CLIENT_ADDRESS);
+	const struct sockaddr *address = info ? info->client_addr : NULL;
+	char host[NI_MAXHOST];
+
+	if (!within_limit(x->server, INCIDENT_DENIED))
+		return;
+	if (!address || (address->sa_family != AF_INET && address->sa_family != AF_INET6) ||
+	    getnameinfo(address,
+			address->sa_family == AF_INET ? sizeof(struct sockaddr_in) : sizeof(struct sockaddr_in6), host,
+			sizeof host, NULL, 0, NI_NUMERICHOST) != 0)
+		snprintf(host, sizeof host, "a local socket");
+	log_line(LOG_WARNING, "denied a request from %s for %.200s: %s", host, x->path, reason);
+}
