@@ -261,8 +261,12 @@ void described_call(struct described *d, struct http_reply *reply, const struct 
 	char status[16], where[256], header[128];
 
 	ck_assert_msg(operation != NULL, "%s %s is not described", method, path);
+	if (body && strstr(body, "}\n{")) /* NDJSON needs its content type, and only one header can be sent. */
+		field = NULL;
 	snprintf(header, sizeof header, "%s: \"%u\"",
 		 field ? json_string_value(json_object_get(field, "name")) : "X-Request-Id", ++d->calls);
+	if (body && strstr(body, "}\n{"))
+		snprintf(header, sizeof header, "Content-Type: application/x-ndjson");
 	http_call(reply, run, method, path, header, body, body ? strlen(body) : 0);
 	snprintf(status, sizeof status, "%ld", reply->status);
 	snprintf(where, sizeof where, "%s %s %s", method, path, status);
@@ -276,13 +280,20 @@ void described_call(struct described *d, struct http_reply *reply, const struct 
 		look_at(d, content_of(response, "application/json"), reply->json, where);
 	else if (strstr(reply->headers, "Content-Type: application/x-ndjson"))
 		look_at_lines(d, content_of(response, "application/x-ndjson"), reply->body, where);
+	else if (reply->status == 204)
+		ck_assert_msg(json_object_get(response, "content") == NULL, "%s is described with a body", where);
 	else
-		ck_assert_msg(content_of(response, "text/plain") != NULL, "%s: %s", where, reply->headers);
+		ck_assert_msg(content_of(response, strstr(reply->headers, "Content-Type: text/plain") ?
+							   "text/plain" :
+							   "application/octet-stream") != NULL,
+			      "%s: %s", where, reply->headers);
+	ck_assert_msg(!body || !body[0] || json_object_get(operation, "requestBody"), "%s: the body is not described",
+		      where);
 	if (reply->status != 400) /* each parameter was understood, or that would be the answer */
 		see_parameters(operation, path);
 	if (reply->status < 300 && field)
 		see_key(field, run, method, path, header, body);
-	if (reply->status < 300 && sent)
+	if (reply->status < 300 && (json_is_object(sent) || json_is_array(sent)))
 		look_at(d, content_of(json_object_get(operation, "requestBody"), "application/json"), sent, "body");
 	json_decref(sent);
 }

@@ -2,6 +2,7 @@
 #include "dtssd/server.h"
 
 #include <string.h>
+#include "dtssd/api/api_outbox.h"
 
 /* What there is beside the answer of a route: other forms of it, and errors with more to say. */
 static const struct {
@@ -10,7 +11,9 @@ static const struct {
 	const char *about;
 	const struct json_shape *gives;
 } others[] = {
-	{ api_tasks_submit, "200", "A task with this key already exists and is returned", &json_task_view },
+	{ api_tasks_submit, "200",
+	  "JSON: the existing task with this key. NDJSON: a task or an error for each line of the request",
+	  &json_task_view },
 	{ api_task_retry, "200", "The task was already retried; the latest retry is returned", &json_task_view },
 	{ api_worker_poll, "409", "A newer incarnation of this agent has registered", &json_poll },
 	{ api_worker_log, "409", "The offset is beyond the stored output, or the attempt has ended", &api_log_gap },
@@ -68,28 +71,62 @@ static json_t *parameters_of(const struct route *route)
 	return array;
 }
 
-/* What a POST brings; NULL: nothing. */
+#define BYTES "application/octet-stream"
+
+/* The routes whose request or response body is not JSON. A response that is not listed and has no shape is text. */
+static const struct raw_route {
+	void (*handle)(struct exchange *x);
+	const char *takes; /* content type */
+	const char *gives;
+	const char *empty; /* the meaning of status 204; NULL if it does not occur */
+} raw_routes[] = {
+	{ api_task_input, BYTES, NULL, NULL },
+	{ api_worker_log, BYTES, NULL, NULL },
+	{ api_signal, "text/plain", NULL, NULL },
+	{ api_schedule_file, "text/plain", NULL, NULL },
+	{ api_outbox, "text/plain", NULL, NULL },
+	{ api_outbox_remove, "text/plain", NULL, NULL },
+	{ api_task_result, NULL, BYTES, NULL },
+	{ api_worker_steps, NULL, BYTES, NULL },
+	{ api_worker_input, NULL, BYTES, "The input has ended" },
+	{ api_worker_result, NULL, BYTES, "The dependency has no result" },
+};
+
+static struct raw_route raw_of(const struct route *route)
+{
+	for (size_t i = 0; i < sizeof raw_routes / sizeof raw_routes[0]; i++)
+		if (raw_routes[i].handle == route->handle)
+			return raw_routes[i];
+	return (struct raw_route){ 0 };
+}
+
+static json_t *raw_content(const char *type)
+{
+	return json_pack("{s:{s:{s:s, s:s*}}}", type, "schema", "type", "string", "format",
+			 strcmp(type, BYTES) == 0 ? "binary" : NULL);
+}
+
+/* Returns NULL for a route that takes no body. */
 static json_t *body_of(const struct route *route)
 {
 	if (route->handle == api_tasks_submit)
-		return json_pack("{s:{s:{s:{s:[o, o]}}, s:{s:o}}}", "content", "application/json", "schema", "oneOf",
-				 reference(&json_task), many(&json_task), "application/x-ndjson", "schema",
-				 reference(&json_task));
-	if (route->handle == api_worker_log)
-		return json_pack("{s:{s:{s:{s:s, s:s}}}}", "content", "application/octet-stream", "schema", "type",
-				 "string", "format", "binary");
+		return json_pack("{s:b, s:{s:{s:{s:[o, o]}}, s:{s:o}}}", "required", 1, "content", "application/json",
+				 "schema", "oneOf", reference(&json_task), many(&json_task), "application/x-ndjson",
+				 "schema", reference(&json_task));
+	if (raw_of(route).takes)
+		return json_pack("{s:o}", "content", raw_content(raw_of(route).takes));
 	if (!route->takes)
 		return NULL;
 	return json_pack("{s:b, s:{s:{s:o}}}", "required", 1, "content", "application/json", "schema",
 			 reference(route->takes));
 }
 
+/* Returns NULL for a route whose successful response has no body. */
 static json_t *answer_of(const struct route *route)
 {
 	if (route->handle == api_tasks_submit)
-		return json_pack("{s:{s:{s:[o, o]}}, s:{s:{s:[o, o]}}}", "application/json", "schema", "oneOf",
-				 reference(&json_task_view), reference(&api_task_page), "application/x-ndjson",
-				 "schema", "oneOf", reference(&json_task_view), reference(&json_error));
+		return json_pack("{s:{s:{s:[o, o]}}}", "application/json", "schema", "oneOf",
+				 reference(&json_task_view), reference(&api_task_page));
 	if (route->handle == api_v1_workers)
 		return json_pack("{s:{s:o}}", "application/json", "schema", many(route->gives));
 	if (route->handle == api_events)
@@ -99,7 +136,9 @@ static json_t *answer_of(const struct route *route)
 	if (route->handle == api_openapi_get)
 		return json_pack("{s:{s:{s:s, s:b}}}", "application/json", "schema", "type", "object",
 				 "additionalProperties", 1);
-	return json_pack("{s:{s:{s:s}}}", "text/plain", "schema", "type", "string");
+	if (route->handle == api_link)
+		return NULL;
+	return raw_content(raw_of(route).gives ? raw_of(route).gives : "text/plain");
 }
 
 static json_t *responses_of(const struct route *route)
@@ -107,7 +146,7 @@ static json_t *responses_of(const struct route *route)
 	const char *success = route->handle == api_link                                            ? "101" :
 			      route->handle == api_tasks_submit || route->handle == api_task_retry ? "201" :
 												     "200";
-	json_t *all = json_pack("{s:{s:s, s:o}, s:{s:s, s:{s:{s:o}}}}", success, "description", "Success", "content",
+	json_t *all = json_pack("{s:{s:s, s:o*}, s:{s:s, s:{s:{s:o}}}}", success, "description", "Success", "content",
 				answer_of(route), "default", "description", "Error", "content", "application/json",
 				"schema", reference(route->flags & ROUTE_V1 ? &json_error_v1 : &json_error));
 
@@ -116,6 +155,12 @@ static json_t *responses_of(const struct route *route)
 			json_object_set_new(all, others[i].status,
 					    json_pack("{s:s, s:{s:{s:o}}}", "description", others[i].about, "content",
 						      "application/json", "schema", reference(others[i].gives)));
+	if (route->handle == api_tasks_submit)
+		json_object_set_new(json_object_get(json_object_get(all, "200"), "content"), "application/x-ndjson",
+				    json_pack("{s:{s:[o, o]}}", "schema", "oneOf", reference(&json_task_view),
+					      reference(&json_error)));
+	if (raw_of(route).empty)
+		json_object_set_new(all, "204", json_pack("{s:s}", "description", raw_of(route).empty));
 	return all;
 }
 

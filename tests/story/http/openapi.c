@@ -172,6 +172,7 @@ static const struct step {
 	{ "GET", "/healthz", NULL, 200 },
 	{ "GET", "/readyz", NULL, 200 },
 	{ "POST", TASKS, "{\"argv\":[\"a\"],\"array\":\"0-1\",\"max_active\":1,\"max_failed\":1}", 201 },
+	{ "POST", TASKS, "{\"argv\":[\"a\"],\"hold\":true}\n{\"argv\":7}\n", 200 },
 	{ "GET", TASKS "?order=newest", NULL, 200 },
 	{ "GET", TASKS "?array=1&indices=no", NULL, 200 },
 	{ "POST", TASKS "/hold?array=1&dry_run=yes", "", 200 },
@@ -190,7 +191,9 @@ START_TEST(what_is_described_is_what_comes)
 	/* a full disk is needed: see story/dtssd; a scheduler that goes: see story/absence; or a file with a strange
 	 * name: see story/cli_files */
 	static const char *const but[] = { "GET /readyz 503",
-					   "GET /api/v2/link 101", /* no HTTP any more */
+					   "GET /api/v2/link 101",                   /* no HTTP any more */
+					   "POST /api/v2/workers/{name}/input 204",  /* see story/cli_input */
+					   "POST /api/v2/workers/{name}/result 204", /* see story/results */
 					   "Readiness.error",
 					   "Readiness.code",
 					   "Answer.away_ms",
