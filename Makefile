@@ -50,6 +50,10 @@
 #:
 #: BUILD=DIR changes the output directory (default: build). V=1 prints full commands.
 
+BUILD ?= build
+# Test programs that make deps-proof unpacks instead of installing them.
+TOOLS ?= $(abspath $(BUILD))/tools
+
 # Each optional storage backend declares itself; see lib/store/sqlite/backend.mk.
 include $(sort $(wildcard lib/store/*/backend.mk))
 

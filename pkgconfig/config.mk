@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: MIT
 # Variables that users can set, compiler flags, and functions that the other makefiles share.
 
-BUILD ?= build
 PREFIX ?= /usr/local
 BINDIR ?= $(PREFIX)/bin
 LIBDIR ?= $(PREFIX)/lib

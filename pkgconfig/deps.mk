@@ -13,9 +13,22 @@ PACKAGES_deps-peers := beanstalkd gearman-job-server redis-server postgresql lib
 wanted := $(filter deps deps-proof deps-bench deps-peers,$(MAKECMDGOALS))
 others := $(filter-out $(wanted),$(MAKECMDGOALS))
 packages := $(foreach w,deps $(filter-out deps,$(wanted)),$(PACKAGES_$(w)))
-.PHONY: $(wanted) packages others $(others)
-$(wanted): packages
+# Installing these packages would start a service, so only one program of each is unpacked into $(TOOLS).
+UNPACKED_deps-proof := prometheus:usr/bin/promtool nginx:usr/sbin/nginx
+unpacked := $(foreach w,$(wanted),$(UNPACKED_$(w)))
+
+.PHONY: $(wanted) packages unpack others $(others)
+$(wanted): unpack
 	@:
+unpack: packages
+	@for u in $(unpacked); do \
+		package=$${u%%:*} program=$${u##*/}; \
+		! command -v $$program >/dev/null && [ ! -x $(TOOLS)/$$program ] || continue; \
+		echo "deps: unpacking $$program from $$package"; \
+		mkdir -p $(TOOLS) && tmp=$$(mktemp -d) && \
+		(cd $$tmp && { apt-get download -qq $$package 2>/dev/null || { apt-get update -qq && apt-get download -qq $$package; }; } && \
+			dpkg-deb -x *.deb root) && mv $$tmp/root/$${u#*:} $(TOOLS)/ && rm -r $$tmp || exit 1; \
+	done
 packages: # One target installs all packages, because apt-get cannot run twice in parallel.
 	@missing=; for p in $(packages); do \
 		dpkg-query -W -f='$${db:Status-Status}\n' $$p 2>/dev/null | grep -qx installed || missing="$$missing $$p"; \

@@ -68,11 +68,11 @@ $(BUILD)/check: $(BUILD)/tests/main.o $(BUILD)/suites.o $(call objects,$(suites)
 check-programs: $(BUILD)/dtss-sim-strained $(BUILD)/probe all stage amalgamation python
 check: $(BUILD)/check $(if $(plain_suites),,check-programs)
 	@DTSS_BUILD=$(abspath $(BUILD)) DTSS_STAGE=$(abspath $(STAGE)) DTSS_SOURCE=$(CURDIR) DTSS_PYTHON=$(abspath $(PACKAGE)) \
-		CHECK_JOBS=$(JOBS) $(BUILD)/check
+		PATH="$$PATH:$(TOOLS)" CHECK_JOBS=$(JOBS) $(BUILD)/check
 
 # The stage and the Python package are built without sanitizers, because tests link them as users do.
 asan: stage python
-	@$(MAKE) --no-print-directory BUILD=$(BUILD)/asan STAGE=$(BUILD)/stage PACKAGE=$(BUILD)/python SANITIZE=address,undefined check
+	@$(MAKE) --no-print-directory BUILD=$(BUILD)/asan TOOLS=$(TOOLS) STAGE=$(BUILD)/stage PACKAGE=$(BUILD)/python SANITIZE=address,undefined check
 
 # ---- test programs for the wrappers, built as users build them ----------------------------------------------------
 

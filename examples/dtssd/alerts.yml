@@ -3,6 +3,14 @@
 groups:
   - name: dtss
     rules:
+      # increase() misses the first value of a series. A queue's series starts with its first task, so a series that has
+      # fewer samples than its scheduler counts in full.
+      - record: dtss:tasks_finished:increase15m
+        expr: >
+          dtss_tasks_finished_total and
+          count_over_time(dtss_tasks_finished_total[15m])
+          < on (job, instance) group_left max by (job, instance) (count_over_time(dtss_build_info[15m]))
+          or increase(dtss_tasks_finished_total[15m])
       - alert: DtssGone
         expr: absent(dtss_build_info)
         for: 2m
@@ -16,7 +24,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: No scheduler is the leader, so no tasks are accepted or assigned
-          description: "Request {{ $labels.instance }}/readyz to see the reason."
+          description: Request /readyz from each scheduler to see the reason.
       - alert: DtssStoreFails
         expr: increase(dtss_store_commit_failures_total[5m]) > 0
         labels: { severity: critical }
@@ -48,10 +56,10 @@ groups:
           description: "Run `dtss why ID` on one of the tasks. A common cause is a required tag or resource that no worker has."
       - alert: DtssTasksFail
         expr: >
-          sum by (instance, queue) (increase(dtss_tasks_finished_total{state=~"failed|quarantined"}[15m])) > 5
+          sum by (instance, queue) (dtss:tasks_finished:increase15m{state=~"failed|quarantined"}) > 5
           and on (instance, queue)
-          sum by (instance, queue) (increase(dtss_tasks_finished_total{state=~"failed|quarantined"}[15m]))
-          > 0.2 * sum by (instance, queue) (increase(dtss_tasks_finished_total[15m]))
+          sum by (instance, queue) (dtss:tasks_finished:increase15m{state=~"failed|quarantined"})
+          > 0.2 * sum by (instance, queue) (dtss:tasks_finished:increase15m)
         labels: { severity: warning }
         annotations:
           summary: More than 20% of tasks are failing in queue {{ $labels.queue }}

@@ -117,7 +117,7 @@ START_TEST(prometheus_has_nothing_to_say_against_them)
 	cluster_open(&c, NULL);
 	cli_shell(&c, &run, "command -v promtool");
 	if (run.status != 0) {
-		fprintf(stderr, "not tried: promtool is not there; Debian's package prometheus has it\n");
+		fprintf(stderr, "not tried: promtool is not there; run make deps-proof\n");
 	} else {
 		cli(&c, &run, "submit", "--", "true", NULL);
 		scrape();
