@@ -80,5 +80,7 @@ func answered(r *reader) (*reader, error) {
 	if field != "" && expected != "" {
 		field += ": "
 	}
-	return nil, fail(result, "%s", field+expected)
+	err := fail(result, "%s", field+expected)
+	err.index, err.subject = r.u64(), r.u64()
+	return nil, err
 }

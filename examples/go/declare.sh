@@ -10,6 +10,7 @@ cat >"$dir/declare.c" <<'END'
 #include <string.h>
 #include <dtss.h>
 #include "codec/wire.h"
+#include "core/dispatch/decline.h"
 
 /* NOT_FOUND is NotFound in Go, and three abbreviations have a spelling of their own. */
 static void name(const char *c)
@@ -82,6 +83,8 @@ int main(void)
 	NUMBER(causeRejected, DTSS_CAUSE_REJECTED);
 	NUMBER(causeReleased, DTSS_CAUSE_RELEASED);
 	NUMBER(causeLost, DTSS_CAUSE_LOST);
+	NUMBER(errDeclined, OUTCOME_DECLINED);
+	NUMBER(backoffDefault, DTSS_BACKOFF_MS_MIN_DEFAULT);
 	NUMBER(sentMax, DTSS_AGENT_SENT_MAX);
 	NUMBER(unheardMax, DTSS_AGENT_UNANSWERED_MAX);
 	NUMBER(tagsMax, DTSS_WORKER_TAGS_MAX);

@@ -113,6 +113,8 @@ const (
 	causeRejected    = 6                     // DTSS_CAUSE_REJECTED
 	causeReleased    = 7                     // DTSS_CAUSE_RELEASED
 	causeLost        = 8                     // DTSS_CAUSE_LOST
+	errDeclined      = 65537                 // OUTCOME_DECLINED
+	backoffDefault   = 1000                  // DTSS_BACKOFF_MS_MIN_DEFAULT
 	sentMax          = 64                    // DTSS_AGENT_SENT_MAX
 	unheardMax       = 8                     // DTSS_AGENT_UNANSWERED_MAX
 	tagsMax          = 256                   // DTSS_WORKER_TAGS_MAX

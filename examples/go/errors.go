@@ -9,6 +9,9 @@ type Error struct {
 	Code  int    // error code; see the man page dtss_errname(3)
 	About string // context, such as the invalid field and the expected value; may be empty
 	text  string
+
+	index   uint64 // the position of the task that Submit refused
+	subject uint64 // the task that has its key
 }
 
 func (e *Error) Error() string {

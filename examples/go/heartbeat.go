@@ -109,8 +109,8 @@ func (w *worker) report(o *writer, a *Attempt, now time.Time, count uint32) uint
 		}
 		o.u8(a.cause)
 		o.i32(a.exitCode)
-		o.u32(0)
-		o.u32(0)
+		o.u32(0) // signal
+		o.i32(a.errno)
 		o.given(a.detail)
 	}
 	n := uint32(0)

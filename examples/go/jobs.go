@@ -26,6 +26,10 @@ type Options struct {
 	// StopWait is how long Work, when it shuts down, waits for the scheduler to record outcomes after the last
 	// handler has returned. The default is 5 seconds.
 	StopWait time.Duration
+
+	// StrictSteps makes Step return an error when an attempt uses a step name a second time. By default, Step returns the
+	// first call's result and writes a warning to the task's stderr.
+	StrictSteps bool
 }
 
 // Open connects to a scheduler. The path is a store file, "dtss://HOST:PORT", or empty.
@@ -57,6 +61,7 @@ type Task struct {
 	Backoff  time.Duration     // delay before the first retry
 	Timeout  time.Duration     // time limit for one attempt
 	Start    time.Time         // earliest start time
+	Delay    time.Duration     // time from submission to the earliest start; use it instead of Start if the task has a Key
 }
 
 func ms(d time.Duration) uint64 {
@@ -69,8 +74,10 @@ func (t *Task) check() error {
 		return fail(-2, "Priority is %d, which does not fit in an int32", t.Priority)
 	case t.Attempts < 0:
 		return fail(-2, "Attempts is %d, but must not be negative", t.Attempts)
-	case t.Backoff < 0 || t.Timeout < 0:
-		return fail(-2, "Backoff and Timeout must not be negative")
+	case t.Backoff < 0 || t.Timeout < 0 || t.Delay < 0:
+		return fail(-2, "Backoff, Timeout and Delay must not be negative")
+	case t.Delay > 0 && !t.Start.IsZero():
+		return fail(-2, "Start and Delay are both set; set only one of them")
 	}
 	return nil
 }
@@ -127,11 +134,29 @@ func (t *Task) encode(w *writer) {
 
 // Submit stores the tasks atomically and returns their IDs in the same order.
 func (j *Jobs) Submit(ctx context.Context, tasks ...Task) ([]uint64, error) {
+	tasks = append([]Task{}, tasks...)
 	for i := range tasks {
 		if err := tasks[i].check(); err != nil {
 			return nil, err
 		}
 	}
+	for i, now := 0, time.Now(); i < len(tasks); i++ {
+		if tasks[i].Delay > 0 {
+			tasks[i].Start = now.Add(tasks[i].Delay)
+		}
+	}
+	for {
+		ids, err := j.submit(ctx, tasks)
+		if err == nil {
+			return ids, nil
+		}
+		if err = j.resolveConflict(ctx, tasks, err); err != nil {
+			return nil, err
+		}
+	}
+}
+
+func (j *Jobs) submit(ctx context.Context, tasks []Task) ([]uint64, error) {
 	r, err := j.ask(ctx, askSubmit, func(w *writer) {
 		w.u32(uint32(len(tasks)))
 		for i := range tasks {
@@ -170,71 +195,60 @@ type Outcome struct {
 }
 
 // Get returns the task's current state without waiting for it to finish.
+//
+// If a task did not succeed and was then retried with "dtss retry", its ID stands for the newest retry. This applies to Get,
+// Wait, Result, Output and Cancel.
 func (j *Jobs) Get(ctx context.Context, id uint64) (Outcome, error) {
-	var o Outcome
-	r, err := j.ask(ctx, askGet, func(w *writer) { w.u64(id) })
-	if err != nil {
-		return o, err
-	}
-	r.take(16) // id, retry_of
-	o.State = State(r.u8())
-	r.take(2 + 2*4 + 4*8)
-	r.inner() // its specification
-	o.Attempts = int(r.u32())
-	for i := 0; i < o.Attempts && !r.bad; i++ {
-		r.take(4 + 1 + 5*8)
-		r.text() // worker
-		r.u8()   // cause
-		o.ExitCode = r.i32()
-		r.take(4 + 4)
-		o.Detail = r.text()
-	}
-	if r.bad {
-		return o, fail(-13, "task %d: the scheduler's response is truncated", id)
-	}
-	return o, nil
+	v, err := j.latest(ctx, id)
+	return v.Outcome, err
 }
 
 // Wait blocks until the task reaches a terminal state. A failed task is not an error; check Outcome.State.
 func (j *Jobs) Wait(ctx context.Context, id uint64) (Outcome, error) {
+	v, err := j.wait(ctx, id)
+	return v.Outcome, err
+}
+
+func (j *Jobs) wait(ctx context.Context, id uint64) (view, error) {
 	for {
-		o, err := j.look(ctx, id)
-		if err != nil || o.State >= Succeeded {
-			return o, err
+		v, err := j.look(ctx, id)
+		if err != nil || v.State >= Succeeded {
+			return v, err
 		}
+		id = v.id
 	}
 }
 
-// look says how a task is now, and if it has not ended waits until it may have.
-func (j *Jobs) look(ctx context.Context, id uint64) (Outcome, error) {
+// look returns the task's current state. If the task is unfinished and was not retried, look first waits for news of it.
+func (j *Jobs) look(ctx context.Context, id uint64) (view, error) {
 	news := j.listen(id)
 	defer j.leave(id)
-	o, err := j.Get(ctx, id)
-	if err != nil || o.State >= Succeeded {
-		return o, err
+	v, err := j.latest(ctx, id)
+	if err != nil || v.State >= Succeeded || v.id != id {
+		return v, err
 	}
 	select {
 	case <-news:
-		return o, nil
+		return v, nil
 	case <-ctx.Done():
-		return o, ctx.Err()
+		return v, ctx.Err()
 	case <-j.done:
-		return o, ErrClosed
+		return v, ErrClosed
 	}
 }
 
 // Result waits for the task to finish and returns its result, or nil if it stored none. If the task did not succeed, the
 // error is a *TaskError.
 func (j *Jobs) Result(ctx context.Context, id uint64) ([]byte, error) {
-	o, err := j.Wait(ctx, id)
+	v, err := j.wait(ctx, id)
 	if err != nil {
 		return nil, err
 	}
-	if o.State != Succeeded {
-		return nil, &TaskError{id, o}
+	if v.State != Succeeded {
+		return nil, &TaskError{v.id, v.Outcome}
 	}
 	r, err := j.ask(ctx, askLogRead, func(w *writer) {
-		w.u64(id)
+		w.u64(v.id)
 		w.u32(0) // the last attempt
 		w.u32(streamResult)
 		w.u64(0)
@@ -254,10 +268,14 @@ func (j *Jobs) Result(ctx context.Context, id uint64) ([]byte, error) {
 // Output returns the last attempt's output so far on stream, which is Stdout or Stderr. If the log was truncated, Output
 // returns only its beginning.
 func (j *Jobs) Output(ctx context.Context, id uint64, stream uint32) ([]byte, error) {
+	v, err := j.latest(ctx, id)
+	if err != nil {
+		return nil, err
+	}
 	var all []byte
 	for {
 		r, err := j.ask(ctx, askLogRead, func(w *writer) {
-			w.u64(id)
+			w.u64(v.id)
 			w.u32(0)
 			w.u32(stream)
 			w.u64(uint64(len(all)))
@@ -277,6 +295,9 @@ func (j *Jobs) Output(ctx context.Context, id uint64, stream uint32) ([]byte, er
 
 // Cancel cancels a task. If the task is running, its worker is told to stop it.
 func (j *Jobs) Cancel(ctx context.Context, id uint64) error {
-	_, err := j.ask(ctx, askCancel, func(w *writer) { w.u64(id) })
+	v, err := j.latest(ctx, id)
+	if err == nil {
+		_, err = j.ask(ctx, askCancel, func(w *writer) { w.u64(v.id) })
+	}
 	return err
 }

@@ -7,13 +7,17 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"sync"
 	"time"
 )
 
 const (
 	stepFormat   = 1
-	stepHeadSize = 3 // format, length of the value
+	stepHeadSize = 3   // format, length of the value
+	scopedMark   = ' ' // follows the JSON value of a step that was stored under its full name
+	repeatedStep = "step %q was already called in this attempt, and all calls share one stored result; " +
+		"give each call its own name, for example by including its arguments"
 )
 
 // A book has the steps that are done, as in man page dtss_steps(7):
@@ -31,38 +35,70 @@ type attemptKey struct{}
 // Step calls f, stores its result as JSON, and returns the result. If an earlier attempt of the task already stored a step
 // with this name, Step returns the stored result without calling f.
 //
+// A step that f calls is stored as "name/inner", so it differs from a step of the same name elsewhere. If f starts goroutines
+// that call steps, use StepContext.
+//
 // Pass the handler's context as ctx. With any other context, Step calls f and stores nothing.
 func Step[T any](ctx context.Context, name string, f func() (T, error)) (T, error) {
+	return StepContext(ctx, name, func(context.Context) (T, error) { return f() })
+}
+
+// StepContext is like Step, but passes f a context that makes steps in other goroutines nested steps of this one.
+func StepContext[T any](ctx context.Context, name string, f func(context.Context) (T, error)) (T, error) {
 	var value T
 	a, _ := ctx.Value(attemptKey{}).(*Attempt)
 	if a == nil {
-		return f()
+		return f(ctx)
 	}
 	if name == "" || len(name) > stepNameMax || bytes.IndexByte([]byte(name), 0) >= 0 {
 		return value, fail(-2, "step %q: expected a name of 1 to %d bytes", name, stepNameMax)
 	}
-	done, err := a.recall(ctx, name)
-	if err != nil {
-		return value, err
+	full, leave := a.scope.enter(ctx, name)
+	defer leave()
+	if uses := a.scope.use(full, 1); uses > 1 && a.jobs.options.StrictSteps {
+		return value, fail(-8, repeatedStep, full)
+	} else if uses == 2 {
+		a.log(ctx, fmt.Sprintf("dtss: warning: "+repeatedStep+"\n", full))
 	}
-	if done != nil {
+	done, err := a.resume(ctx, full, name)
+	if err == nil && done != nil {
 		if err := json.Unmarshal(done, &value); err != nil {
-			return value, fail(-13, "step %q: %v", name, err)
+			return value, fail(-13, "step %q: %v", full, err)
 		}
 		return value, nil
 	}
-	value, err = f()
+	if err == nil {
+		value, err = f(context.WithValue(ctx, stepKey{}, full))
+	}
 	if err != nil {
+		a.scope.use(full, -1)
 		return value, err
 	}
 	text, err := json.Marshal(value)
 	if err != nil {
-		return value, fail(-2, "step %q: %v", name, err)
+		return value, fail(-2, "step %q: %v", full, err)
 	}
 	if len(text) > stepMax {
-		return value, fail(-3, "step %q: the result is %d bytes, but the limit is %d", name, len(text), stepMax)
+		return value, fail(-3, "step %q: the result is %d bytes, but the limit is %d", full, len(text), stepMax)
 	}
-	return value, a.record(ctx, name, text)
+	if len(text) < stepMax {
+		text = append(text, scopedMark)
+	}
+	return value, a.record(ctx, full, text)
+}
+
+// resume returns the stored value of a step, or nil. Release 0.2 stored a nested step under its own name alone. Such a value
+// goes to the first step that asks for it, and is stored again under that step's full name.
+func (a *Attempt) resume(ctx context.Context, full, name string) ([]byte, error) {
+	done, err := a.recall(ctx, full)
+	if err != nil || full == name {
+		return done, err
+	}
+	old, err := a.recall(ctx, name)
+	if err != nil || len(old) == 0 || old[len(old)-1] == scopedMark || a.scope.use(name, 1) > 1 || done != nil {
+		return done, err
+	}
+	return old, a.record(ctx, full, old)
 }
 
 // find gives the value of a step, nil when it is not done.

@@ -5,18 +5,29 @@ package dtss
 import (
 	"context"
 	"encoding/json"
+	"errors"
 )
 
 // Names maps task names to their handlers. Pass its Handle method to Jobs.Work.
 type Names map[string]Handler
 
-// Handle calls the handler for the attempt's task name. The attempt fails if there is none.
+// ErrNoHandler declines an attempt when a handler returns it. The attempt does not count as failed, and the scheduler
+// offers the task to the other workers first. A task that is declined 1,000 times, which takes about ten hours, fails.
+var ErrNoHandler = errors.New("no handler")
+
+// Handle calls the handler for the attempt's task name. If there is none, it returns ErrNoHandler.
 func (n Names) Handle(ctx context.Context, a *Attempt) ([]byte, error) {
 	if h := n[a.Name]; h != nil {
 		return h(ctx, a)
 	}
-	return nil, fail(-5, "no handler for task name %q", a.Name)
+	return nil, noHandler{fail(-5, "no handler for task name %q", a.Name)}
 }
+
+// A noHandler is both ErrNoHandler and ErrNotFound.
+type noHandler struct{ error }
+
+func (e noHandler) Is(target error) bool { return target == ErrNoHandler }
+func (e noHandler) Unwrap() error        { return e.error }
 
 // Func returns a Handler that decodes the task's payload from JSON, calls f, and encodes f's result as JSON.
 func Func[In, Out any](f func(context.Context, In) (Out, error)) Handler {

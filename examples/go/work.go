@@ -5,11 +5,14 @@ package dtss
 import (
 	"context"
 	"errors"
+	"fmt"
+	"runtime/debug"
+	"sync"
 	"time"
 )
 
-// A Handler runs one attempt and returns the task's result, or nil for no result. If it returns an error, the attempt
-// fails, and the task is retried if it has attempts left.
+// A Handler runs one attempt and returns the task's result, or nil for no result. If it returns an error or panics, the
+// attempt fails, and the task is retried if it has attempts left.
 //
 // The handler should return when ctx is done. That happens when the task is cancelled or times out, when Work shuts down,
 // or when the lease expires because the scheduler is unreachable.
@@ -26,6 +29,9 @@ type Attempt struct {
 
 	jobs    *Jobs
 	book    book
+	scope   scope
+	logMu   sync.Mutex
+	logged  uint64 // bytes in its stderr log
 	timeout time.Duration
 	state   uint8 // of an attempt
 	stop    uint8 // the cause for which it is to stop; 0: it is not
@@ -38,6 +44,7 @@ type Attempt struct {
 	endTold    time.Time
 	cause      uint8
 	exitCode   int
+	errno      int
 	detail     string
 
 	listed uint64    // the first heartbeat that has it
@@ -119,7 +126,7 @@ func (w *worker) run(a, before *Attempt) {
 	w.handling++
 	w.change()
 	w.j.mu.Unlock()
-	result, err := handle(ctx, a)
+	result, err := a.call(ctx, handle)
 	w.handled()
 	if err == nil && result != nil {
 		err = w.leaveResult(a, result)
@@ -127,6 +134,46 @@ func (w *worker) run(a, before *Attempt) {
 	w.j.mu.Lock()
 	defer w.j.mu.Unlock()
 	w.end(a, err)
+}
+
+// call runs the handler in a goroutine of its own, so that neither a panic nor runtime.Goexit ends more than the attempt.
+func (a *Attempt) call(ctx context.Context, handle Handler) (result []byte, err error) {
+	done := make(chan struct{})
+	go func() {
+		returned := false
+		defer close(done)
+		defer func() {
+			if value := recover(); value != nil {
+				err = fmt.Errorf("panic: %v", value)
+				a.log(ctx, fmt.Sprintf("%v\n\n%s", err, debug.Stack()))
+			} else if !returned {
+				err = errors.New("the handler called runtime.Goexit or panic(nil)")
+			}
+		}()
+		result, err = handle(ctx, a)
+		returned = true
+	}()
+	<-done
+	return result, err
+}
+
+// log appends text to the attempt's stderr. The text is lost if the scheduler does not respond within StopWait.
+func (a *Attempt) log(ctx context.Context, text string) {
+	ctx, cancel := context.WithTimeout(ctx, a.jobs.options.StopWait)
+	defer cancel()
+	a.logMu.Lock()
+	defer a.logMu.Unlock()
+	_, err := a.jobs.ask(ctx, askLogAppend, func(w *writer) {
+		w.u64(a.Task)
+		w.u64(a.Fence)
+		w.u32(Stderr)
+		w.u64(a.logged)
+		w.u32(uint32(len(text)))
+		w.b = append(w.b, text...)
+	})
+	if err == nil {
+		a.logged += uint64(len(text))
+	}
 }
 
 // handled notes that a handler has returned, from when the server has StopWait to store its end.
@@ -175,6 +222,9 @@ func (w *worker) end(a *Attempt, err error) {
 		if errors.As(err, &coded) && coded.ExitCode() != 0 {
 			a.exitCode = coded.ExitCode()
 		}
+	}
+	if errors.Is(err, ErrNoHandler) {
+		a.cause, a.exitCode, a.errno = causeReleased, 0, errDeclined
 	}
 	if a.stop != 0 && (err != nil || a.cancel == nil || (a.stop != causeReleased && a.stop != causeLost)) {
 		a.cause = a.stop

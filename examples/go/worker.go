@@ -351,26 +351,8 @@ func (w *worker) assigned(r *reader, from time.Time) {
 
 // specified takes what a handler needs to know of a specification.
 func (a *Attempt) specified(r *reader) {
-	r.take(4 + 4 + 8 + 8) // up to start_deadline_ms
-	a.timeout = time.Duration(r.u64()) * time.Millisecond
-	r.take(4 + 4 + 8 + 8 + 4 + 1)
-	var n [8]uint32
-	for i := range n {
-		n[i] = r.u32()
-	}
-	a.Name = r.text()
-	r.texts(3)    // queue, key, cwd
-	r.texts(n[0]) // tags
-	for ; n[1] > 0 && !r.bad; n[1]-- {
-		r.u64()
-		r.text()
-	}
-	r.texts(2 * n[2]) // labels
-	r.texts(2 * n[3]) // env
-	a.Argv = r.texts(n[4])
-	r.take(8 * uint64(n[5]))               // after
-	r.take((4 + 1 + 4 + 4) * uint64(n[6])) // rules
-	a.Payload = append([]byte{}, r.take(uint64(n[7]))...)
+	t := decodeTask(r)
+	a.Name, a.Argv, a.Payload, a.timeout = t.Name, t.Argv, t.Payload, t.Timeout
 }
 
 func (w *worker) stopped(r *reader) {

@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: MIT
+
+package dtss
+
+import (
+	"context"
+	"errors"
+	"reflect"
+	"sort"
+	"time"
+)
+
+// delayTolerance allows for clock skew and for the time that the first submission took.
+const delayTolerance = time.Minute
+
+// resolveConflict handles a Submit that failed because a key is taken. A Delay gives a new start time on every call, so if
+// the stored task has the same delay, its start time is copied into tasks and the result is nil: submit again. Otherwise the
+// result is an error that names the stored task and the field that differs.
+func (j *Jobs) resolveConflict(ctx context.Context, tasks []Task, err error) error {
+	var conflict *Error
+	if !errors.As(err, &conflict) || conflict.Code != ErrConflict.Code || conflict.index >= uint64(len(tasks)) ||
+		conflict.subject == 0 {
+		return err
+	}
+	t := &tasks[conflict.index]
+	stored, err := j.view(ctx, conflict.subject)
+	if err != nil {
+		return fail(conflict.Code, "key %q belongs to task %d", t.Key, conflict.subject)
+	}
+	spec := decodeTask(&stored.spec)
+	if t.Delay > 0 && !spec.Start.IsZero() && !spec.Start.Equal(t.Start) {
+		if off := spec.Start.Sub(stored.created) - t.Delay; -delayTolerance <= off && off <= delayTolerance {
+			t.Start = spec.Start
+			return nil
+		}
+	}
+	return fail(conflict.Code, "key %q belongs to task %d, which differs in %s", t.Key, conflict.subject, differing(t, spec))
+}
+
+// differing returns the first field in which t differs from a stored task.
+func differing(t *Task, stored Task) string {
+	var w writer
+	t.encode(&w)
+	given := reflect.ValueOf(withDefaults(decodeTask(&reader{b: w.b})))
+	known := reflect.ValueOf(withDefaults(stored))
+	for i := 0; i < given.NumField(); i++ {
+		if name := given.Type().Field(i).Name; !reflect.DeepEqual(given.Field(i).Interface(), known.Field(i).Interface()) {
+			if name == "Start" && t.Delay > 0 {
+				return "Delay"
+			}
+			return name
+		}
+	}
+	return "a setting that dtss.Task does not have"
+}
+
+// withDefaults returns t in the form in which the scheduler stores it.
+func withDefaults(t Task) Task {
+	if t.Queue == "" {
+		t.Queue = "default"
+	}
+	if t.Attempts == 0 {
+		t.Attempts = 1
+	}
+	if t.Backoff == 0 {
+		t.Backoff = backoffDefault * time.Millisecond
+	}
+	tags := map[string]bool{}
+	for _, tag := range t.Tags {
+		tags[tag] = true
+	}
+	t.Tags = names(tags)
+	sort.Slice(t.After, func(x, y int) bool { return t.After[x] < t.After[y] })
+	return t
+}

@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: MIT
+
+package dtss
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"runtime"
+	"strings"
+	"sync"
+)
+
+// A scope tracks the steps of one attempt: which are running, and which names have been used.
+type scope struct {
+	mu      sync.Mutex
+	running map[string]string // the innermost running step of each goroutine
+	uses    map[string]int    // calls of each step, except those that failed
+}
+
+type stepKey struct{}
+
+// goroutine identifies the calling goroutine. The function that Step runs receives no context, so nothing else tells a
+// nested step from a concurrent one.
+func goroutine() string {
+	header := make([]byte, 32) // "goroutine 17 [running]:"
+	header = header[:runtime.Stack(header, false)]
+	id, _, _ := bytes.Cut(header, []byte("["))
+	return string(id)
+}
+
+// enter makes a step the innermost one of the calling goroutine until leave is called. It returns the step's full name.
+func (s *scope) enter(ctx context.Context, name string) (full string, leave func()) {
+	id := goroutine()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.running == nil {
+		s.running, s.uses = map[string]string{}, map[string]int{}
+	}
+	outer := s.running[id]
+	parent := outer
+	if parent == "" {
+		parent, _ = ctx.Value(stepKey{}).(string)
+	}
+	full = nested(parent, name)
+	s.running[id] = full
+	return full, func() {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		if s.running[id] = outer; outer == "" {
+			delete(s.running, id)
+		}
+	}
+}
+
+// use adds change to the number of uses of a name, and returns the new number.
+func (s *scope) use(name string, change int) int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.uses[name] += change
+	return s.uses[name]
+}
+
+// nested joins two step names. A name that would be too long ends in a checksum.
+func nested(parent, name string) string {
+	if parent == "" {
+		return name
+	}
+	full := parent + "/" + name
+	if len(full) <= stepNameMax {
+		return full
+	}
+	sum := sha256.Sum256([]byte(full))
+	return fmt.Sprintf("%s~%x", strings.ToValidUTF8(full[:stepNameMax-33], ""), sum[:16])
+}
