@@ -15,15 +15,18 @@
  * OWNERSHIP  Everything that is returned is the caller's.
  */
 #include <algorithm>
+#include <atomic>
 #include <chrono>
 #include <condition_variable>
 #include <cstdint>
+#include <cstdlib>
 #include <cstring>
 #include <exception>
 #include <functional>
 #include <map>
 #include <memory>
 #include <mutex>
+#include <set>
 #include <stdexcept>
 #include <string>
 #include <thread>
@@ -32,6 +35,8 @@
 #include <vector>
 #include <fcntl.h>
 #include <poll.h>
+#include <pthread.h>
+#include <signal.h>
 #include <unistd.h>
 #include <dtss.h>
 
@@ -48,8 +53,9 @@ class attempt;
 struct problem {
 	int code; /* DTSS_E_*; 0: nothing is wrong */
 	std::string text;
+	std::uint64_t conflict; /* with DTSS_E_CONFLICT from submit(), the task that has the key */
 
-	problem() : code(0)
+	problem() : code(0), conflict(0)
 	{
 	}
 	explicit operator bool() const
@@ -93,10 +99,11 @@ struct task {
 	std::uint32_t attempts;   /* 0: 1 */
 	std::uint64_t backoff_ms; /* before the second; 0: 1000 */
 	std::uint64_t timeout_ms; /* of one; 0: none */
+	std::uint64_t delay_ms;   /* from submission to the earliest start; 0: none */
 
 	task(std::string its_name = std::string(), std::string its_payload = std::string())
 	    : name(std::move(its_name)), payload(std::move(its_payload)), priority(0), attempts(0), backoff_ms(0),
-	      timeout_ms(0)
+	      timeout_ms(0), delay_ms(0)
 	{
 	}
 };
@@ -123,7 +130,12 @@ struct options {
 	std::string token; /* that a dtss://HOST:PORT wants; "": none */
 	/* After stop(), and after each handler that returns then, the server has so long to store the ends. */
 	std::uint32_t stop_wait_ms = 5000;
+	/* If true, a step fails when its attempt has already used its name. By default, it warns in the task's stderr. */
+	bool strict_steps = false;
 };
+
+/* Handlers by task name. A worker declines tasks with other names. */
+typedef std::map<std::string, std::function<std::string(attempt &)>> handlers;
 
 namespace detail
 {
@@ -176,6 +188,8 @@ class spec_of
 		spec.retry.attempts_max = t.attempts;
 		spec.retry.backoff_ms_min = t.backoff_ms;
 		spec.timeout_ms = t.timeout_ms;
+		if (t.delay_ms > 0)
+			spec.not_before_ns = dtss_now().wall_ns + static_cast<std::int64_t>(t.delay_ms) * 1000000;
 	}
 	spec_of(const spec_of &) = delete;
 	spec_of &operator=(const spec_of &) = delete;
@@ -185,6 +199,121 @@ class spec_of
       private:
 	std::vector<const char *> argv_, tags_;
 	std::vector<dtss_after> after_;
+};
+
+inline std::string string_of(const char *s)
+{
+	return s != nullptr ? s : "";
+}
+
+/* Returns the first field in which a specification differs from a stored one, which has its defaults filled in. */
+inline const char *differing(const dtss_task_spec &given, const dtss_task_spec &stored)
+{
+	typedef std::vector<std::string> list;
+	typedef std::set<std::string> set;
+	auto after = [](const dtss_task_spec &spec) {
+		std::set<std::uint64_t> ids;
+
+		for (std::size_t i = 0; i < spec.after_count; i++)
+			ids.insert(spec.after[i].task.v);
+		return ids;
+	};
+	const std::uint64_t backoff_ms = given.retry.backoff_ms_min;
+	const std::pair<const char *, bool> same[] = {
+		{ "name", string_of(given.name) == string_of(stored.name) },
+		{ "payload", given.payload_len == stored.payload_len &&
+				     (given.payload_len == 0 ||
+				      std::memcmp(given.payload, stored.payload, given.payload_len) == 0) },
+		{ "argv", list(given.argv, given.argv + given.argc) == list(stored.argv, stored.argv + stored.argc) },
+		{ "tags",
+		  set(given.tags, given.tags + given.tag_count) == set(stored.tags, stored.tags + stored.tag_count) },
+		{ "after", after(given) == after(stored) },
+		{ "priority", given.priority == stored.priority },
+		{ "attempts", std::max<std::uint32_t>(given.retry.attempts_max, 1) == stored.retry.attempts_max },
+		{ "backoff_ms",
+		  (backoff_ms != 0 ? backoff_ms : DTSS_BACKOFF_MS_MIN_DEFAULT) == stored.retry.backoff_ms_min },
+		{ "timeout_ms", given.timeout_ms == stored.timeout_ms },
+		{ "delay_ms or not_before_ns", given.not_before_ns == stored.not_before_ns },
+	};
+
+	for (const auto &field : same)
+		if (!field.second)
+			return field.first;
+	return "a field that dtss::task does not have";
+}
+
+/* Sets the calling thread's signal mask, by default to all signals, until the end of the scope. */
+class signal_mask
+{
+      public:
+	explicit signal_mask(const sigset_t *mask = nullptr)
+	{
+		sigset_t all;
+
+		sigfillset(&all);
+		(void)pthread_sigmask(SIG_SETMASK, mask != nullptr ? mask : &all, &before);
+	}
+	~signal_mask()
+	{
+		(void)pthread_sigmask(SIG_SETMASK, &before, nullptr);
+	}
+	signal_mask(const signal_mask &) = delete;
+	signal_mask &operator=(const signal_mask &) = delete;
+
+	sigset_t before;
+};
+
+/* The attempt whose handler the calling thread is running, or nullptr. */
+inline attempt *&current_attempt()
+{
+	static thread_local attempt *current = nullptr;
+
+	return current;
+}
+
+/* Makes a step the calling thread's innermost one until the end of the scope. */
+class step_scope
+{
+      public:
+	step_scope(const attempt *owner, const std::string &own_name)
+	    : name(own_name), owner_(owner), outer_(innermost())
+	{
+		if (outer_ != nullptr && outer_->owner_ == owner && !own_name.empty() &&
+		    own_name.size() <= DTSS_NAME_LEN_MAX)
+			name = shortened(outer_->name + "/" + own_name);
+		innermost() = this;
+	}
+	~step_scope()
+	{
+		innermost() = outer_;
+	}
+	step_scope(const step_scope &) = delete;
+	step_scope &operator=(const step_scope &) = delete;
+
+	std::string name; /* including the names of the enclosing steps */
+
+      private:
+	static const step_scope *&innermost()
+	{
+		static thread_local const step_scope *scope = nullptr;
+
+		return scope;
+	}
+
+	/* A name that is too long ends in its FNV-1a checksum. */
+	static std::string shortened(const std::string &full)
+	{
+		std::uint64_t sum = 14695981039346656037u;
+
+		if (full.size() <= DTSS_NAME_LEN_MAX)
+			return full;
+		for (char c : full)
+			sum = (sum ^ static_cast<unsigned char>(c)) * 1099511628211u;
+		return full.substr(0, DTSS_NAME_LEN_MAX - 21) + "~" + std::to_string(sum);
+	}
+
+	const attempt *owner_;
+	const step_scope *outer_;
 };
 
 /* A request on its way; its asker waits. */
@@ -198,6 +327,7 @@ struct call {
 struct vigil {
 	std::uint64_t task;
 	bool news;
+	bool stopped; /* stop() was called during the wait. */
 };
 
 /*
@@ -234,6 +364,68 @@ class core
 				(void)close(fd);
 	}
 
+	/* A forked child has a copy of the core without its threads, and possibly with its mutex locked. */
+	bool is_parents() const
+	{
+		return pid_ != getpid();
+	}
+
+	/* Returns the core of the calling process. A forked child opens one on first use, and never touches its parent's. */
+	core *of_this_process(problem &why)
+	{
+		core *next = child_.load();
+
+		if (!is_parents())
+			return this;
+		if (next == nullptr && path_.empty()) {
+			why.set(DTSS_E_FORKED, "in-memory node");
+			return nullptr;
+		}
+		if (next == nullptr) {
+			std::unique_ptr<core> fresh(new core);
+
+			fresh->open(path_.c_str(), options_, why);
+			if (why)
+				return nullptr;
+			if (child_.compare_exchange_strong(next, fresh.get()))
+				next = fresh.release();
+		}
+		return next->of_this_process(why);
+	}
+
+	/* A handler that calls exit() may destroy its own node, and cannot wait for itself. Other threads still use the core then. */
+	static void destroy(core *c)
+	{
+		while (c != nullptr && c->is_parents())
+			c = c->child_.load();
+		if (c == nullptr || !c->in_handler()) {
+			delete c;
+			return;
+		}
+		std::lock_guard<std::mutex> lock(c->mutex_);
+
+		c->abandoned_ = true;
+		(void)dtss_node_slots(c->node_, dtss_now(), 0);
+		c->settle();
+	}
+
+	bool strict_steps() const
+	{
+		return options_.strict_steps;
+	}
+
+	bool stopped()
+	{
+		std::lock_guard<std::mutex> lock(mutex_);
+
+		return stopped_;
+	}
+
+	int links(dtss_task_links &ret_links) /* This is for the take function of ask(), which holds the lock. */
+	{
+		return dtss_node_answer_links(node_, 0, &ret_links);
+	}
+
 	void open(const char *path, const options &o, problem &why)
 	{
 		std::vector<const char *> tags = pointers(o.tags);
@@ -267,6 +459,10 @@ class core
 			return;
 		}
 		stop_wait_ = std::chrono::milliseconds(o.stop_wait_ms);
+		options_ = o;
+		path_ = absolute(string_of(path));
+		signal_mask blocked;
+
 		keeper_ = std::thread(&core::keep, this);
 	}
 
@@ -298,19 +494,32 @@ class core
 			why.set(DTSS_E_UNKNOWN);
 	}
 
-	/* Looks at a task until it has ended. */
-	template <class F> void wait(std::uint64_t task, F ended)
+	/*
+	 * Looks at a task until it has ended. After stop(), the task may never start, so the wait fails unless a handler of this
+	 * node is running the task. A wait that begins after the last handler has returned is an ordinary client's.
+	 */
+	template <class F> void wait(std::uint64_t task, F ended, problem &why)
 	{
 		std::unique_lock<std::mutex> lock(mutex_);
-		vigil v = { task, false };
+		vigil v = { task, false, false };
 		int ms = 1;
 
 		vigils_.push_back(&v);
 		for (;;) {
+			v.stopped = v.stopped || (stopped_ && !running_.empty());
+			bool give_up = v.stopped && running_.count(task) == 0;
+
 			v.news = false;
 			lock.unlock();
 			if (ended())
 				break;
+			if (give_up) {
+				why.code = DTSS_E_CLOSED;
+				why.text = "stopped waiting for task " + std::to_string(task) +
+					   " because the node was stopped";
+				interrupt_handler();
+				break;
+			}
 			lock.lock();
 			/* what happens is heard of from the first time on that anybody waits, but not yet then */
 			ms = ms < 500 ? ms * 2 : 1000;
@@ -325,6 +534,10 @@ class core
 	/* Until stop(), or until the node can be given nothing any more. */
 	void join(problem &why)
 	{
+		if (in_handler()) {
+			why.set(DTSS_E_STATE, "a handler cannot call join(), which would wait for that handler");
+			return;
+		}
 		std::unique_lock<std::mutex> lock(mutex_);
 
 		while (!stopped_)
@@ -338,6 +551,8 @@ class core
 	{
 		std::lock_guard<std::mutex> lock(mutex_);
 
+		for (vigil *v : vigils_)
+			v->stopped = true;
 		end_work(problem());
 	}
 
@@ -399,6 +614,20 @@ class core
       private:
 	typedef std::chrono::steady_clock clock;
 
+	bool in_handler() const;
+	void interrupt_handler();
+
+	/* A forked child may have changed its directory before it opens the store. */
+	static std::string absolute(const std::string &path)
+	{
+		std::vector<char> directory(4096);
+
+		if (path.empty() || path[0] == '/' || path.compare(0, 7, "dtss://") == 0 ||
+		    getcwd(directory.data(), directory.size()) == nullptr)
+			return path;
+		return directory.data() + ("/" + path);
+	}
+
 	bool server_is_away()
 	{
 		struct dtss_node_info info = {};
@@ -454,6 +683,8 @@ class core
 		call *c = found->second;
 		if (answer.result < 0) {
 			c->why->set(answer.result, answer.problem.field != nullptr ? answer.problem.field : "");
+			if (answer.result == DTSS_E_CONFLICT && answer.type == DTSS_REQUEST_SUBMIT)
+				c->why->conflict = answer.u.submit.conflict.v;
 			if (answer.problem.expected != nullptr && answer.problem.expected[0] != '\0')
 				c->why->text += std::string(": ") + answer.problem.expected;
 		} else {
@@ -505,6 +736,9 @@ class core
 		stopped_ = true;
 		(void)dtss_node_slots(node_, dtss_now(), 0);
 		settle();
+		for (vigil *v : vigils_)
+			v->news = true;
+		changed_.notify_all();
 		work_came_.notify_all();
 		answered_.notify_all();
 		ended_.notify_all();
@@ -512,12 +746,18 @@ class core
 
 	void join_workers()
 	{
-		if (workers_.empty())
+		std::lock_guard<std::mutex> joining(join_mutex_);
+		std::vector<std::thread> workers;
+
+		{
+			std::lock_guard<std::mutex> lock(mutex_);
+
+			workers.swap(workers_);
+		}
+		if (workers.empty())
 			return;
-		for (std::thread &t : workers_)
-			if (t.joinable())
-				t.join();
-		workers_.clear();
+		for (std::thread &t : workers)
+			t.join();
 		give_back();
 	}
 
@@ -541,7 +781,7 @@ class core
 		} while (rc == 1);
 	}
 
-	void work_on(const std::function<void(attempt &)> &handler);
+	void work_on(const std::function<void(attempt &)> &handler, const sigset_t &mask);
 
 	std::mutex mutex_; /* whoever calls the node holds it */
 	std::condition_variable answered_, changed_, work_came_, stepped_, ended_;
@@ -560,6 +800,13 @@ class core
 	problem failed_;
 	std::thread keeper_;
 	std::vector<std::thread> workers_;
+	std::mutex join_mutex_; /* Several threads may wait for the workers. It is taken before mutex_. */
+	std::multiset<std::uint64_t> running_; /* the tasks of the running handlers */
+	bool abandoned_ = false;               /* A handler has destroyed the node. */
+	const pid_t pid_ = getpid();
+	std::string path_; /* empty for an in-memory node */
+	options options_;
+	std::atomic<core *> child_{ nullptr }; /* in a forked child, the core that replaces this one */
 };
 
 } /* namespace detail */
@@ -596,25 +843,28 @@ class attempt
 	/* To be asked from time to time: true when the task was cancelled or has run into its timeout. */
 	bool stopping() const
 	{
-		return core_.stopping(fence_);
+		return core_.is_parents() || core_.stopping(fence_);
 	}
 	/* What f returns, a string: it is called unless an earlier attempt of this task has done a step of that name, and recorded
-	 * before this returns. See dtss_steps(7). */
+	 * before this returns. A step that f calls is stored as "name/inner". See dtss_steps(7). */
 	template <class F> std::string step(const std::string &name, F f, problem &why)
 	{
+		detail::step_scope scope(this, name);
 		std::string value;
-		int rc = recall(name, value);
+		int rc;
 
+		why = problem();
+		rc = core_.is_parents() ? DTSS_E_FORKED : resume(scope.name, name, value);
+		if (rc >= 0 && is_repeated(scope.name, why))
+			return std::string();
 		if (rc == 0) {
 			value = f();
-			rc = core_.surely([&](dtss_node *node) {
-				return dtss_node_record(node, dtss_now(), fence_, name.c_str(), value.data(),
-							value.size());
-			});
+			rc = record(scope.name, value);
 		}
-		why = problem();
-		if (rc < 0 && rc != DTSS_E_STATE) /* that is: it was recorded before its answer was lost */
-			why.set(rc, "step " + name);
+		if (rc < 0)
+			why.set(rc, "step " + scope.name);
+		else
+			(void)use(scope.name, 1);
 		return value;
 	}
 #ifdef DTSS_EXCEPTIONS
@@ -639,6 +889,11 @@ class attempt
 	{
 		failure_ = std::move(why);
 		exit_code_ = exit_code;
+	}
+	/* This program has no handler for the task. The attempt does not count as failed, and other workers get the task first. */
+	void decline()
+	{
+		declined_ = true;
 	}
 
       private:
@@ -665,6 +920,10 @@ class attempt
 #ifdef DTSS_EXCEPTIONS
 		try {
 			handler(*this);
+		} catch (const error &e) {
+			interrupted_ = interrupted_ ||
+				       e.code() == DTSS_E_CLOSED; /* Another thread may have done the waiting. */
+			fail(e.what());
 		} catch (const std::exception &e) {
 			fail(e.what());
 		} catch (...) {
@@ -686,6 +945,90 @@ class attempt
 				value.assign(static_cast<const char *>(bytes), len);
 			return rc;
 		});
+	}
+
+	/* This step is recorded first. It tells the steps of this release from those of 0.2, which had no enclosing names. */
+	static const char *scoped_mark()
+	{
+		return "dtss:scoped";
+	}
+
+	int record(const std::string &name, const std::string &value)
+	{
+		std::string ignored;
+		int rc = name == scoped_mark() ? 1 : recall(scoped_mark(), ignored);
+
+		if (rc == 0)
+			rc = record(scoped_mark(), "");
+		if (rc >= 0)
+			rc = core_.surely([&](dtss_node *node) {
+				return dtss_node_record(node, dtss_now(), fence_, name.c_str(), value.data(),
+							value.size());
+			});
+		return rc == DTSS_E_STATE ? 0 : rc; /* It was recorded, but the response was lost. */
+	}
+
+	/* Like recall(), but a value that release 0.2 stored under a nested step's own name goes to the first step that asks. */
+	int resume(const std::string &full, const std::string &name, std::string &value)
+	{
+		int rc = recall(scoped_mark(), value);
+
+		if (rc == 0)
+			unscoped_ = true;
+		if (rc >= 0)
+			rc = recall(full, value);
+		if (rc != 0 || full == name || !unscoped_)
+			return rc;
+		rc = recall(name, value);
+		if (rc != 1)
+			return rc;
+		if (use(name, 1) > 1)
+			return 0;
+		rc = record(full, value);
+		return rc < 0 ? rc : 1;
+	}
+
+	/* Adds to the number of completed calls of a step, and returns that number. */
+	unsigned use(const std::string &name, unsigned count)
+	{
+		std::lock_guard<std::mutex> lock(steps_mutex_);
+
+		return uses_[name] += count;
+	}
+
+	/* Reports a step name that this attempt has used before. Returns true if that is an error. */
+	bool is_repeated(const std::string &name, problem &why)
+	{
+		unsigned uses = use(name, 0);
+		std::string text = "step \"" + name +
+				   "\" was already called in this attempt, and all calls share one stored result; "
+				   "give each call its own name, for example by including its arguments";
+
+		if (uses > 0 && core_.strict_steps()) {
+			why.code = DTSS_E_STATE;
+			why.text = text;
+		} else if (uses == 1) {
+			log("dtss: warning: " + text + "\n");
+		}
+		return static_cast<bool>(why);
+	}
+
+	void log(const std::string &text)
+	{
+		std::lock_guard<std::mutex> lock(steps_mutex_);
+		dtss_request request = dtss_request();
+		problem why;
+
+		request.type = DTSS_REQUEST_LOG_APPEND;
+		request.u.log_append.task.v = task_;
+		request.u.log_append.chunk.fence = fence_;
+		request.u.log_append.chunk.stream = DTSS_LOG_STDERR;
+		request.u.log_append.chunk.offset = logged_;
+		request.u.log_append.chunk.data = text.data();
+		request.u.log_append.chunk.len = text.size();
+		core_.ask(request, detail::ignore, why, true);
+		if (!why)
+			logged_ += text.size();
 	}
 
 	/* Its result is stored before its end is told. False: the server did not answer in time. */
@@ -716,10 +1059,15 @@ class attempt
 		dtss_outcome outcome = dtss_outcome();
 
 		core_.handler_returned();
-		if (exit_code_ == 0 && has_result_ && !leave_result())
+		if (declined_) {
 			outcome.cause = DTSS_CAUSE_RELEASED;
-		else
+			outcome.err = 65537; /* The scheduler recognizes a declined attempt by this value. */
+			failure_ = "no handler for task name \"" + name() + "\"";
+		} else if (exit_code_ != 0 ? interrupted_ && core_.stopped() : has_result_ && !leave_result()) {
+			outcome.cause = DTSS_CAUSE_RELEASED;
+		} else {
 			outcome.cause = stopping() ? DTSS_CAUSE_CANCEL : DTSS_CAUSE_EXIT;
+		}
 		outcome.exit_code = exit_code_;
 		failure_.resize(std::min<std::size_t>(failure_.size(), DTSS_DETAIL_LEN_MAX));
 		outcome.detail = detail::text(failure_);
@@ -735,16 +1083,34 @@ class attempt
 	bool has_result_;
 	std::string failure_;
 	int exit_code_;
+	bool declined_ = false;
+	bool interrupted_ = false;            /* stop() has ended one of the handler's waits. */
+	std::atomic<bool> unscoped_{ false }; /* Steps that earlier attempts recorded are those of release 0.2. */
+	std::mutex steps_mutex_;              /* protects the next two */
+	std::map<std::string, unsigned> uses_;
+	std::uint64_t logged_ = 0;
 };
 
 namespace detail
 {
 
-inline void core::work_on(const std::function<void(attempt &)> &handler)
+inline bool core::in_handler() const
+{
+	return current_attempt() != nullptr && &current_attempt()->core_ == this;
+}
+
+inline void core::interrupt_handler()
+{
+	if (in_handler())
+		current_attempt()->interrupted_ = true;
+}
+
+/* The thread blocks all signals, but a handler gets the mask of work()'s caller, because its subprocesses inherit the mask. */
+inline void core::work_on(const std::function<void(attempt &)> &handler, const sigset_t &mask)
 {
 	std::unique_lock<std::mutex> lock(mutex_);
 
-	while (!stopped_) {
+	while (!stopped_ && !abandoned_) {
 		dtss_work work;
 		int rc = dtss_node_take(node_, dtss_now(), &work);
 
@@ -755,10 +1121,21 @@ inline void core::work_on(const std::function<void(attempt &)> &handler)
 
 			settle();
 			work_came_.notify_one(); /* there may be more */
+			auto running = running_.insert(a.task());
+
 			lock.unlock();
-			a.run(handler);
+			{
+				signal_mask callers(&mask);
+
+				current_attempt() = &a;
+				a.run(handler);
+				if (is_parents()) /* The handler has forked, and has returned in the child too. */
+					std::exit(a.exit_code_);
+				current_attempt() = nullptr;
+			}
 			a.end();
 			lock.lock();
+			running_.erase(running);
 			continue;
 		}
 		settle();
@@ -777,12 +1154,14 @@ inline void core::work_on(const std::function<void(attempt &)> &handler)
 inline void core::work(unsigned threads, const std::function<void(attempt &)> &handler)
 {
 	std::lock_guard<std::mutex> lock(mutex_);
+	signal_mask blocked;
+	const sigset_t mask = blocked.before;
 
 	stopped_ = false;
 	(void)dtss_node_slots(node_, dtss_now(), working_ += threads);
 	settle();
 	for (unsigned i = 0; i < threads; i++)
-		workers_.emplace_back([this, handler] { work_on(handler); });
+		workers_.emplace_back([this, handler, mask] { work_on(handler, mask); });
 }
 
 /* A handler that returns something leaves it as the result. */
@@ -802,42 +1181,46 @@ class node
 {
       public:
 	node() = default;
+	node(node &&other) noexcept
+	{
+		std::swap(core_, other.core_);
+	}
+	node &operator=(node &&other) noexcept
+	{
+		node old(std::move(other));
+
+		std::swap(core_, old.core_);
+		return *this;
+	}
+	~node()
+	{
+		detail::core::destroy(core_);
+	}
 
 	/* The id of the task, which is stored from here on. */
 	std::uint64_t submit(const dtss_task_spec &spec, problem &why)
 	{
-		dtss_request request = dtss_request();
-		std::uint64_t id = 0;
-		auto take = [&id](const dtss_answer &answer) { id = answer.u.submit.ids[0].v; };
-
-		request.type = DTSS_REQUEST_SUBMIT;
-		request.u.submit.specs = &spec;
-		request.u.submit.count = 1;
-		ask(request, take, why);
-		return id;
+		return submit_delayed(spec, 0, why);
 	}
 	std::uint64_t submit(const task &t, problem &why)
 	{
-		return submit(detail::spec_of(t).spec, why);
+		if (t.delay_ms <= DTSS_DURATION_MS_MAX)
+			return submit_delayed(detail::spec_of(t).spec, t.delay_ms, why);
+		why.set(DTSS_E_TOO_BIG, "delay_ms: expected at most " + std::to_string(DTSS_DURATION_MS_MAX));
+		return 0;
 	}
 
-	/* Waits until the task has ended. */
+	/* Waits until the task has ended. Here and below, the ID of a task that was retried by hand stands for the newest retry. */
 	outcome wait(std::uint64_t id, problem &why)
 	{
-		outcome end;
-
-		core_->wait(id, [&] {
-			get(id, end, why);
-			return why || dtss_task_state_terminal(end.state);
-		});
-		return end;
+		return wait_for_latest(id, why);
 	}
 
 	/* Waits until it has succeeded, and gives what it left: "" when that is nothing. DTSS_E_STATE: it did not succeed. */
 	std::string result(std::uint64_t id, problem &why)
 	{
 		dtss_request request = dtss_request();
-		outcome end = wait(id, why);
+		outcome end = wait_for_latest(id, why);
 		std::string bytes;
 		auto take = [&bytes](const dtss_answer &answer) {
 			bytes.assign(static_cast<const char *>(answer.u.log.data), answer.u.log.len);
@@ -864,16 +1247,18 @@ class node
 	{
 		dtss_request request = dtss_request();
 
+		(void)latest(id, why);
 		request.type = DTSS_REQUEST_CANCEL;
 		request.u.task.v = id;
-		ask(request, detail::ignore, why);
+		if (!why)
+			ask(request, detail::ignore, why);
 	}
 
 	/* Any request of dtss_node_request(3). take sees the answer, unless it is a refusal, and calls nothing on the node. */
 	void ask(dtss_request &request, const std::function<void(const dtss_answer &)> &take, problem &why)
 	{
-		why = problem();
-		core_->ask(request, take, why);
+		if (detail::core *c = own(why))
+			c->ask(request, take, why);
 	}
 
 	/* Starts so many threads. Each calls handler(dtss::attempt &) for one attempt after the other, and what that returns, if
@@ -881,23 +1266,44 @@ class node
 	template <class F> void work(unsigned threads, F handler)
 	{
 		typedef decltype(handler(std::declval<attempt &>())) returned;
+		problem why;
 
-		core_->work(threads, [handler](attempt &a) mutable {
-			detail::call_handler(handler, a, typename std::is_void<returned>::type());
+		if (detail::core *c = own(why))
+			c->work(threads, [handler](attempt &a) mutable {
+				detail::call_handler(handler, a, typename std::is_void<returned>::type());
+			});
+#ifdef DTSS_EXCEPTIONS
+		if (why) /* Without exceptions, join() reports this error. */
+			throw error(why);
+#endif
+	}
+	void work(unsigned threads, handlers by_name)
+	{
+		work(threads, [by_name](attempt &a) {
+			auto found = by_name.find(a.name());
+
+			if (found == by_name.end())
+				a.decline();
+			else
+				a.result(found->second(a));
 		});
 	}
 
-	/* Nothing new is begun. */
+	/* Nothing new is begun. Waits for tasks that this node is not running fail with DTSS_E_CLOSED. */
 	void stop()
 	{
-		core_->stop();
+		problem why;
+
+		if (detail::core *c = own(why))
+			c->stop();
 	}
 
 	/* Waits until somebody calls stop() and no handler runs, or until nothing more can come: another program has taken its
 	 * name, or the store has failed. */
 	void join(problem &why)
 	{
-		core_->join(why);
+		if (detail::core *c = own(why))
+			c->join(why);
 	}
 
 #ifdef DTSS_EXCEPTIONS
@@ -946,27 +1352,151 @@ class node
 	}
 #endif
 
-	void get(std::uint64_t id, outcome &end, problem &why)
+	detail::core *own(problem &why)
+	{
+		why = problem();
+		if (core_ != nullptr)
+			return core_->of_this_process(why);
+		why.set(DTSS_E_CLOSED, "the node is not open");
+		return nullptr;
+	}
+
+	std::uint64_t submit_once(const dtss_task_spec &spec, problem &why)
 	{
 		dtss_request request = dtss_request();
-		auto take = [&end](const dtss_answer &answer) {
+		std::uint64_t id = 0;
+		auto take = [&id](const dtss_answer &answer) { id = answer.u.submit.ids[0].v; };
+
+		request.type = DTSS_REQUEST_SUBMIT;
+		request.u.submit.specs = &spec;
+		request.u.submit.count = 1;
+		ask(request, take, why);
+		return id;
+	}
+
+	/*
+	 * A delay gives a new start time on every call. If the task that has the key was delayed by as much, to within a minute,
+	 * its start time is submitted instead. A real conflict names that task and the field that differs.
+	 */
+	std::uint64_t submit_delayed(const dtss_task_spec &spec, std::uint64_t delay_ms, problem &why)
+	{
+		std::uint64_t id = submit_once(spec, why);
+		dtss_request request = dtss_request();
+		std::int64_t start_ns = 0;
+		std::string field;
+		problem unknown;
+		auto take = [&](const dtss_answer &answer) {
+			const dtss_task_view &known = *answer.u.task;
+			std::int64_t known_ms = (known.spec->not_before_ns - known.created_ns) / 1000000;
+
+			field = detail::differing(spec, *known.spec);
+			if (delay_ms > 0 && std::llabs(known_ms - static_cast<std::int64_t>(delay_ms)) <= 60000)
+				start_ns = known.spec->not_before_ns;
+		};
+
+		if (why.code != DTSS_E_CONFLICT || why.conflict == 0)
+			return id;
+		request.type = DTSS_REQUEST_GET;
+		request.u.task.v = why.conflict;
+		ask(request, take, unknown);
+		if (start_ns != 0) {
+			dtss_task_spec again = spec;
+
+			again.not_before_ns = start_ns;
+			return submit_delayed(again, 0, why);
+		}
+		why.set(DTSS_E_CONFLICT, "key \"" + detail::string_of(spec.key) + "\" belongs to task " +
+						 std::to_string(why.conflict) +
+						 (field.empty() ? "" : ", which differs in " + field));
+		return 0;
+	}
+
+	outcome get(std::uint64_t id, dtss_task_links &links, problem &why)
+	{
+		dtss_request request = dtss_request();
+		detail::core *c = own(why);
+		outcome end;
+		auto take = [&](const dtss_answer &answer) {
 			const dtss_task_view *view = answer.u.task;
 
 			end.state = view->state;
 			end.cause = view->cause;
-			if (view->attempt_count == 0)
-				return;
-			const dtss_outcome &last = view->attempts[view->attempt_count - 1].outcome;
-			end.exit_code = last.exit_code;
-			end.detail = last.detail != nullptr ? last.detail : "";
+			if (view->attempt_count > 0) {
+				const dtss_outcome &last = view->attempts[view->attempt_count - 1].outcome;
+
+				end.exit_code = last.exit_code;
+				end.detail = detail::string_of(last.detail);
+			}
+			(void)c->links(links);
 		};
 
+		links = dtss_task_links();
+		links.size = sizeof links;
 		request.type = DTSS_REQUEST_GET;
 		request.u.task.v = id;
-		ask(request, take, why);
+		if (c != nullptr)
+			c->ask(request, take, why);
+		return end;
 	}
 
-	std::unique_ptr<detail::core> core_;
+	bool was_retried(std::uint64_t id)
+	{
+		dtss_task_links links;
+		problem why;
+
+		(void)get(id, links, why);
+		return links.retried_by.v != 0;
+	}
+
+	/* Follows a task that did not succeed to its newest retry, and changes id to that task. */
+	outcome latest(std::uint64_t &id, problem &why)
+	{
+		dtss_task_links links;
+		outcome end = get(id, links, why);
+
+		for (int polls = 0; !why && !end.ok() && dtss_task_state_terminal(end.state);) {
+			std::uint64_t next = links.retried_by.v;
+
+			if (next == 0) {
+				if (end.state != DTSS_TASK_SKIPPED || polls++ == 100 || !was_retried(links.culprit.v))
+					break;
+				(void)poll(nullptr, 0,
+					   10); /* A skipped task is retried shortly after its failed dependency. */
+				next = id;
+			}
+			outcome later = get(next, links, why);
+
+			if (why.code == DTSS_E_NOT_FOUND) { /* The retry has been removed. */
+				why = problem();
+				break;
+			}
+			id = next;
+			end = later;
+		}
+		return end;
+	}
+
+	outcome wait_for_latest(std::uint64_t &id, problem &why)
+	{
+		detail::core *c = own(why);
+		outcome end;
+
+		while (!why && !dtss_task_state_terminal(end.state)) {
+			const std::uint64_t watched = id;
+
+			c->wait(
+				watched,
+				[&] {
+					end = latest(id, why);
+					return why || id != watched || dtss_task_state_terminal(end.state);
+				},
+				why);
+		}
+		return end;
+	}
+
+	detail::core *core_ =
+		nullptr; /* The destructor leaves it valid for the threads that run during a handler's exit(). */
 };
 
 /* path: a file that programs share, "dtss://HOST:PORT", or NULL: in memory, for this process alone. See dtss_sharing(7). */
@@ -975,10 +1505,10 @@ inline node open(const char *path, const options &o, problem &why)
 	node n;
 
 	why = problem();
-	n.core_.reset(new detail::core);
+	n.core_ = new detail::core;
 	n.core_->open(path, o, why);
 	if (why)
-		n.core_.reset();
+		n = node();
 	return n;
 }
 

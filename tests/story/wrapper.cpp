@@ -2,11 +2,13 @@
 /* What tests/story/wrappers.c asks of each language, in C++:
  *      PATH work N                      works on N tasks at a time until its standard input ends
  *      PATH do NAME COUNT ATTEMPTS      submits so many, with the payloads 0, 1, ..., and says what they leave
- *      PATH cancel                      one that goes on until it is told to stop */
+ *      PATH cancel                      one that goes on until it is told to stop
+ *      PATH check NAME                  runs one of the C++ scenarios of wrapper_checks.hpp */
 #include <dtss.hpp>
 #include <chrono>
 #include <fstream>
 #include <iostream>
+#include "wrapper_checks.hpp"
 
 static void nap()
 {
@@ -76,6 +78,8 @@ int main(int, char **argv)
 	std::vector<std::uint64_t> ids;
 	dtss::options options;
 
+	if (what == "check")
+		return checks::run(path, argv[3]);
 	options.stop_wait_ms = 200;
 	dtss::node jobs = dtss::open(path, options);
 	if (what == "work") {

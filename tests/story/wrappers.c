@@ -160,6 +160,32 @@ START_TEST(cpp_stops_without_a_server)
 }
 END_TEST
 
+static const struct {
+	const char *name, *output;
+} cpp_checks[] = {
+	{ "nested_steps", "paid seller, paid courier, paid bank\n" },
+	{ "steps_of_0_2", "paid by 0.2, paid bank\n" },
+	{ "repeated_step", "paid a\n1\nfailed\n" },
+	{ "different_handlers", "40\n" },
+	{ "retried_task", "first second\nfailed\n" },
+	{ "key_with_delay", "1 1 delayed\ntask 1, which differs in delay_ms\ntask 1, which differs in payload\n" },
+	{ "forking", "child: ran in the parent\nin memory: forked\n0 0\nran in the parent\n" },
+	{ "signal_masks", "handler: unblocked\nsigwait: SIGTERM\n" },
+	{ "stop_ends_waits", "closed\nsecond run\n" },
+	{ "exit_in_handler", "status 7\n" },
+};
+
+START_TEST(cpp_scenarios_have_their_results)
+{
+	char command[256];
+
+	if (!begin(0))
+		return;
+	snprintf(command, sizeof command, "timeout 60 $P jobs.db check %s || echo status $?", cpp_checks[_i].name);
+	outside_ok(command, cpp_checks[_i].output);
+}
+END_TEST
+
 START_TEST(the_command_line_takes_the_same_address)
 {
 	struct dtssd_run run = { 0 };
@@ -255,6 +281,7 @@ Suite *suite_story_wrappers(void)
 	tcase_add_loop_test(t, its_server_is_killed_and_nothing_is_lost_or_done_twice, 0, LANGUAGES);
 	tcase_add_loop_test(t, a_server_that_is_gone_at_once_is_followed_by_another, 0, LANGUAGES);
 	tcase_add_loop_test(t, cpp_stops_without_a_server, 0, 2);
+	tcase_add_loop_test(t, cpp_scenarios_have_their_results, 0, sizeof cpp_checks / sizeof cpp_checks[0]);
 	tcase_add_test(t, the_command_line_takes_the_same_address);
 	suite_add_tcase(s, t);
 	return s;

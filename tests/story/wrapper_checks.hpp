@@ -1,0 +1,244 @@
+/* SPDX-License-Identifier: MIT */
+/* Scenarios for the C++ header alone. wrappers.c has the output that each must print. */
+#ifndef TESTS_WRAPPER_CHECKS_HPP
+#define TESTS_WRAPPER_CHECKS_HPP
+
+#include <dtss.hpp>
+#include <future>
+#include <iostream>
+#include <sys/wait.h>
+
+namespace checks
+{
+
+inline dtss::task with_attempts(std::uint32_t attempts)
+{
+	dtss::task task;
+
+	task.attempts = attempts;
+	task.backoff_ms = 1;
+	return task;
+}
+
+inline std::string pay(dtss::attempt &a, const std::string &who)
+{
+	return a.step("pay", [&] { return "paid " + who; });
+}
+
+inline std::string pay_within(dtss::attempt &a, const std::string &parent, const std::string &who)
+{
+	return a.step(parent, [&] { return pay(a, who); });
+}
+
+inline void nested_steps(dtss::node &jobs, const std::string &)
+{
+	jobs.work(1, [](dtss::attempt &a) {
+		std::string seller = pay_within(a, "seller", "seller"), bank;
+
+		if (a.number() == 1)
+			throw std::runtime_error("again");
+		if (a.number() == 3) /* The top-level step is stored, but this attempt has not reached it yet. */
+			bank = pay_within(a, std::string(255, 'b'), "bank");
+		std::string courier = pay(a, "courier");
+
+		if (a.number() == 2)
+			throw std::runtime_error("again");
+		return seller + ", " + courier + ", " + bank;
+	});
+	std::cout << jobs.result(jobs.submit(with_attempts(3))) << "\n";
+}
+
+inline void steps_of_0_2(dtss::node &jobs, const std::string &)
+{
+	jobs.work(1, [&jobs](dtss::attempt &a) {
+		static const char stored[] = "\1\13\0pay\0paid by 0.2";
+		dtss_request request = dtss_request();
+
+		if (a.number() > 1) {
+			std::string seller = pay_within(a, "seller", "seller");
+
+			return seller + ", " + pay_within(a, "bank", "bank");
+		}
+		request.type = DTSS_REQUEST_LOG_APPEND;
+		request.u.log_append.task.v = a.task();
+		request.u.log_append.chunk = { a.fence(), DTSS_LOG_STEPS, 0, 0, stored, sizeof stored - 1 };
+		jobs.ask(request, [](const dtss_answer &) {});
+		throw std::runtime_error("again");
+	});
+	std::cout << jobs.result(jobs.submit(with_attempts(2))) << "\n";
+}
+
+inline void repeated_step(dtss::node &jobs, const std::string &)
+{
+	auto twice = [](dtss::attempt &a) { return pay(a, "a"), pay(a, "b"); };
+	dtss::options options;
+
+	jobs.work(1, twice);
+	std::cout << jobs.result(jobs.submit(dtss::task())) << std::endl;
+	if (std::system("$DTSS_BUILD/dtss --path jobs.db logs --stderr 1 | grep -c 'step \"pay\" was already'") != 0)
+		std::exit(1);
+	options.strict_steps = true;
+	dtss::node strict = dtss::open(nullptr, options);
+
+	strict.work(1, twice);
+	std::cout << dtss_task_state_name(strict.wait(strict.submit(dtss::task())).state) << "\n";
+}
+
+inline void different_handlers(dtss::node &jobs, const std::string &path)
+{
+	dtss::node other = dtss::open(path);
+	int right = 0;
+
+	jobs.work(8, dtss::handlers{ { "odd", [](dtss::attempt &) { return "odd"; } } });
+	other.work(8, dtss::handlers{ { "even", [](dtss::attempt &) { return "even"; } } });
+	for (int id = 1; id <= 40; id++)
+		jobs.submit({ id % 2 ? "odd" : "even" });
+	for (int id = 1; id <= 40; id++)
+		right += jobs.result(id) == (id % 2 ? "odd" : "even");
+	std::cout << right << "\n";
+}
+
+inline void retried_task(dtss::node &jobs, const std::string &)
+{
+	dtss::task second("second");
+
+	jobs.work(1, [](dtss::attempt &a) { return a.task() == 1 ? throw std::runtime_error("once") : a.name(); });
+	second.after = { jobs.submit({ "first" }) };
+	if (jobs.wait(jobs.submit(second)).state != DTSS_TASK_SKIPPED ||
+	    std::system("$DTSS_BUILD/dtss --path jobs.db retry 1 >said 2>&1") != 0)
+		std::exit(1);
+	std::cout << jobs.result(1) << " " << jobs.result(2) << "\n";
+	if (std::system("$DTSS_BUILD/dtss --path jobs.db rm 4 3 >said 2>&1") != 0)
+		std::exit(1);
+	std::cout << dtss_task_state_name(jobs.wait(1).state) << "\n";
+}
+
+inline void key_with_delay(dtss::node &jobs, const std::string &)
+{
+	dtss::task task("a");
+
+	task.key = "k";
+	task.delay_ms = 3600000;
+	std::cout << jobs.submit(task) << " " << jobs.submit(task) << " " << std::flush;
+	if (std::system("$DTSS_BUILD/dtss --path jobs.db ls --columns state") != 0)
+		std::exit(1);
+	dtss::task later = task, other = task;
+
+	later.delay_ms *= 2;
+	other.payload = "other";
+	for (const dtss::task &different : { later, other }) {
+		dtss::problem why;
+
+		jobs.submit(different, why);
+		std::size_t from = why.text.find("task 1");
+
+		std::cout << why.text.substr(from, std::min(why.text.find(" or "), why.text.find(':')) - from) << "\n";
+	}
+}
+
+inline int status_of(pid_t child)
+{
+	int status = -1;
+
+	return waitpid(child, &status, 0) == child ? status : -1;
+}
+
+/* Both children return from main(), so the nodes are destroyed there. */
+inline void forking(dtss::node &jobs, const std::string &)
+{
+	dtss::node memory = dtss::open();
+	dtss::problem why;
+	pid_t parent = getpid(), idle, active;
+
+	jobs.work(2, [parent](dtss::attempt &) { return getpid() == parent ? "ran in the parent" : "ran elsewhere"; });
+	if ((idle = fork()) == 0)
+		return;
+	if ((active = fork()) == 0) {
+		if (chdir("/") != 0)
+			std::exit(1);
+		std::cout << "child: " << jobs.result(jobs.submit(dtss::task())) << "\n";
+		memory.submit(dtss::task(), why);
+		std::cout << "in memory: " << (why.code == DTSS_E_FORKED ? "forked" : why.text) << "\n";
+		return;
+	}
+	int first = status_of(idle), second = status_of(active);
+
+	std::cout << first << " " << second << "\n" << jobs.result(jobs.submit(dtss::task())) << "\n";
+}
+
+inline void signal_masks(dtss::node &jobs, const std::string &)
+{
+	sigset_t term;
+	int signal = 0;
+
+	jobs.work(2, [](dtss::attempt &) {
+		sigset_t mask;
+
+		pthread_sigmask(SIG_BLOCK, nullptr, &mask);
+		return sigismember(&mask, SIGTERM) ? "blocked" : "unblocked";
+	});
+	std::cout << "handler: " << jobs.result(jobs.submit(dtss::task())) << "\n";
+	sigemptyset(&term);
+	sigaddset(&term, SIGTERM);
+	pthread_sigmask(SIG_BLOCK, &term, nullptr);
+	kill(getpid(), SIGTERM);
+	sigwait(&term, &signal);
+	std::cout << "sigwait: " << (signal == SIGTERM ? "SIGTERM" : "another") << "\n";
+}
+
+/* The task has one attempt, so it can run a second time only if the interrupted attempt does not count. */
+inline void stop_ends_waits(dtss::node &jobs, const std::string &)
+{
+	std::promise<void> submitted;
+	dtss::task child("child");
+
+	child.tags = { "nobody" };
+	jobs.work(1, [&](dtss::attempt &a) {
+		std::uint64_t id = jobs.submit(child);
+		dtss::problem why;
+
+		submitted.set_value();
+		jobs.wait(id, why);
+		std::cout << (why.code == DTSS_E_CLOSED ? "closed" : why.text) << "\n";
+		a.fail(why.text);
+	});
+	std::uint64_t parent = jobs.submit({ "parent" });
+
+	submitted.get_future().wait();
+	jobs.stop();
+	jobs.join();
+	jobs.work(1, [](dtss::attempt &) { return "second run"; });
+	std::cout << jobs.result(parent) << "\n";
+}
+
+inline void exit_in_handler(dtss::node &jobs, const std::string &)
+{
+	static dtss::node global = std::move(jobs);
+
+	global.work(2, [](dtss::attempt &) { std::exit(7); });
+	global.wait(global.submit(dtss::task()));
+}
+
+inline int run(const std::string &path, const std::string &name)
+{
+	const std::map<std::string, void (*)(dtss::node &, const std::string &)> all = {
+		{ "nested_steps", nested_steps },
+		{ "steps_of_0_2", steps_of_0_2 },
+		{ "repeated_step", repeated_step },
+		{ "different_handlers", different_handlers },
+		{ "retried_task", retried_task },
+		{ "key_with_delay", key_with_delay },
+		{ "forking", forking },
+		{ "signal_masks", signal_masks },
+		{ "stop_ends_waits", stop_ends_waits },
+		{ "exit_in_handler", exit_in_handler },
+	};
+	dtss::node jobs = dtss::open(path);
+
+	all.at(name)(jobs, path);
+	return 0;
+}
+
+} /* namespace checks */
+
+#endif
