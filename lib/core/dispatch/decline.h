@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSS_CORE_DECLINE_H
+#define DTSS_CORE_DECLINE_H
+
+#include "core/engine.h"
+
+/*
+ * A worker declines a task for which it has no handler by releasing the attempt with this value in the outcome's err field.
+ * It is greater than every errno value. Schedulers before 0.3 treat such an outcome as an ordinary release.
+ */
+#define OUTCOME_DECLINED 65537
+
+/* Returns 1 if the task's last attempt was declined. */
+int decline_was_last(const struct task *t);
+/* Returns the delay before a declined task is ready again. */
+uint64_t decline_backoff_ns(const struct task *t);
+/* Returns the worker for a ready task, given the best one by the placement policy. */
+struct worker *decline_choose(const struct dtss_sched *s, const struct task *t, struct worker *best);
+
+#endif
