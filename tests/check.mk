@@ -81,7 +81,7 @@ check-programs: $(BUILD)/wrapper-cpp $(BUILD)/wrapper-python $(if $(go),$(BUILD)
 without-go:
 	@echo 'skipped: the tests of examples/go need go; run make deps-proof'
 
-$(BUILD)/wrapper-cpp: tests/story/wrapper.cpp $(STAGE)/include/dtss.hpp $(STAGE)/lib/libdtss.a | stage
+$(BUILD)/wrapper-cpp: tests/story/wrapper.cpp tests/story/wrapper_checks.hpp $(STAGE)/include/dtss.hpp $(STAGE)/lib/libdtss.a | stage
 	$(call say,CXX $<)
 	$(quiet)$(CXX) -std=c++11 -Wall -Wextra $(WERROR) -O1 -I$(STAGE)/include $< $(STAGE)/lib/libdtss.a -pthread -o $@
 $(BUILD)/wrapper-python: tests/story/wrapper.py

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include "core/dispatch/decline.h"
 #include "core/engine.h"
 
 /*
@@ -251,7 +252,7 @@ int dispatch_run(struct dtss_sched *s, struct dtss_time now, size_t *budget)
 		if (batch_reserve(s, 1, BATCH_BYTES) != 0 || attempt_reserve(s, t, t->attempt_count + 1) != 0)
 			return DTSS_E_NOMEM;
 		dispatch_renumber(s);
-		attempt_grant(s, now, t, (struct worker *)e);
+		attempt_grant(s, now, t, decline_choose(s, t, (struct worker *)e));
 		*budget -= 1;
 	}
 	return 0;

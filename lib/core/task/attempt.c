@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include "core/dispatch/decline.h"
 #include "core/engine.h"
 
 int attempt_reserve(struct dtss_sched *s, struct task *t, uint32_t count)
@@ -156,7 +157,7 @@ static void attempt_free_end(struct dtss_sched *s, struct dtss_time now, struct 
 	DTSS_ASSERT(t->state == DTSS_TASK_LEASED || t->state == DTSS_TASK_RUNNING);
 	DTSS_ASSERT(t->attempt_count < DTSS_ATTEMPTS_MAX);
 	t->free_count++;
-	attempt_backoff(s, now, t, backoff_free_ns(t->free_count), cause);
+	attempt_backoff(s, now, t, decline_was_last(t) ? decline_backoff_ns(t) : backoff_free_ns(t->free_count), cause);
 }
 
 static void attempt_lost(struct dtss_sched *s, struct dtss_time now, struct task *t)
