@@ -118,14 +118,17 @@ void schedule_select_last_run(struct cli *cli)
 	struct call call = { .quiet = 1 };
 	char *path;
 
-	if (!command_is_among(cli->command, "wait show logs why") || cli->operand_count != 1 || cli->filter_count > 0 ||
-	    cli->operands[0][strspn(cli->operands[0], "0123456789[]")] == '\0')
+	if (!command_is_among(cli->command, "wait show logs why graph") || cli->operand_count != 1 ||
+	    cli->filter_count > 0 || cli->operands[0][strspn(cli->operands[0], "0123456789[]")] == '\0')
+		return;
+	if (cli->command->run == command_graph && graph_is_file(cli->operands[0]))
 		return;
 	path = schedule_path(cli->operands[0], "");
 	if (path && call_ask(cli, &call, "GET", path, NULL) == 0 && task_text(call.json, "last_group")[0]) {
 		snprintf(group, sizeof group, "%s", task_text(call.json, "last_group"));
-		(void)filter_set(cli, "group", group);
-		cli->operand_count = 0;
+		cli->operands[0] = group;
+		if (cli->command->run != command_graph && !filter_set(cli, "group", group))
+			cli->operand_count = 0;
 	}
 	free(path);
 	call_fini(&call);

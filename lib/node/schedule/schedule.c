@@ -57,6 +57,9 @@ void slots_skip(struct slots *slots, int64_t slot_ns, uint64_t count, uint32_t r
 static int submit_task(struct dtss_node *n, struct dtss_time now, const struct node_schedule *one,
 		       const struct schedule_run *run, dtss_task_id *ret_id)
 {
+	static const uint8_t any_outcome = DTSS_AFTER_ANY;
+	const struct dtss_after earlier = { .task = { run->after } };
+	struct dtss_task_spec *spec = &n->schedules.task->spec;
 	uint8_t known;
 
 	if (schedule_save_prepare(n, one) != 0)
@@ -65,18 +68,26 @@ static int submit_task(struct dtss_node *n, struct dtss_time now, const struct n
 	if (run->worker != NULL && slot_task_on(n->schedules.task, run->worker) != 0)
 		return DTSS_E_TOO_BIG;
 	if (run->in_order)
-		n->schedules.task->spec.singleton = 1;
-	return node_engine_submit(n, now, &n->schedules.task->spec, NULL, 1, ret_id, &known);
+		spec->singleton = 1;
+	if (run->after != 0) {
+		spec->after = &earlier;
+		spec->after_when = &any_outcome;
+		spec->after_count = 1;
+	}
+	return node_engine_submit(n, now, spec, NULL, 1, ret_id, &known);
 }
 
-static int submit_run(struct dtss_node *n, struct dtss_time now, struct node_schedule *one,
-		      const struct schedule_run *run)
+int schedule_submit(struct dtss_node *n, struct dtss_time now, struct node_schedule *one,
+		    const struct schedule_run *run)
 {
 	const int64_t slot_ns = run->slot_ns;
 	struct slots *slots = &one->slots;
 	dtss_task_id id;
-	int rc = (one->plan.def.task_count > 0 ? workflow_run_submit : submit_task)(n, now, one, run, &id);
+	int rc;
 
+	if (run->in_order)
+		slots_prune(n, one);
+	rc = (one->plan.def.task_count > 0 ? workflow_run_submit : submit_task)(n, now, one, run, &id);
 	if (rc < 0)
 		return rc;
 	if (slot_ns % CRON_SECOND_NS == 0) /* Other times are those of slot_by_hand(). */
@@ -90,26 +101,10 @@ static int submit_run(struct dtss_node *n, struct dtss_time now, struct node_sch
 	return 0;
 }
 
-int schedule_submit(struct dtss_node *n, struct dtss_time now, struct node_schedule *one, int64_t slot_ns,
-		    const char *payload, const char *worker)
-{
-	const struct schedule_run run = { slot_ns, payload, worker, 0 };
-
-	return submit_run(n, now, one, &run);
-}
-
-int schedule_submit_past(struct dtss_node *n, struct dtss_time now, struct node_schedule *one, int64_t slot_ns)
-{
-	const struct schedule_run run = { slot_ns, NULL, NULL, one->plan.def.overlap != DTSS_OVERLAP_ALLOW };
-
-	slots_prune(n, one);
-	return submit_run(n, now, one, &run);
-}
-
 /* What the engine refuses is skipped: it would refuse it again. 0, or DTSS_E_NOMEM, and nothing was done. */
 static int schedule_try(struct dtss_node *n, struct dtss_time now, struct node_schedule *one, int64_t slot_ns)
 {
-	int rc = schedule_submit(n, now, one, slot_ns, NULL, NULL);
+	int rc = schedule_submit(n, now, one, &(struct schedule_run){ .slot_ns = slot_ns });
 
 	if (rc == 0 || rc == DTSS_E_NOMEM)
 		return rc;
@@ -169,7 +164,7 @@ static int signal_submit(struct dtss_node *n, struct dtss_time now, struct node_
 			 const char *payload)
 {
 	uint64_t runs = one->slots.runs;
-	int rc = schedule_submit(n, now, one, at_ns, payload, NULL);
+	int rc = schedule_submit(n, now, one, &(struct schedule_run){ .slot_ns = at_ns, .payload = payload });
 
 	if (one->plan.def.overlap == DTSS_OVERLAP_CANCEL)
 		cancel_others(n, now, one, runs);

@@ -43,6 +43,7 @@ struct node_schedule {
 	struct owed_runs owed;
 	struct each_live *each; /* of one for each worker of a tag, by worker */
 	size_t each_count, each_cap;
+	int64_t each_in_order_ns;     /* a past scheduled time whose tasks wait for the earlier ones; 0: none */
 	const struct node_zone *zone; /* NULL: UTC */
 	int64_t due_ns;               /* by the wall clock */
 	size_t heap_at;
@@ -71,6 +72,7 @@ struct schedule_run {
 	const char *payload; /* of a signal, or the path of a file; NULL: none */
 	const char *worker;  /* NULL: any */
 	int in_order;        /* 1: it waits until the earlier runs have finished */
+	uint64_t after;      /* a task for whose end it waits; 0: none */
 };
 
 static inline struct timetable schedule_timetable(const struct node_schedule *one)
@@ -146,11 +148,8 @@ struct node_schedule *schedule_find(const struct dtss_node *n, const char *name,
 				    size_t *ret_at); /* NULL: and where it belongs */
 int schedule_settle(struct dtss_node *n, struct dtss_time now,
 		    struct node_schedule *one); /* decides every slot up to now */
-/* worker NULL: any */
-int schedule_submit(struct dtss_node *n, struct dtss_time now, struct node_schedule *one, int64_t slot_ns,
-		    const char *payload, const char *worker);
-/* Submits a run for a past scheduled time. Unless runs may overlap, it waits for the earlier ones. */
-int schedule_submit_past(struct dtss_node *n, struct dtss_time now, struct node_schedule *one, int64_t slot_ns);
+int schedule_submit(struct dtss_node *n, struct dtss_time now, struct node_schedule *one,
+		    const struct schedule_run *run);
 /* Returns the error of the submit, and then nothing was done. */
 int schedule_submit_file(struct dtss_node *n, struct dtss_time now, struct node_schedule *one, const char *path);
 /* 1: that living task was submitted at wall_ns or later; DTSS_E_NOMEM. */

@@ -166,6 +166,7 @@ int schedule_each_behind(const struct dtss_node *n, const struct node_schedule *
 int schedule_each(struct dtss_node *n, struct dtss_time now, struct node_schedule *one)
 {
 	struct slots *slots = &one->slots;
+	struct schedule_run run = { .slot_ns = slots->each_ns, .worker = slots->each_after };
 	struct dtss_worker_view worker;
 	uint64_t number, live;
 	int rc;
@@ -185,6 +186,10 @@ int schedule_each(struct dtss_node *n, struct dtss_time now, struct node_schedul
 	number = each_hash(slots->each_after);
 	if (each_live(n, one, number, &live) != 0)
 		return DTSS_E_NOMEM;
+	if (one->each_in_order_ns == slots->each_ns) { /* A singleton would also wait for the other workers. */
+		run.after = live;
+		live = 0;
+	}
 	if (live != 0 && one->plan.def.overlap == DTSS_OVERLAP_SKIP) {
 		slots_skip(slots, slots->each_ns, 1, DTSS_SLOT_RUNNING);
 		return 1;
@@ -193,7 +198,7 @@ int schedule_each(struct dtss_node *n, struct dtss_time now, struct node_schedul
 		return DTSS_E_NOMEM;
 	if (live != 0 && one->plan.def.overlap == DTSS_OVERLAP_CANCEL)
 		(void)node_engine_cancel(n, now, (dtss_task_id){ live }, NULL); /* it may have ended */
-	rc = schedule_submit(n, now, one, slots->each_ns, NULL, slots->each_after);
+	rc = schedule_submit(n, now, one, &run);
 	if (rc == 0)
 		each_put(one, number, slots->last_task);
 	else if (rc != DTSS_E_NOMEM)

@@ -50,6 +50,7 @@ void schedule_fires_outdate(struct dtss_node *n, int64_t slot_ns)
 static void fire_submit(struct dtss_node *n, struct dtss_time now, struct node_request *r, size_t at, int64_t slot_ns)
 {
 	struct node_schedule *one = n->schedules.names[at];
+	const int in_order = r->fire != NULL && one->plan.def.overlap != DTSS_OVERLAP_ALLOW; /* It is a past time. */
 	const int64_t last_ns = one->slots.last_ns;
 	int rc;
 
@@ -59,12 +60,13 @@ static void fire_submit(struct dtss_node *n, struct dtss_time now, struct node_r
 		return;
 	}
 	if (one->plan.def.each == NULL) {
-		rc = r->fire != NULL ? schedule_submit_past(n, now, one, slot_ns) :
-				       schedule_submit(n, now, one, slot_ns, NULL, NULL);
+		rc = schedule_submit(n, now, one, &(struct schedule_run){ .slot_ns = slot_ns, .in_order = in_order });
 	} else if ((rc = schedule_settle(n, now, one)) == 0) { /* another slot may be under way */
 		one->slots.each_ns = slot_ns;
 		one->slots.each_after[0] = '\0';
+		one->each_in_order_ns = in_order ? slot_ns : 0;
 		rc = schedule_settle(n, now, one);
+		one->each_in_order_ns = 0;
 	}
 	if (one->slots.last_ns < last_ns)
 		one->slots.last_ns = last_ns; /* what is made up for later does not make it the last */

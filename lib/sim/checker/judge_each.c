@@ -32,7 +32,7 @@ const char *judge_each_task(struct sim *s, uint64_t id, const struct dtss_task_s
 		each->last[worker] = 0;
 		return "";
 	}
-	if (judge_label(spec, SIM_LABEL_ALONE) != NULL)
+	if (judge_label(spec, SIM_LABEL_ALONE) != NULL && spec->after_count == 0) /* A past run waits instead. */
 		each->batch.must_end[worker] = each->last[worker];
 	each->last[worker] = id;
 	each->batch.given |= 1u << worker;

@@ -44,6 +44,7 @@ START_TEST(a_run_is_a_group_with_its_outcome_in_the_list)
 	       "dtss schedule fire nightly; dtss wait --group nightly@1; dtss wait nightly; echo $?; "
 	       "cut -d' ' -f1,2 log; cut -d' ' -f3 log | uniq | grep -c Z; dtss schedule ls | cut -f1,5-",
 	       "nightly\nnightly@1\n1\na prod\nb prod\nfinally prod\n1\nnightly\t1\t0\tworkflow of 3 tasks\tfailed\n");
+	prints("dtss graph nightly | head -n 1 | cut -d: -f1", "nightly@1\n");
 	prints("touch fine; dtss retry --group nightly@1 >/dev/null; dtss wait nightly; echo $?; dtss schedule ls | cut -f8",
 	       "0\nsucceeded\n");
 }
@@ -86,6 +87,18 @@ START_TEST(a_backfill_runs_its_days_in_order)
 	prints("dtss schedule add one " NEVER " --tag absent -- true; "
 	       "dtss schedule backfill one --from 2020-01-01 --to 2022-06-01 | wc -l; dtss ls --state ready | wc -l",
 	       "one\n3\n1\n");
+}
+END_TEST
+
+START_TEST(a_backfill_on_each_worker_runs_every_day_in_order)
+{
+	(void)cluster_agent(&c, CLUSTER_SAME, "web", "--tags", "web", "--slots", "4", NULL);
+	cluster_agent_online(&c, "web");
+	prints("dtss schedule add e " NEVER
+	       " --on-each web -- sh -c 'until test -e go; do sleep 0.02; done; echo $DTSS_SLOT >>log'; "
+	       "dtss schedule backfill e --from 2020-01-01 --to 2022-06-01 | cut -f2; dtss ls --state blocked | wc -l; "
+	       "touch go; dtss wait 1 2 3; cut -c1-4 log",
+	       "e\n1\n2\n3\n2\n2020\n2021\n2022\n");
 }
 END_TEST
 
@@ -180,6 +193,7 @@ Suite *suite_story_cli_schedule_workflow(void)
 	tcase_add_test(tcase, an_edit_keeps_or_replaces_the_tasks);
 	tcase_add_test(tcase, every_task_gets_the_file_or_the_payload);
 	tcase_add_test(tcase, a_backfill_runs_its_days_in_order);
+	tcase_add_test(tcase, a_backfill_on_each_worker_runs_every_day_in_order);
 	tcase_add_test(tcase, a_manual_run_warns_if_it_overlaps_against_the_rule);
 	tcase_add_test(tcase, what_cannot_apply_to_a_workflow_is_rejected);
 	tcase_add_test(tcase, a_thousand_tasks_fit_and_survive_a_crash);

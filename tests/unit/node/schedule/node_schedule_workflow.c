@@ -3,6 +3,9 @@
 #include <check.h>
 #include <stdio.h>
 #include <string.h>
+#include "core/driver.h"
+#include "node/node.h"
+#include "support/fail_mem.h"
 #include "support/slots.h"
 
 Suite *suite_unit_node_schedule_workflow(void);
@@ -195,6 +198,49 @@ START_TEST(a_run_that_does_not_fit_leaves_no_task)
 }
 END_TEST
 
+static void open_with(struct fail_mem *memory)
+{
+	struct dtss_node_config config = { .size = sizeof config, .mem = &memory->mem };
+
+	dtss_node_close(slots.node);
+	fail_mem_init(memory, 0);
+	ck_assert_int_eq(dtss_memory_open(&config.store, NULL), 0);
+	ck_assert_int_eq(dtss_node_open(&slots.node, &config, slots.now), 0);
+}
+
+/* S17 */
+START_TEST(a_lack_of_memory_neither_repeats_nor_splits_a_run)
+{
+	static struct fail_mem memory;
+	static struct dtss_task_spec many[40];
+	static char names[40][8];
+	struct dtss_group group;
+	int has_failed = 1;
+
+	for (size_t i = 0; i < 40; i++) {
+		(void)snprintf(names[i], sizeof names[i], "t%zu", i);
+		many[i] = (struct dtss_task_spec){ .size = sizeof many[0], .name = names[i] };
+	}
+	for (size_t n = 1; has_failed; n++) {
+		slots.now.wall_ns = NOON;
+		open_with(&memory);
+		put((struct dtss_schedule){ .task = many, .task_count = 40, .overlap = DTSS_OVERLAP_CANCEL }, 0);
+		fire("etl", 0, 0);
+		slots.now.wall_ns += 60 * S;
+		memory.fail_at = memory.count + n;
+		memory.fail_on = 1;
+		(void)node_schedules_run(slots.node, slots.now);
+		has_failed = memory.count >= memory.fail_at;
+		memory.fail_at = 0;
+		slots_pass(1);
+		ck_assert_uint_eq(slots_get("etl")->runs, 2);
+		ck_assert_uint_eq(snapshot_next_task(slots.node->sched), 81);
+		ck_assert_int_eq(group_get(slots.node->sched, "etl@41", &group), 0);
+		ck_assert_uint_eq(group.closed, 1);
+	}
+}
+END_TEST
+
 /* Makes a change to the second task, checks that it is rejected, and takes it back. */
 static void rejects(struct dtss_task_spec second, const char *field)
 {
@@ -270,6 +316,7 @@ Suite *suite_unit_node_schedule_workflow(void)
 	tcase_add_loop_test(tcase, past_runs_of_a_task_overlap_only_if_that_is_allowed, 0, DTSS_OVERLAP_CANCEL + 1);
 	tcase_add_test(tcase, every_task_gets_the_payload);
 	tcase_add_test(tcase, a_run_that_does_not_fit_leaves_no_task);
+	tcase_add_test(tcase, a_lack_of_memory_neither_repeats_nor_splits_a_run);
 	tcase_add_test(tcase, what_no_run_could_submit_is_rejected_at_once);
 	tcase_add_test(tcase, the_largest_workflow_runs_and_a_larger_one_is_rejected);
 	suite_add_tcase(suite, tcase);
