@@ -6,7 +6,6 @@
 #include <string.h>
 #include "dtss/client/again.h"
 #include "dtss/run/jobs.h"
-#include "dtss/tasks/filter.h"
 #include "dtss/tasks/view.h"
 #include "dtss/workflow/group.h"
 #include "dtss/workflow/workflow.h"
@@ -53,8 +52,8 @@ int schedule_check_options(const struct cli *cli, int has_workflow, int has_comm
 /* Returns why the task cannot be part of every run, or NULL. */
 static const char *find_obstacle(const json_t *task, const char *schedule)
 {
-	if (json_object_get(task, "not_before"))
-		return "a start time (at, in or not_before) cannot be used in a scheduled workflow, "
+	if (json_object_get(task, "not_before") && task_text(task, "not_before")[0] != '+') /* not a delay */
+		return "a fixed start time cannot be used in a scheduled workflow, "
 		       "because it would be the same for every run";
 	if (json_object_get(task, "after_group") && strcmp(task_text(task, "after_group"), schedule) != 0)
 		return "after_group cannot be used in a scheduled workflow, because it would be the same for every run";
@@ -112,26 +111,33 @@ int schedule_take_workflow(struct cli *cli, json_t *definition)
 
 /* ---- the schedule's name as an operand ---- */
 
-void schedule_select_last_run(struct cli *cli)
+/* These commands do not use cli->schedule, so it can own the new operand. */
+static void replace_by_last_run(struct cli *cli, char **operand)
 {
-	static char group[DTSS_LABEL_VALUE_LEN_MAX + 1];
+	char *path = schedule_path(*operand, "");
 	struct call call = { .quiet = 1 };
-	char *path;
 
-	if (!command_is_among(cli->command, "wait show logs why graph") || cli->operand_count != 1 ||
-	    cli->filter_count > 0 || cli->operands[0][strspn(cli->operands[0], "0123456789[]")] == '\0')
-		return;
-	if (cli->command->run == command_graph && graph_is_file(cli->operands[0]))
-		return;
-	path = schedule_path(cli->operands[0], "");
-	if (path && call_ask(cli, &call, "GET", path, NULL) == 0 && task_text(call.json, "last_group")[0]) {
-		snprintf(group, sizeof group, "%s", task_text(call.json, "last_group"));
-		cli->operands[0] = group;
-		if (cli->command->run != command_graph && !filter_set(cli, "group", group))
-			cli->operand_count = 0;
+	if (path && call_ask(cli, &call, "GET", path, NULL) == 0) {
+		const char *group = task_text(call.json, "last_group");
+
+		if (group[0] && (json_object_get(cli->schedule, group) ||
+				 json_object_set_new(cli->schedule, group, json_string(group)) == 0))
+			*operand = (char *)task_text(cli->schedule, group);
 	}
 	free(path);
 	call_fini(&call);
+}
+
+void schedule_select_last_run(struct cli *cli)
+{
+	if (!command_is_among(cli->command, "wait show logs why graph"))
+		return;
+	for (int i = 0; i < cli->operand_count; i++) {
+		const char *text = cli->operands[i];
+
+		if (text[strspn(text, "0123456789[]")] && !(cli->command->run == command_graph && graph_is_file(text)))
+			replace_by_last_run(cli, &cli->operands[i]);
+	}
 }
 
 /* ---- output ---- */

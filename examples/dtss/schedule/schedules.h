@@ -32,7 +32,7 @@ void schedule_told(const struct cli *cli, const json_t *schedule);
 int schedule_check_options(const struct cli *cli, int has_workflow, int has_command);
 /* Sets the definition's tasks from --file, and its name if it has none. 0, or -1 after an error message. */
 int schedule_take_workflow(struct cli *cli, json_t *definition);
-/* If the only operand names a workflow schedule, replaces it by a filter for the group of the most recent run. */
+/* Replaces each operand that names a workflow schedule by the group of its most recent run. */
 void schedule_select_last_run(struct cli *cli);
 /* Prints a line with the group of the most recent run, or with the ID of its task. */
 void schedule_print_run(const json_t *schedule);

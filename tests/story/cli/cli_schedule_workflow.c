@@ -45,6 +45,7 @@ START_TEST(a_run_is_a_group_with_its_outcome_in_the_list)
 	       "cut -d' ' -f1,2 log; cut -d' ' -f3 log | uniq | grep -c Z; dtss schedule ls | cut -f1,5-",
 	       "nightly\nnightly@1\n1\na prod\nb prod\nfinally prod\n1\nnightly\t1\t0\tworkflow of 3 tasks\tfailed\n");
 	prints("dtss graph nightly | head -n 1 | cut -d: -f1", "nightly@1\n");
+	prints("dtss wait 1 nightly nightly; echo $?", "1\n");
 	prints("touch fine; dtss retry --group nightly@1 >/dev/null; dtss wait nightly; echo $?; dtss schedule ls | cut -f8",
 	       "0\nsucceeded\n");
 }
@@ -127,7 +128,8 @@ START_TEST(what_cannot_apply_to_a_workflow_is_rejected)
 	refuses("dtss schedule edit w --retries 2", 2, "do not apply to a workflow");
 	refuses("dtss schedule edit w --timeout ''", 2, "do not apply to a workflow");
 	refuses("dtss schedule edit w --set a=b", 2, "--set requires --file");
-	refuses("echo 'tasks: {a: {run: x, in: 1h}}' | dtss schedule edit w -f -", 1, "stdin:1: a: a start time");
+	refuses("echo 'tasks: {a: {run: x, at: \"2200-01-01T00:00:00Z\"}}' | dtss schedule edit w -f -", 1,
+		"stdin:1: a: a fixed start time");
 	refuses("echo 'tasks: {a: {run: x, after_group: g}}' | dtss schedule edit w -f -", 1, "a: after_group");
 	refuses("echo 'tasks: {a: x, b: {run: x, labels: {slot: y}}}' | dtss schedule edit w -f -", 1,
 		"tasks[1].labels");
