@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#define EXAMPLES_MAX 3
+#define EXAMPLES_MAX 2
 
 static const struct {
 	const char *command; /* "" for dtss itself */
@@ -81,7 +81,6 @@ static const struct {
 	{ "schedule add",
 	  { { "Run a backup at 02:30 on weekdays",
 	      "dtss schedule add backup --cron '30 2 * * Mon-Fri' -- ./backup.sh --all" },
-	    { "Run a workflow every night", "dtss schedule add nightly --cron '30 2 * * *' -f report.yaml" },
 	    { "Run a command once for each CSV file that appears in a directory",
 	      "dtss schedule add ingest --on-file '/srv/in/*.csv' -- ./import.sh {}" } } },
 	{ "schedule edit",
