@@ -155,6 +155,17 @@ START_TEST(a_full_queue_holds_up_only_its_own_rows)
 }
 END_TEST
 
+START_TEST(rows_that_are_held_up_at_startup_are_logged)
+{
+	register_app(_i);
+	kill_server();
+	insert("aA");
+	run_in("app.db", "INSERT INTO dtss_outbox(task) VALUES ('[]')");
+	restart_server();
+	shared_says(UNTIL("grep -q 'row 3 .* rejected' $DTSS_PATH.log") "grep -c 'are waiting' $DTSS_PATH.log", "1\n");
+}
+END_TEST
+
 /* The trigger stops the scheduler between storing b and recording its outcome, while the older row A is waiting. */
 START_TEST(a_row_that_overtook_a_full_queue_is_submitted_once_after_a_crash)
 {
@@ -248,6 +259,7 @@ Suite *suite_story_outbox_use(void)
 	tcase_set_timeout(tcase, 40);
 	tcase_add_loop_test(tcase, a_stopped_application_can_copy_and_restore_its_database, 0, KINDS);
 	tcase_add_loop_test(tcase, a_full_queue_holds_up_only_its_own_rows, 0, KINDS);
+	tcase_add_loop_test(tcase, rows_that_are_held_up_at_startup_are_logged, 0, KINDS);
 	tcase_add_loop_test(tcase, a_row_that_overtook_a_full_queue_is_submitted_once_after_a_crash, 0, KINDS);
 	tcase_add_test(tcase, a_read_only_outbox_is_not_changed_and_its_application_prunes_it);
 	tcase_add_test(tcase, an_old_backup_is_not_submitted_again_after_its_entries_are_deleted);
