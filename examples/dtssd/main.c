@@ -158,8 +158,11 @@ static int open_links(struct dtssd *d)
 		return -1;
 	if (d->file[0] == '\0')
 		return 0;
-	if (links_listen(d->server.links, d->file, &p) == 0)
+	if (links_listen(d->server.links, d->file, &p) == 0) {
+		if (d->settings.file) /* The waiting rows of outboxes may cause warnings. */
+			shared_open_log(&d->shared);
 		return outboxes_open(&d->server.outboxes, d->server.node, d->file);
+	}
 	log_line(d->settings.file ? LOG_ERROR : LOG_WARNING, "cannot share the store with programs: %s", p.sentence);
 	return d->settings.file ? -1 : 0;
 }

@@ -81,6 +81,10 @@ void proc_start(struct sim *s, uint32_t worker, const struct dtss_agent_start *s
 	sim_say(s, SIM_PLACE_WORKERS + worker, "starts task %llu, fence %llu", (unsigned long long)start->task.v,
 		(unsigned long long)start->fence);
 	if (sim_fault(s, DTSS_SIM_FAULT_START_FAILS)) {
+		if (start->fence % 2 == 0) { /* Half of these workers lack the task's handler, and decline it. */
+			failed.cause = DTSS_CAUSE_RELEASED;
+			failed.err = JUDGE_DECLINED;
+		}
 		DTSS_ASSERT(dtss_agent_ended(w->agent, now, start->fence, &failed) == 0);
 		return;
 	}

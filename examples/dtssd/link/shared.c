@@ -57,15 +57,19 @@ void shared_fail(const struct shared *s, int error)
 	_exit(EXIT_FAILURE);
 }
 
-void shared_ready(struct shared *s)
+void shared_open_log(const struct shared *s)
 {
-	char log[PATH_LEN_MAX + 8];
+	static char log[PATH_LEN_MAX + 8];
 
 	snprintf(log, sizeof log, "%s.log", s->path);
 	if (log_to(log) != 0 || chdir("/") != 0 || !freopen("/dev/null", "w", stdout)) {
 		log_line(LOG_ERROR, "%s: %s", log, strerror(errno));
 		shared_fail(s, DTSS_E_IO);
 	}
+}
+
+void shared_ready(struct shared *s)
+{
 	tell(s, 0);
 	close(s->told);
 }

@@ -23,7 +23,9 @@ struct shared {
 int shared_begin(struct shared *s);
 /* 0 and the store, which is ours. Ends the process when somebody else serves the file, or it cannot be opened. */
 void shared_take(struct shared *s, const char *file, struct dtss_store **ret_store);
-/* From now on it is served, and what is to say goes to FILE.log. */
+/* Sends the log to FILE.log instead of the starter's stderr, and leaves the starter's directory. */
+void shared_open_log(const struct shared *s);
+/* From now on it is served. */
 void shared_ready(struct shared *s);
 /* It cannot be: DTSS_E_*, whose reason was logged. Never returns. */
 void shared_fail(const struct shared *s, int error) __attribute__((noreturn));

@@ -18,6 +18,7 @@
  * Nothing of the engine is asked but what it answers to a client, and whether it has anything left to do: at rest, with
  * all that it knows durable, all that was due must have happened.
  */
+#define JUDGE_DECLINED 65537  /* the err of an attempt that its worker released for lack of a handler */
 #define JUDGE_TASKS_MAX 1024  /* ids; a run makes fewer */
 #define JUDGE_FENCES_MAX 1024 /* the newest attempts; a power of two */
 #define JUDGE_KEYS_MAX 384
@@ -84,6 +85,7 @@ struct judge_task {
 	uint8_t after_lead; /* it backs off, and a leader began meanwhile */
 	int32_t priority;
 	uint32_t attempts, failed, lost, free;
+	uint32_t declined;           /* the number of the last attempt that a worker declined, or 0 */
 	uint32_t live;               /* enum dtss_attempt_state of the last attempt; 0: none is live */
 	uint64_t fence;              /* of the last attempt */
 	uint32_t worker;             /* index + 1 */

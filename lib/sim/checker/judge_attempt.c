@@ -219,6 +219,11 @@ static uint32_t attempt_decide(struct sim *s, struct judge_task *t, const struct
 		return attempt_failed(s, t, o);
 	t->free++;
 	attempt_wait(t, 0);
+	if (o->cause == DTSS_CAUSE_RELEASED && o->err == JUDGE_DECLINED) { /* 50 to 100 ms for each attempt so far */
+		t->declined = t->attempts;
+		t->wait_low_ns = (uint64_t)t->attempts * 50 * JUDGE_MS;
+		t->wait_high_ns = 2 * t->wait_low_ns;
+	}
 	return DTSS_TASK_DELAYED;
 }
 

@@ -76,6 +76,14 @@ static void grant_placement(struct sim *s, const struct judge_task *t, const str
 		if (v == w || !judge_fits(v, n) || !grant_open(s, v))
 			continue;
 		fit++;
+		if (t->declined &&
+		    t->declined == t->attempts) { /* Avoiding a worker takes precedence over the policy. */
+			if (w == &s->judge.workers[t->worker - 1])
+				sim_violate(s, "S21",
+					    "a task returned to the worker that declined it, although another had room",
+					    s->judge.last_fence, v->now.number);
+			continue;
+		}
 		if (!grant_prefers(s, w, v) && !grant_prefers(s, v, w))
 			SOMETIMES(s, SIM_PROBE_PLACED_TIE);
 		if (grant_prefers(s, v, w))
