@@ -1,16 +1,17 @@
 # SPDX-License-Identifier: MIT
-"""Writes the declarations of _native.py from the headers: declare.py lib/runtime/hub.h include/dtss >_declared.py"""
+"""Writes the declarations of _native.py from the headers: declare.py include/dtss HEADER... >_declared.py"""
 import re
 import sys
 from pathlib import Path
 
 STRUCTS = """dtss_pair dtss_resource dtss_after dtss_retry_rule dtss_retry dtss_task_spec dtss_schedule
-    hub_config hub_work hub_task hub_text""".split()
+    dtss_outcome dtss_step hub_config hub_work hub_task hub_text""".split()
 NUMBERS = {"int": "c_int", "size_t": "c_size_t", "dtss_task_id": "c_uint64", "char": "c_char"}
 MAPS = {"ERRORS": "DTSS_ERROR_MAP", "STATES": "DTSS_TASK_STATE_MAP", "CAUSES": "DTSS_CAUSE_MAP"}
 LIMITS = """DTSS_TAG_LEN_MAX DTSS_DETAIL_LEN_MAX DTSS_RESULT_LEN_MAX DTSS_STEP_VALUE_LEN_MAX DTSS_NAME_LEN_MAX
     DTSS_SUBMIT_MANY_MAX DTSS_WORKER_TAGS_MAX DTSS_LOG_CHUNK_MAX DTSS_LINK_PATIENCE_MS
-    HUB_MESSAGE_MAX HUB_STOPPED""".split()
+    DTSS_DURATION_MS_MAX DTSS_MISSED_RUNS_MAX
+    DTSS_LIST_MAX DTSS_LOST_MAX_DEFAULT DTSS_STEPS_BYTES_MAX HUB_MESSAGE_MAX OUTCOME_PERMANENT""".split()
 
 
 def ctype(text: str) -> str:
@@ -48,8 +49,8 @@ def function(result: str, name: str, arguments: str) -> str:
     return f"    lib.{name}.argtypes, lib.{name}.restype = [{types}], {'None' if result == 'void' else ctype(result)}"
 
 
-def main(hub: Path, include: Path) -> None:
-    commented = "".join(p.read_text() for p in sorted(include.glob("*.h"))) + hub.read_text()
+def main(include: Path, *headers: Path) -> None:
+    commented = "".join(p.read_text() for p in [*sorted(include.glob("*.h")), *headers])
     source = re.sub(r"/\*.*?\*/", "", commented, flags=re.S)
     print("# Made by declare.py from the headers.\n# mypy: ignore-errors\nfrom ctypes import *\n")
     for name in LIMITS:
@@ -65,4 +66,4 @@ def main(hub: Path, include: Path) -> None:
         print(function(*found))
 
 
-main(Path(sys.argv[1]), Path(sys.argv[2]))
+main(*map(Path, sys.argv[1:]))

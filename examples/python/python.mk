@@ -12,10 +12,11 @@ python-needs:
 	$(call require,the Python package,$(missing_dtssd))
 $(PACKAGE)/dtss/%: examples/python/dtss/%
 	@mkdir -p $(@D) && cp $< $@
-$(PACKAGE)/dtss/_declared.py: examples/python/declare.py lib/runtime/hub.h $(wildcard include/dtss/*.h)
+python_headers := lib/runtime/hub.h lib/base/permanent.h
+$(PACKAGE)/dtss/_declared.py: examples/python/declare.py $(python_headers) $(wildcard include/dtss/*.h)
 	@mkdir -p $(@D)
 	$(call say,MAKE $@)
-	$(quiet)python3 $< lib/runtime/hub.h include/dtss >$@
+	$(quiet)python3 $< include/dtss $(python_headers) >$@
 
 # libhub.so exports the functions of lib/runtime, which Python calls through ctypes, and hides the rest of libdtss.
 runtime_objects := $(call objects,$(call under,lib/runtime,*.c))

@@ -25,6 +25,8 @@ void hub_answered(struct hub *h, const struct dtss_answer *answer)
 
 	if (answer->result == 0 && ask->keep != NULL)
 		ask->keep(ask, answer);
+	if (answer->result == DTSS_E_CONFLICT && ask->request.type == DTSS_REQUEST_SUBMIT)
+		*(uint64_t *)ask->out = answer->u.submit.conflict.v;
 	if (answer->result < 0 && ask->message != NULL && problem->field != NULL && problem->field[0] != '\0')
 		snprintf(ask->message, HUB_MESSAGE_MAX, "%s: expected %s", problem->field, problem->expected);
 	ask_done(h, ask, answer->result);
@@ -51,7 +53,7 @@ int hub_begin(struct hub *h, struct hub_ask *ask)
 	return 0;
 }
 
-static int hub_ask(struct hub *h, struct hub_ask *ask, uint32_t type)
+int hub_ask(struct hub *h, struct hub_ask *ask, uint32_t type)
 {
 	pthread_cond_t came = PTHREAD_COND_INITIALIZER;
 	int rc;
@@ -103,27 +105,38 @@ int hub_check(const struct dtss_task_spec *spec, char *message)
 	return rc;
 }
 
-static void hub_copy_task(struct hub_ask *ask, const struct dtss_answer *answer)
+struct viewed {
+	struct hub *hub;
+	struct hub_task *task;
+};
+
+static void keep_task(struct hub_ask *ask, const struct dtss_answer *answer)
 {
 	const struct dtss_task_view *view = answer->u.task;
-	struct hub_task *task = ask->out;
+	const struct viewed *viewed = ask->out;
+	struct dtss_task_links links = { .size = sizeof links };
+	struct hub_task *task = viewed->task;
 
 	memset(task, 0, sizeof *task);
 	task->state = view->state;
 	task->cause = view->cause;
 	task->attempts = (uint32_t)view->attempt_count;
-	snprintf(task->name, sizeof task->name, "%s", view->spec->name != NULL ? view->spec->name : "");
-	if (view->attempt_count > 0) {
-		const struct dtss_outcome *outcome = &view->attempts[view->attempt_count - 1].outcome;
+	task->created_ns = view->created_ns;
+	task->not_before_ns = view->spec->not_before_ns;
+	for (size_t i = 0; i < view->attempt_count; i++) {
+		const struct dtss_outcome *outcome = &view->attempts[i].outcome;
 
-		task->exit_code = outcome->exit_code;
+		task->lost += outcome->cause == DTSS_CAUSE_LOST;
 		snprintf(task->detail, sizeof task->detail, "%s", outcome->detail != NULL ? outcome->detail : "");
 	}
+	if (dtss_node_answer_links(viewed->hub->node, 0, &links) == 0)
+		task->retried_by = links.retried_by.v;
 }
 
 int hub_task(struct hub *h, uint64_t task, struct hub_task *ret_task)
 {
-	struct hub_ask ask = { .keep = hub_copy_task, .out = ret_task };
+	struct viewed viewed = { h, ret_task };
+	struct hub_ask ask = { .keep = keep_task, .out = &viewed };
 
 	ask.request.u.task.v = task;
 	return hub_ask(h, &ask, DTSS_REQUEST_GET);
@@ -190,63 +203,4 @@ int hub_group(struct hub *h, const char *name, uint64_t *ret_tasks)
 
 	ask.request.u.group.name = name;
 	return hub_ask(h, &ask, DTSS_REQUEST_GROUP);
-}
-
-/* ---- what is left ---- */
-
-struct left {
-	const struct hub *hub;
-	uint64_t next;
-	int found;
-};
-
-static int left_has(const struct hub *h, const char *tag)
-{
-	size_t i;
-
-	for (i = 0; i < h->tag_count; i++)
-		if (strcmp(h->tags[i], tag) == 0)
-			return 1;
-	return strcmp(tag, DTSS_TAG_RELEASE_2) == 0;
-}
-
-static int left_is_ours(const struct hub *h, const struct dtss_task_view *view)
-{
-	size_t i;
-
-	if ((view->state == DTSS_TASK_DELAYED && view->attempt_count == 0) || view->spec->argc > 0)
-		return 0;
-	if (view->spec->tag_count == 0 && left_has(h, DTSS_TAG_TAKES_TAGGED))
-		return 0;
-	for (i = 0; i < view->spec->tag_count; i++)
-		if (!left_has(h, view->spec->tags[i]))
-			return 0;
-	return 1;
-}
-
-static void keep_left(struct hub_ask *ask, const struct dtss_answer *answer)
-{
-	struct left *left = ask->out;
-	size_t i;
-
-	for (i = 0; i < answer->u.list.count && !left->found; i++)
-		left->found = left_is_ours(left->hub, answer->u.list.tasks[i]);
-	left->next = answer->u.list.next;
-}
-
-int hub_left(struct hub *h)
-{
-	struct left left = { h, 0, 0 };
-	int rc;
-
-	do {
-		struct hub_ask ask = { .keep = keep_left, .out = &left };
-
-		ask.request.u.list.states = 1u << DTSS_TASK_DELAYED | 1u << DTSS_TASK_READY | 1u << DTSS_TASK_LEASED |
-					    1u << DTSS_TASK_RUNNING;
-		ask.request.u.list.limit = left.next == 0 ? 1 : DTSS_LIST_MAX; /* The first one mostly decides. */
-		ask.request.u.list.after = left.next;
-		rc = hub_ask(h, &ask, DTSS_REQUEST_LIST);
-	} while (rc == 0 && !left.found && left.next != 0);
-	return rc < 0 ? rc : left.found;
 }

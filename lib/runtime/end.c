@@ -43,13 +43,18 @@ static int end_go_on(struct hub *h, struct hub_end *end, struct dtss_time now)
 			return 0;
 		}
 		/* Whoever waits for the result must not take it for none. */
-		if (rc < 0 && rc != DTSS_E_FENCED && end->outcome.exit_code == 0) {
+		if (rc < 0 && rc != DTSS_E_FENCED && end->append.request.u.log_append.chunk.stream == DTSS_LOG_RESULT) {
 			end->outcome.exit_code = 1;
 			snprintf(end->detail, sizeof end->detail, "its result cannot be stored: %s", dtss_strerror(rc));
 			end->outcome.detail = end->detail;
 		}
 	}
 	end->state = HUB_END_REPORTED;
+	if (end->retires) {
+		end->retires = 0;
+		h->retiring--;
+		(void)hub_resize(h, now); /* A smaller count cannot be rejected. */
+	}
 	rc = dtss_node_end(h->node, now, end->fence, &end->outcome);
 	hub_turn_events(h);
 	if (rc != DTSS_E_AGAIN && end_may_come(rc))
@@ -72,7 +77,7 @@ uint64_t hub_turn_ends(struct hub *h, struct dtss_time now)
 		*link = end->next;
 		h->end_count--;
 		free(end);
-		again_ns = 0; /* A process that has to end may be waiting for this. */
+		again_ns = 0; /* The freed slot may bring another attempt. */
 	}
 	h->ends_last = link;
 	if (h->ends == NULL)
@@ -106,7 +111,7 @@ static int end_add(struct hub *h, struct hub_end *end)
 {
 	if (end == NULL)
 		return DTSS_E_NOMEM;
-	hub_held_remove(h, end->fence);
+	end->retires = end->fence == h->retiring_fence;
 	*h->ends_last = end;
 	h->ends_last = &end->next;
 	h->end_count++;
@@ -122,25 +127,15 @@ int hub_end_as(struct hub *h, uint64_t fence, uint32_t cause)
 	return end_add(h, end);
 }
 
-static int end_exit(struct hub *h, struct hub_end *end, const char *detail)
+static int end_report(struct hub *h, struct hub_end *end)
 {
-	if (end != NULL && detail != NULL) {
-		snprintf(end->detail, sizeof end->detail, "%s", detail);
-		end->outcome.exit_code = 1;
-		end->outcome.detail = end->detail;
-		end->append.request.u.log_append.chunk.stream = DTSS_LOG_STDERR;
-	}
-	return end_add(h, end);
-}
+	int rc;
 
-int hub_finish(struct hub *h, uint64_t task, uint64_t fence, const char *text, size_t len, const char *detail)
-{
-	int rc = 0;
-
-	if (hub_enter(h) < 0)
+	if (hub_enter(h) < 0) {
+		free(end);
 		return DTSS_E_CLOSED;
-	if (h->die_ns == 0) /* Otherwise it was reported as stopped. */
-		rc = end_exit(h, end_new(task, fence, text, len), detail);
+	}
+	rc = end_add(h, end);
 	if (h->prefetch > 0 && h->takes > 0)
 		hub_turn_by(h, dtss_now().mono_ns + HUB_GATHER_NS);
 	else
@@ -149,17 +144,25 @@ int hub_finish(struct hub *h, uint64_t task, uint64_t fence, const char *text, s
 	return rc;
 }
 
-int hub_give_back(struct hub *h, uint64_t fence)
+int hub_finish(struct hub *h, uint64_t task, uint64_t fence, const char *text, size_t len)
 {
-	int rc = 0;
+	return end_report(h, end_new(task, fence, text, len));
+}
 
-	if (hub_enter(h) < 0)
-		return DTSS_E_CLOSED;
-	if (h->die_ns == 0)
-		rc = hub_end_as(h, fence, DTSS_CAUSE_RELEASED);
-	hub_turn(h);
-	pthread_mutex_unlock(&h->lock);
-	return rc;
+int hub_fail(struct hub *h, uint64_t task, uint64_t fence, const struct dtss_outcome *outcome, const char *text,
+	     size_t len)
+{
+	struct hub_end *end = end_new(task, fence, text, len);
+
+	if (end == NULL)
+		return DTSS_E_NOMEM;
+	end->outcome = *outcome;
+	if (outcome->detail != NULL) {
+		snprintf(end->detail, sizeof end->detail, "%s", outcome->detail);
+		end->outcome.detail = end->detail;
+	}
+	end->append.request.u.log_append.chunk.stream = DTSS_LOG_STDERR;
+	return end_report(h, end);
 }
 
 int hub_flush(struct hub *h, int timeout_ms)

@@ -52,7 +52,6 @@ void hub_turn(struct hub *h)
 		(void)dtss_node_step(h->node, now); /* what goes wrong is told to those who ask */
 		hub_turn_events(h);
 		hub_turn_takes(h, now);
-		hub_turn_stop(h, now);
 		while (dtss_node_answer(h->node, &answer) == 1)
 			hub_answered(h, &answer);
 		again_ns = hub_turn_ends(h, now);
@@ -154,8 +153,6 @@ struct timespec hub_until(int ms)
 
 void hub_destroy(struct hub *h)
 {
-	size_t i;
-
 	dtss_node_close(h->node);
 	for (struct hub_end *end = h->ends, *next; end != NULL; end = next) {
 		next = end->next;
@@ -168,25 +165,13 @@ void hub_destroy(struct hub *h)
 	hub_waiters_drop(h);
 	hub_unpipe(h->wake);
 	hub_unpipe(h->tell);
-	for (i = 0; i < h->tag_count; i++)
-		free((void *)h->tags[i]);
-	free(h->tags);
+	free((void *)h->tags);
+	free(h->zone);
 	pthread_cond_destroy(&h->came);
 	pthread_cond_destroy(&h->stored);
 	pthread_condattr_destroy(&h->clock);
 	pthread_mutex_destroy(&h->lock);
 	free(h);
-}
-
-static int hub_copy_tags(struct hub *h, const struct hub_config *cfg)
-{
-	h->tags = calloc(cfg->tag_count + 1, sizeof *h->tags);
-	for (; h->tags != NULL && h->tag_count < cfg->tag_count; h->tag_count++) {
-		h->tags[h->tag_count] = strdup(cfg->tags[h->tag_count]);
-		if (h->tags[h->tag_count] == NULL)
-			return DTSS_E_NOMEM;
-	}
-	return h->tags != NULL ? 0 : DTSS_E_NOMEM;
 }
 
 static int hub_open_node(struct hub *h, const struct hub_config *cfg, char *message)
@@ -197,8 +182,8 @@ static int hub_open_node(struct hub *h, const struct hub_config *cfg, char *mess
 	node.path = cfg->path;
 	node.token = cfg->token;
 	node.worker = cfg->worker;
-	node.tags = cfg->tags;
-	node.tag_count = cfg->tag_count;
+	node.zone = hub_zone;
+	node.zone_ctx = h;
 	node.message = message;
 	node.message_cap = message != NULL ? HUB_MESSAGE_MAX : 0;
 	rc = dtss_node_open(&h->node, &node, dtss_now());
@@ -236,10 +221,7 @@ int hub_open(struct hub **ret_hub, const struct hub_config *cfg, char *message)
 
 	if (h == NULL)
 		return DTSS_E_NOMEM;
-	h->dies = cfg->dies != 0;
-	rc = hub_copy_tags(h, cfg);
-	if (rc == 0)
-		rc = hub_pipe(h->wake);
+	rc = hub_pipe(h->wake);
 	if (rc == 0)
 		rc = hub_open_node(h, cfg, message);
 	if (rc == 0)

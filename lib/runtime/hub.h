@@ -16,36 +16,36 @@
 struct hub;
 
 #define HUB_MESSAGE_MAX 512
-#define HUB_STOPPED 75 /* the exit code of a process that was ended to stop its task */
 
 struct hub_config {
 	const char *path; /* as in struct dtss_node_config, all of these; NULL: in memory */
 	const char *token;
 	const char *worker;
-	const char *const *tags;
-	size_t tag_count;
-	uint32_t dies; /* 1: a task that has to be stopped is reported as that, and the process ends */
 };
 
-/* An attempt to work on. */
+/* An attempt to work on. hub_list() and hub_steps() return lists of these. Free each with hub_free(). */
 struct hub_work {
 	uint64_t task;
 	uint64_t fence;
 	uint32_t attempt;
-	uint32_t reserved;
+	uint32_t state; /* set by hub_list() */
+	uint64_t timeout_ms;
 	size_t len;
 	const void *payload;
 	const char *name;
-	struct hub_work *next; /* the hub's */
+	const char *tag; /* the tag that the task requires, or "" */
+	struct hub_work *next;
 };
 
 struct hub_task {
 	uint32_t state; /* enum dtss_task_state */
 	uint32_t cause; /* enum dtss_cause */
 	uint32_t attempts;
-	int32_t exit_code; /* of the last of them, as its detail */
-	char name[256];
-	char detail[256];
+	uint32_t lost;       /* the number of attempts that ended with DTSS_CAUSE_LOST */
+	uint64_t retried_by; /* the task that replaced this one, or 0 */
+	int64_t created_ns;
+	int64_t not_before_ns;
+	char detail[256]; /* of the last attempt */
 };
 
 struct hub_text {
@@ -65,6 +65,7 @@ void hub_forked(struct hub *hub);
 
 /* ---- asking: ask.c ---- */
 
+/* After DTSS_E_CONFLICT, ret_ids[0] is the task that has the idempotency key. */
 int hub_submit(struct hub *hub, const struct dtss_task_spec *specs, size_t count, uint64_t *ret_ids, char *message);
 int hub_check(const struct dtss_task_spec *spec, char *message); /* as dtss_spec_check() */
 int hub_task(struct hub *hub, uint64_t task, struct hub_task *ret_task);
@@ -76,8 +77,29 @@ int hub_cancel(struct hub *hub, uint64_t task, char *message);
 int hub_schedule(struct hub *hub, const struct dtss_schedule *schedule, char *message);
 /* How many tasks of the group are in each state; [0]: all. ret_tasks has room for DTSS_TASK_STATES. */
 int hub_group(struct hub *hub, const char *name, uint64_t *ret_tasks);
-/* 1: there are tasks that this worker could run, or that run somewhere; 0: none. One that is to begin later is none. */
-int hub_left(struct hub *hub);
+
+/* ---- finding work: list.c ---- */
+
+/* Returns the task as hub_list() would, if it is ready. If it is blocked, returns entries with only its dependencies' IDs. */
+int hub_needs(struct hub *hub, uint64_t task, struct hub_work **ret_list);
+/*
+ * Reads up to limit tasks in these states, starting after *cursor, and sets *cursor to the next page or to 0. Returns the
+ * first task for each name and tag. Leaves out tasks that no Python worker could run, and those that have a start delay.
+ */
+int hub_list(struct hub *hub, uint32_t states, uint32_t limit, uint64_t *cursor, struct hub_work **ret_list);
+
+/* ---- steps and output: steps.c ---- */
+
+/* Returns the names and values of the task's completed steps, in the order in which they were recorded. */
+int hub_steps(struct hub *hub, uint64_t task, struct hub_work **ret_list);
+/*
+ * Appends steps to the attempt's record at *offset, and advances *offset once they are durable. The first call of an
+ * attempt must include the steps that hub_steps() returned. Unlike dtss_node_record(), this does not hold the lock.
+ */
+int hub_record(struct hub *hub, uint64_t task, uint64_t fence, const struct dtss_step *steps, size_t count,
+	       uint64_t *offset);
+/* Stores the stderr of an attempt that is about to succeed. */
+int hub_log(struct hub *hub, uint64_t task, uint64_t fence, const char *text, size_t len);
 
 /* ---- for event loops: wait.c ---- */
 
@@ -91,15 +113,22 @@ int hub_watched(struct hub *hub, uint64_t *ret_tasks, int max); /* those that ha
 /* 1 and an attempt, which is given back to hub_free(); 0: there was none in that time, or it has no slots. */
 int hub_take(struct hub *hub, int timeout_ms, struct hub_work **ret_work);
 void hub_free(struct hub_work *work);
-/* Its end is stored in the background. Without a detail it has succeeded, and text is its result or NULL. With one it has
- * failed, and text goes to its stderr. */
-int hub_finish(struct hub *hub, uint64_t task, uint64_t fence, const char *text, size_t len, const char *detail);
-int hub_give_back(struct hub *hub, uint64_t fence); /* it is for another worker, and has not failed */
-int hub_stopping(struct hub *hub, uint64_t fence);  /* as dtss_node_stopping() */
-/* It works on so many attempts at a time, and keeps prefetch more at hand. With no slots, those are given back. */
-int hub_slots(struct hub *hub, uint32_t slots, uint32_t prefetch);
-/* As dtss_node_recall() and dtss_node_record(). */
-int hub_recall(struct hub *hub, uint64_t fence, const char *name, struct hub_text *ret_text);
-int hub_record(struct hub *hub, uint64_t fence, const char *name, const char *value, size_t len);
+/* Both functions store the outcome in the background. text is the result, or NULL. */
+int hub_finish(struct hub *hub, uint64_t task, uint64_t fence, const char *text, size_t len);
+/* text, which may be NULL, becomes the attempt's stderr. */
+int hub_fail(struct hub *hub, uint64_t task, uint64_t fence, const struct dtss_outcome *outcome, const char *text,
+	     size_t len);
+int hub_grace_ms(struct hub *hub);                 /* how long an attempt may take to stop */
+int hub_stopping(struct hub *hub, uint64_t fence); /* as dtss_node_stopping() */
+/*
+ * Sets the number of slots, the number of extra attempts to prefetch and, unless tags is NULL, the worker's tags. With no
+ * slots, prefetched attempts are released.
+ *
+ * retiring is 0, or the fencing token of the attempt that the caller reports next. That attempt keeps an extra slot until
+ * its outcome is sent. Giving up its slot earlier would reject an assignment that is on its way, and giving it up later
+ * would let the scheduler fill it.
+ */
+int hub_slots(struct hub *hub, uint32_t slots, uint32_t prefetch, const char *const *tags, size_t tag_count,
+	      uint64_t retiring);
 
 #endif

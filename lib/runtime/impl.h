@@ -10,9 +10,21 @@
 #else
 #define HUB_CLOCK CLOCK_MONOTONIC
 #endif
-#define HUB_HELD_MAX 1000     /* tasks of a process that wait for each other */
 #define HUB_WAITERS 256       /* lists of those who wait for a task, by its number */
 #define HUB_GATHER_NS 2000000 /* While prefetched work is at hand, ends wait so long to travel together. */
+
+/* A list that a keep function builds. */
+struct hub_found {
+	struct hub_work *first;
+	struct hub_work **last;
+	uint64_t cursor;
+	int error;
+};
+
+/* list.c: appends an entry and returns it, or sets found->error and returns NULL. */
+struct hub_work *hub_found_add(struct hub_found *found, const struct dtss_task_spec *spec);
+/* list.c: hands the list to the caller, or frees it if rc or found->error reports a failure. */
+int hub_found_give(struct hub_found *found, int rc, struct hub_work **ret_list);
 
 /* A request whose answer is awaited. keep copies what the caller wants of it, with the lock. */
 struct hub_ask {
@@ -33,6 +45,7 @@ struct hub_end {
 	struct hub_end *next;
 	uint32_t state;
 	uint32_t has_result;
+	uint32_t retires;  /* 1: it is counted in hub.retiring */
 	uint64_t again_ns; /* not before */
 	uint64_t fence;
 	struct dtss_outcome outcome;
@@ -54,6 +67,8 @@ struct hub {
 	int closing;
 	int works; /* It has had slots, so it is a worker. */
 	uint32_t slots;
+	uint32_t retiring;       /* extra slots: see hub_slots() */
+	uint64_t retiring_fence; /* the attempt that was given one last */
 	int prefetch;
 	int taking; /* who waits for an attempt */
 	int takes;  /* attempts that wait for them */
@@ -64,18 +79,13 @@ struct hub {
 	struct hub_end *ends;
 	struct hub_end **ends_last;
 	int end_count;
-	int dies;
-	uint64_t held
-		[HUB_HELD_MAX]; /* dies: the fences of what it works on: more than one when a task waits for others */
-	int held_count;
-	uint64_t die_ns; /* by then at the latest; 0: it does not */
 	struct hub_waiter *waiters[HUB_WAITERS];
 	struct hub_waiter *told; /* of hub_watch(), ended */
 	int waiting;
 	int tell[2];
 	pthread_condattr_t clock;
-	const char **tags;
-	size_t tag_count;
+	const char **tags; /* one block, which the node borrows */
+	void *zone;        /* the time zone file that the node asked for last */
 };
 
 /* Takes the lock, or returns DTSS_E_CLOSED without it. */
@@ -86,9 +96,8 @@ void hub_turn_by(struct hub *hub, uint64_t due_ns);
 void hub_turn(struct hub *hub);
 uint64_t hub_turn_ends(struct hub *hub, struct dtss_time now);   /* end.c: when they need another turn */
 int hub_end_as(struct hub *hub, uint64_t fence, uint32_t cause); /* end.c: with the lock */
-void hub_held_remove(struct hub *hub, uint64_t fence);           /* work.c */
+int hub_resize(struct hub *hub, struct dtss_time now);           /* work.c: passes the slot count to the node */
 void hub_turn_takes(struct hub *hub, struct dtss_time now);      /* work.c */
-void hub_turn_stop(struct hub *hub, struct dtss_time now);       /* work.c */
 void hub_turn_events(struct hub *hub); /* wait.c: after each call on the node, since the next one drops them */
 void hub_waiters_wake(struct hub *hub);
 void hub_waiters_drop(struct hub *hub);
@@ -96,6 +105,11 @@ struct timespec hub_until(int ms);
 int hub_pipe(int fds[2]);                                             /* DTSS_E_IO */
 void hub_answered(struct hub *hub, const struct dtss_answer *answer); /* ask.c */
 int hub_begin(struct hub *hub, struct hub_ask *ask);                  /* ask.c: with the lock */
-void hub_asks_drop(struct hub *hub);                                  /* ask.c */
+/* ask.c: sends the request and waits for its response. Call it without the lock. */
+int hub_ask(struct hub *hub, struct hub_ask *ask, uint32_t type);
+/* work.c: copies the name, the first tag, the payload and the timeout. Returns NULL if memory is exhausted. */
+struct hub_work *hub_work_new(const struct dtss_task_spec *spec);
+int hub_zone(void *ctx, const char *name, const void **ret_bytes, size_t *ret_len); /* zone.c */
+void hub_asks_drop(struct hub *hub);                                                /* ask.c */
 
 #endif

@@ -1,32 +1,26 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
+#include "node/worker/tune.h"
 #include "runtime/impl.h"
-
-#define HUB_DIE_NS UINT64_C(10000000000) /* so long a process that has to end waits until that is stored */
 
 /* ---- attempts that begin ---- */
 
-static struct hub_work *work_new(const struct dtss_work *from)
+struct hub_work *hub_work_new(const struct dtss_task_spec *spec)
 {
-	const char *name = from->spec->name != NULL ? from->spec->name : "";
-	size_t len = from->spec->payload_len, name_len = strlen(name) + 1;
-	struct hub_work *work = malloc(sizeof *work + name_len + len);
+	const char *name = spec->name != NULL ? spec->name : "", *tag = spec->tag_count > 0 ? spec->tags[0] : "";
+	size_t len = spec->payload_len, name_len = strlen(name) + 1, tag_len = strlen(tag) + 1;
+	struct hub_work *work = malloc(sizeof *work + name_len + tag_len + len);
 	char *text;
 
 	if (work == NULL)
 		return NULL;
 	text = (char *)(work + 1);
-	memcpy(text, name, name_len);
+	*work = (struct hub_work){ .timeout_ms = spec->timeout_ms, .len = len, .payload = text + name_len + tag_len };
+	work->name = memcpy(text, name, name_len);
+	work->tag = memcpy(text + name_len, tag, tag_len);
 	if (len > 0)
-		memcpy(text + name_len, from->spec->payload, len);
-	*work = (struct hub_work){ .task = from->task.v,
-				   .fence = from->fence,
-				   .attempt = from->attempt,
-				   .len = len,
-				   .payload = text + name_len,
-				   .name = text };
+		memcpy(text + name_len + tag_len, spec->payload, len);
 	return work;
 }
 
@@ -66,11 +60,14 @@ void hub_turn_takes(struct hub *h, struct dtss_time now)
 			break;
 		if (taken.stop)
 			continue;
-		work = work_new(&taken);
+		work = hub_work_new(taken.spec);
 		if (work == NULL) {
 			(void)dtss_node_end(h->node, now, taken.fence, &back);
 			break;
 		}
+		work->task = taken.task.v;
+		work->fence = taken.fence;
+		work->attempt = taken.attempt;
 		*h->work_last = work;
 		h->work_last = &work->next;
 		h->takes++;
@@ -78,21 +75,6 @@ void hub_turn_takes(struct hub *h, struct dtss_time now)
 	}
 	work_drop_unwanted(h);
 	h->take_error = rc < 0 ? rc : 0;
-}
-
-static void held_add(struct hub *h, uint64_t fence)
-{
-	if (h->dies && h->held_count < HUB_HELD_MAX)
-		h->held[h->held_count++] = fence;
-}
-
-void hub_held_remove(struct hub *h, uint64_t fence)
-{
-	int i;
-
-	for (i = 0; i < h->held_count; i++)
-		if (h->held[i] == fence)
-			h->held[i--] = h->held[--h->held_count];
 }
 
 int hub_take(struct hub *h, int timeout_ms, struct hub_work **ret_work)
@@ -106,13 +88,12 @@ int hub_take(struct hub *h, int timeout_ms, struct hub_work **ret_work)
 	work_drop_unwanted(h);
 	if (h->takes == 0)
 		hub_turn(h);
-	while (h->takes == 0 && h->slots > 0 && h->take_error == 0 && !h->closing && rc == 0)
+	while (h->takes == 0 && h->slots > 0 && h->take_error == 0 && !h->closing && rc == 0 && timeout_ms > 0)
 		rc = pthread_cond_timedwait(&h->came, &h->lock, &until);
 	rc = h->closing ? DTSS_E_CLOSED : h->take_error;
 	h->taking--;
 	if (h->takes > 0 && !h->closing) {
 		*ret_work = work_pop(h);
-		held_add(h, (*ret_work)->fence);
 		rc = 1;
 	}
 	pthread_mutex_unlock(&h->lock);
@@ -137,85 +118,68 @@ int hub_stopping(struct hub *h, uint64_t fence)
 	return rc;
 }
 
-static int stop_wanted(const struct hub *h)
+int hub_grace_ms(struct hub *h)
 {
-	int i;
+	uint64_t grace_ms;
 
-	for (i = 0; i < h->held_count; i++)
-		if (dtss_node_stopping(h->node, h->held[i]) == 1)
-			return 1;
+	if (hub_enter(h) < 0)
+		return DTSS_E_CLOSED;
+	grace_ms = node_local_grace_ms(h->node);
+	pthread_mutex_unlock(&h->lock);
+	return grace_ms < INT32_MAX ? (int)grace_ms : INT32_MAX;
+}
+
+/* ---- what the worker offers ---- */
+
+static int work_retag(struct hub *h, const char *const *tags, size_t count)
+{
+	size_t size = (count + 1) * sizeof *tags, i;
+	const char **copy;
+	char *text;
+
+	if (count >= DTSS_WORKER_TAGS_MAX)
+		return DTSS_E_TOO_BIG;
+	for (i = 0; i < count; i++)
+		size += strlen(tags[i]) + 1;
+	copy = malloc(size);
+	if (copy == NULL)
+		return DTSS_E_NOMEM;
+	text = (char *)(copy + count + 1);
+	for (i = 0; i < count; i++) {
+		copy[i] = memcpy(text, tags[i], strlen(tags[i]) + 1);
+		text += strlen(text) + 1;
+	}
+	node_local_retag(h->node, dtss_now(), copy, count);
+	free((void *)h->tags);
+	h->tags = copy;
 	return 0;
 }
 
-/* A function that does not return can only be stopped with its process. What else that works on is given back. */
-void hub_turn_stop(struct hub *h, struct dtss_time now)
+int hub_resize(struct hub *h, struct dtss_time now)
 {
-	if (h->die_ns != 0 && (h->ends == NULL || now.mono_ns >= h->die_ns))
-		_exit(HUB_STOPPED);
-	if (h->die_ns != 0 || !stop_wanted(h))
-		return;
-	while (h->held_count > 0) {
-		uint64_t fence = h->held[0];
-		uint32_t cause = dtss_node_stopping(h->node, fence) == 1 ? DTSS_CAUSE_CANCEL : DTSS_CAUSE_RELEASED;
-
-		if (hub_end_as(h, fence, cause) < 0)
-			_exit(HUB_STOPPED);
-	}
-	h->slots = 0; /* A job that came now would be lost with the process. */
-	(void)dtss_node_slots(h->node, now, 0);
-	h->die_ns = now.mono_ns + HUB_DIE_NS;
+	return dtss_node_slots(h->node, now, h->slots > 0 ? h->slots + h->retiring + (uint32_t)h->prefetch : 0);
 }
 
-int hub_slots(struct hub *h, uint32_t slots, uint32_t prefetch)
+/* Tags and slots change under one lock, so the scheduler learns of both in the same heartbeat. */
+int hub_slots(struct hub *h, uint32_t slots, uint32_t prefetch, const char *const *tags, size_t tag_count,
+	      uint64_t retiring)
 {
 	int rc;
 
 	if (hub_enter(h) < 0)
 		return DTSS_E_CLOSED;
-	if (slots == 0 || h->die_ns != 0)
-		slots = prefetch = 0;
-	rc = dtss_node_slots(h->node, dtss_now(), slots + prefetch);
-	if (rc == 0) {
-		h->works |= slots > 0;
-		h->slots = slots;
-		h->prefetch = (int)prefetch;
+	h->works |= slots > 0;
+	h->slots = slots;
+	h->prefetch = slots > 0 ? (int)prefetch : 0;
+	if (retiring != 0) {
+		h->retiring++;
+		h->retiring_fence = retiring;
 	}
+	rc = tags != NULL ? work_retag(h, tags, tag_count) : 0;
+	if (rc == 0)
+		rc = hub_resize(h, dtss_now());
 	if (slots == 0)
 		pthread_cond_broadcast(&h->came);
-	hub_turn(h);
-	pthread_mutex_unlock(&h->lock);
-	return rc;
-}
-
-/* ---- what it leaves on the way ---- */
-
-int hub_recall(struct hub *h, uint64_t fence, const char *name, struct hub_text *ret_text)
-{
-	const void *value;
-	size_t len;
-	int rc;
-
-	if (hub_enter(h) < 0)
-		return DTSS_E_CLOSED;
-	rc = dtss_node_recall(h->node, dtss_now(), fence, name, &value, &len);
-	if (rc == 1) {
-		ret_text->len = len;
-		memcpy(ret_text->text, value, len);
-	}
-	hub_turn_events(h);
-	hub_turn(h);
-	pthread_mutex_unlock(&h->lock);
-	return rc;
-}
-
-int hub_record(struct hub *h, uint64_t fence, const char *name, const char *value, size_t len)
-{
-	int rc;
-
-	if (hub_enter(h) < 0)
-		return DTSS_E_CLOSED;
-	rc = dtss_node_record(h->node, dtss_now(), fence, name, value, len);
-	hub_turn_events(h);
 	hub_turn(h);
 	pthread_mutex_unlock(&h->lock);
 	return rc;

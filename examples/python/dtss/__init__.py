@@ -26,15 +26,16 @@ import threading
 import time
 import uuid
 import weakref
-from contextlib import nullcontext
+from contextlib import AsyncExitStack, nullcontext
 from typing import (TYPE_CHECKING, Any, Callable, Dict, Generator, Generic, Iterable, Iterator, List, NamedTuple,
                     Optional, Tuple, TypeVar, Union, cast, overload)
 
 from . import _declared as c
+from . import _loop, _schedule, _steps
 from ._attempt import Attempt, current
 from ._call import RawShape, Shape, from_json, name_of
 from ._interrupt import aside
-from ._native import Error, Hub, Refused, View
+from ._native import Conflict, Error, Hub, Refused, Stopped, View
 from ._outbox import Outboxes, Uncommitted
 from ._run import work
 from ._spec import SUBMIT_MANY_MAX, Options, as_json, specs
@@ -53,15 +54,21 @@ R = TypeVar("R")
 F = TypeVar("F", bound=Callable[..., Any])
 
 __all__ = ["open", "Queue", "Task", "Job", "Jobs", "Progress", "Attempt", "current", "Error", "Refused",
-           "Failed", "Uncommitted"]
+           "Failed", "Stopped", "Uncommitted"]
 WAIT_S = 0.25  # A wait for a job is cut into slices of this length, so that Ctrl-C is heard.
+SKEW_NS = 60 * 10 ** 9  # Start times this close count as equal when an idempotency key is used again.
 
 
 class Failed(Error):
     """Raised by Job.result() if the job did not succeed. `state` is its terminal state and `detail` is the error."""
 
     def __init__(self, job: Job[Any], view: View) -> None:
-        super().__init__(f"{job} {view.state}: {view.detail or view.cause}")
+        reason = view.detail or view.cause
+        if view.cause == "lost_max":
+            reason = (f"its worker died or lost contact in {view.lost} attempts (lost_max); if the job crashes the "
+                      "interpreter, a worker with --processes reports the signal")
+        name = f"{job} (retried as job {view.id})" if view.id not in (0, job.id) else job
+        super().__init__(f"{name} {view.state}: {reason}")
         self.state, self.detail = view.state, view.detail
 
 
@@ -70,6 +77,7 @@ class Job(Generic[R]):
     A handle for one submitted call of a task.
 
     Call result() or use `await job` to get the return value. Queue.job(id) returns a handle for an existing job.
+    After `dtss retry`, the handle follows the job that took its place, but `id` stays the same.
     """
 
     __slots__ = ("queue", "_id", "_raw")
@@ -106,11 +114,11 @@ class Job(Generic[R]):
 
     def why(self) -> str:
         """Return a sentence that explains the job's state, such as why it is not running yet."""
-        return self.queue._hub.why(self.id)
+        return self.queue._hub.why(self._view().id)
 
     def cancel(self) -> None:
         """Cancel the job. If it is running, current().stopping becomes true inside its function."""
-        self.queue._hub.cancel(self.id)
+        self.queue._hub.cancel(self._view().id)
 
     def result(self, timeout: Optional[float] = None) -> R:
         """
@@ -119,34 +127,60 @@ class Job(Generic[R]):
         Raises Failed if the job did not succeed, and TimeoutError if it has not finished after `timeout` seconds.
         """
         until = None if timeout is None else time.monotonic() + timeout
-        view, attempt = self.queue._hub.task(self._resolve(timeout)), current()
-        if not view.ended:  # a task that waits lends its slot, so that it does not wait for itself
-            with attempt._lend() if attempt else nullcontext():
-                while not view.ended:
-                    left = WAIT_S if until is None else until - time.monotonic()
-                    if left <= 0:
-                        raise TimeoutError(f"{self} did not finish within {timeout} s")
-                    view = self.queue._hub.task(self.id, int(min(left, WAIT_S) * 1000) + 1)
+        view, attempt = self._latest(self._resolve(timeout)), current()
+        while not view.ended:
+            with attempt._waiting(self.queue, view.id) if attempt else nullcontext():
+                view = self._block(view, until, timeout)
         return self._result(view)
+
+    def _block(self, view: View, until: Optional[float], timeout: Optional[float]) -> View:
+        """Wait until the job has ended or has been replaced by a retry."""
+        id = view.id
+        with _loop.blocking() as loop:
+            while not view.ended and view.id == id:
+                left = WAIT_S if until is None else until - time.monotonic()
+                if left <= 0:
+                    raise TimeoutError(f"{self} did not finish within {timeout} s")
+                if loop is not None and id in loop.jobs:  # This call is blocking the loop that runs the job.
+                    loop.pump()
+                    view = self._latest(id)
+                else:
+                    view = self._latest(id, int(min(left, WAIT_S) * 1000) + 1)
+        return view
 
     def __await__(self) -> Generator[Any, None, R]:
         return self._wait().__await__()
 
     async def _wait(self) -> R:
-        view = await aside(self._view)
-        if not view.ended:
-            ended = self.queue._watch(self.id)
-            while not (view := await aside(self._view)).ended:
-                await asyncio.wait([ended], timeout=10)  # the news may be lost with a connection
+        view, attempt = await aside(self._view), current()
+        while not view.ended:
+            async with AsyncExitStack() as stack:
+                if attempt:
+                    await stack.enter_async_context(attempt._awaiting(self.queue, view.id))
+                id, ended = view.id, self.queue._watch(view.id)
+                while not (view := await aside(self._latest, id)).ended and view.id == id:
+                    await asyncio.wait([ended], timeout=10)  # the news may be lost with a connection
         return cast(R, await aside(self._result, view))
 
     def _view(self) -> View:
-        return self.queue._hub.task(self.id)
+        return self._latest(self.id)
+
+    def _latest(self, id: int, wait_ms: int = 0) -> View:
+        """Follow manual retries to the job that stands for this one now."""
+        view = self.queue._hub.task(id, wait_ms)
+        while view.retried_by:
+            try:
+                view = self.queue._hub.task(view.retried_by)
+            except Refused as error:
+                if error.code != c.DTSS_E_NOT_FOUND:
+                    raise
+                break  # The retry has been removed.
+        return view
 
     def _result(self, view: View) -> R:
         if view.state != "succeeded":
             raise Failed(self, view)
-        result = self.queue._hub.result(self.id)
+        result = self.queue._hub.result(view.id)
         return cast(R, result if self._raw else from_json(result))
 
 
@@ -214,7 +248,25 @@ class Task(Generic[P, R]):
         call = self.shape.pack(args, named)
         if tx is not None:
             return Job(self.queue, self._insert(tx, call), self._raw)
-        return Job(self.queue, self.queue._hub.submit(self._specs([call]), 1)[0], self._raw)
+        return Job(self.queue, self._submit(self._specs([call])), self._raw)
+
+    def _submit(self, made: Any) -> int:
+        """A delay is stored as a start time, which moves with each submit. That alone must not cause a conflict."""
+        hub = self.queue._hub
+        try:
+            return hub.submit(made, 1)[0]
+        except Conflict as conflict:
+            if not made[0].not_before_ns:
+                raise
+            try:
+                known = hub.task(conflict.job)
+            except Refused:
+                raise conflict from None
+            age = max(0, time.time_ns() - known.created_ns)
+            if not -SKEW_NS <= made[0].not_before_ns - known.not_before_ns <= age + SKEW_NS:
+                raise
+        made[0].not_before_ns = known.not_before_ns
+        return hub.submit(made, 1)[0]
 
     async def asubmit(self, *args: P.args, **kwargs: P.kwargs) -> Job[R]:
         """Like submit(), for use in asyncio code."""
@@ -276,13 +328,18 @@ class Queue:
         self.path, self.token, self.name = path, token, name
         self._outboxes = Outboxes(path, token)
         self.tasks: Dict[str, Task[Any, Any]] = {}
-        self.schedules: Dict[str, str] = {}
+        self._schedules: Dict[str, _schedule.Schedule] = {}
         self._own: Optional[Hub] = None
         self._elsewhere = False
         self._waiting: Dict[int, List[asyncio.Future[None]]] = {}
         self._lock = threading.Lock()
         self._working = threading.Lock()
         _queues.add(self)
+
+    @property
+    def schedules(self) -> Dict[str, str]:
+        """The cron expression of each schedule that every() has declared, by the schedule's name."""
+        return {name: schedule.when for name, schedule in self._schedules.items()}
 
     @property
     def _hub(self) -> Hub:
@@ -357,31 +414,59 @@ class Queue:
             raise Error(f"{task.name}: a task with this name is already registered; use name= to choose another")
         return task
 
-    def every(self, when: str) -> Callable[[Callable[[], R]], Task[[], R]]:
+    def every(self, when: str, **options: Any) -> Callable[[Callable[[], R]], Task[[], R]]:
         """
-        Run a function without arguments on a cron schedule, in UTC. Use it as a decorator: @q.every("*/5 * * * *").
+        Run a function without arguments on a cron schedule. Use it as a decorator: @q.every("*/5 * * * *").
 
-        work() creates the schedule under the task's name. There is one schedule, however many workers start.
+        work() creates the schedule under the task's name. There is one schedule, however many workers start. Further
+        schedules of the same function get the suffixes -2, -3 and so on.
+
+        Options:
+            tz       time zone of the expression, such as "Europe/Berlin" (default: UTC)
+            name     name of the schedule
+            overlap  if the previous job is still running: "skip" (default), "allow", "queue_one" or "cancel_old"
+            missed   for times that were missed: "run_once" (default), "skip" or "run_all"
+
+        See dtss_python(7) for missed_max, missed_within, splay, begin, end, except_days, dst_gap, dst_fold and
+        on_signal.
         """
+        if not isinstance(when, str) or "\0" in when:
+            raise TypeError(f"every({when!r}): expected a cron expression such as '*/5 * * * *'")
+        fields = _schedule.fields(options)
+
         def decorate(function: Any) -> Any:
             task = function if isinstance(function, Task) else self.task(function)
             task.shape.pack((), {})
-            self.schedules[task.name] = when
+            names = itertools.chain([task.name], (f"{task.name}-{number}" for number in itertools.count(2)))
+            name = options.get("name") or next(name for name in names if name not in self._schedules)
+            if name in self._schedules:
+                raise Error(f"{name}: a schedule with this name is already declared; use name= to choose another")
+            self._schedules[name] = _schedule.Schedule(name, when, task, fields)
             return task
         return decorate
 
-    def step(self, function: F) -> F:
+    @overload
+    def step(self, function: F) -> F: ...
+
+    @overload
+    def step(self, *, key: _steps.Key = None, strict: bool = False) -> Callable[[F], F]: ...
+
+    def step(self, function: Any = None, *, key: _steps.Key = None, strict: bool = False) -> Any:
         """
-        Make a function a step of the tasks that call it. Use it as a decorator: @q.step.
+        Make a function a step of the tasks that call it. Use it as a decorator: @q.step or @q.step(key="user").
 
         The step's return value (JSON, at most 4 KiB) is stored. When the job is retried, a completed step returns the
         stored value and does not run again. Outside a job, the function is called normally.
+
+        Options:
+            key     identifies a call: the name of a parameter, True for all arguments, or a function that takes the
+                    step's arguments (default: calls are matched by their order)
+            strict  raise Error instead of logging a warning if a call is replayed with different arguments or cannot
+                    be recorded (default: False)
         """
-        @functools.wraps(function)
-        def step(*args: Any, **kwargs: Any) -> Any:
-            attempt = current()
-            return function(*args, **kwargs) if attempt is None else attempt._step(function, args, kwargs)
-        return cast(F, step)
+        if function is None:
+            return functools.partial(self.step, key=key, strict=strict)
+        return _steps.decorate(function, key, strict)
 
     def job(self, id: int, *, raw: bool = False) -> Job[Any]:
         """Return a handle for the job with this ID. With raw=True, its result is returned as bytes."""

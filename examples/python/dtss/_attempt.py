@@ -7,17 +7,24 @@ import contextvars
 import inspect
 import logging
 import os
+import threading
+import time
 import traceback
-from typing import TYPE_CHECKING, Any, Callable, ContextManager, Dict, Optional, Tuple
+from contextlib import asynccontextmanager, contextmanager
+from typing import TYPE_CHECKING, Any, AsyncIterator, Callable, Iterator, Optional, Protocol, Set
 
 from . import _declared as c
-from ._call import from_json, to_json
-from ._native import Error, Hub, Work
+from . import _loop
+from ._native import SUCCEEDED, Hub, Outcome, Stopped, Unstorable, Work
 
 if TYPE_CHECKING:
-    from . import Task
+    from . import Queue, Task
+    from ._steps import Steps
+
+RESUME_S = 0.02  # how often a job whose wait is over asks for a slot
 
 log = logging.getLogger("dtss")
+running: Set[Attempt] = set()  # all attempts of this process, or of the process that it was forked from
 _attempt: contextvars.ContextVar[Optional[Attempt]] = contextvars.ContextVar("dtss", default=None)
 os.register_at_fork(after_in_child=lambda: _attempt.set(None))  # The job stays the parent's.
 
@@ -25,6 +32,25 @@ os.register_at_fork(after_in_child=lambda: _attempt.set(None))  # The job stays 
 def current() -> Optional[Attempt]:
     """Return the Attempt that the calling thread is running, or None outside a job."""
     return _attempt.get()
+
+
+class Host(Protocol):
+    """What an attempt needs from its worker, which may be in another process. No method waits for the scheduler."""
+
+    def connection(self) -> Hub: ...
+
+    def stopping(self, work: Work) -> bool: ...
+
+    def note(self, fence: int, text: str) -> None:
+        """Add a line to the attempt's stderr."""
+
+    def begin_wait(self, fence: int, job: int) -> None:
+        """Lend the attempt's slot to this job. The ID 0 stands for a job in another store."""
+
+    def end_wait(self, fence: int, job: int) -> None: ...
+
+    def resume(self, fence: int, force: bool) -> bool:
+        """Try to get a slot back. Return whether the attempt may continue."""
 
 
 class Attempt:
@@ -35,43 +61,75 @@ class Attempt:
     increases with every attempt.
     """
 
-    def __init__(self, hub: Hub, work: Work, lend: Callable[[], ContextManager[Any]]) -> None:
+    def __init__(self, host: Host, task: Task[Any, Any], work: Work) -> None:
         self.job, self.number, self.fence = work.task, work.attempt, work.fence
-        self._hub, self._work, self._lend = hub, work, lend
-        self._steps: Dict[str, int] = {}
+        self._host, self._task, self._work = host, task, work
+        self._pid, self._lock = os.getpid(), threading.Lock()
+        self._steps: Optional[Steps] = None
+        self._warnings: Set[str] = set()
 
     @property
     def stopping(self) -> bool:
-        """True if the job was cancelled or has lost its lease. The function should then return."""
-        return self._hub.stopping(self._work)
+        """True if the job was cancelled, has timed out or has lost its lease. The function should then return."""
+        return self._host.stopping(self._work)
 
-    def _run(self, task: Task[Any, Any]) -> None:
-        token = _attempt.set(self)
+    def _run(self, drive: Callable[..., Any] = _loop.run) -> Outcome:
+        token, task = _attempt.set(self), self._task
+        running.add(self)
         try:
-            arguments, named = task.shape.unpack(self._work.payload)
+            arguments, named = task.shape.unpack(self._work.payload, self._work.tag)
             value = task.function(*arguments, **named)
-            result = task.shape.pack_result(asyncio.run(value) if inspect.iscoroutine(value) else value)
-            if result is not None and len(result) > c.DTSS_RESULT_LEN_MAX:
-                raise Error(f"the result of {task.name} is {len(result)} bytes; "
-                            f"the limit is {c.DTSS_RESULT_LEN_MAX}")
+            if inspect.iscoroutine(value):
+                value = drive(value, self.job, lambda: self.stopping)
+            return SUCCEEDED if value is None else Outcome(result=task.shape.pack_result(value))
         except BaseException as error:
-            log.exception("job %d (%s) failed in attempt %d", self.job, task.name, self.number)
-            detail = "".join(traceback.format_exception_only(type(error), error)).strip()
-            self._hub.fail(self._work, detail, traceback.format_exc())
-        else:
-            self._hub.finish(self._work, result)
+            return self._failure(error)
         finally:
+            running.discard(self)
             _attempt.reset(token)
 
-    def _step(self, function: Callable[..., Any], args: Tuple[Any, ...], kwargs: Dict[str, Any]) -> Any:
-        """The second of a name in this attempt is name#2, as in dtss step."""
-        count = self._steps[function.__name__] = self._steps.get(function.__name__, 0) + 1
-        name = function.__name__ + (f"#{count}" if count > 1 else "")
-        known = self._hub.recall(self._work, name)
-        if known is None:
-            known = to_json(function(*args, **kwargs), f"the result of step {name}")
-            if len(known) > c.DTSS_STEP_VALUE_LEN_MAX:
-                raise Error(f"the result of step {name} is {len(known)} bytes; "
-                            f"the limit is {c.DTSS_STEP_VALUE_LEN_MAX}")
-            self._hub.record(self._work, name, known)
-        return from_json(known)
+    def _failure(self, error: BaseException) -> Outcome:
+        if isinstance(error, (Stopped, asyncio.CancelledError)) and self.stopping:
+            return Outcome(cause=c.DTSS_CAUSE_CANCEL, trace=traceback.format_exc())
+        log.exception("job %d (%s) failed in attempt %d", self.job, self._task.name, self.number)
+        detail = "".join(traceback.format_exception_only(type(error), error)).strip()
+        return Outcome(exit_code=1, detail=detail, trace=traceback.format_exc(),
+                       permanent=isinstance(error, Unstorable))
+
+    def _begin_wait(self, queue: Queue, job: int) -> int:
+        own = self._task.queue
+        job = job if queue is own or (queue.path is not None and queue.path == own.path) else 0
+        self._host.begin_wait(self.fence, job)
+        return job
+
+    @contextmanager
+    def _waiting(self, queue: Queue, job: int) -> Iterator[None]:
+        """
+        Lend the slot while waiting for a job, and wait for a slot afterwards. If the wait times out, continue at once:
+        the slot may be held by the very job that the caller is giving up on.
+        """
+        job, finished = self._begin_wait(queue, job), False
+        try:
+            yield
+            finished = True
+        finally:
+            self._host.end_wait(self.fence, job)
+            try:
+                while finished and not self._host.resume(self.fence, False):
+                    time.sleep(RESUME_S)
+            finally:
+                self._host.resume(self.fence, True)
+
+    @asynccontextmanager
+    async def _awaiting(self, queue: Queue, job: int) -> AsyncIterator[None]:
+        job, finished = self._begin_wait(queue, job), False
+        try:
+            yield
+            finished = True
+        finally:
+            self._host.end_wait(self.fence, job)
+            try:
+                while finished and not self._host.resume(self.fence, False):
+                    await asyncio.sleep(RESUME_S)
+            finally:
+                self._host.resume(self.fence, True)

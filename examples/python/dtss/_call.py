@@ -5,13 +5,14 @@ import inspect
 import json
 import os
 import sys
-from typing import Any, Callable, Dict, List, Optional, Tuple
+from typing import Any, Callable, Dict, Iterable, List, Optional, Tuple
 
-from ._declared import DTSS_TAG_LEN_MAX
-from ._native import Error
+from ._declared import DTSS_RESULT_LEN_MAX, DTSS_TAG_LEN_MAX
+from ._native import Error, Unstorable
 
 _encode = json.JSONEncoder(allow_nan=False, separators=(",", ":")).encode
 _decode = json.JSONDecoder().decode
+STARS: Dict[Any, str] = {inspect.Parameter.VAR_POSITIONAL: "*", inspect.Parameter.VAR_KEYWORD: "**"}
 
 
 def name_of(function: Callable[..., Any]) -> str:
@@ -48,69 +49,131 @@ def to_json(value: Any, what: str) -> bytes:
     raise Error(f"{what} is not a JSON value: {problem} ({type(value).__name__})")
 
 
+def to_result(value: Any, what: str, limit: int, raw: bool = False) -> bytes:
+    try:
+        text = _raw(value, what) if raw else to_json(value, what)
+    except Error as error:
+        raise Unstorable(str(error)) from None
+    if len(text) > limit:
+        raise Unstorable(f"{what} is {len(text)} bytes; the limit is {limit}")
+    return text
+
+
+def _raw(value: Any, what: str) -> bytes:
+    if not isinstance(value, bytes):
+        raise Error(f"{what} is {type(value).__name__}, but a raw task requires bytes")
+    return value
+
+
+def _is_json(value: Any) -> bool:
+    try:
+        to_json(value, "")
+    except Error:
+        return False
+    return True
+
+
 def from_json(text: Optional[bytes]) -> Any:
     return None if text is None else json.loads(text)
 
 
 class Shape:
     """
-    The arguments that a function takes. A call has the first of them, up to the last that was given; so a worker whose
-    function has learned a further one with a default still takes the older calls, and others wait for one that fits:
+    Converts between the calls of a function and jobs. A job's payload maps parameter names to values, up to the last
+    parameter that was passed. Its tag lists these names, so that only a worker whose function accepts them gets it:
 
-        def resize(path, width, sharp=True)   takes   resize(path,width) and resize(path,width,sharp)
+        def resize(path, width, sharp=True)   usually gets   resize(path,width) and resize(path,width,sharp)
     """
 
     def __init__(self, name: str, function: Callable[..., Any]) -> None:
         self.name = name
         self.signature = inspect.signature(function)
         self.parameters = list(self.signature.parameters.values())
-        self._tags = [self._tag(count) for count in range(len(self.parameters) + 1)]
+        self._names = list(self.signature.parameters)
+        self._stars = {p.name: STARS.get(p.kind, "") for p in self.parameters}
+        self._tags = [self._tag(self._names[:count]) for count in range(len(self.parameters) + 1)]
         self._required = max((i + 1 for i, p in enumerate(self.parameters)
-                              if p.default is p.empty and "VAR" not in p.kind.name), default=0)
+                              if p.default is p.empty and p.kind not in STARS), default=0)
         # Most functions have ordinary parameters alone, and their calls need none of inspect's slow binding.
         self._ordinary = all(p.kind is p.POSITIONAL_OR_KEYWORD for p in self.parameters)
 
-    def _tag(self, count: int) -> str:
-        tag = f"{self.name}({','.join(str(p).split(':')[0].split('=')[0].strip() for p in self.parameters[:count])})"
+    def _tag(self, names: Iterable[str]) -> str:
+        tag = f"{self.name}({','.join(self._stars[name] + name for name in names)})"
         if len(tag.encode()) <= DTSS_TAG_LEN_MAX:
             return tag
         digest = hashlib.sha256(tag.encode()).hexdigest()[:10]
-        return tag.encode()[:DTSS_TAG_LEN_MAX - 11].decode(errors="ignore") + "~" + digest
+        return _shorten(tag) + "~" + digest
 
     def tags(self) -> List[str]:
-        """Of all calls that it takes."""
+        """Return the tags of the calls that this version of the function submits, apart from unusual ones."""
         return self._tags[self._required:]
 
     def _bind(self, arguments: Tuple[Any, ...], named: Dict[str, Any]) -> Dict[str, Any]:
+        """Skipped parameters get their defaults, as in release 0.2, unless JSON cannot represent the default."""
         if self._ordinary and not named and self._required <= len(arguments) <= len(self.parameters):
-            return dict(zip(self.signature.parameters, arguments))
+            return dict(zip(self._names, arguments))
         bound = self.signature.bind(*arguments, **named)
-        count = max((i + 1 for i, p in enumerate(self.parameters) if p.name in bound.arguments), default=0)
-        if len(bound.arguments) < count:
+        given = set(bound.arguments)
+        count = max((i + 1 for i, name in enumerate(self._names) if name in given), default=0)
+        if len(given) < count:
             bound.apply_defaults()
-        given = bound.arguments
-        return {p.name: list(given[p.name]) if p.kind is p.VAR_POSITIONAL else given[p.name]
-                for p in self.parameters[:count]}
+        return {p.name: list(bound.arguments[p.name]) if p.kind is p.VAR_POSITIONAL else bound.arguments[p.name]
+                for p in self.parameters[:count] if p.name in given or p.kind in STARS or _is_json(p.default)}
 
     def pack(self, arguments: Tuple[Any, ...], named: Dict[str, Any]) -> Tuple[str, bytes]:
-        """The tag and the payload of a call. TypeError: as Python would say if it was made here."""
+        """Return the tag and the payload of a call. Raise TypeError if Python would reject the call."""
         values = self._bind(arguments, named)
+        complete = not values or self._names[len(values) - 1] == next(reversed(values))
         try:
-            return self._tags[len(values)], to_json(values, self.name)
+            return self._tags[len(values)] if complete else self._tag(values), to_json(values, self.name)
         except Error:
             for argument, value in values.items():
                 to_json(value, f"{self.name}: argument {argument}")
             raise
 
-    def unpack(self, payload: bytes) -> Tuple[Tuple[Any, ...], Dict[str, Any]]:
+    def unpack(self, payload: bytes, tag: str) -> Tuple[Tuple[Any, ...], Dict[str, Any]]:
+        """Rebuild a call, which another version of the function may have submitted."""
         values = _decode(payload.decode())
-        if self._ordinary and list(values) == list(self.signature.parameters):
+        if self._ordinary and list(values) == self._names and "*" not in tag:
             return tuple(values.values()), {}
-        bound = inspect.BoundArguments(self.signature, values)
+        positional: List[Any] = []
+        named, extra = {}, {}
+        for name, value in values.items():
+            stars = self._stars_of(name, list(values), tag)
+            if stars == "**":
+                extra = value
+            elif not stars:
+                named[name] = value
+            elif value:
+                positional, named = [*named.values(), *value], {}
+        for p in self.parameters[len(positional):]:
+            if p.kind is p.POSITIONAL_ONLY and (p.name in named or p.default is not p.empty):
+                positional.append(named.pop(p.name, p.default))
+        bound = self.signature.bind(*positional, **named, **extra)
         return bound.args, bound.kwargs
 
-    def pack_result(self, value: Any) -> Optional[bytes]:
-        return None if value is None else to_json(value, f"the result of {self.name}")
+    def _stars_of(self, name: str, names: List[str], tag: str) -> str:
+        """Return "*" or "**" if the submitter's parameter was variadic. A shortened tag may not tell."""
+        listed = tag[len(self.name) + 1:].replace(")", ",").split(",")[:-1]
+        at = names.index(name)
+        return listed[at][:listed[at].count("*")] if at < len(listed) else self._stars.get(name, "")
+
+    def problem(self, payload: bytes, tag: str) -> Optional[str]:
+        """Return the reason why the function does not accept this job, or None."""
+        if not tag.startswith(_shorten(self.name + "(")):
+            return "it is not a call of this function"
+        try:
+            self.unpack(payload, tag)
+        except (TypeError, ValueError, AttributeError, RecursionError) as error:
+            return f"{self._tags[-1]} does not accept the call: {error}"
+        return None
+
+    def pack_result(self, value: Any) -> bytes:
+        return to_result(value, f"the result of {self.name}", DTSS_RESULT_LEN_MAX, isinstance(self, RawShape))
+
+
+def _shorten(tag: str) -> str:
+    return tag.encode()[:DTSS_TAG_LEN_MAX - 11].decode(errors="ignore")
 
 
 class RawShape(Shape):
@@ -125,15 +188,11 @@ class RawShape(Shape):
         return []
 
     def pack(self, arguments: Tuple[Any, ...], named: Dict[str, Any]) -> Tuple[str, bytes]:
-        return "", self._bytes(next(iter(self._bind(arguments, named).values()), self.parameters[0].default), "payload")
+        payload = next(iter(self._bind(arguments, named).values()), self.parameters[0].default)
+        return "", _raw(payload, f"the payload of {self.name}")
 
-    def unpack(self, payload: bytes) -> Tuple[Tuple[Any, ...], Dict[str, Any]]:
+    def unpack(self, payload: bytes, tag: str) -> Tuple[Tuple[Any, ...], Dict[str, Any]]:
         return (payload,), {}
 
-    def pack_result(self, value: Any) -> Optional[bytes]:
-        return None if value is None else self._bytes(value, "result")
-
-    def _bytes(self, value: Any, what: str) -> bytes:
-        if not isinstance(value, bytes):
-            raise Error(f"the {what} of {self.name} is {type(value).__name__}, but a raw task requires bytes")
-        return value
+    def problem(self, payload: bytes, tag: str) -> Optional[str]:
+        return "it requires a tag, but the task is raw" if tag else None

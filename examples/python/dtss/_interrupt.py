@@ -14,6 +14,8 @@ from contextlib import suppress
 from queue import SimpleQueue
 from typing import Any, Callable, List, Optional, Tuple, TypeVar
 
+from ._signals import start_thread
+
 R = TypeVar("R")
 Outcome = Tuple[Any, Optional[BaseException]]
 LOOP_CALLS_MAX = 32  # An event loop has at most so many threads busy.
@@ -40,11 +42,11 @@ def _start(function: Callable[..., Any], arguments: Tuple[Any, ...], deliver: Ca
         inbox = _idle.pop()
     except IndexError:
         inbox = SimpleQueue()
-        threading.Thread(target=_serve, args=(inbox,), name="dtss-call", daemon=True).start()
+        start_thread("dtss-call", _serve, inbox)
     inbox.put((function, arguments, deliver))
 
 
-def _unwrap(outcome: Tuple[R, Optional[BaseException]]) -> R:
+def unwrap(outcome: Tuple[R, Optional[BaseException]]) -> R:
     value, error = outcome
     if error is not None:
         raise error
@@ -59,7 +61,7 @@ def interruptibly(function: Callable[..., R], *arguments: Any) -> R:
         _start(function, arguments, done.put)
     except RuntimeError:  # Python 3.12 starts no thread from an atexit handler.
         return function(*arguments)
-    return _unwrap(done.get())
+    return unwrap(done.get())
 
 
 async def aside(function: Callable[..., R], *arguments: Any) -> R:
@@ -73,4 +75,4 @@ async def aside(function: Callable[..., R], *arguments: Any) -> R:
 
     async with _limits.setdefault(loop, asyncio.Semaphore(LOOP_CALLS_MAX)):
         _start(function, arguments, deliver)
-        return _unwrap(await done)
+        return unwrap(await done)

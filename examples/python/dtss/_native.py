@@ -4,7 +4,7 @@ import ctypes
 import os
 import weakref
 from pathlib import Path
-from typing import Any, Callable, Iterable, List, NamedTuple, Optional, Tuple
+from typing import Any, Callable, Iterable, List, NamedTuple, Optional, Tuple, Type
 
 from . import _declared as c
 from ._interrupt import interruptibly
@@ -19,6 +19,24 @@ c.declare(_lib)
 class Error(Exception):
     """Base class of the exceptions that this package defines."""
 
+    def __reduce__(self) -> Tuple[Any, ...]:
+        """Pickle would call the constructor with the message, which is not what the subclasses take."""
+        return _rebuild, (type(self), self.args), self.__dict__
+
+
+def _rebuild(kind: Type[Error], args: Tuple[Any, ...]) -> Error:
+    error = kind.__new__(kind)
+    error.args = args
+    return error
+
+
+class Unstorable(Error):
+    """A function has returned a value that cannot be stored. Its job fails without further retries."""
+
+
+class Stopped(BaseException):
+    """Raised inside a job that runs in a child process when it times out, is cancelled or loses its lease."""
+
 
 class Refused(Error):
     """The library rejected the request. `code` is the error code; see the man page dtss_errname(3)."""
@@ -26,6 +44,12 @@ class Refused(Error):
     def __init__(self, code: int, message: str = "") -> None:
         super().__init__(message or c.ERRORS.get(code, f"error {code}"))
         self.code = code
+
+
+class Conflict(Refused):
+    """The idempotency key belongs to `job`, which is a different call."""
+
+    job = 0
 
 
 def _ok(code: int, message: Any = None) -> int:
@@ -40,6 +64,29 @@ class Work(NamedTuple):
     attempt: int
     name: str
     payload: bytes
+    tag: str = ""
+    timeout_ms: int = 0
+    state: int = 0  # only in lists
+
+
+class Outcome(NamedTuple):
+    """How an attempt ended."""
+
+    result: Optional[bytes] = None
+    cause: int = c.DTSS_CAUSE_EXIT
+    exit_code: int = 0
+    signal: int = 0
+    detail: str = ""
+    trace: str = ""  # the attempt's stderr
+    permanent: bool = False  # Another attempt would fail in the same way.
+
+    @property
+    def succeeded(self) -> bool:
+        return self.exit_code == 0 and self.cause == c.DTSS_CAUSE_EXIT
+
+
+SUCCEEDED = Outcome()
+RELEASED = Outcome(cause=c.DTSS_CAUSE_RELEASED)  # The job is for another worker, and has not failed.
 
 
 class View(NamedTuple):
@@ -48,6 +95,20 @@ class View(NamedTuple):
     cause: str
     attempts: int
     detail: str
+    id: int = 0
+    retried_by: int = 0
+    lost: int = 0
+    created_ns: int = 0
+    not_before_ns: int = 0
+
+
+def _work(pointer: Any) -> Work:
+    """Copy and free a struct hub_work."""
+    got = pointer.contents
+    work = Work(got.task, got.fence, got.attempt, got.name.decode(errors="replace"),
+                ctypes.string_at(got.payload, got.len), got.tag.decode(errors="replace"), got.timeout_ms, got.state)
+    _lib.hub_free(pointer)
+    return work
 
 
 def strings(texts: Iterable[str]) -> Any:
@@ -58,11 +119,8 @@ def strings(texts: Iterable[str]) -> Any:
 class Hub:
     """lib/runtime/hub.h, with exceptions in place of numbers."""
 
-    def __init__(self, path: Optional[str], token: Optional[str], worker: Optional[str] = None,
-                 tags: Iterable[str] = (), dies: bool = False) -> None:
-        names = strings(tags)
-        config = c.hub_config(path and os.fsencode(path), token and token.encode(), worker and worker.encode(),
-                              names, len(names), dies)
+    def __init__(self, path: Optional[str], token: Optional[str], worker: Optional[str] = None) -> None:
+        config = c.hub_config(path and os.fsencode(path), token and token.encode(), worker and worker.encode())
         self._hub, message = ctypes.c_void_p(), self._message()
         self._linked, self._closed = path is not None, False
         _ok(interruptibly(_lib.hub_open, ctypes.byref(self._hub), config, message), message)
@@ -92,7 +150,12 @@ class Hub:
 
     def submit(self, specs: Any, count: int) -> List[int]:
         ids, message = (ctypes.c_uint64 * count)(), self._message()
-        _ok(self._ask(_lib.hub_submit, specs, count, ids, message), message)
+        code = self._ask(_lib.hub_submit, specs, count, ids, message)
+        if code == c.DTSS_E_CONFLICT and ids[0]:
+            conflict = Conflict(code, f"{message.value.decode(errors='replace')}; job {ids[0]} has this key")
+            conflict.job = ids[0]
+            raise conflict
+        _ok(code, message)
         return list(ids)
 
     def check(self, spec: Any) -> None:
@@ -104,7 +167,8 @@ class Hub:
         got = c.hub_task()
         _ok(self._ask(_lib.hub_wait, task, wait_ms, got) if wait_ms else self._ask(_lib.hub_task, task, got))
         state, ended = c.STATES[got.state], got.state >= c.DTSS_TASK_SUCCEEDED
-        return View(state, ended, c.CAUSES[got.cause], got.attempts, got.detail.decode(errors="replace"))
+        return View(state, ended, c.CAUSES[got.cause], got.attempts, got.detail.decode(errors="replace"), task,
+                    got.retried_by, got.lost, got.created_ns, got.not_before_ns)
 
     def watch_fd(self) -> int:
         return _ok(_lib.hub_watch_fd(self._hub))
@@ -145,39 +209,58 @@ class Hub:
         _ok(self._ask(_lib.hub_group, name.encode(), counts))
         return list(counts)
 
-    def left(self) -> bool:
-        return _ok(self._ask(_lib.hub_left)) == 1
+    def _list(self, function: Callable[..., int], *arguments: Any) -> List[Work]:
+        entry, entries = ctypes.POINTER(c.hub_work)(), []
+        _ok(self._ask(function, *arguments, ctypes.byref(entry)))
+        while entry:
+            following = ctypes.cast(entry.contents.next, ctypes.POINTER(c.hub_work))
+            entries.append(_work(entry))
+            entry = following
+        return entries
+
+    def needs(self, task: int) -> List[Work]:
+        return self._list(_lib.hub_needs, task)
+
+    def list(self, states: int, limit: int, after: int) -> Tuple[List[Work], int]:
+        cursor = ctypes.c_uint64(after)
+        return self._list(_lib.hub_list, states, limit, ctypes.byref(cursor)), cursor.value
 
     def take(self, timeout_ms: int) -> Optional[Work]:
         work = ctypes.POINTER(c.hub_work)()
-        if _ok(_lib.hub_take(self._hub, timeout_ms, ctypes.byref(work))) == 0:
-            return None
-        got = work.contents
-        taken = Work(got.task, got.fence, got.attempt, got.name.decode(errors="replace"),
-                     ctypes.string_at(got.payload, got.len))
-        _lib.hub_free(work)
-        return taken
+        return _work(work) if _ok(_lib.hub_take(self._hub, timeout_ms, ctypes.byref(work))) else None
 
-    def finish(self, work: Work, result: Optional[bytes]) -> None:
-        _ok(_lib.hub_finish(self._hub, work.task, work.fence, result, len(result or b""), None))
+    def end(self, work: Work, outcome: Outcome) -> None:
+        if outcome is SUCCEEDED or outcome.succeeded:
+            _ok(_lib.hub_finish(self._hub, work.task, work.fence, outcome.result, len(outcome.result or b"")))
+            return
+        detail = outcome.detail.encode(errors="replace")[:c.DTSS_DETAIL_LEN_MAX].decode(errors="ignore").encode()
+        text = outcome.trace.encode(errors="replace")[:c.DTSS_LOG_CHUNK_MAX]
+        how = c.dtss_outcome(outcome.cause, outcome.exit_code, outcome.signal,
+                             c.OUTCOME_PERMANENT if outcome.permanent else 0, detail or None)
+        _ok(_lib.hub_fail(self._hub, work.task, work.fence, how, text or None, len(text)))
 
-    def fail(self, work: Work, detail: str, trace: str) -> None:
-        short = detail.encode(errors="replace")[:c.DTSS_DETAIL_LEN_MAX].decode(errors="ignore").encode()
-        text = trace.encode(errors="replace")[:c.DTSS_LOG_CHUNK_MAX]
-        _ok(_lib.hub_finish(self._hub, work.task, work.fence, text, len(text), short))
-
-    def give_back(self, work: Work) -> None:
-        _ok(_lib.hub_give_back(self._hub, work.fence))
+    def log(self, work: Work, text: str) -> None:
+        data = text.encode(errors="replace")[:c.DTSS_LOG_CHUNK_MAX]
+        _ok(self._ask(_lib.hub_log, work.task, work.fence, data, len(data)))
 
     def stopping(self, work: Work) -> bool:
         return int(_lib.hub_stopping(self._hub, work.fence)) != 0
 
-    def slots(self, slots: int, prefetch: int) -> None:
-        _ok(self._ask(_lib.hub_slots, slots, prefetch))
+    def grace_ms(self) -> int:
+        return _ok(_lib.hub_grace_ms(self._hub))
 
-    def recall(self, work: Work, name: str) -> Optional[bytes]:
-        code, text = self._text(_lib.hub_recall, work.fence, name.encode())
-        return text if _ok(code) == 1 else None
+    def slots(self, slots: int, prefetch: int, tags: Optional[List[str]], retiring: int) -> None:
+        names = None if tags is None else strings(tags)
+        _ok(_lib.hub_slots(self._hub, slots, prefetch, names, len(tags or ()), retiring))
 
-    def record(self, work: Work, name: str, value: bytes) -> None:
-        _ok(_lib.hub_record(self._hub, work.fence, name.encode(), value, len(value)))
+    def steps(self, work: Work) -> List[Tuple[str, bytes]]:
+        return [(step.name, step.payload) for step in self._list(_lib.hub_steps, work.task)]
+
+    def record(self, work: Work, steps: List[Tuple[str, bytes]], offset: int) -> int:
+        """Return the offset for the next call."""
+        end, array = ctypes.c_uint64(offset), (c.dtss_step * len(steps))()
+        for entry, (name, value) in zip(array, steps):
+            entry.name, entry.value_len = name.encode(), len(value)
+            entry.value = ctypes.cast(ctypes.create_string_buffer(value), ctypes.c_void_p)
+        _ok(self._ask(_lib.hub_record, work.task, work.fence, array, len(steps), ctypes.byref(end)))
+        return end.value

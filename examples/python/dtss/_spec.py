@@ -86,9 +86,3 @@ def _first(name: str, queue: str, options: Options, group: Optional[str]) -> Any
     if group is not None:
         spec.labels, spec.label_count = ctypes.pointer(c.dtss_pair(b"group", group.encode())), 1
     return spec
-
-
-def schedule(name: str, when: str, spec: Any) -> Any:
-    made = c.dtss_schedule(ctypes.sizeof(c.dtss_schedule), name.encode(), when.encode())
-    made.task = spec
-    return made

@@ -1,120 +1,357 @@
 # SPDX-License-Identifier: MIT
-"""The threads of one worker. Only they talk to the server, so that their caller is free to hear signals."""
+"""
+The supervisor of one worker. It holds the leases, assigns slots and reports outcomes.
+
+Each running job occupies a lane: a thread with a runner, which calls the function in that thread or in a child
+process. Lanes are reused. Only the worker's own threads talk to the scheduler, so the caller is free to handle signals.
+"""
 from __future__ import annotations
 
 import threading
 import time
-from contextlib import contextmanager
-from typing import TYPE_CHECKING, Any, Callable, Iterator, Optional, Set
+from contextlib import suppress
+from queue import Empty, SimpleQueue
+from typing import TYPE_CHECKING, Any, Callable, Dict, List, Optional, Protocol, Set, Tuple
 
-from ._attempt import Attempt
-from ._native import Hub, Work
+from . import _declared as c
+from . import _signals
+from ._attempt import Attempt, log
+from ._native import RELEASED, Hub, Outcome, Refused, Work
+from ._routes import SLOW_S, Routes
+from ._slots import PREFERRED_MAX, Offer, Slots
 
 if TYPE_CHECKING:
     from . import Queue
 
-TAKE_MS = 1000  # A thread waits so long for a job before it looks whether it is still wanted.
-IDLE_S = 0.02  # between two questions whether anything is left
+TAKE_MS = 1000
+IDLE_S = 0.02  # how often until_idle checks whether any job is left
+SURVEY_S = 0.1  # how often awaited jobs are checked
+SPARE_S = 10.0  # A lane that was started for a lent slot ends after this time without a job.
+NOTES_MAX = 100  # lines per attempt
+
+
+class Runner(Protocol):
+    """Runs one job at a time. Only its lane's thread calls it, except for abort()."""
+
+    def idle(self) -> None:
+        """Prepare for the next job. Called before the lane goes to sleep."""
+
+    def run(self, work: Work) -> Outcome: ...
+
+    def close(self) -> None: ...
+
+    def abort(self) -> None:
+        """End the running job immediately, if that is possible."""
+
+
+class ThreadRunner:
+    def __init__(self, worker: Worker) -> None:
+        self.worker, self.blocked = worker, True
+
+    def idle(self) -> None:
+        if not self.blocked:
+            self.blocked = True
+            _signals.set_mask(_signals.ALL)
+
+    def run(self, work: Work) -> Outcome:
+        if self.blocked:  # The job's subprocesses inherit the signal mask.
+            self.blocked = False
+            _signals.set_mask(self.worker.mask)
+        outcome = Attempt(self.worker, self.worker.queue.tasks[work.name], work)._run()
+        if outcome.cause == c.DTSS_CAUSE_CANCEL:
+            log.warning("dtss: job %d (%s) was cancelled or lost its lease, and has stopped", work.task, work.name)
+        return outcome
+
+    def close(self) -> None:
+        pass
+
+    def abort(self) -> None:
+        pass
 
 
 class Worker:
-    def __init__(self, queue: Queue, hub: Hub, prefetch: int) -> None:
-        self.queue, self.hub, self.prefetch = queue, hub, prefetch
+    def __init__(self, queue: Queue, hub: Hub, slots: Slots, runner: Callable[[Worker], Runner]) -> None:
+        self.queue, self.hub, self.slots = queue, hub, slots
+        self.mask = _signals.get_mask()  # Jobs run with the signal mask of the thread that called work().
         self.stop = threading.Event()
-        self.drained = threading.Event()  # It has stopped, and all its ends are stored.
-        self.running: Set[int] = set()  # the fences of the attempts whose functions run now
+        self.drained = threading.Event()  # The worker has stopped, and all outcomes are stored.
+        self.heard: List[int] = []  # A signal handler appends to this list, because it must not take locks.
+        self.aborted = False
         self.error: Optional[BaseException] = None
-        self._slots, self._lent, self._changed = 0, 0, threading.Condition()
+        self._routes, self._make_runner = Routes(queue, hub), runner
+        self._changed = threading.Condition(threading.Lock())  # protects slots and everything below
+        self._runners: Set[Runner] = set()
+        self._idle: List[SimpleQueue[Optional[Work]]] = []  # the inboxes of idle lanes
+        self._notes: Dict[int, List[str]] = {}
+        self._foreign: List[Tuple[float, Work]] = []  # jobs for other programs, and when to release them
+        self._offered, self._tags = Offer(0, 0), None  # type: Offer, Optional[List[str]]
+        self._taking = False
+        self._survey = threading.Event()
 
-    def start(self, threads: int, until_idle: bool) -> None:
-        for _ in range(threads):
-            self._add_slot(self._take, threading.Event())
+    def start(self, until_idle: bool) -> None:
         self._spawn(self._drain)
+        with self._changed:
+            for _ in range(self.slots.count):
+                self._idle.append(self._add_lane())
+        self._spawn(self._take)
+        self._spawn(self._watch_awaited)
+        if self._routes.shared:
+            self._spawn(self._discover)
         if until_idle:
             self._spawn(self._stop_when_idle)
 
-    def _spawn(self, function: Callable[[], None]) -> None:
+    def abort(self) -> None:
+        """Kill the child processes without reporting outcomes. Their jobs run again."""
+        self.aborted = True
+        self.stop.set()
+        for runner in list(self._runners):
+            runner.abort()
+
+    def _spawn(self, function: Callable[..., None], *arguments: Any) -> None:
         def guarded() -> None:
             try:
-                function()
+                function(*arguments)
             except BaseException as error:
                 if not self.drained.is_set():
                     self.error = self.error or error
                 self.stop.set()
 
-        threading.Thread(target=guarded, name="dtss", daemon=True).start()
+        _signals.start_thread("dtss", guarded)
 
-    def _add_slot(self, function: Callable[..., None], *arguments: Any) -> None:
-        """The worker has one more slot for as long as the function runs, in a thread of its own."""
-        def run() -> None:
-            try:
-                function(*arguments)
-            finally:
-                self._resize(-1)
+    # ---- the Host of attempts ----
 
-        self._resize(1)
-        self._spawn(run)
+    def connection(self) -> Hub:
+        return self.hub
 
-    def _resize(self, change: int, lent: int = 0) -> None:
+    def stopping(self, work: Work) -> bool:
+        return self.hub.stopping(work)
+
+    def note(self, fence: int, text: str) -> None:
         with self._changed:
-            self._slots += change
-            self._lent += lent
-            self._changed.notify_all()
-            self.hub.slots(self._slots if self._wants_work() else 0, self.prefetch)
+            if fence in self.slots.started and len(self._notes.setdefault(fence, [])) < NOTES_MAX:
+                self._notes[fence].append(text + "\n")
 
-    def _wants_work(self) -> bool:
-        """A job that waits for another could never finish if a stopping worker took nothing more."""
-        return not self.stop.is_set() or self._lent > 0
+    def begin_wait(self, fence: int, job: int) -> None:
+        with self._changed:
+            self.slots.begin_wait(fence, job)
+            self._advance()
+        self._survey.set()
 
-    @contextmanager
-    def _lend(self) -> Iterator[None]:
-        """While a job waits, another thread works in its place."""
-        enough = threading.Event()
-        self._resize(0, lent=1)
+    def end_wait(self, fence: int, job: int) -> None:
+        with self._changed:
+            self.slots.end_wait(fence, job)
+
+    def resume(self, fence: int, force: bool) -> bool:
+        with self._changed:
+            resumed = self.slots.resume(fence, force)
+            self._advance()
+            return resumed
+
+    # ---- with the lock ----
+
+    def _advance(self) -> None:
+        """Start the jobs that may start, and tell the scheduler what the worker wants next."""
+        slots = self.slots
+        slots.stopping = bool(self.heard) or self.stop.is_set()
+        unwanted = []
+        while work := slots.pop_startable():
+            if self.hub.stopping(work):
+                unwanted.append(work)
+                continue
+            inbox = self._idle.pop() if self._idle else self._add_lane()
+            slots.start(work)
+            inbox.put(work)
+        while self._foreign and (slots.stopping or self._foreign[0][0] <= time.monotonic()):
+            unwanted.append(self._foreign.pop(0)[1])
+        unwanted += slots.pop_surplus()
+        self._offer()
+        for work in unwanted:
+            self.hub.end(work, RELEASED)
+        self._changed.notify_all()
+
+    def _offer(self, ending: int = 0) -> None:
+        """`ending` is the fencing token of an attempt whose outcome is reported next."""
+        offer, tags = self.slots.offer(), self._routes.tags
+        if self._foreign and offer.slots:
+            offer = offer._replace(slots=offer.slots + len(self._foreign))
+        same_tags = tags is self._tags and offer.preferred == self._offered.preferred
+        if offer != self._offered or not same_tags:
+            self.hub.slots(offer.slots, offer.prefetch, None if same_tags else self._routes.advertised(offer.preferred),
+                           ending if offer.slots < self._offered.slots else 0)
+            self._offered, self._tags = offer, tags
+
+    def _accept(self, work: Work) -> None:
+        """
+        A job without a tag may be meant for another program. If it keeps coming back, no such program is running, so
+        the worker holds it longer each time.
+        """
+        if work.name in self.queue.tasks:
+            self.slots.pending[work.fence] = work
+        else:
+            self._foreign.append((time.monotonic() + min(10.0, 0.01 * 2 ** min(work.attempt, 10)), work))
+            self._foreign.sort()
+            self._survey.set()
+
+    def _add_lane(self) -> SimpleQueue[Optional[Work]]:
+        inbox: SimpleQueue[Optional[Work]] = SimpleQueue()
+        runner = self._make_runner(self)
+        self._spawn(self._lane, runner, inbox)
+        self._runners.add(runner)
+        return inbox
+
+    # ---- threads ----
+
+    def _lane(self, runner: Runner, inbox: SimpleQueue[Optional[Work]]) -> None:
         try:
-            self._add_slot(self._take, enough)
-            yield
+            runner.idle()
+            while work := self._wait_for_job(inbox):
+                while work:
+                    outcome = RELEASED
+                    try:
+                        outcome = runner.run(work)
+                    except BaseException as error:  # The job has not run, for example because fork() failed.
+                        self.error = self.error or error
+                        self.stop.set()
+                    work = self._finish(work, outcome, inbox)
+                runner.idle()
         finally:
-            enough.set()
-            self._resize(0, lent=-1)
+            runner.close()
+            with self._changed:
+                self._runners.discard(runner)
+                self._changed.notify_all()
 
-    def _take(self, enough: threading.Event) -> None:
-        while self._wants_work() and not enough.is_set():
-            work = self.hub.take(TAKE_MS)
-            if work is None:
-                continue
-            task = self.queue.tasks.get(work.name)
-            if task is None:
-                self._add_slot(self._pass_on, work)
-                continue
-            self.running.add(work.fence)
+    def _wait_for_job(self, inbox: SimpleQueue[Optional[Work]]) -> Optional[Work]:
+        while True:
+            with suppress(Empty):
+                return inbox.get(timeout=SPARE_S)
+            with self._changed:
+                if inbox in self._idle and len(self._idle) > self.slots.count:
+                    self._idle.remove(inbox)
+                    return None
+
+    def _finish(self, work: Work, outcome: Outcome, inbox: SimpleQueue[Optional[Work]]) -> Optional[Work]:
+        """Report the outcome. Return the next job if one is at hand, which saves waking another thread."""
+        if work.fence in self._notes:
+            outcome = outcome._replace(trace="".join(self._notes.pop(work.fence)) + outcome.trace)
+            if outcome.succeeded:
+                with suppress(Refused):
+                    self.hub.log(work, outcome.trace)
+        slots = self.slots
+        with self._changed:
+            slots.end(work)
+            slots.stopping = bool(self.heard) or self.stop.is_set()
+            following = None
             try:
-                Attempt(self.hub, work, self._lend)._run(task)
+                if self.aborted and outcome.cause != c.DTSS_CAUSE_EXIT:
+                    return None
+                simple = slots.is_simple() and self._offered.slots == slots.count
+                if not simple:
+                    self._offer(work.fence)
+                self.hub.end(work, outcome)
+                taken = self.hub.take(0) if simple else None
+                if taken is not None and taken.name in self.queue.tasks:
+                    following = taken
+                    slots.start(taken)
+                elif taken is not None:
+                    self._accept(taken)
+                return following
             finally:
-                self.running.discard(work.fence)
+                if following is None:
+                    self._idle.append(inbox)
+                    self._changed.notify_all()
+                    if slots.waits:
+                        self._survey.set()
+                    self._advance()
 
-    def _pass_on(self, work: Work) -> None:
-        """
-        A task that requires no tag comes here too, and is given back for a program that knows its name. When it comes
-        again and again there is no such program, so it is kept for longer each time.
-        """
-        self.stop.wait(min(10.0, 0.01 * 2 ** min(work.attempt, 10)))
-        self.hub.give_back(work)
+    def _take(self) -> None:
+        slots, work = self.slots, None
+        while True:
+            with self._changed:
+                self._taking = False
+                if work is not None:
+                    self._accept(work)
+                self._advance()
+                while not (slots.free() and self._offered.slots):
+                    if slots.stopping and not slots.started:
+                        return
+                    self._changed.wait()
+                self._taking = True
+            try:
+                work = self.hub.take(TAKE_MS)
+            except BaseException:
+                with self._changed:
+                    self._taking = False
+                    self._changed.notify_all()
+                raise
+
+    def _watch_awaited(self) -> None:
+        """Find out which awaited jobs, or dependencies of awaited jobs, this worker could start."""
+        slots = self.slots
+        while not self.drained.is_set():
+            self._survey.wait(SURVEY_S if slots.waits or self._foreign else None)
+            self._survey.clear()
+            with self._changed:
+                here = {work.task for work in slots.started.values()}
+                todo = [job for wait in slots.waits.values() for job in wait.jobs if job]
+                limit, slots.ready = min(slots.free(), PREFERRED_MAX), [j for j in slots.ready if j not in slots.seen]
+                slots.seen = set()
+            needed, ready = self._find_ready(todo, here, limit)
+            self._routes.add(job.tag for job in ready)
+            with self._changed:
+                if slots.started or self._foreign:
+                    slots.needed, slots.ready = needed, [job.task for job in ready]
+                    self._advance()
+
+    def _find_ready(self, todo: List[int], here: Set[int], limit: int) -> Tuple[Set[int], List[Work]]:
+        needed: Set[int] = set()
+        ready: List[Work] = []
+        for id in todo:
+            if len(ready) >= limit:
+                break
+            if id not in needed and id not in here:
+                needed.add(id)
+                with suppress(Refused):  # The waiting job gets the same error.
+                    for job in self.hub.needs(id):
+                        if job.state != c.DTSS_TASK_READY:
+                            todo.append(job.task)
+                        elif self._routes.problem(job) is None:
+                            ready.append(job)
+        return needed, ready
+
+    def _discover(self) -> None:
+        pause = 0.0
+        while not self.stop.wait(pause):
+            pause = SLOW_S
+            with suppress(Refused):  # The scheduler may come back.
+                pause = self._routes.discover()
+            self._retag()
+
+    def _retag(self) -> None:
+        if self._routes.tags is not self._tags:
+            with self._changed:
+                self._advance()
 
     def _stop_when_idle(self) -> None:
-        """A row becomes a job, and a job may commit a row, so the outboxes are looked at before and after the jobs."""
+        """A row becomes a job, and a job may commit a row, so the outboxes are checked before and after the jobs."""
         waiting = self.queue._outboxes.waiting
-        while not self.stop.is_set() and (self.running or waiting() or self.hub.left() or waiting()):
+        while not self.stop.is_set() and (self.slots.started or waiting() or self._routes.any_left() or waiting()):
+            self._retag()
             time.sleep(IDLE_S)
         self.stop.set()
 
     def _drain(self) -> None:
         self.stop.wait()
         try:
-            self._resize(0)
             with self._changed:
-                self._changed.wait_for(lambda: self._slots == 0)
+                try:
+                    self._advance()
+                    self._changed.wait_for(lambda: not self.slots.started and not self._taking)
+                finally:
+                    while self._idle:
+                        self._idle.pop().put(None)
+                self._changed.wait_for(lambda: not self._runners)
             while self.hub.flush(TAKE_MS):
                 pass
         finally:
             self.drained.set()
+            self._survey.set()

@@ -9,27 +9,36 @@ Arguments, results and step values are converted to JSON and back, as in product
 
 Set dtss_inline.kill = True to simulate crashes. Each job is then killed twice at each step: once after the step has run
 but before its result is stored, and once after the result is stored.
+
+A step that is replayed with different arguments, or that cannot be recorded, causes a StepWarning.
 """
 from __future__ import annotations
 
+import asyncio
 import ctypes
 import functools
 import sqlite3
 import threading
 import uuid
-from contextlib import nullcontext, suppress
-from typing import Any, Callable, Dict, Iterator, List, Optional, Set, Tuple, cast
+import warnings
+from contextlib import suppress
+from typing import Any, Callable, Coroutine, Dict, Iterator, List, Optional, Set, Tuple, cast
 
 import pytest
 
 from . import Queue, Task, Uncommitted
 from . import _declared as c
+from . import _loop
 from ._attempt import Attempt
 from ._native import Hub, Refused, View, Work
 
 
 class Killed(BaseException):
     """Simulates kill -9. A task must not catch it."""
+
+
+class StepWarning(UserWarning):
+    """A step was replayed with different arguments or could not be recorded."""
 
 
 class Run:
@@ -52,6 +61,8 @@ class Inline:
         self._keys: Dict[str, int] = {}
         self._later: List[Callable[[], int]] = []
         self._queue = threading.local()
+        self._notes: List[str] = []
+        self._loop: Optional[asyncio.AbstractEventLoop] = None
 
     def of(self, queue: Queue) -> Inline:
         self._queue.now = queue
@@ -79,10 +90,31 @@ class Inline:
         while not run.view.ended:
             attempt += 1
             run.killed = False
-            Attempt(cast(Hub, self), Work(run.id, attempt, attempt, task.name, payload), nullcontext)._run(task)
+            work = Work(run.id, attempt, attempt, task.name, payload)
+            outcome = Attempt(self, task, work)._run(self._drive)
+            run.view = View("succeeded" if outcome.succeeded else "failed", True, "exit", attempt, outcome.detail)
+            run.result = outcome.result
+            while self._notes:
+                warnings.warn(f"job {run.id} ({task.name}): {self._notes.pop(0)}", StepWarning, stacklevel=2)
+            if outcome.permanent:
+                return
             failed += run.view.state == "failed" and not run.killed
             if run.view.state == "failed" and (run.killed or failed < spec.retry.attempts_max):
                 run.view = View("running", False, "none", attempt, "")
+
+    def _drive(self, coroutine: Coroutine[Any, Any, Any], job: int, stopping: Callable[[], bool]) -> Any:
+        """The async jobs of a test share one event loop. A thread that is running a loop cannot run another."""
+        self._loop = self._loop or asyncio.new_event_loop()
+        if self._loop.is_running() or asyncio._get_running_loop() is not None:
+            return _loop.run(coroutine, job, stopping)
+        return self._loop.run_until_complete(coroutine)
+
+    def close(self) -> None:
+        if self._loop is not None:
+            for task in asyncio.all_tasks(self._loop):
+                task.cancel()
+            self._loop.run_until_complete(self._loop.shutdown_asyncgens())
+            self._loop.close()
 
     def _run(self, id: int) -> Run:
         if not 1 <= id <= len(self.runs):
@@ -90,7 +122,7 @@ class Inline:
         return self.runs[id - 1]
 
     def task(self, id: int, wait_ms: int = 0) -> View:
-        return self._run(id).view
+        return self._run(id).view._replace(id=id)
 
     def result(self, id: int) -> Optional[bytes]:
         return self._run(id).result
@@ -105,11 +137,11 @@ class Inline:
         states = [run.view.state for run in self.runs if run.group == name]
         return [len(states)] + [states.count(c.STATES[state]) for state in range(1, len(c.STATES))]
 
-    def recall(self, work: Work, name: str) -> Optional[bytes]:
-        return self._run(work.task).steps.get(name)
+    def steps(self, work: Work) -> List[Tuple[str, bytes]]:
+        return list(self._run(work.task).steps.items())
 
-    def record(self, work: Work, name: str, value: bytes) -> None:
-        run = self._run(work.task)
+    def record(self, work: Work, steps: List[Tuple[str, bytes]], offset: int) -> int:
+        run, (name, value) = self._run(work.task), steps[-1]
         again = name in run.done
         if again or not self.kill:
             run.steps[name] = value
@@ -117,16 +149,25 @@ class Inline:
         if self.kill:
             run.killed = True
             raise Killed(name)
+        return offset
+
+    def connection(self) -> Hub:
+        return cast(Hub, self)
 
     def stopping(self, work: Work) -> bool:
         return False
 
-    def finish(self, work: Work, result: Optional[bytes]) -> None:
-        run = self._run(work.task)
-        run.view, run.result = View("succeeded", True, "exit", work.attempt, ""), result
+    def note(self, fence: int, text: str) -> None:
+        self._notes.append(text)
 
-    def fail(self, work: Work, detail: str, trace: str) -> None:
-        self._run(work.task).view = View("failed", True, "exit", work.attempt, detail)
+    def begin_wait(self, fence: int, job: int) -> None:
+        pass
+
+    def end_wait(self, fence: int, job: int) -> None:
+        pass
+
+    def resume(self, fence: int, force: bool) -> bool:
+        return True
 
     def later(self, task: Task[Any, Any], tx: sqlite3.Connection, call: Tuple[str, bytes]) -> Callable[[], int]:
         """Simulate the outbox: once tx has committed, the job runs when it is queried or when work() is called."""
@@ -159,3 +200,4 @@ def dtss_inline(monkeypatch: pytest.MonkeyPatch) -> Iterator[Inline]:
     monkeypatch.setattr(Queue, "work", lambda *args, **options: inline.work())
     monkeypatch.setattr(Task, "_insert", lambda *args: inline.later(*args))
     yield inline
+    inline.close()

@@ -49,6 +49,11 @@ class Place:
         assert program.returncode == 0, err
         return out
 
+    def dtss(self, *arguments):
+        """Run the dtss command on the store jobs.db and return its output."""
+        command = [os.path.join(os.environ["DTSS_BUILD"], "dtss"), *arguments, "--path", "jobs.db"]
+        return subprocess.run(command, cwd=self.path, stdout=subprocess.PIPE, text=True, check=True, timeout=30).stdout
+
     def until(self, condition):
         end = time.monotonic() + 30
         while not condition():
@@ -66,6 +71,15 @@ def place(tmp_path, monkeypatch):
         if program.poll() is None:
             program.kill()
             program.communicate()
+
+
+@pytest.fixture
+def memory():
+    """An in-memory queue."""
+    import dtss
+    q = dtss.open()
+    yield q
+    q.close()
 
 
 @pytest.fixture

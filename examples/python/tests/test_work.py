@@ -224,7 +224,7 @@ def test_a_worker_that_dies_is_followed_by_another(place):
     program = place.begin("-c", "from fatal import fatal, q; job = fatal.submit(); "
                                 "q.work(processes=2, until_idle=True); print(job.result())")
     out, err = program.communicate(timeout=60)
-    assert out == "survived\n" and "exited with status -9; starting a new one" in err
+    assert out == "survived\n" and "job 1 (fatal.fatal) will run again: its process was killed by SIGKILL" in err
 
 
 def test_a_step_that_is_done_is_not_repeated(place):

@@ -1,0 +1,128 @@
+# SPDX-License-Identifier: MIT
+"""The event loop that the async jobs of one process share, so that connections and locks can outlive a job."""
+from __future__ import annotations
+
+import asyncio
+import os
+import threading
+from contextlib import contextmanager, suppress
+from queue import Empty, SimpleQueue
+from typing import Any, Callable, Coroutine, Iterator, List, Optional, Set
+
+from ._interrupt import Outcome, unwrap
+from ._native import Stopped
+
+POLL_S = 0.05  # how often a running coroutine is checked for cancellation
+PUMP_S = 0.05
+
+
+class Loop(threading.Thread):
+    """The thread runs job code, so it inherits the signal mask of the first job instead of blocking all signals."""
+
+    def __init__(self) -> None:
+        super().__init__(name="dtss-async", daemon=True)
+        self.loop = asyncio.new_event_loop()
+        self.jobs: Set[int] = set()  # the jobs that have started on this loop
+        self.blocked = 0
+        self.start()
+
+    def run(self) -> None:
+        asyncio.set_event_loop(self.loop)
+        while True:
+            with suppress(SystemExit, KeyboardInterrupt):  # One job must not end the loop of the others.
+                self.loop.run_forever()
+
+    def pump(self) -> None:
+        """Run the loop for a moment from inside the callback that is blocking it."""
+        loop: Any = self.loop
+        tasks: Any = asyncio.tasks
+        task, backlog = asyncio.current_task(loop), len(loop._ready)
+        timer = loop.call_later(PUMP_S, int)
+        if task is not None:
+            tasks._leave_task(loop, task)
+        try:
+            while loop.time() < timer.when():
+                loop._run_once()
+        finally:
+            if task is not None:
+                tasks._enter_task(loop, task)
+            for _ in range(backlog - len(loop._ready)):  # The interrupted iteration has counted its callbacks.
+                loop.call_soon(int)
+
+
+_lock = threading.Lock()
+_loops: List[Loop] = []  # The first is the shared loop. The others are used only while it is blocked.
+_inherited: List[Loop] = []  # Closing a loop in a forked child would unregister the parent's descriptors.
+
+
+def _forked() -> None:
+    global _lock
+    _lock = threading.Lock()
+    _inherited.extend(_loops)
+    _loops.clear()
+
+
+os.register_at_fork(after_in_child=_forked)
+
+
+def _unblocked_loop() -> Loop:
+    with _lock:
+        for loop in _loops:
+            if not loop.blocked:
+                return loop
+        _loops.append(Loop())
+        return _loops[-1]
+
+
+@contextmanager
+def blocking() -> Iterator[Optional[Loop]]:
+    """
+    Wrap a synchronous wait for a job. If an async job makes that call, it blocks the loop that the awaited job may
+    need, so jobs that start in the meantime get another loop. Yields the blocked loop, if any.
+    """
+    thread = threading.current_thread()
+    if not isinstance(thread, Loop) or thread in _inherited:
+        yield None
+        return
+    thread.blocked += 1
+    try:
+        yield thread
+    finally:
+        thread.blocked -= 1
+
+
+def run(coroutine: Coroutine[Any, Any, Any], job: int, stopping: Callable[[], bool]) -> Any:
+    """Run the coroutine on the shared loop and return its result. Cancel it once stopping() is true."""
+    done: SimpleQueue[Outcome] = SimpleQueue()
+    claim, started = threading.Lock(), []
+
+    async def main(loop: Loop) -> None:
+        if not claim.acquire(blocking=False):
+            return  # Another loop was faster.
+        started.append(asyncio.current_task())
+        loop.jobs.add(job)
+        try:
+            outcome: Outcome = await coroutine, None
+        except BaseException as error:
+            outcome = None, error
+        loop.jobs.discard(job)
+        done.put(outcome)
+
+    def start(loop: Loop) -> None:
+        loop.loop.create_task(main(loop))
+
+    with blocking():
+        offered, cancelled = None, False
+        while True:
+            if not claim.locked() and (offered is None or offered.blocked):
+                offered = _unblocked_loop()
+                offered.loop.call_soon_threadsafe(start, offered)  # The callback gets a copy of this context.
+            try:
+                outcome = done.get(timeout=POLL_S)
+                break
+            except (Empty, Stopped):
+                task = started[0] if started else None
+                if task is not None and not cancelled and stopping():
+                    cancelled = True
+                    task.get_loop().call_soon_threadsafe(task.cancel)
+    return unwrap(outcome)

@@ -1,0 +1,317 @@
+# SPDX-License-Identifier: MIT
+"""
+Runs jobs in a child process, one at a time.
+
+The child leads its own session and process group. A terminal's Ctrl-C therefore reaches only the supervisor, and the
+supervisor can stop a job together with its subprocesses. The child is reused until it dies or a job has to be stopped.
+"""
+from __future__ import annotations
+
+import fcntl
+import mmap
+import os
+import select
+import signal
+import sys
+import threading
+import time
+import traceback
+from contextlib import suppress
+from multiprocessing.connection import Connection, Pipe
+from typing import Any, List, Optional, Set
+
+from . import _attempt, _signals
+from . import _declared as c
+from ._attempt import Attempt, log
+from ._interrupt import interruptibly
+from ._native import Hub, Outcome, Refused, Stopped, Work
+from ._worker import Worker
+
+POLL_MS = 50  # how often a running job is checked for a timeout, a cancellation or a dead process
+REAP_S = 0.002
+GRACE_S = 5.0  # between SIGTERM and SIGKILL, unless the scheduler's kill_grace_ms is shorter
+FAULTS = (signal.SIGSEGV, signal.SIGBUS, signal.SIGILL, signal.SIGFPE, signal.SIGABRT, signal.SIGSYS, signal.SIGTRAP)
+STOPPED = Outcome(cause=c.DTSS_CAUSE_CANCEL)
+
+# Held while forking, and while logging: a child must not inherit a stream that another lane has locked.
+_forking = threading.RLock()
+_private: Set[Connection] = set()  # Forked processes close these, so that each end notices when the other one dies.
+
+
+def _forked() -> None:
+    global _forking
+    _forking = threading.RLock()
+    while _private:
+        _private.pop().close()
+
+
+os.register_at_fork(after_in_child=_forked)
+
+
+def _flush() -> None:
+    for stream in (sys.stdout, sys.stderr):
+        with suppress(AttributeError, OSError, ValueError):
+            stream.flush()
+
+
+def _signal_name(number: int) -> str:
+    try:
+        return signal.Signals(number).name
+    except ValueError:
+        return f"signal {number}"
+
+
+class Child:
+    """The code that runs in the child process. It is the Host of its attempts, and forwards their calls."""
+
+    def __init__(self, worker: Worker, channel: Connection, stop: mmap.mmap) -> None:
+        self.queue, self.channel, self.stop = worker.queue, channel, stop
+        self.fence, self.interruptible = 0, False
+        self.lock = threading.Lock()  # One thread at a time uses the channel.
+
+    def serve(self) -> None:
+        with suppress(EOFError, ConnectionError):
+            while True:
+                work = self.channel.recv()
+                outcome = self._run(work)
+                _flush()
+                with self.lock:
+                    self.fence = 0
+                    self.channel.send(outcome)
+
+    def _run(self, work: Work) -> Outcome:
+        attempt = Attempt(self, self.queue.tasks[work.name], work)
+        try:
+            self.fence, self.interruptible = work.fence, True
+            outcome = STOPPED if self.stop[0] else attempt._run()
+            self.interruptible = False
+        except Stopped:
+            return STOPPED
+        if attempt._pid != os.getpid():  # The job has forked, and its child has returned from the function too.
+            os._exit(0)
+        return outcome
+
+    def handle(self, number: int, frame: Any) -> None:
+        """A service manager may signal all processes of the worker. Only the supervisor's request stops a job."""
+        if self.stop[0] and self.interruptible:
+            self.interruptible = False
+            raise Stopped("the job timed out, was cancelled or lost its lease")
+
+    def _call(self, method: str, fence: int, argument: Any) -> Any:
+        def exchange() -> Any:
+            with self.lock:
+                if fence != self.fence:  # A thread has outlived its job.
+                    return True
+                self.channel.send((method, argument))
+                return self.channel.recv()
+
+        return interruptibly(exchange)  # Stopped must not be raised between a request and its response.
+
+    def connection(self) -> Hub:
+        return self.queue._hub
+
+    def stopping(self, work: Work) -> bool:
+        return bool(self.stop[0]) or work.fence != self.fence
+
+    def note(self, fence: int, text: str) -> None:
+        self._call("note", fence, text)
+
+    def begin_wait(self, fence: int, job: int) -> None:
+        self._call("begin_wait", fence, job)
+
+    def end_wait(self, fence: int, job: int) -> None:
+        self._call("end_wait", fence, job)
+
+    def resume(self, fence: int, force: bool) -> bool:
+        return bool(self._call("resume", fence, force))
+
+
+def _die_with_supervisor(lifeline: Connection) -> None:
+    """The supervisor holds the lease. When it dies, the pipe closes, and the kernel kills this process group."""
+    fcntl.fcntl(lifeline.fileno(), fcntl.F_SETOWN, -os.getpid())
+    if hasattr(fcntl, "F_SETSIG"):
+        fcntl.fcntl(lifeline.fileno(), fcntl.F_SETSIG, signal.SIGKILL)
+    fcntl.fcntl(lifeline.fileno(), fcntl.F_SETFL, os.O_ASYNC)
+    if lifeline.poll():
+        os._exit(1)
+
+
+class Process:
+    """The supervisor's handle for one child process."""
+
+    def __init__(self, worker: Worker) -> None:
+        self.status: Optional[int] = None  # the exit status, or minus the signal number
+        self.stop = mmap.mmap(-1, 1)  # shared with the child
+        with _forking:
+            self.channel, channel = Pipe()
+            lifeline, self.lifeline = Pipe(duplex=False)
+            _private.update((self.channel, self.lifeline))
+            with channel, lifeline:
+                _flush()  # Otherwise the child would write the buffered output again.
+                self.pid = os.fork()
+                if self.pid == 0:
+                    self._become_child(worker, channel, lifeline)
+        self.poll = select.poll()
+        self.poll.register(self.channel.fileno(), select.POLLIN)
+
+    def _become_child(self, worker: Worker, channel: Connection, lifeline: Connection) -> None:
+        status = 1
+        try:
+            os.setsid()
+            _die_with_supervisor(lifeline)
+            _private.update((channel, lifeline))
+            _attempt.running.clear()
+            child = Child(worker, channel, self.stop)
+            signal.set_wakeup_fd(-1)
+            _signals.handle_stop(child.handle)
+            _signals.set_mask(worker.mask - {signal.SIGTERM})
+            child.serve()
+            status = 0
+        except Exception:
+            traceback.print_exc()
+        finally:
+            _flush()
+            os._exit(status)
+
+    def send_signal(self, number: int) -> bool:
+        """Signal the process group. Return whether it has any members."""
+        try:
+            os.killpg(self.pid, number)
+        except (ProcessLookupError, PermissionError):
+            if self.status is not None:
+                return False
+            with suppress(ProcessLookupError):  # The child has not created its group yet.
+                os.kill(self.pid, number)
+        return True
+
+    def has_exited(self, block: bool = False) -> bool:
+        if self.status is None:
+            try:
+                pid, status = os.waitpid(self.pid, 0 if block else os.WNOHANG)
+            except ChildProcessError:  # The program ignores SIGCHLD or has reaped the child itself.
+                pid, status = self.pid, 0
+            if pid:
+                self.status = os.WEXITSTATUS(status) if os.WIFEXITED(status) else -os.WTERMSIG(status)
+        return self.status is not None
+
+    def _group_has_exited(self) -> bool:
+        if not self.has_exited():
+            return False
+        with suppress(ChildProcessError):  # As PID 1 of a container, the supervisor inherits the orphans.
+            while os.waitpid(-self.pid, os.WNOHANG)[0]:
+                pass
+        return not self.send_signal(0)
+
+    def end(self, deadline: float, whole_group: bool) -> bool:
+        """Tell the child to exit, wait until the deadline, and kill what is left. Return whether that was needed."""
+        self._close(self.channel)
+        while not (exited := self._group_has_exited() if whole_group else self.has_exited()):
+            if time.monotonic() >= deadline:
+                break
+            time.sleep(REAP_S)
+        if not exited:
+            self.send_signal(signal.SIGKILL)
+            self.has_exited(block=True)
+        self._close(self.lifeline)
+        return not exited
+
+    @staticmethod
+    def _close(connection: Connection) -> None:
+        with _forking:
+            _private.discard(connection)
+            connection.close()
+
+
+class ProcessRunner:
+    def __init__(self, worker: Worker) -> None:
+        self.worker = worker
+        self.process: Optional[Process] = None
+        self.lines: List[str] = []  # what happened to the current job's process
+
+    def idle(self) -> None:
+        if self.process is None and not self.worker.stop.is_set():
+            with suppress(OSError):  # run() tries again.
+                self.process = Process(self.worker)
+
+    def close(self) -> None:
+        process, self.process = self.process, None
+        if process is not None:
+            process.end(time.monotonic() + GRACE_S, whole_group=False)
+
+    def abort(self) -> None:
+        process = self.process
+        if process is not None and process.status is None:
+            process.send_signal(signal.SIGKILL)
+
+    def run(self, work: Work) -> Outcome:
+        if self.process is not None and self.process.has_exited():
+            self.close()
+        process = self.process = self.process or Process(self.worker)
+        self.lines, start = [], time.monotonic()
+        with suppress(OSError):  # A dead child is noticed below.
+            process.channel.send(work)
+        check_at = start + POLL_MS / 1000
+        try:
+            while (outcome := self._relay(process, work)) is None:
+                if time.monotonic() >= check_at:
+                    check_at = time.monotonic() + POLL_MS / 1000
+                    if self.worker.stopping(work):
+                        return self._stop(process, work, time.monotonic() - start)
+        except (EOFError, OSError):
+            return self._died(process, work)
+        return outcome
+
+    def _relay(self, process: Process, work: Work) -> Optional[Outcome]:
+        """Handle one message from the child, if one arrives soon. Raise EOFError if the child is gone."""
+        if not process.poll.poll(POLL_MS):
+            if process.has_exited() and not process.poll.poll(0):
+                raise EOFError
+            return None
+        message = process.channel.recv()
+        if isinstance(message, Outcome):
+            return message
+        method, argument = message
+        process.channel.send(getattr(self.worker, method)(work.fence, argument))
+        return None
+
+    def _report(self, work: Work, text: str) -> None:
+        self.lines.append(f"dtss: job {work.task} ({work.name}) {text}")
+        if not self.worker.aborted:
+            with _forking:
+                log.warning("%s", self.lines[-1])
+
+    def _stop(self, process: Process, work: Work, elapsed: float) -> Outcome:
+        """The outcome is reported only after the process group is gone, so that attempts never overlap."""
+        grace, timeout = min(GRACE_S, self.worker.hub.grace_ms() / 1000), work.timeout_ms / 1000
+        timed_out = 0 < timeout <= elapsed + POLL_MS / 1000
+        reason = f"timed out after {timeout:g} s" if timed_out else "was cancelled or lost its lease"
+        process.stop[0] = 1
+        process.send_signal(signal.SIGTERM)
+        self._report(work, f"{reason}; sent SIGTERM to its process group")
+        outcome, deadline = None, time.monotonic() + grace
+        with suppress(EOFError, OSError):
+            while outcome is None and time.monotonic() < deadline:
+                outcome = self._relay(process, work)
+        if process.end(deadline, whole_group=True):
+            self._report(work, f"did not stop within {grace:g} s; killed its process group")
+        self.process = None
+        return STOPPED._replace(trace=(outcome.trace if outcome else "") + "\n".join(self.lines) + "\n")
+
+    def _died(self, process: Process, work: Work) -> Outcome:
+        """
+        A crash is a failure of the job. Any other death may have an outside cause, such as the OOM killer, so the job
+        runs again without using up a retry, as if its worker had been lost.
+        """
+        process.end(time.monotonic() + GRACE_S, whole_group=False)
+        process.send_signal(signal.SIGKILL)
+        self.process, status = None, process.status or 0
+        detail = f"its process was killed by {_signal_name(-status)}" if status < 0 else \
+            f"its process exited with status {status}"
+        lost = -status not in FAULTS
+        if lost and not self.worker.aborted:
+            with suppress(Refused):
+                lost = self.worker.hub.task(work.task).lost + 1 < c.DTSS_LOST_MAX_DEFAULT
+        self._report(work, f"{'will run again' if lost else 'failed'}: {detail}")
+        cause = c.DTSS_CAUSE_LOST if lost else c.DTSS_CAUSE_SIGNAL if status < 0 else c.DTSS_CAUSE_EXIT
+        return Outcome(cause=cause, exit_code=(status or 1) if cause == c.DTSS_CAUSE_EXIT else 0,
+                       signal=max(0, -status), detail=detail, trace=self.lines[-1] + "\n")

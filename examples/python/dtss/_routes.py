@@ -1,0 +1,99 @@
+# SPDX-License-Identifier: MIT
+"""
+Chooses the tags that a worker advertises.
+
+A job requires one tag, which names its function and arguments. A worker can have only about 250 tags, while a function
+with optional parameters accepts very many argument lists. So the worker starts with the usual tags of its functions,
+looks at the jobs that are ready, and adds the tags of those that it can run.
+"""
+from __future__ import annotations
+
+import threading
+import time
+from typing import TYPE_CHECKING, Dict, Iterable, List, Optional, Set
+
+from . import _declared as c
+from ._attempt import log
+from ._native import Hub, Work
+from ._slots import PREFERRED_MAX
+
+if TYPE_CHECKING:
+    from . import Queue
+
+TAKES_TAGGED = "dtss:takes:tagged"
+TAKES_PAYLOADS = "dtss:takes:payloads"  # Jobs of raw tasks require no tag.
+PREFERS = "dtss:prefers:"
+TAGS_MAX = c.DTSS_WORKER_TAGS_MAX - PREFERRED_MAX - 2  # One more names the release, and one is TAKES_*.
+READY = 1 << c.DTSS_TASK_READY
+UNFINISHED = READY | 1 << c.DTSS_TASK_DELAYED | 1 << c.DTSS_TASK_LEASED | 1 << c.DTSS_TASK_RUNNING
+SLOW_S, FAST_S = 1.0, 0.1  # pauses between two pages of ready jobs
+PAUSE_FACTOR = 50  # A worker keeps the scheduler busy with these pages for at most 2% of the time.
+WARNINGS_MAX = 20
+
+
+class Routes:
+    def __init__(self, queue: Queue, hub: Hub) -> None:
+        self.queue, self.hub = queue, hub
+        self.shared = queue.path is not None  # The jobs of an in-memory queue have no tags.
+        self.raw = any(task._raw for task in queue.tasks.values())
+        self.usual = {tag: None for task in queue.tasks.values() for tag in task.shape.tags() if self.shared}
+        self.tags = list(self.usual)[:TAGS_MAX]  # The list is replaced, never changed.
+        self._cursor, self._lock = 0, threading.Lock()
+        self._ready: Dict[str, None] = {}  # the tags found since the cursor was 0, oldest job first
+        self._warned: Set[str] = set()
+
+    def advertised(self, preferred: Iterable[int]) -> List[str]:
+        takes = [TAKES_PAYLOADS if self.raw else TAKES_TAGGED] if self.shared else []
+        return self.tags + takes + [f"{PREFERS}{job}" for job in preferred]
+
+    def problem(self, job: Work) -> Optional[str]:
+        """Return the reason why this worker cannot run the job, or None."""
+        task = self.queue.tasks.get(job.name)
+        if task is None:
+            return "it has no task of that name"
+        if job.tag in self.usual or (not job.tag and (self.raw or not self.shared)):
+            return None
+        return task.shape.problem(job.payload, job.tag)
+
+    def add(self, tags: Iterable[str]) -> None:
+        """Advertise these tags, dropping the least recently needed ones if there is no room."""
+        wanted = [tag for tag in tags if tag][:TAGS_MAX]
+        with self._lock:
+            if not set(wanted) <= set(self.tags):
+                self.tags = list(dict.fromkeys(wanted + self.tags))[:TAGS_MAX]
+
+    def discover(self) -> float:
+        """Look at the next page of ready jobs. Return the number of seconds until the next call."""
+        start = time.monotonic()
+        jobs, self._cursor = self.hub.list(READY, c.DTSS_LIST_MAX, self._cursor)
+        for job in jobs:
+            problem = self.problem(job)
+            if problem is None:
+                self._ready[job.tag] = None
+            elif job.name in self.queue.tasks:
+                self._warn(job, problem)
+        self.add(self._ready)
+        if self._cursor == 0 or len(self._ready) >= TAGS_MAX:
+            self._cursor, self._ready = 0, {}
+        pause = FAST_S if self._cursor or len(self.tags) == TAGS_MAX else SLOW_S
+        return max(pause, PAUSE_FACTOR * (time.monotonic() - start)) if self._cursor else pause
+
+    def any_left(self) -> bool:
+        """Whether a job that this worker can run is ready, running or waiting for a retry. If not, report the rest."""
+        jobs, cursor = self.hub.list(UNFINISHED, 1, 0)  # The first job usually decides.
+        while not any(self.problem(job) is None for job in jobs):
+            if cursor == 0:
+                for job in jobs:
+                    if job.state == c.DTSS_TASK_READY and job.tag:
+                        self._warn(job, self.problem(job))
+                return False
+            page, cursor = self.hub.list(UNFINISHED, c.DTSS_LIST_MAX, cursor)
+            jobs = jobs[:WARNINGS_MAX] + page
+        self.add(job.tag for job in jobs if self.problem(job) is None)
+        return True
+
+    def _warn(self, job: Work, problem: Optional[str]) -> None:
+        if job.tag not in self._warned and len(self._warned) < WARNINGS_MAX:
+            self._warned.add(job.tag)
+            log.warning("dtss: job %d, %r, and others like it need another worker; this one cannot run them: %s",
+                        job.task, job.tag or job.name, problem)

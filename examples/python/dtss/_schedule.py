@@ -1,0 +1,69 @@
+# SPDX-License-Identifier: MIT
+"""The options of Queue.every(). They have the names and values of the options of `dtss schedule add`."""
+from __future__ import annotations
+
+import ctypes
+from datetime import datetime
+from typing import TYPE_CHECKING, Any, Dict, NamedTuple
+
+from . import _declared as c
+
+if TYPE_CHECKING:
+    from . import Task
+
+TEXTS = {"name": "name", "tz": "zone", "except_days": "except", "on_signal": "signal"}
+CHOICES = {"missed": ("run_once", "skip", "run_all"), "overlap": ("skip", "allow", "queue_one", "cancel_old"),
+           "dst_gap": ("run_at_transition", "skip"), "dst_fold": ("first", "second", "both")}
+DURATIONS = {"missed_within": "missed_ms", "splay": "splay_ms"}
+TIMES = {"begin": "begin_ns", "end": "end_ns"}
+OPTIONS = [*TEXTS, *CHOICES, "missed_max", *DURATIONS, *TIMES]
+TIME_MAX_S = 2 ** 63 // 10 ** 9
+
+
+class Schedule(NamedTuple):
+    name: str
+    when: str
+    task: Task[Any, Any]
+    fields: Dict[str, Any]
+
+    def build(self) -> Any:
+        made = c.dtss_schedule(ctypes.sizeof(c.dtss_schedule), when=self.when.encode(),
+                               **{**self.fields, "name": self.name.encode()})
+        made.task = self.task._specs([self.task.shape.pack((), {})])
+        return made
+
+
+def fields(options: Dict[str, Any]) -> Dict[str, Any]:
+    """Check the options and return them as fields of struct dtss_schedule."""
+    made: Dict[str, Any] = {}
+    for name, value in options.items():
+        if name not in OPTIONS:
+            raise TypeError(f"{name}: unknown option; the options of every() are {', '.join(OPTIONS)}")
+        if value is not None:
+            made.update(_field(name, getattr(value, "key", value) if name == "tz" else value))
+    made["rules"] = made.pop("dst_gap", 0) | made.pop("dst_fold", 0) << 1
+    return made
+
+
+def _field(name: str, value: Any) -> Dict[str, Any]:
+    if name in TEXTS:
+        if isinstance(value, str) and value and "\0" not in value:
+            return {TEXTS[name]: value.encode()}
+        expected = "a time zone name such as 'Europe/Berlin'" if name == "tz" else "a string that is not empty"
+    elif name in CHOICES:
+        if value in CHOICES[name]:
+            return {name: CHOICES[name].index(value)}
+        expected = "one of " + ", ".join(CHOICES[name])
+    elif name in DURATIONS:
+        if isinstance(value, (int, float)) and 0 <= value <= c.DTSS_DURATION_MS_MAX / 1000:
+            return {DURATIONS[name]: int(value * 1000)}
+        expected = f"a number of seconds from 0 to {c.DTSS_DURATION_MS_MAX // 1000}"
+    elif name in TIMES:
+        if isinstance(value, datetime) and value.tzinfo is not None and 0 < value.timestamp() < TIME_MAX_S:
+            return {TIMES[name]: round(value.timestamp() * 10 ** 6) * 1000}
+        expected = "a datetime with a time zone, between 1970 and 2262"
+    else:
+        if isinstance(value, int) and 1 <= value <= c.DTSS_MISSED_RUNS_MAX:
+            return {name: value}
+        expected = f"an integer from 1 to {c.DTSS_MISSED_RUNS_MAX}"
+    raise ValueError(f"{name}={value!r}: expected {expected}")

@@ -1,0 +1,73 @@
+# SPDX-License-Identifier: MIT
+"""Async jobs."""
+import asyncio
+import sys
+
+import dtss
+import pytest
+
+APP = """
+    import asyncio, dtss
+    q = dtss.open("jobs.db")
+    loops = []
+
+    @q.task
+    async def count_loops():
+        loops.append(asyncio.get_running_loop())
+        return [len(loops), len(set(loops))]
+
+    @q.task
+    async def cancel_itself():
+        try:
+            q.job(dtss.current().job).cancel()
+            await asyncio.sleep(60)
+        except asyncio.CancelledError:
+            print("cancelled", flush=True)
+            raise
+"""
+
+
+@pytest.mark.parametrize("how", ["threads=1", "processes=1"])
+def test_async_jobs_share_a_loop_and_can_be_cancelled(place, how):
+    place.write("app.py", APP)
+    assert place.run(f"""
+        jobs, job = count_loops.submit_many([()] * 3), cancel_itself.submit()
+        q.work({how}, until_idle=True)
+        print(jobs.results()[-1], job.state)
+    """) == "cancelled\n[3, 1] cancelled\n"
+
+
+def test_a_job_that_exits_does_not_end_the_loop(memory):
+    @memory.task
+    async def task(leave):
+        return sys.exit(2) if leave else "fine"
+
+    jobs = task.submit(True), task.submit(False)
+    memory.work(until_idle=True)
+    assert jobs[0].state == "failed" and jobs[1].result() == "fine"
+
+
+@pytest.mark.parametrize("started", [False, True])
+def test_an_async_job_may_block_on_another(memory, started):
+    begun, go = [], []
+
+    @memory.task
+    async def child():
+        begun.append(dtss.current().job)
+        while not go:
+            await asyncio.sleep(0.001)
+        return "child"
+
+    @memory.task
+    async def parent():
+        job = child.submit()
+        while started and not begun:
+            await asyncio.sleep(0.001)
+        go.append(1)
+        result = job.result(timeout=30)
+        await asyncio.sleep(0)
+        return result
+
+    job = parent.submit()
+    memory.work(threads=2, until_idle=True)
+    assert job.result() == "child"

@@ -1,0 +1,11 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSS_BASE_PERMANENT_H
+#define DTSS_BASE_PERMANENT_H
+
+/*
+ * A value for the err field of a failed outcome: another attempt would fail in the same way, so the task is not retried.
+ * It is greater than every errno value. Schedulers before 0.3 treat such an outcome as an ordinary failure.
+ */
+#define OUTCOME_PERMANENT 65536
+
+#endif

@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: MIT */
+#include "node/worker/tune.h"
+#include "agent/retag.h"
+#include "node/node.h"
+
+void node_local_retag(struct dtss_node *n, struct dtss_time now, const char **tags, size_t count)
+{
+	tags[count] = DTSS_TAG_RELEASE_2;
+	n->cfg.tags = tags;
+	n->cfg.tag_count = count;
+	n->dirty = 1;
+	if (n->local.agent != NULL)
+		agent_retag(n->local.agent, now, tags, count + 1);
+}
+
+uint64_t node_local_grace_ms(const struct dtss_node *n)
+{
+	uint64_t grace_ms = n->linked.wire != NULL ? n->linked.kill_grace_ms : n->sched_cfg.kill_grace_ms;
+
+	return grace_ms > 0 ? grace_ms : DTSS_KILL_GRACE_MS_DEFAULT;
+}

@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSS_NODE_TUNE_H
+#define DTSS_NODE_TUNE_H
+
+#include <dtss/node.h>
+
+/* Settings of the in-process worker that only lib/runtime needs. */
+
+/*
+ * Replaces the worker's tags. The array needs room for one more entry, which receives the release tag. It is borrowed
+ * until the next call or until the node is closed.
+ */
+void node_local_retag(struct dtss_node *n, struct dtss_time now, const char **tags, size_t count);
+/* Returns how long an attempt may keep running after the scheduler has asked it to stop. */
+uint64_t node_local_grace_ms(const struct dtss_node *n);
+
+#endif

@@ -1,0 +1,106 @@
+/* SPDX-License-Identifier: MIT */
+#include <stdlib.h>
+#include <string.h>
+#include "runtime/impl.h"
+
+/* Queries that tell a worker which tasks are waiting, so that it can ask for those that it is able to run. */
+
+struct hub_work *hub_found_add(struct hub_found *found, const struct dtss_task_spec *spec)
+{
+	struct hub_work *work = hub_work_new(spec);
+
+	if (work == NULL) {
+		found->error = DTSS_E_NOMEM;
+		return NULL;
+	}
+	*(found->first != NULL ? found->last : &found->first) = work;
+	found->last = &work->next;
+	return work;
+}
+
+int hub_found_give(struct hub_found *found, int rc, struct hub_work **ret_list)
+{
+	if (rc == 0)
+		rc = found->error;
+	while (rc < 0 && found->first != NULL) {
+		struct hub_work *work = found->first;
+
+		found->first = work->next;
+		free(work);
+	}
+	*ret_list = found->first;
+	return rc;
+}
+
+static int list_has_alike(const struct hub_found *found, const struct dtss_task_spec *spec)
+{
+	const char *name = spec->name != NULL ? spec->name : "", *tag = spec->tag_count > 0 ? spec->tags[0] : "";
+
+	for (const struct hub_work *work = found->first; work != NULL; work = work->next)
+		if (strcmp(work->tag, tag) == 0 && strcmp(work->name, name) == 0)
+			return 1;
+	return 0;
+}
+
+static void list_add(struct hub_found *found, const struct dtss_task_view *view)
+{
+	const struct dtss_task_spec *spec = view->spec;
+	struct hub_work *work;
+
+	if (spec->argc > 0 || spec->tag_count > 1 || spec->resource_count > 0 || list_has_alike(found, spec))
+		return;
+	if (view->state == DTSS_TASK_DELAYED && view->attempt_count == 0)
+		return;
+	work = hub_found_add(found, spec);
+	if (work != NULL) {
+		work->task = view->id.v;
+		work->state = view->state;
+	}
+}
+
+static void keep_list(struct hub_ask *ask, const struct dtss_answer *answer)
+{
+	struct hub_found *found = ask->out;
+
+	for (size_t i = 0; i < answer->u.list.count; i++)
+		list_add(found, answer->u.list.tasks[i]);
+	found->cursor = answer->u.list.next;
+}
+
+int hub_list(struct hub *h, uint32_t states, uint32_t limit, uint64_t *cursor, struct hub_work **ret_list)
+{
+	struct hub_found found = { 0 };
+	struct hub_ask ask = { .keep = keep_list, .out = &found };
+	int rc;
+
+	ask.request.u.list.states = states;
+	ask.request.u.list.limit = limit;
+	ask.request.u.list.after = *cursor;
+	rc = hub_ask(h, &ask, DTSS_REQUEST_LIST);
+	*cursor = found.cursor;
+	return hub_found_give(&found, rc, ret_list);
+}
+
+static void keep_needs(struct hub_ask *ask, const struct dtss_answer *answer)
+{
+	const struct dtss_task_view *view = answer->u.task;
+	const struct dtss_task_spec unknown = { .size = sizeof unknown };
+
+	if (view->state == DTSS_TASK_READY)
+		list_add(ask->out, view);
+	for (size_t i = 0; view->state == DTSS_TASK_BLOCKED && i < view->spec->after_count; i++) {
+		struct hub_work *work = hub_found_add(ask->out, &unknown);
+
+		if (work != NULL)
+			work->task = view->spec->after[i].task.v;
+	}
+}
+
+int hub_needs(struct hub *h, uint64_t task, struct hub_work **ret_list)
+{
+	struct hub_found found = { 0 };
+	struct hub_ask ask = { .keep = keep_needs, .out = &found };
+
+	ask.request.u.task.v = task;
+	return hub_found_give(&found, hub_ask(h, &ask, DTSS_REQUEST_GET), ret_list);
+}
