@@ -144,3 +144,11 @@ def test_a_signal_reaches_the_thread_that_waits_for_it(place):
         os.kill(os.getpid(), signal.SIGTERM)
         print(int(signal.sigwait([signal.SIGTERM])))
     """) == f"{int(signal.SIGTERM)}\n"
+
+
+def test_dtss_show_prints_the_arguments(place, queues):
+    task, raw = queues[0].task(lambda path, width: 0, name="resize"), queues[0].task(lambda data: b"", raw=True)
+    task.submit("a.png", 200), task.submit("x" * 9000, 1), raw.submit(b"\xff\0")
+    assert '{"path":"a.png","width":200}\n' in place.dtss("show", "1")
+    assert 4000 < len(json.loads(place.dtss("show", "2", "--json"))["payload"].encode()) <= 4096
+    assert "payload" not in place.dtss("show", "3")
