@@ -10,7 +10,6 @@ from queue import Empty, SimpleQueue
 from typing import Any, Callable, Coroutine, Iterator, List, Optional, Set
 
 from ._interrupt import Outcome, unwrap
-from ._native import Stopped
 
 POLL_S = 0.05  # how often a running coroutine is checked for cancellation
 PUMP_S = 0.05
@@ -120,7 +119,7 @@ def run(coroutine: Coroutine[Any, Any, Any], job: int, stopping: Callable[[], bo
             try:
                 outcome = done.get(timeout=POLL_S)
                 break
-            except (Empty, Stopped):
+            except Empty:
                 task = started[0] if started else None
                 if task is not None and not cancelled and stopping():
                     cancelled = True

@@ -20,7 +20,7 @@ from contextlib import suppress
 from multiprocessing.connection import Connection, Pipe
 from typing import Any, List, Optional, Set
 
-from . import _attempt, _signals
+from . import _attempt, _loop, _signals
 from . import _declared as c
 from ._attempt import Attempt, log
 from ._interrupt import interruptibly
@@ -83,13 +83,17 @@ class Child:
         attempt = Attempt(self, self.queue.tasks[work.name], work)
         try:
             self.fence, self.interruptible = work.fence, True
-            outcome = STOPPED if self.stop[0] else attempt._run()
+            outcome = STOPPED if self.stop[0] else attempt._run(self._drive)
             self.interruptible = False
         except Stopped:
             return STOPPED
         if attempt._pid != os.getpid():  # The job has forked, and its child has returned from the function too.
             os._exit(0)
         return outcome
+
+    def _drive(self, *arguments: Any) -> Any:
+        self.interruptible = False  # A coroutine is stopped by cancelling it.
+        return _loop.run(*arguments)
 
     def handle(self, number: int, frame: Any) -> None:
         """A service manager may signal all processes of the worker. Only the supervisor's request stops a job."""
