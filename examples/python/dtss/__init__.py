@@ -35,7 +35,7 @@ from . import _loop, _schedule, _steps
 from ._attempt import Attempt, current
 from ._call import RawShape, Shape, from_json, name_of
 from ._interrupt import aside
-from ._native import Conflict, Error, Hub, Refused, Stopped, View
+from ._native import Error, Hub, Refused, Stopped, View
 from ._outbox import Outboxes, Uncommitted
 from ._run import work
 from ._spec import SUBMIT_MANY_MAX, Options, as_json, specs
@@ -255,11 +255,11 @@ class Task(Generic[P, R]):
         hub = self.queue._hub
         try:
             return hub.submit(made, 1)[0]
-        except Conflict as conflict:
-            if not made[0].not_before_ns:
+        except Refused as conflict:
+            if not (conflict._job and made[0].not_before_ns):
                 raise
             try:
-                known = hub.task(conflict.job)
+                known = hub.task(conflict._job)
             except Refused:
                 raise conflict from None
             age = max(0, time.time_ns() - known.created_ns)

@@ -94,7 +94,7 @@ class Attempt:
         log.exception("job %d (%s) failed in attempt %d", self.job, self._task.name, self.number)
         detail = "".join(traceback.format_exception_only(type(error), error)).strip()
         return Outcome(exit_code=1, detail=detail, trace=traceback.format_exc(),
-                       permanent=isinstance(error, Unstorable))
+                       err=c.OUTCOME_PERMANENT if isinstance(error, Unstorable) else 0)
 
     def _begin_wait(self, queue: Queue, job: int) -> int:
         own = self._task.queue

@@ -44,12 +44,7 @@ class Refused(Error):
     def __init__(self, code: int, message: str = "") -> None:
         super().__init__(message or c.ERRORS.get(code, f"error {code}"))
         self.code = code
-
-
-class Conflict(Refused):
-    """The idempotency key belongs to `job`, which is a different call."""
-
-    job = 0
+        self._job = 0  # after a conflict: the job that has the idempotency key
 
 
 def _ok(code: int, message: Any = None) -> int:
@@ -78,7 +73,7 @@ class Outcome(NamedTuple):
     signal: int = 0
     detail: str = ""
     trace: str = ""  # the attempt's stderr
-    permanent: bool = False  # Another attempt would fail in the same way.
+    err: int = 0  # OUTCOME_PERMANENT or OUTCOME_DECLINED
 
     @property
     def succeeded(self) -> bool:
@@ -87,6 +82,7 @@ class Outcome(NamedTuple):
 
 SUCCEEDED = Outcome()
 RELEASED = Outcome(cause=c.DTSS_CAUSE_RELEASED)  # The job is for another worker, and has not failed.
+DECLINED = RELEASED._replace(err=c.OUTCOME_DECLINED)  # The scheduler tries the other workers first.
 
 
 class View(NamedTuple):
@@ -152,8 +148,8 @@ class Hub:
         ids, message = (ctypes.c_uint64 * count)(), self._message()
         code = self._ask(_lib.hub_submit, specs, count, ids, message)
         if code == c.DTSS_E_CONFLICT and ids[0]:
-            conflict = Conflict(code, f"{message.value.decode(errors='replace')}; job {ids[0]} has this key")
-            conflict.job = ids[0]
+            conflict = Refused(code, f"{message.value.decode(errors='replace')}; job {ids[0]} has this key")
+            conflict._job = ids[0]
             raise conflict
         _ok(code, message)
         return list(ids)
@@ -235,8 +231,7 @@ class Hub:
             return
         detail = outcome.detail.encode(errors="replace")[:c.DTSS_DETAIL_LEN_MAX].decode(errors="ignore").encode()
         text = outcome.trace.encode(errors="replace")[:c.DTSS_LOG_CHUNK_MAX]
-        how = c.dtss_outcome(outcome.cause, outcome.exit_code, outcome.signal,
-                             c.OUTCOME_PERMANENT if outcome.permanent else 0, detail or None)
+        how = c.dtss_outcome(outcome.cause, outcome.exit_code, outcome.signal, outcome.err, detail or None)
         _ok(_lib.hub_fail(self._hub, work.task, work.fence, how, text or None, len(text)))
 
     def log(self, work: Work, text: str) -> None:

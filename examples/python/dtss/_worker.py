@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, Any, Callable, Dict, List, Optional, Protocol,
 from . import _declared as c
 from . import _signals
 from ._attempt import Attempt, log
-from ._native import RELEASED, Hub, Outcome, Refused, Work
+from ._native import DECLINED, RELEASED, Hub, Outcome, Refused, Work
 from ._routes import SLOW_S, Routes
 from ._slots import PREFERRED_MAX, Offer, Slots
 
@@ -83,7 +83,6 @@ class Worker:
         self._runners: Set[Runner] = set()
         self._idle: List[SimpleQueue[Optional[Work]]] = []  # the inboxes of idle lanes
         self._notes: Dict[int, List[str]] = {}
-        self._foreign: List[Tuple[float, Work]] = []  # jobs for other programs, and when to release them
         self._offered, self._tags = Offer(0, 0), None  # type: Offer, Optional[List[str]]
         self._taking = False
         self._survey = threading.Event()
@@ -161,8 +160,6 @@ class Worker:
             inbox = self._idle.pop() if self._idle else self._add_lane()
             slots.start(work)
             inbox.put(work)
-        while self._foreign and (slots.stopping or self._foreign[0][0] <= time.monotonic()):
-            unwanted.append(self._foreign.pop(0)[1])
         unwanted += slots.pop_surplus()
         self._offer()
         for work in unwanted:
@@ -172,8 +169,6 @@ class Worker:
     def _offer(self, ending: int = 0) -> None:
         """`ending` is the fencing token of an attempt whose outcome is reported next."""
         offer, tags = self.slots.offer(), self._routes.tags
-        if self._foreign and offer.slots:
-            offer = offer._replace(slots=offer.slots + len(self._foreign))
         same_tags = tags is self._tags and offer.preferred == self._offered.preferred
         if offer != self._offered or not same_tags:
             self.hub.slots(offer.slots, offer.prefetch, None if same_tags else self._routes.advertised(offer.preferred),
@@ -181,16 +176,11 @@ class Worker:
             self._offered, self._tags = offer, tags
 
     def _accept(self, work: Work) -> None:
-        """
-        A job without a tag may be meant for another program. If it keeps coming back, no such program is running, so
-        the worker holds it longer each time.
-        """
+        """A job without a tag may be meant for another program."""
         if work.name in self.queue.tasks:
             self.slots.pending[work.fence] = work
         else:
-            self._foreign.append((time.monotonic() + min(10.0, 0.01 * 2 ** min(work.attempt, 10)), work))
-            self._foreign.sort()
-            self._survey.set()
+            self.hub.end(work, DECLINED)
 
     def _add_lane(self) -> SimpleQueue[Optional[Work]]:
         inbox: SimpleQueue[Optional[Work]] = SimpleQueue()
@@ -288,7 +278,7 @@ class Worker:
         """Find out which awaited jobs, or dependencies of awaited jobs, this worker could start."""
         slots = self.slots
         while not self.drained.is_set():
-            self._survey.wait(SURVEY_S if slots.waits or self._foreign else None)
+            self._survey.wait(SURVEY_S if slots.waits else None)
             self._survey.clear()
             with self._changed:
                 here = {work.task for work in slots.started.values()}
@@ -298,7 +288,7 @@ class Worker:
             needed, ready = self._find_ready(todo, here, limit)
             self._routes.add(job.tag for job in ready)
             with self._changed:
-                if slots.started or self._foreign:
+                if slots.started:
                     slots.needed, slots.ready = needed, [job.task for job in ready]
                     self._advance()
 

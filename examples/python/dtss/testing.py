@@ -96,7 +96,7 @@ class Inline:
             run.result = outcome.result
             while self._notes:
                 warnings.warn(f"job {run.id} ({task.name}): {self._notes.pop(0)}", StepWarning, stacklevel=2)
-            if outcome.permanent:
+            if outcome.err == c.OUTCOME_PERMANENT:
                 return
             failed += run.view.state == "failed" and not run.killed
             if run.view.state == "failed" and (run.killed or failed < spec.retry.attempts_max):

@@ -152,3 +152,19 @@ def test_dtss_show_prints_the_arguments(place, queues):
     assert '{"path":"a.png","width":200}\n' in place.dtss("show", "1")
     assert 4000 < len(json.loads(place.dtss("show", "2", "--json"))["payload"].encode()) <= 4096
     assert "payload" not in place.dtss("show", "3")
+
+
+def test_raw_jobs_reach_the_worker_that_has_their_function(place):
+    for name in "ab":
+        place.write(name + ".py", f"""
+            from app import q
+            task = q.task(lambda data: b"{name}", name="{name}", raw=True)
+        """)
+    place.begin("-m", "dtss", "work", "a:q", "--threads=20")
+    assert place.run("import a; print(a.task.submit(b'').result(30))") == "b'a'\n"
+    assert place.run("""
+        import b
+        jobs = b.task.submit_many([(b"",)] * 10)
+        q.work(until_idle=True)
+        print(set(jobs.results(0)))
+    """) == "{b'b'}\n"
