@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include "common/json/json_payload.h"
 
 #define THERE (JSON_ALWAYS | JSON_REQUIRED)
 #define TASK(member) JSON_AT(struct dtss_task_view, member)
@@ -48,7 +49,7 @@ static const struct json_field outcome_fields[] = {
 	  .kind = &kind_number,
 	  JSON_AT(struct dtss_outcome, err),
 	  .min = INT32_MIN,
-	  .about = "The errno value, if the process could not be started" },
+	  .about = "The errno value, if the process could not be started; 65536 marks a permanent failure" },
 	{ .name = "detail",
 	  .kind = &kind_text,
 	  JSON_AT(struct dtss_outcome, detail),
@@ -145,6 +146,11 @@ static const struct json_field task_fields[] = {
 	{ .name = "id", .kind = &kind_number, TASK(id), .flags = THERE },
 	{ .name = "state", .kind = &kind_word, TASK(state), .flags = THERE, .words = &task_states },
 	{ .kind = &kind_members, TASK(spec), .of = &json_task },
+	{ .name = "payload",
+	  .kind = &kind_text,
+	  .write = json_payload_write,
+	  .since = "0.3",
+	  .about = "First 4 KiB of the payload if it is text, such as the arguments of a Python job" },
 	{ .write = last_write, .of = &last_attempt },
 	{ .name = "cause",
 	  .kind = &kind_word,

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "core/dispatch/decline.h"
+#include "core/dispatch/prefer.h"
 #include "core/engine.h"
 
 /*
@@ -150,7 +151,7 @@ void dispatch_improved(struct dtss_sched *s, struct worker *w)
 {
 	DTSS_ASSERT(!w->gone);
 	DTSS_ASSERT(!w->improved || s->improved != NULL);
-	if (!s->parked)
+	if (!s->parked && !prefer_any(w))
 		return;
 	s->due_at_once = 1;
 	if (w->improved)
@@ -235,6 +236,8 @@ void dispatch_renumber(struct dtss_sched *s)
 int dispatch_run(struct dtss_sched *s, struct dtss_time now, size_t *budget)
 {
 	DTSS_ASSERT(*budget <= DTSS_STEP_MAX);
+	if (prefer_run(s, now, budget) != 0)
+		return DTSS_E_NOMEM;
 	dispatch_unpark(s);
 	while (s->heap_count && *budget) {
 		struct requirement *n = s->heap[0];

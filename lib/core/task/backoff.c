@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include "base/permanent.h"
 #include "core/engine.h"
 
 /* value * milli / 1000, saturating: value stays below 2^55 (a year in ms is 2^35, in ns 2^55). */
@@ -56,5 +57,5 @@ uint32_t retry_decide(const struct dtss_retry *r, const struct dtss_outcome *o)
 	for (i = 0; i < r->rule_count; i++)
 		if (retry_matches(&r->rules[i], o))
 			return r->rules[i].action;
-	return DTSS_RETRY_RETRY;
+	return o->err == OUTCOME_PERMANENT ? DTSS_RETRY_FAIL : DTSS_RETRY_RETRY;
 }
