@@ -24,12 +24,13 @@ struct settings {
 	uint64_t grace_ms, file_quiet_ms;
 	const char *path;
 	const char *user;
-	const char *users; /* more, whom tasks may name */
+	char *users; /* more, whom tasks may name */
 	int allow_root;
 	int poll_only;
 	const char *token_file;
 	int log_json;
 	const char *log_file; /* NULL: stderr */
+	char *tag_lists;      /* the values of all --tags options, one per line */
 	char *tag_text;
 	char work_dir[PATH_LEN_MAX];
 	struct token token;

@@ -19,7 +19,7 @@ static const struct option_def defs[] = {
 	  "connect to the scheduler at URL, or to a shared store file such as ./jobs.db "
 	  "(default: http://127.0.0.1:8080)" },
 	{ "name", "NAME", "register under this worker name (default: the host name)" },
-	{ "tags", "TAG,TAG", "advertise tags that tasks can require (default: none)" },
+	{ "tags", "TAG,TAG", "advertise tags that tasks can require (repeatable)" },
 	{ "slots", "NUMBER", "run up to NUMBER tasks at once (default: the number of usable CPUs)" },
 	{ "resource", "NAME=AMOUNT",
 	  "offer a resource, e.g. gpu=2; cpu and memory are detected automatically (repeatable)" },
@@ -29,7 +29,7 @@ static const struct option_def defs[] = {
 	  "~/.local/state/dtss; /var/lib/dtss for root)" },
 	{ "path", "PATH", "search PATH for programs (default: " PATH_DEFAULT ")" },
 	{ "user", "NAME", "run tasks as user NAME (default: the agent's user)" },
-	{ "users", "NAME,NAME", "let tasks choose one of these users with their --user option (default: none)" },
+	{ "users", "NAME,NAME", "let tasks choose one of these users with their --user option (repeatable)" },
 	{ "allow-root", NULL, "allow tasks to run as root" },
 	{ "token-file", "FILE", "read the bearer token from FILE (default: no token)" },
 	{ "poll", NULL, "poll for work over HTTP instead of using the link protocol" },
@@ -99,21 +99,36 @@ static char *cut_commas(char *line)
 	return saved_unquote(line);
 }
 
+/* Adds the value of a repeated option to the earlier ones. */
+static const char *append_list(char **list, const char *separator, const char *value)
+{
+	char *joined;
+
+	if (asprintf(&joined, "%s%s%s", *list ? *list : "", *list ? separator : "", value) < 0)
+		return dtss_strerror(DTSS_E_NOMEM);
+	free(*list);
+	*list = joined;
+	return NULL;
+}
+
 /* A list that came from a file may have several lines. */
 static const char *read_tags(struct settings *s, const char *value)
 {
-	const char *refusal = NULL;
+	const char *refusal = append_list(&s->tag_lists, "\n", value);
+	size_t before = s->tag_count;
 	char *rest, *line, *tag;
 
+	if (refusal)
+		return refusal;
 	free(s->tag_text);
-	rest = s->tag_text = strdup(value);
+	rest = s->tag_text = strdup(s->tag_lists);
 	s->tag_count = 0;
 	while (!refusal && (line = saved_line(&rest))) {
 		line = cut_commas(line);
 		while (!refusal && line && line[0] && (tag = strsep(&line, ",")))
 			refusal = read_tag(s, tag);
 	}
-	return refusal || s->tag_count > 0 ? refusal : read_tag(s, (char[]){ "" });
+	return refusal || s->tag_count > before ? refusal : read_tag(s, (char[]){ "" });
 }
 
 /* It becomes part of a file's name. */
@@ -187,7 +202,7 @@ static const char *set(void *ctx, const char *name, const char *value)
 	} else if (strcmp(name, "user") == 0) {
 		s->user = value;
 	} else if (strcmp(name, "users") == 0) {
-		s->users = value;
+		refusal = append_list(&s->users, ",", value);
 	} else if (strcmp(name, "allow-root") == 0) {
 		s->allow_root = 1;
 	} else if (strcmp(name, "poll") == 0) {
@@ -307,5 +322,7 @@ int main(int argc, char **argv)
 	else
 		rc = serve(&settings);
 	free(settings.tag_text);
+	free(settings.tag_lists);
+	free(settings.users);
 	return rc;
 }

@@ -101,8 +101,9 @@ const struct command commands[] = {
 	  "Use - as FILE to read stdin. Cron keeps running the jobs until you remove them from the crontab.",
 	  1, 1, command_schedule_import },
 	{ "outbox", "[FILE]",
-	  "Accept tasks that an application submits in its own SQLite transactions.\n"
-	  "FILE is the application's database. The printed SQL statement creates the outbox table in it.",
+	  "Register an application's SQLite database as a source of tasks.\n"
+	  "This command prints the SQL that creates the outbox table in FILE. From then on, the scheduler turns each "
+	  "row that the application commits to that table into a task.",
 	  0, 1, command_outbox },
 	{ "signal", "NAME [PAYLOAD]", "Send a named signal to the schedules and tasks that wait for it.", 1, 2,
 	  command_signal },

@@ -106,7 +106,7 @@ static const struct {
 	      "dtss schedule import --prune jobs.crontab" } } },
 	{ "outbox",
 	  { { "Register an application's database and create the outbox table in it",
-	      "dtss outbox app.db | sqlite3 app.db" } } },
+	      "dtss outbox --read-only app.db | sqlite3 app.db" } } },
 	{ "signal",
 	  { { "Send the signal deploy with a payload, which schedules receive in $DTSS_PAYLOAD",
 	      "dtss signal deploy v1.4.2" },

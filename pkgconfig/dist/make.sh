@@ -28,6 +28,7 @@ for page in man/*.[1578]; do
 	cp "$page" "$to/share/man/man${page##*.}/"
 done
 cp examples/dtss/completion.bash "$to/share/bash-completion/completions/dtss"
+mkdir -p "$to/share/dtss" && "$1" workflow schema >"$to/share/dtss/workflow.schema.json"
 cp LICENSE "$to/share/doc/dtss/"
 for package in $(command -v dpkg >/dev/null && sed 's|.*/|*/|' "$to.libraries" | xargs dpkg -S 2>/dev/null | sed 's/[:,].*//' | sort -u); do
 	cp "/usr/share/doc/$package/copyright" "$to/share/doc/dtss/LICENSE.$package"

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fts.h>
 #include <signal.h>
+#include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -232,7 +233,9 @@ static int run_all(struct rehearsal *r)
  * whose start another one waits is meant to run beside it. */
 static uint32_t slots_for(const struct dtss_task_spec *specs, size_t count)
 {
-	long cpus = sysconf(_SC_NPROCESSORS_ONLN);
+	cpu_set_t allowed;
+	long cpus = sched_getaffinity(0, sizeof allowed, &allowed) == 0 ? CPU_COUNT(&allowed) :
+									  sysconf(_SC_NPROCESSORS_ONLN);
 	uint32_t slots = cpus > 0 ? (uint32_t)cpus : 1, beside = 0;
 
 	for (size_t i = 0; i < count; i++) {

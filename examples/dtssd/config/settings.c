@@ -23,7 +23,7 @@ const struct option_def settings_options[] = {
 	  "store tasks in \"sqlite:PATH\" or \"memory\" (default: dtssd.db in "
 	  "$XDG_STATE_HOME/dtss or ~/.local/state/dtss; /var/lib/dtss for root)" },
 	{ "for", "FILE",
-	  "serve the store FILE in the background to this user's programs, without HTTP; exit when idle" },
+	  "let your local programs share the store FILE, and exit when idle; the library normally starts this mode itself" },
 	{ "config", "FILE", "read more settings from FILE, see dtssd.conf(5)" },
 	{ "trace", "DIR",
 	  "record a replayable trace in DIR, or \"off\" (default: the database path plus "
@@ -33,7 +33,7 @@ const struct option_def settings_options[] = {
 	  "non-loopback address" },
 	{ "open-loopback", NULL,
 	  "without a token, accept all local users (default: only root and the user who runs "
-	  "dtssd, plus the group dtss if dtssd runs in it)" },
+	  "dtssd, plus members of the Unix group dtss if dtssd runs with that group)" },
 	{ "log-format", "FORMAT", "log as text or json (default: text)" },
 	{ "log-file", "FILE", "log to FILE and rotate it to FILE.old at 8 MiB (default: stderr)" },
 };

@@ -92,6 +92,14 @@ START_TEST(few_open_files_mean_fewer_slots_and_no_wasted_attempts)
 }
 END_TEST
 
+START_TEST(repeated_tag_lists_are_combined)
+{
+	cluster_agent(&c, CLUSTER_SAME, "one", "--tags", "a,b", "--tags", "c", NULL);
+	cli_shell(&c, &run, "dtss run --start-deadline 30s --tag a --tag c -- echo both");
+	ck_assert_str_eq(run.out, "both\n");
+}
+END_TEST
+
 START_TEST(a_soft_limit_is_raised_for_the_agent_but_not_for_its_tasks)
 {
 	ck_assert_int_eq(setrlimit(RLIMIT_NOFILE, &(struct rlimit){ 64, 1024 }), 0);
@@ -189,6 +197,7 @@ Suite *suite_story_agent_limits(void)
 
 	tcase_add_checked_fixture(tcase, setup, teardown);
 	tcase_add_test(tcase, few_open_files_mean_fewer_slots_and_no_wasted_attempts);
+	tcase_add_test(tcase, repeated_tag_lists_are_combined);
 	tcase_add_test(tcase, a_soft_limit_is_raised_for_the_agent_but_not_for_its_tasks);
 	tcase_add_test(tcase, a_shortage_withdraws_slots_until_it_is_over);
 	tcase_add_test(tcase, the_default_slots_follow_the_cpu_affinity);
