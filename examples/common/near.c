@@ -2,30 +2,103 @@
 #include "common/near.h"
 
 #include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
 #include "common/files.h"
+
+#define NEAR_TRIES 5
+#define NEAR_PROBE_MS 5000 /* A scheduler that is slower than this gets the benefit of the doubt. */
+
+/* Returns 1 if the scheduler exits instead of serving a new connection, as it does when its file was removed or replaced. */
+static int near_is_leaving(const char *socket_path)
+{
+	static const char request[] = "GET /healthz HTTP/1.0\r\n\r\n";
+	struct pollfd probe = { .fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0), .events = POLLIN };
+	char response[512];
+	int leaving;
+
+	if (probe.fd < 0)
+		return 0;
+	leaving = unix_connect(probe.fd, socket_path) != 0 ||
+		  send(probe.fd, request, sizeof request - 1, MSG_NOSIGNAL) < 0 ||
+		  (poll(&probe, 1, NEAR_PROBE_MS) == 1 && recv(probe.fd, response, sizeof response, 0) <= 0);
+	close(probe.fd);
+	return leaving;
+}
+
+/* 0, DTSS_E_CLOSED if another try may succeed, or another error. */
+static int near_dial(struct near *near, const char *file, struct problem *p)
+{
+	int rc = near->wire->ops->dial(near->wire, dtss_now());
+	char *real;
+
+	if (rc != 0)
+		return problem_set(p, rc, "%s", near->wire->ops->why(near->wire));
+	real = realpath(file, NULL);
+	if (!real) {
+		rc = problem_set(p, errno == ENOENT ? DTSS_E_CLOSED : DTSS_E_IO, "%s: %s", file, strerror(errno));
+		poll(&(struct pollfd){ .fd = near->wire->ops->fd(near->wire), .events = POLLIN }, 1, NEAR_PROBE_MS);
+		return rc;
+	}
+	snprintf(near->path, sizeof near->path, "%s.sock", real);
+	free(real);
+	if (near_is_leaving(near->path))
+		return problem_set(p, DTSS_E_CLOSED, "%s: its scheduler keeps exiting; see %s.log", file, file);
+	return 0;
+}
+
+/* Sets near->socket from near->path. */
+static int near_name(struct near *near)
+{
+	if (strlen(near->path) < sizeof near->socket) {
+		memcpy(near->socket, near->path, strlen(near->path) + 1);
+		return 0;
+	}
+	near->alias = unix_alias(near->path, near->socket);
+	near->has_alias = near->alias >= 0;
+	return near->has_alias ? 0 : -1;
+}
 
 int near_open(struct near *near, const char *file, struct problem *p)
 {
-	char *real, program[PATH_LEN_MAX];
+	char program[PATH_LEN_MAX];
 	int rc = dtss_wire_open(&near->wire, file, NULL, NULL);
 
+	if (rc != 0)
+		return problem_set(p, rc, "%s", dtss_strerror(rc));
 	program_beside("dtssd", program);
 	(void)setenv("DTSSD", program, 0); /* unless somebody said otherwise */
-	if (rc == 0)
-		rc = near->wire->ops->dial(near->wire, dtss_now());
-	if (rc != 0)
-		return problem_set(p, rc, "%s", near->wire ? near->wire->ops->why(near->wire) : dtss_strerror(rc));
-	real = realpath(file, NULL);
-	if (!real || strlen(real) + sizeof ".sock" > sizeof near->socket) {
-		free(real);
-		return problem_set(p, DTSS_E_IO, "%s: %s", file, strerror(real ? ENAMETOOLONG : errno));
+	rc = near_dial(near, file, p);
+	for (int tries = 1; rc == DTSS_E_CLOSED && tries < NEAR_TRIES; tries++) {
+		near->wire->ops->hang_up(near->wire);
+		rc = near_dial(near, file, p);
 	}
-	snprintf(near->socket, sizeof near->socket, "%s.sock", real);
-	free(real);
-	return 0;
+	if (rc == 0 && near_name(near) != 0)
+		return problem_set(p, DTSS_E_IO, "%s: %s", near->path, strerror(errno));
+	return rc;
+}
+
+int near_borrow(struct near *near, const struct near *from)
+{
+	memcpy(near->path, from->path, sizeof near->path);
+	return near_name(near);
+}
+
+/* Each scheduler creates its own socket, so the descriptor has to follow. */
+static void near_renew_alias(const struct near *near)
+{
+	char unused[UNIX_PATH_CAP];
+	int fd = near->has_alias ? unix_alias(near->path, unused) : -1;
+
+	if (fd < 0)
+		return;
+	(void)dup3(fd, near->alias, O_CLOEXEC); /* If this fails, so does the next connection. */
+	close(fd);
 }
 
 void near_again(const struct near *near)
@@ -33,15 +106,18 @@ void near_again(const struct near *near)
 	size_t len;
 	char byte;
 
-	if (!near->wire || near->wire->ops->read(near->wire, &byte, 1, &len) == 0)
-		return;
-	near->wire->ops->hang_up(near->wire);
-	(void)near->wire->ops->dial(near->wire, dtss_now()); /* else it is tried again with the next request */
+	if (near->wire && near->wire->ops->read(near->wire, &byte, 1, &len) != 0) {
+		near->wire->ops->hang_up(near->wire);
+		(void)near->wire->ops->dial(near->wire, dtss_now()); /* else it is tried again with the next request */
+	}
+	near_renew_alias(near);
 }
 
 void near_close(struct near *near)
 {
 	if (near->wire)
 		near->wire->ops->close(near->wire);
+	if (near->has_alias)
+		close(near->alias);
 	*near = (struct near){ 0 };
 }

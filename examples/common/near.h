@@ -3,18 +3,25 @@
 #define COMMON_NEAR_H
 
 #include <dtss.h>
+#include "common/limits.h"
 #include "common/problem.h"
+#include "common/unix_path.h"
 
 /* Whoever serves the file of a store that programs on this machine share, to those who speak HTTP. */
 #define NEAR_URL "http://localhost" /* for curl, over the socket */
 
 struct near {
-	char socket[108];       /* as long as a socket's path may be; "": none */
+	char path[PATH_LEN_MAX + 8]; /* of the socket */
+	char socket[UNIX_PATH_CAP];  /* the same, or a short alias of it; "": none */
+	int alias;                   /* the descriptor behind that alias */
+	int has_alias;
 	struct dtss_wire *wire; /* as long as it is open, he stays */
 };
 
 /* He is begun when nobody serves it. 0, or the problem. */
 int near_open(struct near *near, const char *file, struct problem *p);
+/* Uses the socket of another near, whose descriptors may be closed, and starts no scheduler. 0, or -1 with errno. */
+int near_borrow(struct near *near, const struct near *from);
 /* If he has gone, another is begun. */
 void near_again(const struct near *near);
 void near_close(struct near *near);

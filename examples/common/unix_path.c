@@ -10,48 +10,57 @@
 #include <unistd.h>
 #include "common/limits.h"
 
-/* A path that is too long begins at a descriptor of its directory, which gets *ret_dir. 0, or -1 with errno. */
-static int unix_address(struct sockaddr_un *address, const char *path, int *ret_dir)
-{
-	const char *slash = strrchr(path, '/');
-	char dir[PATH_LEN_MAX];
-
-	*ret_dir = -1;
-	*address = (struct sockaddr_un){ .sun_family = AF_UNIX };
-	if (strlen(path) < sizeof address->sun_path) {
-		memcpy(address->sun_path, path, strlen(path) + 1);
-		return 0;
-	}
-	if (!slash || slash - path >= PATH_LEN_MAX || strlen(slash) > 64) {
-		errno = ENAMETOOLONG;
-		return -1;
-	}
-	snprintf(dir, sizeof dir, "%.*s", (int)(slash - path), path);
-	*ret_dir = open(dir, O_PATH | O_DIRECTORY | O_CLOEXEC);
-	snprintf(address->sun_path, sizeof address->sun_path, "/proc/self/fd/%d%.64s", *ret_dir, slash);
-	return *ret_dir < 0 ? -1 : 0;
-}
-
 static int unix_call(int (*call)(int, const struct sockaddr *, socklen_t), int fd, const char *path)
 {
-	struct sockaddr_un address;
-	int dir, rc = unix_address(&address, path, &dir), err;
+	struct sockaddr_un address = { .sun_family = AF_UNIX };
 
-	if (rc == 0)
-		rc = call(fd, (const struct sockaddr *)&address, sizeof address);
-	err = errno;
-	if (dir >= 0)
-		close(dir);
+	memcpy(address.sun_path, path, strlen(path) + 1);
+	return call(fd, (const struct sockaddr *)&address, sizeof address);
+}
+
+static int close_and_return(int fd, int rc)
+{
+	int err = errno;
+
+	close(fd);
 	errno = err;
 	return rc;
 }
 
+/* The socket is bound under a short name, relative to a descriptor of its directory, and then renamed. */
 int unix_bind(int fd, const char *path)
 {
-	return unix_call(bind, fd, path);
+	const char *slash = strrchr(path, '/');
+	char directory[PATH_LEN_MAX + 8], alias[UNIX_PATH_CAP];
+	int dir;
+
+	if (strlen(path) < UNIX_PATH_CAP)
+		return unix_call(bind, fd, path);
+	snprintf(directory, sizeof directory, "%.*s.", slash ? (int)(slash - path) + 1 : 0, path);
+	dir = open(directory, O_PATH | O_DIRECTORY | O_CLOEXEC);
+	if (dir < 0)
+		return -1;
+	snprintf(alias, sizeof alias, "/proc/self/fd/%d/.dtss-%d.sock", dir, (int)getpid());
+	(void)unlink(alias); /* A process with this ID may have been killed here. */
+	return close_and_return(dir, unix_call(bind, fd, alias) == 0 ? rename(alias, path) : -1);
+}
+
+int unix_alias(const char *path, char ret_alias[UNIX_PATH_CAP])
+{
+	int fd = open(path, O_PATH | O_CLOEXEC);
+
+	if (fd >= 0)
+		snprintf(ret_alias, UNIX_PATH_CAP, "/proc/self/fd/%d", fd);
+	return fd;
 }
 
 int unix_connect(int fd, const char *path)
 {
-	return unix_call(connect, fd, path);
+	char alias[UNIX_PATH_CAP];
+	int held;
+
+	if (strlen(path) < UNIX_PATH_CAP)
+		return unix_call(connect, fd, path);
+	held = unix_alias(path, alias);
+	return held < 0 ? -1 : close_and_return(held, unix_call(connect, fd, alias));
 }

@@ -41,46 +41,37 @@ static int unix_file(struct posix_wire *wire, char *ret_path, size_t cap)
 			      len < 0 ? strerror(errno) : "the path is too long");
 }
 
-/* A path that is too long for a socket begins at a descriptor of its directory, which gets *ret_dir. */
-static int unix_address(const char *path, struct sockaddr_un *address, int *ret_dir)
+/* A path that is too long for a socket address is replaced by a descriptor of the socket file, which gets *ret_alias. */
+static int unix_address(const char *path, struct sockaddr_un *address, int *ret_alias)
 {
-	const char *slash = strrchr(path, '/');
-	char directory[POSIX_TEXT_MAX];
-
 	memset(address, 0, sizeof *address);
 	address->sun_family = AF_UNIX;
-	*ret_dir = -1;
+	*ret_alias = -1;
 	if (strlen(path) < sizeof address->sun_path) {
 		memcpy(address->sun_path, path, strlen(path) + 1);
 		return 0;
 	}
 #ifdef O_PATH
-	memcpy(directory, path, (size_t)(slash - path) + 1);
-	directory[slash - path + 1] = '\0';
-	*ret_dir = open(directory, O_PATH | O_DIRECTORY | O_CLOEXEC);
-	if (*ret_dir >= 0 && snprintf(address->sun_path, sizeof address->sun_path, "/proc/self/fd/%d%s", *ret_dir,
-				      slash) < (int)sizeof address->sun_path)
-		return 0;
+	*ret_alias = open(path, O_PATH | O_CLOEXEC);
+	(void)snprintf(address->sun_path, sizeof address->sun_path, "/proc/self/fd/%d", *ret_alias);
 #else
-	(void)slash;
-	(void)directory;
-#endif
 	errno = ENAMETOOLONG;
-	return -1;
+#endif
+	return *ret_alias < 0 ? -1 : 0;
 }
 
 static int unix_connect(const char *path)
 {
 	struct sockaddr_un address;
-	int dir, error, rc = unix_address(path, &address, &dir), fd = -1;
+	int alias, error, rc = unix_address(path, &address, &alias), fd = -1;
 
 	if (rc == 0)
 		fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
 	if (fd >= 0)
 		rc = connect(fd, (const struct sockaddr *)&address, sizeof address);
 	error = errno;
-	if (dir >= 0)
-		(void)close(dir);
+	if (alias >= 0)
+		(void)close(alias);
 	if (fd >= 0 && rc < 0)
 		(void)close(fd);
 	errno = error;

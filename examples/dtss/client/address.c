@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+#include "dtss/client/identity.h"
 #include "dtss/up/home.h"
 
 #define URL_DEFAULT "http://127.0.0.1:8080"
@@ -94,6 +95,7 @@ int address_find(struct cli *cli)
 	struct home home;
 	int found;
 
+	identity_forget(cli);
 	cli->named = cli->url ? "--url" : url && url[0] ? "DTSS_URL" : NULL;
 	if (path && path[0]) {
 		cli->named = cli->path ? "--path" : "DTSS_PATH";

@@ -5,6 +5,7 @@
 #include <unistd.h>
 #include "common/away.h"
 #include "common/problem.h"
+#include "dtss/client/identity.h"
 #include "dtss/tasks/view.h"
 
 static uint64_t again_now_ms(void)
@@ -80,11 +81,20 @@ static int again_knows_keys(const struct cli *cli, struct call *call)
 	return !call->once;
 }
 
+/* A long poll responds late, so the store has to be identified before it. The poll itself reports any failure. */
+static void again_identify(const struct cli *cli, struct call *call)
+{
+	if (call_begin(cli, call, "GET", "/tasks?limit=1", CALL_JSON, NULL) == 0)
+		call_end(call, curl_easy_perform(call->easy));
+}
+
 static int again_until(const struct cli *cli, struct call *call, const char *method, const char *path,
 		       enum call_type type, const char *body, uint64_t limit_ms)
 {
 	struct again again = { 0 };
 
+	if (identity_is_pending() && strstr(path, "wait_ms="))
+		again_identify(cli, call);
 	call->number++;
 	for (;;) {
 		int first = again.pause_ms == 0, pause_ms;

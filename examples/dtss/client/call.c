@@ -7,6 +7,7 @@
 #include <unistd.h>
 #include "common/away.h"
 #include "common/curl_http.h"
+#include "dtss/client/identity.h"
 #include "dtss/tasks/view.h"
 
 static const long keepalive_s = 10; /* a peer that vanished is noticed, however quiet a task is */
@@ -31,7 +32,7 @@ int call_prepare(const struct cli *cli, CURL **easy, const char *method, const c
 	ok = curl_easy_setopt(*easy, CURLOPT_URL, url) == CURLE_OK &&
 	     curl_easy_setopt(*easy, CURLOPT_PATH_AS_IS, 1L) == CURLE_OK && /* A name may be "." or "..". */
 	     curl_easy_setopt(*easy, CURLOPT_CUSTOMREQUEST, method) == CURLE_OK &&
-	     curl_easy_setopt(*easy, CURLOPT_HTTPHEADER, cli->headers[CALL_JSON]) == CURLE_OK &&
+	     curl_easy_setopt(*easy, CURLOPT_HTTPHEADER, identity_headers(cli, CALL_JSON)) == CURLE_OK &&
 	     curl_easy_setopt(*easy, CURLOPT_NOSIGNAL, 1L) == CURLE_OK &&
 	     curl_easy_setopt(*easy, CURLOPT_CONNECTTIMEOUT_MS, (long)CALL_CONNECT_MS) == CURLE_OK &&
 	     curl_easy_setopt(*easy, CURLOPT_TCP_KEEPALIVE, 1L) == CURLE_OK &&
@@ -76,12 +77,12 @@ static struct curl_slist *call_headers(const struct cli *cli, struct call *call,
 				       enum call_type type)
 {
 	if (strcmp(method, "GET") == 0 || type == CALL_BYTES || (!call->client[0] && task_new_key(call->client) != 0))
-		return cli->headers[type];
+		return identity_headers(cli, type);
 	if (call->own_key)
 		snprintf(call->key_line, sizeof call->key_line, ONCE_HEADER ": \"%s\"", call->own_key);
 	else
 		snprintf(call->key_line, sizeof call->key_line, ONCE_HEADER ": \"%s/%u\"", call->client, call->number);
-	call->key = (struct curl_slist){ .data = call->key_line, .next = cli->headers[type] };
+	call->key = (struct curl_slist){ .data = call->key_line, .next = identity_headers(cli, type) };
 	return &call->key;
 }
 
@@ -111,11 +112,12 @@ int call_begin(const struct cli *cli, struct call *call, const char *method, con
 	return 0;
 }
 
-static size_t left_out_header(char *line, size_t one, size_t count, void *ctx)
+static size_t response_header(char *line, size_t one, size_t count, void *ctx)
 {
 	const size_t len = strlen(LEFT_OUT_HEADER);
 	uint64_t *left_out = ctx;
 
+	identity_check(line, count);
 	if (count > len && strncasecmp(line, LEFT_OUT_HEADER, len) == 0 && line[len] == ':')
 		*left_out = strtoull(line + len + 1, NULL, 10); /* the line ends with CR LF */
 	return one * count;
@@ -124,7 +126,7 @@ static size_t left_out_header(char *line, size_t one, size_t count, void *ctx)
 void call_left_out(CURL *easy, uint64_t *ret)
 {
 	*ret = 0;
-	(void)curl_easy_setopt(easy, CURLOPT_HEADERFUNCTION, left_out_header); /* these cannot fail */
+	(void)curl_easy_setopt(easy, CURLOPT_HEADERFUNCTION, response_header); /* these cannot fail */
 	(void)curl_easy_setopt(easy, CURLOPT_HEADERDATA, ret);
 }
 

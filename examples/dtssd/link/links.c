@@ -45,6 +45,7 @@ struct links {
 	int epoll;
 	struct file_socket listener;
 	uint64_t due_ns;
+	int accepted;       /* a connection was accepted in this round */
 	size_t round_bytes; /* that were read in this round */
 	unsigned char buffer[LINKS_READ];
 };
@@ -298,6 +299,7 @@ static void look(struct links *l, const struct epoll_event *event, struct dtss_t
 
 	if (event->data.ptr == l) {
 		accept_all(l);
+		l->accepted = 1;
 	} else if (is_process) {
 		if (link->fd >= 0)
 			take(link, now); /* what it said before it ended counts */
@@ -314,12 +316,13 @@ static void look(struct links *l, const struct epoll_event *event, struct dtss_t
 }
 
 /* It takes few events at first, so that it can stop early: epoll puts the others first in the next round. */
-void links_read(struct links *l, struct dtss_time now)
+int links_read(struct links *l, struct dtss_time now)
 {
 	struct epoll_event events[LINKS_EVENTS];
 	int most = 2, count = 1;
 
 	l->round_bytes = 0;
+	l->accepted = 0;
 	for (int looks = 0; looks < LINKS_LOOKS && count > 0 && l->round_bytes < LINKS_ROUND_BYTES; looks++) {
 		count = epoll_wait(l->epoll, events, most, 0);
 		for (int i = 0; i < count; i++)
@@ -328,6 +331,7 @@ void links_read(struct links *l, struct dtss_time now)
 			most = LINKS_EVENTS;
 	}
 	sweep(l, now);
+	return l->accepted;
 }
 
 void links_write(struct links *l, struct dtss_time now)

@@ -29,8 +29,8 @@ int links_listen(struct links *links, const char *file, struct problem *p);
 int links_unlisten(struct links *links);
 /* Takes a connection over, with bytes that were read from it already. 0, or it is left as it was. */
 int links_add(struct links *links, int fd, const char *actor, const void *data, size_t len, struct link_end end);
-/* Before the node's step: what they have sent. */
-void links_read(struct links *links, struct dtss_time now);
+/* Before the node's step: what they have sent. Returns 1 if a connection was accepted. */
+int links_read(struct links *links, struct dtss_time now);
 /* After it: what waits for them. */
 void links_write(struct links *links, struct dtss_time now);
 /* Hangs up on all that came as an upgrade of HTTP. */

@@ -14,6 +14,7 @@
 #include "common/log.h"
 #include "common/problem.h"
 #include "common/unix_path.h"
+#include "dtssd/link/file_owner.h"
 
 #define NS_PER_MS UINT64_C(1000000)
 #define OTHERS_MS 20 /* between two looks at whoever has the file */
@@ -149,6 +150,10 @@ static int take_file(struct shared *s, struct dtss_store **ret_store)
 	uint64_t begun_ns = dtss_now().mono_ns, waited_ms;
 	int rc = DTSS_E_BUSY, ours = 0;
 
+	if (file_owner_become(s->path) != 0) {
+		log_line(LOG_ERROR, "%s: cannot switch to the file's owner: %s", s->path, strerror(errno));
+		return DTSS_E_IO;
+	}
 	for (;;) {
 		ours = ours || mark_file(s);
 		if (ours)
@@ -165,7 +170,8 @@ static int take_file(struct shared *s, struct dtss_store **ret_store)
 	if (rc != 0 && rc != DTSS_E_BUSY)
 		unmark_file(s);
 	if (rc != 0)
-		log_line(LOG_ERROR, "%s: %s%s", s->path, message[0] ? message : dtss_strerror(rc),
+		log_line(LOG_ERROR, "%s%s%s%s", message[0] ? "" : s->path, message[0] ? "" : ": ",
+			 message[0] ? message : dtss_strerror(rc),
 			 rc == DTSS_E_BUSY ? ", which does not share it" : "");
 	return rc;
 }

@@ -25,6 +25,19 @@ static uint64_t linked_again_ms(const struct node_linked *l)
 	return next < most ? next : most;
 }
 
+/* The program's task IDs, keys and attempts mean nothing in another store, so the node fails for good. */
+static void linked_fail(struct dtss_node *n)
+{
+	struct node_taken *taken;
+
+	n->linked.again_ns = DTSS_NEVER;
+	n->state = DTSS_NODE_FAILED;
+	n->error = DTSS_E_REPLACED;
+	for (taken = n->local.first; taken != NULL; taken = taken->next)
+		if (taken->state == NODE_TAKEN_GIVEN)
+			node_taken_stop(n, taken);
+}
+
 /* What was sent and not answered is asked again. */
 static void linked_break(struct dtss_node *n, struct dtss_time now, int error)
 {
@@ -45,6 +58,8 @@ static void linked_break(struct dtss_node *n, struct dtss_time now, int error)
 	l->again_ns = node_ns_after(now, l->again_ms);
 	l->again_ms = linked_again_ms(l);
 	n->state = DTSS_NODE_RECOVERING;
+	if (l->replaced)
+		linked_fail(n);
 }
 
 static int linked_hello(struct dtss_node *n)
@@ -121,6 +136,12 @@ static int linked_welcome(struct dtss_node *n, struct dtss_time now, const uint8
 
 	if (rc < 0)
 		return rc;
+	if (w.result == DTSS_E_REPLACED)
+		return DTSS_E_CLOSED; /* That scheduler is about to exit. */
+	/* The epoch is 0 until the first welcome. */
+	n->linked.replaced = n->epoch != 0 && memcmp(w.identity, n->store_info.identity, sizeof w.identity) != 0;
+	if (n->linked.replaced)
+		return DTSS_E_REPLACED;
 	if (w.result == DTSS_E_STALE) {
 		n->local.stale = 1; /* another has its worker's name: it can only end */
 		return w.result;
@@ -299,7 +320,7 @@ void node_linked_forked(struct dtss_node *n)
 {
 	struct node_linked *l = &n->linked;
 
-	l->forked = l->dialing = 0;
+	l->forked = l->dialing = l->replaced = 0;
 	if (n->given != NULL)
 		node_request_free(n, n->given);
 	n->given = NULL;

@@ -26,6 +26,7 @@ struct node_linked {
 	struct dtss_wire *wire; /* NULL: it leads by itself */
 	uint32_t state;         /* enum linked_state */
 	int32_t error;          /* of the last attempt to reach it */
+	int replaced;           /* 1: the scheduler has another store than at first */
 	int dialing;            /* 1: while it is away, a connection is being made */
 	int drained;            /* 1: all that had come was read */
 	int will_wait;          /* 1: the call under way goes on to wait for the connection */

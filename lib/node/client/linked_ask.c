@@ -74,6 +74,8 @@ void node_linked_ask(struct dtss_node *n, struct dtss_time now, struct node_requ
 
 	/* its keys say who it is */
 	rc = n->linked.client[0] == '\0' ? node_linked_join(n, now) : 0;
+	if (n->linked.replaced)
+		rc = DTSS_E_REPLACED;
 	if (rc < 0) {
 		node_answer(n, r, rc, 0);
 		return;
@@ -165,6 +167,10 @@ void node_linked_give_up(struct dtss_node *n, struct dtss_time now)
 	struct node_request *r;
 	int sent;
 
+	while (n->linked.replaced && (r = n->asked.head) != NULL) {
+		linked_done(n, r);
+		node_answer(n, r, DTSS_E_REPLACED, 0);
+	}
 	while (n->linked.state != LINKED_HERE && (r = n->asked.head) != NULL &&
 	       now.mono_ns - r->begun.mono_ns >= DTSS_LINK_PATIENCE_MS * (uint64_t)NODE_NS_PER_MS) {
 		sent = r->sent;

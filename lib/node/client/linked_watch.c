@@ -19,7 +19,7 @@ void node_linked_watch(struct dtss_node *n, struct dtss_time now)
 	struct node_linked *l = &n->linked;
 	struct node_request *r;
 
-	if (!l->watch || l->watching || l->client[0] == '\0')
+	if (!l->watch || l->replaced || l->watching || l->client[0] == '\0')
 		return;
 	r = node_request_new(n, 0, DTSS_REQUEST_EVENTS);
 	if (r == NULL) {

@@ -99,7 +99,7 @@ static int sqlite_info(struct dtss_store *store, struct dtss_store_info *ret_inf
 	ret_info->size = sizeof *ret_info;
 	memcpy(ret_info->identity, sqlite_of(store)->identity, DTSS_IDENTITY_LEN);
 	ret_info->durability = DTSS_DURABILITY_D2;
-	return DTSS_OK;
+	return sqlite_moved_check(sqlite_of(store));
 }
 
 static int sqlite_submit(struct dtss_store *store, const struct dtss_store_op *op, uint64_t token)

@@ -5,13 +5,21 @@
 #include <limits.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <sys/stat.h>
 #include <sqlite3.h>
 #include <dtss/store.h>
 #include "codec/words.h"
 #include "base/check.h"
 #include "store/sqlite/sqlite_schema.h"
 
+#ifdef __APPLE__
+#define st_mtim st_mtimespec
+#endif
+
 #define SQLITE_FILE_PATH_MAX PATH_MAX
+#define SQLITE_NAME_MAX (SQLITE_FILE_PATH_MAX + 64) /* room for a path and a suffix */
+#define SQLITE_LENGTH_MAX 504                       /* SQLite opens no database with a longer path. */
+#define SQLITE_FILE_HEADER 100
 /* In KiB. The writer's is small: SQLite walks through all of it at most commits, and old pages are seldom written again. */
 #define SQLITE_CACHE "PRAGMA cache_size=-4096; PRAGMA cache_spill=-32768;"
 #define SQLITE_CACHE_LOAD "PRAGMA cache_size=-1024;"
@@ -133,11 +141,30 @@ struct sqlite_head {
 	struct sqlite_kept batches;
 };
 
+#define SQLITE_WATCH_BYTES 8192
+
+enum sqlite_moved { SQLITE_IN_PLACE, SQLITE_UNLINKED, SQLITE_OVERWRITTEN };
+
+/* The files that the store has open, as they were last seen. */
+struct sqlite_watch {
+	struct stat database; /* st_nlink is 0 before the first connection */
+	struct stat wal;
+	struct stat shm;
+	sqlite3_file *file;             /* of the database; NULL while there is no connection */
+	const volatile uint32_t *index; /* of the WAL, in shared memory; may be NULL */
+	uint32_t checkpoints[3];        /* changes with every checkpoint */
+	int has_pages;
+	unsigned char pages[SQLITE_WATCH_BYTES]; /* the start of the database at that checkpoint */
+	enum sqlite_moved moved;
+	int is_sound; /* nothing else had failed when it was unlinked */
+};
+
 struct sqlite_store {
 	struct dtss_store base;
 	struct sqlite_store *next; /* of those that are locked */
 	char path[SQLITE_FILE_PATH_MAX + 8];
 	int lock_fd;
+	struct sqlite_watch watch;
 	int patience_ms;          /* how long a connection that is made now waits for others that read the file */
 	struct sqlite_vfs vfs;    /* of the writer */
 	struct sqlite_rows *rows; /* likewise */
@@ -203,6 +230,8 @@ int sqlite_say(const struct sqlite_message *message, int error, const char *form
 	__attribute__((format(printf, 3, 4)));
 /* 0: a store of ours, as far as the header tells. 1: nothing there, or an empty file. Or an error. */
 int sqlite_file_check(const struct sqlite_message *message);
+int sqlite_file_check_header(const struct sqlite_message *message, const unsigned char *header, off_t size);
+int sqlite_file_uses_wal(const unsigned char *header);
 /* The format of the tables, as the header has it. */
 int sqlite_file_format(const struct sqlite_message *message);
 /* Puts a new store there, whole or not at all. */
@@ -222,6 +251,19 @@ int sqlite_file_resolve(const struct sqlite_message *message, const char *path, 
 /* Before a store is made there. DTSS_E_CORRUPT: a part of another was left. */
 int sqlite_beside_check_new(const struct sqlite_message *message);
 void sqlite_beside_protect(const struct sqlite_message *message); /* the files are their owner's alone */
+
+/* The size of the file with that suffix; -1 if there is none. */
+off_t sqlite_beside_size(const char *path, const char *suffix);
+/* Renames the WAL, which belongs to another database, to PATH-wal.stale. 0, or -1 with errno. */
+int sqlite_beside_set_aside(const char *path);
+/* If this process is root, gives the file to the owner of the store, or optionally of its directory if there is no store. */
+void sqlite_beside_give(int fd, const char *path, int or_directory);
+
+/* ---- sqlite_moved.c: a database that was removed or replaced while it was open ---- */
+
+void sqlite_moved_watch(struct sqlite_store *s); /* after connecting */
+int sqlite_moved_check(struct sqlite_store *s);  /* DTSS_E_REPLACED, which every later operation returns too */
+void sqlite_moved_close(struct sqlite_store *s); /* before disconnecting */
 
 /* ---- sqlite_lock.c: whose it is ---- */
 

@@ -10,12 +10,12 @@
 #include "store/sqlite/sqlite.h"
 
 #define SQLITE_FILE_MAGIC "SQLite format 3" /* with its NUL */
-#define SQLITE_FILE_HEADER 100
-#define SQLITE_FILE_ROOM 65536 /* of the WAL at a time */
+#define SQLITE_FILE_ROOM 65536              /* of the WAL at a time */
 
 /* Where things stand in the header; numbers are big-endian. See "The SQLite database file format", 1.3. */
 enum sqlite_file_offset {
 	SQLITE_FILE_PAGE_SIZE = 16,
+	SQLITE_FILE_READ_VERSION = 19,
 	SQLITE_FILE_CHANGES = 24,
 	SQLITE_FILE_PAGES = 28,
 	SQLITE_FILE_USER_VERSION = 60,
@@ -61,15 +61,18 @@ static uint32_t sqlite_file_number(const unsigned char *header, enum sqlite_file
 	return (uint32_t)p[0] << 24 | (uint32_t)p[1] << 16 | (uint32_t)p[2] << 8 | (uint32_t)p[3];
 }
 
+int sqlite_file_uses_wal(const unsigned char *header)
+{
+	return header[SQLITE_FILE_READ_VERSION] != 1;
+}
+
 /* While a WAL is there, what the file lacks may be in it. */
 static int sqlite_file_check_length(const struct sqlite_message *message, const unsigned char *header, off_t size)
 {
-	char wal[SQLITE_FILE_PATH_MAX + 8];
-	struct stat st;
 	uint64_t page = sqlite_file_number(header, SQLITE_FILE_PAGE_SIZE) >> 16;
 	uint64_t pages = sqlite_file_number(header, SQLITE_FILE_PAGES);
 
-	if (snprintf(wal, sizeof wal, "%s-wal", message->path) < 0 || (stat(wal, &st) == 0 && st.st_size > 0))
+	if (sqlite_file_uses_wal(header) && sqlite_beside_size(message->path, "-wal") > 0)
 		return DTSS_OK;
 	if (page == 1)
 		page = 65536;
@@ -81,7 +84,7 @@ static int sqlite_file_check_length(const struct sqlite_message *message, const 
 			  (unsigned long long)size, (unsigned long long)(page * pages));
 }
 
-static int sqlite_file_check_header(const struct sqlite_message *message, const unsigned char *header, off_t size)
+int sqlite_file_check_header(const struct sqlite_message *message, const unsigned char *header, off_t size)
 {
 	uint32_t version = sqlite_file_number(header, SQLITE_FILE_USER_VERSION);
 
@@ -134,6 +137,20 @@ int sqlite_file_check(const struct sqlite_message *message)
 		return 1;
 	error = sqlite_file_read_header(message, header);
 	return error < 0 ? error : sqlite_file_check_header(message, header, st.st_size);
+}
+
+/* A backup is not in WAL mode. If one was copied into place, SQLite would still apply the previous store's WAL to it. */
+static int sqlite_file_disown_wal(const struct sqlite_message *message)
+{
+	unsigned char header[SQLITE_FILE_HEADER];
+	int error;
+
+	if (sqlite_beside_size(message->path, "-wal") <= 0)
+		return DTSS_OK;
+	error = sqlite_file_read_header(message, header);
+	if (error < 0 || sqlite_file_uses_wal(header) || sqlite_beside_set_aside(message->path) == 0)
+		return error;
+	return sqlite_file_say(message, "cannot rename the write-ahead log of an earlier store");
 }
 
 int sqlite_file_sync_directory(const char *path)
@@ -234,8 +251,10 @@ int sqlite_file_settle(const struct sqlite_message *message)
 	char path[SQLITE_FILE_PATH_MAX + 8];
 	unsigned char *room;
 	sqlite3_file *wal;
-	int rc, there = 0;
+	int rc = sqlite_file_disown_wal(message), there = 0;
 
+	if (rc < 0)
+		return rc;
 	if (snprintf(path, sizeof path, "%s-wal", message->path) < 0)
 		return DTSS_E_IO;
 	rc = vfs->xAccess(vfs, path, SQLITE_ACCESS_EXISTS, &there);

@@ -126,6 +126,7 @@ static int lock_file(const struct sqlite_message *message, int create, int *ret_
 		(void)close(fd);
 		return error;
 	}
+	sqlite_beside_give(fd, message->path, 0);
 	*ret_fd = fd;
 	return DTSS_OK;
 }

@@ -290,8 +290,10 @@ int sqlite_connect(struct sqlite_store *s, const struct sqlite_message *message)
 		rc = sqlite_load_head(s);
 		db = s->writer;
 	}
-	if (rc == SQLITE_OK)
+	if (rc == SQLITE_OK) {
+		sqlite_moved_watch(s);
 		return DTSS_OK;
+	}
 	error = sqlite_error(db, rc);
 	(void)sqlite_say(message, error,
 			 error == DTSS_E_CORRUPT ? "the store is corrupt: %s" : "cannot open the store: %s",
@@ -323,6 +325,7 @@ void sqlite_disconnect(struct sqlite_store *s)
 		(void)sqlite3_finalize(s->statements[i]); /* says again what its last step said */
 		s->statements[i] = NULL;
 	}
+	sqlite_moved_close(s);
 	/* After a failed fsync nobody knows what the kernel still has of the WAL: the next process will read it again. */
 	if (s->failed && s->writer != NULL)
 		(void)sqlite3_db_config(s->writer, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, NULL);
@@ -341,7 +344,7 @@ int sqlite_ready(struct sqlite_store *s)
 	struct sqlite_message nobody = { NULL, 0, NULL };
 	int error;
 
-	if (s->failed)
+	if (s->failed || sqlite_moved_check(s) < 0)
 		return s->failed;
 	if (!s->reopen)
 		return DTSS_OK;

@@ -67,10 +67,15 @@ static int sqlite_file_resolve_new(const char *path, char *ret_path)
 
 int sqlite_file_resolve(const struct sqlite_message *message, const char *path, char *ret_path)
 {
-	if (realpath(path, ret_path) != NULL)
-		return DTSS_OK;
-	if (errno != ENOENT || sqlite_file_resolve_new(path, ret_path) < 0)
+	if (realpath(path, ret_path) == NULL && (errno != ENOENT || sqlite_file_resolve_new(path, ret_path) < 0))
 		return sqlite_file_say(message, "cannot open the store");
+	if (strlen(ret_path) > SQLITE_LENGTH_MAX) {
+		struct sqlite_message shortened = { message->text, message->cap, strrchr(ret_path, '/') + 1 };
+
+		return sqlite_say(&shortened, DTSS_E_IO,
+				  "the absolute path has %zu bytes, but SQLite supports at most %d", strlen(ret_path),
+				  SQLITE_LENGTH_MAX);
+	}
 	return DTSS_OK;
 }
 
@@ -83,18 +88,44 @@ static int sqlite_beside_name(const struct sqlite_message *message, const char *
 	return len < 0 || len >= SQLITE_FILE_PATH_MAX + 8 ? -1 : 0;
 }
 
+off_t sqlite_beside_size(const char *path, const char *suffix)
+{
+	char name[SQLITE_NAME_MAX];
+	struct stat st;
+
+	return snprintf(name, sizeof name, "%s%s", path, suffix) < 0 || lstat(name, &st) < 0 ? -1 : st.st_size;
+}
+
+int sqlite_beside_set_aside(const char *path)
+{
+	char wal[SQLITE_NAME_MAX], stale[SQLITE_NAME_MAX];
+
+	if (snprintf(wal, sizeof wal, "%s-wal", path) < 0 || snprintf(stale, sizeof stale, "%s-wal.stale", path) < 0)
+		return -1;
+	return rename(wal, stale) < 0 ? -1 : sqlite_file_sync_directory(path);
+}
+
+void sqlite_beside_give(int fd, const char *path, int or_directory)
+{
+	char directory[SQLITE_NAME_MAX];
+	struct stat own, owner;
+
+	if (geteuid() != 0 || fstat(fd, &own) < 0 || own.st_uid != 0 || own.st_nlink != 1 ||
+	    snprintf(directory, sizeof directory, "%.*s/", (int)(strrchr(path, '/') - path), path) < 0)
+		return;
+	if ((stat(path, &owner) == 0 || (or_directory && stat(directory, &owner) == 0)) && owner.st_uid != 0)
+		(void)!fchown(fd, owner.st_uid, owner.st_gid); /* Some file systems have no owners. */
+}
+
 /* SQLite takes what it finds as PATH-wal for the newest part of PATH, whichever store has written it. */
 int sqlite_beside_check_new(const struct sqlite_message *message)
 {
-	char path[SQLITE_FILE_PATH_MAX + 8];
-	struct stat st;
-
-	if (sqlite_beside_name(message, "-wal", path) < 0 || stat(path, &st) < 0 || st.st_size == 0)
+	if (sqlite_beside_size(message->path, "-wal") <= 0)
 		return DTSS_OK;
 	return sqlite_say(message, DTSS_E_CORRUPT,
-			  "the store is missing, but its write-ahead log %s exists; restore the store "
+			  "the store is missing, but its write-ahead log %s-wal exists; restore the store "
 			  "file, or remove the log to start with an empty store",
-			  path);
+			  message->path);
 }
 
 /* Tasks can hold secrets, and a copy that was put back may be readable for everybody. Who may not change it leaves it. */

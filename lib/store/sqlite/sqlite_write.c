@@ -74,6 +74,7 @@ static void sqlite_checkpoint(struct sqlite_store *s)
 	rc = sqlite3_wal_checkpoint_v2(s->writer, NULL, SQLITE_CHECKPOINT_PASSIVE, NULL, NULL);
 	if (rc != SQLITE_OK && (rc & 0xff) != SQLITE_BUSY && (rc & 0xff) != SQLITE_LOCKED)
 		(void)sqlite_fail(s, s->writer, rc); /* what was committed stays so */
+	(void)sqlite_moved_check(s);                 /* It notes the file's new contents. */
 }
 
 void sqlite_group_commit(struct sqlite_store *s)
@@ -94,8 +95,9 @@ void sqlite_group_commit(struct sqlite_store *s)
 		return;
 	}
 	s->head = s->group;
-	sqlite_group_end(s, DTSS_OK);
-	sqlite_checkpoint(s);
+	sqlite_group_end(s, sqlite_moved_check(s)); /* Nothing is acknowledged into a file that has lost its name. */
+	if (!s->failed)
+		sqlite_checkpoint(s);
 }
 
 /* ---- operations ---- */

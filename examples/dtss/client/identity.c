@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss/client/identity.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#define PREFIX STORE_HEADER ": "
+#define PREFIX_LEN (sizeof PREFIX - 1)
+#define DIGITS ((size_t)2 * DTSS_IDENTITY_LEN)
+
+static const struct cli *command;
+static int has_response;
+static char request_line[PREFIX_LEN + DIGITS + 1] = PREFIX "*";
+
+void identity_forget(const struct cli *cli)
+{
+	command = cli;
+	has_response = 0;
+	memcpy(request_line + PREFIX_LEN, "*", sizeof "*");
+}
+
+int identity_is_pending(void)
+{
+	return !has_response;
+}
+
+struct curl_slist *identity_headers(const struct cli *cli, int type)
+{
+	static struct curl_slist heads[sizeof cli->headers / sizeof cli->headers[0]];
+
+	heads[type] = (struct curl_slist){ .data = request_line, .next = cli->headers[type] };
+	return &heads[type];
+}
+
+void identity_check(const char *line, size_t len)
+{
+	char *known = request_line + PREFIX_LEN;
+
+	has_response = 1;
+	if (!command || len < PREFIX_LEN + DIGITS || strncasecmp(line, PREFIX, PREFIX_LEN) != 0)
+		return;
+	if (known[0] == '*')
+		memcpy(known, line + PREFIX_LEN, DIGITS);
+	if (memcmp(known, line + PREFIX_LEN, DIGITS) == 0)
+		return;
+	say("the store at %s was restored or replaced while this command was running, so the outcome of its tasks "
+	    "is unknown; check with dtss ls",
+	    command->url);
+	exit(command->command->run == command_run ? CLI_NOT_RUN : CLI_FAILED);
+}

@@ -1,0 +1,111 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss/cli.h"
+
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <dtss.h>
+#include "dtss/store/locate.h"
+
+/* dtss store backup, restore and check. They work on the store's file and need no scheduler. */
+
+#ifdef WITH_SQLITE
+
+#define MESSAGE_MAX 2048
+
+static void print_tasks(const struct dtss_sqlite_summary *summary)
+{
+	printf(": %llu unfinished and %llu finished tasks\n", (unsigned long long)summary->unfinished,
+	       (unsigned long long)summary->finished);
+}
+
+static int store_check(const char *path)
+{
+	struct dtss_sqlite_summary summary;
+	char message[MESSAGE_MAX];
+
+	if (dtss_sqlite_check(path, &summary, message, sizeof message) != 0) {
+		say("%s", message);
+		return CLI_FAILED;
+	}
+	printf("%s is intact", path);
+	print_tasks(&summary);
+	return CLI_OK;
+}
+
+static int store_backup(const char *path, const char *backup)
+{
+	struct dtss_sqlite_summary summary;
+	char message[MESSAGE_MAX];
+
+	if (dtss_sqlite_backup(path, backup, &summary, message, sizeof message) != 0) {
+		say("%s", message);
+		return CLI_FAILED;
+	}
+	printf("backed up %s to %s", path, backup);
+	print_tasks(&summary);
+	return CLI_OK;
+}
+
+static int store_restore(const struct located *store, const char *backup)
+{
+	struct dtss_sqlite_summary summary;
+	char message[MESSAGE_MAX], *real;
+	int rc = dtss_sqlite_restore(store->path, backup, &summary, message, sizeof message);
+
+	if (rc == DTSS_E_BUSY && store->is_own)
+		say("%s; run dtss down first", message);
+	else if (rc == DTSS_E_BUSY)
+		say("%s; stop its scheduler first (one that was started automatically exits %d seconds after its last "
+		    "client and task)",
+		    message, ALONE_IDLE_MS / 1000);
+	else if (rc != 0)
+		say("%s", message);
+	if (rc != 0)
+		return CLI_FAILED;
+	printf("restored %s from %s", store->path, backup);
+	print_tasks(&summary);
+	printf("new task IDs start at %llu\n", (unsigned long long)summary.next_task);
+	real = realpath(store->path, NULL);
+	if (summary.kept[0])
+		printf("the previous store was kept as %s%s\n", real ? real : store->path, summary.kept);
+	free(real);
+	return CLI_OK;
+}
+
+int command_store(struct cli *cli)
+{
+	const char *file = cli->operand_count > 0 ? cli->operands[0] : NULL;
+	int is_check = command_is_among(cli->command, "store.check");
+	int is_restore = command_is_among(cli->command, "store.restore");
+	struct located store;
+
+	if (file && (!file[0] || strcmp(file, "-") == 0)) {
+		say("invalid FILE \"%s\": expected the name of a file; standard input and output are not supported",
+		    file);
+		return CLI_USAGE;
+	}
+	if (is_check && file && (cli->path || cli->url)) {
+		say("give either FILE or %s, not both", cli->path ? "--path" : "--url");
+		return CLI_USAGE;
+	}
+	if (is_check && file)
+		return store_check(file);
+	if (locate_store(cli, is_restore, &store) != 0)
+		return CLI_USAGE;
+	if (is_check)
+		return store_check(store.path);
+	(void)signal(SIGXFSZ, SIG_IGN); /* A file size limit is then reported, and the temporary file is removed. */
+	return is_restore ? store_restore(&store, file) : store_backup(store.path, file);
+}
+
+#else
+
+int command_store(struct cli *cli)
+{
+	say("dtss %s is not available, because this dtss was built without SQLite", cli->command->name);
+	return CLI_FAILED;
+}
+
+#endif

@@ -1,0 +1,53 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtssd/link/identity.h"
+
+#include <string.h>
+#include <strings.h>
+
+#define DIGITS ((size_t)2 * DTSS_IDENTITY_LEN)
+
+static const char *requested(const struct exchange *x)
+{
+	return x->connection ? MHD_lookup_connection_value(x->connection, MHD_HEADER_KIND, STORE_HEADER) : NULL;
+}
+
+static const char *actual(const struct exchange *x, char text[DIGITS + 1])
+{
+	static const char digits[] = "0123456789abcdef";
+	struct dtss_node_info info = { .size = sizeof info };
+
+	dtss_node_info(x->server->node, &info);
+	for (size_t i = 0; i < DTSS_IDENTITY_LEN; i++) {
+		text[2 * i] = digits[info.identity[i] >> 4];
+		text[2 * i + 1] = digits[info.identity[i] & 15];
+	}
+	text[DIGITS] = '\0';
+	return text;
+}
+
+int identity_refuses(struct exchange *x)
+{
+	const char *wanted = requested(x);
+	char text[DIGITS + 1];
+	struct problem p = { 0 };
+
+	if (!wanted || strcmp(wanted, "*") == 0 || strcasecmp(wanted, actual(x, text)) == 0)
+		return 0;
+	if (strlen(wanted) != DIGITS || strspn(wanted, "0123456789abcdefABCDEF") != DIGITS) {
+		problem_field(&p, DTSS_E_INVALID, STORE_HEADER, "* or 32 hexadecimal digits");
+		reply_problem(x, &p);
+	} else {
+		problem_set(&p, DTSS_E_REPLACED, "the request is for store %s, but this scheduler uses store %s",
+			    wanted, text);
+		reply_status(x, MHD_HTTP_PRECONDITION_FAILED, &p);
+	}
+	return 1;
+}
+
+void identity_report(struct exchange *x)
+{
+	char text[DIGITS + 1];
+
+	if (x->status != MHD_HTTP_UNAUTHORIZED && x->status != MHD_HTTP_FORBIDDEN && requested(x))
+		MHD_add_response_header(x->response, STORE_HEADER, actual(x, text));
+}

@@ -1,0 +1,254 @@
+/* SPDX-License-Identifier: MIT */
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+#include <dtss/limits.h>
+#include <dtss/time.h>
+#include "store/sqlite/sqlite_snapshot.h"
+
+/*
+ * The store that is replaced may be lost, or may itself be an old copy, so nobody knows which numbers it has handed out since
+ * the backup. The counters therefore skip more than it can plausibly have used. The gap grows with the clock, so that restoring
+ * one backup twice gives two ranges. Task IDs have only 40 bits, which is why their rate is lower after the first week.
+ */
+#define RESTORE_GAP UINT64_C(100000000)
+#define RESTORE_FAST_MS (UINT64_C(7) * 24 * 3600 * 1000) /* 10,000 IDs per second for this long, then 100 */
+#define RESTORE_NAMES_MAX 1000                           /* of replaced stores within one second */
+
+struct restore {
+	struct sqlite_copy copy;
+	struct dtss_meta_record old; /* of the store that is replaced; zeros if it cannot be read */
+	uint64_t old_epoch;
+	struct dtss_sqlite_summary *summary;
+};
+
+static uint64_t restore_max(uint64_t a, uint64_t b)
+{
+	return a > b ? a : b;
+}
+
+/* ---- the new file ---- */
+
+static void restore_advance(const struct restore *r, struct dtss_meta_record *meta)
+{
+	int64_t now_ns = dtss_now().wall_ns;
+	uint64_t age_ms = now_ns > r->copy.newest_ns ? (uint64_t)(now_ns - r->copy.newest_ns) / 1000000 : 0;
+	uint64_t fast_ms = age_ms < RESTORE_FAST_MS ? age_ms : RESTORE_FAST_MS;
+	uint64_t gap = RESTORE_GAP + fast_ms * 10 + (age_ms - fast_ms) / 10;
+	uint64_t left = meta->next_task < DTSS_TASK_ID_MAX ? DTSS_TASK_ID_MAX - meta->next_task : 0;
+
+	meta->next_task = restore_max(meta->next_task + (gap < left / 2 ? gap : left / 2), r->old.next_task);
+	meta->next_worker = restore_max(meta->next_worker, 1);
+	/* Microseconds since 1970 stay below 2^53, the limit of JSON, until the year 2255. */
+	meta->fence =
+		restore_max(restore_max(meta->fence + gap, r->old.fence), now_ns > 0 ? (uint64_t)now_ns / 1000 : 0);
+}
+
+static int restore_put_meta(struct sqlite_snapshot *copy)
+{
+	struct dtss_record_body body = { .kind = DTSS_RECORD_META, .u.meta = copy->meta };
+	unsigned char record[512];
+	size_t len = dtss_record_encode(&body, record, sizeof record);
+	sqlite3_stmt *st;
+	int rc = sqlite3_prepare_v2(copy->db, "INSERT OR REPLACE INTO meta VALUES('record', ?1)", -1, &st, NULL);
+
+	DTSS_ASSERT(len <= sizeof record);
+	if (rc != SQLITE_OK)
+		return rc;
+	rc = sqlite3_bind_blob(st, 1, record, (int)len, SQLITE_STATIC);
+	if (rc == SQLITE_OK && sqlite3_step(st) != SQLITE_DONE)
+		rc = sqlite3_errcode(copy->db);
+	(void)sqlite3_finalize(st);
+	return rc;
+}
+
+static int restore_renew(struct sqlite_snapshot *copy, void *ctx)
+{
+	struct restore *r = ctx;
+	char sql[256];
+	int rc;
+
+	restore_advance(r, &copy->meta);
+	(void)snprintf(sql, sizeof sql,
+		       SQLITE_VERIFY_UNSEAL
+		       "INSERT OR REPLACE INTO meta VALUES('identity', randomblob(%d)), ('epoch', %lld)",
+		       DTSS_IDENTITY_LEN, (long long)restore_max(copy->epoch, r->old_epoch));
+	rc = sqlite3_exec(copy->db, sql, NULL, NULL, NULL);
+	if (rc == SQLITE_OK)
+		rc = restore_put_meta(copy);
+	return rc == SQLITE_OK ? sqlite_snapshot_summary(copy, r->summary) : sqlite_snapshot_fail(copy, rc);
+}
+
+static int restore_note_old(struct sqlite_snapshot *old, void *ctx)
+{
+	struct restore *r = ctx;
+
+	r->old = old->meta;
+	r->old_epoch = old->epoch;
+	return DTSS_OK;
+}
+
+/* ---- the old files ---- */
+
+/* The trace describes the history of the old store, so it goes with it. */
+static const char *const restore_parts[] = { "", "-wal", "-journal", "-shm", ".trace" };
+#define RESTORE_PARTS (sizeof restore_parts / sizeof restore_parts[0])
+#define RESTORE_LINKED 2 /* This many parts stay in place until the new file has its name. */
+
+static int restore_part_exists(const char *path, const char *kept, size_t part)
+{
+	char suffix[64];
+
+	(void)snprintf(suffix, sizeof suffix, "%s%s", kept, restore_parts[part]);
+	return sqlite_beside_size(path, suffix) >= 0;
+}
+
+static int restore_any_exists(const char *path, const char *kept)
+{
+	size_t part = 0;
+
+	while (part < RESTORE_PARTS && !restore_part_exists(path, kept, part))
+		part++;
+	return part < RESTORE_PARTS;
+}
+
+static int restore_choose_name(const char *path, char *ret_kept, size_t cap)
+{
+	time_t now = time(NULL);
+	struct tm utc;
+	size_t len = gmtime_r(&now, &utc) != NULL ? strftime(ret_kept, cap, ".replaced-%Y%m%dT%H%M%SZ", &utc) : 0;
+	int number;
+
+	for (number = 2; len > 0 && number < RESTORE_NAMES_MAX; number++) {
+		if (!restore_any_exists(path, ret_kept))
+			return 0;
+		(void)snprintf(ret_kept + len, cap - len, ".%d", number);
+	}
+	errno = EEXIST;
+	return -1;
+}
+
+static int restore_keep(const char *path, const char *kept)
+{
+	char from[SQLITE_NAME_MAX], to[SQLITE_NAME_MAX];
+	size_t part;
+
+	for (part = 0; part < RESTORE_PARTS; part++) {
+		if (snprintf(from, sizeof from, "%s%s", path, restore_parts[part]) < 0 ||
+		    snprintf(to, sizeof to, "%s%s%s", path, kept, restore_parts[part]) < 0)
+			return -1;
+		if ((part >= RESTORE_LINKED || link(from, to) < 0) && rename(from, to) < 0 && errno != ENOENT)
+			return -1;
+	}
+	return sqlite_file_sync_directory(path);
+}
+
+/*
+ * After a crash at any point, the path names either the whole old store or the new one. The old WAL is removed last: the new
+ * file is not in WAL mode yet, by which sqlite_file_settle() recognizes a WAL that does not belong to it.
+ */
+static int restore_place(const struct sqlite_message *store, struct restore *r)
+{
+	char wal[SQLITE_NAME_MAX], *kept = r->summary->kept;
+
+	if (restore_any_exists(store->path, "") &&
+	    (restore_choose_name(store->path, kept, sizeof r->summary->kept) < 0 ||
+	     restore_keep(store->path, kept) < 0))
+		return sqlite_file_say(store, "cannot keep the existing store");
+	if (!restore_part_exists(store->path, kept, 0) || kept[0] == '\0')
+		kept[0] = '\0';
+	if (rename(r->copy.path, store->path) < 0 || sqlite_file_sync_directory(store->path) < 0 ||
+	    snprintf(wal, sizeof wal, "%s-wal", store->path) < 0 || (unlink(wal) < 0 && errno != ENOENT) ||
+	    sqlite_file_sync_directory(store->path) < 0)
+		return sqlite_file_say(store, "cannot replace the store");
+	return DTSS_OK;
+}
+
+/* ---- the whole operation ---- */
+
+/* A damaged store may look like any other file, but it has a lock file. */
+static int restore_check_target(const struct sqlite_message *store, int has_lock)
+{
+	struct stat st;
+	int error;
+
+	if (stat(store->path, &st) < 0)
+		return errno == ENOENT ? DTSS_OK : sqlite_file_say(store, "cannot open the store");
+	if (has_lock && S_ISREG(st.st_mode))
+		return DTSS_OK;
+	error = sqlite_file_check(store);
+	return error == DTSS_E_NOT_OURS ? error : DTSS_OK;
+}
+
+/* With the first byte of the lock file locked, a dtssd that a client starts meanwhile waits instead of failing. */
+static int restore_lock(struct sqlite_store *s, const struct sqlite_message *store)
+{
+	int error = sqlite_lock(s, store, 0);
+
+	if (error == DTSS_OK)
+		error = restore_check_target(store, s->lock_fd >= 0);
+	if (error == DTSS_OK && s->lock_fd < 0)
+		error = sqlite_lock(s, store, 1);
+#ifdef F_OFD_SETLK
+	if (error == DTSS_OK) {
+		struct flock byte = { .l_type = F_WRLCK, .l_whence = SEEK_SET, .l_len = 1 };
+
+		(void)fcntl(s->lock_fd, F_OFD_SETLK, &byte);
+	}
+#endif
+	return error;
+}
+
+static int restore_locked(const struct sqlite_message *store, const struct sqlite_message *backup, int lock_fd,
+			  struct restore *r)
+{
+	struct sqlite_message quiet = { NULL, 0, store->path };
+	int fd, error = sqlite_copy_make(backup, &r->copy);
+	struct stat st;
+
+	if (error < 0)
+		return error;
+	if (r->copy.newest_ns == 0 && stat(backup->path, &st) == 0) /* It has no tasks. */
+		r->copy.newest_ns = (int64_t)st.st_mtime * 1000000000;
+	(void)sqlite_snapshot_read(&quiet, restore_note_old, r); /* It may be missing or damaged. */
+	fd = open(r->copy.path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
+	if (fd < 0)
+		return sqlite_file_say(store, "cannot create the store");
+	error = sqlite_snapshot_change(store, r->copy.path, restore_renew, r);
+	sqlite_beside_give(fd, store->path, 1);
+	sqlite_beside_give(lock_fd, store->path, 1);
+	(void)close(fd);
+	return error < 0 ? error : restore_place(store, r);
+}
+
+int dtss_sqlite_restore(const char *path, const char *backup, struct dtss_sqlite_summary *ret_summary, char *message,
+			size_t message_cap)
+{
+	char real_backup[SQLITE_FILE_PATH_MAX];
+	struct sqlite_message store = { message, message_cap, path }, source = { message, message_cap, backup };
+	struct restore r = { .copy.target = &store, .summary = ret_summary };
+	struct sqlite_store *s = calloc(1, sizeof *s);
+	int error;
+
+	if (s == NULL)
+		return sqlite_say(&store, DTSS_E_NOMEM, "cannot restore the store: out of memory");
+	s->lock_fd = -1;
+	error = sqlite_file_resolve(&source, backup, real_backup);
+	if (error == DTSS_OK)
+		error = sqlite_file_resolve(&store, path, s->path);
+	source.path = real_backup;
+	store.path = s->path;
+	if (error == DTSS_OK)
+		error = restore_lock(s, &store);
+	if (error == DTSS_OK)
+		error = restore_locked(&store, &source, s->lock_fd, &r);
+	if (error < 0 && r.copy.path[0] != '\0')
+		(void)unlink(r.copy.path);
+	sqlite_unlock(s);
+	free(s);
+	return error;
+}

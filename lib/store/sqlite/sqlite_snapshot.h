@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSS_STORE_SQLITE_SNAPSHOT_H
+#define DTSS_STORE_SQLITE_SNAPSHOT_H
+
+#include "store/sqlite/sqlite.h"
+
+/* Checking, backing up and restoring a store. These read the file without taking the store's lock. */
+
+/* A connection to a store file of any released format. */
+struct sqlite_snapshot {
+	const struct sqlite_message *message;
+	sqlite3 *db;
+	int format;
+	uint64_t epoch;
+	struct dtss_meta_record meta; /* next_task is 0 if no scheduler has used the store */
+	int64_t newest_ns;            /* the latest time in any task; set by sqlite_verify() */
+};
+
+/* ---- sqlite_snapshot.c ---- */
+
+/* Calls use() with a read-only connection to message->path, and returns its result. It may be called twice. */
+int sqlite_snapshot_read(const struct sqlite_message *message, int (*use)(struct sqlite_snapshot *from, void *ctx),
+			 void *ctx);
+/* Calls change() with a connection to path, a private copy, and then syncs that file. */
+int sqlite_snapshot_change(const struct sqlite_message *message, const char *path,
+			   int (*change)(struct sqlite_snapshot *copy, void *ctx), void *ctx);
+/* Reports an SQLite result code. */
+int sqlite_snapshot_fail(const struct sqlite_snapshot *s, int rc);
+/* The first column of the first row of a query; 0 if there is no row. */
+int sqlite_snapshot_number(const struct sqlite_snapshot *s, const char *sql, uint64_t *ret_number);
+int sqlite_snapshot_summary(const struct sqlite_snapshot *s, struct dtss_sqlite_summary *ret_summary);
+
+/* ---- sqlite_verify.c ---- */
+
+int sqlite_verify(struct sqlite_snapshot *s);
+/* Stores a checksum of all rows, which sqlite_verify() compares until a scheduler uses the file. */
+int sqlite_verify_seal(struct sqlite_snapshot *copy);
+#define SQLITE_VERIFY_UNSEAL "DELETE FROM meta WHERE key = 'backup';"
+
+/* ---- sqlite_backup.c ---- */
+
+struct sqlite_copy {
+	const struct sqlite_message *target;
+	char path[SQLITE_NAME_MAX]; /* of a temporary file next to the target; the caller removes it; "": none */
+	int64_t newest_ns;          /* as in the snapshot */
+};
+
+/* Verifies the store at source->path and copies it. */
+int sqlite_copy_make(const struct sqlite_message *source, struct sqlite_copy *copy);
+
+#endif
