@@ -4,13 +4,14 @@
 programs := dtssd dtss-agent dtss dtss-sim
 needs_dtssd := libmicrohttpd jansson $(sort sqlite3 $(backend_needs))
 needs_dtss-agent := libcurl jansson
-needs_dtss := libcurl jansson yaml-0.1
+with_sqlite := $(filter sqlite,$(built_backends))
+needs_dtss := libcurl jansson yaml-0.1 $(if $(with_sqlite),$(needs_sqlite))
 $(foreach p,$(programs),$(eval missing_$(p) := $(strip $(call missing,$(needs_$(p))))))
 
 common_plain := $(call objects,examples/common/options.c examples/common/nearest.c) # these need no package
 links_dtssd := $(BUILD)/common.a $(backend_archives)
 links_dtss-agent := $(BUILD)/common.a
-links_dtss := $(BUILD)/common.a
+links_dtss := $(BUILD)/common.a $(with_sqlite:%=$(BUILD)/private/libdtss-%.a)
 links_dtss-sim := $(common_plain) $(BUILD)/private/libdtss-sim.a
 
 built := $(foreach p,$(programs),$(if $(missing_$(p)),,$(p)))
@@ -28,6 +29,8 @@ $(BUILD)/examples/%.o: examples/%.c | $(staged_headers)
 	$(call say,CC $<)
 	$(quiet)$(CC) $(C11) $(CFLAGS) $(HARDEN) -fPIE -I$(BUILD)/stage/include -Iexamples $(examples_cflags) \
 		$(depend) -c $< -o $@
+
+$(call objects,examples/dtss/store/store.c): examples_cflags += $(if $(with_sqlite),-DWITH_SQLITE)
 
 $(BUILD)/common.a: $(call objects,$(call under,examples/common,*.c))
 

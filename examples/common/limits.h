@@ -65,6 +65,7 @@
 #define SUBMIT_LINES_MAX 100000         /* of one NDJSON body: bounds what their outcomes need */
 #define SUBMIT_WINDOW 1024              /* lines of one NDJSON body that are under way at once */
 #define FOLLOW_WAIT_MS 1000             /* how often a log is looked at, and a client that has left is noticed */
+#define STORE_HEADER "Dtss-Store"       /* the identity of the store */
 #define LEFT_OUT_HEADER "Dtss-Left-Out" /* bytes of a log that the response lacks */
 #define FOLLOW_CHUNK_MAX 65536          /* bytes read at once */
 #define INPUT_WAIT_MS 10000             /* so long an agent is kept waiting for what a task reads */

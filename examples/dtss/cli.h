@@ -161,6 +161,7 @@ int graph_is_file(const char *operand);
 int command_rehearse(struct cli *cli);
 int command_group_ls(struct cli *cli);
 int command_group_close(struct cli *cli);
+int command_store(struct cli *cli); /* backup, restore, check */
 int command_up(struct cli *cli);
 int command_down(struct cli *cli);
 

@@ -133,6 +133,18 @@ const struct command commands[] = {
 	  "Stop the scheduler and agent that dtss up started.\n"
 	  "Running tasks get 10 seconds to finish. Unfinished tasks run after the next dtss up.",
 	  0, 0, command_down },
+	{ "store backup", "FILE",
+	  "Copy the store to a new file, even while the scheduler is running.\n"
+	  "The store is the file given by --path, or else that of dtss up. FILE must not exist.",
+	  1, 1, command_store },
+	{ "store restore", "FILE",
+	  "Replace the store with a backup, and keep the previous store next to it.\n"
+	  "The store is the file given by --path, or else that of dtss up. Stop its scheduler first.",
+	  1, 1, command_store },
+	{ "store check", "[FILE]",
+	  "Verify a store or a backup without changing it.\n"
+	  "Without FILE, check the file given by --path, or else the store of dtss up.",
+	  0, 1, command_store },
 };
 const size_t command_count = LENGTH(commands);
 

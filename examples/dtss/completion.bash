@@ -7,12 +7,13 @@ _dtss_options() {
 	dtss $1 --help 2>/dev/null | sed -n 's/^  \(-[a-z], \)\{0,1\}\(--[a-z-]*\).*/\2/p'
 }
 
-_dtss_commands='run submit ls show logs result step wait why cancel retry hold release rm workers drain cordon uncordon stats states graph rehearse workflow group cron schedule signal outbox up down'
+_dtss_commands='run submit ls show logs result step wait why cancel retry hold release rm workers drain cordon uncordon stats states graph rehearse workflow group cron schedule signal outbox up down store'
 # The second words of commands that have two.
 _dtss_seconds() {
 	case $1 in
 	cron) echo next ;;
 	group) echo ls close ;;
+	store) echo backup restore check ;;
 	workflow) echo schema ;;
 	schedule) echo add edit ls show pause resume fire rm backfill import ;;
 	esac
@@ -33,7 +34,7 @@ _dtss_operands() {
 	drain | cordon | uncordon) dtss workers 2>/dev/null | cut -f1 ;;
 	graph) compgen -f -- "$2"; dtss group ls 2>/dev/null | cut -f1 ;;
 	group\ close) dtss group ls 2>/dev/null | cut -f1 ;;
-	outbox | schedule\ import) compgen -f -- "$2" ;;
+	outbox | schedule\ import | store\ *) compgen -f -- "$2" ;;
 	schedule\ add) compgen -c -- "$2" ;;
 	schedule\ *) dtss schedule ls 2>/dev/null | cut -f1 ;;
 	help) echo "$_dtss_commands" ;;

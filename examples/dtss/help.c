@@ -15,9 +15,13 @@ static const struct {
 	const char *title;
 	const char *commands; /* in display order; "schedule" stands for all of its subcommands */
 } topics[] = {
-	{ "Run", "run submit wait step outbox" },         { "Inspect", "ls show logs result why states" },
-	{ "Control", "cancel retry hold release rm" },    { "Schedules", "schedule cron signal" },
-	{ "Workflows", "graph rehearse group workflow" }, { "Cluster", "up down workers drain cordon uncordon stats" },
+	{ "Run", "run submit wait step outbox" },
+	{ "Inspect", "ls show logs result why states" },
+	{ "Control", "cancel retry hold release rm" },
+	{ "Schedules", "schedule cron signal" },
+	{ "Workflows", "graph rehearse group workflow" },
+	{ "Cluster", "up down workers drain cordon uncordon stats" },
+	{ "Backups", "store" },
 };
 
 /* Copies the next word of a list and advances the list. Returns 0 at its end. */

@@ -124,6 +124,14 @@ static const struct {
 	  { { "Close a group, so that the tasks submitted with --after-group reports can start",
 	      "dtss group close reports" } } },
 	{ "states", { { "Draw the state diagram with Graphviz", "dtss states --dot | dot -Tsvg >states.svg" } } },
+	{ "store backup",
+	  { { "Back up the store of dtss up", "dtss store backup \"backup-$(date +%F).db\"" },
+	    { "Back up a shared file or the store of a dtssd", "dtss store backup --path jobs.db jobs-backup.db" } } },
+	{ "store restore",
+	  { { "Restore the store of dtss up", "dtss down\n"
+					      "dtss store restore backup-2027-01-05.db\n"
+					      "dtss up" } } },
+	{ "store check", { { "Verify a backup", "dtss store check backup-2027-01-05.db" } } },
 	{ "up",
 	  { { "Start with the default settings, or with those of the last dtss up", "dtss up" },
 	    { "Run up to 8 tasks at a time and offer two GPUs", "dtss up --slots 8 --tags gpu --resource gpu=2" } } },

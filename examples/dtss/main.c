@@ -138,7 +138,7 @@ static int needs_address(const struct cli *cli)
 	if (run == command_graph)
 		return !graph_is_file(cli->operands[0]);
 	return run != command_up && run != command_down && run != command_cron && run != command_step &&
-	       run != command_states && run != command_rehearse;
+	       run != command_states && run != command_rehearse && run != command_store;
 }
 
 /* Whom to ask, and how to show it. 0, or told. */

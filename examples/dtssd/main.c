@@ -14,6 +14,7 @@
 #include "common/zoneinfo.h"
 #include "dtssd/store/committer.h"
 #include "dtssd/leave.h"
+#include "dtssd/link/file_watch.h"
 #include "dtssd/link/links.h"
 #include "dtssd/http/listen.h"
 #include "dtssd/machine.h"
@@ -43,6 +44,7 @@ struct dtssd {
 	int listen_fd;
 	int signal_fd;
 	struct told told;
+	struct file_watch watch;
 	struct shared shared;          /* with --for */
 	uint64_t used_ns;              /* likewise: when somebody was there last */
 	int promised;                  /* nothing of the store may go until somebody says so */
@@ -131,6 +133,7 @@ static int open_node(struct dtssd *d)
 		rc = metrics_open(&d->server.metrics, &config.store);
 	if (rc != 0)
 		return rc;
+	d->watch = (struct file_watch){ .store = config.store, .file = d->file };
 	config.mem = d->server.mem = &d->blocks.mem;
 	rc = open_trace(d, &config.trace);
 	if (rc == 0)
@@ -327,7 +330,8 @@ static void one_round(struct dtssd *d)
 
 	s->now = dtss_now();
 	server_look(s);
-	links_read(s->links, s->now);
+	if (file_watch_check(&d->watch, links_read(s->links, s->now)))
+		return;
 	dtss_node_step(s->node, s->now); /* a node that has failed says so in every answer */
 	links_write(s->links, s->now);
 	mail_flush(s->mail, s->now);
@@ -355,7 +359,9 @@ static void serve(struct dtssd *d)
 
 	do
 		one_round(d);
-	while (!wait_for_news(d) || is_found_late(d));
+	while (!d->watch.replaced && (!wait_for_news(d) || is_found_late(d)));
+	if (d->watch.replaced)
+		return;
 	log_line(LOG_INFO, "stopping");
 	leave_begin(s, in_memory(d) ? 0 : d->settings.away_ms);
 	while (leave_goes_on(s) && !(again = wait_for_news(d)))
@@ -382,12 +388,13 @@ int main(int argc, char **argv)
 		shared_fail(&d.shared, DTSS_E_IO);
 	if (d.server.daemon) {
 		serve(&d);
+		status = d.watch.replaced ? EXIT_FAILURE : 0;
 		outboxes_stop(d.server.outboxes);
 		links_close(d.server.links, d.server.now);
 		outboxes_close(d.server.outboxes);
 		if (d.server.open > 0) { /* the second signal, or too late: libmicrohttpd would wait for them */
 			dtss_node_close(d.server.node);
-			_exit(0);
+			_exit(status);
 		}
 		server_close(&d.server);
 		past_close(&d.server);

@@ -7,6 +7,7 @@
 #include <string.h>
 #include "common/log.h"
 #include "dtssd/api/metrics.h"
+#include "dtssd/link/identity.h"
 
 #define NS_PER_MS 1000000
 
@@ -274,6 +275,7 @@ static enum MHD_Result send_reply(struct exchange *x)
 
 	if (x->flaw.status || (connection_is_last(x->peer) && x->status != MHD_HTTP_SWITCHING_PROTOCOLS))
 		MHD_add_response_header(x->response, MHD_HTTP_HEADER_CONNECTION, "close");
+	identity_report(x);
 	metrics_request(x->server->metrics, x->route, x->status);
 	result = MHD_queue_response(x->connection, x->status, x->response);
 	MHD_destroy_response(x->response);

@@ -50,7 +50,7 @@ func (j *Jobs) exchange(ctx context.Context, frame func(token uint64) []byte) (*
 		c.gone = true
 		return nil, &absence{ctx.Err(), j.why, j.conn == nil}
 	case <-j.done:
-		return nil, ErrClosed
+		return nil, j.ended
 	}
 }
 

@@ -33,6 +33,7 @@ var (
 	ErrOffset      = known(-25, "the offset is past the end of the stored data")
 	ErrForked      = known(-26, "a handle opened before a fork cannot be used in the child process")
 	ErrReused      = known(-27, "the idempotency key was already used for a different request")
+	ErrReplaced    = known(-28, "the store was removed, replaced or restored from a backup; open it again")
 )
 
 // The task states; see the man page dtss_task_states(7).

@@ -20,8 +20,9 @@ import (
 
 const (
 	scheme      = "dtss://"
-	startStatus = 64  // of a dtssd that could not serve the file: this, and the number of the error
-	socketPath  = 107 // what the path of a socket may have
+	startStatus = 64       // of a dtssd that could not serve the file: this, and the number of the error
+	socketPath  = 107      // what the path of a socket may have
+	openPath    = 0x200000 // O_PATH of Linux
 
 	silence = 15 * time.Second // A machine that is silent for so long is given up, with half a default lease left.
 )
@@ -95,13 +96,16 @@ func dialFile(ctx context.Context, path string) (*wire, error) {
 	if err != nil {
 		return nil, fail(-15, "%s: %v", path, err)
 	}
-	if len(socket) > socketPath { // it begins at a descriptor of its directory
-		dir, err := os.Open(filepath.Dir(socket))
+	if len(socket) > socketPath { // A descriptor of the socket file gives it a short name.
+		fd, err := syscall.Open(socket, openPath|syscall.O_CLOEXEC, 0)
+		if err == syscall.ENOENT {
+			return nil, fail(-5, "%s: no scheduler is serving this file", path)
+		}
 		if err != nil {
 			return nil, fail(-15, "%s: %v", path, err)
 		}
-		defer dir.Close()
-		socket = fmt.Sprintf("/proc/self/fd/%d/%s", dir.Fd(), filepath.Base(socket))
+		defer syscall.Close(fd)
+		socket = fmt.Sprintf("/proc/self/fd/%d", fd)
 	}
 	conn, err := (&net.Dialer{}).DialContext(ctx, "unix", socket)
 	if errors.Is(err, syscall.ENOENT) || errors.Is(err, syscall.ECONNREFUSED) {

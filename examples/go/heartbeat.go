@@ -43,7 +43,7 @@ func (w *worker) lastWord() {
 	for now := time.Now(); w.news; {
 		w.beat(now)
 	}
-	w.lose(ErrClosed)
+	w.lose(w.j.ended)
 }
 
 // workerTags leaves commands to agents, unless the program says what it takes.

@@ -233,7 +233,7 @@ func (j *Jobs) look(ctx context.Context, id uint64) (view, error) {
 	case <-ctx.Done():
 		return v, ctx.Err()
 	case <-j.done:
-		return v, ErrClosed
+		return v, j.ended
 	}
 }
 

@@ -3,6 +3,7 @@
 package dtss
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"net"
@@ -41,6 +42,8 @@ type Jobs struct {
 	client   string // who it is
 	name     string // its worker's
 	greeting greeting
+	identity []byte            // of the store; nil before the first welcome
+	ended    error             // why done was closed
 	vigils   map[uint64]*vigil // tasks whose end somebody waits for
 	watching bool
 	worker   *worker // nil: it has none yet
@@ -97,7 +100,7 @@ func later(again time.Duration) time.Duration {
 // Close closes the connection and ends all calls in progress. Tasks that this program was running become available to
 // other workers immediately.
 func (j *Jobs) Close() error {
-	if conn := j.end(); conn != nil {
+	if conn := j.end(ErrClosed); conn != nil {
 		conn.SetWriteDeadline(time.Now().Add(againMax))
 		j.flush(conn)
 		conn.Close()
@@ -107,13 +110,14 @@ func (j *Jobs) Close() error {
 }
 
 // end has all calls return; once, it gives the connection that there is.
-func (j *Jobs) end() net.Conn {
+func (j *Jobs) end(why error) net.Conn {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	select {
 	case <-j.done:
 		return nil
 	default:
+		j.ended = why
 		if j.worker != nil {
 			j.worker.lastWord()
 		}
@@ -174,10 +178,18 @@ func (j *Jobs) greet(c *wire) error {
 		return fail(-13, "%s: the scheduler did not send a welcome message", j.path)
 	}
 	result := r.i32()
+	if result == ErrReplaced.Code { // That scheduler is about to exit.
+		result = ErrClosed.Code
+	}
+	r.take(4 + 1) // release, durability
+	identity := append([]byte{}, r.take(16)...)
+	if result != ErrClosed.Code && !r.bad && j.identity != nil && !bytes.Equal(identity, j.identity) {
+		return ErrReplaced
+	}
 	if result < 0 {
 		return fail(result, "%s", j.path)
 	}
-	r.take(4 + 1 + 16 + 8) // release, durability, identity, epoch
+	r.u64() // epoch
 	g := greeting{incarnation: r.u64()}
 	g.heartbeat = time.Duration(r.u64()) * time.Millisecond
 	g.grace = time.Duration(r.u64()) * time.Millisecond
@@ -187,7 +199,7 @@ func (j *Jobs) greet(c *wire) error {
 	}
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	j.client, j.name, j.greeting = client, name, g
+	j.client, j.name, j.greeting, j.identity = client, name, g, identity
 	return nil
 }
 
@@ -207,7 +219,7 @@ func (j *Jobs) keep(w *wire) {
 			again, direct = 0, w.direct
 		}
 		if j.path == "" { // what was in memory is gone with its scheduler
-			j.end()
+			j.end(ErrClosed)
 			return
 		}
 		select {
@@ -218,6 +230,10 @@ func (j *Jobs) keep(w *wire) {
 		since := time.Now()
 		var err error
 		w, err = j.join(ctx)
+		if err == ErrReplaced { // The program's task IDs and attempts mean nothing in another store.
+			j.end(err)
+			return
+		}
 		again = later(again + againMin/2)
 		if often := j.greeting.heartbeat; again > often { // that nobody is there renews short leases
 			again = often

@@ -57,7 +57,7 @@ func (j *Jobs) watch() {
 				w.u64(after)
 			})
 		})
-		if err == ErrClosed {
+		if err == ErrClosed || err == ErrReplaced {
 			return
 		}
 		j.mu.Lock()

@@ -88,7 +88,7 @@ func (j *Jobs) Work(ctx context.Context, n int, handle Handler) error {
 			end = nil
 			w.leave()
 		case <-j.done:
-			w.lost(ErrClosed)
+			w.lost(j.ended)
 		}
 		timer.Stop()
 	}

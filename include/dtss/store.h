@@ -321,6 +321,22 @@ DTSS_API int dtss_memory_open(struct dtss_store **ret_store, const struct dtss_m
  */
 DTSS_API int dtss_sqlite_open(struct dtss_store **ret_store, const char *path, char *message, size_t message_cap);
 
+struct dtss_sqlite_summary {
+	uint64_t unfinished; /* tasks */
+	uint64_t finished;
+	uint64_t next_task; /* the ID of the next task */
+	uint64_t fence;     /* new fencing tokens are greater */
+	char kept[40]; /* after a restore: the suffix under which the previous store was kept; "" if there was none */
+};
+
+/* In libdtss-sqlite; see dtss_sqlite_backup(3). A store may be in use while it is checked or backed up. */
+DTSS_API int dtss_sqlite_check(const char *path, struct dtss_sqlite_summary *ret_summary, char *message,
+			       size_t message_cap);
+DTSS_API int dtss_sqlite_backup(const char *path, const char *backup, struct dtss_sqlite_summary *ret_summary,
+				char *message, size_t message_cap);
+DTSS_API int dtss_sqlite_restore(const char *path, const char *backup, struct dtss_sqlite_summary *ret_summary,
+				 char *message, size_t message_cap);
+
 #ifdef __cplusplus
 }
 #endif

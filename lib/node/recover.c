@@ -21,6 +21,7 @@ static int recover_final(int error)
 	case DTSS_E_CORRUPT:
 	case DTSS_E_VERSION:
 	case DTSS_E_NOT_OURS:
+	case DTSS_E_REPLACED:
 	case DTSS_E_FULL:
 	case DTSS_E_INVALID:
 	case DTSS_E_BUG:

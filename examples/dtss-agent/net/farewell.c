@@ -18,8 +18,10 @@ static int farewell_client(struct post_client *client, const struct agent_daemon
 		token = s->token;
 	if (post_client_init(client, d->client.base, token.text) < 0)
 		return -1;
-	memcpy(client->near.socket, d->client.near.socket, sizeof client->near.socket);
-	return 0;
+	if (near_borrow(&client->near, &d->client.near) == 0)
+		return 0;
+	post_client_fini(client);
+	return -1;
 }
 
 /* The worker keeps its tags and resources, by which people are told what their tasks wait for. */

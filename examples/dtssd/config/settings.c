@@ -8,7 +8,7 @@
 #include "common/files.h"
 #include "common/nearest.h"
 #include "common/saved.h"
-#include "dtssd/config/conf_line.h"
+#include "common/conf_line.h"
 #include "dtssd/config/help.h"
 #include "dtssd/http/listen.h"
 #include "dtssd/config/retention.h"

@@ -37,7 +37,7 @@ int node_patient(struct dtss_node *n, struct node_patience *p)
 		return p->rounds-- > 1;
 	if (more)
 		return 1;
-	if (p->now.mono_ns >= p->until_ns)
+	if (p->now.mono_ns >= p->until_ns || n->linked.replaced)
 		return 0;
 	next = node_due_ns(n);
 	node_linked_wait(n, next < p->until_ns ? next : p->until_ns, &p->now);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "dtssd/config/conf_line.h"
+#include "common/conf_line.h"
 
 #include <ctype.h>
 #include <string.h>
