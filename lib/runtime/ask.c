@@ -110,7 +110,7 @@ struct viewed {
 	struct hub_task *task;
 };
 
-static void keep_task(struct hub_ask *ask, const struct dtss_answer *answer)
+static void hub_copy_task(struct hub_ask *ask, const struct dtss_answer *answer)
 {
 	const struct dtss_task_view *view = answer->u.task;
 	const struct viewed *viewed = ask->out;
@@ -136,7 +136,7 @@ static void keep_task(struct hub_ask *ask, const struct dtss_answer *answer)
 int hub_task(struct hub *h, uint64_t task, struct hub_task *ret_task)
 {
 	struct viewed viewed = { h, ret_task };
-	struct hub_ask ask = { .keep = keep_task, .out = &viewed };
+	struct hub_ask ask = { .keep = hub_copy_task, .out = &viewed };
 
 	ask.request.u.task.v = task;
 	return hub_ask(h, &ask, DTSS_REQUEST_GET);
