@@ -171,6 +171,9 @@ int group_prepare(struct dtss_sched *s, const struct dtss_task_spec *spec, struc
 
 	DTSS_ASSERT(t->group == NULL && t->state == DTSS_TASK_NEW);
 	DTSS_ASSERT(!g || g->lasts <= g->live);
+	if (spec->on_failure && (!name || strcmp(name, spec->after_group) != 0))
+		return sched_problem(s, DTSS_E_INVALID, "after_group",
+				     "the task's own group, because on_failure is set", 0);
 	if (g && g->closed && g->live == g->lasts && !again)
 		return sched_problem(s, DTSS_E_STATE, "group", "a group that has not finished", 0);
 	if (!g && name && s->values.count >= DTSS_VALUES_MAX)
@@ -247,7 +250,7 @@ void group_admit(struct dtss_sched *s, const struct dtss_task_spec *spec, struct
 		}
 	}
 	if (spec->after_group && sched_since(s, RULES_0_2))
-		group_await(s, t, group_find(s, spec->after_group));
+		group_await(s, t, spec);
 	if (g && t->kin && t->kin->group == g && !g->closed) {
 		g->closed = 1; /* what waits for all others of a group is its last */
 		group_mark(s, g);
@@ -262,7 +265,8 @@ void group_moved(struct dtss_sched *s, struct task *t, uint32_t from, uint32_t t
 	DTSS_ASSERT(g->live > 0);
 	if (from != DTSS_TASK_NEW)
 		g->counts[from]--;
-	g->counts[to]++;
+	if (to != DTSS_TASK_SKIPPED || !task_kin(t)->handler)
+		g->counts[to]++;
 	if (!dtss_task_state_terminal(to))
 		return;
 	g->live--;
@@ -278,6 +282,8 @@ void group_replaced(struct dtss_sched *s, const struct task *successor, uint32_t
 	struct group *g = successor->group;
 
 	DTSS_ASSERT(dtss_task_state_terminal(state));
+	if (state == DTSS_TASK_SKIPPED && task_kin(successor)->handler)
+		return; /* It was not counted. */
 	if (!g || !g->counts[state])
 		return; /* it was forgotten meanwhile */
 	g->counts[state]--;

@@ -20,7 +20,8 @@ struct kin;
  *      closed, seq                    can neither lose nor repeat one
  *
  * It has ended when it is closed and nothing in it lives. Those that wait for that and are in it themselves, its lasts, are
- * not waited for by each other.
+ * not waited for by each other, with one exception: failure handlers (on_failure) go before the other lasts. A handler that
+ * was not needed is skipped and left out of the counts, so that a successful group has only succeeded tasks.
  */
 struct group {
 	struct value *value;
@@ -30,6 +31,7 @@ struct group {
 	uint64_t counts[DTSS_TASK_STATES];
 	uint64_t live;     /* unfinished tasks */
 	uint64_t lasts;    /* of them, those that wait for the others */
+	uint64_t handlers; /* of those, the failure handlers */
 	uint64_t stopping; /* Cancelled tasks whose work has not stopped yet; each also counts in refs. */
 	uint64_t refs;     /* tasks that wait for it, or may once more when they are held */
 	uint64_t prepared; /* tasks of the submit under way */

@@ -72,7 +72,7 @@ int group_join(struct dtss_sched *s, struct task *t, const struct dtss_task_spec
 		return DTSS_E_NOMEM;
 	if (!t->kin->id)
 		kin_enter(s, t);
-	group_await(s, t, awaited);
+	group_await(s, t, spec);
 	group_wait_moved(s, t, t->state);
 	return 0;
 }

@@ -7,13 +7,37 @@
  *
  *      group ──► kin ⇄ kin ⇄ kin       of those that are blocked or held, by id
  */
-int group_blocks(const struct task *t)
+uint64_t group_ahead(const struct task *t)
 {
 	const struct group *g = t->kin->group;
+	uint64_t beside = t->group != g ? 0 : t->kin->handler ? g->lasts : g->lasts - g->handlers;
 
 	DTSS_ASSERT(t->flags & TASK_AFTER_GROUP);
-	DTSS_ASSERT(g->lasts <= g->live);
-	return !g->closed || g->stopping || g->live > (t->group == g ? g->lasts : 0);
+	DTSS_ASSERT(g->handlers <= g->lasts && g->lasts <= g->live);
+	return g->live - beside + g->stopping;
+}
+
+static int group_unfinished(const struct task *t)
+{
+	return !t->kin->group->closed || group_ahead(t) > 0;
+}
+
+/* S14: a cancellation is not a failure, and a task that was retried no longer counts. */
+static int handler_not_needed(const struct task *t)
+{
+	const uint64_t *counts = t->kin->group->counts;
+
+	return t->kin->handler &&
+	       counts[DTSS_TASK_FAILED] + counts[DTSS_TASK_EXPIRED] + counts[DTSS_TASK_QUARANTINED] == 0;
+}
+
+/*
+ * A handler that is not needed stays blocked until group_tell() skips it. Every handler starts blocked, because the task that
+ * it retries still counts as failed at that moment.
+ */
+int group_blocks(const struct task *t)
+{
+	return group_unfinished(t) || handler_not_needed(t) || (t->kin->handler && t->state == DTSS_TASK_NEW);
 }
 
 static void wait_link(struct task *t)
@@ -30,6 +54,7 @@ static void wait_link(struct task *t)
 	*(k->wait_next ? &k->wait_next->wait_prev : &k->group->last) = k;
 	t->flags |= TASK_AFTER_GROUP;
 	k->group->lasts += t->group == k->group;
+	k->group->handlers += k->handler;
 }
 
 static void wait_unlink(struct task *t)
@@ -43,15 +68,19 @@ static void wait_unlink(struct task *t)
 	k->wait_prev = k->wait_next = NULL;
 	t->flags &= (uint8_t)~TASK_AFTER_GROUP;
 	k->group->lasts -= t->group == k->group;
+	k->group->handlers -= k->handler;
 }
 
-void group_await(struct dtss_sched *s, struct task *t, struct group *g)
+void group_await(struct dtss_sched *s, struct task *t, const struct dtss_task_spec *spec)
 {
+	struct group *g = group_find(s, spec->after_group);
+
 	if (!g)
 		return; /* it has ended long ago, and was forgotten */
 	DTSS_ASSERT(t->kin && t->kin->id == t->ready.id);
 	DTSS_ASSERT(!t->kin->group);
 	t->kin->group = g;
+	t->kin->handler = spec->on_failure && t->group == g;
 	g->refs++;
 	group_rest(s, g);
 	wait_link(t);
@@ -122,15 +151,22 @@ static int group_tell(struct dtss_sched *s, struct dtss_time now, const struct g
 	DTSS_ASSERT(g->ending);
 	for (k = g->first; k && *budget; k = next) {
 		struct task *t = task_any(s, k->id);
+		int skip;
 
 		next = k->wait_next;
 		DTSS_ASSERT(t && t->kin == k);
-		if (t->state != DTSS_TASK_BLOCKED || task_blocked(t))
+		skip = handler_not_needed(t) && !group_unfinished(t);
+		if (t->state != DTSS_TASK_BLOCKED || (task_blocked(t) && !skip))
 			continue;
 		if (batch_reserve(s, 1, BATCH_BYTES) != 0)
 			return DTSS_E_NOMEM;
 		*budget -= 1;
-		task_ready_or_delayed(s, now, t, DTSS_CAUSE_NONE);
+		if (skip)
+			task_move(s, now, t, DTSS_TASK_SKIPPED, DTSS_CAUSE_NONE);
+		else
+			task_ready_or_delayed(s, now, t, DTSS_CAUSE_NONE);
+		if (skip && !g->handlers)
+			next = g->first; /* Older tasks may have waited for the handler. */
 	}
 	return k == NULL;
 }

@@ -196,6 +196,8 @@ void explain_outcome(struct sentence *out, uint32_t state, uint32_t cause)
 	sentence_add(out, dtss_task_state_name(state));
 	if (state == DTSS_TASK_EXPIRED)
 		sentence_add(out, ", because it did not start before its start deadline");
+	else if (state == DTSS_TASK_SKIPPED && cause == DTSS_CAUSE_NONE)
+		sentence_add(out, ", because it handles failures and its group had none");
 	else if (state == DTSS_TASK_QUARANTINED && cause == DTSS_CAUSE_LOST_MAX)
 		sentence_add(out, ", because too many of its attempts lost their worker (retry.lost_max); "
 				  "check whether it crashes workers or exhausts their memory, then retry it");

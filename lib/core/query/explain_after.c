@@ -76,7 +76,7 @@ void explain_group(const struct task *t, struct dtss_explanation *e, struct sent
 	DTSS_ASSERT(t->flags & TASK_AFTER_GROUP);
 	e->why = DTSS_WHY_GROUP;
 	e->subject = group_name(g);
-	e->count = g->live + g->stopping - (t->group == g ? g->lasts : 0);
+	e->count = group_ahead(t);
 	if (!e->count && !g->closed) {
 		sentence_quoted(out, "waits until group ", e->subject, " is closed (see dtss group close)");
 		return;

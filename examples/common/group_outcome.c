@@ -1,0 +1,78 @@
+/* SPDX-License-Identifier: MIT */
+#include "common/group_outcome.h"
+
+#include <stdio.h>
+#include <string.h>
+#include "common/utf8.h"
+
+#define NAME GROUP_OUTCOME_PREFIX "NAME"
+#define FAILED GROUP_OUTCOME_PREFIX "FAILED"
+
+int group_outcome_wanted(const struct dtss_task_spec *spec)
+{
+	for (size_t i = 0; spec->after_group && i < spec->label_count; i++)
+		if (strcmp(spec->labels[i].name, DTSS_LABEL_GROUP) == 0)
+			return strcmp(spec->labels[i].value, spec->after_group) == 0;
+	return 0;
+}
+
+json_t *group_outcome_new(const struct dtss_group *group)
+{
+	const uint64_t *tasks = group->tasks;
+	uint64_t failed = tasks[DTSS_TASK_FAILED] + tasks[DTSS_TASK_EXPIRED] + tasks[DTSS_TASK_QUARANTINED];
+	const char *outcome = "succeeded";
+	char count[24];
+
+	if (failed > 0)
+		outcome = "failed";
+	else if (tasks[DTSS_TASK_CANCELLED] > 0)
+		outcome = "cancelled";
+	else if (tasks[DTSS_TASK_SKIPPED] > 0 && tasks[DTSS_TASK_SUCCEEDED] == 0)
+		outcome = "skipped";
+	(void)snprintf(count, sizeof count, "%llu", (unsigned long long)failed);
+	return json_pack("{s:o s:s s:s s:s}", NAME, json_string_nocheck(group->name), GROUP_OUTCOME_PREFIX "OUTCOME",
+			 outcome, FAILED "_COUNT", count, FAILED, "");
+}
+
+struct dtss_task_query group_outcome_query(const json_t *outcome)
+{
+	return (struct dtss_task_query){
+		.size = sizeof(struct dtss_task_query),
+		.states = 1U << DTSS_TASK_FAILED | 1U << DTSS_TASK_EXPIRED | 1U << DTSS_TASK_QUARANTINED,
+		.limit = GROUP_OUTCOME_NAMES_MAX,
+		.order = DTSS_ORDER_OLDEST,
+		.flags = DTSS_FIND_NOT_RETRIED | DTSS_FIND_NO_INDICES,
+		.group = json_string_value(json_object_get(outcome, NAME)),
+	};
+}
+
+/* Each name must be one line of text. */
+static void name_line(const struct dtss_task_view *task, char line[DTSS_NAME_LEN_MAX + 1])
+{
+	char valid[3 * DTSS_NAME_LEN_MAX + 1];
+
+	utf8_repair(valid, task->spec->name ? task->spec->name : "");
+	if (valid[0])
+		(void)utf8_cut(line, DTSS_NAME_LEN_MAX + 1, valid);
+	else
+		(void)snprintf(line, DTSS_NAME_LEN_MAX + 1, "%llu", (unsigned long long)task->id.v);
+	for (char *at = line; *at; at++)
+		if ((unsigned char)*at < ' ')
+			*at = ' ';
+}
+
+int group_outcome_add(json_t *outcome, struct dtss_task_query *query, const struct dtss_answer *answer)
+{
+	for (size_t i = 0; i < answer->u.list.count && query->limit > 0; i++, query->limit--) {
+		const char *names = json_string_value(json_object_get(outcome, FAILED));
+		char line[DTSS_NAME_LEN_MAX + 1];
+
+		name_line(answer->u.list.tasks[i], line);
+		if (json_object_set_new(outcome, FAILED, json_sprintf("%s%s%s", names, names[0] ? "\n" : "", line)) !=
+		    0)
+			return -1;
+	}
+	query->after = answer->u.list.next;
+	query->after_ns = answer->u.list.next_ns;
+	return query->limit > 0 && query->after != 0;
+}
