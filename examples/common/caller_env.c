@@ -59,8 +59,8 @@ static int env_number(const char *dir, const char *text, size_t len, uint64_t *r
 static int is_own(const char *variable)
 {
 	static const char *const names[] = {
-		"_=",          "PWD=",         "OLDPWD=",       "SHLVL=",     "DTSS_TASK=", "DTSS_ATTEMPT=",
-		"DTSS_FENCE=", "DTSS_RESULT=", "DTSS_RESULTS=", "DTSS_STEPS="
+		"_=",          "PWD=",         "OLDPWD=",       "SHLVL=",      "DTSS_TASK=", "DTSS_ATTEMPT=",
+		"DTSS_FENCE=", "DTSS_RESULT=", "DTSS_RESULTS=", "DTSS_STEPS=", "DTSS_GROUP_"
 	};
 
 	for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)

@@ -290,7 +290,8 @@ static const struct described {
 	{ "run submit", &json_task_asked, offsetof(struct cli, task), "" },
 	{ SCHEDULED, &json_schedule, offsetof(struct cli, schedule), "" },
 	{ SCHEDULED, &json_schedule_asked, offsetof(struct cli, schedule), "" },
-	{ SCHEDULED, &json_task, offsetof(struct cli, task), "key not-before after hold" }, /* of one alone */
+	{ SCHEDULED, &json_task, offsetof(struct cli, task),
+	  "key not-before after hold on-failure" }, /* of one alone */
 	{ SCHEDULED, &json_task_asked, offsetof(struct cli, task), "at in" },
 };
 

@@ -85,7 +85,7 @@ static const struct option_group task_groups[] = {
 	{ "Identification", "name key queue group label" },
 	{ "Process environment", "cwd env no-env user no-input output-max" },
 	{ "Placement and resources", "on on-each tag cpus mem gpus resource priority" },
-	{ "Start conditions", "at in not-before after after-group await singleton hold" },
+	{ "Start conditions", "at in not-before after after-group on-failure await singleton hold" },
 	{ "Retries and time limits", "retries timeout start-deadline" },
 	{ "Arrays", "array max-active max-failed" },
 	{ "Notification", "notify-run notify-on" },

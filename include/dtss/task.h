@@ -140,6 +140,13 @@ struct dtss_task_spec {
 	uint64_t max_failed;     /* so many may fail, then no further one begins; 0: all */
 	const char *after_group; /* it is blocked until that group has ended, however its tasks did; its own: until all
 	                            others in it have, and then the group is closed. NULL: none */
+	/* since release 3 */
+	/* 1: a failure handler, whose after_group must be its own group. It runs if a task of the group has failed, expired or
+	 * been quarantined, and is skipped otherwise. It requires an agent of release 3. */
+	uint64_t on_failure;
+	/* The task starts no earlier than this long after its submission. The scheduler stores it as not_before_ns, which
+	 * must be 0 here; an idempotency key compares the delay. 0: none */
+	uint64_t delay_ms;
 };
 
 #define DTSS_LABEL_ARRAY "dtss:array" /* each index of an array has this label: the array's id */

@@ -9,7 +9,7 @@
 #define DTSS_VERSION "0.3.0"
 
 /* Grows with each release in which schedulers and agents learned to say something new. 1 was 0.1. */
-#define DTSS_RELEASE 2
+#define DTSS_RELEASE 3
 
 /* Every function that a program may call carries this mark; all other symbols stay inside the shared library. */
 #if defined(__GNUC__) && __GNUC__ >= 4

@@ -25,12 +25,13 @@ enum dtss_worker_kind {
 };
 
 /*
- * An agent whose program honours all that a specification of release 2 can say has this tag by itself, one of release 3
- * would have "dtss:3" too. A task that uses something of release 2 requires it, so it is never given to an agent that
+ * An agent whose program honours all that a specification of release 2 can say has this tag by itself, and one of release 3
+ * has "dtss:3" too. A task that uses something of release 2 requires it, so it is never given to an agent that
  * would ignore half of it.
  */
 #define DTSS_TAG_RELEASE "dtss:"
 #define DTSS_TAG_RELEASE_2 "dtss:2"
+#define DTSS_TAG_RELEASE_3 "dtss:3"
 #define DTSS_TAG_ON "dtss:on:"     /* then its name, or that of its host: for tasks that belong to one */
 #define DTSS_TAG_USER "dtss:user:" /* then the name of a user as whom it runs tasks: a task with a user requires it */
 

@@ -35,7 +35,9 @@
 	X(16, TEXT, array, SPEC_COMPARED)                                                                              \
 	X(17, NUMBER, array_of, SPEC_COMPARED)                                                                         \
 	X(18, NUMBER, max_active, SPEC_COMPARED)                                                                       \
-	X(19, NUMBER, max_failed, SPEC_COMPARED)
+	X(19, NUMBER, max_failed, SPEC_COMPARED)                                                                       \
+	X(20, NUMBER, on_failure, SPEC_COMPARED | SPEC_NEEDED)                                                         \
+	X(21, NUMBER, delay_ms, SPEC_COMPARED)
 
 /* What the engine adds to the specification of an index: see core/array_spec.c. */
 #define SPEC_ARRAY_ENV "DTSS_ARRAY_"

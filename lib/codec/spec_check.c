@@ -209,6 +209,29 @@ static int spec_check_after(const struct dtss_task_spec *spec, struct dtss_probl
 	return error;
 }
 
+static int spec_check_delay(const struct dtss_task_spec *spec, struct dtss_problem *ret)
+{
+	if (spec->delay_ms != 0 && spec->not_before_ns != 0)
+		return problem_say(ret, DTSS_E_INVALID, "delay_ms", "either a delay or a start time, not both", 0);
+	return spec_check_range(ret, "delay_ms", spec->delay_ms, DTSS_DURATION_MS_MAX,
+				"0.." SPEC_TEXT(DTSS_DURATION_MS_MAX));
+}
+
+/* Only the group's outcome may decide whether a failure handler runs. */
+static int spec_check_handler(const struct dtss_task_spec *spec, struct dtss_problem *ret)
+{
+	if (spec->on_failure == 0)
+		return DTSS_OK;
+	if (spec->after_group == NULL || spec->after_group[0] == '\0')
+		return problem_say(ret, DTSS_E_INVALID, "after_group",
+				   "the task's own group, because on_failure is set", 0);
+	if (spec->after_count > 0 || spec->singleton != 0 || spec->start_deadline_ms != 0 ||
+	    (spec->awaits != NULL && spec->awaits[0] != '\0') || (spec->array != NULL && spec->array[0] != '\0'))
+		return problem_say(ret, DTSS_E_INVALID, "on_failure",
+				   "a task without after, awaits, singleton, array or a start deadline", 0);
+	return spec_check_range(ret, "on_failure", spec->on_failure, 1, "0 or 1");
+}
+
 static int spec_check_numbers(const struct dtss_task_spec *spec, struct dtss_problem *ret)
 {
 	int error = spec_check_range(ret, "timeout_ms", spec->timeout_ms, DTSS_DURATION_MS_MAX,
@@ -222,6 +245,10 @@ static int spec_check_numbers(const struct dtss_task_spec *spec, struct dtss_pro
 					 "0.." SPEC_TEXT(DTSS_LOG_STREAM_MAX));
 	if (error == DTSS_OK && spec->not_before_ns < 0)
 		error = problem_say(ret, DTSS_E_INVALID, "not_before", "a time after 1970", 0);
+	if (error == DTSS_OK)
+		error = spec_check_delay(spec, ret);
+	if (error == DTSS_OK)
+		error = spec_check_handler(spec, ret);
 	if (error == DTSS_OK)
 		error = spec_check_range(ret, "singleton", spec->singleton, 1, "0 or 1");
 	if (error == DTSS_OK && (spec->flags & ~(uint32_t)DTSS_SPEC_HELD) != 0)

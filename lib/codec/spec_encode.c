@@ -183,6 +183,8 @@ int spec_strip(struct dtss_task_spec *spec)
 
 const char *spec_release_tag(const struct dtss_task_spec *spec)
 {
+	if (spec->on_failure != 0)
+		return DTSS_TAG_RELEASE_3;
 	return spec_news(spec, SPEC_NEEDED) != 0 ? DTSS_TAG_RELEASE_2 : NULL;
 }
 

@@ -269,7 +269,9 @@ int group_join(struct dtss_sched *s, struct task *t, const struct dtss_task_spec
 void groups_drop(struct dtss_sched *s);
 
 /* --- group_wait.c --- */
-void group_await(struct dtss_sched *s, struct task *t, struct group *g); /* it is entered in the tables */
+/* The task is entered in the tables. Does nothing if the group that spec names is unknown. */
+void group_await(struct dtss_sched *s, struct task *t, const struct dtss_task_spec *spec);
+uint64_t group_ahead(const struct task *t); /* how many tasks of the awaited group must finish first */
 void group_forget(struct dtss_sched *s, struct task *t);
 void group_wait_moved(struct dtss_sched *s, struct task *t, uint32_t to);    /* it waits for one, or may again */
 void group_settle(struct dtss_sched *s, struct group *g);                    /* may those go on that wait for it? */

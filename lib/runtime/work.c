@@ -133,7 +133,7 @@ int hub_grace_ms(struct hub *h)
 
 static int work_retag(struct hub *h, const char *const *tags, size_t count)
 {
-	size_t size = (count + 1) * sizeof *tags, i;
+	size_t size = (count + 2) * sizeof *tags, i;
 	const char **copy;
 	char *text;
 
@@ -144,7 +144,7 @@ static int work_retag(struct hub *h, const char *const *tags, size_t count)
 	copy = malloc(size);
 	if (copy == NULL)
 		return DTSS_E_NOMEM;
-	text = (char *)(copy + count + 1);
+	text = (char *)(copy + count + 2);
 	for (i = 0; i < count; i++) {
 		copy[i] = memcpy(text, tags[i], strlen(tags[i]) + 1);
 		text += strlen(text) + 1;

@@ -2,7 +2,6 @@
 #include "common/json/json.h"
 
 #include <stdio.h>
-#include "common/rfc3339.h"
 #include "common/units.h"
 
 /* The resources that each agent has of itself, and the one that many machines have, asked for as people count them. */
@@ -44,13 +43,13 @@ static int gpus_take(struct problem *p, json_t *task, const struct json_field *f
 
 static int in_take(struct problem *p, json_t *task, const struct json_field *field, const char *text)
 {
-	char instant[RFC3339_LEN];
 	int64_t ms;
 
 	if (units_time_ms(text, DTSS_DURATION_MS_MAX, &ms) != 0)
 		return problem_set(p, DTSS_E_INVALID, "expected a duration such as 90s or 2h");
-	rfc3339_format(instant, dtss_now().wall_ns + ms * 1000000, 9);
-	return kind_time.take(p, task, field, instant);
+	if (json_object_set_new(task, field->name, json_sprintf("+%lldms", (long long)ms)) == 0)
+		return 0;
+	return problem_set(p, DTSS_E_NOMEM, "%s", dtss_strerror(DTSS_E_NOMEM));
 }
 
 static int on_take(struct problem *p, json_t *task, const struct json_field *field, const char *text)

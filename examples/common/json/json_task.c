@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "common/json/json_start.h"
 
 /*
  * The fields of a task. A new one is a line in task_fields[], with its place in struct dtss_task_spec, its kind, its
@@ -279,9 +280,11 @@ static const struct json_field task_fields[] = {
 	PLAIN(priority, kind_number, INT32_MIN, INT32_MAX, NULL, "Tasks with a higher priority run first (default: 0)",
 	      OPTION("priority", "NUMBER", "set the priority; higher runs first (default: 0)")),
 	{ .name = "not_before",
-	  .kind = &kind_time,
+	  .kind = &kind_start,
+	  .write = json_start_write,
 	  JSON_AT(struct dtss_task_spec, not_before_ns),
-	  .about = "Earliest time at which the task may start",
+	  .about = "Earliest time at which the task may start, in RFC 3339 format. Since 0.3, a request can instead "
+		   "give a delay after submission, such as +90s or +2h.",
 	  .option = { "not-before", "TIME", "same as --at; both also accept RFC 3339, e.g. 2026-01-31T08:00:00Z" } },
 	PLAIN(timeout_ms, kind_ms, 0, DTSS_DURATION_MS_MAX, NULL, "Time limit for each attempt (default: 0, no limit)",
 	      OPTION("timeout", "TIME", "time limit per attempt, e.g. 90s or 2h (default: none)")),
@@ -301,6 +304,10 @@ static const struct json_field task_fields[] = {
 	      "member, until all other members have",
 	      OPTION("after-group", "GROUP",
 		     "start after GROUP is closed (see dtss group close) and all its tasks have finished")),
+	PLAIN(on_failure, kind_truth, 0, 0, "0.3",
+	      "Run only if a task of the group failed, expired or was quarantined; after_group must name the "
+	      "task's own group",
+	      OPTION("on-failure", NULL, "with --after-group of its own --group: run only if a task in it failed")),
 	PLAIN(notify_run, kind_text, 0, 0, "0.2",
 	      "Shell command that runs with /bin/sh as a separate task when this task finishes",
 	      OPTION("notify-run", "COMMAND", "run COMMAND when the task finishes; DTSS_ENDED_* holds the outcome")),

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include "common/group_outcome.h"
 #include "common/place.h"
 #include "common/utf8.h"
 #include "dtss-agent/machine.h"
@@ -61,6 +62,8 @@ int attempt_prepare(struct attempt *a, const struct attempts *all, const struct 
 	}
 	if (!err && dtss_agent_scheduler_release(all->engine) >= 2)
 		err = heritage_init(&a->heritage, all->dir, a->kin.fence, spec);
+	if (!err && dtss_agent_scheduler_release(all->engine) >= 3 && group_outcome_wanted(spec))
+		err = heritage_want_outcome(&a->heritage, a->kin.task);
 	a->heritage.parallel = all->capacity->downloads;
 	a->spawn.place = a->heritage.place;
 	a->spawn.open_files = all->capacity->inherited.rlim_max ? &all->capacity->inherited : NULL;
@@ -202,11 +205,24 @@ static int attempt_heritage(struct attempt *a, const struct attempts *all)
 	return err ? err : heritage_give(&a->heritage, a->spawn.account, a->detail);
 }
 
+static int attempt_outcome(struct attempt *a)
+{
+	const char *name;
+	json_t *value;
+
+	json_object_foreach (a->heritage.outcome, name, value)
+		if (json_is_string(value) && spawn_set_variable(&a->spawn, name, json_string_value(value)) != 0)
+			return ENOMEM;
+	return 0;
+}
+
 /* What it runs in: after the intent, so that whoever clears up knows of it. */
 static int attempt_place(struct attempt *a, const struct attempts *all)
 {
 	int err = attempt_heritage(a, all);
 
+	if (!err)
+		err = attempt_outcome(a);
 	if (!err)
 		err = attempt_directory(a, all);
 	if (!err)

@@ -33,8 +33,23 @@ int heritage_init(struct heritage *h, const char *dir, uint64_t fence, const str
 	return 0;
 }
 
+int heritage_want_outcome(struct heritage *h, uint64_t task)
+{
+	struct heritage_part *parts = realloc(h->parts, (h->count + 1) * sizeof *parts);
+
+	if (!parts)
+		return ENOMEM;
+	h->parts = parts;
+	parts[h->count++] = (struct heritage_part){ task, 0, NULL };
+	h->final_task = task;
+	if (!h->asks)
+		h->asks = calloc(HERITAGE_ASKS, sizeof *h->asks);
+	return h->asks ? 0 : ENOMEM;
+}
+
 void heritage_fini(struct heritage *h, struct post_client *client)
 {
+	json_decref(h->outcome);
 	for (size_t i = 0; h->asks && i < HERITAGE_ASKS; i++)
 		post_fini(client, &h->asks[i].post);
 	for (size_t i = 0; i < h->count; i++)
@@ -170,6 +185,10 @@ static int result_put(struct heritage *h, const struct heritage_ask *ask, const 
 	char file[24];
 	int err = whose ? 0 : EBADMSG;
 
+	if (part->task == h->final_task) {
+		h->outcome = whose;
+		return err;
+	}
 	snprintf(file, sizeof file, "%llu", (unsigned long long)part->task);
 	if (!err)
 		err = pages > 0 ? page_put(h, file, account, post, head) :

@@ -2,6 +2,7 @@
 #ifndef AGENT_HERITAGE_H
 #define AGENT_HERITAGE_H
 
+#include <jansson.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <dtss.h>
@@ -36,6 +37,8 @@ struct heritage {
 	size_t count;
 	size_t asked; /* so many were, or are being asked for */
 	size_t answered;
+	uint64_t final_task;       /* the attempt's own task, if it gets the outcome of its group; else 0 */
+	json_t *outcome;           /* that outcome, as environment variables */
 	int made;                  /* the place is there */
 	int err;                   /* why it cannot be had */
 	int own;                   /* a descriptor of PLACE/results; -1: there is none */
@@ -48,6 +51,8 @@ struct heritage {
 
 /* 0, or a positive errno. */
 int heritage_init(struct heritage *h, const char *dir, uint64_t fence, const struct dtss_task_spec *spec);
+/* Also fetches the outcome of the task's group. Returns 0 or a positive errno. */
+int heritage_want_outcome(struct heritage *h, uint64_t task);
 /* Goes, with the place. */
 void heritage_fini(struct heritage *h, struct post_client *client);
 /* Asks for what is still missing; *ret_again_ns is when to call it again without other news. */

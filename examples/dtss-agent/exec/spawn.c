@@ -192,6 +192,26 @@ int spawn_prepare(struct spawn *spawn, const struct dtss_agent_start *start, con
 	return err;
 }
 
+int spawn_set_variable(struct spawn *spawn, const char *name, const char *value)
+{
+	size_t len = strlen(name), n = 0;
+	char **envp;
+
+	for (char **at = spawn->envp; *at; at++) {
+		if (strncmp(*at, name, len) == 0 && (*at)[len] == '=')
+			free(*at);
+		else
+			spawn->envp[n++] = *at;
+	}
+	spawn->envp[n] = NULL;
+	envp = realloc(spawn->envp, (n + 2) * sizeof *envp);
+	if (!envp)
+		return ENOMEM;
+	spawn->envp = envp;
+	envp[n + 1] = NULL;
+	return env_put(envp, &n, name, value);
+}
+
 static void free_strings(char **strings)
 {
 	for (char **s = strings; s && *s; s++)

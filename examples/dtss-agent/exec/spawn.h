@@ -52,6 +52,8 @@ enum spawn_step {
 /* From the specification, and the attempt's numbers. 0 or a positive errno, and what is wrong in detail. */
 int spawn_prepare(struct spawn *spawn, const struct dtss_agent_start *start, const struct dtss_task_spec *spec,
 		  const char *search, char detail[DTSS_DETAIL_LEN_MAX + 1]);
+/* Adds a variable to the prepared environment, or replaces it. Returns 0 or ENOMEM. */
+int spawn_set_variable(struct spawn *spawn, const char *name, const char *value);
 void spawn_fini(struct spawn *spawn);
 /* 0 or a positive errno. What spawn points to must stay until the process runs the task, or is about to end. */
 int spawn_fork(const struct spawn *spawn, struct spawned *ret_spawned);

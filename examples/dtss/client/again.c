@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtss/client/again.h"
 
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 #include "common/away.h"
 #include "common/problem.h"
 #include "dtss/client/identity.h"
+#include "dtss/client/old_delay.h"
 #include "dtss/tasks/view.h"
 
 static uint64_t again_now_ms(void)
@@ -88,8 +90,8 @@ static void again_identify(const struct cli *cli, struct call *call)
 		call_end(call, curl_easy_perform(call->easy));
 }
 
-static int again_until(const struct cli *cli, struct call *call, const char *method, const char *path,
-		       enum call_type type, const char *body, uint64_t limit_ms)
+static int again_loop(const struct cli *cli, struct call *call, const char *method, const char *path,
+		      enum call_type type, const char *body, uint64_t limit_ms)
 {
 	struct again again = { 0 };
 
@@ -116,6 +118,16 @@ static int again_until(const struct cli *cli, struct call *call, const char *met
 			    call->error);
 		usleep((useconds_t)pause_ms * 1000);
 	}
+}
+
+static int again_until(const struct cli *cli, struct call *call, const char *method, const char *path,
+		       enum call_type type, const char *body, uint64_t limit_ms)
+{
+	char *converted = strcmp(path, "/tasks") == 0 ? old_delay_convert(cli, body) : NULL;
+	int rc = again_loop(cli, call, method, path, type, converted ? converted : body, limit_ms);
+
+	free(converted);
+	return rc;
 }
 
 int call_fetch(const struct cli *cli, struct call *call, const char *path)

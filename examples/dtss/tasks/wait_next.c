@@ -5,6 +5,7 @@
 #include <string.h>
 #include "dtss/client/again.h"
 #include "dtss/tasks/view.h"
+#include "dtss/workflow/group.h"
 
 static int was_retried(const struct cli *cli, json_int_t id)
 {
@@ -42,13 +43,13 @@ int wait_as_meant(const struct cli *cli, const json_t *task, struct wait_meant *
 	char path[64];
 
 	if (strcmp(task_text(task, "state"), "skipped") != 0 || culprit <= 0)
-		return 0;
+		return group_is_unused_handler(task);
 	if (last->culprit == culprit)
 		return last->meant;
 	snprintf(path, sizeof path, "/tasks/%lld", (long long)culprit);
 	last->culprit = culprit;
 	last->meant = call_persist(cli, &call, "GET", path, NULL) == 0 &&
-		      strcmp(task_text(call.json, "state"), "succeeded") == 0;
+		      (strcmp(task_text(call.json, "state"), "succeeded") == 0 || group_is_unused_handler(call.json));
 	call_fini(&call);
 	return last->meant;
 }

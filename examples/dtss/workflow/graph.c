@@ -43,7 +43,8 @@ static void fill(struct graph *g, const json_t *tasks, const json_t *index,
 		struct graph_node *n = &g->nodes[i];
 
 		n->name = task_text(task, "name");
-		n->state = task_text(task, "state");
+		n->state = group_is_unused_handler(task) ? "not needed" : task_text(task, "state");
+		n->handler = json_is_true(json_object_get(task, "on_failure"));
 		n->edges = calloc(json_array_size(after) + 1, sizeof *n->edges);
 		if (!n->edges)
 			abort();

@@ -16,7 +16,8 @@ struct graph_node {
 	char words[64];    /* how long it runs, how it ended */
 	struct graph_edge *edges;
 	size_t edge_count;
-	int last; /* it waits for all others */
+	int handler; /* it runs only after a failure */
+	int last;    /* it waits for all others */
 	/* of the tree: it stands below the one of those it waits for that is deepest */
 	size_t depth, below, next; /* + 1; 0: nothing */
 };

@@ -55,7 +55,7 @@ static void print_last(const struct graph *g)
 			awaited[g->nodes[i].edges[e].from] = 1;
 	for (size_t last = 0; last < g->count; last++)
 		for (size_t i = 0; g->nodes[last].last && i < g->count; i++)
-			if (!awaited[i] && !g->nodes[i].last)
+			if (g->nodes[i].last ? g->nodes[i].handler && !g->nodes[last].handler : !awaited[i])
 				printf("\tn%zu -> n%zu [style=dotted];\n", i, last);
 	free(awaited);
 }
@@ -132,7 +132,7 @@ static void print_edges(const struct graph *g, const struct graph_node *n)
 		printf("%s%s%s%s", said == 1 ? "  after " : ", ", strcmp(edge->when, "ok") == 0 ? "" : edge->when,
 		       strcmp(edge->when, "ok") == 0 ? "" : ":", clean);
 	}
-	fputs(n->last ? "  after all others" : "", stdout);
+	fputs(n->handler ? "  if a task fails" : n->last ? "  after all others" : "", stdout);
 }
 
 static void print_node(const struct graph *g, const struct graph_node *n, size_t width)

@@ -137,16 +137,43 @@ int group_is_last(const json_t *task)
 	return awaited[0] && strcmp(awaited, task_text(json_object_get(task, "labels"), DTSS_LABEL_GROUP)) == 0;
 }
 
-static int add_last(void *ids, json_t *task)
+int group_is_unused_handler(const json_t *task)
 {
-	return group_is_last(task) && task_is_final(task) ? json_array_append(ids, json_object_get(task, "id")) : 0;
+	return json_is_true(json_object_get(task, "on_failure")) && strcmp(task_text(task, "state"), "skipped") == 0;
 }
 
-static int drop_last(void *ids, json_t *task)
+struct lasts {
+	json_t *ids;
+	json_t *unused; /* those of them that are unused failure handlers */
+	int ordinary;   /* A task that is not final is chosen. */
+};
+
+static void drop_id(json_t *ids, const json_t *id)
 {
-	for (size_t i = 0; i < json_array_size(ids); i++)
-		if (json_equal(json_array_get(ids, i), json_object_get(task, "id")))
-			return json_array_remove(ids, i);
+	for (size_t i = json_array_size(ids); i > 0; i--)
+		if (json_equal(json_array_get(ids, i - 1), id))
+			(void)json_array_remove(ids, i - 1);
+}
+
+/* Handlers come first, so that the other final tasks wait for them. */
+static int add_last(void *ctx, json_t *task)
+{
+	struct lasts *lasts = ctx;
+	json_t *id = json_object_get(task, "id");
+
+	if (!group_is_last(task) || !task_is_final(task))
+		return 0;
+	if (group_is_unused_handler(task) && json_array_append(lasts->unused, id) != 0)
+		return -1;
+	return json_array_insert(lasts->ids, json_object_get(task, "on_failure") ? 0 : json_array_size(lasts->ids), id);
+}
+
+static int drop_last(void *ctx, json_t *task)
+{
+	struct lasts *lasts = ctx;
+
+	lasts->ordinary |= !group_is_last(task);
+	drop_id(lasts->ids, json_object_get(task, "id"));
 	return 0;
 }
 
@@ -164,10 +191,16 @@ struct cli group_members(const struct cli *cli)
 int group_lasts(const struct cli *cli, json_t *ids)
 {
 	struct cli all = group_members(cli), chosen = *cli;
+	struct lasts lasts = { ids, json_array(), 0 };
+	int rc = pages_each(&all, PAGES_OLDEST, add_last, &lasts);
 
-	if (pages_each(&all, PAGES_OLDEST, add_last, ids) != 0)
-		return -1;
 	(void)filter_set(&chosen, "state", FILTER_RETRY_STATES);
 	(void)filter_set(&chosen, "indices", "no");
-	return json_array_size(ids) == 0 || pages_each(&chosen, PAGES_OLDEST, drop_last, ids) == 0 ? 0 : -1;
+	(void)filter_set(&chosen, "retried", "no");
+	if (rc == 0 && json_array_size(ids) > 0)
+		rc = pages_each(&chosen, PAGES_OLDEST, drop_last, &lasts);
+	for (size_t i = 0; !lasts.ordinary && i < json_array_size(lasts.unused); i++)
+		drop_id(ids, json_array_get(lasts.unused, i)); /* A failure of finally is no reason to run them. */
+	json_decref(lasts.unused);
+	return rc == 0 ? 0 : -1;
 }

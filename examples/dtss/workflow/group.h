@@ -18,6 +18,8 @@ int group_check(const struct cli *cli, const char *name);
 struct cli group_members(const struct cli *cli);
 /* 1: the task waits for all others of its own group, as finally does. */
 int group_is_last(const json_t *task);
+/* Returns 1 if the task is a failure handler that was skipped because nothing had failed. */
+int group_is_unused_handler(const json_t *task);
 /* Appends the ids of the last tasks of --group that have ended and that a retry by cli's filters leaves out. 0, or -1: told. */
 int group_lasts(const struct cli *cli, json_t *ids);
 

@@ -22,6 +22,7 @@ static const struct workflow_key declared[] = {
 	KEY("tasks", KEY_TASKS, KEY_IN_FILE, "The tasks, by name"),
 	KEY("name", KEY_NAME, KEY_IN_FILE, "Base of the group's name (default: the file name up to its first dot)"),
 	KEY("set", KEY_PARAMETERS, KEY_IN_FILE, "Parameters and their defaults; one without a default is required"),
+	KEY("on_failure", KEY_FINAL_TASK, KEY_IN_FILE, "A task that runs before finally if another task has failed"),
 	KEY("finally", KEY_FINAL_TASK, KEY_IN_FILE, "A task that runs after all others, whatever their outcomes"),
 	KEY("run", KEY_COMMAND, KEY_IN_TASK, "A shell script, or a list of a program and its arguments"),
 	KEY("argv", KEY_COMMAND, KEY_IN_TASK, "The same as run"),

@@ -253,7 +253,7 @@ static void tell_stand_in(const struct dtss_task_spec *specs, size_t count)
 
 	for (size_t i = 0; i < count; i++)
 		for (size_t n = 0; n < specs[i].tag_count; n++) {
-			if (!json_object_get(told, specs[i].tags[n]))
+			if (!json_object_get(told, specs[i].tags[n]) && !json_release_of(specs[i].tags[n]))
 				say("task %s requires tag %s; running it on this machine anyway", specs[i].name,
 				    specs[i].tags[n]);
 			json_object_set_new(told, specs[i].tags[n], json_true());

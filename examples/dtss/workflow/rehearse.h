@@ -72,6 +72,7 @@ struct stage {
 	struct seen *seen;
 	size_t seen_count;
 	uint32_t *states; /* how each task ended */
+	json_t *outcome;  /* the variables for the final task that is being started; else NULL */
 };
 
 /* DTSS_URL in a rehearsal. No client can connect to it, and none falls back to a default while it is set. */

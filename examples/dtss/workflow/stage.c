@@ -9,6 +9,7 @@
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
+#include "common/group_outcome.h"
 
 #define NS_PER_MS UINT64_C(1000000)
 
@@ -98,6 +99,25 @@ int stage_signal(struct stage *s, const char *name)
 	return ask(s, &request, &answer);
 }
 
+static int look_at_outcome(struct stage *s, const char *group)
+{
+	struct dtss_request request = { .type = DTSS_REQUEST_GROUP, .u.group.name = group };
+	struct dtss_task_query query;
+	struct dtss_answer answer;
+	int more = 1;
+
+	if (ask(s, &request, &answer) != 0)
+		return -1;
+	s->outcome = group_outcome_new(answer.u.groups.groups);
+	if (!s->outcome)
+		abort();
+	query = group_outcome_query(s->outcome);
+	request = (struct dtss_request){ .type = DTSS_REQUEST_FIND, .u.find = &query };
+	while (more > 0)
+		more = ask(s, &request, &answer) == 0 ? group_outcome_add(s->outcome, &query, &answer) : -1;
+	return more;
+}
+
 static int look_at_ends(struct stage *s)
 {
 	for (size_t i = 0; i < s->count; i++) {
@@ -137,6 +157,32 @@ static int is_moment(const struct stage *s, size_t task)
 	return !s->over && s->moment->task == task && !s->moment->step;
 }
 
+/* Asking the node invalidates work->spec, so a final task is started from a copy. */
+static struct process *spawn_with_outcome(struct stage *s, const struct dtss_work *work, size_t task)
+{
+	struct dtss_work final = *work;
+	struct dtss_task_spec *copy = NULL;
+	struct process *p = NULL;
+	size_t len;
+	void *bytes;
+
+	if (!group_outcome_wanted(work->spec))
+		return stage_spawn(s, work, task);
+	len = dtss_spec_encode(work->spec, NULL, 0);
+	bytes = malloc(len);
+	if (!bytes || dtss_spec_encode(work->spec, bytes, len) != len ||
+	    dtss_spec_decode(bytes, len, dtss_mem_libc(), &copy) != 0)
+		abort();
+	final.spec = copy;
+	if (look_at_outcome(s, copy->after_group) == 0)
+		p = stage_spawn(s, &final, task);
+	json_decref(s->outcome);
+	s->outcome = NULL;
+	dtss_spec_free(copy, dtss_mem_libc());
+	free(bytes);
+	return p;
+}
+
 static int start(struct stage *s, const struct dtss_work *work)
 {
 	size_t task = stage_task(s, work->task.v);
@@ -148,7 +194,7 @@ static int start(struct stage *s, const struct dtss_work *work)
 		return dtss_node_finish(s->node, clock_of(s), work->fence,
 					&(struct dtss_outcome){ .cause = DTSS_CAUSE_RELEASED });
 	}
-	p = stage_spawn(s, work, task);
+	p = spawn_with_outcome(s, work, task);
 	if (p && doomed)
 		p->kill_ns = p->begin_ns + s->moment->wait_ns;
 	return p ? 0 : -1;

@@ -67,6 +67,8 @@ static void become(const struct stage *s, const struct process *p, const struct 
 	put_search();
 	for (size_t i = 0; i < work->spec->env_count; i++)
 		setenv(work->spec->env[i].name, work->spec->env[i].value, 1);
+	for (void *at = json_object_iter(s->outcome); at; at = json_object_iter_next(s->outcome, at))
+		setenv(json_object_iter_key(at), json_string_value(json_object_iter_value(at)), 1);
 	put_number("DTSS_REHEARSAL", 1);
 	put_number("DTSS_TASK", p->id);
 	put_number("DTSS_FENCE", p->fence);

@@ -2,7 +2,9 @@
 #include "dtss/workflow/reader.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include "common/group_outcome.h"
 
 /* Combines the keys of a mapping into settings, and the settings of the file and of a task into a task. */
 
@@ -205,6 +207,43 @@ static int make_final(struct workflow *w, const struct node *definition, const j
 	return 0;
 }
 
+/* The outcome of the group alone decides whether a failure handler runs. */
+static int make_handler(const struct workflow *w, const struct node *definition, const json_t *own, json_t *task)
+{
+	static const char *const conditions[][2] = { { "after", "after" },
+						     { "awaits", "await" },
+						     { "array", "array" },
+						     { "singleton", "singleton" },
+						     { "start_deadline_ms", "start_deadline" } };
+
+	for (size_t i = 0; i < sizeof conditions / sizeof conditions[0]; i++) {
+		if (json_object_get(own, conditions[i][0]))
+			return workflow_wrong(
+				w, definition,
+				"on_failure cannot have %s, because it runs once whenever a task has failed; "
+				"remove that key",
+				conditions[i][1]);
+		(void)json_object_del(task, conditions[i][0]);
+	}
+	json_object_set_new(task, "after_group", json_string("own")); /* Valid until workflow_group() knows the name. */
+	return json_object_set_new(task, "on_failure", json_true());
+}
+
+/* Older agents do not provide the group's outcome. They may still run a final task that shows no sign of needing it. */
+static void require_outcome(const struct workflow *w, json_t *task)
+{
+	const struct node *handler = tree_get(w->tree.top, "on_failure");
+	char *text = json_dumps(task, JSON_COMPACT);
+
+	if ((handler && !node_is_absent(handler)) || (text && strstr(text, GROUP_OUTCOME_PREFIX))) {
+		json_t *tags = json_pack("[s]", DTSS_TAG_RELEASE_3); /* The old array is shared with other tasks. */
+
+		(void)json_array_extend(tags, json_object_get(task, "tags"));
+		json_object_set_new(task, "tags", tags);
+	}
+	free(text);
+}
+
 /* Turns the members that exist only in settings into members of a task, and notes the task as release 0.2 had it. */
 static int resolve(struct workflow *w, const struct node *definition, json_t *task)
 {
@@ -244,6 +283,10 @@ int workflow_add_task(struct workflow *w, const char *name, const struct node *d
 	rc = resolve(w, definition, task);
 	if (rc == 0 && is_final)
 		rc = make_final(w, definition, own, task);
+	if (rc == 0 && is_final && strcmp(name, "on_failure") == 0)
+		rc = make_handler(w, definition, own, task);
+	else if (rc == 0 && is_final)
+		require_outcome(w, task);
 	json_decref(own);
 	w->bytes += json_dumpb(task, NULL, 0, JSON_COMPACT);
 	return rc == 0 && w->bytes > HTTP_BODY_MAX ? workflow_too_big(w, definition) : rc;

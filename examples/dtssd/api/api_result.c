@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include "common/array_list.h"
+#include "common/group_outcome.h"
+#include "dtssd/api/api_outcome.h"
 
 /*
  * What a task has left for others:
@@ -309,7 +311,9 @@ static const struct json_field parent_fields[] = {
 	  .min = 1,
 	  .max = DTSS_TASK_ID_MAX,
 	  .flags = JSON_REQUIRED,
-	  .about = "ID of the dependency whose result to fetch" },
+	  .about =
+		  "ID of the dependency whose result to fetch. Since 0.3, a task that waits for its own group can give its "
+		  "own ID to fetch the group's outcome." },
 	{ .name = "page",
 	  .kind = &kind_number,
 	  JSON_AT(struct parent, page),
@@ -318,8 +322,9 @@ static const struct json_field parent_fields[] = {
 };
 const struct json_shape api_parent_query = { JSON_SHAPE("ParentQuery", parent_fields, struct parent) };
 
-/* 1: that worker has the attempt, and its task waited for the other one. */
-static int parent_is(const struct exchange *x, const struct parent *parent, int64_t *ret_index)
+/* 1: that worker has the attempt, and its task waited for the other one, or asks for the outcome of its group. */
+static int parent_is(const struct exchange *x, const struct parent *parent, int64_t *ret_index,
+		     char group[DTSS_NAME_LEN_MAX + 1])
 {
 	struct dtss_sched *sched = dtss_node_sched(x->server->node);
 	const struct dtss_attempt_view *last;
@@ -330,6 +335,11 @@ static int parent_is(const struct exchange *x, const struct parent *parent, int6
 		return 0;
 	*ret_index = view.spec->array_of ? atoll(view.spec->array) : -1;
 	last = &view.attempts[view.attempt_count - 1];
+	if (parent->of.v == parent->task.v && group_outcome_wanted(view.spec) &&
+	    strcmp(last->worker, x->segment) == 0) {
+		snprintf(group, DTSS_NAME_LEN_MAX + 1, "%s", view.spec->after_group);
+		return 1;
+	}
 	for (size_t i = 0; i < view.spec->after_count && strcmp(last->worker, x->segment) == 0; i++)
 		if (view.spec->after[i].task.v == parent->of.v)
 			return 1;
@@ -339,17 +349,22 @@ static int parent_is(const struct exchange *x, const struct parent *parent, int6
 void api_worker_result(struct exchange *x)
 {
 	struct parent parent = { .fence = 0 };
+	char group[DTSS_NAME_LEN_MAX + 1] = "";
 	int64_t index = -1;
 	struct problem p = { 0 };
 	struct look *look;
 
 	if (exchange_query(x, &parent) != 0)
 		return;
-	if (dtss_node_sched(x->server->node) && !parent_is(x, &parent, &index)) {
+	if (dtss_node_sched(x->server->node) && !parent_is(x, &parent, &index, group)) {
 		problem_set(&p, DTSS_E_FENCED,
 			    "worker %s holds no attempt with fencing token %llu that depends on task %llu", x->segment,
 			    (unsigned long long)parent.fence, (unsigned long long)parent.of.v);
 		reply_problem(x, &p);
+		return;
+	}
+	if (group[0]) {
+		api_outcome_reply(x, group);
 		return;
 	}
 	look = look_new(x);

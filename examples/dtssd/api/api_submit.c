@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "dtssd/api/conflict.h"
 
 /*
  * One task, an array (all or nothing), or NDJSON (each line for itself). The reply shows each task as it is
@@ -21,6 +22,9 @@ struct item {
 	uint8_t told;  /* 1: the answer had the task with it */
 	size_t at;     /* its outcome, the task or the error, in the submit's texts */
 	size_t len;
+	uint64_t conflict; /* the other task that has its key; 0: none */
+	const char *line;  /* NDJSON: its text in the body */
+	size_t line_len;
 };
 
 struct submit {
@@ -32,6 +36,7 @@ struct submit {
 	const char *line; /* NDJSON: the next one, in the body */
 	const char *end;
 	int pumping;
+	int keyed; /* A task has a key, so the body is kept to explain a conflict. */
 	struct item items[];
 };
 
@@ -184,25 +189,73 @@ static void item_ask(struct exchange *x, struct submit *s, size_t index)
 		item_bare(x, s, index);
 }
 
-/* Why the node refused: element is the task's place in an array, or -1. */
-static void explain_refusal(const struct exchange *x, struct problem *p, const struct dtss_answer *answer, long element)
+static void key_field(const struct submit *s, size_t index, char field[PROBLEM_FIELD_MAX])
 {
-	char field[PROBLEM_FIELD_MAX] = "key";
+	if (s->form == SUBMIT_ARRAY)
+		snprintf(field, PROBLEM_FIELD_MAX, "[%zu].key", index);
+	else
+		snprintf(field, PROBLEM_FIELD_MAX, "key");
+}
 
-	problem_of_answer(p, x->server, answer, element);
-	if (answer->result != DTSS_E_CONFLICT)
-		return;
-	if (element >= 0)
-		snprintf(field, sizeof field, "[%ld].key", element);
-	if (answer->u.submit.conflict.v == 0) {
-		problem_field(p, DTSS_E_CONFLICT, field, "a key that is unique within this request");
+static void refuse(struct exchange *x, size_t index, const struct problem *p)
+{
+	struct submit *s = x->state;
+
+	if (s->form == SUBMIT_LINES)
+		item_refused(x, s, index, p);
+	else
+		reply_problem(x, p);
+}
+
+/* stored is the task that has the key, or NULL if it is not available. */
+static void refuse_conflict(struct exchange *x, size_t index, const struct dtss_task_view *stored)
+{
+	const struct submit *s = x->state;
+	const struct item *item = &s->items[index];
+	char field[PROBLEM_FIELD_MAX], differs[PROBLEM_FIELD_MAX] = "";
+	struct problem p = { 0 };
+
+	if (stored && s->form == SUBMIT_LINES)
+		conflict_field(item->line, item->line_len, 0, stored, differs);
+	else if (stored)
+		conflict_field(x->body, x->body_len, index, stored, differs);
+	key_field(s, index, field);
+	problem_set(&p, DTSS_E_CONFLICT, "%s: already used for task %llu, which has a different specification%s%s%s",
+		    field, (unsigned long long)item->conflict, differs[0] ? " (" : "", differs,
+		    differs[0] ? " differs)" : "");
+	snprintf(p.field, sizeof p.field, "%s", field);
+	snprintf(p.expected, sizeof p.expected, "a new key, or the same specification as task %llu",
+		 (unsigned long long)item->conflict);
+	refuse(x, index, &p);
+}
+
+static void conflict_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+{
+	refuse_conflict(x, index, answer->result == 0 ? answer->u.task : NULL);
+}
+
+/* The node refused the task at that index. After a conflict, the task that has the key is fetched for comparison. */
+static void submit_refused(struct exchange *x, size_t index, const struct dtss_answer *answer)
+{
+	struct submit *s = x->state;
+	char field[PROBLEM_FIELD_MAX];
+	struct problem p = { 0 };
+
+	if (answer->result == DTSS_E_CONFLICT && answer->u.submit.conflict.v != 0) {
+		struct dtss_request request = { .type = DTSS_REQUEST_GET, .u.task = answer->u.submit.conflict };
+
+		s->items[index].conflict = request.u.task.v;
+		if (s->form != SUBMIT_LINES)
+			x->answered = conflict_answered;
+		if (exchange_put(x, &s->items[index].ask, &request) != 0)
+			refuse_conflict(x, index, NULL);
 		return;
 	}
-	problem_set(p, DTSS_E_CONFLICT, "%s: already used for task %llu, which has a different specification", field,
-		    (unsigned long long)answer->u.submit.conflict.v);
-	snprintf(p->field, sizeof p->field, "%s", field);
-	snprintf(p->expected, sizeof p->expected, "a new key, or the same specification as task %llu",
-		 (unsigned long long)answer->u.submit.conflict.v);
+	problem_of_answer(&p, x->server, answer, s->form == SUBMIT_ARRAY ? (long)index : -1);
+	key_field(s, index, field);
+	if (answer->result == DTSS_E_CONFLICT)
+		problem_field(&p, DTSS_E_CONFLICT, field, "a key that is unique within this request");
+	refuse(x, index, &p);
 }
 
 /* ---- one task, or an array ---- */
@@ -211,12 +264,10 @@ static void all_answered(struct exchange *x, size_t index, const struct dtss_ans
 {
 	struct submit *s = x->state;
 	size_t count = s->count, told = 0;
-	struct problem p = { 0 };
 
 	(void)index;
 	if (answer->result != 0) {
-		explain_refusal(x, &p, answer, s->form == SUBMIT_ARRAY ? (long)answer->problem.index : -1);
-		reply_problem(x, &p);
+		submit_refused(x, answer->result == DTSS_E_CONFLICT && count == 1 ? 0 : answer->problem.index, answer);
 		return;
 	}
 	for (size_t i = 0; i < s->count; i++) {
@@ -257,6 +308,8 @@ static void submit_all(struct exchange *x, struct json_reader *r, const json_t *
 		submit_nomem(x);
 		return;
 	}
+	for (size_t i = 0; i < count; i++)
+		((struct submit *)x->state)->keyed |= specs[i].key != NULL;
 	request.u.submit.specs = specs;
 	request.u.submit.count = count;
 	exchange_ask(x, &request, all_answered);
@@ -268,15 +321,13 @@ static void submit_all(struct exchange *x, struct json_reader *r, const json_t *
 static void line_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
 {
 	struct submit *s = x->state;
-	struct problem p = { 0 };
 
 	if (answer->type == DTSS_REQUEST_GET) {
-		item_get_answered(x, index, answer);
+		(s->items[index].conflict ? conflict_answered : item_get_answered)(x, index, answer);
 		return;
 	}
 	if (answer->result != 0) {
-		explain_refusal(x, &p, answer, -1);
-		item_refused(x, s, index, &p);
+		submit_refused(x, index, answer);
 		return;
 	}
 	s->items[index].id = answer->u.submit.ids[0];
@@ -293,6 +344,8 @@ static void line_begin(struct exchange *x, struct submit *s, size_t index, const
 	json_t *value = json_read_text(&r, line, len);
 	int rc = value ? json_read_task(&r, value, &spec) : r.problem.code;
 
+	s->items[index].line = line;
+	s->items[index].line_len = len;
 	if (rc == 0) {
 		request.u.submit.specs = &spec;
 		request.u.submit.count = 1;
@@ -370,5 +423,6 @@ void api_tasks_submit(struct exchange *x)
 		reply_problem(x, &r.problem);
 	json_reader_fini(&r);
 	json_decref(body);
-	exchange_drop_body(x);
+	if (!x->state || !((const struct submit *)x->state)->keyed)
+		exchange_drop_body(x);
 }

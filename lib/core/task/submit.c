@@ -259,9 +259,36 @@ static int submit_reserve(struct dtss_sched *s, struct task *const *tasks, size_
 	return batch_reserve(s, 2 * count, bytes);
 }
 
+static void delay_resolve(struct dtss_time now, struct dtss_task_spec *spec)
+{
+	int64_t delay_ns = (int64_t)(spec->delay_ms * NS_PER_MS);
+
+	if (!spec->delay_ms)
+		return;
+	spec->not_before_ns = now.wall_ns > INT64_MAX - delay_ns ? INT64_MAX : now.wall_ns + delay_ns;
+	if (spec->not_before_ns < 0)
+		spec->not_before_ns = 0;
+	spec->delay_ms = 0;
+}
+
+/* S2: the stored task has a start time, but its key stands for the delay, which is the same in every submission. */
+static int delay_prepare(struct dtss_sched *s, struct dtss_time now, struct dtss_task_spec *spec, uint64_t *hash)
+{
+	size_t len = 0;
+	int error = 0;
+
+	if (spec->key && !*hash) {
+		error = prepare_encode(s, spec, &len);
+		if (!error)
+			error = submit_key_hash(s, spec, s->scratch, len, hash);
+	}
+	delay_resolve(now, spec);
+	return error;
+}
+
 /* The next one: what it waits for among the others has ids by now. */
-static int submit_prepare(struct dtss_sched *s, struct submit *in, size_t i, const dtss_task_id *ids,
-			  struct prepare *how, struct task **ret_task, uint64_t *ret_known)
+static int submit_prepare(struct dtss_sched *s, struct dtss_time now, struct submit *in, size_t i,
+			  const dtss_task_id *ids, struct prepare *how, struct task **ret_task, uint64_t *ret_known)
 {
 	int error = spec_check_fields(&in->specs[i], &s->problem);
 
@@ -273,6 +300,8 @@ static int submit_prepare(struct dtss_sched *s, struct submit *in, size_t i, con
 		sibling_resolve(s, &in->specs[i], in->room, ids);
 		in->room += in->specs[i].after_count;
 	}
+	if (!error && in->specs[i].delay_ms)
+		error = delay_prepare(s, now, &in->specs[i], &how->hash);
 	return error ? error : task_prepare(s, &in->specs[i], how, ret_task, ret_known);
 }
 
@@ -291,7 +320,7 @@ int submit_all(struct dtss_sched *s, struct dtss_time now, struct submit *in, st
 		i = in->order ? in->order[n] : n;
 		how.before = s->prepared_count = made;
 		how.hash = in->hashes ? in->hashes[i] : 0;
-		error = submit_prepare(s, in, i, ret_ids, &how, &tasks[made], &known);
+		error = submit_prepare(s, now, in, i, ret_ids, &how, &tasks[made], &known);
 		if (error == 0) {
 			known = how.id;
 			how.id += 1 + array_span(tasks[made++]);
@@ -350,17 +379,20 @@ int submit_again(struct dtss_sched *s, struct dtss_time now, const struct dtss_t
 {
 	const struct prepare how = { s->meta.next_task, 0, 0 };
 	struct task *t = NULL;
+	struct dtss_task_spec timed = *spec;
 	int error = spec_check_fields(spec, &s->problem);
 
-	if (!error)
-		error = task_prepare(s, spec, &how, &t, NULL);
+	if (!error) {
+		delay_resolve(now, &timed);
+		error = task_prepare(s, &timed, &how, &t, NULL);
+	}
 	if (error) {
 		sched_free(s, kin, sizeof *kin);
 		return error;
 	}
 	kin_free(s, t);
 	t->kin = kin;
-	error = submit_one(s, now, spec, key, t);
+	error = submit_one(s, now, &timed, key, t);
 	if (!error)
 		*ret_task = t;
 	return error;

@@ -6,11 +6,12 @@
 void node_local_retag(struct dtss_node *n, struct dtss_time now, const char **tags, size_t count)
 {
 	tags[count] = DTSS_TAG_RELEASE_2;
+	tags[count + 1] = DTSS_TAG_RELEASE_3;
 	n->cfg.tags = tags;
 	n->cfg.tag_count = count;
 	n->dirty = 1;
 	if (n->local.agent != NULL)
-		agent_retag(n->local.agent, now, tags, count + 1);
+		agent_retag(n->local.agent, now, tags, count + (count + 2 <= DTSS_WORKER_TAGS_MAX ? 2 : 1));
 }
 
 uint64_t node_local_grace_ms(const struct dtss_node *n)

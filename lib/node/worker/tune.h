@@ -7,7 +7,7 @@
 /* Settings of the in-process worker that only lib/runtime needs. */
 
 /*
- * Replaces the worker's tags. The array needs room for one more entry, which receives the release tag. It is borrowed
+ * Replaces the worker's tags. The array needs room for two more entries, for the release tags. It is borrowed
  * until the next call or until the node is closed.
  */
 void node_local_retag(struct dtss_node *n, struct dtss_time now, const char **tags, size_t count);

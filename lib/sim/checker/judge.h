@@ -100,6 +100,7 @@ struct judge_task {
 	uint8_t last;                   /* it waits for all others of that */
 	uint64_t run, awaited_run;      /* of a scheduled workflow, by their first tasks; 0: none */
 	uint64_t follows_run;           /* which had to finish before this first task was submitted */
+	uint8_t handler;                /* and runs only if one of them failed */
 	uint8_t awaits, heard;          /* a signal */
 	uint8_t follows;                /* a retry that nobody had to ask for */
 	uint64_t spec_hash, asked_hash; /* of its specification: as it is stored, and as its client asked for it */

@@ -21,7 +21,7 @@ static void end_tasks(struct sim *s)
 			sim_violate(s, "S15", "a task succeeded although a dependency could not be met", id, 0);
 		if (t->state == DTSS_TASK_SUCCEEDED)
 			hand_end(s, id);
-		if (t->state == DTSS_TASK_SKIPPED && !judge_doomed(s, t) && !judge_unsure(s, t))
+		if (t->state == DTSS_TASK_SKIPPED && !t->handler && !judge_doomed(s, t) && !judge_unsure(s, t))
 			sim_violate(s, "S15", "a task was skipped although all its dependencies were met", id, 0);
 	}
 }

@@ -68,7 +68,9 @@ uint32_t judge_requirement_intern(struct sim *s, const struct dtss_task_spec *sp
 	memset(&n, 0, sizeof n);
 	for (i = 0; i < spec->tag_count; i++)
 		n.tags |= judge_tag_bit(s, spec->tags[i]);
-	if (spec->output_max)
+	if (spec->on_failure)
+		n.tags |= judge_tag_bit(s, "dtss:3");
+	else if (spec->output_max)
 		n.tags |= judge_tag_bit(s, "dtss:2"); /* S13: an older agent would ignore it */
 	if (spec->user)
 		n.tags |= judge_tag_bit(s, "dtss:user:u"); /* S21: nobody else may run it */

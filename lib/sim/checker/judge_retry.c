@@ -124,7 +124,7 @@ void judge_retry_settle(struct sim *s, const struct dtss_batch *b)
 			sim_violate(s, "S2", "a task's record refers to the wrong retry", id, t->successor);
 		if (t->retry_of && j->tasks[t->retry_of].said_successor != id)
 			sim_violate(s, "S2", "a task's record does not refer to its retry", t->retry_of, id);
-		if ((t->state == DTSS_TASK_SKIPPED) != (t->culprit != 0) ||
+		if ((t->state == DTSS_TASK_SKIPPED && !t->handler) != (t->culprit != 0) ||
 		    (t->culprit && (j->tasks[t->culprit].state < DTSS_TASK_SUCCEEDED + !client_waits_otherwise(s) ||
 				    !retry_waited(s, id, t->culprit))))
 			sim_violate(s, "S15", "a task's record names the wrong failed dependency", id, t->culprit);
@@ -152,7 +152,7 @@ uint32_t judge_left_behind(const struct sim *s)
 	for (id = 1; id <= j->task_count; id++) {
 		const struct judge_task *t = &j->tasks[id];
 
-		if (t->state != DTSS_TASK_SKIPPED || t->successor || t->removed)
+		if (t->state != DTSS_TASK_SKIPPED || t->successor || t->removed || t->handler)
 			continue;
 		for (i = 0; i < t->after_count; i++)
 			if (retry_hopeless(j, t->after[i], t->when[i]))

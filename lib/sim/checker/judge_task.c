@@ -31,6 +31,8 @@ static void task_later(struct sim *s, const struct judge_task *t, const struct d
 		sim_violate(s, "S14", "a task became ready before its dependencies were met", e->task, e->to);
 	if (judge_team_lives(s, t))
 		sim_violate(s, "S14", "a group's final task ran before all others had finished", e->task, t->team);
+	if (t->handler)
+		judge_handler_moves(s, t, e);
 	if (t->state == DTSS_TASK_BLOCKED && t->last)
 		SOMETIMES(s, SIM_PROBE_TEAM_LAST);
 	if (t->state == DTSS_TASK_BLOCKED)
@@ -69,6 +71,8 @@ static void task_begins(struct sim *s, struct judge_task *t, const struct dtss_e
 		to = DTSS_TASK_BLOCKED;
 	else if (t->held_asked)
 		to = DTSS_TASK_HELD;
+	else if (t->handler)
+		to = DTSS_TASK_BLOCKED;
 	if (to == DTSS_TASK_READY && !judge_unsure(s, t))
 		task_later(s, t, e);
 	else if (e->to != to && !judge_unsure(s, t))
@@ -128,7 +132,9 @@ static void task_skipped(struct sim *s, const struct judge_task *t, const struct
 {
 	uint32_t i;
 
-	if (!judge_doomed(s, t) && !judge_unsure(s, t))
+	if (t->handler)
+		judge_handler_moves(s, t, e);
+	else if (!judge_doomed(s, t) && !judge_unsure(s, t))
 		sim_violate(s, "S15", "a task was skipped although its dependencies can still be met", e->task, 0);
 	SOMETIMES(s, t->state == DTSS_TASK_HELD ? SIM_PROBE_SKIPPED_HELD : SIM_PROBE_SKIPPED);
 	for (i = 0; i < t->after_count; i++) {

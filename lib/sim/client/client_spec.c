@@ -101,6 +101,8 @@ static void spec_labels(const struct sim_job *job, enum client_variant variant, 
 	m->labels[2].value = m->team;
 	m->spec.label_count = 3;
 	m->spec.after_group = job->ends ? m->team : NULL;
+	m->spec.on_failure = job->ends && job->team % 3 != 0 && !m->spec.after_count && !m->spec.awaits &&
+			     !m->spec.start_deadline_ms;
 }
 
 void client_spec(const struct sim_job *job, enum client_variant variant, struct client_spec *m)

@@ -224,6 +224,7 @@ START_TEST(what_is_described_is_what_comes)
 	/* the others have ids that are known here, so arrays come last */
 	for (size_t i = 0; i < sizeof of_arrays / sizeof of_arrays[0]; i++)
 		json_object_del(sample, of_arrays[i]);
+	json_object_del(sample, "on_failure"); /* It excludes most other conditions. */
 	all = json_dumps(sample, JSON_COMPACT);
 	dtssd_start(&run, NULL);
 	described_open(&d, &run);
@@ -242,6 +243,9 @@ START_TEST(what_is_described_is_what_comes)
 	snprintf(path, sizeof path, TASKS "/9/explain?at=%d", (int)http_int(&reply, "seq"));
 	described_call(&d, &reply, &run, "GET", path, NULL);
 	ck_assert_msg(reply.status == 200, "%s", reply.body);
+	described_call(&d, &reply, &run, "POST", TASKS,
+		       "{\"argv\":[\"a\"],\"labels\":{\"group\":\"h\"},\"after_group\":\"h\",\"on_failure\":true}");
+	ck_assert_msg(reply.status == 201, "%s", reply.body);
 	do /* its second task comes while the first has not ended */
 		described_call(&d, &reply, &run, "GET", SCHEDULES "/u", NULL);
 	while (!strstr(reply.body, "\"skipped_for\":\"running\""));

@@ -158,6 +158,15 @@ static size_t encode_spec_group(void *buf, size_t cap)
 	return dtss_spec_encode(&spec, buf, cap);
 }
 
+static size_t encode_spec_handler(void *buf, size_t cap)
+{
+	struct dtss_task_spec spec = {
+		.size = sizeof spec, .after_group = "nightly", .on_failure = 1, .delay_ms = 90000
+	};
+
+	return dtss_spec_encode(&spec, buf, cap);
+}
+
 static size_t encode_spec_single(void *buf, size_t cap)
 {
 	struct dtss_task_spec spec = { .size = sizeof spec, .name = "backup", .singleton = 1 };
@@ -365,6 +374,7 @@ const struct codec_sample codec_samples[] = {
 	{ "spec_env", encode_spec_env, again_spec },
 	{ "spec_notify", encode_spec_notify, again_spec },
 	{ "spec_when", encode_spec_when, again_spec },
+	{ "spec_handler", encode_spec_handler, again_spec },
 	{ "spec_single", encode_spec_single, again_spec },
 	{ "spec_group", encode_spec_group, again_spec },
 	{ "message_answer_news", encode_answer_news, again_message },
