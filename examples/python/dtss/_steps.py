@@ -78,7 +78,10 @@ class Steps:
         Release 0.2 numbered all calls of a function together, nested or not, and recorded a step after the steps that
         it called. So earlier records that were not replayed belong to this step, and their numbers are used up.
         """
-        while self.flat and self.positions[first := next(iter(self.flat))] <= self.positions[name]:
+        while self.flat:
+            first = next(iter(self.flat))
+            if self.positions[first] > self.positions[name]:
+                break
             del self.flat[first]
             function, _, number = first.partition("#")
             self.counts[function] = max(self.counts[function], int(number) if number.isdecimal() else 1)
