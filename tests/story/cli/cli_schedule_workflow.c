@@ -51,6 +51,17 @@ START_TEST(a_run_is_a_group_with_its_outcome_in_the_list)
 }
 END_TEST
 
+START_TEST(the_failure_handler_runs_only_after_a_failed_run)
+{
+	prints("printf '%s\\n' 'tasks: {a: {run: test -e fine, in: 10ms}}' 'on_failure: echo handler ${DTSS_SLOT:+slot} >>log' "
+	       "'finally: echo finally >>log' >w.yaml; dtss schedule add " NEVER
+	       " -f w.yaml; dtss schedule edit w --tz Asia/Tokyo; "
+	       "dtss schedule fire w; dtss wait w; dtss schedule ls | cut -f8; touch fine; "
+	       "dtss schedule fire w; dtss wait w; echo $?; dtss schedule ls | cut -f8; cat log",
+	       "w\nw\nw@1\nfailed\nw@4\n0\nsucceeded\nhandler slot\nfinally\nfinally\n");
+}
+END_TEST
+
 START_TEST(an_edit_keeps_or_replaces_the_tasks)
 {
 	prints("echo 'tasks: {a: exit 1, b: {run: echo old >>log, after: \"notok:a\"}}' >etl.yaml; "
@@ -192,6 +203,7 @@ Suite *suite_story_cli_schedule_workflow(void)
 	tcase_set_timeout(tcase, 60);
 	tcase_add_checked_fixture(tcase, setup, teardown);
 	tcase_add_test(tcase, a_run_is_a_group_with_its_outcome_in_the_list);
+	tcase_add_test(tcase, the_failure_handler_runs_only_after_a_failed_run);
 	tcase_add_test(tcase, an_edit_keeps_or_replaces_the_tasks);
 	tcase_add_test(tcase, every_task_gets_the_file_or_the_payload);
 	tcase_add_test(tcase, a_backfill_runs_its_days_in_order);
