@@ -135,8 +135,10 @@ class Job(Generic[R]):
 
     def _block(self, view: View, until: Optional[float], timeout: Optional[float]) -> View:
         """Wait until the job has ended or has been replaced by a retry."""
-        id = view.id
-        with _loop.blocking() as loop:
+        id, attempt = view.id, current()
+        with _loop.blocking(attempt.job if attempt else 0) as loop:
+            if loop is not None and id in loop.blocked:
+                raise Error(f"result() would deadlock: {self} is blocking this event loop too; use `await job`")
             while not view.ended and view.id == id:
                 left = WAIT_S if until is None else until - time.monotonic()
                 if left <= 0:

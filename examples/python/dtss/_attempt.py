@@ -107,18 +107,25 @@ class Attempt:
         """
         Lend the slot while waiting for a job, and wait for a slot afterwards. If the wait times out, continue at once:
         the slot may be held by the very job that the caller is giving up on.
+
+        In an async job, this wait freezes the other jobs on the event loop. They cannot finish and free their slots,
+        so they lend them too, and nobody waits for a slot afterwards.
         """
-        job, finished = self._begin_wait(queue, job), False
+        loop, finished = _loop.current(), False
+        frozen = [other for other in list(running) if other is not self and other.job in loop.jobs] if loop else []
+        waits = [(attempt, attempt._begin_wait(queue, job)) for attempt in (self, *frozen)]
         try:
             yield
             finished = True
         finally:
-            self._host.end_wait(self.fence, job)
+            for attempt, awaited in waits:
+                attempt._host.end_wait(attempt.fence, awaited)
             try:
-                while finished and not self._host.resume(self.fence, False):
+                while finished and loop is None and not self._host.resume(self.fence, False):
                     time.sleep(RESUME_S)
             finally:
-                self._host.resume(self.fence, True)
+                for attempt, _ in waits:
+                    attempt._host.resume(attempt.fence, True)
 
     @asynccontextmanager
     async def _awaiting(self, queue: Queue, job: int) -> AsyncIterator[None]:

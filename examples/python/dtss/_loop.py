@@ -22,7 +22,7 @@ class Loop(threading.Thread):
         super().__init__(name="dtss-async", daemon=True)
         self.loop = asyncio.new_event_loop()
         self.jobs: Set[int] = set()  # the jobs that have started on this loop
-        self.blocked = 0
+        self.blocked: List[int] = []  # the jobs whose synchronous waits are blocking it, outermost first
         self.start()
 
     def run(self) -> None:
@@ -73,21 +73,26 @@ def _unblocked_loop() -> Loop:
         return _loops[-1]
 
 
+def current() -> Optional[Loop]:
+    thread = threading.current_thread()
+    return thread if isinstance(thread, Loop) and thread not in _inherited else None
+
+
 @contextmanager
-def blocking() -> Iterator[Optional[Loop]]:
+def blocking(waiter: int = 0) -> Iterator[Optional[Loop]]:
     """
     Wrap a synchronous wait for a job. If an async job makes that call, it blocks the loop that the awaited job may
     need, so jobs that start in the meantime get another loop. Yields the blocked loop, if any.
     """
-    thread = threading.current_thread()
-    if not isinstance(thread, Loop) or thread in _inherited:
+    loop = current()
+    if loop is None:
         yield None
         return
-    thread.blocked += 1
+    loop.blocked.append(waiter)
     try:
-        yield thread
+        yield loop
     finally:
-        thread.blocked -= 1
+        loop.blocked.pop()
 
 
 def run(coroutine: Coroutine[Any, Any, Any], job: int, stopping: Callable[[], bool]) -> Any:

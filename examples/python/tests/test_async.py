@@ -71,3 +71,28 @@ def test_an_async_job_may_block_on_another(memory, started):
     job = parent.submit()
     memory.work(threads=2, until_idle=True)
     assert job.result() == "child"
+
+
+def test_a_blocking_job_does_not_wait_for_slots_of_jobs_that_it_has_frozen(memory, monkeypatch):
+    """The sleeper takes the lent slot, and cannot end before the blocker has resumed."""
+    monkeypatch.setattr(dtss._slots, "RESERVE_S", 0.01)
+    resumed = []
+    never = memory.task(name="never", delay=3600)(lambda: None).submit()
+
+    @memory.task
+    async def blocker():
+        with pytest.raises(dtss.Failed):
+            never.result(timeout=10)
+        resumed.append(1)
+
+    @memory.task
+    async def sleeper():
+        never.cancel()
+        for _ in range(1000):
+            if resumed:
+                return True
+            await asyncio.sleep(0.01)
+
+    jobs = blocker.submit(), sleeper.submit()
+    memory.work(until_idle=True)
+    assert [job.result() for job in jobs] == [None, True]
