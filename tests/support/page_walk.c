@@ -185,7 +185,7 @@ static void walk_row(struct wire_in *in, struct walk *w, size_t i)
 	const char *rest;
 	uint64_t count = 1;
 
-	strncat(type, row->cells[1], strcspn(row->cells[1], "[?,"));
+	strncat(type, row->cells[1], strcspn(row->cells[1], "[?*,"));
 	rest = row->cells[1] + strlen(type);
 	if (!walk_is_there(in, w, rest + strcspn(rest, ",")))
 		return;
@@ -194,6 +194,14 @@ static void walk_row(struct wire_in *in, struct walk *w, size_t i)
 	else if (*rest == '?')
 		count = wire_get8(in);
 	w->t->rows[i].seen = 1;
+	if (*rest == '*') {
+		size_t left = in->left - w->values[i - 1 - w->first];
+
+		while (in->left > left && !in->failed)
+			walk_one(in, w, type);
+		ck_assert_uint_eq(in->left, left);
+		count = 0;
+	}
 	for (; count > 0; count--)
 		w->t->rows[i].value = w->values[i - w->first] = walk_one(in, w, type);
 	ck_assert_msg(!in->failed, "the bytes end within %s of %s", row->cells[0], row->table);

@@ -212,6 +212,7 @@ START_TEST(what_is_described_is_what_comes)
 					   "OutboxStatus.processed_ref",
 					   "OutboxRow.task_id",
 					   "OutboxRow.rejected",
+					   "Task.payload",  /* needs a link; see test_calls.py */
 					   "Spec.array_of", /* of an index, which begins at a worker */
 					   NULL };
 	static const char *const of_arrays[] = { "array", "array_of", "max_active", "max_failed" };
