@@ -3,24 +3,31 @@
 
 #include <stdarg.h>
 #include <stdio.h>
-#include "common/log.h"
+#include <stdlib.h>
+#include <unistd.h>
+#include "common/limits.h"
 #include "dtss/output/live.h"
 
 void say(const char *fmt, ...)
 {
-	char sentence[LOG_LINE_MAX], clean[LOG_LINE_MAX];
+	char sentence[LOG_LINE_MAX];
 	va_list args;
 
 	va_start(args, fmt);
 	vsnprintf(sentence, sizeof sentence, fmt, args);
 	va_end(args);
-	log_escape(clean, sizeof clean, sentence);
 	live_show("");
-	fprintf(stderr, "dtss: %s\n", clean);
+	output_printf(stderr, "dtss: %s\n", sentence);
 }
 
 void print_json(const json_t *value)
 {
-	json_dumpf(value, stdout, JSON_COMPACT); /* what stdout does not take is noticed at the end */
+	static int terminal = -1;
+	char *text = json_dumps(value, JSON_COMPACT);
+
+	if (terminal < 0)
+		terminal = isatty(STDOUT_FILENO);
+	output_json(stdout, text ? text : "", terminal); /* what stdout does not take is noticed at the end */
+	free(text);
 	putchar('\n');
 }

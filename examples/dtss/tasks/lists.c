@@ -3,7 +3,6 @@
 
 #include <stdio.h>
 #include <string.h>
-#include "common/log.h"
 #include "dtss/client/again.h"
 #include "dtss/tasks/filter.h"
 #include "dtss/output/table.h"
@@ -94,14 +93,6 @@ int command_workers(struct cli *cli)
 
 /* ---- show, stats: whatever members there are ---- */
 
-static void print_text(const char *text)
-{
-	char clean[LOG_LINE_MAX];
-
-	log_escape(clean, sizeof clean, text);
-	fputs(clean, stdout);
-}
-
 static void print_value(const json_t *value)
 {
 	const char *name;
@@ -109,10 +100,10 @@ static void print_value(const json_t *value)
 	size_t i;
 
 	if (json_is_string(value)) {
-		print_text(json_string_value(value));
+		output_printf(stdout, "%s", json_string_value(value));
 	} else if (json_is_object(value)) {
 		json_object_foreach ((json_t *)value, name, one) {
-			print_text(name);
+			output_printf(stdout, "%s", name);
 			putchar('=');
 			print_value(one);
 			putchar(' ');
@@ -155,10 +146,10 @@ void print_members(const json_t *object)
 	json_object_foreach ((json_t *)object, name, value) {
 		if (strcmp(name, "attempts") == 0)
 			continue;
-		printf("%-18s", name);
+		output_printf(stdout, "%-18s", name);
 		task_command(object, command, sizeof command);
 		if (strcmp(name, "argv") == 0)
-			print_text(command);
+			output_printf(stdout, "%s", command);
 		else
 			print_value(value);
 		putchar('\n');

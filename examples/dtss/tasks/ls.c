@@ -35,12 +35,15 @@ static uint64_t list_ms(void)
 
 static void print_cells(struct list *list, const char *const *cells)
 {
-	if (!list->cli->json)
+	if (list->cli->json) {
+		if (!list->cli->json_lines)
+			fputs(list->printed ? "," : "{\"tasks\":[", stdout);
+		output_json(stdout, cells[0], list->cli->terminal);
+		if (list->cli->json_lines)
+			putchar('\n');
+	} else {
 		table_add(&list->table, cells);
-	else if (list->cli->json_lines)
-		puts(cells[0]);
-	else
-		printf("%s%s", list->printed ? "," : "{\"tasks\":[", cells[0]);
+	}
 	list->printed++;
 }
 
