@@ -48,6 +48,36 @@ int units_time_ms(const char *text, int64_t max, int64_t *ret)
 	return 0;
 }
 
+/* Reads up to nine digits and the character after them, which must be end. Returns their value, or -1. */
+static int64_t clock_field(const char **text, char end)
+{
+	size_t len = strspn(*text, "0123456789");
+	int64_t value;
+
+	if (len == 0 || len > 9 || (*text)[len] != end)
+		return -1;
+	value = strtoll(*text, NULL, 10);
+	*text += len + (end != '\0');
+	return value;
+}
+
+/* "01:30" is rejected, because Slurm reads it as minutes and seconds and most people as hours and minutes. */
+int units_duration_ms(const char *text, int64_t max, int64_t *ret)
+{
+	int64_t days, hours, minutes, seconds;
+
+	if (!strchr(text, ':'))
+		return units_time_ms(text, max, ret);
+	days = strchr(text, '-') ? clock_field(&text, '-') : 0;
+	hours = clock_field(&text, ':');
+	minutes = clock_field(&text, ':');
+	seconds = clock_field(&text, '\0');
+	if (days < 0 || hours < 0 || minutes < 0 || minutes > 59 || seconds < 0 || seconds > 59)
+		return -1;
+	*ret = (((days * 24 + hours) * 60 + minutes) * 60 + seconds) * 1000;
+	return *ret > 0 && *ret <= max ? 0 : -1;
+}
+
 int units_amount(const char *text, int64_t max, int64_t *ret)
 {
 	static const struct unit units[] = {

@@ -7,6 +7,7 @@
 #include <dtss.h>
 #include "common/saved.h"
 #include "dtss/run/shell_text.h"
+#include "dtss/run/needs.h"
 
 #define JOBS_TASKS_MAX DTSS_TASKS_MAX_DEFAULT
 #define JSON_PROBE_BYTES 65536
@@ -338,6 +339,8 @@ static int check_task(const json_t *task, long element, int among, struct proble
 	*p = r.problem;
 	if (rc == 0 && (rc = dtss_spec_check(&spec, &found)) != 0)
 		problem_of(p, rc, &found, element);
+	if (rc == 0)
+		needs_note(task);
 	json_reader_fini(&r);
 	return rc;
 }

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtss/tasks/view.h"
-#include "common/log.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -13,6 +12,7 @@
 #include "common/utf8.h"
 #include "common/words.h"
 #include "dtss/tasks/indices.h"
+#include "dtss/run/needs.h"
 
 const char *task_text(const json_t *object, const char *name)
 {
@@ -274,12 +274,11 @@ int tell_waiting(const json_t *explanation)
 	static const char *const waits[] = { "held",   "dependency", "delayed",    "no_workers",
 					     "no_tag", "no_tag_set", "not_online", "resource",
 					     "busy",   "signal",     "group" };
-	char clean[LOG_LINE_MAX];
+	const char *text = task_text(explanation, "text");
 
 	for (size_t i = 0; i < sizeof waits / sizeof waits[0]; i++) {
 		if (strcmp(task_text(explanation, "why"), waits[i]) == 0) {
-			log_escape(clean, sizeof clean, task_text(explanation, "text"));
-			fprintf(stderr, "waiting: %s\n", clean + (strncmp(clean, "waits ", 6) == 0 ? 6 : 0));
+			output_printf(stderr, "waiting: %s\n", text + (strncmp(text, "waits ", 6) == 0 ? 6 : 0));
 			return 1;
 		}
 	}
@@ -323,6 +322,7 @@ int task_complete(struct cli *cli, char **ret_body)
 {
 	json_t *argv = json_array();
 
+	needs_note(cli->task);
 	for (int i = 0; i < cli->operand_count; i++) {
 		if (json_array_append_new(argv, json_string(cli->operands[i])) != 0) {
 			say("argument %d of the command is not valid UTF-8", i + 1);

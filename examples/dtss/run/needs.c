@@ -1,0 +1,160 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss/run/needs.h"
+
+#include <stdio.h>
+#include <string.h>
+#include "common/json/json.h"
+#include "dtss/client/call.h"
+#include "dtss/tasks/view.h"
+
+#define MEMORY_PLAUSIBLE_MIN 4194304 /* hardly any process runs in less */
+#define NEEDS_MAX 100                /* distinct requirements that are checked */
+#define WARNINGS_MAX 5
+
+static json_t *needs; /* objects with the members tags, resources and user of a task */
+
+static void check_memory(const json_t *task)
+{
+	static int warned;
+	long long bytes = task_number(json_object_get(task, "resources"), "memory");
+
+	if (bytes <= 0 || bytes >= MEMORY_PLAUSIBLE_MIN || warned)
+		return;
+	warned = 1;
+	say("warning: a task requests only %lld bytes of memory; a size without a unit means bytes, "
+	    "so write %lldM for megabytes",
+	    bytes, bytes);
+}
+
+void needs_note(const json_t *task)
+{
+	json_t *need, *known;
+	size_t i;
+
+	check_memory(task);
+	if (json_array_size(needs) == NEEDS_MAX)
+		return;
+	need = json_pack("{s:O*, s:O*, s:O*}", "tags", json_object_get(task, "tags"), "resources",
+			 json_object_get(task, "resources"), "user", json_object_get(task, "user"));
+	json_array_foreach (needs, i, known)
+		if (json_equal(known, need))
+			break;
+	if (i == json_array_size(needs) && json_object_size(need) > 0) {
+		needs = needs ? needs : json_array();
+		(void)json_array_append_new(needs, json_deep_copy(need));
+	}
+	json_decref(need);
+}
+
+static int list_has(const json_t *list, const char *text)
+{
+	const json_t *item;
+	size_t i;
+
+	json_array_foreach (list, i, item)
+		if (json_is_string(item) && strcmp(json_string_value(item), text) == 0)
+			return 1;
+	return 0;
+}
+
+/* Returns the rest of a tag that starts with prefix, or NULL. */
+static const char *after(const char *tag, const char *prefix)
+{
+	return strncmp(tag, prefix, strlen(prefix)) == 0 ? tag + strlen(prefix) : NULL;
+}
+
+/* A scheduler before release 0.3 does not list the names, and no scheduler lists the other reserved tags. */
+static int has_tag(const json_t *worker, const char *tag)
+{
+	if (after(tag, DTSS_TAG_ON) && json_object_get(worker, "names"))
+		return list_has(json_object_get(worker, "names"), after(tag, DTSS_TAG_ON));
+	if (after(tag, DTSS_TAG_USER))
+		return list_has(json_object_get(worker, "users"), after(tag, DTSS_TAG_USER));
+	return json_tag_is_own(tag) || list_has(json_object_get(worker, "tags"), tag);
+}
+
+static void describe_tag(const char *tag, char text[SENTENCE_MAX])
+{
+	if (after(tag, DTSS_TAG_ON))
+		snprintf(text, SENTENCE_MAX, "is not \"%s\"", after(tag, DTSS_TAG_ON));
+	else if (after(tag, DTSS_TAG_USER))
+		snprintf(text, SENTENCE_MAX, "cannot run tasks as user \"%s\"", after(tag, DTSS_TAG_USER));
+	else
+		snprintf(text, SENTENCE_MAX, "lacks the tag \"%s\"", tag);
+}
+
+static void describe_resource(const char *name, double offered, double wanted, char text[SENTENCE_MAX])
+{
+	if (strcmp(name, "cpu") == 0)
+		snprintf(text, SENTENCE_MAX, "has %g of %g CPUs", offered / 1000, wanted / 1000);
+	else if (strcmp(name, "memory") == 0)
+		snprintf(text, SENTENCE_MAX, "has %.4gG of %.4gG memory", offered / (1 << 30), wanted / (1 << 30));
+	else
+		snprintf(text, SENTENCE_MAX, "has %.0f of %.0f %s", offered, wanted, name);
+}
+
+/* Returns the number of requirements that the worker does not meet, and describes the last of them. */
+static size_t count_unmet(const json_t *worker, const json_t *need, char text[SENTENCE_MAX])
+{
+	const char *name, *user = task_text(need, "user");
+	size_t unmet = 0, i;
+	json_t *value;
+
+	json_object_foreach (json_object_get(need, "resources"), name, value) {
+		double offered = json_number_value(json_object_get(json_object_get(worker, "resources"), name));
+
+		if (offered < json_number_value(value)) {
+			describe_resource(name, offered, json_number_value(value), text);
+			unmet++;
+		}
+	}
+	json_array_foreach (json_object_get(need, "tags"), i, value) {
+		if (json_is_string(value) && !has_tag(worker, json_string_value(value))) {
+			describe_tag(json_string_value(value), text);
+			unmet++;
+		}
+	}
+	if (user[0] && !list_has(json_object_get(worker, "users"), user)) {
+		snprintf(text, SENTENCE_MAX, "cannot run tasks as user \"%s\"", user);
+		unmet++;
+	}
+	return unmet;
+}
+
+/* Returns 1 if it has warned. */
+static int check_need(const json_t *workers, const json_t *need)
+{
+	const json_t *worker, *closest = NULL;
+	size_t fewest = SIZE_MAX, i;
+	char text[SENTENCE_MAX] = "";
+
+	json_array_foreach (workers, i, worker) {
+		size_t unmet = strcmp(task_text(worker, "kind"), "agent") == 0 ? count_unmet(worker, need, text) :
+										 SIZE_MAX;
+
+		if (unmet < fewest) {
+			fewest = unmet;
+			closest = worker;
+		}
+	}
+	if (!closest || count_unmet(closest, need, text) == 0)
+		return 0;
+	say("warning: a task fits no known worker and will wait for one; the closest, \"%s\", %s; see dtss workers",
+	    task_text(closest, "name"), text);
+	return 1;
+}
+
+/* One request without retries: a warning is not worth waiting for. */
+void needs_check(const struct cli *cli)
+{
+	struct call call = { 0 };
+	int warnings = 0;
+
+	if (needs && call_begin(cli, &call, "GET", "/workers", CALL_JSON, NULL) == 0)
+		call_end(&call, curl_easy_perform(call.easy));
+	for (size_t i = 0; i < json_array_size(needs) && warnings < WARNINGS_MAX; i++)
+		warnings += check_need(json_object_get(call.json, "workers"), json_array_get(needs, i));
+	call_fini(&call);
+	json_decref(needs);
+	needs = NULL;
+}

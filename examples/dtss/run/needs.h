@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSS_NEEDS_H
+#define DTSS_NEEDS_H
+
+#include "dtss/cli.h"
+
+/* Warnings about what tasks require of a worker. They never stop a submission, because a worker may join later. */
+
+/* Remembers the requirements of a task that is about to be submitted, and warns if its memory seems to lack a unit. */
+void needs_note(const json_t *task);
+/* Warns about the remembered requirements that no known worker meets. Says nothing if no worker is known. */
+void needs_check(const struct cli *cli);
+
+#endif
