@@ -30,6 +30,8 @@
 #define STREAM_READ_MAX 262144   /* read from one pipe before the others have their turn */
 #define STREAM_CHUNK_MAX 262144  /* bytes of output in one request */
 #define STREAM_PASS_MAX 524288   /* waits for who follows: a request, and what was read meanwhile */
+#define STREAM_RECENT_MS 200     /* between two updates of the latest output beyond the limit */
+#define STREAM_REPEAT_MS 5000    /* then all of it is sent again, because a scheduler that restarts forgets it */
 #define STREAM_PASS_MS 10000     /* so long the process waits for a scheduler that is away, or who follows to be back */
 #define LAST_LINE_LOOK 4096      /* of stderr: its last line is not longer, when people can read it */
 #define LAST_WORDS_MIN 16        /* bytes of it that say anything */

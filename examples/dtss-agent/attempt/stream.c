@@ -224,6 +224,11 @@ static void stream_answered(struct stream *s, uint64_t now_ns)
 
 	s->post.state = POST_IDLE;
 	json_decref(answer);
+	if (s->recent.sending) {
+		s->recent.sending = 0;
+		s->recent.refused = s->post.status == 400;
+		return;
+	}
 	if (s->passing) {
 		s->passing = 0;
 		if (s->pass)
@@ -298,6 +303,46 @@ static int pass_due(struct stream *s, uint64_t now_ns)
 	return s->pass_len > 0;
 }
 
+/* Sends the new bytes of the ring. After a failed request, the periodic repetition makes up for the loss. */
+static void recent_send(struct stream *s, struct post_client *client, const char *path, uint64_t now_ns)
+{
+	uint64_t from = s->beyond > s->tail_max ? s->beyond - s->tail_max : 0;
+	char full[PATH_LEN_MAX], *chunk;
+	size_t len;
+
+	if (now_ns >= s->recent.repeat_ns)
+		s->recent.repeat_ns = now_ns + STREAM_REPEAT_MS * NS_PER_MS;
+	else if (s->recent.sent > from)
+		from = s->recent.sent;
+	s->recent.next_ns = now_ns + STREAM_RECENT_MS * NS_PER_MS;
+	s->recent.sent = s->beyond;
+	len = s->ring ? (size_t)(s->beyond - from) : 0;
+	chunk = malloc(len + 1);
+	if (!chunk)
+		return;
+	for (size_t i = 0; i < len; i++)
+		chunk[i] = s->ring[(from + i) % s->tail_max];
+	snprintf(full, sizeof full, "%s&stream=%s&recent=1&offset=%llu", path, s->name,
+		 (unsigned long long)(s->size + s->beyond - len));
+	s->recent.sending = post_begin(client, &s->post, full, POST_BYTES, chunk, len, POST_TIMEOUT_MS) == 0;
+}
+
+/* Called when nothing else is left to send, so that the recent output never overtakes bytes that are passed on. */
+static void recent_step(struct stream *s, struct post_client *client, const char *path, uint64_t now_ns,
+			uint64_t *ret_again_ns)
+{
+	uint64_t due_ns = s->recent.sent < s->beyond ? s->recent.next_ns : s->recent.repeat_ns;
+
+	if (!s->beyond || s->ended || !s->news || s->recent.refused)
+		return;
+	if (now_ns >= due_ns) {
+		recent_send(s, client, path, now_ns);
+		due_ns = s->recent.repeat_ns;
+	}
+	if (due_ns < *ret_again_ns)
+		*ret_again_ns = due_ns;
+}
+
 int stream_step(struct stream *s, struct post_client *client, const char *path, uint64_t now_ns, uint64_t *ret_again_ns)
 {
 	int pass;
@@ -313,8 +358,10 @@ int stream_step(struct stream *s, struct post_client *client, const char *path, 
 	if (s->post.state == POST_BUSY)
 		return 0;
 	pass = pass_due(s, now_ns);
-	if (!pass && s->sent == s->size + s->tail_len)
+	if (!pass && s->sent == s->size + s->tail_len) {
+		recent_step(s, client, path, now_ns, ret_again_ns);
 		return (int)s->ended;
+	}
 	if (now_ns >= s->retry_ns)
 		(pass ? pass_send : stream_send)(s, client, path, now_ns);
 	if (s->post.state != POST_BUSY && s->retry_ns < *ret_again_ns)

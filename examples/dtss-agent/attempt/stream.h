@@ -12,6 +12,7 @@
  *
  *	pipe ──► spool (a file without a name, up to head_max) ──► POST .../log, one request under way
  *	    ├──► once that is full: the last tail_max, in a ring ──► at the end, behind a notice of how much is left out
+ *	    │                                                  └─► meanwhile: POST .../log?recent=1, for dtss logs
  *	    └──► and while somebody follows: pass ──► POST .../log?pass=1, answered when he has it
  *
  * It makes the process wait for nobody but who follows from the beginning, as a pipe to him would.
@@ -41,6 +42,13 @@ struct stream {
 	int passing;      /* the request under way is one of those */
 	uint64_t sent;    /* acknowledged */
 	size_t sending;   /* in the request under way */
+	struct {
+		int sending;        /* the request under way has recent=1 */
+		int refused;        /* the scheduler does not know that parameter */
+		uint64_t sent;      /* value of beyond at the last request */
+		uint64_t next_ns;   /* earliest time of the next request */
+		uint64_t repeat_ns; /* when the whole ring is due again */
+	} recent;
 	struct post post;
 	uint64_t retry_ns; /* not before */
 	uint64_t moved_ns; /* when something was acknowledged, or the end came */

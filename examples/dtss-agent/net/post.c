@@ -153,8 +153,8 @@ static int post_setup(struct post *post)
 	       POST_SET(post, CURLOPT_HEADERFUNCTION, post_field) && POST_SET(post, CURLOPT_HEADERDATA, post) &&
 	       POST_SET(post, CURLOPT_NOSIGNAL, 1L) &&
 	       POST_SET(post, CURLOPT_CONNECTTIMEOUT_MS, (long)POST_CONNECT_MS) &&
-	       curl_http_only(post->easy) == CURLE_OK && POST_SET(post, CURLOPT_PROXY, "") &&
-	       POST_SET(post, CURLOPT_POST, 1L);
+	       curl_http_only(post->easy) == CURLE_OK && curl_http_trust(post->easy) == CURLE_OK &&
+	       POST_SET(post, CURLOPT_PROXY, "") && POST_SET(post, CURLOPT_POST, 1L);
 }
 
 int post_begin(struct post_client *client, struct post *post, const char *path, enum post_content content, char *body,

@@ -91,46 +91,95 @@ static int source_end(const struct source *source)
 	return source->pid > 0 && WIFEXITED(status) ? WEXITSTATUS(status) : CLI_FAILED;
 }
 
+struct merge {
+	struct pollfd fds[MERGE_TASKS_MAX]; /* the first count are in use */
+	struct source *sources[MERGE_TASKS_MAX];
+	size_t count;
+	int status;
+};
+
+static void merge_remove(struct merge *m, size_t i)
+{
+	if (m->fds[i].fd >= 0)
+		close(m->fds[i].fd);
+	if (source_end(m->sources[i]) != CLI_OK)
+		m->status = CLI_FAILED;
+	free(m->sources[i]);
+	m->count--;
+	m->sources[i] = m->sources[m->count];
+	m->fds[i] = m->fds[m->count];
+}
+
+static void merge_add(struct merge *m, struct cli *cli, json_int_t id, int (*print)(struct cli *cli, json_int_t id))
+{
+	struct source *source = calloc(1, sizeof *source);
+	size_t i = m->count++;
+
+	if (!source)
+		abort();
+	source->id = id;
+	m->sources[i] = source;
+	m->fds[i] = (struct pollfd){ source_start(cli, source, print), POLLIN, 0 };
+	if (m->fds[i].fd < 0)
+		merge_remove(m, i);
+}
+
+int merge_from(struct cli *cli, int (*print)(struct cli *cli, json_int_t id), json_int_t (*next)(void *ctx), void *ctx)
+{
+	struct merge m = { .status = CLI_OK };
+	json_int_t id = MERGE_LATER;
+
+	while (fflush(stdout) == 0 && !ferror(stdout)) {
+		while (id != MERGE_END && m.count < MERGE_TASKS_MAX && (id = next(ctx)) > 0)
+			merge_add(&m, cli, id, print);
+		if (id == MERGE_END && m.count == 0)
+			break;
+		if (poll(m.fds, m.count, id == MERGE_LATER ? MERGE_ASK_MS : -1) < 0 && errno != EINTR)
+			break;
+		for (size_t i = 0; i < m.count;) {
+			if (m.fds[i].revents == 0 || source_read(m.sources[i], m.fds[i].fd))
+				i++;
+			else
+				merge_remove(&m, i);
+		}
+	}
+	while (m.count > 0) {
+		if (m.sources[0]->pid > 0)
+			(void)kill(m.sources[0]->pid, SIGTERM);
+		merge_remove(&m, 0);
+	}
+	return m.status;
+}
+
+struct operands {
+	struct cli *cli;
+	int next;
+	int wrong;
+};
+
+static json_int_t next_operand(void *ctx)
+{
+	struct operands *o = ctx;
+
+	while (o->next < o->cli->operand_count) {
+		json_int_t id = operand_id(o->cli, o->cli->operands[o->next++]);
+
+		if (id > 0)
+			return id;
+		o->wrong = 1;
+	}
+	return MERGE_END;
+}
+
 int merge_each(struct cli *cli, int (*print)(struct cli *cli, json_int_t id))
 {
-	size_t count = (size_t)cli->operand_count, open = 0;
-	struct source *sources;
-	struct pollfd fds[MERGE_TASKS_MAX];
-	int status = CLI_OK;
+	struct operands o = { .cli = cli };
+	int status;
 
-	if (count > MERGE_TASKS_MAX) {
-		say("cannot follow %zu tasks at once; the limit is %d", count, MERGE_TASKS_MAX);
+	if (cli->operand_count > MERGE_TASKS_MAX) {
+		say("cannot follow %d tasks at once; the limit is %d", cli->operand_count, MERGE_TASKS_MAX);
 		return CLI_FAILED;
 	}
-	sources = calloc(count, sizeof *sources);
-	if (!sources) {
-		say("out of memory");
-		return CLI_FAILED;
-	}
-	fflush(stdout);
-	for (size_t i = 0; i < count; i++) {
-		sources[i].id = operand_id(cli, cli->operands[i]);
-		fds[i] = (struct pollfd){ sources[i].id ? source_start(cli, &sources[i], print) : -1, POLLIN, 0 };
-		open += fds[i].fd >= 0;
-	}
-	while (open > 0 && !ferror(stdout)) {
-		if (poll(fds, count, -1) < 0 && errno != EINTR)
-			break;
-		for (size_t i = 0; i < count; i++) {
-			if (fds[i].fd < 0 || fds[i].revents == 0 || source_read(&sources[i], fds[i].fd))
-				continue;
-			close(fds[i].fd);
-			fds[i].fd = -1;
-			open--;
-		}
-		fflush(stdout);
-	}
-	for (size_t i = 0; i < count; i++) {
-		if (fds[i].fd >= 0)
-			close(fds[i].fd);
-		if (source_end(&sources[i]) != CLI_OK)
-			status = CLI_FAILED;
-	}
-	free(sources);
-	return status;
+	status = merge_from(cli, print, next_operand, &o);
+	return o.wrong ? CLI_FAILED : status;
 }

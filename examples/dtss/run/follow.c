@@ -9,10 +9,20 @@
 #include "common/away.h"
 #include "dtss/client/call.h"
 
+/* The response to a live request starts after the bytes that were left out. Returns 1 the first time. */
+static int follow_count_gap(struct follow *f)
+{
+	if (!f->live || !f->left_out || f->gap_counted)
+		return 0;
+	f->gap_counted = 1;
+	f->taken += f->left_out;
+	return 1;
+}
+
 static size_t follow_receive(char *data, size_t one, size_t count, void *ctx)
 {
 	struct follow *f = ctx;
-	size_t len = one * count;
+	size_t len = one * count, notice = 0;
 	long status = 0;
 
 	(void)curl_easy_getinfo(f->easy, CURLINFO_RESPONSE_CODE, &status);
@@ -22,10 +32,12 @@ static size_t follow_receive(char *data, size_t one, size_t count, void *ctx)
 		f->paused = 1;
 		return CURL_WRITEFUNC_PAUSE; /* it comes again, whole */
 	}
+	if (follow_count_gap(f))
+		notice = (size_t)snprintf(f->buf, FOLLOW_NOTICE_MAX, FOLLOW_NOTICE, (unsigned long long)f->left_out);
 	f->taken += len;
 	if (!f->deaf) {
-		memcpy(f->buf, data, len);
-		f->len = len;
+		memcpy(f->buf + notice, data, len);
+		f->len = notice + len;
 		f->at = 0;
 	}
 	return len;
@@ -33,10 +45,12 @@ static size_t follow_receive(char *data, size_t one, size_t count, void *ctx)
 
 int follow_begin(struct follow *f, const struct cli *cli, CURLM *multi, const char *query)
 {
+	static const char *const parameters[] = { "&recent=1", "&whole=1", "" }; /* releases 0.3, 0.2 and 0.1 */
 	char path[CALL_PATH_MAX];
 
 	snprintf(path, sizeof path, "%s&stream=%s&offset=%llu%s", query, f->stream, (unsigned long long)f->taken,
-		 f->partial ? "" : "&whole=1");
+		 parameters[f->unknown == 0 && !f->live ? 1 : f->unknown]);
+	f->gap_counted = 0;
 	f->error[0] = '\0';
 	if (call_prepare(cli, &f->easy, "GET", path) != 0)
 		return -1;
@@ -64,14 +78,20 @@ void follow_end(struct follow *f, CURLM *multi)
 /* 404: there was no such attempt, as the task ended without it, or even no task. A look at the task will tell. */
 const char *follow_done(struct follow *f, CURLM *multi, CURLcode result)
 {
+	curl_off_t elapsed_us = 0;
 	long status = 0;
 
 	(void)curl_easy_getinfo(f->easy, CURLINFO_RESPONSE_CODE, &status);
+	(void)curl_easy_getinfo(f->easy, CURLINFO_TOTAL_TIME_T, &elapsed_us);
+	(void)follow_count_gap(f);
 	f->retry_after_ms = call_retry_after(f->easy);
 	follow_end(f, multi);
 	f->ended = result == CURLE_OK && (status == 200 || status == 404);
-	if (status == 400 && !f->partial) { /* it does not know the word */
-		f->partial = 1;
+	/* A proxy cuts off a silent task's response. The look at the task then shows whether the scheduler is there. */
+	if (f->live && elapsed_us / 1000 >= FOLLOW_IDLE_MS && (result != CURLE_OK || status >= 500))
+		f->ended = 1;
+	if (status == 400 && f->unknown < 2) {
+		f->unknown++;
 		return NULL;
 	}
 	f->refused = result == CURLE_OK && status != 404 && status >= 400 && status < 500 &&

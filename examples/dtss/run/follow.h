@@ -4,6 +4,10 @@
 
 #include "dtss/cli.h"
 
+/* Marks a gap in the output of a running task. */
+#define FOLLOW_NOTICE "\n[dtss: %llu bytes are left out here]\n"
+#define FOLLOW_NOTICE_MAX 64
+
 /*
  * One stream of one attempt, on its way to a descriptor. Each request begins behind what was taken, so a stream goes on
  * where it was when the scheduler comes back.
@@ -17,7 +21,9 @@ struct follow {
 	int deaf;                /* nobody reads fd any more */
 	int ended;               /* all of the attempt was taken */
 	int refused;             /* it never will be */
-	int partial;             /* the scheduler is of release 0.1, and gives what it keeps */
+	int unknown;             /* how many of the newer query parameters the scheduler has rejected */
+	int live;                /* the request follows an attempt that may still be running */
+	int gap_counted;         /* taken includes left_out */
 	uint64_t left_out;       /* bytes that nobody has any more */
 	uint64_t retry_after_ms; /* as the last answer said; 0: it did not */
 	CURL *easy;              /* NULL: no request is under way */
@@ -26,7 +32,7 @@ struct follow {
 	uint64_t taken; /* bytes of this attempt */
 	size_t at;
 	size_t len;
-	char buf[CURL_MAX_WRITE_SIZE];
+	char buf[FOLLOW_NOTICE_MAX + CURL_MAX_WRITE_SIZE];
 };
 
 /* query: the path and all that both streams have in common. 0, or -1, which was told. */

@@ -25,6 +25,8 @@ static enum question watch_next(const struct watch *w, uint64_t now)
 		return ASK_CANCEL;
 	if (w->again.pause_ms || watch_all_ended(w) || (w->leaving && now >= w->look_ms))
 		return ASK_TASK;
+	if (w->apart_ms && now >= w->apart_ms)
+		return ASK_TASK;
 	return now >= w->explain_ms ? ASK_EXPLAIN : ASK_NOTHING;
 }
 
@@ -42,6 +44,8 @@ static int watch_begin(struct watch *w)
 	for (size_t i = 0; i < w->follow_count && w->id && !w->again.pause_ms; i++) {
 		struct follow *f = &w->follows[i];
 
+		if (!f->easy)
+			f->live = !w->attempt_ended;
 		if (!f->ended && !f->easy && follow_begin(f, w->cli, w->multi, query) != 0)
 			w->over = 1;
 		if (f->taken)
@@ -51,6 +55,8 @@ static int watch_begin(struct watch *w)
 		w->over = 1;
 	if (w->asking == ASK_NOTHING && next != ASK_NOTHING)
 		watch_ask(w, next);
+	if (w->apart_ms > now)
+		return (int)(w->apart_ms - now);
 	return w->explain_ms > now && w->explain_ms - now < BACKOFF_MS_MAX ? (int)(w->explain_ms - now) :
 									     BACKOFF_MS_MAX;
 }
@@ -90,7 +96,8 @@ static void watch_step(struct watch *w)
 			const char *reason = follow_done(f, w->multi, result);
 
 			w->left_out += f->left_out;
-
+			if (f->ended && f->live && !w->apart_ms)
+				w->apart_ms = watch_ms() + FOLLOW_APART_MS;
 			w->over |= f->refused;
 			if (reason && !w->over)
 				watch_lost(w, reason, f->retry_after_ms);

@@ -95,7 +95,10 @@ static void watch_looked(struct watch *w)
 	int later = json_array_size(attempts) > w->attempt, final = task_is_final(task);
 	int ended = later || strcmp(task_text(attempt, "state"), "ended") == 0;
 
-	if (!watch_all_ended(w)) { /* who has cancelled it does not wait for all that it had written */
+	w->apart_ms = 0;
+	if (!watch_all_ended(w)) {    /* who has cancelled it does not wait for all that it had written */
+		if (!ended && !final) /* A gap or a proxy has ended one stream early. */
+			watch_attempt(w, w->attempt, w->attempt_ended);
 		if (w->leaving && final && w->drain_ms && watch_ms() > w->drain_ms) {
 			w->task = json_incref(w->call.json);
 			w->over = 1;

@@ -39,6 +39,7 @@ struct watch {
 	int deaf;            /* nobody reads any more what it writes: this ends as by SIGPIPE */
 	uint64_t look_ms;    /* when to look at the task, while leaving */
 	uint64_t drain_ms;   /* until then what it had written is shown; 0: it has not ended */
+	uint64_t apart_ms;   /* when to look at the task because only one stream has ended; 0: not needed */
 	int over;
 	uint64_t left_out; /* bytes that came too late for */
 	json_t *task;      /* as it ended */

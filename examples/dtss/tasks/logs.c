@@ -3,12 +3,15 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include "dtss/client/again.h"
 #include "dtss/tasks/filter.h"
 #include "dtss/output/merge.h"
 #include "dtss/tasks/view.h"
 #include "dtss/run/watch.h"
+#include "dtss/run/follow.h"
+#include "dtss/tasks/logs_array.h"
 
 /* Where the last lines begin, so many of them. */
 static size_t tail_at(const char *text, size_t len, uint64_t lines)
@@ -20,7 +23,42 @@ static size_t tail_at(const char *text, size_t len, uint64_t lines)
 	return at;
 }
 
-static int fetch_log(struct cli *cli, struct call *call, json_int_t id, uint64_t attempt)
+static void tell_gap(json_int_t id, uint64_t bytes)
+{
+	if (bytes > 0)
+		say("task %lld: output truncated: %llu bytes are missing from the middle", (long long)id,
+		    (unsigned long long)bytes);
+}
+
+/* Appends what a running attempt has written beyond its output limit. Returns the offset after the last byte. */
+static uint64_t fetch_recent(struct cli *cli, struct call *call, json_int_t id, const char *attempt)
+{
+	struct call recent = { .quiet = 1, .reached = 1 };
+	uint64_t end = call->len;
+	char path[160];
+
+	snprintf(path, sizeof path, "/tasks/%lld/log?stream=%s%s&recent=1&offset=%" PRIu64, (long long)id,
+		 cli->from_stderr ? "stderr" : "stdout", attempt, end);
+	if (call_fetch(cli, &recent, path) == 0) { /* Releases before 0.3 reject the request. */
+		call->cap = call->len + FOLLOW_NOTICE_MAX + recent.len + 1;
+		call->text = realloc(call->text, call->cap);
+		if (!call->text)
+			abort();
+		if (recent.left_out && recent.len > 0)
+			call->len += (size_t)snprintf(call->text + call->len, FOLLOW_NOTICE_MAX, FOLLOW_NOTICE,
+						      (unsigned long long)recent.left_out);
+		if (recent.len > 0)
+			memcpy(call->text + call->len, recent.text, recent.len);
+		call->len += recent.len;
+		end += recent.left_out + recent.len;
+		tell_gap(id, recent.left_out);
+	}
+	call_fini(&recent);
+	return end;
+}
+
+/* Unless call->left_out is set, which means that the attempt has ended, *ret_end is the offset at which to continue. */
+static int fetch_log(struct cli *cli, struct call *call, json_int_t id, uint64_t attempt, uint64_t *ret_end)
 {
 	char path[128], number[32] = "";
 	int rc;
@@ -38,9 +76,9 @@ static int fetch_log(struct cli *cli, struct call *call, json_int_t id, uint64_t
 	} else if (rc != 0 && call->status) {
 		call_tell(cli, call);
 	}
-	if (call->left_out)
-		say("task %lld: output truncated: %llu bytes are missing from the middle", (long long)id,
-		    (unsigned long long)call->left_out);
+	tell_gap(id, call->left_out);
+	if (rc == 0 && !call->left_out)
+		*ret_end = fetch_recent(cli, call, id, number);
 	return rc;
 }
 
@@ -84,9 +122,17 @@ static int follow(struct cli *cli, struct call *call, json_int_t id)
 	if (plan.attempt == 0)
 		plan.attempt = (unsigned)json_array_size(json_object_get(call->json, "attempts"));
 	if (cli->tail && plan.attempt) {
-		if (fetch_log(cli, call, id, plan.attempt) != 0)
+		int final = task_is_final(call->json);
+		size_t at;
+
+		if (fetch_log(cli, call, id, plan.attempt, &plan.offset) != 0)
 			return CLI_FAILED;
-		plan.offset = tail_at(call->text, call->len, cli->tail);
+		at = tail_at(call->text, call->len, cli->tail);
+		if (at < call->len)
+			fwrite(call->text + at, 1, call->len - at, stdout);
+		if (call->left_out && (final || plan.one_attempt))
+			return CLI_OK;
+		plan.attempt += call->left_out != 0;
 	}
 	plan.attempt += plan.attempt == 0;
 	end = watch_task(cli, &plan);
@@ -98,9 +144,10 @@ static int follow(struct cli *cli, struct call *call, json_int_t id)
 
 static int print_log(struct cli *cli, struct call *call, json_int_t id)
 {
+	uint64_t end;
 	size_t at;
 
-	if (fetch_log(cli, call, id, cli->attempt) != 0)
+	if (fetch_log(cli, call, id, cli->attempt, &end) != 0)
 		return CLI_FAILED;
 	at = cli->tail ? tail_at(call->text, call->len, cli->tail) : 0;
 	if (call->len == 0) {
@@ -142,5 +189,11 @@ static int logs_each(struct cli *cli)
 
 int command_logs(struct cli *cli)
 {
+	int status = filter_check(cli);
+
+	if (status != CLI_OK)
+		return status;
+	if (cli->follow && cli->operand_count == 0 && logs_follow_arrays(cli, logs_of, &status))
+		return status;
 	return filter_select(cli, logs_each);
 }

@@ -16,6 +16,7 @@
  *	                  └─ nothing yet ──► wait until there is news of the task, at most FOLLOW_WAIT_MS ──► again
  *
  * Where the middle is left out, offsets count what is kept, as they always did; with whole=1 they count what was written.
+ * A header can report a gap only before the body, so with recent=1 a response ends at a gap and the next one skips it.
  */
 
 /* The line before the end of a stream, as its agent wrote it. */
@@ -33,9 +34,11 @@ struct follow {
 	struct follower me; /* attempt 0: the last, as soon as there is one */
 	int whole;
 	int follow;
-	int streaming; /* the head has been sent */
-	int over;      /* nothing more comes */
-	int cut;       /* because the store could not be read: the client must see that it is not whole */
+	int recent;
+	uint64_t skipped; /* bytes between the requested offset and the body */
+	int streaming;    /* the head has been sent */
+	int over;         /* nothing more comes */
+	int cut;          /* because the store could not be read: the client must see that it is not whole */
 	struct rest rest;
 	struct server *server;
 	char *data; /* read and not yet copied out */
@@ -145,6 +148,8 @@ static uint64_t rest_begin(const struct follow *f)
 
 	if (!f->whole)
 		return f->rest.line + beyond;
+	if (f->recent && rest_missing(f))
+		return f->rest.line + f->rest.notice;
 	return f->rest.line + (rest_missing(f) ? 0 : f->rest.notice + beyond - f->rest.left_out);
 }
 
@@ -162,8 +167,9 @@ static void follow_stream(struct exchange *x)
 		return;
 	}
 	MHD_add_response_header(response, MHD_HTTP_HEADER_CONTENT_TYPE, "text/plain; charset=utf-8");
-	if (f->whole && rest_missing(f)) {
-		snprintf(missing, sizeof missing, "%llu", (unsigned long long)rest_missing(f));
+	MHD_add_response_header(response, "X-Accel-Buffering", "no"); /* nginx would hold the output back */
+	if (f->whole && (f->skipped || rest_missing(f))) {
+		snprintf(missing, sizeof missing, "%llu", (unsigned long long)(f->skipped + rest_missing(f)));
 		MHD_add_response_header(response, LEFT_OUT_HEADER, missing);
 	}
 	if (f->whole && f->follow)
@@ -232,9 +238,11 @@ static void read_answered(struct exchange *x, size_t index, const struct dtss_an
 		follow_deliver(x, answer);
 	} else if (answer->u.log.ended) {
 		ask_rest(x, 0, rest_answered);
-	} else if (!f->follow) {
+	} else if (!f->follow || (f->recent && follower_missed(x->server, &f->me))) {
 		follow_end(x);
 	} else {
+		if (follower_missed(x->server, &f->me)) /* The task must not wait for a client that cannot catch up. */
+			follower_remove(x->server, &f->me);
 		exchange_wait(x, FOLLOW_WAIT_MS, follow_due);
 	}
 }
@@ -248,6 +256,24 @@ static void missing_answered(struct exchange *x, size_t index, const struct dtss
 	if (answer->result == 0)
 		rest_read(&f->rest, answer);
 	follow_stream(x);
+}
+
+/* With recent=1, before the response: skips to the recent output if nothing is stored at the offset. */
+static void probe_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+{
+	struct follow *f = x->state;
+
+	(void)index;
+	if (answer->result == 0 && answer->u.log.len == 0 && !answer->u.log.ended) {
+		f->skipped = follower_skip(x->server, &f->me);
+		f->len = follower_take(x->server, &f->me, f->data, FOLLOW_CHUNK_MAX);
+		f->over = !f->follow;
+		follow_stream(x);
+	} else if (f->follow) {
+		follow_stream(x);
+	} else {
+		ask_rest(x, 0, missing_answered);
+	}
 }
 
 static void task_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
@@ -266,7 +292,9 @@ static void task_answered(struct exchange *x, size_t index, const struct dtss_an
 	} else if (view->attempt_count >= (f->me.attempt ? f->me.attempt : 1)) {
 		if (!f->me.attempt)
 			f->me.attempt = view->attempts[view->attempt_count - 1].attempt;
-		if (f->whole && !f->follow)
+		if (f->recent)
+			ask_log(x, f->me.stream, f->me.offset, probe_answered);
+		else if (f->whole && !f->follow)
 			ask_rest(x, 0, missing_answered);
 		else
 			follow_stream(x);
@@ -306,6 +334,7 @@ struct query {
 	uint32_t stream;
 	uint32_t follow;
 	uint32_t whole;
+	uint32_t recent;
 	uint64_t offset;
 };
 
@@ -342,6 +371,12 @@ static const struct json_field query_fields[] = {
 	  .max = 1,
 	  .about = "Set to 1 to count offset in bytes written instead of bytes stored; with follow=1, "
 		   "output beyond the storage limit is streamed too" },
+	{ .name = "recent",
+	  .kind = &kind_number,
+	  JSON_AT(struct query, recent),
+	  .max = 1,
+	  .about = "Set to 1 to skip ahead to the latest output if the bytes at offset were not stored; "
+		   "implies whole=1" },
 };
 const struct json_shape api_log_query = { JSON_SHAPE("LogQuery", query_fields, struct query) };
 
@@ -366,7 +401,8 @@ void api_task_log(struct exchange *x)
 	};
 	f->server = x->server;
 	f->follow = (int)query.follow;
-	f->whole = (int)query.whole;
+	f->recent = (int)query.recent;
+	f->whole = query.whole || query.recent;
 	x->task = id.v;
 	x->state = f;
 	x->release = follow_free;

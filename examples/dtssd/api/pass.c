@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "dtssd/server.h"
+#include "dtssd/api/recent.h"
 
 static int follows(const struct follower *f, const struct pass *pass)
 {
@@ -59,6 +60,9 @@ static void pass_look(struct server *s, struct pass *pass)
 
 	if (x->status)
 		return;
+	if (count > 0 && behind == 0)
+		recent_put(s, &(struct recent_chunk){ pass->task, pass->attempt, pass->stream, pass->offset, x->body,
+						      x->body_len });
 	if (count == 0)
 		pass_refuse(x, MHD_HTTP_GONE, "no client is following this output any longer");
 	else if (behind == 0)
@@ -104,6 +108,52 @@ void pass_bring(struct exchange *x, uint64_t task, uint32_t attempt, uint32_t st
 	server_touch(s, task);
 }
 
+void recent_bring(struct exchange *x, uint64_t task, uint32_t attempt, uint32_t stream, uint64_t offset)
+{
+	if (attempt == 0) {
+		pass_refuse(x, MHD_HTTP_NOT_FOUND, "the attempt is not running");
+		return;
+	}
+	recent_put(x->server, &(struct recent_chunk){ task, attempt, stream, offset, x->body, x->body_len });
+	pass_reply(x, offset + x->body_len);
+	server_touch(x->server, task);
+}
+
+int follower_missed(const struct server *s, const struct follower *f)
+{
+	const struct recent *r = recent_find(s, f->task, f->attempt, f->stream);
+
+	if (r && f->offset < r->offset + r->len)
+		return f->offset < r->offset;
+	for (const struct pass *pass = s->passes; pass; pass = pass->next)
+		if (follows(f, pass) && !pass->exchange->status && f->offset < pass->offset)
+			return 1;
+	return 0;
+}
+
+static size_t follower_take_recent(const struct server *s, struct follower *f, char *buf, size_t cap)
+{
+	const struct recent *r = recent_find(s, f->task, f->attempt, f->stream);
+	size_t at, n;
+
+	if (!r || f->offset < r->offset || f->offset >= r->offset + r->len)
+		return 0;
+	at = (size_t)(f->offset - r->offset);
+	n = r->len - at < cap ? r->len - at : cap;
+	memcpy(buf, r->bytes + at, n);
+	f->offset += n;
+	return n;
+}
+
+uint64_t follower_skip(const struct server *s, struct follower *f)
+{
+	const struct recent *r = recent_find(s, f->task, f->attempt, f->stream);
+	uint64_t skipped = r && f->offset < r->offset ? r->offset - f->offset : 0;
+
+	f->offset += skipped;
+	return skipped;
+}
+
 void follower_add(struct server *s, struct follower *f)
 {
 	f->next = s->followers;
@@ -146,5 +196,5 @@ size_t follower_take(struct server *s, struct follower *f, char *buf, size_t cap
 		passes_look(s, f);
 		return n;
 	}
-	return 0;
+	return follower_take_recent(s, f, buf, cap);
 }

@@ -42,5 +42,11 @@ void follower_remove(struct server *s, struct follower *f);
 size_t follower_take(struct server *s, struct follower *f, char *buf, size_t cap);
 /* An agent's request, with these bytes in its body. */
 void pass_bring(struct exchange *x, uint64_t task, uint32_t attempt, uint32_t stream, uint64_t offset);
+/* Like pass_bring(), but the bytes become the stream's recent output (see recent.h), and the agent does not wait. */
+void recent_bring(struct exchange *x, uint64_t task, uint32_t attempt, uint32_t stream, uint64_t offset);
+/* For a follower that has read all stored bytes: returns 1 if the agent has already sent later bytes than its next one. */
+int follower_missed(const struct server *s, const struct follower *f);
+/* For such a follower: moves it forward to the recent output, and returns the number of bytes that it skips. */
+uint64_t follower_skip(const struct server *s, struct follower *f);
 
 #endif

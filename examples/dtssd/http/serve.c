@@ -7,6 +7,7 @@
 #include <sys/socket.h>
 #include <sys/un.h>
 #include "common/log.h"
+#include "dtssd/api/recent.h"
 
 static void http_log(void *cls, const char *fmt, va_list args)
 {
@@ -89,4 +90,5 @@ void server_look(struct server *s)
 void server_close(struct server *s)
 {
 	MHD_stop_daemon(s->daemon);
+	recent_free_all(s);
 }
