@@ -1,0 +1,134 @@
+# SPDX-License-Identifier: MIT
+"""Run the operational recipes of the manual. The argument names the function to run.
+
+Addresses and paths are replaced with the test's own. Shell functions stand in for systemctl and apt.
+"""
+
+import re
+import sys
+from pathlib import Path
+
+from installation import AWAIT_GO, Installation, blocks, eventually, manual, need_program, read, require, stop
+
+# The start of each literal block, and where it is tested. A new block fails the test until it is listed here.
+BLOCKS = {
+    "dtss_versions.7": {"dtss drain": "upgrade_agent", "systemctl stop": "downgrade"},
+    "dtssd.8": {"$ dtssd &": "first_steps", "dtssd --listen 127.0.0.1:0": "first_steps", "(umask": "remote_access",
+                "scrape_configs": "prometheus", "server {": "proxy.py", "usermod": "not run: it changes the system"},
+    "dtss-agent.8": {"dtss-agent --server": "remote_access"},
+    "dtssd.conf.5": {"# ": "settings"},
+}
+
+# Hands the request to the test, which plays the service manager, and waits until it is carried out.
+SYSTEMCTL = 'systemctl() { echo "$*" >request; until [ -e done ]; do sleep 0.02; done; rm request done; }\n'
+APT = 'apt() { echo "$*" >apt; }\n'
+
+
+def recipes(page: str, start: str) -> list[str]:
+    found = [block for block in blocks(page) if block.startswith(start)]
+    require(found, f"{page} has no block that starts with {start!r}")
+    return found
+
+
+def replace(text: str, old: str, new: str) -> str:
+    require(old in text, f"{old!r} is missing from:\n{text}")
+    return text.replace(old, new)
+
+
+def completeness(_: Installation) -> None:
+    for page, known in BLOCKS.items():
+        for block in blocks(page):
+            require(block.startswith(tuple(known)), f"{page}: no test runs this block:\n{block}")
+
+
+def upgrade_agent(site: Installation) -> None:
+    recipe = SYSTEMCTL + replace(recipes("dtss_versions.7", "dtss drain")[0], "NAME", "one")
+    site.scheduler()
+    agent = site.agent()
+    for busy in True, False:
+        if busy:
+            site.run(f"dtss submit -- sh -c '{AWAIT_GO}; touch finished'")
+            site.until("dtss why 1 | grep -q running")
+        upgrade = site.start(recipe)
+        site.until("dtss workers | grep -q draining")
+        Path("go").touch()
+        eventually(lambda: read("request") == "restart dtss-agent\n", "the restart")
+        require(Path("finished").exists(), "the agent was restarted before its task had finished")
+        stop(agent)
+        agent = site.agent()
+        Path("done").touch()
+        require(upgrade.wait() == 0, "the recipe failed")
+        site.run("dtss run -- echo back", "back\n")
+    site.run("dtss ls --columns tries", "1\n1\n1\n")
+
+
+def upgrade_local(site: Installation) -> None:
+    recipe = re.findall(r"^\.Ql (dtss down.*) \.$", manual("dtss_versions.7"), re.M)[0]
+    del site.env["DTSS_TOKEN"]
+    site.callback(site.run, "dtss down")
+    site.run(f"dtss up --listen 127.0.0.1:{site.port}")
+    del site.env["DTSS_URL"]
+    site.run(f"dtss submit --hold -- echo kept; {recipe}; dtss release 1; dtss wait 1")
+    site.run("dtss logs 1", "kept\n")
+
+
+def downgrade(site: Installation) -> None:
+    """Other tests open the store with an older release. This one checks that the steps lose no task."""
+    scheduler, agent = site.scheduler(), site.agent()
+    site.run("dtss submit --hold -- echo kept")
+    recipe = site.start(SYSTEMCTL + APT + recipes("dtss_versions.7", "systemctl stop")[0])
+    eventually(lambda: read("request") == "stop dtss-agent dtssd\n", "the stop")
+    stop(agent)
+    stop(scheduler)
+    Path("done").touch()
+    require(recipe.wait() == 0 and "--allow-downgrades" in read("apt"), read("apt"))
+    site.scheduler()
+    site.agent()
+    site.run("dtss release 1; dtss wait 1; dtss logs 1", "kept\n")
+
+
+def first_steps(site: Installation) -> None:
+    scheduler, banner, agent, run, out = recipes("dtssd.8", "$ dtssd &")[0].replace("$ ", "").splitlines()
+    del site.env["DTSS_TOKEN"]
+    process = site.start(replace(scheduler, " &", f" --listen 127.0.0.1:{site.port} >banner 2>log"))
+    eventually(lambda: read("banner") == replace(banner, "8080", str(site.port)) + "\n", banner)
+    worker = site.start(replace(agent, " &", f" --server {site.url} --allow-root 2>agent.log"))
+    site.run(run, out + "\n")
+    stop(worker)
+    stop(process)
+    site.start("{ " + recipes("dtssd.8", "dtssd --listen 127.0.0.1:0")[0] + "} >trial 2>log")
+    eventually(lambda: read("trial").endswith("\n"), "the address")
+    site.run(f"dtss --url {read('trial').split()[-1]} ls", "")
+
+
+def remote_access(site: Installation) -> None:
+    address = f"127.0.0.1:{site.port}"
+    recipe = replace(recipes("dtssd.8", "(umask")[0], "127.0.0.1:8080", address)
+    start, submit = replace(recipe, "0.0.0.0:8080", address).split(" &\n")
+    site.start(start + " 2>log")
+    site.until(f"curl -sfo /dev/null {site.url}/readyz")
+    site.env["DTSS_TOKEN"] = read("token").strip()
+    for task, agent in enumerate(recipes("dtss-agent.8", "dtss-agent --server"), 1):
+        agent = replace(replace(agent, "10.0.0.1:8080", address), "/etc/dtss/token", "token")
+        process = site.start("exec 2>agent.log " + agent.replace("--user build", "").rstrip() + " --allow-root")
+        site.run(f"{submit}dtss wait {task}")
+        site.run(f"dtss logs {task}", site.run("uname -a").stdout)
+        stop(process)
+
+
+def settings(site: Installation) -> None:
+    for recipe in recipes("dtssd.conf.5", "# "):
+        Path("dtssd.conf").write_text(recipe.replace(":9000", f":{site.port}").replace("/srv/dtss/", ""))
+        process = site.start(f"exec dtssd --config dtssd.conf --listen 127.0.0.1:{site.port} --token-file token 2>log")
+        site.until("dtss stats")
+        stop(process)
+
+
+def prometheus(site: Installation) -> None:
+    need_program("promtool")
+    Path("scrape.yml").write_text(replace(recipes("dtssd.8", "scrape_configs")[0], "/etc/prometheus/dtss-", ""))
+    site.run("promtool check config scrape.yml")
+
+
+with Installation() as installation:
+    globals()[sys.argv[1]](installation)
