@@ -8,7 +8,7 @@ with_sqlite := $(filter sqlite,$(built_backends))
 needs_dtss := libcurl jansson yaml-0.1 $(if $(with_sqlite),$(needs_sqlite))
 $(foreach p,$(programs),$(eval missing_$(p) := $(strip $(call missing,$(needs_$(p))))))
 
-common_plain := $(call objects,examples/common/options.c examples/common/nearest.c) # these need no package
+common_plain := $(call objects,$(addprefix examples/common/,options.c nearest.c output.c utf8.c)) # these need no package
 links_dtssd := $(BUILD)/common.a $(backend_archives)
 links_dtss-agent := $(BUILD)/common.a
 links_dtss := $(BUILD)/common.a $(with_sqlite:%=$(BUILD)/private/libdtss-%.a)

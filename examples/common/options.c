@@ -9,6 +9,7 @@
 #include <string.h>
 #include <dtss.h>
 #include "common/nearest.h"
+#include "common/output.h"
 
 #define OPTIONS_MAX 64
 #define SHOWN_MAX 80   /* bytes of a value that is refused: a longer one hides the sentence */
@@ -34,7 +35,7 @@ int options_refuse(const char *program, const char *fmt, ...)
 
 	fprintf(stderr, "%s: ", program);
 	va_start(args, fmt);
-	vfprintf(stderr, fmt, args);
+	output_vprintf(stderr, fmt, args);
 	va_end(args);
 	fprintf(stderr, "; try %s --help\n", program);
 	return OPTIONS_EXIT_USAGE;

@@ -17,9 +17,11 @@
 #define AWAY_MS_MAX 86400000     /* so long who waits for a task does: then its key may be forgotten (key_ttl_ms) */
 #define EXPLAIN_MS 300           /* what starts at once needs no explanation */
 #define EXPLAIN_AGAIN_MS 1000
-#define LOOK_MS 500    /* between two looks at a task that was cancelled */
-#define DRAIN_MS 1000  /* so long what it had written is still shown when it has ended */
-#define WAIT_MS_MIN 50 /* between two looks at tasks that are waited for */
+#define FOLLOW_IDLE_MS 900  /* a log request that fails after this time may have hit a proxy's idle timeout */
+#define FOLLOW_APART_MS 100 /* one stream has ended this long before the other: the attempt may still be running */
+#define LOOK_MS 500         /* between two looks at a task that was cancelled */
+#define DRAIN_MS 1000       /* so long what it had written is still shown when it has ended */
+#define WAIT_MS_MIN 50      /* between two looks at tasks that are waited for */
 #define WAIT_MS_MAX 1000
 #define WAIT_COST 10       /* a pause is a tenth of the time that has passed, and looks at many take a tenth of it */
 #define WAIT_FEW 8         /* so many are looked at one by one: events are those of all tasks */
@@ -30,6 +32,7 @@
 #define FOLLOWERS_LOOK_MS 50    /* between two looks at them */
 #define SELECTION_MAX 1000000   /* tasks that show, logs and why take by filters: each is a request */
 #define MERGE_TASKS_MAX 200  /* that are followed together: each takes a process, and a descriptor of the usual 1,024 */
+#define MERGE_ASK_MS 100     /* between two looks for further tasks to follow */
 #define MERGE_LINE_MAX 65536 /* longer ones are cut in two */
 #define INPUT_CHUNK_MAX 262144 /* bytes of standard input in one request */
 #define SINK_WRITE_MAX 4096    /* PIPE_BUF: does not block where poll() says that there is room */
@@ -56,7 +59,7 @@
 #define TREE_NODES_MAX 1000000     /* its words: a hundred for each task, if there are as many as there may be */
 #define JOBS_TOLD_MAX 20           /* mistakes in one that are told: more fill the screen */
 #define SLICE_TASKS_MAX 1000       /* of a file, in one request: their ids appear while the others are under way */
-#define SLICE_BYTES_MAX 1048576    /* likewise; and one task more */
+#define SLICE_BYTES_MAX 524288     /* likewise, plus one task; nginx accepts 1 MiB by default */
 #define SENTENCE_MAX 512
 #define SERVICE_ARGS_MAX 65536   /* of a program in the background: tags may come from a file */
 #define SERVICE_START_MS 60000   /* until it serves: a busy machine, and a store that was not closed */

@@ -10,6 +10,7 @@
 #include "common/json/json.h"
 #include "common/near.h"
 #include "common/options.h"
+#include "common/output.h"
 #include "dtss/bounds.h"
 
 enum cli_exit {
@@ -59,10 +60,11 @@ struct cli {
 	struct columns columns; /* of ls: to show; and to sort by */
 	struct columns sort;
 	const char *file;
-	const char *lines; /* likewise, of commands for a shell */
-	const char *key;   /* of signal */
-	const char *check; /* of rehearse */
-	uint64_t limit;    /* 0: none was given */
+	const char *lines;   /* likewise, of commands for a shell */
+	const char *key;     /* of signal */
+	const char *check;   /* of rehearse */
+	uint64_t limit;      /* 0: none was given */
+	uint64_t timeout_ms; /* of drain --wait; 0: none */
 	uint64_t attempt;
 	uint64_t tail; /* lines of a log; 0: all */
 	uint64_t at;   /* of why: the event; 0: now */
@@ -139,6 +141,7 @@ int command_wait(struct cli *cli);
 int command_why(struct cli *cli);
 int command_task_verb(struct cli *cli);   /* cancel, retry, hold, release */
 int command_worker_verb(struct cli *cli); /* drain, cordon, uncordon */
+int command_drain(struct cli *cli);
 int command_workers(struct cli *cli);
 int command_stats(struct cli *cli);
 int command_states(struct cli *cli);

@@ -114,7 +114,7 @@ static const struct option_group local_groups[] = {
 };
 
 static const struct option_group plain_groups[] = {
-	{ "Options", "from to on tz system prune read-only list remove dry-run key set wait dot json" },
+	{ "Options", "from to on tz system prune read-only list remove dry-run key set wait timeout dot json" },
 	{ "Connection", CONNECTION },
 	{ NULL, NULL },
 };

@@ -67,9 +67,8 @@ static const struct {
 	{ "workers",
 	  { { "List the workers", "dtss workers" }, { "Print only their names", "dtss workers | cut -f1" } } },
 	{ "drain",
-	  { { "Drain the worker node1 before maintenance, then list the tasks that it still runs",
-	      "dtss drain node1\n"
-	      "dtss ls --worker node1 --state leased,running" } } },
+	  { { "Drain the worker node1 before maintenance, and wait up to an hour for its tasks",
+	      "dtss drain --wait --timeout 1h node1" } } },
 	{ "cordon", { { "Keep new tasks off the worker node1", "dtss cordon node1" } } },
 	{ "uncordon", { { "Return the worker node1 to service", "dtss uncordon node1" } } },
 	{ "stats", { { "Print the statistics as JSON", "dtss stats --json" } } },

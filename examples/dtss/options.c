@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <dtss.h>
+#include "common/units.h"
 #include "dtss/tasks/columns.h"
 #include "dtss/tasks/filter.h"
 #include "dtss/up/up.h"
@@ -106,6 +107,12 @@ const char *option_set(void *ctx, const char *name, const char *value)
 		static const struct json_field set = { .name = "set" };
 
 		return kind_pairs.take(&cli->problem, cli->set, &set, value) == 0 ? NULL : cli->problem.sentence;
+	}
+	if (strcmp(name, "timeout") == 0) {
+		if (units_duration_ms(value, DTSS_DURATION_MS_MAX, &number) != 0)
+			return "expected a duration such as 90s, 2h or 01:30:00";
+		cli->timeout_ms = (uint64_t)number;
+		return NULL;
 	}
 	if (strcmp(name, "at") == 0) {
 		if (option_number(value, 1, INT64_C(1) << 53, &number) != 0)

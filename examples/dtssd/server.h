@@ -61,7 +61,8 @@ struct server {
 	int trouble;                /* DTSS_E_* */
 	struct follower *followers; /* see pass.h */
 	struct pass *passes;
-	json_t *v1_tags; /* of placement workers, in the order in which they told them */
+	struct recent *recents; /* see recent.h */
+	json_t *v1_tags;        /* of placement workers, in the order in which they told them */
 };
 
 /* A question to the node; its address is the token. */

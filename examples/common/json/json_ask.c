@@ -45,7 +45,7 @@ static int in_take(struct problem *p, json_t *task, const struct json_field *fie
 {
 	int64_t ms;
 
-	if (units_time_ms(text, DTSS_DURATION_MS_MAX, &ms) != 0)
+	if (units_duration_ms(text, DTSS_DURATION_MS_MAX, &ms) != 0)
 		return problem_set(p, DTSS_E_INVALID, "expected a duration such as 90s or 2h");
 	if (json_object_set_new(task, field->name, json_sprintf("+%lldms", (long long)ms)) == 0)
 		return 0;

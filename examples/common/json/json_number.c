@@ -108,7 +108,7 @@ static int ms_take(struct problem *p, json_t *task, const struct json_field *fie
 
 	if (strcmp(text, "0") == 0 && field->min == 0) /* as for timeout(1): there is none, also where there was one */
 		return put_number(p, task, field, 0);
-	if (units_time_ms(text, field->max, &ms) != 0)
+	if (units_duration_ms(text, field->max, &ms) != 0)
 		return problem_set(p, DTSS_E_INVALID,
 				   "expected a duration such as 90s, 500ms or 2h (at most one year)");
 	return put_number(p, task, field, ms);

@@ -48,16 +48,26 @@ static void tags_write(struct text *t, const struct json_field *field, const voi
 	text_close(t, ']');
 }
 
-static void users_write(struct text *t, const struct json_field *field, const void *base)
+/* Writes the tags that start with a prefix, without that prefix. */
+static void prefixed_write(struct text *t, const struct json_field *field, const struct dtss_worker_view *view,
+			   const char *prefix)
 {
-	const struct dtss_worker_view *view = base;
-
 	text_key(t, field->name);
 	text_open(t, '[');
 	for (size_t i = 0; i < view->tag_count; i++)
-		if (tag_is_user(view->tags[i]))
-			text_string(t, view->tags[i] + sizeof DTSS_TAG_USER - 1);
+		if (strncmp(view->tags[i], prefix, strlen(prefix)) == 0)
+			text_string(t, view->tags[i] + strlen(prefix));
 	text_close(t, ']');
+}
+
+static void users_write(struct text *t, const struct json_field *field, const void *base)
+{
+	prefixed_write(t, field, base, DTSS_TAG_USER);
+}
+
+static void names_write(struct text *t, const struct json_field *field, const void *base)
+{
+	prefixed_write(t, field, base, DTSS_TAG_ON);
 }
 
 static void release_write(struct text *t, const struct json_field *field, const void *base)
@@ -122,6 +132,13 @@ static const struct json_field worker_fields[] = {
 	  .flags = JSON_ALWAYS,
 	  .since = "0.2",
 	  .about = "Users that the worker can run tasks as" },
+	{ .name = "names",
+	  .kind = &kind_texts,
+	  .write = names_write,
+	  JSON_MANY(struct dtss_worker_view, tags, tag_count),
+	  .flags = JSON_ALWAYS,
+	  .since = "0.3",
+	  .about = "Worker and host names by which a task can ask for this worker" },
 	{ .name = "release",
 	  .kind = &kind_number,
 	  .write = release_write,

@@ -38,7 +38,8 @@ int call_prepare(const struct cli *cli, CURL **easy, const char *method, const c
 	     curl_easy_setopt(*easy, CURLOPT_TCP_KEEPALIVE, 1L) == CURLE_OK &&
 	     curl_easy_setopt(*easy, CURLOPT_TCP_KEEPIDLE, keepalive_s) == CURLE_OK &&
 	     curl_easy_setopt(*easy, CURLOPT_TCP_KEEPINTVL, keepalive_s) == CURLE_OK &&
-	     curl_http_only(*easy) == CURLE_OK && curl_easy_setopt(*easy, CURLOPT_PROXY, "") == CURLE_OK;
+	     curl_http_only(*easy) == CURLE_OK && curl_http_trust(*easy) == CURLE_OK &&
+	     curl_easy_setopt(*easy, CURLOPT_PROXY, "") == CURLE_OK;
 	ok = ok &&
 	     (!cli->near.socket[0] || curl_easy_setopt(*easy, CURLOPT_UNIX_SOCKET_PATH, cli->near.socket) == CURLE_OK);
 #if LIBCURL_VERSION_NUM >= 0x075700                            /* 7.87 */
@@ -179,7 +180,10 @@ void call_tell(const struct cli *cli, const struct call *call)
 {
 	const char *error = task_text(call->json, "error");
 
-	if (call->status == 0 && !cli->named)
+	if (call->result == CURLE_PEER_FAILED_VERIFICATION || call->result == CURLE_SSL_CACERT_BADFILE)
+		say("cannot verify the certificate of %s (%s); to trust a private CA, set SSL_CERT_FILE to its certificate",
+		    cli->url, call->error);
+	else if (call->status == 0 && !cli->named)
 		say("no scheduler is running at %s; start one with `dtss up`", cli->url);
 	else if (call->status == 0)
 		say("cannot reach the scheduler at %s (%s); start dtssd there, or change --url or DTSS_URL", cli->url,
@@ -189,6 +193,10 @@ void call_tell(const struct cli *cli, const struct call *call)
 		    cli->token.text[0] ? "rejected the token" : "requires a token");
 	else if (error[0])
 		say("%s", error);
+	else if (call->status == 413)
+		say("the request exceeds the body size limit of the proxy at %s (HTTP 413); raise that limit to 8 MiB "
+		    "(in nginx: client_max_body_size 8m)",
+		    cli->url);
 	else if (away_of(call->status) != AWAY_NOT)
 		say("scheduler at %s is unavailable: the proxy returned HTTP %ld; check that dtssd is running",
 		    cli->url, call->status);

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
+#include "common/log.h"
 #include "dtss/bounds.h"
 
 /* Ready for the handler, which may do little; the other one is for the next sentence. */
@@ -24,12 +25,13 @@ static void parting_handle(int number)
 void parting_words(const char *fmt, ...)
 {
 	static const int numbers[] = { SIGINT, SIGTERM, SIGHUP };
-	char sentence[SENTENCE_MAX];
+	char raw[SENTENCE_MAX], sentence[SENTENCE_MAX];
 	va_list args;
 
 	va_start(args, fmt);
-	vsnprintf(sentence, sizeof sentence, fmt, args);
+	vsnprintf(raw, sizeof raw, fmt, args);
 	va_end(args);
+	log_escape(sentence, sizeof sentence, raw);
 	snprintf(words[!current], sizeof words[0], "%sdtss: %s\n",
 		 isatty(STDERR_FILENO) ? "\r\033[K" : "", /* a terminal may show a line, which is taken back */
 		 sentence);

@@ -13,6 +13,7 @@
 #include "dtss/tasks/view.h"
 #include "dtss/tasks/wait.h"
 #include "dtss/workflow/workflow.h"
+#include "dtss/run/needs.h"
 
 /* What a submit of many tasks has come to. */
 struct progress {
@@ -318,6 +319,8 @@ int command_submit(struct cli *cli)
 		 cli->operand_count > 0 ? submit_command(cli, &call) :
 					  submit_file(cli, &call);
 	call_fini(&call);
+	if (status == CLI_OK)
+		needs_check(cli);
 	if (set.count > 0 && cli->terminal && cli->operand_count == 0 && !cli->json)
 		print_range(&set);
 	if (set.count > 0 && wait_for(cli, &set) != CLI_OK)

@@ -152,9 +152,9 @@ static int drop_those_that_ran(struct backfill *b)
 
 static void print_fired(struct backfill *b, const json_t *schedule, const char *slot)
 {
-	printf("%s\t", slot);
+	output_printf(stdout, "%s\t", slot);
 	if (task_number(schedule, "runs") == b->runs) /* A schedule for each worker may skip them all. */
-		printf("skipped: %s\n", task_text(schedule, "skipped_for"));
+		output_printf(stdout, "skipped: %s\n", task_text(schedule, "skipped_for"));
 	else
 		schedule_print_run(schedule);
 	b->runs = task_number(schedule, "runs");

@@ -43,7 +43,7 @@ static char *expression_zone(char *text, const char **zone)
 static int expression_refuse(const char *text, const struct dtss_cron_problem *problem)
 {
 	say("%s", problem->reason);
-	fprintf(stderr, "  %s\n  %*s^\n", text, (int)problem->at, "");
+	output_printf(stderr, "  %s\n  %*s^\n", text, (int)problem->at, "");
 	return CLI_USAGE;
 }
 
@@ -60,9 +60,9 @@ static void instant_print(const struct dtss_zone *zone, int64_t ns)
 	gmtime_r(&second, &tm);
 	strftime(text, sizeof text, "%Y-%m-%dT%H:%M:%S", &tm);
 	if (offset)
-		printf("%s%c%02d:%02d\n", text, offset < 0 ? '-' : '+', minutes / 60, minutes % 60);
+		output_printf(stdout, "%s%c%02d:%02d\n", text, offset < 0 ? '-' : '+', minutes / 60, minutes % 60);
 	else
-		printf("%sZ\n", text);
+		output_printf(stdout, "%sZ\n", text);
 }
 
 static int next_print(const struct cli *cli, const struct dtss_cron *cron, const struct zoneinfo *zone)
@@ -78,7 +78,7 @@ static int next_print(const struct cli *cli, const struct dtss_cron *cron, const
 	}
 	if (isatty(STDERR_FILENO)) {
 		(void)dtss_cron_words(cron, words, sizeof words);
-		fprintf(stderr, "%s%s%s\n", words, zone->name[0] ? ", " : "", zone->name);
+		output_printf(stderr, "%s%s%s\n", words, zone->name[0] ? ", " : "", zone->name);
 	}
 	while (shown < count && dtss_cron_next(cron, clocks, cli->cron.rules, now, &now) == 0) {
 		instant_print(clocks, now);

@@ -30,7 +30,7 @@
 
 static void wrong(struct import *im, size_t line, const char *reason)
 {
-	fprintf(stderr, "%s:%zu: %s\n", im->file, line, reason);
+	output_printf(stderr, "%s:%zu: %s\n", im->file, line, reason);
 	im->errors++;
 }
 
@@ -285,8 +285,8 @@ static int take_lines(struct import *im, struct crontab *tab)
 		else if (line.kind == CRONTAB_VARIABLE)
 			take_variable(im, &line);
 		else if (line.kind == CRONTAB_DISABLED)
-			printf("%zu\tleft out\tthe line is disabled: the date in \"%s\" never occurs\n", line.number,
-			       line.when);
+			output_printf(stdout, "%zu\tleft out\tthe line is disabled: the date in \"%s\" never occurs\n",
+				      line.number, line.when);
 		else if (line.kind == CRONTAB_WRONG)
 			wrong(im, line.number, line.reason);
 	}

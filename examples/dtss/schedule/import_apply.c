@@ -179,8 +179,8 @@ static int is_duplicate(const struct apply *a, const struct import_job *job)
 	const json_t *other = json_object_get(a->others, job_key(job->schedule, key));
 
 	if (other) {
-		printf("%zu\tleft out\t%s already runs this job (imported from %s)\n", job->line,
-		       task_text(other, "name"), task_text(other, "source"));
+		output_printf(stdout, "%zu\tleft out\t%s already runs this job (imported from %s)\n", job->line,
+			      task_text(other, "name"), task_text(other, "source"));
 		return 1;
 	}
 	other = json_object_get(a->others, command_key(job->schedule, key));
@@ -209,11 +209,11 @@ static int put_job(struct apply *a, const struct import_job *job)
 	if (rc == 0) {
 		a->changes += !same;
 		schedule_words(job->schedule, words, sizeof words);
-		printf("%zu\t%s\t%s\t%s\n", job->line,
-		       same          ? unchanged :
-		       job->existing ? "changed" :
-				       "added",
-		       task_text(whole, "name"), words);
+		output_printf(stdout, "%zu\t%s\t%s\t%s\n", job->line,
+			      same          ? unchanged :
+			      job->existing ? "changed" :
+					      "added",
+			      task_text(whole, "name"), words);
 	}
 	json_decref(whole);
 	return rc;
@@ -235,7 +235,7 @@ static int remove_gone(struct apply *a)
 		free(path);
 		if (rc != 0)
 			return -1;
-		printf("-\tremoved\t%s\n", name);
+		output_printf(stdout, "-\tremoved\t%s\n", name);
 	}
 	if (gone > 0 && !im->cli->prune)
 		say("%zu previously imported %s no longer in this file; use --prune to remove %s", gone,

@@ -11,6 +11,7 @@
 #include "dtss/client/again.h"
 #include "dtss/run/caller.h"
 #include "dtss/tasks/view.h"
+#include "dtss/run/needs.h"
 
 /* dtss schedule add, and dtss signal. */
 #define FILE_LEN (sizeof DTSS_SIGNAL_FILE - 1)
@@ -87,12 +88,18 @@ int schedule_put(struct cli *cli, struct call *call, const json_t *schedule, int
 void schedule_told(const struct cli *cli, const json_t *schedule)
 {
 	char words[SENTENCE_MAX], next[32];
+	const json_t *task;
+	size_t i;
 
+	needs_note(json_object_get(schedule, "task"));
+	json_array_foreach (json_object_get(schedule, "tasks"), i, task)
+		needs_note(task);
+	needs_check(cli);
 	if (cli->json) {
 		print_json(schedule);
 		return;
 	}
-	printf("%s\n", task_text(schedule, "name"));
+	output_printf(stdout, "%s\n", task_text(schedule, "name"));
 	if (!cli->terminal)
 		return;
 	schedule_words(schedule, words, sizeof words);

@@ -145,7 +145,7 @@ void schedule_select_last_run(struct cli *cli)
 void schedule_print_run(const json_t *schedule)
 {
 	if (task_text(schedule, "last_group")[0])
-		puts(task_text(schedule, "last_group"));
+		output_printf(stdout, "%s\n", task_text(schedule, "last_group"));
 	else
 		printf("%lld\n", (long long)task_number(schedule, "last_task"));
 }

@@ -166,9 +166,9 @@ static int show(struct cli *cli, const json_t *schedule)
 		json_object_del(task, not_shown[i]);
 	print_members(plain);
 	print_members(json_object_size(task) ? task : NULL);
-	printf("%-18s%s\n%-18s%s\n", "command", command, "in words", words);
+	output_printf(stdout, "%-18s%s\n%-18s%s\n", "command", command, "in words", words);
 	if (result[0])
-		printf("%-18s%s\n", "last result", result);
+		output_printf(stdout, "%-18s%s\n", "last result", result);
 	show_tasks(json_object_get(schedule, "tasks"));
 	json_decref(plain);
 	json_decref(task);

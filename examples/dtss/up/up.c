@@ -268,7 +268,7 @@ static int bring_up(struct cli *cli, struct home *h)
 			(void)service_end(&h->scheduler, "waiting for dtssd to stop");
 		return -1;
 	}
-	printf("scheduler at %s, %s; state and logs in %s\n", cli->url, about, h->dir);
+	output_printf(stdout, "scheduler at %s, %s; state and logs in %s\n", cli->url, about, h->dir);
 	chosen_write(cli, h);
 	return 0;
 }
@@ -330,9 +330,10 @@ int command_down(struct cli *cli)
 	if (rc == 0) /* the agent has told it all */
 		rc = service_end(&home.scheduler, "waiting for dtssd to finish its requests and stop");
 	if (rc == 0)
-		printf(any ? "scheduler and agent stopped; unfinished tasks are kept in %s\n" :
-			     "no scheduler or agent from dtss up is running; the state directory is %s\n",
-		       home.dir);
+		output_printf(stdout,
+			      any ? "scheduler and agent stopped; unfinished tasks are kept in %s\n" :
+				    "no scheduler or agent from dtss up is running; the state directory is %s\n",
+			      home.dir);
 	home_close(&home);
 	return rc == 0 ? CLI_OK : CLI_FAILED;
 }

@@ -188,7 +188,7 @@ static int graph_group(struct cli *cli, const char *name)
 			add_words(&g.nodes[i], json_array_get(tasks, i));
 		group_counts(call.json, counts, sizeof counts);
 		if (!cli->dot)
-			printf("%s: %s\n", name, counts);
+			output_printf(stdout, "%s: %s\n", name, counts);
 		(cli->dot ? graph_dot(&g) : graph_tree(&g));
 		graph_fini(&g);
 	}

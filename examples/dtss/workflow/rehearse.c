@@ -192,7 +192,7 @@ static int run(struct rehearsal *r, const struct moment *m)
 		rc = -1;
 	} else if (wrong[0] && r->wrong == r->named) {
 		r->wrong++;
-		printf("%s: %s\n", what, wrong);
+		output_printf(stdout, "%s: %s\n", what, wrong);
 	}
 	stage_fini(&s);
 	remove_root(s.root);
@@ -310,7 +310,8 @@ static int rehearse(struct rehearsal *r)
 		rc = run_all(r);
 	}
 	if (rc == 0)
-		printf("%zu runs, %zu %s found\n", r->runs, r->wrong, r->wrong == 1 ? "problem" : "problems");
+		output_printf(stdout, "%zu runs, %zu %s found\n", r->runs, r->wrong,
+			      r->wrong == 1 ? "problem" : "problems");
 	for (size_t i = 0; i < r->seen_count; i++)
 		free(r->seen[i].step);
 	free(r->seen);

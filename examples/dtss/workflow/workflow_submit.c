@@ -91,7 +91,7 @@ static void print_tasks(struct cli *cli, const json_t *tasks, const char *group)
 			task_set_add(cli->waited, task_number(task, "id"), 0);
 	}
 	if (!cli->json)
-		puts(group);
+		output_printf(stdout, "%s\n", group);
 }
 
 /* The scheduler names a task that it rejects by its position in the request, as in "[3].after: ...". */

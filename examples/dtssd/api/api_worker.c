@@ -219,6 +219,7 @@ static uint32_t attempt_of(const struct exchange *x, dtss_task_id task, uint64_t
 struct append {
 	struct dtss_request request;
 	uint32_t pass;
+	uint32_t recent;
 };
 #define APPEND(member) JSON_AT(struct append, request.u.log_append.member)
 static const struct json_field append_fields[] = {
@@ -250,6 +251,11 @@ static const struct json_field append_fields[] = {
 	  JSON_AT(struct append, pass),
 	  .max = 1,
 	  .about = "Set to 1 to forward the body to clients that follow the output, without storing it" },
+	{ .name = "recent",
+	  .kind = &kind_number,
+	  JSON_AT(struct append, recent),
+	  .max = 1,
+	  .about = "Set to 1 to keep the body in memory as the latest output beyond the storage limit" },
 };
 const struct json_shape api_append_query = { JSON_SHAPE("AppendQuery", append_fields, struct append) };
 
@@ -270,6 +276,11 @@ void api_worker_log(struct exchange *x)
 	}
 	if (log_of_another(x, request->u.log_append.task, chunk->fence))
 		return;
+	if (append.recent) {
+		recent_bring(x, request->u.log_append.task.v, attempt_of(x, request->u.log_append.task, chunk->fence),
+			     chunk->stream, chunk->offset);
+		return;
+	}
 	if (append.pass) {
 		pass_bring(x, request->u.log_append.task.v, attempt_of(x, request->u.log_append.task, chunk->fence),
 			   chunk->stream, chunk->offset);

@@ -53,6 +53,8 @@ static const struct step {
 	{ "POST", WORKERS "/w/log?task=1&fence=9&stream=stdout&offset=0", "nobody's", 409 },
 	{ "GET", TASKS "/1/log?attempt=1&stream=stdout&offset=1&follow=0&whole=1", NULL, 200 },
 	{ "POST", WORKERS "/w/log?task=1&fence=1&stream=stdout&offset=5&pass=1", "nobody follows", 404 },
+	{ "POST", WORKERS "/w/log?task=1&fence=1&stream=stdout&offset=9&recent=1", "latest", 200 },
+	{ "GET", TASKS "/1/log?offset=5&recent=1", NULL, 200 },
 	{ "POST", TASKS "/3/input?offset=0&end=0", "it has none", 409 },
 	{ "POST", WORKERS "/w/input?task=3&fence=9&offset=0", "", 200 },
 	{ "POST", TASKS "/3/cancel", "", 200 },
