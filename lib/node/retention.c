@@ -269,9 +269,14 @@ void node_retention(struct dtss_node *n, struct dtss_time now)
 
 	if (t == NULL || t->serial != 0 || n->state != DTSS_NODE_LEADING || n->quiet || n->leaving || n->starved)
 		return;
-	if (t->started && now.mono_ns < t->due_ns)
+	if (n->needed.expiring > 0 || (t->started && now.mono_ns < t->due_ns))
 		return;
 	retention_clock(t, now);
+	if (t->at == t->rule_count && n->needed.kept) { /* The dependents of those that were kept may finish. */
+		n->needed.kept = 0;
+		if (t->again_ns > node_ns_after(now, NODE_RETENTION_IDLE_MS))
+			t->again_ns = node_ns_after(now, NODE_RETENTION_IDLE_MS);
+	}
 	if (t->at == t->rule_count && now.mono_ns >= t->again_ns) {
 		node_retention_again(n);
 		t->again_ns = node_ns_after(now, NODE_RETENTION_AGAIN_MS);
@@ -290,7 +295,8 @@ uint64_t node_retention_next_ns(const struct dtss_node *n)
 {
 	const struct node_retention *t = n->retention;
 
-	if (t == NULL || t->serial != 0 || n->state != DTSS_NODE_LEADING || n->quiet || n->leaving)
+	if (t == NULL || t->serial != 0 || n->state != DTSS_NODE_LEADING || n->quiet || n->leaving ||
+	    n->needed.expiring > 0)
 		return DTSS_NEVER;
 	return t->due_ns;
 }
@@ -333,7 +339,7 @@ static int retention_task(struct dtss_node *n, struct dtss_time now, const struc
 		if (task->finished_ns >= retention_until(t, rule, now) && rule->over_count == 0 &&
 		    rule->over_bytes == 0)
 			return 0;
-		rc = node_engine_remove(n, now, (dtss_task_id){ task->id }, task->state);
+		rc = node_remove_expired(n, now, (dtss_task_id){ task->id }, task->state);
 		if (rc < 0 && rc != DTSS_E_STATE && rc != DTSS_E_NOT_FOUND) /* the engine has it yet, or not any more */
 			return rc;
 		rule->over_count -= rule->over_count > 0;

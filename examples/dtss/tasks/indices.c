@@ -67,29 +67,28 @@ int indices_filter(struct cli *cli)
 json_int_t indices_id(struct cli *cli, const char *text)
 {
 	struct call call = { .quiet = 1 };
-	json_int_t id, next;
+	json_int_t id = 0, next;
 	int64_t array, index;
 	char path[64];
-	int rc;
+	int rc = 0;
 
 	if (option_index(text, &array, &index) != 0)
 		return -1;
 	array = origin_of(cli, array);
 	if (array == 0)
 		return 0;
-	next = id = DTSS_ARRAY_TASK(array, index);
-	do {
-		id = next;
-		snprintf(path, sizeof path, "/tasks/%lld", (long long)id);
+	for (next = DTSS_ARRAY_TASK(array, index); next > id; next = task_number(call.json, "retried_by")) {
+		snprintf(path, sizeof path, "/tasks/%lld", (long long)next);
 		rc = call_ask(cli, &call, "GET", path, NULL);
-		next = rc == 0 ? task_number(call.json, "retried_by") : 0;
-	} while (next > id);
+		if (rc != 0 || (id == 0 && array_of(call.json) != array))
+			break;
+		id = next;
+	}
 	if (rc != 0 && call.status != 404) {
 		call_tell(cli, &call);
 		id = 0;
-	} else if (rc != 0 || array_of(call.json) != array) {
+	} else if (id == 0) {
 		say("array index %.64s does not exist or has not started; see dtss why %lld", text, (long long)array);
-		id = 0;
 	}
 	call_fini(&call);
 	return id;

@@ -66,7 +66,7 @@ static void show(const struct many *m)
 }
 
 /* 0, or -1: told. */
-static int ask(const struct cli *cli, struct many *m, int dry_run)
+static int ask_pass(const struct cli *cli, struct many *m, int dry_run)
 {
 	char query[CALL_PATH_MAX], path[CALL_PATH_MAX + 256], next[128] = "";
 	struct call call = { 0 };
@@ -85,6 +85,27 @@ static int ask(const struct cli *cli, struct many *m, int dry_run)
 	} while (next[0]);
 	live_show("");
 	call_fini(&call);
+	return rc;
+}
+
+/* A task cannot be removed before its dependents, which may come in a later page, so removal repeats while it gets on. */
+static int ask(const struct cli *cli, struct many *m, int dry_run)
+{
+	json_int_t done = m->done;
+	int rc = ask_pass(cli, m, dry_run);
+
+	while (rc == 0 && strcmp(m->verb->command, "rm") == 0 && m->left > 0 && m->done > done) {
+		json_int_t left = m->left;
+
+		done = m->done;
+		m->found -= left;
+		m->left = 0;
+		rc = ask_pass(cli, m, dry_run);
+		if (rc != 0 && m->done == done) {
+			m->found = m->done + left;
+			m->left = left;
+		}
+	}
 	return rc;
 }
 
@@ -209,7 +230,10 @@ int many_run(struct cli *cli)
 		rc = indices_check(cli);
 	if (rc == 0 || m.done > 0)
 		print(cli, &m);
-	if (m.left > 0)
+	if (m.left > 0 && strcmp(m.verb->command, "rm") == 0)
+		say("%lld %s still in use and not removed; dtss rm ID shows the reason", (long long)m.left,
+		    m.left == 1 ? "task is" : "tasks are");
+	else if (m.left > 0)
 		say("%lld %s changed state during the operation and %s left alone", (long long)m.left, tasks(m.left),
 		    m.left == 1 ? "was" : "were");
 	return rc == 0 ? CLI_OK : CLI_FAILED;

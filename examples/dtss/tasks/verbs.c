@@ -2,11 +2,13 @@
 #include "dtss/cli.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <dtss.h>
 #include "dtss/client/again.h"
 #include "dtss/tasks/filter.h"
 #include "dtss/tasks/many.h"
+#include "dtss/tasks/order.h"
 #include "dtss/tasks/view.h"
 
 int each_task(struct cli *cli, const char *method, const char *verb,
@@ -24,7 +26,7 @@ int each_task(struct cli *cli, const char *method, const char *verb,
 			status = CLI_FAILED;
 		else if (cli->json)
 			print_json(call.json);
-		else if (answered(cli, id, &call) != CLI_OK)
+		else if (answered && answered(cli, id, &call) != CLI_OK)
 			status = CLI_FAILED;
 	}
 	call_fini(&call);
@@ -44,14 +46,38 @@ static void tell_known(json_int_t id, const json_t *newest)
 		say("task %lld was already retried as task %lld (state: %s)", (long long)id, next, state);
 }
 
-static int verb_answered(struct cli *cli, json_int_t id, const struct call *call)
+/* Retries or removes the operands in the order of their dependencies, and prints the results in the order given. */
+static int each_in_order(struct cli *cli, int retry)
 {
-	if (strcmp(cli->command->name, "retry") != 0)
-		return CLI_OK;
-	printf("%lld\n", (long long)task_number(call->json, "id"));
-	if (call->status == 200)
-		tell_known(id, call->json);
-	return CLI_OK;
+	struct ordered_task *tasks = order_operands(cli, retry ? ORDER_DEPENDENCIES_FIRST : ORDER_DEPENDENTS_FIRST);
+	struct call call = { .once = 1 };
+	json_t *results = json_array(), *result;
+	int status = CLI_OK;
+	char path[96];
+	size_t at;
+
+	for (int i = 0; i < cli->operand_count; i++)
+		json_array_append_new(results, json_null());
+	for (int i = 0; i < cli->operand_count; i++) {
+		snprintf(path, sizeof path, "/tasks/%lld/%s", (long long)tasks[i].id, retry ? "retry" : "remove");
+		if (tasks[i].id == 0 || call_ask(cli, &call, "POST", path, NULL) != 0) {
+			status = CLI_FAILED;
+			continue;
+		}
+		json_array_set(results, (size_t)tasks[i].operand, call.json);
+		if (retry && call.status == 200 && !cli->json)
+			tell_known(tasks[i].id, call.json);
+	}
+	json_array_foreach (results, at, result) {
+		if (json_is_object(result) && cli->json)
+			print_json(result);
+		else if (json_is_object(result) && retry)
+			printf("%lld\n", (long long)task_number(result, "id"));
+	}
+	json_decref(results);
+	call_fini(&call);
+	free(tasks);
+	return status;
 }
 
 /* 1: the verb could be done to it. */
@@ -110,8 +136,10 @@ int command_task_verb(struct cli *cli)
 		return each_task(cli, "GET", "", verb_would);
 	if (strcmp(cli->command->name, "rm") == 0 && remove_indices(cli) != CLI_OK)
 		return CLI_FAILED;
-	snprintf(verb, sizeof verb, "/%s", strcmp(cli->command->name, "rm") == 0 ? "remove" : cli->command->name);
-	return each_task(cli, "POST", verb, verb_answered);
+	if (strcmp(cli->command->name, "rm") == 0 || strcmp(cli->command->name, "retry") == 0)
+		return each_in_order(cli, strcmp(cli->command->name, "retry") == 0);
+	snprintf(verb, sizeof verb, "/%s", cli->command->name);
+	return each_task(cli, "POST", verb, NULL);
 }
 
 int command_worker_verb(struct cli *cli)

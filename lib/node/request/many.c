@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MIT */
+#include <stdlib.h>
 #include <string.h>
+#include "codec/array_labels.h"
 #include "core/driver.h"
 #include "node/node.h"
 
@@ -12,12 +14,26 @@
  *
  * So what stands between two pages of one waits no longer than for one page. Tasks that come while it goes on are not
  * concerned, or one that fails again and again would be retried for ever.
+ *
+ * The tasks of a page go in several waves if they depend on each other: a retry must find the retries of its dependencies,
+ * and a removal must find that its dependents are gone.
  */
 #define NODE_MANY_PAGE 256  /* some ms, mostly of the store */
 #define NODE_MANY_LOOK 1000 /* the same when they are only counted */
 #define NODE_MANY_MS 1000   /* then it tells how far it is */
 
+struct many_item {
+	uint64_t id;
+	uint64_t first;  /* The first task of its lineage, which is newer than the first of each dependency. */
+	uint64_t oldest; /* The lowest ID by which a dependent can refer to it. */
+	uint64_t newest_dependency; /* 0: none matters. */
+	int skipped;
+};
+
 struct node_many {
+	struct many_item items[NODE_MANY_PAGE];
+	size_t item_count, item_at;
+	int needed; /* 1: a removal was refused because of a dependent, and the request holds the reason. */
 	struct dtss_task_query query; /* after: the next page */
 	struct dtss_many_done done;
 	uint64_t until_ns;
@@ -74,7 +90,7 @@ static void many_ask(struct dtss_node *n, struct dtss_time now, struct node_requ
 
 	if (refusal == 0)
 		refusal = node_actor_reserve(n, r->actor);
-	part = refusal == 0 ? node_request_new(n, 0, request->type) : NULL;
+	part = refusal == 0 ? node_request_new(n, request->token, request->type) : NULL;
 	if (part == NULL) {
 		r->many->error = refusal != 0 ? refusal : DTSS_E_NOMEM;
 		return;
@@ -115,13 +131,69 @@ static int many_spares(const struct node_many *m, const struct dtss_task_view *v
 	return view->attempt_count == 0 || view->attempts[0].granted_ns >= m->begin_ns;
 }
 
-static void many_page(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_answer *page)
+static struct many_item many_item(uint32_t verb, const struct dtss_task_view *view)
+{
+	const struct dtss_task_spec *spec = view->spec;
+	struct many_item item = { .id = view->id.v, .first = keep_links(view)->first };
+
+	if (item.first == 0)
+		item.first = view->retry_of.v != 0 ? view->retry_of.v : item.id;
+	item.oldest = spec->array_of != 0 ? spec_array_origin(spec) : item.first;
+	item.skipped = view->state == DTSS_TASK_SKIPPED;
+	if (verb != DTSS_REQUEST_RETRY && (verb != DTSS_REQUEST_REMOVE || view->state == DTSS_TASK_SUCCEEDED))
+		return item;
+	for (size_t i = 0; i < spec->after_count; i++)
+		if (item.newest_dependency < spec->after[i].task.v)
+			item.newest_dependency = spec->after[i].task.v;
+	if (verb == DTSS_REQUEST_RETRY && spec->after_group != NULL)
+		item.newest_dependency = UINT64_MAX;
+	return item;
+}
+
+/* Tasks that wait for a group come last. */
+static int many_dependencies_first(const void *a, const void *b)
+{
+	const struct many_item *x = a, *y = b;
+	int x_last = x->newest_dependency == UINT64_MAX, y_last = y->newest_dependency == UINT64_MAX;
+
+	if (x_last != y_last)
+		return x_last - y_last;
+	return x->first != y->first ? (x->first > y->first) - (x->first < y->first) : (x->id > y->id) - (x->id < y->id);
+}
+
+static int many_dependents_first(const void *a, const void *b)
+{
+	return many_dependencies_first(b, a);
+}
+
+/* Starts the operation on the next tasks, up to one that may have to wait for the outcome of an earlier one. */
+static void many_wave(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
 	struct node_many *m = r->many;
-	struct dtss_request request;
-	size_t i;
+	uint64_t oldest = UINT64_MAX, newest_dependency = 0;
 
-	for (i = 0; i < page->u.list.count && m->error == 0; i++) {
+	for (size_t begin = m->item_at; m->item_at < m->item_count && m->error == 0; m->item_at++) {
+		const struct many_item *item = &m->items[m->item_at];
+		struct dtss_request request = { .type = m->verb,
+						.token = (uint64_t)item->skipped,
+						.u.task = { item->id } };
+
+		if (m->item_at > begin && (m->verb == DTSS_REQUEST_RETRY ? item->newest_dependency >= oldest :
+									   item->oldest <= newest_dependency))
+			return;
+		oldest = item->oldest < oldest ? item->oldest : oldest;
+		if (newest_dependency < item->newest_dependency)
+			newest_dependency = item->newest_dependency;
+		many_ask(n, now, r, &request);
+	}
+}
+
+static void many_page(struct node_many *m, const struct dtss_answer *page)
+{
+	int ordered = 0;
+
+	m->item_count = m->item_at = 0;
+	for (size_t i = 0; i < page->u.list.count; i++) {
 		const struct dtss_task_view *view = page->u.list.tasks[i];
 
 		if (view->id.v >= m->done.below || many_spares(m, view))
@@ -129,18 +201,18 @@ static void many_page(struct dtss_node *n, struct dtss_time now, struct node_req
 		m->done.found++;
 		if (m->flags & DTSS_MANY_COUNT)
 			continue;
-		memset(&request, 0, sizeof request);
-		request.type = m->verb;
-		request.u.task = view->id;
-		many_ask(n, now, r, &request);
+		m->items[m->item_count] = many_item(m->verb, view);
+		ordered |= m->items[m->item_count++].newest_dependency != 0;
 	}
+	if (ordered)
+		qsort(m->items, m->item_count, sizeof *m->items,
+		      m->verb == DTSS_REQUEST_RETRY ? many_dependencies_first : many_dependents_first);
 	m->query.after = page->u.list.next;
 	m->query.after_ns = page->u.list.next_ns;
 }
 
 /* What changed meanwhile is no error: it is left as it is. */
-static void many_answered(struct dtss_node *n, struct dtss_time now, struct node_request *r,
-			  const struct node_request *part)
+static void many_answered(struct node_request *r, const struct node_request *part)
 {
 	struct node_many *m = r->many;
 	int32_t result = part->answer.result;
@@ -148,9 +220,14 @@ static void many_answered(struct dtss_node *n, struct dtss_time now, struct node
 	DTSS_ASSERT(m->parts > 0);
 	m->parts--;
 	if (result == 0 && part->answer.type == DTSS_REQUEST_FIND) {
-		many_page(n, now, r, &part->answer);
-	} else if (result == 0 && !part->known) {
-		m->done.done++;
+		many_page(m, &part->answer);
+	} else if (result == 0 && (!part->known || part->answer.token != 0)) {
+		m->done.done++; /* A skipped task may have followed the retry of its dependency just now. */
+	} else if (result == DTSS_E_CONFLICT && m->verb == DTSS_REQUEST_REMOVE) {
+		m->done.left++;
+		m->needed = 1;
+		if (m->error == 0)
+			node_answer_words(r, &part->answer.problem);
 	} else if (result == 0 ||
 		   (part->answer.type != DTSS_REQUEST_FIND && (result == DTSS_E_STATE || result == DTSS_E_NOT_FOUND))) {
 		m->done.left++;
@@ -168,6 +245,8 @@ static void many_end(struct dtss_node *n, struct node_request *r)
 	struct node_many *m = r->many;
 
 	node_queue_remove(r);
+	if (m->error == 0 && m->needed && m->done.done == 0 && m->query.after == 0)
+		m->error = DTSS_E_CONFLICT;
 	if (m->error != 0 && m->done.done == 0) {
 		node_answer(n, r, m->error, 0);
 		return;
@@ -188,7 +267,9 @@ static void many_go_on(struct dtss_node *n, struct dtss_time now, struct node_re
 {
 	struct node_many *m = r->many;
 
-	if (m->error == 0 && m->query.after != 0 && now.mono_ns < m->until_ns)
+	if (m->item_at < m->item_count)
+		many_wave(n, now, r);
+	else if (m->error == 0 && m->query.after != 0 && now.mono_ns < m->until_ns)
 		many_look(n, now, r);
 	if (m->parts == 0)
 		many_end(n, r);
@@ -201,7 +282,7 @@ void node_many(struct dtss_node *n, struct dtss_time now)
 	while ((part = n->parts.head) != NULL) {
 		node_queue_remove(part);
 		r = part->whole;
-		many_answered(n, now, r, part);
+		many_answered(r, part);
 		node_request_free(n, part);
 		if (r->many->parts > 0)
 			continue;

@@ -119,6 +119,14 @@ static void engine_record(struct dtss_node *n, struct dtss_time now, const struc
 		n->mem.release(n->mem.ctx, all, count * sizeof *all);
 }
 
+/* A program's specification may be too short to have dependencies. */
+static void engine_note_needs(struct dtss_node *n, dtss_task_id id, const struct dtss_task_spec *spec,
+			      const dtss_task_id *siblings)
+{
+	if (spec != NULL && spec->size >= offsetof(struct dtss_task_spec, labels))
+		node_needed_add(n, id, spec, siblings);
+}
+
 int node_engine_submit(struct dtss_node *n, struct dtss_time now, const struct dtss_task_spec *specs,
 		       const uint64_t *hashes, size_t count, dtss_task_id *ret_ids, uint8_t *ret_known)
 {
@@ -130,6 +138,9 @@ int node_engine_submit(struct dtss_node *n, struct dtss_time now, const struct d
 	} else {
 		rc = retry_submit(n->sched, now, specs, hashes, count, ret_ids, ret_known);
 	}
+	for (size_t i = 0; rc >= 0 && n->needed.state != NEEDED_UNKNOWN && i < count; i++)
+		if (!ret_known[i])
+			engine_note_needs(n, ret_ids[i], engine_spec(specs, i), ret_ids);
 	if (rc >= 0 && n->trace.on)
 		engine_record(n, now, specs, count, ret_ids, ret_known, hashes != NULL || retry_siblings(specs, count));
 	return rc;
@@ -155,8 +166,10 @@ int node_engine_retry(struct dtss_node *n, struct dtss_time now, dtss_task_id id
 	size_t bytes = 8 + 2 + 4 + from->record_len;
 	struct wire_out out;
 
-	if (rc == 0)
+	if (rc == 0) {
 		engine_changed(n, id);
+		engine_note_needs(n, *ret_id, from->spec, NULL);
+	}
 	if (rc != 0 || !n->trace.on)
 		return rc;
 	bytes += from->spec != NULL ? 8 + engine_spec_bytes(n, *ret_id, from->spec) : 0;

@@ -38,6 +38,8 @@ static void asked_note(struct sim *s, uint32_t scheduler, const struct sim_call 
 		t->cancel_asked |= call->ask == ASK_CANCEL;
 		t->hold_asked |= call->ask == ASK_HOLD;
 		t->release_asked |= call->ask == ASK_RELEASE || call->ask == ASK_FREE;
+		if (call->ask == ASK_RETRY && !t->retry_asked)
+			t->retry_asked_at = s->judge.task_count;
 		t->retry_asked |= call->ask == ASK_RETRY;
 		t->remove_asked |= call->ask == ASK_REMOVE;
 	}

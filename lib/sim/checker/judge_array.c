@@ -104,6 +104,17 @@ static void array_index_alone(struct sim *s, uint64_t id)
 		sim_violate(s, "S35", "an array does not count a retried index", id, head->state);
 }
 
+int judge_array_replaced(const struct sim_judge *j, const struct judge_task *t)
+{
+	const struct judge_task *head = &j->tasks[t->array_of];
+
+	if (!t->array_of || t->state == DTSS_TASK_SUCCEEDED)
+		return 0;
+	while (head->successor && j->arrays[j->tasks[head->successor].array - 1].origin)
+		head = &j->tasks[head->successor];
+	return head->successor != 0;
+}
+
 static void array_new(struct sim *s, uint64_t id, const struct dtss_task_spec *spec)
 {
 	struct sim_judge *j = &s->judge;
@@ -198,6 +209,9 @@ static void array_again(struct sim *s, struct judge_task *t)
 	const struct judge_task *head = judge_task(s, t->array_of), *old = judge_task(s, t->retry_of);
 	struct judge_array *a = array_of(s, t->array_of);
 
+	if (judge_array_replaced(&s->judge, old))
+		sim_violate(s, "S35", "an index was retried after the retry of its array had replaced it", t->retry_of,
+			    t->array_of);
 	if (head->retired || (head->state >= DTSS_TASK_SUCCEEDED && (head->state != DTSS_TASK_CANCELLED || !a->live))) {
 		array_index_alone(s, t->array_of);
 		t->array_of = 0;

@@ -74,6 +74,7 @@ int judge_gated(const struct sim_judge *j, const struct judge_task *t); /* Its a
 void judge_retry_prepare(struct sim *s, const struct dtss_batch *b); /* of which its new tasks are retries */
 void judge_retry_begins(struct sim *s, uint64_t id);                 /* any new task */
 void judge_retry_settle(struct sim *s, const struct dtss_batch *b);  /* it is over */
+void judge_retry_removed(struct sim *s, uint64_t id);
 void judge_blamed_event(struct sim *s, const struct dtss_event *e);
 void judge_signals_rest(struct sim *s);
 int judge_slot_by_hand(const char *slot);
@@ -164,6 +165,8 @@ void judge_array_spec(struct sim *s, uint64_t id, const struct dtss_task_spec *s
 uint64_t judge_array_span(struct sim *s, uint64_t id);                                /* ids that it reserves */
 void judge_array_begins(struct sim *s, uint64_t id);                                  /* an index */
 void judge_array_ended(struct sim *s, uint64_t id, uint32_t state);                   /* any task */
+/* Returns 1 if t is an index that the retry of its whole array has replaced. */
+int judge_array_replaced(const struct sim_judge *j, const struct judge_task *t);
 void judge_array_runs_on(struct sim *s, const struct dtss_event *e);
 void judge_array_cancelled(struct sim *s, uint64_t id); /* any task */
 void judge_array_settle(struct sim *s, const struct dtss_batch *b);

@@ -41,6 +41,37 @@ static int retry_follows_another(const struct sim_judge *j, const struct judge_t
 	       j->tasks[t->culprit].state != DTSS_TASK_SUCCEEDED;
 }
 
+static int retry_descends(const struct sim_judge *j, uint64_t id, uint64_t ancestor)
+{
+	while (id && id != ancestor)
+		id = j->tasks[id].retry_of;
+	return id != 0;
+}
+
+static int retry_follows_latest(uint32_t when)
+{
+	return when != DTSS_AFTER_NOTOK && when != DTSS_AFTER_EXCEPT;
+}
+
+/* S14: a retry does not depend on a task whose own retry is unfinished, or existed when it was first requested. */
+static void retry_keeps_order(struct sim *s, uint64_t id)
+{
+	const struct sim_judge *j = &s->judge;
+	const struct judge_task *t = &j->tasks[id], *old = &j->tasks[t->retry_of];
+	uint32_t i;
+
+	for (i = 0; i < t->after_count; i++) {
+		const struct judge_task *parent = &j->tasks[t->after[i]], *next = &j->tasks[parent->successor];
+
+		if (!parent->successor || parent->removed || next->removed)
+			continue;
+		if (next->state < DTSS_TASK_SUCCEEDED ||
+		    (retry_follows_latest(t->when[i]) && old->state != DTSS_TASK_SKIPPED &&
+		     parent->successor <= old->retry_asked_at))
+			sim_violate(s, "S14", "a retry does not wait for the retry of its dependency", id, t->after[i]);
+	}
+}
+
 void judge_retry_begins(struct sim *s, uint64_t id)
 {
 	const struct sim_judge *j = &s->judge;
@@ -50,9 +81,12 @@ void judge_retry_begins(struct sim *s, uint64_t id)
 	uint32_t i;
 
 	for (i = 0; job && i < job->parent_count; i++)
-		if (!judge_stands_for(j, job->parent_ids[i], t->after[i], t->when[i]))
+		if (!judge_stands_for(j, job->parent_ids[i], t->after[i], t->when[i]) &&
+		    !(t->retry_of && retry_descends(j, t->after[i], job->parent_ids[i])))
 			sim_violate(s, "S14", "a task does not depend on its dependency's current retry", id,
 				    t->after[i]);
+	if (t->retry_of)
+		retry_keeps_order(s, id);
 	if (job && job->sibling && j->tasks[t->after[i]].job != job->number + 1)
 		sim_violate(s, "S14", "a task's dependencies differ from those submitted", id, t->after[i]);
 	if (job && job->sibling)
@@ -136,6 +170,8 @@ static int retry_hopeless(const struct sim_judge *j, uint64_t id, uint32_t when)
 {
 	uint64_t last = judge_last_for(j, id, when);
 
+	while (retry_follows_latest(when) && j->tasks[last].successor)
+		last = j->tasks[last].successor;
 	for (; id != last; id = j->tasks[id].successor)
 		if (j->tasks[id].removed)
 			return 1;
@@ -152,7 +188,8 @@ uint32_t judge_left_behind(const struct sim *s)
 	for (id = 1; id <= j->task_count; id++) {
 		const struct judge_task *t = &j->tasks[id];
 
-		if (t->state != DTSS_TASK_SKIPPED || t->successor || t->removed || t->handler)
+		if (t->state != DTSS_TASK_SKIPPED || t->successor || t->removed || t->handler ||
+		    judge_array_replaced(j, t))
 			continue;
 		for (i = 0; i < t->after_count; i++)
 			if (retry_hopeless(j, t->after[i], t->when[i]))
@@ -179,6 +216,24 @@ void judge_retry_replied(struct sim *s, uint64_t id, const struct dtss_answer *a
 		SOMETIMES(s, SIM_PROBE_RETRY_KNOWN);
 	if (next && j->tasks[next].retry_of != id)
 		SOMETIMES(s, SIM_PROBE_RETRY_KNOWN_SUCCESSOR);
+}
+
+/* S33. A dependent needs the task that it names, and that task's retry. */
+void judge_retry_removed(struct sim *s, uint64_t id)
+{
+	const struct sim_judge *j = &s->judge;
+	uint64_t other;
+	uint32_t i;
+
+	for (other = 1; other <= j->task_count; other++) {
+		const struct judge_task *t = &j->tasks[other];
+
+		if (t->state == DTSS_TASK_NEW || t->state == DTSS_TASK_SUCCEEDED || t->successor || t->removed)
+			continue;
+		for (i = 0; i < t->after_count; i++)
+			if (t->after[i] == id || t->after[i] == j->tasks[id].retry_of)
+				sim_violate(s, "S33", "a task was removed although a dependent needs it", id, other);
+	}
 }
 
 /* S26: what is shown of it. */

@@ -311,6 +311,7 @@ void judge_removed_event(struct sim *s, const struct dtss_event *e)
 		sim_violate(s, "S10", "an unfinished or already removed task was removed", e->task, e->from);
 	if (!t->remove_asked)
 		sim_violate(s, "S3", "a task was removed without a request", e->task, 0);
+	judge_retry_removed(s, e->task);
 	t->removed = 1;
 	SOMETIMES(s, SIM_PROBE_REMOVED);
 }

@@ -98,8 +98,13 @@ static uint32_t client_next_ask(struct sim *s, const struct sim_job *job)
 	return ASK_GET;
 }
 
+static int client_submits_no_more(const struct sim_job *job)
+{
+	return job->id && !(job->plan & (1u << ASK_AGAIN | 1u << ASK_CONFLICT));
+}
+
 /* The last that it wants to know of some is how they ended: then they are removed instead. Not drawn, so that the choices of
- * older runs keep their meaning. But others may still wait for it. */
+ * older runs keep their meaning. Its dependents must have been submitted; the node must protect them (S33). */
 static int client_removes(const struct sim *s, const struct sim_client *c, uint32_t at)
 {
 	const struct sim_job *job = &c->jobs[at];
@@ -112,7 +117,7 @@ static int client_removes(const struct sim *s, const struct sim_client *c, uint3
 		return 0;
 	for (i = 0; i < c->job_count; i++)
 		for (n = 0; n < c->jobs[i].parent_count; n++)
-			if (c->jobs[i].parents[n] == at)
+			if (c->jobs[i].parents[n] == at && !client_submits_no_more(&c->jobs[i]))
 				return 0;
 	return 1;
 }

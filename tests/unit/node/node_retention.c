@@ -243,6 +243,39 @@ START_TEST(nonsense_changes_nothing)
 }
 END_TEST
 
+/* S33 */
+START_TEST(a_dependency_is_kept_until_its_dependent_is_gone)
+{
+	const struct dtss_retention_rule rule = { .states = SUCCEEDED, .age_ms = HOUR };
+	const struct dtss_retention_rule rules[] = { rule, { .states = 1u << DTSS_TASK_CANCELLED, .age_ms = DAY } };
+	struct dtss_request request = rig_request(DTSS_REQUEST_SUBMIT);
+	struct dtss_task_spec spec = rig_spec("dependent");
+	struct dtss_after after = { 0 };
+	struct dtss_answer answer;
+	dtss_task_id unrelated, dependent;
+
+	rig_open(&r);
+	after.task = rig_history(&r, "dependency", 0);
+	unrelated = rig_history(&r, "unrelated", 0);
+	spec.flags = DTSS_SPEC_HELD;
+	spec.after = &after;
+	spec.after_count = 1;
+	request.u.submit.specs = &spec;
+	request.u.submit.count = 1;
+	ck_assert_int_eq(rig_ask(&r, &request, &answer), 0);
+	dependent = answer.u.submit.ids[0];
+	keep(rules, 2);
+	rig_pass(&r, 3 * HOUR);
+	ck_assert(there(after.task) && !there(unrelated));
+	ck_assert_int_eq(rig_ask_task(&r, DTSS_REQUEST_CANCEL, dependent, &answer), 0);
+	rig_pass(&r, DAY - MINUTE);
+	ck_assert(there(after.task) && there(dependent));
+	rig_pass(&r, 6 * MINUTE);
+	ck_assert(!there(after.task) && !there(dependent));
+	rig_close(&r);
+}
+END_TEST
+
 Suite *suite_unit_node_retention(void)
 {
 	Suite *s = suite_create("unit_node_retention");
@@ -251,6 +284,7 @@ Suite *suite_unit_node_retention(void)
 	tcase_set_timeout(t, 60);
 	tcase_add_test(t, everything_is_kept_until_somebody_says_so);
 	tcase_add_test(t, old_tasks_go);
+	tcase_add_test(t, a_dependency_is_kept_until_its_dependent_is_gone);
 	tcase_add_test(t, a_clock_that_was_set_is_not_believed_at_once);
 	tcase_add_test(t, the_oldest_go_when_there_are_too_many);
 	tcase_add_test(t, the_oldest_go_when_they_take_too_much);

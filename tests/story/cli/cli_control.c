@@ -1,0 +1,139 @@
+/* SPDX-License-Identifier: MIT */
+#include <check.h>
+#include <signal.h>
+#include <string.h>
+#include "support/cli.h"
+
+Suite *suite_story_cli_control(void);
+
+/* Creates the file overlap if another task runs at the same time, and appends its index to the file runs. */
+#define ALONE "sh -c 'mkdir lock || touch overlap; echo $DTSS_ARRAY_INDEX >>runs; rmdir lock; test -e ok'"
+
+static struct cluster c;
+static struct cli_run run;
+
+static void setup(void)
+{
+	cluster_open_with_agent(&c);
+}
+
+static void teardown(void)
+{
+	cli_free(&run);
+	cluster_close(&c);
+}
+
+static void expect(const char *script, const char *out)
+{
+	cli_shell(&c, &run, script);
+	ck_assert_msg(strcmp(run.out, out) == 0, "%s\nprinted:\n%s\nstderr:\n%s", script, run.out, run.err);
+}
+
+static void restart(void)
+{
+	cluster_scheduler_kill(&c);
+	cluster_scheduler_start(&c);
+}
+
+/* X3 */
+START_TEST(a_task_that_exits_with_0_when_its_agent_stops_it_runs_again)
+{
+	pid_t agent = cluster_agent(&c, CLUSTER_SAME, "two", "--tags", "two", "--grace", "1", NULL);
+
+	expect("dtss submit --tag two -- sh -c 'trap \"exit 0\" TERM; test -e began || { touch began; sleep 100 & wait; }; "
+	       "touch complete'; dtss submit --after 1 -- test -e complete",
+	       "1\n2\n");
+	cluster_file_appears(&c, "began");
+	cluster_kill(&c, agent, SIGTERM);
+	(void)cluster_agent(&c, CLUSTER_SAME, "three", "--tags", "two", NULL);
+	expect("dtss wait 2 && dtss ls --columns state,tries", "succeeded\t2\nsucceeded\t1\n");
+}
+END_TEST
+
+/* S33 */
+START_TEST(a_task_is_removed_only_after_the_dependents_that_need_it)
+{
+	expect("dtss submit -- true; dtss submit -- false; dtss submit --after 1 --after 2 -- true; dtss wait 3; "
+	       "dtss submit --hold --after 1 -- true; dtss rm 1 || echo refused",
+	       "1\n2\n3\n4\nrefused\n");
+	ck_assert_ptr_nonnull(strstr(run.err, "task 4 (held) needs task 1; finish or remove task 4 first"));
+	restart();
+	expect("dtss release 4; dtss wait 4; dtss rm --state succeeded || echo refused", "1 task removed\nrefused\n");
+	ck_assert_ptr_nonnull(strstr(run.err, "task 3 (skipped) needs task 1; retry or remove task 3 first"));
+	expect("dtss rm 1 2 3 && dtss ls", "");
+	ck_assert_int_eq(run.status, 0);
+}
+END_TEST
+
+START_TEST(the_indices_of_an_array_stay_for_its_dependent)
+{
+	expect("dtss submit --array 0-1 -- true; dtss wait 1; dtss submit --hold --after 1 -- true; "
+	       "dtss rm '1[0]' || dtss rm 1 || dtss ls --array 1 --columns id",
+	       "1\n4\n2\n3\n");
+	expect("dtss cancel 4; dtss rm --all", "4 tasks removed\n");
+}
+END_TEST
+
+/* S9 */
+START_TEST(the_hold_state_of_a_retry_survives_a_restart)
+{
+	expect("dtss submit --hold -- test -e ok; dtss submit --after 1 -- true; dtss submit --hold --after 1 -- true; "
+	       "dtss hold 2; dtss release 3 1; dtss wait 2 3; touch ok",
+	       "1\n2\n3\n");
+	restart();
+	expect("dtss retry 1; dtss wait 3; dtss ls --columns retry_of,state | tail -3",
+	       "4\n1\tsucceeded\n2\theld\n3\tsucceeded\n");
+}
+END_TEST
+
+/* S35 */
+START_TEST(retried_indices_run_one_at_a_time_like_the_first_ones)
+{
+	expect("dtss submit --array 1-6%1 -- " ALONE "; dtss wait 1; touch ok; dtss retry --array 1; dtss wait 1; "
+	       "dtss retry --array 1 --state succeeded; dtss wait --array 1; wc -l <runs; test -e overlap || echo alone",
+	       "1\n6 tasks submitted again\n6 tasks submitted again\n18\nalone\n");
+}
+END_TEST
+
+START_TEST(an_index_leads_to_its_place_in_the_retry_of_its_array)
+{
+	expect("dtss submit --array 1-3 -- sh -c 'echo $DTSS_ARRAY_INDEX >>runs; test $DTSS_ARRAY_INDEX != 2 -o -e ok'; "
+	       "dtss wait 1; touch ok; dtss retry 1; dtss wait 1",
+	       "1\n6\n");
+	restart();
+	expect("dtss wait '1[2]' 4 && dtss ls --array 1 --state failed; dtss retry --array 1; "
+	       "dtss retry 4; grep -c 2 runs",
+	       "0 tasks submitted again\n9\n2\n");
+}
+END_TEST
+
+/* S14. The first task is retried alone, so that its ID ends up higher than that of its dependent. */
+START_TEST(tasks_that_are_retried_together_keep_their_order)
+{
+	static const char *const retries[] = { "dtss retry --group g --state succeeded", "dtss retry 2 3" };
+
+	expect("dtss submit --group g -- sh -c 'until test ! -e pause; do sleep 0.05; done; echo a >>order'; "
+	       "dtss submit --group g --after 1 -- sh -c 'echo b >>order'; dtss wait 2; dtss retry 1; dtss wait 3; "
+	       "rm order; touch pause",
+	       "1\n2\n3\n");
+	cli_shell(&c, &run, retries[_i]);
+	expect("dtss ls --state blocked --columns retry_of; rm pause; dtss wait 4 5; cat order", "2\na\nb\n");
+}
+END_TEST
+
+Suite *suite_story_cli_control(void)
+{
+	Suite *suite = suite_create("story/cli_control");
+	TCase *tcase = tcase_create("all");
+
+	tcase_add_checked_fixture(tcase, setup, teardown);
+	tcase_add_test(tcase, a_task_that_exits_with_0_when_its_agent_stops_it_runs_again);
+	tcase_add_test(tcase, a_task_is_removed_only_after_the_dependents_that_need_it);
+	tcase_add_test(tcase, the_indices_of_an_array_stay_for_its_dependent);
+	tcase_add_test(tcase, the_hold_state_of_a_retry_survives_a_restart);
+	tcase_add_test(tcase, retried_indices_run_one_at_a_time_like_the_first_ones);
+	tcase_add_test(tcase, an_index_leads_to_its_place_in_the_retry_of_its_array);
+	tcase_add_loop_test(tcase, tasks_that_are_retried_together_keep_their_order, 0, 2);
+	suite_add_tcase(suite, tcase);
+	return suite;
+}
