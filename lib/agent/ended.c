@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: MIT */
 #include "agent/agent.h"
-#include "agent/interrupt.h"
 #include "codec/cut.h"
 #include "base/check.h"
 
@@ -14,7 +13,7 @@ static uint32_t agent_ended_cause(const struct agent_attempt *t, const struct dt
 	return t->stop_given ? t->cause : outcome->cause;
 }
 
-void agent_not_interrupted(struct dtss_agent *a, uint64_t fence)
+void dtss_agent_not_interrupted(struct dtss_agent *a, uint64_t fence)
 {
 	struct agent_attempt *t = agent_attempt_find(a, fence);
 

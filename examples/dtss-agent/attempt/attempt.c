@@ -146,6 +146,15 @@ static int attempt_kill(const struct attempts *all, const struct attempt *a, uin
 	return kin_kill(&a->kin, attempt_scope(all, a), waited_ms);
 }
 
+/* Returns 1 if the first process has exited, although the main loop has not noticed yet. */
+static int attempt_has_exited(const struct attempt *a)
+{
+	siginfo_t info = { 0 };
+
+	return a->state == ATTEMPT_RUNNING && a->pidfd >= 0 &&
+	       waitid(KERNEL_P_PIDFD, (id_t)a->pidfd, &info, WEXITED | WNOHANG | WNOWAIT) == 0 && info.si_pid != 0;
+}
+
 void attempt_stop(struct attempts *all, uint64_t fence, int force)
 {
 	struct attempt *a = attempt_find(all, fence);
@@ -153,6 +162,7 @@ void attempt_stop(struct attempts *all, uint64_t fence, int force)
 	if (!a || a->state > ATTEMPT_CLEARING)
 		return;
 	a->stop = force ? 2 : 1;
+	a->interrupted |= a->state < ATTEMPT_CLEARING && !attempt_has_exited(a);
 	if (a->state == ATTEMPT_INTENDED)
 		return;
 	if (force)

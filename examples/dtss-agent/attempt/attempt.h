@@ -36,7 +36,8 @@ struct attempt {
 	struct attempt *next;
 	struct kin kin;
 	enum attempt_state state;
-	int stop; /* 1: was told to end, 2: is being killed */
+	int stop;        /* 1: was told to end, 2: is being killed */
+	int interrupted; /* 1: that happened before its first process had exited */
 	int pidfd;
 	int exec_fd;
 	int exec_ready;           /* the last wait found that it has run, or why it has not */

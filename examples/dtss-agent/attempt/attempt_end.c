@@ -68,6 +68,8 @@ void attempt_deliver(struct attempts *all, struct attempt *a, struct dtss_time n
 		attempt_remarks(a);
 	a->remarked = 1;
 	a->state = ATTEMPT_ENDED;
+	if (!a->interrupted)
+		dtss_agent_not_interrupted(all->engine, a->kin.fence);
 	if (dtss_agent_ended(all->engine, now, a->kin.fence, &a->outcome) == DTSS_E_NOMEM)
 		a->state = ATTEMPT_DELIVERING; /* tried again with the next step */
 }
