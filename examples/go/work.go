@@ -50,6 +50,8 @@ type Attempt struct {
 	listed uint64    // the first heartbeat that has it
 	from   time.Time // when its lease began
 	lease  time.Duration
+
+	interrupted bool // The context was cancelled before the handler returned.
 }
 
 // Work runs up to n tasks at a time, calling handle for each attempt. It returns when ctx is done or the worker can no
@@ -127,6 +129,7 @@ func (w *worker) run(a, before *Attempt) {
 	w.change()
 	w.j.mu.Unlock()
 	result, err := a.call(ctx, handle)
+	a.interrupted = ctx.Err() != nil
 	w.handled()
 	if err == nil && result != nil {
 		err = w.leaveResult(a, result)
@@ -212,8 +215,8 @@ func (w *worker) leaveResult(a *Attempt, result []byte) error {
 	}
 }
 
-// end notes how it ended. Finished work is not thrown away, although it was being given back or its lease was over. The caller
-// holds the lock.
+// end notes how it ended. A handler whose context was cancelled may have returned early, so its task runs again; one that had
+// already returned nil has succeeded, unless it was cancelled or timed out. The caller holds the lock.
 func (w *worker) end(a *Attempt, err error) {
 	a.cause, a.exitCode, a.detail = causeExit, 0, ""
 	if err != nil {
@@ -226,7 +229,7 @@ func (w *worker) end(a *Attempt, err error) {
 	if errors.Is(err, ErrNoHandler) {
 		a.cause, a.exitCode, a.errno = causeReleased, 0, errDeclined
 	}
-	if a.stop != 0 && (err != nil || a.cancel == nil || (a.stop != causeReleased && a.stop != causeLost)) {
+	if a.stop != 0 && (err != nil || a.interrupted || a.cancel == nil || (a.stop != causeReleased && a.stop != causeLost)) {
 		a.cause = a.stop
 	}
 	a.state = ended

@@ -114,11 +114,14 @@ DTSS_API int dtss_agent_message(struct dtss_agent *a, struct dtss_time now, cons
 /* The driver did start it. DTSS_E_NOT_FOUND: there is no such attempt (any more). */
 DTSS_API int dtss_agent_started(struct dtss_agent *a, struct dtss_time now, uint64_t fence);
 /* It ended, or could not be started, and its output is delivered or given up. If it was being stopped, the outcome that
- * is reported names the reason; but exit code 0 stays a success unless the reason was CANCEL or TIMEOUT, and an end
+ * is reported names the reason; whatever the exit code; but an end
  * that comes before its STOP was handed out stays what it is. DTSS_E_NOT_FOUND, DTSS_E_STATE (it had ended),
  * DTSS_E_INVALID. */
 DTSS_API int dtss_agent_ended(struct dtss_agent *a, struct dtss_time now, uint64_t fence,
 			      const struct dtss_outcome *outcome);
+/* Call this just before dtss_agent_ended() if the work had finished before a STOP could reach it. The outcome then stands,
+ * unless the reason for stopping was CANCEL or TIMEOUT. Since 0.3. */
+DTSS_API void dtss_agent_not_interrupted(struct dtss_agent *a, uint64_t fence);
 /* Takes no more work; what still runs after grace_ms is stopped and reported as released. 0: at once. A later call may
  * shorten the grace, and never lengthens it. */
 DTSS_API int dtss_agent_drain(struct dtss_agent *a, struct dtss_time now, uint64_t grace_ms);

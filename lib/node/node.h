@@ -8,6 +8,7 @@
 #include "base/size.h"
 #include "node/request/actor.h"
 #include "node/deps/follow.h"
+#include "node/deps/needed.h"
 #include "node/server/guest.h"
 #include "node/request/keep.h"
 #include "node/client/linked.h"
@@ -142,6 +143,7 @@ struct dtss_node {
 	uint64_t commit_seq;
 	uint64_t stored;
 	struct node_follow follow;
+	struct node_needed needed;
 	uint64_t retried[NODE_RETRIED_MAX]; /* a ring of the last ids, by retried_count; or removed */
 	uint64_t retried_count;
 
@@ -318,8 +320,6 @@ void node_submit_begin(struct dtss_node *n, struct dtss_time now, struct node_re
 		       const struct dtss_request *request);
 void node_submit_run(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 		     const struct dtss_task_spec *specs, size_t count);
-void node_remove_task(struct dtss_node *n, struct dtss_time now, struct node_request *r,
-		      const struct dtss_task_view *view);
 void node_get_begin(struct dtss_node *n, struct node_request *r);
 void node_get_task(struct dtss_node *n, struct node_request *r, const struct dtss_task_view *view);
 void node_explain_begin(struct dtss_node *n, struct dtss_time now, struct node_request *r);

@@ -62,6 +62,7 @@ static int node_list_copy(struct dtss_node *n, struct node_request *r, size_t co
 		if (rc < 0)
 			return rc;
 		(void)retry_links(n->sched, view.id, &links);
+		(void)node_array_successor(n, &view, &links);
 		l->live[l->live_count] = keep_linked(&r->keep, &view, &links);
 		if (r->keep.failed)
 			return DTSS_E_NOMEM;
@@ -286,6 +287,7 @@ static int node_list_history(struct dtss_node *n, struct node_request *r, struct
 		if (page->live_at < l->live_count && l->live[page->live_at]->id.v == view->id.v)
 			page->live_at++;
 		links = record_links(records[0].data, records[0].len);
+		(void)node_array_successor(n, view, &links);
 		if (!query_before(&l->query, page->end, at))
 			node_list_add(l, page, keep_linked(&r->keep, view, &links));
 		dtss_task_view_free(view, &n->mem);

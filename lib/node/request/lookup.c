@@ -59,6 +59,7 @@ int node_found_read(struct dtss_node *n, struct node_found *found, const struct 
 		return rc;
 	found->record = &records[0];
 	found->links = record_links(records[0].data, records[0].len);
+	(void)node_array_successor(n, found->view, &found->links);
 	return 0;
 }
 
@@ -83,7 +84,7 @@ static void node_lookup_found(struct dtss_node *n, struct dtss_time now, struct 
 			node_retry_task(n, now, r, found);
 		break;
 	case DTSS_REQUEST_REMOVE:
-		node_remove_task(n, now, r, found->view);
+		(void)node_remove_found(n, now, r, found);
 		break;
 	default:
 		DTSS_ASSERT(r->answer.type == DTSS_REQUEST_LOG_READ);
@@ -101,7 +102,7 @@ void node_lookup_done(struct dtss_node *n, struct dtss_time now, struct node_req
 	if (node_once_begin(n, now, r, 1))
 		return; /* the same came meanwhile, and was done */
 	if (rc == DTSS_E_NOT_FOUND) {
-		if (!node_reopen_found(n, now, r, NULL))
+		if (!node_reopen_found(n, now, r, NULL) && !node_remove_found(n, now, r, NULL))
 			node_lookup_unknown(n, r);
 		return;
 	}

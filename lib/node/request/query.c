@@ -20,6 +20,8 @@ void node_get_begin(struct dtss_node *n, struct node_request *r)
 	if (rc == 0)
 		r->answer.u.task = keep_task(&r->keep, &view);
 	(void)retry_links(n->sched, r->task, &r->links);
+	if (rc == 0)
+		(void)node_array_successor(n, &view, &r->links);
 	node_answer_engine(n, r, rc, dtss_sched_seq(n->sched));
 }
 

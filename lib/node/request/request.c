@@ -26,6 +26,8 @@ void node_request_free(struct dtss_node *n, struct node_request *r)
 	DTSS_ASSERT(r->queue == NULL && n->request_count > 0);
 	if (r->follower)
 		node_follow_end(n, r);
+	if (r->internal)
+		node_needed_answered(n, r);
 	if (r->guest != NULL) {
 		DTSS_ASSERT(r->guest->asked > 0);
 		r->guest->asked--;
@@ -181,6 +183,9 @@ static void request_resume(struct dtss_node *n, struct dtss_time now, struct nod
 		return;
 	case NODE_STAGE_EVENTS:
 		node_watch_done(n, r, done);
+		return;
+	case NODE_STAGE_LATEST:
+		node_latest_done(n, now, r, done);
 		return;
 	case NODE_STAGE_ARRAY:
 		node_array_done(n, now, r, done);

@@ -22,6 +22,7 @@ enum node_stage {
 	NODE_STAGE_FIRE,         /* history is searched for the task of a slot */
 	NODE_STAGE_LOG,          /* log bytes */
 	NODE_STAGE_EVENTS,       /* events of the past */
+	NODE_STAGE_LATEST,       /* the rows of a dependency that may have been retried */
 	NODE_STAGE_ARRAY         /* indices of an array that did not succeed */
 };
 
@@ -38,6 +39,7 @@ struct node_retention;
 struct node_many;
 struct node_array;
 struct node_reopen;
+struct node_removal;
 
 struct node_request {
 	struct node_request *prev;
@@ -64,17 +66,19 @@ struct node_request {
 	uint64_t *hashes;                /* SUBMIT: as of retry_submit() */
 	uint64_t retried;                /* how many retries there were when the store was asked */
 	/* RETRY */
-	struct node_bytes record;   /* the TASK of the old one */
-	uint8_t ran;                /* 1: the old one had all that it waited for */
-	uint8_t known;              /* 1: it had been retried before */
-	uint8_t follower;           /* 1: nobody asked, but it was skipped because of one that was retried */
-	struct record_links links;  /* of the task that is the answer, or was asked for */
-	struct node_list *list;     /* LIST, FIND: list.c */
-	struct node_fire *fire;     /* SCHEDULE, for a past slot: schedule_fire.c */
-	struct node_many *many;     /* MANY: many.c */
-	struct node_array *array;   /* RETRY of one: array.c */
-	struct node_reopen *reopen; /* RETRY of an index or a continuation: array_reopen.c */
-	struct node_request *whole; /* it is a part of that one; NULL: it is nobody's */
+	struct node_bytes record;     /* the TASK of the old one */
+	uint8_t ran;                  /* 1: the old one had all that it waited for */
+	uint8_t known;                /* 1: it had been retried before */
+	uint8_t follower;             /* 1: nobody asked, but it was skipped because of one that was retried */
+	uint8_t internal;             /* 1: its response goes to node_needed_answered() */
+	struct record_links links;    /* of the task that is the answer, or was asked for */
+	struct node_list *list;       /* LIST, FIND: list.c */
+	struct node_fire *fire;       /* SCHEDULE, for a past slot: schedule_fire.c */
+	struct node_many *many;       /* MANY: many.c */
+	struct node_array *array;     /* RETRY of one: array.c */
+	struct node_reopen *reopen;   /* RETRY of an index or a continuation: array_reopen.c */
+	struct node_removal *removal; /* REMOVE: deps/remove.c */
+	struct node_request *whole;   /* it is a part of that one; NULL: it is nobody's */
 	/* EVENTS */
 	uint64_t watch_after;
 	uint32_t watch_limit;

@@ -34,15 +34,6 @@ static void node_verb_worker(struct dtss_node *n, struct dtss_time now, struct n
 	node_answer_engine(n, r, rc, dtss_sched_seq(n->sched));
 }
 
-/* As the store has it; the engine knows whether it still holds it. */
-void node_remove_task(struct dtss_node *n, struct dtss_time now, struct node_request *r,
-		      const struct dtss_task_view *view)
-{
-	int rc = node_engine_remove(n, now, view->id, view->state);
-
-	node_answer_engine(n, r, rc, dtss_sched_seq(n->sched));
-}
-
 void node_verb(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_request *request)
 {
 	int rc;

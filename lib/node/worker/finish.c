@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
-#include "agent/interrupt.h"
 #include "node/node.h"
 
 /* Before any tick: what comes late is not too late while nobody else has the task. */
@@ -14,8 +13,9 @@ static int node_finish_report(struct dtss_node *n, struct dtss_time now, struct 
 	success.cause = DTSS_CAUSE_EXIT;
 	if (outcome == NULL)
 		outcome = &success;
-	if (taken->stop == NODE_STOP_UNTOLD && outcome->cause == DTSS_CAUSE_EXIT && outcome->exit_code == 0)
-		agent_not_interrupted(n->local.agent, taken->fence);
+	if (taken->stop == NODE_STOP_UNTOLD && !taken->stop_polled && outcome->cause == DTSS_CAUSE_EXIT &&
+	    outcome->exit_code == 0)
+		dtss_agent_not_interrupted(n->local.agent, taken->fence);
 	rc = dtss_agent_ended(n->local.agent, now, taken->fence, outcome);
 	if (rc == DTSS_E_NOT_FOUND || rc == DTSS_E_STATE) {
 		taken->state = NODE_TAKEN_ACKED; /* the agent gave it up meanwhile */

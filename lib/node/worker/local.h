@@ -25,8 +25,9 @@ struct node_taken {
 	dtss_task_id task;
 	uint64_t fence;
 	uint32_t attempt;
-	uint32_t state; /* enum node_taken_state */
-	uint32_t stop;  /* enum node_stop */
+	uint32_t state;  /* enum node_taken_state */
+	uint32_t stop;   /* enum node_stop */
+	int stop_polled; /* 1: dtss_node_stopping() has told the program to stop. */
 	int32_t result;
 	uint32_t cause; /* as it was reported */
 	int32_t exit_code;

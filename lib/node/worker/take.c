@@ -67,14 +67,15 @@ int dtss_node_take(struct dtss_node *node, struct dtss_time now, struct dtss_wor
 
 int dtss_node_stopping(const struct dtss_node *node, uint64_t fence)
 {
-	const struct node_taken *taken;
+	struct node_taken *taken;
 
 	if (!node_is_own(node))
 		return DTSS_E_FORKED;
 	taken = node->linked.forked ? NULL : node_taken_find(node, fence);
 	if (taken == NULL || taken->state == NODE_TAKEN_NEW)
 		return DTSS_E_NOT_FOUND;
-	return taken->stop != NODE_STOP_NONE;
+	taken->stop_polled = taken->stop != NODE_STOP_NONE;
+	return taken->stop_polled;
 }
 
 int dtss_node_slots(struct dtss_node *node, struct dtss_time now, uint32_t slots)

@@ -69,7 +69,7 @@ static void node_fill(struct dtss_request *request, uint32_t type)
 	static struct dtss_task_spec specs[3];
 	static const uint64_t of[] = { [DTSS_REQUEST_CANCEL] = 2,  [DTSS_REQUEST_RETRY] = 4, [DTSS_REQUEST_HOLD] = 2,
 				       [DTSS_REQUEST_RELEASE] = 3, [DTSS_REQUEST_GET] = 4,   [DTSS_REQUEST_EXPLAIN] = 2,
-				       [DTSS_REQUEST_REMOVE] = 4 };
+				       [DTSS_REQUEST_REMOVE] = 5 };
 
 	*request = rig_request(type);
 	specs[0] = specs[1] = specs[2] = rig_spec("new");
