@@ -9,12 +9,13 @@
 
 void json_payload_write(struct text *t, const struct json_field *field, const void *base)
 {
-	const struct dtss_task_spec *spec = ((const struct dtss_task_view *)base)->spec;
+	const struct json_shown *view = base;
+	const struct dtss_task_spec *spec = view->task->spec;
 	char start[SHOWN_MAX + 2 * CHARACTER_MAX], shown[SHOWN_MAX + 1];
 	size_t len = spec->payload_len < sizeof start ? spec->payload_len : sizeof start - 1, at = 0, used;
 	uint32_t point;
 
-	if (len == 0)
+	if (len == 0 || !view->with_payload)
 		return;
 	memcpy(start, spec->payload, len);
 	start[len] = '\0';

@@ -4,7 +4,7 @@
 
 #include "common/json/json.h"
 
-/* Writes the payload of a struct dtss_task_view for display: only if it is text, and at most its first 4 KiB. */
+/* Writes the payload of a struct json_shown for display: only if it is text, and at most its first 4 KiB. */
 void json_payload_write(struct text *t, const struct json_field *field, const void *base);
 
 #endif

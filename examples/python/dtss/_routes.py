@@ -23,7 +23,7 @@ if TYPE_CHECKING:
 TAKES_TAGGED = "dtss:takes:tagged"
 TAKES_PAYLOADS = "dtss:takes:payloads"  # Jobs of raw tasks require no tag.
 PREFERS = "dtss:prefers:"
-TAGS_MAX = c.DTSS_WORKER_TAGS_MAX - PREFERRED_MAX - 2  # One more names the release, and one is TAKES_*.
+TAGS_MAX = c.DTSS_WORKER_TAGS_MAX - PREFERRED_MAX - 3  # Two more name the release, and one is TAKES_*.
 READY = 1 << c.DTSS_TASK_READY
 UNFINISHED = READY | 1 << c.DTSS_TASK_DELAYED | 1 << c.DTSS_TASK_LEASED | 1 << c.DTSS_TASK_RUNNING
 SLOW_S, FAST_S = 1.0, 0.1  # pauses between two pages of ready jobs

@@ -152,6 +152,7 @@ def test_dtss_show_prints_the_arguments(place, queues):
     assert '{"path":"a.png","width":200}\n' in place.dtss("show", "1")
     assert 4000 < len(json.loads(place.dtss("show", "2", "--json"))["payload"].encode()) <= 4096
     assert "payload" not in place.dtss("show", "3")
+    assert "a.png" not in place.dtss("ls", "--json")
 
 
 def test_raw_jobs_reach_the_worker_that_has_their_function(place):
