@@ -20,7 +20,8 @@ START_TEST(its_own_tests_pass)
 	outside_ok(PYTHON "half() { $p -m pytest -q -p no:cacheprovider -o faulthandler_timeout=100 --basetemp=$PWD/$1 "
 			  "-k \"$2\" $DTSS_SOURCE/examples/python/tests >$1.said 2>&1 || "
 			  "{ echo failed; tail -c 2000 $1.said; }; }; "
-			  "half a test_work.py | { half b 'not test_work.py'; cat; }",
+			  "first='test_work.py or test_slots.py or test_calls.py'; "
+			  "half a \"$first\" | { half b \"not ($first)\"; cat; }",
 		   "");
 }
 END_TEST

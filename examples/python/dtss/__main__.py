@@ -6,6 +6,7 @@ import sys
 from typing import Any
 
 from . import Error, Queue
+from ._terminal import leave_foreground
 
 EXAMPLES = """Examples:
   python -m dtss work tasks:q                    run jobs from the queue q in tasks.py
@@ -44,6 +45,8 @@ def main() -> int:
                       help="fetch N extra jobs in advance, which speeds up very short jobs (default: 0)")
     work.add_argument("--until-idle", action="store_true", help="exit when no jobs are left")
     given = parser.parse_args()
+    if not given.processes:
+        leave_foreground()
     sys.path.insert(0, "")
     try:
         find(given.queue).work(given.threads, processes=given.processes, prefetch=given.prefetch,

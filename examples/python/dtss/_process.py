@@ -130,8 +130,10 @@ class Child:
         return bool(self._call("resume", fence, force))
 
 
-def _die_with_supervisor(lifeline: Connection) -> None:
-    """The supervisor holds the lease. When it dies, the pipe closes, and the kernel kills this process group."""
+def start_session(lifeline: Connection) -> None:
+    """Lead a new process group. When the parent dies, the pipe closes, and the kernel kills that group."""
+    os.setsid()
+    _private.add(lifeline)
     fcntl.fcntl(lifeline.fileno(), fcntl.F_SETOWN, -os.getpid())
     if hasattr(fcntl, "F_SETSIG"):
         fcntl.fcntl(lifeline.fileno(), fcntl.F_SETSIG, signal.SIGKILL)
@@ -161,9 +163,8 @@ class Process:
     def _become_child(self, worker: Worker, channel: Connection, lifeline: Connection) -> None:
         status = 1
         try:
-            os.setsid()
-            _die_with_supervisor(lifeline)
-            _private.update((channel, lifeline))
+            start_session(lifeline)  # The supervisor holds the lease, so the job must not outlive it.
+            _private.add(channel)
             _attempt.running.clear()
             child = Child(worker, channel, self.stop)
             signal.set_wakeup_fd(-1)

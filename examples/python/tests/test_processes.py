@@ -1,8 +1,12 @@
 # SPDX-License-Identifier: MIT
 """Jobs in child processes: timeouts, crashes and subprocesses."""
+import fcntl
 import os
 import signal
+import termios
 from pathlib import Path
+
+import pytest
 
 APP = """
     import ctypes, os, resource, signal, subprocess, time
@@ -104,3 +108,30 @@ def test_a_dead_process_is_explained_and_a_healthy_one_is_reused(place):
                           "job 2 failed: its process was killed by SIGKILL",
                           "job 3 failed: its process exited with status 3", "1"]
     assert sorted(place.read("crashes").split()) == ["exit"] * 3 + ["fault"] + ["kill"] * 3
+
+
+@pytest.mark.parametrize("presses", [1, 2])
+def test_ctrl_c_in_a_terminal_spares_the_subprocess_of_a_thread_once(place, presses):
+    place.write("threaded.py", """
+        import signal, subprocess
+        from app import q
+        signal.signal(signal.SIGINT, signal.default_int_handler)
+        @q.task
+        def shell():
+            return subprocess.run(["sh", "-c", "echo $$ >pid; until [ -e go ]; do sleep 0.01; done"]).returncode
+        shell.submit()
+    """)
+    keyboard, terminal = os.openpty()
+    worker = place.begin("-m", "dtss", "work", "threaded:q", stdin=terminal, start_new_session=True,
+                         preexec_fn=lambda: fcntl.ioctl(0, termios.TIOCSCTTY, 0))
+    place.until(lambda: place.read("pid"))
+    os.write(keyboard, b"\x03")
+    assert "waiting for 1 running job" in worker.stderr.readline()
+    if presses == 1:
+        place.write("go", "")
+        assert worker.wait(30) == 0 and place.run("print(q.job(1).result(0))") == "0\n"
+    else:
+        os.write(keyboard, b"\x03")
+        assert worker.wait(30) == 130
+        place.until(lambda: not alive(place.read("pid").strip()))
+    os.close(keyboard), os.close(terminal)

@@ -1,0 +1,62 @@
+# SPDX-License-Identifier: MIT
+"""
+Keeps a terminal's Ctrl-C away from the subprocesses of jobs that run in threads.
+
+A terminal signals its whole foreground process group. So the worker continues in a child with its own session, and the
+original process stays in the foreground and forwards each signal to the worker alone.
+"""
+from __future__ import annotations
+
+import os
+import signal
+from contextlib import suppress
+from multiprocessing.connection import Pipe
+from typing import Any, NoReturn
+
+from . import _process, _signals
+
+FORWARDED = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP, signal.SIGQUIT, signal.SIGUSR1, signal.SIGUSR2)
+
+
+def _in_foreground() -> bool:
+    try:
+        with open("/dev/tty", "rb", buffering=0) as terminal:
+            return os.tcgetpgrp(terminal.fileno()) == os.getpgrp()
+    except OSError:
+        return False
+
+
+def leave_foreground() -> None:
+    """Return in the process that is to run the worker. Call this before any thread is started."""
+    if not _in_foreground():
+        return
+    lifeline, held = Pipe(duplex=False)
+    mask = _signals.set_mask(_signals.ALL)
+    worker = os.fork()
+    if worker == 0:
+        held.close()
+        _process.start_session(lifeline)
+        _signals.set_mask(mask)
+        return
+    for number in (*FORWARDED, signal.SIGTSTP):
+        signal.signal(number, lambda number, frame: _forward(worker, number))
+    _signals.set_mask(mask)
+    _exit_like(worker)
+
+
+def _forward(worker: int, number: Any) -> None:
+    with suppress(ProcessLookupError):
+        if number != signal.SIGTSTP:
+            os.kill(worker, number)
+            return
+        os.killpg(worker, signal.SIGSTOP)
+        os.kill(os.getpid(), signal.SIGSTOP)
+        os.killpg(worker, signal.SIGCONT)
+
+
+def _exit_like(worker: int) -> NoReturn:
+    status = os.waitpid(worker, 0)[1]
+    if status != 0:  # The worker did not wait for its jobs.
+        with suppress(ProcessLookupError, PermissionError):
+            os.killpg(worker, signal.SIGKILL)
+    os._exit(os.WEXITSTATUS(status) if os.WIFEXITED(status) else 128 + os.WTERMSIG(status))
