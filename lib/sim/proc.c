@@ -84,6 +84,8 @@ void proc_start(struct sim *s, uint32_t worker, const struct dtss_agent_start *s
 		if (start->fence % 2 == 0) { /* Half of these workers lack the task's handler, and decline it. */
 			failed.cause = DTSS_CAUSE_RELEASED;
 			failed.err = JUDGE_DECLINED;
+		} else if (start->fence % 8 == 1) {
+			failed.err = JUDGE_PERMANENT;
 		}
 		DTSS_ASSERT(dtss_agent_ended(w->agent, now, start->fence, &failed) == 0);
 		return;

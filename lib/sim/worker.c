@@ -22,6 +22,7 @@ static const char *worker_takes(struct sim *s, uint32_t index)
 
 static void worker_start(struct sim *s, uint32_t index)
 {
+	static const char *const preferences[] = { "dtss:prefers:5", "dtss:prefers:12", "dtss:prefers:30" };
 	struct sim_worker *w = &s->workers[index];
 	struct dtss_resource gpus = { "gpu", w->gpus };
 	const char *tags[sizeof w->tags / sizeof w->tags[0]];
@@ -39,6 +40,9 @@ static void worker_start(struct sim *s, uint32_t index)
 		cfg.tag_count++; /* its own tag; other runs keep workers that no tag tells apart */
 	else if (worker_takes(s, index))
 		tags[cfg.tag_count++] = worker_takes(s, index);
+	else if (client_uses(s, USE_TAGS) && index == 2)
+		for (size_t i = 0; i < sizeof preferences / sizeof preferences[0]; i++)
+			tags[cfg.tag_count++] = preferences[i];
 	cfg.max_tasks = w->slots;
 	cfg.resources = &gpus;
 	cfg.resource_count = w->gpus ? 1 : 0;

@@ -187,6 +187,7 @@ extern const struct json_shape json_task_view; /* struct json_shown */
 struct json_shown {
 	const struct dtss_task_view *task;
 	struct dtss_task_links links;
+	int with_payload; /* only in a response about a single task */
 };
 extern const struct json_shape json_worker;    /* struct dtss_worker_view */
 extern const struct json_shape json_stats;     /* struct dtss_stats */

@@ -146,11 +146,6 @@ static const struct json_field task_fields[] = {
 	{ .name = "id", .kind = &kind_number, TASK(id), .flags = THERE },
 	{ .name = "state", .kind = &kind_word, TASK(state), .flags = THERE, .words = &task_states },
 	{ .kind = &kind_members, TASK(spec), .of = &json_task },
-	{ .name = "payload",
-	  .kind = &kind_text,
-	  .write = json_payload_write,
-	  .since = "0.3",
-	  .about = "First 4 KiB of the payload if it is text, such as the arguments of a Python job" },
 	{ .write = last_write, .of = &last_attempt },
 	{ .name = "cause",
 	  .kind = &kind_word,
@@ -194,6 +189,11 @@ static const struct json_shape task = { JSON_SHAPE(NULL, task_fields, struct dts
 static const struct json_field task_view_fields[] = {
 	{ .kind = &kind_members, JSON_AT(struct json_shown, task), .flags = JSON_REQUIRED, .of = &task },
 	LINKS(struct json_shown),
+	{ .name = "payload",
+	  .kind = &kind_text,
+	  .write = json_payload_write,
+	  .since = "0.3",
+	  .about = "First 4 KiB of the payload if it is text, such as the arguments of a Python job; not in lists" },
 };
 const struct json_shape json_task_view = { JSON_SHAPE("Task", task_view_fields, struct json_shown), .tolerant = 1 };
 

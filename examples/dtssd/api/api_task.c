@@ -30,7 +30,7 @@ static void refuse_task(struct exchange *x, const struct dtss_answer *answer)
 
 struct json_shown shown_task(const struct exchange *x, const struct dtss_task_view *task, size_t of_answer)
 {
-	struct json_shown shown = { task, { .size = sizeof shown.links } };
+	struct json_shown shown = { .task = task, .links = { .size = sizeof shown.links } };
 
 	(void)dtss_node_answer_links(x->server->node, of_answer, &shown.links); /* else it has none */
 	return shown;
@@ -40,6 +40,7 @@ static void reply_task(struct exchange *x, unsigned status, const struct dtss_an
 {
 	struct json_shown shown = shown_task(x, answer->u.task, 0);
 
+	shown.with_payload = 1;
 	if (answer->result != 0)
 		refuse_task(x, answer);
 	else

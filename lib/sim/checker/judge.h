@@ -18,6 +18,7 @@
  * Nothing of the engine is asked but what it answers to a client, and whether it has anything left to do: at rest, with
  * all that it knows durable, all that was due must have happened.
  */
+#define JUDGE_PERMANENT 65536 /* the err of a failure that a retry would repeat */
 #define JUDGE_DECLINED 65537  /* the err of an attempt that its worker released for lack of a handler */
 #define JUDGE_TASKS_MAX 1024  /* ids; a run makes fewer */
 #define JUDGE_FENCES_MAX 1024 /* the newest attempts; a power of two */

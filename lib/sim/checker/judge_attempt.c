@@ -151,7 +151,7 @@ static int attempt_rule(const struct judge_policy *p, const struct dtss_outcome 
 		    (o->cause == DTSS_CAUSE_EXIT && o->exit_code >= r->exit_min && o->exit_code <= r->exit_max))
 			return (int)r->action;
 	}
-	return DTSS_RETRY_RETRY;
+	return o->err == JUDGE_PERMANENT ? DTSS_RETRY_FAIL : DTSS_RETRY_RETRY;
 }
 
 /* S12: between these the backoff must be. */

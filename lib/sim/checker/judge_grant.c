@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MIT */
+#include <stdio.h>
+#include <string.h>
 #include "sim/checker/judge_impl.h"
 
 /* Which task goes to which worker: S6, S13, S14, S21, and the policy of placement. The engine grants in its tick, after
@@ -178,6 +180,18 @@ static void grant_probe(struct sim *s, const struct judge_task *t, const struct 
 	}
 }
 
+/* S21: a worker that asks for a task may get it out of order. */
+static int grant_asked_for(const struct sim *s, uint64_t id, const struct judge_worker *w)
+{
+	char tag[40];
+
+	snprintf(tag, sizeof tag, "dtss:prefers:%llu", (unsigned long long)id);
+	for (uint32_t i = 0; i < s->judge.tag_count; i++)
+		if (strcmp(s->judge.tags[i], tag) == 0)
+			return (w->now.tags >> i & 1) != 0;
+	return 0;
+}
+
 void judge_grant(struct sim *s, uint64_t id, const struct dtss_event *e)
 {
 	struct judge_task *t = judge_task(s, id);
@@ -197,9 +211,11 @@ void judge_grant(struct sim *s, uint64_t id, const struct dtss_event *e)
 	grant_allowed(s, id, w);
 	grant_room(s, id, t, w);
 	s->judge.last_fence = e->fence;
-	if (s->judge.event_ns)
-		grant_order(s, id, t);
-	grant_placement(s, t, w);
+	if (!grant_asked_for(s, id, w)) {
+		if (s->judge.event_ns)
+			grant_order(s, id, t);
+		grant_placement(s, t, w);
+	}
 	grant_probe(s, t, w);
 	s->judge.grants++;
 	s->judge.retries += t->attempts++ != 0;
