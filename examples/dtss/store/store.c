@@ -64,6 +64,8 @@ static int store_restore(const struct located *store, const char *backup)
 		say("%s", message);
 	if (rc != 0)
 		return CLI_FAILED;
+	if (message[0])
+		say("warning: %s", message);
 	printf("restored %s from %s", store->path, backup);
 	print_tasks(&summary);
 	printf("new task IDs start at %llu\n", (unsigned long long)summary.next_task);

@@ -10,21 +10,30 @@
 /* A backup is written under a temporary name, and gets its own when it is complete and synced. */
 
 /* The name is short and does not include the target's, so that no pattern that matches backups matches it. */
+int sqlite_copy_create(const struct sqlite_message *target, char ret_path[SQLITE_NAME_MAX])
+{
+	const char *path = target->path;
+	int fd;
+
+	(void)snprintf(ret_path, SQLITE_NAME_MAX, "%.*s/.dtss-XXXXXX", (int)(strrchr(path, '/') - path), path);
+	fd = mkostemp(ret_path, O_CLOEXEC);
+	if (fd >= 0)
+		return fd;
+	ret_path[0] = '\0';
+	return sqlite_file_say(target, "cannot create a file in this directory");
+}
+
 static int backup_create(struct sqlite_copy *copy)
 {
-	const char *target = copy->target->path;
 	int fd;
 
 	if (copy->path[0] != '\0')
 		(void)unlink(copy->path); /* The source has changed and is read again. */
-	(void)snprintf(copy->path, sizeof copy->path, "%.*s/.dtss-XXXXXX", (int)(strrchr(target, '/') - target),
-		       target);
-	fd = mkostemp(copy->path, O_CLOEXEC);
-	if (fd >= 0 && close(fd) == 0)
-		return DTSS_OK;
+	fd = sqlite_copy_create(copy->target, copy->path);
 	if (fd < 0)
-		copy->path[0] = '\0';
-	return sqlite_file_say(copy->target, "cannot create a file in this directory");
+		return fd;
+	(void)close(fd); /* Nothing was written to it. */
+	return DTSS_OK;
 }
 
 static int backup_copy(struct sqlite_snapshot *from, void *ctx)
@@ -47,14 +56,20 @@ static int backup_copy(struct sqlite_snapshot *from, void *ctx)
 			  sqlite3_errmsg(from->db));
 }
 
+static int backup_embed(struct sqlite_snapshot *copy, void *source)
+{
+	return sqlite_outbox_embed(copy, source);
+}
+
 int sqlite_copy_make(const struct sqlite_message *source, struct sqlite_copy *copy)
 {
 	char journal[SQLITE_NAME_MAX + 8];
+	struct sqlite_message from = *source;
 	int error = sqlite_snapshot_read(source, backup_copy, copy);
 
 	if (error < 0 && copy->path[0] != '\0' && snprintf(journal, sizeof journal, "%s-journal", copy->path) > 0)
 		(void)unlink(journal); /* SQLite leaves it after a write error. */
-	return error;
+	return error < 0 ? error : sqlite_snapshot_change(copy->target, copy->path, backup_embed, &from);
 }
 
 static int backup_seal(struct sqlite_snapshot *copy, void *summary)
@@ -72,8 +87,22 @@ static int backup_exists(const struct sqlite_message *target)
 /* A scheduler deletes or overwrites the files with these names. */
 static int backup_check_target(const char *store, const struct sqlite_message *target)
 {
-	static const char *const suffixes[] = { "-wal", "-shm",   "-journal",  ".new",         ".lock",    ".sock",
-						".log", ".trace", ".outboxes", ".outboxes.db", ".format-2" };
+	static const char *const suffixes[] = { "-wal",
+						"-shm",
+						"-journal",
+						".new",
+						".lock",
+						".sock",
+						".log",
+						".trace",
+						".outboxes",
+						".outboxes.new",
+						".outboxes.db",
+						".outboxes.db-wal",
+						".outboxes.db-shm",
+						".outboxes.db-journal",
+						"-wal.stale",
+						".format-2" };
 	size_t i, len = strlen(store);
 	struct stat st;
 

@@ -21,6 +21,7 @@
 
 struct restore {
 	struct sqlite_copy copy;
+	struct sqlite_outbox_files outboxes;
 	struct dtss_meta_record old; /* of the store that is replaced; zeros if it cannot be read */
 	uint64_t old_epoch;
 	struct dtss_sqlite_summary *summary;
@@ -70,8 +71,10 @@ static int restore_renew(struct sqlite_snapshot *copy, void *ctx)
 {
 	struct restore *r = ctx;
 	char sql[256];
-	int rc;
+	int rc, error = sqlite_outbox_extract(copy, &r->outboxes);
 
+	if (error < 0)
+		return error;
 	restore_advance(r, &copy->meta);
 	(void)snprintf(sql, sizeof sql,
 		       SQLITE_VERIFY_UNSEAL
@@ -94,8 +97,16 @@ static int restore_note_old(struct sqlite_snapshot *old, void *ctx)
 
 /* ---- the old files ---- */
 
-/* The trace describes the history of the old store, so it goes with it. */
-static const char *const restore_parts[] = { "", "-wal", "-journal", "-shm", ".trace" };
+/* The trace and the outbox ledger describe the history of the old store, so they go with it. */
+static const char *const restore_parts[] = { "",
+					     "-wal",
+					     "-journal",
+					     "-shm",
+					     ".trace",
+					     ".outboxes.db",
+					     ".outboxes.db-wal",
+					     ".outboxes.db-shm",
+					     ".outboxes.db-journal" };
 #define RESTORE_PARTS (sizeof restore_parts / sizeof restore_parts[0])
 #define RESTORE_LINKED 2 /* This many parts stay in place until the new file has its name. */
 
@@ -149,7 +160,8 @@ static int restore_keep(const char *path, const char *kept)
 
 /*
  * After a crash at any point, the path names either the whole old store or the new one. The old WAL is removed last: the new
- * file is not in WAL mode yet, by which sqlite_file_settle() recognizes a WAL that does not belong to it.
+ * file is not in WAL mode yet, by which sqlite_file_settle() recognizes a WAL that does not belong to it. The outbox
+ * ledger is replaced first, because one that is older than its store loses no task.
  */
 static int restore_place(const struct sqlite_message *store, struct restore *r)
 {
@@ -161,9 +173,9 @@ static int restore_place(const struct sqlite_message *store, struct restore *r)
 		return sqlite_file_say(store, "cannot keep the existing store");
 	if (!restore_part_exists(store->path, kept, 0) || kept[0] == '\0')
 		kept[0] = '\0';
-	if (rename(r->copy.path, store->path) < 0 || sqlite_file_sync_directory(store->path) < 0 ||
-	    snprintf(wal, sizeof wal, "%s-wal", store->path) < 0 || (unlink(wal) < 0 && errno != ENOENT) ||
-	    sqlite_file_sync_directory(store->path) < 0)
+	if (sqlite_outbox_place(store->path, &r->outboxes) < 0 || rename(r->copy.path, store->path) < 0 ||
+	    sqlite_file_sync_directory(store->path) < 0 || snprintf(wal, sizeof wal, "%s-wal", store->path) < 0 ||
+	    (unlink(wal) < 0 && errno != ENOENT) || sqlite_file_sync_directory(store->path) < 0)
 		return sqlite_file_say(store, "cannot replace the store");
 	return DTSS_OK;
 }
@@ -215,6 +227,8 @@ static int restore_locked(const struct sqlite_message *store, const struct sqlit
 	if (r->copy.newest_ns == 0 && stat(backup->path, &st) == 0) /* It has no tasks. */
 		r->copy.newest_ns = (int64_t)st.st_mtime * 1000000000;
 	(void)sqlite_snapshot_read(&quiet, restore_note_old, r); /* It may be missing or damaged. */
+	if (store->text != NULL && store->cap > 0)
+		store->text[0] = '\0'; /* On success, it holds a warning or nothing. */
 	fd = open(r->copy.path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
 	if (fd < 0)
 		return sqlite_file_say(store, "cannot create the store");
@@ -225,12 +239,24 @@ static int restore_locked(const struct sqlite_message *store, const struct sqlit
 	return error < 0 ? error : restore_place(store, r);
 }
 
+static void restore_clean_up(const struct restore *r, int error)
+{
+	const char *const temporary[] = { r->copy.path, r->outboxes.list, r->outboxes.ledger };
+	size_t i;
+
+	for (i = 0; error < 0 && i < sizeof temporary / sizeof temporary[0]; i++)
+		if (temporary[i][0] != '\0')
+			(void)unlink(temporary[i]);
+	if (r->outboxes.ledger_fd >= 0)
+		(void)close(r->outboxes.ledger_fd);
+}
+
 int dtss_sqlite_restore(const char *path, const char *backup, struct dtss_sqlite_summary *ret_summary, char *message,
 			size_t message_cap)
 {
 	char real_backup[SQLITE_FILE_PATH_MAX];
 	struct sqlite_message store = { message, message_cap, path }, source = { message, message_cap, backup };
-	struct restore r = { .copy.target = &store, .summary = ret_summary };
+	struct restore r = { .copy.target = &store, .outboxes.ledger_fd = -1, .summary = ret_summary };
 	struct sqlite_store *s = calloc(1, sizeof *s);
 	int error;
 
@@ -246,8 +272,7 @@ int dtss_sqlite_restore(const char *path, const char *backup, struct dtss_sqlite
 		error = restore_lock(s, &store);
 	if (error == DTSS_OK)
 		error = restore_locked(&store, &source, s->lock_fd, &r);
-	if (error < 0 && r.copy.path[0] != '\0')
-		(void)unlink(r.copy.path);
+	restore_clean_up(&r, error);
 	sqlite_unlock(s);
 	free(s);
 	return error;

@@ -89,16 +89,21 @@ static int snapshot_start_reading(struct sqlite_snapshot *s)
 	return rc == SQLITE_OK ? error : sqlite_snapshot_fail(s, rc);
 }
 
+void sqlite_snapshot_uri(const char *path, const char *query, char ret_uri[SQLITE_URI_MAX])
+{
+	size_t len = (size_t)sprintf(ret_uri, "file:");
+
+	for (; *path != '\0'; path++)
+		len += (size_t)sprintf(ret_uri + len, strchr("%?#", *path) != NULL ? "%%%02x" : "%c", *path);
+	memcpy(ret_uri + len, query, strlen(query) + 1);
+}
+
 static int snapshot_open(struct sqlite_snapshot *s, const char *query)
 {
-	char uri[3 * SQLITE_LENGTH_MAX + 32] = "file:";
-	size_t len = strlen(uri);
-	const char *at;
+	char uri[SQLITE_URI_MAX];
 	int rc;
 
-	for (at = s->message->path; *at != '\0'; at++)
-		len += (size_t)sprintf(uri + len, strchr("%?#", *at) != NULL ? "%%%02x" : "%c", *at);
-	memcpy(uri + len, query, strlen(query) + 1);
+	sqlite_snapshot_uri(s->message->path, query, uri);
 	rc = sqlite3_open_v2(uri, &s->db, SQLITE_OPEN_READONLY | SQLITE_OPEN_URI | SQLITE_OPEN_NOMUTEX, NULL);
 	if (rc == SQLITE_OK)
 		return DTSS_OK;
@@ -186,10 +191,11 @@ int sqlite_snapshot_change(const struct sqlite_message *message, const char *pat
 			   int (*change)(struct sqlite_snapshot *copy, void *ctx), void *ctx)
 {
 	struct sqlite_snapshot s = { .message = message };
-	int error, rc = sqlite3_open_v2(path, &s.db, SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX, NULL);
+	int error,
+		rc = sqlite3_open_v2(path, &s.db, SQLITE_OPEN_READWRITE | SQLITE_OPEN_URI | SQLITE_OPEN_NOMUTEX, NULL);
 
 	if (rc == SQLITE_OK)
-		rc = sqlite3_exec(s.db, "PRAGMA journal_mode=OFF; PRAGMA synchronous=OFF", NULL, NULL, NULL);
+		rc = sqlite3_exec(s.db, "PRAGMA main.journal_mode=OFF; PRAGMA main.synchronous=OFF", NULL, NULL, NULL);
 	error = rc == SQLITE_OK ? snapshot_start_reading(&s) : sqlite_snapshot_fail(&s, rc);
 	if (error == DTSS_OK)
 		error = change(&s, ctx);

@@ -18,6 +18,8 @@ struct sqlite_snapshot {
 
 /* ---- sqlite_snapshot.c ---- */
 
+#define SQLITE_URI_MAX (3 * (SQLITE_LENGTH_MAX + 16) + 32) /* for a store's path, a suffix and a short query */
+void sqlite_snapshot_uri(const char *path, const char *query, char ret_uri[SQLITE_URI_MAX]);
 /* Calls use() with a read-only connection to message->path, and returns its result. It may be called twice. */
 int sqlite_snapshot_read(const struct sqlite_message *message, int (*use)(struct sqlite_snapshot *from, void *ctx),
 			 void *ctx);
@@ -45,7 +47,27 @@ struct sqlite_copy {
 	int64_t newest_ns;          /* as in the snapshot */
 };
 
-/* Verifies the store at source->path and copies it. */
+/* Creates a temporary file next to target->path. Returns its descriptor, or an error with ret_path empty. */
+int sqlite_copy_create(const struct sqlite_message *target, char ret_path[SQLITE_NAME_MAX]);
+/* Verifies the store at source->path and copies it, together with the state of its outboxes. */
 int sqlite_copy_make(const struct sqlite_message *source, struct sqlite_copy *copy);
+
+/* ---- sqlite_outbox.c ---- */
+
+#define SQLITE_OUTBOX_LEDGER ".outboxes.db"
+
+/* Temporary files next to the store, or "". The caller closes the descriptor, and removes the files after an error. */
+struct sqlite_outbox_files {
+	char list[SQLITE_NAME_MAX];
+	char ledger[SQLITE_NAME_MAX];
+	int ledger_fd;
+};
+
+/* Copies the outbox files of the store at source->path into tables of its copy. */
+int sqlite_outbox_embed(const struct sqlite_snapshot *copy, const struct sqlite_message *source);
+/* Moves those tables into files for the store at copy->message->path. May leave a warning in the message. */
+int sqlite_outbox_extract(const struct sqlite_snapshot *copy, struct sqlite_outbox_files *files);
+/* Gives the files their names. The previous ledger must be out of the way. Returns 0, or -1 with errno. */
+int sqlite_outbox_place(const char *store, const struct sqlite_outbox_files *files);
 
 #endif
