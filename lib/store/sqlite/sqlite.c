@@ -99,7 +99,7 @@ static int sqlite_info(struct dtss_store *store, struct dtss_store_info *ret_inf
 	ret_info->size = sizeof *ret_info;
 	memcpy(ret_info->identity, sqlite_of(store)->identity, DTSS_IDENTITY_LEN);
 	ret_info->durability = DTSS_DURABILITY_D2;
-	return sqlite_moved_check(sqlite_of(store));
+	return sqlite_of(store)->failed == DTSS_E_REPLACED ? DTSS_E_REPLACED : sqlite_moved_check(sqlite_of(store));
 }
 
 static int sqlite_submit(struct dtss_store *store, const struct dtss_store_op *op, uint64_t token)
@@ -205,14 +205,15 @@ static int sqlite_open_file(struct sqlite_store *s, const struct sqlite_message 
 {
 	int error = sqlite_lock(s, message, 0);
 
-	if (error < 0)
-		return error;
-	error = sqlite_file_check(message);
-	if (error >= 0 && s->lock_fd < 0) {
-		error = sqlite_lock(s, message, 1);
-		if (error == DTSS_OK)
-			error = sqlite_file_check(message); /* another process may have made it meanwhile */
+	if (error == DTSS_OK && s->lock_fd < 0) {
+		error = sqlite_file_check(message);
+		if (error >= 0)
+			error = sqlite_lock(s, message, 1);
 	}
+	if (error == DTSS_OK)
+		error = sqlite_claim(s, message);
+	if (error == DTSS_OK)
+		error = sqlite_file_check(message); /* another process may have made it meanwhile */
 	if (error == 1) {
 		error = sqlite_beside_check_new(message);
 		if (error == DTSS_OK)
@@ -224,6 +225,8 @@ static int sqlite_open_file(struct sqlite_store *s, const struct sqlite_message 
 	}
 	if (error == DTSS_OK)
 		error = sqlite_upgrade(message);
+	if (error == DTSS_OK)
+		error = sqlite_claim(s, message); /* Creating or upgrading the store has put a new file there. */
 	return error == DTSS_OK ? sqlite_connect_first(s, message) : error;
 }
 

@@ -164,6 +164,7 @@ struct sqlite_store {
 	struct sqlite_store *next; /* of those that are locked */
 	char path[SQLITE_FILE_PATH_MAX + 8];
 	int lock_fd;
+	int claim_fd; /* of the database, for sqlite_claim(); valid only while lock_fd is */
 	struct sqlite_watch watch;
 	int patience_ms;          /* how long a connection that is made now waits for others that read the file */
 	struct sqlite_vfs vfs;    /* of the writer */
@@ -270,6 +271,8 @@ void sqlite_moved_close(struct sqlite_store *s); /* before disconnecting */
 /* Locks PATH.lock, made if create is set; lock_fd stays -1 when it is not there. DTSS_E_BUSY, DTSS_E_FORKED, DTSS_E_IO,
  * DTSS_E_NOSPC, DTSS_E_NOMEM. */
 int sqlite_lock(struct sqlite_store *s, const struct sqlite_message *message, int create);
+/* Locks the database file itself, if it exists. Call it with the lock held and no connection open. DTSS_E_BUSY. */
+int sqlite_claim(struct sqlite_store *s, const struct sqlite_message *message);
 void sqlite_unlock(struct sqlite_store *s); /* if it is locked */
 
 /* ---- sqlite_open.c: connections ---- */

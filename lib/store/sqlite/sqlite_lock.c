@@ -1,12 +1,16 @@
 /* SPDX-License-Identifier: MIT */
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/file.h>
 #include <unistd.h>
 #include "store/sqlite/sqlite.h"
+
+#define LOCK_CLAIM_MS 3000
+#define LOCK_RETRY_MS 20
 
 /*
  * Whose a store is: who has locked PATH.lock. The lock is that of the open file, which a forked child has too, and would
@@ -75,6 +79,13 @@ static const struct dtss_store_ops forked_ops = { sizeof(struct dtss_store_ops),
 
 /* ---- fork ---- */
 
+static void lock_drop_claim(struct sqlite_store *s)
+{
+	if (s->claim_fd >= 0)
+		(void)close(s->claim_fd); /* Nothing was written through it. */
+	s->claim_fd = -1;
+}
+
 static void lock_before_fork(void)
 {
 	(void)pthread_mutex_lock(&lock_guard); /* it is held by no caller of fork() */
@@ -93,6 +104,7 @@ static void lock_in_child(void)
 		if (s->lock_fd >= 0)
 			(void)close(s->lock_fd); /* the parent's lock stays */
 		s->lock_fd = -1;
+		lock_drop_claim(s);
 		s->base.ops = &forked_ops;
 	}
 	(void)pthread_mutex_unlock(&lock_guard);
@@ -157,11 +169,47 @@ int sqlite_lock(struct sqlite_store *s, const struct sqlite_message *message, in
 	else
 		error = lock_file(message, create, &s->lock_fd);
 	if (s->lock_fd >= 0) {
+		s->claim_fd = -1;
 		s->next = lock_stores;
 		lock_stores = s;
 	}
 	(void)pthread_mutex_unlock(&lock_guard);
 	return error;
+}
+
+/* Returns 0 if another store has the lock. SQLite locks other bytes, and some systems lack this kind of lock. */
+static int lock_try_claim(int fd)
+{
+#ifdef F_OFD_SETLK
+	struct flock byte = { .l_type = F_WRLCK, .l_whence = SEEK_SET, .l_len = 1 };
+
+	return fcntl(fd, F_OFD_SETLK, &byte) == 0 || (errno != EAGAIN && errno != EACCES);
+#else
+	(void)fd;
+	return 1;
+#endif
+}
+
+/*
+ * PATH.lock protects only one name. A file that was renamed or linked while it was in use would get a second WAL, and both would
+ * be copied into it. The scheduler of a renamed file exits within a second, so it is worth waiting.
+ */
+int sqlite_claim(struct sqlite_store *s, const struct sqlite_message *message)
+{
+	struct stat st;
+	int waited_ms;
+
+	(void)pthread_mutex_lock(&lock_guard);
+	lock_drop_claim(s);
+	if (stat(s->path, &st) == 0 && S_ISREG(st.st_mode))
+		s->claim_fd = open(s->path, O_RDWR | O_CLOEXEC); /* Opening the store reports a failure. */
+	(void)pthread_mutex_unlock(&lock_guard);
+	for (waited_ms = 0; s->claim_fd >= 0 && !lock_try_claim(s->claim_fd); waited_ms += LOCK_RETRY_MS) {
+		if (waited_ms >= LOCK_CLAIM_MS)
+			return sqlite_say(message, DTSS_E_BUSY, "the store is in use under another name");
+		(void)poll(NULL, 0, LOCK_RETRY_MS);
+	}
+	return DTSS_OK;
 }
 
 void sqlite_unlock(struct sqlite_store *s)
@@ -174,6 +222,7 @@ void sqlite_unlock(struct sqlite_store *s)
 	while (*link != s)
 		link = &(*link)->next;
 	*link = s->next;
+	lock_drop_claim(s);
 	(void)close(s->lock_fd); /* nothing was written to it */
 	s->lock_fd = -1;
 	(void)pthread_mutex_unlock(&lock_guard);

@@ -41,9 +41,18 @@ static int sqlite_group_fail(struct sqlite_store *s, int rc)
 	return error;
 }
 
+/* Another connection has put an older copy into the file, as the .restore command of sqlite3 does. */
+static int sqlite_group_replaced(struct sqlite_store *s)
+{
+	(void)sqlite_group_fail(s, SQLITE_CORRUPT); /* It rolls back. */
+	s->failed = DTSS_E_REPLACED;
+	return s->failed;
+}
+
 /* Opens one if there is none. */
 static int sqlite_group_begin(struct sqlite_store *s)
 {
+	uint64_t seq = 0;
 	int rc, error;
 
 	if (s->group_open)
@@ -58,6 +67,10 @@ static int sqlite_group_begin(struct sqlite_store *s)
 	s->group_open = 1;
 	s->sweep_left = SQLITE_SWEEP_BYTES;
 	rc = sqlite_number_get(s, "epoch", &s->group.epoch);
+	if (rc == SQLITE_OK)
+		rc = sqlite_number_get(s, "seq", &seq);
+	if (rc == SQLITE_OK && seq < s->head.seq)
+		return sqlite_group_replaced(s);
 	return rc == SQLITE_OK ? DTSS_OK : sqlite_group_fail(s, rc == SQLITE_DONE ? SQLITE_CORRUPT : rc);
 }
 
