@@ -8,4 +8,13 @@
  */
 int file_owner_become(const char *file);
 
+/*
+ * A scheduler that was started explicitly stays root, because its configuration may need that. After file_owner_adopt(), the
+ * files that a thread creates between the other two calls belong to the store's owner. The owner gains nothing by the socket,
+ * since it can already write to the store and its directory. Otherwise these functions do nothing. The last preserves errno.
+ */
+void file_owner_adopt(const char *file);
+void file_owner_enter(void);
+void file_owner_leave(void);
+
 #endif

@@ -6,6 +6,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 #include "common/unix_path.h"
+#include "dtssd/link/file_owner.h"
 
 #define FILE_SOCKET_BACKLOG 4096
 
@@ -14,10 +15,14 @@ int file_socket_listen(struct file_socket *s, const char *file)
 	mode_t mask = umask(0177);
 	int rc = -1;
 
+	file_owner_adopt(file);
 	snprintf(s->path, sizeof s->path, "%s.sock", file);
 	s->fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-	if (s->fd >= 0 && (unlink(s->path) == 0 || errno == ENOENT))
+	if (s->fd >= 0 && (unlink(s->path) == 0 || errno == ENOENT)) {
+		file_owner_enter();
 		rc = unix_bind(s->fd, s->path);
+		file_owner_leave();
+	}
 	umask(mask);
 	return rc == 0 && listen(s->fd, FILE_SOCKET_BACKLOG) == 0 ? lstat(s->path, &s->made) : -1;
 }

@@ -44,7 +44,8 @@ struct outboxes {
 	struct outbox_batch batch;
 	struct outbox_ledger ledger;
 	struct stat listed; /* the list's file when it was read */
-	atomic_int removed; /* An outbox was removed after that. */
+	int unreadable;     /* The last attempt to read the list failed. */
+	atomic_int removed; /* An outbox was removed after the list was read. */
 	char file[PATH_LEN_MAX];
 	char paths[PATH_LEN_MAX + 16]; /* FILE.outboxes: a path a line */
 };
@@ -254,6 +255,9 @@ static void read_list(struct outboxes *o)
 	if (stat(o->paths, &st) != 0 || (!removed && st.st_size == o->listed.st_size && st.st_ino == o->listed.st_ino))
 		return;
 	rc = outbox_list_read(&list, o->paths, &p);
+	if (rc != 0 && !o->unreadable)
+		log_line(LOG_ERROR, "cannot read the list of outboxes, so their rows are waiting: %s", p.sentence);
+	o->unreadable = rc != 0;
 	pthread_mutex_lock(&o->lock);
 	if (rc == 0) {
 		forget_unlisted(o, &list);

@@ -5,10 +5,14 @@
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
+#include "dtssd/link/file_owner.h"
 
 #define LOCKED_MS 100
 
-/* The next submit replaces the store's receipt, so every commit must survive a power cut. */
+/*
+ * The next submit replaces the store's receipt, so every commit must survive a power cut. A restore creates the same tables in
+ * the library's sqlite_outbox.c.
+ */
 static const char schema[] =
 	"PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; BEGIN IMMEDIATE;"
 	"CREATE TABLE IF NOT EXISTS outboxes(number INTEGER PRIMARY KEY, path TEXT NOT NULL UNIQUE, "
@@ -40,12 +44,15 @@ static int ledger_open(struct outbox_ledger *ledger)
 {
 	static const char find[] = "SELECT 1 FROM entries WHERE ref = ? AND id = ?";
 	static const char add[] = "INSERT OR REPLACE INTO entries VALUES (?, ?, ?, ?, ?, ?, ?, ?)";
+	int rc;
 
 	if (ledger->add)
 		return 0;
 	outbox_ledger_close(ledger);
-	if (sqlite3_open(ledger->path, &ledger->db) != SQLITE_OK ||
-	    sqlite3_busy_timeout(ledger->db, LOCKED_MS) != SQLITE_OK ||
+	file_owner_enter();
+	rc = sqlite3_open(ledger->path, &ledger->db);
+	file_owner_leave();
+	if (rc != SQLITE_OK || sqlite3_busy_timeout(ledger->db, LOCKED_MS) != SQLITE_OK ||
 	    sqlite3_exec(ledger->db, schema, NULL, NULL, NULL) != SQLITE_OK ||
 	    sqlite3_prepare_v2(ledger->db, find, -1, &ledger->find, NULL) != SQLITE_OK ||
 	    sqlite3_prepare_v2(ledger->db, add, -1, &ledger->add, NULL) != SQLITE_OK)

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+#include "dtssd/link/file_owner.h"
 
 size_t outbox_list_find(const struct outbox_list *list, const char *path)
 {
@@ -76,7 +77,10 @@ static int list_write(const struct outbox_list *list, size_t omit, const char *f
 	int ok;
 
 	(void)snprintf(temporary, sizeof temporary, "%s.new", file);
-	out = fopen(temporary, "we");
+	(void)unlink(temporary); /* It may be left from a crash, and a link there must not be followed. */
+	file_owner_enter();
+	out = fopen(temporary, "wxe");
+	file_owner_leave();
 	ok = out != NULL;
 	for (size_t i = 0; ok && i < list->count; i++)
 		ok = i == omit || fprintf(out, "%s\n", list->paths[i]) >= 0;
