@@ -421,6 +421,15 @@ class core
 		return stopped_;
 	}
 
+	std::string store_identity()
+	{
+		std::lock_guard<std::mutex> lock(mutex_);
+		struct dtss_node_info info = {};
+
+		dtss_node_info(node_, &info);
+		return std::string(info.identity, info.identity + sizeof info.identity);
+	}
+
 	int links(dtss_task_links &ret_links) /* This is for the take function of ask(), which holds the lock. */
 	{
 		return dtss_node_answer_links(node_, 0, &ret_links);
@@ -1483,11 +1492,14 @@ class node
 
 		while (!why && !dtss_task_state_terminal(end.state)) {
 			const std::uint64_t watched = id;
+			const std::string store = c->store_identity();
 
 			c->wait(
 				watched,
 				[&] {
 					end = latest(id, why);
+					if (c->store_identity() != store) /* A new in-memory store reuses task IDs. */
+						why.set(DTSS_E_REPLACED);
 					return why || id != watched || dtss_task_state_terminal(end.state);
 				},
 				why);

@@ -210,20 +210,23 @@ func (j *Jobs) Wait(ctx context.Context, id uint64) (Outcome, error) {
 }
 
 func (j *Jobs) wait(ctx context.Context, id uint64) (view, error) {
-	for {
-		v, err := j.look(ctx, id)
+	for last := (view{}); ; {
+		v, err := j.look(ctx, id, last)
 		if err != nil || v.State >= Succeeded {
 			return v, err
 		}
-		id = v.id
+		id, last = v.id, v
 	}
 }
 
 // look returns the task's current state. If the task is unfinished and was not retried, look first waits for news of it.
-func (j *Jobs) look(ctx context.Context, id uint64) (view, error) {
+func (j *Jobs) look(ctx context.Context, id uint64, last view) (view, error) {
 	news := j.listen(id)
 	defer j.leave(id)
 	v, err := j.latest(ctx, id)
+	if err == nil && v.id == last.id && !v.created.Equal(last.created) { // A new in-memory store has reused the ID.
+		return view{}, ErrReplaced
+	}
 	if err != nil || v.State >= Succeeded || v.id != id {
 		return v, err
 	}

@@ -42,7 +42,7 @@ type Jobs struct {
 	client   string // who it is
 	name     string // its worker's
 	greeting greeting
-	identity []byte            // of the store; nil before the first welcome
+	identity []byte            // of the store; nil before the first welcome, or if it is in memory
 	ended    error             // why done was closed
 	vigils   map[uint64]*vigil // tasks whose end somebody waits for
 	watching bool
@@ -181,7 +181,8 @@ func (j *Jobs) greet(c *wire) error {
 	if result == ErrReplaced.Code { // That scheduler is about to exit.
 		result = ErrClosed.Code
 	}
-	r.take(4 + 1) // release, durability
+	r.u32() // release
+	durable := r.u8() != 0
 	identity := append([]byte{}, r.take(16)...)
 	if result != ErrClosed.Code && !r.bad && j.identity != nil && !bytes.Equal(identity, j.identity) {
 		return ErrReplaced
@@ -199,7 +200,10 @@ func (j *Jobs) greet(c *wire) error {
 	}
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	j.client, j.name, j.greeting, j.identity = client, name, g, identity
+	j.client, j.name, j.greeting = client, name, g
+	if durable { // An in-memory store is new after every restart, and programs outlive that.
+		j.identity = identity
+	}
 	return nil
 }
 

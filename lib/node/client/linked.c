@@ -138,8 +138,9 @@ static int linked_welcome(struct dtss_node *n, struct dtss_time now, const uint8
 		return rc;
 	if (w.result == DTSS_E_REPLACED)
 		return DTSS_E_CLOSED; /* That scheduler is about to exit. */
-	/* The epoch is 0 until the first welcome. */
-	n->linked.replaced = n->epoch != 0 && memcmp(w.identity, n->store_info.identity, sizeof w.identity) != 0;
+	/* The epoch is 0 until the first welcome. An in-memory store is new after every restart, and programs outlive that. */
+	n->linked.replaced = n->epoch != 0 && n->store_info.durability != DTSS_DURABILITY_D0 &&
+			     memcmp(w.identity, n->store_info.identity, sizeof w.identity) != 0;
 	if (n->linked.replaced)
 		return DTSS_E_REPLACED;
 	if (w.result == DTSS_E_STALE) {
