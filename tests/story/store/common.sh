@@ -51,7 +51,7 @@ background() {
 # Serves jobs.db as the process $scheduler at $url. The address stays the same after a restart.
 serve() {
 	: >listening
-	background dtssd --store sqlite:jobs.db --listen "${address:-127.0.0.1:0}" >listening 2>>dtssd.log
+	background dtssd --store "${store:-sqlite:jobs.db}" --listen "${address:-127.0.0.1:0}" >listening 2>>dtssd.log
 	scheduler=$!
 	eventually grep -q listening listening
 	url=$(sed 's/listening on //' listening)

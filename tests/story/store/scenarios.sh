@@ -238,6 +238,148 @@ connected_workers_notice_a_restore() {
 	eventually grep -q 'replaced or restored' worker.out
 }
 
+workers_outlive_an_in_memory_store() {
+	[ -x "$DTSS_BUILD/wrapper-$1" ] || return 0
+	export store=memory
+	serve
+	mkfifo input
+	exec 3<>input
+	client worker sh -c 'exec "$@" <input' sh "wrapper-$1" "dtss://$address" work 1
+	for _ in before after; do
+		ok timeout 20 "wrapper-$1" "dtss://$address" "do" greet 1 1
+		has out 'hello, 0'
+		crash
+		serve
+	done
+}
+
+has_read_the_task() {
+	[ "$(ss -tnpi | grep -A 1 "pid=$(cat "$1")," | sed -n 's/.*data_segs_in:\([0-9]*\).*/\1/p')" -ge 4 ]
+}
+
+a_wait_does_not_follow_a_reused_id() {
+	[ -x "$DTSS_BUILD/wrapper-$1" ] || return 0
+	export store=memory
+	serve
+	client program "wrapper-$1" "dtss://$address" "do" greet 1 1
+	eventually has_read_the_task program.pid
+	kill -STOP "$(cat program.pid)"
+	crash
+	serve
+	agent "$url"
+	ok dtss --url "$url" run -- true
+	kill -CONT "$(cat program.pid)"
+	eventually grep -q '^status' program.out
+	has program.out 'replaced or restored'
+}
+
+# ---- outboxes ----
+
+sql() {
+	python3 -c 'import sqlite3, sys; sqlite3.connect(sys.argv[1], timeout=30).executescript(sys.argv[2])' "$@" ||
+		exit
+}
+
+# register FILE [OPTION]
+register() {
+	sql "$1" 'PRAGMA journal_mode = WAL'
+	ok dtss outbox "$@"
+	sql "$1" "$(cat out)"
+}
+
+# insert FILE NAME
+insert() {
+	sql "$1" "INSERT INTO dtss_outbox(task) VALUES ('{\"name\": \"$2\", \"argv\": [\"true\"]}')"
+	eventually has_task --name "$2"
+}
+
+# The row "done" stays in the table, and only the ledger shows that it must not be submitted again.
+an_outbox_with_a_removed_task() {
+	register app.db --read-only
+	insert app.db "done"
+	ok dtss cancel --name "done"
+	ok dtss rm --name "done"
+	insert app.db waiting
+}
+
+# The argument says what happens to the store after the backup.
+a_restore_submits_exactly_the_lost_rows_again() {
+	serve
+	an_outbox_with_a_removed_task
+	ok dtss store backup copy
+	ok dtss store backup --path copy second-copy
+	insert app.db lost
+	crash
+	sh -c "$1"
+	ok dtss store restore second-copy
+	serve
+	insert app.db new
+	same "$(names)" "waiting lost new"
+	same "$(find . -name '.dtss-*')" ""
+}
+
+a_copy_without_a_ledger_gets_the_rest_of_the_stores() {
+	serve
+	an_outbox_with_a_removed_task
+	sql jobs.db "VACUUM INTO 'copy'"
+	insert app.db lost
+	crash
+	ok dtss store restore copy
+	serve
+	insert app.db new
+	same "$(names)" "waiting lost new"
+}
+
+undoing_a_restore_brings_the_ledger_back() {
+	serve
+	ok dtss store backup copy
+	an_outbox_with_a_removed_task
+	crash
+	ok dtss store restore copy
+	ok dtss store restore "$(sed -n 's/.*was kept as //p' out)"
+	serve
+	insert app.db new
+	same "$(names)" "waiting new"
+}
+
+a_restore_keeps_outboxes_that_were_registered_later() {
+	serve
+	register first.db
+	ok dtss store backup copy
+	register second.db --read-only
+	crash
+	ok dtss store restore copy
+	serve
+	insert first.db first
+	insert second.db second
+}
+
+a_trial_restore_takes_no_outbox_from_the_original() {
+	serve
+	register app.db
+	ok dtss store backup copy
+	ok dtss store restore --path trial.db copy
+	has out 'warning: .*jobs.db still uses, such as .*app.db'
+	same "$(cat trial.db.outboxes)" ""
+	crash
+	rm jobs.db*
+	ok dtss store restore --path moved.db copy
+	DTSS_PATH=$PWD/moved.db
+	ok add first
+	insert app.db second
+}
+
+a_damaged_ledger_is_not_backed_up() {
+	serve
+	register app.db --read-only
+	insert app.db first
+	kill "$scheduler"
+	wait "$scheduler"
+	overwrite jobs.db.outboxes.db 'TABLE entries'
+	refused 1 'jobs.db.outboxes.db: .*corrupt' dtss store backup copy
+	same "$(find . -name '.dtss-*' -o -name copy)" ""
+}
+
 # ---- the file of a running store ----
 
 the_next_client_gets_the_new_file() {
@@ -251,14 +393,56 @@ the_next_client_gets_the_new_file() {
 	[ ! -e moved ] || same "$(names --path moved)" "first second"
 }
 
+a_renamed_store_can_be_opened_at_once() {
+	ok add first
+	for name in second third fourth; do
+		mv "$DTSS_PATH" "$name.db"
+		DTSS_PATH=$PWD/$name.db
+		ok add "$name"
+	done
+	same "$(names)" "first second third fourth"
+	ok dtss store check
+}
+
+a_second_name_gets_no_second_scheduler() {
+	serve
+	ok add first
+	ln jobs.db other.db
+	refused 1 'in use under another name' dtssd --store sqlite:other.db --listen 127.0.0.1:0
+	ok add second
+	same "$(names)" "first second"
+}
+
+# The submission fails, or is repeated until the next scheduler takes it. The argument names the tasks in the new file.
+only_the_next_scheduler_acknowledges() {
+	client submit dtss --url "$url" submit --name late -- true
+	eventually grep -q 'removed or replaced' dtssd.log
+	wait "$scheduler"
+	same $? 1
+	serve
+	eventually grep -q '^status' submit.out
+	if grep -q '^status 0' submit.out; then
+		same "$(names)" "${1:+$1 }late"
+	else
+		same "$(names)" "$1"
+	fi
+}
+
+a_restore_by_sqlite_ends_the_scheduler() {
+	serve
+	ok add first
+	ok dtss store backup copy
+	ok add second
+	ok python3 -c 'import sqlite3; sqlite3.connect("copy").backup(sqlite3.connect("jobs.db", timeout=30))'
+	only_the_next_scheduler_acknowledges first
+	ok dtss store check
+}
+
 a_scheduler_exits_when_its_file_is_removed() {
 	serve
 	ok add first
 	rm jobs.db
-	dtss --url "$url" submit -- true >out 2>&1 && fail "a task was acknowledged: $(cat out)"
-	wait "$scheduler"
-	same $? 1
-	has dtssd.log 'removed or replaced'
+	only_the_next_scheduler_acknowledges ""
 }
 
 a_stale_log_is_not_applied_to_a_backup_that_was_moved_into_place() {
@@ -322,6 +506,27 @@ root_does_not_lock_the_owner_out() {
 	ok as_owner submit --name by-owner -- true
 	same "$(names --limit 2)" "by-root by-owner"
 	same "$(find home ! -user 65534)" ""
+}
+
+a_root_scheduler_serves_the_owner() {
+	[ "$(id -u)" = 0 ] && command -v setpriv >/dev/null || return 0
+	cp "$DTSS_BUILD/dtss" "$DTSS_BUILD/dtssd" .
+	chmod 755 .
+	mkdir "$1"
+	chown 65534:65534 "$1"
+	DTSS_PATH=$PWD/$1/jobs.db
+	export store="sqlite:$DTSS_PATH"
+	ok dtss store restore "$DTSS_SOURCE/tests/release/0.1.0/store.db"
+	serve
+	ok as_owner submit --name by-owner -- true
+	register app.db --read-only
+	insert app.db by-outbox
+	same "$(names --limit 2)" "by-owner by-outbox"
+	same "$(find "$1" ! -user 65534 ! -name '*.trace')" ""
+	ok dtss store backup copy
+	crash
+	ok dtss store restore copy
+	same "$(find "$1" ! -user 65534 ! -name '*.trace')" ""
 }
 
 "$@"
