@@ -80,11 +80,12 @@ class Job(Generic[R]):
     After `dtss retry`, the handle follows the job that took its place, but `id` stays the same.
     """
 
-    __slots__ = ("queue", "_id", "_raw")
+    __slots__ = ("queue", "_id", "_raw", "_seen")
 
     def __init__(self, queue: Queue, id: Union[int, Callable[[], Optional[int]]], raw: bool = False) -> None:
         """Use Task.submit() or Queue.job() instead. With tx=, `id` is a function that polls for the job's ID."""
         self.queue, self._id, self._raw = queue, id, raw
+        self._seen = (0, 0)  # The ID and creation time of the job that was last looked up.
 
     def __repr__(self) -> str:
         return "job in an outbox" if callable(self._id) else f"job {self._id}"
@@ -170,6 +171,10 @@ class Job(Generic[R]):
     def _latest(self, id: int, wait_ms: int = 0) -> View:
         """Follow manual retries to the job that stands for this one now."""
         view = self.queue._hub.task(id, wait_ms)
+        seen_id, created_ns = self._seen
+        if seen_id == id and created_ns != view.created_ns:  # A new in-memory store has reused the ID.
+            raise Refused(c.DTSS_E_REPLACED)
+        self._seen = (id, view.created_ns)
         while view.retried_by:
             try:
                 view = self.queue._hub.task(view.retried_by)
