@@ -59,9 +59,10 @@ int exhaust_main(int argc, char **argv)
 				 .seeds = 1,
 				 .depth = 6,
 				 .dir = "." };
-	int rc = settings_parse(&t, "dtss-sim exhaust",
-				"Simulate a tiny cluster with every outcome of its first --depth random decisions.", 1,
-				argc, argv);
+	int rc = settings_parse(
+		&t, "dtss-sim exhaust",
+		"Simulate a tiny cluster once for every combination of its first N random choices; --depth sets N.", 1,
+		argc, argv);
 
 	if (rc < 0)
 		return options_status(rc);

@@ -224,7 +224,9 @@ static const struct {
 	{ { "dry-run", NULL, "print what would be done, but change nothing" }, "schedule.backfill schedule.import" },
 	{ { "key", "KEY", "idempotency key: a signal sent again with the same KEY is ignored" }, "signal" },
 	{ { "tz", "ZONE", "time zone of the jobs that have no CRON_TZ (default: local)" }, "schedule.import" },
-	{ { "read-only", NULL, "print SQL that creates or prunes a table which the scheduler only reads" }, "outbox" },
+	{ { "read-only", NULL,
+	    "use a table that the scheduler never writes to (recommended); run the command again later to get SQL that deletes the processed rows" },
+	  "outbox" },
 	{ { "list", NULL, "list the registered outboxes and their status" }, "outbox" },
 	{ { "remove", NULL, "stop taking tasks from FILE; the file is not changed" }, "outbox" },
 	{ { "prune", NULL, "remove the schedules of jobs that are no longer in the file" }, "schedule.import" },
@@ -328,7 +330,9 @@ size_t command_options(const struct command *command, struct option_def defs[COM
 	while ((field = field_option(command, field, &where))) {
 		defs[count] = field->option;
 		if (strcmp(field->option.name, "name") == 0 && command_is_among(command, SCHEDULED))
-			defs[count].help = "name a new schedule (default: the name of the program)";
+			defs[count].help = command_is_among(command, "schedule.add") ?
+						   "name the schedule (default: the name of the program)" :
+						   "not supported here, because a schedule cannot be renamed";
 		count++;
 	}
 	for (size_t i = 0; i < LENGTH(options); i++)

@@ -141,6 +141,30 @@ static int needs_address(const struct cli *cli)
 	       run != command_states && run != command_rehearse && run != command_store;
 }
 
+/* The scheduler would refuse these too, but would name its own fields instead of the options. */
+static int check_option_pairs(const struct cli *cli)
+{
+	static const struct {
+		const char *field, *needs, *message;
+	} pairs[] = {
+		{ "max_active", "array", "--max-active applies only to arrays; add --array, such as --array 1-10" },
+		{ "max_failed", "array", "--max-failed applies only to arrays; add --array, such as --array 1-10" },
+		{ "notify_on", "notify_run", "--notify-on needs a command to run; add --notify-run" },
+		{ "on_failure", "after_group",
+		  "--on-failure needs --group NAME and --after-group NAME with the same NAME" },
+	};
+
+	if (cli->file || cli->command->run == command_schedule_edit)
+		return 0; /* The file or the stored schedule may have the other field. */
+	for (size_t i = 0; i < sizeof pairs / sizeof pairs[0]; i++) {
+		if (json_object_get(cli->task, pairs[i].field) && !json_object_get(cli->task, pairs[i].needs)) {
+			say("%s", pairs[i].message);
+			return -1;
+		}
+	}
+	return 0;
+}
+
 /* Whom to ask, and how to show it. 0, or told. */
 static int prepare(struct cli *cli)
 {
@@ -189,6 +213,8 @@ int main(int argc, char **argv)
 		rc = parse_command(&cli, argc - at, argv + at);
 	if (rc >= 0 && cli.command->run == command_signal && getenv("DTSS_REHEARSAL"))
 		return finish(&cli, step_signal(cli.operands[0]));
+	if (rc >= 0 && check_option_pairs(&cli) != 0)
+		return finish(&cli, cli.command->run == command_run ? CLI_NOT_RUN : CLI_FAILED);
 	if (rc >= 0 && prepare(&cli) == 0)
 		return finish(&cli, indices_filter(&cli) == 0 ? group_run_command(&cli) : CLI_FAILED);
 	status = rc < 0 ? options_status(rc) : CLI_USAGE;

@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include "common/file_pattern.h"
+#include "common/units.h"
 
 /* Schedules, as struct dtss_schedule has them. */
 
@@ -23,8 +24,12 @@
 static int every_take(struct problem *p, json_t *schedule, const struct json_field *field, const char *text)
 {
 	char expression[80];
+	int64_t ms;
 
-	snprintf(expression, sizeof expression, "@every %.70s", text);
+	if (strchr(text, ':') && units_duration_ms(text, DTSS_DURATION_MS_MAX, &ms) == 0)
+		snprintf(expression, sizeof expression, "@every %llds", (long long)(ms / 1000));
+	else
+		snprintf(expression, sizeof expression, "@every %.70s", text);
 	if (dtss_cron_parse(&(struct dtss_cron){ 0 }, expression, NULL) != 0)
 		return problem_set(p, DTSS_E_INVALID, "expected a duration such as 90s or 2h");
 	return kind_text.take(p, schedule, field, expression);

@@ -113,7 +113,9 @@ static int env_take(struct problem *p, json_t *task, const struct json_field *fi
 	char *pair = NULL;
 	int rc;
 
-	if (!value && text[0] && !strchr(text, '='))
+	if (!text[0] || text[0] == '=')
+		return problem_set(p, DTSS_E_INVALID, "expected NAME or NAME=VALUE");
+	if (!value && !strchr(text, '='))
 		return problem_set(p, DTSS_E_INVALID,
 				   "environment variable %.64s is not set; export it or use NAME=VALUE", text);
 	if (value && asprintf(&pair, "%s=%s", text, value) < 0)
@@ -307,7 +309,8 @@ static const struct json_field task_fields[] = {
 	PLAIN(on_failure, kind_truth, 0, 0, "0.3",
 	      "Run only if a task of the group failed, expired or was quarantined; after_group must name the "
 	      "task's own group",
-	      OPTION("on-failure", NULL, "with --after-group of its own --group: run only if a task in it failed")),
+	      OPTION("on-failure", NULL,
+		     "run only if another task of the group failed; give the group's name to both --group and --after-group")),
 	PLAIN(notify_run, kind_text, 0, 0, "0.2",
 	      "Shell command that runs with /bin/sh as a separate task when this task finishes",
 	      OPTION("notify-run", "COMMAND", "run COMMAND when the task finishes; DTSS_ENDED_* holds the outcome")),
@@ -357,7 +360,7 @@ static const struct json_field task_fields[] = {
 	  .option = { "after", "ID",
 		      "start after task ID succeeds (repeatable). A prefix changes the condition: any:ID (it finished), "
 		      "notok:ID (it failed), except:ID (it failed for an infrastructure reason), started:ID (it started), "
-		      "each:ID (its array index with the same number succeeded)" } },
+		      "each:ID (for two arrays: index N starts after index N of ID succeeds)" } },
 	PLAIN(singleton, kind_truth, 0, 0, "0.2",
 	      "Block the task until all older tasks with the same name and queue have finished",
 	      OPTION("singleton", NULL, "wait for older tasks with the same --name and queue")),

@@ -174,7 +174,7 @@ int spawn_prepare(struct spawn *spawn, const struct dtss_agent_start *start, con
 	int err;
 
 	if (spec->argc == 0) {
-		snprintf(detail, DTSS_DETAIL_LEN_MAX + 1, "argv: the task has no command to run");
+		snprintf(detail, DTSS_DETAIL_LEN_MAX + 1, "the task has no command to run");
 		return EINVAL;
 	}
 	spawn->argv = calloc(spec->argc + 1, sizeof *spawn->argv);
@@ -253,7 +253,7 @@ void spawn_explain(const struct spawn_failure *failure, const struct spawn *spaw
 		snprintf(detail, DTSS_DETAIL_LEN_MAX + 1, "cannot set up the task's file descriptors: %s", why);
 		break;
 	default:
-		snprintf(detail, DTSS_DETAIL_LEN_MAX + 1, "argv: cannot run \"%s\": %s%s",
+		snprintf(detail, DTSS_DETAIL_LEN_MAX + 1, "cannot run \"%s\": %s%s",
 			 utf8_cut(name, sizeof name, spawn->argv[0]), why,
 			 failure->err == ENOENT && is_line(spawn->argv) ? LINE_ADVICE : "");
 	}

@@ -6,6 +6,7 @@
 #include <time.h>
 #include <unistd.h>
 #include <dtss.h>
+#include "common/saved.h"
 #include "common/zoneinfo.h"
 
 #define NS_PER_S INT64_C(1000000000)
@@ -42,7 +43,12 @@ static char *expression_zone(char *text, const char **zone)
 /* The expression, and below it where it is wrong. */
 static int expression_refuse(const char *text, const struct dtss_cron_problem *problem)
 {
-	say("%s", problem->reason);
+	char name[SAVED_NAME_MAX];
+
+	if (saved_find_lookalike(text, strlen(text), name))
+		say("the expression contains a %s; " SAVED_RETYPE, name);
+	else
+		say("%s", problem->reason);
 	output_printf(stderr, "  %s\n  %*s^\n", text, (int)problem->at, "");
 	return CLI_USAGE;
 }

@@ -61,6 +61,16 @@ static void refuse_syntax(struct reader *r)
 			    "inside [] or {}, put a value that contains braces in quotes, as in \"${{ day }}\"");
 	else if (strcmp(problem, "mapping values are not allowed in this context") == 0)
 		tree_refuse(t, line, "unexpected \": \" in a value; put the value in quotes");
+	else if (strstr(context, "quoted scalar") && strstr(problem, "unexpected"))
+		tree_refuse(t, r->yaml.context_mark.line + 1, "a quote that opens on this line is never closed");
+	else if (strstr(context, "block") && strstr(problem, "did not find expected") && !strstr(context, "scalar"))
+		tree_refuse(
+			t, line,
+			"invalid YAML; indent this line like the other entries at its level, and put no text after a closing quote or bracket");
+	else if (strstr(context, "flow") && strstr(problem, "did not find expected ','"))
+		tree_refuse(
+			t, line,
+			"invalid YAML; close each [ and {, and quote any value in them that contains a comma, bracket or brace");
 	else
 		tree_refuse(t, line, "invalid YAML: %s%s%s", problem, context[0] ? " " : "", context);
 }

@@ -7,6 +7,7 @@
 #include <strings.h>
 #include "common/files.h"
 #include "common/nearest.h"
+#include "common/output.h"
 #include "common/saved.h"
 #include "common/conf_line.h"
 #include "dtssd/config/help.h"
@@ -324,7 +325,10 @@ int settings_read(struct settings *s, int argc, char **argv)
 	struct problem p;
 	int rc = read_all(s, argc, argv, &p);
 
-	return p.sentence[0] ? -1 - options_refuse("dtssd", "%s", p.sentence) : rc;
+	if (!p.sentence[0])
+		return rc;
+	output_printf(stderr, "dtssd: %s; see dtssd.conf(5)\n", p.sentence);
+	return -1 - OPTIONS_EXIT_USAGE;
 }
 
 /* ---- once more, while it runs ---- */

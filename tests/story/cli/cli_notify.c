@@ -49,7 +49,7 @@ START_TEST(an_end_is_told_with_what_happened)
 	cli_shell(&c, &run,
 		  "dtss submit --notify-run true --notify-on running -- true; dtss submit --notify-on failed -- true");
 	ck_assert_ptr_nonnull(strstr(run.err, "--notify-on: expected a comma-separated list of succeeded, failed"));
-	ck_assert_ptr_nonnull(strstr(run.err, "notify_on: expected a command to run; add --notify-run"));
+	ck_assert_ptr_nonnull(strstr(run.err, "--notify-on needs a command to run; add --notify-run"));
 	close_all();
 }
 END_TEST

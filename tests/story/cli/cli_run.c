@@ -83,7 +83,7 @@ START_TEST(what_cannot_be_run_has_the_status_that_a_shell_gives)
 	ck_assert_ptr_null(strstr(run.err, "sh -c"));
 	cli(&c, &run, "run", "echo hello world", NULL);
 	ck_assert_int_eq(run.status, 127);
-	ck_assert_str_eq(run.err, "dtss: task 2: argv: cannot run \"echo hello world\": No such file or directory (no "
+	ck_assert_str_eq(run.err, "dtss: task 2: cannot run \"echo hello world\": No such file or directory (no "
 				  "shell is used; run a command line with sh -c)\n");
 	cli(&c, &run, "run", "/etc/passwd", NULL);
 	ck_assert_int_eq(run.status, 126);

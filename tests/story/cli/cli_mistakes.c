@@ -1,0 +1,64 @@
+/* SPDX-License-Identifier: MIT */
+#include <check.h>
+#include <string.h>
+#include "support/cli.h"
+
+Suite *suite_story_cli_mistakes(void);
+
+/* Ordinary mistakes are reported in the user's terms. */
+static const struct {
+	const char *script, *message;
+} mistakes[] = {
+	{ "dtss submit --max-active 2 true", "--max-active applies only to arrays; add --array" },
+	{ "dtss submit --on-failure true", "--on-failure needs --group NAME and --after-group NAME" },
+	{ "dtss submit --env =x true", "--env: expected NAME or NAME=VALUE" },
+	{ "dtss submit --retry 3 true", "did you mean --retries?" },
+	{ "dtss cron next \"$(printf '0 3 * *\\302\\240*')\"", "the expression contains a no-break space" },
+	{ "printf 'tasks:\\n  a: \"echo\\n\\n' >w.yaml; dtss graph w.yaml",
+	  "w.yaml:2: a quote that opens on this line is never closed" },
+	{ "printf 'tasks:\\n  a:\\n    run: x\\n   after: b\\n' >w.yaml; dtss graph w.yaml",
+	  "w.yaml:4: invalid YAML; indent this line like" },
+	{ "echo 'orphan = 1' >d.conf; dtssd --listen 127.0.0.1:0 --store memory --config d.conf",
+	  "; see dtssd.conf(5)\n" },
+};
+
+static struct cluster c;
+static struct cli_run run;
+
+static void setup(void)
+{
+	cluster_open(&c, NULL);
+}
+
+static void teardown(void)
+{
+	cli_free(&run);
+	cluster_close(&c);
+}
+
+START_TEST(the_error_names_the_fix)
+{
+	cli_shell(&c, &run, mistakes[_i].script);
+	ck_assert_msg(strstr(run.err, mistakes[_i].message) != NULL, "%s", run.err);
+	ck_assert_int_ne(run.status, 0);
+}
+END_TEST
+
+START_TEST(an_interval_can_be_written_as_a_clock_time)
+{
+	cli_shell(&c, &run, "dtss schedule add x --every 01:30:00 --json -- true");
+	ck_assert_msg(strstr(run.out, "@every 5400s") != NULL, "%s%s", run.out, run.err);
+}
+END_TEST
+
+Suite *suite_story_cli_mistakes(void)
+{
+	Suite *s = suite_create("story/cli_mistakes");
+	TCase *t = tcase_create("mistakes");
+
+	tcase_add_checked_fixture(t, setup, teardown);
+	tcase_add_loop_test(t, the_error_names_the_fix, 0, sizeof mistakes / sizeof mistakes[0]);
+	tcase_add_test(t, an_interval_can_be_written_as_a_clock_time);
+	suite_add_tcase(s, t);
+	return s;
+}
