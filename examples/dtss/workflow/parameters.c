@@ -11,7 +11,6 @@
 /* The parameters of a workflow. A value never becomes part of a script, so it can safely hold any text. */
 
 #define PARAMETERS_MAX 1000 /* They must fit into the environment of a task. */
-#define IDENTIFIER "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz_0123456789"
 #define NAME_CHARACTERS IDENTIFIER "-."
 #define NAME_SIZE (DTSS_NAME_LEN_MAX + 1)
 
@@ -79,7 +78,8 @@ int parameters_read(struct workflow *w, const struct node *declared, json_t *giv
 		return workflow_wrong(w, declared, "a workflow can have at most %d parameters", PARAMETERS_MAX);
 	for (size_t i = 0; i < count; i += 2) {
 		name = declared->items[i]->text;
-		if (declare(w, name, declared->items[i + 1], json_object_get(given, name)) != 0)
+		value = json_object_get(json_object_get(given, name) ? given : w->saved, name);
+		if (declare(w, name, declared->items[i + 1], value) != 0)
 			return -1;
 	}
 	json_object_foreach (given, name, value) {
@@ -245,6 +245,7 @@ json_t *parameters_text(struct workflow *w, const struct node *n, enum text_use 
 
 	if (check_typography(w, n, use) != 0)
 		return NULL;
+	habits_check_text(w, n, use);
 	if (!strchr(text, '$'))
 		return json_string(text);
 	if (use != TEXT_VALUE && use != TEXT_WORD)

@@ -13,6 +13,7 @@
  *	workflow.c       the structure of the file
  *	values.c         converts one value, by the type of its key, into members of a task
  *	parameters.c     declares, substitutes and exports parameters
+ *	habits.c         warns about the syntax of other workflow tools
  *	script.c         chooses the interpreter of a script
  *	workflow_task.c  combines the keys of one mapping, and a task's settings with the file's defaults
  *
@@ -21,6 +22,8 @@
 #define SETTING_SCRIPT "script" /* a command that is a string */
 #define SETTING_SHELL "shell"   /* an array of words */
 #define SETTING_WORKER "on"     /* an array of tags */
+
+#define IDENTIFIER "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz_0123456789"
 
 /* workflow.c: notes a warning, which is printed once if the file has no error. */
 void workflow_warn(struct workflow *w, const struct node *at, const char *fmt, ...)
@@ -46,6 +49,12 @@ json_t *parameters_text(struct workflow *w, const struct node *n, enum text_use 
 int parameters_is_whole(const char *text);
 /* Makes the parameters available to a task's command and to its notify_run. Replaces members and does not modify them. */
 int parameters_export(const struct workflow *w, const struct node *at, json_t *task);
+
+/* habits.c: checks a scalar, and the indices of an array. */
+void habits_check_text(struct workflow *w, const struct node *n, enum text_use use);
+void habits_check_array(struct workflow *w, const struct node *n, const char *indices);
+/* Checks that the tasks do not depend on variables that only a schedule sets. */
+void habits_check_unscheduled(struct workflow *w);
 
 /* script.c: returns the position of the script in a command such as [sh, -c, SCRIPT], or 0. */
 size_t script_position(const json_t *argv);

@@ -139,6 +139,11 @@ static json_t *pair_of(struct workflow *w, const struct node *key, const struct 
 	if (!name)
 		return NULL;
 	json_decref(name);
+	if (value->kind == NODE_LIST || value->kind == NODE_MAP) {
+		(void)workflow_wrong(w, value, "%s: expected one value for %s, not %s", field->name, key->text,
+				     value->kind == NODE_LIST ? "a list" : "a mapping");
+		return NULL;
+	}
 	if (!is_text)
 		return node_is_absent(value) ? json_null() : convert(w, value, schema, field);
 	if (node_is_absent(value) && !node_is_empty(value))
@@ -152,12 +157,14 @@ static json_t *map_of(struct workflow *w, const struct node *n, const json_t *sc
 	const json_t *each = json_object_get(schema, "additionalProperties");
 	json_t *map;
 
+	if (n->kind != NODE_MAP && strcmp(field->name, "retry") == 0) {
+		(void)workflow_wrong(w, n,
+				     "retry: expected a mapping, such as {attempts_max: 4}; "
+				     "to set only the number of retries, write \"retries: 3\"");
+		return NULL;
+	}
 	if (n->kind != NODE_MAP)
-		return refuse(
-			w, n,
-			strcmp(field->name, "retry") == 0 ?
-				"a mapping such as {attempts_max: 4}; for a number of retries, write \"retries: 3\"" :
-				"a mapping, such as {name: value}");
+		return refuse(w, n, "a mapping, such as {name: value}");
 	if (check_count(w, n, field->name, DTSS_ENV_MAX) != 0)
 		return NULL;
 	map = json_object();
@@ -290,6 +297,8 @@ static int read_joined(struct workflow *w, const struct workflow_key *key, const
 		rc = workflow_wrong(w, value, "%s: expected at most %d bytes", key->name, DTSS_ARRAY_LEN_MAX);
 	if (rc == 0)
 		rc = take(w, value, key->option, joined, settings);
+	if (rc == 0 && strcmp(key->name, "array") == 0)
+		habits_check_array(w, value, joined);
 	free(joined);
 	return rc;
 }

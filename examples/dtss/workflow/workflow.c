@@ -229,6 +229,8 @@ static int read_file(struct cli *cli, const char *path, char *text, size_t len, 
 				.tasks_0_2 = json_array(),
 				.parameters = json_object(),
 				.exported = json_object(),
+				.saved = json_object_get(cli->set, "saved"),
+				.env = json_object_get(cli->task, "env"),
 				.warnings = json_object() };
 	if (tree_parse(&w->tree, text, len) != 0)
 		return report(w, w->tree.line, w->tree.problem);
@@ -236,6 +238,8 @@ static int read_file(struct cli *cli, const char *path, char *text, size_t len, 
 	    parameters_read(w, tree_get(w->tree.top, "set"), json_object_get(cli->set, "set")) != 0 ||
 	    read_name(w) != 0 || read_tasks(w, cli->task) != 0 || workflow_after(w) != 0)
 		return -1;
+	if (cli->command && (strcmp(cli->command->name, "submit") == 0 || strcmp(cli->command->name, "rehearse") == 0))
+		habits_check_unscheduled(w);
 	print_warnings(w);
 	return 0;
 }

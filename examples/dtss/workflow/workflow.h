@@ -21,6 +21,8 @@ struct workflow {
 	json_t *tasks_0_2;        /* each task as release 0.2 resolved it, to match its idempotency key */
 	json_t *parameters;       /* their values, by name */
 	json_t *exported;         /* the parameters that are also environment variables */
+	const json_t *saved;      /* the values that an earlier --set gave a schedule, or NULL */
+	json_t *env;              /* the variables of --env, which override those of the file, or NULL */
 	json_t *warnings;         /* maps each message to its first line */
 	size_t bytes;             /* of the tasks as JSON */
 	size_t substituted;       /* bytes that parameter references have added */
@@ -28,6 +30,7 @@ struct workflow {
 
 /*
  * Reads the text, which it takes over, with the parameters of --set. The members of cli->task are defaults for every task.
+ * A parameter that --set omits takes its value from the member "saved" of cli->set, if that has one.
  * Call workflow_fini() whatever the result.
  */
 int workflow_read(struct cli *cli, const char *path, char *text, size_t len, struct workflow *ret);

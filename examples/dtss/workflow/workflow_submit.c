@@ -22,6 +22,18 @@
 #define GROUP_SIZE (DTSS_LABEL_VALUE_LEN_MAX + 1)
 #define OLD_KEYS_ROUNDS_MAX 16 /* requests that match idempotency keys of release 0.2 */
 
+/* Such a limit is often meant for the whole workflow, and then the general error about "array" is misleading. */
+static void explain_array_limit(const json_t *task, struct problem *p)
+{
+	const char *limit = task_number(task, "max_active") > 0 ? "max_active" : "max_failed";
+
+	if (!json_object_get(task, "array") && task_number(task, limit) > 0)
+		(void)problem_set(p, DTSS_E_INVALID,
+				  "%s limits the indices of one array, but this task is not an array; "
+				  "set it only on tasks that have \"array:\", not at the top level",
+				  limit);
+}
+
 int workflow_check(const struct workflow *w)
 {
 	size_t count = json_array_size(w->tasks), wrong = 0;
@@ -33,6 +45,7 @@ int workflow_check(const struct workflow *w)
 		if (jobs_check(json_array_get(w->tasks, i), &p) == 0)
 			continue;
 		wrong++;
+		explain_array_limit(json_array_get(w->tasks, i), &p);
 		(void)workflow_wrong(w, w->said[i], "%s: %s", name, p.sentence);
 	}
 	return wrong > 0 ? -1 : 0;

@@ -81,7 +81,7 @@ static int read_key(struct workflow *w, const struct node *map, size_t i, unsign
 
 	if (!key || !(key->scope & scope))
 		return refuse_key(w, name, value, scope);
-	if (node_is_absent(value) && strcmp(key->name, "cwd") == 0 && value->text[0] == '~')
+	if (strcmp(key->name, "cwd") == 0 && value->kind == NODE_TEXT && value->text[0] == '~')
 		return workflow_wrong(w, value, "cwd: ~ is not expanded; write the absolute path");
 	if (node_is_absent(value))
 		return 0;
@@ -277,6 +277,7 @@ int workflow_add_task(struct workflow *w, const char *name, const struct node *d
 		return -1;
 	}
 	task = task_settings_merge(defaults, own);
+	(void)json_object_update(json_object_get(task, "env"), w->env);
 	w->said[json_array_size(w->tasks)] = definition;
 	json_array_append_new(w->tasks, task);
 	json_object_set_new(task, "name", json_string(name));

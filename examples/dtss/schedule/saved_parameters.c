@@ -1,0 +1,65 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss/schedule/saved_parameters.h"
+
+#include <stdlib.h>
+
+#define VARIABLE "DTSS_PARAMETERS"
+
+static int is_valid(json_t *saved)
+{
+	const char *name;
+	json_t *value;
+
+	json_object_foreach (saved, name, value)
+		if (!json_is_string(value))
+			return 0;
+	return json_is_object(saved);
+}
+
+int saved_parameters_load(struct cli *cli, const json_t *definition)
+{
+	const json_t *env = json_object_get(json_array_get(json_object_get(definition, "tasks"), 0), "env");
+	const char *text = json_string_value(json_object_get(env, VARIABLE));
+
+	if (!text || cli->defaults)
+		return 0;
+	if (json_object_set_new(cli->set, "saved", json_loads(text, 0, NULL)) == 0 &&
+	    is_valid(json_object_get(cli->set, "saved")))
+		return 0;
+	say("cannot read the schedule's earlier parameters from " VARIABLE "; add --set '' to discard them");
+	return -1;
+}
+
+static int store(json_t *task, const json_t *values)
+{
+	char *text = json_dumps(values, JSON_COMPACT | JSON_SORT_KEYS);
+	json_t *env = json_pack("{s:s}", VARIABLE, text);
+
+	free(text);
+	(void)json_object_update_missing(env, json_object_get(task, "env"));
+	if (json_object_set_new(task, "env", env) == 0)
+		return 0;
+	say("out of memory");
+	return -1;
+}
+
+/* A parameter that is gone may have been renamed, and the new one would silently get its default. */
+int saved_parameters_store(const struct cli *cli, const struct workflow *w)
+{
+	json_t *saved = json_object_get(cli->set, "saved"), *given = json_object_get(cli->set, "set"), *value;
+	const char *name;
+
+	json_object_foreach (saved, name, value) {
+		if (json_object_get(w->parameters, name))
+			continue;
+		say("%s has no parameter %s, which an earlier --set gave this schedule; "
+		    "add --set '' to discard all earlier values, and repeat those that you still need",
+		    w->path, name);
+		return -1;
+	}
+	json_object_foreach (saved, name, value)
+		if (!json_object_get(given, name))
+			say("keeping the earlier --set value of %s", name);
+	(void)json_object_update(saved, given);
+	return saved || given ? store(json_array_get(w->tasks, 0), saved ? saved : given) : 0;
+}
