@@ -7,6 +7,7 @@
 #include <string.h>
 #include "dtss/client/again.h"
 #include "dtss/tasks/filter.h"
+#include "dtss/tasks/indices.h"
 #include "dtss/output/merge.h"
 #include "dtss/tasks/view.h"
 #include "dtss/run/watch.h"
@@ -104,6 +105,23 @@ static void tell_nothing(const struct cli *cli, struct call *call, json_int_t id
 		tell_elsewhere(call->json);
 }
 
+static int logs_of(struct cli *cli, json_int_t id);
+
+/* An array has no output of its own, so following it means following its indices. */
+static int follow_array(const struct cli *cli, json_int_t id)
+{
+	struct cli indices = *cli;
+	int status = CLI_FAILED;
+	char text[24];
+
+	snprintf(text, sizeof text, "%lld", (long long)id);
+	indices.operand_count = 0;
+	indices.filter_count = 0;
+	if (!filter_set(&indices, "array", text) && indices_filter(&indices) == 0)
+		(void)logs_follow_arrays(&indices, logs_of, &status);
+	return status;
+}
+
 static int follow(struct cli *cli, struct call *call, json_int_t id)
 {
 	struct watch_plan plan = {
@@ -119,6 +137,8 @@ static int follow(struct cli *cli, struct call *call, json_int_t id)
 	snprintf(path, sizeof path, "/tasks/%lld", (long long)id);
 	if (call_ask(cli, call, "GET", path, NULL) != 0)
 		return CLI_FAILED;
+	if (json_object_get(call->json, "indices") && cli->operand_count == 1)
+		return follow_array(cli, id);
 	if (plan.attempt == 0)
 		plan.attempt = (unsigned)json_array_size(json_object_get(call->json, "attempts"));
 	if (cli->tail && plan.attempt) {
