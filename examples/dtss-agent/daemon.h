@@ -23,6 +23,7 @@ struct settings {
 	uint32_t slots; /* 0: one for each usable CPU */
 	uint64_t grace_ms, file_quiet_ms;
 	const char *path;
+	const char *state_home;
 	const char *user;
 	char *users; /* more, whom tasks may name */
 	int allow_root;

@@ -255,6 +255,7 @@ int agent_daemon_open(struct agent_daemon *d, const struct settings *settings)
 		.cgroups = &d->cgroups,
 		.accounts = &d->accounts,
 		.search = settings->path,
+		.state_home = settings->state_home,
 		.dir = d->dir,
 		.worker = d->worker,
 		.steps_fd = epoll_create1(EPOLL_CLOEXEC),

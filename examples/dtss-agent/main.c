@@ -28,6 +28,7 @@ static const struct option_def defs[] = {
 	  "keep the journal and task directories in DIR (default: $XDG_STATE_HOME/dtss or "
 	  "~/.local/state/dtss; /var/lib/dtss for root)" },
 	{ "path", "PATH", "search PATH for programs (default: " PATH_DEFAULT ")" },
+	{ "state-home", "DIR", "set XDG_STATE_HOME to DIR for tasks that run as the agent's user (default: unset)" },
 	{ "user", "NAME", "run tasks as user NAME (default: the agent's user)" },
 	{ "users", "NAME,NAME", "let tasks choose one of these users with their --user option (repeatable)" },
 	{ "allow-root", NULL, "allow tasks to run as root" },
@@ -44,7 +45,7 @@ static const struct option_def defs[] = {
 static const struct option_group groups[] = {
 	{ "Connection", "server token-file name poll address" },
 	{ "Capacity", "slots tags resource" },
-	{ "Task execution", "user users allow-root work-dir path grace file-quiet" },
+	{ "Task execution", "user users allow-root work-dir path state-home grace file-quiet" },
 	{ "Logging", "log-format log-file" },
 	{ NULL, NULL },
 };
@@ -199,6 +200,9 @@ static const char *set(void *ctx, const char *name, const char *value)
 		snprintf(s->work_dir, sizeof s->work_dir, "%s", value);
 	} else if (strcmp(name, "path") == 0) {
 		refusal = read_path(s, value);
+	} else if (strcmp(name, "state-home") == 0) {
+		s->state_home = value;
+		refusal = value[0] == '/' ? NULL : "expected an absolute path";
 	} else if (strcmp(name, "user") == 0) {
 		s->user = value;
 	} else if (strcmp(name, "users") == 0) {

@@ -289,15 +289,17 @@ static const struct described {
 	const struct json_shape *shape;
 	size_t object; /* in struct cli */
 	const char *without;
+	const char *only; /* NULL: all other options */
 } described[] = {
-	{ "run", &json_task, offsetof(struct cli, task), "array max-active max-failed" },
-	{ "submit", &json_task, offsetof(struct cli, task), "" },
-	{ "run submit", &json_task_asked, offsetof(struct cli, task), "" },
-	{ SCHEDULED, &json_schedule, offsetof(struct cli, schedule), "" },
-	{ SCHEDULED, &json_schedule_asked, offsetof(struct cli, schedule), "" },
-	{ SCHEDULED, &json_task, offsetof(struct cli, task),
-	  "key not-before after hold on-failure" }, /* of one alone */
-	{ SCHEDULED, &json_task_asked, offsetof(struct cli, task), "at in" },
+	{ "run", &json_task, offsetof(struct cli, task), "array max-active max-failed", NULL },
+	{ "submit", &json_task, offsetof(struct cli, task), "", NULL },
+	{ "rehearse", &json_task, offsetof(struct cli, task), "", "env" },
+	{ "run submit", &json_task_asked, offsetof(struct cli, task), "", NULL },
+	{ SCHEDULED, &json_schedule, offsetof(struct cli, schedule), "", NULL },
+	{ SCHEDULED, &json_schedule_asked, offsetof(struct cli, schedule), "", NULL },
+	{ SCHEDULED, &json_task, offsetof(struct cli, task), "key not-before after hold on-failure",
+	  NULL }, /* of one alone */
+	{ SCHEDULED, &json_task_asked, offsetof(struct cli, task), "at in", NULL },
 };
 
 /* The option of such an object after that of last, or the first; NULL: there is none. */
@@ -311,7 +313,8 @@ static const struct json_field *field_option(const struct command *command, cons
 			continue;
 		for (const struct json_field *field = d->shape->fields; field < d->shape->fields + d->shape->count;
 		     field++) {
-			if (passed && field->option.name && !words_have(d->without, field->option.name)) {
+			if (passed && field->option.name && !words_have(d->without, field->option.name) &&
+			    (!d->only || words_have(d->only, field->option.name))) {
 				*ret_where = d;
 				return field;
 			}

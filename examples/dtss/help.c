@@ -108,7 +108,7 @@ static const struct option_group filter_groups[] = {
 static const struct option_group local_groups[] = {
 	{ "Agent", "slots tags resource users" },
 	{ "Scheduler", "listen config" },
-	{ "Options", "defaults file set check keep dot number tz from dst-gap dst-fold" },
+	{ "Options", "defaults file set env check keep dot number tz from dst-gap dst-fold" },
 	{ "Connection (not used by this command)", CONNECTION },
 	{ NULL, NULL },
 };

@@ -103,6 +103,8 @@ const char *option_set(void *ctx, const char *name, const char *value)
 		return NULL;
 	if (strcmp(name, "key") == 0)
 		return signal_set_key(cli, value);
+	if (strcmp(name, "set") == 0 && !value[0] && cli->command->run == command_schedule_edit)
+		return set_flag(cli, "defaults");
 	if (strcmp(name, "set") == 0) {
 		static const struct json_field set = { .name = "set" };
 

@@ -73,7 +73,8 @@ static int check_words(const struct dtss_schedule *def, struct dtss_problem *pro
 	if (def->signal != NULL && (def->signal[0] == '\0' || strlen(def->signal) > DTSS_NAME_LEN_MAX))
 		return plan_refuse(problem, DTSS_E_INVALID, "signal", "1 to 255 bytes");
 	if (def->signal != NULL && def->overlap == DTSS_OVERLAP_QUEUE)
-		return plan_refuse(problem, DTSS_E_INVALID, "overlap", "skip, allow or cancel_old with a signal");
+		return plan_refuse(problem, DTSS_E_INVALID, "overlap",
+				   "another rule, because queue_one does not work with signals or files");
 	if (def->zone != NULL && strlen(def->zone) > DTSS_NAME_LEN_MAX)
 		return plan_refuse(problem, DTSS_E_INVALID, "zone", "a time zone name such as Europe/Berlin");
 	if (def->except != NULL && (strlen(def->except) > EXCEPT_LEN_MAX || !days_valid(def->except)))

@@ -189,6 +189,8 @@ static int array_take(struct problem *p, json_t *task, const struct json_field *
 	const char *percent = strchr(text, '%');
 	int64_t most = 0;
 
+	if (!text[0] || percent == text)
+		return problem_set(p, DTSS_E_INVALID, "expected at least one array index, such as 1-10");
 	if (percent && option_number(percent + 1, 1, DTSS_ARRAY_INDEX_MAX, &most) != 0)
 		return problem_set(p, DTSS_E_INVALID,
 				   "expected a positive concurrency limit after %%, as in 1-1000%%10");

@@ -73,11 +73,12 @@ struct attempts {
 	struct capacity *capacity;
 	const struct cgroup_home *cgroups;
 	const struct accounts *accounts;
-	int steps_fd;       /* an epoll: some attempt has something to say of its steps */
-	const char *search; /* --path */
-	const char *dir;    /* each gets a directory in it */
-	const char *worker; /* the name, as it stands in a URL */
-	int at_once;        /* one does not start, or needs results first: the next step sees to it */
+	int steps_fd;           /* an epoll: some attempt has something to say of its steps */
+	const char *search;     /* --path */
+	const char *state_home; /* --state-home, or NULL */
+	const char *dir;        /* each gets a directory in it */
+	const char *worker;     /* the name, as it stands in a URL */
+	int at_once;            /* one does not start, or needs results first: the next step sees to it */
 };
 
 /* Everything that can be found wrong before the intent is written. 0, or a positive errno with detail; the cause is set

@@ -65,6 +65,7 @@ int attempt_prepare(struct attempt *a, const struct attempts *all, const struct 
 	if (!err && dtss_agent_scheduler_release(all->engine) >= 3 && group_outcome_wanted(spec))
 		err = heritage_want_outcome(&a->heritage, a->kin.task);
 	a->heritage.parallel = all->capacity->downloads;
+	a->spawn.state_home = all->state_home;
 	a->spawn.place = a->heritage.place;
 	a->spawn.open_files = all->capacity->inherited.rlim_max ? &all->capacity->inherited : NULL;
 	if (!err)

@@ -14,7 +14,7 @@
 #define SPAWN_NAME_MAX 150 /* bytes of a name or path in a sentence */
 #define SPAWN_UMASK 022    /* unless the task has its caller's environment */
 #define ENV_OURS 6         /* DTSS_* */
-#define ENV_LOGIN 6        /* as of a login */
+#define ENV_LOGIN 7        /* as of a login */
 
 #define LINE_ADVICE " (no shell is used; run a command line with sh -c)"
 
@@ -73,13 +73,18 @@ static int env_put_login(struct spawn *spawn, size_t *n, const struct dtss_task_
 {
 	const struct account *account = spawn->account;
 	const struct dtss_pair login[ENV_LOGIN] = {
-		{ "PATH", search },        { "HOME", account->home }, { "LOGNAME", account->name },
-		{ "USER", account->name }, { "SHELL", "/bin/sh" },    { "LANG", "C.UTF-8" },
+		{ "PATH", search },
+		{ "HOME", account->home },
+		{ "LOGNAME", account->name },
+		{ "USER", account->name },
+		{ "SHELL", "/bin/sh" },
+		{ "LANG", "C.UTF-8" },
+		{ "XDG_STATE_HOME", account->uid == geteuid() ? spawn->state_home : NULL },
 	};
 	int err = 0;
 
 	for (size_t i = 0; !err && i < ENV_LOGIN; i++)
-		if (!env_value(spec, caller, login[i].name))
+		if (login[i].value && !env_value(spec, caller, login[i].name))
 			err = env_put(spawn->envp, n, login[i].name, login[i].value);
 	return err;
 }

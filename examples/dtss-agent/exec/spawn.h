@@ -12,10 +12,11 @@
 struct spawn {
 	char **argv;
 	char **envp;
-	char **paths;      /* what to try, in order: one for a name with a slash */
-	const char *here;  /* the caller's directory; NULL: only cwd will do */
-	const char *cwd;   /* when that cannot be entered */
-	const char *place; /* where it finds and leaves results; NULL: it has none */
+	char **paths;           /* what to try, in order: one for a name with a slash */
+	const char *here;       /* the caller's directory; NULL: only cwd will do */
+	const char *cwd;        /* when that cannot be entered */
+	const char *place;      /* where it finds and leaves results; NULL: it has none */
+	const char *state_home; /* XDG_STATE_HOME if it runs as the agent's user; NULL: unset */
 	const struct account *account;
 	const struct rlimit *open_files; /* the task's limit; NULL: the agent's */
 	mode_t umask;

@@ -192,6 +192,10 @@ static int show_command(struct cli *cli)
 
 int submit_check_set(const struct cli *cli)
 {
+	if (cli->file && json_object_get(cli->task, "env")) {
+		say("--env does not apply to a file of JSON tasks; give each task the member \"env\"");
+		return -1;
+	}
 	if (json_object_size(cli->set) == 0)
 		return 0;
 	say("--set only applies to a workflow file; use --env to set an environment variable");

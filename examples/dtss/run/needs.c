@@ -76,7 +76,7 @@ static int has_tag(const json_t *worker, const char *tag)
 static void describe_tag(const char *tag, char text[SENTENCE_MAX])
 {
 	if (after(tag, DTSS_TAG_ON))
-		snprintf(text, SENTENCE_MAX, "is not \"%s\"", after(tag, DTSS_TAG_ON));
+		snprintf(text, SENTENCE_MAX, "does not have the required name \"%s\"", after(tag, DTSS_TAG_ON));
 	else if (after(tag, DTSS_TAG_USER))
 		snprintf(text, SENTENCE_MAX, "cannot run tasks as user \"%s\"", after(tag, DTSS_TAG_USER));
 	else
@@ -139,7 +139,7 @@ static int check_need(const json_t *workers, const json_t *need)
 	}
 	if (!closest || count_unmet(closest, need, text) == 0)
 		return 0;
-	say("warning: a task fits no known worker and will wait for one; the closest, \"%s\", %s; see dtss workers",
+	say("warning: a task fits no known worker and will wait for one; the best match, worker \"%s\", %s; see dtss workers",
 	    task_text(closest, "name"), text);
 	return 1;
 }

@@ -296,7 +296,7 @@ static int submit_on_each(struct cli *cli, struct call *call)
 
 int command_submit(struct cli *cli)
 {
-	size_t keys = json_object_get(cli->task, "key") != NULL;
+	size_t keys = (json_object_get(cli->task, "key") != NULL) + (json_object_get(cli->task, "env") != NULL);
 	struct call call = { 0 };
 	struct task_set set = { .since_ns = dtss_now().wall_ns };
 	int status;
@@ -304,8 +304,9 @@ int command_submit(struct cli *cli)
 	if ((cli->operand_count > 0) + (cli->file != NULL) + (cli->lines != NULL) != 1)
 		return options_refuse("dtss submit", "specify exactly one of a command, --file or --lines");
 	if (cli->file && json_object_size(cli->task) > keys)
-		return options_refuse("dtss submit",
-				      "--key is the only task option allowed with --file; put the others in the file");
+		return options_refuse(
+			"dtss submit",
+			"only --key and --env are allowed with --file; put other task options in the file");
 	if (cli->on && cli->operand_count == 0)
 		return options_refuse("dtss submit", "--on-each requires a command, not --file or --lines");
 	if (!cli->file && submit_check_set(cli) != 0)

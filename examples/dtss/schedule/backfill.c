@@ -48,7 +48,8 @@ static int read_span(struct backfill *b)
 		b->to_ns = now_ns;
 	if (b->from_ns < b->to_ns)
 		return 0;
-	say("--from must be in the past and earlier than --to");
+	say("--from must be in the past and earlier than --to; the period excludes --to, so for a single day, "
+	    "give the next day as --to");
 	return -1;
 }
 

@@ -120,7 +120,7 @@ int command_schedule_edit(struct cli *cli)
 	if (json_object_get(cli->task, "name") || json_object_get(cli->unset, "name"))
 		return options_refuse("dtss schedule edit", "--name: a schedule cannot be renamed");
 	if (json_object_size(cli->schedule) + json_object_size(cli->task) == 0 && !cli->unset &&
-	    cli->operand_count == 1 && !cli->file && json_object_size(cli->set) == 0)
+	    cli->operand_count == 1 && !cli->file && json_object_size(cli->set) == 0 && !cli->defaults)
 		return options_refuse("dtss schedule edit", "nothing to change: specify an option or a new command");
 	path = schedule_path(cli->operands[0], "");
 	rc = path ? call_ask(cli, &call, "GET", path, NULL) : -1;

@@ -6,6 +6,7 @@
 #include <string.h>
 #include "dtss/client/again.h"
 #include "dtss/run/jobs.h"
+#include "dtss/schedule/saved_parameters.h"
 #include "dtss/tasks/view.h"
 #include "dtss/workflow/group.h"
 #include "dtss/workflow/workflow.h"
@@ -31,7 +32,7 @@ int schedule_check_options(const struct cli *cli, int has_workflow, int has_comm
 	char program[32];
 
 	snprintf(program, sizeof program, "dtss %s", cli->command->name);
-	if (json_object_size(cli->set) > 0 && !cli->file)
+	if ((json_object_size(cli->set) > 0 || cli->defaults) && !cli->file)
 		return options_refuse(program,
 				      "--set requires --file, because parameters are applied when the file is read");
 	if (!has_workflow)
@@ -91,7 +92,7 @@ int schedule_take_workflow(struct cli *cli, json_t *definition)
 	size_t len = 0;
 	int rc;
 
-	if (schedule_place(cli) != 0 || jobs_text(cli, &text, &len) != 0)
+	if (saved_parameters_load(cli, definition) != 0 || schedule_place(cli) != 0 || jobs_text(cli, &text, &len) != 0)
 		return -1;
 	rc = workflow_read(cli, strcmp(cli->file, "-") == 0 ? "stdin" : cli->file, text, len, &w);
 	if (rc == 0 && !json_object_get(definition, "name") &&
@@ -101,6 +102,8 @@ int schedule_take_workflow(struct cli *cli, json_t *definition)
 	}
 	if (rc == 0)
 		rc = make_template(&w, task_text(definition, "name"));
+	if (rc == 0)
+		rc = saved_parameters_store(cli, &w);
 	if (rc == 0) {
 		json_object_del(definition, "task");
 		rc = json_object_set(definition, "tasks", w.tasks);

@@ -8,6 +8,7 @@
 #include "common/saved.h"
 #include "dtss/up/chosen.h"
 #include "dtss/up/home.h"
+#include "dtss/up/up.h"
 
 #define SQLITE_SCHEME "sqlite:"
 
@@ -83,11 +84,24 @@ static int locate_own(struct home *home, int create, struct located *ret)
 	return rc;
 }
 
+/* After dtss down, the last address still stands for this store, unless another program has taken its port. */
+static int is_own_url(struct home *home, const char *url)
+{
+	struct cli saved = { 0 };
+	char own_url[URL_LEN_MAX], *text = NULL;
+	int rc;
+
+	if (home_url(home, own_url) == 0)
+		return strcmp(url, own_url) == 0;
+	rc = chosen_read(&saved, home, &text);
+	free(text);
+	return rc == 0 && strcmp(url, home->last_url) == 0 && up_port(url, 0) != 0;
+}
+
 int locate_store(const struct cli *cli, int create, struct located *ret)
 {
 	const char *path = cli->path || cli->url ? cli->path : variable("DTSS_PATH");
 	const char *url = cli->url ? cli->url : variable("DTSS_URL");
-	char own_url[URL_LEN_MAX];
 	struct home home;
 
 	*ret = (struct located){ 0 };
@@ -105,7 +119,7 @@ int locate_store(const struct cli *cli, int create, struct located *ret)
 		say("there is no state directory, because HOME is not set; name the store with --path FILE");
 		return -1;
 	}
-	if (url && (home_url(&home, own_url) != 0 || strcmp(url, own_url) != 0))
+	if (url && !is_own_url(&home, url))
 		return refuse_address(cli->url ? "--url" : "DTSS_URL", url);
 	return locate_own(&home, create, ret);
 }

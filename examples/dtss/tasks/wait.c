@@ -223,6 +223,10 @@ static int tell(struct wait *w, const struct task_set_one *one)
 	(void)task_status(w->call.json, sentence, sizeof sentence);
 	words = task_words(w->call.json);
 	say("task %lld: %s%s%s", (long long)one->id, sentence[0] ? sentence : end, words[0] ? ": " : "", words);
+	if (task_number(json_object_get(w->call.json, "indices"), "skipped") > 0)
+		say("array %lld%s%s has skipped indices; dtss why --array %lld --state skipped shows the reason",
+		    (long long)one->id, task_text(w->call.json, "name")[0] ? " named " : "",
+		    task_text(w->call.json, "name"), (long long)one->id);
 	return 0;
 }
 

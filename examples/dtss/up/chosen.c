@@ -33,6 +33,8 @@ static int chosen_add(struct cli *cli, struct home *h, const char *option, const
 
 	if (strcmp(option, "--path") == 0)
 		snprintf(h->path, sizeof h->path, "%s", value);
+	if (strcmp(option, "--url") == 0)
+		snprintf(h->last_url, sizeof h->last_url, "%s", value);
 	if (!known || is_given(cli, known))
 		return 0;
 	if (cli->up_count == UP_OPTIONS_MAX) {
@@ -103,8 +105,10 @@ void chosen_write(const struct cli *cli, const struct home *h)
 	file = fopen(fresh, "wxe");
 	for (size_t i = 0; file && i < cli->up_count; i++)
 		put(file, cli->up[i].option, cli->up[i].value);
-	if (file)
+	if (file) {
 		put(file, "--path", h->path);
+		put(file, "--url", cli->url);
+	}
 	ok = file && fflush(file) == 0 && !ferror(file) && fsync(fileno(file)) == 0;
 	if (file)
 		ok = fclose(file) == 0 && ok;

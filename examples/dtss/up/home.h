@@ -10,8 +10,9 @@ struct home {
 	char token_file[PATH_LEN_MAX + 32];
 	struct service scheduler;
 	struct service agent;
-	int lock_fd;             /* of home_open() */
-	char path[PATH_LEN_MAX]; /* where the agent looks for programs: see chosen.h */
+	int lock_fd;                /* of home_open() */
+	char path[PATH_LEN_MAX];    /* where the agent looks for programs: see chosen.h */
+	char last_url[URL_LEN_MAX]; /* from chosen_read(): the address of the last dtss up, even after dtss down */
 };
 
 /* Looks, and makes nothing. 0, or -1: this user has no state directory. */

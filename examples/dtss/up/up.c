@@ -15,7 +15,7 @@
 #include "dtss/up/home.h"
 #include "dtss/tasks/view.h"
 
-#define ARGS_MAX (2 * UP_OPTIONS_MAX + 16)
+#define ARGS_MAX (2 * UP_OPTIONS_MAX + 18)
 #define HOST "127.0.0.1"
 #define LENGTH(array) (sizeof(array) / sizeof((array)[0]))
 
@@ -124,9 +124,18 @@ static int start_scheduler(const struct cli *cli, struct home *h)
 	return service_start(&h->scheduler, args);
 }
 
+/* With this variable, dtss in a task finds the scheduler and its token. The default directory of root needs none. */
+static const char *state_home(const struct home *h, char path[PATH_LEN_MAX])
+{
+	const char *given = getenv("XDG_STATE_HOME");
+
+	snprintf(path, PATH_LEN_MAX, "%.*s", (int)(strrchr(h->dir, '/') - h->dir), h->dir);
+	return geteuid() != 0 || (given && given[0] == '/') ? path : NULL;
+}
+
 static int start_agent(const struct cli *cli, struct home *h)
 {
-	char *args[ARGS_MAX] = { NULL }, host[DTSS_NAME_LEN_MAX + 1] = "";
+	char *args[ARGS_MAX] = { NULL }, host[DTSS_NAME_LEN_MAX + 1] = "", state[PATH_LEN_MAX];
 	size_t n = add_options(cli, 1, args, 1);
 
 	chosen_path(h->path);
@@ -134,6 +143,8 @@ static int start_agent(const struct cli *cli, struct home *h)
 		n = add(args, n, "--name", host);
 	if (h->path[0])
 		n = add(args, n, "--path", h->path);
+	if (state_home(h, state))
+		n = add(args, n, "--state-home", state);
 	n = add(args, n, "--server", cli->url);
 	n = add(args, n, "--token-file", h->token_file);
 	n = add(args, n, "--log-file", h->agent.log);

@@ -148,7 +148,7 @@ int array_prepare(struct dtss_sched *s, const struct dtss_task_spec *spec, struc
 	int error;
 
 	DTSS_ASSERT(t->spec_len > 0);
-	if (!spec->array)
+	if (!spec->array || !spec->array[0]) /* The stored form does not distinguish the two. */
 		return 0;
 	if (spec->array_of)
 		return kin_get(s, t) ? 0 : DTSS_E_NOMEM;

@@ -69,7 +69,11 @@ START_TEST(each_index_of_one_follows_that_of_another_whoever_dies)
 	cluster_scheduler_start(&c);
 	cli_shell(&c, &run, "dtss release 1; dtss wait 6; dtss ls --array 6 --columns state; dtss logs '6[3]'");
 	ck_assert_str_eq(run.out, "succeeded\nsucceeded\nskipped\nsucceeded\n3\n");
-	ck_assert_str_eq(run.err, "dtss: task 6: failed: 4 of 4 ended, 1 skipped\n");
+	ck_assert_str_eq(run.err,
+			 "dtss: task 6: failed: 4 of 4 ended, 1 skipped\n"
+			 "dtss: array 6 has skipped indices; dtss why --array 6 --state skipped shows the reason\n");
+	cli_shell(&c, &run, "dtss why --array 6 --state skipped");
+	ck_assert_msg(strstr(run.out, "skipped") && strstr(run.out, "failed"), "%s", run.out);
 	cli_shell(&c, &run,
 		  "id=$(dtss submit --after '6[3]' --after 'notok:1[2]' -- echo both); dtss wait $id; dtss logs $id; "
 		  "dtss submit --after '6[4]' -- true; dtss submit --after '6[]' -- true");
@@ -131,6 +135,9 @@ START_TEST(commands_that_read_tasks_take_filters)
 	ck_assert_str_eq(run.out, "1\ni1\ni2\ni3\ni2\n3\n1\n0\n1\n2\n");
 	ck_assert_ptr_nonnull(strstr(run.err, "group h does not exist"));
 	ck_assert_ptr_nonnull(strstr(run.err, "task 1 is an array; use dtss logs --array 1 to print"));
+	cli_shell(&c, &run,
+		  "dtss logs -f $(dtss submit --array 1-3%1 -- printenv DTSS_ARRAY_INDEX) | grep -c '[123]$'");
+	ck_assert_str_eq(run.out, "3\n");
 	close_all();
 }
 END_TEST

@@ -118,6 +118,36 @@ START_TEST(one_command_starts_and_one_ends_and_nothing_is_held_open)
 }
 END_TEST
 
+START_TEST(a_scheduled_task_finds_the_scheduler_that_runs_it)
+{
+	/* The test keeps a task without the variable from contacting the default address. */
+	shell(UP " >/dev/null && dtss schedule add s --on-signal never -- "
+		 "sh -c 'test -n \"$XDG_STATE_HOME\" && dtss schedule ls | cut -f1' && "
+		 "dtss schedule fire s && dtss wait s && dtss logs s",
+	      0);
+	ck_assert_str_eq(run.out, "s\n1\ns\n");
+	shell("dtss run --no-env --env XDG_STATE_HOME=/other -- printenv XDG_STATE_HOME", 0);
+	ck_assert_str_eq(run.out, "/other\n");
+	if (geteuid() == 0) {
+		shell("dtss down && chmod 755 . state && " UP " --users nobody", 0);
+		shell("dtss run --user nobody --cwd / -- sh -c 'echo ${XDG_STATE_HOME-unset}'", 0);
+		ck_assert_str_eq(run.out, "unset\n");
+	}
+	cli_free(&run);
+}
+END_TEST
+
+START_TEST(its_address_stands_for_its_store_after_it_has_stopped)
+{
+	shell("export DTSS_URL=$(" UP " | grep -o 'http://[0-9.:]*') && dtss store backup b.db && dtss down && "
+	      "dtss store restore b.db",
+	      0);
+	ck_assert_ptr_nonnull(strstr(run.out, "restored "));
+	shell("DTSS_URL=http://127.0.0.1:1 dtss store restore b.db", 2);
+	cli_free(&run);
+}
+END_TEST
+
 START_TEST(called_again_or_at_the_same_time_it_starts_one_of_each)
 {
 	shell("for i in 1 2 3 4; do " UP " >$i & done; wait; cat 1 2 3 4 | sort -u", 0);
@@ -270,6 +300,8 @@ Suite *suite_story_cli_up(void)
 	Suite *s = suite_create("story/cli_up");
 
 	add(s, "once", one_command_starts_and_one_ends_and_nothing_is_held_open);
+	add(s, "nested", a_scheduled_task_finds_the_scheduler_that_runs_it);
+	add(s, "restore", its_address_stands_for_its_store_after_it_has_stopped);
 	add(s, "again", called_again_or_at_the_same_time_it_starts_one_of_each);
 	add(s, "crash", after_a_crash_it_starts_what_is_missing_where_it_was);
 	add(s, "chosen", what_was_chosen_stays_until_something_else_is);
