@@ -129,8 +129,10 @@ static void hub_copy_task(struct hub_ask *ask, const struct dtss_answer *answer)
 		task->lost += outcome->cause == DTSS_CAUSE_LOST;
 		snprintf(task->detail, sizeof task->detail, "%s", outcome->detail != NULL ? outcome->detail : "");
 	}
-	if (dtss_node_answer_links(viewed->hub->node, 0, &links) == 0)
+	if (dtss_node_answer_links(viewed->hub->node, 0, &links) == 0) {
 		task->retried_by = links.retried_by.v;
+		task->culprit = links.culprit.v;
+	}
 }
 
 int hub_task(struct hub *h, uint64_t task, struct hub_task *ret_task)

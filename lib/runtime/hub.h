@@ -34,6 +34,9 @@ struct hub_work {
 	const void *payload;
 	const char *name;
 	const char *tag; /* the tag that the task requires, or "" */
+	/* The schedule that submitted the task, and the scheduled time in RFC 3339 format. Both may be "". */
+	const char *schedule;
+	const char *scheduled;
 	struct hub_work *next;
 };
 
@@ -43,6 +46,7 @@ struct hub_task {
 	uint32_t attempts;
 	uint32_t lost;       /* the number of attempts that ended with DTSS_CAUSE_LOST */
 	uint64_t retried_by; /* the task that replaced this one, or 0 */
+	uint64_t culprit;    /* the failed dependency of a skipped task, or 0 */
 	int64_t created_ns;
 	int64_t not_before_ns;
 	char detail[256]; /* of the last attempt */

@@ -1,26 +1,47 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdlib.h>
 #include <string.h>
+#include "codec/schedule_record.h"
 #include "node/worker/tune.h"
 #include "runtime/impl.h"
 
 /* ---- attempts that begin ---- */
 
+static const char *work_label(const struct dtss_task_spec *spec, const char *name)
+{
+	for (size_t i = 0; i < spec->label_count; i++)
+		if (strcmp(spec->labels[i].name, name) == 0)
+			return spec->labels[i].value;
+	return "";
+}
+
+static const char *work_append(char **at, const char *text)
+{
+	size_t size = strlen(text) + 1;
+	const char *copy = memcpy(*at, text, size);
+
+	*at += size;
+	return copy;
+}
+
 struct hub_work *hub_work_new(const struct dtss_task_spec *spec)
 {
 	const char *name = spec->name != NULL ? spec->name : "", *tag = spec->tag_count > 0 ? spec->tags[0] : "";
-	size_t len = spec->payload_len, name_len = strlen(name) + 1, tag_len = strlen(tag) + 1;
-	struct hub_work *work = malloc(sizeof *work + name_len + tag_len + len);
-	char *text;
+	const char *schedule = work_label(spec, SLOT_LABEL_SCHEDULE), *scheduled = work_label(spec, SLOT_LABEL);
+	size_t texts = strlen(name) + 1 + strlen(tag) + 1 + strlen(schedule) + 1 + strlen(scheduled) + 1;
+	struct hub_work *work = malloc(sizeof *work + texts + spec->payload_len);
+	char *at;
 
 	if (work == NULL)
 		return NULL;
-	text = (char *)(work + 1);
-	*work = (struct hub_work){ .timeout_ms = spec->timeout_ms, .len = len, .payload = text + name_len + tag_len };
-	work->name = memcpy(text, name, name_len);
-	work->tag = memcpy(text + name_len, tag, tag_len);
-	if (len > 0)
-		memcpy(text + name_len + tag_len, spec->payload, len);
+	at = (char *)(work + 1);
+	*work = (struct hub_work){ .timeout_ms = spec->timeout_ms, .len = spec->payload_len, .payload = at + texts };
+	work->name = work_append(&at, name);
+	work->tag = work_append(&at, tag);
+	work->schedule = work_append(&at, schedule);
+	work->scheduled = work_append(&at, scheduled);
+	if (work->len > 0)
+		memcpy(at, spec->payload, work->len);
 	return work;
 }
 

@@ -18,7 +18,9 @@ A task is a registered function, and a job is one submitted call of it. See the 
 from __future__ import annotations
 
 import asyncio
+import contextvars
 import functools
+import http.client
 import itertools
 import os
 import sys
@@ -26,19 +28,19 @@ import threading
 import time
 import uuid
 import weakref
-from contextlib import AsyncExitStack, nullcontext
-from typing import (TYPE_CHECKING, Any, Callable, Dict, Generator, Generic, Iterable, Iterator, List, NamedTuple,
-                    Optional, Tuple, TypeVar, Union, cast, overload)
+from contextlib import AsyncExitStack, nullcontext, suppress
+from typing import (TYPE_CHECKING, Any, Callable, Counter, Dict, Generator, Generic, Iterable, Iterator, List,
+                    NamedTuple, Optional, Tuple, TypeVar, Union, cast, overload)
 
 from . import _declared as c
 from . import _loop, _schedule, _steps
-from ._attempt import Attempt, current
+from ._attempt import Attempt, current, log, running, waiter
 from ._call import RawShape, Shape, from_json, name_of
 from ._interrupt import aside
 from ._native import Error, Hub, Refused, Stopped, View
 from ._outbox import Outboxes, Uncommitted
 from ._run import work
-from ._spec import SUBMIT_MANY_MAX, Options, as_json, specs
+from ._spec import SUBMIT_MANY_MAX, Options, as_json, specs, use_start_times
 
 if TYPE_CHECKING:
     import sqlite3
@@ -56,7 +58,8 @@ F = TypeVar("F", bound=Callable[..., Any])
 __all__ = ["open", "Queue", "Task", "Job", "Jobs", "Progress", "Attempt", "current", "Error", "Refused",
            "Failed", "Stopped", "Uncommitted"]
 WAIT_S = 0.25  # A wait for a job is cut into slices of this length, so that Ctrl-C is heard.
-SKEW_NS = 60 * 10 ** 9  # Start times this close count as equal when an idempotency key is used again.
+SKEW_NS = 60 * 10 ** 9  # With a scheduler of release 0.2, delays this close count as equal for an idempotency key.
+REVIVAL_POLLS, REVIVAL_POLL_S = 100, 0.01
 
 
 class Failed(Error):
@@ -68,6 +71,8 @@ class Failed(Error):
             reason = (f"its worker died or lost contact in {view.lost} attempts (lost_max); if the job crashes the "
                       "interpreter, a worker with --processes reports the signal")
         name = f"{job} (retried as job {view.id})" if view.id not in (0, job.id) else job
+        if job._keyed and current():
+            reason += f"; its key returns the same job in every attempt, so run `dtss retry {view.id}` first"
         super().__init__(f"{name} {view.state}: {reason}")
         self.state, self.detail = view.state, view.detail
 
@@ -77,14 +82,15 @@ class Job(Generic[R]):
     A handle for one submitted call of a task.
 
     Call result() or use `await job` to get the return value. Queue.job(id) returns a handle for an existing job.
-    After `dtss retry`, the handle follows the job that took its place, but `id` stays the same.
+    If the job did not succeed and `dtss retry` has replaced it, the handle follows the new job; `id` stays the same.
     """
 
-    __slots__ = ("queue", "_id", "_raw", "_seen")
+    __slots__ = ("queue", "_id", "_raw", "_keyed", "_seen")
 
-    def __init__(self, queue: Queue, id: Union[int, Callable[[], Optional[int]]], raw: bool = False) -> None:
+    def __init__(self, queue: Queue, id: Union[int, Callable[[], Optional[int]]], raw: bool = False,
+                 keyed: bool = False) -> None:
         """Use Task.submit() or Queue.job() instead. With tx=, `id` is a function that polls for the job's ID."""
-        self.queue, self._id, self._raw = queue, id, raw
+        self.queue, self._id, self._raw, self._keyed = queue, id, raw, keyed
         self._seen = (0, 0)  # The ID and creation time of the job that was last looked up.
 
     def __repr__(self) -> str:
@@ -128,7 +134,7 @@ class Job(Generic[R]):
         Raises Failed if the job did not succeed, and TimeoutError if it has not finished after `timeout` seconds.
         """
         until = None if timeout is None else time.monotonic() + timeout
-        view, attempt = self._latest(self._resolve(timeout)), current()
+        view, attempt = self._latest(self._resolve(timeout)), waiter()
         while not view.ended:
             with attempt._waiting(self.queue, view.id) if attempt else nullcontext():
                 view = self._block(view, until, timeout)
@@ -137,10 +143,15 @@ class Job(Generic[R]):
     def _block(self, view: View, until: Optional[float], timeout: Optional[float]) -> View:
         """Wait until the job has ended or has been replaced by a retry."""
         id, attempt = view.id, current()
+        # A job in a child process is stopped by a signal. A job that was stopping already may be cleaning up.
+        in_thread = threading.current_thread() is not threading.main_thread()
+        watched = attempt if attempt in running and in_thread and not attempt.stopping else None
         with _loop.blocking(attempt.job if attempt else 0) as loop:
             if loop is not None and id in loop.blocked:
                 raise Error(f"result() would deadlock: {self} is blocking this event loop too; use `await job`")
             while not view.ended and view.id == id:
+                if watched in running and watched.stopping:
+                    raise Stopped("the job was cancelled or lost its lease")
                 left = WAIT_S if until is None else until - time.monotonic()
                 if left <= 0:
                     raise TimeoutError(f"{self} did not finish within {timeout} s")
@@ -155,7 +166,7 @@ class Job(Generic[R]):
         return self._wait().__await__()
 
     async def _wait(self) -> R:
-        view, attempt = await aside(self._view), current()
+        view, attempt = await aside(self._view), waiter()
         while not view.ended:
             async with AsyncExitStack() as stack:
                 if attempt:
@@ -163,25 +174,30 @@ class Job(Generic[R]):
                 id, ended = view.id, self.queue._watch(view.id)
                 while not (view := await aside(self._latest, id)).ended and view.id == id:
                     await asyncio.wait([ended], timeout=10)  # the news may be lost with a connection
-        return cast(R, await aside(self._result, view))
+        return cast(R, await aside(contextvars.copy_context().run, self._result, view))
 
     def _view(self) -> View:
         return self._latest(self.id)
 
     def _latest(self, id: int, wait_ms: int = 0) -> View:
-        """Follow manual retries to the job that stands for this one now."""
-        view = self.queue._hub.task(id, wait_ms)
+        """Follow a job that did not succeed to its newest manual retry."""
+        hub, polls = self.queue._hub, 0
+        view = hub.task(id, wait_ms)
         seen_id, created_ns = self._seen
         if seen_id == id and created_ns != view.created_ns:  # A new in-memory store has reused the ID.
             raise Refused(c.DTSS_E_REPLACED)
         self._seen = (id, view.created_ns)
-        while view.retried_by:
-            try:
-                view = self.queue._hub.task(view.retried_by)
-            except Refused as error:
-                if error.code != c.DTSS_E_NOT_FOUND:
-                    raise
-                break  # The retry has been removed.
+        try:
+            while view.ended and view.state != "succeeded":
+                if not view.retried_by:  # A skipped job is retried shortly after its failed dependency.
+                    if not view.culprit or polls == REVIVAL_POLLS or not hub.task(view.culprit).retried_by:
+                        break
+                    polls += 1
+                    time.sleep(REVIVAL_POLL_S)
+                view = hub.task(view.retried_by or view.id)
+        except Refused as error:
+            if error.code != c.DTSS_E_NOT_FOUND:  # The retry or the dependency may have been removed.
+                raise
         return view
 
     def _result(self, view: View) -> R:
@@ -218,10 +234,16 @@ class Jobs(List[Job[R]]):
 
     def follow(self, pause: float = 0.2) -> Iterator[Progress]:
         """Yield the progress now and after each change until all jobs have finished. Poll every `pause` seconds."""
-        last = self.progress()
+        last, left = self.progress(), self[::-1] if waiter() else []
         yield last
         while last.done < last.total:
-            time.sleep(pause)
+            until = time.monotonic() + pause
+            with suppress(TimeoutError):  # Inside a job, waiting for the results lends the slot.
+                while left and (rest := until - time.monotonic()) > 0:
+                    with suppress(Error):
+                        left[-1].result(rest)
+                    left.pop()
+            time.sleep(max(0, until - time.monotonic()))
             now = self.progress()
             if now != last:
                 yield now
@@ -255,31 +277,48 @@ class Task(Generic[P, R]):
         call = self.shape.pack(args, named)
         if tx is not None:
             return Job(self.queue, self._insert(tx, call), self._raw)
-        return Job(self.queue, self._submit(self._specs([call])), self._raw)
+        self._warn_if_repeated()
+        return Job(self.queue, self._submit(self._specs([call]))[0], self._raw, self._options.key is not None)
 
-    def _submit(self, made: Any) -> int:
-        """A delay is stored as a start time, which moves with each submit. That alone must not cause a conflict."""
+    def _submit(self, made: Any) -> List[int]:
         hub = self.queue._hub
+        if self._options.key is None:  # Only a key needs the delay itself.
+            use_start_times(made)
         try:
-            return hub.submit(made, 1)[0]
-        except Refused as conflict:
-            if not (conflict._job and made[0].not_before_ns):
+            return hub.submit(made, len(made))
+        except Refused as error:
+            if error.code != c.DTSS_E_VERSION or not use_start_times(made):
                 raise
+        return self._submit_to_release_0_2(hub, made)
+
+    def _submit_to_release_0_2(self, hub: Hub, made: Any) -> List[int]:
+        """The start time moves with each submit. That alone must not cause a conflict."""
+        try:
+            return hub.submit(made, len(made))
+        except Refused as conflict:
             try:
                 known = hub.task(conflict._job)
             except Refused:
                 raise conflict from None
-            age = max(0, time.time_ns() - known.created_ns)
-            if not -SKEW_NS <= made[0].not_before_ns - known.not_before_ns <= age + SKEW_NS:
+            if abs(known.not_before_ns - known.created_ns - self._options.delay * 10 ** 9) > SKEW_NS:
                 raise
         made[0].not_before_ns = known.not_before_ns
-        return hub.submit(made, 1)[0]
+        return hub.submit(made, len(made))
+
+    def _warn_if_repeated(self) -> None:
+        attempt = current()
+        if attempt and attempt.number > 1 and self._options.key is None and not _steps.is_inside(attempt):
+            text = (f"attempt {attempt.number} submits {self.name} without a key; if an earlier attempt submitted it "
+                    "too, it runs twice; use options(key=...) or submit it in a step")
+            if text not in attempt._warnings:
+                attempt._warnings.add(text)
+                log.warning("dtss: job %d (%s): %s", attempt.job, attempt._task.name, text)
 
     async def asubmit(self, *args: P.args, **kwargs: P.kwargs) -> Job[R]:
         """Like submit(), for use in asyncio code."""
         if cast(Dict[str, Any], kwargs).get("tx", self._options.tx) is not None:
             return self.submit(*args, **kwargs)  # A connection belongs to the thread that opened it.
-        return await aside(functools.partial(self.submit, *args, **kwargs))
+        return await aside(contextvars.copy_context().run, functools.partial(self.submit, *args, **kwargs))
 
     def submit_many(self, calls: Iterable[Tuple[Any, ...]]) -> Jobs[R]:
         """Submit one job for each tuple of arguments in `calls`. The jobs are stored in batches of 10,000."""
@@ -287,7 +326,8 @@ class Task(Generic[P, R]):
             raise Error("submit_many() does not support tx=; call submit(..., tx=) for each job and commit once")
         group, ids, left = f"{self.name[:200]}-{uuid.uuid4().hex[:12]}", [], iter(calls)
         while batch := [self._pack_one_of_many(call) for call in itertools.islice(left, SUBMIT_MANY_MAX)]:
-            ids += self.queue._hub.submit(self._specs(batch, group), len(batch))
+            self._warn_if_repeated()
+            ids += self._submit(self._specs(batch, group))
         return Jobs((Job(self.queue, id, self._raw) for id in ids), group)
 
     def _pack_one_of_many(self, call: Any) -> Tuple[str, bytes]:
@@ -302,6 +342,8 @@ class Task(Generic[P, R]):
         """The task is checked first, while the caller can still roll back."""
         made = self._specs([call])
         self.queue._hub.check(made)
+        if made[0].delay_ms and (self._options.key is None or not self.queue._outboxes_take_delays()):
+            use_start_times(made)
         return self.queue._outboxes.insert(tx, as_json(made[0]), call[1])
 
     def options(self, **changes: Any) -> Task[P, R]:
@@ -336,8 +378,9 @@ class Queue:
         self._outboxes = Outboxes(path, token)
         self.tasks: Dict[str, Task[Any, Any]] = {}
         self._schedules: Dict[str, _schedule.Schedule] = {}
+        self._steps: Counter[str] = Counter()
         self._own: Optional[Hub] = None
-        self._elsewhere = False
+        self._elsewhere = self._takes_delays = False
         self._waiting: Dict[int, List[asyncio.Future[None]]] = {}
         self._lock = threading.Lock()
         self._working = threading.Lock()
@@ -366,6 +409,13 @@ class Queue:
             hub, self._own = self._own, None
         if hub is not None:
             hub.close()
+
+    def _outboxes_take_delays(self) -> bool:
+        """A scheduler of release 0.2 would reject such a row after the commit. It cannot list its outboxes either."""
+        if not self._takes_delays and self.path is not None:
+            with suppress(OSError, http.client.HTTPException, ValueError):
+                self._takes_delays = "outboxes" in self._outboxes._request("GET", "/outboxes")
+        return self._takes_delays
 
     def _watch(self, id: int) -> asyncio.Future[None]:
         """Done when that job has ended."""
@@ -456,9 +506,10 @@ class Queue:
     def step(self, function: F) -> F: ...
 
     @overload
-    def step(self, *, key: _steps.Key = None, strict: bool = False) -> Callable[[F], F]: ...
+    def step(self, *, name: Optional[str] = None, key: _steps.Key = None, strict: bool = False) -> Callable[[F], F]: ...
 
-    def step(self, function: Any = None, *, key: _steps.Key = None, strict: bool = False) -> Any:
+    def step(self, function: Any = None, *, name: Optional[str] = None, key: _steps.Key = None,
+             strict: bool = False) -> Any:
         """
         Make a function a step of the tasks that call it. Use it as a decorator: @q.step or @q.step(key="user").
 
@@ -466,14 +517,15 @@ class Queue:
         stored value and does not run again. Outside a job, the function is called normally.
 
         Options:
+            name    identifies the step (default: the function's module and name)
             key     identifies a call: the name of a parameter, True for all arguments, or a function that takes the
                     step's arguments (default: calls are matched by their order)
             strict  raise Error instead of logging a warning if a call is replayed with different arguments or cannot
                     be recorded (default: False)
         """
         if function is None:
-            return functools.partial(self.step, key=key, strict=strict)
-        return _steps.decorate(function, key, strict)
+            return functools.partial(self.step, name=name, key=key, strict=strict)
+        return _steps.decorate(_steps.Step(function, name, key, strict, self._steps))
 
     def job(self, id: int, *, raw: bool = False) -> Job[Any]:
         """Return a handle for the job with this ID. With raw=True, its result is returned as bytes."""

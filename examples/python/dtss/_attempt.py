@@ -11,10 +11,11 @@ import threading
 import time
 import traceback
 from contextlib import asynccontextmanager, contextmanager
+from datetime import datetime
 from typing import TYPE_CHECKING, Any, AsyncIterator, Callable, Iterator, Optional, Protocol, Set
 
 from . import _declared as c
-from . import _loop
+from . import _loop, _schedule
 from ._native import SUCCEEDED, Hub, Outcome, Stopped, Unstorable, Work
 
 if TYPE_CHECKING:
@@ -25,6 +26,7 @@ RESUME_S = 0.02  # how often a job whose wait is over asks for a slot
 
 log = logging.getLogger("dtss")
 running: Set[Attempt] = set()  # all attempts of this process, or of the process that it was forked from
+child_pid = 0  # set in a worker's child process
 _attempt: contextvars.ContextVar[Optional[Attempt]] = contextvars.ContextVar("dtss", default=None)
 os.register_at_fork(after_in_child=lambda: _attempt.set(None))  # The job stays the parent's.
 
@@ -32,6 +34,14 @@ os.register_at_fork(after_in_child=lambda: _attempt.set(None))  # The job stays 
 def current() -> Optional[Attempt]:
     """Return the Attempt that the calling thread is running, or None outside a job."""
     return _attempt.get()
+
+
+def waiter() -> Optional[Attempt]:
+    """Return the attempt whose slot the caller lends while it waits. A child process has only one job."""
+    attempt = current()
+    if attempt is None and child_pid == os.getpid():
+        return next(iter(list(running)), None)
+    return attempt
 
 
 class Host(Protocol):
@@ -72,6 +82,11 @@ class Attempt:
     def stopping(self) -> bool:
         """True if the job was cancelled, has timed out or has lost its lease. The function should then return."""
         return self._host.stopping(self._work)
+
+    @property
+    def scheduled(self) -> Optional[datetime]:
+        """The time that a schedule submitted this job for, in the time zone of every(), or None for other jobs."""
+        return _schedule.time_of(self._work, self._task.queue._schedules.get(self._work.schedule))
 
     def _run(self, drive: Callable[..., Any] = _loop.run) -> Outcome:
         token, task = _attempt.set(self), self._task

@@ -43,10 +43,22 @@ def to_json(value: Any, what: str) -> bytes:
         text = _encode(value)
         if _decode(text) == value:
             return text.encode()
-        problem = "it would change when converted to JSON and back"
+        problem = _change(value) + "it would change when converted to JSON and back"
     except (TypeError, ValueError, RecursionError) as error:
         problem = str(error)
     raise Error(f"{what} is not a JSON value: {problem} ({type(value).__name__})")
+
+
+def _change(value: Any) -> str:
+    """Name the first part of the value that JSON would change, as the start of a sentence."""
+    if isinstance(value, tuple):
+        return "a tuple becomes a list, so "
+    if isinstance(value, dict):
+        for key in value:
+            if not isinstance(key, str):
+                return f"the key {key!r} becomes a string, so "
+        value = list(value.values())
+    return next(filter(None, map(_change, value)), "") if isinstance(value, list) else ""
 
 
 def to_result(value: Any, what: str, limit: int, raw: bool = False) -> bytes:

@@ -35,7 +35,7 @@ class Unstorable(Error):
 
 
 class Stopped(BaseException):
-    """Raised inside a job that runs in a child process when it times out, is cancelled or loses its lease."""
+    """Raised in a job that times out, is cancelled or loses its lease; in a thread, only while it waits for a job."""
 
 
 class Refused(Error):
@@ -62,6 +62,8 @@ class Work(NamedTuple):
     tag: str = ""
     timeout_ms: int = 0
     state: int = 0  # only in lists
+    schedule: str = ""
+    scheduled: str = ""
 
 
 class Outcome(NamedTuple):
@@ -96,13 +98,15 @@ class View(NamedTuple):
     lost: int = 0
     created_ns: int = 0
     not_before_ns: int = 0
+    culprit: int = 0
 
 
 def _work(pointer: Any) -> Work:
     """Copy and free a struct hub_work."""
     got = pointer.contents
     work = Work(got.task, got.fence, got.attempt, got.name.decode(errors="replace"),
-                ctypes.string_at(got.payload, got.len), got.tag.decode(errors="replace"), got.timeout_ms, got.state)
+                ctypes.string_at(got.payload, got.len), got.tag.decode(errors="replace"), got.timeout_ms, got.state,
+                got.schedule.decode(errors="replace"), got.scheduled.decode(errors="replace"))
     _lib.hub_free(pointer)
     return work
 
@@ -164,7 +168,7 @@ class Hub:
         _ok(self._ask(_lib.hub_wait, task, wait_ms, got) if wait_ms else self._ask(_lib.hub_task, task, got))
         state, ended = c.STATES[got.state], got.state >= c.DTSS_TASK_SUCCEEDED
         return View(state, ended, c.CAUSES[got.cause], got.attempts, got.detail.decode(errors="replace"), task,
-                    got.retried_by, got.lost, got.created_ns, got.not_before_ns)
+                    got.retried_by, got.lost, got.created_ns, got.not_before_ns, got.culprit)
 
     def watch_fd(self) -> int:
         return _ok(_lib.hub_watch_fd(self._hub))

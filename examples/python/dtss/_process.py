@@ -30,7 +30,7 @@ from ._worker import Worker
 POLL_MS = 50  # how often a running job is checked for a timeout, a cancellation or a dead process
 REAP_S = 0.002
 GRACE_S = 5.0  # between SIGTERM and SIGKILL, unless the scheduler's kill_grace_ms is shorter
-FAULTS = (signal.SIGSEGV, signal.SIGBUS, signal.SIGILL, signal.SIGFPE, signal.SIGABRT, signal.SIGSYS, signal.SIGTRAP)
+FROM_OUTSIDE = (signal.SIGKILL, signal.SIGTERM, signal.SIGINT, signal.SIGHUP)
 STOPPED = Outcome(cause=c.DTSS_CAUSE_CANCEL)
 
 # Held while forking, and while logging: a child must not inherit a stream that another lane has locked.
@@ -147,6 +147,7 @@ class Process:
 
     def __init__(self, worker: Worker) -> None:
         self.status: Optional[int] = None  # the exit status, or minus the signal number
+        self.unknown = False  # The child has ended, but its status was not available.
         self.stop = mmap.mmap(-1, 1)  # shared with the child
         with _forking:
             self.channel, channel = Pipe()
@@ -166,6 +167,7 @@ class Process:
             start_session(lifeline)  # The supervisor holds the lease, so the job must not outlive it.
             _private.add(channel)
             _attempt.running.clear()
+            _attempt.child_pid = os.getpid()
             child = Child(worker, channel, self.stop)
             signal.set_wakeup_fd(-1)
             _signals.handle_stop(child.handle)
@@ -194,7 +196,7 @@ class Process:
             try:
                 pid, status = os.waitpid(self.pid, 0 if block else os.WNOHANG)
             except ChildProcessError:  # The program ignores SIGCHLD or has reaped the child itself.
-                pid, status = self.pid, 0
+                pid, status, self.unknown = self.pid, 0, True
             if pid:
                 self.status = os.WEXITSTATUS(status) if os.WIFEXITED(status) else -os.WTERMSIG(status)
         return self.status is not None
@@ -304,15 +306,17 @@ class ProcessRunner:
 
     def _died(self, process: Process, work: Work) -> Outcome:
         """
-        A crash is a failure of the job. Any other death may have an outside cause, such as the OOM killer, so the job
-        runs again without using up a retry, as if its worker had been lost.
+        A crash or an exit is a failure of the job. Some signals have an outside cause, such as the OOM killer, so the
+        job runs again without using up a retry, as if its worker had been lost.
         """
         process.end(time.monotonic() + GRACE_S, whole_group=False)
         process.send_signal(signal.SIGKILL)
         self.process, status = None, process.status or 0
         detail = f"its process was killed by {_signal_name(-status)}" if status < 0 else \
             f"its process exited with status {status}"
-        lost = -status not in FAULTS
+        if process.unknown:
+            detail = "its process ended, and its status is unknown because the program ignores or handles SIGCHLD"
+        lost = -status in FROM_OUTSIDE or process.unknown
         if lost and not self.worker.aborted:
             with suppress(Refused):
                 lost = self.worker.hub.task(work.task).lost + 1 < c.DTSS_LOST_MAX_DEFAULT

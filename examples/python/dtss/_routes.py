@@ -8,6 +8,7 @@ looks at the jobs that are ready, and adds the tags of those that it can run.
 """
 from __future__ import annotations
 
+import shlex
 import threading
 import time
 from typing import TYPE_CHECKING, Dict, Iterable, List, Optional, Set
@@ -41,6 +42,7 @@ class Routes:
         self._cursor, self._lock = 0, threading.Lock()
         self._ready: Dict[str, None] = {}  # the tags found since the cursor was 0, oldest job first
         self._warned: Set[str] = set()
+        self._modules = {name.rpartition(".")[0] for name in queue.tasks}
 
     def advertised(self, preferred: Iterable[int]) -> List[str]:
         takes = [TAKES_PAYLOADS if self.raw else TAKES_TAGGED] if self.shared else []
@@ -72,6 +74,7 @@ class Routes:
                 self._ready[job.tag] = None
             elif job.name in self.queue.tasks:
                 self._warn(job, problem)
+            self.check_schedule(job)
         self.add(self._ready)
         if self._cursor == 0 or len(self._ready) >= TAGS_MAX:
             self._cursor, self._ready = 0, {}
@@ -86,14 +89,27 @@ class Routes:
                 for job in jobs:
                     if job.state == c.DTSS_TASK_READY and job.tag:
                         self._warn(job, self.problem(job))
+                        self.check_schedule(job)
                 return False
             page, cursor = self.hub.list(UNFINISHED, c.DTSS_LIST_MAX, cursor)
             jobs = jobs[:WARNINGS_MAX] + page
         self.add(job.tag for job in jobs if self.problem(job) is None)
         return True
 
+    def check_schedule(self, job: Work) -> None:
+        """Report a schedule that an earlier version of the code has left behind. Other modules have other workers."""
+        mark = "schedule " + job.schedule
+        if not (job.schedule and job.tag) or job.schedule in self.queue._schedules or mark in self._warned:
+            return
+        if job.name.rpartition(".")[0] in self._modules and len(self._warned) < WARNINGS_MAX:
+            self._warned.add(mark)
+            log.warning("dtss: schedule %s submitted job %d, but this worker's code does not declare it; if it was "
+                        "renamed or removed, run `dtss schedule rm %s`%s", job.schedule, job.task,
+                        shlex.quote(job.schedule),
+                        "" if job.name in self.queue.tasks else f" and `dtss cancel {job.task}`")
+
     def _warn(self, job: Work, problem: Optional[str]) -> None:
         if job.tag not in self._warned and len(self._warned) < WARNINGS_MAX:
             self._warned.add(job.tag)
-            log.warning("dtss: job %d, %r, and others like it need another worker; this one cannot run them: %s",
+            log.warning("dtss: this worker cannot run job %d, %r: %s; jobs like it wait for another worker",
                         job.task, job.tag or job.name, problem)

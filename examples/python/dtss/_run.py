@@ -28,7 +28,7 @@ def work(queue: Queue, threads: int, processes: int, prefetch: int, until_idle: 
     hub = queue._join()
     for schedule in queue._schedules.values():
         try:
-            hub.schedule(schedule.build())
+            schedule.put(hub)
         except Refused as error:
             raise Refused(error.code, f"{schedule.name}: every({schedule.when!r}): {error}") from None
     runner: Callable[[Worker], Runner] = ThreadRunner
@@ -104,8 +104,9 @@ def _work(worker: Worker, until_idle: bool) -> None:
 def _finish(worker: Worker, heard: List[int]) -> None:
     """Functions get all the time that they need. The scheduler gets a limited time to store their outcomes."""
     running = worker.slots.started
-    if running and signal.SIGINT in heard:
-        log.warning("dtss: waiting for %d running job(s); press Ctrl-C again to stop immediately", len(running))
+    if running and heard:
+        log.warning("dtss: waiting for %d running job(s); %s again to stop immediately", len(running),
+                    "press Ctrl-C" if signal.SIGINT in heard else "send SIGTERM")
     since = time.monotonic()
     while not worker.drained.wait(LOOK_S):
         if running:

@@ -3,10 +3,14 @@
 from __future__ import annotations
 
 import ctypes
+import importlib
+from contextlib import suppress
 from datetime import datetime
-from typing import TYPE_CHECKING, Any, Dict, NamedTuple
+from typing import TYPE_CHECKING, Any, Dict, NamedTuple, Optional
 
 from . import _declared as c
+from ._native import Hub, Refused, Work
+from ._spec import use_start_times
 
 if TYPE_CHECKING:
     from . import Task
@@ -26,11 +30,26 @@ class Schedule(NamedTuple):
     task: Task[Any, Any]
     fields: Dict[str, Any]
 
-    def build(self) -> Any:
+    def put(self, hub: Hub) -> None:
         made = c.dtss_schedule(ctypes.sizeof(c.dtss_schedule), when=self.when.encode(),
                                **{**self.fields, "name": self.name.encode()})
-        made.task = self.task._specs([self.task.shape.pack((), {})])
-        return made
+        made.task = specs = self.task._specs([self.task.shape.pack((), {})])
+        try:
+            hub.schedule(made)
+        except Refused as error:
+            if error.code != c.DTSS_E_VERSION or not use_start_times(specs):
+                raise
+            hub.schedule(made)
+
+
+def time_of(work: Work, schedule: Optional[Schedule]) -> Optional[datetime]:
+    if not (work.schedule and work.scheduled):
+        return None
+    time = datetime.fromisoformat(work.scheduled.replace("Z", "+00:00"))
+    if schedule is not None and "zone" in schedule.fields:
+        with suppress(ImportError, KeyError, ValueError):  # Python 3.8 has no zoneinfo, and tzdata may be missing.
+            return time.astimezone(importlib.import_module("zoneinfo").ZoneInfo(schedule.fields["zone"].decode()))
+    return time
 
 
 def fields(options: Dict[str, Any]) -> Dict[str, Any]:

@@ -57,6 +57,14 @@ def specs(name: str, queue: str, calls: List[Tuple[str, bytes]], options: Option
     return made
 
 
+def use_start_times(made: Any) -> bool:
+    """Replace delays with start times, which a scheduler of release 0.2 understands. Return whether there were any."""
+    delayed = [spec for spec in made if spec.delay_ms]
+    for spec in delayed:
+        spec.not_before_ns, spec.delay_ms = time.time_ns() + spec.delay_ms * 10 ** 6, 0
+    return bool(delayed)
+
+
 def as_json(spec: Any) -> str:
     """The same task as a row of an outbox has it, without its payload."""
     task = {"name": spec.name.decode(), "queue": spec.queue.decode(), "priority": spec.priority,
@@ -65,7 +73,9 @@ def as_json(spec: Any) -> str:
             "retry": {name: getattr(spec.retry, name) for name in ("attempts_max", "backoff_ms_min", "backoff_ms_max")}}
     if spec.key is not None:
         task["key"] = spec.key.decode()
-    if spec.not_before_ns:
+    if spec.delay_ms:
+        task["not_before"] = f"+{spec.delay_ms}ms"
+    elif spec.not_before_ns:
         task["not_before"] = datetime.fromtimestamp(spec.not_before_ns / 1e9, timezone.utc).isoformat()
     return json.dumps(task)
 
@@ -74,7 +84,7 @@ def _first(name: str, queue: str, options: Options, group: Optional[str]) -> Any
     spec: Any = c.dtss_task_spec(ctypes.sizeof(c.dtss_task_spec), name.encode(), queue.encode())
     spec.key = None if options.key is None else options.key.encode()
     spec.priority = options.priority
-    spec.not_before_ns = time.time_ns() + int(options.delay * 1e9) if options.delay else 0
+    spec.delay_ms = max(1, round(options.delay * 1000)) if options.delay > 0 else 0
     spec.timeout_ms = 0 if options.timeout is None else max(1, int(options.timeout * 1000))
     spec.retry.attempts_max = options.retries + 1
     spec.retry.backoff_ms_min = max(1, int(options.backoff * 1000))

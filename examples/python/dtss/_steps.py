@@ -2,9 +2,12 @@
 """
 Steps: functions whose results are stored, so that a later attempt does not run them again.
 
-A step's name is its function's name, prefixed with the name of the step that called it. It ends with the key or, from
-the second call on, with a number: "pay_seller/pay#2", 'mail["a"]'. The stored value is the result as JSON, followed by
-a digest of the arguments. The digest is written as white space, so release 0.2 can still read the value.
+A call has two names. Both start with the name of the enclosing step, and end with the key or, from the second call on,
+with a number. The short name has function names, as in release 0.2: "pay_seller/pay#2", 'mail["a"]'. The full name has
+modules too: "@shop.pay_seller/shop.pay#2". A call is stored under its short name unless another call has taken it.
+
+The stored value is the result as JSON, followed by digests of the arguments and of the full name. The digests are
+written as white space, so release 0.2 can still read the value.
 """
 from __future__ import annotations
 
@@ -19,14 +22,15 @@ import inspect
 import json
 import os
 import pathlib
+import re
 import threading
 import uuid
 from contextlib import contextmanager
-from typing import Any, Callable, Counter, Dict, Iterator, List, NamedTuple, Optional, Tuple, Union
+from typing import Any, Callable, Counter, Dict, Iterator, List, NamedTuple, Optional, Set, Tuple, Union
 
 from . import _declared as c
 from ._attempt import Attempt, current, log, running
-from ._call import from_json, to_result
+from ._call import from_json, name_of, to_result
 from ._interrupt import aside
 from ._native import Error, Refused, Unstorable
 
@@ -35,11 +39,26 @@ BLANKS = b" \t\r\n"
 DIGEST_LEN = 16  # Each blank holds two bits.
 VALUE_TYPES = (enum.Enum, datetime.date, datetime.time, datetime.timedelta, decimal.Decimal, uuid.UUID,
                pathlib.PurePath, complex, range)
+FULL = "@"  # the first character of a full name
 
-_parent: contextvars.ContextVar[Tuple[Optional[Attempt], str]] = contextvars.ContextVar("dtss.step", default=(None, ""))
+_defined: Dict[str, Set[str]] = {}  # the identities of this process's steps, by short name
+
+
+class Path(NamedTuple):
+    """The names of a call. The default is the job itself."""
+
+    short: str = ""
+    full: str = FULL
+    unique: bool = True  # No other steps of this process have the same short names.
+    pinned: bool = False  # One of the steps has a name= that does not mention a module.
+
+
+_parent: contextvars.ContextVar[Tuple[Optional[Attempt], Path]] = contextvars.ContextVar("dtss.step",
+                                                                                         default=(None, Path()))
 
 
 class Call(NamedTuple):
+    path: Path
     name: str
     digest: bytes
     stored: Optional[bytes]
@@ -53,25 +72,56 @@ class Steps:
         self.unsent = self.hub.steps(self.work)  # An attempt's record begins with the steps that it inherits.
         self.values = dict(self.unsent)
         self.offset = 0
-        self.counts: Counter[str] = Counter()
+        self.calls: Counter[str] = Counter()  # by full name
+        self.taken: Dict[str, str] = {}  # the full name of the call that uses each short name in this attempt
+        self.callers: Dict[str, Tuple[Step, Any]] = {}  # the step and the object of each keyed call, by full name
+        self.counts: Counter[str] = Counter()  # by function name, as release 0.2 counts
         self.positions = {name: at for at, (name, _) in enumerate(self.unsent)}
-        self.flat = {name: None for name, value in self.unsent if _is_flat(value)}  # not yet replayed, in order
+        self.flat = {name: None for name, value in self.unsent if _is_flat(name, value)}  # not yet replayed, in order
+        self.inherited: Dict[str, Set[str]] = {}  # the short names of stored steps, by enclosing step
+        for name, _ in self.unsent:
+            scope, _, last = _unquoted(name).rpartition("/")
+            if not name.startswith(FULL) and len(name.encode()) < c.DTSS_NAME_LEN_MAX - 3:  # not shortened
+                self.inherited.setdefault(scope, set()).add(_label(last))
         self.naming, self.writing = threading.Lock(), threading.Lock()
 
-    def find(self, scope: str, function: str, key: Optional[str]) -> Tuple[str, Optional[bytes]]:
-        """Return the name of the next call and its stored value."""
+    def find(self, parent: Path, step: Step, key: Optional[str]) -> Tuple[Path, str]:
+        """Return the path of the next call and the name of its record."""
         with self.naming:
-            name = _fit(scope + function + key) if key is not None else self._next(scope + function)
-            if scope and key is None and name not in self.values:
-                if _numbered(function, self.counts[function] + 1) in self.flat:
-                    name = self._next(function)
+            short, full = (parent.short + "/", parent.full + "/") if parent.short else ("", FULL)
+            full, suffix = full + step.identity, key
+            if suffix is None:
+                self.calls[full] += 1
+                suffix = _numbered("", self.calls[full])
+            path = Path(short + step.name + suffix, full + suffix, parent.unique and len(_defined[step.name]) == 1,
+                        parent.pinned or step.identity == step.name)
+            name = self._choose(path)
+            if key is None:
+                flat = _numbered(step.name, self.counts[step.name] + 1)
+                if name not in self.values and flat in self.flat:
+                    name = flat
+                if name == flat or not parent.short:
+                    self.counts[step.name] += 1
             if name in self.positions:
                 self._pass(name)
-            return name, self.values.get(name)
+            return path, name
 
-    def _next(self, base: str) -> str:
-        self.counts[base] += 1
-        return _fit(_numbered(base, self.counts[base]))
+    def _choose(self, path: Path) -> str:
+        short, full = _fit(path.short), _fit(path.full)
+        if full in self.values:
+            return full
+        if short in self.values:
+            owner = _digests(self.values[short])[DIGEST_LEN:]
+            if owner != _digest(path.full) and not (owner and path.pinned and path.unique):
+                return full
+        return short if self.taken.setdefault(short, full) == full else full
+
+    def orphans(self, parent: Path, path: Path) -> List[str]:
+        """Return the stored steps that a call without a record may have replaced: their functions are gone."""
+        with self.naming:
+            names = sorted(self.inherited.pop(_unquoted(parent.short), set()).difference(_defined))
+        moved = path.unique and _digests(self.values.get(_fit(path.short), b""))
+        return names + [_label(path.short[len(parent.short):].lstrip("/"))] if moved else names
 
     def _pass(self, name: str) -> None:
         """
@@ -102,9 +152,23 @@ class Steps:
             return self.values[name]
 
 
-def _is_flat(value: bytes) -> bool:
-    """Whether release 0.2 stored the value: it has no digest, although there is room for one."""
-    return value == value.rstrip(BLANKS) and len(value) < c.DTSS_STEP_VALUE_LEN_MAX
+def _digests(value: bytes) -> bytes:
+    return value[len(value.rstrip(BLANKS)):]
+
+
+def _is_flat(name: str, value: bytes) -> bool:
+    """Whether release 0.2 stored the record."""
+    return not (_digests(value) or name.startswith(FULL))
+
+
+def _unquoted(name: str) -> str:
+    """Remove the strings from keys, because they may contain slashes."""
+    return re.sub(r'"(\\.|[^"\\])*"', "", name)
+
+
+def _label(name: str) -> str:
+    """Remove the number or the key."""
+    return re.split(r"[#\[]", name)[0]
 
 
 def _numbered(name: str, count: int) -> str:
@@ -156,9 +220,26 @@ def _warn(attempt: Attempt, text: str) -> bool:
     return True
 
 
+def _identity(function: Callable[..., Any], name: Optional[str]) -> str:
+    if name is not None:
+        if not isinstance(name, str) or not re.fullmatch(r'[^\0/#\[@"]*[^\0/#\[@".]', name):
+            raise ValueError(f'name={name!r}: expected a step name that has none of / # [ @ " and no dot at the end')
+        return name
+    if not hasattr(function, "__qualname__"):
+        raise ValueError(f"{function!r} has no name; use @q.step(name=...)")
+    try:
+        return name_of(function)
+    except (Error, AttributeError):  # The function has no importable module.
+        return f"__main__.{function.__qualname__}"
+
+
 class Step:
-    def __init__(self, function: Callable[..., Any], key: Key, strict: bool) -> None:
-        self.function, self.name, self.key, self.strict = function, function.__name__, key, strict
+    def __init__(self, function: Callable[..., Any], name: Optional[str], key: Key, strict: bool,
+                 known: Counter[str]) -> None:
+        """`known` counts the queue's steps by identity, except those that a job defines anew in every attempt."""
+        self.function, self.key, self.strict = function, key, strict
+        self.identity, self.named = _identity(function, name), name is not None
+        self.name = function.__name__ if name is None else name.rpartition(".")[2]
         try:
             self.signature = inspect.signature(function)
         except ValueError:  # Some built-in functions have none.
@@ -167,6 +248,17 @@ class Step:
                 or (isinstance(key, str) and key in self.signature.parameters)):
             raise ValueError(f"step {self.name}: key={key!r}: expected a function of the step's arguments, "
                              "the name of a parameter, or True for all arguments")
+        self.twin = 0  # tells apart the functions that one factory has made
+        if not running:
+            self.twin = known[self.identity]
+            if self.twin and (key or self.named):
+                raise self._duplicate()
+            known[self.identity] += 1
+        _defined.setdefault(self.name, set()).add(self.identity)
+
+    def _duplicate(self) -> Error:
+        return Error(f"{self.identity}: two steps have this name, so one would get the results of the other; "
+                     "give each its own with @q.step(name=...)")
 
     def attempt(self) -> Optional[Attempt]:
         """Return the attempt that records this call. If a job seems to be the caller but none is known, report it."""
@@ -215,23 +307,62 @@ class Step:
             values = dict(bound.arguments)
         except TypeError:  # A decorator may accept other arguments than the function that it wraps.
             values = given = {**{str(at): value for at, value in enumerate(args)}, **kwargs}
-        owner, scope = _parent.get()
-        key, digest = self._key(values, args, kwargs), _digest(list(given.values()))
-        name, stored = steps.find(scope if owner is attempt else "", self.name, key)
-        recorded = b"" if stored is None else stored[len(stored.rstrip(BLANKS)):]
-        if not digest.startswith(recorded) and (key is None or self.strict):
-            text = (f"step {name} was recorded with different arguments, so its stored result may belong to another "
-                    "call" + ("; use @q.step(key=...) to identify the step by its arguments" if key is None else ""))
-            if self.strict:
-                raise Error(text)
-            if _warn(attempt, text):
-                log.warning("dtss: job %d (%s): %s", attempt.job, attempt._task.name, text)
-        return Call(name, digest, stored)
+        owner, parent = _parent.get()
+        parent = parent if owner is attempt else Path()
+        key, digest = self._key(values, args, kwargs), _digest([self.twin, *given.values()])
+        path, name = steps.find(parent, self, key)
+        stored = steps.values.get(name)
+        if key is not None:
+            self._check_caller(attempt, steps, path, values.get("self", values.get("cls")))
+        if stored is None:
+            for orphan in steps.orphans(parent, path):
+                _report(attempt, f"an earlier attempt completed a step named {orphan} that this worker has not "
+                                 f"defined; if it was renamed or moved, it runs again unless it has name={orphan!r}")
+        elif not digest.startswith(_digests(stored)[:DIGEST_LEN]) and (key is None or self.strict):
+            self._doubt(attempt, f"step {name} was recorded with different arguments, so its stored result may belong "
+                                 "to another call" + self._advice())
+        return Call(path, name, digest, stored)
+
+    def _advice(self) -> str:
+        return "" if self.key else "; use @q.step(key=...) to identify the step by its arguments"
+
+    def _check_caller(self, attempt: Attempt, steps: Steps, path: Path, receiver: Any) -> None:
+        """A key that comes again must come from the same function and, for a method, from an equal object."""
+        step, first = steps.callers.setdefault(path.full, (self, receiver))
+        same_code = getattr(step.function, "__code__", step) is getattr(self.function, "__code__", self)
+        if step is not self and not (self.named and same_code):
+            raise self._duplicate()
+        if first is not receiver and _state(first) != _state(receiver):
+            self._doubt(attempt, f"step {path.short} was called on two different objects, but runs only once for this "
+                                 "key; if it should run for each object, make the object part of the key")
+
+    def _doubt(self, attempt: Attempt, text: str) -> None:
+        if self.strict:
+            raise Error(text)
+        _report(attempt, text)
 
     @staticmethod
-    def pack(call: Call, result: Any) -> bytes:
+    def pack(call: Call, result: Any) -> Tuple[str, bytes]:
+        """A value that leaves no room for the digests needs the full name."""
         value = to_result(result, f"the result of step {call.name}", c.DTSS_STEP_VALUE_LEN_MAX)
-        return (value + call.digest)[:c.DTSS_STEP_VALUE_LEN_MAX]
+        value += call.digest + _digest(call.path.full)
+        name = call.name if len(value) <= c.DTSS_STEP_VALUE_LEN_MAX else _fit(call.path.full)
+        return name, value[:c.DTSS_STEP_VALUE_LEN_MAX]
+
+
+def _state(value: Any) -> Tuple[type, bytes]:
+    attributes = getattr(value, "__dict__", None)
+    return value if isinstance(value, type) else type(value), _digest(attributes or value)
+
+
+def _report(attempt: Attempt, text: str) -> None:
+    if _warn(attempt, text):
+        log.warning("dtss: job %d (%s): %s", attempt.job, attempt._task.name, text)
+
+
+def is_inside(attempt: Attempt) -> bool:
+    """Whether the caller is running in a step of this attempt."""
+    return _parent.get()[0] is attempt
 
 
 def _steps_of(attempt: Attempt) -> Steps:
@@ -243,15 +374,15 @@ def _steps_of(attempt: Attempt) -> Steps:
 
 @contextmanager
 def _inside(attempt: Attempt, call: Call) -> Iterator[None]:
-    token = _parent.set((attempt, call.name + "/"))
+    token = _parent.set((attempt, call.path))
     try:
         yield
     finally:
         _parent.reset(token)
 
 
-def decorate(function: Callable[..., Any], key: Key, strict: bool) -> Callable[..., Any]:
-    step = Step(function, key, strict)
+def decorate(step: Step) -> Callable[..., Any]:
+    function = step.function
 
     def call_step(*args: Any, **kwargs: Any) -> Any:
         attempt = step.attempt()
@@ -263,7 +394,7 @@ def decorate(function: Callable[..., Any], key: Key, strict: bool) -> Callable[.
             return from_json(call.stored)
         with _inside(attempt, call):
             result = function(*args, **kwargs)
-        return from_json(steps.record(call.name, step.pack(call, result)))
+        return from_json(steps.record(*step.pack(call, result)))
 
     async def await_step(*args: Any, **kwargs: Any) -> Any:
         attempt = step.attempt()
@@ -275,6 +406,6 @@ def decorate(function: Callable[..., Any], key: Key, strict: bool) -> Callable[.
             return from_json(call.stored)
         with _inside(attempt, call):
             result = await function(*args, **kwargs)
-        return from_json(await aside(steps.record, call.name, step.pack(call, result)))
+        return from_json(await aside(steps.record, *step.pack(call, result)))
 
     return functools.wraps(function)(await_step if inspect.iscoroutinefunction(function) else call_step)

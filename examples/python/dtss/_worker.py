@@ -17,7 +17,7 @@ from . import _declared as c
 from . import _signals
 from ._attempt import Attempt, log
 from ._native import DECLINED, RELEASED, Hub, Outcome, Refused, Work
-from ._routes import SLOW_S, Routes
+from ._routes import SLOW_S, WARNINGS_MAX, Routes
 from ._slots import PREFERRED_MAX, Offer, Slots
 
 if TYPE_CHECKING:
@@ -27,6 +27,7 @@ TAKE_MS = 1000
 IDLE_S = 0.02  # how often until_idle checks whether any job is left
 SURVEY_S = 0.1  # how often awaited jobs are checked
 SPARE_S = 10.0  # A lane that was started for a lent slot ends after this time without a job.
+STUCK_S = 2.0  # A stopping worker reports a wait that has lasted this long.
 NOTES_MAX = 100  # lines per attempt
 
 
@@ -197,6 +198,7 @@ class Worker:
             while work := self._wait_for_job(inbox):
                 while work:
                     outcome = RELEASED
+                    self._routes.check_schedule(work)
                     try:
                         outcome = runner.run(work)
                     except BaseException as error:  # The job has not run, for example because fork() failed.
@@ -329,8 +331,26 @@ class Worker:
             time.sleep(IDLE_S)
         self.stop.set()
 
+    def _explain_waits(self) -> None:
+        """Report what keeps a stopping worker alive, once for each waiting job."""
+        earlier: Set[Tuple[Work, int]] = set()
+        reported: Set[int] = set()
+        while not self.drained.wait(STUCK_S / 2):
+            with self._changed:
+                here = {work.task for work in self.slots.started.values()}
+                waits = {(self.slots.started[fence], job) for fence, wait in self.slots.waits.items()
+                         for job in wait.jobs if job not in here}
+            for work, job in waits & earlier:
+                if work.fence not in reported and len(reported) < WARNINGS_MAX:
+                    reported.add(work.fence)
+                    with suppress(Refused):
+                        log.warning("dtss: job %d (%s) is waiting for %s", work.task, work.name,
+                                    f"job {job}: {self.hub.why(job)}" if job else "a job in another store")
+            earlier = waits
+
     def _drain(self) -> None:
         self.stop.wait()
+        self._spawn(self._explain_waits)
         try:
             with self._changed:
                 try:

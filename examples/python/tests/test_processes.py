@@ -107,7 +107,7 @@ def test_a_dead_process_is_explained_and_a_healthy_one_is_reused(place):
     """).splitlines() == ["job 1 failed: its process was killed by SIGSEGV",
                           "job 2 failed: its process was killed by SIGKILL",
                           "job 3 failed: its process exited with status 3", "1"]
-    assert sorted(place.read("crashes").split()) == ["exit"] * 3 + ["fault"] + ["kill"] * 3
+    assert sorted(place.read("crashes").split()) == ["exit", "fault"] + ["kill"] * 3
 
 
 @pytest.mark.parametrize("presses", [1, 2])

@@ -129,6 +129,8 @@ def test_a_stopping_worker_runs_only_awaited_jobs(place, how):
     place.write("family.py", """
         import os, time
         from app import q, add
+        from dtss import _worker
+        _worker.STUCK_S = 1000
         @q.task
         def parent():
             with open("begun", "a") as file: file.write("x")
@@ -143,3 +145,23 @@ def test_a_stopping_worker_runs_only_awaited_jobs(place, how):
     place.write("go", "")
     assert worker.communicate(timeout=30) == ("", "") and place.read("begun") == "x"
     assert place.run("print(q.job(1).result(0), {q._hub.task(i).attempts for i in range(2, 7)})") == "3 {0}\n"
+
+
+def test_following_a_batch_lends_the_slot(memory, patient):
+    invert = memory.task(name="invert")(lambda n: 1 / n)
+    job = memory.task(name="parent")(lambda: list([*invert.submit_many([(0,), (1,), (2,)]).follow(0.05)][-1])).submit()
+    memory.work(until_idle=True)
+    assert job.result() == [3, 1, 3]
+
+
+def test_any_thread_of_a_child_process_lends_the_slot(place):
+    assert place.run("""
+        from concurrent.futures import ThreadPoolExecutor
+        @q.task(name="pooled")
+        def pooled():
+            with ThreadPoolExecutor(3) as pool:
+                return list(pool.map(lambda n: add.submit(n).result(30), range(3)))
+        job = pooled.submit()
+        q.work(processes=1, until_idle=True)
+        print(job.result())
+    """) == "[1, 2, 3]\n"

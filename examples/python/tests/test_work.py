@@ -170,18 +170,17 @@ def test_sigterm_lets_work_finish(place):
     place.write("slow.py", """
         import os, time
         from app import q
-        from dtss._run import LOOK_S
         @q.task
         def slow():
             open("begun", "w").close()
             while not os.path.exists("sent"): time.sleep(0.01)
-            time.sleep(4 * LOOK_S)  # The worker has heard the signal by then.
             return "done"
     """)
     worker = place.begin("-m", "dtss", "work", "slow:q")
     number = place.run("import slow; print(slow.slow.submit().id)")
     place.until(lambda: (place.path / "begun").exists())
     worker.send_signal(signal.SIGTERM)
+    assert worker.stderr.readline() == "dtss: waiting for 1 running job(s); send SIGTERM again to stop immediately\n"
     place.write("sent", "")
     assert worker.communicate(timeout=30) == ("", "") and worker.returncode == 0
     assert place.run(f"print(q.job({number}).result(timeout=1))") == "done\n"
