@@ -249,7 +249,8 @@ class Step:
             raise ValueError(f"step {self.name}: key={key!r}: expected a function of the step's arguments, "
                              "the name of a parameter, or True for all arguments")
         self.twin = 0  # tells apart the functions that one factory has made
-        if not running:
+        # A module that is loaded again may redefine its functions. Lambdas, closures and methods exist side by side.
+        if not running and (self.named or inspect.ismethod(function) or "<" in function.__qualname__):
             self.twin = known[self.identity]
             if self.twin and (key or self.named):
                 raise self._duplicate()

@@ -145,3 +145,9 @@ def test_bad_names_are_rejected(memory):
     memory.step(name="size")(functools.partial(len))
     with pytest.raises(dtss.Error, match="size: two steps have this name"):
         memory.step(name="size")(max)
+
+
+def test_a_module_that_is_loaded_again_may_redefine_its_steps(memory):
+    ran = []
+    old, new = (define(memory, ran, "shop", key="o", strict=True) for _ in range(2))
+    assert run(memory, lambda: new(1) if ran else [old(1), fail_once()]) == "shop" and ran == ["shop"]
