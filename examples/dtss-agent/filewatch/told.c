@@ -11,6 +11,10 @@
 #include "common/limits.h"
 #include "dtss-agent/limits.h"
 
+#define SHORT_LINE 17 /* the ID */
+#define LONG_LINE 43  /* the ID, the schedule and its runs */
+#define LOST (-1)     /* in there: the line is about to be dropped */
+
 static struct told_line *told_at(const struct told *t, uint64_t id)
 {
 	size_t at = (size_t)(id & (t->cap - 1));
@@ -33,7 +37,7 @@ static int told_move(struct told *t, size_t cap, int all)
 	t->cap = cap;
 	t->count = 0;
 	for (size_t i = 0; i < old.cap; i++) {
-		if (!old.lines[i].id || (!all && !old.lines[i].there))
+		if (!old.lines[i].id || old.lines[i].there == LOST || (!all && !old.lines[i].there))
 			continue;
 		*told_at(t, old.lines[i].id) = old.lines[i];
 		t->count++;
@@ -42,22 +46,36 @@ static int told_move(struct told *t, size_t cap, int all)
 	return 0;
 }
 
-static int told_put(struct told *t, uint64_t id, int there)
+static int told_put(struct told *t, struct told_line entry)
 {
 	struct told_line *line;
 
 	if (t->count * 2 >= t->cap && told_move(t, t->cap ? t->cap * 2 : 256, 1) < 0)
 		return -ENOMEM;
-	line = told_at(t, id);
+	line = told_at(t, entry.id);
 	t->count += line->id == 0;
-	*line = (struct told_line){ id, there };
+	*line = entry;
 	return 0;
+}
+
+/* Returns a line with the ID 0 if the text is damaged. */
+static struct told_line told_parse(const char *text)
+{
+	const size_t len = strlen(text);
+	struct told_line line = { 0 };
+
+	if (len == SHORT_LINE || len == LONG_LINE)
+		line.id = strtoull(text, NULL, 16);
+	if (len == LONG_LINE) {
+		line.schedule = strtoull(text + SHORT_LINE, NULL, 16);
+		line.runs = (uint32_t)strtoul(text + SHORT_LINE + SHORT_LINE, NULL, 16);
+	}
+	return line;
 }
 
 int told_open(struct told *t, const char *path)
 {
 	char line[64];
-	uint64_t id;
 	FILE *f;
 
 	*t = (struct told){ .fd = open(path, O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC | O_NOFOLLOW, 0600),
@@ -71,8 +89,8 @@ int told_open(struct told *t, const char *path)
 		return -ENOMEM;
 	}
 	while (fgets(line, sizeof line, f))
-		if (strlen(line) == 17 && sscanf(line, "%" SCNx64, &id) == 1 && id)
-			(void)told_put(t, id, 0); /* else it is told again, which the scheduler may notice */
+		if (told_parse(line).id)
+			(void)told_put(t, told_parse(line)); /* else it is told again, which the scheduler may notice */
 	fclose(f);
 	return 0;
 }
@@ -90,8 +108,9 @@ int told_has(struct told *t, uint64_t id)
 {
 	struct told_line *line = told_at(t, id);
 
-	line->there = line->id != 0;
-	return line->there;
+	if (line->there != LOST) /* Such a line remains only if memory ran out. */
+		line->there = line->id != 0;
+	return line->there == 1;
 }
 
 void told_gone(struct told *t, uint64_t id)
@@ -99,26 +118,26 @@ void told_gone(struct told *t, uint64_t id)
 	told_at(t, id)->there = 0;
 }
 
-static int told_write(int fd, uint64_t id)
+static int told_write(int fd, const struct told_line *line)
 {
-	char text[24];
+	const ssize_t len = line->schedule ? SHORT_LINE + LONG_LINE : SHORT_LINE;
+	char text[SHORT_LINE + LONG_LINE + 1];
 
-	snprintf(text, sizeof text, "%016" PRIx64 "\n", id);
-	return write(fd, text, 17) == 17 ? 0 : -1;
+	snprintf(text, sizeof text, "%016" PRIx64 "\n%016" PRIx64 " %016" PRIx64 " %08" PRIx32 "\n", line->id, line->id,
+		 line->schedule, line->runs);
+	return write(fd, text, (size_t)len) == len ? 0 : -1;
 }
 
 /* A new file takes the place of the old one when it is whole. */
-static void told_trim(struct told *t)
+static void told_rewrite(struct told *t)
 {
 	char fresh[PATH_LEN_MAX + 64];
 	int fd, failed = 0;
 
-	if (t->count < TOLD_MAX || told_move(t, t->cap, 0) < 0)
-		return;
 	snprintf(fresh, sizeof fresh, "%s.new", t->path);
 	fd = open(fresh, O_RDWR | O_CREAT | O_TRUNC | O_APPEND | O_CLOEXEC | O_NOFOLLOW, 0600);
 	for (size_t i = 0; fd >= 0 && i < t->cap; i++)
-		failed |= t->lines[i].id && told_write(fd, t->lines[i].id) < 0;
+		failed |= t->lines[i].id && told_write(fd, &t->lines[i]) < 0;
 	if (fd < 0)
 		return; /* the old one is right, too, and only longer */
 	if (failed || fdatasync(fd) < 0 || rename(fresh, t->path) < 0) {
@@ -130,14 +149,48 @@ static void told_trim(struct told *t)
 	t->fd = fd;
 }
 
+int told_add_report(struct told *t, uint64_t id, struct told_progress progress)
+{
+	const struct told_line line = { id, progress.schedule, progress.runs, 1 };
+	int rc = told_put(t, line);
+
+	if (told_write(t->fd, &line) < 0)
+		rc = -errno;
+	if (t->count >= TOLD_MAX && told_move(t, t->cap, 0) == 0)
+		told_rewrite(t);
+	return rc;
+}
+
 int told_add(struct told *t, uint64_t id)
 {
-	int rc = told_put(t, id, 1);
+	return told_add_report(t, id, (struct told_progress){ 0 });
+}
 
-	if (told_write(t->fd, id) < 0)
-		rc = -errno;
-	told_trim(t);
-	return rc;
+static int compare_schedules(const void *one, const void *other)
+{
+	const struct told_progress *a = one, *b = other;
+
+	return (a->schedule > b->schedule) - (a->schedule < b->schedule);
+}
+
+size_t told_forget_lost(struct told *t, struct told_progress *schedules, size_t count)
+{
+	size_t lost = 0;
+
+	qsort(schedules, count, sizeof *schedules, compare_schedules);
+	for (struct told_line *line = t->lines; line < t->lines + t->cap; line++) {
+		const struct told_progress key = { line->schedule, 0 }, *now = NULL;
+
+		if (line->schedule)
+			now = bsearch(&key, schedules, count, sizeof key, compare_schedules);
+		if (now && now->runs - line->runs > INT32_MAX) {
+			line->there = LOST;
+			lost++;
+		}
+	}
+	if (lost > 0 && told_move(t, t->cap, 1) == 0)
+		told_rewrite(t);
+	return lost;
 }
 
 /* The IDs of a file form a chain: first arrival, first departure, second arrival, and so on. */

@@ -32,6 +32,11 @@ static uint64_t text_hash(uint64_t hash, const char *text)
 	return watch_hash(hash, text, strlen(text) + 1);
 }
 
+struct told_progress watch_progress(const char *to, uint32_t runs)
+{
+	return (struct told_progress){ text_hash(HASH_BEGIN, to), runs };
+}
+
 /* ---- the table of a directory ---- */
 
 static struct watch_file **file_place(const struct watch_dir *dir, const char *name)
@@ -280,7 +285,8 @@ static int file_take_turn(struct watch_files *all, struct watch_file *file, uint
 		file_changed(all, file, id, now_ns); /* or it has gone, which the next look finds */
 	} else if (retimed) {
 		file->state = WATCH_TOLD;
-		(void)told_add(&all->told, id); /* If the write fails, the file is reported again after a restart. */
+		/* If the write fails, the file is reported again after a restart. */
+		(void)told_add_report(&all->told, id, watch_progress(file->dir->watch.to, file->dir->watch.runs));
 	} else {
 		file_report(file, now_ns);
 		return 1;
@@ -418,6 +424,7 @@ static void dir_entry(struct watch_files *all, struct watch_dir *dir, const char
 		return;
 	}
 	file->size = st.st_size;
+	file->modified_ns = (int64_t)((uint64_t)st.st_mtim.tv_sec * 1000 * NS_PER_MS + (uint64_t)st.st_mtim.tv_nsec);
 	if (id != file->id) {
 		activity_changed(&file->activity, now_ns);
 		file_changed(all, file, id, now_ns);
@@ -459,10 +466,40 @@ static void dir_forget_gone(struct watch_files *all, struct watch_dir *dir, int 
 	}
 }
 
+static int compare_ages(const void *one, const void *other)
+{
+	const struct watch_file *a = *(struct watch_file *const *)one, *b = *(struct watch_file *const *)other;
+
+	return a->modified_ns != b->modified_ns ? (a->modified_ns > b->modified_ns ? 1 : -1) : strcmp(a->name, b->name);
+}
+
+/* Sorts the end of the queue, from *link on, oldest first. Without memory it keeps the order of the directory. */
+static void queue_sort(struct watch_files *all, struct watch_file **link)
+{
+	struct watch_file **files;
+	size_t count = 0;
+
+	for (const struct watch_file *file = *link; file; file = file->queue)
+		count++;
+	files = count > 1 ? calloc(count, sizeof(*files)) : NULL;
+	if (!files)
+		return;
+	for (size_t i = 0; i < count; i++)
+		files[i] = i > 0 ? files[i - 1]->queue : *link;
+	qsort(files, count, sizeof(*files), compare_ages);
+	for (size_t i = 0; i < count; i++) {
+		all->last = *link = files[i];
+		link = &files[i]->queue;
+	}
+	*link = NULL;
+	free(files);
+}
+
 int watch_dir_look(struct watch_files *all, struct watch_dir *dir, uint64_t now_ns)
 {
 	int err = watch_enter(&dir->watch);
 	DIR *entries = err == 0 ? opendir(dir->path) : NULL;
+	struct watch_file **found = all->first ? &all->last->queue : &all->first;
 	struct dirent *entry;
 
 	if (err == 0 && !entries)
@@ -475,6 +512,7 @@ int watch_dir_look(struct watch_files *all, struct watch_dir *dir, uint64_t now_
 	for (errno = 0; (entry = readdir(entries)); errno = 0)
 		dir_entry(all, dir, entry->d_name, now_ns);
 	err = errno;
+	queue_sort(all, found);
 	if (err == 0)
 		dir_forget_gone(all, dir, dirfd(entries));
 	closedir(entries);
@@ -487,4 +525,18 @@ void watch_dir_lost(struct watch_dir *dir)
 		for (struct watch_file *file = dir->files[i]; file; file = file->next)
 			activity_event(&file->activity, IN_Q_OVERFLOW, 0);
 	dir->look_ns = 0;
+}
+
+void watch_dir_recheck(struct watch_files *all, struct watch_dir *dir)
+{
+	for (size_t i = 0; i < dir->cap; i++) {
+		for (struct watch_file *file = dir->files[i]; file; file = file->next) {
+			if (file->state != WATCH_TOLD || told_has(&all->told, file->id))
+				continue;
+			file->state = WATCH_GROWING;
+			file->since_ns = 0; /* It was complete before, so it needs no quiet period. */
+			file->activity.reports = 0;
+			dir->look_ns = 0;
+		}
+	}
 }

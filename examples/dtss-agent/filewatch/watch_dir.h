@@ -30,6 +30,7 @@ struct watch_file {
 	uint64_t id;       /* as of struct found */
 	uint64_t since_ns; /* it has not changed */
 	off_t size;
+	int64_t modified_ns; /* at the last scan */
 	struct activity activity;
 	uint32_t look;      /* the last in which it was there */
 	unsigned closed_at; /* writers.looks when it became whole: only a later look knows who still writes it */
@@ -79,6 +80,10 @@ void watch_dir_lost(struct watch_dir *dir);
 const struct watch_file *watch_files_next(struct watch_files *all, uint64_t now_ns);
 /* After watch_files_next() has returned NULL: when to call it again, or UINT64_MAX if no file is waiting. */
 uint64_t watch_files_due_ns(const struct watch_files *all);
+/* Identifies a schedule, given as in struct watch, with its count of runs. */
+struct told_progress watch_progress(const char *to, uint32_t runs);
+/* After told_forget_lost(): makes the next scan report the forgotten files again. */
+void watch_dir_recheck(struct watch_files *all, struct watch_dir *dir);
 /* Nobody wanted it: it is told again in a while. */
 void watch_dir_refused(struct watch_dir *dir, const char *name, uint64_t now_ns);
 

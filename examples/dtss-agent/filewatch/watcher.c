@@ -31,6 +31,7 @@ struct watcher {
 	_Atomic(struct watch_list *) list; /* the newest, if the thread does not have it yet */
 	atomic_int turn;
 	struct found found;
+	uint32_t runs; /* of its schedule, with TURN_TAKEN */
 	atomic_int over;
 	int to_thread, to_owner; /* eventfds */
 	/* of the thread alone */
@@ -117,6 +118,25 @@ static void dir_look(struct watcher *w, struct watch_dir *dir)
 	dir->look_ns = begin_ns + (took_ns * WATCH_SCAN_SHARE > w->scan_ns ? took_ns * WATCH_SCAN_SHARE : w->scan_ns);
 }
 
+/* A store that was restored from a backup lacks the tasks of the files that were reported since. */
+static void forget_lost(struct watcher *w, const struct watch_list *list)
+{
+	struct told_progress schedules[WATCHES_MAX];
+	size_t lost;
+
+	for (size_t i = 0; i < list->count; i++)
+		schedules[i] = watch_progress(list->all[i].to, list->all[i].runs);
+	lost = told_forget_lost(&w->files.told, schedules, list->count);
+	if (lost == 0)
+		return;
+	log_line(LOG_WARNING,
+		 "the scheduler's store was restored without the tasks of %zu reported %s; "
+		 "files that still exist are reported again",
+		 lost, lost == 1 ? "file" : "files");
+	for (struct watch_dir *dir = w->dirs; dir; dir = dir->next)
+		watch_dir_recheck(&w->files, dir);
+}
+
 static void take_list(struct watcher *w)
 {
 	struct watch_list *list = atomic_exchange(&w->list, NULL);
@@ -124,12 +144,15 @@ static void take_list(struct watcher *w)
 
 	if (!list)
 		return;
+	forget_lost(w, list);
 	for (size_t i = 0; i < list->count; i++) {
 		struct watch_dir *dir = w->dirs;
 
 		while (dir && (strcmp(dir->watch.to, list->all[i].to) != 0 ||
 			       strcmp(dir->watch.signal, list->all[i].signal) != 0))
 			dir = dir->next;
+		if (dir)
+			dir->watch.runs = list->all[i].runs;
 		if (!dir && (dir = watch_dir_new(&list->all[i]))) {
 			list->all[i] = (struct watch){ 0 };
 			dir->next = w->dirs;
@@ -183,6 +206,16 @@ static void take_events(struct watcher *w)
 	}
 }
 
+static void take_report(struct watcher *w)
+{
+	if (told_add_report(&w->files.told, w->found.id, watch_progress(w->found.to, w->runs)) < 0)
+		log_line(LOG_WARNING, "cannot write %s; files may be reported again after a restart",
+			 w->files.told.path);
+	for (struct watch_dir *dir = w->dirs; dir; dir = dir->next)
+		if (strcmp(dir->watch.to, w->found.to) == 0)
+			dir->watch.runs = w->runs;
+}
+
 /* Hands over the next file when the one before is done. */
 static void hand_over(struct watcher *w)
 {
@@ -190,11 +223,11 @@ static void hand_over(struct watcher *w)
 	int turn = atomic_load(&w->turn);
 	char *path = NULL;
 
-	if (turn == TURN_OWNER)
+	if (turn == TURN_OWNER ||
+	    atomic_load(&w->list)) /* A list comes first, as its counts may predate this report. */
 		return;
-	if (turn == TURN_TAKEN && told_add(&w->files.told, w->found.id) < 0)
-		log_line(LOG_WARNING, "cannot write %s; files may be reported again after a restart",
-			 w->files.told.path);
+	if (turn == TURN_TAKEN)
+		take_report(w);
 	for (struct watch_dir *dir = w->dirs; dir && turn == TURN_REFUSED; dir = dir->next)
 		if (strcmp(dir->watch.to, w->found.to) == 0)
 			watch_dir_refused(dir, strrchr(w->found.path, '/') + 1, dtss_now().mono_ns);
@@ -323,8 +356,9 @@ int watcher_found(struct watcher *w, struct found *ret_found)
 	return 1;
 }
 
-void watcher_done(struct watcher *w, int taken)
+void watcher_done(struct watcher *w, int taken, uint32_t runs)
 {
+	w->runs = runs;
 	atomic_store(&w->turn, taken ? TURN_TAKEN : TURN_REFUSED);
 	wake(w->to_thread);
 }

@@ -13,9 +13,10 @@
  *	                                    told, for ever ◄──────────────────────────────── watcher_done()
  */
 struct watch {
-	char *to;     /* owned; the schedule, as the path of the request that tells it of a file */
-	char *signal; /* owned; "file:WORKER:/in/" and a pattern, or "file:WORKER:USER:/in/" and a pattern */
-	int drop;     /* it looks with the rights of another user: */
+	char *to;      /* owned; the schedule, as the path of the request that tells it of a file */
+	char *signal;  /* owned; "file:WORKER:/in/" and a pattern, or "file:WORKER:USER:/in/" and a pattern */
+	uint32_t runs; /* of the schedule, as last heard; modulo 2^32 */
+	int drop;      /* it looks with the rights of another user: */
 	uid_t uid;
 	gid_t gid;
 	gid_t *groups; /* owned */
@@ -45,8 +46,8 @@ void watch_list_free(struct watch_list *list);
 int watcher_fd(const struct watcher *w);
 /* 1: there is one; the same until it is done. */
 int watcher_found(struct watcher *w, struct found *ret_found);
-/* taken 0: nobody wants it now, and it comes again. */
-void watcher_done(struct watcher *w, int taken);
+/* taken 0: nobody wants it now, and it comes again. runs: the schedule's count after it took the file. */
+void watcher_done(struct watcher *w, int taken, uint32_t runs);
 void watcher_end(struct watcher *w); /* NULL is fine */
 
 #endif

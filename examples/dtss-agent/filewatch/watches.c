@@ -44,6 +44,17 @@ int watches_fd(const struct watches *w)
 	return w->watcher ? watcher_fd(w->watcher) : -1;
 }
 
+void watches_identity(struct watches *w, const uint8_t identity[DTSS_IDENTITY_LEN])
+{
+	w->new_store |= w->watcher && memcmp(w->identity, identity, DTSS_IDENTITY_LEN) != 0;
+	memcpy(w->identity, identity, DTSS_IDENTITY_LEN);
+}
+
+static uint32_t schedule_runs(const json_t *schedule)
+{
+	return (uint32_t)json_integer_value(json_object_get(schedule, "runs"));
+}
+
 /* ---- what to look for ---- */
 
 /* Behind the prefix: "/in/…" or "USER:/in/…". */
@@ -99,6 +110,7 @@ static int list_add(struct watches *w, const json_t *schedule, const char *signa
 		return 0;
 	if (!(watch.to = schedule_to(schedule)))
 		rc = -1;
+	watch.runs = schedule_runs(schedule);
 	w->list->all[w->list->count++] = watch;
 	return rc < 0 ? -1 : 0;
 }
@@ -173,6 +185,7 @@ static void list_end(struct watches *w)
 		return; /* and tries again */
 	}
 	w->have = w->asked;
+	w->new_store &= memcmp(w->asked_identity, w->identity, DTSS_IDENTITY_LEN) != 0;
 	if (w->watcher)
 		watcher_list(w->watcher, w->list);
 	else
@@ -185,7 +198,10 @@ static void ask_step(struct watches *w, uint64_t watched, struct post_client *cl
 	char after[DTSS_NAME_LEN_MAX + 1] = "";
 	int more = 1;
 
-	if (w->ask.state == POST_BUSY || now_ns < w->ask_ns || (w->ask.state == POST_IDLE && watched == w->have))
+	if (w->ask.state == POST_BUSY || now_ns < w->ask_ns)
+		return;
+	/* Lists and reports take turns, so that the counts of runs in a list include every finished report. */
+	if (w->ask.state == POST_IDLE && ((watched == w->have && !w->new_store) || w->tell.state == POST_BUSY))
 		return;
 	w->ask_ns = now_ns + RETRY_NS;
 	if (w->ask.state == POST_DONE) {
@@ -197,6 +213,7 @@ static void ask_step(struct watches *w, uint64_t watched, struct post_client *cl
 			more = ++w->part;
 	} else {
 		w->asked = watched;
+		memcpy(w->asked_identity, w->identity, DTSS_IDENTITY_LEN);
 		if (list_begin(w) < 0)
 			return;
 	}
@@ -228,6 +245,15 @@ static int told(const struct post *post)
 		       -1;
 }
 
+static uint32_t runs_in(const struct post *post)
+{
+	json_t *schedule = json_loads(post->response ? post->response : "", 0, NULL);
+	const uint32_t runs = schedule_runs(schedule);
+
+	json_decref(schedule);
+	return runs;
+}
+
 static void tell_step(struct watches *w, struct post_client *client, uint64_t now_ns)
 {
 	int rc;
@@ -241,13 +267,14 @@ static void tell_step(struct watches *w, struct post_client *client, uint64_t no
 			log_line(LOG_WARNING, "the scheduler rejected the file %s: %.200s", w->found.path,
 				 w->tell.response);
 		if (rc >= 0)
-			watcher_done(w->watcher, rc);
+			watcher_done(w->watcher, rc, runs_in(&w->tell));
 		else
 			w->tell_ns = now_ns + RETRY_NS;
 		if (rc < 0)
 			return;
 	}
-	if (watcher_found(w->watcher, &w->found) && tell(w, client) < 0)
+	/* watcher_found() comes first, because it also clears the descriptor. */
+	if (watcher_found(w->watcher, &w->found) && !w->new_store && w->ask.state == POST_IDLE && tell(w, client) < 0)
 		w->tell_ns = now_ns + RETRY_NS;
 }
 

@@ -18,11 +18,14 @@
  */
 struct watches {
 	const struct accounts *accounts;
-	struct watcher *watcher; /* NULL: nothing was ever waited for */
-	char *prefixes[2];       /* "file:NAME:", of the worker and of the host; NULL: there is no other */
-	uint64_t quiet_ms;       /* a file that has not changed for so long is whole */
-	uint64_t have;           /* the number that goes with the list */
-	uint64_t asked;          /* and with the one that is being made */
+	struct watcher *watcher;             /* NULL: nothing was ever waited for */
+	char *prefixes[2];                   /* "file:NAME:", of the worker and of the host; NULL: there is no other */
+	uint64_t quiet_ms;                   /* a file that has not changed for so long is whole */
+	uint64_t have;                       /* the number that goes with the list */
+	uint64_t asked;                      /* and with the one that is being made */
+	uint8_t identity[DTSS_IDENTITY_LEN]; /* of the scheduler's store */
+	uint8_t asked_identity[DTSS_IDENTITY_LEN];
+	int new_store; /* 1: the store has changed since the list was requested */
 	struct post ask;
 	int part;                /* of which prefix it is asked for */
 	struct watch_list *list; /* so far */
@@ -40,6 +43,8 @@ int watches_init(struct watches *w, const struct accounts *accounts, const char 
 /* watched: as the answers to heartbeats say. *ret_again_ns becomes less when it has to be called again by then. */
 void watches_step(struct watches *w, uint64_t watched, const struct dtss_transport *transport,
 		  struct post_client *client, uint64_t now_ns, uint64_t *ret_again_ns);
+/* Call it for each response to a heartbeat. A new identity may mean that the tasks of reported files are lost. */
+void watches_identity(struct watches *w, const uint8_t identity[DTSS_IDENTITY_LEN]);
 int watches_fd(const struct watches *w); /* to be waited for; -1: none */
 void watches_fini(struct watches *w, struct post_client *client);
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
+#include <dtss.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
@@ -185,6 +186,51 @@ START_TEST(braces_name_several_directories_and_endings)
 }
 END_TEST
 
+/* The agent keeps running, or is restarted too. */
+START_TEST(files_that_arrived_after_a_backup_run_after_the_restore)
+{
+	char script[256];
+	pid_t pid;
+
+	cluster_open(&c, SOON);
+	pid = agent();
+	cli_shell(&c, &run, "mkdir in; dtss schedule add --on-file 'in/*' -- cat {}; echo a >in/a");
+	ck_assert_str_eq(ended(1), "a\n");
+	(void)snprintf(script, sizeof script, "dtss store backup --path %s/store.db copy; echo b >in/b", c.store);
+	cli_shell(&c, &run, script);
+	ck_assert_str_eq(ended(2), "a\nb\n");
+	if (_i)
+		cluster_kill(&c, pid, SIGTERM);
+	cluster_scheduler_kill(&c);
+	(void)snprintf(script, sizeof script, "echo c >in/c; dtss store restore --path %s/store.db copy", c.store);
+	cli_shell(&c, &run, script);
+	ck_assert_msg(run.status == 0, "%s", run.err);
+	cluster_scheduler_start(&c);
+	if (_i)
+		(void)agent();
+	ck_assert_str_eq(ended(3), "a\nb\nc\n");
+	cluster_log_has(&c, "one", "restored without the tasks of 1 reported file");
+	close_all();
+}
+END_TEST
+
+/* The directory is missing, so the agent's warning shows that it has the pattern. */
+START_TEST(an_agent_learns_of_a_pattern_without_waiting_for_its_next_heartbeat)
+{
+	uint64_t begin_ns;
+
+	cluster_open(&c, "heartbeat_ms = 20000\nlease_ms = 120000\n");
+	(void)agent();
+	cluster_log_has(&c, "one", "link to the scheduler established");
+	cli_shell(&c, &run, "dtss run true");
+	begin_ns = dtss_now().mono_ns;
+	cli_shell(&c, &run, "dtss schedule add --on-file 'missing/*' -- true");
+	cluster_log_has(&c, "one", "cannot watch");
+	ck_assert_uint_lt(dtss_now().mono_ns - begin_ns, UINT64_C(8000000000));
+	close_all();
+}
+END_TEST
+
 Suite *suite_story_cli_files(void)
 {
 	Suite *suite = suite_create("story/cli_files");
@@ -198,6 +244,8 @@ Suite *suite_story_cli_files(void)
 	tcase_add_test(tcase, a_schedule_that_is_changed_to_files_lets_them_overlap);
 	tcase_add_test(tcase, a_file_waits_while_the_queue_is_full);
 	tcase_add_test(tcase, braces_name_several_directories_and_endings);
+	tcase_add_loop_test(tcase, files_that_arrived_after_a_backup_run_after_the_restore, 0, 2);
+	tcase_add_test(tcase, an_agent_learns_of_a_pattern_without_waiting_for_its_next_heartbeat);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }

@@ -431,6 +431,42 @@ START_TEST(a_file_that_keeps_triggering_itself_backs_off)
 }
 END_TEST
 
+START_TEST(a_scan_reports_the_oldest_file_first)
+{
+	static const char *const names[] = { "k.csv", "b.csv", "z.csv", "a.csv", "m.csv" };
+	char path[32];
+
+	for (time_t i = 0; i < 5; i++) {
+		put(names[i], "1");
+		(void)snprintf(path, sizeof path, "in/%s", names[i]);
+		ck_assert_int_eq(utimensat(AT_FDCWD, path, (struct timespec[]){ { i, 0 }, { i, 0 } }, 0), 0);
+	}
+	look(0);
+	look(60);
+	for (size_t i = 0; i < 5; i++)
+		ck_assert_str_eq(next(), names[i]);
+	ck_assert_str_eq(next(), "");
+}
+END_TEST
+
+START_TEST(only_reports_beyond_the_count_of_their_schedule_are_forgotten)
+{
+	struct told_progress now[] = { { 9, 1 }, { 7, 1 } };
+
+	ck_assert_int_eq(told_add_report(&files.told, 1, (struct told_progress){ 7, 1 }), 0);
+	ck_assert_int_eq(told_add_report(&files.told, 2, (struct told_progress){ 7, 2 }), 0);
+	ck_assert_int_eq(told_add_report(&files.told, 3, (struct told_progress){ 8, 2 }), 0);
+	ck_assert_int_eq(told_add(&files.told, 4), 0);
+	end();
+	begin();
+	ck_assert_uint_eq(told_forget_lost(&files.told, now, 2), 1);
+	end();
+	begin();
+	for (uint64_t id = 1; id <= 4; id++)
+		ck_assert_int_eq(told_has(&files.told, id), id != 2);
+}
+END_TEST
+
 Suite *suite_unit_agent_watch(void)
 {
 	Suite *s = suite_create("unit/agent_watch");
@@ -454,6 +490,8 @@ Suite *suite_unit_agent_watch(void)
 	tcase_add_test(tc, a_file_that_arrives_again_is_reported_again_with_another_id);
 	tcase_add_test(tc, timestamps_that_follow_an_upload_do_not_trigger_again);
 	tcase_add_test(tc, a_file_that_keeps_triggering_itself_backs_off);
+	tcase_add_test(tc, a_scan_reports_the_oldest_file_first);
+	tcase_add_test(tc, only_reports_beyond_the_count_of_their_schedule_are_forgotten);
 	suite_add_tcase(s, tc);
 	return s;
 }
