@@ -216,29 +216,52 @@ static int read_values(struct jobs *jobs, const char *text, size_t len)
 
 /* ---- lines for a shell ---- */
 
-/* As in a script: a backslash at the end of a line takes the next one along. */
-static int goes_on(const char *line)
-{
-	size_t len = strlen(line), slashes = 0;
+/* The shell's state at the end of a line. */
+struct line_end {
+	char quote;     /* the open quotation mark, or 0 */
+	int in_word;    /* A # here would not begin a comment. */
+	int in_comment; /* A backslash has no meaning here. */
+};
 
-	while (slashes < len && line[len - 1 - slashes] == '\\')
-		slashes++;
-	return slashes % 2 == 1;
+/* As in a script, a final backslash takes the next line along, unless it is part of a comment. */
+static int goes_on(const char *line, struct line_end *end)
+{
+	for (const char *at = line; *at; at++) {
+		if (*at == '#' && !end->quote && !end->in_word) {
+			end->in_comment = 1;
+			return 0;
+		}
+		if (*at == '\\' && !at[1])
+			return 1;
+		end->in_word = !strchr(" \t;&|(", *at);
+		if (*at == '\\' && (end->quote != '\'' || at[1] == '\\'))
+			at++;
+		else if (*at == end->quote)
+			end->quote = 0;
+		else if (!end->quote && (*at == '\'' || *at == '"'))
+			end->quote = *at;
+	}
+	return 0;
 }
 
-/* Returns the next command, with its continuation lines joined in place. *ret_last is the last of these lines. */
+/*
+ * Returns the next command, with its continuation lines joined in place. *ret_last is the last of these lines, or "" if
+ * that line ends in a comment.
+ */
 static char *shell_line(char **rest, size_t *line, const char **ret_last)
 {
 	char *from = saved_line(rest), *last = from, *more;
+	struct line_end end = { 0 };
+	size_t ignored = 0;
 
 	*line += from != NULL;
-	while (last && goes_on(last) && (more = saved_line(rest))) {
+	while (last && goes_on(last == from ? skip_blanks(from, &ignored) : last, &end) && (more = saved_line(rest))) {
 		last += strlen(last);
 		*last++ = '\n';
 		memmove(last, more, strlen(more) + 1);
 		*line += 1;
 	}
-	*ret_last = last;
+	*ret_last = end.in_comment ? "" : last;
 	return from;
 }
 

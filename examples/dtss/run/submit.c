@@ -19,7 +19,9 @@
 struct progress {
 	size_t taken;
 	size_t refused;
-	int full; /* the scheduler takes no more for now */
+	int full;    /* the scheduler takes no more for now */
+	int resumes; /* The user gave the key, so it may have been used for another version of the file. */
+	int changed; /* It was. */
 };
 
 /* An id, or with --json the whole. Who waits for a file at a terminal has no use for thousands of them. */
@@ -62,45 +64,113 @@ static void take_outcome(const struct cli *cli, const struct jobs *jobs, size_t 
 	json_decref(outcome);
 }
 
-/* Tasks from i on, as lines of JSON; gives the first that is not among them, or 0: out of memory. */
-static size_t slice(const struct jobs *jobs, size_t i, char **ret_body)
+/* Tasks from i on, as lines of JSON or as an array; gives the first that is not among them, or 0: out of memory. */
+static size_t slice(const struct jobs *jobs, size_t i, int as_array, char **ret_body)
 {
 	size_t len = 0, first = i;
 	FILE *out = open_memstream(ret_body, &len);
 
 	while (out && i < jobs->count && i - first < SLICE_TASKS_MAX && ftello(out) < SLICE_BYTES_MAX) {
+		const int before = i == first ? '[' : ',';
 		json_t *task = jobs_task(jobs, i++);
 
-		if (json_dumpf(task, out, JSON_COMPACT) != 0 || fputc('\n', out) == EOF)
+		if ((as_array && fputc(before, out) == EOF) || json_dumpf(task, out, JSON_COMPACT) != 0 ||
+		    (!as_array && fputc('\n', out) == EOF))
 			first = i = SIZE_MAX;
 		json_decref(task);
 	}
+	if (out && as_array && fputc(']', out) == EOF)
+		i = SIZE_MAX;
 	return out && fclose(out) == 0 && i != SIZE_MAX ? i : 0;
+}
+
+/* Submits a slice in which each task is accepted or rejected by itself. Returns 0, or -1 after printing an error. */
+static int submit_slice(struct cli *cli, struct call *call, const struct jobs *jobs, size_t *next,
+			struct progress *progress)
+{
+	char *body = NULL, *rest, *line;
+	size_t i = *next;
+	int rc = -1;
+
+	*next = slice(jobs, i, 0, &body);
+	if (*next == 0)
+		say("out of memory");
+	else
+		rc = call_persist_lines(cli, call, "POST", "/tasks", body);
+	free(body);
+	for (rest = call->text; rc == 0 && i < *next; i++) {
+		line = strsep(&rest, "\n");
+		take_outcome(cli, jobs, i, line ? line : "", progress);
+	}
+	return rc;
+}
+
+/* Returns 1 if the error, such as "[2].key: ...", is about a key that was derived from a task's position. */
+static int report_changed_file(const struct jobs *jobs, size_t first, const json_t *refusal)
+{
+	const char *error = task_text(refusal, "error"), *index = strchr(error, '['),
+		   *reason = strstr(error, "].key: ");
+	const size_t i = index ? first + strtoul(index + 1, NULL, 10) : SIZE_MAX;
+	char key[DTSS_NAME_LEN_MAX + 32];
+	json_t *task;
+	int derived;
+
+	if (strcmp(task_text(refusal, "code"), "CONFLICT") != 0 || !reason || i >= jobs->count)
+		return 0;
+	task = jobs_task(jobs, i);
+	snprintf(key, sizeof key, "%s-%zu", jobs->key, i + 1);
+	derived = strcmp(task_text(task, "key"), key) == 0;
+	json_decref(task);
+	if (!derived)
+		return 0;
+	say("line %zu: %s", jobs_line(jobs, i), reason + 2);
+	say("the file or the options have changed since --key %s was first used, so nothing from this line on was "
+	    "submitted; add new tasks only at the end of the file, or submit them with another key",
+	    jobs->key);
+	return 1;
+}
+
+/*
+ * Submits a slice atomically. An inserted line shifts the keys, so the last old task would get a new key and run twice;
+ * the conflict at an earlier line prevents that. Returns 0, -1 after printing an error, or 1 if submit_slice() must do it.
+ */
+static int resume_slice(struct cli *cli, struct call *call, const struct jobs *jobs, size_t *next,
+			struct progress *progress)
+{
+	char *body = NULL;
+	const size_t end = slice(jobs, *next, 1, &body);
+	json_t *task;
+	size_t i;
+	int rc;
+
+	call->quiet = 1;
+	rc = end == 0 ? 1 : call_persist(cli, call, "POST", "/tasks", body);
+	call->quiet = 0;
+	free(body);
+	if (rc < 0 && call->status != 0) {
+		progress->changed = report_changed_file(jobs, *next, call->json);
+		return progress->changed ? -1 : 1;
+	}
+	if (rc != 0)
+		return rc;
+	json_array_foreach (json_object_get(call->json, "tasks"), i, task)
+		print_submitted(cli, task);
+	progress->taken += i;
+	*next = end;
+	return 0;
 }
 
 static int submit_each(struct cli *cli, struct call *call, const struct jobs *jobs, struct progress *progress)
 {
-	size_t count = jobs->count, next = 0;
+	size_t next = 0;
 
-	while (next < count && !progress->full) {
-		size_t i = next;
-		char *body = NULL, *rest, *line;
-		int rc = -1;
+	while (next < jobs->count && !progress->full) {
+		int rc = progress->resumes ? resume_slice(cli, call, jobs, &next, progress) : 1;
 
-		next = slice(jobs, i, &body);
-		if (next == 0)
-			say("out of memory");
-		else
-			rc = call_persist_lines(cli, call, "POST", "/tasks", body);
-		free(body);
-		if (rc != 0)
+		if (rc > 0)
+			rc = submit_slice(cli, call, jobs, &next, progress);
+		if (rc != 0 || fflush(stdout) != 0) /* A failed flush is reported at the end. */
 			return -1;
-		for (rest = call->text; i < next; i++) {
-			line = strsep(&rest, "\n");
-			take_outcome(cli, jobs, i, line ? line : "", progress);
-		}
-		if (fflush(stdout) != 0)
-			return -1; /* told at the end */
 	}
 	return 0;
 }
@@ -153,7 +223,7 @@ static int submit_workflow(struct cli *cli, struct call *call, char *text, size_
 static int submit_jobs(struct cli *cli, struct call *call, char *text, size_t len)
 {
 	const char *given = json_string_value(json_object_get(cli->task, "key"));
-	struct progress progress = { 0 };
+	struct progress progress = { .resumes = given != NULL };
 	char key[DTSS_NAME_LEN_MAX + 1];
 	struct jobs jobs = { 0 };
 	size_t count;
@@ -174,9 +244,9 @@ static int submit_jobs(struct cli *cli, struct call *call, char *text, size_t le
 			key);
 		rc = (jobs.lines ? submit_each : submit_whole)(cli, call, &jobs, &progress);
 	}
-	if (progress.taken > 0 && progress.taken < count)
-		say("%zu of %zu tasks were submitted; to resume, submit the same file with --key %s; "
-		    "tasks that were accepted are not duplicated",
+	if (progress.taken > 0 && progress.taken < count && !progress.changed)
+		say("%zu of %zu tasks were submitted; to resume, submit the same file with --key %s, "
+		    "which adds only the missing tasks",
 		    progress.taken, count, key);
 	parting_words("%s", ""); /* whoever stops waiting has lost nothing */
 	jobs_fini(&jobs);

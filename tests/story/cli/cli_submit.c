@@ -158,6 +158,33 @@ START_TEST(the_same_file_is_new_work_and_with_its_key_it_goes_on)
 END_TEST
 
 Suite *suite_story_cli_submit(void);
+START_TEST(a_backslash_in_a_comment_continues_nothing)
+{
+	cluster_open_with_agent(&c);
+	cli_shell(&c, &run,
+		  "cat >list <<'END'\n# C:\\jobs\\\necho 1 >>k # it's \\\necho 2 '#' a#b \\\n 3 >>k # \\ \n"
+		  "echo \"4 #\\\n5\" >>k\nEND\n"
+		  "dtss submit --wait --lines list | wc -l; sort k >ours; rm k; sh list; sort k | cmp - ours && cat k");
+	ck_assert_str_eq(run.out, "3\n1\n2 # a#b 3\n4 #5\n");
+	close_all();
+}
+END_TEST
+
+START_TEST(a_key_resumes_a_longer_file_but_not_a_shifted_one)
+{
+	cluster_open(&c, NULL);
+	cli(&c, &run, "submit", "--key", "k", "--lines", file_with("echo a\necho b\n"), NULL);
+	cli(&c, &run, "submit", "--key", "k", "--lines", file_with("echo a\n\necho new\necho b\n"), NULL);
+	ck_assert_int_eq(run.status, 1);
+	ck_assert_str_eq(run.out, "");
+	ck_assert_msg(strstr(run.err, "line 3: key: already used for task 2"), "%s", run.err);
+	ck_assert_ptr_null(strstr(run.err, "to resume"));
+	cli(&c, &run, "submit", "--key", "k", "--lines", file_with("echo a\necho b\necho new\n"), NULL);
+	ck_assert_str_eq(run.out, "1\n2\n3\n");
+	close_all();
+}
+END_TEST
+
 Suite *suite_story_cli_submit(void)
 {
 	Suite *suite = suite_create("story/cli_submit");
@@ -168,6 +195,8 @@ Suite *suite_story_cli_submit(void)
 	tcase_add_test(tcase, a_mistake_anywhere_in_a_file_submits_nothing);
 	tcase_add_test(tcase, each_line_is_a_command_for_the_shell);
 	tcase_add_test(tcase, the_same_file_is_new_work_and_with_its_key_it_goes_on);
+	tcase_add_test(tcase, a_backslash_in_a_comment_continues_nothing);
+	tcase_add_test(tcase, a_key_resumes_a_longer_file_but_not_a_shifted_one);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }
