@@ -100,9 +100,9 @@ static json_t *arguments(const struct import *im, const struct crontab_line *lin
 }
 
 /* Returns the number in a name such as "backup.sh-3fa2c1". It depends on the host, the file, the user and the command. */
-static unsigned name_number(const struct import *im, const struct crontab_line *line, json_int_t repeat)
+static unsigned name_number(const char *source, const struct crontab_line *line, json_int_t repeat)
 {
-	uint64_t hash = crontab_hash(CRONTAB_HASH_START + (uint64_t)repeat, im->source);
+	uint64_t hash = crontab_hash(CRONTAB_HASH_START + (uint64_t)repeat, source);
 
 	hash = crontab_hash(crontab_hash(hash, line->user ? line->user : ""), line->command);
 	return (unsigned)(crontab_hash(hash, line->input ? line->input : "") >> 40);
@@ -116,11 +116,11 @@ static void name_job(struct import *im, const struct crontab_line *line, const c
 	unsigned number;
 
 	crontab_command_name(word, strcspn(word, " \t;|&<>()"), first);
-	snprintf(key, sizeof key, "%s-%06x", first, name_number(im, line, 0));
+	snprintf(key, sizeof key, "%s-%06x", first, name_number(im->source, line, 0));
 	repeat = json_integer_value(json_object_get(im->repeats, key));
 	json_object_set_new(im->repeats, key, json_integer(repeat + 1));
-	number = name_number(im, line, repeat);
-	snprintf(job->old_name, sizeof job->old_name, "%s-%06x", first, number);
+	number = name_number(im->source, line, repeat);
+	snprintf(job->old_name, sizeof job->old_name, "%s-%06x", first, name_number(im->resolved, line, repeat));
 	json_object_set_new(job->schedule, "name", json_sprintf("%s-%06x", program, number));
 }
 
@@ -296,9 +296,9 @@ static int take_lines(struct import *im, struct crontab *tab)
 }
 
 /* Returns 0, or -1 after printing an error. */
-static int read_lines(struct import *im, const char *path)
+static int read_lines(struct import *im, int system)
 {
-	struct crontab tab = { .system = is_system(im->cli, path),
+	struct crontab tab = { .system = system,
 			       .seed = crontab_hash(CRONTAB_HASH_START, im->cli->on ? im->cli->on : im->host) };
 	struct problem p = { 0 };
 	char *text = NULL;
@@ -317,13 +317,22 @@ static int read_lines(struct import *im, const char *path)
 	return rc;
 }
 
+/* Returns the value of the label crontab, or NULL. The path of standard input is empty. */
+static char *source_of(const struct import *im, const char *path)
+{
+	const char *file = path[0] ? path : im->owner[0] ? im->owner : "-";
+	char *source;
+
+	return asprintf(&source, "%s:%s", im->cli->on ? im->cli->on : im->host, file) < 0 ? NULL : source;
+}
+
 int command_schedule_import(struct cli *cli)
 {
 	struct import im = { .cli = cli, .file = cli->operands[0] };
 	const struct passwd *owner = getpwuid(getuid());
 	struct stat st;
 	int from_stdin = strcmp(im.file, "-") == 0 || (stat(im.file, &st) == 0 && !S_ISREG(st.st_mode)), rc = -1;
-	char path[PATH_MAX] = "";
+	char path[PATH_MAX] = "", typed[PATH_MAX] = "";
 
 	if (cli->on && (!cli->on[0] || strlen(cli->on) > DTSS_TAG_LEN_MAX - strlen(DTSS_TAG_ON)))
 		return options_refuse("dtss schedule import", "--on: expected a worker or host name of 1 to 56 bytes");
@@ -333,17 +342,17 @@ int command_schedule_import(struct cli *cli)
 	im.repeats = json_object();
 	if (gethostname(im.host, sizeof im.host - 1) < 0)
 		snprintf(im.host, sizeof im.host, "localhost");
-	if (!from_stdin && !realpath(im.file, path))
+	if (!from_stdin && (!realpath(im.file, path) || import_typed_path(im.file, typed) != 0))
 		say("%s: %s", im.file, strerror(errno));
-	else if (asprintf(&im.source, "%s:%s", cli->on ? cli->on : im.host,
-			  from_stdin ? (owner ? im.owner : "-") : path) < 0)
-		im.source = NULL;
-	else if (read_lines(&im, path) == 0)
+	else if (!(im.source = source_of(&im, typed)) || !(im.resolved = source_of(&im, path)))
+		say("out of memory");
+	else if (read_lines(&im, is_system(cli, path) || is_system(cli, typed)) == 0)
 		rc = import_apply(&im);
 	for (size_t i = 0; i < im.count; i++)
 		json_decref(im.jobs[i].schedule);
 	free(im.jobs);
 	free(im.source);
+	free(im.resolved);
 	json_decref(im.variables);
 	json_decref(im.env);
 	json_decref(im.repeats);

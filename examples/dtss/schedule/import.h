@@ -2,6 +2,7 @@
 #ifndef DTSS_IMPORT_H
 #define DTSS_IMPORT_H
 
+#include <limits.h>
 #include "dtss/cli.h"
 #include "dtss/schedule/crontab.h"
 #include "dtss/schedule/crontab_command.h"
@@ -14,13 +15,15 @@ struct import_job {
 	json_t *schedule;               /* the definition; its name is the one that a new schedule gets */
 	char old_name[IMPORT_NAME_MAX]; /* the name that release 0.2 gave to this line */
 	json_t *existing;               /* the schedule that an earlier import made of this line, or NULL */
+	json_t *former;                 /* if the command was edited, the schedule with the old one; else NULL */
 };
 
 /* import.c reads the lines, import_warn.c warns about them, and import_apply.c updates the scheduler. */
 struct import {
 	struct cli *cli;
 	const char *file;
-	char *source; /* "host:/etc/crontab" */
+	char *source;   /* "host:/etc/crontab", with the symbolic links as they were typed */
+	char *resolved; /* the same without them */
 	char host[256];
 	char owner[256]; /* the user who runs the import; "" if unknown */
 	char home[PATH_LEN_MAX];
@@ -37,6 +40,14 @@ const char *import_variable(const struct import *im, const char *name, const cha
 /* Warns if the job would not behave as it does under cron. command is the text that will run. */
 void import_warn(const struct import *im, const struct crontab_line *line, const char *command,
 		 const struct crontab_command *facts);
+/* import_source.c. Makes a path absolute without resolving the links that it names. Returns 0, or -1 with errno set. */
+int import_typed_path(const char *file, char ret_path[PATH_MAX]);
+/* Returns 1 if the source of an existing schedule is the crontab that is being imported, under any name. */
+int import_is_source(const struct import *im, const char *source);
+/* Returns 1 if the source may be what a symbolic link in the crontab's path pointed to earlier. */
+int import_may_be_old_target(const struct import *im, const char *source);
+/* import_edited.c. Sets former in each new job that resembles one of these schedules, which have lost their lines. */
+void import_pair_edited(struct import *im, json_t *schedules);
 /* Adds, changes and prunes schedules, and prints the result for each line. Returns 0, or -1 after printing an error. */
 int import_apply(struct import *im);
 

@@ -21,7 +21,9 @@ struct apply {
 	json_t *unmatched; /* by name: the definitions from this crontab that no line has matched yet */
 	json_t *own;       /* by job key and by command key: a stack of names from this crontab */
 	json_t *others;    /* by job key and by command key: the name and source of a schedule from another crontab */
-	size_t changes;
+	json_t *sources;   /* by source: whether it is this crontab */
+	json_t *paused;    /* the names of this crontab's paused schedules */
+	size_t changes, additions;
 };
 
 static const char *const times[] = { "cron", "signal", "tz", NULL };
@@ -70,9 +72,24 @@ static const char *command_key(const json_t *schedule, char key[KEY_MAX])
 	return key;
 }
 
+static int is_own(struct apply *a, const char *source)
+{
+	int own;
+
+	if (json_object_get(a->sources, source))
+		return json_is_true(json_object_get(a->sources, source));
+	own = import_is_source(a->im, source);
+	if (!own && import_may_be_old_target(a->im, source))
+		say("the schedules imported from %s are kept, because that is a different path; "
+		    "if this file replaces it, remove them with dtss schedule rm",
+		    source);
+	json_object_set_new(a->sources, source, json_boolean(own));
+	return own;
+}
+
 static int index_schedule(struct apply *a, const char *key, const char *name, const char *source)
 {
-	if (strcmp(source, a->im->source) != 0)
+	if (!is_own(a, source))
 		return json_object_set_new(a->others, key, json_pack("{s:s, s:s}", "name", name, "source", source));
 	if (!json_object_get(a->own, key))
 		json_object_set_new(a->own, key, json_array());
@@ -91,8 +108,10 @@ static int take_existing(void *ctx, const json_t *schedule)
 		rc = index_schedule(a, job_key(schedule, key), name, source);
 	if (rc == 0 && source[0])
 		rc = index_schedule(a, command_key(schedule, key), name, source);
-	if (rc == 0 && strcmp(source, a->im->source) == 0)
+	if (rc == 0 && is_own(a, source))
 		rc = json_object_set_new(a->unmatched, name, schedule_definition(schedule));
+	if (rc == 0 && is_own(a, source) && json_is_true(json_object_get(schedule, "paused")))
+		rc = json_object_set_new(a->paused, name, json_true());
 	if (rc != 0)
 		say("out of memory");
 	return rc;
@@ -130,6 +149,15 @@ static void match_all(struct apply *a, key_function *key_of)
 			json_array_remove(stack, size - 1);
 		}
 	}
+}
+
+/* With --prune, a line whose command was edited changes its schedule. Otherwise that schedule has to stay as it is. */
+static void match_edited(struct apply *a)
+{
+	import_pair_edited(a->im, a->unmatched);
+	for (struct import_job *job = a->im->jobs; a->im->cli->prune && job < a->im->jobs + a->im->count; job++)
+		if (job->former)
+			match(a, job, task_text(job->former, "name"), NULL);
 }
 
 /* A new schedule must not replace another one whose name happens to be the same. */
@@ -172,6 +200,43 @@ static json_t *merged(const json_t *line, const json_t *there)
 	return whole;
 }
 
+/* Returns the definition to store. A path with a symbolic link replaces the old source, since it survives a switch. */
+static json_t *definition_of(const struct import *im, const struct import_job *job)
+{
+	const json_t *there = job->existing ? job->existing : job->former;
+	json_t *whole = there ? merged(job->schedule, there) : json_incref(job->schedule);
+	json_t *task = json_object_get(whole, "task"), *labels;
+
+	if (there && !job->existing)
+		json_object_set(whole, "name", json_object_get(job->schedule, "name"));
+	if (there && strcmp(im->source, im->resolved) != 0) {
+		labels = json_copy(json_object_get(task, "labels"));
+		json_object_set_new(labels, "crontab", json_string(im->source));
+		json_object_set_new(task, "labels", labels);
+	}
+	return whole;
+}
+
+static int post_verb(struct apply *a, const char *name, const char *verb)
+{
+	char *path = schedule_path(name, verb);
+	int rc = !path ? -1 : a->im->cli->dry_run ? 0 : call_persist(a->im->cli, &a->call, "POST", path, NULL);
+
+	free(path);
+	return rc;
+}
+
+/* Reports that an edited line has the settings of its former schedule, and keeps it paused if that one is. */
+static int follow_former(struct apply *a, const struct import_job *job, const char *name)
+{
+	const char *former = task_text(job->former, "name");
+	const int paused = json_object_get(a->paused, former) != NULL;
+
+	say("line %zu: treated as an edit of schedule %s, whose settings it keeps%s", job->line, former,
+	    paused ? "; it is paused until you use dtss schedule resume" : "");
+	return paused && !job->existing ? post_verb(a, name, "/pause") : 0;
+}
+
 /* Returns 1 if a schedule from another crontab already runs this job. */
 static int is_duplicate(const struct apply *a, const struct import_job *job)
 {
@@ -203,11 +268,14 @@ static int put_job(struct apply *a, const struct import_job *job)
 		return 0;
 	if (!job->existing)
 		choose_name(a, job);
-	whole = job->existing ? merged(job->schedule, job->existing) : json_incref(job->schedule);
+	whole = definition_of(a->im, job);
 	same = json_equal(whole, job->existing);
 	rc = same || cli->dry_run ? 0 : schedule_put(cli, &a->call, whole, 0);
+	if (rc == 0 && job->former)
+		rc = follow_former(a, job, task_text(whole, "name"));
 	if (rc == 0) {
 		a->changes += !same;
+		a->additions += !job->existing;
 		schedule_words(job->schedule, words, sizeof words);
 		output_printf(stdout, "%zu\t%s\t%s\t%s\n", job->line,
 			      same          ? unchanged :
@@ -227,14 +295,12 @@ static int remove_gone(struct apply *a)
 	size_t gone = json_object_size(a->unmatched);
 
 	json_object_foreach (im->cli->prune ? a->unmatched : NULL, name, schedule) {
-		char *path;
-		int rc;
-
-		path = schedule_path(name, "/remove");
-		rc = !path ? -1 : im->cli->dry_run ? 0 : call_persist(im->cli, &a->call, "POST", path, NULL);
-		free(path);
-		if (rc != 0)
+		if (post_verb(a, name, "/remove") != 0)
 			return -1;
+		if (a->additions > 0 && json_object_get(a->paused, name))
+			say("warning: the removed schedule %s was paused, but the added ones are not; "
+			    "if one of them replaces it, pause it with dtss schedule pause",
+			    name);
 		output_printf(stdout, "-\tremoved\t%s\n", name);
 	}
 	if (gone > 0 && !im->cli->prune)
@@ -249,16 +315,21 @@ int import_apply(struct import *im)
 			   .names = json_object(),
 			   .unmatched = json_object(),
 			   .own = json_object(),
-			   .others = json_object() };
+			   .others = json_object(),
+			   .sources = json_object(),
+			   .paused = json_object() };
 	int rc = schedules_each(im->cli, take_existing, &a);
 
 	match_all(&a, job_key);
 	match_all(&a, command_key);
 	match_all(&a, NULL); /* The command or the tags were changed with dtss schedule edit. */
+	if (rc == 0)
+		match_edited(&a);
 	for (size_t i = 0; i < im->count; i++) {
 		if (rc == 0)
 			rc = put_job(&a, &im->jobs[i]);
 		json_decref(im->jobs[i].existing);
+		json_decref(im->jobs[i].former);
 	}
 	if (rc == 0)
 		rc = remove_gone(&a);
@@ -271,5 +342,7 @@ int import_apply(struct import *im)
 	json_decref(a.unmatched);
 	json_decref(a.own);
 	json_decref(a.others);
+	json_decref(a.sources);
+	json_decref(a.paused);
 	return rc;
 }

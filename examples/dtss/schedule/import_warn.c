@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtss/schedule/import.h"
 
+#include <ctype.h>
 #include <limits.h>
 #include <pwd.h>
 #include <stdio.h>
@@ -60,6 +61,41 @@ static int shell_redirects_both(const struct import *im)
 	return strstr(shell, "bash") || strstr(shell, "zsh") || strstr(shell, "busybox");
 }
 
+/* Returns 1 if the command ends inside quotes, parentheses or braces. */
+static int is_cut_off(const char *command)
+{
+	char quote = 0;
+	int depth = 0;
+
+	for (const char *at = command; *at; at++) {
+		if (*at == '\\' && quote != '\'' && at[1])
+			at++;
+		else if (quote)
+			quote = (char)(*at == quote ? 0 : quote);
+		else if (*at == '#' && (at == command || isblank((unsigned char)at[-1])))
+			return 0;
+		else if (strchr("'\"`", *at))
+			quote = *at;
+		else
+			depth += (*at == '(' || *at == '{') - (*at == ')' || *at == '}');
+	}
+	return quote || depth > 0;
+}
+
+/* Returns 1 if the first % is probably part of a format, a URL or a percentage, and not meant to start the input. */
+static int percent_is_mistake(const char *command, const char *input)
+{
+	const char *blank = strrchr(command, ' '), *word = blank ? blank + 1 : command;
+	const size_t len = strlen(word);
+
+	if (is_cut_off(command) || word[0] == '+' || strstr(word, "://") || (len > 0 && strchr("=/_-", word[len - 1])))
+		return 1;
+	if (strstr(command, " #"))
+		return 0;
+	return !input[0] || isblank((unsigned char)input[0]) ||
+	       (len == 0 && isalpha((unsigned char)input[0]) && !isalpha((unsigned char)input[1]));
+}
+
 void import_warn(const struct import *im, const struct crontab_line *line, const char *command,
 		 const struct crontab_command *facts)
 {
@@ -76,6 +112,10 @@ void import_warn(const struct import *im, const struct crontab_line *line, const
 	else if (!im->cli->on && !getpwnam(line->user))
 		say("line %zu: this host has no user \"%.64s\"; with --system, a user name precedes each command",
 		    number, line->user);
+	if (line->input && percent_is_mistake(line->command, line->input))
+		say("line %zu: an unescaped %% ends the command, even inside quotes, and the rest becomes its input; "
+		    "write \\%% for a percent sign",
+		    number);
 	if (facts->background)
 		say("line %zu: the command starts a background process with &, but %s; "
 		    "remove the &, or add wait after it",

@@ -172,6 +172,59 @@ START_TEST(the_local_zone_is_identified_or_requested)
 }
 END_TEST
 
+START_TEST(a_percent_sign_that_cuts_a_command_is_reported)
+{
+	cluster_open(&c, NULL);
+	import("@yearly date \"+%F\"\n@yearly tar cf $(date +%F).tar .\n@yearly date +%s\n@yearly printf %s a\n"
+	       "@yearly echo 90% full\n@yearly curl http://h/a%20b\n@yearly echo ${f%.*}\n"
+	       "@yearly cat%one%two\n@yearly date +\\%F\n@yearly true # it's 100% safe",
+	       "--dry-run");
+	ck_assert_int_eq(cli_count(run.err, "an unescaped % ends the command"), 7);
+	assert_has(run.err, "line 7: an unescaped");
+	close_all();
+}
+END_TEST
+
+START_TEST(a_crontab_stays_the_same_when_its_link_is_switched)
+{
+	cluster_open(&c, NULL);
+	cli_shell(
+		&c, &run,
+		"mkdir r1 r2; printf '@yearly true\\n0 1 1 1 * ls\\n' >r1/tab; printf '@yearly true\\n0 2 1 1 * id\\n' >r2/tab; "
+		"ln -s r1 current; dtss schedule import r1/tab >&2; dtss schedule import current/tab >&2; "
+		"ln -sfn r2 current; (cd current; dtss schedule import --prune ./tab | cut -f2); "
+		"dtss schedule import --prune r2/../r2/tab | cut -f2; dtss schedule ls | cut -d- -f1");
+	ck_assert_str_eq(run.out, "as it was\nadded\nremoved\nas it was\nas it was\nid\ntrue\n");
+	cli_shell(&c, &run, "dtss schedule import r1/tab; dtss schedule import --prune current/tab");
+	assert_has(run.err, "/r1/tab are kept, because that is a different path");
+	close_all();
+}
+END_TEST
+
+#define PAUSED_AND_EDITED                                                                                              \
+	"dtss schedule ls --json | grep 'overlap.:.skip.*paused.:true' | grep -o 'echo [a-z0-9 ]*' | sort"
+
+START_TEST(a_job_keeps_its_pause_and_settings_when_its_command_is_edited)
+{
+	cluster_open(&c, NULL);
+	import("@yearly echo purge v1\n@yearly echo report v1", "");
+	cli_shell(&c, &run,
+		  "n=$(dtss schedule ls | grep purge | cut -f1); dtss schedule pause $n; "
+		  "dtss schedule edit $n --overlap skip");
+	import("@yearly echo new\n@yearly echo report v2\n@yearly echo purge v2", "--prune");
+	ck_assert_int_eq(cli_count(run.out, "\tchanged\t"), 2);
+	assert_has(run.out, "1\tadded\t");
+	cli_shell(&c, &run, PAUSED_AND_EDITED);
+	ck_assert_str_eq(run.out, "echo purge v2\n");
+	import("0 0 2 1 * echo purge v3", "");
+	cli_shell(&c, &run, PAUSED_AND_EDITED);
+	ck_assert_str_eq(run.out, "echo purge v2\necho purge v3\n");
+	import("@yearly id", "--prune");
+	assert_has(run.err, "was paused, but the added ones are not");
+	close_all();
+}
+END_TEST
+
 Suite *suite_story_cli_import(void)
 {
 	Suite *suite = suite_create("story/cli_import");
@@ -186,6 +239,9 @@ Suite *suite_story_cli_import(void)
 	tcase_add_test(tcase, an_edited_schedule_of_release_0_2_is_recognized_by_its_name);
 	tcase_add_test(tcase, identical_lines_get_a_schedule_each);
 	tcase_add_test(tcase, the_local_zone_is_identified_or_requested);
+	tcase_add_test(tcase, a_percent_sign_that_cuts_a_command_is_reported);
+	tcase_add_test(tcase, a_crontab_stays_the_same_when_its_link_is_switched);
+	tcase_add_test(tcase, a_job_keeps_its_pause_and_settings_when_its_command_is_edited);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }
