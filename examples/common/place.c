@@ -107,5 +107,7 @@ enum place_use place_use(const struct dtss_task_spec *spec)
 		return PLACE_REQUIRED;
 	if (place_of(spec->here, &ours) != 0)
 		return PLACE_MISSING;
+	if (is_scheduled(spec) && spec->here_env == 0) /* Release 0.2 stored no fingerprint, so the path has to do. */
+		return PLACE_PREFERRED;
 	return place_same(&theirs, &ours) || submitted_on_this_machine(spec) ? PLACE_PREFERRED : PLACE_MISSING;
 }

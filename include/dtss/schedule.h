@@ -72,6 +72,10 @@ struct dtss_schedule {
 	const char *each; /* a task for each worker that has this tag and is online then; NULL: one task */
 	/* A workflow: task points to this many specifications, and each run submits them as one group. 0: a single task. */
 	size_t task_count;
+	/* The time zone file that the store has for zone. Only the node that leads sets it, in its own answer to
+	 * DTSS_SCHEDULE_GET. It is not part of the definition. */
+	const void *zone_data;
+	size_t zone_len;
 };
 
 /* A schedule as it stands. */

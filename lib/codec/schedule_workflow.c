@@ -10,7 +10,7 @@
  * schedule is defined and somebody reads the error.
  */
 #define WORKFLOW_NAME_LEN_MAX (DTSS_LABEL_VALUE_LEN_MAX - 14) /* A group name adds "@" and a task ID. */
-#define WORKFLOW_LABELS_MAX (DTSS_LABELS_MAX - 4)             /* schedule, slot, group, and one for an array */
+#define WORKFLOW_LABELS_MAX (DTSS_LABELS_MAX - 5)             /* schedule, slot, group, turn, and one for an array */
 
 enum visit { VISIT_NEW, VISIT_OPEN, VISIT_DONE };
 
@@ -59,7 +59,7 @@ static int check_task(const struct dtss_schedule *def, size_t index, const struc
 	if (task->label_count > WORKFLOW_LABELS_MAX || slot_label(task, SLOT_LABEL) != NULL ||
 	    slot_label(task, SLOT_LABEL_SCHEDULE) != NULL || slot_label(task, DTSS_LABEL_GROUP) != NULL)
 		return problem_say(problem, DTSS_E_INVALID, "task.labels",
-				   "at most 28 labels, none named \"schedule\", \"slot\" or \"group\"", index);
+				   "at most 27 labels, none named \"schedule\", \"slot\" or \"group\"", index);
 	for (i = 0; i < task->after_count; i++)
 		if (!spec_is_sibling(task->after[i].task.v, def->task_count))
 			return problem_say(problem, DTSS_E_INVALID, "task.after",

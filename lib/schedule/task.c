@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
+#include "codec/turn.h"
 #include "cron/cron.h"
 #include "schedule/schedule.h"
 
@@ -95,6 +96,27 @@ void slot_task_join(struct slot_task *task, const char *group, const char *previ
 	spec->labels =
 		pair_add(task->labels, DTSS_LABELS_MAX, spec->labels, &spec->label_count, DTSS_LABEL_GROUP, group);
 	spec->after_group = spec->after_group != NULL ? group : previous;
+}
+
+void slot_task_in_turn(struct slot_task *task, uint64_t first, const char *tag)
+{
+	struct dtss_task_spec *spec = &task->spec;
+	const char *scope = spec->singleton ? TURN_SINGLETON : tag;
+	char *at = task->turn;
+	uint64_t rest;
+	int width = 1;
+
+	if (spec->label_count + 1 + (spec->array != NULL ? SPEC_ARRAY_LABELS : 0) > DTSS_LABELS_MAX)
+		return; /* It still waits for the previous run. */
+	for (rest = first; rest >= 10; rest /= 10)
+		width++;
+	at = put_digits(at, first, width);
+	*at = scope != NULL ? ',' : '\0';
+	if (scope != NULL)
+		memcpy(at + 1, scope, strlen(scope) + 1);
+	spec->labels =
+		pair_add(task->labels, DTSS_LABELS_MAX, spec->labels, &spec->label_count, TURN_LABEL, task->turn);
+	spec->singleton = 1;
 }
 
 int slot_task_on(struct slot_task *task, const char *worker)

@@ -146,8 +146,11 @@ static int drop_those_that_ran(struct backfill *b)
 	rc = pages_each(b->cli, PAGES_NEWEST, drop_slot_of, b->slots);
 	(void)filter_drop(b->cli, "label");
 	if (rc == 0 && json_object_size(b->slots) < all)
-		say("skipped %zu of %zu scheduled times that already have a task; use dtss retry to run one again",
-		    all - json_object_size(b->slots), all);
+		say("skipped %zu of %zu scheduled times, because they were submitted before; "
+		    "find such a run with `dtss ls --label slot=TIME`, and repeat it with `%s`",
+		    all - json_object_size(b->slots), all,
+		    json_object_get(b->schedule, "tasks") ? "dtss retry --group GROUP --state failed,cancelled" :
+							    "dtss retry ID");
 	return rc;
 }
 
@@ -200,6 +203,25 @@ static int fire_all(struct backfill *b)
 	return rc;
 }
 
+/* Returns 0, or -1 if the scheduler did not provide the file, as release 0.2 does not. */
+static int open_stored_zone(const struct cli *cli, const json_t *schedule, struct zoneinfo *zone)
+{
+	char *path = schedule_path(task_text(schedule, "name"), "/zone");
+	struct call call = { .quiet = 1 };
+	const char *hex = path && call_ask(cli, &call, "GET", path, NULL) == 0 ? task_text(call.json, "data") : "";
+	int rc;
+
+	*zone = (struct zoneinfo){ .len = strlen(hex) / 2, .bytes = malloc(strlen(hex) / 2 + 1) };
+	for (size_t i = 0; zone->bytes && i < zone->len; i++)
+		zone->bytes[i] = (char)strtol((const char[]){ hex[2 * i], hex[2 * i + 1], '\0' }, NULL, 16);
+	rc = zone->bytes && zone->len > 0 && dtss_zone_open(&zone->zone, zone->bytes, zone->len) == 0 ? 0 : -1;
+	if (rc != 0)
+		zoneinfo_close(zone);
+	free(path);
+	call_fini(&call);
+	return rc;
+}
+
 static int backfill(struct cli *cli, const json_t *schedule)
 {
 	struct backfill b = { .cli = cli, .schedule = schedule, .runs = task_number(schedule, "runs") };
@@ -208,7 +230,8 @@ static int backfill(struct cli *cli, const json_t *schedule)
 	struct zoneinfo zone;
 	int rc;
 
-	if (zoneinfo_open(&zone, tz[0] ? tz : "UTC", &p) != 0) {
+	if ((!tz[0] || open_stored_zone(cli, schedule, &zone) != 0) &&
+	    zoneinfo_open(&zone, tz[0] ? tz : "UTC", &p) != 0) {
 		say("%s", p.sentence);
 		return -1;
 	}

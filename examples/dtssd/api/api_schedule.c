@@ -7,6 +7,7 @@
 #include "common/json/json_schedule.h"
 #include "common/saved.h"
 #include "common/zoneinfo.h"
+#include "dtssd/http/mail.h"
 
 struct schedules {
 	const struct dtss_schedule_view *views;
@@ -119,6 +120,59 @@ static void one_answered(struct exchange *x, size_t index, const struct dtss_ans
 		reply_object(x, MHD_HTTP_OK, &api_schedule_name, x);
 }
 
+/* An agent that polls gets its pending response now, so that its next poll learns of the new pattern. */
+static void enabled_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+{
+	const int has_view = answer->result == 0 && answer->u.schedules.count > 0;
+	const char *signal = has_view ? answer->u.schedules.views->schedule->signal : NULL;
+
+	if (signal && strncmp(signal, DTSS_SIGNAL_FILE, strlen(DTSS_SIGNAL_FILE)) == 0)
+		mail_recall(x->server->mail);
+	one_answered(x, index, answer);
+}
+
+struct stored_zone {
+	const char *name;
+	char *hex;
+};
+static const struct json_field zone_fields[] = {
+	{ .name = "tz",
+	  .kind = &kind_text,
+	  JSON_AT(struct stored_zone, name),
+	  .about = "Name of the time zone; absent for UTC" },
+	{ .name = "data",
+	  .kind = &kind_text,
+	  JSON_AT(struct stored_zone, hex),
+	  .about = "The time zone file (TZif) that the scheduler uses, in hexadecimal; absent for UTC" },
+};
+const struct json_shape api_schedule_zone = { JSON_SHAPE("ScheduleZone", zone_fields, struct stored_zone),
+					      .tolerant = 1 };
+
+static void reply_zone(struct exchange *x, const struct dtss_schedule *schedule)
+{
+	struct stored_zone zone = { schedule->zone, schedule->zone_len ? malloc(2 * schedule->zone_len + 1) : NULL };
+	struct problem p = { 0 };
+
+	if (schedule->zone_len > 0 && !zone.hex) {
+		problem_set(&p, DTSS_E_NOMEM, "%s", dtss_strerror(DTSS_E_NOMEM));
+		reply_problem(x, &p);
+		return;
+	}
+	for (size_t i = 0; i < schedule->zone_len; i++)
+		(void)snprintf(zone.hex + 2 * i, 3, "%02x", ((const unsigned char *)schedule->zone_data)[i]);
+	reply_object(x, MHD_HTTP_OK, &api_schedule_zone, &zone);
+	free(zone.hex);
+}
+
+static void zone_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+{
+	(void)index;
+	if (answer->result != 0)
+		schedule_refused(x, answer);
+	else
+		reply_zone(x, answer->u.schedules.views->schedule);
+}
+
 static void all_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
 {
 	struct schedules all = { answer->u.schedules.views, answer->u.schedules.count, NULL };
@@ -137,7 +191,7 @@ static void ask(struct exchange *x, uint32_t what)
 	const struct dtss_schedule_request schedule = { .size = sizeof schedule, .what = what, .name = x->segment };
 	struct dtss_request request = { .type = DTSS_REQUEST_SCHEDULE, .u.schedule = &schedule };
 
-	exchange_ask(x, &request, one_answered);
+	exchange_ask(x, &request, what == DTSS_SCHEDULE_RESUME ? enabled_answered : one_answered);
 }
 
 /* ---- a new one, or a change ---- */
@@ -192,7 +246,7 @@ static void put_answered(struct exchange *x, size_t index, const struct dtss_ans
 	if (is_about(answer, "task.") && json_object_get(put->body, "tasks")) {
 		explain_task(answer, &p);
 	} else if (!is_about(answer, "zone") || !explain_zone(put, &p)) {
-		one_answered(x, index, answer);
+		enabled_answered(x, index, answer);
 		return;
 	}
 	reply_problem(x, &p);
@@ -273,6 +327,14 @@ void api_schedules_list(struct exchange *x)
 void api_schedule_get(struct exchange *x)
 {
 	ask(x, DTSS_SCHEDULE_GET);
+}
+
+void api_schedule_get_zone(struct exchange *x)
+{
+	const struct dtss_schedule_request get = { .size = sizeof get, .what = DTSS_SCHEDULE_GET, .name = x->segment };
+	struct dtss_request request = { .type = DTSS_REQUEST_SCHEDULE, .u.schedule = &get };
+
+	exchange_ask(x, &request, zone_answered);
 }
 
 void api_schedule_remove(struct exchange *x)

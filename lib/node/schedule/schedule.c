@@ -26,6 +26,31 @@ int schedule_task_since(const struct dtss_node *n, uint64_t task, int64_t wall_n
 	return rc == 0 ? view.created_ns >= wall_ns : rc;
 }
 
+/* The list holds only the newest runs. When it is no longer full, it takes back older ones that are still unfinished. */
+static void slots_refill(const struct dtss_node *n, struct node_schedule *one)
+{
+	struct slots *slots = &one->slots;
+	const uint64_t oldest = slots->live_count > 0 ? slots->live[0] : UINT64_MAX;
+	struct dtss_task_filter filter;
+	struct dtss_task_view view;
+	uint32_t at = 0;
+
+	memset(&filter, 0, sizeof filter);
+	filter.states = (1U << DTSS_TASK_SUCCEEDED) - 1;
+	filter.label_name = SLOT_LABEL_SCHEDULE;
+	filter.label_value = one->plan.def.name;
+	while (slots->live_count < SLOT_LIVE_MAX && dtss_sched_task_next(n->sched, &filter, &view) == 0 &&
+	       view.id.v < oldest) {
+		const uint64_t run = workflow_run_of(one, &view);
+
+		filter.after = view.id.v;
+		if (view.spec->array_of != 0 || (at > 0 && run <= slots->live[at - 1]) || run >= oldest)
+			continue;
+		memmove(slots->live + at + 1, slots->live + at, (slots->live_count++ - at) * sizeof *slots->live);
+		slots->live[at++] = run;
+	}
+}
+
 /* Which of its tasks still live; and what took the place of the last one, if somebody retried that. */
 static void slots_prune(const struct dtss_node *n, struct node_schedule *one)
 {
@@ -34,6 +59,7 @@ static void slots_prune(const struct dtss_node *n, struct node_schedule *one)
 	uint64_t retry = is_workflow ? slots->last_task : retry_newest(n->sched, (dtss_task_id){ slots->last_task }).v;
 	int retried = is_workflow ? workflow_run_is_active(n, one, retry) :
 				    retry != slots->last_task && slot_lives(n, retry);
+	const int was_full = slots->live_count == SLOT_LIVE_MAX;
 	uint32_t i, kept = 0;
 
 	for (i = 0; i < slots->live_count; i++) {
@@ -44,6 +70,8 @@ static void slots_prune(const struct dtss_node *n, struct node_schedule *one)
 	if (retried && kept < SLOT_LIVE_MAX)
 		slots->live[kept++] = retry;
 	slots->live_count = kept;
+	if (was_full && one->plan.def.overlap != DTSS_OVERLAP_ALLOW)
+		slots_refill(n, one);
 }
 
 void slots_skip(struct slots *slots, int64_t slot_ns, uint64_t count, uint32_t reason)
@@ -62,18 +90,20 @@ static int submit_task(struct dtss_node *n, struct dtss_time now, const struct n
 	struct dtss_task_spec *spec = &n->schedules.task->spec;
 	uint8_t known;
 
-	if (schedule_save_prepare(n, one) != 0)
-		return DTSS_E_NOMEM;
 	slot_task_make(n->schedules.task, &one->plan, 0, run->slot_ns, run->payload);
 	if (run->worker != NULL && slot_task_on(n->schedules.task, run->worker) != 0)
 		return DTSS_E_TOO_BIG;
-	if (run->in_order)
+	if (run->in_order && run->worker != NULL)
+		slot_task_in_turn(n->schedules.task, snapshot_next_task(n->sched), n->schedules.task->on);
+	else if (run->in_order)
 		spec->singleton = 1;
 	if (run->after != 0) {
 		spec->after = &earlier;
 		spec->after_when = &any_outcome;
 		spec->after_count = 1;
 	}
+	if (schedule_save_prepare_many(n, one, 1, dtss_spec_encode(spec, NULL, 0)) != 0)
+		return DTSS_E_NOMEM;
 	return node_engine_submit(n, now, spec, NULL, 1, ret_id, &known);
 }
 
@@ -85,7 +115,7 @@ int schedule_submit(struct dtss_node *n, struct dtss_time now, struct node_sched
 	dtss_task_id id;
 	int rc;
 
-	if (run->in_order)
+	if (run->in_order && run->worker == NULL)
 		slots_prune(n, one);
 	rc = (one->plan.def.task_count > 0 ? workflow_run_submit : submit_task)(n, now, one, run, &id);
 	if (rc < 0)
@@ -123,7 +153,7 @@ static void cancel_others(struct dtss_node *n, struct dtss_time now, struct node
 	for (i = 0; i + 1 < slots->live_count; i++) {
 		if (workflow_run_is_active(n, one, slots->live[i]))
 			workflow_run_cancel(n, now, one, slots->live[i]);
-		else
+		else if (schedule_save_prepare_many(n, one, 1, 0) == 0) /* The progress must still fit. */
 			(void)node_engine_cancel(n, now, (dtss_task_id){ slots->live[i] },
 						 NULL); /* it may have ended */
 	}

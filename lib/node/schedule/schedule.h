@@ -44,6 +44,7 @@ struct node_schedule {
 	struct each_live *each; /* of one for each worker of a tag, by worker */
 	size_t each_count, each_cap;
 	int64_t each_in_order_ns;     /* a past scheduled time whose tasks wait for the earlier ones; 0: none */
+	int each_has_backlog;         /* 1: a worker may have unfinished tasks that are older than its entry in each */
 	const struct node_zone *zone; /* NULL: UTC */
 	int64_t due_ns;               /* by the wall clock */
 	size_t heap_at;
@@ -105,6 +106,8 @@ int schedule_save_prepare_many(struct dtss_node *n, const struct node_schedule *
 /* schedule_workflow.c. A run is identified by the ID of its first task. */
 int workflow_run_submit(struct dtss_node *n, struct dtss_time now, const struct node_schedule *one,
 			const struct schedule_run *run, dtss_task_id *ret_first);
+/* Returns the run to which a task of the schedule belongs; outside a workflow, that is the task itself. */
+uint64_t workflow_run_of(const struct node_schedule *one, const struct dtss_task_view *task);
 /* Returns 0 if the run has finished, or if it is not the run of a workflow. */
 int workflow_run_is_active(const struct dtss_node *n, const struct node_schedule *one, uint64_t run);
 /* As schedule_task_since(), for an active run. */
@@ -123,6 +126,8 @@ void schedule_leave(struct node_schedules *all, struct node_schedule *one);
 
 /* schedule_view.c: into the request's answer */
 void schedule_view(struct dtss_node *n, struct dtss_time now, struct node_request *r, size_t at, size_t count);
+/* Answers with that schedule and its time zone file. */
+void schedule_get(struct dtss_node *n, struct dtss_time now, struct node_request *r, size_t at);
 void schedule_list(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 		   const struct dtss_schedule_request *request);
 

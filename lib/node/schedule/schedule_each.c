@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "base/hash.h"
+#include "codec/turn.h"
 #include "node/node.h"
 
 /*
@@ -103,6 +104,7 @@ int schedule_each_load(struct dtss_node *n, struct node_schedule *one)
 	filter.label_value = one->plan.def.name;
 	while (one->plan.def.each != NULL && (rc = dtss_sched_task_next(n->sched, &filter, &view)) == 0) {
 		filter.after = view.id.v;
+		one->each_has_backlog |= slot_label(view.spec, TURN_LABEL) != NULL;
 		for (i = 0; i < view.spec->tag_count; i++) {
 			const char *tag = view.spec->tags[i];
 
@@ -163,6 +165,19 @@ int schedule_each_behind(const struct dtss_node *n, const struct node_schedule *
 	return rc == DTSS_E_NOMEM ? rc : 0;
 }
 
+/* After a backfill, a worker's newest task may have been cancelled while older ones are still unfinished. */
+static int each_refresh(struct dtss_node *n, struct node_schedule *one)
+{
+	int rc;
+
+	if (!one->each_has_backlog || one->slots.each_after[0] != '\0' || one->each_in_order_ns == one->slots.each_ns)
+		return 0;
+	one->each_has_backlog = 0;
+	rc = schedule_each_load(n, one);
+	one->each_has_backlog |= rc != 0;
+	return rc;
+}
+
 int schedule_each(struct dtss_node *n, struct dtss_time now, struct node_schedule *one)
 {
 	struct slots *slots = &one->slots;
@@ -173,6 +188,8 @@ int schedule_each(struct dtss_node *n, struct dtss_time now, struct node_schedul
 
 	if (slots->each_ns == 0)
 		return 0;
+	if (each_refresh(n, one) != 0)
+		return DTSS_E_NOMEM;
 	rc = one->plan.def.each != NULL ? each_next(n, one, slots->each_after, &worker) : DTSS_E_NOT_FOUND;
 	if (rc == DTSS_E_NOMEM)
 		return rc;
@@ -186,7 +203,8 @@ int schedule_each(struct dtss_node *n, struct dtss_time now, struct node_schedul
 	number = each_hash(slots->each_after);
 	if (each_live(n, one, number, &live) != 0)
 		return DTSS_E_NOMEM;
-	if (one->each_in_order_ns == slots->each_ns) { /* A singleton would also wait for the other workers. */
+	if (one->each_in_order_ns == slots->each_ns) {
+		run.in_order = one->each_has_backlog = 1;
 		run.after = live;
 		live = 0;
 	}

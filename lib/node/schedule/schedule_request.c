@@ -18,6 +18,13 @@ void schedule_answer(struct dtss_node *n, struct dtss_time now, struct node_requ
 	node_answer(n, r, 0, node_engine_seq(n));
 }
 
+/* Agents learn of a change in the watched files from the response to a heartbeat, so they are asked for one now. */
+static void schedule_wake_agents(struct dtss_node *n, uint64_t watched_before)
+{
+	if (n->schedules.watched != watched_before)
+		node_guests_recall(n);
+}
+
 void schedule_missing(struct dtss_node *n, struct node_request *r)
 {
 	struct dtss_problem problem = { "name", "the name of a schedule", 0 };
@@ -293,6 +300,7 @@ static int schedule_admit(struct dtss_node *n, struct dtss_time now, struct node
 void node_schedule_request(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 			   const struct dtss_schedule_request *theirs)
 {
+	const uint64_t watched = n->schedules.watched;
 	struct dtss_schedule_request request;
 	struct node_schedule *one;
 	size_t at;
@@ -305,6 +313,7 @@ void node_schedule_request(struct dtss_node *n, struct dtss_time now, struct nod
 		return;
 	if (request.what == DTSS_SCHEDULE_PUT || request.what == DTSS_SCHEDULE_ADD) {
 		schedule_put(n, now, r, request.what, request.schedule);
+		schedule_wake_agents(n, watched);
 		return;
 	}
 	if (request.what == DTSS_SCHEDULE_LIST) {
@@ -333,7 +342,8 @@ void node_schedule_request(struct dtss_node *n, struct dtss_time now, struct nod
 	else if (request.what == DTSS_SCHEDULE_FILE)
 		schedule_file(n, now, r, one, at, &request);
 	else if (request.what == DTSS_SCHEDULE_GET)
-		schedule_answer(n, now, r, at);
+		schedule_get(n, now, r, at);
 	else
 		node_answer_invalid(n, r, "what", "an enum dtss_schedule_verb value");
+	schedule_wake_agents(n, watched);
 }

@@ -5,7 +5,7 @@
 /* Schedules as they are shown. */
 
 static void view_make(struct dtss_time now, struct node_request *r, struct dtss_schedule_view *v,
-		      const struct node_schedule *one)
+		      const struct node_schedule *one, const struct node_zone *zone)
 {
 	const struct slots *slots = &one->slots;
 	struct dtss_schedule *def = keep_take(&r->keep, sizeof *def);
@@ -24,6 +24,8 @@ static void view_make(struct dtss_time now, struct node_request *r, struct dtss_
 	def->zone = keep_string(&r->keep, def->zone);
 	def->except = keep_string(&r->keep, def->except);
 	def->each = keep_string(&r->keep, def->each);
+	def->zone_data = zone != NULL ? keep_bytes(&r->keep, zone->bytes, zone->len) : NULL;
+	def->zone_len = zone != NULL ? zone->len : 0;
 	for (i = 0; i < plan_task_count(def); i++)
 		keep_spec(&r->keep, &task[i], &one->plan.task[i]);
 	def->task = task;
@@ -46,9 +48,20 @@ void schedule_view(struct dtss_node *n, struct dtss_time now, struct node_reques
 	size_t i;
 
 	for (i = 0; views != NULL && i < count; i++)
-		view_make(now, r, &views[i], n->schedules.names[at + i]);
+		view_make(now, r, &views[i], n->schedules.names[at + i], NULL);
 	r->answer.u.schedules.views = views;
 	r->answer.u.schedules.count = count;
+}
+
+void schedule_get(struct dtss_node *n, struct dtss_time now, struct node_request *r, size_t at)
+{
+	struct dtss_schedule_view *view = keep_take(&r->keep, sizeof *view);
+
+	if (view != NULL)
+		view_make(now, r, view, n->schedules.names[at], n->schedules.names[at]->zone);
+	r->answer.u.schedules.views = view;
+	r->answer.u.schedules.count = 1;
+	node_answer(n, r, 0, node_engine_seq(n));
 }
 
 /* 1: it is for who asked. */
@@ -80,7 +93,7 @@ void schedule_list(struct dtss_node *n, struct dtss_time now, struct node_reques
 	r->answer.u.schedules.count = views != NULL ? count : 0;
 	for (; views != NULL && count > 0; at++)
 		if (list_has(all->names[at], request->signal))
-			view_make(now, r, views++, all->names[at]), count--;
+			view_make(now, r, views++, all->names[at], NULL), count--;
 	while (i < all->count && !list_has(all->names[i], request->signal))
 		i++;
 	r->answer.u.schedules.more = i < all->count;

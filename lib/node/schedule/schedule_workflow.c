@@ -17,6 +17,17 @@ static void run_group_name(char name[GROUP_NAME_MAX], const struct node_schedule
 		       (unsigned long long)run);
 }
 
+uint64_t workflow_run_of(const struct node_schedule *one, const struct dtss_task_view *task)
+{
+	const char *group = one->plan.def.task_count > 0 ? slot_label(task->spec, DTSS_LABEL_GROUP) : NULL;
+	const char *at = group != NULL ? strrchr(group, DTSS_SCHEDULE_RUN_MARK[0]) : NULL;
+	uint64_t run = 0;
+
+	while (at != NULL && *++at >= '0' && *at <= '9')
+		run = run * 10 + (uint64_t)(*at - '0');
+	return run != 0 ? run : task->id.v;
+}
+
 int workflow_run_is_active(const struct dtss_node *n, const struct node_schedule *one, uint64_t run)
 {
 	char name[GROUP_NAME_MAX];
@@ -68,6 +79,7 @@ void workflow_run_cancel(struct dtss_node *n, struct dtss_time now, const struct
 }
 
 struct run_names {
+	uint64_t first;
 	char own[GROUP_NAME_MAX];
 	char previous[GROUP_NAME_MAX]; /* the group for which the run waits; "": none */
 };
@@ -82,6 +94,8 @@ static size_t make_tasks(struct dtss_node *n, const struct node_schedule *one, c
 	for (i = 0; i < one->plan.def.task_count && !keep->failed; i++) {
 		slot_task_make(task, &one->plan, i, run->slot_ns, run->payload);
 		slot_task_join(task, names->own, names->previous[0] != '\0' ? names->previous : NULL);
+		if (run->in_order)
+			slot_task_in_turn(task, names->first, NULL);
 		bytes += dtss_spec_encode(&task->spec, NULL, 0);
 		keep_spec(keep, &specs[i], &task->spec);
 	}
@@ -94,7 +108,7 @@ int workflow_run_submit(struct dtss_node *n, struct dtss_time now, const struct 
 {
 	const size_t count = one->plan.def.task_count;
 	const struct slots *slots = &one->slots;
-	struct run_names names = { "", "" };
+	struct run_names names = { snapshot_next_task(n->sched), "", "" };
 	struct dtss_task_spec *specs;
 	dtss_task_id *ids;
 	struct keep keep;
@@ -102,7 +116,7 @@ int workflow_run_submit(struct dtss_node *n, struct dtss_time now, const struct 
 	size_t bytes;
 	int rc = DTSS_E_NOMEM;
 
-	ret_first->v = snapshot_next_task(n->sched);
+	ret_first->v = names.first;
 	run_group_name(names.own, one, ret_first->v);
 	if (run->in_order && slots->live_count > 0 &&
 	    workflow_run_is_active(n, one, slots->live[slots->live_count - 1]))

@@ -53,6 +53,22 @@ START_TEST(a_paused_interval_that_was_run_by_hand_stays_in_step)
 }
 END_TEST
 
+START_TEST(the_advice_for_a_cancelled_run_works)
+{
+	cluster_open_with_agent(&c);
+	cli_shell(&c, &run,
+		  "dtss cordon one; echo 'tasks: {a: touch a, b: {after: a, run: touch b}}' | "
+		  "dtss schedule add n --cron @yearly -f -; for i in 1 2; do "
+		  "dtss schedule backfill n --from 2019-06-01 --to 2020-06-01; dtss cancel n@1; done; dtss retry n@1");
+	ck_assert_ptr_nonnull(strstr(run.err, "`dtss retry --group GROUP --state failed,cancelled`"));
+	ck_assert_ptr_nonnull(strstr(run.err, "add --state cancelled"));
+	cli_shell(&c, &run,
+		  "{ dtss uncordon one; dtss retry --group n@1 --state failed,cancelled; } >&2; dtss wait n@1; ls a b");
+	ck_assert_msg(strcmp(run.out, "a\nb\n") == 0, "%s%s", run.out, run.err);
+	close_all();
+}
+END_TEST
+
 Suite *suite_story_cli_backfill(void)
 {
 	Suite *suite = suite_create("story/cli_backfill");
@@ -62,6 +78,7 @@ Suite *suite_story_cli_backfill(void)
 	tcase_add_test(tcase, a_backfill_leaves_out_excluded_days_and_what_has_a_task);
 	tcase_add_test(tcase, backfills_at_once_make_one_task_a_slot);
 	tcase_add_test(tcase, a_paused_interval_that_was_run_by_hand_stays_in_step);
+	tcase_add_test(tcase, the_advice_for_a_cancelled_run_works);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }

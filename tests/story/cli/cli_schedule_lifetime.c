@@ -130,6 +130,30 @@ START_TEST(an_edit_keeps_a_payload_and_a_zone_that_only_the_store_has)
 }
 END_TEST
 
+/* Release 0.2 stored the identity of the directory, which no longer matches, and nothing about the machine. */
+START_TEST(a_schedule_of_release_0_2_uses_a_replaced_directory)
+{
+	char body[256];
+
+	(void)snprintf(body, sizeof body,
+		       "{\"name\":\"r\",\"signal\":\"s\",\"task\":{\"argv\":[\"touch\",\"report\"],\"here\":\"%s/app\","
+		       "\"here_boot\":1,\"here_host\":1}}",
+		       c.dir);
+	json_decref(cluster_call(&c, "POST", "/api/v2/schedules", body, NULL));
+	prints("mkdir app; " RUN("r") "ls app", "report\n");
+}
+END_TEST
+
+START_TEST(a_backfill_uses_a_zone_that_only_the_store_has)
+{
+	embed();
+	slots_put("p", "0 0 1 1 *", (struct dtss_schedule){ .zone = "Old/Zone" });
+	dtss_node_close(slots.node);
+	cluster_scheduler_start(&c);
+	prints("dtss schedule backfill p --from 2020-01-01 --to 2021-01-01", "2019-12-31T15:00:00Z\t1\n");
+}
+END_TEST
+
 Suite *suite_story_cli_schedule_lifetime(void)
 {
 	Suite *suite = suite_create("story/cli_schedule_lifetime");
@@ -143,6 +167,8 @@ Suite *suite_story_cli_schedule_lifetime(void)
 	tcase_add_test(tcase, another_machine_does_not_use_a_directory_of_the_same_name);
 	tcase_add_test(tcase, names_of_dots_are_ordinary_names);
 	tcase_add_test(tcase, an_edit_keeps_a_payload_and_a_zone_that_only_the_store_has);
+	tcase_add_test(tcase, a_schedule_of_release_0_2_uses_a_replaced_directory);
+	tcase_add_test(tcase, a_backfill_uses_a_zone_that_only_the_store_has);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }

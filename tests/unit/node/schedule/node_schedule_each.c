@@ -77,12 +77,47 @@ START_TEST(an_absent_worker_does_not_stall_the_others_under_run_all)
 }
 END_TEST
 
+static void cancel(uint64_t id)
+{
+	struct dtss_answer answer;
+
+	ck_assert_int_eq(rig_ask_task(&r, DTSS_REQUEST_CANCEL, (dtss_task_id){ id }, &answer), 0);
+	rig_step(&r);
+}
+
+/* Worker v gets the tasks 1, 3 and 5, and worker w gets 2, 4 and 6. */
+START_TEST(past_runs_stay_in_order_on_each_worker_when_one_is_cancelled)
+{
+	struct dtss_schedule_request what = { .size = sizeof what, .what = DTSS_SCHEDULE_FIRE, .name = "a" };
+	struct dtss_request request = { .size = sizeof request, .type = DTSS_REQUEST_SCHEDULE, .u.schedule = &what };
+	struct dtss_answer answer;
+	int64_t next_ns;
+
+	rig_open(&r);
+	beat("v");
+	beat("w");
+	next_ns = schedule(DTSS_SCHEDULE_PUT).next_ns;
+	for (what.slot_ns = next_ns - 4 * HOUR_NS; what.slot_ns < next_ns - HOUR_NS; what.slot_ns += HOUR_NS)
+		ck_assert_int_eq(rig_ask(&r, &request, &answer), 0);
+	cancel(3);
+	cancel(4);
+	ck_assert_uint_eq(rig_task_state(&r, (dtss_task_id){ 5 }), DTSS_TASK_BLOCKED);
+	cancel(2);
+	ck_assert_uint_eq(rig_task_state(&r, (dtss_task_id){ 5 }), DTSS_TASK_BLOCKED);
+	ck_assert_uint_eq(rig_task_state(&r, (dtss_task_id){ 6 }), DTSS_TASK_READY);
+	cancel(5);
+	ck_assert_uint_eq(schedule(DTSS_SCHEDULE_FIRE).runs, 6); /* Tasks 1 and 6 are still unfinished. */
+	rig_close(&r);
+}
+END_TEST
+
 Suite *suite_unit_node_schedule_each(void)
 {
 	Suite *suite = suite_create("unit/node_schedule_each");
 	TCase *tcase = tcase_create("all");
 
 	tcase_add_loop_test(tcase, an_absent_worker_does_not_stall_the_others_under_run_all, 0, 2);
+	tcase_add_test(tcase, past_runs_stay_in_order_on_each_worker_when_one_is_cancelled);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }

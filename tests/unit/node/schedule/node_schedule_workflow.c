@@ -300,6 +300,95 @@ START_TEST(the_largest_workflow_runs_and_a_larger_one_is_rejected)
 }
 END_TEST
 
+static void cancel(uint64_t first, uint64_t last)
+{
+	for (uint64_t id = first; id <= last; id++)
+		ck_assert_int_eq(node_engine_cancel(slots.node, slots.now, (dtss_task_id){ id }, NULL), 0);
+	slots_pass(0.001);
+}
+
+/* The second run keeps its final task, which must not clean up during the first run either. */
+START_TEST(cancelling_waiting_runs_does_not_release_the_later_ones)
+{
+	tasks[0].singleton = (uint64_t)_i / 2;
+	put((struct dtss_schedule){ 0 }, 0);
+	for (int64_t i = 12; i > 0; i--)
+		fire("etl", NOON - i * 60 * S, 0);
+	cancel(7, 33);
+	cancel(4, 4);
+	if (_i % 2)
+		restart();
+	run_alone("extract etl@1");
+	run_alone("load etl@1");
+	run_alone("finally etl@1");
+	run_alone("finally etl@4");
+	run_alone("extract etl@34");
+}
+END_TEST
+
+START_TEST(a_past_run_waits_for_all_unfinished_runs)
+{
+	put((struct dtss_schedule){ .task_count = 2 }, 0);
+	fire("etl", 0, 0);
+	fire("etl", 0, 0);
+	fire("etl", NOON - 60 * S, 0);
+	cancel(3, 3);
+	run_alone("extract etl@1");
+	run_alone("load etl@1");
+	run_alone("extract etl@5");
+}
+END_TEST
+
+START_TEST(a_scheduled_time_overlaps_no_past_run_after_the_newest_are_cancelled)
+{
+	if (_i)
+		put((struct dtss_schedule){ .task_count = 1 }, 0);
+	else
+		slots_put("etl", MINUTELY, (struct dtss_schedule){ 0 });
+	for (int64_t i = 12; i > 0; i--)
+		fire("etl", NOON - i * 60 * S, 0);
+	cancel(2, 12);
+	slots_pass(61);
+	ck_assert_uint_eq(slots_get("etl")->runs, 12);
+	ck_assert_uint_eq(slots_get("etl")->skipped_for, DTSS_SLOT_RUNNING);
+}
+END_TEST
+
+/* S17. The payload and the cancellations take room in the batch before the progress is saved. */
+START_TEST(a_lack_of_memory_does_not_repeat_a_single_task)
+{
+	static struct fail_mem memory;
+	static char payload[20000];
+	const struct signal signal = { .at_ns = NOON, .payload = payload };
+
+	for (size_t len = 1; len < sizeof payload; len += 97) { /* Only some lengths fill the batch. */
+		int has_failed = 1;
+
+		memset(payload, 0, sizeof payload);
+		memset(payload, 'x', len);
+		for (size_t n = 1; has_failed; n++) {
+			size_t at;
+			int rc;
+
+			open_with(&memory);
+			slots.task.array = _i ? "1-3" : NULL;
+			slots_put("one", NULL,
+				  (struct dtss_schedule){ .signal = "go", .overlap = DTSS_OVERLAP_CANCEL });
+			for (size_t i = 0; i < len % 9; i++)
+				fire("one", 0, 0);
+			const uint64_t next = snapshot_next_task(slots.node->sched);
+
+			memory.fail_at = memory.count + n;
+			memory.fail_on = 1;
+			rc = schedule_signal(slots.node, slots.now, schedule_find(slots.node, "one", &at), 99, &signal);
+			has_failed = memory.count >= memory.fail_at;
+			memory.fail_at = 0;
+			ck_assert_int_eq(rc == 0, snapshot_next_task(slots.node->sched) > next);
+		}
+	}
+}
+END_TEST
+
 Suite *suite_unit_node_schedule_workflow(void)
 {
 	Suite *suite = suite_create("unit/node_schedule_workflow");
@@ -319,6 +408,10 @@ Suite *suite_unit_node_schedule_workflow(void)
 	tcase_add_test(tcase, a_lack_of_memory_neither_repeats_nor_splits_a_run);
 	tcase_add_test(tcase, what_no_run_could_submit_is_rejected_at_once);
 	tcase_add_test(tcase, the_largest_workflow_runs_and_a_larger_one_is_rejected);
+	tcase_add_loop_test(tcase, cancelling_waiting_runs_does_not_release_the_later_ones, 0, 4);
+	tcase_add_test(tcase, a_past_run_waits_for_all_unfinished_runs);
+	tcase_add_loop_test(tcase, a_scheduled_time_overlaps_no_past_run_after_the_newest_are_cancelled, 0, 2);
+	tcase_add_loop_test(tcase, a_lack_of_memory_does_not_repeat_a_single_task, 0, 2);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }
