@@ -194,6 +194,7 @@ static void daemon_messages(struct agent_daemon *d, struct dtss_time now)
 		if (message->type == DTSS_MESSAGE_ANSWER) {
 			daemon_result(d, message->u.answer.result);
 			d->watched = message->u.answer.watched;
+			watches_identity(&d->watches, message->u.answer.identity);
 		}
 		if (rc < 0)
 			log_line(LOG_WARNING, "dropped a message from the scheduler: %s", dtss_strerror(rc));

@@ -270,6 +270,8 @@ void api_worker_steps(struct exchange *x);
 void api_schedules_put(struct exchange *x);
 void api_schedules_list(struct exchange *x);
 void api_schedule_get(struct exchange *x);
+void api_schedule_get_zone(struct exchange *x);
+extern const struct json_shape api_schedule_zone;
 void api_schedule_remove(struct exchange *x);
 void api_schedule_pause(struct exchange *x);
 void api_schedule_resume(struct exchange *x);

@@ -6,6 +6,7 @@
 #include <unistd.h>
 #include <dtss.h>
 #include "dtss/client/again.h"
+#include "dtss/schedule/retry_hint.h"
 #include "dtss/tasks/filter.h"
 #include "dtss/tasks/followers.h"
 #include "dtss/workflow/group.h"
@@ -230,6 +231,8 @@ int many_run(struct cli *cli)
 		rc = indices_check(cli);
 	if (rc == 0 || m.done > 0)
 		print(cli, &m);
+	if (rc == 0 && m.found == 0 && strcmp(m.verb->command, "retry") == 0)
+		retry_hint(cli);
 	if (m.left > 0 && strcmp(m.verb->command, "rm") == 0)
 		say("%lld %s still in use and not removed; dtss rm ID shows the reason", (long long)m.left,
 		    m.left == 1 ? "task is" : "tasks are");

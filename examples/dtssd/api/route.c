@@ -70,6 +70,8 @@ const struct route routes[] = {
 	{ "GET", V2 "/schedules", api_schedules_list, 0, &api_schedule_page_query, "List schedules, sorted by name",
 	  NULL, &api_schedule_page },
 	{ "GET", V2 "/schedules/{name}", api_schedule_get, 0, NULL, "Get a schedule", NULL, &json_schedule_view },
+	{ "GET", V2 "/schedules/{name}/zone", api_schedule_get_zone, 0, NULL, "Get the time zone file of a schedule",
+	  NULL, &api_schedule_zone },
 	{ "POST", V2 "/schedules/{name}/remove", api_schedule_remove, ROUTE_COMMIT | ROUTE_ONCE, NULL,
 	  "Remove a schedule, but keep the tasks it submitted", NULL, &api_schedule_name },
 	{ "POST", V2 "/schedules/{name}/pause", api_schedule_pause, ROUTE_COMMIT | ROUTE_ONCE, NULL,

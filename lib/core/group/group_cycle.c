@@ -138,7 +138,7 @@ static void edges_to_singleton(struct cycles *c, struct vertex *v)
 		if (other->spec->singleton)
 			return;
 	}
-	while (!c->error && (before = single_before(c->s, t, before->ready.id, 0)) != NULL)
+	while (!c->error && (before = single_namesake(c->s, t, before->ready.id, 0)) != NULL)
 		edge_add(c, vertex_get(c, before, VERTEX_TASK), v);
 }
 

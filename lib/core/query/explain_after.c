@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include "codec/turn.h"
 #include "core/engine.h"
 #include "base/sentence.h"
 
@@ -12,6 +13,15 @@ static const char *const awaited[] = {
 	[DTSS_AFTER_STARTED] = " to start", [AFTER_SINGLE] = " with the same name to end",
 	[AFTER_STOPPED] = " to stop",
 };
+
+static const char *explain_awaited(const struct task *t, uint32_t when)
+{
+	struct turn turn;
+
+	if (when == AFTER_SINGLE && turn_read(task_spec(t), t->spec_len, &turn))
+		return " of an earlier run to end";
+	return awaited[when];
+}
 
 /* The same of all of them, or EXPLAIN_MIXED. */
 static uint32_t explain_common(const struct task *t)
@@ -40,7 +50,7 @@ static void explain_tasks(const struct task *t, uint32_t common, struct sentence
 			continue;
 		sentence_add(out, said++ ? ", " : ": ");
 		sentence_number(out, d->parent->ready.id);
-		sentence_add(out, common == EXPLAIN_MIXED ? awaited[d->when] : "");
+		sentence_add(out, common == EXPLAIN_MIXED ? explain_awaited(t, d->when) : "");
 	}
 	if (said == t->waiting)
 		return;
@@ -62,7 +72,7 @@ void explain_dependency(const struct task *t, struct dtss_explanation *e, struct
 	sentence_add(out, e->count == 1 ? "waits for task " : "waits for ");
 	sentence_number(out, e->count == 1 ? e->task.v : e->count);
 	sentence_add(out, e->count == 1 ? "" : " tasks");
-	sentence_add(out, common == EXPLAIN_MIXED ? "" : awaited[common]);
+	sentence_add(out, common == EXPLAIN_MIXED ? "" : explain_awaited(t, common));
 	if (e->count > 1)
 		explain_tasks(t, common, out);
 	sentence_add(out, t->flags & TASK_AWAITS ? ", and for a signal" : "");

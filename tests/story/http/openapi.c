@@ -148,6 +148,8 @@ static const struct step {
 	{ "POST", SCHEDULES "/s/pause", "", 200 },
 	{ "POST", SCHEDULES "/s/resume", "", 200 },
 	{ "GET", SCHEDULES "/s", NULL, 200 },
+	{ "GET", SCHEDULES "/s/zone", NULL, 200 },
+	{ "GET", SCHEDULES "/nobody/zone", NULL, 404 },
 	{ "GET", SCHEDULES "/nobody", NULL, 404 },
 	{ "GET", SCHEDULES "?after=a&limit=1", NULL, 200 },
 	{ "POST", SCHEDULES "/t/remove", "", 200 },

@@ -60,6 +60,10 @@ void link_same_schedule(const struct dtss_schedule *sample, const struct dtss_sc
 	TEXT(each);
 	ck_assert_uint_eq(got->task_count, sample->task_count);
 	SEEN(task_count);
+	ck_assert_ptr_null(got->zone_data); /* The leader keeps the time zone file to itself. */
+	ck_assert_uint_eq(got->zone_len, 0);
+	SEEN(zone_data);
+	SEEN(zone_len);
 	for (size_t i = 0; i == 0 || i < sample->task_count; i++)
 		link_same_spec(&sample->task[i], &got->task[i]);
 	SEEN(task);
