@@ -95,6 +95,8 @@ static int submit_task(struct dtss_node *n, struct dtss_time now, const struct n
 		return DTSS_E_TOO_BIG;
 	if (run->in_order && run->worker != NULL)
 		slot_task_in_turn(n->schedules.task, snapshot_next_task(n->sched), n->schedules.task->on);
+	else if (run->in_order && one->plan.def.overlap == DTSS_OVERLAP_CANCEL)
+		slot_task_in_turn(n->schedules.task, snapshot_next_task(n->sched), NULL);
 	else if (run->in_order)
 		spec->singleton = 1;
 	if (run->after != 0) {
@@ -131,10 +133,17 @@ int schedule_submit(struct dtss_node *n, struct dtss_time now, struct node_sched
 	return 0;
 }
 
+/* A run that replaces others waits until their processes have exited and their final tasks have finished. */
+static int replaces_others(const struct node_schedule *one)
+{
+	return one->plan.def.overlap == DTSS_OVERLAP_CANCEL && one->slots.live_count > 0;
+}
+
 /* What the engine refuses is skipped: it would refuse it again. 0, or DTSS_E_NOMEM, and nothing was done. */
 static int schedule_try(struct dtss_node *n, struct dtss_time now, struct node_schedule *one, int64_t slot_ns)
 {
-	int rc = schedule_submit(n, now, one, &(struct schedule_run){ .slot_ns = slot_ns });
+	const struct schedule_run run = { .slot_ns = slot_ns, .in_order = replaces_others(one) };
+	int rc = schedule_submit(n, now, one, &run);
 
 	if (rc == 0 || rc == DTSS_E_NOMEM)
 		return rc;
@@ -194,7 +203,8 @@ static int signal_submit(struct dtss_node *n, struct dtss_time now, struct node_
 			 const char *payload)
 {
 	uint64_t runs = one->slots.runs;
-	int rc = schedule_submit(n, now, one, &(struct schedule_run){ .slot_ns = at_ns, .payload = payload });
+	const struct schedule_run run = { .slot_ns = at_ns, .payload = payload, .in_order = replaces_others(one) };
+	int rc = schedule_submit(n, now, one, &run);
 
 	if (one->plan.def.overlap == DTSS_OVERLAP_CANCEL)
 		cancel_others(n, now, one, runs);

@@ -214,8 +214,10 @@ int schedule_each(struct dtss_node *n, struct dtss_time now, struct node_schedul
 	}
 	if (each_room(n, one) != 0)
 		return DTSS_E_NOMEM;
-	if (live != 0 && one->plan.def.overlap == DTSS_OVERLAP_CANCEL)
+	if (live != 0 && one->plan.def.overlap == DTSS_OVERLAP_CANCEL) {
 		(void)node_engine_cancel(n, now, (dtss_task_id){ live }, NULL); /* it may have ended */
+		run.in_order = 1;
+	}
 	rc = schedule_submit(n, now, one, &run);
 	if (rc == 0)
 		each_put(one, number, slots->last_task);

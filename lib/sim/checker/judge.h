@@ -114,7 +114,10 @@ struct judge_task {
 	uint8_t when[JUDGE_AFTER_MAX]; /* enum dtss_after_when */
 	uint8_t ran;                   /* it had begun when it ended */
 	uint8_t singleton;
-	uint8_t on_hold; /* as submitted, or as requested last */
+	uint64_t turn_below; /* A singleton waits only for the tasks with lower IDs; 0: for all older ones. */
+	uint8_t turn_on;     /* It waits only for the tasks that are bound to the same worker. */
+	uint64_t on_hash;    /* of the tag that binds it to one worker; 0: none */
+	uint8_t on_hold;     /* as submitted, or as requested last */
 	int64_t created_wall, started_wall, perhaps_wall, finished_wall, since_wall;
 	uint64_t wait_ns, wait_low_ns, wait_high_ns; /* a backoff, and between what it must be; wait_ns 0: none */
 	uint8_t wait_fresh;                          /* only the bounds are known yet */

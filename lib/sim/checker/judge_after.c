@@ -55,10 +55,10 @@ static uint32_t after_answer(const struct judge_task *p, uint32_t when)
 /* 1: an older one of its name is not over. Tasks of a schedule alone share one. */
 static uint32_t after_single(const struct sim_judge *j, const struct judge_task *t)
 {
-	uint64_t id = (uint64_t)(t - j->tasks), older;
+	uint64_t id = t->turn_below ? t->turn_below : (uint64_t)(t - j->tasks), older;
 
 	for (older = 1; t->singleton && older < id; older++)
-		if (j->tasks[older].schedule == t->schedule &&
+		if (j->tasks[older].schedule == t->schedule && (!t->turn_on || j->tasks[older].on_hash == t->on_hash) &&
 		    (j->tasks[older].state < DTSS_TASK_SUCCEEDED || j->tasks[older].live))
 			return 1;
 	return 0;

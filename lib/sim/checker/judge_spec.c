@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdlib.h>
+#include "codec/turn.h"
 #include "sim/checker/judge_impl.h"
 
 /* What was asked for, as it was stored: S1, S3. */
@@ -52,6 +53,20 @@ const char *judge_label(const struct dtss_task_spec *spec, const char *name)
 	return NULL;
 }
 
+static void spec_turn(struct judge_task *t, const struct dtss_task_spec *spec)
+{
+	const char *turn = judge_label(spec, TURN_LABEL);
+	size_t i;
+
+	for (i = 0; i < spec->tag_count; i++)
+		if (strncmp(spec->tags[i], DTSS_TAG_ON, strlen(DTSS_TAG_ON)) == 0)
+			t->on_hash = client_spec_hash(spec->tags[i], strlen(spec->tags[i]));
+	if (turn == NULL || strstr(turn, "," TURN_SINGLETON) != NULL)
+		return;
+	t->turn_below = strtoull(turn, NULL, 10);
+	t->turn_on = strchr(turn, ',') != NULL;
+}
+
 void judge_spec_record(struct sim *s, const struct dtss_spec_record *r, uint32_t flags)
 {
 	uint64_t id = r->id;
@@ -86,6 +101,7 @@ void judge_spec_record(struct sim *s, const struct dtss_spec_record *r, uint32_t
 	t->priority = spec->priority;
 	t->awaits = spec->awaits != NULL;
 	t->singleton = spec->singleton != 0;
+	spec_turn(t, spec);
 	judge_team_spec(s, t, spec);
 	t->held_asked = (spec->flags & DTSS_SPEC_HELD) != 0;
 	t->timeout_ms = spec->timeout_ms;

@@ -123,8 +123,8 @@ START_TEST(a_new_run_cancels_the_old_group_but_not_its_final_task)
 {
 	put((struct dtss_schedule){ .overlap = DTSS_OVERLAP_CANCEL }, 0);
 	slots_pass(121);
-	restart(); /* The tasks are then handed out by ID. */
-	take("finally etl@1");
+	restart();
+	run_alone("finally etl@1");
 	take("extract etl@4");
 	take("");
 }
