@@ -2,11 +2,13 @@
 #include "common/group_outcome.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include "common/utf8.h"
 
 #define NAME GROUP_OUTCOME_PREFIX "NAME"
 #define FAILED GROUP_OUTCOME_PREFIX "FAILED"
+#define OUTCOME GROUP_OUTCOME_PREFIX "OUTCOME"
 
 int group_outcome_wanted(const struct dtss_task_spec *spec)
 {
@@ -30,13 +32,19 @@ json_t *group_outcome_new(const struct dtss_group *group)
 	else if (tasks[DTSS_TASK_SKIPPED] > 0 && tasks[DTSS_TASK_SUCCEEDED] == 0)
 		outcome = "skipped";
 	(void)snprintf(count, sizeof count, "%llu", (unsigned long long)failed);
-	return json_pack("{s:o s:s s:s s:s}", NAME, json_string_nocheck(group->name), GROUP_OUTCOME_PREFIX "OUTCOME",
-			 outcome, FAILED "_COUNT", count, FAILED, "");
+	return json_pack("{s:o s:s s:s s:s}", NAME, json_string_nocheck(group->name), OUTCOME, outcome, FAILED "_COUNT",
+			 count, FAILED, "");
 }
 
+static unsigned long long failed_count(const json_t *outcome)
+{
+	return strtoull(json_string_value(json_object_get(outcome, FAILED "_COUNT")), NULL, 10);
+}
+
+/* If no task of the group has failed, the tasks that were skipped because of a failure outside it are reported instead. */
 struct dtss_task_query group_outcome_query(const json_t *outcome)
 {
-	return (struct dtss_task_query){
+	struct dtss_task_query query = (struct dtss_task_query){
 		.size = sizeof(struct dtss_task_query),
 		.states = 1U << DTSS_TASK_FAILED | 1U << DTSS_TASK_EXPIRED | 1U << DTSS_TASK_QUARANTINED,
 		.limit = GROUP_OUTCOME_NAMES_MAX,
@@ -44,6 +52,12 @@ struct dtss_task_query group_outcome_query(const json_t *outcome)
 		.flags = DTSS_FIND_NOT_RETRIED | DTSS_FIND_NO_INDICES,
 		.group = json_string_value(json_object_get(outcome, NAME)),
 	};
+
+	if (failed_count(outcome) == 0) {
+		query.states = 1U << DTSS_TASK_SKIPPED;
+		query.flags |= DTSS_FIND_UNMET;
+	}
+	return query;
 }
 
 /* Each name must be one line of text. */
@@ -61,17 +75,33 @@ static void name_line(const struct dtss_task_view *task, char line[DTSS_NAME_LEN
 			*at = ' ';
 }
 
+static int add_name(json_t *outcome, const struct dtss_task_view *task)
+{
+	const char *names = json_string_value(json_object_get(outcome, FAILED));
+	char line[DTSS_NAME_LEN_MAX + 1];
+
+	name_line(task, line);
+	return json_object_set_new(outcome, FAILED, json_sprintf("%s%s%s", names, names[0] ? "\n" : "", line));
+}
+
+static int add_unmet(json_t *outcome, const struct dtss_task_view *task)
+{
+	const unsigned long long count = failed_count(outcome) + 1;
+
+	if (count <= GROUP_OUTCOME_NAMES_MAX && add_name(outcome, task) != 0)
+		return -1;
+	if (json_object_set_new(outcome, FAILED "_COUNT", json_sprintf("%llu", count)) != 0)
+		return -1;
+	return json_object_set_new(outcome, OUTCOME, json_string("failed"));
+}
+
 int group_outcome_add(json_t *outcome, struct dtss_task_query *query, const struct dtss_answer *answer)
 {
-	for (size_t i = 0; i < answer->u.list.count && query->limit > 0; i++, query->limit--) {
-		const char *names = json_string_value(json_object_get(outcome, FAILED));
-		char line[DTSS_NAME_LEN_MAX + 1];
+	const int unmet = (query->flags & DTSS_FIND_UNMET) != 0; /* These are all counted, so the limit stays. */
 
-		name_line(answer->u.list.tasks[i], line);
-		if (json_object_set_new(outcome, FAILED, json_sprintf("%s%s%s", names, names[0] ? "\n" : "", line)) !=
-		    0)
+	for (size_t i = 0; i < answer->u.list.count && query->limit > 0; i++, query->limit -= !unmet)
+		if ((unmet ? add_unmet : add_name)(outcome, answer->u.list.tasks[i]) != 0)
 			return -1;
-	}
 	query->after = answer->u.list.next;
 	query->after_ns = answer->u.list.next_ns;
 	return query->limit > 0 && query->after != 0;

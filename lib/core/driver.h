@@ -54,6 +54,11 @@ uint64_t snapshot_broken(const struct dtss_sched *s);             /* how often a
 size_t snapshot_actions(const struct dtss_sched *s);              /* that can be handed out */
 const void *snapshot_spec(const struct dtss_sched *s, uint64_t id, size_t *ret_len); /* of a task that it holds */
 
+int group_is_final(const struct dtss_task_spec *spec); /* 1: the task waits for its own group. */
+/* Returns 1 if a retry with this specification may make the final tasks of its group run again. */
+int group_retry_reopens(const struct dtss_sched *s, const struct dtss_task_spec *spec);
+/* Returns 1 if the task would be skipped because a dependency outside its group did not succeed. */
+int group_unmet(const struct dtss_sched *s, const struct dtss_task_spec *spec);
 const char *group_of(const struct dtss_task_spec *spec); /* NULL: it is in none */
 
 /* 1 and an attempt of that incarnation whose start was not reported, or 0. */

@@ -125,7 +125,7 @@ struct kin *kin_get(struct dtss_sched *s, struct task *t);    /* made if there i
 void kin_free(struct dtss_sched *s, struct task *t);          /* NULL afterwards */
 void kin_enter(struct dtss_sched *s, struct task *t);         /* room in successors was reserved */
 void kin_follow(struct dtss_sched *s, struct kin *k);         /* it waits for what follows it */
-void kin_followed(struct dtss_sched *s);                      /* the first of those no more */
+void kin_followed(struct dtss_sched *s, struct kin *k);       /* removes it from those */
 uint64_t kin_newest(const struct dtss_sched *s, uint64_t id); /* at the end of its retries, as far as is known here */
 /* Who takes the place of one of which something can no longer hold, for those that wait for that: the first that succeeded
  * or of which it may hold, or the last as far as is known here. */
@@ -255,7 +255,9 @@ int group_prepare(struct dtss_sched *s, const struct dtss_task_spec *spec, struc
 void group_unprepare(struct dtss_sched *s, struct task *t);
 void group_admit(struct dtss_sched *s, const struct dtss_task_spec *spec, struct task *t);
 void group_moved(struct dtss_sched *s, struct task *t, uint32_t from, uint32_t to); /* it is in one */
-void group_replaced(struct dtss_sched *s, const struct task *successor, uint32_t state);
+void group_replaced(struct dtss_sched *s, const struct task *successor, const struct amended *old);
+/* As group_unmet(), for one dependency of a task in that group. group may be NULL. */
+int group_unmet_by(const struct dtss_sched *s, const char *group, const struct dtss_after *after, uint32_t when);
 
 /* --- group_cycle.c --- */
 /* Refuses prepared tasks that would wait for themselves through the end of a group: DTSS_E_INVALID, DTSS_E_NOMEM. */

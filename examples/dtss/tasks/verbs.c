@@ -46,13 +46,19 @@ static void tell_known(json_int_t id, const json_t *newest)
 		say("task %lld was already retried as task %lld (state: %s)", (long long)id, next, state);
 }
 
+/* The retry of an earlier operand may have reopened this array, but only for the indices that it had skipped. */
+static json_int_t reopened_array(const struct call *call)
+{
+	return call->status == 200 ? atoll(task_text(json_object_get(call->json, "labels"), DTSS_LABEL_CONTINUES)) : 0;
+}
+
 /* Retries or removes the operands in the order of their dependencies, and prints the results in the order given. */
 static int each_in_order(struct cli *cli, int retry)
 {
 	struct ordered_task *tasks = order_operands(cli, retry ? ORDER_DEPENDENCIES_FIRST : ORDER_DEPENDENTS_FIRST);
 	struct call call = { .once = 1 };
 	json_t *results = json_array(), *result;
-	int status = CLI_OK;
+	int status = CLI_OK, created = 0;
 	char path[96];
 	size_t at;
 
@@ -65,7 +71,10 @@ static int each_in_order(struct cli *cli, int retry)
 			continue;
 		}
 		json_array_set(results, (size_t)tasks[i].operand, call.json);
-		if (retry && call.status == 200 && !cli->json)
+		created |= retry && call.status != 200;
+		if (created && reopened_array(&call) > 0)
+			status = many_indices(cli, reopened_array(&call)) == 0 ? status : CLI_FAILED;
+		else if (retry && call.status == 200 && !cli->json)
 			tell_known(tasks[i].id, call.json);
 	}
 	json_array_foreach (results, at, result) {

@@ -44,6 +44,21 @@ const char *group_of(const struct dtss_task_spec *spec)
 	return NULL;
 }
 
+int group_is_final(const struct dtss_task_spec *spec)
+{
+	const char *name = group_of(spec);
+
+	return name && spec->after_group && strcmp(name, spec->after_group) == 0;
+}
+
+/* The first final task closes its group, so an open group has none. */
+int group_retry_reopens(const struct dtss_sched *s, const struct dtss_task_spec *spec)
+{
+	const struct group *g = group_find(s, group_of(spec));
+
+	return g && g->closed && !group_is_final(spec);
+}
+
 /* ---- what is stored ---- */
 
 static size_t group_encode(const struct group *g, uint8_t *buf, size_t cap)
@@ -56,7 +71,9 @@ static size_t group_encode(const struct group *g, uint8_t *buf, size_t cap)
 	wire_put64(&out, g->seq);
 	for (state = DTSS_TASK_SUCCEEDED; state < DTSS_TASK_STATES; state++)
 		wire_put64(&out, g->counts[state]);
-	wire_put_news(&out, WIRE_NEWS_KIND);
+	wire_put_news(&out, WIRE_NEWS_KIND | (g->unmet ? GROUP_NEWS_UNMET : 0));
+	if (g->unmet)
+		wire_put64(&out, g->unmet);
 	return wire_end(&out);
 }
 
@@ -269,6 +286,7 @@ void group_moved(struct dtss_sched *s, struct task *t, uint32_t from, uint32_t t
 		g->counts[to]++;
 	if (!dtss_task_state_terminal(to))
 		return;
+	g->unmet += task_kin(t)->links.unmet;
 	g->live--;
 	g->seq = s->meta.seq + 1;
 	group_mark(s, g);
@@ -277,13 +295,16 @@ void group_moved(struct dtss_sched *s, struct task *t, uint32_t from, uint32_t t
 }
 
 /* Another task took its place, and counts instead. */
-void group_replaced(struct dtss_sched *s, const struct task *successor, uint32_t state)
+void group_replaced(struct dtss_sched *s, const struct task *successor, const struct amended *old)
 {
 	struct group *g = successor->group;
+	const uint32_t state = old->task.state;
 
 	DTSS_ASSERT(dtss_task_state_terminal(state));
 	if (state == DTSS_TASK_SKIPPED && task_kin(successor)->handler)
 		return; /* It was not counted. */
+	if (g && g->unmet)
+		g->unmet -= old->links.unmet;
 	if (!g || !g->counts[state])
 		return; /* it was forgotten meanwhile */
 	g->counts[state]--;

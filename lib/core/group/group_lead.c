@@ -18,7 +18,8 @@ static int group_decode(struct group *g, const uint8_t *data, size_t len)
 	g->seq = wire_get64(&in);
 	for (state = DTSS_TASK_SUCCEEDED; state < DTSS_TASK_STATES; state++)
 		g->counts[state] = wire_get64(&in);
-	(void)wire_get_news(&in, WIRE_NEWS_KIND);
+	if (wire_get_news(&in, WIRE_NEWS_KIND | GROUP_NEWS_UNMET) & GROUP_NEWS_UNMET)
+		g->unmet = wire_get64(&in);
 	return wire_close(&in);
 }
 

@@ -27,7 +27,7 @@ static int handler_not_needed(const struct task *t)
 {
 	const uint64_t *counts = t->kin->group->counts;
 
-	return t->kin->handler &&
+	return t->kin->handler && !t->kin->group->unmet &&
 	       counts[DTSS_TASK_FAILED] + counts[DTSS_TASK_EXPIRED] + counts[DTSS_TASK_QUARANTINED] == 0;
 }
 

@@ -237,6 +237,7 @@ static void task_admit(struct dtss_sched *s, struct dtss_time now, struct task *
 	batch_mark_task(s, t, MARK_TASK | MARK_SPEC);
 	if (culprit) {
 		kin_blame(s, t, culprit);
+		t->kin->links.unmet = (uint64_t)group_unmet(s, spec);
 		task_move(s, now, t, DTSS_TASK_BLOCKED, DTSS_CAUSE_NONE);
 		task_move(s, now, t, DTSS_TASK_SKIPPED, DTSS_CAUSE_DEPENDENCY); /* S15 */
 	} else if (spec->flags & DTSS_SPEC_HELD) {

@@ -17,6 +17,10 @@
  *
  * The tasks of a page go in several waves if they depend on each other: a retry must find the retries of its dependencies,
  * and a removal must find that its dependents are gone.
+ *
+ * A dependency that was retried earlier has a higher ID than its dependent, so it can be in a later page. The dependent's
+ * retry finds that out (deps/latest.c) and is postponed. Both go onto a stack, the dependency on top, which is emptied before
+ * the page continues.
  */
 #define NODE_MANY_PAGE 256  /* some ms, mostly of the store */
 #define NODE_MANY_LOOK 1000 /* the same when they are only counted */
@@ -27,10 +31,29 @@ struct many_item {
 	uint64_t first;  /* The first task of its lineage, which is newer than the first of each dependency. */
 	uint64_t oldest; /* The lowest ID by which a dependent can refer to it. */
 	uint64_t newest_dependency; /* 0: none matters. */
-	int skipped;
+	int follows;
+};
+
+/* The token of a part says how it is counted. */
+enum many_token {
+	MANY_FOLLOWS = 1, /* The scheduler may have retried the task by itself just now, which counts as done. */
+	MANY_AHEAD = 2    /* The task is from a later page, and has not been counted as found. */
+};
+
+struct many_pending {
+	struct many_pending *next;
+	uint64_t id;
+	uint64_t token;
+	uint64_t level; /* The tasks of one level go in one wave. */
+	int orders;     /* 0: its dependencies have had their turn. */
 };
 
 struct node_many {
+	struct many_pending *stack;
+	struct many_pending *postponed, *ahead; /* Found by the current wave, and not yet on the stack. */
+	uint64_t level;
+	int page_left; /* 1: time was up in the middle of a page. */
+	int orders;    /* 1: the next parts let dependencies in later pages go first. */
 	struct many_item items[NODE_MANY_PAGE];
 	size_t item_count, item_at;
 	int needed; /* 1: a removal was refused because of a dependent, and the request holds the reason. */
@@ -99,6 +122,7 @@ static void many_ask(struct dtss_node *n, struct dtss_time now, struct node_requ
 	r->many->parts++;
 	part->whole = r;
 	part->actor = r->actor;
+	part->orders = r->many->orders && request->type == DTSS_REQUEST_RETRY;
 	request->size = sizeof *request;
 	node_request_begin(n, now, part, request);
 	node_actor_did(n, r->actor, before);
@@ -121,12 +145,9 @@ static void many_look(struct dtss_node *n, struct dtss_time now, struct node_req
  * just now. Who names it, or finds it at work, means it. */
 static int many_spares(const struct node_many *m, const struct dtss_task_view *view)
 {
-	const char *awaited = view->spec->after_group, *group = group_of(view->spec);
-
 	if (m->verb == DTSS_REQUEST_HOLD) /* Of the running tasks, only an array can be held. */
 		return view->state == DTSS_TASK_RUNNING && view->attempt_count > 0;
-	if (m->verb != DTSS_REQUEST_CANCEL || awaited == NULL || group == NULL || strcmp(awaited, group) != 0 ||
-	    view->state == DTSS_TASK_HELD)
+	if (m->verb != DTSS_REQUEST_CANCEL || !group_is_final(view->spec) || view->state == DTSS_TASK_HELD)
 		return 0;
 	return view->attempt_count == 0 || view->attempts[0].granted_ns >= m->begin_ns;
 }
@@ -139,7 +160,7 @@ static struct many_item many_item(uint32_t verb, const struct dtss_task_view *vi
 	if (item.first == 0)
 		item.first = view->retry_of.v != 0 ? view->retry_of.v : item.id;
 	item.oldest = spec->array_of != 0 ? spec_array_origin(spec) : item.first;
-	item.skipped = view->state == DTSS_TASK_SKIPPED;
+	item.follows = view->state == DTSS_TASK_SKIPPED || (verb == DTSS_REQUEST_RETRY && group_is_final(spec));
 	if (verb != DTSS_REQUEST_RETRY && (verb != DTSS_REQUEST_REMOVE || view->state == DTSS_TASK_SUCCEEDED))
 		return item;
 	for (size_t i = 0; i < spec->after_count; i++)
@@ -172,10 +193,11 @@ static void many_wave(struct dtss_node *n, struct dtss_time now, struct node_req
 	struct node_many *m = r->many;
 	uint64_t oldest = UINT64_MAX, newest_dependency = 0;
 
+	m->orders = m->query.after != 0;
 	for (size_t begin = m->item_at; m->item_at < m->item_count && m->error == 0; m->item_at++) {
 		const struct many_item *item = &m->items[m->item_at];
 		struct dtss_request request = { .type = m->verb,
-						.token = (uint64_t)item->skipped,
+						.token = item->follows ? MANY_FOLLOWS : 0,
 						.u.task = { item->id } };
 
 		if (m->item_at > begin && (m->verb == DTSS_REQUEST_RETRY ? item->newest_dependency >= oldest :
@@ -186,6 +208,67 @@ static void many_wave(struct dtss_node *n, struct dtss_time now, struct node_req
 			newest_dependency = item->newest_dependency;
 		many_ask(n, now, r, &request);
 	}
+}
+
+static void many_push(struct node_request *r, struct many_pending **list, struct many_pending entry)
+{
+	struct many_pending *pending = keep_take(&r->keep, sizeof *pending);
+
+	if (pending == NULL) {
+		r->many->error = DTSS_E_NOMEM;
+		return;
+	}
+	*pending = entry;
+	pending->next = *list;
+	*list = pending;
+}
+
+int node_many_first(struct node_request *r, const struct dtss_task_view *dependency)
+{
+	struct node_many *m = r->whole->many;
+
+	if (dependency->id.v >= m->done.below || !dtss_task_query_match(&m->query, dependency) ||
+	    (dependency->spec->array_of != 0 && m->query.flags & DTSS_FIND_NO_INDICES))
+		return 0;
+	many_push(r->whole, &m->ahead,
+		  (struct many_pending){ .id = dependency->id.v, .token = MANY_AHEAD, .orders = 1 });
+	return 1;
+}
+
+static void many_stack(struct node_many *m, struct many_pending **list)
+{
+	struct many_pending *pending;
+
+	m->level++;
+	while ((pending = *list) != NULL) {
+		*list = pending->next;
+		pending->level = m->level;
+		pending->next = m->stack;
+		m->stack = pending;
+	}
+}
+
+static void many_stack_wave(struct dtss_node *n, struct dtss_time now, struct node_request *r)
+{
+	struct node_many *m = r->many;
+	const uint64_t level = m->stack->level;
+
+	for (size_t i = 0; i < NODE_MANY_PAGE && m->stack != NULL && m->stack->level == level && m->error == 0; i++) {
+		struct dtss_request request = { .type = m->verb, .token = m->stack->token, .u.task = { m->stack->id } };
+
+		m->orders = m->stack->orders;
+		m->stack = m->stack->next;
+		many_ask(n, now, r, &request);
+	}
+}
+
+/* The next request reads the current page again, and counts the tasks that are left in it. */
+static void many_leave_page(struct node_many *m)
+{
+	m->done.found -= m->item_count - m->item_at;
+	for (; m->stack != NULL; m->stack = m->stack->next)
+		m->done.found -= m->stack->token != MANY_AHEAD;
+	m->page_left = 1;
 }
 
 static void many_page(struct node_many *m, const struct dtss_answer *page)
@@ -221,6 +304,13 @@ static void many_answered(struct node_request *r, const struct node_request *par
 	m->parts--;
 	if (result == 0 && part->answer.type == DTSS_REQUEST_FIND) {
 		many_page(m, &part->answer);
+	} else if (part->postponed && result == DTSS_E_STATE) {
+		many_push(r, &m->postponed, (struct many_pending){ .id = part->task.v, .token = part->answer.token });
+	} else if (part->answer.token == MANY_AHEAD &&
+		   (result == 0 || result == DTSS_E_STATE || result == DTSS_E_NOT_FOUND)) {
+		m->done.found += result == 0 &&
+				 !part->known; /* Otherwise another part has counted it, or its page will. */
+		m->done.done += result == 0 && !part->known;
 	} else if (result == 0 && (!part->known || part->answer.token != 0)) {
 		m->done.done++; /* A skipped task may have followed the retry of its dependency just now. */
 	} else if (result == DTSS_E_CONFLICT && m->verb == DTSS_REQUEST_REMOVE) {
@@ -251,11 +341,11 @@ static void many_end(struct dtss_node *n, struct node_request *r)
 		node_answer(n, r, m->error, 0);
 		return;
 	}
-	if (m->error != 0) {
+	if (m->error != 0 || m->page_left) {
 		m->query.after = m->after;
 		m->query.after_ns = m->after_ns;
 	}
-	m->done.more = m->error != 0 || m->query.after != 0;
+	m->done.more = m->error != 0 || m->page_left || m->query.after != 0;
 	m->done.after = m->query.after;
 	m->done.after_ns = m->query.after_ns;
 	memset(&r->answer.problem, 0, sizeof r->answer.problem);
@@ -267,7 +357,13 @@ static void many_go_on(struct dtss_node *n, struct dtss_time now, struct node_re
 {
 	struct node_many *m = r->many;
 
-	if (m->item_at < m->item_count)
+	many_stack(m, &m->postponed);
+	many_stack(m, &m->ahead);
+	if (m->stack != NULL && m->done.done > 0 && now.mono_ns >= m->until_ns)
+		many_leave_page(m);
+	else if (m->stack != NULL)
+		many_stack_wave(n, now, r);
+	else if (m->item_at < m->item_count)
 		many_wave(n, now, r);
 	else if (m->error == 0 && m->query.after != 0 && now.mono_ns < m->until_ns)
 		many_look(n, now, r);

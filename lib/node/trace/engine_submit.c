@@ -176,7 +176,7 @@ int node_engine_retry(struct dtss_node *n, struct dtss_time now, dtss_task_id id
 	if (!node_trace_call(n, &out, TRACE_AGAIN, 0, now, rc, bytes))
 		return rc;
 	wire_put64(&out, id.v);
-	wire_put8(&out, from->follows != 0);
+	wire_put8(&out, (uint32_t)from->follows);
 	engine_put_record(&out, from->record, from->record_len);
 	wire_put8(&out, from->spec != NULL);
 	if (from->spec != NULL)

@@ -76,14 +76,16 @@ struct judge_task {
 	uint64_t array_of;    /* of an index: its array */
 	uint32_t array_index;
 	uint8_t spec_seen, retired, held_asked, cancel_asked, hold_asked, release_asked, retry_asked, remove_asked;
-	uint8_t key_gone;   /* its key was forgotten */
-	uint8_t removed;    /* it left the store */
-	uint8_t tell_later; /* there was no room for that */
-	uint8_t once;       /* the request that made it is remembered, or was */
-	uint8_t retry_free; /* somebody may have retried it who does not ask that this be done once */
-	uint8_t parent;     /* others wait for it, or did */
-	uint8_t lost_last;  /* the last attempt ended as lost, and nothing was decided since */
-	uint8_t after_lead; /* it backs off, and a leader began meanwhile */
+	uint8_t unmet;        /* Its record says that a dependency outside its group is why it was skipped. */
+	uint64_t outdated_by; /* The latest retry in its group for which this final task could no longer wait, or 0. */
+	uint8_t key_gone;     /* its key was forgotten */
+	uint8_t removed;      /* it left the store */
+	uint8_t tell_later;   /* there was no room for that */
+	uint8_t once;         /* the request that made it is remembered, or was */
+	uint8_t retry_free;   /* somebody may have retried it who does not ask that this be done once */
+	uint8_t parent;       /* others wait for it, or did */
+	uint8_t lost_last;    /* the last attempt ended as lost, and nothing was decided since */
+	uint8_t after_lead;   /* it backs off, and a leader began meanwhile */
 	int32_t priority;
 	uint32_t attempts, failed, lost, free;
 	uint32_t declined;           /* the number of the last attempt that a worker declined, or 0 */
@@ -267,6 +269,7 @@ struct judge_stood {
 
 /* What is stored of a group. */
 struct judge_team {
+	uint64_t unmet;
 	uint64_t ended[DTSS_TASK_STATES];
 	int there;
 };

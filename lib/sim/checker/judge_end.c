@@ -28,6 +28,7 @@ static void end_tasks(struct sim *s)
 
 static void end_retries(struct sim *s)
 {
+	judge_finals_end(s);
 	if (judge_left_behind(s))
 		sim_violate(s, "L1", "a skipped task was not retried with its failed dependency", judge_left_behind(s),
 			    0);

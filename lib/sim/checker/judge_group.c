@@ -50,7 +50,7 @@ static int judge_handler_not_needed(const struct sim *s, const struct judge_task
 
 		if (other->team == t->team && !other->successor &&
 		    (other->state == DTSS_TASK_FAILED || other->state == DTSS_TASK_EXPIRED ||
-		     other->state == DTSS_TASK_QUARANTINED))
+		     other->state == DTSS_TASK_QUARANTINED || (other->state == DTSS_TASK_SKIPPED && other->unmet)))
 			return 0;
 	}
 	return t->handler && !t->attempts;
@@ -69,6 +69,70 @@ void judge_handler_moves(struct sim *s, const struct judge_task *t, const struct
 	SOMETIMES(s, skipped ? SIM_PROBE_HANDLER_SKIPPED : SIM_PROBE_HANDLER_RUNS);
 }
 
+static int same_group(const struct judge_task *a, const struct judge_task *b)
+{
+	return (a->team || a->run) && a->team == b->team && a->run == b->run;
+}
+
+static int is_final(const struct judge_task *t)
+{
+	return t->last && t->awaited_run == t->run;
+}
+
+void judge_team_retried(struct sim *s, uint64_t id)
+{
+	const struct judge_task *retry = judge_task(s, id);
+
+	for (uint64_t other = 1; other < id && !is_final(retry) && !retry->array_of; other++) {
+		struct judge_task *t = judge_task(s, other);
+
+		if (same_group(t, retry) && is_final(t) && t->state >= DTSS_TASK_SUCCEEDED)
+			t->outdated_by = id;
+	}
+}
+
+/* S3: a final task runs again without a request only after a newer retry of another task in its group. */
+int judge_final_may_run_again(const struct sim *s, const struct judge_task *t)
+{
+	const struct sim_judge *j = &s->judge;
+
+	for (const struct judge_task *other = t + 1; is_final(t) && other <= &j->tasks[j->task_count]; other++)
+		if (same_group(t, other) && other->retry_of && !is_final(other))
+			return 1;
+	return 0;
+}
+
+/* L1: a final task that had finished before a retry in its group runs again. The node compares wall clock times for this. */
+void judge_finals_end(struct sim *s)
+{
+	for (uint64_t id = 1; id <= s->judge.task_count; id++) {
+		const struct judge_task *t = judge_task(s, id), *retry = &s->judge.tasks[t->outdated_by];
+		int in_order = t->finished_wall < retry->created_wall && retry->created_wall <= retry->finished_wall;
+
+		if (t->outdated_by && in_order && !t->successor && !t->removed && !t->after_count)
+			sim_violate(s, "L1", "a final task did not run again after a retry in its group", id,
+				    t->outdated_by);
+	}
+}
+
+/* S14: a skipped task counts as a failure of its group only if a dependency outside the group did not succeed. */
+void judge_team_skipped(struct sim *s, uint64_t id)
+{
+	const struct judge_task *t = judge_task(s, id);
+	int outside = 0, other = 0;
+
+	for (uint32_t i = 0; (t->team || t->run) && !t->array_of && i < t->after_count; i++) {
+		const struct judge_task *parent = judge_task(s, t->after[i]);
+		int counts = !same_group(t, parent) && t->when[i] != DTSS_AFTER_NOTOK &&
+			     t->when[i] != DTSS_AFTER_EXCEPT;
+
+		outside |= judge_in_vain(parent, t->when[i]) && counts;
+		other |= judge_in_vain(parent, t->when[i]) && !counts;
+	}
+	if (t->unmet ? !outside : outside && !other)
+		sim_violate(s, "S14", "a skipped task counts wrongly toward the outcome of its group", id, t->unmet);
+}
+
 /* Read anew here, as the engine writes it. */
 void judge_team_record(struct sim *s, const struct dtss_value_record *r)
 {
@@ -80,6 +144,7 @@ void judge_team_record(struct sim *s, const struct dtss_value_record *r)
 	(void)wire_take(&in, WIRE_HEADER + 1 + 8); /* whether it is closed, and since when nothing in it lives */
 	for (state = DTSS_TASK_SUCCEEDED; state < DTSS_TASK_STATES; state++)
 		team->ended[state] = wire_get64(&in);
+	team->unmet = wire_get32(&in) & GROUP_NEWS_UNMET ? wire_get64(&in) : 0;
 	team->there = 1;
 }
 
@@ -87,12 +152,18 @@ void judge_team_record(struct sim *s, const struct dtss_value_record *r)
 void judge_team_settle(struct sim *s)
 {
 	const struct sim_judge *j = &s->judge;
-	uint64_t counts[JUDGE_TEAMS_MAX][DTSS_TASK_STATES] = { { 0 } }, id;
+	uint64_t counts[JUDGE_TEAMS_MAX][DTSS_TASK_STATES] = { { 0 } }, unmet[JUDGE_TEAMS_MAX] = { 0 }, id;
 	uint32_t team, state;
 
-	for (id = 1; id <= j->task_count; id++)
-		counts[j->tasks[id].team][j->tasks[id].state] +=
-			!j->tasks[id].successor && !(j->tasks[id].handler && j->tasks[id].state == DTSS_TASK_SKIPPED);
+	for (id = 1; id <= j->task_count; id++) {
+		const struct judge_task *t = &j->tasks[id];
+
+		counts[t->team][t->state] += !t->successor && !(t->handler && t->state == DTSS_TASK_SKIPPED);
+		unmet[t->team] += !t->successor && t->unmet;
+	}
+	for (team = 1; team < JUDGE_TEAMS_MAX; team++)
+		if (j->teams[team].unmet != unmet[team])
+			sim_violate(s, "S23", "a group's count of unmet dependencies is wrong", team, unmet[team]);
 	for (team = 1; team < JUDGE_TEAMS_MAX; team++)
 		for (state = DTSS_TASK_SUCCEEDED; state < DTSS_TASK_STATES; state++)
 			if (j->teams[team].ended[state] != counts[team][state])

@@ -157,6 +157,10 @@ void judge_schedule_rest(struct sim *s, struct dtss_time now);
 void judge_team_spec(struct sim *s, struct judge_task *t, const struct dtss_task_spec *spec);
 uint32_t judge_team_lives(struct sim *s, const struct judge_task *t); /* it must wait for a task of its group */
 void judge_handler_moves(struct sim *s, const struct judge_task *t, const struct dtss_event *e); /* out of waiting */
+void judge_team_retried(struct sim *s, uint64_t id); /* id is a new retry. */
+int judge_final_may_run_again(const struct sim *s, const struct judge_task *t);
+void judge_finals_end(struct sim *s);
+void judge_team_skipped(struct sim *s, uint64_t id);
 void judge_team_record(struct sim *s, const struct dtss_value_record *r);
 void judge_team_settle(struct sim *s); /* the batch is over */
 /* --- judge_array.c --- */

@@ -30,6 +30,7 @@ void judge_retry_prepare(struct sim *s, const struct dtss_batch *b)
 			t->retry_of = body->u.task.retry_of;
 		t->said_successor = links.successor;
 		t->culprit = links.culprit;
+		t->unmet = (uint8_t)links.unmet;
 		dtss_record_free(body, &s->arena.mem);
 	}
 }
@@ -37,7 +38,8 @@ void judge_retry_prepare(struct sim *s, const struct dtss_batch *b)
 /* Nobody asked for it, but for that of a task because of which it was skipped. */
 static int retry_follows_another(const struct sim_judge *j, const struct judge_task *t)
 {
-	return t->state == DTSS_TASK_SKIPPED && t->culprit && j->tasks[t->culprit].successor &&
+	return t->state == DTSS_TASK_SKIPPED && t->culprit &&
+	       (j->tasks[t->culprit].successor || judge_array_replaced(j, &j->tasks[t->culprit])) &&
 	       j->tasks[t->culprit].state != DTSS_TASK_SUCCEEDED;
 }
 
@@ -100,10 +102,11 @@ void judge_retry_begins(struct sim *s, uint64_t id)
 		sim_violate(s, "S9", "a retry did not keep its task's latest hold state", id, t->retry_of);
 	if (old->successor)
 		sim_violate(s, "S2", "a task was retried twice", t->retry_of, id);
-	if (!old->retry_asked && !retry_follows_another(j, old))
+	judge_team_retried(s, id);
+	if (!old->retry_asked && !retry_follows_another(j, old) && !judge_final_may_run_again(s, old))
 		sim_violate(s, "S3", "a task was retried without a request", id, t->retry_of);
 	judge_task(s, id)->follows = retry_follows_another(j, old);
-	if (!old->retry_asked)
+	if (!old->retry_asked && retry_follows_another(j, old))
 		SOMETIMES(s, old->culprit_changed ? SIM_PROBE_FOLLOWED_ANOTHER : SIM_PROBE_FOLLOWED);
 	old->successor = id;
 }

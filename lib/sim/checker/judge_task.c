@@ -132,6 +132,7 @@ static void task_skipped(struct sim *s, const struct judge_task *t, const struct
 {
 	uint32_t i;
 
+	judge_team_skipped(s, e->task);
 	if (t->handler)
 		judge_handler_moves(s, t, e);
 	else if (!judge_doomed(s, t) && !judge_unsure(s, t))

@@ -79,7 +79,7 @@ START_TEST(failures_of_final_tasks_do_not_run_the_handler)
 	save("tasks: {a: test -e a}\non_failure: echo ran >>log; false\n");
 	expect("dtss submit -f w --key k --wait; touch a; dtss wait $(dtss retry 1); dtss retry --group w-k; "
 	       "dtss wait --group w-k; echo $?; cat log; rm log",
-	       "w-k\n1 task submitted again\n0\nran\n");
+	       "w-k\n0 tasks submitted again\n0\nran\n");
 	save("tasks: {a: 'true'}\nfinally: 'false'\n" REPORT("on_failure"));
 	expect("dtss submit -f w --key l --wait; dtss retry --group w-l; dtss wait --group w-l; echo $?; test -e log || echo no",
 	       "w-l\n1 task submitted again\n1\nno\n");
