@@ -113,10 +113,9 @@ DTSS_API void dtss_agent_destroy(struct dtss_agent *a); /* NULL is fine */
 DTSS_API int dtss_agent_message(struct dtss_agent *a, struct dtss_time now, const struct dtss_message *message);
 /* The driver did start it. DTSS_E_NOT_FOUND: there is no such attempt (any more). */
 DTSS_API int dtss_agent_started(struct dtss_agent *a, struct dtss_time now, uint64_t fence);
-/* It ended, or could not be started, and its output is delivered or given up. If it was being stopped, the outcome that
- * is reported names the reason; whatever the exit code; but an end
- * that comes before its STOP was handed out stays what it is. DTSS_E_NOT_FOUND, DTSS_E_STATE (it had ended),
- * DTSS_E_INVALID. */
+/* Call this when an attempt has ended or could not be started, and you have delivered or abandoned its output. If you have
+ * received a STOP action for the attempt, the reason for that stop replaces the cause in outcome, even if the exit code is 0.
+ * Errors: DTSS_E_NOT_FOUND, DTSS_E_STATE (the attempt has already ended), DTSS_E_INVALID. */
 DTSS_API int dtss_agent_ended(struct dtss_agent *a, struct dtss_time now, uint64_t fence,
 			      const struct dtss_outcome *outcome);
 /* Call this just before dtss_agent_ended() if the work had finished before a STOP could reach it. The outcome then stands,

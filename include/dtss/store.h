@@ -133,7 +133,8 @@ enum dtss_task_order { DTSS_ORDER_OLDEST = 0, DTSS_ORDER_NEWEST = 1 /* first */ 
 enum dtss_find_flag {
 	DTSS_FIND_RETRIED = 1,     /* only tasks whose place another took */
 	DTSS_FIND_NOT_RETRIED = 2, /* none of them */
-	DTSS_FIND_NO_INDICES = 4   /* an array is one task: none of its indices */
+	DTSS_FIND_NO_INDICES = 4,  /* an array is one task: none of its indices */
+	DTSS_FIND_UNMET = 8        /* only tasks skipped because a dependency outside their group did not succeed */
 };
 
 /*

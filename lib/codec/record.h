@@ -39,6 +39,7 @@ struct record_links {
 	struct record_array array;
 	uint64_t tolerated; /* An array's failures at its latest retry of an index; they do not stop retried indices. */
 	uint64_t hold;      /* TASK_NEWS_HELD or TASK_NEWS_RELEASED after the latest such request; otherwise 0. */
+	uint64_t unmet;     /* 1: it was skipped because a dependency outside its group did not succeed. */
 };
 
 #define RECORD_LINKS 4                                   /* numbers, in the order of enum task_news */
@@ -66,6 +67,7 @@ static inline struct record_links record_links_of(const uint64_t *values, uint32
 	links.array.skipped = array[6];
 	links.tolerated = values[RECORD_NUMBERS - 1];
 	links.hold = news & (TASK_NEWS_HELD | TASK_NEWS_RELEASED);
+	links.unmet = (news & TASK_NEWS_UNMET) != 0;
 	return links;
 }
 

@@ -117,7 +117,7 @@ static void record_get_links(struct wire_in *in, uint64_t id, struct record_link
 {
 	uint32_t news =
 		wire_get_news(in, ((1u << RECORD_LINKS) - 1) | TASK_NEWS_FOLLOWS | TASK_NEWS_HEARD | TASK_NEWS_HELD |
-					  TASK_NEWS_RELEASED | TASK_NEWS_ARRAY | TASK_NEWS_TOLERATED);
+					  TASK_NEWS_RELEASED | TASK_NEWS_ARRAY | TASK_NEWS_TOLERATED | TASK_NEWS_UNMET);
 	uint64_t values[RECORD_NUMBERS] = { 0 };
 	uint32_t i;
 

@@ -94,4 +94,7 @@ int spec_alike(const uint8_t *a, size_t a_len, const uint8_t *b, size_t b_len);
 /* dtss_spec_check() of a resolved one, but for the length of its encoding. */
 int spec_check_fields(const struct dtss_task_spec *spec, struct dtss_problem *ret_problem);
 
+/* A private flag in dtss_after.outcome: the node has found that the dependency is in the same group as its dependent. */
+#define SPEC_OUTCOME_SAME_GROUP UINT32_C(128)
+
 #endif

@@ -181,7 +181,8 @@ static int spec_check_labels(const struct dtss_task_spec *spec, struct dtss_prob
 
 static int spec_is_outcome(uint32_t outcome)
 {
-	return outcome == 0 || (outcome <= DTSS_OUTCOME_BITS && dtss_task_state_terminal(outcome & DTSS_OUTCOME_STATE));
+	return outcome == 0 || ((outcome & ~SPEC_OUTCOME_SAME_GROUP) <= DTSS_OUTCOME_BITS &&
+				dtss_task_state_terminal(outcome & DTSS_OUTCOME_STATE));
 }
 
 static int spec_check_after(const struct dtss_task_spec *spec, struct dtss_problem *ret)

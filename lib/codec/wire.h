@@ -83,9 +83,11 @@ enum task_news {
 	TASK_NEWS_HEARD = 32,   /* likewise */
 	TASK_NEWS_HELD = 64,
 	TASK_NEWS_RELEASED = 128,
-	TASK_NEWS_ARRAY = 65536,     /* it is one: how far, behind all other numbers */
-	TASK_NEWS_TOLERATED = 131072 /* one number, after those of the array */
+	TASK_NEWS_ARRAY = 65536,      /* it is one: how far, behind all other numbers */
+	TASK_NEWS_TOLERATED = 131072, /* one number, after those of the array */
+	TASK_NEWS_UNMET = 262144
 };
+enum group_news { GROUP_NEWS_UNMET = 1 }; /* one number */
 enum links_news {
 	LINKS_NEWS_INDICES = 1
 }; /* of an answer: how many arrays it has links of, and of each which, and how far */

@@ -309,7 +309,7 @@ static const struct json_field task_fields[] = {
 	      OPTION("after-group", "GROUP",
 		     "start after GROUP is closed (see dtss group close) and all its tasks have finished")),
 	PLAIN(on_failure, kind_truth, 0, 0, "0.3",
-	      "Run only if a task of the group failed, expired or was quarantined; after_group must name the "
+	      "Run only if the group has failed; after_group must name the "
 	      "task's own group",
 	      OPTION("on-failure", NULL,
 		     "run only if another task of the group failed; give the group's name to both --group and --after-group")),

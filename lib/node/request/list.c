@@ -110,7 +110,8 @@ static int node_list_check(struct dtss_node *n, struct node_request *r, const st
 		node_answer_invalid(n, r, "limit", "1..1000");
 	else if (q->order > DTSS_ORDER_NEWEST)
 		node_answer_invalid(n, r, "order", "oldest or newest");
-	else if ((q->flags & ~(uint32_t)(DTSS_FIND_RETRIED | DTSS_FIND_NOT_RETRIED | DTSS_FIND_NO_INDICES)) != 0)
+	else if ((q->flags &
+		  ~(uint32_t)(DTSS_FIND_RETRIED | DTSS_FIND_NOT_RETRIED | DTSS_FIND_NO_INDICES | DTSS_FIND_UNMET)) != 0)
 		node_answer_invalid(n, r, "flags", "only known flags");
 	else
 		return 1;
@@ -242,6 +243,8 @@ static void node_list_add(struct node_list *l, struct node_page *page, const str
 		}
 		l->block_end = DTSS_ARRAY_TASK(view->id.v, indices_last(view->spec->array));
 	}
+	if (l->flags & DTSS_FIND_UNMET && view != NULL && !keep_links(view)->unmet)
+		return;
 	if (page->count == l->query.limit)
 		page->more = 1;
 	else

@@ -26,6 +26,8 @@ void node_request_free(struct dtss_node *n, struct node_request *r)
 	DTSS_ASSERT(r->queue == NULL && n->request_count > 0);
 	if (r->follower)
 		node_follow_end(n, r);
+	if (r->for_finals)
+		node_finals_answered(n, r);
 	if (r->internal)
 		node_needed_answered(n, r);
 	if (r->guest != NULL) {

@@ -70,6 +70,9 @@ struct node_request {
 	uint8_t ran;                  /* 1: the old one had all that it waited for */
 	uint8_t known;                /* 1: it had been retried before */
 	uint8_t follower;             /* 1: nobody asked, but it was skipped because of one that was retried */
+	uint8_t for_finals;           /* 1: its response goes to node_finals_answered() */
+	uint8_t orders;               /* 1: a part of a bulk retry that lets its dependencies go first; see many.c */
+	uint8_t postponed;            /* 1: it has found such a dependency */
 	uint8_t internal;             /* 1: its response goes to node_needed_answered() */
 	struct record_links links;    /* of the task that is the answer, or was asked for */
 	struct node_list *list;       /* LIST, FIND: list.c */
