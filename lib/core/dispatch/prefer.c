@@ -33,11 +33,14 @@ static int prefer_grant(struct dtss_sched *s, struct dtss_time now, struct worke
 {
 	uint32_t i;
 
-	for (i = 0; i<w->shape.tag_count && * budget> 0; i++) {
+	for (i = 0; i < w->shape.tag_count && *budget != 0; i++) {
 		uint64_t id = prefer_id(w->shape.tags[i]);
 		struct task *t = id != 0 ? task_find(s, id) : NULL;
 
 		if (t == NULL || !t->ready.queued || !pool_fits(&w->entry, &t->requirement->pool))
+			continue;
+		if (array_gate(s, t) !=
+		    GATE_OPEN) /* S35: a preference does not override the hold or limits of an array. */
 			continue;
 		if (batch_reserve(s, 1, BATCH_BYTES) != 0 || attempt_reserve(s, t, t->attempt_count + 1) != 0)
 			return DTSS_E_NOMEM;

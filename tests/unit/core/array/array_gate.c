@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
+#include <stdio.h>
 #include "support/engine.h"
 
 Suite *suite_unit_array_gate(void);
@@ -99,6 +100,23 @@ START_TEST(only_later_failures_stop_a_retried_index)
 }
 END_TEST
 
+START_TEST(a_preference_of_a_worker_does_not_override_a_hold)
+{
+	dtss_task_id id = start_array("0-19", 0, 0, 2);
+	struct engine_agent *a = &e.agents[0];
+	char tag[40];
+
+	ck_assert_int_eq(dtss_sched_hold(e.s, e.now, id), 0);
+	snprintf(tag, sizeof tag, "dtss:prefers:%llu", (unsigned long long)at(id, 5).v);
+	a->tags[a->tag_count++] = tag;
+	engine_beat(&e, a);
+	engine_exit(&e, at(id, 0), 0);
+	engine_pump(&e);
+	ck_assert_uint_eq(engine_state(&e, at(id, 5)), DTSS_TASK_READY);
+	ck_assert_uint_eq(e.fence, 2);
+}
+END_TEST
+
 START_TEST(a_hold_stops_queued_indices_and_leaves_their_slots_to_others)
 {
 	const struct dtss_task_spec spec = engine_spec("other");
@@ -147,6 +165,7 @@ Suite *suite_unit_array_gate(void)
 	tcase_add_loop_test(t, max_failed_stops_indices_that_are_already_queued, 0, 2);
 	tcase_add_loop_test(t, a_retry_of_the_failed_index_lets_the_array_continue, 0, 2);
 	tcase_add_loop_test(t, only_later_failures_stop_a_retried_index, 0, 2);
+	tcase_add_test(t, a_preference_of_a_worker_does_not_override_a_hold);
 	tcase_add_loop_test(t, a_hold_stops_queued_indices_and_leaves_their_slots_to_others, 0, 2);
 	tcase_add_loop_test(t, retried_and_stopping_indices_count_toward_max_active, 0, 2);
 	suite_add_tcase(s, t);
