@@ -51,7 +51,7 @@ const struct command commands[] = {
 	{ "retry", "[ID]...",
 	  "Retry finished tasks as new tasks.\n"
 	  "Tasks that were skipped because of them run again too. Filters and --all select failed, expired and "
-	  "quarantined tasks, unless you give --state. The output is the new IDs if you give IDs, and otherwise a count.",
+	  "quarantined tasks, unless you give --state. If you select tasks by ID, the IDs of the new tasks are printed. Otherwise only their number is printed.",
 	  0, INT_MAX, command_task_verb },
 	{ "hold", "[ID]...",
 	  "Keep waiting tasks from starting until you release them.\n"
@@ -81,7 +81,8 @@ const struct command commands[] = {
 	  0, INT_MAX, command_schedule_add },
 	{ "schedule edit", "NAME [-- CMD [ARGUMENT]...]",
 	  "Change the settings, the command or the workflow of a schedule.\n"
-	  "Settings that you do not specify are kept. An empty value, as in --timeout '', removes a setting.",
+	  "Settings that you do not specify are kept. An empty value, as in --timeout '', restores the default "
+	  "that is shown below.",
 	  1, INT_MAX, command_schedule_edit },
 	{ "schedule ls", "", "List the schedules with their next and last runs.", 0, 0, command_schedule_ls },
 	{ "schedule show", "NAME...", "Show the details of schedules.", 1, INT_MAX, command_schedule_show },
@@ -120,8 +121,7 @@ const struct command commands[] = {
 	{ "group ls", "", "List the groups and count their tasks by state.", 0, 0, command_group_ls },
 	{ "group close", "GROUP...",
 	  "Declare that all tasks of a group have been submitted.\n"
-	  "Tasks that wait for the group start once it is closed and all its tasks have finished. After that, the "
-	  "group accepts only retries of its tasks. Workflow groups are closed automatically.",
+	  "Tasks that wait for the group start once it is closed and all its tasks have finished. A closed group whose tasks have all finished accepts no new tasks, except retries. Workflow groups are closed automatically.",
 	  1, INT_MAX, command_group_close },
 	{ "states", "", "Print the task states and the transitions between them.", 0, 0, command_states },
 	{ "up", "",
@@ -168,7 +168,7 @@ static const struct {
 	{ { "until", "TIME", "select tasks that finished before TIME" }, FILTER_COMMANDS },
 	{ { "retried", NULL, "include failures that have been retried, which --state normally hides" }, "ls rm" },
 	{ { "indices", NULL, "also list each index of an array as a separate task" }, "ls" },
-	{ { "all", NULL, "select all tasks" }, FILTER_VERBS },
+	{ { "all", NULL, "select all tasks that the command applies to" }, FILTER_VERBS },
 	{ { "dry-run", NULL, "report what would be affected, but change nothing" }, FILTER_VERBS },
 	{ { "yes", NULL, "do not ask for confirmation on a terminal (-y)" }, "cancel rm" },
 	{ { "limit", "NUMBER", "list at most NUMBER tasks (default: 100 on a terminal, otherwise all)" }, "ls" },

@@ -176,7 +176,7 @@ static int open_port(struct dtssd *d, char *where, size_t cap)
 	struct problem p;
 
 	if (d->settings.token_file && token_read(&d->token, d->settings.token_file, &p) != 0)
-		return options_refuse("dtssd", "--token-file: %s", p.sentence);
+		return options_refuse("dtssd", "token file: %s", p.sentence);
 	d->listen_fd = listen_open(d->settings.listen, d->token.text[0] != '\0', d->settings.http.write_ms, where, cap);
 	if (d->listen_fd < 0)
 		return -d->listen_fd;

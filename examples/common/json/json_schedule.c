@@ -142,6 +142,8 @@ static int cron_refuse(struct problem *p, const char *text)
 
 	if (dtss_cron_parse(&cron, text, &wrong) == 0)
 		return 0;
+	if (!text[wrong.at])
+		return problem_set(p, DTSS_E_INVALID, "%s", wrong.reason);
 	return problem_set(p, DTSS_E_INVALID, "%s, at \"%.32s\"", wrong.reason, text + wrong.at);
 }
 

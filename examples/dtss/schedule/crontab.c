@@ -263,7 +263,8 @@ static int read_job(struct crontab *tab, char *text, struct crontab_line *line)
 	if (check_ascii(tab, text, (size_t)(at - text) + (tab->system ? strcspn(at, " \t") : 0)) != 0)
 		return -1;
 	if (!*at)
-		return problem_set(&tab->problem, -1, "expected five time fields and a command");
+		return problem_set(&tab->problem, -1,
+				   "the line ends too early; expected five time fields and a command");
 	at[-1] = '\0';
 	line->kind = CRONTAB_JOB;
 	if (read_time(tab, text, at, line) != 0)

@@ -273,8 +273,9 @@ START_TEST(a_crontab_moves_in)
 	cluster_open_with_agent(&c);
 	ck_assert_str_eq(import("0 0 * * *\n0 99 * * * x\n1 1 * * * fine\n", ""), "");
 	ck_assert_int_eq(run.status, 1);
-	ck_assert_ptr_nonnull(
-		strstr(run.err, "tab:1: expected five time fields and a command\ntab:2: the hour must be 0 to 23\n"));
+	ck_assert_ptr_nonnull(strstr(
+		run.err,
+		"tab:1: the line ends too early; expected five time fields and a command\ntab:2: the hour must be 0 to 23\n"));
 	ck_assert_ptr_nonnull(strstr(import("CRON_TZ=Asia/Tokyo\r\nGREETING=hello\r\n\r\n30 2 * * 1  cat; echo "
 					    "$GREETING 100\\%%one%two\r\n@hourly /bin/true\r\n",
 					    ""),

@@ -33,7 +33,9 @@ static const struct {
 	{ "0 0 * * * mail -s 50\\% x%one%two",
 	  0,
 	  { .kind = CRONTAB_JOB, .when = "0 0 * * *", .command = "mail -s 50% x", .input = "one\ntwo" } },
-	{ "0 0 * * *", 0, { .kind = CRONTAB_WRONG, .reason = "expected five time fields and a command" } },
+	{ "0 0 * * *",
+	  0,
+	  { .kind = CRONTAB_WRONG, .reason = "the line ends too early; expected five time fields and a command" } },
 	{ "0 0 * * * root",
 	  1,
 	  { .kind = CRONTAB_WRONG, .reason = "expected a user name and a command after the time fields" } },
@@ -43,7 +45,9 @@ static const struct {
 	{ "5~5 3 * jan~Jan * x", 0, { .kind = CRONTAB_JOB, .when = "5 3 * 1 *", .command = "x" } },
 	{ "0 0 31 2 * x", 0, { .kind = CRONTAB_DISABLED, .when = "0 0 31 2 *" } },
 	{ "0 0 * * * 7z a x", 0, { .kind = CRONTAB_JOB, .when = "0 0 * * *", .command = "7z a x" } },
-	{ "hello", 0, { .kind = CRONTAB_WRONG, .reason = "expected five time fields and a command" } },
+	{ "hello",
+	  0,
+	  { .kind = CRONTAB_WRONG, .reason = "the line ends too early; expected five time fields and a command" } },
 };
 
 static void same(const char *a, const char *b)
