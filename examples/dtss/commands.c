@@ -126,8 +126,7 @@ const struct command commands[] = {
 	{ "states", "", "Print the task states and the transitions between them.", 0, 0, command_states },
 	{ "up", "",
 	  "Start your own scheduler and agent in the background.\n"
-	  "The options are saved and apply to later calls until you override them. HTTP clients other than dtss "
-	  "need the bearer token from the file token in the state directory, whose path is printed.",
+	  "The options are saved and apply to later calls until you override them. dtss up prints the path of its state directory, DIR. Other HTTP clients, such as curl, need the bearer token in DIR/token.",
 	  0, 0, command_up },
 	{ "down", "",
 	  "Stop the scheduler and agent that dtss up started.\n"

@@ -90,6 +90,8 @@ const char *option_set_once(void *ctx, const char *name, const char *value)
 		snprintf(cli->problem.sentence, sizeof cli->problem.sentence,
 			 "this option takes one value, but it was given both \"%.64s\" and \"%.64s\"", earlier, value);
 		refusal = cli->problem.sentence;
+	} else if (member && strcmp(member, "not_before") == 0) {
+		refusal = "--at, --in and --not-before all set the start time; give only one of them";
 	} else if (member) {
 		snprintf(cli->problem.sentence, sizeof cli->problem.sentence,
 			 "an earlier option has set %.64s to another value; remove one of the two", member);

@@ -246,6 +246,10 @@ static int read_time(struct crontab *tab, char *text, const char *rest, struct c
 	line->when = tab->when;
 	if (dtss_cron_parse(&(struct dtss_cron){ 0 }, line->when, &problem) == 0)
 		return 0;
+	if (strncmp(problem.reason, "the weekday must", strlen("the weekday must")) == 0)
+		return problem_set(&tab->problem, -1,
+				   "%s, not \"%.32s\"; a job needs five time fields before its command", problem.reason,
+				   strrchr(line->when, ' ') ? strrchr(line->when, ' ') + 1 : line->when);
 	if (strcmp(problem.reason, "this date never occurs") != 0)
 		return problem_set(&tab->problem, -1, "%s", problem.reason);
 	line->kind = CRONTAB_DISABLED;

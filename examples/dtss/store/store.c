@@ -3,6 +3,8 @@
 
 #include <signal.h>
 #include <stdio.h>
+#include <errno.h>
+#include <unistd.h>
 #include <stdlib.h>
 #include <string.h>
 #include <dtss.h>
@@ -52,8 +54,13 @@ static int store_restore(const struct located *store, const char *backup)
 {
 	struct dtss_sqlite_summary summary;
 	char message[MESSAGE_MAX], *real;
-	int rc = dtss_sqlite_restore(store->path, backup, &summary, message, sizeof message);
+	int rc;
 
+	if (access(backup, R_OK) != 0) { /* Report this before asking the user to stop the scheduler. */
+		say("cannot read the backup %s: %s", backup, strerror(errno));
+		return CLI_FAILED;
+	}
+	rc = dtss_sqlite_restore(store->path, backup, &summary, message, sizeof message);
 	if (rc == DTSS_E_BUSY && store->is_own)
 		say("%s; run dtss down first", message);
 	else if (rc == DTSS_E_BUSY)

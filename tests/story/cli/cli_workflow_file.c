@@ -240,7 +240,8 @@ START_TEST(an_option_does_not_silently_replace_an_earlier_one)
 		snprintf(script, sizeof script, "dtss %s", conflicts[i]);
 		cli_shell(&c, &run, script);
 		ck_assert_msg(run.status == 2 &&
-				      (strstr(run.err, "takes one value") || strstr(run.err, "an earlier option")),
+				      (strstr(run.err, "takes one value") || strstr(run.err, "an earlier option") ||
+				       strstr(run.err, "all set the start time")),
 			      "%s: %s", script, run.err);
 	}
 	cli_shell(&c, &run,
