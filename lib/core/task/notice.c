@@ -23,6 +23,13 @@ int notice_wanted(const struct dtss_task_spec *spec, uint32_t state)
 	return states == 0 || (states >> state & 1);
 }
 
+int notice_waits(const struct dtss_sched *s, uint64_t id)
+{
+	const struct task *t = task_any(s, id);
+
+	return t != NULL && task_stopping(t);
+}
+
 int notice_next(struct dtss_sched *s, dtss_task_id *ret_id)
 {
 	struct open_batch *o = &s->open;

@@ -16,5 +16,7 @@ int notice_next(struct dtss_sched *s, dtss_task_id *ret_id);
 void notice_done(struct dtss_sched *s);
 /* 1: whoever gave that specification wants to know of an end in that state. */
 int notice_wanted(const struct dtss_task_spec *spec, uint32_t state);
+/* Returns 1 if the task was cancelled and its work has not stopped yet, so that its notification must wait. */
+int notice_waits(const struct dtss_sched *s, uint64_t id);
 
 #endif
