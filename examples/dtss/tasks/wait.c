@@ -32,6 +32,7 @@ struct wait {
 	uint64_t look_ms; /* when all are to be looked at again */
 	uint64_t seq;     /* the last event that was seen */
 	int no_events;    /* the scheduler is of a release without them */
+	int stopping;     /* A cancelled task was still running. No event reports its state again, so it is polled. */
 	size_t told;      /* so many of the set, in its order */
 	size_t failed;
 	uint64_t next_ms; /* since then what takes the place of the next to be told has been expected; 0: it is not */
@@ -51,7 +52,18 @@ static uint32_t state_of(const json_t *task, const char *member)
 	return state > 0 ? (uint32_t)state : 0;
 }
 
+uint32_t wait_state(const json_t *task)
+{
+	return json_is_true(json_object_get(task, "stopping")) ? DTSS_TASK_RUNNING : state_of(task, "state");
+}
+
 /* ---- looks ---- */
+
+static void see_task(struct wait *w, json_int_t id, const json_t *task)
+{
+	w->stopping |= json_is_true(json_object_get(task, "stopping"));
+	task_set_see(w->set, id, task ? wait_state(task) : TASK_SET_GONE);
+}
 
 /* Leaves it in w->call. 0, or -1: told, and there is no use in going on. */
 static int look_at(struct wait *w, json_int_t id)
@@ -61,7 +73,7 @@ static int look_at(struct wait *w, json_int_t id)
 
 	snprintf(path, sizeof path, "/tasks/%lld", (long long)id);
 	rc = call_persist(w->cli, &w->call, "GET", path, NULL);
-	task_set_see(w->set, id, rc == 0 ? state_of(w->call.json, "state") : TASK_SET_GONE);
+	see_task(w, id, rc == 0 ? w->call.json : NULL);
 	return rc == 0 || w->call.status == 404 ? 0 : -1;
 }
 
@@ -97,7 +109,7 @@ static size_t look_at_page(struct wait *w, size_t i)
 
 		for (; rc == 0 && i < w->set->count && nth(w, i)->id < id; i++) /* it is not there: that is told */
 			rc = task_set_over(nth(w, i)->state) ? 0 : look_at(w, nth(w, i)->id);
-		task_set_see(w->set, id, state_of(task, "state"));
+		see_task(w, id, task);
 		i = task_set_from(w->set, id + 1);
 	}
 	json_decref(page);
@@ -134,6 +146,16 @@ static int events_from_here(struct wait *w)
 	return 0;
 }
 
+static void see_event(struct wait *w, const json_t *event)
+{
+	uint32_t from = state_of(event, "from"), to = state_of(event, "to");
+
+	if (to == DTSS_TASK_CANCELLED && (from == DTSS_TASK_LEASED || from == DTSS_TASK_RUNNING))
+		w->stopping = 1;
+	else
+		task_set_see(w->set, task_number(event, "task"), to);
+}
+
 static size_t take_events(struct wait *w)
 {
 	char *rest = w->call.text, *line;
@@ -144,7 +166,7 @@ static size_t take_events(struct wait *w)
 
 		w->seq = (uint64_t)task_number(event, "seq");
 		if (strcmp(task_text(event, "type"), "task") == 0)
-			task_set_see(w->set, task_number(event, "task"), state_of(event, "to"));
+			see_event(w, event);
 		json_decref(event);
 		count++;
 	}
@@ -178,8 +200,9 @@ static int refresh(struct wait *w)
 
 	if (task_set_live(w->set) <= WAIT_FEW)
 		return look_at_all(w);
-	if (!w->no_events && begin_ms < w->look_ms)
+	if (!w->no_events && !w->stopping && begin_ms < w->look_ms)
 		return read_events(w);
+	w->stopping = 0;
 	if ((!w->no_events && events_from_here(w) != 0) || look_at_all(w) != 0)
 		return -1;
 	w->look_ms = wait_ms() + WAIT_LOOK_MS + (wait_ms() - begin_ms) * WAIT_COST;
@@ -326,7 +349,7 @@ static void pause_after(const struct wait *w, uint64_t asked_ms)
 	uint64_t now = wait_ms(), pause_ms = (now - w->begin_ms) / WAIT_COST;
 
 	pause_ms = pause_ms < WAIT_MS_MIN ? WAIT_MS_MIN : pause_ms > WAIT_MS_MAX ? WAIT_MS_MAX : pause_ms;
-	if (w->no_events && pause_ms < (now - asked_ms) * WAIT_COST)
+	if ((w->no_events || w->stopping) && pause_ms < (now - asked_ms) * WAIT_COST)
 		pause_ms = (now - asked_ms) * WAIT_COST;
 	usleep((useconds_t)pause_ms * 1000);
 }

@@ -23,4 +23,7 @@ struct wait_meant {
 };
 int wait_as_meant(const struct cli *cli, const json_t *task, struct wait_meant *last);
 
+/* Returns the state of a task, or 0. A cancelled task counts as running until its attempt has ended. */
+uint32_t wait_state(const json_t *task);
+
 #endif

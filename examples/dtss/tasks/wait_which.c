@@ -9,9 +9,7 @@
 
 static int add(void *ctx, json_t *task)
 {
-	int state = dtss_task_state_parse(task_text(task, "state"));
-
-	task_set_add(ctx, task_number(task, "id"), state > 0 ? (uint32_t)state : 0);
+	task_set_add(ctx, task_number(task, "id"), wait_state(task));
 	return 0;
 }
 
