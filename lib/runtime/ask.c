@@ -89,10 +89,14 @@ static void keep_ids(struct hub_ask *ask, const struct dtss_answer *answer)
 int hub_submit(struct hub *h, const struct dtss_task_spec *specs, size_t count, uint64_t *ret_ids, char *message)
 {
 	struct hub_ask ask = { .keep = keep_ids, .out = ret_ids, .message = message };
+	int rc;
 
 	ask.request.u.submit.specs = specs;
 	ask.request.u.submit.count = count;
-	return hub_ask(h, &ask, DTSS_REQUEST_SUBMIT);
+	rc = hub_ask(h, &ask, DTSS_REQUEST_SUBMIT);
+	if (rc == DTSS_E_CONFLICT && count == 1 && ret_ids[0] != 0 && message != NULL)
+		hub_explain_conflict(h, specs, ret_ids[0], message);
+	return rc;
 }
 
 int hub_check(const struct dtss_task_spec *spec, char *message)

@@ -112,4 +112,7 @@ struct hub_work *hub_work_new(const struct dtss_task_spec *spec);
 int hub_zone(void *ctx, const char *name, const void **ret_bytes, size_t *ret_len); /* zone.c */
 void hub_asks_drop(struct hub *hub);                                                /* ask.c */
 
+/* Appends to message the option in which spec differs from the task that has its key, if that can be determined. */
+void hub_explain_conflict(struct hub *h, const struct dtss_task_spec *spec, uint64_t task, char *message);
+
 #endif
