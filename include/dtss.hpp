@@ -188,8 +188,7 @@ class spec_of
 		spec.retry.attempts_max = t.attempts;
 		spec.retry.backoff_ms_min = t.backoff_ms;
 		spec.timeout_ms = t.timeout_ms;
-		if (t.delay_ms > 0)
-			spec.not_before_ns = dtss_now().wall_ns + static_cast<std::int64_t>(t.delay_ms) * 1000000;
+		spec.delay_ms = t.delay_ms;
 	}
 	spec_of(const spec_of &) = delete;
 	spec_of &operator=(const spec_of &) = delete;
@@ -1214,7 +1213,7 @@ class node
 	std::uint64_t submit(const task &t, problem &why)
 	{
 		if (t.delay_ms <= DTSS_DURATION_MS_MAX)
-			return submit_delayed(detail::spec_of(t).spec, t.delay_ms, why);
+			return submit_task(detail::spec_of(t).spec, why);
 		why.set(DTSS_E_TOO_BIG, "delay_ms: expected at most " + std::to_string(DTSS_DURATION_MS_MAX));
 		return 0;
 	}
@@ -1383,9 +1382,25 @@ class node
 		return id;
 	}
 
+	/* Only a key needs the delay itself. Otherwise, and for a scheduler of release 0.2, it becomes a start time. */
+	std::uint64_t submit_task(dtss_task_spec spec, problem &why)
+	{
+		const std::uint64_t delay_ms = spec.delay_ms;
+
+		if (delay_ms == 0 || spec.key != nullptr) {
+			std::uint64_t id = submit_delayed(spec, 0, why);
+
+			if (delay_ms == 0 || why.code != DTSS_E_VERSION)
+				return id;
+		}
+		spec.not_before_ns = dtss_now().wall_ns + static_cast<std::int64_t>(delay_ms) * 1000000;
+		spec.delay_ms = 0;
+		return submit_delayed(spec, delay_ms, why);
+	}
+
 	/*
-	 * A delay gives a new start time on every call. If the task that has the key was delayed by as much, to within a minute,
-	 * its start time is submitted instead. A real conflict names that task and the field that differs.
+	 * delay_ms is the delay from which the start time was computed, or 0. If the task that has the key was delayed by as much,
+	 * to within a minute, its start time is submitted instead. A real conflict names that task and the field that differs.
 	 */
 	std::uint64_t submit_delayed(const dtss_task_spec &spec, std::uint64_t delay_ms, problem &why)
 	{
@@ -1397,8 +1412,12 @@ class node
 		auto take = [&](const dtss_answer &answer) {
 			const dtss_task_view &known = *answer.u.task;
 			std::int64_t known_ms = (known.spec->not_before_ns - known.created_ns) / 1000000;
+			dtss_task_spec given = spec;
 
-			field = detail::differing(spec, *known.spec);
+			if (spec.delay_ms > 0)
+				given.not_before_ns =
+					known.created_ns + static_cast<std::int64_t>(spec.delay_ms) * 1000000;
+			field = detail::differing(given, *known.spec);
 			if (delay_ms > 0 && std::llabs(known_ms - static_cast<std::int64_t>(delay_ms)) <= 60000)
 				start_ns = known.spec->not_before_ns;
 		};

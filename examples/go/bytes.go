@@ -46,6 +46,11 @@ func thing(kind, format uint8, fill func(w *writer)) []byte {
 	if format == 2 {
 		w.u32(noNews)
 	}
+	return w.seal(kind, format)
+}
+
+// seal fills in the header, for which w has left room, and returns the bytes.
+func (w *writer) seal(kind, format uint8) []byte {
 	w.b[4], w.b[5] = format, kind
 	binary.LittleEndian.PutUint32(w.b[8:], uint32(len(w.b)))
 	binary.LittleEndian.PutUint32(w.b, crc32.Checksum(w.b[4:], castagnoli))

@@ -229,3 +229,14 @@ func TestAKeyWithADelayNamesTheSameTask(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestAKeyComparesDelaysExactly(t *testing.T) {
+	ctx, j := join(t, newStore(t))
+	if _, err := j.Submit(ctx, Task{Key: "k", Delay: time.Hour}); err != nil {
+		t.Fatal(err)
+	}
+	_, err := j.Submit(ctx, Task{Key: "k", Delay: time.Hour + time.Millisecond})
+	if !errors.Is(err, ErrConflict) || !strings.Contains(err.Error(), "task 1, which differs in Delay") {
+		t.Error(err)
+	}
+}

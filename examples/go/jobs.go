@@ -12,6 +12,7 @@ package dtss
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"sort"
 	"time"
@@ -140,15 +141,14 @@ func (j *Jobs) Submit(ctx context.Context, tasks ...Task) ([]uint64, error) {
 			return nil, err
 		}
 	}
-	for i, now := 0, time.Now(); i < len(tasks); i++ {
-		if tasks[i].Delay > 0 {
-			tasks[i].Start = now.Add(tasks[i].Delay)
-		}
-	}
+	useStartTimes(tasks, false)
 	for {
 		ids, err := j.submit(ctx, tasks)
 		if err == nil {
 			return ids, nil
+		}
+		if errors.Is(err, ErrVersion) && useStartTimes(tasks, true) {
+			continue
 		}
 		if err = j.resolveConflict(ctx, tasks, err); err != nil {
 			return nil, err
@@ -160,7 +160,7 @@ func (j *Jobs) submit(ctx context.Context, tasks []Task) ([]uint64, error) {
 	r, err := j.ask(ctx, askSubmit, func(w *writer) {
 		w.u32(uint32(len(tasks)))
 		for i := range tasks {
-			w.b = append(w.b, thing(kindSpec, 1, tasks[i].encode)...)
+			w.b = append(w.b, tasks[i].spec()...)
 		}
 	})
 	if err != nil {

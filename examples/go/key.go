@@ -10,12 +10,44 @@ import (
 	"time"
 )
 
-// delayTolerance allows for clock skew and for the time that the first submission took.
+// delayTolerance applies with a scheduler of release 0.2. It allows for clock skew and for the time that a submission takes.
 const delayTolerance = time.Minute
 
-// resolveConflict handles a Submit that failed because a key is taken. A Delay gives a new start time on every call, so if
-// the stored task has the same delay, its start time is copied into tasks and the result is nil: submit again. Otherwise the
-// result is an error that names the stored task and the field that differs.
+// newsDelay is the bit that announces delay_ms in an encoded task specification; see dtss_link(7).
+const newsDelay = 1 << 21
+
+// sendsDelay reports whether the scheduler receives the Delay itself instead of a start time.
+func (t *Task) sendsDelay() bool {
+	return t.Delay > 0 && t.Start.IsZero()
+}
+
+// spec returns the encoded task specification.
+func (t *Task) spec() []byte {
+	if !t.sendsDelay() {
+		return thing(kindSpec, 1, t.encode)
+	}
+	w := &writer{b: make([]byte, headerLen, 256)}
+	t.encode(w)
+	w.u32(newsDelay)
+	w.u64(ms(t.Delay))
+	return w.seal(kindSpec, 2)
+}
+
+// useStartTimes replaces delays with start times, which a scheduler of release 0.2 understands, and reports whether there were
+// any. Only a key needs the delay itself, so a task that has one is changed only if withKeys is set.
+func useStartTimes(tasks []Task, withKeys bool) (changed bool) {
+	now := time.Now()
+	for i := range tasks {
+		if t := &tasks[i]; t.sendsDelay() && (withKeys || t.Key == "") {
+			t.Start, changed = now.Add(t.Delay), true
+		}
+	}
+	return changed
+}
+
+// resolveConflict handles a Submit that failed because a key is taken. With a scheduler of release 0.2, a Delay gives a new
+// start time on every call, so if the stored task has the same delay, its start time is copied into tasks and the result is
+// nil: submit again. Otherwise the result is an error that names the stored task and the field that differs.
 func (j *Jobs) resolveConflict(ctx context.Context, tasks []Task, err error) error {
 	var conflict *Error
 	if !errors.As(err, &conflict) || conflict.Code != ErrConflict.Code || conflict.index >= uint64(len(tasks)) ||
@@ -28,7 +60,9 @@ func (j *Jobs) resolveConflict(ctx context.Context, tasks []Task, err error) err
 		return fail(conflict.Code, "key %q belongs to task %d", t.Key, conflict.subject)
 	}
 	spec := decodeTask(&stored.spec)
-	if t.Delay > 0 && !spec.Start.IsZero() && !spec.Start.Equal(t.Start) {
+	if t.sendsDelay() {
+		t.Start = stored.created.Add(time.Duration(ms(t.Delay)) * time.Millisecond) // only to name the field
+	} else if t.Delay > 0 && !spec.Start.IsZero() && !spec.Start.Equal(t.Start) {
 		if off := spec.Start.Sub(stored.created) - t.Delay; -delayTolerance <= off && off <= delayTolerance {
 			t.Start = spec.Start
 			return nil

@@ -124,7 +124,7 @@ inline void key_with_delay(dtss::node &jobs, const std::string &)
 		std::exit(1);
 	dtss::task later = task, other = task;
 
-	later.delay_ms *= 2;
+	later.delay_ms += 1;
 	other.payload = "other";
 	for (const dtss::task &different : { later, other }) {
 		dtss::problem why;
