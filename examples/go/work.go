@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"runtime/debug"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -51,7 +52,7 @@ type Attempt struct {
 	from   time.Time // when its lease began
 	lease  time.Duration
 
-	interrupted bool // The context was cancelled before the handler returned.
+	interrupted bool // The handler used its context, which was cancelled before it returned.
 }
 
 // Work runs up to n tasks at a time, calling handle for each attempt. It returns when ctx is done or the worker can no
@@ -128,8 +129,9 @@ func (w *worker) run(a, before *Attempt) {
 	w.handling++
 	w.change()
 	w.j.mu.Unlock()
-	result, err := a.call(ctx, handle)
-	a.interrupted = ctx.Err() != nil
+	watched := &watchedContext{Context: ctx}
+	result, err := a.call(watched, handle)
+	a.interrupted = ctx.Err() != nil && atomic.LoadInt32(&watched.used) != 0
 	w.handled()
 	if err == nil && result != nil {
 		err = w.leaveResult(a, result)
@@ -250,4 +252,20 @@ func cut(s string) string {
 		n--
 	}
 	return s[:n]
+}
+
+// watchedContext notes whether a handler could have seen a cancellation. One that never looks has not returned early.
+type watchedContext struct {
+	context.Context
+	used int32
+}
+
+func (c *watchedContext) Done() <-chan struct{} {
+	atomic.StoreInt32(&c.used, 1)
+	return c.Context.Done()
+}
+
+func (c *watchedContext) Err() error {
+	atomic.StoreInt32(&c.used, 1)
+	return c.Context.Err()
 }
