@@ -114,7 +114,7 @@ def warnings(site: Installation) -> None:
         "submit --hold --gpus 4 -- true": "of 4 gpu",
         "submit --in 1h --cpus 4096 -- true": "of 4096 CPUs",
         "submit --array 1-3 --tag sdd -- true": 'lacks the tag "sdd"',
-        "submit --on bgi -- true": 'is not "bgi"',
+        "submit --on bgi -- true": 'does not have the required name "bgi"',
         "submit --on one --tag ssd -- true": "fits no known worker",
         "submit --user nobody -- true": 'as user "nobody"',
         "submit --tag nvme --lines lines": 'lacks the tag "nvme"',
