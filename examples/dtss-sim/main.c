@@ -11,7 +11,7 @@ static const struct {
 	int (*main)(int argc, char **argv);
 	const char *summary;
 } commands[] = {
-	{ "run", run_main, "simulate one cluster with random faults per seed" },
+	{ "run", run_main, "for each seed, simulate a cluster with random faults" },
 	{ "exhaust", exhaust_main, "simulate a tiny cluster exhaustively instead of randomly" },
 	{ "replay", replay_main, "replay a trace that dtssd recorded" },
 };

@@ -44,8 +44,8 @@ int run_main(int argc, char **argv)
 {
 	static struct tool t = { .cfg = { .size = sizeof t.cfg }, .seed = 1, .seeds = 1000, .jobs = 1, .dir = "." };
 	int rc = settings_parse(&t, "dtss-sim run",
-				"Simulate one cluster with random faults per seed and report violated guarantees.", 0,
-				argc, argv);
+				"For each seed, simulate a cluster with random faults, and report violated guarantees.",
+				0, argc, argv);
 
 	return rc < 0 ? options_status(rc) : run_seeds(&t);
 }

@@ -51,7 +51,7 @@ const struct command commands[] = {
 	{ "retry", "[ID]...",
 	  "Retry finished tasks as new tasks.\n"
 	  "Tasks that were skipped because of them run again too. Filters and --all select failed, expired and "
-	  "quarantined tasks, unless you give --state. If you select tasks by ID, the IDs of the new tasks are printed. Otherwise only their number is printed.",
+	  "quarantined tasks, unless you give --state. If you select tasks by ID, the IDs of the new tasks are printed. Otherwise dtss prints only how many tasks it retried.",
 	  0, INT_MAX, command_task_verb },
 	{ "hold", "[ID]...",
 	  "Keep waiting tasks from starting until you release them.\n"
@@ -134,7 +134,7 @@ const struct command commands[] = {
 	  0, 0, command_down },
 	{ "store backup", "FILE",
 	  "Copy the store to a new file, even while the scheduler is running.\n"
-	  "The store is the file given by --path, or else that of dtss up. FILE must not exist.",
+	  "The store is the file given by --path, or else that of dtss up; a remote store is not supported. FILE must not exist.",
 	  1, 1, command_store },
 	{ "store restore", "FILE",
 	  "Replace the store with a backup, and keep the previous store next to it.\n"
@@ -205,8 +205,7 @@ static const struct {
 	{ { "tail", "NUMBER", "print only the last NUMBER lines" }, "logs" },
 	{ { "stderr", NULL, "print the task's stderr instead of its stdout" }, "logs" },
 	{ { "at", "EVENT",
-	    "explain a past state of the task, at entry number EVENT of the scheduler's event log; dtss stats shows "
-	    "the newest number as seq" },
+	    "explain the task's state as of event number EVENT; the \"seq\" line of dtss stats shows the latest event number" },
 	  "why" },
 	{ { "number", "NUMBER", "show NUMBER run times (default: 5) (-n)" }, "cron.next" },
 	{ { "tz", "ZONE", "time zone of the expression (default: local)" }, "cron.next" },

@@ -60,7 +60,11 @@ static void refuse_syntax(struct reader *r)
 		tree_refuse(t, line,
 			    "inside [] or {}, put a value that contains braces in quotes, as in \"${{ day }}\"");
 	else if (strcmp(problem, "mapping values are not allowed in this context") == 0)
-		tree_refuse(t, line, "unexpected \": \" in a value; put the value in quotes");
+		tree_refuse(
+			t, line,
+			"unexpected \": \" in a value; put the value in quotes, or align this key with the one above it");
+	else if (strstr(context, "anchor") || strstr(context, "alias"))
+		tree_refuse(t, line, "YAML gives & and * a special meaning here; put the whole command in quotes");
 	else if (strstr(context, "quoted scalar") && strstr(problem, "unexpected"))
 		tree_refuse(t, r->yaml.context_mark.line + 1, "a quote that opens on this line is never closed");
 	else if (strstr(context, "block") && strstr(problem, "did not find expected") && !strstr(context, "scalar"))

@@ -140,9 +140,11 @@ static int check_shape(const struct workflow *w)
 	if (!tasks)
 		return workflow_wrong(w, top, "missing \"tasks:\" with the tasks indented below it; " EXAMPLE);
 	if (tasks->kind != NODE_MAP || tasks->count == 0)
-		return workflow_wrong(w, tasks, "tasks: expected a mapping of task names to commands%s; " EXAMPLE,
-				      tasks->kind == NODE_LIST ? ", not a list (remove each \"- \")" :
-								 ", indented below \"tasks:\"");
+		return workflow_wrong(
+			w, tasks, "tasks: expected a mapping of task names to commands%s; " EXAMPLE,
+			tasks->kind == NODE_LIST ?
+				", not a list (write \"build:\" instead of \"- build:\" or \"- name: build\")" :
+				", indented below \"tasks:\"");
 	if (tasks->count / 2 + final_count(w) > DTSS_SUBMIT_MANY_MAX)
 		return workflow_wrong(w, tasks,
 				      "a workflow can have at most %d tasks; use \"array:\" to run one task many times",

@@ -15,6 +15,8 @@ static const struct {
 	{ "dtss submit --at 16:30 --in 2h true", "--at, --in and --not-before all set the start time" },
 	{ "echo '* * * * echo hi' | dtss schedule import --dry-run --tz UTC -",
 	  "not \"echo\"; a job needs five time fields" },
+	{ "printf 'tasks:\\n  a: [ -f x ] && echo y\\n' >w.yaml; dtss graph w.yaml",
+	  "put the whole command in quotes" },
 	{ "dtss submit --retry 3 true", "did you mean --retries?" },
 	{ "dtss cron next \"$(printf '0 3 * *\\302\\240*')\"", "the expression contains a no-break space" },
 	{ "printf 'tasks:\\n  a: \"echo\\n\\n' >w.yaml; dtss graph w.yaml",
