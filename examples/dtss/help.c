@@ -113,6 +113,11 @@ static const struct option_group local_groups[] = {
 	{ NULL, NULL },
 };
 
+static const struct option_group store_groups[] = {
+	{ "Store (it must be on this machine; --url and dtss:// addresses of other stores are rejected)", CONNECTION },
+	{ NULL, NULL },
+};
+
 static const struct option_group plain_groups[] = {
 	{ "Options", "from to on tz system prune read-only list remove dry-run key set wait timeout dot json" },
 	{ "Connection", CONNECTION },
@@ -125,6 +130,8 @@ const struct option_group *help_groups_for(const struct command *command)
 		return plain_groups;
 	if (command_is_among(command, "run submit schedule.add schedule.edit"))
 		return task_groups;
+	if (command->run == command_store)
+		return store_groups;
 	if (command_is_among(command, FILTER_COMMANDS))
 		return filter_groups;
 	return command_is_among(command, "up down cron.next step states rehearse workflow.schema") ? local_groups :

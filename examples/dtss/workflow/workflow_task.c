@@ -91,8 +91,9 @@ static int read_key(struct workflow *w, const struct node *map, size_t i, unsign
 		rc = workflow_wrong(w, value, "the label " DTSS_LABEL_GROUP " cannot be set; the workflow assigns it");
 	conflict = rc == 0 ? combine(settings, members) : NULL;
 	if (conflict && i < map->own) /* A key from "<<" gives way. */
-		rc = workflow_wrong(w, name, "%s and an earlier key both set %s; remove one of them", name->text,
-				    conflict);
+		rc = workflow_wrong(
+			w, name, "%s conflicts with an earlier key that sets the same value (%s); remove one of them",
+			name->text, conflict);
 	json_decref(members);
 	return rc;
 }

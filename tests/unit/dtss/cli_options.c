@@ -55,7 +55,7 @@ static const char *some_value(const struct option_def *option)
 						 { "ID", "1" },
 						 { "SIZE", "64K" },
 						 { "INDICES", "1-3%2" },
-						 { "TIME", "90s" },
+						 { "DURATION", "90s" },
 						 { "STATE,STATE", "failed,cancelled" } };
 
 	if (strcmp(option->name, "not-before") == 0)
