@@ -35,7 +35,7 @@ static const struct option_def defs[] = {
 	{ "token-file", "FILE", "read the bearer token from FILE (default: no token)" },
 	{ "poll", NULL, "poll for work over HTTP instead of using the link protocol" },
 	{ "grace", "SECONDS",
-	  "wait this long between SIGTERM and SIGKILL, and for running tasks at shutdown (default: 10)" },
+	  "time between SIGTERM and SIGKILL; also how long running tasks get to finish at shutdown (default: 10)" },
 	{ "file-quiet", "SECONDS",
 	  "treat a watched file as complete after it is unchanged for this long (default: 10)" },
 	{ "log-format", "FORMAT", "log as text or json (default: text)" },

@@ -114,7 +114,7 @@ static const struct option_group local_groups[] = {
 };
 
 static const struct option_group store_groups[] = {
-	{ "Store (it must be on this machine; --url and dtss:// addresses of other stores are rejected)", CONNECTION },
+	{ "Store (a local file or the store of dtss up; remote schedulers are not supported)", CONNECTION },
 	{ NULL, NULL },
 };
 

@@ -360,7 +360,7 @@ static const struct json_field task_fields[] = {
 		   "a request, an entry can include the condition (\"notok:12\") or name a task in the "
 		   "same JSON array. Responses contain only IDs.",
 	  .option = { "after", "ID",
-		      "start after task ID succeeds (repeatable). A prefix changes the condition: any:ID (it finished), "
+		      "start after task ID succeeds (repeatable). A prefix sets the condition: ok:ID (the default), any:ID (it finished), "
 		      "notok:ID (it failed), except:ID (it failed for an infrastructure reason), started:ID (it started), "
 		      "each:ID (for two arrays: index N starts after index N of ID succeeds)" } },
 	PLAIN(singleton, kind_truth, 0, 0, "0.2",

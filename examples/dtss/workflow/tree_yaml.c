@@ -62,7 +62,7 @@ static void refuse_syntax(struct reader *r)
 	else if (strcmp(problem, "mapping values are not allowed in this context") == 0)
 		tree_refuse(
 			t, line,
-			"unexpected \": \" in a value; put the value in quotes, or align this key with the one above it");
+			"unexpected \": \" in a value; put the value in quotes, or check the indentation of this line");
 	else if (strstr(context, "anchor") || strstr(context, "alias"))
 		tree_refuse(t, line, "YAML gives & and * a special meaning here; put the whole command in quotes");
 	else if (strstr(context, "quoted scalar") && strstr(problem, "unexpected"))

@@ -33,7 +33,7 @@ const struct option_def settings_options[] = {
 	  "require the bearer token in the first line of FILE; needed to listen on a "
 	  "non-loopback address" },
 	{ "open-loopback", NULL,
-	  "without a token, accept all local users (default: only root and the user who runs "
+	  "if no token is configured, accept all local users (default: only root and the user who runs "
 	  "dtssd, plus members of the Unix group dtss if dtssd runs with that group)" },
 	{ "log-format", "FORMAT", "log as text or json (default: text)" },
 	{ "log-file", "FILE", "log to FILE and rotate it to FILE.old at 8 MiB (default: stderr)" },

@@ -92,7 +92,7 @@ static const char *const mistakes[][2] = {
 	{ "tasks:\n  a:\n\trun: x\n", "w:3: tab in the indentation; YAML requires spaces\n" },
 	{ "tasks:\n  a: x\n  a: y\n", "w:3: duplicate key a (first defined on line 2)\n" },
 	{ "tasks:\n  a: echo b: c\n",
-	  "w:2: unexpected \": \" in a value; put the value in quotes, or align this key with the one above it\n" },
+	  "w:2: unexpected \": \" in a value; put the value in quotes, or check the indentation of this line\n" },
 	{ "tasks:\n  a: {run: x, timeout: soon}\n",
 	  "w:2: expected a duration such as 90s, 500ms or 2h (at most one year), not \"soon\"\n" },
 	{ "tasks:\n  a: {run: x, timeout_ms: 1e3}\n", "w:2: expected an integer, such as 10, not \"1e3\"\n" },
