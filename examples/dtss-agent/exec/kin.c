@@ -204,6 +204,8 @@ static int kin_owns(struct proc_table *t, const struct kin *kin, enum kin_scope 
 		return 0;
 	if (scope == KIN_ALONE || (scope == KIN_OURS && kin->pid && p->session == kin->pid && !leader))
 		return 1;
+	if (scope == KIN_ORPHANED && kin->cgroup[0])
+		return 0; /* An orphan outside the cgroup may belong to another scheduler's task with the same numbers. */
 	return proc_has_fence(t, p->pid, kin);
 }
 

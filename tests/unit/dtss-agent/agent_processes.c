@@ -146,6 +146,28 @@ START_TEST(nested_groups_are_emptied_and_removed)
 }
 END_TEST
 
+START_TEST(an_orphan_outside_the_cgroup_is_left_alone)
+{
+	struct kin kin = { .task = 987654321, .fence = (uint64_t)getpid() };
+	char fence[40], *env[] = { "DTSS_TASK=987654321", fence, NULL };
+	pid_t pid;
+
+	snprintf(fence, sizeof fence, "DTSS_FENCE=%d", (int)getpid());
+	pid = fork();
+	ck_assert_int_ge(pid, 0);
+	if (pid == 0) {
+		execle("/bin/sleep", "sleep", "100", (char *)NULL, env);
+		_exit(1);
+	}
+	while (kin_signal(&kin, KIN_ORPHANED, 0) != 1)
+		usleep(1000);
+	snprintf(kin.cgroup, sizeof kin.cgroup, "/nonexistent");
+	ck_assert_int_eq(kin_signal(&kin, KIN_ORPHANED, 0), 0);
+	ck_assert_int_eq(kill(pid, SIGKILL), 0);
+	ck_assert_int_eq(waitpid(pid, NULL, 0), pid);
+}
+END_TEST
+
 Suite *suite_unit_agent_processes(void)
 {
 	Suite *suite = suite_create("unit/agent_processes");
@@ -155,6 +177,7 @@ Suite *suite_unit_agent_processes(void)
 	tcase_add_test(tcase, a_process_whose_main_thread_has_exited_is_killed);
 	tcase_add_test(tcase, agents_with_the_same_incarnation_never_share_a_group);
 	tcase_add_test(tcase, nested_groups_are_emptied_and_removed);
+	tcase_add_test(tcase, an_orphan_outside_the_cgroup_is_left_alone);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }
