@@ -28,8 +28,7 @@ import scenario
 
 ANY = "<*>"  # Stands for a value that is not pinned. See recorded.h.
 PROSE = {"error", "expected", "text"}
-VOLATILE = {"identity", "lease_ms", "skew_ms", "watched", "version", "release", "here", "here_boot", "here_host",
-            "here_env"}
+VOLATILE = {"identity", "lease_ms", "skew_ms", "watched", "version", "release", "here", "here_boot", "here_env"}
 AHEAD = datetime.timedelta(days=60 * 365)
 
 
@@ -89,7 +88,8 @@ def pinned(value, stored):
     # A scheduler moves the timestamps of an unfinished attempt back if they lie in its future.
     stored = stored and all(attempt["state"] == "ended" for attempt in value.get("attempts", ()))
     loose = PROSE | VOLATILE | ({"count"} if value.get("why") == "delayed" else {"seq"} if "live" in value else set())
-    return {name: ANY if name in loose else pinned(item, stored) for name, item in value.items()}
+    # here_host exists only on a machine that has /etc/machine-id.
+    return {name: ANY if name in loose else pinned(item, stored) for name, item in value.items() if name != "here_host"}
 
 
 def routes(openapi):
