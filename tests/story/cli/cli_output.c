@@ -39,7 +39,9 @@ static void prints(const char *script, const char *out)
 START_TEST(who_follows_gets_all_of_it)
 {
 	prints("dtss run " MUCH " >all; seq 100000 | cmp - all", "");
-	prints("dtss run --output-max 1 -- sh -c 'seq 50000; seq 50000 >&2' >out 2>err; seq 50000 | cmp - out; cmp out err",
+	/* The first byte is kept. Its arrival shows that dtss run is following, which the rest of the output requires. */
+	prints("dtss run --output-max 1 -- sh -c 'printf 1; printf 1 >&2; until test -s out && test -s err; do sleep .01; done; "
+	       "{ echo; seq 2 50000; }; { echo; seq 2 50000; } >&2' >out 2>err; seq 50000 | cmp - out; cmp out err",
 	       "");
 }
 END_TEST
