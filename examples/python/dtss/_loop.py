@@ -6,7 +6,7 @@ import asyncio
 import os
 import threading
 from contextlib import contextmanager, suppress
-from queue import Empty, SimpleQueue
+from queue import Empty, Queue
 from typing import Any, Callable, Coroutine, Iterator, List, Optional, Set
 
 from ._interrupt import Outcome, unwrap
@@ -97,7 +97,8 @@ def blocking(waiter: int = 0) -> Iterator[Optional[Loop]]:
 
 def run(coroutine: Coroutine[Any, Any, Any], job: int, stopping: Callable[[], bool]) -> Any:
     """Run the coroutine on the shared loop and return its result. Cancel it once stopping() is true."""
-    done: SimpleQueue[Outcome] = SimpleQueue()
+    # Not a SimpleQueue: its get() can block forever if a signal handler or the system delays it past its timeout.
+    done: Queue[Outcome] = Queue()
     claim, started = threading.Lock(), []
 
     async def main(loop: Loop) -> None:

@@ -96,3 +96,26 @@ def test_a_blocking_job_does_not_wait_for_slots_of_jobs_that_it_has_frozen(memor
     jobs = blocker.submit(), sleeper.submit()
     memory.work(until_idle=True)
     assert [job.result() for job in jobs] == [None, True]
+
+
+def test_a_stop_is_noticed_after_a_signal_delays_the_wait(place):
+    place.write("app.py", APP)
+    assert place.run("""
+        import signal, threading, time
+        from dtss import _loop
+        stop = threading.Event()
+
+        def outlast_the_poll(number, frame):
+            time.sleep(2 * _loop.POLL_S)
+            stop.set()
+
+        async def job():
+            signal.setitimer(signal.ITIMER_REAL, _loop.POLL_S / 2)
+            try:
+                await asyncio.sleep(20)
+            except asyncio.CancelledError:
+                return "cancelled"
+
+        signal.signal(signal.SIGALRM, outlast_the_poll)
+        print(_loop.run(job(), 1, stop.is_set))
+    """) == "cancelled\n"
