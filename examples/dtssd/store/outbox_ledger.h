@@ -11,7 +11,7 @@ struct sqlite3_value;
 #define OUTBOX_ROWS_KEPT 100000 /* The task ID of a row is available until this many more rows were added. */
 
 /*
- * The ledger is the scheduler's own SQLite file FILE.outboxes.db. It records what became of the rows of read-only outboxes.
+ * The ledger is the scheduler's own SQLite file FILE.outboxes.db. It stores the result of each read-only outbox row.
  * A row is identified by its random ref, because an application that restores a backup reuses row IDs.
  *
  * The functions that take a ledger return 0, or -1 with the error in ledger->db.

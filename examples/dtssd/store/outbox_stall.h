@@ -24,7 +24,7 @@ struct outbox_stall {
 /* Returns 1 if the stall should be logged, which is once a minute for each queue. */
 int outbox_stall_add(struct outbox_stall *stall, const char *queue);
 int outbox_stall_has(const struct outbox_stall *stall, const char *queue);
-/* Returns 1 if it is time to try the skipped rows again. */
+/* Returns 1 if a retry of the skipped rows is due. */
 int outbox_stall_due(const struct outbox_stall *stall);
 
 #endif

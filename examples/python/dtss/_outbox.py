@@ -134,7 +134,7 @@ class Outboxes:
         raise Uncommitted()
 
     def _register(self, file: str) -> Dict[str, str]:
-        """Register the file on first use and whenever it is time to prune. Return the response, if there is one."""
+        """Register the file on first use and whenever pruning is due. Return the response, if there is one."""
         if file in self._tables:
             with suppress(OSError, http.client.HTTPException, ValueError):  # An outbox works without a scheduler.
                 if self._tables[file].prune_is_due():
