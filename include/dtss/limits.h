@@ -134,6 +134,15 @@
 #define DTSS_MEMORY_LOG_BYTES_MAX 268435456       /* then the stream that was silent longest is dropped */
 #define DTSS_MEMORY_RESULT_BYTES_MAX 268435456    /* then the task that ended first is dropped, with its result */
 
+/* a cluster */
+#define DTSS_LEAD_MS_DEFAULT 5000  /* the term of the leader lease */
+#define DTSS_LEAD_MS_MIN 500       /* leaves time for several renewals within one term */
+#define DTSS_MEMBERS_MAX 32        /* schedulers of one store, and addresses in a client's list */
+#define DTSS_MEMBER_URL_MAX 255    /* bytes of an advertised URL */
+#define DTSS_SETTINGS_MAX 64       /* cluster-wide settings */
+#define DTSS_SETTING_LEN_MAX 16384 /* bytes of one value */
+#define DTSS_STORE_PROBLEM_MAX 256 /* bytes of a store's error message, with the NUL */
+
 /* the node */
 #define DTSS_NODE_REQUESTS_MAX 65536 /* requests begun and not yet answered */
 #define DTSS_NODE_PUMP_MAX 64        /* rounds that the waiting calls of the node step before they give up */

@@ -55,6 +55,8 @@ struct dtss_node_config {
 	struct dtss_wire *wire; /* another way to whoever leads, in place of path. Owned likewise */
 	char *message;          /* receives a sentence when path cannot be opened; NULL: it is not wanted */
 	size_t message_cap;
+	uint64_t lead_ms;      /* the term of the leader lease, where leadership expires; 0: DTSS_LEAD_MS_DEFAULT */
+	const char *advertise; /* the URL at which clients and agents reach this scheduler; NULL: none */
 };
 
 /* An attempt taken: work on spec, then finish it. Valid until the next call on the node; keep task and fence. */
@@ -354,6 +356,15 @@ DTSS_API int dtss_node_answer_links(struct dtss_node *node, size_t i, struct dts
 /* 1 and a durable change, or 0. A program that never asks misses nothing: they are dropped at each step. */
 DTSS_API int dtss_node_event(struct dtss_node *node, struct dtss_event *ret_event);
 DTSS_API void dtss_node_info(const struct dtss_node *node, struct dtss_node_info *ret_info);
+/* The members and settings of a shared store, as last read; valid until the next call on the node. The node's own entry is
+ * current. DTSS_E_UNSUPPORTED: the store is not shared. DTSS_E_AGAIN: they have not been read yet. */
+DTSS_API int dtss_node_cluster(struct dtss_node *node, struct dtss_cluster *ret_cluster,
+			       const struct dtss_member **ret_self);
+/* Change settings of a shared store. They are copied, and sent until the store has them. DTSS_E_UNSUPPORTED, DTSS_E_INVALID,
+ * DTSS_E_TOO_BIG, DTSS_E_NOMEM. */
+DTSS_API int dtss_node_settings(struct dtss_node *node, const struct dtss_setting *settings, size_t count);
+/* Replace the engine's configuration. If it differs, the node loads the store again. DTSS_E_INVALID, DTSS_E_TOO_BIG. */
+DTSS_API int dtss_node_reconfigure(struct dtss_node *node, struct dtss_time now, const struct dtss_config *sched);
 /* The engine, for queries that need not be durable, as in tests; NULL unless it leads. */
 DTSS_API struct dtss_sched *dtss_node_sched(struct dtss_node *node);
 /* How long it stood still in all, by what it was called too late: its process was stopped, its machine suspended, or a disk

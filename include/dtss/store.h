@@ -4,6 +4,7 @@
 
 #include <stddef.h>
 #include <stdint.h>
+#include <dtss/limits.h>
 #include <dtss/record.h>
 
 /* X(enumerator, value, name): what an event says */
@@ -66,6 +67,10 @@ struct dtss_batch {
  * never calls up. One thread at a time. Operations are carried out and answered in the order of their submission; a read
  * sees every write submitted before it, and may see those submitted after it and before its answer. Writes that wait
  * together may share one fsync; if that fails, each of them has failed.
+ *
+ * A shared store (dtss_store_info.shared) serves several schedulers, and none of its functions but load and close waits for
+ * the network. RENEW, MEMBER, LOAD and FOLLOW may overtake other operations, and be overtaken. A lost connection is never
+ * DTSS_E_IO: a write completes with DTSS_E_UNKNOWN, any other operation with DTSS_E_AGAIN, and the store reconnects.
  */
 enum dtss_durability {
 	DTSS_DURABILITY_D0 = 0, /* memory */
@@ -80,6 +85,53 @@ struct dtss_store_info {
 	uint32_t durability;                 /* enum dtss_durability */
 	uint32_t lead_expires; /* 1: leadership ends unless it is renewed within its ttl_ms; 0: it ends with the
 	                                        process, or by another LEAD */
+	uint32_t shared;       /* 1: it supports LOAD and MEMBER. Its identity is zero until it has first connected */
+	uint32_t reserved;
+	char problem[DTSS_STORE_PROBLEM_MAX]; /* why a shared store is unavailable, without secrets; "": it works */
+};
+
+/* One scheduler of a shared store. */
+struct dtss_member {
+	const char *holder; /* unique to the process */
+	const char *url;    /* where clients and agents reach it; "": nowhere */
+	uint64_t epoch;     /* of the last batch that it stored or applied */
+	uint64_t seq;       /* the last event of that batch */
+	uint64_t lag_ms;    /* how long it has been behind the store's head; 0: it is current */
+	uint64_t age_ms;    /* in a response: since it last registered, by the store's clock */
+	uint32_t release;   /* its DTSS_RELEASE */
+	uint32_t state;     /* enum dtss_node_state; 0 in a request: remove the member */
+	uint32_t leader;    /* in a response: 1 if it holds an unexpired leader lease */
+	uint32_t reserved;
+};
+
+/* A setting that all schedulers of a shared store have in common. The store does not interpret it. */
+struct dtss_setting {
+	const char *name;
+	const char *value; /* NULL in a request: remove the setting */
+};
+
+/* The schedulers of a shared store, and the state of its log. */
+struct dtss_cluster {
+	size_t size;
+	uint64_t epoch;                    /* the last that was granted */
+	uint64_t seq;                      /* the last stored event */
+	const struct dtss_member *members; /* by holder; at most DTSS_MEMBERS_MAX */
+	size_t member_count;
+	const struct dtss_setting *settings; /* by name */
+	size_t setting_count;
+	/* The last failover of the storage server itself, which may have lost the end of the log; zeros: there was none. */
+	uint64_t fork_seq;   /* the last event that survived it */
+	uint64_t fork_fence; /* the last fencing token that survived it */
+	uint64_t fork_epoch; /* the first epoch after it */
+	uint64_t lost;       /* at least this many events were lost in it; 0: no loss is proven */
+};
+
+/* The argument of DTSS_STORE_MEMBER. */
+struct dtss_registration {
+	size_t size;
+	const struct dtss_member *member;    /* NULL: only read */
+	const struct dtss_setting *settings; /* to change; the others stay */
+	size_t setting_count;
 };
 
 enum dtss_store_op_type {
@@ -103,7 +155,11 @@ enum dtss_store_op_type {
 	                              may begin before; DTSS_E_AGAIN: none yet; DTSS_E_COMPACTED */
 	DTSS_STORE_FIND = 11,   /* -> u.rows, history only. DTSS_E_INVALID from submit: a store that does not know it */
 	DTSS_STORE_ENDED = 12,  /* u.find -> u.ended: the same tasks, but only what tells whether to keep them */
-	DTSS_STORE_SUMS = 13    /* -> u.sums: how much history there is */
+	DTSS_STORE_SUMS = 13,   /* -> u.sums: how much history there is */
+	DTSS_STORE_LOAD =
+		14, /* -> u.rows: the next slice of a consistent snapshot of the live records, of which only data
+	                              and len are set; next is 0 after the last slice. An error abandons the snapshot */
+	DTSS_STORE_MEMBER = 15 /* u.registration -> u.cluster */
 };
 
 /* Which tasks of the history. Zero, or NULL: any. */
@@ -223,7 +279,16 @@ struct dtss_store_op {
 		struct dtss_task_filter list;
 		const struct dtss_task_query *find;
 		struct dtss_log_chunk log;
+		struct {
+			uint32_t first; /* 1: begin a new snapshot */
+		} load;
+		const struct dtss_registration *registration;
 	} u;
+	uint64_t epoch; /* LOG_APPEND: DTSS_E_EPOCH unless it is the store's; 0: not checked */
+	/* LEAD: the last batch that this scheduler, or one of its clients, knows to have been stored; zeros: none. If the store
+	 * has lost that batch, it renews its identity. */
+	uint64_t seen_epoch;
+	uint64_t seen_seq;
 };
 
 /* A completion. What it points to is valid until the next call on the store. */
@@ -258,6 +323,7 @@ struct dtss_store_done {
 			uint32_t reserved;
 		} sums;
 		struct dtss_log_chunk log;
+		const struct dtss_cluster *cluster;
 	} u;
 };
 
@@ -321,6 +387,16 @@ DTSS_API int dtss_memory_open(struct dtss_store **ret_store, const struct dtss_m
  * DTSS_E_BUSY, DTSS_E_NOT_OURS, DTSS_E_VERSION, DTSS_E_CORRUPT, DTSS_E_IO, DTSS_E_NOSPC, DTSS_E_NOMEM.
  */
 DTSS_API int dtss_sqlite_open(struct dtss_store **ret_store, const char *path, char *message, size_t message_cap);
+
+struct dtss_postgres_config {
+	size_t size;
+	const char *conninfo; /* a libpq connection string or URL */
+	const char *schema;   /* NULL: "dtss" */
+};
+
+/* In libdtss-postgres: a shared store; see dtss_postgres_open(3). An unreachable server is no error: the store keeps trying. */
+DTSS_API int dtss_postgres_open(struct dtss_store **ret_store, const struct dtss_postgres_config *cfg, char *message,
+				size_t message_cap);
 
 struct dtss_sqlite_summary {
 	uint64_t unfinished; /* tasks */
