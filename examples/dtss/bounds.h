@@ -40,6 +40,7 @@
 #define LIST_PAGE 1000         /* DTSS_LIST_MAX */
 #define LIST_PAGE_SHOWN 100    /* on a terminal, when nothing else was asked for */
 #define LIST_COUNT_MS 300      /* so long those that it does not show are counted */
+#define LIST_COUNT_MIN 2000    /* tasks that are counted however long it takes */
 #define TASK_KEY_LEN 48        /* a random key, with its NUL */
 #define COLUMNS_MAX 20
 #define FILTERS_MAX 16

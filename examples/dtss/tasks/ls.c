@@ -86,7 +86,7 @@ static int take(void *ctx, json_t *task)
 
 	if (list->gather && !list->rows.sort && list->rows.count == list->rows.limit) {
 		list->rows.seen++;
-		list->uncounted = list_ms() >= list->until_ms;
+		list->uncounted = list->rows.seen > LIST_COUNT_MIN && list_ms() >= list->until_ms;
 		return list->uncounted;
 	}
 	if (list->cli->json) {
