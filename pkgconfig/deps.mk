@@ -3,12 +3,12 @@
 # The other makefiles probe for packages while they are read, so a second make builds the remaining targets.
 
 PACKAGES_deps += gcc libc6-dev g++ pkg-config libmicrohttpd-dev libjansson-dev libcurl4-openssl-dev libyaml-dev check \
-	mandoc python3 python3-pytest python3-flask gunicorn tzdata dpkg-dev iproute2 curl
+	mandoc python3 python3-pytest python3-flask gunicorn tzdata dpkg-dev iproute2 curl spin python3-psycopg
 PACKAGES_deps-proof := clang-format-14 clang-14 libclang-rt-14-dev gcc-12-multilib libc6-dev-i386 gcc-s390x-linux-gnu \
 	libc6-dev-s390x-cross qemu-user gcc-mingw-w64-x86-64 cmake meson lintian debootstrap faketime flake8 mypy golang-go \
-	clang-tidy-14 shellcheck patch musl-tools openssl
+	clang-tidy-14 shellcheck patch musl-tools openssl golang-github-lib-pq-dev
 PACKAGES_deps-bench := wrk
-PACKAGES_deps-peers := beanstalkd gearman-job-server redis-server postgresql libpq-dev python3-rq python3-celery
+PACKAGES_deps-peers := beanstalkd gearman-job-server redis-server postgresql python3-rq python3-celery
 
 wanted := $(filter deps deps-proof deps-bench deps-peers,$(MAKECMDGOALS))
 others := $(filter-out $(wanted),$(MAKECMDGOALS))
@@ -17,8 +17,20 @@ packages := $(foreach w,deps $(filter-out deps,$(wanted)),$(PACKAGES_$(w)))
 UNPACKED_deps-proof := prometheus:usr/bin/promtool nginx:usr/sbin/nginx
 unpacked := $(foreach w,$(wanted),$(UNPACKED_$(w)))
 
-.PHONY: $(wanted) packages unpack others $(others)
-$(wanted): unpack
+# install PACKAGES,OTHERWISE: shell commands that install the missing packages, or run OTHERWISE if there are none.
+install = missing=; for p in $(1); do \
+		dpkg-query -W -f='$${db:Status-Status}\n' $$p 2>/dev/null | grep -qx installed || missing="$$missing $$p"; \
+	done; \
+	[ -n "$$missing" ] || { $(2) exit 0; }; \
+	command -v apt-get >/dev/null || { echo "deps: apt-get not found; install the equivalents of:$$missing" >&2; exit 1; }; \
+	sudo=; [ "$$(id -u)" = 0 ] || sudo=sudo; \
+	[ -z "$$sudo" ] || command -v sudo >/dev/null || { echo "deps: sudo not found; run as root to install:$$missing" >&2; exit 1; }; \
+	echo "deps: installing$$missing"; \
+	$$sudo apt-get update -qq && \
+	$$sudo env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends $$missing >/dev/null
+
+.PHONY: $(wanted) packages unpack unpack-postgresql others $(others)
+$(wanted): unpack unpack-postgresql
 	@:
 unpack: packages
 	@for u in $(unpacked); do \
@@ -30,16 +42,22 @@ unpack: packages
 			dpkg-deb -x *.deb root) && mv $$tmp/root/$${u#*:} $(TOOLS)/ && rm -r $$tmp || exit 1; \
 	done
 packages: # One target installs all packages, because apt-get cannot run twice in parallel.
-	@missing=; for p in $(packages); do \
-		dpkg-query -W -f='$${db:Status-Status}\n' $$p 2>/dev/null | grep -qx installed || missing="$$missing $$p"; \
-	done; \
-	[ -n "$$missing" ] || { echo 'deps: all packages are installed'; exit 0; }; \
-	command -v apt-get >/dev/null || { echo "deps: apt-get not found; install the equivalents of:$$missing" >&2; exit 1; }; \
-	sudo=; [ "$$(id -u)" = 0 ] || sudo=sudo; \
-	[ -z "$$sudo" ] || command -v sudo >/dev/null || { echo "deps: sudo not found; run as root to install:$$missing" >&2; exit 1; }; \
-	echo "deps: installing$$missing"; \
-	$$sudo apt-get update -qq && \
-	$$sudo env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends $$missing >/dev/null
+	@$(call install,$(packages),echo 'deps: all packages are installed';)
+# Installing PostgreSQL would create a cluster and start it, and PgBouncer is a service too. They are unpacked whole, and
+# only their libraries are installed. LLVM is left out, because only the JIT compiler needs it.
+unpack-postgresql: unpack
+	@! PATH="$$PATH:$(TOOLS)" bash examples/demo/postgres.sh check 2>/dev/null || exit 0; \
+	apt-cache show postgresql >/dev/null 2>&1 || $$([ "$$(id -u)" = 0 ] || echo sudo) apt-get update -qq || exit 1; \
+	server=$$(apt-cache depends postgresql | sed -n 's/^ *Depends: \(postgresql-[0-9]*\)$$/\1/p'); \
+	debs="$$server postgresql-client-$${server#postgresql-} pgbouncer"; \
+	libraries=$$(apt-cache depends $$debs | sed -n '/libllvm/d; s/^ *Depends: \(z\{0,1\}lib.*\)/\1/p' | sort -u); \
+	($(call install,$$libraries)) || exit 1; \
+	echo "deps: unpacking $$debs"; \
+	mkdir -p $(TOOLS) && tmp=$$(mktemp -d) && \
+	(cd $$tmp && { apt-get download -qq $$debs 2>/dev/null || { apt-get update -qq && apt-get download -qq $$debs; }; } && \
+		for deb in *.deb; do dpkg-deb -x $$deb root || exit 1; done) && \
+	rm -rf $(TOOLS)/postgresql $$tmp/root/usr/share/locale $$tmp/root/usr/lib/postgresql/*/lib/bitcode && \
+	mv $$tmp/root $(TOOLS)/postgresql && rm -r $$tmp
 others: $(wanted)
 	@$(MAKE) --no-print-directory $(others)
 $(others): others
