@@ -13,9 +13,9 @@
 static void settings_line(const struct tool *t, char line[LINE_MAX_LEN])
 {
 	snprintf(line, LINE_MAX_LEN,
-		 "settings %" PRIu64 " %" PRIx64 " %" PRIu32 " %" PRIu32 " %" PRIu32 " %" PRIu32 " %s\n", t->seed,
+		 "settings %" PRIu64 " %" PRIx64 " %" PRIu32 " %" PRIu32 " %" PRIu32 " %" PRIu32 " %s%s\n", t->seed,
 		 t->cfg.faults_off, t->cfg.schedulers_max, t->cfg.workers_max, t->cfg.clients_max, t->cfg.tasks_max,
-		 dtss_version());
+		 dtss_version(), t->cfg.flags & DTSS_SIM_SHARED ? " shared" : "");
 }
 
 static void save(const struct tool *t, FILE *file)

@@ -19,6 +19,7 @@ static const struct {
 	  FOR_EXHAUST,
 	  NULL },
 	{ { "jobs", "NUMBER", "run seeds in this many parallel processes (default: 1)" }, FOR_RUN, NULL },
+	{ { "shared", NULL, "simulate only clusters of three schedulers on a shared store" }, FOR_RUN, NULL },
 	{ { "schedulers", "NUMBER", "simulate at most this many schedulers (default: 3)" },
 	  FOR_BOTH,
 	  "simulate at most this many schedulers (default: 2)" },
@@ -48,7 +49,7 @@ static const struct {
 
 static const struct option_group groups[] = {
 	{ "Seeds", "seeds seed depth jobs until-violation resume" },
-	{ "Cluster size", "schedulers workers clients tasks" },
+	{ "Cluster size", "shared schedulers workers clients tasks" },
 	{ "Faults", "without only" },
 	{ "Output", "tests timeline brief plain" },
 	{ NULL, NULL },
@@ -142,6 +143,8 @@ static const char *set_flag(struct tool *t, const char *name)
 {
 	if (strcmp(name, "plain") == 0)
 		t->plain = 1;
+	else if (strcmp(name, "shared") == 0)
+		t->cfg.flags |= DTSS_SIM_SHARED;
 	else if (strcmp(name, "brief") == 0)
 		t->brief = 1;
 	else if (strcmp(name, "timeline") == 0)

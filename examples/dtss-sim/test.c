@@ -49,6 +49,8 @@ static void write_config(FILE *file, const struct dtss_sim_config *cfg, int list
 		fprintf(file, "\tcfg.choices = choices;\n\tcfg.choice_count = sizeof choices / sizeof *choices;\n");
 	else
 		fprintf(file, "\tcfg.seed = %" PRIu64 ";\n", cfg->seed);
+	if (cfg->flags & DTSS_SIM_SHARED)
+		fprintf(file, "\tcfg.flags = DTSS_SIM_SHARED;\n");
 	if (cfg->faults_off)
 		fprintf(file, "\tcfg.faults_off = UINT64_C(0x%" PRIx64 ");\n", cfg->faults_off);
 	if (cfg->schedulers_max)

@@ -66,7 +66,15 @@ struct dtss_sim;
 	X(DTSS_SIM_FAULT_DRAIN, 37, "drain", "an agent is shut down, and started again")                               \
 	X(DTSS_SIM_FAULT_WORKER_DOWN, 38, "worker_down", "a worker dies or pauses")                                    \
 	X(DTSS_SIM_FAULT_WALL, 39, "wall", "a wall clock jumps by milliseconds to years")                              \
-	X(DTSS_SIM_FAULT_STALL, 40, "stall", "a clock stalls (only in runs with unreliable clocks)")
+	X(DTSS_SIM_FAULT_STALL, 40, "stall", "a clock stalls (only in runs with unreliable clocks)")                   \
+	X(DTSS_SIM_FAULT_STORE_SLOW, 41, "store_slow", "any operation on a shared store takes seconds")                \
+	X(DTSS_SIM_FAULT_STORE_RESET, 42, "store_reset", "a connection to a shared store is lost in an operation")     \
+	X(DTSS_SIM_FAULT_LOAD_SLOW, 43, "load_slow", "loading a shared store takes up to two leader terms")            \
+	X(DTSS_SIM_FAULT_COMPACTED, 44, "compacted", "a shared store no longer has the batch that a standby needs")    \
+	X(DTSS_SIM_FAULT_OUTAGE, 45, "outage", "a shared store is down for up to a minute")                            \
+	X(DTSS_SIM_FAULT_FAILOVER, 46, "failover", "the leader dies, freezes, is cut off or hands over")               \
+	X(DTSS_SIM_FAULT_REPLACE, 47, "replace", "a scheduler leaves, and one at a new address joins")                 \
+	X(DTSS_SIM_FAULT_PROMOTE, 48, "promote", "a lagging replica replaces a shared store")
 
 enum dtss_sim_fault {
 #define DTSS_SIM_FAULT_ENUM(name, value, text, what) name = value,
@@ -85,7 +93,8 @@ struct dtss_sim_choice {
 enum dtss_sim_flag {
 	DTSS_SIM_TIMELINE = 1, /* what each node did is kept, for dtss_sim_timeline() */
 	DTSS_SIM_RECORD = 2,   /* every choice is kept, for dtss_sim_choices() */
-	DTSS_SIM_CALM = 4      /* the seed draws the cluster alone: what happens in it is the tamest */
+	DTSS_SIM_CALM = 4,     /* the seed draws the cluster alone: what happens in it is the tamest */
+	DTSS_SIM_SHARED = 8    /* Always simulate a shared store, with schedulers_max schedulers. Since 0.3. */
 };
 
 #define DTSS_SIM_SCHEDULERS_MAX 3 /* one leads, one takes over, one is the third opinion */

@@ -39,7 +39,7 @@ static int api_config(struct dtss_sim_config *cfg, const struct dtss_sim_config 
 	if (cfg->schedulers_max > DTSS_SIM_SCHEDULERS_MAX || cfg->workers_max > DTSS_SIM_WORKERS_MAX ||
 	    cfg->clients_max > DTSS_SIM_CLIENTS_MAX || cfg->tasks_max > DTSS_SIM_TASKS_MAX)
 		return DTSS_E_INVALID;
-	return DTSS_OK;
+	return cfg->flags & DTSS_SIM_SHARED && cfg->store_open ? DTSS_E_INVALID : DTSS_OK;
 }
 
 /* The policy must be one that an engine takes. */
@@ -189,7 +189,7 @@ static int api_shrink_play(void *ctx, const struct dtss_sim_config *cfg, struct 
 	int same;
 
 	memcpy(id, sim->shrink_id, sizeof id);
-	trial.flags = DTSS_SIM_RECORD;
+	trial.flags = DTSS_SIM_RECORD | (cfg->flags & DTSS_SIM_SHARED);
 	same = api_play(sim, &trial);
 	if (same == 1)
 		same = strcmp(sim->id, id) == 0;

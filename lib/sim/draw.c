@@ -54,23 +54,44 @@ static const uint32_t draw_most[DTSS_SIM_FAULTS] = {
 	[DTSS_SIM_FAULT_WORKER_DOWN] = 200,
 	[DTSS_SIM_FAULT_WALL] = 500,
 	[DTSS_SIM_FAULT_STALL] = 200,
+	[DTSS_SIM_FAULT_STORE_SLOW] = 10,
+	[DTSS_SIM_FAULT_STORE_RESET] = 40,
+	[DTSS_SIM_FAULT_LOAD_SLOW] = 1,
+	[DTSS_SIM_FAULT_COMPACTED] = 50,
+	[DTSS_SIM_FAULT_OUTAGE] = 300,
+	[DTSS_SIM_FAULT_FAILOVER] = 1000,
+	[DTSS_SIM_FAULT_REPLACE] = 500,
+	[DTSS_SIM_FAULT_PROMOTE] = 300,
 };
 
-/* Each class of faults is absent in half of the seeds, and all of them in a few. */
+/* Each class of faults is absent in half of the seeds. */
+void draw_rates(struct sim *s, uint32_t first, uint32_t end)
+{
+	for (uint32_t i = first; i < end; i++)
+		s->faults.rate[i] = sim_choose(s, 2) ? 1 + (uint32_t)sim_choose(s, draw_most[i]) : 0;
+}
+
+/* A few seeds have none of the ordinary faults. */
 static void draw_faults(struct sim *s)
 {
-	struct sim_faults *f = &s->faults;
 	int calm = sim_choose(s, 20) == 19;
-	uint32_t i;
 
-	for (i = 0; i < DTSS_SIM_FAULTS; i++) {
-		f->rate[i] = sim_choose(s, 2) ? 1 + (uint32_t)sim_choose(s, draw_most[i]) : 0;
-		if (calm || s->cfg.faults_off >> i & 1)
+	draw_rates(s, 0, SIM_FAULTS_SHARED);
+	if (calm)
+		memset(s->faults.rate, 0, sizeof s->faults.rate);
+	s->faults.every_ns = (200 + sim_choose(s, 5000)) * SIM_MS;
+}
+
+static void draw_enabled_faults(struct sim *s)
+{
+	struct sim_faults *f = &s->faults;
+
+	for (uint32_t i = 0; i < DTSS_SIM_FAULTS; i++) {
+		if (s->cfg.faults_off >> i & 1)
 			f->rate[i] = 0;
-		if (i >= SIM_FAULTS_TIMED && f->rate[i])
+		if (f->rate[i] && i >= (i < SIM_FAULTS_SHARED ? SIM_FAULTS_TIMED : SIM_FAULTS_SHARED_TIMED))
 			f->timed[f->timed_count++] = i;
 	}
-	f->every_ns = (200 + sim_choose(s, 5000)) * SIM_MS;
 }
 
 /* Now and then a limit is small. 0 is its default. */
@@ -120,6 +141,11 @@ void draw_all(struct sim *s)
 	s->scheduler_count = draw_up_to(s, cfg->schedulers_max, SIM_SCHEDULERS_MAX);
 	if (s->scheduler_count == 1 && !cfg->sched)
 		s->sched_cfg.orphan_ms = SIM_ORPHAN_MS; /* nobody else can lead */
+	if (cfg->flags & DTSS_SIM_SHARED) {
+		s->scheduler_count = cfg->schedulers_max ? cfg->schedulers_max : SIM_SCHEDULERS_MAX;
+		shared_draw(s);
+	}
+	draw_enabled_faults(s);
 	s->worker_count = draw_up_to(s, cfg->workers_max, 1 + (uint32_t)sim_choose(s, SIM_WORKERS_MAX)); /* often few */
 	s->client_count = draw_up_to(s, cfg->clients_max, SIM_CLIENTS_MAX);
 	for (i = 0; i < SIM_PLACES; i++)

@@ -36,7 +36,7 @@ static uint32_t fault_place(struct sim *s)
 	return n < s->client_count ? SIM_PLACE_CLIENTS + n : SIM_PLACE_STORE;
 }
 
-static void fault_cut_one(struct sim *s, uint32_t from, uint32_t to, uint64_t until_ns)
+void fault_cut_one(struct sim *s, uint32_t from, uint32_t to, uint64_t until_ns)
 {
 	if (s->net.cut_ns[from][to] < until_ns)
 		s->net.cut_ns[from][to] = until_ns;
@@ -227,9 +227,11 @@ static void fault_do(struct sim *s, uint32_t class)
 	case DTSS_SIM_FAULT_WALL:
 		fault_wall(s);
 		break;
-	default:
-		DTSS_ASSERT(class == DTSS_SIM_FAULT_STALL);
+	case DTSS_SIM_FAULT_STALL:
 		fault_stall(s);
+		break;
+	default:
+		shared_fault(s, class, until_ns);
 		break;
 	}
 }
@@ -315,6 +317,7 @@ static void fault_tail_heal(struct sim *s)
 
 	net_heal(s);
 	s->disk.full_until_ns = 0;
+	s->shared.down_ns = 0;
 	for (i = 0; i < s->scheduler_count; i++) {
 		struct sim_scheduler *sc = &s->schedulers[i];
 

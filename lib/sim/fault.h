@@ -7,6 +7,10 @@
 /* Faults from this class on come with time, one after the other (fault.c); those before it when there is an occasion. */
 #define SIM_FAULTS_TIMED DTSS_SIM_FAULT_CUT
 
+/* The same for the classes that only runs with a shared store have. */
+#define SIM_FAULTS_SHARED DTSS_SIM_FAULT_STORE_SLOW
+#define SIM_FAULTS_SHARED_TIMED DTSS_SIM_FAULT_OUTAGE
+
 #define SIM_STALL_MS 11000 /* a clock stands still for at most so long */
 
 /* Rates are in thousandths: of the occasions, or of the moments at which fault.c looks. */

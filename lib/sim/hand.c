@@ -22,7 +22,7 @@ enum hand_stage { HAND_FIND = 1, HAND_RECORD, HAND_RESULT, HAND_TELL };
 
 static int hand_is_used(const struct sim *s, uint32_t worker)
 {
-	return worker % 2 == 0 && client_uses(s, USE_LOGS) && client_uses(s, USE_VIEWS);
+	return !s->judge.fork.on && worker % 2 == 0 && client_uses(s, USE_LOGS) && client_uses(s, USE_VIEWS);
 }
 
 int hand_begin(struct sim *s, uint32_t worker, uint64_t task, uint64_t fence, const struct dtss_outcome *o)

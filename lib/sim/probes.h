@@ -286,12 +286,24 @@
 	X(SIM_PROBE_ARRAY_RETRIED, "an array was retried")                                                             \
 	X(SIM_PROBE_LONG_RUN, "a run had more than a thousand durable changes")
 
+#define SIM_PROBE_CLUSTER_MAP(X)                                                                                       \
+	X(SIM_PROBE_FOLLOW_COMPACTED, "a standby had to load again because the log was trimmed")                       \
+	X(SIM_PROBE_APPEND_FENCED, "a shared store rejected log bytes from a former leader")                           \
+	X(SIM_PROBE_COMMIT_ABANDONED, "a commit reached a shared store after its sender had given up")                 \
+	X(SIM_PROBE_OUTAGE_LONG, "a shared store was down for longer than a task lease")                               \
+	X(SIM_PROBE_HANDOVER, "the leader of a cluster was shut down")                                                 \
+	X(SIM_PROBE_MEMBER_REPLACED, "a scheduler joined at a new address")                                            \
+	X(SIM_PROBE_PROMOTED_CURRENT, "a replica that had every batch was promoted")                                   \
+	X(SIM_PROBE_PROMOTED_LAGGING, "a replica that lacked batches was promoted")                                    \
+	X(SIM_PROBE_LOSS_PROVEN, "a scheduler proved that a promotion had lost batches")
+
 #define SIM_PROBE_MAP(X)                                                                                               \
 	SIM_PROBE_TASK_MAP(X)                                                                                          \
 	SIM_PROBE_ATTEMPT_MAP(X)                                                                                       \
 	SIM_PROBE_WORKER_MAP(X)                                                                                        \
 	SIM_PROBE_CLIENT_MAP(X)                                                                                        \
-	SIM_PROBE_STORE_MAP(X)
+	SIM_PROBE_STORE_MAP(X)                                                                                         \
+	SIM_PROBE_CLUSTER_MAP(X)
 
 enum sim_probe {
 #define SIM_PROBE_ENUM(name, text) name,

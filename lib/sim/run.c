@@ -38,6 +38,8 @@ static void run_power_cut(struct sim *s)
 	for (i = 0; i < s->worker_count; i++)
 		if (sim_choose(s, 2))
 			worker_crash(s, i, off_ns + sim_choose(s, 1000) * SIM_MS);
+	if (s->shared.on)
+		return; /* The database server recovers by itself, and loses nothing. */
 	journal_recover(s);
 	judge_power(s);
 	hand_power(s);
@@ -51,11 +53,21 @@ static uint64_t run_by_clocks(const struct sim *s, uint64_t ns, uint64_t terms)
 	return s->wild ? SIM_STALL_MS * SIM_MS + 2 * ns : ns;
 }
 
+/* On a shared store, a scheduler may need a load and a term. */
+static uint64_t run_leader_ns(const struct sim *s)
+{
+	if (!s->shared.on)
+		return run_by_clocks(s, 0, RUN_LEADER_TERMS);
+	return run_by_clocks(s, RUN_LEADER_TERMS * (s->shared.lead_ms + s->shared.load_ms) * SIM_MS, 0);
+}
+
 /* L3: somebody leads soon after the faults stopped. */
 static void run_leader(struct sim *s)
 {
 	uint32_t i;
 
+	if (s->shared.on && shared_leader(s) < 0)
+		sim_violate(s, "L3", "no leader took over in time", s->disk.epoch, s->shared.lead_ms);
 	for (i = 0; i < s->scheduler_count; i++)
 		if (scheduler_leads(s, i))
 			return;
@@ -67,7 +79,7 @@ static void run_tail(struct sim *s)
 	struct sim_item *item = agenda_item(s, SIM_ITEM_LEADER, SIM_PLACE_STORE, SIM_PLACE_STORE);
 
 	fault_tail(s);
-	agenda_add(s, item, s->true_ns + run_by_clocks(s, 0, RUN_LEADER_TERMS) + RUN_SETTLE_NS);
+	agenda_add(s, item, s->true_ns + run_leader_ns(s) + RUN_SETTLE_NS);
 }
 
 /* ---- what happens next ---- */
@@ -165,8 +177,10 @@ static int run_stalled(const struct sim *s)
 {
 	uint64_t since = s->progress_ns > s->faults_end_ns ? s->progress_ns : s->faults_end_ns;
 
-	return !s->faults_on &&
-	       s->true_ns > since + run_by_clocks(s, RUN_STALLED_NS, RUN_STALLED_TERMS) + s->longest_job_ns;
+	if (s->faults_on)
+		return 0;
+	since += s->shared.on ? run_leader_ns(s) : 0;
+	return s->true_ns > since + run_by_clocks(s, RUN_STALLED_NS, RUN_STALLED_TERMS) + s->longest_job_ns;
 }
 
 /* Clients learn of an end by replies alone. */

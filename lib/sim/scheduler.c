@@ -131,6 +131,21 @@ void scheduler_pause(struct sim *s, uint32_t index, uint64_t for_ns)
 	scheduler_wake(s, index);
 }
 
+/* On a shared store each scheduler has an address. All have the same name, which the node must make unique. */
+static void scheduler_join(struct sim *s, uint32_t index, struct dtss_node_config *cfg)
+{
+	struct sim_scheduler *sc = &s->schedulers[index];
+
+	if (sc->moves)
+		SOMETIMES(s, SIM_PROBE_MEMBER_REPLACED);
+	sc->address += (uint32_t)sc->moves;
+	sc->moves = 0;
+	snprintf(sc->url, sizeof sc->url, "http://s%u-%u", (unsigned)index % 10, (unsigned)(uint16_t)sc->address);
+	cfg->holder = "scheduler";
+	cfg->lead_ms = s->shared.lead_ms;
+	cfg->advertise = sc->url;
+}
+
 static void scheduler_open(struct sim *s, uint32_t index)
 {
 	struct sim_scheduler *sc = &s->schedulers[index];
@@ -147,6 +162,8 @@ static void scheduler_open(struct sim *s, uint32_t index)
 	cfg.mem = &s->arena.mem;
 	cfg.sched = &s->sched_cfg;
 	cfg.holder = sc->holder;
+	if (s->shared.on)
+		scheduler_join(s, index, &cfg);
 	sim_say(s, SIM_PLACE_SCHEDULERS + index, "starts");
 	sc->asked_ns = DTSS_NEVER;
 	error = dtss_node_open(&sc->node, &cfg, clock_now(s, SIM_PLACE_SCHEDULERS + index));
@@ -173,6 +190,8 @@ static void scheduler_deliver(struct sim *s, uint32_t index, const struct sim_ca
 	uint32_t i, token = 0;
 	int error;
 
+	if (s->judge.fork.on && call->ask != ASK_FORK)
+		return;
 	for (i = 0; i < SIM_OPEN_CALLS_MAX; i++) {
 		token = (sc->pending_hint + i) % SIM_OPEN_CALLS_MAX;
 		if (!sc->pending[token].used)
@@ -202,11 +221,14 @@ static void scheduler_answers(struct sim *s, uint32_t index)
 		DTSS_ASSERT(a.token < SIM_OPEN_CALLS_MAX);
 		DTSS_ASSERT(p->used);
 		memset(&reply, 0, sizeof reply);
-		if (p->call.worker)
+		if (s->judge.fork.on)
+			client_fork_pack(&a, &reply);
+		else if (p->call.worker)
 			hand_pack(&p->call, &a, &reply);
 		else
 			client_pack(s, index, &p->call, &a, &reply);
-		net_reply(s, &p->call, &reply);
+		if (!s->judge.fork.on || p->call.ask == ASK_FORK)
+			net_reply(s, &p->call, &reply);
 		p->used = 0;
 	}
 }

@@ -10,6 +10,7 @@
 #include "sim/fault.h"
 #include "sim/checker/judge.h"
 #include "sim/probes.h"
+#include "sim/shared/shared.h"
 #include "sim/timeline.h"
 
 /*
@@ -207,6 +208,9 @@ struct sim_scheduler {
 	struct sim_inbox inbox; /* messages */
 	struct sim_inbox calls;
 	char holder[SIM_NAME_MAX];
+	char url[SIM_NAME_MAX];
+	uint32_t address;   /* counts the addresses that this scheduler has had */
+	int moves;          /* Its next process listens at a new address. */
 	uint64_t start_ns;  /* true; while it is down: when it starts again; DTSS_NEVER: not at all */
 	uint64_t paused_ns; /* true; until then it does nothing, and everything piles up */
 	uint64_t held_ns;   /* it was stopped in the middle of this step: what it sends leaves that much later */
@@ -315,6 +319,7 @@ void hand_power(struct sim *s);
 void hand_end(struct sim *s, uint64_t id); /* of a task that succeeded */
 
 void worker_init(struct sim *s, uint32_t index);
+int worker_is_old(const struct sim *s, uint32_t index); /* 1: its agent knows nothing about clusters */
 void worker_turn(struct sim *s, uint32_t index);
 void worker_message(struct sim *s, struct sim_item *item);
 void worker_crash(struct sim *s, uint32_t index, uint64_t down_ns);
@@ -349,6 +354,7 @@ struct sim {
 	uint64_t wake_ns[SIM_PLACES]; /* true; DTSS_NEVER */
 	struct sim_clock clocks[SIM_PLACES];
 	struct sim_disk disk;
+	struct sim_shared shared;
 	struct sim_scheduler schedulers[SIM_SCHEDULERS_MAX];
 	uint32_t scheduler_count;
 	uint32_t core;                              /* the scheduler that is healthy in the tail */
@@ -356,6 +362,7 @@ struct sim {
 	uint32_t worker_count;
 	struct sim_client clients[SIM_CLIENTS_MAX];
 	uint32_t client_count;
+	struct sim_fork_client fork_client;
 	struct sim_judge judge;
 	uint64_t probes[SIM_PROBES];
 	struct sim_counts counts;
@@ -379,11 +386,13 @@ void sim_violate(struct sim *s, const char *id, const char *text, uint64_t a, ui
 
 /* draw.c: what is drawn anew for each seed */
 void draw_all(struct sim *s);
+void draw_rates(struct sim *s, uint32_t first, uint32_t end); /* of these classes of faults */
 uint32_t draw_up_to(struct sim *s, uint32_t cap, uint32_t n); /* 1 to n, and at most cap unless that is 0 */
 
 /* fault.c: faults that come with time */
 void fault_begin(struct sim *s);
 void fault_next(struct sim *s);
+void fault_cut_one(struct sim *s, uint32_t from, uint32_t to, uint64_t until_ns);
 void fault_flapped(struct sim *s, const struct sim_item *item);
 void fault_clock_runs(struct sim *s, const struct sim_item *item);
 void fault_wake(struct sim *s, uint32_t place);

@@ -20,6 +20,12 @@ static const char *worker_takes(struct sim *s, uint32_t index)
 	return client_uses(s, USE_TAGS) && index >= 3 && index < 6 ? sorts[index - 3] : NULL;
 }
 
+int worker_is_old(const struct sim *s, uint32_t index)
+{
+	(void)s;
+	return index % 2 == 1;
+}
+
 static void worker_start(struct sim *s, uint32_t index)
 {
 	static const char *const preferences[] = { "dtss:prefers:5", "dtss:prefers:12", "dtss:prefers:30" };
@@ -131,6 +137,8 @@ static void worker_actions(struct sim *s, uint32_t index)
 			break;
 		case DTSS_AGENT_STALE:
 		case DTSS_AGENT_RESET:
+			if (a.type == DTSS_AGENT_RESET && s->shared.fork.lost)
+				break;
 			sim_violate(s, "agent", "an agent was wrongly told that it is stale or the store was reset",
 				    index, a.type);
 			break;

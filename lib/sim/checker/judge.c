@@ -125,8 +125,7 @@ void judge_lead(struct sim *s, uint32_t scheduler, uint64_t epoch)
 	if (epoch >= JUDGE_EPOCHS_MAX)
 		return;
 	for (i = 0; i < s->scheduler_count; i++)
-		if (i != scheduler && s->schedulers[i].disk.head &&
-		    s->schedulers[i].disk.head->type == DTSS_STORE_COMMIT)
+		if (i != scheduler && disk_oldest(s, i) && disk_oldest(s, i)->type == DTSS_STORE_COMMIT)
 			SOMETIMES(s, SIM_PROBE_LEAD_OVER_COMMIT);
 	if (*owner)
 		sim_violate(s, "S8", "the same epoch was granted twice", epoch, scheduler);
@@ -236,7 +235,9 @@ void judge_batch(struct sim *s, uint32_t scheduler, const struct dtss_batch *b)
 {
 	size_t i;
 
-	if (s->violation.id)
+	if (s->judge.fork.on)
+		judge_fork_batch(s, b);
+	if (s->violation.id || s->judge.fork.on)
 		return;
 	judge_chain(s, scheduler, b);
 	judge_retry_prepare(s, b);
@@ -272,6 +273,8 @@ void judge_power(struct sim *s)
 void judge_recovery(struct sim *s, uint32_t scheduler)
 {
 	(void)scheduler;
+	if (s->judge.fork.on)
+		return;
 	if (s->judge.batches)
 		SOMETIMES(s, SIM_PROBE_OPENED_AGAIN);
 	judge_fold_store(s);
@@ -303,10 +306,10 @@ void judge_step(struct sim *s, uint32_t scheduler)
 	struct dtss_time now = judge_now(s, scheduler);
 	struct dtss_violation v[4];
 
-	if (!sched || s->judge.reign.scheduler != scheduler || !judge_at_rest(s, node, sched, now))
+	if (!sched || s->judge.fork.on || s->judge.reign.scheduler != scheduler || !judge_at_rest(s, node, sched, now))
 		return;
 	s->judge.rests++;
-	s->judge.quiet = !s->schedulers[scheduler].disk.head;
+	s->judge.quiet = !disk_oldest(s, scheduler);
 	if (s->judge.dirty || s->judge.rests % 8 == 0)
 		judge_rest(s, now);
 	s->judge.dirty = 0;

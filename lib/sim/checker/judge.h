@@ -301,7 +301,24 @@ struct judge_asked {
 	uint8_t dead;    /* ... and was not: both, where nobody can say what it takes the attempt for */
 };
 
+/* The smaller model that takes over after a promotion; see judge_fork.c. */
+#define JUDGE_FORK_TASKS_MAX 2048
+
+struct judge_fork_task {
+	uint64_t id; /* 0: this entry is free */
+	uint8_t state;
+	uint8_t lost;        /* The batch that created it was lost. */
+	uint8_t may_overlap; /* X6 does not hold for it. */
+};
+
+struct judge_fork {
+	int on;
+	size_t task_count;
+	struct judge_fork_task tasks[JUDGE_FORK_TASKS_MAX]; /* a hash table */
+};
+
 struct sim_judge {
+	struct judge_fork fork;
 	struct dtss_config cfg; /* of the engines, with the defaults filled in */
 	struct judge_asked asked[JUDGE_SCHEDULERS_MAX][JUDGE_ASKED_MAX];
 	struct judge_task tasks[JUDGE_TASKS_MAX];
@@ -375,6 +392,16 @@ void judge_recovery(struct sim *s, uint32_t scheduler);                         
 void judge_step(struct sim *s, uint32_t scheduler);                              /* after a step */
 void judge_wall(struct sim *s, uint32_t scheduler);                              /* its wall clock was set */
 void judge_end(struct sim *s);                                                   /* E */
+/* --- judge_cluster.c --- */
+void judge_appended(struct sim *s, uint32_t scheduler,
+		    uint64_t epoch);                                 /* The store took log bytes sent in that epoch. */
+void judge_restarted(struct sim *s, uint32_t worker, uint64_t task); /* An attempt ends because its lease is over. */
+/* --- judge_fork.c --- */
+void judge_fork_begin(struct sim *s);
+void judge_fork_batch(struct sim *s, const struct dtss_batch *b);
+void judge_fork_acknowledged(struct sim *s, uint64_t task);
+int judge_fork_may_overlap(struct sim *s, uint64_t task);
+void judge_fork_end(struct sim *s);
 /* --- judge_retry.c --- */
 uint32_t judge_left_behind(const struct sim *s); /* tasks that are still to be retried with another */
 /* --- judge_answer.c: P --- */

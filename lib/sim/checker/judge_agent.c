@@ -158,6 +158,8 @@ static void agent_lease_over(struct sim *s, uint32_t worker, const struct sim_pr
 	const struct judge_fence *f = judge_fence(s, p->fence);
 	uint64_t most = judge_term_ns(s->sched_cfg.lease_ms), off = most / 50 + JUDGE_SLACK_NS, from_ns, term_ns;
 
+	if (f && f->stop_cause == DTSS_CAUSE_LOST)
+		judge_restarted(s, worker, p->task);
 	if (!f || f->doubtful)
 		return;
 	from_ns = judge_lease_from(s, worker, f);

@@ -81,6 +81,7 @@ static void attempt_lost(struct sim *s, const struct judge_task *t, const struct
 		SOMETIMES(s, SIM_PROBE_LOST_BY_INCARNATION);
 		return;
 	}
+	judge_restarted(s, (uint32_t)(w->name[1] - '0'), f->task);
 	if (now && now < judge_absence_ns(s, w))
 		sim_violate(s, "S29", "an attempt was taken from its worker during a grace period", f->fence,
 			    (judge_absence_ns(s, w) - now) / JUDGE_MS);

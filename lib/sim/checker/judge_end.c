@@ -93,7 +93,9 @@ static void end_counts(struct sim *s)
 
 void judge_end(struct sim *s)
 {
-	if (s->violation.id)
+	if (s->judge.fork.on)
+		judge_fork_end(s);
+	if (s->violation.id || s->judge.fork.on)
 		return;
 	judge_fold_store(s);
 	end_jobs(s);

@@ -314,7 +314,7 @@ void judge_started(struct sim *s, uint32_t worker, const struct dtss_agent_start
 				continue;
 			slots += i == worker && !p->signal;
 			if (p->task == start->task.v && !p->excused && !s->wild &&
-			    !started_given_up(s, p->fence, start->fence))
+			    !started_given_up(s, p->fence, start->fence) && !judge_fork_may_overlap(s, p->task))
 				sim_violate(s, "X6", "two attempts of a task run at once", p->task, p->fence);
 		}
 	if (slots > at->slots && !s->wild)

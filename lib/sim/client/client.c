@@ -160,6 +160,10 @@ void client_turn(struct sim *s, uint32_t index)
 	struct sim_client *c = &s->clients[index];
 	uint32_t i;
 
+	if (s->judge.fork.on) {
+		client_fork_turn(s);
+		return;
+	}
 	if (c->other_ns && c->other_ns <= s->true_ns)
 		client_other(s, index);
 	if (c->schedule_ns && c->schedule_ns <= s->true_ns)
@@ -179,6 +183,8 @@ uint64_t client_next_ns(const struct sim *s, uint32_t index)
 	uint64_t next = c->other_ns ? c->other_ns : DTSS_NEVER;
 	uint32_t i;
 
+	if (s->judge.fork.on)
+		return index == 0 ? s->fork_client.next_ns : DTSS_NEVER;
 	if (c->schedule_ns && c->schedule_ns < next)
 		next = c->schedule_ns;
 	if (c->files.next_ns && c->files.next_ns < next)
@@ -342,6 +348,10 @@ static void client_turn_away(struct sim *s, const struct sim_call *call, const s
 
 void client_answer(struct sim *s, const struct sim_call *call, const struct sim_reply *reply)
 {
+	if (s->judge.fork.on) {
+		client_fork_answer(s, call, reply);
+		return;
+	}
 	client_turn_away(s, call, reply);
 	if (!reply)
 		SOMETIMES(s, SIM_PROBE_CALL_UNKNOWN);
@@ -362,6 +372,8 @@ uint32_t client_left(const struct sim *s)
 	const struct sim_judge *j = &s->judge;
 	uint32_t i, n, left = s->clients[0].files.found - s->clients[0].files.taken;
 
+	if (j->fork.on)
+		return !s->fork_client.done;
 	for (i = 0; i < s->client_count; i++)
 		for (n = 0; n < s->clients[i].job_count; n++)
 			left += !s->clients[i].jobs[n].ended;

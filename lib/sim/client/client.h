@@ -49,6 +49,7 @@ enum sim_ask {
 	ASK_SCHEDULE,
 	ASK_ARRAY,
 	ASK_FILE,
+	ASK_FORK,
 	SIM_ASKS
 };
 
@@ -145,6 +146,16 @@ struct sim_client {
 	uint32_t array_turns;
 	uint64_t arrays[SIM_ARRAYS]; /* ids; 0: not acknowledged */
 	uint64_t array_lead;         /* whom the last one follows, index by index */
+};
+
+/* See client_fork.c. */
+struct sim_fork_client {
+	uint64_t next_ns; /* true time of its next request */
+	uint64_t task;
+	uint32_t step;
+	uint32_t submitted;
+	int after_faults; /* The current task was submitted after the faults stopped. */
+	int done;
 };
 
 void client_init(struct sim *s, uint32_t index);
@@ -247,6 +258,13 @@ int client_files(const struct sim *s); /* 1: this run has some */
 void client_file_turn(struct sim *s);
 void client_file_answer(struct sim *s, const struct sim_call *call, const struct sim_reply *reply);
 int client_file_deliver(struct sim *s, uint32_t scheduler, const struct sim_call *call, struct dtss_request *r);
+
+/* --- client_fork.c --- */
+void client_fork_begin(struct sim *s);
+void client_fork_turn(struct sim *s);
+int client_fork_deliver(struct sim *s, uint32_t scheduler, const struct sim_call *call, uint64_t token);
+void client_fork_pack(const struct dtss_answer *a, struct sim_reply *ret_reply);
+void client_fork_answer(struct sim *s, const struct sim_call *call, const struct sim_reply *reply);
 
 /* --- client_array.c --- */
 int client_arrays(const struct sim *s); /* 1: this run has some */

@@ -209,6 +209,8 @@ int client_deliver(struct sim *s, uint32_t scheduler, const struct sim_call *cal
 	struct client_once once;
 	struct dtss_request r;
 
+	if (call->ask == ASK_FORK)
+		return client_fork_deliver(s, scheduler, call, token);
 	memset(&r, 0, sizeof r);
 	r.size = sizeof r;
 	r.token = token;

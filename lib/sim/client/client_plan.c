@@ -35,7 +35,7 @@ static void plan_retry(struct sim *s, struct sim_job *job)
 
 static void plan_times(struct sim *s, struct sim_job *job)
 {
-	job->work = 1 + (uint32_t)sim_choose(s, sim_choose(s, 6) < 5 ? 20 : 300);
+	job->work = 1 + (uint32_t)sim_choose(s, sim_choose(s, 6) < (s->shared.gentle ? 4 : 5) ? 20 : 300);
 	if (plan_use(s, USE_TIMEOUT, 3))
 		job->timeout_ms = 500 + sim_choose(s, sim_choose(s, 2) ? 2000 : 20000); /* often it is outlived */
 	if (plan_use(s, USE_DEADLINE, 3))

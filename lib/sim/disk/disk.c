@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include <limits.h>
 #include <string.h>
 #include "codec/query.h"
 #include "sim/sim.h"
@@ -26,7 +27,7 @@ static uint64_t disk_cut_until(const struct sim *s, uint32_t scheduler)
 }
 
 /* A copy of all that it points to, but for a commit's batch. */
-static struct sim_disk_op *disk_op_new(struct sim *s, const struct dtss_store_op *op)
+struct sim_disk_op *disk_op_new(struct sim *s, const struct dtss_store_op *op, uint32_t scheduler, uint64_t token)
 {
 	struct dtss_task_query query;
 	int asked = query_import(&query, op) > 0;
@@ -41,6 +42,13 @@ static struct sim_disk_op *disk_op_new(struct sim *s, const struct dtss_store_op
 	o->block_len = sizeof *o + more;
 	o->type = op->type;
 	o->op = *op;
+	o->scheduler = scheduler;
+	o->token = token;
+	if (op->type == DTSS_STORE_LEAD) {
+		strncpy(o->holder, op->u.lead.holder, sizeof o->holder - 1);
+		o->op.u.lead.holder = o->holder;
+		o->ttl_ms = op->u.lead.ttl_ms;
+	}
 	at = (uint8_t *)(o + 1);
 	if (asked) {
 		o->op.type = op->type == DTSS_STORE_LIST ? DTSS_STORE_FIND : op->type;
@@ -53,14 +61,25 @@ static struct sim_disk_op *disk_op_new(struct sim *s, const struct dtss_store_op
 	return o;
 }
 
-static void disk_op_free(struct sim *s, struct sim_disk_op *o)
+struct sim_disk_op *disk_op_copy(struct sim *s, const struct sim_disk_op *o)
 {
+	struct sim_disk_op *copy = disk_op_new(s, &o->op, o->scheduler, o->token);
+
+	copy->epoch = o->epoch;
+	copy->len = o->len;
+	copy->bytes = o->bytes ? memcpy(arena_alloc(&s->arena, o->len), o->bytes, o->len) : NULL;
+	return copy;
+}
+
+void disk_op_free(struct sim *s, struct sim_disk_op *o)
+{
+	shared_rows_free(s, o->rows);
 	if (o->bytes)
 		arena_free(&s->arena, o->bytes, o->len);
 	arena_free(&s->arena, o, o->block_len);
 }
 
-static void disk_op_keep(struct sim *s, struct sim_disk_op *o, const struct dtss_batch *batch)
+void disk_op_keep(struct sim *s, struct sim_disk_op *o, const struct dtss_batch *batch)
 {
 	o->len = dtss_batch_encode(batch, NULL, 0);
 	o->bytes = arena_alloc(&s->arena, o->len);
@@ -93,7 +112,7 @@ static int disk_op_load(struct dtss_store *store, const void **ret_data, size_t 
 }
 
 /* A commit may find its end before it even starts. Returns when it reaches the store. */
-static uint64_t disk_commit_due(struct sim *s, struct sim_handle *h)
+uint64_t disk_commit_due(struct sim *s, struct sim_handle *h)
 {
 	struct sim_scheduler *sc = &s->schedulers[h->index];
 
@@ -113,7 +132,7 @@ static uint64_t disk_commit_due(struct sim *s, struct sim_handle *h)
 	return s->true_ns;
 }
 
-static void disk_await(struct sim *s, uint32_t scheduler, uint64_t due_ns)
+void disk_await(struct sim *s, uint32_t scheduler, uint64_t due_ns)
 {
 	struct sim_item *item;
 
@@ -145,14 +164,8 @@ static int disk_op_submit(struct dtss_store *store, const struct dtss_store_op *
 
 	if (s->schedulers[h->index].crash_now)
 		return 0; /* the process is dead already */
-	o = disk_op_new(s, op);
-	o->scheduler = h->index;
-	o->token = token;
+	o = disk_op_new(s, op, h->index, token);
 	o->due_ns = op->type == DTSS_STORE_COMMIT ? disk_commit_due(s, h) : s->true_ns;
-	if (op->type == DTSS_STORE_LEAD) {
-		strncpy(o->holder, op->u.lead.holder, sizeof o->holder - 1);
-		o->ttl_ms = op->u.lead.ttl_ms;
-	}
 	if (h->tail)
 		h->tail->next = o;
 	else
@@ -180,6 +193,8 @@ void disk_due(struct sim *s, struct sim_item *item)
 
 	if (!s->schedulers[index].node || h->life != item->serial)
 		return;
+	if (s->shared.on)
+		shared_due(s, index);
 	for (o = h->head; o && (o->carried_out || o->due_ns <= s->true_ns); o = o->next) {
 		if (o->carried_out)
 			continue;
@@ -200,6 +215,8 @@ void disk_heal(struct sim *s, uint32_t scheduler)
 	struct sim_handle *h = &s->schedulers[scheduler].disk;
 	struct sim_disk_op *o;
 
+	if (s->shared.on)
+		shared_heal(s, scheduler);
 	for (o = h->head; o; o = o->next) {
 		if (!o->carried_out)
 			o->due_ns = s->true_ns;
@@ -215,7 +232,9 @@ void disk_orphan(struct sim *s, struct sim_item *item)
 {
 	struct sim_disk_op *o = item->op;
 
-	if (item->serial == s->disk.power_cuts)
+	if (s->shared.on && item->serial == s->disk.power_cuts + s->shared.outages)
+		shared_execute_late(s, o);
+	else if (!s->shared.on && item->serial == s->disk.power_cuts)
 		disk_carry_out_late(s, o);
 	disk_op_free(s, o);
 }
@@ -264,11 +283,11 @@ static int disk_op_poll(struct dtss_store *store, struct dtss_store_done *ret_do
 	return found;
 }
 
-/* Not -1: completions take their time. Nobody waits on it, time is virtual. */
-static int disk_op_fd(struct dtss_store *store)
+/* Not -1, because completions take time. The descriptor is not open, so a node does not wait for it in real time. */
+int disk_op_fd(struct dtss_store *store)
 {
 	(void)store;
-	return 0;
+	return INT_MAX;
 }
 
 /* The process is gone. What has not reached the store is lost, or reaches it later. */
@@ -309,12 +328,21 @@ void disk_open(struct sim *s, uint32_t scheduler)
 	h->index = scheduler;
 	h->failed = 0;
 	h->last_done_ns = 0;
+	if (s->shared.on)
+		shared_open(s, scheduler);
+}
+
+const struct sim_disk_op *disk_oldest(const struct sim *s, uint32_t scheduler)
+{
+	return s->shared.on ? s->shared.connections[scheduler].lanes[0] : s->schedulers[scheduler].disk.head;
 }
 
 uint64_t disk_next_ns(const struct sim *s, uint32_t scheduler)
 {
 	const struct sim_disk_op *o = s->schedulers[scheduler].disk.head;
 
+	if (s->shared.on)
+		return shared_next_ns(s, scheduler);
 	return o && o->carried_out ? o->done_ns : DTSS_NEVER;
 }
 

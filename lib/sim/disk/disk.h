@@ -6,8 +6,10 @@
 
 struct sim;
 struct sim_item;
+struct shared_row;
 
-#define SIM_NAME_MAX 16 /* of schedulers and workers */
+#define SIM_NAME_MAX 16   /* of schedulers and workers */
+#define SIM_HOLDER_MAX 40 /* The node adds a suffix to the name. */
 
 /* ---- disk.c: the store that all schedulers share, and each one's handle ---- */
 
@@ -23,10 +25,18 @@ struct sim_disk_op {
 	uint32_t scheduler;
 	int carried_out;
 	struct dtss_store_op op; /* reads and log writes; strings and data behind it */
-	char holder[SIM_NAME_MAX];
+	char holder[SIM_HOLDER_MAX];
 	uint8_t *bytes; /* COMMIT: the encoded batch */
 	size_t len;
 	size_t block_len; /* of this */
+	/* The rest is for a shared store. */
+	const struct dtss_batch *batch; /* COMMIT, FOLLOW: in the store's log */
+	struct shared_row *rows;        /* LOAD: the slice */
+	int more;                       /* LOAD: it is not the last slice */
+	int lost;                       /* The connection was lost. */
+	uint64_t work_ns;               /* how long the store needs for it */
+	uint64_t late_ns;               /* It times out, and reaches the store at this time; 0: it does not. */
+	uint8_t identity[DTSS_IDENTITY_LEN];
 };
 
 struct sim_handle {
@@ -43,7 +53,8 @@ struct sim_handle {
 struct sim_disk {
 	struct dtss_store *inner; /* what is durable, and readable */
 	uint8_t identity[DTSS_IDENTITY_LEN];
-	char holder[SIM_NAME_MAX];
+	char holder[SIM_HOLDER_MAX];
+	uint32_t leader; /* the scheduler of that holder */
 	int led;
 	int leader_died; /* since it was given the lead */
 	uint64_t epoch;
@@ -61,6 +72,15 @@ struct sim_disk {
 	uint32_t limbo_scheduler; /* who wrote what is not synced */
 };
 
+struct sim_disk_op *disk_op_new(struct sim *s, const struct dtss_store_op *op, uint32_t scheduler, uint64_t token);
+struct sim_disk_op *disk_op_copy(struct sim *s, const struct sim_disk_op *o); /* of a write that is still pending */
+void disk_op_keep(struct sim *s, struct sim_disk_op *o, const struct dtss_batch *batch);
+void disk_op_free(struct sim *s, struct sim_disk_op *o);
+uint64_t disk_commit_due(struct sim *s, struct sim_handle *h);
+int disk_op_fd(struct dtss_store *store);
+void disk_await(struct sim *s, uint32_t scheduler, uint64_t due_ns);
+const struct sim_disk_op *disk_oldest(const struct sim *s, uint32_t scheduler); /* of its ordered operations, or NULL */
+
 void disk_init(struct sim *s);
 void disk_inner_open(struct sim *s, int fresh);
 void disk_fini(struct sim *s);
@@ -76,6 +96,7 @@ void disk_item_free(struct sim *s, struct sim_item *item); /* at the end: what i
 
 /* batch: of a COMMIT; NULL: its bytes are decoded. */
 void disk_carry_out(struct sim *s, struct sim_disk_op *o, const struct dtss_batch *batch);
+void disk_grant(struct sim *s, struct sim_disk_op *o, uint64_t epoch); /* The LEAD succeeds. */
 /* A write whose process is gone. */
 void disk_carry_out_late(struct sim *s, const struct sim_disk_op *o);
 /* The inner store does it now; its result. */

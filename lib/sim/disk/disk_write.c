@@ -39,6 +39,27 @@ static int disk_inner_epoch(struct sim *s, uint32_t type, uint64_t epoch)
 	return disk_inner(s, &op, &done);
 }
 
+void disk_grant(struct sim *s, struct sim_disk_op *o, uint64_t epoch)
+{
+	uint64_t now_ns = clock_now(s, SIM_PLACE_STORE).mono_ns;
+	struct sim_disk *d = &s->disk;
+
+	if (d->led && d->leader_died && now_ns >= d->lead_until_ns)
+		SOMETIMES(s, SIM_PROBE_LEAD_OF_DEAD_OVER);
+	memcpy(d->holder, o->holder, sizeof d->holder);
+	d->leader = o->scheduler;
+	d->led = 1;
+	d->leader_died = 0;
+	d->epoch = epoch;
+	d->ttl_ms = o->ttl_ms;
+	d->lead_until_ns = now_ns + o->ttl_ms * SIM_MS;
+	o->epoch = epoch;
+	journal_add(s, JOURNAL_LEAD, d->epoch, NULL);
+	s->counts.leads++;
+	sim_say(s, SIM_PLACE_STORE, "epoch %llu for s%u", (unsigned long long)d->epoch, (unsigned)d->leader);
+	judge_lead(s, o->scheduler, d->epoch);
+}
+
 static int disk_lead(struct sim *s, struct sim_disk_op *o)
 {
 	uint64_t now_ns = clock_now(s, SIM_PLACE_STORE).mono_ns;
@@ -49,29 +70,15 @@ static int disk_lead(struct sim *s, struct sim_disk_op *o)
 	if (d->led && now_ns < d->lead_until_ns && strcmp(d->holder, o->holder) != 0)
 		return DTSS_E_NOT_LEADER;
 	journal_settle(s);
-	o->op.u.lead.holder = o->holder;
 	error = disk_inner(s, &o->op, &done);
-	if (error)
-		return error;
-	if (d->led && d->leader_died && now_ns >= d->lead_until_ns)
-		SOMETIMES(s, SIM_PROBE_LEAD_OF_DEAD_OVER);
-	memcpy(d->holder, o->holder, sizeof d->holder);
-	d->led = 1;
-	d->leader_died = 0;
-	d->epoch = done.u.epoch;
-	d->ttl_ms = o->ttl_ms;
-	d->lead_until_ns = now_ns + o->ttl_ms * SIM_MS;
-	o->epoch = done.u.epoch;
-	journal_add(s, JOURNAL_LEAD, d->epoch, NULL);
-	s->counts.leads++;
-	sim_say(s, SIM_PLACE_STORE, "epoch %llu for %s", (unsigned long long)d->epoch, d->holder);
-	judge_lead(s, o->scheduler, d->epoch);
-	return 0;
+	if (error == 0)
+		disk_grant(s, o, done.u.epoch);
+	return error;
 }
 
 void disk_leader_died(struct sim *s, uint32_t scheduler)
 {
-	s->disk.leader_died |= s->disk.led && strcmp(s->disk.holder, s->schedulers[scheduler].holder) == 0;
+	s->disk.leader_died |= s->disk.led && s->disk.leader == scheduler;
 }
 
 static int disk_renew(struct sim *s, const struct sim_disk_op *o)
@@ -96,6 +103,8 @@ int disk_commit(struct sim *s, uint32_t scheduler, const struct dtss_batch *batc
 	struct dtss_store_op op;
 	int error;
 
+	if (s->shared.on)
+		return shared_commit(s, scheduler, batch);
 	memset(&op, 0, sizeof op);
 	op.size = sizeof op;
 	op.type = DTSS_STORE_COMMIT;
@@ -249,16 +258,18 @@ void disk_init(struct sim *s)
 	struct sim_disk *d = &s->disk;
 	size_t i;
 
-	d->journaled = !s->cfg.store_open &&
+	d->journaled = !s->cfg.store_open && !s->shared.on &&
 		       (s->faults.rate[DTSS_SIM_FAULT_COMMIT_POWER] || s->faults.rate[DTSS_SIM_FAULT_COMMIT_SYNC] ||
 			s->faults.rate[DTSS_SIM_FAULT_POWER]);
 	for (i = 0; i < DTSS_IDENTITY_LEN; i++)
 		d->identity[i] = (uint8_t)(i + 1);
 	disk_inner_open(s, 1);
+	shared_init(s);
 }
 
 void disk_fini(struct sim *s)
 {
+	shared_fini(s);
 	if (s->disk.inner)
 		s->disk.inner->ops->close(s->disk.inner);
 	if (s->disk.journal)
