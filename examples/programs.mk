@@ -32,6 +32,9 @@ $(BUILD)/examples/%.o: examples/%.c | $(staged_headers)
 
 $(call objects,examples/dtss/store/store.c): examples_cflags += $(if $(with_sqlite),-DWITH_SQLITE)
 
+$(call objects,$(wildcard examples/dtssd/store/sql_*.c)): examples_cflags += \
+	$(if $(filter postgres,$(built_backends)),-DWITH_POSTGRES)
+
 $(BUILD)/common.a: $(call objects,$(call under,examples/common,*.c))
 
 define program_rules

@@ -26,22 +26,6 @@ static int ledger_failed(struct outbox_table *table)
 
 /* ---- reading ---- */
 
-/* The HTTP API requires a command. A row with a payload needs none, so it has a stand-in while it is checked. */
-static int row_read_task(struct outbox_row *row, int has_payload, struct dtss_task_spec *ret_spec)
-{
-	int for_program = has_payload && json_is_object(row->task) && !json_object_get(row->task, "argv");
-	int rc;
-
-	if (for_program && json_object_set_new(row->task, "argv", json_pack("[s]", "-")) != 0)
-		return DTSS_E_NOMEM;
-	rc = json_read_task(&row->reader, row->task, ret_spec);
-	if (rc == 0 && for_program) {
-		ret_spec->argv = NULL;
-		ret_spec->argc = 0;
-	}
-	return rc;
-}
-
 static int row_read(struct outbox_row *row, const char *ref, sqlite3_stmt *select, struct dtss_task_spec *ret_spec)
 {
 	const char *text;
@@ -52,10 +36,8 @@ static int row_read(struct outbox_row *row, const char *ref, sqlite3_stmt *selec
 	text = (const char *)sqlite3_column_text(select, COLUMN_TASK);
 	if (!text || !row->text || !row->payload)
 		return DTSS_E_NOMEM;
-	row->task = json_read_text(&row->reader, text, (size_t)sqlite3_column_bytes(select, COLUMN_TASK));
-	if (!row->task)
-		return row->reader.problem.code;
-	rc = row_read_task(row, sqlite3_value_type(row->payload) != SQLITE_NULL, ret_spec);
+	rc = outbox_task_read(&row->task, text, (size_t)sqlite3_column_bytes(select, COLUMN_TASK),
+			      sqlite3_value_type(row->payload) != SQLITE_NULL, ret_spec);
 	if (rc != 0)
 		return rc;
 	snprintf(row->key, sizeof row->key, "outbox-%s", ref);
@@ -67,8 +49,7 @@ static int row_read(struct outbox_row *row, const char *ref, sqlite3_stmt *selec
 
 static void row_clear(struct outbox_row *row)
 {
-	json_reader_fini(&row->reader);
-	json_decref(row->task);
+	outbox_task_clear(&row->task);
 	sqlite3_value_free(row->text);
 	sqlite3_value_free(row->payload);
 }
@@ -113,7 +94,7 @@ static int batch_add(struct outbox_table *table, struct outbox_batch *batch, sql
 	if (!done) {
 		rc = row_read(row, ref, select, &batch->specs[batch->count]);
 		if (rc == 0 ? !outbox_stall_has(&table->stall, batch->specs[batch->count].queue) : batch->count == 0) {
-			batch->problem = row->reader.problem;
+			batch->problem = row->task.reader.problem;
 			batch->count++;
 			return rc == 0 ? 1 : rc;
 		}

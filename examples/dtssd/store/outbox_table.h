@@ -2,10 +2,10 @@
 #ifndef DTSSD_OUTBOX_TABLE_H
 #define DTSSD_OUTBOX_TABLE_H
 
-#include "common/json/json.h"
 #include "dtssd/store/outbox_file.h"
 #include "dtssd/store/outbox_ledger.h"
 #include "dtssd/store/outbox_stall.h"
+#include "dtssd/store/outbox_task.h"
 
 /*
  * The table dtss_outbox in the SQLite file of one application. The outcome of a row is written to the row itself in a
@@ -36,8 +36,7 @@ struct outbox_table {
 };
 
 struct outbox_row {
-	struct json_reader reader;
-	json_t *task;
+	struct outbox_task task;
 	struct sqlite3_value *text, *payload;
 	char key[48];
 };

@@ -1,0 +1,61 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSSD_SQL_TABLE_H
+#define DTSSD_SQL_TABLE_H
+
+#include "common/problem.h"
+
+/* The outbox table of a PostgreSQL store, through the functions in lib/store/postgres/outbox_schema.c. */
+
+#define SQL_PAGE_ROWS 1000  /* the limit of outbox_read() */
+#define SQL_PRUNE_ROWS 2000 /* the limit of outbox_prune() */
+
+/* The scheduler, as the reader's thread sees it. */
+struct sql_leader {
+	int (*leads)(void *ctx, uint64_t epoch);
+	/* Waits for the response, and returns its result. */
+	int (*submit)(void *ctx, uint64_t epoch, const struct dtss_request *request, struct problem *ret_problem);
+	void *ctx;
+};
+
+/* No row before this position can start waiting. */
+struct sql_position {
+	uint64_t xid;
+	uint64_t id;
+};
+
+struct sql_row {
+	uint64_t id;
+	const char *task;
+	size_t task_len;
+	const void *payload; /* NULL: none */
+	size_t payload_len;
+};
+
+/* Waiting rows, by ID. They are valid until the next read or disconnect. */
+struct sql_page {
+	struct sql_position next;
+	size_t count;
+	struct sql_row rows[SQL_PAGE_ROWS];
+};
+
+struct sql_table {
+	char *conninfo;
+	char *schema;
+	struct sql_leader leader;
+	uint64_t epoch;
+	struct pg_conn *conn;
+	struct pg_result *rows;
+	struct problem problem; /* why the last call failed */
+};
+
+/* These connect if necessary, and return DTSS_E_AGAIN on any failure. full_queues is a bytea[] literal. */
+int sql_table_read(struct sql_table *table, struct sql_position from, const char *full_queues,
+		   struct sql_page *ret_page);
+int sql_table_reject(struct sql_table *table, const char *json);
+int sql_table_prune(struct sql_table *table); /* Returns the number of deleted rows. */
+
+/* Whether the database can store every character. Call it only after a successful read. */
+int sql_table_is_utf8(const struct sql_table *table);
+void sql_table_disconnect(struct sql_table *table);
+
+#endif
