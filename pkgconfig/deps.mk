@@ -6,7 +6,7 @@ PACKAGES_deps += gcc libc6-dev g++ pkg-config libmicrohttpd-dev libjansson-dev l
 	mandoc python3 python3-pytest python3-flask gunicorn tzdata dpkg-dev iproute2 curl spin python3-psycopg
 PACKAGES_deps-proof := clang-format-14 clang-14 libclang-rt-14-dev gcc-12-multilib libc6-dev-i386 gcc-s390x-linux-gnu \
 	libc6-dev-s390x-cross qemu-user gcc-mingw-w64-x86-64 cmake meson lintian debootstrap faketime flake8 mypy golang-go \
-	clang-tidy-14 shellcheck patch musl-tools openssl golang-github-lib-pq-dev
+	clang-tidy-14 shellcheck patch musl-tools openssl golang-github-lib-pq-dev python3-psycopg2
 PACKAGES_deps-bench := wrk
 PACKAGES_deps-peers := beanstalkd gearman-job-server redis-server postgresql python3-rq python3-celery
 

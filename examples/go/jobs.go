@@ -23,6 +23,7 @@ type Options struct {
 	Worker string   // name to register as a worker, unless another worker already has it
 	Tags   []string // the worker's tags; it receives a task only if it has all of the task's tags
 	Token  string   // bearer token for a dtss://HOST:PORT scheduler
+	Schema string   // schema of a PostgreSQL store, for SubmitTx; the default is "dtss"
 
 	// StopWait is how long Work, when it shuts down, waits for the scheduler to record outcomes after the last
 	// handler has returned. The default is 5 seconds.

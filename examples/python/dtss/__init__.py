@@ -38,13 +38,13 @@ from ._attempt import Attempt, current, log, running, waiter
 from ._call import RawShape, Shape, from_json, name_of
 from ._interrupt import aside
 from ._native import Error, Hub, Refused, Stopped, View
-from ._outbox import Outboxes, Uncommitted
+from ._outbox import Outboxes
+from ._postgres import Uncommitted, driver_of
 from ._run import work
 from ._spec import SUBMIT_MANY_MAX, Options, as_json, specs, use_start_times
 
 if TYPE_CHECKING:
-    import sqlite3
-if sys.version_info >= (3, 10):
+    if sys.version_info >= (3, 10):
     from typing import ParamSpec
     P = ParamSpec("P")
 elif TYPE_CHECKING:
@@ -270,7 +270,7 @@ class Task(Generic[P, R]):
         """
         Submit a call with these arguments, which must be JSON values, and return its Job once it is stored.
 
-        Pass a sqlite3 connection as tx= to store the job when, and only if, that connection's transaction commits.
+        Pass a sqlite3 or psycopg connection as tx= to store the job when, and only if, its transaction commits.
         """
         named = cast(Dict[str, Any], kwargs)
         tx = named.pop("tx", self._options.tx)
@@ -338,11 +338,11 @@ class Task(Generic[P, R]):
     def _specs(self, calls: List[Tuple[str, bytes]], group: Optional[str] = None) -> Any:
         return specs(self.name, self.queue.name, calls, self._options, group, self.queue.path is not None)
 
-    def _insert(self, tx: sqlite3.Connection, call: Tuple[str, bytes]) -> Callable[[], Optional[int]]:
+    def _insert(self, tx: Any, call: Tuple[str, bytes]) -> Callable[[], Optional[int]]:
         """The task is checked first, while the caller can still roll back."""
         made = self._specs([call])
         self.queue._hub.check(made)
-        if made[0].delay_ms and (self._options.key is None or not self.queue._outboxes_take_delays()):
+        if made[0].delay_ms and (self._options.key is None or not self.queue._outboxes_take_delays(tx)):
             use_start_times(made)
         return self.queue._outboxes.insert(tx, as_json(made[0]), call[1])
 
@@ -356,7 +356,7 @@ class Task(Generic[P, R]):
             delay  seconds to wait before the job may start
             key    idempotency key: submitting the same call with the same key again returns the same job
             after  jobs that must succeed before this job starts
-            tx     sqlite3 connection whose transaction stores the job
+            tx     sqlite3 or psycopg connection whose transaction stores the job
 
         You can change `timeout` only if the task was registered with one.
         """
@@ -369,13 +369,14 @@ class Task(Generic[P, R]):
 class Queue:
     """A job queue and the tasks registered with it. Create one with dtss.open()."""
 
-    def __init__(self, path: Optional[str] = None, token: Optional[str] = None, name: str = "default") -> None:
+    def __init__(self, path: Optional[str] = None, token: Optional[str] = None, name: str = "default",
+                 schema: str = "dtss") -> None:
         if path is not None and not path.startswith("dtss://"):
             if not path or "://" in path:
                 raise Error(f"{path!r}: expected a file path or dtss://HOST:PORT")
             path = os.path.realpath(path)  # It stays the same store when the program changes its directory.
         self.path, self.token, self.name = path, token, name
-        self._outboxes = Outboxes(path, token)
+        self._outboxes = Outboxes(path, token, name, schema)
         self.tasks: Dict[str, Task[Any, Any]] = {}
         self._schedules: Dict[str, _schedule.Schedule] = {}
         self._steps: Counter[str] = Counter()
@@ -409,9 +410,12 @@ class Queue:
             hub, self._own = self._own, None
         if hub is not None:
             hub.close()
+        self._outboxes.sql.close()
 
-    def _outboxes_take_delays(self) -> bool:
+    def _outboxes_take_delays(self, tx: Any) -> bool:
         """A scheduler of release 0.2 would reject such a row after the commit. It cannot list its outboxes either."""
+        if driver_of(tx):
+            return True
         if not self._takes_delays and self.path is not None:
             with suppress(OSError, http.client.HTTPException, ValueError):
                 self._takes_delays = "outboxes" in self._outboxes._request("GET", "/outboxes")
@@ -555,7 +559,7 @@ os.register_at_fork(after_in_child=_forked)
 
 
 def open(path: Union[str, os.PathLike[str], None] = None, *, token: Optional[str] = None,
-         queue: str = "default") -> Queue:
+         queue: str = "default", schema: str = "dtss") -> Queue:
     """
     Open a job queue.
 
@@ -563,5 +567,6 @@ def open(path: Union[str, os.PathLike[str], None] = None, *, token: Optional[str
            in-memory queue that only this process can use
     token  bearer token for a remote scheduler
     queue  name of the queue that jobs are submitted to
+    schema name of the schema of a PostgreSQL store; only tx= needs it
     """
-    return Queue(None if path is None else os.fspath(path), token, queue)
+    return Queue(None if path is None else os.fspath(path), token, queue, schema)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""Jobs that are submitted with tx=: rows of the table dtss_outbox in the application's file. See dtss_sharing(7)."""
+"""Jobs that are submitted with tx=. With SQLite they are rows in the application's file; see dtss_sharing(7)."""
 from __future__ import annotations
 
 import functools
@@ -11,24 +11,20 @@ import sqlite3
 import time
 from contextlib import closing, suppress
 from pathlib import Path
-from typing import Any, Callable, Dict, Optional, Tuple
+from typing import Any, Callable, Dict, Optional, Tuple, TypeVar
 
 from ._declared import DTSS_LINK_PATIENCE_MS
 from ._native import Error
+from ._postgres import SqlOutbox, Uncommitted, driver_of
 
+T = TypeVar("T")
 SCHEME = "dtss://"
 PATIENCE_S = DTSS_LINK_PATIENCE_MS / 1000
+SILENT_S = 3.0  # After this time without a response, the next address of a list is tried.
 LOCKED_S = 1.0  # A reader waits so long for the lock of the application's file.
 ROWS_KEPT = 100_000  # The scheduler knows the task ID of a row until this many more rows were added.
 PRUNE_ROWS, PRUNE_S = 100, 1.0  # Processed rows are deleted after this many inserts or this time, whichever is first.
 PRUNE_WAIT_S = 0.1  # The application's transaction waits no longer than this to learn which rows it can delete.
-
-
-class Uncommitted(Error):
-    """The job was submitted with tx=, and its transaction is still open or was rolled back."""
-
-    def __str__(self) -> str:
-        return "the job does not exist: its transaction has not been committed yet, or was rolled back"
 
 
 class _Table:
@@ -50,16 +46,22 @@ class _Table:
 class Outboxes:
     """The outboxes of one store."""
 
-    def __init__(self, store: Optional[str], token: Optional[str]) -> None:
-        self.store, self.token = store or "", token
+    def __init__(self, store: Optional[str], token: Optional[str], queue: str, schema: str) -> None:
+        self.store, self.token, self.queue = store or "", token, queue
+        self.sql = SqlOutbox(schema, self._identity)
         self._tables: Dict[str, _Table] = {}
 
-    def insert(self, tx: sqlite3.Connection, task: str, payload: bytes) -> Callable[[], Optional[int]]:
+    def insert(self, tx: Any, task: str, payload: bytes) -> Callable[[], Optional[int]]:
         """Returns a function that gives the job's id, or None while the row waits for the scheduler."""
         if not self.store:
             raise Error("tx= does not work with an in-memory queue; pass a file path or a dtss:// URL to dtss.open()")
+        if driver_of(tx):
+            if not self.store.startswith(SCHEME):
+                raise Error(f"tx: a PostgreSQL connection needs a PostgreSQL store, but {self.store} is a SQLite store")
+            return self.sql.insert(tx, task, payload)
         if not isinstance(tx, sqlite3.Connection):
-            raise TypeError(f"tx: expected a sqlite3.Connection, not {type(tx).__name__}")
+            raise TypeError("tx: expected a sqlite3.Connection or a synchronous connection of psycopg or psycopg2, "
+                            f"not {type(tx).__name__}")
         with closing(tx.cursor()) as cursor:
             cursor.row_factory = None
             file, ref = os.fsdecode(cursor.execute("PRAGMA database_list").fetchall()[0][2]), os.urandom(16)
@@ -88,7 +90,7 @@ class Outboxes:
                     return True
             except (OSError, http.client.HTTPException):  # The scheduler is restarting.
                 return True
-        return False
+        return self.sql.waiting(self.queue)
 
     def _has_waiting_row(self, file: str) -> bool:
         if _writes_back(file):
@@ -140,30 +142,55 @@ class Outboxes:
                 if self._tables[file].prune_is_due():
                     return self._request("POST", "/outboxes", os.fsencode(file), PRUNE_WAIT_S)
             return {}
-        until = time.monotonic() + PATIENCE_S
-        while True:
-            try:
-                registration = self._request("POST", "/outboxes", os.fsencode(file))
-                break
-            except (OSError, http.client.HTTPException) as error:
-                if time.monotonic() >= until:
-                    raise Error(f"{self.store}: {error}") from None
-                time.sleep(0.05)
+        registration = self._retry(lambda: self._request("POST", "/outboxes", os.fsencode(file)))
         if "sql" not in registration:
             raise Error(f"tx: {registration['error']}")
         self._tables[file] = _Table(registration)
         return registration
 
+    def _retry(self, request: Callable[[], T]) -> T:
+        until = time.monotonic() + PATIENCE_S
+        while True:
+            try:
+                return request()
+            except (OSError, http.client.HTTPException) as error:
+                if time.monotonic() >= until:
+                    raise Error(f"{self.store}: {error}") from None
+                time.sleep(0.05)
+
+    def _identity(self) -> str:
+        """Return the identity of the scheduler's store, in hexadecimal."""
+        response, _ = self._retry(lambda: self._exchange("GET", "/readyz", None, PATIENCE_S, {"Dtss-Store": "*"}))
+        identity = response.getheader("Dtss-Store")
+        if identity is None:
+            raise Error(f"tx: {self.store} did not identify its store (HTTP {response.status})")
+        return identity
+
     def _request(self, method: str, path: str, body: Optional[bytes] = None,
                  timeout: float = PATIENCE_S) -> Dict[str, Any]:
-        headers = {"Authorization": f"Bearer {self.token}"} if self.token else {}
-        with closing(self._connect(timeout)) as server:
-            server.request(method, "/api/v2" + path, body, headers)
-            return dict(json.loads(server.getresponse().read()))
+        return dict(json.loads(self._exchange(method, "/api/v2" + path, body, timeout, {})[1]))
 
-    def _connect(self, timeout: float) -> http.client.HTTPConnection:
+    def _exchange(self, method: str, path: str, body: Optional[bytes], timeout: float,
+                  headers: Dict[str, str]) -> Tuple[http.client.HTTPResponse, bytes]:
+        """Try each address until one responds that is not a standby."""
+        if self.token:
+            headers = {**headers, "Authorization": f"Bearer {self.token}"}
+        addresses = self.store.split(",") if self.store.startswith(SCHEME) else [self.store]
+        failure: Exception = ConnectionError("no scheduler in the list is the leader")
+        for address in addresses:
+            try:
+                with closing(self._connect(address, timeout if len(addresses) == 1 else min(timeout, SILENT_S))) as to:
+                    to.request(method, path, body, headers)
+                    response = to.getresponse()
+                    if response.status not in (307, 503) or response.getheader("Dtss-Leader") is None:
+                        return response, response.read()
+            except (OSError, http.client.HTTPException) as error:
+                failure = error
+        raise failure
+
+    def _connect(self, address: str, timeout: float) -> http.client.HTTPConnection:
         if self.store.startswith(SCHEME):
-            return http.client.HTTPConnection(self.store[len(SCHEME):].rstrip("/"), timeout=timeout)
+            return http.client.HTTPConnection(address.replace(SCHEME, "").strip("/ "), timeout=timeout)
         server = http.client.HTTPConnection("localhost")
         place = os.open(self.store + ".sock", os.O_PATH)  # Its path may be too long for a socket's address.
         try:

@@ -23,7 +23,7 @@ class Options(NamedTuple):
     delay: float = 0.0
     key: Optional[str] = None  # the same key is the same job, however often it is submitted
     after: Sequence[Any] = ()  # jobs that have to succeed first
-    tx: Any = None  # a sqlite3 connection, with whose transaction the job is stored
+    tx: Any = None  # a sqlite3 or psycopg connection whose transaction stores the job
 
     def changed(self, changes: Dict[str, Any]) -> "Options":
         for name, value in changes.items():

@@ -31,6 +31,7 @@ from . import _declared as c
 from . import _loop
 from ._attempt import Attempt
 from ._native import Hub, Refused, View, Work
+from ._postgres import commit_probe, driver_of
 
 
 class Killed(BaseException):
@@ -169,17 +170,14 @@ class Inline:
     def resume(self, fence: int, force: bool) -> bool:
         return True
 
-    def later(self, task: Task[Any, Any], tx: sqlite3.Connection, call: Tuple[str, bytes]) -> Callable[[], int]:
+    def later(self, task: Task[Any, Any], tx: Any, call: Tuple[str, bytes]) -> Callable[[], int]:
         """Simulate the outbox: once tx has committed, the job runs when it is queried or when work() is called."""
-        ref = uuid.uuid4().hex
-        tx.execute("CREATE TEMP TABLE IF NOT EXISTS dtss_inline(ref TEXT)")
-        tx.execute("INSERT INTO dtss_inline VALUES (?)", (ref,))
+        committed = commit_probe(tx) if driver_of(tx) else _sqlite_commit_probe(tx)
 
         @functools.lru_cache(maxsize=None)
         def job_id() -> int:
-            with suppress(sqlite3.OperationalError):  # A rollback may have taken the table with it.
-                if not tx.in_transaction and tx.execute("SELECT 1 FROM dtss_inline WHERE ref = ?", (ref,)).fetchall():
-                    return self.of(task.queue).submit(task._specs([call]), 1)[0]
+            if committed():
+                return self.of(task.queue).submit(task._specs([call]), 1)[0]
             raise Uncommitted()
 
         self._later.append(job_id)
@@ -189,6 +187,20 @@ class Inline:
         for job_id in self._later:
             with suppress(Uncommitted):
                 job_id()
+
+
+def _sqlite_commit_probe(tx: sqlite3.Connection) -> Callable[[], bool]:
+    """Return a function that reports whether the current transaction has committed."""
+    ref = uuid.uuid4().hex
+    tx.execute("CREATE TEMP TABLE IF NOT EXISTS dtss_inline(ref TEXT)")
+    tx.execute("INSERT INTO dtss_inline VALUES (?)", (ref,))
+
+    def committed() -> bool:
+        with suppress(sqlite3.OperationalError):  # A rollback may have taken the table with it.
+            if not tx.in_transaction:
+                return bool(tx.execute("SELECT 1 FROM dtss_inline WHERE ref = ?", (ref,)).fetchall())
+        return False
+    return committed
 
 
 @pytest.fixture

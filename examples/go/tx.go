@@ -1,0 +1,176 @@
+// SPDX-License-Identifier: MIT
+
+package dtss
+
+import (
+	"context"
+	"database/sql"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+	"unicode/utf8"
+)
+
+// acceptedPoll is the time between two queries of Accepted.
+const acceptedPoll = 20 * time.Millisecond
+
+// A Ref identifies a task of SubmitTx until the scheduler has given it an ID. It is a UUID.
+type Ref string
+
+// A RejectedError reports that the scheduler rejected a task after its transaction had committed.
+type RejectedError struct {
+	Ref    Ref
+	Reason string
+}
+
+func (e *RejectedError) Error() string {
+	return fmt.Sprintf("the scheduler rejected submission %s: %s", e.Ref, e.Reason)
+}
+
+// SubmitTx submits a task as part of tx: the scheduler accepts it exactly once if tx commits, and never if tx rolls back.
+// The transaction must be in the PostgreSQL database of the scheduler's store. After an error, roll tx back.
+func (j *Jobs) SubmitTx(ctx context.Context, tx *sql.Tx, t Task) (Ref, error) {
+	if !strings.HasPrefix(j.path, "dtss://") {
+		return "", fail(ErrUnsupported.Code, "SubmitTx needs a dtss:// scheduler with a PostgreSQL store")
+	}
+	if tx == nil {
+		return "", fail(ErrInvalid.Code, "SubmitTx needs a transaction, but tx is nil")
+	}
+	text, err := t.json()
+	if err != nil {
+		return "", err
+	}
+	if err := j.checkStore(ctx, tx); err != nil {
+		return "", err
+	}
+	var ref string
+	query := "SELECT " + j.schema() + ".submit($1::text::jsonb, decode($2, 'hex'))::text"
+	if err := tx.QueryRowContext(ctx, query, text, hex.EncodeToString(t.Payload)).Scan(&ref); err != nil {
+		return "", fmt.Errorf("SubmitTx: %w", err)
+	}
+	return Ref(ref), nil
+}
+
+// Accepted waits until the scheduler has accepted a task of SubmitTx, and returns the task's ID. Call it after the commit.
+//
+// The error is a *RejectedError if the scheduler rejected the task. It is ErrNotFound if the transaction has not committed,
+// or if the task's row has been pruned from the outbox.
+func (j *Jobs) Accepted(ctx context.Context, db *sql.DB, ref Ref) (uint64, error) {
+	for {
+		id, err := j.outcome(ctx, db, ref)
+		if id != 0 || err != nil {
+			return id, err
+		}
+		select {
+		case <-time.After(acceptedPoll):
+		case <-ctx.Done():
+			return 0, ctx.Err()
+		case <-j.done:
+			return 0, j.ended
+		}
+	}
+}
+
+// outcome returns 0 for a waiting row. Its transaction keeps PgBouncer from changing the server in the middle of the query.
+func (j *Jobs) outcome(ctx context.Context, db *sql.DB, ref Ref) (uint64, error) {
+	tx, err := db.BeginTx(ctx, nil)
+	if err != nil {
+		return 0, err
+	}
+	defer tx.Rollback()
+	var id sql.NullInt64
+	var reason sql.NullString
+	query := "SELECT task_id, error FROM " + j.schema() + ".submissions WHERE ref = $1::text::uuid"
+	err = tx.QueryRowContext(ctx, query, string(ref)).Scan(&id, &reason)
+	switch {
+	case errors.Is(err, sql.ErrNoRows):
+		return 0, fail(ErrNotFound.Code, "submission %s is not committed, or was pruned", ref)
+	case err != nil && ctx.Err() != nil:
+		return 0, ctx.Err()
+	case reason.Valid:
+		return 0, &RejectedError{ref, reason.String}
+	}
+	return uint64(id.Int64), err
+}
+
+// schema returns the quoted name of the store's schema.
+func (j *Jobs) schema() string {
+	if j.options.Schema == "" {
+		return `"dtss"`
+	}
+	return `"` + strings.ReplaceAll(j.options.Schema, `"`, `""`) + `"`
+}
+
+// checkStore makes sure that the scheduler will see what tx commits.
+func (j *Jobs) checkStore(ctx context.Context, tx *sql.Tx) error {
+	var theirs string
+	if err := tx.QueryRowContext(ctx, "SELECT "+j.schema()+".store_identity()").Scan(&theirs); err != nil {
+		return fmt.Errorf("SubmitTx: cannot use the PostgreSQL store in schema %s through tx: %w", j.schema(), err)
+	}
+	j.mu.Lock()
+	ours := hex.EncodeToString(j.identity)
+	j.mu.Unlock()
+	if theirs != ours {
+		return fail(ErrInvalid.Code, "SubmitTx: schema %s of the transaction's database holds store %s, which %s does not use",
+			j.schema(), theirs, j.path)
+	}
+	return nil
+}
+
+// json returns the task, without its payload, in the form that dtss.submit() takes.
+func (t *Task) json() (string, error) {
+	if err := t.check(); err != nil {
+		return "", err
+	}
+	if err := t.checkText(); err != nil {
+		return "", err
+	}
+	type retry struct {
+		Attempts int    `json:"attempts_max,omitempty"`
+		Backoff  uint64 `json:"backoff_ms_min,omitempty"`
+	}
+	start := ""
+	if t.Delay > 0 {
+		start = fmt.Sprintf("+%dms", ms(t.Delay))
+	} else if !t.Start.IsZero() {
+		start = t.Start.UTC().Format(time.RFC3339Nano)
+	}
+	text, err := json.Marshal(struct {
+		Name     string            `json:"name,omitempty"`
+		Queue    string            `json:"queue,omitempty"`
+		Key      string            `json:"key,omitempty"`
+		Argv     []string          `json:"argv,omitempty"`
+		Env      map[string]string `json:"env,omitempty"`
+		Dir      string            `json:"cwd,omitempty"`
+		Tags     []string          `json:"tags,omitempty"`
+		Needs    map[string]uint64 `json:"resources,omitempty"`
+		Labels   map[string]string `json:"labels,omitempty"`
+		After    []uint64          `json:"after,omitempty"`
+		Priority int               `json:"priority,omitempty"`
+		Retry    retry             `json:"retry"`
+		Timeout  uint64            `json:"timeout_ms,omitempty"`
+		Start    string            `json:"not_before,omitempty"`
+	}{t.Name, t.Queue, t.Key, t.Argv, t.Env, t.Dir, t.Tags, t.Needs, t.Labels, t.After, t.Priority,
+		retry{t.Attempts, ms(t.Backoff)}, ms(t.Timeout), start})
+	return string(text), err
+}
+
+// checkText rejects strings that the JSON encoder would change silently.
+func (t *Task) checkText() error {
+	texts := append(append([]string{t.Name, t.Queue, t.Key, t.Dir}, t.Argv...), t.Tags...)
+	texts = append(texts, names(t.Needs)...)
+	for _, pairs := range []map[string]string{t.Env, t.Labels} {
+		for name, value := range pairs {
+			texts = append(texts, name, value)
+		}
+	}
+	for _, text := range texts {
+		if !utf8.ValidString(text) {
+			return fail(ErrInvalid.Code, "SubmitTx: %q is not valid UTF-8", text)
+		}
+	}
+	return nil
+}

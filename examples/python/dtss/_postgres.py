@@ -1,0 +1,165 @@
+# SPDX-License-Identifier: MIT
+"""Jobs that are submitted with a psycopg connection as tx=. See dtss_sql(7)."""
+from __future__ import annotations
+
+import functools
+import os
+import sys
+import threading
+import uuid
+from contextlib import closing
+from typing import Any, Callable, Dict, Optional, Tuple
+
+from ._native import Error
+
+IDLE, IN_TRANSACTION = 0, 2  # libpq's PGTransactionStatusType
+CONNECT_TIMEOUT_S = 5
+NO_STORE = ("3F000", "42883")  # The schema or the function does not exist.
+
+
+class Uncommitted(Error):
+    """The job was submitted with tx=, and its transaction is still open or was rolled back."""
+
+    def __str__(self) -> str:
+        default = "the job does not exist: its transaction has not been committed yet, or was rolled back"
+        return super().__str__() or default
+
+
+def driver_of(tx: object) -> Any:
+    """Return the module psycopg or psycopg2 if tx is one of its synchronous connections. Neither is imported."""
+    three, two = sys.modules.get("psycopg"), sys.modules.get("psycopg2")
+    if three and isinstance(tx, three.Connection):
+        return three
+    return two if two and isinstance(tx, two.extensions.connection) and not getattr(tx, "async_") else None
+
+
+def _select(connection: Any, sql: str, *values: Any) -> Optional[Tuple[Any, ...]]:
+    """Return the first row. This ignores the connection's factories, and prepares no statement, for PgBouncer."""
+    driver = driver_of(connection)
+    if driver.__name__ == "psycopg":
+        cursor, options = driver.Cursor(connection, row_factory=driver.rows.tuple_row), {"prepare": False}
+    else:
+        cursor, options = connection.cursor(cursor_factory=driver.extensions.cursor), {}
+    with closing(cursor):
+        cursor.execute(sql, values, **options)
+        row = cursor.fetchone()
+    return row and tuple(value.decode(errors="replace") if isinstance(value, bytes) else value for value in row)
+
+
+def _first_row(connection: Any, sql: str, *values: Any) -> Tuple[Any, ...]:
+    return _select(connection, sql, *values) or ()
+
+
+def _require_transaction(tx: Any) -> None:
+    """Call this after a statement, because psycopg2 begins the transaction of a with block only then."""
+    if tx.autocommit and tx.info.transaction_status != IN_TRANSACTION:
+        raise Error("tx: the connection is in autocommit mode and has no open transaction; begin one first")
+
+
+def commit_probe(tx: Any) -> Callable[[], bool]:
+    """For dtss.testing: return a function that reports whether the current transaction has committed."""
+    setting = f"dtss.inline_{uuid.uuid4().hex}"  # A rollback undoes a setting.
+    _select(tx, "SELECT set_config(%s, 'on', false)", setting)
+    _require_transaction(tx)
+
+    def committed() -> bool:
+        if tx.info.transaction_status != IDLE:
+            return False
+        value, = _first_row(tx, "SELECT current_setting(%s, true)", setting)
+        tx.rollback()
+        return bool(value)
+    return committed
+
+
+class _Reader:
+    """A connection of our own. It sees only committed rows, and still works when tx is back in its pool."""
+
+    def __init__(self, tx: Any, role: str) -> None:
+        self.driver, self.role = driver_of(tx), role
+        given = tx.info.get_parameters() if self.driver.__name__ == "psycopg" else tx.info.dsn_parameters
+        self.parameters = {"connect_timeout": CONNECT_TIMEOUT_S, **given, "password": tx.info.password or None}
+        self._reset()
+
+    def _reset(self) -> None:
+        self.pid, self.lock = os.getpid(), threading.Lock()
+        self.connection: Any = None
+
+    def select(self, sql: str, *values: Any) -> Optional[Tuple[Any, ...]]:
+        if self.pid != os.getpid():  # A forked child must not use its parent's connection.
+            self._reset()
+        with self.lock:
+            while True:
+                fresh = self.connection is None
+                try:
+                    self.connection = self.connection or self.driver.connect(**self.parameters)
+                    _select(self.connection, "SELECT set_config('role', %s, true)", self.role)
+                    row = _select(self.connection, sql, *values)
+                    self.connection.rollback()
+                    return row
+                except self.driver.Error as error:
+                    self._disconnect()
+                    if fresh:
+                        raise Error(f"cannot read the outbox: {str(error).strip()}") from error
+                except BaseException:
+                    self._disconnect()
+                    raise
+
+    def close(self) -> None:
+        if self.pid == os.getpid():
+            with self.lock:
+                self._disconnect()
+
+    def _disconnect(self) -> None:
+        connection, self.connection = self.connection, None
+        if connection is not None:
+            connection.close()
+
+
+class SqlOutbox:
+    """The outbox of a PostgreSQL store. `identify` asks the scheduler for the identity of its store."""
+
+    def __init__(self, schema: str, identify: Callable[[], str]) -> None:
+        self.name, self._identify, self._identity = schema, identify, ""
+        self._schema = '"' + schema.replace('"', '""').replace("%", "%%") + '"'
+        self._readers: Dict[Tuple[str, str], _Reader] = {}
+
+    def insert(self, tx: Any, task: str, payload: bytes) -> Callable[[], Optional[int]]:
+        """Return a function that gives the job's ID, or None while the row waits for the scheduler."""
+        try:
+            identity, role = _first_row(tx, f"SELECT {self._schema}.store_identity(), current_user::text")
+            _require_transaction(tx)
+            if identity != self._identity:
+                self._identity = self._identify()
+            if identity != self._identity:
+                raise Error(f"tx: schema {self.name} of database {tx.info.dbname} holds store {identity}, "
+                            f"but the scheduler uses store {self._identity}")
+            ref, = _first_row(tx, f"SELECT {self._schema}.submit(%s::jsonb, %s::bytea)::text", task, payload)
+        except driver_of(tx).Error as error:
+            if (getattr(error, "sqlstate", None) or getattr(error, "pgcode", None)) not in NO_STORE:
+                raise
+            raise Error(f"tx: database {tx.info.dbname} has no store in schema {self.name}; connect to the "
+                        "scheduler's database, and pass its schema as dtss.open(schema=)") from error
+        key = tx.info.dsn if hasattr(tx.info, "dsn") else tx.dsn, role
+        reader = self._readers.get(key) or self._readers.setdefault(key, _Reader(tx, role))
+        return functools.partial(self._job_id, reader, ref)
+
+    def _job_id(self, reader: _Reader, ref: str) -> Optional[int]:
+        row = reader.select(f"SELECT task_id, error FROM {self._schema}.submissions WHERE ref = %s::uuid", ref)
+        if row is None:
+            raise Uncommitted("the job is not in the outbox: its transaction has not been committed yet or was rolled "
+                              "back, or its row has been pruned")
+        if row[1]:
+            raise Error(f"the scheduler rejected the job: {row[1]}")
+        return None if row[0] is None else int(row[0])
+
+    def waiting(self, queue: str) -> bool:
+        """Whether a committed row of that queue is waiting, as far as the connections of this process can see."""
+        sql = f"SELECT 1 FROM {self._schema}.submissions WHERE processed_at IS NULL AND queue = %s LIMIT 1"
+        try:
+            return any(reader.select(sql, queue) for reader in list(self._readers.values()))
+        except Error:  # The database is restarting.
+            return True
+
+    def close(self) -> None:
+        for reader in list(self._readers.values()):
+            reader.close()
