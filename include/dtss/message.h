@@ -59,6 +59,10 @@ struct dtss_message_answer {
 		orphan_ms; /* while its address refuses connections nobody leads, and work may go on for so long; 0: that
 	                       proves nothing */
 	uint64_t watched;  /* another number whenever the schedules change that wait for files; 0: none does */
+	/* Since 0.3, only from a shared store, and only to a worker with the tag DTSS_TAG_RELEASE_3. See dtss_agent_member(3). */
+	const char *members;      /* the URLs of the cluster's schedulers, separated by commas; NULL: no list */
+	uint64_t members_version; /* from 1; within one epoch, it grows whenever the list or grace_ms changes */
+	uint64_t grace_ms;        /* how long attempts may continue while none of these members leads */
 };
 
 struct dtss_message_assign {

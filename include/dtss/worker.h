@@ -54,6 +54,9 @@ struct dtss_held {
 };
 
 enum dtss_heartbeat_flag { DTSS_HEARTBEAT_STOPPING = 1 /* the agent takes no more work */ };
+/* Since 0.3, the upper 24 bits of the flags acknowledge a member list: they repeat dtss_message_answer.members_version. */
+#define DTSS_HEARTBEAT_MEMBERS_SHIFT 8
+#define DTSS_MEMBERS_VERSION_MAX 16777215
 
 /* A worker announces itself, and lists the attempts whose leases it renews. Borrowed for the call. */
 struct dtss_heartbeat {

@@ -26,6 +26,8 @@ void agent_follow(struct dtss_agent *a, uint64_t epoch)
 	DTSS_ASSERT(a->leave_epoch <= a->epoch);
 	if (epoch > a->epoch && a->leave_until_ns > a->now.mono_ns)
 		a->leave_until_ns = a->now.mono_ns;
+	if (epoch > a->epoch)
+		agent_members_void(a);
 	a->epoch = epoch;
 }
 
@@ -43,11 +45,11 @@ void agent_leave(struct dtss_agent *a, uint64_t away_ms, uint64_t sent_ns)
 }
 
 /* What was over before may be another's. */
-static void agent_refused_one(const struct dtss_agent *a, struct agent_attempt *t, uint64_t from_ns)
+void agent_renew_alone(const struct dtss_agent *a, struct agent_attempt *t, uint64_t from_ns)
 {
 	uint64_t before_ns = agent_lease_from_ns(a, t);
 
-	DTSS_ASSERT(a->refused);
+	DTSS_ASSERT(a->refused || a->cluster.denied);
 	DTSS_ASSERT(from_ns <= a->now.mono_ns);
 	if (from_ns <= before_ns || a->now.mono_ns >= agent_lease_kill_ns(before_ns, t->lease_ms))
 		return;
@@ -73,7 +75,7 @@ static void agent_refused(struct dtss_agent *a, uint64_t since_ns)
 	if (since_ns > agent_orphan_until_ns(a))
 		since_ns = agent_orphan_until_ns(a);
 	for (i = 0; i < a->count; i++)
-		agent_refused_one(a, a->attempts[i], since_ns);
+		agent_renew_alone(a, a->attempts[i], since_ns);
 }
 
 uint64_t dtss_agent_alone(struct dtss_agent *a, struct dtss_time now, uint64_t refused_ns)
@@ -85,6 +87,6 @@ uint64_t dtss_agent_alone(struct dtss_agent *a, struct dtss_time now, uint64_t r
 		agent_refused(a, refused_ns);
 	DTSS_ASSERT(!a->refused || a->orphan_ms > 0);
 	leave_ns = a->leave_epoch == a->epoch ? a->leave_until_ns : 0;
-	orphan_ns = a->refused ? agent_orphan_until_ns(a) : 0;
+	orphan_ns = a->refused ? agent_orphan_until_ns(a) : agent_members_until_ns(a);
 	return leave_ns > orphan_ns ? leave_ns : orphan_ns;
 }

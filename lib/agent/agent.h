@@ -67,8 +67,9 @@ struct agent_attempt {
 	uint8_t stop_given; /* the driver was told to stop it */
 	uint8_t started;
 	uint8_t started_acked;
-	uint8_t orphan; /* of a store or an incarnation that is over: nobody wants its end */
-	void *spec;     /* until it has started */
+	uint8_t covered; /* the member list is recent enough to extend this attempt's lease: members.c */
+	uint8_t orphan;  /* of a store or an incarnation that is over: nobody wants its end */
+	void *spec;      /* until it has started */
 	size_t spec_len;
 	uint64_t timeout_ms;
 	uint64_t timeout_ns; /* DTSS_NEVER before the start */
@@ -81,6 +82,21 @@ struct agent_attempt {
 	uint64_t listed_from; /* number of the first heartbeat that listed it; 0: none did */
 	struct dtss_outcome outcome;
 	char detail[DTSS_DETAIL_LEN_MAX + 1];
+};
+
+struct agent_member {
+	uint64_t denied_ns; /* when the newest request began that it refused or denied; 0: there was none */
+	char url[DTSS_MEMBER_URL_MAX + 1];
+};
+
+/* The schedulers of a shared store, as its leader has listed them. */
+struct agent_cluster {
+	struct agent_member *members; /* room for DTSS_MEMBERS_MAX; NULL until a list arrives */
+	size_t count;
+	uint32_t version; /* 0: the list is not of the current epoch, and grants nothing */
+	uint32_t denied;  /* 1: every member has denied since the last response */
+	uint64_t grace_ms;
+	uint64_t sent_ns; /* of the newest heartbeat whose response had a list */
 };
 
 /*
@@ -96,6 +112,7 @@ struct dtss_agent {
 	uint64_t stood_ns;          /* in all */
 	uint64_t asked;             /* the heartbeat whose answer says whether they go on; 0: it has not asked */
 	uint32_t scheduler_release; /* as it said with its last answer */
+	struct agent_cluster cluster;
 	struct dtss_mem mem;
 	struct dtss_time now; /* of the last verb */
 
@@ -198,6 +215,15 @@ uint32_t agent_used(const struct dtss_agent *a);
 uint64_t agent_lease_from_ns(const struct dtss_agent *a, const struct agent_attempt *t);
 void agent_follow(struct dtss_agent *a, uint64_t epoch); /* a message of it has come */
 void agent_leave(struct dtss_agent *a, uint64_t away_ms, uint64_t sent_ns);
+void agent_renew_alone(const struct dtss_agent *a, struct agent_attempt *t, uint64_t from_ns);
+
+/* members.c */
+int agent_members_reserve(struct dtss_agent *a, const struct dtss_message_answer *m); /* DTSS_E_INVALID, DTSS_E_NOMEM */
+void agent_members_learn(struct dtss_agent *a, const struct dtss_message_answer *m, uint64_t sent_ns);
+void agent_members_void(struct dtss_agent *a);               /* another leader or store has appeared */
+int agent_members_cover(const struct dtss_agent *a);         /* 1: the list covers an attempt that is assigned now */
+uint64_t agent_members_until_ns(const struct dtss_agent *a); /* the end of the grace period; 0: it has not begun */
+void agent_members_free(struct dtss_agent *a);
 
 /* last.c */
 int agent_recall(struct dtss_agent *a, const struct dtss_message *last); /* DTSS_E_INVALID, DTSS_E_NOMEM */

@@ -35,6 +35,8 @@ static void agent_answer_reset(struct dtss_agent *a, const uint8_t *identity)
 	a->closed = 1;
 	a->leave_until_ns = a->orphan_ms = 0;
 	a->refused = 0;
+	agent_members_void(a);
+	a->cluster.count = 0;
 	a->notice_reset = 1;
 	agent_disown(a, 1);
 	agent_changed(a);
@@ -69,6 +71,7 @@ static void agent_answer_renew(struct dtss_agent *a, const struct dtss_message_a
 		return;
 	sent_ns = a->sent[number % DTSS_AGENT_SENT_MAX];
 	agent_leave(a, m->away_ms, sent_ns);
+	agent_members_learn(a, m, sent_ns);
 	if (a->answered_ns < (int64_t)sent_ns) {
 		a->answered_ns = (int64_t)sent_ns;
 		a->orphan_ms = m->orphan_ms;
@@ -76,7 +79,10 @@ static void agent_answer_renew(struct dtss_agent *a, const struct dtss_message_a
 	for (i = 0; i < a->count; i++) {
 		struct agent_attempt *t = a->attempts[i];
 
-		if (t->listed_from == 0 || t->listed_from > number || t->lease_from_ns > sent_ns)
+		if (t->listed_from == 0 || t->listed_from > number)
+			continue;
+		t->covered |= m->members != NULL;
+		if (t->lease_from_ns > sent_ns)
 			continue;
 		t->lease_from_ns = sent_ns;
 		t->lease_ms = a->lease_ms;

@@ -209,6 +209,7 @@ void dtss_agent_destroy(struct dtss_agent *a)
 	while (a->count > 0)
 		agent_attempt_free(a, a->attempts[--a->count]);
 	agent_block_free(a);
+	agent_members_free(a);
 	mem = a->mem;
 	mem.release(mem.ctx, a->identity_block, a->identity_size);
 	mem.release(mem.ctx, a, sizeof *a);

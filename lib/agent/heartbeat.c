@@ -157,6 +157,8 @@ static void agent_heartbeat_self(const struct dtss_agent *a, struct dtss_heartbe
 	hb->fence_seen = a->fence_seen;
 	hb->kind = DTSS_WORKER_AGENT;
 	hb->flags = a->draining ? DTSS_HEARTBEAT_STOPPING : 0;
+	if (a->number - a->answered <= DTSS_AGENT_UNANSWERED_MAX) /* A scheduler of 0.2 would reject it for ever. */
+		hb->flags |= a->cluster.version << DTSS_HEARTBEAT_MEMBERS_SHIFT;
 	hb->max_tasks = a->orphans > 0 ? 0 : a->max_tasks;
 	hb->used = agent_used(a);
 	hb->address = a->address;

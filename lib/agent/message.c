@@ -44,6 +44,7 @@ static void agent_stop_message(struct dtss_agent *a, const struct dtss_message_s
 int dtss_agent_message(struct dtss_agent *a, struct dtss_time now, const struct dtss_message *message)
 {
 	struct dtss_message m;
+	int rc;
 
 	DTSS_ASSERT(message != NULL);
 	if (size_import(&m, sizeof m, message) < 0)
@@ -51,8 +52,10 @@ int dtss_agent_message(struct dtss_agent *a, struct dtss_time now, const struct 
 	agent_enter(a, now);
 	switch (m.type) {
 	case DTSS_MESSAGE_ANSWER:
-		agent_answer(a, &m.u.answer);
-		return 0;
+		rc = agent_members_reserve(a, &m.u.answer);
+		if (rc == 0)
+			agent_answer(a, &m.u.answer);
+		return rc;
 	case DTSS_MESSAGE_ASSIGN:
 		return agent_assign(a, &m.u.assign);
 	case DTSS_MESSAGE_STOP:

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include "codec/members.h"
 #include "codec/message.h"
 #include "codec/parts.h"
 
@@ -13,6 +14,11 @@ static void message_get_identity(struct wire_in *in, uint8_t *identity)
 
 	if (bytes != NULL)
 		memcpy(identity, bytes, DTSS_IDENTITY_LEN);
+}
+
+static uint32_t message_get_version(struct wire_in *in)
+{
+	return wire_in_range(in, wire_get32(in), 1, DTSS_MEMBERS_VERSION_MAX);
 }
 
 static void message_get_held(struct wire_in *in, struct dtss_held *held)
@@ -72,6 +78,8 @@ static void message_get_heartbeat_arrays(struct wire_in *in, struct block *b, st
 		message_get_held(in, &held[i]);
 	for (i = 0; i < message->report_count; i++)
 		message_get_report(in, &reports[i]);
+	if (wire_get_news(in, HEARTBEAT_NEWS_MEMBERS) & HEARTBEAT_NEWS_MEMBERS)
+		hb->flags |= message_get_version(in) << DTSS_HEARTBEAT_MEMBERS_SHIFT;
 	hb->tags = tags;
 	hb->resources = resources;
 	hb->held = held;
@@ -112,6 +120,11 @@ static void message_get_acks(struct wire_in *in, struct block *b, struct dtss_me
 		answer->orphan_ms = wire_get64(in);
 	if (news & ANSWER_NEWS_WATCHED)
 		answer->watched = wire_get64(in);
+	if (news & ANSWER_NEWS_MEMBERS) {
+		answer->members_version = message_get_version(in);
+		answer->grace_ms = wire_get64(in);
+		answer->members = wire_get_string(in, MEMBERS_TEXT_MAX);
+	}
 }
 
 static void message_get_assign(struct wire_in *in, struct dtss_message_assign *assign)

@@ -24,6 +24,7 @@ static void message_put_report(struct wire_out *out, const struct dtss_report *r
 static void message_put_heartbeat(struct wire_out *out, const struct dtss_message_heartbeat *message)
 {
 	const struct dtss_heartbeat *hb = &message->heartbeat;
+	uint32_t members_version = hb->flags >> DTSS_HEARTBEAT_MEMBERS_SHIFT;
 	size_t i;
 
 	DTSS_ASSERT(message->report_count <= DTSS_HEARTBEAT_REPORTS_MAX);
@@ -34,7 +35,7 @@ static void message_put_heartbeat(struct wire_out *out, const struct dtss_messag
 	wire_put64(out, hb->fence_seen);
 	wire_put64(out, (uint64_t)hb->sent_wall_ns);
 	wire_put8(out, hb->kind);
-	wire_put8(out, hb->flags);
+	wire_put8(out, hb->flags & UINT8_MAX);
 	wire_put32(out, hb->max_tasks);
 	wire_put32(out, hb->used);
 	wire_put32(out, (uint32_t)hb->tag_count);
@@ -49,6 +50,9 @@ static void message_put_heartbeat(struct wire_out *out, const struct dtss_messag
 		message_put_held(out, &hb->held[i]);
 	for (i = 0; i < message->report_count; i++)
 		message_put_report(out, &message->reports[i]);
+	wire_put_news(out, members_version ? HEARTBEAT_NEWS_MEMBERS : 0);
+	if (members_version)
+		wire_put32(out, members_version);
 }
 
 static void message_put_answer(struct wire_out *out, const struct dtss_message_answer *answer)
@@ -71,7 +75,8 @@ static void message_put_answer(struct wire_out *out, const struct dtss_message_a
 	}
 	wire_put_news(out, (answer->release ? ANSWER_NEWS_RELEASE : 0) | (answer->away_ms ? ANSWER_NEWS_AWAY : 0) |
 				   (answer->orphan_ms ? ANSWER_NEWS_ORPHAN : 0) |
-				   (answer->watched ? ANSWER_NEWS_WATCHED : 0));
+				   (answer->watched ? ANSWER_NEWS_WATCHED : 0) |
+				   (answer->members ? ANSWER_NEWS_MEMBERS : 0));
 	if (answer->release)
 		wire_put32(out, answer->release);
 	if (answer->away_ms)
@@ -80,6 +85,11 @@ static void message_put_answer(struct wire_out *out, const struct dtss_message_a
 		wire_put64(out, answer->orphan_ms);
 	if (answer->watched)
 		wire_put64(out, answer->watched);
+	if (answer->members) {
+		wire_put32(out, (uint32_t)answer->members_version);
+		wire_put64(out, answer->grace_ms);
+		wire_put_string(out, answer->members);
+	}
 }
 
 static void message_put_assign(struct wire_out *out, const struct dtss_message_assign *assign)

@@ -72,8 +72,10 @@ enum answer_news {
 	ANSWER_NEWS_AWAY = 2,
 	ANSWER_NEWS_ORPHAN = 4,
 	ANSWER_NEWS_WATCHED = 8,
-	ANSWER_NEWS_KNOWN = 15
+	ANSWER_NEWS_MEMBERS = 16, /* the version, grace_ms and the list */
+	ANSWER_NEWS_KNOWN = 31
 };
+enum heartbeat_news { HEARTBEAT_NEWS_MEMBERS = 1 }; /* the acknowledged version of the member list */
 enum task_news {
 	TASK_NEWS_SUCCESSOR = 1,
 	TASK_NEWS_CULPRIT = 2,

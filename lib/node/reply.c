@@ -45,7 +45,7 @@ struct node_reply *node_reply_new(struct dtss_node *n, const struct dtss_message
 	answer->heartbeat_ms = config_heartbeat_ms(&n->sched_cfg);
 	answer->release = node_reply_release(&m->heartbeat);
 	answer->away_ms = answer->release ? n->away_ms : 0;
-	answer->orphan_ms = answer->release ? n->sched_cfg.orphan_ms : 0;
+	answer->orphan_ms = answer->release && !n->store_info.shared ? n->sched_cfg.orphan_ms : 0;
 	answer->watched = answer->release ? n->schedules.watched : 0;
 	answer->acks = reply->acks;
 	return reply;

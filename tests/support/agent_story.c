@@ -62,6 +62,8 @@ static void story_write_send(struct agent_story *s, const struct dtss_message_he
 		story_write(s, " epoch %u", (unsigned)hb->epoch);
 	if (hb->flags & DTSS_HEARTBEAT_STOPPING)
 		story_write(s, " stopping");
+	if (hb->flags >> DTSS_HEARTBEAT_MEMBERS_SHIFT)
+		story_write(s, " members %u", hb->flags >> DTSS_HEARTBEAT_MEMBERS_SHIFT);
 	for (i = 0; i < hb->held_count; i++)
 		story_write(s, ", %s %u@%u", story_held(hb->held[i].state), (unsigned)hb->held[i].task.v,
 			    (unsigned)hb->held[i].fence);
@@ -91,6 +93,9 @@ static void story_make_answer(struct agent_story *s, struct dtss_message *messag
 	m->heartbeat_ms = s->heartbeat_ms;
 	m->away_ms = s->away_ms;
 	m->orphan_ms = s->orphan_ms;
+	m->members = s->members;
+	m->members_version = s->members_version;
+	m->grace_ms = s->grace_ms;
 }
 
 /* All that the heartbeat reported is acknowledged, in its order. The heartbeat dies with the next call, so copy first. */
@@ -233,6 +238,11 @@ void story_sleep_until(struct agent_story *s, uint64_t ms)
 uint64_t story_alone(struct agent_story *s)
 {
 	return dtss_agent_alone(s->agent, story_now(s), 0);
+}
+
+void story_deny(struct agent_story *s, const char *url, uint64_t since_ms)
+{
+	dtss_agent_not_leader(s->agent, story_now(s), url, since_ms * 1000000);
 }
 
 void story_refuse(struct agent_story *s, uint64_t since_ms)

@@ -16,7 +16,7 @@
  *      [1000] term 7@1 cancel             or kill
  *      [1010] forget 7@1                  or stale, reset
  *
- * 7@1 is task 7 with fence 1; [ms]. A send adds " epoch N", " stopping" where they are not 0.
+ * 7@1 is task 7 with fence 1; [ms]. A send adds " epoch N", " stopping", " members N" where they are not 0.
  */
 struct agent_story {
 	struct fail_mem mem;
@@ -29,6 +29,9 @@ struct agent_story {
 	uint64_t heartbeat_ms;
 	uint64_t away_ms; /* as in its answers */
 	uint64_t orphan_ms;
+	const char *members;
+	uint64_t members_version;
+	uint64_t grace_ms;
 	uint64_t heard;   /* the heartbeat that assignments name; 0: none */
 	uint8_t identity; /* every byte of it */
 	int answers;      /* 1: every heartbeat is answered at once, with all acknowledgements */
@@ -50,6 +53,8 @@ void story_sleep_until(struct agent_story *s, uint64_t ms);
 
 /* Nobody listens where the scheduler was: a connection that was begun then. */
 void story_refuse(struct agent_story *s, uint64_t since_ms);
+/* A member denies now that it leads; the request was begun at since_ms. */
+void story_deny(struct agent_story *s, const char *url, uint64_t since_ms);
 uint64_t story_alone(struct agent_story *s); /* dtss_agent_alone() */
 
 int story_assign(struct agent_story *s, uint64_t task, uint64_t fence, uint64_t timeout_ms);

@@ -134,6 +134,26 @@ static const struct json_field report_fields[] = {
 };
 static const struct json_shape report = { JSON_SHAPE("Report", report_fields, struct dtss_report) };
 
+/* The acknowledged version of the member list is in the upper bits of the flags. */
+static int version_read(struct json_reader *r, const json_t *value, const struct json_field *field, void *base)
+{
+	uint32_t *flags = &((struct dtss_message_heartbeat *)base)->heartbeat.flags, others = *flags;
+	int rc = kind_number.read(r, value, field, base);
+
+	*flags = rc == 0 ? *flags << DTSS_HEARTBEAT_MEMBERS_SHIFT | others : others;
+	return rc;
+}
+
+static void version_write(struct text *t, const struct json_field *field, const void *base)
+{
+	uint32_t flags = ((const struct dtss_message_heartbeat *)base)->heartbeat.flags;
+
+	if (flags >> DTSS_HEARTBEAT_MEMBERS_SHIFT == 0)
+		return;
+	text_key(t, field->name);
+	text_number(t, flags >> DTSS_HEARTBEAT_MEMBERS_SHIFT);
+}
+
 static const struct json_field heartbeat_fields[] = {
 	{ .name = "name", .kind = &kind_text, BEAT(name), .min = 1, .flags = JSON_REQUIRED },
 	{ .name = "incarnation",
@@ -172,6 +192,14 @@ static const struct json_field heartbeat_fields[] = {
 	  .bit = DTSS_HEARTBEAT_STOPPING,
 	  .flags = JSON_ALWAYS,
 	  .about = "True if the agent is shutting down and accepts no new tasks" },
+	{ .name = "members_version",
+	  .kind = &kind_number,
+	  .read = version_read,
+	  .write = version_write,
+	  BEAT(flags),
+	  .max = DTSS_MEMBERS_VERSION_MAX,
+	  .since = "0.3",
+	  .about = "Version of the member list that the agent has received in this epoch" },
 	{ .name = "max_tasks",
 	  .kind = &kind_number,
 	  BEAT(max_tasks),
@@ -271,6 +299,23 @@ static const struct json_field answer_fields[] = {
 	  .max = JSON_INTEGER_MAX,
 	  .since = "0.2",
 	  .about = "Changes whenever the schedules that watch for files change" },
+	{ .name = "members",
+	  .kind = &kind_text,
+	  JSON_AT(struct dtss_message_answer, members),
+	  .since = "0.3",
+	  .about = "URLs of the cluster's schedulers, separated by commas" },
+	{ .name = "members_version",
+	  .kind = &kind_number,
+	  JSON_AT(struct dtss_message_answer, members_version),
+	  .max = DTSS_MEMBERS_VERSION_MAX,
+	  .since = "0.3",
+	  .about = "Version of the member list; the agent repeats it in its heartbeats" },
+	{ .name = "grace_ms",
+	  .kind = &kind_number,
+	  JSON_AT(struct dtss_message_answer, grace_ms),
+	  .max = DTSS_DURATION_MS_MAX,
+	  .since = "0.3",
+	  .about = "How long tasks may keep running while none of the members leads" },
 	{ .name = "acks",
 	  .kind = &kind_objects,
 	  JSON_MANY(struct dtss_message_answer, acks, ack_count),

@@ -324,6 +324,25 @@ static size_t encode_answer_away(void *buf, size_t cap)
 	return dtss_message_encode(&message, buf, cap);
 }
 
+static size_t encode_answer_members(void *buf, size_t cap)
+{
+	struct dtss_message message = sample_answer;
+
+	message.u.answer.release = 3;
+	message.u.answer.members = "http://a:8080,https://b:8443";
+	message.u.answer.members_version = 70000;
+	message.u.answer.grace_ms = 3600000;
+	return dtss_message_encode(&message, buf, cap);
+}
+
+static size_t encode_heartbeat_members(void *buf, size_t cap)
+{
+	struct dtss_message message = sample_heartbeat;
+
+	message.u.heartbeat.heartbeat.flags |= UINT32_C(70000) << DTSS_HEARTBEAT_MEMBERS_SHIFT;
+	return dtss_message_encode(&message, buf, cap);
+}
+
 static size_t encode_spec_record(void *buf, size_t cap)
 {
 	uint8_t spec[CODEC_SAMPLE_BYTES];
@@ -381,6 +400,8 @@ const struct codec_sample codec_samples[] = {
 	{ "record_once", encode_once, again_record },
 	{ "message_answer_away", encode_answer_away, again_message },
 	{ "message_answer_watched", encode_answer_watched, again_message },
+	{ "message_answer_members", encode_answer_members, again_message },
+	{ "message_heartbeat_members", encode_heartbeat_members, again_message },
 	{ "record_absence", encode_absence, again_record },
 	{ "batch_leave", encode_batch_leave, again_batch },
 	{ "record_value", encode_value, again_record },
