@@ -65,15 +65,24 @@ static void connection_cut(struct sim *s, struct sim_disk_op *o, const struct dt
 			sim_choose(s, in_flight && !s->shared.gentle ? CONNECTION_TIMEOUT_MS : CONNECTION_RETRY_MS));
 }
 
+/* Appends are rare among the polls of standbys, so they get several chances. */
+static int connection_resets(struct sim *s, const struct sim_disk_op *o)
+{
+	for (int left = o->type == DTSS_STORE_LOG_APPEND ? 8 : 1; left > 0; left--)
+		if (sim_fault(s, DTSS_SIM_FAULT_STORE_RESET))
+			return 1;
+	return 0;
+}
+
 static void connection_reset(struct sim *s, struct sim_disk_op *o, const struct dtss_batch *batch)
 {
-	uint64_t when = sim_choose(s, 3);
+	static const uint64_t late_ms[] = { 500, CONNECTION_SLOW_MS, 60000 };
+	uint64_t when = sim_choose(s, 2 + sizeof late_ms / sizeof *late_ms);
 
 	if (when == 1)
 		shared_execute(s, o, batch);
-	else if (when == 2)
-		connection_orphan(s, o,
-				  s->true_ns + sim_choose(s, sim_choose(s, 2) ? 500 : CONNECTION_SLOW_MS) * SIM_MS);
+	else if (when > 1)
+		connection_orphan(s, o, s->true_ns + sim_choose(s, late_ms[when - 2]) * SIM_MS);
 	connection_lose(s, o, 0);
 }
 
@@ -96,7 +105,7 @@ static void connection_arrive(struct sim *s, struct sim_disk_op *o, const struct
 	} else if (o->late_ns) {
 		connection_orphan(s, o, o->late_ns);
 		connection_lose(s, o, 0);
-	} else if (sim_fault(s, DTSS_SIM_FAULT_STORE_RESET)) {
+	} else if (connection_resets(s, o)) {
 		connection_reset(s, o, batch);
 	} else {
 		s->shared.connections[o->scheduler].broken = 0;

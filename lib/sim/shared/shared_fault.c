@@ -74,7 +74,7 @@ static void shared_outage(struct sim *s, uint64_t until_ns)
 {
 	struct sim_shared *sh = &s->shared;
 
-	if (sh->down_ns >= until_ns)
+	if (sh->down_ns > s->true_ns)
 		return;
 	sim_say(s, SIM_PLACE_STORE, "is down for %llu ms", (unsigned long long)((until_ns - s->true_ns) / SIM_MS));
 	if (until_ns - s->true_ns > s->sched_cfg.lease_ms * SIM_MS)
