@@ -89,6 +89,17 @@ void net_send(struct sim *s, uint32_t from, uint32_t to, const struct dtss_messa
 	}
 }
 
+void net_question(struct sim *s, uint32_t type, uint32_t from, uint32_t to, const struct sim_question *q)
+{
+	struct sim_item *item;
+
+	if (net_lost(s, from, to))
+		return;
+	item = agenda_item(s, type, from, to);
+	item->question = *q;
+	agenda_add(s, item, net_due(s, from));
+}
+
 /* ---- the calls of clients ---- */
 
 static void net_call_put(struct sim *s, uint32_t type, uint32_t from, uint32_t to, const struct sim_call *call,

@@ -116,6 +116,11 @@ static void run_item(struct sim *s, struct sim_item *item)
 	case SIM_ITEM_CLOCK:
 		fault_clock_runs(s, item);
 		break;
+	case SIM_ITEM_SEEK:
+	case SIM_ITEM_QUESTION:
+	case SIM_ITEM_VERDICT:
+		shared_agent_item(s, item);
+		break;
 	case SIM_ITEM_TAIL:
 		run_tail(s);
 		break;

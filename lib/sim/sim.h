@@ -104,7 +104,10 @@ enum sim_item_type {
 	SIM_ITEM_TAIL = 8,    /* faults stop */
 	SIM_ITEM_LEADER = 9,  /* L3: somebody must lead by now */
 	SIM_ITEM_CLOCK = 10,  /* the clock of to runs on */
-	SIM_ITEM_FLAP = 11    /* the link is cut, again */
+	SIM_ITEM_FLAP = 11,   /* the link is cut, again */
+	SIM_ITEM_SEEK = 12,   /* These three are explained in shared_agent.c. */
+	SIM_ITEM_QUESTION = 13,
+	SIM_ITEM_VERDICT = 14
 };
 
 struct sim_item {
@@ -118,6 +121,7 @@ struct sim_item {
 	uint64_t serial; /* MESSAGE: when it was sent */
 	struct sim_call call;
 	struct sim_reply reply;
+	struct sim_question question;
 };
 
 struct sim_entry {
@@ -175,6 +179,7 @@ void net_send(struct sim *s, uint32_t from, uint32_t to, const struct dtss_messa
 void net_call(struct sim *s, uint32_t client, uint32_t scheduler, const struct sim_call *call);
 void net_reply(struct sim *s, const struct sim_call *call, const struct sim_reply *reply);
 void net_arrive(struct sim *s, struct sim_item *item); /* a call, a reply, or the end of a client's patience */
+void net_question(struct sim *s, uint32_t type, uint32_t from, uint32_t to, const struct sim_question *q);
 int net_cut(const struct sim *s, uint32_t from, uint32_t to);
 void net_heal(struct sim *s);
 void inbox_put(struct sim *s, struct sim_inbox *inbox, struct sim_item *item);
@@ -296,6 +301,8 @@ struct sim_worker {
 	int drains;         /* its agent is shutting down */
 	uint32_t scheduler; /* the one that it talks to */
 	uint32_t unanswered;
+	uint32_t addresses[SIM_SCHEDULERS_MAX]; /* the one that it knows for each scheduler of a shared store */
+	uint64_t seek_ns;                       /* true time at which it next looks for the leader */
 	struct sim_inbox inbox;
 	struct sim_proc procs[SIM_PROCS_MAX];
 	struct sim_hand hands[SIM_PROCS_MAX];
@@ -319,7 +326,7 @@ void hand_power(struct sim *s);
 void hand_end(struct sim *s, uint64_t id); /* of a task that succeeded */
 
 void worker_init(struct sim *s, uint32_t index);
-int worker_is_old(const struct sim *s, uint32_t index); /* 1: its agent knows nothing about clusters */
+uint32_t worker_release(const struct sim *s, uint32_t index); /* of its agent */
 void worker_turn(struct sim *s, uint32_t index);
 void worker_message(struct sim *s, struct sim_item *item);
 void worker_crash(struct sim *s, uint32_t index, uint64_t down_ns);

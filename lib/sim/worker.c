@@ -20,10 +20,11 @@ static const char *worker_takes(struct sim *s, uint32_t index)
 	return client_uses(s, USE_TAGS) && index >= 3 && index < 6 ? sorts[index - 3] : NULL;
 }
 
-int worker_is_old(const struct sim *s, uint32_t index)
+uint32_t worker_release(const struct sim *s, uint32_t index)
 {
-	(void)s;
-	return index % 2 == 1;
+	if (s->shared.on && index % 4 == 1)
+		return 2;
+	return index % 2 ? 1 : DTSS_RELEASE;
 }
 
 static void worker_start(struct sim *s, uint32_t index)
@@ -53,9 +54,10 @@ static void worker_start(struct sim *s, uint32_t index)
 	cfg.resources = &gpus;
 	cfg.resource_count = w->gpus ? 1 : 0;
 	cfg.kill_grace_ms = WORKER_KILL_GRACE_MS;
-	cfg.release = index % 2 ? 1 : DTSS_RELEASE;
+	cfg.release = worker_release(s, index);
 	w->drains = 0;
 	w->unanswered = 0;
+	shared_agent_configure(s, index);
 	memset(&w->absent, 0, sizeof w->absent);
 	sim_say(s, SIM_PLACE_WORKERS + index, "starts");
 	DTSS_ASSERT(dtss_agent_create(&w->agent, &cfg, &s->arena.mem) == 0);
@@ -108,7 +110,7 @@ static void worker_send(struct sim *s, uint32_t index, const struct dtss_message
 {
 	struct sim_worker *w = &s->workers[index];
 
-	if (++w->unanswered > WORKER_UNANSWERED_MAX && s->scheduler_count > 1) {
+	if (++w->unanswered > WORKER_UNANSWERED_MAX && s->scheduler_count > 1 && !s->shared.on) {
 		w->scheduler = (w->scheduler + 1) % s->scheduler_count;
 		w->unanswered = 1;
 		sim_say(s, SIM_PLACE_WORKERS + index, "switches to s%u", (unsigned)w->scheduler);
@@ -116,7 +118,8 @@ static void worker_send(struct sim *s, uint32_t index, const struct dtss_message
 	w->sent_ns = clock_now(s, SIM_PLACE_WORKERS + index).mono_ns;
 	w->sent_true = s->true_ns;
 	judge_sent(s, index, m);
-	net_send(s, SIM_PLACE_WORKERS + index, SIM_PLACE_SCHEDULERS + w->scheduler, m);
+	if (!s->shared.on || shared_agent_sends(s, index))
+		net_send(s, SIM_PLACE_WORKERS + index, SIM_PLACE_SCHEDULERS + w->scheduler, m);
 }
 
 static void worker_actions(struct sim *s, uint32_t index)

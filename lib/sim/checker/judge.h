@@ -6,6 +6,7 @@
 #include <dtss/sim.h>
 #include "sim/client/client.h"
 #include "sim/checker/judge_schedule.h"
+#include "sim/shared/shared.h"
 
 /*
  * The judge: what dtss_failure_model(7) promises, each under its identifier, from what can be seen from outside alone.
@@ -37,9 +38,10 @@
 #define JUDGE_EPOCHS_MAX 1024
 #define JUDGE_SENT_MAX 64 /* heartbeats of a worker whose answer may still come */
 #define JUDGE_HELD_MAX 24
-#define JUDGE_HEARD_MAX 16  /* moments at which a worker was heard */
-#define JUDGE_ASKED_MAX 512 /* requests of a scheduler that are not yet answered: SIM_OPEN_CALLS_MAX */
-#define JUDGE_WALLS_MAX 64  /* settings of a wall clock; the time of an event before them is not known */
+#define JUDGE_HEARD_MAX 16     /* moments at which a worker was heard */
+#define JUDGE_ASKED_MAX 512    /* requests of a scheduler that are not yet answered: SIM_OPEN_CALLS_MAX */
+#define JUDGE_WALLS_MAX 64     /* settings of a wall clock; the time of an event before them is not known */
+#define JUDGE_ADDRESSES_MAX 16 /* of one scheduler, that are told apart */
 #define JUDGE_ARRAYS_MAX 256
 #define JUDGE_STOOD_MAX 4 /* standstills of a scheduler that are remembered */
 #define JUDGE_ENDS_MAX 4  /* ends of one attempt that were reported */
@@ -205,6 +207,9 @@ struct judge_absent {
 	uint64_t leave_ns, leave_epoch; /* so long it was given leave, and by whom */
 	uint64_t answered_ns;           /* the last heartbeat that was answered */
 	uint64_t orphan_ns;             /* so long a refusal means that nobody leads; 0: it means nothing */
+	uint64_t grace_ns;              /* Denials by the members of a cluster renew leases until then. */
+	uint64_t denied_ns;             /* They may have renewed leases from this time. */
+	uint64_t denials_ns[JUDGE_SCHEDULERS_MAX][JUDGE_ADDRESSES_MAX]; /* the last one from each address */
 };
 
 struct judge_heard {
@@ -396,6 +401,7 @@ void judge_end(struct sim *s);                                                  
 void judge_appended(struct sim *s, uint32_t scheduler,
 		    uint64_t epoch);                                 /* The store took log bytes sent in that epoch. */
 void judge_restarted(struct sim *s, uint32_t worker, uint64_t task); /* An attempt ends because its lease is over. */
+void judge_denied(struct sim *s, uint32_t worker, struct sim_address address, uint64_t asked_ns); /* true time */
 /* --- judge_fork.c --- */
 void judge_fork_begin(struct sim *s);
 void judge_fork_batch(struct sim *s, const struct dtss_batch *b);

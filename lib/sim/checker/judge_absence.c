@@ -110,6 +110,8 @@ void judge_answered_leave(struct sim *s, uint32_t worker, const struct dtss_mess
 		a->leave_epoch = m->epoch;
 		a->leave_ns = leave_ns;
 	}
+	if (m->members && a->grace_ns < sent_ns + m->grace_ms * JUDGE_MS)
+		a->grace_ns = sent_ns + m->grace_ms * JUDGE_MS;
 	if (sent_ns <= a->answered_ns)
 		return;
 	a->answered_ns = sent_ns;

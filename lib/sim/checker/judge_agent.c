@@ -157,6 +157,7 @@ static void agent_lease_over(struct sim *s, uint32_t worker, const struct sim_pr
 {
 	const struct judge_fence *f = judge_fence(s, p->fence);
 	uint64_t most = judge_term_ns(s->sched_cfg.lease_ms), off = most / 50 + JUDGE_SLACK_NS, from_ns, term_ns;
+	uint64_t denied_ns = s->workers[worker].absent.denied_ns;
 
 	if (f && f->stop_cause == DTSS_CAUSE_LOST)
 		judge_restarted(s, worker, p->task);
@@ -170,6 +171,12 @@ static void agent_lease_over(struct sim *s, uint32_t worker, const struct sim_pr
 		SOMETIMES(s, SIM_PROBE_LEAVE_USED);
 	if (f->stop_cause == DTSS_CAUSE_LOST && !f->superseded && s->true_ns + off < term_ns)
 		sim_violate(s, "S29", "an agent without responses stopped an attempt too early", p->task, p->fence);
+	if (term_ns < denied_ns + most && denied_ns > 0) {
+		if (s->true_ns > term_ns + off)
+			SOMETIMES(s, SIM_PROBE_GRACE_USED);
+		term_ns = denied_ns + most;
+		off += s->sched_cfg.orphan_ms * JUDGE_MS / 50;
+	}
 	if (term_ns < f->term_ns)
 		term_ns = f->term_ns;
 	if (term_ns < s->workers[worker].patience_ns)

@@ -12,6 +12,28 @@ void judge_appended(struct sim *s, uint32_t scheduler, uint64_t epoch)
 /* An agent of an older release gets no grace period, so an outage does stop its tasks. */
 void judge_restarted(struct sim *s, uint32_t worker, uint64_t task)
 {
-	if (s->shared.gentle && !(s->shared.outages && worker_is_old(s, worker)))
+	if (s->shared.gentle && !(s->shared.outages && worker_release(s, worker) < 3))
 		sim_violate(s, "S36", "a failover or a store outage stopped a healthy task", task, worker);
+}
+
+static uint64_t *cluster_denial(struct judge_absent *a, struct sim_address address)
+{
+	return &a->denials_ns[address.scheduler][address.number % JUDGE_ADDRESSES_MAX];
+}
+
+/* X6: denials renew a lease from the oldest one of a complete round, and only within the grace period. */
+void judge_denied(struct sim *s, uint32_t worker, struct sim_address address, uint64_t asked_ns)
+{
+	struct sim_worker *w = &s->workers[worker];
+	struct judge_absent *a = &w->absent;
+	uint64_t from_ns = a->grace_ns;
+	const char *url;
+
+	if (*cluster_denial(a, address) < asked_ns)
+		*cluster_denial(a, address) = asked_ns;
+	for (size_t i = 0; (url = dtss_agent_member(w->agent, i)) != NULL; i++)
+		if (from_ns > *cluster_denial(a, shared_address(url)))
+			from_ns = *cluster_denial(a, shared_address(url));
+	if (a->denied_ns < from_ns)
+		a->denied_ns = from_ns;
 }

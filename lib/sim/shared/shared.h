@@ -2,7 +2,7 @@
 #ifndef DTSS_SIM_SHARED_H
 #define DTSS_SIM_SHARED_H
 
-#include <dtss/store.h>
+#include <dtss/sim.h>
 #include "sim/disk/disk.h"
 
 /*
@@ -14,6 +14,21 @@
  *                                                            shared_promote.c: a replica takes over
  */
 #define SHARED_LANES 4 /* Operations keep their order only within a lane. */
+
+/* A scheduler that is replaced gets an address with the next number. */
+struct sim_address {
+	uint32_t scheduler;
+	uint32_t number;
+};
+
+/* An agent asks whether the scheduler at an address leads. */
+struct sim_question {
+	struct sim_address address;
+	uint64_t incarnation;
+	uint64_t asked_ns; /* on the agent's clock */
+	uint64_t asked_true_ns;
+	int leads; /* the response */
+};
 
 /* A record of a snapshot. */
 struct shared_row {
@@ -98,6 +113,13 @@ int shared_register(struct sim *s, struct sim_disk_op *o);
 void shared_promote(struct sim *s);
 void shared_fork(struct sim *s);                                  /* The first LEAD after a promotion does this. */
 void shared_witness(struct sim *s, uint64_t epoch, uint64_t seq); /* A scheduler claims that this batch was stored. */
+
+/* shared_agent.c */
+struct sim_address shared_address(const char *url);
+void shared_agent_configure(struct sim *s, uint32_t worker); /* It learns the current addresses. */
+int shared_agent_sends(struct sim *s,
+		       uint32_t worker); /* Call this for each heartbeat. 0: the address is out of date. */
+void shared_agent_item(struct sim *s, const struct sim_item *item);
 
 /* shared_fault.c */
 void shared_draw(struct sim *s);
