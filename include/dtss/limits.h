@@ -145,6 +145,9 @@
 
 /* the node */
 #define DTSS_NODE_REQUESTS_MAX 65536 /* requests begun and not yet answered */
+#define DTSS_NODE_WAIT_MS 30000      /* how long a blocking call waits for an asynchronous store */
+#define DTSS_NODE_OPEN_WAIT_MS 2000  /* how long dtss_node_open() waits for the first response of such a store */
+#define DTSS_NODE_CLOSE_WAIT_MS 500  /* how long dtss_node_close() waits for it to confirm the resignation */
 #define DTSS_NODE_PUMP_MAX 64        /* rounds that the waiting calls of the node step before they give up */
 #define DTSS_MESSAGE_BYTES_MAX 8388608
 #define DTSS_LOOP_MESSAGES_MAX 4096 /* on the way to one end of a loop; more are lost, as on any network */

@@ -55,7 +55,8 @@ struct dtss_node_config {
 	struct dtss_wire *wire; /* another way to whoever leads, in place of path. Owned likewise */
 	char *message;          /* receives a sentence when path cannot be opened; NULL: it is not wanted */
 	size_t message_cap;
-	uint64_t lead_ms;      /* the term of the leader lease, where leadership expires; 0: DTSS_LEAD_MS_DEFAULT */
+	uint64_t
+		lead_ms; /* the term of the leader lease; 0: DTSS_LEAD_MS_DEFAULT, or lease_ms if the store is not shared */
 	const char *advertise; /* the URL at which clients and agents reach this scheduler; NULL: none */
 };
 
@@ -309,7 +310,7 @@ DTSS_API int dtss_node_step(struct dtss_node *node, struct dtss_time now);
 DTSS_API uint64_t dtss_node_next_ns(const struct dtss_node *node);
 
 /* Returns when the task is durable: 0, or 1 when the key was known. Errors of dtss_sched_submit(); DTSS_E_UNKNOWN when the
- * store has not answered after DTSS_NODE_PUMP_MAX rounds: repeat it with the same key. */
+ * store has not answered within DTSS_NODE_WAIT_MS: repeat it with the same key. */
 DTSS_API int dtss_node_submit(struct dtss_node *node, struct dtss_time now, const struct dtss_task_spec *spec,
 			      dtss_task_id *ret_id);
 /* Runs the schedules that have that signal and releases the tasks that await it. payload and key may be NULL. Returns 0 when
@@ -363,7 +364,8 @@ DTSS_API int dtss_node_cluster(struct dtss_node *node, struct dtss_cluster *ret_
 /* Change settings of a shared store. They are copied, and sent until the store has them. DTSS_E_UNSUPPORTED, DTSS_E_INVALID,
  * DTSS_E_TOO_BIG, DTSS_E_NOMEM. */
 DTSS_API int dtss_node_settings(struct dtss_node *node, const struct dtss_setting *settings, size_t count);
-/* Replace the engine's configuration. If it differs, the node loads the store again. DTSS_E_INVALID, DTSS_E_TOO_BIG. */
+/* Replace the engine's configuration. If it differs, the node loads the store again. DTSS_E_INVALID;
+ * DTSS_E_UNSUPPORTED: the node is a client of another. */
 DTSS_API int dtss_node_reconfigure(struct dtss_node *node, struct dtss_time now, const struct dtss_config *sched);
 /* The engine, for queries that need not be durable, as in tests; NULL unless it leads. */
 DTSS_API struct dtss_sched *dtss_node_sched(struct dtss_node *node);

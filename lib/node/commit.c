@@ -72,6 +72,7 @@ void node_committed(struct dtss_node *n, struct dtss_time now, int result)
 	}
 	n->stored = n->commit_seq;
 	n->backoff_ms = 0;
+	node_member_reached(n, n->epoch, n->stored);
 	node_engine_stored(n, now, n->stored);
 	if (n->state == DTSS_NODE_RECOVERING)
 		node_settled(n);

@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/size.h"
 #include "node/request/actor.h"
+#include "node/cluster/cluster.h"
 #include "node/deps/follow.h"
 #include "node/deps/needed.h"
 #include "node/server/guest.h"
@@ -47,7 +48,9 @@
  *   STANDBY (somebody else leads)  └──── stored ────┴── in a while: writes again
  *
  *   and from anywhere, when a write fails or the data is damaged: FAILED. When the epoch is lost, or the node's own clock
- *   says that its term is over (renew.c): RECOVERING, and then it asks to lead again.
+ *   says that its term is over (renew.c): RECOVERING, and then it asks to lead again. After UNKNOWN it does so too.
+ *
+ * On a shared store the node loads and follows before it asks to lead: see cluster/cluster.h.
  */
 #define NODE_NS_PER_MS 1000000u
 #define NODE_STEP_ROUNDS 8  /* of one step, while something goes on */
@@ -105,7 +108,8 @@ struct dtss_node {
 	struct dtss_store_info store_info;
 	struct dtss_transport *transport; /* NULL: none */
 	struct node_local local;
-	struct dtss_sched *sched; /* NULL: it does not lead */
+	struct dtss_sched *sched;     /* NULL: it does not lead */
+	struct node_cluster *cluster; /* NULL: the store is not shared */
 	struct node_trace trace;
 	struct node_actors actors;
 	struct node_retention *retention; /* NULL: everything is kept */
@@ -134,11 +138,15 @@ struct dtss_node {
 	uint64_t renew_ns;      /* when to ask for more */
 	uint64_t renew_sent_ns;
 	uint64_t lead_sent_ns;
+	uint64_t term_ms;      /* that the last LEAD asked for */
+	uint64_t started_ns;   /* when the engine began to lead, until the clock has moved on; then DTSS_NEVER */
+	uint32_t term_doubled; /* how often, because starting the engine took too long */
 	uint64_t backoff_ms;
 
 	uint64_t serial; /* of the last operation of the store */
 	uint64_t lead_serial;
 	uint64_t renew_serial;
+	uint64_t resign_serial;
 	uint64_t commit_serial; /* 0: no batch is in flight */
 	uint64_t commit_seq;
 	uint64_t stored;
@@ -239,6 +247,12 @@ void node_events_drop(struct dtss_node *n);
 int node_store_poll(struct dtss_node *n, struct dtss_time now);
 /* Asks the store; serial comes back with the completion. */
 int node_store_submit(struct dtss_node *n, struct dtss_store_op *op, uint64_t *ret_serial);
+void node_store_refresh(struct dtss_node *n); /* Reads the identity and durability of a shared store again. */
+
+/* posix.c */
+/* Waits until the store, or with transport 1 the transport, is readable, at most until until_ns. Advances p->now by the real
+ * time that has passed. Returns 0 if the store has no descriptor to wait for. */
+int node_posix_wait(struct dtss_node *n, struct node_patience *p, uint64_t until_ns, int transport);
 
 /* recover.c */
 int node_lead(struct dtss_node *n, struct dtss_time now);
@@ -247,6 +261,10 @@ int node_wake(struct dtss_node *n, struct dtss_time now);
 /* A write went wrong: what is not stored is answered with error, and the node loads again, or has failed. */
 void node_recover(struct dtss_node *n, struct dtss_time now, int error);
 void node_settled(struct dtss_node *n); /* writing works */
+int node_error_final(int error);        /* 1: no retry can cure it */
+void node_fail(struct dtss_node *n, int error);
+/* Makes a loaded engine the leader's, with the node's epoch. The engine is destroyed on failure. */
+int node_promote(struct dtss_node *n, struct dtss_time now, struct dtss_sched *sched);
 
 /* renew.c: leadership that ends by itself */
 int node_renew(struct dtss_node *n, struct dtss_time now); /* 1: asked for more, or stepped down */
@@ -254,7 +272,11 @@ void node_renewed(struct dtss_node *n, uint64_t sent_ns);  /* the epoch is held,
 void node_renew_done(struct dtss_node *n, struct dtss_time now, const struct dtss_store_done *done);
 void node_renew_forget(struct dtss_node *n); /* the epoch is not ours any more */
 uint64_t node_renew_next_ns(const struct dtss_node *n);
-void node_resign(struct dtss_node *n);
+uint64_t node_renew_term_ms(const struct dtss_node *n); /* for the next LEAD */
+
+/* resign.c */
+void node_resign(struct dtss_node *n);   /* Gives up the epoch, if it has one. The engine must not lead any more. */
+void node_farewell(struct dtss_node *n); /* At close: resigns, leaves the cluster, and waits briefly for the store. */
 
 /* message.c, reply.c */
 int node_messages(struct dtss_node *n, struct dtss_time now);
@@ -277,6 +299,10 @@ void node_queue_remove(struct node_request *r);
 struct node_request *node_await_new(struct dtss_node *n, uint32_t type); /* NULL: no memory */
 /* Steps until it is answered: 1, and it is the caller's to free. 0: given up, it goes by itself. */
 int node_await(struct dtss_node *n, struct dtss_time now, struct node_request *r);
+/* Waits while the node loads an asynchronous store, so that it can lead or is a standby. Returns the time afterwards. */
+struct dtss_time node_await_role(struct dtss_node *n, struct dtss_time now);
+/* Waits for a completion without stepping. Returns 0 when p's deadline, or its number of rounds, is used up. */
+int node_store_wait(struct dtss_node *n, struct node_patience *p);
 
 void node_close_requests(struct dtss_node *n); /* open.c: nobody waits for them any more */
 

@@ -4,8 +4,6 @@
 #include "core/driver.h"
 #include "node/node.h"
 
-#define NODE_OPEN_ROUNDS 8 /* a store that answers at the next poll is led and loaded within two */
-
 /* Commands in a shared store are for agents, unless a program says that it takes them. One more tag is for its release. */
 static void node_open_tags(struct dtss_node *n)
 {
@@ -31,6 +29,11 @@ static int node_open_config(struct dtss_node *n)
 	if ((c->tag_count > 0 && c->tags == NULL) || c->tag_count > DTSS_WORKER_TAGS_MAX ||
 	    c->slots > DTSS_WORKER_TASKS_MAX)
 		return DTSS_E_INVALID;
+	if (c->lead_ms != 0 && c->lead_ms < DTSS_LEAD_MS_MIN)
+		return DTSS_E_INVALID;
+	if (c->lead_ms > DTSS_DURATION_MS_MAX || (c->advertise != NULL && strlen(c->advertise) > DTSS_MEMBER_URL_MAX))
+		return DTSS_E_TOO_BIG;
+	c->advertise = c->advertise != NULL ? keep_string(&n->keep, c->advertise) : "";
 	c->sched = &n->sched_cfg;
 	if (n->linked.wire != NULL && (c->store != NULL || c->transport != NULL || c->trace != NULL))
 		return DTSS_E_INVALID; /* who leads has those */
@@ -59,16 +62,42 @@ static int node_open_new(struct dtss_node **ret_node, const struct dtss_node_con
 	n->linked.wire = cfg->wire;
 	n->state = DTSS_NODE_LOADING;
 	n->wake_ns = DTSS_NEVER;
+	n->started_ns = DTSS_NEVER;
 	node_renew_forget(n);
 	keep_init(&n->keep, &n->mem);
 	*ret_node = n;
 	return 0;
 }
 
-/* Led and loaded as far as that goes without waiting; here every error is final. */
+/* The engine of a shared store is created later, but its configuration is checked now. */
+static int node_open_shared(struct dtss_node *n, struct dtss_time now)
+{
+	struct dtss_config sched = n->sched_cfg;
+	int rc;
+
+	config_defaults(&sched);
+	rc = config_valid(&sched) ? node_cluster_open(n, now) : DTSS_E_INVALID;
+	if (rc == 0)
+		(void)node_member_round(n, now); /* The state says what came of it. */
+	return rc;
+}
+
+/* Waits for the store's first response: to MEMBER if it is shared, and otherwise to LEAD, which also loads it. */
+static void node_open_wait(struct dtss_node *n, struct dtss_time now)
+{
+	struct node_patience p = node_patience(n, now);
+
+	p.until_ns = node_ns_after(now, DTSS_NODE_OPEN_WAIT_MS);
+	do
+		(void)node_store_poll(n, now); /* The state says what came of it. */
+	while (n->state == DTSS_NODE_LOADING && (n->cluster == NULL || !n->cluster->answered) &&
+	       node_store_wait(n, &p));
+}
+
+/* Here every error that the node reports is final. */
 static int node_open_load(struct dtss_node *n, struct dtss_time now)
 {
-	int rc, i;
+	int rc;
 
 	if (n->store == NULL) {
 		rc = dtss_memory_open(&n->store, &n->mem);
@@ -79,9 +108,9 @@ static int node_open_load(struct dtss_node *n, struct dtss_time now)
 	rc = n->store->ops->info(n->store, &n->store_info);
 	if (rc < 0)
 		return rc;
-	rc = node_lead(n, now);
-	for (i = 0; i < NODE_OPEN_ROUNDS && rc == 0 && n->state == DTSS_NODE_LOADING; i++)
-		(void)node_store_poll(n, now); /* the state says what came of it */
+	rc = n->store_info.shared ? node_open_shared(n, now) : node_lead(n, now);
+	if (rc == 0)
+		node_open_wait(n, now);
 	if (rc == 0 && (n->state == DTSS_NODE_RECOVERING || n->state == DTSS_NODE_FAILED))
 		rc = n->error;
 	n->dirty = 1; /* to store what leading began with */
@@ -113,10 +142,14 @@ static int node_open_wire(struct dtss_node_config *c)
 #endif
 }
 
-static void node_open_tell(const struct dtss_node_config *c)
+static void node_open_tell(const struct dtss_node *n, const struct dtss_node_config *c)
 {
-	if (c->message != NULL && c->message_cap > 0 && c->wire != NULL)
+	if (c->message == NULL || c->message_cap == 0)
+		return;
+	if (c->wire != NULL)
 		cut_text(c->message, c->message_cap, c->wire->ops->why != NULL ? c->wire->ops->why(c->wire) : "");
+	else if (n->store_info.shared)
+		cut_text(c->message, c->message_cap, n->store_info.problem);
 }
 
 int dtss_node_open(struct dtss_node **ret_node, const struct dtss_node_config *cfg, struct dtss_time now)
@@ -149,7 +182,7 @@ int dtss_node_open(struct dtss_node **ret_node, const struct dtss_node_config *c
 	if (rc == 0)
 		rc = n->linked.wire != NULL ? node_linked_open(n, now) : node_open_load(n, now);
 	if (rc < 0) {
-		node_open_tell(&c);
+		node_open_tell(n, &c);
 		dtss_node_close(n);
 		return rc;
 	}
@@ -183,7 +216,7 @@ void dtss_node_close(struct dtss_node *node)
 	mem = node->mem;
 	node_enter(node);
 	node_disown(node);
-	node_resign(node);
+	node_farewell(node);
 	node_close_requests(node);
 	node_replies_drop(node);
 	node_guests_close(node);
@@ -191,6 +224,7 @@ void dtss_node_close(struct dtss_node *node)
 	node_local_close(node);
 	node_linked_close(node);
 	node_engine_destroy(node);
+	node_cluster_close(node);
 	node_retention_close(node);
 	node_trace_close(node);
 	node_actors_fini(node);

@@ -66,6 +66,28 @@ static int posix_wait(const struct dtss_node *n, int timeout_ms)
 	return 0;
 }
 
+int node_posix_wait(struct dtss_node *n, struct node_patience *p, uint64_t until_ns, int transport)
+{
+	uint64_t ms = until_ns > p->now.mono_ns ? (until_ns - p->now.mono_ns - 1) / NODE_NS_PER_MS + 1 : 0, passed_ns;
+	struct pollfd fds[2] = { { -1, POLLIN, 0 }, { -1, POLLIN, 0 } };
+
+	fds[0].fd = posix_store_fd(n);
+	if (fds[0].fd < 0)
+		return 0;
+	fds[1].fd = transport ? posix_transport_fd(n) : -1;
+	if (transport && n->transport != NULL && fds[1].fd < 0 && ms > POSIX_BLIND_MS)
+		ms = POSIX_BLIND_MS;
+	if (p->real_ns == 0)
+		p->real_ns = dtss_now().mono_ns;
+	if ((poll(fds, 2, ms < INT_MAX ? (int)ms : INT_MAX) < 0 && errno != EINTR) || (fds[0].revents & POLLNVAL))
+		return 0;
+	passed_ns = dtss_now().mono_ns - p->real_ns;
+	p->real_ns += passed_ns;
+	p->now.mono_ns += passed_ns;
+	p->now.wall_ns += (int64_t)passed_ns;
+	return 1;
+}
+
 /* What leads sees to it by itself, and its events say that work has come. Over a link the work itself says so, once. */
 static int posix_news(struct dtss_node *n)
 {

@@ -14,7 +14,7 @@
  */
 
 /* Nothing that a second try could change. */
-static int recover_final(int error)
+int node_error_final(int error)
 {
 	switch (error) {
 	case DTSS_E_IO:
@@ -24,6 +24,7 @@ static int recover_final(int error)
 	case DTSS_E_REPLACED:
 	case DTSS_E_FULL:
 	case DTSS_E_INVALID:
+	case DTSS_E_UNSUPPORTED:
 	case DTSS_E_BUG:
 		return 1;
 	default:
@@ -34,7 +35,7 @@ static int recover_final(int error)
 /* What those are told whose work may or may not have been stored. */
 static int recover_answer(int error)
 {
-	return error == DTSS_E_NOSPC || recover_final(error) ? error : DTSS_E_UNKNOWN;
+	return error == DTSS_E_NOSPC || node_error_final(error) ? error : DTSS_E_UNKNOWN;
 }
 
 static int recover_stream(struct dtss_node *n, struct dtss_sched *s)
@@ -51,20 +52,15 @@ static int recover_stream(struct dtss_node *n, struct dtss_sched *s)
 	return failed < 0 ? failed : rc;
 }
 
-/* An engine that leads with the node's epoch, from what is stored. */
-static int recover_engine(struct dtss_node *n, struct dtss_time now)
+static int recover_start(struct dtss_node *n, struct dtss_time now, struct dtss_sched *sched)
 {
 	int rc;
 
 	DTSS_ASSERT(n->sched == NULL && n->epoch > 0);
-	rc = dtss_sched_create(&n->sched, &n->sched_cfg, &n->mem);
-	if (rc < 0)
-		return rc;
-	rc = recover_stream(n, n->sched);
-	if (rc == 0 && n->trace.sink != NULL && n->backoff_ms == 0)
+	n->sched = sched;
+	if (n->trace.sink != NULL && n->backoff_ms == 0)
 		node_trace_begin(n, now);
-	if (rc == 0)
-		rc = node_engine_lead(n, now);
+	rc = node_engine_lead(n, now);
 	if (rc == 0)
 		rc = node_schedules_load(n, now);
 	if (rc == 0)
@@ -74,7 +70,53 @@ static int recover_engine(struct dtss_node *n, struct dtss_time now)
 		return rc;
 	}
 	n->stored = node_engine_seq(n); /* that it leads is an event too, but no answer rests on it */
+	n->started_ns = now.mono_ns;
 	return 0;
+}
+
+/* An engine that leads with the node's epoch, from what is stored. */
+static int recover_engine(struct dtss_node *n, struct dtss_time now)
+{
+	struct dtss_sched *sched;
+	int rc = dtss_sched_create(&sched, &n->sched_cfg, &n->mem);
+
+	if (rc < 0)
+		return rc;
+	rc = recover_stream(n, sched);
+	if (rc == 0)
+		return recover_start(n, now, sched);
+	dtss_sched_destroy(sched);
+	return rc;
+}
+
+static void recover_running(struct dtss_node *n, uint32_t quiet)
+{
+	n->quiet = quiet;
+	if (quiet)
+		return;
+	n->state = DTSS_NODE_LEADING;
+	n->error = 0;
+	n->dirty = 1;
+}
+
+int node_promote(struct dtss_node *n, struct dtss_time now, struct dtss_sched *sched)
+{
+	int rc = recover_start(n, now, sched);
+
+	if (rc == 0)
+		recover_running(n, n->wake_ns != DTSS_NEVER); /* Only a full disk lets it lead while it backs off. */
+	return rc;
+}
+
+/* Links are closed, so that their clients look for the next leader. */
+static void recover_dismiss_guests(struct dtss_node *n)
+{
+	struct dtss_guest *guest;
+
+	for (guest = n->guests.list; guest != NULL; guest = guest->next) {
+		guest->broken = 1;
+		node_guest_ready(guest);
+	}
 }
 
 static void recover_failed(struct dtss_node *n, int error)
@@ -82,6 +124,10 @@ static void recover_failed(struct dtss_node *n, int error)
 	n->state = DTSS_NODE_FAILED;
 	n->error = error;
 	n->wake_ns = DTSS_NEVER;
+	if (n->cluster != NULL) {
+		node_resign(n);
+		node_standby_reset(n);
+	}
 	while (n->asked.head != NULL) {
 		struct node_request *r = n->asked.head;
 
@@ -105,18 +151,13 @@ static void recover_begin(struct dtss_node *n, struct dtss_time now, uint32_t qu
 	int rc = recover_engine(n, now);
 
 	if (rc < 0) {
-		if (recover_final(rc))
+		if (node_error_final(rc))
 			recover_failed(n, rc);
 		else
 			recover_later(n, now, rc);
 		return;
 	}
-	n->quiet = quiet;
-	if (quiet)
-		return;
-	n->state = DTSS_NODE_LEADING;
-	n->error = 0;
-	n->dirty = 1;
+	recover_running(n, quiet);
 }
 
 int node_lead(struct dtss_node *n, struct dtss_time now)
@@ -128,11 +169,17 @@ int node_lead(struct dtss_node *n, struct dtss_time now)
 	memset(&op, 0, sizeof op);
 	op.type = DTSS_STORE_LEAD;
 	op.u.lead.holder = n->cfg.holder;
-	op.u.lead.ttl_ms = config_lease_ms(&n->sched_cfg);
+	op.u.lead.ttl_ms = n->term_ms = node_renew_term_ms(n);
 	op.u.lead.event_bytes = n->cfg.event_bytes;
+	if (n->cluster != NULL) {
+		op.seen_epoch = n->cluster->seen_epoch;
+		op.seen_seq = n->cluster->seen_seq;
+	}
 	n->lead_sent_ns = now.mono_ns;
 	rc = node_store_submit(n, &op, &n->lead_serial);
-	if (rc < 0)
+	if (rc < 0 && n->cluster != NULL)
+		node_standby_led(n, now, rc);
+	else if (rc < 0)
 		recover_later(n, now, rc);
 	return rc;
 }
@@ -143,11 +190,13 @@ void node_led(struct dtss_node *n, struct dtss_time now, const struct dtss_store
 	n->lead_serial = 0;
 	if (n->state == DTSS_NODE_FAILED)
 		return;
-	if (done->result == DTSS_E_NOT_LEADER) {
+	if (done->result < 0 && n->cluster != NULL && !node_error_final(done->result)) {
+		node_standby_led(n, now, done->result);
+	} else if (done->result == DTSS_E_NOT_LEADER) {
 		n->state = DTSS_NODE_STANDBY;
 		n->error = 0;
 		n->wake_ns = node_ns_after(now, NODE_STANDBY_MS);
-	} else if (done->result < 0 && recover_final(done->result)) {
+	} else if (done->result < 0 && node_error_final(done->result)) {
 		recover_failed(n, done->result);
 	} else if (done->result < 0) {
 		recover_later(n, now, done->result);
@@ -156,7 +205,10 @@ void node_led(struct dtss_node *n, struct dtss_time now, const struct dtss_store
 	} else {
 		n->epoch = done->u.epoch;
 		node_renewed(n, n->lead_sent_ns);
-		recover_begin(n, now, 0); /* loaded after the epoch was taken: nobody else has written since */
+		if (n->cluster != NULL)
+			node_standby_led(n, now, 0);
+		else
+			recover_begin(n, now, 0); /* loaded after the epoch was taken: nobody else has written since */
 	}
 }
 
@@ -171,6 +223,8 @@ int node_wake(struct dtss_node *n, struct dtss_time now)
 	if (n->sched != NULL) {
 		DTSS_ASSERT(n->quiet);
 		n->quiet = 0;
+	} else if (n->cluster != NULL) {
+		return 1; /* The standby goes on. */
 	} else if (n->state == DTSS_NODE_STANDBY || n->epoch == 0) {
 		(void)node_lead(n, now); /* the state says what came of it */
 	} else {
@@ -179,24 +233,45 @@ int node_wake(struct dtss_node *n, struct dtss_time now)
 	return 1;
 }
 
-void node_recover(struct dtss_node *n, struct dtss_time now, int error)
+/* Memory is ahead of the store, so the engine goes, and with it every response that rests on it. */
+static void recover_discard(struct dtss_node *n, int error)
 {
-	DTSS_ASSERT(error < 0);
+	if (n->sched != NULL && n->cluster != NULL && error != DTSS_E_NOSPC)
+		recover_dismiss_guests(n);
 	node_engine_destroy(n);
 	n->torn = 0;
 	n->away_ms = 0;
 	n->quiet = 0;
 	n->commit_serial = 0;
+	n->started_ns = DTSS_NEVER;
 	node_answers_fail(n, recover_answer(error));
 	node_replies_drop(n);
-	if (recover_final(error)) {
-		recover_failed(n, error);
+}
+
+void node_fail(struct dtss_node *n, int error)
+{
+	recover_discard(n, error);
+	recover_failed(n, error);
+}
+
+void node_recover(struct dtss_node *n, struct dtss_time now, int error)
+{
+	DTSS_ASSERT(error < 0);
+	if (node_error_final(error)) {
+		node_fail(n, error);
 		return;
 	}
-	if (error == DTSS_E_EPOCH)
+	if (n->cluster != NULL && n->sched != NULL) {
+		if (error != DTSS_E_NOSPC)
+			node_resign(n); /* A warm standby leads sooner than this node has loaded again. */
+		node_standby_reset(n);
+	}
+	recover_discard(n, error);
+	/* An abandoned commit may still arrive. Only a new epoch keeps it from overwriting later ones. */
+	if (error == DTSS_E_EPOCH || error == DTSS_E_UNKNOWN)
 		node_renew_forget(n);
 	recover_later(n, now, error);
-	if (error == DTSS_E_NOSPC)
+	if (error == DTSS_E_NOSPC && n->cluster == NULL)
 		recover_begin(n, now, 1);
 }
 

@@ -17,16 +17,39 @@
  *      │ leads        │ renews           │ steps down     │ the store may give it to another
  */
 #define RENEW_PART 6 /* of the term, and it renews */
+#define RENEW_DOUBLINGS_MAX 4
 
-static uint64_t renew_ttl_ms(const struct dtss_node *n)
+static uint64_t renew_configured_ms(const struct dtss_node *n)
 {
-	return config_lease_ms(&n->sched_cfg);
+	if (n->cfg.lead_ms != 0)
+		return n->cfg.lead_ms;
+	return n->cluster != NULL ? DTSS_LEAD_MS_DEFAULT : config_lease_ms(&n->sched_cfg);
+}
+
+uint64_t node_renew_term_ms(const struct dtss_node *n)
+{
+	return renew_configured_ms(n) << n->term_doubled;
+}
+
+/* Nothing is renewed while the engine starts. If that alone outlasts the term, the node needs a longer one ever to lead. */
+static void renew_adapt(struct dtss_node *n, struct dtss_time now)
+{
+	uint64_t took_ms;
+
+	if (now.mono_ns <= n->started_ns)
+		return;
+	took_ms = (now.mono_ns - n->started_ns) / NODE_NS_PER_MS;
+	n->started_ns = DTSS_NEVER;
+	if (took_ms < renew_configured_ms(n) / 2)
+		n->term_doubled = 0;
+	else if (now.mono_ns >= n->lead_until_ns && n->term_doubled < RENEW_DOUBLINGS_MAX)
+		n->term_doubled++;
 }
 
 void node_renewed(struct dtss_node *n, uint64_t sent_ns)
 {
 	struct dtss_time sent = { sent_ns, 0 };
-	uint64_t ttl_ms = renew_ttl_ms(n);
+	uint64_t ttl_ms = n->term_ms;
 
 	DTSS_ASSERT(n->epoch > 0);
 	if (!n->store_info.lead_expires)
@@ -50,6 +73,7 @@ int node_renew(struct dtss_node *n, struct dtss_time now)
 
 	if (n->state == DTSS_NODE_FAILED)
 		return 0;
+	renew_adapt(n, now);
 	if (renew_lapsed(n, now))
 		return 1;
 	if (now.mono_ns < n->renew_ns || n->renew_serial != 0)
@@ -59,7 +83,7 @@ int node_renew(struct dtss_node *n, struct dtss_time now)
 	op.type = DTSS_STORE_RENEW;
 	op.u.renew.epoch = n->epoch;
 	if (node_store_submit(n, &op, &n->renew_serial) < 0)
-		n->renew_ns = node_ns_after(now, renew_ttl_ms(n) / 12);
+		n->renew_ns = node_ns_after(now, n->term_ms / 12);
 	else
 		n->renew_sent_ns = now.mono_ns;
 	return 1;
@@ -72,7 +96,7 @@ void node_renew_done(struct dtss_node *n, struct dtss_time now, const struct dts
 	if (done->result == DTSS_E_EPOCH)
 		node_recover(n, now, DTSS_E_EPOCH);
 	else if (done->result < 0)
-		n->renew_ns = node_ns_after(now, renew_ttl_ms(n) / 12); /* nothing is lost yet: again, soon */
+		n->renew_ns = node_ns_after(now, n->term_ms / 12); /* nothing is lost yet: again, soon */
 	else
 		node_renewed(n, n->renew_sent_ns);
 }
@@ -92,23 +116,4 @@ void node_renew_forget(struct dtss_node *n)
 	n->renew_serial = 0;
 	n->renew_ns = DTSS_NEVER;
 	n->lead_until_ns = DTSS_NEVER;
-}
-
-/* Best effort: without it the others wait until the term is over. */
-void node_resign(struct dtss_node *n)
-{
-	struct dtss_store_op op;
-	struct dtss_store_done done;
-	uint64_t serial;
-
-	if (n->epoch == 0 || !n->store_info.lead_expires || n->state == DTSS_NODE_FAILED)
-		return;
-	memset(&op, 0, sizeof op);
-	op.type = DTSS_STORE_RESIGN;
-	op.u.renew.epoch = n->epoch;
-	if (node_store_submit(n, &op, &serial) < 0)
-		return;
-	memset(&done, 0, sizeof done);
-	done.size = sizeof done;
-	(void)n->store->ops->poll(n->store, &done); /* a chance to send it; nobody waits for what it says */
 }

@@ -44,6 +44,8 @@ static void node_feed(struct dtss_node *n, struct dtss_time now)
 void node_rest(struct dtss_node *n, int more)
 {
 	n->dirty = (more || n->later.head != NULL || n->parts.head != NULL) && !n->starved;
+	if (n->cluster != NULL)
+		n->cluster->shown = n->cluster->read_serial != 0;
 	node_sleep(n);
 }
 
@@ -88,6 +90,7 @@ int node_round(struct dtss_node *n, struct dtss_time now)
 		return node_linked_round(n, now);
 	more = node_renew(n, now);
 	more |= node_wake(n, now);
+	more |= node_cluster_round(n, now);
 	if (!node_append_waits(n))
 		more |= node_store_poll(n, now);
 	more |= node_local_pump(n, now);

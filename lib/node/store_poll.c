@@ -15,6 +15,16 @@ int node_store_submit(struct dtss_node *n, struct dtss_store_op *op, uint64_t *r
 	return 0;
 }
 
+void node_store_refresh(struct dtss_node *n)
+{
+	struct dtss_store_info info;
+
+	memset(&info, 0, sizeof info);
+	info.size = sizeof info;
+	if (n->store->ops->info(n->store, &info) == 0)
+		n->store_info = info;
+}
+
 /* Completions come in the order of the operations, so it is the first, or one that was answered without the store. */
 static struct node_request *node_store_find(struct dtss_node *n, uint64_t serial)
 {
@@ -41,6 +51,12 @@ static void node_store_done(struct dtss_node *n, struct dtss_time now, const str
 		node_renew_done(n, now, done);
 		return;
 	}
+	if (done->token == n->resign_serial) {
+		n->resign_serial = 0;
+		return;
+	}
+	if (node_cluster_done(n, now, done))
+		return;
 	if (node_retention_asked(n, done->token)) {
 		node_retention_done(n, now, done);
 		return;
@@ -53,6 +69,10 @@ static void node_store_done(struct dtss_node *n, struct dtss_time now, const str
 	if (r == NULL)
 		return;
 	node_queue_remove(r);
+	if (done->type == DTSS_STORE_LOG_APPEND && done->result == DTSS_E_EPOCH) {
+		node_answer(n, r, DTSS_E_NOT_LEADER, 0); /* The next renewal or commit deposes the node. */
+		return;
+	}
 	node_request_resume(n, now, r, done);
 }
 

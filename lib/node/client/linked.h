@@ -61,6 +61,7 @@ struct node_patience {
 	struct dtss_time now;
 	uint64_t until_ns;
 	uint32_t rounds;
+	uint64_t real_ns; /* the system's monotonic clock when now was last advanced; 0: it has not waited */
 };
 
 int node_linked_open(struct dtss_node *n, struct dtss_time now);

@@ -16,14 +16,43 @@ struct node_patience node_patience(const struct dtss_node *n, struct dtss_time n
 {
 	struct node_patience p;
 
-	(void)n;
 	p.now = now;
-	p.until_ns = node_ns_after(now, DTSS_LINK_PATIENCE_MS);
+	p.until_ns = node_ns_after(now, n->linked.wire != NULL ? DTSS_LINK_PATIENCE_MS : DTSS_NODE_WAIT_MS);
+	p.real_ns = 0;
 	p.rounds = DTSS_NODE_PUMP_MAX;
 	return p;
 }
 
-/* What leads a store by itself never waits. Over a link it takes as long as it takes. */
+/* A store without a descriptor has its answers at the next poll, so rounds are counted in place of time. */
+static int await_store(struct dtss_node *n, struct node_patience *p, uint64_t until_ns, int transport)
+{
+	if (p->now.mono_ns >= p->until_ns)
+		return 0;
+#ifdef DTSS_PORTABLE
+	(void)n;
+	(void)until_ns;
+	(void)transport;
+#else
+	if (node_posix_wait(n, p, until_ns < p->until_ns ? until_ns : p->until_ns, transport)) {
+		p->rounds = DTSS_NODE_PUMP_MAX;
+		return 1;
+	}
+#endif
+	return p->rounds-- > 1;
+}
+
+int node_store_wait(struct dtss_node *n, struct node_patience *p)
+{
+	return await_store(n, p, p->until_ns, 0);
+}
+
+/* Waiting does not help a node that has failed or has been replaced, nor one whose disk is full. */
+static int await_hopeless(const struct dtss_node *n)
+{
+	return n->state == DTSS_NODE_FAILED || n->state == DTSS_NODE_STANDBY || n->error == DTSS_E_NOSPC;
+}
+
+/* One round, and then a wait for the store or the link. Returns 0 when the caller should give up. */
 int node_patient(struct dtss_node *n, struct node_patience *p)
 {
 	struct dtss_wire *wire = n->linked.wire;
@@ -33,6 +62,8 @@ int node_patient(struct dtss_node *n, struct node_patience *p)
 	n->linked.will_wait = 1;
 	more = node_round(n, p->now);
 	n->linked.will_wait = 0;
+	if (wire == NULL && !await_hopeless(n))
+		return await_store(n, p, more ? 0 : node_due_ns(n), 1);
 	if (wire == NULL || wire->ops->wait == NULL)
 		return p->rounds-- > 1;
 	if (more)
@@ -42,6 +73,21 @@ int node_patient(struct dtss_node *n, struct node_patience *p)
 	next = node_due_ns(n);
 	node_linked_wait(n, next < p->until_ns ? next : p->until_ns, &p->now);
 	return 1;
+}
+
+struct dtss_time node_await_role(struct dtss_node *n, struct dtss_time now)
+{
+	struct node_patience p = node_patience(n, now);
+
+	if (n->linked.wire != NULL || (n->cluster == NULL && n->store->ops->fd(n->store) < 0))
+		return now;
+	while (n->sched == NULL && !n->leaving && !await_hopeless(n)) {
+		if (n->cluster != NULL)
+			n->cluster->shown = 1;
+		if (!node_patient(n, &p))
+			break;
+	}
+	return p.now;
 }
 
 int node_await(struct dtss_node *n, struct dtss_time now, struct node_request *r)

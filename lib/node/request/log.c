@@ -55,6 +55,9 @@ void node_log_ask(struct dtss_node *n, struct node_request *r, uint32_t type, co
 	memset(&op, 0, sizeof op);
 	op.type = type;
 	op.u.log = *chunk;
+	/* A store that was written for release 0.2 may reject a field that it does not know. */
+	if (type == DTSS_STORE_LOG_APPEND && n->store_info.size >= sizeof n->store_info)
+		op.epoch = n->epoch;
 	rc = node_store_submit(n, &op, &r->serial);
 	if (rc < 0) {
 		node_answer(n, r, rc, 0);

@@ -112,6 +112,7 @@ int dtss_node_submit(struct dtss_node *node, struct dtss_time now, const struct 
 	request.type = DTSS_REQUEST_SUBMIT;
 	request.u.submit.specs = spec;
 	request.u.submit.count = 1;
+	now = node_await_role(node, now);
 	r = node_await_new(node, request.type);
 	if (r == NULL)
 		return DTSS_E_NOMEM;

@@ -24,6 +24,7 @@ static int node_signal_ask(struct dtss_node *n, struct dtss_time now, const stru
 
 	if (n->request_count >= DTSS_NODE_REQUESTS_MAX)
 		return DTSS_E_FULL;
+	now = node_await_role(n, now);
 	r = node_await_new(n, request->type);
 	if (r == NULL)
 		return DTSS_E_NOMEM;

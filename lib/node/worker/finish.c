@@ -114,7 +114,7 @@ int dtss_node_finish(struct dtss_node *node, struct dtss_time now, uint64_t fenc
 	node->dirty = 1;
 	if (taken->state != NODE_TAKEN_ACKED)
 		return node->state == DTSS_NODE_FAILED ? node->error : DTSS_E_UNKNOWN;
-	return node_finish_done(node, now, taken);
+	return node_finish_done(node, p.now, taken);
 }
 
 int dtss_node_end(struct dtss_node *node, struct dtss_time now, uint64_t fence, const struct dtss_outcome *outcome)

@@ -5,6 +5,7 @@
 #include "codec/record.h"
 #include "base/check.h"
 #include "base/hash.h"
+#include "store/contract.h"
 #include "store/memory/memory.h"
 
 /*
@@ -106,7 +107,11 @@ static int memory_apply(struct memory_store *m, const struct dtss_store_op *op, 
 		m->followed.on = 1; /* and is, this first time, told to load what there is */
 		break;
 	case DTSS_STORE_LOG_APPEND:
-		return memory_append(m, o);
+		if (!contract_append_fenced(op, m->leads, m->epoch))
+			return memory_append(m, o);
+		o->u.log.data = NULL;
+		o->result = DTSS_E_EPOCH;
+		break;
 	}
 	return DTSS_OK;
 }
@@ -136,8 +141,7 @@ static struct memory_store *memory_of(struct dtss_store *store)
 
 static int memory_info(struct dtss_store *store, struct dtss_store_info *ret_info)
 {
-	memset(ret_info, 0, sizeof *ret_info);
-	ret_info->size = sizeof *ret_info;
+	contract_info_clear(ret_info);
 	memcpy(ret_info->identity, memory_of(store)->identity, DTSS_IDENTITY_LEN);
 	ret_info->durability = DTSS_DURABILITY_D0;
 	return DTSS_OK;

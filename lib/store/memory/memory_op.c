@@ -2,13 +2,14 @@
 #include <string.h>
 #include "base/check.h"
 #include "codec/query.h"
+#include "store/contract.h"
 #include "store/memory/memory.h"
 
 int memory_op_check(const struct dtss_store_op *op)
 {
 	struct dtss_task_query query;
 
-	if (op->size < sizeof *op || op->type < DTSS_STORE_LEAD || op->type > DTSS_STORE_SUMS ||
+	if (op->size < CONTRACT_OP_SIZE_FIRST || op->type < DTSS_STORE_LEAD || op->type > DTSS_STORE_SUMS ||
 	    query_import(&query, op) < 0)
 		return DTSS_E_INVALID;
 	if (op->type == DTSS_STORE_LOG_APPEND && op->u.log.len > DTSS_LOG_CHUNK_MAX)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdlib.h>
 #include <string.h>
+#include "store/contract.h"
 #include "store/sqlite/sqlite.h"
 
 /*
@@ -18,7 +19,7 @@ static int sqlite_op_check(const struct dtss_store_op *op)
 {
 	struct dtss_task_query query;
 
-	if (op->size < sizeof *op || op->type < DTSS_STORE_LEAD || op->type > DTSS_STORE_SUMS ||
+	if (op->size < CONTRACT_OP_SIZE_FIRST || op->type < DTSS_STORE_LEAD || op->type > DTSS_STORE_SUMS ||
 	    query_import(&query, op) < 0)
 		return DTSS_E_INVALID;
 	if (op->type == DTSS_STORE_LOG_APPEND && op->u.log.len > DTSS_LOG_CHUNK_MAX)
@@ -95,8 +96,7 @@ static struct sqlite_store *sqlite_of(struct dtss_store *store)
 
 static int sqlite_info(struct dtss_store *store, struct dtss_store_info *ret_info)
 {
-	memset(ret_info, 0, sizeof *ret_info);
-	ret_info->size = sizeof *ret_info;
+	contract_info_clear(ret_info);
 	memcpy(ret_info->identity, sqlite_of(store)->identity, DTSS_IDENTITY_LEN);
 	ret_info->durability = DTSS_DURABILITY_D2;
 	return sqlite_of(store)->failed == DTSS_E_REPLACED ? DTSS_E_REPLACED : sqlite_moved_check(sqlite_of(store));

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
+#include "store/contract.h"
 #include "store/sqlite/sqlite.h"
 
 #define SQLITE_LOG_STREAM_MAX (DTSS_LOG_STREAM_MAX + DTSS_LOG_NOTICE_MAX + DTSS_LOG_TAIL_MAX)
@@ -182,8 +183,9 @@ static int sqlite_log_put(struct sqlite_store *s, const struct dtss_log_chunk *c
 	return rc == SQLITE_OK ? sqlite_run(s, STATEMENT_LOG_PUT) : rc;
 }
 
-static int sqlite_log_append(struct sqlite_store *s, const struct dtss_log_chunk *chunk, struct sqlite_op *o)
+static int sqlite_log_append(struct sqlite_store *s, const struct dtss_store_op *op, struct sqlite_op *o)
 {
+	const struct dtss_log_chunk *chunk = &op->u.log;
 	uint64_t end;
 	int rc = sqlite_log_end(s, chunk, &end);
 
@@ -191,6 +193,10 @@ static int sqlite_log_append(struct sqlite_store *s, const struct dtss_log_chunk
 	o->u.log.offset = end;
 	if (rc != SQLITE_OK)
 		return rc;
+	if (contract_append_fenced(op, s->group.leads, s->group.epoch)) {
+		o->result = DTSS_E_EPOCH;
+		return SQLITE_OK;
+	}
 	if (chunk->offset > end) {
 		o->result = DTSS_E_OFFSET;
 		return SQLITE_OK;
@@ -217,7 +223,7 @@ void sqlite_write(struct sqlite_store *s, const struct dtss_store_op *op, struct
 	else if (op->type == DTSS_STORE_COMMIT)
 		rc = sqlite_commit(s, op->u.commit, o);
 	else
-		rc = sqlite_log_append(s, &op->u.log, o);
+		rc = sqlite_log_append(s, op, o);
 	o->grouped = 1;
 	if (rc != SQLITE_OK)
 		(void)sqlite_group_fail(s, rc); /* o has it */

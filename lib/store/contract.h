@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSS_STORE_CONTRACT_H
+#define DTSS_STORE_CONTRACT_H
+
+#include <stddef.h>
+#include <string.h>
+#include <dtss/store.h>
+
+/* Rules of the store contract that the local stores share. They are inline because SQLite's is a library of its own. */
+
+/* The sizes that releases 0.1 and 0.2 gave these structures. */
+#define CONTRACT_INFO_SIZE_FIRST offsetof(struct dtss_store_info, shared)
+#define CONTRACT_OP_SIZE_FIRST offsetof(struct dtss_store_op, epoch)
+
+/* Clears as much of the caller's structure as the caller has. */
+static inline void contract_info_clear(struct dtss_store_info *info)
+{
+	size_t size = info->size >= sizeof *info ? sizeof *info : CONTRACT_INFO_SIZE_FIRST;
+
+	memset(info, 0, size);
+	info->size = size;
+}
+
+/* Returns 1 if a LOG_APPEND comes from a deposed leader. */
+static inline int contract_append_fenced(const struct dtss_store_op *op, int leads, uint64_t epoch)
+{
+	return op->size >= CONTRACT_OP_SIZE_FIRST + sizeof op->epoch && op->epoch != 0 &&
+	       (!leads || op->epoch != epoch);
+}
+
+#endif
