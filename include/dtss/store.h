@@ -159,7 +159,27 @@ enum dtss_store_op_type {
 	DTSS_STORE_LOAD =
 		14, /* -> u.rows: the next slice of a consistent snapshot of the live records, of which only data
 	                              and len are set; next is 0 after the last slice. An error abandons the snapshot */
-	DTSS_STORE_MEMBER = 15 /* u.registration -> u.cluster */
+	DTSS_STORE_MEMBER = 15,  /* u.registration -> u.cluster */
+	DTSS_STORE_STREAMS = 16, /* the output streams after u.log.fence and u.log.stream (0: all) -> u.streams */
+	DTSS_STORE_IMPORT = 17   /* u.import; see enum dtss_import_step */
+};
+
+/* Filling an empty store with a copy of another. Between the steps, the caller uses COMMIT and LOG_APPEND. */
+enum dtss_import_step {
+	DTSS_IMPORT_BEGIN = 1, /* -> u.epoch, for the writes. DTSS_E_CONFLICT: the store is not empty. A shared store erases an
+	                          unfinished import, and admits no scheduler until END */
+	DTSS_IMPORT_HEAD = 2,  /* drops all events and batches, but no record; the log continues after seq and hash */
+	DTSS_IMPORT_END = 3    /* sets the identity and the flags; later epochs are greater than epoch */
+};
+
+struct dtss_import {
+	size_t size;
+	uint32_t step;  /* enum dtss_import_step */
+	uint32_t flags; /* enum dtss_sums_flag */
+	uint64_t seq;
+	uint64_t hash;
+	uint64_t epoch;
+	uint8_t identity[DTSS_IDENTITY_LEN];
 };
 
 /* Which tasks of the history. Zero, or NULL: any. */
@@ -283,8 +303,9 @@ struct dtss_store_op {
 			uint32_t first; /* 1: begin a new snapshot */
 		} load;
 		const struct dtss_registration *registration;
+		const struct dtss_import *import;
 	} u;
-	uint64_t epoch; /* LOG_APPEND: DTSS_E_EPOCH unless it is the store's; 0: not checked */
+	uint64_t epoch; /* LOG_APPEND, IMPORT: DTSS_E_EPOCH unless it is the store's; 0: not checked */
 	/* LEAD: the last batch that this scheduler, or one of its clients, knows to have been stored; zeros: none. If the store
 	 * has lost that batch, it renews its identity. */
 	uint64_t seen_epoch;
@@ -324,6 +345,10 @@ struct dtss_store_done {
 		} sums;
 		struct dtss_log_chunk log;
 		const struct dtss_cluster *cluster;
+		struct {
+			const struct dtss_log_chunk *streams; /* fence, stream and len, in the store's own order */
+			size_t count;                         /* at most DTSS_LIST_MAX; 0: there are no more */
+		} streams;
 	} u;
 };
 
