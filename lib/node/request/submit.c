@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MIT */
+#include <stdlib.h>
 #include <string.h>
+#include "codec/spec.h"
 #include "node/node.h"
 
 /*
@@ -80,17 +82,42 @@ void node_submit_run(struct dtss_node *n, struct dtss_time now, struct node_requ
 	node_answer_engine(n, r, rc, dtss_sched_seq(n->sched));
 }
 
+/* Returns the index of the first task whose record some member of the cluster could not read, or count. */
+static size_t node_submit_too_new(const struct dtss_node *n, const struct dtss_task_spec *specs, size_t count)
+{
+	uint32_t lowest = node_member_release(n);
+	struct dtss_task_spec known;
+	size_t i;
+
+	for (i = 0; lowest < DTSS_RELEASE && i < count; i++) {
+		const char *tag = NULL;
+
+		if (size_import(&known, sizeof known, (const char *)specs + i * specs->size) == 0 &&
+		    dtss_spec_check(&known, NULL) == 0)
+			tag = spec_release_tag(&known);
+		if (tag != NULL && strtoul(tag + strlen(DTSS_TAG_RELEASE), NULL, 10) > lowest)
+			return i;
+	}
+	return count;
+}
+
 void node_submit_begin(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 		       const struct dtss_request *request)
 {
 	const struct dtss_task_spec *specs = request->u.submit.specs;
 	size_t count = request->u.submit.count;
+	struct dtss_problem problem = { "tasks", "fields that every scheduler supports; finish upgrading the cluster",
+					0 };
 
 	if (specs == NULL || count == 0 || count > DTSS_SUBMIT_MANY_MAX) {
 		node_answer_invalid(n, r, "tasks", "1 to 10000 task specifications");
 		return;
 	}
-	node_submit_run(n, now, r, specs, count);
+	problem.index = node_submit_too_new(n, specs, count);
+	if (problem.index < count)
+		node_answer_problem(n, r, DTSS_E_UNSUPPORTED, &problem);
+	else
+		node_submit_run(n, now, r, specs, count);
 }
 
 int dtss_node_submit(struct dtss_node *node, struct dtss_time now, const struct dtss_task_spec *spec,

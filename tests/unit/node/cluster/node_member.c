@@ -1,0 +1,264 @@
+/* SPDX-License-Identifier: MIT */
+#include <check.h>
+#include <string.h>
+#include "support/peers.h"
+
+Suite *suite_unit_node_member(void);
+
+static struct peers p;
+static struct peer *a, *b; /* the leader and a standby */
+
+static void setup(void)
+{
+	peers_init(&p);
+	a = peers_start(&p, 0);
+	peer_fill(&p, a, 0, 40);
+	b = peers_start(&p, 1);
+	ck_assert_uint_eq(peer_info(a).state, DTSS_NODE_LEADING);
+	ck_assert_uint_eq(peer_info(b).state, DTSS_NODE_STANDBY);
+}
+
+static void teardown(void)
+{
+	peers_fini(&p);
+}
+
+static struct dtss_cluster view_of(struct peer *peer, const struct dtss_member **ret_self)
+{
+	struct dtss_cluster view;
+
+	ck_assert_int_eq(dtss_node_cluster(peer->node, &view, ret_self), 0);
+	return view;
+}
+
+START_TEST(members_with_one_name_get_different_holders)
+{
+	const struct dtss_member *self;
+	struct dtss_cluster view;
+
+	peers_pass(&p, 1000);
+	view = view_of(b, &self);
+	ck_assert_uint_eq(view.member_count, 2);
+	ck_assert_ptr_eq(self, &view.members[1]);
+	ck_assert_str_ne(view.members[0].holder, self->holder);
+	ck_assert_int_eq(strncmp(self->holder, "node-", 5), 0);
+	ck_assert_str_eq(view.members[0].url, "http://a");
+	ck_assert_uint_eq(view.members[0].leader, 1);
+	ck_assert_uint_eq(view.members[0].state, DTSS_NODE_LEADING);
+	ck_assert_uint_eq(self->leader, 0);
+	ck_assert_uint_eq(self->state, DTSS_NODE_STANDBY);
+	ck_assert_uint_eq(self->release, DTSS_RELEASE);
+	ck_assert_uint_eq(self->seq, dtss_node_stored(a->node));
+}
+END_TEST
+
+START_TEST(a_standby_reports_its_lag)
+{
+	const struct dtss_member *self;
+
+	b->store->fail[DTSS_STORE_FOLLOW] = DTSS_E_AGAIN;
+	peer_fill(&p, a, 40, 41);
+	peers_pass(&p, 4000);
+	(void)view_of(b, &self);
+	ck_assert_uint_ge(self->lag_ms, 3000);
+	ck_assert_uint_le(self->lag_ms, 4001);
+	b->store->fail[DTSS_STORE_FOLLOW] = 0;
+	peers_pass(&p, 200);
+	(void)view_of(b, &self);
+	ck_assert_uint_eq(self->lag_ms, 0);
+}
+END_TEST
+
+START_TEST(settings_are_sent_until_the_store_has_them)
+{
+	const struct dtss_setting first[] = { { "x", "1" }, { "y", "2" } }, second[] = { { "x", NULL }, { "y", "3" } };
+	struct dtss_cluster view;
+
+	b->store->down = 1;
+	ck_assert_int_eq(dtss_node_settings(b->node, first, 2), 0);
+	peers_pass(&p, 2000);
+	b->store->down = 0;
+	peers_pass(&p, 1200);
+	ck_assert_uint_eq(view_of(a, NULL).setting_count, 2);
+	ck_assert_int_eq(dtss_node_settings(a->node, second, 2), 0);
+	peers_pass(&p, 3000); /* The standby does not send its own again. */
+	view = view_of(b, NULL);
+	ck_assert_uint_eq(view.setting_count, 1);
+	ck_assert_str_eq(view.settings[0].name, "y");
+	ck_assert_str_eq(view.settings[0].value, "3");
+}
+END_TEST
+
+START_TEST(bad_settings_are_rejected)
+{
+	static char names[DTSS_SETTINGS_MAX][8], value[DTSS_SETTING_LEN_MAX + 2];
+	const struct dtss_setting twice[] = { { "x", "1" }, { "x", "2" } }, nameless = { "", "1" },
+				  big = { "x", value };
+	struct dtss_setting all[DTSS_SETTINGS_MAX];
+	struct dtss_cluster view;
+	struct dtss_node *alone;
+
+	memset(value, 'v', sizeof value - 1);
+	ck_assert_int_eq(dtss_node_settings(a->node, twice, 2), DTSS_E_INVALID);
+	ck_assert_int_eq(dtss_node_settings(a->node, &nameless, 1), DTSS_E_INVALID);
+	ck_assert_int_eq(dtss_node_settings(a->node, &big, 1), DTSS_E_TOO_BIG);
+	for (int i = 0; i < DTSS_SETTINGS_MAX; i++) {
+		(void)snprintf(names[i], sizeof names[i], "%d", i);
+		all[i] = (struct dtss_setting){ names[i], "v" };
+	}
+	ck_assert_int_eq(dtss_node_settings(a->node, all, DTSS_SETTINGS_MAX), 0);
+	peers_pass(&p, 0);
+	ck_assert_int_eq(dtss_node_settings(a->node, twice, 1), DTSS_E_TOO_BIG);
+
+	ck_assert_int_eq(dtss_node_open(&alone, NULL, peers_now(&p)), 0);
+	ck_assert_int_eq(dtss_node_settings(alone, twice, 1), DTSS_E_UNSUPPORTED);
+	ck_assert_int_eq(dtss_node_cluster(alone, &view, NULL), DTSS_E_UNSUPPORTED);
+	dtss_node_close(alone);
+}
+END_TEST
+
+START_TEST(the_program_sees_the_settings_before_the_first_load)
+{
+	struct peer *c = peers_open(&p, 2);
+
+	ck_assert_int_eq(dtss_node_step(c->node, peers_now(&p)), 0);
+	ck_assert_uint_eq(view_of(c, NULL).member_count, 3);
+	ck_assert_uint_eq(c->store->counts[DTSS_STORE_LOAD], 0);
+	peers_pass(&p, 0);
+	ck_assert_uint_eq(peer_info(c).state, DTSS_NODE_STANDBY);
+}
+END_TEST
+
+START_TEST(only_a_different_configuration_is_loaded_again)
+{
+	struct dtss_config same = { .size = sizeof same, .lease_ms = DTSS_LEASE_MS_DEFAULT };
+	struct dtss_config bad = { .size = sizeof bad, .placement = 99 },
+			   small = { .size = sizeof small, .tasks_max = 40 };
+
+	ck_assert_int_eq(dtss_node_reconfigure(a->node, peers_now(&p), &same), 0);
+	ck_assert_int_eq(dtss_node_reconfigure(a->node, peers_now(&p), &bad), DTSS_E_INVALID);
+	ck_assert_uint_eq(peer_info(a).state, DTSS_NODE_LEADING);
+	ck_assert_int_eq(dtss_node_reconfigure(b->node, peers_now(&p), &small), 0);
+	peers_close(a);
+	(void)peers_until_leading(&p, b, 200);
+	ck_assert_int_eq(peer_submit(&p, b, "more", NULL), DTSS_E_FULL);
+	ck_assert_int_eq(dtss_node_reconfigure(b->node, peers_now(&p), NULL), 0);
+	(void)peers_until_leading(&p, b, 200);
+	ck_assert_int_eq(peer_submit(&p, b, "more", NULL), 0);
+	ck_assert_uint_eq(b->store->snapshots, 3);
+}
+END_TEST
+
+START_TEST(a_fork_of_the_store_makes_a_standby_load_again_and_testify)
+{
+	uint64_t seq = dtss_node_stored(a->node);
+
+	peers_pass(&p, 1000);
+	peers_close(a);
+	b->store->hold = DTSS_STORE_LEAD;
+	p.server.ms += 200;
+	ck_assert_int_eq(dtss_node_step(b->node, peers_now(&p)), 0);
+	ck_assert_uint_eq(b->store->seen_epoch, 1);
+	ck_assert_uint_eq(b->store->seen_seq, seq);
+	p.server.cluster.fork_epoch = 2; /* as that LEAD would record it */
+	p.server.cluster.fork_seq = seq - 3;
+	b->store->hold = 0;
+	(void)peers_until_leading(&p, b, 200);
+	ck_assert_uint_eq(b->store->snapshots, 2);
+	ck_assert_uint_eq(peer_info(b).epoch, 2);
+	ck_assert_uint_eq(p.server.cluster.lost, 3);
+}
+END_TEST
+
+static void heartbeat(uint64_t fence_seen)
+{
+	struct dtss_heartbeat hb = { .size = sizeof hb, .name = "w", .fence_seen = fence_seen };
+	struct dtss_request request = { .size = sizeof request, .type = DTSS_REQUEST_HEARTBEAT, .u.heartbeat = &hb };
+
+	hb.kind = DTSS_WORKER_PLACEMENT;
+	ck_assert_int_eq(dtss_node_request(a->node, peers_now(&p), &request), 0);
+	peers_pass(&p, 1000);
+}
+
+START_TEST(a_fencing_token_from_the_lost_log_proves_the_loss)
+{
+	p.server.cluster.fork_epoch = 1000000;
+	p.server.cluster.fork_seq = 5000;
+	p.server.cluster.fork_fence = 7;
+	peers_pass(&p, 1000);
+	heartbeat(7);
+	heartbeat(1000001);
+	ck_assert_uint_eq(p.server.cluster.lost, 0);
+	heartbeat(8);
+	ck_assert_uint_eq(p.server.cluster.lost, 1);
+}
+END_TEST
+
+START_TEST(a_task_that_a_member_could_not_read_is_rejected)
+{
+	struct dtss_task_spec spec = { .size = sizeof spec, .output_max = 100000 };
+	dtss_task_id id;
+
+	b->frozen = 1;
+	p.server.members[1].release = 1;
+	peers_pass(&p, 1000);
+	ck_assert_int_eq(dtss_node_submit(a->node, peers_now(&p), &spec, &id), DTSS_E_UNSUPPORTED);
+	ck_assert_int_eq(peer_submit(&p, a, "plain", NULL), 0);
+	peers_close(b);
+	peers_pass(&p, 1000);
+	ck_assert_int_eq(dtss_node_submit(a->node, peers_now(&p), &spec, &id), 0);
+}
+END_TEST
+
+START_TEST(open_reports_a_final_error_and_retries_any_other)
+{
+	struct dtss_node_config cfg = { .size = sizeof cfg, .message_cap = 64 };
+	struct common_store *store = common_store_open(&p.server);
+	struct dtss_cluster view;
+	struct dtss_node *node;
+	char message[64] = "";
+
+	store->fail[DTSS_STORE_MEMBER] = DTSS_E_INVALID;
+	cfg.store = &store->base;
+	cfg.message = message;
+	ck_assert_int_eq(dtss_node_open(&node, &cfg, peers_now(&p)), DTSS_E_INVALID);
+	ck_assert_str_eq(message, "wrong password");
+
+	cfg.store = &common_store_open(&p.server)->base;
+	cfg.lead_ms = DTSS_LEAD_MS_MIN - 1;
+	ck_assert_int_eq(dtss_node_open(&node, &cfg, peers_now(&p)), DTSS_E_INVALID);
+
+	store = common_store_open(&p.server);
+	store->down = 1;
+	cfg.store = &store->base;
+	cfg.lead_ms = 0;
+	ck_assert_int_eq(dtss_node_open(&node, &cfg, peers_now(&p)), 0);
+	ck_assert_int_eq(dtss_node_cluster(node, &view, NULL), DTSS_E_AGAIN);
+	store->down = 0;
+	p.server.ms += 200;
+	ck_assert_int_eq(dtss_node_step(node, peers_now(&p)), 0);
+	ck_assert_int_eq(dtss_node_cluster(node, &view, NULL), 0);
+	dtss_node_close(node);
+}
+END_TEST
+
+Suite *suite_unit_node_member(void)
+{
+	Suite *suite = suite_create("node_member");
+	TCase *tc = tcase_create("node_member");
+
+	tcase_add_checked_fixture(tc, setup, teardown);
+	tcase_set_timeout(tc, 60);
+	tcase_add_test(tc, members_with_one_name_get_different_holders);
+	tcase_add_test(tc, a_standby_reports_its_lag);
+	tcase_add_test(tc, settings_are_sent_until_the_store_has_them);
+	tcase_add_test(tc, bad_settings_are_rejected);
+	tcase_add_test(tc, the_program_sees_the_settings_before_the_first_load);
+	tcase_add_test(tc, only_a_different_configuration_is_loaded_again);
+	tcase_add_test(tc, a_fork_of_the_store_makes_a_standby_load_again_and_testify);
+	tcase_add_test(tc, a_fencing_token_from_the_lost_log_proves_the_loss);
+	tcase_add_test(tc, a_task_that_a_member_could_not_read_is_rejected);
+	tcase_add_test(tc, open_reports_a_final_error_and_retries_any_other);
+	suite_add_tcase(suite, tc);
+	return suite;
+}
