@@ -43,8 +43,7 @@ from ._postgres import Uncommitted, driver_of
 from ._run import work
 from ._spec import SUBMIT_MANY_MAX, Options, as_json, specs, use_start_times
 
-if TYPE_CHECKING:
-    if sys.version_info >= (3, 10):
+if sys.version_info >= (3, 10):
     from typing import ParamSpec
     P = ParamSpec("P")
 elif TYPE_CHECKING:
