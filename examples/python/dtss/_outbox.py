@@ -60,7 +60,7 @@ class Outboxes:
                 raise Error(f"tx: a PostgreSQL connection needs a PostgreSQL store, but {self.store} is a SQLite store")
             return self.sql.insert(tx, task, payload)
         if not isinstance(tx, sqlite3.Connection):
-            raise TypeError("tx: expected a sqlite3.Connection or a synchronous connection of psycopg or psycopg2, "
+            raise TypeError("tx: expected a synchronous psycopg connection or a sqlite3.Connection, "
                             f"not {type(tx).__name__}")
         with closing(tx.cursor()) as cursor:
             cursor.row_factory = None
