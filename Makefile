@@ -17,6 +17,7 @@
 #:
 #: Try it
 #: make demo          run a workload on three workers while a worker and the scheduler are killed
+#: make demo-ha       run three schedulers on a private PostgreSQL server, and kill the leader under load
 #: make cluster       run a scheduler and three agents until Ctrl-C, and show how to connect
 #:
 #: Install

@@ -17,7 +17,7 @@ links_dtss-sim := $(common_plain) $(BUILD)/private/libdtss-sim.a
 built := $(foreach p,$(programs),$(if $(missing_$(p)),,$(p)))
 examples_cflags := $(call package_cflags,$(sort $(foreach p,$(programs),$(needs_$(p)))))
 
-.PHONY: programs demo cluster picture
+.PHONY: programs demo demo-ha cluster picture
 programs: $(foreach l,$(extra_libraries),$(addprefix $(BUILD)/$(l),.a .so .pc)) $(addprefix $(BUILD)/,$(built))
 	@$(foreach n,$(backends) $(programs),$(if $(missing_$(n)),\
 		echo 'skipped: $(if $(filter $(n),$(backends)),libdtss-)$(n) needs $(missing_$(n)); run make deps';)):
@@ -32,8 +32,10 @@ $(BUILD)/examples/%.o: examples/%.c | $(staged_headers)
 
 $(call objects,examples/dtss/store/store.c): examples_cflags += $(if $(with_sqlite),-DWITH_SQLITE)
 
-$(call objects,$(wildcard examples/dtssd/store/sql_*.c)): examples_cflags += \
-	$(if $(filter postgres,$(built_backends)),-DWITH_POSTGRES)
+# These objects must be compiled again when libpq has been installed since the last build.
+postgres_objects := $(call objects,examples/dtssd/store/postgres.c $(wildcard examples/dtssd/store/sql_*.c))
+$(postgres_objects): private examples_cflags += $(if $(filter postgres,$(built_backends)),-DWITH_POSTGRES)
+$(postgres_objects): $(filter %postgres.a,$(backend_archives))
 
 $(BUILD)/common.a: $(call objects,$(call under,examples/common,*.c))
 
@@ -54,7 +56,7 @@ $(BUILD)/dtss-sim-strained: $(BUILD)/examples/dtss-sim/main.o $(strained) $(BUIL
 		$(BUILD)/private/libdtss-sim.a $(BUILD)/private/libdtss.a
 	$(call link,-pie $^)
 
-demo cluster: all
+demo demo-ha cluster: all
 	@bash examples/demo/$@.sh $(BUILD)
 picture: all
 	@bash examples/demo/picture.sh $(BUILD) >$(BUILD)/session.svg && cp $(BUILD)/session.svg examples/demo/

@@ -87,6 +87,17 @@
 #define AWAY_MS_DEFAULT 600000        /* an upgrade, or a reboot */
 #define ORPHAN_MS_DEFAULT 3600000     /* somebody notices that the scheduler died, and starts it again */
 
+/* a member of a cluster */
+#define LEADER_HEADER                                                                                                  \
+	"Dtss-Leader" /* this scheduler does not lead and did nothing; the value is the leader's URL or "none" */
+#define EPOCH_HEADER "Dtss-Epoch" /* this scheduler leads a cluster */
+#define LEAD_MS_MAX 3600000       /* a dead leader is replaced only after its lease has expired */
+#define HANDOVER_MS 300       /* begun requests may finish after SIGTERM; the next leader is promised within a second */
+#define ANNOUNCE_MS 5000      /* "listening on" waits at most so long for the member's role to be known */
+#define MEMBER_SILENT_MS 5000 /* five missed registrations */
+#define OUTAGE_LOG_MS 60000   /* between two log lines about an unavailable store */
+#define SETTINGS_RECHECK_MS 10000 /* after a member has written cluster-wide settings, it reads them again */
+
 #define LINK_PROBE_S 15 /* of silence on a link, before TCP asks whether its peer is there: five heartbeats */
 
 /* the transport over HTTP */

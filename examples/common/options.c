@@ -186,6 +186,7 @@ static void help(const struct options *o)
 static int unknown(const struct options *o, const char *word)
 {
 	const char *name = word + strspn(word, "-");
+	int len = (int)strcspn(word, "="); /* The value may be a password. */
 	char bare[64];
 	struct nearest near = { bare, NULL, 0 }, any = near;
 
@@ -197,8 +198,8 @@ static int unknown(const struct options *o, const char *word)
 		nearest_try_any(&any, known);
 	}
 	if (near.best)
-		return options_refuse(o->program, "unknown option %s (did you mean --%s?)", word, near.best);
-	return options_refuse(o->program, "unknown option %s (the closest match is --%s)", word, any.best);
+		return options_refuse(o->program, "unknown option %.*s (did you mean --%s?)", len, word, near.best);
+	return options_refuse(o->program, "unknown option %.*s (the closest match is --%s)", len, word, any.best);
 }
 
 /* The number of the option that a letter stands for, or the letter itself: nobody's. */

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
 #
-# cluster.sh BUILD: a scheduler and three agents on this machine, until Ctrl-C. demo.sh reads it for its functions.
+# cluster.sh BUILD: a scheduler and three agents on this machine, until Ctrl-C. The demos read it for its functions.
 # Everything is in one fresh directory, and only what was started here is ever signalled.
 set -u
 dir=
@@ -19,8 +19,7 @@ moves() {
 	[ $((SECONDS - moves_since)) -lt $patience_s ] || fail "$2"
 }
 
-# Times are short, so that a killed agent is noticed within seconds; see dtssd.conf(5).
-cluster_open() {
+cluster_prepare() {
 	build=$(cd "$1" && pwd) || fail "directory $1 does not exist; run make first"
 	for program in dtssd dtss-agent dtss; do
 		[ -x "$build/$program" ] || fail "$build/$program is missing; run make to see which package it needs"
@@ -29,12 +28,21 @@ cluster_open() {
 	trap cluster_close EXIT
 	trap 'exit 130' INT
 	trap 'exit 143' TERM HUP
-	printf '%s\n' 'heartbeat_ms = 500' 'suspicious_ms = 2000' 'offline_ms = 3000' 'lease_ms = 6000' >"$dir/dtssd.conf"
 	scheduler=; agent_a=; agent_b=; agent_c=
+	dtss=$build/dtss
+}
+
+# Times are short, so that a killed agent is noticed within seconds; see dtssd.conf(5).
+cluster_open() {
+	cluster_prepare "$1"
+	printf '%s\n' 'heartbeat_ms = 500' 'suspicious_ms = 2000' 'offline_ms = 3000' 'lease_ms = 6000' >"$dir/dtssd.conf"
 	scheduler_start 127.0.0.1:0
 	DTSS_URL=$(sed -n 's/^listening on //p' "$dir/url")
 	export DTSS_URL
-	dtss=$build/dtss
+	agents_start
+}
+
+agents_start() {
 	agent_start a red,green; agent_start b green,blue; agent_start c blue,red
 	until [ "$("$dtss" workers 2>/dev/null | grep -c '\<online\>')" = 3 ]; do
 		moves 'agents start' "the agents did not come online within $patience_s seconds"

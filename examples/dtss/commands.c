@@ -73,9 +73,13 @@ const struct command commands[] = {
 	{ "uncordon", "WORKER...", "Let drained or cordoned workers receive tasks again.", 1, INT_MAX,
 	  command_worker_verb },
 	{ "stats", "", "Print the scheduler's statistics.", 0, 0, command_stats },
+	{ "cluster status", "",
+	  "List the schedulers that share the store, and show the leader.\n"
+	  "Any member can respond. The exit status is 1 if there is no leader.",
+	  0, 0, command_cluster_status },
 	{ "cron next", "EXPRESSION", "Show the next run times of a cron expression.", 1, INT_MAX, command_cron },
 	{ "schedule add", "[--] COMMAND [ARGUMENT]...",
-	  "Run a command or a workflow at scheduled times, on a signal or for each new file.\n"
+	  "Run a command or a workflow on a schedule, a signal or a new file.\n"
 	  "You can put the schedule's name first: dtss schedule add NAME --every 5s -- COMMAND\n"
 	  "To schedule a workflow, give --file FILE instead of a command.",
 	  0, INT_MAX, command_schedule_add },
@@ -223,7 +227,7 @@ static const struct {
 	{ { "key", "KEY", "idempotency key: a signal sent again with the same KEY is ignored" }, "signal" },
 	{ { "tz", "ZONE", "time zone of the jobs that have no CRON_TZ (default: local)" }, "schedule.import" },
 	{ { "read-only", NULL,
-	    "the scheduler only reads the table (recommended), so you delete processed rows yourself; each later run of this command prints the SQL for that" },
+	    "never let the scheduler write to the table (recommended). To delete processed rows, run this command again and execute the SQL that it prints" },
 	  "outbox" },
 	{ { "list", NULL, "list the registered outboxes and their status" }, "outbox" },
 	{ { "remove", NULL, "stop taking tasks from FILE; the file is not changed" }, "outbox" },
@@ -239,7 +243,7 @@ static const struct {
 	{ { "config", "FILE", "read the scheduler's settings from FILE; see dtssd.conf(5)" }, "up" },
 	{ { "defaults", NULL, "discard the options saved by earlier calls of dtss up" }, "up" },
 	{ { "json", NULL, "print the API response as JSON" },
-	  "submit ls show wait why cancel retry hold release rm workers drain cordon uncordon stats schedule.add schedule.edit schedule.ls "
+	  "submit ls show wait why cancel retry hold release rm workers drain cordon uncordon stats cluster.status schedule.add schedule.edit schedule.ls "
 	  "schedule.show schedule.pause schedule.resume schedule.fire schedule.rm signal group.ls group.close" },
 	{ { "url", "URL",
 	    "connect to the scheduler at URL (default: $DTSS_URL, then the one that dtss up started, then "

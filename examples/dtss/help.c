@@ -20,7 +20,7 @@ static const struct {
 	{ "Control", "cancel retry hold release rm" },
 	{ "Schedules", "schedule cron signal" },
 	{ "Workflows", "graph rehearse group workflow" },
-	{ "Cluster", "up down workers drain cordon uncordon stats" },
+	{ "Cluster", "up down workers drain cordon uncordon stats cluster" },
 	{ "Backups", "store" },
 };
 

@@ -71,6 +71,7 @@ static const struct {
 	      "dtss drain --wait --timeout 1h node1" } } },
 	{ "cordon", { { "Keep new tasks off the worker node1", "dtss cordon node1" } } },
 	{ "uncordon", { { "Return the worker node1 to service", "dtss uncordon node1" } } },
+	{ "cluster status", { { "Show which scheduler is the leader", "dtss cluster status" } } },
 	{ "stats", { { "Print the statistics as JSON", "dtss stats --json" } } },
 	{ "cron next",
 	  { { "Show the next five run times of a job that runs at 02:30 on weekdays",

@@ -25,6 +25,39 @@ groups:
         annotations:
           summary: No scheduler is the leader, so no tasks are accepted or assigned
           description: Request /readyz from each scheduler to see the reason.
+      - alert: DtssLeaderMissing
+        expr: dtss_cluster_has_leader == 0 and on (job) max by (job) (dtss_leader) == 1
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} knows no leader, although another scheduler is the leader"
+          description: "The scheduler cannot redirect clients. Run `dtss cluster status` against it to see the reason."
+      - alert: DtssLeaderChanges
+        expr: max by (job) (increase(dtss_leader_changes_total[15m])) > 5
+        labels: { severity: warning }
+        annotations:
+          summary: The leader has changed more than 5 times in 15 minutes
+          description: Check the logs of the schedulers for a slow database or network, or increase lead_ms.
+      - alert: DtssStandbyLags
+        expr: dtss_replication_lag_seconds > 10
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: The standby {{ $labels.instance }} is {{ $value | humanizeDuration }} behind the store
+          description: A standby must catch up before it can lead, so a failover to it would be slow.
+      - alert: DtssStoreUnavailable
+        expr: dtss_store_available == 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} cannot reach its database"
+          description: The scheduler keeps trying, and its log has the error.
+      - alert: DtssDataLost
+        expr: dtss_store_lost_events > 0 and changes(dtss_store_lost_events[1h]) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: A database failover has lost at least {{ $value }} events
+          description: Acknowledged tasks may be missing. See dtss_cluster(7).
       - alert: DtssStoreFails
         expr: increase(dtss_store_commit_failures_total[5m]) > 0
         labels: { severity: critical }

@@ -7,6 +7,7 @@
 #include <sys/socket.h>
 #include "common/clock.h"
 #include "common/log.h"
+#include "dtssd/cluster/cluster.h"
 #include "dtssd/http/mail.h"
 
 #define NS_PER_MS UINT64_C(1000000)
@@ -65,10 +66,15 @@ void leave_begin(struct server *s, uint64_t away_ms)
 	char until[CLOCK_LEN];
 
 	s->away_ms = away_ms;
-	if (dtss_node_leave(s->node, s->now, away_ms) <= 0 || tasks == 0)
+	s->leaving = 1;
+	if (dtss_node_leave(s->node, s->now, away_ms) <= 0 || (tasks == 0 && !s->membership))
 		return;
 	s->leave_ns = s->now.mono_ns + LEAVE_TELL_MS * NS_PER_MS;
+	if (tasks == 0)
+		return;
 	mail_recall(s->mail);
+	if (s->membership && s->membership->successors > 0)
+		return;
 	log_line(LOG_INFO, "%llu %s keep running without a scheduler until about %s at the latest", tasks,
 		 tasks == 1 ? "task can" : "tasks can",
 		 clock_text(s->now, s->now.mono_ns + away_ms * NS_PER_MS, until));

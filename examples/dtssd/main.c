@@ -12,7 +12,11 @@
 #include "common/files.h"
 #include "common/log.h"
 #include "common/zoneinfo.h"
+#include "dtssd/cluster/cluster.h"
+#include "dtssd/cluster/cluster_settings.h"
 #include "dtssd/store/committer.h"
+#include "dtssd/store/postgres.h"
+#include "dtssd/store/sql_outbox.h"
 #include "dtssd/leave.h"
 #include "dtssd/link/file_watch.h"
 #include "dtssd/link/links.h"
@@ -45,11 +49,17 @@ struct dtssd {
 	int signal_fd;
 	struct told told;
 	struct file_watch watch;
-	struct shared shared;          /* with --for */
-	uint64_t used_ns;              /* likewise: when somebody was there last */
-	int promised;                  /* nothing of the store may go until somebody says so */
-	char file[PATH_LEN_MAX];       /* of the store; "": it is in memory */
-	char trace[PATH_LEN_MAX + 32]; /* where it records; "": nowhere */
+	struct shared shared; /* with --for */
+	uint64_t used_ns;     /* likewise: when somebody was there last */
+	struct keeper *keeper;
+	enum keeper_mark mark;                    /* with which the retention rules were last applied */
+	struct membership membership;             /* with a shared store */
+	struct cluster_settings cluster_settings; /* likewise */
+	uint64_t stop_ns;                         /* when open requests are abandoned; 0: it is not shutting down */
+	uint64_t announce_ns;                     /* when "listening on" is printed at the latest; 0: it has been */
+	char where[PATH_LEN_MAX];                 /* the URL of the listening socket */
+	char file[PATH_LEN_MAX];                  /* of the store; "": it is in memory */
+	char trace[PATH_LEN_MAX + 32];            /* where it records; "": nowhere */
 };
 
 /* ---- start ---- */
@@ -58,6 +68,19 @@ struct dtssd {
 static int in_memory(const struct dtssd *d)
 {
 	return d->settings.store && strcmp(d->settings.store, "memory") == 0;
+}
+
+/* The settings that hold for the cluster-wide keys. */
+static const struct settings *policy(const struct dtssd *d)
+{
+	return d->server.membership ? &d->cluster_settings.current : &d->settings;
+}
+
+static void apply_retention(struct dtssd *d)
+{
+	d->mark = keeper_mark(d->keeper, dtss_now());
+	if (!d->server.membership || d->cluster_settings.loaded)
+		retention_apply(d->server.node, policy(d)->keep, d->mark);
 }
 
 /* The store's own sentence where it has one. */
@@ -70,6 +93,8 @@ static int open_store(struct dtssd *d, struct dtss_store **ret_store)
 
 	if (in_memory(d))
 		return dtss_memory_open(ret_store, &d->blocks.mem);
+	if (d->server.membership)
+		return postgres_open(ret_store, settings->store, settings->store_schema);
 	if (settings->file) {
 		shared_take(&d->shared, settings->file, ret_store);
 		snprintf(d->file, sizeof d->file, "%s", d->shared.path);
@@ -124,15 +149,22 @@ static int open_node(struct dtssd *d)
 	struct dtss_node_config config = { .size = sizeof config, .sched = &d->sched, .holder = "dtssd" };
 	int rc = open_store(d, &config.store);
 
-	config.event_bytes = d->settings.event_bytes_max;
-	d->promised = rc == 0 && retention_promised(config.store);
 	config.zone = zoneinfo_give;
-	if (rc == 0 && !in_memory(d))
+	if (d->server.membership) {
+		config.holder = d->membership.holder;
+		config.advertise = d->membership.advertise.url;
+		config.lead_ms = d->settings.lead_ms;
+	}
+	if (rc == 0)
+		rc = keeper_open(&d->keeper, &config.store);
+	if (rc == 0 && !in_memory(d) && !d->server.membership)
 		committer_open(&config.store);
 	if (rc == 0)
 		rc = metrics_open(&d->server.metrics, &config.store);
 	if (rc != 0)
 		return rc;
+	keeper_event_bytes(d->keeper, d->settings.event_bytes_max);
+	d->membership.store = config.store;
 	d->watch = (struct file_watch){ .store = config.store, .file = d->file };
 	config.mem = d->server.mem = &d->blocks.mem;
 	rc = open_trace(d, &config.trace);
@@ -148,7 +180,7 @@ static int open_node(struct dtssd *d)
 	if (rc != 0)
 		log_line(LOG_ERROR, "cannot load the store: %s", dtss_strerror(rc));
 	else
-		retention_apply(d->server.node, d->settings.keep, d->promised);
+		apply_retention(d);
 	return rc;
 }
 
@@ -159,6 +191,9 @@ static int open_links(struct dtssd *d)
 
 	if (links_open(&d->server.links, d->server.node, server_adopt, &d->server) != 0)
 		return -1;
+	if (d->server.membership)
+		return sql_outbox_open(&d->server.sql_outbox, postgres_conninfo(d->settings.store),
+				       d->settings.store_schema);
 	if (d->file[0] == '\0')
 		return 0;
 	if (links_listen(d->server.links, d->file, &p) == 0) {
@@ -205,10 +240,37 @@ static int open_server(struct dtssd *d)
 	return -1;
 }
 
+/* Returns 0, or the exit status. */
+static int open_membership(struct dtssd *d)
+{
+	struct problem p;
+
+	if (d->settings.advertise)
+		(void)advertise_parse(&d->membership.advertise, d->settings.advertise); /* It has been checked. */
+	else if (advertise_default(&d->membership.advertise, d->where, &p) != 0)
+		return options_refuse("dtssd", "%s", p.sentence);
+	if (membership_init(&d->membership) != 0) {
+		log_line(LOG_ERROR, "cannot get random bytes: %s", strerror(errno));
+		return EXIT_FAILURE;
+	}
+	settings_init(&d->cluster_settings.current);
+	d->server.membership = &d->membership;
+	d->server.standby = 1;
+	d->announce_ns = dtss_now().mono_ns + ANNOUNCE_MS * NS_PER_MS;
+	return 0;
+}
+
+static void announce(struct dtssd *d)
+{
+	d->announce_ns = 0;
+	printf("listening on %s\n", d->where);
+	if (fflush(stdout) != 0)
+		log_line(LOG_WARNING, "listening on %s, but standard output is closed", d->where);
+}
+
 /* 0, or the exit status. */
 static int start(struct dtssd *d)
 {
-	char where[PATH_LEN_MAX] = "";
 	int status;
 
 	if (d->settings.log_file && log_to(d->settings.log_file) != 0)
@@ -216,11 +278,14 @@ static int start(struct dtssd *d)
 	umask(077);
 	machine_bound_memory();
 	blocks_init(&d->blocks);
-	status = d->settings.file ? 0 : open_port(d, where, sizeof where);
+	status = d->settings.file ? 0 : open_port(d, d->where, sizeof d->where);
+	if (status == 0 && postgres_conninfo(d->settings.store))
+		status = open_membership(d);
 	if (status != 0)
 		return status;
 	d->sched = d->settings.sched;
-	d->sched.door = leave_door(where);
+	d->sched.door =
+		d->server.membership ? 0 : leave_door(d->where); /* The agents of a cluster know all its addresses. */
 	if (in_memory(d))
 		d->sched.orphan_ms = 0;
 	if (open_node(d) != 0 || open_links(d) != 0 || open_server(d) != 0)
@@ -230,9 +295,11 @@ static int start(struct dtssd *d)
 		log_line(LOG_INFO, "serving %s", d->file);
 		return 0;
 	}
-	printf("listening on %s\n", where);
-	if (fflush(stdout) != 0)
-		log_line(LOG_WARNING, "listening on %s, but standard output is closed", where);
+	if (d->server.membership)
+		log_line(LOG_INFO, "joining the cluster as %s at %s", d->membership.holder,
+			 d->membership.advertise.url);
+	else
+		announce(d);
 	return 0;
 }
 
@@ -251,6 +318,8 @@ static int idle_ms(const struct dtssd *d)
 		next = d->server.connections.due_ns;
 	if (links_next_ns(d->server.links) < next)
 		next = links_next_ns(d->server.links);
+	if (d->stop_ns && d->stop_ns < next)
+		next = d->stop_ns;
 	if (next <= d->server.now.mono_ns || d->server.resumed)
 		return 0;
 	if (next != DTSS_NEVER && (next - d->server.now.mono_ns) / NS_PER_MS < ms)
@@ -282,7 +351,8 @@ static void reload(struct dtssd *d)
 		log_line(LOG_INFO, "the token has changed");
 	}
 	d->server.hosts = d->settings.hosts;
-	retention_apply(d->server.node, d->settings.keep, d->promised);
+	d->cluster_settings.publish = 1;
+	apply_retention(d);
 	d->http = d->settings.http;
 	d->http.connections_max = connections_max;
 	log_open("dtssd", d->settings.log_format, LOG_INFO);
@@ -311,6 +381,7 @@ static int wait_for_news(struct dtssd *d)
 		{ .fd = http->epoll_fd, .events = POLLIN },
 		{ .fd = d->signal_fd, .events = POLLIN },
 		{ .fd = dtss_node_fd(d->server.node), .events = POLLIN }, /* -1 is skipped */
+		{ .fd = sql_outbox_fd(d->server.sql_outbox), .events = POLLIN },
 		{ .fd = past_fd(&d->server), .events = POLLIN },
 		{ .fd = links_fd(d->server.links), .events = POLLIN },
 	};
@@ -324,18 +395,56 @@ static int wait_for_news(struct dtssd *d)
 	return 0;
 }
 
+static void apply_cluster_settings(struct dtssd *d)
+{
+	struct server *s = &d->server;
+	int rc = cluster_settings_update(&d->cluster_settings, s->node, &d->settings, s->now);
+
+	if (rc < 0)
+		d->membership.exit_status = OPTIONS_EXIT_USAGE;
+	if (rc <= 0)
+		return;
+	apply_retention(d);
+	keeper_event_bytes(d->keeper, policy(d)->event_bytes_max);
+	rc = dtss_node_reconfigure(s->node, s->now, &policy(d)->sched);
+	if (rc == 0)
+		d->sched = policy(d)->sched;
+	else
+		log_line(LOG_ERROR, "cannot apply " SETTINGS_OF_CLUSTER ": %s", dtss_strerror(rc));
+}
+
+static void follow_cluster(struct dtssd *d)
+{
+	const struct membership *m = &d->membership;
+
+	if (!d->server.leaving)
+		apply_cluster_settings(d);
+	membership_update(&d->server);
+	if (keeper_mark(d->keeper, d->server.now) != d->mark)
+		apply_retention(d);
+	/* A script that waits for this line can then use the cluster, and does not see it if the password is wrong. */
+	if (d->announce_ns && !m->exit_status &&
+	    (m->leader_url[0] || m->problem[0] || d->server.now.mono_ns >= d->announce_ns))
+		announce(d);
+}
+
 static void one_round(struct dtssd *d)
 {
 	struct server *s = &d->server;
+	int accepted;
 
 	s->now = dtss_now();
 	server_look(s);
-	if (file_watch_check(&d->watch, links_read(s->links, s->now)))
+	accepted = links_read(s->links, s->now);
+	if (!s->membership && file_watch_check(&d->watch, accepted))
 		return;
+	sql_outbox_step(s->sql_outbox, s);
 	dtss_node_step(s->node, s->now); /* a node that has failed says so in every answer */
 	links_write(s->links, s->now);
 	mail_flush(s->mail, s->now);
 	server_answers(s);
+	if (s->membership)
+		follow_cluster(d);
 	past_answer(s);
 	server_sweep(s);
 	connections_sweep(&s->connections);
@@ -354,30 +463,31 @@ static int is_found_late(struct dtssd *d)
 static void serve(struct dtssd *d)
 {
 	struct server *s = &d->server;
-	uint64_t until_ns;
 	int again = 0;
 
 	do
 		one_round(d);
-	while (!d->watch.replaced && (!wait_for_news(d) || is_found_late(d)));
-	if (d->watch.replaced)
+	while (!d->watch.replaced && !d->membership.exit_status && (!wait_for_news(d) || is_found_late(d)));
+	if (d->watch.replaced || d->membership.exit_status)
 		return;
 	log_line(LOG_INFO, "stopping");
-	leave_begin(s, in_memory(d) ? 0 : d->settings.away_ms);
+	leave_begin(s, in_memory(d) ? 0 : policy(d)->away_ms);
 	while (leave_goes_on(s) && !(again = wait_for_news(d)))
 		one_round(d);
 	s->stopping = 1;
 	close(MHD_quiesce_daemon(s->daemon));
-	until_ns = dtss_now().mono_ns + STOP_MS * NS_PER_MS;
+	d->stop_ns = dtss_now().mono_ns + (s->membership ? HANDOVER_MS : STOP_MS) * NS_PER_MS;
 	one_round(d);
-	while (s->open > 0 && s->now.mono_ns < until_ns && !again && !(again = wait_for_news(d)))
+	while (s->open > 0 && s->now.mono_ns < d->stop_ns && !again && !(again = wait_for_news(d)))
 		one_round(d);
 }
 
 int main(int argc, char **argv)
 {
-	struct dtssd d = { .argc = argc, .argv = argv, .listen_fd = -1, .signal_fd = -1 };
-	int status = files_standard() < 0 ? -1 - EXIT_FAILURE : settings_read(&d.settings, argc, argv);
+	struct dtssd d = {
+		.argc = argc, .argv = postgres_hide_arguments(argc, argv), .listen_fd = -1, .signal_fd = -1
+	};
+	int status = files_standard() < 0 || !d.argv ? -1 - EXIT_FAILURE : settings_read(&d.settings, argc, d.argv);
 
 	log_open("dtssd", d.settings.log_format, LOG_INFO);
 	if (status < 0)
@@ -388,7 +498,7 @@ int main(int argc, char **argv)
 		shared_fail(&d.shared, DTSS_E_IO);
 	if (d.server.daemon) {
 		serve(&d);
-		status = d.watch.replaced ? EXIT_FAILURE : 0;
+		status = d.watch.replaced ? EXIT_FAILURE : d.membership.exit_status;
 		outboxes_stop(d.server.outboxes);
 		links_close(d.server.links, d.server.now);
 		outboxes_close(d.server.outboxes);
@@ -401,10 +511,14 @@ int main(int argc, char **argv)
 		log_line(LOG_INFO, "stopped");
 	}
 	dtss_node_close(d.server.node);
+	sql_outbox_close(
+		d.server.sql_outbox); /* It may wait for its thread, so the next leader must not wait for it. */
 	if (d.server.users)
 		users_close(d.server.users);
 	blocks_fini(&d.blocks);
 	json_decref(d.server.v1_tags);
 	settings_fini(&d.settings);
+	settings_fini(&d.cluster_settings.current);
+	free(d.argv);
 	return status;
 }

@@ -7,7 +7,9 @@
 #include <string.h>
 #include "common/log.h"
 #include "dtssd/api/metrics.h"
+#include "dtssd/cluster/cluster.h"
 #include "dtssd/link/identity.h"
+#include "dtssd/store/sql_outbox.h"
 
 #define NS_PER_MS 1000000
 
@@ -40,6 +42,15 @@ void exchange_wait(struct exchange *x, uint64_t ms, void (*due)(struct exchange 
 		s->due_ns = x->deadline_ns;
 }
 
+/* The request may have had an effect, so this is not the response of a standby. */
+static void reply_stepped_down(struct exchange *x)
+{
+	struct problem p;
+
+	problem_set(&p, DTSS_E_NOT_LEADER, "the scheduler is no longer the leader; repeat the request");
+	reply_problem(x, &p);
+}
+
 static void sweep_list(struct server *s, struct exchange *first)
 {
 	struct exchange *next;
@@ -48,7 +59,9 @@ static void sweep_list(struct server *s, struct exchange *first)
 		void (*due)(struct exchange * x) = x->due;
 
 		next = x->next;
-		if (x->deadline_ns <= s->now.mono_ns || s->stopping) {
+		if (s->standby && !x->status) {
+			reply_stepped_down(x);
+		} else if (x->deadline_ns <= s->now.mono_ns || s->stopping || s->standby) {
 			exchange_wait_end(x);
 			due(x);
 		} else if (x->deadline_ns < s->due_ns) {
@@ -60,7 +73,7 @@ static void sweep_list(struct server *s, struct exchange *first)
 void server_sweep(struct server *s)
 {
 	api_link_sweep(s);
-	if (s->now.mono_ns < s->due_ns && !s->stopping)
+	if (s->now.mono_ns < s->due_ns && !s->stopping && !s->standby)
 		return;
 	s->due_ns = DTSS_NEVER;
 	sweep_list(s, s->waiting[0]);
@@ -175,7 +188,10 @@ void server_answers(struct server *s)
 			s->trouble = answer.result;
 			s->trouble_ns = s->now.mono_ns + (uint64_t)STORE_TROUBLE_MS * NS_PER_MS;
 		}
-		take_answer(ask->exchange, ask->index, &answer);
+		if (ask->exchange)
+			take_answer(ask->exchange, ask->index, &answer);
+		else
+			sql_outbox_answered(s->sql_outbox, s, &answer);
 	}
 	while (dtss_node_event(s->node, &event) == 1) {
 		incidents_event(s, &event);
@@ -207,7 +223,8 @@ int exchange_task(struct exchange *x, dtss_task_id *ret_id)
 void *server_target(void *cls, const char *target, struct MHD_Connection *connection)
 {
 	struct server *s = cls;
-	size_t len = strcspn(target, "?"), size = sizeof(struct exchange) + len + 1;
+	size_t len = strcspn(target, "?"), copy = s->membership ? strlen(target) + 1 : 0;
+	size_t size = sizeof(struct exchange) + len + 1 + copy;
 	struct connection *peer = connection_of(connection);
 	struct exchange *x = peer ? s->mem->alloc(s->mem->ctx, size) : NULL;
 
@@ -219,6 +236,7 @@ void *server_target(void *cls, const char *target, struct MHD_Connection *connec
 	x->flaw = framing_of_target(target);
 	memcpy(x->path, target, len);
 	x->path[len] = '\0';
+	x->target = copy ? memcpy(x->path + len + 1, target, copy) : NULL;
 	x->server->open++;
 	return x;
 }
@@ -276,6 +294,7 @@ static enum MHD_Result send_reply(struct exchange *x)
 	if (x->flaw.status || (connection_is_last(x->peer) && x->status != MHD_HTTP_SWITCHING_PROTOCOLS))
 		MHD_add_response_header(x->response, MHD_HTTP_HEADER_CONNECTION, "close");
 	identity_report(x);
+	leader_report(x);
 	metrics_request(x->server->metrics, x->route, x->status);
 	result = MHD_queue_response(x->connection, x->status, x->response);
 	MHD_destroy_response(x->response);
@@ -311,7 +330,7 @@ static enum MHD_Result answer(struct exchange *x)
 {
 	if (x->peer->state != CONNECTION_BUSY)
 		connection_enter(x->peer, CONNECTION_BUSY);
-	if (!x->status && !x->begun) {
+	if (!x->status && !x->begun && !standby_refuses(x)) { /* The leadership may have ended since the head came. */
 		x->begun = 1;
 		x->server->requests++;
 		x->route->handle(x);

@@ -16,9 +16,11 @@ struct links;
 struct outboxes;
 struct follower;
 struct mailroom;
+struct membership;
 struct pass;
 struct metrics;
 struct past;
+struct sql_outbox;
 
 /*
  *	socket ── libmicrohttpd ──► exchange_handle() ──► a route's handler ──► reply_*()      at once, or
@@ -32,10 +34,11 @@ struct server {
 	struct MHD_Daemon *daemon;
 	const struct dtss_mem *mem;
 	struct dtss_node *node;
-	struct outboxes *outboxes; /* of applications; NULL: the store is in memory */
-	struct links *links;       /* programs that speak no HTTP */
-	struct token link_token;   /* which the upgraded links have shown */
-	struct mailroom *mail;     /* the transport's other side: what waits for agents */
+	struct outboxes *outboxes;     /* of applications; NULL: the store is in memory */
+	struct sql_outbox *sql_outbox; /* NULL: the store is not PostgreSQL */
+	struct links *links;           /* programs that speak no HTTP */
+	struct token link_token;       /* which the upgraded links have shown */
+	struct mailroom *mail;         /* the transport's other side: what waits for agents */
 	const struct token *token;
 	struct users *users;             /* who is served without one; NULL: whoever comes */
 	const struct dtss_config *sched; /* the settings of its engine; 0: the default */
@@ -43,6 +46,8 @@ struct server {
 	const char *trace;               /* where the node records; NULL: it does not */
 	struct past *past;               /* a look into it that is under way; or NULL */
 	struct metrics *metrics;
+	struct membership *membership; /* NULL: the store is not shared */
+	int standby;                   /* the store is shared, and this scheduler is not its leader */
 	struct connections connections;
 	struct incidents incidents;
 	struct dtss_time now;        /* of this round of the loop */
@@ -55,6 +60,7 @@ struct server {
 	size_t bodies;               /* bytes that their bodies take */
 	uint64_t away_ms;            /* so long it leaves them their work */
 	uint64_t leave_ns;           /* so long agents may still be told that it goes */
+	int leaving;                 /* a signal has asked it to shut down */
 	int stopping;
 	int resumed;                /* libmicrohttpd has work of its own, whatever its descriptors say */
 	uint64_t trouble_ns;        /* until then /readyz says that the store refused a write; 0: no trouble */
@@ -84,6 +90,7 @@ struct exchange {
 	struct connection *peer; /* the same, as its deadlines see it */
 	struct flaw flaw;
 	const struct route *route;
+	const char *target;  /* the path and the query as they were sent; NULL unless the store is shared */
 	const char *segment; /* the {} of the route: into path */
 	char *body;
 	size_t body_len;
@@ -114,10 +121,11 @@ struct exchange {
 };
 
 enum route_flag {
-	ROUTE_OPEN = 1,   /* no token needed */
-	ROUTE_V1 = 2,     /* as lenient as the Go scheduler */
-	ROUTE_COMMIT = 4, /* it asks the node, and needs its connection for nothing but the reply */
-	ROUTE_ONCE = 8    /* an Idempotency-Key has a meaning */
+	ROUTE_OPEN = 1,    /* no token needed */
+	ROUTE_V1 = 2,      /* as lenient as the Go scheduler */
+	ROUTE_COMMIT = 4,  /* it asks the node, and needs its connection for nothing but the reply */
+	ROUTE_ONCE = 8,    /* an Idempotency-Key has a meaning */
+	ROUTE_STANDBY = 16 /* a scheduler that is not the leader serves it too */
 };
 
 struct route {
@@ -225,7 +233,7 @@ extern const struct json_shape api_schedule_page, api_signal_sent, api_schedule_
 	api_schedule_page_query, api_schedule_fire_query, api_schedule_file_query;
 extern const struct json_shape api_group, api_group_page, api_group_page_query;
 extern const struct json_shape api_outbox_made;
-extern const struct json_shape api_event, api_event_query, api_health, api_readiness;
+extern const struct json_shape api_event, api_event_query, api_health, api_readiness, api_cluster;
 extern const struct json_shape api_many_live_query, api_many_ended_query, api_many_done;
 extern const struct json_shape api_list_query, api_log_query, api_explain_query, api_poll_query, api_append_query;
 extern const struct json_shape api_input_query, api_take_query;
@@ -286,6 +294,7 @@ void api_link(struct exchange *x);
 /* Ends the upgraded links when the token has changed, or the server stops. */
 void api_link_sweep(struct server *s);
 void api_events(struct exchange *x);
+void api_cluster_get(struct exchange *x);
 void api_stats_get(struct exchange *x);
 void api_openapi_get(struct exchange *x);
 void api_metrics(struct exchange *x); /* metrics.c */

@@ -69,7 +69,8 @@ static void tell_trace(const struct server *s, struct told *told)
 
 void tell_news(const struct server *s, struct told *told)
 {
-	tell_state(s, told);
+	if (!s->membership) /* membership_update() logs the state of a member. */
+		tell_state(s, told);
 	tell_memory(s, told);
 	tell_standstill(s, told);
 	tell_trace(s, told);

@@ -26,6 +26,69 @@ tests:
             exp_annotations:
               summary: "No scheduler is the leader, so no tasks are accepted or assigned"
               description: "Request /readyz from each scheduler to see the reason."
+  - name: a standby knows no leader
+    interval: 1m
+    input_series:
+      - { series: 'dtss_leader{job="dtss",instance="a:8080"}', values: 1x5 }
+      - { series: 'dtss_cluster_has_leader{job="dtss",instance="a:8080"}', values: 1x5 }
+      - { series: 'dtss_cluster_has_leader{job="dtss",instance="b:8080"}', values: 0x5 }
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: DtssLeaderMissing
+        exp_alerts:
+          - exp_labels: { severity: warning, job: dtss, instance: "b:8080" }
+            exp_annotations:
+              summary: "b:8080 knows no leader, although another scheduler is the leader"
+              description: "The scheduler cannot redirect clients. Run `dtss cluster status` against it to see the reason."
+  - name: the leader changes often
+    interval: 1m
+    input_series:
+      - { series: 'dtss_leader_changes_total{job="dtss",instance="a:8080"}', values: 0+1x10 }
+    alert_rule_test:
+      - eval_time: 10m
+        alertname: DtssLeaderChanges
+        exp_alerts:
+          - exp_labels: { severity: warning, job: dtss }
+            exp_annotations:
+              summary: "The leader has changed more than 5 times in 15 minutes"
+              description: "Check the logs of the schedulers for a slow database or network, or increase lead_ms."
+  - name: a standby lags
+    interval: 1m
+    input_series:
+      - { series: 'dtss_replication_lag_seconds{job="dtss",instance="a:8080"}', values: 0x5 }
+      - { series: 'dtss_replication_lag_seconds{job="dtss",instance="b:8080"}', values: 30x5 }
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: DtssStandbyLags
+        exp_alerts:
+          - exp_labels: { severity: warning, job: dtss, instance: "b:8080" }
+            exp_annotations:
+              summary: "The standby b:8080 is 30s behind the store"
+              description: "A standby must catch up before it can lead, so a failover to it would be slow."
+  - name: the database is unreachable
+    interval: 1m
+    input_series:
+      - { series: 'dtss_store_available{job="dtss",instance="b:8080"}', values: 1 0 0 0 }
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: DtssStoreUnavailable
+        exp_alerts:
+          - exp_labels: { severity: critical, job: dtss, instance: "b:8080" }
+            exp_annotations:
+              summary: "b:8080 cannot reach its database"
+              description: "The scheduler keeps trying, and its log has the error."
+  - name: a database failover loses events
+    interval: 1m
+    input_series:
+      - { series: 'dtss_store_lost_events{job="dtss",instance="b:8080"}', values: 0 0 12 }
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: DtssDataLost
+        exp_alerts:
+          - exp_labels: { severity: critical, job: dtss, instance: "b:8080" }
+            exp_annotations:
+              summary: "A database failover has lost at least 12 events"
+              description: "Acknowledged tasks may be missing. See dtss_cluster(7)."
   - name: commits fail
     interval: 1m
     input_series:

@@ -230,7 +230,7 @@ static const struct {
 	{ "lease_ms = soon\n", "conf:1: lease_ms: expected an integer from 1000 to 31536000000, not \"soon\"" },
 	{ "lease_ms\n", "conf:1: lease_ms: expected KEY = VALUE" },
 	{ "placement = best\n", "conf:1: placement: expected least_load, round_robin or pack, not \"best\"" },
-	{ "store = nowhere\n", "conf:1: store: expected memory or sqlite:PATH" },
+	{ "store = nowhere\n", "conf:1: store: expected memory, sqlite:PATH or postgres:CONNINFO" },
 	{ "tasks_max = 0\n", "conf:1: tasks_max: expected an integer from 1 to " },
 	{ "lease_ms = 2000\nheartbeat_ms = 401\n", "conf: heartbeat_ms: expected at most 400 (one fifth of lease_ms)" },
 	{ "log-format = \"text\nlease_ms = 5000\n", "conf:1: log-format: the value has no closing quote" },

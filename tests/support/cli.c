@@ -44,7 +44,8 @@ static void cli_exec(struct cluster *c, struct cli_run *run, int out, const char
 	ck_assert_int_ge(run->pid, 0);
 	if (run->pid > 0)
 		return;
-	if (setenv("DTSS_URL", c->url, 0) != 0 || dup2(open("/dev/null", O_RDONLY), 0) < 0 ||
+	if (setenv("DTSS_URL", c->servers[0] ? c->servers : c->url, 0) != 0 ||
+	    dup2(open("/dev/null", O_RDONLY), 0) < 0 ||
 	    dup2(out >= 0 ? out : open(run->files[0], O_WRONLY | O_APPEND), 1) < 0 ||
 	    dup2(open(run->files[1], O_WRONLY | O_APPEND), 2) < 0)
 		_exit(99);

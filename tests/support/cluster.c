@@ -20,6 +20,7 @@
 #include <time.h>
 #include <unistd.h>
 #include "dtss-agent/exec/tree.h"
+#include "support/postgres.h"
 
 #define CLUSTER_NOBODY_ID 65534
 #define CLUSTER_ARGS_MAX 40
@@ -179,18 +180,36 @@ void cluster_no_strays(const struct cluster *c)
 
 /* ---- the scheduler ---- */
 
+/* A member of a cluster listens before it leads. */
+static void wait_until_ready(const struct cluster *c)
+{
+	long status = 0;
+
+	for (int i = 0; json_decref(cluster_call(c, "GET", "/readyz", NULL, &status)), status != 200; i++) {
+		ck_assert_msg(i < CLUSTER_WAIT_MS / 10, "dtssd does not become ready");
+		cluster_pause();
+	}
+}
+
 void cluster_scheduler_start(struct cluster *c)
 {
 	const char *build = getenv("DTSS_BUILD");
-	char program[512], listen[64], store[128], config[128], out[128], err[128];
-	char *argv[] = {
-		program, (char *)"--listen", listen, (char *)"--store", store, (char *)"--config", config, NULL
-	};
+	char program[512], listen[64], store[256], config[128], out[128], err[128];
+	char *argv[] = { program,   (char *)"--listen",
+			 listen,    (char *)"--store",
+			 store,     (char *)"--config",
+			 config,    c->schema[0] ? (char *)"--store-schema" : NULL,
+			 c->schema, NULL };
+	struct postgres pg;
 
 	ck_assert_msg(build != NULL, "DTSS_BUILD is not set: run make check");
 	snprintf(program, sizeof program, "%s/dtssd", build);
 	snprintf(listen, sizeof listen, "%s", c->url[0] ? c->url + strlen("http://") : "127.0.0.1:0");
 	snprintf(store, sizeof store, "sqlite:%s/store.db", c->store);
+	if (c->schema[0]) {
+		postgres_shared(&pg);
+		snprintf(store, sizeof store, "%s", pg.url);
+	}
 	cluster_path(c, "dtssd.conf", config);
 	cluster_path(c, "dtssd.out", out);
 	cluster_path(c, "dtssd.log", err);
@@ -201,6 +220,8 @@ void cluster_scheduler_start(struct cluster *c)
 		int found = strchr(text, '\n') && sscanf(text, "listening on %63s", c->url) == 1;
 
 		free(text);
+		if (found && c->schema[0])
+			wait_until_ready(c);
 		if (found)
 			return;
 		ck_assert_msg(i < CLUSTER_WAIT_MS / 10 && waitpid(c->scheduler, NULL, WNOHANG) == 0,
@@ -214,7 +235,7 @@ void cluster_scheduler_kill(struct cluster *c)
 	cluster_kill(c, c->scheduler, SIGKILL);
 }
 
-void cluster_open(struct cluster *c, const char *config)
+void cluster_prepare(struct cluster *c, const char *config)
 {
 	char path[512];
 	FILE *f;
@@ -234,6 +255,18 @@ void cluster_open(struct cluster *c, const char *config)
 	snprintf(path, sizeof path, "%s/probe", getenv("DTSS_BUILD") ? getenv("DTSS_BUILD") : "");
 	snprintf(c->probe, sizeof c->probe, "%s/probe", c->dir);
 	file_copy(path, c->probe);
+}
+
+void cluster_open(struct cluster *c, const char *config)
+{
+	const char *store = getenv("DTSS_TEST_STORE");
+	char text[4096];
+
+	ck_assert_msg(!store || strcmp(store, "postgres") == 0, "DTSS_TEST_STORE: expected postgres, not %s", store);
+	snprintf(text, sizeof text, "lead_ms = 2000\n%s", config ? config : "");
+	cluster_prepare(c, store ? text : config);
+	if (store)
+		postgres_name(c->schema);
 	cluster_scheduler_start(c);
 }
 
@@ -242,7 +275,7 @@ void cluster_open_for(struct cluster *c, int rights)
 	cluster_open(c, rights == CLUSTER_NOBODY ? "open-loopback = yes\n" : NULL);
 }
 
-void cluster_close(struct cluster *c)
+void cluster_stop_agents(struct cluster *c)
 {
 	for (size_t i = 0; i < c->agent_count; i++) {
 		if (c->agents[i] == 0)
@@ -251,6 +284,11 @@ void cluster_close(struct cluster *c)
 		(void)kill(c->agents[i], SIGINT); /* at once; a second SIGTERM could merge with the first */
 		(void)cluster_wait(c, c->agents[i]);
 	}
+}
+
+void cluster_close(struct cluster *c)
+{
+	cluster_stop_agents(c);
 	if (c->scheduler)
 		cluster_scheduler_kill(c);
 	cluster_no_strays(c);
@@ -263,7 +301,8 @@ void cluster_close(struct cluster *c)
 pid_t cluster_agent(struct cluster *c, enum cluster_rights rights, const char *name, ...)
 {
 	char program[128], from[512], dir[128], err[128];
-	char *argv[CLUSTER_ARGS_MAX] = { program, (char *)"--server", c->url, (char *)"--name", (char *)name };
+	char *argv[CLUSTER_ARGS_MAX] = { program, (char *)"--server", c->servers[0] ? c->servers : c->url,
+					 (char *)"--name", (char *)name };
 	int n = 5, has_dir = 0;
 	va_list args;
 	char *arg;

@@ -18,8 +18,10 @@ struct cluster {
 	char store
 		[64]; /* where the scheduler's store is: in memory, since nobody here pulls the plug, and disks are busy */
 	char url[64];
-	char probe[96]; /* the program that tasks run: see probe.c */
+	char servers[200]; /* the addresses that agents and the CLI get; "": url */
+	char probe[96];    /* the program that tasks run: see probe.c */
 	char config[512];
+	char schema[32]; /* not empty with DTSS_TEST_STORE=postgres, which puts the scheduler on PostgreSQL */
 	pid_t scheduler; /* 0: none */
 	pid_t agents[CLUSTER_AGENTS_MAX];
 	size_t agent_count;
@@ -27,6 +29,8 @@ struct cluster {
 
 /* config: lines of dtssd.conf; NULL: none. The scheduler runs then. */
 void cluster_open(struct cluster *c, const char *config);
+void cluster_prepare(struct cluster *c, const char *config); /* like cluster_open(), without a scheduler */
+void cluster_stop_agents(struct cluster *c);
 void cluster_open_for(struct cluster *c, int rights); /* it serves an agent with these rights, whoever that runs as */
 void cluster_close(struct cluster *c);                /* and no process is left behind */
 

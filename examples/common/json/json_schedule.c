@@ -328,7 +328,7 @@ static const struct json_field schedule_fields[] = {
 		   "signal is set)",
 	  .option = { "overlap", "RULE",
 		      "if the previous run is unfinished: skip, allow, queue_one or cancel_old (default: "
-		      "skip; allow for signals and files)" } },
+		      "skip, but allow with --on-signal or --on-file)" } },
 	{ .name = "splay_ms",
 	  .kind = &kind_ms,
 	  AT(splay_ms),

@@ -62,6 +62,7 @@ static void follow_end(struct exchange *x)
 	struct follow *f = x->state;
 
 	f->over = 1;
+	f->cut |= x->server->standby; /* The rest comes from the next leader. */
 	if (f->streaming)
 		exchange_resume(x);
 	else
@@ -71,7 +72,7 @@ static void follow_end(struct exchange *x)
 /* Looks again when there is news, or from time to time: only so a client that has left is noticed. */
 static void follow_due(struct exchange *x)
 {
-	if (x->server->stopping || exchange_left(x))
+	if (x->server->stopping || x->server->standby || exchange_left(x))
 		follow_end(x);
 	else
 		follow_look(x);

@@ -3,6 +3,8 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include "dtssd/cluster/cluster.h"
+#include "dtssd/leave.h"
 
 static const char *durability_name(uint32_t durability)
 {
@@ -48,10 +50,17 @@ static const char *not_ready(const struct server *s, const struct dtss_node_info
 	*ret_code = s->stopping ? DTSS_E_CLOSED : DTSS_E_NOT_LEADER;
 	if (s->stopping)
 		return "the scheduler is shutting down";
+	if (s->membership && s->leaving)
+		return "the scheduler is shutting down";
+	if (s->membership && s->membership->problem[0])
+		return "the store is unavailable"; /* This route needs no token, so it does not name the server. */
 	if (info->state == DTSS_NODE_LOADING)
 		return "the scheduler is loading its store";
 	if (info->state == DTSS_NODE_STANDBY)
-		return "another scheduler is the leader";
+		return s->membership && !s->membership->leader_url[0] ? "no scheduler is the leader" :
+									"another scheduler is the leader";
+	if (info->state != DTSS_NODE_LEADING && !info->error)
+		return "the scheduler is recovering";
 	*ret_code = info->state != DTSS_NODE_LEADING ? info->error : s->now.mono_ns < s->trouble_ns ? s->trouble : 0;
 	return *ret_code ? dtss_strerror(*ret_code) : NULL;
 }
@@ -60,6 +69,9 @@ struct health {
 	const char *status;
 	const char *durability;
 	uint32_t leader;
+	const char *leader_url;
+	uint64_t epoch;
+	uint64_t lag_ms;
 	const char *version;
 	const char *store;
 };
@@ -68,8 +80,13 @@ struct health {
 static const struct json_field health_fields[] = {
 	{ HEALTH(status), .kind = &kind_text },
 	{ HEALTH(durability), .kind = &kind_text,
-	  .about = "D0: the store is in memory. D2: every write is on disk before it is acknowledged." },
-	{ HEALTH(leader), .kind = &kind_truth },
+	  .about = "D0: the store is in memory. D1: a crash of the store may lose the latest writes. "
+		   "D2: every write is on disk before it is acknowledged. D3: it is on the disks of a majority." },
+	{ HEALTH(leader), .kind = &kind_truth, .about = "Whether this scheduler is the leader" },
+	{ HEALTH(leader_url), .kind = &kind_text,
+	  .about = "Advertised URL of the leader; empty if none is known or the store is not shared" },
+	{ HEALTH(epoch), .kind = &kind_number, .about = "Increases each time a scheduler becomes the leader" },
+	{ HEALTH(lag_ms), .kind = &kind_number, .about = "How long this scheduler has been behind the store" },
 	{ HEALTH(version), .kind = &kind_text },
 	{ HEALTH(store), .kind = &kind_text },
 };
@@ -79,11 +96,15 @@ const struct json_shape api_health = { JSON_SHAPE("Health", health_fields, struc
 void api_healthz(struct exchange *x)
 {
 	struct dtss_node_info info = { .size = sizeof info };
+	const struct membership *m = x->server->membership;
 	struct health health = { .status = "ok", .version = dtss_version() };
 
 	dtss_node_info(x->server->node, &info);
 	health.durability = durability_name(info.durability);
 	health.leader = info.state == DTSS_NODE_LEADING;
+	health.leader_url = m ? m->leader_url : NULL;
+	health.epoch = m ? m->epoch : info.epoch;
+	health.lag_ms = m ? m->lag_ms : 0;
 	health.store = info.store;
 	reply_object(x, MHD_HTTP_OK, &api_health, &health);
 }
@@ -118,4 +139,6 @@ void api_readyz(struct exchange *x)
 		ready = (struct readiness){ "not ready", &p };
 	}
 	reply_object(x, reason ? MHD_HTTP_SERVICE_UNAVAILABLE : MHD_HTTP_OK, &api_readiness, &ready);
+	standby_report(x);
+	leave_tell_address(x);
 }

@@ -89,6 +89,10 @@ static int check_store(const struct exchange *x, struct problem *p)
 {
 	if (x->server->outboxes)
 		return 0;
+	if (x->server->membership)
+		return problem_set(
+			p, DTSS_E_UNSUPPORTED,
+			"a SQLite outbox needs a SQLite store, but this scheduler uses PostgreSQL; see dtss_sql(7)");
 	return problem_set(p, DTSS_E_UNSUPPORTED,
 			   "outboxes need a SQLite store, but this scheduler uses --store memory");
 }

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "common/utf8.h"
+#include "dtssd/cluster/cluster.h"
 #include "dtssd/server.h"
 
 /*
@@ -185,6 +186,32 @@ static void requests(FILE *out, const struct metrics *m)
 	}
 }
 
+/* A scheduler whose store is not shared counts as a cluster of one, so that the same alert rules fit both. */
+static void membership(FILE *out, const struct server *server, int leading)
+{
+	static const struct membership alone = { .joined = 1 };
+	const struct membership *m = server->membership ? server->membership : &alone;
+	struct dtss_cluster cluster = { .size = sizeof cluster };
+	const struct dtss_member *self;
+	uint64_t members = m == &alone;
+
+	if (dtss_node_cluster(server->node, &cluster, &self) == 0)
+		for (size_t i = 0; i < cluster.member_count; i++)
+			members += cluster.members[i].age_ms < MEMBER_SILENT_MS;
+	single(out, "cluster_members", "gauge", "Schedulers that have registered in the store in the last 5 seconds.",
+	       members);
+	single(out, "cluster_has_leader", "gauge", "1 if this scheduler knows a leader, otherwise 0.",
+	       leading || m->leader_url[0]);
+	single(out, "leader_changes_total", "counter", "Leader changes that this scheduler has seen.",
+	       m->leader_changes);
+	family(out, "replication_lag_seconds", "gauge", "How long this scheduler has been behind the store.");
+	fprintf(out, "dtss_replication_lag_seconds %.3f\n", (double)m->lag_ms / 1000);
+	single(out, "store_available", "gauge", "1 if this scheduler can reach its store, otherwise 0.",
+	       m->joined && !m->problem[0]);
+	single(out, "store_lost_events", "gauge", "Events that the last database failover is proven to have lost.",
+	       m->lost);
+}
+
 static void all(FILE *out, const struct server *server)
 {
 	struct dtss_node_info info = { .size = sizeof info };
@@ -196,7 +223,8 @@ static void all(FILE *out, const struct server *server)
 	single(out, "leader", "gauge", "1 if this scheduler is the leader and its store accepts writes, otherwise 0.",
 	       info.state == DTSS_NODE_LEADING);
 	single(out, "leader_epoch", "gauge", "Leader epoch; increases each time a scheduler becomes the leader.",
-	       info.epoch);
+	       server->membership ? server->membership->epoch : info.epoch);
+	membership(out, server, info.state == DTSS_NODE_LEADING);
 	if (sched) {
 		queues(out, sched);
 		attempts(out, sched);

@@ -147,8 +147,10 @@ static json_t *responses_of(const struct route *route)
 			      route->handle == api_tasks_submit || route->handle == api_task_retry ? "201" :
 												     "200";
 	json_t *all = json_pack("{s:{s:s, s:o*}, s:{s:s, s:{s:{s:o}}}}", success, "description", "Success", "content",
-				answer_of(route), "default", "description", "Error", "content", "application/json",
-				"schema", reference(route->flags & ROUTE_V1 ? &json_error_v1 : &json_error));
+				answer_of(route), "default", "description",
+				route->flags & ROUTE_STANDBY ? "Error" : "Error, or 307 from a standby", "content",
+				"application/json", "schema",
+				reference(route->flags & ROUTE_V1 ? &json_error_v1 : &json_error));
 
 	for (size_t i = 0; i < sizeof others / sizeof others[0]; i++)
 		if (others[i].handle == route->handle)

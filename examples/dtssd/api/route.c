@@ -102,10 +102,14 @@ const struct route routes[] = {
 	  NULL },
 	{ "GET", V2 "/events", api_events, 0, &api_event_query, "List events as NDJSON", NULL, &api_event },
 	{ "GET", V2 "/stats", api_stats_get, 0, NULL, "Get scheduler statistics", NULL, &json_stats },
+	{ "GET", V2 "/cluster", api_cluster_get, ROUTE_STANDBY, NULL, "List the schedulers that share the store", NULL,
+	  &api_cluster },
 	{ "GET", V2 "/openapi.json", api_openapi_get, 0, NULL, "Get this OpenAPI document", NULL, NULL },
-	{ "GET", "/metrics", api_metrics, 0, NULL, "Get metrics in the Prometheus text format", NULL, NULL },
-	{ "GET", "/healthz", api_healthz, ROUTE_OPEN, NULL, "Check that the process is alive", NULL, &api_health },
-	{ "GET", "/readyz", api_readyz, ROUTE_OPEN, NULL,
+	{ "GET", "/metrics", api_metrics, ROUTE_STANDBY, NULL, "Get metrics in the Prometheus text format", NULL,
+	  NULL },
+	{ "GET", "/healthz", api_healthz, ROUTE_OPEN | ROUTE_STANDBY, NULL, "Check that the process is alive", NULL,
+	  &api_health },
+	{ "GET", "/readyz", api_readyz, ROUTE_OPEN | ROUTE_STANDBY, NULL,
 	  "Check that the scheduler is the leader and its store accepts writes", NULL, &api_readiness },
 };
 const size_t route_count = sizeof routes / sizeof routes[0];

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "common/nearest.h"
+#include "dtssd/cluster/cluster.h"
 #include "dtssd/link/identity.h"
 
 /* ---- who asks, and whom ---- */
@@ -49,6 +50,8 @@ static int host_is_ours(const struct exchange *x)
 	if (x->server->token->text[0] != '\0' || !host || host[0] == '[')
 		return 1;
 	if ((len > 0 && strspn(host, "0123456789.") == len) || (len == 9 && strncasecmp(host, "localhost", 9) == 0))
+		return 1;
+	if (x->server->membership && names_have(x->server->membership->advertise.host, host, len))
 		return 1;
 	return names_have(x->server->hosts ? x->server->hosts : "", host, len);
 }
@@ -129,7 +132,7 @@ void admit(struct exchange *x, const char *method, const char *version)
 	} else if (length && strtoull(length, NULL, 10) > HTTP_BODY_MAX) {
 		problem_set(&p, DTSS_E_TOO_BIG, "the body is too long: expected at most %d bytes", HTTP_BODY_MAX);
 		reply_status(x, MHD_HTTP_CONTENT_TOO_LARGE, &p);
-	} else if (!(x->route->flags & ROUTE_V1) && !identity_refuses(x) &&
+	} else if (!standby_refuses(x) && !(x->route->flags & ROUTE_V1) && !identity_refuses(x) &&
 		   (!(x->route->flags & ROUTE_ONCE) || once_admit(x) == 0)) {
 		MHD_get_connection_values(x->connection, MHD_GET_ARGUMENT_KIND, admit_parameter, x);
 	}

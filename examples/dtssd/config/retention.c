@@ -105,28 +105,19 @@ int retention_check(const char *text, struct problem *p)
 
 /* ---- telling the node ---- */
 
-int retention_promised(struct dtss_store *store)
-{
-	struct dtss_store_op op = { .size = sizeof op, .type = DTSS_STORE_SUMS };
-	struct dtss_store_done done = { .size = sizeof done };
-
-	return store->ops->submit(store, &op, 1) == 0 && store->ops->poll(store, &done) == 1 && done.result == 0 &&
-	       (done.u.sums.flags & DTSS_SUMS_KEPT) != 0;
-}
-
-void retention_apply(struct dtss_node *node, const char *text, int promised)
+void retention_apply(struct dtss_node *node, const char *text, enum keeper_mark mark)
 {
 	struct rules *rules = calloc(1, sizeof *rules);
 	struct problem p;
 	int rc = rules ? read_rules(text ? text : RETENTION_DEFAULT, rules, &p) : DTSS_E_NOMEM;
 
-	if (!text && promised)
+	if (!text && mark == KEEPER_ALL)
 		log_line(
 			LOG_INFO,
 			"this store keeps all finished tasks; to remove old ones, set keep to a value such as \"" RETENTION_DEFAULT
 			"\", see dtssd.conf(5)");
 	if (rc == 0)
-		rc = dtss_node_retention(node, !text && promised ? NULL : &rules->retention);
+		rc = dtss_node_retention(node, !text && mark != KEEPER_UNMARKED ? NULL : &rules->retention);
 	if (rc != 0)
 		log_line(LOG_WARNING, "cannot apply the setting keep; retention is unchanged: %s", dtss_strerror(rc));
 	if (rules)

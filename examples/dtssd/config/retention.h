@@ -4,6 +4,7 @@
 
 #include <dtss.h>
 #include "common/problem.h"
+#include "dtssd/store/keeper.h"
 
 /*
  * How long finished tasks are kept, as dtssd.conf(5) says it: rules with commas between them, the last that fits decides.
@@ -14,9 +15,7 @@
 
 /* 0, or a problem whose sentence says which word is wrong. */
 int retention_check(const char *text, struct problem *p);
-/* 1: the store was made by a release that kept everything. Before the node has it. */
-int retention_promised(struct dtss_store *store);
-/* text NULL: the default; but nothing is removed of what was promised to stay, and that is said. */
-void retention_apply(struct dtss_node *node, const char *text, int promised);
+/* text NULL: the default, which applies only to a store that is known not to be marked to keep everything. */
+void retention_apply(struct dtss_node *node, const char *text, enum keeper_mark mark);
 
 #endif

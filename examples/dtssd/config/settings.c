@@ -10,9 +10,11 @@
 #include "common/output.h"
 #include "common/saved.h"
 #include "common/conf_line.h"
+#include "dtssd/cluster/advertise.h"
 #include "dtssd/config/help.h"
 #include "dtssd/http/listen.h"
 #include "dtssd/config/retention.h"
+#include "dtssd/store/postgres.h"
 
 #define LIMIT(member) offsetof(struct settings, member), sizeof(((struct settings *)0)->member)
 #define LENGTH(array) (sizeof(array) / sizeof((array)[0]))
@@ -21,14 +23,17 @@
 const struct option_def settings_options[] = {
 	{ "listen", "HOST:PORT", "listen on this address; port 0 picks a free port (default: " DEFAULT_LISTEN ")" },
 	{ "store", "STORE",
-	  "store tasks in \"sqlite:PATH\" or \"memory\" (default: dtssd.db in "
+	  "store tasks in \"sqlite:PATH\", \"postgres:CONNINFO\", a postgres:// URL or \"memory\" (default: dtssd.db in "
 	  "$XDG_STATE_HOME/dtss or ~/.local/state/dtss; /var/lib/dtss for root)" },
+	{ "store-schema", "NAME", "keep the PostgreSQL tables in this schema (default: dtss)" },
+	{ "advertise", "URL",
+	  "tell clients and agents of a cluster to reach this scheduler at URL (default: the --listen address, with the host name in place of a wildcard)" },
 	{ "for", "FILE",
 	  "let your local programs share the store FILE, and exit when idle; the library normally starts this mode itself" },
 	{ "config", "FILE", "read more settings from FILE, see dtssd.conf(5)" },
 	{ "trace", "DIR",
 	  "record a replayable trace in DIR, or \"off\" (default: the database path plus "
-	  ".trace; off for a memory store)" },
+	  ".trace; off for other stores)" },
 	{ "token-file", "FILE",
 	  "require the bearer token in the first line of FILE; needed to listen on a "
 	  "non-loopback address" },
@@ -63,6 +68,7 @@ static const struct limit {
 	{ "worker_forget_ms", LIMIT(sched.worker_forget_ms), 1, DTSS_DURATION_MS_MAX },
 	{ "away_ms", LIMIT(away_ms), 0, DTSS_DURATION_MS_MAX },
 	{ "orphan_ms", LIMIT(sched.orphan_ms), 0, DTSS_DURATION_MS_MAX },
+	{ "lead_ms", LIMIT(lead_ms), DTSS_LEAD_MS_MIN, LEAD_MS_MAX },
 	{ "event_bytes_max", LIMIT(event_bytes_max), DTSS_EVENT_BYTES_MIN, JSON_INTEGER_MAX },
 	{ "trace_bytes_max", LIMIT(trace_bytes_max), DTSS_TRACE_BYTES_MIN, TRACE_BYTES_MAX },
 	{ "http_head_ms", LIMIT(http.head_ms), 1, HTTP_MS_MAX },
@@ -98,15 +104,41 @@ static const char *set_yes(int *where, const char *value)
 	return yes || strcasecmp(value, "no") == 0 ? NULL : "expected yes or no";
 }
 
+/* A connection string may hold a password. Only a refusal that starts with "expected" is followed by the value. */
+static int may_be_secret(const char *text)
+{
+	return strpbrk(text, "=@") != NULL;
+}
+
+static const char *set_store(struct settings *s, const char *value, int from_file)
+{
+	if (strcasecmp(value, "memory") == 0)
+		return set_text(&s->store, "memory", from_file);
+	if ((strncasecmp(value, "sqlite:", 7) == 0 && value[7]) || postgres_conninfo(value))
+		return set_text(&s->store, value, from_file);
+	return may_be_secret(value) ? "a connection string must start with postgres: or postgresql://" :
+				      "expected memory, sqlite:PATH or postgres:CONNINFO";
+}
+
+static const char *set_advertise(struct settings *s, const char *value, int from_file)
+{
+	struct advertise parsed;
+	const char *refusal = advertise_parse(&parsed, value);
+
+	return refusal ? refusal : set_text(&s->advertise, value, from_file);
+}
+
 static const char *set_option(struct settings *s, const char *name, const char *value, int from_file)
 {
 	if (strcmp(name, "listen") == 0)
 		return listen_is_address(value) ? set_text(&s->listen, value, from_file) :
 						  "expected HOST:PORT with a port from 0 to 65535";
 	if (strcmp(name, "store") == 0)
-		return strcasecmp(value, "memory") == 0                  ? set_text(&s->store, "memory", from_file) :
-		       strncasecmp(value, "sqlite:", 7) == 0 && value[7] ? set_text(&s->store, value, from_file) :
-									   "expected memory or sqlite:PATH";
+		return set_store(s, value, from_file);
+	if (strcmp(name, "store-schema") == 0)
+		return value[0] ? set_text(&s->store_schema, value, from_file) : "expected the name of a schema";
+	if (strcmp(name, "advertise") == 0)
+		return set_advertise(s, value, from_file);
 	if (strcmp(name, "for") == 0)
 		return from_file ? "this option is allowed only on the command line" :
 		       value[0]  ? set_text(&s->file, value, 0) :
@@ -163,7 +195,7 @@ static int set_limit(struct settings *s, const struct limit *limit, const char *
 
 static const char *const other_keys[] = { "placement", "hosts", "keep" };
 
-#define OPTION_KEYS 9 /* settings_options */
+#define OPTION_KEYS 11 /* settings_options */
 #define KEYS (OPTION_KEYS + LENGTH(limits) + LENGTH(other_keys))
 
 struct place {
@@ -182,8 +214,36 @@ static const char *key_name(size_t i)
 	return i < LENGTH(limits) ? limits[i].name : other_keys[i - LENGTH(limits)];
 }
 
+static size_t key_index(const char *key)
+{
+	size_t i = 0;
+
+	while (i < KEYS && !conf_key_is(key, key_name(i)))
+		i++;
+	return i;
+}
+
+/* The others concern one process: its sockets, its files, and how long it may hold the leader lease. */
+int settings_is_cluster_wide(const char *key)
+{
+	size_t i = key_index(key);
+
+	return i >= OPTION_KEYS && i < KEYS && strcmp(key, key_name(i)) == 0 && strncmp(key, "http_", 5) != 0 &&
+	       strcmp(key, "hosts") != 0 && strcmp(key, "lead_ms") != 0 && strcmp(key, "trace_bytes_max") != 0;
+}
+
+const struct dtss_setting *settings_given(const struct settings *s, const char *key)
+{
+	for (size_t i = 0; i < s->given_count; i++)
+		if (strcmp(s->given[i].name, key) == 0)
+			return &s->given[i];
+	return NULL;
+}
+
 static int bad_value(struct problem *p, const struct place *at, const char *key, const char *expected)
 {
+	if (at->line == 0)
+		return problem_set(p, DTSS_E_INVALID, "%s: %s: %s", at->file, key, expected);
 	return problem_set(p, DTSS_E_INVALID, "%s:%d: %s: %s", at->file, at->line, key, expected);
 }
 
@@ -239,6 +299,46 @@ static int set_key(struct settings *s, const struct place *at, size_t i, const c
 		       refuse_value(p, at, key, "expected least_load, round_robin or pack", value);
 }
 
+static void reset_key(struct settings *s, size_t i)
+{
+	struct settings defaults;
+
+	settings_init(&defaults);
+	if (i - OPTION_KEYS < LENGTH(limits)) {
+		const struct limit *limit = &limits[i - OPTION_KEYS];
+
+		memcpy((char *)s + limit->offset, (char *)&defaults + limit->offset, limit->size);
+	} else if (strcmp(key_name(i), "keep") == 0) {
+		free(s->keep);
+		s->keep = NULL;
+	} else {
+		s->sched.placement = defaults.sched.placement;
+	}
+}
+
+/* Also records the text of the value, which a member of a cluster writes to the store. */
+static int set_cluster_key(struct settings *s, const struct place *at, size_t i, const char *value, struct problem *p)
+{
+	const struct dtss_setting *old = settings_given(s, key_name(i));
+	struct dtss_setting *given = &s->given[old ? (size_t)(old - s->given) : s->given_count++];
+
+	free((char *)given->value);
+	*given = (struct dtss_setting){ key_name(i), NULL };
+	if (strcasecmp(value, SETTING_DEFAULT) == 0) {
+		reset_key(s, i);
+		return 0;
+	}
+	given->value = strdup(value);
+	return given->value ? set_key(s, at, i, value, p) : bad_value(p, at, key_name(i), "out of memory");
+}
+
+int settings_set(struct settings *s, const char *key, const char *value, struct problem *p)
+{
+	const struct place at = { .file = SETTINGS_OF_CLUSTER };
+
+	return set_cluster_key(s, &at, key_index(key), value, p);
+}
+
 /* A path may contain any character. Elsewhere, a no-break space would silently become part of a host or queue name. */
 static int check_characters(const struct place *at, const char *key, const char *text, struct problem *p)
 {
@@ -254,12 +354,11 @@ static int read_line(struct settings *s, struct place *at, char *text, struct pr
 {
 	struct conf_line line;
 	const char *refusal = conf_line_read(text, &line);
-	size_t i = 0;
+	size_t i;
 
 	if (refusal || !line.key)
 		return refusal ? bad_value(p, at, line.key, refusal) : 0;
-	while (i < KEYS && !conf_key_is(line.key, key_name(i)))
-		i++;
+	i = key_index(line.key);
 	if (check_characters(at, i == KEYS ? line.key : key_name(i), i == KEYS ? line.key : line.value, p) != 0)
 		return DTSS_E_INVALID;
 	if (i == KEYS)
@@ -268,7 +367,7 @@ static int read_line(struct settings *s, struct place *at, char *text, struct pr
 		fprintf(stderr, "dtssd: %s:%d: %s is also set on line %d; remove one of the two lines\n", at->file,
 			at->line, key_name(i), at->lines[i]);
 	at->lines[i] = at->line;
-	return set_key(s, at, i, line.value, p);
+	return (settings_is_cluster_wide(key_name(i)) ? set_cluster_key : set_key)(s, at, i, line.value, p);
 }
 
 static int read_file(struct settings *s, struct problem *p)
@@ -285,6 +384,25 @@ static int read_file(struct settings *s, struct problem *p)
 	}
 	free(text);
 	return rc;
+}
+
+void settings_init(struct settings *s)
+{
+	*s = (struct settings){ .http = http_limits_default, .away_ms = AWAY_MS_DEFAULT };
+	s->sched.size = sizeof s->sched;
+	s->sched.orphan_ms = ORPHAN_MS_DEFAULT;
+}
+
+static int check_store(const struct settings *s, struct problem *p)
+{
+	const char *key = s->store_schema ? "store-schema" : s->advertise ? "advertise" : s->lead_ms ? "lead_ms" : NULL;
+
+	if (s->file && postgres_conninfo(s->store))
+		return problem_set(p, DTSS_E_INVALID, "--for serves a SQLite file, so the store cannot be PostgreSQL");
+	if (key && !postgres_conninfo(s->store))
+		return problem_set(p, DTSS_E_INVALID, "%s%s%s applies only to a PostgreSQL store",
+				   s->config ? s->config : "", s->config ? ": " : "", key);
+	return 0;
 }
 
 /* As options_parse(); with the problem when it is the file's. */
@@ -304,16 +422,19 @@ static int read_all(struct settings *s, int argc, char **argv, struct problem *p
 	int rc;
 
 	p->sentence[0] = '\0';
-	s->sched.size = sizeof s->sched;
-	s->http = http_limits_default;
-	s->away_ms = AWAY_MS_DEFAULT;
-	s->sched.orphan_ms = ORPHAN_MS_DEFAULT; /* memory and SQLite: no other machine can lead */
+	settings_init(s);
 	rc = options_parse(&options, argc, argv);
 	if (rc < 0)
 		return rc;
+	if (rc < argc && may_be_secret(argv[rc]))
+		return -1 -
+		       options_refuse(
+			       "dtssd",
+			       "argument %d is unexpected; pass a connection string as one quoted value of --store",
+			       rc);
 	if (rc < argc)
 		return -1 - options_refuse("dtssd", "unexpected argument %s", argv[rc]);
-	if (s->config && (read_file(s, p) != 0 || settings_check(s, p) != 0))
+	if ((s->config && (read_file(s, p) != 0 || settings_check(s, s->config, p) != 0)) || check_store(s, p) != 0)
 		return -1 - OPTIONS_EXIT_USAGE;
 	if (!s->listen && set_text(&s->listen, DEFAULT_LISTEN, 0))
 		return -2;
@@ -368,7 +489,8 @@ static int adopt_limit(struct settings *s, const struct settings *fresh, const s
 	const char *new = (const char *)fresh + limit->offset;
 	int live = 0;
 
-	if (memcmp(old, new, limit->size) == 0)
+	if (memcmp(old, new, limit->size) == 0 ||
+	    (postgres_conninfo(s->store) && settings_is_cluster_wide(limit->name)))
 		return 0;
 	for (size_t i = 0; i < LENGTH(lively); i++)
 		live |= strcmp(limit->name, lively[i]) == 0;
@@ -377,23 +499,51 @@ static int adopt_limit(struct settings *s, const struct settings *fresh, const s
 	return tell_change(limit->name, live);
 }
 
+/* A member of a cluster applies these through the store. */
+static int adopt_given(struct settings *s, struct settings *fresh)
+{
+	struct settings old = *s;
+	int changes = 0;
+
+	for (size_t i = 0; i < s->given_count; i++)
+		if (s->given[i].value && !settings_given(fresh, s->given[i].name))
+			log_line(
+				LOG_WARNING,
+				"%s is no longer set here, but the cluster keeps its value; to reset it, set it to " SETTING_DEFAULT,
+				s->given[i].name);
+	for (size_t i = 0; i < fresh->given_count; i++) {
+		const struct dtss_setting *was = settings_given(s, fresh->given[i].name), *is = &fresh->given[i];
+
+		changes += !was || strcmp(was->value ? was->value : "", is->value ? is->value : "") != 0;
+	}
+	memcpy(s->given, fresh->given, sizeof s->given);
+	s->given_count = fresh->given_count;
+	memcpy(fresh->given, old.given, sizeof old.given);
+	fresh->given_count = old.given_count;
+	return changes;
+}
+
 int settings_adopt(struct settings *s, struct settings *fresh)
 {
 	int tokens = s->token_file && fresh->token_file; /* whether there is one decides where it may listen */
 	int changes = adopt_text("listen", &s->listen, &fresh->listen, 0) +
 		      adopt_text("store", &s->store, &fresh->store, 0) +
+		      adopt_text("store-schema", &s->store_schema, &fresh->store_schema, 0) +
+		      adopt_text("advertise", &s->advertise, &fresh->advertise, 0) +
 		      adopt_text("trace", &s->trace, &fresh->trace, 0) +
 		      adopt_text("token-file", &s->token_file, &fresh->token_file, tokens) +
 		      adopt_text("log-file", &s->log_file, &fresh->log_file, 0) +
-		      adopt_text("hosts", &s->hosts, &fresh->hosts, 1) + adopt_text("keep", &s->keep, &fresh->keep, 1);
+		      adopt_text("hosts", &s->hosts, &fresh->hosts, 1);
+	int shared = postgres_conninfo(s->store) != NULL;
 
+	changes += shared ? adopt_given(s, fresh) : adopt_text("keep", &s->keep, &fresh->keep, 1);
 	if (s->log_format != fresh->log_format) {
 		s->log_format = fresh->log_format;
 		changes += tell_change("log-format", 1);
 	}
 	if (s->open_loopback != fresh->open_loopback)
 		changes += tell_change("open-loopback", 0);
-	if (s->sched.placement != fresh->sched.placement)
+	if (!shared && s->sched.placement != fresh->sched.placement)
 		changes += tell_change("placement", 0);
 	for (size_t i = 0; i < LENGTH(limits); i++)
 		changes += adopt_limit(s, fresh, &limits[i]);
@@ -404,6 +554,8 @@ void settings_fini(struct settings *s)
 {
 	free(s->listen);
 	free(s->store);
+	free(s->store_schema);
+	free(s->advertise);
 	free(s->file);
 	free(s->config);
 	free(s->token_file);
@@ -411,4 +563,6 @@ void settings_fini(struct settings *s)
 	free(s->hosts);
 	free(s->keep);
 	free(s->trace);
+	for (size_t i = 0; i < s->given_count; i++)
+		free((char *)s->given[i].value);
 }

@@ -8,11 +8,17 @@
 #include "common/problem.h"
 #include "dtssd/http/connection.h"
 
+#define SETTING_DEFAULT "default" /* as the value of a cluster-wide key */
+#define SETTINGS_OF_CLUSTER "the cluster's settings"
+
 /* What the command line and the configuration file say. Strings are owned. */
 struct settings {
 	char *listen; /* "HOST:PORT" */
-	char *store;  /* "memory", "sqlite:PATH"; NULL: in the state directory */
-	char *file;   /* it serves that one, without HTTP; NULL: it does not */
+	char *store;  /* "memory", "sqlite:PATH", or see postgres_conninfo(); NULL: in the state directory */
+	char *store_schema;
+	char *advertise;
+	uint64_t lead_ms; /* 0: the default */
+	char *file;       /* it serves that one, without HTTP; NULL: it does not */
 	char *config;
 	char *token_file;
 	int open_loopback;
@@ -27,13 +33,24 @@ struct settings {
 	char *keep;               /* retention.h; NULL: the default */
 	struct http_limits http;
 	struct dtss_config sched;
+	struct dtss_setting
+		given[DTSS_SETTINGS_MAX]; /* the cluster-wide keys that were set; a NULL value is the default */
+	size_t given_count;
 };
 
 extern const struct option_def settings_options[];
 extern const size_t settings_option_count;
 
-/* What the file says must go together. 0, or the problem. */
-int settings_check(const struct settings *s, struct problem *p);
+/* Sets all defaults. */
+void settings_init(struct settings *s);
+/* Returns 1 for a key whose value all members of a cluster share. */
+int settings_is_cluster_wide(const char *key);
+/* Sets such a key. Returns 0, or the problem. */
+int settings_set(struct settings *s, const char *key, const char *value, struct problem *p);
+/* Returns NULL unless that cluster-wide key was set. */
+const struct dtss_setting *settings_given(const struct settings *s, const char *key);
+/* Checks that the values go together. The error message starts with origin. */
+int settings_check(const struct settings *s, const char *origin, struct problem *p);
 /* The command line over the file over the defaults. As options_parse(): below zero the program ends. */
 int settings_read(struct settings *settings, int argc, char **argv);
 /* The same once more into a zeroed one, which is given back with settings_fini() in any case. 0, or the problem. */

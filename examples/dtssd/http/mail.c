@@ -53,12 +53,18 @@ static struct outbox *outbox_find(struct mailroom *room, const char *name, uint6
 	return box;
 }
 
-static void outbox_free(struct outbox *box)
+static void outbox_clear(struct outbox *box)
 {
 	text_fini(&box->answer);
 	assigns_fini(&box->assigns);
 	stops_fini(&box->stops);
 	acks_fini(&box->acks);
+	box->result = box->urgent = 0;
+}
+
+static void outbox_free(struct outbox *box)
+{
+	outbox_clear(box);
 	free(box);
 }
 
@@ -267,6 +273,17 @@ void mail_recall(struct mailroom *room)
 		for (struct outbox *box = room->buckets[i]; box; box = box->next)
 			if (box->poll && box->answer.len > 0)
 				outbox_reply(box);
+}
+
+void mail_reset(struct mailroom *room)
+{
+	for (size_t i = 0; i < OUTBOX_BUCKETS; i++) {
+		for (struct outbox *box = room->buckets[i]; box; box = box->next) {
+			outbox_clear(box);
+			if (box->poll)
+				poll_due(box->poll);
+		}
+	}
 }
 
 void mail_flush(struct mailroom *room, struct dtss_time now)

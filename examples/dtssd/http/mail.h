@@ -30,6 +30,8 @@ void mail_free(struct mail *mail);
 int mail_deliver(struct mailroom *room, struct mail *mail, struct exchange *x, uint64_t wait_ms, struct problem *p);
 /* The polls that wait end at once, so that their agents ask again. */
 void mail_recall(struct mailroom *room);
+/* The leadership has ended: discards what waits for agents, and ends their polls with 503. */
+void mail_reset(struct mailroom *room);
 /* Once a round, after the node's step: replies to those polls that have something to bring home. */
 void mail_flush(struct mailroom *room, struct dtss_time now);
 

@@ -31,7 +31,7 @@ int identity_refuses(struct exchange *x)
 	char text[DIGITS + 1];
 	struct problem p = { 0 };
 
-	if (!wanted || strcmp(wanted, "*") == 0 || strcasecmp(wanted, actual(x, text)) == 0)
+	if (!wanted || x->server->standby || strcmp(wanted, "*") == 0 || strcasecmp(wanted, actual(x, text)) == 0)
 		return 0;
 	if (strlen(wanted) != DIGITS || strspn(wanted, "0123456789abcdefABCDEF") != DIGITS) {
 		problem_field(&p, DTSS_E_INVALID, STORE_HEADER, "* or 32 hexadecimal digits");
@@ -48,6 +48,8 @@ void identity_report(struct exchange *x)
 {
 	char text[DIGITS + 1];
 
-	if (x->status != MHD_HTTP_UNAUTHORIZED && x->status != MHD_HTTP_FORBIDDEN && requested(x))
+	/* The identity of a shared store is zero until it has first connected. */
+	if (x->status != MHD_HTTP_UNAUTHORIZED && x->status != MHD_HTTP_FORBIDDEN && requested(x) &&
+	    (!x->server->standby || strspn(actual(x, text), "0") < DIGITS))
 		MHD_add_response_header(x->response, STORE_HEADER, actual(x, text));
 }

@@ -170,6 +170,7 @@ static const struct step {
 	{ "POST", GROUPS "/y/close", "", 200 },
 	{ "POST", GROUPS "/z/close", "", 404 },
 	{ "GET", "/api/v2/stats", NULL, 200 },
+	{ "GET", "/api/v2/cluster", NULL, 200 },
 	{ "GET", "/api/v2/events?after=0&limit=1000", NULL, 200 },
 	{ "GET", "/api/v2/openapi.json", NULL, 200 },
 	{ "GET", "/metrics", NULL, 200 },

@@ -1,0 +1,80 @@
+/* SPDX-License-Identifier: MIT */
+#include <stdio.h>
+#include <string.h>
+#include "dtss/cli.h"
+#include "dtss/client/again.h"
+#include "dtss/output/table.h"
+#include "dtss/tasks/view.h"
+
+static const char *seconds_text(char text[32], json_int_t ms)
+{
+	snprintf(text, 32, "%.1fs", (double)ms / 1000);
+	return text;
+}
+
+static void add_member(struct table *t, const struct cli *cli, const json_t *member)
+{
+	const char *url = task_text(member, "url");
+	char seq[24], lag[32], seen[32];
+
+	snprintf(seq, sizeof seq, "%lld", (long long)task_number(member, "seq"));
+	table_add(t,
+		  (const char *[]){ url[0] ? url : cli->url, task_text(member, "state"), seq,
+				    seconds_text(lag, task_number(member, "lag_ms")),
+				    seconds_text(seen, task_number(member, "age_ms")), task_text(member, "holder") });
+}
+
+static void print_cluster(const struct cli *cli, const json_t *cluster)
+{
+	struct table t = { cli, { "URL", "STATE", "EVENT", "LAG", "SEEN", "PROCESS" }, .columns = 6 };
+	const char *name;
+	json_t *one;
+	size_t i;
+
+	json_array_foreach (json_object_get(cluster, "members"), i, one)
+		add_member(&t, cli, one);
+	table_print(&t);
+	if (!cli->terminal)
+		return;
+	printf("\nepoch %lld\n", (long long)task_number(cluster, "epoch"));
+	json_object_foreach (json_object_get(cluster, "settings"), name, one) {
+		output_printf(stdout, "%s = %s", name, json_is_string(one) ? json_string_value(one) : "");
+		putchar('\n');
+	}
+}
+
+/* Reports what is wrong with the cluster, and returns the exit status. */
+static int diagnose(const json_t *cluster)
+{
+	const json_t *member, *leader = NULL;
+	size_t i;
+
+	json_array_foreach (json_object_get(cluster, "members"), i, member)
+		if (json_is_true(json_object_get(member, "leader")))
+			leader = member;
+	if (task_number(cluster, "lost") > 0)
+		say("the last database failover lost at least %lld events; see dtss_cluster(7)",
+		    (long long)task_number(cluster, "lost"));
+	if (task_text(cluster, "problem")[0])
+		say("the responding scheduler cannot use its store: %s", task_text(cluster, "problem"));
+	else if (!leader)
+		say("there is no leader; a standby takes over once it has loaded the store and the last leader's lease has expired");
+	return leader ? CLI_OK : CLI_FAILED;
+}
+
+int command_cluster_status(struct cli *cli)
+{
+	struct call call = { 0 };
+	int status = CLI_FAILED;
+
+	if (call_ask(cli, &call, "GET", "/cluster", NULL) == 0) {
+		if (cli->json)
+			print_json(call.json);
+		else
+			print_cluster(cli, call.json);
+		fflush(stdout);
+		status = diagnose(call.json);
+	}
+	call_fini(&call);
+	return status;
+}

@@ -1,0 +1,128 @@
+/* SPDX-License-Identifier: MIT */
+#include <string.h>
+#include "dtssd/cluster/cluster.h"
+#include "dtssd/server.h"
+
+#define ALWAYS (JSON_ALWAYS | JSON_REQUIRED)
+
+struct shown_member {
+	struct dtss_member member;
+	const char *state;
+	uint32_t self;
+};
+
+#define MEMBER(field) .name = #field, JSON_AT(struct shown_member, member.field), .flags = ALWAYS
+static const struct json_field member_fields[] = {
+	{ MEMBER(url), .kind = &kind_text, .about = "Advertised URL; empty if the store is not shared" },
+	{ MEMBER(holder), .kind = &kind_text, .about = "Unique name of the process" },
+	{ MEMBER(leader), .kind = &kind_truth, .about = "Whether the member holds the leader lease" },
+	{ .name = "self",
+	  .kind = &kind_truth,
+	  JSON_AT(struct shown_member, self),
+	  .flags = ALWAYS,
+	  .about = "Whether the member is the one that responded" },
+	{ .name = "state",
+	  .kind = &kind_text,
+	  JSON_AT(struct shown_member, state),
+	  .flags = ALWAYS,
+	  .about = "One of loading, standby, leading, recovering, failed, or silent if it has not registered for 5 s" },
+	{ MEMBER(seq), .kind = &kind_number, .about = "Last event that the member has stored or applied" },
+	{ MEMBER(lag_ms), .kind = &kind_number, .about = "How long the member has been behind the store" },
+	{ MEMBER(age_ms), .kind = &kind_number, .about = "Time since the member last registered in the store" },
+	{ MEMBER(release), .kind = &kind_number, .about = "Protocol release of the member; 3 is version 0.3" },
+};
+static const struct json_shape member_shape = { JSON_SHAPE("Member", member_fields, struct shown_member),
+						.tolerant = 1 };
+
+struct shown_cluster {
+	uint32_t shared;
+	const char *leader_url;
+	const char *problem;
+	uint64_t epoch;
+	uint64_t seq;
+	uint64_t lost;
+	const struct shown_member *members;
+	size_t member_count;
+	const struct dtss_pair *settings;
+	size_t setting_count;
+};
+
+#define CLUSTER(field) .name = #field, JSON_AT(struct shown_cluster, field), .flags = ALWAYS
+static const struct json_field cluster_fields[] = {
+	{ CLUSTER(shared), .kind = &kind_truth, .about = "Whether several schedulers can share the store" },
+	{ CLUSTER(leader_url), .kind = &kind_text, .about = "Advertised URL of the leader; empty if none is known" },
+	{ CLUSTER(epoch), .kind = &kind_number, .about = "Increases each time a scheduler becomes the leader" },
+	{ CLUSTER(seq), .kind = &kind_number, .about = "Last stored event" },
+	{ CLUSTER(lost), .kind = &kind_number,
+	  .about = "Number of events that the last database failover is proven to have lost" },
+	{ CLUSTER(problem), .kind = &kind_text,
+	  .about = "Why this member cannot use the store, so that the other fields are old; empty if it can" },
+	{ .name = "members",
+	  .kind = &kind_objects,
+	  JSON_MANY(struct shown_cluster, members, member_count),
+	  .of = &member_shape,
+	  .flags = ALWAYS },
+	{ .name = "settings",
+	  .kind = &kind_pairs,
+	  JSON_MANY(struct shown_cluster, settings, setting_count),
+	  .flags = ALWAYS,
+	  .about = "Cluster-wide settings that do not have their default value" },
+};
+const struct json_shape api_cluster = { JSON_SHAPE("Cluster", cluster_fields, struct shown_cluster), .tolerant = 1 };
+
+static struct shown_member show(const struct dtss_member *member, uint32_t self)
+{
+	static const char *const states[] = { "unknown", "loading", "standby", "leading", "recovering", "failed" };
+	const char *state = states[member->state < sizeof states / sizeof states[0] ? member->state : 0];
+
+	return (struct shown_member){ *member, member->age_ms >= MEMBER_SILENT_MS ? "silent" : state, self };
+}
+
+/* A scheduler that was killed and started again has two entries for a while. Only the newer one is shown. */
+static int is_replaced(const struct dtss_cluster *cluster, const struct dtss_member *member, const char *own_url)
+{
+	for (size_t i = 0; i < cluster->member_count; i++)
+		if (strcmp(cluster->members[i].url, member->url) == 0 && cluster->members[i].age_ms < member->age_ms)
+			return member->url[0] != '\0';
+	return strcmp(member->url, own_url) == 0;
+}
+
+void api_cluster_get(struct exchange *x)
+{
+	const struct membership *m = x->server->membership;
+	struct dtss_node_info info = { .size = sizeof info };
+	struct dtss_cluster cluster = { .size = sizeof cluster };
+	struct dtss_member own = { .holder = m ? m->holder : "dtssd", .url = m ? m->advertise.url : "" };
+	struct shown_member members[DTSS_MEMBERS_MAX + 1];
+	struct dtss_pair settings[DTSS_SETTINGS_MAX];
+	struct shown_cluster shown = { .shared = m != NULL, .members = members, .settings = settings };
+
+	dtss_node_info(x->server->node, &info);
+	own.seq = dtss_node_stored(x->server->node);
+	if (m) {
+		const struct dtss_member *self = NULL;
+
+		if (dtss_node_cluster(x->server->node, &cluster, &self) == 0 && self)
+			own.seq = self->seq;
+		own.lag_ms = m->lag_ms;
+		shown.leader_url = m->leader_url;
+		shown.problem = m->problem;
+	}
+	own.state = info.state;
+	own.leader = info.state == DTSS_NODE_LEADING;
+	own.release = DTSS_RELEASE;
+	members[shown.member_count++] = show(&own, 1);
+	for (size_t i = 0; i < cluster.member_count && i < DTSS_MEMBERS_MAX; i++) {
+		if (is_replaced(&cluster, &cluster.members[i], own.url))
+			continue;
+		members[shown.member_count] = show(&cluster.members[i], 0);
+		members[shown.member_count++].member.leader &= !own.leader && !(m && m->problem[0]);
+	}
+	shown.epoch = m ? m->epoch : info.epoch;
+	shown.seq = cluster.seq > own.seq ? cluster.seq : own.seq;
+	shown.lost = cluster.lost;
+	for (size_t i = 0; i < cluster.setting_count && i < DTSS_SETTINGS_MAX; i++)
+		settings[shown.setting_count++] =
+			(struct dtss_pair){ cluster.settings[i].name, cluster.settings[i].value };
+	reply_object(x, MHD_HTTP_OK, &api_cluster, &shown);
+}

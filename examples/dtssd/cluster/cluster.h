@@ -1,0 +1,49 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSSD_CLUSTER_H
+#define DTSSD_CLUSTER_H
+
+#include <dtss.h>
+#include "dtssd/cluster/advertise.h"
+
+struct exchange;
+struct server;
+
+/* The state of a dtssd whose store is shared with other schedulers; see dtss_cluster(7). */
+struct membership {
+	struct advertise advertise;
+	char holder[DTSS_NAME_LEN_MAX + 1]; /* unique to this process */
+	struct dtss_store *store;           /* owned by the node */
+	int exit_status;                    /* not 0: the member cannot continue, and has logged why */
+
+	/* As of the last round. */
+	int joined; /* the members have been read */
+	int leading;
+	size_t successors;                        /* members that are standing by */
+	uint64_t epoch;                           /* the last that the store granted */
+	uint64_t lag_ms;                          /* of this member */
+	uint64_t lost;                            /* events that the last database failover is proven to have lost */
+	char leader_url[DTSS_MEMBER_URL_MAX + 1]; /* "": no leader is known */
+	char problem[DTSS_STORE_PROBLEM_MAX];     /* why the store is unavailable; "": it works */
+
+	uint64_t leader_changes;
+	uint64_t leader_epoch;  /* of the leader that was logged last */
+	uint64_t fork_epoch;    /* of the database failover that was logged last */
+	uint64_t outage_ns;     /* when the store became unavailable */
+	uint64_t outage_log_ns; /* when to log that again */
+	uint64_t twin_age_ms;   /* of another member that had this URL when this one joined; 0: there is none */
+	unsigned twin_signs;    /* how often that member has registered since */
+};
+
+/* Chooses the holder name. Returns 0, or -1 with errno. */
+int membership_init(struct membership *m);
+/* Call after each step of the node. Logs what has changed, and interrupts the clients if the leadership has ended. */
+void membership_update(struct server *s);
+
+/* standby.c: if this member does not lead and the route needs the leader, responds with 307 or 503 and returns 1. */
+int standby_refuses(struct exchange *x);
+/* Adds to the response that this scheduler does not lead, if that is so. Agents keep their tasks running on the strength of it. */
+void standby_report(struct exchange *x);
+/* On the leader of a cluster, adds the epoch to the response. It tells a client that a failover is possible. */
+void leader_report(struct exchange *x);
+
+#endif

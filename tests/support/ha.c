@@ -1,0 +1,150 @@
+/* SPDX-License-Identifier: MIT */
+#include "support/ha.h"
+
+#include <check.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/wait.h>
+#include <dtss.h>
+
+#define PAUSE_MS 10
+
+static void member_path(const struct ha *h, size_t i, const char *suffix, char path[128])
+{
+	snprintf(path, 128, "%s/member%zu.%s", h->c.dir, i, suffix);
+}
+
+static void pause_or_fail(const struct ha *h, uint64_t began_ns, const char *what)
+{
+	if (dtss_now().mono_ns - began_ns > CLUSTER_WAIT_MS * UINT64_C(1000000))
+		ck_abort_msg("%s; the first member logged:\n%.3000s", what, file_text(h->members[0].err));
+	poll(NULL, 0, PAUSE_MS);
+}
+
+void ha_configure(struct ha *h, size_t i, const char *config)
+{
+	char path[128];
+	FILE *file;
+
+	member_path(h, i, "conf", path);
+	file = fopen(path, "we");
+	ck_assert_ptr_nonnull(file);
+	fprintf(file, "%s%s", config ? config : "", config && strstr(config, "lead_ms") ? "" : "lead_ms = 2000\n");
+	ck_assert_int_eq(fclose(file), 0);
+}
+
+void ha_start(struct ha *h, size_t i)
+{
+	struct dtssd_run *run = &h->members[i];
+	char config[128], log[128];
+
+	ck_assert_uint_lt(i, HA_MEMBERS_MAX);
+	member_path(h, i, "conf", config);
+	member_path(h, i, "log", log);
+	snprintf(run->err, sizeof run->err, "%.95s", log);
+	dtssd_again(run, "--store", h->store, "--store-schema", h->schema, "--config", config, NULL);
+	h->count = i < h->count ? h->count : i + 1;
+	h->c.servers[0] = '\0';
+	for (size_t j = 0, len = 0; j < h->count; j++)
+		len += (size_t)snprintf(h->c.servers + len, sizeof h->c.servers - len, "%s%s", j ? "," : "",
+					h->members[j].url);
+}
+
+int ha_stop(struct ha *h, size_t i, int signal_number)
+{
+	return dtssd_stop(&h->members[i], signal_number);
+}
+
+static int is_running(const struct dtssd_run *run)
+{
+	siginfo_t info = { 0 };
+
+	if (run->pid == 0)
+		return 0;
+	ck_assert_int_eq(waitid(P_PID, (id_t)run->pid, &info, WSTOPPED | WEXITED | WNOHANG | WNOWAIT), 0);
+	ck_assert_msg(info.si_pid == 0 || info.si_code == CLD_STOPPED, "a member has exited:\n%.3000s",
+		      file_text(run->err));
+	return info.si_pid == 0;
+}
+
+static json_t *member_get(const struct ha *h, size_t i, const char *path, long *ret_status)
+{
+	struct cluster one = h->c;
+
+	memcpy(one.url, h->members[i].url, sizeof one.url);
+	return cluster_call(&one, "GET", path, NULL, ret_status);
+}
+
+size_t ha_leader(struct ha *h)
+{
+	for (uint64_t began_ns = dtss_now().mono_ns;; pause_or_fail(h, began_ns, "no member becomes the leader")) {
+		for (size_t i = 0; i < h->count; i++) {
+			long status = 0;
+
+			if (is_running(&h->members[i]))
+				json_decref(member_get(h, i, "/readyz", &status));
+			if (status == 200) {
+				memcpy(h->c.url, h->members[i].url, sizeof h->c.url);
+				return i;
+			}
+		}
+	}
+}
+
+static int follows(const struct ha *h, size_t i, const json_t *cluster)
+{
+	json_t *health = member_get(h, i, "/healthz", NULL), *member;
+	int knows = strcmp(cluster_text(health, "leader_url"), h->c.url) == 0, listed = 0;
+	size_t n;
+
+	json_decref(health);
+	json_array_foreach (json_object_get(cluster, "members"), n, member)
+		listed |= strcmp(cluster_text(member, "url"), h->members[i].url) == 0 &&
+			  strcmp(cluster_text(member, "state"), "standby") == 0 &&
+			  cluster_number(member, "lag_ms") == 0;
+	return knows && listed;
+}
+
+size_t ha_settled(struct ha *h)
+{
+	for (uint64_t began_ns = dtss_now().mono_ns;;
+	     pause_or_fail(h, began_ns, "a member does not follow the leader")) {
+		size_t leader = ha_leader(h), waiting = 0;
+		json_t *cluster = member_get(h, leader, "/api/v2/cluster", NULL);
+
+		for (size_t i = 0; i < h->count; i++)
+			waiting += i != leader && is_running(&h->members[i]) && !follows(h, i, cluster);
+		json_decref(cluster);
+		if (waiting == 0)
+			return leader;
+	}
+}
+
+void ha_open(struct ha *h, const struct postgres *pg, size_t count, const char *config)
+{
+	*h = (struct ha){ .count = 0 };
+	cluster_prepare(&h->c, NULL);
+	if (pg)
+		h->pg = *pg;
+	else
+		postgres_shared(&h->pg);
+	postgres_name(h->schema);
+	snprintf(h->store, sizeof h->store, "postgres:%s", h->pg.conninfo);
+	for (size_t i = 0; i < HA_MEMBERS_MAX; i++)
+		ha_configure(h, i, config);
+	for (size_t i = 0; i < count; i++)
+		ha_start(h, i);
+	if (count > 0)
+		(void)ha_settled(h);
+}
+
+void ha_close(struct ha *h)
+{
+	cluster_stop_agents(&h->c);
+	for (size_t i = 0; i < h->count; i++)
+		dtssd_clean(&h->members[i]);
+	cluster_close(&h->c);
+}
