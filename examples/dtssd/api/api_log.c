@@ -35,6 +35,7 @@ struct follow {
 	int whole;
 	int follow;
 	int recent;
+	int finished;     /* The task had finished before the request, so only stored output is sent. */
 	uint64_t skipped; /* bytes between the requested offset and the body */
 	int streaming;    /* the head has been sent */
 	int over;         /* nothing more comes */
@@ -293,6 +294,7 @@ static void task_answered(struct exchange *x, size_t index, const struct dtss_an
 	} else if (view->attempt_count >= (f->me.attempt ? f->me.attempt : 1)) {
 		if (!f->me.attempt)
 			f->me.attempt = view->attempts[view->attempt_count - 1].attempt;
+		f->finished = dtss_task_state_terminal(view->state) && !view->stopping;
 		if (f->recent)
 			ask_log(x, f->me.stream, f->me.offset, probe_answered);
 		else if (f->whole && !f->follow)
@@ -322,7 +324,8 @@ static void follow_look(struct exchange *x)
 		ask_rest(x, f->rest.at, rest_answered);
 		return;
 	}
-	f->len = f->whole && f->follow ? follower_take(x->server, &f->me, f->data, FOLLOW_CHUNK_MAX) : 0;
+	f->len = f->whole && f->follow && !f->finished ? follower_take(x->server, &f->me, f->data, FOLLOW_CHUNK_MAX) :
+							 0;
 	f->at = 0;
 	if (f->len > 0)
 		exchange_resume(x);

@@ -71,6 +71,18 @@ START_TEST(who_reads_later_is_told_what_is_missing)
 }
 END_TEST
 
+START_TEST(following_a_finished_task_prints_only_its_stored_output)
+{
+	/* The scheduler still remembers 1500, which was the latest output for a while and is not stored. */
+	cli_shell(&c, &run,
+		  "dtss submit --output-max 8K -- sh -c 'seq 1500; until [ -e go ]; do sleep 0.01; done; seq 9000' >id; "
+		  "until dtss logs 1 | grep -qx 1500; do sleep 0.01; done; : >go; dtss wait 1; "
+		  "dtss logs 1 >kept; dtss logs -f 1 | cmp - kept");
+	ck_assert_str_eq(run.out, "");
+	ck_assert_int_eq(run.status, 0);
+}
+END_TEST
+
 START_TEST(a_restart_of_the_scheduler_is_no_gap)
 {
 	cli_shell_start(
@@ -98,6 +110,7 @@ Suite *suite_story_cli_output(void)
 	tcase_add_test(tcase, who_follows_gets_all_of_it);
 	tcase_add_test(tcase, a_slow_reader_makes_the_task_wait_and_misses_nothing);
 	tcase_add_test(tcase, who_reads_later_is_told_what_is_missing);
+	tcase_add_test(tcase, following_a_finished_task_prints_only_its_stored_output);
 	tcase_add_test(tcase, a_restart_of_the_scheduler_is_no_gap);
 	suite_add_tcase(suite, tcase);
 	return suite;
