@@ -147,9 +147,12 @@ static int open_trace(struct dtssd *d, struct dtss_trace **ret_trace)
 static int open_node(struct dtssd *d)
 {
 	struct dtss_node_config config = { .size = sizeof config, .sched = &d->sched, .holder = "dtssd" };
+	char message[PROBLEM_SENTENCE_MAX] = "";
 	int rc = open_store(d, &config.store);
 
 	config.zone = zoneinfo_give;
+	config.message = message;
+	config.message_cap = sizeof message;
 	if (d->server.membership) {
 		config.holder = d->membership.holder;
 		config.advertise = d->membership.advertise.url;
@@ -178,7 +181,7 @@ static int open_node(struct dtssd *d)
 	}
 	rc = dtss_node_open(&d->server.node, &config, dtss_now());
 	if (rc != 0)
-		log_line(LOG_ERROR, "cannot load the store: %s", dtss_strerror(rc));
+		log_line(LOG_ERROR, "cannot load the store: %s", message[0] ? message : dtss_strerror(rc));
 	else
 		apply_retention(d);
 	return rc;
@@ -465,6 +468,8 @@ static void serve(struct dtssd *d)
 	struct server *s = &d->server;
 	int again = 0;
 
+	if (s->membership) /* The node may have read the cluster's settings already, and has not begun to load. */
+		apply_cluster_settings(d);
 	do
 		one_round(d);
 	while (!d->watch.replaced && !d->membership.exit_status && (!wait_for_news(d) || is_found_late(d)));
