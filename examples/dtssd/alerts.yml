@@ -57,7 +57,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: A database failover has lost at least {{ $value }} events
-          description: Acknowledged tasks may be missing. See dtss_cluster(7).
+          description: Acknowledged tasks may be missing. Find them, and submit them again.
       - alert: DtssStoreFails
         expr: increase(dtss_store_commit_failures_total[5m]) > 0
         labels: { severity: critical }

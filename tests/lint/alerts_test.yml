@@ -88,7 +88,7 @@ tests:
           - exp_labels: { severity: critical, job: dtss, instance: "b:8080" }
             exp_annotations:
               summary: "A database failover has lost at least 12 events"
-              description: "Acknowledged tasks may be missing. See dtss_cluster(7)."
+              description: "Acknowledged tasks may be missing. Find them, and submit them again."
   - name: commits fail
     interval: 1m
     input_series:

@@ -207,8 +207,8 @@ START_TEST(options_that_are_wrong)
 	says("expected HOST:PORT");
 	ck_assert_int_eq(dtssd_fails(err, sizeof err, "--listen", "127.0.0.1:65536", NULL), 2);
 	says("expected HOST:PORT");
-	ck_assert_int_eq(dtssd_fails(err, sizeof err, "--store", "postgres:x", NULL), 2);
-	says("memory or sqlite:PATH");
+	ck_assert_int_eq(dtssd_fails(err, sizeof err, "--store", "nowhere:x", NULL), 2);
+	says("memory, sqlite:PATH or postgres:CONNINFO");
 	ck_assert_int_eq(dtssd_fails(err, sizeof err, "--log-format", "xml", NULL), 2);
 	says("text or json");
 	ck_assert_int_eq(dtssd_fails(err, sizeof err, "extra", NULL), 2);

@@ -4,7 +4,7 @@
 const struct option_group help_groups[] = {
 	{ "Network and access", "listen token-file open-loopback" },
 	{ "Storage", "store store-schema trace for" },
-	{ "Cluster", "advertise" },
+	{ "High availability, see dtss_cluster(7)", "advertise" },
 	{ "Configuration and logging", "config log-format log-file" },
 	{ NULL, NULL },
 };
@@ -14,7 +14,5 @@ const struct option_example help_examples[] = {
 	{ "Create a token and accept clients and agents from other machines",
 	  "(umask 077; head -c 32 /dev/urandom | base64 >token)\n"
 	  "dtssd --listen 0.0.0.0:8080 --token-file token --store sqlite:dtssd.db" },
-	{ "Run one member of a highly available cluster; see dtss_cluster(7)",
-	  "dtssd --listen 0.0.0.0:8080 --token-file token --store postgres://db/app" },
 	{ NULL, NULL },
 };

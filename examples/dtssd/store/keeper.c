@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #define RETRY_NS UINT64_C(1000000000)
-#define TOKEN UINT64_MAX /* the node's tokens are counters or addresses */
+#define TOKEN (UINT64_C(1) << 55) /* the node's tokens count up from 1 */
 
 struct keeper {
 	struct dtss_store store; /* first */
