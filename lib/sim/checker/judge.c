@@ -50,7 +50,7 @@ void judge_init(struct sim *s)
 	for (i = 0; i < s->scheduler_count; i++)
 		judge_wall(s, i);
 	/* a run in four folds with a standby too: it costs as much as all the rest */
-	if (sim_choose(s, 4) == 0)
+	if (!s->shared.on && sim_choose(s, 4) == 0)
 		DTSS_ASSERT(dtss_sched_create(&s->judge.shadow, &s->sched_cfg, &s->arena.mem) == 0);
 }
 
@@ -316,6 +316,8 @@ void judge_step(struct sim *s, uint32_t scheduler)
 	if (s->judge.rests % CHECK_EVERY)
 		return;
 	judge_fold_compare(s, sched);
+	if (s->shared.on)
+		judge_standbys(s, sched);
 	judge_watch(s);
 	memset(v, 0, sizeof v);
 	if (dtss_sched_check(sched, v, 4))

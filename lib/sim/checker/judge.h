@@ -368,6 +368,7 @@ struct sim_judge {
 	uint64_t rests;
 	struct dtss_sched *shadow; /* a standby that applied every batch; NULL: this run has none */
 	uint64_t compared_seq;
+	uint64_t standby_seq[JUDGE_SCHEDULERS_MAX]; /* where each real standby was last compared */
 	uint32_t once_count;
 	uint64_t once_seen;  /* tasks that were looked at */
 	uint64_t batch_ns;   /* of the first event of the batch under way, likewise */
@@ -402,6 +403,7 @@ void judge_appended(struct sim *s, uint32_t scheduler,
 		    uint64_t epoch);                                 /* The store took log bytes sent in that epoch. */
 void judge_restarted(struct sim *s, uint32_t worker, uint64_t task); /* An attempt ends because its lease is over. */
 void judge_denied(struct sim *s, uint32_t worker, struct sim_address address, uint64_t asked_ns); /* true time */
+void judge_standbys(struct sim *s, const struct dtss_sched *leader);
 /* --- judge_fork.c --- */
 void judge_fork_begin(struct sim *s);
 void judge_fork_batch(struct sim *s, const struct dtss_batch *b);

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include "node/node.h"
 #include "sim/checker/judge_impl.h"
 
 /* The checks that only a cluster on a shared store has: S7 for output, S20 for standbys, and S36. */
@@ -7,6 +8,23 @@ void judge_appended(struct sim *s, uint32_t scheduler, uint64_t epoch)
 {
 	if (epoch != s->disk.epoch)
 		sim_violate(s, "S7", "a former leader wrote output, a result or a step", scheduler, epoch);
+}
+
+/* The leader is at rest. A standby's engine is not public, so this reads it from the node. */
+void judge_standbys(struct sim *s, const struct dtss_sched *leader)
+{
+	for (uint32_t i = 0; i < s->scheduler_count; i++) {
+		const struct dtss_node *node = s->schedulers[i].node;
+		uint64_t *compared_seq = &s->judge.standby_seq[i];
+
+		if (!node || !node->cluster->standby.loaded || *compared_seq == s->judge.last_seq ||
+		    s->shared.connections[i].witnessed_seq != s->judge.last_seq)
+			continue;
+		*compared_seq = s->judge.last_seq;
+		SOMETIMES(s, SIM_PROBE_STANDBY_COMPARED);
+		if (dtss_sched_digest(node->cluster->standby.sched) != dtss_sched_digest(leader))
+			sim_violate(s, "S20", "the states of the leader and a standby differ", s->judge.last_seq, i);
+	}
 }
 
 /* An agent of an older release gets no grace period, so an outage does stop its tasks. */

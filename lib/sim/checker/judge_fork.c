@@ -56,10 +56,10 @@ void judge_fork_begin(struct sim *s)
 
 	j->fork.on = 1;
 	for (size_t i = 0; i < sh->lost_from; i++)
-		fork_fold(s, sh->log[i]);
+		fork_fold(s, sh->log[i].batch);
 	for (size_t i = sh->lost_from; i < sh->log_count; i++)
-		for (size_t n = 0; n < sh->log[i]->event_count; n++) {
-			const struct dtss_event *e = &sh->log[i]->events[n];
+		for (size_t n = 0; n < sh->log[i].batch->event_count; n++) {
+			const struct dtss_event *e = &sh->log[i].batch->events[n];
 
 			if (!e->task)
 				continue;

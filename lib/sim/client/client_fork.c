@@ -27,7 +27,7 @@ void client_fork_turn(struct sim *s)
 		c->next_ns = s->faults_end_ns + 1;
 		return;
 	}
-	if (c->step == FORK_UNCORDON)
+	if (c->step == FORK_SUBMIT)
 		c->after_faults = !s->faults_on;
 	call.kind = c->step;
 	call.arg = c->task;
@@ -68,7 +68,7 @@ static void fork_decided(struct sim *s, const struct sim_call *call, const struc
 	struct sim_fork_client *c = &s->fork_client;
 
 	if (c->step == FORK_UNCORDON && (reply->result == 0 || reply->result == DTSS_E_NOT_FOUND)) {
-		c->step = FORK_SUBMIT;
+		c->step = c->task ? FORK_GET : FORK_SUBMIT;
 	} else if (c->step == FORK_SUBMIT && reply->result == 0) {
 		judge_fork_acknowledged(s, reply->next);
 		c->task = reply->next;
@@ -77,6 +77,9 @@ static void fork_decided(struct sim *s, const struct sim_call *call, const struc
 	} else if (reply->result == DTSS_E_FULL || dtss_task_state_terminal(reply->state)) {
 		c->done = c->after_faults; /* Held tasks that nobody releases any more can fill the queue for good. */
 		c->step = FORK_UNCORDON;
+		c->task = 0;
+	} else if (reply->state == DTSS_TASK_READY) {
+		c->step = FORK_UNCORDON; /* A former leader may have answered the first one. */
 	} else if (reply->result == DTSS_E_NOT_FOUND && !s->wild) {
 		sim_violate(s, "S1", "a task that was acknowledged after a promotion is gone", c->task,
 			    call->scheduler);

@@ -37,6 +37,13 @@ struct shared_row {
 	uint8_t data[];
 };
 
+/* A batch of the log. It points into its encoded bytes. */
+struct shared_entry {
+	struct dtss_batch *batch;
+	void *bytes;
+	size_t len;
+};
+
 /* A member that owns its strings. */
 struct shared_member {
 	struct dtss_member member;
@@ -73,7 +80,7 @@ struct sim_shared {
 	uint64_t quiet_ns; /* true time; a gentle run has no further fault until then */
 	uint64_t outages;
 	uint64_t inner_epoch;
-	struct dtss_batch **log; /* every batch that was stored, including those that a promotion lost */
+	struct shared_entry *log; /* every batch that was stored, including those that a promotion lost */
 	size_t log_count, log_cap;
 	size_t lost_from, lost_count; /* the part of the log that was lost */
 	uint64_t head_epoch, head_seq, head_hash;

@@ -278,18 +278,15 @@ static int connection_info(struct dtss_store *store, struct dtss_store_info *ret
 	return 0;
 }
 
-/* The blocking way to load. It holds up the whole process, so a node should not use it on a shared store. */
+/* This blocking call would hold up renewals for as long as the load takes. */
 static int connection_load(struct dtss_store *store, const void **ret_data, size_t *ret_len)
 {
 	struct sim_handle *h = (struct sim_handle *)store;
-	struct sim *s = h->sim;
-	int rc = s->disk.inner->ops->load(s->disk.inner, ret_data, ret_len);
 
-	if (rc == 0) {
-		s->schedulers[h->index].held_ns += s->shared.load_ms * SIM_MS;
-		judge_loaded(s, h->index);
-	}
-	return rc;
+	*ret_data = NULL;
+	*ret_len = 0;
+	sim_violate(h->sim, "L3", "a scheduler loaded a shared store with a blocking call", h->index, 0);
+	return DTSS_E_IO;
 }
 
 static void connection_close(struct dtss_store *store)

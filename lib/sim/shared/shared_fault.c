@@ -7,6 +7,7 @@
  */
 #define GENTLE_SHARE 6
 #define GENTLE_ORPHAN_MS 90000   /* longer than an outage and the recovery from it */
+#define GENTLE_START_MS 4000     /* By then all members have started and know each other. */
 #define GENTLE_QUIET_MS 12000    /* Every agent has heard from the new leader after this time. */
 #define GENTLE_HANDOVER_MS 1000  /* from a shutdown to the next leader */
 #define GENTLE_FAILOVER_MS 2000  /* from the end of the term to the next leader */
@@ -18,6 +19,7 @@ static void shared_draw_gentle(struct sim *s)
 	struct sim_faults *f = &s->faults;
 
 	s->shared.gentle = 1;
+	s->shared.quiet_ns = s->begin_ns + GENTLE_START_MS * SIM_MS;
 	s->wild = s->permanent = 0;
 	for (uint32_t i = 0; i < DTSS_SIM_FAULTS; i++)
 		f->rate[i] = i == DTSS_SIM_FAULT_OUTAGE || i == DTSS_SIM_FAULT_FAILOVER ? 1000 : 0;

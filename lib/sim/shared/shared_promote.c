@@ -25,7 +25,7 @@ void shared_promote(struct sim *s)
 	disk_inner_open(s, 1);
 	shared_claim_inner(s);
 	for (size_t i = 0; i < sh->lost_from; i++)
-		DTSS_ASSERT(shared_store_records(s, sh->log[i]) == 0);
+		DTSS_ASSERT(shared_store_records(s, sh->log[i].batch) == 0);
 	judge_fork_begin(s);
 	client_fork_begin(s);
 	if (lag)
@@ -39,7 +39,7 @@ void shared_promote(struct sim *s)
 
 static void promote_read_meta(struct sim *s)
 {
-	const struct dtss_batch *head = s->shared.log[s->shared.lost_from - 1];
+	const struct dtss_batch *head = s->shared.log[s->shared.lost_from - 1].batch;
 
 	for (size_t i = 0; i < head->record_count; i++) {
 		struct dtss_record_body *body;

@@ -25,10 +25,12 @@ void shared_fini(struct sim *s)
 {
 	struct sim_shared *sh = &s->shared;
 
-	for (size_t i = 0; i < sh->log_count; i++)
-		dtss_batch_free(sh->log[i], &s->arena.mem);
+	for (size_t i = 0; i < sh->log_count; i++) {
+		dtss_batch_free(sh->log[i].batch, &s->arena.mem);
+		arena_free(&s->arena, sh->log[i].bytes, sh->log[i].len);
+	}
 	if (sh->log)
-		arena_free(&s->arena, sh->log, sh->log_cap * sizeof(struct dtss_batch *));
+		arena_free(&s->arena, sh->log, sh->log_cap * sizeof *sh->log);
 }
 
 /* ---- leadership ---- */
@@ -87,24 +89,24 @@ int shared_store_records(struct sim *s, const struct dtss_batch *batch)
 static void server_log(struct sim *s, const struct dtss_batch *batch)
 {
 	struct sim_shared *sh = &s->shared;
-	size_t len = dtss_batch_encode(batch, NULL, 0), entry = sizeof(struct dtss_batch *);
-	void *bytes = arena_alloc(&s->arena, len);
+	struct shared_entry *entry;
 
 	if (sh->log_count == sh->log_cap) {
 		size_t cap = sh->log_cap ? 2 * sh->log_cap : 512;
-		struct dtss_batch **log = arena_alloc(&s->arena, cap * entry);
+		struct shared_entry *log = arena_alloc(&s->arena, cap * sizeof *log);
 
 		if (sh->log) {
-			memcpy(log, sh->log, sh->log_count * entry);
-			arena_free(&s->arena, sh->log, sh->log_cap * entry);
+			memcpy(log, sh->log, sh->log_count * sizeof *log);
+			arena_free(&s->arena, sh->log, sh->log_cap * sizeof *log);
 		}
 		sh->log = log;
 		sh->log_cap = cap;
 	}
-	DTSS_ASSERT(dtss_batch_encode(batch, bytes, len) == len);
-	DTSS_ASSERT(dtss_batch_decode(bytes, len, &s->arena.mem, &sh->log[sh->log_count]) == 0);
-	sh->log_count++;
-	arena_free(&s->arena, bytes, len);
+	entry = &sh->log[sh->log_count++];
+	entry->len = dtss_batch_encode(batch, NULL, 0);
+	entry->bytes = arena_alloc(&s->arena, entry->len);
+	DTSS_ASSERT(dtss_batch_encode(batch, entry->bytes, entry->len) == entry->len);
+	DTSS_ASSERT(dtss_batch_decode(entry->bytes, entry->len, &s->arena.mem, &entry->batch) == 0);
 }
 
 int shared_commit(struct sim *s, uint32_t scheduler, const struct dtss_batch *batch)
@@ -144,7 +146,7 @@ static int server_follow(struct sim *s, struct sim_disk_op *o)
 	do {
 		if (at == sh->lost_from + sh->lost_count)
 			at = sh->lost_from;
-		o->batch = sh->log[--at];
+		o->batch = sh->log[--at].batch;
 	} while (o->batch->first_seq > seq + 1);
 	return 0;
 }
@@ -195,7 +197,7 @@ void shared_execute(struct sim *s, struct sim_disk_op *o, const struct dtss_batc
 	else
 		o->result = server_execute(s, o);
 	if (o->type == DTSS_STORE_COMMIT && o->result == 0)
-		o->batch = s->shared.log[s->shared.log_count - 1];
+		o->batch = s->shared.log[s->shared.log_count - 1].batch;
 	memcpy(o->identity, s->disk.identity, sizeof o->identity);
 }
 
