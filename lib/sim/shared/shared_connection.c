@@ -90,6 +90,9 @@ static uint64_t connection_response_ns(struct sim *s, const struct sim_disk_op *
 {
 	if (sim_fault(s, o->type == DTSS_STORE_COMMIT ? DTSS_SIM_FAULT_COMMIT_SLOW : DTSS_SIM_FAULT_STORE_SLOW))
 		return CONNECTION_STEP_NS + sim_choose(s, CONNECTION_SLOW_MS) * SIM_MS;
+	/* Standbys poll all the time. Most of their empty responses come at once, which saves half of a run's steps. */
+	if ((o->result == DTSS_E_AGAIN || o->result == DTSS_E_NOT_LEADER) && sim_choose(s, 16) < 15)
+		return 0;
 	return (1 + sim_choose(s, CONNECTION_STEPS)) * CONNECTION_STEP_NS + o->work_ns;
 }
 

@@ -4,7 +4,7 @@
 /* The database server fails, and a replica that lacks the last batches takes its place. This happens at most once per run. */
 #define PROMOTE_LAG_MAX 24 /* batches */
 #define PROMOTE_DOWN_MS 10000
-#define PROMOTE_ID_GAP UINT64_C(100000000)
+#define PROMOTE_ID_GAP UINT64_C(100000) /* A real store skips more, which only makes the run slower. */
 
 void shared_promote(struct sim *s)
 {
