@@ -5,17 +5,23 @@
 /* Every bound of the client, with its reason; those that the programs share are in common/limits.h. */
 #define COMMAND_OPTIONS_MAX 64
 #define COMMANDS_MAX 64
-#define CALL_CONNECT_MS 5000     /* a host that is switched off says nothing at all */
-#define STEP_NAME_MAX 240        /* with its number it stays below 255 */
-#define CALL_TIMEOUT_MS 30000    /* of one question; a body of 8 MiB takes its time */
-#define CALL_REPLY_MAX 536870912 /* a page of 1,000 tasks at their largest is half of it */
-#define CALL_PATH_MAX 8192       /* all filters, each byte of them as %XX */
-#define BACKOFF_MS_MIN 100       /* when the scheduler is away */
-#define BACKOFF_MS_MAX 2000      /* a person may be watching */
-#define RETRY_AFTER_MS_MAX 60000 /* however much later a server wants to be asked again */
-#define ASK_MS_MAX 60000         /* so long a question is asked again: a proxy's servers restart within it */
-#define AWAY_MS_MAX 86400000     /* so long who waits for a task does: then its key may be forgotten (key_ttl_ms) */
-#define EXPLAIN_MS 300           /* what starts at once needs no explanation */
+#define CALL_CONNECT_MS 5000       /* a host that is switched off says nothing at all */
+#define STEP_NAME_MAX 240          /* with its number it stays below 255 */
+#define CALL_TIMEOUT_MS 30000      /* of one question; a body of 8 MiB takes its time */
+#define CALL_REPLY_MAX 536870912   /* a page of 1,000 tasks at their largest is half of it */
+#define CALL_PATH_MAX 8192         /* all filters, each byte of them as %XX */
+#define BACKOFF_MS_MIN 100         /* when the scheduler is away */
+#define BACKOFF_MS_MAX 2000        /* a person may be watching */
+#define BACKOFF_CLUSTER_MS_MAX 500 /* A new leader is expected within seconds. */
+#define RETRY_AFTER_MS_MAX 60000   /* however much later a server wants to be asked again */
+#define ASK_MS_MAX 60000           /* so long a question is asked again: a proxy's servers restart within it */
+#define AWAY_MS_MAX 86400000       /* so long who waits for a task does: then its key may be forgotten (key_ttl_ms) */
+#define PROBE_MS 1000              /* A request that is silent for this long makes the client probe the scheduler. */
+#define PROBE_SILENCE_MS 3000      /* Then it tries another member; the default leadership lease is 5 s. */
+#define PROBE_SLACK_MS 10          /* The timers of libcurl may fire this much early. */
+#define PROBE_BODY_MAX 2048        /* of the response of /healthz */
+#define URL_MEMBER_MAX 2048        /* one address of a list, which may have the path prefix of a proxy */
+#define EXPLAIN_MS 300             /* what starts at once needs no explanation */
 #define EXPLAIN_AGAIN_MS 1000
 #define FOLLOW_IDLE_MS 900  /* a log request that fails after this time may have hit a proxy's idle timeout */
 #define FOLLOW_APART_MS 100 /* one stream has ended this long before the other: the attempt may still be running */

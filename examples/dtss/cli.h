@@ -35,12 +35,11 @@ struct columns {
 /* What one command line says. Strings are those of argv and of the environment. */
 struct cli {
 	const struct command *command;
-	const char *url;
+	const char *url;   /* the address or list, for messages; requests go to members_url() */
 	const char *named; /* what says so: an option or a variable; NULL: nothing does */
 	char own_url[URL_LEN_MAX];
-	char path_url[URL_LEN_MAX]; /* what --path dtss://HOST:PORT stands for */
-	const char *path;           /* of a store that programs share; NULL: none */
-	struct near near;           /* whoever serves it */
+	const char *path; /* of a store that programs share; NULL: none */
+	struct near near; /* whoever serves it */
 	const char *token_file;
 	struct token token;
 	struct curl_slist *headers[3]; /* for a body of JSON, for NDJSON, for bytes */

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 #include "dtss/client/identity.h"
+#include "dtss/client/members.h"
 #include "dtss/up/home.h"
 
 #define URL_DEFAULT "http://127.0.0.1:8080"
@@ -74,19 +75,10 @@ static int address_near(struct cli *cli, const char *path)
 	return 0;
 }
 
-/* A dtssd has one port for the links of programs and for HTTP. */
-static int address_link(struct cli *cli, const char *path)
+/* A list never counts as the user's own scheduler, because its other addresses must not receive that token. */
+static int is_own(const struct cli *cli)
 {
-	const char *host = path + strlen(LINK_SCHEME), *colon = strrchr(host, ':');
-
-	if (!colon || colon == host || !colon[1] || colon[1 + strspn(colon + 1, "0123456789")] ||
-	    strpbrk(host, "/@?#") ||
-	    snprintf(cli->path_url, sizeof cli->path_url, "http://%s", host) >= (int)sizeof cli->path_url) {
-		say("invalid address \"%s\" in %s: expected " LINK_SCHEME "HOST:PORT", path, cli->named);
-		return -1;
-	}
-	cli->url = cli->path_url;
-	return 0;
+	return !members_can_fail_over() && strcmp(members_url(), cli->own_url) == 0;
 }
 
 int address_find(struct cli *cli)
@@ -101,17 +93,15 @@ int address_find(struct cli *cli)
 		cli->named = cli->path ? "--path" : "DTSS_PATH";
 		if (strncmp(path, LINK_SCHEME, strlen(LINK_SCHEME)) != 0)
 			return address_near(cli, path);
-		if (address_link(cli, path) != 0)
-			return -1;
+		cli->url = path;
 	}
 	found = home_find(&home) == 0 && home_url(&home, cli->own_url) == 0;
 	if (!cli->url)
 		cli->url = cli->named ? url : found ? cli->own_url : URL_DEFAULT;
-	if (strncmp(cli->url, "http://", 7) != 0 && strncmp(cli->url, "https://", 8) != 0) {
-		say("invalid URL \"%s\" in --url or DTSS_URL: expected http://HOST:PORT", cli->url);
+	/* A dtssd has one port for links and for HTTP. */
+	if (path && path[0] ? members_set_link(path, cli->named) : members_set(cli->url, "--url or DTSS_URL"))
 		return -1;
-	}
-	if (address_token(cli, found && strcmp(cli->url, cli->own_url) == 0 ? &home : NULL) != 0)
+	if (address_token(cli, found && is_own(cli) ? &home : NULL) != 0)
 		return -1;
 	address_headers(cli);
 	return 0;

@@ -7,6 +7,7 @@
 #include "common/away.h"
 #include "common/problem.h"
 #include "dtss/client/identity.h"
+#include "dtss/client/members.h"
 #include "dtss/client/old_delay.h"
 #include "dtss/tasks/view.h"
 
@@ -17,14 +18,16 @@ static uint64_t again_now_ms(void)
 
 int again_pause(struct again *a, uint64_t limit_ms, uint64_t retry_after_ms)
 {
+	unsigned most_ms = members_can_fail_over() ? BACKOFF_CLUSTER_MS_MAX : BACKOFF_MS_MAX;
 	uint64_t now = again_now_ms(), pause_ms;
 
 	if (a->pause_ms == 0)
 		a->until_ms = now + limit_ms;
 	a->pause_ms = a->pause_ms == 0 ? BACKOFF_MS_MIN : a->pause_ms * 2;
-	if (a->pause_ms > BACKOFF_MS_MAX)
-		a->pause_ms = BACKOFF_MS_MAX;
-	pause_ms = retry_after_ms > a->pause_ms ? retry_after_ms : a->pause_ms;
+	if (a->pause_ms > most_ms)
+		a->pause_ms = most_ms;
+	/* The Retry-After of a standby would only delay the discovery of the new leader. */
+	pause_ms = retry_after_ms > a->pause_ms && !members_lack_leader() ? retry_after_ms : a->pause_ms;
 	if (now + pause_ms > a->until_ms)
 		return -1;
 	return (int)(pause_ms < RETRY_AFTER_MS_MAX ? pause_ms : RETRY_AFTER_MS_MAX);
@@ -45,7 +48,9 @@ static enum away again_of(const struct call *call)
 	const char *code = task_text(call->json, "code");
 
 	if (call->status == 0)
-		return AWAY_MAYBE;
+		return members_can_fail_over() && !call->sent ? AWAY_UNTOUCHED : AWAY_MAYBE;
+	if (call->status == 307 && members_can_fail_over())
+		return AWAY_UNTOUCHED;
 	if (!again_is_own(code))
 		return away_of(call->status);
 	for (size_t i = 0; i < sizeof passing / sizeof passing[0]; i++)
@@ -59,6 +64,28 @@ int again_may(const struct call *call)
 	enum away away = again_of(call);
 
 	return away == AWAY_UNTOUCHED || (away == AWAY_MAYBE && !call->once);
+}
+
+const char *again_reason(const char *last_error)
+{
+	return members_lack_leader() ? "waiting for a leader" : last_error;
+}
+
+int call_round(const struct cli *cli, struct call *call, const char *method, const char *path, enum call_type type,
+	       const char *body)
+{
+	int served, untried;
+
+	do {
+		if (call_begin(cli, call, method, path, type, body) != 0)
+			return -1;
+		call_perform(cli, call);
+		served = again_of(call) == AWAY_NOT;
+		untried = !served && members_advance(cli);
+	} while (untried && again_may(call));
+	if (served)
+		members_confirm();
+	return 0;
 }
 
 static int again_refused(const struct cli *cli, const struct call *call)
@@ -86,8 +113,7 @@ static int again_knows_keys(const struct cli *cli, struct call *call)
 /* A long poll responds late, so the store has to be identified before it. The poll itself reports any failure. */
 static void again_identify(const struct cli *cli, struct call *call)
 {
-	if (call_begin(cli, call, "GET", "/tasks?limit=1", CALL_JSON, NULL) == 0)
-		call_end(call, curl_easy_perform(call->easy));
+	(void)call_round(cli, call, "GET", "/tasks?limit=1", CALL_JSON, NULL);
 }
 
 static int again_loop(const struct cli *cli, struct call *call, const char *method, const char *path,
@@ -101,21 +127,22 @@ static int again_loop(const struct cli *cli, struct call *call, const char *meth
 	for (;;) {
 		int first = again.pause_ms == 0, pause_ms;
 
-		if (call_begin(cli, call, method, path, type, body) != 0)
+		if (call_round(cli, call, method, path, type, body) != 0)
 			return -1;
-		call_end(call, curl_easy_perform(call->easy));
+		call->reached |= members_can_fail_over() && !identity_is_pending(); /* by an earlier request */
 		if (call_succeeded(call))
 			return 0;
 		if (call->once && call->reached && again_of(call) == AWAY_MAYBE && again_knows_keys(cli, call))
 			limit_ms = AWAY_MS_MAX;
-		if (!again_may(call) || !call->reached || (call->status == 0 && limit_ms < AWAY_MS_MAX))
+		if (!again_may(call) || !call->reached ||
+		    (call->status == 0 && limit_ms < AWAY_MS_MAX && !members_can_fail_over()))
 			return again_refused(cli, call);
 		pause_ms = again_pause(&again, limit_ms, call->retry_after_ms);
 		if (pause_ms < 0)
 			return again_refused(cli, call);
 		if (first)
 			say("scheduler at %s is unavailable (%s); retrying (press Ctrl-C to stop)", cli->url,
-			    call->error);
+			    again_reason(call->error));
 		usleep((useconds_t)pause_ms * 1000);
 	}
 }

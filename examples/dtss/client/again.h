@@ -17,6 +17,13 @@ int again_pause(struct again *a, uint64_t limit_ms, uint64_t retry_after_ms);
 /* 1: the scheduler is away, or not ready: the same question may have an answer later. */
 int again_may(const struct call *call);
 
+/* Why the scheduler is unavailable, in a few words. */
+const char *again_reason(const char *last_error);
+
+/* One round: sends the request to each scheduler in turn, until one serves it or it must not be repeated. The outcome is in
+ * call. Returns 0, or -1 after printing an error if the request cannot be built. */
+int call_round(const struct cli *cli, struct call *call, const char *method, const char *path, enum call_type type,
+	       const char *body);
 /* Asks, and asks again while a proxy or the scheduler says "in a moment", for up to ASK_MS_MAX. 0, or -1: it was an error,
  * which was told. */
 int call_ask(const struct cli *cli, struct call *call, const char *method, const char *path, const char *body);

@@ -8,23 +8,27 @@
 #include "common/away.h"
 #include "common/curl_http.h"
 #include "dtss/client/identity.h"
+#include "dtss/client/members.h"
+#include "dtss/client/probe.h"
 #include "dtss/tasks/view.h"
 
 static const long keepalive_s = 10; /* a peer that vanished is noticed, however quiet a task is */
 
 int call_prepare(const struct cli *cli, CURL **easy, const char *method, const char *path)
 {
-	const char *base = cli->near.socket[0] ? NEAR_URL : cli->url;
-	size_t len = strlen(base);
+	return call_prepare_at(cli, easy, method, "/api/v2", path);
+}
+
+int call_prepare_at(const struct cli *cli, CURL **easy, const char *method, const char *prefix, const char *path)
+{
+	const char *base = cli->near.socket[0] ? NEAR_URL : members_url();
 	char *url = NULL;
 	int ok;
 
 	near_again(&cli->near);
-	while (len > 0 && base[len - 1] == '/')
-		len--;
 	if (!*easy)
 		*easy = curl_easy_init();
-	if (!*easy || asprintf(&url, "%.*s/api/v2%s", (int)len, base, path) < 0) {
+	if (!*easy || asprintf(&url, "%s%s%s", base, prefix, path) < 0) {
 		say("out of memory");
 		return -1;
 	}
@@ -113,14 +117,24 @@ int call_begin(const struct cli *cli, struct call *call, const char *method, con
 	return 0;
 }
 
+const char *call_header_value(const char *line, size_t len, const char *name)
+{
+	size_t at = strlen(name);
+
+	if (len <= at + 1 || line[len - 1] != '\n' || strncasecmp(line, name, at) != 0 || line[at] != ':')
+		return NULL;
+	return line + at + 1 + strspn(line + at + 1, " \t");
+}
+
 static size_t response_header(char *line, size_t one, size_t count, void *ctx)
 {
-	const size_t len = strlen(LEFT_OUT_HEADER);
+	const char *value = call_header_value(line, count, LEFT_OUT_HEADER);
 	uint64_t *left_out = ctx;
 
 	identity_check(line, count);
-	if (count > len && strncasecmp(line, LEFT_OUT_HEADER, len) == 0 && line[len] == ':')
-		*left_out = strtoull(line + len + 1, NULL, 10); /* the line ends with CR LF */
+	members_header(line, count);
+	if (value)
+		*left_out = strtoull(value, NULL, 10);
 	return one * count;
 }
 
@@ -149,8 +163,8 @@ void call_end(struct call *call, CURLcode result)
 	call->retry_after_ms = call_retry_after(call->easy);
 	if (curl_easy_getinfo(call->easy, CURLINFO_CONNECT_TIME_T, &connected) == CURLE_OK && connected > 0)
 		call->reached = 1; /* also when it went before it was asked anything */
-	if (curl_easy_getinfo(call->easy, CURLINFO_REQUEST_SIZE, &sent) == CURLE_OK && sent > 0)
-		call->reached = 1;
+	call->sent = curl_easy_getinfo(call->easy, CURLINFO_REQUEST_SIZE, &sent) == CURLE_OK && sent > 0;
+	call->reached |= call->sent;
 	if (result == CURLE_OK)
 		(void)curl_easy_getinfo(call->easy, CURLINFO_RESPONSE_CODE, &call->status);
 	if (call->status)
@@ -162,10 +176,58 @@ void call_end(struct call *call, CURLcode result)
 								   json_loadb(call->text, call->len, 0, NULL);
 }
 
+static uint64_t call_progress(const struct call *call)
+{
+	curl_off_t uploaded = 0;
+
+	(void)curl_easy_getinfo(call->easy, CURLINFO_SIZE_UPLOAD_T, &uploaded);
+	return call->len + (uint64_t)uploaded;
+}
+
+static CURLcode call_wait(const struct cli *cli, struct call *call, struct probe *probe)
+{
+	int running, left;
+
+	while (curl_multi_perform(call->multi, &running) == CURLM_OK) {
+		int abandon = 0;
+
+		for (const CURLMsg *msg; (msg = curl_multi_info_read(call->multi, &left));) {
+			if (msg->easy_handle == call->easy)
+				return msg->data.result;
+			abandon = probe_done(probe, call->multi, msg->data.result);
+		}
+		if (abandon) {
+			snprintf(call->error, sizeof call->error, PROBE_REASON);
+			return CURLE_OPERATION_TIMEDOUT;
+		}
+		if (curl_multi_poll(call->multi, NULL, 0, probe_step(probe, cli, call->multi, call_progress(call)),
+				    NULL) != CURLM_OK)
+			break;
+	}
+	return CURLE_OUT_OF_MEMORY;
+}
+
+void call_perform(const struct cli *cli, struct call *call)
+{
+	CURLcode result = CURLE_OUT_OF_MEMORY;
+	struct probe probe = { 0 };
+
+	if (!call->multi)
+		call->multi = curl_multi_init();
+	if (call->multi && curl_multi_add_handle(call->multi, call->easy) == CURLM_OK) {
+		result = call_wait(cli, call, &probe);
+		probe_end(&probe, call->multi);
+		(void)curl_multi_remove_handle(call->multi, call->easy);
+	}
+	call_end(call, result);
+}
+
 void call_fini(struct call *call)
 {
 	if (call->easy)
 		curl_easy_cleanup(call->easy);
+	if (call->multi)
+		(void)curl_multi_cleanup(call->multi);
 	json_decref(call->json);
 	free(call->text);
 	*call = (struct call){ 0 };
@@ -183,6 +245,8 @@ void call_tell(const struct cli *cli, const struct call *call)
 	if (call->result == CURLE_PEER_FAILED_VERIFICATION || call->result == CURLE_SSL_CACERT_BADFILE)
 		say("cannot verify the certificate of %s (%s); to trust a private CA, set SSL_CERT_FILE to its certificate",
 		    cli->url, call->error);
+	else if (members_lack_leader() && (call->status == 0 || call->status == 307 || call->status == 503))
+		say("cannot reach a leader through %s; check the schedulers with `dtss cluster status`", cli->url);
 	else if (call->status == 0 && !cli->named)
 		say("no scheduler is running at %s; start one with `dtss up`", cli->url);
 	else if (call->status == 0)

@@ -8,9 +8,11 @@
 /* One question to the scheduler, and its answer. A zeroed one may be asked; it may be asked again. */
 struct call {
 	CURL *easy;
-	long status; /* of HTTP; 0: there was no answer, and error says why */
+	CURLM *multi; /* of call_perform(); it keeps the connection between requests */
+	long status;  /* of HTTP; 0: there was no answer, and error says why */
 	CURLcode result;
 	int reached; /* by any of its questions: so what was asked may have been done */
+	int sent;    /* 1: the last request was sent, at least in part */
 	int once; /* set by who asks: to be done twice would be wrong, and a scheduler that knows no Idempotency-Key would */
 	unsigned number;       /* likewise, of what changes something: the same when the same is asked again */
 	struct curl_slist key; /* its Idempotency-Key, before the other headers */
@@ -32,13 +34,19 @@ enum call_type { CALL_JSON = 0, CALL_LINES = 1, CALL_BYTES = 2 };
 
 /* Makes *easy ready for a path below /api/v2; NULL: it becomes a new handle. 0, or -1: no memory, which was told. */
 int call_prepare(const struct cli *cli, CURL **easy, const char *method, const char *path);
+/* The same for a path below another prefix. */
+int call_prepare_at(const struct cli *cli, CURL **easy, const char *method, const char *prefix, const char *path);
 /* Makes it ready for curl. body NULL: none; else it must live until the answer is there. 0, or -1: told. */
 int call_begin(const struct cli *cli, struct call *call, const char *method, const char *path, enum call_type type,
 	       const char *body);
+/* Sends the request to the current scheduler and waits for its response, unless a probe shows that none will come. */
+void call_perform(const struct cli *cli, struct call *call);
 void call_end(struct call *call, CURLcode result);
 void call_fini(struct call *call);
 /* Makes it take note of a header that says how much of a log is not there; *ret must live as long. */
 void call_left_out(CURL *easy, uint64_t *ret);
+/* Returns the value if the response header has that name, or NULL. The value ends with the line break. */
+const char *call_header_value(const char *line, size_t len, const char *name);
 /* When the server wants to be asked again, in ms from now; 0: it does not say. */
 uint64_t call_retry_after(CURL *easy);
 

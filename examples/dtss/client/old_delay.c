@@ -5,6 +5,7 @@
 #include <string.h>
 #include "common/json/json_start.h"
 #include "common/rfc3339.h"
+#include "dtss/client/again.h"
 
 #define MEMBER "\"not_before\":\""
 #define UNIT "ms"
@@ -15,10 +16,8 @@ static int scheduler_is_old(const struct cli *cli)
 	struct call call = { 0 };
 	int old = 0;
 
-	if (call_begin(cli, &call, "GET", "/openapi.json", CALL_JSON, NULL) == 0) {
-		call_end(&call, curl_easy_perform(call.easy));
+	if (call_round(cli, &call, "GET", "/openapi.json", CALL_JSON, NULL) == 0)
 		old = call_succeeded(&call) && call.text && !strstr(call.text, JSON_DELAY_MARK);
-	}
 	call_fini(&call);
 	return old;
 }

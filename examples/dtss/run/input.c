@@ -64,10 +64,16 @@ int input_open(struct cli *cli, struct input *in)
 	return -1;
 }
 
-void input_close(struct input *in, CURLM *multi)
+void input_abandon(struct input *in, CURLM *multi)
 {
 	if (in->waiting)
 		(void)curl_multi_remove_handle(multi, in->call.easy);
+	in->waiting = 0;
+}
+
+void input_close(struct input *in, CURLM *multi)
+{
+	input_abandon(in, multi);
 	call_fini(&in->call);
 	free(in->buf);
 	*in = (struct input){ 0 };

@@ -24,6 +24,8 @@ struct input {
  * file and -n are no input. 0, or -1, which was told. */
 int input_open(struct cli *cli, struct input *in);
 void input_close(struct input *in, CURLM *multi);
+/* Abandons the request in flight. The next step sends the same bytes again. */
+void input_abandon(struct input *in, CURLM *multi);
 /* 1: it should be waited for. */
 int input_wanted(const struct input *in);
 /* Reads what is there, and sends it to the task. 0, or -1: no memory, which was told. */

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "common/json/json.h"
-#include "dtss/client/call.h"
+#include "dtss/client/again.h"
 #include "dtss/tasks/view.h"
 
 #define MEMORY_PLAUSIBLE_MIN 4194304 /* hardly any process runs in less */
@@ -150,8 +150,8 @@ void needs_check(const struct cli *cli)
 	struct call call = { 0 };
 	int warnings = 0;
 
-	if (needs && call_begin(cli, &call, "GET", "/workers", CALL_JSON, NULL) == 0)
-		call_end(&call, curl_easy_perform(call.easy));
+	if (needs)
+		(void)call_round(cli, &call, "GET", "/workers", CALL_JSON, NULL);
 	for (size_t i = 0; i < json_array_size(needs) && warnings < WARNINGS_MAX; i++)
 		warnings += check_need(json_object_get(call.json, "workers"), json_array_get(needs, i));
 	call_fini(&call);

@@ -23,7 +23,7 @@ static enum question watch_next(const struct watch *w, uint64_t now)
 		return ASK_SUBMIT;
 	if (w->cancel)
 		return ASK_CANCEL;
-	if (w->again.pause_ms || watch_all_ended(w) || (w->leaving && now >= w->look_ms))
+	if (w->again.pause_ms || w->searching || watch_all_ended(w) || (w->leaving && now >= w->look_ms))
 		return ASK_TASK;
 	if (w->apart_ms && now >= w->apart_ms)
 		return ASK_TASK;
@@ -35,13 +35,14 @@ static int watch_begin(struct watch *w)
 {
 	uint64_t now = watch_ms();
 	enum question next = watch_next(w, now);
+	int available = !w->again.pause_ms && !w->searching;
 	char query[128];
 
 	if (now < w->resume_ms)
 		return (int)(w->resume_ms - now);
 	snprintf(query, sizeof query, "/tasks/%lld/log?attempt=%u&follow=%d", (long long)w->id, w->attempt,
 		 !w->attempt_ended);
-	for (size_t i = 0; i < w->follow_count && w->id && !w->again.pause_ms; i++) {
+	for (size_t i = 0; i < w->follow_count && w->id && available; i++) {
 		struct follow *f = &w->follows[i];
 
 		if (!f->easy)
@@ -51,7 +52,7 @@ static int watch_begin(struct watch *w)
 		if (f->taken)
 			w->explain_ms = UINT64_MAX;
 	}
-	if (w->plan->input && !w->again.pause_ms && input_step(w->cli, w->plan->input, w->multi, w->id, now) != 0)
+	if (w->plan->input && available && input_step(w->cli, w->plan->input, w->multi, w->id, now) != 0)
 		w->over = 1;
 	if (w->asking == ASK_NOTHING && next != ASK_NOTHING)
 		watch_ask(w, next);
@@ -61,9 +62,37 @@ static int watch_begin(struct watch *w)
 									     BACKOFF_MS_MAX;
 }
 
+/* Returns the ms until the next probe. */
+static int watch_probe(struct watch *w)
+{
+	uint64_t progress = w->progress;
+
+	if (watch_ms() < w->resume_ms)
+		return BACKOFF_MS_MAX;
+	for (size_t i = 0; i < w->follow_count; i++)
+		progress += w->follows[i].taken;
+	return probe_step(&w->probe, w->cli, w->multi, progress);
+}
+
+void watch_abandon(struct watch *w)
+{
+	probe_end(&w->probe, w->multi);
+	for (size_t i = 0; i < w->follow_count; i++) {
+		if (w->follows[i].easy && w->follows[i].gap_counted)
+			w->left_out += w->follows[i].left_out;
+		follow_end(&w->follows[i], w->multi);
+	}
+	if (w->plan->input)
+		input_abandon(w->plan->input, w->multi);
+	if (w->asking != ASK_NOTHING)
+		(void)curl_multi_remove_handle(w->multi, w->call.easy);
+	w->asking = ASK_NOTHING;
+}
+
 static void watch_wait(struct watch *w, int ms)
 {
 	struct curl_waitfd fds[4];
+	int probe_ms = watch_probe(w);
 	unsigned count = 0;
 
 	if (w->plan->input && w->id && input_wanted(w->plan->input))
@@ -73,9 +102,23 @@ static void watch_wait(struct watch *w, int ms)
 	for (size_t i = 0; i < w->follow_count; i++)
 		if (w->follows[i].len > 0)
 			fds[count++] = (struct curl_waitfd){ w->follows[i].fd, CURL_WAIT_POLLOUT, 0 };
-	(void)curl_multi_poll(w->multi, fds, count, ms,
-			      NULL); /* after a failure everything is looked at all the same */
+	/* After a failure, everything is checked all the same. */
+	(void)curl_multi_poll(w->multi, fds, count, ms < probe_ms ? ms : probe_ms, NULL);
 }
+
+/* A request that is still connecting fails like any other, so that a list of unreachable addresses is an error. */
+static void watch_silent(struct watch *w)
+{
+	if (w->asking == ASK_NOTHING) {
+		watch_lost(w, PROBE_REASON, 0);
+		return;
+	}
+	(void)curl_multi_remove_handle(w->multi, w->call.easy);
+	snprintf(w->call.error, sizeof w->call.error, PROBE_REASON);
+	call_end(&w->call, CURLE_OPERATION_TIMEDOUT);
+	watch_answered(w);
+}
+
 static void watch_step(struct watch *w)
 {
 	int running, left;
@@ -87,7 +130,10 @@ static void watch_step(struct watch *w)
 		void *owner = NULL;
 
 		(void)curl_easy_getinfo(msg->easy_handle, CURLINFO_PRIVATE, &owner);
-		if (w->plan->input && owner == &w->plan->input->call) {
+		if (owner == &w->probe) {
+			if (probe_done(&w->probe, w->multi, result))
+				watch_silent(w);
+		} else if (w->plan->input && owner == &w->plan->input->call) {
 			(void)curl_multi_remove_handle(w->multi, msg->easy_handle);
 			if (input_answered(w->plan->input, result, watch_ms()) != 0)
 				watch_cancel(w);
@@ -104,6 +150,7 @@ static void watch_step(struct watch *w)
 		} else {
 			(void)curl_multi_remove_handle(w->multi, msg->easy_handle);
 			call_end(&w->call, result);
+			w->progress++;
 			watch_answered(w);
 		}
 	}
@@ -145,10 +192,7 @@ static int watch_open(struct watch *w)
 
 static void watch_close(struct watch *w)
 {
-	for (size_t i = 0; i < w->follow_count; i++)
-		follow_end(&w->follows[i], w->multi);
-	if (w->asking != ASK_NOTHING)
-		(void)curl_multi_remove_handle(w->multi, w->call.easy);
+	watch_abandon(w);
 	call_fini(&w->call);
 	free(w->plain);
 	if (w->plan->input)

@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include "dtss/client/members.h"
 #include "dtss/run/input.h"
 #include "dtss/run/parting.h"
 #include "dtss/tasks/view.h"
@@ -31,10 +32,21 @@ void watch_lost(struct watch *w, const char *reason, uint64_t retry_after_ms)
 		watch_part(w);
 		return;
 	}
+	if (members_can_fail_over()) {
+		watch_abandon(w);
+		w->searching = 1;
+		if (members_advance(w->cli))
+			return;
+	}
+	if (!w->call.reached) {
+		watch_fail(w);
+		return;
+	}
 	if (!w->plan->body) /* then a signal ends dtss as always */
 		parting_words("stopped waiting; task %lld was not cancelled", (long long)w->id);
 	if (w->again.pause_ms == 0)
-		say("scheduler at %s is unavailable (%s); retrying (press Ctrl-C to stop)", w->cli->url, reason);
+		say("scheduler at %s is unavailable (%s); retrying (press Ctrl-C to stop)", w->cli->url,
+		    again_reason(reason));
 	watch_pause(w, retry_after_ms);
 }
 
@@ -138,7 +150,7 @@ void watch_answered(struct watch *w)
 	if (!call_succeeded(&w->call) || !w->call.json) {
 		if (question == ASK_CANCEL && w->call.status == 409)
 			w->over = w->deaf, w->cancel = 0; /* it has ended */
-		else if (again_may(&w->call) && w->call.reached)
+		else if (again_may(&w->call))
 			watch_lost(w, w->call.error, w->call.retry_after_ms);
 		else if (question == ASK_SUBMIT && !w->plain && (w->plain = task_plain(w->cli, &w->call)))
 			watch_plain(w);
@@ -147,6 +159,8 @@ void watch_answered(struct watch *w)
 		return;
 	}
 	w->again.pause_ms = 0;
+	w->searching = 0;
+	members_confirm();
 	if (question == ASK_SUBMIT) {
 		w->id = task_number(w->call.json, "id");
 		w->explain_ms = watch_ms() + EXPLAIN_MS;

@@ -3,6 +3,7 @@
 #define DTSS_WATCH_IMPL_H
 
 #include "dtss/client/again.h"
+#include "dtss/client/probe.h"
 #include "dtss/run/follow.h"
 #include "dtss/run/watch.h"
 
@@ -30,7 +31,10 @@ struct watch {
 	int attempt_ended; /* it cannot write any more: what is left is being read */
 	struct follow follows[2];
 	size_t follow_count;
-	struct again again;  /* its pause is 0: the scheduler is there */
+	struct again again; /* its pause is 0: the scheduler is there */
+	struct probe probe;
+	uint64_t progress;   /* counts responses, for the probe */
+	int searching;       /* 1: the next question looks for the leader, and nothing else is started */
 	uint64_t resume_ms;  /* nothing is begun before */
 	uint64_t explain_ms; /* UINT64_MAX: no more */
 	int signals;         /* a signalfd, or -1 */
@@ -49,6 +53,8 @@ struct watch {
 /* ---- watch.c ---- */
 
 uint64_t watch_ms(void);
+/* Abandons all requests in flight. Each of them starts again where it was. */
+void watch_abandon(struct watch *w);
 
 /* ---- watch_answer.c ---- */
 

@@ -62,11 +62,12 @@ static int wait_until_idle(const struct cli *cli)
 	struct call call = { 0 };
 	int busy = 1;
 
-	while (busy > 0 && call_begin(cli, &call, "GET", "/workers", CALL_JSON, NULL) == 0) {
+	while (busy > 0) {
 		uint64_t begin_ms = now_ms();
 		int pause_ms = -1;
 
-		call_end(&call, curl_easy_perform(call.easy));
+		if (call_round(cli, &call, "GET", "/workers", CALL_JSON, NULL) != 0)
+			break;
 		if (call_succeeded(&call) && call.json) {
 			busy = check_workers(cli, call.json, now_ms() >= deadline_ms);
 			again.pause_ms = 0;
@@ -74,7 +75,7 @@ static int wait_until_idle(const struct cli *cli)
 		} else if (again_may(&call) && now_ms() < deadline_ms) {
 			if (again.pause_ms == 0)
 				say("scheduler at %s is unavailable (%s); retrying (press Ctrl-C to stop)", cli->url,
-				    call.error);
+				    again_reason(call.error));
 			pause_ms = again_pause(&again, AWAY_MS_MAX, 0);
 		}
 		if (pause_ms < 0) {

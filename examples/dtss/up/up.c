@@ -10,7 +10,7 @@
 #include <unistd.h>
 #include <dtss.h>
 #include "dtss/client/address.h"
-#include "dtss/client/call.h"
+#include "dtss/client/again.h"
 #include "dtss/up/chosen.h"
 #include "dtss/up/home.h"
 #include "dtss/tasks/view.h"
@@ -164,9 +164,8 @@ static int agent_serves(const struct cli *cli, const struct home *h, struct call
 	const json_t *worker;
 	size_t i;
 
-	if (!name || call_begin(cli, call, "GET", "/workers", CALL_JSON, NULL) != 0)
+	if (!name || call_round(cli, call, "GET", "/workers", CALL_JSON, NULL) != 0)
 		return 0;
-	call_end(call, curl_easy_perform(call->easy));
 	json_array_foreach (json_object_get(call->json, "workers"), i, worker) {
 		if (strcmp(task_text(worker, "name"), name) != 0 ||
 		    strcmp(task_text(worker, "status"), "online") != 0 ||

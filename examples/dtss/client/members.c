@@ -1,0 +1,207 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss/client/members.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include "dtss/client/call.h"
+#include "dtss/tasks/view.h"
+
+#define LINK_SCHEME "dtss://"
+#define PORT_MAX 65535
+
+struct member {
+	char url[URL_MEMBER_MAX];
+	int tried; /* in this round */
+};
+
+static struct {
+	struct member all[2 * DTSS_MEMBERS_MAX]; /* The listed ones come first. */
+	size_t listed, count, current;
+	char leader[URL_MEMBER_MAX]; /* as the current scheduler has named it, or "" */
+	uint64_t epoch;
+	int is_cluster;
+	int lack_leader;
+} members;
+
+static int starts_with(const char *text, const char *prefix)
+{
+	return strncmp(text, prefix, strlen(prefix)) == 0;
+}
+
+/* Returns members.count if the URL is unknown. */
+static size_t member_find(const char *url)
+{
+	size_t i = 0;
+
+	while (i < members.count && strcasecmp(members.all[i].url, url) != 0)
+		i++;
+	return i;
+}
+
+static int is_url(const char *url)
+{
+	CURLU *parsed = curl_url();
+	int valid = (starts_with(url, "http://") || starts_with(url, "https://")) && !strpbrk(url, " \t\r\n") &&
+		    curl_url_set(parsed, CURLUPART_URL, url, 0) == CURLUE_OK;
+
+	curl_url_cleanup(parsed);
+	return valid;
+}
+
+static int is_host_and_port(const char *text)
+{
+	const char *colon = strrchr(text, ':');
+
+	return colon && colon != text && colon[1] && !colon[1 + strspn(colon + 1, "0123456789")] &&
+	       strtoul(colon + 1, NULL, 10) <= PORT_MAX && !strpbrk(text, "/@?#");
+}
+
+/* Returns NULL, or why the address cannot be added. */
+static const char *member_add(const char *text, size_t len, int is_link)
+{
+	size_t skip = is_link && starts_with(text, LINK_SCHEME) ? strlen(LINK_SCHEME) : 0;
+	const char *scheme = is_link ? "http://" : "";
+	char *url = members.all[members.count].url;
+
+	if (members.count == DTSS_MEMBERS_MAX)
+		return "a list can have at most 32 addresses";
+	while (!is_link && len > 0 && text[len - 1] == '/')
+		len--;
+	if (snprintf(url, URL_MEMBER_MAX, "%s%.*s", scheme, (int)(len - skip), text + skip) >= URL_MEMBER_MAX)
+		return "an address can have at most 2047 bytes";
+	if (!is_url(url) || (is_link && !is_host_and_port(url + strlen(scheme))))
+		return is_link ? "expected " LINK_SCHEME "HOST:PORT, or a list such as " LINK_SCHEME "a:8080,b:8080" :
+				 "expected http://HOST:PORT, or a list such as http://a:8080,http://b:8080";
+	if (member_find(url) < members.count)
+		return "it is listed twice";
+	members.listed = ++members.count;
+	return NULL;
+}
+
+static int members_parse(const char *list, const char *source, int is_link)
+{
+	memset(&members, 0, sizeof members);
+	for (;;) {
+		size_t len = strcspn(list, ",");
+		const char *problem = member_add(list, len, is_link);
+
+		if (problem) {
+			say("invalid %s \"%.*s\" in %s: %s", is_link ? "address" : "URL", (int)len, list, source,
+			    problem);
+			return -1;
+		}
+		if (!list[len])
+			return 0;
+		list += len + 1;
+	}
+}
+
+int members_set(const char *list, const char *source)
+{
+	return members_parse(list, source, 0);
+}
+
+int members_set_link(const char *list, const char *source)
+{
+	return members_parse(list, source, 1);
+}
+
+const char *members_url(void)
+{
+	return members.all[members.current].url;
+}
+
+int members_can_fail_over(void)
+{
+	return members.count > 1 || members.is_cluster;
+}
+
+uint64_t members_epoch(void)
+{
+	return members.epoch;
+}
+
+int members_lack_leader(void)
+{
+	return members.lack_leader;
+}
+
+void members_header(const char *line, size_t len)
+{
+	const char *epoch = call_header_value(line, len, "Dtss-Epoch");
+	const char *leader = call_header_value(line, len, "Dtss-Leader");
+
+	if (epoch)
+		members.epoch = strtoull(epoch, NULL, 10);
+	if (leader)
+		snprintf(members.leader, sizeof members.leader, "%.*s", (int)strcspn(leader, "\r\n"), leader);
+	if (epoch || leader) {
+		members.is_cluster = 1;
+		members.lack_leader = leader != NULL;
+	}
+}
+
+void members_confirm(void)
+{
+	for (size_t i = 0; i < members.count; i++)
+		members.all[i].tried = 0;
+	members.leader[0] = '\0';
+}
+
+/* A token that was sent over TLS must not follow a redirect into plain HTTP. */
+static int is_trustworthy(const char *url)
+{
+	return strlen(url) < URL_MEMBER_MAX && is_url(url) &&
+	       (starts_with(url, "https://") || !starts_with(members_url(), "https://"));
+}
+
+/* Replaces the learned members with those that the current scheduler names. A failure leaves the list as it is. */
+static void members_learn(const struct cli *cli)
+{
+	struct call call = { 0 };
+	const json_t *member;
+	size_t i;
+
+	if (call_begin(cli, &call, "GET", "/cluster", CALL_JSON, NULL) == 0) {
+		(void)curl_easy_setopt(call.easy, CURLOPT_TIMEOUT_MS, (long)PROBE_SILENCE_MS); /* This cannot fail. */
+		call_end(&call, curl_easy_perform(call.easy));
+	}
+	if (call.status == 200 && json_is_array(json_object_get(call.json, "members"))) {
+		members.count = members.listed;
+		json_array_foreach (json_object_get(call.json, "members"), i, member) {
+			const char *url = task_text(member, "url");
+
+			if (i >= DTSS_MEMBERS_MAX || !is_trustworthy(url) || member_find(url) < members.count)
+				continue;
+			members.all[members.count].tried = 0;
+			snprintf(members.all[members.count++].url, URL_MEMBER_MAX, "%s", url);
+		}
+	}
+	call_fini(&call);
+}
+
+int members_advance(const struct cli *cli)
+{
+	size_t next;
+
+	if (members.count == 0)
+		return 0; /* The command uses a store file. */
+	members.all[members.current].tried = 1;
+	members.epoch = 0;
+	if (members.current < members.listed && is_trustworthy(members.leader) &&
+	    member_find(members.leader) == members.count)
+		members_learn(cli);
+	next = member_find(members.leader);
+	members.leader[0] = '\0';
+	for (size_t i = 1; i < members.count && (next == members.count || members.all[next].tried); i++)
+		next = (members.current + i) % members.count;
+	if (next < members.count && !members.all[next].tried) {
+		members.current = next;
+		return 1;
+	}
+	members_confirm();
+	members.current = (members.current + 1) % members.count;
+	return 0;
+}

@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSS_MEMBERS_H
+#define DTSS_MEMBERS_H
+
+#include "dtss/cli.h"
+
+/*
+ * The schedulers that a command may contact: those that the user listed, and those that a listed one named as members of its
+ * cluster. No other address receives a request or the token. Requests go to the current one. A round tries each of them once.
+ */
+
+/* Takes a comma-separated list of URLs. source names its origin. Returns 0, or -1 after printing an error. */
+int members_set(const char *list, const char *source);
+/* The same for dtss://HOST:PORT,HOST:PORT. */
+int members_set_link(const char *list, const char *source);
+/* The URL of the current scheduler, without a trailing slash. */
+const char *members_url(void);
+/* Returns 1 if another scheduler can take over: there are several addresses, or a response came from a cluster. */
+int members_can_fail_over(void);
+/* The epoch in the latest response of a cluster's leader. 0 if there was none since a request failed. */
+uint64_t members_epoch(void);
+/* Returns 1 if a standby has responded, and no leader since. */
+int members_lack_leader(void);
+/* Takes a response header. */
+void members_header(const char *line, size_t len);
+/* The current scheduler has served a request, which ends the round. */
+void members_confirm(void);
+/* The current scheduler has not served a request. Selects another. Returns 0 if the round is over, so it is time to pause. */
+int members_advance(const struct cli *cli);
+
+#endif
