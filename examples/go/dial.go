@@ -9,7 +9,6 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"net/textproto"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -34,13 +33,16 @@ type wire struct {
 	net.Conn
 	in     *bufio.Reader
 	direct string // the scheduler's own IP:PORT; "": it is a file's, or behind a proxy
+	index  int    // of its address in the cluster
+	probe  func() // asks for a sign of life; nil if no other scheduler can take over
+	wrote  int32  // 1 if a long write has made progress
 }
 
 // embed begins a scheduler in this process; nil: it was built without one.
 var embed func() (net.Conn, error)
 
-// dial goes to the socket beside a file, and starts who serves it when nobody does; or to a dtssd.
-func dial(ctx context.Context, path, token string) (*wire, error) {
+// dial goes to the socket beside a file, and starts who serves it when nobody does.
+func dial(ctx context.Context, path string) (*wire, error) {
 	if path == "" && embed != nil {
 		conn, err := embed()
 		if err != nil {
@@ -50,9 +52,6 @@ func dial(ctx context.Context, path, token string) (*wire, error) {
 	}
 	if path == "" {
 		return nil, fail(-2, "path: expected a file or dtss://HOST:PORT; an empty path (in-memory) requires the build tag dtss_embed")
-	}
-	if strings.HasPrefix(path, scheme) {
-		return dialServer(ctx, path, token)
 	}
 	w, err := dialFile(ctx, path)
 	if !errors.Is(err, ErrNotFound) {
@@ -142,31 +141,6 @@ func serve(ctx context.Context, path string) error {
 	return nil
 }
 
-// dialServer asks a dtssd over HTTP to change the protocol.
-func dialServer(ctx context.Context, path, token string) (*wire, error) {
-	address := strings.TrimPrefix(path, scheme)
-	if _, port, err := net.SplitHostPort(address); err != nil || port == "" {
-		return nil, fail(-2, "%s: expected dtss://HOST:PORT", path)
-	}
-	if strings.ContainsAny(token, "\r\n") {
-		return nil, fail(-2, "the token must not contain a line break")
-	}
-	conn, err := tcp.DialContext(ctx, "tcp", address)
-	if errors.Is(err, syscall.ECONNREFUSED) {
-		return nil, fail(-5, "%s: the connection was refused", path)
-	}
-	if err != nil {
-		return nil, fail(-15, "%s: %v", path, err)
-	}
-	defer interrupt(ctx, conn)()
-	w := &wire{Conn: conn, in: bufio.NewReader(conn)}
-	if err := w.upgrade(path, address, token); err != nil {
-		conn.Close()
-		return nil, err
-	}
-	return w, nil
-}
-
 // refuses says whether nobody listens at a scheduler's own address. The error of a dial by name does not prove that: it is
 // only that of the first of the name's addresses.
 func refuses(ctx context.Context, direct string) bool {
@@ -175,35 +149,4 @@ func refuses(ctx context.Context, direct string) bool {
 		conn.Close()
 	}
 	return errors.Is(err, syscall.ECONNREFUSED)
-}
-
-func (w *wire) upgrade(path, address, token string) error {
-	head := "GET /api/v2/link HTTP/1.1\r\nHost: " + address + "\r\nConnection: Upgrade\r\nUpgrade: dtss\r\n"
-	if token != "" {
-		head += "Authorization: Bearer " + token + "\r\n"
-	}
-	if _, err := w.Write([]byte(head + "\r\n")); err != nil {
-		return fail(-15, "%s: %v", path, err)
-	}
-	lines := textproto.NewReader(w.in)
-	status, err := lines.ReadLine()
-	var header textproto.MIMEHeader
-	if err == nil {
-		header, err = lines.ReadMIMEHeader()
-	}
-	switch {
-	case err != nil:
-		return fail(-21, "%s: %v", path, err)
-	case strings.HasPrefix(status, "HTTP/1.1 101"):
-		host, port, _ := strings.Cut(header.Get("Dtss-Address"), " ")
-		if own := net.JoinHostPort(host, port); own == w.RemoteAddr().String() {
-			w.direct = own
-		}
-		return nil
-	case strings.HasPrefix(status, "HTTP/1.1 401"):
-		return fail(-15, "%s: the token is missing or wrong: %s", path, status)
-	case strings.HasPrefix(status, "HTTP/1.1 503"):
-		return fail(-12, "%s: %s", path, status)
-	}
-	return fail(-15, "%s: %s", path, status)
 }

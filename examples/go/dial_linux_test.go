@@ -10,7 +10,9 @@ import (
 
 func TestTheKernelIsToldToGiveUpASilentPeer(t *testing.T) {
 	_, address := startServer(t, "")
-	w, err := dial(context.Background(), scheme+address, "")
+	c, err := newCluster(scheme+address, "")
+	must(t, err)
+	w, err := c.dial(context.Background())
 	must(t, err)
 	defer w.Close()
 	raw, err := w.Conn.(syscall.Conn).SyscallConn()

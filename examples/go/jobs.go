@@ -36,6 +36,8 @@ type Options struct {
 
 // Open connects to a scheduler. The path is a store file, "dtss://HOST:PORT", or empty.
 //
+// For a cluster, list its schedulers, as in "dtss://a:8080,b:8080,c:8080". Jobs follows the leader.
+//
 // For a file, Open starts dtssd if no scheduler is serving the file yet. If the scheduler becomes unavailable later, calls
 // wait until it is back.
 //

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"net"
 	"sort"
+	"strings"
 	"sync"
 	"time"
 )
@@ -26,6 +27,7 @@ type Jobs struct {
 	//	         ▲                 │
 	//	         └── it breaks ────┘ and is asked again: each is done once
 	path    string
+	cluster *cluster // nil unless the path starts with dtss://
 	options Options
 	done    chan struct{} // it was closed
 	gone    chan struct{} // nothing of it runs any more
@@ -72,6 +74,12 @@ func (o Options) Open(ctx context.Context, path string) (*Jobs, error) {
 	}
 	j := &Jobs{path: anchored(path), options: o, done: make(chan struct{}), gone: make(chan struct{}),
 		asked: map[uint64]*call{}, vigils: map[uint64]*vigil{}}
+	if strings.HasPrefix(path, scheme) {
+		var err error
+		if j.cluster, err = newCluster(path, o.Token); err != nil {
+			return nil, err
+		}
+	}
 	begun := time.Now()
 	for again := againMin; ; again = later(again) {
 		w, err := j.join(ctx)
@@ -141,15 +149,25 @@ func interrupt(ctx context.Context, conn net.Conn) (off func()) {
 }
 
 // join begins a link: hello, and welcome.
-func (j *Jobs) join(ctx context.Context) (*wire, error) {
-	w, err := dial(ctx, j.path, j.options.Token)
+func (j *Jobs) join(ctx context.Context) (w *wire, err error) {
+	if j.cluster != nil {
+		w, err = j.cluster.dial(ctx)
+	} else {
+		w, err = dial(ctx, j.path)
+	}
 	if err != nil {
 		return nil, err
+	}
+	if j.cluster.canFailOver() {
+		w.SetReadDeadline(time.Now().Add(memberWait))
 	}
 	defer interrupt(ctx, w)()
 	if err := j.greet(w); err != nil {
 		w.Close()
 		return nil, err
+	}
+	if j.cluster.canFailOver() {
+		w.probe = j.probe
 	}
 	return w, nil
 }
@@ -180,6 +198,9 @@ func (j *Jobs) greet(c *wire) error {
 	result := r.i32()
 	if result == ErrReplaced.Code { // That scheduler is about to exit.
 		result = ErrClosed.Code
+	}
+	if result == ErrNotLeader.Code { // A standby may not know the identity of its store yet.
+		return fail(result, "%s", j.path)
 	}
 	r.u32() // release
 	durable := r.u8() != 0
@@ -242,7 +263,7 @@ func (j *Jobs) keep(w *wire) {
 		if often := j.greeting.heartbeat; again > often { // that nobody is there renews short leases
 			again = often
 		}
-		j.absent(err, since, errors.Is(err, ErrNotFound) && direct != "" && refuses(ctx, direct))
+		j.absent(err, since, errors.Is(err, ErrNotFound) && direct != "" && !j.cluster.shared && refuses(ctx, direct))
 	}
 }
 
@@ -274,19 +295,22 @@ func (j *Jobs) serve(c *wire) {
 		return
 	default:
 	}
-	j.conn, j.out, j.more = c.Conn, nil, more
+	j.conn, j.out, j.more = c, nil, more
 	j.put()
 	if j.worker != nil {
 		j.worker.again()
 	}
 	j.mu.Unlock()
-	go j.write(c.Conn, more, over)
+	go j.write(c, more, over)
 	for {
 		kind, r, err := receive(c.in)
 		if err == nil {
-			err = j.take(kind, r)
+			err = j.take(kind, r, c.probe != nil)
 		}
 		if err != nil {
+			if j.cluster != nil && !errors.Is(err, ErrNotLeader) { // A scheduler that closes a link is quick to respond.
+				j.cluster.first = c.index
+			}
 			j.broken(err)
 			return
 		}
@@ -359,7 +383,7 @@ func (j *Jobs) put() {
 	}
 }
 
-func (j *Jobs) take(kind uint8, r *reader) error {
+func (j *Jobs) take(kind uint8, r *reader, canFailOver bool) error {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if kind != kindAnswer {
@@ -370,6 +394,9 @@ func (j *Jobs) take(kind uint8, r *reader) error {
 	}
 	token := r.u64()
 	if c := j.asked[token]; c != nil {
+		if canFailOver && deposed(*r) {
+			return ErrNotLeader
+		}
 		delete(j.asked, token)
 		c.answer <- r
 		j.put()

@@ -44,6 +44,9 @@ struct dtss_wire_ops {
 	/* A sentence about why dial failed last; "": nothing to say */
 	const char *(*why)(struct dtss_wire *wire);
 	void (*close)(struct dtss_wire *wire);
+	/* Since 0.3; may be NULL. Returns 1 if the next dial may reach another scheduler of the same store. The node then hangs up
+	 * when the connection is silent for 3 s or the scheduler has stopped leading, and repeats its requests. */
+	int (*can_fail_over)(struct dtss_wire *wire);
 };
 
 /* A program at the other end of a connection to this node. */
@@ -65,7 +68,8 @@ extern "C" {
 #endif
 
 /*
- * By socket, to whoever serves that file, or to the dtssd at "dtss://HOST:PORT". When nobody serves the file, the first that
+ * By socket, to whoever serves that file, or to the dtssd at "dtss://HOST:PORT", or to the leader among
+ * "dtss://HOST:PORT,HOST:PORT". When nobody serves the file, the first that
  * dials begins a "dtssd --for FILE", which ends by itself when it is not used any more; the environment's DTSSD says where that
  * program is, else it is looked for in PATH. token: for a dtssd that wants one; NULL: none. All is copied.
  * DTSS_E_INVALID, DTSS_E_NOMEM. For POSIX systems; not in the amalgamation without DTSS_FULL.

@@ -16,6 +16,10 @@
  */
 #define LINK_CLIENT_MAX 40
 
+/* These apply only if another scheduler can take over. The default leadership lease is 5 s. */
+#define LINK_PROBE_MS 1000   /* A link that is silent for this long gets a probe. */
+#define LINK_SILENCE_MS 3000 /* Then the client tries the next address. */
+
 struct link_hello {
 	uint32_t release;   /* DTSS_RELEASE of the program */
 	uint32_t again;     /* 1: worker is the name that it was given, and has attempts */

@@ -11,8 +11,6 @@
 #include "link/posix_wire.h"
 #include <dtss/error.h>
 
-#define POSIX_NS_PER_MS 1000000
-
 int posix_wire_say(struct posix_wire *wire, int error, const char *format, ...)
 {
 	va_list args;
@@ -23,14 +21,24 @@ int posix_wire_say(struct posix_wire *wire, int error, const char *format, ...)
 	return error;
 }
 
-static void socket_hang_up(struct dtss_wire *base)
+void posix_wire_disconnect(struct posix_wire *wire)
 {
-	struct posix_wire *wire = (struct posix_wire *)base;
-
 	if (wire->fd >= 0)
 		(void)close(wire->fd);
 	wire->fd = -1;
 	wire->state = POSIX_DOWN;
+}
+
+static void socket_hang_up(struct dtss_wire *base)
+{
+	posix_wire_disconnect((struct posix_wire *)base);
+}
+
+/* A scheduler that closes a link is alive or quick to refuse, so the next round can start with it. */
+static int socket_closed(struct posix_wire *wire)
+{
+	wire->list.first = wire->list.current;
+	return DTSS_E_CLOSED;
 }
 
 /* Somebody serves the file, or is made to: one that has just ended is followed by another. */
@@ -56,12 +64,8 @@ static int socket_dial(struct dtss_wire *base, struct dtss_time now)
 	struct posix_wire *wire = (struct posix_wire *)base;
 	int rc;
 
-	(void)now;
 	wire->why[0] = '\0';
-	if (wire->is_file)
-		rc = socket_dial_file(wire);
-	else
-		rc = wire->state == POSIX_DOWN ? posix_tcp_begin(wire) : posix_tcp_go_on(wire);
+	rc = wire->is_file ? socket_dial_file(wire) : posix_round_dial(wire, now);
 	if (rc < 0 && rc != DTSS_E_AGAIN)
 		socket_hang_up(base);
 	return rc;
@@ -69,28 +73,28 @@ static int socket_dial(struct dtss_wire *base, struct dtss_time now)
 
 static int socket_read(struct dtss_wire *base, void *buf, size_t cap, size_t *ret_len)
 {
-	const struct posix_wire *wire = (const struct posix_wire *)base;
+	struct posix_wire *wire = (struct posix_wire *)base;
 	ssize_t len;
 
 	do
 		len = recv(wire->fd, buf, cap, MSG_DONTWAIT);
 	while (len < 0 && errno == EINTR);
 	if (len == 0 || (len < 0 && errno != EAGAIN && errno != EWOULDBLOCK))
-		return DTSS_E_CLOSED;
+		return socket_closed(wire);
 	*ret_len = len > 0 ? (size_t)len : 0;
 	return 0;
 }
 
 static int socket_write(struct dtss_wire *base, const void *data, size_t size, size_t *ret_len)
 {
-	const struct posix_wire *wire = (const struct posix_wire *)base;
+	struct posix_wire *wire = (struct posix_wire *)base;
 	ssize_t len;
 
 	do
 		len = send(wire->fd, data, size, MSG_DONTWAIT | MSG_NOSIGNAL);
 	while (len < 0 && errno == EINTR);
 	if (len < 0 && errno != EAGAIN && errno != EWOULDBLOCK)
-		return DTSS_E_CLOSED;
+		return socket_closed(wire);
 	*ret_len = len > 0 ? (size_t)len : 0;
 	return 0;
 }
@@ -125,8 +129,12 @@ static void socket_close(struct dtss_wire *base)
 	struct posix_wire *wire = (struct posix_wire *)base;
 
 	socket_hang_up(base);
-	posix_tcp_forget(wire);
 	wire->mem->release(wire->mem->ctx, wire, sizeof *wire);
+}
+
+static int socket_can_fail_over(struct dtss_wire *base)
+{
+	return posix_round_can_fail_over((const struct posix_wire *)base);
 }
 
 static const struct dtss_wire_ops socket_ops = { sizeof(struct dtss_wire_ops),
@@ -138,7 +146,8 @@ static const struct dtss_wire_ops socket_ops = { sizeof(struct dtss_wire_ops),
 						 socket_fd,
 						 socket_wait,
 						 socket_why,
-						 socket_close };
+						 socket_close,
+						 socket_can_fail_over };
 
 /* A program that changes its directory must find the same store when it dials again. */
 static void socket_keep_path(struct posix_wire *wire, const char *path)

@@ -2,7 +2,10 @@
 #ifndef DTSS_LINK_POSIX_WIRE_H
 #define DTSS_LINK_POSIX_WIRE_H
 
+#include <netinet/in.h>
 #include <stddef.h>
+#include <sys/socket.h>
+#include <dtss/limits.h>
 #include <dtss/link.h>
 #include <dtss/mem.h>
 
@@ -16,7 +19,42 @@
 #define POSIX_SCHEME "dtss://"
 #define POSIX_SOCKET ".sock"
 
-enum posix_wire_state { POSIX_DOWN = 0, POSIX_CONNECTING, POSIX_UPGRADING, POSIX_UP };
+#define POSIX_ADDRESS_MAX (DTSS_ADDRESS_LEN_MAX + sizeof ":65535")
+#define POSIX_FOUND_MAX 16    /* IP addresses of one host that are tried */
+#define POSIX_REPLY_MAX 32768 /* the part of a member list that is read */
+#define POSIX_NO_ADDRESS ((size_t)-1)
+#define POSIX_NS_PER_MS 1000000
+
+enum posix_wire_state { POSIX_DOWN = 0, POSIX_RESOLVING, POSIX_CONNECTING, POSIX_UPGRADING, POSIX_UP };
+
+struct posix_address {
+	char text[POSIX_ADDRESS_MAX]; /* HOST:PORT */
+	size_t host_at;
+	size_t host_len;
+	unsigned long port;
+	int result; /* its error in this round; 0 if it has not been tried */
+};
+
+struct posix_list {
+	struct posix_address all[2 * DTSS_MEMBERS_MAX];
+	size_t listed; /* The first ones come from the path. 0 until the path has been parsed. */
+	size_t count;
+	size_t current;
+	size_t first; /* of the next round: the one after the last link's, unless the scheduler closed that link */
+};
+
+/* The result of a lookup. */
+struct posix_found {
+	int error; /* of getaddrinfo() */
+	size_t count;
+	struct {
+		union {
+			struct sockaddr any;
+			struct sockaddr_in6 in6;
+		} to;
+		socklen_t len;
+	} all[POSIX_FOUND_MAX];
+};
 
 struct posix_wire {
 	struct dtss_wire base;
@@ -24,25 +62,46 @@ struct posix_wire {
 	int fd; /* -1: there is no connection */
 	int state;
 	int is_file;
-	int proxied;                /* 1: the last link did not end at the address that was dialled */
-	struct addrinfo *addresses; /* of the host */
-	struct addrinfo *address;   /* that which is being tried */
-	int failure;                /* the errno of those before it */
-	size_t head_len;            /* of the answer to the upgrade, so far */
-	char path[POSIX_TEXT_MAX];  /* of the file, or HOST:PORT */
-	char token[POSIX_TEXT_MAX]; /* "": none */
-	char head[POSIX_TEXT_MAX];
-	char why[POSIX_TEXT_MAX]; /* dial failed */
+	int is_cluster; /* 1: a response has come from a scheduler with a shared store */
+	int proxied;    /* 1: the last link did not end at the address that was dialled */
+	int listing;    /* 1: the connection asks for the members instead of a link */
+	int rejected;   /* 1: a scheduler has rejected the token in this round */
+	struct posix_list list;
+	struct posix_found found;             /* for the current address */
+	size_t found_at;                      /* the IP address that is being tried */
+	int failure;                          /* the errno of those before it */
+	int silent;                           /* 1: one of them accepted the connection, but did not respond */
+	unsigned silences;                    /* how often that has happened since the last link */
+	uint64_t since_ns;                    /* the start of the current state */
+	size_t head_len;                      /* of the answer to the upgrade, so far */
+	char path[POSIX_TEXT_MAX];            /* of the file, or HOST:PORT,HOST:PORT */
+	char token[POSIX_TEXT_MAX];           /* "": none */
+	char leader[DTSS_MEMBER_URL_MAX + 1]; /* as the current address has named it, or "" */
+	char head[POSIX_REPLY_MAX];
+	char why[POSIX_TEXT_MAX];     /* dial failed */
+	char reasons[POSIX_TEXT_MAX]; /* why each address has failed in this round */
 };
 
+void posix_wire_disconnect(struct posix_wire *wire);
 /* Says why, and returns the error. */
 int posix_wire_say(struct posix_wire *wire, int error, const char *format, ...);
 /* posix_unix.c: 0, DTSS_E_NOT_FOUND: nobody serves it, or another error. */
 int posix_unix_connect(struct posix_wire *wire);
-/* posix_tcp.c: begins; goes on: 0, DTSS_E_AGAIN or an error. */
-int posix_tcp_begin(struct posix_wire *wire);
-int posix_tcp_go_on(struct posix_wire *wire);
-void posix_tcp_forget(struct posix_wire *wire); /* its addresses */
+/* posix_round.c: the dial of a wire to dtss://. */
+int posix_round_dial(struct posix_wire *wire, struct dtss_time now);
+int posix_round_can_fail_over(const struct posix_wire *wire);
+/* posix_tcp.c: dials the current address. Both return 0, DTSS_E_AGAIN or an error. */
+int posix_tcp_begin(struct posix_wire *wire, struct dtss_time now);
+int posix_tcp_go_on(struct posix_wire *wire, struct dtss_time now);
+/* posix_lookup.c: both return 0 when wire->found is set, or DTSS_E_AGAIN until wire->fd is readable. */
+int posix_lookup_begin(struct posix_wire *wire, const struct posix_address *address);
+int posix_lookup_go_on(struct posix_wire *wire);
+/* posix_list.c: parses the path. Returns 0 or DTSS_E_INVALID. */
+int posix_list_open(struct posix_wire *wire);
+/* Returns the index of a member's URL, list->count if it is unknown, or POSIX_NO_ADDRESS if no link can reach it. */
+size_t posix_list_find(const struct posix_list *list, const char *url);
+/* Replaces the learned members with those in a response of /api/v2/cluster. */
+void posix_list_learn(struct posix_list *list, const char *json);
 /* posix_start.c: 0: somebody serves the file now. */
 int posix_start(struct posix_wire *wire);
 

@@ -93,7 +93,8 @@ static const struct dtss_wire_ops link_ops = { sizeof(struct dtss_wire_ops),
 					       link_fd,
 					       NULL,
 					       NULL,
-					       link_hang_up };
+					       link_hang_up,
+					       NULL };
 
 void link_open(struct sim *s, uint32_t scheduler)
 {

@@ -104,6 +104,8 @@ static int linked_dial(struct dtss_node *n, struct dtss_time now)
 		return 0;
 	}
 	l->state = LINKED_GREETING;
+	l->silent_ns = node_ns_after(now, LINK_SILENCE_MS);
+	l->congested = 0;
 	return 1;
 }
 
@@ -118,6 +120,7 @@ static void linked_welcomed(struct dtss_node *n, struct dtss_time now, const str
 	l->heartbeat_ms = w->heartbeat_ms;
 	l->kill_grace_ms = w->kill_grace_ms;
 	l->state = LINKED_HERE;
+	node_linked_heard(l, now);
 	l->error = 0;
 	l->refused_ns = 0;
 	n->epoch = w->epoch;
@@ -138,6 +141,8 @@ static int linked_welcome(struct dtss_node *n, struct dtss_time now, const uint8
 		return rc;
 	if (w.result == DTSS_E_REPLACED)
 		return DTSS_E_CLOSED; /* That scheduler is about to exit. */
+	if (w.result == DTSS_E_NOT_LEADER)
+		return w.result; /* A standby may not know the identity of its store yet. */
 	/* The epoch is 0 until the first welcome. An in-memory store is new after every restart, and programs outlive that. */
 	n->linked.replaced = n->epoch != 0 && n->store_info.durability != DTSS_DURABILITY_D0 &&
 			     memcmp(w.identity, n->store_info.identity, sizeof w.identity) != 0;
@@ -206,6 +211,8 @@ static int linked_read(struct dtss_node *n, struct dtss_time now)
 			l->drained = len < cap && l->wire->ops->wait != NULL;
 			l->fresh_ns = l->drained ? node_ns_after(now, LINKED_FRESH_MS) : 0;
 			link_stream_added(&l->in, len);
+			if (len > 0)
+				node_linked_heard(l, now);
 			rc = linked_frames(n, now);
 		}
 		if (rc < 0)
@@ -227,8 +234,12 @@ static int linked_write(struct dtss_node *n, struct dtss_time now)
 			linked_break(n, now, rc);
 		else if (len > 0)
 			link_stream_used(&l->out, len);
+		/* A probe can be stuck behind a long request. The room in a full connection shows that the scheduler reads. */
+		if (rc == 0 && len > 0 && l->congested)
+			node_linked_heard(l, now);
 		count++;
 	}
+	l->congested = link_stream_len(&l->out) > 0;
 	return rc == 0 && count > 0;
 }
 
@@ -237,6 +248,10 @@ int node_linked_round(struct dtss_node *n, struct dtss_time now)
 	int more = linked_dial(n, now);
 
 	more |= linked_read(n, now);
+	if (node_linked_probe(&n->linked, now) < 0) {
+		linked_break(n, now, DTSS_E_NOT_LEADER);
+		more = 1;
+	}
 	if (n->local.agent != NULL && n->linked.refused_ns != 0)
 		(void)dtss_agent_alone(n->local.agent, now, n->linked.refused_ns);
 	more |= node_local_pump(n, now);
@@ -264,7 +279,7 @@ uint64_t node_linked_next_ns(const struct dtss_node *n)
 	if (n->linked.state == LINKED_AWAY)
 		return n->linked.again_ns;
 	return link_stream_len(&n->linked.out) > 0 ? n->awake_ns + LINKED_LOOK_MS * (uint64_t)NODE_NS_PER_MS :
-						     DTSS_NEVER;
+						     node_linked_probe_ns(&n->linked);
 }
 
 void node_linked_send(struct dtss_node *n, const struct dtss_message *message)

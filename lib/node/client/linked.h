@@ -31,6 +31,9 @@ struct node_linked {
 	int drained;            /* 1: all that had come was read */
 	int will_wait;          /* 1: the call under way goes on to wait for the connection */
 	uint64_t fresh_ns;      /* until then the last read counts as recent */
+	uint64_t heard_ns;      /* the last sign of life on this connection */
+	uint64_t silent_ns;     /* when the probe or the hello is overdue; 0 if none is in flight */
+	int congested;          /* 1: the last write left bytes behind */
 	struct link_stream in;
 	struct link_stream out;
 	struct node_request *unsent; /* in asked: from here on */
@@ -75,6 +78,11 @@ int node_linked_answer(struct dtss_node *n, const uint8_t *frame, size_t len);
 void node_linked_push(struct dtss_node *n, struct node_request *r);
 void node_linked_watch(struct dtss_node *n, struct dtss_time now);
 void node_linked_events(struct dtss_node *n, struct node_request *r);
+/* linked_probe.c */
+int node_linked_can_fail_over(const struct node_linked *l);
+void node_linked_heard(struct node_linked *l, struct dtss_time now);
+int node_linked_probe(struct node_linked *l, struct dtss_time now); /* DTSS_E_NOT_LEADER: the link must be given up */
+uint64_t node_linked_probe_ns(const struct node_linked *l);
 int node_linked_put(struct dtss_node *n); /* sends what is unsent */
 void node_linked_give_up(struct dtss_node *n, struct dtss_time now);
 int node_linked_round(struct dtss_node *n, struct dtss_time now);

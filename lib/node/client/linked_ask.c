@@ -131,6 +131,12 @@ static void linked_done(struct dtss_node *n, struct node_request *r)
 	node_queue_remove(r);
 }
 
+/* The next leader knows by the idempotency key whether the request was executed. */
+static int linked_is_deposed(const struct node_linked *l, int result)
+{
+	return (result == DTSS_E_NOT_LEADER || result == DTSS_E_UNKNOWN) && node_linked_can_fail_over(l);
+}
+
 /* What an answer points to stands in its bytes, which therefore stay with the request. */
 int node_linked_answer(struct dtss_node *n, const uint8_t *frame, size_t len)
 {
@@ -147,6 +153,8 @@ int node_linked_answer(struct dtss_node *n, const uint8_t *frame, size_t len)
 	rc = bytes == NULL ? DTSS_E_NOMEM : answer_decode(bytes, len, &n->mem, &r->held);
 	if (rc == 0 && r->held->answer.type != r->answer.type)
 		rc = DTSS_E_CORRUPT;
+	if (rc == 0 && linked_is_deposed(&n->linked, r->held->answer.result))
+		rc = DTSS_E_NOT_LEADER;
 	if (rc < 0) { /* the link breaks, and it is asked again */
 		answer_free(r->held, &n->mem);
 		r->held = NULL;

@@ -2,8 +2,8 @@
 /* How a program dials a dtssd. */
 #include <arpa/inet.h>
 #include <check.h>
-#include <netdb.h>
 #include <stdio.h>
+#include <string.h>
 #include <unistd.h>
 #include <dtss.h>
 #include "link/posix_wire.h"
@@ -37,15 +37,15 @@ static int dial_two(int second_listens)
 {
 	struct sockaddr_in first, second;
 	int fds[] = { bound(&first), bound(&second) }, rc;
-	struct addrinfo next = { .ai_family = AF_INET, .ai_addr = (void *)&second, .ai_addrlen = sizeof second };
-	struct addrinfo head = { .ai_next = &next };
 	struct dtss_wire *wire = wire_to(&first);
 	struct posix_wire *inner = (struct posix_wire *)wire;
 	struct dtss_time now = dtss_now();
 
 	ck_assert(!second_listens || listen(fds[1], 1) == 0);
 	ck_assert_int_eq(wire->ops->dial(wire, now), DTSS_E_AGAIN);
-	inner->address = &head;
+	memcpy(&inner->found.all[1].to, &second, sizeof second);
+	inner->found.all[1].len = sizeof second;
+	inner->found.count = 2;
 	while ((rc = wire->ops->dial(wire, now)) == DTSS_E_AGAIN && inner->state == POSIX_CONNECTING)
 		wire->ops->wait(wire, 0, DTSS_NEVER, &now);
 	wire->ops->close(wire);

@@ -1,0 +1,260 @@
+// SPDX-License-Identifier: MIT
+
+package dtss
+
+import (
+	"bufio"
+	"context"
+	"encoding/json"
+	"errors"
+	"io"
+	"net"
+	"net/http"
+	"os"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+)
+
+const (
+	membersMax   = 32
+	memberList   = 1 << 16         // the most bytes of a member list that are read
+	probeAfter   = time.Second     // A link that is silent for this long gets a probe.
+	memberWait   = 3 * time.Second // Then the next address is tried.
+	doublingsMax = 4
+)
+
+// A cluster holds the addresses that may receive the token: those of a dtss:// path, and the members that one of those has
+// named. Only the goroutine that connects uses it.
+type cluster struct {
+	token     string
+	addresses []string // The listed ones come first.
+	listed    int
+	first     int  // where the next round starts
+	shared    bool // a response has come from a scheduler with a shared store
+	rejected  bool // a scheduler has rejected the token in this round
+	silences  int  // connections without a response since the last link
+}
+
+func validAddress(address string) bool {
+	host, port, err := net.SplitHostPort(address)
+	number, _ := strconv.ParseUint(port, 10, 32)
+	return err == nil && host != "" && number > 0 && number <= 65535 && !strings.ContainsAny(address, "/@?#, \t\r\n")
+}
+
+func newCluster(path, token string) (*cluster, error) {
+	if strings.ContainsAny(token, "\r\n") {
+		return nil, fail(-2, "the token must not contain a line break")
+	}
+	c := &cluster{token: token}
+	for _, address := range strings.Split(path, ",") {
+		address = strings.TrimPrefix(address, scheme)
+		problem := ""
+		switch {
+		case len(c.addresses) == membersMax:
+			problem = "a list can have at most 32 addresses"
+		case !validAddress(address):
+			problem = "expected dtss://HOST:PORT, or a list such as dtss://a:8080,b:8080"
+		case c.find(address) >= 0:
+			problem = "it is listed twice"
+		}
+		if problem != "" {
+			return nil, fail(-2, "%s: invalid address %q: %s", path, address, problem)
+		}
+		c.addresses = append(c.addresses, address)
+	}
+	c.listed = len(c.addresses)
+	return c, nil
+}
+
+func (c *cluster) find(address string) int {
+	for i, known := range c.addresses {
+		if strings.EqualFold(known, address) {
+			return i
+		}
+	}
+	return -1
+}
+
+// addressOf returns HOST:PORT of a member's URL, or "" if no link can reach it. A link has no TLS.
+func addressOf(url string) string {
+	address := strings.TrimPrefix(url, "http://")
+	for _, candidate := range []string{address, address + ":80"} {
+		if address != url && validAddress(candidate) {
+			return candidate
+		}
+	}
+	return ""
+}
+
+func (c *cluster) canFailOver() bool {
+	return c != nil && (len(c.addresses) > 1 || c.shared)
+}
+
+// dial is one round: it tries each address once, until a leader grants the link. The leader that a standby names comes next.
+func (c *cluster) dial(ctx context.Context) (*wire, error) {
+	tried := map[string]bool{}
+	var failures []*Error
+	c.rejected = false
+	for at := c.first % len(c.addresses); at >= 0 && ctx.Err() == nil; {
+		address := c.addresses[at]
+		tried[address] = true
+		w, leader, err := c.dialHost(ctx, address)
+		if err == nil {
+			w.index, c.first, c.silences = at, at+1, 0
+			return w, nil
+		}
+		failures = append(failures, err)
+		if leader != "" && at < c.listed && c.find(leader) < 0 {
+			c.learn(ctx, address)
+		}
+		at = c.next(at, c.find(leader), tried)
+	}
+	return nil, c.verdict(failures)
+}
+
+// next returns -1 if every address has been tried.
+func (c *cluster) next(at, leader int, tried map[string]bool) int {
+	if leader >= 0 && !tried[c.addresses[leader]] {
+		return leader
+	}
+	for i := range c.addresses {
+		if next := (at + i) % len(c.addresses); !tried[c.addresses[next]] {
+			return next
+		}
+	}
+	return -1
+}
+
+// verdict sums up a round. Open retries after ErrNotLeader and ErrClosed. Only a wrong token outweighs them.
+func (c *cluster) verdict(failures []*Error) error {
+	var reasons []string
+	seen := map[int]bool{}
+	for _, err := range failures {
+		reasons = append(reasons, err.About)
+		seen[err.Code] = true
+	}
+	code := ErrIO.Code
+	switch {
+	case c.rejected:
+	case seen[ErrNotLeader.Code]:
+		code = ErrNotLeader.Code
+	case seen[ErrClosed.Code]:
+		code = ErrClosed.Code
+	case seen[ErrNotFound.Code] && !seen[ErrIO.Code]:
+		code = ErrNotFound.Code
+	}
+	return fail(code, "%s", strings.Join(reasons, "; "))
+}
+
+// dialHost tries the IP addresses of a member one by one, so that the time limit does not include the lookup.
+func (c *cluster) dialHost(ctx context.Context, address string) (w *wire, leader string, failure *Error) {
+	if !c.canFailOver() {
+		// The address may be a load balancer in front of a frozen leader, or a slow scheduler that needs more time.
+		return c.upgrade(ctx, tcp, address, address, silence<<c.silences)
+	}
+	host, port, _ := net.SplitHostPort(address)
+	ips, err := net.DefaultResolver.LookupHost(ctx, host)
+	if err != nil {
+		return nil, "", fail(-15, "%s%s: %v", scheme, address, err)
+	}
+	dialer := tcp
+	dialer.Timeout = memberWait
+	for _, ip := range ips {
+		w, leader, err := c.upgrade(ctx, dialer, address, net.JoinHostPort(ip, port), memberWait)
+		if err == nil || err.Code == ErrNotLeader.Code || c.rejected {
+			return w, leader, err
+		}
+		if failure == nil || failure.Code == ErrNotFound.Code {
+			failure = err
+		}
+	}
+	return nil, "", failure
+}
+
+// get sends a request and reads the head of its response. The caller closes the connection.
+func (c *cluster) get(ctx context.Context, w *wire, address, lines string, limit time.Duration) (*http.Response, error) {
+	lines += "\r\nHost: " + address + "\r\n"
+	if c.token != "" {
+		lines += "Authorization: Bearer " + c.token + "\r\n"
+	}
+	w.SetDeadline(time.Now().Add(limit))
+	defer interrupt(ctx, w)()
+	if _, err := w.Write([]byte(lines + "\r\n")); err != nil {
+		return nil, err
+	}
+	return http.ReadResponse(w.in, nil)
+}
+
+// upgrade asks a dtssd over HTTP to change the protocol. If a standby responds, it returns the leader's address.
+func (c *cluster) upgrade(ctx context.Context, dialer net.Dialer, address, to string, limit time.Duration) (*wire, string, *Error) {
+	conn, err := dialer.DialContext(ctx, "tcp", to)
+	if errors.Is(err, syscall.ECONNREFUSED) {
+		return nil, "", fail(-5, "%s%s: the connection was refused", scheme, address)
+	}
+	if err != nil {
+		return nil, "", fail(-15, "%s%s: %v", scheme, address, err)
+	}
+	w := &wire{Conn: conn}
+	w.in = bufio.NewReader(w)
+	response, err := c.get(ctx, w, address, "GET /api/v2/link HTTP/1.1\r\nConnection: Upgrade\r\nUpgrade: dtss", limit)
+	if err == nil && response.StatusCode == http.StatusSwitchingProtocols {
+		host, port, _ := strings.Cut(response.Header.Get("Dtss-Address"), " ")
+		if own := net.JoinHostPort(host, port); own == conn.RemoteAddr().String() {
+			w.direct = own
+		}
+		c.shared = response.Header.Get("Dtss-Epoch") != ""
+		conn.SetDeadline(time.Time{})
+		return w, "", nil
+	}
+	conn.Close()
+	if errors.Is(err, os.ErrDeadlineExceeded) && c.silences < doublingsMax {
+		c.silences++
+	}
+	var network net.Error
+	if errors.As(err, &network) || errors.Is(err, io.ErrUnexpectedEOF) {
+		return nil, "", fail(-21, "%s%s: %v", scheme, address, err)
+	}
+	if err != nil {
+		return nil, "", fail(-15, "%s%s: the server is not dtssd", scheme, address)
+	}
+	leader, failure := c.refusal(address, response)
+	return nil, leader, failure
+}
+
+func (c *cluster) refusal(address string, response *http.Response) (string, *Error) {
+	leader, status := response.Header.Get("Dtss-Leader"), response.StatusCode
+	switch {
+	case leader != "" && (status == 307 || status == 503):
+		c.shared = true
+		return addressOf(leader), fail(-12, "%s%s: not the leader (leader: %s)", scheme, address, leader)
+	case status == 401:
+		c.rejected = true
+		return "", fail(-15, "%s%s: the token is missing or wrong: %s %s", scheme, address, response.Proto, response.Status)
+	case status >= 502 && status <= 504:
+		return "", fail(-12, "%s%s: %s %s", scheme, address, response.Proto, response.Status)
+	}
+	return "", fail(-15, "%s%s: %s %s", scheme, address, response.Proto, response.Status)
+}
+
+// learn replaces the learned members with those that a listed address names. A failure leaves the list as it is.
+func (c *cluster) learn(ctx context.Context, address string) {
+	conn, err := tcp.DialContext(ctx, "tcp", address)
+	if err != nil {
+		return
+	}
+	defer conn.Close()
+	var list struct{ Members []struct{ URL string } }
+	w := &wire{Conn: conn, in: bufio.NewReader(io.LimitReader(conn, memberList))}
+	response, err := c.get(ctx, w, address, "GET /api/v2/cluster HTTP/1.1", memberWait)
+	if err != nil || response.StatusCode != http.StatusOK || json.NewDecoder(response.Body).Decode(&list) != nil {
+		return
+	}
+	c.addresses = c.addresses[:c.listed]
+	for i, member := range list.Members {
+		if address := addressOf(member.URL); i < membersMax && address != "" && c.find(address) < 0 {
+			c.addresses = append(c.addresses, address)
+		}
+	}
+}

@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: MIT */
+#include "codec/wire.h"
+#include "node/node.h"
+
+/*
+ * Detects a leader that is frozen or unreachable while its connection stays open. The probe is a watch frame that every
+ * scheduler since 0.2 answers at once. Its token is 0, which no request has, so the response is dropped.
+ */
+
+int node_linked_can_fail_over(const struct node_linked *l)
+{
+	const struct dtss_wire_ops *ops = l->wire->ops;
+
+	return ops->size >= offsetof(struct dtss_wire_ops, can_fail_over) + sizeof ops->can_fail_over &&
+	       ops->can_fail_over != NULL && ops->can_fail_over(l->wire);
+}
+
+void node_linked_heard(struct node_linked *l, struct dtss_time now)
+{
+	l->heard_ns = now.mono_ns;
+	if (l->state == LINKED_HERE)
+		l->silent_ns = 0;
+}
+
+uint64_t node_linked_probe_ns(const struct node_linked *l)
+{
+	if (l->state == LINKED_AWAY || !node_linked_can_fail_over(l))
+		return DTSS_NEVER;
+	return l->silent_ns != 0 ? l->silent_ns : l->heard_ns + LINK_PROBE_MS * (uint64_t)NODE_NS_PER_MS;
+}
+
+/* The limit counts from the probe, because the program may not have called the node for a long time. */
+int node_linked_probe(struct node_linked *l, struct dtss_time now)
+{
+	uint8_t frame[WIRE_HEADER + 8 + 8 + 4];
+
+	if (now.mono_ns < node_linked_probe_ns(l))
+		return 0;
+	if (l->silent_ns != 0)
+		return DTSS_E_NOT_LEADER;
+	l->silent_ns = node_ns_after(now, LINK_SILENCE_MS - LINK_PROBE_MS);
+	return link_stream_add(&l->out, frame, link_watch_encode(0, LINK_WATCH_NOW, frame, sizeof frame));
+}
