@@ -1530,7 +1530,8 @@ class node
 		nullptr; /* The destructor leaves it valid for the threads that run during a handler's exit(). */
 };
 
-/* path: a file that programs share, "dtss://HOST:PORT", or NULL: in memory, for this process alone. See dtss_sharing(7). */
+/* path: a file that programs share, "dtss://HOST:PORT", a cluster as in "dtss://a:8080,b:8080", or NULL: in memory, for this
+ * process alone. See dtss_sharing(7). */
 inline node open(const char *path, const options &o, problem &why)
 {
 	node n;

@@ -75,7 +75,7 @@ void help_subcommands(const char *first)
 
 /* ---- options by purpose ---- */
 
-#define CONNECTION "url path token-file"
+#define CONNECTION "url server path token-file"
 
 static const struct option_group task_groups[] = {
 	{ "Triggers", "cron every on-signal on-file" },

@@ -19,7 +19,7 @@ import (
 
 const (
 	membersMax   = 32
-	memberList   = 1 << 16         // the most bytes of a member list that are read
+	listBytesMax = 1 << 16         // the most bytes of a member list that are read
 	probeAfter   = time.Second     // A link that is silent for this long gets a probe.
 	memberWait   = 3 * time.Second // Then the next address is tried.
 	doublingsMax = 4
@@ -31,10 +31,12 @@ type cluster struct {
 	token     string
 	addresses []string // The listed ones come first.
 	listed    int
-	first     int  // where the next round starts
-	shared    bool // a response has come from a scheduler with a shared store
-	rejected  bool // a scheduler has rejected the token in this round
-	silences  int  // connections without a response since the last link
+	denied    map[string]time.Time // by address: the start of the last attempt that proved it was not the leader
+	direct    map[string]bool      // by address: its last response came from a scheduler at this very address
+	first     int                  // where the next round starts
+	shared    bool                 // a response has come from a scheduler with a shared store
+	rejected  bool                 // a scheduler has rejected the token in this round
+	silences  int                  // connections without a response since the last link
 }
 
 func validAddress(address string) bool {
@@ -47,7 +49,7 @@ func newCluster(path, token string) (*cluster, error) {
 	if strings.ContainsAny(token, "\r\n") {
 		return nil, fail(-2, "the token must not contain a line break")
 	}
-	c := &cluster{token: token}
+	c := &cluster{token: token, denied: map[string]time.Time{}, direct: map[string]bool{}}
 	for _, address := range strings.Split(path, ",") {
 		address = strings.TrimPrefix(address, scheme)
 		problem := ""
@@ -100,12 +102,18 @@ func (c *cluster) dial(ctx context.Context) (*wire, error) {
 	for at := c.first % len(c.addresses); at >= 0 && ctx.Err() == nil; {
 		address := c.addresses[at]
 		tried[address] = true
+		begun := time.Now()
 		w, leader, err := c.dialHost(ctx, address)
 		if err == nil {
 			w.index, c.first, c.silences = at, at+1, 0
 			return w, nil
 		}
 		failures = append(failures, err)
+		// A single address is dialled by name, and that error covers only the first of the host's IP addresses.
+		if leader != "" || (err.Code == ErrNotFound.Code && c.direct[address] && c.canFailOver()) {
+			c.denied[address] = begun
+		}
+		leader = addressOf(leader)
 		if leader != "" && at < c.listed && c.find(leader) < 0 {
 			c.learn(ctx, address)
 		}
@@ -187,7 +195,7 @@ func (c *cluster) get(ctx context.Context, w *wire, address, lines string, limit
 	return http.ReadResponse(w.in, nil)
 }
 
-// upgrade asks a dtssd over HTTP to change the protocol. If a standby responds, it returns the leader's address.
+// upgrade asks a dtssd over HTTP to change the protocol. If a standby responds, it returns the header Dtss-Leader.
 func (c *cluster) upgrade(ctx context.Context, dialer net.Dialer, address, to string, limit time.Duration) (*wire, string, *Error) {
 	conn, err := dialer.DialContext(ctx, "tcp", to)
 	if errors.Is(err, syscall.ECONNREFUSED) {
@@ -199,11 +207,14 @@ func (c *cluster) upgrade(ctx context.Context, dialer net.Dialer, address, to st
 	w := &wire{Conn: conn}
 	w.in = bufio.NewReader(w)
 	response, err := c.get(ctx, w, address, "GET /api/v2/link HTTP/1.1\r\nConnection: Upgrade\r\nUpgrade: dtss", limit)
-	if err == nil && response.StatusCode == http.StatusSwitchingProtocols {
+	if err == nil {
 		host, port, _ := strings.Cut(response.Header.Get("Dtss-Address"), " ")
 		if own := net.JoinHostPort(host, port); own == conn.RemoteAddr().String() {
 			w.direct = own
 		}
+		c.direct[address] = w.direct != ""
+	}
+	if err == nil && response.StatusCode == http.StatusSwitchingProtocols {
 		c.shared = response.Header.Get("Dtss-Epoch") != ""
 		conn.SetDeadline(time.Time{})
 		return w, "", nil
@@ -228,7 +239,7 @@ func (c *cluster) refusal(address string, response *http.Response) (string, *Err
 	switch {
 	case leader != "" && (status == 307 || status == 503):
 		c.shared = true
-		return addressOf(leader), fail(-12, "%s%s: not the leader (leader: %s)", scheme, address, leader)
+		return leader, fail(-12, "%s%s: not the leader (leader: %s)", scheme, address, leader)
 	case status == 401:
 		c.rejected = true
 		return "", fail(-15, "%s%s: the token is missing or wrong: %s %s", scheme, address, response.Proto, response.Status)
@@ -246,15 +257,41 @@ func (c *cluster) learn(ctx context.Context, address string) {
 	}
 	defer conn.Close()
 	var list struct{ Members []struct{ URL string } }
-	w := &wire{Conn: conn, in: bufio.NewReader(io.LimitReader(conn, memberList))}
+	w := &wire{Conn: conn, in: bufio.NewReader(io.LimitReader(conn, listBytesMax))}
 	response, err := c.get(ctx, w, address, "GET /api/v2/cluster HTTP/1.1", memberWait)
 	if err != nil || response.StatusCode != http.StatusOK || json.NewDecoder(response.Body).Decode(&list) != nil {
 		return
 	}
+	var urls []string
+	for _, member := range list.Members {
+		urls = append(urls, member.URL)
+	}
+	c.setMembers(urls)
+}
+
+// setMembers replaces the learned members.
+func (c *cluster) setMembers(urls []string) {
 	c.addresses = c.addresses[:c.listed]
-	for i, member := range list.Members {
-		if address := addressOf(member.URL); i < membersMax && address != "" && c.find(address) < 0 {
+	for i, url := range urls {
+		if address := addressOf(url); i < membersMax && address != "" && c.find(address) < 0 {
 			c.addresses = append(c.addresses, address)
 		}
 	}
+	for address := range c.direct { // It has every address that has ever denied.
+		if c.find(address) < 0 {
+			delete(c.direct, address)
+			delete(c.denied, address)
+		}
+	}
+}
+
+// leaderless returns the oldest of the members' latest denials. It is the zero time if one of them has not denied.
+func (c *cluster) leaderless(urls []string) time.Time {
+	var oldest time.Time
+	for i, url := range urls {
+		if denied := c.denied[addressOf(url)]; i == 0 || denied.Before(oldest) {
+			oldest = denied
+		}
+	}
+	return oldest
 }

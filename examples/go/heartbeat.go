@@ -35,7 +35,14 @@ func (w *worker) beat(now time.Time) {
 	for _, a := range held {
 		count += w.report(&reports, a, now, count)
 	}
-	w.j.send(thing(kindHeartbeat, 1, func(o *writer) { w.encode(o, held, used, reports.b, count) }))
+	o, format := &writer{b: make([]byte, headerLen, 256)}, uint8(1)
+	w.encode(o, held, used, reports.b, count)
+	if w.members.mustEcho && w.members.version != 0 {
+		format = 2
+		o.u32(1) // the extension mask
+		o.u32(w.members.version)
+	}
+	w.j.send(o.seal(kindHeartbeat, format))
 }
 
 // lastWord reports every start and allows no other, since after a bye the scheduler takes back uncounted what was not started.
@@ -49,13 +56,15 @@ func (w *worker) lastWord() {
 // workerTags leaves commands to agents, unless the program says what it takes.
 func workerTags(own []string) []string {
 	tags := append(append([]string{}, own...), knowsRelease)
+	chooses := false
 	for _, tag := range own {
-		if tag == takesCommands || tag == takesPayloads || tag == takesTagged {
-			return tags
-		}
+		chooses = chooses || tag == takesCommands || tag == takesPayloads || tag == takesTagged
+	}
+	if !chooses && len(tags) < tagsMax {
+		tags = append(tags, takesPayloads)
 	}
 	if len(tags) < tagsMax {
-		tags = append(tags, takesPayloads)
+		tags = append(tags, knowsMembers)
 	}
 	return tags
 }

@@ -247,6 +247,7 @@ func (j *Jobs) keep(w *wire) {
 			j.end(ErrClosed)
 			return
 		}
+		j.shareMembers()
 		select {
 		case <-j.done:
 			return

@@ -48,9 +48,10 @@ type Attempt struct {
 	errno      int
 	detail     string
 
-	listed uint64    // the first heartbeat that has it
-	from   time.Time // when its lease began
-	lease  time.Duration
+	listed  uint64    // the first heartbeat that has it
+	from    time.Time // when its lease began
+	lease   time.Duration
+	covered bool // The member list is recent enough to extend the lease.
 
 	interrupted bool // The handler used its context, which was cancelled before it returned.
 }

@@ -13,6 +13,7 @@ const (
 	gather       = 100 * time.Millisecond
 	tellAgain    = time.Second // a report that was not acknowledged
 	knowsRelease = "dtss:2"    // a tag: it is given tasks that use what release 2 has brought
+	knowsMembers = "dtss:3"    // likewise for release 3, which also sends the member list
 )
 
 // A worker is this program at work. It speaks as an agent does: man pages dtss_link(7) and dtss_failure_model(7). Its lock is
@@ -40,6 +41,7 @@ type worker struct {
 	heardAt time.Time
 	sent    [sentMax]time.Time
 	orphan  time.Duration // so long work goes on while connections are refused
+	members memberList
 
 	incarnation uint64
 	identity    []byte
@@ -70,6 +72,7 @@ func (w *worker) wake() {
 
 // again is for a new connection: what was said over the old one may be lost.
 func (w *worker) again() {
+	w.members.mustEcho = false
 	for _, a := range w.held {
 		a.startTold, a.endTold = time.Time{}, time.Time{}
 	}
@@ -136,9 +139,7 @@ func (w *worker) alone(since time.Time) {
 		since = until
 	}
 	for _, a := range w.held {
-		if since.After(a.from) && time.Now().Before(a.from.Add(a.lease*9/10)) {
-			a.from = since
-		}
+		a.renewAlone(since)
 	}
 }
 
@@ -208,6 +209,7 @@ func (w *worker) take(kind uint8, r *reader) {
 // follow takes note of who leads. The caller has seen that it is nobody older.
 func (w *worker) follow(epoch uint64) {
 	if epoch > w.epoch {
+		w.members.void()
 		for _, a := range w.held { // the one before may have left it work for longer
 			if now := time.Now(); a.from.After(now) {
 				a.from = now
@@ -230,7 +232,7 @@ func (w *worker) acknowledged(r *reader) {
 	if !bytes.Equal(identity, w.identity) && !bytes.Equal(identity, make([]byte, 16)) {
 		if !bytes.Equal(w.identity, make([]byte, 16)) {
 			w.disown()
-			w.epoch, w.fence = 0, 0
+			w.epoch, w.fence, w.members = 0, 0, memberList{}
 		}
 		w.identity = append([]byte{}, identity...)
 	}
@@ -283,7 +285,7 @@ func (w *worker) acked(r *reader) {
 
 // renew counts leases from when that heartbeat was sent: the scheduler cannot have counted from earlier.
 func (w *worker) renew(r *reader, number uint64) {
-	var away uint64
+	var away, orphan uint64
 	news := uint32(0)
 	if len(r.b) > 0 {
 		news = r.u32()
@@ -294,16 +296,26 @@ func (w *worker) renew(r *reader, number uint64) {
 	if news&2 != 0 {
 		away = r.u64()
 	}
+	if news&4 != 0 {
+		orphan = r.u64()
+	}
+	if news&8 != 0 {
+		r.u64() // watched
+	}
 	sent := w.sent[number%sentMax]
 	if sent.After(w.heardAt) {
-		w.heardAt, w.orphan = sent, 0
-		if news&4 != 0 {
-			w.orphan = time.Duration(r.u64()) * time.Millisecond
-		}
+		w.heardAt, w.orphan = sent, time.Duration(orphan)*time.Millisecond
+	}
+	if news&16 != 0 && w.members.learn(r, sent) {
+		w.change()
 	}
 	from := sent.Add(time.Duration(away) * time.Millisecond)
 	for _, a := range w.held {
-		if a.listed != 0 && a.listed <= number && from.After(a.from) {
+		if a.listed == 0 || a.listed > number {
+			continue
+		}
+		a.covered = a.covered || news&16 != 0
+		if from.After(a.from) {
 			a.from, a.lease = from, w.lease
 		}
 	}
@@ -321,7 +333,7 @@ func (w *worker) assigned(r *reader, from time.Time) {
 		return // late, or twice, or not for this worker
 	}
 	w.follow(epoch)
-	w.fence = a.Fence
+	w.fence, a.covered = a.Fence, w.members.covers(w.lease)
 	used := 0
 	var before *Attempt
 	for _, other := range w.held {

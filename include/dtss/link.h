@@ -47,6 +47,9 @@ struct dtss_wire_ops {
 	/* Since 0.3; may be NULL. Returns 1 if the next dial may reach another scheduler of the same store. The node then hangs up
 	 * when the connection is silent for 3 s or the scheduler has stopped leading, and repeats its requests. */
 	int (*can_fail_over)(struct dtss_wire *wire);
+	/* Since 0.3; may be NULL. Called between dials with the URLs of the cluster's schedulers, which dial may then try. Sets
+	 * ret_denied_ns[i] to the start of the last request to which urls[i] denied being the leader, or to 0. */
+	void (*members)(struct dtss_wire *wire, const char *const *urls, size_t count, uint64_t *ret_denied_ns);
 };
 
 /* A program at the other end of a connection to this node. */

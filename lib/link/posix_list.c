@@ -100,16 +100,58 @@ size_t posix_list_find(const struct posix_list *list, const char *url)
 	return list_parse_url(url, strlen(url), &address) ? list_find(list, &address) : POSIX_NO_ADDRESS;
 }
 
+/* Returns the member's entry, or NULL if it cannot have one. */
+static const struct posix_address *list_name(struct posix_list *list, const char *url, size_t len)
+{
+	struct posix_address address;
+	size_t at;
+
+	if (!list_parse_url(url, len, &address))
+		return NULL;
+	at = list_find(list, &address);
+	if (at == sizeof list->all / sizeof list->all[0])
+		return NULL;
+	if (at == list->count)
+		list->all[list->count++] = address;
+	list->all[at].named = 1;
+	return &list->all[at];
+}
+
+/* Drops the learned members that the newest list has not named. */
+static void list_prune(struct posix_list *list)
+{
+	size_t kept = list->listed, i;
+
+	for (i = list->listed; i < list->count; i++) {
+		if (!list->all[i].named)
+			continue;
+		list->all[kept] = list->all[i];
+		list->all[kept++].named = 0;
+	}
+	list->count = kept;
+}
+
 void posix_list_learn(struct posix_list *list, const char *json)
 {
 	static const char member[] = "\"url\":\"";
-	struct posix_address address;
-	const char *end;
+	const char *url = strstr(json, member), *end;
 
-	if (strstr(json, member) != NULL)
-		list->count = list->listed;
-	while ((json = strstr(json, member)) != NULL && (end = strchr(json += strlen(member), '"')) != NULL)
-		if (list->count < sizeof list->all / sizeof list->all[0] &&
-		    list_parse_url(json, (size_t)(end - json), &address) && list_find(list, &address) == list->count)
-			list->all[list->count++] = address;
+	if (url == NULL)
+		return;
+	for (; url != NULL && (end = strchr(url + strlen(member), '"')) != NULL; url = strstr(end, member))
+		(void)list_name(list, url + strlen(member), (size_t)(end - url) - strlen(member));
+	list_prune(list);
+}
+
+void posix_list_members(struct posix_list *list, const char *const *urls, size_t count, uint64_t *ret_denied_ns)
+{
+	size_t i;
+
+	for (i = 0; i < count; i++) {
+		const struct posix_address *address = list->listed > 0 ? list_name(list, urls[i], strlen(urls[i])) :
+									 NULL;
+
+		ret_denied_ns[i] = address != NULL ? address->denied_ns : 0;
+	}
+	list_prune(list);
 }

@@ -28,8 +28,11 @@ static int tcp_error(struct posix_wire *wire, int error, const char *reason)
 /* X6: the scheduler behind a proxy that refuses may be alive, and give this worker's tasks to others. */
 static int tcp_fail(struct posix_wire *wire, int error)
 {
+	struct posix_address *address = &wire->list.all[wire->list.current];
 	int nobody = error == ECONNREFUSED && !wire->proxied;
 
+	if (error == ECONNREFUSED && address->direct && !wire->listing)
+		address->denied_ns = wire->begun_ns;
 	if (wire->silent)
 		return tcp_error(wire, DTSS_E_CLOSED, "the scheduler did not respond");
 	return tcp_error(wire, nobody ? DTSS_E_NOT_FOUND : DTSS_E_IO, strerror(error));
@@ -100,6 +103,7 @@ int posix_tcp_begin(struct posix_wire *wire, struct dtss_time now)
 	if (wire->listing)
 		return tcp_next(wire, now); /* The IP address that has just responded is asked again. */
 	wire->found_at = 0;
+	wire->begun_ns = now.mono_ns;
 	wire->leader[0] = '\0';
 	if (posix_lookup_begin(wire, &wire->list.all[wire->list.current]) == DTSS_E_AGAIN)
 		return tcp_enter(wire, POSIX_RESOLVING, now);
@@ -171,25 +175,28 @@ static int tcp_status(const struct posix_wire *wire)
 static int tcp_responded(struct posix_wire *wire)
 {
 	const char *leader = tcp_header(wire->head, "Dtss-Leader");
+	struct posix_address *address = &wire->list.all[wire->list.current];
 	int status = tcp_status(wire);
 
+	address->direct = tcp_is_direct(wire);
 	if (status == 101) {
 		wire->is_cluster = tcp_header(wire->head, "Dtss-Epoch") != NULL;
-		wire->proxied = !tcp_is_direct(wire);
+		wire->proxied = !address->direct;
 		wire->silences = 0;
 		wire->state = POSIX_UP;
 		return 0;
 	}
 	if (leader != NULL && (status == 307 || status == 503)) {
 		wire->is_cluster = 1;
+		address->denied_ns = wire->begun_ns;
 		(void)snprintf(wire->leader, sizeof wire->leader, "%.*s", (int)strcspn(leader, "\r\n"), leader);
 		return posix_wire_say(wire, DTSS_E_NOT_LEADER, POSIX_SCHEME "%s: not the leader (leader: %s)",
-				      wire->list.all[wire->list.current].text, wire->leader);
+				      address->text, wire->leader);
 	}
 	wire->rejected |= status == 401;
 	wire->head[strcspn(wire->head, "\r")] = '\0';
 	return posix_wire_say(wire, status >= 502 && status <= 504 ? DTSS_E_NOT_LEADER : DTSS_E_IO,
-			      POSIX_SCHEME "%s: %s%s", wire->list.all[wire->list.current].text,
+			      POSIX_SCHEME "%s: %s%s", address->text,
 			      status == 401 ? "the token is missing or wrong: " : "", wire->head);
 }
 

@@ -137,6 +137,11 @@ static int socket_can_fail_over(struct dtss_wire *base)
 	return posix_round_can_fail_over((const struct posix_wire *)base);
 }
 
+static void socket_members(struct dtss_wire *base, const char *const *urls, size_t count, uint64_t *ret_denied_ns)
+{
+	posix_list_members(&((struct posix_wire *)base)->list, urls, count, ret_denied_ns);
+}
+
 static const struct dtss_wire_ops socket_ops = { sizeof(struct dtss_wire_ops),
 						 "socket",
 						 socket_dial,
@@ -147,7 +152,8 @@ static const struct dtss_wire_ops socket_ops = { sizeof(struct dtss_wire_ops),
 						 socket_wait,
 						 socket_why,
 						 socket_close,
-						 socket_can_fail_over };
+						 socket_can_fail_over,
+						 socket_members };
 
 /* A program that changes its directory must find the same store when it dials again. */
 static void socket_keep_path(struct posix_wire *wire, const char *path)

@@ -32,7 +32,10 @@ struct posix_address {
 	size_t host_at;
 	size_t host_len;
 	unsigned long port;
-	int result; /* its error in this round; 0 if it has not been tried */
+	uint64_t denied_ns; /* the start of the last attempt that proved it was not the leader; 0 if none did */
+	int direct;         /* 1: its last response came from a scheduler at this very address */
+	int named;          /* 1: it is in the newest member list */
+	int result;         /* its error in this round; 0 if it has not been tried */
 };
 
 struct posix_list {
@@ -72,6 +75,7 @@ struct posix_wire {
 	int failure;                          /* the errno of those before it */
 	int silent;                           /* 1: one of them accepted the connection, but did not respond */
 	unsigned silences;                    /* how often that has happened since the last link */
+	uint64_t begun_ns;                    /* the start of the attempt on the current address */
 	uint64_t since_ns;                    /* the start of the current state */
 	size_t head_len;                      /* of the answer to the upgrade, so far */
 	char path[POSIX_TEXT_MAX];            /* of the file, or HOST:PORT,HOST:PORT */
@@ -102,6 +106,8 @@ int posix_list_open(struct posix_wire *wire);
 size_t posix_list_find(const struct posix_list *list, const char *url);
 /* Replaces the learned members with those in a response of /api/v2/cluster. */
 void posix_list_learn(struct posix_list *list, const char *json);
+/* The operation members of struct dtss_wire_ops. */
+void posix_list_members(struct posix_list *list, const char *const *urls, size_t count, uint64_t *ret_denied_ns);
 /* posix_start.c: 0: somebody serves the file now. */
 int posix_start(struct posix_wire *wire);
 

@@ -94,6 +94,7 @@ static const struct dtss_wire_ops link_ops = { sizeof(struct dtss_wire_ops),
 					       NULL,
 					       NULL,
 					       link_hang_up,
+					       NULL,
 					       NULL };
 
 void link_open(struct sim *s, uint32_t scheduler)

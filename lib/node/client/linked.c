@@ -60,6 +60,8 @@ static void linked_break(struct dtss_node *n, struct dtss_time now, int error)
 	n->state = DTSS_NODE_RECOVERING;
 	if (l->replaced)
 		linked_fail(n);
+	else
+		node_linked_members(n, now);
 }
 
 static int linked_hello(struct dtss_node *n)

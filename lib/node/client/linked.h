@@ -80,6 +80,7 @@ void node_linked_watch(struct dtss_node *n, struct dtss_time now);
 void node_linked_events(struct dtss_node *n, struct node_request *r);
 /* linked_probe.c */
 int node_linked_can_fail_over(const struct node_linked *l);
+void node_linked_members(struct dtss_node *n, struct dtss_time now); /* between two dials */
 void node_linked_heard(struct node_linked *l, struct dtss_time now);
 int node_linked_probe(struct node_linked *l, struct dtss_time now); /* DTSS_E_NOT_LEADER: the link must be given up */
 uint64_t node_linked_probe_ns(const struct node_linked *l);

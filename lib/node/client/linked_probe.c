@@ -7,12 +7,34 @@
  * scheduler since 0.2 answers at once. Its token is 0, which no request has, so the response is dropped.
  */
 
+/* A wire that was written for 0.2 has a shorter table. */
+#define LINKED_HAS(ops, name)                                                                                          \
+	((ops)->size >= offsetof(struct dtss_wire_ops, name) + sizeof(ops)->name && (ops)->name != NULL)
+
 int node_linked_can_fail_over(const struct node_linked *l)
 {
 	const struct dtss_wire_ops *ops = l->wire->ops;
 
-	return ops->size >= offsetof(struct dtss_wire_ops, can_fail_over) + sizeof ops->can_fail_over &&
-	       ops->can_fail_over != NULL && ops->can_fail_over(l->wire);
+	return LINKED_HAS(ops, can_fail_over) && ops->can_fail_over(l->wire);
+}
+
+/* Running attempts go on while no member leads; see dtss_agent_member(3). */
+void node_linked_members(struct dtss_node *n, struct dtss_time now)
+{
+	struct dtss_wire *wire = n->linked.wire;
+	uint64_t denied_ns[DTSS_MEMBERS_MAX];
+	const char *urls[DTSS_MEMBERS_MAX];
+	size_t count = 0, i;
+
+	if (n->local.agent == NULL || !LINKED_HAS(wire->ops, members))
+		return;
+	while (count < DTSS_MEMBERS_MAX && (urls[count] = dtss_agent_member(n->local.agent, count)) != NULL)
+		count++;
+	if (count > 0)
+		wire->ops->members(wire, urls, count, denied_ns);
+	for (i = 0; i < count; i++)
+		if (denied_ns[i] != 0)
+			dtss_agent_not_leader(n->local.agent, now, urls[i], denied_ns[i]);
 }
 
 void node_linked_heard(struct node_linked *l, struct dtss_time now)
