@@ -21,6 +21,16 @@ static inline void contract_info_clear(struct dtss_store_info *info)
 	info->size = size;
 }
 
+enum contract_batch { CONTRACT_NEXT, CONTRACT_RESENT, CONTRACT_FOREIGN };
+
+/* Compares a batch of the current epoch with the head of the log. A batch without a hash cannot be recognized when resent. */
+static inline enum contract_batch contract_batch_place(const struct dtss_batch *batch, uint64_t seq, uint64_t hash)
+{
+	if (batch->first_seq == seq + 1 && batch->prev_hash == hash)
+		return CONTRACT_NEXT;
+	return batch->last_seq == seq && batch->hash == hash && hash != 0 ? CONTRACT_RESENT : CONTRACT_FOREIGN;
+}
+
 /* Returns 1 if a LOG_APPEND comes from a deposed leader. */
 static inline int contract_append_fenced(const struct dtss_store_op *op, int leads, uint64_t epoch)
 {

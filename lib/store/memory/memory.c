@@ -35,13 +35,17 @@ static void memory_forget(struct memory_store *m)
 
 static int memory_commit(struct memory_store *m, const struct dtss_batch *batch, int32_t *ret_result)
 {
+	enum contract_batch place = contract_batch_place(batch, m->seq, m->hash);
 	struct memory_batch events, whole;
 	int error;
 
-	if (!m->leads || batch->epoch != m->epoch) {
+	if (!m->leads || batch->epoch != m->epoch || place == CONTRACT_FOREIGN) {
 		*ret_result = DTSS_E_EPOCH;
 		return DTSS_OK;
 	}
+	*ret_result = DTSS_OK;
+	if (place == CONTRACT_RESENT)
+		return DTSS_OK;
 	error = memory_ring_prepare(&m->events, m->mem, batch, &events);
 	if (error < 0)
 		return error;
@@ -58,7 +62,8 @@ static int memory_commit(struct memory_store *m, const struct dtss_batch *batch,
 	memory_ring_push(&m->followed, m->mem, &whole, batch->last_seq);
 	while (m->results.bytes > DTSS_MEMORY_RESULT_BYTES_MAX && memory_rows_drop_oldest(&m->rows, m->mem))
 		memory_forget(m);
-	*ret_result = DTSS_OK;
+	m->seq = batch->last_seq;
+	m->hash = batch->hash;
 	return DTSS_OK;
 }
 

@@ -189,6 +189,8 @@ struct memory_store {
 	const struct dtss_mem *mem;
 	uint8_t identity[DTSS_IDENTITY_LEN];
 	uint64_t epoch;
+	uint64_t seq; /* the head of the log */
+	uint64_t hash;
 	int leads;
 	struct memory_rows rows;
 	struct memory_ring events;

@@ -136,6 +136,8 @@ struct sqlite_kept {
 struct sqlite_head {
 	uint64_t epoch;
 	uint64_t seq;
+	uint64_t hash;  /* of the batch that ended at seq */
+	int hash_known; /* 0: no readable META record names that batch */
 	int leads;
 	struct sqlite_kept events;
 	struct sqlite_kept batches;

@@ -244,6 +244,30 @@ static int sqlite_logged_load(struct sqlite_store *s)
 	return rc == SQLITE_ROW ? SQLITE_OK : rc;
 }
 
+/* The META record holds the hash of the last batch. If the record is damaged, loading reports it. */
+static int sqlite_hash_load(struct sqlite_store *s)
+{
+	sqlite3_stmt *st = s->statements[STATEMENT_NUMBER_GET];
+	struct dtss_record_body *body;
+	int rc = sqlite3_bind_text(st, 1, "record", -1, SQLITE_STATIC);
+	const void *data;
+
+	if (rc != SQLITE_OK)
+		return rc;
+	s->head.hash = 0;
+	s->head.hash_known = s->head.seq == 0;
+	rc = sqlite3_step(st);
+	data = rc == SQLITE_ROW ? sqlite3_column_blob(st, 0) : NULL;
+	if (data != NULL &&
+	    dtss_record_decode(data, (size_t)sqlite3_column_bytes(st, 0), dtss_mem_libc(), &body) == 0) {
+		s->head.hash_known = body->kind == DTSS_RECORD_META && body->u.meta.seq == s->head.seq;
+		s->head.hash = s->head.hash_known ? body->u.meta.hash : 0;
+		dtss_record_free(body, dtss_mem_libc());
+	}
+	(void)sqlite3_reset(st); /* It repeats the error of the step. */
+	return rc == SQLITE_ROW || rc == SQLITE_DONE ? SQLITE_OK : rc;
+}
+
 static int sqlite_load_head(struct sqlite_store *s)
 {
 	int rc = sqlite_identity_load(s);
@@ -252,6 +276,8 @@ static int sqlite_load_head(struct sqlite_store *s)
 		rc = sqlite_number_get(s, "epoch", &s->head.epoch);
 	if (rc == SQLITE_OK)
 		rc = sqlite_number_get(s, "seq", &s->head.seq);
+	if (rc == SQLITE_OK)
+		rc = sqlite_hash_load(s);
 	if (rc == SQLITE_OK)
 		rc = sqlite_logged_load(s);
 	if (rc == SQLITE_OK)

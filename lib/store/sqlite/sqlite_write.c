@@ -131,16 +131,22 @@ static int sqlite_lead(struct sqlite_store *s, const struct dtss_store_op *op, s
 
 static int sqlite_commit(struct sqlite_store *s, const struct dtss_batch *batch, struct sqlite_op *o)
 {
+	enum contract_batch place =
+		contract_batch_place(batch, s->group.seq, s->group.hash_known ? s->group.hash : batch->prev_hash);
 	int rc;
 
-	if (!s->group.leads || batch->epoch != s->group.epoch) {
+	if (!s->group.leads || batch->epoch != s->group.epoch || place == CONTRACT_FOREIGN) {
 		o->result = DTSS_E_EPOCH;
 		return SQLITE_OK;
 	}
+	if (place == CONTRACT_RESENT)
+		return SQLITE_OK;
 	rc = sqlite_records_write(s, batch);
 	if (rc == SQLITE_OK)
 		rc = sqlite_events_write(s, batch);
 	s->group.seq = batch->last_seq;
+	s->group.hash = batch->hash;
+	s->group.hash_known = 1;
 	return rc == SQLITE_OK ? sqlite_number_put(s, "seq", batch->last_seq) : rc;
 }
 
