@@ -363,6 +363,14 @@ struct load_spec {             /* a SPEC record, and the specification in it */
 };
 int load_spec(struct dtss_sched *s, const struct load_spec *in);
 
+/* --- staged_key.c: keys of unfinished tasks, before it leads --- */
+int staged_key_make(struct dtss_sched *s, struct queue *q, const struct dtss_task_spec *spec,
+		    const struct load_spec *in, struct key **ret_key); /* DTSS_E_NOMEM */
+void staged_key_add(struct dtss_sched *s, struct task *t, struct key *k);
+void staged_key_drop(struct dtss_sched *s, struct task *t); /* Does nothing if t or its key is NULL. */
+void staged_key_join(struct task *t);                       /* All records of the task are loaded. */
+int staged_keys_merge(struct dtss_sched *s);                /* DTSS_E_NOMEM, DTSS_E_CORRUPT: nothing has changed. */
+
 /* --- lead.c: of what was loaded --- */
 uint64_t lead_left(int64_t since_ns, uint64_t wait_ns, int64_t wall_ns); /* of a wait that began then */
 int lead_counted(const struct dtss_meta_record *meta);

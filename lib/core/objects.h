@@ -88,6 +88,7 @@ struct key {
 	struct key *next, *prev; /* finished ones, oldest first */
 	uint8_t dirty;           /* in the open batch's list */
 	uint8_t gone;            /* deleted; freed when the batch is closed */
+	uint8_t staged;          /* built while loading; until the engine leads, it is in the table staged */
 	uint32_t len;
 	char text[]; /* ends with NUL */
 };
@@ -137,7 +138,7 @@ struct tries {
 
 enum mark { MARK_TASK = 1, MARK_SPEC = 2, MARK_ATTEMPT = 4 };
 
-/* Which of its records were seen; MORE: its specification has a key, parents or a deadline, which the lead sees to; the
+/* Which of its records were seen; MORE: its specification has a group, parents or a deadline, which the lead sees to; the
  * last two are of a snapshot: it is joined, and its own section was seen. */
 enum loaded { LOADED_TASK = 1, LOADED_SPEC = 2, LOADED_MORE = 4, LOADED_JOINED = 8, LOADED_RESTORED = 16 };
 /* In the same byte: what it waits for beside its parents. */
@@ -340,6 +341,7 @@ struct dtss_sched {
 	uint64_t task_count; /* not done */
 	uint64_t awaiting;   /* of them, those that wait for a signal */
 	struct map keys, workers, queues, requirements, policies, onces, clients, values, removals;
+	struct map staged;                      /* keys of loaded tasks: persist/staged_key.c */
 	struct map successors;                  /* kin of tasks that are retries, by what they are one of */
 	struct kin *following, *following_last; /* of those behind which others are still to be submitted, by id */
 	uint64_t late_count; /* of tasks skipped because of one that was retried already; for the driver alone */

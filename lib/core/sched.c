@@ -79,6 +79,7 @@ int dtss_sched_create(struct dtss_sched **ret_sched, const struct dtss_config *c
 	s->meta.next_worker = 1;
 	ids_init(&s->tasks);
 	map_init(&s->keys);
+	map_init(&s->staged);
 	map_init(&s->workers);
 	map_init(&s->removals);
 	map_init(&s->queues);
@@ -175,6 +176,8 @@ void dtss_sched_destroy(struct dtss_sched *s)
 	sched_drop_tasks(s);
 	while (map_next(&s->keys, &cursor, &item))
 		key_free(s, item);
+	for (cursor = 0; map_next(&s->staged, &cursor, &item);)
+		key_free(s, item);
 	groups_drop(s);
 	values_drop(s);
 	while (s->once_first) {
@@ -195,6 +198,7 @@ void dtss_sched_destroy(struct dtss_sched *s)
 	sched_free(s, s->scratch, s->scratch_cap);
 	ids_fini(&s->tasks, &mem);
 	map_fini(&s->keys, &mem);
+	map_fini(&s->staged, &mem);
 	map_fini(&s->workers, &mem);
 	removals_drop(s);
 	map_fini(&s->removals, &mem);

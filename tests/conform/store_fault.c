@@ -102,6 +102,8 @@ static void run(int kind, enum fault_mode mode, int at)
 		ck_assert_int_ge(kit_load(&k, &sum), 0);
 		if (result == DTSS_OK || mode == FAULT_UNKNOWN_APPLIED)
 			step++;
+		else
+			k.seq = (uint64_t)step; /* The batch is not in the log. */
 		ck_assert_uint_eq(sum, sums[step]);
 	}
 	kit_close(&k);

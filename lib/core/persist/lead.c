@@ -174,7 +174,7 @@ static int lead_attach(struct dtss_sched *s, struct task *t)
 	return w ? lead_link(s, t, w) : DTSS_E_CORRUPT;
 }
 
-/* What has a key, parents, a signal or a deadline; and what says that it waits for a parent. */
+/* What has a group, parents, a signal or a deadline; and what says that it waits for a parent. */
 static int lead_more(struct dtss_sched *s, struct task *t, struct dtss_time now)
 {
 	struct dtss_task_spec *spec;
@@ -203,6 +203,7 @@ static int lead_join(struct dtss_sched *s, struct task *t, struct dtss_time now)
 
 	if (!lead_whole(s, t))
 		return DTSS_E_CORRUPT;
+	staged_key_join(t);
 	if ((t->flags & LOADED_MORE) || t->state == DTSS_TASK_BLOCKED ||
 	    (t->state == DTSS_TASK_HELD && task_kin(t)->retry_of))
 		error = lead_more(s, t, now);
@@ -222,7 +223,7 @@ static void lead_part(struct dtss_sched *s, struct task *t)
 		attempt_unlink(s, t, a->worker);
 		a->worker = NULL;
 	}
-	if (t->key) {
+	if (t->key && !t->key->staged) {
 		map_remove(&s->keys, t->key->hash, t->key);
 		key_free(s, t->key);
 		t->key = NULL;
@@ -332,6 +333,8 @@ int dtss_sched_lead(struct dtss_sched *s, struct dtss_time now, uint64_t epoch)
 	error = groups_lead(s);
 	for (at = 0; !error && (t = ids_walk(&s->tasks, &at)) != NULL;)
 		error = lead_join(s, t, now);
+	if (!error)
+		error = staged_keys_merge(s);
 	for (at = 0; error && (t = ids_walk(&s->tasks, &at)) != NULL;)
 		lead_part(s, t);
 	if (error) {

@@ -63,6 +63,7 @@ int load_task(struct dtss_sched *s, const struct dtss_task_record *r, const stru
 	if (r->done || (flags & DTSS_RECORD_DONE)) {
 		t = task_any(s, r->id);
 		if (t) {
+			staged_key_drop(s, t);
 			ids_clear(&s->tasks, &s->mem, r->id);
 			task_free(s, t);
 		}
@@ -78,6 +79,8 @@ int load_task(struct dtss_sched *s, const struct dtss_task_record *r, const stru
 		(void)load_task_undo(s, t);
 		return error;
 	}
+	if (dtss_task_state_terminal(r->state))
+		staged_key_drop(s, t);
 	t->flags |= LOADED_TASK;
 	t->state = (uint8_t)r->state;
 	t->cause = (uint8_t)r->cause;
@@ -101,6 +104,7 @@ struct load_said {
 	struct queue *queue;
 	struct policy *policy;
 	struct requirement *requirement;
+	struct key *key; /* NULL: none */
 	uint64_t timeout_ms;
 	int64_t not_before_ns;
 	int32_t priority;
@@ -114,10 +118,11 @@ static int load_said_alike(struct dtss_sched *s, const struct load_spec *in, str
 	struct queue *q = name ? queue_find(s, name) : NULL;
 	const struct task *t = q ? q->loaded : NULL;
 
-	if (!t || !spec_alike(task_spec(t), t->spec_len, in->spec, in->spec_len))
+	if (!t || t->key || !spec_alike(task_spec(t), t->spec_len, in->spec, in->spec_len))
 		return 0;
 	DTSS_ASSERT(t->queue == q);
 	DTSS_ASSERT(t->requirement && t->policy);
+	ret->key = NULL;
 	ret->queue = queue_share(q);
 	ret->policy = t->policy;
 	ret->policy->refs++;
@@ -142,19 +147,22 @@ static int load_said(struct dtss_sched *s, const struct load_spec *in, struct lo
 	ret->timeout_ms = spec->timeout_ms;
 	ret->not_before_ns = spec->not_before_ns;
 	ret->priority = spec->priority;
-	ret->loaded = spec->key || spec->after_count || spec->awaits || spec->start_deadline_ms || spec->array ||
-				      spec->singleton || spec->after_group || group_of(spec) ?
+	ret->loaded = spec->after_count || spec->awaits || spec->start_deadline_ms || spec->array || spec->singleton ||
+				      spec->after_group || group_of(spec) ?
 			      LOADED_SPEC | LOADED_MORE :
 			      LOADED_SPEC;
 	notice_asked(s, spec);
 	ret->queue = queue_get(s, spec->queue);
 	ret->policy = ret->queue ? policy_get(s, &spec->retry) : NULL;
 	ret->requirement = ret->policy ? requirement_get(s, spec) : NULL;
+	ret->key = NULL;
+	error = ret->requirement ? 0 : DTSS_E_NOMEM;
+	if (!error && spec->key)
+		error = staged_key_make(s, ret->queue, spec, in, &ret->key);
 	dtss_spec_free(spec, &s->mem);
-	if (ret->requirement)
-		return 0;
-	task_put_parts(s, NULL, ret->policy, ret->queue);
-	return DTSS_E_NOMEM;
+	if (error)
+		task_put_parts(s, ret->requirement, ret->policy, ret->queue);
+	return error;
 }
 
 static void load_spec_fields(struct task *t, const struct load_spec *in, const struct load_said *said)
@@ -185,13 +193,20 @@ int load_spec(struct dtss_sched *s, const struct load_spec *in)
 	error = load_said_alike(s, in, &said) ? 0 : load_said(s, in, &said);
 	if (error)
 		return error;
+	staged_key_drop(s, t);
 	t = load_block(s, in->id, t, in->record_len);
 	if (!t) {
+		if (said.key)
+			key_free(s, said.key);
 		task_put_parts(s, said.requirement, said.policy, said.queue);
 		return DTSS_E_NOMEM;
 	}
 	find_add(s, t, in->spec, in->spec_len);
 	task_put_parts(s, t->requirement, t->policy, t->queue); /* of the one that it had before */
 	load_spec_fields(t, in, &said);
+	if (said.key)
+		staged_key_add(s, t, said.key);
+	if (dtss_task_state_terminal(t->state))
+		staged_key_drop(s, t);
 	return 0;
 }

@@ -29,6 +29,7 @@ static int restore_join(struct dtss_sched *s, struct task *t)
 
 	DTSS_ASSERT(s->epoch == 0);
 	DTSS_ASSERT(s->restoring);
+	staged_key_join(t);
 	if (!error && t->flags & LOADED_MORE)
 		error = lead_key(s, t, &spec);
 	if (!error && spec && !t->attempt_count && (t->state == DTSS_TASK_BLOCKED || t->state == DTSS_TASK_HELD))
@@ -56,6 +57,8 @@ static int restore_engine(struct dtss_sched *s, struct wire_in *in)
 	DTSS_ASSERT(s->epoch == 0 && !s->restoring);
 	DTSS_ASSERT(s->worker_count == s->workers.count);
 	s->restoring = 1;
+	if (!error)
+		error = staged_keys_merge(s);
 	wheel_init(&s->wheel, 0);
 	s->key_timer.owner = TIMER_KEY;
 	s->stamp = wire_get32(in);

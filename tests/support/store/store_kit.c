@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 #include "base/hash.h"
+#include "store/sqlite/sqlite.h"
 #include "fault_store.h"
 #include "store_kit.h"
 
@@ -142,6 +143,11 @@ int kit_lead(struct store_kit *k)
 		ck_assert_uint_gt(done.u.epoch, k->epoch);
 		k->epoch = done.u.epoch;
 	}
+	if (done.result == DTSS_OK &&
+	    k->kind == STORE_SQLITE) { /* The file may have been written by another process. */
+		k->seq = ((const struct sqlite_store *)k->store)->head.seq;
+		k->hash = ((const struct sqlite_store *)k->store)->head.hash;
+	}
 	return done.result;
 }
 
@@ -153,6 +159,7 @@ static int kit_submit_epoch(struct store_kit *k, uint64_t epoch)
 	int error;
 
 	batch.first_seq = batch.last_seq = ++k->seq;
+	batch.prev_hash = batch.hash = k->hash;
 	batch.records = k->records;
 	batch.record_count = k->count;
 	batch.events = &event;

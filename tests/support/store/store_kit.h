@@ -17,6 +17,7 @@ struct store_kit {
 	struct dtss_store *store;
 	uint64_t epoch;
 	uint64_t seq;
+	uint64_t hash; /* of the head that it found; its own batches repeat it */
 	uint64_t token;
 	/* the batch being made */
 	struct dtss_record records[STORE_KIT_RECORDS];

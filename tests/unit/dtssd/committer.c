@@ -56,6 +56,7 @@ static int end_commit(void)
 	ck_assert_uint_eq(done.type, DTSS_STORE_COMMIT);
 	ck_assert_uint_eq(done.token, k.token);
 	ck_assert_int_eq(k.store->ops->fd(k.store), -1);
+	k.seq -= done.result < 0; /* The next batch continues the head. */
 	return done.result;
 }
 
