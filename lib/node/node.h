@@ -106,7 +106,8 @@ struct dtss_node {
 	struct keep keep;
 	struct dtss_store *store;
 	struct dtss_store_info store_info;
-	struct dtss_transport *transport; /* NULL: none */
+	uint8_t hash_key[DTSS_IDENTITY_LEN]; /* for the tables of guests: the identity when they were last empty */
+	struct dtss_transport *transport;    /* NULL: none */
 	struct node_local local;
 	struct dtss_sched *sched;     /* NULL: it does not lead */
 	struct node_cluster *cluster; /* NULL: the store is not shared */
@@ -260,8 +261,9 @@ void node_led(struct dtss_node *n, struct dtss_time now, const struct dtss_store
 int node_wake(struct dtss_node *n, struct dtss_time now);
 /* A write went wrong: what is not stored is answered with error, and the node loads again, or has failed. */
 void node_recover(struct dtss_node *n, struct dtss_time now, int error);
-void node_settled(struct dtss_node *n); /* writing works */
-int node_error_final(int error);        /* 1: no retry can cure it */
+void node_settled(struct dtss_node *n);        /* writing works */
+int node_error_final(int error);               /* 1: no retry can cure it */
+void node_dismiss_guests(struct dtss_node *n); /* Has every link closed. */
 void node_fail(struct dtss_node *n, int error);
 /* Makes a loaded engine the leader's, with the node's epoch. The engine is destroyed on failure. */
 int node_promote(struct dtss_node *n, struct dtss_time now, struct dtss_sched *sched);

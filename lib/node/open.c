@@ -108,6 +108,7 @@ static int node_open_load(struct dtss_node *n, struct dtss_time now)
 	rc = n->store->ops->info(n->store, &n->store_info);
 	if (rc < 0)
 		return rc;
+	memcpy(n->hash_key, n->store_info.identity, DTSS_IDENTITY_LEN);
 	rc = n->store_info.shared ? node_open_shared(n, now) : node_lead(n, now);
 	if (rc == 0)
 		node_open_wait(n, now);

@@ -108,8 +108,17 @@ int node_promote(struct dtss_node *n, struct dtss_time now, struct dtss_sched *s
 	return rc;
 }
 
-/* Links are closed, so that their clients look for the next leader. */
-static void recover_dismiss_guests(struct dtss_node *n)
+static void recover_answer_asked(struct dtss_node *n, int error)
+{
+	while (n->asked.head != NULL) {
+		struct node_request *r = n->asked.head;
+
+		node_queue_remove(r);
+		node_answer(n, r, error, 0);
+	}
+}
+
+void node_dismiss_guests(struct dtss_node *n)
 {
 	struct dtss_guest *guest;
 
@@ -128,12 +137,7 @@ static void recover_failed(struct dtss_node *n, int error)
 		node_resign(n);
 		node_standby_reset(n);
 	}
-	while (n->asked.head != NULL) {
-		struct node_request *r = n->asked.head;
-
-		node_queue_remove(r);
-		node_answer(n, r, error, 0);
-	}
+	recover_answer_asked(n, error);
 }
 
 static void recover_later(struct dtss_node *n, struct dtss_time now, int error)
@@ -236,8 +240,6 @@ int node_wake(struct dtss_node *n, struct dtss_time now)
 /* Memory is ahead of the store, so the engine goes, and with it every response that rests on it. */
 static void recover_discard(struct dtss_node *n, int error)
 {
-	if (n->sched != NULL && n->cluster != NULL && error != DTSS_E_NOSPC)
-		recover_dismiss_guests(n);
 	node_engine_destroy(n);
 	n->torn = 0;
 	n->away_ms = 0;
@@ -246,6 +248,11 @@ static void recover_discard(struct dtss_node *n, int error)
 	n->started_ns = DTSS_NEVER;
 	node_answers_fail(n, recover_answer(error));
 	node_replies_drop(n);
+	if (n->cluster == NULL || error == DTSS_E_NOSPC)
+		return;
+	/* Clients should look for the next leader now, and not wait for a store that may be silent. */
+	recover_answer_asked(n, recover_answer(error));
+	node_dismiss_guests(n);
 }
 
 void node_fail(struct dtss_node *n, int error)

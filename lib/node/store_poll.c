@@ -21,8 +21,13 @@ void node_store_refresh(struct dtss_node *n)
 
 	memset(&info, 0, sizeof info);
 	info.size = sizeof info;
-	if (n->store->ops->info(n->store, &info) == 0)
-		n->store_info = info;
+	if (n->store->ops->info(n->store, &info) != 0)
+		return;
+	if (memcmp(info.identity, n->store_info.identity, DTSS_IDENTITY_LEN) != 0)
+		node_dismiss_guests(n); /* They learn the new identity when they connect again. */
+	if (n->guests.workers.count + n->guests.agents.count == 0)
+		memcpy(n->hash_key, info.identity, DTSS_IDENTITY_LEN);
+	n->store_info = info;
 }
 
 /* Completions come in the order of the operations, so it is the first, or one that was answered without the store. */
@@ -69,11 +74,13 @@ static void node_store_done(struct dtss_node *n, struct dtss_time now, const str
 	if (r == NULL)
 		return;
 	node_queue_remove(r);
-	if (done->type == DTSS_STORE_LOG_APPEND && done->result == DTSS_E_EPOCH) {
+	if (done->type == DTSS_STORE_LOG_APPEND && done->result == DTSS_E_EPOCH)
 		node_answer(n, r, DTSS_E_NOT_LEADER, 0); /* The next renewal or commit deposes the node. */
-		return;
-	}
-	node_request_resume(n, now, r, done);
+	else if (done->result == DTSS_E_AGAIN && done->type != DTSS_STORE_EVENTS)
+		node_answer(n, r, DTSS_E_UNKNOWN,
+			    0); /* The connection was lost. Callers know to repeat after this error. */
+	else
+		node_request_resume(n, now, r, done);
 }
 
 int node_store_poll(struct dtss_node *n, struct dtss_time now)

@@ -12,10 +12,10 @@
 #define CONTRACT_INFO_SIZE_FIRST offsetof(struct dtss_store_info, shared)
 #define CONTRACT_OP_SIZE_FIRST offsetof(struct dtss_store_op, epoch)
 
-/* Clears as much of the caller's structure as the caller has. */
+/* Clears the caller's structure. Programs for release 0.2 did not have to set its size, so it may hold any number. */
 static inline void contract_info_clear(struct dtss_store_info *info)
 {
-	size_t size = info->size >= sizeof *info ? sizeof *info : CONTRACT_INFO_SIZE_FIRST;
+	size_t size = info->size == sizeof *info ? sizeof *info : CONTRACT_INFO_SIZE_FIRST;
 
 	memset(info, 0, size);
 	info->size = size;

@@ -41,6 +41,10 @@ static void standby_failed(struct dtss_node *n, struct dtss_time now, int error)
 	}
 	if (error == DTSS_E_NOMEM)
 		node_starve(n, now);
+	if (n->error == DTSS_E_NOSPC) { /* It meant to lead on, so it has kept its clients. */
+		n->error = error;
+		node_dismiss_guests(n);
+	}
 	node_resign(n); /* A standby that is ready should not have to wait for this one. */
 	node_standby_reset(n);
 	standby_pause(n, now);

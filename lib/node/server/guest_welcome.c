@@ -15,7 +15,7 @@ static int guest_is_named(const void *item, const void *name)
 
 uint64_t node_guest_hash(const struct dtss_node *n, const char *worker)
 {
-	const uint8_t *identity = n->store_info.identity; /* which nobody can choose */
+	const uint8_t *identity = n->hash_key; /* which nobody can choose */
 
 	return hash_bytes(wire_load64(identity), wire_load64(identity + 8), worker, strlen(worker));
 }

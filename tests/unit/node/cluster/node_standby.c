@@ -171,6 +171,35 @@ START_TEST(a_full_disk_does_not_cost_the_lease)
 }
 END_TEST
 
+START_TEST(a_leader_with_a_full_disk_that_cannot_load_sends_clients_away)
+{
+	a->store->fail[DTSS_STORE_COMMIT] = DTSS_E_NOSPC;
+	a->store->fail[DTSS_STORE_LOAD] = DTSS_E_AGAIN;
+	ck_assert_int_eq(peer_submit(&p, a, "x", NULL), DTSS_E_NOSPC);
+	(void)peers_until_leading(&p, b, 200);
+	ck_assert_int_eq(peer_submit(&p, a, "x", NULL), DTSS_E_NOT_LEADER);
+}
+END_TEST
+
+/* _i is 1 if the store stays silent, and 0 if it reports the lost connection. */
+START_TEST(a_read_that_the_store_cannot_serve_may_be_repeated)
+{
+	struct dtss_request get = { .size = sizeof get, .type = DTSS_REQUEST_GET, .u.task = { 1 } };
+	struct dtss_answer answer;
+	struct dtss_work work;
+
+	ck_assert_int_eq(dtss_node_take(a->node, peers_now(&p), &work), 1);
+	ck_assert_int_eq(dtss_node_finish(a->node, peers_now(&p), work.fence, NULL), 0);
+	peers_pass(&p, 100);
+	a->store->down = 1;
+	a->store->shut = _i;
+	ck_assert_int_eq(dtss_node_request(a->node, peers_now(&p), &get), 0);
+	peers_pass(&p, _i ? DTSS_LEAD_MS_DEFAULT : 0);
+	ck_assert_int_eq(dtss_node_answer(a->node, &answer), 1);
+	ck_assert_int_eq(answer.result, DTSS_E_UNKNOWN);
+}
+END_TEST
+
 START_TEST(a_leader_that_fails_resigns)
 {
 	a->store->fail[DTSS_STORE_COMMIT] = DTSS_E_CORRUPT;
@@ -258,6 +287,8 @@ Suite *suite_unit_node_standby(void)
 	tcase_add_test(tc, a_standby_that_fell_behind_the_log_loads_again);
 	tcase_add_test(tc, the_cluster_resumes_after_an_outage_of_the_store);
 	tcase_add_test(tc, a_full_disk_does_not_cost_the_lease);
+	tcase_add_test(tc, a_leader_with_a_full_disk_that_cannot_load_sends_clients_away);
+	tcase_add_loop_test(tc, a_read_that_the_store_cannot_serve_may_be_repeated, 0, 2);
 	tcase_add_test(tc, a_leader_that_fails_resigns);
 	tcase_add_test(tc, a_term_that_is_too_short_to_start_the_engine_is_doubled);
 	tcase_add_test(tc, a_deposed_leader_stores_no_result);
