@@ -8,7 +8,7 @@
 #include "common/log.h"
 
 #define RETRY_NS (UINT64_C(5) * 1000000000)
-#define POST_TIMEOUT_MS 10000
+#define BOOT_TIMEOUT_MS 10000
 
 void boot_init(struct boot *b, const char *name, const char *id, const char *base)
 {
@@ -61,7 +61,7 @@ void boot_step(struct boot *b, const struct dtss_transport *transport, struct po
 			b->wanted = 0; /* a scheduler that knows no signals */
 	}
 	if (b->wanted && now_ns >= b->retry_ns &&
-	    post_begin(client, &b->post, b->path, POST_BYTES, calloc(1, 1), 0, POST_TIMEOUT_MS) < 0)
+	    post_begin(client, &b->post, b->path, POST_BYTES, calloc(1, 1), 0, BOOT_TIMEOUT_MS) < 0)
 		b->retry_ns = now_ns + RETRY_NS;
 	if (b->wanted && b->post.state != POST_BUSY && b->retry_ns < *ret_again_ns)
 		*ret_again_ns = b->retry_ns;

@@ -107,14 +107,14 @@ static void daemon_signals(struct agent_daemon *d, struct dtss_time now)
 	daemon_reap(d, now);
 }
 
-/* Nothing runs any more, and it is known that nobody is there who could be told. */
+/* Nothing runs any more, and it is known that nobody is there who could be told. A standby may take over soon. */
 static int daemon_waits_in_vain(struct agent_daemon *d, struct dtss_time now)
 {
 	const struct attempt *a = d->attempts.first;
 
 	while (a && a->state > ATTEMPT_CLEARING)
 		a = a->next;
-	return !a && dtss_agent_alone(d->engine, now, 0) > now.mono_ns;
+	return !a && !dtss_agent_member(d->engine, 1) && dtss_agent_alone(d->engine, now, 0) > now.mono_ns;
 }
 
 static void daemon_check_end(struct agent_daemon *d, struct dtss_time now)
@@ -146,10 +146,15 @@ static void daemon_last(struct agent_daemon *d)
 
 /* ---- the scheduler ---- */
 
+static const char *daemon_server(const struct agent_daemon *d)
+{
+	return d->finder.current ? d->finder.current->url : d->settings->server;
+}
+
 /* Each change once, and what to do about it. */
 static void daemon_link(struct agent_daemon *d)
 {
-	const char *server = d->settings->server, *why = "";
+	const char *server = daemon_server(d), *why = "";
 	long status = 0;
 	enum agent_link link = agent_transport_link(d->transport, &status, &why);
 
@@ -165,7 +170,7 @@ static void daemon_link(struct agent_daemon *d)
 		log_line(LOG_WARNING, "cannot reach the scheduler at %s: %s; retrying until it responds", server, why);
 	} else if (link == AGENT_LINK_REFUSED && d->was_up) {
 		log_line(LOG_WARNING, "the scheduler at %s rejected this agent: %s; retrying", server, why);
-	} else if (status == 401) {
+	} else if (link == AGENT_LINK_REFUSED && status == 401) {
 		log_line(LOG_ERROR, "the scheduler at %s %s; pass the scheduler's token with --token-file", server,
 			 d->settings->token.text[0] ? "rejected the token" : "requires a token");
 		d->over = d->status = 1;
@@ -193,15 +198,17 @@ static void daemon_messages(struct agent_daemon *d, struct dtss_time now)
 
 		if (message->type == DTSS_MESSAGE_ANSWER) {
 			daemon_result(d, message->u.answer.result);
+			finder_learn(&d->finder, &message->u.answer);
 			d->watched = message->u.answer.watched;
 			watches_identity(&d->watches, message->u.answer.identity);
 		}
 		if (rc < 0)
 			log_line(LOG_WARNING, "dropped a message from the scheduler: %s", dtss_strerror(rc));
 	}
+	finder_step(&d->finder, now);
+	daemon_link(d);
 	if (agent_transport_wants_heartbeat(d->transport))
 		dtss_agent_again(d->engine, now);
-	daemon_link(d);
 	/* A farewell would make lost what the next agent can still report of the one before. */
 	guard_want_farewell(&d->guard, d->was_up && !d->stale && d->untold == 0);
 }
@@ -211,7 +218,7 @@ static void daemon_stale(struct agent_daemon *d, struct dtss_time now)
 	log_line(LOG_ERROR,
 		 "a newer agent named %s has registered at %s, so this agent is stopping; to run "
 		 "both, use a different --name",
-		 d->settings->name, d->settings->server);
+		 d->settings->name, daemon_server(d));
 	d->stale = d->status = 1;
 	d->end_ns = now.mono_ns + (d->settings->grace_ms + STOP_REPORT_MS) * NS_PER_MS;
 }
@@ -320,6 +327,9 @@ static void daemon_round(struct agent_daemon *d, uint64_t *ret_until_ns)
 	if (next_ns < *ret_until_ns)
 		*ret_until_ns = next_ns;
 	next_ns = agent_transport_step(d->transport, now.mono_ns);
+	if (next_ns < *ret_until_ns)
+		*ret_until_ns = next_ns;
+	next_ns = finder_next_ns(&d->finder);
 	if (next_ns < *ret_until_ns)
 		*ret_until_ns = next_ns;
 	for (size_t i = 0; i < sizeof d->boots / sizeof d->boots[0]; i++)

@@ -9,6 +9,7 @@
 #include "dtss-agent/attempt/attempt.h"
 #include "dtss-agent/boot.h"
 #include "dtss-agent/machine.h"
+#include "dtss-agent/net/finder.h"
 #include "dtss-agent/exec/orphan_guard.h"
 #include "dtss-agent/filewatch/watches.h"
 
@@ -42,6 +43,7 @@ struct agent_daemon {
 	struct dtss_agent *engine;
 	struct dtss_transport *transport;
 	struct post_client client;
+	struct finder finder;
 	struct journal journal;
 	struct guard guard;
 	struct capacity capacity;

@@ -187,11 +187,13 @@ static int daemon_open_engine(struct agent_daemon *d)
 static int daemon_open_client(struct agent_daemon *d)
 {
 	d->worker = curl_easy_escape(NULL, d->settings->name, 0);
-	if (!d->worker || post_client_init(&d->client, d->settings->server, d->settings->token.text) < 0 ||
+	if (!d->worker || finder_open(&d->finder, &d->client, d->settings->server, d->settings->token.text) < 0 ||
 	    agent_transport_open(&d->transport, &d->client, d->settings->name, d->settings->poll_only) < 0) {
 		log_line(LOG_ERROR, "out of memory");
 		return 1;
 	}
+	d->finder.transport = d->transport;
+	d->finder.engine = d->engine;
 	return 0;
 }
 
@@ -277,6 +279,7 @@ void agent_daemon_close(struct agent_daemon *d)
 	watches_fini(&d->watches, &d->client);
 	if (d->transport)
 		d->transport->ops->close(d->transport);
+	finder_close(&d->finder);
 	post_client_fini(&d->client);
 	dtss_agent_destroy(d->engine);
 	guard_end(&d->guard);

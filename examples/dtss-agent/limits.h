@@ -61,6 +61,13 @@
 #define LINK_AGAIN_MS_MAX 60000 /* a proxy that passes no upgrade is asked about once a minute */
 #define FAREWELL_MS 1000        /* for the guard to tell the scheduler, well within JOURNAL_LOCK_MS */
 
+#define PROBE_MS_MIN 100  /* between two probes of one scheduler, just after the leader was lost */
+#define PROBE_MS_MAX 2000 /* a fleet without a leader must not overload the standbys */
+#define PROBE_SHARE 8     /* the pause is this part of the time without a leader, and of a lease at most */
+#define PROBE_TIMEOUT_MS 3000
+#define PROBE_FIRST_MS 5000                  /* between two attempts to reach a member that has never responded */
+#define ADDRESSES_MAX (3 * DTSS_MEMBERS_MAX) /* those of --server, of the leader's list, and of a standby's */
+
 #define WATCHES_MAX 1000        /* patterns of files, of one agent */
 #define WATCH_FILES_MAX 1000000 /* in the directories of all of them: some 100 MB */
 #define WATCH_SCAN_MS 10000     /* between two looks at a whole directory, which may be on another machine, at most */

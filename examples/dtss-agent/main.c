@@ -12,12 +12,13 @@
 #include "dtss-agent/limits.h"
 
 #define PROGRAM "dtss-agent"
+#define SERVER_DEFAULT "http://127.0.0.1:8080"
 #define PATH_DEFAULT "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
 static const struct option_def defs[] = {
 	{ "server", "URL",
-	  "connect to the scheduler at URL, or to a shared store file such as ./jobs.db "
-	  "(default: http://127.0.0.1:8080)" },
+	  "connect to the scheduler at URL, to the leader among URL,URL, or to a shared store file such as ./jobs.db "
+	  "(default: $DTSS_URL, then " SERVER_DEFAULT ")" },
 	{ "name", "NAME", "register under this worker name (default: the host name)" },
 	{ "tags", "TAG,TAG", "advertise tags that tasks can require (repeatable)" },
 	{ "slots", "NUMBER", "run up to NUMBER tasks at once (default: the number of usable CPUs)" },
@@ -174,9 +175,7 @@ static const char *set(void *ctx, const char *name, const char *value)
 
 	if (strcmp(name, "server") == 0) {
 		s->server = value;
-		refusal = strncmp(value, "http://", 7) == 0 || strncmp(value, "https://", 8) == 0 || is_file(value) ?
-				  NULL :
-				  "expected http://HOST:PORT, or the path of a store file such as ./jobs.db";
+		refusal = is_file(value) ? NULL : addresses_check(value);
 	} else if (strcmp(name, "name") == 0) {
 		refusal = read_name(s, value);
 	} else if (strcmp(name, "tags") == 0) {
@@ -257,8 +256,10 @@ static int complete(struct settings *s)
 {
 	static char host[DTSS_NAME_LEN_MAX + 1], by_name[DTSS_TAG_LEN_MAX + 1], by_host[DTSS_TAG_LEN_MAX + 1];
 	struct problem problem = { 0 };
-	const char *refusal;
+	const char *refusal, *url = getenv("DTSS_URL");
 
+	if (!s->server && (refusal = set(s, "server", url && url[0] ? url : SERVER_DEFAULT)) != NULL)
+		return options_refuse(PROGRAM, "DTSS_URL=%s: %s", s->server, refusal);
 	if (geteuid() == 0 && !s->user && !s->allow_root) {
 		fprintf(stderr,
 			PROGRAM ": refusing to run tasks as root; use --user NAME to run them as another user, or "
@@ -301,7 +302,6 @@ static int serve(struct settings *s)
 int main(int argc, char **argv)
 {
 	struct settings settings = {
-		.server = "http://127.0.0.1:8080",
 		.grace_ms = DTSS_KILL_GRACE_MS_DEFAULT,
 		.file_quiet_ms = WATCH_QUIET_MS,
 		.path = PATH_DEFAULT,

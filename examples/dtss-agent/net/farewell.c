@@ -16,7 +16,7 @@ static int farewell_client(struct post_client *client, const struct agent_daemon
 
 	if (!s->token_file || token_read(&token, s->token_file, &problem) < 0)
 		token = s->token;
-	if (post_client_init(client, d->client.base, token.text) < 0)
+	if (post_client_init(client, d->finder.shared_url[0] ? d->finder.shared_url : d->client.base, token.text) < 0)
 		return -1;
 	if (near_borrow(&client->near, &d->client.near) == 0)
 		return 0;

@@ -18,6 +18,9 @@ struct long_poll {
 	uint64_t refused_ns;       /* when the last heartbeat that was refused was begun; 0: none, or it was told */
 	uint64_t asked_ns;         /* when what brought the answer was sent */
 	int direct;                /* that came from the scheduler itself */
+	int moved;                 /* no answer has come from the current address */
+	uint64_t due_ns;           /* when a response is overdue; 0: none is awaited */
+	uint64_t silence_ms;
 	uint64_t sent;
 	uint64_t wait_ms;
 	uint64_t again_ns; /* the newest failed: then it is sent once more; 0: not now */
@@ -62,6 +65,11 @@ static struct post *long_poll_slot(struct long_poll *t)
 	return &t->polls[oldest];
 }
 
+static void long_poll_expect(struct long_poll *t, uint64_t wait_ms)
+{
+	t->due_ns = dtss_now().mono_ns + (wait_ms + t->silence_ms) * NS_PER_MS;
+}
+
 /* body is taken over. */
 static int long_poll_post(struct long_poll *t, struct post *post, char *body)
 {
@@ -70,6 +78,8 @@ static int long_poll_post(struct long_poll *t, struct post *post, char *body)
 
 	snprintf(path, sizeof path, "%s?wait_ms=%llu", t->path, (unsigned long long)wait_ms);
 	t->again_ns = 0;
+	if (t->due_ns == 0)
+		long_poll_expect(t, wait_ms);
 	return post_begin(t->client, post, path, POST_JSON, body, strlen(body), (long)wait_ms + POST_TIMEOUT_MS);
 }
 
@@ -141,6 +151,7 @@ static void long_poll_failed(struct long_poll *t, long status)
 	const char *sentence = json_string_value(json_object_get(t->value, "error"));
 
 	t->status = status;
+	t->due_ns = 0;
 	t->link = status >= 500 || away_of(status) != AWAY_NOT ? AGENT_LINK_DOWN : AGENT_LINK_REFUSED;
 	if (sentence)
 		snprintf(t->why, sizeof t->why, "%s", sentence);
@@ -162,7 +173,7 @@ static int long_poll_take(struct long_poll *t, struct post *post)
 		t->link = AGENT_LINK_DOWN;
 		t->status = 0;
 		snprintf(t->why, sizeof t->why, "%s", post->error);
-		if (post->refused)
+		if (post->refused && !t->moved)
 			t->refused_ns = post->begun_ns;
 		long_poll_retry(t, post);
 		return 0;
@@ -184,7 +195,11 @@ static int long_poll_take(struct long_poll *t, struct post *post)
 	t->link = AGENT_LINK_UP;
 	t->asked_ns = post->begun_ns;
 	t->direct = post_direct(post);
-	t->backoff_ms = 0;
+	t->backoff_ms = t->due_ns = 0;
+	t->moved = 0;
+	for (size_t i = 0; i < POLLS_MAX; i++)
+		if (t->polls[i].state == POST_BUSY)
+			long_poll_expect(t, t->wait_ms);
 	return t->count > 0;
 }
 
@@ -231,6 +246,8 @@ static int long_poll_next(struct dtss_transport *transport, const struct dtss_me
 	if (message->type == DTSS_MESSAGE_ANSWER && message->u.answer.heartbeat_ms > 0 &&
 	    message->u.answer.heartbeat_ms < POLL_WAIT_MS_MAX)
 		t->wait_ms = message->u.answer.heartbeat_ms;
+	if (message->type == DTSS_MESSAGE_ANSWER && message->u.answer.lease_ms > 0)
+		t->silence_ms = agent_silence_ms(message->u.answer.lease_ms);
 	return 1;
 }
 
@@ -274,6 +291,7 @@ int long_poll_open(struct dtss_transport **ret_transport, struct post_client *cl
 	t->base.ops = &long_poll_ops;
 	t->client = client;
 	t->wait_ms = POLL_WAIT_MS_MAX;
+	t->silence_ms = LINK_SILENCE_MS_MAX;
 	*ret_transport = &t->base;
 	return 0;
 }
@@ -285,7 +303,20 @@ void long_poll_reset(struct dtss_transport *transport)
 	for (size_t i = 0; i < POLLS_MAX; i++)
 		post_cancel(t->client, &t->polls[i]);
 	t->link = AGENT_LINK_UNKNOWN;
-	t->again_ns = t->quiet_ns = t->backoff_ms = 0;
+	t->again_ns = t->quiet_ns = t->backoff_ms = t->due_ns = 0;
+}
+
+void long_poll_move(struct dtss_transport *transport)
+{
+	long_poll_reset(transport);
+	((struct long_poll *)transport)->moved = 1;
+}
+
+uint64_t long_poll_lost_ns(const struct dtss_transport *transport)
+{
+	const struct long_poll *t = (const struct long_poll *)transport;
+
+	return t->link == AGENT_LINK_DOWN ? 0 : t->due_ns ? t->due_ns : DTSS_NEVER;
 }
 
 uint64_t long_poll_refused(struct dtss_transport *transport)

@@ -125,20 +125,27 @@ static size_t post_receive(char *data, size_t one, size_t len, void *ctx)
 	return len * one;
 }
 
-/* "NAME: VALUE" CR LF; libcurl has a call for it since 7.83 alone. */
-static size_t post_field(char *line, size_t one, size_t len, void *ctx)
+/* Copies the value of "NAME: VALUE" CR LF if the line begins with that prefix. */
+static void post_field_value(const char *line, size_t end, const char *prefix, char *value, size_t cap)
 {
-	static const char name[] = HTTP_ADDRESS ":";
-	struct post *post = ctx;
-	size_t at = sizeof name - 1, end = len * one;
+	size_t at = strlen(prefix);
 
-	if (end <= at || strncasecmp(line, name, at) != 0)
-		return len * one;
+	if (end <= at || strncasecmp(line, prefix, at) != 0)
+		return;
 	while (at < end && line[at] == ' ')
 		at++;
 	while (end > at && (line[end - 1] == '\r' || line[end - 1] == '\n'))
 		end--;
-	snprintf(post->address, sizeof post->address, "%.*s", (int)(end - at), line + at);
+	snprintf(value, cap, "%.*s", (int)(end - at), line + at);
+}
+
+/* libcurl can look headers up only since 7.83. */
+static size_t post_field(char *line, size_t one, size_t len, void *ctx)
+{
+	struct post *post = ctx;
+
+	post_field_value(line, len * one, HTTP_ADDRESS ":", post->address, sizeof post->address);
+	post_field_value(line, len * one, LEADER_HEADER ":", post->leader, sizeof post->leader);
 	return len * one;
 }
 
@@ -157,12 +164,9 @@ static int post_setup(struct post *post)
 	       POST_SET(post, CURLOPT_PROXY, "") && POST_SET(post, CURLOPT_POST, 1L);
 }
 
-int post_begin(struct post_client *client, struct post *post, const char *path, enum post_content content, char *body,
-	       size_t len, long timeout_ms)
+/* body is taken over. */
+static void post_reset(struct post *post, char *body)
 {
-	char *url = NULL;
-	int ok;
-
 	free(post->body);
 	post->body = body;
 	post->len = 0;
@@ -170,25 +174,84 @@ int post_begin(struct post_client *client, struct post *post, const char *path, 
 	post->refused = 0;
 	post->begun_ns = dtss_now().mono_ns;
 	post->retry_after_ms = 0;
-	post->error[0] = post->address[0] = '\0';
+	post->error[0] = post->address[0] = post->leader[0] = '\0';
 	if (post->response)
 		post->response[0] = '\0';
-	if ((!post->easy && !post_setup(post)) || asprintf(&url, "%s%s", client->base, path) < 0)
-		return -1;
-	post->key.next = client->headers[content];
-	ok = POST_SET(post, CURLOPT_URL, url) &&
-	     POST_SET(post, CURLOPT_PATH_AS_IS, 1L) && /* A schedule may be named "..". */
-	     POST_SET(post, CURLOPT_HTTPHEADER, post->key.data ? &post->key : client->headers[content]) &&
-	     (body ? POST_SET(post, CURLOPT_POSTFIELDS, body) &&
-			      POST_SET(post, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)len) :
-		     POST_SET(post, CURLOPT_HTTPGET, 1L)) &&
-	     POST_SET(post, CURLOPT_TIMEOUT_MS, timeout_ms) &&
-	     (!client->near.socket[0] || POST_SET(post, CURLOPT_UNIX_SOCKET_PATH, client->near.socket)) &&
-	     curl_multi_add_handle(client->multi, post->easy) == CURLM_OK;
-	free(url);
+}
+
+static int post_start(struct post_client *client, struct post *post, const char *url, struct curl_slist *headers,
+		      size_t len, long timeout_ms)
+{
+	int ok = (post->easy || post_setup(post)) && POST_SET(post, CURLOPT_URL, url) &&
+		 POST_SET(post, CURLOPT_PATH_AS_IS, 1L) && /* A schedule may be named "..". */
+		 POST_SET(post, CURLOPT_HTTPHEADER, headers) &&
+		 (post->body ? POST_SET(post, CURLOPT_POSTFIELDS, post->body) &&
+				       POST_SET(post, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)len) :
+			       POST_SET(post, CURLOPT_HTTPGET, 1L)) &&
+		 POST_SET(post, CURLOPT_TIMEOUT_MS, timeout_ms) &&
+		 (!client->near.socket[0] || POST_SET(post, CURLOPT_UNIX_SOCKET_PATH, client->near.socket)) &&
+		 curl_multi_add_handle(client->multi, post->easy) == CURLM_OK;
+
 	if (!ok)
 		return -1;
 	post->state = POST_BUSY;
+	return 0;
+}
+
+int post_begin(struct post_client *client, struct post *post, const char *path, enum post_content content, char *body,
+	       size_t len, long timeout_ms)
+{
+	char *url;
+	int rc;
+
+	post_reset(post, body);
+	if (asprintf(&url, "%s%s", client->base, path) < 0)
+		return -1;
+	post->key.next = client->headers[content];
+	rc = post_start(client, post, url, post->key.data ? &post->key : client->headers[content], len, timeout_ms);
+	free(url);
+	if (rc < 0)
+		return -1;
+	post->next = client->busy;
+	post->link = &client->busy;
+	if (post->next)
+		post->next->link = &post->next;
+	client->busy = post;
+	return 0;
+}
+
+int post_get(struct post_client *client, struct post *post, const char *url, int with_token, long timeout_ms)
+{
+	post_reset(post, NULL);
+	return post_start(client, post, url, with_token ? client->headers[POST_JSON] : NULL, 0, timeout_ms);
+}
+
+static void post_unlink(struct post *post)
+{
+	if (!post->link)
+		return;
+	*post->link = post->next;
+	if (post->next)
+		post->next->link = post->link;
+	post->link = NULL;
+}
+
+int post_client_move(struct post_client *client, const char *base)
+{
+	char *copy = strdup(base);
+
+	if (!copy)
+		return -1;
+	free(client->base);
+	client->base = copy;
+	while (client->busy) {
+		struct post *post = client->busy;
+
+		post_cancel(client, post);
+		snprintf(post->error, sizeof post->error, "another scheduler has become the leader");
+		post->len = 0;
+		post->state = POST_DONE;
+	}
 	return 0;
 }
 
@@ -260,6 +323,7 @@ int post_step(struct post_client *client)
 			continue;
 		(void)curl_easy_getinfo(easy, CURLINFO_PRIVATE, &post);
 		done++;
+		post_unlink(post);
 		if (result == CURLE_OK && post->connect_only) {
 			post->state = POST_CONNECTED; /* Removing the handle would close the connection. */
 			continue;
@@ -268,6 +332,10 @@ int post_step(struct post_client *client)
 			(void)curl_easy_getinfo(easy, CURLINFO_RESPONSE_CODE, &post->status);
 		else if (!post->error[0])
 			snprintf(post->error, sizeof post->error, "%s", curl_easy_strerror(result));
+		if (post->status && post->leader[0]) {
+			post->status = 503; /* A redirect is never followed, because the token would go along. */
+			client->clustered = 1;
+		}
 		post->refused = post_refused(post, result);
 		if (result == CURLE_COULDNT_CONNECT)
 			near_again(&client->near);
@@ -282,6 +350,7 @@ void post_cancel(struct post_client *client, struct post *post)
 {
 	if (post->state == POST_BUSY || post->state == POST_CONNECTED)
 		(void)curl_multi_remove_handle(client->multi, post->easy);
+	post_unlink(post);
 	post->state = POST_IDLE;
 }
 

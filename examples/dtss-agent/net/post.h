@@ -5,6 +5,7 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <curl/curl.h>
+#include <dtss/limits.h>
 #include "common/near.h"
 
 /* Fields that requests may still point to, though newer ones have others. */
@@ -19,6 +20,8 @@ struct post_client {
 	struct post_past *past;        /* one for each change of the token */
 	struct curl_slist *headers[2]; /* for JSON, for bytes */
 	char *base;                    /* http://HOST:PORT */
+	struct post *busy;             /* the requests to base that are in flight */
+	int clustered;                 /* a response has shown that the scheduler is one of several */
 	struct near near;              /* whoever serves a file; or none */
 };
 
@@ -28,12 +31,14 @@ enum post_state { POST_IDLE, POST_BUSY, POST_DONE, POST_CONNECTED };
 struct post {
 	CURL *easy;
 	enum post_state state;
+	struct post *next, **link; /* in the client's busy list; link is NULL otherwise */
 	int connect_only;
 	long status; /* of HTTP; 0: there was no answer, then error says why */
 	int refused; /* every address of the server refused the connection */
 	uint64_t begun_ns;
-	char address[128];       /* where the connection came in, as the server says */
-	uint64_t retry_after_ms; /* when the server wants to be asked again; 0: it does not say */
+	char address[128];                    /* where the connection came in, as the server says */
+	char leader[DTSS_MEMBER_URL_MAX + 1]; /* from a scheduler that does not lead: the leader's URL, or "none" */
+	uint64_t retry_after_ms;              /* when the server wants to be asked again; 0: it does not say */
 	char error[CURL_ERROR_SIZE];
 	struct curl_slist key; /* a header that it has before the others; data NULL: none */
 	char *body;            /* what is sent; owned */
@@ -48,6 +53,8 @@ enum post_content { POST_JSON = 0, POST_BYTES = 1 };
 int post_client_init(struct post_client *client, const char *server, const char *token);
 /* For requests that begin from now on. 0, or -1: no memory, and nothing has changed. */
 int post_client_token(struct post_client *client, const char *token);
+/* Sends requests to another URL from now on. Those in flight fail, so that their owners repeat them. 0, or -1: no memory. */
+int post_client_move(struct post_client *client, const char *base);
 /* The header line that shows the token; NULL: there is none. */
 const char *post_client_authorization(const struct post_client *client);
 void post_client_fini(struct post_client *client);
@@ -57,6 +64,8 @@ int post_step(struct post_client *client);
 /* body is taken over, also on failure; NULL: it is a GET. 0, or -1: not begun. */
 int post_begin(struct post_client *client, struct post *post, const char *path, enum post_content content, char *body,
 	       size_t len, long timeout_ms);
+/* A GET of any URL, with or without the token. post_client_move() does not affect it. 0, or -1: not begun. */
+int post_get(struct post_client *client, struct post *post, const char *url, int with_token, long timeout_ms);
 /* Only connects, for curl_easy_send(): a new post becomes POST_CONNECTED until post_fini(), or POST_DONE with an error. */
 int post_connect(struct post_client *client, struct post *post);
 /* It has failed, and so many in a row before it: when to try again. Ever later, and not before the server wants it. */

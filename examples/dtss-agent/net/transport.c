@@ -23,7 +23,9 @@ enum way { WAY_POLLING, WAY_DIALLING, WAY_TRYING, WAY_LINKED };
 struct agent_transport {
 	struct dtss_transport base;
 	struct dtss_transport *polls, *link;
+	struct post_client *client;
 	enum way way;
+	int silent; /* the link fell silent, and no poll has been answered since */
 	int poll_only;
 	int wants_heartbeat;
 	int told;            /* the log says that there is no link */
@@ -57,6 +59,7 @@ static void transport_fall_back(struct agent_transport *t)
 		log_line(LOG_INFO, "no link to the scheduler: %s; polling over HTTP until a link is available",
 			 uplink_why(t->link));
 	t->told = 1;
+	t->silent = t->way == WAY_LINKED && uplink_silent(t->link);
 	t->wants_heartbeat |= t->way >= WAY_TRYING;
 	transport_back_off(t);
 	t->way = WAY_POLLING;
@@ -87,13 +90,11 @@ static void transport_linked(struct agent_transport *t)
 /* A scheduler that was started again is dialled at once, whatever became of the links before. */
 static void transport_dial(struct agent_transport *t, const struct dtss_message_answer *answer)
 {
-	uint64_t silence_ms = answer->lease_ms / LINK_SILENCE_SHARE;
-
 	if (answer->epoch == t->epoch && dtss_now().mono_ns < t->dial_ns)
 		return;
 	t->epoch = answer->epoch;
 	t->way = WAY_DIALLING;
-	uplink_dial(t->link, silence_ms < LINK_SILENCE_MS_MAX ? silence_ms : LINK_SILENCE_MS_MAX);
+	uplink_dial(t->link, agent_silence_ms(answer->lease_ms));
 }
 
 /* ---- messages ---- */
@@ -115,6 +116,7 @@ static int transport_send(struct dtss_transport *transport, const char *peer, co
 /* Without a link the scheduler reaches this agent only while it holds a poll, so one follows the other. */
 static void transport_polled(struct agent_transport *t, const struct dtss_message_answer *answer)
 {
+	t->silent = 0;
 	if (answer->result != DTSS_OK || answer->away_ms > 0)
 		return;
 	t->wants_heartbeat |= answer->number == t->number;
@@ -198,6 +200,7 @@ int agent_transport_open(struct dtss_transport **ret_transport, struct post_clie
 	if (!t)
 		return DTSS_E_NOMEM;
 	t->base.ops = &transport_ops;
+	t->client = client;
 	t->poll_only = poll_only;
 	if (long_poll_open(&t->polls, client, name) < 0 || uplink_open(&t->link, client) < 0) {
 		transport_close(&t->base);
@@ -231,6 +234,26 @@ int agent_transport_wants_heartbeat(struct dtss_transport *transport)
 int agent_transport_blocked(const struct dtss_transport *transport)
 {
 	return uplink_blocked(((const struct agent_transport *)transport)->link);
+}
+
+uint64_t agent_transport_lost_ns(const struct dtss_transport *transport)
+{
+	const struct agent_transport *t = (const struct agent_transport *)transport;
+
+	return t->silent ? 0 : long_poll_lost_ns(t->polls);
+}
+
+int agent_transport_move(struct dtss_transport *transport, const char *url)
+{
+	struct agent_transport *t = (struct agent_transport *)transport;
+
+	uplink_hang_up(t->link);
+	long_poll_move(t->polls);
+	t->way = WAY_POLLING;
+	t->silent = 0;
+	t->linked_ns = t->dial_ns = t->backoff_ms = 0;
+	t->wants_heartbeat = 1;
+	return post_client_move(t->client, url);
 }
 
 uint64_t agent_transport_refused(struct dtss_transport *transport)

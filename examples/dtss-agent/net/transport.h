@@ -3,6 +3,7 @@
 #define AGENT_TRANSPORT_H
 
 #include <dtss.h>
+#include "dtss-agent/limits.h"
 #include "dtss-agent/net/post.h"
 
 /*
@@ -27,6 +28,19 @@ enum agent_link {
 
 /* Sends again what is due to be. When to call it next; DTSS_NEVER. */
 uint64_t agent_transport_step(struct dtss_transport *transport, uint64_t now_ns);
+
+/* From when the scheduler counts as lost, unless it responds first: 0 if it already does, or DTSS_NEVER. */
+uint64_t agent_transport_lost_ns(const struct dtss_transport *transport);
+
+/* Gives up the link and the polls, and begins again at this URL. 0, or -1: no memory, and the URL stays. */
+int agent_transport_move(struct dtss_transport *transport, const char *url);
+
+/* How long a scheduler may leave a heartbeat unanswered before it counts as lost. */
+static inline uint64_t agent_silence_ms(uint64_t lease_ms)
+{
+	return lease_ms / LINK_SILENCE_SHARE < LINK_SILENCE_MS_MAX ? lease_ms / LINK_SILENCE_SHARE :
+								     LINK_SILENCE_MS_MAX;
+}
 
 /* When a heartbeat was begun that every address of the scheduler refused; 0: none since the last call. */
 uint64_t agent_transport_refused(struct dtss_transport *transport);

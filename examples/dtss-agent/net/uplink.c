@@ -15,6 +15,7 @@ struct uplink {
 	struct dtss_transport base;
 	struct upgrade connection;
 	uint64_t silence_ms;
+	int silent;          /* it was closed because nothing came */
 	uint64_t until_ns;   /* the deadline of the handshake, or for the next bytes */
 	uint64_t unanswered; /* the number of the newest heartbeat; 0: it was answered */
 	/* The messages of one read, which point into the first so many bytes that the connection has received. */
@@ -116,8 +117,10 @@ static void uplink_exchange(struct uplink *l)
 	if (upgrade_read(&l->connection) > 0 && l->connection.state == UPGRADE_OPEN)
 		uplink_expect(l, l->silence_ms);
 	upgrade_write(&l->connection);
-	if (dtss_now().mono_ns >= uplink_deadline_ns(l))
-		upgrade_close(&l->connection, "timed out waiting for a response");
+	if (dtss_now().mono_ns < uplink_deadline_ns(l))
+		return;
+	l->silent = 1;
+	upgrade_close(&l->connection, "timed out waiting for a response");
 }
 
 static void uplink_fill(struct uplink *l)
@@ -180,11 +183,8 @@ static int uplink_fd(struct dtss_transport *transport)
 
 static void uplink_close(struct dtss_transport *transport)
 {
-	struct uplink *l = (struct uplink *)transport;
-
-	uplink_drop_messages(l);
-	upgrade_fini(&l->connection);
-	free(l);
+	uplink_hang_up(transport);
+	free(transport);
 }
 
 static const struct dtss_transport_ops uplink_ops = {
@@ -215,8 +215,22 @@ void uplink_dial(struct dtss_transport *transport, uint64_t silence_ms)
 	uplink_drop_messages(l);
 	l->silence_ms = silence_ms;
 	l->unanswered = 0;
+	l->silent = 0;
 	uplink_expect(l, POST_CONNECT_MS);
 	upgrade_begin(&l->connection);
+}
+
+void uplink_hang_up(struct dtss_transport *transport)
+{
+	struct uplink *l = (struct uplink *)transport;
+
+	uplink_drop_messages(l);
+	upgrade_fini(&l->connection);
+}
+
+int uplink_silent(const struct dtss_transport *transport)
+{
+	return ((const struct uplink *)transport)->silent;
 }
 
 enum uplink_state uplink_state(const struct dtss_transport *transport)

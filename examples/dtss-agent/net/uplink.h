@@ -15,6 +15,8 @@ enum uplink_state { UPLINK_CLOSED, UPLINK_DIALLING, UPLINK_OPEN };
 int uplink_open(struct dtss_transport **ret_transport, struct post_client *client);
 /* The link is given up when nothing at all comes for silence_ms while a heartbeat is unanswered. */
 void uplink_dial(struct dtss_transport *transport, uint64_t silence_ms);
+void uplink_hang_up(struct dtss_transport *transport);
+int uplink_silent(const struct dtss_transport *transport); /* 1: it was closed because nothing came in time */
 enum uplink_state uplink_state(const struct dtss_transport *transport);
 const char *uplink_why(const struct dtss_transport *transport); /* it is closed */
 /* 1 when its descriptor is to be watched for room to write, too. */

@@ -1,0 +1,125 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss-agent/net/addresses.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include "dtss-agent/limits.h"
+
+static int url_is_tls(const char *url)
+{
+	return strncmp(url, "https://", strlen("https://")) == 0;
+}
+
+static int url_is_http(const char *url)
+{
+	size_t scheme = strlen(url_is_tls(url) ? "https://" : "http://");
+
+	return (url_is_tls(url) || strncmp(url, "http://", scheme) == 0) && strcspn(url + scheme, ",/") > 0;
+}
+
+/* The length of the first URL of a list, without slashes at its end. */
+static size_t url_len(const char *url)
+{
+	size_t len = strcspn(url, ",");
+
+	while (len > 0 && url[len - 1] == '/')
+		len--;
+	return len;
+}
+
+static const char *url_next(const char *list)
+{
+	const char *comma = strchr(list, ',');
+
+	return comma ? comma + 1 : NULL;
+}
+
+const char *addresses_check(const char *list)
+{
+	size_t count = 0;
+
+	for (; list; list = url_next(list)) {
+		if (!url_is_http(list))
+			return "expected http://HOST:PORT, several such URLs separated by commas, or the path of a "
+			       "store file such as ./jobs.db";
+		if (++count > DTSS_MEMBERS_MAX)
+			return "expected at most 32 URLs";
+	}
+	return NULL;
+}
+
+int address_is(const struct address *a, const char *url)
+{
+	size_t len = url_len(url);
+
+	return strncmp(a->url, url, len) == 0 && a->url[len] == '\0';
+}
+
+struct address *addresses_find(const struct addresses *set, const char *url)
+{
+	struct address *a = set->first;
+
+	while (a && !address_is(a, url))
+		a = a->next;
+	return a;
+}
+
+struct address *addresses_add(struct addresses *set, const char *url)
+{
+	struct address **link = &set->first;
+	size_t len = url_len(url);
+
+	while (*link && !address_is(*link, url))
+		link = &(*link)->next;
+	if (*link || !url_is_http(url) || set->count >= (size_t)ADDRESSES_MAX)
+		return *link;
+	*link = calloc(1, sizeof **link + len + 1);
+	if (!*link)
+		return NULL;
+	memcpy((*link)->url, url, len);
+	set->count++;
+	return *link;
+}
+
+int addresses_open(struct addresses *set, const char *list)
+{
+	for (; list; list = url_next(list)) {
+		struct address *a = addresses_add(set, list);
+
+		if (!a)
+			return -1;
+		a->given = 1;
+		set->plain |= !url_is_tls(list);
+	}
+	return 0;
+}
+
+static void addresses_remove(struct addresses *set, struct post_client *client, struct address **link)
+{
+	struct address *a = *link;
+
+	*link = a->next;
+	set->count--;
+	post_fini(client, &a->probe);
+	free(a);
+}
+
+void addresses_prune(struct addresses *set, struct post_client *client, const struct address *keep)
+{
+	for (struct address **link = &set->first; *link;)
+		if ((*link)->given || (*link)->listed || *link == keep)
+			link = &(*link)->next;
+		else
+			addresses_remove(set, client, link);
+}
+
+void addresses_close(struct addresses *set, struct post_client *client)
+{
+	while (set->first)
+		addresses_remove(set, client, &set->first);
+}
+
+int addresses_trust(const struct addresses *set, const struct address *a)
+{
+	return set->plain || url_is_tls(a->url);
+}

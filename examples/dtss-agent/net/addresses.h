@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef AGENT_ADDRESSES_H
+#define AGENT_ADDRESSES_H
+
+#include "dtss-agent/net/post.h"
+
+/* The URLs at which the agent may find its scheduler: those that it was given, and the members that these have named. */
+
+struct address {
+	struct address *next;
+	struct post probe;
+	uint64_t probed_ns; /* when the last probe ended; 0: there was none */
+	int given;          /* by --server */
+	int listed;         /* in the leader's member list */
+	int reached;        /* a probe has had a response */
+	int direct;         /* the last such response came from a scheduler itself, and not through a proxy */
+	int unready;        /* the last probe found no leader here */
+	char url[];         /* without a slash at the end */
+};
+
+struct addresses {
+	struct address *first;
+	size_t count;
+	int plain; /* one of the given URLs has no TLS */
+};
+
+/* Returns NULL if the text is a list of URLs separated by commas, or else what was expected. */
+const char *addresses_check(const char *list);
+int addresses_open(struct addresses *set, const char *list); /* a checked list; 0, or -1: no memory */
+void addresses_close(struct addresses *set, struct post_client *client);
+int address_is(const struct address *a, const char *url);
+struct address *addresses_find(const struct addresses *set, const char *url);
+/* Finds or adds a member. NULL: the URL is not an HTTP one, or there is no room or no memory. */
+struct address *addresses_add(struct addresses *set, const char *url);
+/* Removes those that are neither given nor listed, except one. */
+void addresses_prune(struct addresses *set, struct post_client *client, const struct address *keep);
+/* Returns 1 if the token may go there. An agent that was given only TLS addresses never sends it in the clear. */
+int addresses_trust(const struct addresses *set, const struct address *a);
+
+#endif
