@@ -65,6 +65,11 @@ const char *group_of(const struct dtss_task_spec *spec); /* NULL: it is in none 
 int worker_unstarted(const struct dtss_sched *s, const char *name, uint64_t incarnation, struct dtss_held *ret_held);
 /* After dtss_sched_leave(): the number of busy online workers that have not sent a heartbeat since. */
 size_t absence_untold(const struct dtss_sched *s);
+/* Right after dtss_sched_lead(): waits for busy workers as if the previous leader had left with this away_ms. DTSS_E_NOMEM,
+ * DTSS_E_STATE, DTSS_E_TOO_BIG. */
+int absence_await(struct dtss_sched *s, struct dtss_time now, uint64_t wait_ms);
+/* Returns 1 if no worker can still rely on a member list that is older than this version. */
+int absence_acknowledged(const struct dtss_sched *s, struct dtss_time now, uint32_t version);
 
 /* explain.c: describes a terminal state, with its cause and remedy where the state alone does not tell them. */
 void explain_outcome(struct sentence *out, uint32_t state, uint32_t cause);

@@ -274,7 +274,8 @@ struct worker {
 	uint16_t said_tags;
 	uint32_t max_tasks;
 	uint32_t leased;
-	uint32_t foreign; /* used beyond those, by its own count */
+	uint32_t foreign;         /* used beyond those, by its own count */
+	uint32_t members_version; /* acknowledged in this epoch; only the driver reads it, so no snapshot has it */
 	uint64_t incarnation;
 	uint64_t heartbeat;    /* the newest number */
 	uint64_t fence_seen;   /* by its own word */

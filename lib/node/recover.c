@@ -63,13 +63,15 @@ static int recover_start(struct dtss_node *n, struct dtss_time now, struct dtss_
 	rc = node_engine_lead(n, now);
 	if (rc == 0)
 		rc = node_schedules_load(n, now);
-	if (rc == 0)
+	if (rc == 0) {
 		node_notices_load(n);
+		n->stored = node_engine_seq(n); /* that it leads is an event too, but no answer rests on it */
+		rc = node_grace_lead(n, now);
+	}
 	if (rc < 0) {
 		node_engine_destroy(n);
 		return rc;
 	}
-	n->stored = node_engine_seq(n); /* that it leads is an event too, but no answer rests on it */
 	n->started_ns = now.mono_ns;
 	return 0;
 }

@@ -3,14 +3,35 @@
 #include "core/driver.h"
 #include "node/node.h"
 
-/* Agents of the first release refuse what they do not know, so it is named only to those that can read it. */
-static uint32_t node_reply_release(const struct dtss_heartbeat *hb)
+static int node_reply_tagged(const struct dtss_heartbeat *hb, const char *tag)
 {
 	size_t i;
 
 	for (i = 0; i < hb->tag_count; i++)
-		if (strcmp(hb->tags[i], DTSS_TAG_RELEASE_2) == 0)
-			return DTSS_RELEASE;
+		if (strcmp(hb->tags[i], tag) == 0)
+			return 1;
+	return 0;
+}
+
+/* Agents reject fields that they do not know, so each gets only those of its release. Returns the event to wait for. */
+static uint64_t node_reply_fill(struct dtss_node *n, const struct dtss_heartbeat *hb,
+				struct dtss_message_answer *answer)
+{
+	memset(answer, 0, sizeof *answer);
+	answer->number = hb->number;
+	answer->incarnation = hb->incarnation;
+	answer->epoch = n->epoch;
+	memcpy(answer->identity, n->store_info.identity, DTSS_IDENTITY_LEN);
+	answer->lease_ms = config_lease_ms(&n->sched_cfg);
+	answer->heartbeat_ms = config_heartbeat_ms(&n->sched_cfg);
+	if (!node_reply_tagged(hb, DTSS_TAG_RELEASE_2))
+		return 0;
+	answer->release = DTSS_RELEASE;
+	answer->away_ms = n->away_ms;
+	answer->watched = n->schedules.watched;
+	if (n->store_info.shared) /* One address that refuses proves nothing there. */
+		return node_reply_tagged(hb, DTSS_TAG_RELEASE_3) ? node_grace_answer(n, answer) : 0;
+	answer->orphan_ms = n->sched_cfg.orphan_ms;
 	return 0;
 }
 
@@ -19,8 +40,10 @@ struct node_reply *node_reply_new(struct dtss_node *n, const struct dtss_message
 {
 	size_t count = m->report_count < DTSS_HEARTBEAT_REPORTS_MAX ? m->report_count : DTSS_HEARTBEAT_REPORTS_MAX;
 	size_t acks_size = count * sizeof(struct dtss_ack), peer_size = strlen(peer) + 1;
-	size_t size = sizeof(struct node_reply) + acks_size + peer_size;
-	struct dtss_message_answer *answer;
+	struct dtss_message_answer answer;
+	uint64_t seq = node_reply_fill(n, &m->heartbeat, &answer);
+	size_t members_size = answer.members != NULL ? strlen(answer.members) + 1 : 0;
+	size_t size = sizeof(struct node_reply) + acks_size + peer_size + members_size;
 	struct node_reply *reply;
 	char *name;
 
@@ -31,23 +54,16 @@ struct node_reply *node_reply_new(struct dtss_node *n, const struct dtss_message
 		return NULL;
 	memset(reply, 0, size);
 	reply->size = size;
+	reply->seq = seq;
 	name = (char *)reply + sizeof *reply + acks_size;
 	memcpy(name, peer, peer_size);
 	reply->peer = name;
+	if (answer.members != NULL)
+		answer.members = memcpy(name + peer_size, answer.members, members_size);
+	answer.acks = reply->acks;
 	reply->message.size = sizeof reply->message;
 	reply->message.type = DTSS_MESSAGE_ANSWER;
-	answer = &reply->message.u.answer;
-	answer->number = m->heartbeat.number;
-	answer->incarnation = m->heartbeat.incarnation;
-	answer->epoch = n->epoch;
-	memcpy(answer->identity, n->store_info.identity, DTSS_IDENTITY_LEN);
-	answer->lease_ms = config_lease_ms(&n->sched_cfg);
-	answer->heartbeat_ms = config_heartbeat_ms(&n->sched_cfg);
-	answer->release = node_reply_release(&m->heartbeat);
-	answer->away_ms = answer->release ? n->away_ms : 0;
-	answer->orphan_ms = answer->release && !n->store_info.shared ? n->sched_cfg.orphan_ms : 0;
-	answer->watched = answer->release ? n->schedules.watched : 0;
-	answer->acks = reply->acks;
+	reply->message.u.answer = answer;
 	return reply;
 }
 

@@ -95,6 +95,7 @@ int node_round(struct dtss_node *n, struct dtss_time now)
 		more |= node_store_poll(n, now);
 	more |= node_local_pump(n, now);
 	more |= node_messages(n, now);
+	node_grace_round(n, now);
 	more |= node_tick(n, now);
 	node_retention(n, now);
 	more |= node_follow(n, now);

@@ -44,6 +44,8 @@ struct peer *peers_open(struct peers *p, int i)
 	peer->store = common_store_open(&p->server);
 	peer->store->shared = !p->local;
 	peer->mirror = mirror_trace_open();
+	cfg.sched = p->sched;
+	cfg.advertise = p->advertise != NULL ? p->advertise : cfg.advertise;
 	cfg.store = &peer->store->base;
 	cfg.trace = &peer->mirror->base;
 	cfg.mem = &peer->mem.mem;
@@ -65,7 +67,7 @@ static void peer_settle(struct peers *p, struct peer *peer)
 	const struct common_store *s = peer->store;
 	int steps = 0;
 
-	while (dtss_node_next_ns(peer->node) <= peers_now(p).mono_ns || (!s->shut && s->head != s->tail)) {
+	while (dtss_node_next_ns(peer->node) <= peers_now(p).mono_ns || (!s->shut && s->head != s->tail && s->ops[s->head % COMMON_OPS_MAX].op.type != s->hold)) {
 		ck_assert_msg(steps++ < PEERS_STEPS_MAX, "the node never comes to rest");
 		(void)dtss_node_step(peer->node, peers_now(p));
 		mirror_same(peer->mirror, peer->node);

@@ -20,8 +20,10 @@ struct peer {
 struct peers {
 	struct common_server server;
 	struct peer at[PEERS_MAX];
-	uint64_t lead_ms; /* for nodes that are opened from now on */
-	int local;        /* 1: they see a store that is not shared, but whose leadership expires */
+	uint64_t lead_ms;                /* for nodes that are opened from now on */
+	const struct dtss_config *sched; /* likewise; NULL: the defaults */
+	const char *advertise;           /* likewise; NULL: each has its own URL */
+	int local;                       /* 1: they see a store that is not shared, but whose leadership expires */
 };
 
 struct dtss_time peers_now(const struct peers *p);

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include "core/driver.h"
 #include "core/persist/snapshot.h"
 
 /*
@@ -39,13 +40,20 @@ static uint32_t absence_spread(struct dtss_sched *s)
 	struct worker *w;
 	uint32_t count = 0;
 
-	DTSS_ASSERT(s->away_count == 0);
+	DTSS_ASSERT(s->away_count <= s->worker_count);
 	DTSS_ASSERT(s->worker_count == s->workers.count);
 	for (w = s->first_worker; w; w = w->next) {
 		w->away = w->live != NULL;
 		count += w->away;
 	}
 	return count;
+}
+
+static void absence_wait(struct dtss_sched *s, struct dtss_time now, uint64_t wait_ms)
+{
+	s->away_count = wait_ms ? absence_spread(s) : 0;
+	s->away_until_ns = s->away_count ? now.mono_ns + (wait_ms + wait_ms / 10 + s->cfg.lease_ms) * NS_PER_MS : 0;
+	s->absence.wait_ms = s->away_count ? wait_ms : 0;
 }
 
 void absence_lead(struct dtss_sched *s, struct dtss_time now)
@@ -56,14 +64,51 @@ void absence_lead(struct dtss_sched *s, struct dtss_time now)
 	DTSS_ASSERT(s->epoch > 0 && !s->leaving);
 	if (old.door != s->cfg.door && old.orphan_ms > wait_ms)
 		wait_ms = old.orphan_ms;
-	s->away_count = wait_ms ? absence_spread(s) : 0;
-	s->away_until_ns = s->away_count ? now.mono_ns + (wait_ms + wait_ms / 10 + s->cfg.lease_ms) * NS_PER_MS : 0;
-	s->absence.wait_ms = s->away_count ? wait_ms : 0;
+	absence_wait(s, now, wait_ms);
 	s->absence.orphan_ms = s->cfg.orphan_ms;
 	s->absence.door = s->cfg.door;
 	if (memcmp(&old, &s->absence, sizeof old) != 0)
 		batch_mark_absence(s);
 	DTSS_ASSERT((s->away_count > 0) == (s->absence.wait_ms > 0));
+}
+
+int absence_await(struct dtss_sched *s, struct dtss_time now, uint64_t wait_ms)
+{
+	if (!s->epoch || s->leaving || !s->open.event_count)
+		return DTSS_E_STATE;
+	if (wait_ms > DTSS_DURATION_MS_MAX)
+		return DTSS_E_TOO_BIG;
+	if (wait_ms <= s->absence.wait_ms)
+		return 0;
+	if (batch_reserve(s, 1, BATCH_BYTES) != 0)
+		return DTSS_E_NOMEM;
+	absence_wait(s, now, wait_ms);
+	if (s->away_count)
+		batch_mark_absence(s);
+	return 0;
+}
+
+static int absence_gets_members(const struct worker *w)
+{
+	uint32_t i;
+
+	for (i = 0; i < w->shape.tag_count; i++)
+		if (strcmp(w->shape.tags[i], DTSS_TAG_RELEASE_3) == 0)
+			return w->kind == DTSS_WORKER_AGENT;
+	return 0;
+}
+
+/* An idle agent applies its list to new attempts for one lease period after its last heartbeat: lib/agent/members.c. */
+int absence_acknowledged(const struct dtss_sched *s, struct dtss_time now, uint32_t version)
+{
+	const struct worker *w;
+
+	DTSS_ASSERT(s->epoch > 0 && version > 0);
+	for (w = s->first_worker; w; w = w->next)
+		if (w->members_version != version &&
+		    (w->live || now.mono_ns < w->last_seen_ns + s->cfg.lease_ms * NS_PER_MS) && absence_gets_members(w))
+			return 0;
+	return 1;
 }
 
 void absence_over(struct dtss_sched *s, struct worker *w)

@@ -136,6 +136,12 @@ static int64_t heartbeat_skew(const struct worker *w, struct dtss_time now, cons
 	return hb->sent_wall_ns ? (int64_t)((uint64_t)hb->sent_wall_ns - (uint64_t)now.wall_ns) : w->skew_ns;
 }
 
+/* Each leader counts the versions of the member list anew. */
+static uint32_t heartbeat_members_version(const struct dtss_sched *s, const struct dtss_heartbeat *hb)
+{
+	return hb->epoch == s->epoch ? hb->flags >> DTSS_HEARTBEAT_MEMBERS_SHIFT : 0;
+}
+
 /* 1 when something durable changed. */
 static int heartbeat_update(struct dtss_sched *s, struct dtss_time now, struct worker *w,
 			    const struct dtss_heartbeat *hb, struct worker_shape *shape)
@@ -251,6 +257,7 @@ static void heartbeat_load(struct dtss_sched *s, struct dtss_time now, struct wo
 		w->foreign = used;
 		return;
 	}
+	w->members_version = heartbeat_members_version(s, hb);
 	absence_heard(s, now, w, hb->epoch);
 	heartbeat_hears(s, w, hb->fence_seen);
 	unknown = heartbeat_listed(s, now, w, hb);
@@ -340,6 +347,7 @@ static int heartbeat_take(struct dtss_sched *s, struct dtss_time now, const stru
 	if (known && w->status == DTSS_WORKER_ONLINE && heartbeat_idle(w, hb)) {
 		heartbeat_note(now, w, hb);
 		w->fence_seen = hb->fence_seen;
+		w->members_version = heartbeat_members_version(s, hb);
 		s->answer_seq = w->event_seq;
 		return 0;
 	}

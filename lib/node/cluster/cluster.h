@@ -3,6 +3,7 @@
 #define DTSS_NODE_CLUSTER_H
 
 #include <dtss/node.h>
+#include "node/cluster/grace.h"
 #include "node/request/keep.h"
 
 /*
@@ -57,6 +58,7 @@ struct node_cluster {
 	uint8_t loss;        /* 1: a heartbeat proved a loss that the store does not know of */
 	struct node_setting pending[DTSS_SETTINGS_MAX];
 	size_t pending_count;
+	struct node_grace grace;
 };
 
 /* cluster.c */

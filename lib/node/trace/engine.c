@@ -193,6 +193,15 @@ int node_engine_leave(struct dtss_node *n, struct dtss_time now, uint64_t away_m
 	return rc;
 }
 
+int node_engine_await(struct dtss_node *n, struct dtss_time now, uint64_t wait_ms)
+{
+	int rc = absence_await(n->sched, now, wait_ms);
+
+	if (rc >= 0)
+		engine_word(n, TRACE_AWAIT, now, rc, wait_ms);
+	return rc;
+}
+
 int node_engine_tick(struct dtss_node *n, struct dtss_time now)
 {
 	int rc = dtss_sched_tick(n->sched, now);

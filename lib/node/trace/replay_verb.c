@@ -195,6 +195,13 @@ static int replay_leave(struct dtss_replay *r, struct wire_in *in)
 	return replay_whole(in) ? dtss_sched_leave(r->sched, r->info.now, away_ms) : 0;
 }
 
+static int replay_await(struct dtss_replay *r, struct wire_in *in)
+{
+	uint64_t wait_ms = wire_get64(in);
+
+	return replay_whole(in) ? absence_await(r->sched, r->info.now, wait_ms) : 0;
+}
+
 static int replay_tick(struct dtss_replay *r, struct wire_in *in)
 {
 	return replay_whole(in) ? dtss_sched_tick(r->sched, r->info.now) : 0;
@@ -251,6 +258,7 @@ int replay_verb(struct dtss_replay *r, uint32_t kind, struct wire_in *in, uint32
 		[TRACE_SIGNAL] = replay_signal,     [TRACE_AGAIN] = replay_again,
 		[TRACE_BLAME] = replay_blame,       [TRACE_FOLLOWED] = replay_followed,
 		[TRACE_HASHES] = replay_hashes,     [TRACE_CLOSE] = replay_close,
+		[TRACE_AWAIT] = replay_await,
 	};
 
 	DTSS_ASSERT(kind < TRACE_KINDS);

@@ -60,13 +60,14 @@
 	X(TRACE_HASHES, 26, "submit") /* for what the keys of the SUBMIT that follows stand */                         \
 	X(TRACE_SIGNAL, 27, "signal")                                                                                  \
 	X(TRACE_PUT, 28, "put")                                                                                        \
-	X(TRACE_CLOSE, 32, "close") /* a group */
+	X(TRACE_CLOSE, 32, "close") /* a group */                                                                      \
+	X(TRACE_AWAIT, 33, "await") /* the agents of an earlier leader */
 
 enum trace_kind {
 #define TRACE_KIND_ENUM(name, value, text) name = value,
 	TRACE_KIND_MAP(TRACE_KIND_ENUM)
 #undef TRACE_KIND_ENUM
-		TRACE_KINDS = 33,
+		TRACE_KINDS = 34,
 	TRACE_NEWS = TRACE_STANDSTILL /* from this one on the first release knew none */
 };
 

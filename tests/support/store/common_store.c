@@ -74,8 +74,10 @@ static void server_register(struct common_server *v, const struct dtss_registrat
 	if (m->state != 0) {
 		c->member_count += at == c->member_count;
 		server_member_put(v, at, *m);
+		v->registered_ms[at] = v->ms;
 	} else if (at < c->member_count) {
 		server_member_put(v, at, v->members[--c->member_count]);
+		v->registered_ms[at] = v->registered_ms[c->member_count];
 	}
 	if (m->epoch != 0 && m->epoch < c->fork_epoch && m->seq > c->fork_seq + c->lost)
 		c->lost = m->seq - c->fork_seq;
@@ -89,8 +91,10 @@ static void server_register(struct common_server *v, const struct dtss_registrat
 			server_setting_put(v, at, v->settings[--c->setting_count]);
 		}
 	}
-	for (at = 0; at < c->member_count; at++)
+	for (at = 0; at < c->member_count; at++) {
 		v->members[at].leader = v->ms < v->until_ms && strcmp(v->members[at].holder, v->holder) == 0;
+		v->members[at].age_ms = v->ms - v->registered_ms[at];
+	}
 }
 
 static int server_lease(struct common_server *v, const struct dtss_store_op *op, struct dtss_store_done *done)

@@ -19,6 +19,7 @@ struct common_server {
 	uint64_t ttl_ms;             /* of the last LEAD that succeeded */
 	struct dtss_cluster cluster; /* A test may set its fork. */
 	struct dtss_member members[DTSS_MEMBERS_MAX];
+	uint64_t registered_ms[DTSS_MEMBERS_MAX];
 	char member_text[DTSS_MEMBERS_MAX][2][COMMON_TEXT_MAX];
 	struct dtss_setting settings[DTSS_SETTINGS_MAX];
 	char setting_text[DTSS_SETTINGS_MAX][2][COMMON_TEXT_MAX];
