@@ -12,8 +12,8 @@ struct address {
 	uint64_t probed_ns; /* when the last probe ended; 0: there was none */
 	int given;          /* by --server */
 	int listed;         /* in the leader's member list */
-	int reached;        /* a probe has had a response */
-	int direct;         /* the last such response came from a scheduler itself, and not through a proxy */
+	int logged;         /* 1: the log says that this member is reachable; -1: that it is not */
+	int direct;         /* the last response to a probe came from a scheduler itself, and not through a proxy */
 	int unready;        /* the last probe found no leader here */
 	char url[];         /* without a slash at the end */
 };

@@ -62,6 +62,7 @@ static int finder_get(struct finder *f, struct post *post, const struct address 
 	char *url;
 	int rc;
 
+	post->status = post->refused = 0;
 	if (asprintf(&url, "%s%s", a->url, path) < 0)
 		return -1;
 	rc = post_get(f->client, post, url, with_token, PROBE_TIMEOUT_MS);
@@ -120,7 +121,7 @@ static void finder_ready(struct finder *f, struct address *a, uint64_t now_ns)
 	if (!finder_lost(f, now_ns) || (a == f->current && !a->unready))
 		return;
 	if (!addresses_trust(&f->addresses, a)) {
-		if (a->unready || !a->reached)
+		if (a->unready || !a->probed_ns)
 			log_line(LOG_WARNING, "not connecting to the leader at %s, because --server requires TLS",
 				 a->url);
 	} else if (agent_transport_move(f->transport, a->url) == 0) {
@@ -138,6 +139,23 @@ static void finder_denied(struct finder *f, const struct address *a, struct dtss
 			dtss_agent_not_leader(f->engine, now, url, a->probe.begun_ns);
 }
 
+/* Tells the operator once about each member, while there is still time to fix its URL. */
+static void finder_log(struct address *a)
+{
+	int state = a->probe.status ? 1 : -1;
+
+	if (!a->listed || a->logged == 1 || a->logged == state)
+		return;
+	a->logged = state;
+	if (a->probe.status)
+		log_line(LOG_INFO, "cluster member %s is reachable", a->url);
+	else
+		log_line(
+			LOG_WARNING,
+			"cannot reach cluster member %s: %s; while it is listed, tasks cannot outlast a database outage",
+			a->url, a->probe.error);
+}
+
 /* A refusal may come from a proxy, or from this machine if the member advertises 127.0.0.1, while the member leads. */
 static void finder_probed(struct finder *f, struct address *a, struct dtss_time now)
 {
@@ -145,18 +163,17 @@ static void finder_probed(struct finder *f, struct address *a, struct dtss_time 
 	int standby = probe->status && probe->leader[0];
 
 	a->probe.state = POST_IDLE;
-	a->probed_ns = now.mono_ns;
 	if (standby || (probe->refused && a->direct))
 		finder_denied(f, a, now);
 	if (standby && finder_lost(f, now.mono_ns))
 		finder_ask(f, a);
 	if (probe->status == 200)
 		finder_ready(f, a, now.mono_ns);
+	finder_log(a);
+	a->probed_ns = now.mono_ns;
 	a->unready = probe->status != 200;
-	if (probe->status) {
-		a->reached = 1;
+	if (probe->status)
 		a->direct = post_direct(probe);
-	}
 }
 
 static uint64_t finder_pause_ns(const struct finder *f, const struct address *a)
@@ -177,8 +194,10 @@ static uint64_t finder_due_ns(const struct finder *f, const struct address *a)
 	if (f->addresses.count > 1 || f->client->clustered)
 		due_ns = a->probed_ns + finder_pause_ns(f, a) > lost_ns ? a->probed_ns + finder_pause_ns(f, a) :
 									  lost_ns;
-	if (a->listed && !a->reached && a->probed_ns + PROBE_FIRST_MS * NS_PER_MS < due_ns)
-		due_ns = a->probed_ns ? a->probed_ns + PROBE_FIRST_MS * NS_PER_MS : 0;
+	if (a->listed && a->logged == 0)
+		return 0;
+	if (a->listed && a->logged < 0 && a->probed_ns + PROBE_FIRST_MS * NS_PER_MS < due_ns)
+		due_ns = a->probed_ns + PROBE_FIRST_MS * NS_PER_MS;
 	return due_ns;
 }
 
@@ -197,7 +216,7 @@ void finder_step(struct finder *f, struct dtss_time now)
 		if (a->probe.state == POST_DONE)
 			finder_probed(f, a, now);
 		if (now.mono_ns >= finder_due_ns(f, a) && finder_get(f, &a->probe, a, "/readyz", 0) < 0)
-			a->probed_ns = now.mono_ns;
+			finder_probed(f, a, now); /* It has failed for lack of memory. */
 	}
 }
 

@@ -131,6 +131,7 @@ static const struct bad bads[] = {
 	{ "--tags", "a,,b", "--tags: expected a comma-separated list of tags of 1 to 64 bytes" },
 	{ "--path", "bin", "--path: expected a colon-separated list of up to 64 absolute directories" },
 	{ "--server", "localhost", "--server: expected http://HOST:PORT" },
+	{ "--server", "http://127.0.0.1:1,", "several such URLs separated by commas" },
 	{ "--name", "a/b", "--name: expected" },
 	{ "--user", "no-such-user", "--user no-such-user: no such user" },
 	{ "--token-file", "/no/such/file", "--token-file" },

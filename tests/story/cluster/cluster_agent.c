@@ -1,0 +1,116 @@
+/* SPDX-License-Identifier: MIT */
+/* Running tasks while the leader freezes or the database is down. */
+#include <check.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include "support/cli.h"
+#include "support/ha.h"
+
+Suite *suite_story_cluster_agent(void);
+
+/* Without a renewal, an agent with --grace 1 stops a task after 2.6 s. */
+#define SHORT_LEASES "lease_ms = 4000\nlead_ms = 1000\n"
+
+static struct ha h;
+static struct cli_run run;
+
+static void shell(const char *script)
+{
+	cli_shell(&h.c, &run, script);
+	ck_assert_msg(run.status == 0, "%s\nstatus %d: %.1000s%.1000s", script, run.status, run.out, run.err);
+}
+
+/* The agent is given one member's address. Task 1 counts on stdout and in a file, until the file "stop" appears. */
+static void begin(size_t member, const char *option)
+{
+	char all[sizeof h.c.servers], reachable[128];
+
+	memcpy(all, h.c.servers, sizeof all);
+	snprintf(h.c.servers, sizeof h.c.servers, "%s", h.members[member].url);
+	(void)cluster_agent(&h.c, CLUSTER_SAME, "one", "--slots", "2", "--grace", "1", option, NULL);
+	memcpy(h.c.servers, all, sizeof all);
+	for (size_t i = 0; i < h.count; i++) {
+		snprintf(reachable, sizeof reachable, "cluster member %s is reachable", h.members[i].url);
+		cluster_log_has(&h.c, "one", reachable);
+	}
+	shell("dtss submit -- sh -c \"cd $PWD; trap 'touch stopped; exit 1' TERM; i=0; until [ -e stop ]; do "
+	      "i=\\$((i + 1)); echo \\$i; echo \\$i >>count; sleep 0.05; done\"");
+	cluster_file_appears(&h.c, "count");
+}
+
+static void ends_in_its_first_attempt(void)
+{
+	shell("touch stop && dtss wait 1 >&2 && dtss logs 1 | cmp - count && dtss ls --columns tries");
+	ck_assert_str_eq(run.out, "1\n");
+}
+
+static void close_all(void)
+{
+	cli_free(&run);
+	ha_close(&h);
+}
+
+START_TEST(an_agent_leaves_a_frozen_leader_with_its_output)
+{
+	size_t old;
+	uint64_t frozen_ns;
+
+	ha_open(&h, NULL, 2, "heartbeat_ms = 300\n");
+	old = ha_leader(&h);
+	begin(1 - old, _i ? "--poll" : NULL);
+	ck_assert_int_eq(kill(h.members[old].pid, SIGSTOP), 0);
+	frozen_ns = dtss_now().mono_ns;
+	(void)ha_leader(&h);
+	snprintf(h.c.servers, sizeof h.c.servers, "%s", h.c.url);
+	ends_in_its_first_attempt();
+	/* A request to the frozen leader would time out after 20 s. */
+	ck_assert_uint_lt(dtss_now().mono_ns - frozen_ns, UINT64_C(18000000000));
+	ck_assert_int_eq(ha_stop(&h, old, SIGKILL), 128 + SIGKILL);
+	close_all();
+}
+END_TEST
+
+/* S29 */
+START_TEST(tasks_outlast_a_database_outage_until_a_member_is_silent)
+{
+	struct postgres pg;
+	size_t leader;
+
+	postgres_private(&pg, "");
+	ha_open(&h, &pg, 3, SHORT_LEASES);
+	leader = ha_leader(&h);
+	begin(leader, NULL);
+	ck_assert_int_eq(ha_stop(&h, (leader + 1) % 3, SIGKILL), 128 + SIGKILL);
+	postgres_kill(&pg);
+	cluster_log_has(&h.c, "one", "1 task can keep running without a scheduler");
+	shell("n=$(wc -l <count); until [ $(wc -l <count) -ge $((n + 90)) ] || [ -e stopped ]; do sleep 0.05; done; "
+	      "[ ! -e stopped ]");
+	postgres_start(&pg, "");
+	(void)ha_leader(&h);
+	ends_in_its_first_attempt();
+
+	shell("dtss submit -- sh -c \"cd $PWD; trap 'touch stopped; exit 1' TERM; touch began; sleep 100 & wait\"");
+	cluster_file_appears(&h.c, "began");
+	ck_assert_int_eq(kill(h.members[(leader + 2) % 3].pid, SIGSTOP), 0);
+	postgres_kill(&pg);
+	cluster_file_appears(&h.c, "stopped");
+	ck_assert_int_eq(ha_stop(&h, (leader + 2) % 3, SIGKILL), 128 + SIGKILL);
+	cluster_kill(&h.c, h.c.agents[0], SIGKILL);
+	close_all();
+}
+END_TEST
+
+Suite *suite_story_cluster_agent(void)
+{
+	Suite *s = suite_create("story/cluster_agent");
+	TCase *tc = tcase_create("all");
+
+	tcase_set_timeout(tc, 180);
+	suite_add_tcase(s, tc);
+	if (!postgres_available())
+		return s;
+	tcase_add_loop_test(tc, an_agent_leaves_a_frozen_leader_with_its_output, 0, 2);
+	tcase_add_test(tc, tasks_outlast_a_database_outage_until_a_member_is_silent);
+	return s;
+}
