@@ -111,12 +111,13 @@ static void run(int kind, enum fault_mode mode, int at)
 
 START_TEST(a_failed_commit_is_there_or_not_but_never_in_part)
 {
-	static const int kinds[] = { STORE_FAULT_MEMORY, STORE_FAULT_SQLITE };
+	static const int kinds[] = { STORE_FAULT_MEMORY, STORE_FAULT_SQLITE, STORE_FAULT_POSTGRES };
 	int mode = FAULT_NONE + 1 + _i % (FAULT_MODES - 1), kind = kinds[_i / (FAULT_MODES - 1)], at;
 
 	learn(kind);
 	for (at = 1; at <= STEPS; at++)
-		run(kind, (enum fault_mode)mode, at);
+		if (kind != STORE_FAULT_POSTGRES || kit_is_thorough() || at == 3)
+			run(kind, (enum fault_mode)mode, at);
 }
 END_TEST
 
@@ -144,7 +145,8 @@ Suite *suite_conform_store_fault(void)
 	Suite *s = suite_create("conform/store_fault");
 	TCase *tc = tcase_create("every write, every way");
 
-	tcase_add_loop_test(tc, a_failed_commit_is_there_or_not_but_never_in_part, 0, 2 * (FAULT_MODES - 1));
+	tcase_add_loop_test(tc, a_failed_commit_is_there_or_not_but_never_in_part, 0,
+			    (kit_kinds() > STORE_POSTGRES ? 3 : 2) * (FAULT_MODES - 1));
 	tcase_add_test(tc, a_late_answer_is_waited_for);
 	suite_add_tcase(s, tc);
 	return s;

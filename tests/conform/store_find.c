@@ -378,8 +378,10 @@ Suite *suite_conform_store_find(void)
 
 	tcase_set_timeout(tc, 60);
 	tcase_add_loop_test(tc, any_query_finds_what_a_look_at_each_would, STORE_MEMORY, STORE_SQLITE + 1);
+	tcase_add_loop_test(tc, any_query_finds_what_a_look_at_each_would, STORE_POSTGRES, kit_kinds());
 	tcase_add_loop_test(tc, what_is_rare_is_found_by_time, STORE_MEMORY, STORE_SQLITE + 1);
-	tcase_add_loop_test(tc, what_a_store_cannot_know_is_refused, 0, STORE_KINDS);
+	tcase_add_loop_test(tc, what_is_rare_is_found_by_time, STORE_POSTGRES, kit_kinds());
+	tcase_add_loop_test(tc, what_a_store_cannot_know_is_refused, 0, kit_kinds());
 	suite_add_tcase(s, tc);
 	return s;
 }

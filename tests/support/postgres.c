@@ -74,7 +74,7 @@ static int must(const char *command, const char *dir, const char *arguments)
 	return port;
 }
 
-static void describe(struct postgres *pg)
+void postgres_describe(struct postgres *pg)
 {
 	snprintf(pg->conninfo, sizeof pg->conninfo, "host=127.0.0.1 port=%d user=dtss dbname=%s", pg->port,
 		 pg->database);
@@ -130,7 +130,7 @@ void postgres_database(struct postgres *pg)
 	postgres_name(pg->database);
 	postgres_sql(conn, "CREATE DATABASE %s", pg->database);
 	PQfinish(conn);
-	describe(pg);
+	postgres_describe(pg);
 }
 
 void postgres_private(struct postgres *pg, const char *settings)
@@ -149,7 +149,7 @@ void postgres_replica(struct postgres *pg, const struct postgres *primary)
 void postgres_start(struct postgres *pg, const char *settings)
 {
 	pg->port = must("start", pg->dir, settings);
-	describe(pg);
+	postgres_describe(pg);
 }
 
 void postgres_stop(const struct postgres *pg)
@@ -174,7 +174,7 @@ void postgres_pgbouncer(const struct postgres *pg, struct postgres *ret_pooled)
 		pthread_mutex_consistent(&run->lock);
 	ret_pooled->port = must("pgbouncer", pg->dir, "");
 	pthread_mutex_unlock(&run->lock);
-	describe(ret_pooled);
+	postgres_describe(ret_pooled);
 }
 
 static PGconn *connect_to(const char *conninfo)

@@ -15,6 +15,8 @@ struct postgres {
 	char url[POSTGRES_CONNINFO_MAX];      /* "postgres://dtss@127.0.0.1:N/NAME" */
 };
 
+void postgres_describe(struct postgres *pg); /* sets conninfo and url from port and database */
+
 /* Whether to add tests that need a server to a suite. Without a server this prints a note; with CI set it is always 1. */
 int postgres_available(void);
 

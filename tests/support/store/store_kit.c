@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
 #include <dirent.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -9,9 +10,12 @@
 #include "store/sqlite/sqlite.h"
 #include "fault_store.h"
 #include "store_kit.h"
+#include "support/postgres_proxy.h"
 
 #define KIT_BYTES (8u << 20)
 #define KIT_POLLS 1000000
+#define KIT_WAIT_MS 50000
+#define KIT_CUTS 60 /* Each costs a new connection, so only make proof cuts all 1,500 commits of the longest test. */
 
 /* ---- stores ---- */
 
@@ -32,6 +36,21 @@ void kit_use_golden(struct store_kit *k, const char *name)
 int kit_is_sqlite(const struct store_kit *k)
 {
 	return k->kind == STORE_SQLITE || k->kind == STORE_FAULT_SQLITE;
+}
+
+int kit_is_postgres(const struct store_kit *k)
+{
+	return k->kind >= STORE_POSTGRES;
+}
+
+int kit_kinds(void)
+{
+	return postgres_available() ? STORE_FAULT_POSTGRES : STORE_POSTGRES;
+}
+
+int kit_is_thorough(void)
+{
+	return getenv("DTSS_THOROUGH") != NULL;
 }
 
 void kit_make_path(struct store_kit *k)
@@ -59,6 +78,26 @@ void kit_remove_path(struct store_kit *k)
 	ck_assert_int_eq(rmdir(k->dir), 0);
 }
 
+static int kit_open_postgres(struct store_kit *k, char *message, size_t message_cap)
+{
+	struct dtss_postgres_config cfg = { .size = sizeof cfg, .schema = k->schema };
+	struct postgres pg;
+
+	postgres_shared(&pg);
+	postgres_name(k->schema);
+	if (k->kind == STORE_POSTGRES)
+		postgres_pgbouncer(&pg, &pg);
+	if (k->kind == STORE_POSTGRES_CUT) {
+		k->proxy = malloc(sizeof *k->proxy);
+		ck_assert_ptr_nonnull(k->proxy);
+		postgres_proxy_open(k->proxy, &pg, POSTGRES_CUT);
+		k->proxy->cuts_max = kit_is_thorough() ? 0 : KIT_CUTS;
+		pg = k->proxy->pg;
+	}
+	cfg.conninfo = pg.conninfo;
+	return dtss_postgres_open(&k->store, &cfg, message, message_cap);
+}
+
 static void kit_open_store(struct store_kit *k)
 {
 	char message[512] = "";
@@ -66,10 +105,12 @@ static void kit_open_store(struct store_kit *k)
 
 	if (kit_is_sqlite(k))
 		error = dtss_sqlite_open(&k->store, k->path, message, sizeof message);
+	else if (kit_is_postgres(k))
+		error = kit_open_postgres(k, message, sizeof message);
 	else
 		error = dtss_memory_open(&k->store, NULL);
 	ck_assert_msg(error == DTSS_OK, "%s: %s", dtss_errname(error), message);
-	if (k->kind == STORE_FAULT_MEMORY || k->kind == STORE_FAULT_SQLITE)
+	if (k->kind == STORE_FAULT_MEMORY || k->kind == STORE_FAULT_SQLITE || k->kind == STORE_FAULT_POSTGRES)
 		k->store = fault_store_wrap(k->store);
 }
 
@@ -105,18 +146,38 @@ void kit_close(struct store_kit *k)
 		k->store->ops->close(k->store);
 	if (kit_is_sqlite(k))
 		kit_remove_path(k);
+	if (k->proxy != NULL) {
+		ck_assert(k->seq == 0 || k->proxy->cuts >= 2);
+		postgres_proxy_close(k->proxy);
+		free(k->proxy);
+	}
 	free(k->bytes);
 }
 
 /* ---- operations ---- */
 
+/* Tests of the contract expect a working server, so its error says more than the assertion that would fail. */
+static void kit_check_server(struct store_kit *k)
+{
+	struct dtss_store_info info = { .size = sizeof info };
+
+	ck_assert_int_eq(k->store->ops->info(k->store, &info), DTSS_OK);
+	ck_assert_msg(info.problem[0] == '\0', "%s", info.problem);
+}
+
 void kit_wait(struct store_kit *k, struct dtss_store_done *ret_done)
 {
+	struct pollfd ready = { k->store->ops->fd(k->store), POLLIN, 0 };
 	int polls;
 
 	for (polls = 0; polls < KIT_POLLS; polls++) {
-		if (k->store->ops->poll(k->store, ret_done) == 1)
+		if (k->store->ops->poll(k->store, ret_done) == 1) {
+			if (k->schema[0] != '\0' && ret_done->result < 0)
+				kit_check_server(k);
 			return;
+		}
+		if (kit_is_postgres(k) && poll(&ready, 1, KIT_WAIT_MS) == 0)
+			break;
 	}
 	ck_abort_msg("the completion does not come");
 }
@@ -137,7 +198,7 @@ int kit_lead(struct store_kit *k)
 	struct dtss_store_done done;
 
 	op.u.lead.holder = "kit";
-	op.u.lead.ttl_ms = 10000;
+	op.u.lead.ttl_ms = 60000;
 	kit_do(k, &op, &done);
 	if (done.result == DTSS_OK) {
 		ck_assert_uint_gt(done.u.epoch, k->epoch);

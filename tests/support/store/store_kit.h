@@ -5,7 +5,20 @@
 #include <dtss.h>
 
 /* What tests of stores need: a store of each kind, batches of real records, and calls that wait for their answer. */
-enum store_kind { STORE_MEMORY, STORE_SQLITE, STORE_FAULT_MEMORY, STORE_FAULT_SQLITE, STORE_KINDS };
+enum store_kind {
+	STORE_MEMORY,
+	STORE_SQLITE,
+	STORE_FAULT_MEMORY,
+	STORE_FAULT_SQLITE,
+	STORE_POSTGRES,     /* through PgBouncer in transaction mode */
+	STORE_POSTGRES_CUT, /* through a proxy that drops the connection before and after each commit */
+	STORE_FAULT_POSTGRES
+};
+
+/* The end of a loop over the kinds. It leaves out PostgreSQL if there is no server, and always STORE_FAULT_POSTGRES. */
+int kit_kinds(void);
+/* Whether tests on PostgreSQL run at full length, as they do for make proof PART=postgres. */
+int kit_is_thorough(void);
 
 #define STORE_KIT_RECORDS 5000
 #define KIT_ABSENT UINT64_MAX /* not a value of any record made here */
@@ -14,6 +27,8 @@ struct store_kit {
 	enum store_kind kind;
 	char dir[64]; /* of SQLite's file */
 	char path[80];
+	char schema[32];
+	struct postgres_proxy *proxy;
 	struct dtss_store *store;
 	uint64_t epoch;
 	uint64_t seq;
@@ -38,6 +53,7 @@ void kit_reopen(struct store_kit *k);
 /* SQLite alone: the file of tests/golden takes the place of the store's, which is closed. */
 void kit_use_golden(struct store_kit *k, const char *name);
 int kit_is_sqlite(const struct store_kit *k);
+int kit_is_postgres(const struct store_kit *k);
 void kit_make_path(struct store_kit *k);   /* a path in a directory of its own, without a store */
 void kit_remove_path(struct store_kit *k); /* with all that is there */
 

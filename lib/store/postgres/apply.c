@@ -1,0 +1,128 @@
+/* SPDX-License-Identifier: MIT */
+#include <stdlib.h>
+#include "store/postgres/client.h"
+
+/*
+ * Brings the tables up to date with the log. Many batches share one transaction, so a task that is submitted and finishes
+ * within a moment is written once, to the history. Any process may do this at any time: apply() only accepts the batches
+ * that follow the checkpoint.
+ */
+
+int pg_batches_read(struct pg_conn *conn, int events, const uint64_t *after, size_t bytes, struct pg_batches *ret)
+{
+	struct pg_params params = { 0 };
+	int error, rows;
+
+	*ret = (struct pg_batches){ 0 };
+	(void)pg_int(&params, (uint64_t)events);
+	if (after != NULL)
+		(void)pg_int(&params, *after < INT64_MAX ? *after : INT64_MAX);
+	else
+		pg_null(&params, PG_INT8);
+	(void)pg_int(&params, bytes);
+	error = pg_call(conn, "SELECT * FROM @.read_log($1, $2, $3)", &params, &ret->result);
+	if (error < 0)
+		return error;
+	rows = PQntuples(ret->result);
+	ret->newest = pg_get_int(ret->result, 0, 1);
+	ret->applied = pg_get_int(ret->result, 0, 2);
+	ret->fork_epoch = pg_get_int(ret->result, 0, 3);
+	ret->sweeping = (int)pg_get_int(ret->result, 0, 4);
+	ret->list = calloc((size_t)rows, sizeof(struct dtss_batch *));
+	error = ret->list != NULL ? DTSS_OK : DTSS_E_NOMEM;
+	for (int row = 1; row < rows && error == DTSS_OK; row++) {
+		size_t len = (size_t)PQgetlength(ret->result, row, 0);
+
+		error = dtss_batch_decode(PQgetvalue(ret->result, row, 0), len, dtss_mem_libc(),
+					  &ret->list[ret->count]);
+		ret->count += error == DTSS_OK;
+		ret->bytes += len;
+	}
+	return error < 0 ? pg_fail(conn, error, "cannot read the store's log: %s", dtss_strerror(error)) : DTSS_OK;
+}
+
+void pg_batches_free(struct pg_batches *batches)
+{
+	while (batches->count > 0)
+		dtss_batch_free(batches->list[--batches->count], dtss_mem_libc());
+	free(batches->list);
+	PQclear(batches->result);
+	*batches = (struct pg_batches){ 0 };
+}
+
+static void add_events(struct pg_params *params, const struct pg_batches *batches)
+{
+	struct pg_param *seqs = pg_array(params, PG_INT8), *events = pg_array(params, PG_BYTEA);
+	struct pg_buf encoded = { 0 };
+
+	for (size_t i = 0; i < batches->count; i++) {
+		struct dtss_batch batch = *batches->list[i];
+
+		batch.record_count = 0;
+		encoded.len = 0;
+		pg_buf_add_batch(&encoded, &batch);
+		pg_array_int(seqs, batch.last_seq);
+		pg_array_bytes(events, encoded.data, encoded.len);
+	}
+	events->buf.failed |= encoded.failed;
+	pg_buf_free(&encoded);
+}
+
+static int apply(struct pg_conn *conn, const struct pg_batches *batches, struct pg_applied *applied)
+{
+	const struct dtss_batch *last = batches->count > 0 ? batches->list[batches->count - 1] : NULL;
+	uint64_t to = last != NULL ? last->last_seq : batches->applied;
+	struct pg_params params = { 0 };
+	PGresult *result;
+	int error;
+
+	(void)pg_int(&params, batches->applied);
+	(void)pg_int(&params, to);
+	(void)pg_int(&params, last != NULL ? last->hash : 0);
+	error = pg_changes(&params, batches->list, batches->count);
+	if (error < 0) {
+		pg_params_free(&params);
+		return pg_fail(conn, error, "cannot apply the store's log: %s", dtss_strerror(error));
+	}
+	add_events(&params, batches);
+	error = pg_call(
+		conn,
+		"SELECT @.apply($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, $17, $18,"
+		" $19, $20, $21, $22, $23, $24, $25, $26)",
+		&params, &result);
+	if (error < 0)
+		return error;
+	if (!PQgetisnull(result, 0, 0)) { /* Otherwise another process was faster. */
+		applied->seq = to;
+		applied->sweeping = (int)pg_get_int(result, 0, 0);
+	}
+	PQclear(result);
+	return DTSS_OK;
+}
+
+int pg_apply_step(struct pg_conn *conn, struct pg_applied *ret_applied)
+{
+	struct pg_batches batches;
+	int error = pg_batches_read(conn, 0, NULL, PG_APPLY_BYTES, &batches);
+
+	*ret_applied = (struct pg_applied){ batches.applied, batches.newest, batches.bytes, batches.sweeping };
+	if (error == DTSS_OK && batches.newest != batches.applied &&
+	    (batches.count == 0 || batches.list[0]->first_seq != batches.applied + 1))
+		error = pg_fail(conn, DTSS_E_CORRUPT, "the store's log lacks the batch after event %llu",
+				(unsigned long long)batches.applied);
+	if (error == DTSS_OK && (batches.count > 0 || batches.sweeping))
+		error = apply(conn, &batches, ret_applied);
+	pg_batches_free(&batches);
+	return error;
+}
+
+int pg_apply_all(struct pg_conn *conn)
+{
+	struct pg_applied applied;
+	int error = pg_apply_step(conn, &applied);
+	uint64_t goal = applied.newest;
+
+	while (error == DTSS_OK && applied.seq < goal && applied.seq < applied.newest)
+		error = pg_apply_step(conn, &applied);
+	return error;
+}

@@ -1,0 +1,238 @@
+/* SPDX-License-Identifier: MIT */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include "codec/record.h"
+#include "codec/words.h"
+#include "store/postgres/client.h"
+
+/* Reduces a run of batches to the newest record of each key, and turns those into the arrays that apply() takes. */
+
+/* A row of task, history, attempt or named. */
+struct change {
+	const struct dtss_record *key;     /* any record of the row */
+	const struct dtss_record *record;  /* of a task: its TASK */
+	const struct dtss_record *spec;    /* of a task */
+	const struct dtss_record *attempt; /* of a task: its first */
+};
+
+struct changes {
+	struct change *list; /* in order of first appearance, which is nearly the order of ids */
+	uint32_t count;
+	uint32_t *slots; /* a hash table of indexes into list, plus one */
+	size_t mask;
+	const struct dtss_record *meta;
+};
+
+struct columns {
+	struct pg_param *dropped, *removed;
+	struct pg_param *id, *record, *finished_ns, *retried, *attempt, *fence, *spec, *queue, *name, *labels, *input;
+	struct pg_param *attempt_id, *attempt_n, *attempt_fence, *attempt_record;
+	struct pg_param *named_kind, *named_name, *named_record;
+};
+
+/* ---- merging ---- */
+
+/* The kind of the row that holds the record. */
+static uint32_t row_kind(const struct dtss_record *r)
+{
+	return r->kind == DTSS_RECORD_SPEC || (r->kind == DTSS_RECORD_ATTEMPT && r->sub == 1) ? DTSS_RECORD_TASK :
+												r->kind;
+}
+
+static int same_row(const struct dtss_record *a, const struct dtss_record *b)
+{
+	return a->id == b->id && row_kind(a) == row_kind(b) && (row_kind(a) == DTSS_RECORD_TASK || a->sub == b->sub) &&
+	       a->key_len == b->key_len && (a->key_len == 0 || memcmp(a->key, b->key, a->key_len) == 0);
+}
+
+static struct change *change_of(struct changes *c, const struct dtss_record *r)
+{
+	uint64_t hash = r->key_len > 0 ? word_add(r->kind, r->key, r->key_len) : r->id;
+	size_t at = (size_t)word_end(hash + (r->sub > 1 ? (uint64_t)r->sub << 48 : 0)) & c->mask;
+
+	while (c->slots[at] != 0 && !same_row(c->list[c->slots[at] - 1].key, r))
+		at = (at + 1) & c->mask;
+	if (c->slots[at] == 0) {
+		c->list[c->count] = (struct change){ .key = r };
+		c->slots[at] = ++c->count;
+	}
+	return &c->list[c->slots[at] - 1];
+}
+
+/* apply() drops tasks before it writes the other changes, and removes finished tasks after them. */
+static void merge(struct changes *c, const struct columns *columns, const struct dtss_record *r)
+{
+	struct change *change;
+
+	if (r->kind == DTSS_RECORD_META) {
+		c->meta = r;
+		return;
+	}
+	if (r->kind == DTSS_RECORD_TASK && r->flags == (DTSS_RECORD_DELETE | DTSS_RECORD_DONE)) {
+		pg_array_int(columns->removed, r->id);
+		return;
+	}
+	change = change_of(c, r);
+	if (r->kind == DTSS_RECORD_TASK && r->flags == DTSS_RECORD_DELETE) {
+		pg_array_int(columns->dropped, r->id);
+		*change = (struct change){ .key = r };
+	} else if (r->kind == DTSS_RECORD_SPEC) {
+		change->spec = r;
+	} else if (r->kind == DTSS_RECORD_ATTEMPT && r->sub == 1) {
+		change->attempt = r;
+	} else {
+		change->record = r;
+	}
+}
+
+/* ---- columns ---- */
+
+static int is_deleted(const struct dtss_record *r)
+{
+	return (r->flags & DTSS_RECORD_DELETE) != 0;
+}
+
+static void add_record(struct pg_param *array, const struct dtss_record *r)
+{
+	pg_array_bytes(array, r != NULL ? r->data : NULL, r != NULL && !is_deleted(r) ? r->len : 0);
+}
+
+static void add_optional(struct pg_param *array, int present, uint64_t value)
+{
+	if (present)
+		pg_array_int(array, value);
+	else
+		pg_array_null(array);
+}
+
+/* The hashes of name and value, as the text of an array, because arrays cannot be nested. */
+static void add_labels(struct pg_param *array, const struct words_spec *spec)
+{
+	uint64_t words[WORDS_MAX];
+	char text[DTSS_LABELS_MAX * 21 + 2];
+	size_t count = spec->labels > 0 ? words_labels(spec, words) : 0, len = 0;
+
+	for (size_t i = 1; i < count; i += 2)
+		len += (size_t)snprintf(text + len, sizeof text - len, "%c%" PRId64, i == 1 ? '{' : ',',
+					(int64_t)words[i]);
+	text[len] = '}';
+	pg_array_bytes(array, count > 0 ? text : NULL, len + 1);
+}
+
+static int add_spec(const struct columns *columns, const struct dtss_record *r)
+{
+	const uint8_t *data = r != NULL ? (const uint8_t *)r->data + RECORD_SPEC_AT : NULL;
+	struct words_spec words = { 0 };
+	struct dtss_task_spec *spec;
+	uint64_t input = 0;
+	int valid = r != NULL && !is_deleted(r) && words_open(&words, data, r->len - RECORD_SPEC_AT);
+
+	if (valid && data[4] != WIRE_FORMAT_FIRST) { /* The first format has no input. */
+		int error = dtss_spec_decode(data, r->len - RECORD_SPEC_AT, dtss_mem_libc(), &spec);
+
+		if (error == DTSS_E_NOMEM)
+			return error;
+		if (error == DTSS_OK) {
+			input = spec->input;
+			dtss_spec_free(spec, dtss_mem_libc());
+		}
+	}
+	add_record(columns->spec, r);
+	pg_array_text(columns->queue, valid ? words.queue.text : NULL);
+	pg_array_text(columns->name, valid ? words.name.text : NULL);
+	add_labels(columns->labels, &words);
+	add_optional(columns->input, input != 0, DTSS_INPUT_FENCE(input));
+	return DTSS_OK;
+}
+
+static int add_task(const struct columns *columns, const struct change *change)
+{
+	const struct dtss_record *task = change->record, *attempt = change->attempt;
+	int done = task != NULL && (task->flags & DTSS_RECORD_DONE) != 0;
+	struct record_end end = { 0 };
+
+	if (done && !record_end(task->data, task->len, &end))
+		return DTSS_E_CORRUPT;
+	pg_array_int(columns->id, change->key->id);
+	add_record(columns->record, task);
+	add_optional(columns->finished_ns, done, (uint64_t)end.finished_ns);
+	add_optional(columns->retried, done, done && record_links(task->data, task->len).successor != 0);
+	add_record(columns->attempt, attempt);
+	add_optional(columns->fence, attempt != NULL, attempt != NULL ? record_fence(attempt->data, attempt->len) : 0);
+	return add_spec(columns, change->spec);
+}
+
+static int add_change(const struct columns *columns, const struct change *change)
+{
+	const struct dtss_record *r = change->record;
+
+	if (row_kind(change->key) == DTSS_RECORD_TASK)
+		return add_task(columns, change);
+	if (r->kind == DTSS_RECORD_ATTEMPT) {
+		pg_array_int(columns->attempt_id, r->id);
+		pg_array_int(columns->attempt_n, r->sub);
+		pg_array_int(columns->attempt_fence, record_fence(r->data, r->len));
+		add_record(columns->attempt_record, r);
+	} else {
+		pg_array_int(columns->named_kind, r->kind);
+		pg_array_bytes(columns->named_name, r->key_len > 0 ? r->key : "", r->key_len);
+		add_record(columns->named_record, r);
+	}
+	return DTSS_OK;
+}
+
+static void columns_init(struct columns *c, struct pg_params *params)
+{
+	c->dropped = pg_array(params, PG_INT8);
+	c->removed = pg_array(params, PG_INT8);
+	c->id = pg_array(params, PG_INT8);
+	c->record = pg_array(params, PG_BYTEA);
+	c->finished_ns = pg_array(params, PG_INT8);
+	c->retried = pg_array(params, PG_INT8);
+	c->attempt = pg_array(params, PG_BYTEA);
+	c->fence = pg_array(params, PG_INT8);
+	c->spec = pg_array(params, PG_BYTEA);
+	c->queue = pg_array(params, PG_TEXT);
+	c->name = pg_array(params, PG_TEXT);
+	c->labels = pg_array(params, PG_TEXT);
+	c->input = pg_array(params, PG_INT8);
+	c->attempt_id = pg_array(params, PG_INT8);
+	c->attempt_n = pg_array(params, PG_INT8);
+	c->attempt_fence = pg_array(params, PG_INT8);
+	c->attempt_record = pg_array(params, PG_BYTEA);
+	c->named_kind = pg_array(params, PG_INT8);
+	c->named_name = pg_array(params, PG_BYTEA);
+	c->named_record = pg_array(params, PG_BYTEA);
+}
+
+int pg_changes(struct pg_params *params, struct dtss_batch *const *batches, size_t count)
+{
+	struct pg_param *meta = &params->list[params->count];
+	struct changes c = { .mask = 1 };
+	struct columns columns;
+	size_t records = 1;
+	int error;
+
+	pg_null(params, PG_BYTEA);
+	columns_init(&columns, params);
+	for (size_t i = 0; i < count; i++)
+		records += batches[i]->record_count;
+	while (c.mask < 2 * records)
+		c.mask = 2 * c.mask + 1;
+	c.list = calloc(records, sizeof *c.list);
+	c.slots = calloc(c.mask + 1, sizeof *c.slots);
+	error = c.list != NULL && c.slots != NULL ? DTSS_OK : DTSS_E_NOMEM;
+	for (size_t i = 0; i < count && error == DTSS_OK; i++)
+		for (size_t r = 0; r < batches[i]->record_count; r++)
+			merge(&c, &columns, &batches[i]->records[r]);
+	for (size_t i = 0; i < c.count && error == DTSS_OK; i++)
+		error = add_change(&columns, &c.list[i]);
+	if (c.meta != NULL) {
+		meta->data = c.meta->data;
+		meta->len = is_deleted(c.meta) ? 0 : c.meta->len;
+	}
+	free(c.list);
+	free(c.slots);
+	return error;
+}

@@ -1,0 +1,145 @@
+/* SPDX-License-Identifier: MIT */
+#include <stdlib.h>
+#include <string.h>
+#include "store/postgres/client.h"
+
+#define SERVER_VERSION_MIN 130000
+#define OPTIONS_MAX 12
+
+/* Keyword, value, and the environment variable that overrides it. The connection string overrides all of them. */
+static const char *const defaults[][3] = {
+	{ "connect_timeout", "3", "PGCONNECT_TIMEOUT" },
+	{ "target_session_attrs", "read-write", "PGTARGETSESSIONATTRS" },
+	{ "fallback_application_name", "dtss", NULL },
+	{ "keepalives_idle", "10", NULL },
+	{ "keepalives_interval", "5", NULL },
+	{ "keepalives_count", "3", NULL },
+};
+
+struct options {
+	const char *keywords[OPTIONS_MAX];
+	const char *values[OPTIONS_MAX];
+};
+
+static struct options options_of(const struct pg_target *target)
+{
+	struct options o = { 0 };
+	size_t count = 0;
+
+	for (size_t i = 0; i < sizeof defaults / sizeof defaults[0]; i++) {
+		if (defaults[i][2] != NULL && getenv(defaults[i][2]) != NULL)
+			continue;
+		o.keywords[count] = defaults[i][0];
+		o.values[count++] = defaults[i][1];
+	}
+	o.keywords[count] = "dbname";
+	o.values[count++] = target->conninfo;
+	o.keywords[count] = "client_encoding";
+	o.values[count] = "UTF8";
+	return o;
+}
+
+static void ignore_notice(void *context, const char *text)
+{
+	(void)context;
+	(void)text;
+}
+
+static int mentions(const PGconn *db, const char *text)
+{
+	return strstr(PQerrorMessage(db), text) != NULL;
+}
+
+/* The texts are PgBouncer's, which gives all its errors the same SQLSTATE. */
+static int classify(struct pg_conn *conn, const struct options *options)
+{
+	const PGconn *db = conn->db;
+
+	if (PQconnectionNeedsPassword(db))
+		return pg_fail(
+			conn, DTSS_E_INVALID,
+			"PostgreSQL requires a password for user \"%s\"; put it in the file that PGPASSFILE names, "
+			"with mode 0600",
+			PQuser(db));
+	if (mentions(db, " 28P01: ") || mentions(db, "authentication failed"))
+		return pg_fail(
+			conn, DTSS_E_INVALID,
+			"PostgreSQL rejected the password of user \"%s\"; check PGPASSFILE or the connection string",
+			PQuser(db));
+	if (mentions(db, " 3D000: ") || mentions(db, "no such database"))
+		return pg_fail(conn, DTSS_E_NOT_FOUND,
+			       "PostgreSQL database \"%s\" does not exist; create it with createdb", PQdb(db));
+	if (mentions(db, " 28000: ") || mentions(db, " 42501: ") ||
+	    (mentions(db, "invalid ") && PQpingParams(options->keywords, options->values, 1) == PQPING_NO_ATTEMPT))
+		return conn->fatal = DTSS_E_INVALID;
+	return DTSS_E_AGAIN;
+}
+
+/*
+ * libpq reports the SQLSTATE of a failed login only in verbose messages, and verbosity can only be set on an existing
+ * connection object. Hence the second attempt.
+ */
+static int login_failed(struct pg_conn *conn, const struct options *options)
+{
+	int error;
+
+	(void)pg_fail(conn, DTSS_E_AGAIN, "cannot connect to PostgreSQL: %s", PQerrorMessage(conn->db));
+	if (conn->established)
+		return DTSS_E_AGAIN;
+	if (!mentions(conn->db, "timeout expired")) {
+		(void)PQsetErrorVerbosity(conn->db, PQERRORS_VERBOSE);
+		PQreset(conn->db);
+	}
+	error = PQstatus(conn->db) == CONNECTION_OK ? DTSS_OK : classify(conn, options);
+	(void)PQsetErrorVerbosity(conn->db, PQERRORS_DEFAULT);
+	return error;
+}
+
+static int check_server(struct pg_conn *conn)
+{
+	const char *version = PQparameterStatus(conn->db, "server_version");
+	const char *encoding = PQparameterStatus(conn->db, "server_encoding");
+
+	if (PQserverVersion(conn->db) < SERVER_VERSION_MIN)
+		return pg_fail(conn, DTSS_E_UNSUPPORTED,
+			       "PostgreSQL %s is not supported; version 13 or later is required",
+			       version != NULL ? version : "of an unknown version");
+	if (encoding != NULL && strcmp(encoding, "UTF8") != 0)
+		return pg_fail(conn, DTSS_E_UNSUPPORTED,
+			       "PostgreSQL database \"%s\" has the encoding %s; create it with the encoding UTF8",
+			       PQdb(conn->db), encoding);
+	(void)PQsetNoticeProcessor(conn->db, ignore_notice, NULL);
+	if (PQsetnonblocking(conn->db, 1) != 0)
+		return pg_fail(conn, DTSS_E_AGAIN, "cannot connect to PostgreSQL: %s", PQerrorMessage(conn->db));
+	return pg_schema_check(conn);
+}
+
+/* Only libpq's blocking interface applies connect_timeout to each of several hosts. */
+int pg_connect(struct pg_conn *conn)
+{
+	struct options options;
+	int error = DTSS_OK;
+
+	if (conn->fatal != 0 || conn->db != NULL)
+		return conn->fatal;
+	options = options_of(conn->target);
+	conn->sqlstate[0] = '\0';
+	conn->db = PQconnectdbParams(options.keywords, options.values, 1);
+	if (conn->db == NULL)
+		return pg_fail(conn, DTSS_E_NOMEM, "out of memory");
+	if (PQstatus(conn->db) != CONNECTION_OK)
+		error = login_failed(conn, &options);
+	if (error == DTSS_OK)
+		error = check_server(conn);
+	if (error < 0)
+		pg_disconnect(conn);
+	else
+		conn->established = 1;
+	return error;
+}
+
+void pg_disconnect(struct pg_conn *conn)
+{
+	PQfinish(conn->db);
+	conn->db = NULL;
+}

@@ -1,0 +1,247 @@
+/* SPDX-License-Identifier: MIT */
+#include "codec/words.h"
+#include "store/postgres/postgres.h"
+
+static int damaged(struct pg_conn *conn, int error)
+{
+	return error < 0 ? pg_fail(conn, error, "cannot read a task: %s", dtss_strerror(error)) : DTSS_OK;
+}
+
+static int add_records(struct pg_op *o, int row, int column)
+{
+	return pg_op_add_records(o, PQgetvalue(o->result, row, column), (size_t)PQgetlength(o->result, row, column));
+}
+
+static void set_rows(struct pg_op *o)
+{
+	o->done.u.rows.records = (const void *)o->items.data;
+	o->done.u.rows.count = o->items.len / sizeof(struct dtss_record);
+}
+
+static int get(struct pg_conn *conn, struct pg_op *o)
+{
+	struct pg_params params = { 0 };
+	int error;
+
+	(void)pg_int(&params, o->op.u.get.id);
+	error = pg_call(conn, "SELECT @.read_task($1)", &params, &o->result);
+	if (error == DTSS_OK)
+		error = damaged(conn, add_records(o, 0, 0));
+	set_rows(o);
+	o->done.result = o->items.len > 0 ? DTSS_OK : DTSS_E_NOT_FOUND;
+	return error;
+}
+
+/* ---- LIST, FIND and ENDED ---- */
+
+enum { FOUND_ID, FOUND_NS, FOUND_QUEUE, FOUND_STATE, FOUND_SIZE, FOUND_RECORDS };
+
+/* SQL matches labels and workers only approximately. */
+static int needs_decoding(const struct dtss_task_query *q)
+{
+	return q->label_name != NULL || q->group != NULL || q->worker != NULL;
+}
+
+static void add_string(struct pg_params *params, const char *text)
+{
+	pg_bytes(params, text, text != NULL ? strlen(text) : 0);
+}
+
+static void add_label(struct pg_param *labels, const char *name, const char *value)
+{
+	if (name != NULL && value != NULL)
+		pg_array_int(labels, word_of_pair(name, strlen(name), value, strlen(value)));
+}
+
+static void add_range(struct pg_params *params, const struct dtss_task_query *q)
+{
+	int newest = q->order == DTSS_ORDER_NEWEST;
+	int64_t since = q->since_ns > 0 ? q->since_ns : 1, until = q->until_ns != 0 ? q->until_ns : INT64_MAX;
+	struct spot begin = query_begin(q), edge = { newest ? until : since, 0 };
+
+	if (query_by_time(q) && query_before(q, begin, edge))
+		begin = edge;
+	(void)pg_int(params, (uint64_t)begin.ns);
+	(void)pg_int(params, begin.id < INT64_MAX ? begin.id : INT64_MAX);
+	if (query_by_time(q))
+		(void)pg_int(params, (uint64_t)(newest ? since - 1 : until));
+	else
+		pg_null(params, PG_INT8);
+	(void)pg_int(params, (uint64_t)newest);
+}
+
+static void add_query(struct pg_params *params, const struct dtss_task_query *q, int brief)
+{
+	struct pg_param *labels;
+
+	(void)pg_int(params, q->states);
+	(void)pg_int(params, q->causes);
+	pg_text(params, q->queue);
+	pg_text(params, q->name);
+	labels = pg_array(params, PG_INT8);
+	add_label(labels, DTSS_LABEL_GROUP, q->group);
+	add_label(labels, q->label_name, q->label_value);
+	add_string(params, q->label_name);
+	add_string(params, q->worker);
+	add_range(params, q);
+	(void)pg_int(params, q->limit);
+	(void)pg_int(params, !brief || needs_decoding(q));
+}
+
+/* Adds the task's records if it matches. Returns 1, 0 or an error. */
+static int add_if_matching(struct pg_op *o, int row)
+{
+	size_t start = o->items.len, used;
+	struct dtss_task_view *view;
+	int error = add_records(o, row, FOUND_RECORDS), matches;
+
+	if (error < 0 || !needs_decoding(o->op.u.find))
+		return error < 0 ? error : 1;
+	error = dtss_task_view_decode((const void *)(o->items.data + start),
+				      (o->items.len - start) / sizeof(struct dtss_record), dtss_mem_libc(), &view,
+				      &used);
+	if (error < 0)
+		return error;
+	matches = dtss_task_query_match(o->op.u.find, view);
+	dtss_task_view_free(view, dtss_mem_libc());
+	if (!matches)
+		o->items.len = start;
+	return matches;
+}
+
+static int add_ended(struct pg_op *o, int row)
+{
+	struct dtss_ended ended = {
+		.id = pg_get_int(o->result, row, FOUND_ID),
+		.finished_ns = (int64_t)pg_get_int(o->result, row, FOUND_NS),
+		.bytes = pg_get_int(o->result, row, FOUND_SIZE),
+		.queue = pg_get_text(o->result, row, FOUND_QUEUE),
+		.state = (uint32_t)pg_get_int(o->result, row, FOUND_STATE),
+	};
+
+	pg_buf_add(&o->bytes, &ended, sizeof ended);
+	return o->bytes.failed ? DTSS_E_NOMEM : DTSS_OK;
+}
+
+static int find(struct pg_conn *conn, struct pg_op *o)
+{
+	int brief = o->op.type == DTSS_STORE_ENDED, error, rows;
+	struct pg_params params = { 0 };
+	struct spot next = { 0, 0 };
+
+	add_query(&params, o->op.u.find, brief);
+	error = pg_call(conn, "SELECT * FROM @.find($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13)", &params,
+			&o->result);
+	if (error < 0)
+		return error;
+	rows = PQntuples(o->result);
+	if (rows > 0 && PQgetisnull(o->result, rows - 1, FOUND_QUEUE)) {
+		rows--;
+		next = query_spot(o->op.u.find, pg_get_int(o->result, rows, FOUND_ID),
+				  (int64_t)pg_get_int(o->result, rows, FOUND_NS));
+	}
+	for (int row = 0; row < rows && error >= 0; row++) {
+		error = add_if_matching(o, row);
+		if (error > 0 && brief)
+			error = add_ended(o, row);
+	}
+	if (brief) {
+		o->done.u.ended.tasks = (const void *)o->bytes.data;
+		o->done.u.ended.count = o->bytes.len / sizeof(struct dtss_ended);
+		o->done.u.ended.next = next.id;
+		o->done.u.ended.next_ns = next.ns;
+	} else {
+		set_rows(o);
+		o->done.u.rows.next = next.id;
+		o->done.u.rows.next_ns = next.ns;
+	}
+	return damaged(conn, error);
+}
+
+/* ---- the others ---- */
+
+static int sums(struct pg_conn *conn, struct pg_op *o)
+{
+	int error = pg_call(conn,
+			    "SELECT kept, queue, state, count, size FROM @.checkpoint"
+			    " LEFT JOIN @.tally ON count > 0 ORDER BY queue, state",
+			    NULL, &o->result);
+
+	if (error < 0)
+		return error;
+	for (int row = 0; row < PQntuples(o->result) && !PQgetisnull(o->result, row, 1); row++) {
+		struct dtss_sum sum = { .queue = pg_get_text(o->result, row, 1),
+					.state = (uint32_t)pg_get_int(o->result, row, 2),
+					.count = pg_get_int(o->result, row, 3),
+					.bytes = pg_get_int(o->result, row, 4) };
+
+		pg_buf_add(&o->items, &sum, sizeof sum);
+	}
+	o->done.u.sums.sums = (const void *)o->items.data;
+	o->done.u.sums.count = o->items.len / sizeof(struct dtss_sum);
+	o->done.u.sums.flags = pg_get_int(o->result, 0, 0) ? DTSS_SUMS_KEPT : 0;
+	return o->items.failed ? DTSS_E_NOMEM : DTSS_OK;
+}
+
+static int read_output(struct pg_conn *conn, struct pg_op *o)
+{
+	struct dtss_log_chunk chunk = o->op.u.log;
+	struct pg_params params = { 0 };
+	int error;
+
+	(void)pg_int(&params, chunk.fence);
+	(void)pg_int(&params, chunk.stream);
+	(void)pg_int(&params, chunk.offset < INT32_MAX / 2 ? chunk.offset : INT32_MAX / 2);
+	(void)pg_int(&params, chunk.len < DTSS_LOG_CHUNK_MAX ? chunk.len : DTSS_LOG_CHUNK_MAX);
+	error = pg_call(conn, "SELECT @.read_output($1, $2, $3, $4)", &params, &o->result);
+	chunk.len = error == DTSS_OK ? (size_t)PQgetlength(o->result, 0, 0) : 0;
+	chunk.data = chunk.len > 0 ? PQgetvalue(o->result, 0, 0) : NULL;
+	o->done.u.log = chunk;
+	return error;
+}
+
+static int events(struct pg_conn *conn, struct pg_op *o)
+{
+	const struct pg_batches *batches = &o->batches;
+	uint64_t seq = o->op.u.follow.seq;
+	int error = pg_batches_read(conn, 1, &seq, DTSS_EVENT_PAGE_BYTES_MAX, &o->batches);
+
+	if (seq == batches->applied)
+		o->done.result = DTSS_E_AGAIN;
+	else if (batches->count == 0 || batches->list[0]->first_seq > seq + 1)
+		o->done.result = DTSS_E_COMPACTED;
+	o->done.u.events.batches = (const struct dtss_batch *const *)batches->list;
+	o->done.u.events.count = batches->count;
+	return error;
+}
+
+/* A leader knows whether the tables lack one of its commits. Only the removal of a task affects output. */
+static int is_behind(struct pg_store *s, uint32_t type)
+{
+	int behind;
+
+	(void)pthread_mutex_lock(&s->lock);
+	behind = !s->leading || s->changes_applied < (type == DTSS_STORE_LOG_READ ? s->last_removal : s->changes);
+	(void)pthread_mutex_unlock(&s->lock);
+	return behind;
+}
+
+int pg_read(struct pg_lane *lane, struct pg_op *o)
+{
+	int error = is_behind(lane->store, o->op.type) ? pg_catch_up(lane) : DTSS_OK;
+
+	if (error < 0)
+		return error;
+	switch (o->op.type) {
+	case DTSS_STORE_GET:
+		return get(&lane->conn, o);
+	case DTSS_STORE_SUMS:
+		return sums(&lane->conn, o);
+	case DTSS_STORE_LOG_READ:
+		return read_output(&lane->conn, o);
+	case DTSS_STORE_EVENTS:
+		return events(&lane->conn, o);
+	default:
+		return find(&lane->conn, o);
+	}
+}

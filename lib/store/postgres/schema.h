@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSS_STORE_POSTGRES_SCHEMA_H
+#define DTSS_STORE_POSTGRES_SCHEMA_H
+
+#include <dtss/store.h>
+
+#define PG_FORMAT 1
+#define PG_BATCH_BYTES_KEPT 268435456 /* of applied batches, for standbys that are loading or behind */
+
+#define PG_STRING(text) #text
+#define PG_NUMBER(macro) PG_STRING(macro)
+
+/*
+ * The attributes of each function that the store calls, up to the start of its body. A session keeps a function's plans, and
+ * the tables were often empty when it made them, so the planner is told to use indexes. These settings end with the call.
+ */
+#define PG_FUNCTION                                                                                                    \
+	"LANGUAGE plpgsql SET search_path = @, pg_temp SET lock_timeout = '1s' SET jit = off\n"                        \
+	"SET enable_seqscan = off SET enable_bitmapscan = off SET plan_cache_mode = force_generic_plan AS $fn$"
+
+/* The statements that create the store, each list followed by NULL. Each @ stands for the quoted name of the schema. */
+extern const char *const pg_schema_tables[], *const pg_schema_write[], *const pg_schema_cluster[];
+extern const char *const pg_schema_apply[], *const pg_schema_read[], *const pg_schema_views[];
+
+#endif
