@@ -67,7 +67,8 @@ static void peer_settle(struct peers *p, struct peer *peer)
 	const struct common_store *s = peer->store;
 	int steps = 0;
 
-	while (dtss_node_next_ns(peer->node) <= peers_now(p).mono_ns || (!s->shut && s->head != s->tail && s->ops[s->head % COMMON_OPS_MAX].op.type != s->hold)) {
+	while (dtss_node_next_ns(peer->node) <= peers_now(p).mono_ns ||
+	       (!s->shut && s->head != s->tail && s->ops[s->head % COMMON_OPS_MAX].op.type != s->hold)) {
 		ck_assert_msg(steps++ < PEERS_STEPS_MAX, "the node never comes to rest");
 		(void)dtss_node_step(peer->node, peers_now(p));
 		mirror_same(peer->mirror, peer->node);
