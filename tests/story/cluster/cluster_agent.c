@@ -4,6 +4,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <dtss.h>
 #include "support/cli.h"
 #include "support/ha.h"
 
