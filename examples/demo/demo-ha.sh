@@ -3,11 +3,13 @@
 #
 # demo-ha.sh BUILD: three schedulers share a private PostgreSQL server, and the leader is killed while tasks are submitted and run.
 # The exit status is 0 only if every statement that the script prints has been checked.
+# shellcheck disable=SC2034 # cluster.sh reads it.
 me=demo-ha
 here=$(dirname "${BASH_SOURCE[0]}")
-# shellcheck source=examples/demo/cluster.sh
+# shellcheck source=/dev/null
 . "$here/cluster.sh"
 
+dir='' build='' dtss='' # cluster_prepare sets these.
 members=() urls=() submitter='' leader=''
 
 now_ms() { echo $((${EPOCHREALTIME/[.,]/} / 1000)); }

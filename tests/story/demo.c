@@ -1,13 +1,16 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
 #include <dirent.h>
+#include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
+#include "support/postgres.h"
 
 Suite *suite_story_demo(void);
 
@@ -85,6 +88,25 @@ START_TEST(the_demo_proves_what_it_says_and_leaves_nothing)
 }
 END_TEST
 
+START_TEST(the_failover_demo_proves_what_it_says_and_leaves_nothing)
+{
+	char tmp[] = "/tmp/dtss-demo-XXXXXX", buf[8192] = "";
+	int ends[2], status;
+	pid_t pid;
+
+	ck_assert_ptr_nonnull(mkdtemp(tmp));
+	ck_assert_int_eq(chmod(tmp, 0711), 0); /* PostgreSQL does not run as root. */
+	ck_assert_int_eq(pipe2(ends, O_CLOEXEC), 0);
+	pid = script_start("demo-ha.sh", tmp, ends[1]);
+	close(ends[1]);
+	ck_assert_msg(read_until(ends[0], buf, sizeof buf, " lost=0 duplicated=0 ok\n"), "%s", buf);
+	close(ends[0]);
+	ck_assert_int_eq(waitpid(pid, &status, 0), pid);
+	ck_assert_int_eq(status, 0);
+	ck_assert_int_eq(rmdir(tmp), 0);
+}
+END_TEST
+
 START_TEST(a_cluster_stays_until_a_signal_and_leaves_nothing)
 {
 	char tmp[] = "/tmp/dtss-demo-XXXXXX", buf[4096] = "";
@@ -115,6 +137,8 @@ Suite *suite_story_demo(void)
 
 	tcase_set_timeout(tcase, SCRIPT_WAIT_S);
 	tcase_add_test(tcase, the_demo_proves_what_it_says_and_leaves_nothing);
+	if (postgres_available())
+		tcase_add_test(tcase, the_failover_demo_proves_what_it_says_and_leaves_nothing);
 	tcase_add_test(tcase, a_cluster_stays_until_a_signal_and_leaves_nothing);
 	suite_add_tcase(suite, tcase);
 	return suite;

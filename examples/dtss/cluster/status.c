@@ -72,7 +72,7 @@ int command_cluster_status(struct cli *cli)
 			print_json(call.json);
 		else
 			print_cluster(cli, call.json);
-		fflush(stdout);
+		(void)fflush(stdout); /* The table comes before the diagnosis; main() reports write errors. */
 		status = diagnose(call.json);
 	}
 	call_fini(&call);

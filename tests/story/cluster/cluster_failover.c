@@ -192,7 +192,7 @@ static void *check_members(void *ctx)
 		json_decref(cluster_call(&targets[i], "GET", "/readyz", NULL, &status));
 		(void)pthread_mutex_lock(&balancer.lock);
 		if (status == 200)
-			balancer.port = atoi(strrchr(targets[i].url, ':') + 1);
+			balancer.port = (int)strtol(strrchr(targets[i].url, ':') + 1, NULL, 10);
 		(void)pthread_mutex_unlock(&balancer.lock);
 		poll(NULL, 0, 20);
 	}

@@ -111,6 +111,9 @@ START_TEST(a_standby_serves_its_health_and_redirects_the_rest)
 	ck_assert_int_ge(http_int(&reply, "epoch"), 1);
 
 	described_open(&described, &h.members[ha_leader(&h)]);
+	described_call(&described, &reply, &h.members[ha_leader(&h)], "POST", "/api/v2/workers/w/poll",
+		       "{\"name\":\"w\",\"incarnation\":1,\"number\":1,\"tags\":[\"dtss:3\"],\"members_version\":0}");
+	assert_has(http_text(&reply, "answer.members"), standby->url);
 	described_call(&described, &reply, standby, "GET", "/api/v2/cluster", NULL);
 	described_close(&described);
 	ck_assert_str_eq(http_text(&reply, "leader_url"), h.c.url);

@@ -204,6 +204,10 @@ START_TEST(what_is_described_is_what_comes)
 					   "Answer.away_ms",
 					   "Assignment.spec_bytes",
 					   "Answer.watched",
+					   "Answer.members", /* these four: see story/cluster_member */
+					   "Answer.members_version",
+					   "Answer.grace_ms",
+					   "Heartbeat.members_version",
 					   "POST /api/v2/outboxes 200", /* see story/outbox */
 					   "GET /api/v2/outboxes 200",
 					   "POST /api/v2/outboxes/remove 200",
