@@ -35,8 +35,6 @@ $(call objects,examples/dtss/store/store.c): examples_cflags += $(if $(with_sqli
 # These objects must be compiled again when libpq has been installed since the last build.
 postgres_objects := $(call objects,examples/dtssd/store/postgres.c $(wildcard examples/dtssd/store/sql_*.c))
 $(postgres_objects): private examples_cflags += $(if $(filter postgres,$(built_backends)),-DWITH_POSTGRES)
-$(call objects,examples/dtssd/store/postgres.c): private examples_cflags += \
-	$(if $(shell grep -ls '^int dtss_postgres_open' lib/store/postgres/*.c),,-UWITH_POSTGRES)
 $(postgres_objects): $(filter %postgres.a,$(backend_archives))
 
 $(BUILD)/common.a: $(call objects,$(call under,examples/common,*.c))
