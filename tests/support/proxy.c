@@ -202,6 +202,13 @@ void proxy_close(struct proxy *p)
 	close(p->listener);
 }
 
+void proxy_point(struct proxy *p, const char *url)
+{
+	(void)pthread_mutex_lock(&p->lock);
+	p->port = atoi(strrchr(url, ':') + 1);
+	(void)pthread_mutex_unlock(&p->lock);
+}
+
 void proxy_answer(struct proxy *p, int count, const char *answer)
 {
 	(void)pthread_mutex_lock(&p->lock);

@@ -41,6 +41,8 @@ struct proxy {
 /* url: the scheduler's. */
 void proxy_open(struct proxy *p, const char *url);
 void proxy_close(struct proxy *p);
+/* New connections go to this scheduler. Existing ones stay where they are. */
+void proxy_point(struct proxy *p, const char *url);
 /* The next requests, so many, get this status line and these fields ("503 Away\r\nRetry-After: 1"); connections that there
  * are end. */
 void proxy_answer(struct proxy *p, int count, const char *answer);

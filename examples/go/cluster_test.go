@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: MIT
+
+package dtss
+
+import (
+	"errors"
+	"testing"
+	"time"
+)
+
+func TestARequestThatADeposedLeaderFailsStaysPending(t *testing.T) {
+	for _, result := range []*Error{ErrNotLeader, ErrUnknown} {
+		var w writer
+		w.u64(1)
+		w.u32(askSubmit)
+		w.i32(result.Code)
+		j := &Jobs{asked: map[uint64]*call{1: {answer: make(chan *reader, 1)}}}
+		if err := j.take(kindAnswer, &reader{b: w.b}, true); !errors.Is(err, ErrNotLeader) || len(j.asked) != 1 {
+			t.Errorf("cluster, %v: %v, %d pending", result, err, len(j.asked))
+		}
+		if err := j.take(kindAnswer, &reader{b: w.b}, false); err != nil || len(j.asked) != 0 {
+			t.Errorf("single scheduler, %v: %v, %d pending", result, err, len(j.asked))
+		}
+	}
+}
+
+func TestOnlyTheDenialsOfAllMembersRenewALease(t *testing.T) {
+	c, err := newCluster("dtss://a:1,b:1", "")
+	must(t, err)
+	start := time.Now().Add(-10 * time.Second)
+	a, uncovered := &Attempt{from: start, lease: time.Minute, covered: true}, &Attempt{from: start, lease: time.Minute}
+	w := &worker{held: map[uint64]*Attempt{1: a, 2: uncovered},
+		members: memberList{urls: []string{"http://a:1", "http://b:1"}, version: 1, grace: 5 * time.Second, sent: start}}
+	deny := func(address string, at, want time.Duration) {
+		t.Helper()
+		c.denied[address] = start.Add(at * time.Second)
+		w.leaderless(c.leaderless(w.members.urls))
+		if a.from.Sub(start) != want*time.Second || uncovered.from != start {
+			t.Errorf("leases start after %v and %v", a.from.Sub(start), uncovered.from.Sub(start))
+		}
+	}
+	deny("a:1", 2, 0) // b is silent
+	deny("b:1", 8, 2) // the older denial counts
+	w.members.version = 0
+	deny("a:1", 9, 2) // the list is from another epoch
+	w.members.version = 1
+	deny("a:1", 9, 5) // the grace period ends
+}
