@@ -166,10 +166,11 @@ enum dtss_store_op_type {
 
 /* Filling an empty store with a copy of another. Between the steps, the caller uses COMMIT and LOG_APPEND. */
 enum dtss_import_step {
-	DTSS_IMPORT_BEGIN = 1, /* -> u.epoch, for the writes. DTSS_E_CONFLICT: the store is not empty. A shared store erases an
+	DTSS_IMPORT_BEGIN =
+		1, /* -> u.epoch, for the writes. DTSS_E_CONFLICT: the store is not empty. A shared store erases an
 	                          unfinished import, and admits no scheduler until END */
-	DTSS_IMPORT_HEAD = 2,  /* drops all events and batches, but no record; the log continues after seq and hash */
-	DTSS_IMPORT_END = 3    /* sets the identity and the flags; later epochs are greater than epoch */
+	DTSS_IMPORT_HEAD = 2, /* drops all events and batches, but no record; the log continues after seq and hash */
+	DTSS_IMPORT_END = 3   /* sets the identity and the flags; later epochs are greater than epoch */
 };
 
 struct dtss_import {

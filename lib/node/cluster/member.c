@@ -5,6 +5,8 @@
 
 /* Registration of this node in a shared store, and the view of the cluster that each registration returns. */
 
+#define MEMBER_STALE_NS (UINT64_C(3) * CLUSTER_MEMBER_MS * NODE_NS_PER_MS)
+
 /* The last event in this node's engine that is also in the store; 0 while it loads. */
 static uint64_t member_applied(const struct dtss_node *n)
 {
@@ -19,6 +21,8 @@ static uint64_t member_lag_ms(struct dtss_node *n)
 	struct node_cluster *c = n->cluster;
 	uint64_t applied = member_applied(n);
 
+	if (n->sched == NULL && c->read_serial != 0 && c->behind_seq == 0 && n->awake_ns > c->read_ns + MEMBER_STALE_NS)
+		return (n->awake_ns - c->read_ns) / NODE_NS_PER_MS; /* It is cut off, and cannot know the head. */
 	if (n->sched != NULL || (c->standby.loaded && applied >= c->view.seq)) {
 		c->behind_seq = 0;
 		return 0;

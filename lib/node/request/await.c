@@ -23,21 +23,27 @@ struct node_patience node_patience(const struct dtss_node *n, struct dtss_time n
 	return p;
 }
 
+#ifdef DTSS_PORTABLE
+/* The C library alone cannot wait on a descriptor. */
+int node_posix_wait(struct dtss_node *n, struct node_patience *p, uint64_t until_ns, int transport)
+{
+	(void)n;
+	(void)p;
+	(void)until_ns;
+	(void)transport;
+	return 0;
+}
+#endif
+
 /* A store without a descriptor has its answers at the next poll, so rounds are counted in place of time. */
 static int await_store(struct dtss_node *n, struct node_patience *p, uint64_t until_ns, int transport)
 {
 	if (p->now.mono_ns >= p->until_ns)
 		return 0;
-#ifdef DTSS_PORTABLE
-	(void)n;
-	(void)until_ns;
-	(void)transport;
-#else
 	if (node_posix_wait(n, p, until_ns < p->until_ns ? until_ns : p->until_ns, transport)) {
 		p->rounds = DTSS_NODE_PUMP_MAX;
 		return 1;
 	}
-#endif
 	return p->rounds-- > 1;
 }
 

@@ -66,6 +66,11 @@ START_TEST(a_standby_reports_its_lag)
 	peers_pass(&p, 200);
 	(void)view_of(b, &self);
 	ck_assert_uint_eq(self->lag_ms, 0);
+	peers_pass(&p, 1000);
+	b->store->down = 1;
+	peers_pass(&p, 10000);
+	(void)view_of(b, &self);
+	ck_assert_uint_ge(self->lag_ms, 9000);
 }
 END_TEST
 

@@ -85,7 +85,7 @@ START_TEST(a_batch_stored_just_before_the_takeover_is_not_missed)
 	ck_assert_int_eq(common_server_commit(&p.server, a->store->late), 0);
 	peers_pass(&p, DTSS_LEAD_MS_DEFAULT);
 	b->store->fail[DTSS_STORE_MEMBER] = 0;
-	peers_pass(&p, 3 * DTSS_LEAD_MS_DEFAULT);
+	peers_pass(&p, UINT64_C(3) * DTSS_LEAD_MS_DEFAULT);
 	ck_assert_uint_eq(peer_info(b).epoch, 2); /* It renews while it is behind. */
 	ck_assert_ptr_null(dtss_node_sched(b->node));
 	b->store->fail[DTSS_STORE_FOLLOW] = 0;
@@ -161,7 +161,7 @@ START_TEST(a_full_disk_does_not_cost_the_lease)
 {
 	a->store->fail[DTSS_STORE_COMMIT] = DTSS_E_NOSPC;
 	ck_assert_int_eq(peer_submit(&p, a, "x", NULL), DTSS_E_NOSPC);
-	peers_pass(&p, 4 * DTSS_LEAD_MS_DEFAULT);
+	peers_pass(&p, UINT64_C(4) * DTSS_LEAD_MS_DEFAULT);
 	ck_assert_ptr_nonnull(dtss_node_sched(a->node));
 	ck_assert_int_eq(peer_info(a).error, DTSS_E_NOSPC);
 	a->store->fail[DTSS_STORE_COMMIT] = 0;
@@ -217,7 +217,7 @@ START_TEST(a_term_that_is_too_short_to_start_the_engine_is_doubled)
 	p.server.ms += DTSS_LEAD_MS_DEFAULT; /* The step in which it began to lead took that long. */
 	peers_pass(&p, 1000);
 	ck_assert_uint_eq(peer_info(b).state, DTSS_NODE_LEADING);
-	ck_assert_uint_eq(p.server.ttl_ms, 2 * DTSS_LEAD_MS_DEFAULT);
+	ck_assert_uint_eq(p.server.ttl_ms, UINT64_C(2) * DTSS_LEAD_MS_DEFAULT);
 }
 END_TEST
 
