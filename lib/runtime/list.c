@@ -42,7 +42,7 @@ static int list_has_alike(const struct hub_found *found, const struct dtss_task_
 	return 0;
 }
 
-static void list_add(struct hub_found *found, const struct dtss_task_view *view)
+static void hub_list_add(struct hub_found *found, const struct dtss_task_view *view)
 {
 	const struct dtss_task_spec *spec = view->spec;
 	struct hub_work *work;
@@ -63,7 +63,7 @@ static void keep_list(struct hub_ask *ask, const struct dtss_answer *answer)
 	struct hub_found *found = ask->out;
 
 	for (size_t i = 0; i < answer->u.list.count; i++)
-		list_add(found, answer->u.list.tasks[i]);
+		hub_list_add(found, answer->u.list.tasks[i]);
 	found->cursor = answer->u.list.next;
 }
 
@@ -87,7 +87,7 @@ static void keep_needs(struct hub_ask *ask, const struct dtss_answer *answer)
 	const struct dtss_task_spec unknown = { .size = sizeof unknown };
 
 	if (view->state == DTSS_TASK_READY)
-		list_add(ask->out, view);
+		hub_list_add(ask->out, view);
 	for (size_t i = 0; view->state == DTSS_TASK_BLOCKED && i < view->spec->after_count; i++) {
 		struct hub_work *work = hub_found_add(ask->out, &unknown);
 
