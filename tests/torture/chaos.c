@@ -4,19 +4,20 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
+#include <unistd.h>
+#include "support/postgres.h"
 
 Suite *suite_torture_chaos(void);
 
 /* Runs it, and gives its last line. */
-static void chaos(const char *options, char *last, size_t cap)
+static void run(const char *program, const char *options, char *last, size_t cap)
 {
-	const char *build = getenv("DTSS_BUILD");
 	char command[1024], all[16384] = "", line[1024];
 	FILE *out;
 	int status;
 
-	ck_assert_msg(build != NULL, "DTSS_BUILD is not set: run make check");
-	snprintf(command, sizeof command, "exec '%s/chaos' %s --plain 2>&1", build, options);
+	ck_assert_msg(getenv("DTSS_BUILD") != NULL, "DTSS_BUILD is not set: run make check");
+	snprintf(command, sizeof command, "exec %s %s 2>&1", program, options);
 	out = popen(command, "r");
 	ck_assert_ptr_nonnull(out);
 	last[0] = '\0';
@@ -26,7 +27,12 @@ static void chaos(const char *options, char *last, size_t cap)
 		snprintf(last, cap, "%s", line);
 	}
 	status = pclose(out);
-	ck_assert_msg(WIFEXITED(status) && WEXITSTATUS(status) == 0, "chaos %s: %d\n%s", options, status, all);
+	ck_assert_msg(WIFEXITED(status) && WEXITSTATUS(status) == 0, "%s: %d\n%s", command, status, all);
+}
+
+static void chaos(const char *options, char *last, size_t cap)
+{
+	run("\"$DTSS_BUILD/chaos\" --plain", options, last, cap);
 }
 
 static unsigned figure(const char *line, const char *name)
@@ -59,6 +65,25 @@ START_TEST(what_dies_at_an_fsync_loses_nothing)
 }
 END_TEST
 
+START_TEST(a_cluster_survives_faults_of_its_leader_and_its_database)
+{
+	char last[1024];
+
+	run("unshare --net python3 -B \"$DTSS_SOURCE/tests/chaos/ha\"", "--rounds 5 --lead-ms 3000 --outage 5", last,
+	    sizeof last);
+	ck_assert_uint_ge(figure(last, " tasks="), 20);
+	ck_assert_uint_eq(figure(last, "violations="), 0);
+}
+END_TEST
+
+static int can_make_namespaces(void)
+{
+	if (getuid() == 0 && system("unshare --net ip link add br0 type bridge 2>/dev/null") == 0)
+		return 1;
+	puts("torture/chaos: the cluster test is skipped: it needs root and network namespaces");
+	return 0;
+}
+
 Suite *suite_torture_chaos(void)
 {
 	Suite *suite = suite_create("torture/chaos");
@@ -67,6 +92,8 @@ Suite *suite_torture_chaos(void)
 	tcase_set_timeout(tcase, 300); /* much of it on a busy machine, under sanitizers */
 	tcase_add_test(tcase, what_is_killed_stopped_and_cut_loses_nothing);
 	tcase_add_test(tcase, what_dies_at_an_fsync_loses_nothing);
+	if (postgres_available() && can_make_namespaces())
+		tcase_add_test(tcase, a_cluster_survives_faults_of_its_leader_and_its_database);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }

@@ -1,0 +1,71 @@
+# SPDX-License-Identifier: MIT
+"""Kill, freeze and partition the leader of three schedulers, with five agents and PostgreSQL.
+
+Run it as root in a new network namespace: unshare --net python3 tests/chaos/ha
+"""
+import argparse
+import os
+import random
+import shutil
+import signal
+import sys
+import tempfile
+
+from cluster import Cluster
+from faults import LEADER_FAULTS, database_outage, lagging_replica
+from hosts import Violation
+from workload import Workload
+
+
+def leader_rounds(cluster, options):
+    rng = random.Random(options.seed)
+    names = list(LEADER_FAULTS)
+    workload = Workload(cluster, options.seed)
+    try:
+        for number in range(options.rounds):
+            leader = cluster.settle()
+            name = names[number] if number < len(names) else rng.choice(names)
+            print(f"round {number + 1}: {name}: {leader.name}", flush=True)
+            LEADER_FAULTS[name](cluster, leader, rng)
+        cluster.settle()
+    finally:
+        workload.stop()
+    tasks, violations = workload.check(cluster.may_restart)
+    return tasks, violations + cluster.stale_writes()
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--rounds", type=int, default=50, help="faults of the leader (default: 50)")
+    parser.add_argument("--outage", type=int, default=60, help="seconds without PostgreSQL (default: 60)")
+    parser.add_argument("--seed", type=int, default=1, help="chooses the faults and the tasks (default: 1)")
+    parser.add_argument("--lead-ms", type=int, default=5000, help="the leader lease (default: 5000)")
+    parser.add_argument("--lease", type=int, default=30, help="the task lease in seconds (default: 30)")
+    options = parser.parse_args()
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
+    directory = tempfile.mkdtemp(prefix="dtss-ha-")
+    tasks = 0
+    cluster = Cluster(directory, os.path.abspath(os.environ.get("DTSS_BUILD", "build")), options.lead_ms,
+                      options.lease)
+    try:
+        cluster.start()
+        tasks, violations = leader_rounds(cluster, options)
+        print(f"PostgreSQL is down for {options.outage} s", flush=True)
+        database_outage(cluster, options.outage)
+        print("a lagging replica is promoted", flush=True)
+        lagging_replica(cluster)
+    except Violation as error:
+        violations = [str(error)]
+    finally:
+        cluster.close()
+    for violation in violations:
+        print("violation:", violation)
+    if violations:
+        print(f"the logs are in {directory}")
+    else:
+        shutil.rmtree(directory)
+    print(f"ha rounds={options.rounds} outage_s={options.outage} tasks={tasks} violations={len(violations)}")
+    return 1 if violations else 0
+
+
+sys.exit(main())

@@ -1,0 +1,110 @@
+# SPDX-License-Identifier: MIT
+"""The faults. Each function injects one, waits until the cluster has dealt with it, and repairs it."""
+import signal
+import time
+
+from hosts import Violation, until
+
+
+def kill(cluster, leader, rng):
+    leader.stop(signal.SIGKILL)
+    cluster.leader(without=leader)
+    leader.start()
+
+
+def terminate(cluster, leader, rng):
+    status = leader.stop(signal.SIGTERM)
+    if status != 0:
+        raise Violation(f"{leader.name} exited with status {status} after SIGTERM")
+    cluster.leader(without=leader)
+    leader.start()
+
+
+def freeze(cluster, leader, rng):
+    leader.process.send_signal(signal.SIGSTOP)
+    cluster.leader(without=leader)
+    time.sleep(rng.uniform(0, 4))  # It wakes at a random point of its successor's term.
+    leader.process.send_signal(signal.SIGCONT)
+
+
+def partition(pairs, wait):
+    for source, target in pairs:
+        source.cut(target)
+    wait()
+    for source, target in pairs:
+        source.heal(target)
+
+
+def directions(leader, others, outgoing, incoming):
+    return [(leader, o) for o in others if outgoing] + [(o, leader) for o in others if incoming]
+
+
+def cut_from_database(outgoing, incoming):
+    def fault(cluster, leader, rng):
+        partition(directions(leader, [cluster.database], outgoing, incoming), lambda: cluster.leader(without=leader))
+    return fault
+
+
+def cut_from_agents(outgoing, incoming, leases):
+    """The leader keeps its lease. Agents must stop their tasks if, and only if, the cut outlasts the task lease."""
+    def fault(cluster, leader, rng):
+        begin = time.monotonic()
+        partition(directions(leader, cluster.agents[:rng.randint(3, 5)], outgoing, incoming),
+                  lambda: time.sleep(leases * cluster.lease_s))
+        if leases > 1:
+            cluster.may_restart.append((begin * 1000, time.monotonic() * 1000))
+    return fault
+
+
+def isolate(cluster, leader, rng):
+    partition(directions(leader, [cluster.database, *cluster.agents], True, True),
+              lambda: cluster.leader(without=leader))
+
+
+# In this order, so that a short run has the most different ones.
+LEADER_FAULTS = {
+    "kill": kill,
+    "freeze": freeze,
+    "cut from the database": cut_from_database(True, True),
+    "terminate": terminate,
+    "cut from the agents": cut_from_agents(True, True, 0.15),
+    "isolate": isolate,
+    "cut towards the database": cut_from_database(True, False),
+    "cut back from the database": cut_from_database(False, True),
+    "cut towards the agents": cut_from_agents(True, False, 0.15),
+    "cut back from the agents": cut_from_agents(False, True, 0.15),
+    "cut from the agents past the lease": cut_from_agents(True, True, 1.3),
+}
+
+
+def database_outage(cluster, seconds):
+    """Tasks that run across the outage, or end during it, finish in their first attempt."""
+    ids = [int(cluster.dtss("submit", "--no-env", "--", *cluster.job(ms))) for ms in
+           (seconds * 500, seconds * 1000 + 5000) * 3]
+    until(lambda: set(ids) <= {task for _, task, _, _ in cluster.runs()}, "the tasks start")
+    cluster.stop_database()
+    time.sleep(seconds)
+    for scheduler in cluster.schedulers:
+        if cluster.get(scheduler, "/readyz") is not None or cluster.get(scheduler, "/healthz") is None:
+            raise Violation(f"{scheduler.name} must be healthy but not ready without its database")
+    cluster.start_database()
+    cluster.dtss("wait", *map(str, ids))
+    starts = [task for what, task, _, _ in cluster.runs() if what == "S" and task in ids]
+    if sorted(starts) != ids:
+        raise Violation(f"of the tasks {ids}, the outage made these start: {starts}")
+
+
+def lagging_replica(cluster):
+    """The replica lacks acknowledged tasks. The loss is reported, and their IDs and fencing tokens stay unused."""
+    def run_tasks():
+        return [int(cluster.dtss("submit", "--wait", "--no-env", "--", *cluster.job(0)).split()[0]) for _ in range(5)]
+
+    cluster.copy_database()
+    lost = run_tasks()
+    last_fence = max(fence for _, _, fence, _ in cluster.runs())
+    cluster.promote_copy()
+    until(lambda: (cluster.get(cluster.leader(), "/api/v2/cluster") or {}).get("lost"), "the loss is reported")
+    new = run_tasks()
+    fences = [fence for _, task, fence, _ in cluster.runs() if task in new]
+    if min(new) <= max(lost) or min(fences) <= last_fence:
+        raise Violation(f"after the IDs {lost} and the fencing token {last_fence} came {new} and {fences}")
