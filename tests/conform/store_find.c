@@ -295,6 +295,12 @@ static void check_sums(void)
 	ck_assert_uint_eq(left, 0);
 }
 
+/* A database server takes much longer for each, so make check asks it a part of them. */
+static int queries(int count)
+{
+	return kit_is_postgres(&k) && !kit_is_thorough() ? count / 6 : count;
+}
+
 START_TEST(any_query_finds_what_a_look_at_each_would)
 {
 	uint64_t seed;
@@ -304,7 +310,7 @@ START_TEST(any_query_finds_what_a_look_at_each_would)
 		dice.state = seed;
 		begin(_i, TASKS);
 		for (round = 0; round < 2; round++) {
-			for (i = 0; i < QUERIES; i++) {
+			for (i = 0; i < queries(QUERIES); i++) {
 				struct dtss_task_query q = draw_query();
 
 				check_query(&q);
@@ -326,7 +332,7 @@ START_TEST(what_is_rare_is_found_by_time)
 
 	dice.state = 5;
 	begin(_i, TASKS_MANY);
-	for (i = 0; i < QUERIES_MANY; i++) {
+	for (i = 0; i < queries(QUERIES_MANY); i++) {
 		struct dtss_task_query q = draw_query();
 
 		if (i % 2)
@@ -376,7 +382,7 @@ Suite *suite_conform_store_find(void)
 	Suite *s = suite_create("conform/store_find");
 	TCase *tc = tcase_create("every store");
 
-	tcase_set_timeout(tc, 60);
+	tcase_set_timeout(tc, kit_is_thorough() ? 600 : 60);
 	tcase_add_loop_test(tc, any_query_finds_what_a_look_at_each_would, STORE_MEMORY, STORE_SQLITE + 1);
 	tcase_add_loop_test(tc, any_query_finds_what_a_look_at_each_would, STORE_POSTGRES, kit_kinds());
 	tcase_add_loop_test(tc, what_is_rare_is_found_by_time, STORE_MEMORY, STORE_SQLITE + 1);

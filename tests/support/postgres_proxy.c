@@ -35,7 +35,8 @@ static void admit(struct postgres_proxy *proxy)
 
 	while (at < POSTGRES_PROXY_PAIRS && proxy->pairs[at].fds[0] >= 0)
 		at++;
-	if (at == POSTGRES_PROXY_PAIRS || connect(pair.fds[1], (struct sockaddr *)&server, sizeof server) != 0) {
+	if (at == POSTGRES_PROXY_PAIRS || proxy->fault == POSTGRES_REFUSE ||
+	    connect(pair.fds[1], (struct sockaddr *)&server, sizeof server) != 0) {
 		drop(&pair);
 		return;
 	}

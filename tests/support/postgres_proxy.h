@@ -10,7 +10,8 @@
 
 enum postgres_fault {
 	POSTGRES_PASS,
-	POSTGRES_CUT, /* drops the connection before a write reaches the server, then before its response returns */
+	POSTGRES_REFUSE, /* closes new connections at once */
+	POSTGRES_CUT,    /* drops the connection before a write reaches the server, then before its response returns */
 	POSTGRES_BLACK_HOLE, /* connections that exist or are made meanwhile stay open, and never carry a byte again */
 	POSTGRES_STALL,      /* the next write reaches the server without the message that ends its transaction */
 	POSTGRES_FREEZE,     /* the client that next creates the schema is never heard from again */

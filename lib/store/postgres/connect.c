@@ -51,7 +51,7 @@ static int mentions(const PGconn *db, const char *text)
 }
 
 /* The texts are PgBouncer's, which gives all its errors the same SQLSTATE. */
-static int classify(struct pg_conn *conn, const struct options *options)
+static int classify(struct pg_conn *conn)
 {
 	const PGconn *db = conn->db;
 
@@ -69,8 +69,7 @@ static int classify(struct pg_conn *conn, const struct options *options)
 	if (mentions(db, " 3D000: ") || mentions(db, "no such database"))
 		return pg_fail(conn, DTSS_E_NOT_FOUND,
 			       "PostgreSQL database \"%s\" does not exist; create it with createdb", PQdb(db));
-	if (mentions(db, " 28000: ") || mentions(db, " 42501: ") ||
-	    (mentions(db, "invalid ") && PQpingParams(options->keywords, options->values, 1) == PQPING_NO_ATTEMPT))
+	if (mentions(db, " 28000: ") || mentions(db, " 42501: "))
 		return conn->fatal = DTSS_E_INVALID;
 	return DTSS_E_AGAIN;
 }
@@ -86,11 +85,13 @@ static int login_failed(struct pg_conn *conn, const struct options *options)
 	(void)pg_fail(conn, DTSS_E_AGAIN, "cannot connect to PostgreSQL: %s", PQerrorMessage(conn->db));
 	if (conn->established)
 		return DTSS_E_AGAIN;
+	if (mentions(conn->db, "invalid ") && PQpingParams(options->keywords, options->values, 1) == PQPING_NO_ATTEMPT)
+		return conn->fatal = DTSS_E_INVALID;
 	if (!mentions(conn->db, "timeout expired")) {
 		(void)PQsetErrorVerbosity(conn->db, PQERRORS_VERBOSE);
 		PQreset(conn->db);
 	}
-	error = PQstatus(conn->db) == CONNECTION_OK ? DTSS_OK : classify(conn, options);
+	error = PQstatus(conn->db) == CONNECTION_OK ? DTSS_OK : classify(conn);
 	(void)PQsetErrorVerbosity(conn->db, PQERRORS_DEFAULT);
 	return error;
 }
