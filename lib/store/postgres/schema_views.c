@@ -36,9 +36,11 @@ const char *const pg_schema_views[] = {
 	"CREATE VIEW @.attempts AS SELECT id AS task, @.record_number(record, 20, 4) AS attempt,\n"
 	"  (ARRAY['leased', 'running', 'stopping', 'ended'])[get_byte(record, 24)] AS state,\n"
 	"  @.record_text(record, 73) AS worker, fence, @.record_time(record, 49) AS assigned_at,\n"
-	"  @.record_time(record, 57) AS started_at, @.record_time(record, 65) AS ended_at\n"
-	"  FROM (SELECT id, fence, attempt AS record FROM @.task UNION ALL SELECT id, fence, attempt FROM @.history\n"
-	"    UNION ALL SELECT id, fence, record FROM @.attempt) a WHERE record IS NOT NULL;\n",
+	"  @.record_time(record, 57) AS started_at, @.record_time(record, 65) AS ended_at, task_finished\n"
+	"  FROM (SELECT id, fence, attempt AS record, false AS task_finished FROM @.task\n"
+	"    UNION ALL SELECT id, fence, attempt, true FROM @.history\n"
+	"    UNION ALL SELECT id, fence, record, NOT EXISTS (SELECT FROM @.task t WHERE t.id = r.id) FROM @.attempt r) a\n"
+	"  WHERE record IS NOT NULL;\n",
 
 	"CREATE VIEW @.workers AS SELECT @.record_text(record, 12) AS name,\n"
 	"  get_byte(record, length(name) + 34) = 1 AS online,\n"
