@@ -25,3 +25,16 @@ target_include_directories(dtss INTERFACE "${dtss_source}/include")
 target_link_libraries(dtss PRIVATE SQLite::SQLite3 Threads::Threads)
 add_library(dtss::dtss ALIAS dtss)
 add_library(dtss::sqlite ALIAS dtss)
+
+# dtss::postgres exists if libpq is found. make builds it on first use, and gives its private functions a prefix.
+find_package(PostgreSQL QUIET)
+if(PostgreSQL_FOUND)
+	set(dtss_archive "${CMAKE_CURRENT_BINARY_DIR}/libdtss-postgres.a")
+	add_custom_target(dtss_postgres_build BYPRODUCTS "${dtss_archive}"
+		COMMAND ${CMAKE_COMMAND} -E env --unset=MAKEFLAGS "${DTSS_MAKE}" -s -C "${dtss_source}" "CC=${CMAKE_C_COMPILER}" WERROR=
+			"BUILD=${CMAKE_CURRENT_BINARY_DIR}" "${dtss_archive}" VERBATIM)
+	add_library(dtss::postgres STATIC IMPORTED GLOBAL)
+	add_dependencies(dtss::postgres dtss_postgres_build)
+	set_target_properties(dtss::postgres PROPERTIES IMPORTED_LOCATION "${dtss_archive}"
+		INTERFACE_LINK_LIBRARIES "dtss;${PostgreSQL_LIBRARIES}")
+endif()

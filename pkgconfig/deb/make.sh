@@ -1,7 +1,7 @@
 #!/bin/sh
 # SPDX-License-Identifier: MIT
-# make.sh [SOURCE]: packs what `make install` of a checkout puts down, by default of this one, as libdtss0, libdtss-dev and
-# dtss in $OUT, by default $(BUILD)/deb. So a release from before these files is packed as today's is.
+# make.sh [SOURCE]: packs what `make install` of a checkout puts down, by default of this one, as the packages of
+# ./control in $OUT, by default $(BUILD)/deb. So a release from before these files is packed as today's is.
 set -eu
 here=$(cd "${0%/*}" && pwd) source=$(cd "${1:-.}" && pwd)
 : "${BUILD:=build}" "${OUT:=$BUILD/deb}"
@@ -27,7 +27,7 @@ sed "s|@MAINTAINER@|$maintainer|" "$here/control" >debian/control
 printf 'libdtss (%s) unstable; urgency=medium\n\n  * Release %s.\n\n -- %s  %s\n' \
 	"$version" "$version" "$maintainer" "$(date -Rud "@$SOURCE_DATE_EPOCH")" >debian/changelog
 
-# What is not moved by the first two packages is of the third. Paths are those in find's words.
+# What is not moved to the libraries' packages is of dtss. Paths are those in find's words.
 move() { # PACKAGE PATH...
 	to=debian/$1; shift
 	for path in "$@"; do find "$all" ! -type d -path "$all/$path"; done | while read -r file; do
@@ -35,6 +35,12 @@ move() { # PACKAGE PATH...
 		mv "$file" "$to/${file#"$all"/}"
 	done
 }
+move libdtss-postgres0 'usr/lib/*/libdtss-postgres.so.*'
+libraries='libdtss0 libdtss-postgres0'
+if [ ! -d debian/libdtss-postgres0 ]; then # Releases before 0.3 lack it.
+	libraries=libdtss0
+	sed -i 's/ libdtss-postgres0 ([^)]*),//' debian/control
+fi
 move libdtss0 'usr/lib/*.so.*'
 move libdtss-dev 'usr/include/*' 'usr/lib/*' 'usr/share/gocode/*' 'usr/share/man/man3/*' 'usr/share/man/man7/dtss.7' 'usr/share/man/man7/dtss_threads.7'
 move dtss '*'
@@ -53,11 +59,11 @@ unit() { # NAME SED-EXPRESSION...
 unit dtss-agent
 unit dtssd -e 's|^\(StateDirectory=dtss\)$|\1d|; s|/var/lib/dtss/|/var/lib/dtssd/|'
 
-find debian/libdtss0 -type f -exec chmod 644 {} + -exec strip -R .comment -R .note --strip-unneeded {} +
+find debian/libdtss*0 -type f -exec chmod 644 {} + -exec strip -R .comment -R .note --strip-unneeded {} +
 find debian/dtss/usr/bin -type f -exec strip -R .comment -R .note --strip-unneeded {} +
 find debian/libdtss-dev -name '*.a' -exec strip -R .comment -R .note --strip-debug --enable-deterministic-archives {} +
 
-for package in libdtss0 libdtss-dev dtss; do
+for package in $libraries libdtss-dev dtss; do
 	to=debian/$package
 	mkdir -p "$to/DEBIAN" "$to/usr/share/doc/$package"
 	{ printf 'License of libdtss and of these packages:\n\n'; cat "$source/LICENSE"; } >"$to/usr/share/doc/$package/copyright"
@@ -66,9 +72,11 @@ for package in libdtss0 libdtss-dev dtss; do
 done
 for script in postinst prerm postrm; do install -m 755 "$here/$script" debian/dtss/DEBIAN/; done
 for name in "" -sqlite -sim; do echo "libdtss$name ${version%%.*} libdtss0 (>= $version)"; done >debian/libdtss0/DEBIAN/shlibs
-echo 'activate-noawait ldconfig' >debian/libdtss0/DEBIAN/triggers
+[ ! -d debian/libdtss-postgres0 ] ||
+	echo "libdtss-postgres ${version%%.*} libdtss-postgres0 (>= $version)" >debian/libdtss-postgres0/DEBIAN/shlibs
+for package in $libraries; do echo 'activate-noawait ldconfig' >"debian/$package/DEBIAN/triggers"; done
 
-for package in libdtss0 libdtss-dev dtss; do
+for package in $libraries libdtss-dev dtss; do
 	to=debian/$package
 	elves=$(find "$to/usr" -type f \( -name '*.so.*' -o -path '*/bin/*' \) | sort)
 	: >substvars

@@ -13,3 +13,12 @@ dtss_dep = declare_dependency(link_with: dtss_library, dependencies: dtss_needs,
 foreach name : ['dtss', 'libdtss', 'libdtss-sqlite']
   meson.override_dependency(name, dtss_dep)
 endforeach
+
+# dependency('libdtss-postgres') exists if libpq is found. make builds it on first use, and gives its private functions a prefix.
+dtss_libpq = dependency('libpq', required: false)
+if dtss_libpq.found()
+  dtss_archive = custom_target('libdtss-postgres.a', output: 'libdtss-postgres.a', build_always_stale: true,
+    command: [find_program('gmake', 'make'), '-s', '-C', dtss_source, 'BUILD=' + meson.current_build_dir(), 'WERROR=',
+      'CC=' + ' '.join(meson.get_compiler('c').cmd_array()), meson.current_build_dir() / 'libdtss-postgres.a'])
+  meson.override_dependency('libdtss-postgres', declare_dependency(link_with: dtss_archive, dependencies: [dtss_dep, dtss_libpq]))
+endif

@@ -32,6 +32,9 @@ served() { # DIRECTORY: what pkg-config finds there
 		builds $program $(pkg-config --cflags --libs $p)
 		builds $program -static -Wl,--whole-archive "$1/$p.a" -Wl,--no-whole-archive $(pkg-config --static --cflags --libs $p)
 	done
+	# Debian's libpq cannot be linked statically, so only our own archive is.
+	builds hello -u dtss_postgres_open $(pkg-config --cflags --libs libdtss-postgres)
+	builds hello -Wl,--whole-archive "$1/libdtss-postgres.a" -Wl,--no-whole-archive $(pkg-config --static --cflags --libs libdtss-postgres)
 	project cmake "cmake -B build -Ddtss_DIR=$1/cmake/dtss && cmake --build build"
 	project meson 'meson setup build && ninja -C build'
 }

@@ -17,4 +17,5 @@ for name in linux asm asm-generic curl jansson.h jansson_config.h microhttpd.h s
 done
 
 find lib examples -name '*.c' -print0 | xargs -0 -n 32 -P "$(nproc)" \
-	musl-gcc -std=c11 -D_GNU_SOURCE -Wall -Werror -fsyntax-only -Iinclude -Ilib -Iexamples -idirafter "$tmp" || exit 1
+	musl-gcc -std=c11 -D_GNU_SOURCE -Wall -Werror -fsyntax-only -Iinclude -Ilib -Iexamples -idirafter "$tmp" \
+	-idirafter "$(pkg-config --variable=includedir libpq)" || exit 1
