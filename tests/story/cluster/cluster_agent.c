@@ -4,6 +4,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/wait.h>
 #include <dtss.h>
 #include "support/cli.h"
 #include "support/ha.h"
@@ -46,6 +47,15 @@ static void ends_in_its_first_attempt(void)
 	ck_assert_str_eq(run.out, "1\n");
 }
 
+/* The signal takes effect later, and a request that reached the member before that would hang. */
+static void freeze(size_t member)
+{
+	siginfo_t info;
+
+	ck_assert_int_eq(kill(h.members[member].pid, SIGSTOP), 0);
+	ck_assert_int_eq(waitid(P_PID, (id_t)h.members[member].pid, &info, WSTOPPED | WNOWAIT), 0);
+}
+
 static void close_all(void)
 {
 	cli_free(&run);
@@ -60,7 +70,7 @@ START_TEST(an_agent_leaves_a_frozen_leader_with_its_output)
 	ha_open(&h, NULL, 2, "heartbeat_ms = 300\n");
 	old = ha_leader(&h);
 	begin(1 - old, _i ? "--poll" : NULL);
-	ck_assert_int_eq(kill(h.members[old].pid, SIGSTOP), 0);
+	freeze(old);
 	frozen_ns = dtss_now().mono_ns;
 	(void)ha_leader(&h);
 	snprintf(h.c.servers, sizeof h.c.servers, "%s", h.c.url);
@@ -93,7 +103,7 @@ START_TEST(tasks_outlast_a_database_outage_until_a_member_is_silent)
 
 	shell("dtss submit -- sh -c \"cd $PWD; trap 'touch stopped; exit 1' TERM; touch began; sleep 100 & wait\"");
 	cluster_file_appears(&h.c, "began");
-	ck_assert_int_eq(kill(h.members[(leader + 2) % 3].pid, SIGSTOP), 0);
+	freeze((leader + 2) % 3);
 	postgres_kill(&pg);
 	cluster_file_appears(&h.c, "stopped");
 	ck_assert_int_eq(ha_stop(&h, (leader + 2) % 3, SIGKILL), 128 + SIGKILL);
