@@ -57,11 +57,15 @@ static int server_lead(struct sim *s, struct sim_disk_op *o)
 
 static int server_renew(struct sim *s, const struct sim_disk_op *o)
 {
+	uint64_t now_ns = clock_now(s, SIM_PLACE_STORE).mono_ns;
 	struct sim_disk *d = &s->disk;
 
 	if (!server_holds(s, o->op.u.renew.epoch))
 		return DTSS_E_EPOCH;
-	d->lead_until_ns = clock_now(s, SIM_PLACE_STORE).mono_ns + d->ttl_ms * SIM_MS;
+	/* A store may refuse to renew an expired lease even if nobody else has taken it. */
+	if (o->type == DTSS_STORE_RENEW && now_ns >= d->lead_until_ns && sim_choose(s, 2))
+		return DTSS_E_EPOCH;
+	d->lead_until_ns = now_ns + d->ttl_ms * SIM_MS;
 	if (o->type == DTSS_STORE_RESIGN) {
 		d->led = 0;
 		SOMETIMES(s, SIM_PROBE_LEAD_RESIGNED);
