@@ -137,7 +137,7 @@ static int link_is_about_now(uint32_t type)
  * that wait for others are spared, because they may reach the simulated disk, which counts on its memory. */
 static int link_direct(struct sim *s, struct dtss_node *node, struct dtss_time now, const struct dtss_request *r)
 {
-	int starves = s->faults_on && r->once && r->once->part == SIM_RECEIPT, error;
+	int starves = s->faults_on && !s->shared.gentle && r->once && r->once->part == SIM_RECEIPT, error;
 	size_t i;
 
 	for (i = 0; starves && i < r->u.submit.count; i++)

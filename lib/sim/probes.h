@@ -293,6 +293,7 @@
 	X(SIM_PROBE_OUTAGE_LONG, "a shared store was down for longer than a task lease")                               \
 	X(SIM_PROBE_GRACE_USED, "an attempt outlived its lease because every member denied being the leader")          \
 	X(SIM_PROBE_STANDBY_COMPARED, "a standby had the same digest as the leader")                                   \
+	X(SIM_PROBE_UNKNOWN_LEADER, "a leader waited because some agent might not know its address")                   \
 	X(SIM_PROBE_HANDOVER, "the leader of a cluster was shut down")                                                 \
 	X(SIM_PROBE_MEMBER_REPLACED, "a scheduler joined at a new address")                                            \
 	X(SIM_PROBE_PROMOTED_CURRENT, "a replica that had every batch was promoted")                                   \

@@ -245,6 +245,7 @@ void judge_batch(struct sim *s, uint32_t scheduler, const struct dtss_batch *b)
 		judge_record(s, &b->records[i], 1);
 	judge_worker_prepare(s, b);
 	judge_schedule_prepare(s);
+	judge_absence_prepare(s, b);
 	for (i = 0; i < b->event_count && !s->violation.id; i++)
 		judge_event(s, scheduler, b, i);
 	for (i = 0; i < b->record_count && !s->violation.id; i++)

@@ -10,7 +10,29 @@ void judge_absence_record(struct sim *s, const struct dtss_absence_record *r, ui
 	(void)flags;
 	if (r->wait_ms > s->judge.absence.wait_ms && r->wait_ms != SIM_AWAY_MS && r->wait_ms != s->judge.cfg.orphan_ms)
 		sim_violate(s, "S3", "a downtime grace period is longer than requested", r->wait_ms, 0);
+	if (r->wait_ms && s->shared.gentle)
+		sim_violate(s, "L2", "a healthy cluster delays the tasks of dead workers by a grace period", r->wait_ms,
+			    0);
 	s->judge.absence = *r;
+}
+
+/* A leader that some agent may not know of waits out their grace period. Its first batch says so. */
+void judge_absence_prepare(struct sim *s, const struct dtss_batch *b)
+{
+	struct sim_judge *j = &s->judge;
+
+	for (size_t i = 0; s->shared.on && b->events[0].type == DTSS_EVENT_LEAD && i < b->record_count; i++) {
+		struct dtss_record_body *body;
+
+		if (b->records[i].kind != DTSS_RECORD_ABSENCE ||
+		    dtss_record_decode(b->records[i].data, b->records[i].len, &s->arena.mem, &body) != 0)
+			continue;
+		if (body->u.absence.wait_ms == j->cfg.orphan_ms && j->absence.wait_ms < j->cfg.orphan_ms) {
+			SOMETIMES(s, SIM_PROBE_UNKNOWN_LEADER);
+			j->absence.wait_ms = j->cfg.orphan_ms;
+		}
+		dtss_record_free(body, &s->arena.mem);
+	}
 }
 
 /* Its leave ended before the lead was stored, at that time at the latest: from then on it has time to confirm starts. */

@@ -10,6 +10,19 @@ void judge_appended(struct sim *s, uint32_t scheduler, uint64_t epoch)
 		sim_violate(s, "S7", "a former leader wrote output, a result or a step", scheduler, epoch);
 }
 
+/* A node ignores the response to an operation that it has abandoned. */
+void judge_witnessed(struct sim *s, uint32_t scheduler, uint64_t token, const struct dtss_batch *b)
+{
+	const struct dtss_node *node = s->schedulers[scheduler].node;
+	struct shared_connection *c = &s->shared.connections[scheduler];
+
+	if (!node || (token != node->commit_serial && token != node->cluster->standby.serial))
+		return;
+	if ((s->shared.promotion != SHARED_FORKED || b->epoch < s->shared.fork.fork_epoch) &&
+	    c->witnessed_seq < b->last_seq)
+		c->witnessed_seq = b->last_seq;
+}
+
 /* The leader is at rest. A standby's engine is not public, so this reads it from the node. */
 void judge_standbys(struct sim *s, const struct dtss_sched *leader)
 {

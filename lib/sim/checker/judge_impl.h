@@ -101,6 +101,7 @@ void judge_superseded(struct sim *s, uint64_t fence);
 
 /* --- judge_absence.c --- */
 void judge_absence_record(struct sim *s, const struct dtss_absence_record *r, uint32_t flags);
+void judge_absence_prepare(struct sim *s, const struct dtss_batch *b);
 void judge_leave_event(struct sim *s, const struct dtss_event *e);
 void judge_absence_lead(struct sim *s); /* a leader begins, and who has work is waited for */
 /* The leader took a heartbeat that tells of this epoch. */

@@ -200,12 +200,6 @@ uint64_t shared_next_ns(const struct sim *s, uint32_t scheduler)
 	return next_ns;
 }
 
-static void connection_saw(const struct sim *s, struct shared_connection *c, const struct dtss_batch *batch)
-{
-	if (s->shared.promotion != SHARED_FORKED || batch->epoch < s->shared.fork.fork_epoch)
-		c->witnessed_seq = batch->last_seq > c->witnessed_seq ? batch->last_seq : c->witnessed_seq;
-}
-
 static void connection_fill(struct sim *s, struct sim_disk_op *o, struct dtss_store_done *done)
 {
 	struct shared_connection *c = &s->shared.connections[o->scheduler];
@@ -218,7 +212,7 @@ static void connection_fill(struct sim *s, struct sim_disk_op *o, struct dtss_st
 	case DTSS_STORE_COMMIT:
 	case DTSS_STORE_FOLLOW:
 		done->u.batch = o->type == DTSS_STORE_FOLLOW ? o->batch : NULL;
-		connection_saw(s, c, o->batch);
+		judge_witnessed(s, o->scheduler, o->token, o->batch);
 		break;
 	case DTSS_STORE_LOAD:
 		done->u.rows.records = (const void *)o->bytes;

@@ -7,7 +7,7 @@
  */
 #define GENTLE_SHARE 6
 #define GENTLE_ORPHAN_MS 90000   /* longer than an outage and the recovery from it */
-#define GENTLE_START_MS 4000     /* By then all members have started and know each other. */
+#define GENTLE_START_MS 10000    /* By then every agent has acknowledged every member. */
 #define GENTLE_QUIET_MS 12000    /* Every agent has heard from the new leader after this time. */
 #define GENTLE_HANDOVER_MS 1000  /* from a shutdown to the next leader */
 #define GENTLE_FAILOVER_MS 2000  /* from the end of the term to the next leader */
