@@ -128,6 +128,14 @@ static void draw_config(struct sim *s)
 		c->lease_ms = DTSS_LEASE_MS_DEFAULT;
 }
 
+/* A third of the runs with three schedulers share a store. This is not drawn, so that the other runs keep their choices. */
+static int draw_is_shared(const struct sim *s)
+{
+	if (s->cfg.flags & DTSS_SIM_SHARED)
+		return 1;
+	return s->scheduler_count == SIM_SCHEDULERS_MAX && !s->cfg.store_open && s->sched_cfg.seed % 3 == 1;
+}
+
 void draw_all(struct sim *s)
 {
 	const struct dtss_sim_config *cfg = &s->cfg;
@@ -141,10 +149,10 @@ void draw_all(struct sim *s)
 	s->scheduler_count = draw_up_to(s, cfg->schedulers_max, SIM_SCHEDULERS_MAX);
 	if (s->scheduler_count == 1 && !cfg->sched)
 		s->sched_cfg.orphan_ms = SIM_ORPHAN_MS; /* nobody else can lead */
-	if (cfg->flags & DTSS_SIM_SHARED) {
+	if (cfg->flags & DTSS_SIM_SHARED)
 		s->scheduler_count = cfg->schedulers_max ? cfg->schedulers_max : SIM_SCHEDULERS_MAX;
+	if (draw_is_shared(s))
 		shared_draw(s);
-	}
 	draw_enabled_faults(s);
 	s->worker_count = draw_up_to(s, cfg->workers_max, 1 + (uint32_t)sim_choose(s, SIM_WORKERS_MAX)); /* often few */
 	s->client_count = draw_up_to(s, cfg->clients_max, SIM_CLIENTS_MAX);

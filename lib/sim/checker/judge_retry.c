@@ -181,6 +181,12 @@ static int retry_hopeless(const struct sim_judge *j, uint64_t id, uint32_t when)
 	return judge_in_vain(&j->tasks[last], when) || j->tasks[last].removed;
 }
 
+/* The start of a cancelled task can be reported after its dependents were skipped. They stay skipped until it is retried. */
+static int retry_started_late(const struct judge_task *culprit)
+{
+	return culprit->state == DTSS_TASK_CANCELLED && !culprit->ran && culprit->started_wall && !culprit->successor;
+}
+
 /* L1: skipped, and none for whom it waits has ended badly since they were retried: it will be retried too. */
 uint32_t judge_left_behind(const struct sim *s)
 {
@@ -192,7 +198,7 @@ uint32_t judge_left_behind(const struct sim *s)
 		const struct judge_task *t = &j->tasks[id];
 
 		if (t->state != DTSS_TASK_SKIPPED || t->successor || t->removed || t->handler ||
-		    judge_array_replaced(j, t))
+		    judge_array_replaced(j, t) || retry_started_late(&j->tasks[t->culprit]))
 			continue;
 		for (i = 0; i < t->after_count; i++)
 			if (retry_hopeless(j, t->after[i], t->when[i]))

@@ -1,0 +1,89 @@
+/* SPDX-License-Identifier: MIT */
+#include <check.h>
+#include <string.h>
+#include <dtss.h>
+
+Suite *suite_sim_shared_store(void);
+
+#define BIT(fault) (UINT64_C(1) << DTSS_SIM_FAULT_##fault)
+#define SEEDS 40
+
+/* Each scenario enables only its own faults. It must come to the situation that the probe describes. */
+static const struct {
+	uint64_t faults;
+	const char *probe;
+} scenarios[] = {
+	/* S1, S19: a commit arrives late. */
+	{ BIT(STORE_RESET) | BIT(COMMIT_HANG), "a commit reached a shared store after its sender had given up" },
+	/* L3, S20: loading takes longer than the term. */
+	{ BIT(LOAD_SLOW) | BIT(COMPACTED) | BIT(STORE_SLOW),
+	  "a standby had to load again because the log was trimmed" },
+	/* S36, X6: the store is down for longer than a lease. */
+	{ BIT(OUTAGE) | BIT(REPLACE), "an attempt outlived its lease because every member denied being the leader" },
+	/* S7: a former leader writes nothing. */
+	{ BIT(FAILOVER) | BIT(STORE_RESET), "a shared store rejected log bytes from a former leader" },
+	/* S37, S38: a lagging replica is promoted. */
+	{ BIT(PROMOTE) | BIT(FAILOVER), "a scheduler proved that a promotion had lost batches" },
+};
+
+static uint64_t probe_hits(const struct dtss_sim *sim, const char *wanted)
+{
+	const char *text;
+	uint64_t hits;
+
+	for (uint32_t i = 0; (text = dtss_sim_probe(sim, i, &hits)) != NULL; i++)
+		if (strcmp(text, wanted) == 0)
+			return hits;
+	ck_abort_msg("there is no probe \"%s\"", wanted);
+	return 0;
+}
+
+START_TEST(a_cluster_keeps_its_guarantees)
+{
+	struct dtss_sim_config cfg = { .size = sizeof cfg, .flags = DTSS_SIM_SHARED };
+	struct dtss_sim_result result = { .size = sizeof result };
+	uint64_t hits = 0;
+
+	cfg.faults_off = ~scenarios[_i].faults;
+	for (cfg.seed = 1; cfg.seed <= SEEDS || hits == 0; cfg.seed++) {
+		struct dtss_sim *sim;
+
+		ck_assert_msg(cfg.seed < 25 * SEEDS, "never: %s", scenarios[_i].probe);
+		ck_assert_int_eq(dtss_sim_create(&sim, &cfg, NULL), 0);
+		ck_assert_int_ge(dtss_sim_run(sim), 0);
+		dtss_sim_result(sim, &result);
+		ck_assert_msg(!result.violation, "seed %d: %s: %s", (int)cfg.seed, result.violation, result.text);
+		ck_assert_uint_eq(result.schedulers, 3);
+		hits += probe_hits(sim, scenarios[_i].probe);
+		dtss_sim_destroy(sim);
+	}
+}
+END_TEST
+
+static int open_memory(void *ctx, int fresh, struct dtss_store **ret_store)
+{
+	(void)ctx;
+	(void)fresh;
+	return dtss_memory_open(ret_store, NULL);
+}
+
+START_TEST(a_store_under_test_cannot_be_shared)
+{
+	struct dtss_sim_config cfg = { .size = sizeof cfg, .flags = DTSS_SIM_SHARED, .store_open = open_memory };
+	struct dtss_sim *sim;
+
+	ck_assert_int_eq(dtss_sim_create(&sim, &cfg, NULL), DTSS_E_INVALID);
+}
+END_TEST
+
+Suite *suite_sim_shared_store(void)
+{
+	Suite *suite = suite_create("sim_shared_store");
+	TCase *seeds = tcase_create("seeds");
+
+	tcase_set_timeout(seeds, 120);
+	tcase_add_loop_test(seeds, a_cluster_keeps_its_guarantees, 0, (int)(sizeof scenarios / sizeof *scenarios));
+	tcase_add_test(seeds, a_store_under_test_cannot_be_shared);
+	suite_add_tcase(suite, seeds);
+	return suite;
+}
