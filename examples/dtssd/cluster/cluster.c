@@ -15,7 +15,8 @@
 #include "dtssd/server.h"
 
 #define NS_PER_MS UINT64_C(1000000)
-#define TWIN_SIGNS 2 /* a predecessor at the same URL may register once more while it shuts down */
+#define TWIN_FRESH_MS 2000 /* a running member registers every second */
+#define TWIN_SIGNS 6       /* the entry of a predecessor that has just exited is fresh in fewer readings */
 
 int membership_init(struct membership *m)
 {
@@ -73,8 +74,8 @@ static void update_fork(struct membership *m, const struct dtss_cluster *cluster
 /* ---- the other members ---- */
 
 /*
- * The entry of a killed process remains for a while, so an equal URL alone is no error. The age of such an entry only grows.
- * If it shrinks, two running schedulers have one URL, and the later one gives way.
+ * The entry of a killed process remains for a while, so an equal URL alone is no error. If that entry stays fresh over several
+ * readings, two running schedulers have one URL, and the later one gives way.
  */
 static void update_twin(struct membership *m, const struct dtss_cluster *cluster)
 {
@@ -89,7 +90,7 @@ static void update_twin(struct membership *m, const struct dtss_cluster *cluster
 		    (!twin || other->age_ms < twin->age_ms))
 			twin = other;
 	}
-	m->twin_signs += twin && twin->age_ms + 1 < m->twin_age_ms;
+	m->twin_signs += twin && twin->age_ms < TWIN_FRESH_MS && twin->age_ms + 1 != m->twin_age_ms;
 	m->twin_age_ms = twin && twin->age_ms < MEMBER_SILENT_MS ? twin->age_ms + 1 : 0;
 	if (!twin || m->twin_signs < TWIN_SIGNS)
 		return;

@@ -30,8 +30,8 @@ struct membership {
 	uint64_t fork_epoch;    /* of the database failover that was logged last */
 	uint64_t outage_ns;     /* when the store became unavailable */
 	uint64_t outage_log_ns; /* when to log that again */
-	uint64_t twin_age_ms;   /* of another member that had this URL when this one joined; 0: there is none */
-	unsigned twin_signs;    /* how often that member has registered since */
+	uint64_t twin_age_ms;   /* 1 + the age of a member that had this URL when this one joined; 0: there is none */
+	unsigned twin_signs;    /* readings in which its entry was fresh */
 };
 
 /* Chooses the holder name. Returns 0, or -1 with errno. */

@@ -282,9 +282,9 @@ START_TEST(all_features_continue_after_a_failover)
 
 	shell("dtss logs 1; dtss logs --stderr 1; dtss result 1");
 	ck_assert_str_eq(run.out, "out\nerr\n42\n");
-	shell("for filter in '--queue q' '--label team=a' '--state failed --since 1h' '--cause exit --worker one' '--name bad'; do "
+	shell("for filter in '--queue q' '--label team=a' '--state failed --since 1h' '--cause exit --worker one --queue q' '--name bad'; do "
 	      "dtss ls $filter --columns id; done | xargs");
-	ck_assert_str_eq(run.out, "1 1 2 2 2\n");
+	ck_assert_str_eq(run.out, "1 1 2 1 2\n");
 	shell("dtss submit --name last --after-group g --after 1 --key once -- true | cmp - last");
 	shell("touch stop && dtss wait 3 $(cat array last) >&2 && cat steps"
 	      "&& dtss ls --array $(cat array) --state succeeded --columns tries | xargs");

@@ -66,7 +66,7 @@ END_TEST
 START_TEST(a_wrong_password_or_database_gives_one_error)
 {
 	static const char *const cases[][2] = {
-		{ "postgres://postgres:" SECRET "@127.0.0.1:%d/dtss", "password authentication failed" },
+		{ "postgres://postgres:" SECRET "@127.0.0.1:%d/dtss", "rejected the password" },
 		{ "postgres:host=127.0.0.1 port=%d user=dtss dbname=absent password=" SECRET,
 		  "\"absent\" does not exist" },
 		{ "postgresql://dtss:" SECRET "@127.0.0.1:%d/dtss?nonsense=1", "cannot open the store" },
@@ -111,8 +111,9 @@ START_TEST(a_standby_serves_its_health_and_redirects_the_rest)
 	ck_assert_int_ge(http_int(&reply, "epoch"), 1);
 
 	described_open(&described, &h.members[ha_leader(&h)]);
-	described_call(&described, &reply, &h.members[ha_leader(&h)], "POST", "/api/v2/workers/w/poll",
-		       "{\"name\":\"w\",\"incarnation\":1,\"number\":1,\"tags\":[\"dtss:3\"],\"members_version\":0}");
+	described_call(
+		&described, &reply, &h.members[ha_leader(&h)], "POST", "/api/v2/workers/w/poll",
+		"{\"name\":\"w\",\"incarnation\":1,\"number\":1,\"tags\":[\"dtss:2\",\"dtss:3\"],\"members_version\":0}");
 	assert_has(http_text(&reply, "answer.members"), standby->url);
 	described_call(&described, &reply, standby, "GET", "/api/v2/cluster", NULL);
 	described_close(&described);
