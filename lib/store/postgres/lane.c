@@ -113,6 +113,8 @@ static int run(struct pg_lane *lane, struct pg_op *o)
 		return pg_load_slice(lane, o);
 	case DTSS_STORE_FOLLOW:
 		return pg_follow(lane, o);
+	case DTSS_STORE_IMPORT:
+		return pg_import(lane, o);
 	default:
 		return pg_read(lane, o);
 	}

@@ -110,6 +110,18 @@ static int copy_registration(struct pg_op *o)
 	return DTSS_OK;
 }
 
+static int copy_import(struct pg_op *o)
+{
+	struct dtss_import step;
+
+	if (!import(&step, sizeof step, o->op.u.import, sizeof step) || step.step < DTSS_IMPORT_BEGIN ||
+	    step.step > DTSS_IMPORT_END)
+		return DTSS_E_INVALID;
+	pg_buf_add(&o->input, &step, sizeof step);
+	o->op.u.import = (const void *)o->input.data;
+	return DTSS_OK;
+}
+
 static int copy_arguments(struct pg_op *o)
 {
 	struct dtss_store_op *op = &o->op;
@@ -138,8 +150,10 @@ static int copy_arguments(struct pg_op *o)
 		return DTSS_OK;
 	case DTSS_STORE_MEMBER:
 		return copy_registration(o);
+	case DTSS_STORE_IMPORT:
+		return copy_import(o);
 	default:
-		return op->type >= DTSS_STORE_LEAD && op->type <= DTSS_STORE_MEMBER ? DTSS_OK : DTSS_E_INVALID;
+		return op->type >= DTSS_STORE_LEAD && op->type <= DTSS_STORE_STREAMS ? DTSS_OK : DTSS_E_INVALID;
 	}
 }
 
@@ -192,6 +206,7 @@ enum pg_lane_name pg_op_lane(uint32_t type)
 	case DTSS_STORE_RESIGN:
 	case DTSS_STORE_COMMIT:
 	case DTSS_STORE_LOG_APPEND:
+	case DTSS_STORE_IMPORT:
 		return PG_LANE_WRITE;
 	default:
 		return PG_LANE_READ;

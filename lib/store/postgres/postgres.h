@@ -129,6 +129,8 @@ void pg_snapshot_abandon(struct pg_lane *lane);
 int pg_follow(struct pg_lane *lane, struct pg_op *o);
 int pg_follow_cached(struct pg_store *s, struct pg_op *o); /* with the lock held; 1 if it had the batch */
 int pg_read(struct pg_lane *lane, struct pg_op *o);
+int pg_import(struct pg_lane *lane, struct pg_op *o);
+int pg_streams(struct pg_conn *conn, struct pg_op *o);
 int pg_catch_up(struct pg_lane *lane);                 /* applies all that has been committed */
 void pg_note_change(struct pg_store *s, size_t bytes); /* with the lock held */
 

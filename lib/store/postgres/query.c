@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "store/postgres/client.h"
+#include "store/postgres/schema.h"
 
 #define CALL_ATTEMPTS 4
 
@@ -66,6 +67,7 @@ static int statement_failed(struct pg_conn *conn, const PGresult *result)
 	(void)snprintf(conn->sqlstate, sizeof conn->sqlstate, "%s", state);
 	error = state_is(conn, "53100")                            ? DTSS_E_NOSPC :
 		state_is(conn, "XX001") || state_is(conn, "XX002") ? DTSS_E_CORRUPT :
+		state_is(conn, PG_STATE_IMPORTING)                 ? DTSS_E_STATE :
 								     DTSS_E_AGAIN;
 	conn->suspect |= state_is(conn, "25006");
 	(void)pg_fail(conn, error, "PostgreSQL: %s", text);

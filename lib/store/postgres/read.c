@@ -239,6 +239,8 @@ int pg_read(struct pg_lane *lane, struct pg_op *o)
 		return sums(&lane->conn, o);
 	case DTSS_STORE_LOG_READ:
 		return read_output(&lane->conn, o);
+	case DTSS_STORE_STREAMS:
+		return pg_streams(&lane->conn, o);
 	case DTSS_STORE_EVENTS:
 		return events(&lane->conn, o);
 	default:

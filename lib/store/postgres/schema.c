@@ -44,7 +44,8 @@ static int create(struct pg_conn *conn, int has_schema)
 				      "INSERT INTO @.dtss_format VALUES (" PG_NUMBER(PG_FORMAT) ");",
 				      NULL };
 	const char *const *const parts[] = { begin,           pg_schema_tables, pg_schema_write, pg_schema_cluster,
-					     pg_schema_apply, pg_schema_read,   pg_schema_views, pg_outbox_schema };
+					     pg_schema_apply, pg_schema_read,   pg_schema_views, pg_schema_import,
+					     pg_outbox_schema };
 	struct pg_buf sql = { 0 };
 	int error;
 

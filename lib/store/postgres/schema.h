@@ -6,6 +6,7 @@
 
 #define PG_FORMAT 1
 #define PG_BATCH_BYTES_KEPT 268435456 /* of applied batches, for standbys that are loading or behind */
+#define PG_STATE_IMPORTING "DT001"    /* the SQLSTATE with which an unfinished import refuses schedulers */
 
 #define PG_STRING(text) #text
 #define PG_NUMBER(macro) PG_STRING(macro)
@@ -21,5 +22,6 @@
 /* The statements that create the store, each list followed by NULL. Each @ stands for the quoted name of the schema. */
 extern const char *const pg_schema_tables[], *const pg_schema_write[], *const pg_schema_cluster[];
 extern const char *const pg_schema_apply[], *const pg_schema_read[], *const pg_schema_views[];
+extern const char *const pg_schema_import[];
 
 #endif

@@ -27,6 +27,7 @@ const char *const pg_schema_cluster[] = {
 	"  h := lock_head();\n"
 	"  PERFORM FROM lease FOR UPDATE;\n"
 	"  IF EXISTS (SELECT FROM lease WHERE holder <> p_holder AND expires > clock_timestamp()) THEN RETURN; END IF;\n"
+	"  PERFORM refuse_import();\n"
 	"  granted := h.epoch + 1;\n"
 	"  IF h.lineage <> lineage() THEN\n"
 	/* The lease may have been renewed in the part of the log that was lost, so a whole term must pass first. */
@@ -75,6 +76,7 @@ const char *const pg_schema_cluster[] = {
 	/* Returns false if there is no room. A full table gives up members that have been silent for ten seconds. */
 	"CREATE FUNCTION @.put_member(p_holder text, p_url text, p bigint[]) RETURNS boolean LANGUAGE plpgsql AS $fn$\n"
 	"BEGIN\n"
+	"  PERFORM refuse_import();\n"
 	"  PERFORM witness(p[1], p[2]);\n"
 	"  DELETE FROM member WHERE seen < clock_timestamp() - interval '10 min' OR (holder = p_holder AND p[5] = 0);\n"
 	"  IF p[5] = 0 THEN RETURN true; END IF;\n"

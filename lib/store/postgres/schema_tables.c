@@ -27,6 +27,7 @@ const char *const pg_schema_tables[] = {
 	"CREATE TABLE @.head (\n"
 	"  epoch bigint NOT NULL DEFAULT 0,\n"
 	"  writable boolean NOT NULL DEFAULT false,\n"
+	"  importing boolean NOT NULL DEFAULT false,\n"
 	"  identity bytea NOT NULL DEFAULT uuid_send(gen_random_uuid()),\n"
 	"  lineage text NOT NULL,\n"
 	"  event_bytes bigint NOT NULL DEFAULT " PG_NUMBER(

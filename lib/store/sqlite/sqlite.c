@@ -19,8 +19,8 @@ static int sqlite_op_check(const struct dtss_store_op *op)
 {
 	struct dtss_task_query query;
 
-	if (op->size < CONTRACT_OP_SIZE_FIRST || op->type < DTSS_STORE_LEAD || op->type > DTSS_STORE_SUMS ||
-	    query_import(&query, op) < 0)
+	if (op->size < CONTRACT_OP_SIZE_FIRST || op->type < DTSS_STORE_LEAD || op->type > DTSS_STORE_IMPORT ||
+	    op->type == DTSS_STORE_LOAD || op->type == DTSS_STORE_MEMBER || query_import(&query, op) < 0)
 		return DTSS_E_INVALID;
 	if (op->type == DTSS_STORE_LOG_APPEND && op->u.log.len > DTSS_LOG_CHUNK_MAX)
 		return DTSS_E_TOO_BIG;
@@ -39,7 +39,8 @@ static struct sqlite_op *sqlite_op_new(const struct dtss_store_op *op, uint64_t 
 	o->type = op->type;
 	if (asked) {
 		o->u.query = query_copy(o + 1, &query);
-	} else if (op->type == DTSS_STORE_LOG_APPEND || op->type == DTSS_STORE_LOG_READ) {
+	} else if (op->type == DTSS_STORE_LOG_APPEND || op->type == DTSS_STORE_LOG_READ ||
+		   op->type == DTSS_STORE_STREAMS) {
 		o->u.log = op->u.log;
 	} else if (op->type == DTSS_STORE_GET) {
 		o->u.id = op->u.get.id;
@@ -81,6 +82,8 @@ static int sqlite_read(struct sqlite_store *s, const struct sqlite_op *o, struct
 		return sqlite_sums(s, done);
 	case DTSS_STORE_LOG_READ:
 		return sqlite_log_read(s, &o->u.log, done);
+	case DTSS_STORE_STREAMS:
+		return sqlite_streams(s, &o->u.log, done);
 	case DTSS_STORE_EVENTS:
 		return sqlite_events_read(s, o->u.seq, done);
 	}
@@ -119,7 +122,8 @@ static int sqlite_submit(struct dtss_store *store, const struct dtss_store_op *o
 	*s->last = o;
 	s->last = &o->next;
 	s->op_count++;
-	if (op->type == DTSS_STORE_LEAD || op->type == DTSS_STORE_COMMIT || op->type == DTSS_STORE_LOG_APPEND)
+	if (op->type == DTSS_STORE_LEAD || op->type == DTSS_STORE_COMMIT || op->type == DTSS_STORE_LOG_APPEND ||
+	    op->type == DTSS_STORE_IMPORT)
 		sqlite_write(s, op, o);
 	else if (op->type == DTSS_STORE_RENEW || op->type == DTSS_STORE_RESIGN)
 		o->result = sqlite_renew(s, op->type, op->u.renew.epoch);
@@ -134,7 +138,7 @@ static void sqlite_complete(struct sqlite_store *s, const struct sqlite_op *o, s
 	done->token = o->token;
 	done->type = o->type;
 	done->result = o->result;
-	if (o->type == DTSS_STORE_LEAD)
+	if (o->type == DTSS_STORE_LEAD || o->type == DTSS_STORE_IMPORT)
 		done->u.epoch = o->u.epoch;
 	else if (o->type == DTSS_STORE_LOG_APPEND)
 		done->u.log = o->u.log;

@@ -291,6 +291,7 @@ int sqlite_fail(struct sqlite_store *s, sqlite3 *db, int rc);
 int sqlite_run(struct sqlite_store *s, int statement);
 int sqlite_number_get(struct sqlite_store *s, const char *key, uint64_t *ret_value);
 int sqlite_number_put(struct sqlite_store *s, const char *key, uint64_t value);
+int sqlite_identity_put(struct sqlite_store *s, const uint8_t identity[DTSS_IDENTITY_LEN]);
 /* The next row of a statement that gives some, or SQLITE_DONE; the caller resets it. */
 int sqlite_ask(struct sqlite_store *s, int statement, uint64_t key);
 int sqlite_open_writer(struct sqlite_store *s);
@@ -366,6 +367,11 @@ void sqlite_tally_forget(struct sqlite_store *s); /* it was rolled back */
 /* ---- sqlite_sums.c ---- */
 
 int sqlite_sums(struct sqlite_store *s, struct dtss_store_done *done);
+
+/* ---- sqlite_import.c: copying a whole store ---- */
+
+int sqlite_streams(struct sqlite_store *s, const struct dtss_log_chunk *after, struct dtss_store_done *done);
+int sqlite_import(struct sqlite_store *s, const struct dtss_store_op *op, struct sqlite_op *o); /* as a write */
 
 /* ---- sqlite_event.c: batches ---- */
 

@@ -126,12 +126,12 @@ int sqlite_number_put(struct sqlite_store *s, const char *key, uint64_t value)
 	return rc == SQLITE_OK ? sqlite_run(s, STATEMENT_NUMBER_PUT) : rc;
 }
 
-static int sqlite_identity_make(struct sqlite_store *s)
+int sqlite_identity_put(struct sqlite_store *s, const uint8_t identity[DTSS_IDENTITY_LEN])
 {
 	sqlite3_stmt *st = s->statements[STATEMENT_NUMBER_PUT];
 	int rc = sqlite3_bind_text(st, 1, "identity", -1, SQLITE_STATIC);
 
-	sqlite3_randomness(sizeof s->identity, s->identity);
+	memmove(s->identity, identity, sizeof s->identity);
 	if (rc == SQLITE_OK)
 		rc = sqlite3_bind_blob(st, 2, s->identity, sizeof s->identity, SQLITE_STATIC);
 	return rc == SQLITE_OK ? sqlite_run(s, STATEMENT_NUMBER_PUT) : rc;
@@ -155,7 +155,10 @@ static int sqlite_identity_load(struct sqlite_store *s)
 			memcpy(s->identity, blob, DTSS_IDENTITY_LEN);
 	}
 	(void)sqlite3_reset(st); /* says the same again */
-	return rc == SQLITE_DONE ? sqlite_identity_make(s) : rc;
+	if (rc != SQLITE_DONE)
+		return rc;
+	sqlite3_randomness(sizeof s->identity, s->identity);
+	return sqlite_identity_put(s, s->identity);
 }
 
 /* ---- connections ---- */

@@ -228,6 +228,8 @@ void sqlite_write(struct sqlite_store *s, const struct dtss_store_op *op, struct
 		rc = sqlite_lead(s, op, o);
 	else if (op->type == DTSS_STORE_COMMIT)
 		rc = sqlite_commit(s, op->u.commit, o);
+	else if (op->type == DTSS_STORE_IMPORT)
+		rc = sqlite_import(s, op, o);
 	else
 		rc = sqlite_log_append(s, op, o);
 	o->grouped = 1;
