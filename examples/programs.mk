@@ -4,14 +4,13 @@
 programs := dtssd dtss-agent dtss dtss-sim
 needs_dtssd := libmicrohttpd jansson $(sort sqlite3 $(backend_needs))
 needs_dtss-agent := libcurl jansson
-with_sqlite := $(filter sqlite,$(built_backends))
-needs_dtss := libcurl jansson yaml-0.1 $(if $(with_sqlite),$(needs_sqlite))
+needs_dtss := libcurl jansson yaml-0.1 $(backend_needs)
 $(foreach p,$(programs),$(eval missing_$(p) := $(strip $(call missing,$(needs_$(p))))))
 
 common_plain := $(call objects,$(addprefix examples/common/,options.c nearest.c output.c utf8.c)) # these need no package
 links_dtssd := $(BUILD)/common.a $(backend_archives)
 links_dtss-agent := $(BUILD)/common.a
-links_dtss := $(BUILD)/common.a $(with_sqlite:%=$(BUILD)/private/libdtss-%.a)
+links_dtss := $(BUILD)/common.a $(backend_archives)
 links_dtss-sim := $(common_plain) $(BUILD)/private/libdtss-sim.a
 
 built := $(foreach p,$(programs),$(if $(missing_$(p)),,$(p)))
@@ -30,10 +29,12 @@ $(BUILD)/examples/%.o: examples/%.c | $(staged_headers)
 	$(quiet)$(CC) $(C11) $(CFLAGS) $(HARDEN) -fPIE -I$(BUILD)/stage/include -Iexamples $(examples_cflags) \
 		$(depend) -c $< -o $@
 
-$(call objects,examples/dtss/store/store.c): examples_cflags += $(if $(with_sqlite),-DWITH_SQLITE)
+$(call objects,$(addprefix examples/dtss/store/,store.c copy_sqlite.c)): examples_cflags += \
+	$(if $(filter sqlite,$(built_backends)),-DWITH_SQLITE)
 
 # These objects must be compiled again when libpq has been installed since the last build.
-postgres_objects := $(call objects,examples/dtssd/store/postgres.c $(wildcard examples/dtssd/store/sql_*.c))
+postgres_objects := $(call objects,examples/dtss/store/copy_postgres.c examples/dtssd/store/postgres.c \
+	$(wildcard examples/dtssd/store/sql_*.c))
 $(postgres_objects): private examples_cflags += $(if $(filter postgres,$(built_backends)),-DWITH_POSTGRES)
 $(postgres_objects): $(filter %postgres.a,$(backend_archives))
 

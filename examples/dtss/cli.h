@@ -83,6 +83,7 @@ struct cli {
 	int dot;
 	int prune; /* of schedule import, as the next two */
 	int system;
+	const char *store_schema;
 	const char *on; /* of submit: --on-each */
 	struct {
 		const char *option; /* "--slots" */
@@ -165,6 +166,7 @@ int command_rehearse(struct cli *cli);
 int command_group_ls(struct cli *cli);
 int command_group_close(struct cli *cli);
 int command_store(struct cli *cli); /* backup, restore, check */
+int command_store_copy(struct cli *cli);
 int command_up(struct cli *cli);
 int command_down(struct cli *cli);
 

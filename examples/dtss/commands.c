@@ -148,6 +148,10 @@ const struct command commands[] = {
 	  "Verify a store or a backup without changing it.\n"
 	  "Without FILE, check the file given by --path, or else the store of dtss up.",
 	  0, 1, command_store },
+	{ "store copy", "SOURCE TARGET",
+	  "Copy a stopped store between SQLite and PostgreSQL, and verify it.\n"
+	  "Each store is a file name, sqlite:FILE, postgres:CONNINFO or a postgres:// URL. TARGET must be new.",
+	  2, 2, command_store_copy },
 };
 const size_t command_count = LENGTH(commands);
 
@@ -241,6 +245,7 @@ static const struct {
 	{ { "users", "NAME,NAME", "let tasks run as these users with --user (requires root)" }, "up" },
 	{ { "listen", "HOST:PORT", "listen on this address (default: 127.0.0.1:8080, or the next free port)" }, "up" },
 	{ { "config", "FILE", "read the scheduler's settings from FILE; see dtssd.conf(5)" }, "up" },
+	{ { "store-schema", "NAME", "the schema of the PostgreSQL store (default: dtss)" }, "store.copy" },
 	{ { "defaults", NULL, "discard the options saved by earlier calls of dtss up" }, "up" },
 	{ { "json", NULL, "print the API response as JSON" },
 	  "submit ls show wait why cancel retry hold release rm workers drain cordon uncordon stats cluster.status schedule.add schedule.edit schedule.ls "

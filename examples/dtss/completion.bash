@@ -14,7 +14,7 @@ _dtss_seconds() {
 	cluster) echo status ;;
 	cron) echo next ;;
 	group) echo ls close ;;
-	store) echo backup restore check ;;
+	store) echo backup restore check copy ;;
 	workflow) echo schema ;;
 	schedule) echo add edit ls show pause resume fire rm backfill import ;;
 	esac

@@ -132,6 +132,9 @@ static const struct {
 					      "dtss store restore backup-2027-01-05.db\n"
 					      "dtss up" } } },
 	{ "store check", { { "Verify a backup", "dtss store check backup-2027-01-05.db" } } },
+	{ "store copy",
+	  { { "Move a stopped scheduler's store to PostgreSQL", "dtss store copy jobs.db postgres://dtss@db/jobs" },
+	    { "Move it back", "dtss store copy postgres://dtss@db/jobs jobs-new.db" } } },
 	{ "up",
 	  { { "Start with the default settings, or with those of the last dtss up", "dtss up" },
 	    { "Run up to 8 tasks at a time and offer two GPUs", "dtss up --slots 8 --tags gpu --resource gpu=2" } } },

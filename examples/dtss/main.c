@@ -138,7 +138,7 @@ static int needs_address(const struct cli *cli)
 	if (run == command_graph)
 		return !graph_is_file(cli->operands[0]);
 	return run != command_up && run != command_down && run != command_cron && run != command_step &&
-	       run != command_states && run != command_rehearse && run != command_store;
+	       run != command_states && run != command_rehearse && run != command_store && run != command_store_copy;
 }
 
 /* The scheduler would refuse these too, but would name its own fields instead of the options. */

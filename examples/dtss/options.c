@@ -68,10 +68,17 @@ static int set_text(struct cli *cli, const char *name, const char *value)
 	const struct {
 		const char *name, **value;
 	} texts[] = {
-		{ "url", &cli->url },    { "path", &cli->path },   { "token-file", &cli->token_file },
-		{ "file", &cli->file },  { "check", &cli->check }, { "lines", &cli->lines },
-		{ "on", &cli->on },      { "on-each", &cli->on },  { "to", &cli->cron.to },
+		{ "url", &cli->url },
+		{ "path", &cli->path },
+		{ "token-file", &cli->token_file },
+		{ "file", &cli->file },
+		{ "check", &cli->check },
+		{ "lines", &cli->lines },
+		{ "on", &cli->on },
+		{ "on-each", &cli->on },
+		{ "to", &cli->cron.to },
 		{ "server", &cli->url },
+		{ "store-schema", &cli->store_schema },
 	};
 
 	for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {

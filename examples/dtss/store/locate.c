@@ -19,8 +19,24 @@ static const char *variable(const char *name)
 	return value && value[0] ? value : NULL;
 }
 
+int store_is_postgres(const char *address)
+{
+	return strncmp(address, "postgres:", strlen("postgres:")) == 0 ||
+	       strncmp(address, "postgresql://", strlen("postgresql://")) == 0;
+}
+
+int refuse_postgres(const char *source)
+{
+	say("%s names a PostgreSQL store, but backup, restore and check work only on SQLite files; use pg_dump, "
+	    "pg_restore and pg_amcheck, or stop the schedulers and use dtss store copy; see dtss_cluster(7)",
+	    source);
+	return -1;
+}
+
 static int refuse_address(const char *source, const char *address)
 {
+	if (store_is_postgres(address))
+		return refuse_postgres(source);
 	say("%s is %s, but dtss store works on the store's file; run it on the scheduler's machine with --path FILE",
 	    source, address);
 	return -1;
@@ -55,6 +71,8 @@ static int read_config(const char *config, struct located *ret)
 	if (store && strncmp(store, SQLITE_SCHEME, strlen(SQLITE_SCHEME)) == 0) {
 		store += strlen(SQLITE_SCHEME);
 		snprintf(ret->path, sizeof ret->path, "%s%s", store[0] == '/' ? "" : "/", store);
+	} else if (store && store_is_postgres(store)) {
+		rc = refuse_postgres(config);
 	} else if (store) {
 		say("%s sets store = %s, which is not a file; name a store file with --path FILE", config, store);
 		rc = -1;
@@ -105,7 +123,7 @@ int locate_store(const struct cli *cli, int create, struct located *ret)
 	struct home home;
 
 	*ret = (struct located){ 0 };
-	if (path && strstr(path, "://"))
+	if (path && (strstr(path, "://") || store_is_postgres(path)))
 		return refuse_address(cli->path ? "--path" : "DTSS_PATH", path);
 	if (path && (!path[0] || strlen(path) >= PATH_LEN_MAX)) {
 		say("invalid store path \"%.80s\": expected 1 to %d bytes", path, PATH_LEN_MAX - 1);

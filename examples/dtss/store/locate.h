@@ -15,4 +15,9 @@ struct located {
  */
 int locate_store(const struct cli *cli, int create, struct located *ret);
 
+/* Returns 1 for postgres:CONNINFO and for PostgreSQL URLs. */
+int store_is_postgres(const char *address);
+/* Explains that a PostgreSQL store has no file, without printing its address. Returns -1. */
+int refuse_postgres(const char *source);
+
 #endif

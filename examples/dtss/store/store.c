@@ -95,6 +95,10 @@ int command_store(struct cli *cli)
 		    file);
 		return CLI_USAGE;
 	}
+	if (file && store_is_postgres(file)) {
+		(void)refuse_postgres("FILE");
+		return CLI_USAGE;
+	}
 	if (is_check && file && (cli->path || cli->url)) {
 		say("give either FILE or %s, not both", cli->path ? "--path" : "--url");
 		return CLI_USAGE;

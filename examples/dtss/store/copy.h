@@ -1,0 +1,89 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSS_COPY_H
+#define DTSS_COPY_H
+
+#include <dtss.h>
+#include "dtss/cli.h"
+
+/*
+ * dtss store copy. The source is read through the store interface and imported into the target. Then the target is read
+ * in the same way, and the checksums of the two readings are compared. Only then does the target become usable.
+ *
+ * Unless noted otherwise, the functions return 0, or -1 after printing an error.
+ */
+
+#define COPY_MESSAGE_MAX 2048
+
+/* The source or the target. */
+struct copy_store {
+	const struct copy_backend *backend;
+	const char *address; /* a path or a conninfo; it may contain a password */
+	const char *schema;
+	char name[PATH_LEN_MAX + 16]; /* for messages */
+	struct dtss_store *store;
+	void *state;        /* the backend's */
+	size_t outstanding; /* operations that have not completed */
+};
+
+/* The work that the store interface does not cover. */
+struct copy_backend {
+	const char *package; /* to build it */
+	/* These are NULL if the backend was not built. They set name and store. */
+	int (*open_source)(struct copy_store *source);
+	int (*open_target)(struct copy_store *target);
+	/* Fails if the source has, or will get, submissions that are not tasks yet. */
+	int (*check_submissions)(struct copy_store *source);
+	/* Optional: prints what else of the source has to be set up again. */
+	void (*print_omissions)(struct copy_store *source);
+	/* Optional: makes a complete target available, after its store was closed. */
+	int (*publish)(struct copy_store *target);
+	/* Optional: frees state and removes temporary files, after the store was closed. */
+	void (*clean_up)(struct copy_store *s);
+	const char *not_empty_hint;
+};
+
+extern const struct copy_backend copy_sqlite, copy_postgres;
+
+/* ---- copy_store.c: blocking calls on a store ---- */
+
+/* From now on, SIGINT, SIGTERM and SIGHUP make these calls fail. */
+void copy_catch_signals(void);
+int copy_check_signal(void);
+/* Prints why the store could not do that, and returns -1. */
+int copy_fail(const struct copy_store *s, const char *action, int error);
+/* These three return the operation's result, and print nothing. */
+int copy_submit(struct copy_store *s, struct dtss_store_op *op);
+int copy_wait(struct copy_store *s, struct dtss_store_done *ret_done);
+int copy_call(struct copy_store *s, struct dtss_store_op *op, struct dtss_store_done *ret_done);
+
+/* ---- copy_write.c: filling the target in batches ---- */
+
+struct copy_writer;
+
+struct copy_writer *copy_writer_open(struct copy_store *target);
+void copy_writer_close(struct copy_writer *w);
+/* The records of a task must be consecutive. */
+int copy_write_record(struct copy_writer *w, const struct dtss_record *record);
+int copy_write_output(struct copy_writer *w, const struct dtss_log_chunk *chunk);
+/* Sets the position at which the target's event log starts. No record may follow. */
+int copy_write_head(struct copy_writer *w, uint64_t seq, uint64_t hash);
+int copy_write_events(struct copy_writer *w, const struct dtss_batch *batch);
+int copy_write_flush(struct copy_writer *w);
+int copy_write_end(struct copy_writer *w, const struct dtss_import *end);
+
+/* ---- copy_read.c: reading a whole store ---- */
+
+enum copy_part { COPY_LIVE, COPY_OUTPUT, COPY_HISTORY, COPY_EVENTS, COPY_PARTS };
+extern const char *const copy_part_names[COPY_PARTS];
+
+struct copy_summary {
+	uint64_t counts[COPY_PARTS];    /* unfinished tasks, bytes, finished tasks, events */
+	uint64_t checksums[COPY_PARTS]; /* They do not depend on the order in which a store returns its contents. */
+	struct dtss_meta_record meta;
+	uint32_t flags; /* enum dtss_sums_flag */
+};
+
+/* Passes everything to the writer, unless that is NULL. Shows a progress bar on a terminal. */
+int copy_read(struct copy_store *from, struct copy_writer *writer, struct copy_summary *ret_summary);
+
+#endif

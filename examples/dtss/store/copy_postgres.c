@@ -1,0 +1,145 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss/store/copy.h"
+
+#ifdef WITH_POSTGRES
+
+#include <libpq-fe.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* The tables of dtss.submit() are outside the store interface, so a source gets a connection of its own for them. */
+
+#define SCHEMA_CHARACTERS "abcdefghijklmnopqrstuvwxyz0123456789_"
+#define SCHEMA_LEN_MAX 63
+#define CONNECT_TIMEOUT_S "10"
+#define QUERY_TIMEOUT "60s"
+#define UNDEFINED_TABLE "42P01"
+
+/* The name omits the conninfo, which may contain a password. */
+static int set_name(struct copy_store *s, const char *role)
+{
+	size_t len = strlen(s->schema);
+
+	if (len == 0 || len > SCHEMA_LEN_MAX || strspn(s->schema, SCHEMA_CHARACTERS) != len) {
+		say("invalid --store-schema \"%.80s\": expected 1 to %d lowercase letters, digits or underscores",
+		    s->schema, SCHEMA_LEN_MAX);
+		return -1;
+	}
+	(void)snprintf(s->name, sizeof s->name, "PostgreSQL %s (schema %s)", role, s->schema);
+	return 0;
+}
+
+static int open_store(struct copy_store *s)
+{
+	struct dtss_postgres_config config = { .size = sizeof config, .conninfo = s->address, .schema = s->schema };
+	char message[COPY_MESSAGE_MAX];
+
+	if (dtss_postgres_open(&s->store, &config, message, sizeof message) == 0)
+		return 0;
+	say("%s", message);
+	return -1;
+}
+
+/* Returns the number of rows, or -1 after printing an error. */
+static long long count_rows(const struct copy_store *s, const char *table)
+{
+	const char *code, *message;
+	long long count = -1;
+	PGresult *result;
+	char sql[320];
+
+	(void)snprintf(sql, sizeof sql,
+		       "SET LOCAL statement_timeout = '" QUERY_TIMEOUT "'; SELECT count(*) FROM \"%s\".%s", s->schema,
+		       table);
+	result = PQexec(s->state, sql);
+	code = PQresultErrorField(result, PG_DIAG_SQLSTATE);
+	message = PQresultErrorField(result, PG_DIAG_MESSAGE_PRIMARY);
+	if (PQresultStatus(result) == PGRES_TUPLES_OK)
+		count = strtoll(PQgetvalue(result, 0, 0), NULL, 10);
+	else if (code && strcmp(code, UNDEFINED_TABLE) == 0)
+		say("%s: the database has no store in this schema; check the database name and --store-schema",
+		    s->name);
+	else
+		say("%s: cannot read the store: %s", s->name, message ? message : "the connection was lost");
+	PQclear(result);
+	return count;
+}
+
+static int check_submissions(struct copy_store *source)
+{
+	long long count = count_rows(source, "outbox WHERE processed_at IS NULL");
+
+	if (count > 0)
+		say("%s: %lld of the submissions of dtss.submit() are still waiting; stop the applications, and run a "
+		    "scheduler until it has accepted them",
+		    source->name, count);
+	return count == 0 ? 0 : -1;
+}
+
+static void print_omissions(struct copy_store *source)
+{
+	long long rows = count_rows(source, "outbox"), permissions = count_rows(source, "submit_queues");
+
+	if (rows > 0 || permissions > 0)
+		say("warning: the tasks of dtss.submit() were copied, but not the view submissions (rows: %lld) or the "
+		    "permissions from allow_submit() (rows: %lld); applications must now submit to the target",
+		    rows, permissions);
+}
+
+static int check_source(const struct copy_store *source)
+{
+	char restored[128];
+	long long count = count_rows(source, "head WHERE importing");
+
+	if (count > 0)
+		say("%s: the store is an unfinished copy", source->name);
+	if (count != 0)
+		return -1;
+	/* The first leader after such a change skips the task IDs that may have been lost. A copy would reuse them. */
+	(void)snprintf(restored, sizeof restored, "head WHERE lineage <> \"%s\".lineage()", source->schema);
+	count = count_rows(source, restored);
+	if (count > 0)
+		say("%s: the database was restored or promoted; run a scheduler on it once, and then copy it",
+		    source->name);
+	return count == 0 ? 0 : -1;
+}
+
+/* Opening a store would create it, so the source is looked for first. The store words any connection error. */
+static int open_source(struct copy_store *source)
+{
+	const char *const keys[] = { "connect_timeout", "dbname", NULL };
+	const char *const values[] = { CONNECT_TIMEOUT_S, source->address, NULL };
+
+	if (set_name(source, "source") != 0)
+		return -1;
+	source->state = PQconnectdbParams(keys, values, 1);
+	if (PQstatus(source->state) == CONNECTION_OK && check_source(source) != 0)
+		return -1;
+	return open_store(source);
+}
+
+static int open_target(struct copy_store *target)
+{
+	return set_name(target, "target") != 0 ? -1 : open_store(target);
+}
+
+static void clean_up(struct copy_store *s)
+{
+	PQfinish(s->state);
+}
+
+const struct copy_backend copy_postgres = {
+	.open_source = open_source,
+	.open_target = open_target,
+	.check_submissions = check_submissions,
+	.print_omissions = print_omissions,
+	.clean_up = clean_up,
+	.not_empty_hint = "a scheduler or a copy has used it; choose another --store-schema or drop the schema"
+};
+
+#else
+
+const struct copy_backend copy_postgres = { .package = "libpq-dev" };
+
+#endif

@@ -1,0 +1,198 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss/store/copy.h"
+
+#ifdef WITH_SQLITE
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+/* A target is built in a temporary directory next to it, and gets its name when it is complete. */
+
+#define NAME_CAP (PATH_LEN_MAX + 64)
+
+struct draft {
+	char parent[NAME_CAP];
+	char dir[NAME_CAP];
+	char path[NAME_CAP];
+};
+
+static int join(char ret_path[NAME_CAP], const char *path, const char *suffix)
+{
+	int len = snprintf(ret_path, NAME_CAP, "%s%s", path, suffix);
+
+	return len < 0 || len >= NAME_CAP ? -1 : 0;
+}
+
+static int exists(const char *path, const char *suffix)
+{
+	char name[NAME_CAP];
+	struct stat st;
+
+	return join(name, path, suffix) == 0 && lstat(name, &st) == 0;
+}
+
+static int fail(const struct copy_store *s, const char *action)
+{
+	say("%s: cannot %s: %s", s->name, action, strerror(errno));
+	return -1;
+}
+
+static int set_name(struct copy_store *s)
+{
+	if (!s->address[0] || strlen(s->address) >= PATH_LEN_MAX) {
+		say("invalid store path \"%.80s\": expected 1 to %d bytes", s->address, PATH_LEN_MAX - 1);
+		return -1;
+	}
+	(void)snprintf(s->name, sizeof s->name, "%s", s->address);
+	return 0;
+}
+
+static int open_file(struct copy_store *s, const char *path)
+{
+	char message[COPY_MESSAGE_MAX];
+	int rc = dtss_sqlite_open(&s->store, path, message, sizeof message);
+
+	if (rc != 0)
+		say("%s%s", message, rc == DTSS_E_BUSY ? "; stop its scheduler first" : "");
+	return rc != 0 ? -1 : 0;
+}
+
+static int open_source(struct copy_store *source)
+{
+	int had_old_format = exists(source->address, ".format-2");
+	struct stat st;
+
+	if (set_name(source) != 0)
+		return -1;
+	if (stat(source->address, &st) != 0)
+		return fail(source, "open the store");
+	if (st.st_size == 0) {
+		say("%s: not a store: the file is empty", source->name);
+		return -1;
+	}
+	if (open_file(source, source->address) != 0)
+		return -1;
+	if (!had_old_format && exists(source->address, ".format-2"))
+		say("%s was upgraded from release 0.1; the original is %s.format-2", source->name, source->name);
+	return 0;
+}
+
+static int check_submissions(struct copy_store *source)
+{
+	char list[NAME_CAP], outbox[NAME_CAP] = "", *real = realpath(source->address, NULL);
+	FILE *file = real && join(list, real, ".outboxes") == 0 ? fopen(list, "re") : NULL;
+	int error = errno;
+
+	free(real);
+	errno = error;
+	if (!file)
+		return error == ENOENT ? 0 : fail(source, "read the list of outboxes");
+	while (!outbox[0] && fgets(outbox, sizeof outbox, file))
+		outbox[strcspn(outbox, "\r\n")] = '\0';
+	(void)fclose(file);
+	if (outbox[0])
+		say("%s: the outbox %s is registered, and the target would not read it; start the scheduler, let it take "
+		    "the waiting rows, and run dtss outbox --remove for each file in dtss outbox --list",
+		    source->name, outbox);
+	return outbox[0] ? -1 : 0;
+}
+
+static int refuse_existing(const struct copy_store *target, const char *suffix)
+{
+	say("%s%s: the file already exists; %s", target->name, suffix, target->backend->not_empty_hint);
+	return -1;
+}
+
+static int open_target(struct copy_store *target)
+{
+	/* SQLite would apply the journal of an earlier database to the new one. */
+	static const char *const suffixes[] = { "", "-wal", "-journal" };
+	const char *slash = strrchr(target->address, '/');
+	struct draft *draft;
+
+	if (set_name(target) != 0)
+		return -1;
+	for (size_t i = 0; i < sizeof suffixes / sizeof suffixes[0]; i++)
+		if (exists(target->address, suffixes[i]))
+			return refuse_existing(target, suffixes[i]);
+	draft = calloc(1, sizeof *draft);
+	if (!draft)
+		return fail(target, "create the store");
+	(void)snprintf(draft->parent, sizeof draft->parent, "%.*s/", slash ? (int)(slash - target->address) : 1,
+		       slash ? target->address : ".");
+	if (join(draft->dir, draft->parent, ".dtss-XXXXXX") != 0 || !mkdtemp(draft->dir) ||
+	    join(draft->path, draft->dir, "/copy") != 0) {
+		(void)fail(target, "create the store");
+		free(draft);
+		return -1;
+	}
+	target->state = draft;
+	return open_file(target, draft->path);
+}
+
+static int sync_path(const char *path)
+{
+	int fd = open(path, O_RDONLY | O_CLOEXEC), rc = fd >= 0 ? fsync(fd) : -1;
+
+	if (fd >= 0)
+		(void)close(fd);
+	return rc;
+}
+
+static int publish(struct copy_store *target)
+{
+	const struct draft *draft = target->state;
+	struct stat parent;
+
+	if (exists(draft->path, "-wal")) {
+		say("%s: cannot move the write-ahead log into the file; check the free disk space", target->name);
+		return -1;
+	}
+	if (sync_path(draft->path) != 0)
+		return fail(target, "write the file");
+	/* Like a restore by root, a copy gives the file to the owner of the directory. */
+	if (geteuid() == 0 && stat(draft->parent, &parent) == 0 &&
+	    lchown(draft->path, parent.st_uid, parent.st_gid) != 0)
+		return fail(target, "change the owner of the file");
+	/* Unlike rename(), link() never replaces a file, but not every file system has it. */
+	if (link(draft->path, target->address) != 0) {
+		if (exists(target->address, ""))
+			return refuse_existing(target, "");
+		if (rename(draft->path, target->address) != 0)
+			return fail(target, "create the store");
+	}
+	return sync_path(draft->parent) != 0 ? fail(target, "sync the directory") : 0;
+}
+
+static void clean_up(struct copy_store *s)
+{
+	static const char *const suffixes[] = { "", "-wal", "-shm", ".lock", ".new" };
+	struct draft *draft = s->state;
+	char path[NAME_CAP];
+
+	if (!draft)
+		return;
+	for (size_t i = 0; i < sizeof suffixes / sizeof suffixes[0]; i++)
+		if (join(path, draft->path, suffixes[i]) == 0)
+			(void)unlink(path);
+	(void)rmdir(draft->dir);
+	free(draft);
+}
+
+const struct copy_backend copy_sqlite = { .open_source = open_source,
+					  .open_target = open_target,
+					  .check_submissions = check_submissions,
+					  .publish = publish,
+					  .clean_up = clean_up,
+					  .not_empty_hint = "choose another name or remove it first" };
+
+#else
+
+const struct copy_backend copy_sqlite = { .package = "libsqlite3-dev" };
+
+#endif
