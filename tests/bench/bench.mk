@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: MIT
 # Benchmarks. The file tests/bench/NAME.c defines bench_NAME.
 
-.PHONY: bench bench-peers bench-python bench-plot
+.PHONY: bench bench-peers bench-ha bench-python bench-plot
 
 bench_names := $(patsubst tests/bench/%.c,%,$(sort $(wildcard tests/bench/*.c)))
 
@@ -52,6 +52,23 @@ bench-peers:
 	@$(MAKE) --no-print-directory deps-peers
 	@$(MAKE) --no-print-directory $(BUILD)/bench-peers all
 	@DTSS_BUILD=$(abspath $(BUILD)) $(BUILD)/bench-peers $(NAME)
+
+# ---- bench-ha: dtssd on PostgreSQL, with the drivers of bench-peers ----------------------------------------------------
+
+ha_sources := $(wildcard tests/bench/ha/*.c tests/bench/support/*.c) \
+	$(addprefix tests/bench/peers/,linked.c postgres.c support/line.c support/run.c support/server.c)
+$(call objects,$(wildcard tests/bench/ha/*.c)): examples_cflags += $(call package_cflags,libpq)
+$(BUILD)/bench-ha: $(call objects,$(ha_sources)) $(archives)
+	$(call link,-pie $(call test_inputs,$(check_needs) libpq))
+
+# Later versions need Node.js 22.
+graphile_version := 0.17.3
+$(BUILD)/graphile/drain.cjs: tests/bench/ha/graphile.cjs
+	npm install --prefix $(@D) --ignore-scripts --no-audit --no-fund graphile-worker@$(graphile_version)
+	cp $< $@
+
+bench-ha: $(BUILD)/bench-ha all $(if $(filter drain%,$(or $(filter-out -%,$(NAME)),drain)),$(BUILD)/graphile/drain.cjs)
+	@DTSS_BUILD=$(abspath $(BUILD)) $(BUILD)/bench-ha $(NAME)
 
 # RQ and Celery are installed for the system's Python.
 bench-python: python

@@ -56,6 +56,16 @@ struct peer {
 
 extern const struct peer *const peer_lists[]; /* made from the names of the files; NULL ends it */
 
+struct measured {
+	double tasks_per_s;   /* negative: a connection failed */
+	double server_cpu_ns; /* per task, of the server's first process only */
+	double client_cpu_ns;
+	uint64_t tasks;
+};
+
+/* Runs cycles on count connections for ms milliseconds. Each connection then completes its current cycle. */
+struct measured peer_run(struct peer_server *server, unsigned batch, unsigned count, int ms);
+
 /* --- for drivers: servers --- */
 /* Where a program is, also beside the PATH of those who are not root; NULL: nowhere. Until the next call. */
 const char *program_find(const char *name);

@@ -1,22 +1,15 @@
 /* SPDX-License-Identifier: MIT */
-#include <poll.h>
-#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/socket.h>
-#include <sys/time.h>
-#include <unistd.h>
 #include "bench/peers/support/peer.h"
 #include "bench/support/run.h"
-#include "bench/support/web.h"
 
 /*
  * dtssd and what else one might keep tasks in, each as a server on loopback: put, take, finish, over the same number of
  * connections, one task at a time or in batches.
  */
-#define MEASURE_MS 2000 /* then every line ends the cycle that it is in */
-#define PATIENCE_S 30   /* for one answer: then the line has failed */
+#define MEASURE_MS 2000
 
 /* With --quick. */
 #define QUICK_LINES 2
@@ -27,67 +20,6 @@ struct peers {
 	struct bench_run *run;
 	double ours[2][2];
 };
-
-struct measured {
-	double tasks_per_s;   /* negative: a line was cut, or refused */
-	double server_cpu_ns; /* for each task; of its first process alone */
-	double client_cpu_ns;
-};
-
-static void *line_main(void *arg)
-{
-	const struct timeval patience = { .tv_sec = PATIENCE_S };
-	struct line *line = arg;
-	unsigned batch = *(unsigned *)line->state;
-	const struct peer *peer = line->server->peer;
-
-	line->state = NULL;
-	line->number = (uint64_t)batch << 32; /* so that no payload comes twice at one server */
-	line->fd = peer->own_connection ? -1 : web_connect(line->server->daemon.port);
-	if (line->fd >= 0)
-		setsockopt(line->fd, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience);
-	line->failed = (!peer->own_connection && line->fd < 0) || peer->open(line, batch) != 0;
-	while (!line->failed && !atomic_load(&line->server->stop))
-		line->failed = peer->cycle(line, batch) != 0;
-	if (peer->close)
-		peer->close(line);
-	if (line->fd >= 0)
-		close(line->fd);
-	return NULL;
-}
-
-static struct measured measure(struct peers *p, struct peer_server *server, unsigned batch, unsigned count)
-{
-	struct line *lines[PEER_LINES_MAX];
-	pthread_t threads[PEER_LINES_MAX];
-	unsigned state[PEER_LINES_MAX];
-	uint64_t server_ns = daemon_cpu_ns(&server->daemon), client_ns = bench_process_cpu_ns(getpid());
-	uint64_t from_ns = bench_ns(), done = 0;
-	int failed = 0;
-
-	atomic_store(&server->stop, 0);
-	for (unsigned i = 0; i < count; i++) {
-		lines[i] = bench_alloc(sizeof *lines[i]);
-		lines[i]->server = server;
-		lines[i]->index = i;
-		state[i] = batch;
-		lines[i]->state = &state[i];
-		bench_must(pthread_create(&threads[i], NULL, line_main, lines[i]) == 0 ? 0 : DTSS_E_NOMEM, "a thread");
-	}
-	poll(NULL, 0, bench_quick(p->run) ? 50 : MEASURE_MS);
-	atomic_store(&server->stop, 1);
-	for (unsigned i = 0; i < count; i++) {
-		pthread_join(threads[i], NULL);
-		done += atomic_load(&lines[i]->finished);
-		failed |= lines[i]->failed;
-		free(lines[i]);
-	}
-	if (failed || done == 0)
-		return (struct measured){ .tasks_per_s = -failed };
-	return (struct measured){ (double)done * 1e9 / (double)(bench_ns() - from_ns),
-				  (double)(daemon_cpu_ns(&server->daemon) - server_ns) / (double)done,
-				  (double)(bench_process_cpu_ns(getpid()) - client_ns) / (double)done };
-}
 
 /* The first word of what it says that has a digit in front, or behind "v=". */
 static void version_of(const struct peer *peer, char *version, size_t cap)
@@ -164,7 +96,8 @@ static int peer_measure(struct peers *p, const struct peer *peer)
 
 		if (!peer_wanted(p, peer, i))
 			continue;
-		m = measure(p, &server, batch, bench_quick(p->run) ? QUICK_LINES : PEER_LINES_MAX);
+		m = bench_quick(p->run) ? peer_run(&server, batch, QUICK_LINES, 50) :
+					  peer_run(&server, batch, PEER_LINES_MAX, MEASURE_MS);
 		if (m.tasks_per_s < 0)
 			rc = bench_fail(p->run, "%s (%s) refused what it was asked, or hung up", peer->system,
 					peer->settings);
