@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "bench/ha/ha.h"
+#include "bench/support/web.h"
 
 /* The life cycle of bench-peers, on dtssd and on a SKIP LOCKED queue that take turns on one PostgreSQL server. */
 
@@ -7,11 +8,25 @@
 
 enum way { WAY_SKIP_LOCKED, WAY_ALONE, WAY_STANDBY, WAYS };
 
+/* The store updates its tables after the commit. Reading the history waits for that, so that no work is left unmeasured. */
+static double seconds_to_catch_up(const struct daemon *leader)
+{
+	uint64_t from_ns = bench_ns();
+	struct web web;
+
+	web_init(&web, leader->port);
+	ha_require(web_call(&web, "GET", "/api/v2/tasks?state=succeeded&limit=1", "", 0) == 200,
+		   "cannot list the history");
+	web_fini(&web);
+	return (double)(bench_ns() - from_ns) / 1e9;
+}
+
 /* Every round gets a new store, as the baseline gets a new table. */
 static double run_dtssd(const struct peer_server *postgres, int with_standby, unsigned batch, int ms)
 {
 	struct peer_server leader = { .peer = &peers_linked[0] };
 	struct daemon standby = { 0 };
+	struct measured m;
 	double per_s;
 
 	ha_scheduler_start(&leader.daemon, postgres, "dtss");
@@ -20,12 +35,13 @@ static double run_dtssd(const struct peer_server *postgres, int with_standby, un
 		ha_scheduler_start(&standby, postgres, "dtss");
 		ha_await_standby(&standby, &leader.daemon);
 	}
-	per_s = peer_run(&leader, batch, PEER_LINES_MAX, ms).tasks_per_s;
-	ha_require(per_s > 0, "dtssd finished no task");
+	m = peer_run(&leader, batch, PEER_LINES_MAX, ms);
+	ha_require(m.tasks_per_s > 0, "dtssd finished no task");
+	per_s = (double)m.tasks / ((double)m.tasks / m.tasks_per_s + seconds_to_catch_up(&leader.daemon));
 	if (with_standby)
 		daemon_dtssd_stop(&standby);
 	daemon_dtssd_stop(&leader.daemon);
-	ha_sql(postgres, "SET client_min_messages = warning; DROP SCHEMA dtss CASCADE");
+	ha_drop_store(postgres);
 	return per_s;
 }
 

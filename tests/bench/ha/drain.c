@@ -70,7 +70,7 @@ static double drain_dtssd(const struct peer_server *postgres, uint64_t tasks, un
 		(void)pthread_join(threads[i], NULL);
 	ha_require(atomic_load(&d.finished) == tasks, "more tasks were completed than submitted");
 	daemon_dtssd_stop(&d.leader);
-	ha_sql(postgres, "SET client_min_messages = warning; DROP SCHEMA dtss CASCADE");
+	ha_drop_store(postgres);
 	return (double)tasks * 1e9 / (double)(atomic_load(&d.end_ns) - from_ns);
 }
 

@@ -82,6 +82,14 @@ void ha_sql(const struct peer_server *postgres, const char *sql)
 	PQfinish(db);
 }
 
+/* A statement of a stopped scheduler may still be running, and could deadlock with the DROP. */
+void ha_drop_store(const struct peer_server *postgres)
+{
+	ha_sql(postgres,
+	       "SET client_min_messages = error; SELECT pg_terminate_backend(pid) FROM pg_stat_activity"
+	       " WHERE backend_type = 'client backend' AND pid <> pg_backend_pid(); DROP SCHEMA dtss CASCADE");
+}
+
 double ha_skip_locked(struct peer_server *postgres, unsigned batch, int ms)
 {
 	double per_s = peer_run(postgres, batch, PEER_LINES_MAX, ms).tasks_per_s;

@@ -20,6 +20,7 @@ void ha_require(int condition, const char *what);
 void ha_postgres_start(struct peer_server *postgres);
 void ha_postgres_stop(struct peer_server *postgres);
 void ha_sql(const struct peer_server *postgres, const char *sql);
+void ha_drop_store(const struct peer_server *postgres);
 /* Measures the SKIP LOCKED queue on a new table. */
 double ha_skip_locked(struct peer_server *postgres, unsigned batch, int ms);
 

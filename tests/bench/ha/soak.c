@@ -41,7 +41,7 @@ static int soak(struct bench_run *run)
 		finished += run_window(&leader, step_ms).tasks;
 	last = run_window(&leader, window_ms);
 	daemon_dtssd_stop(&leader.daemon);
-	ha_sql(&postgres, "SET client_min_messages = warning; DROP SCHEMA dtss CASCADE");
+	ha_drop_store(&postgres);
 	ha_sql(&postgres, "CHECKPOINT");
 	after = ha_skip_locked(&postgres, PEER_BATCH_MAX, step_ms);
 	ha_postgres_stop(&postgres);
