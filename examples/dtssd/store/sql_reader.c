@@ -47,15 +47,11 @@ struct sql_reader {
 
 /* ---- rows that are not accepted ---- */
 
-static void reject(struct sql_reader *r, uint64_t id, struct problem *p)
+static void reject(struct sql_reader *r, uint64_t id, const struct problem *p)
 {
 	char name[24];
 
 	(void)snprintf(name, sizeof name, "%" PRIu64, id);
-	if (!sql_table_is_utf8(&r->table))
-		for (char *c = p->sentence; *c; c++)
-			if ((unsigned char)*c > 0x7f)
-				*c = '?';
 	if (r->rejections.len == 0) {
 		log_line(LOG_WARNING,
 			 "rejected a task from %s.submit(): %s; the view %s.submissions lists all rejections",

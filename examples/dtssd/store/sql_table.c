@@ -167,11 +167,4 @@ int sql_table_prune(struct sql_table *table)
 	return deleted;
 }
 
-int sql_table_is_utf8(const struct sql_table *table)
-{
-	const char *encoding = PQparameterStatus(table->conn, "server_encoding");
-
-	return encoding && strcmp(encoding, "UTF8") == 0;
-}
-
 #endif

@@ -53,9 +53,6 @@ int sql_table_read(struct sql_table *table, struct sql_position from, const char
 		   struct sql_page *ret_page);
 int sql_table_reject(struct sql_table *table, const char *json);
 int sql_table_prune(struct sql_table *table); /* Returns the number of deleted rows. */
-
-/* Whether the database can store every character. Call it only after a successful read. */
-int sql_table_is_utf8(const struct sql_table *table);
 void sql_table_disconnect(struct sql_table *table);
 
 #endif

@@ -42,8 +42,8 @@ def _select(connection: Any, sql: str, *values: Any) -> Optional[Tuple[Any, ...]
         cursor, options = connection.cursor(cursor_factory=driver.extensions.cursor), {}
     with closing(cursor):
         cursor.execute(sql, values, **options)
-        row = cursor.fetchone()
-    return row and tuple(value.decode(errors="replace") if isinstance(value, bytes) else value for value in row)
+        row: Optional[Tuple[Any, ...]] = cursor.fetchone()
+    return row
 
 
 def _first_row(connection: Any, sql: str, *values: Any) -> Tuple[Any, ...]:

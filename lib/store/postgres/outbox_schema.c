@@ -94,6 +94,29 @@ const char *const pg_outbox_schema[] = {
 	"  END IF;\n"
 	"END $fn$",
 
+	/* The tables of tasks follow the log with a short delay, and their queue names have backslashes escaped. */
+	"CREATE FUNCTION @.outbox_task_is_in(queues text[], wanted bigint) RETURNS boolean\n"
+	"LANGUAGE plpgsql AS $fn$\n"
+	"DECLARE\n"
+	"  logged bigint := (SELECT max(seq) FROM @.batch);\n"
+	"  is_current boolean;\n"
+	"  its_queue text;\n"
+	"BEGIN\n"
+	"  FOR pause IN 1 .. 250 LOOP\n"
+	"    SELECT seq >= coalesce(logged, 0), coalesce(\n"
+	"      (SELECT queue FROM @.task WHERE id = wanted), (SELECT queue FROM @.history WHERE id = wanted))\n"
+	"      INTO is_current, its_queue FROM @.checkpoint;\n"
+	"    IF is_current OR its_queue IS NOT NULL THEN\n"
+	"      RETURN EXISTS (\n"
+	"        SELECT FROM unnest(queues) AS name WHERE replace(name, chr(92), chr(92) || 'x5c') = its_queue);\n"
+	"    END IF;\n"
+	"    EXIT WHEN current_setting('transaction_isolation') <> 'read committed';\n"
+	"    PERFORM pg_sleep(0.02);\n"
+	"  END LOOP;\n"
+	"  RAISE serialization_failure USING\n"
+	"    MESSAGE = format('after: task %s is not visible yet; repeat the transaction', wanted);\n"
+	"END $fn$",
+
 	/* A role that is limited to some queues must not reach the tasks of other queues, or choose its Unix user. */
 	"CREATE FUNCTION @.outbox_check_rights(caller text, queues text[], task jsonb) RETURNS void\n"
 	"LANGUAGE plpgsql AS $fn$\n"
@@ -122,9 +145,8 @@ const char *const pg_outbox_schema[] = {
 	"  UNION ALL\n"
 	"  SELECT format('depend on %s: it is not a task in one of those queues', entry)\n"
 	"    FROM jsonb_array_elements(task -> 'after') AS entry\n"
-	"    WHERE NOT EXISTS (\n"
-	"      SELECT FROM @.tasks WHERE queue = ANY (queues) AND id = substring(\n"
-	"        coalesce(entry ->> 'task', entry #>> '{}') FROM '^(?:[a-z]+:)?([1-9][0-9]{0,15})$')::bigint)\n"
+	"    WHERE NOT @.outbox_task_is_in(queues, substring(\n"
+	"      coalesce(entry ->> 'task', entry #>> '{}') FROM '^(?:[a-z]+:)?([1-9][0-9]{0,15})$')::bigint)\n"
 	"  LIMIT 1;\n"
 	"  IF FOUND THEN\n"
 	"    RAISE insufficient_privilege USING\n"
@@ -273,7 +295,7 @@ const char *const pg_outbox_schema[] = {
 	"END $fn$;\n"
 	"REVOKE ALL ON FUNCTION @.submit, @.store_identity, @.allow_submit, @.outbox_check_object,\n"
 	"  @.outbox_check_shape, @.outbox_check_rights, @.outbox_fence, @.outbox_read, @.outbox_mark,\n"
-	"  @.outbox_reject, @.outbox_prune FROM PUBLIC",
+	"  @.outbox_reject, @.outbox_prune, @.outbox_task_is_in FROM PUBLIC",
 
 	NULL
 };
