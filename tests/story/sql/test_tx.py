@@ -1,0 +1,118 @@
+# SPDX-License-Identifier: MIT
+"""tx= with psycopg. sql_wrappers.c starts the servers."""
+import importlib
+import os
+import sqlite3
+import subprocess
+from contextlib import closing
+from typing import Any, Iterator
+
+import dtss
+import psycopg
+import pytest
+from dtss.testing import dtss_inline  # noqa: F401
+
+SCHEDULER, SCHEMA, DATABASE = (os.environ[f"TX_{name}"] for name in ("SCHEDULER", "SCHEMA", "DATABASE"))
+
+
+def echo_on(queue: dtss.Queue) -> Any:
+    return queue.task(name="echo")(lambda value: value)
+
+
+@pytest.fixture
+def echo() -> Iterator[Any]:
+    with closing(dtss.open(SCHEDULER, schema=SCHEMA)) as queue:
+        yield echo_on(queue)
+
+
+@pytest.fixture(params=["psycopg", "psycopg2"])
+def db(request: Any) -> Iterator[Any]:
+    driver = (importlib.import_module if os.environ.get("CI") else pytest.importorskip)(request.param)
+    with closing(driver.connect(DATABASE)) as connection:
+        yield connection
+
+
+def test_a_job_exists_only_after_the_commit(echo: Any, db: Any) -> None:
+    lost = echo.submit("lost", tx=db)
+    db.rollback()
+    jobs = [echo.submit(f"é%s{n}", tx=db) for n in range(8)]  # psycopg would prepare the sixth statement.
+    with pytest.raises(dtss.Uncommitted):
+        jobs[0].id
+    db.commit()
+    db.close()
+    echo.queue.work(until_idle=True)
+    assert [job.result(timeout=30) for job in jobs] == [f"é%s{n}" for n in range(8)]
+    with pytest.raises(dtss.Uncommitted):
+        lost.id
+
+
+def test_keys_delays_and_rejections(echo: Any, db: Any) -> None:
+    keyed = echo.options(key=type(db).__module__, delay=3600)
+    first = keyed.submit(1)
+    same, other = keyed.submit(1, tx=db), keyed.submit(2, tx=db)
+    db.commit()
+    assert (same.id, same.state) == (first.id, "delayed")
+    with pytest.raises(dtss.Error, match=f"rejected the job: key: already used for task {first.id}"):
+        other.id
+    first.cancel()
+
+
+def test_autocommit_needs_a_transaction(echo: Any, db: Any) -> None:
+    db.autocommit = True
+    with pytest.raises(dtss.Error, match="autocommit"):
+        echo.submit(1, tx=db)
+    with db.transaction() if isinstance(db, psycopg.Connection) else db:
+        job = echo.submit(2, tx=db)
+    job.cancel()
+    assert job.state == "cancelled"
+
+
+def test_the_row_factory_does_not_matter(echo: Any) -> None:
+    with psycopg.connect(DATABASE, row_factory=psycopg.rows.dict_row) as db:
+        job = echo.submit(1, tx=db)
+    job.cancel()
+    assert job.state == "cancelled"
+
+
+def test_another_store_or_database(echo: Any, db: Any) -> None:
+    with closing(dtss.open(SCHEDULER, schema=os.environ["TX_OTHER_SCHEMA"])) as queue:
+        with pytest.raises(dtss.Error, match="but the scheduler uses store"):
+            echo_on(queue).submit(1, tx=db)
+    driver = importlib.import_module(type(db).__module__.split(".")[0])
+    with closing(driver.connect(os.environ["TX_OTHER_DATABASE"])) as elsewhere:
+        with pytest.raises(dtss.Error, match=f"has no store in schema {SCHEMA}"):
+            echo.submit(1, tx=elsewhere)
+
+
+def test_sqlite_and_postgresql_do_not_mix(echo: Any, tmp_path: Any) -> None:
+    with closing(sqlite3.connect(tmp_path / "app.db")) as lite, pytest.raises(dtss.Error, match="SQLite store"):
+        echo.submit(1, tx=lite)
+    command = [os.environ["DTSSD"], "--listen", "127.0.0.1:0", "--store", f"sqlite:{tmp_path}/s.db"]
+    with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as server, psycopg.connect(DATABASE) as db:
+        try:
+            assert server.stdout
+            url = "dtss://" + server.stdout.readline().split("http://")[1].strip()
+            for store, message in (url, "but the scheduler uses store"), (tmp_path / "s.db", "is a SQLite store"):
+                with closing(dtss.open(store, schema=SCHEMA)) as queue, pytest.raises(dtss.Error, match=message):
+                    echo_on(queue).submit(1, tx=db)
+        finally:
+            server.kill()
+
+
+def test_a_cursor_is_not_a_connection(echo: Any, db: Any) -> None:
+    with pytest.raises(TypeError, match="psycopg connection"):
+        echo.submit(1, tx=db.cursor())
+
+
+def test_the_inline_fixture(dtss_inline: Any) -> None:  # noqa: F811
+    echo = echo_on(dtss.open())
+    with psycopg.connect(os.environ["TX_OTHER_DATABASE"]) as db:
+        lost = echo.submit(1, tx=db)
+        db.rollback()
+        job = echo.submit(2, tx=db)
+        with pytest.raises(dtss.Uncommitted):
+            job.result()
+        db.commit()
+        assert job.result() == 2
+        with pytest.raises(dtss.Uncommitted):
+            lost.result()

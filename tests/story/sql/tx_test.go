@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: MIT
+
+// SubmitTx with lib/pq. sql_wrappers.c starts the servers.
+package tx
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"dtss"
+
+	_ "github.com/lib/pq"
+)
+
+var ctx = context.Background()
+
+func must[V any](value V, err error) V {
+	if err != nil {
+		panic(err)
+	}
+	return value
+}
+
+func open(t *testing.T, path, schemaVariable, databaseVariable string) (*dtss.Jobs, *sql.DB, *sql.Tx) {
+	jobs := must(dtss.Options{Schema: os.Getenv(schemaVariable)}.Open(ctx, path))
+	db := must(sql.Open("postgres", os.Getenv(databaseVariable)+" sslmode=disable"))
+	tx := must(db.Begin())
+	t.Cleanup(func() {
+		tx.Rollback()
+		db.Close()
+		jobs.Close()
+	})
+	return jobs, db, tx
+}
+
+func commit(t *testing.T, tx *sql.Tx) {
+	if err := tx.Commit(); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestATaskExistsOnlyAfterTheCommit(t *testing.T) {
+	jobs, db, tx := open(t, os.Getenv("TX_SCHEDULER"), "TX_SCHEMA", "TX_DATABASE")
+	lost := must(jobs.SubmitTx(ctx, tx, dtss.Task{Name: "echo"}))
+	tx.Rollback()
+	tx = must(db.Begin())
+	ref := must(jobs.SubmitTx(ctx, tx, dtss.Task{Name: "echo", Payload: []byte("\x00\xff")}))
+	for _, missing := range []dtss.Ref{lost, ref} {
+		if _, err := jobs.Accepted(ctx, db, missing); !errors.Is(err, dtss.ErrNotFound) {
+			t.Errorf("before the commit: %v", err)
+		}
+	}
+	commit(t, tx)
+	go jobs.Work(ctx, 1, func(_ context.Context, a *dtss.Attempt) ([]byte, error) { return a.Payload, nil })
+	if result := must(jobs.Result(ctx, must(jobs.Accepted(ctx, db, ref)))); string(result) != "\x00\xff" {
+		t.Errorf("result %q", result)
+	}
+}
+
+// An idempotency key matches only if SubmitTx passes every field as Submit does.
+func TestEveryFieldArrives(t *testing.T) {
+	jobs, db, tx := open(t, os.Getenv("TX_SCHEDULER"), "TX_SCHEMA", "TX_DATABASE")
+	first := must(jobs.Submit(ctx, dtss.Task{Name: "first", Tags: []string{"none"}}))
+	tasks := []dtss.Task{
+		{Key: "all", Name: "é", Queue: "q", Argv: []string{"echo", ""}, Env: map[string]string{"AA": "1", "B": "2"},
+			Dir: "/", Tags: []string{"b", "a"}, Needs: map[string]uint64{"gpu": 1}, Labels: map[string]string{"a": "b"},
+			After: first, Priority: -3, Attempts: 4, Backoff: time.Minute, Timeout: time.Hour, Delay: time.Hour},
+		{Key: "start", Start: time.Now().Add(time.Hour)},
+	}
+	ids := must(jobs.Submit(ctx, tasks...))
+	refs := []dtss.Ref{must(jobs.SubmitTx(ctx, tx, tasks[0])), must(jobs.SubmitTx(ctx, tx, tasks[1]))}
+	conflict := must(jobs.SubmitTx(ctx, tx, dtss.Task{Key: "start"}))
+	commit(t, tx)
+	for i, ref := range refs {
+		if id, err := jobs.Accepted(ctx, db, ref); id != ids[i] {
+			t.Errorf("task %d, not %d: %v", id, ids[i], err)
+		}
+	}
+	var rejected *dtss.RejectedError
+	if _, err := jobs.Accepted(ctx, db, conflict); !errors.As(err, &rejected) || !strings.HasPrefix(rejected.Reason, "key:") {
+		t.Errorf("a key of another task: %v", err)
+	}
+}
+
+func TestErrors(t *testing.T) {
+	scheduler := os.Getenv("TX_SCHEDULER")
+	for _, c := range []struct{ path, schema, database, name, message string }{
+		{scheduler, "TX_OTHER_SCHEMA", "TX_DATABASE", "n", "does not use"},
+		{scheduler, "TX_SCHEMA", "TX_OTHER_DATABASE", "n", "cannot use the PostgreSQL store"},
+		{scheduler, "TX_SCHEMA", "TX_DATABASE", "\xff", "not valid UTF-8"},
+		{filepath.Join(t.TempDir(), "jobs.db"), "TX_SCHEMA", "TX_DATABASE", "n", "with a PostgreSQL store"},
+	} {
+		jobs, _, tx := open(t, c.path, c.schema, c.database)
+		if _, err := jobs.SubmitTx(ctx, tx, dtss.Task{Name: c.name}); err == nil || !strings.Contains(err.Error(), c.message) {
+			t.Errorf("expected %q, not %v", c.message, err)
+		}
+	}
+}
