@@ -12,4 +12,7 @@ struct suite {
 /* All there are, from the list of test files; the last has no name. */
 extern const struct suite suites[];
 
+/* For tests that run a compiler, which is very slow on a busy machine. */
+#define COMPILE_TIMEOUT_S 600
+
 #endif

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdio.h>
+#include "suites.h"
 #include "support/outside.h"
 
 Suite *suite_story_amalgamation(void);
@@ -67,7 +68,7 @@ Suite *suite_story_amalgamation(void)
 	Suite *s = suite_create("story_amalgamation");
 	TCase *t = tcase_create("two files");
 
-	tcase_set_timeout(t, 600); /* Compiling the whole library twice is slow on a busy machine. */
+	tcase_set_timeout(t, COMPILE_TIMEOUT_S);
 	tcase_add_checked_fixture(t, copied, outside_leave);
 	tcase_add_test(t, the_first_program_is_two_files_and_sqlite);
 	tcase_add_test(t, any_name_that_it_uses_inside_is_free);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdlib.h>
+#include "suites.h"
 #include "support/outside.h"
 
 Suite *suite_story_go(void);
@@ -69,8 +70,8 @@ Suite *suite_story_go(void)
 	Suite *s = suite_create("story_go");
 	TCase *t = tcase_create("go");
 
+	tcase_set_timeout(t, COMPILE_TIMEOUT_S);
 	tcase_add_checked_fixture(t, outside_enter, outside_leave);
-	tcase_set_timeout(t, 120);
 	tcase_add_test(t, the_example_says_hello);
 	tcase_add_test(t, the_program_of_the_page_does_what_it_says);
 	tcase_add_test(t, it_has_a_scheduler_of_its_own);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdio.h>
+#include "suites.h"
 #include "support/outside.h"
 
 Suite *suite_story_hello(void);
@@ -129,6 +130,7 @@ Suite *suite_story_hello(void)
 	Suite *s = suite_create("story_hello");
 	TCase *t = tcase_create("hello");
 
+	tcase_set_timeout(t, COMPILE_TIMEOUT_S);
 	tcase_add_checked_fixture(t, outside_enter, outside_leave);
 	tcase_add_test(t, one_command_builds_it_and_it_says_hello);
 	tcase_add_test(t, it_needs_no_pkg_config_and_not_even_the_shared_library);

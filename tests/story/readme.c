@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include "suites.h"
 #include "support/cli.h"
 
 Suite *suite_story_readme(void);
@@ -56,6 +57,7 @@ Suite *suite_story_readme(void)
 	Suite *s = suite_create("story/readme");
 	TCase *t = tcase_create("readme");
 
+	tcase_set_timeout(t, COMPILE_TIMEOUT_S);
 	tcase_add_test(t, the_quick_start_runs_a_command);
 	tcase_add_test(t, the_workflow_fails_and_is_repaired);
 	suite_add_tcase(s, t);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdio.h>
+#include "suites.h"
 #include "support/outside.h"
 
 Suite *suite_story_guides(void);
@@ -56,6 +57,7 @@ Suite *suite_story_guides(void)
 	Suite *s = suite_create("story/guides");
 	TCase *t = tcase_create("guides");
 
+	tcase_set_timeout(t, COMPILE_TIMEOUT_S);
 	tcase_add_checked_fixture(t, outside_enter, outside_leave);
 	tcase_add_test(t, the_tutorial_works_from_top_to_bottom);
 	tcase_add_test(t, the_embedding_programs_print_the_documented_output);
