@@ -66,6 +66,9 @@
 #define SUBMIT_WINDOW 1024              /* lines of one NDJSON body that are under way at once */
 #define FOLLOW_WAIT_MS 1000             /* how often a log is looked at, and a client that has left is noticed */
 #define STORE_HEADER "Dtss-Store"       /* the identity of the store */
+#define FOLLOW_HEADER "Dtss-Follow"     /* the submitter is about to follow the output */
+#define FOLLOW_EXPECT_MS 5000           /* output waits this long for such a client; an agent gives up after 10 s */
+#define FOLLOW_EXPECT_MAX 1024          /* submitters that are remembered; the oldest gives way */
 #define LEFT_OUT_HEADER "Dtss-Left-Out" /* bytes of a log that the response lacks */
 #define FOLLOW_CHUNK_MAX 65536          /* bytes read at once */
 #define INPUT_WAIT_MS 10000             /* so long an agent is kept waiting for what a task reads */

@@ -8,6 +8,7 @@
 #include <dtss.h>
 #include "common/files.h"
 #include "common/json/json.h"
+#include "dtssd/api/pass.h"
 #include "dtssd/http/connection.h"
 #include "dtssd/incidents.h"
 
@@ -67,6 +68,7 @@ struct server {
 	int trouble;                /* DTSS_E_* */
 	struct follower *followers; /* see pass.h */
 	struct pass *passes;
+	struct expected expected;
 	struct recent *recents; /* see recent.h */
 	json_t *v1_tags;        /* of placement workers, in the order in which they told them */
 };

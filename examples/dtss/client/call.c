@@ -88,7 +88,8 @@ static struct curl_slist *call_headers(const struct cli *cli, struct call *call,
 	else
 		snprintf(call->key_line, sizeof call->key_line, ONCE_HEADER ": \"%s/%u\"", call->client, call->number);
 	call->key = (struct curl_slist){ .data = call->key_line, .next = identity_headers(cli, type) };
-	return &call->key;
+	call->follow = (struct curl_slist){ .data = (char *)FOLLOW_HEADER ": 1", .next = &call->key };
+	return call->will_follow ? &call->follow : &call->key;
 }
 
 int call_begin(const struct cli *cli, struct call *call, const char *method, const char *path, enum call_type type,

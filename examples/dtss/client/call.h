@@ -17,6 +17,8 @@ struct call {
 	unsigned number;       /* likewise, of what changes something: the same when the same is asked again */
 	struct curl_slist key; /* its Idempotency-Key, before the other headers */
 	char key_line[sizeof ONCE_HEADER + DTSS_NAME_LEN_MAX + 16];
+	int will_follow;             /* set by the caller of a submit: the task's output must wait for this client */
+	struct curl_slist follow;    /* the header that says so */
 	const char *own_key;         /* set by who asks: the user's, in place of client and number; NULL: none */
 	char client[TASK_KEY_LEN];   /* in front of all its numbers; "": not yet */
 	int quiet;                   /* likewise: a refusal is an answer too, and is not told */

@@ -81,6 +81,7 @@ void watch_ask(struct watch *w, enum question question)
 	if (!submit)
 		snprintf(path, sizeof path, "/tasks/%lld%s", (long long)w->id, suffixes[question]);
 	w->call.number = question;
+	w->call.will_follow = submit;
 	if (call_begin(w->cli, &w->call, post ? "POST" : "GET", path, CALL_JSON,
 		       submit ? (w->plain ? w->plain : w->plan->body) : NULL) != 0 ||
 	    curl_multi_add_handle(w->multi, w->call.easy) != CURLM_OK) {

@@ -52,13 +52,41 @@ static size_t pass_behind(const struct server *s, const struct pass *pass, size_
 	return behind;
 }
 
+static struct expected_task *expected_find(struct server *s, uint64_t task)
+{
+	for (size_t i = 0; i < FOLLOW_EXPECT_MAX; i++)
+		if (s->expected.all[i].task == task)
+			return &s->expected.all[i];
+	return NULL;
+}
+
+void follower_expect(struct server *s, uint64_t task)
+{
+	if (expected_find(s, task))
+		return;
+	s->expected.all[s->expected.next] =
+		(struct expected_task){ .task = task, .streams = 1U << DTSS_LOG_STDOUT | 1U << DTSS_LOG_STDERR };
+	s->expected.next = (s->expected.next + 1) % FOLLOW_EXPECT_MAX;
+}
+
+static int pass_expects_follower(struct server *s, const struct pass *pass)
+{
+	struct expected_task *e = pass->attempt == 1 ? expected_find(s, pass->task) : NULL;
+
+	if (!e || !(e->streams & 1U << pass->stream))
+		return 0;
+	if (e->until_ns == 0)
+		e->until_ns = s->now.mono_ns + FOLLOW_EXPECT_MS * UINT64_C(1000000);
+	return s->now.mono_ns < e->until_ns && !s->stopping;
+}
+
 /* Answers the agent when there is nothing to wait for any more. */
 static void pass_look(struct server *s, struct pass *pass)
 {
 	struct exchange *x = pass->exchange;
 	size_t count, behind = pass_behind(s, pass, &count);
 
-	if (x->status)
+	if (x->status || (count == 0 && pass_expects_follower(s, pass)))
 		return;
 	if (count > 0 && behind == 0)
 		recent_put(s, &(struct recent_chunk){ pass->task, pass->attempt, pass->stream, pass->offset, x->body,
@@ -99,7 +127,7 @@ void pass_bring(struct exchange *x, uint64_t task, uint32_t attempt, uint32_t st
 	x->state = pass;
 	x->release = pass_free;
 	(void)pass_behind(s, pass, &count);
-	if (count == 0) {
+	if (count == 0 && !pass_expects_follower(s, pass)) {
 		pass_refuse(x, MHD_HTTP_NOT_FOUND, "no client is following this output");
 		return;
 	}
@@ -156,6 +184,10 @@ uint64_t follower_skip(const struct server *s, struct follower *f)
 
 void follower_add(struct server *s, struct follower *f)
 {
+	struct expected_task *e = expected_find(s, f->task);
+
+	if (e)
+		e->streams &= ~(1U << f->stream);
 	f->next = s->followers;
 	s->followers = f;
 }

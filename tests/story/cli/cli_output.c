@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "support/cli.h"
+#include "support/dtssd.h"
 
 Suite *suite_story_cli_output(void);
 
@@ -39,10 +40,28 @@ static void prints(const char *script, const char *out)
 START_TEST(who_follows_gets_all_of_it)
 {
 	prints("dtss run " MUCH " >all; seq 100000 | cmp - all", "");
-	/* The first byte is kept. Its arrival shows that dtss run is following, which the rest of the output requires. */
-	prints("dtss run --output-max 1 -- sh -c 'printf 1; printf 1 >&2; until test -s out && test -s err; do sleep .01; done; "
-	       "{ echo; seq 2 50000; }; { echo; seq 2 50000; } >&2' >out 2>err; seq 50000 | cmp - out; cmp out err",
+	prints("dtss run --output-max 1 -- sh -c 'seq 50000; seq 50000 >&2' >out 2>err; seq 50000 | cmp - out; cmp out err",
 	       "");
+}
+END_TEST
+
+/* The submitter stands in for a dtss run that is slow to connect. It waits until the command has ended. */
+START_TEST(output_waits_for_a_submitter_that_will_follow)
+{
+	static const char task[] = "{\"argv\":[\"sh\",\"-c\",\"seq 5000; touch $0/ended\",\"%s\"],\"output_max\":1}";
+	struct dtssd_run server = { 0 };
+	struct http_reply reply = { 0 };
+	char body[256];
+
+	memcpy(server.url, c.url, sizeof server.url);
+	snprintf(body, sizeof body, task, c.dir);
+	http_call(&reply, &server, "POST", "/api/v2/tasks", "Dtss-Follow: 1", body, strlen(body));
+	ck_assert_int_eq(reply.status, 201);
+	cluster_file_appears(&c, "ended");
+	prints("until test -n \"$(dtss logs 1 2>/dev/null)\"; do sleep .01; done", "");
+	http_get(&reply, &server, "/api/v2/tasks/1/log?follow=1&recent=1");
+	ck_assert_uint_eq(reply.len, 23893);
+	http_free(&reply);
 }
 END_TEST
 
@@ -74,10 +93,11 @@ END_TEST
 START_TEST(following_a_finished_task_prints_only_its_stored_output)
 {
 	/* The scheduler still remembers 1500, which was the latest output for a while and is not stored. */
-	cli_shell(&c, &run,
-		  "dtss submit --output-max 8K -- sh -c 'seq 1500; until [ -e go ]; do sleep 0.01; done; seq 9000' >id; "
-		  "until dtss logs 1 | grep -qx 1500; do sleep 0.01; done; : >go; dtss wait 1; "
-		  "dtss logs 1 >kept; dtss logs -f 1 | cmp - kept");
+	cli_shell(
+		&c, &run,
+		"dtss submit --output-max 8K -- sh -c 'seq 1500; until [ -e go ]; do sleep 0.01; done; seq 9000' >id; "
+		"until dtss logs 1 | grep -qx 1500; do sleep 0.01; done; : >go; dtss wait 1; "
+		"dtss logs 1 >kept; dtss logs -f 1 | cmp - kept");
 	ck_assert_str_eq(run.out, "");
 	ck_assert_int_eq(run.status, 0);
 }
@@ -108,6 +128,7 @@ Suite *suite_story_cli_output(void)
 
 	tcase_add_checked_fixture(tcase, setup, teardown);
 	tcase_add_test(tcase, who_follows_gets_all_of_it);
+	tcase_add_test(tcase, output_waits_for_a_submitter_that_will_follow);
 	tcase_add_test(tcase, a_slow_reader_makes_the_task_wait_and_misses_nothing);
 	tcase_add_test(tcase, who_reads_later_is_told_what_is_missing);
 	tcase_add_test(tcase, following_a_finished_task_prints_only_its_stored_output);
