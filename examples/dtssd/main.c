@@ -252,10 +252,7 @@ static int open_membership(struct dtssd *d)
 		(void)advertise_parse(&d->membership.advertise, d->settings.advertise); /* It has been checked. */
 	else if (advertise_default(&d->membership.advertise, d->where, &p) != 0)
 		return options_refuse("dtssd", "%s", p.sentence);
-	if (membership_init(&d->membership) != 0) {
-		log_line(LOG_ERROR, "cannot get random bytes: %s", strerror(errno));
-		return EXIT_FAILURE;
-	}
+	membership_init(&d->membership);
 	settings_init(&d->cluster_settings.current);
 	d->server.membership = &d->membership;
 	d->server.standby = 1;

@@ -108,10 +108,11 @@ void exchange_resume(struct exchange *x)
 
 int exchange_left(const struct exchange *x)
 {
-	const union MHD_ConnectionInfo *info =
-		MHD_get_connection_info(x->connection, MHD_CONNECTION_INFO_CONNECTION_FD);
-	struct pollfd fd = { .fd = info->connect_fd, .events = POLLRDHUP };
+	struct pollfd fd = { .events = POLLRDHUP };
 
+	if (!x->connection) /* The client left while the store was working. */
+		return 1;
+	fd.fd = MHD_get_connection_info(x->connection, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
 	return poll(&fd, 1, 0) == 1 && (fd.revents & (POLLRDHUP | POLLHUP | POLLERR)) != 0;
 }
 
@@ -158,6 +159,7 @@ static void exchange_free(struct exchange *x)
 {
 	const struct dtss_mem *mem = x->server->mem;
 
+	exchange_wait_end(x); /* The last response of the node may have started another wait. */
 	if (x->release)
 		x->release(x->state);
 	if (x->response)

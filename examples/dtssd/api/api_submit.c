@@ -274,7 +274,8 @@ static void all_answered(struct exchange *x, size_t index, const struct dtss_ans
 		s->items[i].id = answer->u.submit.ids[i];
 		s->items[i].known = answer->u.submit.known[i];
 	}
-	if (s->form == SUBMIT_ONE && MHD_lookup_connection_value(x->connection, MHD_HEADER_KIND, FOLLOW_HEADER))
+	if (s->form == SUBMIT_ONE && x->connection &&
+	    MHD_lookup_connection_value(x->connection, MHD_HEADER_KIND, FOLLOW_HEADER))
 		follower_expect(x->server, s->items[0].id.v);
 	x->answered = item_get_answered;
 	for (size_t i = 0; i < count; i++)

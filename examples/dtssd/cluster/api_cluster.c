@@ -102,8 +102,10 @@ void api_cluster_get(struct exchange *x)
 	if (m) {
 		const struct dtss_member *self = NULL;
 
-		if (dtss_node_cluster(x->server->node, &cluster, &self) == 0 && self)
+		if (dtss_node_cluster(x->server->node, &cluster, &self) == 0) {
+			own.holder = self->holder;
 			own.seq = self->seq;
+		}
 		own.lag_ms = m->lag_ms;
 		shown.leader_url = m->leader_url;
 		shown.problem = m->problem;

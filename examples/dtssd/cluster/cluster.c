@@ -5,7 +5,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/random.h>
 #include <unistd.h>
 #include "common/log.h"
 #include "dtssd/api/recent.h"
@@ -18,17 +17,12 @@
 #define TWIN_FRESH_MS 2000 /* a running member registers every second */
 #define TWIN_SIGNS 6       /* the entry of a predecessor that has just exited is fresh in fewer readings */
 
-int membership_init(struct membership *m)
+void membership_init(struct membership *m)
 {
 	char host[33] = "";
-	uint64_t random;
 
-	if (getrandom(&random, sizeof random, 0) != sizeof random)
-		return -1;
-	if (gethostname(host, sizeof host - 1) != 0 && !host[0])
-		snprintf(host, sizeof host, "dtssd");
-	snprintf(m->holder, sizeof m->holder, "%s-%d-%016" PRIx64, host, (int)getpid(), random);
-	return 0;
+	(void)gethostname(host, sizeof host - 1); /* The name is only for people. */
+	snprintf(m->holder, sizeof m->holder, "%s-%d", host[0] ? host : "dtssd", (int)getpid());
 }
 
 /* ---- the store ---- */
@@ -77,7 +71,7 @@ static void update_fork(struct membership *m, const struct dtss_cluster *cluster
  * The entry of a killed process remains for a while, so an equal URL alone is no error. If that entry stays fresh over several
  * readings, two running schedulers have one URL, and the later one gives way.
  */
-static void update_twin(struct membership *m, const struct dtss_cluster *cluster)
+static void update_twin(struct membership *m, const struct dtss_cluster *cluster, const struct dtss_member *self)
 {
 	const struct dtss_member *twin = NULL;
 
@@ -86,7 +80,7 @@ static void update_twin(struct membership *m, const struct dtss_cluster *cluster
 	for (size_t i = 0; i < cluster->member_count; i++) {
 		const struct dtss_member *other = &cluster->members[i];
 
-		if (strcmp(other->url, m->advertise.url) == 0 && strcmp(other->holder, m->holder) != 0 &&
+		if (strcmp(other->url, m->advertise.url) == 0 && strcmp(other->holder, self->holder) != 0 &&
 		    (!twin || other->age_ms < twin->age_ms))
 			twin = other;
 	}
@@ -175,8 +169,8 @@ void membership_update(struct server *s)
 		return;
 	update_leader(m, leading ? m->advertise.url : other_leader(m, &cluster), leading ? info.epoch : cluster.epoch);
 	update_fork(m, &cluster);
-	update_twin(m, &cluster);
-	m->lag_ms = self ? self->lag_ms : 0;
+	update_twin(m, &cluster, self);
+	m->lag_ms = self->lag_ms;
 	m->successors = count_successors(&cluster);
 	m->joined = 1;
 }

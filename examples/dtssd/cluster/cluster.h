@@ -11,7 +11,7 @@ struct server;
 /* The state of a dtssd whose store is shared with other schedulers; see dtss_cluster(7). */
 struct membership {
 	struct advertise advertise;
-	char holder[DTSS_NAME_LEN_MAX + 1]; /* unique to this process */
+	char holder[DTSS_NAME_LEN_MAX + 1]; /* host and process ID; the node appends a random number */
 	struct dtss_store *store;           /* owned by the node */
 	int exit_status;                    /* not 0: the member cannot continue, and has logged why */
 
@@ -34,8 +34,8 @@ struct membership {
 	unsigned twin_signs;    /* readings in which its entry was fresh */
 };
 
-/* Chooses the holder name. Returns 0, or -1 with errno. */
-int membership_init(struct membership *m);
+/* Chooses the holder name. */
+void membership_init(struct membership *m);
 /* Call after each step of the node. Logs what has changed, and interrupts the clients if the leadership has ended. */
 void membership_update(struct server *s);
 

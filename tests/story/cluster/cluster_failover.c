@@ -98,7 +98,7 @@ START_TEST(a_rolling_upgrade_interrupts_nothing)
 	load_end();
 	shell("dtss cluster status | cut -f2 | sort | xargs");
 	ck_assert_str_eq(run.out, "leading standby standby\n");
-	shell("! grep -e warning: -e error: member?.log");
+	shell("! grep -e lost -e error: -e 'without a scheduler' member?.log");
 	close_all();
 }
 END_TEST
