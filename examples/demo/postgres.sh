@@ -12,6 +12,7 @@ Usage: postgres.sh COMMAND DIR [ARGUMENT]...
   stop DIR                   shut it down cleanly
   kill DIR                   stop it at once, as in a crash
   psql DIR [ARGUMENT]...     run psql as the superuser
+  dump DIR [ARGUMENT]...     run pg_dump as the superuser
   replica DIR PRIMARY_DIR    create a streaming replica; start it with "start"
   promote DIR                make a running replica the primary
   pgbouncer DIR              start PgBouncer in transaction mode in front of the server, print its conninfo
@@ -79,7 +80,7 @@ create() {
 	as_owner "$bin/initdb" -D data -U postgres -E UTF8 --no-locale --no-sync >log 2>&1 || fail "initdb failed: $(tail -n 3 log)"
 	rm log
 	printf '%s\n' 'local all all trust' 'local replication all trust' 'host all dtss samenet trust' \
-		'host all all samenet scram-sha-256' >data/pg_hba.conf
+		'host all all samenet md5' >data/pg_hba.conf
 	printf '%s\n' "listen_addresses = '127.0.0.1'" 'max_connections = 200' 'jit = off' "include 'start.conf'" \
 		>>data/postgresql.conf
 }
@@ -148,6 +149,7 @@ start) enter "$2" && start "${@:3}" ;;
 stop) [ ! -d "$2" ] || { enter "$2" && stop fast; } ;;
 kill) [ ! -d "$2" ] || { enter "$2" && stop immediate; } ;;
 psql) enter "$2" && admin -d dtss "${@:3}" ;;
+dump) enter "$2" && "$bin/pg_dump" -h "$dir" -p "$(cat port)" -U postgres -d dtss "${@:3}" ;;
 promote) enter "$2" && pg_ctl promote ;;
 pgbouncer) enter "$2" && start_pgbouncer ;;
 replica)

@@ -24,6 +24,7 @@ static struct run {
 	atomic_int names;
 	atomic_int available; /* 0: not checked yet; 1: yes; -1: no */
 	struct postgres server;
+	int pooled_port; /* of its PgBouncer */
 } * run;
 
 __attribute__((constructor)) static void begin_run(void)
@@ -167,12 +168,27 @@ void postgres_promote(const struct postgres *pg)
 	must("promote", pg->dir, "");
 }
 
+void postgres_dump_and_restore(const struct postgres *pg, const char *schema)
+{
+	char arguments[256];
+
+	snprintf(arguments, sizeof arguments, "-n %s -f %s.sql", schema, schema);
+	must("dump", pg->dir, arguments);
+	snprintf(arguments, sizeof arguments,
+		 "-1 -o /dev/null -c 'SET client_min_messages = error' -c 'DROP SCHEMA %s CASCADE' -f %s.sql", schema,
+		 schema);
+	must("psql", pg->dir, arguments);
+}
+
 void postgres_pgbouncer(const struct postgres *pg, struct postgres *ret_pooled)
 {
 	*ret_pooled = *pg;
 	if (pthread_mutex_lock(&run->lock) == EOWNERDEAD)
 		pthread_mutex_consistent(&run->lock);
-	ret_pooled->port = must("pgbouncer", pg->dir, "");
+	if (strcmp(pg->dir, run->server.dir) != 0)
+		ret_pooled->port = must("pgbouncer", pg->dir, "");
+	else if ((ret_pooled->port = run->pooled_port) == 0)
+		ret_pooled->port = run->pooled_port = must("pgbouncer", pg->dir, "");
 	pthread_mutex_unlock(&run->lock);
 	postgres_describe(ret_pooled);
 }

@@ -32,6 +32,8 @@ void postgres_start(struct postgres *pg, const char *settings);             /* a
 void postgres_stop(const struct postgres *pg);
 void postgres_kill(const struct postgres *pg);
 void postgres_promote(const struct postgres *pg);
+/* Dumps a schema of the database dtss, then drops it and restores the dump. */
+void postgres_dump_and_restore(const struct postgres *pg, const char *schema);
 /* The same database through PgBouncer in transaction mode. Each server has one PgBouncer, which stops with it. */
 void postgres_pgbouncer(const struct postgres *pg, struct postgres *ret_pooled);
 

@@ -32,10 +32,11 @@ int pg_batches_read(struct pg_conn *conn, int events, const uint64_t *after, siz
 	error = ret->list != NULL ? DTSS_OK : DTSS_E_NOMEM;
 	for (int row = 1; row < rows && error == DTSS_OK; row++) {
 		size_t len = (size_t)PQgetlength(ret->result, row, 0);
+		struct dtss_batch *batch;
 
-		error = dtss_batch_decode(PQgetvalue(ret->result, row, 0), len, dtss_mem_libc(),
-					  &ret->list[ret->count]);
-		ret->count += error == DTSS_OK;
+		error = dtss_batch_decode(PQgetvalue(ret->result, row, 0), len, dtss_mem_libc(), &batch);
+		if (error == DTSS_OK)
+			ret->list[ret->count++] = batch;
 		ret->bytes += len;
 	}
 	return error < 0 ? pg_fail(conn, error, "cannot read the store's log: %s", dtss_strerror(error)) : DTSS_OK;

@@ -140,7 +140,7 @@ int pg_renew(struct pg_lane *lane, struct pg_op *first)
 	PQclear(result);
 	for (struct pg_op *o = first; o != NULL; o = o->next)
 		o->done.result = held ? DTSS_OK : DTSS_E_EPOCH;
-	if (resigns && held) {
+	if (resigns || !held) {
 		(void)pthread_mutex_lock(&lane->store->lock);
 		lane->store->leading = 0;
 		(void)pthread_mutex_unlock(&lane->store->lock);

@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /* The PostgreSQL store after a replica was promoted or a backup was restored. */
 #include <check.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 #include "support/store/postgres_kit.h"
 
 Suite *suite_unit_postgres_failover(void);
@@ -126,6 +129,44 @@ START_TEST(a_log_that_went_back_is_a_failover_too)
 }
 END_TEST
 
+START_TEST(a_restored_dump_skips_ids)
+{
+	char schema[32];
+
+	postgres_shared(&primary);
+	postgres_name(schema);
+	pgkit_open(&leader, &primary, schema);
+	ck_assert_int_eq(pgkit_lead(&leader, "leader", TERM_MS, 0), DTSS_OK);
+	ck_assert_int_eq(pgkit_submit(&leader, 1), DTSS_OK);
+	before = pgkit_info(&leader);
+	kit_close(&leader);
+	postgres_dump_and_restore(&primary, schema);
+	pgkit_open(&standby, &primary, schema);
+	check_takeover(&standby, 0);
+	check_loss(NULL, 0);
+	kit_close(&standby);
+}
+END_TEST
+
+/* This is the manual's procedure after a disk snapshot was restored. */
+START_TEST(a_recovery_signal_skips_ids)
+{
+	char path[128];
+
+	postgres_private(&primary, "");
+	pgkit_open(&leader, &primary, NULL);
+	ck_assert_int_eq(pgkit_lead(&leader, "leader", TERM_MS, 0), DTSS_OK);
+	ck_assert_int_eq(pgkit_submit(&leader, 1), DTSS_OK);
+	postgres_kill(&primary);
+	snprintf(path, sizeof path, "%s/data/recovery.signal", primary.dir);
+	ck_assert_int_eq(close(creat(path, 0666)), 0);
+	ck_assert_int_eq(chmod(path, 0666), 0); /* The server may run as another user. */
+	postgres_start(&primary, "restore_command=false");
+	check_takeover(&leader, 0);
+	kit_close(&leader);
+}
+END_TEST
+
 START_TEST(a_synchronous_replica_gives_the_highest_durability)
 {
 	PGconn *admin;
@@ -160,6 +201,8 @@ Suite *suite_unit_postgres_failover(void)
 		return s;
 	tcase_add_test(tc, a_promotion_skips_ids_and_a_later_witness_proves_the_loss);
 	tcase_add_test(tc, a_log_that_went_back_is_a_failover_too);
+	tcase_add_test(tc, a_restored_dump_skips_ids);
+	tcase_add_test(tc, a_recovery_signal_skips_ids);
 	tcase_add_test(tc, a_synchronous_replica_gives_the_highest_durability);
 	return s;
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The PostgreSQL store while its server is absent, read-only or silent. */
 #include <check.h>
+#include <stdlib.h>
 #include <string.h>
 #include "support/store/postgres_kit.h"
 
@@ -109,7 +110,7 @@ START_TEST(a_black_hole_delays_neither_a_renewal_nor_close_for_long)
 	postgres_shared(&pg);
 	postgres_name(schema);
 	postgres_proxy_open(&proxy, &pg, POSTGRES_PASS);
-	strcat(proxy.pg.conninfo, " connect_timeout=2");
+	ck_assert_int_eq(setenv("PGCONNECT_TIMEOUT", "2", 1), 0);
 	pgkit_open(&a, &proxy.pg, schema);
 	ck_assert_int_eq(pgkit_lead(&a, "a", 3000, 0), DTSS_OK);
 	proxy.fault = POSTGRES_BLACK_HOLE;
