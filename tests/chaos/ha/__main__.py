@@ -44,7 +44,7 @@ def main():
     options = parser.parse_args()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
     directory = tempfile.mkdtemp(prefix="dtss-ha-")
-    tasks = 0
+    tasks, violations = 0, []
     cluster = Cluster(directory, os.path.abspath(os.environ.get("DTSS_BUILD", "build")), options.lead_ms,
                       options.lease)
     try:
@@ -55,7 +55,7 @@ def main():
         print("a lagging replica is promoted", flush=True)
         lagging_replica(cluster)
     except Violation as error:
-        violations = [str(error)]
+        violations.append(str(error))
     finally:
         cluster.close()
     for violation in violations:
