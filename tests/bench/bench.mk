@@ -61,6 +61,8 @@ $(call objects,$(wildcard tests/bench/ha/*.c)): examples_cflags += $(call packag
 $(BUILD)/bench-ha: $(call objects,$(ha_sources)) $(archives)
 	$(call link,-pie $(call test_inputs,$(check_needs) libpq))
 
+check-programs: $(if $(filter postgres,$(built_backends)),$(BUILD)/bench-ha)
+
 # Later versions need Node.js 22.
 graphile_version := 0.17.3
 $(BUILD)/graphile/drain.cjs: tests/bench/ha/graphile.cjs

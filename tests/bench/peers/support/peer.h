@@ -2,6 +2,7 @@
 #ifndef BENCH_PEER_H
 #define BENCH_PEER_H
 
+#include <pthread.h>
 #include <stdatomic.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -56,6 +57,19 @@ struct peer {
 
 extern const struct peer *const peer_lists[]; /* made from the names of the files; NULL ends it */
 
+/* Connections that run cycles until they are stopped. Each completes its current cycle first. */
+struct peer_load {
+	struct peer_server *server;
+	unsigned batch;
+	unsigned count;
+	struct line *lines[PEER_LINES_MAX];
+	pthread_t threads[PEER_LINES_MAX];
+};
+
+void peer_load_start(struct peer_load *load, struct peer_server *server, unsigned batch, unsigned count);
+uint64_t peer_load_finished(const struct peer_load *load);
+int64_t peer_load_stop(struct peer_load *load); /* the finished tasks, or -1 if a connection failed */
+
 struct measured {
 	double tasks_per_s;   /* negative: a connection failed */
 	double server_cpu_ns; /* per task, of the server's first process only */
@@ -63,7 +77,7 @@ struct measured {
 	uint64_t tasks;
 };
 
-/* Runs cycles on count connections for ms milliseconds. Each connection then completes its current cycle. */
+/* Runs cycles on count connections for ms milliseconds. */
 struct measured peer_run(struct peer_server *server, unsigned batch, unsigned count, int ms);
 
 /* --- for drivers: servers --- */

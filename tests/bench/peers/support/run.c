@@ -33,35 +33,59 @@ static void *line_main(void *arg)
 	return NULL;
 }
 
-struct measured peer_run(struct peer_server *server, unsigned batch, unsigned count, int ms)
+void peer_load_start(struct peer_load *load, struct peer_server *server, unsigned batch, unsigned count)
 {
-	struct line *lines[PEER_LINES_MAX];
-	pthread_t threads[PEER_LINES_MAX];
-	unsigned state[PEER_LINES_MAX];
-	uint64_t server_ns = daemon_cpu_ns(&server->daemon), client_ns = bench_process_cpu_ns(getpid());
-	uint64_t from_ns = bench_ns(), done = 0;
-	int failed = 0;
-
+	*load = (struct peer_load){ .server = server, .batch = batch, .count = count };
 	atomic_store(&server->stop, 0);
 	for (unsigned i = 0; i < count; i++) {
-		lines[i] = bench_alloc(sizeof *lines[i]);
-		lines[i]->server = server;
-		lines[i]->index = i;
-		state[i] = batch;
-		lines[i]->state = &state[i];
-		bench_must(pthread_create(&threads[i], NULL, line_main, lines[i]) == 0 ? 0 : DTSS_E_NOMEM, "a thread");
+		struct line *line = bench_alloc(sizeof *line);
+
+		line->server = server;
+		line->index = i;
+		line->state = &load->batch;
+		load->lines[i] = line;
+		bench_must(pthread_create(&load->threads[i], NULL, line_main, line) == 0 ? 0 : DTSS_E_NOMEM,
+			   "a thread");
 	}
+}
+
+uint64_t peer_load_finished(const struct peer_load *load)
+{
+	uint64_t finished = 0;
+
+	for (unsigned i = 0; i < load->count; i++)
+		finished += atomic_load(&load->lines[i]->finished);
+	return finished;
+}
+
+int64_t peer_load_stop(struct peer_load *load)
+{
+	uint64_t finished = 0;
+	int failed = 0;
+
+	atomic_store(&load->server->stop, 1);
+	for (unsigned i = 0; i < load->count; i++) {
+		pthread_join(load->threads[i], NULL);
+		finished += atomic_load(&load->lines[i]->finished);
+		failed |= load->lines[i]->failed;
+		free(load->lines[i]);
+	}
+	return failed ? -1 : (int64_t)finished;
+}
+
+struct measured peer_run(struct peer_server *server, unsigned batch, unsigned count, int ms)
+{
+	uint64_t server_ns = daemon_cpu_ns(&server->daemon), client_ns = bench_process_cpu_ns(getpid());
+	uint64_t from_ns = bench_ns();
+	struct peer_load load;
+	int64_t done;
+
+	peer_load_start(&load, server, batch, count);
 	poll(NULL, 0, ms);
-	atomic_store(&server->stop, 1);
-	for (unsigned i = 0; i < count; i++) {
-		pthread_join(threads[i], NULL);
-		done += atomic_load(&lines[i]->finished);
-		failed |= lines[i]->failed;
-		free(lines[i]);
-	}
-	if (failed || done == 0)
-		return (struct measured){ .tasks_per_s = -failed };
+	done = peer_load_stop(&load);
+	if (done <= 0)
+		return (struct measured){ .tasks_per_s = (double)done };
 	return (struct measured){ (double)done * 1e9 / (double)(bench_ns() - from_ns),
 				  (double)(daemon_cpu_ns(&server->daemon) - server_ns) / (double)done,
-				  (double)(bench_process_cpu_ns(getpid()) - client_ns) / (double)done, done };
+				  (double)(bench_process_cpu_ns(getpid()) - client_ns) / (double)done, (uint64_t)done };
 }
