@@ -62,6 +62,20 @@ a_store_of_a_release_survives_a_round_trip() {
 	same "$(stat -c %a back.db) $(find . -name '.dtss-*')" "600 "
 }
 
+# The list of streams has several pages. The table gone names the output of removed tasks.
+all_output_is_copied_except_that_of_removed_tasks() {
+	release_store
+	sqlite jobs.db "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 1100)
+		INSERT INTO log SELECT 1000 + i / 3, 1 + i % 3, 0, randomblob(10) FROM n"
+	cp jobs.db expected.db
+	sqlite jobs.db "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 1000)
+		INSERT INTO log SELECT 5000, 1, i - 1, x'21' FROM n; INSERT INTO gone VALUES (5000)"
+	ok dtss store copy jobs.db "$URL"
+	sql "INSERT INTO dtss.output VALUES (6000, 0, 1, 'x'); INSERT INTO dtss.removed VALUES (6000)"
+	ok dtss store copy "$URL" back.db
+	same_contents expected.db back.db
+}
+
 events() {
 	curl -fs "$DTSS_URL/api/v2/events?after=$1&limit=${2:-10000}"
 }
