@@ -108,7 +108,7 @@ static const struct option_group filter_groups[] = {
 static const struct option_group local_groups[] = {
 	{ "Agent", "slots tags resource users" },
 	{ "Scheduler", "listen config" },
-	{ "Options", "defaults file set env check keep dot number tz from dst-gap dst-fold" },
+	{ "Options", "defaults file set env check keep dot number tz from dst-gap dst-fold store-schema" },
 	{ "Connection (not used by this command)", CONNECTION },
 	{ NULL, NULL },
 };
@@ -134,8 +134,9 @@ const struct option_group *help_groups_for(const struct command *command)
 		return store_groups;
 	if (command_is_among(command, FILTER_COMMANDS))
 		return filter_groups;
-	return command_is_among(command, "up down cron.next step states rehearse workflow.schema") ? local_groups :
-												     plain_groups;
+	return command_is_among(command, "up down cron.next step states rehearse workflow.schema store.copy") ?
+		       local_groups :
+		       plain_groups;
 }
 
 /* ---- suggestions ---- */
