@@ -190,10 +190,8 @@ static void *check_members(void *ctx)
 		long status;
 
 		json_decref(cluster_call(&targets[i], "GET", "/readyz", NULL, &status));
-		(void)pthread_mutex_lock(&balancer.lock);
 		if (status == 200)
-			balancer.port = (int)strtol(strrchr(targets[i].url, ':') + 1, NULL, 10);
-		(void)pthread_mutex_unlock(&balancer.lock);
+			proxy_point(&balancer, targets[i].url);
 		poll(NULL, 0, 20);
 	}
 	return NULL;
