@@ -82,7 +82,11 @@ void leave_begin(struct server *s, uint64_t away_ms)
 
 int leave_goes_on(const struct server *s)
 {
-	return s->now.mono_ns < s->leave_ns && dtss_node_leave(s->node, s->now, s->away_ms) > 0;
+	if (s->now.mono_ns >= s->leave_ns || dtss_node_leave(s->node, s->now, s->away_ms) <= 0)
+		return 0;
+	if (s->membership) /* The node decides on the grace period later, when agents may be waiting again. */
+		mail_recall(s->mail);
+	return 1;
 }
 
 void leave_over(const struct server *s)

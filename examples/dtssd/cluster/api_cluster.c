@@ -118,7 +118,7 @@ void api_cluster_get(struct exchange *x)
 		if (is_replaced(&cluster, &cluster.members[i], own.url))
 			continue;
 		members[shown.member_count] = show(&cluster.members[i], 0);
-		members[shown.member_count++].member.leader &= !own.leader && !(m && m->problem[0]);
+		members[shown.member_count++].member.leader &= m && strcmp(cluster.members[i].url, m->leader_url) == 0;
 	}
 	shown.epoch = m ? m->epoch : info.epoch;
 	shown.seq = cluster.seq > own.seq ? cluster.seq : own.seq;

@@ -93,12 +93,22 @@ static void update_twin(struct membership *m, const struct dtss_cluster *cluster
 	m->exit_status = OPTIONS_EXIT_USAGE;
 }
 
-/* A leader at this member's own URL is its killed predecessor. Redirecting to it would be a loop. */
-static const char *other_leader(const struct membership *m, const struct dtss_cluster *cluster)
+static const char *other_leader(struct membership *m, const struct dtss_cluster *cluster)
 {
-	for (size_t i = 0; i < cluster->member_count && !m->problem[0]; i++)
-		if (cluster->members[i].leader && strcmp(cluster->members[i].url, m->advertise.url) != 0)
-			return cluster->members[i].url;
+	for (size_t i = 0; i < cluster->member_count; i++) {
+		const struct dtss_member *member = &cluster->members[i];
+
+		/* A leader at this member's own URL is its killed predecessor. Redirecting to it would be a loop. */
+		if (!member->leader || strcmp(member->url, m->advertise.url) == 0)
+			continue;
+		/* The list from before an outage remains until the next reading, which changes the age. */
+		if (m->problem[0])
+			m->stale_age_ms = member->age_ms + 1;
+		if (m->stale_age_ms == member->age_ms + 1)
+			return "";
+		m->stale_age_ms = 0;
+		return member->url;
+	}
 	return "";
 }
 

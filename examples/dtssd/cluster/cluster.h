@@ -30,6 +30,7 @@ struct membership {
 	uint64_t fork_epoch;    /* of the database failover that was logged last */
 	uint64_t outage_ns;     /* when the store became unavailable */
 	uint64_t outage_log_ns; /* when to log that again */
+	uint64_t stale_age_ms;  /* 1 + the age of the leader's entry during that outage; 0: the entry is newer */
 	uint64_t twin_age_ms;   /* 1 + the age of a member that had this URL when this one joined; 0: there is none */
 	unsigned twin_signs;    /* readings in which its entry was fresh */
 };

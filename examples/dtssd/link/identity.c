@@ -48,8 +48,8 @@ void identity_report(struct exchange *x)
 {
 	char text[DIGITS + 1];
 
-	/* The identity of a shared store is zero until it has first connected. */
-	if (x->status != MHD_HTTP_UNAUTHORIZED && x->status != MHD_HTTP_FORBIDDEN && requested(x) &&
-	    (!x->server->standby || strspn(actual(x, text), "0") < DIGITS))
+	/* A standby's knowledge of the identity may be missing or outdated. */
+	if (x->status != MHD_HTTP_UNAUTHORIZED && x->status != MHD_HTTP_FORBIDDEN && !x->server->standby &&
+	    requested(x))
 		MHD_add_response_header(x->response, STORE_HEADER, actual(x, text));
 }

@@ -125,6 +125,18 @@ START_TEST(a_stalled_request_does_not_delay_the_handover)
 }
 END_TEST
 
+START_TEST(the_last_scheduler_grants_a_polling_agent_its_grace_period)
+{
+	ha_open(&h, NULL, 1, "lease_ms = 300000\nheartbeat_ms = 60000\norphan_ms = 0\n");
+	(void)cluster_agent(&h.c, CLUSTER_SAME, "one", "--poll", "--grace", "1", NULL);
+	json_decref(cluster_until(&h.c, cluster_probe(&h.c, NULL, "sleep", "100", NULL), "running"));
+	ck_assert_int_eq(ha_stop(&h, 0, SIGTERM), 0);
+	cluster_log_has(&h.c, "one", "1 task can keep running without a scheduler");
+	ha_start(&h, 0);
+	close_all();
+}
+END_TEST
+
 static int request(const struct dtssd_run *member, const char *target, const char *headers)
 {
 	char text[256];
@@ -309,6 +321,7 @@ Suite *suite_story_cluster_failover(void)
 	tcase_add_test(tcase, a_killed_leader_is_replaced_and_every_task_runs_once);
 	tcase_add_test(tcase, a_rolling_upgrade_interrupts_nothing);
 	tcase_add_test(tcase, a_stalled_request_does_not_delay_the_handover);
+	tcase_add_test(tcase, the_last_scheduler_grants_a_polling_agent_its_grace_period);
 	tcase_add_test(tcase, a_deposed_leader_disconnects_its_clients);
 	tcase_add_test(tcase, one_address_behind_a_load_balancer_is_enough);
 	tcase_add_test(tcase, all_features_continue_after_a_failover);

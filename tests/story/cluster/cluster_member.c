@@ -95,6 +95,7 @@ START_TEST(a_standby_serves_its_health_and_redirects_the_rest)
 	ck_assert_int_eq(reply.status, 307);
 	assert_header("Location", h.c.url, "/api/v2/schedules/a%2Fb/fire?x=%20");
 	assert_header("Dtss-Leader", h.c.url, "");
+	ck_assert_ptr_null(strstr(reply.headers, "Dtss-Store")); /* It could be outdated after a database failover. */
 	ck_assert_str_eq(http_text(&reply, "code"), "NOT_LEADER");
 	http_get(&reply, standby, "/api/v1/workers");
 	ck_assert_int_eq(reply.status, 307);
