@@ -11,6 +11,7 @@
 int pg_batches_read(struct pg_conn *conn, int events, const uint64_t *after, size_t bytes, struct pg_batches *ret)
 {
 	struct pg_params params = { 0 };
+	PGresult *result;
 	int error, rows;
 
 	*ret = (struct pg_batches){ 0 };
@@ -20,9 +21,10 @@ int pg_batches_read(struct pg_conn *conn, int events, const uint64_t *after, siz
 	else
 		pg_null(&params, PG_INT8);
 	(void)pg_int(&params, bytes);
-	error = pg_call(conn, "SELECT * FROM @.read_log($1, $2, $3)", &params, &ret->result);
+	error = pg_call(conn, "SELECT * FROM @.read_log($1, $2, $3)", &params, &result);
 	if (error < 0)
 		return error;
+	ret->result = result;
 	rows = PQntuples(ret->result);
 	ret->newest = pg_get_int(ret->result, 0, 1);
 	ret->applied = pg_get_int(ret->result, 0, 2);
@@ -39,7 +41,9 @@ int pg_batches_read(struct pg_conn *conn, int events, const uint64_t *after, siz
 			ret->list[ret->count++] = batch;
 		ret->bytes += len;
 	}
-	return error < 0 ? pg_fail(conn, error, "cannot read the store's log: %s", dtss_strerror(error)) : DTSS_OK;
+	if (error < 0)
+		(void)pg_fail(conn, error, "cannot read the store's log: %s", dtss_strerror(error));
+	return error;
 }
 
 void pg_batches_free(struct pg_batches *batches)
@@ -89,7 +93,7 @@ static int apply(struct pg_conn *conn, const struct pg_batches *batches, struct 
 	error = pg_call(
 		conn,
 		"SELECT @.apply($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, $17, $18,"
-		" $19, $20, $21, $22, $23, $24, $25, $26)",
+		" $19, $20, $21, $22, $23, $24, $25, $26, $27)",
 		&params, &result);
 	if (error < 0)
 		return error;

@@ -4,18 +4,27 @@
 /* When the read lane applies the log: before a read that needs it, and otherwise shortly after a commit. */
 
 #define APPLY_DELAY_MS 100
+#define BUSY_BYTES 262144 /* With this backlog the store waits longer, so that more tasks are written only once. */
+#define BUSY_DELAY_MS 500
 #define APPLY_RETRY_MS 1000
+
+uint64_t pg_apply_due_ms(const struct pg_store *s)
+{
+	uint64_t delay_ms = s->backlog < BUSY_BYTES ? APPLY_DELAY_MS : s->backlog < PG_APPLY_BYTES ? BUSY_DELAY_MS : 0;
+
+	if (s->behind_ms == 0 || s->fatal != 0)
+		return 0;
+	return s->behind_ms + delay_ms;
+}
 
 void pg_note_change(struct pg_store *s, size_t bytes)
 {
-	int was_small = s->backlog < PG_APPLY_BYTES;
-
+	if (s->behind_ms == 0 || (s->backlog < PG_APPLY_BYTES && s->backlog + bytes >= PG_APPLY_BYTES))
+		(void)pthread_cond_signal(&s->lanes[PG_LANE_READ].wake);
+	if (s->behind_ms == 0)
+		s->behind_ms = pg_now_ms();
 	s->changes++;
 	s->backlog += bytes;
-	if (s->apply_ms != 0 && !(was_small && s->backlog >= PG_APPLY_BYTES))
-		return;
-	s->apply_ms = pg_now_ms() + (s->backlog < PG_APPLY_BYTES ? APPLY_DELAY_MS : 0);
-	(void)pthread_cond_signal(&s->lanes[PG_LANE_READ].wake);
 }
 
 static void note_progress(struct pg_store *s, size_t bytes)
@@ -44,12 +53,12 @@ int pg_catch_up(struct pg_lane *lane)
 	} while (error == DTSS_OK && applied.seq < goal && applied.seq < applied.newest);
 	(void)pthread_mutex_lock(&s->lock);
 	if (error < 0) {
-		s->apply_ms = pg_now_ms() + APPLY_RETRY_MS;
+		s->behind_ms = pg_now_ms() + APPLY_RETRY_MS;
 	} else if (s->changes == changes) {
 		s->backlog = 0; /* Another process may have applied some of it. */
-		s->apply_ms = applied.sweeping && s->leading ? began_ms + APPLY_DELAY_MS : 0;
+		s->behind_ms = applied.sweeping && s->leading ? began_ms : 0;
 	} else {
-		s->apply_ms = began_ms + (s->backlog < PG_APPLY_BYTES ? APPLY_DELAY_MS : 0);
+		s->behind_ms = began_ms;
 	}
 	if (error == DTSS_OK)
 		s->changes_applied = changes;

@@ -8,12 +8,16 @@
 
 /* Reduces a run of batches to the newest record of each key, and turns those into the arrays that apply() takes. */
 
+/* Tasks are sent in groups, for each of which put_alike() has a statement. A task with a SPEC is nearly always new. */
+enum group { GROUP_FINISHED = 1, GROUP_NEW_FINISHED, GROUP_CHANGED, GROUP_NEW, GROUP_OTHER };
+
 /* A row of task, history, attempt or named. */
 struct change {
 	const struct dtss_record *key;     /* any record of the row */
 	const struct dtss_record *record;  /* of a task: its TASK */
 	const struct dtss_record *spec;    /* of a task */
 	const struct dtss_record *attempt; /* of a task: its first */
+	enum group group;
 };
 
 struct changes {
@@ -25,7 +29,7 @@ struct changes {
 };
 
 struct columns {
-	struct pg_param *dropped, *removed;
+	struct pg_param *dropped, *removed, *groups;
 	struct pg_param *id, *record, *finished_ns, *retried, *attempt, *fence, *spec, *queue, *name, *labels, *input;
 	struct pg_param *attempt_id, *attempt_n, *attempt_fence, *attempt_record;
 	struct pg_param *named_kind, *named_name, *named_record;
@@ -120,13 +124,18 @@ static void add_labels(struct pg_param *array, const struct words_spec *spec)
 	pg_array_bytes(array, count > 0 ? text : NULL, len + 1);
 }
 
+static int open_spec(const struct dtss_record *r, struct words_spec *words)
+{
+	return !is_deleted(r) && words_open(words, (const uint8_t *)r->data + RECORD_SPEC_AT, r->len - RECORD_SPEC_AT);
+}
+
 static int add_spec(const struct columns *columns, const struct dtss_record *r)
 {
 	const uint8_t *data = r != NULL ? (const uint8_t *)r->data + RECORD_SPEC_AT : NULL;
 	struct words_spec words = { 0 };
 	struct dtss_task_spec *spec;
 	uint64_t input = 0;
-	int valid = r != NULL && !is_deleted(r) && words_open(&words, data, r->len - RECORD_SPEC_AT);
+	int valid = r != NULL && open_spec(r, &words);
 
 	if (valid && data[4] != WIRE_FORMAT_FIRST) { /* The first format has no input. */
 		int error = dtss_spec_decode(data, r->len - RECORD_SPEC_AT, dtss_mem_libc(), &spec);
@@ -182,10 +191,40 @@ static int add_change(const struct columns *columns, const struct change *change
 	return DTSS_OK;
 }
 
+static enum group group_of(const struct change *change)
+{
+	const struct dtss_record *task = change->record, *spec = change->spec, *attempt = change->attempt;
+	struct words_spec words;
+
+	if (task == NULL || task->kind != DTSS_RECORD_TASK || (attempt != NULL && is_deleted(attempt)))
+		return GROUP_OTHER;
+	if (spec == NULL)
+		return task->flags & DTSS_RECORD_DONE ? GROUP_FINISHED : GROUP_CHANGED;
+	if (!open_spec(spec, &words) || words.queue.text == NULL || words.name.text == NULL)
+		return GROUP_OTHER;
+	return task->flags & DTSS_RECORD_DONE ? GROUP_NEW_FINISHED : GROUP_NEW;
+}
+
+static int add_groups(const struct columns *columns, struct changes *c)
+{
+	int error = DTSS_OK;
+
+	for (size_t i = 0; i < c->count; i++)
+		c->list[i].group = group_of(&c->list[i]);
+	for (enum group group = GROUP_FINISHED; group <= GROUP_OTHER; group++) {
+		for (size_t i = 0; i < c->count && error == DTSS_OK; i++)
+			if (c->list[i].group == group)
+				error = add_change(columns, &c->list[i]);
+		pg_array_int(columns->groups, columns->id->count); /* where the group ends */
+	}
+	return error;
+}
+
 static void columns_init(struct columns *c, struct pg_params *params)
 {
 	c->dropped = pg_array(params, PG_INT8);
 	c->removed = pg_array(params, PG_INT8);
+	c->groups = pg_array(params, PG_INT8);
 	c->id = pg_array(params, PG_INT8);
 	c->record = pg_array(params, PG_BYTEA);
 	c->finished_ns = pg_array(params, PG_INT8);
@@ -226,8 +265,8 @@ int pg_changes(struct pg_params *params, struct dtss_batch *const *batches, size
 	for (size_t i = 0; i < count && error == DTSS_OK; i++)
 		for (size_t r = 0; r < batches[i]->record_count; r++)
 			merge(&c, &columns, &batches[i]->records[r]);
-	for (size_t i = 0; i < c.count && error == DTSS_OK; i++)
-		error = add_change(&columns, &c.list[i]);
+	if (error == DTSS_OK)
+		error = add_groups(&columns, &c);
 	if (c.meta != NULL) {
 		meta->data = c.meta->data;
 		meta->len = is_deleted(c.meta) ? 0 : c.meta->len;

@@ -30,7 +30,7 @@ void pg_buf_free(struct pg_buf *buf);
 
 enum pg_type { PG_BYTEA = 17, PG_INT8 = 20, PG_TEXT = 25 };
 
-#define PG_PARAMS_MAX 26
+#define PG_PARAMS_MAX 27
 
 struct pg_param {
 	Oid type;
@@ -116,7 +116,7 @@ int pg_fail(struct pg_conn *conn, int error, const char *format, ...) __attribut
 
 /* ---- apply.c, changes.c: from the log to the tables ---- */
 
-#define PG_APPLY_BYTES 4194304 /* of batches in one transaction, but for the last batch */
+#define PG_APPLY_BYTES 16777216 /* of batches in one transaction, but for the last batch */
 
 struct pg_applied {
 	uint64_t seq;    /* the checkpoint */
@@ -128,7 +128,7 @@ struct pg_applied {
 int pg_apply_step(struct pg_conn *conn,
 		  struct pg_applied *ret_applied); /* applies the next batches, if there are any */
 int pg_apply_all(struct pg_conn *conn);            /* up to the current head */
-/* Adds parameters 4 to 24 of apply(): the net effect of the batches' records. DTSS_E_NOMEM, DTSS_E_CORRUPT. */
+/* Adds parameters 4 to 25 of apply(): the net effect of the batches' records. DTSS_E_NOMEM, DTSS_E_CORRUPT. */
 int pg_changes(struct pg_params *params, struct dtss_batch *const *batches, size_t count);
 
 /* Batches from the result of read_log(), decoded. They point into the result. */

@@ -6,7 +6,7 @@
 
 #define RETRY_MS 100           /* between attempts on a lane after a failure */
 #define GROUP_MAX 4096         /* operations in one statement */
-#define BACKLOG_MAX 33554432   /* bytes of unapplied batches; beyond it, commits wait for the read lane */
+#define BACKLOG_MAX 50331648   /* bytes of unapplied batches; beyond it, commits wait for the read lane */
 #define BACKLOG_WAIT_MS 1000   /* the longest such wait */
 #define LEASE_SILENCE_MIN 1000 /* milliseconds */
 
@@ -223,7 +223,7 @@ static void step(struct pg_lane *lane)
 	struct pg_store *s = lane->store;
 	const struct pg_op *o = lane->queue.first;
 	int reads = lane == &s->lanes[PG_LANE_READ];
-	uint64_t due_ms = reads && s->fatal == 0 ? s->apply_ms : 0, now_ms = pg_now_ms();
+	uint64_t due_ms = reads ? pg_apply_due_ms(s) : 0, now_ms = pg_now_ms();
 
 	if (now_ms < lane->retry_ms) {
 		pg_wait(s, &lane->wake, lane->retry_ms);
@@ -252,7 +252,7 @@ void *pg_lane_main(void *argument)
 	}
 	while (!s->closing)
 		step(lane);
-	if (lane == &s->lanes[PG_LANE_READ] && s->apply_ms != 0 && s->info.problem[0] == '\0')
+	if (lane == &s->lanes[PG_LANE_READ] && s->behind_ms != 0 && s->info.problem[0] == '\0')
 		work(lane, NULL); /* The views of a stopped cluster should be current. */
 	pg_disconnect(&lane->conn);
 	last = --s->threads == 0 && s->abandoned;

@@ -94,7 +94,7 @@ struct pg_store {
 	/* How far the tables are behind the log. */
 	uint64_t changes, changes_applied, last_removal; /* counts of commits */
 	size_t backlog;                                  /* bytes */
-	uint64_t apply_ms;                               /* when to apply in the background; 0: no need */
+	uint64_t behind_ms;                              /* since when; 0: they are current */
 };
 
 /* ---- op.c ---- */
@@ -133,6 +133,7 @@ int pg_import(struct pg_lane *lane, struct pg_op *o);
 int pg_streams(struct pg_conn *conn, struct pg_op *o);
 int pg_catch_up(struct pg_lane *lane);                 /* applies all that has been committed */
 void pg_note_change(struct pg_store *s, size_t bytes); /* with the lock held */
+uint64_t pg_apply_due_ms(const struct pg_store *s);    /* likewise: when to apply in the background; 0: no need */
 
 extern const struct dtss_store_ops pg_store_ops;
 void pg_close(struct dtss_store *store);
