@@ -20,7 +20,7 @@ static void round_begin(struct posix_wire *wire)
 
 	for (i = 0; i < wire->list.count; i++)
 		wire->list.all[i].result = 0;
-	wire->list.current = wire->list.first % wire->list.count;
+	wire->list.current = wire->list.first < wire->list.count ? wire->list.first : 0;
 	wire->listing = wire->rejected = 0;
 	wire->reasons[0] = '\0';
 }
