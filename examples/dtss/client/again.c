@@ -121,12 +121,13 @@ static int again_loop(const struct cli *cli, struct call *call, const char *meth
 {
 	struct again again = { 0 };
 
-	if (identity_is_pending() && strstr(path, "wait_ms="))
-		again_identify(cli, call);
 	call->number++;
 	for (;;) {
 		int first = again.pause_ms == 0, pause_ms;
 
+		if (strstr(path, "wait_ms=") && !identity_is_known() &&
+		    (members_lack_leader() || (first && identity_is_pending())))
+			again_identify(cli, call);
 		if (call_round(cli, call, method, path, type, body) != 0)
 			return -1;
 		call->reached |= members_can_fail_over() && !identity_is_pending(); /* by an earlier request */

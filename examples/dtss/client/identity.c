@@ -25,6 +25,11 @@ int identity_is_pending(void)
 	return !has_response;
 }
 
+int identity_is_known(void)
+{
+	return request_line[PREFIX_LEN] != '*';
+}
+
 struct curl_slist *identity_headers(const struct cli *cli, int type)
 {
 	static struct curl_slist heads[sizeof cli->headers / sizeof cli->headers[0]];

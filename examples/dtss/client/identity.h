@@ -13,6 +13,8 @@
 void identity_forget(const struct cli *cli);
 /* Returns 1 if no response has arrived yet. */
 int identity_is_pending(void);
+/* Returns 1 if a response has named the store. That of a standby does not. */
+int identity_is_known(void);
 /* The request headers cli->headers[type], preceded by the one that names the store. */
 struct curl_slist *identity_headers(const struct cli *cli, int type);
 /* Takes a response header. If it names another store, this reports the error and exits: no command can continue. */
