@@ -83,6 +83,22 @@ START_TEST(a_wrong_password_or_database_gives_one_error)
 }
 END_TEST
 
+/* The leader stores a new member list before it tells agents. */
+static void poll_until_listed(struct described *described, const char *url)
+{
+	char body[128];
+
+	for (int number = 1; !strstr(http_text(&reply, "answer.members"), url); number++) {
+		ck_assert_int_lt(number, CLUSTER_WAIT_MS / 50);
+		snprintf(
+			body, sizeof body,
+			"{\"name\":\"w\",\"incarnation\":1,\"number\":%d,\"tags\":[\"dtss:2\",\"dtss:3\"],\"members_version\":0}",
+			number);
+		described_call(described, &reply, &h.members[ha_leader(&h)], "POST",
+			       "/api/v2/workers/w/poll?wait_ms=50", body);
+	}
+}
+
 START_TEST(a_standby_serves_its_health_and_redirects_the_rest)
 {
 	const struct dtssd_run *standby;
@@ -112,10 +128,7 @@ START_TEST(a_standby_serves_its_health_and_redirects_the_rest)
 	ck_assert_int_ge(http_int(&reply, "epoch"), 1);
 
 	described_open(&described, &h.members[ha_leader(&h)]);
-	described_call(
-		&described, &reply, &h.members[ha_leader(&h)], "POST", "/api/v2/workers/w/poll",
-		"{\"name\":\"w\",\"incarnation\":1,\"number\":1,\"tags\":[\"dtss:2\",\"dtss:3\"],\"members_version\":0}");
-	assert_has(http_text(&reply, "answer.members"), standby->url);
+	poll_until_listed(&described, standby->url);
 	described_call(&described, &reply, standby, "GET", "/api/v2/cluster", NULL);
 	described_close(&described);
 	ck_assert_str_eq(http_text(&reply, "leader_url"), h.c.url);
