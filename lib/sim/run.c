@@ -121,6 +121,9 @@ static void run_item(struct sim *s, struct sim_item *item)
 	case SIM_ITEM_VERDICT:
 		shared_agent_item(s, item);
 		break;
+	case SIM_ITEM_FAILOVER:
+		shared_failover(s);
+		break;
 	case SIM_ITEM_TAIL:
 		run_tail(s);
 		break;

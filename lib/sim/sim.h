@@ -107,7 +107,8 @@ enum sim_item_type {
 	SIM_ITEM_FLAP = 11,   /* the link is cut, again */
 	SIM_ITEM_SEEK = 12,   /* These three are explained in shared_agent.c. */
 	SIM_ITEM_QUESTION = 13,
-	SIM_ITEM_VERDICT = 14
+	SIM_ITEM_VERDICT = 14,
+	SIM_ITEM_FAILOVER = 15 /* The leader of a shared store fails. */
 };
 
 struct sim_item {

@@ -61,21 +61,22 @@ static int attempt_was_reported(const struct judge_fence *f, const struct dtss_o
 	return f->reported_count == JUDGE_ENDS_MAX;
 }
 
-static int attempt_runs(const struct sim *s, const struct judge_worker *w, uint64_t fence)
+static const struct sim_proc *attempt_process(const struct sim *s, const struct judge_worker *w, uint64_t fence)
 {
 	uint32_t i, n;
 
 	for (i = 0; i < s->worker_count; i++)
 		for (n = 0; strcmp(s->workers[i].name, w->name) == 0 && n < SIM_PROCS_MAX; n++)
 			if (s->workers[i].procs[n].end_ns && s->workers[i].procs[n].fence == fence)
-				return 1;
-	return 0;
+				return &s->workers[i].procs[n];
+	return NULL;
 }
 
 static void attempt_lost(struct sim *s, const struct judge_task *t, const struct judge_fence *f)
 {
 	const struct judge_worker *w = &s->judge.workers[t->worker - 1];
 	uint64_t now = s->judge.silence_ns, lease = s->judge.cfg.lease_ms * JUDGE_MS;
+	const struct sim_proc *p = attempt_process(s, w, f->fence);
 
 	if (w->now.incarnation > f->incarnation) {
 		SOMETIMES(s, SIM_PROBE_LOST_BY_INCARNATION);
@@ -86,8 +87,10 @@ static void attempt_lost(struct sim *s, const struct judge_task *t, const struct
 		sim_violate(s, "S29", "an attempt was taken from its worker during a grace period", f->fence,
 			    (judge_absence_ns(s, w) - now) / JUDGE_MS);
 	SOMETIMES(s, t->live == DTSS_ATTEMPT_LEASED ? SIM_PROBE_LOST_LEASED : SIM_PROBE_LOST_RUNNING);
-	if (attempt_runs(s, w, f->fence))
+	if (p)
 		SOMETIMES(s, SIM_PROBE_LOST_STILL_RUNS);
+	if (p && s->shared.on && !p->excused && !s->wild)
+		sim_violate(s, "X6", "an attempt was declared lost while its process was running", f->task, f->fence);
 	/* a heartbeat may have come after it was decided, and before that was stored */
 	if (now && f->renewed_ns && f->renewed_ns <= now && f->renewed_true_ns <= s->judge.event_true &&
 	    now < f->renewed_ns + lease)

@@ -131,6 +131,7 @@ void shared_agent_item(struct sim *s, const struct sim_item *item);
 /* shared_fault.c */
 void shared_draw(struct sim *s);
 void shared_fault(struct sim *s, uint32_t class, uint64_t until_ns);
+void shared_failover(struct sim *s);
 int shared_leader(const struct sim *s); /* the index of the scheduler that leads in the store's epoch, or -1 */
 
 #endif

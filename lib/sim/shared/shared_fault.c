@@ -72,6 +72,19 @@ static void shared_expect(struct sim *s, uint64_t leader_ns, uint64_t until_ns)
 	s->shared.quiet_ns = (leader_ns > until_ns ? leader_ns : until_ns) + GENTLE_QUIET_MS * SIM_MS;
 }
 
+/* Most tasks are short. Half of the running ones are made to outlast the fault, so that it can do them harm. */
+static void shared_prolong(struct sim *s, uint64_t ns)
+{
+	for (uint32_t i = 0; i < s->worker_count; i++)
+		for (struct sim_proc *p = s->workers[i].procs; p < s->workers[i].procs + SIM_PROCS_MAX; p++) {
+			if (!p->end_ns || p->end_ns >= s->true_ns + ns || p->term_ns || !sim_choose(s, 2))
+				continue;
+			p->end_ns += ns;
+			if (s->longest_job_ns < p->end_ns - s->true_ns)
+				s->longest_job_ns = p->end_ns - s->true_ns;
+		}
+}
+
 static void shared_outage(struct sim *s, uint64_t until_ns)
 {
 	struct sim_shared *sh = &s->shared;
@@ -81,6 +94,7 @@ static void shared_outage(struct sim *s, uint64_t until_ns)
 	sim_say(s, SIM_PLACE_STORE, "is down for %llu ms", (unsigned long long)((until_ns - s->true_ns) / SIM_MS));
 	if (until_ns - s->true_ns > s->sched_cfg.lease_ms * SIM_MS)
 		SOMETIMES(s, SIM_PROBE_OUTAGE_LONG);
+	shared_prolong(s, until_ns - s->true_ns);
 	sh->down_ns = until_ns;
 	sh->outages++;
 	shared_expect(s, until_ns + (sh->lead_ms + GENTLE_RECONNECT_MS) * SIM_MS, until_ns);
@@ -100,14 +114,15 @@ static void shared_cut(struct sim *s, uint32_t place, uint64_t until_ns)
 	}
 }
 
-static void shared_failover(struct sim *s)
+void shared_failover(struct sim *s)
 {
 	uint64_t for_ns = (1000 + sim_choose(s, SHARED_DOWN_MS)) * SIM_MS;
 	uint64_t within_ms = s->shared.lead_ms + GENTLE_FAILOVER_MS;
 	int leader = shared_leader(s);
 
-	if (leader < 0)
+	if (leader < 0 || !s->faults_on)
 		return;
+	shared_prolong(s, (s->shared.lead_ms + s->sched_cfg.lease_ms) * SIM_MS);
 	switch (sim_choose(s, 4)) {
 	case 0:
 		scheduler_crash(s, (uint32_t)leader, for_ns);
@@ -127,12 +142,15 @@ static void shared_failover(struct sim *s)
 	shared_expect(s, s->true_ns + within_ms * SIM_MS, s->true_ns + for_ns);
 }
 
-/* A member leaves for good, and a scheduler at an address that nobody knows joins. */
+/* A member leaves for good, and one at an address that nobody knows joins. Often the leader fails just afterwards. */
 static void shared_replace(struct sim *s)
 {
 	uint32_t index = (uint32_t)sim_choose(s, s->scheduler_count);
-	uint64_t for_ns = 1 + sim_choose(s, SHARED_DOWN_MS) * SIM_MS;
+	uint64_t for_ns = 1 + sim_choose(s, sim_choose(s, 2) ? 1000 : SHARED_DOWN_MS) * SIM_MS;
 
+	if (!(s->cfg.faults_off >> DTSS_SIM_FAULT_FAILOVER & 1) && sim_choose(s, 2))
+		agenda_add(s, agenda_item(s, SIM_ITEM_FAILOVER, SIM_PLACE_STORE, SIM_PLACE_STORE),
+			   s->true_ns + for_ns + sim_choose(s, 3000) * SIM_MS);
 	s->schedulers[index].moves = 1;
 	if (sim_choose(s, 2))
 		scheduler_crash(s, index, for_ns);

@@ -124,7 +124,8 @@ int shared_commit(struct sim *s, uint32_t scheduler, const struct dtss_batch *ba
 	if (batch->epoch == sh->head_epoch && batch->last_seq == sh->head_seq && batch->hash == sh->head_hash)
 		return 0;
 	if (batch->first_seq != sh->head_seq + 1 || batch->prev_hash != sh->head_hash) {
-		sim_say(s, SIM_PLACE_STORE, "a batch of s%u does not continue the head", (unsigned)scheduler);
+		sim_violate(s, "S19", "a leader began from a state that is not the store's", batch->first_seq,
+			    sh->head_seq);
 		return DTSS_E_EPOCH;
 	}
 	DTSS_ASSERT(shared_store_records(s, batch) == 0);
