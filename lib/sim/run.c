@@ -187,9 +187,8 @@ static int run_stalled(const struct sim *s)
 
 	if (s->faults_on)
 		return 0;
-	if (s->shared.on) /* A policy under test may have a longer grace period than RUN_STALLED_NS allows for. */
-		since += run_leader_ns(s) +
-			 (s->cfg.sched ? run_by_clocks(s, s->sched_cfg.orphan_ms / 10 * 11 * SIM_MS, 0) : 0);
+	if (s->shared.on) /* A new leader may have to wait out the agents' grace period. */
+		since += run_leader_ns(s) + run_by_clocks(s, s->sched_cfg.orphan_ms / 10 * 11 * SIM_MS, 0);
 	return s->true_ns > since + run_by_clocks(s, RUN_STALLED_NS, RUN_STALLED_TERMS) + s->longest_job_ns;
 }
 

@@ -3,6 +3,7 @@
 # line of lib/. A copy of the tree is patched, built and simulated until a promise is broken, at most SEEDS seeds; then the
 # patch is taken back. PLANTED="NAME..." these alone; JOBS=N processes. Exit status 1: one was not found, or is no fault.
 # A fault of the pool, the plain scan aside, is for dtss-sim-strained: the other one's few workers are never more than scanned.
+# A patch whose name begins with cluster_ is tested only on clusters with a shared store.
 # Everything is built for speed, but without -flto: a link would take longer than most of the simulations.
 set -u
 BUILD=${BUILD:-build} MAKE=${MAKE:-make} CC=${CC:-cc}
@@ -28,7 +29,8 @@ build() {
 	$MAKE -C "$tree" -s --no-print-directory BUILD="$copy/build" CC="$CC" HARDEN= CFLAGS="-O2 -Wno-error" \
 		"$copy/build/$sim" >"$copy/log" 2>&1
 }
-simulate() { "$copy/build/$sim" run --seeds "$1" --jobs "$jobs" --until-violation --brief --plain 2>/dev/null >"$copy/out"; }
+shared=
+simulate() { "$copy/build/$sim" run $shared --seeds "$1" --jobs "$jobs" --until-violation --brief --plain 2>/dev/null >"$copy/out"; }
 
 for sim in dtss-sim-strained dtss-sim; do
 	build || { cat "$copy/log"; echo "planted: the tree does not build"; exit 1; }
@@ -41,6 +43,7 @@ for name in $names; do
 	patch=$(pwd)/$here/$name.patch
 	[ -e "$patch" ] || { echo "$name: there is no such patch"; continue; }
 	sim=dtss-sim
+	case $name in cluster_*) shared=--shared ;; *) shared= ;; esac
 	grep '^--- a/lib/core/pool' "$patch" | grep -qv /pool/scan.c && sim=dtss-sim-strained
 	patch -d "$tree" -p1 -s -f --dry-run <"$patch" >"$copy/log" 2>&1 || { echo "$name: the patch does not apply"; continue; }
 	patch -d "$tree" -p1 -s -f --no-backup-if-mismatch <"$patch" >"$copy/log" 2>&1

@@ -31,6 +31,7 @@ static void shared_draw_gentle(struct sim *s)
 void shared_draw(struct sim *s)
 {
 	static const uint64_t leads_ms[] = { DTSS_LEAD_MS_DEFAULT, DTSS_LEAD_MS_DEFAULT, 2000, 1000 };
+	static const uint64_t orphans_ms[] = { SIM_ORPHAN_MS, 3 * SIM_ORPHAN_MS, 3 * SIM_ORPHAN_MS, 0 };
 	struct sim_shared *sh = &s->shared;
 
 	sh->on = 1;
@@ -38,7 +39,7 @@ void shared_draw(struct sim *s)
 	sh->lead_ms = leads_ms[sim_choose(s, sizeof leads_ms / sizeof *leads_ms)];
 	draw_rates(s, SIM_FAULTS_SHARED, DTSS_SIM_FAULTS);
 	if (!s->cfg.sched) {
-		s->sched_cfg.orphan_ms = sim_choose(s, 4) < 3 ? SIM_ORPHAN_MS : 0;
+		s->sched_cfg.orphan_ms = orphans_ms[sim_choose(s, sizeof orphans_ms / sizeof *orphans_ms)];
 		if (sim_choose(s, GENTLE_SHARE) == GENTLE_SHARE - 1)
 			shared_draw_gentle(s);
 	}
@@ -150,7 +151,7 @@ static void shared_replace(struct sim *s)
 
 	if (!(s->cfg.faults_off >> DTSS_SIM_FAULT_FAILOVER & 1) && sim_choose(s, 2))
 		agenda_add(s, agenda_item(s, SIM_ITEM_FAILOVER, SIM_PLACE_STORE, SIM_PLACE_STORE),
-			   s->true_ns + for_ns + sim_choose(s, 3000) * SIM_MS);
+			   s->true_ns + for_ns + sim_choose(s, 2000) * SIM_MS);
 	s->schedulers[index].moves = 1;
 	if (sim_choose(s, 2))
 		scheduler_crash(s, index, for_ns);
