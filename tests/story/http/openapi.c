@@ -191,39 +191,41 @@ static const struct step {
 	{ "POST", SCHEDULES "/w/fire", "", 200 },
 };
 
+/* What is described but cannot occur here. */
+static const char *const but[] = { "GET /readyz 503",
+				   "GET /api/v2/link 101",                   /* no HTTP any more */
+				   "POST /api/v2/workers/{name}/input 204",  /* see story/cli_input */
+				   "POST /api/v2/workers/{name}/result 204", /* see story/results */
+				   "Readiness.error",
+				   "Readiness.code",
+				   "Answer.away_ms",
+				   "Assignment.spec_bytes",
+				   "Answer.watched",
+				   "Answer.members", /* these four: see story/cluster_member */
+				   "Answer.members_version",
+				   "Answer.grace_ms",
+				   "Heartbeat.members_version",
+				   "POST /api/v2/outboxes 200", /* see story/outbox */
+				   "GET /api/v2/outboxes 200",
+				   "POST /api/v2/outboxes/remove 200",
+				   "GET /api/v2/outboxes/rows/{name} 200",
+				   "Outbox.sql",
+				   "Outbox.read_only_sql",
+				   "Outbox.prune_sql",
+				   "OutboxList.outboxes",
+				   "OutboxStatus.path",
+				   "OutboxStatus.problem",
+				   "OutboxStatus.processed_ref",
+				   "OutboxRow.task_id",
+				   "OutboxRow.rejected",
+				   "Task.payload",  /* needs a link; see test_calls.py */
+				   "Spec.array_of", /* of an index, which begins at a worker */
+				   NULL };
+
 START_TEST(what_is_described_is_what_comes)
 {
 	/* a full disk is needed: see story/dtssd; a scheduler that goes: see story/absence; or a file with a strange
 	 * name: see story/cli_files */
-	static const char *const but[] = { "GET /readyz 503",
-					   "GET /api/v2/link 101",                   /* no HTTP any more */
-					   "POST /api/v2/workers/{name}/input 204",  /* see story/cli_input */
-					   "POST /api/v2/workers/{name}/result 204", /* see story/results */
-					   "Readiness.error",
-					   "Readiness.code",
-					   "Answer.away_ms",
-					   "Assignment.spec_bytes",
-					   "Answer.watched",
-					   "Answer.members", /* these four: see story/cluster_member */
-					   "Answer.members_version",
-					   "Answer.grace_ms",
-					   "Heartbeat.members_version",
-					   "POST /api/v2/outboxes 200", /* see story/outbox */
-					   "GET /api/v2/outboxes 200",
-					   "POST /api/v2/outboxes/remove 200",
-					   "GET /api/v2/outboxes/rows/{name} 200",
-					   "Outbox.sql",
-					   "Outbox.read_only_sql",
-					   "Outbox.prune_sql",
-					   "OutboxList.outboxes",
-					   "OutboxStatus.path",
-					   "OutboxStatus.problem",
-					   "OutboxStatus.processed_ref",
-					   "OutboxRow.task_id",
-					   "OutboxRow.rejected",
-					   "Task.payload",  /* needs a link; see test_calls.py */
-					   "Spec.array_of", /* of an index, which begins at a worker */
-					   NULL };
 	static const char *const of_arrays[] = { "array", "array_of", "max_active", "max_failed" };
 	struct http_reply reply = { 0 };
 	struct dtssd_run run;
