@@ -20,6 +20,7 @@ struct history {
 	struct dtss_store *store;
 	uint64_t tasks;
 	uint64_t epoch;
+	uint64_t seq;
 	struct dtss_task_query query; /* that is measured */
 	uint64_t found;
 	struct bench_samples cpu; /* ms that were computed, not waited for a disk or a processor */
@@ -93,8 +94,9 @@ static void history_add_task(struct history *l, uint64_t id)
 	history_add(l, &task);
 }
 
-static void history_commit(struct history *l, uint64_t seq)
+static void history_commit(struct history *l)
 {
+	uint64_t seq = ++l->seq;
 	struct dtss_event event = { .seq = seq, .type = DTSS_EVENT_LEAD };
 	struct dtss_batch batch = { .size = sizeof batch, .epoch = l->epoch, .first_seq = seq, .last_seq = seq };
 	struct dtss_store_op op = { .size = sizeof op, .type = DTSS_STORE_COMMIT, .u.commit = &batch };
@@ -121,7 +123,7 @@ static void history_make(struct history *l, const char *path)
 	for (id = 1; id <= l->tasks; id++) {
 		history_add_task(l, id);
 		if (id % HISTORY_MANY == 0 || id == l->tasks)
-			history_commit(l, id);
+			history_commit(l);
 	}
 }
 

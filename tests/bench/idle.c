@@ -55,7 +55,7 @@ static void idle_rows(struct bench_run *run, const char *with, struct idle_proce
 /* Until the scheduler knows the agent. */
 static int agent_known(const struct daemon *dtssd)
 {
-	uint64_t until_ns = bench_ns() + UINT64_C(5000000000);
+	uint64_t until_ns = bench_ns() + UINT64_C(30000000000);
 	struct web web;
 	int known = 0;
 

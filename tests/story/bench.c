@@ -38,7 +38,8 @@ START_TEST(every_bench_works)
 
 	ck_assert_int_eq(run("$B --list | cut -d ' ' -f 1 | grep -vxE 'http|dispatch'"), 0);
 	strcpy(names, output);
-	ck_assert_int_eq(run("$B --quick --plain $($B --list | cut -d ' ' -f 1 | grep -vxE 'http|dispatch')"), 0);
+	ck_assert_msg(run("$B --quick --plain $($B --list | cut -d ' ' -f 1 | grep -vxE 'http|dispatch')") == 0,
+		      "%.1000s", strstr(output, "dtss-bench: ") ? strstr(output, "dtss-bench: ") : output);
 	for (name = strtok(names, "\n"); name; name = strtok(NULL, "\n"), count++) {
 		snprintf(wanted, sizeof wanted, "bench %s", name);
 		ck_assert_msg(strstr(output, wanted) != NULL, "no figure of %s in:\n%s", name, output);
