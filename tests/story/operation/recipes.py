@@ -5,6 +5,7 @@ Addresses and paths are replaced with the test's own. Shell functions stand in f
 """
 
 import re
+import socket
 import sys
 from pathlib import Path
 
@@ -101,6 +102,13 @@ def first_steps(site: Installation) -> None:
     site.run(f"dtss --url {read('trial').split()[-1]} ls", "")
 
 
+def refusing_port(site: Installation) -> int:
+    """The socket is bound but does not listen, so no other program can take the port."""
+    reserved = site.enter_context(socket.socket())
+    reserved.bind(("127.0.0.1", 0))
+    return int(reserved.getsockname()[1])
+
+
 def remote_access(site: Installation) -> None:
     address = f"127.0.0.1:{site.port}"
     recipe = replace(recipes("dtssd.8", "(umask")[0], "127.0.0.1:8080", address)
@@ -108,8 +116,13 @@ def remote_access(site: Installation) -> None:
     site.start(start + " 2>log")
     site.until(f"curl -sfo /dev/null {site.url}/readyz")
     site.env["DTSS_TOKEN"] = read("token").strip()
+    down = [refusing_port(site), refusing_port(site)]
     for task, agent in enumerate(recipes("dtss-agent.8", "dtss-agent --server"), 1):
-        agent = replace(replace(agent, "10.0.0.1:8080", address), "/etc/dtss/token", "token")
+        if "a:8080" in agent:  # A list of members. Only the last one is running.
+            agent = replace(replace(agent, "a:8080", f"127.0.0.1:{down[0]}"), "b:8080", f"127.0.0.1:{down[1]}")
+            agent = replace(agent, "c:8080", address).rstrip() + " --token-file token"
+        else:
+            agent = replace(replace(agent, "10.0.0.1:8080", address), "/etc/dtss/token", "token")
         process = site.start("exec 2>agent.log " + agent.replace("--user build", "").rstrip() + " --allow-root")
         site.run(f"{submit}dtss wait {task}")
         site.run(f"dtss logs {task}", site.run("uname -a").stdout)
