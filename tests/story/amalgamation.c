@@ -12,21 +12,17 @@ static void copied(void)
 	outside_ok("cp $DTSS_BUILD/dtss.c $DTSS_BUILD/dtss.h $DTSS_SOURCE/examples/embed/hello.c .", "");
 }
 
-START_TEST(the_first_program_is_two_files_and_sqlite)
+/* The three programs share one compilation of the library, which takes most of the time. */
+START_TEST(the_first_program_is_two_files_and_sqlite_and_may_use_any_private_name)
 {
-	outside_ok("cc -I. -DDTSS_FULL hello.c dtss.c -lsqlite3", "");
+	outside_ok("cc -I. -DDTSS_FULL -c dtss.c && cc -I. -DDTSS_FULL hello.c dtss.o -lsqlite3", "");
 	outside_ok("./a.out", "task 1 is accepted\nhello, world\n");
 	outside_ok("sed 's|^\tcfg.store = NULL; .* Durable: \\(.*\\) \\*/$|\t\\1|' hello.c >durable.c", "");
-	outside_ok("cc -I. -DDTSS_FULL durable.c dtss.c -lsqlite3", "");
+	outside_ok("cc -I. -DDTSS_FULL durable.c dtss.o -lsqlite3", "");
 	outside_ok("./a.out", "task 1 is accepted\nhello, world\n");
 	outside_ok("./a.out", "task 1 is known\n");
-}
-END_TEST
-
-START_TEST(any_name_that_it_uses_inside_is_free)
-{
 	outside_names();
-	outside_ok("cc -I. -DDTSS_FULL hello.c dtss.c names.o -lsqlite3", "");
+	outside_ok("cc -I. -DDTSS_FULL hello.c dtss.o names.o -lsqlite3", "");
 	outside_ok("./a.out", "task 1 is accepted\nhello, world\n");
 }
 END_TEST
@@ -70,8 +66,7 @@ Suite *suite_story_amalgamation(void)
 
 	tcase_set_timeout(t, COMPILE_TIMEOUT_S);
 	tcase_add_checked_fixture(t, copied, outside_leave);
-	tcase_add_test(t, the_first_program_is_two_files_and_sqlite);
-	tcase_add_test(t, any_name_that_it_uses_inside_is_free);
+	tcase_add_test(t, the_first_program_is_two_files_and_sqlite_and_may_use_any_private_name);
 	tcase_add_test(t, a_program_in_cxx_brings_its_own_clock);
 	suite_add_tcase(s, t);
 	return s;

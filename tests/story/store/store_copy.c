@@ -44,6 +44,7 @@ Suite *suite_story_store_copy(void)
 	Suite *s = suite_create("story/store_copy");
 	TCase *tc = tcase_create("copy");
 
+	tcase_set_timeout(tc, 300); /* The large store is filled, copied twice and served four times. */
 	tcase_add_checked_fixture(tc, outside_enter, outside_leave);
 	if (postgres_available())
 		tcase_add_loop_test(tc, the_scenario_passes, 0, sizeof scenarios / sizeof scenarios[0]);
