@@ -106,6 +106,8 @@ void slot_task_in_turn(struct slot_task *task, uint64_t first, const char *tag)
 	uint64_t rest;
 	int width = 1;
 
+	if (spec->on_failure)
+		return; /* It waits for the other tasks of its run, which wait for their turn. */
 	if (spec->label_count + 1 + (spec->array != NULL ? SPEC_ARRAY_LABELS : 0) > DTSS_LABELS_MAX)
 		return; /* It still waits for the previous run. */
 	for (rest = first; rest >= 10; rest /= 10)

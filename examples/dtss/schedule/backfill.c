@@ -26,6 +26,7 @@ struct backfill {
 	int64_t from_ns, to_ns;
 	json_int_t runs; /* of the schedule, as last heard */
 	json_t *slots;   /* its names are the slots to fire */
+	json_t *stored;  /* its names are the slots that have a task */
 };
 
 static int read_time(const struct backfill *b, const char *option, const char *text, int64_t *ns)
@@ -129,10 +130,14 @@ static int list_slots(struct backfill *b)
 	return 0;
 }
 
-static int drop_slot_of(void *slots, json_t *task)
+static int drop_slot_of(void *backfill, json_t *task)
 {
-	json_object_del(slots, task_text(json_object_get(task, "labels"), "slot"));
-	return json_object_size(slots) == 0;
+	const char *slot = task_text(json_object_get(task, "labels"), "slot");
+	struct backfill *b = backfill;
+
+	json_object_del(b->slots, slot);
+	(void)json_object_set_new(b->stored, slot, json_true()); /* A failure only causes a needless warning. */
+	return json_object_size(b->slots) == 0;
 }
 
 static int drop_those_that_ran(struct backfill *b)
@@ -143,7 +148,7 @@ static int drop_those_that_ran(struct backfill *b)
 
 	snprintf(label, sizeof label, "schedule=%s", task_text(b->schedule, "name"));
 	(void)filter_set(b->cli, "label", label); /* It is the only filter. */
-	rc = pages_each(b->cli, PAGES_NEWEST, drop_slot_of, b->slots);
+	rc = pages_each(b->cli, PAGES_NEWEST, drop_slot_of, b);
 	(void)filter_drop(b->cli, "label");
 	if (rc == 0 && json_object_size(b->slots) < all)
 		say("skipped %zu of %zu scheduled times, because they were submitted before; "
@@ -151,6 +156,9 @@ static int drop_those_that_ran(struct backfill *b)
 		    all - json_object_size(b->slots), all,
 		    json_object_get(b->schedule, "tasks") ? "dtss retry --group GROUP --state failed,cancelled" :
 							    "dtss retry ID");
+	if (rc == 0 && json_object_size(b->slots) > 0 && (json_int_t)json_object_size(b->stored) < b->runs)
+		say("warning: some earlier runs of this schedule were removed from the history; "
+		    "if they were in this period, the backfill repeats them");
 	return rc;
 }
 
@@ -237,8 +245,10 @@ static int backfill(struct cli *cli, const json_t *schedule)
 	}
 	b.clocks = zone.bytes ? &zone.zone : NULL;
 	b.slots = json_object();
+	b.stored = json_object();
 	rc = read_span(&b) == 0 && list_slots(&b) == 0 && drop_those_that_ran(&b) == 0 ? fire_all(&b) : -1;
 	json_decref(b.slots);
+	json_decref(b.stored);
 	zoneinfo_close(&zone);
 	return rc;
 }

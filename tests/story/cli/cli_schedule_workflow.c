@@ -102,6 +102,28 @@ START_TEST(a_backfill_runs_its_days_in_order)
 }
 END_TEST
 
+START_TEST(a_backfill_runs_the_failure_handler_and_the_final_task_of_each_day)
+{
+	prints("echo '{tasks: {a: echo a >>log; false}, on_failure: echo alert >>log, finally: echo end >>ends}' >w.yaml; "
+	       "dtss schedule add " NEVER
+	       " -f w.yaml; dtss schedule backfill w --from 2020-01-01 --to 2021-06-01 | cut -f2; "
+	       "dtss wait --group w@4 2>/dev/null; cat log ends",
+	       "w\nw@1\nw@4\na\nalert\na\nalert\nend\nend\n");
+}
+END_TEST
+
+START_TEST(a_backfill_warns_if_it_cannot_see_all_earlier_runs)
+{
+	prints("dtss schedule add one " NEVER " -- true; dtss schedule backfill one --from 2020-01-01 --to 2020-06-01; "
+	       "dtss wait 1; dtss schedule backfill one --from 2020-01-01 --to 2021-06-01 --dry-run",
+	       "one\n2020-01-01T00:00:00Z\t1\n2021-01-01T00:00:00Z\n");
+	ck_assert_ptr_null(strstr(run.err, "removed from the history"));
+	prints("dtss rm 1 >/dev/null; dtss schedule backfill one --from 2020-01-01 --to 2020-06-01 --dry-run",
+	       "2020-01-01T00:00:00Z\n");
+	ck_assert_ptr_nonnull(strstr(run.err, "removed from the history"));
+}
+END_TEST
+
 START_TEST(a_backfill_on_each_worker_runs_every_day_in_order)
 {
 	(void)cluster_agent(&c, CLUSTER_SAME, "web", "--tags", "web", "--slots", "4", NULL);
@@ -207,6 +229,8 @@ Suite *suite_story_cli_schedule_workflow(void)
 	tcase_add_test(tcase, an_edit_keeps_or_replaces_the_tasks);
 	tcase_add_test(tcase, every_task_gets_the_file_or_the_payload);
 	tcase_add_test(tcase, a_backfill_runs_its_days_in_order);
+	tcase_add_test(tcase, a_backfill_runs_the_failure_handler_and_the_final_task_of_each_day);
+	tcase_add_test(tcase, a_backfill_warns_if_it_cannot_see_all_earlier_runs);
 	tcase_add_test(tcase, a_backfill_on_each_worker_runs_every_day_in_order);
 	tcase_add_test(tcase, a_manual_run_warns_if_it_overlaps_against_the_rule);
 	tcase_add_test(tcase, what_cannot_apply_to_a_workflow_is_rejected);
