@@ -7,6 +7,7 @@ Suite *suite_sim_shared_store(void);
 
 #define BIT(fault) (UINT64_C(1) << DTSS_SIM_FAULT_##fault)
 #define SEEDS 40
+#define SEEDS_MAX 1000
 
 /* Each scenario enables only its own faults. It must come to the situation that the probe describes. */
 static const struct {
@@ -48,7 +49,7 @@ START_TEST(a_cluster_keeps_its_guarantees)
 	for (cfg.seed = 1; cfg.seed <= SEEDS || hits == 0; cfg.seed++) {
 		struct dtss_sim *sim;
 
-		ck_assert_msg(cfg.seed < 25 * SEEDS, "never: %s", scenarios[_i].probe);
+		ck_assert_msg(cfg.seed < SEEDS_MAX, "never: %s", scenarios[_i].probe);
 		ck_assert_int_eq(dtss_sim_create(&sim, &cfg, NULL), 0);
 		ck_assert_int_ge(dtss_sim_run(sim), 0);
 		dtss_sim_result(sim, &result);

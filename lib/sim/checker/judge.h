@@ -414,6 +414,8 @@ int judge_fork_may_overlap(struct sim *s, uint64_t task);
 void judge_fork_end(struct sim *s);
 /* --- judge_retry.c --- */
 uint32_t judge_left_behind(const struct sim *s); /* tasks that are still to be retried with another */
+/* --- judge_group.c --- */
+uint64_t judge_final_owed(const struct sim *s); /* a final task that has yet to run again, or 0 */
 /* --- judge_answer.c: P --- */
 void judge_asked(struct sim *s, uint32_t scheduler, const struct sim_call *call, uint64_t token);
 void judge_replied(struct sim *s, uint32_t scheduler, const struct sim_call *call, const struct dtss_answer *a);

@@ -103,6 +103,8 @@ void judge_absence_heard(struct sim *s, struct judge_worker *w, const struct dts
 
 		if (t->worker != (uint32_t)(w - j->workers) + 1 || !f)
 			continue;
+		if (t->live_seq > j->reign.seq && !f->told_ns)
+			continue; /* Its lease begins when the leader learns that the grant is stored. */
 		t->phase_ns = now;
 		f->renewed_max_ns = f->told_ns = now;
 	}

@@ -102,17 +102,30 @@ int judge_final_may_run_again(const struct sim *s, const struct judge_task *t)
 	return 0;
 }
 
+static int final_is_owed(const struct sim_judge *j, const struct judge_task *t)
+{
+	const struct judge_task *retry = &j->tasks[t->outdated_by];
+	int in_order = t->finished_wall < retry->created_wall && retry->created_wall <= retry->finished_wall;
+
+	return t->outdated_by && in_order && !t->successor && !t->removed && !t->after_count;
+}
+
+uint64_t judge_final_owed(const struct sim *s)
+{
+	for (uint64_t id = 1; id <= s->judge.task_count; id++)
+		if (final_is_owed(&s->judge, &s->judge.tasks[id]))
+			return id;
+	return 0;
+}
+
 /* L1: a final task that had finished before a retry in its group runs again. The node compares wall clock times for this. */
 void judge_finals_end(struct sim *s)
 {
-	for (uint64_t id = 1; id <= s->judge.task_count; id++) {
-		const struct judge_task *t = judge_task(s, id), *retry = &s->judge.tasks[t->outdated_by];
-		int in_order = t->finished_wall < retry->created_wall && retry->created_wall <= retry->finished_wall;
+	uint64_t id = judge_final_owed(s);
 
-		if (t->outdated_by && in_order && !t->successor && !t->removed && !t->after_count)
-			sim_violate(s, "L1", "a final task did not run again after a retry in its group", id,
-				    t->outdated_by);
-	}
+	if (id)
+		sim_violate(s, "L1", "a final task did not run again after a retry in its group", id,
+			    judge_task(s, id)->outdated_by);
 }
 
 /* S14: a skipped task counts as a failure of its group only if a dependency outside the group did not succeed. */

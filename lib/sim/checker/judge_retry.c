@@ -181,10 +181,17 @@ static int retry_hopeless(const struct sim_judge *j, uint64_t id, uint32_t when)
 	return judge_in_vain(&j->tasks[last], when) || j->tasks[last].removed;
 }
 
-/* The start of a cancelled task can be reported after its dependents were skipped. They stay skipped until it is retried. */
-static int retry_started_late(const struct judge_task *culprit)
+/* A request retried a skipped dependency although the cause of the skip was not retried. Its dependents stay skipped (S3). */
+static int retry_bypassed(const struct sim_judge *j, const struct judge_task *t)
 {
-	return culprit->state == DTSS_TASK_CANCELLED && !culprit->ran && culprit->started_wall && !culprit->successor;
+	for (uint32_t i = 0; i < t->after_count && !retry_follows_another(j, t); i++) {
+		const struct judge_task *parent = &j->tasks[t->after[i]];
+
+		if (parent->state == DTSS_TASK_SKIPPED && parent->culprit == t->culprit && parent->retry_asked &&
+		    parent->successor)
+			return 1;
+	}
+	return 0;
 }
 
 /* L1: skipped, and none for whom it waits has ended badly since they were retried: it will be retried too. */
@@ -198,7 +205,7 @@ uint32_t judge_left_behind(const struct sim *s)
 		const struct judge_task *t = &j->tasks[id];
 
 		if (t->state != DTSS_TASK_SKIPPED || t->successor || t->removed || t->handler ||
-		    judge_array_replaced(j, t) || retry_started_late(&j->tasks[t->culprit]))
+		    judge_array_replaced(j, t) || retry_bypassed(j, t))
 			continue;
 		for (i = 0; i < t->after_count; i++)
 			if (retry_hopeless(j, t->after[i], t->when[i]))

@@ -377,5 +377,6 @@ uint32_t client_left(const struct sim *s)
 	for (i = 0; i < s->client_count; i++)
 		for (n = 0; n < s->clients[i].job_count; n++)
 			left += !s->clients[i].jobs[n].ended;
-	return left + j->list_count[1] + j->list_count[2] + j->list_count[3] + judge_left_behind(s);
+	left += j->list_count[1] + j->list_count[2] + j->list_count[3];
+	return left ? left : judge_left_behind(s) + (judge_final_owed(s) != 0);
 }

@@ -264,6 +264,7 @@ static int connection_poll(struct dtss_store *store, struct dtss_store_done *ret
 
 static int connection_info(struct dtss_store *store, struct dtss_store_info *ret_info)
 {
+	static const char problem[] = "the connection is lost";
 	const struct shared_connection *c = connection_of((struct sim_handle *)store);
 
 	DTSS_ASSERT(ret_info->size == sizeof *ret_info);
@@ -271,7 +272,9 @@ static int connection_info(struct dtss_store *store, struct dtss_store_info *ret
 	ret_info->durability = DTSS_DURABILITY_D1;
 	ret_info->lead_expires = 1;
 	ret_info->shared = 1;
-	strcpy(ret_info->problem, c->broken ? "the connection is lost" : "");
+	ret_info->problem[0] = '\0';
+	if (c->broken)
+		memcpy(ret_info->problem, problem, sizeof problem);
 	return 0;
 }
 

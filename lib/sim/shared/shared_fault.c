@@ -13,6 +13,7 @@
 #define GENTLE_FAILOVER_MS 2000  /* from the end of the term to the next leader */
 #define GENTLE_RECONNECT_MS 7000 /* Added after an outage, for the node's backoff. */
 #define SHARED_DOWN_MS 30000
+#define SHARED_ORPHAN_MS 36000 /* longer than the default lease */
 
 static void shared_draw_gentle(struct sim *s)
 {
@@ -31,7 +32,7 @@ static void shared_draw_gentle(struct sim *s)
 void shared_draw(struct sim *s)
 {
 	static const uint64_t leads_ms[] = { DTSS_LEAD_MS_DEFAULT, DTSS_LEAD_MS_DEFAULT, 2000, 1000 };
-	static const uint64_t orphans_ms[] = { SIM_ORPHAN_MS, 3 * SIM_ORPHAN_MS, 3 * SIM_ORPHAN_MS, 0 };
+	static const uint64_t orphans_ms[] = { SIM_ORPHAN_MS, SHARED_ORPHAN_MS, SHARED_ORPHAN_MS, 0 };
 	struct sim_shared *sh = &s->shared;
 
 	sh->on = 1;
@@ -77,7 +78,9 @@ static void shared_expect(struct sim *s, uint64_t leader_ns, uint64_t until_ns)
 static void shared_prolong(struct sim *s, uint64_t ns)
 {
 	for (uint32_t i = 0; i < s->worker_count; i++)
-		for (struct sim_proc *p = s->workers[i].procs; p < s->workers[i].procs + SIM_PROCS_MAX; p++) {
+		for (uint32_t n = 0; n < SIM_PROCS_MAX; n++) {
+			struct sim_proc *p = &s->workers[i].procs[n];
+
 			if (!p->end_ns || p->end_ns >= s->true_ns + ns || p->term_ns || !sim_choose(s, 2))
 				continue;
 			p->end_ns += ns;

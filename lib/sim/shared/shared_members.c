@@ -25,8 +25,8 @@ void shared_member_keep(struct sim *s, struct sim_disk_op *o, const struct dtss_
 	o->bytes = (uint8_t *)m;
 	m->member = *from;
 	DTSS_ASSERT(strlen(from->holder) < sizeof m->holder && strlen(from->url) < sizeof m->url);
-	strcpy(m->holder, from->holder);
-	strcpy(m->url, from->url);
+	memcpy(m->holder, from->holder, strlen(from->holder) + 1);
+	memcpy(m->url, from->url, strlen(from->url) + 1);
 }
 
 static void members_remove(struct sim_shared *sh, size_t at)
