@@ -69,24 +69,27 @@ static void update_fork(struct membership *m, const struct dtss_cluster *cluster
 
 /*
  * The entry of a killed process remains for a while, so an equal URL alone is no error. If that entry stays fresh over several
- * readings, two running schedulers have one URL, and the later one gives way.
+ * readings, two running schedulers have one URL, and the later one gives way. A silent entry is still watched, because
+ * its scheduler may only be stalled.
  */
 static void update_twin(struct membership *m, const struct dtss_cluster *cluster, const struct dtss_member *self)
 {
 	const struct dtss_member *twin = NULL;
 
-	if (m->joined && !m->twin_age_ms)
-		return;
 	for (size_t i = 0; i < cluster->member_count; i++) {
 		const struct dtss_member *other = &cluster->members[i];
 
 		if (strcmp(other->url, m->advertise.url) == 0 && strcmp(other->holder, self->holder) != 0 &&
-		    (!twin || other->age_ms < twin->age_ms))
+		    (m->joined ? strcmp(other->holder, m->twin) == 0 : !twin || other->age_ms < twin->age_ms))
 			twin = other;
 	}
-	m->twin_signs += twin && twin->age_ms < TWIN_FRESH_MS && twin->age_ms + 1 != m->twin_age_ms;
-	m->twin_age_ms = twin && twin->age_ms < MEMBER_SILENT_MS ? twin->age_ms + 1 : 0;
-	if (!twin || m->twin_signs < TWIN_SIGNS)
+	if (!twin)
+		return;
+	if (!m->joined)
+		snprintf(m->twin, sizeof m->twin, "%s", twin->holder);
+	m->twin_signs += twin->age_ms < TWIN_FRESH_MS && twin->age_ms + 1 != m->twin_age_ms;
+	m->twin_age_ms = twin->age_ms + 1;
+	if (m->twin_signs < TWIN_SIGNS)
 		return;
 	log_line(LOG_ERROR, "the running member %s already advertises %s; give each scheduler its own --advertise URL",
 		 twin->holder, m->advertise.url);

@@ -31,8 +31,10 @@ struct membership {
 	uint64_t outage_ns;     /* when the store became unavailable */
 	uint64_t outage_log_ns; /* when to log that again */
 	uint64_t stale_age_ms;  /* 1 + the age of the leader's entry during that outage; 0: the entry is newer */
-	uint64_t twin_age_ms;   /* 1 + the age of a member that had this URL when this one joined; 0: there is none */
-	unsigned twin_signs;    /* readings in which its entry was fresh */
+
+	char twin[DTSS_NAME_LEN_MAX + 1]; /* the member that had this URL when this one joined; "": there was none */
+	uint64_t twin_age_ms;             /* 1 + the age of its entry in the last reading */
+	unsigned twin_signs;              /* readings in which its entry was fresh */
 };
 
 /* Chooses the holder name. */

@@ -12,6 +12,7 @@
 Suite *suite_story_cluster_member(void);
 
 #define SECRET "swordfish"
+#define LONG_LEAD "lead_ms = 600000\n" /* A stall of the machine does not change the leader. */
 #define TASK "{\"argv\":[\"true\"],\"hold\":true}"
 
 static struct ha h;
@@ -104,7 +105,7 @@ START_TEST(a_standby_serves_its_health_and_redirects_the_rest)
 	const struct dtssd_run *standby;
 	struct described described;
 
-	ha_open(&h, NULL, 2, NULL);
+	ha_open(&h, NULL, 2, LONG_LEAD);
 	standby = &h.members[1 - ha_leader(&h)];
 	http_call(&reply, standby, "POST", "/api/v2/schedules/a%2Fb/fire?x=%20",
 		  "Dtss-Store: 00000000000000000000000000000001", "", 0);
@@ -143,7 +144,7 @@ END_TEST
 
 START_TEST(a_restarted_leader_does_not_redirect_to_itself)
 {
-	ha_open(&h, NULL, 1, "lead_ms = 600000\n");
+	ha_open(&h, NULL, 1, LONG_LEAD);
 	ha_stop(&h, 0, SIGKILL);
 	ha_start(&h, 0);
 	http_post(&reply, &h.members[0], "/api/v2/tasks", TASK);
@@ -162,11 +163,36 @@ START_TEST(two_members_cannot_advertise_one_url)
 {
 	char err[2048];
 
-	ha_open(&h, NULL, 1, NULL);
+	ha_open(&h, NULL, 1, LONG_LEAD);
 	ck_assert_int_eq(dtssd_fails(err, sizeof err, "--listen", "127.0.0.1:0", "--store", h.store, "--store-schema",
 				     h.schema, "--advertise", h.c.url, NULL),
 			 2);
 	assert_has(err, "give each scheduler its own --advertise URL");
+	ck_assert_uint_eq(ha_leader(&h), 0);
+	close_all();
+}
+END_TEST
+
+START_TEST(a_member_that_was_stalled_keeps_its_url)
+{
+	char config[128];
+	PGconn *conn;
+	pid_t later;
+
+	ha_open(&h, NULL, 1, LONG_LEAD);
+	ck_assert_int_eq(kill(h.members[0].pid, SIGSTOP), 0);
+	conn = postgres_connect(&h.pg);
+	postgres_until(conn, "SELECT max(seen) < clock_timestamp() - interval '5.5 s' FROM %s.member", h.schema);
+	snprintf(config, sizeof config, "advertise = %s\n", h.c.url);
+	ha_configure(&h, 1, config);
+	ha_start(&h, 1);
+	postgres_until(conn, "SELECT count(*) = 2 FROM %s.member", h.schema);
+	PQfinish(conn);
+	ck_assert_int_eq(kill(h.members[0].pid, SIGCONT), 0);
+	later = h.members[1].pid;
+	h.members[1].pid = 0;
+	ck_assert_int_eq(cluster_wait(&h.c, later), 2);
+	cluster_log_has(&h.c, "member1", "give each scheduler its own --advertise URL");
 	ck_assert_uint_eq(ha_leader(&h), 0);
 	close_all();
 }
@@ -182,8 +208,8 @@ START_TEST(limits_are_shared_through_the_store)
 {
 	char config[128], err[2048];
 
-	ha_open(&h, NULL, 0, NULL);
-	ha_configure(&h, 0, "tasks_max = 1\nlease_ms = 10000\n");
+	ha_open(&h, NULL, 0, LONG_LEAD);
+	ha_configure(&h, 0, LONG_LEAD "tasks_max = 1\nlease_ms = 10000\n");
 	ha_start(&h, 0);
 	ck_assert_int_eq(submit(), 201);
 	ha_start(&h, 1);
@@ -200,7 +226,7 @@ START_TEST(limits_are_shared_through_the_store)
 	assert_has(err, "the cluster's settings: heartbeat_ms: expected at most 2000");
 
 	ha_start(&h, 0);
-	ha_configure(&h, 0, "tasks_max = default\n");
+	ha_configure(&h, 0, LONG_LEAD "tasks_max = default\n");
 	ck_assert_int_eq(kill(h.members[0].pid, SIGHUP), 0);
 	cluster_log_has(&h.c, "member0", "lease_ms is no longer set here, but the cluster keeps its value");
 	cluster_log_has(&h.c, "member1", "cluster setting: tasks_max = default");
@@ -300,6 +326,7 @@ Suite *suite_story_cluster_member(void)
 	tcase_add_test(tcase, a_standby_serves_its_health_and_redirects_the_rest);
 	tcase_add_test(tcase, a_restarted_leader_does_not_redirect_to_itself);
 	tcase_add_test(tcase, two_members_cannot_advertise_one_url);
+	tcase_add_test(tcase, a_member_that_was_stalled_keeps_its_url);
 	tcase_add_test(tcase, limits_are_shared_through_the_store);
 	tcase_add_test(tcase, an_absent_database_is_retried_and_its_password_stays_hidden);
 	tcase_add_test(tcase, the_promotion_of_a_lagging_replica_is_reported);
