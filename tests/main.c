@@ -53,6 +53,20 @@ static int wanted(const char *name, char **names, int count)
 	return count == 0;
 }
 
+/* These start first, so that a run does not end with one of them running alone. */
+static int is_long(const char *name)
+{
+	static const char *const names[] = { "story_cluster_clients", "story_operation", "story_python",
+					     "story_sql_submit",      "story_store",     "story_store_copy",
+					     "story_wrappers" };
+	size_t i;
+
+	for (i = 0; i < sizeof names / sizeof names[0]; i++)
+		if (strcmp(names[i], name) == 0)
+			return 1;
+	return 0;
+}
+
 /* Those that are to run, ended by NULL; or it says which there are. */
 static const struct suite **choose(char **names, int count, int *ret_count)
 {
@@ -62,9 +76,10 @@ static const struct suite **choose(char **names, int count, int *ret_count)
 	for (suite = suites; suite->name; suite++)
 		there++;
 	chosen = calloc((size_t)there + 1, sizeof *chosen);
-	for (suite = suites; chosen && suite->name; suite++)
-		if (wanted(suite->name, names, count))
-			chosen[added++] = suite;
+	for (int take_long = 1; take_long >= 0; take_long--)
+		for (suite = suites; chosen && suite->name; suite++)
+			if (is_long(suite->name) == take_long && wanted(suite->name, names, count))
+				chosen[added++] = suite;
 	*ret_count = added;
 	if (added >= count && added > 0)
 		return chosen;
