@@ -92,7 +92,7 @@ END_TEST
 
 START_TEST(the_address_of_a_standby_is_enough)
 {
-	ha_open(&h, NULL, 2, NULL);
+	ha_open(&h, NULL, 2, "lead_ms = 600000\n");
 	ck_assert_int_eq(setenv("DTSS_URL", h.members[1 - ha_leader(&h)].url, 1), 0);
 	cli_shell_start(&h.c, &run, PRELUDE "dtss submit --hold -- true; " JOBS_BEGIN JOBS_END "exec 4>&-; wait");
 	expect("1\n");

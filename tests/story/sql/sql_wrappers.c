@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "suites.h"
 #include "support/ha.h"
 #include "support/outside.h"
 
@@ -25,7 +26,7 @@ static void begin(void)
 	postgres_shared(&direct);
 	postgres_pgbouncer(&direct, &pooled);
 	postgres_database(&empty);
-	ha_open(&h, NULL, 2, NULL);
+	ha_open(&h, NULL, 2, "lead_ms = 600000\n");
 	ha_open(&other, NULL, 1, NULL);
 	leader = ha_leader(&h);
 	snprintf(url, sizeof url, "dtss://%s,%s", address(&h, 1 - leader), address(&h, leader));
@@ -90,7 +91,7 @@ Suite *suite_story_sql_wrappers(void)
 	TCase *t = tcase_create("wrappers");
 
 	tcase_add_checked_fixture(t, begin, end);
-	tcase_set_timeout(t, 300);
+	tcase_set_timeout(t, COMPILE_TIMEOUT_S);
 	if (postgres_available()) {
 		tcase_add_test(t, python_takes_a_psycopg_connection);
 		tcase_add_test(t, go_takes_a_transaction);
