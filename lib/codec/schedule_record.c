@@ -74,7 +74,7 @@ static int check_words(const struct dtss_schedule *def, struct dtss_problem *pro
 		return plan_refuse(problem, DTSS_E_INVALID, "signal", "1 to 255 bytes");
 	if (def->signal != NULL && def->overlap == DTSS_OVERLAP_QUEUE)
 		return plan_refuse(problem, DTSS_E_INVALID, "overlap",
-				   "another rule, because queue_one does not work with signals or files");
+				   "a rule other than queue_one, which does not work with signals or files");
 	if (def->zone != NULL && strlen(def->zone) > DTSS_NAME_LEN_MAX)
 		return plan_refuse(problem, DTSS_E_INVALID, "zone", "a time zone name such as Europe/Berlin");
 	if (def->except != NULL && (strlen(def->except) > EXCEPT_LEN_MAX || !days_valid(def->except)))

@@ -206,7 +206,7 @@ static int spec_check_after(const struct dtss_task_spec *spec, struct dtss_probl
 			 (spec->array == NULL || spec->array[0] == '\0' || spec->array_of != 0))
 			error = problem_say(
 				ret, DTSS_E_INVALID, "after_when",
-				"a task with --array, because the condition each:ID works only between two job arrays",
+				"the new task to be an array (--array), because each:ID works only between two arrays",
 				i);
 	}
 	return error;

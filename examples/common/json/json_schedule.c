@@ -266,7 +266,7 @@ static const struct json_field schedule_fields[] = {
 	  .read = signal_read,
 	  AT(signal),
 	  .about = "Name of a signal that triggers the schedule",
-	  .option = { "on-signal", "NAME", "run on each 'dtss signal NAME'" } },
+	  .option = { "on-signal", "NAME", "run on each 'dtss signal NAME'; can be combined with --cron or --every" } },
 	{ .name = "tz",
 	  .kind = &kind_text,
 	  AT(zone),

@@ -239,6 +239,25 @@ int call_succeeded(const struct call *call)
 	return call->status >= 200 && call->status < 300;
 }
 
+/* The scheduler names the JSON field, but without a file the user has typed an option. */
+static void tell_rejection(const struct cli *cli, const char *error)
+{
+	static const char *const options[][2] = {
+		{ "after:", "--after:" },     { "after_when:", "--after:" },      { "after_group:", "--after-group:" },
+		{ "array:", "--array:" },     { "singleton:", "--singleton:" },   { "group:", "--group:" },
+		{ "overlap:", "--overlap:" }, { "on_failure:", "--on-failure:" },
+	};
+	const int typed = !cli->file && json_object_size(cli->task) + json_object_size(cli->schedule) > 0;
+
+	for (size_t i = 0; typed && i < sizeof options / sizeof options[0]; i++) {
+		if (strncmp(error, options[i][0], strlen(options[i][0])) == 0) {
+			say("%s%s", options[i][1], error + strlen(options[i][0]));
+			return;
+		}
+	}
+	say("%s", error);
+}
+
 void call_tell(const struct cli *cli, const struct call *call)
 {
 	const char *error = task_text(call->json, "error");
@@ -257,7 +276,7 @@ void call_tell(const struct cli *cli, const struct call *call)
 		say("scheduler at %s %s; pass its token with --token-file or DTSS_TOKEN", cli->url,
 		    cli->token.text[0] ? "rejected the token" : "requires a token");
 	else if (error[0])
-		say("%s", error);
+		tell_rejection(cli, error);
 	else if (call->status == 413)
 		say("the request exceeds the body size limit of the proxy at %s (HTTP 413); raise that limit to 8 MiB "
 		    "(in nginx: client_max_body_size 8m)",

@@ -112,6 +112,10 @@ int command_cron(struct cli *cli)
 	snprintf(whole, sizeof whole, "%s", expression);
 	if (dtss_cron_parse(&cron, whole, &wrong) != 0)
 		return expression_refuse(whole, &wrong);
+	if (strcmp(whole, "@reboot") == 0) {
+		say("@reboot runs when the machine starts, so it has no run times to show");
+		return CLI_FAILED;
+	}
 	if (zoneinfo_open(&zone, cli->cron.zone ? cli->cron.zone : name, &p) != 0) {
 		say("%s", p.sentence);
 		return CLI_USAGE;

@@ -50,8 +50,8 @@ static int grace_save(struct dtss_node *n, struct dtss_time now)
 {
 	struct node_grace *g = &n->cluster->grace;
 	struct wire_out out = { NULL, GRACE_RECORD_HEAD, 0 };
-	size_t len = GRACE_RECORD_HEAD + grace_join(g, 1, g->text + GRACE_RECORD_HEAD), old_len;
-	const void *old;
+	size_t len = GRACE_RECORD_HEAD + grace_join(g, 1, g->text + GRACE_RECORD_HEAD), old_len = 0;
+	const void *old = "";
 	int found = value_get(n->sched, GRACE_RECORD, &old, &old_len) == 0, rc = 0;
 
 	out.buf = (uint8_t *)g->text;

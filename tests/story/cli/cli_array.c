@@ -31,7 +31,7 @@ START_TEST(an_array_is_one_task_whose_indices_have_a_second_name)
 	ck_assert_str_eq(run.out,
 			 "8\n12\tsucceeded\n3 of 3\nthe task has ended: succeeded; array of 1 index: 1 succeeded\n");
 	ck_assert_ptr_nonnull(strstr(run.err, "dtss: array index 1[4] does not exist"));
-	ck_assert_ptr_nonnull(strstr(run.err, "dtss: array: expected ascending indices"));
+	ck_assert_ptr_nonnull(strstr(run.err, "dtss: --array: expected ascending indices"));
 	ck_assert_ptr_nonnull(strstr(run.err, "dtss run: unknown option --array"));
 	cli_shell(&c, &run, "dtss rm 1; dtss ls --indices --columns id");
 	ck_assert_str_eq(run.out, "8\n12\n");

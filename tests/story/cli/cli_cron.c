@@ -28,6 +28,7 @@ static const struct {
 	{ "--tz ../../../etc/passwd @daily", "", "unknown time zone", 2 },
 	{ "--tz UTC --from soon @daily", "", "--from: expected a time such as '2027-01-05 03:00'", 2 },
 	{ "--tz UTC --dst-gap jump @daily", "", "expected run_at_transition or skip", 2 },
+	{ "@reboot", "", "@reboot runs when the machine starts", 1 },
 	{ "--tz UTC '@at 2020-01-01'", "", "the expression has no future run times", 1 },
 };
 

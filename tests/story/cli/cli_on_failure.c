@@ -119,7 +119,8 @@ START_TEST(a_handler_can_be_added_to_any_group)
 {
 	expect("dtss submit --group g -- false; dtss run --group g --after-group g --on-failure -- printenv DTSS_GROUP_FAILED",
 	       "1\n1\n");
-	expect_error("dtss submit --after-group g --on-failure -- true", "after_group: expected the task's own group");
+	expect_error("dtss submit --after-group g --on-failure -- true",
+		     "--after-group: expected the task's own group");
 }
 END_TEST
 

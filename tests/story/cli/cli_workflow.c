@@ -220,7 +220,7 @@ START_TEST(what_does_not_exist_is_named)
 	ck_assert_str_eq(run.out, "1\n1\n");
 	ck_assert_str_eq(run.err, "dtss: group nihgt does not exist; use dtss group ls to list the groups\n"
 				  "dtss: group nihgt does not exist; use dtss group ls to list the groups\n"
-				  "dtss: after: expected IDs of existing tasks, but there is no task 9999\n");
+				  "dtss: --after: expected IDs of existing tasks, but there is no task 9999\n");
 	cli_shell(&c, &run, "dtss cancel --array $(dtss submit true)");
 	ck_assert_str_eq(run.err, "dtss: task 1 is not an array\n");
 	ck_assert_int_eq(run.status, 1);
