@@ -270,6 +270,21 @@ static void daemon_tell_standstill(struct agent_daemon *d)
 	d->stood_ns = stood_ns;
 }
 
+static void daemon_tell_fenced(struct agent_daemon *d, struct dtss_time now)
+{
+	struct dtss_agent_stats stats;
+	char tasks[24];
+
+	dtss_agent_stats(d->engine, &stats);
+	if (stats.fenced == d->fenced)
+		return;
+	log_line(LOG_WARNING, "stopping %s, because the scheduler at %s has not renewed %s in time",
+		 daemon_tasks((uint32_t)(stats.fenced - d->fenced), tasks), daemon_server(d),
+		 stats.fenced - d->fenced == 1 ? "its lease" : "their leases");
+	finder_log_silent(&d->finder, now.mono_ns);
+	d->fenced = stats.fenced;
+}
+
 /* Again when it turns out that they may go on for much longer: first a scheduler grants leave, then its port refuses. */
 static void daemon_tell_alone(struct agent_daemon *d, struct dtss_time now, uint64_t until_ns)
 {
@@ -312,6 +327,7 @@ static void daemon_round(struct agent_daemon *d, uint64_t *ret_until_ns)
 	*ret_until_ns = attempts_step(&d->attempts, now);
 	capacity_step(&d->capacity, d->engine, now, ret_until_ns);
 	(void)dtss_agent_tick(d->engine, now);
+	daemon_tell_fenced(d, now);
 	d->attempts.at_once = 0;
 	while (dtss_agent_next_action(d->engine, &action)) {
 		if (action.type == DTSS_AGENT_SEND) /* the last: people wait for a start, nobody for a heartbeat */

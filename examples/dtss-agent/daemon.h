@@ -66,6 +66,7 @@ struct agent_daemon {
 	int32_t result;    /* of the last answer */
 	uint64_t stood_ns; /* how long it had stood still, as it was told last */
 	uint64_t alone_ns; /* until when work goes on without a scheduler, likewise; 0: there is one */
+	uint64_t fenced;   /* attempts whose expired lease has been logged */
 	struct curl_waitfd *fds;
 	size_t fds_cap;
 	char *worker; /* the name in a URL */

@@ -152,7 +152,7 @@ func (w *worker) parted(now time.Time) bool {
 
 // term is when an attempt is told to stop unless its lease is renewed.
 func (w *worker) term(a *Attempt) time.Time {
-	if w.grace >= a.lease*9/10 {
+	if w.grace >= a.lease*9/10-a.lease/2 {
 		return a.from.Add(a.lease / 2)
 	}
 	return a.from.Add(a.lease*9/10 - w.grace)

@@ -10,7 +10,7 @@
  *
  *      lease_from ────────────────────────── SIGTERM ── grace ── SIGKILL ────── lease ends
  *                                               │                   │ 9/10
- *                                               └ 9/10 - grace, or half of the lease when that leaves nothing
+ *                                               └ 9/10 - grace, but not before half of the lease
  */
 uint64_t agent_ns_after(uint64_t from_ns, uint64_t ms)
 {
@@ -44,9 +44,9 @@ static uint64_t agent_lease_kill(const struct dtss_agent *a, const struct agent_
 
 uint64_t agent_lease_term_ns(const struct dtss_agent *a, uint64_t from_ns, uint64_t lease_ms)
 {
-	uint64_t most = agent_lease_most(lease_ms);
+	uint64_t most = agent_lease_most(lease_ms), half = lease_ms / 2;
 
-	return agent_ns_after(from_ns, most > a->kill_grace_ms ? most - a->kill_grace_ms : lease_ms / 2);
+	return agent_ns_after(from_ns, most > a->kill_grace_ms + half ? most - a->kill_grace_ms : half);
 }
 
 static uint64_t agent_lease_term(const struct dtss_agent *a, const struct agent_attempt *t)

@@ -165,6 +165,8 @@ static void finder_probed(struct finder *f, struct address *a, struct dtss_time 
 	a->probe.state = POST_IDLE;
 	if (standby || (probe->refused && a->direct))
 		finder_denied(f, a, now);
+	if (probe->status || (probe->refused && a->direct))
+		a->heard_ns = probe->begun_ns;
 	if (standby && finder_lost(f, now.mono_ns))
 		finder_ask(f, a);
 	if (probe->status == 200)
@@ -218,6 +220,17 @@ void finder_step(struct finder *f, struct dtss_time now)
 		if (now.mono_ns >= finder_due_ns(f, a) && finder_get(f, &a->probe, a, "/readyz", 0) < 0)
 			finder_probed(f, a, now); /* It has failed for lack of memory. */
 	}
+}
+
+/* A task is stopped half a lease or more after the oldest of the members' denials. */
+void finder_log_silent(const struct finder *f, uint64_t now_ns)
+{
+	for (const struct address *a = f->addresses.first; a; a = a->next)
+		if (a->listed && (!a->heard_ns || now_ns >= a->heard_ns + f->lease_ms / 2 * NS_PER_MS))
+			log_line(
+				LOG_WARNING,
+				"cluster member %s is silent and might be leading, so tasks cannot outlast their leases",
+				a->url);
 }
 
 uint64_t finder_next_ns(const struct finder *f)

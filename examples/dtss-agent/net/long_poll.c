@@ -316,7 +316,9 @@ uint64_t long_poll_lost_ns(const struct dtss_transport *transport)
 {
 	const struct long_poll *t = (const struct long_poll *)transport;
 
-	return t->link == AGENT_LINK_DOWN ? 0 : t->due_ns ? t->due_ns : DTSS_NEVER;
+	if (t->link == AGENT_LINK_DOWN || (t->link == AGENT_LINK_REFUSED && t->status == 401))
+		return 0; /* A member with another token rejects the agent even after it has stopped leading. */
+	return t->due_ns ? t->due_ns : DTSS_NEVER;
 }
 
 uint64_t long_poll_refused(struct dtss_transport *transport)

@@ -10,12 +10,13 @@
  */
 
 /* A process is told to end so long after its lease began, so that it is dead after nine tenths of it. In whole milliseconds,
- * as the agent counts: with just more than the grace it has next to nothing, with just that it has half of the lease. */
+ * as the agent counts: the grace is cut short if the process would otherwise have less than half of the lease. */
 uint64_t judge_term_ns(uint64_t lease_ms)
 {
 	uint64_t most_ms = lease_ms * 9 / 10;
 
-	return (most_ms > WORKER_KILL_GRACE_MS ? most_ms - WORKER_KILL_GRACE_MS : lease_ms / 2) * JUDGE_MS;
+	return (most_ms > WORKER_KILL_GRACE_MS + lease_ms / 2 ? most_ms - WORKER_KILL_GRACE_MS : lease_ms / 2) *
+	       JUDGE_MS;
 }
 
 /* X6: the lease of an assignment began when the heartbeat was sent that it answers, however long it was under way. */

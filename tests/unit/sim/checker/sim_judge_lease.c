@@ -91,6 +91,7 @@ START_TEST(the_judge_and_an_agent_agree_when_a_lease_is_nearly_over)
 		uint64_t term_ns = judge_says_ns(lease_ms);
 		struct dtss_agent *a;
 
+		ck_assert_uint_ge(term_ns, lease_ms / 2 * SIM_MS);
 		ck_assert_int_eq(dtss_agent_create(&a, &cfg, dtss_mem_libc()), 0);
 		ck_assert(!stops(a, 0)); /* and the heartbeat is sent */
 		ck_assert_int_eq(dtss_agent_message(a, (struct dtss_time){ .mono_ns = SENT_NS }, &m), 0);
@@ -103,13 +104,13 @@ START_TEST(the_judge_and_an_agent_agree_when_a_lease_is_nearly_over)
 }
 END_TEST
 
-/* Nine tenths of it are the grace and less than a millisecond: then it has half of it. With a millisecond it has that. */
+/* Whether nine tenths of the lease are just below or just above the grace, the process has half of the lease. */
 START_TEST(a_lease_of_just_more_than_the_grace_ends_when_the_agent_says)
 {
 	static const struct {
 		uint64_t lease_ms, at_ms;
 		const char *id;
-	} of[] = { { 2223, 1111, "" }, { 2223, 1300, "X6" }, { 2224, 1, "" }, { 2224, 200, "X6" } };
+	} of[] = { { 2223, 1111, "" }, { 2223, 1300, "X6" }, { 2224, 1112, "" }, { 2224, 1300, "X6" } };
 	struct sim_proc p = { .task = 1, .fence = 1 };
 
 	(void)judge_says_ns(of[_i].lease_ms);
