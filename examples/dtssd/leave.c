@@ -94,6 +94,8 @@ void leave_over(const struct server *s)
 	unsigned long long tasks = leave_running(s);
 
 	if (tasks > 0)
-		log_line(LOG_INFO, "%llu %s running when the previous scheduler stopped; waiting for %s to reconnect",
-			 tasks, tasks == 1 ? "task was" : "tasks were", tasks == 1 ? "its agent" : "their agents");
+		log_line(LOG_INFO, "%llu %s running %s; waiting for %s to reconnect", tasks,
+			 tasks == 1 ? "task was" : "tasks were",
+			 s->membership ? "under the previous leader" : "when the previous scheduler stopped",
+			 tasks == 1 ? "its agent" : "their agents");
 }

@@ -352,6 +352,7 @@ static void reload(struct dtssd *d)
 	}
 	d->server.hosts = d->settings.hosts;
 	d->cluster_settings.publish = 1;
+	d->membership.token_check_ns = 0;
 	apply_retention(d);
 	d->http = d->settings.http;
 	d->http.connections_max = connections_max;
@@ -406,6 +407,7 @@ static void apply_cluster_settings(struct dtssd *d)
 		return;
 	apply_retention(d);
 	keeper_event_bytes(d->keeper, policy(d)->event_bytes_max);
+	membership_check_timing(&d->membership, &policy(d)->sched, d->settings.lead_ms);
 	rc = dtss_node_reconfigure(s->node, s->now, &policy(d)->sched);
 	if (rc == 0)
 		d->sched = policy(d)->sched;
@@ -422,9 +424,9 @@ static void follow_cluster(struct dtssd *d)
 	membership_update(&d->server);
 	if (keeper_mark(d->keeper, d->server.now) != d->mark)
 		apply_retention(d);
-	/* A script that waits for this line can then use the cluster, and does not see it if the password is wrong. */
+	/* A script that waits for this line can then use the cluster, and does not see it if a password or token is wrong. */
 	if (d->announce_ns && !m->exit_status &&
-	    (m->leader_url[0] || m->problem[0] || d->server.now.mono_ns >= d->announce_ns))
+	    ((m->leader_url[0] && m->token_checked) || m->problem[0] || d->server.now.mono_ns >= d->announce_ns))
 		announce(d);
 }
 

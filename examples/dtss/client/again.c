@@ -74,15 +74,16 @@ const char *again_reason(const char *last_error)
 int call_round(const struct cli *cli, struct call *call, const char *method, const char *path, enum call_type type,
 	       const char *body)
 {
-	int served, untried;
+	int served, untried, skipped;
 
 	do {
 		if (call_begin(cli, call, method, path, type, body) != 0)
 			return -1;
 		call_perform(cli, call);
 		served = again_of(call) == AWAY_NOT;
+		skipped = call->status == 401 && members_skip_rejecting(cli);
 		untried = !served && members_advance(cli);
-	} while (untried && again_may(call));
+	} while (skipped || (untried && again_may(call)));
 	if (served)
 		members_confirm();
 	return 0;

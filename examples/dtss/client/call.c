@@ -273,7 +273,8 @@ void call_tell(const struct cli *cli, const struct call *call)
 		say("cannot reach the scheduler at %s (%s); start dtssd there, or change --url or DTSS_URL", cli->url,
 		    call->error);
 	else if (call->status == 401)
-		say("scheduler at %s %s; pass its token with --token-file or DTSS_TOKEN", cli->url,
+		say("scheduler at %s %s; pass its token with --token-file or DTSS_TOKEN",
+		    members_can_fail_over() ? members_url() : cli->url,
 		    cli->token.text[0] ? "rejected the token" : "requires a token");
 	else if (error[0])
 		tell_rejection(cli, error);

@@ -13,7 +13,8 @@
 
 struct member {
 	char url[URL_MEMBER_MAX];
-	int tried; /* in this round */
+	int tried;    /* in this round */
+	int rejected; /* the user has been told that it rejects the token */
 };
 
 static struct {
@@ -175,7 +176,7 @@ static void members_learn(const struct cli *cli)
 
 			if (i >= DTSS_MEMBERS_MAX || !is_trustworthy(url) || member_find(url) < members.count)
 				continue;
-			members.all[members.count].tried = 0;
+			members.all[members.count] = (struct member){ 0 };
 			snprintf(members.all[members.count++].url, URL_MEMBER_MAX, "%s", url);
 		}
 	}
@@ -204,4 +205,21 @@ int members_advance(const struct cli *cli)
 	members_confirm();
 	members.current = (members.current + 1) % members.count;
 	return 0;
+}
+
+int members_skip_rejecting(const struct cli *cli)
+{
+	struct member *rejecting = &members.all[members.current];
+
+	if (members.count < 2 || members.epoch != 0)
+		return 0;
+	if (!members_advance(cli)) {
+		members.current = (size_t)(rejecting - members.all); /* The error message names it. */
+		return 0;
+	}
+	if (!rejecting->rejected)
+		say("scheduler at %s %s; trying the next address", rejecting->url,
+		    cli->token.text[0] ? "rejected the token" : "requires a token");
+	rejecting->rejected = 1;
+	return 1;
 }

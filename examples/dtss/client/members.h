@@ -27,5 +27,7 @@ void members_header(const char *line, size_t len);
 void members_confirm(void);
 /* The current scheduler has not served a request. Selects another. Returns 0 if the round is over, so it is time to pause. */
 int members_advance(const struct cli *cli);
+/* The current scheduler has rejected the token. Returns 1 if it is not known to lead, and another one has been selected. */
+int members_skip_rejecting(const struct cli *cli);
 
 #endif

@@ -46,15 +46,17 @@ static void print_cluster(const struct cli *cli, const json_t *cluster)
 /* Reports what is wrong with the cluster, and returns the exit status. */
 static int diagnose(const json_t *cluster)
 {
-	const json_t *member, *leader = NULL;
+	const json_t *member, *warning, *leader = NULL;
 	size_t i;
 
 	json_array_foreach (json_object_get(cluster, "members"), i, member)
 		if (json_is_true(json_object_get(member, "leader")))
 			leader = member;
 	if (task_number(cluster, "lost") > 0)
-		say("the last database failover lost at least %lld events; see dtss_cluster(7)",
-		    (long long)task_number(cluster, "lost"));
+		say("the last database failover or restore lost at least %lld %s; see dtss_cluster(7)",
+		    (long long)task_number(cluster, "lost"), task_number(cluster, "lost") == 1 ? "event" : "events");
+	json_array_foreach (json_object_get(cluster, "warnings"), i, warning)
+		say("%s", json_is_string(warning) ? json_string_value(warning) : "");
 	if (task_text(cluster, "problem")[0])
 		say("the responding scheduler cannot use its store: %s", task_text(cluster, "problem"));
 	else if (!leader)

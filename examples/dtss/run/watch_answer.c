@@ -26,6 +26,12 @@ static void watch_pause(struct watch *w, uint64_t retry_after_ms)
 	w->resume_ms = watch_ms() + (uint64_t)(pause_ms < 0 ? 0 : pause_ms);
 }
 
+static void watch_search(struct watch *w)
+{
+	watch_abandon(w);
+	w->searching = 1;
+}
+
 void watch_lost(struct watch *w, const char *reason, uint64_t retry_after_ms)
 {
 	if (w->leaving && w->id == 0) { /* nobody wants the task any more, if it is there at all */
@@ -33,8 +39,7 @@ void watch_lost(struct watch *w, const char *reason, uint64_t retry_after_ms)
 		return;
 	}
 	if (members_can_fail_over()) {
-		watch_abandon(w);
-		w->searching = 1;
+		watch_search(w);
 		if (members_advance(w->cli))
 			return;
 	}
@@ -151,6 +156,8 @@ void watch_answered(struct watch *w)
 	if (!call_succeeded(&w->call) || !w->call.json) {
 		if (question == ASK_CANCEL && w->call.status == 409)
 			w->over = w->deaf, w->cancel = 0; /* it has ended */
+		else if (w->call.status == 401 && members_skip_rejecting(w->cli))
+			watch_search(w);
 		else if (again_may(&w->call))
 			watch_lost(w, w->call.error, w->call.retry_after_ms);
 		else if (question == ASK_SUBMIT && !w->plain && (w->plain = task_plain(w->cli, &w->call)))

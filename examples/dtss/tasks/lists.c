@@ -156,6 +156,24 @@ void print_members(const json_t *object)
 	}
 }
 
+/* An attempt that its agent stopped and reported is listed as lost, but is not in lost_count. */
+static void label_lost_count(json_t *task)
+{
+	json_int_t counted = task_number(task, "lost_count"), listed = 0;
+	const json_t *attempt;
+	char end[64];
+	size_t i;
+
+	json_array_foreach (json_object_get(task, "attempts"), i, attempt) {
+		task_end(attempt, end, sizeof end);
+		listed += strcmp(end, "lost") == 0;
+	}
+	if (listed > counted) /* Without memory, the plain number stays. */
+		(void)json_object_set_new(task, "lost_count",
+					  json_sprintf("%lld (counted against lost_max; %lld lost in total)",
+						       (long long)counted, (long long)listed));
+}
+
 static int show_each(struct cli *cli)
 {
 	struct call call = { 0 };
@@ -172,6 +190,8 @@ static int show_each(struct cli *cli)
 			print_json(call.json);
 		} else {
 			fputs(i ? "\n" : "", stdout);
+			if (cli->terminal)
+				label_lost_count(call.json);
 			print_members(call.json);
 			print_attempts(cli, json_object_get(call.json, "attempts"));
 		}

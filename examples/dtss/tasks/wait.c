@@ -262,6 +262,8 @@ static int goes_on(struct wait *w, size_t i)
 
 	if ((w->cli->operand_count == 0 && !filter_value(w->cli, "group")) || one->state == DTSS_TASK_SUCCEEDED)
 		return 0;
+	if (one->state == TASK_SET_GONE) /* That has been reported, and another look would report it again. */
+		return 0;
 	while (next > 0) {
 		if (look_at(w, one->id) != 0)
 			return -1;

@@ -208,8 +208,8 @@ static void membership(FILE *out, const struct server *server, int leading)
 	fprintf(out, "dtss_replication_lag_seconds %.3f\n", (double)m->lag_ms / 1000);
 	single(out, "store_available", "gauge", "1 if this scheduler can reach its store, otherwise 0.",
 	       m->joined && !m->problem[0]);
-	single(out, "store_lost_events", "gauge", "Events that the last database failover is proven to have lost.",
-	       m->lost);
+	single(out, "store_lost_events", "gauge",
+	       "Events that the last database failover or restore is proven to have lost.", m->lost);
 }
 
 static void all(FILE *out, const struct server *server)

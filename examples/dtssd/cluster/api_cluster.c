@@ -41,6 +41,8 @@ struct shown_cluster {
 	uint64_t epoch;
 	uint64_t seq;
 	uint64_t lost;
+	const char *const *warnings;
+	size_t warning_count;
 	const struct shown_member *members;
 	size_t member_count;
 	const struct dtss_pair *settings;
@@ -54,9 +56,14 @@ static const struct json_field cluster_fields[] = {
 	{ CLUSTER(epoch), .kind = &kind_number, .about = "Increases each time a scheduler becomes the leader" },
 	{ CLUSTER(seq), .kind = &kind_number, .about = "Last stored event" },
 	{ CLUSTER(lost), .kind = &kind_number,
-	  .about = "Number of events that the last database failover is proven to have lost" },
+	  .about = "Number of events that the last database failover or restore is proven to have lost" },
 	{ CLUSTER(problem), .kind = &kind_text,
 	  .about = "Why this member cannot use the store, so that the other fields are old; empty if it can" },
+	{ .name = "warnings",
+	  .kind = &kind_texts,
+	  JSON_MANY(struct shown_cluster, warnings, warning_count),
+	  .flags = ALWAYS,
+	  .about = "Mistakes in the configuration that this member has found" },
 	{ .name = "members",
 	  .kind = &kind_objects,
 	  JSON_MANY(struct shown_cluster, members, member_count),
@@ -70,11 +77,14 @@ static const struct json_field cluster_fields[] = {
 };
 const struct json_shape api_cluster = { JSON_SHAPE("Cluster", cluster_fields, struct shown_cluster), .tolerant = 1 };
 
-static struct shown_member show(const struct dtss_member *member, uint32_t self)
+static struct shown_member show(const struct dtss_member *member, uint32_t self, uint64_t head_seq)
 {
 	static const char *const states[] = { "unknown", "loading", "standby", "leading", "recovering", "failed" };
 	const char *state = states[member->state < sizeof states / sizeof states[0] ? member->state : 0];
 
+	/* A new standby learns its position only from its next registration. */
+	if (member->state == DTSS_NODE_STANDBY && member->seq == 0 && head_seq > 0)
+		state = states[DTSS_NODE_LOADING];
 	return (struct shown_member){ *member, member->age_ms >= MEMBER_SILENT_MS ? "silent" : state, self };
 }
 
@@ -95,7 +105,10 @@ void api_cluster_get(struct exchange *x)
 	struct dtss_member own = { .holder = m ? m->holder : "dtssd", .url = m ? m->advertise.url : "" };
 	struct shown_member members[DTSS_MEMBERS_MAX + 1];
 	struct dtss_pair settings[DTSS_SETTINGS_MAX];
-	struct shown_cluster shown = { .shared = m != NULL, .members = members, .settings = settings };
+	const char *warnings[2];
+	struct shown_cluster shown = {
+		.shared = m != NULL, .warnings = warnings, .members = members, .settings = settings
+	};
 
 	dtss_node_info(x->server->node, &info);
 	own.seq = dtss_node_stored(x->server->node);
@@ -109,15 +122,19 @@ void api_cluster_get(struct exchange *x)
 		own.lag_ms = m->lag_ms;
 		shown.leader_url = m->leader_url;
 		shown.problem = m->problem;
+		if (m->timing_warning[0])
+			warnings[shown.warning_count++] = m->timing_warning;
+		if (m->token_warning[0])
+			warnings[shown.warning_count++] = m->token_warning;
 	}
 	own.state = info.state;
 	own.leader = info.state == DTSS_NODE_LEADING;
 	own.release = DTSS_RELEASE;
-	members[shown.member_count++] = show(&own, 1);
+	members[shown.member_count++] = show(&own, 1, cluster.seq);
 	for (size_t i = 0; i < cluster.member_count && i < DTSS_MEMBERS_MAX; i++) {
 		if (is_replaced(&cluster, &cluster.members[i], own.url))
 			continue;
-		members[shown.member_count] = show(&cluster.members[i], 0);
+		members[shown.member_count] = show(&cluster.members[i], 0, cluster.seq);
 		members[shown.member_count++].member.leader &= m && strcmp(cluster.members[i].url, m->leader_url) == 0;
 	}
 	shown.epoch = m ? m->epoch : info.epoch;

@@ -8,14 +8,18 @@
 #include <unistd.h>
 #include "common/log.h"
 #include "dtssd/api/recent.h"
+#include "dtssd/cluster/token_check.h"
 #include "dtssd/http/mail.h"
 #include "dtssd/leave.h"
 #include "dtssd/link/links.h"
 #include "dtssd/server.h"
 
 #define NS_PER_MS UINT64_C(1000000)
-#define TWIN_FRESH_MS 2000 /* a running member registers every second */
-#define TWIN_SIGNS 6       /* the entry of a predecessor that has just exited is fresh in fewer readings */
+#define TWIN_FRESH_MS 2000   /* a running member registers every second */
+#define TWIN_SIGNS 6         /* the entry of a predecessor that has just exited is fresh in fewer readings */
+#define TOKEN_CHECK_MS 10000 /* between two checks of the other members' tokens */
+#define TAKEOVER_MS                                                                                                    \
+	3000 /* for a standby to take a free lease, and for agents to find it; they probe at least every 2 s */
 
 void membership_init(struct membership *m)
 {
@@ -23,6 +27,26 @@ void membership_init(struct membership *m)
 
 	(void)gethostname(host, sizeof host - 1); /* The name is only for people. */
 	snprintf(m->holder, sizeof m->holder, "%s-%d", host[0] ? host : "dtssd", (int)getpid());
+}
+
+/*
+ * An agent may stop a task half a lease after it sent the last heartbeat that got a response. A polling agent sent that one up to
+ * two intervals before the leader failed. The leader lease then has to expire, and the agent has to reach the new leader.
+ */
+void membership_check_timing(struct membership *m, const struct dtss_config *sched, uint64_t lead_ms)
+{
+	uint64_t lease_ms = sched->lease_ms ? sched->lease_ms : DTSS_LEASE_MS_DEFAULT;
+	uint64_t heartbeat_ms = sched->heartbeat_ms ? sched->heartbeat_ms : DTSS_HEARTBEAT_MS_DEFAULT;
+	uint64_t needed_ms = 2 * ((lead_ms ? lead_ms : DTSS_LEAD_MS_DEFAULT) + 2 * heartbeat_ms + TAKEOVER_MS);
+
+	m->timing_warning[0] = '\0';
+	if (lease_ms >= needed_ms)
+		return;
+	snprintf(m->timing_warning, sizeof m->timing_warning,
+		 "a failover can restart running tasks, because lease_ms is only %" PRIu64
+		 "; set it to at least %" PRIu64 ", or reduce lead_ms or heartbeat_ms; see dtss_cluster(7)",
+		 lease_ms, needed_ms);
+	log_line(LOG_WARNING, "%s", m->timing_warning);
 }
 
 /* ---- the store ---- */
@@ -51,16 +75,16 @@ static void update_problem(struct membership *m, const struct dtss_node_info *no
 
 static void update_fork(struct membership *m, const struct dtss_cluster *cluster)
 {
-	if (cluster->fork_epoch != m->fork_epoch && m->joined)
+	if (cluster->fork_epoch != m->fork_epoch && m->joined && !cluster->lost)
 		log_line(LOG_WARNING,
-			 "the database has failed over or was restored; it has all events up to %" PRIu64
-			 ", and task IDs and fencing tokens skip ahead",
+			 "the database has failed over or was restored, and continues from event %" PRIu64
+			 "; any later events are lost, and task IDs and fencing tokens skip ahead",
 			 cluster->fork_seq);
 	if (cluster->lost && (cluster->lost != m->lost || cluster->fork_epoch != m->fork_epoch))
 		log_line(LOG_ERROR,
-			 "data loss: the last database failover lost at least %" PRIu64 " events after event %" PRIu64
-			 ", so acknowledged tasks may be missing; see dtss_cluster(7)",
-			 cluster->lost, cluster->fork_seq);
+			 "data loss: the database has failed over or was restored, and lacks at least %" PRIu64
+			 " %s after event %" PRIu64 ", so acknowledged tasks may be missing; see dtss_cluster(7)",
+			 cluster->lost, cluster->lost == 1 ? "event" : "events", cluster->fork_seq);
 	m->fork_epoch = cluster->fork_epoch;
 	m->lost = cluster->lost;
 }
@@ -94,6 +118,43 @@ static void update_twin(struct membership *m, const struct dtss_cluster *cluster
 	log_line(LOG_ERROR, "the running member %s already advertises %s; give each scheduler its own --advertise URL",
 		 twin->holder, m->advertise.url);
 	m->exit_status = OPTIONS_EXIT_USAGE;
+}
+
+/* Only a newcomer that no member accepts gives way. Running members differ for a moment whenever the token is rotated. */
+static void judge_token(struct membership *m, const struct token_verdict *verdict)
+{
+	char warning[sizeof m->token_warning] = "";
+
+	if (verdict->rejected)
+		snprintf(warning, sizeof warning,
+			 "the members %s and %s have different tokens; give all schedulers the same --token-file",
+			 m->advertise.url, verdict->rejector);
+	if (verdict->rejected && !verdict->accepted && !m->token_checked && !m->leading) {
+		log_line(LOG_ERROR, "%s", warning);
+		m->exit_status = OPTIONS_EXIT_USAGE;
+	} else if (warning[0] && strcmp(warning, m->token_warning) != 0) {
+		log_line(LOG_WARNING, "%s", warning);
+	} else if (!warning[0] && m->token_warning[0]) {
+		log_line(LOG_INFO, "no member rejects this scheduler's token any more");
+	}
+	memcpy(m->token_warning, warning, sizeof warning);
+	m->token_checking = 0;
+	m->token_checked = 1;
+}
+
+static void update_token(struct server *s, const struct dtss_cluster *cluster)
+{
+	struct membership *m = s->membership;
+	struct token_verdict verdict = { 0 };
+
+	if (m->token_checking && token_check_end(&verdict)) {
+		judge_token(m, &verdict);
+	} else if (!m->token_checking && !m->problem[0] && s->now.mono_ns >= m->token_check_ns) {
+		m->token_check_ns = s->now.mono_ns + TOKEN_CHECK_MS * NS_PER_MS;
+		m->token_checking = token_check_begin(cluster, m->advertise.url, s->token);
+		if (!m->token_checking)
+			judge_token(m, &verdict);
+	}
 }
 
 static const char *other_leader(struct membership *m, const struct dtss_cluster *cluster)
@@ -183,6 +244,7 @@ void membership_update(struct server *s)
 	update_leader(m, leading ? m->advertise.url : other_leader(m, &cluster), leading ? info.epoch : cluster.epoch);
 	update_fork(m, &cluster);
 	update_twin(m, &cluster, self);
+	update_token(s, &cluster);
 	m->lag_ms = self->lag_ms;
 	m->successors = count_successors(&cluster);
 	m->joined = 1;

@@ -18,13 +18,18 @@ struct membership {
 	/* As of the last round. */
 	int joined; /* the members have been read */
 	int leading;
-	size_t successors;                        /* members that are standing by */
-	uint64_t epoch;                           /* the last that the store granted */
-	uint64_t lag_ms;                          /* of this member */
-	uint64_t lost;                            /* events that the last database failover is proven to have lost */
-	char leader_url[DTSS_MEMBER_URL_MAX + 1]; /* "": no leader is known */
-	char problem[DTSS_STORE_PROBLEM_MAX];     /* why the store is unavailable; "": it works */
+	size_t successors;                           /* members that are standing by */
+	uint64_t epoch;                              /* the last that the store granted */
+	uint64_t lag_ms;                             /* of this member */
+	uint64_t lost;                               /* events proven lost in the last database failover or restore */
+	char leader_url[DTSS_MEMBER_URL_MAX + 1];    /* "": no leader is known */
+	char problem[DTSS_STORE_PROBLEM_MAX];        /* why the store is unavailable; "": it works */
+	char timing_warning[PROBLEM_SENTENCE_MAX];   /* "": a failover ends before task leases do */
+	char token_warning[3 * DTSS_MEMBER_URL_MAX]; /* "": no member is known to reject this member's token */
 
+	int token_checking;      /* a check is running */
+	int token_checked;       /* the check at the start has ended */
+	uint64_t token_check_ns; /* when to begin the next one */
 	uint64_t leader_changes;
 	uint64_t leader_epoch;  /* of the leader that was logged last */
 	uint64_t fork_epoch;    /* of the database failover that was logged last */
@@ -41,6 +46,9 @@ struct membership {
 void membership_init(struct membership *m);
 /* Call after each step of the node. Logs what has changed, and interrupts the clients if the leadership has ended. */
 void membership_update(struct server *s);
+
+/* Call when the cluster's settings have changed. Warns if a failover would restart tasks. lead_ms 0 is the default. */
+void membership_check_timing(struct membership *m, const struct dtss_config *sched, uint64_t lead_ms);
 
 /* standby.c: if this member does not lead and the route needs the leader, responds with 307 or 503 and returns 1. */
 int standby_refuses(struct exchange *x);

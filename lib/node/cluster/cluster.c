@@ -51,6 +51,8 @@ int node_cluster_open(struct dtss_node *n, struct dtss_time now)
 	memset(c, 0, sizeof *c);
 	keep_init(&c->keeps[0], &n->mem);
 	keep_init(&c->keeps[1], &n->mem);
+	c->behind_seq = 1; /* The first registration comes before any round, and its lag counts from here. */
+	c->behind_ns = now.mono_ns;
 	n->cluster = c;
 	return cluster_name_holder(n, now);
 }

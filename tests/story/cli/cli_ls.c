@@ -141,6 +141,24 @@ START_TEST(a_list_is_sorted_by_any_column)
 }
 END_TEST
 
+START_TEST(show_explains_a_lost_attempt_that_does_not_count)
+{
+	cluster_open(&c, "lease_ms = 2000\norphan_ms = 1\n");
+	(void)cluster_agent(&c, CLUSTER_SAME, "one", NULL);
+	json_decref(cluster_until(&c, cluster_probe(&c, NULL, "sleep", "1000", NULL), "running"));
+	cluster_scheduler_kill(&c);
+	cluster_log_has(&c, "one", "has not renewed its lease in time");
+	cluster_scheduler_start(&c);
+	cli_shell(&c, &run, "until dtss show --json 1 | grep -q '\"cause\":\"lost\"'; do sleep 0.05; done");
+	ck_assert_ptr_nonnull(
+		strstr(ON_TERMINAL((char *)"show", (char *)"1"), " 0 (counted against lost_max; 1 lost in total)"));
+	cli(&c, &run, "show", "1", NULL);
+	ck_assert_ptr_null(strstr(run.out, "lost_max;"));
+	cli(&c, &run, "cancel", "1", NULL);
+	close_all();
+}
+END_TEST
+
 Suite *suite_story_cli_ls(void)
 {
 	Suite *suite = suite_create("story/cli_ls");
@@ -149,6 +167,7 @@ Suite *suite_story_cli_ls(void)
 	tcase_add_test(tcase, a_pipe_gets_all_and_a_terminal_a_page_that_says_so);
 	tcase_add_test(tcase, columns_answer_what_the_filters_ask);
 	tcase_add_test(tcase, a_list_is_sorted_by_any_column);
+	tcase_add_test(tcase, show_explains_a_lost_attempt_that_does_not_count);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }

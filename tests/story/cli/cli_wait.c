@@ -154,6 +154,8 @@ START_TEST(logs_of_several_say_whose_line_it_is)
 	ck_assert_ptr_nonnull(strstr(strstr(run.out, "3: now\n"), "3: then\n"));
 	ck_assert_int_eq(cli_count(run.out, "1: "), 1);
 	ck_assert_int_eq(run.status, 0);
+	cli(&c, &run, "wait", "4711", NULL);
+	ck_assert_str_eq(run.err, "dtss: there is no task 4711\n");
 	cli(&c, &run, "logs", "--follow", "1", "4711", NULL);
 	ck_assert_str_eq(run.out, "1: a\n1: b\n1: c\n");
 	ck_assert_str_eq(run.err, "dtss: there is no task 4711\n");

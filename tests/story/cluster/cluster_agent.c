@@ -75,6 +75,7 @@ START_TEST(an_agent_leaves_a_frozen_leader_with_its_output)
 	(void)ha_leader(&h);
 	snprintf(h.c.servers, sizeof h.c.servers, "%s", h.c.url);
 	ends_in_its_first_attempt();
+	cluster_log_has(&h.c, old ? "member0" : "member1", "1 task was running under the previous leader");
 	/* A request to the frozen leader would time out after 20 s. */
 	ck_assert_uint_lt(dtss_now().mono_ns - frozen_ns, UINT64_C(18000000000));
 	ck_assert_int_eq(ha_stop(&h, old, SIGKILL), 128 + SIGKILL);
@@ -86,6 +87,7 @@ END_TEST
 START_TEST(tasks_outlast_a_database_outage_until_a_member_is_silent)
 {
 	struct postgres pg;
+	char silent[128];
 	size_t leader;
 
 	postgres_private(&pg, "");
@@ -106,6 +108,11 @@ START_TEST(tasks_outlast_a_database_outage_until_a_member_is_silent)
 	freeze((leader + 2) % 3);
 	postgres_kill(&pg);
 	cluster_file_appears(&h.c, "stopped");
+	cluster_log_has(&h.c, "one", "stopping 1 task, because the scheduler at ");
+	snprintf(silent, sizeof silent, "cluster member %s is silent", h.members[(leader + 2) % 3].url);
+	cluster_log_has(&h.c, "one", silent);
+	shell("grep -c 'is silent' one.log");
+	ck_assert_str_eq(run.out, "1\n");
 	ck_assert_int_eq(ha_stop(&h, (leader + 2) % 3, SIGKILL), 128 + SIGKILL);
 	cluster_kill(&h.c, h.c.agents[0], SIGKILL);
 	close_all();

@@ -306,7 +306,7 @@ START_TEST(the_promotion_of_a_lagging_replica_is_reported)
 	ck_assert_int_eq(submit(), 201);
 	ck_assert_int_gt(http_int(&reply, "id"), lost_id);
 	cli(&h.c, &run, "cluster", "status", NULL);
-	assert_has(run.err, "the last database failover lost at least");
+	assert_has(run.err, "the last database failover or restore lost at least");
 	close_all();
 }
 END_TEST

@@ -1,0 +1,146 @@
+/* SPDX-License-Identifier: MIT */
+/* Mistakes in the configuration of a cluster, and what the operator is told. */
+#include <check.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include "support/cli.h"
+#include "support/ha.h"
+
+Suite *suite_story_cluster_mistakes(void);
+
+static struct ha h;
+static struct cli_run run;
+
+static void close_all(void)
+{
+	cli_free(&run);
+	ha_close(&h);
+}
+
+static void assert_has(const char *text, const char *wanted)
+{
+	ck_assert_msg(strstr(text, wanted), "\"%s\" is not in: %.2000s", wanted, text);
+}
+
+static const struct {
+	const char *config, *warning;
+} timings[] = {
+	{ "lead_ms = 5000\nlease_ms = 10000\n", "lease_ms is only 10000; set it to at least 28000" },
+	{ "lead_ms = 30000\n", "lease_ms is only 30000; set it to at least 78000" },
+	{ "lead_ms = 5000\n", NULL },
+	{ "lead_ms = 5000\nlease_ms = 20000\nheartbeat_ms = 1000\n", NULL },
+};
+
+START_TEST(a_lease_that_is_too_short_for_a_failover_is_reported)
+{
+	ha_open(&h, NULL, 1, timings[_i].config);
+	cli(&h.c, &run, "cluster", "status", NULL);
+	ck_assert_int_eq(run.status, 0);
+	if (timings[_i].warning) {
+		assert_has(run.err, timings[_i].warning);
+		cluster_log_has(&h.c, "member0", timings[_i].warning);
+	} else {
+		ck_assert_str_eq(run.err, "");
+	}
+	close_all();
+}
+END_TEST
+
+/* Member i reads the file "token<i>". */
+static void set_token(size_t i, const char *name)
+{
+	char text[256];
+
+	snprintf(text, sizeof text, "umask 077; echo %s-0123456789abcdef >token%zu", name, i);
+	cli_shell(&h.c, &run, text);
+	ck_assert_int_eq(run.status, 0);
+	snprintf(text, sizeof text, "token-file = %s/token%zu\n", h.c.dir, i);
+	ha_configure(&h, i, text);
+}
+
+static void with_standby_first(const char *command, size_t token)
+{
+	char script[512];
+
+	snprintf(script, sizeof script, "export DTSS_URL=%s,%s DTSS_TOKEN=$(cat token%zu); %s", h.members[1].url,
+		 h.members[0].url, token, command);
+	cli_shell(&h.c, &run, script);
+}
+
+static void assert_rejected_by(size_t member, const char *rest)
+{
+	char text[256];
+
+	snprintf(text, sizeof text, "scheduler at %s rejected the token; %s", h.members[member].url, rest);
+	assert_has(run.err, text);
+}
+
+START_TEST(different_tokens_are_reported_and_a_rotation_works)
+{
+	char config[128], err[2048];
+
+	ha_open(&h, NULL, 0, NULL);
+	set_token(0, "old");
+	ha_start(&h, 0);
+	set_token(1, "new");
+	cluster_path(&h.c, "member1.conf", config);
+	ck_assert_int_eq(dtssd_fails(err, sizeof err, "--listen", "127.0.0.1:0", "--store", h.store, "--store-schema",
+				     h.schema, "--config", config, NULL),
+			 2);
+	assert_has(err, "have different tokens");
+
+	set_token(1, "old");
+	ha_start(&h, 1);
+	set_token(1, "new");
+	ck_assert_int_eq(kill(h.members[1].pid, SIGHUP), 0);
+	cluster_log_has(&h.c, "member1", "have different tokens");
+	with_standby_first("dtss cluster status", 1);
+	assert_has(run.err, "have different tokens");
+	with_standby_first("dtss ls", 1);
+	assert_rejected_by(0, "pass its token");
+	with_standby_first("dtss submit --hold true", 0);
+	ck_assert_msg(run.status == 0, "%s", run.err);
+	assert_rejected_by(1, "trying the next address");
+	with_standby_first("dtss run true & until dtss cancel 2 2>/dev/null; do kill -0 $! || exit 9; done; wait", 0);
+	ck_assert_msg(run.status == 0, "%s", run.err);
+
+	set_token(0, "new");
+	ck_assert_int_eq(kill(h.members[0].pid, SIGHUP), 0);
+	cluster_log_has(&h.c, "member0", "the token has changed");
+	ck_assert_int_eq(kill(h.members[1].pid, SIGHUP), 0);
+	cluster_log_has(&h.c, "member1", "no member rejects this scheduler's token any more");
+	close_all();
+}
+END_TEST
+
+START_TEST(a_new_standby_is_listed_with_its_position_and_a_plausible_lag)
+{
+	ha_open(&h, NULL, 1, NULL);
+	cli(&h.c, &run, "submit", "--hold", "true", NULL);
+	cli_shell(
+		&h.c, &run,
+		"(until dtss cluster status | tee -a seen | grep -q standby; do :; done; touch done) >/dev/null 2>&1 &");
+	ha_start(&h, 1);
+	cluster_file_appears(&h.c, "done");
+	cli_shell(&h.c, &run, "awk '($2 == \"standby\" && $3 == 0) || $4 + 0 > 60' seen");
+	ck_assert_str_eq(run.out, "");
+	close_all();
+}
+END_TEST
+
+Suite *suite_story_cluster_mistakes(void)
+{
+	Suite *suite = suite_create("story/cluster_mistakes");
+	TCase *tcase = tcase_create("all");
+
+	tcase_set_timeout(tcase, 120);
+	suite_add_tcase(suite, tcase);
+	if (!postgres_available())
+		return suite;
+	tcase_add_loop_test(tcase, a_lease_that_is_too_short_for_a_failover_is_reported, 0,
+			    sizeof timings / sizeof timings[0]);
+	tcase_add_test(tcase, different_tokens_are_reported_and_a_rotation_works);
+	tcase_add_test(tcase, a_new_standby_is_listed_with_its_position_and_a_plausible_lag);
+	return suite;
+}
