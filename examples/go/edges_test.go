@@ -129,6 +129,14 @@ func TestARepeatedStepNameIsReported(t *testing.T) {
 	}
 }
 
+func TestANulDoesNotTruncateTheError(t *testing.T) {
+	_, _, err := runTwice(t, Options{}, func(context.Context, *Attempt) (string, error) { return "", errors.New("a\x00b") })
+	var failed *TaskError
+	if !errors.As(err, &failed) || failed.Detail != `a\x00b` {
+		t.Error(err)
+	}
+}
+
 func TestAPanicFailsTheAttempt(t *testing.T) {
 	attempts := 0
 	_, log, err := runTwice(t, Options{}, func(ctx context.Context, a *Attempt) (string, error) {

@@ -44,6 +44,7 @@ type Jobs struct {
 	client   string // who it is
 	name     string // its worker's
 	greeting greeting
+	shared   bool              // the store is on PostgreSQL
 	identity []byte            // of the store; nil before the first welcome, or if it is in memory
 	ended    error             // why done was closed
 	vigils   map[uint64]*vigil // tasks whose end somebody waits for
@@ -222,6 +223,7 @@ func (j *Jobs) greet(c *wire) error {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	j.client, j.name, j.greeting = client, name, g
+	j.shared = j.cluster != nil && j.cluster.shared
 	if durable { // An in-memory store is new after every restart, and programs outlive that.
 		j.identity = identity
 	}

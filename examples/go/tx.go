@@ -111,8 +111,11 @@ func (j *Jobs) checkStore(ctx context.Context, tx *sql.Tx) error {
 		return fmt.Errorf("SubmitTx: cannot use the PostgreSQL store in schema %s through tx: %w", j.schema(), err)
 	}
 	j.mu.Lock()
-	ours := hex.EncodeToString(j.identity)
+	ours, shared := hex.EncodeToString(j.identity), j.shared
 	j.mu.Unlock()
+	if !shared { // A copy in a SQLite file has the same identity.
+		return fail(ErrUnsupported.Code, "SubmitTx needs a PostgreSQL store, but %s does not use one", j.path)
+	}
 	if theirs != ours {
 		return fail(ErrInvalid.Code, "SubmitTx: schema %s of the transaction's database holds store %s, which %s does not use",
 			j.schema(), theirs, j.path)

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"runtime/debug"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -243,8 +244,9 @@ func (w *worker) end(a *Attempt, err error) {
 	w.change()
 }
 
-// cut makes a detail of at most 255 bytes, of whole characters.
+// cut makes a detail of at most 255 bytes, of whole characters. A detail cannot contain a NUL.
 func cut(s string) string {
+	s = strings.ReplaceAll(s, "\x00", `\x00`)
 	if len(s) <= 255 {
 		return s
 	}

@@ -166,6 +166,8 @@ static int finish(struct copy *c)
 	struct dtss_import end = { .step = DTSS_IMPORT_END, .flags = c->copied.flags, .epoch = c->epoch };
 
 	memcpy(end.identity, c->source_info.identity, sizeof end.identity);
+	if (c->source.backend->stop_submissions && c->source.backend->stop_submissions(&c->source, c->epoch) != 0)
+		return -1;
 	if (c->source.backend->check_submissions(&c->source) != 0 ||
 	    (c->source_info.shared && finish_shared_source(c) != 0) || copy_write_end(c->writer, &end) != 0)
 		return -1;

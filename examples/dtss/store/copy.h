@@ -33,6 +33,8 @@ struct copy_backend {
 	int (*open_target)(struct copy_store *target);
 	/* Fails if the source has, or will get, submissions that are not tasks yet. */
 	int (*check_submissions)(struct copy_store *source);
+	/* Optional: makes further submissions fail until a scheduler leads the source in a later epoch. */
+	int (*stop_submissions)(struct copy_store *source, uint64_t epoch);
 	/* Optional: prints what else of the source has to be set up again. */
 	void (*print_omissions)(struct copy_store *source);
 	/* Optional: makes a complete target available, after its store was closed. */

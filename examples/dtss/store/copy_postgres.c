@@ -14,7 +14,9 @@
 #define SCHEMA_LEN_MAX 63
 #define CONNECT_TIMEOUT_S "10"
 #define QUERY_TIMEOUT "60s"
+#define LOCK_TIMEOUT "3s"
 #define UNDEFINED_TABLE "42P01"
+#define LOCK_NOT_AVAILABLE "55P03"
 
 /* The name omits the conninfo, which may contain a password. */
 static int set_name(struct copy_store *s, const char *role)
@@ -77,6 +79,34 @@ static int check_submissions(struct copy_store *source)
 	return count == 0 ? 0 : -1;
 }
 
+/* The lock waits for open transactions that have submitted. If a row is waiting, the copy fails and the outbox stays open. */
+static int stop_submissions(struct copy_store *source, uint64_t epoch)
+{
+	const char *schema = source->schema, *code, *message;
+	PGresult *result;
+	char sql[640];
+	int stopped;
+
+	(void)snprintf(sql, sizeof sql,
+		       "SET LOCAL lock_timeout = '" LOCK_TIMEOUT "'; SET LOCAL synchronous_commit = on; "
+		       "LOCK \"%s\".outbox IN SHARE MODE; SELECT setval('\"%s\".outbox_min_epoch', %llu) "
+		       "WHERE NOT EXISTS (SELECT FROM \"%s\".outbox WHERE processed_at IS NULL)",
+		       schema, schema, (unsigned long long)epoch + 1, schema);
+	result = PQexec(source->state, sql);
+	code = PQresultErrorField(result, PG_DIAG_SQLSTATE);
+	message = PQresultErrorField(result, PG_DIAG_MESSAGE_PRIMARY);
+	stopped = PQresultStatus(result) == PGRES_TUPLES_OK && PQntuples(result) == 1;
+	if (code && strcmp(code, LOCK_NOT_AVAILABLE) == 0)
+		say("%s: a transaction that has called dtss.submit() is still open; stop the applications first",
+		    source->name);
+	else if (PQresultStatus(result) != PGRES_TUPLES_OK)
+		say("%s: cannot stop dtss.submit(): %s", source->name, message ? message : "the connection was lost");
+	else if (!stopped && check_submissions(source) == 0)
+		say("%s: dtss.submit() was called during the copy; stop the applications first", source->name);
+	PQclear(result);
+	return stopped ? 0 : -1;
+}
+
 static void print_omissions(struct copy_store *source)
 {
 	long long rows = count_rows(source, "outbox"), permissions = count_rows(source, "submit_queues");
@@ -133,6 +163,7 @@ const struct copy_backend copy_postgres = {
 	.open_source = open_source,
 	.open_target = open_target,
 	.check_submissions = check_submissions,
+	.stop_submissions = stop_submissions,
 	.print_omissions = print_omissions,
 	.clean_up = clean_up,
 	.not_empty_hint = "a scheduler or a copy has used it; choose another --store-schema or drop the schema"

@@ -21,6 +21,7 @@
 #define IDLE_MS 40
 #define FAILED_MS 250
 #define PRUNE_MS 10000
+#define REJECTION_LOG_MS 10000
 #define FULL_MS 100         /* The rows of full queues are retried after this time, ... */
 #define FULL_READ_FACTOR 10 /* ... or after a multiple of the time that it took to skip them. */
 
@@ -29,7 +30,8 @@ struct sql_reader {
 	struct sql_position position;
 	uint64_t submits; /* makes each key unique in its epoch */
 	uint64_t prune_ns;
-	int failed; /* The last failure was logged. */
+	uint64_t quiet_until_ns; /* No rejection is logged before this time. */
+	int failed;              /* The last failure was logged. */
 
 	struct outbox_stall stall;
 	struct text full_queues;           /* the elements of a bytea[] literal */
@@ -52,12 +54,14 @@ static void reject(struct sql_reader *r, uint64_t id, const struct problem *p)
 	char name[24];
 
 	(void)snprintf(name, sizeof name, "%" PRIu64, id);
-	if (r->rejections.len == 0) {
+	if (dtss_now().mono_ns >= r->quiet_until_ns) {
+		r->quiet_until_ns = dtss_now().mono_ns + REJECTION_LOG_MS * NS_PER_MS;
 		log_line(LOG_WARNING,
-			 "rejected a task from %s.submit(): %s; the view %s.submissions lists all rejections",
+			 "rejected a task from %s.submit(): %s; the view %s.submission_states lists all rejections",
 			 r->table.schema, p->sentence, r->table.schema);
-		text_open(&r->rejections, '{');
 	}
+	if (r->rejections.len == 0)
+		text_open(&r->rejections, '{');
 	text_put_string(&r->rejections, name, p->sentence);
 }
 

@@ -173,7 +173,9 @@ class Shape:
     def problem(self, payload: bytes, tag: str) -> Optional[str]:
         """Return the reason why the function does not accept this job, or None."""
         if not tag.startswith(_shorten(self.name + "(")):
-            return "it is not a call of this function"
+            found = f"its first tag is {tag!r}" if tag else "it has no tags"
+            return (f"{found}, but the function needs a tag that lists the arguments, such as {self._tags[-1]!r} "
+                    '(see "Submitting Python jobs" in dtss_sql(7))')
         try:
             self.unpack(payload, tag)
         except (TypeError, ValueError, AttributeError, RecursionError) as error:

@@ -233,7 +233,8 @@ class Hub:
         if outcome is SUCCEEDED or outcome.succeeded:
             _ok(_lib.hub_finish(self._hub, work.task, work.fence, outcome.result, len(outcome.result or b"")))
             return
-        detail = outcome.detail.encode(errors="replace")[:c.DTSS_DETAIL_LEN_MAX].decode(errors="ignore").encode()
+        detail = outcome.detail.replace("\0", "\\x00").encode(errors="replace")  # A NUL would end the C string.
+        detail = detail[:c.DTSS_DETAIL_LEN_MAX].decode(errors="ignore").encode()
         text = outcome.trace.encode(errors="replace")[:c.DTSS_LOG_CHUNK_MAX]
         how = c.dtss_outcome(outcome.cause, outcome.exit_code, outcome.signal, outcome.err, detail or None)
         _ok(_lib.hub_fail(self._hub, work.task, work.fence, how, text or None, len(text)))

@@ -140,7 +140,11 @@ class Outboxes:
         if file in self._tables:
             with suppress(OSError, http.client.HTTPException, ValueError):  # An outbox works without a scheduler.
                 if self._tables[file].prune_is_due():
-                    return self._request("POST", "/outboxes", os.fsencode(file), PRUNE_WAIT_S)
+                    renewal = self._request("POST", "/outboxes", os.fsencode(file), PRUNE_WAIT_S)
+                    if renewal.get("code") == "UNSUPPORTED":  # The store has moved to PostgreSQL.
+                        del self._tables[file]
+                        raise Error(f"tx: {renewal['error']}")
+                    return renewal
             return {}
         registration = self._retry(lambda: self._request("POST", "/outboxes", os.fsencode(file)))
         if "sql" not in registration:
@@ -159,7 +163,9 @@ class Outboxes:
                 time.sleep(0.05)
 
     def _identity(self) -> str:
-        """Return the identity of the scheduler's store, in hexadecimal."""
+        """Return the identity of the scheduler's PostgreSQL store. A copy in a SQLite file would have the same one."""
+        if self._retry(lambda: self._request("GET", "/cluster")).get("shared") is False:
+            raise Error(f"tx: a PostgreSQL connection needs a PostgreSQL store, but {self.store} does not use one")
         response, _ = self._retry(lambda: self._exchange("GET", "/readyz", None, PATIENCE_S, {"Dtss-Store": "*"}))
         identity = response.getheader("Dtss-Store")
         if identity is None:

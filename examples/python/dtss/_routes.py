@@ -87,7 +87,7 @@ class Routes:
         while not any(self.problem(job) is None for job in jobs):
             if cursor == 0:
                 for job in jobs:
-                    if job.state == c.DTSS_TASK_READY and job.tag:
+                    if job.state == c.DTSS_TASK_READY and (job.tag or job.name in self.queue.tasks):
                         self._warn(job, self.problem(job))
                         self.check_schedule(job)
                 return False
@@ -109,7 +109,7 @@ class Routes:
                         "" if job.name in self.queue.tasks else f" and `dtss cancel {job.task}`")
 
     def _warn(self, job: Work, problem: Optional[str]) -> None:
-        if job.tag not in self._warned and len(self._warned) < WARNINGS_MAX:
-            self._warned.add(job.tag)
-            log.warning("dtss: this worker cannot run job %d, %r: %s; jobs like it wait for another worker",
+        if (job.tag or job.name) not in self._warned and len(self._warned) < WARNINGS_MAX:
+            self._warned.add(job.tag or job.name)
+            log.warning("dtss: this worker cannot run job %d, %r: %s; the job waits until a worker can run it",
                         job.task, job.tag or job.name, problem)

@@ -8,6 +8,7 @@ from typing import Any, Dict, List, NamedTuple, Optional, Sequence, Tuple
 
 from . import _declared as c
 from ._native import strings
+from ._postgres import Uncommitted
 
 SUBMIT_MANY_MAX = c.DTSS_SUBMIT_MANY_MAX
 NUMBER_MAX = 2 ** 31 - 1  # ctypes would cut a greater one off without a word.
@@ -80,6 +81,14 @@ def as_json(spec: Any) -> str:
     return json.dumps(task)
 
 
+def _dependency_id(job: Any) -> Any:
+    try:
+        return job.id
+    except Uncommitted:
+        raise Uncommitted("after: a job in the list has no ID, because its transaction is still open or was rolled "
+                          "back. A job cannot depend on a job of the same transaction; commit that one first") from None
+
+
 def _first(name: str, queue: str, options: Options, group: Optional[str]) -> Any:
     spec: Any = c.dtss_task_spec(ctypes.sizeof(c.dtss_task_spec), name.encode(), queue.encode())
     spec.key = None if options.key is None else options.key.encode()
@@ -92,7 +101,7 @@ def _first(name: str, queue: str, options: Options, group: Optional[str]) -> Any
     if options.after:
         spec.after, spec.after_count = (c.dtss_after * len(options.after))(), len(options.after)
         for at, job in enumerate(options.after):
-            spec.after[at].task = job.id
+            spec.after[at].task = _dependency_id(job)
     if group is not None:
         spec.labels, spec.label_count = ctypes.pointer(c.dtss_pair(b"group", group.encode())), 1
     return spec

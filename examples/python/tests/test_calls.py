@@ -169,3 +169,14 @@ def test_raw_jobs_reach_the_worker_that_has_their_function(place):
         q.work(until_idle=True)
         print(set(jobs.results(0)))
     """) == "{b'b'}\n"
+
+
+def test_a_nul_does_not_truncate_the_error(place):
+    assert place.run("""
+        job = fail.submit("a" + chr(0) + "b")
+        q.work(until_idle=True)
+        try:
+            job.result()
+        except dtss.Failed as error:
+            print(error.detail)
+    """) == "ValueError: a\\x00b\n"

@@ -34,6 +34,19 @@ const char *const pg_outbox_schema[] = {
 	"  WHERE pg_catalog.pg_has_role(submitter, 'USAGE')\n"
 	"    OR pg_catalog.has_table_privilege('@.outbox'::regclass, 'SELECT')",
 
+	/* For operators: the rows of all roles, without their commands and payloads. */
+	"CREATE VIEW @.submission_states AS\n"
+	"  SELECT ref, CASE WHEN processed_at IS NULL THEN 'waiting' WHEN error IS NULL THEN 'accepted'\n"
+	"      ELSE 'rejected' END AS state,\n"
+	"    task_id, error, queue, submitter, submitted_at, processed_at\n"
+	"  FROM @.outbox",
+
+	/*
+	 * The outbox is closed while the store's epoch is lower than this value, which dtss store copy sets. It is a
+	 * sequence, because a transaction with an older snapshot must see the change too.
+	 */
+	"CREATE SEQUENCE @.outbox_min_epoch MINVALUE 0",
+
 	/* The members of an object must be among the known ones, and have their JSON types. */
 	"CREATE FUNCTION @.outbox_check_object(prefix text, object jsonb, types jsonb) RETURNS void\n"
 	"LANGUAGE plpgsql AS $fn$\n"
@@ -44,12 +57,47 @@ const char *const pg_outbox_schema[] = {
 	"  SELECT key, types ->> key INTO name, expected FROM jsonb_each(object)\n"
 	"    WHERE jsonb_typeof(value) IS DISTINCT FROM types ->> key LIMIT 1;\n"
 	"  IF FOUND THEN\n"
-	"    RAISE invalid_parameter_value USING HINT = 'See dtss_sql(7) for the fields.', MESSAGE =\n"
+	"    RAISE invalid_parameter_value USING HINT = 'See Task specification in dtss_http(7).', MESSAGE =\n"
 	"      prefix || left(name, 64) || ': ' || coalesce('expected a JSON ' || expected, 'unknown field');\n"
 	"  END IF;\n"
 	"END $fn$",
 
-	/* A test compares these fields with those of the HTTP API. The reader checks the values. */
+	/* These are the checks that need no scheduler. The reader repeats them, and makes the others. */
+	"CREATE FUNCTION @.outbox_check_values(task jsonb) RETURNS void\n"
+	"LANGUAGE plpgsql AS $fn$\n"
+	"DECLARE\n"
+	"  start text := task ->> 'not_before';\n"
+	"  problem text;\n"
+	"BEGIN\n"
+	"  IF start !~ '^[+](0*[1-9][0-9]*|(0*[1-9][0-9]*(ms|[smhd]))+)$' AND start !~ (\n"
+	"    '^(19[7-9][0-9]|2[01][0-9][0-9]|2200)-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])[Tt ]'\n"
+	"    || '([01][0-9]|2[0-3]):[0-5][0-9]:([0-5][0-9]|60)([.][0-9]+)?([Zz]|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$')\n"
+	"  THEN\n"
+	"    RAISE invalid_parameter_value USING\n"
+	"      HINT = 'Pass a timestamptz to jsonb_build_object() without a cast to text.',\n"
+	"      MESSAGE = format('not_before: expected an RFC 3339 time such as \"2026-01-31T08:00:00Z\" '\n"
+	"        || 'or a delay such as \"+90s\", not \"%s\"', left(start, 64));\n"
+	"  END IF;\n"
+	"  SELECT format('%s: expected an integer, %s..%s, not %s', field, low, high, left(number::text, 64))\n"
+	"    INTO problem FROM (VALUES ('priority', -2147483648, 2147483647), ('timeout_ms', 0, 31536000000),\n"
+	"      ('start_deadline_ms', 0, 31536000000), ('output_max', 0, 16777216), ('max_active', 0, 9999999),\n"
+	"      ('max_failed', 0, 9999999), ('retry.attempts_max', 1, 1000), ('retry.lost_max', 1, 1000),\n"
+	"      ('retry.backoff_ms_min', 1, 31536000000), ('retry.backoff_ms_max', 1, 31536000000)\n"
+	"    ) AS fields (field, low, high), CAST(task #>> string_to_array(field, '.') AS numeric) AS number\n"
+	"    WHERE number NOT BETWEEN low AND high OR number <> trunc(number)\n"
+	"  UNION ALL\n"
+	"  SELECT field || ': expected at most 255 bytes' FROM unnest('{name,key,queue}'::text[]) AS field\n"
+	"    WHERE octet_length(task ->> field) > 255\n"
+	"  UNION ALL\n"
+	"  SELECT 'tags: expected at most 64 bytes in each tag' FROM jsonb_array_elements_text(task -> 'tags') AS tag\n"
+	"    WHERE octet_length(tag) > 64\n"
+	"  LIMIT 1;\n"
+	"  IF FOUND THEN\n"
+	"    RAISE invalid_parameter_value USING MESSAGE = problem;\n"
+	"  END IF;\n"
+	"END $fn$",
+
+	/* A test compares these fields, and the ranges above, with those of the HTTP API. */
 	"CREATE FUNCTION @.outbox_check_shape(task jsonb, payload bytea) RETURNS void\n"
 	"LANGUAGE plpgsql AS $fn$\n"
 	"DECLARE\n"
@@ -163,6 +211,7 @@ const char *const pg_outbox_schema[] = {
 	"  made uuid;\n"
 	"BEGIN\n"
 	"  PERFORM @.outbox_check_shape(task, payload);\n"
+	"  PERFORM @.outbox_check_values(task);\n"
 	"  task := task || jsonb_build_object('queue', coalesce(nullif(task ->> 'queue', ''), 'default'));\n"
 	"  IF NOT pg_has_role(caller, current_user, 'USAGE') THEN\n"
 	"    queues := ARRAY(SELECT queue FROM @.submit_queues WHERE pg_has_role(caller, role, 'USAGE'));\n"
@@ -172,6 +221,12 @@ const char *const pg_outbox_schema[] = {
 	"  END IF;\n"
 	"  INSERT INTO @.outbox (submitter, queue, task, payload)\n"
 	"    VALUES (quote_ident(caller)::regrole, task ->> 'queue', task, payload) RETURNING ref INTO made;\n"
+	/* The check follows the insert, whose lock a copy must wait for before it closes the outbox. */
+	"  IF (SELECT epoch FROM @.head) < (SELECT last_value FROM @.outbox_min_epoch) THEN\n"
+	"    RAISE object_not_in_prerequisite_state USING\n"
+	"      MESSAGE = 'this store was copied with dtss store copy, so no scheduler would run the task',\n"
+	"      HINT = 'Submit to the copy, or start a scheduler on this store again.';\n"
+	"  END IF;\n"
 	"  RETURN made;\n"
 	"END $fn$;\n"
 	"CREATE FUNCTION @.store_identity() RETURNS text\n"
@@ -295,7 +350,7 @@ const char *const pg_outbox_schema[] = {
 	"END $fn$;\n"
 	"REVOKE ALL ON FUNCTION @.submit, @.store_identity, @.allow_submit, @.outbox_check_object,\n"
 	"  @.outbox_check_shape, @.outbox_check_rights, @.outbox_fence, @.outbox_read, @.outbox_mark,\n"
-	"  @.outbox_reject, @.outbox_prune, @.outbox_task_is_in FROM PUBLIC",
+	"  @.outbox_reject, @.outbox_prune, @.outbox_task_is_in, @.outbox_check_values FROM PUBLIC",
 
 	NULL
 };

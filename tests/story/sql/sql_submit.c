@@ -238,6 +238,11 @@ START_TEST(shape_errors_are_immediate)
 		{ "{" ARGV ", \"queue\": null}", "queue: expected a JSON string" },
 		{ "{" ARGV ", \"retries\": 1}", "retries: unknown field" },
 		{ "{" ARGV ", \"retry\": {\"attempts\": 1}}", "retry.attempts: unknown field" },
+		{ "{" ARGV ", \"not_before\": \"90 seconds\"}", "RFC 3339" },
+		{ "{" ARGV ", \"not_before\": \"+90 s\"}", "a delay such as \"+90s\"" },
+		{ "{" ARGV ", \"not_before\": \"2030-01-01T08:00:00\"}", "not_before: expected" },
+		{ "{" ARGV ", \"not_before\": \"2030-01-01 08:00:00+00\"}", "not_before: expected" },
+		{ "{" ARGV ", \"timeout_ms\": 1.5}", "timeout_ms: expected an integer" },
 	};
 
 	begin(NULL, 1, NULL);
@@ -245,7 +250,13 @@ START_TEST(shape_errors_are_immediate)
 		assert_refused(db, bad[i][0], "22023", bad[i][1]);
 	assert_fails(db, "SELECT submit(NULL)", "22023", "expected a JSON object");
 	assert_fails(db, "SELECT submit('{}', repeat('x', 262144)::bytea)", "54000", "at most 262144 bytes");
+	assert_fails(db, "SELECT submit(jsonb_build_object('key', repeat('x', 256)), '')", "22023", "key: expected");
+	assert_fails(db, "SELECT submit(jsonb_build_object('tags', ARRAY[repeat('x', 65)]), '')", "22023", "64 bytes");
 	assert_sql("SELECT count(*) FROM outbox", "0");
+	postgres_sql(db, "SET timezone = 'Asia/Kolkata'; SELECT submit(jsonb_build_object('not_before', start), '') "
+			 "FROM jsonb_array_elements(jsonb_build_array(now() + '1 day', '+90', '+1h30m', '+5ms', "
+			 "'2030-01-01 08:00:00z')) AS start");
+	assert_exactly_once("5");
 }
 END_TEST
 
@@ -255,15 +266,22 @@ static void assert_known(const struct json_shape *shape, const char *before, con
 		int internal = (field->flags & JSON_CALLED) && strcmp(field->name, "one_output") != 0;
 		json_t *schema = field->kind->describe(field);
 		const char *type = json_string_value(json_object_get(schema, "type"));
-		char task[128], expected[64];
+		char task[128], expected[128];
 
 		type = !type ? "object" : strcmp(type, "integer") == 0 ? "number" : type;
 		snprintf(task, sizeof task, "%s{\"%s\": null}%s", before, field->name, after);
 		snprintf(expected, sizeof expected, "%s: expected a JSON %s", field->name, type);
 		assert_refused(db, task, "22023", internal ? "unknown field" : expected);
 		json_decref(schema);
+		if (!internal && strcmp(type, "number") == 0 && field->max > 0) {
+			snprintf(task, sizeof task, "%s{%s\"%s\": -1e10}%s", before, before[0] ? "" : ARGV ", ",
+				 field->name, after);
+			snprintf(expected, sizeof expected, "%s: expected an integer, %lld..%lld,", field->name,
+				 (long long)field->min, (long long)field->max);
+			assert_refused(db, task, "22023", expected);
+		}
 		if (strcmp(field->name, "retry") == 0)
-			assert_known(field->of, "{\"retry\": ", "}");
+			assert_known(field->of, "{" ARGV ", \"retry\": ", "}");
 	}
 }
 
@@ -277,14 +295,13 @@ END_TEST
 START_TEST(a_rejected_row_blocks_no_other)
 {
 	begin(NULL, 1, NULL);
-	postgres_sql(
-		db,
-		"SELECT submit(('{" ARGV "' || more || '}')::jsonb) FROM unnest(ARRAY["
-		"', \"key\": \"k\"', ', \"timeout_ms\": -1', '', ', \"after\": [999]', "
-		"', \"key\": \"k\", \"name\": \"other\"', ', \"priority\": 1e300', '', ', \"key\": \"k\"']) AS more");
+	postgres_sql(db,
+		     "SELECT submit(('{" ARGV "' || more || '}')::jsonb) FROM unnest(ARRAY["
+		     "', \"key\": \"k\"', ', \"not_before\": \"+999d\"', '', ', \"after\": [999]', "
+		     "', \"key\": \"k\", \"name\": \"other\"', ', \"array\": \"x\"', '', ', \"key\": \"k\"']) AS more");
 	await_processed();
 	assert_sql("SELECT string_agg(coalesce(task_id::text, '-'), ' ' ORDER BY id) FROM outbox", "1 - 2 - - - 3 1");
-	assert_sql("SELECT error ~ '^timeout_ms: expected' AND task ? 'timeout_ms' FROM outbox WHERE id = 2", "t");
+	assert_sql("SELECT error ~ '^not_before: expected' AND task ? 'not_before' FROM outbox WHERE id = 2", "t");
 	assert_sql("SELECT error ~ '^after' FROM outbox WHERE id = 4", "t");
 	assert_sql("SELECT error FROM outbox WHERE id = 5",
 		   "key: already used for task 1, which has a different specification");

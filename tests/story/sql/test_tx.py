@@ -5,11 +5,14 @@ import os
 import sqlite3
 import subprocess
 from contextlib import closing
+from pathlib import Path
 from typing import Any, Iterator
+from unittest import mock
 
 import dtss
 import psycopg
 import pytest
+from dtss import _outbox
 from dtss.testing import dtss_inline  # noqa: F401
 
 SCHEDULER, SCHEMA, DATABASE = (os.environ[f"TX_{name}"] for name in ("SCHEDULER", "SCHEMA", "DATABASE"))
@@ -57,6 +60,38 @@ def test_keys_delays_and_rejections(echo: Any, db: Any) -> None:
     first.cancel()
 
 
+def test_after_cannot_name_a_job_of_the_same_transaction(echo: Any, db: Any) -> None:
+    with pytest.raises(dtss.Uncommitted, match="^after: .* same transaction"):
+        echo.options(after=[echo.submit(1, tx=db)]).submit(2, tx=db)
+
+
+def test_the_manual_s_recipe_submits_a_python_job(echo: Any, caplog: Any) -> None:
+    calls = []
+    echo.queue.task(name="tasks.resize")(lambda path, width, sharp=True: calls.append((path, width)))
+    long = echo.queue.task(name="tasks." + "x" * 70)(lambda path, width: calls.append((path, width)))
+    page = Path(os.environ["DTSS_SOURCE"], "man/dtss_sql.7").read_text().split(".Ss Submitting Python jobs")[1]
+    recipe = page.split("indent\n")[1].split("\n.Ed")[0].replace("dtss.", f"{SCHEMA}.")
+    with psycopg.connect(DATABASE) as db:
+        echo.submit(0, tx=db)  # This makes until_idle wait for the rows.
+        db.execute(recipe)
+        db.execute(recipe.replace("tasks.resize(path,width)", long.name[:64]).replace("tasks.resize", long.name))
+        db.execute(f"""SELECT {SCHEMA}.submit('{{"name": "tasks.resize"}}', '{{}}')""")
+    echo.queue.work(until_idle=True)
+    assert calls == [("a.png", 200)] * 2
+    assert "it has no tags, but the function needs a tag" in caplog.text
+    assert "'tasks.resize(path,width,sharp)'" in caplog.text
+
+
+def test_a_sqlite_outbox_notices_a_move_to_postgresql(echo: Any, tmp_path: Any) -> None:
+    table = _outbox._Table({"sql": ""})  # as if the file had been registered before the move
+    table.pruned_at -= _outbox.PRUNE_S
+    echo.queue._outboxes._tables[str(tmp_path / "app.db")] = table
+    with closing(sqlite3.connect(tmp_path / "app.db")) as lite, mock.patch.object(_outbox, "PRUNE_WAIT_S", 30):
+        for _ in range(2):
+            with pytest.raises(dtss.Error, match="needs a SQLite store"):
+                echo.submit(1, tx=lite)
+
+
 def test_autocommit_needs_a_transaction(echo: Any, db: Any) -> None:
     db.autocommit = True
     with pytest.raises(dtss.Error, match="autocommit"):
@@ -92,7 +127,7 @@ def test_sqlite_and_postgresql_do_not_mix(echo: Any, tmp_path: Any) -> None:
         try:
             assert server.stdout
             url = "dtss://" + server.stdout.readline().split("http://")[1].strip()
-            for store, message in (url, "but the scheduler uses store"), (tmp_path / "s.db", "is a SQLite store"):
+            for store, message in (url, "does not use one"), (tmp_path / "s.db", "is a SQLite store"):
                 with closing(dtss.open(store, schema=SCHEMA)) as queue, pytest.raises(dtss.Error, match=message):
                     echo_on(queue).submit(1, tx=db)
         finally:

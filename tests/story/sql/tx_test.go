@@ -4,10 +4,12 @@
 package tx
 
 import (
+	"bufio"
 	"context"
 	"database/sql"
 	"errors"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -88,10 +90,26 @@ func TestEveryFieldArrives(t *testing.T) {
 	}
 }
 
+// sqliteScheduler starts a scheduler and returns its address.
+func sqliteScheduler(t *testing.T) string {
+	server := exec.Command(os.Getenv("DTSSD"), "--listen", "127.0.0.1:0", "--store", "sqlite:"+filepath.Join(t.TempDir(), "s.db"))
+	output := bufio.NewReader(must(server.StdoutPipe()))
+	if err := server.Start(); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		server.Process.Kill()
+		server.Wait()
+	})
+	_, address, _ := strings.Cut(must(output.ReadString('\n')), "http://")
+	return "dtss://" + strings.TrimSpace(address)
+}
+
 func TestErrors(t *testing.T) {
 	scheduler := os.Getenv("TX_SCHEDULER")
 	for _, c := range []struct{ path, schema, database, name, message string }{
 		{scheduler, "TX_OTHER_SCHEMA", "TX_DATABASE", "n", "does not use"},
+		{sqliteScheduler(t), "TX_SCHEMA", "TX_DATABASE", "n", "needs a PostgreSQL store"},
 		{scheduler, "TX_SCHEMA", "TX_OTHER_DATABASE", "n", "cannot use the PostgreSQL store"},
 		{scheduler, "TX_SCHEMA", "TX_DATABASE", "\xff", "not valid UTF-8"},
 		{filepath.Join(t.TempDir(), "jobs.db"), "TX_SCHEMA", "TX_DATABASE", "n", "with a PostgreSQL store"},

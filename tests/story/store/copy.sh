@@ -242,6 +242,42 @@ waiting_submissions_are_not_dropped() {
 	same "$(names)" from-sql
 }
 
+SUBMIT="SELECT dtss.submit('{\"argv\": [\"true\"]}')"
+
+submit_is_refused() {
+	! (sql "$SUBMIT") >out 2>&1 || fail "dtss.submit() succeeded"
+	has out 'this store was copied'
+}
+
+a_copied_source_refuses_submissions_until_it_is_led() {
+	start "$URL"
+	stop
+	background sql "BEGIN; $SUBMIT; SELECT pg_sleep(60)" >/dev/null 2>&1
+	eventually sql_holds "count(*) > 0 $(activity PgSleep)"
+	refused 1 'dtss.submit() is still open' dtss store copy "$URL" back.db
+	sql "SELECT pg_terminate_backend(pid) $(activity PgSleep)" >out
+	sql "BEGIN; $SUBMIT; ROLLBACK" >out
+
+	# This transaction takes its snapshot before the copy, and submits after it.
+	sql 'CREATE SEQUENCE gate' >out
+	background sql "BEGIN ISOLATION LEVEL REPEATABLE READ; DO 'BEGIN WHILE NOT (SELECT is_called FROM gate) LOOP
+		PERFORM pg_sleep(0.05); END LOOP; END'; $SUBMIT; COMMIT" >old.log 2>&1
+	eventually sql_holds "count(*) > 0 $(activity PgSleep)"
+	ok dtss store copy "$URL" back.db
+	sql "SELECT nextval('gate')" >out
+	eventually grep -q 'this store was copied' old.log
+	submit_is_refused
+
+	start "$URL"
+	sql "BEGIN; $SUBMIT; ROLLBACK" >out
+	stop
+	sql "CREATE DATABASE ${URL##*/}_2 OWNER dtss"
+	ok dtss store copy "$URL" "${URL}_2"
+	submit_is_refused
+	URL=${URL}_2
+	sql "$SUBMIT" >out
+}
+
 the_other_commands_name_their_alternatives() {
 	for address in "postgres://dtss:hunter2@${URL#*@}" "postgres:$CONNINFO password=hunter2"; do
 		refused_quietly 2 'use pg_dump' dtss store backup --path "$address" backup.db

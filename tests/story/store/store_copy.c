@@ -17,6 +17,7 @@ static const char *const scenarios[] = {
 	"a_used_target_is_refused",
 	"bad_operands_are_refused_without_printing_a_password",
 	"waiting_submissions_are_not_dropped",
+	"a_copied_source_refuses_submissions_until_it_is_led",
 	"cluster_settings_are_copied_or_printed",
 	"a_failed_copy_to_postgres_is_refused_and_can_be_repeated",
 	"an_interrupted_copy_to_sqlite_leaves_nothing",

@@ -113,6 +113,10 @@ START_TEST(the_manual_s_grants_and_queries_work)
 	expect_rows(db, next_block(&rest), "(1,send,running,2,timeout)");
 	expect_rows(db, next_block(&rest), "(mail,bounce,timeout,1)");
 	expect_rows(db, next_block(&rest), "(w2,t,f,t)");
+	postgres_sql(db, "SET ROLE scheduler; SELECT dtss.submit('{}', '') FROM generate_series(1, 3); "
+			 "UPDATE dtss.outbox SET processed_at = now(), error = 'bad' WHERE id = 1; SET ROLE operator");
+	expect_rows(db, next_block(&rest), "(waiting,default,scheduler,,2,");
+	expect_rows(db, "SELECT error FROM dtss.submission_states WHERE state = 'rejected'", "(bad)");
 	expect_rows(db, "SELECT * FROM dtss.tasks WHERE id = 1",
 		    "(1,mail,send,running,timeout,f,2,,\"2026-01-01 00:00:00+00\",\"2026-01-01 00:00:01+00\",)");
 	expect_rows(db, "SELECT * FROM dtss.attempts WHERE attempt = 1",
