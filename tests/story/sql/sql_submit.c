@@ -314,6 +314,24 @@ START_TEST(a_rejected_row_blocks_no_other)
 }
 END_TEST
 
+START_TEST(rejections_do_not_flood_the_log)
+{
+	int lines = 0;
+	char *log;
+
+	begin(NULL, 1, NULL);
+	for (int i = 0; i < 8; i++) {
+		postgres_sql(db, "SELECT submit('{" ARGV ", \"after\": [999]}')");
+		await_processed();
+	}
+	log = file_text(h.members[0].err);
+	for (const char *at = log; (at = strstr(at, "rejected a task from")); at++)
+		lines++;
+	ck_assert_msg(lines >= 1 && lines < 8, "%s", log);
+	free(log);
+}
+END_TEST
+
 START_TEST(a_full_queue_blocks_no_other)
 {
 	long status;
@@ -455,6 +473,7 @@ Suite *suite_story_sql_submit(void)
 		tcase_add_test(t, shape_errors_are_immediate);
 		tcase_add_test(t, the_fields_are_those_of_the_http_api);
 		tcase_add_test(t, a_rejected_row_blocks_no_other);
+		tcase_add_test(t, rejections_do_not_flood_the_log);
 		tcase_add_test(t, a_full_queue_blocks_no_other);
 		tcase_add_test(t, processed_rows_are_pruned);
 		tcase_add_test(t, a_role_needs_a_grant_and_a_queue);
