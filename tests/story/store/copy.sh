@@ -336,33 +336,27 @@ a_failed_copy_to_postgres_is_refused_and_can_be_repeated() {
 	same_contents jobs.db back.db
 }
 
-# Starts a copy to to/back.db as $copy, which waits in the middle until release_copy is called.
-start_blocked_copy() {
-	background sql 'BEGIN; LOCK dtss.output; SELECT pg_sleep(60)' >/dev/null 2>&1
-	eventually sql_holds "count(*) > 0 $(activity PgSleep)"
-	background dtss store copy "$URL" to/back.db >copy.log 2>&1
-	copy=$!
-	eventually sql_holds "count(*) > 0 $(activity relation)"
-}
-
-release_copy() {
-	sql "SELECT pg_terminate_backend(pid) $(activity PgSleep)" >out
-	wait "$copy"
-	same "$? $(ls -A to)" "1 "
-	has copy.log "$1"
+# blocked_copy COMMAND MESSAGE: copies to to/back.db, and runs the psql command while the copy waits for a lock. The
+# store waits only a few seconds for a lock, so the session that holds it runs the command and releases it.
+blocked_copy() {
+	locks="SELECT FROM pg_locks WHERE relation = 'dtss.output'::regclass
+		AND database = (SELECT oid FROM pg_database WHERE datname = current_database())"
+	background bash "$DTSS_SOURCE/examples/demo/postgres.sh" psql "$SERVER" -d "${URL##*/}" -c 'BEGIN; LOCK dtss.output' \
+		-c "DO \$\$ BEGIN WHILE NOT EXISTS ($locks AND NOT granted) LOOP PERFORM pg_sleep(0.01); END LOOP; END \$\$" \
+		-c "$1" -c COMMIT >/dev/null
+	eventually sql_holds "EXISTS ($locks AND mode = 'AccessExclusiveLock')"
+	refused 1 "$2" sh -c 'echo $$ >pid; exec dtss store copy "$URL" to/back.db'
+	same "$(ls -A to)" ""
+	wait "$!" || fail "the session with the lock failed"
 }
 
 an_interrupted_copy_to_sqlite_leaves_nothing() {
 	release_store
 	mkdir to
 	ok dtss store copy jobs.db "$URL"
-	start_blocked_copy
-	same "$(ls to)" ""
-	kill "$copy"
-	release_copy 'the copy was interrupted'
-	start_blocked_copy
-	sql "SELECT dtss.submit('{\"argv\": [\"true\"]}')" >out
-	release_copy 'are still waiting'
+	blocked_copy "\\! cd $PWD && ls to >listed && read -r pid <pid && kill \$pid" 'the copy was interrupted'
+	same "$(wc -c <listed)" 0
+	blocked_copy "SELECT dtss.submit('{\"argv\": [\"true\"]}')" 'are still waiting'
 	sql 'DELETE FROM dtss.outbox'
 	refused 1 'to/back.db\|to/.dtss' sh -c 'ulimit -f 140; dtss store copy "$URL" to/back.db'
 	same "$(ls -A to)" ""
