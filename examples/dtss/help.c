@@ -114,7 +114,7 @@ static const struct option_group local_groups[] = {
 };
 
 static const struct option_group store_groups[] = {
-	{ "Store (a local file or the store of dtss up; remote schedulers are not supported)", CONNECTION },
+	{ "Store (it must be on this machine)", CONNECTION },
 	{ NULL, NULL },
 };
 

@@ -204,10 +204,9 @@ static int spec_check_after(const struct dtss_task_spec *spec, struct dtss_probl
 					    "ok, any, notok, except, started or each", i);
 		else if (spec_when(spec, i) == DTSS_AFTER_EACH &&
 			 (spec->array == NULL || spec->array[0] == '\0' || spec->array_of != 0))
-			error = problem_say(
-				ret, DTSS_E_INVALID, "after_when",
-				"the new task to be an array (--array), because each:ID works only between two arrays",
-				i);
+			error = problem_say(ret, DTSS_E_INVALID, "after_when",
+					    "no each:ID without --array; that condition works only between two arrays",
+					    i);
 	}
 	return error;
 }

@@ -126,7 +126,8 @@ START_TEST(outside_of_a_task_it_only_runs)
 {
 	cli_shell(&c, &run, "dtss step a -- sh -c 'echo ran; exit 3'");
 	ck_assert_str_eq(run.out, "ran\n");
-	ck_assert_str_eq(run.err, "dtss: not running inside a task, so step a will run but will not be recorded\n");
+	ck_assert_str_eq(run.err,
+			 "dtss: warning: not running inside a task, so step a will run but will not be recorded\n");
 	ck_assert_int_eq(run.status, 3);
 	cli_shell(&c, &run, "dtss step 'a#1' -- true");
 	ck_assert_ptr_nonnull(strstr(run.err, "invalid step name"));

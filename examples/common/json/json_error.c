@@ -37,6 +37,11 @@ int problem_of(struct problem *p, int code, const struct dtss_problem *found, lo
 		snprintf(field, sizeof field, "[%ld]%s%s", element, name[0] ? "." : "", name);
 	else
 		snprintf(field, sizeof field, "%s", name);
+	if (strcmp(field, "dependents") == 0) { /* This is a conflict, and not a field of the request. */
+		problem_field(p, code, field, expected);
+		snprintf(p->sentence, sizeof p->sentence, "cannot remove the task: %s", expected);
+		return code;
+	}
 	if (expected[0])
 		return problem_field(p, code, field[0] ? field : "request", expected);
 	problem_set(p, code, "%s%s%s", field, field[0] ? ": " : "", dtss_strerror(code));

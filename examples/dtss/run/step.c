@@ -213,7 +213,7 @@ int command_step(struct cli *cli)
 		return CLI_NOT_RUN;
 	}
 	if (!path || !path[0]) {
-		say("%s, so step %s will run but will not be recorded",
+		say("warning: %s, so step %s will run but will not be recorded",
 		    getenv("DTSS_TASK") ? "the agent or its scheduler is version 0.1, which has no steps" :
 					  "not running inside a task",
 		    name);

@@ -49,8 +49,10 @@ static int read_span(struct backfill *b)
 		b->to_ns = now_ns;
 	if (b->from_ns < b->to_ns)
 		return 0;
-	say("--from must be in the past and earlier than --to; the period excludes --to, so for a single day, "
-	    "give the next day as --to");
+	if (b->from_ns >= now_ns)
+		say("--from must be in the past");
+	else
+		say("--to must be later than --from; to backfill a single day, give the next day as --to");
 	return -1;
 }
 

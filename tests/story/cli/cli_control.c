@@ -56,10 +56,11 @@ START_TEST(a_task_is_removed_only_after_the_dependents_that_need_it)
 	expect("dtss submit -- true; dtss submit -- false; dtss submit --after 1 --after 2 -- true; dtss wait 3; "
 	       "dtss submit --hold --after 1 -- true; dtss rm 1 || echo refused",
 	       "1\n2\n3\n4\nrefused\n");
-	ck_assert_ptr_nonnull(strstr(run.err, "task 4 (held) needs task 1; finish or remove task 4 first"));
+	ck_assert_ptr_nonnull(
+		strstr(run.err, "cannot remove the task: task 4 (held) needs task 1; wait until task 4 succeeds"));
 	restart();
 	expect("dtss release 4; dtss wait 4; dtss rm --state succeeded || echo refused", "1 task removed\nrefused\n");
-	ck_assert_ptr_nonnull(strstr(run.err, "task 3 (skipped) needs task 1; retry or remove task 3 first"));
+	ck_assert_ptr_nonnull(strstr(run.err, "task 3 (skipped) needs task 1 if you retry it; remove task 3 first"));
 	expect("dtss rm 1 2 3 && dtss ls", "");
 	ck_assert_int_eq(run.status, 0);
 }
