@@ -33,6 +33,10 @@ void judge_absence_prepare(struct sim *s, const struct dtss_batch *b)
 		}
 		dtss_record_free(body, &s->arena.mem);
 	}
+	/* With a full disk, the wait can be over before that batch is stored. Then only the event of its end shows it. */
+	for (size_t i = 0; s->shared.on && b->events[0].type == DTSS_EVENT_LEAD && i < b->event_count; i++)
+		if (b->events[i].type == DTSS_EVENT_LEAVE && !b->events[i].to && !j->absence.wait_ms)
+			j->absence.wait_ms = j->cfg.orphan_ms;
 }
 
 /* Its leave ended before the lead was stored, at that time at the latest: from then on it has time to confirm starts. */
