@@ -349,6 +349,14 @@ size_t command_options(const struct command *command, struct option_def defs[COM
 	for (size_t i = 0; i < LENGTH(options); i++)
 		if (options[i].commands[0] == '*' || (command && words_have(options[i].commands, command->name)))
 			defs[count++] = options[i].def;
+	for (size_t i = 0; command && command->run == command_store && i < count; i++) {
+		if (strcmp(defs[i].name, "path") == 0)
+			defs[i].help = "use the store in FILE (default: $DTSS_PATH, then the store of dtss up)";
+		else if (strcmp(defs[i].name, "url") == 0)
+			defs[i].help = "accepted only for the scheduler that dtss up started; selects its store";
+		else if (strcmp(defs[i].name, "token-file") == 0)
+			defs[i].help = "not used by this command";
+	}
 	return count;
 }
 

@@ -114,7 +114,7 @@ static const struct option_group local_groups[] = {
 };
 
 static const struct option_group store_groups[] = {
-	{ "Store (it must be on this machine)", CONNECTION },
+	{ "Store", CONNECTION },
 	{ NULL, NULL },
 };
 

@@ -205,8 +205,7 @@ static int spec_check_after(const struct dtss_task_spec *spec, struct dtss_probl
 		else if (spec_when(spec, i) == DTSS_AFTER_EACH &&
 			 (spec->array == NULL || spec->array[0] == '\0' || spec->array_of != 0))
 			error = problem_say(ret, DTSS_E_INVALID, "after_when",
-					    "no each:ID without --array; that condition works only between two arrays",
-					    i);
+					    "a condition other than each:ID, which needs --array", i);
 	}
 	return error;
 }

@@ -243,9 +243,15 @@ int call_succeeded(const struct call *call)
 static void tell_rejection(const struct cli *cli, const char *error)
 {
 	static const char *const options[][2] = {
-		{ "after:", "--after:" },     { "after_when:", "--after:" },      { "after_group:", "--after-group:" },
-		{ "array:", "--array:" },     { "singleton:", "--singleton:" },   { "group:", "--group:" },
-		{ "overlap:", "--overlap:" }, { "on_failure:", "--on-failure:" },
+		{ "after:", "--after:" },
+		{ "after_when:", "--after:" },
+		{ "after_group:", "--after-group:" },
+		{ "array:", "--array:" },
+		{ "singleton:", "--singleton:" },
+		{ "group:", "--group:" },
+		{ "overlap:", "--overlap:" },
+		{ "end:", "--end:" },
+		{ "on_failure:", "--on-failure:" },
 	};
 	const int typed = !cli->file && json_object_size(cli->task) + json_object_size(cli->schedule) > 0;
 

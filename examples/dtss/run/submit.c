@@ -376,7 +376,7 @@ int command_submit(struct cli *cli)
 	if (cli->file && json_object_size(cli->task) > keys)
 		return options_refuse(
 			"dtss submit",
-			"only --key and --env are allowed with --file; put other task options in the file");
+			"put task options in the file; with --file, only --key, --env and --set are allowed");
 	if (cli->on && cli->operand_count == 0)
 		return options_refuse("dtss submit", "--on-each requires a command, not --file or --lines");
 	if (!cli->file && submit_check_set(cli) != 0)

@@ -37,6 +37,17 @@ static size_t line_of(const char *text, const char *at)
 	return line;
 }
 
+/* Returns 1 for a line such as "a: [ -f x ] && make", whose value is a shell's test and not a list. */
+static int is_shell_test(const char *line)
+{
+	size_t len = strcspn(line, "\r\n");
+	const char *open = memmem(line, len, ": [ ", 4),
+		   *close = open ? memchr(open, ']', len - (size_t)(open - line)) : NULL;
+
+	return close && !memchr(open, ',', (size_t)(close - open)) &&
+	       strspn(close + 1 + strspn(close + 1, " "), "&|;") > 0;
+}
+
 /* Explains the most common mistakes, and passes on the parser's message for the others. */
 static void refuse_syntax(struct reader *r)
 {
@@ -56,6 +67,9 @@ static void refuse_syntax(struct reader *r)
 			    "no-break space (U+00A0) after a colon; replace it with a normal space");
 	else if (start[strspn(start, " ")] == '\t')
 		tree_refuse(t, line, "tab in the indentation; YAML requires spaces");
+	else if (is_shell_test(start))
+		tree_refuse(t, line,
+			    "YAML reads a value that starts with [ as a list; put the whole command in quotes");
 	else if (strstr(context, "flow") && memmem(start, strcspn(start, "\r\n"), "${", 2))
 		tree_refuse(t, line,
 			    "inside [] or {}, put a value that contains braces in quotes, as in \"${{ day }}\"");

@@ -315,6 +315,9 @@ static int check_program(const struct workflow *w, const struct node *list)
 	if (first->kind == NODE_MAP)
 		return workflow_wrong(w, first,
 				      "expected a program name; remove the \"- \" before keys such as \"run:\"");
+	if (list->count == 1 && !first->quoted && first->text[0] == '-')
+		return workflow_wrong(
+			w, first, "YAML reads a value that starts with [ as a list; put the whole command in quotes");
 	if (!first->quoted && strchr(first->text, ' ') && !strstr(first->text, "${{"))
 		return workflow_wrong(w, first,
 				      "a list must be one program and its arguments; write several commands as lines "

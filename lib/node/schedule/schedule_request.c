@@ -163,8 +163,10 @@ static void schedule_put(struct dtss_node *n, struct dtss_time now, struct node_
 		if (def.signal == NULL &&
 		    plan_next(&made->plan, zone != NULL ? &zone->zone : NULL, now.wall_ns) == INT64_MAX) {
 			schedule_free(n, made);
-			problem.field = "when";
-			problem.expected = "an expression with at least one run time in the future";
+			problem.field = def.end_ns != 0 ? "end" : "when";
+			problem.expected = def.end_ns != 0 ?
+						   "a time after the next run; this schedule would never run" :
+						   "an expression with at least one run time in the future";
 			node_answer_problem(n, r, DTSS_E_INVALID, &problem);
 			return;
 		}

@@ -222,6 +222,7 @@ static const struct {
 	{ "add --every 1h --except today -- true", "except: expected dates such as 2026-12-24", 1 },
 	{ "add --every 1h --tz Europe/Berlim -- true", "(did you mean Europe/Berlin?)", 1 },
 	{ "add --every 1h -- taken", "a schedule with this name already exists", 1 },
+	{ "add --every 1h --end '2020-01-01 00:00' -- true", "--end: expected a time after the next run", 1 },
 	{ "add --cron '@at 2020-01-01' -- true",
 	  "cron: expected an expression with at least one run time in the future", 1 },
 	{ "add --cron @reboot --on-signal go -- true", "@reboot cannot be combined with --on-signal", 1 },
