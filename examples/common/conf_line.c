@@ -60,7 +60,7 @@ const char *conf_line_read(char *line, struct conf_line *ret)
 	ret->key = key;
 	equals = strchr(key, '=');
 	if (!equals)
-		return "expected KEY = VALUE";
+		return CONF_LINE_FORM;
 	*equals = '\0';
 	ret->key = saved_trim(key);
 	refusal = read_value(saved_trim(equals + 1), &ret->value);

@@ -2,6 +2,8 @@
 #ifndef DTSSD_CONF_LINE_H
 #define DTSSD_CONF_LINE_H
 
+#define CONF_LINE_FORM "expected KEY = VALUE" /* the error for a line without an equals sign */
+
 /*
  * One line of dtssd.conf. Points into the line, which it changes.
  *

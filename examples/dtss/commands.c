@@ -79,7 +79,7 @@ const struct command commands[] = {
 	  0, 0, command_cluster_status },
 	{ "cron next", "EXPRESSION", "Show the next run times of a cron expression.", 1, INT_MAX, command_cron },
 	{ "schedule add", "[--] COMMAND [ARGUMENT]...",
-	  "Run a command or a workflow on a schedule, a signal or a new file.\n"
+	  "Run a command or a workflow on a schedule, or when an event occurs.\n"
 	  "You can put the schedule's name first: dtss schedule add NAME --every 5s -- COMMAND\n"
 	  "To schedule a workflow, give --file FILE instead of a command.",
 	  0, INT_MAX, command_schedule_add },
@@ -138,11 +138,11 @@ const struct command commands[] = {
 	  0, 0, command_down },
 	{ "store backup", "FILE",
 	  "Copy the store to a new file, even while the scheduler is running.\n"
-	  "The store is the file given by --path, or else that of dtss up; a remote store is not supported. FILE must not exist.",
+	  "By default, this copies the store that dtss up uses. Use --path to select another local store. FILE must not exist.",
 	  1, 1, command_store },
 	{ "store restore", "FILE",
 	  "Replace the store with a backup, and keep the previous store next to it.\n"
-	  "The store is the file given by --path, or else that of dtss up. Stop its scheduler first.",
+	  "By default, this replaces the store that dtss up uses. Use --path to select another store. Stop the scheduler first.",
 	  1, 1, command_store },
 	{ "store check", "[FILE]",
 	  "Verify a store or a backup without changing it.\n"
@@ -173,7 +173,7 @@ static const struct {
 	    "select tasks that finished at or after TIME, which is an RFC 3339 time or an age such as 12h" },
 	  FILTER_COMMANDS },
 	{ { "until", "TIME", "select tasks that finished before TIME" }, FILTER_COMMANDS },
-	{ { "retried", NULL, "include failures that have been retried, which --state normally hides" }, "ls rm" },
+	{ { "retried", NULL, "with --state, also select failed tasks that were already retried" }, "ls rm" },
 	{ { "indices", NULL, "also list each index of an array as a separate task" }, "ls" },
 	{ { "all", NULL, "select all tasks that the command applies to" }, FILTER_VERBS },
 	{ { "dry-run", NULL, "report what would be affected, but change nothing" }, FILTER_VERBS },

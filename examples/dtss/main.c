@@ -141,6 +141,32 @@ static int needs_address(const struct cli *cli)
 	       run != command_states && run != command_rehearse && run != command_store && run != command_store_copy;
 }
 
+static int check_option_conflicts(const json_t *task)
+{
+	static const char *const not_on_failure[][2] = {
+		{ "after", "--after" },         { "awaits", "--await" },
+		{ "singleton", "--singleton" }, { "start_deadline_ms", "--start-deadline" },
+		{ "array", "--array" },
+	};
+	const json_t *after = json_object_get(task, "after");
+
+	for (size_t i = 0; i < sizeof not_on_failure / sizeof not_on_failure[0]; i++) {
+		if (json_object_get(task, "on_failure") && json_object_get(task, not_on_failure[i][0])) {
+			say("--on-failure cannot be combined with %s", not_on_failure[i][1]);
+			return -1;
+		}
+	}
+	for (size_t i = 0; i < json_array_size(after) && !json_object_get(task, "array"); i++) {
+		const char *text = json_string_value(json_array_get(after, i));
+
+		if (text && strncmp(text, "each:", strlen("each:")) == 0) {
+			say("--after each:ID works only for arrays; add --array, or use --after ID");
+			return -1;
+		}
+	}
+	return 0;
+}
+
 /* The scheduler would refuse these too, but would name its own fields instead of the options. */
 static int check_option_pairs(const struct cli *cli)
 {
@@ -156,6 +182,8 @@ static int check_option_pairs(const struct cli *cli)
 
 	if (cli->file || cli->command->run == command_schedule_edit)
 		return 0; /* The file or the stored schedule may have the other field. */
+	if (check_option_conflicts(cli->task) != 0)
+		return -1;
 	for (size_t i = 0; i < sizeof pairs / sizeof pairs[0]; i++) {
 		if (json_object_get(cli->task, pairs[i].field) && !json_object_get(cli->task, pairs[i].needs)) {
 			say("%s", pairs[i].message);

@@ -228,7 +228,7 @@ static const struct {
 } bad_files[] = {
 	{ "lease_ms = 30000\nlese_ms = 1\n", "conf:2: unknown key lese_ms (did you mean lease_ms?)" },
 	{ "lease_ms = soon\n", "conf:1: lease_ms: expected an integer from 1000 to 31536000000, not \"soon\"" },
-	{ "lease_ms\n", "conf:1: lease_ms: expected KEY = VALUE" },
+	{ "lease_ms\n", "conf:1: expected KEY = VALUE, not \"lease_ms\"" },
 	{ "placement = best\n", "conf:1: placement: expected least_load, round_robin or pack, not \"best\"" },
 	{ "store = nowhere\n", "conf:1: store: expected memory, sqlite:PATH or postgres:CONNINFO" },
 	{ "tasks_max = 0\n", "conf:1: tasks_max: expected an integer from 1 to " },
@@ -236,7 +236,7 @@ static const struct {
 	{ "log-format = \"text\nlease_ms = 5000\n", "conf:1: log-format: the value has no closing quote" },
 	{ "store = \"memory\" or so\n", "conf:1: store: expected only a comment after the closing quote" },
 	{ "store = sqlite:/srv/\xFC.db\n", "conf:1: store: the line is not valid UTF-8 (it may be Windows-1252)" },
-	{ "[dtssd]\n", "conf:1: [dtssd]: expected KEY = VALUE" },
+	{ "[dtssd]\n", "conf:1: expected KEY = VALUE, not \"[dtssd]\"" },
 	{ "# old Mac\rlese_ms = 1\r", "conf:2: unknown key lese_ms" },
 	{ "lease_ms = 5000\n\nLEASE_MS = soon\n", "conf:3: lease_ms is also set on line 1" },
 	{ "suspicious_ms = 30000\n", "conf: suspicious_ms: expected at most 20000 (the value of offline_ms)" },

@@ -90,7 +90,7 @@ static int word_take(struct problem *p, json_t *task, const struct json_field *f
 			       0 :
 			       problem_set(p, DTSS_E_NOMEM, "out of memory");
 	json_decref(value);
-	(void)word_refuse(&r, "", field->words);
+	(void)word_refuse(&r, field->words->end - field->words->first == 2 ? "" : "one of: ", field->words);
 	return problem_set(p, DTSS_E_INVALID, "expected %s", r.problem.expected);
 }
 

@@ -221,7 +221,7 @@ static int make_handler(const struct workflow *w, const struct node *definition,
 		if (json_object_get(own, conditions[i][0]))
 			return workflow_wrong(
 				w, definition,
-				"on_failure cannot have %s, because it runs once whenever a task has failed; "
+				"on_failure cannot have %s, because it already waits for the workflow's other tasks; "
 				"remove that key",
 				conditions[i][1]);
 		(void)json_object_del(task, conditions[i][0]);

@@ -356,6 +356,9 @@ static int read_line(struct settings *s, struct place *at, char *text, struct pr
 	const char *refusal = conf_line_read(text, &line);
 	size_t i;
 
+	if (refusal && strcmp(refusal, CONF_LINE_FORM) == 0)
+		return problem_set(p, DTSS_E_INVALID, "%s:%d: %s, not \"%.64s\"", at->file, at->line, refusal,
+				   line.key);
 	if (refusal || !line.key)
 		return refusal ? bad_value(p, at, line.key, refusal) : 0;
 	i = key_index(line.key);

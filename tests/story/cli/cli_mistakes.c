@@ -19,6 +19,8 @@ static const struct {
 	  "starts with [ as a list; put the whole command in quotes" },
 	{ "printf 'tasks:\\n  a: [ -f x ] || echo y\\n' >w.yaml; dtss graph w.yaml", "starts with [ as a list" },
 	{ "printf 'tasks:\\n  a: [ -f x ]\\n' >w.yaml; dtss graph w.yaml", "starts with [ as a list" },
+	{ "dtss submit --after each:1 true", "--after each:ID works only for arrays" },
+	{ "dtss submit --group g --after-group g --on-failure --array 1-3 true", "cannot be combined with --array" },
 	{ "dtss submit --retry 3 true", "did you mean --retries?" },
 	{ "dtss cron next \"$(printf '0 3 * *\\302\\240*')\"", "the expression contains a no-break space" },
 	{ "printf 'tasks:\\n  a: \"echo\\n\\n' >w.yaml; dtss graph w.yaml",
