@@ -272,7 +272,6 @@ static void assert_known(const struct json_shape *shape, const char *before, con
 		snprintf(task, sizeof task, "%s{\"%s\": null}%s", before, field->name, after);
 		snprintf(expected, sizeof expected, "%s: expected a JSON %s", field->name, type);
 		assert_refused(db, task, "22023", internal ? "unknown field" : expected);
-		json_decref(schema);
 		if (!internal && strcmp(type, "number") == 0 && field->max > 0) {
 			snprintf(task, sizeof task, "%s{%s\"%s\": -1e10}%s", before, before[0] ? "" : ARGV ", ",
 				 field->name, after);
@@ -280,6 +279,7 @@ static void assert_known(const struct json_shape *shape, const char *before, con
 				 (long long)field->min, (long long)field->max);
 			assert_refused(db, task, "22023", expected);
 		}
+		json_decref(schema);
 		if (strcmp(field->name, "retry") == 0)
 			assert_known(field->of, "{" ARGV ", \"retry\": ", "}");
 	}
