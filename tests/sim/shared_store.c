@@ -61,6 +61,21 @@ START_TEST(a_cluster_keeps_its_guarantees)
 }
 END_TEST
 
+/* In this seed, the engine evicts a task while its retry is still reading the dependencies from the store. */
+START_TEST(a_retry_rereads_a_task_that_was_evicted_meanwhile)
+{
+	struct dtss_sim_config cfg = { .size = sizeof cfg, .flags = DTSS_SIM_SHARED, .seed = 127189 };
+	struct dtss_sim_result result = { .size = sizeof result };
+	struct dtss_sim *sim;
+
+	ck_assert_int_eq(dtss_sim_create(&sim, &cfg, NULL), 0);
+	ck_assert_int_ge(dtss_sim_run(sim), 0);
+	dtss_sim_result(sim, &result);
+	ck_assert_msg(!result.violation, "%s: %s", result.violation, result.text);
+	dtss_sim_destroy(sim);
+}
+END_TEST
+
 static int open_memory(void *ctx, int fresh, struct dtss_store **ret_store)
 {
 	(void)ctx;
@@ -84,6 +99,7 @@ Suite *suite_sim_shared_store(void)
 
 	tcase_set_timeout(seeds, 120);
 	tcase_add_loop_test(seeds, a_cluster_keeps_its_guarantees, 0, (int)(sizeof scenarios / sizeof *scenarios));
+	tcase_add_test(seeds, a_retry_rereads_a_task_that_was_evicted_meanwhile);
 	tcase_add_test(seeds, a_store_under_test_cannot_be_shared);
 	suite_add_tcase(suite, seeds);
 	return suite;
