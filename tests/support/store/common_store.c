@@ -185,7 +185,8 @@ static void common_keep_late(struct common_store *s, const struct dtss_batch *ba
 	ck_assert_uint_eq(dtss_batch_encode(batch, bytes, len), len);
 	dtss_batch_free(s->late, dtss_mem_libc());
 	ck_assert_int_eq(dtss_batch_decode(bytes, len, dtss_mem_libc(), &s->late), 0);
-	free(bytes);
+	free(s->late_bytes);
+	s->late_bytes = bytes;
 }
 
 /* Returns 0 for a read, which is left to the poll. */
@@ -278,6 +279,7 @@ static void common_close(struct dtss_store *store)
 	}
 	common_snapshot_free(s);
 	dtss_batch_free(s->late, dtss_mem_libc());
+	free(s->late_bytes);
 	free(s);
 }
 

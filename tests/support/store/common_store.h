@@ -40,6 +40,7 @@ struct common_store {
 	uint32_t hold;           /* a type whose completion does not come out, and holds up those behind it; 0: none */
 	int32_t fail[32];        /* by type: the result of an operation, which then has no effect */
 	struct dtss_batch *late; /* the last COMMIT that failed so */
+	void *late_bytes;        /* late points into them */
 	size_t counts[32];       /* of operations, by type */
 	size_t snapshots;        /* that were begun */
 	uint64_t seen_epoch;     /* of the last LEAD */
