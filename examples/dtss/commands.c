@@ -231,7 +231,7 @@ static const struct {
 	{ { "key", "KEY", "idempotency key: a signal sent again with the same KEY is ignored" }, "signal" },
 	{ { "tz", "ZONE", "time zone of the jobs that have no CRON_TZ (default: local)" }, "schedule.import" },
 	{ { "read-only", NULL,
-	    "never let the scheduler write to the table (recommended). To delete processed rows, run this command again and execute the SQL that it prints" },
+	    "never let the scheduler write to the table (recommended). You must delete processed rows yourself; when you run this command again, it also prints the SQL that deletes them" },
 	  "outbox" },
 	{ { "list", NULL, "list the registered outboxes and their status" }, "outbox" },
 	{ { "remove", NULL, "stop taking tasks from FILE; the file is not changed" }, "outbox" },
