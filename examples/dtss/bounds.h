@@ -10,7 +10,7 @@
 #define CALL_TIMEOUT_MS 30000      /* of one question; a body of 8 MiB takes its time */
 #define CALL_REPLY_MAX 536870912   /* a page of 1,000 tasks at their largest is half of it */
 #define CALL_PATH_MAX 8192         /* all filters, each byte of them as %XX */
-#define BACKOFF_MS_MIN 100         /* when the scheduler is away */
+#define BACKOFF_MS_MIN 100         /* while the scheduler is unavailable */
 #define BACKOFF_MS_MAX 2000        /* a person may be watching */
 #define BACKOFF_CLUSTER_MS_MAX 500 /* A new leader is expected within seconds. */
 #define RETRY_AFTER_MS_MAX 60000   /* however much later a server wants to be asked again */

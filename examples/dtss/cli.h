@@ -39,7 +39,7 @@ struct cli {
 	const char *named; /* what says so: an option or a variable; NULL: nothing does */
 	char own_url[URL_LEN_MAX];
 	const char *path; /* of a store that programs share; NULL: none */
-	struct near near; /* whoever serves it */
+	struct near near; /* the server of that store */
 	const char *token_file;
 	struct token token;
 	struct curl_slist *headers[3]; /* for a body of JSON, for NDJSON, for bytes */

@@ -25,7 +25,7 @@ int members_lack_leader(void);
 void members_header(const char *line, size_t len);
 /* The current scheduler has served a request, which ends the round. */
 void members_confirm(void);
-/* The current scheduler has not served a request. Selects another. Returns 0 if the round is over, so it is time to pause. */
+/* Selects the next scheduler after a failed request. Returns 0 at the end of the list, where the caller should pause. */
 int members_advance(const struct cli *cli);
 /* The current scheduler has rejected the token. Returns 1 if it is not known to lead, and another one has been selected. */
 int members_skip_rejecting(const struct cli *cli);

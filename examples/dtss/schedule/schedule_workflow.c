@@ -42,9 +42,9 @@ int schedule_check_options(const struct cli *cli, int has_workflow, int has_comm
 	if (json_object_get(cli->schedule, "each"))
 		return options_refuse(program, "--on-each requires a command, not a workflow");
 	if (has_task_options(cli))
-		return options_refuse(program,
-				      "task options such as --timeout, --env and --on do not apply to a workflow; "
-				      "put them in the workflow file and pass it with --file");
+		return options_refuse(
+			program, "task options, such as --retries, --timeout and --env, do not apply to a workflow; "
+				 "set them in the workflow file");
 	return CLI_OK;
 }
 

@@ -213,7 +213,7 @@ enum pg_lane_name pg_op_lane(uint32_t type)
 	}
 }
 
-/* A snapshot's checksums are verified by whoever loads it. */
+/* The engine verifies a snapshot's checksums when it loads the records. */
 int pg_op_add_records(struct pg_op *o, const void *data, size_t len)
 {
 	const uint8_t *p = data;

@@ -9,7 +9,7 @@
  *                   └─────► FOLLOW
  *
  * head        the epoch that may write, the store's identity, and the last database failover
- * lease       who leads until when; separate from head, so that a renewal never waits for a commit. After a
+ * lease       the leader and its expiry; separate from head, so that a renewal never waits for a commit. After a
  *             database failover the holder is '' for one term, and awaited is the new lineage
  * batch       total counts the bytes of all batches so far; the first row has no data, and only marks where the log begins
  * output      chunks of the streams of attempts, inserted only; the fences of inputs are negative
