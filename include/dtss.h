@@ -36,6 +36,7 @@
 #include <dtss/schedule.h>
 #include <dtss/trace.h>
 #include <dtss/agent.h>
+#include <dtss/access.h>
 #include <dtss/link.h>
 #include <dtss/node.h>
 #include <dtss/sim.h>

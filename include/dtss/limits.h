@@ -16,6 +16,11 @@
 
 /* a task's specification */
 #define DTSS_TASK_TAGS_MAX 64
+#define DTSS_OWNER_LEN_MAX 255 /* the name of a principal */
+#define DTSS_PRINCIPAL_QUEUES_MAX 32
+#define DTSS_PRINCIPAL_USERS_MAX 32
+#define DTSS_SECRETS_MAX 32 /* of one task */
+#define DTSS_ATTEMPT_TOKEN_LEN_MAX 127
 #define DTSS_USER_LEN_MAX 54 /* so that DTSS_TAG_USER and the name are a tag */
 #define DTSS_RESOURCES_MAX 16
 #define DTSS_LABELS_MAX 32

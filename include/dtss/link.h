@@ -4,6 +4,7 @@
 
 #include <stddef.h>
 #include <stdint.h>
+#include <dtss/access.h>
 #include <dtss/mem.h>
 #include <dtss/time.h>
 
@@ -59,6 +60,7 @@ struct dtss_guest_config {
 	size_t size;
 	const char *actor; /* who it is, for the log of events: at most DTSS_ACTOR_LEN_MAX bytes; NULL: not told */
 	void *ctx;         /* what dtss_guest_next() gives back */
+	const struct dtss_principal *principal; /* since 0.3; copied. NULL: no restriction */
 };
 
 enum dtss_guest_end {

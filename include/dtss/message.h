@@ -77,6 +77,7 @@ struct dtss_message_assign {
 	size_t spec_len;
 	uint64_t heartbeat; /* the newest of that worker when lease_ms was left: the agent counts from when it sent that
 	                       one, however long this was under way. 0: from receipt */
+	const char *token;  /* since 0.3: lets the attempt act for its task's owner until it ends; NULL: none */
 };
 
 struct dtss_message_stop {

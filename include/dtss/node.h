@@ -4,6 +4,7 @@
 
 #include <stddef.h>
 #include <stdint.h>
+#include <dtss/access.h>
 #include <dtss/link.h>
 #include <dtss/sched.h>
 #include <dtss/schedule.h>
@@ -201,6 +202,8 @@ struct dtss_request {
 	/* Of a verb, such as SUBMIT or DRAIN: it is done once, however often it comes, and the answer is that of the first
 	 * time. NULL: each time anew. */
 	const struct dtss_once *once;
+	/* Since 0.3: the client whose rights apply; a request beyond them fails with DTSS_E_DENIED. NULL: no restriction. */
+	const struct dtss_principal *principal;
 };
 
 /* Valid until the next call on the node. With result < 0 only problem is filled in. */

@@ -237,6 +237,7 @@ struct dtss_task_query {
 	const char *label_value; /* with label_name; NULL: any value */
 	const char *worker;      /* one of its attempts is or was there */
 	const char *group;       /* it has this value of the label "group" */
+	const char *owner;       /* since 0.3, in a DTSS_REQUEST_FIND or MANY; a store is asked with NULL */
 };
 
 /* A finished task, in few words. */

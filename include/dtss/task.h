@@ -147,6 +147,11 @@ struct dtss_task_spec {
 	/* The task starts no earlier than this long after its submission. The scheduler stores it as not_before_ns, which
 	 * must be 0 here; an idempotency key compares the delay. 0: none */
 	uint64_t delay_ms;
+	/* The name of the principal that submitted the task. The node sets it if the request has a principal. NULL: none */
+	const char *owner;
+	/* The names of secrets that the agent adds to the environment. They require an agent of release 3. */
+	const char *const *secrets;
+	size_t secret_count; /* at most DTSS_SECRETS_MAX */
 };
 
 #define DTSS_LABEL_ARRAY "dtss:array" /* each index of an array has this label: the array's id */

@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSS_ACCESS_H
+#define DTSS_ACCESS_H
+
+#include <stddef.h>
+#include <stdint.h>
+#include <dtss/task.h>
+
+/*
+ * Access control. A server authenticates its client and passes the resulting principal to the node, with each request
+ * (struct dtss_request) or once for a link (struct dtss_guest_config). The node authorises it. See dtss_security(7).
+ */
+
+/* X(enumerator, value, name) */
+#define DTSS_ROLES(X)                                                                                                  \
+	X(DTSS_ROLE_ADMIN, 1, "admin")         /* everything */                                                        \
+	X(DTSS_ROLE_OPERATOR, 2, "operator")   /* all tasks, schedules and workers, but no tokens */                   \
+	X(DTSS_ROLE_SUBMITTER, 3, "submitter") /* submits to its queues; reads and controls what it owns */            \
+	X(DTSS_ROLE_READER, 4, "reader")       /* reads its queues, without environment values or payloads */          \
+	X(DTSS_ROLE_WORKER, 5, "worker")       /* only its own name, attempts and queues */
+
+#define DTSS_ROLE_ENUM(name, value, text) name = value,
+enum dtss_role { DTSS_ROLES(DTSS_ROLE_ENUM) DTSS_ROLE_END };
+#undef DTSS_ROLE_ENUM
+
+/* An authenticated client. All names are matched exactly. */
+struct dtss_principal {
+	size_t size;
+	const char *name; /* 1 to DTSS_OWNER_LEN_MAX bytes; the owner of the tasks and schedules that it creates */
+	uint32_t role;    /* enum dtss_role */
+	uint32_t reserved;
+	const char *const *queues; /* the queues of a submitter, reader or worker */
+	size_t queue_count;        /* at most DTSS_PRINCIPAL_QUEUES_MAX; 0: all queues */
+	const char *const *users;  /* the accounts that a submitter may request in dtss_task_spec.user */
+	size_t user_count;         /* at most DTSS_PRINCIPAL_USERS_MAX; 0: none */
+	/* An attempt that acts for its task's owner: the principal is valid only while this attempt holds its lease. */
+	dtss_task_id task; /* 0: not an attempt */
+	uint64_t fence;
+};
+
+#endif
