@@ -50,7 +50,8 @@
 #: make bench-plot    plot the placement and peer benchmarks as SVG; FIGURES=FILE uses saved --plain output
 #: make deps-bench    like deps, plus wrk for the HTTP benchmark
 #:
-#: BUILD=DIR changes the output directory (default: build). V=1 prints full commands.
+#: BUILD=DIR changes the output directory (default: build). V=1 prints full commands. WITH_GNUTLS=no builds
+#: without GnuTLS, and so without a TLS server and stored tokens.
 
 BUILD ?= build
 # Test programs that make deps-proof unpacks instead of installing them.

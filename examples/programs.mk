@@ -2,9 +2,11 @@
 # The programs. Each is a main.c plus an archive of its other files, which the tests link too.
 
 programs := dtssd dtss-agent dtss dtss-sim
-needs_dtssd := libmicrohttpd jansson $(sort sqlite3 $(backend_needs))
+# GnuTLS is optional: without it there is no TLS server, no stored token and no "dtss cluster init".
+gnutls := $(if $(filter no,$(WITH_GNUTLS))$(strip $(call missing,gnutls)),,gnutls)
+needs_dtssd := libmicrohttpd jansson $(sort sqlite3 $(backend_needs)) $(gnutls)
 needs_dtss-agent := libcurl jansson
-needs_dtss := libcurl jansson yaml-0.1 $(backend_needs)
+needs_dtss := libcurl jansson yaml-0.1 $(backend_needs) $(gnutls)
 $(foreach p,$(programs),$(eval missing_$(p) := $(strip $(call missing,$(needs_$(p))))))
 
 common_plain := $(call objects,$(addprefix examples/common/,options.c nearest.c output.c utf8.c)) # these need no package
@@ -14,12 +16,13 @@ links_dtss := $(BUILD)/common.a $(backend_archives)
 links_dtss-sim := $(common_plain) $(BUILD)/private/libdtss-sim.a
 
 built := $(foreach p,$(programs),$(if $(missing_$(p)),,$(p)))
-examples_cflags := $(call package_cflags,$(sort $(foreach p,$(programs),$(needs_$(p)))))
+examples_cflags := $(call package_cflags,$(sort $(foreach p,$(programs),$(needs_$(p))))) $(if $(gnutls),-DWITH_GNUTLS)
 
 .PHONY: programs demo demo-ha cluster picture
 programs: $(foreach l,$(extra_libraries),$(addprefix $(BUILD)/$(l),.a .so .pc)) $(addprefix $(BUILD)/,$(built))
 	@$(foreach n,$(backends) $(programs),$(if $(missing_$(n)),\
 		echo 'skipped: $(if $(filter $(n),$(backends)),libdtss-)$(n) needs $(missing_$(n)); run make deps';)):
+	@$(if $(gnutls)$(WITH_GNUTLS),:,echo 'skipped: TLS and stored tokens in dtssd need gnutls; run make deps')
 
 # Programs are compiled against the staged headers, so they cannot use private ones.
 staged_headers := $(addprefix $(BUILD)/stage/,include/dtss.h include/dtss.hpp $(wildcard include/dtss/*.h))
@@ -37,6 +40,12 @@ postgres_objects := $(call objects,examples/dtss/store/copy_postgres.c examples/
 	$(wildcard examples/dtssd/store/sql_*.c))
 $(postgres_objects): private examples_cflags += $(if $(filter postgres,$(built_backends)),-DWITH_POSTGRES)
 $(postgres_objects): $(filter %postgres.a,$(backend_archives))
+
+# Likewise when GnuTLS has been installed or removed. Only C files may test WITH_GNUTLS, not headers.
+gnutls_stamp := $(BUILD)/gnutls.$(if $(gnutls),yes,no)
+$(call objects,$(shell grep -rl --include='*.c' WITH_GNUTLS examples $(wildcard tests))): $(gnutls_stamp)
+$(gnutls_stamp):
+	@mkdir -p $(@D) && rm -f $(BUILD)/gnutls.* && touch $@
 
 $(BUILD)/common.a: $(call objects,$(call under,examples/common,*.c))
 

@@ -7,7 +7,7 @@ chaos_sources := $(filter-out %/job.c %/nth_fsync.c,$(wildcard tests/chaos/*.c))
 check-programs: $(chaos_parts)
 
 $(BUILD)/chaos: $(call objects,$(chaos_sources)) $(BUILD)/common.a $(built_backends:%=$(BUILD)/libdtss-%.a) $(BUILD)/libdtss.a
-	$(call link,-pie $(call test_inputs,libcurl jansson yaml-0.1 $(backend_needs)))
+	$(call link,-pie $(call test_inputs,libcurl jansson yaml-0.1 $(backend_needs) $(gnutls)))
 
 # The task program and the preloaded library are built without sanitizers.
 $(BUILD)/chaos-job $(BUILD)/nth_fsync.so: HARDEN :=
