@@ -12,6 +12,8 @@
 #include "dtssd/http/connection.h"
 #include "dtssd/incidents.h"
 
+struct auth;
+struct caller;
 struct exchange;
 struct links;
 struct outboxes;
@@ -41,6 +43,7 @@ struct server {
 	struct token link_token;       /* which the upgraded links have shown */
 	struct mailroom *mail;         /* the transport's other side: what waits for agents */
 	const struct token *token;
+	struct auth *auth;               /* the stored tokens */
 	struct users *users;             /* who is served without one; NULL: whoever comes */
 	const struct dtss_config *sched; /* the settings of its engine; 0: the default */
 	const char *hosts;               /* names that a Host may have; NULL: none but localhost and addresses */
@@ -92,8 +95,11 @@ struct exchange {
 	struct connection *peer; /* the same, as its deadlines see it */
 	struct flaw flaw;
 	const struct route *route;
-	const char *target;  /* the path and the query as they were sent; NULL unless the store is shared */
-	const char *segment; /* the {} of the route: into path */
+	const struct dtss_principal
+		*principal;    /* whose rights apply; NULL: the store has no tokens, or the route is open */
+	struct caller *caller; /* holds the principal and its credential */
+	const char *target;    /* the path and the query as they were sent; NULL unless the store is shared */
+	const char *segment;   /* the {} of the route: into path */
 	char *body;
 	size_t body_len;
 	size_t body_cap;
@@ -123,11 +129,12 @@ struct exchange {
 };
 
 enum route_flag {
-	ROUTE_OPEN = 1,    /* no token needed */
-	ROUTE_V1 = 2,      /* as lenient as the Go scheduler */
-	ROUTE_COMMIT = 4,  /* it asks the node, and needs its connection for nothing but the reply */
-	ROUTE_ONCE = 8,    /* an Idempotency-Key has a meaning */
-	ROUTE_STANDBY = 16 /* a scheduler that is not the leader serves it too */
+	ROUTE_OPEN = 1,     /* no token needed */
+	ROUTE_V1 = 2,       /* as lenient as the Go scheduler */
+	ROUTE_COMMIT = 4,   /* it asks the node, and needs its connection for nothing but the reply */
+	ROUTE_ONCE = 8,     /* an Idempotency-Key has a meaning */
+	ROUTE_STANDBY = 16, /* a scheduler that is not the leader serves it too */
+	ROUTE_JOIN = 32     /* It accepts an invitation, and no other credential. */
 };
 
 struct route {

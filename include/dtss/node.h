@@ -8,6 +8,7 @@
 #include <dtss/link.h>
 #include <dtss/sched.h>
 #include <dtss/schedule.h>
+#include <dtss/token.h>
 #include <dtss/trace.h>
 #include <dtss/transport.h>
 
@@ -123,7 +124,8 @@ enum dtss_request_type {
 	DTSS_REQUEST_MANY = 21,     /* u.many: one of these verbs, on all tasks that a query finds */
 	DTSS_REQUEST_SCHEDULE = 24, /* u.schedule */
 	DTSS_REQUEST_GROUP = 25,    /* u.group */
-	DTSS_REQUEST_GROUPS = 26    /* u.groups: as they came */
+	DTSS_REQUEST_GROUPS = 26,   /* u.groups: as they came */
+	DTSS_REQUEST_TOKEN = 27     /* u.tokens; not over a link */
 };
 
 enum dtss_many_flag { DTSS_MANY_COUNT = 1 /* only how many those are */ };
@@ -189,6 +191,7 @@ struct dtss_request {
 			uint32_t limit; /* 0: DTSS_EVENTS_MAX */
 		} events;
 		const struct dtss_schedule_request *schedule;
+		const struct dtss_token_request *tokens;
 		struct {
 			const char *name;
 			uint32_t close; /* 1: from now on it ends as soon as nothing in it lives */
@@ -263,6 +266,10 @@ struct dtss_answer {
 			size_t count;
 			uint32_t more; /* of GROUPS: there are others behind these */
 		} groups;
+		struct {
+			const struct dtss_token *const *tokens; /* of LIST: all, by name; else the one that changed */
+			size_t count;
+		} tokens;
 	} u;
 };
 

@@ -6,6 +6,7 @@
 #include <dtss/node.h>
 #include "base/check.h"
 #include "base/size.h"
+#include "node/access/token.h"
 #include "node/request/actor.h"
 #include "node/cluster/cluster.h"
 #include "node/deps/follow.h"
@@ -115,6 +116,7 @@ struct dtss_node {
 	struct node_actors actors;
 	struct node_retention *retention; /* NULL: everything is kept */
 	struct node_schedules schedules;
+	struct node_tokens tokens;
 	struct node_guests guests;
 	struct node_linked linked;
 
