@@ -54,6 +54,9 @@ uint64_t snapshot_broken(const struct dtss_sched *s);             /* how often a
 size_t snapshot_actions(const struct dtss_sched *s);              /* that can be handed out */
 const void *snapshot_spec(const struct dtss_sched *s, uint64_t id, size_t *ret_len); /* of a task that it holds */
 
+/* Returns 1 if the next tick updates the tasks that wait for a finished task or group. */
+int depend_pending(const struct dtss_sched *s);
+
 int group_is_final(const struct dtss_task_spec *spec); /* 1: the task waits for its own group. */
 /* Returns 1 if a retry with this specification may make the final tasks of its group run again. */
 int group_retry_reopens(const struct dtss_sched *s, const struct dtss_task_spec *spec);

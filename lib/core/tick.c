@@ -60,11 +60,16 @@ int dtss_sched_tick(struct dtss_sched *s, struct dtss_time now)
 	if (!error)
 		error = dispatch_run(s, now, &budget);
 	/* what was done before memory ran out stands; the rest is due at once */
-	if (error || !budget || s->starting || s->resolving_head || s->ending || dispatch_pending(s))
+	if (error || !budget || s->starting || depend_pending(s) || dispatch_pending(s))
 		s->due_at_once = 1;
 	s->broken_ticks += error != 0;
 	DTSS_ASSERT(budget <= DTSS_STEP_MAX);
 	return budget == DTSS_STEP_MAX ? error : 0;
+}
+
+int depend_pending(const struct dtss_sched *s)
+{
+	return s->resolving_head != NULL || s->ending != NULL;
 }
 
 uint64_t dtss_sched_next_ns(const struct dtss_sched *s)

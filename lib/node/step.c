@@ -1,15 +1,16 @@
 /* SPDX-License-Identifier: MIT */
 #include "node/node.h"
 
-/* One of the lists that take long: all others wait no longer than for that. */
-static void node_step_later(struct dtss_node *n, struct dtss_time now)
+/* Resumes one deferred request, so that a step stays short. Returns 1 if there was one. */
+static int node_step_later(struct dtss_node *n, struct dtss_time now)
 {
 	struct node_request *r = n->later.head;
 
 	if (r == NULL)
-		return;
+		return 0;
 	node_queue_remove(r);
 	node_request_resume(n, now, r, NULL);
+	return 1;
 }
 
 int dtss_node_step(struct dtss_node *node, struct dtss_time now)
@@ -20,10 +21,12 @@ int dtss_node_step(struct dtss_node *node, struct dtss_time now)
 		return DTSS_E_FORKED;
 	node_enter(node);
 	node_events_drop(node);
-	node_step_later(node, now);
 	node_many(node, now);
-	for (i = 0; i < NODE_STEP_ROUNDS && more; i++)
+	for (i = 0; i < NODE_STEP_ROUNDS && more; i++) {
 		more = node_round(node, now);
+		if (i == 0) /* A deferred list waits for this round's tick. */
+			more |= node_step_later(node, now);
+	}
 	node_rest(node, more);
 	return node->state == DTSS_NODE_FAILED ? node->error : 0;
 }

@@ -88,6 +88,12 @@ static int node_list_live(struct dtss_node *n, struct node_request *r)
 
 /* ---- asking ---- */
 
+static void node_list_later(struct dtss_node *n, struct node_request *r)
+{
+	r->stage = NODE_STAGE_LIST_MORE;
+	node_queue_push(&n->later, r);
+}
+
 void node_list_look(struct dtss_node *n, struct node_request *r)
 {
 	int rc = node_list_live(n, r);
@@ -142,6 +148,8 @@ void node_list_begin(struct dtss_node *n, struct node_request *r, const struct d
 	}
 	if (r->keep.failed)
 		node_answer(n, r, DTSS_E_NOMEM, 0);
+	else if (depend_pending(n->sched)) /* The page would show a finished task whose dependents are still blocked. */
+		node_list_later(n, r);
 	else
 		node_list_look(n, r);
 }
@@ -329,8 +337,7 @@ static void node_list_answer(struct dtss_node *n, struct node_request *r, struct
 		r->answer.u.list.next = l->query.after = next.id;
 		r->answer.u.list.next_ns = l->query.after_ns = next.ns;
 		if (page->count == 0 && ++l->slices < NODE_LIST_SLICES) {
-			r->stage = NODE_STAGE_LIST_MORE;
-			node_queue_push(&n->later, r);
+			node_list_later(n, r);
 			return;
 		}
 	} else {

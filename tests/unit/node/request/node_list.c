@@ -225,6 +225,37 @@ START_TEST(a_scan_that_ends_early_skips_nothing_that_lives)
 }
 END_TEST
 
+/* A worker that stops when nothing is left to run must not find the moment between two tasks of a chain. */
+START_TEST(a_list_includes_the_tasks_that_a_completion_has_just_unblocked)
+{
+	struct dtss_request cancel = rig_request(DTSS_REQUEST_CANCEL), list = rig_request(DTSS_REQUEST_LIST);
+	struct dtss_task_spec spec = rig_spec("second");
+	const uint8_t when = DTSS_AFTER_ANY;
+	struct dtss_after after = { 0 };
+	struct dtss_answer answer;
+	struct rig r = { 0 };
+	uint64_t token;
+	size_t found = 0;
+
+	rig_open(&r);
+	cancel.u.task = after.task = rig_submit(&r, "first");
+	spec.after = &after;
+	spec.after_when = &when;
+	spec.after_count = 1;
+	(void)rig_local_submit(&r, &spec);
+	list.u.list.states = 1u << DTSS_TASK_READY;
+	list.u.list.limit = 10;
+	(void)rig_begin(&r, &cancel);
+	token = rig_begin(&r, &list);
+	rig_step(&r);
+	while (dtss_node_answer(r.node, &answer))
+		if (answer.token == token)
+			found = answer.u.list.count;
+	ck_assert_uint_eq(found, 1);
+	rig_close(&r);
+}
+END_TEST
+
 Suite *suite_unit_node_list(void)
 {
 	Suite *s = suite_create("unit_node_list");
@@ -237,6 +268,7 @@ Suite *suite_unit_node_list(void)
 	tcase_add_test(t, the_limit_has_limits);
 	tcase_add_test(t, a_task_that_becomes_history_meanwhile_is_there_once);
 	tcase_add_test(t, a_scan_that_ends_early_skips_nothing_that_lives);
+	tcase_add_test(t, a_list_includes_the_tasks_that_a_completion_has_just_unblocked);
 	suite_add_tcase(s, t);
 	return s;
 }
