@@ -21,6 +21,9 @@
  * call did. data NULL removes it. DTSS_E_NOT_FOUND, DTSS_E_INVALID, DTSS_E_TOO_BIG, DTSS_E_FULL.
  */
 int value_put(struct dtss_sched *s, struct dtss_time now, const char *name, const void *data, size_t len);
+/* As value_put(), but without an event, so the value is stored with the next change that has one. The caller limits the
+ * number of such values: they are never refused with DTSS_E_FULL. */
+int value_attach(struct dtss_sched *s, const char *name, const void *data, size_t len);
 /* The value of that name; or of the first behind it, whose name ret_name then is. after NULL: from the beginning, in the order
  * in which they were first put. DTSS_E_NOT_FOUND. */
 int value_get(const struct dtss_sched *s, const char *name, const void **ret_data, size_t *ret_len);

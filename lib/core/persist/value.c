@@ -103,7 +103,8 @@ static int put_reserve(struct dtss_sched *s, size_t len)
 	return sched_grow(s, (void **)&o->values, &o->value_cap, o->value_count + 1, sizeof *o->values);
 }
 
-static void put_event(struct dtss_sched *s, struct dtss_time now, struct value *v)
+/* now is NULL for a change without an event. */
+static void put_event(struct dtss_sched *s, const struct dtss_time *now, struct value *v)
 {
 	struct dtss_event e = { 0 };
 
@@ -111,11 +112,12 @@ static void put_event(struct dtss_sched *s, struct dtss_time now, struct value *
 	batch_mark_value(s, v);
 	e.type = DTSS_EVENT_VALUE;
 	e.to = !v->gone;
-	batch_event(s, now, &e);
+	if (now)
+		batch_event(s, *now, &e);
 	DTSS_ASSERT(v->dirty);
 }
 
-static int put_remove(struct dtss_sched *s, struct dtss_time now, struct value *v)
+static int put_remove(struct dtss_sched *s, const struct dtss_time *now, struct value *v)
 {
 	if (!v)
 		return DTSS_E_NOT_FOUND;
@@ -129,7 +131,7 @@ static int put_remove(struct dtss_sched *s, struct dtss_time now, struct value *
 	return 0;
 }
 
-int value_put(struct dtss_sched *s, struct dtss_time now, const char *name, const void *data, size_t len)
+static int put_value(struct dtss_sched *s, const struct dtss_time *now, const char *name, const void *data, size_t len)
 {
 	struct value *v, *made = NULL;
 	int error;
@@ -143,7 +145,7 @@ int value_put(struct dtss_sched *s, struct dtss_time now, const char *name, cons
 	v = value_find(s, name);
 	if (!data)
 		return put_remove(s, now, v);
-	if (!v && s->values.count >= DTSS_VALUES_MAX)
+	if (!v && now && s->values.count >= DTSS_VALUES_MAX)
 		return sched_problem(s, DTSS_E_FULL, "name", "at most 1000000 values", 0);
 	if (!v)
 		v = made = value_new(s, name);
@@ -158,6 +160,16 @@ int value_put(struct dtss_sched *s, struct dtss_time now, const char *name, cons
 		value_link(s, v);
 	put_event(s, now, v);
 	return 0;
+}
+
+int value_put(struct dtss_sched *s, struct dtss_time now, const char *name, const void *data, size_t len)
+{
+	return put_value(s, &now, name, data, len);
+}
+
+int value_attach(struct dtss_sched *s, const char *name, const void *data, size_t len)
+{
+	return put_value(s, NULL, name, data, len);
 }
 
 /* Room once asked for stays, and what a submit takes of it was asked for here too. */
