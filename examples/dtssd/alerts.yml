@@ -71,6 +71,12 @@ groups:
         annotations:
           summary: The 95th percentile of store commit time is {{ $value | humanizeDuration }} on {{ $labels.instance }}
           description: Every task submission waits for a commit. Check for other processes that write to the same disk.
+      - alert: DtssCertificateExpires
+        expr: dtss_tls_certificate_daysleft < 30
+        labels: { severity: warning }
+        annotations:
+          summary: "The TLS certificate of {{ $labels.instance }} expires in {{ $value | humanize }} days"
+          description: Renew the certificate and send SIGHUP to dtssd. Clients and agents reject an expired certificate.
       - alert: DtssNoWorkers
         expr: sum by (instance) (dtss_tasks{state="ready"}) > 0 and on (instance) dtss_worker_slots == 0
         for: 2m

@@ -31,6 +31,7 @@
 #include "dtssd/config/settings.h"
 #include "dtssd/link/shared.h"
 #include "dtssd/tell.h"
+#include "dtssd/tls/tls.h"
 
 #define NS_PER_MS UINT64_C(1000000)
 
@@ -215,7 +216,10 @@ static int open_port(struct dtssd *d, char *where, size_t cap)
 
 	if (d->settings.token_file && token_read(&d->token, d->settings.token_file, &p) != 0)
 		return options_refuse("dtssd", "token file: %s", p.sentence);
-	d->listen_fd = listen_open(d->settings.listen, d->token.text[0] != '\0', d->settings.http.write_ms, where, cap);
+	if (d->settings.tls.cert && tls_open(&d->server.tls, &d->server, &d->settings.tls, &p) != 0)
+		return options_refuse("dtssd", "%s", p.sentence);
+	d->listen_fd = listen_open(d->settings.listen, d->token.text[0] != '\0', d->server.tls != NULL,
+				   d->settings.http.write_ms, where, cap);
 	if (d->listen_fd < 0)
 		return -d->listen_fd;
 	if (d->token.text[0] || d->settings.open_loopback)
@@ -228,6 +232,8 @@ static int open_port(struct dtssd *d, char *where, size_t cap)
 
 static int open_server(struct dtssd *d)
 {
+	unsigned files = d->server.tls ? TLS_LINK_FILES : 1;
+
 	d->signal_fd = machine_signals();
 	d->server.token = &d->token;
 	d->server.sched = &d->sched;
@@ -236,7 +242,7 @@ static int open_server(struct dtssd *d)
 	d->server.now = dtss_now();
 	d->server.due_ns = DTSS_NEVER;
 	d->http = d->settings.http;
-	d->http.connections_max = machine_connections(d->settings.http.connections_max);
+	d->http.connections_max = machine_connections(d->settings.http.connections_max * files) / files;
 	if (d->signal_fd >= 0 && server_open(&d->server, d->listen_fd, &d->http) == 0)
 		return 0;
 	log_line(LOG_ERROR, "cannot start the HTTP server");
@@ -252,6 +258,11 @@ static int open_membership(struct dtssd *d)
 		(void)advertise_parse(&d->membership.advertise, d->settings.advertise); /* It has been checked. */
 	else if (advertise_default(&d->membership.advertise, d->where, &p) != 0)
 		return options_refuse("dtssd", "%s", p.sentence);
+	if (d->server.tls && !tls_covers(d->server.tls, d->membership.advertise.host))
+		log_line(LOG_WARNING,
+			 "--tls-cert %s is not valid for %s, so clients that are redirected there will reject it; set "
+			 "--advertise to a URL with a name from the certificate",
+			 d->settings.tls.cert, d->membership.advertise.url);
 	membership_init(&d->membership);
 	settings_init(&d->cluster_settings.current);
 	d->server.membership = &d->membership;
@@ -309,8 +320,7 @@ static int start(struct dtssd *d)
 static int idle_ms(const struct dtssd *d)
 {
 	uint64_t node_ns = dtss_node_next_ns(d->server.node), next = node_ns;
-	MHD_UNSIGNED_LONG_LONG http_ms;
-	uint64_t ms = 1000;
+	uint64_t ms = 1000, http_ms = server_idle_ms(&d->server);
 
 	if (d->server.due_ns < next)
 		next = d->server.due_ns;
@@ -324,9 +334,7 @@ static int idle_ms(const struct dtssd *d)
 		return 0;
 	if (next != DTSS_NEVER && (next - d->server.now.mono_ns) / NS_PER_MS < ms)
 		ms = (next - d->server.now.mono_ns + NS_PER_MS - 1) / NS_PER_MS;
-	if (MHD_get_timeout(d->server.daemon, &http_ms) == MHD_YES && http_ms < ms)
-		ms = http_ms;
-	return (int)ms;
+	return (int)(http_ms < ms ? http_ms : ms);
 }
 
 /* What is wrong changes nothing. */
@@ -339,7 +347,8 @@ static void reload(struct dtssd *d)
 	int changes;
 
 	if (settings_again(&fresh, d->argc, d->argv, &p) != 0 ||
-	    (fresh.token_file && token_read(&token, fresh.token_file, &p) != 0)) {
+	    (fresh.token_file && token_read(&token, fresh.token_file, &p) != 0) ||
+	    (d->server.tls && fresh.tls.cert && tls_reload(d->server.tls, &fresh.tls, &p) != 0)) {
 		log_line(LOG_ERROR, "SIGHUP: reload failed, keeping the current settings: %s", p.sentence);
 		settings_fini(&fresh);
 		return;
@@ -377,14 +386,15 @@ static int is_unused(struct dtssd *d)
 static int wait_for_news(struct dtssd *d)
 {
 	struct signalfd_siginfo info;
-	const union MHD_DaemonInfo *http = MHD_get_daemon_info(d->server.daemon, MHD_DAEMON_INFO_EPOLL_FD);
 	struct pollfd fds[] = {
-		{ .fd = http->epoll_fd, .events = POLLIN },
+		{ .fd = server_fd(d->server.daemon), .events = POLLIN },
 		{ .fd = d->signal_fd, .events = POLLIN },
 		{ .fd = dtss_node_fd(d->server.node), .events = POLLIN }, /* -1 is skipped */
 		{ .fd = sql_outbox_fd(d->server.sql_outbox), .events = POLLIN },
 		{ .fd = past_fd(&d->server), .events = POLLIN },
 		{ .fd = links_fd(d->server.links), .events = POLLIN },
+		{ .fd = server_fd(d->server.plain), .events = POLLIN },
+		{ .fd = tls_fd(d->server.tls), .events = POLLIN },
 	};
 
 	if (poll(fds, sizeof fds / sizeof fds[0], idle_ms(d)) <= 0 || !fds[1].revents ||
@@ -517,6 +527,7 @@ int main(int argc, char **argv)
 	dtss_node_close(d.server.node);
 	sql_outbox_close(
 		d.server.sql_outbox); /* It may wait for its thread, so the next leader must not wait for it. */
+	tls_close(d.server.tls);
 	if (d.server.users)
 		users_close(d.server.users);
 	blocks_fini(&d.blocks);

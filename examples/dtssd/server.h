@@ -35,6 +35,8 @@ struct sql_outbox;
  */
 struct server {
 	struct MHD_Daemon *daemon;
+	struct MHD_Daemon *plain; /* serves the file socket if the port uses TLS; otherwise NULL */
+	struct tls *tls;          /* NULL: the port is plain */
 	const struct dtss_mem *mem;
 	struct dtss_node *node;
 	struct outboxes *outboxes;     /* of applications; NULL: the store is in memory */
@@ -160,6 +162,8 @@ int server_open(struct server *s, int listen_fd, const struct http_limits *limit
 void server_adopt(void *ctx, int fd); /* a connection that did not come through the port; ctx: the server */
 /* A round's part of it; now is set, and what it asks the node is answered behind it. */
 void server_look(struct server *s);
+int server_fd(struct MHD_Daemon *daemon);        /* readable when server_look() has work; -1 for NULL */
+uint64_t server_idle_ms(const struct server *s); /* until server_look() has work in any case */
 void server_close(struct server *s);
 
 /* What libmicrohttpd calls: for the target as it was sent, for the head and each part of the body, and at the end. */

@@ -114,6 +114,19 @@ tests:
             exp_annotations:
               summary: "The 95th percentile of store commit time is 950ms on a:8080"
               description: "Every task submission waits for a commit. Check for other processes that write to the same disk."
+  - name: a certificate expires soon
+    interval: 1m
+    input_series:
+      - { series: 'dtss_tls_certificate_daysleft{job="dtss",instance="a:8443"}', values: 12x5 }
+      - { series: 'dtss_tls_certificate_daysleft{job="dtss",instance="b:8443"}', values: 300x5 }
+    alert_rule_test:
+      - eval_time: 4m
+        alertname: DtssCertificateExpires
+        exp_alerts:
+          - exp_labels: { severity: warning, job: dtss, instance: "a:8443" }
+            exp_annotations:
+              summary: "The TLS certificate of a:8443 expires in 12 days"
+              description: "Renew the certificate and send SIGHUP to dtssd. Clients and agents reject an expired certificate."
   - name: no worker is online
     interval: 1m
     input_series:

@@ -14,7 +14,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define ARGS_MAX 16
+#define ARGS_MAX 24
 
 const char *program_path(const char *name)
 {
@@ -62,7 +62,7 @@ static size_t collect(const char **args, size_t n, va_list more)
 /* Waits for the first line of stdout. */
 static void launch(struct dtssd_run *run, va_list more)
 {
-	char listen_at[32], store[96], line[128] = "";
+	char listen_at[32], store[96], line[128] = "", scheme[6];
 	const char *args[ARGS_MAX] = { program_path("dtssd"), "--listen", listen_at, "--store", store };
 	int out[2], err = open(run->err, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
 	FILE *lines;
@@ -79,8 +79,8 @@ static void launch(struct dtssd_run *run, va_list more)
 	ck_assert(lines != NULL);
 	if (fgets(line, sizeof line, lines) == NULL)
 		ck_abort_msg("dtssd did not start: %s", file_text(run->err));
-	ck_assert_int_eq(sscanf(line, "listening on http://127.0.0.1:%u\n", &run->port), 1);
-	snprintf(run->url, sizeof run->url, "http://127.0.0.1:%u", run->port);
+	ck_assert_int_eq(sscanf(line, "listening on %5[htps]://127.0.0.1:%u\n", scheme, &run->port), 2);
+	snprintf(run->url, sizeof run->url, "%s://127.0.0.1:%u", scheme, run->port);
 	fclose(lines);
 }
 

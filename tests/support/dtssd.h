@@ -42,6 +42,7 @@ struct http_reply {
 /* header is "Name: value" or NULL; body may be NULL. Frees what the reply held before. */
 void http_call(struct http_reply *reply, const struct dtssd_run *run, const char *method, const char *path,
 	       const char *header, const char *body, size_t len);
+void http_trust(const char *ca_file); /* for https URLs, from now on */
 void http_get(struct http_reply *reply, const struct dtssd_run *run, const char *path);
 void http_post(struct http_reply *reply, const struct dtssd_run *run, const char *path, const char *body);
 /* A heartbeat of incarnation 1 of a made-up agent with four slots, whose one tag is its name; held and reports are JSON

@@ -14,6 +14,13 @@
 
 #define CALL_TIMEOUT_MS 20000L
 
+static char trusted[256];
+
+void http_trust(const char *ca_file)
+{
+	snprintf(trusted, sizeof trusted, "%s", ca_file);
+}
+
 static size_t take_body(char *data, size_t size, size_t count, void *ctx)
 {
 	struct http_reply *reply = ctx;
@@ -63,6 +70,8 @@ void http_call(struct http_reply *reply, const struct dtssd_run *run, const char
 	curl_easy_setopt(curl, CURLOPT_WRITEDATA, reply);
 	curl_easy_setopt(curl, CURLOPT_HEADERFUNCTION, take_header);
 	curl_easy_setopt(curl, CURLOPT_HEADERDATA, reply);
+	if (trusted[0])
+		curl_easy_setopt(curl, CURLOPT_CAINFO, trusted);
 	if (body) {
 		curl_easy_setopt(curl, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)len);
 		curl_easy_setopt(curl, CURLOPT_POSTFIELDS, body);

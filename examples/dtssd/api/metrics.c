@@ -7,6 +7,7 @@
 #include "common/utf8.h"
 #include "dtssd/cluster/cluster.h"
 #include "dtssd/server.h"
+#include "dtssd/tls/tls.h"
 
 /*
  * GET /metrics, in the text format 0.0.4 of Prometheus. Everything is counted when it happens, so that a look costs the
@@ -230,6 +231,10 @@ static void all(FILE *out, const struct server *server)
 		attempts(out, sched);
 		workers(out, sched);
 	}
+	/* promtool rejects a name in which "days" is a word of its own. */
+	family(out, "tls_certificate_daysleft", "gauge", "Days until the server's certificate chain expires.");
+	if (server->tls)
+		fprintf(out, "dtss_tls_certificate_daysleft %.3f\n", tls_days_left(server->tls));
 	commits(out, server->metrics);
 	requests(out, server->metrics);
 }

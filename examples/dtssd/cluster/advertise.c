@@ -65,13 +65,13 @@ const char *advertise_parse(struct advertise *ret, const char *text)
 
 int advertise_default(struct advertise *ret, const char *listening, struct problem *p)
 {
-	const char *port = strrchr(listening, ':'), *start = listening + strlen("http://");
+	const char *port = strrchr(listening, ':'), *start = strstr(listening, "//") + 2;
 	char host[DTSS_MEMBER_URL_MAX + 1] = "", url[2 * DTSS_MEMBER_URL_MAX];
 
 	snprintf(host, sizeof host, "%.*s", (int)(port - start), start);
 	if (is_wildcard(host) && (gethostname(host, sizeof host - 1) != 0 || strncmp(host, "localhost", 9) == 0))
 		host[0] = '\0';
-	snprintf(url, sizeof url, "http://%s%s", host, port);
+	snprintf(url, sizeof url, "%.*s%s%s", (int)(start - listening), listening, host, port);
 	if (!advertise_parse(ret, url))
 		return 0;
 	return problem_set(p, DTSS_E_INVALID,

@@ -37,6 +37,10 @@ const struct option_def settings_options[] = {
 	{ "token-file", "FILE",
 	  "require the bearer token in the first line of FILE; needed to listen on a "
 	  "non-loopback address" },
+	{ "tls-cert", "FILE", "serve HTTP and links over TLS, with the PEM certificate chain in FILE" },
+	{ "tls-key", "FILE", "read the certificate's private key from FILE" },
+	{ "tls-client-ca", "FILE",
+	  "accept a client certificate from a CA in FILE in place of the token that its common name names" },
 	{ "open-loopback", NULL,
 	  "if no token is configured, accept all local users (default: only root and the user who runs "
 	  "dtssd, plus members of the Unix group dtss if dtssd runs with that group)" },
@@ -128,6 +132,15 @@ static const char *set_advertise(struct settings *s, const char *value, int from
 	return refusal ? refusal : set_text(&s->advertise, value, from_file);
 }
 
+static const char *set_tls(struct settings *s, const char *name, const char *value, int from_file)
+{
+	char **where = strcmp(name, "tls-cert") == 0 ? &s->tls.cert :
+		       strcmp(name, "tls-key") == 0  ? &s->tls.key :
+						       &s->tls.client_ca;
+
+	return value[0] ? set_text(where, value, from_file) : "expected a file name";
+}
+
 static const char *set_option(struct settings *s, const char *name, const char *value, int from_file)
 {
 	if (strcmp(name, "listen") == 0)
@@ -145,6 +158,8 @@ static const char *set_option(struct settings *s, const char *name, const char *
 				   "expected a file name";
 	if (strcmp(name, "token-file") == 0)
 		return set_text(&s->token_file, value, from_file);
+	if (strncmp(name, "tls-", 4) == 0)
+		return set_tls(s, name, value, from_file);
 	if (strcmp(name, "open-loopback") == 0)
 		return set_yes(&s->open_loopback, value);
 	if (strcmp(name, "log-file") == 0)
@@ -195,7 +210,7 @@ static int set_limit(struct settings *s, const struct limit *limit, const char *
 
 static const char *const other_keys[] = { "placement", "hosts", "keep" };
 
-#define OPTION_KEYS 11 /* settings_options */
+#define OPTION_KEYS 14 /* settings_options */
 #define KEYS (OPTION_KEYS + LENGTH(limits) + LENGTH(other_keys))
 
 struct place {
@@ -345,7 +360,7 @@ static int check_characters(const struct place *at, const char *key, const char 
 	char name[SAVED_NAME_MAX];
 
 	if (strcmp(key, "store") == 0 || strcmp(key, "trace") == 0 || strstr(key, "-file") ||
-	    !saved_find_lookalike(text, strlen(text), name))
+	    strncmp(key, "tls-", 4) == 0 || !saved_find_lookalike(text, strlen(text), name))
 		return 0;
 	return problem_set(p, DTSS_E_INVALID, "%s:%d: %s: unexpected %s; " SAVED_RETYPE, at->file, at->line, key, name);
 }
@@ -408,6 +423,23 @@ static int check_store(const struct settings *s, struct problem *p)
 	return 0;
 }
 
+static int check_tls(const struct settings *s, struct problem *p)
+{
+	if (!s->tls.cert && (s->tls.key || s->tls.client_ca))
+		return problem_set(p, DTSS_E_INVALID, "--%s needs --tls-cert",
+				   s->tls.key ? "tls-key" : "tls-client-ca");
+	if (!s->tls.cert)
+		return 0;
+	if (!s->tls.key)
+		return problem_set(p, DTSS_E_INVALID, "--tls-cert needs --tls-key");
+	if (s->file)
+		return problem_set(p, DTSS_E_INVALID, "--for opens no port, so it cannot be combined with --tls-cert");
+	if (s->advertise && strncmp(s->advertise, "https://", 8) != 0)
+		return problem_set(p, DTSS_E_INVALID,
+				   "--advertise %s: with --tls-cert, the URL must start with https://", s->advertise);
+	return 0;
+}
+
 /* As options_parse(); with the problem when it is the file's. */
 static int read_all(struct settings *s, int argc, char **argv, struct problem *p)
 {
@@ -437,7 +469,8 @@ static int read_all(struct settings *s, int argc, char **argv, struct problem *p
 			       rc);
 	if (rc < argc)
 		return -1 - options_refuse("dtssd", "unexpected argument %s", argv[rc]);
-	if ((s->config && (read_file(s, p) != 0 || settings_check(s, s->config, p) != 0)) || check_store(s, p) != 0)
+	if ((s->config && (read_file(s, p) != 0 || settings_check(s, s->config, p) != 0)) || check_store(s, p) != 0 ||
+	    check_tls(s, p) != 0)
 		return -1 - OPTIONS_EXIT_USAGE;
 	if (!s->listen && set_text(&s->listen, DEFAULT_LISTEN, 0))
 		return -2;
@@ -529,12 +562,16 @@ static int adopt_given(struct settings *s, struct settings *fresh)
 int settings_adopt(struct settings *s, struct settings *fresh)
 {
 	int tokens = s->token_file && fresh->token_file; /* whether there is one decides where it may listen */
+	int tls = s->tls.cert && fresh->tls.cert;
 	int changes = adopt_text("listen", &s->listen, &fresh->listen, 0) +
 		      adopt_text("store", &s->store, &fresh->store, 0) +
 		      adopt_text("store-schema", &s->store_schema, &fresh->store_schema, 0) +
 		      adopt_text("advertise", &s->advertise, &fresh->advertise, 0) +
 		      adopt_text("trace", &s->trace, &fresh->trace, 0) +
 		      adopt_text("token-file", &s->token_file, &fresh->token_file, tokens) +
+		      adopt_text("tls-cert", &s->tls.cert, &fresh->tls.cert, tls) +
+		      adopt_text("tls-key", &s->tls.key, &fresh->tls.key, tls) +
+		      adopt_text("tls-client-ca", &s->tls.client_ca, &fresh->tls.client_ca, tls) +
 		      adopt_text("log-file", &s->log_file, &fresh->log_file, 0) +
 		      adopt_text("hosts", &s->hosts, &fresh->hosts, 1);
 	int shared = postgres_conninfo(s->store) != NULL;
@@ -562,6 +599,9 @@ void settings_fini(struct settings *s)
 	free(s->file);
 	free(s->config);
 	free(s->token_file);
+	free(s->tls.cert);
+	free(s->tls.key);
+	free(s->tls.client_ca);
 	free(s->log_file);
 	free(s->hosts);
 	free(s->keep);

@@ -7,6 +7,7 @@
 #include "common/options.h"
 #include "common/problem.h"
 #include "dtssd/http/connection.h"
+#include "dtssd/tls/credentials.h"
 
 #define SETTING_DEFAULT "default" /* as the value of a cluster-wide key */
 #define SETTINGS_OF_CLUSTER "the cluster's settings"
@@ -21,6 +22,7 @@ struct settings {
 	char *file;       /* it serves that one, without HTTP; NULL: it does not */
 	char *config;
 	char *token_file;
+	struct credential_files tls; /* cert is NULL: the port is plain */
 	int open_loopback;
 	enum log_format log_format;
 	int log_format_set;       /* on the command line */

@@ -8,6 +8,7 @@
 #include <sys/socket.h>
 #include "common/limits.h"
 #include "common/log.h"
+#include "dtssd/tls/tls.h"
 
 #define NS_PER_MS UINT64_C(1000000)
 #define CLOSE_WAIT 8 /* TCP_CLOSE_WAIT, which <linux/tcp.h> leaves out: the peer has said its last */
@@ -35,6 +36,8 @@ static uint64_t state_ms(const struct connection *c)
 	const struct http_limits *limits = c->all->limits;
 	uint64_t ms = limits->body_ms + c->body_len * 1000 / HTTP_BODY_RATE;
 
+	if (c->state == CONNECTION_HANDSHAKE)
+		return TLS_HANDSHAKE_MS;
 	if (c->state == CONNECTION_HEAD)
 		return limits->head_ms;
 	if (c->state == CONNECTION_BODY)
@@ -130,7 +133,8 @@ static void look(struct connection *c)
 void connections_sweep(struct connections *all)
 {
 	static const char *const lates[] = { "idle timeout", "timeout while reading the request headers",
-					     "timeout while reading the request body" };
+					     "timeout while reading the request body",
+					     "timeout during the TLS handshake" };
 	uint64_t now_ns = all->now->mono_ns;
 	struct connection *next;
 
@@ -176,9 +180,10 @@ static struct connection *connection_create(struct connections *all, struct MHD_
 	c->fd = MHD_get_connection_info(mhd, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
 	c->state = CONNECTION_BUSY; /* and so in no list */
 	all->open++;
-	connection_enter(c, CONNECTION_IDLE);
-	c->received = 0;
 	c->near = is_near(c->fd);
+	c->tls = all->tls && !c->near ? tls_session_open(all->tls, c, mhd) : NULL;
+	connection_enter(c, all->tls && !c->near ? CONNECTION_HANDSHAKE : CONNECTION_IDLE);
+	c->received = 0;
 	c->refused = !c->near && all->users &&
 		     !users_serve(all->users, c->fd, &c->user); /* now: it may soon be closed */
 	if (is_pressed(all))
@@ -189,6 +194,7 @@ static struct connection *connection_create(struct connections *all, struct MHD_
 static void connection_destroy(struct connection *c)
 {
 	connection_enter(c, CONNECTION_BUSY);
+	tls_session_close(c->tls);
 	c->all->open--;
 	free(c);
 }

@@ -17,8 +17,10 @@
  *	CONNECTION_IDLE ────────────► _HEAD ────────────► _BODY ──────────► _BUSY
  *	       ▲                                                              │ answered
  *	       └──────────────────────────────────────────────────────────────┘
+ *
+ * A TLS connection begins in CONNECTION_HANDSHAKE.
  */
-enum connection_state { CONNECTION_IDLE, CONNECTION_HEAD, CONNECTION_BODY, CONNECTION_BUSY };
+enum connection_state { CONNECTION_IDLE, CONNECTION_HEAD, CONNECTION_BODY, CONNECTION_HANDSHAKE, CONNECTION_BUSY };
 
 /* Deadlines in ms, and numbers; 0 is not allowed. */
 struct http_limits {
@@ -47,6 +49,9 @@ struct connection {
 	int near;    /* it came by the socket beside the store */
 	int refused; /* its user is not served */
 	uid_t user;  /* when it is refused */
+
+	struct tls_session *tls; /* NULL: it is plain */
+	const char *subject;     /* the common name of its verified client certificate; NULL: it has none */
 };
 
 #define CONNECTION_UNSEEN UINT64_MAX
@@ -55,6 +60,7 @@ struct connections {
 	const struct http_limits *limits;
 	const struct dtss_time *now;
 	struct users *users;      /* who is served; NULL: whoever comes */
+	struct tls *tls;          /* of the port; NULL: it is plain */
 	struct connection *first; /* all but the busy ones: those have no deadline */
 	size_t open;
 	uint64_t due_ns; /* no deadline is earlier */

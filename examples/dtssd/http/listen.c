@@ -11,6 +11,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 #include "common/limits.h"
+#include "common/log.h"
 #include "common/options.h"
 
 int listen_is_address(const char *value)
@@ -53,7 +54,7 @@ static int bind_to(const struct addrinfo *found, unsigned write_ms, unsigned *re
 	return fd;
 }
 
-int listen_open(const char *host_port, int anywhere, unsigned write_ms, char *where, size_t cap)
+int listen_open(const char *host_port, int anywhere, int tls, unsigned write_ms, char *where, size_t cap)
 {
 	struct addrinfo hints = { .ai_socktype = SOCK_STREAM, .ai_flags = AI_PASSIVE }, *found = NULL;
 	const char *colon = strrchr(host_port, ':');
@@ -73,6 +74,12 @@ int listen_open(const char *host_port, int anywhere, unsigned write_ms, char *wh
 				       host_port);
 	}
 	fd = bind_to(found, write_ms, &port);
+	if (fd >= 0 && !tls && !is_loopback(found))
+		log_line(
+			LOG_WARNING,
+			"--listen %s is not a loopback address and TLS is off, so tokens and tasks cross the network in "
+			"clear text; set --tls-cert and --tls-key, or see dtss_security(7)",
+			host_port);
 	freeaddrinfo(found);
 	if (fd < 0) {
 		fprintf(stderr, "dtssd: cannot listen on %s: %s%s\n", host_port, strerror(errno),
@@ -81,6 +88,6 @@ int listen_open(const char *host_port, int anywhere, unsigned write_ms, char *wh
 				"");
 		return -EXIT_FAILURE;
 	}
-	snprintf(where, cap, "http://%.*s:%u", host_len, host_port, port);
+	snprintf(where, cap, "%s://%.*s:%u", tls ? "https" : "http", host_len, host_port, port);
 	return fd;
 }

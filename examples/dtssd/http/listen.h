@@ -12,6 +12,6 @@ int listen_is_address(const char *text);
  * takes nothing for write_ms is given up. Below zero: minus the exit
  * status, and the reason was told on stderr.
  */
-int listen_open(const char *host_port, int anywhere, unsigned write_ms, char *where, size_t cap);
+int listen_open(const char *host_port, int anywhere, int tls, unsigned write_ms, char *where, size_t cap);
 
 #endif

@@ -8,6 +8,7 @@
 #include <sys/un.h>
 #include "common/log.h"
 #include "dtssd/api/recent.h"
+#include "dtssd/tls/tls.h"
 
 static void http_log(void *cls, const char *fmt, va_list args)
 {
@@ -31,25 +32,36 @@ static unsigned stall_s(const struct http_limits *limits)
 	return limits->idle_ms / 1000 + HTTP_STALL_S;
 }
 
-int server_open(struct server *s, int listen_fd, const struct http_limits *limits)
+static struct MHD_Daemon *start_daemon(struct server *s, int listen_fd, const struct MHD_OptionItem *tls)
 {
+	const struct http_limits *limits = s->connections.limits;
 	const struct MHD_OptionItem port[] = {
 		{ listen_fd < 0 ? MHD_OPTION_END : MHD_OPTION_LISTEN_SOCKET, listen_fd, NULL },
+		{ tls ? MHD_OPTION_ARRAY : MHD_OPTION_END, 0, (void *)tls },
 		{ MHD_OPTION_END, 0, NULL },
 	};
 
+	return MHD_start_daemon(MHD_USE_EPOLL | MHD_ALLOW_SUSPEND_RESUME | MHD_ALLOW_UPGRADE | MHD_USE_ERROR_LOG |
+					(listen_fd < 0 ? MHD_USE_NO_LISTEN_SOCKET : 0) | (tls ? MHD_USE_TLS : 0),
+				0, NULL, NULL, server_access, s, MHD_OPTION_EXTERNAL_LOGGER, http_log, NULL,
+				MHD_OPTION_ARRAY, port, MHD_OPTION_NOTIFY_COMPLETED, server_completed, NULL,
+				MHD_OPTION_NOTIFY_CONNECTION, connection_notify, &s->connections,
+				MHD_OPTION_URI_LOG_CALLBACK, server_target, s, MHD_OPTION_CONNECTION_LIMIT,
+				(unsigned)limits->connections_max, MHD_OPTION_PER_IP_CONNECTION_LIMIT,
+				(unsigned)limits->address_connections_max, MHD_OPTION_CONNECTION_TIMEOUT,
+				stall_s(limits), MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)HTTP_CONNECTION_MEMORY,
+				STRICTNESS, 1, MHD_OPTION_END);
+}
+
+/* A daemon with TLS would expect it on the file socket too. */
+int server_open(struct server *s, int listen_fd, const struct http_limits *limits)
+{
 	connections_init(&s->connections, limits, &s->now);
 	s->connections.users = s->users;
-	s->daemon = MHD_start_daemon(MHD_USE_EPOLL | MHD_ALLOW_SUSPEND_RESUME | MHD_ALLOW_UPGRADE | MHD_USE_ERROR_LOG |
-					     (listen_fd < 0 ? MHD_USE_NO_LISTEN_SOCKET : 0),
-				     0, NULL, NULL, server_access, s, MHD_OPTION_EXTERNAL_LOGGER, http_log, NULL,
-				     MHD_OPTION_ARRAY, port, MHD_OPTION_NOTIFY_COMPLETED, server_completed, NULL,
-				     MHD_OPTION_NOTIFY_CONNECTION, connection_notify, &s->connections,
-				     MHD_OPTION_URI_LOG_CALLBACK, server_target, s, MHD_OPTION_CONNECTION_LIMIT,
-				     (unsigned)limits->connections_max, MHD_OPTION_PER_IP_CONNECTION_LIMIT,
-				     (unsigned)limits->address_connections_max, MHD_OPTION_CONNECTION_TIMEOUT,
-				     stall_s(limits), MHD_OPTION_CONNECTION_MEMORY_LIMIT,
-				     (size_t)HTTP_CONNECTION_MEMORY, STRICTNESS, 1, MHD_OPTION_END);
+	s->connections.tls = s->tls;
+	if (s->tls && !(s->plain = start_daemon(s, -1, NULL)))
+		return -1;
+	s->daemon = start_daemon(s, listen_fd, tls_options(s->tls));
 	return s->daemon ? 0 : -1;
 }
 
@@ -59,7 +71,8 @@ void server_adopt(void *ctx, int fd)
 	struct server *s = ctx;
 	struct sockaddr_un here = { .sun_family = AF_UNIX };
 
-	if (MHD_add_connection(s->daemon, fd, (const struct sockaddr *)&here, sizeof here) != MHD_YES)
+	if (MHD_add_connection(s->plain ? s->plain : s->daemon, fd, (const struct sockaddr *)&here, sizeof here) !=
+	    MHD_YES)
 		log_line(LOG_WARNING, "cannot accept a connection: %s", strerror(errno));
 	s->resumed = 1;
 }
@@ -78,17 +91,43 @@ void server_look(struct server *s)
 	s->round++;
 	s->crowded = s->requests >= HTTP_CROWD;
 	s->requests = 0;
+	tls_resume(s->tls);
 	do {
 		before = s->requests;
 		s->resumed = 0;
 		MHD_run(s->daemon);
+		tls_suspend(s->tls);
+		if (s->plain)
+			MHD_run(s->plain);
 		looks++;
 		more = s->resumed || (answered && looks < HTTP_LOOKS) || s->requests - before >= HTTP_CROWD;
 	} while (more && looks < HTTP_LOOKS_MAX);
 }
 
+int server_fd(struct MHD_Daemon *daemon)
+{
+	return daemon ? MHD_get_daemon_info(daemon, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd : -1;
+}
+
+static uint64_t idle_ms(struct MHD_Daemon *daemon)
+{
+	MHD_UNSIGNED_LONG_LONG ms;
+
+	return daemon && MHD_get_timeout(daemon, &ms) == MHD_YES ? ms : UINT64_MAX;
+}
+
+uint64_t server_idle_ms(const struct server *s)
+{
+	uint64_t port_ms = idle_ms(s->daemon), plain_ms = idle_ms(s->plain);
+
+	return port_ms < plain_ms ? port_ms : plain_ms;
+}
+
 void server_close(struct server *s)
 {
+	tls_resume_all(s->tls);
 	MHD_stop_daemon(s->daemon);
+	if (s->plain)
+		MHD_stop_daemon(s->plain);
 	recent_free_all(s);
 }

@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSS_CLI_CERTIFICATE_H
+#define DTSS_CLI_CERTIFICATE_H
+
+#include <stdint.h>
+#include "common/problem.h"
+
+enum certificate_use { CERTIFICATE_CA, CERTIFICATE_SERVER, CERTIFICATE_CLIENT };
+
+struct certificate_request {
+	enum certificate_use use;
+	const char *name;         /* the subject's common name */
+	const char *const *hosts; /* a server's DNS names and IP addresses */
+	size_t host_count;
+	int64_t from_s, until_s; /* since 1970 */
+};
+
+/* A certificate and its private key, as PEM text. */
+struct certificate {
+	char *cert;
+	char *key;
+};
+
+/* Creates an ECDSA P-256 key and its certificate, which is self-signed if issuer is NULL. Returns 0, or the problem. */
+int certificate_create(struct certificate *ret, const struct certificate_request *request,
+		       const struct certificate *issuer, struct problem *p);
+void certificate_free(struct certificate *c);
+
+#endif
