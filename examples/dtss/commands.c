@@ -31,7 +31,8 @@ const struct command commands[] = {
 	  "Print the output of tasks.\n"
 	  "Select tasks by ID or with filters. A schedule's name stands for its latest task.",
 	  0, INT_MAX, command_logs },
-	{ "result", "ID", "Print the result that a task stored in $DTSS_RESULT.", 1, 1, command_result },
+	{ "result", "ID", "Print the result of a task: the data that it wrote to the file $DTSS_RESULT.", 1, 1,
+	  command_result },
 	{ "step", "NAME -- CMD [ARGUMENT]...",
 	  "Mark a step in a task's script, so that a retry does not repeat it.\n"
 	  "Run CMD, or skip it if it succeeded in an earlier attempt of the same task.",
@@ -206,7 +207,7 @@ static const struct {
 	{ { "on-each", "TAG", "submit one task for each online worker that has this tag" }, "submit" },
 	{ { "no-input", NULL, "do not forward standard input to the command (-n)" }, "run" },
 	{ { "no-env", NULL,
-	    "never copy your environment to the task (without this option, it is copied if the task runs on this machine)" },
+	    "do not pass your environment to the task (default: pass it if the task runs on this machine)" },
 	  "run submit" },
 	{ { "follow", NULL, "keep printing new output until the task finishes (-f)" }, "logs" },
 	{ { "attempt", "NUMBER", "print the output of this attempt (default: the latest)" }, "logs" },
@@ -255,7 +256,7 @@ static const struct {
 	    "dtss up started, then http://127.0.0.1:8080)" },
 	  "*" },
 	{ { "server", "URL", "same as --url" }, "*" },
-	{ { "path", "FILE", "use a shared store file or dtss://HOST:PORT instead of --url (default: $DTSS_PATH)" },
+	{ { "path", "FILE", "use the store file FILE, or dtss://HOST:PORT, instead of --url (default: $DTSS_PATH)" },
 	  "*" },
 	{ { "token-file", "FILE",
 	    "read the bearer token from the first line of FILE (default: the token in $DTSS_TOKEN)" },

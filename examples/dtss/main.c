@@ -219,6 +219,7 @@ static int finish(struct cli *cli, int status)
 	json_decref(cli->schedule);
 	json_decref(cli->unset);
 	json_decref(cli->set);
+	json_decref(cli->given);
 	for (size_t i = 0; i < sizeof cli->headers / sizeof cli->headers[0]; i++)
 		curl_slist_free_all(cli->headers[i]);
 	near_close(&cli->near);
@@ -228,10 +229,12 @@ static int finish(struct cli *cli, int status)
 
 int main(int argc, char **argv)
 {
-	struct cli cli = { .task = json_object(), .schedule = json_object(), .set = json_object() };
+	struct cli cli = {
+		.task = json_object(), .schedule = json_object(), .set = json_object(), .given = json_object()
+	};
 	int status, at, rc;
 
-	if (!cli.task || !cli.schedule || !cli.set || curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK) {
+	if (!cli.task || !cli.schedule || !cli.set || !cli.given || curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK) {
 		say("out of memory");
 		return CLI_FAILED;
 	}

@@ -97,6 +97,7 @@ const char *option_set(void *ctx, const char *name, const char *value)
 	const struct json_field *field = command_field(cli, name, &object);
 	int64_t number;
 
+	(void)json_object_set_new(cli->given, name, json_true());
 	if (field && value && !value[0] && cli->command->run == command_schedule_edit)
 		return schedule_unset(cli, field->option.name);
 	if (field && object == cli->schedule && strcmp(field->name, "cron") == 0 && json_object_get(object, "cron"))

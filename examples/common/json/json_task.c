@@ -365,7 +365,7 @@ static const struct json_field task_fields[] = {
 		      "each:ID (for two arrays: index N starts after index N of ID succeeds)" } },
 	PLAIN(singleton, kind_truth, 0, 0, "0.2",
 	      "Block the task until all older tasks with the same name and queue have finished",
-	      OPTION("singleton", NULL, "wait for older tasks with the same --name and queue")),
+	      OPTION("singleton", NULL, "start only after all older tasks with the same name and queue have finished")),
 	{ .name = "after_when",
 	  .kind = &kind_after_when,
 	  .flags = JSON_BESIDE,

@@ -242,26 +242,18 @@ int call_succeeded(const struct call *call)
 /* The scheduler names the JSON field, but without a file the user has typed an option. */
 static void tell_rejection(const struct cli *cli, const char *error)
 {
-	static const char *const options[][2] = {
-		{ "after:", "--after:" },
-		{ "after_when:", "--after:" },
-		{ "after_group:", "--after-group:" },
-		{ "array:", "--array:" },
-		{ "singleton:", "--singleton:" },
-		{ "group:", "--group:" },
-		{ "overlap:", "--overlap:" },
-		{ "end:", "--end:" },
-		{ "on_failure:", "--on-failure:" },
-	};
-	const int typed = !cli->file && json_object_size(cli->task) + json_object_size(cli->schedule) > 0;
+	const size_t len = strcspn(error, ":");
+	char option[PROBLEM_FIELD_MAX];
 
-	for (size_t i = 0; typed && i < sizeof options / sizeof options[0]; i++) {
-		if (strncmp(error, options[i][0], strlen(options[i][0])) == 0) {
-			say("%s%s", options[i][1], error + strlen(options[i][0]));
-			return;
-		}
-	}
-	say("%s", error);
+	(void)snprintf(option, sizeof option, "%.*s", (int)len, error);
+	if (strcmp(option, "after_when") == 0)
+		option[strlen("after")] = '\0';
+	for (char *c = strchr(option, '_'); c; c = strchr(c, '_'))
+		*c = '-';
+	if (!cli->file && error[len] && json_object_get(cli->given, option))
+		say("--%s%s", option, error + len);
+	else
+		say("%s", error);
 }
 
 void call_tell(const struct cli *cli, const struct call *call)

@@ -61,8 +61,8 @@ static int unknown(const struct workflow *w, size_t task, const char *name, cons
 		return workflow_wrong(w, place(w, task), "%s", p.sentence);
 	json_object_foreach ((json_t *)names, known, index)
 		nearest_try(&near, known);
-	return workflow_wrong(w, place(w, task), "unknown task %s%s%s%s", name, near.best ? " (did you mean " : "",
-			      near.best ? near.best : "",
+	return workflow_wrong(w, place(w, task), "after: this file has no task named %s%s%s%s", name,
+			      near.best ? " (did you mean " : "", near.best ? near.best : "",
 			      near.best           ? "?)" :
 			      strpbrk(name, ", ") ? "; write several dependencies as a list, such as [a, b]" :
 						    "");

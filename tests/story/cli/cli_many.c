@@ -149,7 +149,7 @@ START_TEST(nothing_is_meant_by_accident)
 		ck_assert_int_eq(run.status, 2);
 	}
 	cli(&c, &run, "cancel", "--state", "failed", NULL);
-	says("", "dtss: state: expected an unfinished state: blocked, held, delayed, ready, leased or running\n", 1);
+	says("", "dtss: --state: expected an unfinished state: blocked, held, delayed, ready, leased or running\n", 1);
 	cli(&c, &run, "cancel", "--since", "1h", NULL);
 	says("", "dtss: --since and --until select finished tasks, which cannot be cancelled\n", 2);
 	cli(&c, &run, "cancel", "--dry-run", "1", "2", NULL);

@@ -100,7 +100,7 @@ START_TEST(ls_has_the_newest_and_what_the_filters_let_through)
 	ck_assert(begins(run.out, "1\tcancelled\t"));
 	cli(&c, &run, "ls", "--state", "redy", NULL);
 	ck_assert_str_eq(run.err,
-			 "dtss: state: unknown state \"redy\" (did you mean ready?): expected one or more of "
+			 "dtss: --state: unknown state \"redy\" (did you mean ready?): expected one or more of "
 			 "blocked, held, delayed, ready, leased, running, succeeded, failed, cancelled, skipped, "
 			 "expired, quarantined\n");
 	ck_assert_int_eq(run.status, 1);

@@ -83,7 +83,7 @@ static const char *const mistakes[][2] = {
 	{ "tasks:\n  a: {run: cp a, b c}\n",
 	  "w:2: unknown key \"b c\"; inside {}, put a string that contains a comma in quotes\n" },
 	{ "tasks:\n  extract: x\n  b: {run: x, after: extrct}\n",
-	  "w:3: unknown task extrct (did you mean extract?)\n" },
+	  "w:3: after: this file has no task named extrct (did you mean extract?)\n" },
 	{ "tasks:\n  a: {run: x, after: finally}\nfinally: y\n",
 	  "w:2: a task cannot depend on \"finally\", which runs after all other tasks\n" },
 	{ "tasks:\n  a:\n    run: x\n    timeut: 5s\n", "w:4: unknown key \"timeut\" (did you mean timeout?)\n" },
