@@ -2,8 +2,6 @@
 #include "dtssd/incidents.h"
 
 #include <inttypes.h>
-#include <netdb.h>
-#include <stdio.h>
 #include "common/log.h"
 #include "dtssd/server.h"
 
@@ -15,6 +13,8 @@ static const char *const kind_names[INCIDENT_KINDS] = {
 	[INCIDENT_LOST] = "lost attempts",
 	[INCIDENT_QUARANTINE] = "quarantined tasks",
 	[INCIDENT_DENIED] = "denied requests",
+	[INCIDENT_FORBIDDEN] = "forbidden requests",
+	[INCIDENT_HANDSHAKE] = "failed TLS handshakes",
 };
 
 void incidents_flush(struct server *s)
@@ -37,6 +37,7 @@ static int within_limit(struct server *s, enum incident_kind kind)
 	struct incident_window *window = &s->incidents.windows[kind];
 
 	incidents_flush(s);
+	s->incidents.totals[kind]++;
 	if (window->count++ == 0)
 		window->start_ns = s->now.mono_ns;
 	if (window->count == INCIDENT_LINES_MAX + 1)
@@ -87,19 +88,31 @@ void incidents_event(struct server *s, const struct dtss_event *event)
 		task_changed(s, event);
 }
 
+/* The client chooses the target, so the facts that it cannot choose come first. log_line() escapes all of it. */
+static void log_rejection(const char *name, const char *address, const char *target, const char *reason)
+{
+	log_line(LOG_WARNING, "denied a request from %s%s%s for %.200s: %s", name ? name : "", name ? " at " : "",
+		 address ? address : "a local socket", target, reason);
+}
+
 void incidents_denied(const struct exchange *x, const char *reason)
 {
-	const union MHD_ConnectionInfo *info =
-		MHD_get_connection_info(x->connection, MHD_CONNECTION_INFO_CLIENT_ADDRESS);
-	const struct sockaddr *address = info ? info->client_addr : NULL;
-	char host[NI_MAXHOST];
+	char address[DTSS_ACTOR_LEN_MAX + 1];
 
-	if (!within_limit(x->server, INCIDENT_DENIED))
-		return;
-	if (!address || (address->sa_family != AF_INET && address->sa_family != AF_INET6) ||
-	    getnameinfo(address,
-			address->sa_family == AF_INET ? sizeof(struct sockaddr_in) : sizeof(struct sockaddr_in6), host,
-			sizeof host, NULL, 0, NI_NUMERICHOST) != 0)
-		snprintf(host, sizeof host, "a local socket");
-	log_line(LOG_WARNING, "denied a request from %s for %.200s: %s", host, x->path, reason);
+	if (within_limit(x->server, x->status == MHD_HTTP_UNAUTHORIZED ? INCIDENT_DENIED : INCIDENT_FORBIDDEN))
+		log_rejection(x->principal ? x->principal->name : NULL, exchange_actor(x, address, sizeof address),
+			      x->path, reason);
+}
+
+void incidents_link(struct server *s, enum incident_kind kind, const char *name, const char *address,
+		    const char *reason)
+{
+	if (within_limit(s, kind))
+		log_rejection(name, address, "a link", reason);
+}
+
+void incidents_handshake(struct server *s, const char *address, const char *reason)
+{
+	if (within_limit(s, INCIDENT_HANDSHAKE))
+		log_line(LOG_WARNING, "rejected a TLS connection from %s: %s", address, reason);
 }

@@ -13,7 +13,9 @@ enum incident_kind {
 	INCIDENT_ONLINE,
 	INCIDENT_LOST,
 	INCIDENT_QUARANTINE,
-	INCIDENT_DENIED,
+	INCIDENT_DENIED,    /* The client has no valid credential. */
+	INCIDENT_FORBIDDEN, /* The client has no right to do it. */
+	INCIDENT_HANDSHAKE,
 	INCIDENT_KINDS
 };
 
@@ -23,6 +25,7 @@ struct incidents {
 		uint64_t start_ns;
 		uint64_t count; /* including the suppressed ones */
 	} windows[INCIDENT_KINDS];
+	uint64_t totals[INCIDENT_KINDS]; /* since the start, for metrics */
 };
 
 struct exchange;
@@ -30,7 +33,12 @@ struct server;
 
 /* Logs the event if it is an incident. */
 void incidents_event(struct server *s, const struct dtss_event *event);
+/* Logs a rejected HTTP request. Call it after replying 401; with any other status, the request counts as forbidden. */
 void incidents_denied(const struct exchange *x, const char *reason);
+/* Logs a rejection on a link, as INCIDENT_DENIED or INCIDENT_FORBIDDEN. name and address may be NULL. */
+void incidents_link(struct server *s, enum incident_kind kind, const char *name, const char *address,
+		    const char *reason);
+void incidents_handshake(struct server *s, const char *address, const char *reason);
 /* Logs how many lines were suppressed in the windows that have ended. */
 void incidents_flush(struct server *s);
 
