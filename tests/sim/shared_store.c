@@ -61,10 +61,14 @@ START_TEST(a_cluster_keeps_its_guarantees)
 }
 END_TEST
 
-/* In this seed, the engine evicts a task while its retry is still reading the dependencies from the store. */
-START_TEST(a_retry_rereads_a_task_that_was_evicted_meanwhile)
+static const uint64_t regressions[] = {
+	127189, /* The engine evicts a task while its retry is still reading the dependencies from the store. */
+	133377, /* During a grace period, a delayed heartbeat lacks an attempt that the next heartbeat lists. */
+};
+
+START_TEST(a_seed_that_once_failed_passes)
 {
-	struct dtss_sim_config cfg = { .size = sizeof cfg, .flags = DTSS_SIM_SHARED, .seed = 127189 };
+	struct dtss_sim_config cfg = { .size = sizeof cfg, .flags = DTSS_SIM_SHARED, .seed = regressions[_i] };
 	struct dtss_sim_result result = { .size = sizeof result };
 	struct dtss_sim *sim;
 
@@ -99,7 +103,7 @@ Suite *suite_sim_shared_store(void)
 
 	tcase_set_timeout(seeds, 120);
 	tcase_add_loop_test(seeds, a_cluster_keeps_its_guarantees, 0, (int)(sizeof scenarios / sizeof *scenarios));
-	tcase_add_test(seeds, a_retry_rereads_a_task_that_was_evicted_meanwhile);
+	tcase_add_loop_test(seeds, a_seed_that_once_failed_passes, 0, (int)(sizeof regressions / sizeof *regressions));
 	tcase_add_test(seeds, a_store_under_test_cannot_be_shared);
 	suite_add_tcase(suite, seeds);
 	return suite;

@@ -111,6 +111,9 @@ void judge_absence_heard(struct sim *s, struct judge_worker *w, const struct dts
 			continue; /* Its lease begins when the leader learns that the grant is stored. */
 		t->phase_ns = now;
 		f->renewed_max_ns = f->told_ns = now;
+		/* An earlier heartbeat may have lacked the attempt when no lease time was left to assign. */
+		if (f->fence <= hb->fence_seen)
+			f->assign_owed = 0;
 	}
 }
 
