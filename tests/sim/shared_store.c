@@ -64,6 +64,8 @@ END_TEST
 static const uint64_t regressions[] = {
 	127189, /* The engine evicts a task while its retry is still reading the dependencies from the store. */
 	133377, /* During a grace period, a delayed heartbeat lacks an attempt that the next heartbeat lists. */
+	107033, /* A cancelled task's start is reported after a dependent was skipped, and an array is retried. */
+	178541, /* The same, for a dependent in a group. */
 };
 
 START_TEST(a_seed_that_once_failed_passes)
