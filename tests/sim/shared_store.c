@@ -66,6 +66,7 @@ static const uint64_t regressions[] = {
 	133377, /* During a grace period, a delayed heartbeat lacks an attempt that the next heartbeat lists. */
 	107033, /* A cancelled task's start is reported after a dependent was skipped, and an array is retried. */
 	178541, /* The same, for a dependent in a group. */
+	173001, /* Arrays and their failed indices fill the scheduler. */
 };
 
 START_TEST(a_seed_that_once_failed_passes)

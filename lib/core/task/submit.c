@@ -59,6 +59,7 @@ struct prepare {
 	uint64_t id;
 	uint64_t before; /* others that were prepared for the same call */
 	uint64_t hash;   /* of that for which its key stands; 0: itself */
+	int only_index;  /* 1: it is the only unfinished index of its array, so the task limits do not apply. */
 };
 
 static int prepare_full(struct dtss_sched *s, const struct queue *q, const struct prepare *how)
@@ -69,9 +70,9 @@ static int prepare_full(struct dtss_sched *s, const struct queue *q, const struc
 		return sched_problem(s, DTSS_E_TOO_BIG, "tasks", "fewer tasks at once than may be unfinished", 0);
 	if (q && q->prepared >= s->cfg.queue_tasks_max)
 		return sched_problem(s, DTSS_E_TOO_BIG, "queue", "fewer tasks at once than may wait in the queue", 0);
-	if (s->task_count + how->before >= s->cfg.tasks_max)
+	if (!how->only_index && s->task_count + how->before >= s->cfg.tasks_max)
 		return sched_problem(s, DTSS_E_FULL, "tasks", "fewer unfinished tasks", 0);
-	if (q && q->waiting + q->prepared >= s->cfg.queue_tasks_max)
+	if (!how->only_index && q && q->waiting + q->prepared >= s->cfg.queue_tasks_max)
 		return sched_problem(s, DTSS_E_FULL, "queue", "fewer waiting tasks in the queue", 0);
 	if (!q && s->queues.count >= s->cfg.queues_max)
 		return sched_problem(s, DTSS_E_FULL, "queue", "fewer queues in use", 0);
@@ -309,13 +310,13 @@ static int submit_prepare(struct dtss_sched *s, struct dtss_time now, struct sub
 int submit_all(struct dtss_sched *s, struct dtss_time now, struct submit *in, struct task **tasks,
 	       dtss_task_id *ret_ids, uint8_t *ret_known)
 {
-	struct prepare how = { s->meta.next_task, 0, 0 };
+	struct prepare how = { s->meta.next_task, 0, 0, 0 };
 	size_t n, i, made = 0, at = 0;
 	uint64_t known = 0;
 	int error = 0;
 
 	DTSS_ASSERT(in->count > 0);
-	DTSS_ASSERT(s->task_count <= s->cfg.tasks_max);
+	DTSS_ASSERT(s->task_count < s->meta.next_task);
 	s->prepared = tasks;
 	for (n = 0; n < in->count && error >= 0; n++) {
 		i = in->order ? in->order[n] : n;
@@ -378,7 +379,7 @@ static int submit_one(struct dtss_sched *s, struct dtss_time now, const struct d
 int submit_again(struct dtss_sched *s, struct dtss_time now, const struct dtss_task_spec *spec, struct kin *kin,
 		 struct key *key, struct task **ret_task)
 {
-	const struct prepare how = { s->meta.next_task, 0, 0 };
+	const struct prepare how = { s->meta.next_task, 0, 0, 0 };
 	struct task *t = NULL;
 	struct dtss_task_spec timed = *spec;
 	int error = spec_check_fields(spec, &s->problem);
@@ -401,7 +402,9 @@ int submit_again(struct dtss_sched *s, struct dtss_time now, const struct dtss_t
 
 int submit_index(struct dtss_sched *s, struct dtss_time now, const struct dtss_task_spec *spec, uint64_t id)
 {
-	const struct prepare how = { id, 0, 0 };
+	/* L1: the array and its dependents may fill the scheduler, and only an index can let them finish. */
+	const int only_index = sched_since(s, RULES_0_3) && array_of(s, spec->array_of)->live == 0;
+	const struct prepare how = { id, 0, 0, only_index };
 	struct task *t = NULL;
 	int error = task_prepare(s, spec, &how, &t, NULL); /* it is right, since that of its array was */
 
