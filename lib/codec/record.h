@@ -40,11 +40,14 @@ struct record_links {
 	uint64_t tolerated; /* An array's failures at its latest retry of an index; they do not stop retried indices. */
 	uint64_t hold;      /* TASK_NEWS_HELD or TASK_NEWS_RELEASED after the latest such request; otherwise 0. */
 	uint64_t unmet;     /* 1: it was skipped because a dependency outside its group did not succeed. */
+	uint64_t bypassed;  /* Of the retry of a skipped task, together with follows: the cause of that skip. */
 };
 
-#define RECORD_LINKS 4                                   /* numbers, in the order of enum task_news */
-#define RECORD_ARRAY 7                                   /* numbers of an array, behind all others */
-#define RECORD_NUMBERS (RECORD_LINKS + RECORD_ARRAY + 1) /* The last one is tolerated. */
+#define RECORD_LINKS 4 /* numbers, in the order of enum task_news */
+#define RECORD_ARRAY 7 /* numbers of an array, behind all others */
+#define RECORD_TOLERATED (RECORD_LINKS + RECORD_ARRAY)
+#define RECORD_BYPASSED (RECORD_TOLERATED + 1)
+#define RECORD_NUMBERS (RECORD_BYPASSED + 1)
 #define RECORD_TASK_VALUE 59 /* bytes of a TASK's value, behind its id; then come the links */
 
 static inline struct record_links record_links_of(const uint64_t *values, uint32_t news)
@@ -65,7 +68,8 @@ static inline struct record_links record_links_of(const uint64_t *values, uint32
 	links.array.failed = array[4];
 	links.array.cancelled = array[5];
 	links.array.skipped = array[6];
-	links.tolerated = values[RECORD_NUMBERS - 1];
+	links.tolerated = values[RECORD_TOLERATED];
+	links.bypassed = values[RECORD_BYPASSED];
 	links.hold = news & (TASK_NEWS_HELD | TASK_NEWS_RELEASED);
 	links.unmet = (news & TASK_NEWS_UNMET) != 0;
 	return links;
@@ -87,7 +91,9 @@ static inline struct record_links record_links(const void *data, size_t len)
 	for (i = RECORD_LINKS; news & TASK_NEWS_ARRAY && i < RECORD_LINKS + RECORD_ARRAY && end - p >= 8; i++)
 		values[i] = wire_next64(&p);
 	if (news & TASK_NEWS_TOLERATED && end - p >= 8)
-		values[RECORD_NUMBERS - 1] = wire_next64(&p);
+		values[RECORD_TOLERATED] = wire_next64(&p);
+	if (news & TASK_NEWS_BYPASSED && end - p >= 8)
+		values[RECORD_BYPASSED] = wire_next64(&p);
 	return record_links_of(values, news);
 }
 

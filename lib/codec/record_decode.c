@@ -115,9 +115,9 @@ static int record_array_sound(const struct record_array *a)
 /* What took its place is younger than the task, and what it takes the place of is older. */
 static void record_get_links(struct wire_in *in, uint64_t id, struct record_links *links)
 {
-	uint32_t news =
-		wire_get_news(in, ((1u << RECORD_LINKS) - 1) | TASK_NEWS_FOLLOWS | TASK_NEWS_HEARD | TASK_NEWS_HELD |
-					  TASK_NEWS_RELEASED | TASK_NEWS_ARRAY | TASK_NEWS_TOLERATED | TASK_NEWS_UNMET);
+	uint32_t news = wire_get_news(in, ((1u << RECORD_LINKS) - 1) | TASK_NEWS_FOLLOWS | TASK_NEWS_HEARD |
+						  TASK_NEWS_HELD | TASK_NEWS_RELEASED | TASK_NEWS_ARRAY |
+						  TASK_NEWS_TOLERATED | TASK_NEWS_UNMET | TASK_NEWS_BYPASSED);
 	uint64_t values[RECORD_NUMBERS] = { 0 };
 	uint32_t i;
 
@@ -126,14 +126,16 @@ static void record_get_links(struct wire_in *in, uint64_t id, struct record_link
 	for (; news & TASK_NEWS_ARRAY && i < RECORD_LINKS + RECORD_ARRAY; i++)
 		values[i] = wire_get64(in);
 	if (news & TASK_NEWS_TOLERATED)
-		values[RECORD_NUMBERS - 1] = wire_get64(in);
+		values[RECORD_TOLERATED] = wire_get64(in);
+	if (news & TASK_NEWS_BYPASSED)
+		values[RECORD_BYPASSED] = wire_get64(in);
 	*links = record_links_of(values, news);
 	if (links->tolerated > links->array.count || links->hold == (TASK_NEWS_HELD | TASK_NEWS_RELEASED))
 		in->failed = 1;
 	if (news & TASK_NEWS_ARRAY && !record_array_sound(&links->array))
 		in->failed = 1;
 	if ((links->successor && links->successor <= id) || links->successor > DTSS_TASK_ID_MAX ||
-	    links->culprit == id || links->culprit > DTSS_TASK_ID_MAX || links->first >= id)
+	    links->culprit == id || links->culprit > DTSS_TASK_ID_MAX || links->first >= id || links->bypassed >= id)
 		in->failed = 1;
 }
 

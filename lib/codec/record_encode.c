@@ -188,7 +188,8 @@ static void record_put_links(struct wire_out *out, const struct record_links *li
 					       a->failed, a->cancelled, a->skipped };
 	uint32_t news = (links->follows ? TASK_NEWS_FOLLOWS : 0) | (links->heard ? TASK_NEWS_HEARD : 0) |
 			(uint32_t)links->hold | (a->count ? TASK_NEWS_ARRAY : 0) |
-			(links->tolerated ? TASK_NEWS_TOLERATED : 0) | (links->unmet ? TASK_NEWS_UNMET : 0);
+			(links->tolerated ? TASK_NEWS_TOLERATED : 0) | (links->unmet ? TASK_NEWS_UNMET : 0) |
+			(links->bypassed ? TASK_NEWS_BYPASSED : 0);
 	uint32_t i;
 
 	for (i = 0; i < RECORD_LINKS; i++)
@@ -201,6 +202,8 @@ static void record_put_links(struct wire_out *out, const struct record_links *li
 		wire_put64(out, array[i]);
 	if (links->tolerated)
 		wire_put64(out, links->tolerated);
+	if (links->bypassed)
+		wire_put64(out, links->bypassed);
 }
 
 size_t record_encode_task(const struct dtss_task_record *task, uint32_t flags, const struct record_links *links,

@@ -87,7 +87,8 @@ enum task_news {
 	TASK_NEWS_RELEASED = 128,
 	TASK_NEWS_ARRAY = 65536,      /* it is one: how far, behind all other numbers */
 	TASK_NEWS_TOLERATED = 131072, /* one number, after those of the array */
-	TASK_NEWS_UNMET = 262144
+	TASK_NEWS_UNMET = 262144,
+	TASK_NEWS_BYPASSED = 524288 /* one number, after tolerated */
 };
 enum group_news { GROUP_NEWS_UNMET = 1 }; /* one number */
 enum links_news {

@@ -67,6 +67,7 @@ static const uint64_t regressions[] = {
 	107033, /* A cancelled task's start is reported after a dependent was skipped, and an array is retried. */
 	178541, /* The same, for a dependent in a group. */
 	173001, /* Arrays and their failed indices fill the scheduler. */
+	183844, /* A skipped final task runs again, and another task was skipped because of it. */
 };
 
 START_TEST(a_seed_that_once_failed_passes)

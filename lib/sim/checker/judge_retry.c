@@ -35,12 +35,25 @@ void judge_retry_prepare(struct sim *s, const struct dtss_batch *b)
 	}
 }
 
+/* Returns 1 if a dependency, or one of its retries, was skipped, which ruled out its condition, and has been retried. */
+static int retry_skipped_dependency(const struct sim_judge *j, const struct judge_task *t)
+{
+	for (uint32_t i = 0; i < t->after_count; i++)
+		for (const struct judge_task *p = &j->tasks[t->after[i]]; p->successor; p = &j->tasks[p->successor])
+			if (p->state == DTSS_TASK_SKIPPED && judge_in_vain(p, t->when[i]))
+				return 1;
+	return 0;
+}
+
 /* Nobody asked for it, but for that of a task because of which it was skipped. */
 static int retry_follows_another(const struct sim_judge *j, const struct judge_task *t)
 {
-	return t->state == DTSS_TASK_SKIPPED && t->culprit &&
-	       (j->tasks[t->culprit].successor || judge_array_replaced(j, &j->tasks[t->culprit])) &&
-	       j->tasks[t->culprit].state != DTSS_TASK_SUCCEEDED;
+	const struct judge_task *cause = &j->tasks[t->culprit];
+
+	if (t->state != DTSS_TASK_SKIPPED || !t->culprit)
+		return 0;
+	return ((cause->successor || judge_array_replaced(j, cause)) && cause->state != DTSS_TASK_SUCCEEDED) ||
+	       retry_skipped_dependency(j, t);
 }
 
 static int retry_descends(const struct sim_judge *j, uint64_t id, uint64_t ancestor)
@@ -181,19 +194,6 @@ static int retry_hopeless(const struct sim_judge *j, uint64_t id, uint32_t when)
 	return judge_in_vain(&j->tasks[last], when) || j->tasks[last].removed;
 }
 
-/* A request retried a skipped dependency although the cause of the skip was not retried. Its dependents stay skipped (S3). */
-static int retry_bypassed(const struct sim_judge *j, const struct judge_task *t)
-{
-	for (uint32_t i = 0; i < t->after_count && !retry_follows_another(j, t); i++) {
-		const struct judge_task *parent = &j->tasks[t->after[i]];
-
-		if (parent->state == DTSS_TASK_SKIPPED && parent->culprit == t->culprit && parent->retry_asked &&
-		    parent->successor)
-			return 1;
-	}
-	return 0;
-}
-
 /* L1: skipped, and none for whom it waits has ended badly since they were retried: it will be retried too. */
 uint32_t judge_left_behind(const struct sim *s)
 {
@@ -205,7 +205,7 @@ uint32_t judge_left_behind(const struct sim *s)
 		const struct judge_task *t = &j->tasks[id];
 
 		if (t->state != DTSS_TASK_SKIPPED || t->successor || t->removed || t->handler ||
-		    judge_array_replaced(j, t) || retry_bypassed(j, t))
+		    judge_array_replaced(j, t))
 			continue;
 		for (i = 0; i < t->after_count; i++)
 			if (retry_hopeless(j, t->after[i], t->when[i]))
