@@ -55,7 +55,7 @@ $(BUILD)/probe: $(BUILD)/tests/support/probe.o
 
 # If SUITES names only unit tests of the library, the programs are not built.
 plain_suites := $(if $(filter-out unit/%,$(or $(SUITES),all)),,$(if $(shell grep -lE \
-	'DTSS_(BUILD|STAGE)|#include "(common|dtss[a-z-]*|support/(agent_story|cli|cluster|described|dtssd|outside|raw|tls))[./]' $(suites)),,yes))
+	'DTSS_(BUILD|STAGE)|#include "(common|dtss[a-z-]*|support/(agent_story|cli|cluster|described|dtssd|outside|raw|tls|tokens))[./]' $(suites)),,yes))
 plain_archives := %/support.a %/libdtss.a $(backend_archives) $(if $(filter tests/unit/sim/%,$(suites)),%/libdtss-sim.a)
 
 wrap_marks := -Wl,--wrap=_mark_point

@@ -168,6 +168,9 @@ int command_group_ls(struct cli *cli);
 int command_group_close(struct cli *cli);
 int command_store(struct cli *cli); /* backup, restore, check */
 int command_store_copy(struct cli *cli);
+int command_token_create(struct cli *cli);
+int command_token_ls(struct cli *cli);
+int command_token_revoke(struct cli *cli);
 int command_up(struct cli *cli);
 int command_down(struct cli *cli);
 

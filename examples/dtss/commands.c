@@ -5,6 +5,7 @@
 #include <stddef.h>
 #include <stdio.h>
 #include <string.h>
+#include "common/json/json_token.h"
 #include "dtss/tasks/filter.h"
 #include "dtss/workflow/keys.h"
 
@@ -78,6 +79,16 @@ const struct command commands[] = {
 	  "List the schedulers that share the store, and show the leader.\n"
 	  "Any member can respond. The exit status is 1 if there is no leader.",
 	  0, 0, command_cluster_status },
+	{ "token create", "NAME",
+	  "Create a token with a role, and print it.\n"
+	  "The token cannot be shown again. After the first token, every client needs one, except the scheduler's own user and root on its machine.",
+	  1, 1, command_token_create },
+	{ "token ls", "", "List the tokens and invitations with their roles and expiry times.", 0, 0,
+	  command_token_ls },
+	{ "token revoke", "NAME...",
+	  "Revoke tokens or invitations, and disconnect their clients.\n"
+	  "Their tasks and schedules are kept. A new token with the same name owns them.",
+	  1, INT_MAX, command_token_revoke },
 	{ "cron next", "EXPRESSION", "Show the next run times of a cron expression.", 1, INT_MAX, command_cron },
 	{ "schedule add", "[--] COMMAND [ARGUMENT]...",
 	  "Run a command or a workflow on a schedule, or when an event occurs.\n"
@@ -250,7 +261,7 @@ static const struct {
 	{ { "defaults", NULL, "discard the options saved by earlier calls of dtss up" }, "up" },
 	{ { "json", NULL, "print the API response as JSON" },
 	  "submit ls show wait why cancel retry hold release rm workers drain cordon uncordon stats cluster.status schedule.add schedule.edit schedule.ls "
-	  "schedule.show schedule.pause schedule.resume schedule.fire schedule.rm signal group.ls group.close" },
+	  "schedule.show schedule.pause schedule.resume schedule.fire schedule.rm signal group.ls group.close token.create token.ls token.revoke" },
 	{ { "url", "URL",
 	    "connect to the scheduler at URL, or to the leader among URL,URL,... (default: $DTSS_URL, then the one that "
 	    "dtss up started, then http://127.0.0.1:8080)" },
@@ -302,6 +313,7 @@ static const struct described {
 } described[] = {
 	{ "run", &json_task, offsetof(struct cli, task), "array max-active max-failed", NULL },
 	{ "submit", &json_task, offsetof(struct cli, task), "", NULL },
+	{ "token.create", &json_token_create, offsetof(struct cli, task), "", NULL },
 	{ "rehearse", &json_task, offsetof(struct cli, task), "", "env" },
 	{ "run submit", &json_task_asked, offsetof(struct cli, task), "", NULL },
 	{ SCHEDULED, &json_schedule, offsetof(struct cli, schedule), "", NULL },

@@ -7,7 +7,7 @@ _dtss_options() {
 	dtss $1 --help 2>/dev/null | sed -n 's/^  \(-[a-z], \)\{0,1\}\(--[a-z-]*\).*/\2/p'
 }
 
-_dtss_commands='run submit ls show logs result step wait why cancel retry hold release rm workers drain cordon uncordon stats cluster states graph rehearse workflow group cron schedule signal outbox up down store'
+_dtss_commands='run submit ls show logs result step wait why cancel retry hold release rm workers drain cordon uncordon stats cluster token states graph rehearse workflow group cron schedule signal outbox up down store'
 # The second words of commands that have two.
 _dtss_seconds() {
 	case $1 in
@@ -15,6 +15,7 @@ _dtss_seconds() {
 	cron) echo next ;;
 	group) echo ls close ;;
 	store) echo backup restore check copy ;;
+	token) echo create ls revoke ;;
 	workflow) echo schema ;;
 	schedule) echo add edit ls show pause resume fire rm backfill import ;;
 	esac
@@ -38,6 +39,7 @@ _dtss_operands() {
 	outbox | schedule\ import | store\ *) compgen -f -- "$2" ;;
 	schedule\ add) compgen -c -- "$2" ;;
 	schedule\ *) dtss schedule ls 2>/dev/null | cut -f1 ;;
+	token\ revoke) dtss token ls 2>/dev/null | cut -f1 ;;
 	help) echo "$_dtss_commands" ;;
 	run | submit | step) compgen -c -- "$2" ;;
 	esac

@@ -12,6 +12,7 @@
 #include "common/files.h"
 #include "common/log.h"
 #include "common/zoneinfo.h"
+#include "dtssd/auth/caller.h"
 #include "dtssd/cluster/cluster.h"
 #include "dtssd/cluster/cluster_settings.h"
 #include "dtssd/store/committer.h"
@@ -44,6 +45,7 @@ struct dtssd {
 	struct dtss_config sched; /* of the engine, at this address */
 	struct token token;
 	struct users users; /* without a token */
+	struct auth auth;
 	struct server server;
 	struct blocks blocks;
 	int listen_fd;
@@ -193,7 +195,7 @@ static int open_links(struct dtssd *d)
 {
 	struct problem p;
 
-	if (links_open(&d->server.links, d->server.node, server_adopt, &d->server) != 0)
+	if (links_open(&d->server.links, d->server.node, &d->auth, server_adopt, &d->server) != 0)
 		return -1;
 	if (d->server.membership)
 		return sql_outbox_open(&d->server.sql_outbox, postgres_conninfo(d->settings.store),
@@ -203,10 +205,22 @@ static int open_links(struct dtssd *d)
 	if (links_listen(d->server.links, d->file, &p) == 0) {
 		if (d->settings.file) /* The waiting rows of outboxes may cause warnings. */
 			shared_open_log(&d->shared);
-		return outboxes_open(&d->server.outboxes, d->server.node, d->file);
+		return outboxes_open(&d->server.outboxes, d->server.node, caller_of_outbox(&d->auth), d->file);
 	}
 	log_line(d->settings.file ? LOG_ERROR : LOG_WARNING, "cannot share the store with programs: %s", p.sentence);
 	return d->settings.file ? -1 : 0;
+}
+
+/* Such a store has no tokens, and should not be created only to find that out. */
+static int store_is_new(const struct dtssd *d)
+{
+	char statedir[PATH_LEN_MAX], path[PATH_LEN_MAX + 16];
+	const char *store = d->settings.store;
+
+	if (in_memory(d) || postgres_conninfo(store) || (!store && statedir_name(statedir) != 0))
+		return in_memory(d);
+	snprintf(path, sizeof path, "%s%s", store ? store + strlen("sqlite:") : statedir, store ? "" : "/dtssd.db");
+	return access(path, F_OK) != 0 && errno == ENOENT;
 }
 
 /* The port of HTTP, and who may come in there. 0, or the exit status. */
@@ -218,16 +232,32 @@ static int open_port(struct dtssd *d, char *where, size_t cap)
 		return options_refuse("dtssd", "token file: %s", p.sentence);
 	if (d->settings.tls.cert && tls_open(&d->server.tls, &d->server, &d->settings.tls, &p) != 0)
 		return options_refuse("dtssd", "%s", p.sentence);
-	d->listen_fd = listen_open(d->settings.listen, d->token.text[0] != '\0', d->server.tls != NULL,
-				   d->settings.http.write_ms, where, cap);
+	d->listen_fd = listen_open(d->settings.listen, d->server.tls != NULL, d->settings.http.write_ms, where, cap);
 	if (d->listen_fd < 0)
 		return -d->listen_fd;
+	if (!d->token.text[0] && !listen_is_loopback(d->listen_fd) && store_is_new(d))
+		return auth_refuse_address(d->settings.listen);
 	if (d->token.text[0] || d->settings.open_loopback)
 		return 0;
-	if (users_open(&d->users, d->listen_fd, &p) != 0)
-		return options_refuse("dtssd", "%s", p.sentence);
+	users_open(&d->users, d->listen_fd);
 	d->server.users = &d->users;
 	return 0;
+}
+
+/* Whether an address may be served depends on the store's tokens. Returns 0, or the exit status. */
+static int open_auth(struct dtssd *d)
+{
+	int status;
+
+	d->server.token = &d->token;
+	status = auth_open(&d->auth, &d->server, d->listen_fd, d->settings.listen);
+	if (status == 0 && d->auth.exposed[0] && !d->server.tls)
+		log_line(
+			LOG_WARNING,
+			"--listen %s is not a loopback address and TLS is off, so tokens and tasks cross the network in "
+			"clear text; set --tls-cert and --tls-key, or see dtss_security(7)",
+			d->settings.listen);
+	return status;
 }
 
 static int open_server(struct dtssd *d)
@@ -235,7 +265,6 @@ static int open_server(struct dtssd *d)
 	unsigned files = d->server.tls ? TLS_LINK_FILES : 1;
 
 	d->signal_fd = machine_signals();
-	d->server.token = &d->token;
 	d->server.sched = &d->sched;
 	d->server.hosts = d->settings.hosts;
 	d->server.trace = d->trace[0] ? d->trace : NULL;
@@ -299,7 +328,10 @@ static int start(struct dtssd *d)
 		d->server.membership ? 0 : leave_door(d->where); /* The agents of a cluster know all its addresses. */
 	if (in_memory(d))
 		d->sched.orphan_ms = 0;
-	if (open_node(d) != 0 || open_links(d) != 0 || open_server(d) != 0)
+	status = open_node(d) == 0 ? open_auth(d) : EXIT_FAILURE;
+	if (status != 0)
+		return status;
+	if (open_links(d) != 0 || open_server(d) != 0)
 		return EXIT_FAILURE;
 	if (d->settings.file) {
 		shared_ready(&d->shared);
@@ -435,7 +467,7 @@ static void follow_cluster(struct dtssd *d)
 	if (keeper_mark(d->keeper, d->server.now) != d->mark)
 		apply_retention(d);
 	/* A script that waits for this line can then use the cluster, and does not see it if a password or token is wrong. */
-	if (d->announce_ns && !m->exit_status &&
+	if (d->announce_ns && !m->exit_status && !d->auth.exit_status &&
 	    ((m->leader_url[0] && m->token_checked) || m->problem[0] || d->server.now.mono_ns >= d->announce_ns))
 		announce(d);
 }
@@ -452,6 +484,7 @@ static void one_round(struct dtssd *d)
 		return;
 	sql_outbox_step(s->sql_outbox, s);
 	dtss_node_step(s->node, s->now); /* a node that has failed says so in every answer */
+	auth_sweep(&d->auth);
 	links_write(s->links, s->now);
 	mail_flush(s->mail, s->now);
 	server_answers(s);
@@ -471,6 +504,12 @@ static int is_found_late(struct dtssd *d)
 	return links_unlisten(d->server.links) && is_unused(d) && links_listen(d->server.links, d->file, &p) == 0;
 }
 
+/* Returns 0, or the exit status with which it must stop at once. */
+static int failure(const struct dtssd *d)
+{
+	return d->watch.replaced ? EXIT_FAILURE : d->auth.exit_status ? d->auth.exit_status : d->membership.exit_status;
+}
+
 /* Serves until a signal; then finishes what has begun. */
 static void serve(struct dtssd *d)
 {
@@ -481,8 +520,8 @@ static void serve(struct dtssd *d)
 		apply_cluster_settings(d);
 	do
 		one_round(d);
-	while (!d->watch.replaced && !d->membership.exit_status && (!wait_for_news(d) || is_found_late(d)));
-	if (d->watch.replaced || d->membership.exit_status)
+	while (!failure(d) && (!wait_for_news(d) || is_found_late(d)));
+	if (failure(d))
 		return;
 	log_line(LOG_INFO, "stopping");
 	leave_begin(s, in_memory(d) ? 0 : policy(d)->away_ms);
@@ -512,7 +551,7 @@ int main(int argc, char **argv)
 		shared_fail(&d.shared, DTSS_E_IO);
 	if (d.server.daemon) {
 		serve(&d);
-		status = d.watch.replaced ? EXIT_FAILURE : d.membership.exit_status;
+		status = failure(&d);
 		outboxes_stop(d.server.outboxes);
 		links_close(d.server.links, d.server.now);
 		outboxes_close(d.server.outboxes);
@@ -530,6 +569,7 @@ int main(int argc, char **argv)
 	tls_close(d.server.tls);
 	if (d.server.users)
 		users_close(d.server.users);
+	auth_close(&d.auth);
 	blocks_fini(&d.blocks);
 	json_decref(d.server.v1_tags);
 	settings_fini(&d.settings);

@@ -7,6 +7,7 @@
 #include <string.h>
 #include "common/log.h"
 #include "dtssd/api/metrics.h"
+#include "dtssd/auth/auth.h"
 #include "dtssd/cluster/cluster.h"
 #include "dtssd/link/identity.h"
 #include "dtssd/store/sql_outbox.h"
@@ -163,6 +164,7 @@ static void exchange_free(struct exchange *x)
 	exchange_wait_end(x); /* The last response of the node may have started another wait. */
 	if (x->release)
 		x->release(x->state);
+	auth_request_end(x);
 	if (x->response)
 		MHD_destroy_response(x->response);
 	x->server->open--;

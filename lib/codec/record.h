@@ -13,6 +13,9 @@ void batch_get_event(struct wire_in *in, struct dtss_event *event);
 
 #define RECORD_ABSENCE_KEY "scheduler" /* there is one */
 
+/* The record of this value has VALUE_NEWS_TOKENS, so that release 0.2 refuses a store with tokens instead of ignoring them. */
+#define RECORD_VALUE_TOKENS "tokens"
+
 /* queue NUL key: a key's record is found by both */
 #define RECORD_KEY_LEN_MAX (2 * DTSS_NAME_LEN_MAX + 1)
 

@@ -303,6 +303,7 @@ static int record_get_value(struct wire_in *in, const struct dtss_record *record
 	value->name = record->key;
 	value->len = wire_get_count(in, DTSS_VALUE_BYTES_MAX, 1);
 	value->data = wire_get_bytes(in, value->len);
+	(void)wire_get_news(in, strcmp(value->name, RECORD_VALUE_TOKENS) == 0 ? VALUE_NEWS_TOKENS : 0);
 	return wire_close(in);
 }
 

@@ -120,7 +120,7 @@ static void record_put_value(struct wire_out *out, const struct dtss_value_recor
 	wire_put_string(out, value->name);
 	wire_put32(out, (uint32_t)value->len);
 	wire_put_bytes(out, value->data, value->len);
-	wire_put_news(out, WIRE_NEWS_KIND);
+	wire_put_news(out, WIRE_NEWS_KIND | (strcmp(value->name, RECORD_VALUE_TOKENS) == 0 ? VALUE_NEWS_TOKENS : 0));
 }
 
 static void record_put_spec(struct wire_out *out, const struct dtss_spec_record *spec)

@@ -53,6 +53,7 @@ enum wire_kind {
 	WIRE_SLOTS = 18,
 	WIRE_SIGNAL = 19,
 	WIRE_GROUP = 20,   /* a value of lib/core/group/group.c */
+	WIRE_TOKEN = 21,   /* a value of lib/node/access/token_store.c */
 	WIRE_MESSAGE = 32, /* + enum dtss_message_type */
 	WIRE_ASSIGN = 40,  /* an ASSIGN that names a heartbeat: its number, then as the one without */
 	WIRE_BATCH = 48,
@@ -90,7 +91,8 @@ enum task_news {
 	TASK_NEWS_UNMET = 262144,
 	TASK_NEWS_BYPASSED = 524288 /* one number, after tolerated */
 };
-enum group_news { GROUP_NEWS_UNMET = 1 }; /* one number */
+enum group_news { GROUP_NEWS_UNMET = 1 };  /* one number */
+enum value_news { VALUE_NEWS_TOKENS = 1 }; /* no field; see RECORD_VALUE_TOKENS */
 enum links_news {
 	LINKS_NEWS_INDICES = 1
 }; /* of an answer: how many arrays it has links of, and of each which, and how far */

@@ -26,8 +26,12 @@ static void node_action_send(struct dtss_node *n, const struct dtss_action *acti
 {
 	const char *worker = action->u.send.worker;
 	int local = n->local.agent != NULL && strcmp(worker, n->cfg.worker) == 0;
+	struct dtss_message message = *action->u.send.message;
+	char token[DTSS_ATTEMPT_TOKEN_LEN_MAX + 1];
 
-	node_send(n, worker, local, action->u.send.message); /* what is lost a heartbeat repairs */
+	if (message.type == DTSS_MESSAGE_ASSIGN)
+		message.u.assign.token = node_attempt_token(n, worker, &message.u.assign, token);
+	node_send(n, worker, local, &message); /* what is lost a heartbeat repairs */
 }
 
 /* Without room for an event they stay in the engine, and come the next time. */

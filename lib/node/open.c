@@ -229,6 +229,7 @@ void dtss_node_close(struct dtss_node *node)
 	node_retention_close(node);
 	node_trace_close(node);
 	node_actors_fini(node);
+	node_tokens_close(node);
 	if (node->events != NULL)
 		mem.release(mem.ctx, node->events, node->event_cap * sizeof *node->events);
 	if (node->transport != NULL)

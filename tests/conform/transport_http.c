@@ -19,7 +19,7 @@ static void http_pair_open(struct transport_pair *pair)
 {
 	struct http_pair *h = calloc(1, sizeof *h);
 	char url[64];
-	int fd = listen_open("127.0.0.1:0", 0, 0, http_limits_default.write_ms, url, sizeof url);
+	int fd = listen_open("127.0.0.1:0", 0, http_limits_default.write_ms, url, sizeof url);
 
 	ck_assert_ptr_nonnull(h);
 	ck_assert_int_ge(fd, 0);

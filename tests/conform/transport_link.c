@@ -95,7 +95,7 @@ static void pair_dial(struct transport_pair *pair, const char *answer)
 {
 	struct far_end *f = calloc(1, sizeof *f);
 	char where[64], url[80];
-	int listener = listen_open("127.0.0.1:0", 0, 0, PATIENCE_MS, where, sizeof where);
+	int listener = listen_open("127.0.0.1:0", 0, PATIENCE_MS, where, sizeof where);
 
 	*pair = (struct transport_pair){ .scheduler = &f->base, .ctx = f };
 	f->base.ops = &far_ops;

@@ -6,6 +6,7 @@
 #include "dtssd/leave.h"
 #include "dtssd/link/links.h"
 #include "dtssd/server.h"
+#include "dtssd/tls/tls.h"
 
 /* A program goes on in frames over the connection that began as this request: see dtss_link(7). */
 #define LINK_PROTOCOL "dtss"
@@ -32,11 +33,13 @@ static void upgraded(void *cls, struct MHD_Connection *connection, void *req_cls
 {
 	struct server *s = cls;
 	char actor[DTSS_ACTOR_LEN_MAX + 1];
-	struct link_end end = { upgraded_end, handle };
+	const struct exchange *x = req_cls;
+	struct connection *peer = connection_of(connection);
+	struct link_end end = { upgraded_end, handle, peer->near };
 
-	(void)connection;
-	tune(fd);
-	if (links_add(s->links, fd, exchange_actor(req_cls, actor, sizeof actor), extra, len, end) != 0)
+	tune(peer->fd); /* Under TLS, fd is a socket pair. */
+	tls_session_upgraded(peer->tls, fd);
+	if (links_add(s->links, fd, exchange_actor(x, actor, sizeof actor), x->caller, extra, len, end) != 0)
 		upgraded_end(handle);
 }
 

@@ -3,6 +3,7 @@
 
 #include <string.h>
 #include "dtssd/api/api_outbox.h"
+#include "dtssd/api/api_token.h"
 
 /* What there is beside the answer of a route: other forms of it, and errors with more to say. */
 static const struct {
@@ -143,9 +144,9 @@ static json_t *answer_of(const struct route *route)
 
 static json_t *responses_of(const struct route *route)
 {
-	const char *success = route->handle == api_link                                            ? "101" :
-			      route->handle == api_tasks_submit || route->handle == api_task_retry ? "201" :
-												     "200";
+	int creates = route->handle == api_tasks_submit || route->handle == api_task_retry ||
+		      (route->takes && route->gives == &json_token);
+	const char *success = route->handle == api_link ? "101" : creates ? "201" : "200";
 	json_t *all = json_pack("{s:{s:s, s:o*}, s:{s:s, s:{s:{s:o}}}}", success, "description", "Success", "content",
 				answer_of(route), "default", "description",
 				route->flags & ROUTE_STANDBY ? "Error" : "Error, or 307 from a standby", "content",

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "dtssd/api/api_outbox.h"
+#include "dtssd/api/api_token.h"
 
 #define V2 "/api/v2"
 
@@ -98,6 +99,18 @@ const struct route routes[] = {
 	{ "GET", V2 "/outboxes/rows/{name}", api_outbox_row_get, 0, NULL,
 	  "Get the task ID of a row of a read-only outbox; the name is the row's ref in hexadecimal", NULL,
 	  &api_outbox_row },
+	{ "POST", V2 "/tokens", api_token_create, ROUTE_COMMIT, NULL, "Create a token; only this response contains it",
+	  &json_token_create, &json_token },
+	{ "GET", V2 "/tokens", api_tokens_list, 0, NULL, "List tokens and invitations, sorted by name", NULL,
+	  &json_token_page },
+	{ "POST", V2 "/tokens/{name}/revoke", api_token_revoke, ROUTE_COMMIT, NULL, "Revoke a token or an invitation",
+	  NULL, &json_token },
+	{ "POST", V2 "/invitations", api_invite, ROUTE_COMMIT, NULL,
+	  "Create an invitation, which can be exchanged once for a worker token", &json_token_invite, &json_token },
+	{ "POST", V2 "/join", api_join, ROUTE_COMMIT | ROUTE_JOIN, NULL,
+	  "Exchange an invitation, sent as the bearer token, for a worker token", &json_token_join, &json_token },
+	{ "GET", V2 "/whoami", api_whoami, 0, NULL, "Get the name and the rights of the caller", NULL,
+	  &json_principal },
 	{ "GET", V2 "/link", api_link, 0, NULL, "Upgrade the connection to the link protocol, see dtss_link(7)", NULL,
 	  NULL },
 	{ "GET", V2 "/events", api_events, 0, &api_event_query, "List events as NDJSON", NULL, &api_event },

@@ -5,26 +5,26 @@
 #include <stdlib.h>
 #include <string.h>
 #include "common/nearest.h"
+#include "dtssd/auth/caller.h"
 #include "dtssd/cluster/cluster.h"
 #include "dtssd/link/identity.h"
 
 /* ---- who asks, and whom ---- */
 
-static int authorized(struct exchange *x)
+/* A browser adds no such token by itself, unlike a client certificate or the identity of its local user. */
+static int needed_token(const struct exchange *x)
 {
-	const struct token *token = x->server->token;
-	const char *header;
+	enum caller_kind kind = x->caller->kind;
 
-	if (token->text[0] == '\0' || x->peer->near)
-		return 1;
-	header = MHD_lookup_connection_value(x->connection, MHD_HEADER_KIND, MHD_HTTP_HEADER_AUTHORIZATION);
-	return token_equals(token, header && strncasecmp(header, "Bearer ", 7) == 0 ? header + 7 : "");
+	if (kind == CALLER_UNRESTRICTED)
+		return x->server->token->text[0] != '\0';
+	return kind != CALLER_LOCAL && kind != CALLER_CERTIFICATE;
 }
 
 /* A browser says whose page asks. Without a token any page that somebody looks at could run commands here. */
 static int from_web_page(struct exchange *x)
 {
-	return x->server->token->text[0] == '\0' &&
+	return !needed_token(x) &&
 	       MHD_lookup_connection_value(x->connection, MHD_HEADER_KIND, MHD_HTTP_HEADER_ORIGIN) != NULL;
 }
 
@@ -47,13 +47,53 @@ static int host_is_ours(const struct exchange *x)
 	const char *host = MHD_lookup_connection_value(x->connection, MHD_HEADER_KIND, MHD_HTTP_HEADER_HOST);
 	size_t len = host ? strcspn(host, ":") : 0;
 
-	if (x->server->token->text[0] != '\0' || !host || host[0] == '[')
+	if (needed_token(x) || x->caller->kind == CALLER_CERTIFICATE || !host || host[0] == '[')
 		return 1;
 	if ((len > 0 && strspn(host, "0123456789.") == len) || (len == 9 && strncasecmp(host, "localhost", 9) == 0))
 		return 1;
 	if (x->server->membership && names_have(x->server->membership->advertise.host, host, len))
 		return 1;
 	return names_have(x->server->hosts ? x->server->hosts : "", host, len);
+}
+
+static void reply_unknown(struct exchange *x)
+{
+	struct problem p;
+
+	if (x->route && standby_refuses(x))
+		return;
+	problem_set(&p, DTSS_E_AGAIN, "cannot check the credentials, because the store is not loaded; try again later");
+	reply_problem(x, &p);
+}
+
+/* Returns 1 after it has replied. Otherwise x->caller and x->principal are set. */
+static int refuses_caller(struct exchange *x)
+{
+	enum auth_verdict verdict = auth_request(x);
+	unsigned status = MHD_HTTP_FORBIDDEN;
+	struct problem p = { 0 };
+
+	if (verdict == AUTH_UNKNOWN)
+		reply_unknown(x);
+	else if (verdict == AUTH_INVALID)
+		auth_reply_invalid(x, "the bearer token is missing or wrong");
+	if (verdict != AUTH_VALID)
+		return 1;
+	if (x->caller->kind == CALLER_UNRESTRICTED && x->peer->refused) {
+		(reply_is_v1(x) ? users_refuse_v1 : users_refuse)(x->server->users, x->peer->user, &p);
+	} else if (from_web_page(x)) {
+		problem_set(&p, DTSS_E_INVALID, "web pages may not use a scheduler %s",
+			    x->principal ? "without a bearer token" : "that has no token");
+	} else if (!host_is_ours(x)) {
+		problem_set(&p, DTSS_E_INVALID,
+			    "Host: expected an address, localhost, or one of the names in the setting hosts");
+		status = MHD_HTTP_MISDIRECTED_REQUEST;
+	} else {
+		return 0;
+	}
+	reply_status(x, status, &p);
+	incidents_denied(x, p.sentence);
+	return 1;
 }
 
 /* ---- the query ---- */
@@ -93,7 +133,6 @@ void admit(struct exchange *x, const char *method, const char *version)
 		MHD_lookup_connection_value(x->connection, MHD_HEADER_KIND, MHD_HTTP_HEADER_CONTENT_LENGTH);
 	struct problem p = { 0 };
 	char allow[64];
-	int open;
 
 	if (!x->flaw.status)
 		x->flaw = framing_of_head(x->connection, method, version);
@@ -103,26 +142,9 @@ void admit(struct exchange *x, const char *method, const char *version)
 		return;
 	}
 	x->route = route_find(method, x->path, &x->segment, allow, sizeof allow);
-	open = x->route && (x->route->flags & ROUTE_OPEN);
-	if (!open && !authorized(x)) {
-		problem_set(&p, DTSS_E_INVALID, "no valid token: send \"Authorization: Bearer TOKEN\"");
-		reply_status(x, MHD_HTTP_UNAUTHORIZED, &p);
-		MHD_add_response_header(x->response, MHD_HTTP_HEADER_WWW_AUTHENTICATE, "Bearer");
-		incidents_denied(x, "the bearer token is missing or wrong");
-	} else if (!open && x->peer->refused) {
-		(reply_is_v1(x) ? users_refuse_v1 : users_refuse)(x->server->users, x->peer->user, &p);
-		reply_status(x, MHD_HTTP_FORBIDDEN, &p);
-		incidents_denied(x, p.sentence);
-	} else if (!open && from_web_page(x)) {
-		problem_set(&p, DTSS_E_INVALID, "web pages may not use a scheduler that has no token");
-		reply_status(x, MHD_HTTP_FORBIDDEN, &p);
-		incidents_denied(x, p.sentence);
-	} else if (!open && !host_is_ours(x)) {
-		problem_set(&p, DTSS_E_INVALID,
-			    "Host: expected an address, localhost, or one of the names in the setting hosts");
-		reply_status(x, MHD_HTTP_MISDIRECTED_REQUEST, &p);
-		incidents_denied(x, p.sentence);
-	} else if (!x->route && allow[0]) {
+	if (!(x->route && (x->route->flags & ROUTE_OPEN)) && refuses_caller(x))
+		return;
+	if (!x->route && allow[0]) {
 		problem_set(&p, DTSS_E_UNSUPPORTED, "%s is not allowed here: expected %s", method, allow);
 		reply_status(x, MHD_HTTP_METHOD_NOT_ALLOWED, &p);
 		MHD_add_response_header(x->response, MHD_HTTP_HEADER_ALLOW, allow);

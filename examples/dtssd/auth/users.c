@@ -50,13 +50,18 @@ static const char *served(const struct users *u, char text[SERVED_MAX])
 	return text;
 }
 
-int users_open(struct users *u, int listen_fd, struct problem *p)
+void users_open(struct users *u, int listen_fd)
 {
 	const struct group *group = getgrgid(getegid());
-	char text[SERVED_MAX];
 
 	u->grouped = group && strcmp(group->gr_name, USERS_GROUP) == 0;
 	owners_open(&u->owners, listen_fd);
+}
+
+int users_announce(const struct users *u, struct problem *p)
+{
+	char text[SERVED_MAX];
+
 	if (u->owners.way == OWNER_UNTOLD)
 		return problem_set(p, DTSS_E_UNSUPPORTED,
 				   "cannot identify the users of local connections on this system, and any client can "

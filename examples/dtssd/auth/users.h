@@ -16,8 +16,9 @@ struct users {
 	int grouped;
 };
 
+void users_open(struct users *u, int listen_fd);
 /* 0 and a line in the log; or the problem: this machine does not tell who connects. */
-int users_open(struct users *u, int listen_fd, struct problem *p);
+int users_announce(const struct users *u, struct problem *p);
 /* 1: the user at the other end is served. Else who it is, or USERS_NOBODY: nobody on this machine. */
 #define USERS_NOBODY ((uid_t)-1)
 int users_serve(struct users *u, int fd, uid_t *ret_uid);

@@ -8,6 +8,7 @@
 #include <unistd.h>
 #include "common/log.h"
 #include "dtssd/api/recent.h"
+#include "dtssd/auth/auth.h"
 #include "dtssd/cluster/token_check.h"
 #include "dtssd/http/mail.h"
 #include "dtssd/leave.h"
@@ -149,9 +150,12 @@ static void update_token(struct server *s, const struct dtss_cluster *cluster)
 
 	if (m->token_checking && token_check_end(&verdict)) {
 		judge_token(m, &verdict);
-	} else if (!m->token_checking && !m->problem[0] && s->now.mono_ns >= m->token_check_ns) {
+	} else if (!m->token_checking && !m->problem[0] && s->now.mono_ns >= m->token_check_ns &&
+		   (s->token->text[0] || s->auth->known)) {
 		m->token_check_ns = s->now.mono_ns + TOKEN_CHECK_MS * NS_PER_MS;
-		m->token_checking = token_check_begin(cluster, m->advertise.url, s->token);
+		/* Without --token-file, a member of a store with tokens has none to compare. */
+		m->token_checking = (s->token->text[0] || !auth_in_use(s->auth)) &&
+				    token_check_begin(cluster, m->advertise.url, s->token);
 		if (!m->token_checking)
 			judge_token(m, &verdict);
 	}

@@ -8,7 +8,7 @@
 
 #define NS_PER_MS UINT64_C(1000000)
 
-/* One that waits here: its specification is the bytes behind it. */
+/* One that waits here: its specification and its token share one block. */
 struct assign {
 	struct dtss_message_assign message;
 	uint64_t until_ms; /* when its lease ends */
@@ -42,9 +42,9 @@ static int assigns_reach(struct assigns *assigns)
 int assigns_put(struct assigns *assigns, const struct dtss_message *message)
 {
 	const struct dtss_message_assign *assign = &message->u.assign;
-	size_t at = assigns->count;
+	size_t at = assigns->count, token_size = assign->token ? strlen(assign->token) + 1 : 0;
 	struct assign *to;
-	void *spec;
+	char *spec;
 
 	if (at >= OUTBOX_MAX)
 		return DTSS_E_FULL;
@@ -52,7 +52,7 @@ int assigns_put(struct assigns *assigns, const struct dtss_message *message)
 		at--;
 	if (at > 0 && assigns->list[at - 1].message.fence == assign->fence)
 		return 0;
-	spec = malloc(assign->spec_len ? assign->spec_len : 1);
+	spec = malloc(assign->spec_len + token_size + 1);
 	if (!spec || assigns_reach(assigns) != 0) {
 		free(spec);
 		return DTSS_E_NOMEM;
@@ -61,6 +61,8 @@ int assigns_put(struct assigns *assigns, const struct dtss_message *message)
 	memmove(to + 1, to, (assigns->count - at) * sizeof *to);
 	*to = (struct assign){ *assign, dtss_now().mono_ns / NS_PER_MS + assign->lease_ms };
 	to->message.spec = memcpy(spec, assign->spec, assign->spec_len);
+	if (assign->token)
+		to->message.token = memcpy(spec + assign->spec_len, assign->token, token_size);
 	assigns->count++;
 	return 0;
 }

@@ -48,7 +48,7 @@ struct connection {
 	uint32_t requests;
 	int near;    /* it came by the socket beside the store */
 	int refused; /* its user is not served */
-	uid_t user;  /* when it is refused */
+	uid_t user;  /* set if the connections have users */
 
 	struct tls_session *tls; /* NULL: it is plain */
 	const char *subject;     /* the common name of its verified client certificate; NULL: it has none */

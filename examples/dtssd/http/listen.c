@@ -11,7 +11,6 @@
 #include <sys/socket.h>
 #include <unistd.h>
 #include "common/limits.h"
-#include "common/log.h"
 #include "common/options.h"
 
 int listen_is_address(const char *value)
@@ -22,14 +21,17 @@ int listen_is_address(const char *value)
 	return len > 0 && len <= 5 && strspn(port, "0123456789") == len && atoi(port) <= UINT16_MAX;
 }
 
-static int is_loopback(const struct addrinfo *found)
+int listen_is_loopback(int fd)
 {
-	const struct sockaddr_in *v4 = (const void *)found->ai_addr;
-	const struct sockaddr_in6 *v6 = (const void *)found->ai_addr;
+	struct sockaddr_in6 v6 = { 0 };
+	const struct sockaddr_in *v4 = (const void *)&v6;
+	socklen_t len = sizeof v6;
 
-	if (found->ai_family == AF_INET)
+	if (getsockname(fd, (struct sockaddr *)&v6, &len) != 0)
+		return 0;
+	if (v6.sin6_family == AF_INET)
 		return ntohl(v4->sin_addr.s_addr) >> 24 == IN_LOOPBACKNET;
-	return IN6_IS_ADDR_LOOPBACK(&v6->sin6_addr);
+	return IN6_IS_ADDR_LOOPBACK(&v6.sin6_addr);
 }
 
 /* The socket, and the port that it got. -1 with errno. Its connections inherit how long a peer may take nothing. */
@@ -54,7 +56,7 @@ static int bind_to(const struct addrinfo *found, unsigned write_ms, unsigned *re
 	return fd;
 }
 
-int listen_open(const char *host_port, int anywhere, int tls, unsigned write_ms, char *where, size_t cap)
+int listen_open(const char *host_port, int tls, unsigned write_ms, char *where, size_t cap)
 {
 	struct addrinfo hints = { .ai_socktype = SOCK_STREAM, .ai_flags = AI_PASSIVE }, *found = NULL;
 	const char *colon = strrchr(host_port, ':');
@@ -66,20 +68,7 @@ int listen_open(const char *host_port, int anywhere, int tls, unsigned write_ms,
 	rc = getaddrinfo(host[0] ? host : NULL, colon + 1, &hints, &found);
 	if (rc != 0)
 		return -options_refuse("dtssd", "--listen %s: %s", host_port, gai_strerror(rc));
-	if (!anywhere && !is_loopback(found)) {
-		freeaddrinfo(found);
-		return -options_refuse("dtssd",
-				       "--listen %s is not a loopback address, and any client that connects can run "
-				       "commands; set a token with --token-file",
-				       host_port);
-	}
 	fd = bind_to(found, write_ms, &port);
-	if (fd >= 0 && !tls && !is_loopback(found))
-		log_line(
-			LOG_WARNING,
-			"--listen %s is not a loopback address and TLS is off, so tokens and tasks cross the network in "
-			"clear text; set --tls-cert and --tls-key, or see dtss_security(7)",
-			host_port);
 	freeaddrinfo(found);
 	if (fd < 0) {
 		fprintf(stderr, "dtssd: cannot listen on %s: %s%s\n", host_port, strerror(errno),

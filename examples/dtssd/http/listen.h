@@ -8,10 +8,10 @@
 int listen_is_address(const char *text);
 
 /*
- * A socket that listens at HOST:PORT, and its URL in where. Only loopback unless anywhere is 1. A peer that
- * takes nothing for write_ms is given up. Below zero: minus the exit
- * status, and the reason was told on stderr.
+ * A socket that listens at HOST:PORT, and its URL in where. A peer that takes nothing for write_ms is given up.
+ * Below zero: minus the exit status, and the reason was told on stderr.
  */
-int listen_open(const char *host_port, int anywhere, int tls, unsigned write_ms, char *where, size_t cap);
+int listen_open(const char *host_port, int tls, unsigned write_ms, char *where, size_t cap);
+int listen_is_loopback(int fd);
 
 #endif

@@ -107,3 +107,8 @@ void file_owner_leave(void)
 		(void)setfsuid(0);
 	errno = error;
 }
+
+uid_t file_owner_adopted(void)
+{
+	return adopted;
+}

@@ -2,6 +2,8 @@
 #ifndef DTSSD_FILE_OWNER_H
 #define DTSSD_FILE_OWNER_H
 
+#include <sys/types.h>
+
 /*
  * If this process is root and the store file belongs to another user, it becomes that user. The socket, the lock and the log
  * then belong to the owner, who can keep using the store and gains no privileges by it. Returns 0, or -1 with errno.
@@ -16,5 +18,6 @@ int file_owner_become(const char *file);
 void file_owner_adopt(const char *file);
 void file_owner_enter(void);
 void file_owner_leave(void);
+uid_t file_owner_adopted(void); /* the owner for whom root serves the store, or 0 */
 
 #endif

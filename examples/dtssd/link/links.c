@@ -9,6 +9,7 @@
 #include <sys/socket.h>
 #include <sys/syscall.h>
 #include <unistd.h>
+#include "dtssd/auth/caller.h"
 #include "dtssd/link/file_socket.h"
 
 #define LINKS_EVENTS 256
@@ -24,6 +25,7 @@ struct link {
 	struct links *links;
 	struct link *prev, *next;
 	struct dtss_guest *guest;
+	struct caller *caller; /* NULL: no restriction */
 	struct link_end end;
 	int fd;      /* -1: it is over, and waits to be seen as ended */
 	int process; /* a pidfd; -1: it is elsewhere */
@@ -37,6 +39,7 @@ struct link {
 
 struct links {
 	struct dtss_node *node;
+	struct auth *auth;
 	void (*http)(void *ctx, int fd);
 	void *ctx;
 	struct link *list;
@@ -58,13 +61,16 @@ static int watch(struct links *l, int fd, uint32_t events, void *who, int op)
 	return epoll_ctl(l->epoll, op, fd, &event);
 }
 
-int links_open(struct links **ret_links, struct dtss_node *node, void (*http)(void *ctx, int fd), void *ctx)
+int links_open(struct links **ret_links, struct dtss_node *node, struct auth *auth, void (*http)(void *ctx, int fd),
+	       void *ctx)
 {
 	struct links *l = calloc(1, sizeof *l);
 
 	if (!l)
 		return DTSS_E_NOMEM;
-	*l = (struct links){ .node = node, .http = http, .ctx = ctx, .listener.fd = -1, .due_ns = DTSS_NEVER };
+	*l = (struct links){
+		.node = node, .auth = auth, .http = http, .ctx = ctx, .listener.fd = -1, .due_ns = DTSS_NEVER
+	};
 	l->epoll = epoll_create1(EPOLL_CLOEXEC);
 	if (l->epoll < 0) {
 		free(l);
@@ -92,10 +98,14 @@ static size_t accept_all(struct links *l)
 	int fd;
 
 	while ((fd = accept4(l->listener.fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK)) >= 0) {
+		struct caller *caller = auth_socket(l->auth, fd);
 		pid_t peer = file_socket_peer(fd);
+		int rc;
 
 		snprintf(actor, sizeof actor, "process %d", (int)peer);
-		if (links_add(l, fd, actor, NULL, 0, (struct link_end){ 0 }) != 0) {
+		rc = caller ? links_add(l, fd, actor, caller, NULL, 0, (struct link_end){ .local = 1 }) : DTSS_E_NOMEM;
+		free(caller);
+		if (rc != 0) {
 			close(fd);
 			continue;
 		}
@@ -120,28 +130,33 @@ int links_unlisten(struct links *l)
 
 /* ---- a link ---- */
 
-int links_add(struct links *l, int fd, const char *actor, const void *data, size_t len, struct link_end end)
+int links_add(struct links *l, int fd, const char *actor, const struct caller *caller, const void *data, size_t len,
+	      struct link_end end)
 {
 	struct link *link = calloc(1, sizeof *link);
-	struct dtss_guest_config config = { .size = sizeof config, .actor = actor, .ctx = link };
-	int rc = link ? dtss_guest_open(&link->guest, l->node, &config) : DTSS_E_NOMEM;
+	struct caller *copy = caller ? caller_copy(caller) : NULL;
+	struct dtss_guest_config config = { sizeof config, .actor = actor, .ctx = link,
+					    .principal = caller_principal(caller) };
+	int rc = link && (copy || !caller) ? dtss_guest_open(&link->guest, l->node, &config) : DTSS_E_NOMEM;
 
 	if (rc == 0 && watch(l, fd, EPOLLIN, link, EPOLL_CTL_ADD) != 0) {
 		dtss_guest_close(link->guest, dtss_now(), DTSS_GUEST_AWAY);
 		rc = DTSS_E_IO;
 	}
 	if (rc != 0) {
+		free(copy);
 		free(link);
 		return rc;
 	}
 	*link = (struct link){ .links = l,
 			       .next = l->list,
 			       .guest = link->guest,
+			       .caller = copy,
 			       .end = end,
 			       .fd = fd,
 			       .events = EPOLLIN,
 			       .known = end.call != NULL };
-	link->process = end.call ? -1 : (int)syscall(SYS_pidfd_open, file_socket_peer(fd), 0);
+	link->process = end.local ? (int)syscall(SYS_pidfd_open, file_socket_peer(fd), 0) : -1;
 	if (link->process >= 0)
 		watch(l, link->process, EPOLLIN, (char *)link + 1, EPOLL_CTL_ADD);
 	if (l->list)
@@ -179,6 +194,7 @@ static void finish(struct link *link, struct dtss_time now)
 		link->next->prev = link->prev;
 	l->count--;
 	l->own -= (size_t)link->own;
+	free(link->caller);
 	free(link);
 }
 
@@ -347,6 +363,13 @@ void links_end_upgraded(struct links *l, struct dtss_time now)
 {
 	for (struct link *link = l->list; link; link = link->next)
 		if (link->end.call)
+			lose(link, now);
+}
+
+void links_end_invalid(struct links *l, struct dtss_time now)
+{
+	for (struct link *link = l->list; link; link = link->next)
+		if (link->fd >= 0 && link->caller && caller_check(l->auth, link->caller) == AUTH_INVALID)
 			lose(link, now);
 }
 

@@ -13,28 +13,36 @@
  *	FILE.sock ── accept ──┐
  *	GET /api/v2/link ─────┴─► a link ◄──► dtss_guest ◄──► node
  */
+struct auth;
+struct caller;
 struct links;
 
 /* What was given with a connection is called when it is over. */
 struct link_end {
 	void (*call)(void *ctx);
 	void *ctx;
+	int local; /* The connection came through the file socket. */
 };
 
-/* Who speaks HTTP over the socket is given to http. */
-int links_open(struct links **ret_links, struct dtss_node *node, void (*http)(void *ctx, int fd), void *ctx);
+/* Who speaks HTTP over the socket is given to http. auth NULL: there are no tokens. */
+int links_open(struct links **ret_links, struct dtss_node *node, struct auth *auth, void (*http)(void *ctx, int fd),
+	       void *ctx);
 /* Listens on FILE.sock, for this user alone; what stands there is left from somebody who was killed: the store's lock is ours. */
 int links_listen(struct links *links, const char *file, struct problem *p);
 /* Nobody finds the socket any more. 1: somebody did just before; then listen again. */
 int links_unlisten(struct links *links);
-/* Takes a connection over, with bytes that were read from it already. 0, or it is left as it was. */
-int links_add(struct links *links, int fd, const char *actor, const void *data, size_t len, struct link_end end);
+/* Takes a connection over, with bytes that were read from it already. caller is copied; NULL: no restriction.
+ * 0, or the connection is left as it was. */
+int links_add(struct links *links, int fd, const char *actor, const struct caller *caller, const void *data, size_t len,
+	      struct link_end end);
 /* Before the node's step: what they have sent. Returns 1 if a connection was accepted. */
 int links_read(struct links *links, struct dtss_time now);
 /* After it: what waits for them. */
 void links_write(struct links *links, struct dtss_time now);
 /* Hangs up on all that came as an upgrade of HTTP. */
 void links_end_upgraded(struct links *links, struct dtss_time now);
+/* Hangs up on all whose credentials are no longer valid. */
+void links_end_invalid(struct links *links, struct dtss_time now);
 int links_fd(const struct links *links); /* readable when there is something to do */
 uint64_t links_next_ns(const struct links *links);
 size_t links_count(const struct links *links);               /* of other processes */

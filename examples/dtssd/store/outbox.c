@@ -36,6 +36,7 @@ struct outboxes {
 	int begun; /* there is one */
 	atomic_int stop;
 	struct dtss_node *node;
+	const struct dtss_principal *principal; /* during the start; afterwards the link has it */
 	struct dtss_wire *wire;
 	const struct dtss_wire_ops *way; /* how it dials while the store is served */
 	struct dtss_wire_ops ops;
@@ -55,15 +56,16 @@ struct outboxes {
 static int refused_for_good(int result)
 {
 	return result == DTSS_E_INVALID || result == DTSS_E_TOO_BIG || result == DTSS_E_CONFLICT ||
-	       result == DTSS_E_NOT_FOUND;
+	       result == DTSS_E_NOT_FOUND || result == DTSS_E_DENIED;
 }
 
 /* Waits for the response no longer than the scheduler keeps running. */
-static int ask(struct outboxes *o, const struct dtss_request *request, struct dtss_answer *ret_answer)
+static int ask(struct outboxes *o, struct dtss_request *request, struct dtss_answer *ret_answer)
 {
 	int rc;
 
 	*ret_answer = (struct dtss_answer){ .size = sizeof *ret_answer };
+	request->principal = o->principal;
 	rc = dtss_node_request(o->node, dtss_now(), request);
 	while (rc == 0 && dtss_node_answer(o->node, ret_answer) != 1) {
 		if (atomic_load(&o->stop))
@@ -331,7 +333,8 @@ static int begin(struct outboxes *o)
 	return DTSS_E_NOMEM;
 }
 
-int outboxes_open(struct outboxes **ret_outboxes, struct dtss_node *node, const char *file)
+int outboxes_open(struct outboxes **ret_outboxes, struct dtss_node *node, const struct dtss_principal *principal,
+		  const char *file)
 {
 	uint64_t until_ns = dtss_now().mono_ns + OUTBOX_START_NS;
 	struct outboxes *o = calloc(1, sizeof *o);
@@ -344,9 +347,11 @@ int outboxes_open(struct outboxes **ret_outboxes, struct dtss_node *node, const 
 	pthread_mutex_init(&o->lock, NULL);
 	*ret_outboxes = o;
 	o->node = node;
+	o->principal = principal;
 	while (look_at_all(o) && dtss_now().mono_ns < until_ns)
 		;
 	o->node = NULL;
+	o->principal = NULL;
 	return begin(o);
 }
 

@@ -22,7 +22,8 @@ struct outbox_status {
 };
 
 /* The node leads the store in that file and serves nobody yet. It is given the rows that wait. 0, or DTSS_E_*. */
-int outboxes_open(struct outboxes **ret_outboxes, struct dtss_node *node, const char *file);
+int outboxes_open(struct outboxes **ret_outboxes, struct dtss_node *node, const struct dtss_principal *principal,
+		  const char *file);
 /* From now on the tasks of that SQLite file are taken over, by every scheduler of this store. */
 int outboxes_add(struct outboxes *o, const char *path, struct outbox_status *ret_status, struct problem *p);
 /* Rows that are committed after this call stay in the table. */

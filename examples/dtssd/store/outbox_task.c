@@ -10,6 +10,9 @@ int outbox_task_read(struct outbox_task *task, const char *text, size_t len, int
 	task->json = json_read_text(&task->reader, text, len);
 	if (!task->json)
 		return task->reader.problem.code;
+	if (json_object_get(task->json, "owner"))
+		return problem_field(&task->reader.problem, DTSS_E_INVALID, "owner",
+				     "none, because a row cannot choose its owner");
 	for_program = has_payload && json_is_object(task->json) && !json_object_get(task->json, "argv");
 	if (for_program && json_object_set_new(task->json, "argv", json_pack("[s]", "-")) != 0)
 		return DTSS_E_NOMEM;

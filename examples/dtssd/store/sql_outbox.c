@@ -7,6 +7,7 @@
 #include <sys/eventfd.h>
 #include <time.h>
 #include <unistd.h>
+#include "dtssd/auth/caller.h"
 #include "dtssd/server.h"
 #include "dtssd/store/sql_reader.h"
 
@@ -122,6 +123,7 @@ void sql_outbox_step(struct sql_outbox *o, struct server *s)
 	struct dtss_request request;
 	uint64_t epoch;
 	eventfd_t count;
+	int known;
 
 	if (!o)
 		return;
@@ -139,7 +141,9 @@ void sql_outbox_step(struct sql_outbox *o, struct server *s)
 	(void)eventfd_read(o->event_fd, &count);
 	request = *taken;
 	request.token = (uint64_t)(uintptr_t)&o->ask;
-	if (o->request_epoch != epoch || dtss_node_request(s->node, s->now, &request) != 0)
+	known = auth_update(s->auth);
+	request.principal = caller_of_outbox(s->auth);
+	if (o->request_epoch != epoch || !known || dtss_node_request(s->node, s->now, &request) != 0)
 		respond(o, &(struct problem){ .code = DTSS_E_AGAIN });
 }
 

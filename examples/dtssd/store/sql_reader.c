@@ -188,7 +188,7 @@ static int submit(struct sql_reader *r, size_t first, size_t *count, struct prob
 static int is_about_the_task(int result)
 {
 	return result == DTSS_E_INVALID || result == DTSS_E_TOO_BIG || result == DTSS_E_CONFLICT ||
-	       result == DTSS_E_NOT_FOUND || result == DTSS_E_STATE || result == DTSS_E_FULL;
+	       result == DTSS_E_NOT_FOUND || result == DTSS_E_STATE || result == DTSS_E_FULL || result == DTSS_E_DENIED;
 }
 
 /* A submit is all or nothing, so a refused one is halved until it is accepted or has one row. */

@@ -11,7 +11,7 @@
  *      "tokens"        the key for attempt tokens, and a stamp that every change renews. It is never removed.
  *      "token/NAME"    the hash and the rights of one token
  */
-#define TOKEN_STAMP_LEN 16 /* the epoch and the last event before the change */
+#define TOKEN_STAMP_LEN 16 /* the time of the change, and the last event before it */
 #define TOKEN_HEAD_LEN (DTSS_TOKEN_KEY_LEN + TOKEN_STAMP_LEN)
 
 struct node_request;

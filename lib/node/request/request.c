@@ -128,6 +128,9 @@ void node_request_begin(struct dtss_node *n, struct dtss_time now, struct node_r
 	case DTSS_REQUEST_GROUPS:
 		node_group(n, now, r, request);
 		return;
+	case DTSS_REQUEST_TOKEN:
+		node_token_request(n, now, r, request->u.tokens);
+		return;
 	case DTSS_REQUEST_WORKERS:
 		node_workers(n, r);
 		return;
@@ -231,7 +234,7 @@ int node_request(struct dtss_node *n, struct dtss_time now, const struct dtss_re
 {
 	struct node_request *r;
 
-	if (request->type < DTSS_REQUEST_SUBMIT || request->type > DTSS_REQUEST_GROUPS ||
+	if (request->type < DTSS_REQUEST_SUBMIT || request->type > DTSS_REQUEST_TOKEN ||
 	    (request->type > DTSS_REQUEST_MANY && request->type < DTSS_REQUEST_SCHEDULE))
 		return DTSS_E_INVALID;
 	if (request->actor != NULL && strlen(request->actor) > DTSS_ACTOR_LEN_MAX)

@@ -19,7 +19,7 @@ static int greet(struct links *links)
 	int fds[2];
 
 	ck_assert_int_eq(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, fds), 0);
-	ck_assert_int_eq(links_add(links, fds[0], NULL, NULL, 0, (struct link_end){ 0 }), 0);
+	ck_assert_int_eq(links_add(links, fds[0], NULL, NULL, NULL, 0, (struct link_end){ 0 }), 0);
 	ck_assert_int_eq(write(fds[1], frame, len), (ssize_t)len);
 	return fds[1];
 }
@@ -47,7 +47,7 @@ START_TEST(busy_links_do_not_starve_the_others)
 	char byte;
 
 	ck_assert_int_eq(dtss_node_open(&node, &cfg, now), 0);
-	ck_assert_int_eq(links_open(&links, node, NULL, NULL), 0);
+	ck_assert_int_eq(links_open(&links, node, NULL, NULL, NULL), 0);
 	for (int i = 0; i < BUSY + QUIET; i++)
 		fds[i] = greet(links);
 	for (int round = 0; round < BUSY; round++) {

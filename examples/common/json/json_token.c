@@ -1,0 +1,101 @@
+/* SPDX-License-Identifier: MIT */
+#include "common/json/json_token.h"
+
+static const char *const role_names[] = {
+#define ROLE_NAME(name, value, text) [value] = (text),
+	DTSS_ROLES(ROLE_NAME)
+#undef ROLE_NAME
+};
+static const struct json_words roles = { role_names, DTSS_ROLE_ADMIN, DTSS_ROLE_END };
+
+#define WANTED_NAME .name = "name", .kind = &kind_text, JSON_AT(struct json_token_wanted, principal.name), .min = 1
+#define WANTED_QUEUES                                                                                                  \
+	.name = "queues", .kind = &kind_texts,                                                                         \
+	JSON_MANY(struct json_token_wanted, principal.queues, principal.queue_count)
+#define WANTED_EXPIRES                                                                                                 \
+	.name = "expires_ms", .kind = &kind_ms, JSON_AT(struct json_token_wanted, expires_ms), .min = 1,               \
+	.max = DTSS_DURATION_MS_MAX
+
+static const struct json_field create_fields[] = {
+	{ WANTED_NAME, .flags = JSON_REQUIRED, .about = "Name of the token, and owner of the tasks that it submits" },
+	{ .name = "role",
+	  .kind = &kind_word,
+	  JSON_AT(struct json_token_wanted, principal.role),
+	  .words = &roles,
+	  .flags = JSON_REQUIRED,
+	  .about = "Rights of the token; see dtss_security(7)",
+	  .option = { "role", "ROLE", "admin, operator, submitter, reader or worker (required)" } },
+	{ WANTED_QUEUES, .about = "Queues that a submitter, reader or worker may use (default: all)",
+	  .option = { "queue", "QUEUE",
+		      "limit a submitter, reader or worker to this queue (repeatable) (default: all queues)" } },
+	{ .name = "run_as",
+	  .kind = &kind_texts,
+	  JSON_MANY(struct json_token_wanted, principal.users, principal.user_count),
+	  .about = "Accounts that a submitter may request in the field user of a task (default: none)",
+	  .option = { "run-as", "USER", "let a submitter run tasks with --user USER (repeatable) (default: none)" } },
+	{ WANTED_EXPIRES, .about = "Time until the token expires (default: never)",
+	  .option = { "expires", "DURATION", "let the token expire after DURATION, such as 90d (default: never)" } },
+};
+const struct json_shape json_token_create = { JSON_SHAPE("TokenRequest", create_fields, struct json_token_wanted) };
+
+static const struct json_field invite_fields[] = {
+	{ WANTED_NAME, .about = "The only worker name that may join (default: any that no token has)" },
+	{ WANTED_QUEUES, .about = "Queues that the worker may serve (default: all)" },
+	{ WANTED_EXPIRES, .about = "Time until the invitation expires (default: one hour)" },
+};
+const struct json_shape json_token_invite = { JSON_SHAPE("InvitationRequest", invite_fields,
+							 struct json_token_wanted) };
+
+static const struct json_field join_fields[] = {
+	{ WANTED_NAME, .flags = JSON_REQUIRED,
+	  .about = "Name of the worker and its token; an invitation that has a name overrides it" },
+};
+const struct json_shape json_token_join = { JSON_SHAPE("JoinRequest", join_fields, struct json_token_wanted) };
+
+static const struct json_field principal_fields[] = {
+	{ .name = "name",
+	  .kind = &kind_text,
+	  JSON_AT(struct dtss_principal, name),
+	  .about = "Owner of the tasks that it submits; absent if the store has no tokens" },
+	{ .name = "role", .kind = &kind_word, JSON_AT(struct dtss_principal, role), .words = &roles },
+	{ .name = "queues",
+	  .kind = &kind_texts,
+	  JSON_MANY(struct dtss_principal, queues, queue_count),
+	  .about = "Queues that it may use; absent: all" },
+	{ .name = "run_as",
+	  .kind = &kind_texts,
+	  JSON_MANY(struct dtss_principal, users, user_count),
+	  .about = "Accounts that a submitter may request" },
+};
+const struct json_shape json_principal = { JSON_SHAPE("Principal", principal_fields, struct dtss_principal),
+					   .tolerant = 1 };
+
+static const struct json_field token_fields[] = {
+	{ .kind = &kind_members, JSON_AT(struct json_token, principal), .of = &json_principal },
+	{ .name = "state",
+	  .kind = &kind_text,
+	  JSON_AT(struct json_token, state),
+	  .flags = JSON_REQUIRED,
+	  .about = "active, invitation, expired or revoked" },
+	{ .name = "created", .kind = &kind_time_ms, JSON_AT(struct json_token, created_ns) },
+	{ .name = "expires", .kind = &kind_time_ms, JSON_AT(struct json_token, expires_ns), .about = "Absent: never" },
+	{ .name = "takes_over",
+	  .kind = &kind_truth,
+	  JSON_AT(struct json_token, takes_over),
+	  .about = "True if an earlier token had this name, so that this one owns its tasks and schedules" },
+	{ .name = "token",
+	  .kind = &kind_text,
+	  JSON_AT(struct json_token, secret),
+	  .about = "The bearer token; only in the response that creates it" },
+};
+const struct json_shape json_token = { JSON_SHAPE("Token", token_fields, struct json_token), .tolerant = 1 };
+
+static const struct json_field page_fields[] = {
+	{ .name = "tokens",
+	  .kind = &kind_objects,
+	  JSON_MANY(struct json_token_page, tokens, count),
+	  .flags = JSON_ALWAYS | JSON_REQUIRED,
+	  .of = &json_token },
+};
+const struct json_shape json_token_page = { JSON_SHAPE("TokenList", page_fields, struct json_token_page),
+					    .tolerant = 1 };

@@ -1,0 +1,143 @@
+/* SPDX-License-Identifier: MIT */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include "dtss/client/again.h"
+#include "dtss/output/table.h"
+#include "dtss/tasks/view.h"
+
+#define NAMES_TEXT_MAX (DTSS_PRINCIPAL_QUEUES_MAX * (DTSS_NAME_LEN_MAX + 1))
+
+/* Returns 1 if the scheduler says that its store has no tokens yet. */
+static int is_first(const struct cli *cli)
+{
+	struct call call = { .quiet = 1 };
+	int first = call_round(cli, &call, "GET", "/whoami", CALL_JSON, NULL) == 0 && call_succeeded(&call) &&
+		    !json_object_get(call.json, "name");
+
+	call_fini(&call);
+	return first;
+}
+
+static void print_created(const struct cli *cli, const json_t *token, int first)
+{
+	if (cli->json)
+		print_json(token);
+	else
+		puts(task_text(token, "token"));
+	fflush(stdout); /* The notes follow the token on a terminal. An error is reported at the end. */
+	if (cli->terminal)
+		say("save this token now; it cannot be shown again");
+	if (json_is_true(json_object_get(token, "takes_over")))
+		say("an earlier token was also named %s; the new one owns its tasks and schedules",
+		    task_text(token, "name"));
+	if (first)
+		say("this is the first token: clients now need one, except the scheduler's own user and root on its "
+		    "machine; see dtssd(8)");
+}
+
+/* The options have put the role and the limits into cli->task. */
+int command_token_create(struct cli *cli)
+{
+	struct call call = { .once = 1 };
+	char *body;
+	int first, rc;
+
+	if (!json_object_get(cli->task, "role"))
+		return options_refuse("dtss token create",
+				      "missing --role: expected admin, operator, submitter, reader or worker");
+	if (json_object_set_new(cli->task, "name", json_string(cli->operands[0])) != 0)
+		return options_refuse("dtss token create", "NAME: expected printable ASCII characters");
+	body = json_dumps(cli->task, JSON_COMPACT);
+	if (!body) {
+		say("out of memory");
+		return CLI_FAILED;
+	}
+	first = is_first(cli);
+	rc = call_ask(cli, &call, "POST", "/tokens", body);
+	if (rc == 0)
+		print_created(cli, call.json, first);
+	call_fini(&call);
+	free(body);
+	return rc == 0 ? CLI_OK : CLI_FAILED;
+}
+
+static const char *joined(const json_t *names, char text[NAMES_TEXT_MAX])
+{
+	size_t len = 0;
+
+	text[0] = '\0';
+	for (size_t i = 0; i < json_array_size(names) && len < NAMES_TEXT_MAX; i++) {
+		const char *name = json_string_value(json_array_get(names, i));
+
+		len += (size_t)snprintf(text + len, NAMES_TEXT_MAX - len, "%s%s", i ? "," : "", name ? name : "");
+	}
+	return text;
+}
+
+static void print_tokens(const struct cli *cli, const json_t *tokens)
+{
+	struct table table = { cli, { "NAME", "ROLE", "STATE", "QUEUES", "RUN-AS", "EXPIRES" }, .columns = 6 };
+	char queues[NAMES_TEXT_MAX], users[NAMES_TEXT_MAX], when[32];
+
+	for (size_t i = 0; i < json_array_size(tokens); i++) {
+		const json_t *token = json_array_get(tokens, i);
+		const char *cells[] = { task_text(token, "name"),
+					task_text(token, "role"),
+					task_text(token, "state"),
+					joined(json_object_get(token, "queues"), queues),
+					joined(json_object_get(token, "run_as"), users),
+					cli->terminal ? when : task_text(token, "expires") };
+
+		task_when(token, "expires", when, sizeof when);
+		table_add(&table, cells);
+	}
+	table_print(&table);
+}
+
+int command_token_ls(struct cli *cli)
+{
+	struct call call = { 0 };
+	int rc = call_ask(cli, &call, "GET", "/tokens", NULL);
+
+	if (rc == 0 && cli->json)
+		print_json(call.json);
+	else if (rc == 0)
+		print_tokens(cli, json_object_get(call.json, "tokens"));
+	call_fini(&call);
+	return rc == 0 ? CLI_OK : CLI_FAILED;
+}
+
+static int revoke_one(const struct cli *cli, const char *name)
+{
+	char path[3 * DTSS_OWNER_LEN_MAX + 32], *escaped;
+	struct call call = { 0 };
+	int rc;
+
+	if (name[0] == '\0' || strlen(name) > DTSS_OWNER_LEN_MAX) {
+		say("expected a token name of 1 to %d characters", DTSS_OWNER_LEN_MAX);
+		return -1;
+	}
+	escaped = curl_easy_escape(NULL, name, 0);
+	if (!escaped) {
+		say("out of memory");
+		return -1;
+	}
+	snprintf(path, sizeof path, "/tokens/%s/revoke", escaped);
+	curl_free(escaped);
+	rc = call_ask(cli, &call, "POST", path, "");
+	if (rc == 0 && cli->json)
+		print_json(call.json);
+	call_fini(&call);
+	return rc;
+}
+
+int command_token_revoke(struct cli *cli)
+{
+	int status = CLI_OK;
+
+	for (int i = 0; i < cli->operand_count; i++)
+		if (revoke_one(cli, cli->operands[i]) != 0)
+			status = CLI_FAILED;
+	return status;
+}

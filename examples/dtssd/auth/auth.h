@@ -1,0 +1,67 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSSD_AUTH_H
+#define DTSSD_AUTH_H
+
+#include <dtss.h>
+#include "dtssd/auth/owner.h"
+
+/*
+ * Authentication. The node authorises the resulting principal.
+ *
+ *	node ──► auth.c: the stored tokens ──► caller.c: a credential's principal, and whether it is still valid
+ *	                                          ▲                        ▲
+ *	                      identify.c: new requests and links     revoke.c: open ones, every second
+ */
+#define AUTH_SWEEP_MS 1000
+#define AUTH_ADDRESS_CAP 272
+
+struct caller;
+struct exchange;
+struct server;
+
+/* A zeroed structure knows no tokens yet. */
+struct auth {
+	struct server *server;
+	struct dtss_tokens tokens;
+	const struct dtss_token **by_hash; /* the same tokens */
+	int known;                         /* The store has been loaded, so tokens is valid. */
+	int exit_status;                   /* nonzero: dtssd must not serve this store */
+	char exposed[AUTH_ADDRESS_CAP];    /* the --listen address; "" if it is a loopback address */
+	int checked;                       /* The rule for clients without a token has been checked and logged ... */
+	int checked_in_use;                /* ... for a store with tokens. */
+	struct owners owners;              /* only with --open-loopback; otherwise the server's users has them */
+	struct caller *open;               /* of the exchanges in progress */
+	uint64_t swept_version;
+	uint64_t sweep_ns;
+};
+
+/* auth.c. The server needs its node and its token; listen_fd may be -1. Returns 0, or the exit status. */
+int auth_open(struct auth *a, struct server *s, int listen_fd, const char *listen);
+void auth_close(struct auth *a);
+int auth_refuse_address(const char *listen); /* Prints why it needs a token, and returns the exit status. */
+/* Reads the node's tokens again, which invalidates earlier pointers to them. Returns 1 if they are known. */
+int auth_update(struct auth *a);
+int auth_in_use(const struct auth *a); /* 1: the store has, or once had, a token. a may be NULL. */
+/* Both also return revoked and expired tokens. NULL: there is none. */
+const struct dtss_token *auth_by_name(const struct auth *a, const char *name);
+const struct dtss_token *auth_by_hash(const struct auth *a, const uint8_t hash[DTSS_TOKEN_HASH_LEN]);
+int auth_is_current(const struct dtss_token *token, struct dtss_time now); /* 1: neither revoked nor expired */
+
+enum auth_verdict {
+	AUTH_VALID,
+	AUTH_INVALID,
+	AUTH_UNKNOWN /* This scheduler cannot tell now. */
+};
+
+/* identify.c. Sets x->caller and x->principal if the verdict is AUTH_VALID. */
+enum auth_verdict auth_request(struct exchange *x);
+void auth_request_end(struct exchange *x);
+/* The response to every invalid credential, so that none can be told from another. reason is for the log. */
+void auth_reply_invalid(struct exchange *x, const char *reason);
+/* The caller of a link on the file socket, which sends no token; free() it. NULL: close the connection. */
+struct caller *auth_socket(struct auth *a, int fd);
+
+/* revoke.c: once a round. Ends the requests and links whose credentials are no longer valid. */
+void auth_sweep(struct auth *a);
+
+#endif

@@ -1,0 +1,140 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtssd/auth/caller.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include "common/token_secret.h"
+#include "dtssd/server.h"
+
+static const char *copy_text(char **at, const char *text)
+{
+	char *copy = *at;
+
+	*at = stpcpy(copy, text) + 1;
+	return copy;
+}
+
+static struct caller *allocate(enum caller_kind kind, const struct dtss_principal *who, const uint8_t *hash)
+{
+	size_t count = who->queue_count + who->user_count, size = strlen(who->name) + 1;
+	struct caller *c;
+	char *text;
+
+	for (size_t i = 0; i < count; i++)
+		size += strlen(i < who->queue_count ? who->queues[i] : who->users[i - who->queue_count]) + 1;
+	c = calloc(1, sizeof *c + count * sizeof c->names[0] + size);
+	if (!c)
+		return NULL;
+	text = (char *)(c->names + count);
+	for (size_t i = 0; i < count; i++)
+		c->names[i] =
+			copy_text(&text, i < who->queue_count ? who->queues[i] : who->users[i - who->queue_count]);
+	c->kind = kind;
+	c->principal = *who;
+	c->principal.name = copy_text(&text, who->name);
+	c->principal.queues = c->names;
+	c->principal.users = c->names + who->queue_count;
+	memcpy(c->hash, hash, sizeof c->hash);
+	return c;
+}
+
+struct caller *caller_copy(const struct caller *c)
+{
+	return allocate(c->kind, &c->principal, c->hash);
+}
+
+const struct dtss_principal *caller_principal(const struct caller *c)
+{
+	return c && c->kind != CALLER_UNRESTRICTED && c->kind != CALLER_INVITATION ? &c->principal : NULL;
+}
+
+/* A revoked token still limits the rows, because revoking it must not give them more rights. */
+const struct dtss_principal *caller_of_outbox(const struct auth *a)
+{
+	static const struct dtss_principal all_queues = { .size = sizeof all_queues,
+							  .name = DTSS_TOKEN_OUTBOX,
+							  .role = DTSS_ROLE_SUBMITTER };
+	const struct dtss_token *token = auth_in_use(a) ? auth_by_name(a, DTSS_TOKEN_OUTBOX) : NULL;
+
+	return token ? token->principal : auth_in_use(a) ? &all_queues : NULL;
+}
+
+/* A certificate can stand in only for a stored token, whatever name it has. Returns 1 if the name has rights now. */
+static int resolve(const struct auth *a, enum caller_kind kind, const char *name, struct dtss_principal *ret_who,
+		   uint8_t ret_hash[DTSS_TOKEN_HASH_LEN])
+{
+	const struct dtss_token *token = auth_by_name(a, name);
+	const char *file_token = a->server->token->text;
+
+	memset(ret_hash, 0, DTSS_TOKEN_HASH_LEN);
+	*ret_who = (struct dtss_principal){ .size = sizeof *ret_who, .name = name, .role = DTSS_ROLE_ADMIN };
+	if (token) {
+		*ret_who = *token->principal;
+		memcpy(ret_hash, token->hash, DTSS_TOKEN_HASH_LEN);
+		return kind == CALLER_OUTBOX ||
+		       (auth_is_current(token, a->server->now) &&
+			!(token->flags & DTSS_TOKEN_INVITATION) == (kind != CALLER_INVITATION));
+	}
+	if (!auth_in_use(a) || kind == CALLER_CERTIFICATE)
+		return 0;
+	if (strcmp(name, DTSS_TOKEN_OUTBOX) == 0) {
+		*ret_who = *caller_of_outbox(a);
+		return kind != CALLER_BEARER;
+	}
+	if (strcmp(name, CALLER_TOKEN_FILE) == 0)
+		return file_token[0] && token_secret_hash(file_token, ret_hash) == 0;
+	return strcmp(name, CALLER_ROOT) == 0 || strcmp(name, CALLER_DAEMON) == 0;
+}
+
+enum auth_verdict caller_new(const struct auth *a, enum caller_kind kind, const char *name, struct caller **ret_caller)
+{
+	struct dtss_principal who = { .size = sizeof who, .name = DTSS_TOKEN_RESERVED "nobody" };
+	uint8_t hash[DTSS_TOKEN_HASH_LEN] = { 0 };
+
+	if (name && !resolve(a, kind, name, &who, hash))
+		return AUTH_INVALID;
+	*ret_caller = allocate(kind, &who, hash);
+	return *ret_caller ? AUTH_VALID : AUTH_UNKNOWN;
+}
+
+static enum auth_verdict check_lease(const struct auth *a, dtss_task_id task, uint64_t fence)
+{
+	struct dtss_sched *sched = dtss_node_sched(a->server->node);
+
+	return !sched ? AUTH_UNKNOWN : dtss_sched_fence_live(sched, task, fence) ? AUTH_VALID : AUTH_INVALID;
+}
+
+enum auth_verdict caller_of_attempt(const struct auth *a, dtss_task_id task, uint64_t fence, struct caller **ret_caller)
+{
+	enum auth_verdict verdict = check_lease(a, task, fence);
+	struct dtss_task_view view;
+	int rc;
+
+	if (verdict != AUTH_VALID)
+		return verdict;
+	rc = dtss_sched_task_get(dtss_node_sched(a->server->node), task, &view);
+	if (rc != 0 || !view.spec->owner)
+		return rc == DTSS_E_NOMEM ? AUTH_UNKNOWN : AUTH_INVALID;
+	verdict = caller_new(a, CALLER_ATTEMPT, view.spec->owner, ret_caller);
+	if (verdict == AUTH_VALID) {
+		(*ret_caller)->principal.task = task;
+		(*ret_caller)->principal.fence = fence;
+	}
+	return verdict;
+}
+
+enum auth_verdict caller_check(const struct auth *a, const struct caller *c)
+{
+	uint8_t hash[DTSS_TOKEN_HASH_LEN];
+	struct dtss_principal who;
+
+	if (!a->known)
+		return AUTH_UNKNOWN;
+	if (c->kind == CALLER_NOBODY)
+		return AUTH_VALID; /* It has no rights to lose. */
+	if (c->kind == CALLER_UNRESTRICTED)
+		return auth_in_use(a) ? AUTH_INVALID : AUTH_VALID;
+	if (!resolve(a, c->kind, c->principal.name, &who, hash) || memcmp(hash, c->hash, sizeof hash) != 0)
+		return AUTH_INVALID;
+	return c->kind == CALLER_ATTEMPT ? check_lease(a, c->principal.task, c->principal.fence) : AUTH_VALID;
+}

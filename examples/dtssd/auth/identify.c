@@ -1,0 +1,187 @@
+/* SPDX-License-Identifier: MIT */
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <sys/socket.h>
+#include <unistd.h>
+#include "common/token_secret.h"
+#include "dtssd/auth/caller.h"
+#include "dtssd/link/file_owner.h"
+#include "dtssd/server.h"
+
+/* Finds the caller of a new request or link. A token takes precedence over a certificate, and both over the Unix user. */
+
+static int starts_with(const char *text, const char *prefix)
+{
+	return strncmp(text, prefix, strlen(prefix)) == 0;
+}
+
+/* NULL: there is no such header. "": it has another scheme. */
+static const char *bearer_of(const struct exchange *x)
+{
+	const char *header = MHD_lookup_connection_value(x->connection, MHD_HEADER_KIND, MHD_HTTP_HEADER_AUTHORIZATION);
+
+	return !header ? NULL : strncasecmp(header, "Bearer ", 7) == 0 ? header + 7 : "";
+}
+
+static const char *admin_name(uid_t uid)
+{
+	return uid == 0 ? CALLER_ROOT : uid == geteuid() ? CALLER_DAEMON : NULL;
+}
+
+/* When root serves another user's file, that user could change the tokens in it anyway. */
+static const char *socket_admin(const struct ucred *peer)
+{
+	return peer->uid != 0 && peer->uid == file_owner_adopted() ? CALLER_DAEMON : admin_name(peer->uid);
+}
+
+static int socket_peer(int fd, struct ucred *ret_peer)
+{
+	socklen_t len = sizeof *ret_peer;
+
+	return getsockopt(fd, SOL_SOCKET, SO_PEERCRED, ret_peer, &len);
+}
+
+/* With --token-file every TCP connection needs a token, and creating a stored token must not relax that. */
+static const char *local_admin(const struct exchange *x)
+{
+	struct server *s = x->server;
+	struct ucred peer;
+	uid_t uid;
+
+	if (x->peer->near)
+		return socket_peer(x->peer->fd, &peer) == 0 ? socket_admin(&peer) : NULL;
+	if (s->token->text[0])
+		return NULL;
+	if (s->users)
+		return admin_name(x->peer->user);
+	return owners_find(&s->auth->owners, x->peer->fd, &uid) == 0 ? admin_name(uid) : NULL;
+}
+
+static int is_file_token(const struct exchange *x, const char *bearer)
+{
+	return x->server->token->text[0] && token_equals(x->server->token, bearer ? bearer : "");
+}
+
+static enum auth_verdict by_bearer(const struct exchange *x, const char *bearer, int joins, struct caller **ret_caller)
+{
+	const struct auth *a = x->server->auth;
+	uint8_t hash[DTSS_TOKEN_HASH_LEN];
+	const struct dtss_token *token;
+	dtss_task_id task;
+	uint64_t fence;
+
+	if (!joins && is_file_token(x, bearer))
+		return caller_new(a, CALLER_BEARER, CALLER_TOKEN_FILE, ret_caller);
+	if (!joins && token_attempt_verify(a->tokens.key, bearer, &task, &fence))
+		return caller_of_attempt(a, task, fence, ret_caller);
+	if (token_secret_hash(bearer, hash) != 0)
+		return AUTH_UNKNOWN;
+	token = auth_by_hash(a, hash);
+	return token ? caller_new(a, joins ? CALLER_INVITATION : CALLER_BEARER, token->principal->name, ret_caller) :
+		       AUTH_INVALID;
+}
+
+static enum auth_verdict with_tokens(const struct exchange *x, const char *bearer, int joins,
+				     struct caller **ret_caller)
+{
+	const char *admin;
+
+	if (bearer)
+		return by_bearer(x, bearer, joins, ret_caller);
+	if (joins)
+		return AUTH_INVALID;
+	if (x->peer->subject)
+		return caller_new(x->server->auth, CALLER_CERTIFICATE, x->peer->subject, ret_caller);
+	admin = local_admin(x);
+	return admin ? caller_new(x->server->auth, CALLER_LOCAL, admin, ret_caller) : AUTH_INVALID;
+}
+
+/* Until the store is loaded, only callers that would be admins with stored tokens are served. */
+static enum auth_verdict without_tokens(const struct exchange *x, const char *bearer, int known,
+					struct caller **ret_caller)
+{
+	if (x->server->token->text[0] && !x->peer->near && !is_file_token(x, bearer))
+		return AUTH_INVALID;
+	if (!known && !is_file_token(x, bearer) && !local_admin(x))
+		return AUTH_UNKNOWN;
+	return caller_new(x->server->auth, CALLER_UNRESTRICTED, NULL, ret_caller);
+}
+
+/* A standby learns of a new token a moment after the leader, so it leaves the decision to the leader where it can. */
+static int may_be_new(const struct exchange *x, const char *bearer, int known)
+{
+	if (known && (!x->server->standby || !x->route || (x->route->flags & ROUTE_STANDBY)))
+		return 0;
+	return bearer ? starts_with(bearer, TOKEN_PREFIX) || starts_with(bearer, TOKEN_ATTEMPT_PREFIX) :
+			x->peer->subject != NULL;
+}
+
+enum auth_verdict auth_request(struct exchange *x)
+{
+	struct auth *a = x->server->auth;
+	int known = !a || auth_update(a), joins = x->route && (x->route->flags & ROUTE_JOIN);
+	const char *bearer = bearer_of(x);
+	enum auth_verdict verdict = AUTH_INVALID;
+	struct caller *c = NULL;
+
+	if (auth_in_use(a))
+		verdict = with_tokens(x, bearer, joins, &c);
+	else if (!joins)
+		verdict = without_tokens(x, bearer, known, &c);
+	if (verdict != AUTH_VALID)
+		return may_be_new(x, bearer, known) ? AUTH_UNKNOWN : verdict;
+	auth_request_end(x);
+	x->caller = c;
+	x->principal = caller_principal(c);
+	c->exchange = x;
+	if (a && (c->next = a->open))
+		c->next->prev = c;
+	if (a)
+		a->open = c;
+	return AUTH_VALID;
+}
+
+void auth_request_end(struct exchange *x)
+{
+	struct caller *c = x->caller;
+
+	if (c && x->server->auth) {
+		*(c->prev ? &c->prev->next : &x->server->auth->open) = c->next;
+		if (c->next)
+			c->next->prev = c->prev;
+	}
+	free(c);
+	x->caller = NULL;
+	x->principal = NULL;
+}
+
+void auth_reply_invalid(struct exchange *x, const char *reason)
+{
+	struct problem p;
+
+	problem_set(&p, DTSS_E_INVALID, "no valid token: send \"Authorization: Bearer TOKEN\"");
+	reply_status(x, MHD_HTTP_UNAUTHORIZED, &p);
+	MHD_add_response_header(x->response, MHD_HTTP_HEADER_WWW_AUTHENTICATE, "Bearer");
+	if (x->connection)
+		incidents_denied(x, reason);
+}
+
+struct caller *auth_socket(struct auth *a, int fd)
+{
+	int known = !a || auth_update(a);
+	struct caller *c = NULL;
+	struct ucred peer;
+
+	if (socket_peer(fd, &peer) != 0)
+		return NULL;
+	if (peer.pid == getpid() && auth_in_use(a)) /* the thread that reads the outboxes */
+		(void)caller_new(a, CALLER_OUTBOX, DTSS_TOKEN_OUTBOX, &c);
+	else if (socket_admin(&peer) && auth_in_use(a))
+		(void)caller_new(a, CALLER_LOCAL, socket_admin(&peer), &c);
+	else if (auth_in_use(a))
+		(void)caller_new(a, CALLER_NOBODY, NULL, &c);
+	else if (known || (peer.pid != getpid() && socket_admin(&peer)))
+		(void)caller_new(a, CALLER_UNRESTRICTED, NULL, &c);
+	return c;
+}
