@@ -34,6 +34,7 @@ var (
 	ErrForked      = known(-26, "a handle opened before a fork cannot be used in the child process")
 	ErrReused      = known(-27, "the idempotency key was already used for a different request")
 	ErrReplaced    = known(-28, "the store was removed, replaced or restored from a backup; open it again")
+	ErrDenied      = known(-29, "permission denied")
 )
 
 // The task states; see the man page dtss_task_states(7).

@@ -111,6 +111,9 @@ DTSS_API void dtss_agent_destroy(struct dtss_agent *a); /* NULL is fine */
 /* ANSWER, ASSIGN or STOP. Those of a lower epoch, another incarnation or an older fence are dropped: 0. DTSS_E_NOMEM,
  * DTSS_E_INVALID (not a message for agents). */
 DTSS_API int dtss_agent_message(struct dtss_agent *a, struct dtss_time now, const struct dtss_message *message);
+/* The token with which the attempt acts for its task's owner, or NULL. It is valid as long as the specification in the
+ * attempt's START action. Do not journal or log it. Since 0.3. */
+DTSS_API const char *dtss_agent_token(const struct dtss_agent *a, uint64_t fence);
 /* The driver did start it. DTSS_E_NOT_FOUND: there is no such attempt (any more). */
 DTSS_API int dtss_agent_started(struct dtss_agent *a, struct dtss_time now, uint64_t fence);
 /* Call this when an attempt has ended or could not be started, and you have delivered or abandoned its output. If you have

@@ -20,6 +20,7 @@
 #define DTSS_PRINCIPAL_QUEUES_MAX 32
 #define DTSS_PRINCIPAL_USERS_MAX 32
 #define DTSS_SECRETS_MAX 32 /* of one task */
+#define DTSS_SECRET_NAME_LEN_MAX 128
 #define DTSS_ATTEMPT_TOKEN_LEN_MAX 127
 #define DTSS_USER_LEN_MAX 54 /* so that DTSS_TAG_USER and the name are a tag */
 #define DTSS_RESOURCES_MAX 16
@@ -46,6 +47,8 @@
 
 /* a worker */
 #define DTSS_WORKER_TAGS_MAX 256
+#define DTSS_WORKER_QUEUES_MAX 32
+#define DTSS_QUEUE_TAGS_MAX 192                   /* the longest queue name takes 6 tags */
 #define DTSS_WORKER_TASKS_MAX 65535               /* keeps the exact load ratio in 32 bits */
 #define DTSS_RESOURCE_AMOUNT_MAX 4503599627370496 /* 2^52: sums stay exact, and every JSON reader keeps them */
 

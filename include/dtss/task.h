@@ -149,7 +149,7 @@ struct dtss_task_spec {
 	uint64_t delay_ms;
 	/* The name of the principal that submitted the task. The node sets it if the request has a principal. NULL: none */
 	const char *owner;
-	/* The names of secrets that the agent adds to the environment. They require an agent of release 3. */
+	/* The names of secrets that the agent adds to the environment. They require an agent with DTSS_TAG_SECRETS. */
 	const char *const *secrets;
 	size_t secret_count; /* at most DTSS_SECRETS_MAX */
 };

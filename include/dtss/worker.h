@@ -4,6 +4,7 @@
 
 #include <stddef.h>
 #include <stdint.h>
+#include <dtss/limits.h>
 #include <dtss/task.h>
 
 /* X(enumerator, value, name) */
@@ -34,6 +35,7 @@ enum dtss_worker_kind {
 #define DTSS_TAG_RELEASE_3 "dtss:3"
 #define DTSS_TAG_ON "dtss:on:"     /* then its name, or that of its host: for tasks that belong to one */
 #define DTSS_TAG_USER "dtss:user:" /* then the name of a user as whom it runs tasks: a task with a user requires it */
+#define DTSS_TAG_SECRETS "dtss:secrets" /* since 0.3: the worker resolves secrets; a task with secrets requires it */
 
 /*
  * A worker with one or more of these tags is given only tasks of the sorts that they name, so that agents and programs can
@@ -43,6 +45,19 @@ enum dtss_worker_kind {
 #define DTSS_TAG_TAKES_COMMANDS "dtss:takes:commands" /* tasks with argv */
 #define DTSS_TAG_TAKES_PAYLOADS "dtss:takes:payloads" /* tasks without */
 #define DTSS_TAG_TAKES_TAGGED "dtss:takes:tagged"     /* tasks without argv that require at least one tag */
+
+/*
+ * Since 0.3, a worker with queue tags is given only tasks of the queues that they name. A worker without any serves all queues.
+ * A short name follows this prefix, and a long name takes several tags; see dtss_queue_tags_make(3).
+ */
+#define DTSS_TAG_QUEUE "dtss:queue:"
+
+/* The tags point into text, so do not copy this structure. */
+struct dtss_queue_tags {
+	size_t count;
+	const char *tags[DTSS_QUEUE_TAGS_MAX];
+	char text[DTSS_QUEUE_TAGS_MAX][DTSS_TAG_LEN_MAX + 1];
+};
 
 /* One attempt that a worker has, in its heartbeat. */
 struct dtss_held {
@@ -120,6 +135,14 @@ extern "C" {
 
 /* "online"; for a number that is no status "?". Static storage. */
 DTSS_API const char *dtss_worker_status_name(uint32_t status);
+/* Makes the tags that restrict a worker to these queues. DTSS_E_INVALID, DTSS_E_TOO_BIG. Since 0.3, as are the next three. */
+DTSS_API int dtss_queue_tags_make(struct dtss_queue_tags *ret_tags, const char *const *queues, size_t count);
+/* Returns 1 if the tag restricts a worker's queues, else 0. */
+DTSS_API int dtss_tag_is_queue(const char *tag);
+/* Returns 1 and the next queue that the tags name, or 0. Start with *cursor 0. ret_queue has DTSS_NAME_LEN_MAX + 1 bytes. */
+DTSS_API int dtss_tags_next_queue(const char *const *tags, size_t count, size_t *cursor, char *ret_queue);
+/* Returns 1 if a worker with these tags may run tasks of the queue, else 0. */
+DTSS_API int dtss_tags_serve(const char *const *tags, size_t count, const char *queue);
 
 #ifdef __cplusplus
 }

@@ -71,6 +71,7 @@ struct agent_attempt {
 	uint8_t orphan;  /* of a store or an incarnation that is over: nobody wants its end */
 	void *spec;      /* until it has started */
 	size_t spec_len;
+	size_t token_size; /* The token follows the specification in its block. 0: there is none. */
 	uint64_t timeout_ms;
 	uint64_t timeout_ns; /* DTSS_NEVER before the start */
 	uint64_t kill_ns;    /* while STOPPING */

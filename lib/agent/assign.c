@@ -58,12 +58,15 @@ static int agent_assign_alloc(struct dtss_agent *a, const struct dtss_message_as
 		return DTSS_E_NOMEM;
 	memset(t, 0, sizeof *t);
 	if (m->spec_len > 0) {
-		t->spec = a->mem.alloc(a->mem.ctx, m->spec_len);
+		t->token_size = m->token != NULL && m->token[0] != '\0' ? strlen(m->token) + 1 : 0;
+		t->spec = a->mem.alloc(a->mem.ctx, m->spec_len + t->token_size);
 		if (t->spec == NULL) {
 			agent_attempt_free(a, t);
 			return DTSS_E_NOMEM;
 		}
 		memcpy(t->spec, m->spec, m->spec_len);
+		if (t->token_size > 0)
+			memcpy((char *)t->spec + m->spec_len, m->token, t->token_size);
 	}
 	t->spec_len = m->spec_len;
 	*ret_t = t;
@@ -156,6 +159,9 @@ static int agent_assign_judge(struct dtss_agent *a, const struct dtss_message_as
 		ret_refusal->cause = DTSS_CAUSE_REJECTED;
 		ret_refusal->detail = result == DTSS_E_VERSION ? "the specification was written by a newer version" :
 								 "the specification cannot be read";
+	} else if (!dtss_tags_serve(a->tags, a->tag_count, spec_queue(m->spec, m->spec_len))) {
+		ret_refusal->cause = DTSS_CAUSE_REJECTED; /* A scheduler before 0.3 ignores queue tags. */
+		ret_refusal->detail = "the worker does not serve the task's queue";
 	}
 	return 0;
 }

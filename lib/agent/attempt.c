@@ -165,7 +165,7 @@ void agent_spec_release(struct dtss_agent *a, struct agent_attempt *t)
 	DTSS_ASSERT(t->spec == NULL || t->spec_len > 0);
 	DTSS_ASSERT(t->state != AGENT_QUEUED || t->given || t->spec != NULL || t->spec_len == 0);
 	if (t->spec != NULL)
-		a->mem.release(a->mem.ctx, t->spec, t->spec_len);
+		a->mem.release(a->mem.ctx, t->spec, t->spec_len + t->token_size);
 	t->spec = NULL;
 	DTSS_ASSERT(t->spec == NULL);
 }

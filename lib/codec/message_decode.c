@@ -137,6 +137,10 @@ static void message_get_assign(struct wire_in *in, struct dtss_message_assign *a
 	assign->attempt = wire_get32(in);
 	assign->spec_len = wire_get_count(in, DTSS_SPEC_BYTES_MAX, 1);
 	assign->spec = wire_take(in, assign->spec_len);
+	if (wire_get_news(in, ASSIGN_NEWS_TOKEN) & ASSIGN_NEWS_TOKEN) {
+		assign->token = wire_get_string(in, DTSS_ATTEMPT_TOKEN_LEN_MAX);
+		in->failed |= assign->token == NULL || assign->token[0] == '\0';
+	}
 }
 
 static void message_get_stop(struct wire_in *in, struct dtss_message_stop *stop)

@@ -105,6 +105,11 @@ static void message_put_assign(struct wire_out *out, const struct dtss_message_a
 	wire_put32(out, assign->attempt);
 	wire_put32(out, (uint32_t)assign->spec_len);
 	wire_put_bytes(out, assign->spec, assign->spec_len);
+	if (assign->token == NULL || assign->token[0] == '\0')
+		return;
+	DTSS_ASSERT(strlen(assign->token) <= DTSS_ATTEMPT_TOKEN_LEN_MAX);
+	wire_put_news(out, ASSIGN_NEWS_TOKEN);
+	wire_put_string(out, assign->token);
 }
 
 static void message_put_stop(struct wire_out *out, const struct dtss_message_stop *stop)

@@ -17,7 +17,8 @@ void batch_get_event(struct wire_in *in, struct dtss_event *event);
 #define RECORD_VALUE_TOKENS "tokens"
 
 /* queue NUL key: a key's record is found by both */
-#define RECORD_KEY_LEN_MAX (2 * DTSS_NAME_LEN_MAX + 1)
+#define RECORD_OWNED_KEY_LEN_MAX (DTSS_OWNER_LEN_MAX + 1 + DTSS_NAME_LEN_MAX) /* see key_text() */
+#define RECORD_KEY_LEN_MAX (DTSS_NAME_LEN_MAX + 1 + RECORD_OWNED_KEY_LEN_MAX)
 
 /* How far an array is. Its indices begin in order, each once. */
 struct record_array {

@@ -85,13 +85,14 @@ static void record_put_key(struct wire_out *out, const struct dtss_key_record *k
 	size_t queue_len = strlen(key->queue), key_len = strlen(key->key);
 
 	DTSS_ASSERT(queue_len <= DTSS_NAME_LEN_MAX);
-	DTSS_ASSERT(key_len <= DTSS_NAME_LEN_MAX);
+	DTSS_ASSERT(key_len <= RECORD_OWNED_KEY_LEN_MAX);
 	wire_put32(out, (uint32_t)(queue_len + 1 + key_len));
 	wire_put_bytes(out, key->queue, queue_len + 1);
 	wire_put_bytes(out, key->key, key_len + 1);
 	wire_put64(out, key->id);
 	wire_put64(out, key->spec_hash);
 	wire_put64(out, (uint64_t)key->finished_ns);
+	wire_put_news(out, key_len > DTSS_NAME_LEN_MAX ? WIRE_NEWS_VALUE : 0);
 }
 
 static void record_put_once(struct wire_out *out, const struct dtss_once_record *once)

@@ -149,6 +149,21 @@ static void request_get_type(struct pass *p, struct dtss_request *r)
 	}
 }
 
+static void request_get_news(struct pass *p, const struct dtss_request *r)
+{
+	int has_query = r->type == DTSS_REQUEST_FIND || r->type == DTSS_REQUEST_MANY;
+	const struct dtss_task_query *query;
+	const char *owner;
+
+	if ((wire_get_news(&p->in, has_query ? REQUEST_NEWS_OWNER : 0) & REQUEST_NEWS_OWNER) == 0)
+		return;
+	owner = pass_name(p, DTSS_OWNER_LEN_MAX);
+	if (p->b.start == NULL) /* The query exists only in the second pass. */
+		return;
+	query = r->type == DTSS_REQUEST_FIND ? r->u.find : r->u.many->query;
+	((struct dtss_task_query *)(uintptr_t)query)->owner = owner;
+}
+
 static void request_get(struct pass *p, void *object)
 {
 	struct dtss_request *r = object;
@@ -159,7 +174,7 @@ static void request_get(struct pass *p, void *object)
 	r->actor = pass_text(p, DTSS_ACTOR_LEN_MAX);
 	request_get_once(p, &r->once);
 	request_get_type(p, r);
-	(void)wire_get_news(&p->in, 0);
+	request_get_news(p, r);
 }
 
 int request_decode(const void *data, size_t len, const struct dtss_mem *mem, struct dtss_request **ret_request)

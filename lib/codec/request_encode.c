@@ -172,6 +172,22 @@ static void request_put(struct wire_out *out, const struct dtss_request *r)
 	}
 }
 
+static void request_put_news(struct wire_out *out, const struct dtss_request *r)
+{
+	const struct dtss_task_query *query = r->type == DTSS_REQUEST_FIND ? r->u.find : NULL;
+	struct dtss_task_query known;
+	struct dtss_many many;
+
+	if (r->type == DTSS_REQUEST_MANY && size_import(&many, sizeof many, r->u.many) == DTSS_OK)
+		query = many.query;
+	if (query == NULL || size_import(&known, sizeof known, query) < 0 || known.owner == NULL) {
+		wire_put_news(out, WIRE_NEWS_KIND);
+		return;
+	}
+	wire_put_news(out, WIRE_NEWS_KIND | REQUEST_NEWS_OWNER);
+	wire_put_string(out, known.owner);
+}
+
 size_t request_encode(const struct dtss_request *request, void *buf, size_t cap)
 {
 	struct dtss_request r;
@@ -185,6 +201,6 @@ size_t request_encode(const struct dtss_request *request, void *buf, size_t cap)
 	wire_put_string(&out, r.actor);
 	request_put_once(&out, r.once);
 	request_put(&out, &r);
-	wire_put_news(&out, WIRE_NEWS_KIND);
+	request_put_news(&out, &r);
 	return wire_end(&out);
 }

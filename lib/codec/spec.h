@@ -14,7 +14,8 @@
 
 /*
  * X(bit, kind, member, use): what came after the first release, in the order in which it is written; a NUMBER has 64 bits,
- * a TEXT may be NULL, WHENS are a byte for each of after, or NULL. A further one is a line at the end with the next bit; no line ever changes.
+ * a TEXT may be NULL, WHENS are a byte for each of after, or NULL, and SECRETS are a count and the sorted names.
+ * A further one is a line at the end with the next bit; no line ever changes.
  */
 #define SPEC_NEWS_MAP(X)                                                                                               \
 	X(0, NUMBER, output_max, SPEC_COMPARED | SPEC_NEEDED)                                                          \
@@ -37,7 +38,9 @@
 	X(18, NUMBER, max_active, SPEC_COMPARED)                                                                       \
 	X(19, NUMBER, max_failed, SPEC_COMPARED)                                                                       \
 	X(20, NUMBER, on_failure, SPEC_COMPARED | SPEC_NEEDED)                                                         \
-	X(21, NUMBER, delay_ms, SPEC_COMPARED)
+	X(21, NUMBER, delay_ms, SPEC_COMPARED)                                                                         \
+	X(22, TEXT, owner, SPEC_COMPARED)                                                                              \
+	X(23, SECRETS, secrets, SPEC_COMPARED | SPEC_NEEDED)
 
 /* What the engine adds to the specification of an index: see core/array_spec.c. */
 #define SPEC_ARRAY_ENV "DTSS_ARRAY_"
@@ -89,6 +92,8 @@ int spec_canonical(const struct wire_in *in, size_t len, const struct dtss_task_
 
 /* The queue of one whose sum was checked; NULL: it is none of ours. */
 const char *spec_queue(const uint8_t *spec, size_t len);
+/* Returns the owner in an encoded specification whose checksum was verified, or NULL. */
+const char *spec_owner(const void *spec, size_t len);
 /* Is b, whose sum was checked, the same as a, which was decoded, but for the payload? Then it needs no decoding. */
 int spec_alike(const uint8_t *a, size_t a_len, const uint8_t *b, size_t b_len);
 /* dtss_spec_check() of a resolved one, but for the length of its encoding. */

@@ -132,6 +132,53 @@ static int spec_check_env(const struct dtss_task_spec *spec, struct dtss_problem
 	return error < 0 ? error : spec_check_unique(ret, "env", spec->env, spec->env_count, sizeof spec->env[0]);
 }
 
+/* The engine separates an owner from its idempotency keys with a control character. */
+static int spec_check_owner(const struct dtss_task_spec *spec, struct dtss_problem *ret)
+{
+	const char *at;
+
+	if (spec->owner == NULL)
+		return DTSS_OK;
+	for (at = spec->owner; *at != '\0'; at++)
+		if ((unsigned char)*at < ' ' || *at == 0x7f)
+			return problem_say(ret, DTSS_E_INVALID, "owner", "a name without control characters", 0);
+	return spec_check_text(ret, "owner", 0, spec->owner, DTSS_OWNER_LEN_MAX,
+			       SPEC_AT_MOST_BYTES(DTSS_OWNER_LEN_MAX));
+}
+
+static int spec_check_secret(const struct dtss_task_spec *spec, size_t index, struct dtss_problem *ret)
+{
+	static const char allowed[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz_0123456789";
+	const char *name = spec->secrets[index];
+	size_t i;
+
+	if (name == NULL || name[0] == '\0' || name[strspn(name, allowed)] != '\0' ||
+	    (name[0] >= '0' && name[0] <= '9'))
+		return problem_say(ret, DTSS_E_INVALID, "secrets",
+				   "a variable name without a value (letters, digits and _, no digit first)", index);
+	if (strncmp(name, "DTSS_", 5) == 0)
+		return problem_say(ret, DTSS_E_INVALID, "secrets", "a name without the reserved prefix DTSS_", index);
+	for (i = 0; i < spec->env_count; i++)
+		if (strcmp(spec->env[i].name, name) == 0)
+			return problem_say(ret, DTSS_E_INVALID, "secrets", "a name that is not also in env", index);
+	return spec_check_text(ret, "secrets", index, name, DTSS_SECRET_NAME_LEN_MAX,
+			       SPEC_AT_MOST_BYTES(DTSS_SECRET_NAME_LEN_MAX));
+}
+
+static int spec_check_secrets(const struct dtss_task_spec *spec, struct dtss_problem *ret)
+{
+	size_t i, count = spec->secret_count;
+	int error = spec_check_array(ret, "secrets", spec->secrets, count, DTSS_SECRETS_MAX,
+				     SPEC_AT_MOST(DTSS_SECRETS_MAX));
+
+	for (i = 0; i < count && error == DTSS_OK; i++)
+		error = spec_check_secret(spec, i, ret);
+	if (error == DTSS_OK && count > 0 && spec->argc == 0)
+		error = problem_say(ret, DTSS_E_INVALID, "secrets",
+				    "a task with a command (argv), because only dtss-agent resolves secrets", 0);
+	return error < 0 ? error : spec_check_unique(ret, "secrets", spec->secrets, count, sizeof spec->secrets[0]);
+}
+
 static int spec_check_tags(const struct dtss_task_spec *spec, struct dtss_problem *ret)
 {
 	int error = spec_check_array(ret, "tags", spec->tags, spec->tag_count, DTSS_TASK_TAGS_MAX,
@@ -393,9 +440,9 @@ static int spec_check_payload(const struct dtss_task_spec *spec, struct dtss_pro
 int spec_check_fields(const struct dtss_task_spec *spec, struct dtss_problem *ret_problem)
 {
 	static int (*const checks[])(const struct dtss_task_spec *, struct dtss_problem *) = {
-		spec_check_strings,   spec_check_argv,   spec_check_env,     spec_check_tags,
-		spec_check_resources, spec_check_labels, spec_check_after,   spec_check_numbers,
-		spec_check_call,      spec_check_notify, spec_check_indices, spec_check_payload
+		spec_check_strings, spec_check_argv,    spec_check_env,     spec_check_tags,   spec_check_resources,
+		spec_check_labels,  spec_check_after,   spec_check_numbers, spec_check_call,   spec_check_notify,
+		spec_check_indices, spec_check_payload, spec_check_owner,   spec_check_secrets
 	};
 	size_t i;
 	int error = DTSS_OK;

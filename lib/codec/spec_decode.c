@@ -7,9 +7,10 @@
 #include "base/check.h"
 
 #define SPEC_RULE_BYTES 13
-#define SPEC_GET_NUMBER(in, spec) wire_get64(in)
-#define SPEC_GET_TEXT(in, spec) wire_get_string(in, WIRE_TEXT_MAX)
-#define SPEC_GET_WHENS(in, spec) wire_get_bytes(in, (spec)->after_count)
+#define SPEC_GET_NUMBER(in, b, spec) wire_get64(in)
+#define SPEC_GET_TEXT(in, b, spec) wire_get_string(in, WIRE_TEXT_MAX)
+#define SPEC_GET_WHENS(in, b, spec) wire_get_bytes(in, (spec)->after_count)
+#define SPEC_GET_SECRETS(in, b, spec) spec_get_secrets(in, b, spec)
 
 static void spec_get_numbers(struct wire_in *in, struct dtss_task_spec *spec)
 {
@@ -42,6 +43,16 @@ static void spec_get_counts(struct wire_in *in, struct dtss_task_spec *spec)
 	spec->after_count = wire_get_count(in, SIZE_MAX, sizeof(uint64_t));
 	spec->retry.rule_count = wire_get_count(in, SIZE_MAX, SPEC_RULE_BYTES);
 	spec->payload_len = wire_get_count(in, SIZE_MAX, 1);
+}
+
+static void spec_skip_strings(struct wire_in *in, size_t count)
+{
+	for (; count > 0 && !in->failed; count--) {
+		uint32_t len = wire_get32(in);
+
+		if (len != WIRE_NULL)
+			(void)wire_take(in, (size_t)len + 1);
+	}
 }
 
 static void spec_get_pairs(struct wire_in *in, struct dtss_pair *pairs, size_t count)
@@ -102,7 +113,24 @@ static void spec_get_arrays(struct wire_in *in, struct block *b, struct dtss_tas
 	spec->payload = spec->payload_len > 0 ? wire_get_bytes(in, spec->payload_len) : NULL;
 }
 
-static void spec_get_news(struct wire_in *in, struct dtss_task_spec *spec)
+/* Without a block, it only counts the names. With one, the block has room for the count that spec_enter() found. */
+static const char *const *spec_get_secrets(struct wire_in *in, struct block *b, struct dtss_task_spec *spec)
+{
+	size_t count = wire_get_count(in, SIZE_MAX, PARTS_STRING_MIN);
+	const char **names;
+
+	if (b == NULL) {
+		spec->secret_count = count;
+		spec_skip_strings(in, count);
+		return NULL;
+	}
+	in->failed |= count != spec->secret_count;
+	names = block_take(b, spec->secret_count, sizeof *names);
+	parts_get_strings(in, names, spec->secret_count, WIRE_TEXT_MAX);
+	return names;
+}
+
+static void spec_get_news(struct wire_in *in, struct block *b, struct dtss_task_spec *spec)
 {
 #define SPEC_NEWS_KNOWN(bit, kind, member, uses) | UINT32_C(1) << (bit)
 	uint32_t news = wire_get_news(in, 0 SPEC_NEWS_MAP(SPEC_NEWS_KNOWN));
@@ -110,9 +138,26 @@ static void spec_get_news(struct wire_in *in, struct dtss_task_spec *spec)
 
 #define SPEC_NEWS_GET(bit, kind, member, uses)                                                                         \
 	if (news & UINT32_C(1) << (bit))                                                                               \
-		spec->member = SPEC_GET_##kind(in, spec);
+		spec->member = SPEC_GET_##kind(in, b, spec);
 	SPEC_NEWS_MAP(SPEC_NEWS_GET)
 #undef SPEC_NEWS_GET
+}
+
+/* Skips from the counts to the extension fields, and reads those that need no memory. spec_get() reports any damage. */
+static void spec_peek_news(struct wire_in in, struct dtss_task_spec *spec)
+{
+	size_t i;
+
+	spec_skip_strings(&in, 4 + spec->tag_count); /* The name, queue, key and cwd precede the tags. */
+	for (i = 0; i < spec->resource_count; i++) {
+		(void)wire_get64(&in);
+		spec_skip_strings(&in, 1);
+	}
+	spec_skip_strings(&in, 2 * (spec->label_count + spec->env_count) + spec->argc);
+	(void)wire_take(&in, spec->after_count * sizeof(uint64_t));
+	(void)wire_take(&in, spec->retry.rule_count * SPEC_RULE_BYTES);
+	(void)wire_take(&in, spec->payload_len);
+	spec_get_news(&in, NULL, spec);
 }
 
 void spec_measure(struct block *b, const struct dtss_task_spec *spec)
@@ -124,6 +169,7 @@ void spec_measure(struct block *b, const struct dtss_task_spec *spec)
 	block_add(b, spec->argc, sizeof spec->argv[0]);
 	block_add(b, spec->after_count, sizeof spec->after[0]);
 	block_add(b, spec->retry.rule_count, sizeof spec->retry.rules[0]);
+	block_add(b, spec->secret_count, sizeof spec->secrets[0]);
 }
 
 static int spec_sorted(const void *array, size_t count, size_t stride)
@@ -147,6 +193,7 @@ int spec_canonical(const struct wire_in *in, size_t len, const struct dtss_task_
 	       spec_sorted(spec->resources, spec->resource_count, sizeof spec->resources[0]) &&
 	       spec_sorted(spec->labels, spec->label_count, sizeof spec->labels[0]) &&
 	       spec_sorted(spec->env, spec->env_count, sizeof spec->env[0]) &&
+	       spec_sorted(spec->secrets, spec->secret_count, sizeof spec->secrets[0]) &&
 	       in->news == spec_news(spec, 0); /* else a zero was written */
 }
 
@@ -160,6 +207,8 @@ int spec_enter(struct wire_in *in, const void *data, size_t len, struct dtss_tas
 	memset(ret_spec, 0, sizeof *ret_spec);
 	spec_get_numbers(in, ret_spec);
 	spec_get_counts(in, ret_spec);
+	if (in->format >= WIRE_FORMAT_NEWS)
+		spec_peek_news(*in, ret_spec);
 	return in->failed || kind != WIRE_SPEC || flags != 0 ? wire_error(in) : DTSS_OK;
 }
 
@@ -170,7 +219,7 @@ int spec_get(struct wire_in *in, struct block *b, struct dtss_task_spec *spec)
 	spec->key = wire_get_optional(in, WIRE_TEXT_MAX);
 	spec->cwd = wire_get_optional(in, WIRE_TEXT_MAX);
 	spec_get_arrays(in, b, spec);
-	spec_get_news(in, spec);
+	spec_get_news(in, b, spec);
 	return wire_close(in);
 }
 
@@ -213,6 +262,16 @@ const char *spec_queue(const uint8_t *spec, size_t len)
 	(void)wire_take(&in, SPEC_STRINGS_AT);
 	(void)wire_get_string(&in, DTSS_NAME_LEN_MAX); /* its name */
 	return wire_get_string(&in, DTSS_NAME_LEN_MAX);
+}
+
+const char *spec_owner(const void *spec, size_t len)
+{
+	struct dtss_task_spec fixed;
+	struct wire_in in;
+
+	if (((const uint8_t *)spec)[4] == WIRE_FORMAT_FIRST)
+		return NULL;
+	return spec_enter(&in, spec, len, &fixed) == DTSS_OK ? fixed.owner : NULL;
 }
 
 int spec_alike(const uint8_t *a, size_t a_len, const uint8_t *b, size_t b_len)

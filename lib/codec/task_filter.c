@@ -21,6 +21,12 @@ static int filter_label(const char *name, const char *value, const struct dtss_t
 	return 0;
 }
 
+/* An older program may pass a specification that ends before the owner. */
+static const char *filter_owner(const struct dtss_task_spec *spec)
+{
+	return spec->size > offsetof(struct dtss_task_spec, owner) && spec->owner != NULL ? spec->owner : "";
+}
+
 static int filter_worker(const struct dtss_task_query *q, const struct dtss_task_view *view)
 {
 	size_t i;
@@ -39,6 +45,7 @@ static int filter_match(const struct dtss_task_query *q, const struct dtss_task_
 	return query_in_sets(q, view->state, view->cause) && query_in_time(q, view->finished_ns) &&
 	       filter_string(q->queue, spec->queue != NULL ? spec->queue : "default") &&
 	       filter_string(q->name, spec->name != NULL ? spec->name : "") &&
+	       (q->owner == NULL || strcmp(q->owner, filter_owner(spec)) == 0) &&
 	       filter_label(q->label_name, q->label_value, spec) &&
 	       filter_label(q->group != NULL ? DTSS_LABEL_GROUP : NULL, q->group, spec) && filter_worker(q, view);
 }

@@ -67,6 +67,8 @@ int group_retry_reopens(const struct dtss_sched *s, const struct dtss_task_spec 
 int group_unmet(const struct dtss_sched *s, const struct dtss_task_spec *spec);
 const char *group_of(const struct dtss_task_spec *spec); /* NULL: it is in none */
 
+/* Returns 1 if a worker of that name is registered with the tag. */
+int worker_tagged(const struct dtss_sched *s, const char *name, const char *tag);
 /* 1 and an attempt of that incarnation whose start was not reported, or 0. */
 int worker_unstarted(const struct dtss_sched *s, const char *name, uint64_t incarnation, struct dtss_held *ret_held);
 /* After dtss_sched_leave(): the number of busy online workers that have not sent a heartbeat since. */

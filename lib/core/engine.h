@@ -30,7 +30,7 @@ void *sched_view_room(struct dtss_sched *s, size_t size); /* NULL: no memory */
 int batch_reserve(struct dtss_sched *s, size_t transitions, size_t bytes);
 #define BATCH_TASK_BYTES 256
 #define BATCH_ATTEMPT_BYTES 896
-#define BATCH_KEY_BYTES 1280
+#define BATCH_KEY_BYTES 1792
 #define BATCH_ABSENCE_BYTES 128
 #define BATCH_BYTES (BATCH_TASK_BYTES + BATCH_ATTEMPT_BYTES + BATCH_KEY_BYTES) /* of one transition of a task */
 void batch_will_write(struct dtss_sched *s, size_t bytes);                     /* one more record, of at most so many */
@@ -219,6 +219,8 @@ int absence_told(const struct dtss_absence_record *r);        /* there is one to
 
 /* --- key.c --- */
 uint64_t key_spec_hash(const void *spec, size_t len);
+struct key *key_of(const struct dtss_sched *s, const struct dtss_task_spec *spec); /* NULL: it has none, or a new one */
+struct key *key_new_of(struct dtss_sched *s, struct queue *q, const struct dtss_task_spec *spec); /* as key_new() */
 struct key *key_find(const struct dtss_sched *s, const char *queue, const char *text);
 struct key *key_new(struct dtss_sched *s, struct queue *q,
 		    const char *text); /* not yet in the table; NULL: no memory */

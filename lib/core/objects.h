@@ -245,6 +245,7 @@ struct worker_shape {
 	struct pool_amount *amounts;     /* likewise, by number */
 	struct pool_amount *free;        /* what is free of it */
 	uint64_t *taken;                 /* what its attempts took of it: may be more than there is, after it shrank */
+	uint32_t *queues;                /* for the pool, with room for tag_cap + 1; NULL: it serves all */
 };
 
 #define WORKER_SAID 112 /* what most say is shorter */
@@ -347,7 +348,9 @@ struct dtss_sched {
 	struct kin *following, *following_last; /* of those behind which others are still to be submitted, by id */
 	uint64_t late_count; /* of tasks skipped because of one that was retried already; for the driver alone */
 	struct interns names, tags, resources; /* worker and queue names; tags; resource names */
-	struct worker *roster, *first_worker;  /* by name */
+	struct interns served;                 /* queues that workers name: dispatch/queues.c */
+	int unsplit; /* 1: tasks of such a queue may still share a requirement with other queues */
+	struct worker *roster, *first_worker; /* by name */
 	size_t worker_count;
 	struct key *key_head, *key_tail; /* finished, oldest first */
 	uint64_t key_count;

@@ -92,6 +92,7 @@ int dtss_sched_create(struct dtss_sched **ret_sched, const struct dtss_config *c
 	interns_init(&s->names, s->key0, s->key1);
 	interns_init(&s->tags, s->key0, s->key1);
 	interns_init(&s->resources, s->key0, s->key1);
+	interns_init(&s->served, s->key0, s->key1);
 	wheel_init(&s->wheel, 0);
 	if (pool_create(&s->pool, mem, c.placement) != 0) {
 		mem->release(mem->ctx, s, sizeof *s);
@@ -212,6 +213,7 @@ void dtss_sched_destroy(struct dtss_sched *s)
 	interns_fini(&s->names, &mem);
 	interns_fini(&s->tags, &mem);
 	interns_fini(&s->resources, &mem);
+	interns_fini(&s->served, &mem);
 	tally_free_all(s);
 	pool_destroy(s->pool);
 	mem.release(mem.ctx, s, sizeof *s);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "node/node.h"
+#include "node/older.h"
 
 static struct dtss_transport *message_transport(struct dtss_node *n, int local)
 {
@@ -12,6 +13,8 @@ void node_send(struct dtss_node *n, const char *peer, int local, const struct dt
 	struct dtss_guest *guest = local ? NULL : node_guest_route(n, peer, message);
 	struct dtss_transport *transport = message_transport(n, local);
 
+	if (message->type == DTSS_MESSAGE_ASSIGN && node_older_assign(n, peer, local, message))
+		return;
 	if (guest != NULL && message->type == DTSS_MESSAGE_ASSIGN)
 		(void)node_guest_assign(guest, message);
 	else if (guest != NULL && message->type == DTSS_MESSAGE_STOP)

@@ -343,6 +343,11 @@ static const struct json_field assign_fields[] = {
 	  .since = "0.2",
 	  .about = "Output of dtss_spec_encode(3) in hexadecimal; present if JSON cannot represent the "
 		   "task specification exactly" },
+	{ .name = "token",
+	  .kind = &kind_text,
+	  JSON_AT(struct dtss_message_assign, token),
+	  .since = "0.3",
+	  .about = "Token with which the attempt acts for its task's owner; it expires with the attempt" },
 };
 static const struct json_shape assignment = { JSON_SHAPE("Assignment", assign_fields, struct dtss_message_assign),
 					      .tolerant = 1 };

@@ -32,7 +32,8 @@ static int tag_is_user(const char *tag)
 int json_tag_is_own(const char *tag)
 {
 	return json_release_of(tag) > 0 || strncmp(tag, DTSS_TAG_ON, sizeof DTSS_TAG_ON - 1) == 0 || tag_is_user(tag) ||
-	       strncmp(tag, DTSS_TAG_TAKES, sizeof DTSS_TAG_TAKES - 1) == 0;
+	       strncmp(tag, DTSS_TAG_TAKES, sizeof DTSS_TAG_TAKES - 1) == 0 || dtss_tag_is_queue(tag) ||
+	       strcmp(tag, DTSS_TAG_SECRETS) == 0;
 }
 
 /* Those that people gave it. */
@@ -68,6 +69,24 @@ static void users_write(struct text *t, const struct json_field *field, const vo
 static void names_write(struct text *t, const struct json_field *field, const void *base)
 {
 	prefixed_write(t, field, base, DTSS_TAG_ON);
+}
+
+/* The member is absent if the worker serves all queues. */
+static void queues_write(struct text *t, const struct json_field *field, const void *base)
+{
+	const struct dtss_worker_view *view = base;
+	char queue[DTSS_NAME_LEN_MAX + 1];
+	size_t cursor = 0;
+
+	while (cursor < view->tag_count && !dtss_tag_is_queue(view->tags[cursor]))
+		cursor++;
+	if (cursor == view->tag_count)
+		return;
+	text_key(t, field->name);
+	text_open(t, '[');
+	while (dtss_tags_next_queue(view->tags, view->tag_count, &cursor, queue))
+		text_string(t, queue);
+	text_close(t, ']');
 }
 
 static void release_write(struct text *t, const struct json_field *field, const void *base)
@@ -139,6 +158,12 @@ static const struct json_field worker_fields[] = {
 	  .flags = JSON_ALWAYS,
 	  .since = "0.3",
 	  .about = "Worker and host names by which a task can ask for this worker" },
+	{ .name = "queues",
+	  .kind = &kind_texts,
+	  .write = queues_write,
+	  JSON_MANY(struct dtss_worker_view, tags, tag_count),
+	  .since = "0.3",
+	  .about = "The only queues whose tasks the worker runs; absent if it serves all queues" },
 	{ .name = "release",
 	  .kind = &kind_number,
 	  .write = release_write,

@@ -12,6 +12,8 @@ unsigned reply_status_of(int code)
 	case DTSS_E_TOO_BIG:
 	case DTSS_E_UNSUPPORTED:
 		return MHD_HTTP_BAD_REQUEST;
+	case DTSS_E_DENIED:
+		return MHD_HTTP_FORBIDDEN;
 	case DTSS_E_NOT_FOUND:
 		return MHD_HTTP_NOT_FOUND;
 	case DTSS_E_CONFLICT:

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 #include "codec/spec.h"
 #include "core/engine.h"
+#include "core/dispatch/queues.h"
 #include "core/dispatch/takes.h"
 
-/* its own, that of the agents which know all its fields, and that of those which run tasks as its user */
-#define REQUIREMENT_TAGS_MAX (DTSS_TASK_TAGS_MAX + 2)
+/* A task requires its own tags, and one each for the release of its fields, its user and its secrets. */
+#define REQUIREMENT_TAGS_MAX (DTSS_TASK_TAGS_MAX + 3)
 
 /*
  * The required tags and resources that many tasks share. One block:
@@ -67,6 +68,7 @@ static void requirement_release(struct dtss_sched *s, struct requirement *n)
 
 	for (i = 0; i < n->name_count; i++)
 		intern_put(i < n->tag_names ? &s->tags : &s->resources, &s->mem, n->names[i]);
+	queues_put(s, n->pool.queue);
 	sched_free(s, n, n->size);
 }
 
@@ -100,7 +102,7 @@ static struct requirement *requirement_make(struct dtss_sched *s, const struct d
 
 static uint64_t requirement_hash(const struct dtss_sched *s, const struct pool_requirement *pool)
 {
-	uint64_t hash = s->key0 + pool->sort;
+	uint64_t hash = s->key0 + pool->sort + ((uint64_t)pool->queue << 8);
 	uint32_t i;
 
 	for (i = 0; i < pool->tag_count; i++)
@@ -114,7 +116,8 @@ static int requirement_equal(const void *item, const void *key)
 {
 	const struct pool_requirement *a = &((const struct requirement *)item)->pool, *b = key;
 
-	return a->sort == b->sort && a->tag_count == b->tag_count && a->resource_count == b->resource_count &&
+	return a->sort == b->sort && a->queue == b->queue && a->tag_count == b->tag_count &&
+	       a->resource_count == b->resource_count &&
 	       (!a->tag_count || memcmp(a->tags, b->tags, a->tag_count * sizeof *a->tags) == 0) &&
 	       (!a->resource_count ||
 		memcmp(a->resources, b->resources, a->resource_count * sizeof *a->resources) == 0);
@@ -127,11 +130,11 @@ static struct requirement *requirement_find_same(const struct dtss_sched *s, con
 
 /* Nearly every task needs what others do: then nothing is made. NULL: there is none yet. */
 static struct requirement *requirement_find_parts(const struct dtss_sched *s, const struct dtss_task_spec *spec,
-						  uint8_t sort)
+						  uint8_t sort, uint32_t queue)
 {
 	uint32_t tags[REQUIREMENT_TAGS_MAX];
 	struct pool_amount amounts[DTSS_RESOURCES_MAX];
-	struct pool_requirement key = { .tags = tags, .resources = amounts, .sort = sort };
+	struct pool_requirement key = { .tags = tags, .resources = amounts, .sort = sort, .queue = queue };
 	const struct intern *name;
 	size_t i;
 
@@ -153,17 +156,19 @@ static struct requirement *requirement_find_parts(const struct dtss_sched *s, co
 }
 
 /* Most need nothing. */
-static struct requirement *requirement_find(const struct dtss_sched *s, const struct dtss_task_spec *spec, uint8_t sort)
+static struct requirement *requirement_find(const struct dtss_sched *s, const struct dtss_task_spec *spec, uint8_t sort,
+					    uint32_t queue)
 {
-	const struct pool_requirement nothing = { .sort = sort };
+	const struct pool_requirement nothing = { .sort = sort, .queue = queue };
 
-	return spec->tag_count || spec->resource_count ? requirement_find_parts(s, spec, sort) :
+	return spec->tag_count || spec->resource_count ? requirement_find_parts(s, spec, sort, queue) :
 							 requirement_find_same(s, &nothing);
 }
 
 static struct requirement *requirement_of(struct dtss_sched *s, const struct dtss_task_spec *spec, uint8_t sort)
 {
-	struct requirement *n = requirement_find(s, spec, sort);
+	uint32_t queue = queues_number(s, spec->queue);
+	struct requirement *n = requirement_find(s, spec, sort, queue);
 
 	DTSS_ASSERT(s->requirements.count <= s->requirements.cap);
 	if (n) {
@@ -180,6 +185,8 @@ static struct requirement *requirement_of(struct dtss_sched *s, const struct dts
 		return NULL;
 	}
 	n->pool.sort = sort;
+	n->pool.queue = queue;
+	queues_hold(s, queue);
 	n->hash = requirement_hash(s, &n->pool);
 	map_insert(&s->requirements, n->hash, n);
 	return n;
@@ -204,6 +211,8 @@ static struct requirement *requirement_with(struct dtss_sched *s, const struct d
 		memcpy(user + sizeof DTSS_TAG_USER - 1, spec->user, strlen(spec->user) + 1);
 		tags[with.tag_count++] = user;
 	}
+	if (spec->secret_count)
+		tags[with.tag_count++] = DTSS_TAG_SECRETS;
 	return requirement_of(s, &with, takes_sort_of(spec));
 }
 

@@ -38,12 +38,12 @@ int lead_key(struct dtss_sched *s, struct task *t, struct dtss_task_spec **ret_s
 	DTSS_ASSERT(t->queue != NULL && t->queue->refs > 0);
 	if (!key || dtss_task_state_terminal(t->state) || t->key)
 		return 0;
-	if (key_find(s, t->queue->name->text, key))
+	if (key_of(s, *ret_spec))
 		return DTSS_E_CORRUPT; /* two tasks with one key */
 	error = submit_key_hash(s, *ret_spec, task_spec(t), t->spec_len, &hash);
 	if (error)
 		return error;
-	t->key = key_new(s, t->queue, key);
+	t->key = key_new_of(s, t->queue, *ret_spec);
 	if (!t->key)
 		return DTSS_E_NOMEM;
 	t->key->task = t;

@@ -205,6 +205,8 @@ static int restore_parked(struct dtss_sched *s, const uint8_t *ids, size_t count
 		struct wire_in in = wire_part(ids + count * 8, 8);
 		struct task *t = restore_find(s, wire_get64(&in));
 
+		if (t && t->requirement->parked)
+			continue; /* Requirements that were split for a worker that is gone are one again. */
 		if (!t || !t->requirement->heap_at)
 			return DTSS_E_CORRUPT;
 		dispatch_park(s, t->requirement);

@@ -16,7 +16,7 @@ int staged_key_make(struct dtss_sched *s, struct queue *q, const struct dtss_tas
 	DTSS_ASSERT(spec->key != NULL);
 	if (submit_key_hash(s, spec, in->spec, in->spec_len, &hash) != 0 || map_reserve(&s->staged, &s->mem, 1) != 0)
 		return DTSS_E_NOMEM;
-	*ret_key = key_new(s, q, spec->key);
+	*ret_key = key_new_of(s, q, spec);
 	if (!*ret_key)
 		return DTSS_E_NOMEM;
 	(*ret_key)->id = in->id;

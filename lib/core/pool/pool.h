@@ -42,6 +42,7 @@ struct pool_entry {
 	uint16_t resource_count;
 	const uint32_t *tags;
 	struct pool_amount *free_resources; /* what is free of each; may be 0 */
+	const uint32_t *queues;             /* the queues that it serves, followed by 0; NULL: all */
 };
 
 /* What a task requires; the engine interns them, so that one stands for all tasks that need the same. */
@@ -50,9 +51,10 @@ struct pool_requirement {
 	const struct pool_amount *resources; /* sorted, unique */
 	uint16_t tag_count;
 	uint16_t resource_count;
-	uint8_t mode;  /* enum pool_mode */
-	uint8_t sort;  /* one bit, or 0: no entry refuses it */
-	uint32_t view; /* the pool's; 0 at the beginning */
+	uint8_t mode;   /* enum pool_mode */
+	uint8_t sort;   /* one bit, or 0: no entry refuses it */
+	uint32_t view;  /* the pool's; 0 at the beginning */
+	uint32_t queue; /* 0: none that an entry names */
 };
 
 struct pool;
@@ -76,7 +78,9 @@ struct pool_entry *pool_best(struct pool *p, struct pool_requirement *requiremen
 struct pool_entry *pool_best_scan(const struct pool *p, const struct pool_requirement *requirement);
 /* Has e all tags of the requirement, whatever its load? */
 int pool_matches(const struct pool_entry *e, const struct pool_requirement *requirement);
-/* Could e run it now: tags, sort, mode, slot, resources? */
+/* Does e serve the requirement's queue? */
+int pool_serves(const struct pool_entry *e, const struct pool_requirement *requirement);
+/* Could e run it now: tags, sort, queue, mode, slot, resources? */
 int pool_fits(const struct pool_entry *e, const struct pool_requirement *requirement);
 /* The requirement goes away: its view may be dropped. */
 void pool_requirement_fini(struct pool *p, struct pool_requirement *requirement);

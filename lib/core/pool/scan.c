@@ -39,6 +39,15 @@ int pool_matches(const struct pool_entry *e, const struct pool_requirement *requ
 	return pool_subset(requirement->tags, requirement->tag_count, e->tags, e->tag_count);
 }
 
+int pool_serves(const struct pool_entry *e, const struct pool_requirement *requirement)
+{
+	const uint32_t *queue = e->queues;
+
+	while (queue != NULL && *queue != 0 && *queue != requirement->queue)
+		queue++;
+	return queue == NULL || *queue != 0;
+}
+
 int pool_has_resources(const struct pool_entry *e, const struct pool_requirement *requirement)
 {
 	size_t i, at = 0;
@@ -59,6 +68,8 @@ int pool_fits(const struct pool_entry *e, const struct pool_requirement *require
 	if ((pool_modes(e) >> requirement->mode & 1) == 0 || e->used >= e->max)
 		return 0;
 	if (e->refuses & requirement->sort)
+		return 0;
+	if (!pool_serves(e, requirement))
 		return 0;
 	return pool_matches(e, requirement) && pool_has_resources(e, requirement);
 }

@@ -123,6 +123,23 @@ static int explain_sort(const struct dtss_sched *s, const struct requirement *n,
 	return 1;
 }
 
+/* Returns 1 if some worker could run the task, but serves only other queues. */
+static int explain_queue(const struct dtss_sched *s, const struct task *t, struct sentence *out)
+{
+	const struct pool_requirement *needs = &t->requirement->pool;
+	const struct worker *w = s->first_worker;
+
+	while (w &&
+	       (w->kind != DTSS_WORKER_AGENT || !pool_matches(&w->entry, needs) || (w->entry.refuses & needs->sort)))
+		w = w->next;
+	if (!w)
+		return 0;
+	DTSS_ASSERT(!pool_serves(&w->entry, needs));
+	sentence_quoted(out, "no matching worker serves queue ", t->queue->name->text,
+			"; start a worker whose queues include it (dtss workers lists them)");
+	return 1;
+}
+
 /* Each tag is somewhere, but not all are at one place. */
 static void explain_tag_set(const struct requirement *n, struct sentence *out)
 {
@@ -163,6 +180,12 @@ static int explain_tag(const struct dtss_sched *s, const struct requirement *n, 
 		explain_user(s, e, out);
 		return 1;
 	}
+	if (strcmp(e->subject, DTSS_TAG_SECRETS) == 0) {
+		sentence_add(
+			out,
+			"the task has secrets, but no worker supports them; start a dtss-agent of release 3 or later");
+		return 1;
+	}
 	if (strncmp(e->subject, DTSS_TAG_RELEASE, sizeof DTSS_TAG_RELEASE - 1) == 0) {
 		sentence_add(out, "the task needs an agent of release ");
 		sentence_add(out, e->subject + sizeof DTSS_TAG_RELEASE - 1);
@@ -176,16 +199,18 @@ static int explain_tag(const struct dtss_sched *s, const struct requirement *n, 
 	return 1;
 }
 
-static void explain_waits_for_worker(const struct dtss_sched *s, const struct requirement *n,
-				     struct dtss_explanation *e, struct sentence *out)
+static void explain_waits_for_worker(const struct dtss_sched *s, const struct task *t, struct dtss_explanation *e,
+				     struct sentence *out)
 {
+	const struct requirement *n = t->requirement;
+
 	DTSS_ASSERT(n->ready.count > 0);
 	if (!s->worker_count) {
 		e->why = DTSS_WHY_NO_WORKERS;
 		sentence_add(out, "no worker is registered");
 	} else if (!explain_workers(s, n, e, out) && !explain_tag(s, n, e, out)) {
 		e->why = DTSS_WHY_NO_TAG_SET;
-		if (!explain_sort(s, n, out))
+		if (!explain_queue(s, t, out) && !explain_sort(s, n, out))
 			explain_tag_set(n, out);
 	}
 }
@@ -294,7 +319,7 @@ int dtss_sched_explain(struct dtss_sched *s, struct dtss_time now, dtss_task_id 
 		explain_delayed(t, now, &e, &out);
 	} else if (t->state == DTSS_TASK_READY) {
 		if (!explain_gate(s, t, &e, &out))
-			explain_waits_for_worker(s, t->requirement, &e, &out);
+			explain_waits_for_worker(s, t, &e, &out);
 		explain_array_ahead(s, t, &e, &out);
 	} else if (array_own(t)) {
 		explain_array(s, array_own(t), &e, &out);

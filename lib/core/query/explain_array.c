@@ -10,7 +10,8 @@ static int explain_share_a_worker(const struct dtss_sched *s, const struct requi
 
 	DTSS_ASSERT(a->ready.count > 0 && b->ready.count > 0);
 	for (w = s->first_worker; w; w = w->next)
-		if (w->entry.for_task && pool_matches(&w->entry, &a->pool) && pool_matches(&w->entry, &b->pool))
+		if (w->entry.for_task && pool_matches(&w->entry, &a->pool) && pool_matches(&w->entry, &b->pool) &&
+		    pool_serves(&w->entry, &a->pool) && pool_serves(&w->entry, &b->pool))
 			return 1;
 	return 0;
 }

@@ -59,7 +59,8 @@ static const struct intern *resource_short(const struct worker *w, const struct 
 
 static enum worker_fit worker_fit(const struct worker *w, const struct requirement *n)
 {
-	if (w->kind != DTSS_WORKER_AGENT || !pool_matches(&w->entry, &n->pool) || (w->entry.refuses & n->pool.sort))
+	if (w->kind != DTSS_WORKER_AGENT || !pool_matches(&w->entry, &n->pool) || (w->entry.refuses & n->pool.sort) ||
+	    !pool_serves(&w->entry, &n->pool))
 		return FIT_OTHER_TAGS;
 	if (resource_short(w, n, amount_total))
 		return FIT_TOO_SMALL;

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: MIT */
+#include "codec/record.h"
 #include "codec/wire.h"
 #include "core/engine.h"
 
 /*
- * The caller's own ids: unique in a queue, and remembered for key_ttl after the task has finished, so that a repeated
- * submit finds it. Those of finished tasks stand in a list, oldest first.
+ * The caller's own ids: unique for a queue and an owner, and remembered for key_ttl after the task has finished, so that a
+ * repeated submit finds it. Those of finished tasks stand in a list, oldest first.
  */
 struct key_name {
 	const char *queue;
@@ -51,6 +52,35 @@ struct key *key_new(struct dtss_sched *s, struct queue *q, const char *text)
 	memcpy(k->text, text, len + 1);
 	DTSS_ASSERT(k->text[k->len] == 0 && k->task == NULL);
 	return k;
+}
+
+/* An owner's keys are kept as OWNER US KEY. No owner contains a control character, so two owners never share a text. */
+static const char *key_text(const struct dtss_task_spec *spec, char text[RECORD_OWNED_KEY_LEN_MAX + 1])
+{
+	size_t owner_len = spec->owner ? strlen(spec->owner) : 0;
+
+	DTSS_ASSERT(spec->key != NULL);
+	if (owner_len == 0)
+		return spec->key;
+	DTSS_ASSERT(owner_len + 1 + strlen(spec->key) <= RECORD_OWNED_KEY_LEN_MAX);
+	memcpy(text, spec->owner, owner_len);
+	text[owner_len] = '\x1f';
+	memcpy(text + owner_len + 1, spec->key, strlen(spec->key) + 1);
+	return text;
+}
+
+struct key *key_of(const struct dtss_sched *s, const struct dtss_task_spec *spec)
+{
+	char text[RECORD_OWNED_KEY_LEN_MAX + 1];
+
+	return spec->key ? key_find(s, spec->queue ? spec->queue : "default", key_text(spec, text)) : NULL;
+}
+
+struct key *key_new_of(struct dtss_sched *s, struct queue *q, const struct dtss_task_spec *spec)
+{
+	char text[RECORD_OWNED_KEY_LEN_MAX + 1];
+
+	return key_new(s, q, key_text(spec, text));
 }
 
 void key_free(struct dtss_sched *s, struct key *k)

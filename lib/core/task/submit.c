@@ -39,7 +39,7 @@ int submit_key_hash(struct dtss_sched *s, const struct dtss_task_spec *spec, con
 static int prepare_key_known(struct dtss_sched *s, const struct dtss_task_spec *spec, size_t len, uint64_t hash,
 			     uint64_t *ret_known)
 {
-	const struct key *k = spec->key ? key_find(s, spec->queue, spec->key) : NULL;
+	const struct key *k = key_of(s, spec);
 	int error = 0;
 
 	if (!k)
@@ -89,7 +89,7 @@ static int prepare_key(struct dtss_sched *s, const struct dtss_task_spec *spec, 
 		return 0;
 	if (hash && !kin_get(s, t))
 		return DTSS_E_NOMEM;
-	t->key = key_new(s, t->queue, spec->key);
+	t->key = key_new_of(s, t->queue, spec);
 	if (!t->key)
 		return DTSS_E_NOMEM;
 	t->key->task = t;

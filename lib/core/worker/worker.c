@@ -53,6 +53,7 @@ static void worker_adopt(struct worker *w, const struct worker_shape *shape)
 	w->shape = *shape;
 	worker_say(w);
 	w->entry.refuses = takes ? TAKES_ALL ^ takes : 0;
+	w->entry.queues = shape->queues;
 	w->entry.tags = shape->tag_numbers;
 	w->entry.tag_count = (uint16_t)shape->tag_count;
 	w->entry.free_resources = shape->free;
@@ -260,4 +261,15 @@ void worker_due(struct dtss_sched *s, struct dtss_time now, struct worker *w)
 		wheel_set(&s->wheel, &w->timer, now.mono_ns + s->cfg.lease_ms * NS_PER_MS); /* what it has ends first */
 	else
 		worker_arm(s, w);
+}
+
+int worker_tagged(const struct dtss_sched *s, const char *name, const char *tag)
+{
+	const struct worker *w = worker_find(s, name);
+	uint32_t i;
+
+	for (i = 0; w && i < w->shape.tag_count; i++)
+		if (strcmp(w->shape.tags[i], tag) == 0)
+			return 1;
+	return 0;
 }

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include "core/dispatch/queues.h"
 #include "core/engine.h"
 
 /* Tags and resources of a worker, by name and by number; all of them allocated before anything changes. */
@@ -150,7 +151,8 @@ int worker_shape_make(struct dtss_sched *s, struct worker_shape *ret, const char
 	memset(&shape, 0, sizeof shape);
 	shape.made = 1;
 	if (shape_said(s, &shape, name, address ? address : "", tags, tag_count, resources, resource_count) != 0 ||
-	    shape_tags(s, &shape, tags, tag_count) != 0 || shape_resources(s, &shape, resources, resource_count) != 0) {
+	    shape_tags(s, &shape, tags, tag_count) != 0 || shape_resources(s, &shape, resources, resource_count) != 0 ||
+	    queues_read(s, &shape) != 0) {
 		worker_shape_free(s, &shape);
 		return DTSS_E_NOMEM;
 	}
@@ -166,6 +168,7 @@ void worker_shape_free(struct dtss_sched *s, struct worker_shape *shape)
 		intern_put(&s->tags, &s->mem, s->tags.at[shape->tag_numbers[i]]);
 	for (i = 0; i < shape->resource_count; i++)
 		intern_put(&s->resources, &s->mem, s->resources.at[shape->amounts[i].resource]);
+	queues_release(s, shape);
 	sched_free(s, shape->said, shape->said_len);
 	sched_free(s, shape->tags, shape->tag_cap * sizeof *shape->tags);
 	sched_free(s, shape->tag_numbers, shape->tag_cap * sizeof *shape->tag_numbers);

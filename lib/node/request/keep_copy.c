@@ -45,6 +45,7 @@ static const struct dtss_resource *keep_resources(struct keep *k, const struct d
 #define KEEP_TEXT(k, copy, spec, member) (copy)->member = keep_string(k, (spec)->member);
 #define KEEP_WHENS(k, copy, spec, member)                                                                              \
 	(copy)->member = (spec)->member != NULL ? keep_bytes(k, (spec)->member, (spec)->after_count) : NULL;
+#define KEEP_SECRETS(k, copy, spec, member) (copy)->member = keep_strings(k, (spec)->member, (spec)->secret_count);
 
 void keep_spec(struct keep *k, struct dtss_task_spec *ret_copy, const struct dtss_task_spec *spec)
 {
@@ -131,6 +132,7 @@ void keep_query(struct keep *k, struct dtss_task_query *ret_copy, const struct d
 	ret_copy->group = keep_string(k, query->group);
 	ret_copy->label_value = keep_string(k, query->label_value);
 	ret_copy->worker = keep_string(k, query->worker);
+	ret_copy->owner = keep_string(k, query->owner);
 }
 
 const struct dtss_explanation *keep_explanation(struct keep *k, const struct dtss_explanation *explanation)

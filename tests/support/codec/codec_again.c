@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
 #include "codec/record.h"
+#include "codec/request.h"
 #include "codec_samples.h"
 
 #define SAMPLE_ROWS 3
@@ -18,7 +19,7 @@ struct dtss_message sample_assign(void *buf, size_t cap)
 	struct dtss_message message = {
 		.size = sizeof message,
 		.type = DTSS_MESSAGE_ASSIGN,
-		.u.assign = { { 42 }, 91, 5, 1700000000000, 30000, 2, 0, buf, 0, 0 },
+		.u.assign = { { 42 }, 91, 5, 1700000000000, 30000, 2, 0, buf, 0, 0, NULL },
 	};
 
 	message.u.assign.spec_len = dtss_spec_encode(&sample_spec, buf, cap);
@@ -164,6 +165,17 @@ static size_t encode_spec_handler(void *buf, size_t cap)
 		.size = sizeof spec, .after_group = "nightly", .on_failure = 1, .delay_ms = 90000
 	};
 
+	return dtss_spec_encode(&spec, buf, cap);
+}
+
+static size_t encode_spec_owner(void *buf, size_t cap)
+{
+	static const char *const secrets[] = { "DB_PASSWORD", "API_KEY" };
+	struct dtss_task_spec spec = sample_spec;
+
+	spec.owner = "alice";
+	spec.secrets = secrets;
+	spec.secret_count = 2;
 	return dtss_spec_encode(&spec, buf, cap);
 }
 
@@ -368,6 +380,37 @@ static size_t encode_assign_heartbeat(void *buf, size_t cap)
 	return dtss_message_encode(&message, buf, cap);
 }
 
+static size_t encode_assign_with(void *buf, size_t cap, uint64_t heartbeat)
+{
+	uint8_t spec[CODEC_SAMPLE_BYTES];
+	struct dtss_message message = sample_assign(spec, sizeof spec);
+
+	message.u.assign.heartbeat = heartbeat;
+	message.u.assign.token = "42.91.c2FtcGxl";
+	return dtss_message_encode(&message, buf, cap);
+}
+
+static size_t encode_assign_token(void *buf, size_t cap)
+{
+	return encode_assign_with(buf, cap, 0);
+}
+
+static size_t encode_renewed_token(void *buf, size_t cap)
+{
+	return encode_assign_with(buf, cap, 77);
+}
+
+static size_t encode_request_owner(void *buf, size_t cap)
+{
+	static const struct dtss_task_query query = { .size = sizeof query, .limit = 100, .owner = "alice" };
+	static const struct dtss_many many = { .size = sizeof many, .verb = DTSS_REQUEST_CANCEL, .query = &query };
+	struct dtss_request request = {
+		.size = sizeof request, .token = 7, .type = DTSS_REQUEST_MANY, .u.many = &many
+	};
+
+	return request_encode(&request, buf, cap);
+}
+
 #define SAMPLE_REQUEST(name, type) { "request_" #name, encode_request_##name, again_request },
 #define SAMPLE_ANSWER(name, type) { "answer_" #name, encode_answer_##name, again_answer },
 
@@ -417,6 +460,10 @@ const struct codec_sample codec_samples[] = {
 	{ "spec_index", encode_spec_index, again_spec },
 	{ "record_task_array", encode_task_array, again_task_links },
 	{ "record_task_held", encode_task_held, again_task_links },
+	{ "spec_owner", encode_spec_owner, again_spec },
+	{ "message_assign_token", encode_assign_token, again_message },
+	{ "message_renewed_token", encode_renewed_token, again_message },
+	{ "request_owner", encode_request_owner, again_request },
 	CODEC_REQUEST_MAP(SAMPLE_REQUEST)
 		CODEC_ANSWER_MAP(SAMPLE_ANSWER){ "answer_refusal", encode_refusal, again_answer },
 };

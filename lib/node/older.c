@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: MIT */
+#include "node/older.h"
+#include "codec/spec.h"
+#include "core/driver.h"
+
+int node_older_assign(struct dtss_node *n, const char *peer, int local, const struct dtss_message *message)
+{
+	const struct dtss_message_assign *assign = &message->u.assign;
+	struct dtss_task_spec *spec;
+	struct dtss_message older;
+	void *bytes;
+
+	DTSS_ASSERT(message->type == DTSS_MESSAGE_ASSIGN && n->sched != NULL);
+	if ((assign->token == NULL && spec_owner(assign->spec, assign->spec_len) == NULL) ||
+	    worker_tagged(n->sched, peer, DTSS_TAG_RELEASE_3))
+		return 0;
+	if (spec_decode(assign->spec, assign->spec_len, &n->mem, &spec) != 0)
+		return 1; /* Without memory the assignment is lost, and the next heartbeat repeats it. */
+	bytes = n->mem.alloc(n->mem.ctx, assign->spec_len);
+	if (bytes != NULL) {
+		spec->owner = NULL;
+		older = *message;
+		older.u.assign.token = NULL;
+		older.u.assign.spec = bytes;
+		older.u.assign.spec_len = spec_encode(spec, bytes, assign->spec_len);
+		node_send(n, peer, local, &older);
+		n->mem.release(n->mem.ctx, bytes, assign->spec_len);
+	}
+	dtss_spec_free(spec, &n->mem);
+	return 1;
+}
