@@ -11,8 +11,8 @@ $(foreach p,$(programs),$(eval missing_$(p) := $(strip $(call missing,$(needs_$(
 
 common_plain := $(call objects,$(addprefix examples/common/,options.c nearest.c output.c utf8.c)) # these need no package
 links_dtssd := $(BUILD)/common.a $(backend_archives)
-links_dtss-agent := $(BUILD)/common.a
-links_dtss := $(BUILD)/common.a $(backend_archives)
+links_dtss-agent := $(BUILD)/common.a $(BUILD)/private/libdtss-tls.a
+links_dtss := $(BUILD)/common.a $(BUILD)/private/libdtss-tls.a $(backend_archives)
 links_dtss-sim := $(common_plain) $(BUILD)/private/libdtss-sim.a
 
 built := $(foreach p,$(programs),$(if $(missing_$(p)),,$(p)))
@@ -20,8 +20,8 @@ examples_cflags := $(call package_cflags,$(sort $(foreach p,$(programs),$(needs_
 
 .PHONY: programs demo demo-ha cluster picture
 programs: $(foreach l,$(extra_libraries),$(addprefix $(BUILD)/$(l),.a .so .pc)) $(addprefix $(BUILD)/,$(built))
-	@$(foreach n,$(backends) $(programs),$(if $(missing_$(n)),\
-		echo 'skipped: $(if $(filter $(n),$(backends)),libdtss-)$(n) needs $(missing_$(n)); run make deps';)):
+	@$(foreach n,$(backends) tls $(programs),$(if $(missing_$(n)),\
+		echo 'skipped: $(if $(filter $(n),$(backends) tls),libdtss-)$(n) needs $(missing_$(n)); run make deps';)):
 	@$(if $(gnutls)$(WITH_GNUTLS),:,echo 'skipped: TLS and stored tokens in dtssd need gnutls; run make deps')
 
 # Programs are compiled against the staged headers, so they cannot use private ones.

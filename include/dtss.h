@@ -39,6 +39,7 @@
 #include <dtss/access.h>
 #include <dtss/token.h>
 #include <dtss/link.h>
+#include <dtss/tls.h>
 #include <dtss/node.h>
 #include <dtss/sim.h>
 

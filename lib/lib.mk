@@ -3,7 +3,7 @@
 
 # The pure modules do no I/O and read no clock. Files named posix*.c and lib/runtime use the operating system.
 core_sources := $(sort $(wildcard lib/base/*.c)) $(call under,$(addprefix lib/,cron codec core agent schedule),*.c)
-lib_sources := $(filter-out lib/sim/% $(foreach b,$(backends),lib/store/$(b)/%),$(call under,lib,*.c))
+lib_sources := $(filter-out lib/sim/% lib/tls/% $(foreach b,$(backends),lib/store/$(b)/%),$(call under,lib,*.c))
 posix_sources := $(filter lib/runtime/% $(call under,lib,posix*.c),$(lib_sources))
 lib_objects := $(call objects,$(lib_sources))
 
@@ -36,7 +36,7 @@ $(BUILD)/%.a:
 # Tests and our own programs link the archives in $(BUILD)/private, which keep the original names.
 binutil = $(shell $(CC) -print-prog-name=$(1)) # asks the compiler, to support cross builds
 $(BUILD)/private/libdtss.a: $(lib_objects)
-$(patsubst %,$(BUILD)/%.a,libdtss libdtss-sim $(backends:%=libdtss-%)): $(BUILD)/%.a: $(BUILD)/private/%.a
+$(patsubst %,$(BUILD)/%.a,libdtss libdtss-sim libdtss-tls $(backends:%=libdtss-%)): $(BUILD)/%.a: $(BUILD)/private/%.a
 	$(call say,NAMES $@)
 	$(quiet)$(call binutil,nm) -g --defined-only $< | awk 'NF == 3 && $$3 !~ /^(dtss)?_/ { print $$3, "dtss_private_" $$3 }' >$<.names
 	$(quiet)$(call binutil,objcopy) --remove-section='.gnu.lto_*' --redefine-syms=$<.names $< $@
@@ -103,10 +103,17 @@ built_backends := $(foreach b,$(backends),$(if $(missing_$(b)),,$(b)))
 backend_archives := $(built_backends:%=$(BUILD)/private/libdtss-%.a)
 backend_needs := $(foreach b,$(built_backends),$(needs_$(b)))
 
+# ---- libdtss-tls, which is built like a backend ---------------------------------------------------------------------
+
+needs_tls := libcurl
+tls_objects := $(call objects,$(call under,lib/tls,*.c))
+$(eval $(call backend_rules,tls,$(tls_objects)))
+$(BUILD)/libdtss-tls.so.$(version): LIBS += -pthread
+
 # ---- libdtss-sim --------------------------------------------------------------------------------------------------
 
 sim_objects := $(call objects,$(call under,lib/sim,*.c))
 $(BUILD)/private/libdtss-sim.a: $(sim_objects)
 $(BUILD)/libdtss-sim.so.$(version): $(sim_objects) $(BUILD)/libdtss.so
 
-extra_libraries := libdtss-sim $(built_backends:%=libdtss-%)
+extra_libraries := libdtss-sim $(if $(missing_tls),,libdtss-tls) $(built_backends:%=libdtss-%)

@@ -13,7 +13,7 @@ suite_names := $(patsubst sim_sim_%,sim_%,$(subst -,_,$(foreach s,$(suites),$(ca
 
 # Tests link the archives, so they can call private functions.
 archives := $(BUILD)/support.a $(built:%=$(BUILD)/%.a) $(BUILD)/common.a $(BUILD)/private/libdtss-sim.a $(backend_archives) \
-	$(BUILD)/private/libdtss.a
+	$(BUILD)/private/libdtss-tls.a $(BUILD)/private/libdtss.a
 check_needs := check $(sort $(foreach n,$(programs) $(backends),$(needs_$(n))))
 missing_check := $(call missing,$(check_needs))
 

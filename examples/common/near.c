@@ -67,7 +67,7 @@ static int near_name(struct near *near)
 int near_open(struct near *near, const char *file, struct problem *p)
 {
 	char program[PATH_LEN_MAX];
-	int rc = dtss_wire_open(&near->wire, file, NULL, NULL);
+	int rc = dtss_wire_open(&near->wire, file, "", NULL);
 
 	if (rc != 0)
 		return problem_set(p, rc, "%s", dtss_strerror(rc));

@@ -157,9 +157,16 @@ static void daemon_link(struct agent_daemon *d)
 	const char *server = daemon_server(d), *why = "";
 	long status = 0;
 	enum agent_link link = agent_transport_link(d->transport, &status, &why);
+	int tls = link == AGENT_LINK_DOWN && status == AGENT_STATUS_TLS;
 
-	if ((int)link == d->link)
+	if (tls && !d->was_up && finder_tls_failed(&d->finder)) {
+		log_line(LOG_ERROR, "cannot connect to the scheduler at %s: %s", server, why);
+		d->over = d->status = 1;
 		return;
+	}
+	if ((int)link == d->link && tls <= d->link_tls)
+		return;
+	d->link_tls = tls;
 	d->link = (int)link;
 	if (link == AGENT_LINK_UP) {
 		log_line(LOG_INFO,
@@ -171,7 +178,8 @@ static void daemon_link(struct agent_daemon *d)
 	} else if (link == AGENT_LINK_REFUSED && d->was_up) {
 		log_line(LOG_WARNING, "the scheduler at %s rejected this agent: %s; retrying", server, why);
 	} else if (link == AGENT_LINK_REFUSED && status == 401) {
-		log_line(LOG_ERROR, "the scheduler at %s %s; pass the scheduler's token with --token-file", server,
+		log_line(LOG_ERROR,
+			 "the scheduler at %s %s; pass the scheduler's token with --token-file or DTSS_TOKEN", server,
 			 d->settings->token.text[0] ? "rejected the token" : "requires a token");
 		d->over = d->status = 1;
 	} else if (link == AGENT_LINK_REFUSED) {

@@ -30,6 +30,9 @@ struct settings {
 	int allow_root;
 	int poll_only;
 	const char *token_file;
+	const char *join;           /* the line of --join, or NULL */
+	struct dtss_tls_config tls; /* ca is an absolute path, or NULL for the system's CAs */
+	char *server_urls;          /* a dtss:// or dtsss:// list, converted to HTTP URLs */
 	int log_json;
 	const char *log_file; /* NULL: stderr */
 	char *tag_lists;      /* the values of all --tags options, one per line */
@@ -60,8 +63,9 @@ struct agent_daemon {
 	uint64_t end_ns; /* then it ends, whatever is not yet done */
 	int stale;
 	int over;
-	int status; /* what to exit with */
-	int link;   /* enum agent_link, as it was told last */
+	int status;   /* what to exit with */
+	int link;     /* enum agent_link, as it was told last */
+	int link_tls; /* 1: it was told with the cause of a TLS failure */
 	int was_up;
 	int32_t result;    /* of the last answer */
 	uint64_t stood_ns; /* how long it had stood still, as it was told last */

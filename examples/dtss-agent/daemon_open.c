@@ -192,6 +192,7 @@ static int daemon_open_client(struct agent_daemon *d)
 		log_line(LOG_ERROR, "out of memory");
 		return 1;
 	}
+	d->client.tls = d->settings->tls;
 	d->finder.transport = d->transport;
 	d->finder.engine = d->engine;
 	return 0;

@@ -5,11 +5,14 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include "common/link_url.h"
 #include "common/log.h"
 #include "common/options.h"
 #include "common/saved.h"
 #include "dtss-agent/daemon.h"
 #include "dtss-agent/limits.h"
+#include "dtss-agent/net/credentials.h"
+#include "dtss-agent/net/join.h"
 
 #define PROGRAM "dtss-agent"
 #define SERVER_DEFAULT "http://127.0.0.1:8080"
@@ -18,7 +21,7 @@
 static const struct option_def defs[] = {
 	{ "server", "URL",
 	  "connect to the scheduler at URL, to the leader among URL,URL, or to a shared store file such as ./jobs.db "
-	  "(default: $DTSS_URL, then " SERVER_DEFAULT ")" },
+	  "(default: $DTSS_URL, then the joined cluster, then " SERVER_DEFAULT ")" },
 	{ "name", "NAME", "register under this worker name (default: the host name)" },
 	{ "tags", "TAG,TAG", "advertise tags that tasks can require (repeatable)" },
 	{ "slots", "NUMBER", "run up to NUMBER tasks at once (default: the number of usable CPUs)" },
@@ -33,7 +36,11 @@ static const struct option_def defs[] = {
 	{ "user", "NAME", "run tasks as user NAME (default: the agent's user)" },
 	{ "users", "NAME,NAME", "let tasks choose one of these users with their --user option (repeatable)" },
 	{ "allow-root", NULL, "allow tasks to run as root" },
-	{ "token-file", "FILE", "read the bearer token from FILE (default: no token)" },
+	{ "token-file", "FILE", "read the bearer token from FILE (default: the token in $DTSS_TOKEN)" },
+	{ "join", "LINE", "join a cluster with the line that dtss cluster invite prints, and save the credentials" },
+	{ "ca", "FILE", "trust only the CA certificates in FILE (default: $DTSS_CA, then the system's CAs)" },
+	{ "client-cert", "FILE", "authenticate with the client certificate in FILE (default: $DTSS_CLIENT_CERT)" },
+	{ "client-key", "FILE", "read the client certificate's key from FILE (default: $DTSS_CLIENT_KEY)" },
 	{ "poll", NULL, "poll for work over HTTP instead of using the link protocol" },
 	{ "grace", "SECONDS",
 	  "time between SIGTERM and SIGKILL; also how long running tasks get to finish at shutdown (default: 10)" },
@@ -44,7 +51,7 @@ static const struct option_def defs[] = {
 };
 
 static const struct option_group groups[] = {
-	{ "Connection", "server token-file name poll address" },
+	{ "Connection", "server join token-file ca client-cert client-key name poll address" },
 	{ "Capacity", "slots tags resource" },
 	{ "Task execution", "user users allow-root work-dir path state-home grace file-quiet" },
 	{ "Logging", "log-format log-file" },
@@ -167,15 +174,42 @@ static int is_file(const char *value)
 	return !strstr(value, "://") && (strchr(value, '/') || (len > 3 && strcmp(value + len - 3, ".db") == 0));
 }
 
+static const char *read_server(struct settings *s, const char *value)
+{
+	s->server = value;
+	if (link_url_is(value)) {
+		free(s->server_urls);
+		s->server_urls = link_url_to_http(value);
+		if (!s->server_urls)
+			return dtss_strerror(DTSS_E_NOMEM);
+		s->server = s->server_urls;
+	}
+	return is_file(value) ? NULL : addresses_check(s->server);
+}
+
+static const char *set_connection(struct settings *s, const char *name, const char *value)
+{
+	if (strcmp(name, "server") == 0) {
+		return s->join ? "the line of --join already names the scheduler" : read_server(s, value);
+	}
+	if (strcmp(name, "join") == 0) {
+		s->server = NULL; /* It overrides the --server of a systemd unit. */
+		s->join = value;
+		return join_check(value);
+	}
+	*(strcmp(name, "ca") == 0 ? &s->tls.ca : strcmp(name, "client-cert") == 0 ? &s->tls.cert : &s->tls.key) = value;
+	return value[0] ? NULL : "expected a file name";
+}
+
 static const char *set(void *ctx, const char *name, const char *value)
 {
 	struct settings *s = ctx;
 	const char *refusal = NULL;
 	uint64_t number = 0;
 
-	if (strcmp(name, "server") == 0) {
-		s->server = value;
-		refusal = is_file(value) ? NULL : addresses_check(value);
+	if (strcmp(name, "server") == 0 || strcmp(name, "join") == 0 || strcmp(name, "ca") == 0 ||
+	    strncmp(name, "client-", strlen("client-")) == 0) {
+		refusal = set_connection(s, name, value);
 	} else if (strcmp(name, "name") == 0) {
 		refusal = read_name(s, value);
 	} else if (strcmp(name, "tags") == 0) {
@@ -255,29 +289,31 @@ static void tag_on(struct settings *s, char tag[DTSS_TAG_LEN_MAX + 1], const cha
 static int complete(struct settings *s)
 {
 	static char host[DTSS_NAME_LEN_MAX + 1], by_name[DTSS_TAG_LEN_MAX + 1], by_host[DTSS_TAG_LEN_MAX + 1];
-	struct problem problem = { 0 };
 	const char *refusal, *url = getenv("DTSS_URL");
+	int rc;
 
-	if (!s->server && (refusal = set(s, "server", url && url[0] ? url : SERVER_DEFAULT)) != NULL)
-		return options_refuse(PROGRAM, "DTSS_URL=%s: %s", s->server, refusal);
+	if (!s->server && !s->join && url && url[0] && (refusal = read_server(s, url)) != NULL)
+		return options_refuse(PROGRAM, "DTSS_URL=%s: %s", url, refusal);
 	if (geteuid() == 0 && !s->user && !s->allow_root) {
 		fprintf(stderr,
 			PROGRAM ": refusing to run tasks as root; use --user NAME to run them as another user, or "
 				"--allow-root to give them full control of this machine\n");
 		return 2;
 	}
-	if (!s->name) {
-		if (gethostname(host, sizeof host - 1) < 0 || (refusal = read_name(s, host)) != NULL)
-			return options_refuse(PROGRAM, "the host name is not a valid worker name; set one with --name");
-	}
+	(void)gethostname(host, sizeof host - 1); /* If this fails, the empty name is rejected. */
+	if ((rc = open_work_dir(s)) != 0 || (rc = credentials_join(s, host)) != 0)
+		return rc;
+	if (!s->server)
+		s->server = SERVER_DEFAULT;
+	if (s->name && (refusal = read_name(s, s->name)) != NULL)
+		return options_refuse(PROGRAM, "--join: the invitation is for the worker name %s: %s", s->name,
+				      refusal);
+	if (!s->name && read_name(s, host) != NULL)
+		return options_refuse(PROGRAM, "the host name is not a valid worker name; set one with --name");
 	tag_on(s, by_name, s->name);
 	if (gethostname(host, sizeof host - 1) == 0 && strcmp(host, s->name) != 0)
 		tag_on(s, by_host, host);
-	if (s->token_file && token_read(&s->token, s->token_file, &problem) < 0) {
-		fprintf(stderr, PROGRAM ": --token-file: %s\n", problem.sentence);
-		return 2;
-	}
-	return open_work_dir(s);
+	return credentials_resolve(s);
 }
 
 static int serve(struct settings *s)
@@ -305,6 +341,7 @@ int main(int argc, char **argv)
 		.grace_ms = DTSS_KILL_GRACE_MS_DEFAULT,
 		.file_quiet_ms = WATCH_QUIET_MS,
 		.path = PATH_DEFAULT,
+		.tls = { .size = sizeof settings.tls },
 	};
 	const struct options options = {
 		.program = PROGRAM,
@@ -327,6 +364,7 @@ int main(int argc, char **argv)
 		rc = serve(&settings);
 	free(settings.tag_text);
 	free(settings.tag_lists);
+	free(settings.server_urls);
 	free(settings.users);
 	return rc;
 }

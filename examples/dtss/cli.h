@@ -42,6 +42,7 @@ struct cli {
 	struct near near; /* the server of that store */
 	const char *token_file;
 	struct token token;
+	struct dtss_tls_config tls;    /* from the options; address_find() applies the environment */
 	struct curl_slist *headers[3]; /* for a body of JSON, for NDJSON, for bytes */
 	int terminal;                  /* stdout is one */
 	int colour;

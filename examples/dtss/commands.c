@@ -272,6 +272,10 @@ static const struct {
 	{ { "token-file", "FILE",
 	    "read the bearer token from the first line of FILE (default: the token in $DTSS_TOKEN)" },
 	  "*" },
+	{ { "ca", "FILE", "trust only the CA certificates in FILE (default: $DTSS_CA, then the system's CAs)" }, "*" },
+	{ { "client-cert", "FILE", "authenticate with the client certificate in FILE (default: $DTSS_CLIENT_CERT)" },
+	  "*" },
+	{ { "client-key", "FILE", "read the client certificate's key from FILE (default: $DTSS_CLIENT_KEY)" }, "*" },
 };
 
 const struct command *command_find(const char *name)
@@ -367,7 +371,8 @@ size_t command_options(const struct command *command, struct option_def defs[COM
 			defs[i].help = "use the store in FILE (default: $DTSS_PATH, then the store of dtss up)";
 		else if (strcmp(defs[i].name, "url") == 0)
 			defs[i].help = "accepted only for the scheduler that dtss up started; selects its store";
-		else if (strcmp(defs[i].name, "token-file") == 0)
+		else if (strcmp(defs[i].name, "token-file") == 0 || strcmp(defs[i].name, "ca") == 0 ||
+			 strncmp(defs[i].name, "client-", strlen("client-")) == 0)
 			defs[i].help = "not used by this command";
 	}
 	return count;

@@ -76,7 +76,7 @@ void help_subcommands(const char *first)
 
 /* ---- options by purpose ---- */
 
-#define CONNECTION "url server path token-file"
+#define CONNECTION "url server path token-file ca client-cert client-key"
 
 static const struct option_group task_groups[] = {
 	{ "Triggers", "cron every on-signal on-file" },

@@ -8,8 +8,22 @@
 
 /* The addresses that a wire may dial: those of its path, and the members that one of those has named. */
 
-#define LIST_HTTP "http://"
 #define LIST_PORT_MAX 65535
+
+/* The HTTP schemes are accepted too, so that a program can open the DTSS_URL that an agent gives it. */
+size_t posix_list_scheme(const char *text, int *ret_secure)
+{
+	static const char *const schemes[] = { "dtss://", "dtsss://", "http://", "https://" };
+	size_t i;
+
+	for (i = 0; i < sizeof schemes / sizeof schemes[0]; i++) {
+		if (strncmp(text, schemes[i], strlen(schemes[i])) == 0) {
+			*ret_secure = i % 2 == 1;
+			return strlen(schemes[i]);
+		}
+	}
+	return 0;
+}
 
 /* Splits "host:8080" or "[::1]:8080". Returns 0 if the text is neither. */
 static int list_parse(const char *text, size_t len, struct posix_address *ret)
@@ -37,15 +51,17 @@ static int list_parse(const char *text, size_t len, struct posix_address *ret)
 	return ret->host_len > 0 && strcspn(host, "[]") >= ret->host_len && ret->port > 0 && ret->port <= LIST_PORT_MAX;
 }
 
-/* A link has no TLS, so a member with an https URL has no address. */
-static int list_parse_url(const char *url, size_t len, struct posix_address *ret)
+/* A secure list never gains a plain member, and a plain list has no layer for a secure one. */
+static int list_parse_url(const struct posix_list *list, const char *url, size_t len, struct posix_address *ret)
 {
-	const size_t skip = strlen(LIST_HTTP);
-	char text[sizeof ret->text + sizeof ":80"];
+	int secure = 0;
+	const size_t skip = posix_list_scheme(url, &secure);
+	char text[sizeof ret->text + sizeof ":443"];
 
-	if (len <= skip || len - skip >= sizeof ret->text || strncmp(url, LIST_HTTP, skip) != 0)
+	len -= len > skip && url[len - 1] == '/';
+	if (skip == 0 || url[0] != 'h' || secure != list->secure || len <= skip || len - skip >= sizeof ret->text)
 		return 0;
-	(void)snprintf(text, sizeof text, "%.*s:80", (int)(len - skip), url + skip);
+	(void)snprintf(text, sizeof text, "%.*s:%d", (int)(len - skip), url + skip, secure ? 443 : 80);
 	return list_parse(url + skip, len - skip, ret) || list_parse(text, strlen(text), ret);
 }
 
@@ -58,15 +74,20 @@ static size_t list_find(const struct posix_list *list, const struct posix_addres
 	return i;
 }
 
-static const char *list_add(struct posix_list *list, const char *text, size_t len)
+static const char *list_add(struct posix_list *list, const char *path, const char *text, size_t len)
 {
 	struct posix_address *address = &list->all[list->count];
-	size_t skip = strncmp(text, POSIX_SCHEME, strlen(POSIX_SCHEME)) == 0 ? strlen(POSIX_SCHEME) : 0;
+	int secure = list->secure;
+	size_t skip = posix_list_scheme(text, &secure);
 
 	if (list->count == DTSS_MEMBERS_MAX)
 		return "a list can have at most 32 addresses";
-	if (!list_parse(text + skip, len - skip, address))
-		return "expected " POSIX_SCHEME "HOST:PORT, or a list such as " POSIX_SCHEME "a:8080,b:8080";
+	if (secure != list->secure)
+		return "a list cannot mix addresses with and without TLS";
+	if ((skip > 0 && strncmp(text, path, skip) != 0) ||
+	    (!list_parse_url(list, text, len, address) && !list_parse(text + skip, len - skip, address)))
+		return secure ? "expected dtsss://HOST:PORT, or a list such as dtsss://a:8080,b:8080" :
+				"expected dtss://HOST:PORT, or a list such as dtss://a:8080,b:8080";
 	if (list_find(list, address) < list->count)
 		return "it is listed twice";
 	list->count++;
@@ -77,14 +98,19 @@ int posix_list_open(struct posix_wire *wire)
 {
 	const char *at = wire->path;
 
+	if (wire->list.secure && wire->layer == NULL)
+		return posix_wire_say(wire, DTSS_E_UNSUPPORTED,
+				      "%s: TLS needs the library libdtss-tls; link it and see dtss_tls_open(3)",
+				      wire->path);
 	wire->list.count = 0;
 	for (;;) {
-		size_t len = strcspn(at, ",");
-		const char *problem = list_add(&wire->list, at, len);
+		int secure;
+		size_t len = strcspn(at, ","), skip = at == wire->path ? posix_list_scheme(at, &secure) : 0;
+		const char *problem = list_add(&wire->list, wire->path, at, len);
 
 		if (problem != NULL)
-			return posix_wire_say(wire, DTSS_E_INVALID, POSIX_SCHEME "%s: invalid address \"%.*s\": %s",
-					      wire->path, (int)len, at, problem);
+			return posix_wire_say(wire, DTSS_E_INVALID, "%s: invalid address \"%.*s\": %s", wire->path,
+					      (int)(len - skip), at + skip, problem);
 		if (at[len] == '\0')
 			break;
 		at += len + 1;
@@ -97,7 +123,7 @@ size_t posix_list_find(const struct posix_list *list, const char *url)
 {
 	struct posix_address address;
 
-	return list_parse_url(url, strlen(url), &address) ? list_find(list, &address) : POSIX_NO_ADDRESS;
+	return list_parse_url(list, url, strlen(url), &address) ? list_find(list, &address) : POSIX_NO_ADDRESS;
 }
 
 /* Returns the member's entry, or NULL if it cannot have one. */
@@ -106,7 +132,7 @@ static const struct posix_address *list_name(struct posix_list *list, const char
 	struct posix_address address;
 	size_t at;
 
-	if (!list_parse_url(url, len, &address))
+	if (!list_parse_url(list, url, len, &address))
 		return NULL;
 	at = list_find(list, &address);
 	if (at == sizeof list->all / sizeof list->all[0])

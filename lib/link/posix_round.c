@@ -67,6 +67,9 @@ static int round_end(struct posix_wire *wire)
 	for (i = 0; i < sizeof errors / sizeof errors[0] && !wire->rejected; i++)
 		if (round_has(&wire->list, errors[i]))
 			return errors[i];
+	/* A member that has accepted the token may become the leader, so its rejection by another one is not final. */
+	if (wire->rejected && !round_has(&wire->list, DTSS_E_NOT_LEADER) && !round_has(&wire->list, DTSS_E_CLOSED))
+		return DTSS_E_DENIED;
 	/* A cluster may have a leader that is not in the list. */
 	return wire->rejected || wire->is_cluster ? DTSS_E_IO : DTSS_E_NOT_FOUND;
 }

@@ -3,27 +3,17 @@
 #include <netdb.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 #include <sys/socket.h>
 #include <unistd.h>
 #include "link/hello.h"
 #include "link/posix_wire.h"
 #include <dtss/error.h>
 
-/* To a dtssd, which has one port for all: a link begins there as an HTTP request that changes the protocol. */
+/* Connects to one address of a scheduler, with TLS if the wire has a layer. */
 
 #define TCP_SILENCE_S 15    /* Half of a default lease leaves time to come back. */
 #define TCP_DOUBLINGS_MAX 4 /* The longest wait for a single scheduler is four minutes. */
-#define TCP_HOST_MAX 64     /* an IPv6 address with its interface */
-#define TCP_ADDRESS_LINE "\r\nDtss-Address: %s %s\r\n"
-
-static int tcp_error(struct posix_wire *wire, int error, const char *reason)
-{
-	return posix_wire_say(wire, error, POSIX_SCHEME "%s: %s", wire->list.all[wire->list.current].text, reason);
-}
 
 /* X6: the scheduler behind a proxy that refuses may be alive, and give this worker's tasks to others. */
 static int tcp_fail(struct posix_wire *wire, int error)
@@ -34,8 +24,8 @@ static int tcp_fail(struct posix_wire *wire, int error)
 	if (error == ECONNREFUSED && address->direct && !wire->listing)
 		address->denied_ns = wire->begun_ns;
 	if (wire->silent)
-		return tcp_error(wire, DTSS_E_CLOSED, "the scheduler did not respond");
-	return tcp_error(wire, nobody ? DTSS_E_NOT_FOUND : DTSS_E_IO, strerror(error));
+		return posix_wire_fail(wire, DTSS_E_CLOSED, "the scheduler did not respond");
+	return posix_wire_fail(wire, nobody ? DTSS_E_NOT_FOUND : DTSS_E_IO, strerror(error));
 }
 
 /* A machine that is gone without a word is given up in time, so that the link is made again. */
@@ -89,7 +79,7 @@ static int tcp_next(struct posix_wire *wire, struct dtss_time now)
 	const struct posix_found *found = &wire->found;
 
 	if (found->error != 0)
-		return tcp_error(wire, DTSS_E_IO, gai_strerror(found->error));
+		return posix_wire_fail(wire, DTSS_E_IO, gai_strerror(found->error));
 	while (wire->fd < 0 && wire->found_at < found->count)
 		tcp_connect(wire, &found->all[wire->found_at].to.any, found->all[wire->found_at].len);
 	if (wire->fd < 0)
@@ -110,21 +100,14 @@ int posix_tcp_begin(struct posix_wire *wire, struct dtss_time now)
 	return tcp_next(wire, now);
 }
 
-/* Short enough to go at once over a new connection. HTTP/1.0 keeps a proxy from sending the member list in chunks. */
-static int tcp_ask(struct posix_wire *wire, struct dtss_time now)
+static int tcp_secure(struct posix_wire *wire, struct dtss_time now)
 {
-	static const char link[] = "GET /api/v2/link HTTP/1.1\r\nConnection: Upgrade\r\nUpgrade: dtss\r\n";
-	static const char members[] = "GET /api/v2/cluster HTTP/1.0\r\n";
-	int len = snprintf(wire->head, sizeof wire->head, "%sHost: %s\r\n%s%s%s\r\n", wire->listing ? members : link,
-			   wire->list.all[wire->list.current].text,
-			   wire->token[0] != '\0' ? "Authorization: Bearer " : "", wire->token,
-			   wire->token[0] != '\0' ? "\r\n" : "");
+	struct dtss_layer *layer = wire->layer;
+	int rc = layer != NULL ? layer->ops->handshake(layer, wire->fd, wire->list.all[wire->list.current].text) : 0;
 
-	if (send(wire->fd, wire->head, (size_t)len, MSG_NOSIGNAL) != len)
-		return tcp_error(wire, DTSS_E_CLOSED, "the connection was closed");
-	wire->head_len = 0;
-	wire->head[0] = '\0';
-	return tcp_enter(wire, POSIX_UPGRADING, now);
+	if (rc == 0)
+		return posix_upgrade_begin(wire, now);
+	return rc == DTSS_E_AGAIN ? rc : posix_wire_fail(wire, rc, layer->ops->why(layer));
 }
 
 static int tcp_connected(struct posix_wire *wire, struct dtss_time now)
@@ -133,8 +116,10 @@ static int tcp_connected(struct posix_wire *wire, struct dtss_time now)
 	socklen_t len = sizeof peer;
 	int error = 0;
 
-	if (getpeername(wire->fd, (struct sockaddr *)&peer, &len) == 0)
-		return tcp_ask(wire, now);
+	if (getpeername(wire->fd, (struct sockaddr *)&peer, &len) == 0) {
+		(void)tcp_enter(wire, POSIX_SECURING, now);
+		return tcp_secure(wire, now);
+	}
 	len = sizeof error;
 	if (errno != ENOTCONN || getsockopt(wire->fd, SOL_SOCKET, SO_ERROR, &error, &len) < 0)
 		error = errno;
@@ -142,96 +127,6 @@ static int tcp_connected(struct posix_wire *wire, struct dtss_time now)
 		return DTSS_E_AGAIN;
 	tcp_pass_over(wire, error);
 	return tcp_next(wire, now);
-}
-
-/* A dtssd says at which of its addresses the connection came in. */
-static int tcp_is_direct(const struct posix_wire *wire)
-{
-	char host[TCP_HOST_MAX], port[sizeof "65535"], line[sizeof host + sizeof port + sizeof TCP_ADDRESS_LINE];
-
-	if (getnameinfo(&wire->found.all[wire->found_at].to.any, wire->found.all[wire->found_at].len, host, sizeof host,
-			port, sizeof port, NI_NUMERICHOST | NI_NUMERICSERV) != 0)
-		return 0;
-	(void)snprintf(line, sizeof line, TCP_ADDRESS_LINE, host, port);
-	return strstr(wire->head, line) != NULL;
-}
-
-/* Returns the value of a response header, or NULL. A proxy may have changed the case of its name. */
-static const char *tcp_header(const char *head, const char *name)
-{
-	size_t len = strlen(name);
-
-	while ((head = strchr(head, '\n')) != NULL)
-		if (strncasecmp(++head, name, len) == 0 && head[len] == ':')
-			return head + len + 1 + strspn(head + len + 1, " \t");
-	return NULL;
-}
-
-static int tcp_status(const struct posix_wire *wire)
-{
-	return wire->head_len > 9 && strncmp(wire->head, "HTTP/1.", 7) == 0 ? atoi(wire->head + 9) : 0;
-}
-
-static int tcp_responded(struct posix_wire *wire)
-{
-	const char *leader = tcp_header(wire->head, "Dtss-Leader");
-	struct posix_address *address = &wire->list.all[wire->list.current];
-	int status = tcp_status(wire);
-
-	address->direct = tcp_is_direct(wire);
-	if (status == 101) {
-		wire->is_cluster = tcp_header(wire->head, "Dtss-Epoch") != NULL;
-		wire->proxied = !address->direct;
-		wire->silences = 0;
-		wire->state = POSIX_UP;
-		return 0;
-	}
-	if (leader != NULL && (status == 307 || status == 503)) {
-		wire->is_cluster = 1;
-		address->denied_ns = wire->begun_ns;
-		(void)snprintf(wire->leader, sizeof wire->leader, "%.*s", (int)strcspn(leader, "\r\n"), leader);
-		return posix_wire_say(wire, DTSS_E_NOT_LEADER, POSIX_SCHEME "%s: not the leader (leader: %s)",
-				      address->text, wire->leader);
-	}
-	wire->rejected |= status == 401;
-	wire->head[strcspn(wire->head, "\r")] = '\0';
-	return posix_wire_say(wire, status >= 502 && status <= 504 ? DTSS_E_NOT_LEADER : DTSS_E_IO,
-			      POSIX_SCHEME "%s: %s%s", address->text,
-			      status == 401 ? "the token is missing or wrong: " : "", wire->head);
-}
-
-/* Byte by byte: what comes behind the head belongs to the link. */
-static int tcp_read_head(struct posix_wire *wire)
-{
-	ssize_t got;
-
-	while ((got = recv(wire->fd, wire->head + wire->head_len, 1, MSG_DONTWAIT)) == 1) {
-		wire->head[++wire->head_len] = '\0';
-		if (wire->head_len >= 4 && strcmp(wire->head + wire->head_len - 4, "\r\n\r\n") == 0)
-			return tcp_responded(wire);
-		if (wire->head_len == POSIX_TEXT_MAX - 1)
-			return tcp_error(wire, DTSS_E_IO, "the server is not dtssd");
-	}
-	if (got < 0 && (errno == EAGAIN || errno == EINTR))
-		return DTSS_E_AGAIN;
-	return tcp_error(wire, DTSS_E_CLOSED, "the connection was closed");
-}
-
-/* The response ends with the connection. It never yields a link. */
-static int tcp_read_members(struct posix_wire *wire)
-{
-	size_t room;
-	ssize_t got = 0;
-
-	while ((room = sizeof wire->head - 1 - wire->head_len) > 0 &&
-	       (got = recv(wire->fd, wire->head + wire->head_len, room, MSG_DONTWAIT)) > 0)
-		wire->head_len += (size_t)got;
-	if (got < 0 && (errno == EAGAIN || errno == EINTR))
-		return DTSS_E_AGAIN;
-	wire->head[wire->head_len] = '\0';
-	if (tcp_status(wire) == 200)
-		posix_list_learn(&wire->list, wire->head);
-	return DTSS_E_CLOSED;
 }
 
 /* A single address may be a load balancer that has passed the connection to a frozen leader. It may also be a slow
@@ -256,10 +151,10 @@ int posix_tcp_go_on(struct posix_wire *wire, struct dtss_time now)
 	if (wire->state == POSIX_CONNECTING)
 		rc = tcp_connected(wire, now);
 	else
-		rc = wire->listing ? tcp_read_members(wire) : tcp_read_head(wire);
+		rc = wire->state == POSIX_SECURING ? tcp_secure(wire, now) : posix_upgrade_go_on(wire);
 	if (rc != DTSS_E_AGAIN || !tcp_is_overdue(wire, now))
 		return rc;
-	wire->silent |= wire->state == POSIX_UPGRADING;
+	wire->silent |= wire->state >= POSIX_SECURING;
 	wire->silences += wire->silences < TCP_DOUBLINGS_MAX;
 	tcp_pass_over(wire, ETIMEDOUT);
 	return tcp_next(wire, now);

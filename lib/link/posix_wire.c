@@ -4,12 +4,15 @@
 #include <poll.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 #include "base/check.h"
 #include "link/posix_wire.h"
 #include <dtss/error.h>
+
+#define SOCKET_SECURING_MS 10 /* A layer may make progress without an event on the socket. */
 
 int posix_wire_say(struct posix_wire *wire, int error, const char *format, ...)
 {
@@ -21,8 +24,57 @@ int posix_wire_say(struct posix_wire *wire, int error, const char *format, ...)
 	return error;
 }
 
+int posix_wire_fail(struct posix_wire *wire, int error, const char *reason)
+{
+	if (wire->is_file)
+		return posix_wire_say(wire, error, "%s: %s", wire->path, reason);
+	return posix_wire_say(wire, error, "%s://%s: %s", wire->list.secure ? "dtsss" : "dtss",
+			      wire->list.all[wire->list.current].text, reason);
+}
+
+static int socket_moved(struct posix_wire *wire, ssize_t len, size_t *ret_len)
+{
+	if (len < 0 && errno != EAGAIN && errno != EWOULDBLOCK)
+		return posix_wire_fail(wire, DTSS_E_CLOSED, "the connection was closed");
+	*ret_len = len > 0 ? (size_t)len : 0;
+	return 0;
+}
+
+static int socket_layer_result(struct posix_wire *wire, int rc)
+{
+	return rc < 0 ? posix_wire_fail(wire, rc, wire->layer->ops->why(wire->layer)) : 0;
+}
+
+int posix_wire_read(struct posix_wire *wire, void *buf, size_t cap, size_t *ret_len)
+{
+	ssize_t len;
+
+	if (wire->layer != NULL)
+		return socket_layer_result(wire, wire->layer->ops->read(wire->layer, buf, cap, ret_len));
+	do
+		len = recv(wire->fd, buf, cap, MSG_DONTWAIT);
+	while (len < 0 && errno == EINTR);
+	if (len == 0)
+		return posix_wire_fail(wire, DTSS_E_CLOSED, "the connection was closed");
+	return socket_moved(wire, len, ret_len);
+}
+
+int posix_wire_write(struct posix_wire *wire, const void *data, size_t size, size_t *ret_len)
+{
+	ssize_t len;
+
+	if (wire->layer != NULL)
+		return socket_layer_result(wire, wire->layer->ops->write(wire->layer, data, size, ret_len));
+	do
+		len = send(wire->fd, data, size, MSG_DONTWAIT | MSG_NOSIGNAL);
+	while (len < 0 && errno == EINTR);
+	return socket_moved(wire, len, ret_len);
+}
+
 void posix_wire_disconnect(struct posix_wire *wire)
 {
+	if (wire->layer != NULL)
+		wire->layer->ops->hang_up(wire->layer);
 	if (wire->fd >= 0)
 		(void)close(wire->fd);
 	wire->fd = -1;
@@ -42,10 +94,13 @@ static int socket_closed(struct posix_wire *wire)
 }
 
 /* Somebody serves the file, or is made to: one that has just ended is followed by another. */
-static int socket_dial_file(struct posix_wire *wire)
+static int socket_dial_file(struct posix_wire *wire, struct dtss_time now)
 {
-	int rc = posix_unix_connect(wire);
+	int rc;
 
+	if (wire->state == POSIX_UPGRADING)
+		return posix_upgrade_go_on(wire);
+	rc = posix_unix_connect(wire);
 	if (rc == DTSS_E_NOT_FOUND) {
 		rc = posix_start(wire);
 		if (rc < 0)
@@ -54,6 +109,8 @@ static int socket_dial_file(struct posix_wire *wire)
 		if (rc == DTSS_E_NOT_FOUND)
 			rc = DTSS_E_CLOSED; /* it was served, and has been killed since: the next call begins another */
 	}
+	if (rc == 0 && wire->token[0] != '\0') /* Only HTTP can carry a token. */
+		return posix_upgrade_begin(wire, now);
 	if (rc == 0)
 		wire->state = POSIX_UP;
 	return rc;
@@ -65,7 +122,12 @@ static int socket_dial(struct dtss_wire *base, struct dtss_time now)
 	int rc;
 
 	wire->why[0] = '\0';
-	rc = wire->is_file ? socket_dial_file(wire) : posix_round_dial(wire, now);
+	if (wire->bad_token)
+		rc = posix_wire_say(wire, DTSS_E_INVALID, "DTSS_TOKEN: expected one line of at most 2047 bytes");
+	else
+		rc = wire->is_file ? socket_dial_file(wire, now) : posix_round_dial(wire, now);
+	if (rc != DTSS_E_AGAIN)
+		(void)snprintf(wire->verdict, sizeof wire->verdict, "%s", rc < 0 ? wire->why : "");
 	if (rc < 0 && rc != DTSS_E_AGAIN)
 		socket_hang_up(base);
 	return rc;
@@ -74,29 +136,15 @@ static int socket_dial(struct dtss_wire *base, struct dtss_time now)
 static int socket_read(struct dtss_wire *base, void *buf, size_t cap, size_t *ret_len)
 {
 	struct posix_wire *wire = (struct posix_wire *)base;
-	ssize_t len;
 
-	do
-		len = recv(wire->fd, buf, cap, MSG_DONTWAIT);
-	while (len < 0 && errno == EINTR);
-	if (len == 0 || (len < 0 && errno != EAGAIN && errno != EWOULDBLOCK))
-		return socket_closed(wire);
-	*ret_len = len > 0 ? (size_t)len : 0;
-	return 0;
+	return wire->state == POSIX_UP && posix_wire_read(wire, buf, cap, ret_len) == 0 ? 0 : socket_closed(wire);
 }
 
 static int socket_write(struct dtss_wire *base, const void *data, size_t size, size_t *ret_len)
 {
 	struct posix_wire *wire = (struct posix_wire *)base;
-	ssize_t len;
 
-	do
-		len = send(wire->fd, data, size, MSG_DONTWAIT | MSG_NOSIGNAL);
-	while (len < 0 && errno == EINTR);
-	if (len < 0 && errno != EAGAIN && errno != EWOULDBLOCK)
-		return socket_closed(wire);
-	*ret_len = len > 0 ? (size_t)len : 0;
-	return 0;
+	return wire->state == POSIX_UP && posix_wire_write(wire, data, size, ret_len) == 0 ? 0 : socket_closed(wire);
 }
 
 static int socket_fd(struct dtss_wire *base)
@@ -115,13 +163,15 @@ static void socket_wait(struct dtss_wire *base, int to_write, uint64_t until_ns,
 	fd.revents = 0;
 	if (until_ns > now_ns)
 		ms = (until_ns - now_ns - 1) / POSIX_NS_PER_MS + 1;
+	if (wire->state == POSIX_SECURING && ms > SOCKET_SECURING_MS)
+		ms = SOCKET_SECURING_MS;
 	(void)poll(&fd, 1, ms < INT_MAX ? (int)ms : INT_MAX);
 	*ret_now = dtss_now();
 }
 
 static const char *socket_why(struct dtss_wire *base)
 {
-	return ((const struct posix_wire *)base)->why;
+	return ((const struct posix_wire *)base)->verdict;
 }
 
 static void socket_close(struct dtss_wire *base)
@@ -129,6 +179,8 @@ static void socket_close(struct dtss_wire *base)
 	struct posix_wire *wire = (struct posix_wire *)base;
 
 	socket_hang_up(base);
+	if (wire->layer != NULL)
+		wire->layer->ops->close(wire->layer);
 	wire->mem->release(wire->mem->ctx, wire, sizeof *wire);
 }
 
@@ -168,16 +220,33 @@ static void socket_keep_path(struct posix_wire *wire, const char *path)
 	memcpy(wire->path + at, path, size);
 }
 
+static int socket_token_fits(const char *token, size_t len)
+{
+	return len < POSIX_TEXT_MAX / 2 && strcspn(token, "\r\n") >= len;
+}
+
+/* A variable that was filled from a file may end with a line break. */
+static void socket_keep_token(struct posix_wire *wire, const char *given)
+{
+	const char *token = given != NULL ? given : getenv("DTSS_TOKEN");
+	size_t len = token != NULL ? strlen(token) : 0;
+
+	while (len > 0 && strchr(" \t\r\n", token[len - 1]) != NULL)
+		len--;
+	wire->bad_token = len > 0 && !socket_token_fits(token, len);
+	if (len > 0 && !wire->bad_token)
+		memcpy(wire->token, token, len);
+}
+
 int dtss_wire_open(struct dtss_wire **ret_wire, const char *path, const char *token, const struct dtss_mem *mem)
 {
 	struct posix_wire *wire;
-	int is_file = strncmp(path, POSIX_SCHEME, strlen(POSIX_SCHEME)) != 0;
+	int secure = 0;
+	size_t scheme = posix_list_scheme(path, &secure);
 
 	DTSS_ASSERT(ret_wire != NULL);
-	if (!is_file)
-		path += strlen(POSIX_SCHEME);
-	if (path[0] == '\0' || strlen(path) >= sizeof wire->path ||
-	    (token != NULL && (strlen(token) >= sizeof wire->token / 2 || strpbrk(token, "\r\n") != NULL)))
+	if (path[scheme] == '\0' || strlen(path) >= sizeof wire->path ||
+	    (token != NULL && !socket_token_fits(token, strlen(token))))
 		return DTSS_E_INVALID;
 	mem = mem != NULL ? mem : dtss_mem_libc();
 	wire = mem->alloc(mem->ctx, sizeof *wire);
@@ -187,10 +256,22 @@ int dtss_wire_open(struct dtss_wire **ret_wire, const char *path, const char *to
 	wire->base.ops = &socket_ops;
 	wire->mem = mem;
 	wire->fd = -1;
-	wire->is_file = is_file;
+	wire->is_file = scheme == 0;
+	wire->list.secure = secure;
 	socket_keep_path(wire, path);
-	if (token != NULL)
-		memcpy(wire->token, token, strlen(token) + 1);
+	socket_keep_token(wire, token);
 	*ret_wire = &wire->base;
 	return 0;
+}
+
+int dtss_wire_open_layer(struct dtss_wire **ret_wire, const char *path, const char *token, struct dtss_layer *layer,
+			 const struct dtss_mem *mem)
+{
+	int rc = layer->ops->size < sizeof *layer->ops ? DTSS_E_INVALID : dtss_wire_open(ret_wire, path, token, mem);
+
+	if (rc == 0 && ((struct posix_wire *)*ret_wire)->list.secure)
+		((struct posix_wire *)*ret_wire)->layer = layer;
+	else
+		layer->ops->close(layer);
+	return rc;
 }

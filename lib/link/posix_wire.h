@@ -8,15 +8,16 @@
 #include <dtss/limits.h>
 #include <dtss/link.h>
 #include <dtss/mem.h>
+#include <dtss/tls.h>
 
 /*
  * Connections over sockets, to whoever serves a file, or to a dtssd:
  *
  *      jobs.db ────────────► jobs.db.sock ──► who serves it. Nobody does: posix_start.c begins a dtssd --for jobs.db
  *      dtss://host:8080 ───► GET /api/v2/link, Upgrade: dtss ──► dtssd
+ *      dtsss://host:8080 ──► the same, through a TLS layer
  */
 #define POSIX_TEXT_MAX 4096 /* a path; the head of an HTTP answer */
-#define POSIX_SCHEME "dtss://"
 #define POSIX_SOCKET ".sock"
 
 #define POSIX_ADDRESS_MAX (DTSS_ADDRESS_LEN_MAX + sizeof ":65535")
@@ -25,7 +26,7 @@
 #define POSIX_NO_ADDRESS ((size_t)-1)
 #define POSIX_NS_PER_MS 1000000
 
-enum posix_wire_state { POSIX_DOWN = 0, POSIX_RESOLVING, POSIX_CONNECTING, POSIX_UPGRADING, POSIX_UP };
+enum posix_wire_state { POSIX_DOWN = 0, POSIX_RESOLVING, POSIX_CONNECTING, POSIX_SECURING, POSIX_UPGRADING, POSIX_UP };
 
 struct posix_address {
 	char text[POSIX_ADDRESS_MAX]; /* HOST:PORT */
@@ -40,6 +41,7 @@ struct posix_address {
 
 struct posix_list {
 	struct posix_address all[2 * DTSS_MEMBERS_MAX];
+	int secure;    /* 1: every address uses TLS; 0: none does */
 	size_t listed; /* The first ones come from the path. 0 until the path has been parsed. */
 	size_t count;
 	size_t current;
@@ -62,9 +64,11 @@ struct posix_found {
 struct posix_wire {
 	struct dtss_wire base;
 	const struct dtss_mem *mem;
-	int fd; /* -1: there is no connection */
+	struct dtss_layer *layer; /* NULL unless the list is secure */
+	int fd;                   /* -1: there is no connection */
 	int state;
 	int is_file;
+	int bad_token;  /* 1: DTSS_TOKEN cannot be sent */
 	int is_cluster; /* 1: a response has come from a scheduler with a shared store */
 	int proxied;    /* 1: the last link did not end at the address that was dialled */
 	int listing;    /* 1: the connection asks for the members instead of a link */
@@ -78,17 +82,26 @@ struct posix_wire {
 	uint64_t begun_ns;                    /* the start of the attempt on the current address */
 	uint64_t since_ns;                    /* the start of the current state */
 	size_t head_len;                      /* of the answer to the upgrade, so far */
-	char path[POSIX_TEXT_MAX];            /* of the file, or HOST:PORT,HOST:PORT */
+	char path[POSIX_TEXT_MAX];            /* of the file, or dtss://HOST:PORT,HOST:PORT */
 	char token[POSIX_TEXT_MAX];           /* "": none */
 	char leader[DTSS_MEMBER_URL_MAX + 1]; /* as the current address has named it, or "" */
 	char head[POSIX_REPLY_MAX];
-	char why[POSIX_TEXT_MAX];     /* dial failed */
+	char why[POSIX_TEXT_MAX];     /* of the dial in progress */
+	char verdict[POSIX_TEXT_MAX]; /* why the last complete dial failed */
 	char reasons[POSIX_TEXT_MAX]; /* why each address has failed in this round */
 };
 
 void posix_wire_disconnect(struct posix_wire *wire);
 /* Says why, and returns the error. */
 int posix_wire_say(struct posix_wire *wire, int error, const char *format, ...);
+/* Like posix_wire_say(), with the file or the current address before the reason. */
+int posix_wire_fail(struct posix_wire *wire, int error, const char *reason);
+/* Both use the layer if there is one. They return 0 and a length that may be 0, or an error with its reason. */
+int posix_wire_read(struct posix_wire *wire, void *buf, size_t cap, size_t *ret_len);
+int posix_wire_write(struct posix_wire *wire, const void *data, size_t size, size_t *ret_len);
+/* posix_upgrade.c: the HTTP exchange on a new connection. Both return DTSS_E_AGAIN or an error, or 0 for a link. */
+int posix_upgrade_begin(struct posix_wire *wire, struct dtss_time now);
+int posix_upgrade_go_on(struct posix_wire *wire);
 /* posix_unix.c: 0, DTSS_E_NOT_FOUND: nobody serves it, or another error. */
 int posix_unix_connect(struct posix_wire *wire);
 /* posix_round.c: the dial of a wire to dtss://. */
@@ -100,7 +113,9 @@ int posix_tcp_go_on(struct posix_wire *wire, struct dtss_time now);
 /* posix_lookup.c: both return 0 when wire->found is set, or DTSS_E_AGAIN until wire->fd is readable. */
 int posix_lookup_begin(struct posix_wire *wire, const struct posix_address *address);
 int posix_lookup_go_on(struct posix_wire *wire);
-/* posix_list.c: parses the path. Returns 0 or DTSS_E_INVALID. */
+/* posix_list.c: returns the length of the scheme that the text starts with, or 0. */
+size_t posix_list_scheme(const char *text, int *ret_secure);
+/* Parses the path. Returns 0 or DTSS_E_INVALID. */
 int posix_list_open(struct posix_wire *wire);
 /* Returns the index of a member's URL, list->count if it is unknown, or POSIX_NO_ADDRESS if no link can reach it. */
 size_t posix_list_find(const struct posix_list *list, const char *url);

@@ -148,7 +148,7 @@ static void node_open_tell(const struct dtss_node *n, const struct dtss_node_con
 	if (c->message == NULL || c->message_cap == 0)
 		return;
 	if (c->wire != NULL)
-		cut_text(c->message, c->message_cap, c->wire->ops->why != NULL ? c->wire->ops->why(c->wire) : "");
+		cut_text(c->message, c->message_cap, node_linked_why(&n->linked));
 	else if (n->store_info.shared)
 		cut_text(c->message, c->message_cap, n->store_info.problem);
 }

@@ -48,6 +48,24 @@ const char *addresses_check(const char *list)
 	return NULL;
 }
 
+size_t addresses_count(const char *list)
+{
+	size_t count = 0;
+
+	for (; list; list = url_next(list))
+		count++;
+	return count;
+}
+
+size_t addresses_tls_count(const char *list)
+{
+	size_t count = 0;
+
+	for (; list; list = url_next(list))
+		count += (size_t)url_is_tls(list);
+	return count;
+}
+
 int address_is(const struct address *a, const char *url)
 {
 	size_t len = url_len(url);

@@ -15,6 +15,7 @@ struct address {
 	int listed;         /* in the leader's member list */
 	int logged;         /* 1: the log says that this member is reachable; -1: that it is not */
 	int direct;         /* the last response to a probe came from a scheduler itself, and not through a proxy */
+	int tls_failed;     /* the last probe failed in a way that repeating cannot fix */
 	int unready;        /* the last probe found no leader here */
 	char url[];         /* without a slash at the end */
 };
@@ -27,6 +28,8 @@ struct addresses {
 
 /* Returns NULL if the text is a list of URLs separated by commas, or else what was expected. */
 const char *addresses_check(const char *list);
+size_t addresses_count(const char *list);
+size_t addresses_tls_count(const char *list);
 int addresses_open(struct addresses *set, const char *list); /* a checked list; 0, or -1: no memory */
 void addresses_close(struct addresses *set, struct post_client *client);
 int address_is(const struct address *a, const char *url);

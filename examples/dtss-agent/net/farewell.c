@@ -18,6 +18,7 @@ static int farewell_client(struct post_client *client, const struct agent_daemon
 		token = s->token;
 	if (post_client_init(client, d->finder.shared_url[0] ? d->finder.shared_url : d->client.base, token.text) < 0)
 		return -1;
+	client->tls = s->tls;
 	if (near_borrow(&client->near, &d->client.near) == 0)
 		return 0;
 	post_client_fini(client);

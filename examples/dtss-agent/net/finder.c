@@ -163,7 +163,7 @@ static void finder_probed(struct finder *f, struct address *a, struct dtss_time 
 	int standby = probe->status && probe->leader[0];
 
 	a->probe.state = POST_IDLE;
-	if (standby || (probe->refused && a->direct))
+	if ((standby || (probe->refused && a->direct)) && addresses_trust(&f->addresses, a))
 		finder_denied(f, a, now);
 	if (probe->status || (probe->refused && a->direct))
 		a->heard_ns = probe->begun_ns;
@@ -171,8 +171,11 @@ static void finder_probed(struct finder *f, struct address *a, struct dtss_time 
 		finder_ask(f, a);
 	if (probe->status == 200)
 		finder_ready(f, a, now.mono_ns);
+	if (probe->tls_cause && !a->tls_failed && !a->listed && a != f->current)
+		log_line(LOG_WARNING, "cannot connect to the scheduler at %s: %s", a->url, probe->tls_cause);
 	finder_log(a);
 	a->probed_ns = now.mono_ns;
+	a->tls_failed = probe->tls_cause != NULL;
 	a->unready = probe->status != 200;
 	if (probe->status)
 		a->direct = post_direct(probe);
@@ -220,6 +223,14 @@ void finder_step(struct finder *f, struct dtss_time now)
 		if (now.mono_ns >= finder_due_ns(f, a) && finder_get(f, &a->probe, a, "/readyz", 0) < 0)
 			finder_probed(f, a, now); /* It has failed for lack of memory. */
 	}
+}
+
+int finder_tls_failed(const struct finder *f)
+{
+	for (const struct address *a = f->addresses.first; a; a = a->next)
+		if (a != f->current && !a->tls_failed)
+			return 0;
+	return 1;
 }
 
 /* A task is stopped half a lease or more after the oldest of the members' denials. */

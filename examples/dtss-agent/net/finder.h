@@ -35,6 +35,8 @@ void finder_close(struct finder *f);
 void finder_learn(struct finder *f, const struct dtss_message_answer *answer);
 /* Handles the probes that have ended, and begins those that are due. */
 void finder_step(struct finder *f, struct dtss_time now);
+/* After a TLS failure at the current address: returns 1 if every other address has had one too. */
+int finder_tls_failed(const struct finder *f);
 /* Names the members whose silence has prevented the renewal of leases. */
 void finder_log_silent(const struct finder *f, uint64_t now_ns);
 uint64_t finder_next_ns(const struct finder *f); /* when to call finder_step() at the latest; DTSS_NEVER */

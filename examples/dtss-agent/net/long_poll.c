@@ -171,7 +171,7 @@ static int long_poll_take(struct long_poll *t, struct post *post)
 	post->state = POST_IDLE;
 	if (post->status == 0) {
 		t->link = AGENT_LINK_DOWN;
-		t->status = 0;
+		t->status = post->tls_cause ? AGENT_STATUS_TLS : 0;
 		snprintf(t->why, sizeof t->why, "%s", post->error);
 		if (post->refused && !t->moved)
 			t->refused_ns = post->begun_ns;

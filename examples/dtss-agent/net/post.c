@@ -151,7 +151,7 @@ static size_t post_field(char *line, size_t one, size_t len, void *ctx)
 
 #define POST_SET(post, option, value) (curl_easy_setopt((post)->easy, option, value) == CURLE_OK)
 
-static int post_setup(struct post *post)
+static int post_setup(const struct post_client *client, struct post *post)
 {
 	post->easy = curl_easy_init();
 	return post->easy && POST_SET(post, CURLOPT_PRIVATE, post) &&
@@ -160,7 +160,7 @@ static int post_setup(struct post *post)
 	       POST_SET(post, CURLOPT_HEADERFUNCTION, post_field) && POST_SET(post, CURLOPT_HEADERDATA, post) &&
 	       POST_SET(post, CURLOPT_NOSIGNAL, 1L) &&
 	       POST_SET(post, CURLOPT_CONNECTTIMEOUT_MS, (long)POST_CONNECT_MS) &&
-	       curl_http_only(post->easy) == CURLE_OK && curl_http_trust(post->easy) == CURLE_OK &&
+	       curl_http_only(post->easy) == CURLE_OK && dtss_tls_curl(post->easy, &client->tls) == 0 &&
 	       POST_SET(post, CURLOPT_PROXY, "") && POST_SET(post, CURLOPT_POST, 1L);
 }
 
@@ -172,6 +172,7 @@ static void post_reset(struct post *post, char *body)
 	post->len = 0;
 	post->status = 0;
 	post->refused = 0;
+	post->tls_cause = NULL;
 	post->begun_ns = dtss_now().mono_ns;
 	post->retry_after_ms = 0;
 	post->error[0] = post->address[0] = post->leader[0] = '\0';
@@ -182,7 +183,7 @@ static void post_reset(struct post *post, char *body)
 static int post_start(struct post_client *client, struct post *post, const char *url, struct curl_slist *headers,
 		      size_t len, long timeout_ms)
 {
-	int ok = (post->easy || post_setup(post)) && POST_SET(post, CURLOPT_URL, url) &&
+	int ok = (post->easy || post_setup(client, post)) && POST_SET(post, CURLOPT_URL, url) &&
 		 POST_SET(post, CURLOPT_PATH_AS_IS, 1L) && /* A schedule may be named "..". */
 		 POST_SET(post, CURLOPT_HTTPHEADER, headers) &&
 		 (post->body ? POST_SET(post, CURLOPT_POSTFIELDS, post->body) &&
@@ -259,7 +260,7 @@ int post_client_move(struct post_client *client, const char *base)
 int post_connect(struct post_client *client, struct post *post)
 {
 	post->connect_only = 1;
-	if (!post_setup(post) || !POST_SET(post, CURLOPT_CONNECT_ONLY, 1L) ||
+	if (!post_setup(client, post) || !POST_SET(post, CURLOPT_CONNECT_ONLY, 1L) ||
 	    !POST_SET(post, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1))
 		return -1;
 	return post_begin(client, post, "/", POST_BYTES, NULL, 0, 0);
@@ -332,6 +333,9 @@ int post_step(struct post_client *client)
 			(void)curl_easy_getinfo(easy, CURLINFO_RESPONSE_CODE, &post->status);
 		else if (!post->error[0])
 			snprintf(post->error, sizeof post->error, "%s", curl_easy_strerror(result));
+		post->tls_cause = dtss_tls_cause((int)result, post->error);
+		if (post->tls_cause)
+			snprintf(post->error, sizeof post->error, "%s", post->tls_cause);
 		if (post->status && post->leader[0]) {
 			post->status = 503; /* A redirect is never followed, because the token would go along. */
 			client->clustered = 1;

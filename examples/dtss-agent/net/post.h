@@ -6,6 +6,7 @@
 #include <stdint.h>
 #include <curl/curl.h>
 #include <dtss/limits.h>
+#include <dtss/tls.h>
 #include "common/near.h"
 
 /* Fields that requests may still point to, though newer ones have others. */
@@ -22,6 +23,7 @@ struct post_client {
 	char *base;                    /* http://HOST:PORT */
 	struct post *busy;             /* the requests to base that are in flight */
 	int clustered;                 /* a response has shown that the scheduler is one of several */
+	struct dtss_tls_config tls;    /* resolved; the caller sets it after post_client_init() */
 	struct near near;              /* whoever serves a file; or none */
 };
 
@@ -33,8 +35,9 @@ struct post {
 	enum post_state state;
 	struct post *next, **link; /* in the client's busy list; link is NULL otherwise */
 	int connect_only;
-	long status; /* of HTTP; 0: there was no answer, then error says why */
-	int refused; /* every address of the server refused the connection */
+	long status;           /* of HTTP; 0: there was no answer, then error says why */
+	const char *tls_cause; /* from dtss_tls_cause(); error has the same text */
+	int refused;           /* every address of the server refused the connection */
 	uint64_t begun_ns;
 	char address[128];                    /* where the connection came in, as the server says */
 	char leader[DTSS_MEMBER_URL_MAX + 1]; /* from a scheduler that does not lead: the leader's URL, or "none" */

@@ -26,6 +26,8 @@ enum agent_link {
 	AGENT_LINK_REFUSED = 3 /* the scheduler is there and does not take us */
 };
 
+#define AGENT_STATUS_TLS (-1) /* in place of an HTTP status: AGENT_LINK_DOWN after a TLS failure with a known cause */
+
 /* Sends again what is due to be. When to call it next; DTSS_NEVER. */
 uint64_t agent_transport_step(struct dtss_transport *transport, uint64_t now_ns);
 

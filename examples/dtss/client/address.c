@@ -6,12 +6,13 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+#include "common/link_url.h"
+#include "common/saved.h"
 #include "dtss/client/identity.h"
 #include "dtss/client/members.h"
 #include "dtss/up/home.h"
 
 #define URL_DEFAULT "http://127.0.0.1:8080"
-#define LINK_SCHEME "dtss://"
 
 static void address_headers(struct cli *cli)
 {
@@ -28,22 +29,42 @@ static void address_headers(struct cli *cli)
 	}
 }
 
-/* The token of the user's own scheduler is shown to that alone, and only while it runs: else another may have its port. */
+/* The token of the user's own scheduler is shown to that alone, and only while it runs: else another may have its port.
+ * Inside a task, the attempt's token takes precedence, so that the task acts for its owner. */
 static int address_token(struct cli *cli, const struct home *own)
 {
 	const char *secret = getenv("DTSS_TOKEN"), *from = cli->token_file ? "--token-file" : "DTSS_TOKEN";
+	const int has_secret = secret && secret[0];
+	char text[TOKEN_LEN_MAX + 8];
 	struct problem p = { 0 };
 	int rc = 0;
 
+	(void)snprintf(text, sizeof text, "%s", has_secret ? secret : "");
 	if (cli->token_file)
 		rc = token_read(&cli->token, cli->token_file, &p);
-	else if (own && service_pid(&own->scheduler) > 0)
+	else if (own && !(has_secret && cli->named && getenv("DTSS_TASK")) && service_pid(&own->scheduler) > 0)
 		rc = token_read(&cli->token, from = own->token_file, &p);
-	else if (secret && secret[0])
-		rc = token_set(&cli->token, secret, &p);
+	else if (has_secret)
+		rc = token_set(&cli->token, saved_trim(text), &p);
 	if (rc != 0)
 		say("%s: %s", from, p.sentence);
 	return rc;
+}
+
+/* The options make no sense without TLS, but the variables may be meant for another scheduler. */
+static int address_tls(struct cli *cli, int has_tls)
+{
+	char message[PATH_LEN_MAX];
+
+	if (!has_tls && cli->tls.size == 0 && (cli->tls.ca || cli->tls.cert || cli->tls.key)) {
+		say("%s: --ca, --client-cert and --client-key need an https:// or dtsss:// address", cli->url);
+		return -1;
+	}
+	cli->tls.size = sizeof cli->tls; /* A later call does not take the variables for options. */
+	if (dtss_tls_resolve(&cli->tls, message, sizeof message) == 0 || !has_tls)
+		return 0;
+	say("%s", message);
+	return -1;
 }
 
 /* Other commands would find nothing in a new store, so a missing file is a mistyped name. */
@@ -56,7 +77,7 @@ static int adds_work(const struct cli *cli)
 	       (run == command_schedule_import && !cli->dry_run);
 }
 
-/* Its socket says who may, so that it wants no token. */
+/* The socket's permissions grant access, unless the store has tokens. */
 static int address_near(struct cli *cli, const char *path)
 {
 	struct problem p;
@@ -67,6 +88,8 @@ static int address_near(struct cli *cli, const char *path)
 		return -1;
 	}
 	cli->url = path;
+	if (address_tls(cli, 0) != 0 || address_token(cli, NULL) != 0)
+		return -1;
 	if (near_open(&cli->near, path, &p) != 0) {
 		say("%s", p.sentence);
 		return -1;
@@ -84,6 +107,7 @@ static int is_own(const struct cli *cli)
 int address_find(struct cli *cli)
 {
 	const char *url = getenv("DTSS_URL"), *path = cli->path || cli->url ? cli->path : getenv("DTSS_PATH");
+	const char *source;
 	struct home home;
 	int found;
 
@@ -91,17 +115,18 @@ int address_find(struct cli *cli)
 	cli->named = cli->url ? "--url" : url && url[0] ? "DTSS_URL" : NULL;
 	if (path && path[0]) {
 		cli->named = cli->path ? "--path" : "DTSS_PATH";
-		if (strncmp(path, LINK_SCHEME, strlen(LINK_SCHEME)) != 0)
+		if (!link_url_is(path))
 			return address_near(cli, path);
 		cli->url = path;
 	}
 	found = home_find(&home) == 0 && home_url(&home, cli->own_url) == 0;
 	if (!cli->url)
 		cli->url = cli->named ? url : found ? cli->own_url : URL_DEFAULT;
+	source = path && path[0] ? cli->named : "--url or DTSS_URL";
 	/* A dtssd has one port for links and for HTTP. */
-	if (path && path[0] ? members_set_link(path, cli->named) : members_set(cli->url, "--url or DTSS_URL"))
+	if (link_url_is(cli->url) ? members_set_link(cli->url, source) : members_set(cli->url, source))
 		return -1;
-	if (address_token(cli, found && is_own(cli) ? &home : NULL) != 0)
+	if (address_tls(cli, members_have_tls()) != 0 || address_token(cli, found && is_own(cli) ? &home : NULL) != 0)
 		return -1;
 	address_headers(cli);
 	return 0;

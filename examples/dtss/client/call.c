@@ -42,7 +42,7 @@ int call_prepare_at(const struct cli *cli, CURL **easy, const char *method, cons
 	     curl_easy_setopt(*easy, CURLOPT_TCP_KEEPALIVE, 1L) == CURLE_OK &&
 	     curl_easy_setopt(*easy, CURLOPT_TCP_KEEPIDLE, keepalive_s) == CURLE_OK &&
 	     curl_easy_setopt(*easy, CURLOPT_TCP_KEEPINTVL, keepalive_s) == CURLE_OK &&
-	     curl_http_only(*easy) == CURLE_OK && curl_http_trust(*easy) == CURLE_OK &&
+	     curl_http_only(*easy) == CURLE_OK && dtss_tls_curl(*easy, &cli->tls) == 0 &&
 	     curl_easy_setopt(*easy, CURLOPT_PROXY, "") == CURLE_OK;
 	ok = ok &&
 	     (!cli->near.socket[0] || curl_easy_setopt(*easy, CURLOPT_UNIX_SOCKET_PATH, cli->near.socket) == CURLE_OK);
@@ -162,6 +162,13 @@ void call_end(struct call *call, CURLcode result)
 
 	call->result = result;
 	call->retry_after_ms = call_retry_after(call->easy);
+	call->tls_cause = dtss_tls_cause((int)result, call->error);
+	members_set_tls_cause(call->tls_cause);
+	if (call->tls_cause) {
+		snprintf(call->error, sizeof call->error, "%s", call->tls_cause);
+		call->sent = 0;
+		return;
+	}
 	if (curl_easy_getinfo(call->easy, CURLINFO_CONNECT_TIME_T, &connected) == CURLE_OK && connected > 0)
 		call->reached = 1; /* also when it went before it was asked anything */
 	call->sent = curl_easy_getinfo(call->easy, CURLINFO_REQUEST_SIZE, &sent) == CURLE_OK && sent > 0;
@@ -259,11 +266,11 @@ static void tell_rejection(const struct cli *cli, const char *error)
 void call_tell(const struct cli *cli, const struct call *call)
 {
 	const char *error = task_text(call->json, "error");
+	const int unserved = call->status == 0 || call->status == 307 || call->status == 503;
 
-	if (call->result == CURLE_PEER_FAILED_VERIFICATION || call->result == CURLE_SSL_CACERT_BADFILE)
-		say("cannot verify the certificate of %s (%s); to trust a private CA, set SSL_CERT_FILE to its certificate",
-		    cli->url, call->error);
-	else if (members_lack_leader() && (call->status == 0 || call->status == 307 || call->status == 503))
+	if (unserved && members_tell_tls_causes())
+		return;
+	if (unserved && members_lack_leader())
 		say("cannot reach a leader through %s; check the schedulers with `dtss cluster status`", cli->url);
 	else if (call->status == 0 && !cli->named)
 		say("no scheduler is running at %s; start one with `dtss up`", cli->url);

@@ -9,12 +9,14 @@
 #include "dtss/tasks/view.h"
 
 #define LINK_SCHEME "dtss://"
+#define LINK_TLS_SCHEME "dtsss://"
 #define PORT_MAX 65535
 
 struct member {
 	char url[URL_MEMBER_MAX];
-	int tried;    /* in this round */
-	int rejected; /* the user has been told that it rejects the token */
+	const char *tls_cause; /* of its last request; NULL: none */
+	int tried;             /* in this round */
+	int rejected;          /* the user has been told that it rejects the token */
 };
 
 static struct {
@@ -62,12 +64,16 @@ static int is_host_and_port(const char *text)
 /* Returns NULL, or why the address cannot be added. */
 static const char *member_add(const char *text, size_t len, int is_link)
 {
-	size_t skip = is_link && starts_with(text, LINK_SCHEME) ? strlen(LINK_SCHEME) : 0;
-	const char *scheme = is_link ? "http://" : "";
+	const int is_tls = members.count > 0 ? members_have_tls() : starts_with(text, LINK_TLS_SCHEME);
+	const char *link_scheme = is_tls ? LINK_TLS_SCHEME : LINK_SCHEME;
+	size_t skip = is_link && starts_with(text, link_scheme) ? strlen(link_scheme) : 0;
+	const char *scheme = !is_link ? "" : is_tls ? "https://" : "http://";
 	char *url = members.all[members.count].url;
 
 	if (members.count == DTSS_MEMBERS_MAX)
 		return "a list can have at most 32 addresses";
+	if (is_link && starts_with(text, is_tls ? LINK_SCHEME : LINK_TLS_SCHEME))
+		return "a list cannot mix addresses with and without TLS";
 	while (!is_link && len > 0 && text[len - 1] == '/')
 		len--;
 	if (snprintf(url, URL_MEMBER_MAX, "%s%.*s", scheme, (int)(len - skip), text + skip) >= URL_MEMBER_MAX)
@@ -107,6 +113,32 @@ int members_set(const char *list, const char *source)
 int members_set_link(const char *list, const char *source)
 {
 	return members_parse(list, source, 1);
+}
+
+int members_have_tls(void)
+{
+	for (size_t i = 0; i < members.count; i++)
+		if (starts_with(members.all[i].url, "https://"))
+			return 1;
+	return 0;
+}
+
+void members_set_tls_cause(const char *cause)
+{
+	members.all[members.current].tls_cause = cause;
+}
+
+int members_tell_tls_causes(void)
+{
+	int count = 0;
+
+	for (size_t i = 0; i < members.count; i++) {
+		if (members.all[i].tls_cause) {
+			say("cannot connect to the scheduler at %s: %s", members.all[i].url, members.all[i].tls_cause);
+			count++;
+		}
+	}
+	return count;
 }
 
 const char *members_url(void)

@@ -11,8 +11,14 @@
 
 /* Takes a comma-separated list of URLs. source names its origin. Returns 0, or -1 after printing an error. */
 int members_set(const char *list, const char *source);
-/* The same for dtss://HOST:PORT,HOST:PORT. */
+/* The same for dtss://HOST:PORT,HOST:PORT and for dtsss://. */
 int members_set_link(const char *list, const char *source);
+/* Returns 1 if one of the addresses uses TLS. */
+int members_have_tls(void);
+/* Records that the current scheduler has failed with a cause from dtss_tls_cause(), or has not (NULL). */
+void members_set_tls_cause(const char *cause);
+/* Prints the recorded causes. Returns 0 if there are none. */
+int members_tell_tls_causes(void);
 /* The URL of the current scheduler, without a trailing slash. */
 const char *members_url(void);
 /* Returns 1 if another scheduler can take over: there are several addresses, or a response came from a cluster. */

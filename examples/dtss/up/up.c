@@ -311,6 +311,10 @@ int command_up(struct cli *cli)
 		say("--url and --token-file cannot be used with dtss up; use --listen to set the scheduler's address");
 		return CLI_USAGE;
 	}
+	if (cli->tls.ca || cli->tls.cert || cli->tls.key) {
+		say("--ca, --client-cert and --client-key cannot be used with dtss up; for TLS, see dtss cluster init");
+		return CLI_USAGE;
+	}
 	if (resolve_config(cli) != 0)
 		return CLI_USAGE;
 	if (home_open(&home) != 0)

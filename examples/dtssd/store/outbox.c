@@ -316,7 +316,7 @@ static int begin(struct outboxes *o)
 
 	if (o->begun || access(o->paths, F_OK) != 0)
 		return 0;
-	rc = dtss_wire_open(&o->wire, o->file, NULL, NULL);
+	rc = dtss_wire_open(&o->wire, o->file, "", NULL);
 	if (rc != 0)
 		return rc;
 	o->way = o->wire->ops;

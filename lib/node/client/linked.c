@@ -221,7 +221,7 @@ static int linked_read(struct dtss_node *n, struct dtss_time now)
 			linked_break(n, now, rc);
 		count += rc > 0 ? rc : 0;
 	}
-	return count;
+	return count + (i == LINKED_READS); /* A TLS layer may hold bytes that the descriptor does not show. */
 }
 
 static int linked_write(struct dtss_node *n, struct dtss_time now)

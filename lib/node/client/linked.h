@@ -84,7 +84,10 @@ void node_linked_members(struct dtss_node *n, struct dtss_time now); /* between 
 void node_linked_heard(struct node_linked *l, struct dtss_time now);
 int node_linked_probe(struct node_linked *l, struct dtss_time now); /* DTSS_E_NOT_LEADER: the link must be given up */
 uint64_t node_linked_probe_ns(const struct node_linked *l);
-int node_linked_put(struct dtss_node *n); /* sends what is unsent */
+/* Returns 1 if the scheduler rejects the credentials, and the link has been down for so long. */
+int node_linked_denied(const struct node_linked *l, struct dtss_time now, uint64_t for_ms);
+const char *node_linked_why(const struct node_linked *l); /* why the link is down; "" if it is up, or unknown */
+int node_linked_put(struct dtss_node *n);                 /* sends what is unsent */
 void node_linked_give_up(struct dtss_node *n, struct dtss_time now);
 int node_linked_round(struct dtss_node *n, struct dtss_time now);
 void node_linked_wait(struct dtss_node *n, uint64_t until_ns, struct dtss_time *ret_now); /* if its wire can */

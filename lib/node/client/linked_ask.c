@@ -7,7 +7,8 @@
 
 /* The requests of a node that is linked to another. */
 
-#define LINKED_KEY_TIME 8 /* hexadecimal digits: of ticks of about a millisecond, enough for 52 days */
+#define LINKED_KEY_TIME 8     /* hexadecimal digits: of ticks of about a millisecond, enough for 52 days */
+#define LINKED_DENIED_MS 2000 /* A shorter rejection may come from a member that has not seen a new token yet. */
 #define LINKED_KEY_MAX (LINKED_KEY_TIME + LINK_CLIENT_MAX + 1 + 16)
 
 /*
@@ -44,6 +45,34 @@ static void linked_once(struct node_linked *l, struct dtss_time now, struct dtss
 	request->once = once;
 }
 
+int node_linked_denied(const struct node_linked *l, struct dtss_time now, uint64_t for_ms)
+{
+	return l->state == LINKED_AWAY && l->error == DTSS_E_DENIED &&
+	       now.mono_ns >= l->away_ns + for_ms * (uint64_t)NODE_NS_PER_MS;
+}
+
+const char *node_linked_why(const struct node_linked *l)
+{
+	const char *why;
+
+	if (l->wire == NULL || l->state == LINKED_HERE || l->wire->ops->why == NULL)
+		return "";
+	why = l->wire->ops->why(l->wire);
+	return why[0] == '\0' && l->error == DTSS_E_DENIED ?
+		       "the scheduler requires a token; specify one, for example in DTSS_TOKEN" :
+		       why;
+}
+
+/* The response says why the link is down. That message can be longer than the request's own buffer. */
+static void linked_unreachable(struct dtss_node *n, struct node_request *r, int result)
+{
+	const char *why = keep_string(&r->keep, node_linked_why(&n->linked));
+
+	r->answer.problem.field = "";
+	r->answer.problem.expected = why != NULL ? why : "";
+	node_answer(n, r, result, 0);
+}
+
 /* The free end of the stream serves as scratch, so that most requests are encoded once. DTSS_E_TOO_BIG, DTSS_E_NOMEM. */
 static int linked_encode(struct node_linked *l, struct node_request *r, const struct dtss_request *request)
 {
@@ -77,7 +106,7 @@ void node_linked_ask(struct dtss_node *n, struct dtss_time now, struct node_requ
 	if (n->linked.replaced)
 		rc = DTSS_E_REPLACED;
 	if (rc < 0) {
-		node_answer(n, r, rc, 0);
+		linked_unreachable(n, r, rc);
 		return;
 	}
 	rc = request_check(&asked, &problem);
@@ -169,6 +198,21 @@ int node_linked_answer(struct dtss_node *n, const uint8_t *frame, size_t len)
 	return 0;
 }
 
+/* A worker's results wait for the full time, so that a mistake that is fixed soon loses no work. */
+static void linked_deny(struct dtss_node *n)
+{
+	struct node_request *r, *next;
+
+	for (r = n->asked.head; r != NULL; r = next) {
+		next = r->next;
+		if (r->answer.type == DTSS_REQUEST_LOG_APPEND || r->waited == NODE_WATCHED)
+			continue;
+		linked_done(n, r);
+		linked_unreachable(n, r,
+				   r->sent && node_request_is_once(r->answer.type) ? DTSS_E_UNKNOWN : DTSS_E_DENIED);
+	}
+}
+
 /* Nobody was there for long: whoever waits gets to know it. What was sent may have been done. */
 void node_linked_give_up(struct dtss_node *n, struct dtss_time now)
 {
@@ -179,10 +223,15 @@ void node_linked_give_up(struct dtss_node *n, struct dtss_time now)
 		linked_done(n, r);
 		node_answer(n, r, DTSS_E_REPLACED, 0);
 	}
+	if (node_linked_denied(&n->linked, now, LINKED_DENIED_MS))
+		linked_deny(n);
 	while (n->linked.state != LINKED_HERE && (r = n->asked.head) != NULL &&
 	       now.mono_ns - r->begun.mono_ns >= DTSS_LINK_PATIENCE_MS * (uint64_t)NODE_NS_PER_MS) {
 		sent = r->sent;
 		linked_done(n, r);
-		node_answer(n, r, sent ? DTSS_E_UNKNOWN : DTSS_E_NOT_LEADER, 0);
+		if (n->linked.error == DTSS_E_DENIED && !sent)
+			linked_unreachable(n, r, DTSS_E_DENIED);
+		else
+			linked_unreachable(n, r, sent ? DTSS_E_UNKNOWN : DTSS_E_NOT_LEADER);
 	}
 }

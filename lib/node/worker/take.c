@@ -49,6 +49,8 @@ int dtss_node_take(struct dtss_node *node, struct dtss_time now, struct dtss_wor
 		return node->error;
 	if (node->local.stale)
 		return DTSS_E_STALE;
+	if (node_linked_denied(&node->linked, now, DTSS_LINK_PATIENCE_MS))
+		return DTSS_E_DENIED;
 	if (node->local.agent == NULL) {
 		if (node->sched == NULL && node->linked.state != LINKED_HERE)
 			return 0;

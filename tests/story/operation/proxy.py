@@ -72,7 +72,7 @@ def manual_block(site: Installation) -> None:
     site.nginx(server, port)
     site.env["DTSS_URL"] = f"https://127.0.0.1:{port}"
     error = site.run("dtss workers", "", 1).stderr
-    require("set SSL_CERT_FILE" in error, error)
+    require("signed by an unknown CA" in error, error)
     site.run("CURL_CA_BUNDLE=cert.pem dtss workers; SSL_CERT_DIR=certs dtss workers")
     site.env["SSL_CERT_FILE"] = str(Path("cert.pem").resolve())
     agent = site.agent()

@@ -1,0 +1,10 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef COMMON_LINK_URL_H
+#define COMMON_LINK_URL_H
+
+/* Returns 1 if the text starts with dtss:// or dtsss://. */
+int link_url_is(const char *text);
+/* Converts such a list to HTTP: dtsss://a:1,b:1 becomes https://a:1,https://b:1. The caller frees it. NULL: no memory. */
+char *link_url_to_http(const char *list);
+
+#endif
