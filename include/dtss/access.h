@@ -27,7 +27,7 @@ enum dtss_role { DTSS_ROLES(DTSS_ROLE_ENUM) DTSS_ROLE_END };
 struct dtss_principal {
 	size_t size;
 	const char *name; /* 1 to DTSS_OWNER_LEN_MAX bytes; the owner of the tasks and schedules that it creates */
-	uint32_t role;    /* enum dtss_role */
+	uint32_t role;    /* enum dtss_role; 0: no rights */
 	uint32_t reserved;
 	const char *const *queues; /* the queues of a submitter, reader or worker */
 	size_t queue_count;        /* at most DTSS_PRINCIPAL_QUEUES_MAX; 0: all queues */
@@ -37,5 +37,37 @@ struct dtss_principal {
 	dtss_task_id task; /* 0: not an attempt */
 	uint64_t fence;
 };
+
+enum dtss_right {
+	DTSS_RIGHT_READ = 1,
+	DTSS_RIGHT_CONTROL = 2, /* change the object; for a queue, submit to it */
+	DTSS_RIGHT_WORK = 3     /* act as that worker, or as a worker of that queue, task or file trigger */
+};
+
+/* A principal also has the worker names that continue its own name with this mark, such as "web~2". */
+#define DTSS_WORKER_SUFFIX_MARK '~'
+
+struct dtss_schedule;
+struct dtss_worker_view;
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+/* For data that a server does not get from dtss_node_request(). Each returns 1 if the principal has the right, or is NULL. */
+DTSS_API int dtss_principal_may_queue(const struct dtss_principal *principal, uint32_t right, const char *queue);
+DTSS_API int dtss_principal_may_task(const struct dtss_principal *principal, uint32_t right,
+				     const struct dtss_task_view *task);
+DTSS_API int dtss_principal_may_worker(const struct dtss_principal *principal, uint32_t right,
+				       const struct dtss_worker_view *worker);
+DTSS_API int dtss_principal_may_schedule(const struct dtss_principal *principal, uint32_t right,
+					 const struct dtss_schedule *schedule);
+/* Removes the fields that the principal may not see. env has room for spec->env_count pairs, and may be spec->env. */
+DTSS_API void dtss_principal_redact(const struct dtss_principal *principal, struct dtss_task_spec *spec,
+				    struct dtss_pair *env);
+
+#ifdef __cplusplus
+}
+#endif
 
 #endif

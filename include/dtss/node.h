@@ -125,7 +125,8 @@ enum dtss_request_type {
 	DTSS_REQUEST_SCHEDULE = 24, /* u.schedule */
 	DTSS_REQUEST_GROUP = 25,    /* u.group */
 	DTSS_REQUEST_GROUPS = 26,   /* u.groups: as they came */
-	DTSS_REQUEST_TOKEN = 27     /* u.tokens; not over a link */
+	DTSS_REQUEST_TOKEN = 27,    /* u.tokens; not over a link */
+	DTSS_REQUEST_AUDIT = 28     /* u.audit; not over a link */
 };
 
 enum dtss_many_flag { DTSS_MANY_COUNT = 1 /* only how many those are */ };
@@ -292,6 +293,13 @@ struct dtss_task_links {
 	struct dtss_indices indices;
 };
 
+/* Memory for dtss_node_authorize_heartbeat(). It needs no initialisation, and must not be moved while it is in use. */
+struct dtss_heartbeat_room {
+	const char *tags[DTSS_WORKER_TAGS_MAX];
+	struct dtss_queue_tags queues;
+	char expected[192];
+};
+
 struct dtss_node_info {
 	size_t size;
 	uint32_t state;      /* enum dtss_node_state */
@@ -364,6 +372,11 @@ DTSS_API const struct dtss_task_view *dtss_node_answer_task(struct dtss_node *no
 /* The links of the i-th task of the answer that was handed out last, to SUBMIT, GET, LIST, FIND, EXPLAIN or RETRY. 0, or
  * DTSS_E_NOT_FOUND: it has no such task. */
 DTSS_API int dtss_node_answer_links(struct dtss_node *node, size_t i, struct dtss_task_links *ret_links);
+/* For a transport, before it hands a heartbeat to the node. Returns 0, and may add the principal's queues to the message, which
+ * then points into room. DTSS_E_DENIED, DTSS_E_TOO_BIG: see ret_problem. DTSS_E_NOT_LEADER, DTSS_E_INVALID, DTSS_E_NOMEM. */
+DTSS_API int dtss_node_authorize_heartbeat(struct dtss_node *node, const struct dtss_principal *principal,
+					   struct dtss_message *message, struct dtss_heartbeat_room *room,
+					   struct dtss_problem *ret_problem);
 /* 1 and a durable change, or 0. A program that never asks misses nothing: they are dropped at each step. */
 DTSS_API int dtss_node_event(struct dtss_node *node, struct dtss_event *ret_event);
 DTSS_API void dtss_node_info(const struct dtss_node *node, struct dtss_node_info *ret_info);

@@ -93,7 +93,7 @@ enum task_news {
 	TASK_NEWS_UNMET = 262144,
 	TASK_NEWS_BYPASSED = 524288 /* one number, after tolerated */
 };
-enum group_news { GROUP_NEWS_UNMET = 1 };  /* one number */
+enum group_news { GROUP_NEWS_UNMET = 1 /* one number */, GROUP_NEWS_ORIGIN = 2 /* two numbers */ };
 enum value_news { VALUE_NEWS_TOKENS = 1 }; /* no field; see RECORD_VALUE_TOKENS */
 enum links_news {
 	LINKS_NEWS_INDICES = 1

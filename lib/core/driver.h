@@ -39,6 +39,11 @@ int value_prepare_many(struct dtss_sched *s, const char *name, size_t len, size_
 struct dtss_group;
 int group_close(struct dtss_sched *s, struct dtss_time now, const char *name);
 int group_get(const struct dtss_sched *s, const char *name, struct dtss_group *ret);
+/* The scope_hash() of the owner and of the queue of a group's first task. Both are 0 if that task had no owner. */
+struct group_origin {
+	uint64_t owner, queue;
+};
+int group_origin(const struct dtss_sched *s, const char *name, struct group_origin *ret);
 /* The first, with *at NULL, and then the next, as they came. No verb may come in between. */
 int group_next(const struct dtss_sched *s, const void **at, struct dtss_group *ret);
 

@@ -47,7 +47,7 @@ static void node_message_reports(struct dtss_node *n, struct dtss_time now, cons
 	}
 }
 
-static int node_message_identity_ok(const struct dtss_node *n, const uint8_t *identity)
+int node_message_identity_ok(const struct dtss_node *n, const uint8_t *identity)
 {
 	static const uint8_t none[DTSS_IDENTITY_LEN];
 

@@ -114,7 +114,8 @@ struct dtss_node {
 	struct node_cluster *cluster; /* NULL: the store is not shared */
 	struct node_trace trace;
 	struct node_actors actors;
-	struct node_retention *retention; /* NULL: everything is kept */
+	struct node_retention *retention;       /* NULL: everything is kept */
+	struct node_access_cache *access_cache; /* access/events.c; NULL until events are first filtered */
 	struct node_schedules schedules;
 	struct node_tokens tokens;
 	struct node_guests guests;
@@ -288,6 +289,7 @@ int node_messages(struct dtss_node *n, struct dtss_time now);
 /* What a worker said. local: it is the one in this process */
 void node_message(struct dtss_node *n, struct dtss_time now, const struct dtss_message *message, const char *peer,
 		  int local);
+int node_message_identity_ok(const struct dtss_node *n, const uint8_t *identity); /* 1: this store's, or none */
 void node_send(struct dtss_node *n, const char *peer, int local,
 	       const struct dtss_message *message); /* or it is lost */
 struct node_reply *node_reply_new(struct dtss_node *n, const struct dtss_message_heartbeat *m, const char *peer);
@@ -320,6 +322,9 @@ struct node_request *node_request_new(struct dtss_node *n, uint64_t token, uint3
 void node_request_free(struct dtss_node *n, struct node_request *r);
 void node_request_begin(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 			const struct dtss_request *request);
+/* Does what a request asks for, once it is authorised and known to be no repetition. */
+void node_request_run(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+		      const struct dtss_request *request);
 void node_request_resume(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 			 const struct dtss_store_done *done); /* done NULL: what it waited for is stored */
 int node_refusal(const struct dtss_node *n, uint32_t type);   /* 0, or why a request of that type cannot go on now */

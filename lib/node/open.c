@@ -2,6 +2,7 @@
 #include <string.h>
 #include "codec/cut.h"
 #include "core/driver.h"
+#include "node/access/access.h"
 #include "node/node.h"
 
 /* Commands in a shared store are for agents, unless a program says that it takes them. One more tag is for its release. */
@@ -229,6 +230,7 @@ void dtss_node_close(struct dtss_node *node)
 	node_retention_close(node);
 	node_trace_close(node);
 	node_actors_fini(node);
+	node_access_close(node);
 	node_tokens_close(node);
 	if (node->events != NULL)
 		mem.release(mem.ctx, node->events, node->event_cap * sizeof *node->events);

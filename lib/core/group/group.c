@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include "codec/scope.h"
 #include "codec/wire.h"
 #include "core/persist/snapshot.h"
 
@@ -71,9 +72,13 @@ static size_t group_encode(const struct group *g, uint8_t *buf, size_t cap)
 	wire_put64(&out, g->seq);
 	for (state = DTSS_TASK_SUCCEEDED; state < DTSS_TASK_STATES; state++)
 		wire_put64(&out, g->counts[state]);
-	wire_put_news(&out, WIRE_NEWS_KIND | (g->unmet ? GROUP_NEWS_UNMET : 0));
+	wire_put_news(&out, WIRE_NEWS_KIND | (g->unmet ? GROUP_NEWS_UNMET : 0) | (g->owner ? GROUP_NEWS_ORIGIN : 0));
 	if (g->unmet)
 		wire_put64(&out, g->unmet);
+	if (g->owner) {
+		wire_put64(&out, g->owner);
+		wire_put64(&out, g->queue);
+	}
 	return wire_end(&out);
 }
 
@@ -201,6 +206,8 @@ int group_prepare(struct dtss_sched *s, const struct dtss_task_spec *spec, struc
 		g = group_make(s, name);
 		if (!g)
 			return DTSS_E_NOMEM;
+		g->owner = scope_hash(spec->owner);
+		g->queue = g->owner ? scope_hash(spec->queue ? spec->queue : "default") : 0;
 	}
 	t->group = g;
 	if (g) {

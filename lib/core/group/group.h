@@ -9,7 +9,7 @@ struct kin;
 
 #define GROUP_KIND "group/"
 #define GROUP_KIND_LEN (sizeof GROUP_KIND - 1)
-#define GROUP_LEN_MAX 96 /* of what is stored of one */
+#define GROUP_LEN_MAX 112 /* of what is stored of one */
 #define GROUP_RECORD_BYTES (VALUE_BYTES + GROUP_LEN_MAX)
 
 /*
@@ -37,6 +37,8 @@ struct group {
 	uint64_t refs;     /* tasks that wait for it, or may once more when they are held */
 	uint64_t prepared; /* tasks of the submit under way */
 	uint64_t seq;      /* the event with which the last of its tasks ended */
+	uint64_t owner;    /* The scope_hash() of its first task's owner; 0: none. It is stored. */
+	uint64_t queue;    /* The same of that task's queue, if the task has an owner. */
 	uint8_t closed;
 	uint8_t fresh;  /* it is made for the submit under way */
 	uint8_t ending; /* who waits is to be told */

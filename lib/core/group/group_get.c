@@ -54,6 +54,17 @@ int group_get(const struct dtss_sched *s, const char *name, struct dtss_group *r
 	return 0;
 }
 
+int group_origin(const struct dtss_sched *s, const char *name, struct group_origin *ret)
+{
+	const struct group *g = group_find(s, name);
+
+	if (!g)
+		return DTSS_E_NOT_FOUND;
+	ret->owner = g->owner;
+	ret->queue = g->queue;
+	return 0;
+}
+
 int group_next(const struct dtss_sched *s, const void **at, struct dtss_group *ret)
 {
 	const struct value *v = *at ? ((const struct value *)*at)->next : s->value_first;

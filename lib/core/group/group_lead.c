@@ -6,7 +6,7 @@
 /* Groups as they were stored, and the tasks that were loaded beside them. */
 static int group_decode(struct group *g, const uint8_t *data, size_t len)
 {
-	uint32_t kind, flags, state;
+	uint32_t kind, flags, state, news;
 	struct wire_in in;
 	int error = wire_open(&in, data, len, &kind, &flags);
 
@@ -18,8 +18,13 @@ static int group_decode(struct group *g, const uint8_t *data, size_t len)
 	g->seq = wire_get64(&in);
 	for (state = DTSS_TASK_SUCCEEDED; state < DTSS_TASK_STATES; state++)
 		g->counts[state] = wire_get64(&in);
-	if (wire_get_news(&in, WIRE_NEWS_KIND | GROUP_NEWS_UNMET) & GROUP_NEWS_UNMET)
+	news = wire_get_news(&in, WIRE_NEWS_KIND | GROUP_NEWS_UNMET | GROUP_NEWS_ORIGIN);
+	if (news & GROUP_NEWS_UNMET)
 		g->unmet = wire_get64(&in);
+	if (news & GROUP_NEWS_ORIGIN) {
+		g->owner = wire_get64(&in);
+		g->queue = wire_get64(&in);
+	}
 	return wire_close(&in);
 }
 

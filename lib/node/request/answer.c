@@ -2,6 +2,7 @@
 #include <string.h>
 #include "codec/answer.h"
 #include "codec/cut.h"
+#include "node/access/access.h"
 #include "node/node.h"
 
 /* Every request gets exactly one answer, and not before what it rests on is stored. */
@@ -28,6 +29,8 @@ void node_answer(struct dtss_node *n, struct node_request *r, int result, uint64
 	if (r->keep.failed && result >= 0)
 		result = DTSS_E_NOMEM; /* only queries make copies after the fact */
 	r->answer.result = result < 0 ? result : 0;
+	if (r->principal != NULL && result >= 0)
+		node_access_response(n, r);
 	if (seq > n->stored)
 		node_queue_push_by_seq(&n->held, r);
 	else
@@ -169,6 +172,8 @@ const struct dtss_task_view *dtss_node_answer_task(struct dtss_node *node, size_
 	DTSS_ASSERT(i < answer->u.submit.count);
 	if (dtss_sched_task_get(node->sched, answer->u.submit.ids[i], &node->view) != 0 ||
 	    dtss_sched_seq(node->sched) > node->stored)
+		return NULL;
+	if (!dtss_principal_may_task(node->given->principal, DTSS_RIGHT_READ, &node->view))
 		return NULL;
 	return &node->view;
 }

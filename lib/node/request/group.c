@@ -2,6 +2,7 @@
 #include <string.h>
 #include "core/driver.h"
 #include "node/request/group.h"
+#include "node/access/access.h"
 #include "node/node.h"
 
 /* Groups: what the engine counts of them, once that is stored. */
@@ -24,6 +25,16 @@ static void group_answer(struct dtss_node *n, struct node_request *r, const char
 	node_answer(n, r, rc, node_engine_seq(n));
 }
 
+static int group_next_visible(const struct dtss_node *n, const struct node_request *r, const void **at,
+			      struct dtss_group *ret)
+{
+	int rc;
+
+	while ((rc = group_next(n->sched, at, ret)) == 0 && !node_access_sees_group(n, r->principal, ret->name))
+		;
+	return rc;
+}
+
 /* Those behind that name, as they came. */
 static void group_list(struct dtss_node *n, struct node_request *r, const char *after, size_t limit)
 {
@@ -36,14 +47,14 @@ static void group_list(struct dtss_node *n, struct node_request *r, const char *
 		return;
 	}
 	groups = keep_array(&r->keep, limit, sizeof *groups);
-	while (after != NULL && group_next(n->sched, &at, &group) == 0 && strcmp(group.name, after) != 0)
+	while (after != NULL && group_next_visible(n, r, &at, &group) == 0 && strcmp(group.name, after) != 0)
 		;
 	while ((after == NULL || at != NULL) && count < limit && !r->keep.failed &&
-	       group_next(n->sched, &at, &group) == 0)
+	       group_next_visible(n, r, &at, &group) == 0)
 		group_keep(r, &groups[count++], &group);
 	r->answer.u.groups.groups = groups;
 	r->answer.u.groups.count = count;
-	r->answer.u.groups.more = at != NULL && group_next(n->sched, &at, &group) == 0;
+	r->answer.u.groups.more = at != NULL && group_next_visible(n, r, &at, &group) == 0;
 	node_answer(n, r, 0, node_engine_seq(n));
 }
 

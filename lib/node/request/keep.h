@@ -37,6 +37,7 @@ void *keep_take(struct keep *k, size_t size);
 void *keep_array(struct keep *k, size_t count, size_t element);
 void *keep_bytes(struct keep *k, const void *data, size_t len);
 const char *keep_string(struct keep *k, const char *text); /* NULL stays NULL */
+const char *const *keep_strings(struct keep *k, const char *const *texts, size_t count);
 
 /* Deep copies. Their result is of use only when failed is not set afterwards. */
 void keep_spec(struct keep *k, struct dtss_task_spec *ret_copy, const struct dtss_task_spec *spec);

@@ -6,7 +6,7 @@
 
 /* Copies of what an engine or a decoder lends only until its next call. */
 
-static const char *const *keep_strings(struct keep *k, const char *const *texts, size_t count)
+const char *const *keep_strings(struct keep *k, const char *const *texts, size_t count)
 {
 	const char **copy = keep_array(k, count, sizeof *copy);
 	size_t i;

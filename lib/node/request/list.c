@@ -2,6 +2,7 @@
 #include <string.h>
 #include "codec/indices.h"
 #include "core/driver.h"
+#include "node/access/access.h"
 #include "node/node.h"
 
 /*
@@ -20,8 +21,11 @@
  * Whether a task was retried is told by its links alone, so those flags are the node's business: what they leave out is taken
  * off the page when both have come together. Likewise the indices of an array, of which there may be a million: their ids
  * are one block, so the next page begins behind it.
+ *
+ * Engine and store know neither owners nor rights. The node leaves out those tasks as they arrive, and asks for larger slices.
  */
 #define NODE_LIST_SLICES 100
+#define NODE_LIST_FILTERED 256 /* the smallest slice when the node filters by owner or rights */
 
 struct node_list {
 	struct dtss_task_query query; /* after: where this slice begins */
@@ -31,6 +35,8 @@ struct node_list {
 	size_t live_count;
 	struct spot live_end; /* the engine was asked up to here */
 	uint32_t slices;
+	uint32_t limit;     /* of the page; query.limit is that of a slice */
+	const char *owner;  /* NULL: any */
 	uint32_t old;       /* 1: the store knows LIST alone */
 	uint32_t flags;     /* enum dtss_find_flag */
 	uint64_t block_end; /* of the last array: the id of its last index */
@@ -39,6 +45,15 @@ struct node_list {
 static struct spot node_list_spot(const struct node_list *l, const struct dtss_task_view *view)
 {
 	return query_spot(&l->query, view->id.v, view->finished_ns);
+}
+
+static int node_list_wants(const struct node_request *r, const struct dtss_task_view *view)
+{
+	const char *owner = r->list->owner;
+
+	if (owner != NULL && strcmp(owner, view->spec->owner != NULL ? view->spec->owner : "") != 0)
+		return 0;
+	return r->principal == NULL || node_access_lists(r, view);
 }
 
 /* ---- the engine's part ---- */
@@ -61,6 +76,8 @@ static int node_list_copy(struct dtss_node *n, struct node_request *r, size_t co
 		rc = dtss_sched_task_get(n->sched, (dtss_task_id){ spots[i].id }, &view);
 		if (rc < 0)
 			return rc;
+		if (!node_list_wants(r, &view))
+			continue;
 		(void)retry_links(n->sched, view.id, &links);
 		(void)node_array_successor(n, &view, &links);
 		l->live[l->live_count] = keep_linked(&r->keep, &view, &links);
@@ -124,6 +141,19 @@ static int node_list_check(struct dtss_node *n, struct node_request *r, const st
 	return 0;
 }
 
+/* Makes the query for the engine and the store. */
+static void node_list_widen(const struct node_request *r, struct dtss_task_query *q)
+{
+	const struct dtss_principal *p = r->principal;
+
+	if ((q->owner != NULL || !access_reads_all(p)) && q->limit < NODE_LIST_FILTERED)
+		q->limit = NODE_LIST_FILTERED;
+	if (p != NULL && p->role == DTSS_ROLE_READER && p->queue_count == 1 && q->queue == NULL)
+		q->queue = p->queues[0];
+	q->flags = 0;
+	q->owner = NULL;
+}
+
 void node_list_begin(struct dtss_node *n, struct node_request *r, const struct dtss_request *request)
 {
 	struct dtss_task_query q;
@@ -140,7 +170,9 @@ void node_list_begin(struct dtss_node *n, struct node_request *r, const struct d
 	r->list = l = keep_take(&r->keep, sizeof *l);
 	if (l != NULL) {
 		l->flags = q.flags;
-		q.flags = 0;
+		l->limit = q.limit;
+		l->owner = keep_string(&r->keep, q.owner);
+		node_list_widen(r, &q);
 		keep_query(&r->keep, &l->query, &q);
 		l->spots = keep_array(&r->keep, q.limit + 1, sizeof *l->spots);
 		l->live = keep_array(&r->keep, q.limit, sizeof *l->live);
@@ -253,7 +285,7 @@ static void node_list_add(struct node_list *l, struct node_page *page, const str
 	}
 	if (l->flags & DTSS_FIND_UNMET && view != NULL && !keep_links(view)->unmet)
 		return;
-	if (page->count == l->query.limit)
+	if (page->count == l->limit)
 		page->more = 1;
 	else
 		l->tasks[page->count++] = view;
@@ -299,7 +331,7 @@ static int node_list_history(struct dtss_node *n, struct node_request *r, struct
 			page->live_at++;
 		links = record_links(records[0].data, records[0].len);
 		(void)node_array_successor(n, view, &links);
-		if (!query_before(&l->query, page->end, at))
+		if (!query_before(&l->query, page->end, at) && node_list_wants(r, view))
 			node_list_add(l, page, keep_linked(&r->keep, view, &links));
 		dtss_task_view_free(view, &n->mem);
 		if (r->keep.failed)

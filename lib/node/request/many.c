@@ -122,6 +122,7 @@ static void many_ask(struct dtss_node *n, struct dtss_time now, struct node_requ
 	r->many->parts++;
 	part->whole = r;
 	part->actor = r->actor;
+	part->principal = r->principal;
 	part->orders = r->many->orders && request->type == DTSS_REQUEST_RETRY;
 	request->size = sizeof *request;
 	node_request_begin(n, now, part, request);

@@ -4,6 +4,7 @@
 #include "core/driver.h"
 #include "node/deps/array.h"
 #include "node/request/group.h"
+#include "node/access/access.h"
 #include "node/node.h"
 
 struct node_request *node_request_new(struct dtss_node *n, uint64_t token, uint32_t type)
@@ -96,18 +97,28 @@ void node_request_begin(struct dtss_node *n, struct dtss_time now, struct node_r
 		node_linked_ask(n, now, r, request);
 		return;
 	}
+	if (r->principal != NULL && node_access_role(n, r))
+		return;
 	refusal = node_refusal(n, request->type);
 	if (refusal != 0) {
 		node_answer(n, r, refusal, 0);
 		return;
 	}
-	if (request->type == DTSS_REQUEST_SCHEDULE) {
+	if (request->type != DTSS_REQUEST_SCHEDULE && parts > 0 && node_once_begin(n, now, r, parts))
+		return;
+	if (r->principal != NULL)
+		node_access_run(n, now, r, request);
+	else
+		node_request_run(n, now, r, request);
+}
+
+void node_request_run(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+		      const struct dtss_request *request)
+{
+	switch (request->type) {
+	case DTSS_REQUEST_SCHEDULE:
 		node_schedule_request(n, now, r, request->u.schedule);
 		return;
-	}
-	if (parts > 0 && node_once_begin(n, now, r, parts))
-		return;
-	switch (request->type) {
 	case DTSS_REQUEST_SUBMIT:
 		node_submit_begin(n, now, r, request);
 		return;
@@ -192,6 +203,9 @@ static void request_resume(struct dtss_node *n, struct dtss_time now, struct nod
 	case NODE_STAGE_LATEST:
 		node_latest_done(n, now, r, done);
 		return;
+	case NODE_STAGE_ACCESS:
+		node_access_resume(n, now, r, done);
+		return;
 	case NODE_STAGE_ARRAY:
 		node_array_done(n, now, r, done);
 		return;
@@ -225,6 +239,8 @@ static void request_act(struct dtss_node *n, struct dtss_time now, struct node_r
 		r->actor = keep_string(&r->keep, request->actor); /* these may have to ask the store first */
 	if (node_request_is_once(request->type))
 		r->once = node_once_keep(&r->keep, request->once);
+	if (request->principal != NULL && node_access_enter(n, r, request->principal))
+		return;
 	node_request_begin(n, now, r, request);
 	node_actor_did(n, request->actor, before);
 }
@@ -262,6 +278,9 @@ int dtss_node_request(struct dtss_node *node, struct dtss_time now, const struct
 		return DTSS_E_FORKED;
 	node_enter(node);
 	if (size_import(&known, sizeof known, request) != 0)
+		return DTSS_E_INVALID;
+	/* A link has one principal, which its server has authenticated. */
+	if (known.principal != NULL && (node->linked.wire != NULL || !access_is_valid(known.principal)))
 		return DTSS_E_INVALID;
 	return node_request(node, now, &known, NULL);
 }

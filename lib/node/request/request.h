@@ -23,6 +23,7 @@ enum node_stage {
 	NODE_STAGE_LOG,          /* log bytes */
 	NODE_STAGE_EVENTS,       /* events of the past */
 	NODE_STAGE_LATEST,       /* the rows of a dependency that may have been retried */
+	NODE_STAGE_ACCESS,       /* the rows of a task whose owner decides about the request */
 	NODE_STAGE_ARRAY         /* indices of an array that did not succeed */
 };
 
@@ -50,9 +51,12 @@ struct node_request {
 	uint32_t stage;  /* enum node_stage */
 	uint32_t waited; /* enum node_waited: not to be handed out */
 	dtss_task_id task;
-	const char *actor;            /* of one that goes on later */
-	const struct dtss_once *once; /* NULL: each time anew */
-	struct dtss_time begun;       /* with it: when the engine was asked for it */
+	const char *actor;                      /* of one that goes on later */
+	const struct dtss_once *once;           /* NULL: each time anew */
+	const struct dtss_principal *principal; /* NULL: no restriction */
+	struct node_admission *admission;       /* while its tasks are looked up: access/admit.c */
+	struct node_event_filter *filter;       /* EVENTS: access/events.c */
+	struct dtss_time begun;                 /* with it: when the engine was asked for it */
 	struct keep keep;
 	struct dtss_answer answer;
 	char field[64]; /* behind answer.problem */

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "codec/spec.h"
+#include "node/access/access.h"
 #include "node/node.h"
 
 /*
@@ -63,6 +64,10 @@ void node_submit_run(struct dtss_node *n, struct dtss_time now, struct node_requ
 		node_answer(n, r, DTSS_E_NOMEM, 0);
 		return;
 	}
+	/* Another owner may have created one of the groups while the request waited for the store. */
+	for (size_t i = 0; r->principal != NULL && i < count; i++)
+		if (node_access_joins(n, r, &specs[i], i))
+			return;
 	rc = DTSS_E_NOT_FOUND;
 	if (r->specs != NULL || !retry_leads(n->sched, specs, count))
 		rc = node_engine_submit(n, now, specs, r->hashes, count, ids, known);

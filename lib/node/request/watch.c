@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
+#include "node/access/access.h"
 #include "node/node.h"
 
 /* Events of the past, from the store: only what is durable is there, so the answer rests on nothing else. */
@@ -88,5 +89,5 @@ void node_watch_done(struct dtss_node *n, struct node_request *r, const struct d
 	r->answer.u.events.events = events;
 	r->answer.u.events.actors = actors;
 	r->answer.u.events.count = count;
-	node_answer(n, r, 0, 0);
+	node_access_events(n, r);
 }

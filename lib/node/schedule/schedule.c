@@ -2,6 +2,7 @@
 #include <string.h>
 #include "core/driver.h"
 #include "cron/cron.h"
+#include "node/access/access.h"
 #include "node/node.h"
 
 #define SCHEDULE_STEP_MAX 1024 /* decisions of one round */
@@ -44,6 +45,8 @@ static void slots_refill(const struct dtss_node *n, struct node_schedule *one)
 		const uint64_t run = workflow_run_of(one, &view);
 
 		filter.after = view.id.v;
+		if (!access_same_owner(view.spec, one->plan.def.task))
+			continue; /* It is a run of an earlier schedule with the same name. */
 		if (view.spec->array_of != 0 || (at > 0 && run <= slots->live[at - 1]) || run >= oldest)
 			continue;
 		memmove(slots->live + at + 1, slots->live + at, (slots->live_count++ - at) * sizeof *slots->live);
@@ -91,6 +94,8 @@ static int submit_task(struct dtss_node *n, struct dtss_time now, const struct n
 	uint8_t known;
 
 	slot_task_make(n->schedules.task, &one->plan, 0, run->slot_ns, run->payload);
+	if (node_access_intrudes(n, spec))
+		return DTSS_E_DENIED;
 	if (run->worker != NULL && slot_task_on(n->schedules.task, run->worker) != 0)
 		return DTSS_E_TOO_BIG;
 	if (run->in_order && run->worker != NULL)

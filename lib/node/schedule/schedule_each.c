@@ -2,6 +2,7 @@
 #include <string.h>
 #include "base/hash.h"
 #include "codec/turn.h"
+#include "node/access/access.h"
 #include "node/node.h"
 
 /*
@@ -104,6 +105,8 @@ int schedule_each_load(struct dtss_node *n, struct node_schedule *one)
 	filter.label_value = one->plan.def.name;
 	while (one->plan.def.each != NULL && (rc = dtss_sched_task_next(n->sched, &filter, &view)) == 0) {
 		filter.after = view.id.v;
+		if (!access_same_owner(view.spec, one->plan.def.task))
+			continue; /* It is a run of an earlier schedule with the same name. */
 		one->each_has_backlog |= slot_label(view.spec, TURN_LABEL) != NULL;
 		for (i = 0; i < view.spec->tag_count; i++) {
 			const char *tag = view.spec->tags[i];
@@ -137,7 +140,8 @@ static int each_next(const struct dtss_node *n, const struct node_schedule *one,
 
 	while ((rc = dtss_sched_worker_next(n->sched, after, ret)) == 0) {
 		if (ret->kind == DTSS_WORKER_AGENT && ret->status != DTSS_WORKER_OFFLINE &&
-		    has_tag(ret, one->plan.def.each))
+		    has_tag(ret, one->plan.def.each) &&
+		    dtss_tags_serve(ret->tags, ret->tag_count, access_queue(one->plan.def.task)))
 			return 0;
 		after = ret->name;
 	}

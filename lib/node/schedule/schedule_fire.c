@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdio.h>
 #include <string.h>
+#include "codec/scope.h"
 #include "cron/cron.h"
+#include "node/access/access.h"
 #include "node/node.h"
 
 /*
@@ -18,6 +20,7 @@
 struct node_fire {
 	char name[DTSS_NAME_LEN_MAX + 1];
 	char slot[SLOT_TEXT_MAX];
+	uint64_t owner; /* of the schedule, as a hash */
 	int64_t slot_ns;
 	uint64_t after; /* history was searched up to this id */
 	int outdated;   /* 1: the slot may have got a task since the search began */
@@ -99,7 +102,7 @@ static int fire_compare(struct node_request *r, const struct dtss_task_view *vie
 	char expected[80];
 	struct dtss_problem problem = { "slot", expected, 0 };
 
-	if (name == NULL || strcmp(name, r->fire->name) != 0)
+	if (name == NULL || strcmp(name, r->fire->name) != 0 || scope_hash(view->spec->owner) != r->fire->owner)
 		return 0;
 	snprintf(expected, sizeof expected, "a scheduled time that has no task yet, but it has task %llu",
 		 (unsigned long long)view->id.v);
@@ -187,6 +190,8 @@ static void fire_conclude(struct dtss_node *n, struct dtss_time now, struct node
 	size_t at;
 	struct node_schedule *one = schedule_find(n, r->fire->name, &at);
 
+	if (one != NULL && node_access_schedule_op(n, r, DTSS_SCHEDULE_FIRE, &one->plan.def))
+		return; /* Another owner's schedule has the name now, or this one was edited. */
 	if (schedule_change(n, now, r, r->fire->name))
 		return;
 	if (rc != 0) {
@@ -236,5 +241,6 @@ void schedule_fire(struct dtss_node *n, struct dtss_time now, struct node_reques
 	memcpy(r->fire->name, one->plan.def.name, strlen(one->plan.def.name) + 1);
 	slot_text(r->fire->slot, slot_ns);
 	r->fire->slot_ns = slot_ns;
+	r->fire->owner = scope_hash(one->plan.def.task->owner);
 	fire_search(n, now, r, one);
 }

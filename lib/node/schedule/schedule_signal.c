@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "codec/scope.h"
 #include "core/driver.h"
 #include "node/node.h"
 
@@ -110,7 +111,7 @@ int schedule_signals_load(struct dtss_node *n)
 
 static int signal_runs(const struct node_schedule *one, const char *name)
 {
-	return one->plan.def.signal != NULL && strcmp(one->plan.def.signal, name) == 0;
+	return one->plan.def.signal != NULL && scope_reaches(name, one->plan.def.signal, one->plan.def.task->owner);
 }
 
 static int signal_store(struct dtss_node *n, struct dtss_time now, const struct signal *signal)

@@ -65,8 +65,10 @@ void schedule_get(struct dtss_node *n, struct dtss_time now, struct node_request
 }
 
 /* 1: it is for who asked. */
-static int list_has(const struct node_schedule *one, const char *signal)
+static int list_has(const struct node_request *r, const struct node_schedule *one, const char *signal)
 {
+	if (!dtss_principal_may_schedule(r->principal, DTSS_RIGHT_READ, &one->plan.def))
+		return 0;
 	return signal == NULL ||
 	       (one->plan.def.signal != NULL && strncmp(one->plan.def.signal, signal, strlen(signal)) == 0);
 }
@@ -83,7 +85,7 @@ void schedule_list(struct dtss_node *n, struct dtss_time now, struct node_reques
 	if (request->name != NULL && schedule_find(n, request->name, &at) != NULL)
 		at++;
 	for (i = at; i < all->count && count < limit && bytes < DTSS_LIST_BYTES_MAX; i++) {
-		if (!list_has(all->names[i], request->signal))
+		if (!list_has(r, all->names[i], request->signal))
 			continue;
 		bytes += all->names[i]->plan.len;
 		count++;
@@ -92,9 +94,9 @@ void schedule_list(struct dtss_node *n, struct dtss_time now, struct node_reques
 	r->answer.u.schedules.views = views;
 	r->answer.u.schedules.count = views != NULL ? count : 0;
 	for (; views != NULL && count > 0; at++)
-		if (list_has(all->names[at], request->signal))
+		if (list_has(r, all->names[at], request->signal))
 			view_make(now, r, views++, all->names[at], NULL), count--;
-	while (i < all->count && !list_has(all->names[i], request->signal))
+	while (i < all->count && !list_has(r, all->names[i], request->signal))
 		i++;
 	r->answer.u.schedules.more = i < all->count;
 }

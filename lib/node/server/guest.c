@@ -2,6 +2,7 @@
 #include <string.h>
 #include "codec/answer.h"
 #include "core/driver.h"
+#include "node/access/access.h"
 #include "node/node.h"
 
 #define GUEST_ANSWER_MIN 512 /* most need no more room */
@@ -24,7 +25,8 @@ int dtss_guest_open(struct dtss_guest **ret_guest, struct dtss_node *node, const
 	if (!node_is_own(node))
 		return DTSS_E_FORKED;
 	if (node->linked.wire != NULL || size_import(&c, sizeof c, cfg) != 0 ||
-	    (c.actor != NULL && strlen(c.actor) > DTSS_ACTOR_LEN_MAX))
+	    (c.actor != NULL && strlen(c.actor) > DTSS_ACTOR_LEN_MAX) ||
+	    (c.principal != NULL && !access_is_valid(c.principal)))
 		return DTSS_E_INVALID;
 	if (node->guests.count - node->guests.agents.count >= DTSS_GUESTS_MAX)
 		return DTSS_E_FULL;
@@ -32,6 +34,13 @@ int dtss_guest_open(struct dtss_guest **ret_guest, struct dtss_node *node, const
 	if (guest == NULL)
 		return DTSS_E_NOMEM;
 	memset(guest, 0, sizeof *guest);
+	keep_init(&guest->keep, &node->mem);
+	guest->principal = access_keep(&guest->keep, c.principal);
+	if (guest->keep.failed) {
+		keep_fini(&guest->keep);
+		node->mem.release(node->mem.ctx, guest, sizeof *guest);
+		return DTSS_E_NOMEM;
+	}
 	guest->node = node;
 	guest->ctx = c.ctx;
 	guest->actor = guest_text(node, c.actor);
@@ -61,6 +70,7 @@ static void guest_free(struct dtss_guest *guest)
 	node_guest_assigns_fini(guest);
 	link_stream_fini(&guest->in);
 	link_stream_fini(&guest->out);
+	keep_fini(&guest->keep);
 	n->mem.release(n->mem.ctx, guest, sizeof *guest);
 }
 
@@ -206,6 +216,8 @@ static int guest_put(struct dtss_node *n, struct dtss_guest *guest, struct node_
 	struct dtss_task_links *links = keep_array(&r->keep, count, sizeof *links);
 	uint8_t *room;
 
+	if (guest->release < 3 && r->answer.result == 0)
+		node_access_hide_owners(r);
 	for (i = 0; i < count && links != NULL; i++) {
 		links[i].size = sizeof links[i];
 		if (node_answer_links(n, r, i, &links[i]) < 0)

@@ -7,6 +7,7 @@
 #include "base/map.h"
 #include "link/hello.h"
 #include "link/stream.h"
+#include "node/request/keep.h"
 #include "node/request/queue.h"
 
 /*
@@ -37,7 +38,10 @@ struct dtss_guest {
 	struct link_stream out;
 	struct guest_assigns assigns;
 	void *ctx;
-	char *actor;                      /* NULL: not told */
+	char *actor;                            /* NULL: not told */
+	const struct dtss_principal *principal; /* in keep; NULL: no restriction */
+	struct keep keep;
+	uint32_t release;                 /* from its HELLO */
 	char client[LINK_CLIENT_MAX + 1]; /* "": it has not said HELLO */
 	char worker[DTSS_NAME_LEN_MAX + 1];
 	uint64_t incarnation; /* of its worker's last heartbeat; 0: it never took anything */

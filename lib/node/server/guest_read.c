@@ -34,11 +34,60 @@ static int guest_request(struct dtss_guest *guest, struct dtss_time now, const u
 		return guest_refuse(guest, token, type, rc);
 	}
 	request->actor = guest->actor; /* it does not speak for others */
+	request->principal = guest->principal;
 	rc = node_request(n, now, request, guest);
 	if (rc != 0)
 		rc = guest_refuse(guest, request->token, request->type, rc);
 	request_free(request, &n->mem);
 	return rc;
+}
+
+/* An agent's link is closed. A program keeps its link, because it may have requests under way, and gets the result. */
+static int guest_denied(struct dtss_guest *guest, const struct dtss_heartbeat *hb, int result)
+{
+	struct dtss_message message = { .size = sizeof message, .type = DTSS_MESSAGE_ANSWER };
+
+	if (result == DTSS_E_NOT_LEADER)
+		return 0;
+	if (guest->client[0] == '\0')
+		return result;
+	message.u.answer.number = hb->number;
+	message.u.answer.incarnation = hb->incarnation;
+	message.u.answer.epoch = guest->node->epoch;
+	memcpy(message.u.answer.identity, guest->node->store_info.identity, DTSS_IDENTITY_LEN);
+	message.u.answer.result = result;
+	(void)node_guest_send(guest, &message); /* The next heartbeat gets another. */
+	return 0;
+}
+
+static int guest_heartbeat(struct dtss_guest *guest, struct dtss_time now, struct dtss_message *message)
+{
+	struct dtss_heartbeat *hb = &message->u.heartbeat.heartbeat;
+	struct dtss_node *n = guest->node;
+	int rc = guest->client[0] == '\0' ? node_guest_agent_heard(guest, hb) : 0;
+
+	if (rc != 0 || n->sched == NULL)
+		return rc;
+	if (!guest->agent)
+		node_guest_program_heard(guest, hb);
+	guest->incarnation = hb->incarnation;
+	if (guest->assigns.first_heartbeat == 0)
+		guest->assigns.first_heartbeat = hb->number;
+	node_message(n, now, message, guest->worker, 0);
+	return 0;
+}
+
+/* The check comes first, because an agent's heartbeat displaces an older link of the same worker. */
+static int guest_heartbeat_checked(struct dtss_guest *guest, struct dtss_time now, struct dtss_message message)
+{
+	struct dtss_heartbeat_room room;
+	struct dtss_problem problem;
+	int rc;
+
+	if (guest->client[0] != '\0' && guest->worker[0] != '\0')
+		message.u.heartbeat.heartbeat.name = guest->worker;
+	rc = dtss_node_authorize_heartbeat(guest->node, guest->principal, &message, &room, &problem);
+	return rc < 0 ? guest_denied(guest, &message.u.heartbeat.heartbeat, rc) : guest_heartbeat(guest, now, &message);
 }
 
 static int guest_message(struct dtss_guest *guest, struct dtss_time now, const uint8_t *frame, size_t len)
@@ -49,16 +98,9 @@ static int guest_message(struct dtss_guest *guest, struct dtss_time now, const u
 
 	if (rc < 0)
 		return rc;
-	if (guest->client[0] == '\0')
-		rc = node_guest_agent_heard(guest, &message->u.heartbeat.heartbeat);
-	if (rc == 0 && n->sched != NULL && message->type == DTSS_MESSAGE_HEARTBEAT) {
-		if (!guest->agent)
-			node_guest_program_heard(guest, &message->u.heartbeat.heartbeat);
-		guest->incarnation = message->u.heartbeat.heartbeat.incarnation;
-		if (guest->assigns.first_heartbeat == 0)
-			guest->assigns.first_heartbeat = message->u.heartbeat.heartbeat.number;
-		node_message(n, now, message, guest->worker, 0);
-	}
+	if (message->type == DTSS_MESSAGE_HEARTBEAT)
+		rc = guest->principal != NULL ? guest_heartbeat_checked(guest, now, *message) :
+						guest_heartbeat(guest, now, message);
 	dtss_message_free(message, &n->mem);
 	return rc;
 }

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "codec/wire.h"
+#include "node/access/access.h"
 #include "node/node.h"
 
 /*
@@ -22,6 +23,9 @@ int node_guest_watch(struct dtss_guest *guest, const uint8_t *frame, size_t len)
 		return DTSS_E_NOMEM;
 	r->guest = guest;
 	guest->asked++;
+	r->principal = guest->principal;
+	if (r->principal != NULL && node_access_role(n, r))
+		return 0;
 	if (after == LINK_WATCH_NOW) {
 		r->answer.u.events.last = n->stored;
 		node_answer(n, r, 0, 0);
@@ -45,6 +49,9 @@ static int guest_recent(struct dtss_node *n, struct node_request *r)
 		return 0;
 	r->answer.u.events.events = &n->events[first];
 	r->answer.u.events.count = n->event_count - first;
+	if (!access_reads_all(r->principal))
+		r->answer.u.events.events =
+			keep_bytes(&r->keep, &n->events[first], (n->event_count - first) * sizeof *n->events);
 	r->answer.u.events.actors = keep_array(&r->keep, n->event_count - first, sizeof(const char *));
 	r->answer.u.events.last = n->stored;
 	return 1;
@@ -63,7 +70,7 @@ int node_guests_tell(struct dtss_node *n)
 		node_queue_remove(r);
 		count++;
 		if (r->guest->closed || guest_recent(n, r)) {
-			node_answer(n, r, 0, 0);
+			node_access_events(n, r);
 			continue;
 		}
 		request.u.events.after = r->watch_after;

@@ -4,6 +4,7 @@
 #include "codec/wire.h"
 #include "core/driver.h"
 #include "base/hash.h"
+#include "node/access/access.h"
 #include "node/node.h"
 
 /* Who a guest is, and under which name its worker is known: of two programs that run the same code no two have one name. */
@@ -52,9 +53,25 @@ static int guest_name_is_free(struct dtss_node *n, const char *name)
 	       !view.draining;
 }
 
-/* "resize", "resize-2", "resize-3", ... */
-static void guest_name(struct dtss_node *n, const char *wanted, char *ret_name)
+/* Returns 1 if the program is named after its principal. It could otherwise take the name of another's worker. */
+static int guest_is_confined(const struct dtss_guest *guest)
 {
+	const struct dtss_principal *p = guest->principal;
+
+	return p != NULL && (p->role != DTSS_ROLE_ADMIN || p->task.v != 0);
+}
+
+/* "web-2" may be the name of another token, so a confined program gets "web~2". */
+static char guest_mark(const struct dtss_guest *guest)
+{
+	return guest_is_confined(guest) ? DTSS_WORKER_SUFFIX_MARK : '-';
+}
+
+/* "resize", "resize-2", "resize-3", ... */
+static void guest_name(struct dtss_guest *guest, const char *wanted)
+{
+	struct dtss_node *n = guest->node;
+	char *ret_name = guest->worker;
 	char digits[24];
 	size_t len = strlen(wanted), at;
 	uint64_t number = 1, rest;
@@ -68,7 +85,7 @@ static void guest_name(struct dtss_node *n, const char *wanted, char *ret_name)
 		digits[--at] = '\0';
 		for (rest = ++number; rest > 0; rest /= 10)
 			digits[--at] = (char)('0' + rest % 10);
-		digits[--at] = '-';
+		digits[--at] = guest_mark(guest);
 		memcpy(ret_name + len, digits + at, sizeof digits - at);
 	}
 }
@@ -96,23 +113,25 @@ static int guest_name_reclaim(struct dtss_node *n, const char *name, const char 
  * A name is stored only with its first heartbeat, and is free again when its worker is offline. So a program may come back
  * and find its name given away. It then works under an alias, which is unique and which every later node derives alike.
  */
-static void guest_alias(const char *name, const char *client, char *ret_alias)
+static void guest_alias(const struct dtss_guest *guest, const char *name, const char *client, char *ret_alias)
 {
 	size_t len = strlen(name), room = DTSS_NAME_LEN_MAX - LINK_CLIENT_MAX - 1;
 
 	if (len > room)
 		len = room;
 	memcpy(ret_alias, name, len);
-	ret_alias[len] = '-';
+	ret_alias[len] = guest_mark(guest);
 	memcpy(ret_alias + len + 1, client, strlen(client) + 1);
 }
 
-static int guest_name_again(struct dtss_node *n, const struct link_hello *hello, char *ret_name)
+static int guest_name_again(struct dtss_guest *guest, const struct link_hello *hello)
 {
+	struct dtss_node *n = guest->node;
+	char *ret_name = guest->worker;
 	char alias[DTSS_NAME_LEN_MAX + 1];
 	struct dtss_worker_view view;
 
-	guest_alias(hello->worker, hello->client, alias);
+	guest_alias(guest, hello->worker, hello->client, alias);
 	if (dtss_sched_worker_get(n->sched, alias, &view) < 0 && guest_name_reclaim(n, hello->worker, hello->client))
 		memcpy(ret_name, hello->worker, strlen(hello->worker) + 1);
 	else if (hello->client[0] != '\0' && guest_name_reclaim(n, alias, hello->client))
@@ -134,7 +153,7 @@ void node_guest_program_heard(struct dtss_guest *guest, struct dtss_heartbeat *h
 	if (guest->incarnation != 0 || dtss_sched_worker_get(n->sched, guest->worker, &view) < 0 ||
 	    view.incarnation <= hb->incarnation)
 		return;
-	guest_alias(guest->worker, guest->client, alias);
+	guest_alias(guest, guest->worker, guest->client, alias);
 	if (!guest_name_reclaim(n, alias, guest->client))
 		return;
 	node_guest_unname(guest);
@@ -158,14 +177,22 @@ static int guest_enter(struct dtss_guest *guest, const struct link_hello *hello)
 {
 	struct dtss_node *n = guest->node;
 
+	if (guest->principal != NULL && guest->principal->role == 0)
+		return DTSS_E_DENIED;
 	if (n->sched == NULL)
 		return n->state == DTSS_NODE_FAILED ? n->error : DTSS_E_NOT_LEADER;
 	if (map_reserve(&n->guests.workers, &n->mem, 1) < 0)
 		return DTSS_E_NOMEM;
-	if (!hello->again)
-		guest_name(n, hello->worker[0] != '\0' ? hello->worker : "program", guest->worker);
-	else if (guest_name_again(n, hello, guest->worker) < 0)
+	if (guest_is_confined(guest) && hello->again &&
+	    !access_has_name(guest->principal, hello->worker, strlen(hello->worker)))
+		return DTSS_E_DENIED;
+	if (guest_is_confined(guest) && !hello->again)
+		guest_name(guest, guest->principal->name);
+	else if (!hello->again)
+		guest_name(guest, hello->worker[0] != '\0' ? hello->worker : "program");
+	else if (guest_name_again(guest, hello) < 0)
 		return DTSS_E_STALE;
+	guest->release = hello->release;
 	map_insert(&n->guests.workers, node_guest_hash(n, guest->worker), guest);
 	if (hello->client[0] != '\0')
 		memcpy(guest->client, hello->client, strlen(hello->client) + 1);

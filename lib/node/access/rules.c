@@ -1,0 +1,171 @@
+/* SPDX-License-Identifier: MIT */
+#include <stdio.h>
+#include <string.h>
+#include <dtss/token.h>
+#include "codec/cut.h"
+#include "codec/scope.h"
+#include "node/access/access.h"
+
+/* The roles that may make each type of request, and the texts of denials. */
+
+enum access_roles {
+	ACCESS_ADMIN = 1 << DTSS_ROLE_ADMIN,
+	ACCESS_MANAGERS = ACCESS_ADMIN | 1 << DTSS_ROLE_OPERATOR,
+	ACCESS_SUBMITTERS = ACCESS_MANAGERS | 1 << DTSS_ROLE_SUBMITTER,
+	ACCESS_READERS = ACCESS_SUBMITTERS | 1 << DTSS_ROLE_READER,
+	ACCESS_WORKER = 1 << DTSS_ROLE_WORKER,
+	ACCESS_ALL = ACCESS_READERS | ACCESS_WORKER,
+	ACCESS_NO_ATTEMPT = 1 << DTSS_ROLE_END /* An attempt does not get this right from its owner. */
+};
+
+struct access_rule {
+	unsigned roles; /* enum access_roles */
+	const char *expected;
+};
+
+/* The switch has no default, so a request type without a rule fails the build. */
+#pragma GCC diagnostic push
+#pragma GCC diagnostic error "-Wswitch"
+static struct access_rule access_rule(enum dtss_request_type type)
+{
+	switch (type) {
+	case DTSS_REQUEST_SUBMIT:
+		return (struct access_rule){ ACCESS_SUBMITTERS, "admin, operator or submitter to submit tasks" };
+	case DTSS_REQUEST_CANCEL:
+	case DTSS_REQUEST_RETRY:
+	case DTSS_REQUEST_HOLD:
+	case DTSS_REQUEST_RELEASE:
+	case DTSS_REQUEST_REMOVE:
+	case DTSS_REQUEST_MANY:
+		return (struct access_rule){ ACCESS_SUBMITTERS, "admin, operator or submitter to change tasks" };
+	case DTSS_REQUEST_GET:
+	case DTSS_REQUEST_LIST:
+	case DTSS_REQUEST_EXPLAIN:
+	case DTSS_REQUEST_LOG_READ:
+	case DTSS_REQUEST_EVENTS:
+	case DTSS_REQUEST_WORKERS:
+	case DTSS_REQUEST_SCHEDULE: /* schedules.c has a rule for each operation. */
+		return (struct access_rule){ ACCESS_ALL, "a known role" };
+	case DTSS_REQUEST_FIND:
+	case DTSS_REQUEST_STATS:
+	case DTSS_REQUEST_GROUP:
+	case DTSS_REQUEST_GROUPS:
+		return (struct access_rule){ ACCESS_READERS, "admin, operator, submitter or reader for this query" };
+	case DTSS_REQUEST_LOG_APPEND:
+		return (struct access_rule){ ACCESS_SUBMITTERS | ACCESS_WORKER,
+					     "admin, operator, submitter or worker to write input or output" };
+	case DTSS_REQUEST_HEARTBEAT:
+		return (struct access_rule){ ACCESS_ADMIN | ACCESS_WORKER | ACCESS_NO_ATTEMPT,
+					     "admin or worker to send heartbeats" };
+	case DTSS_REQUEST_PLACE:
+		return (struct access_rule){ ACCESS_MANAGERS, "admin or operator to reserve a worker" };
+	case DTSS_REQUEST_DRAIN:
+	case DTSS_REQUEST_CORDON:
+	case DTSS_REQUEST_UNCORDON:
+		return (struct access_rule){ ACCESS_MANAGERS, "admin or operator to control workers" };
+	case DTSS_REQUEST_TOKEN:
+		return (struct access_rule){ ACCESS_ADMIN | ACCESS_NO_ATTEMPT, "admin to manage tokens" };
+	case DTSS_REQUEST_AUDIT:
+		return (struct access_rule){ ACCESS_MANAGERS, "admin or operator to read the audit log" };
+	}
+	return (struct access_rule){ 0, "a role that may make this request" };
+}
+#pragma GCC diagnostic pop
+
+/* Names are cut to 48 bytes, so that the end of each text fits into a response. */
+void access_wrong_role(char *ret, size_t cap, const struct dtss_principal *p, const char *roles)
+{
+#define ACCESS_ROLE_NAME(name, value, text) [value] = (text),
+	static const char *const names[] = { "none", DTSS_ROLES(ACCESS_ROLE_NAME) };
+#undef ACCESS_ROLE_NAME
+	char name[49];
+
+	cut_text(name, sizeof name, p->name);
+	if (p->task.v != 0)
+		(void)snprintf(ret, cap, "%s, but this is the token of a task of %s \"%s\"", roles, names[p->role],
+			       name);
+	else
+		(void)snprintf(ret, cap, "%s, but \"%s\" has the role %s", roles, name, names[p->role]);
+}
+
+void access_not_listed(char *ret, size_t cap, const struct dtss_principal *p, const char *kind, const char *value)
+{
+	char name[49], given[49];
+
+	cut_text(name, sizeof name, p->name);
+	cut_text(given, sizeof given, value);
+	(void)snprintf(ret, cap, "%s of %s \"%s\", but \"%s\" is not one", kind,
+		       p->role == DTSS_ROLE_WORKER ? "worker" : "submitter", name, given);
+}
+
+int node_deny(struct dtss_node *n, struct node_request *r, const char *field, const char *expected, size_t index)
+{
+	const struct dtss_problem problem = { field, expected, index };
+
+	node_answer_problem(n, r, DTSS_E_DENIED, &problem);
+	return 1;
+}
+
+int node_deny_unlisted(struct dtss_node *n, struct node_request *r, const char *field, const char *kind,
+		       const char *value, size_t index)
+{
+	char expected[sizeof r->expected];
+
+	access_not_listed(expected, sizeof expected, r->principal, kind, value);
+	return node_deny(n, r, field, expected, index);
+}
+
+int node_deny_role(struct dtss_node *n, struct node_request *r, const char *roles)
+{
+	char expected[sizeof r->expected];
+
+	access_wrong_role(expected, sizeof expected, r->principal, roles);
+	return node_deny(n, r, "role", expected, 0);
+}
+
+/* A receipt never expires and has no scope, so only the server's own principals and managers may store one. */
+static int access_may_receipt(const struct dtss_principal *p)
+{
+	return access_manages(p) || strncmp(p->name, DTSS_TOKEN_RESERVED, strlen(DTSS_TOKEN_RESERVED)) == 0;
+}
+
+int node_access_role(struct dtss_node *n, struct node_request *r)
+{
+	const struct access_rule rule = access_rule((enum dtss_request_type)r->answer.type);
+	const struct dtss_principal *p = r->principal;
+
+	if (!(rule.roles & 1U << p->role) || (p->task.v != 0 && rule.roles & ACCESS_NO_ATTEMPT))
+		return node_deny_role(n, r, rule.expected);
+	if (p->task.v != 0 && n->sched != NULL && !dtss_sched_fence_live(n->sched, p->task, p->fence))
+		return node_deny(n, r, "token", "the token of a running attempt, but this attempt has ended", 0);
+	if (r->once != NULL && r->once->part == ONCE_RECEIPT && !access_may_receipt(p))
+		return node_deny_role(n, r, "admin or operator to store a receipt");
+	return 0;
+}
+
+static const char *access_scoped(struct node_request *r, const char *name)
+{
+	char scoped[DTSS_NAME_LEN_MAX + 1];
+
+	if (strlen(name) > DTSS_NAME_LEN_MAX)
+		return name; /* The engine rejects it. */
+	scope_name(scoped, name, r->principal->name);
+	return keep_string(&r->keep, scoped);
+}
+
+int node_access_enter(struct dtss_node *n, struct node_request *r, const struct dtss_principal *p)
+{
+	struct dtss_once *once = (struct dtss_once *)r->once; /* the request's own copy */
+
+	r->principal = r->guest != NULL ? p : access_keep(&r->keep, p); /* A client session outlives its requests. */
+	if (!r->keep.failed && once != NULL && once->part != ONCE_RECEIPT && once->key != NULL &&
+	    once->key[0] != '\0') {
+		once->key = access_scoped(r, once->key);
+		once->client = access_scoped(r, once->client != NULL ? once->client : "");
+	}
+	if (!r->keep.failed)
+		return 0;
+	r->principal = NULL;
+	node_answer(n, r, DTSS_E_NOMEM, 0);
+	return 1;
+}

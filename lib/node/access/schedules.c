@@ -1,0 +1,221 @@
+/* SPDX-License-Identifier: MIT */
+#include <string.h>
+#include "codec/scope.h"
+#include "node/access/access.h"
+
+/* Schedules and signals. A schedule's owner is the owner of its tasks, and stays the same when the schedule is edited. */
+#define ACCESS_BOOT_SIGNAL "boot:"
+
+/* Finds USER in "file:WORKER:USER:/PATH", or "" if there is none. Returns 0 if the signal has a different form. */
+static int schedules_file_user(const char *signal, char ret[DTSS_NAME_LEN_MAX + 1])
+{
+	const char *path = signal_is_file(signal) ? strchr(signal, '/') : NULL, *user = path;
+
+	ret[0] = '\0';
+	if (path == NULL || path[-1] != ':')
+		return path == NULL;
+	for (user--; user > signal && user[-1] != ':'; user--)
+		;
+	if (user > signal + strlen(DTSS_SIGNAL_FILE)) {
+		memcpy(ret, user, (size_t)(path - 1 - user));
+		ret[path - 1 - user] = '\0';
+	}
+	return 1;
+}
+
+/* The agent reads the directory of a file trigger with the rights of the user that the signal names. */
+static int schedules_check_trigger(struct dtss_node *n, struct node_request *r, const char *signal)
+{
+	char user[DTSS_NAME_LEN_MAX + 1];
+
+	if (access_manages(r->principal))
+		return 0;
+	if (!schedules_file_user(signal, user))
+		return node_deny(n, r, "signal", "file:WORKER:/PATH or file:WORKER:USER:/PATH", 0);
+	return !access_has_user(r->principal, user) && node_deny_unlisted(n, r, "signal", "a run-as user", user, 0);
+}
+
+/* Returns 1 if the schedule already runs a task in that queue as that user. */
+static int schedules_uses(const struct dtss_schedule *def, const char *queue, const char *user)
+{
+	for (size_t i = 0; i < plan_task_count(def); i++) {
+		const struct dtss_task_spec *task = &def->task[i];
+
+		if ((queue == NULL || strcmp(access_queue(task), queue) == 0) &&
+		    (user == NULL || user[0] == '\0' || (task->user != NULL && strcmp(task->user, user) == 0)))
+			return 1;
+	}
+	return 0;
+}
+
+/* The owner gets the output of every run, so another editor may not lend it a queue or a user. */
+static int schedules_check_loan(struct dtss_node *n, struct node_request *r, const struct dtss_schedule *def,
+				const struct dtss_schedule *old)
+{
+	char user[DTSS_NAME_LEN_MAX + 1], old_user[DTSS_NAME_LEN_MAX + 1];
+
+	for (size_t i = 0; i < plan_task_count(def); i++) {
+		if (!schedules_uses(old, access_queue(&def->task[i]), NULL))
+			return node_deny(n, r, "task.queue",
+					 "a queue that the schedule already uses; only its owner can add one", i);
+		if (!schedules_uses(old, NULL, def->task[i].user))
+			return node_deny(n, r, "task.user",
+					 "a user that the schedule already uses; only its owner can add one", i);
+	}
+	(void)schedules_file_user(old->signal, old_user);
+	if (!schedules_file_user(def->signal, user) ||
+	    (strcmp(user, old_user) != 0 && !schedules_uses(old, NULL, user)))
+		return node_deny(n, r, "signal", "a user that the schedule already uses; only its owner can add one",
+				 0);
+	return 0;
+}
+
+/* Another editor has read the definition without here_env, and must not lose it by sending the definition back. */
+static void schedules_restore(struct dtss_task_spec *task, const struct dtss_schedule *old)
+{
+	for (size_t i = 0; i < plan_task_count(old) && task->here_env == 0 && task->here != NULL; i++)
+		if (old->task[i].here != NULL && strcmp(old->task[i].here, task->here) == 0 &&
+		    old->task[i].here_host == task->here_host)
+			task->here_env = old->task[i].here_env;
+}
+
+static int schedules_stamp(struct dtss_node *n, struct node_request *r, struct dtss_schedule *def,
+			   const struct dtss_schedule *old)
+{
+	const char *owner = old != NULL ? keep_string(&r->keep, old->task->owner) : r->principal->name;
+	struct dtss_task_spec *tasks = keep_array(&r->keep, plan_task_count(def), sizeof *tasks);
+	const int is_foreign = old != NULL && !access_owns(r->principal, old->task);
+
+	if (r->keep.failed) {
+		node_answer(n, r, DTSS_E_NOMEM, 0);
+		return 1;
+	}
+	for (size_t i = 0; i < plan_task_count(def); i++) {
+		(void)size_import(&tasks[i], sizeof tasks[i], plan_task(def, i));
+		if (node_access_stamp(n, r, &tasks[i], owner, i))
+			return 1;
+		if (is_foreign)
+			schedules_restore(&tasks[i], old);
+	}
+	def->task = tasks;
+	if (def->task_count == 0 && node_access_joins(n, r, tasks, 0)) /* Each run of a workflow has a new group. */
+		return 1;
+	if (def->task_count == 0 && node_access_intrudes(n, tasks))
+		return node_deny(n, r, "task.group", "only groups of the schedule's owner", 0);
+	return schedules_check_trigger(n, r, def->signal) ||
+	       (is_foreign && owner != NULL && schedules_check_loan(n, r, def, old));
+}
+
+static int schedules_put(struct dtss_node *n, struct node_request *r, struct dtss_schedule_request *request,
+			 struct dtss_schedule *def)
+{
+	struct dtss_problem problem = { "schedule", "a schedule definition", 0 };
+	int rc = request->schedule != NULL ? plan_import(def, request->schedule, &problem) : DTSS_E_INVALID;
+	const struct node_schedule *old = NULL;
+	size_t at;
+
+	if (rc == 0)
+		old = schedule_find(n, def->name, &at);
+	if (old != NULL && !dtss_principal_may_schedule(r->principal, DTSS_RIGHT_CONTROL, &old->plan.def)) {
+		problem = (struct dtss_problem){ "name", "a name that no other schedule uses", 0 };
+		rc = DTSS_E_CONFLICT;
+	}
+	if (rc < 0) {
+		node_answer_problem(n, r, rc, &problem);
+		return 1;
+	}
+	request->schedule = def;
+	return schedules_stamp(n, r, def, old != NULL && request->what == DTSS_SCHEDULE_PUT ? &old->plan.def : NULL);
+}
+
+int node_access_schedule_op(struct dtss_node *n, struct node_request *r, uint32_t what, const struct dtss_schedule *def)
+{
+	const struct dtss_principal *p = r->principal;
+	const int starts = what == DTSS_SCHEDULE_FIRE || what == DTSS_SCHEDULE_RESUME || what == DTSS_SCHEDULE_FILE;
+
+	if (!dtss_principal_may_schedule(p, DTSS_RIGHT_READ, def)) {
+		schedule_missing(n, r);
+		return 1;
+	}
+	if (access_manages(p) || p->role != DTSS_ROLE_SUBMITTER || !starts)
+		return 0;
+	for (size_t i = 0; i < plan_task_count(def); i++)
+		if (node_access_runs(n, r, &def->task[i], i))
+			return 1;
+	return schedules_check_trigger(n, r, def->signal);
+}
+
+static int schedules_is_own_boot(const struct dtss_principal *p, const char *signal)
+{
+	const size_t len = strlen(ACCESS_BOOT_SIGNAL);
+
+	return strncmp(signal, ACCESS_BOOT_SIGNAL, len) == 0 && access_has_name(p, signal + len, strlen(signal + len));
+}
+
+static int schedules_signal(struct dtss_node *n, struct node_request *r, struct dtss_schedule_request *request,
+			    char scoped[DTSS_NAME_LEN_MAX + 1])
+{
+	const struct dtss_principal *p = r->principal;
+
+	if (access_manages(p) || request->name == NULL || request->name[0] == '\0')
+		return 0;
+	if (p->role == DTSS_ROLE_WORKER) {
+		/* With a payload or a scope, it would be more than the report of a reboot. */
+		return (!schedules_is_own_boot(p, request->name) || strchr(request->name, '\n') != NULL ||
+			(request->payload != NULL && request->payload[0] != '\0')) &&
+		       node_deny_role(n, r,
+				      "admin, operator or submitter to send a signal other than its own boot:NAME");
+	}
+	if (strlen(request->name) > SCOPE_NAME_LEN_MAX) {
+		node_answer_invalid(n, r, "name", "at most 238 bytes in a submitter's signal");
+		return 1;
+	}
+	scope_name(scoped, request->name, p->name);
+	request->name = scoped;
+	return 0;
+}
+
+static int schedules_check_role(struct dtss_node *n, struct node_request *r, uint32_t what)
+{
+	const uint32_t role = r->principal->role;
+
+	if (role == DTSS_ROLE_READER && what != DTSS_SCHEDULE_GET && what != DTSS_SCHEDULE_LIST)
+		return node_deny_role(n, r, "admin, operator or submitter to change schedules or send signals");
+	if (role == DTSS_ROLE_WORKER && what != DTSS_SCHEDULE_LIST && what != DTSS_SCHEDULE_FILE &&
+	    what != DTSS_SCHEDULE_SIGNAL)
+		return node_deny_role(n, r,
+				      what == DTSS_SCHEDULE_GET ?
+					      "admin, operator, submitter or reader for this query" :
+					      "admin, operator or submitter to change schedules");
+	return 0;
+}
+
+void node_access_schedule(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			  const struct dtss_schedule_request *theirs)
+{
+	char scoped[DTSS_NAME_LEN_MAX + 1];
+	struct dtss_schedule_request request;
+	const struct node_schedule *one;
+	struct dtss_schedule def;
+	int answered = 0;
+	size_t at;
+
+	if (theirs == NULL || size_import(&request, sizeof request, theirs) != 0) {
+		node_answer_invalid(n, r, "schedule", "a request that this library version supports");
+		return;
+	}
+	if (schedules_check_role(n, r, request.what))
+		return;
+	if (request.what == DTSS_SCHEDULE_PUT || request.what == DTSS_SCHEDULE_ADD) {
+		answered = schedules_put(n, r, &request, &def);
+	} else {
+		request.schedule = NULL; /* A repeated request would be answered with the schedule of this name. */
+		one = request.name != NULL ? schedule_find(n, request.name, &at) : NULL;
+		if (request.what == DTSS_SCHEDULE_SIGNAL)
+			answered = schedules_signal(n, r, &request, scoped);
+		else if (request.what != DTSS_SCHEDULE_LIST && one != NULL)
+			answered = node_access_schedule_op(n, r, request.what, &one->plan.def);
+	}
+	if (!answered)
+		node_schedule_request(n, now, r, &request);
+}

@@ -1,0 +1,90 @@
+/* SPDX-License-Identifier: MIT */
+#include <string.h>
+#include "base/hash.h"
+#include "codec/request.h"
+#include "codec/scope.h"
+#include "node/access/access.h"
+
+/* Checks the task specifications of a submission or a schedule, and stamps them with their owner. */
+
+int node_access_runs(struct dtss_node *n, struct node_request *r, const struct dtss_task_spec *spec, size_t index)
+{
+	const struct dtss_principal *p = r->principal;
+
+	if (access_manages(p))
+		return 0;
+	if (!dtss_principal_may_queue(p, DTSS_RIGHT_CONTROL, spec->queue))
+		return node_deny_unlisted(n, r, "queue", "a queue", access_queue(spec), index);
+	if (!access_has_user(p, spec->user))
+		return node_deny_unlisted(n, r, "user", "a run-as user", spec->user, index);
+	return 0;
+}
+
+/* The scheduler finds the runs of a schedule and the parts of an array by these labels. */
+static int specs_label_is_reserved(const char *name)
+{
+	return strcmp(name, SLOT_LABEL_SCHEDULE) == 0 || strcmp(name, SLOT_LABEL) == 0 ||
+	       strcmp(name, "notice_of") == 0 || strncmp(name, "dtss:", strlen("dtss:")) == 0;
+}
+
+static int specs_check_reserved(struct dtss_node *n, struct node_request *r, const struct dtss_task_spec *spec,
+				size_t index)
+{
+	if (spec->array_of != 0)
+		return node_deny(n, r, "array_of", "0, because only the scheduler creates the indices of an array",
+				 index);
+	for (size_t i = 0; i < spec->label_count; i++)
+		if (specs_label_is_reserved(spec->labels[i].name))
+			return node_deny(
+				n, r, "labels",
+				"no label named schedule, slot, notice_of or dtss:*, because a submitter may not set them",
+				index);
+	return 0;
+}
+
+/* The store finds an input by its number alone. Mixing in the owner keeps a copied number from naming another's input. */
+static uint64_t specs_input(uint64_t input, const char *owner)
+{
+	return hash_bytes(scope_hash(owner), input, "input", strlen("input")) % DTSS_INPUT_MAX + 1;
+}
+
+int node_access_stamp(struct dtss_node *n, struct node_request *r, struct dtss_task_spec *spec, const char *owner,
+		      size_t index)
+{
+	if (spec->owner != NULL && spec->owner[0] != '\0' && (owner == NULL || strcmp(spec->owner, owner) != 0))
+		return node_deny(n, r, "owner", "no other owner, because the scheduler takes the owner from the token",
+				 index);
+	if (!access_manages(r->principal) &&
+	    (node_access_runs(n, r, spec, index) || specs_check_reserved(n, r, spec, index)))
+		return 1;
+	spec->owner = owner;
+	if (spec->input != 0)
+		spec->input = specs_input(spec->input, owner);
+	return 0;
+}
+
+int node_access_submit(struct dtss_node *n, struct node_request *r, struct dtss_request *request)
+{
+	const size_t count = request->u.submit.count;
+	const struct dtss_task_spec *theirs = request->u.submit.specs;
+	struct dtss_task_spec *specs;
+	struct dtss_problem problem;
+	int rc = request_check(request, &problem);
+
+	if (rc < 0) {
+		node_answer_problem(n, r, rc, &problem);
+		return 1;
+	}
+	specs = keep_array(&r->keep, count, sizeof *specs);
+	if (specs == NULL) {
+		node_answer(n, r, DTSS_E_NOMEM, 0);
+		return 1;
+	}
+	for (size_t i = 0; i < count; i++) {
+		(void)size_import(&specs[i], sizeof specs[i], (const char *)theirs + i * theirs->size);
+		if (node_access_stamp(n, r, &specs[i], r->principal->name, i))
+			return 1;
+	}
+	request->u.submit.specs = specs;
+	return 0;
+}
