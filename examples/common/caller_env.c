@@ -10,11 +10,13 @@
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
+#include <dtss.h>
 #include "common/files.h"
 #include "common/place.h"
 
 #define UMASK_KEY "umask="
 #define UMASK_SIZE (1 + sizeof UMASK_KEY "0000")
+#define OWNER_KEY "owner="
 
 extern char **environ;
 
@@ -59,8 +61,8 @@ static int env_number(const char *dir, const char *text, size_t len, uint64_t *r
 static int is_own(const char *variable)
 {
 	static const char *const names[] = {
-		"_=",          "PWD=",         "OLDPWD=",       "SHLVL=",      "DTSS_TASK=", "DTSS_ATTEMPT=",
-		"DTSS_FENCE=", "DTSS_RESULT=", "DTSS_RESULTS=", "DTSS_STEPS=", "DTSS_GROUP_"
+		CALLER_ENV_SECRETS "=", "_=",          "PWD=",         "OLDPWD=",       "SHLVL=",      "DTSS_TASK=",
+		"DTSS_ATTEMPT=",        "DTSS_FENCE=", "DTSS_RESULT=", "DTSS_RESULTS=", "DTSS_STEPS=", "DTSS_GROUP_"
 	};
 
 	for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
@@ -69,16 +71,27 @@ static int is_own(const char *variable)
 	return !strchr(variable, '=') || variable[0] == '=';
 }
 
+/* A task that submits further tasks must not write its secrets to disk. With an owner, each attempt gets its own token. */
+static int is_secret(const char *variable, const char *owner)
+{
+	const size_t len = strcspn(variable, "=");
+
+	for (const char *at = getenv(CALLER_ENV_SECRETS); at && *at; at += strcspn(at, ","), at += *at == ',')
+		if (strcspn(at, ",") == len && strncmp(at, variable, len) == 0)
+			return 1;
+	return owner && strncmp(variable, "DTSS_TOKEN=", strlen("DTSS_TOKEN=")) == 0;
+}
+
 static int compare(const void *a, const void *b)
 {
 	return strcmp(*(char *const *)a, *(char *const *)b);
 }
 
 /* 0, or a negative errno. */
-static int env_gather(char **ret_text, size_t *ret_len)
+static int env_gather(const char *owner, char **ret_text, size_t *ret_len)
 {
 	const mode_t mask = umask(077); /* It can be read only by setting it. */
-	size_t count = 0, len = UMASK_SIZE;
+	size_t count = 0, len = UMASK_SIZE + (owner ? sizeof OWNER_KEY + strlen(owner) : 0);
 	char **sorted, *text;
 
 	umask(mask);
@@ -98,12 +111,15 @@ static int env_gather(char **ret_text, size_t *ret_len)
 	qsort(sorted, count, sizeof *sorted, compare);
 	len = 0;
 	for (size_t i = 0; i < count; i++)
-		if (!is_own(sorted[i]))
+		if (!is_own(sorted[i]) && !is_secret(sorted[i], owner))
 			len = (size_t)(stpcpy(text + len, sorted[i]) + 1 - text);
 	free(sorted);
 	snprintf(text + len, UMASK_SIZE, "%c" UMASK_KEY "%04o", 0, (unsigned)mask & 0777);
+	len += UMASK_SIZE;
+	if (owner)
+		len += (size_t)sprintf(text + len, OWNER_KEY "%s", owner) + 1;
 	*ret_text = text;
-	*ret_len = len + UMASK_SIZE;
+	*ret_len = len;
 	return 0;
 }
 
@@ -141,13 +157,13 @@ static int env_write(const char *dir, const char *path, const char *text, size_t
 	return err;
 }
 
-int caller_env_keep(uint64_t *ret_number)
+int caller_env_keep(const char *owner, uint64_t *ret_number)
 {
 	char dir[PATH_LEN_MAX + 8], path[PATH_LEN_MAX + 48], state[PATH_LEN_MAX], *text = NULL;
 	struct problem p;
 	uint64_t number;
 	size_t len = 0;
-	int rc = env_gather(&text, &len);
+	int rc = env_gather(owner, &text, &len);
 
 	if (rc == 0 &&
 	    (statedir_open(state, &p) != 0 || env_dir(dir) != 0 || (mkdir(dir, 0700) != 0 && errno != EEXIST)))
@@ -190,17 +206,33 @@ static char *env_read(const char *path, size_t *ret_len)
 	return text;
 }
 
-static void env_umask(const char *text, size_t len, mode_t *ret_umask)
+/* Returns the value of an entry after the variables, or NULL. */
+static const char *env_attribute(const char *text, size_t len, const char *key)
 {
 	const char *at = text;
 
 	while (*at)
 		at += strlen(at) + 1;
-	if (at + UMASK_SIZE <= text + len && strncmp(at + 1, UMASK_KEY, strlen(UMASK_KEY)) == 0)
-		*ret_umask = (mode_t)strtoul(at + 1 + strlen(UMASK_KEY), NULL, 8) & 0777;
+	for (at++; at < text + len; at += strlen(at) + 1)
+		if (strncmp(at, key, strlen(key)) == 0)
+			return at + strlen(key);
+	return NULL;
 }
 
-char *caller_env_find(uint64_t number, mode_t *ret_umask)
+static int env_serves(const char *file_owner, const char *task_owner)
+{
+	static const char *const administrators[] = { DTSS_TOKEN_RESERVED "token-file", DTSS_TOKEN_RESERVED "root",
+						      DTSS_TOKEN_RESERVED "daemon" };
+
+	if (file_owner)
+		return task_owner && strcmp(file_owner, task_owner) == 0;
+	for (size_t i = 0; task_owner && i < sizeof administrators / sizeof administrators[0]; i++)
+		if (strcmp(task_owner, administrators[i]) == 0)
+			return 1;
+	return !task_owner || !task_owner[0];
+}
+
+char *caller_env_find(uint64_t number, const char *owner, mode_t *ret_umask, int *ret_foreign)
 {
 	char dir[PATH_LEN_MAX + 8], path[PATH_LEN_MAX + 48], *text;
 	uint64_t sum = 0;
@@ -211,8 +243,14 @@ char *caller_env_find(uint64_t number, mode_t *ret_umask)
 	env_path(dir, number, path);
 	text = env_read(path, &len);
 	if (text && env_number(dir, text, len, &sum) == 0 && sum == number) {
-		env_umask(text, len, ret_umask);
-		if (text[0])
+		const char *mask = env_attribute(text, len, UMASK_KEY);
+		const int serves = env_serves(env_attribute(text, len, OWNER_KEY), owner);
+
+		if (!serves)
+			*ret_foreign = 1;
+		else if (mask)
+			*ret_umask = (mode_t)strtoul(mask, NULL, 8) & 0777;
+		if (serves && text[0])
 			return text;
 	}
 	free(text);

@@ -83,7 +83,7 @@ static int submitted_on_this_machine(const struct dtss_task_spec *spec)
 
 	if (spec->here_env == 0)
 		return 0;
-	env = caller_env_find(spec->here_env, &(mode_t){ 0 });
+	env = caller_env_find(spec->here_env, spec->owner, &(mode_t){ 0 }, &(int){ 0 });
 	found = env != NULL;
 	free(env);
 	return found || spec->here_env == place_machine();

@@ -6,6 +6,7 @@
 #include <string.h>
 #include "common/away.h"
 #include "common/log.h"
+#include "dtss-agent/net/denied.h"
 
 #define RETRY_NS (UINT64_C(5) * 1000000000)
 #define BOOT_TIMEOUT_MS 10000
@@ -16,6 +17,7 @@ void boot_init(struct boot *b, const char *name, const char *id, const char *bas
 	FILE *f;
 
 	*b = (struct boot){ .wanted = escaped != NULL && id[0] };
+	snprintf(b->name, sizeof b->name, "%s", name);
 	snprintf(b->id, sizeof b->id, "%s", id);
 	snprintf(b->path, sizeof b->path, "/api/v2/signals/boot%%3A%s", escaped ? escaped : "");
 	/* several agents of a host say the same */
@@ -42,6 +44,15 @@ static void boot_told(struct boot *b)
 		fclose(f);
 }
 
+static void boot_denied(struct boot *b)
+{
+	b->wanted = 0;
+	log_line(LOG_WARNING,
+		 "this agent's token cannot act for the name %s, so boot and file triggers for that name do not fire; "
+		 "create such schedules with --on and the worker's name",
+		 b->name);
+}
+
 void boot_step(struct boot *b, const struct dtss_transport *transport, struct post_client *client, uint64_t now_ns,
 	       uint64_t *ret_again_ns)
 {
@@ -57,6 +68,8 @@ void boot_step(struct boot *b, const struct dtss_transport *transport, struct po
 		b->retry_ns = now_ns + RETRY_NS;
 		if (status == 200)
 			boot_told(b);
+		else if (post_denied(&b->post))
+			boot_denied(b);
 		else if (status >= 400 && status < 500 && status != 401 && status != 403 && away_of(status) == AWAY_NOT)
 			b->wanted = 0; /* a scheduler that knows no signals */
 	}

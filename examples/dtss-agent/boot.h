@@ -15,6 +15,7 @@ struct boot {
 	struct post post;
 	int wanted;
 	uint64_t retry_ns;
+	char name[DTSS_NAME_LEN_MAX + 1];
 	char id[40]; /* of the running boot */
 	char path[256];
 	char key[256];

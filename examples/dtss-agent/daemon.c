@@ -13,6 +13,7 @@
 #include "dtss-agent/net/last.h"
 #include "dtss-agent/limits.h"
 #include "dtss-agent/net/transport.h"
+#include "dtss-agent/secret/ca_copy.h"
 
 #define NS_PER_MS UINT64_C(1000000)
 #define ALONE_LATER_MS 60000 /* so much later than it was told, it is told again */
@@ -85,6 +86,8 @@ static void daemon_reload(struct agent_daemon *d)
 	struct problem problem = { 0 };
 	struct token token = { 0 };
 
+	if (d->ca_copy[0] && ca_copy(d->settings->tls.ca, d->ca_copy, &problem) != 0)
+		log_line(LOG_ERROR, "SIGHUP: tasks keep the current CA certificates: %s", problem.sentence);
 	if (!path)
 		log_line(LOG_INFO, "SIGHUP: no token file to reload; changing options requires a restart");
 	else if (token_read(&token, path, &problem) < 0)
@@ -196,6 +199,16 @@ static void daemon_result(struct agent_daemon *d, int32_t result)
 	d->result = result;
 }
 
+/* An older scheduler ignores the queue tags, and would keep assigning tasks that this agent must reject. */
+static void daemon_check_queues(struct agent_daemon *d, const struct dtss_message_answer *answer)
+{
+	if (d->settings->queues.count == 0 || answer->result != DTSS_OK || answer->release >= 3 || d->over)
+		return;
+	log_line(LOG_ERROR, "--queues: the scheduler at %s cannot restrict an agent to queues; upgrade it to 0.3",
+		 daemon_server(d));
+	d->over = d->status = 1;
+}
+
 static void daemon_messages(struct agent_daemon *d, struct dtss_time now)
 {
 	const struct dtss_message *message;
@@ -206,6 +219,7 @@ static void daemon_messages(struct agent_daemon *d, struct dtss_time now)
 
 		if (message->type == DTSS_MESSAGE_ANSWER) {
 			daemon_result(d, message->u.answer.result);
+			daemon_check_queues(d, &message->u.answer);
 			finder_learn(&d->finder, &message->u.answer);
 			d->watched = message->u.answer.watched;
 			watches_identity(&d->watches, message->u.answer.identity);

@@ -20,11 +20,14 @@ struct settings {
 	const char *address;
 	const char *tags[DTSS_WORKER_TAGS_MAX];
 	size_t tag_count;
+	struct dtss_queue_tags queues; /* none: all queues */
+	char *queue_lists;             /* the values of all --queues options */
 	struct machine machine;
 	uint32_t slots; /* 0: one for each usable CPU */
 	uint64_t grace_ms, file_quiet_ms;
 	const char *path;
 	const char *state_home;
+	const char *secrets_dir; /* NULL: none */
 	const char *user;
 	char *users; /* more, whom tasks may name */
 	int allow_root;
@@ -75,8 +78,10 @@ struct agent_daemon {
 	size_t fds_cap;
 	char *worker; /* the name in a URL */
 	char dir[PATH_LEN_MAX];
-	char last[PATH_LEN_MAX + 8]; /* the file with what the agent before this one could not report */
-	uint32_t untold;             /* so much of it is not acknowledged */
+	char ca_copy[PATH_LEN_MAX + 8]; /* the CA certificates, for tasks of other users; "": not needed */
+	char *store_file;               /* the absolute path, if --server is a file */
+	char last[PATH_LEN_MAX + 8];    /* the file with what the agent before this one could not report */
+	uint32_t untold;                /* so much of it is not acknowledged */
 };
 
 /* 0, or the exit status after a sentence on stderr. */

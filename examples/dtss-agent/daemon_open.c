@@ -17,6 +17,7 @@
 #include "dtss-agent/net/transport.h"
 #include "dtss-agent/exec/kernel.h"
 #include "dtss-agent/exec/tree.h"
+#include "dtss-agent/secret/ca_copy.h"
 
 /* Kills what an agent of this name left running here, before anybody is told that there is a new one. */
 static int daemon_open_journal(struct agent_daemon *d, const char *base)
@@ -142,6 +143,8 @@ size_t agent_daemon_tags(const struct agent_daemon *d, const char *tags[DTSS_WOR
 	}
 	if (count < DTSS_WORKER_TAGS_MAX - 1)
 		tags[count++] = DTSS_TAG_TAKES_COMMANDS;
+	if (count < DTSS_WORKER_TAGS_MAX - 2) /* It is useless without both release tags. */
+		tags[count++] = DTSS_TAG_SECRETS;
 	return count;
 }
 
@@ -218,6 +221,80 @@ static void daemon_open_boots(struct agent_daemon *d, const char *base)
 	boot_init(&d->boots[0], d->settings->name, d->journal.boot, base);
 }
 
+/* File permissions are all that keeps a task from the agent's credentials. */
+static void daemon_warn_of_accounts(const struct agent_daemon *d)
+{
+	const struct settings *s = d->settings;
+	const int has_credential = s->token.text[0] || s->tls.cert;
+	struct stat st;
+
+	if (geteuid() == 0 && (!d->accounts.all[0].drop || d->accounts.all[0].uid == 0))
+		log_line(LOG_WARNING, "tasks run as root and have full control of this machine");
+	for (size_t i = 0; i < d->accounts.count; i++) {
+		const struct account *account = &d->accounts.all[i];
+
+		if (account->uid == geteuid() && (has_credential || s->secrets_dir))
+			log_line(
+				LOG_WARNING,
+				"tasks run as the agent's own user %s, so they can read %s%s%s; to prevent that, start "
+				"the agent as root and name another user with --user",
+				account->name, has_credential ? "the agent's credentials" : "",
+				has_credential && s->secrets_dir ? " and " : "",
+				s->secrets_dir ? "the secrets of all queues" : "");
+		else if (s->secrets_dir && stat(s->secrets_dir, &st) == 0 && daemon_may_pass(account, &st))
+			log_line(LOG_WARNING,
+				 "tasks of user %s can enter the secrets directory %s; make root its owner and run "
+				 "chmod 700 on it",
+				 account->name, s->secrets_dir);
+	}
+}
+
+/* Tasks run in other directories, and perhaps as other users, so they need their own way to the scheduler. */
+static int daemon_open_task_access(struct agent_daemon *d)
+{
+	const struct settings *s = d->settings;
+	struct problem problem = { 0 };
+
+	if (!d->finder.current && !(d->store_file = realpath(s->server, NULL))) {
+		log_line(LOG_ERROR, "--server %s: %s", s->server, strerror(errno));
+		return 1;
+	}
+	if (!s->tls.ca || !accounts_drop(&d->accounts))
+		return 0;
+	snprintf(d->ca_copy, sizeof d->ca_copy, "%s/ca.pem", d->dir);
+	if (ca_copy(s->tls.ca, d->ca_copy, &problem) == 0)
+		return 0;
+	log_line(LOG_ERROR, "cannot copy the CA certificates for tasks: %s", problem.sentence);
+	return 1;
+}
+
+static int daemon_open_attempts(struct agent_daemon *d)
+{
+	const struct settings *s = d->settings;
+
+	cgroup_probe(&d->cgroups);
+	d->attempts = (struct attempts){
+		.engine = d->engine,
+		.client = &d->client,
+		.journal = &d->journal,
+		.capacity = &d->capacity,
+		.cgroups = &d->cgroups,
+		.accounts = &d->accounts,
+		.search = s->path,
+		.state_home = s->state_home,
+		.secrets_dir = s->secrets_dir,
+		.addresses = &d->finder.addresses,
+		.store_file = d->store_file,
+		.ca_file = d->ca_copy[0] ? d->ca_copy : s->tls.ca,
+		.dir = d->dir,
+		.worker = d->worker,
+		.steps_fd = epoll_create1(EPOLL_CLOEXEC),
+	};
+	if (d->attempts.steps_fd < 0)
+		log_line(LOG_ERROR, "cannot set up polling for task steps: %s", strerror(errno));
+	return d->attempts.steps_fd < 0;
+}
+
 int agent_daemon_open(struct agent_daemon *d, const struct settings *settings)
 {
 	static const char *const kinds[] = { "none (tracking task processes by session and environment)", "version 1",
@@ -242,31 +319,14 @@ int agent_daemon_open(struct agent_daemon *d, const struct settings *settings)
 	    (rc = daemon_open_journal(d, base)) != 0 || (rc = daemon_open_dir(d, base)) != 0 ||
 	    (rc = daemon_open_engine(d)) != 0 || (rc = daemon_open_client(d)) != 0 || (rc = daemon_open_guard(d)) != 0)
 		return rc;
-	if (geteuid() == 0 && (!d->accounts.all[0].drop || d->accounts.all[0].uid == 0))
-		log_line(LOG_WARNING, "tasks run as root and have full control of this machine");
+	daemon_warn_of_accounts(d);
 	daemon_open_boots(d, base);
 	if (watches_init(&d->watches, &d->accounts, settings->name, base, settings->file_quiet_ms) < 0) {
 		log_line(LOG_ERROR, "out of memory");
 		return 1;
 	}
-	cgroup_probe(&d->cgroups);
-	d->attempts = (struct attempts){
-		.engine = d->engine,
-		.client = &d->client,
-		.journal = &d->journal,
-		.capacity = &d->capacity,
-		.cgroups = &d->cgroups,
-		.accounts = &d->accounts,
-		.search = settings->path,
-		.state_home = settings->state_home,
-		.dir = d->dir,
-		.worker = d->worker,
-		.steps_fd = epoll_create1(EPOLL_CLOEXEC),
-	};
-	if (d->attempts.steps_fd < 0) {
-		log_line(LOG_ERROR, "cannot set up polling for task steps: %s", strerror(errno));
+	if (daemon_open_task_access(d) != 0 || daemon_open_attempts(d) != 0)
 		return 1;
-	}
 	log_line(LOG_INFO, "starting agent %s with %u slots, work directory %s, control groups: %s", settings->name,
 		 d->capacity.slots, settings->work_dir, kinds[d->cgroups.version]);
 	return 0;
@@ -293,5 +353,6 @@ void agent_daemon_close(struct agent_daemon *d)
 	if (d->attempts.steps_fd > 0)
 		close(d->attempts.steps_fd);
 	curl_free(d->worker);
+	free(d->store_file);
 	free(d->fds);
 }

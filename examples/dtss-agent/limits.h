@@ -46,6 +46,10 @@
 #define RETRY_MS_MAX 2000
 #define RETRY_AFTER_MS_MAX 5000 /* however much later a server wants to be asked: two such pauses leave a lease time */
 
+#define SECRET_LEN_MAX 65536     /* half of what Linux allows for one environment variable */
+#define SECRETS_BYTES_MAX 262144 /* of one task: exec takes 2 MiB, including the arguments and the other variables */
+#define CA_FILE_MAX 4194304      /* the bundle of all public authorities has about 200 KiB */
+
 #define POLLS_MAX 8 /* under way at once, as many as the engine sends unanswered; each overtakes the others */
 #define POST_RESPONSE_MAX 16777216 /* a poll may bring assignments for every slot */
 #define POST_CONNECT_MS 5000

@@ -24,6 +24,7 @@ static const struct option_def defs[] = {
 	  "(default: $DTSS_URL, then the joined cluster, then " SERVER_DEFAULT ")" },
 	{ "name", "NAME", "register under this worker name (default: the host name)" },
 	{ "tags", "TAG,TAG", "advertise tags that tasks can require (repeatable)" },
+	{ "queues", "QUEUE,QUEUE", "run only tasks from these queues (default: all; repeatable)" },
 	{ "slots", "NUMBER", "run up to NUMBER tasks at once (default: the number of usable CPUs)" },
 	{ "resource", "NAME=AMOUNT",
 	  "offer a resource, e.g. gpu=2; cpu and memory are detected automatically (repeatable)" },
@@ -35,6 +36,8 @@ static const struct option_def defs[] = {
 	{ "state-home", "DIR", "set XDG_STATE_HOME to DIR for tasks that run as the agent's user (default: unset)" },
 	{ "user", "NAME", "run tasks as user NAME (default: the agent's user)" },
 	{ "users", "NAME,NAME", "let tasks choose one of these users with their --user option (repeatable)" },
+	{ "secrets-dir", "DIR",
+	  "read a task's secret NAME from DIR/QUEUE/NAME or DIR/dtss.QUEUE.NAME (default: $CREDENTIALS_DIRECTORY)" },
 	{ "allow-root", NULL, "allow tasks to run as root" },
 	{ "token-file", "FILE", "read the bearer token from FILE (default: the token in $DTSS_TOKEN)" },
 	{ "join", "LINE", "join a cluster with the line that dtss cluster invite prints, and save the credentials" },
@@ -52,8 +55,8 @@ static const struct option_def defs[] = {
 
 static const struct option_group groups[] = {
 	{ "Connection", "server join token-file ca client-cert client-key name poll address" },
-	{ "Capacity", "slots tags resource" },
-	{ "Task execution", "user users allow-root work-dir path state-home grace file-quiet" },
+	{ "Capacity", "slots queues tags resource" },
+	{ "Task execution", "user users allow-root secrets-dir work-dir path state-home grace file-quiet" },
 	{ "Logging", "log-format log-file" },
 	{ NULL, NULL },
 };
@@ -140,6 +143,28 @@ static const char *read_tags(struct settings *s, const char *value)
 	return refusal || s->tag_count > before ? refusal : read_tag(s, (char[]){ "" });
 }
 
+static const char *read_queues(struct settings *s, const char *value)
+{
+	const char *refusal = append_list(&s->queue_lists, ",", value), *queues[DTSS_WORKER_QUEUES_MAX];
+	char *text = refusal ? NULL : strdup(s->queue_lists), *rest = text, *line, *queue;
+	size_t count = 0;
+
+	if (!text)
+		return dtss_strerror(DTSS_E_NOMEM);
+	while (!refusal && (line = saved_line(&rest))) {
+		while (!refusal && (queue = strsep(&line, ","))) {
+			if (count == DTSS_WORKER_QUEUES_MAX)
+				refusal = "expected at most 32 queues";
+			else
+				queues[count++] = saved_unquote(saved_trim(queue));
+		}
+	}
+	if (!refusal && (count == 0 || dtss_queue_tags_make(&s->queues, queues, count) != 0))
+		refusal = "expected a comma-separated list of queue names of 1 to 255 bytes each";
+	free(text);
+	return refusal;
+}
+
 /* It becomes part of a file's name. */
 static const char *read_name(struct settings *s, const char *value)
 {
@@ -214,6 +239,10 @@ static const char *set(void *ctx, const char *name, const char *value)
 		refusal = read_name(s, value);
 	} else if (strcmp(name, "tags") == 0) {
 		refusal = read_tags(s, value);
+	} else if (strcmp(name, "queues") == 0) {
+		refusal = read_queues(s, value);
+	} else if (strcmp(name, "secrets-dir") == 0) {
+		s->secrets_dir = value;
 	} else if (strcmp(name, "slots") == 0) {
 		refusal = read_number(value, 1, DTSS_WORKER_TASKS_MAX, &number);
 		s->slots = (uint32_t)number;
@@ -286,6 +315,33 @@ static void tag_on(struct settings *s, char tag[DTSS_TAG_LEN_MAX + 1], const cha
 		s->tags[s->tag_count++] = tag;
 }
 
+/* A queue tag that was left out would let the agent take other tasks. Two more tags are for the release. */
+static int add_queue_tags(struct settings *s)
+{
+	if (s->queues.count > 0 && s->tag_count + s->queues.count > DTSS_WORKER_TAGS_MAX - 2)
+		return options_refuse(PROGRAM, "--queues: these queues need %zu of the %d tags; give fewer --tags",
+				      s->queues.count, DTSS_WORKER_TAGS_MAX - 2);
+	for (size_t i = 0; i < s->queues.count; i++)
+		s->tags[s->tag_count++] = s->queues.tags[i];
+	return 0;
+}
+
+static int check_secrets_dir(struct settings *s)
+{
+	const char *from = s->secrets_dir ? "--secrets-dir" : "$CREDENTIALS_DIRECTORY";
+	const char *credentials = getenv("CREDENTIALS_DIRECTORY");
+	struct stat st;
+
+	if (!s->secrets_dir && credentials && credentials[0])
+		s->secrets_dir = credentials;
+	if (s->secrets_dir &&
+	    (stat(s->secrets_dir, &st) < 0 || (S_ISDIR(st.st_mode) && access(s->secrets_dir, X_OK) < 0)))
+		return options_refuse(PROGRAM, "%s %s: %s", from, s->secrets_dir, strerror(errno));
+	if (s->secrets_dir && !S_ISDIR(st.st_mode))
+		return options_refuse(PROGRAM, "%s %s: expected a directory", from, s->secrets_dir);
+	return 0;
+}
+
 static int complete(struct settings *s)
 {
 	static char host[DTSS_NAME_LEN_MAX + 1], by_name[DTSS_TAG_LEN_MAX + 1], by_host[DTSS_TAG_LEN_MAX + 1];
@@ -300,6 +356,8 @@ static int complete(struct settings *s)
 				"--allow-root to give them full control of this machine\n");
 		return 2;
 	}
+	if (add_queue_tags(s) != 0 || check_secrets_dir(s) != 0)
+		return 2;
 	(void)gethostname(host, sizeof host - 1); /* If this fails, the empty name is rejected. */
 	if ((rc = open_work_dir(s)) != 0 || (rc = credentials_join(s, host)) != 0)
 		return rc;
@@ -365,6 +423,7 @@ int main(int argc, char **argv)
 	free(settings.tag_text);
 	free(settings.tag_lists);
 	free(settings.server_urls);
+	free(settings.queue_lists);
 	free(settings.users);
 	return rc;
 }

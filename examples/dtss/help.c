@@ -84,7 +84,7 @@ static const struct option_group task_groups[] = {
 	{ "Catch-up and overlap", "missed missed-max missed-within overlap" },
 	{ "Tasks from a file", "file lines set" },
 	{ "Identification", "name key queue group label" },
-	{ "Process environment", "cwd env no-env user no-input output-max" },
+	{ "Process environment", "cwd env secret no-env user no-input output-max" },
 	{ "Placement and resources", "on on-each tag cpus mem gpus resource priority" },
 	{ "Start conditions", "at in not-before after after-group on-failure await singleton hold" },
 	{ "Retries and time limits", "retries timeout start-deadline" },
@@ -107,7 +107,7 @@ static const struct option_group filter_groups[] = {
 
 /* These commands accept the connection options like all others, but do not talk to a scheduler that they name. */
 static const struct option_group local_groups[] = {
-	{ "Agent", "slots tags resource users" },
+	{ "Agent", "slots tags resource users secrets-dir" },
 	{ "Scheduler", "listen config" },
 	{ "Options", "defaults file set env check keep dot number tz from dst-gap dst-fold store-schema" },
 	{ "Connection (not used by this command)", CONNECTION },

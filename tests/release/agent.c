@@ -155,26 +155,33 @@ static int is_over(void)
 	return over;
 }
 
-static void run_task(const char *path)
+static struct MHD_Daemon *start_old(struct cluster *c, const json_t *known)
 {
-	const struct timespec pause = { 0, 10000000 };
-	json_t *known = json_load_file(path, 0, NULL);
 	struct sockaddr_in at = { .sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
 	struct MHD_Daemon *server;
-	struct cluster c;
-	pid_t agent;
 
 	ck_assert_ptr_nonnull(known);
 	memset(&old, 0, sizeof old);
 	pthread_mutex_init(&old.lock, NULL);
 	old.known = known;
 	old.exit_code = -1;
-	cluster_open(&c, NULL);
-	cluster_scheduler_kill(&c); /* its address is free */
-	at.sin_port = htons((uint16_t)atoi(strrchr(c.url, ':') + 1));
+	cluster_open(c, NULL);
+	cluster_scheduler_kill(c); /* its address is free */
+	at.sin_port = htons((uint16_t)atoi(strrchr(c->url, ':') + 1));
 	server = MHD_start_daemon(MHD_USE_INTERNAL_POLLING_THREAD, 0, NULL, NULL, serve, NULL, MHD_OPTION_SOCK_ADDR,
 				  &at, MHD_OPTION_LISTENING_ADDRESS_REUSE, 1u, MHD_OPTION_END);
 	ck_assert_ptr_nonnull(server);
+	return server;
+}
+
+static void run_task(const char *path)
+{
+	const struct timespec pause = { 0, 10000000 };
+	json_t *known = json_load_file(path, 0, NULL);
+	struct cluster c;
+	struct MHD_Daemon *server = start_old(&c, known);
+	pid_t agent;
+
 	agent = cluster_agent(&c, CLUSTER_SAME, "one", "--tags", "x,y", "--address", "127.0.0.1:9", "--grace", "1",
 			      NULL);
 	for (int i = 0; !is_over(); i++) {
@@ -203,12 +210,32 @@ START_TEST(an_agent_works_for_the_schedulers_of_each_release)
 }
 END_TEST
 
+START_TEST(an_agent_with_queues_refuses_a_scheduler_that_ignores_them)
+{
+	struct MHD_Daemon *server;
+	struct cluster c;
+	char path[512];
+	json_t *known;
+
+	snprintf(path, sizeof path, "%s/tests/release/0.1.0/heartbeat.json", getenv("DTSS_SOURCE"));
+	known = json_load_file(path, 0, NULL);
+	server = start_old(&c, known);
+	ck_assert_int_eq(cluster_wait(&c, cluster_agent(&c, CLUSTER_SAME, "one", "--queues", "other", NULL)), 1);
+	MHD_stop_daemon(server);
+	cluster_log_has(&c, "one", "cannot restrict an agent to queues");
+	ck_assert_uint_eq(old.log_len, 0);
+	cluster_close(&c);
+	json_decref(known);
+}
+END_TEST
+
 Suite *suite_release_agent(void)
 {
 	Suite *suite = suite_create("release/agent");
 	TCase *tcase = tcase_create("all");
 
 	tcase_add_test(tcase, an_agent_works_for_the_schedulers_of_each_release);
+	tcase_add_test(tcase, an_agent_with_queues_refuses_a_scheduler_that_ignores_them);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }

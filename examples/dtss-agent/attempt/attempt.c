@@ -93,6 +93,7 @@ void attempt_start(struct attempts *all, struct dtss_time now, const struct dtss
 	a->streams[0].news = a->streams[1].news = dtss_agent_scheduler_release(all->engine) >= 2;
 	input_init(&a->input);
 	steps_init(&a->steps);
+	a->steps.secrets = &a->secrets;
 	attempt_path(a->log_path, all, a, "log");
 	attempt_path(a->input_path, all, a, "input");
 	attempt_path(a->heritage_path, all, a, "result");
@@ -233,7 +234,7 @@ static void attempt_clear(struct attempts *all, struct attempt *a, struct dtss_t
 	steps_fini(&a->steps, all->client);
 	a->state = ATTEMPT_DELIVERING;
 	if (a->kin.pid && a->heritage.place && a->outcome.cause == DTSS_CAUSE_EXIT && a->outcome.exit_code == 0)
-		result_find(&a->result, a->heritage.place, a->spawn.account);
+		result_find(&a->result, a->heritage.place, a->spawn.account, &a->secrets);
 	for (int i = 0; i < 2; i++) {
 		stream_read(&a->streams[i], all->dir,
 			    1); /* whoever might still hold the other end is none of this attempt */
@@ -325,6 +326,7 @@ static void attempt_free(struct attempt *a, struct post_client *client)
 	result_fini(&a->result, client);
 	for (int i = 0; i < 2; i++)
 		stream_fini(&a->streams[i], client);
+	secrets_fini(&a->secrets);
 	(void)cgroup_remove(a->kin.cgroup); /* it never began */
 	if (a->spawn.cgroup_fd >= 0)
 		close(a->spawn.cgroup_fd);

@@ -15,6 +15,7 @@
 #include "dtss-agent/exec/spawn.h"
 #include "dtss-agent/attempt/steps.h"
 #include "dtss-agent/attempt/stream.h"
+#include "dtss-agent/net/addresses.h"
 
 /*
  *	INTENDED ──► STARTING ──► RUNNING ──► CLEARING ──► DELIVERING ──► ENDED ──► (FORGET)
@@ -47,6 +48,7 @@ struct attempt {
 	struct heritage heritage; /* what it gets from the tasks before it */
 	struct result result;     /* what it leaves to those after it */
 	struct steps steps;       /* what earlier attempts have done */
+	struct secrets secrets;   /* the task's secrets and the attempt's token */
 	struct dtss_outcome outcome;
 	uint64_t oom_kills; /* of the whole machine, when it was started */
 	char detail[DTSS_DETAIL_LEN_MAX + 1];
@@ -73,17 +75,25 @@ struct attempts {
 	struct capacity *capacity;
 	const struct cgroup_home *cgroups;
 	const struct accounts *accounts;
-	int steps_fd;           /* an epoll: some attempt has something to say of its steps */
-	const char *search;     /* --path */
-	const char *state_home; /* --state-home, or NULL */
-	const char *dir;        /* each gets a directory in it */
-	const char *worker;     /* the name, as it stands in a URL */
-	int at_once;            /* one does not start, or needs results first: the next step sees to it */
+	int steps_fd;                      /* an epoll: some attempt has something to say of its steps */
+	const char *search;                /* --path */
+	const char *state_home;            /* --state-home, or NULL */
+	const char *secrets_dir;           /* --secrets-dir, or NULL */
+	const struct addresses *addresses; /* of the scheduler */
+	const char *store_file;            /* absolute, if --server is a file; else NULL */
+	const char *ca_file;               /* absolute; NULL: the system's certificates */
+	const char *dir;                   /* each gets a directory in it */
+	const char *worker;                /* the name, as it stands in a URL */
+	int at_once;                       /* one does not start, or needs results first: the next step sees to it */
 };
 
 /* Everything that can be found wrong before the intent is written. 0, or a positive errno with detail; the cause is set
  * when it is the task's fault. */
 int attempt_prepare(struct attempt *a, const struct attempts *all, const struct dtss_agent_start *start);
+/* attempt_secrets.c: adds the task's secrets and the attempt's token, which may be NULL, to the prepared environment, and
+ * masks them in the output. Returns like attempt_prepare(). */
+int attempt_secrets(struct attempt *a, const struct attempts *all, const struct dtss_task_spec *spec,
+		    const char *token);
 /* attempt_end.c: tells the engine how it ended. */
 void attempt_deliver(struct attempts *all, struct attempt *a, struct dtss_time now);
 /* It does not start. Unless something else is known, that is not the task's fault: another worker may have more luck. */

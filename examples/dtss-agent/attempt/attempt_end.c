@@ -49,6 +49,9 @@ static void attempt_remarks(struct attempt *a)
 			       a->here_err == ENOENT ? "this worker does not have the submitter's directory" :
 						       "no permission to enter the submitter's directory",
 			       utf8_cut(name, sizeof name, a->here));
+	if (a->spawn.foreign_env)
+		attempt_remark(a,
+			       "ran without the submitter's environment: here_env does not belong to the task's owner");
 	if (lost > 0) {
 		log_line(LOG_WARNING, "task %llu: %llu bytes of output could not be delivered to the scheduler",
 			 (unsigned long long)a->kin.task, (unsigned long long)lost);

@@ -72,9 +72,11 @@ int attempt_prepare(struct attempt *a, const struct attempts *all, const struct 
 		err = spawn_prepare(&a->spawn, start, spec, all->search, a->detail);
 	if (err)
 		a->outcome.cause = DTSS_CAUSE_START_FAILED;
-	else if (spec->cwd && spec->cwd[0])
+	else
+		err = attempt_secrets(a, all, spec, dtss_agent_token(all->engine, start->fence));
+	if (!err && spec->cwd && spec->cwd[0])
 		err = (a->cwd = strdup(spec->cwd)) ? 0 : ENOMEM;
-	else if (spec)
+	else if (!err)
 		err = attempt_here(a, spec);
 	a->spawn.one_output = spec && spec->one_output;
 	a->spawn.has_input = spec && spec->input;

@@ -47,6 +47,18 @@ static int result_measure(struct result *r, int fd, const struct account *accoun
 	return 0;
 }
 
+/* Masking would corrupt data that other tasks rely on, so the attempt fails instead. */
+static void result_check(struct result *r, const struct secrets *secrets)
+{
+	const char *name = secrets_find(secrets, r->bytes, r->len);
+
+	if (!name)
+		return;
+	explicit_bzero(r->bytes, r->len);
+	r->state = RESULT_REFUSED;
+	snprintf(r->why, sizeof r->why, "it contains the value of %.70s", name);
+}
+
 static void result_load(struct result *r, int fd)
 {
 	ssize_t n = 1;
@@ -65,7 +77,7 @@ static void result_load(struct result *r, int fd)
 		result_refuse(r, strerror(errno));
 }
 
-void result_find(struct result *r, const char *place, const struct account *account)
+void result_find(struct result *r, const char *place, const struct account *account, const struct secrets *secrets)
 {
 	char path[PATH_LEN_MAX];
 	int fd;
@@ -80,6 +92,8 @@ void result_find(struct result *r, const char *place, const struct account *acco
 	}
 	if (result_measure(r, fd, account))
 		result_load(r, fd);
+	if (r->state == RESULT_WAITING)
+		result_check(r, secrets);
 	close(fd);
 	(void)unlink(path); /* so that the place is empty, and quickly removed */
 }

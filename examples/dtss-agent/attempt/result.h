@@ -7,6 +7,7 @@
 #include <dtss.h>
 #include "dtss-agent/exec/account.h"
 #include "dtss-agent/net/post.h"
+#include "dtss-agent/secret/secrets.h"
 
 /*
  * What an attempt leaves for others, in the file that DTSS_RESULT names, on its way to the scheduler:
@@ -31,8 +32,8 @@ struct result {
 };
 
 void result_fini(struct result *r, struct post_client *client);
-/* After the end of all processes: looks for the file in their place. */
-void result_find(struct result *r, const char *place, const struct account *account);
+/* After the end of all processes: looks for the file in their place. A result that contains a secret is refused. */
+void result_find(struct result *r, const char *place, const struct account *account, const struct secrets *secrets);
 /* Sends it to path. 1: there is nothing more to wait for; 0: it goes on at *ret_again_ns, or when the client has news. */
 int result_step(struct result *r, struct post_client *client, const char *path, uint64_t now_ns,
 		uint64_t *ret_again_ns);

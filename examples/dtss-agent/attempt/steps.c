@@ -201,10 +201,23 @@ static void client_answer(struct steps *s, struct steps_client *c)
 	}
 }
 
+/* A masked value would differ from the real one when the step is skipped, so the step is refused instead. */
+static const char *secret_refusal(const struct steps *s, const char *message, size_t len)
+{
+	static char why[DTSS_DETAIL_LEN_MAX + 1];
+	const char *name = secrets_find(s->secrets, message + 1, len - 1);
+
+	if (!name)
+		return NULL;
+	snprintf(why, sizeof why, "the step cannot be recorded, because its %s contains the value of %s",
+		 message[0] == '?' ? "name" : "output", name);
+	return why;
+}
+
 static void client_hears(struct steps *s, struct steps_client *c, const char *message, size_t len)
 {
 	const struct dtss_step step = { c->name, message + 1, len - 1 };
-	const char *why = s->over;
+	const char *why = s->over ? s->over : secret_refusal(s, message, len);
 
 	if (message[0] == '?' && c->state == CLIENT_SILENT && len > 1 && len - 1 <= STEP_NAME_LEN_MAX) {
 		memcpy(c->name, message + 1, len - 1);

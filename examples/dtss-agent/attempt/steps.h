@@ -7,6 +7,7 @@
 #include <dtss.h>
 #include "dtss-agent/exec/account.h"
 #include "dtss-agent/net/post.h"
+#include "dtss-agent/secret/secrets.h"
 
 /*
  * The steps of an attempt: `dtss step` asks here whether one is done, and tells when it is. So a task needs neither the
@@ -36,8 +37,9 @@ struct steps {
 	int known;     /* the book has what earlier attempts have done */
 	int loading;   /* the request under way asks for that */
 	size_t sending;
-	const char *over;    /* why nothing is recorded any more; NULL: it is */
-	uint64_t outputs[2]; /* the inodes of the task's stdout and stderr pipes */
+	const char *over;              /* why nothing is recorded any more; NULL: it is */
+	uint64_t outputs[2];           /* the inodes of the task's stdout and stderr pipes */
+	const struct secrets *secrets; /* a step whose name or value contains one is refused */
 	struct post post;
 	uint64_t retry_ns; /* not before */
 	uint32_t failures; /* in a row */

@@ -36,6 +36,7 @@ void stream_fini(struct stream *s, struct post_client *client)
 		close(s->fd);
 	if (s->spool >= 0)
 		close(s->spool);
+	mask_fini(&s->mask);
 	free(s->ring);
 	free(s->tail);
 	free(s->pass);
@@ -107,25 +108,30 @@ static void stream_put(struct stream *s, const char *dir, const char *data, size
 
 int stream_wanted(const struct stream *s)
 {
-	return s->fd >= 0 && (!s->pass || s->pass_len + STREAM_READ_SIZE <= STREAM_PASS_MAX);
+	return s->fd >= 0 && (!s->pass || s->pass_len + mask_output_max(&s->mask) <= STREAM_PASS_MAX);
 }
 
 void stream_read(struct stream *s, const char *dir, int all)
 {
 	static char buf[STREAM_READ_SIZE]; /* not on the stack, which hardened compilers clear for each call */
-	size_t total = 0;
+	size_t total = 0, len;
+	const char *masked;
 	ssize_t n = 1;
 
 	while (s->fd >= 0 && n > 0 && (all || (total < STREAM_READ_MAX && stream_wanted(s)))) {
 		n = read(s->fd, buf, sizeof buf);
 		if (n > 0) {
-			stream_put(s, dir, buf, (size_t)n);
+			len = (size_t)n;
+			masked = mask_feed(&s->mask, buf, &len);
+			stream_put(s, dir, masked, len);
 			total += (size_t)n;
 		} else if (n < 0 && errno == EINTR) {
 			n = 1;
 		}
 	}
 	if (s->fd >= 0 && (all || n == 0 || (n < 0 && errno != EAGAIN))) {
+		masked = mask_flush(&s->mask, &len);
+		stream_put(s, dir, masked, len);
 		close(s->fd);
 		s->fd = -1;
 	}
@@ -403,7 +409,8 @@ void stream_last_line(const struct stream *s, char *buf, size_t cap)
 		line = saved_trim(line);
 		last = line[0] ? line : last;
 	}
-	(void)utf8_cut(buf, cap, last);
+	/* Removing colors may have joined the pieces of a secret. */
+	(void)utf8_cut(buf, cap, secrets_find(s->mask.secrets, last, strlen(last)) ? MASK_TEXT : last);
 }
 
 uint64_t stream_lost(const struct stream *s)

@@ -6,6 +6,7 @@
 #include <stdint.h>
 #include <dtss.h>
 #include "dtss-agent/net/post.h"
+#include "dtss-agent/secret/mask.h"
 
 /*
  * stdout or stderr of an attempt, on its way to the scheduler:
@@ -20,12 +21,15 @@
  * Of its own accord that is 16 MiB and 64 KiB. A task's output_max is the sum of both: its end is worth as much as its
  * beginning, so the tail has half of it, up to those 64 KiB.
  *
+ * Secrets are masked as the pipe is read, so all sizes and limits refer to the masked output.
+ *
  * The spool keeps what was sent, so it can be sent again from wherever the scheduler says.
  */
 struct stream {
 	int fd;    /* our end of the pipe; -1: closed */
 	int ready; /* the last wait found something in it */
 	int spool; /* -1: none yet */
+	struct mask mask;
 	uint64_t head_max;
 	uint64_t tail_max;
 	uint64_t size;   /* of the spool */

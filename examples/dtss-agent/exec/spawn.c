@@ -175,7 +175,7 @@ static int spawn_paths(struct spawn *spawn, const char *name, const char *own, c
 int spawn_prepare(struct spawn *spawn, const struct dtss_agent_start *start, const struct dtss_task_spec *spec,
 		  const char *search, char detail[DTSS_DETAIL_LEN_MAX + 1])
 {
-	char *caller;
+	char *caller = NULL;
 	int err;
 
 	if (spec->argc == 0) {
@@ -189,7 +189,8 @@ int spawn_prepare(struct spawn *spawn, const struct dtss_agent_start *start, con
 		if (!(spawn->argv[i] = strdup(spec->argv[i])))
 			return ENOMEM;
 	spawn->umask = SPAWN_UMASK;
-	caller = spec->here_env && !spawn->account->drop ? caller_env_find(spec->here_env, &spawn->umask) : NULL;
+	if (!spawn->account->drop)
+		caller = caller_env_find(spec->here_env, spec->owner, &spawn->umask, &spawn->foreign_env);
 	err = spawn_environment(spawn, start, spec, caller, search, detail);
 	if (!err)
 		err = spawn_paths(spawn, spec->argv[0], env_value(spec, caller, "PATH"), search);
@@ -197,18 +198,34 @@ int spawn_prepare(struct spawn *spawn, const struct dtss_agent_start *start, con
 	return err;
 }
 
-int spawn_set_variable(struct spawn *spawn, const char *name, const char *value)
+/* A variable may hold a secret. */
+static void free_string(char *string)
+{
+	explicit_bzero(string, strlen(string));
+	free(string);
+}
+
+void spawn_unset_variable(struct spawn *spawn, const char *name)
 {
 	size_t len = strlen(name), n = 0;
-	char **envp;
 
 	for (char **at = spawn->envp; *at; at++) {
 		if (strncmp(*at, name, len) == 0 && (*at)[len] == '=')
-			free(*at);
+			free_string(*at);
 		else
 			spawn->envp[n++] = *at;
 	}
 	spawn->envp[n] = NULL;
+}
+
+int spawn_set_variable(struct spawn *spawn, const char *name, const char *value)
+{
+	size_t n = 0;
+	char **envp;
+
+	spawn_unset_variable(spawn, name);
+	while (spawn->envp[n])
+		n++;
 	envp = realloc(spawn->envp, (n + 2) * sizeof *envp);
 	if (!envp)
 		return ENOMEM;
@@ -220,7 +237,7 @@ int spawn_set_variable(struct spawn *spawn, const char *name, const char *value)
 static void free_strings(char **strings)
 {
 	for (char **s = strings; s && *s; s++)
-		free(*s);
+		free_string(*s);
 	free(strings);
 }
 

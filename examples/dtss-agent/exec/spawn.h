@@ -20,11 +20,12 @@ struct spawn {
 	const struct account *account;
 	const struct rlimit *open_files; /* the task's limit; NULL: the agent's */
 	mode_t umask;
-	int one_output; /* both go where stdout goes */
-	int has_input;  /* else there is nothing to read */
-	int in;         /* stdin of the task; -1: /dev/null */
-	int out[2];     /* stdout and stderr of the task */
-	int cgroup_fd;  /* the directory of its group; -1: none */
+	int foreign_env; /* here_env names the environment of another owner, so the task does not get it */
+	int one_output;  /* both go where stdout goes */
+	int has_input;   /* else there is nothing to read */
+	int in;          /* stdin of the task; -1: /dev/null */
+	int out[2];      /* stdout and stderr of the task */
+	int cgroup_fd;   /* the directory of its group; -1: none */
 };
 
 /* A process that waits for a byte on go_fd. exec_fd then ends when it runs the task, or brings why it cannot. */
@@ -55,6 +56,7 @@ int spawn_prepare(struct spawn *spawn, const struct dtss_agent_start *start, con
 		  const char *search, char detail[DTSS_DETAIL_LEN_MAX + 1]);
 /* Adds a variable to the prepared environment, or replaces it. Returns 0 or ENOMEM. */
 int spawn_set_variable(struct spawn *spawn, const char *name, const char *value);
+void spawn_unset_variable(struct spawn *spawn, const char *name);
 void spawn_fini(struct spawn *spawn);
 /* 0 or a positive errno. What spawn points to must stay until the process runs the task, or is about to end. */
 int spawn_fork(const struct spawn *spawn, struct spawned *ret_spawned);

@@ -11,6 +11,7 @@
 #include "common/file_pattern.h"
 #include "common/log.h"
 #include "dtss-agent/limits.h"
+#include "dtss-agent/net/denied.h"
 
 #define RETRY_NS (UINT64_C(1) * 1000000000)
 
@@ -178,6 +179,15 @@ static int take_page(struct watches *w, char ret_after[DTSS_NAME_LEN_MAX + 1])
 	return rc == 0 ? next != NULL : -1;
 }
 
+/* Returns 0 if the token may not see these schedules, so that the others are still watched, and -1 to try again. */
+static int take_refusal(const struct watches *w)
+{
+	if (!post_denied(&w->ask))
+		return -1;
+	log_line(LOG_WARNING, "not watching %s*: this agent's token does not permit it", w->prefixes[w->part]);
+	return 0;
+}
+
 static void list_end(struct watches *w)
 {
 	if (!w->watcher && w->list->count > 0 && !(w->watcher = watcher_start(w->told, w->quiet_ms))) {
@@ -206,7 +216,7 @@ static void ask_step(struct watches *w, uint64_t watched, struct post_client *cl
 	w->ask_ns = now_ns + RETRY_NS;
 	if (w->ask.state == POST_DONE) {
 		w->ask.state = POST_IDLE;
-		more = w->ask.status == 200 ? take_page(w, after) : -1;
+		more = w->ask.status == 200 ? take_page(w, after) : take_refusal(w);
 		if (more < 0)
 			return;
 		if (more == 0 && w->part == 0 && w->prefixes[1])
@@ -239,6 +249,8 @@ static int told(const struct post *post)
 {
 	if (post->status == 200)
 		return 1;
+	if (post_denied(post)) /* Repeating it would hold up all other files. */
+		return 0;
 	return post->status >= 400 && post->status < 500 && post->status != 401 && post->status != 403 &&
 			       away_of(post->status) == AWAY_NOT ?
 		       0 :

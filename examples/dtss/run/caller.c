@@ -9,6 +9,8 @@
 #include <unistd.h>
 #include "common/caller_env.h"
 #include "common/place.h"
+#include "common/token_secret.h"
+#include "dtss/client/again.h"
 #include "dtss/tasks/view.h"
 
 /* Steals the value. */
@@ -82,11 +84,39 @@ int caller_output(struct cli *cli)
 	return caller_set(cli, "one_output", json_true());
 }
 
+/* Other clients are unrestricted or built-in administrators, so they need not ask for their name. */
+static int may_have_name(const struct cli *cli)
+{
+	return cli->tls.cert || strncmp(cli->token.text, TOKEN_PREFIX, strlen(TOKEN_PREFIX)) == 0 ||
+	       strncmp(cli->token.text, TOKEN_ATTEMPT_PREFIX, strlen(TOKEN_ATTEMPT_PREFIX)) == 0;
+}
+
+/* Finds the name that will own the tasks, or "". Returns 0, or -1 after printing an error. */
+static int caller_owner(const struct cli *cli, char owner[DTSS_OWNER_LEN_MAX + 1])
+{
+	struct call call = { .quiet = 1 };
+	int rc = may_have_name(cli) ? call_persist(cli, &call, "GET", "/whoami", NULL) : 0;
+
+	if (call.status == 404) /* The scheduler is older than 0.3. */
+		rc = 0;
+	else if (rc != 0 && call.status != 0)
+		call_tell(cli, &call);
+	snprintf(owner, DTSS_OWNER_LEN_MAX + 1, "%s", task_text(call.json, "name"));
+	call_fini(&call);
+	return rc;
+}
+
 int caller_env(struct cli *cli)
 {
+	char owner[DTSS_OWNER_LEN_MAX + 1];
 	uint64_t number;
-	int rc = cli->no_env ? -ENOENT : caller_env_keep(&number);
+	int rc;
 
+	if (cli->no_env)
+		return 0;
+	if (caller_owner(cli, owner) != 0)
+		return -1;
+	rc = caller_env_keep(owner[0] ? owner : NULL, &number);
 	if (rc == -E2BIG)
 		say("your environment is larger than %d bytes; the command will use the worker's environment instead",
 		    CALLER_ENV_MAX);

@@ -17,6 +17,7 @@ int home_find(struct home *h)
 	if (statedir_name(h->dir) != 0)
 		return -1;
 	snprintf(h->token_file, sizeof h->token_file, "%s/token", h->dir);
+	snprintf(h->secrets_dir, sizeof h->secrets_dir, "%s/secrets", h->dir);
 	service_init(&h->scheduler, h->dir, "dtssd");
 	service_init(&h->agent, h->dir, "dtss-agent");
 	return 0;
@@ -87,6 +88,14 @@ static int home_token(const struct home *h)
 	return ok ? 0 : -1;
 }
 
+static int home_secrets(const struct home *h)
+{
+	if (mkdir(h->secrets_dir, 0700) == 0 || errno == EEXIST)
+		return 0;
+	say("cannot create %s: %s", h->secrets_dir, strerror(errno));
+	return -1;
+}
+
 int home_open(struct home *h)
 {
 	char dir[PATH_LEN_MAX];
@@ -96,7 +105,7 @@ int home_open(struct home *h)
 		say("%s", p.sentence);
 		return -1;
 	}
-	if (home_find(h) == 0 && home_check(h) == 0 && home_lock(h) == 0 && home_token(h) == 0)
+	if (home_find(h) == 0 && home_check(h) == 0 && home_lock(h) == 0 && home_token(h) == 0 && home_secrets(h) == 0)
 		return 0;
 	home_close(h);
 	return -1;

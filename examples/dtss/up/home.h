@@ -8,6 +8,7 @@
 struct home {
 	char dir[PATH_LEN_MAX];
 	char token_file[PATH_LEN_MAX + 32];
+	char secrets_dir[PATH_LEN_MAX + 32]; /* the default */
 	struct service scheduler;
 	struct service agent;
 	int lock_fd;                /* of home_open() */

@@ -15,12 +15,12 @@
 #include "dtss/up/home.h"
 #include "dtss/tasks/view.h"
 
-#define ARGS_MAX (2 * UP_OPTIONS_MAX + 18)
+#define ARGS_MAX (2 * UP_OPTIONS_MAX + 20)
 #define HOST "127.0.0.1"
 #define LENGTH(array) (sizeof(array) / sizeof((array)[0]))
 
 static const char *const scheduler_options[] = { "--listen", "--config" };
-static const char *const agent_options[] = { "--slots", "--tags", "--resource", "--users" };
+static const char *const agent_options[] = { "--slots", "--tags", "--resource", "--users", "--secrets-dir" };
 
 static const char agent_grace[] =
 	"waiting up to 10s for running tasks; unfinished tasks will run again after the next dtss up";
@@ -136,8 +136,9 @@ static const char *state_home(const struct home *h, char path[PATH_LEN_MAX])
 static int start_agent(const struct cli *cli, struct home *h)
 {
 	char *args[ARGS_MAX] = { NULL }, host[DTSS_NAME_LEN_MAX + 1] = "", state[PATH_LEN_MAX];
-	size_t n = add_options(cli, 1, args, 1);
+	size_t n = add(args, 1, "--secrets-dir", h->secrets_dir); /* The user's own option follows and replaces it. */
 
+	n = add_options(cli, 1, args, n);
 	chosen_path(h->path);
 	if (gethostname(host, sizeof host - 1) == 0 && host[0])
 		n = add(args, n, "--name", host);
@@ -283,16 +284,14 @@ static int bring_up(struct cli *cli, struct home *h)
 	return 0;
 }
 
-/* It runs in another directory. 0, or -1: told. */
-static int resolve_config(struct cli *cli)
+/* The programs run in another directory. 0, or -1: told. */
+static int resolve_path(struct cli *cli, const char *option, char path[PATH_MAX])
 {
-	static char path[PATH_MAX]; /* as long as the options that point to it */
-
 	for (size_t i = 0; i < cli->up_count; i++) {
-		if (strcmp(cli->up[i].option, "--config") != 0)
+		if (strcmp(cli->up[i].option, option) != 0)
 			continue;
 		if (!realpath(cli->up[i].value, path)) {
-			say("--config %s: %s", cli->up[i].value, strerror(errno));
+			say("%s %s: %s", option, cli->up[i].value, strerror(errno));
 			return -1;
 		}
 		cli->up[i].value = path;
@@ -302,6 +301,7 @@ static int resolve_config(struct cli *cli)
 
 int command_up(struct cli *cli)
 {
+	static char config[PATH_MAX], secrets_dir[PATH_MAX]; /* The options point to them. */
 	const char *url = getenv("DTSS_URL");
 	char *before = NULL;
 	struct home home;
@@ -315,7 +315,7 @@ int command_up(struct cli *cli)
 		say("--ca, --client-cert and --client-key cannot be used with dtss up; for TLS, see dtss cluster init");
 		return CLI_USAGE;
 	}
-	if (resolve_config(cli) != 0)
+	if (resolve_path(cli, "--config", config) != 0 || resolve_path(cli, "--secrets-dir", secrets_dir) != 0)
 		return CLI_USAGE;
 	if (home_open(&home) != 0)
 		return CLI_FAILED;

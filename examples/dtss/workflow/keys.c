@@ -122,7 +122,7 @@ static const struct {
 	  "; declare parameters under a top-level \"set:\", such as set: {day: today}" },
 	{ " needs depends dependson dependencies deps requires ", " (did you mean after?)" },
 	{ " environment variables ", " (did you mean env?)" },
-	{ " envfile dotenv secrets ", "; set variables with \"env:\", or read the file in the script" },
+	{ " envfile dotenv ", "; set variables with \"env:\" or \"secrets:\", or read the file in the script" },
 	{ " dir workdir workingdir workingdirectory ", " (did you mean cwd?)" },
 	{ " timeoutminutes timeoutsec timeoutseconds ", "; use \"timeout:\" with a unit, such as timeout: 10m" },
 	{ " retrypolicy restart maxretries attempts ", "; use \"retries:\", such as retries: 3" },

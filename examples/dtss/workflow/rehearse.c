@@ -261,6 +261,22 @@ static void tell_stand_in(const struct dtss_task_spec *specs, size_t count)
 	json_decref(told);
 }
 
+/* There is no agent here, so a task inherits its secrets from this environment. Returns 0, or -1 after printing an error. */
+static int check_secrets(const struct dtss_task_spec *specs, size_t count)
+{
+	for (size_t i = 0; i < count; i++) {
+		for (size_t n = 0; n < specs[i].secret_count; n++) {
+			if (getenv(specs[i].secrets[n]))
+				continue;
+			say("task %s needs the secret %s, which a rehearsal takes from your environment; "
+			    "export %s with a test value",
+			    specs[i].name, specs[i].secrets[n], specs[i].secrets[n]);
+			return -1;
+		}
+	}
+	return 0;
+}
+
 /* Tasks of the real scheduler are not here, and their ids would name others: they count as done. */
 static void strip_after(struct dtss_task_spec *spec)
 {
@@ -284,7 +300,7 @@ static void strip(struct dtss_task_spec *spec, const char *group)
 	strip_after(spec);
 	if (spec->after_group && strcmp(spec->after_group, group) != 0)
 		spec->after_group = NULL;
-	spec->tag_count = spec->resource_count = 0;
+	spec->tag_count = spec->resource_count = spec->secret_count = 0;
 	spec->user = spec->notify_run = spec->here = NULL;
 	spec->notify_on = spec->here_boot = spec->here_host = spec->here_env = spec->input = spec->input_min = 0;
 	spec->flags = 0;
@@ -302,6 +318,8 @@ static int rehearse(struct rehearsal *r)
 	rc = json_read_tasks(&reader, r->w.tasks, r->specs);
 	if (rc != 0)
 		say("%s", reader.problem.sentence);
+	else
+		rc = check_secrets(r->specs, r->count);
 	if (rc == 0) {
 		r->slots = slots_for(r->specs, r->count);
 		tell_stand_in(r->specs, r->count);

@@ -30,6 +30,28 @@ static int refuse_key(const struct workflow *w, const struct node *name, const s
 	return workflow_wrong(w, name, "unknown key \"%s\"%s", name->text, hint);
 }
 
+/* Lists of these members are merged. */
+static int is_set(const char *member)
+{
+	return strcmp(member, "tags") == 0 || strcmp(member, "secrets") == 0;
+}
+
+/* A secret may be named only once. Tags keep their duplicates, which are part of what an idempotency key stands for. */
+static void merge_set(const char *member, json_t *earlier, json_t *items)
+{
+	json_t *item;
+	size_t i;
+
+	json_array_foreach (items, i, item) {
+		size_t at = strcmp(member, "tags") == 0 ? SIZE_MAX : 0;
+
+		while (at < json_array_size(earlier) && !json_equal(json_array_get(earlier, at), item))
+			at++;
+		if (at >= json_array_size(earlier))
+			json_array_append(earlier, item);
+	}
+}
+
 static const char *combine_pairs(json_t *earlier, json_t *pairs)
 {
 	const char *name, *conflict = NULL;
@@ -63,8 +85,8 @@ static const char *combine(json_t *settings, json_t *members)
 			json_object_set(settings, name, value);
 		else if (json_is_object(earlier) && json_is_object(value))
 			conflict = combine_pairs(earlier, value);
-		else if (strcmp(name, "tags") == 0)
-			json_array_extend(earlier, value);
+		else if (is_set(name))
+			merge_set(name, earlier, value);
 		else if (!json_equal(earlier, value))
 			conflict = name;
 	}
@@ -115,7 +137,7 @@ json_t *task_settings_read(struct workflow *w, const struct node *map, unsigned 
 
 /* ---- defaults ---- */
 
-/* Mappings and tags are merged, and anything else is replaced. The result shares no list or mapping with the defaults. */
+/* Mappings, tags and secrets are merged, and anything else is replaced. The result shares no list or mapping with the defaults. */
 json_t *task_settings_merge(const json_t *defaults, const json_t *own)
 {
 	json_t *merged = json_object(), *value;
@@ -130,8 +152,8 @@ json_t *task_settings_merge(const json_t *defaults, const json_t *own)
 
 		if (json_is_object(inherited) && json_is_object(value))
 			json_object_update(inherited, value);
-		else if (inherited && strcmp(name, "tags") == 0)
-			json_array_extend(inherited, value);
+		else if (inherited && is_set(name))
+			merge_set(name, inherited, value);
 		else
 			json_object_set(merged, name, value);
 	}

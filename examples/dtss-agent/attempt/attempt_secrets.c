@@ -1,0 +1,129 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss-agent/attempt/attempt.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include "common/caller_env.h"
+#include "common/token_secret.h"
+#include "dtss-agent/secret/secret_file.h"
+
+/* ---- the task's secrets ---- */
+
+/* The agent's token file may be in the secrets directory, or be linked from it. */
+static int has_agent_token(const struct attempts *all, const char *value)
+{
+	const char *header = post_client_authorization(all->client);
+
+	return header && strstr(value, strrchr(header, ' ') + 1);
+}
+
+static int add_secret(struct attempt *a, const struct attempts *all, const char *queue, const char *name, size_t *total)
+{
+	static char value[SECRET_BUFFER_SIZE];
+	int err = secret_file_read(all->secrets_dir, queue, name, value, a->detail);
+
+	*total += err ? 0 : strlen(value);
+	if (!err && *total > SECRETS_BYTES_MAX)
+		err = secret_refuse(a->detail, name, "the secrets of a task are limited to %d bytes in total",
+				    SECRETS_BYTES_MAX);
+	if (!err && has_agent_token(all, value))
+		err = secret_refuse(a->detail, name,
+				    "the value contains the agent's own token, which no task may have");
+	if (!err)
+		err = secrets_add(&a->secrets, name, value, 0);
+	if (!err)
+		err = spawn_set_variable(&a->spawn, name, value);
+	explicit_bzero(value, sizeof value);
+	return err;
+}
+
+/* Closes a stream from open_memstream(), and sets a variable to its text. */
+static int set_from_stream(struct spawn *spawn, const char *name, FILE *stream, char **text)
+{
+	const int err = stream && fclose(stream) == 0 && *text ? spawn_set_variable(spawn, name, *text) : ENOMEM;
+
+	free(*text);
+	return err;
+}
+
+/* With this list, dtss in the task keeps the secrets out of the environment that it saves for further tasks. */
+static int set_secret_names(struct spawn *spawn, const struct dtss_task_spec *spec)
+{
+	char *text = NULL;
+	size_t len;
+	FILE *list = open_memstream(&text, &len);
+
+	for (size_t i = 0; list && i < spec->secret_count; i++)
+		fprintf(list, "%s%s", i > 0 ? "," : "", spec->secrets[i]);
+	return set_from_stream(spawn, CALLER_ENV_SECRETS, list, &text);
+}
+
+/* ---- the attempt's token ---- */
+
+static int spec_sets(const struct dtss_task_spec *spec, const char *name)
+{
+	for (size_t i = 0; i < spec->env_count; i++)
+		if (strcmp(spec->env[i].name, name) == 0)
+			return 1;
+	return 0;
+}
+
+/* The current scheduler comes first. The others are those that may have the agent's own token, for a failover. */
+static int set_urls(struct spawn *spawn, const struct attempts *all)
+{
+	char *text = NULL;
+	size_t len, count = 1;
+	FILE *list = open_memstream(&text, &len);
+
+	if (list)
+		fputs(all->client->base, list);
+	for (const struct address *at = all->addresses->first; list && at && count < DTSS_MEMBERS_MAX; at = at->next) {
+		if (address_is(at, all->client->base) || !addresses_trust(all->addresses, at))
+			continue;
+		fprintf(list, ",%s", at->url);
+		count++;
+	}
+	return set_from_stream(spawn, "DTSS_URL", list, &text);
+}
+
+/* Inherited settings are replaced. A task that names a scheduler itself gets nothing, so the token cannot go there. */
+static int add_token(struct attempt *a, const struct attempts *all, const struct dtss_task_spec *spec,
+		     const char *token)
+{
+	static const char *const inherited[] = { "DTSS_URL", "DTSS_PATH", "DTSS_CA", "DTSS_CLIENT_CERT",
+						 "DTSS_CLIENT_KEY" };
+	int err;
+
+	if (spec_sets(spec, "DTSS_URL") || spec_sets(spec, "DTSS_PATH"))
+		return 0;
+	for (size_t i = 0; i < sizeof inherited / sizeof inherited[0]; i++)
+		if (!spec_sets(spec, inherited[i]))
+			spawn_unset_variable(&a->spawn, inherited[i]);
+	err = all->store_file ? spawn_set_variable(&a->spawn, "DTSS_PATH", all->store_file) : set_urls(&a->spawn, all);
+	if (!err && all->ca_file && !spec_sets(spec, "DTSS_CA"))
+		err = spawn_set_variable(&a->spawn, "DTSS_CA", all->ca_file);
+	if (err || spec_sets(spec, "DTSS_TOKEN"))
+		return err;
+	err = secrets_add(&a->secrets, "DTSS_TOKEN", token, strlen(TOKEN_ATTEMPT_PREFIX));
+	return err ? err : spawn_set_variable(&a->spawn, "DTSS_TOKEN", token);
+}
+
+int attempt_secrets(struct attempt *a, const struct attempts *all, const struct dtss_task_spec *spec, const char *token)
+{
+	size_t total = 0;
+	int err = 0;
+
+	for (size_t i = 0; !err && i < spec->secret_count; i++)
+		err = add_secret(a, all, spec->queue, spec->secrets[i], &total);
+	if (err == ENOKEY)
+		a->outcome.cause = DTSS_CAUSE_START_FAILED;
+	if (!err && spec->secret_count > 0)
+		err = set_secret_names(&a->spawn, spec);
+	if (!err && token)
+		err = add_token(a, all, spec, token);
+	for (int i = 0; !err && i < 2; i++)
+		err = mask_init(&a->streams[i].mask, &a->secrets);
+	return err;
+}
