@@ -128,7 +128,7 @@ int exchange_put(struct exchange *x, struct ask *ask, struct dtss_request *reque
 	if (x->route->flags & ROUTE_COMMIT)
 		request->actor = exchange_actor(x, actor, sizeof actor);
 	request->once = once_of(x, ask->index, request->actor, &once);
-	request->principal = x->principal;
+	request->principal = x->delegated ? NULL : x->principal;
 	request->size = sizeof *request;
 	request->token = (uint64_t)(uintptr_t)ask;
 	rc = dtss_node_request(x->server->node, x->server->now, request);

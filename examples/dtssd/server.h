@@ -105,8 +105,9 @@ struct exchange {
 	char *body;
 	size_t body_len;
 	size_t body_cap;
-	int admitted; /* its head has been looked at */
-	int begun;    /* the handler was called */
+	int admitted;  /* its head has been looked at */
+	int delegated; /* It reads a dependency for a worker's attempt. That was authorised at submission. */
+	int begun;     /* the handler was called */
 	int suspended;
 	uint64_t left_round; /* in which it was left to be called again, or suspended; 0: it was not */
 
@@ -139,6 +140,15 @@ enum route_flag {
 	ROUTE_JOIN = 32     /* It accepts an invitation, and no other credential. */
 };
 
+/* Who may call a route when the store has tokens. */
+enum route_rule {
+	ROUTE_RULE_NODE = 1,   /* The handler only makes requests of the node, which authorises each of them. */
+	ROUTE_RULE_ANY,        /* every client that was admitted */
+	ROUTE_RULE_WORKER,     /* the worker that the path names */
+	ROUTE_RULE_ALL_QUEUES, /* those who may read every queue */
+	ROUTE_RULE_ADMIN
+};
+
 struct route {
 	const char *method;
 	const char *path; /* "/api/v2/tasks/{id}" */
@@ -148,6 +158,7 @@ struct route {
 	const char *summary;
 	const struct json_shape *takes; /* the body; NULL: none, or no JSON */
 	const struct json_shape *gives; /* the answer; NULL: no JSON */
+	enum route_rule rule;
 };
 
 extern const struct route routes[];
@@ -179,6 +190,9 @@ struct flaw framing_of_head(struct MHD_Connection *connection, const char *metho
 
 /* admit.c: everything that the head alone decides. Leaves a status when it refuses. */
 void admit(struct exchange *x, const char *method, const char *version);
+
+/* rule.c: returns 1 if the principal does not satisfy the rule; the exchange then has its reply. */
+int rule_refuses(struct exchange *x, enum route_rule rule);
 
 /* once.c: at the head. 0, or -1: it has a wrong one, which has been replied. */
 int once_admit(struct exchange *x);

@@ -356,7 +356,8 @@ void api_worker_result(struct exchange *x)
 
 	if (exchange_query(x, &parent) != 0)
 		return;
-	if (dtss_node_sched(x->server->node) && !parent_is(x, &parent, &index, group)) {
+	x->delegated = parent_is(x, &parent, &index, group);
+	if (dtss_node_sched(x->server->node) && !x->delegated) {
 		problem_set(&p, DTSS_E_FENCED,
 			    "worker %s holds no attempt with fencing token %llu that depends on task %llu", x->segment,
 			    (unsigned long long)parent.fence, (unsigned long long)parent.of.v);

@@ -98,7 +98,7 @@ void api_task_explain(struct exchange *x)
 		return;
 	if (at == 0)
 		ask_task(x, DTSS_REQUEST_EXPLAIN, explain_answered);
-	else if (exchange_task(x, &id) == 0)
+	else if (!rule_refuses(x, ROUTE_RULE_ALL_QUEUES) && exchange_task(x, &id) == 0) /* A trace is not filtered. */
 		past_explain(x, id.v, at);
 }
 

@@ -111,6 +111,19 @@ static const struct json_field poll_fields[] = {
 };
 const struct json_shape api_poll_query = { JSON_SHAPE("PollQuery", poll_fields, uint64_t) };
 
+static int poll_authorize(const struct exchange *x, struct mail *mail)
+{
+	struct dtss_heartbeat_room *room = json_reader_alloc(&mail->reader, 1, sizeof *room);
+	struct dtss_problem problem = { "", "", 0 };
+	int rc = DTSS_E_NOMEM;
+
+	if (room)
+		rc = dtss_node_authorize_heartbeat(x->server->node, x->principal, &mail->message, room, &problem);
+	if (rc != 0)
+		problem_of(&mail->reader.problem, rc, &problem, -1);
+	return rc;
+}
+
 void api_worker_poll(struct exchange *x)
 {
 	struct mail *mail = calloc(1, sizeof *mail);
@@ -135,12 +148,16 @@ void api_worker_poll(struct exchange *x)
 				   "the same worker name as in the URL path");
 	if (rc == 0 && x->server->stopping)
 		rc = problem_set(&mail->reader.problem, DTSS_E_CLOSED, "the scheduler is shutting down");
+	if (rc == 0 && x->principal)
+		rc = poll_authorize(x, mail);
 	if (rc == 0)
 		rc = mail_deliver(x->server->mail, mail, x, wait_ms < POLL_WAIT_MS_MAX ? wait_ms : POLL_WAIT_MS_MAX,
 				  &mail->reader.problem);
 	if (rc == 0)
 		return;
 	reply_problem(x, &mail->reader.problem);
+	if (rc == DTSS_E_DENIED)
+		incidents_denied(x, mail->reader.problem.sentence);
 	mail_free(mail);
 }
 

@@ -154,8 +154,8 @@ void admit(struct exchange *x, const char *method, const char *version)
 	} else if (length && strtoull(length, NULL, 10) > HTTP_BODY_MAX) {
 		problem_set(&p, DTSS_E_TOO_BIG, "the body is too long: expected at most %d bytes", HTTP_BODY_MAX);
 		reply_status(x, MHD_HTTP_CONTENT_TOO_LARGE, &p);
-	} else if (!standby_refuses(x) && !(x->route->flags & ROUTE_V1) && !identity_refuses(x) &&
-		   (!(x->route->flags & ROUTE_ONCE) || once_admit(x) == 0)) {
+	} else if (!standby_refuses(x) && !rule_refuses(x, x->route->rule) && !(x->route->flags & ROUTE_V1) &&
+		   !identity_refuses(x) && (!(x->route->flags & ROUTE_ONCE) || once_admit(x) == 0)) {
 		MHD_get_connection_values(x->connection, MHD_GET_ARGUMENT_KIND, admit_parameter, x);
 	}
 }
