@@ -120,7 +120,8 @@ static const struct option_group store_groups[] = {
 };
 
 static const struct option_group plain_groups[] = {
-	{ "Options", "from to on tz system prune read-only list remove dry-run key set wait timeout dot json" },
+	{ "Options",
+	  "role queue run-as expires from to on tz system prune read-only list remove dry-run key set wait timeout dot json" },
 	{ "Connection", CONNECTION },
 	{ NULL, NULL },
 };

@@ -30,7 +30,7 @@ static void node_action_send(struct dtss_node *n, const struct dtss_action *acti
 	char token[DTSS_ATTEMPT_TOKEN_LEN_MAX + 1];
 
 	if (message.type == DTSS_MESSAGE_ASSIGN)
-		message.u.assign.token = node_attempt_token(n, worker, &message.u.assign, token);
+		message.u.assign.token = node_attempt_token(n, &message.u.assign, token);
 	node_send(n, worker, local, &message); /* what is lost a heartbeat repairs */
 }
 

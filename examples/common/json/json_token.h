@@ -4,7 +4,7 @@
 
 #include "common/json/json.h"
 
-#define INVITATION_EXPIRES_MS_DEFAULT (3600 * 1000)
+#define INVITATION_EXPIRES_MS_DEFAULT 3600000
 
 /* The body of a request for a token, for an invitation, or to join. */
 struct json_token_wanted {

@@ -6,7 +6,7 @@
 #include "dtss/output/table.h"
 #include "dtss/tasks/view.h"
 
-#define NAMES_TEXT_MAX (DTSS_PRINCIPAL_QUEUES_MAX * (DTSS_NAME_LEN_MAX + 1))
+#define NAMES_TEXT_MAX ((size_t)DTSS_PRINCIPAL_QUEUES_MAX * (DTSS_NAME_LEN_MAX + 1))
 
 /* Returns 1 if the scheduler says that its store has no tokens yet. */
 static int is_first(const struct cli *cli)
@@ -25,7 +25,7 @@ static void print_created(const struct cli *cli, const json_t *token, int first)
 		print_json(token);
 	else
 		puts(task_text(token, "token"));
-	fflush(stdout); /* The notes follow the token on a terminal. An error is reported at the end. */
+	(void)fflush(stdout); /* The notes follow the token on a terminal. An error is reported at the end. */
 	if (cli->terminal)
 		say("save this token now; it cannot be shown again");
 	if (json_is_true(json_object_get(token, "takes_over")))

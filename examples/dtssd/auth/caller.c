@@ -77,9 +77,10 @@ static int resolve(const struct auth *a, enum caller_kind kind, const char *name
 	}
 	if (!auth_in_use(a) || kind == CALLER_CERTIFICATE)
 		return 0;
-	if (strcmp(name, DTSS_TOKEN_OUTBOX) == 0) {
+	if (kind ==
+	    CALLER_OUTBOX) { /* Only rows get this default. For an attempt it would exceed the rights of a database role. */
 		*ret_who = *caller_of_outbox(a);
-		return kind != CALLER_BEARER;
+		return 1;
 	}
 	if (strcmp(name, CALLER_TOKEN_FILE) == 0)
 		return file_token[0] && token_secret_hash(file_token, ret_hash) == 0;

@@ -125,7 +125,7 @@ enum auth_verdict auth_request(struct exchange *x)
 	enum auth_verdict verdict = AUTH_INVALID;
 	struct caller *c = NULL;
 
-	if (auth_in_use(a))
+	if (a && auth_in_use(a))
 		verdict = with_tokens(x, bearer, joins, &c);
 	else if (!joins)
 		verdict = without_tokens(x, bearer, known, &c);

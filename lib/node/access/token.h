@@ -44,7 +44,7 @@ void node_token_request(struct dtss_node *n, struct dtss_time now, struct node_r
 			const struct dtss_token_request *request);
 
 /* token_attempt.c: returns the token for this assignment, which it writes into text, or NULL. */
-const char *node_attempt_token(struct dtss_node *n, const char *worker, const struct dtss_message_assign *assign,
+const char *node_attempt_token(struct dtss_node *n, const struct dtss_message_assign *assign,
 			       char text[DTSS_ATTEMPT_TOKEN_LEN_MAX + 1]);
 
 #endif

@@ -163,7 +163,7 @@ int token_put(struct dtss_node *n, struct dtss_time now, struct keep *k, const c
 	if (rc == 0)
 		memcpy(head, key, DTSS_TOKEN_KEY_LEN);
 	(void)wire_add64(wire_add64(head + DTSS_TOKEN_KEY_LEN, (uint64_t)now.wall_ns), snapshot_seq(n->sched));
-	if (token != NULL)
+	if (bytes != NULL)
 		(void)token_encode(token, bytes, len);
 	token_value_name(name, value_name);
 	rc = node_engine_put(n, now, value_name, bytes, len);

@@ -131,6 +131,9 @@ int link_type_known(uint32_t type)
 	case DTSS_REQUEST_GROUP:
 	case DTSS_REQUEST_GROUPS:
 		return 1;
+	case DTSS_REQUEST_TOKEN:
+	case DTSS_REQUEST_AUDIT:
+		break; /* A link cannot carry these. */
 	}
 	return 0;
 }
