@@ -6,6 +6,7 @@
 #include "dtssd/leave.h"
 #include "dtssd/link/links.h"
 #include "dtssd/server.h"
+#include "dtssd/tls/stream.h"
 #include "dtssd/tls/tls.h"
 
 /* A program goes on in frames over the connection that began as this request: see dtss_link(7). */
@@ -35,11 +36,12 @@ static void upgraded(void *cls, struct MHD_Connection *connection, void *req_cls
 	char actor[DTSS_ACTOR_LEN_MAX + 1];
 	const struct exchange *x = req_cls;
 	struct connection *peer = connection_of(connection);
-	struct link_end end = { upgraded_end, handle, peer->near };
+	struct link_end end = { upgraded_end, handle, peer->near, tls_session_gnutls(peer->tls) };
 
-	tune(peer->fd); /* Under TLS, fd is a socket pair. */
-	tls_session_upgraded(peer->tls, fd);
-	if (links_add(s->links, fd, exchange_actor(x, actor, sizeof actor), x->caller, extra, len, end) != 0)
+	(void)fd; /* Under TLS it is a socket pair, which is not used. */
+	tune(peer->fd);
+	extra = stream_take_over(end.tls, extra, &len);
+	if (links_add(s->links, peer->fd, exchange_actor(x, actor, sizeof actor), x->caller, extra, len, end) != 0)
 		upgraded_end(handle);
 }
 

@@ -11,6 +11,7 @@
 #include <unistd.h>
 #include "dtssd/auth/caller.h"
 #include "dtssd/link/file_socket.h"
+#include "dtssd/tls/stream.h"
 
 #define LINKS_EVENTS 256
 #define LINKS_LOOKS 8           /* of a round: who asks while others are read shares their commit */
@@ -251,7 +252,7 @@ static void take(struct link *link, struct dtss_time now)
 	}
 
 	while (len > 0 && !dtss_guest_full(link->guest)) {
-		len = recv(link->fd, buffer, LINKS_READ, MSG_DONTWAIT);
+		len = stream_read(link->end.tls, link->fd, buffer, LINKS_READ);
 		if (len == 0 || (len < 0 && errno != EAGAIN && errno != EINTR) ||
 		    (len > 0 && dtss_guest_read(link->guest, now, buffer, (size_t)len) != 0)) {
 			lose(link, now);
@@ -271,7 +272,7 @@ static void give(struct link *link, struct dtss_time now)
 	size_t len;
 
 	while (!blocked && (data = dtss_guest_data(link->guest, &len)) && len > 0) {
-		ssize_t sent = send(link->fd, data, len, MSG_DONTWAIT | MSG_NOSIGNAL);
+		ssize_t sent = stream_write(link->end.tls, link->fd, data, len);
 
 		if (sent < 0 && errno != EAGAIN && errno != EINTR) {
 			take(link, now); /* Its last words count. */

@@ -22,6 +22,7 @@ struct link_end {
 	void (*call)(void *ctx);
 	void *ctx;
 	int local; /* The connection came through the file socket. */
+	void *tls; /* its TLS session, see tls/stream.h; NULL: it is plain */
 };
 
 /* Who speaks HTTP over the socket is given to http. auth NULL: there are no tokens. */

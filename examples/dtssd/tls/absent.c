@@ -58,8 +58,9 @@ struct tls_session *tls_session_open(struct tls *tls, struct connection *c, stru
 	return NULL;
 }
 
-void tls_session_upgraded(struct tls_session *session, int link_fd)
+void *tls_session_gnutls(const struct tls_session *session)
 {
+	return NULL;
 }
 
 void tls_session_close(struct tls_session *session)

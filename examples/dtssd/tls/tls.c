@@ -9,7 +9,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
-#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <time.h>
 #include <unistd.h>
@@ -20,8 +19,6 @@
  * libmicrohttpd performs the handshakes. Left alone, it would perform all that are ready in one run, and it would poll a
  * stalled one in a busy loop. So a connection is suspended until its handshake is complete, and is resumed for one run
  * when its socket is ready. Suspending between runs is safe because they all happen on this thread.
- *
- * libmicrohttpd also does not pass a peer's end of file on to the socket pair of a link, so that is done here.
  */
 #define PRIORITIES                                                                                                     \
 	"NORMAL:-VERS-ALL:+VERS-TLS1.3:+VERS-TLS1.2:-CIPHER-ALL:+AES-128-GCM:+AES-256-GCM:+CHACHA20-POLY1305:"         \
@@ -32,7 +29,7 @@
 #define S_PER_DAY 86400.0
 
 /* Each phase has its own share of a round, so new connections and begun handshakes cannot starve each other. */
-enum phase { PHASE_NEW, PHASE_BEGUN, PHASE_PLAIN, PHASE_LINK, PHASES, PHASE_HTTP = PHASES };
+enum phase { PHASE_NEW, PHASE_BEGUN, PHASE_PLAIN, PHASES };
 
 struct tls_session {
 	struct tls *tls;
@@ -43,8 +40,6 @@ struct tls_session {
 	gnutls_session_t gnutls;
 	struct credentials *credentials;
 	enum phase phase;
-	int link_fd;
-	size_t unread; /* bytes of a closed link that were waiting in the last round */
 	char subject[CREDENTIALS_SUBJECT_MAX + 1];
 };
 
@@ -88,32 +83,30 @@ static void report(const struct tls_session *s, const char *reason)
 	char address[NI_MAXHOST] = "an unknown address";
 
 	(void)getnameinfo(peer, len, address, sizeof address, NULL, 0, NI_NUMERICHOST);
-	log_line(LOG_DEBUG, "rejected a TLS connection from %s: %s", address, reason);
+	incidents_handshake(s->tls->server, address, reason);
 }
 
-static int verify_client(gnutls_session_t gnutls)
-{
-	struct tls_session *s = gnutls_db_get_ptr(gnutls);
-	const char *reason = credentials_verify_client(gnutls, s->subject);
-
-	if (reason)
-		report(s, reason);
-	return reason ? -1 : 0;
-}
-
-/* The client's Finished message comes after the proof that it has the key of its certificate. */
+/*
+ * The client's Finished message follows the proof that it has the key of its certificate. The certificate is verified
+ * only now, because closing with that message unread would reset the connection before the client has seen the alert.
+ */
 static int finished(gnutls_session_t gnutls, unsigned type, unsigned when, unsigned incoming,
 		    const gnutls_datum_t *data)
 {
 	struct tls_session *s = gnutls_db_get_ptr(gnutls);
+	const char *reason;
 
 	(void)type;
 	(void)when;
 	(void)data;
 	if (!incoming)
 		return 0;
+	reason = credentials_verify_client(gnutls, s->subject);
+	if (reason) {
+		report(s, reason);
+		return GNUTLS_E_CERTIFICATE_ERROR;
+	}
 	move_to(s, NULL);
-	s->phase = PHASE_HTTP;
 	s->connection->subject = s->subject[0] ? s->subject : NULL;
 	connection_enter(s->connection, CONNECTION_IDLE);
 	return 0;
@@ -125,7 +118,7 @@ struct tls_session *tls_session_open(struct tls *tls, struct connection *c, stru
 
 	if (!s)
 		return NULL;
-	*s = (struct tls_session){ .tls = tls, .connection = c, .mhd = mhd, .unread = SIZE_MAX };
+	*s = (struct tls_session){ .tls = tls, .connection = c, .mhd = mhd };
 	s->gnutls = MHD_get_connection_info(mhd, MHD_CONNECTION_INFO_GNUTLS_SESSION)->tls_session;
 	s->credentials = credentials_attach(tls->credentials, s->gnutls);
 	if (!s->credentials) {
@@ -133,28 +126,20 @@ struct tls_session *tls_session_open(struct tls *tls, struct connection *c, stru
 		return NULL;
 	}
 	gnutls_db_set_ptr(s->gnutls, s); /* libmicrohttpd has taken the session's ordinary pointer. */
-	gnutls_session_set_verify_function(s->gnutls, verify_client);
 	gnutls_handshake_set_hook_function(s->gnutls, GNUTLS_HANDSHAKE_FINISHED, GNUTLS_HOOK_POST, finished);
 	move_to(s, &tls->running);
 	return s;
 }
 
-void tls_session_upgraded(struct tls_session *s, int link_fd)
+void *tls_session_gnutls(const struct tls_session *s)
 {
-	if (!s)
-		return;
-	s->phase = PHASE_LINK;
-	s->link_fd = link_fd;
-	if (watch(s, EPOLLRDHUP) != 0)
-		shutdown(link_fd, SHUT_RD);
+	return s ? s->gnutls : NULL;
 }
 
 void tls_session_close(struct tls_session *s)
 {
 	if (!s)
 		return;
-	if (s->phase == PHASE_LINK)
-		watch(s, 0);
 	move_to(s, NULL);
 	credentials_release(s->credentials);
 	free(s);
@@ -222,28 +207,9 @@ static int discard(int fd)
 	return len > 0 || (len < 0 && errno == EAGAIN);
 }
 
-/* The frames that the peer sent before it closed still count, so this waits while libmicrohttpd forwards them. */
-static void end_link(struct tls_session *s)
-{
-	int in_kernel = 0;
-	size_t unread;
-
-	(void)ioctl(s->connection->fd, FIONREAD, &in_kernel);
-	unread = (size_t)in_kernel + gnutls_record_check_pending(s->gnutls);
-	if (unread > 0 && unread != s->unread) {
-		s->unread = unread;
-		return;
-	}
-	watch(s, 0);
-	s->phase = PHASE_HTTP;
-	shutdown(s->link_fd, SHUT_RD);
-}
-
 static void step(struct tls_session *s)
 {
-	if (s->phase == PHASE_LINK)
-		end_link(s);
-	else if (s->phase == PHASE_NEW && speaks_plain_http(s->connection->fd))
+	if (s->phase == PHASE_NEW && speaks_plain_http(s->connection->fd))
 		refuse_plain_http(s);
 	else if (s->phase != PHASE_PLAIN || !discard(s->connection->fd))
 		resume(s);

@@ -8,7 +8,7 @@
 #define TLS_HANDSHAKE_MS 4900   /* from the connection's start; 5 s is promised */
 #define TLS_ROUND_HANDSHAKES 16 /* steps per round and phase, each about 1 ms with ECDSA; renewals wait for them */
 #define TLS_RENEW_DAYS 30       /* a certificate that expires sooner is logged as a warning */
-#define TLS_LINK_FILES 3        /* descriptors of a link: its socket and a socket pair */
+#define TLS_LINK_FILES 3        /* descriptors of a link: its socket, and libmicrohttpd's socket pair */
 
 /* The TLS side of the port: see dtssd(8). Wherever a tls or a session is NULL, the port is plain and nothing happens. */
 struct tls;
@@ -29,7 +29,7 @@ double tls_days_left(const struct tls *tls);
 int tls_covers(const struct tls *tls, const char *host);
 
 int tls_fd(const struct tls *tls); /* readable when tls_resume() has work; -1 for NULL */
-/* Once a round: gives a bounded number of handshakes to libmicrohttpd, and ends the links that their peers have closed. */
+/* Once a round: gives a bounded number of handshakes to libmicrohttpd. */
 void tls_resume(struct tls *tls);
 /* After each MHD_run(): takes the unfinished handshakes away from it. */
 void tls_suspend(struct tls *tls);
@@ -38,8 +38,7 @@ void tls_resume_all(struct tls *tls);
 
 /* Returns NULL if there is no memory; then the handshake fails. */
 struct tls_session *tls_session_open(struct tls *tls, struct connection *c, struct MHD_Connection *mhd);
-/* The connection has become a link, whose clear text passes through the socket pair link_fd. */
-void tls_session_upgraded(struct tls_session *session, int link_fd);
+void *tls_session_gnutls(const struct tls_session *session); /* for stream.h */
 void tls_session_close(struct tls_session *session);
 
 #endif
