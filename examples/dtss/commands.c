@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "common/json/json_token.h"
+#include "dtss/cluster/setup.h"
 #include "dtss/tasks/filter.h"
 #include "dtss/workflow/keys.h"
 
@@ -79,6 +80,15 @@ const struct command commands[] = {
 	  "List the schedulers that share the store, and show the leader.\n"
 	  "Any member can respond. The exit status is 1 if there is no leader.",
 	  0, 0, command_cluster_status },
+	{ "cluster init", "",
+	  "Set up a scheduler that other machines reach over TLS.\n"
+	  "This creates a CA, a server certificate, an admin token and dtssd.conf in $XDG_CONFIG_HOME/dtss or "
+	  "~/.config/dtss (/etc/dtss for root). Existing files are kept. Your later dtss commands use that scheduler.",
+	  0, 0, command_cluster_init },
+	{ "cluster invite", "[NAME]",
+	  "Print a command that joins another machine as a worker.\n"
+	  "The command works once, and makes the agent trust only this scheduler's CA. NAME sets the worker's name.",
+	  0, 1, command_cluster_invite },
 	{ "token create", "NAME",
 	  "Create a token with a role, and print it.\n"
 	  "The token cannot be shown again. After the first token, every client needs one, except the scheduler's own user and root on its machine.",
@@ -260,6 +270,10 @@ static const struct {
 	  "up" },
 	{ { "listen", "HOST:PORT", "listen on this address (default: 127.0.0.1:8080, or the next free port)" }, "up" },
 	{ { "config", "FILE", "read the scheduler's settings from FILE; see dtssd.conf(5)" }, "up" },
+	{ { "host", "NAME", "a DNS name or IP address at which other machines reach this one (required) (repeatable)" },
+	  "cluster.init" },
+	{ { "port", "PORT", "listen on this port (default: 8443)" }, "cluster.init" },
+	{ { "start", NULL, "also start the scheduler in the background; dtss down stops it" }, "cluster.init" },
 	{ { "store-schema", "NAME", "the schema of the PostgreSQL store (default: dtss)" }, "store.copy" },
 	{ { "defaults", NULL, "discard the options saved by earlier calls of dtss up" }, "up" },
 	{ { "json", NULL, "print the API response as JSON" },
@@ -321,6 +335,7 @@ static const struct described {
 	{ "run", &json_task, offsetof(struct cli, task), "array max-active max-failed", NULL },
 	{ "submit", &json_task, offsetof(struct cli, task), "", NULL },
 	{ "token.create", &json_token_create, offsetof(struct cli, task), "", NULL },
+	{ "cluster.invite", &json_token_invite, offsetof(struct cli, task), "", NULL },
 	{ "rehearse", &json_task, offsetof(struct cli, task), "", "env" },
 	{ "run submit", &json_task_asked, offsetof(struct cli, task), "", NULL },
 	{ SCHEDULED, &json_schedule, offsetof(struct cli, schedule), "", NULL },

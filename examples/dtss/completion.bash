@@ -11,7 +11,7 @@ _dtss_commands='run submit ls show logs result step wait why cancel retry hold r
 # The second words of commands that have two.
 _dtss_seconds() {
 	case $1 in
-	cluster) echo status ;;
+	cluster) echo status init invite ;;
 	cron) echo next ;;
 	group) echo ls close ;;
 	store) echo backup restore check copy ;;

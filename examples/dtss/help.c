@@ -109,7 +109,8 @@ static const struct option_group filter_groups[] = {
 static const struct option_group local_groups[] = {
 	{ "Agent", "slots tags resource users secrets-dir" },
 	{ "Scheduler", "listen config" },
-	{ "Options", "defaults file set env check keep dot number tz from dst-gap dst-fold store-schema" },
+	{ "Options",
+	  "defaults file set env check keep dot number tz from dst-gap dst-fold store-schema host port start" },
 	{ "Connection (not used by this command)", CONNECTION },
 	{ NULL, NULL },
 };
@@ -136,7 +137,8 @@ const struct option_group *help_groups_for(const struct command *command)
 		return store_groups;
 	if (command_is_among(command, FILTER_COMMANDS))
 		return filter_groups;
-	return command_is_among(command, "up down cron.next step states rehearse workflow.schema store.copy") ?
+	return command_is_among(command,
+				"up down cron.next step states rehearse workflow.schema store.copy cluster.init") ?
 		       local_groups :
 		       plain_groups;
 }

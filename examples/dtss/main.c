@@ -8,6 +8,7 @@
 #include <dtss.h>
 #include "common/log.h"
 #include "dtss/client/address.h"
+#include "dtss/cluster/setup.h"
 #include "dtss/help.h"
 #include "dtss/tasks/indices.h"
 #include "dtss/repeated.h"
@@ -133,7 +134,7 @@ static int needs_address(const struct cli *cli)
 {
 	int (*run)(struct cli *) = cli->command->run;
 
-	if (run == command_schema || (run == command_submit && cli->dry_run))
+	if (run == command_schema || run == command_cluster_init || (run == command_submit && cli->dry_run))
 		return 0;
 	if (run == command_graph)
 		return !graph_is_file(cli->operands[0]);

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <dtss.h>
 #include "common/units.h"
+#include "dtss/cluster/setup.h"
 #include "dtss/tasks/columns.h"
 #include "dtss/tasks/filter.h"
 #include "dtss/up/up.h"
@@ -109,10 +110,12 @@ const char *option_set(void *ctx, const char *name, const char *value)
 		return "a schedule can have only one --on-signal or --on-file";
 	if (field)
 		return set_field(cli, object, field, value);
+	if (value && set_text(cli, name, value))
+		return NULL;
+	if (cli->command && cli->command->run == command_cluster_init)
+		return cluster_init_set(name, value);
 	if (!value)
 		return set_flag(cli, name);
-	if (set_text(cli, name, value))
-		return NULL;
 	if (strcmp(name, "key") == 0)
 		return signal_set_key(cli, value);
 	if (strcmp(name, "set") == 0 && !value[0] && cli->command->run == command_schedule_edit)

@@ -40,8 +40,10 @@ const struct json_shape json_token_create = { JSON_SHAPE("TokenRequest", create_
 
 static const struct json_field invite_fields[] = {
 	{ WANTED_NAME, .about = "The only worker name that may join (default: any that no token has)" },
-	{ WANTED_QUEUES, .about = "Queues that the worker may serve (default: all)" },
-	{ WANTED_EXPIRES, .about = "Time until the invitation expires (default: one hour)" },
+	{ WANTED_QUEUES, .about = "Queues that the worker may serve (default: all)",
+	  .option = { "queue", "QUEUE", "limit the worker to this queue (repeatable) (default: all queues)" } },
+	{ WANTED_EXPIRES, .about = "Time until the invitation expires (default: one hour)",
+	  .option = { "expires", "DURATION", "let the invitation expire after DURATION (default: 1h)" } },
 };
 const struct json_shape json_token_invite = { JSON_SHAPE("InvitationRequest", invite_fields,
 							 struct json_token_wanted) };

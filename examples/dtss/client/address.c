@@ -10,6 +10,7 @@
 #include "common/saved.h"
 #include "dtss/client/identity.h"
 #include "dtss/client/members.h"
+#include "dtss/cluster/profile.h"
 #include "dtss/up/home.h"
 
 #define URL_DEFAULT "http://127.0.0.1:8080"
@@ -104,6 +105,30 @@ static int is_own(const struct cli *cli)
 	return !members_can_fail_over() && strcmp(members_url(), cli->own_url) == 0;
 }
 
+static int is_set(const char *variable)
+{
+	const char *value = getenv(variable);
+
+	return value && value[0];
+}
+
+/* Selects the scheduler of dtss cluster init, if there is one. Options and variables override its CA and its token. */
+static int address_profile(struct cli *cli)
+{
+	static char url[DTSS_MEMBERS_MAX * URL_LEN_MAX]; /* These two live as long as cli. */
+	static struct profile profile;
+	int rc = profile_find(&profile) == 0 ? profile_url(&profile, url, sizeof url) : 0;
+
+	if (rc <= 0)
+		return rc;
+	cli->url = url;
+	if (!cli->tls.ca && !is_set("DTSS_CA"))
+		cli->tls.ca = profile.paths[PROFILE_CA];
+	if (!cli->token_file && !is_set("DTSS_TOKEN") && !cli->tls.cert && !is_set("DTSS_CLIENT_CERT"))
+		cli->token_file = profile.paths[PROFILE_TOKEN];
+	return 0;
+}
+
 int address_find(struct cli *cli)
 {
 	const char *url = getenv("DTSS_URL"), *path = cli->path || cli->url ? cli->path : getenv("DTSS_PATH");
@@ -119,7 +144,10 @@ int address_find(struct cli *cli)
 			return address_near(cli, path);
 		cli->url = path;
 	}
-	found = home_find(&home) == 0 && home_url(&home, cli->own_url) == 0;
+	found = home_find(&home) == 0 && home_url(&home, cli->own_url) == 0 &&
+		strncmp(cli->own_url, "http://", strlen("http://")) == 0; /* dtss up starts none with TLS. */
+	if (!cli->url && !cli->named && !(found && service_pid(&home.scheduler) > 0) && address_profile(cli) != 0)
+		return -1;
 	if (!cli->url)
 		cli->url = cli->named ? url : found ? cli->own_url : URL_DEFAULT;
 	source = path && path[0] ? cli->named : "--url or DTSS_URL";

@@ -4,6 +4,7 @@
 #include <arpa/inet.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 void certificate_free(struct certificate *c)
 {
@@ -124,6 +125,7 @@ static int set_identifiers(gnutls_x509_crt_t cert, gnutls_x509_crt_t issuer)
 static int issue(struct pair *made, const struct certificate_request *r, const struct pair *issuer)
 {
 	gnutls_x509_crt_t cert = made->cert;
+	int64_t limit_s = issuer == made ? r->until_s : gnutls_x509_crt_get_expiration_time(issuer->cert);
 	int rc = gnutls_x509_privkey_generate(made->key, GNUTLS_PK_ECDSA,
 					      GNUTLS_CURVE_TO_BITS(GNUTLS_ECC_CURVE_SECP256R1), 0);
 
@@ -133,7 +135,7 @@ static int issue(struct pair *made, const struct certificate_request *r, const s
 		  gnutls_x509_crt_set_dn_by_oid(cert, GNUTLS_OID_X520_COMMON_NAME, 0, r->name,
 						(unsigned)strlen(r->name));
 	rc = rc ? rc : gnutls_x509_crt_set_activation_time(cert, (time_t)r->from_s);
-	rc = rc ? rc : gnutls_x509_crt_set_expiration_time(cert, (time_t)r->until_s);
+	rc = rc ? rc : gnutls_x509_crt_set_expiration_time(cert, (time_t)(r->until_s < limit_s ? r->until_s : limit_s));
 	rc = rc ? rc : set_use(cert, r);
 	rc = rc ? rc : set_identifiers(cert, issuer->cert);
 	return rc ? rc : gnutls_x509_crt_sign2(cert, issuer->cert, issuer->key, GNUTLS_DIG_SHA256, 0);
@@ -158,7 +160,25 @@ int certificate_create(struct certificate *ret, const struct certificate_request
 			   bad_issuer ? "use the CA's certificate and key" : "create a certificate",
 			   gnutls_strerror(rc));
 }
+
+int certificate_covers(const char *pem, const char *host)
+{
+	const gnutls_datum_t text = { (unsigned char *)pem, (unsigned)strlen(pem) };
+	gnutls_x509_crt_t cert = NULL;
+	int good = gnutls_x509_crt_init(&cert) == 0 && gnutls_x509_crt_import(cert, &text, GNUTLS_X509_FMT_PEM) == 0 &&
+		   gnutls_x509_crt_check_hostname(cert, host) && gnutls_x509_crt_get_expiration_time(cert) > time(NULL);
+
+	gnutls_x509_crt_deinit(cert);
+	return good;
+}
 #else
+int certificate_covers(const char *pem, const char *host)
+{
+	(void)pem;
+	(void)host;
+	return 0;
+}
+
 int certificate_create(struct certificate *ret, const struct certificate_request *request,
 		       const struct certificate *issuer, struct problem *p)
 {

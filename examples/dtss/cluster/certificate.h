@@ -12,7 +12,7 @@ struct certificate_request {
 	const char *name;         /* the subject's common name */
 	const char *const *hosts; /* a server's DNS names and IP addresses */
 	size_t host_count;
-	int64_t from_s, until_s; /* since 1970 */
+	int64_t from_s, until_s; /* since 1970; the issuer's expiry is the limit */
 };
 
 /* A certificate and its private key, as PEM text. */
@@ -24,6 +24,8 @@ struct certificate {
 /* Creates an ECDSA P-256 key and its certificate, which is self-signed if issuer is NULL. Returns 0, or the problem. */
 int certificate_create(struct certificate *ret, const struct certificate_request *request,
 		       const struct certificate *issuer, struct problem *p);
+/* Returns 1 if the PEM certificate is valid for this host, and has not expired. */
+int certificate_covers(const char *pem, const char *host);
 void certificate_free(struct certificate *c);
 
 #endif

@@ -263,12 +263,24 @@ static int settle_options(struct cli *cli, struct home *h)
 	return 0;
 }
 
+/* The agent and the CLI would need the CA and a name from the certificate. */
+static int refuse_tls(const struct cli *cli, const struct home *h)
+{
+	if (strncmp(cli->own_url, "https://", strlen("https://")) != 0)
+		return 0;
+	if (h->scheduler.child > 0)
+		(void)service_end(&h->scheduler, "waiting for dtssd to stop");
+	say("dtss up does not support a scheduler with TLS; start that one with dtss cluster init --start, and add "
+	    "agents with dtss cluster invite");
+	return -1;
+}
+
 static int bring_up(struct cli *cli, struct home *h)
 {
 	char about[SENTENCE_MAX];
 
 	if (settle_options(cli, h) != 0 || (service_pid(&h->scheduler) == 0 && start_scheduler(cli, h) != 0) ||
-	    wait_until(cli, h, NULL, 0) != 0)
+	    wait_until(cli, h, NULL, 0) != 0 || refuse_tls(cli, h) != 0)
 		return -1;
 	cli->url = cli->own_url;
 	cli->token_file = h->token_file;
@@ -327,6 +339,28 @@ int command_up(struct cli *cli)
 	if (rc == 0 && url && url[0] && strcmp(url, cli->own_url) != 0 && fflush(stdout) == 0)
 		say("DTSS_URL is set, so other commands will connect to %s; unset it to use this scheduler", url);
 	return rc == 0 ? CLI_OK : CLI_FAILED;
+}
+
+int up_start_configured(const char *config)
+{
+	char *args[ARGS_MAX] = { NULL }, running[SERVICE_ARGS_MAX];
+	struct cli cli = { 0 };
+	struct home home;
+	int rc = -1;
+
+	if (home_open(&home) != 0)
+		return -1;
+	(void)add(args, add(args, 1, "--config", config), "--log-file", home.scheduler.log);
+	if (service_pid(&home.scheduler) == 0)
+		rc = service_start(&home.scheduler, args);
+	else
+		say("dtssd is already running%s; run dtss down first",
+		    service_option(&home.scheduler, "--config", config, running) ? "" : " without this configuration");
+	if (rc == 0 && (rc = wait_until(&cli, &home, NULL, 0)) == 0)
+		output_printf(stdout, "scheduler at %s; state and logs in %s; stop it with dtss down\n", cli.own_url,
+			      home.dir);
+	home_close(&home);
+	return rc;
 }
 
 /* ---- dtss down ---- */

@@ -1,0 +1,341 @@
+/* SPDX-License-Identifier: MIT */
+/* dtss cluster init creates the files of the profile that are missing, and never changes an existing one. */
+#include <arpa/inet.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <pwd.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+#include "common/conf_line.h"
+#include "common/saved.h"
+#include "common/token_secret.h"
+#include "dtss/cluster/certificate.h"
+#include "dtss/cluster/profile.h"
+#include "dtss/cluster/setup.h"
+#include "dtss/up/up.h"
+
+#define HOSTS_MAX 32
+#define HOST_LEN_MAX 253
+#define LABEL_LEN_MAX 63
+#define COMMON_NAME_MAX 64
+#define LABEL_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_"
+#define PORT_DEFAULT 8443
+#define DAY_S INT64_C(86400)
+#define CA_DAYS 3650
+#define SERVER_DAYS 730
+#define SERVICE_USER "dtss" /* of the systemd unit */
+
+static struct {
+	const char *hosts[HOSTS_MAX];
+	size_t host_count;
+	int64_t port; /* 0: not given */
+	int start;
+} given;
+
+struct plan {
+	struct profile profile;
+	int exists[PROFILE_FILES];
+	char *texts[PROFILE_FILES]; /* of the files to create */
+};
+
+/* ---- options ---- */
+
+static int is_ipv6(const char *host)
+{
+	struct in6_addr address;
+
+	return inet_pton(AF_INET6, host, &address) == 1;
+}
+
+static int is_host(const char *host)
+{
+	struct in_addr address;
+	size_t len;
+
+	if (is_ipv6(host))
+		return host[strspn(host, "0:")] != '\0';
+	if (host[strspn(host, "0123456789.")] == '\0')
+		return inet_pton(AF_INET, host, &address) == 1 && address.s_addr != htonl(INADDR_ANY);
+	for (const char *label = host;; label += len + 1) {
+		len = strspn(label, LABEL_CHARACTERS);
+		if (len == 0 || len > LABEL_LEN_MAX || label[0] == '-')
+			return 0;
+		if (label[len] != '.')
+			return label[len] == '\0' && strlen(host) <= HOST_LEN_MAX;
+	}
+}
+
+const char *cluster_init_set(const char *name, const char *value)
+{
+	if (strcmp(name, "start") == 0) {
+		given.start = 1;
+		return NULL;
+	}
+	if (strcmp(name, "port") == 0)
+		return option_number(value, 1, UINT16_MAX, &given.port) == 0 ? NULL : "expected a port from 1 to 65535";
+	if (!is_host(value))
+		return "expected a DNS name or an IP address that clients can connect to, without a port or brackets";
+	if (given.host_count == HOSTS_MAX)
+		return "a certificate can have at most 32 hosts";
+	given.hosts[given.host_count++] = value;
+	return NULL;
+}
+
+/* ---- existing files ---- */
+
+static char *read_text(const struct plan *plan, enum profile_file file)
+{
+	struct problem p;
+	char *text;
+	size_t len;
+
+	if (saved_read(plan->profile.paths[file], CONFIG_BYTES_MAX, &text, &len, &p) == 0)
+		return text;
+	say("%s", p.sentence);
+	return NULL;
+}
+
+static int check_pairs(const struct plan *plan)
+{
+	static const enum profile_file needs[][2] = {
+		{ PROFILE_CA_KEY, PROFILE_CA },
+		{ PROFILE_SERVER, PROFILE_CA },
+		{ PROFILE_SERVER, PROFILE_SERVER_KEY },
+		{ PROFILE_SERVER_KEY, PROFILE_SERVER },
+	};
+
+	for (size_t i = 0; i < sizeof needs / sizeof needs[0]; i++) {
+		if (plan->exists[needs[i][0]] && !plan->exists[needs[i][1]]) {
+			say("%s exists, but %s is missing; restore the missing file, or remove the other one too",
+			    plan->profile.paths[needs[i][0]], plan->profile.paths[needs[i][1]]);
+			return -1;
+		}
+	}
+	return 0;
+}
+
+static int check_server(const struct plan *plan)
+{
+	char *pem = read_text(plan, PROFILE_SERVER);
+	const char *missing = NULL;
+	int rc = pem ? 0 : -1;
+
+	for (size_t i = 0; pem && i < given.host_count && !missing; i++)
+		missing = certificate_covers(pem, given.hosts[i]) ? NULL : given.hosts[i];
+	free(pem);
+	if (missing)
+		say("%s exists, but has expired or is not valid for %s; to replace it, remove it and %s first",
+		    plan->profile.paths[PROFILE_SERVER], missing, plan->profile.paths[PROFILE_SERVER_KEY]);
+	return missing ? -1 : rc;
+}
+
+/* Also takes the port from the file. */
+static int check_config(const struct plan *plan)
+{
+	const char *path = plan->profile.paths[PROFILE_CONFIG];
+	char *text = read_text(plan, PROFILE_CONFIG), *rest = text, *one;
+	struct conf_line line;
+	int64_t port = 0;
+	int tls = 0;
+
+	if (!text)
+		return -1;
+	while ((one = saved_line(&rest))) {
+		if (conf_line_read(one, &line) || !line.key)
+			continue; /* dtssd reports such lines. */
+		tls |= conf_key_is(line.key, "tls-cert");
+		if (conf_key_is(line.key, "listen") && strrchr(line.value, ':'))
+			(void)option_number(strrchr(line.value, ':') + 1, 1, UINT16_MAX, &port);
+	}
+	free(text);
+	if (!tls) {
+		say("%s exists and does not set tls-cert; rename it, run this command again, and merge the two files",
+		    path);
+		return -1;
+	}
+	if (given.port && given.port != port) {
+		say("--port %d: %s exists and sets another port; edit that file instead", (int)given.port, path);
+		return -1;
+	}
+	given.port = port;
+	return 0;
+}
+
+/* ---- new files ---- */
+
+static int make_certificates(struct plan *plan)
+{
+	const int64_t now = time(NULL), from = now - DAY_S; /* The other machine's clock may be behind. */
+	char name[COMMON_NAME_MAX + 1];
+	const struct certificate_request ca_request = { CERTIFICATE_CA, name, NULL, 0, from, now + CA_DAYS * DAY_S };
+	const struct certificate_request request = { CERTIFICATE_SERVER, "dtssd", given.hosts,
+						     given.host_count,   from,    now + SERVER_DAYS * DAY_S };
+	struct certificate ca = { 0 }, server = { 0 };
+	struct problem p = { 0 };
+
+	snprintf(name, sizeof name, "dtss CA of %s", given.hosts[0]);
+	if (!plan->exists[PROFILE_CA])
+		(void)certificate_create(&ca, &ca_request, NULL, &p);
+	else if ((ca.cert = read_text(plan, PROFILE_CA)))
+		ca.key = read_text(plan, PROFILE_CA_KEY);
+	if (ca.key)
+		(void)certificate_create(&server, &request, &ca, &p);
+	if (p.code)
+		say("%s: %s", plan->profile.dir, p.sentence);
+	plan->texts[PROFILE_CA] = ca.cert;
+	plan->texts[PROFILE_CA_KEY] = ca.key;
+	plan->texts[PROFILE_SERVER] = server.cert;
+	plan->texts[PROFILE_SERVER_KEY] = server.key;
+	return server.key ? 0 : -1;
+}
+
+static int make_texts(struct plan *plan)
+{
+	const struct profile *profile = &plan->profile;
+	const char *host = given.hosts[0];
+	char token[TOKEN_SECRET_CAP], url[URL_LEN_MAX];
+	int port = given.port ? (int)given.port : PORT_DEFAULT, ipv6 = 0;
+	uint8_t hash[DTSS_TOKEN_HASH_LEN];
+	struct problem p;
+
+	if (token_secret_new(token, hash, &p) != 0) {
+		say("%s", p.sentence);
+		return -1;
+	}
+	for (size_t i = 0; i < given.host_count; i++)
+		ipv6 |= is_ipv6(given.hosts[i]);
+	snprintf(url, sizeof url, is_ipv6(host) ? "https://[%s]:%d" : "https://%s:%d", host, port);
+	if (asprintf(&plan->texts[PROFILE_TOKEN], "%s\n", token) >= 0 &&
+	    asprintf(&plan->texts[PROFILE_URL], "%s\n", url) >= 0 &&
+	    asprintf(&plan->texts[PROFILE_CONFIG],
+		     "# Created by dtss cluster init; see dtssd.conf(5).\n"
+		     "listen = %s:%d\ntls-cert = \"%s\"\ntls-key = \"%s\"\ntoken-file = \"%s\"\n\n"
+		     "# For several schedulers, see dtss_cluster(7) and set:\n"
+		     "# store = postgres:CONNINFO\n# advertise = %s\n",
+		     ipv6 ? "[::]" : "0.0.0.0", port, profile->paths[PROFILE_SERVER],
+		     profile->paths[PROFILE_SERVER_KEY], profile->paths[PROFILE_TOKEN], url) >= 0)
+		return 0;
+	say("out of memory");
+	return -1;
+}
+
+/* The systemd unit runs dtssd as a user of its own, who must be able to read these two secrets. */
+static uid_t owner_of(const struct plan *plan, enum profile_file file)
+{
+	int shared = (file == PROFILE_SERVER_KEY || file == PROFILE_TOKEN) && geteuid() == 0 &&
+		     strcmp(plan->profile.dir, PROFILE_SYSTEM_DIR) == 0;
+	const struct passwd *user = shared ? getpwnam(SERVICE_USER) : NULL;
+
+	return user ? user->pw_uid : geteuid();
+}
+
+static int create(const struct plan *plan, enum profile_file file)
+{
+	const char *path = plan->profile.paths[file], *text = plan->texts[file];
+	int secret = file == PROFILE_CA_KEY || file == PROFILE_SERVER_KEY || file == PROFILE_TOKEN;
+	int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR), good;
+
+	errno = fd < 0 ? errno : ENOSPC; /* A short write sets none. */
+	good = fd >= 0 && write(fd, text, strlen(text)) == (ssize_t)strlen(text) &&
+	       (secret || fchmod(fd, S_IRUSR | S_IWUSR | S_IRGRP | S_IROTH) == 0) &&
+	       fchown(fd, owner_of(plan, file), (gid_t)-1) == 0 && fsync(fd) == 0;
+	if (!good)
+		say("cannot create %s: %s", path, strerror(errno));
+	if (fd >= 0)
+		close(fd);
+	if (fd >= 0 && !good)
+		(void)unlink(path);
+	return good ? 0 : -1;
+}
+
+/* The service user must be able to enter it, whatever the umask. Its parent may be a missing ~/.config. */
+static int make_directory(const char *dir)
+{
+	char parent[PATH_LEN_MAX];
+
+	snprintf(parent, sizeof parent, "%.*s", (int)(strrchr(dir, '/') - dir), dir);
+	if (parent[0] && mkdir(parent, S_IRWXU) != 0 && errno != EEXIST)
+		return -1;
+	if (mkdir(dir, S_IRWXU) != 0)
+		return errno == EEXIST ? 0 : -1;
+	return chmod(dir, S_IRWXU | S_IRGRP | S_IXGRP | S_IROTH | S_IXOTH);
+}
+
+/* The CA's key may be missing without being new: it can be stored elsewhere until a certificate is needed. */
+static int is_new(const struct plan *plan, enum profile_file file)
+{
+	return !plan->exists[file] && plan->texts[file];
+}
+
+/* Creates all missing files, or none. */
+static int create_all(const struct plan *plan)
+{
+	int file = 0;
+
+	if (make_directory(plan->profile.dir) != 0) {
+		say("cannot create %s: %s", plan->profile.dir, strerror(errno));
+		return -1;
+	}
+	while (file < PROFILE_FILES && (!is_new(plan, file) || create(plan, file) == 0))
+		file++;
+	if (file == PROFILE_FILES)
+		return 0;
+	while (file-- > 0)
+		if (is_new(plan, file))
+			(void)unlink(plan->profile.paths[file]);
+	return -1;
+}
+
+static int carry_out(struct plan *plan)
+{
+	const char *config = plan->profile.paths[PROFILE_CONFIG];
+
+	for (int i = 0; i < PROFILE_FILES; i++)
+		plan->exists[i] = access(plan->profile.paths[i], F_OK) == 0;
+	if (check_pairs(plan) != 0 || (plan->exists[PROFILE_CONFIG] && check_config(plan) != 0) ||
+	    make_texts(plan) != 0 ||
+	    (plan->exists[PROFILE_SERVER] ? check_server(plan) : make_certificates(plan)) != 0 || create_all(plan) != 0)
+		return -1;
+	for (int i = 0; i < PROFILE_FILES; i++)
+		if (plan->exists[i] || is_new(plan, i))
+			output_printf(stdout, "%-7s %s\n", plan->exists[i] ? "kept" : "created",
+				      plan->profile.paths[i]);
+	(void)fflush(stdout); /* The list comes before any error; main() reports write errors. */
+	if (given.start && up_start_configured(config) != 0)
+		return -1;
+	if (!given.start && plan->exists[PROFILE_CONFIG] && !plan->exists[PROFILE_SERVER])
+		puts("If the scheduler is running, send it SIGHUP to load the new certificate.");
+	else if (!given.start)
+		output_printf(stdout, "To start the scheduler, run: dtssd --config %s\n", config);
+	puts("To add a machine, run: dtss cluster invite");
+	return 0;
+}
+
+int command_cluster_init(struct cli *cli)
+{
+	struct plan plan = { 0 };
+	int rc;
+
+	(void)cli;
+	if (given.host_count == 0)
+		return options_refuse(
+			"dtss cluster init",
+			"missing --host NAME, the name or address at which other machines reach this one");
+	if (profile_find(&plan.profile) != 0) {
+		say("neither XDG_CONFIG_HOME nor HOME is set to an absolute path; set one of them");
+		return CLI_FAILED;
+	}
+	if (strpbrk(plan.profile.dir, "\"\r\n")) {
+		say("dtssd.conf cannot name files in %s, which contains a quote or a line break; set XDG_CONFIG_HOME",
+		    plan.profile.dir);
+		return CLI_FAILED;
+	}
+	rc = carry_out(&plan);
+	for (int i = 0; i < PROFILE_FILES; i++)
+		free(plan.texts[i]);
+	return rc == 0 ? CLI_OK : CLI_FAILED;
+}

@@ -1,0 +1,91 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * dtss cluster invite prints: dtss-agent --join 'URL#INVITATION.CA'
+ *
+ * CA is the CA's certificate in unpadded base64url; several are joined by '~'. With the certificate itself, the agent can
+ * verify the scheduler in the ordinary way before it sends the invitation.
+ */
+#include <ctype.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include "dtss/client/again.h"
+#include "dtss/cluster/setup.h"
+#include "dtss/tasks/view.h"
+
+#define CA_TEXT_MAX 8192 /* what an agent accepts */
+#define CA_FILE_MAX 1048576
+#define BEGIN "-----BEGIN CERTIFICATE-----"
+#define SCHEME "https://"
+
+/* Only certificates are copied, because the file may hold a key too. Returns the length that they need. */
+static size_t encode_certificates(const char *pem, char text[CA_TEXT_MAX + 1])
+{
+	size_t len = 0;
+
+	for (char separator = '.'; (pem = strstr(pem, BEGIN)); separator = '~') {
+		text[len < CA_TEXT_MAX ? len : CA_TEXT_MAX] = separator;
+		len++;
+		for (pem += strlen(BEGIN); *pem && *pem != '-'; pem++) {
+			char c = (char)(*pem == '+' ? '-' : *pem == '/' ? '_' : *pem);
+
+			if (!isalnum((unsigned char)c) && c != '-' && c != '_')
+				continue;
+			text[len < CA_TEXT_MAX ? len : CA_TEXT_MAX] = c;
+			len++;
+		}
+	}
+	text[len < CA_TEXT_MAX ? len : CA_TEXT_MAX] = '\0';
+	return len;
+}
+
+static int read_ca(const char *path, char text[CA_TEXT_MAX + 1])
+{
+	struct problem p;
+	char *pem;
+	size_t len;
+
+	if (file_read(path, CA_FILE_MAX, &pem, &len, &p) != 0) {
+		say("%s", p.sentence);
+		return -1;
+	}
+	len = encode_certificates(pem, text);
+	free(pem);
+	if (len > 0 && len <= CA_TEXT_MAX)
+		return 0;
+	say("%s: expected PEM certificates of at most %d characters in all; give --ca a file with only the scheduler's CA",
+	    path, CA_TEXT_MAX);
+	return -1;
+}
+
+int command_cluster_invite(struct cli *cli)
+{
+	char ca[CA_TEXT_MAX + 1] = "", *body;
+	struct call call = { .once = 1 };
+	int rc;
+
+	if (strncmp(cli->url, SCHEME, strlen(SCHEME)) != 0) {
+		say("an invitation needs the scheduler's https:// URL, not %s; set up TLS with dtss cluster init, or give --url",
+		    cli->url);
+		return CLI_FAILED;
+	}
+	if (cli->operand_count > 0 && json_object_set_new(cli->task, "name", json_string(cli->operands[0])) != 0)
+		return options_refuse("dtss cluster invite", "NAME: expected printable ASCII characters");
+	if (cli->tls.ca && read_ca(cli->tls.ca, ca) != 0)
+		return CLI_FAILED;
+	body = json_dumps(cli->task, JSON_COMPACT);
+	if (!body) {
+		say("out of memory");
+		return CLI_FAILED;
+	}
+	rc = call_ask(cli, &call, "POST", "/invitations", body);
+	if (rc == 0) {
+		say("run this command on the new machine; it is secret, works once and expires at %s",
+		    task_text(call.json, "expires"));
+		output_printf(stdout, "dtss-agent --join '%s#%s", cli->url, task_text(call.json, "token"));
+		printf("%s'\n", ca); /* It may be too long for output_printf(). */
+	}
+	call_fini(&call);
+	free(body);
+	return rc == 0 ? CLI_OK : CLI_FAILED;
+}

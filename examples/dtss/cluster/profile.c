@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss/cluster/profile.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+#include "common/saved.h"
+#include "dtss/cli.h"
+
+int profile_find(struct profile *ret)
+{
+	static const char *const names[PROFILE_FILES] = { "ca.key",      "ca.pem",     "server.key", "server.pem",
+							  "admin.token", "dtssd.conf", "url" };
+	const char *xdg = getenv("XDG_CONFIG_HOME"), *home = getenv("HOME");
+
+	if (xdg && xdg[0] == '/')
+		snprintf(ret->dir, sizeof ret->dir, "%s/dtss", xdg);
+	else if (geteuid() == 0)
+		snprintf(ret->dir, sizeof ret->dir, PROFILE_SYSTEM_DIR);
+	else if (home && home[0] == '/')
+		snprintf(ret->dir, sizeof ret->dir, "%s/.config/dtss", home);
+	else
+		return -1;
+	for (size_t i = 0; i < PROFILE_FILES; i++)
+		snprintf(ret->paths[i], sizeof ret->paths[i], "%.*s/%.15s", PATH_LEN_MAX - 1, ret->dir, names[i]);
+	return 0;
+}
+
+int profile_url(const struct profile *profile, char *url, size_t cap)
+{
+	const char *path = profile->paths[PROFILE_URL];
+	struct problem p;
+	char *text;
+	size_t len;
+
+	if (access(path, F_OK) != 0)
+		return 0;
+	if (saved_read(path, cap - 1, &text, &len, &p) != 0) {
+		say("%s", p.sentence);
+		return -1;
+	}
+	snprintf(url, cap, "%s", saved_trim(text));
+	free(text);
+	url[strcspn(url, "\r\n")] = '\0';
+	if (strncmp(url, "https://", strlen("https://")) == 0)
+		return 1;
+	say("%s: expected a URL that starts with https://, not \"%.80s\"", path, url);
+	return -1;
+}

@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSS_PROFILE_H
+#define DTSS_PROFILE_H
+
+#include <stddef.h>
+#include "common/limits.h"
+
+#define PROFILE_SYSTEM_DIR "/etc/dtss"
+
+enum profile_file {
+	PROFILE_CA_KEY,
+	PROFILE_CA,
+	PROFILE_SERVER_KEY,
+	PROFILE_SERVER,
+	PROFILE_TOKEN,
+	PROFILE_CONFIG,
+	PROFILE_URL,
+	PROFILE_FILES
+};
+
+/* The paths of the files that dtss cluster init creates. */
+struct profile {
+	char dir[PATH_LEN_MAX];
+	char paths[PROFILE_FILES][PATH_LEN_MAX + 16];
+};
+
+/* Creates nothing. Returns 0, or -1 if this user has no configuration directory. */
+int profile_find(struct profile *ret);
+/* Reads the scheduler's URL or list of URLs. Returns 1, 0 if there is no such file, or -1 after printing an error. */
+int profile_url(const struct profile *profile, char *url, size_t cap);
+
+#endif
