@@ -15,7 +15,8 @@ $(BUILD)/bench_list.c: FORCE
 	$(replace_if_changed)
 $(BUILD)/bench_list.o: $(BUILD)/bench_list.c
 	$(compile_test)
-$(BUILD)/dtss-bench: $(BUILD)/bench_list.o $(call objects,$(wildcard tests/bench/*.c tests/bench/support/*.c)) $(archives)
+$(BUILD)/dtss-bench: $(BUILD)/bench_list.o $(call objects,$(wildcard tests/bench/*.c tests/bench/support/*.c) \
+		$(addprefix tests/bench/peers/,linked.c support/line.c support/run.c)) $(archives)
 	$(call link,-pie $(call test_inputs,$(check_needs)))
 
 # Benchmarks start these programs: a baseline HTTP server and a task.

@@ -4,6 +4,7 @@
 #include <string.h>
 #include "bench/bench.h"
 #include "bench/peers/support/peer.h"
+#include "bench/support/secure.h"
 #include <dtss.h>
 
 /*
@@ -29,15 +30,12 @@ static int linked_open(struct line *line, unsigned batch)
 	struct linked_line *l = bench_alloc(sizeof *l);
 	struct dtss_node_config config = { .size = sizeof config, .slots = batch, .tag_count = 1 };
 	const char *tags[1] = { l->tag };
-	char path[64];
 
 	line->state = l;
 	snprintf(l->tag, sizeof l->tag, "line-%u-%u", batch, line->index);
-	snprintf(path, sizeof path, "dtss://127.0.0.1:%u", line->server->daemon.port);
-	config.path = path;
 	config.tags = tags;
 	config.worker = l->tag;
-	return dtss_node_open(&l->node, &config, dtss_now());
+	return secure_node_open(&l->node, &line->server->daemon, config);
 }
 
 static int linked_put(struct line *line, struct linked_line *l, unsigned count)

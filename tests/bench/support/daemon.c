@@ -83,26 +83,36 @@ void daemon_tell(const struct daemon *d)
 		fclose(file);
 }
 
-int daemon_dtssd(struct daemon *d, const char *store, const char *conf)
+int daemon_dtssd_again(struct daemon *d, const char *store)
 {
-	char program[512], where[128], line[128], err[96], config[96];
-	const char *argv[] = { program, "--listen", "127.0.0.1:0", "--store", where, "--config", config, NULL };
-	FILE *file;
+	char program[512], listen[32], where[128], line[128], err[96], config[96];
+	const char *argv[] = { program, "--listen", listen, "--store", where, "--config", config, NULL };
 
-	bench_dir_make(d->dir);
 	snprintf(program, sizeof program, "%s/dtssd", bench_build());
+	snprintf(listen, sizeof listen, "127.0.0.1:%u", d->port);
 	snprintf(where, sizeof where, strcmp(store, "memory") == 0 ? "memory" : "sqlite:%s/s.db", d->dir);
 	snprintf(err, sizeof err, "%s/err", d->dir);
 	snprintf(config, sizeof config, "%s/conf", d->dir);
-	file = fopen(config, "w");
-	if (!file || fputs(conf ? conf : "", file) < 0 || fclose(file) != 0)
-		return -1;
 	if (daemon_start(d, argv, err, line, sizeof line) == 0 &&
-	    sscanf(line, "listening on http://127.0.0.1:%u", &d->port) == 1)
+	    sscanf(line, "listening on %*[htps]://127.0.0.1:%u", &d->port) == 1)
 		return 0;
 	daemon_tell(d);
 	daemon_dtssd_stop(d);
 	return -1;
+}
+
+int daemon_dtssd(struct daemon *d, const char *store, const char *conf)
+{
+	char config[96];
+	FILE *file;
+
+	*d = (struct daemon){ 0 };
+	bench_dir_make(d->dir);
+	snprintf(config, sizeof config, "%s/conf", d->dir);
+	file = fopen(config, "w");
+	if (!file || fputs(conf ? conf : "", file) < 0 || fclose(file) != 0)
+		return -1;
+	return daemon_dtssd_again(d, store);
 }
 
 void daemon_dtssd_stop(struct daemon *d)

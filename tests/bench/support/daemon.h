@@ -12,6 +12,7 @@ struct daemon {
 	pid_t pid; /* 0: it does not run */
 	unsigned port;
 	char dir[64];
+	char ca[80]; /* the CA file of a dtssd with TLS; otherwise "" */
 };
 
 /* Starts argv[0], which ends with the bench at the latest. When line is not NULL: waits for its first line, which stands
@@ -25,6 +26,8 @@ void daemon_tell(const struct daemon *d);
 /* A dtssd of this build on a free port, its store "memory" or "sqlite" in a new directory; conf: lines for dtssd.conf.
  * 0, or -1 with what it said on stderr. */
 int daemon_dtssd(struct daemon *d, const char *store, const char *conf);
+/* Starts it with the directory, configuration and port that it has; port 0 picks one. */
+int daemon_dtssd_again(struct daemon *d, const char *store);
 void daemon_dtssd_stop(struct daemon *d); /* and removes the directory */
 /* An agent for it, without control groups' leave asked; slots tasks at a time. */
 int daemon_agent(struct daemon *d, const struct daemon *dtssd, const char *name, unsigned slots);

@@ -1,0 +1,9 @@
+#!/bin/sh
+# SPDX-License-Identifier: MIT
+# tls.sh: 1,000 workers reconnect at once over TLS, after a cut and after a crash of dtssd, and keep their leases.
+set -u
+BUILD=${BUILD:-build} MAKE=${MAKE:-make}
+$MAKE -s --no-print-directory BUILD="$BUILD" "$BUILD/dtssd" "$BUILD/dtss-bench" || exit 1
+figures=$("$BUILD/dtss-bench" --plain reconnect:1000) || exit 1
+echo "$figures"
+echo "$figures" | grep -q 'leases_kept=1000'
