@@ -189,6 +189,8 @@ static const struct {
 	{ { "cause", "CAUSE,CAUSE", "select tasks whose state has one of these causes, such as timeout" },
 	  FILTER_COMMANDS },
 	{ { "worker", "WORKER", "select tasks that are or were assigned to this worker" }, FILTER_COMMANDS },
+	{ { "owner", "NAME", "select tasks that were submitted with this token name" }, FILTER_COMMANDS },
+	{ { "mine", NULL, "select tasks that you own" }, FILTER_COMMANDS },
 	{ { "array", "ID", "select the indices of this array" }, FILTER_COMMANDS },
 	{ { "group", "GROUP", "select tasks in this group" }, FILTER_COMMANDS },
 	{ { "since", "TIME",

@@ -10,6 +10,7 @@
 #include "dtss/client/address.h"
 #include "dtss/cluster/setup.h"
 #include "dtss/help.h"
+#include "dtss/tasks/filter.h"
 #include "dtss/tasks/indices.h"
 #include "dtss/repeated.h"
 #include "dtss/schedule/schedules.h"
@@ -228,6 +229,15 @@ static int finish(struct cli *cli, int status)
 	return lost && status == CLI_OK ? CLI_FAILED : status;
 }
 
+static int run_command(struct cli *cli)
+{
+	int status = filter_mine(cli);
+
+	if (status != CLI_OK)
+		return status;
+	return indices_filter(cli) == 0 ? group_run_command(cli) : CLI_FAILED;
+}
+
 int main(int argc, char **argv)
 {
 	struct cli cli = {
@@ -248,7 +258,7 @@ int main(int argc, char **argv)
 	if (rc >= 0 && check_option_pairs(&cli) != 0)
 		return finish(&cli, cli.command->run == command_run ? CLI_NOT_RUN : CLI_FAILED);
 	if (rc >= 0 && prepare(&cli) == 0)
-		return finish(&cli, indices_filter(&cli) == 0 ? group_run_command(&cli) : CLI_FAILED);
+		return finish(&cli, run_command(&cli));
 	status = rc < 0 ? options_status(rc) : CLI_USAGE;
 	if (status == CLI_USAGE && cli.command && cli.command->run == command_run)
 		status = CLI_NOT_RUN; /* 2 would look like the command's own */

@@ -114,6 +114,8 @@ const char *option_set(void *ctx, const char *name, const char *value)
 		return NULL;
 	if (cli->command && cli->command->run == command_cluster_init)
 		return cluster_init_set(name, value);
+	if (strcmp(name, "mine") == 0)
+		return NULL; /* filter_mine() finds it in cli->given. */
 	if (!value)
 		return set_flag(cli, name);
 	if (strcmp(name, "key") == 0)

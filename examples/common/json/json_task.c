@@ -376,8 +376,9 @@ static const struct json_field task_fields[] = {
 		      "notok:ID (it failed), except:ID (it failed for an infrastructure reason), started:ID (it started), "
 		      "each:ID (for two arrays: index N starts after index N of ID succeeds)" } },
 	PLAIN(singleton, kind_truth, 0, 0, "0.2",
-	      "Block the task until all older tasks with the same name and queue have finished",
-	      OPTION("singleton", NULL, "start only after all older tasks with the same name and queue have finished")),
+	      "Block the task until all older tasks with the same name, queue and owner have finished",
+	      OPTION("singleton", NULL,
+		     "start only after all older tasks with the same name, queue and owner have finished")),
 	{ .name = "after_when",
 	  .kind = &kind_after_when,
 	  .flags = JSON_BESIDE,

@@ -73,17 +73,24 @@ static void result_text(const struct cli *cli, const json_t *schedule, char *buf
 	call_fini(&call);
 }
 
+/* A schedule's owner is the owner of its tasks. */
+static const char *owner_of(const json_t *schedule)
+{
+	const json_t *task = json_object_get(schedule, "task");
+
+	return task_text(task ? task : json_array_get(json_object_get(schedule, "tasks"), 0), "owner");
+}
+
 /* On a terminal the result stands beside the time; programs have it behind what they knew before. */
-static int add_row(void *ctx, const json_t *schedule)
+static void add_row(struct table *t, const json_t *schedule)
 {
 	const char *cron = task_text(schedule, "cron"), *signal = task_text(schedule, "signal");
 	char when[2 * DTSS_NAME_LEN_MAX + 16], command[COMMAND_TEXT_MAX], next[32], last[32], runs[24], skips[24],
 		result[96];
-	struct table *t = ctx;
 
 	if (t->cli->json) {
 		print_json(schedule);
-		return 0;
+		return;
 	}
 	snprintf(when, sizeof when, "%s%s%s", cron, cron[0] && signal[0] ? "; " : "", signal);
 	schedule_command_text(schedule, command, sizeof command);
@@ -95,17 +102,33 @@ static int add_row(void *ctx, const json_t *schedule)
 	table_add(t, (const char *[]){ task_text(schedule, "name"), when,
 				       json_is_true(json_object_get(schedule, "paused")) ? "paused" : next, last,
 				       t->cli->terminal ? result : runs, t->cli->terminal ? runs : skips,
-				       t->cli->terminal ? skips : command, t->cli->terminal ? command : result });
-	return 0;
+				       t->cli->terminal ? skips : command, t->cli->terminal ? command : result,
+				       owner_of(schedule) });
 }
 
+static int collect(void *ctx, const json_t *schedule)
+{
+	if (json_array_append(ctx, (json_t *)schedule) == 0)
+		return 0;
+	say("out of memory");
+	return -1;
+}
+
+/* All schedules are read first, because the last column appears only if one of them has an owner. */
 int command_schedule_ls(struct cli *cli)
 {
 	struct table t = { cli,
-			   { "NAME", "WHEN", "NEXT", "LAST", "RESULT", "RUNS", "SKIPPED", "COMMAND" },
+			   { "NAME", "WHEN", "NEXT", "LAST", "RESULT", "RUNS", "SKIPPED", "COMMAND", "OWNER" },
 			   .columns = 8 };
-	int rc = schedules_each(cli, add_row, &t);
+	json_t *all = json_array();
+	int rc = schedules_each(cli, collect, all);
 
+	for (size_t i = 0; i < json_array_size(all); i++)
+		if (owner_of(json_array_get(all, i))[0])
+			t.columns = 9;
+	for (size_t i = 0; i < json_array_size(all); i++)
+		add_row(&t, json_array_get(all, i));
+	json_decref(all);
 	table_print(&t);
 	return rc == 0 ? CLI_OK : CLI_FAILED;
 }
@@ -160,6 +183,8 @@ static int show(struct cli *cli, const json_t *schedule)
 	result_text(cli, schedule, result, sizeof result);
 	json_object_del(plain, "task");
 	json_object_del(plain, "tasks");
+	if (!task && owner_of(schedule)[0])
+		(void)json_object_set_new(plain, "owner", json_string(owner_of(schedule)));
 	schedule_words(schedule, words, sizeof words);
 	schedule_command_text(schedule, command, sizeof command);
 	for (size_t i = 0; i < sizeof not_shown / sizeof not_shown[0]; i++)

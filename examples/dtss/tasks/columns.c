@@ -218,6 +218,7 @@ static const struct column columns[] = {
 	{ "retried_by", "RETRIED BY", show_number, key_number, "retried_by", NULL },
 	{ "indices", "INDICES", show_indices, NULL, "indices", NULL },
 	{ "index", "INDEX", show_index, key_index, "array", NULL },
+	{ "owner", "OWNER", show_text, NULL, "owner", NULL },
 };
 
 #define PLAIN "id,state,name,queue,worker,tries,age,runtime,end,waits,created,started,finished,reason"

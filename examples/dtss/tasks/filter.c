@@ -3,6 +3,8 @@
 
 #include <stdio.h>
 #include <string.h>
+#include "dtss/client/again.h"
+#include "dtss/tasks/view.h"
 
 const char *filter_set(struct cli *cli, const char *name, const char *value)
 {
@@ -54,6 +56,26 @@ int filter_drop(struct cli *cli, const char *name)
 			return 1;
 		}
 	return 0;
+}
+
+int filter_mine(struct cli *cli)
+{
+	static char name[DTSS_OWNER_LEN_MAX + 1];
+	struct call call = { 0 };
+	char program[32];
+	int rc;
+
+	if (!json_object_get(cli->given, "mine"))
+		return CLI_OK;
+	snprintf(program, sizeof program, "dtss %s", cli->command->name);
+	if (filter_value(cli, "owner"))
+		return options_refuse(program, "--mine cannot be combined with --owner");
+	rc = call_ask(cli, &call, "GET", "/whoami", NULL);
+	snprintf(name, sizeof name, "%s", rc == 0 ? task_text(call.json, "name") : "");
+	call_fini(&call);
+	if (rc == 0 && !name[0])
+		say("--mine: the scheduler uses no tokens, so its tasks have no owner; omit --mine, or see dtss token create");
+	return name[0] && !filter_set(cli, "owner", name) ? CLI_OK : CLI_FAILED;
 }
 
 int filter_query(const struct cli *cli, char query[CALL_PATH_MAX])

@@ -22,6 +22,8 @@ int filter_states(const struct cli *cli, const char *among);
 void filter_retried(struct cli *cli);
 /* It was given by nobody, or counts no more. 1: it was there. */
 int filter_drop(struct cli *cli, const char *name);
+/* Turns --mine into a filter for the caller's own name. Returns CLI_OK, or an exit status after printing an error. */
+int filter_mine(struct cli *cli);
 /* All of them, as "&queue=q&state=failed". 0, or -1: told. */
 int filter_query(const struct cli *cli, char query[CALL_PATH_MAX]);
 /* For a command that needs ids or filters, and one of them alone. CLI_OK, or CLI_USAGE: told. */

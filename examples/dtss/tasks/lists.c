@@ -56,12 +56,28 @@ static const char *resources_text(char *buf, size_t cap, const json_t *resources
 	return buf;
 }
 
+static int any_has_queues(const json_t *workers)
+{
+	for (size_t i = 0; i < json_array_size(workers); i++)
+		if (json_object_get(json_array_get(workers, i), "queues"))
+			return 1;
+	return 0;
+}
+
+static const char *queues_text(char *buf, size_t cap, const json_t *worker)
+{
+	const json_t *queues = json_object_get(worker, "queues");
+
+	return queues ? join(buf, cap, queues) : "(all)";
+}
+
 int command_workers(struct cli *cli)
 {
 	struct table t = { cli,
-			   { "NAME", "STATUS", "TASKS", "SLOTS", "TAGS", "ADDRESS", "SEEN", "RESOURCES" },
+			   { "NAME", "STATUS", "TASKS", "SLOTS", "TAGS", "ADDRESS", "SEEN", "RESOURCES", "QUEUES" },
 			   .columns = cli->terminal ? 8 : 7 }; /* programs count on those of the first release */
 	char status[64], used[24], slots[24], tags[TABLE_CELL_MAX], seen[32], resources[TABLE_CELL_MAX];
+	char queues[TABLE_CELL_MAX];
 	struct call call = { 0 };
 	const json_t *worker;
 	size_t i;
@@ -72,6 +88,8 @@ int command_workers(struct cli *cli)
 	}
 	if (cli->json)
 		print_json(call.json);
+	if (any_has_queues(json_object_get(call.json, "workers")))
+		t.columns = 9;
 	json_array_foreach (cli->json ? NULL : json_object_get(call.json, "workers"), i, worker) {
 		snprintf(status, sizeof status, "%s%s%s%s", task_text(worker, "status"),
 			 json_is_true(json_object_get(worker, "draining")) ? ",draining" : "",
@@ -80,11 +98,12 @@ int command_workers(struct cli *cli)
 		number_text(used, sizeof used, task_number(worker, "used"));
 		number_text(slots, sizeof slots, task_number(worker, "max_tasks"));
 		task_span(worker, "last_seen_at", NULL, seen, sizeof seen);
-		table_add(&t, (const char *[]){ task_text(worker, "name"), status, used, slots,
-						join(tags, sizeof tags, json_object_get(worker, "tags")),
-						task_text(worker, "address"), seen,
-						resources_text(resources, sizeof resources,
-							       json_object_get(worker, "resources")) });
+		table_add(&t, (const char *[]){
+				      task_text(worker, "name"), status, used, slots,
+				      join(tags, sizeof tags, json_object_get(worker, "tags")),
+				      task_text(worker, "address"), seen,
+				      resources_text(resources, sizeof resources, json_object_get(worker, "resources")),
+				      queues_text(queues, sizeof queues, worker) });
 	}
 	table_print(&t);
 	call_fini(&call);

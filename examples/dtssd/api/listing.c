@@ -134,6 +134,7 @@ int listing_read(struct exchange *x, const struct listing_query *filters, struct
 	l->query.name = filters->name;
 	l->query.worker = filters->worker;
 	l->query.group = filters->group;
+	l->query.owner = filters->owner;
 	l->query.flags = filters->retried | filters->indices;
 	return 0;
 }

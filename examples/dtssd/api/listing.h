@@ -13,6 +13,7 @@ struct listing_query {
 	const char *label;
 	const char *worker;
 	const char *group;
+	const char *owner;
 	const char *since;
 	const char *until;
 	uint32_t retried; /* enum dtss_find_flag */
@@ -33,6 +34,11 @@ extern const struct json_words listing_retried, listing_indices;
 		LISTING_FILTER(type, filters, queue, NULL), LISTING_FILTER(type, filters, name, NULL),                 \
 		LISTING_FILTER(type, filters, label, "Label, as NAME or NAME=VALUE"),                                  \
 		LISTING_FILTER(type, filters, worker, "Only tasks that have or had an attempt on this worker"),        \
+		{ .name = "owner",                                                                                     \
+		  .kind = &kind_text,                                                                                  \
+		  JSON_AT(type, filters.owner),                                                                        \
+		  .about = "Only tasks with this owner",                                                               \
+		  .since = "0.3" },                                                                                    \
 		{ .name = "array",                                                                                     \
 		  .kind = &kind_number,                                                                                \
 		  JSON_AT(type, filters.array),                                                                        \

@@ -102,7 +102,7 @@ END_TEST
 /* It had to look at every group, and then to make their tree: a million of them took 0.14 s. */
 START_TEST(the_first_who_asks_for_anything_makes_nothing)
 {
-	struct pool_requirement any = { NULL, NULL, 0, 0, POOL_TASK, 0, 0 };
+	struct pool_requirement any = { .mode = POOL_TASK };
 	uint32_t made;
 
 	ck_assert_int_eq(fleet_open(&fleet, 22, DTSS_PLACE_LEAST_LOAD, FLEET_HOSTS, 1000, 0, 0), 0);
@@ -124,7 +124,7 @@ START_TEST(one_group_of_a_mode_is_found_beside_many_of_the_other)
 	static struct pool_entry entry[POOL_LIST_GROUPS + 2];
 	const uint32_t place = POOL_SCAN_ENTRIES - 1; /* the first that is in a group */
 	uint32_t i, tags[POOL_LIST_GROUPS + 2][2], tag = 0;
-	struct pool_requirement requirement = { &tag, NULL, 1, 0, POOL_PLACE, 0, 0 };
+	struct pool_requirement requirement = { .tags = &tag, .tag_count = 1, .mode = POOL_PLACE };
 	struct pool *p;
 
 	ck_assert_int_eq(pool_create(&p, dtss_mem_libc(), DTSS_PLACE_LEAST_LOAD), 0);
@@ -149,7 +149,7 @@ START_TEST(the_view_of_all_groups_is_no_list_when_only_small_blocks_are_there)
 {
 	static struct pool_entry entry[POOL_SCAN_ENTRIES + 10];
 	static uint32_t tags[POOL_SCAN_ENTRIES + 10];
-	struct pool_requirement any = { NULL, NULL, 0, 0, POOL_TASK, 0, 0 };
+	struct pool_requirement any = { .mode = POOL_TASK };
 	struct fail_mem mem;
 	uint32_t i, slot;
 	struct pool *p;
