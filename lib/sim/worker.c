@@ -20,6 +20,20 @@ static const char *worker_takes(struct sim *s, uint32_t index)
 	return client_uses(s, USE_TAGS) && index >= 3 && index < 6 ? sorts[index - 3] : NULL;
 }
 
+/* Runs with tags have too many different requirements already. */
+int worker_queues_used(const struct sim *s)
+{
+	return !client_uses(s, USE_TAGS);
+}
+
+/* The restriction changes when the agent restarts, so that it also meets tasks that are already waiting. */
+static const char *worker_queue(const struct sim *s, uint32_t index)
+{
+	static const char *const queues[] = { NULL, DTSS_TAG_QUEUE "q0", DTSS_TAG_QUEUE "q1" };
+
+	return worker_queues_used(s) && index % 4 == 2 ? queues[s->workers[index].incarnation % 3] : NULL;
+}
+
 uint32_t worker_release(const struct sim *s, uint32_t index)
 {
 	if (s->shared.on && index % 4 == 1)
@@ -47,6 +61,8 @@ static void worker_start(struct sim *s, uint32_t index)
 		cfg.tag_count++; /* its own tag; other runs keep workers that no tag tells apart */
 	else if (worker_takes(s, index))
 		tags[cfg.tag_count++] = worker_takes(s, index);
+	else if (worker_queue(s, index))
+		tags[cfg.tag_count++] = worker_queue(s, index);
 	else if (client_uses(s, USE_TAGS) && index == 2)
 		for (size_t i = 0; i < sizeof preferences / sizeof preferences[0]; i++)
 			tags[cfg.tag_count++] = preferences[i];

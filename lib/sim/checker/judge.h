@@ -49,6 +49,7 @@
 struct judge_requirement {
 	uint32_t tags;           /* bit set */
 	uint32_t takers, choosy; /* likewise: a worker with a tag of choosy must have one of takers */
+	uint32_t queue, queues;  /* likewise: a worker with a tag of queues must have the tag queue */
 	uint64_t amounts[JUDGE_RESOURCES_MAX];
 };
 

@@ -133,6 +133,8 @@ static void grant_room(struct sim *s, uint64_t id, const struct judge_task *t, c
 
 	if (!judge_matches(w, n) && w->changes <= 1)
 		sim_violate(s, "S21", "a worker without the tags was given the task", id, w->now.number);
+	if (!judge_serves(w, n) && w->changes <= 1)
+		sim_violate(s, "S21", "a worker was given a task of a queue that it does not serve", id, w->now.number);
 	if (w->leased >= (w->changes > 1 ? w->most_tasks : w->now.max_tasks))
 		sim_violate(s, "S13", "a worker has more leases than slots", id, w->now.number);
 	for (i = 0; i < JUDGE_RESOURCES_MAX && w->changes <= 1; i++)

@@ -23,6 +23,7 @@ struct judge_worker *judge_worker_named(struct sim *s, const char *name); /* mad
 void judge_list_put(struct sim *s, uint64_t id, enum judge_list list);
 int judge_matches(const struct judge_worker *w, const struct judge_requirement *n); /* by its tags alone */
 /* By the worker's record, and what it runs: has it all tags, a free slot, and enough of each resource? */
+int judge_serves(const struct judge_worker *w, const struct judge_requirement *n);
 int judge_fits(const struct judge_worker *w, const struct judge_requirement *n);
 /* Beyond doubt online, open, and with a load that is known, at that time; ns is on the leader's clock. */
 int judge_open(const struct sim *s, const struct judge_worker *w, uint64_t at_ns, uint64_t at_true_ns);

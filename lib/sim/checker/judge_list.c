@@ -59,6 +59,14 @@ uint32_t judge_resource(struct sim *s, const char *name)
 	return number;
 }
 
+static void requirement_queue(struct sim *s, const char *queue, struct judge_requirement *n)
+{
+	uint32_t q0 = judge_tag_bit(s, "dtss:queue:q0"), q1 = judge_tag_bit(s, "dtss:queue:q1");
+
+	n->queues = q0 | q1;
+	n->queue = strcmp(queue, "q0") == 0 ? q0 : strcmp(queue, "q1") == 0 ? q1 : 0;
+}
+
 uint32_t judge_requirement_intern(struct sim *s, const struct dtss_task_spec *spec)
 {
 	struct sim_judge *j = &s->judge;
@@ -80,10 +88,13 @@ uint32_t judge_requirement_intern(struct sim *s, const struct dtss_task_spec *sp
 	n.takers = judge_tag_bit(s, spec->argc ? "dtss:takes:commands" : "dtss:takes:payloads");
 	if (!spec->argc && spec->tag_count)
 		n.takers |= judge_tag_bit(s, "dtss:takes:tagged");
+	if (worker_queues_used(s))
+		requirement_queue(s, spec->queue, &n);
 	for (i = 0; i < spec->resource_count; i++)
 		n.amounts[judge_resource(s, spec->resources[i].name)] = spec->resources[i].amount;
 	for (i = 0; i < j->requirement_count; i++)
 		if (j->requirements[i].tags == n.tags && j->requirements[i].takers == n.takers &&
+		    j->requirements[i].queue == n.queue &&
 		    memcmp(j->requirements[i].amounts, n.amounts, sizeof n.amounts) == 0)
 			return i;
 	DTSS_ASSERT(j->requirement_count < JUDGE_REQUIREMENTS_MAX);
@@ -96,11 +107,17 @@ int judge_matches(const struct judge_worker *w, const struct judge_requirement *
 	return (w->now.tags & n->tags) == n->tags && (!(w->now.tags & n->choosy) || (w->now.tags & n->takers));
 }
 
+int judge_serves(const struct judge_worker *w, const struct judge_requirement *n)
+{
+	return !(w->now.tags & n->queues) || (w->now.tags & n->queue);
+}
+
 int judge_fits(const struct judge_worker *w, const struct judge_requirement *n)
 {
 	uint32_t i;
 
-	if (!w->now.number || w->now.kind != DTSS_WORKER_AGENT || !judge_matches(w, n) || w->leased >= w->now.max_tasks)
+	if (!w->now.number || w->now.kind != DTSS_WORKER_AGENT || !judge_matches(w, n) || !judge_serves(w, n) ||
+	    w->leased >= w->now.max_tasks)
 		return 0;
 	for (i = 0; i < JUDGE_RESOURCES_MAX; i++)
 		if (n->amounts[i] && w->taken[i] + n->amounts[i] > w->now.amounts[i])

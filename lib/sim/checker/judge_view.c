@@ -100,7 +100,7 @@ static uint32_t why_ready(struct sim *s, const struct judge_requirement *n, uint
 		int fits = 1;
 
 		known += w->now.number != 0;
-		if (!w->now.number || w->now.kind != DTSS_WORKER_AGENT || !judge_matches(w, n))
+		if (!w->now.number || w->now.kind != DTSS_WORKER_AGENT || !judge_matches(w, n) || !judge_serves(w, n))
 			continue;
 		tagged++;
 		for (r = 0; r < JUDGE_RESOURCES_MAX; r++)
