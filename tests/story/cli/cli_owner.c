@@ -2,6 +2,7 @@
 #include <check.h>
 #include <stdio.h>
 #include <string.h>
+#include <dtss.h>
 #include "support/cli.h"
 #include "support/tls.h"
 #include "support/tokens.h"

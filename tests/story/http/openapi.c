@@ -16,7 +16,7 @@
 #define ALL "*" /* a task with all that a task may have */
 
 #define GROUPS "/api/v2/groups"
-#define MANY "&cause=rule&queue=q&name=n&label=l&worker=w&group=g&after=1.0.2&all=no&dry_run=yes"
+#define MANY "&cause=rule&queue=q&name=n&label=l&worker=w&owner=o&group=g&after=1.0.2&all=no&dry_run=yes"
 
 static const struct step {
 	const char *method;
@@ -95,7 +95,7 @@ static const struct step {
 	{ "GET", TASKS "/12", NULL, 200 },
 	{ "GET", TASKS "/12/explain", NULL, 200 },
 	{ "GET", TASKS "?state=delayed&queue=q&name=n&label=l&group=g&after=1&limit=9", NULL, 200 },
-	{ "GET", TASKS "?cause=exit&worker=w&since=2h&until=1h&order=newest", NULL, 200 },
+	{ "GET", TASKS "?cause=exit&worker=w&owner=o&since=2h&until=1h&order=newest", NULL, 200 },
 	{ "GET", TASKS "/9/explain", NULL, 200 },
 	{ "GET", TASKS "/9/explain?at=99999", NULL, 400 },
 	{ "POST", TASKS "/8/release", "", 200 },
@@ -189,6 +189,9 @@ static const struct step {
 	{ "POST", SCHEDULES, "{\"name\":\"w\",\"cron\":\"@yearly\",\"tasks\":[{\"name\":\"a\",\"argv\":[\"a\"]}]}",
 	  200 },
 	{ "POST", SCHEDULES "/w/fire", "", 200 },
+	/* a worker that serves one queue */
+	{ "POST", WORKERS "/q/poll?wait_ms=0", "{\"name\":\"q\",\"incarnation\":1,\"tags\":[\"dtss:queue:q\"]}", 200 },
+	{ "GET", WORKERS, NULL, 200 },
 };
 
 /* What is described but cannot occur here. */
@@ -200,6 +203,7 @@ static const char *const but[] = { "GET /readyz 503",
 				   "Readiness.code",
 				   "Answer.away_ms",
 				   "Assignment.spec_bytes",
+				   "Assignment.token", /* needs stored tokens */
 				   "Answer.watched",
 				   "Answer.members", /* these four: see story/cluster_member */
 				   "Answer.members_version",
@@ -236,7 +240,8 @@ START_TEST(what_is_described_is_what_comes)
 	/* the others have ids that are known here, so arrays come last */
 	for (size_t i = 0; i < sizeof of_arrays / sizeof of_arrays[0]; i++)
 		json_object_del(sample, of_arrays[i]);
-	json_object_del(sample, "on_failure"); /* It excludes most other conditions. */
+	json_object_del(sample, "on_failure");                              /* It excludes most other conditions. */
+	json_object_set_new(sample, "secrets", json_pack("[s]", "SECRET")); /* The sample has the names of env. */
 	all = json_dumps(sample, JSON_COMPACT);
 	dtssd_start(&run, NULL);
 	described_open(&d, &run);
