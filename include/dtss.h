@@ -37,6 +37,7 @@
 #include <dtss/trace.h>
 #include <dtss/agent.h>
 #include <dtss/access.h>
+#include <dtss/audit.h>
 #include <dtss/token.h>
 #include <dtss/link.h>
 #include <dtss/tls.h>

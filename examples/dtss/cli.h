@@ -147,6 +147,7 @@ int command_drain(struct cli *cli);
 int command_workers(struct cli *cli);
 int command_stats(struct cli *cli);
 int command_cluster_status(struct cli *cli);
+int command_audit(struct cli *cli);
 int command_states(struct cli *cli);
 int command_cron(struct cli *cli);
 /* Takes an option of that: NULL, or why not. */

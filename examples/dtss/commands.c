@@ -99,6 +99,10 @@ const struct command commands[] = {
 	  "Revoke tokens or invitations, and disconnect their clients.\n"
 	  "Their tasks and schedules are kept. A new token with the same name owns them.",
 	  1, INT_MAX, command_token_revoke },
+	{ "audit", "",
+	  "Show who submitted, cancelled, retried, removed or changed what.\n"
+	  "The oldest entry comes first. A warning on stderr says if entries of the requested period are no longer kept. See dtss_security(7).",
+	  0, 0, command_audit },
 	{ "cron next", "EXPRESSION", "Show the next run times of a cron expression.", 1, INT_MAX, command_cron },
 	{ "schedule add", "[--] COMMAND [ARGUMENT]...",
 	  "Run a command or a workflow on a schedule, or when an event occurs.\n"
@@ -197,6 +201,9 @@ static const struct {
 	    "select tasks that finished at or after TIME, which is an RFC 3339 time or an age such as 12h" },
 	  FILTER_COMMANDS },
 	{ { "until", "TIME", "select tasks that finished before TIME" }, FILTER_COMMANDS },
+	{ { "since", "TIME", "show entries from TIME on, which is an RFC 3339 time or an age such as 12h" }, "audit" },
+	{ { "actor", "NAME", "show only the entries of this actor: a token's name or, without tokens, an address" },
+	  "audit" },
 	{ { "retried", NULL, "with --state, also select failed tasks that were already retried" }, "ls rm" },
 	{ { "indices", NULL, "also list each index of an array as a separate task" }, "ls" },
 	{ { "all", NULL, "select all tasks that the command applies to" }, FILTER_VERBS },
@@ -280,7 +287,7 @@ static const struct {
 	{ { "defaults", NULL, "discard the options saved by earlier calls of dtss up" }, "up" },
 	{ { "json", NULL, "print the API response as JSON" },
 	  "submit ls show wait why cancel retry hold release rm workers drain cordon uncordon stats cluster.status schedule.add schedule.edit schedule.ls "
-	  "schedule.show schedule.pause schedule.resume schedule.fire schedule.rm signal group.ls group.close token.create token.ls token.revoke" },
+	  "schedule.show schedule.pause schedule.resume schedule.fire schedule.rm signal group.ls group.close token.create token.ls token.revoke audit" },
 	{ { "url", "URL",
 	    "connect to the scheduler at URL, or to the leader among URL,URL,... (default: $DTSS_URL, then the one that "
 	    "dtss up started, then http://127.0.0.1:8080)" },

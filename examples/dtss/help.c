@@ -21,7 +21,7 @@ static const struct {
 	{ "Schedules", "schedule cron signal" },
 	{ "Workflows", "graph rehearse group workflow" },
 	{ "Cluster", "up down workers drain cordon uncordon stats cluster" },
-	{ "Security", "token" },
+	{ "Security", "token audit" },
 	{ "Backups", "store" },
 };
 

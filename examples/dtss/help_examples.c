@@ -84,6 +84,7 @@ static const struct {
 	  { { "Invite any machine", "dtss cluster invite" },
 	    { "Invite the worker node7 for the queue ci", "dtss cluster invite node7 --queue ci --expires 10m" } } },
 	{ "cluster status", { { "Show which scheduler is the leader", "dtss cluster status" } } },
+	{ "audit", { { "Show what the token ci did in the last day", "dtss audit --since 1d --actor ci" } } },
 	{ "stats", { { "Print the statistics as JSON", "dtss stats --json" } } },
 	{ "cron next",
 	  { { "Show the next five run times of a job that runs at 02:30 on weekdays",

@@ -104,6 +104,14 @@ void incidents_denied(const struct exchange *x, const char *reason)
 			      x->path, reason);
 }
 
+void incidents_forbidden(const struct exchange *x, const struct dtss_answer *answer)
+{
+	struct problem p = { 0 };
+
+	problem_of(&p, answer->result, &answer->problem, -1);
+	incidents_denied(x, p.sentence);
+}
+
 void incidents_link(struct server *s, enum incident_kind kind, const char *name, const char *address,
 		    const char *reason)
 {

@@ -35,6 +35,7 @@ struct server;
 void incidents_event(struct server *s, const struct dtss_event *event);
 /* Logs a rejected HTTP request. Call it after replying 401; with any other status, the request counts as forbidden. */
 void incidents_denied(const struct exchange *x, const char *reason);
+void incidents_forbidden(const struct exchange *x, const struct dtss_answer *answer); /* The node has denied it. */
 /* Logs a rejection on a link, as INCIDENT_DENIED or INCIDENT_FORBIDDEN. name and address may be NULL. */
 void incidents_link(struct server *s, enum incident_kind kind, const char *name, const char *address,
 		    const char *reason);

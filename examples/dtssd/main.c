@@ -24,6 +24,7 @@
 #include "dtssd/http/listen.h"
 #include "dtssd/machine.h"
 #include "dtssd/http/mail.h"
+#include "dtssd/api/api_audit.h"
 #include "dtssd/api/metrics.h"
 #include "dtssd/store/outbox.h"
 #include "dtssd/api/past.h"
@@ -82,8 +83,10 @@ static const struct settings *policy(const struct dtssd *d)
 static void apply_retention(struct dtssd *d)
 {
 	d->mark = keeper_mark(d->keeper, dtss_now());
-	if (!d->server.membership || d->cluster_settings.loaded)
-		retention_apply(d->server.node, policy(d)->keep, d->mark);
+	if (d->server.membership && !d->cluster_settings.loaded)
+		return;
+	retention_apply(d->server.node, policy(d)->keep, d->mark);
+	(void)api_audit_configure(&d->server, policy(d)->audit_bytes_max); /* Only the first call can fail. */
 }
 
 /* The store's own sentence where it has one. */
@@ -185,7 +188,9 @@ static int open_node(struct dtssd *d)
 	rc = dtss_node_open(&d->server.node, &config, dtss_now());
 	if (rc != 0)
 		log_line(LOG_ERROR, "cannot load the store: %s", message[0] ? message : dtss_strerror(rc));
-	else
+	else /* No entry is evicted until the cluster's settings are known. */
+		rc = api_audit_configure(&d->server, DTSS_AUDIT_BYTES_MAX);
+	if (rc == 0)
 		apply_retention(d);
 	return rc;
 }

@@ -176,6 +176,8 @@ static void exchange_free(struct exchange *x)
 static void take_answer(struct exchange *x, size_t index, const struct dtss_answer *answer)
 {
 	x->asked--;
+	if (answer->result == DTSS_E_DENIED)
+		incidents_forbidden(x, answer);
 	x->answered(x, index, answer);
 	if (!x->connection && x->asked == 0)
 		exchange_free(x);

@@ -5,6 +5,7 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <dtss/access.h>
+#include <dtss/audit.h>
 #include <dtss/link.h>
 #include <dtss/sched.h>
 #include <dtss/schedule.h>
@@ -172,6 +173,7 @@ struct dtss_request {
 		struct dtss_task_filter list;
 		const struct dtss_task_query *find;
 		const struct dtss_many *many;
+		const struct dtss_audit_query *audit;
 		const struct dtss_heartbeat *heartbeat;
 		struct {
 			const char *const *tags;
@@ -236,6 +238,7 @@ struct dtss_answer {
 			int64_t next_ns; /* FIND: goes with it */
 		} list;
 		const struct dtss_many_done *many;
+		const struct dtss_audit_page *audit;
 		const struct dtss_explanation *explanation;
 		struct dtss_placement placement;
 		struct {
@@ -402,6 +405,13 @@ DTSS_API int dtss_node_leave(struct dtss_node *node, struct dtss_time now, uint6
 /* From now on; until then, and with NULL, everything is kept. It is copied. DTSS_E_INVALID, DTSS_E_TOO_BIG, DTSS_E_NOMEM:
  * what was said before stays. */
 DTSS_API int dtss_node_retention(struct dtss_node *node, const struct dtss_retention *retention);
+/* Starts the audit trail, or changes its configuration; NULL: the defaults. DTSS_E_INVALID, DTSS_E_NOMEM;
+ * DTSS_E_UNSUPPORTED: the node is a client of another. */
+DTSS_API int dtss_node_audit(struct dtss_node *node, const struct dtss_audit_config *config);
+/* Records an administrative action that was not a request to the node. It is stored by the next step. principal and address
+ * may be NULL. DTSS_E_UNSUPPORTED: the audit trail was not started. DTSS_E_NOT_LEADER, DTSS_E_NOSPC, DTSS_E_NOMEM. */
+DTSS_API int dtss_node_audit_add(struct dtss_node *node, struct dtss_time now, const struct dtss_principal *principal,
+				 const char *address, const char *action, const char *object);
 /* The last event that is durable: an answer of the engine that rests on no later one, dtss_sched_seq(), may be told. */
 DTSS_API uint64_t dtss_node_stored(const struct dtss_node *node);
 

@@ -55,7 +55,7 @@ int node_commit(struct dtss_node *n, struct dtss_time now)
 		node_recover(n, now, DTSS_E_NOMEM);
 		return 1;
 	}
-	if (node_notices(n, now) < 0) { /* the batch waits for it */
+	if (node_notices(n, now) < 0 || node_audit_flush(n, now) < 0) { /* the batch waits for it */
 		node_starve(n, now);
 		return 0;
 	}

@@ -6,6 +6,7 @@
 #include <dtss/node.h>
 #include "base/check.h"
 #include "base/size.h"
+#include "node/access/audit.h"
 #include "node/access/token.h"
 #include "node/request/actor.h"
 #include "node/cluster/cluster.h"
@@ -114,6 +115,7 @@ struct dtss_node {
 	struct node_cluster *cluster; /* NULL: the store is not shared */
 	struct node_trace trace;
 	struct node_actors actors;
+	struct node_audit *audit;               /* NULL: there is no audit trail */
 	struct node_retention *retention;       /* NULL: everything is kept */
 	struct node_access_cache *access_cache; /* access/events.c; NULL until events are first filtered */
 	struct node_schedules schedules;
@@ -125,7 +127,7 @@ struct dtss_node {
 	int32_t error;
 	uint32_t quiet;     /* 1: leads, but begins nothing that needs a write */
 	uint32_t dirty;     /* 1: a step has something to do */
-	uint32_t torn;      /* The open batch lacks a receipt, and must not be stored. */
+	uint32_t torn;      /* The open batch lacks a receipt or an audit entry, and must not be stored. */
 	uint32_t starved;   /* 1: the last round was refused memory, and left something undone */
 	uint64_t fed_ns;    /* when to try that again */
 	uint32_t leaving;   /* 1: it goes in good order ... */
@@ -210,6 +212,7 @@ int node_engine_cancel(struct dtss_node *n, struct dtss_time now, dtss_task_id i
 int node_engine_retry(struct dtss_node *n, struct dtss_time now, dtss_task_id id, const struct retry_from *from,
 		      dtss_task_id *ret_id);
 int node_engine_put(struct dtss_node *n, struct dtss_time now, const char *name, const void *data, size_t len);
+int node_engine_attach(struct dtss_node *n, struct dtss_time now, const char *name, const void *data, size_t len);
 int node_engine_hold(struct dtss_node *n, struct dtss_time now, dtss_task_id id);
 int node_engine_release(struct dtss_node *n, struct dtss_time now, dtss_task_id id);
 int node_engine_signal(struct dtss_node *n, struct dtss_time now, const char *name, struct dtss_signal_cursor *cursor);

@@ -232,6 +232,7 @@ void dtss_node_close(struct dtss_node *node)
 	node_actors_fini(node);
 	node_access_close(node);
 	node_tokens_close(node);
+	node_audit_close(node);
 	if (node->events != NULL)
 		mem.release(mem.ctx, node->events, node->event_cap * sizeof *node->events);
 	if (node->transport != NULL)

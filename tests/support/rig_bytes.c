@@ -23,6 +23,8 @@ int rig_send(struct dtss_node *node, struct dtss_time now, const struct dtss_req
 	ck_assert_uint_eq(request_encode(request, bytes, len), len);
 	result = request_decode(bytes, len, dtss_mem_libc(), &copy);
 	ck_assert(result == 0 || result == DTSS_E_TOO_BIG);
+	if (result == 0)
+		copy->principal = request->principal; /* A link gets it from its server. */
 	result = dtss_node_request(node, now, result == 0 ? copy : request);
 	request_free(copy, dtss_mem_libc());
 	free(bytes);

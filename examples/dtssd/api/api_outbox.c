@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "dtssd/api/api_audit.h"
 #include "dtssd/store/outbox.h"
 #include "dtssd/store/outbox_table.h"
 
@@ -112,6 +113,28 @@ static void write_prune_sql(char *sql, size_t cap, const struct outbox_row_name 
 			(long long)processed->id, processed->ref);
 }
 
+static size_t count_outboxes(const struct exchange *x)
+{
+	struct outbox_list list = { .count = 0 };
+	struct problem p;
+	size_t count = outboxes_list(x->server->outboxes, &list, &p) == 0 ? list.count : SIZE_MAX;
+
+	outbox_list_clear(&list);
+	return count;
+}
+
+/* An application registers its outbox at every start, but only the first time changes anything. */
+static int add_outbox(const struct exchange *x, struct outbox_status *ret_status, struct problem *p)
+{
+	const char *path = x->body ? x->body : "";
+	size_t before = count_outboxes(x);
+	int rc = outboxes_add(x->server->outboxes, path, ret_status, p);
+
+	if (count_outboxes(x) != before)
+		api_audit_add(x, "outbox.add", path);
+	return rc;
+}
+
 /* The body is the path of an application's SQLite file. */
 void api_outbox(struct exchange *x)
 {
@@ -120,7 +143,7 @@ void api_outbox(struct exchange *x)
 	struct outbox_status status;
 	struct problem p;
 
-	if (check_store(x, &p) != 0 || outboxes_add(x->server->outboxes, x->body ? x->body : "", &status, &p) != 0) {
+	if (check_store(x, &p) != 0 || add_outbox(x, &status, &p) != 0) {
 		reply_problem(x, &p);
 		return;
 	}
@@ -162,10 +185,12 @@ void api_outbox_remove(struct exchange *x)
 {
 	struct problem p;
 
-	if (check_store(x, &p) != 0 || outboxes_remove(x->server->outboxes, x->body ? x->body : "", &p) != 0)
+	if (check_store(x, &p) != 0 || outboxes_remove(x->server->outboxes, x->body ? x->body : "", &p) != 0) {
 		reply_problem(x, &p);
-	else
-		api_outboxes_list(x);
+		return;
+	}
+	api_audit_add(x, "outbox.remove", x->body);
+	api_outboxes_list(x);
 }
 
 static int check_ref(const char *ref, struct problem *p)

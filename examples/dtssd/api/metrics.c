@@ -187,6 +187,19 @@ static void requests(FILE *out, const struct metrics *m)
 	}
 }
 
+static void rejections(FILE *out, const struct incidents *incidents)
+{
+	static const char *const reasons[INCIDENT_KINDS] = {
+		[INCIDENT_DENIED] = "unauthenticated", [INCIDENT_FORBIDDEN] = "forbidden", [INCIDENT_HANDSHAKE] = "tls"
+	};
+
+	family(out, "rejections_total", "counter", "Rejected requests and TLS handshakes by reason.");
+	for (size_t kind = 0; kind < INCIDENT_KINDS; kind++)
+		if (reasons[kind])
+			fprintf(out, "dtss_rejections_total{reason=\"%s\"} %llu\n", reasons[kind],
+				(unsigned long long)incidents->totals[kind]);
+}
+
 /* A scheduler whose store is not shared counts as a cluster of one, so that the same alert rules fit both. */
 static void membership(FILE *out, const struct server *server, int leading)
 {
@@ -237,6 +250,7 @@ static void all(FILE *out, const struct server *server)
 		fprintf(out, "dtss_tls_certificate_daysleft %.3f\n", tls_days_left(server->tls));
 	commits(out, server->metrics);
 	requests(out, server->metrics);
+	rejections(out, &server->incidents);
 }
 
 void api_metrics(struct exchange *x)

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "dtssd/api/api_audit.h"
 #include "dtssd/api/api_outbox.h"
 #include "dtssd/api/api_token.h"
 
@@ -125,6 +126,8 @@ const struct route routes[] = {
 	ROUTE("GET", V2 "/link", ANY, api_link, 0, NULL,
 	      "Upgrade the connection to the link protocol, see dtss_link(7)", NULL, NULL),
 	ROUTE("GET", V2 "/events", NODE, api_events, 0, &api_event_query, "List events as NDJSON", NULL, &api_event),
+	ROUTE("GET", V2 "/audit", NODE, api_audit, 0, &api_audit_query, "List the audit trail, oldest entry first",
+	      NULL, &api_audit_page),
 	ROUTE("GET", V2 "/stats", NODE, api_stats_get, 0, NULL, "Get scheduler statistics", NULL, &json_stats),
 	ROUTE("GET", V2 "/cluster", ANY, api_cluster_get, ROUTE_STANDBY, NULL,
 	      "List the schedulers that share the store", NULL, &api_cluster),

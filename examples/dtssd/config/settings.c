@@ -74,6 +74,7 @@ static const struct limit {
 	{ "orphan_ms", LIMIT(sched.orphan_ms), 0, DTSS_DURATION_MS_MAX },
 	{ "lead_ms", LIMIT(lead_ms), DTSS_LEAD_MS_MIN, LEAD_MS_MAX },
 	{ "event_bytes_max", LIMIT(event_bytes_max), DTSS_EVENT_BYTES_MIN, JSON_INTEGER_MAX },
+	{ "audit_bytes_max", LIMIT(audit_bytes_max), DTSS_AUDIT_BYTES_MIN, DTSS_AUDIT_BYTES_MAX },
 	{ "trace_bytes_max", LIMIT(trace_bytes_max), DTSS_TRACE_BYTES_MIN, TRACE_BYTES_MAX },
 	{ "http_head_ms", LIMIT(http.head_ms), 1, HTTP_MS_MAX },
 	{ "http_body_ms", LIMIT(http.body_ms), 1, HTTP_MS_MAX },
@@ -519,8 +520,8 @@ static int adopt_text(const char *key, char **where, char **fresh, int live)
 static int adopt_limit(struct settings *s, const struct settings *fresh, const struct limit *limit)
 {
 	/* sockets and libmicrohttpd were told the others when they were opened; the engine and the store theirs */
-	static const char *const lively[] = { "http_head_ms", "http_body_ms", "http_body_ms_max", "http_requests_max",
-					      "away_ms" };
+	static const char *const lively[] = { "http_head_ms",      "http_body_ms", "http_body_ms_max",
+					      "http_requests_max", "away_ms",      "audit_bytes_max" };
 	char *old = (char *)s + limit->offset;
 	const char *new = (const char *)fresh + limit->offset;
 	int live = 0;

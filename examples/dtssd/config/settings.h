@@ -29,6 +29,7 @@ struct settings {
 	char *log_file;           /* NULL: stderr */
 	char *trace;              /* "off", a directory; NULL: beside the database */
 	uint64_t trace_bytes_max; /* 0: the default */
+	uint64_t audit_bytes_max; /* 0: the default */
 	uint64_t event_bytes_max; /* 0: the store's default */
 	char *hosts;              /* names with commas between them */
 	uint64_t away_ms;         /* how long agents are left their work when it goes in good order */

@@ -37,6 +37,7 @@ int node_actor_reserve(struct dtss_node *n, const char *actor)
 {
 	struct node_actors *a = &n->actors;
 
+	a->before = n->sched != NULL ? snapshot_seq(n->sched) : 0;
 	if (actor == NULL)
 		return 0;
 	if (actor_grow(n, (void **)&a->acts, &a->act_cap, a->act_count + 1, sizeof *a->acts) != 0 ||

@@ -24,6 +24,7 @@ struct node_actors {
 	size_t count, start_cap;
 	const char **list; /* for the store */
 	size_t list_cap;
+	uint64_t before; /* the last event before the current step of a request; set by node_actor_reserve() */
 };
 
 int node_actor_reserve(struct dtss_node *n, const char *actor);               /* before he acts. DTSS_E_NOMEM */

@@ -24,6 +24,7 @@ static void node_answer_ready(struct dtss_node *n, struct node_request *r)
 void node_answer(struct dtss_node *n, struct node_request *r, int result, uint64_t seq)
 {
 	DTSS_ASSERT(r->queue == NULL);
+	node_audit_end(n, r, result);
 	r->stage = NODE_STAGE_ANSWER;
 	r->seq = seq;
 	if (r->keep.failed && result >= 0)

@@ -154,6 +154,9 @@ void node_request_run(struct dtss_node *n, struct dtss_time now, struct node_req
 	case DTSS_REQUEST_LOG_READ:
 		node_log_read(n, r, request);
 		return;
+	case DTSS_REQUEST_AUDIT:
+		node_audit_read(n, r, request->u.audit);
+		return;
 	case DTSS_REQUEST_EVENTS:
 		node_watch_begin(n, r, request);
 		return;
@@ -241,6 +244,7 @@ static void request_act(struct dtss_node *n, struct dtss_time now, struct node_r
 		r->once = node_once_keep(&r->keep, request->once);
 	if (request->principal != NULL && node_access_enter(n, r, request->principal))
 		return;
+	r->audit = node_audit_begin(n, now, r, request);
 	node_request_begin(n, now, r, request);
 	node_actor_did(n, request->actor, before);
 }
@@ -250,7 +254,7 @@ int node_request(struct dtss_node *n, struct dtss_time now, const struct dtss_re
 {
 	struct node_request *r;
 
-	if (request->type < DTSS_REQUEST_SUBMIT || request->type > DTSS_REQUEST_TOKEN ||
+	if (request->type < DTSS_REQUEST_SUBMIT || request->type > DTSS_REQUEST_AUDIT ||
 	    (request->type > DTSS_REQUEST_MANY && request->type < DTSS_REQUEST_SCHEDULE))
 		return DTSS_E_INVALID;
 	if (request->actor != NULL && strlen(request->actor) > DTSS_ACTOR_LEN_MAX)

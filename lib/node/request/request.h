@@ -56,6 +56,7 @@ struct node_request {
 	const struct dtss_principal *principal; /* NULL: no restriction */
 	struct node_admission *admission;       /* while its tasks are looked up: access/admit.c */
 	struct node_event_filter *filter;       /* EVENTS: access/events.c */
+	const struct dtss_audit_entry *audit;   /* to record if the request changes something; NULL: nothing */
 	struct dtss_time begun;                 /* with it: when the engine was asked for it */
 	struct keep keep;
 	struct dtss_answer answer;

@@ -172,20 +172,26 @@ static uint64_t guest_incarnation(struct dtss_node *n, struct dtss_time now, con
 	return incarnation;
 }
 
+static int guest_deny(const struct dtss_guest *guest, const char *field, const char *expected)
+{
+	node_audit_denied(guest, &(struct dtss_problem){ field, expected, 0 });
+	return DTSS_E_DENIED;
+}
+
 /* 0, or why it cannot be welcomed now. */
 static int guest_enter(struct dtss_guest *guest, const struct link_hello *hello)
 {
 	struct dtss_node *n = guest->node;
 
 	if (guest->principal != NULL && guest->principal->role == 0)
-		return DTSS_E_DENIED;
+		return guest_deny(guest, "principal", "a valid name and role");
 	if (n->sched == NULL)
 		return n->state == DTSS_NODE_FAILED ? n->error : DTSS_E_NOT_LEADER;
 	if (map_reserve(&n->guests.workers, &n->mem, 1) < 0)
 		return DTSS_E_NOMEM;
 	if (guest_is_confined(guest) && hello->again &&
 	    !access_has_name(guest->principal, hello->worker, strlen(hello->worker)))
-		return DTSS_E_DENIED;
+		return guest_deny(guest, "worker", "the name of the token");
 	if (guest_is_confined(guest) && !hello->again)
 		guest_name(guest, guest->principal->name);
 	else if (!hello->again)

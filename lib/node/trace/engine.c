@@ -58,6 +58,7 @@ void node_engine_destroy(struct dtss_node *n)
 	node_retention_again(n);
 	node_follow_forget(n);
 	node_actors_forget(n);
+	node_audit_forget(n);
 }
 
 int node_engine_cancel(struct dtss_node *n, struct dtss_time now, dtss_task_id id, int *ret_stopping)

@@ -72,11 +72,15 @@ static int replay_once(struct dtss_replay *r, struct wire_in *in)
 static int replay_put(struct dtss_replay *r, struct wire_in *in)
 {
 	const char *name = wire_get_string(in, DTSS_VALUE_NAME_LEN_MAX);
-	uint32_t there = wire_in_range(in, wire_get8(in), 0, 1);
+	uint32_t how = wire_in_range(in, wire_get8(in), 0, TRACE_PUT_DATA | TRACE_PUT_ATTACH);
 	size_t len = wire_get_count(in, DTSS_VALUE_BYTES_MAX, 1);
 	const void *data = wire_get_bytes(in, len);
 
-	return replay_whole(in) ? value_put(r->sched, r->info.now, name, there ? data : NULL, len) : 0;
+	if (!replay_whole(in))
+		return 0;
+	data = how & TRACE_PUT_DATA ? data : NULL;
+	return how & TRACE_PUT_ATTACH ? value_attach(r->sched, name, data, len) :
+					value_put(r->sched, r->info.now, name, data, len);
 }
 
 static int replay_close(struct dtss_replay *r, struct wire_in *in)

@@ -79,7 +79,8 @@ enum trace_head_news { TRACE_HEAD_ABSENCE = 1 }; /* orphan_ms and door, of the c
 
 /* HEAD: the engine of the segment before went on; it links tasks, which that of the first release did not */
 enum trace_head_flag { TRACE_CONTINUES = 1, TRACE_LINKED = 2 };
-#define TRACE_RULES_SHIFT 8                /* Since 0.3, the upper byte of the flags of HEAD is an enum sched_rules. */
+#define TRACE_RULES_SHIFT 8 /* Since 0.3, the upper byte of the flags of HEAD is an enum sched_rules. */
+enum trace_put_flag { TRACE_PUT_DATA = 1, TRACE_PUT_ATTACH = 2 /* without an event */ }; /* the byte after the name */
 enum trace_submit_flag { TRACE_MORE = 1 }; /* SUBMIT: the rest of it is in the next frame */
 
 #define TRACE_PREFIX_BYTES 28 /* of a call: time, result, seq */

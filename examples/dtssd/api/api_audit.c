@@ -1,0 +1,125 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtssd/api/api_audit.h"
+
+#include "common/log.h"
+#include "dtssd/api/listing.h"
+
+#define LOG_NAME(name, value, text) [value] = text,
+static const char *const log_names[] = { DTSS_AUDIT_LOGS(LOG_NAME) };
+#undef LOG_NAME
+static const struct json_words logs = { log_names, DTSS_AUDIT_LOAD, DTSS_AUDIT_LOG_END };
+
+#define ALWAYS (JSON_ALWAYS | JSON_REQUIRED)
+#define ENTRY(member) .name = #member, JSON_AT(struct dtss_audit_entry, member)
+static const struct json_field entry_fields[] = {
+	{ ENTRY(id), .kind = &kind_number, .flags = ALWAYS, .about = "Number of the entry; it increases" },
+	{ .name = "time", .kind = &kind_time_ms, JSON_AT(struct dtss_audit_entry, wall_ns), .flags = ALWAYS },
+	{ ENTRY(actor), .kind = &kind_text, .flags = ALWAYS,
+	  .about = "Name of the client's token; without tokens, the client's address, or local" },
+	{ ENTRY(address), .kind = &kind_text, .about = "IP address or local process of the client" },
+	{ ENTRY(task), .kind = &kind_number, .about = "Task whose attempt made the request for its owner" },
+	{ ENTRY(action), .kind = &kind_text, .flags = ALWAYS, .about = "For example task.cancel or token.create" },
+	{ ENTRY(object), .kind = &kind_text, .flags = ALWAYS, .about = "A name, or task IDs such as 17-40,43" },
+	{ ENTRY(detail), .kind = &kind_text },
+	{ ENTRY(log), .kind = &kind_word, .words = &logs, .flags = ALWAYS,
+	  .about = "The log that holds the entry; each log has its own retention" },
+};
+static const struct json_shape entry_shape = { JSON_SHAPE("AuditEntry", entry_fields, struct dtss_audit_entry),
+					       .tolerant = 1 };
+
+static const struct json_field gap_fields[] = {
+	{ .name = "log", .kind = &kind_word, JSON_AT(struct dtss_audit_gap, log), .words = &logs, .flags = ALWAYS },
+	{ .name = "until",
+	  .kind = &kind_time_ms,
+	  JSON_AT(struct dtss_audit_gap, until_ns),
+	  .flags = ALWAYS,
+	  .about = "Time of the latest entry that was removed" },
+};
+static const struct json_shape gap_shape = { JSON_SHAPE("AuditGap", gap_fields, struct dtss_audit_gap), .tolerant = 1 };
+
+static const struct json_field page_fields[] = {
+	{ .name = "entries",
+	  .kind = &kind_objects,
+	  JSON_MANY(struct dtss_audit_page, entries, count),
+	  .flags = ALWAYS,
+	  .of = &entry_shape },
+	{ .name = "gaps",
+	  .kind = &kind_objects,
+	  JSON_MANY(struct dtss_audit_page, gaps, gap_count),
+	  .flags = ALWAYS,
+	  .of = &gap_shape,
+	  .about = "Logs from which retention has removed entries of the requested period" },
+	{ .name = "next",
+	  .kind = &kind_number,
+	  JSON_AT(struct dtss_audit_page, next),
+	  .about = "Present if there may be more entries; pass it as the parameter after to get the next page" },
+};
+const struct json_shape api_audit_page = { JSON_SHAPE("AuditPage", page_fields, struct dtss_audit_page),
+					   .tolerant = 1 };
+
+struct parameters {
+	const char *since, *actor;
+	uint64_t after, limit;
+};
+#define PARAMETER(member) .name = #member, JSON_AT(struct parameters, member)
+static const struct json_field parameter_fields[] = {
+	{ PARAMETER(since), .kind = &kind_text, .about = "Only entries at or after this time or age, e.g. 12h" },
+	{ PARAMETER(actor), .kind = &kind_text, .about = "Only entries of this actor" },
+	{ PARAMETER(after), .kind = &kind_number, .max = JSON_INTEGER_MAX,
+	  .about = "Return the entries that follow the entry with this number (default: 0)" },
+	{ PARAMETER(limit), .kind = &kind_number, .min = 1, .max = DTSS_LIST_MAX,
+	  .about = "Maximum number of entries to return (default: 1000)" },
+};
+const struct json_shape api_audit_query = { JSON_SHAPE("AuditQuery", parameter_fields, struct parameters) };
+
+static void page_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+{
+	(void)index;
+	if (answer->result != 0)
+		reply_refusal(x, answer, NULL);
+	else
+		reply_object(x, MHD_HTTP_OK, &api_audit_page, answer->u.audit);
+}
+
+void api_audit(struct exchange *x)
+{
+	struct parameters given = { .limit = DTSS_LIST_MAX };
+	struct dtss_audit_query query;
+	struct listing period = { 0 };
+
+	if (exchange_query(x, &given) != 0 ||
+	    listing_read(x, &(struct listing_query){ .since = given.since }, &period) != 0)
+		return;
+	query = (struct dtss_audit_query){ sizeof query, given.after, period.query.since_ns, given.actor, given.limit };
+	exchange_ask(x, &(struct dtss_request){ .type = DTSS_REQUEST_AUDIT, .u.audit = &query }, page_answered);
+}
+
+static void link_denied(void *ctx, const char *name, const char *address, const char *reason)
+{
+	incidents_link(ctx, INCIDENT_FORBIDDEN, name, address, reason);
+}
+
+int api_audit_configure(struct server *s, uint64_t bytes_max)
+{
+	int rc = dtss_node_audit(s->node, &(struct dtss_audit_config){ sizeof(struct dtss_audit_config), bytes_max,
+								       link_denied, s });
+
+	if (rc != 0)
+		log_line(LOG_ERROR, "cannot start the audit trail: %s", dtss_strerror(rc));
+	return rc;
+}
+
+void api_audit_add(const struct exchange *x, const char *action, const char *object)
+{
+	char text[DTSS_ACTOR_LEN_MAX + 1];
+	const char *address = exchange_actor(x, text, sizeof text);
+	int rc = dtss_node_audit_add(x->server->node, x->server->now, x->principal, address, action, object);
+
+	if (rc != 0)
+		log_line(LOG_WARNING, "cannot record in the audit trail (%s): %s by %s of %s", dtss_strerror(rc),
+			 action,
+			 x->principal ? x->principal->name :
+			 address      ? address :
+					"local",
+			 object);
+}

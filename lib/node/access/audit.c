@@ -1,0 +1,318 @@
+/* SPDX-License-Identifier: MIT */
+#include <stdio.h>
+#include "core/driver.h"
+#include "node/access/audit_log.h"
+#include "node/node.h"
+
+/* Decides which requests are recorded, under which name and in which log. */
+
+struct audit_action {
+	const char *name;
+	uint32_t log;
+};
+
+static const struct audit_action request_actions[] = {
+	[DTSS_REQUEST_SUBMIT] = { "task.submit", DTSS_AUDIT_LOAD },
+	[DTSS_REQUEST_CANCEL] = { "task.cancel", DTSS_AUDIT_CONTROL },
+	[DTSS_REQUEST_RETRY] = { "task.retry", DTSS_AUDIT_CONTROL },
+	[DTSS_REQUEST_HOLD] = { "task.hold", DTSS_AUDIT_CONTROL },
+	[DTSS_REQUEST_RELEASE] = { "task.release", DTSS_AUDIT_CONTROL },
+	[DTSS_REQUEST_REMOVE] = { "task.remove", DTSS_AUDIT_CONTROL },
+	[DTSS_REQUEST_DRAIN] = { "worker.drain", DTSS_AUDIT_ADMIN },
+	[DTSS_REQUEST_CORDON] = { "worker.cordon", DTSS_AUDIT_ADMIN },
+	[DTSS_REQUEST_UNCORDON] = { "worker.uncordon", DTSS_AUDIT_ADMIN },
+	[DTSS_REQUEST_GROUP] = { "group.close", DTSS_AUDIT_LOAD },
+};
+
+static const struct audit_action schedule_actions[] = {
+	[DTSS_SCHEDULE_PUT] = { "schedule.create", DTSS_AUDIT_ADMIN },
+	[DTSS_SCHEDULE_ADD] = { "schedule.create", DTSS_AUDIT_ADMIN },
+	[DTSS_SCHEDULE_REMOVE] = { "schedule.remove", DTSS_AUDIT_ADMIN },
+	[DTSS_SCHEDULE_PAUSE] = { "schedule.pause", DTSS_AUDIT_ADMIN },
+	[DTSS_SCHEDULE_RESUME] = { "schedule.resume", DTSS_AUDIT_ADMIN },
+	[DTSS_SCHEDULE_FIRE] = { "schedule.fire", DTSS_AUDIT_LOAD },
+	[DTSS_SCHEDULE_FILE] = { "schedule.file", DTSS_AUDIT_LOAD },
+	[DTSS_SCHEDULE_SIGNAL] = { "signal.send", DTSS_AUDIT_LOAD },
+};
+
+static const struct audit_action token_actions[] = {
+	[DTSS_TOKEN_CREATE] = { "token.create", DTSS_AUDIT_ADMIN },
+	[DTSS_TOKEN_REVOKE] = { "token.revoke", DTSS_AUDIT_ADMIN },
+	[DTSS_TOKEN_JOIN] = { "invitation.use", DTSS_AUDIT_ADMIN },
+};
+
+#define AUDIT_NAME(entry, actions, index) audit_name(entry, actions, sizeof(actions) / sizeof((actions)[0]), index)
+
+/* ---- before the operation ---- */
+
+static void audit_name(struct dtss_audit_entry *entry, const struct audit_action *actions, size_t count, uint32_t index)
+{
+	if (index >= count)
+		return;
+	entry->action = actions[index].name;
+	entry->log = actions[index].log;
+}
+
+static void audit_describe_schedule(struct dtss_node *n, struct dtss_audit_entry *entry,
+				    const struct dtss_schedule_request *theirs)
+{
+	struct dtss_schedule_request request;
+	size_t at;
+
+	if (theirs == NULL || size_import(&request, sizeof request, theirs) != 0)
+		return;
+	AUDIT_NAME(entry, schedule_actions, request.what);
+	entry->object = request.name;
+	if (request.what == DTSS_SCHEDULE_FILE)
+		entry->detail = request.payload;
+	if (request.what != DTSS_SCHEDULE_PUT && request.what != DTSS_SCHEDULE_ADD)
+		return;
+	entry->object = request.schedule != NULL ? request.schedule->name : NULL;
+	if (entry->object != NULL && schedule_find(n, entry->object, &at) != NULL)
+		entry->action = "schedule.change";
+}
+
+/* Leaves the action NULL if the request is not recorded. The request has not been validated yet. */
+static void audit_describe(struct dtss_node *n, struct dtss_audit_entry *entry, const struct dtss_request *request)
+{
+	struct dtss_token_request tokens;
+	struct dtss_many many;
+
+	AUDIT_NAME(entry, request_actions, request->type);
+	switch (request->type) {
+	case DTSS_REQUEST_DRAIN:
+	case DTSS_REQUEST_CORDON:
+	case DTSS_REQUEST_UNCORDON:
+		entry->object = request->u.worker;
+		break;
+	case DTSS_REQUEST_GROUP:
+		entry->object = request->u.group.name;
+		entry->action = request->u.group.close ? entry->action : NULL;
+		break;
+	case DTSS_REQUEST_MANY:
+		if (request->u.many != NULL && size_import(&many, sizeof many, request->u.many) == 0)
+			AUDIT_NAME(entry, request_actions, many.verb);
+		entry->detail = "bulk";
+		break;
+	case DTSS_REQUEST_SCHEDULE:
+		audit_describe_schedule(n, entry, request->u.schedule);
+		break;
+	case DTSS_REQUEST_TOKEN:
+		if (request->u.tokens != NULL && size_import(&tokens, sizeof tokens, request->u.tokens) == 0)
+			AUDIT_NAME(entry, token_actions, tokens.op);
+		break;
+	default:
+		break;
+	}
+}
+
+/* An unprivileged client must not be able to evict the entries of admins and operators. */
+static void audit_identify(struct dtss_audit_entry *entry, const struct dtss_principal *theirs, const char *address)
+{
+	struct dtss_principal principal;
+
+	entry->address = address;
+	entry->actor = address != NULL ? address : "local";
+	if (theirs == NULL || size_import(&principal, sizeof principal, theirs) != 0 || principal.name == NULL)
+		return;
+	entry->actor = principal.name;
+	entry->task = principal.task.v;
+	if (entry->log != DTSS_AUDIT_LOAD &&
+	    (principal.task.v != 0 || (principal.role != DTSS_ROLE_ADMIN && principal.role != DTSS_ROLE_OPERATOR)))
+		entry->log = DTSS_AUDIT_UNPRIVILEGED;
+}
+
+static const char *audit_copy(struct node_request *r, const char *text)
+{
+	return text != NULL ? keep_string(&r->keep, text) : "";
+}
+
+const struct dtss_audit_entry *node_audit_begin(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+						const struct dtss_request *request)
+{
+	struct dtss_audit_entry entry = { .wall_ns = now.wall_ns };
+	struct dtss_audit_entry *note;
+
+	if (n->audit == NULL || n->sched == NULL)
+		return NULL;
+	audit_describe(n, &entry, request);
+	if (entry.action == NULL)
+		return NULL;
+	audit_identify(&entry, request->principal, request->actor);
+	entry.actor = audit_copy(r, entry.actor);
+	entry.address = audit_copy(r, entry.address);
+	entry.object = audit_copy(r, entry.object);
+	entry.detail = audit_copy(r, entry.detail);
+	note = keep_take(&r->keep, sizeof *note);
+	if (r->keep.failed)
+		return NULL;
+	*note = entry;
+	return note;
+}
+
+/* ---- after the operation ---- */
+
+/* A task whose key was known has been recorded with its first submission. */
+static int audit_submitted(struct dtss_node *n, const struct dtss_audit_entry *entry, const struct dtss_answer *answer)
+{
+	const dtss_task_id *ids = answer->u.submit.ids;
+	const uint8_t *known = answer->u.submit.known;
+	int rc = 0;
+
+	for (size_t i = 0; i < answer->u.submit.count && rc == 0; i++) {
+		const uint64_t first = ids[i].v;
+
+		if (known[i])
+			continue;
+		while (i + 1 < answer->u.submit.count && !known[i + 1] && ids[i + 1].v == ids[i].v + 1)
+			i++;
+		rc = audit_add_tasks(n, entry, first, ids[i].v);
+	}
+	return rc;
+}
+
+static void audit_append_names(char *text, size_t cap, const char *title, const char *const *names, size_t count)
+{
+	for (size_t i = 0; i < count; i++) {
+		size_t len = strlen(text);
+
+		(void)snprintf(text + len, cap - len, "%s%s", i == 0 ? title : ",", names[i]);
+	}
+}
+
+/* The name of an invitation is generated, so the object comes from the response. */
+static int audit_token(struct dtss_node *n, struct dtss_audit_entry entry, const struct dtss_token *token)
+{
+#define AUDIT_ROLE_NAME(name, value, text) [value] = text,
+	static const char *const roles[] = { DTSS_ROLES(AUDIT_ROLE_NAME) };
+#undef AUDIT_ROLE_NAME
+	const struct dtss_principal *who = token->principal;
+	char rights[2 * DTSS_NAME_LEN_MAX] = ""; /* It is longer than a detail, so that truncation gets its mark. */
+
+	audit_append_names(rights, sizeof rights, "role ", &roles[who->role], 1);
+	audit_append_names(rights, sizeof rights, "; run as ", who->users, who->user_count);
+	audit_append_names(rights, sizeof rights, "; queues ", who->queues, who->queue_count);
+	if (token->flags & DTSS_TOKEN_INVITATION)
+		entry.action = token->flags & DTSS_TOKEN_REVOKED ? "invitation.revoke" : "invitation.create";
+	entry.object = who->name;
+	entry.detail = rights;
+	return audit_add(n, &entry);
+}
+
+static int audit_done(struct dtss_node *n, const struct node_request *r, struct dtss_audit_entry entry)
+{
+	char detail[48];
+
+	switch (r->answer.type) {
+	case DTSS_REQUEST_SUBMIT:
+		return audit_submitted(n, &entry, &r->answer);
+	case DTSS_REQUEST_RETRY:
+		(void)snprintf(detail, sizeof detail, "as task %llu", (unsigned long long)r->answer.u.retry.v);
+		entry.detail = r->whole == NULL ? detail : entry.detail;
+		return r->known ? 0 : audit_add_tasks(n, &entry, r->task.v, r->task.v);
+	case DTSS_REQUEST_CANCEL:
+	case DTSS_REQUEST_HOLD:
+	case DTSS_REQUEST_RELEASE:
+	case DTSS_REQUEST_REMOVE:
+		return audit_add_tasks(n, &entry, r->task.v, r->task.v);
+	case DTSS_REQUEST_TOKEN:
+		return audit_token(n, entry, r->answer.u.tokens.tokens[0]);
+	case DTSS_REQUEST_MANY: /* Its parts are recorded, each with its own batch. */
+	case DTSS_REQUEST_FIND:
+		return 0;
+	default:
+		return audit_add(n, &entry);
+	}
+}
+
+/* An action must not be stored without its entry, so the whole batch is given up when memory is refused. */
+void node_audit_end(struct dtss_node *n, const struct node_request *r, int result)
+{
+	const struct dtss_audit_entry *note = r->whole != NULL ? r->whole->audit : r->audit;
+
+	if (result == DTSS_E_DENIED && r->guest != NULL)
+		node_audit_denied(r->guest, &r->answer.problem);
+	if (n->audit == NULL || n->sched == NULL || result < 0 || snapshot_seq(n->sched) <= n->actors.before)
+		return;
+	if (note != NULL ? audit_done(n, r, *note) != 0 : r->keep.failed)
+		n->torn = 1;
+}
+
+void node_audit_denied(const struct dtss_guest *guest, const struct dtss_problem *problem)
+{
+	const struct node_audit *a = guest->node->audit;
+	char reason[2 * DTSS_DETAIL_LEN_MAX] = "permission denied";
+
+	if (a == NULL || a->config.denied == NULL)
+		return;
+	if (problem->field != NULL && problem->expected != NULL)
+		(void)snprintf(reason, sizeof reason, "%s: expected %s", problem->field, problem->expected);
+	a->config.denied(a->config.ctx, guest->principal != NULL ? guest->principal->name : NULL, guest->actor, reason);
+}
+
+int dtss_node_audit_add(struct dtss_node *node, struct dtss_time now, const struct dtss_principal *principal,
+			const char *address, const char *action, const char *object)
+{
+	struct dtss_audit_entry entry = { .wall_ns = now.wall_ns, .log = DTSS_AUDIT_ADMIN };
+	int rc;
+
+	if (!node_is_own(node))
+		return DTSS_E_FORKED;
+	if (action == NULL || object == NULL)
+		return DTSS_E_INVALID;
+	rc = node->audit != NULL ? node_refusal(node, DTSS_REQUEST_SUBMIT) : DTSS_E_UNSUPPORTED;
+	if (rc != 0)
+		return rc;
+	entry.action = action;
+	entry.object = object;
+	audit_identify(&entry, principal, address);
+	if (audit_add(node, &entry) != 0)
+		return DTSS_E_NOMEM;
+	node->audit->needs_event = 1;
+	node->dirty = 1;
+	return 0;
+}
+
+/* ---- lifetime ---- */
+
+int dtss_node_audit(struct dtss_node *node, const struct dtss_audit_config *config)
+{
+	struct dtss_audit_config known = { 0 };
+
+	if (!node_is_own(node))
+		return DTSS_E_FORKED;
+	if (node->linked.wire != NULL)
+		return DTSS_E_UNSUPPORTED;
+	if (config != NULL && size_import(&known, sizeof known, config) != 0)
+		return DTSS_E_INVALID;
+	if (known.bytes_max == 0)
+		known.bytes_max = DTSS_AUDIT_BYTES_DEFAULT;
+	if (known.bytes_max < DTSS_AUDIT_BYTES_MIN || known.bytes_max > DTSS_AUDIT_BYTES_MAX)
+		return DTSS_E_INVALID;
+	if (node->audit == NULL) {
+		node->audit = node->mem.alloc(node->mem.ctx, sizeof *node->audit);
+		if (node->audit == NULL)
+			return DTSS_E_NOMEM;
+		memset(node->audit, 0, sizeof *node->audit);
+	}
+	node->audit->config = known;
+	return 0;
+}
+
+void node_audit_forget(struct dtss_node *n)
+{
+	struct node_audit *a = n->audit;
+
+	if (a != NULL)
+		*a = (struct node_audit){ .config = a->config, .pending = a->pending, .cap = a->cap };
+}
+
+void node_audit_close(struct dtss_node *n)
+{
+	if (n->audit == NULL)
+		return;
+	if (n->audit->pending != NULL)
+		n->mem.release(n->mem.ctx, n->audit->pending, n->audit->cap);
+	n->mem.release(n->mem.ctx, n->audit, sizeof *n->audit);
+	n->audit = NULL;
+}
