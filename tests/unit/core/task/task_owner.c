@@ -3,7 +3,7 @@
 #include <string.h>
 #include "support/engine.h"
 
-Suite *suite_unit_owner(void);
+Suite *suite_unit_task_owner(void);
 
 static struct engine e;
 
@@ -125,10 +125,10 @@ START_TEST(secrets_need_a_worker_that_resolves_them)
 }
 END_TEST
 
-Suite *suite_unit_owner(void)
+Suite *suite_unit_task_owner(void)
 {
-	Suite *s = suite_create("unit/owner");
-	TCase *tc = tcase_create("owner");
+	Suite *s = suite_create("unit/task_owner");
+	TCase *tc = tcase_create("task_owner");
 
 	tcase_add_checked_fixture(tc, set_up, tear_down);
 	tcase_add_loop_test(tc, each_owner_has_its_own_keys, 0, 3);
