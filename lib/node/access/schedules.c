@@ -79,6 +79,13 @@ static void schedules_restore(struct dtss_task_spec *task, const struct dtss_sch
 			task->here_env = old->task[i].here_env;
 }
 
+/* Each run of a workflow has a new group, so this concerns only single tasks. */
+static int schedules_check_groups(struct dtss_node *n, struct node_request *r, const struct dtss_schedule *def)
+{
+	return def->task_count == 0 && node_access_intrudes(n, def->task) &&
+	       node_deny(n, r, "task.group", "only groups of the schedule's owner", 0);
+}
+
 static int schedules_stamp(struct dtss_node *n, struct node_request *r, struct dtss_schedule *def,
 			   const struct dtss_schedule *old)
 {
@@ -98,10 +105,8 @@ static int schedules_stamp(struct dtss_node *n, struct node_request *r, struct d
 			schedules_restore(&tasks[i], old);
 	}
 	def->task = tasks;
-	if (def->task_count == 0 && node_access_joins(n, r, tasks, 0)) /* Each run of a workflow has a new group. */
+	if ((def->task_count == 0 && node_access_joins(n, r, tasks, 0)) || schedules_check_groups(n, r, def))
 		return 1;
-	if (def->task_count == 0 && node_access_intrudes(n, tasks))
-		return node_deny(n, r, "task.group", "only groups of the schedule's owner", 0);
 	return schedules_check_trigger(n, r, def->signal) ||
 	       (is_foreign && owner != NULL && schedules_check_loan(n, r, def, old));
 }
@@ -137,6 +142,8 @@ int node_access_schedule_op(struct dtss_node *n, struct node_request *r, uint32_
 		schedule_missing(n, r);
 		return 1;
 	}
+	if (starts && what != DTSS_SCHEDULE_RESUME && schedules_check_groups(n, r, def))
+		return 1;
 	if (access_manages(p) || p->role != DTSS_ROLE_SUBMITTER || !starts)
 		return 0;
 	for (size_t i = 0; i < plan_task_count(def); i++)

@@ -30,9 +30,6 @@ static int specs_label_is_reserved(const char *name)
 static int specs_check_reserved(struct dtss_node *n, struct node_request *r, const struct dtss_task_spec *spec,
 				size_t index)
 {
-	if (spec->array_of != 0)
-		return node_deny(n, r, "array_of", "0, because only the scheduler creates the indices of an array",
-				 index);
 	for (size_t i = 0; i < spec->label_count; i++)
 		if (specs_label_is_reserved(spec->labels[i].name))
 			return node_deny(

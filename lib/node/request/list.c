@@ -56,6 +56,12 @@ static int node_list_wants(const struct node_request *r, const struct dtss_task_
 	return r->principal == NULL || node_access_lists(r, view);
 }
 
+/* An array that is not wanted still tells where its block of indices ends. */
+static int node_list_needs(const struct node_request *r, const struct dtss_task_view *view)
+{
+	return (r->list->flags & DTSS_FIND_NO_INDICES && view->spec->array != NULL) || node_list_wants(r, view);
+}
+
 /* ---- the engine's part ---- */
 
 static int node_list_copy(struct dtss_node *n, struct node_request *r, size_t count)
@@ -76,7 +82,7 @@ static int node_list_copy(struct dtss_node *n, struct node_request *r, size_t co
 		rc = dtss_sched_task_get(n->sched, (dtss_task_id){ spots[i].id }, &view);
 		if (rc < 0)
 			return rc;
-		if (!node_list_wants(r, &view))
+		if (!node_list_needs(r, &view))
 			continue;
 		(void)retry_links(n->sched, view.id, &links);
 		(void)node_array_successor(n, &view, &links);
@@ -270,8 +276,9 @@ static void node_list_past(const struct node_list *l, struct node_page *page, co
 		page->past.id = l->block_end;
 }
 
-static void node_list_add(struct node_list *l, struct node_page *page, const struct dtss_task_view *view)
+static void node_list_add(struct node_request *r, struct node_page *page, const struct dtss_task_view *view)
 {
+	struct node_list *l = r->list;
 	int retried = view != NULL && keep_links(view)->successor != 0; /* NULL: no memory, which fails soon */
 
 	if (l->flags & (retried ? DTSS_FIND_NOT_RETRIED : DTSS_FIND_RETRIED))
@@ -282,6 +289,8 @@ static void node_list_add(struct node_list *l, struct node_page *page, const str
 			return;
 		}
 		l->block_end = DTSS_ARRAY_TASK(view->id.v, indices_last(view->spec->array));
+		if (!node_list_wants(r, view))
+			return;
 	}
 	if (l->flags & DTSS_FIND_UNMET && view != NULL && !keep_links(view)->unmet)
 		return;
@@ -292,15 +301,17 @@ static void node_list_add(struct node_list *l, struct node_page *page, const str
 }
 
 /* The engine's tasks before that spot. */
-static void node_list_live_before(struct node_list *l, struct node_page *page, struct spot spot)
+static void node_list_live_before(struct node_request *r, struct node_page *page, struct spot spot)
 {
+	const struct node_list *l = r->list;
+
 	while (page->live_at < l->live_count) {
 		const struct dtss_task_view *view = l->live[page->live_at];
 		struct spot at = node_list_spot(l, view);
 
 		if (!query_before(&l->query, at, spot) || query_before(&l->query, page->end, at))
 			return;
-		node_list_add(l, page, view);
+		node_list_add(r, page, view);
 		page->live_at++;
 	}
 }
@@ -326,13 +337,13 @@ static int node_list_history(struct dtss_node *n, struct node_request *r, struct
 			return DTSS_E_CORRUPT;
 		}
 		last = at;
-		node_list_live_before(l, page, at);
+		node_list_live_before(r, page, at);
 		if (page->live_at < l->live_count && l->live[page->live_at]->id.v == view->id.v)
 			page->live_at++;
 		links = record_links(records[0].data, records[0].len);
 		(void)node_array_successor(n, view, &links);
-		if (!query_before(&l->query, page->end, at) && node_list_wants(r, view))
-			node_list_add(l, page, keep_linked(&r->keep, view, &links));
+		if (!query_before(&l->query, page->end, at) && node_list_needs(r, view))
+			node_list_add(r, page, keep_linked(&r->keep, view, &links));
 		dtss_task_view_free(view, &n->mem);
 		if (r->keep.failed)
 			return DTSS_E_NOMEM;
@@ -401,6 +412,6 @@ void node_list_rows(struct dtss_node *n, struct node_request *r, const struct dt
 		node_answer(n, r, rc, 0);
 		return;
 	}
-	node_list_live_before(l, &page, query_end(&l->query));
+	node_list_live_before(r, &page, query_end(&l->query));
 	node_list_answer(n, r, &page);
 }
