@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include <stdio.h>
 #include <string.h>
 #include "codec/scope.h"
 #include "node/access/access.h"
@@ -27,7 +28,6 @@ struct node_event_filter {
 	size_t at;   /* the next event to examine */
 	size_t kept; /* the visible ones so far, which have moved to the front */
 	size_t lookups;
-	uint64_t worker; /* the number of a worker principal's worker; 0: none */
 	struct dtss_event last;
 };
 
@@ -46,6 +46,21 @@ static void events_remember(struct dtss_node *n, uint64_t id, const struct dtss_
 						     spec != NULL ? scope_hash(access_queue(spec)) : 0 };
 }
 
+static int events_is_own_worker(struct dtss_node *n, const struct dtss_principal *p, uint64_t number)
+{
+	char prefix[DTSS_OWNER_LEN_MAX + 2];
+	struct dtss_worker_view worker;
+
+	if (dtss_sched_worker_get(n->sched, p->name, &worker) == 0 && worker.number == number)
+		return 1;
+	(void)snprintf(prefix, sizeof prefix, "%s%c", p->name, DTSS_WORKER_SUFFIX_MARK);
+	for (worker.name = prefix; dtss_sched_worker_next(n->sched, worker.name, &worker) == 0 &&
+				   access_has_name(p, worker.name, strlen(worker.name));)
+		if (worker.number == number)
+			return 1;
+	return 0;
+}
+
 /* Returns 1 or 0; DTSS_E_NOT_FOUND if only the store can tell, or DTSS_E_NOMEM. */
 static int events_is_visible(struct dtss_node *n, const struct node_request *r, const struct dtss_event *event)
 {
@@ -54,7 +69,7 @@ static int events_is_visible(struct dtss_node *n, const struct node_request *r, 
 	struct dtss_task_view task;
 
 	if (p->role == DTSS_ROLE_WORKER)
-		return event->worker != 0 && event->worker == r->filter->worker;
+		return event->worker != 0 && events_is_own_worker(n, p, event->worker);
 	if (event->task == 0)
 		return 0;
 	entry = events_entry(n, event->task);
@@ -104,10 +119,7 @@ static void events_filter(struct dtss_node *n, struct node_request *r)
 
 void node_access_events(struct dtss_node *n, struct node_request *r)
 {
-	const struct dtss_principal *p = r->principal;
-	struct dtss_worker_view worker;
-
-	if (access_reads_all(p) || r->answer.u.events.count == 0 || r->keep.failed) {
+	if (access_reads_all(r->principal) || r->answer.u.events.count == 0 || r->keep.failed) {
 		node_answer(n, r, 0, 0);
 		return;
 	}
@@ -122,9 +134,6 @@ void node_access_events(struct dtss_node *n, struct node_request *r)
 		node_answer(n, r, DTSS_E_NOMEM, 0);
 		return;
 	}
-	if (p->role == DTSS_ROLE_WORKER &&
-	    dtss_sched_worker_get(n->sched, r->guest != NULL ? r->guest->worker : p->name, &worker) == 0)
-		r->filter->worker = worker.number;
 	events_filter(n, r);
 }
 

@@ -10,7 +10,7 @@ START_TEST(the_hash_of_an_owner_never_changes)
 	char name[DTSS_NAME_LEN_MAX + 1];
 
 	scope_name(name, "go", "alice");
-	ck_assert_str_eq(name, "go\nHASH");
+	ck_assert_str_eq(name, "go\nd224890c5a642e89");
 	ck_assert_uint_eq(scope_hash(NULL), 0);
 	ck_assert_uint_eq(scope_hash(""), 0);
 }

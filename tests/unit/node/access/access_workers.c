@@ -23,6 +23,9 @@ START_TEST(a_name_matches_exactly_or_with_a_suffix)
 	for (size_t i = 0; i < sizeof foreign / sizeof foreign[0]; i++)
 		ck_assert_int_eq(beat_as(&as_wa, (struct dtss_heartbeat){ .name = foreign[i] }, NULL), DTSS_E_DENIED);
 	ck_assert_int_eq(beat_as(&as_wa, (struct dtss_heartbeat){ .name = "wa~2" }, NULL), 0);
+	ck_assert_int_eq(ask_as(&as_wa, (struct dtss_request){ .type = DTSS_REQUEST_EVENTS }), 0);
+	ck_assert_uint_eq(callers.answer.u.events.count, 1);
+	ck_assert_uint_eq(callers.answer.u.events.events->type, DTSS_EVENT_WORKER);
 }
 END_TEST
 
