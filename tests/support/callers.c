@@ -12,7 +12,7 @@
 struct callers callers;
 
 static const char *const queues[] = { "a", "shared", "b" }, *const users[] = { "alice", "bob" };
-#define PRINCIPAL(text, its_role) .size = sizeof(struct dtss_principal), .name = text, .role = DTSS_ROLE_##its_role
+#define PRINCIPAL(text, its_role) .size = sizeof(struct dtss_principal), .name = (text), .role = DTSS_ROLE_##its_role
 const struct dtss_principal as_admin = { PRINCIPAL("root", ADMIN) }, as_operator = { PRINCIPAL("ops", OPERATOR) };
 const struct dtss_principal as_alice = { PRINCIPAL("alice", SUBMITTER), .queues = queues, .queue_count = 2,
 					 .users = users, .user_count = 1 };

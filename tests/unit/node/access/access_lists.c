@@ -8,7 +8,7 @@
 Suite *suite_unit_access_lists(void);
 
 #define TASKS 700
-#define BATCH 50
+#define BATCH ((size_t)50)
 
 /* alice has two runs of tasks in "a", with more of bob's between them than one slice or one page of lookups holds. */
 static int is_alices(uint64_t id)

@@ -275,7 +275,7 @@ static char outcome(const struct dtss_principal *p, const struct side *side, con
 	}
 }
 
-static char run_case(const struct row *row, int column, const struct side *side, int way)
+static char run_case(const struct row *row, size_t column, const struct side *side, int way)
 {
 	static const uint32_t roles[COLUMNS] = { DTSS_ROLE_ADMIN,     DTSS_ROLE_OPERATOR, DTSS_ROLE_SUBMITTER,
 						 DTSS_ROLE_READER,    DTSS_ROLE_WORKER,   0,
@@ -308,7 +308,7 @@ START_TEST(each_role_gets_its_outcome)
 	for (int way = 0; way < CALLERS_WAYS; way++) {
 		char got[3 * COLUMNS];
 
-		for (int column = 0; column < COLUMNS; column++) {
+		for (size_t column = 0; column < COLUMNS; column++) {
 			got[3 * column] = run_case(row, column, &sides[0], way);
 			got[3 * column + 1] = run_case(row, column, &sides[1], way);
 			got[3 * column + 2] = column + 1 < COLUMNS ? ' ' : '\0';

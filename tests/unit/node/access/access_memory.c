@@ -60,7 +60,7 @@ static int run_failing(int which, size_t allocation)
 {
 	struct fail_mem mem;
 	const struct dtss_node_config config = { .size = sizeof config, .mem = &mem.mem };
-	struct dtss_answer answer;
+	struct dtss_answer answer = { 0 };
 	struct dtss_node *node;
 	int result, has_failed;
 
