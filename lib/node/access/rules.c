@@ -123,10 +123,9 @@ int node_deny_role(struct dtss_node *n, struct node_request *r, const char *role
 	return node_deny(n, r, "role", expected, 0);
 }
 
-/* A receipt never expires and has no scope, so only the server's own principals and managers may store one. */
-static int access_may_receipt(const struct dtss_principal *p)
+static int access_is_reserved(const struct dtss_principal *p)
 {
-	return access_manages(p) || strncmp(p->name, DTSS_TOKEN_RESERVED, strlen(DTSS_TOKEN_RESERVED)) == 0;
+	return strncmp(p->name, DTSS_TOKEN_RESERVED, strlen(DTSS_TOKEN_RESERVED)) == 0;
 }
 
 int node_access_role(struct dtss_node *n, struct node_request *r)
@@ -138,7 +137,8 @@ int node_access_role(struct dtss_node *n, struct node_request *r)
 		return node_deny_role(n, r, rule.expected);
 	if (p->task.v != 0 && n->sched != NULL && !dtss_sched_fence_live(n->sched, p->task, p->fence))
 		return node_deny(n, r, "token", "the token of a running attempt, but this attempt has ended", 0);
-	if (r->once != NULL && r->once->part == ONCE_RECEIPT && !access_may_receipt(p))
+	/* A receipt never expires and has no scope. */
+	if (r->once != NULL && r->once->part == ONCE_RECEIPT && !access_manages(p) && !access_is_reserved(p))
 		return node_deny_role(n, r, "admin or operator to store a receipt");
 	return 0;
 }
@@ -153,13 +153,19 @@ static const char *access_scoped(struct node_request *r, const char *name)
 	return keep_string(&r->keep, scoped);
 }
 
+/* The server's own admins had no principal before the first token, and repeat their requests across that change. */
+static int access_has_scope(const struct dtss_principal *p, const struct dtss_once *once)
+{
+	return once != NULL && once->part != ONCE_RECEIPT && once->key != NULL && once->key[0] != '\0' &&
+	       !(p->role == DTSS_ROLE_ADMIN && access_is_reserved(p));
+}
+
 int node_access_enter(struct dtss_node *n, struct node_request *r, const struct dtss_principal *p)
 {
 	struct dtss_once *once = (struct dtss_once *)r->once; /* the request's own copy */
 
 	r->principal = r->guest != NULL ? p : access_keep(&r->keep, p); /* A client session outlives its requests. */
-	if (!r->keep.failed && once != NULL && once->part != ONCE_RECEIPT && once->key != NULL &&
-	    once->key[0] != '\0') {
+	if (!r->keep.failed && access_has_scope(p, once)) {
 		once->key = access_scoped(r, once->key);
 		once->client = access_scoped(r, once->client != NULL ? once->client : "");
 	}

@@ -151,6 +151,7 @@ static int ask_request(const struct dtss_principal *p, const struct side *side, 
 		.size = sizeof hb, .name = side->name, .incarnation = 1, .kind = DTSS_WORKER_AGENT
 	};
 	const struct dtss_token_request tokens = { .size = sizeof tokens, .op = DTSS_TOKEN_LIST };
+	const struct dtss_audit_query audit = { .size = sizeof audit, .limit = 1 };
 	const struct dtss_log_chunk chunk = { .fence = side->fence, .stream = row->variant, .data = "x", .len = 1 };
 	/* clang-format off */
 	const struct dtss_request requests[] = {
@@ -169,7 +170,7 @@ static int ask_request(const struct dtss_principal *p, const struct side *side, 
 		{ .type = R(GROUP), .u.group = { side->name, row->variant } },
 		{ .type = R(GROUPS), .u.groups.limit = 100 },
 		{ .type = R(TOKEN), .u.tokens = &tokens },
-		{ .type = R(AUDIT) },
+		{ .type = R(AUDIT), .u.audit = &audit },
 	};
 	/* clang-format on */
 
@@ -285,6 +286,7 @@ static char run_case(const struct row *row, size_t column, const struct side *si
 	char got;
 
 	callers_open(way);
+	ck_assert_int_eq(dtss_node_audit(callers.rig.node, NULL), 0);
 	build(&sides[0]);
 	build(&sides[1]);
 	if (column >= COLUMNS - 2) {

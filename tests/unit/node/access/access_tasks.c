@@ -198,6 +198,7 @@ START_TEST(idempotency_keys_apply_within_one_principal)
 	struct dtss_once once = { .size = sizeof once, .key = key, .client = "same" };
 	struct dtss_request request = { .type = DTSS_REQUEST_SUBMIT, .u.submit = { &spec, 1 }, .once = &once };
 	const struct dtss_principal *const who[] = { &as_alice, &as_bob, NULL };
+	const struct dtss_principal root = { .size = sizeof root, .name = "dtss:root", .role = DTSS_ROLE_ADMIN };
 
 	callers_open(_i);
 	memset(key, 'k', DTSS_NAME_LEN_MAX);
@@ -206,6 +207,8 @@ START_TEST(idempotency_keys_apply_within_one_principal)
 		ck_assert_int_eq(ask_as(who[i % 3], request), 0);
 		ck_assert_uint_eq(callers.answer.u.submit.ids[0].v, 1 + i % 6);
 	}
+	ck_assert_int_eq(ask_as(&root, request), 0);
+	ck_assert_uint_eq(callers.answer.u.submit.ids[0].v, 6);
 	request = (struct dtss_request){ .type = DTSS_REQUEST_REMOVE,
 					 .u.task = finished_as(&as_alice, &spec),
 					 .once = &once };
