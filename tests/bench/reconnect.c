@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/socket.h>
+#include "bench/support/light_tls.h"
 #include "bench/support/secure.h"
 
 /*
@@ -103,16 +104,20 @@ static int await_all(struct crowd *c, int (*check)(struct worker *w), const char
 
 static int begin(struct crowd *c)
 {
+	char path[64];
+
+	snprintf(path, sizeof path, "dtsss://127.0.0.1:%u", c->dtssd.port);
 	for (size_t i = 0; i < c->count; i++) {
 		char name[32];
-		const struct dtss_node_config config = { .size = sizeof config, .worker = name };
+		struct dtss_node_config config = { .size = sizeof config, .worker = name };
 		const struct dtss_task_spec spec = { .size = sizeof spec, .payload = "x", .payload_len = 1 };
 		const struct dtss_request submit = { .size = sizeof submit,
 						     .type = DTSS_REQUEST_SUBMIT,
 						     .u.submit = { .specs = &spec, .count = 1 } };
 
 		snprintf(name, sizeof name, "worker-%zu", i);
-		bench_must(secure_node_open(&c->workers[i].node, &c->dtssd, config), "a link");
+		bench_must(dtss_wire_open_layer(&config.wire, path, NULL, light_tls_open(), NULL), "a wire");
+		bench_must(dtss_node_open(&c->workers[i].node, &config, dtss_now()), "a link");
 		bench_must(dtss_node_request(c->workers[i].node, dtss_now(), &submit), "a submission");
 	}
 	return await_all(c, has_response, "submit a task") || await_all(c, has_task, "get a task") ? -1 : 0;
