@@ -81,7 +81,7 @@ static void *ask_all(void *unused)
 	return unused;
 }
 
-/* A silent member's address may belong to another program by now. An https URL is skipped, because dtssd has no TLS. */
+/* A silent member's address may belong to another program by now. An https URL is skipped, because dtssd has no CA to verify it. */
 static int may_ask(const struct dtss_member *member, const char *own_url)
 {
 	return member->age_ms < MEMBER_SILENT_MS && strcmp(member->url, own_url) != 0 &&

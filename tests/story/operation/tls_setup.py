@@ -1,0 +1,154 @@
+# SPDX-License-Identifier: MIT
+"""Test dtss cluster init and dtss cluster invite. The argument names the function to run."""
+
+import os
+import shutil
+import socket
+import subprocess
+import sys
+from pathlib import Path
+
+from installation import Installation, blocks, eventually, free_port, read, require
+
+PROFILE = "config/dtss"
+SECRETS = "ca.key", "server.key", "admin.token"
+NOBODY = 65534
+
+
+def contents() -> dict[str, str]:
+    return {path.name: path.read_text() for path in Path(PROFILE).iterdir()}
+
+
+def start(site: Installation, hosts: str = "--host 127.0.0.1") -> "subprocess.Popen[bytes]":
+    """Run the scheduler on loopback, because the configuration listens on all addresses."""
+    site.run(f"dtss cluster init {hosts} --port {site.port}")
+    process = site.start(f"exec dtssd --config {PROFILE}/dtssd.conf --listen 127.0.0.1:{site.port} 2>dtssd.log")
+    assert process.stdout
+    require(process.stdout.readline(), read("dtssd.log"))
+    return process
+
+
+def init_and_renew(site: Installation) -> None:
+    process = start(site, "--host 127.0.0.1 --host localhost --host ::1")
+    first = contents()
+    require(all(Path(PROFILE, name).stat().st_mode & 0o777 == 0o600 for name in SECRETS), "a secret is readable")
+    require(f"listen = [::]:{site.port}\n" in first["dtssd.conf"], first["dtssd.conf"])
+    site.run("dtss submit -- true", "1\n")
+    elsewhere = site.run(f"dtss --url https://localhost:{site.port} --ca {PROFILE}/ca.pem ls", status=1)
+    require("token" in elsewhere.stderr, f"another URL must not receive the admin token: {elsewhere}")
+    require("created" not in site.run("dtss cluster init --host localhost").stdout, "it created a file again")
+    for options, message in [("--host other.example", "is not valid for other.example"),
+                             ("--host localhost --port 1", "sets another port")]:
+        result = site.run(f"dtss cluster init {options}", "", 1)
+        require(message in result.stderr and contents() == first, result)
+    site.run(f"rm {PROFILE}/server.pem {PROFILE}/server.key; dtss cluster init --host 127.0.0.1 | grep SIGHUP")
+    changed = sorted(name for name, text in contents().items() if text != first[name])
+    require(changed == ["server.key", "server.pem"], changed)
+    site.run(f"kill -HUP {process.pid}")
+    eventually(lambda: "SIGHUP: reloaded" in read("dtssd.log"), "the reload")
+    site.run("dtss submit -- true", "2\n")
+    stale = site.run(f"dtss --url https://localhost:{site.port} --ca {PROFILE}/ca.pem ls", status=1)
+    require("localhost" in stale.stderr and "token" not in stale.stderr, stale)
+
+
+def second_scheduler(site: Installation) -> None:
+    site.run(f"dtss cluster init --host first.example; mv {PROFILE} first; mkdir {PROFILE}")
+    site.run(f"cp -p first/ca.pem first/ca.key first/admin.token {PROFILE}")
+    start(site)
+    site.run(f"rm {PROFILE}/ca.key; dtss cluster init --host 127.0.0.1; test ! -e {PROFILE}/ca.key")
+    site.run(f"dtss --url https://127.0.0.1:{site.port} --ca first/ca.pem --token-file first/admin.token ls")
+
+
+def mistakes(site: Installation) -> None:
+    for host in "''", "a:8443", "https://a", "0.0.0.0", "::", "'[::1]'", "1.2.3", "a..b", "'*.a'", "a" * 64:
+        require("expected a DNS name" in site.run(f"dtss cluster init --host {host}", "", 2).stderr, host)
+    require("missing --host" in site.run("dtss cluster init", "", 2).stderr, "no host was needed")
+    require("https://" in site.run("dtss --url http://127.0.0.1:1 cluster invite", "", 1).stderr, "a plain URL")
+    require("--expires" in site.run("dtss cluster invite --expires 0s", "", 2).stderr, "no lifetime")
+    require(not os.path.exists(PROFILE), "a failed command created files")
+    for script, message in [("echo 'hosts = a' >dtssd.conf", "does not set tls-cert"),
+                            ("cp ../../ca.key .", "ca.pem is missing"),
+                            ("cp ../../ca.pem .", "cannot read"),
+                            ("cp ../../ca.pem .; cp ../../good.key ca.key", "cannot use the CA's"),
+                            ("ln -s ../nowhere url", "cannot create")]:
+        site.run(f"rm -rf {PROFILE}; mkdir -p {PROFILE}; cd {PROFILE}; {script}")
+        before = sorted(os.listdir(PROFILE))
+        result = site.run("dtss cluster init --host a", "", 1)
+        require(message in result.stderr and sorted(os.listdir(PROFILE)) == before, result)
+    Path("tls.conf").write_text(f"tls-cert = {os.getcwd()}/good.pem\ntls-key = {os.getcwd()}/good.key\n")
+    site.callback(site.run, "dtss down")
+    result = site.run(f"dtss up --config tls.conf --listen 127.0.0.1:{free_port()}", "", 1)
+    require("does not support a scheduler with TLS" in result.stderr, result)
+
+
+def invite(site: Installation) -> None:
+    start(site)
+    line = site.run("dtss cluster invite one --queue a --queue b --expires 5m").stdout.strip()
+    options = "--allow-root --grace 1"
+    forged = site.run(f"dtss --ca {PROFILE}/ca.pem cluster invite").stdout.strip().rsplit(".", 1)[0]
+    foreign = "".join(read("foreign-ca.pem").splitlines()[1:-1]).translate(str.maketrans("+/", "-_", "="))
+    site.run(f"if XDG_STATE_HOME=$PWD/forged {forged}.{foreign}' {options}; then exit 1; fi")
+    site.start(f"XDG_STATE_HOME=$PWD/one exec {line} {options} 2>one.log")
+    site.run("dtss run --queue b -- echo hello", "hello\n")
+    site.run("dtss workers | grep '^one.online'")
+    site.run(f"if XDG_STATE_HOME=$PWD/two {line} {options}; then exit 1; fi")
+    site.run("dtss token ls | grep -c invitation", "1\n")  # The agent that distrusted the server has not used it.
+
+
+class Machine:
+    """Network, mount and host name namespaces, in which commands run as an ordinary user."""
+
+    def __init__(self, site: Installation, name: str) -> None:
+        home = os.path.abspath(name)
+        os.mkdir(home)
+        os.chown(home, NOBODY, NOBODY)
+        holder = site.start(f"exec unshare --net --mount --uts sh -ec 'hostname {name}; mount --bind hosts /etc/hosts; "
+                            "ip link set lo up; echo; exec sleep infinity'")
+        assert holder.stdout
+        require(holder.stdout.readline(), f"cannot create the machine {name}")
+        self.pid = holder.pid
+        self.root = f"nsenter -t {self.pid} --net --mount --uts --wd={home}"
+        self.user = (f"{self.root} --setuid {NOBODY} --setgid {NOBODY} "
+                     f"env -i HOME={home} PATH={os.path.abspath('bin')}:/usr/bin:/bin")
+
+
+def two_machines(site: Installation) -> None:
+    if os.geteuid() != 0 or subprocess.run(["unshare", "--net", "--mount", "true"], check=False).returncode != 0:
+        print("skipped: network namespaces need root")
+        return
+    os.chmod(".", 0o755)
+    os.mkdir("bin")
+    for program in "dtss", "dtssd", "dtss-agent":
+        shutil.copy(Path(os.environ["DTSS_BUILD"], program), "bin")
+    Path("hosts").write_text("127.0.0.1 localhost\n10.0.0.1 sched.example.org\n")
+    machines = {name: Machine(site, name) for name in ("sched", "worker")}
+    sched, worker = machines.values()
+    site.run(f"{sched.root} ip link add eth0 type veth peer name eth0 netns {worker.pid}")
+    for number, machine in enumerate(machines.values(), 1):
+        site.run(f"{machine.root} sh -ec 'ip address add 10.0.0.{number}/24 dev eth0; ip link set eth0 up'")
+    site.callback(site.run, f"{sched.user} dtss down")
+    (block,) = [block for block in blocks("dtss_security.7") if block.startswith("sched$ dtss cluster init")]
+    output, pasted = "", {}
+    for line in block.replace("\\(aq", "'").splitlines():
+        name, prompt, command = line.partition("$ ")
+        if not prompt:  # It is the output of the last command, with "..." for what varies.
+            first, _, last = line.partition("...")
+            require(output.startswith(first) and output.endswith(last), f"expected {line!r}, got {output!r}")
+            pasted[line] = output
+        elif command in pasted:
+            site.start(f"exec {machines[name].user} {pasted[command]} 2>agent.log")
+        else:
+            output = site.run(f"{machines[name].user} {command}").stdout.strip()
+    require(output == "worker" != socket.gethostname(), output)
+    require("clear text" not in read("sched/.local/state/dtss/dtssd.log"), "a warning despite TLS")
+    site.start(f"exec {worker.root} dtssd --listen 0.0.0.0:8080 --token-file $PWD/token --store memory 2>plain.log")
+    eventually(lambda: "TLS is off, so tokens and tasks cross the network in clear text" in read("plain.log"),
+               "the warning")
+
+
+if __name__ == "__main__":
+    shutil.copytree(os.environ["CERTS"], ".", dirs_exist_ok=True)
+    with Installation() as installation:
+        del installation.env["DTSS_URL"], installation.env["DTSS_TOKEN"]
+        installation.env["XDG_CONFIG_HOME"] = os.path.abspath("config")
+        globals()[sys.argv[1]](installation)
