@@ -419,6 +419,10 @@ int workflow_value(struct workflow *w, const struct workflow_key *key, const str
 		return read_joined(w, key, value, settings);
 	case KEY_REPEATED:
 	case KEY_MEMBER:
+		if (value->kind == NODE_MAP && strcmp(key->name, "secrets") == 0)
+			return workflow_wrong(w, value,
+					      "secrets: expected a list of names, such as [API_KEY]; "
+					      "the values belong in the agent's secrets directory");
 		if (key->member && (value->kind == NODE_MAP || !key->option))
 			return put(settings, key->member->name, member_of(w, value, key->member));
 		return read_options(w, key, value, settings);

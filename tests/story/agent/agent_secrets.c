@@ -150,6 +150,8 @@ START_TEST(workflows_and_schedules_have_secrets)
 	prints("dtss workflow schema | grep -c '\"secrets\": {'", "2\n");
 	fails("echo '{tasks: {a: {run: \"true\", secrets: [a-b]}}}' >bad.yaml; dtss submit -f bad.yaml", 1,
 	      "bad.yaml:1");
+	fails("echo '{secrets: {A: b}, tasks: {a: \"true\"}}' >bad.yaml; dtss submit -f bad.yaml", 1,
+	      "secrets: expected a list of names");
 	prints("dtss schedule add s --every 1h --secret KEY -- sh -c 'echo $DTSS_SECRETS' >/dev/null 2>&1; "
 	       "fire() { id=$(dtss schedule fire s) && dtss wait $id && dtss logs $id; }; fire; "
 	       "dtss schedule edit s --secret PEM >/dev/null; fire; dtss schedule edit s --secret '' >/dev/null; fire",
@@ -173,6 +175,24 @@ START_TEST(an_agent_without_secrets_fails_the_attempt)
 	ck_assert_int_eq(cluster_log_count(&c, "bare", "the agent's own user"), 0);
 	fails("dtss-agent --allow-root --secrets-dir nowhere", 2, "--secrets-dir nowhere: No such file or directory");
 	fails("dtss-agent --allow-root --secrets-dir s/default/KEY", 2, "expected a directory");
+}
+END_TEST
+
+/* Tasks start in order, so the worker would get the first task if it qualified. */
+START_TEST(a_worker_that_cannot_resolve_secrets_does_not_get_the_task)
+{
+	const char *heartbeat = "{\"name\": \"app\", \"incarnation\": 1, \"number\": 1, \"max_tasks\": 2, "
+				"\"tags\": [\"dtss:2\", \"dtss:3\"]}";
+	json_t *response;
+
+	prints("dtss submit --secret KEY -- true; dtss submit -- true", "1\n2\n");
+	response = cluster_call(&c, "POST", "/api/v2/workers/app/poll", heartbeat, NULL);
+	ck_assert_ptr_nonnull(json_object_get(response, "answer"));
+	json_decref(response);
+	json_decref(cluster_until(&c, 2, "leased"));
+	prints("dtss ls --state ready --columns id; dtss why 1 | grep -c secrets", "1\n1\n");
+	(void)cluster_agent(&c, CLUSTER_SAME, "one", "--secrets-dir", "s", NULL);
+	json_decref(cluster_until(&c, 1, "succeeded"));
 }
 END_TEST
 
@@ -240,6 +260,7 @@ Suite *suite_story_agent_secrets(void)
 	tcase_set_timeout(other, 120);
 	tcase_add_test(other, a_rehearsal_takes_secrets_from_the_environment);
 	tcase_add_test(other, an_agent_without_secrets_fails_the_attempt);
+	tcase_add_test(other, a_worker_that_cannot_resolve_secrets_does_not_get_the_task);
 	tcase_add_test(other, systemd_credentials_are_found_without_an_option);
 	if (geteuid() == 0)
 		tcase_add_test(other, a_task_of_another_user_gets_the_value_but_not_the_file);

@@ -8,6 +8,7 @@
 #include <unistd.h>
 #include <dtss.h>
 #include "support/cli.h"
+#include "support/nobody.h"
 #include "support/tls.h"
 #include "support/tokens.h"
 
@@ -49,12 +50,17 @@ static void setup_plain(void)
 	cluster_open(&c, NULL);
 }
 
-static void setup(void)
+static void add_tokens(void)
 {
-	cluster_open(&c, NULL);
 	add_token("alice", "submitter", "\"queues\": [\"default\"]");
 	add_token("bob", "submitter", NULL);
 	add_token("one", "worker", NULL);
+}
+
+static void setup(void)
+{
+	cluster_open(&c, NULL);
+	add_tokens();
 }
 
 static void start_agent(const char *option)
@@ -112,6 +118,31 @@ START_TEST(a_task_acts_for_its_owner_until_the_attempt_ends)
 }
 END_TEST
 
+START_TEST(a_task_gets_all_addresses_with_the_current_one_first)
+{
+	char down[NOBODY_URL_MAX], want[256];
+	const int refusing = nobody_open(down);
+
+	snprintf(c.servers, sizeof c.servers, "%s,%s", down, c.url);
+	start_agent(NULL);
+	c.servers[0] = '\0';
+	snprintf(want, sizeof want, "%s,%s none\n", c.url, down);
+	prints(ALICE "DTSS_CLIENT_KEY=inherited dtss run -- sh -c 'echo $DTSS_URL ${DTSS_CLIENT_KEY-none}'", want);
+	close(refusing);
+}
+END_TEST
+
+START_TEST(a_task_of_a_shared_store_gets_its_path)
+{
+	prints("export DTSS_PATH=./jobs.db; dtss-agent --server ./jobs.db --name file --allow-root 2>file.log & "
+	       "trap \"kill $!; wait\" EXIT; dtss run -- true; "
+	       "umask 077; dtss token create carol --role submitter >carol.token; "
+	       "dtss run --token-file carol.token --cwd / -- dtss submit --hold -- true; "
+	       "dtss show --json 3 | grep -c '\"owner\": *\"carol\"'",
+	       "3\n1\n");
+}
+END_TEST
+
 START_TEST(no_token_is_stored_or_passed_on)
 {
 	char script[512];
@@ -157,12 +188,17 @@ START_TEST(a_file_trigger_works_under_a_worker_token)
 }
 END_TEST
 
+/* This test always uses SQLite, because the readiness check for PostgreSQL does not speak TLS. */
 START_TEST(a_task_of_another_user_can_verify_the_scheduler)
 {
 	struct tls_files files;
 	char script[1024];
 
 	tls_files_make(&files);
+	cluster_close(&c);
+	cluster_prepare(&c, NULL);
+	cluster_scheduler_start(&c);
+	add_tokens();
 	cluster_kill(&c, c.scheduler, SIGTERM);
 	snprintf(script, sizeof script,
 		 "printf 'tls-cert = %s\\ntls-key = %s\\n' >>dtssd.conf; "
@@ -195,6 +231,8 @@ Suite *suite_story_agent_tokens(void)
 	tcase_add_checked_fixture(tokens, setup, teardown);
 	tcase_set_timeout(tokens, 120);
 	tcase_add_loop_test(tokens, a_task_acts_for_its_owner_until_the_attempt_ends, 0, 2);
+	tcase_add_test(tokens, a_task_gets_all_addresses_with_the_current_one_first);
+	tcase_add_test(tokens, a_task_of_a_shared_store_gets_its_path);
 	tcase_add_test(tokens, no_token_is_stored_or_passed_on);
 	tcase_add_test(tokens, a_saved_environment_serves_only_its_owner);
 	tcase_add_test(tokens, a_file_trigger_works_under_a_worker_token);
