@@ -143,6 +143,20 @@ START_TEST(a_task_of_a_shared_store_gets_its_path)
 }
 END_TEST
 
+START_TEST(the_queues_of_a_worker_token_limit_the_agent)
+{
+	pid_t agent;
+
+	add_token("team", "worker", "\"queues\": [\"a\"]");
+	agent = cluster_agent(&c, CLUSTER_SAME, "team", "--token-file", "team.token", "--queues", "a,b", NULL);
+	ck_assert_int_eq(cluster_wait(&c, agent), 1);
+	cluster_log_has(&c, "team", "rejected this agent");
+	(void)cluster_agent(&c, CLUSTER_SAME, "team", "--token-file", "team.token", NULL);
+	prints("dtss submit --queue b -- true; dtss run --queue a -- true; dtss ls --state ready --columns id",
+	       "1\n1\n");
+}
+END_TEST
+
 START_TEST(no_token_is_stored_or_passed_on)
 {
 	char script[512];
@@ -233,6 +247,7 @@ Suite *suite_story_agent_tokens(void)
 	tcase_add_loop_test(tokens, a_task_acts_for_its_owner_until_the_attempt_ends, 0, 2);
 	tcase_add_test(tokens, a_task_gets_all_addresses_with_the_current_one_first);
 	tcase_add_test(tokens, a_task_of_a_shared_store_gets_its_path);
+	tcase_add_test(tokens, the_queues_of_a_worker_token_limit_the_agent);
 	tcase_add_test(tokens, no_token_is_stored_or_passed_on);
 	tcase_add_test(tokens, a_saved_environment_serves_only_its_owner);
 	tcase_add_test(tokens, a_file_trigger_works_under_a_worker_token);
