@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "common/token_secret.h"
 #include "dtss/client/again.h"
 #include "dtss/output/table.h"
 #include "dtss/tasks/view.h"
@@ -117,6 +118,10 @@ static int revoke_one(const struct cli *cli, const char *name)
 	if (name[0] == '\0' || strlen(name) > DTSS_OWNER_LEN_MAX) {
 		say("expected a token name of 1 to %d characters", DTSS_OWNER_LEN_MAX);
 		return -1;
+	}
+	if (strncmp(name, TOKEN_PREFIX, strlen(TOKEN_PREFIX)) == 0 && strlen(name) == TOKEN_SECRET_CAP - 1) {
+		say("expected the name of a token, not the token itself; dtss token ls lists the names");
+		return -1; /* The path of a request can end up in logs. */
 	}
 	escaped = curl_easy_escape(NULL, name, 0);
 	if (!escaped) {

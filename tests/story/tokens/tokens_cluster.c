@@ -103,6 +103,29 @@ START_TEST(sql_rows_have_the_rights_of_a_submitter)
 }
 END_TEST
 
+START_TEST(tokens_are_copied_with_the_store)
+{
+	struct dtssd_run sqlite;
+	char source[128];
+
+	dtssd_start(&sqlite, NULL);
+	tokens_create(&alice, sqlite.url, "alice", "operator", NULL);
+	tokens_create(&bob, sqlite.url, "bob", "operator", NULL);
+	tokens_revoke(sqlite.url, "bob");
+	ck_assert_int_eq(dtssd_stop(&sqlite, SIGTERM), 0);
+	snprintf(source, sizeof source, "%s/s.db", sqlite.dir);
+	ha_open(&h, NULL, 0, NULL);
+	cli(&h.c, &run, "store", "copy", "--store-schema", h.schema, source, h.store, NULL);
+	ck_assert_msg(run.status == 0, "%s", run.err);
+	ha_start(&h, 0);
+	(void)ha_leader(&h);
+	ck_assert_int_eq(status_of(&h.members[0], "/api/v2/stats", &alice), 200);
+	ck_assert_int_eq(status_of(&h.members[0], "/api/v2/stats", &bob), 401);
+	ha_close(&h);
+	dtssd_clean(&sqlite);
+}
+END_TEST
+
 /* The database refuses connections, so dtssd cannot know whether there are tokens. */
 START_TEST(a_member_that_has_not_loaded_its_store_serves_only_admins)
 {
@@ -136,6 +159,7 @@ Suite *suite_story_tokens_cluster(void)
 	tcase_add_checked_fixture(tc, NULL, teardown);
 	tcase_add_test(tc, tokens_and_attempt_tokens_survive_a_failover);
 	tcase_add_test(tc, sql_rows_have_the_rights_of_a_submitter);
+	tcase_add_test(tc, tokens_are_copied_with_the_store);
 	tcase_add_test(tc, a_member_that_has_not_loaded_its_store_serves_only_admins);
 	return suite;
 }

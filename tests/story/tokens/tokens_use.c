@@ -5,6 +5,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
+#include <dtss.h>
 #include "support/cli.h"
 #include "support/tls.h"
 #include "support/tokens.h"
@@ -71,6 +74,7 @@ static const char *const mistakes[][2] = {
 	{ "create dtss:root --role admin", "does not start with \"dtss:\"" },
 	{ "create x --role admin --queue q", "admins and operators use all queues" },
 	{ "create x --role reader --run-as bob", "only to the role submitter" },
+	{ "revoke dtss_$(printf %064d 0)", "not the token itself" },
 	{ "revoke x", "there is no token with that name" },
 };
 
@@ -84,6 +88,39 @@ START_TEST(mistakes_are_explained_and_leave_the_store_without_tokens)
 		ck_assert_msg(strstr(run.err, mistakes[i][1]), "%s: %s", script, run.err);
 	}
 	shell("curl -s $DTSS_URL/api/v2/whoami", "{}\n");
+}
+END_TEST
+
+/* dtssd reads both requests in one round, and closes the link before it responds. The client repeats its request as an admin. */
+START_TEST(the_first_token_loses_and_repeats_no_submission)
+{
+	static const char head[] = "POST /api/v2/tokens HTTP/1.1\r\nHost: localhost\r\nContent-Length: 28\r\n\r\n";
+	const struct dtss_task_spec spec = { .size = sizeof spec, .argv = (const char *const[]){ "true" }, .argc = 1 };
+	const struct dtss_request request = { sizeof request, .type = DTSS_REQUEST_SUBMIT, .u.submit = { &spec, 1 } };
+	struct dtss_node_config config = { .size = sizeof config };
+	struct dtss_answer answer = { .size = sizeof answer };
+	int fd = http_raw(&server, head, strlen(head));
+	char path[128], response[1024] = "";
+	struct dtss_node *node;
+	dtss_task_id first;
+
+	snprintf(path, sizeof path, "%s/s.db", server.dir);
+	config.path = path;
+	ck_assert_int_eq(dtss_node_open(&node, &config, dtss_now()), 0);
+	ck_assert_int_eq(dtss_node_submit(node, dtss_now(), &spec, &first), 0);
+	ck_assert_int_eq(kill(server.pid, SIGSTOP), 0);
+	ck_assert_int_eq(waitpid(server.pid, NULL, WUNTRACED), server.pid);
+	ck_assert_int_eq(dprintf(fd, "{\"name\":\"a\",\"role\":\"reader\"}"), 28);
+	ck_assert_int_eq(dtss_node_request(node, dtss_now(), &request), 0);
+	ck_assert_int_eq(dtss_node_step(node, dtss_now()), 0);
+	ck_assert_int_eq(kill(server.pid, SIGCONT), 0);
+	ck_assert_msg(http_raw_until(fd, response, sizeof response, "HTTP/1.1 201"), "%s", response);
+	while (dtss_node_answer(node, &answer) != 1)
+		ck_assert_int_ge(dtss_node_run(node, 100), 0);
+	ck_assert_int_eq(answer.result, 0);
+	dtss_node_close(node);
+	close(fd);
+	shell("dtss ls --columns id", "1\n2\n");
 }
 END_TEST
 
@@ -113,6 +150,8 @@ START_TEST(an_attempt_acts_for_its_owner_until_it_ends)
 	dtssd_again(&server, NULL);
 	shell(STATUS "status attempt /api/v2/tasks/2", "200\n");
 	shell(STATUS "touch stop && dtss wait 1 && status attempt /api/v2/tasks/2", "401\n");
+	shell("dtss why --at $(dtss stats | awk '$1 ~ /^seq/ { print $2 }') 2 >&2",
+	      ""); /* The trace can be replayed. */
 }
 END_TEST
 
@@ -222,6 +261,7 @@ Suite *suite_story_tokens_use(void)
 	tcase_add_checked_fixture(tc, setup, teardown);
 	tcase_add_test(tc, the_cli_creates_lists_and_rotates_tokens);
 	tcase_add_test(tc, mistakes_are_explained_and_leave_the_store_without_tokens);
+	tcase_add_test(tc, the_first_token_loses_and_repeats_no_submission);
 	tcase_add_test(tc, an_attempt_acts_for_its_owner_until_it_ends);
 	tcase_add_test(tc, no_token_appears_in_a_file_log_metric_or_response);
 	tcase_add_test(tc, a_certificate_stands_in_for_the_token_of_its_name);
