@@ -8,6 +8,8 @@
 /* Tokens as values of the engine, and the copy from which a server authenticates. */
 #define TOKEN_VALUE_PREFIX "token/"
 #define TOKEN_VALUE_NAME_CAP (sizeof TOKEN_VALUE_PREFIX + DTSS_OWNER_LEN_MAX)
+#define TOKEN_BYTES_MAX                                                                                                \
+	(128 + (size_t)(1 + DTSS_PRINCIPAL_QUEUES_MAX + DTSS_PRINCIPAL_USERS_MAX) * (DTSS_NAME_LEN_MAX + 5))
 #define TOKEN_FLAGS (DTSS_TOKEN_INVITATION | DTSS_TOKEN_REVOKED | DTSS_TOKEN_SUCCESSOR)
 
 static void token_value_name(const char *name, char ret_name[TOKEN_VALUE_NAME_CAP])
@@ -154,17 +156,16 @@ int token_put(struct dtss_node *n, struct dtss_time now, struct keep *k, const c
 {
 	char value_name[TOKEN_VALUE_NAME_CAP];
 	uint8_t head[TOKEN_HEAD_LEN];
-	size_t len = token != NULL ? token_encode(token, NULL, 0) : 0;
-	void *bytes = keep_take(k, len);
+	void *bytes = token != NULL ? keep_take(k, TOKEN_BYTES_MAX) : NULL;
+	size_t len = bytes != NULL ? token_encode(token, bytes, TOKEN_BYTES_MAX) : 0;
 	int rc = k->failed ? DTSS_E_NOMEM : token_head(n->sched, head);
 
 	if (rc < 0)
 		return rc;
+	DTSS_ASSERT(len <= TOKEN_BYTES_MAX);
 	if (rc == 0)
 		memcpy(head, key, DTSS_TOKEN_KEY_LEN);
 	(void)wire_add64(wire_add64(head + DTSS_TOKEN_KEY_LEN, (uint64_t)now.wall_ns), snapshot_seq(n->sched));
-	if (bytes != NULL)
-		(void)token_encode(token, bytes, len);
 	token_value_name(name, value_name);
 	rc = node_engine_put(n, now, value_name, bytes, len);
 	if (rc < 0)
