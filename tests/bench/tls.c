@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "bench/bench.h"
 
+#include <poll.h>
 #include "bench/peers/support/peer.h"
 #include "bench/support/secure.h"
 
@@ -9,6 +10,7 @@
 #define ROUND_MS 300
 #define QUICK_MS 20
 #define SECONDS 5.0
+#define TIMEOUT_NS UINT64_C(30000000000)
 
 extern const struct peer peers_linked[];
 
@@ -19,16 +21,42 @@ struct side {
 	double server_cpu_ns; /* per task, in the last round */
 };
 
-/* On a busy machine, a short round may end before its first cycle has begun. */
+/* Returns 0 once the links have finished count tasks in all, and each of them one; -1 after a timeout. */
+static int await_tasks(const struct peer_load *load, uint64_t count)
+{
+	uint64_t until_ns = bench_ns() + TIMEOUT_NS;
+
+	for (unsigned i = 0; i < load->count;) {
+		if (bench_ns() > until_ns)
+			return -1;
+		if (atomic_load(&load->lines[i]->finished) > 0 && peer_load_finished(load) >= count)
+			i++;
+		else
+			poll(NULL, 0, 1);
+	}
+	return 0;
+}
+
+/* The handshakes are not measured, because a link lasts much longer than a round. */
 static double once(void *ctx)
 {
 	struct side *side = ctx;
-	struct measured m = { 0 };
+	uint64_t tasks, from_ns, cpu_ns;
+	struct peer_load load;
+	double per_s;
+	int rc;
 
-	for (int ms = side->ms; m.tasks == 0 && m.tasks_per_s >= 0; ms *= 2)
-		m = peer_run(&side->server, side->batch, side->links, ms);
-	side->server_cpu_ns = m.server_cpu_ns;
-	return m.tasks_per_s;
+	peer_load_start(&load, &side->server, side->batch, side->links);
+	rc = await_tasks(&load, 0);
+	tasks = peer_load_finished(&load);
+	from_ns = bench_ns();
+	cpu_ns = daemon_cpu_ns(&side->server.daemon);
+	poll(NULL, 0, side->ms);
+	rc = rc ? rc : await_tasks(&load, tasks + 1);
+	tasks = peer_load_finished(&load) - tasks;
+	per_s = (double)tasks * 1e9 / (double)(bench_ns() - from_ns);
+	side->server_cpu_ns = (double)(daemon_cpu_ns(&side->server.daemon) - cpu_ns) / (double)tasks;
+	return peer_load_stop(&load) < 0 || rc != 0 ? -1 : per_s;
 }
 
 static int compare(struct bench_run *run, struct side sides[2], unsigned batch, unsigned links)
