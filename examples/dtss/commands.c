@@ -290,7 +290,7 @@ static const struct {
 	  "schedule.show schedule.pause schedule.resume schedule.fire schedule.rm signal group.ls group.close token.create token.ls token.revoke audit" },
 	{ { "url", "URL",
 	    "connect to the scheduler at URL, or to the leader among URL,URL,... (default: $DTSS_URL, then the one that "
-	    "dtss up started, then http://127.0.0.1:8080)" },
+	    "dtss up started or dtss cluster init set up, then http://127.0.0.1:8080)" },
 	  "*" },
 	{ { "server", "URL", "same as --url" }, "*" },
 	{ { "path", "FILE", "use the store file FILE, or dtss://HOST:PORT, instead of --url (default: $DTSS_PATH)" },

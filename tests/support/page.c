@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include "support/page.h"
 
-#define PAGE_BYTES_MAX 65536
+#define PAGE_BYTES_MAX 262144
 
 char *page_read(const char *path)
 {

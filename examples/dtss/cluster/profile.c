@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtss/cluster/profile.h"
 
+#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -40,11 +41,12 @@ int profile_url(const struct profile *profile, char *url, size_t cap)
 		say("%s", p.sentence);
 		return -1;
 	}
+	while (len > 0 && isspace((unsigned char)text[len - 1]))
+		text[--len] = '\0';
 	snprintf(url, cap, "%s", saved_trim(text));
 	free(text);
-	url[strcspn(url, "\r\n")] = '\0';
-	if (strncmp(url, "https://", strlen("https://")) == 0)
+	if (strncmp(url, "https://", strlen("https://")) == 0 && !strpbrk(url, "\r\n"))
 		return 1;
-	say("%s: expected a URL that starts with https://, not \"%.80s\"", path, url);
+	say("%s: expected one line with https:// URLs, separated by commas, not \"%.80s\"", path, url);
 	return -1;
 }

@@ -32,8 +32,10 @@ static int read_pem(const char *option, const char *path, gnutls_datum_t *ret, s
 	char *text;
 	size_t len;
 
-	if (file_read(path, PEM_BYTES_MAX, &text, &len, &why) != 0)
-		return problem_set(p, why.code, "%s: %s", option, why.sentence);
+	if (file_read(path, PEM_BYTES_MAX, &text, &len, &why) != 0) {
+		problem_set(p, DTSS_E_IO, "%s: %s", option, why.sentence);
+		return DTSS_E_IO;
+	}
 	*ret = (gnutls_datum_t){ (unsigned char *)text, (unsigned)len };
 	return 0;
 }

@@ -188,14 +188,14 @@ def burst(site: Installation) -> None:
     process, hello = serve(site), client_hello()
     peers = [dial(site) for _ in range(400)]
     established = connect(site)  # The server has now accepted all the others.
+    for peer in *peers, established:
+        peer.setsockopt(socket.SOL_SOCKET, SO_TIMESTAMPNS, 1)
     call(established, "/healthz")
     process.send_signal(signal.SIGSTOP)
     site.callback(process.send_signal, signal.SIGCONT)
     eventually(lambda: ") T " in read(f"/proc/{process.pid}/stat"), "dtssd to stop")
     for peer in peers:
-        peer.setsockopt(socket.SOL_SOCKET, SO_TIMESTAMPNS, 1)
         peer.sendall(hello)
-    established.setsockopt(socket.SOL_SOCKET, SO_TIMESTAMPNS, 1)
     established.sendall(b"GET /healthz HTTP/1.1\r\nHost: localhost\r\n\r\n")
     process.send_signal(signal.SIGCONT)
     with socket.socket(fileno=os.dup(established.fileno())) as raw:

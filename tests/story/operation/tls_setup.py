@@ -57,6 +57,10 @@ def second_scheduler(site: Installation) -> None:
     start(site)
     site.run(f"rm {PROFILE}/ca.key; dtss cluster init --host 127.0.0.1; test ! -e {PROFILE}/ca.key")
     site.run(f"dtss --url https://127.0.0.1:{site.port} --ca first/ca.pem --token-file first/admin.token ls")
+    Path(PROFILE, "url").write_text(f"https://127.0.0.1:{free_port()},https://127.0.0.1:{site.port}\r\n\r\n")
+    site.run("dtss ls")
+    Path(PROFILE, "url").write_text(f"https://127.0.0.1:{site.port}\n" * 2)
+    require("expected one line" in site.run("dtss ls", "", 2).stderr, "the second line was ignored")
 
 
 def mistakes(site: Installation) -> None:
