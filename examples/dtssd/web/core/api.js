@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: MIT
+// The client of /api/v2. All URLs are relative, so the UI works under any path of a proxy.
+
+const TIMEOUT_MS = 30000;
+
+/** @typedef {Record<string, string | number | null | undefined>} Query */
+/** @typedef {{query?: Query, body?: unknown, signal?: AbortSignal, headers?: Record<string, string>}} Options */
+
+/** Dispatches "unreachable" and "unauthorized" when a request fails for that reason. */
+export const failures = new EventTarget();
+
+export class ApiError extends Error {
+  /** @param {number} status 0 if there was no response. @param {{error: string, code?: string, field?: string}} body */
+  constructor(status, body) {
+    super(body.error);
+    this.status = status;
+    this.code = body.code || "";
+    this.field = body.field || "";
+    // A 502, 503 or 504 without a code comes from a proxy.
+    this.unreachable = status === 0 || this.code === "NOT_LEADER" || (status >= 502 && status <= 504 && !this.code);
+  }
+}
+
+/** Returns "?a=1&b=2" without the empty values, or "". @param {Query} [query] */
+export function queryString(query = {}) {
+  const pairs = Object.entries(query).filter(([, value]) => value !== undefined && value !== null && value !== "");
+  const text = pairs.map(([name, value]) => `${name}=${encodeURIComponent(String(value))}`).join("&");
+  return text && `?${text.replace(/%2C/g, ",")}`;
+}
+
+/** @param {string} path @param {Query} [query] */
+export function apiUrl(path, query) {
+  return `api/v2${path}${queryString(query)}`;
+}
+
+/** @param {Response} response */
+async function errorOf(response) {
+  const body = await response.json().catch(() => null);
+  return new ApiError(response.status, body && body.error ? body : { error: `The server returned HTTP ${response.status}.` });
+}
+
+/**
+ * Sends a request and reads the response with `read`. Throws an ApiError unless the status is 2xx.
+ * @template T
+ * @param {string} method @param {string} path @param {Options} options @param {(response: Response) => Promise<T>} read
+ * @returns {Promise<T>}
+ */
+export async function request(method, path, { query, body, signal, headers }, read) {
+  const timeout = AbortSignal.timeout(TIMEOUT_MS);
+  try {
+    const response = await fetch(apiUrl(path, query), {
+      method,
+      cache: "no-store",
+      headers: body === undefined ? headers : { "Content-Type": "application/json", ...headers },
+      body: body === undefined ? undefined : JSON.stringify(body),
+      signal: signal ? /** @type {any} */ (AbortSignal).any([signal, timeout]) : timeout,
+    });
+    if (!response.ok) throw await errorOf(response);
+    return await read(response);
+  } catch (cause) {
+    if (signal && signal.aborted) throw cause;
+    const error = cause instanceof ApiError ? cause : new ApiError(0, { error: "The scheduler did not respond." });
+    if (error.unreachable) failures.dispatchEvent(new Event("unreachable"));
+    if (error.status === 401) failures.dispatchEvent(new Event("unauthorized"));
+    throw error;
+  }
+}
+
+/** @param {Response} response @returns {Promise<any>} */
+async function readJson(response) {
+  const text = await response.text();
+  return text ? JSON.parse(text) : null;
+}
+
+/** @param {string} path @param {Query} [query] @param {AbortSignal} [signal] */
+export function get(path, query, signal) {
+  return request("GET", path, { query, signal }, readJson);
+}
+
+/** @param {string} path @param {Options} [options] */
+export function post(path, options = {}) {
+  return request("POST", path, options, readJson);
+}
+
+/**
+ * Resolves to null if the object does not exist or the role may not read it.
+ * @template T @param {Promise<T>} response @returns {Promise<T | null>}
+ */
+export function optional(response) {
+  return response.catch((error) => {
+    if (error instanceof ApiError && (error.status === 403 || error.status === 404)) return null;
+    throw error;
+  });
+}

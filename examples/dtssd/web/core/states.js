@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: MIT
+// Task states, their badges, and the wording of outcomes.
+import { h } from "./dom.js";
+import { icon } from "./icons.js";
+
+/** @typedef {"ok" | "bad" | "warn" | "busy" | "wait" | "neutral"} Tone */
+
+/** @type {Record<string, Tone>} */
+export const TONES = {
+  blocked: "wait", held: "warn", delayed: "wait", ready: "wait", leased: "busy", running: "busy",
+  succeeded: "ok", failed: "bad", cancelled: "neutral", skipped: "neutral", expired: "bad", quarantined: "bad",
+};
+export const STATES = Object.keys(TONES);
+export const WAITING = ["blocked", "held", "delayed", "ready"];
+export const ACTIVE = ["leased", "running"];
+export const FAILURES = ["failed", "expired", "quarantined"];
+
+/** @type {Record<string, string>} */
+export const CAUSES = {
+  exit: "Exited",
+  signal: "Killed by a signal",
+  timeout: "Timed out",
+  start_failed: "Could not start",
+  out_of_memory: "Ran out of memory",
+  rejected: "Rejected by the worker",
+  released: "Released by the worker",
+  lost: "Lost with its worker",
+  cancel: "Cancelled",
+  dependency: "Dependency not met",
+  start_deadline: "Missed its start deadline",
+  lost_max: "Lost too many workers",
+  attempts: "Reached the attempt limit",
+  rule: "Matched a quarantine rule",
+};
+
+/** Only signals whose numbers are the same on all supported systems. @type {Record<number, string>} */
+const SIGNALS = { 1: "HUP", 2: "INT", 3: "QUIT", 4: "ILL", 6: "ABRT", 8: "FPE", 9: "KILL", 11: "SEGV", 13: "PIPE", 15: "TERM" };
+
+/** @param {string} state */
+export function isFinished(state) {
+  return !WAITING.includes(state) && !ACTIVE.includes(state);
+}
+
+/** @param {string} text */
+export function capitalize(text) {
+  return text.charAt(0).toUpperCase() + text.slice(1);
+}
+
+/** @param {Tone} tone @param {string} iconName @param {string} text */
+export function badge(tone, iconName, text) {
+  return h(`span.badge.tone-${tone}`, null, icon(iconName), h("span", null, text));
+}
+
+/** @param {string} state */
+export function stateBadge(state) {
+  return badge(TONES[state] || "neutral", state, capitalize(state));
+}
+
+/** How a task or an attempt ended, such as "Exited with status 3". @param {{cause?: string, exit_code?: number, signal?: number}} end */
+export function outcome({ cause = "", exit_code: status, signal }) {
+  if (cause === "exit" && status !== undefined) return `Exited with status ${status}`;
+  if (cause === "signal" && signal) return `Killed by signal ${signal}${SIGNALS[signal] ? ` (SIG${SIGNALS[signal]})` : ""}`;
+  return CAUSES[cause] || cause;
+}
