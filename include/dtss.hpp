@@ -127,11 +127,16 @@ struct outcome {
 struct options {
 	std::string worker; /* its name; "": one is found */
 	std::vector<std::string> tags;
-	std::string token; /* that a dtss://HOST:PORT wants; "": none */
+	std::string token; /* the bearer token; "": that of DTSS_TOKEN */
 	/* After stop(), and after each handler that returns then, the server has so long to store the ends. */
 	std::uint32_t stop_wait_ms = 5000;
 	/* If true, a step fails when its attempt has already used its name. By default, it warns in the task's stderr. */
 	bool strict_steps = false;
+	std::vector<std::string> queues; /* The worker runs only tasks of these queues; empty: all queues. */
+	/* For dtsss:// and https://, set this to dtss_tls_open and link libdtss-tls. */
+	decltype(&dtss_tls_open) tls = nullptr;
+	/* PEM files; "": those of DTSS_CA, DTSS_CLIENT_CERT and DTSS_CLIENT_KEY. */
+	std::string ca, client_cert, client_key;
 };
 
 /* Handlers by task name. A worker declines tasks with other names. */
@@ -436,11 +441,18 @@ class core
 
 	void open(const char *path, const options &o, problem &why)
 	{
-		std::vector<const char *> tags = pointers(o.tags);
+		std::vector<const char *> tags = pointers(o.tags), queues = pointers(o.queues);
+		std::unique_ptr<dtss_queue_tags> queue_tags(new dtss_queue_tags());
 		dtss_node_config cfg;
 		char message[512] = "";
 		int rc;
 
+		rc = dtss_queue_tags_make(queue_tags.get(), queues.data(), queues.size());
+		if (rc < 0) {
+			why.set(rc, "options.queues: expected at most 32 names of 1 to 255 bytes");
+			return;
+		}
+		tags.insert(tags.end(), queue_tags->tags, queue_tags->tags + queue_tags->count);
 		std::memset(&cfg, 0, sizeof cfg);
 		cfg.size = sizeof cfg;
 		cfg.path = path;
@@ -458,6 +470,8 @@ class core
 			(void)fcntl(fd, F_SETFD, FD_CLOEXEC);
 			(void)fcntl(fd, F_SETFL, O_NONBLOCK);
 		}
+		if (!open_tls(cfg, o, why))
+			return;
 		rc = dtss_node_open(&node_, &cfg, dtss_now());
 		if (rc < 0) {
 			node_ = nullptr;
@@ -468,6 +482,8 @@ class core
 		}
 		stop_wait_ = std::chrono::milliseconds(o.stop_wait_ms);
 		options_ = o;
+		for (std::string *file : { &options_.ca, &options_.client_cert, &options_.client_key })
+			*file = absolute(*file);
 		path_ = absolute(string_of(path));
 		signal_mask blocked;
 
@@ -594,6 +610,13 @@ class core
 		return out_of_time();
 	}
 
+	std::string token(std::uint64_t fence)
+	{
+		std::lock_guard<std::mutex> lock(mutex_);
+
+		return string_of(dtss_node_work_token(node_, fence));
+	}
+
 	bool stopping(std::uint64_t fence)
 	{
 		std::lock_guard<std::mutex> lock(mutex_);
@@ -625,13 +648,43 @@ class core
 	bool in_handler() const;
 	void interrupt_handler();
 
+	static bool starts_with(const std::string &path, const char *scheme)
+	{
+		return path.compare(0, std::strlen(scheme), scheme) == 0;
+	}
+
+	static bool uses_tls(const std::string &path)
+	{
+		return starts_with(path, "dtsss://") || starts_with(path, "https://");
+	}
+
+	/* Replaces cfg.path with a TLS wire. Without options.tls, the library reports that libdtss-tls is needed. */
+	static bool open_tls(dtss_node_config &cfg, const options &o, problem &why)
+	{
+		const dtss_tls_config files = { sizeof files, text(o.ca), text(o.client_cert), text(o.client_key) };
+		const bool secure = uses_tls(string_of(cfg.path));
+		int rc = 0;
+
+		if (!secure && (files.ca != nullptr || files.cert != nullptr || files.key != nullptr)) {
+			why.set(DTSS_E_INVALID, "ca, client_cert and client_key need a dtsss:// or https:// address");
+			return false;
+		}
+		if (secure && o.tls != nullptr) {
+			rc = o.tls(&cfg.wire, cfg.path, cfg.token, &files, nullptr);
+			cfg.path = nullptr;
+		}
+		if (rc < 0)
+			why.set(rc);
+		return rc == 0;
+	}
+
 	/* A forked child may have changed its directory before it opens the store. */
 	static std::string absolute(const std::string &path)
 	{
 		std::vector<char> directory(4096);
 
-		if (path.empty() || path[0] == '/' || path.compare(0, 7, "dtss://") == 0 ||
-		    getcwd(directory.data(), directory.size()) == nullptr)
+		if (path.empty() || path[0] == '/' || starts_with(path, "dtss://") || starts_with(path, "http://") ||
+		    uses_tls(path) || getcwd(directory.data(), directory.size()) == nullptr)
 			return path;
 		return directory.data() + ("/" + path);
 	}
@@ -694,7 +747,10 @@ class core
 			if (answer.result == DTSS_E_CONFLICT && answer.type == DTSS_REQUEST_SUBMIT)
 				c->why->conflict = answer.u.submit.conflict.v;
 			if (answer.problem.expected != nullptr && answer.problem.expected[0] != '\0')
-				c->why->text += std::string(": ") + answer.problem.expected;
+				c->why->text += (answer.result == DTSS_E_DENIED && answer.problem.field[0] != '\0' ?
+							 ": expected " :
+							 ": ") +
+						std::string(answer.problem.expected);
 		} else {
 			(*c->take)(answer);
 		}
@@ -847,6 +903,11 @@ class attempt
 	std::string payload() const
 	{
 		return std::string(static_cast<const char *>(spec_->payload), spec_->payload_len);
+	}
+	/* As options.token of another node, it acts for the task's owner until this attempt ends; "": no tokens are in use. */
+	std::string token() const
+	{
+		return core_.is_parents() ? std::string() : core_.token(fence_);
 	}
 	/* To be asked from time to time: true when the task was cancelled or has run into its timeout. */
 	bool stopping() const

@@ -9,7 +9,7 @@ import (
 
 // ask has a request done once, however often the connection breaks meanwhile, and returns the body of its answer.
 func (j *Jobs) ask(ctx context.Context, kind uint32, body func(w *writer)) (*reader, error) {
-	return j.exchange(ctx, func(token uint64) []byte {
+	return j.exchange(ctx, kind, func(token uint64) []byte {
 		return thing(kindRequest, 2, func(w *writer) {
 			w.u64(token)
 			w.u32(kind)
@@ -28,8 +28,8 @@ func (j *Jobs) ask(ctx context.Context, kind uint32, body func(w *writer)) (*rea
 	})
 }
 
-func (j *Jobs) exchange(ctx context.Context, frame func(token uint64) []byte) (*reader, error) {
-	c := &call{answer: make(chan *reader, 1)}
+func (j *Jobs) exchange(ctx context.Context, kind uint32, frame func(token uint64) []byte) (*reader, error) {
+	c := &call{answer: make(chan *reader, 1), failed: make(chan error, 1), kind: kind}
 	j.mu.Lock()
 	j.token++
 	c.token = j.token
@@ -44,6 +44,8 @@ func (j *Jobs) exchange(ctx context.Context, frame func(token uint64) []byte) (*
 	select {
 	case r := <-c.answer:
 		return answered(r)
+	case err := <-c.failed:
+		return nil, err
 	case <-ctx.Done():
 		j.mu.Lock()
 		defer j.mu.Unlock()
@@ -79,6 +81,9 @@ func answered(r *reader) (*reader, error) {
 	field, expected := r.text(), r.text()
 	if field != "" && expected != "" {
 		field += ": "
+		if result == ErrDenied.Code {
+			field += "expected "
+		}
 	}
 	err := fail(result, "%s", field+expected)
 	err.index, err.subject = r.u64(), r.u64()

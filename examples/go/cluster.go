@@ -23,13 +23,17 @@ const (
 	probeAfter   = time.Second     // A link that is silent for this long gets a probe.
 	memberWait   = 3 * time.Second // Then the next address is tried.
 	doublingsMax = 4
+
+	upgradeRequest = "GET /api/v2/link HTTP/1.1\r\nConnection: Upgrade\r\nUpgrade: dtss"
 )
 
 // A cluster holds the addresses that may receive the token: those of a dtss:// path, and the members that one of those has
 // named. Only the goroutine that connects uses it.
 type cluster struct {
 	token     string
-	addresses []string // The listed ones come first.
+	scheme    string    // dtss:// or dtsss://
+	tls       *tlsFiles // nil: no address uses TLS; otherwise all do
+	addresses []string  // The listed ones come first.
 	listed    int
 	denied    map[string]time.Time // by address: the start of the last attempt that proved it was not the leader
 	direct    map[string]bool      // by address: its last response came from a scheduler at this very address
@@ -46,18 +50,23 @@ func validAddress(address string) bool {
 }
 
 func newCluster(path, token string) (*cluster, error) {
-	if strings.ContainsAny(token, "\r\n") {
-		return nil, fail(-2, "the token must not contain a line break")
+	c := &cluster{token: token, scheme: "dtss://", denied: map[string]time.Time{}, direct: map[string]bool{}}
+	if usesTLS(path) {
+		c.scheme, c.tls = "dtsss://", &tlsFiles{}
 	}
-	c := &cluster{token: token, denied: map[string]time.Time{}, direct: map[string]bool{}}
-	for _, address := range strings.Split(path, ",") {
-		address = strings.TrimPrefix(address, scheme)
+	for _, entry := range strings.Split(path, ",") {
+		address := strings.TrimPrefix(entry, schemeOf(path))
+		if member := c.addressOf(entry); member != "" && schemeOf(entry) == schemeOf(path) {
+			address = member
+		}
 		problem := ""
 		switch {
 		case len(c.addresses) == membersMax:
 			problem = "a list can have at most 32 addresses"
+		case schemeOf(entry) != "" && usesTLS(entry) != usesTLS(path):
+			problem = "a list cannot mix addresses with and without TLS"
 		case !validAddress(address):
-			problem = "expected dtss://HOST:PORT, or a list such as dtss://a:8080,b:8080"
+			problem = "expected " + c.scheme + "HOST:PORT, or a list such as " + c.scheme + "a:8080,b:8080"
 		case c.find(address) >= 0:
 			problem = "it is listed twice"
 		}
@@ -79,11 +88,15 @@ func (c *cluster) find(address string) int {
 	return -1
 }
 
-// addressOf returns HOST:PORT of a member's URL, or "" if no link can reach it. A link has no TLS.
-func addressOf(url string) string {
-	address := strings.TrimPrefix(url, "http://")
-	for _, candidate := range []string{address, address + ":80"} {
-		if address != url && validAddress(candidate) {
+// addressOf returns HOST:PORT of a member's URL, or "" if no link can reach it. A secure list never gains a plain member.
+func (c *cluster) addressOf(url string) string {
+	prefix, port := "http://", ":80"
+	if c.tls != nil {
+		prefix, port = "https://", ":443"
+	}
+	address := strings.TrimSuffix(strings.TrimPrefix(url, prefix), "/")
+	for _, candidate := range []string{address, address + port} {
+		if strings.HasPrefix(url, prefix) && validAddress(candidate) {
 			return candidate
 		}
 	}
@@ -113,7 +126,7 @@ func (c *cluster) dial(ctx context.Context) (*wire, error) {
 		if leader != "" || (err.Code == ErrNotFound.Code && c.direct[address] && c.canFailOver()) {
 			c.denied[address] = begun
 		}
-		leader = addressOf(leader)
+		leader = c.addressOf(leader)
 		if leader != "" && at < c.listed && c.find(leader) < 0 {
 			c.learn(ctx, address)
 		}
@@ -145,6 +158,8 @@ func (c *cluster) verdict(failures []*Error) error {
 	}
 	code := ErrIO.Code
 	switch {
+	case c.rejected && !seen[ErrNotLeader.Code] && !seen[ErrClosed.Code]: // A member that accepts the token may yet lead.
+		code = ErrDenied.Code
 	case c.rejected:
 	case seen[ErrNotLeader.Code]:
 		code = ErrNotLeader.Code
@@ -165,7 +180,7 @@ func (c *cluster) dialHost(ctx context.Context, address string) (w *wire, leader
 	host, port, _ := net.SplitHostPort(address)
 	ips, err := net.DefaultResolver.LookupHost(ctx, host)
 	if err != nil {
-		return nil, "", fail(-15, "%s%s: %v", scheme, address, err)
+		return nil, "", fail(-15, "%s%s: %v", c.scheme, address, err)
 	}
 	dialer := tcp
 	dialer.Timeout = memberWait
@@ -182,14 +197,15 @@ func (c *cluster) dialHost(ctx context.Context, address string) (w *wire, leader
 }
 
 // get sends a request and reads the head of its response. The caller closes the connection.
-func (c *cluster) get(ctx context.Context, w *wire, address, lines string, limit time.Duration) (*http.Response, error) {
+func get(ctx context.Context, w *wire, address, token, lines string, limit time.Duration) (*http.Response, error) {
 	lines += "\r\nHost: " + address + "\r\n"
-	if c.token != "" {
-		lines += "Authorization: Bearer " + c.token + "\r\n"
+	if token != "" {
+		lines += "Authorization: Bearer " + token + "\r\n"
 	}
 	w.SetDeadline(time.Now().Add(limit))
 	defer interrupt(ctx, w)()
-	if _, err := w.Write([]byte(lines + "\r\n")); err != nil {
+	w.Write([]byte(lines + "\r\n")) // If this fails, the read does too, and it finds the TLS alert that explains why.
+	if _, err := w.in.Peek(1); err != nil {
 		return nil, err
 	}
 	return http.ReadResponse(w.in, nil)
@@ -199,14 +215,18 @@ func (c *cluster) get(ctx context.Context, w *wire, address, lines string, limit
 func (c *cluster) upgrade(ctx context.Context, dialer net.Dialer, address, to string, limit time.Duration) (*wire, string, *Error) {
 	conn, err := dialer.DialContext(ctx, "tcp", to)
 	if errors.Is(err, syscall.ECONNREFUSED) {
-		return nil, "", fail(-5, "%s%s: the connection was refused", scheme, address)
+		return nil, "", fail(-5, "%s%s: the connection was refused", c.scheme, address)
 	}
 	if err != nil {
-		return nil, "", fail(-15, "%s%s: %v", scheme, address, err)
+		return nil, "", fail(-15, "%s%s: %v", c.scheme, address, err)
 	}
+	conn, err = c.tls.secure(ctx, conn, address, limit)
 	w := &wire{Conn: conn}
 	w.in = bufio.NewReader(w)
-	response, err := c.get(ctx, w, address, "GET /api/v2/link HTTP/1.1\r\nConnection: Upgrade\r\nUpgrade: dtss", limit)
+	var response *http.Response
+	if err == nil {
+		response, err = get(ctx, w, address, c.token, upgradeRequest, limit)
+	}
 	if err == nil {
 		host, port, _ := strings.Cut(response.Header.Get("Dtss-Address"), " ")
 		if own := net.JoinHostPort(host, port); own == conn.RemoteAddr().String() {
@@ -219,16 +239,19 @@ func (c *cluster) upgrade(ctx context.Context, dialer net.Dialer, address, to st
 		conn.SetDeadline(time.Time{})
 		return w, "", nil
 	}
-	conn.Close()
+	defer conn.Close()
+	if err != nil && tlsCause(err) != "" {
+		return nil, "", fail(-15, "%s%s: %s", c.scheme, address, tlsCause(err))
+	}
 	if errors.Is(err, os.ErrDeadlineExceeded) && c.silences < doublingsMax {
 		c.silences++
 	}
 	var network net.Error
-	if errors.As(err, &network) || errors.Is(err, io.ErrUnexpectedEOF) {
-		return nil, "", fail(-21, "%s%s: %v", scheme, address, err)
+	if errors.As(err, &network) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, io.EOF) {
+		return nil, "", fail(-21, "%s%s: %v", c.scheme, address, err)
 	}
 	if err != nil {
-		return nil, "", fail(-15, "%s%s: the server is not dtssd", scheme, address)
+		return nil, "", fail(-15, "%s%s: the server is not dtssd", c.scheme, address)
 	}
 	leader, failure := c.refusal(address, response)
 	return nil, leader, failure
@@ -236,17 +259,13 @@ func (c *cluster) upgrade(ctx context.Context, dialer net.Dialer, address, to st
 
 func (c *cluster) refusal(address string, response *http.Response) (string, *Error) {
 	leader, status := response.Header.Get("Dtss-Leader"), response.StatusCode
-	switch {
-	case leader != "" && (status == 307 || status == 503):
+	if leader != "" && (status == 307 || status == 503) {
 		c.shared = true
-		return leader, fail(-12, "%s%s: not the leader (leader: %s)", scheme, address, leader)
-	case status == 401:
-		c.rejected = true
-		return "", fail(-15, "%s%s: the token is missing or wrong: %s %s", scheme, address, response.Proto, response.Status)
-	case status >= 502 && status <= 504:
-		return "", fail(-12, "%s%s: %s %s", scheme, address, response.Proto, response.Status)
+		return leader, fail(-12, "%s%s: not the leader (leader: %s)", c.scheme, address, leader)
 	}
-	return "", fail(-15, "%s%s: %s %s", scheme, address, response.Proto, response.Status)
+	failure := refused(c.scheme+address, c.token, response)
+	c.rejected = c.rejected || failure.Code == ErrDenied.Code
+	return "", failure
 }
 
 // learn replaces the learned members with those that a listed address names. A failure leaves the list as it is.
@@ -255,10 +274,14 @@ func (c *cluster) learn(ctx context.Context, address string) {
 	if err != nil {
 		return
 	}
+	conn, err = c.tls.secure(ctx, conn, address, memberWait)
 	defer conn.Close()
+	if err != nil {
+		return
+	}
 	var list struct{ Members []struct{ URL string } }
 	w := &wire{Conn: conn, in: bufio.NewReader(io.LimitReader(conn, listBytesMax))}
-	response, err := c.get(ctx, w, address, "GET /api/v2/cluster HTTP/1.1", memberWait)
+	response, err := get(ctx, w, address, c.token, "GET /api/v2/cluster HTTP/1.1", memberWait)
 	if err != nil || response.StatusCode != http.StatusOK || json.NewDecoder(response.Body).Decode(&list) != nil {
 		return
 	}
@@ -273,7 +296,7 @@ func (c *cluster) learn(ctx context.Context, address string) {
 func (c *cluster) setMembers(urls []string) {
 	c.addresses = c.addresses[:c.listed]
 	for i, url := range urls {
-		if address := addressOf(url); i < membersMax && address != "" && c.find(address) < 0 {
+		if address := c.addressOf(url); i < membersMax && address != "" && c.find(address) < 0 {
 			c.addresses = append(c.addresses, address)
 		}
 	}
@@ -289,7 +312,7 @@ func (c *cluster) setMembers(urls []string) {
 func (c *cluster) leaderless(urls []string) time.Time {
 	var oldest time.Time
 	for i, url := range urls {
-		if denied := c.denied[addressOf(url)]; i == 0 || denied.Before(oldest) {
+		if denied := c.denied[c.addressOf(url)]; i == 0 || denied.Before(oldest) {
 			oldest = denied
 		}
 	}

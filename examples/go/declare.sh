@@ -9,6 +9,7 @@ cat >"$dir/declare.c" <<'END'
 #include <stdio.h>
 #include <string.h>
 #include <dtss.h>
+#include "codec/spec.h"
 #include "codec/wire.h"
 #include "core/dispatch/decline.h"
 
@@ -28,6 +29,7 @@ static void name(const char *c)
 	if (value < 0) printf("Err"), name(&#c[strlen("DTSS_E_")]), printf(" = known(%d, \"%s\")\n", value, text);
 #define STATE(c, value, text) if (value > 0) name(&#c[strlen("DTSS_TASK_")]), printf(" State = %d\n", value);
 #define TEXT(c, value, text) printf("%d: \"%s\",\n", value, text);
+#define FIELD(bit, kind, member, use) printf("%d: '%c', // %s\n", bit, #kind[0], #member);
 #define STRING(go, c) puts(#go " = \"" c "\" // " #c)
 #define NUMBER(go, c) printf(#go " = %llu // " #c "\n", (unsigned long long)(c))
 
@@ -40,6 +42,9 @@ int main(void)
 	DTSS_TASK_STATE_MAP(STATE)
 	puts(")\n\nvar stateNames = [...]string{");
 	DTSS_TASK_STATE_MAP(TEXT)
+	puts("}\n\n// The extension fields of a task specification, by bit: a Number, a Text, Whens or Secrets.");
+	puts("var specFields = [...]byte{");
+	SPEC_NEWS_MAP(FIELD)
 	puts("}\n\n// The output streams that Jobs.Output can read.\nconst (");
 	NUMBER(Stdout, DTSS_LOG_STDOUT);
 	NUMBER(Stderr, DTSS_LOG_STDERR);
@@ -88,6 +93,10 @@ int main(void)
 	NUMBER(sentMax, DTSS_AGENT_SENT_MAX);
 	NUMBER(unheardMax, DTSS_AGENT_UNANSWERED_MAX);
 	NUMBER(tagsMax, DTSS_WORKER_TAGS_MAX);
+	NUMBER(tagMax, DTSS_TAG_LEN_MAX);
+	NUMBER(nameMax, DTSS_NAME_LEN_MAX);
+	NUMBER(queuesMax, DTSS_WORKER_QUEUES_MAX);
+	STRING(queueTag, DTSS_TAG_QUEUE);
 	STRING(takesCommands, DTSS_TAG_TAKES_COMMANDS);
 	STRING(takesPayloads, DTSS_TAG_TAKES_PAYLOADS);
 	STRING(takesTagged, DTSS_TAG_TAKES_TAGGED);

@@ -69,6 +69,33 @@ var stateNames = [...]string{
 	12: "quarantined",
 }
 
+// The extension fields of a task specification, by bit: a Number, a Text, Whens or Secrets.
+var specFields = [...]byte{
+	0:  'N', // output_max
+	1:  'T', // here
+	2:  'N', // here_boot
+	3:  'N', // here_host
+	4:  'N', // one_output
+	5:  'N', // input
+	6:  'N', // input_min
+	7:  'T', // user
+	8:  'T', // awaits
+	9:  'N', // here_env
+	10: 'T', // notify_run
+	11: 'N', // notify_on
+	12: 'W', // after_when
+	13: 'N', // singleton
+	14: 'T', // after_group
+	16: 'T', // array
+	17: 'N', // array_of
+	18: 'N', // max_active
+	19: 'N', // max_failed
+	20: 'N', // on_failure
+	21: 'N', // delay_ms
+	22: 'T', // owner
+	23: 'S', // secrets
+}
+
 // The output streams that Jobs.Output can read.
 const (
 	Stdout = 1 // DTSS_LOG_STDOUT
@@ -120,6 +147,10 @@ const (
 	sentMax          = 64                    // DTSS_AGENT_SENT_MAX
 	unheardMax       = 8                     // DTSS_AGENT_UNANSWERED_MAX
 	tagsMax          = 256                   // DTSS_WORKER_TAGS_MAX
+	tagMax           = 64                    // DTSS_TAG_LEN_MAX
+	nameMax          = 255                   // DTSS_NAME_LEN_MAX
+	queuesMax        = 32                    // DTSS_WORKER_QUEUES_MAX
+	queueTag         = "dtss:queue:"         // DTSS_TAG_QUEUE
 	takesCommands    = "dtss:takes:commands" // DTSS_TAG_TAKES_COMMANDS
 	takesPayloads    = "dtss:takes:payloads" // DTSS_TAG_TAKES_PAYLOADS
 	takesTagged      = "dtss:takes:tagged"   // DTSS_TAG_TAKES_TAGGED

@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -18,7 +19,6 @@ import (
 )
 
 const (
-	scheme      = "dtss://"
 	startStatus = 64       // of a dtssd that could not serve the file: this, and the number of the error
 	socketPath  = 107      // what the path of a socket may have
 	openPath    = 0x200000 // O_PATH of Linux
@@ -38,8 +38,40 @@ type wire struct {
 	wrote  int32  // 1 if a long write has made progress
 }
 
+// schemeOf returns the scheme that a path starts with, or "". The HTTP ones are accepted so that DTSS_URL can be opened.
+func schemeOf(path string) string {
+	for _, scheme := range []string{"dtss://", "dtsss://", "http://", "https://"} {
+		if strings.HasPrefix(path, scheme) {
+			return scheme
+		}
+	}
+	return ""
+}
+
+func usesTLS(path string) bool {
+	return schemeOf(path) == "dtsss://" || schemeOf(path) == "https://"
+}
+
 // embed begins a scheduler in this process; nil: it was built without one.
 var embed func() (net.Conn, error)
+
+// dialWithToken is dial for a store that may have tokens. Only HTTP can carry one.
+func dialWithToken(ctx context.Context, path, token string) (*wire, error) {
+	w, err := dial(ctx, path)
+	if err != nil || token == "" || path == "" {
+		return w, err
+	}
+	response, err := get(ctx, w, "localhost", token, upgradeRequest, patience)
+	if err == nil && response.StatusCode == http.StatusSwitchingProtocols {
+		w.SetDeadline(time.Time{})
+		return w, nil
+	}
+	defer w.Close()
+	if err != nil {
+		return nil, fail(ErrClosed.Code, "%s: %v", path, err)
+	}
+	return nil, refused(path, token, response)
+}
 
 // dial goes to the socket beside a file, and starts who serves it when nobody does.
 func dial(ctx context.Context, path string) (*wire, error) {
@@ -70,7 +102,7 @@ func dial(ctx context.Context, path string) (*wire, error) {
 // may follow a symbolic link.
 func anchored(path string) string {
 	dir, err := os.Getwd()
-	if err != nil || path == "" || strings.HasPrefix(path, scheme) || filepath.IsAbs(path) {
+	if err != nil || path == "" || schemeOf(path) != "" || filepath.IsAbs(path) {
 		return path
 	}
 	return dir + string(filepath.Separator) + path

@@ -70,7 +70,7 @@ func workerTags(own []string) []string {
 }
 
 func (w *worker) encode(o *writer, held []*Attempt, used int, reports []byte, count uint32) {
-	tags := workerTags(w.j.options.Tags)
+	tags := workerTags(append(append([]string{}, w.j.options.Tags...), w.j.queueTags...))
 	slots, flags := w.slots, uint8(0)
 	if w.orphans > 0 {
 		slots = 0 // another store may give the same fences

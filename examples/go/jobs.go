@@ -22,8 +22,19 @@ import (
 type Options struct {
 	Worker string   // name to register as a worker, unless another worker already has it
 	Tags   []string // the worker's tags; it receives a task only if it has all of the task's tags
-	Token  string   // bearer token for a dtss://HOST:PORT scheduler
+	Token  string   // bearer token; the default is that of DTSS_TOKEN
 	Schema string   // schema of a PostgreSQL store, for SubmitTx; the default is "dtss"
+
+	// Queues restricts the worker to tasks of these queues. By default, it runs tasks of all queues.
+	Queues []string
+
+	// CA is a PEM file with the only CA certificates to trust for a dtsss:// address. The default is the file in DTSS_CA,
+	// and then the system's CAs.
+	CA string
+
+	// ClientCert and ClientKey are the PEM files of a client certificate, which can replace a token. The defaults are the
+	// files in DTSS_CLIENT_CERT and DTSS_CLIENT_KEY.
+	ClientCert, ClientKey string
 
 	// StopWait is how long Work, when it shuts down, waits for the scheduler to record outcomes after the last
 	// handler has returned. The default is 5 seconds.
@@ -34,7 +45,7 @@ type Options struct {
 	StrictSteps bool
 }
 
-// Open connects to a scheduler. The path is a store file, "dtss://HOST:PORT", or empty.
+// Open connects to a scheduler. The path is a store file, "dtss://HOST:PORT", "dtsss://HOST:PORT" for TLS, or empty.
 //
 // For a cluster, list its schedulers, as in "dtss://a:8080,b:8080,c:8080". Jobs follows the leader.
 //
@@ -66,6 +77,7 @@ type Task struct {
 	Timeout  time.Duration     // time limit for one attempt
 	Start    time.Time         // earliest start time
 	Delay    time.Duration     // time from submission to the earliest start; use it instead of Start if the task has a Key
+	Secrets  []string          // names of secrets that the agent adds to the command's environment
 }
 
 func ms(d time.Duration) uint64 {
@@ -138,6 +150,10 @@ func (t *Task) encode(w *writer) {
 
 // Submit stores the tasks atomically and returns their IDs in the same order.
 func (j *Jobs) Submit(ctx context.Context, tasks ...Task) ([]uint64, error) {
+	j, err := j.acting(ctx)
+	if err != nil {
+		return nil, err
+	}
 	tasks = append([]Task{}, tasks...)
 	for i := range tasks {
 		if err := tasks[i].check(); err != nil {
@@ -195,6 +211,7 @@ type Outcome struct {
 	Attempts int    // number of attempts so far
 	ExitCode int    // exit code of the last attempt
 	Detail   string // message about how the last attempt ended, such as the handler's error
+	Owner    string // name of the token that submitted the task; empty if the scheduler does not use tokens
 }
 
 // Get returns the task's current state without waiting for it to finish.
@@ -202,12 +219,20 @@ type Outcome struct {
 // If a task did not succeed and was then retried with "dtss retry", its ID stands for the newest retry. This applies to Get,
 // Wait, Result, Output and Cancel.
 func (j *Jobs) Get(ctx context.Context, id uint64) (Outcome, error) {
+	j, err := j.acting(ctx)
+	if err != nil {
+		return Outcome{}, err
+	}
 	v, err := j.latest(ctx, id)
 	return v.Outcome, err
 }
 
 // Wait blocks until the task reaches a terminal state. A failed task is not an error; check Outcome.State.
 func (j *Jobs) Wait(ctx context.Context, id uint64) (Outcome, error) {
+	j, err := j.acting(ctx)
+	if err != nil {
+		return Outcome{}, err
+	}
 	v, err := j.wait(ctx, id)
 	return v.Outcome, err
 }
@@ -246,6 +271,10 @@ func (j *Jobs) look(ctx context.Context, id uint64, last view) (view, error) {
 // Result waits for the task to finish and returns its result, or nil if it stored none. If the task did not succeed, the
 // error is a *TaskError.
 func (j *Jobs) Result(ctx context.Context, id uint64) ([]byte, error) {
+	j, err := j.acting(ctx)
+	if err != nil {
+		return nil, err
+	}
 	v, err := j.wait(ctx, id)
 	if err != nil {
 		return nil, err
@@ -274,6 +303,10 @@ func (j *Jobs) Result(ctx context.Context, id uint64) ([]byte, error) {
 // Output returns the last attempt's output so far on stream, which is Stdout or Stderr. If the log was truncated, Output
 // returns only its beginning.
 func (j *Jobs) Output(ctx context.Context, id uint64, stream uint32) ([]byte, error) {
+	j, err := j.acting(ctx)
+	if err != nil {
+		return nil, err
+	}
 	v, err := j.latest(ctx, id)
 	if err != nil {
 		return nil, err
@@ -301,6 +334,10 @@ func (j *Jobs) Output(ctx context.Context, id uint64, stream uint32) ([]byte, er
 
 // Cancel cancels a task. If the task is running, its worker is told to stop it.
 func (j *Jobs) Cancel(ctx context.Context, id uint64) error {
+	j, err := j.acting(ctx)
+	if err != nil {
+		return err
+	}
 	v, err := j.latest(ctx, id)
 	if err == nil {
 		_, err = j.ask(ctx, askCancel, func(w *writer) { w.u64(v.id) })

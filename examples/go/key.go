@@ -13,8 +13,12 @@ import (
 // delayTolerance applies with a scheduler of release 0.2. It allows for clock skew and for the time that a submission takes.
 const delayTolerance = time.Minute
 
-// newsDelay is the bit that announces delay_ms in an encoded task specification; see dtss_link(7).
-const newsDelay = 1 << 21
+// These bits announce extension fields in an encoded task specification; see dtss_link(7).
+const (
+	newsDelay   = 1 << 21
+	newsOwner   = 1 << 22
+	newsSecrets = 1 << 23
+)
 
 // sendsDelay reports whether the scheduler receives the Delay itself instead of a start time.
 func (t *Task) sendsDelay() bool {
@@ -23,13 +27,28 @@ func (t *Task) sendsDelay() bool {
 
 // spec returns the encoded task specification.
 func (t *Task) spec() []byte {
-	if !t.sendsDelay() {
+	mask := uint32(0)
+	if t.sendsDelay() {
+		mask |= newsDelay
+	}
+	if len(t.Secrets) > 0 {
+		mask |= newsSecrets
+	}
+	if mask == 0 {
 		return thing(kindSpec, 1, t.encode)
 	}
 	w := &writer{b: make([]byte, headerLen, 256)}
 	t.encode(w)
-	w.u32(newsDelay)
-	w.u64(ms(t.Delay))
+	w.u32(mask)
+	if t.sendsDelay() {
+		w.u64(ms(t.Delay))
+	}
+	if len(t.Secrets) > 0 {
+		secrets := append([]string{}, t.Secrets...)
+		sort.Strings(secrets)
+		w.u32(uint32(len(secrets)))
+		w.texts(secrets)
+	}
 	return w.seal(kindSpec, 2)
 }
 
@@ -73,9 +92,7 @@ func (j *Jobs) resolveConflict(ctx context.Context, tasks []Task, err error) err
 
 // differing returns the first field in which t differs from a stored task.
 func differing(t *Task, stored Task) string {
-	var w writer
-	t.encode(&w)
-	given := reflect.ValueOf(withDefaults(decodeTask(&reader{b: w.b})))
+	given := reflect.ValueOf(withDefaults(decodeTask(&reader{b: t.spec()[headerLen:]})))
 	known := reflect.ValueOf(withDefaults(stored))
 	for i := 0; i < given.NumField(); i++ {
 		if name := given.Type().Field(i).Name; !reflect.DeepEqual(given.Field(i).Interface(), known.Field(i).Interface()) {

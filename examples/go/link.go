@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"net"
+	"os"
 	"sort"
 	"strings"
 	"sync"
@@ -26,12 +27,13 @@ type Jobs struct {
 	//	ask ── unsent ── put ──► asked, out ── write ══► ══ read ── answer ──► ask returns
 	//	         ▲                 │
 	//	         └── it breaks ────┘ and is asked again: each is done once
-	path    string
-	cluster *cluster // nil unless the path starts with dtss://
-	options Options
-	done    chan struct{} // it was closed
-	gone    chan struct{} // nothing of it runs any more
-	writing sync.Mutex    // keeps the bytes in order; it is taken before mu
+	path      string
+	cluster   *cluster // nil unless the path has a scheme
+	options   Options
+	queueTags []string
+	done      chan struct{} // it was closed
+	gone      chan struct{} // nothing of it runs any more
+	writing   sync.Mutex    // keeps the bytes in order; it is taken before mu
 
 	mu       sync.Mutex
 	conn     net.Conn // nil: nobody is there
@@ -53,6 +55,7 @@ type Jobs struct {
 }
 
 type greeting struct {
+	release     uint32
 	incarnation uint64
 	heartbeat   time.Duration
 	grace       time.Duration // between a stop and its being too late
@@ -62,6 +65,9 @@ type call struct {
 	token  uint64
 	frame  []byte
 	answer chan *reader
+	failed chan error
+	kind   uint32 // of a request; 0 for a watch
+	sent   bool
 	gone   bool // nobody waits for it
 }
 
@@ -73,12 +79,27 @@ func (o Options) Open(ctx context.Context, path string) (*Jobs, error) {
 	if o.StopWait == 0 {
 		o.StopWait = stopWait
 	}
-	j := &Jobs{path: anchored(path), options: o, done: make(chan struct{}), gone: make(chan struct{}),
+	if o.Token == "" {
+		o.Token = strings.TrimSpace(os.Getenv("DTSS_TOKEN"))
+	}
+	if strings.ContainsAny(o.Token, "\r\n") {
+		return nil, fail(-2, "the token must not contain a line break")
+	}
+	tags, err := queueTags(o.Queues)
+	if err == nil {
+		err = o.resolveTLS(path)
+	}
+	if err != nil {
+		return nil, err
+	}
+	j := &Jobs{path: anchored(path), options: o, queueTags: tags, done: make(chan struct{}), gone: make(chan struct{}),
 		asked: map[uint64]*call{}, vigils: map[uint64]*vigil{}}
-	if strings.HasPrefix(path, scheme) {
-		var err error
+	if schemeOf(path) != "" {
 		if j.cluster, err = newCluster(path, o.Token); err != nil {
 			return nil, err
+		}
+		if j.cluster.tls != nil {
+			*j.cluster.tls = tlsFiles{o.CA, o.ClientCert, o.ClientKey}
 		}
 	}
 	begun := time.Now()
@@ -154,7 +175,7 @@ func (j *Jobs) join(ctx context.Context) (w *wire, err error) {
 	if j.cluster != nil {
 		w, err = j.cluster.dial(ctx)
 	} else {
-		w, err = dial(ctx, j.path)
+		w, err = dialWithToken(ctx, j.path, j.options.Token)
 	}
 	if err != nil {
 		return nil, err
@@ -203,7 +224,10 @@ func (j *Jobs) greet(c *wire) error {
 	if result == ErrNotLeader.Code { // A standby may not know the identity of its store yet.
 		return fail(result, "%s", j.path)
 	}
-	r.u32() // release
+	if result == ErrDenied.Code {
+		return fail(result, "%s: %s", j.path, tokenRequired)
+	}
+	theirs := r.u32()
 	durable := r.u8() != 0
 	identity := append([]byte{}, r.take(16)...)
 	if result != ErrClosed.Code && !r.bad && j.identity != nil && !bytes.Equal(identity, j.identity) {
@@ -213,7 +237,7 @@ func (j *Jobs) greet(c *wire) error {
 		return fail(result, "%s", j.path)
 	}
 	r.u64() // epoch
-	g := greeting{incarnation: r.u64()}
+	g := greeting{release: theirs, incarnation: r.u64()}
 	g.heartbeat = time.Duration(r.u64()) * time.Millisecond
 	g.grace = time.Duration(r.u64()) * time.Millisecond
 	client, name := r.text(), r.text()
@@ -239,11 +263,11 @@ func (j *Jobs) keep(w *wire) {
 		<-j.done
 		cancel()
 	}()
-	direct := ""
+	direct, broke := "", time.Now()
 	for again := time.Duration(0); ; {
 		if w != nil {
 			j.serve(w)
-			again, direct = 0, w.direct
+			again, direct, broke = 0, w.direct, time.Now()
 		}
 		if j.path == "" { // what was in memory is gone with its scheduler
 			j.end(ErrClosed)
@@ -266,15 +290,16 @@ func (j *Jobs) keep(w *wire) {
 		if often := j.greeting.heartbeat; again > often { // that nobody is there renews short leases
 			again = often
 		}
-		j.absent(err, since, errors.Is(err, ErrNotFound) && direct != "" && !j.cluster.shared && refuses(ctx, direct))
+		j.absent(err, since, time.Since(broke), errors.Is(err, ErrNotFound) && direct != "" && !j.cluster.shared && refuses(ctx, direct))
 	}
 }
 
 // absent takes note of why nobody is there.
-func (j *Jobs) absent(err error, since time.Time, nobodyLeads bool) {
+func (j *Jobs) absent(err error, since time.Time, down time.Duration, nobodyLeads bool) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	j.why = err
+	j.deny(err, down)
 	if j.worker == nil {
 		return
 	}
@@ -380,7 +405,7 @@ func (j *Jobs) put() {
 		c := j.unsent[0]
 		j.unsent = j.unsent[1:]
 		if !c.gone {
-			j.asked[c.token] = c
+			j.asked[c.token], c.sent = c, true
 			j.send(c.frame)
 		}
 	}

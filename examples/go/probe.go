@@ -30,7 +30,7 @@ func (w *wire) Read(p []byte) (int, error) {
 		if !probed {
 			w.probe()
 		} else if !wrote {
-			return 0, fail(-12, "%s%s: the scheduler did not respond for %v", scheme, w.RemoteAddr(), memberWait)
+			return 0, fail(-12, "%s: the scheduler did not respond for %v", w.RemoteAddr(), memberWait)
 		}
 	}
 }

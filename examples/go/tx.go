@@ -33,7 +33,7 @@ func (e *RejectedError) Error() string {
 // SubmitTx submits a task as part of tx: the scheduler accepts it exactly once if tx commits, and never if tx rolls back.
 // The transaction must be in the PostgreSQL database of the scheduler's store. After an error, roll tx back.
 func (j *Jobs) SubmitTx(ctx context.Context, tx *sql.Tx, t Task) (Ref, error) {
-	if !strings.HasPrefix(j.path, "dtss://") {
+	if j.cluster == nil {
 		return "", fail(ErrUnsupported.Code, "SubmitTx needs a dtss:// scheduler with a PostgreSQL store")
 	}
 	if tx == nil {
@@ -156,8 +156,9 @@ func (t *Task) json() (string, error) {
 		Retry    retry             `json:"retry"`
 		Timeout  uint64            `json:"timeout_ms,omitempty"`
 		Start    string            `json:"not_before,omitempty"`
+		Secrets  []string          `json:"secrets,omitempty"`
 	}{t.Name, t.Queue, t.Key, t.Argv, t.Env, t.Dir, t.Tags, t.Needs, t.Labels, t.After, t.Priority,
-		retry{t.Attempts, ms(t.Backoff)}, ms(t.Timeout), start})
+		retry{t.Attempts, ms(t.Backoff)}, ms(t.Timeout), start, t.Secrets})
 	return string(text), err
 }
 

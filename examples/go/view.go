@@ -35,6 +35,8 @@ func (j *Jobs) view(ctx context.Context, id uint64) (view, error) {
 	v.created = time.Unix(0, int64(r.u64()))
 	r.take(3 * 8)
 	v.spec = *r.inner()
+	spec := v.spec
+	_, v.Owner = decodeOwnedTask(&spec)
 	v.Attempts = int(r.u32())
 	for i := 0; i < v.Attempts && !r.bad; i++ {
 		r.take(4 + 1 + 5*8)
@@ -80,6 +82,35 @@ func (j *Jobs) wasRetried(ctx context.Context, id uint64) bool {
 
 // decodeTask reads those fields of a task specification that Task has.
 func decodeTask(r *reader) Task {
+	t, _ := decodeOwnedTask(r)
+	return t
+}
+
+// decodeExtensions reads the extension fields of a specification. Of these, Task has only the secrets.
+func decodeExtensions(r *reader, t *Task) (owner string) {
+	if len(r.b) == 0 {
+		return ""
+	}
+	mask := r.u32()
+	for bit, kind := range specFields {
+		switch {
+		case mask&(1<<bit) == 0:
+		case 1<<bit == newsOwner:
+			owner = r.text()
+		case kind == 'N':
+			r.u64()
+		case kind == 'T':
+			r.text()
+		case kind == 'W':
+			r.take(uint64(len(t.After)))
+		case kind == 'S':
+			t.Secrets = r.texts(r.u32())
+		}
+	}
+	return owner
+}
+
+func decodeOwnedTask(r *reader) (Task, string) {
 	t := Task{Needs: map[string]uint64{}, Labels: map[string]string{}, Env: map[string]string{}}
 	r.u32() // flags
 	t.Priority = r.i32()
@@ -114,5 +145,6 @@ func decodeTask(r *reader) Task {
 	}
 	r.take((4 + 1 + 4 + 4) * uint64(n[6])) // rules
 	t.Payload = append([]byte{}, r.take(uint64(n[7]))...)
-	return t
+	owner := decodeExtensions(r, &t)
+	return t, owner
 }

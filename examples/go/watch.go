@@ -51,7 +51,7 @@ func (j *Jobs) heard(id uint64) {
 // watch hears of events while somebody waits for one.
 func (j *Jobs) watch() {
 	for after := fromNow; ; {
-		r, err := j.exchange(context.Background(), func(token uint64) []byte {
+		r, err := j.exchange(context.Background(), 0, func(token uint64) []byte {
 			return thing(kindWatch, 2, func(w *writer) {
 				w.u64(token)
 				w.u64(after)

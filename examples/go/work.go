@@ -18,6 +18,8 @@ import (
 //
 // The handler should return when ctx is done. That happens when the task is cancelled or times out, when Work shuts down,
 // or when the lease expires because the scheduler is unreachable.
+//
+// If the scheduler uses tokens, calls such as Submit that receive the handler's ctx act for the owner of the task.
 type Handler func(ctx context.Context, a *Attempt) ([]byte, error)
 
 // An Attempt is one execution of a task.
@@ -28,8 +30,10 @@ type Attempt struct {
 	Name    string
 	Payload []byte
 	Argv    []string
+	Owner   string // name of the token that submitted the task; empty if the scheduler does not use tokens
 
 	jobs    *Jobs
+	link    ownerLink
 	book    book
 	scope   scope
 	logMu   sync.Mutex
@@ -58,13 +62,21 @@ type Attempt struct {
 }
 
 // Work runs up to n tasks at a time, calling handle for each attempt. It returns when ctx is done or the worker can no
-// longer receive tasks; ErrStale means that another process has registered under the worker's name. Unfinished attempts are
+// longer receive tasks; ErrStale means that another process has registered under the worker's name. ErrDenied means that the
+// scheduler has rejected the token for a minute. Unfinished attempts are
 // returned to the scheduler and do not count toward a task's attempt limit.
 func (j *Jobs) Work(ctx context.Context, n int, handle Handler) error {
 	if n < 1 || n > 65535 {
 		return fail(-2, "Work: n is %d, but must be 1 to 65535", n)
 	}
+	if len(j.queueTags) > 0 && len(j.options.Tags)+len(j.queueTags) > tagsMax-3 {
+		return fail(-3, "Work: Tags and Queues take more than %d worker tags", tagsMax-3)
+	}
 	j.mu.Lock()
+	if len(j.queueTags) > 0 && j.greeting.release < 3 {
+		j.mu.Unlock()
+		return fail(ErrVersion.Code, "Work: Queues needs a scheduler of release 0.3 or later; upgrade dtssd")
+	}
 	w := j.worker
 	if w == nil {
 		w = newWorker(j)
@@ -134,6 +146,7 @@ func (w *worker) run(a, before *Attempt) {
 	watched := &watchedContext{Context: ctx}
 	result, err := a.call(watched, handle)
 	a.interrupted = ctx.Err() != nil && atomic.LoadInt32(&watched.used) != 0
+	a.link.close()
 	w.handled()
 	if err == nil && result != nil {
 		err = w.leaveResult(a, result)

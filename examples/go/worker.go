@@ -327,7 +327,10 @@ func (w *worker) assigned(r *reader, from time.Time) {
 	a.lease = time.Duration(r.u64()) * time.Millisecond
 	a.Number = int(r.u32())
 	r.u32() // the length of what follows
-	a.specified(r.inner())
+	queue := a.specified(r.inner())
+	if len(r.b) > 0 && r.u32()&1 != 0 {
+		a.link.token = r.text()
+	}
 	if r.bad || w.handle == nil || w.err != nil || w.orphans > 0 || incarnation != w.incarnation || epoch < w.epoch ||
 		a.Fence <= w.fence || !time.Now().Before(w.term(a)) {
 		return // late, or twice, or not for this worker
@@ -349,6 +352,8 @@ func (w *worker) assigned(r *reader, from time.Time) {
 	switch {
 	case w.leaving:
 		a.state, a.cause = ended, causeReleased
+	case !w.serves(queue): // The scheduler was replaced by an older one.
+		a.state, a.cause, a.detail = ended, causeRejected, "the worker does not serve this queue"
 	case before == nil && used >= w.slots:
 		a.state, a.cause, a.detail = ended, causeRejected, "the worker has no free slot"
 	default:
@@ -361,10 +366,24 @@ func (w *worker) assigned(r *reader, from time.Time) {
 	w.change()
 }
 
-// specified takes what a handler needs to know of a specification.
-func (a *Attempt) specified(r *reader) {
-	t := decodeTask(r)
+func (w *worker) serves(queue string) bool {
+	for _, name := range w.j.options.Queues {
+		if name == queue {
+			return true
+		}
+	}
+	return len(w.j.options.Queues) == 0
+}
+
+// specified takes what a handler needs to know of a specification. It returns the task's queue.
+func (a *Attempt) specified(r *reader) string {
+	t, owner := decodeOwnedTask(r)
+	a.Owner = owner
 	a.Name, a.Argv, a.Payload, a.timeout = t.Name, t.Argv, t.Payload, t.Timeout
+	if t.Queue == "" {
+		return "default"
+	}
+	return t.Queue
 }
 
 func (w *worker) stopped(r *reader) {

@@ -5,13 +5,13 @@ import sys
 from pathlib import Path
 
 STRUCTS = """dtss_pair dtss_resource dtss_after dtss_retry_rule dtss_retry dtss_task_spec dtss_schedule
-    dtss_outcome dtss_step hub_config hub_work hub_task hub_text""".split()
+    dtss_outcome dtss_step dtss_tls_config hub_config hub_work hub_task hub_text""".split()
 NUMBERS = {"int": "c_int", "size_t": "c_size_t", "dtss_task_id": "c_uint64", "char": "c_char"}
 MAPS = {"ERRORS": "DTSS_ERROR_MAP", "STATES": "DTSS_TASK_STATE_MAP", "CAUSES": "DTSS_CAUSE_MAP"}
 LIMITS = """DTSS_TAG_LEN_MAX DTSS_DETAIL_LEN_MAX DTSS_RESULT_LEN_MAX DTSS_STEP_VALUE_LEN_MAX DTSS_NAME_LEN_MAX
     DTSS_SUBMIT_MANY_MAX DTSS_WORKER_TAGS_MAX DTSS_LOG_CHUNK_MAX DTSS_LINK_PATIENCE_MS
     DTSS_DURATION_MS_MAX DTSS_MISSED_RUNS_MAX
-    DTSS_LIST_MAX DTSS_LOST_MAX_DEFAULT DTSS_STEPS_BYTES_MAX
+    DTSS_LIST_MAX DTSS_LOST_MAX_DEFAULT DTSS_STEPS_BYTES_MAX DTSS_WORKER_QUEUES_MAX
     HUB_MESSAGE_MAX OUTCOME_PERMANENT OUTCOME_DECLINED""".split()
 
 

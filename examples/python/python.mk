@@ -3,7 +3,7 @@
 
 PACKAGE ?= $(BUILD)/python
 python_files := $(patsubst examples/python/%,$(PACKAGE)/%,$(wildcard examples/python/dtss/*)) \
-	$(addprefix $(PACKAGE)/dtss/,_declared.py libhub.so dtssd)
+	$(addprefix $(PACKAGE)/dtss/,_declared.py libhub.so dtssd $(if $(missing_tls),,libhubtls.so))
 .PHONY: python python-needs
 
 # A sanitized build would need a sanitized interpreter, so the package is skipped then.
@@ -24,6 +24,10 @@ $(runtime_objects): VISIBILITY :=
 hub_flags := -shared -Wl,-z,defs,--exclude-libs,ALL -pthread
 $(PACKAGE)/dtss/libhub.so: $(runtime_objects) $(BUILD)/private/libdtss.a
 	$(call link,$(hub_flags) $^)
+
+# libhubtls.so is separate, so that the package works without libcurl until it opens a dtsss:// address.
+$(PACKAGE)/dtss/libhubtls.so: $(tls_objects) $(BUILD)/private/libdtss.a
+	$(call link,$(hub_flags) $^ $(call package_libs,$(needs_tls)))
 
 $(PACKAGE)/dtss/dtssd: $(BUILD)/dtssd
 	@mkdir -p $(@D) && cp $< $@

@@ -76,7 +76,8 @@ extern "C" {
  * By socket, to whoever serves that file, or to the dtssd at "dtss://HOST:PORT", or to the leader among
  * "dtss://HOST:PORT,HOST:PORT". When nobody serves the file, the first that
  * dials begins a "dtssd --for FILE", which ends by itself when it is not used any more; the environment's DTSSD says where that
- * program is, else it is looked for in PATH. token: for a dtssd that wants one; NULL: none. All is copied.
+ * program is, else it is looked for in PATH. token: NULL selects DTSS_TOKEN, and "" none. All is copied.
+ * For TLS, see dtss/tls.h.
  * DTSS_E_INVALID, DTSS_E_NOMEM. For POSIX systems; not in the amalgamation without DTSS_FULL.
  */
 DTSS_API int dtss_wire_open(struct dtss_wire **ret_wire, const char *path, const char *token,

@@ -54,7 +54,7 @@ struct dtss_node_config {
 	/* The store is shared with other programs: the file it is in, or "dtss://HOST:PORT". See dtss/link.h. The node leads no
 	 * store then, but is linked to who does, and has neither store nor transport nor trace of its own */
 	const char *path;
-	const char *token;      /* for that address; NULL: none */
+	const char *token;      /* for that address; NULL: that of DTSS_TOKEN; "": none */
 	struct dtss_wire *wire; /* another way to whoever leads, in place of path. Owned likewise */
 	char *message;          /* receives a sentence when path cannot be opened; NULL: it is not wanted */
 	size_t message_cap;
@@ -343,6 +343,8 @@ DTSS_API int dtss_node_take(struct dtss_node *node, struct dtss_time now, struct
 /* For whoever works on it, as often as he likes: 1 when he should stop and finish it with DTSS_CAUSE_CANCEL, or 0, as of the
  * last step. Unlike take it hands out nothing. DTSS_E_NOT_FOUND: no such attempt was taken here, or it was finished. */
 DTSS_API int dtss_node_stopping(const struct dtss_node *node, uint64_t fence);
+/* The token with which a taken attempt acts for its task's owner, valid until the next call on the node; or NULL. */
+DTSS_API const char *dtss_node_work_token(const struct dtss_node *node, uint64_t fence);
 /* Before it is finished with success: what it leaves for others, at most DTSS_RESULT_LEN_MAX bytes. Returns when that is
  * durable. The first one counts: DTSS_E_STATE: there is one. DTSS_E_TOO_BIG; else as finish, and it may be called again. */
 DTSS_API int dtss_node_result(struct dtss_node *node, struct dtss_time now, uint64_t fence, const void *data,

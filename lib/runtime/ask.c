@@ -125,6 +125,7 @@ static void hub_copy_task(struct hub_ask *ask, const struct dtss_answer *answer)
 	task->state = view->state;
 	task->cause = view->cause;
 	task->attempts = (uint32_t)view->attempt_count;
+	snprintf(task->owner, sizeof task->owner, "%s", view->spec->owner != NULL ? view->spec->owner : "");
 	task->created_ns = view->created_ns;
 	task->not_before_ns = view->spec->not_before_ns;
 	for (size_t i = 0; i < view->attempt_count; i++) {

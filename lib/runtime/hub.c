@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+#include "node/worker/tune.h"
 #include "runtime/impl.h"
 
 #define HUB_TURNS_MAX 16 /* of one call; the thread does the rest */
@@ -179,7 +180,8 @@ static int hub_open_node(struct hub *h, const struct hub_config *cfg, char *mess
 	struct dtss_node_config node = { .size = sizeof node };
 	int rc;
 
-	node.path = cfg->path;
+	node.wire = cfg->wire;
+	node.path = cfg->wire == NULL ? cfg->path : NULL;
 	node.token = cfg->token;
 	node.worker = cfg->worker;
 	node.zone = hub_zone;
@@ -219,9 +221,11 @@ int hub_open(struct hub **ret_hub, const struct hub_config *cfg, char *message)
 	struct hub *h = hub_new();
 	int rc;
 
+	rc = h != NULL ? hub_pipe(h->wake) : DTSS_E_NOMEM;
+	if (rc < 0 && cfg->wire != NULL)
+		cfg->wire->ops->close(cfg->wire);
 	if (h == NULL)
-		return DTSS_E_NOMEM;
-	rc = hub_pipe(h->wake);
+		return rc;
 	if (rc == 0)
 		rc = hub_open_node(h, cfg, message);
 	if (rc == 0)
@@ -246,6 +250,15 @@ void hub_close(struct hub *h)
 	pthread_join(h->thread, NULL);
 	dtss_node_close(h->node);
 	h->node = NULL;
+}
+
+int hub_link_problem(struct hub *h, char *message)
+{
+	if (hub_enter(h) < 0)
+		return DTSS_E_CLOSED;
+	snprintf(message, HUB_MESSAGE_MAX, "%s", node_link_problem(h->node));
+	pthread_mutex_unlock(&h->lock);
+	return 0;
 }
 
 void hub_forked(struct hub *h)

@@ -21,6 +21,7 @@ struct hub_config {
 	const char *path; /* as in struct dtss_node_config, all of these; NULL: in memory */
 	const char *token;
 	const char *worker;
+	struct dtss_wire *wire; /* replaces path and token; the hub takes ownership */
 };
 
 /* An attempt to work on. hub_list() and hub_steps() return lists of these. Free each with hub_free(). */
@@ -37,6 +38,8 @@ struct hub_work {
 	/* The schedule that submitted the task, and the scheduled time in RFC 3339 format. Both may be "". */
 	const char *schedule;
 	const char *scheduled;
+	const char *owner; /* or "" */
+	const char *token; /* of the attempt, or "" */
 	struct hub_work *next;
 };
 
@@ -50,6 +53,7 @@ struct hub_task {
 	int64_t created_ns;
 	int64_t not_before_ns;
 	char detail[256]; /* of the last attempt */
+	char owner[256];
 };
 
 struct hub_text {
@@ -64,6 +68,8 @@ int hub_flush(struct hub *hub, int timeout_ms);
 void hub_close(struct hub *hub);
 /* Frees a hub that is closed, once no call is under way. */
 void hub_destroy(struct hub *hub);
+/* Returns why the link is down, if waiting is unlikely to fix it; or an empty text. */
+int hub_link_problem(struct hub *hub, char *message);
 /* After fork(), in the child: its copy is the parent's, and is left alone but for the descriptors. */
 void hub_forked(struct hub *hub);
 
@@ -124,6 +130,8 @@ int hub_fail(struct hub *hub, uint64_t task, uint64_t fence, const struct dtss_o
 	     size_t len);
 int hub_grace_ms(struct hub *hub);                 /* how long an attempt may take to stop */
 int hub_stopping(struct hub *hub, uint64_t fence); /* as dtss_node_stopping() */
+/* Restricts the worker and its lists to these queues, from the next change of its tags. Returns the tags that this takes. */
+int hub_queues(struct hub *hub, const char *const *queues, size_t count);
 /*
  * Sets the number of slots, the number of extra attempts to prefetch and, unless tags is NULL, the worker's tags. With no
  * slots, prefetched attempts are released.

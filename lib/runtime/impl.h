@@ -17,6 +17,7 @@
 struct hub_found {
 	struct hub_work *first;
 	struct hub_work **last;
+	const struct hub *hub; /* for lists of tasks */
 	uint64_t cursor;
 	int error;
 };
@@ -85,7 +86,8 @@ struct hub {
 	int tell[2];
 	pthread_condattr_t clock;
 	const char **tags; /* one block, which the node borrows */
-	void *zone;        /* the time zone file that the node asked for last */
+	struct dtss_queue_tags queues;
+	void *zone; /* the time zone file that the node asked for last */
 };
 
 /* Takes the lock, or returns DTSS_E_CLOSED without it. */
@@ -107,8 +109,9 @@ void hub_answered(struct hub *hub, const struct dtss_answer *answer); /* ask.c *
 int hub_begin(struct hub *hub, struct hub_ask *ask);                  /* ask.c: with the lock */
 /* ask.c: sends the request and waits for its response. Call it without the lock. */
 int hub_ask(struct hub *hub, struct hub_ask *ask, uint32_t type);
-/* work.c: copies the name, the first tag, the schedule, the payload and the timeout. Returns NULL without memory. */
-struct hub_work *hub_work_new(const struct dtss_task_spec *spec);
+/* work.c: copies the name, the first tag, the schedule, the owner, the payload, the timeout and the token, which may be
+ * NULL. Returns NULL without memory. */
+struct hub_work *hub_work_new(const struct dtss_task_spec *spec, const char *token);
 int hub_zone(void *ctx, const char *name, const void **ret_bytes, size_t *ret_len); /* zone.c */
 void hub_asks_drop(struct hub *hub);                                                /* ask.c */
 

@@ -7,7 +7,7 @@
 
 struct hub_work *hub_found_add(struct hub_found *found, const struct dtss_task_spec *spec)
 {
-	struct hub_work *work = hub_work_new(spec);
+	struct hub_work *work = hub_work_new(spec, NULL);
 
 	if (work == NULL) {
 		found->error = DTSS_E_NOMEM;
@@ -49,6 +49,9 @@ static void hub_list_add(struct hub_found *found, const struct dtss_task_view *v
 
 	if (spec->argc > 0 || spec->tag_count > 1 || spec->resource_count > 0 || list_has_alike(found, spec))
 		return;
+	if (!dtss_tags_serve(found->hub->queues.tags, found->hub->queues.count,
+			     spec->queue != NULL ? spec->queue : "default"))
+		return;
 	if (view->state == DTSS_TASK_DELAYED && view->attempt_count == 0)
 		return;
 	work = hub_found_add(found, spec);
@@ -69,7 +72,7 @@ static void keep_list(struct hub_ask *ask, const struct dtss_answer *answer)
 
 int hub_list(struct hub *h, uint32_t states, uint32_t limit, uint64_t *cursor, struct hub_work **ret_list)
 {
-	struct hub_found found = { 0 };
+	struct hub_found found = { .hub = h };
 	struct hub_ask ask = { .keep = keep_list, .out = &found };
 	int rc;
 
@@ -98,7 +101,7 @@ static void keep_needs(struct hub_ask *ask, const struct dtss_answer *answer)
 
 int hub_needs(struct hub *h, uint64_t task, struct hub_work **ret_list)
 {
-	struct hub_found found = { 0 };
+	struct hub_found found = { .hub = h };
 	struct hub_ask ask = { .keep = keep_needs, .out = &found };
 
 	ask.request.u.task.v = task;

@@ -24,11 +24,13 @@ static const char *work_append(char **at, const char *text)
 	return copy;
 }
 
-struct hub_work *hub_work_new(const struct dtss_task_spec *spec)
+struct hub_work *hub_work_new(const struct dtss_task_spec *spec, const char *token)
 {
 	const char *name = spec->name != NULL ? spec->name : "", *tag = spec->tag_count > 0 ? spec->tags[0] : "";
 	const char *schedule = work_label(spec, SLOT_LABEL_SCHEDULE), *scheduled = work_label(spec, SLOT_LABEL);
-	size_t texts = strlen(name) + 1 + strlen(tag) + 1 + strlen(schedule) + 1 + strlen(scheduled) + 1;
+	const char *owner = spec->owner != NULL ? spec->owner : "", *secret = token != NULL ? token : "";
+	size_t texts = strlen(name) + 1 + strlen(tag) + 1 + strlen(schedule) + 1 + strlen(scheduled) + 1 +
+		       strlen(owner) + 1 + strlen(secret) + 1;
 	struct hub_work *work = malloc(sizeof *work + texts + spec->payload_len);
 	char *at;
 
@@ -40,6 +42,8 @@ struct hub_work *hub_work_new(const struct dtss_task_spec *spec)
 	work->tag = work_append(&at, tag);
 	work->schedule = work_append(&at, schedule);
 	work->scheduled = work_append(&at, scheduled);
+	work->owner = work_append(&at, owner);
+	work->token = work_append(&at, secret);
 	if (work->len > 0)
 		memcpy(at, spec->payload, work->len);
 	return work;
@@ -81,7 +85,7 @@ void hub_turn_takes(struct hub *h, struct dtss_time now)
 			break;
 		if (taken.stop)
 			continue;
-		work = hub_work_new(taken.spec);
+		work = hub_work_new(taken.spec, dtss_node_work_token(h->node, taken.fence));
 		if (work == NULL) {
 			(void)dtss_node_end(h->node, now, taken.fence, &back);
 			break;
@@ -152,8 +156,27 @@ int hub_grace_ms(struct hub *h)
 
 /* ---- what the worker offers ---- */
 
-static int work_retag(struct hub *h, const char *const *tags, size_t count)
+int hub_queues(struct hub *h, const char *const *queues, size_t count)
 {
+	int rc;
+
+	if (hub_enter(h) < 0)
+		return DTSS_E_CLOSED;
+	rc = dtss_queue_tags_make(&h->queues, queues, count);
+	if (rc == 0)
+		rc = (int)h->queues.count;
+	pthread_mutex_unlock(&h->lock);
+	return rc;
+}
+
+static const char *work_tag(const struct hub *h, const char *const *tags, size_t i)
+{
+	return i < h->queues.count ? h->queues.tags[i] : tags[i - h->queues.count];
+}
+
+static int work_retag(struct hub *h, const char *const *tags, size_t own_count)
+{
+	const size_t count = h->queues.count + own_count;
 	size_t size = (count + 2) * sizeof *tags, i;
 	const char **copy;
 	char *text;
@@ -161,15 +184,13 @@ static int work_retag(struct hub *h, const char *const *tags, size_t count)
 	if (count >= DTSS_WORKER_TAGS_MAX)
 		return DTSS_E_TOO_BIG;
 	for (i = 0; i < count; i++)
-		size += strlen(tags[i]) + 1;
+		size += strlen(work_tag(h, tags, i)) + 1;
 	copy = malloc(size);
 	if (copy == NULL)
 		return DTSS_E_NOMEM;
 	text = (char *)(copy + count + 2);
-	for (i = 0; i < count; i++) {
-		copy[i] = memcpy(text, tags[i], strlen(tags[i]) + 1);
-		text += strlen(text) + 1;
-	}
+	for (i = 0; i < count; i++)
+		copy[i] = work_append(&text, work_tag(h, tags, i));
 	node_local_retag(h->node, dtss_now(), copy, count);
 	free((void *)h->tags);
 	h->tags = copy;

@@ -34,28 +34,49 @@ struct tls_layer {
 };
 
 static int tls_raises_sigpipe;
+/* fork() waits for the calls into libcurl, so that the child does not inherit a lock that another thread holds. */
+static pthread_rwlock_t tls_fork_lock = PTHREAD_RWLOCK_INITIALIZER;
+
+static void tls_fork_begins(void)
+{
+	(void)pthread_rwlock_wrlock(&tls_fork_lock);
+}
+
+static void tls_fork_in_parent(void)
+{
+	(void)pthread_rwlock_unlock(&tls_fork_lock);
+}
+
+static void tls_fork_in_child(void)
+{
+	(void)pthread_rwlock_init(&tls_fork_lock, NULL);
+}
 
 static void tls_init(void)
 {
 	(void)curl_global_init(CURL_GLOBAL_DEFAULT); /* If this fails, so does curl_easy_init(). */
+	(void)pthread_atfork(tls_fork_begins, tls_fork_in_parent, tls_fork_in_child);
 	tls_raises_sigpipe = curl_version_info(CURLVERSION_NOW)->version_num < TLS_QUIET_CURL;
 }
 
-/* A library must neither let SIGPIPE end the program nor change its handler. Returns 1 if it has blocked the signal. */
-static int tls_block_sigpipe(sigset_t *ret_set)
+/* Precedes calls into libcurl. A library must neither let SIGPIPE end the program nor change its handler. Returns 1 if it
+ * has blocked that signal. */
+static int tls_enter(sigset_t *ret_set)
 {
 	sigset_t before;
 
+	(void)pthread_rwlock_rdlock(&tls_fork_lock);
 	return tls_raises_sigpipe && sigemptyset(ret_set) == 0 && sigaddset(ret_set, SIGPIPE) == 0 &&
 	       pthread_sigmask(SIG_BLOCK, ret_set, &before) == 0 && !sigismember(&before, SIGPIPE);
 }
 
-static void tls_unblock_sigpipe(int blocked, const sigset_t *set)
+static void tls_leave(int blocked, const sigset_t *set)
 {
-	if (!blocked)
-		return;
-	(void)sigtimedwait(set, NULL, &(struct timespec){ 0 });
-	(void)pthread_sigmask(SIG_UNBLOCK, set, NULL);
+	if (blocked) {
+		(void)sigtimedwait(set, NULL, &(struct timespec){ 0 });
+		(void)pthread_sigmask(SIG_UNBLOCK, set, NULL);
+	}
+	(void)pthread_rwlock_unlock(&tls_fork_lock);
 }
 
 static int tls_fail(struct tls_layer *t, CURLcode code)
@@ -122,16 +143,16 @@ static int tls_handshake(struct dtss_layer *base, int fd, const char *address)
 {
 	struct tls_layer *t = (struct tls_layer *)base;
 	const CURLMsg *done;
-	int count, blocked;
+	int count, blocked, begun;
 	sigset_t set;
 
 	if (t->multi == NULL && tls_config_check(&t->cfg, t->why, sizeof t->why) < 0)
 		return DTSS_E_IO;
-	if (t->multi == NULL && !tls_begin(t, fd, address))
+	blocked = tls_enter(&set);
+	begun = (t->multi != NULL || tls_begin(t, fd, address)) && curl_multi_perform(t->multi, &count) == CURLM_OK;
+	tls_leave(blocked, &set);
+	if (!begun)
 		return tls_fail(t, CURLE_FAILED_INIT);
-	blocked = tls_block_sigpipe(&set);
-	(void)curl_multi_perform(t->multi, &count); /* The message below has the outcome. */
-	tls_unblock_sigpipe(blocked, &set);
 	done = curl_multi_info_read(t->multi, &count);
 	if (done == NULL)
 		return DTSS_E_AGAIN;
@@ -145,7 +166,7 @@ static int tls_read(struct dtss_layer *base, void *buf, size_t cap, size_t *ret_
 	struct tls_layer *t = (struct tls_layer *)base;
 	CURLcode code = CURLE_OK;
 	sigset_t set;
-	int blocked = tls_block_sigpipe(&set);
+	int blocked = tls_enter(&set);
 
 	for (*ret_len = 0; *ret_len < cap && code == CURLE_OK && t->failure == 0;) {
 		size_t len = 0;
@@ -155,7 +176,7 @@ static int tls_read(struct dtss_layer *base, void *buf, size_t cap, size_t *ret_
 			t->failure = tls_fail(t, code != CURLE_OK ? code : CURLE_GOT_NOTHING);
 		*ret_len += len;
 	}
-	tls_unblock_sigpipe(blocked, &set);
+	tls_leave(blocked, &set);
 	return *ret_len > 0 ? 0 : t->failure;
 }
 
@@ -165,7 +186,7 @@ static int tls_write(struct dtss_layer *base, const void *data, size_t len, size
 	struct tls_layer *t = (struct tls_layer *)base;
 	CURLcode code = CURLE_OK;
 	sigset_t set;
-	int blocked = tls_block_sigpipe(&set);
+	int blocked = tls_enter(&set);
 
 	for (*ret_len = 0; *ret_len < len && code == CURLE_OK;) {
 		size_t sent = 0, left = len - *ret_len;
@@ -179,7 +200,7 @@ static int tls_write(struct dtss_layer *base, const void *data, size_t len, size
 			t->record_len = 0;
 		*ret_len += sent;
 	}
-	tls_unblock_sigpipe(blocked, &set);
+	tls_leave(blocked, &set);
 	return code == CURLE_OK || code == CURLE_AGAIN ? 0 : tls_fail(t, code);
 }
 
@@ -192,12 +213,12 @@ static void tls_hang_up(struct dtss_layer *base)
 	sigset_t set;
 
 	if (t->multi != NULL && t->pid == getpid()) {
-		int blocked = tls_block_sigpipe(&set);
+		int blocked = tls_enter(&set);
 
 		(void)curl_multi_remove_handle(t->multi, t->easy);
 		curl_easy_cleanup(t->easy);
 		(void)curl_multi_cleanup(t->multi);
-		tls_unblock_sigpipe(blocked, &set);
+		tls_leave(blocked, &set);
 	}
 	t->multi = NULL;
 	t->easy = NULL;
@@ -238,13 +259,26 @@ static int tls_keep_path(const char **path, char copy[PATH_MAX])
 	return len < PATH_MAX;
 }
 
+/* A program that names a CA or a certificate expects TLS, and must not connect without it. */
+static int tls_is_unused(const char *path, const struct dtss_tls_config *cfg)
+{
+	const char *const files[] = { cfg->ca, cfg->cert, cfg->key };
+
+	if (strncmp(path, "dtsss://", strlen("dtsss://")) == 0 || strncmp(path, "https://", strlen("https://")) == 0)
+		return 0;
+	for (size_t i = 0; i < sizeof files / sizeof files[0]; i++)
+		if (files[i] != NULL && files[i][0] != '\0')
+			return 1;
+	return 0;
+}
+
 int dtss_tls_open(struct dtss_wire **ret_wire, const char *path, const char *token, const struct dtss_tls_config *cfg,
 		  const struct dtss_mem *mem)
 {
 	static pthread_once_t once = PTHREAD_ONCE_INIT;
 	struct tls_layer *t;
 
-	if (cfg != NULL && cfg->size != sizeof *cfg)
+	if (cfg != NULL && (cfg->size != sizeof *cfg || tls_is_unused(path, cfg)))
 		return DTSS_E_INVALID;
 	mem = mem != NULL ? mem : dtss_mem_libc();
 	t = pthread_once(&once, tls_init) == 0 ? mem->alloc(mem->ctx, sizeof *t) : NULL;

@@ -34,6 +34,7 @@ from typing import (TYPE_CHECKING, Any, Callable, Counter, Dict, Generator, Gene
 
 from . import _declared as c
 from . import _loop, _schedule, _steps
+from ._access import Files, is_remote, uses_tls
 from ._attempt import Attempt, current, log, running, waiter
 from ._call import RawShape, Shape, from_json, name_of
 from ._interrupt import aside
@@ -42,6 +43,9 @@ from ._outbox import Outboxes
 from ._postgres import Uncommitted, driver_of
 from ._run import work
 from ._spec import SUBMIT_MANY_MAX, Options, as_json, specs, use_start_times
+
+if TYPE_CHECKING:
+    from ._access import File
 
 if sys.version_info >= (3, 10):
     from typing import ParamSpec
@@ -58,6 +62,7 @@ __all__ = ["open", "Queue", "Task", "Job", "Jobs", "Progress", "Attempt", "curre
            "Failed", "Stopped", "Uncommitted"]
 WAIT_S = 0.25  # A wait for a job is cut into slices of this length, so that Ctrl-C is heard.
 SKEW_NS = 60 * 10 ** 9  # With a scheduler of release 0.2, delays this close count as equal for an idempotency key.
+TOKEN_MAX = 2048
 REVIVAL_POLLS, REVIVAL_POLL_S = 100, 0.01
 
 
@@ -118,6 +123,11 @@ class Job(Generic[R]):
         """The job's current state as `dtss ls` shows it, such as "ready", "running", "succeeded" or "failed"."""
         return self._view().state
 
+    @property
+    def owner(self) -> Optional[str]:
+        """The name of the token that submitted the job, or None if the scheduler does not use tokens."""
+        return self._view().owner or None
+
     def why(self) -> str:
         """Return a sentence that explains the job's state, such as why it is not running yet."""
         return self.queue._hub.why(self._view().id)
@@ -165,15 +175,15 @@ class Job(Generic[R]):
         return self._wait().__await__()
 
     async def _wait(self) -> R:
-        view, attempt = await aside(self._view), waiter()
+        view, attempt = await _aside(self._view), waiter()
         while not view.ended:
             async with AsyncExitStack() as stack:
                 if attempt:
                     await stack.enter_async_context(attempt._awaiting(self.queue, view.id))
                 id, ended = view.id, self.queue._watch(view.id)
-                while not (view := await aside(self._latest, id)).ended and view.id == id:
+                while not (view := await _aside(self._latest, id)).ended and view.id == id:
                     await asyncio.wait([ended], timeout=10)  # the news may be lost with a connection
-        return cast(R, await aside(contextvars.copy_context().run, self._result, view))
+        return await _aside(self._result, view)
 
     def _view(self) -> View:
         return self._latest(self.id)
@@ -204,6 +214,11 @@ class Job(Generic[R]):
             raise Failed(self, view)
         result = self.queue._hub.result(view.id)
         return cast(R, result if self._raw else from_json(result))
+
+
+async def _aside(function: Callable[..., R], *arguments: Any) -> R:
+    """The context identifies the current attempt, which decides whose token a call uses."""
+    return cast(R, await aside(contextvars.copy_context().run, function, *arguments))
 
 
 def _done(future: asyncio.Future[None]) -> None:
@@ -317,7 +332,7 @@ class Task(Generic[P, R]):
         """Like submit(), for use in asyncio code."""
         if cast(Dict[str, Any], kwargs).get("tx", self._options.tx) is not None:
             return self.submit(*args, **kwargs)  # A connection belongs to the thread that opened it.
-        return await aside(contextvars.copy_context().run, functools.partial(self.submit, *args, **kwargs))
+        return await _aside(functools.partial(self.submit, *args, **kwargs))
 
     def submit_many(self, calls: Iterable[Tuple[Any, ...]]) -> Jobs[R]:
         """Submit one job for each tuple of arguments in `calls`. The jobs are stored in batches of 10,000."""
@@ -369,13 +384,18 @@ class Queue:
     """A job queue and the tasks registered with it. Create one with dtss.open()."""
 
     def __init__(self, path: Optional[str] = None, token: Optional[str] = None, name: str = "default",
-                 schema: str = "dtss") -> None:
-        if path is not None and not path.startswith("dtss://"):
+                 schema: str = "dtss", ca: File = None, client_cert: File = None, client_key: File = None) -> None:
+        if (ca or client_cert or client_key) and not uses_tls(path):
+            raise Error(f"{path!r}: ca=, client_cert= and client_key= need a dtsss:// or https:// address")
+        if token is not None and not ("\n" not in token and "\r" not in token and len(token.encode()) < TOKEN_MAX):
+            raise Error(f"token: expected one line of less than {TOKEN_MAX} bytes; strip() a token from a file")
+        if path is not None and not is_remote(path):
             if not path or "://" in path:
-                raise Error(f"{path!r}: expected a file path or dtss://HOST:PORT")
+                raise Error(f"{path!r}: expected a file path, dtss://HOST:PORT or dtsss://HOST:PORT")
             path = os.path.realpath(path)  # It stays the same store when the program changes its directory.
         self.path, self.token, self.name = path, token, name
-        self._outboxes = Outboxes(path, token, name, schema)
+        self._files = Files.of(ca, client_cert, client_key) if uses_tls(path) else Files()
+        self._outboxes = Outboxes(path, token, name, schema, self._files)
         self.tasks: Dict[str, Task[Any, Any]] = {}
         self._schedules: Dict[str, _schedule.Schedule] = {}
         self._steps: Counter[str] = Counter()
@@ -393,6 +413,9 @@ class Queue:
 
     @property
     def _hub(self) -> Hub:
+        attempt = waiter()
+        if attempt is not None and attempt._acts_on(self):
+            return attempt._owners_hub()
         return self._own or self._join()
 
     def _join(self) -> Hub:
@@ -400,7 +423,7 @@ class Queue:
             if self._elsewhere:
                 raise Error("an in-memory queue cannot be used after a fork; pass a file path to dtss.open()")
             if self._own is None:
-                self._own = Hub(self.path, self.token)
+                self._own = Hub(self.path, self.token, None, self._files)
             return self._own
 
     def close(self) -> None:
@@ -426,7 +449,7 @@ class Queue:
         ended = loop.create_future()
         with self._lock:
             self._waiting.setdefault(id, []).append(ended)
-        loop.add_reader(hub.watch_fd(), self._told, hub)
+        hub.add_reader(loop, self._told)
         hub.watch(id)
         return ended
 
@@ -534,7 +557,8 @@ class Queue:
         """Return a handle for the job with this ID. With raw=True, its result is returned as bytes."""
         return Job(self, int(id), raw)
 
-    def work(self, threads: int = 1, *, processes: int = 0, prefetch: int = 0, until_idle: bool = False) -> None:
+    def work(self, threads: int = 1, *, processes: int = 0, prefetch: int = 0, until_idle: bool = False,
+             queues: Optional[Iterable[str]] = None) -> None:
         """
         Run jobs until SIGINT or SIGTERM arrives, then wait for the running jobs and return.
 
@@ -542,8 +566,9 @@ class Queue:
         processes   number of child processes, each running one job at a time; required for tasks with a timeout
         prefetch    number of extra jobs to fetch in advance, which speeds up very short jobs
         until_idle  also return when no jobs are left
+        queues      run only jobs of these queues (default: all queues)
         """
-        work(self, threads, processes, prefetch, until_idle)
+        work(self, threads, processes, prefetch, until_idle, queues)
 
 
 _queues: weakref.WeakSet[Queue] = weakref.WeakSet()
@@ -558,14 +583,18 @@ os.register_at_fork(after_in_child=_forked)
 
 
 def open(path: Union[str, os.PathLike[str], None] = None, *, token: Optional[str] = None,
-         queue: str = "default", schema: str = "dtss") -> Queue:
+         queue: str = "default", schema: str = "dtss", ca: File = None, client_cert: File = None,
+         client_key: File = None) -> Queue:
     """
     Open a job queue.
 
-    path   a store file that processes on this host share, "dtss://HOST:PORT" for a remote scheduler, or None for an
-           in-memory queue that only this process can use
-    token  bearer token for a remote scheduler
+    path   a store file that processes on this host share, "dtss://HOST:PORT" for a remote scheduler,
+           "dtsss://HOST:PORT" for one with TLS, or None for an in-memory queue that only this process can use
+    token  bearer token for the scheduler (default: $DTSS_TOKEN)
     queue  name of the queue that jobs are submitted to
     schema name of the schema of a PostgreSQL store; only tx= needs it
+    ca     file with the only CA certificates to trust (default: $DTSS_CA, then the system's CAs)
+    client_cert, client_key
+           files of a client certificate (default: $DTSS_CLIENT_CERT and $DTSS_CLIENT_KEY)
     """
-    return Queue(None if path is None else os.fspath(path), token, queue, schema)
+    return Queue(None if path is None else os.fspath(path), token, queue, schema, ca, client_cert, client_key)

@@ -43,14 +43,17 @@ def main() -> int:
                       help="run jobs in N child processes instead of threads; required for tasks with a timeout")
     work.add_argument("--prefetch", type=int, default=0, metavar="N",
                       help="fetch N extra jobs in advance, which speeds up very short jobs (default: 0)")
+    work.add_argument("--queues", action="append", metavar="NAME,NAME",
+                      help="run only jobs of these queues (default: all queues)")
     work.add_argument("--until-idle", action="store_true", help="exit when no jobs are left")
     given = parser.parse_args()
     if not given.processes:
         leave_foreground()
+    queues = given.queues and [name.strip() for names in given.queues for name in names.split(",")]
     sys.path.insert(0, "")
     try:
         find(given.queue).work(given.threads, processes=given.processes, prefetch=given.prefetch,
-                               until_idle=given.until_idle)
+                               until_idle=given.until_idle, queues=queues)
     except KeyboardInterrupt:
         return 130
     except Error as error:

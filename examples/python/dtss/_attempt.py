@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, Any, AsyncIterator, Callable, Iterator, Option
 
 from . import _declared as c
 from . import _loop, _schedule
-from ._native import SUCCEEDED, Hub, Outcome, Stopped, Unstorable, Work
+from ._native import SUCCEEDED, Hub, Outcome, Refused, Stopped, Unstorable, Work
 
 if TYPE_CHECKING:
     from . import Queue, Task
@@ -68,15 +68,18 @@ class Attempt:
     One execution of a job. Call dtss.current() inside a task's function to get it.
 
     `job` is the job's ID, `number` is the attempt number (starting at 1), and `fence` is the fencing token, which
-    increases with every attempt.
+    increases with every attempt. `owner` is the name of the token that submitted the job, or None.
     """
 
     def __init__(self, host: Host, task: Task[Any, Any], work: Work) -> None:
         self.job, self.number, self.fence = work.task, work.attempt, work.fence
+        self.owner = work.owner or None
         self._host, self._task, self._work = host, task, work
         self._pid, self._lock = os.getpid(), threading.Lock()
         self._steps: Optional[Steps] = None
         self._warnings: Set[str] = set()
+        self._link: Optional[Hub] = None  # the connection with the attempt's token
+        self._linking, self._ended = threading.Lock(), False
 
     @property
     def stopping(self) -> bool:
@@ -87,6 +90,28 @@ class Attempt:
     def scheduled(self) -> Optional[datetime]:
         """The time that a schedule submitted this job for, in the time zone of every(), or None for other jobs."""
         return _schedule.time_of(self._work, self._task.queue._schedules.get(self._work.schedule))
+
+    def _acts_on(self, queue: Queue) -> bool:
+        """Whether calls on this queue use the attempt's token. A queue with other credentials keeps its own."""
+        own = self._task.queue
+        return bool(self._work.token) and (queue.path, queue.token, queue._files) == (own.path, own.token, own._files)
+
+    def _owners_hub(self) -> Hub:
+        """Open the connection on first use, because most jobs submit nothing."""
+        queue = self._task.queue
+        with self._linking:
+            if self._ended:
+                raise Refused(c.DTSS_E_DENIED, f"job {self.job} has ended, so its token is no longer valid")
+            if self._link is None:
+                self._link = Hub(queue.path, self._work.token, None, queue._files)
+            return self._link
+
+    def _unlink(self) -> None:
+        with self._linking:
+            self._ended = True
+        if self._link is not None and self._pid == os.getpid():
+            self._link.remove_readers()
+            self._link.close()
 
     def _run(self, drive: Callable[..., Any] = _loop.run) -> Outcome:
         token, task = _attempt.set(self), self._task
@@ -102,6 +127,8 @@ class Attempt:
         finally:
             running.discard(self)
             _attempt.reset(token)
+            if self._work.token:
+                self._unlink()
 
     def _failure(self, error: BaseException) -> Outcome:
         if isinstance(error, (Stopped, asyncio.CancelledError)) and self.stopping:

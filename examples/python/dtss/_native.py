@@ -1,12 +1,15 @@
 # SPDX-License-Identifier: MIT
 """The library, called by ctypes: each call lets go of the interpreter lock, and the hub's thread keeps the leases."""
+import asyncio
 import ctypes
 import os
 import weakref
+from contextlib import suppress
 from pathlib import Path
 from typing import Any, Callable, Iterable, List, NamedTuple, Optional, Tuple, Type
 
 from . import _declared as c
+from ._access import Files, uses_tls
 from ._interrupt import interruptibly
 
 _here = Path(__file__).parent
@@ -14,6 +17,7 @@ if "DTSSD" not in os.environ and (_here / "dtssd").exists():
     os.environ["DTSSD"] = str(_here / "dtssd")
 _lib = ctypes.CDLL(str(_here / "libhub.so"))
 c.declare(_lib)
+UNREACHABLE = (c.DTSS_E_DENIED, c.DTSS_E_NOT_LEADER, c.DTSS_E_UNKNOWN)  # A broken link can cause these errors.
 
 
 class Error(Exception):
@@ -64,6 +68,8 @@ class Work(NamedTuple):
     state: int = 0  # only in lists
     schedule: str = ""
     scheduled: str = ""
+    owner: str = ""
+    token: str = ""  # lets the attempt act for the job's owner
 
 
 class Outcome(NamedTuple):
@@ -99,6 +105,7 @@ class View(NamedTuple):
     created_ns: int = 0
     not_before_ns: int = 0
     culprit: int = 0
+    owner: str = ""
 
 
 def _work(pointer: Any) -> Work:
@@ -106,7 +113,8 @@ def _work(pointer: Any) -> Work:
     got = pointer.contents
     work = Work(got.task, got.fence, got.attempt, got.name.decode(errors="replace"),
                 ctypes.string_at(got.payload, got.len), got.tag.decode(errors="replace"), got.timeout_ms, got.state,
-                got.schedule.decode(errors="replace"), got.scheduled.decode(errors="replace"))
+                got.schedule.decode(errors="replace"), got.scheduled.decode(errors="replace"),
+                got.owner.decode(errors="replace"), got.token.decode(errors="replace"))
     _lib.hub_free(pointer)
     return work
 
@@ -116,11 +124,27 @@ def strings(texts: Iterable[str]) -> Any:
     return (ctypes.c_char_p * len(encoded))(*encoded)
 
 
+def _tls_wire(path: str, token: Optional[str], files: Files) -> Optional[int]:
+    try:
+        library = ctypes.CDLL(str(_here / "libhubtls.so"))
+    except OSError as error:
+        raise Refused(c.DTSS_E_UNSUPPORTED, f"{path}: TLS needs libdtss-tls; install libcurl with its headers "
+                      f"(libcurl4-openssl-dev) and install this package again ({error})") from None
+    config, wire = c.dtss_tls_config(ctypes.sizeof(c.dtss_tls_config), *map(os.fsencode, files)), ctypes.c_void_p()
+    _ok(library.dtss_tls_open(ctypes.byref(wire), os.fsencode(path), None if token is None else token.encode(),
+                              ctypes.byref(config), None))
+    return wire.value
+
+
 class Hub:
     """lib/runtime/hub.h, with exceptions in place of numbers."""
 
-    def __init__(self, path: Optional[str], token: Optional[str], worker: Optional[str] = None) -> None:
-        config = c.hub_config(path and os.fsencode(path), token and token.encode(), worker and worker.encode())
+    def __init__(self, path: Optional[str], token: Optional[str], worker: Optional[str] = None,
+                 files: Files = Files()) -> None:
+        config = c.hub_config(path and os.fsencode(path), None if token is None else token.encode(),
+                              worker and worker.encode(),
+                              _tls_wire(path, token, files) if path and uses_tls(path) else None)
+        self._readers: weakref.WeakSet[asyncio.AbstractEventLoop] = weakref.WeakSet()
         self._hub, message = ctypes.c_void_p(), self._message()
         self._linked, self._closed = path is not None, False
         _ok(interruptibly(_lib.hub_open, ctypes.byref(self._hub), config, message), message)
@@ -129,7 +153,18 @@ class Hub:
         """Makes a call that may wait for the server. The lambda keeps this hub alive until the call has returned."""
         if not self._linked:
             return function(self._hub, *arguments)
-        return interruptibly(lambda: function(self._hub, *arguments))
+        return self._explained(interruptibly(lambda: function(self._hub, *arguments)))
+
+    def _explained(self, code: int) -> int:
+        if code in UNREACHABLE and (problem := self.link_problem()):
+            raise Refused(code, f"{c.ERRORS[code]}: {problem}")
+        return code
+
+    def link_problem(self) -> str:
+        """Return why the link is down if waiting is unlikely to fix it, such as a revoked token."""
+        message = self._message()
+        _lib.hub_link_problem(self._hub, message)
+        return str(message.value.decode(errors="replace"))
 
     @staticmethod
     def _message() -> Any:
@@ -144,6 +179,16 @@ class Hub:
             self._closed = True
             self._ask(_lib.hub_close)
             weakref.finalize(self, _lib.hub_destroy, self._hub).atexit = False
+
+    def add_reader(self, loop: asyncio.AbstractEventLoop, callback: Callable[["Hub"], None]) -> None:
+        loop.add_reader(self.watch_fd(), callback, self)
+        self._readers.add(loop)
+
+    def remove_readers(self) -> None:
+        """An event loop would otherwise keep the closed hub and its descriptors."""
+        for loop in list(self._readers):
+            with suppress(RuntimeError):  # The loop is closed.
+                loop.call_soon_threadsafe(loop.remove_reader, self.watch_fd())
 
     def forked(self) -> None:
         _lib.hub_forked(self._hub)
@@ -168,7 +213,8 @@ class Hub:
         _ok(self._ask(_lib.hub_wait, task, wait_ms, got) if wait_ms else self._ask(_lib.hub_task, task, got))
         state, ended = c.STATES[got.state], got.state >= c.DTSS_TASK_SUCCEEDED
         return View(state, ended, c.CAUSES[got.cause], got.attempts, got.detail.decode(errors="replace"), task,
-                    got.retried_by, got.lost, got.created_ns, got.not_before_ns, got.culprit)
+                    got.retried_by, got.lost, got.created_ns, got.not_before_ns, got.culprit,
+                    got.owner.decode(errors="replace"))
 
     def watch_fd(self) -> int:
         return _ok(_lib.hub_watch_fd(self._hub))
@@ -227,7 +273,14 @@ class Hub:
 
     def take(self, timeout_ms: int) -> Optional[Work]:
         work = ctypes.POINTER(c.hub_work)()
-        return _work(work) if _ok(_lib.hub_take(self._hub, timeout_ms, ctypes.byref(work))) else None
+        code = self._explained(_lib.hub_take(self._hub, timeout_ms, ctypes.byref(work)))
+        if code == c.DTSS_E_VERSION:
+            raise Refused(code, "queues= needs a scheduler of release 0.3 or later; upgrade dtssd")
+        return _work(work) if _ok(code) else None
+
+    def restrict(self, queues: List[str]) -> int:
+        """Return the number of worker tags that the queues take."""
+        return _ok(_lib.hub_queues(self._hub, strings(queues), len(queues)))
 
     def end(self, work: Work, outcome: Outcome) -> None:
         if outcome is SUCCEEDED or outcome.succeeded:

@@ -13,12 +13,12 @@ from contextlib import closing, suppress
 from pathlib import Path
 from typing import Any, Callable, Dict, Optional, Tuple, TypeVar
 
-from ._declared import DTSS_LINK_PATIENCE_MS
-from ._native import Error
+from ._access import Files, hosts, is_remote, uses_tls
+from ._declared import DTSS_E_DENIED, DTSS_LINK_PATIENCE_MS
+from ._native import Error, Refused
 from ._postgres import SqlOutbox, Uncommitted, driver_of
 
 T = TypeVar("T")
-SCHEME = "dtss://"
 PATIENCE_S = DTSS_LINK_PATIENCE_MS / 1000
 SILENT_S = 3.0  # After this time without a response, the next address of a list is tried.
 LOCKED_S = 1.0  # A reader waits so long for the lock of the application's file.
@@ -46,8 +46,8 @@ class _Table:
 class Outboxes:
     """The outboxes of one store."""
 
-    def __init__(self, store: Optional[str], token: Optional[str], queue: str, schema: str) -> None:
-        self.store, self.token, self.queue = store or "", token, queue
+    def __init__(self, store: Optional[str], token: Optional[str], queue: str, schema: str, files: Files) -> None:
+        self.store, self.token, self.queue, self.files = store or "", token, queue, files
         self.sql = SqlOutbox(schema, self._identity)
         self._tables: Dict[str, _Table] = {}
 
@@ -56,7 +56,7 @@ class Outboxes:
         if not self.store:
             raise Error("tx= does not work with an in-memory queue; pass a file path or a dtss:// URL to dtss.open()")
         if driver_of(tx):
-            if not self.store.startswith(SCHEME):
+            if not is_remote(self.store):
                 raise Error(f"tx: a PostgreSQL connection needs a PostgreSQL store, but {self.store} is a SQLite store")
             return self.sql.insert(tx, task, payload)
         if not isinstance(tx, sqlite3.Connection):
@@ -78,7 +78,7 @@ class Outboxes:
     def waiting(self) -> bool:
         """Whether a committed row has not been taken yet, as far as this machine can tell."""
         files = set(self._tables)
-        if self.store and not self.store.startswith(SCHEME):
+        if self.store and not is_remote(self.store):
             with suppress(FileNotFoundError):
                 files.update(os.fsdecode(Path(self.store + ".outboxes").read_bytes()).splitlines())
         for file in files:
@@ -179,15 +179,19 @@ class Outboxes:
     def _exchange(self, method: str, path: str, body: Optional[bytes], timeout: float,
                   headers: Dict[str, str]) -> Tuple[http.client.HTTPResponse, bytes]:
         """Try each address until one responds that is not a standby."""
-        if self.token:
-            headers = {**headers, "Authorization": f"Bearer {self.token}"}
-        addresses = self.store.split(",") if self.store.startswith(SCHEME) else [self.store]
+        token = os.environ.get("DTSS_TOKEN", "").strip() if self.token is None else self.token
+        if token:
+            headers = {**headers, "Authorization": f"Bearer {token}"}
+        addresses = hosts(self.store) if is_remote(self.store) else [self.store]
         failure: Exception = ConnectionError("no scheduler in the list is the leader")
         for address in addresses:
             try:
                 with closing(self._connect(address, timeout if len(addresses) == 1 else min(timeout, SILENT_S))) as to:
                     to.request(method, path, body, headers)
                     response = to.getresponse()
+                    if response.status == 401:
+                        raise Refused(DTSS_E_DENIED, f"{self.store}: the scheduler rejected the token; it is wrong, "
+                                                     "expired or revoked")
                     if response.status not in (307, 503) or response.getheader("Dtss-Leader") is None:
                         return response, response.read()
             except (OSError, http.client.HTTPException) as error:
@@ -195,8 +199,10 @@ class Outboxes:
         raise failure
 
     def _connect(self, address: str, timeout: float) -> http.client.HTTPConnection:
-        if self.store.startswith(SCHEME):
-            return http.client.HTTPConnection(address.replace(SCHEME, "").strip("/ "), timeout=timeout)
+        if uses_tls(self.store):
+            return http.client.HTTPSConnection(address, timeout=timeout, context=self.files.context())
+        if is_remote(self.store):
+            return http.client.HTTPConnection(address, timeout=timeout)
         server = http.client.HTTPConnection("localhost")
         place = os.open(self.store + ".sock", os.O_PATH)  # Its path may be too long for a socket's address.
         try:

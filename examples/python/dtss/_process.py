@@ -112,7 +112,7 @@ class Child:
         return interruptibly(exchange)  # Stopped must not be raised between a request and its response.
 
     def connection(self) -> Hub:
-        return self.queue._hub
+        return self.queue._join()  # Steps are recorded as the worker, not as the job's owner.
 
     def stopping(self, work: Work) -> bool:
         return bool(self.stop[0]) or work.fence != self.fence

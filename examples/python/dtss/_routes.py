@@ -33,12 +33,12 @@ WARNINGS_MAX = 20
 
 
 class Routes:
-    def __init__(self, queue: Queue, hub: Hub) -> None:
-        self.queue, self.hub = queue, hub
+    def __init__(self, queue: Queue, hub: Hub, queue_tags: int) -> None:
+        self.queue, self.hub, self.tags_max = queue, hub, TAGS_MAX - queue_tags
         self.shared = queue.path is not None  # The jobs of an in-memory queue have no tags.
         self.raw = any(task._raw for task in queue.tasks.values())
         self.usual = {tag: None for task in queue.tasks.values() for tag in task.shape.tags() if self.shared}
-        self.tags = list(self.usual)[:TAGS_MAX]  # The list is replaced, never changed.
+        self.tags = list(self.usual)[:self.tags_max]  # The list is replaced, never changed.
         self._cursor, self._lock = 0, threading.Lock()
         self._ready: Dict[str, None] = {}  # the tags found since the cursor was 0, oldest job first
         self._warned: Set[str] = set()
@@ -59,10 +59,10 @@ class Routes:
 
     def add(self, tags: Iterable[str]) -> None:
         """Advertise these tags, dropping the least recently needed ones if there is no room."""
-        wanted = [tag for tag in tags if tag][:TAGS_MAX]
+        wanted = [tag for tag in tags if tag][:self.tags_max]
         with self._lock:
             if not set(wanted) <= set(self.tags):
-                self.tags = list(dict.fromkeys(wanted + self.tags))[:TAGS_MAX]
+                self.tags = list(dict.fromkeys(wanted + self.tags))[:self.tags_max]
 
     def discover(self) -> float:
         """Look at the next page of ready jobs. Return the number of seconds until the next call."""
@@ -76,9 +76,9 @@ class Routes:
                 self._warn(job, problem)
             self.check_schedule(job)
         self.add(self._ready)
-        if self._cursor == 0 or len(self._ready) >= TAGS_MAX:
+        if self._cursor == 0 or len(self._ready) >= self.tags_max:
             self._cursor, self._ready = 0, {}
-        pause = FAST_S if self._cursor or len(self.tags) == TAGS_MAX else SLOW_S
+        pause = FAST_S if self._cursor or len(self.tags) == self.tags_max else SLOW_S
         return max(pause, PAUSE_FACTOR * (time.monotonic() - start)) if self._cursor else pause
 
     def any_left(self) -> bool:

@@ -6,7 +6,7 @@ import signal
 import threading
 import time
 from contextlib import contextmanager
-from typing import TYPE_CHECKING, Any, Callable, Iterator, List
+from typing import TYPE_CHECKING, Any, Callable, Iterable, Iterator, List, Optional
 
 from . import _declared as c
 from . import _signals
@@ -23,8 +23,10 @@ CTRL_C_S = 2.0  # After Ctrl-C, a worker waits this long for the scheduler to st
 COUNT_MAX = 10000  # of threads, of processes and of prefetched jobs
 
 
-def work(queue: Queue, threads: int, processes: int, prefetch: int, until_idle: bool) -> None:
+def work(queue: Queue, threads: int, processes: int, prefetch: int, until_idle: bool,
+         queues: Optional[Iterable[str]]) -> None:
     _check(queue, threads, processes, prefetch)
+    names = _queue_names(queues)
     hub = queue._join()
     for schedule in queue._schedules.values():
         try:
@@ -38,18 +40,31 @@ def work(queue: Queue, threads: int, processes: int, prefetch: int, until_idle: 
     slots = Slots(processes or threads, prefetch)
     if queue.path is not None:
         name = next(iter(queue.tasks), "").rpartition(".")[0][:200] or "python"
-        hub = Hub(queue.path, queue.token, name)
+        hub = Hub(queue.path, queue.token, name, queue._files)
         try:
-            _work(Worker(queue, hub, slots, runner), until_idle)
+            _work(Worker(queue, hub, slots, runner, names), until_idle)
         finally:
             _signals.start_thread("dtss", hub.close).join(CTRL_C_S)
     elif queue._working.acquire(blocking=False):
         try:
-            _work(Worker(queue, hub, slots, runner), until_idle)
+            _work(Worker(queue, hub, slots, runner, names), until_idle)
         finally:
             queue._working.release()
     else:
         raise Error("an in-memory queue allows only one work() call at a time; use threads= to run more jobs")
+
+
+def _queue_names(queues: Optional[Iterable[str]]) -> List[str]:
+    if queues is None:
+        return []
+    names = [] if isinstance(queues, (str, bytes)) else list(dict.fromkeys(queues))
+    if not 1 <= len(names) <= c.DTSS_WORKER_QUEUES_MAX:
+        raise Error(f"queues={queues!r}: expected a list of 1 to {c.DTSS_WORKER_QUEUES_MAX} queue names, "
+                    "or None for all queues")
+    for name in names:
+        if not isinstance(name, str) or "\0" in name or not 1 <= len(name.encode()) <= c.DTSS_NAME_LEN_MAX:
+            raise Error(f"queues: {name!r}: expected a queue name of 1 to {c.DTSS_NAME_LEN_MAX} bytes")
+    return names
 
 
 def _check(queue: Queue, threads: int, processes: int, prefetch: int) -> None:

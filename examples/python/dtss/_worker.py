@@ -71,7 +71,8 @@ class ThreadRunner:
 
 
 class Worker:
-    def __init__(self, queue: Queue, hub: Hub, slots: Slots, runner: Callable[[Worker], Runner]) -> None:
+    def __init__(self, queue: Queue, hub: Hub, slots: Slots, runner: Callable[[Worker], Runner],
+                 queues: List[str]) -> None:
         self.queue, self.hub, self.slots = queue, hub, slots
         self.mask = _signals.get_mask()  # Jobs run with the signal mask of the thread that called work().
         self.stop = threading.Event()
@@ -79,7 +80,7 @@ class Worker:
         self.heard: List[int] = []  # A signal handler appends to this list, because it must not take locks.
         self.aborted = False
         self.error: Optional[BaseException] = None
-        self._routes, self._make_runner = Routes(queue, hub), runner
+        self._routes, self._make_runner = Routes(queue, hub, hub.restrict(queues)), runner
         self._changed = threading.Condition(threading.Lock())  # protects slots and everything below
         self._runners: Set[Runner] = set()
         self._idle: List[SimpleQueue[Optional[Work]]] = []  # the inboxes of idle lanes
@@ -97,6 +98,7 @@ class Worker:
         self._spawn(self._watch_awaited)
         if self._routes.shared:
             self._spawn(self._discover)
+            self._spawn(self._report_link)
         if until_idle:
             self._spawn(self._stop_when_idle)
 
@@ -317,6 +319,15 @@ class Worker:
             with suppress(Refused):  # The scheduler may come back.
                 pause = self._routes.discover()
             self._retag()
+
+    def _report_link(self) -> None:
+        """The worker keeps reconnecting, so an expired certificate or a revoked token would otherwise go unnoticed."""
+        last = ""
+        while not self.stop.wait(SLOW_S):
+            problem = self.hub.link_problem()
+            if problem and problem != last:
+                log.warning("dtss: cannot connect: %s; retrying", problem)
+            last = problem
 
     def _retag(self) -> None:
         if self._routes.tags is not self._tags:

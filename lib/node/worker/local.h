@@ -32,6 +32,7 @@ struct node_taken {
 	uint32_t cause; /* as it was reported */
 	int32_t exit_code;
 	struct dtss_task_spec spec;
+	const char *token;   /* of the attempt, in the same block; NULL: none */
 	uint32_t has_result; /* 1: it has left one */
 	uint32_t polled;     /* 1: dtss_node_end() was told to come again, so dtss_node_run() returns when it may */
 	struct node_book book;

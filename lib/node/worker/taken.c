@@ -30,8 +30,9 @@ static void taken_append(struct node_local *l, struct node_taken *taken)
 }
 
 /* One block has the attempt, its specification and the bytes that this points into. The agent has checked them. */
-static struct node_taken *taken_new(const struct dtss_mem *mem, const struct dtss_agent_start *start)
+static struct node_taken *taken_new(const struct dtss_mem *mem, const struct dtss_agent_start *start, const char *token)
 {
+	const size_t token_size = token != NULL ? strlen(token) + 1 : 0;
 	struct dtss_task_spec spec;
 	struct node_taken *taken;
 	struct wire_in in;
@@ -41,12 +42,15 @@ static struct node_taken *taken_new(const struct dtss_mem *mem, const struct dts
 	DTSS_ASSERT(rc == 0 && in.left > 0);
 	block_init(&b);
 	block_add(&b, 1, sizeof *taken);
+	block_add(&b, token_size, 1);
 	block_add(&b, in.left, 1);
 	spec_measure(&b, &spec);
 	if (block_alloc(&b, mem) < 0)
 		return NULL;
 	taken = block_take(&b, 1, sizeof *taken);
 	taken->spec = spec;
+	if (token != NULL)
+		taken->token = memcpy(block_take(&b, token_size, 1), token, token_size);
 	in.p = memcpy(block_take(&b, in.left, 1), in.p, in.left);
 	rc = spec_get(&in, &b, &taken->spec);
 	DTSS_ASSERT(rc == 0);
@@ -55,9 +59,10 @@ static struct node_taken *taken_new(const struct dtss_mem *mem, const struct dts
 
 int node_taken_add(struct dtss_node *n, const struct dtss_agent_start *start)
 {
+	const char *token = dtss_agent_token(n->local.agent, start->fence);
 	struct node_taken *taken;
 
-	if (map_reserve(&n->local.by_fence, &n->mem, 1) < 0 || (taken = taken_new(&n->mem, start)) == NULL)
+	if (map_reserve(&n->local.by_fence, &n->mem, 1) < 0 || (taken = taken_new(&n->mem, start, token)) == NULL)
 		return DTSS_E_NOMEM;
 	taken->task = start->task;
 	taken->fence = start->fence;

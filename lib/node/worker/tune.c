@@ -14,6 +14,11 @@ void node_local_retag(struct dtss_node *n, struct dtss_time now, const char **ta
 		agent_retag(n->local.agent, now, tags, count + (count + 2 <= DTSS_WORKER_TAGS_MAX ? 2 : 1));
 }
 
+const char *node_link_problem(const struct dtss_node *n)
+{
+	return n->linked.error == DTSS_E_IO || n->linked.error == DTSS_E_DENIED ? node_linked_why(&n->linked) : "";
+}
+
 uint64_t node_local_grace_ms(const struct dtss_node *n)
 {
 	uint64_t grace_ms = n->linked.wire != NULL ? n->linked.kill_grace_ms : n->sched_cfg.kill_grace_ms;

@@ -1,0 +1,134 @@
+// SPDX-License-Identifier: MIT
+
+package dtss
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
+	"sync"
+	"time"
+	"unicode/utf8"
+)
+
+const (
+	tokenRejected = "the scheduler rejected the token; it is wrong, expired or revoked"
+	tokenRequired = "the scheduler requires a token; specify one, for example in DTSS_TOKEN"
+
+	deniedWait    = 2 * time.Second // A shorter rejection may come from a member that has not seen a new token yet.
+	errorBytesMax = 4096
+)
+
+// refused turns a response other than 101 into an error. where names the scheduler.
+func refused(where, token string, response *http.Response) *Error {
+	reason := response.Proto + " " + response.Status
+	var body struct{ Error string }
+	if json.NewDecoder(io.LimitReader(response.Body, errorBytesMax)).Decode(&body) == nil && body.Error != "" {
+		reason = body.Error
+	}
+	code := ErrIO.Code
+	switch status := response.StatusCode; {
+	case status == 401 && token == "":
+		code, reason = ErrDenied.Code, tokenRequired
+	case status == 401:
+		code, reason = ErrDenied.Code, tokenRejected
+	case status == 403:
+		code = ErrDenied.Code
+	case status >= 502 && status <= 504:
+		code = ErrNotLeader.Code
+	}
+	return fail(code, "%s: %s", where, reason)
+}
+
+// deny handles a rejected token while the link has been down for so long. Calls fail soon. A worker and its results wait
+// longer, so that a mistake that is fixed quickly loses no work. The caller holds the lock.
+func (j *Jobs) deny(err error, down time.Duration) {
+	var denied *Error
+	if down < deniedWait || !errors.As(err, &denied) || denied.Code != ErrDenied.Code {
+		return
+	}
+	if down >= patience && j.worker != nil {
+		j.worker.lose(err)
+		j.worker = nil
+	}
+	var kept []*call
+	for _, c := range j.unsent {
+		switch {
+		case c.kind == askLogAppend && down < patience:
+			kept = append(kept, c)
+		case c.sent && (c.kind == askSubmit || c.kind == askCancel):
+			c.failed <- fail(ErrUnknown.Code, "%s", denied.About)
+		default:
+			c.failed <- err
+		}
+	}
+	j.unsent = kept
+}
+
+// An ownerLink is the connection with which an attempt acts for its task's owner. Most attempts never open it.
+type ownerLink struct {
+	token string // "" if the scheduler does not use tokens
+	mu    sync.Mutex
+	jobs  *Jobs
+	ended bool
+}
+
+// acting returns the connection for a call with this context: inside a handler of j, the one with the attempt's token.
+func (j *Jobs) acting(ctx context.Context) (*Jobs, error) {
+	a, _ := ctx.Value(attemptKey{}).(*Attempt)
+	if a == nil || a.jobs != j || a.link.token == "" {
+		return j, nil
+	}
+	a.link.mu.Lock()
+	defer a.link.mu.Unlock()
+	if a.link.ended {
+		return nil, fail(ErrDenied.Code, "the attempt of task %d has ended, so its token is no longer valid", a.Task)
+	}
+	var err error
+	if o := j.options; a.link.jobs == nil {
+		o.Token, o.Worker = a.link.token, ""
+		a.link.jobs, err = o.Open(ctx, j.path)
+	}
+	return a.link.jobs, err
+}
+
+func (l *ownerLink) close() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.ended = true; l.jobs != nil {
+		l.jobs.Close()
+	}
+}
+
+// queueTags returns the tags that restrict a worker to these queues; see dtss_queue_tags_make(3).
+func queueTags(queues []string) ([]string, error) {
+	const partMax = tagMax - len("dtss:queue+00.0:")
+	if len(queues) > queuesMax {
+		return nil, fail(ErrTooBig.Code, "Queues has %d names, but the limit is %d", len(queues), queuesMax)
+	}
+	var tags []string
+	for i, name := range queues {
+		if name == "" || len(name) > nameMax || strings.Contains(name, "\x00") || !utf8.ValidString(name) {
+			return nil, fail(ErrInvalid.Code, "Queues: %q: expected a queue name of 1 to %d bytes", name, nameMax)
+		}
+		if len(queueTag)+len(name) <= tagMax {
+			tags = append(tags, queueTag+name)
+			continue
+		}
+		for part := 0; name != ""; part++ {
+			n := len(name)
+			if n > partMax {
+				for n = partMax; !utf8.RuneStart(name[n]); {
+					n--
+				}
+			}
+			tags = append(tags, fmt.Sprintf("dtss:queue+%02d.%d:%s", i, part, name[:n]))
+			name = name[n:]
+		}
+	}
+	return tags, nil
+}
