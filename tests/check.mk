@@ -81,9 +81,11 @@ check-programs: $(BUILD)/wrapper-cpp $(BUILD)/wrapper-python $(if $(go),$(BUILD)
 without-go:
 	@echo 'skipped: the tests of examples/go need go; run make deps-proof'
 
-$(BUILD)/wrapper-cpp: tests/story/wrapper.cpp tests/story/wrapper_checks.hpp $(STAGE)/include/dtss.hpp $(STAGE)/lib/libdtss.a | stage
+$(BUILD)/wrapper-cpp: tests/story/wrapper.cpp tests/story/wrapper_checks.hpp $(STAGE)/include/dtss.hpp $(STAGE)/lib/libdtss.a \
+		$(STAGE)/lib/libdtss-tls.a | stage
 	$(call say,CXX $<)
-	$(quiet)$(CXX) -std=c++11 -Wall -Wextra $(WERROR) -O1 -I$(STAGE)/include $< $(STAGE)/lib/libdtss.a -pthread -o $@
+	$(quiet)$(CXX) -std=c++11 -Wall -Wextra $(WERROR) -O1 -I$(STAGE)/include $< $(filter %-tls.a,$^) $(STAGE)/lib/libdtss.a \
+		$(call package_libs,libcurl) -pthread -o $@
 $(BUILD)/wrapper-python: tests/story/wrapper.py
 	@mkdir -p $(@D) && printf '#!/bin/sh\nPYTHONPATH=$$DTSS_PYTHON exec "%s" "%s" "$$@"\n' \
 		"$$(python3 -c 'import sys; print(sys.executable)')" $(abspath $<) >$@ && chmod +x $@

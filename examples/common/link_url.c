@@ -14,6 +14,11 @@ int link_url_is(const char *text)
 	return link_url_starts(text, "dtss://") || link_url_starts(text, "dtsss://");
 }
 
+int link_url_is_mixed(const char *list)
+{
+	return strstr(list, "dtsss://") && (strstr(list, "dtss://") || strstr(list, "http://"));
+}
+
 /* dtssd has one port for links and for HTTP. An address without a scheme has that of the address before it. */
 char *link_url_to_http(const char *list)
 {

@@ -202,6 +202,8 @@ static int is_file(const char *value)
 static const char *read_server(struct settings *s, const char *value)
 {
 	s->server = value;
+	if (link_url_is_mixed(value))
+		return "a list cannot mix addresses with and without TLS";
 	if (link_url_is(value)) {
 		free(s->server_urls);
 		s->server_urls = link_url_to_http(value);

@@ -78,7 +78,7 @@ func TestAProxyThatRefusesRenewsNoLease(t *testing.T) {
 			near.Close()
 		}
 	}()
-	ctx, j := join(t, scheme+proxy.Addr().String())
+	ctx, j := join(t, "dtss://"+proxy.Addr().String())
 	stopped := startAttempt(ctx, t, j)
 	proxy.Close()
 	far.Close()
@@ -92,7 +92,7 @@ func TestAProxyThatRefusesRenewsNoLease(t *testing.T) {
 func TestAnOrderlyStopGrantsLeave(t *testing.T) {
 	t.Parallel()
 	server, address := startServer(t, "heartbeat_ms = 4000\n")
-	ctx, j := join(t, scheme+address)
+	ctx, j := join(t, "dtss://"+address)
 	startAttempt(ctx, t, j)
 	must(t, server.Process.Signal(syscall.SIGTERM))
 	must(t, server.Wait())
@@ -109,7 +109,7 @@ func TestAnOrderlyStopGrantsLeave(t *testing.T) {
 func TestWorkEndsWithoutAServer(t *testing.T) {
 	t.Parallel()
 	server, address := startServer(t, "")
-	ctx, j := join(t, scheme+address)
+	ctx, j := join(t, "dtss://"+address)
 	j.options.StopWait = 50 * time.Millisecond
 	submit(ctx, t, j, Task{})
 	defer time.AfterFunc(10*time.Second, func() { j.Close() }).Stop()

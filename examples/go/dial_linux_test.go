@@ -10,7 +10,7 @@ import (
 
 func TestTheKernelIsToldToGiveUpASilentPeer(t *testing.T) {
 	_, address := startServer(t, "")
-	c, err := newCluster(scheme+address, "")
+	c, err := newCluster("dtss://"+address, "")
 	must(t, err)
 	w, err := c.dial(context.Background())
 	must(t, err)

@@ -254,6 +254,10 @@ func (w *worker) acknowledged(r *reader) {
 		}
 		return
 	}
+	if result == ErrDenied.Code {
+		w.lose(fail(result, "a worker needs a token with the role worker that covers its queues"))
+		return
+	}
 	if result == 0 {
 		w.lease, w.every = time.Duration(lease)*time.Millisecond, time.Duration(every)*time.Millisecond
 	}

@@ -31,8 +31,22 @@ static int lines(const char *file)
 	return count;
 }
 
+static std::string path;
+
+static std::string parent(dtss::attempt &a)
+{
+	dtss::options options;
+
+	options.tls = dtss_tls_open;
+	options.token = a.token();
+	dtss::node owner = dtss::open(path, options);
+	return owner.result(owner.submit({ "greet", a.spec().owner }));
+}
+
 static std::string handle(dtss::attempt &a)
 {
+	if (a.name() == "parent")
+		return parent(a);
 	if (a.name() == "greet")
 		return "hello, " + a.payload();
 	if (a.name() == "mark") {
@@ -74,13 +88,17 @@ static std::string handle(dtss::attempt &a)
 
 int main(int, char **argv)
 {
-	std::string path = argv[1], what = argv[2], line;
+	std::string what = argv[2], line;
 	std::vector<std::uint64_t> ids;
 	dtss::options options;
 
+	path = argv[1];
 	if (what == "check")
 		return checks::run(path, argv[3]);
 	options.stop_wait_ms = 200;
+	options.tls = dtss_tls_open;
+	if (std::getenv("WRAPPER_QUEUE") != nullptr)
+		options.queues.push_back(std::getenv("WRAPPER_QUEUE"));
 	dtss::node jobs = dtss::open(path, options);
 	if (what == "work") {
 		jobs.work(std::stoi(argv[3]), handle);

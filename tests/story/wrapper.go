@@ -5,6 +5,8 @@
 //	PATH work N                  works on N tasks at a time until its standard input ends
 //	PATH do NAME COUNT ATTEMPTS  submits so many, with the payloads 0, 1, ..., and says what they leave
 //	PATH cancel                  one that goes on until it is told to stop
+//
+// WRAPPER_QUEUE restricts a worker to one queue. The task "parent" submits "greet" and returns its result.
 package main
 
 import (
@@ -16,6 +18,7 @@ import (
 	"log"
 	"os"
 	"strconv"
+	"strings"
 	"time"
 
 	"dtss"
@@ -40,7 +43,16 @@ func lines(file string) int {
 	return bytes.Count(b, []byte("\n"))
 }
 
+var jobs *dtss.Jobs
+
 var handlers = dtss.Names{
+	"parent": func(ctx context.Context, a *dtss.Attempt) ([]byte, error) {
+		ids, err := jobs.Submit(ctx, dtss.Task{Name: "greet", Payload: []byte(a.Owner)})
+		if err != nil {
+			return nil, err
+		}
+		return jobs.Result(ctx, ids[0])
+	},
 	"greet": func(ctx context.Context, a *dtss.Attempt) ([]byte, error) {
 		return append([]byte("hello, "), a.Payload...), nil
 	},
@@ -117,7 +129,8 @@ func cancel(ctx context.Context, jobs *dtss.Jobs) {
 
 func main() {
 	ctx := context.Background()
-	jobs, err := dtss.Open(ctx, os.Args[1])
+	var err error
+	jobs, err = dtss.Options{Queues: strings.Fields(os.Getenv("WRAPPER_QUEUE"))}.Open(ctx, os.Args[1])
 	check(err)
 	defer jobs.Close()
 	var numbers []int

@@ -11,7 +11,7 @@ from pathlib import Path
 import dtss
 
 q = dtss.open(sys.argv[1])
-SHARED = ("greet", "unlucky")  # Other languages submit and run these too.
+SHARED = ("greet", "unlucky", "parent")  # Other languages submit and run these too.
 
 
 def task(function):
@@ -31,6 +31,11 @@ def until(condition):
 @task
 def greet(payload):
     return b"hello, " + payload
+
+
+@task
+def parent(payload):
+    return greet.submit(dtss.current().owner.encode()).result()
 
 
 @task
@@ -89,7 +94,7 @@ def work(threads):
     logging.getLogger("dtss").disabled = True
     signal.signal(signal.SIGTERM, lambda *_: sys.exit())
     threading.Thread(target=stop, daemon=True).start()
-    q.work(int(threads))
+    q.work(int(threads), queues=os.environ.get("WRAPPER_QUEUE", "").split() or None)
 
 
 def cancel():

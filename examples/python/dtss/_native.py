@@ -274,6 +274,8 @@ class Hub:
     def take(self, timeout_ms: int) -> Optional[Work]:
         work = ctypes.POINTER(c.hub_work)()
         code = self._explained(_lib.hub_take(self._hub, timeout_ms, ctypes.byref(work)))
+        if code == c.DTSS_E_DENIED:
+            raise Refused(code, "permission denied: a worker needs a token with the role worker that covers its queues")
         if code == c.DTSS_E_VERSION:
             raise Refused(code, "queues= needs a scheduler of release 0.3 or later; upgrade dtssd")
         return _work(work) if _ok(code) else None

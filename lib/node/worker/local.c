@@ -180,8 +180,11 @@ void node_local_message(struct dtss_node *n, struct dtss_time now, const struct 
 		dtss_agent_again(n->local.agent, now); /* The scheduler leaves, and its answer will say for how long. */
 		return;
 	}
-	if (message->type == DTSS_MESSAGE_ANSWER)
+	if (message->type == DTSS_MESSAGE_ANSWER) {
 		node_local_acks(n, &message->u.answer);
+		n->local.denied = message->u.answer.result == DTSS_E_DENIED;
+		n->local.news |= (uint32_t)n->local.denied;
+	}
 	if (dtss_agent_message(n->local.agent, now, message) == DTSS_E_NOMEM)
 		node_starve(n, now); /* as if it were lost: a heartbeat repairs it */
 }

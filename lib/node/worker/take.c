@@ -60,7 +60,7 @@ int dtss_node_take(struct dtss_node *node, struct dtss_time now, struct dtss_wor
 		return node->error;
 	if (node->local.stale)
 		return DTSS_E_STALE;
-	if (node_linked_denied(&node->linked, now, DTSS_LINK_PATIENCE_MS))
+	if (node->local.denied || node_linked_denied(&node->linked, now, DTSS_LINK_PATIENCE_MS))
 		return DTSS_E_DENIED;
 	if (node_take_ignores_queues(node))
 		return DTSS_E_VERSION;

@@ -1,0 +1,293 @@
+# SPDX-License-Identifier: MIT
+"""TLS and tokens in the CLI, the agent and the libraries. The argument names a scenario; success prints nothing."""
+
+import base64
+import http.server
+import json
+import os
+import shutil
+import signal
+import ssl
+import sys
+import threading
+from pathlib import Path
+from typing import Any
+
+from rig import (BUILD, CLIENTS, LIBRARIES, Env, Process, Server, agent, cleanup, cli, connect, eventually, library,
+                 pem, require)
+
+UNKNOWN_CA = "the server's certificate is signed by an unknown CA; specify the right CA file, for example in DTSS_CA"
+EXPIRED = "the server's certificate has expired or is not valid yet; renew it, or check this machine's clock"
+REJECTED = "the server rejected the client certificate; check its CA and its expiry"
+
+
+def all_fail(url: str, words: str, **env: str) -> None:
+    for process in [connect(client, url, env) for client in CLIENTS]:
+        process.fails(words)
+
+
+def certificate(name: str) -> Env:
+    return {"DTSS_TOKEN": "", "DTSS_CLIENT_CERT": pem(name)[0], "DTSS_CLIENT_KEY": pem(name)[1]}
+
+
+def server_failures_have_the_same_words() -> None:
+    good, foreign, plain = Server("good"), Server("foreign"), Server(None)
+    all_fail(foreign.link, UNKNOWN_CA)
+    all_fail(foreign.url, UNKNOWN_CA, SSL_CERT_FILE=pem("foreign_ca")[0])  # DTSS_CA replaces the system's CAs.
+    all_fail(f"{foreign.link},127.0.0.1:{Server('foreign').port}", UNKNOWN_CA)
+    all_fail(good.link, UNKNOWN_CA, DTSS_CA="")
+    all_fail(Server("expired").link, EXPIRED)
+    all_fail(Server("wrong_name").link,
+             "the server's certificate is not valid for this host name; connect with a name that it lists")
+    all_fail(f"dtss://127.0.0.1:{good.port}", "this port expects TLS; use https:// or dtsss://")
+    all_fail(f"dtsss://127.0.0.1:{plain.port}",
+             "this port does not use TLS; use http:// or dtss://, or start dtssd with --tls-cert")
+    all_fail(f"{good.link},{plain.link}", "a list cannot mix addresses with and without TLS")
+
+
+def credential_failures_have_the_same_words() -> None:
+    server = Server("good", "--tls-client-ca", pem("ca")[0])
+    all_fail(server.link, "requires a token", DTSS_TOKEN="")
+    all_fail(server.link, "rejected the token", DTSS_TOKEN="not-the-token-of-this-server")
+    all_fail(server.link, "cannot read the CA file /nowhere.pem: ", DTSS_CA="/nowhere.pem")
+    all_fail(server.link, "the CA file contains no certificate; expected PEM format", DTSS_CA="admin.token")
+    all_fail(server.link, REJECTED, **certificate("client_foreign"))
+    all_fail(server.link, REJECTED, **certificate("client_expired"))
+    all_fail(server.link, "cannot load the client certificate; expected PEM format and a matching key",
+             DTSS_CLIENT_CERT=pem("client")[0], DTSS_CLIENT_KEY=pem("good")[1])
+    cli(server.url.replace("https", "http"), "ls", "--ca", pem("ca")[0]).fails("need an https:// or dtsss:// address")
+
+    server.token("alice", "submitter")
+    Path("saved.pem").write_bytes(b"\xef\xbb\xbf" + Path(pem("ca")[0]).read_bytes().replace(b"\n", b"\r\n"))
+    library("cpp", server.link, "work", "2")
+    env = {**certificate("client"), "DTSS_CA": "saved.pem"}
+    for name in LIBRARIES:
+        require(connect(name, server.link, env).succeeds() == "hello, 0\n", name)
+    tasks = cli(server.link, "ls", "--json", "--ca", "saved.pem", "--client-cert", pem("client")[0],
+                "--client-key", pem("client")[1], env={"DTSS_TOKEN": "", "DTSS_CA": "/nowhere.pem"}).succeeds()
+    require(tasks.count('"alice"') == len(LIBRARIES), tasks)
+
+
+def jobs_submit_for_their_owner() -> None:
+    server = Server("good")
+    alice, reader = {"DTSS_TOKEN": server.token("alice", "submitter") + "\n"}, server.token("reader", "reader")
+    for name in LIBRARIES:
+        worker = library(name, server.link, "work", "4", env={"DTSS_TOKEN": server.token(name, "worker")})
+        result = library(name, server.url, "do", "parent", "2", "1", env=alice).succeeds()
+        require(result == "hello, alice\n" * 2, f"{name}: {result}{worker.text}")
+        worker.stop()
+        connect(name, server.link, {"DTSS_TOKEN": reader}).fails('"reader" has the role reader')
+    tasks = server.dtss("ls", "--json", token=alice["DTSS_TOKEN"])
+    require(tasks.count('"alice"') == 4 * len(LIBRARIES), tasks)
+    for name in set(LIBRARIES) - {"cpp"}:  # The C++ program does not call join(), which reports a worker's error.
+        library(name, server.link, "work", "1", env=alice).fails("a worker needs a token with the role worker")
+
+
+def workers_keep_to_their_queues() -> None:
+    server, long_name = Server("good"), "a" + "\u00e9" * 100
+    submit = ("import dtss, sys; q = dtss.open(sys.argv[1], queue=sys.argv[2]); "
+              "job = q.task(name='greet', raw=True)(lambda payload: payload).submit(b'x'); "
+              "print(job.result() if sys.argv[3:] else job.id)")
+    other = Process([sys.executable, "-c", submit, server.link, "other"]).succeeds().strip()
+    for name in LIBRARIES:
+        worker = library(name, server.link, "work", "2", env={"WRAPPER_QUEUE": long_name})
+        result = Process([sys.executable, "-c", submit, server.link, long_name, "wait"]).succeeds()
+        require(result == "b'hello, x'\n", f"{name}: {result}")
+        worker.stop()
+    require(json.loads(server.dtss("show", other, "--json"))["state"] == "ready", "another queue's task has run")
+    idle = "import dtss, sys; q = dtss.open(sys.argv[1]); q.task(name='greet', raw=True)(lambda text: text); "
+    Process([sys.executable, "-c", idle + "q.work(until_idle=True, queues=['a'])", server.link]).succeeds()
+    Process([sys.executable, "-c", idle + "q.work(queues='a')", server.link]).fails("expected a list of 1 to 32")
+
+
+APP = """
+import os, sys, time, dtss
+q = dtss.open(os.environ["DTSS_URL"])
+
+@q.task
+def size(text):
+    return len(text)
+
+@q.step
+def first():
+    return size.submit("x" * 200000).result()
+
+@q.task
+def nested():
+    return [first(), sum(size.submit_many([("y" * 100000,)] * 40).results()), dtss.current().owner]
+
+@q.task
+async def awaited():
+    return await (await size.asubmit("abc"))
+
+def main():
+    job = nested.submit()
+    print(job.result(), awaited.submit().result(), job.owner, flush=True)
+    while os.environ.get("UNTIL_REVOKED"):
+        try:
+            job.state
+        except dtss.Refused as error:
+            sys.exit(f"{error.code} {error}")
+        time.sleep(0.05)
+"""
+
+
+def python_works_in_processes_and_coroutines() -> None:
+    server = Server("good", "--store", "sqlite:s.db")
+    Path("app.py").write_text(APP)
+    alice = {"DTSS_URL": server.url, "DTSS_TOKEN": server.token("alice", "submitter")}
+    env = {**alice, "DTSS_TOKEN": server.token("w", "worker", "--queue", "default")}
+    for mode, more in ("--processes", {}), ("--threads", {"UNTIL_REVOKED": "1"}):
+        worker = Process([sys.executable, "-m", "dtss", "work", "app:q", mode, "2", "--queues", "default"], env)
+        client = Process([sys.executable, "-c", "import app; app.main()"], {**alice, **more})
+        client.prints("[200000, 4000000, 'alice'] 3 alice")
+        worker.stop()
+        require(worker.text == "", worker.text)
+    server.dtss("token", "revoke", "alice")
+    client.fails("-29 permission denied: dtsss://127.0.0.1:" + server.port + ": the scheduler rejected the token")
+    outbox = ("import app, sqlite3; tx = sqlite3.connect('app.db'); job = app.size.submit('x', tx=tx); tx.commit(); "
+              "print(job.state)")
+    require(Process([sys.executable, "-c", outbox], {"DTSS_URL": server.link}).succeeds() == "ready\n", "tx=")
+
+
+def a_replaced_certificate_loses_no_work() -> None:
+    def install(name: str) -> None:
+        for source, target in zip(pem(name), pem("live")):
+            shutil.copy(source, target)
+
+    os.environ["PEM_live"] = "live.pem live.key"
+    install("good")
+    server = Server("live", "--store", "sqlite:s.db")
+    runner = agent("--server", server.link, "--work-dir", "work")
+    workers = {name: library(name, server.link, "work", "1") for name in LIBRARIES}
+    eventually(lambda: server.dtss("workers").count("\n") == 1 + len(workers), lambda: server.dtss("workers"))
+    script = f"touch {os.getcwd()}/begun; until [ -e {os.getcwd()}/go ]; do sleep 0.02; done"
+    run = cli(server.url, "run", "--", "sh", "-c", script + "; echo $DTSS_ATTEMPT done")
+    eventually(Path("begun").exists, lambda: runner.text)
+    server.kill()
+    install("expired")
+    server = Server("live", "--store", "sqlite:s.db", port=server.port)
+    runner.prints(EXPIRED)
+    Path("go").touch()
+    install("good")
+    server.popen.send_signal(signal.SIGHUP)
+    require("1 done" in run.succeeds(), run.text)
+    for name, worker in workers.items():
+        require(worker.popen.poll() is None, f"{name}: {worker.text}")
+    require(connect("cpp", server.link, {}).succeeds() == "hello, 0\n", "no worker has reconnected")
+
+
+def no_client_follows_a_plain_leader() -> None:
+    """A mock standby names a leader without TLS. Only the agent's probe, which has no token, may go there."""
+    seen: dict[bool, list[tuple[str, bool]]] = {False: [], True: []}
+
+    class Handler(http.server.BaseHTTPRequestHandler):
+        def do_GET(self) -> None:
+            secure, leader = self.server is standby, f"http://127.0.0.1:{plain.server_port}"
+            seen[secure].append((self.path, "Authorization" in self.headers))
+            body = json.dumps({"members": [{"url": leader}]}, separators=(",", ":")).encode()
+            self.rfile.read(int(self.headers.get("Content-Length", 0)))
+            self.send_response(200 if not secure or self.path == "/api/v2/cluster" else 503)
+            if secure and self.path != "/api/v2/cluster":
+                self.send_header("Dtss-Leader", leader)
+            self.send_header("Content-Length", str(len(body)))
+            self.end_headers()
+            self.wfile.write(body)
+
+        do_POST = do_GET
+
+        def log_message(self, *arguments: Any) -> None:
+            pass
+
+    class Mock(http.server.ThreadingHTTPServer):
+        def handle_error(self, *arguments: Any) -> None:
+            """A client may be killed in the middle of a request."""
+
+    plain, standby = Mock(("127.0.0.1", 0), Handler), Mock(("127.0.0.1", 0), Handler)
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(pem("good")[0], pem("good")[1])
+    standby.socket = context.wrap_socket(standby.socket, server_side=True)
+    for mock in plain, standby:
+        threading.Thread(target=mock.serve_forever, daemon=True).start()
+    for client in CLIENTS:
+        seen[True].clear()
+        process = connect(client, f"dtsss://127.0.0.1:{standby.server_port}", {})
+        if client == "agent":
+            process.prints("because --server requires TLS")
+        eventually(lambda: len(seen[True]) >= 3, lambda: f"the retries of {client}: {process.text}")
+        process.kill()
+        require(set(seen[False]) <= {("/readyz", False)}, f"{client} sent {seen[False]} without TLS")
+
+
+def an_agent_joins_once() -> None:
+    def line(ca: str) -> str:
+        der = ssl.PEM_cert_to_DER_cert(Path(pem(ca)[0]).read_text())
+        return f"{server.url}#{invitation}.{base64.urlsafe_b64encode(der).decode().rstrip('=')}"
+
+    def start(directory: str, *options: str) -> Process:
+        return agent("--work-dir", directory, *options, env={"DTSS_CA": pem("foreign_ca")[0], "DTSS_TOKEN": ""})
+
+    server = Server("good")
+    invitation = json.loads(Process(["curl", "-sS", "--cacert", pem("ca")[0], "--oauth2-bearer",
+                                     Path("admin.token").read_text(), "-H", "Content-Type: application/json", "-d",
+                                     '{"name": "w1"}', server.url + "/api/v2/invitations"]).succeeds())["token"]
+    start("work", "--join", line("foreign_ca")).fails(UNKNOWN_CA)
+    start("work", "--join", server.url).fails("expected https://HOST:PORT#INVITATION")
+    start("work", "--join", line("ca").replace("https", "http", 1)).fails("expected only https URLs")
+    start("work", "--join", line("ca")[:-40]).fails("CA")
+    for options in ["--join", line("ca")], ["--join", line("ca")], []:
+        process = start("work", *options)
+        process.prints("link to the scheduler established")
+        require(server.dtss("run", "--on", "w1", "--", "echo", "joined").endswith("joined\n"), process.text)
+        process.stop()
+    modes = {path.name: path.stat().st_mode & 0o777 for path in Path("work").glob("join*")}
+    require(modes == {"join.json": 0o600, "join.ca.pem": 0o600}, modes)
+    start("elsewhere", "--join", line("ca")).fails("rejected the invitation; it is wrong, expired or already used")
+    start("work", "--server", Server("foreign").url).fails("requires a token")  # The saved token stays with its URL.
+
+
+def a_store_file_accepts_a_token() -> None:
+    def dtss(*arguments: str, token: str = "") -> str:
+        return Process([str(BUILD / "dtss"), "--path", "jobs.db", *arguments], {"DTSS_TOKEN": token}).succeeds()
+
+    daemon = Process([str(BUILD / "dtssd"), "--listen", "127.0.0.1:0", "--store", "sqlite:jobs.db"])
+    daemon.prints("listening on")
+    library("cpp", "jobs.db", "work", "2", env={"DTSS_TOKEN": ""})
+    for name in LIBRARIES:  # Without stored tokens, another scheduler's DTSS_TOKEN does no harm.
+        connect(name, "jobs.db", {}).succeeds()
+    alice = next(word for word in dtss("token", "create", "alice", "--role", "submitter").split() if "dtss_" in word)
+    for name in LIBRARIES:
+        connect(name, "jobs.db", {"DTSS_TOKEN": alice}).succeeds()
+        connect(name, "jobs.db", {}).fails("the scheduler rejected the token")
+    tasks = dtss("ls", "--json", token=alice)
+    require(tasks.count('"alice"') == len(LIBRARIES), tasks)
+
+
+def every_client_follows_the_leader() -> None:
+    Path("dtssd.conf").write_text("lead_ms = 2000\n")
+    options = ["--store", "postgres:" + os.environ["CONNINFO"], "--config", "dtssd.conf"]
+    first = Server("good", *options)
+    first.prints("leading")
+    second = Server("good", *options)
+    eventually(lambda: second.url in first.dtss("cluster", "status"), lambda: second.text)
+    both = f"{first.link},127.0.0.1:{second.port}"
+    runner = agent("--server", both, "--work-dir", "work")
+    workers = [library(name, both, "work", "1") for name in LIBRARIES]
+    for name in LIBRARIES:  # Only the standby is listed, so the client has to learn the leader's address.
+        require(connect(name, second.link, {}).succeeds() == "hello, 0\n", name)
+    require(second.dtss("run", "--", "echo", "first").endswith("first\n"), runner.text)
+    first.stop()
+    require(cli(both, "run", "--", "echo", "second").succeeds().endswith("second\n"), runner.text)
+    for name in LIBRARIES:
+        require(connect(name, both, {}).succeeds() == "hello, 0\n", name)
+    require(all(worker.popen.poll() is None for worker in workers), [worker.text for worker in workers])
+
+
+def a_c_program_connects() -> None:
+    server = Server("good")
+    require(Process(["./with", server.link]).succeeds() == "submitted task 1\n", "the example's output")
+    Process(["./without", server.link]).fails("TLS needs the library libdtss-tls")
+
+
+with cleanup:
+    globals()[sys.argv[1]]()
