@@ -23,6 +23,8 @@ programs: $(foreach l,$(extra_libraries),$(addprefix $(BUILD)/$(l),.a .so .pc)) 
 	@$(foreach n,$(backends) tls $(programs),$(if $(missing_$(n)),\
 		echo 'skipped: $(if $(filter $(n),$(backends) tls),libdtss-)$(n) needs $(missing_$(n)); run make deps';)):
 	@$(if $(gnutls)$(WITH_GNUTLS),:,echo 'skipped: TLS and stored tokens in dtssd need gnutls; run make deps')
+	@$(if $(and $(WEB_ROOTS),$(filter dtssd,$(built)),$(strip $(web_missing))),\
+		echo 'skipped: parts of the web UI need $(web_missing); run make deps',:)
 
 # Programs are compiled against the staged headers, so they cannot use private ones.
 staged_headers := $(addprefix $(BUILD)/stage/,include/dtss.h include/dtss.hpp $(wildcard include/dtss/*.h))
@@ -46,6 +48,8 @@ gnutls_stamp := $(BUILD)/gnutls.$(if $(gnutls),yes,no)
 $(call objects,$(shell grep -rl --include='*.c' WITH_GNUTLS examples $(wildcard tests))): $(gnutls_stamp)
 $(gnutls_stamp):
 	@mkdir -p $(@D) && rm -f $(BUILD)/gnutls.* && touch $@
+
+include examples/dtssd/ui/ui.mk
 
 $(BUILD)/common.a: $(call objects,$(call under,examples/common,*.c))
 

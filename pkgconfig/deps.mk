@@ -4,18 +4,21 @@
 
 PACKAGES_deps += gcc libc6-dev g++ pkg-config libmicrohttpd-dev libjansson-dev libcurl4-openssl-dev libyaml-dev check \
 	libgnutls28-dev mandoc python3 python3-pytest python3-flask gunicorn tzdata dpkg-dev iproute2 curl spin \
-	python3-psycopg
+	python3-psycopg libjs-chart.js libjs-ansi-up
 PACKAGES_deps-proof := clang-format-14 clang-14 libclang-rt-14-dev gcc-12-multilib libc6-dev-i386 gcc-s390x-linux-gnu \
 	libc6-dev-s390x-cross qemu-user gcc-mingw-w64-x86-64 cmake meson lintian debootstrap faketime flake8 mypy golang-go \
 	clang-tidy-14 shellcheck patch musl-tools openssl golang-github-lib-pq-dev python3-psycopg2
+# Node.js runs only the linters of the web UI. One that is already installed is used, wherever it came from.
+PACKAGES_deps-web := chromium chromium-driver python3-selenium openssl $(if $(shell command -v npm),,npm)
 PACKAGES_deps-bench := wrk
 PACKAGES_deps-peers := beanstalkd gearman-job-server redis-server postgresql python3-rq python3-celery
 
-wanted := $(filter deps deps-proof deps-bench deps-peers,$(MAKECMDGOALS))
+wanted := $(filter deps deps-proof deps-web deps-bench deps-peers,$(MAKECMDGOALS))
 others := $(filter-out $(wanted),$(MAKECMDGOALS))
 packages := $(foreach w,deps $(filter-out deps,$(wanted)),$(PACKAGES_$(w)))
 # Installing these packages would start a service, so only one program of each is unpacked into $(TOOLS).
 UNPACKED_deps-proof := prometheus:usr/bin/promtool nginx:usr/sbin/nginx
+UNPACKED_deps-web := nginx:usr/sbin/nginx
 unpacked := $(foreach w,$(wanted),$(UNPACKED_$(w)))
 
 # install PACKAGES,OTHERWISE: shell commands that install the missing packages, or run OTHERWISE if there are none.
@@ -30,8 +33,8 @@ install = missing=; for p in $(1); do \
 	$$sudo apt-get update -qq && \
 	$$sudo env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends $$missing >/dev/null
 
-.PHONY: $(wanted) packages unpack unpack-postgresql others $(others)
-$(wanted): unpack unpack-postgresql
+.PHONY: $(wanted) packages unpack unpack-postgresql unpack-dagre web-tools others $(others)
+$(wanted): unpack unpack-postgresql unpack-dagre $(if $(filter deps-web,$(wanted)),web-tools)
 	@:
 unpack: packages
 	@for u in $(unpacked); do \
@@ -59,6 +62,22 @@ unpack-postgresql: unpack
 		for deb in *.deb; do dpkg-deb -x $$deb root || exit 1; done) && \
 	rm -rf $(TOOLS)/postgresql $$tmp/root/usr/share/locale $$tmp/root/usr/lib/postgresql/*/lib/bitcode && \
 	mv $$tmp/root $(TOOLS)/postgresql && rm -r $$tmp
+# Installing dagre would install Node.js. Only its browser build is unpacked, with the licences of the code in it.
+dagre := usr/share/nodejs/dagre/dist/dagre.min.js
+unpack-dagre: unpack-postgresql
+	@[ ! -f /$(dagre) ] && [ ! -f $(TOOLS)/web/$(dagre) ] || exit 0; \
+	debs='node-dagre-layout node-graphlibrary node-lodash'; \
+	echo "deps: unpacking dagre from $$debs"; \
+	mkdir -p $(TOOLS)/web && tmp=$$(mktemp -d) && \
+	(cd $$tmp && { apt-get download -qq $$debs 2>/dev/null || { apt-get update -qq && apt-get download -qq $$debs; }; } && \
+		for deb in *.deb; do dpkg-deb -x $$deb root || exit 1; done && \
+		cd root && cp --parents usr/share/doc/*/copyright $(dagre) $(TOOLS)/web) && rm -r $$tmp
+# The lock file pins axe-core, TypeScript and ESLint. Debian has no axe-core, and its ESLint cannot parse current JavaScript.
+web-tools: packages
+	@! cmp -s tests/web/package-lock.json $(TOOLS)/node/installed.json || exit 0; \
+	echo 'deps: installing axe-core, TypeScript and ESLint in $(TOOLS)/node'; \
+	mkdir -p $(TOOLS)/node && cp tests/web/package.json tests/web/package-lock.json $(TOOLS)/node && cd $(TOOLS)/node && \
+	npm ci --include=dev --ignore-scripts --no-audit --no-fund --loglevel=error >/dev/null && cp package-lock.json installed.json
 others: $(wanted)
 	@$(MAKE) --no-print-directory $(others)
 $(others): others

@@ -6,8 +6,10 @@
 #include <string.h>
 #include "common/nearest.h"
 #include "dtssd/auth/caller.h"
+#include "dtssd/auth/origin.h"
 #include "dtssd/cluster/cluster.h"
 #include "dtssd/link/identity.h"
+#include "dtssd/ui/assets.h"
 
 /* ---- who asks, and whom ---- */
 
@@ -21,41 +23,6 @@ static int needed_token(const struct exchange *x)
 	return kind != CALLER_LOCAL && kind != CALLER_CERTIFICATE;
 }
 
-/* A browser says whose page asks. Without a token any page that somebody looks at could run commands here. */
-static int from_web_page(struct exchange *x)
-{
-	return !needed_token(x) &&
-	       MHD_lookup_connection_value(x->connection, MHD_HEADER_KIND, MHD_HTTP_HEADER_ORIGIN) != NULL;
-}
-
-/* 1 when one of the names, with commas or spaces between them, is this one. */
-static int names_have(const char *names, const char *name, size_t len)
-{
-	for (size_t n; *names; names += n) {
-		names += strspn(names, ", \t");
-		n = strcspn(names, ", \t");
-		if (n == len && strncasecmp(names, name, len) == 0)
-			return 1;
-	}
-	return 0;
-}
-
-/* An address, localhost, or a name that the settings list: without a token, a name that some page had pointed to
- * loopback would let that page in. */
-static int host_is_ours(const struct exchange *x)
-{
-	const char *host = MHD_lookup_connection_value(x->connection, MHD_HEADER_KIND, MHD_HTTP_HEADER_HOST);
-	size_t len = host ? strcspn(host, ":") : 0;
-
-	if (needed_token(x) || x->caller->kind == CALLER_CERTIFICATE || !host || host[0] == '[')
-		return 1;
-	if ((len > 0 && strspn(host, "0123456789.") == len) || (len == 9 && strncasecmp(host, "localhost", 9) == 0))
-		return 1;
-	if (x->server->membership && names_have(x->server->membership->advertise.host, host, len))
-		return 1;
-	return names_have(x->server->hosts ? x->server->hosts : "", host, len);
-}
-
 static void reply_unknown(struct exchange *x)
 {
 	struct problem p;
@@ -67,7 +34,7 @@ static void reply_unknown(struct exchange *x)
 }
 
 /* Returns 1 after it has replied. Otherwise x->caller and x->principal are set. */
-static int refuses_caller(struct exchange *x)
+static int refuses_caller(struct exchange *x, const char *method)
 {
 	enum auth_verdict verdict = auth_request(x);
 	unsigned status = MHD_HTTP_FORBIDDEN;
@@ -81,16 +48,13 @@ static int refuses_caller(struct exchange *x)
 		return 1;
 	if (x->caller->kind == CALLER_UNRESTRICTED && x->peer->refused) {
 		(reply_is_v1(x) ? users_refuse_v1 : users_refuse)(x->server->users, x->peer->user, &p);
-	} else if (from_web_page(x)) {
-		problem_set(&p, DTSS_E_INVALID, "web pages may not use a scheduler %s",
-			    x->principal ? "without a bearer token" : "that has no token");
-	} else if (!host_is_ours(x)) {
-		problem_set(&p, DTSS_E_INVALID,
-			    "Host: expected an address, localhost, or one of the names in the setting hosts");
-		status = MHD_HTTP_MISDIRECTED_REQUEST;
 	} else {
-		return 0;
+		status = needed_token(x) ? 0 : origin_check(x, method, &p);
+		if (!status && !needed_token(x) && x->caller->kind != CALLER_CERTIFICATE)
+			status = origin_check_host(x, &p);
 	}
+	if (!status)
+		return 0;
 	reply_status(x, status, &p);
 	incidents_denied(x, p.sentence);
 	return 1;
@@ -141,8 +105,10 @@ void admit(struct exchange *x, const char *method, const char *version)
 		reply_status(x, x->flaw.status, &p);
 		return;
 	}
+	if (assets_serve(x, method))
+		return;
 	x->route = route_find(method, x->path, &x->segment, allow, sizeof allow);
-	if (!(x->route && (x->route->flags & ROUTE_OPEN)) && refuses_caller(x))
+	if (!(x->route && (x->route->flags & ROUTE_OPEN)) && refuses_caller(x, method))
 		return;
 	if (!x->route && allow[0]) {
 		problem_set(&p, DTSS_E_UNSUPPORTED, "%s is not allowed here: expected %s", method, allow);

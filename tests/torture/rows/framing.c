@@ -167,7 +167,7 @@ static const struct http_row rows[] = {
 	NAMED("a name of the settings", "Host: scheduler.example\r\n", "200+"),
 	ROW("a submit to a stranger's host", POST "Host: attacker.example\r\nContent-Length: 17\r\n\r\n" BODY, "421+",
 	    0),
-	ROW("a submit by a web page", POST HOST "Origin: http://localhost\r\nContent-Length: 17\r\n\r\n" BODY, "403+",
+	ROW("a submit by a web page", POST HOST "Origin: http://a.example\r\nContent-Length: 17\r\n\r\n" BODY, "403+",
 	    0),
 	ROW("HTTP/1.0 without a host", "GET /api/v2/stats HTTP/1.0\r\n\r\n", "200", 0),
 	ROW("HTTP/1.0 with a stranger's host", "GET /api/v2/stats HTTP/1.0\r\nHost: attacker.example\r\n\r\n", "421",

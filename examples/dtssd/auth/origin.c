@@ -1,0 +1,77 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtssd/auth/origin.h"
+
+#include <string.h>
+#include <strings.h>
+#include "dtssd/cluster/cluster.h"
+#include "dtssd/server.h"
+
+static const char *header(const struct exchange *x, const char *name)
+{
+	return MHD_lookup_connection_value(x->connection, MHD_HEADER_KIND, name);
+}
+
+static int equals(const char *text, const char *expected)
+{
+	return text && expected && strcasecmp(text, expected) == 0;
+}
+
+/* The scheme is not compared, because a proxy may have ended TLS. */
+static int origin_is_host(const char *origin, const char *host)
+{
+	const char *scheme_end = strstr(origin, "://");
+
+	return scheme_end && equals(scheme_end + strlen("://"), host);
+}
+
+/*
+ * Browsers send Sec-Fetch-Site to HTTPS and loopback addresses, and it stays true when a proxy rewrites Host. Elsewhere they
+ * send Origin with every request that can change something, or whose response another origin could read.
+ */
+unsigned origin_check(const struct exchange *x, const char *method, struct problem *p)
+{
+	const char *site = header(x, "Sec-Fetch-Site"), *origin = header(x, MHD_HTTP_HEADER_ORIGIN);
+	const char *host = header(x, MHD_HTTP_HEADER_HOST);
+	int follows_link = equals(method, "GET") && !origin && equals(header(x, "Sec-Fetch-Dest"), "document");
+
+	if (site ? equals(site, "same-origin") || equals(site, "none") || follows_link :
+		   !origin || origin_is_host(origin, host))
+		return 0;
+	if (site)
+		problem_set(p, DTSS_E_INVALID, "a web page of another origin needs a bearer token");
+	else
+		problem_set(p, DTSS_E_INVALID,
+			    "a web page of another origin needs a bearer token: Origin \"%.64s\" does not match Host "
+			    "\"%.64s\"; a proxy must pass Host on unchanged",
+			    origin, host ? host : "");
+	return MHD_HTTP_FORBIDDEN;
+}
+
+/* Returns 1 if the name is in the list, which is separated by commas or spaces. */
+static int names_have(const char *names, const char *name, size_t len)
+{
+	for (size_t n; *names; names += n) {
+		names += strspn(names, ", \t");
+		n = strcspn(names, ", \t");
+		if (n == len && strncasecmp(names, name, len) == 0)
+			return 1;
+	}
+	return 0;
+}
+
+/* A page could point its own host name at this scheduler (DNS rebinding), and would then have the same origin. */
+unsigned origin_check_host(const struct exchange *x, struct problem *p)
+{
+	const struct server *s = x->server;
+	const char *host = header(x, MHD_HTTP_HEADER_HOST);
+	size_t len = host ? strcspn(host, ":") : 0;
+
+	if (!host || host[0] == '[' || (len > 0 && strspn(host, "0123456789.") == len))
+		return 0;
+	if (names_have("localhost", host, len) || (s->hosts && names_have(s->hosts, host, len)) ||
+	    (s->membership && names_have(s->membership->advertise.host, host, len)))
+		return 0;
+	problem_set(p, DTSS_E_INVALID,
+		    "Host: expected an address, localhost, or one of the names in the setting hosts");
+	return MHD_HTTP_MISDIRECTED_REQUEST;
+}

@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSSD_ORIGIN_H
+#define DTSSD_ORIGIN_H
+
+struct exchange;
+struct problem;
+
+/*
+ * A browser adds cookies, client certificates and the identity of its Unix user to the requests of any page. These checks
+ * keep other pages from using those credentials. Each returns 0, or the HTTP status and the problem.
+ */
+unsigned origin_check(const struct exchange *x, const char *method, struct problem *p);
+unsigned origin_check_host(const struct exchange *x, struct problem *p);
+
+#endif

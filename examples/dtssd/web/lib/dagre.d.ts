@@ -1,0 +1,4 @@
+// SPDX-License-Identifier: MIT
+// The build generates this module from Debian's dagre. The export is null if that package is missing.
+declare const library: any;
+export default library;
