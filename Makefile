@@ -30,6 +30,8 @@
 #: Test
 #: make check         run all tests; SUITES="unit/map story/cli" selects suites or directories, and JOBS=N sets the
 #:                    number of processes (default: one per CPU)
+#: make check-web     test the web UI in Chromium; WEB_TESTS="test_tasks.py -k retry" selects tests
+#: make deps-web      like deps, plus Chromium, Selenium and the tools that check-web and lint need for the web UI
 #: make asan          run the tests under AddressSanitizer and UBSan
 #: make lint          run the static checks; prints nothing on success
 #: make format        format the C sources with clang-format
