@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "support/outside.h"
+#include "support/tls.h"
 
 Suite *suite_story_operation(void);
 
@@ -130,6 +131,12 @@ START_TEST(dtssd_starts_with_the_example_settings)
 }
 END_TEST
 
+START_TEST(the_examples_of_stored_tokens_work)
+{
+	run_script("recipes.py tokens");
+}
+END_TEST
+
 START_TEST(prometheus_accepts_the_scrape_configuration)
 {
 	run_script("recipes.py prometheus");
@@ -160,6 +167,8 @@ Suite *suite_story_operation(void)
 	tcase_add_test(t, the_downgrade_recipe_keeps_tasks);
 	tcase_add_test(t, the_first_examples_of_dtssd_work);
 	tcase_add_test(t, the_recipes_for_a_token_and_for_agents_work);
+	if (tls_available())
+		tcase_add_test(t, the_examples_of_stored_tokens_work);
 	tcase_add_test(t, dtssd_starts_with_the_example_settings);
 	tcase_add_test(t, prometheus_accepts_the_scrape_configuration);
 	suite_add_tcase(s, t);

@@ -14,7 +14,8 @@ from installation import AWAIT_GO, Installation, blocks, eventually, manual, nee
 # The start of each literal block, and where it is tested. A new block fails the test until it is listed here.
 BLOCKS = {
     "dtss_versions.7": {"dtss drain": "upgrade_agent", "systemctl stop": "downgrade"},
-    "dtssd.8": {"$ dtssd &": "first_steps", "dtssd --listen 127.0.0.1:0": "first_steps", "(umask": "remote_access",
+    "dtssd.8": {"$ dtssd &": "first_steps", "dtssd --listen 127.0.0.1:0": "first_steps", "(umask 077; head": "remote_access",
+                "(umask 077; dtss token": "tokens", "dtss token create dtss:outbox": "tokens",
                 "scrape_configs": "prometheus", "server {": "proxy.py", "usermod": "not run: it changes the system"},
     "dtss-agent.8": {"dtss-agent --server": "remote_access"},
     "dtssd.conf.5": {"# ": "settings"},
@@ -111,7 +112,7 @@ def refusing_port(site: Installation) -> int:
 
 def remote_access(site: Installation) -> None:
     address = f"127.0.0.1:{site.port}"
-    recipe = replace(recipes("dtssd.8", "(umask")[0], "127.0.0.1:8080", address)
+    recipe = replace(recipes("dtssd.8", "(umask 077; head")[0], "127.0.0.1:8080", address)
     start, submit = replace(recipe, "0.0.0.0:8080", address).split(" &\n")
     site.start(start + " 2>log")
     site.until(f"curl -sfo /dev/null {site.url}/readyz")
@@ -127,6 +128,14 @@ def remote_access(site: Installation) -> None:
         site.run(f"{submit}dtss wait {task}")
         site.run(f"dtss logs {task}", site.run("uname -a").stdout)
         stop(process)
+
+
+def tokens(site: Installation) -> None:
+    site.scheduler()
+    site.run(recipes("dtssd.8", "(umask 077; dtss token")[0], "1\n")
+    site.run("dtss ls --owner ci --columns id", "1\n")
+    site.run(recipes("dtssd.8", "dtss token create dtss:outbox")[0])
+    site.run("dtss token ls | grep -c '^dtss:outbox.submitter.*mail'", "1\n")
 
 
 def settings(site: Installation) -> None:
