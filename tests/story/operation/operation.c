@@ -137,6 +137,12 @@ START_TEST(the_examples_of_stored_tokens_work)
 }
 END_TEST
 
+START_TEST(the_example_of_a_secret_works)
+{
+	run_script("recipes.py secrets");
+}
+END_TEST
+
 START_TEST(prometheus_accepts_the_scrape_configuration)
 {
 	run_script("recipes.py prometheus");
@@ -169,6 +175,7 @@ Suite *suite_story_operation(void)
 	tcase_add_test(t, the_recipes_for_a_token_and_for_agents_work);
 	if (tls_available())
 		tcase_add_test(t, the_examples_of_stored_tokens_work);
+	tcase_add_test(t, the_example_of_a_secret_works);
 	tcase_add_test(t, dtssd_starts_with_the_example_settings);
 	tcase_add_test(t, prometheus_accepts_the_scrape_configuration);
 	suite_add_tcase(s, t);

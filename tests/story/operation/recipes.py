@@ -17,7 +17,8 @@ BLOCKS = {
     "dtssd.8": {"$ dtssd &": "first_steps", "dtssd --listen 127.0.0.1:0": "first_steps", "(umask 077; head": "remote_access",
                 "(umask 077; dtss token": "tokens", "dtss token create dtss:outbox": "tokens",
                 "scrape_configs": "prometheus", "server {": "proxy.py", "usermod": "not run: it changes the system"},
-    "dtss-agent.8": {"dtss-agent --server": "remote_access"},
+    "dtss-agent.8": {"dtss-agent --server": "remote_access", "# install": "secrets",
+                     "[Service]": "not run: it needs systemd"},
     "dtssd.conf.5": {"# ": "settings"},
 }
 
@@ -136,6 +137,15 @@ def tokens(site: Installation) -> None:
     site.run("dtss ls --owner ci --columns id", "1\n")
     site.run(recipes("dtssd.8", "dtss token create dtss:outbox")[0])
     site.run("dtss token ls | grep -c '^dtss:outbox.submitter.*mail'", "1\n")
+
+
+def secrets(site: Installation) -> None:
+    recipe = replace(recipes("dtss-agent.8", "# install")[0], "/etc/dtss", str(Path.cwd()))
+    install, write, agent, run, out = (line.lstrip("#$ ") for line in recipe.strip().splitlines())
+    site.scheduler()
+    site.run(f"{install}; {write}")
+    site.start("exec 2>agent.log " + replace(agent, "--user build", "--allow-root --token-file token").rstrip("&"))
+    site.run(run, out + "\n")
 
 
 def settings(site: Installation) -> None:
