@@ -122,7 +122,7 @@ static const struct option_group store_groups[] = {
 
 static const struct option_group plain_groups[] = {
 	{ "Options",
-	  "role queue run-as expires from to on tz system prune read-only list remove dry-run key set wait timeout dot json" },
+	  "role queue run-as expires since actor from to on tz system prune read-only list remove dry-run key set wait timeout dot json" },
 	{ "Connection", CONNECTION },
 	{ NULL, NULL },
 };

@@ -173,6 +173,8 @@ static const struct step {
 	{ "GET", "/api/v2/stats", NULL, 200 },
 	{ "GET", "/api/v2/cluster", NULL, 200 },
 	{ "GET", "/api/v2/events?after=0&limit=1000", NULL, 200 },
+	{ "GET", "/api/v2/audit?since=1h&actor=127.0.0.1&after=0&limit=1", NULL, 200 },
+	{ "GET", "/api/v2/audit", NULL, 200 },
 	{ "GET", "/api/v2/openapi.json", NULL, 200 },
 	{ "GET", "/metrics", NULL, 200 },
 	{ "GET", "/healthz", NULL, 200 },
@@ -202,6 +204,9 @@ static const char *const but[] = { "GET /readyz 503",
 				   "POST /api/v2/workers/{name}/result 204", /* see story/results */
 				   "Readiness.error",
 				   "Readiness.code",
+				   "AuditEntry.task", /* these three: see story/audit */
+				   "AuditGap.log",
+				   "AuditGap.until",
 				   "Answer.away_ms",
 				   "Assignment.spec_bytes",
 				   "Assignment.token", /* needs stored tokens */

@@ -14,6 +14,7 @@ static const char *const scenarios[] = {
 	"an_outbox_is_recorded_when_it_is_added_or_removed",
 #ifdef WITH_GNUTLS
 	"tokens_and_invitations_are_recorded_without_their_text",
+	"an_entry_names_the_task_that_acts_for_its_owner",
 #endif
 	"user_text_stays_text",
 };

@@ -153,6 +153,16 @@ tokens_and_invitations_are_recorded_without_their_text() {
 	same "$(dtss audit --json | cat - dtssd.log | grep -c -e "$token" -e "$invitation")" 0
 }
 
+an_entry_names_the_task_that_acts_for_its_owner() {
+	start memory
+	ci=$(dtss token create ci --role submitter 2>/dev/null)
+	(umask 077 && dtss token create one --role worker >one.token 2>/dev/null)
+	background dtss-agent --server "$DTSS_URL" --name one --token-file one.token --allow-root 2>>agent.log
+	ok env DTSS_TOKEN="$ci" dtss run -- "$DTSS_BUILD/dtss" submit -- true
+	ok dtss audit --actor ci
+	same "$(cut -f 4-6 out | xargs)" "task.submit 1 - task.submit 2 by task 1"
+}
+
 user_text_stays_text() {
 	start memory
 	name=$(printf 'a\tb\033[31m\nc')

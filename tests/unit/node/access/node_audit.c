@@ -3,8 +3,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "support/callers.h"
 #include "support/fail_mem.h"
-#include "support/rig.h"
 
 Suite *suite_unit_node_audit(void);
 
@@ -332,6 +332,38 @@ START_TEST(bad_arguments_are_rejected)
 }
 END_TEST
 
+static void note_denial(void *ctx, const char *name, const char *address, const char *reason)
+{
+	char *text = ctx;
+
+	(void)address;
+	(void)sprintf(text + strlen(text), "%s %.*s; ", name, (int)strcspn(reason, ":"), reason);
+}
+
+START_TEST(denials_on_links_are_reported)
+{
+	char denials[256] = "";
+	const struct dtss_audit_config config = { sizeof config, .denied = note_denial, .ctx = denials };
+	const struct dtss_task_spec spec = spec_in("b");
+	struct dtss_guest *guest;
+
+	callers_open(CALLERS_OVER_LINK);
+	ck_assert_int_eq(dtss_node_audit(callers.rig.node, &config), 0);
+	ck_assert_int_eq(ask_submit_as(&as_alice, &spec), DTSS_E_DENIED);
+	ck_assert_int_eq(ask_submit_as(&as_bob, &spec), 0);
+	guest = link_as(&as_wb);
+	ck_assert_int_eq(link_hello(guest, "wa", 1).result, DTSS_E_DENIED);
+	link_close(guest);
+	guest = link_as(&as_wa);
+	ck_assert_int_eq(link_beat(guest, (struct dtss_heartbeat){ .name = "wb" }, NULL), DTSS_E_DENIED);
+	link_close(guest);
+	callers.way = CALLERS_IN_PROCESS; /* The server sees these responses itself. */
+	ck_assert_int_eq(ask_submit_as(&as_alice, &spec), DTSS_E_DENIED);
+	ck_assert_str_eq(denials, "alice queue; wb worker; wa name; ");
+	callers_close();
+}
+END_TEST
+
 /* Returns the result of the request, after a recovery if the node needs one. */
 static int ask_node(struct dtss_node *node, struct dtss_time *now, const struct dtss_request *request)
 {
@@ -399,6 +431,7 @@ Suite *suite_unit_node_audit(void)
 	tcase_add_test(t, pages_return_each_entry_once_and_are_bounded);
 	tcase_add_test(t, the_longest_texts_are_truncated);
 	tcase_add_test(t, bad_arguments_are_rejected);
+	tcase_add_test(t, denials_on_links_are_reported);
 	tcase_add_test(t, a_failed_allocation_never_separates_an_entry_from_its_action);
 	suite_add_tcase(s, t);
 	return s;
