@@ -2,6 +2,8 @@
 #include "dtssd/incidents.h"
 
 #include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
 #include "common/log.h"
 #include "dtssd/server.h"
 
@@ -91,17 +93,20 @@ void incidents_event(struct server *s, const struct dtss_event *event)
 /* The client chooses the target, so the facts that it cannot choose come first. log_line() escapes all of it. */
 static void log_rejection(const char *name, const char *address, const char *target, const char *reason)
 {
-	log_line(LOG_WARNING, "denied a request from %s%s%s for %.200s: %s", name ? name : "", name ? " at " : "",
+	log_line(LOG_WARNING, "denied a request from %s%s%s for %s: %s", name ? name : "", name ? " at " : "",
 		 address ? address : "a local socket", target, reason);
 }
 
 void incidents_denied(const struct exchange *x, const char *reason)
 {
-	char address[DTSS_ACTOR_LEN_MAX + 1];
+	const char *brace = x->route ? strchr(x->route->path, '}') : NULL; /* Routing has cut the path there. */
+	char address[DTSS_ACTOR_LEN_MAX + 1], path[256];
 
-	if (within_limit(x->server, x->status == MHD_HTTP_UNAUTHORIZED ? INCIDENT_DENIED : INCIDENT_FORBIDDEN))
-		log_rejection(x->principal ? x->principal->name : NULL, exchange_actor(x, address, sizeof address),
-			      x->path, reason);
+	if (!within_limit(x->server, x->status == MHD_HTTP_UNAUTHORIZED ? INCIDENT_DENIED : INCIDENT_FORBIDDEN))
+		return;
+	(void)snprintf(path, sizeof path, "%.200s%s", x->path, brace ? brace + 1 : "");
+	log_rejection(x->principal ? x->principal->name : NULL, exchange_actor(x, address, sizeof address), path,
+		      reason);
 }
 
 void incidents_forbidden(const struct exchange *x, const struct dtss_answer *answer)

@@ -20,7 +20,7 @@
 	X(DTSS_AUDIT_CONTROL, 3, "control")           /* cancel, retry, hold, release and remove */                    \
 	X(DTSS_AUDIT_ADMIN, 4, "admin")               /* schedules, workers, outboxes, tokens and invitations */
 
-#define DTSS_AUDIT_LOG_ENUM(name, value, text) name = value,
+#define DTSS_AUDIT_LOG_ENUM(name, value, text) name = (value),
 enum dtss_audit_log { DTSS_AUDIT_LOGS(DTSS_AUDIT_LOG_ENUM) DTSS_AUDIT_LOG_END };
 #undef DTSS_AUDIT_LOG_ENUM
 

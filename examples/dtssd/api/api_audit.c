@@ -4,7 +4,7 @@
 #include "common/log.h"
 #include "dtssd/api/listing.h"
 
-#define LOG_NAME(name, value, text) [value] = text,
+#define LOG_NAME(name, value, text) [value] = (text),
 static const char *const log_names[] = { DTSS_AUDIT_LOGS(LOG_NAME) };
 #undef LOG_NAME
 static const struct json_words logs = { log_names, DTSS_AUDIT_LOAD, DTSS_AUDIT_LOG_END };

@@ -183,7 +183,7 @@ static void audit_append_names(char *text, size_t cap, const char *title, const 
 /* The name of an invitation is generated, so the object comes from the response. */
 static int audit_token(struct dtss_node *n, struct dtss_audit_entry entry, const struct dtss_token *token)
 {
-#define AUDIT_ROLE_NAME(name, value, text) [value] = text,
+#define AUDIT_ROLE_NAME(name, value, text) [value] = (text),
 	static const char *const roles[] = { DTSS_ROLES(AUDIT_ROLE_NAME) };
 #undef AUDIT_ROLE_NAME
 	const struct dtss_principal *who = token->principal;

@@ -140,6 +140,6 @@ void node_audit_read(struct dtss_node *n, struct node_request *r, const struct d
 		node_answer_invalid(n, r, "limit", "1..1000");
 	} else {
 		r->answer.u.audit = page = keep_take(&r->keep, sizeof *page);
-		node_answer(n, r, audit_fill(n, &r->keep, &known, page), node_engine_seq(n));
+		node_answer(n, r, audit_fill(n, &r->keep, &known, page), n->quiet ? 0 : node_engine_seq(n));
 	}
 }

@@ -172,8 +172,8 @@ user_text_stays_text() {
 	same "$(wc -l <out) $(tail -n 1 out | cut -f 5)" '2 a\x09b\x1b[31m\x0ac'
 	ok dtss audit --json
 	has out '"object":"a\\tb\\u001[bB]\[31m\\nc"'
-	ok curl -s -H 'Origin: http://localhost' "$DTSS_URL/api/v2/schedules/a%0aforged%1b"
-	has dtssd.log 'denied a request from 127.0.0.1 for /api/v2/schedules/a\\x0aforged\\x1b: '
+	ok curl -s -H 'Origin: http://localhost' "$DTSS_URL/api/v2/schedules/a%0aforged%1b/zone"
+	has dtssd.log 'denied a request from 127.0.0.1 for /api/v2/schedules/a\\x0aforged\\x1b/zone: '
 	ok curl -fs "$DTSS_URL/metrics"
 	has out '^dtss_rejections_total{reason="forbidden"} 1$'
 }
