@@ -1,0 +1,126 @@
+// SPDX-License-Identifier: MIT
+// The form that submits a shell command as a task.
+import { ApiError, post } from "../core/api.js";
+import { toast } from "../core/dialog.js";
+import { h, patch } from "../core/dom.js";
+import { href } from "../core/links.js";
+import { can, principal } from "../core/session.js";
+import { emptyState, errorText, field, notice, pageHeader } from "../core/widgets.js";
+
+/** @type {Record<string, number>} */
+const UNITS = { ms: 1, s: 1000, m: 60000, h: 3600000, d: 86400000 };
+
+/** @param {string} text */
+function parseDuration(text) {
+  const found = /^(\d+(?:\.\d+)?) ?(ms|s|m|h|d)$/.exec(text);
+  if (!found) throw new Error(`Expected a number with a unit, such as 90s, 10m or 2h, not “${text}”.`);
+  return Math.ceil(Number(found[1]) * UNITS[found[2]]);
+}
+
+/** @param {string} text @param {number} min @param {number} max */
+function parseInteger(text, min, max) {
+  if (/^-?\d+$/.test(text) && Number(text) >= min && Number(text) <= max) return Number(text);
+  throw new Error(`Expected a whole number from ${min} to ${max}, not “${text}”.`);
+}
+
+/** @param {string} text */
+function parsePairs(text) {
+  /** @type {Map<string, string>} */
+  const pairs = new Map();
+  text.split("\n").forEach((line, i) => {
+    const found = /^\s*([^=\s]+)=(.*)$/.exec(line);
+    if (!found && line.trim()) throw new Error(`Line ${i + 1}: expected NAME=VALUE, not “${line}”.`);
+    if (found && pairs.has(found[1])) throw new Error(`Line ${i + 1}: ${found[1]} is set twice. Remove one of the lines.`);
+    if (found) pairs.set(found[1], found[2]);
+  });
+  return Object.fromEntries(pairs);
+}
+
+/**
+ * The inputs, named after the fields of the task specification that they set.
+ * @type {Record<string, {label: string, hint?: string, example?: string, rows?: number, parse?: (text: string) => unknown}>}
+ */
+const INPUTS = {
+  argv: { label: "Command", rows: 4, example: "echo hello", hint: "A worker runs it with sh -c.", parse: (text) => ["sh", "-c", text] },
+  name: { label: "Name", hint: "Optional. The task list searches by name." },
+  queue: { label: "Queue", example: "default" },
+  retry: { label: "Retries", example: "0", parse: (text) => ({ attempts_max: parseInteger(text, 0, 999) + 1 }) },
+  timeout_ms: { label: "Time limit", hint: "For each attempt, such as 90s or 2h.", parse: parseDuration },
+  not_before: { label: "Delay", hint: "Before the start, such as 10m.", parse: (text) => `+${Math.ceil(parseDuration(text) / 1000)}s` },
+  priority: { label: "Priority", example: "0", hint: "A higher priority starts first.", parse: (text) => parseInteger(text, -(2 ** 31), 2 ** 31 - 1) },
+  tags: { label: "Required tags", hint: "The worker needs all of them. Separate them with commas.", parse: (text) => text.split(/[\s,]+/).filter(Boolean) },
+  cwd: { label: "Working directory", hint: "On the worker (default: a new directory)." },
+  env: { label: "Environment", rows: 3, hint: "One NAME=VALUE on each line.", parse: parsePairs },
+  labels: { label: "Labels", rows: 3, hint: "One NAME=VALUE on each line.", parse: parsePairs },
+};
+
+/** @param {HTMLFormElement} form */
+function specification(form) {
+  const values = new FormData(form);
+  /** @type {Record<string, unknown>} */
+  const task = values.has("hold") ? { hold: true } : {};
+  for (const [name, { parse }] of Object.entries(INPUTS)) {
+    const text = String(values.get(name)).replace(/\r\n/g, "\n").trim();
+    try {
+      if (text) task[name] = parse ? parse(text) : text;
+      else if (name === "argv") throw new Error("Enter a command.");
+    } catch (error) {
+      throw new ApiError(400, { error: errorText(error), field: name });
+    }
+  }
+  return task;
+}
+
+/** @param {string} name @param {{field: string, text: string}} problem */
+function input(name, problem) {
+  const { label, hint, example, rows } = INPUTS[name];
+  const invalid = problem.field === name;
+  const props = { name, placeholder: example, "aria-invalid": invalid, spellcheck: "false", autocapitalize: "off" };
+  const control = name === "queue" && principal.queues ? h("select", { name }, principal.queues.map((queue) => h("option", null, queue)))
+    : rows ? h("textarea.mono", { ...props, rows }) : h("input", props);
+  return field(label, control, invalid ? h("span.toned.tone-bad", { role: "alert" }, problem.text) : hint);
+}
+
+/** @param {import("../core/page.js").Page} page */
+export default function submit(page) {
+  const header = pageHeader("Submit a task", { parent: ["Tasks", href.tasks()] });
+  page.setTitle("Submit a task");
+  if (!can("submit")) {
+    patch(page.root, header, h("div.card", null, emptyState("Not allowed", `The role ${principal.role} may not submit tasks. Ask an admin for a submitter token.`)));
+    return;
+  }
+  // With this key, a second click or a repeat after a lost response cannot create a second task.
+  const headers = { "Idempotency-Key": `web/${crypto.getRandomValues(new Uint32Array(4)).join("-")}` };
+
+  /** @param {Event} event */
+  const onsubmit = async (event) => {
+    const form = /** @type {HTMLFormElement} */ (event.target);
+    event.preventDefault();
+    try {
+      const task = await post("/tasks", { body: specification(form), headers });
+      if (page.signal.aborted) return;
+      toast(`Submitted task ${task.id}.`);
+      location.hash = href.task(task.id);
+    } catch (error) {
+      const [name] = error instanceof ApiError ? error.field.split(/[.[]/) : [""];
+      const control = form.elements.namedItem(name);
+      draw({ field: name in INPUTS ? name : "", text: errorText(error) });
+      if (!(control instanceof HTMLElement)) return;
+      form.querySelectorAll("details").forEach((details) => { details.open = details.open || details.contains(control); });
+      control.focus();
+    }
+  };
+  /** @param {{field: string, text: string}} problem */
+  const draw = (problem) => {
+    const [command, name, queue, ...others] = Object.keys(INPUTS).map((each) => input(each, problem));
+    patch(page.root, header, h("form.submit.card", { onsubmit },
+      command,
+      h("div.pairs", null, name, queue),
+      h("details", null, h("summary", null, "More options"), h("div.pairs", null, others,
+        h("label.row", null, h("input", { type: "checkbox", name: "hold" }), "Hold until released"))),
+      problem.text && !problem.field && notice("bad", problem.text),
+      h("div.actions", null, h("button.button.primary", null, "Submit"), h("a.button.quiet", { href: href.tasks() }, "Back to the tasks"))));
+  };
+  draw({ field: "", text: "" });
+  /** @type {HTMLElement} */ (page.root.querySelector("textarea")).focus();
+}

@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: MIT
+// The page of one task. It leads with the reason for the task's state.
+import { ApiError, optional, request } from "../core/api.js";
+import { h } from "../core/dom.js";
+import { ago } from "../core/format.js";
+import { href, taskName } from "../core/links.js";
+import { FAILURES, isFinished, stateBadge } from "../core/states.js";
+import { notice, pageHeader } from "../core/widgets.js";
+import { OPERATIONS, taskButton } from "./task_actions.js";
+import { commandCard, dependenciesCard, dependentsCard, detailsCard, indicesCard, resultCard, stepsCard, timelineCard } from "./task_details.js";
+import { lastAttempt } from "./task_model.js";
+import { outputCard } from "./task_output.js";
+import { diagnoser, whyPanel } from "./task_why.js";
+
+/** @typedef {import("./task_model.js").Task} Task */
+/** @typedef {import("../core/page.js").Page} Page */
+
+const RELATED_SHOWN = 20;
+
+/** @param {Page} page @param {Task} task */
+function header(page, task) {
+  const { group } = task.labels || {};
+  const primary = task.state === "held" ? "release" : FAILURES.includes(task.state) ? "retry" : "";
+  return pageHeader(h("bdi", null, taskName(task)), {
+    parent: ["Tasks", href.tasks()],
+    badge: stateBadge(task.state),
+    subtitle: [`Task ${task.id}`, group && [" in workflow ", h("a", { href: href.workflow(group) }, group)],
+      task.finished_at ? ", finished " : ", submitted ", ago(task.finished_at || task.created_at)],
+    // A retry of a skipped task would be skipped again. The explanation offers to retry the dependency instead.
+    actions: Object.keys(OPERATIONS).filter((name) => name !== "retry" || !task.culprit)
+      .map((name) => taskButton(name, task, page.signal, { kind: name === primary ? "primary" : "" })),
+  });
+}
+
+/** Loads the steps and the result. @param {Page} page @param {Task} task */
+async function loadProducts(page, task) {
+  const readResult = () => request("GET", `/tasks/${task.id}/result`, { signal: page.signal }, (response) => response.arrayBuffer())
+    .catch((error) => (error instanceof ApiError && error.status >= 400 && error.status < 500 ? null : Promise.reject(error)));
+  const [steps, result] = await Promise.all([
+    lastAttempt(task) && optional(page.get(`/tasks/${task.id}/steps`)),
+    task.state === "succeeded" && !task.indices ? readResult() : null,
+  ]);
+  return { steps: steps ? steps.steps : [], result, final: isFinished(task.state) && !task.stopping };
+}
+
+/** @param {Page} page */
+export default function taskPage(page) {
+  const [id] = page.params;
+  const diagnose = diagnoser(page);
+  /** @type {Task} */
+  let latest;
+  /** @type {HTMLElement | null} */
+  let output = null;
+  /** @type {Awaited<ReturnType<typeof loadProducts>> | null} */
+  let products = null;
+
+  const load = async () => {
+    /** @type {Task} */
+    const task = await page.get(`/tasks/${id}`);
+    const ids = (task.after || []).slice(0, RELATED_SHOWN).join();
+    latest = task;
+    page.setTitle(`${taskName(task)} (${task.state})`);
+    if (!output && lastAttempt(task)) output = outputCard(page, () => latest);
+    const [diagnosis, dependencies, dependents, produced] = await Promise.all([
+      diagnose(task),
+      ids ? page.get("/tasks", { ids }) : { tasks: [] },
+      page.get("/tasks", { depends_on: id, indices: "no", limit: RELATED_SHOWN }),
+      products && products.final ? products : loadProducts(page, task),
+    ]);
+    products = produced;
+    return { task, diagnosis, dependencies, dependents, ...produced };
+  };
+
+  page.live({
+    load,
+    render: ({ task, diagnosis, dependencies, dependents, steps, result }) => [
+      header(page, task),
+      task.retried_by && notice("busy", "This task was retried as ", h("a", { href: href.task(task.retried_by) }, `task ${task.retried_by}`), "."),
+      h("div.task-layout", null,
+        h("div.stack", null, whyPanel(page, diagnosis), indicesCard(task), resultCard(task, result), output, commandCard(task)),
+        h("div.stack", null, timelineCard(page, task), stepsCard(steps), dependenciesCard(task, dependencies.tasks),
+          dependentsCard(task, dependents), detailsCard(task))),
+    ],
+    after: () => output && output.dispatchEvent(new Event("shown")),
+  });
+}

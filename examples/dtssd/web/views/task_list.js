@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: MIT
+// Loads one page of the task list. A search can take many requests, so its matches appear as they are found.
+import { ApiError } from "../core/api.js";
+import { apiFilters } from "./task_filters.js";
+
+/** @typedef {import("./task_model.js").Task} Task */
+
+const PAGE_SIZE = 50;
+/** After a search that took several requests, the next one waits this many times as long as that one took. */
+const REST_FACTOR = 10;
+
+export class TaskList {
+  /** @param {import("../core/page.js").Page} page */
+  constructor(page) {
+    this.page = page;
+    this.filters = apiFilters(page.query);
+    this.after = page.query.after;
+    /** @type {Task[]} */
+    this.rows = [];
+    /** The cursor of the next page. @type {number | null} */
+    this.next = null;
+    /** Whether `rows` is a whole page. */
+    this.complete = false;
+    /** Why the scheduler rejected the filters. */
+    this.problem = "";
+    /** The search in progress. @type {{rows: Task[], after: string | number, began: number, requests: number} | null} */
+    this.scan = null;
+    this.restUntil = 0;
+  }
+
+  /** Updates the listed tasks without adding or moving any. @param {boolean} keepAll Also those that no longer match. */
+  async updateRows(keepAll) {
+    if (this.rows.length === 0) return;
+    const filters = keepAll ? {} : { ...this.filters, since: "", until: "" };
+    const { tasks } = await this.page.get("/tasks", { ...filters, ids: this.rows.map((task) => task.id).join() });
+    const current = new Map(tasks.map((/** @type {Task} */ task) => [task.id, task]));
+    this.rows = this.rows.map((task) => current.get(task.id)).filter(Boolean);
+  }
+
+  /**
+   * Sends one request. Resolves to true if the next one should follow at once.
+   * @param {() => boolean} pinned Whether the reader is working with the rows, which must then stay in place.
+   */
+  async load(pinned) {
+    if (this.complete && (pinned() || performance.now() < this.restUntil)) return this.updateRows(pinned()).then(() => false);
+    const scan = this.scan || { rows: [], after: this.after, began: performance.now(), requests: 0 };
+    this.scan = null;
+    let part;
+    try {
+      part = await this.page.get("/tasks", { ...this.filters, order: "newest", limit: PAGE_SIZE - scan.rows.length, after: scan.after });
+    } catch (error) {
+      if (!(error instanceof ApiError) || ![400, 403, 404].includes(error.status)) throw error;
+      this.problem = error.message;
+      return false;
+    }
+    const rows = scan.rows.concat(part.tasks);
+    const done = !part.next || rows.length >= PAGE_SIZE;
+    if (!this.complete || (done && !pinned())) Object.assign(this, { rows, next: done ? part.next : null, complete: done, problem: "" });
+    if (!done) this.scan = { ...scan, rows, after: part.next, requests: scan.requests + 1 };
+    else if (scan.requests > 0) this.restUntil = performance.now() + (performance.now() - scan.began) * REST_FACTOR;
+    return !done;
+  }
+}

@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: MIT
+// The JSON of a task, and the facts that the task views derive from it.
+
+/**
+ * @typedef {{attempt: number, state: string, worker?: string, cause?: string, exit_code?: number, signal?: number,
+ *   detail?: string, granted_at: string, started_at?: string, ended_at?: string}} Attempt
+ * @typedef {{count: number, begun: number, succeeded: number, failed: number, cancelled: number, skipped: number}} Indices
+ * @typedef {{id: number, state: string, queue: string, name?: string, key?: string, owner?: string, argv?: string[],
+ *   env?: Record<string, string>, secrets?: string[], cwd?: string, user?: string, tags?: string[],
+ *   resources?: Record<string, number>, labels?: Record<string, string>, priority?: number, timeout_ms?: number,
+ *   retry?: {attempts_max?: number}, after?: number[], after_when?: string[], after_group?: string, awaits?: string,
+ *   one_output?: boolean, payload?: string, array?: string, array_of?: number, indices?: Indices, worker?: string,
+ *   cause?: string, exit_code?: number, signal?: number, created_at: string, started_at?: string, finished_at?: string,
+ *   due_at?: string, failed_count?: number, retry_of?: number, retried_by?: number, culprit?: number,
+ *   stopping?: boolean, attempts?: Attempt[]}} Task
+ */
+
+const LAST_WORDS = "last words: ";
+
+/** @param {Task} task @returns {Attempt | undefined} */
+export function lastAttempt({ attempts = [] }) {
+  return attempts[attempts.length - 1];
+}
+
+/** Splits an attempt's detail into the agent's message and the last line of stderr. @param {Attempt | undefined} attempt */
+export function splitDetail(attempt) {
+  const detail = (attempt && attempt.detail) || "";
+  const start = detail.indexOf(LAST_WORDS);
+  if (start < 0) return { remark: detail, lastLine: "" };
+  return { remark: detail.slice(0, start).replace(/; $/, ""), lastLine: detail.slice(start + LAST_WORDS.length) };
+}
+
+/** @param {Attempt} attempt */
+export function hasFailed({ state, cause, exit_code: status }) {
+  return state === "ended" && cause !== "cancel" && !(cause === "exit" && !status);
+}
+
+/** "7 of 10 indices succeeded, 1 failed" @param {Indices} indices */
+export function progress({ count, succeeded, failed }) {
+  return `${succeeded || 0} of ${count} indices succeeded${failed ? `, ${failed} failed` : ""}`;
+}
