@@ -5,9 +5,9 @@ import { act } from "./core/dialog.js";
 import { byId, h, patch } from "./core/dom.js";
 import { clock } from "./core/format.js";
 import { icon } from "./core/icons.js";
-import { connected, follow, updates } from "./core/live.js";
+import { connected, follow, leaderMoved, lostAt, updates } from "./core/live.js";
 import { closePage, route, section } from "./core/router.js";
-import { identify, principal } from "./core/session.js";
+import { identify, principal, signedIn } from "./core/session.js";
 import { showSignIn } from "./core/signin.js";
 import { capitalize } from "./core/states.js";
 import { nextTheme, theme, themeEvents } from "./core/theme.js";
@@ -19,7 +19,7 @@ const SECTIONS = ["", "tasks", "workflows", "schedules", "workers", "queues"];
 let phase = "starting";
 
 function drawSidebar() {
-  const signOut = () => act(() => post("/session/end").then(() => signIn("")));
+  const signOut = () => act(() => post("/signout").then(() => signIn("")));
   document.body.dataset.phase = phase;
   patch(byId("sidebar"), phase === "ready" && [
     button("Skip to content", () => byId("main").focus(), { kind: "skip" }),
@@ -33,14 +33,16 @@ function drawSidebar() {
         h("strong", null, principal.name), " ", principal.role),
       h("button.button.quiet.small", { type: "button", onclick: nextTheme, title: "Change the theme" },
         icon("theme"), h("span.label", null, `Theme: ${theme}`)),
-      principal.name && h("button.button.quiet.small", { type: "button", onclick: signOut, title: "Sign out" },
-        icon("signout"), h("span.label", null, "Sign out"))),
+      signedIn && h("button.button.quiet.small", { type: "button", onclick: signOut, title: "Sign out" },
+        icon("signout"), h("span.label", null, "Sign out")),
+      h("a.licences.wide", { href: "ui/lib/licences.txt" }, "Licences")),
   ]);
 }
 
 function connectionChanged() {
   patch(byId("banner"), !connected && h("div.banner.tone-warn", null, icon("warning"), h("span", null,
-    h("strong", null, "Connection lost. "), `This page has not been updated since ${clock(Date.now())}. Reconnecting…`)));
+    h("strong", null, "Connection lost. "), `This page has not been updated since ${clock(lostAt)}. `,
+    leaderMoved ? ["Another scheduler is now the leader. ", button("Go to the leader", () => location.reload(), { kind: "small" })] : "Reconnecting…")));
   drawSidebar();
   if (connected && phase === "starting") start();
 }

@@ -35,6 +35,8 @@ export function apiUrl(path, query) {
 
 /** @param {Response} response */
 async function errorOf(response) {
+  // A standby redirects to the leader, which is another origin.
+  if (response.type === "opaqueredirect") return new ApiError(307, { error: "This scheduler is not the leader.", code: "NOT_LEADER" });
   const body = await response.json().catch(() => null);
   return new ApiError(response.status, body && body.error ? body : { error: `The server returned HTTP ${response.status}.` });
 }
@@ -51,6 +53,7 @@ export async function request(method, path, { query, body, signal, headers }, re
     const response = await fetch(apiUrl(path, query), {
       method,
       cache: "no-store",
+      redirect: "manual",
       headers: body === undefined ? headers : { "Content-Type": "application/json", ...headers },
       body: body === undefined ? undefined : JSON.stringify(body),
       signal: signal ? /** @type {any} */ (AbortSignal).any([signal, timeout]) : timeout,

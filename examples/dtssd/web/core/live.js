@@ -3,7 +3,7 @@
 //
 // A browser opens only six connections to a server, so one visible tab holds a lock, reads the event stream and
 // notifies the others. The events only trigger a reload, so a gap in the stream needs no replay.
-import { ApiError, apiUrl, failures, get } from "./api.js";
+import { apiUrl, failures, get } from "./api.js";
 
 const RETRY_MS = 2000;
 const SILENCE_MS = 25000;
@@ -11,6 +11,10 @@ const SILENCE_MS = 25000;
 /** Dispatches "change" or "action" when data may have changed, and "connection" when `connected` has changed. */
 export const updates = new EventTarget();
 export let connected = true;
+/** When the connection was lost. */
+export let lostAt = 0;
+/** Whether this scheduler has become a standby. Reloading the page then leads to the leader. */
+export let leaderMoved = false;
 
 const name = `dtss:${location.pathname}`;
 const tabs = new BroadcastChannel(name);
@@ -45,10 +49,14 @@ function setConnected(value) {
 
 async function recover() {
   if (!connected) return;
-  setConnected(false);
-  for (let reachable = false; !reachable;) {
+  lostAt = Date.now();
+  leaderMoved = false;
+  for (;;) {
+    setConnected(false);
     await sleep(RETRY_MS);
-    reachable = await get("/whoami").then(() => true, (error) => error instanceof ApiError && !error.unreachable);
+    const error = await get("/whoami").then(() => null, (/** @type {import("./api.js").ApiError} */ reason) => reason);
+    if (!error || !error.unreachable) break;
+    leaderMoved = error.status === 307;
   }
   setConnected(true);
   changed();
@@ -56,7 +64,8 @@ async function recover() {
 
 /** Reads the stream until it ends. EventSource would hide the keep-alives. @param {AbortSignal} signal */
 async function readStream(signal) {
-  const response = await fetch(apiUrl("/events", { coalesce: 1 }), { headers: { Accept: "text/event-stream" }, cache: "no-store", signal });
+  const response = await fetch(apiUrl("/events", { coalesce: 1 }),
+    { headers: { Accept: "text/event-stream" }, cache: "no-store", redirect: "manual", signal });
   if (!response.ok || !response.body) return;
   const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
   let partial = "";

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Maps the URL fragment to a view, and loads the view's module on first use.
 import { byId, element, h, patch } from "./dom.js";
-import { updates } from "./live.js";
+import { connected, updates } from "./live.js";
 import { Page } from "./page.js";
 import { emptyState, errorState } from "./widgets.js";
 
@@ -46,8 +46,7 @@ async function mount(page, view) {
   } catch (error) {
     // A browser remembers a failed import until the page is reloaded.
     patch(page.root, errorState(error, () => location.reload()));
-    updates.addEventListener("connection", () => updates.addEventListener("change", () => location.reload(),
-      { signal: page.signal }), { signal: page.signal });
+    updates.addEventListener("connection", () => connected && location.reload(), { signal: page.signal });
   }
 }
 

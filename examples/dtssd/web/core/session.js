@@ -1,12 +1,16 @@
 // SPDX-License-Identifier: MIT
 // The signed-in principal and what its role allows. The scheduler enforces the rules; the UI only hides actions.
-import { get } from "./api.js";
+import { get, optional } from "./api.js";
 
 /** @type {{name?: string, role?: string, queues?: string[]}} */
 export let principal = {};
+/** False if the scheduler admits the reader without a session. */
+export let signedIn = false;
 
 export async function identify() {
-  principal = await get("/whoami");
+  const [identity, session] = await Promise.all([get("/whoami"), optional(get("/session"))]);
+  principal = identity;
+  signedIn = Boolean(session && session.signed_in);
 }
 
 /**

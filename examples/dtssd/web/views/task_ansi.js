@@ -18,7 +18,7 @@ const STYLES_MAX = 5000;
 let AnsiUp = null;
 
 /** Settles when it is known whether colours are available. */
-export const coloursReady = library("ansi_up.js", "AnsiUp").then((found) => { AnsiUp = found; });
+export const coloursReady = library("ansi_up.js").then((found) => { AnsiUp = found; });
 
 /** A carriage return overwrites its line, as in a progress bar. @param {string} line */
 function lastVersion(line) {
