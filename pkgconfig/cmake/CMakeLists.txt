@@ -38,3 +38,15 @@ if(PostgreSQL_FOUND)
 	set_target_properties(dtss::postgres PROPERTIES IMPORTED_LOCATION "${dtss_archive}"
 		INTERFACE_LINK_LIBRARIES "dtss;${PostgreSQL_LIBRARIES}")
 endif()
+
+# dtss::tls exists if libcurl is found, and is built in the same way.
+find_package(CURL QUIET)
+if(CURL_FOUND)
+	set(dtss_archive "${CMAKE_CURRENT_BINARY_DIR}/libdtss-tls.a")
+	add_custom_target(dtss_tls_build BYPRODUCTS "${dtss_archive}"
+		COMMAND ${CMAKE_COMMAND} -E env --unset=MAKEFLAGS "${DTSS_MAKE}" -s -C "${dtss_source}" "CC=${CMAKE_C_COMPILER}" WERROR=
+			"BUILD=${CMAKE_CURRENT_BINARY_DIR}" "${dtss_archive}" VERBATIM)
+	add_library(dtss::tls STATIC IMPORTED GLOBAL)
+	add_dependencies(dtss::tls dtss_tls_build)
+	set_target_properties(dtss::tls PROPERTIES IMPORTED_LOCATION "${dtss_archive}" INTERFACE_LINK_LIBRARIES "dtss;${CURL_LIBRARIES}")
+endif()

@@ -35,12 +35,15 @@ move() { # PACKAGE PATH...
 		mv "$file" "$to/${file#"$all"/}"
 	done
 }
-move libdtss-postgres0 'usr/lib/*/libdtss-postgres.so.*'
-libraries='libdtss0 libdtss-postgres0'
-if [ ! -d debian/libdtss-postgres0 ]; then # Releases before 0.3 lack it.
-	libraries=libdtss0
-	sed -i 's/ libdtss-postgres0 ([^)]*),//' debian/control
-fi
+libraries=libdtss0
+for name in libdtss-postgres libdtss-tls; do
+	move "${name}0" "usr/lib/*/$name.so.*"
+	if [ -d "debian/${name}0" ]; then
+		libraries="$libraries ${name}0"
+	else # Releases before 0.3 lack it.
+		sed -i "s/ ${name}0 ([^)]*),//" debian/control
+	fi
+done
 move libdtss0 'usr/lib/*.so.*'
 move libdtss-dev 'usr/include/*' 'usr/lib/*' 'usr/share/gocode/*' 'usr/share/man/man3/*' 'usr/share/man/man7/dtss.7' 'usr/share/man/man7/dtss_threads.7'
 move dtss '*'
@@ -72,8 +75,7 @@ for package in $libraries libdtss-dev dtss; do
 done
 for script in postinst prerm postrm; do install -m 755 "$here/$script" debian/dtss/DEBIAN/; done
 for name in "" -sqlite -sim; do echo "libdtss$name ${version%%.*} libdtss0 (>= $version)"; done >debian/libdtss0/DEBIAN/shlibs
-[ ! -d debian/libdtss-postgres0 ] ||
-	echo "libdtss-postgres ${version%%.*} libdtss-postgres0 (>= $version)" >debian/libdtss-postgres0/DEBIAN/shlibs
+for package in ${libraries#libdtss0}; do echo "${package%0} ${version%%.*} $package (>= $version)" >"debian/$package/DEBIAN/shlibs"; done
 for package in $libraries; do echo 'activate-noawait ldconfig' >"debian/$package/DEBIAN/triggers"; done
 
 for package in $libraries libdtss-dev dtss; do

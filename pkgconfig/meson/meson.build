@@ -22,3 +22,12 @@ if dtss_libpq.found()
       'CC=' + ' '.join(meson.get_compiler('c').cmd_array()), meson.current_build_dir() / 'libdtss-postgres.a'])
   meson.override_dependency('libdtss-postgres', declare_dependency(link_with: dtss_archive, dependencies: [dtss_dep, dtss_libpq]))
 endif
+
+# dependency('libdtss-tls') exists if libcurl is found, and is built in the same way.
+dtss_libcurl = dependency('libcurl', required: false)
+if dtss_libcurl.found()
+  dtss_archive = custom_target('libdtss-tls.a', output: 'libdtss-tls.a', build_always_stale: true,
+    command: [find_program('gmake', 'make'), '-s', '-C', dtss_source, 'BUILD=' + meson.current_build_dir(), 'WERROR=',
+      'CC=' + ' '.join(meson.get_compiler('c').cmd_array()), meson.current_build_dir() / 'libdtss-tls.a'])
+  meson.override_dependency('libdtss-tls', declare_dependency(link_with: dtss_archive, dependencies: [dtss_dep, dtss_libcurl]))
+endif

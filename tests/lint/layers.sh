@@ -6,7 +6,7 @@ set -u
 build=${BUILD:-build}
 
 # A module may use itself and the modules in earlier groups. Modules in one group (joined by commas) are independent.
-order='base cron codec core,agent,schedule,link,store,transport,tls node runtime,sim'
+order='base cron codec core,agent,schedule,link,store,transport node,tls runtime,sim'
 
 # Both functions print lines of the form "SOURCE_FILE USED_PATH".
 includes() {
