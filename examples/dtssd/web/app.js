@@ -21,28 +21,76 @@ let phase = "starting";
 function drawSidebar() {
   const signOut = () => act(() => post("/signout").then(() => signIn("")));
   document.body.dataset.phase = phase;
-  patch(byId("sidebar"), phase === "ready" && [
-    button("Skip to content", () => byId("main").focus(), { kind: "skip" }),
-    h("a.brand", { href: "#/" }, h("img", { src: "ui/icon.svg", alt: "", width: 24, height: 24 }), "dtss"),
-    h("nav.sections", { "aria-label": "Main" }, SECTIONS.map((name) =>
-      h("a", { href: `#/${name}`, "aria-current": name === section ? "page" : null },
-        icon(name || "overview"), capitalize(name || "overview")))),
-    h("div.sidebar-footer", null,
-      h("span.connection", { class: connected ? "tone-ok" : "tone-bad" }, connected ? "Live" : "Offline"),
-      principal.name && h("span.principal", { title: `${principal.name} (${principal.role})` },
-        h("strong", null, principal.name), " ", principal.role),
-      h("button.button.quiet.small", { type: "button", onclick: nextTheme, title: "Change the theme" },
-        icon("theme"), h("span.label", null, `Theme: ${theme}`)),
-      signedIn && h("button.button.quiet.small", { type: "button", onclick: signOut, title: "Sign out" },
-        icon("signout"), h("span.label", null, "Sign out")),
-      h("a.licences.wide", { href: "ui/lib/licences.txt" }, "Licences")),
-  ]);
+  patch(
+    byId("sidebar"),
+    phase === "ready" && [
+      button("Skip to content", () => byId("main").focus(), { kind: "skip" }),
+      h("a.brand", { href: "#/" }, h("img", { src: "ui/icon.svg", alt: "", width: 24, height: 24 }), "dtss"),
+      h(
+        "nav.sections",
+        { "aria-label": "Main" },
+        SECTIONS.map((name) =>
+          h(
+            "a",
+            { href: `#/${name}`, "aria-current": name === section ? "page" : null },
+            icon(name || "overview"),
+            capitalize(name || "overview"),
+          ),
+        ),
+      ),
+      h(
+        "div.sidebar-footer",
+        null,
+        h("span.connection", { class: connected ? "tone-ok" : "tone-bad" }, connected ? "Live" : "Offline"),
+        principal.name &&
+          h(
+            "span.principal",
+            { title: `${principal.name} (${principal.role})` },
+            h("strong", null, principal.name),
+            " ",
+            principal.role,
+          ),
+        h(
+          "button.button.quiet.small",
+          { type: "button", onclick: nextTheme, title: "Change the theme" },
+          icon("theme"),
+          h("span.label", null, `Theme: ${theme}`),
+        ),
+        signedIn &&
+          h(
+            "button.button.quiet.small",
+            { type: "button", onclick: signOut, title: "Sign out" },
+            icon("signout"),
+            h("span.label", null, "Sign out"),
+          ),
+        h("a.licences.wide", { href: "ui/lib/licences.txt" }, "Licences"),
+      ),
+    ],
+  );
 }
 
 function connectionChanged() {
-  patch(byId("banner"), !connected && h("div.banner.tone-warn", null, icon("warning"), h("span", null,
-    h("strong", null, "Connection lost. "), `This page has not been updated since ${clock(lostAt)}. `,
-    leaderMoved ? ["Another scheduler is now the leader. ", button("Go to the leader", () => location.reload(), { kind: "small" })] : "Reconnecting…")));
+  patch(
+    byId("banner"),
+    !connected &&
+      h(
+        "div.banner.tone-warn",
+        null,
+        icon("warning"),
+        h(
+          "span",
+          null,
+          h("strong", null, "Connection lost. "),
+          `This page has not been updated since ${clock(lostAt)}. `,
+          leaderMoved
+            ? [
+                "Another scheduler is now the leader. ",
+                button("Go to the leader", () => location.reload(), { kind: "small" }),
+              ]
+            : "Reconnecting…",
+        ),
+      ),
+  );
   drawSidebar();
   if (connected && phase === "starting") start();
 }
@@ -60,8 +108,11 @@ function signIn(problem) {
 async function redeemCode() {
   const code = new URLSearchParams(location.hash.slice(1)).get("code");
   history.replaceState(null, "", "#/");
-  return post("/session", { body: { code } }).then(() => "", (error) => (error.status === 401
-    ? "This sign-in link has expired or was already used. Run dtss ui again." : errorText(error)));
+  return post("/session", { body: { code } }).then(
+    () => "",
+    (error) =>
+      error.status === 401 ? "This sign-in link has expired or was already used. Run dtss ui again." : errorText(error),
+  );
 }
 
 async function start() {
@@ -71,7 +122,8 @@ async function start() {
   try {
     await identify();
   } catch (error) {
-    if (error instanceof ApiError && (error.status === 401 || error.status === 403)) signIn(problem || (error.status === 403 ? error.message : ""));
+    if (error instanceof ApiError && (error.status === 401 || error.status === 403))
+      signIn(problem || (error.status === 403 ? error.message : ""));
     else patch(byId("main"), errorState(error, start));
     return;
   }
@@ -89,10 +141,19 @@ function navigate() {
   }
 }
 
-/** The slash key moves to the search field, as on many sites. @param {KeyboardEvent} event */
+/**
+ * The slash key moves to the search field, as on many sites.
+ * @param {KeyboardEvent} event
+ */
 function shortcut(event) {
   const target = /** @type {Element} */ (event.target);
-  if (event.key !== "/" || event.ctrlKey || event.metaKey || target.closest("input:not([type=checkbox]), textarea, select, dialog")) return;
+  if (
+    event.key !== "/" ||
+    event.ctrlKey ||
+    event.metaKey ||
+    target.closest("input:not([type=checkbox]), textarea, select, dialog")
+  )
+    return;
   const search = document.querySelector("input[type=search]");
   if (!(search instanceof HTMLElement)) return;
   event.preventDefault();

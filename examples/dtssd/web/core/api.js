@@ -21,7 +21,10 @@ export class ApiError extends Error {
   }
 }
 
-/** Returns "?a=1&b=2" without the empty values, or "". @param {Query} [query] */
+/**
+ * Returns "?a=1&b=2" without the empty values, or "".
+ * @param {Query} [query]
+ */
 export function queryString(query = {}) {
   const pairs = Object.entries(query).filter(([, value]) => value !== undefined && value !== null && value !== "");
   const text = pairs.map(([name, value]) => `${name}=${encodeURIComponent(String(value))}`).join("&");
@@ -36,9 +39,13 @@ export function apiUrl(path, query) {
 /** @param {Response} response */
 async function errorOf(response) {
   // A standby redirects to the leader, which is another origin.
-  if (response.type === "opaqueredirect") return new ApiError(307, { error: "This scheduler is not the leader.", code: "NOT_LEADER" });
+  if (response.type === "opaqueredirect")
+    return new ApiError(307, { error: "This scheduler is not the leader.", code: "NOT_LEADER" });
   const body = await response.json().catch(() => null);
-  return new ApiError(response.status, body && body.error ? body : { error: `The server returned HTTP ${response.status}.` });
+  return new ApiError(
+    response.status,
+    body && body.error ? body : { error: `The server returned HTTP ${response.status}.` },
+  );
 }
 
 /**
@@ -48,7 +55,11 @@ async function errorOf(response) {
  * @returns {Promise<T>}
  */
 export async function request(method, path, { query, body, signal, headers }, read) {
-  const timeout = AbortSignal.timeout(TIMEOUT_MS);
+  const controller = new AbortController();
+  const abort = () => controller.abort();
+  const timer = setTimeout(abort, TIMEOUT_MS);
+  if (signal) signal.addEventListener("abort", abort);
+  if (signal && signal.aborted) abort();
   try {
     const response = await fetch(apiUrl(path, query), {
       method,
@@ -56,7 +67,7 @@ export async function request(method, path, { query, body, signal, headers }, re
       redirect: "manual",
       headers: body === undefined ? headers : { "Content-Type": "application/json", ...headers },
       body: body === undefined ? undefined : JSON.stringify(body),
-      signal: signal ? /** @type {any} */ (AbortSignal).any([signal, timeout]) : timeout,
+      signal: controller.signal,
     });
     if (!response.ok) throw await errorOf(response);
     return await read(response);
@@ -66,6 +77,9 @@ export async function request(method, path, { query, body, signal, headers }, re
     if (error.unreachable) failures.dispatchEvent(new Event("unreachable"));
     if (error.status === 401) failures.dispatchEvent(new Event("unauthorized"));
     throw error;
+  } finally {
+    clearTimeout(timer);
+    if (signal) signal.removeEventListener("abort", abort);
   }
 }
 

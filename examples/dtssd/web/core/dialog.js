@@ -17,13 +17,27 @@ const TOASTS_MAX = 3;
  */
 export function confirm({ title, body, action, danger = false }) {
   return new Promise((resolve) => {
-    const form = /** @type {HTMLFormElement} */ (element("form", { method: "dialog" },
-      h("h2", { id: "dialog-title" }, title),
-      h("div.dialog-body", null, body),
-      h("div.actions", null,
-        button("Go back", () => dialog.close()),
-        h("button.button", { class: danger ? "danger solid" : "primary", onclick: () => form.checkValidity() && dialog.close("yes") }, action))));
-    const dialog = /** @type {HTMLDialogElement} */ (element("dialog.dialog", { "aria-labelledby": "dialog-title" }, form));
+    const form = /** @type {HTMLFormElement} */ (
+      element(
+        "form",
+        { method: "dialog" },
+        h("h2", { id: "dialog-title" }, title),
+        h("div.dialog-body", null, body),
+        h(
+          "div.actions",
+          null,
+          button("Go back", () => dialog.close()),
+          h(
+            "button.button",
+            { class: danger ? "danger solid" : "primary", onclick: () => form.checkValidity() && dialog.close("yes") },
+            action,
+          ),
+        ),
+      )
+    );
+    const dialog = /** @type {HTMLDialogElement} */ (
+      element("dialog.dialog", { "aria-labelledby": "dialog-title" }, form)
+    );
     window.addEventListener("popstate", () => dialog.close(), { once: true });
     dialog.addEventListener("close", () => {
       resolve(dialog.returnValue === "yes" ? Object.fromEntries(/** @type {any} */ (new FormData(form))) : null);
@@ -34,11 +48,19 @@ export function confirm({ title, body, action, danger = false }) {
   });
 }
 
-/** Shows a short message. An error stays until the reader dismisses it. @param {Child} message @param {"ok" | "bad"} [tone] */
+/**
+ * Shows a short message. An error stays until the reader dismisses it.
+ * @param {Child} message @param {"ok" | "bad"} [tone]
+ */
 export function toast(message, tone = "ok") {
   const toasts = byId("toasts");
-  const node = element(`div.toast.tone-${tone}`, null, icon(tone === "ok" ? "succeeded" : "warning"), h("div", null, message),
-    button("", () => node.remove(), { icon: "close", kind: "quiet small", label: "Dismiss" }));
+  const node = element(
+    `div.toast.tone-${tone}`,
+    null,
+    icon(tone === "ok" ? "succeeded" : "warning"),
+    h("div", null, message),
+    button("", () => node.remove(), { icon: "close", kind: "quiet small", label: "Dismiss" }),
+  );
   toasts.append(node);
   if (toasts.children.length > TOASTS_MAX) toasts.children[0].remove();
   if (tone === "ok") setTimeout(() => node.remove(), TOAST_MS);
@@ -62,16 +84,31 @@ export async function act(action) {
 async function copy(text) {
   if (navigator.clipboard) return navigator.clipboard.writeText(text);
   // Browsers offer the clipboard API only on HTTPS and on loopback.
-  document.addEventListener("copy", (event) => {
-    if (event.clipboardData) event.clipboardData.setData("text/plain", text);
-    event.preventDefault();
-  }, { once: true });
+  document.addEventListener(
+    "copy",
+    (event) => {
+      if (event.clipboardData) event.clipboardData.setData("text/plain", text);
+      event.preventDefault();
+    },
+    { once: true },
+  );
   if (!document.execCommand("copy")) throw new Error("not allowed");
 }
 
-/** A command with a button that copies it. @param {string} text */
+/**
+ * A command with a button that copies it.
+ * @param {string} text
+ */
 export function copyable(text, label = "Copy the command") {
-  const onclick = () => copy(text).then(() => toast("Copied."),
-    () => toast("The browser did not allow copying. Select the text and copy it.", "bad"));
-  return h("div.copyable", null, h("code", null, text), button("", onclick, { icon: "copy", kind: "quiet small", label }));
+  const onclick = () =>
+    copy(text).then(
+      () => toast("Copied."),
+      () => toast("The browser did not allow copying. Select the text and copy it.", "bad"),
+    );
+  return h(
+    "div.copyable",
+    null,
+    h("code", null, text),
+    button("", onclick, { icon: "copy", kind: "quiet small", label }),
+  );
 }

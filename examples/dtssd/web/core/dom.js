@@ -11,12 +11,16 @@
 const SVG = "http://www.w3.org/2000/svg";
 const PROPERTIES = new Set(["checked", "indeterminate", "value"]);
 
-/** The description that each element was last patched with. @type {WeakMap<Node, Description>} */
+/**
+ * The description that each element was last patched with.
+ * @type {WeakMap<Node, Description>}
+ */
 const applied = new WeakMap();
 
 /** @param {Child[]} children @returns {Item[]} */
 function flatten(children) {
-  return /** @type {any[]} */ (children).flat(Infinity)
+  return /** @type {any[]} */ (children)
+    .flat(Infinity)
     .filter((child) => child !== null && child !== undefined && typeof child !== "boolean" && child !== "")
     .map((child) => (typeof child === "number" ? String(child) : child));
 }
@@ -34,7 +38,10 @@ export function h(selector, props, ...children) {
   return { tag, props: all, children: flatten(children) };
 }
 
-/** Like h(), but returns a real HTML element. @type {(...args: Parameters<typeof h>) => HTMLElement} */
+/**
+ * Like h(), but returns a real HTML element.
+ * @param {string} selector @param {Props | null} [props] @param {...Child} children
+ */
 export function element(selector, props, ...children) {
   const description = h(selector, props, ...children);
   const node = document.createElement(description.tag);
@@ -87,7 +94,10 @@ function update(node, description) {
   }
 }
 
-/** Whether the reader has selected text in this node. @param {Node} node */
+/**
+ * Whether the reader has selected text in this node.
+ * @param {Node} node
+ */
 export function isSelected(node) {
   const selection = document.getSelection();
   return selection !== null && selection.type === "Range" && selection.containsNode(node, true);
@@ -98,7 +108,10 @@ export function setText(node, text) {
   if (node.nodeValue !== text && !isSelected(node)) node.nodeValue = text;
 }
 
-/** Nodes are reused for items of the same identity. @param {Description} description */
+/**
+ * Nodes are reused for items of the same identity.
+ * @param {Description} description
+ */
 function identity({ tag, props }) {
   return props.key === undefined ? `${tag}.${(props.class || "").split(" ")[0]}` : `${tag}#${props.key}`;
 }
@@ -131,7 +144,10 @@ function reuseOrCreate(parent, items) {
   });
 }
 
-/** Real nodes that callers passed as children. They are never reused for a description. @type {WeakSet<Node>} */
+/**
+ * Real nodes that callers passed as children. They are never reused for a description.
+ * @type {WeakSet<Node>}
+ */
 const foreign = new WeakSet();
 
 /** @param {Element} parent @param {Item[]} items */
@@ -160,7 +176,10 @@ export function patch(parent, ...children) {
   patchItems(parent, flatten(children));
 }
 
-/** Returns an element of index.html. @param {string} id */
+/**
+ * Returns an element of index.html.
+ * @param {string} id
+ */
 export function byId(id) {
   return /** @type {HTMLElement} */ (document.getElementById(id));
 }

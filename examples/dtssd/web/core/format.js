@@ -8,25 +8,43 @@ const numbers = new Intl.NumberFormat("en");
 const CLOCK = /** @type {const} */ ({ hour: "2-digit", minute: "2-digit", second: "2-digit", hourCycle: "h23" });
 const today = new Intl.DateTimeFormat("en", CLOCK);
 const thisYear = new Intl.DateTimeFormat("en", { ...CLOCK, month: "short", day: "numeric" });
-const complete = new Intl.DateTimeFormat("en", { ...CLOCK, year: "numeric", month: "short", day: "numeric", timeZoneName: "short" });
+const complete = new Intl.DateTimeFormat("en", {
+  ...CLOCK,
+  year: "numeric",
+  month: "short",
+  day: "numeric",
+  timeZoneName: "short",
+});
 
-/** "12,345" @param {number} value */
+/**
+ * "12,345"
+ * @param {number} value
+ */
 export function number(value) {
   return numbers.format(value);
 }
 
-/** "1 task", "2 tasks" @param {number} count @param {string} noun */
+/**
+ * "1 task", "2 tasks"
+ * @param {number} count @param {string} noun
+ */
 export function plural(count, noun, many = `${noun}s`) {
   return `${number(count)} ${count === 1 ? noun : many}`;
 }
 
-/** "1.5 MiB" @param {number} count */
+/**
+ * "1.5 MiB"
+ * @param {number} count
+ */
 export function bytes(count) {
   const power = Math.min(4, Math.floor(Math.log2(Math.max(count, 1)) / 10));
   return `${Number((count / 1024 ** power).toFixed(1))} ${["B", "KiB", "MiB", "GiB", "TiB"][power]}`;
 }
 
-/** "250ms", "4.2s", "3m 05s", "2h 10m", "3d 4h" @param {number} ms */
+/**
+ * "250ms", "4.2s", "3m 05s", "2h 10m", "3d 4h"
+ * @param {number} ms
+ */
 export function duration(ms) {
   const s = Math.floor(ms / 1000);
   const two = (/** @type {number} */ value) => String(Math.floor(value)).padStart(2, "0");
@@ -34,7 +52,7 @@ export function duration(ms) {
   if (s < 10) return `${Math.floor(ms / 100) / 10}s`;
   if (s < 60) return `${s}s`;
   if (s < 3600) return `${Math.floor(s / 60)}m ${two(s % 60)}s`;
-  if (s < 86400) return `${Math.floor(s / 3600)}h ${two(s / 60 % 60)}m`;
+  if (s < 86400) return `${Math.floor(s / 3600)}h ${two((s / 60) % 60)}m`;
   return `${Math.floor(s / 86400)}d ${Math.floor(s / 3600) % 24}h`;
 }
 
@@ -43,7 +61,10 @@ export function millis(time) {
   return new Date(time).getTime();
 }
 
-/** "14:03:09" for today, otherwise with the date. @param {string | number} time */
+/**
+ * "14:03:09" for today, otherwise with the date.
+ * @param {string | number} time
+ */
 export function clock(time) {
   const date = new Date(time);
   const now = new Date();
@@ -51,12 +72,18 @@ export function clock(time) {
   return (date.getFullYear() === now.getFullYear() ? thisYear : complete).format(date);
 }
 
-/** "Dec 26, 2026, 14:03:09 GMT+1" @param {string | number} time */
+/**
+ * "Dec 26, 2026, 14:03:09 GMT+1"
+ * @param {string | number} time
+ */
 export function fullTime(time) {
   return complete.format(new Date(time));
 }
 
-/** "5m ago", "in 2h" @param {string | number} time */
+/**
+ * "5m ago", "in 2h"
+ * @param {string | number} time
+ */
 export function relative(time) {
   const ms = Date.now() - millis(time);
   const s = Math.floor(Math.abs(ms) / 1000);
@@ -71,22 +98,35 @@ export function none() {
   return h("span.muted", null, "–");
 }
 
-/** A relative time that keeps itself current. @param {Time} time */
+/**
+ * A relative time that keeps itself current.
+ * @param {Time} time
+ */
 export function ago(time) {
   if (!time) return none();
   const datetime = new Date(time).toISOString();
   return h("time", { datetime, title: fullTime(time), "data-ago": datetime }, relative(time));
 }
 
-/** An absolute time. @param {Time} time */
+/**
+ * An absolute time.
+ * @param {Time} time
+ */
 export function at(time) {
   return time ? h("time", { datetime: new Date(time).toISOString(), title: fullTime(time) }, clock(time)) : none();
 }
 
-/** The time between two moments. Without an end, it keeps counting. @param {Time} start @param {Time} [end] */
+/**
+ * The time between two moments. Without an end, it keeps counting.
+ * @param {Time} start @param {Time} [end]
+ */
 export function elapsed(start, end) {
   if (!start) return none();
-  return h("span.nowrap", { "data-since": end ? null : millis(start) }, duration((end ? millis(end) : Date.now()) - millis(start)));
+  return h(
+    "span.nowrap",
+    { "data-since": end ? null : millis(start) },
+    duration((end ? millis(end) : Date.now()) - millis(start)),
+  );
 }
 
 setInterval(() => {

@@ -42,7 +42,10 @@ export const ICONS = {
   signout: "M6.5 2.25h-4v11.5h4M6.5 8H14M11 5l3 3l-3 3",
 };
 
-/** A decorative icon. Put text next to it. @param {string} name */
+/**
+ * A decorative icon. Put text next to it.
+ * @param {string} name
+ */
 export function icon(name) {
   return h("svg.icon", { viewBox: "0 0 16 16", "aria-hidden": true }, h("path", { d: ICONS[name] || ICONS.info }));
 }

@@ -12,12 +12,18 @@ export const href = {
   worker: (/** @type {string} */ name) => `#/workers/${encodeURIComponent(name)}`,
 };
 
-/** Quotes words for a POSIX shell. @param {string[]} words */
+/**
+ * Quotes words for a POSIX shell.
+ * @param {string[]} words
+ */
 export function shellQuote(words) {
   return words.map((word) => (/^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replace(/'/g, "'\\''")}'`)).join(" ");
 }
 
-/** The command without the `sh -c` around it. @param {{argv?: string[]}} task */
+/**
+ * The command without the `sh -c` around it.
+ * @param {{argv?: string[]}} task
+ */
 export function commandText({ argv = [] }) {
   return argv.length === 3 && /^(\/bin\/)?sh$/.test(argv[0]) && argv[1] === "-c" ? argv[2] : shellQuote(argv);
 }
@@ -30,5 +36,11 @@ export function taskName(task) {
 
 /** @param {Parameters<typeof taskName>[0]} task */
 export function taskLink(task) {
-  return h("a.task-link", { href: href.task(task.id) }, h("bdi", null, taskName(task)), " ", h("span.id", null, `#${task.id}`));
+  return h(
+    "a.task-link",
+    { href: href.task(task.id) },
+    h("bdi", null, taskName(task)),
+    " ",
+    h("span.id", null, `#${task.id}`),
+  );
 }

@@ -54,7 +54,10 @@ async function recover() {
   for (;;) {
     setConnected(false);
     await sleep(RETRY_MS);
-    const error = await get("/whoami").then(() => null, (/** @type {import("./api.js").ApiError} */ reason) => reason);
+    const error = await get("/whoami").then(
+      () => null,
+      (/** @type {import("./api.js").ApiError} */ reason) => reason,
+    );
     if (!error || !error.unreachable) break;
     leaderMoved = error.status === 307;
   }
@@ -62,10 +65,17 @@ async function recover() {
   changed();
 }
 
-/** Reads the stream until it ends. EventSource would hide the keep-alives. @param {AbortSignal} signal */
+/**
+ * Reads the stream until it ends. EventSource would hide the keep-alives.
+ * @param {AbortSignal} signal
+ */
 async function readStream(signal) {
-  const response = await fetch(apiUrl("/events", { coalesce: 1 }),
-    { headers: { Accept: "text/event-stream" }, cache: "no-store", redirect: "manual", signal });
+  const response = await fetch(apiUrl("/events", { coalesce: 1 }), {
+    headers: { Accept: "text/event-stream" },
+    cache: "no-store",
+    redirect: "manual",
+    signal,
+  });
   if (!response.ok || !response.body) return;
   const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
   let partial = "";
@@ -91,7 +101,10 @@ async function lead(signal) {
   }
 }
 
-/** Browsers offer locks only on HTTPS and on loopback. Elsewhere, the tab polls. @param {AbortSignal} signal */
+/**
+ * Browsers offer locks only on HTTPS and on loopback. Elsewhere, the tab polls.
+ * @param {AbortSignal} signal
+ */
 async function poll(signal) {
   while (!signal.aborted) {
     changed();
@@ -110,7 +123,10 @@ function followIfVisible() {
   changed();
 }
 
-/** Starts or stops following the cluster. @param {boolean} value */
+/**
+ * Starts or stops following the cluster.
+ * @param {boolean} value
+ */
 export function follow(value) {
   enabled = value;
   followIfVisible();

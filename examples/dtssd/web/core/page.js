@@ -28,17 +28,26 @@ export class Page {
     if (!this.signal.aborted) document.title = `${title} · dtss`;
   }
 
-  /** A GET request that is cancelled with the page. @param {string} path @param {import("./api.js").Query} [query] */
+  /**
+   * A GET request that is cancelled with the page.
+   * @param {string} path @param {import("./api.js").Query} [query]
+   */
   get(path, query) {
     return get(path, query, this.signal);
   }
 
-  /** The link to this page with some parameters changed. Empty ones are removed. @param {import("./api.js").Query} changes */
+  /**
+   * The link to this page with some parameters changed. Empty ones are removed.
+   * @param {import("./api.js").Query} changes
+   */
   href(changes) {
     return `#${this.path}${queryString({ ...this.query, ...changes })}`;
   }
 
-  /** Changes the query without adding to the history. @param {import("./api.js").Query} changes */
+  /**
+   * Changes the query without adding to the history.
+   * @param {import("./api.js").Query} changes
+   */
   setQuery(changes) {
     history.replaceState(null, "", this.href(changes));
     window.dispatchEvent(new Event("hashchange"));
@@ -61,7 +70,10 @@ export class Page {
     let urgent = true;
     let wake = () => {};
 
-    const refresh = () => { urgent = true; wake(); };
+    const refresh = () => {
+      urgent = true;
+      wake();
+    };
     const redraw = () => {
       if (signal.aborted) return;
       const error = failure instanceof ApiError ? failure : null;
@@ -70,20 +82,32 @@ export class Page {
         return;
       }
       const reported = error && error.unreachable; // The banner reports a lost connection.
-      patch(root, failure instanceof Error && !reported && notice("bad", `Could not update this page: ${failure.message}`),
-        render(loaded.data));
+      patch(
+        root,
+        failure instanceof Error && !reported && notice("bad", `Could not update this page: ${failure.message}`),
+        render(loaded.data),
+      );
       if (after) after(loaded.data);
     };
     /** @param {number} ms @param {() => boolean} done */
-    const wait = (ms, done) => done() || Promise.race([
-      sleep(ms), new Promise((resolve) => { wake = () => done() && resolve(null); })]);
+    const wait = (ms, done) =>
+      done() ||
+      Promise.race([
+        sleep(ms),
+        new Promise((resolve) => {
+          wake = () => done() && resolve(null);
+        }),
+      ]);
 
     const run = async () => {
       while (!signal.aborted) {
         if (urgent || !document.hidden) {
           const { query } = this;
           stale = urgent = false;
-          const result = await load().then((data) => ({ data, error: null }), (error) => ({ data: null, error }));
+          const result = await load().then(
+            (data) => ({ data, error: null }),
+            (error) => ({ data: null, error }),
+          );
           if (query !== this.query) continue;
           failure = result.error;
           if (!failure) loaded = { data: /** @type {T} */ (result.data) };
@@ -93,7 +117,14 @@ export class Page {
         await wait(idleMs - roundMs, () => urgent || stale);
       }
     };
-    updates.addEventListener("change", () => { stale = true; wake(); }, { signal });
+    updates.addEventListener(
+      "change",
+      () => {
+        stale = true;
+        wake();
+      },
+      { signal },
+    );
     updates.addEventListener("action", refresh, { signal });
     this.events.addEventListener("query", refresh);
     redraw();

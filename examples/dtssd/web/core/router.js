@@ -45,7 +45,10 @@ async function mount(page, view) {
     if (!page.signal.aborted) module.default(page);
   } catch (error) {
     // A browser remembers a failed import until the page is reloaded.
-    patch(page.root, errorState(error, () => location.reload()));
+    patch(
+      page.root,
+      errorState(error, () => location.reload()),
+    );
     updates.addEventListener("connection", () => connected && location.reload(), { signal: page.signal });
   }
 }
@@ -74,5 +77,9 @@ export function route() {
   window.scrollTo(0, 0);
   current.setTitle(found ? found.view[0].toUpperCase() + found.view.slice(1) : "Page not found");
   if (found) mount(current, found.view);
-  else patch(current.root, emptyState("Page not found", `There is no page at ${path}.`, h("a.button", { href: "#/" }, "Go to the overview")));
+  else
+    patch(
+      current.root,
+      emptyState("Page not found", `There is no page at ${path}.`, h("a.button", { href: "#/" }, "Go to the overview")),
+    );
 }

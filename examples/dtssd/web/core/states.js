@@ -7,8 +7,18 @@ import { icon } from "./icons.js";
 
 /** @type {Record<string, Tone>} */
 export const TONES = {
-  blocked: "wait", held: "warn", delayed: "wait", ready: "wait", leased: "busy", running: "busy",
-  succeeded: "ok", failed: "bad", cancelled: "neutral", skipped: "neutral", expired: "bad", quarantined: "bad",
+  blocked: "wait",
+  held: "warn",
+  delayed: "wait",
+  ready: "wait",
+  leased: "busy",
+  running: "busy",
+  succeeded: "ok",
+  failed: "bad",
+  cancelled: "neutral",
+  skipped: "neutral",
+  expired: "bad",
+  quarantined: "bad",
 };
 export const STATES = Object.keys(TONES);
 export const WAITING = ["blocked", "held", "delayed", "ready"];
@@ -33,8 +43,22 @@ export const CAUSES = {
   rule: "Matched a quarantine rule",
 };
 
-/** Only signals whose numbers are the same on all supported systems. @type {Record<number, string>} */
-const SIGNALS = { 1: "HUP", 2: "INT", 3: "QUIT", 4: "ILL", 6: "ABRT", 8: "FPE", 9: "KILL", 11: "SEGV", 13: "PIPE", 15: "TERM" };
+/**
+ * Only signals whose numbers are the same on all supported systems.
+ * @type {Record<number, string>}
+ */
+const SIGNALS = {
+  1: "HUP",
+  2: "INT",
+  3: "QUIT",
+  4: "ILL",
+  6: "ABRT",
+  8: "FPE",
+  9: "KILL",
+  11: "SEGV",
+  13: "PIPE",
+  15: "TERM",
+};
 
 /** @param {string} state */
 export function isFinished(state) {
@@ -56,9 +80,13 @@ export function stateBadge(state) {
   return badge(TONES[state] || "neutral", state, capitalize(state));
 }
 
-/** How a task or an attempt ended, such as "Exited with status 3". @param {{cause?: string, exit_code?: number, signal?: number}} end */
+/**
+ * How a task or an attempt ended, such as "Exited with status 3".
+ * @param {{cause?: string, exit_code?: number, signal?: number}} end
+ */
 export function outcome({ cause = "", exit_code: status, signal }) {
   if (cause === "exit" && status !== undefined) return `Exited with status ${status}`;
-  if (cause === "signal" && signal) return `Killed by signal ${signal}${SIGNALS[signal] ? ` (SIG${SIGNALS[signal]})` : ""}`;
+  if (cause === "signal" && signal)
+    return `Killed by signal ${signal}${SIGNALS[signal] ? ` (SIG${SIGNALS[signal]})` : ""}`;
   return CAUSES[cause] || cause;
 }

@@ -16,7 +16,10 @@ function apply(name) {
   themeEvents.dispatchEvent(new Event("change"));
 }
 
-/** The browser throws if the reader has disabled storage. @param {(storage: Storage) => void} use */
+/**
+ * The browser throws if the reader has disabled storage.
+ * @param {(storage: Storage) => void} use
+ */
 function withStorage(use) {
   try {
     use(localStorage);
@@ -30,7 +33,10 @@ export function nextTheme() {
   withStorage((storage) => storage.setItem(KEY, theme));
 }
 
-/** Resolves a colour token of app.css, such as "ok" or "border", for use on a canvas. @param {string} token */
+/**
+ * Resolves a colour token of app.css, such as "ok" or "border", for use on a canvas.
+ * @param {string} token
+ */
 export function color(token) {
   const probe = document.body.appendChild(element("span", { style: { color: `var(--${token})` } }));
   const value = getComputedStyle(probe).color;

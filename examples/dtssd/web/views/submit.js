@@ -30,7 +30,8 @@ function parsePairs(text) {
   text.split("\n").forEach((line, i) => {
     const found = /^\s*([^=\s]+)=(.*)$/.exec(line);
     if (!found && line.trim()) throw new Error(`Line ${i + 1}: expected NAME=VALUE, not “${line}”.`);
-    if (found && pairs.has(found[1])) throw new Error(`Line ${i + 1}: ${found[1]} is set twice. Remove one of the lines.`);
+    if (found && pairs.has(found[1]))
+      throw new Error(`Line ${i + 1}: ${found[1]} is set twice. Remove one of the lines.`);
     if (found) pairs.set(found[1], found[2]);
   });
   return Object.fromEntries(pairs);
@@ -41,14 +42,33 @@ function parsePairs(text) {
  * @type {Record<string, {label: string, hint?: string, example?: string, rows?: number, parse?: (text: string) => unknown}>}
  */
 const INPUTS = {
-  argv: { label: "Command", rows: 4, example: "echo hello", hint: "A worker runs it with sh -c.", parse: (text) => ["sh", "-c", text] },
+  argv: {
+    label: "Command",
+    rows: 4,
+    example: "echo hello",
+    hint: "A worker runs it with sh -c.",
+    parse: (text) => ["sh", "-c", text],
+  },
   name: { label: "Name", hint: "Optional. The task list searches by name." },
   queue: { label: "Queue", example: "default" },
   retry: { label: "Retries", example: "0", parse: (text) => ({ attempts_max: parseInteger(text, 0, 999) + 1 }) },
   timeout_ms: { label: "Time limit", hint: "For each attempt, such as 90s or 2h.", parse: parseDuration },
-  not_before: { label: "Delay", hint: "Before the start, such as 10m.", parse: (text) => `+${Math.ceil(parseDuration(text) / 1000)}s` },
-  priority: { label: "Priority", example: "0", hint: "A higher priority starts first.", parse: (text) => parseInteger(text, -(2 ** 31), 2 ** 31 - 1) },
-  tags: { label: "Required tags", hint: "The worker needs all of them. Separate them with commas.", parse: (text) => text.split(/[\s,]+/).filter(Boolean) },
+  not_before: {
+    label: "Delay",
+    hint: "Before the start, such as 10m.",
+    parse: (text) => `+${Math.ceil(parseDuration(text) / 1000)}s`,
+  },
+  priority: {
+    label: "Priority",
+    example: "0",
+    hint: "A higher priority starts first.",
+    parse: (text) => parseInteger(text, -(2 ** 31), 2 ** 31 - 1),
+  },
+  tags: {
+    label: "Required tags",
+    hint: "The worker needs all of them. Separate them with commas.",
+    parse: (text) => text.split(/[\s,]+/).filter(Boolean),
+  },
   cwd: { label: "Working directory", hint: "On the worker (default: a new directory)." },
   env: { label: "Environment", rows: 3, hint: "One NAME=VALUE on each line.", parse: parsePairs },
   labels: { label: "Labels", rows: 3, hint: "One NAME=VALUE on each line.", parse: parsePairs },
@@ -76,8 +96,16 @@ function input(name, problem) {
   const { label, hint, example, rows } = INPUTS[name];
   const invalid = problem.field === name;
   const props = { name, placeholder: example, "aria-invalid": invalid, spellcheck: "false", autocapitalize: "off" };
-  const control = name === "queue" && principal.queues ? h("select", { name }, principal.queues.map((queue) => h("option", null, queue)))
-    : rows ? h("textarea.mono", { ...props, rows }) : h("input", props);
+  const control =
+    name === "queue" && principal.queues
+      ? h(
+          "select",
+          { name },
+          principal.queues.map((queue) => h("option", null, queue)),
+        )
+      : rows
+        ? h("textarea.mono", { ...props, rows })
+        : h("input", props);
   return field(label, control, invalid ? h("span.toned.tone-bad", { role: "alert" }, problem.text) : hint);
 }
 
@@ -86,7 +114,18 @@ export default function submit(page) {
   const header = pageHeader("Submit a task", { parent: ["Tasks", href.tasks()] });
   page.setTitle("Submit a task");
   if (!can("submit")) {
-    patch(page.root, header, h("div.card", null, emptyState("Not allowed", `The role ${principal.role} may not submit tasks. Ask an admin for a submitter token.`)));
+    patch(
+      page.root,
+      header,
+      h(
+        "div.card",
+        null,
+        emptyState(
+          "Not allowed",
+          `The role ${principal.role} may not submit tasks. Ask an admin for a submitter token.`,
+        ),
+      ),
+    );
     return;
   }
   // With this key, a second click or a repeat after a lost response cannot create a second task.
@@ -106,20 +145,43 @@ export default function submit(page) {
       const control = form.elements.namedItem(name);
       draw({ field: name in INPUTS ? name : "", text: errorText(error) });
       if (!(control instanceof HTMLElement)) return;
-      form.querySelectorAll("details").forEach((details) => { details.open = details.open || details.contains(control); });
+      form.querySelectorAll("details").forEach((details) => {
+        details.open = details.open || details.contains(control);
+      });
       control.focus();
     }
   };
   /** @param {{field: string, text: string}} problem */
   const draw = (problem) => {
     const [command, name, queue, ...others] = Object.keys(INPUTS).map((each) => input(each, problem));
-    patch(page.root, header, h("form.submit.card", { onsubmit },
-      command,
-      h("div.pairs", null, name, queue),
-      h("details", null, h("summary", null, "More options"), h("div.pairs", null, others,
-        h("label.row", null, h("input", { type: "checkbox", name: "hold" }), "Hold until released"))),
-      problem.text && !problem.field && notice("bad", problem.text),
-      h("div.actions", null, h("button.button.primary", null, "Submit"), h("a.button.quiet", { href: href.tasks() }, "Back to the tasks"))));
+    patch(
+      page.root,
+      header,
+      h(
+        "form.submit.card",
+        { onsubmit },
+        command,
+        h("div.pairs", null, name, queue),
+        h(
+          "details",
+          null,
+          h("summary", null, "More options"),
+          h(
+            "div.pairs",
+            null,
+            others,
+            h("label.row", null, h("input", { type: "checkbox", name: "hold" }), "Hold until released"),
+          ),
+        ),
+        problem.text && !problem.field && notice("bad", problem.text),
+        h(
+          "div.actions",
+          null,
+          h("button.button.primary", null, "Submit"),
+          h("a.button.quiet", { href: href.tasks() }, "Back to the tasks"),
+        ),
+      ),
+    );
   };
   draw({ field: "", text: "" });
   /** @type {HTMLElement} */ (page.root.querySelector("textarea")).focus();

@@ -7,7 +7,16 @@ import { href, taskName } from "../core/links.js";
 import { FAILURES, isFinished, stateBadge } from "../core/states.js";
 import { notice, pageHeader } from "../core/widgets.js";
 import { OPERATIONS, taskButton } from "./task_actions.js";
-import { commandCard, dependenciesCard, dependentsCard, detailsCard, indicesCard, resultCard, stepsCard, timelineCard } from "./task_details.js";
+import {
+  commandCard,
+  dependenciesCard,
+  dependentsCard,
+  detailsCard,
+  indicesCard,
+  resultCard,
+  stepsCard,
+  timelineCard,
+} from "./task_details.js";
 import { lastAttempt } from "./task_model.js";
 import { outputCard } from "./task_output.js";
 import { diagnoser, whyPanel } from "./task_why.js";
@@ -24,18 +33,29 @@ function header(page, task) {
   return pageHeader(h("bdi", null, taskName(task)), {
     parent: ["Tasks", href.tasks()],
     badge: stateBadge(task.state),
-    subtitle: [`Task ${task.id}`, group && [" in workflow ", h("a", { href: href.workflow(group) }, group)],
-      task.finished_at ? ", finished " : ", submitted ", ago(task.finished_at || task.created_at)],
+    subtitle: [
+      `Task ${task.id}`,
+      group && [" in workflow ", h("a", { href: href.workflow(group) }, group)],
+      task.finished_at ? ", finished " : ", submitted ",
+      ago(task.finished_at || task.created_at),
+    ],
     // A retry of a skipped task would be skipped again. The explanation offers to retry the dependency instead.
-    actions: Object.keys(OPERATIONS).filter((name) => name !== "retry" || !task.culprit)
+    actions: Object.keys(OPERATIONS)
+      .filter((name) => name !== "retry" || !task.culprit)
       .map((name) => taskButton(name, task, page.signal, { kind: name === primary ? "primary" : "" })),
   });
 }
 
-/** Loads the steps and the result. @param {Page} page @param {Task} task */
+/**
+ * Loads the steps and the result.
+ * @param {Page} page @param {Task} task
+ */
 async function loadProducts(page, task) {
-  const readResult = () => request("GET", `/tasks/${task.id}/result`, { signal: page.signal }, (response) => response.arrayBuffer())
-    .catch((error) => (error instanceof ApiError && error.status >= 400 && error.status < 500 ? null : Promise.reject(error)));
+  const readResult = () =>
+    request("GET", `/tasks/${task.id}/result`, { signal: page.signal }, (response) => response.arrayBuffer()).catch(
+      (error) =>
+        error instanceof ApiError && error.status >= 400 && error.status < 500 ? null : Promise.reject(error),
+    );
   const [steps, result] = await Promise.all([
     lastAttempt(task) && optional(page.get(`/tasks/${task.id}/steps`)),
     task.state === "succeeded" && !task.indices ? readResult() : null,
@@ -75,11 +95,35 @@ export default function taskPage(page) {
     load,
     render: ({ task, diagnosis, dependencies, dependents, steps, result }) => [
       header(page, task),
-      task.retried_by && notice("busy", "This task was retried as ", h("a", { href: href.task(task.retried_by) }, `task ${task.retried_by}`), "."),
-      h("div.task-layout", null,
-        h("div.stack", null, whyPanel(page, diagnosis), indicesCard(task), resultCard(task, result), output, commandCard(task)),
-        h("div.stack", null, timelineCard(page, task), stepsCard(steps), dependenciesCard(task, dependencies.tasks),
-          dependentsCard(task, dependents), detailsCard(task))),
+      task.retried_by &&
+        notice(
+          "busy",
+          "This task was retried as ",
+          h("a", { href: href.task(task.retried_by) }, `task ${task.retried_by}`),
+          ".",
+        ),
+      h(
+        "div.task-layout",
+        null,
+        h(
+          "div.stack",
+          null,
+          whyPanel(page, diagnosis),
+          indicesCard(task),
+          resultCard(task, result),
+          output,
+          commandCard(task),
+        ),
+        h(
+          "div.stack",
+          null,
+          timelineCard(page, task),
+          stepsCard(steps),
+          dependenciesCard(task, dependencies.tasks),
+          dependentsCard(task, dependents),
+          detailsCard(task),
+        ),
+      ),
     ],
     after: () => output && output.dispatchEvent(new Event("shown")),
   });

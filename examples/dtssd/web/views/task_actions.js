@@ -11,22 +11,52 @@ import { button } from "../core/widgets.js";
 
 /** @typedef {import("./task_model.js").Task} Task */
 /** @typedef {import("../core/api.js").Query} Query */
-/** @typedef {{label: string, past: string, icon: string, states: string[], effect: string, danger?: boolean}} Operation */
+/**
+ * @typedef {{label: string, past: string, icon: string, states: string[], effect: string, danger?: boolean}} Operation
+ */
 
 const FINISHED = STATES.filter(isFinished);
 
 /** @type {Record<string, Operation>} */
 export const OPERATIONS = {
-  retry: { label: "Retry", past: "Retried", icon: "retry", states: FINISHED,
-    effect: "A retry runs the command again as a new task. Tasks that were skipped because of the old task run after it." },
-  hold: { label: "Hold", past: "Held", icon: "pause", states: WAITING.filter((state) => state !== "held"),
-    effect: "A held task does not start until you release it." },
-  release: { label: "Release", past: "Released", icon: "play", states: ["held"],
-    effect: "A released task starts as soon as its dependencies and a worker allow." },
-  cancel: { label: "Cancel", past: "Cancelled", icon: "cancelled", states: [...WAITING, ...ACTIVE], danger: true,
-    effect: "Cancelling stops a running process. Tasks that need a cancelled task to succeed are skipped." },
-  remove: { label: "Remove", past: "Removed", icon: "remove", states: FINISHED, danger: true,
-    effect: "Removing deletes a task with its output and its result. This cannot be undone." },
+  retry: {
+    label: "Retry",
+    past: "Retried",
+    icon: "retry",
+    states: FINISHED,
+    effect:
+      "A retry runs the command again as a new task. Tasks that were skipped because of the old task run after it.",
+  },
+  hold: {
+    label: "Hold",
+    past: "Held",
+    icon: "pause",
+    states: WAITING.filter((state) => state !== "held"),
+    effect: "A held task does not start until you release it.",
+  },
+  release: {
+    label: "Release",
+    past: "Released",
+    icon: "play",
+    states: ["held"],
+    effect: "A released task starts as soon as its dependencies and a worker allow.",
+  },
+  cancel: {
+    label: "Cancel",
+    past: "Cancelled",
+    icon: "cancelled",
+    states: [...WAITING, ...ACTIVE],
+    danger: true,
+    effect: "Cancelling stops a running process. Tasks that need a cancelled task to succeed are skipped.",
+  },
+  remove: {
+    label: "Remove",
+    past: "Removed",
+    icon: "remove",
+    states: FINISHED,
+    danger: true,
+    effect: "Removing deletes a task with its output and its result. This cannot be undone.",
+  },
 };
 
 /** @param {string} name @param {Task} task */
@@ -39,7 +69,8 @@ async function applyToOne(name, task, signal) {
   const { label, past, effect, danger } = OPERATIONS[name];
   const body = [h("p", null, h("strong", null, taskName(task))), h("p", null, effect)];
   const risky = danger || task.state === "succeeded";
-  if (risky && !await confirm({ title: `${label} task ${task.id}?`, body, action: `${label} task`, danger })) return null;
+  if (risky && !(await confirm({ title: `${label} task ${task.id}?`, body, action: `${label} task`, danger })))
+    return null;
   const response = await post(`/tasks/${task.id}/${name}`);
   if (!signal.aborted && name === "retry") location.hash = href.task(response.id);
   if (!signal.aborted && name === "remove") location.replace(href.tasks());
@@ -48,11 +79,14 @@ async function applyToOne(name, task, signal) {
 
 /**
  * The button for an operation on one task, if the state and the role allow it.
- * @param {string} name @param {Task} task @param {AbortSignal} signal @param {{label?: string, kind?: string}} [options]
+ * @param {string} name @param {Task} task @param {AbortSignal} signal @param {{label?: string, kind?: string}} options
  */
 export function taskButton(name, task, signal, { label = OPERATIONS[name].label, kind } = {}) {
   const { icon, danger } = OPERATIONS[name];
-  return allows(name, task) && button(label, () => act(() => applyToOne(name, task, signal)), { icon, kind: kind || (danger ? "danger" : "") });
+  return (
+    allows(name, task) &&
+    button(label, () => act(() => applyToOne(name, task, signal)), { icon, kind: kind || (danger ? "danger" : "") })
+  );
 }
 
 /**
@@ -84,7 +118,9 @@ export async function applyToMany(name, query, { scope, report, signal }) {
   await act(async () => {
     report("Counting…");
     const counting = bulk(name, { ...query, dry_run: "yes" }, (count) => report(`Counting… ${number(count)}`), signal);
-    const { found, start } = await counting.catch((error) => (signal.aborted ? { found: 0, start: "" } : Promise.reject(error)));
+    const { found, start } = await counting.catch((error) =>
+      signal.aborted ? { found: 0, start: "" } : Promise.reject(error),
+    );
     if (signal.aborted) return null;
     if (found === 0) return `There are no tasks to ${name}.`;
     report("");
@@ -93,7 +129,9 @@ export async function applyToMany(name, query, { scope, report, signal }) {
     confirmed = Boolean(await confirm({ title: `${label} ${tasks}?`, body, action: `${label} ${tasks}`, danger }));
     if (!confirmed) return null;
     // Starting at the cursor of the count leaves out the tasks that were submitted while the dialog was open.
-    const { done } = await bulk(name, { ...query, after: start }, (count) => report(`${number(count)} of ${number(found)} done…`));
+    const { done } = await bulk(name, { ...query, after: start }, (count) =>
+      report(`${number(count)} of ${number(found)} done…`),
+    );
     const reason = name === "remove" ? "changed in the meantime, or needed by a dependent" : "changed in the meantime";
     return `${past} ${plural(done, "task")}.${done < found ? ` Left out ${number(found - done)} (${reason}).` : ""}`;
   });

@@ -7,7 +7,8 @@ import { library } from "../core/library.js";
 /** @typedef {{text: string, bold: boolean, italic: boolean, underline: boolean, fg: Colour, bg: Colour}} Fragment */
 
 /* eslint-disable no-control-regex */
-const SEQUENCE = /\x1b(?:\[[0-?]*[ -/]*[@-~]|\][^\x07\x1b\n]*(?:\x07|\x1b\\)?|[ -/]*[0-Z\\^-~]|\[[0-?]*)?|[\x00-\x08\x0b\x0c\x0e-\x1a\x1c-\x1f]/g;
+const SEQUENCE =
+  /\x1b(?:\[[0-?]*[ -/]*[@-~]|\][^\x07\x1b\n]*(?:\x07|\x1b\\)?|[ -/]*[0-Z\\^-~]|\[[0-?]*)?|[\x00-\x08\x0b\x0c\x0e-\x1a\x1c-\x1f]/g;
 const STYLE = /^\x1b\[[\d;]*m$/;
 /* eslint-enable no-control-regex */
 
@@ -18,9 +19,14 @@ const STYLES_MAX = 5000;
 let AnsiUp = null;
 
 /** Settles when it is known whether colours are available. */
-export const coloursReady = library("ansi_up.js").then((found) => { AnsiUp = found; });
+export const coloursReady = library("ansi_up.js").then((found) => {
+  AnsiUp = found;
+});
 
-/** A carriage return overwrites its line, as in a progress bar. @param {string} line */
+/**
+ * A carriage return overwrites its line, as in a progress bar.
+ * @param {string} line
+ */
 function lastVersion(line) {
   return line.split("\r").filter(Boolean).pop() || "";
 }
@@ -35,13 +41,19 @@ function css(colour) {
 function styled({ text, bold, italic, underline, fg, bg }) {
   if (!bold && !italic && !underline && !fg && !bg) return text;
   const light = bg && bg.rgb.some((level) => level > 120);
-  return h("span", { style: {
-    color: css(fg) || (light ? "var(--terminal)" : ""),
-    "background-color": css(bg),
-    "font-weight": bold ? "700" : "",
-    "font-style": italic ? "italic" : "",
-    "text-decoration": underline ? "underline" : "",
-  } }, text);
+  return h(
+    "span",
+    {
+      style: {
+        color: css(fg) || (light ? "var(--terminal)" : ""),
+        "background-color": css(bg),
+        "font-weight": bold ? "700" : "",
+        "font-style": italic ? "italic" : "",
+        "text-decoration": underline ? "underline" : "",
+      },
+    },
+    text,
+  );
 }
 
 /** Remembers the current style from one piece of output to the next. */
@@ -50,10 +62,16 @@ export class Painter {
     this.parser = AnsiUp && new AnsiUp();
   }
 
-  /** @param {string} output @param {boolean} [provisional] The same text will be painted again, so the style must not advance. */
+  /**
+   * @param {string} output
+   * @param {boolean} [provisional] The same text will be painted again, so the style must not advance.
+   */
   paint(output, provisional = false) {
     let styles = 0;
-    const text = output.split("\n").map(lastVersion).join("\n")
+    const text = output
+      .split("\n")
+      .map(lastVersion)
+      .join("\n")
       .replace(SEQUENCE, (sequence) => (STYLE.test(sequence) && ++styles ? sequence : ""));
     if (!this.parser || styles > STYLES_MAX) return [text.replace(SEQUENCE, "")];
     const parser = provisional ? Object.create(this.parser) : this.parser;

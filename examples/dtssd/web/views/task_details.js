@@ -18,44 +18,103 @@ const ATTEMPTS_SHOWN = 20;
 const STEPS_SHOWN = 200;
 
 /** @type {Record<string, string>} */
-const CONDITIONS = { any: "any outcome", notok: "must fail", except: "must fail because of its worker", started: "must start", each: "index by index" };
+const CONDITIONS = {
+  any: "any outcome",
+  notok: "must fail",
+  except: "must fail because of its worker",
+  started: "must start",
+  each: "index by index",
+};
 
-/** @param {string} key @param {string} state @param {Child} title @param {string | undefined} time @param {...Child} details */
+/**
+ * @param {string} key
+ * @param {string} state
+ * @param {Child} title
+ * @param {string | undefined} time
+ * @param {...Child} details
+ */
 function moment(key, state, title, time, ...details) {
-  return h("li", { key }, h(`span.toned.tone-${TONES[state] || "neutral"}`, null, icon(state)),
-    h("div", null, h("div.moment", null, h("span", null, title), time && h("span.muted", null, at(time))), details));
+  return h(
+    "li",
+    { key },
+    h(`span.toned.tone-${TONES[state] || "neutral"}`, null, icon(state)),
+    h("div", null, h("div.moment", null, h("span", null, title), time && h("span.muted", null, at(time))), details),
+  );
 }
 
 /** @param {import("../core/page.js").Page} page @param {Attempt} attempt @param {string} readySince */
 function attemptMoment(page, attempt, readySince) {
   const { remark, lastLine } = splitDetail(attempt);
   const ended = attempt.state === "ended";
-  const state = !ended ? "running" : hasFailed(attempt) ? "failed" : attempt.cause === "cancel" ? "cancelled" : "succeeded";
+  const state = !ended
+    ? "running"
+    : hasFailed(attempt)
+      ? "failed"
+      : attempt.cause === "cancel"
+        ? "cancelled"
+        : "succeeded";
   const began = attempt.started_at || attempt.granted_at;
-  const showOutput = () => page.root.querySelectorAll("[aria-label=Output]").forEach((node) => node.scrollIntoView({ block: "nearest" }));
-  return moment(`attempt ${attempt.attempt}`, state,
-    [h("a", { href: page.href({ attempt: attempt.attempt }), onclick: showOutput }, `Attempt ${attempt.attempt}`), ": ", ended ? outcome(attempt) : capitalize(attempt.state)], began,
-    h("p.hint", null, `Waited ${duration(millis(began) - millis(readySince))}`,
+  const showOutput = () =>
+    page.root.querySelectorAll("[aria-label=Output]").forEach((node) => node.scrollIntoView({ block: "nearest" }));
+  return moment(
+    `attempt ${attempt.attempt}`,
+    state,
+    [
+      h("a", { href: page.href({ attempt: attempt.attempt }), onclick: showOutput }, `Attempt ${attempt.attempt}`),
+      ": ",
+      ended ? outcome(attempt) : capitalize(attempt.state),
+    ],
+    began,
+    h(
+      "p.hint",
+      null,
+      `Waited ${duration(millis(began) - millis(readySince))}`,
       attempt.started_at && [ended ? ", ran " : ", running for ", elapsed(attempt.started_at, attempt.ended_at)],
-      attempt.worker && [" on ", h("a", { href: href.worker(attempt.worker) }, attempt.worker)]),
-    (lastLine || remark) && h("p.hint.mono.truncate", { title: attempt.detail }, lastLine || remark));
+      attempt.worker && [" on ", h("a", { href: href.worker(attempt.worker) }, attempt.worker)],
+    ),
+    (lastLine || remark) && h("p.hint.mono.truncate", { title: attempt.detail }, lastLine || remark),
+  );
 }
 
 /** @param {import("../core/page.js").Page} page @param {Task} task */
 export function timelineCard(page, task) {
   const { attempts = [] } = task;
   const hidden = Math.max(0, attempts.length - ATTEMPTS_SHOWN);
-  return card("Timeline", null, h("ol.timeline", null,
-    moment("submitted", "plus", task.retry_of ? ["Retry of ", h("a", { href: href.task(task.retry_of) }, `task ${task.retry_of}`)] : "Submitted", task.created_at),
-    hidden > 0 && moment("hidden", "retry", plural(hidden, "earlier attempt"), undefined),
-    attempts.map((attempt, i) => i >= hidden && attemptMoment(page, attempt, (i > 0 && attempts[i - 1].ended_at) || task.created_at)),
-    task.due_at && task.state === "delayed" && moment("due", "delayed", "Due to start", task.due_at),
-    task.finished_at && moment("finished", task.state, capitalize(task.state), task.finished_at)));
+  return card(
+    "Timeline",
+    null,
+    h(
+      "ol.timeline",
+      null,
+      moment(
+        "submitted",
+        "plus",
+        task.retry_of
+          ? ["Retry of ", h("a", { href: href.task(task.retry_of) }, `task ${task.retry_of}`)]
+          : "Submitted",
+        task.created_at,
+      ),
+      hidden > 0 && moment("hidden", "retry", plural(hidden, "earlier attempt"), undefined),
+      attempts.map(
+        (attempt, i) =>
+          i >= hidden && attemptMoment(page, attempt, (i > 0 && attempts[i - 1].ended_at) || task.created_at),
+      ),
+      task.due_at && task.state === "delayed" && moment("due", "delayed", "Due to start", task.due_at),
+      task.finished_at && moment("finished", task.state, capitalize(task.state), task.finished_at),
+    ),
+  );
 }
 
 /** @param {Child[]} items */
 function tags(items) {
-  return items.length > 0 && h("div.tags", null, items.map((item) => h("span.tag", null, item)));
+  return (
+    items.length > 0 &&
+    h(
+      "div.tags",
+      null,
+      items.map((item) => h("span.tag", null, item)),
+    )
+  );
 }
 
 /** @param {[string, number]} resource */
@@ -70,85 +129,209 @@ export function detailsCard(task) {
   const link = (/** @type {string} */ target, /** @type {string} */ text) => h("a", { href: target }, text);
   const limit = (task.retry && task.retry.attempts_max) || 1;
   const env = Object.entries(task.env || {});
-  return card("Details", null, facts([
-    ["Queue", link(href.tasks({ queue: task.queue }), task.queue)],
-    ["Workflow", group && link(href.workflow(group), group)],
-    ["Schedule", schedule && link(href.schedule(schedule), schedule)],
-    ["Array", task.array_of && [`Index ${task.array} of `, link(href.task(task.array_of), `task ${task.array_of}`)]],
-    ["Owner", task.owner && link(href.tasks({ owner: task.owner }), task.owner)],
-    ["Key", task.key && h("span.mono", null, task.key)],
-    ["Priority", task.priority || null],
-    ["Retries", limit > 1 ? `Up to ${number(limit - 1)}` : "None"],
-    ["Time limit", task.timeout_ms ? duration(task.timeout_ms) : "None"],
-    ["Required tags", tags(task.tags || [])],
-    ["Resources", tags(Object.entries(task.resources || {}).map(resourceText))],
-    ["User", task.user],
-    ["Directory", task.cwd && h("span.mono", null, task.cwd)],
-    ["Secrets", tags(task.secrets || [])],
-    ["Labels", tags(Object.entries(labels).map(([name, value]) => link(href.tasks({ label: `${name}=${value}` }), `${name}=${value}`)))],
-    ["Environment", env.length > 0 && h("details", null, h("summary", null, plural(env.length, "variable")),
-      h("pre.plain", null, env.map((pair) => pair.join("=")).join("\n")))],
-  ]));
+  return card(
+    "Details",
+    null,
+    facts([
+      ["Queue", link(href.tasks({ queue: task.queue }), task.queue)],
+      ["Workflow", group && link(href.workflow(group), group)],
+      ["Schedule", schedule && link(href.schedule(schedule), schedule)],
+      ["Array", task.array_of && [`Index ${task.array} of `, link(href.task(task.array_of), `task ${task.array_of}`)]],
+      ["Owner", task.owner && link(href.tasks({ owner: task.owner }), task.owner)],
+      ["Key", task.key && h("span.mono", null, task.key)],
+      ["Priority", task.priority || null],
+      ["Retries", limit > 1 ? `Up to ${number(limit - 1)}` : "None"],
+      ["Time limit", task.timeout_ms ? duration(task.timeout_ms) : "None"],
+      ["Required tags", tags(task.tags || [])],
+      ["Resources", tags(Object.entries(task.resources || {}).map(resourceText))],
+      ["User", task.user],
+      ["Directory", task.cwd && h("span.mono", null, task.cwd)],
+      ["Secrets", tags(task.secrets || [])],
+      [
+        "Labels",
+        tags(
+          Object.entries(labels).map(([name, value]) =>
+            link(href.tasks({ label: `${name}=${value}` }), `${name}=${value}`),
+          ),
+        ),
+      ],
+      [
+        "Environment",
+        env.length > 0 &&
+          h(
+            "details",
+            null,
+            h("summary", null, plural(env.length, "variable")),
+            h("pre.plain", null, env.map((pair) => pair.join("=")).join("\n")),
+          ),
+      ],
+    ]),
+  );
 }
 
 /** @param {Task} task */
 export function commandCard({ id, argv = [], payload }) {
-  return card("Command", null, h("div.stack.tight", null,
-    argv.length > 0 ? copyable(shellQuote(argv)) : h("p.muted", null, "This task has no command. A connected client handles it."),
-    payload && [h("p.hint", { key: "payload" }, "Payload (the first 4 KiB):"), h("pre.plain", null, payload)],
-    h("p.hint", null, "In a terminal: ", h("code", null, `dtss show ${id}`), " ", h("code", null, `dtss logs ${id}`), " ", h("code", null, `dtss why ${id}`))));
+  return card(
+    "Command",
+    null,
+    h(
+      "div.stack.tight",
+      null,
+      argv.length > 0
+        ? copyable(shellQuote(argv))
+        : h("p.muted", null, "This task has no command. A connected client handles it."),
+      payload && [h("p.hint", { key: "payload" }, "Payload (the first 4 KiB):"), h("pre.plain", null, payload)],
+      h(
+        "p.hint",
+        null,
+        "In a terminal: ",
+        h("code", null, `dtss show ${id}`),
+        " ",
+        h("code", null, `dtss logs ${id}`),
+        " ",
+        h("code", null, `dtss why ${id}`),
+      ),
+    ),
+  );
 }
 
 /** @param {string} title @param {Task[]} tasks @param {Child} footer @param {(task: Task) => Child} [note] */
 function relatedCard(title, tasks, footer, note) {
-  return card(title, null, h("ul.related", null, tasks.map((task) =>
-    h("li", { key: task.id }, h("span", null, taskLink(task), note && h("span.hint", null, " ", note(task))), stateBadge(task.state)))), footer);
+  return card(
+    title,
+    null,
+    h(
+      "ul.related",
+      null,
+      tasks.map((task) =>
+        h(
+          "li",
+          { key: task.id },
+          h("span", null, taskLink(task), note && h("span.hint", null, " ", note(task))),
+          stateBadge(task.state),
+        ),
+      ),
+    ),
+    footer,
+  );
 }
 
 /** @param {Task} task @param {Task[]} dependencies */
 export function dependenciesCard({ after = [], after_when: conditions = [] }, dependencies) {
   const others = after.length - dependencies.length;
-  return after.length > 0 && relatedCard("Dependencies", dependencies,
-    others > 0 && h("p.hint.more", null, `${plural(others, "dependency", "dependencies")} not shown. `,
-      h("a", { href: href.tasks({ ids: after.slice(0, 500).join() }) }, after.length > 500 ? "List the first 500" : "List them")),
-    (dependency) => CONDITIONS[conditions[after.indexOf(dependency.id)]]);
+  return (
+    after.length > 0 &&
+    relatedCard(
+      "Dependencies",
+      dependencies,
+      others > 0 &&
+        h(
+          "p.hint.more",
+          null,
+          `${plural(others, "dependency", "dependencies")} not shown. `,
+          h(
+            "a",
+            { href: href.tasks({ ids: after.slice(0, 500).join() }) },
+            after.length > 500 ? "List the first 500" : "List them",
+          ),
+        ),
+      (dependency) => CONDITIONS[conditions[after.indexOf(dependency.id)]],
+    )
+  );
 }
 
 /** @param {Task} task @param {{tasks: Task[], next: number | null}} dependents */
 export function dependentsCard({ id }, { tasks, next }) {
-  return tasks.length > 0 && relatedCard("Dependents", tasks, next && h("p.hint.more", null, h("a", { href: href.tasks({ depends_on: id }) }, "List all dependents")));
+  return (
+    tasks.length > 0 &&
+    relatedCard(
+      "Dependents",
+      tasks,
+      next && h("p.hint.more", null, h("a", { href: href.tasks({ depends_on: id }) }, "List all dependents")),
+    )
+  );
 }
 
 /** @param {Task} task */
 export function indicesCard({ id, array, indices }) {
   if (!indices) return null;
-  const ends = /** @type {const} */ (["succeeded", "failed", "cancelled", "skipped"]).filter((state) => indices[state] > 0);
+  const ends = /** @type {const} */ (["succeeded", "failed", "cancelled", "skipped"]).filter(
+    (state) => indices[state] > 0,
+  );
   const unfinished = ends.reduce((rest, state) => rest - indices[state], indices.count);
-  return card("Indices", { actions: h("a", { href: href.tasks({ array: id }) }, "List the indices") }, h("div.stack.tight", null,
-    h("div.progress", null, ends.map((state) => h(`span.tone-${TONES[state]}`, { style: { width: `${100 * indices[state] / indices.count}%` } }))),
-    h("div.legend", null,
-      ends.map((state) => h(`a.toned.tone-${TONES[state]}`, { href: href.tasks({ array: id, state: state === "failed" ? FAILURES.join() : state }) },
-        icon(state), ` ${number(indices[state])} ${state}`)),
-      unfinished > 0 && h("span.muted", null, `${number(unfinished)} unfinished`),
-      h("span.muted.truncate", null, `Range: ${array}`))));
+  return card(
+    "Indices",
+    { actions: h("a", { href: href.tasks({ array: id }) }, "List the indices") },
+    h(
+      "div.stack.tight",
+      null,
+      h(
+        "div.progress",
+        null,
+        ends.map((state) =>
+          h(`span.tone-${TONES[state]}`, { style: { width: `${(100 * indices[state]) / indices.count}%` } }),
+        ),
+      ),
+      h(
+        "div.legend",
+        null,
+        ends.map((state) =>
+          h(
+            `a.toned.tone-${TONES[state]}`,
+            { href: href.tasks({ array: id, state: state === "failed" ? FAILURES.join() : state }) },
+            icon(state),
+            ` ${number(indices[state])} ${state}`,
+          ),
+        ),
+        unfinished > 0 && h("span.muted", null, `${number(unfinished)} unfinished`),
+        h("span.muted.truncate", null, `Range: ${array}`),
+      ),
+    ),
+  );
 }
 
 /** @param {{name: string}[]} steps */
 export function stepsCard(steps) {
-  return steps.length > 0 && card("Steps", null,
-    h("ol.timeline", null, steps.slice(-STEPS_SHOWN).map((step, i) => moment(`step ${i}`, "succeeded", step.name, undefined))),
-    h("p.hint.more", null, steps.length > STEPS_SHOWN && `These are the last ${STEPS_SHOWN} of ${number(steps.length)}. `,
-      "A later attempt does not repeat a completed step."));
+  return (
+    steps.length > 0 &&
+    card(
+      "Steps",
+      null,
+      h(
+        "ol.timeline",
+        null,
+        steps.slice(-STEPS_SHOWN).map((step, i) => moment(`step ${i}`, "succeeded", step.name, undefined)),
+      ),
+      h(
+        "p.hint.more",
+        null,
+        steps.length > STEPS_SHOWN && `These are the last ${STEPS_SHOWN} of ${number(steps.length)}. `,
+        "A later attempt does not repeat a completed step.",
+      ),
+    )
+  );
 }
 
 /** @param {Task} task @param {ArrayBuffer | null} result */
 export function resultCard({ id }, result) {
   if (!result) return null;
   const text = new TextDecoder().decode(result);
-  const download = h("a.button.quiet.small", { href: apiUrl(`/tasks/${id}/result`), download: `task-${id}.result`, title: "Download",
-    "aria-label": "Download the result" }, icon("download"));
+  const download = h(
+    "a.button.quiet.small",
+    {
+      href: apiUrl(`/tasks/${id}/result`),
+      download: `task-${id}.result`,
+      title: "Download",
+      "aria-label": "Download the result",
+    },
+    icon("download"),
+  );
   const binary = text.includes("\0") || text.includes("\ufffd");
-  return card("Result", { actions: [h("span.hint", null, bytes(result.byteLength)), download] },
-    binary || !text ? h("p.muted", null, binary ? "The result is binary data." : "The result is empty.")
-      : h("pre.plain.result", { tabindex: 0 }, text));
+  return card(
+    "Result",
+    { actions: [h("span.hint", null, bytes(result.byteLength)), download] },
+    binary || !text
+      ? h("p.muted", null, binary ? "The result is binary data." : "The result is empty.")
+      : h("pre.plain.result", { tabindex: 0 }, text),
+  );
 }

@@ -8,13 +8,25 @@ import { button, field, tabs } from "../core/widgets.js";
 
 const TYPING_MS = 250;
 
-const PRESETS = { All: "", Waiting: WAITING.join(), Running: ACTIVE.join(), Failed: FAILURES.join(), Succeeded: "succeeded" };
+const PRESETS = {
+  All: "",
+  Waiting: WAITING.join(),
+  Running: ACTIVE.join(),
+  Failed: FAILURES.join(),
+  Succeeded: "succeeded",
+};
 
-/** The fields of the filter form. @type {Record<string, {label: string, options?: Record<string, string>, example?: string}>} */
+/**
+ * The fields of the filter form.
+ * @type {Record<string, {label: string, options?: Record<string, string>, example?: string}>}
+ */
 const FIELDS = {
   state: { label: "State", options: Object.fromEntries(STATES.map((state) => [state, capitalize(state)])) },
   cause: { label: "Cause", options: CAUSES },
-  since: { label: "Finished", options: { "1h": "In the last hour", "24h": "In the last 24 hours", "7d": "In the last 7 days" } },
+  since: {
+    label: "Finished",
+    options: { "1h": "In the last hour", "24h": "In the last 24 hours", "7d": "In the last 7 days" },
+  },
   retried: { label: "Retried", options: { no: "No", yes: "Yes" } },
   indices: { label: "Array indices", options: { yes: "Shown", no: "Hidden" } },
   queue: { label: "Queue" },
@@ -26,7 +38,10 @@ const FIELDS = {
   owner: { label: "Owner" },
 };
 
-/** The filters of the URL as parameters of the API. @param {Record<string, string>} query @returns {Record<string, string>} */
+/**
+ * The filters of the URL as parameters of the API.
+ * @param {Record<string, string>} query @returns {Record<string, string>}
+ */
 export function apiFilters(query) {
   const filters = Object.fromEntries(Object.entries(query).filter(([name, value]) => value && name !== "after"));
   // An array stands for its indices, except where the reader asks for the tasks that really run.
@@ -39,7 +54,10 @@ function presetOf(value) {
   return found && found[0];
 }
 
-/** "Queue: mail" @param {string} name @param {string} value */
+/**
+ * "Queue: mail"
+ * @param {string} name @param {string} value
+ */
 export function describeFilter(name, value) {
   const { label = capitalize(name.replace("_", " ")), options = {} } = FIELDS[name] || {};
   return `${label}: ${options[value] || value.replace(/,/g, name === "state" || name === "ids" ? ", " : ",")}`;
@@ -49,14 +67,25 @@ export function describeFilter(name, value) {
 function control(page, name) {
   const { label, options, example } = FIELDS[name];
   const value = page.query[name] || "";
-  const onchange = (/** @type {Event} */ event) => page.setQuery({ [name]: /** @type {HTMLInputElement} */ (event.target).value, after: "" });
+  const onchange = (/** @type {Event} */ event) =>
+    page.setQuery({ [name]: /** @type {HTMLInputElement} */ (event.target).value, after: "" });
   if (!options) return field(label, h("input", { name, value, onchange, placeholder: example, autocapitalize: "off" }));
   const all = { "": name === "indices" ? "Automatic" : "Any", ...options };
   const choices = Object.entries(value in all ? all : { ...all, [value]: presetOf(value) || value });
-  return field(label, h("select", { name, value, onchange }, choices.map(([key, text]) => h("option", { key, value: key }, text))));
+  return field(
+    label,
+    h(
+      "select",
+      { name, value, onchange },
+      choices.map(([key, text]) => h("option", { key, value: key }, text)),
+    ),
+  );
 }
 
-/** Returns the function that describes the toolbar. @param {import("../core/page.js").Page} page @param {() => void} redraw */
+/**
+ * Returns the function that describes the toolbar.
+ * @param {import("../core/page.js").Page} page @param {() => void} redraw
+ */
 export function filterBar(page, redraw) {
   let open = false;
   let text = page.query.search || "";
@@ -78,24 +107,77 @@ export function filterBar(page, redraw) {
     const id = /^#?(\d+)$/.exec(text.trim());
     if (id) location.hash = href.task(Number(id[1]));
   };
-  page.events.addEventListener("query", () => { text = typing ? text : page.query.search || ""; });
+  page.events.addEventListener("query", () => {
+    text = typing ? text : page.query.search || "";
+  });
 
   return () => {
     const state = page.query.state || "";
-    const chips = Object.entries(page.query)
-      .filter(([name, value]) => value && name !== "search" && name !== "after" && !(name === "state" && presetOf(value)));
+    const chips = Object.entries(page.query).filter(
+      ([name, value]) => value && name !== "search" && name !== "after" && !(name === "state" && presetOf(value)),
+    );
     return [
-      h("div.toolbar", null,
-        tabs("States", Object.entries(PRESETS).map(([label, states]) =>
-          ({ label, href: page.href({ state: states, after: "" }), current: states === state }))),
-        h("form.search", { role: "search", onsubmit }, icon("search"),
-          h("input", { type: "search", value: text, oninput, "aria-label": "Search by name or ID", placeholder: "Search by name or ID" })),
-        h("button.button", { type: "button", "aria-expanded": open, onclick: () => { open = !open; redraw(); } }, icon("filter"), "Filters")),
-      open && h("div.filters.card", null, Object.keys(FIELDS).map((name) => control(page, name))),
-      chips.length > 0 && h("div.chips.row", null,
-        chips.map(([name, value]) => h("span.chip", { key: name }, h("span.truncate", null, describeFilter(name, value)),
-          button("", () => page.setQuery({ [name]: "", after: "" }), { icon: "close", kind: "quiet", label: `Remove the filter ${name}` }))),
-        h("a", { href: href.tasks() }, "Clear all")),
+      h(
+        "div.toolbar",
+        null,
+        tabs(
+          "States",
+          Object.entries(PRESETS).map(([label, states]) => ({
+            label,
+            href: page.href({ state: states, after: "" }),
+            current: states === state,
+          })),
+        ),
+        h(
+          "form.search",
+          { role: "search", onsubmit },
+          icon("search"),
+          h("input", {
+            type: "search",
+            value: text,
+            oninput,
+            "aria-label": "Search by name or ID",
+            placeholder: "Search by name or ID",
+          }),
+        ),
+        h(
+          "button.button",
+          {
+            type: "button",
+            "aria-expanded": open,
+            onclick: () => {
+              open = !open;
+              redraw();
+            },
+          },
+          icon("filter"),
+          "Filters",
+        ),
+      ),
+      open &&
+        h(
+          "div.filters.card",
+          null,
+          Object.keys(FIELDS).map((name) => control(page, name)),
+        ),
+      chips.length > 0 &&
+        h(
+          "div.chips.row",
+          null,
+          chips.map(([name, value]) =>
+            h(
+              "span.chip",
+              { key: name },
+              h("span.truncate", null, describeFilter(name, value)),
+              button("", () => page.setQuery({ [name]: "", after: "" }), {
+                icon: "close",
+                kind: "quiet",
+                label: `Remove the filter ${name}`,
+              }),
+            ),
+          ),
+          h("a", { href: href.tasks() }, "Clear all"),
+        ),
     ];
   };
 }

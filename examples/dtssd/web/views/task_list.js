@@ -4,6 +4,7 @@ import { ApiError } from "../core/api.js";
 import { apiFilters } from "./task_filters.js";
 
 /** @typedef {import("./task_model.js").Task} Task */
+/** @typedef {{rows: Task[], after: string | number, began: number, requests: number}} Scan */
 
 const PAGE_SIZE = 50;
 /** After a search that took several requests, the next one waits this many times as long as that one took. */
@@ -17,18 +18,27 @@ export class TaskList {
     this.after = page.query.after;
     /** @type {Task[]} */
     this.rows = [];
-    /** The cursor of the next page. @type {number | null} */
+    /**
+     * The cursor of the next page.
+     * @type {number | null}
+     */
     this.next = null;
     /** Whether `rows` is a whole page. */
     this.complete = false;
     /** Why the scheduler rejected the filters. */
     this.problem = "";
-    /** The search in progress. @type {{rows: Task[], after: string | number, began: number, requests: number} | null} */
+    /**
+     * The search in progress.
+     * @type {Scan | null}
+     */
     this.scan = null;
     this.restUntil = 0;
   }
 
-  /** Updates the listed tasks without adding or moving any. @param {boolean} keepAll Also those that no longer match. */
+  /**
+   * Updates the listed tasks without adding or moving any.
+   * @param {boolean} keepAll Also those that no longer match.
+   */
   async updateRows(keepAll) {
     if (this.rows.length === 0) return;
     const filters = keepAll ? {} : { ...this.filters, since: "", until: "" };
@@ -42,12 +52,19 @@ export class TaskList {
    * @param {() => boolean} pinned Whether the reader is working with the rows, which must then stay in place.
    */
   async load(pinned) {
-    if (this.complete && (pinned() || performance.now() < this.restUntil)) return this.updateRows(pinned()).then(() => false);
+    if (this.complete && (pinned() || performance.now() < this.restUntil))
+      return this.updateRows(pinned()).then(() => false);
+    /** @type {Scan} */
     const scan = this.scan || { rows: [], after: this.after, began: performance.now(), requests: 0 };
     this.scan = null;
     let part;
     try {
-      part = await this.page.get("/tasks", { ...this.filters, order: "newest", limit: PAGE_SIZE - scan.rows.length, after: scan.after });
+      part = await this.page.get("/tasks", {
+        ...this.filters,
+        order: "newest",
+        limit: PAGE_SIZE - scan.rows.length,
+        after: scan.after,
+      });
     } catch (error) {
       if (!(error instanceof ApiError) || ![400, 403, 404].includes(error.status)) throw error;
       this.problem = error.message;
@@ -55,7 +72,8 @@ export class TaskList {
     }
     const rows = scan.rows.concat(part.tasks);
     const done = !part.next || rows.length >= PAGE_SIZE;
-    if (!this.complete || (done && !pinned())) Object.assign(this, { rows, next: done ? part.next : null, complete: done, problem: "" });
+    if (!this.complete || (done && !pinned()))
+      Object.assign(this, { rows, next: done ? part.next : null, complete: done, problem: "" });
     if (!done) this.scan = { ...scan, rows, after: part.next, requests: scan.requests + 1 };
     else if (scan.requests > 0) this.restUntil = performance.now() + (performance.now() - scan.began) * REST_FACTOR;
     return !done;

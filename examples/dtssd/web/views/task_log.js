@@ -33,7 +33,10 @@ function continuesCharacter(byte) {
   return (byte & 0xc0) === 0x80;
 }
 
-/** Drops the partial line, or at least the partial character, at the start. @param {Tail} tail @returns {Tail} */
+/**
+ * Drops the partial line, or at least the partial character, at the start.
+ * @param {Tail} tail @returns {Tail}
+ */
 export function fromLineStart(tail) {
   if (tail.offset === 0) return tail;
   let skip = tail.data.subarray(0, Math.min(tail.data.length - 1, LINE_BYTES_MAX)).indexOf(NEWLINE) + 1;
@@ -44,12 +47,20 @@ export function fromLineStart(tail) {
 export class Log {
   /** @param {number} id @param {{attempt: number, stream: string}} source @param {AbortSignal} signal */
   constructor(id, source, signal) {
-    this.read = (/** @type {import("../core/api.js").Query} */ range) => readTail(id, { ...source, bytes: CHUNK_BYTES, ...range }, signal);
+    this.read = (/** @type {import("../core/api.js").Query} */ range) =>
+      readTail(id, { ...source, bytes: CHUNK_BYTES, ...range }, signal);
     /** The unfinished last line. */
     this.rest = new Uint8Array();
     this.restNode = element("div");
-    this.node = element("div.terminal.log", { tabindex: 0, role: "region", "aria-label": source.stream }, this.restNode);
-    /** Whole lines, in the order shown. @type {{offset: number, length: number, node: HTMLElement}[]} */
+    this.node = element(
+      "div.terminal.log",
+      { tabindex: 0, role: "region", "aria-label": source.stream },
+      this.restNode,
+    );
+    /**
+     * Whole lines, in the order shown.
+     * @type {{offset: number, length: number, node: HTMLElement}[]}
+     */
     this.blocks = [];
     this.painter = new Painter();
     /** The position after the last byte shown, or -1 before the first response. */
@@ -109,7 +120,10 @@ export class Log {
   async poll() {
     if (this.ended) return;
     const { end } = this;
-    const [tail] = await Promise.all([this.read(this.detached ? { bytes: 0 } : { after: end < 0 ? null : end }), coloursReady]);
+    const [tail] = await Promise.all([
+      this.read(this.detached ? { bytes: 0 } : { after: end < 0 ? null : end }),
+      coloursReady,
+    ]);
     if (end !== this.end) return;
     const following = end < 0 || this.isFollowing();
     this.size = tail.size;
@@ -129,8 +143,12 @@ export class Log {
     const { data, offset } = fromLineStart(await this.read({ before }));
     if (before !== this.start) return;
     const missing = before - offset - data.length;
-    const node = element("div", null, new Painter().paint(decoder.decode(data)),
-      missing > 0 && element("div.log-gap", null, `${bytes(missing)} of output not stored (output_max)`));
+    const node = element(
+      "div",
+      null,
+      new Painter().paint(decoder.decode(data)),
+      missing > 0 && element("div.log-gap", null, `${bytes(missing)} of output not stored (output_max)`),
+    );
     this.blocks.unshift({ offset, length: data.length, node });
     this.node.prepend(node);
     while (this.isFull()) {

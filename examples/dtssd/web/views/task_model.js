@@ -22,7 +22,10 @@ export function lastAttempt({ attempts = [] }) {
   return attempts[attempts.length - 1];
 }
 
-/** Splits an attempt's detail into the agent's message and the last line of stderr. @param {Attempt | undefined} attempt */
+/**
+ * Splits an attempt's detail into the agent's message and the last line of stderr.
+ * @param {Attempt | undefined} attempt
+ */
 export function splitDetail(attempt) {
   const detail = (attempt && attempt.detail) || "";
   const start = detail.indexOf(LAST_WORDS);
@@ -35,7 +38,10 @@ export function hasFailed({ state, cause, exit_code: status }) {
   return state === "ended" && cause !== "cancel" && !(cause === "exit" && !status);
 }
 
-/** "7 of 10 indices succeeded, 1 failed" @param {Indices} indices */
+/**
+ * "7 of 10 indices succeeded, 1 failed"
+ * @param {Indices} indices
+ */
 export function progress({ count, succeeded, failed }) {
   return `${succeeded || 0} of ${count} indices succeeded${failed ? `, ${failed} failed` : ""}`;
 }

@@ -15,26 +15,69 @@ const POLL_MS = 1000;
 
 /** @param {import("../core/page.js").Page} page @param {Task} task @param {Shown} shown */
 function controls(page, { id, attempts = [], one_output: merged }, { attempt, stream, sizes }) {
-  const onchange = (/** @type {Event} */ event) => page.setQuery({ attempt: /** @type {HTMLSelectElement} */ (event.target).value });
+  const onchange = (/** @type {Event} */ event) =>
+    page.setQuery({ attempt: /** @type {HTMLSelectElement} */ (event.target).value });
   return [
-    attempts.length > 1 && h("select.small", { "aria-label": "Attempt", value: page.query.attempt || "", onchange },
-      h("option", { key: "", value: "" }, "Latest attempt"),
-      attempts.map((each) => h("option", { key: each.attempt, value: each.attempt }, `Attempt ${each.attempt}`))),
-    !merged && tabs("Streams", Object.keys(sizes).map((name) =>
-      ({ label: [name, " ", h("span.size", null, bytes(sizes[name]))], href: page.href({ stream: name }), current: name === stream }))),
-    h("a.button.quiet.small", { href: apiUrl(`/tasks/${id}/log`, { attempt, stream }), download: `task-${id}-${attempt}-${stream}.log`,
-      title: "Download", "aria-label": `Download ${stream}` }, icon("download")),
+    attempts.length > 1 &&
+      h(
+        "select.small",
+        { "aria-label": "Attempt", value: page.query.attempt || "", onchange },
+        h("option", { key: "", value: "" }, "Latest attempt"),
+        attempts.map((each) => h("option", { key: each.attempt, value: each.attempt }, `Attempt ${each.attempt}`)),
+      ),
+    !merged &&
+      tabs(
+        "Streams",
+        Object.keys(sizes).map((name) => ({
+          label: [name, " ", h("span.size", null, bytes(sizes[name]))],
+          href: page.href({ stream: name }),
+          current: name === stream,
+        })),
+      ),
+    h(
+      "a.button.quiet.small",
+      {
+        href: apiUrl(`/tasks/${id}/log`, { attempt, stream }),
+        download: `task-${id}-${attempt}-${stream}.log`,
+        title: "Download",
+        "aria-label": `Download ${stream}`,
+      },
+      icon("download"),
+    ),
   ];
 }
 
 /** @param {Shown} shown @param {() => void} redraw */
 function content({ log, stream }, redraw) {
   const run = (/** @type {Promise<void>} */ action) => action.then(redraw, (error) => toast(errorText(error), "bad"));
-  if (log.size === 0) return h("p.card-body.muted", null, log.ended ? `This attempt wrote nothing to ${stream}.` : `No output on ${stream} yet.`);
-  const status = log.detached ? "Newer output is not shown." : !log.ended ? "Following live output." : log.start > 0 ? `Showing the end of ${bytes(log.size)}.` : "";
-  return [log.node, status && h("div.list-footer", null, h("span.muted", null, status), h("div.actions", null,
-    log.start > 0 && button("Load earlier", () => run(log.loadEarlier()), { kind: "small" }),
-    button("Jump to the end", () => run(log.jumpToEnd()), { kind: "small" })))];
+  if (log.size === 0)
+    return h(
+      "p.card-body.muted",
+      null,
+      log.ended ? `This attempt wrote nothing to ${stream}.` : `No output on ${stream} yet.`,
+    );
+  const status = log.detached
+    ? "Newer output is not shown."
+    : !log.ended
+      ? "Following live output."
+      : log.start > 0
+        ? `Showing the end of ${bytes(log.size)}.`
+        : "";
+  return [
+    log.node,
+    status &&
+      h(
+        "div.list-footer",
+        null,
+        h("span.muted", null, status),
+        h(
+          "div.actions",
+          null,
+          log.start > 0 && button("Load earlier", () => run(log.loadEarlier()), { kind: "small" }),
+          button("Jump to the end", () => run(log.jumpToEnd()), { kind: "small" }),
+        ),
+      ),
+  ];
 }
 
 /**
@@ -50,14 +93,24 @@ export function outputCard(page, current) {
     const { id, attempts = [] } = current();
     const attempt = Number(page.query.attempt) || attempts.length;
     const sizeOf = (/** @type {string} */ stream) => readTail(id, { attempt, stream, bytes: 0 }, page.signal);
-    if (shown && shown.attempt === attempt && shown.stream === (page.query.stream || shown.stream) && shown.final) return shown;
+    if (shown && shown.attempt === attempt && shown.stream === (page.query.stream || shown.stream) && shown.final)
+      return shown;
     const [out, err] = await Promise.all([sizeOf("stdout"), sizeOf("stderr")]);
     // Unless the reader has chosen, stay with a stream that has output, and prefer stdout.
     const stay = shown && shown.attempt === attempt && shown.log.size > 0 && shown.stream;
     const stream = page.query.stream || stay || (out.size === 0 && err.size > 0 ? "stderr" : "stdout");
-    const log = shown && shown.attempt === attempt && shown.stream === stream ? shown.log : new Log(id, { attempt, stream }, page.signal);
+    const log =
+      shown && shown.attempt === attempt && shown.stream === stream
+        ? shown.log
+        : new Log(id, { attempt, stream }, page.signal);
     await log.poll();
-    shown = { attempt, stream, log, sizes: { stdout: out.size, stderr: err.size }, final: log.ended && out.ended && err.ended };
+    shown = {
+      attempt,
+      stream,
+      log,
+      sizes: { stdout: out.size, stderr: err.size },
+      final: log.ended && out.ended && err.ended,
+    };
     return shown;
   };
   /** @type {Log | null} */
@@ -67,7 +120,12 @@ export function outputCard(page, current) {
     root,
     load,
     idleMs: POLL_MS,
-    render: (data) => card("Output", { flush: true, actions: controls(page, current(), data) }, content(data, () => view.redraw())),
+    render: (data) =>
+      card(
+        "Output",
+        { flush: true, actions: controls(page, current(), data) },
+        content(data, () => view.redraw()),
+      ),
     // An element cannot scroll before it is in the document.
     after: ({ log }) => {
       if (scrolled === log || !log.node.isConnected) return;

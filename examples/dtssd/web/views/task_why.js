@@ -26,20 +26,32 @@ const CHAIN_MAX = 8;
 /** No worker can take the task until somebody changes the cluster. */
 const STUCK = ["no_workers", "no_tag", "no_tag_set", "not_online"];
 
-/** The last lines that a failed attempt wrote. @param {Page} page @param {Task} task @returns {Promise<Excerpt | null>} */
+/**
+ * The last lines that a failed attempt wrote.
+ * @param {Page} page @param {Task} task @returns {Promise<Excerpt | null>}
+ */
 async function readExcerpt(page, task) {
   const { length: attempt } = task.attempts || [];
   for (const stream of task.one_output ? ["stdout"] : ["stderr", "stdout"]) {
-    const [tail] = await Promise.all([optional(readTail(task.id, { attempt, stream, bytes: EXCERPT_BYTES }, page.signal)), coloursReady]);
+    const [tail] = await Promise.all([
+      optional(readTail(task.id, { attempt, stream, bytes: EXCERPT_BYTES }, page.signal)),
+      coloursReady,
+    ]);
     const text = tail ? new TextDecoder().decode(fromLineStart(tail).data).trimEnd() : "";
     if (text) return { stream, attempt, lines: new Painter().paint(text.split("\n").slice(-EXCERPT_LINES).join("\n")) };
   }
   return null;
 }
 
-/** Returns a function that loads the diagnosis of a task. @param {Page} page */
+/**
+ * Returns a function that loads the diagnosis of a task.
+ * @param {Page} page
+ */
 export function diagnoser(page) {
-  /** The output of an ended attempt does not change. @type {Map<string, Excerpt | null>} */
+  /**
+   * The output of an ended attempt does not change.
+   * @type {Map<string, Excerpt | null>}
+   */
   const excerpts = new Map();
   /** @param {number} id @returns {Promise<Explanation | null>} */
   const explain = (id) => optional(page.get(`/tasks/${id}/explain`));
@@ -49,11 +61,17 @@ export function diagnoser(page) {
     const last = lastAttempt(task);
     const key = `${task.id}/${last && last.attempt}`;
     const wanted = last && hasFailed(last) && !excerpts.has(key);
-    const [explanation] = await Promise.all([explain(task.id), wanted && readExcerpt(page, task).then((found) => excerpts.set(key, found))]);
+    const [explanation] = await Promise.all([
+      explain(task.id),
+      wanted && readExcerpt(page, task).then((found) => excerpts.set(key, found)),
+    ]);
     return { task, explanation: explanation || { why: "", text: task.state }, excerpt: excerpts.get(key) || null };
   };
 
-  /** The IDs that lead from the task to the root cause. @param {Finding} finding @returns {Promise<number[]>} */
+  /**
+   * The IDs that lead from the task to the root cause.
+   * @param {Finding} finding @returns {Promise<number[]>}
+   */
   const chainOf = async ({ task, explanation }) => {
     if (task.culprit) return [task.culprit];
     if (task.indices && task.indices.failed) {
@@ -74,12 +92,15 @@ export function diagnoser(page) {
     const own = await examine(task);
     const via = await chainOf(own);
     const id = via.pop();
-    const root = id && await optional(page.get(`/tasks/${id}`));
+    const root = id && (await optional(page.get(`/tasks/${id}`)));
     return { own, root: root ? await examine(root) : null, via };
   };
 }
 
-/** The scheduler's explanation as a sentence. @param {Explanation} explanation */
+/**
+ * The scheduler's explanation as a sentence.
+ * @param {Explanation} explanation
+ */
 function sentence({ text }) {
   return capitalize(text.replace(/^the task has ended: /, ""));
 }
@@ -89,15 +110,23 @@ function headline({ task, explanation }) {
   const last = lastAttempt(task);
   if (task.indices && isFinished(task.state)) return capitalize(progress(task.indices));
   if (task.state === "succeeded") return ["Succeeded in ", elapsed(task.started_at, task.finished_at)];
-  if (task.state === "cancelled") return task.stopping ? "Cancelled; its process is still stopping" : `Cancelled ${last ? "after" : "before"} it started`;
-  if (task.state === "delayed" && task.due_at) return [last ? "The next attempt starts " : "Delayed; it starts ", ago(task.due_at)];
+  if (task.state === "cancelled")
+    return task.stopping
+      ? "Cancelled; its process is still stopping"
+      : `Cancelled ${last ? "after" : "before"} it started`;
+  if (task.state === "delayed" && task.due_at)
+    return [last ? "The next attempt starts " : "Delayed; it starts ", ago(task.due_at)];
   if (task.culprit) return "Skipped because of a dependency";
   if (task.state === "skipped") return sentence(explanation);
-  if (task.cause === "timeout" && task.state === "failed" && task.timeout_ms) return `Timed out after ${duration(task.timeout_ms)}`;
+  if (task.cause === "timeout" && task.state === "failed" && task.timeout_ms)
+    return `Timed out after ${duration(task.timeout_ms)}`;
   return FAILURES.includes(task.state) ? outcome(task) || "Failed" : sentence(explanation);
 }
 
-/** The facts below the headline. @param {Finding} finding @returns {Child} */
+/**
+ * The facts below the headline.
+ * @param {Finding} finding @returns {Child}
+ */
 function particulars({ task, explanation }) {
   const last = lastAttempt(task);
   const failed = last && hasFailed(last) ? last : null;
@@ -107,8 +136,16 @@ function particulars({ task, explanation }) {
   return [
     (task.state === "quarantined" || task.state === "expired") && h("p", { key: "rule" }, sentence(explanation), "."),
     remark && h("p", { key: "remark" }, remark),
-    failed && h("p.muted", { key: "attempt" }, `Attempt ${failed.attempt}${limit > 1 && failed.attempt <= limit ? ` of ${limit}` : ""} ended `,
-      ago(failed.ended_at), where, ". ", task.state !== "failed" && `${outcome(failed)}.`),
+    failed &&
+      h(
+        "p.muted",
+        { key: "attempt" },
+        `Attempt ${failed.attempt}${limit > 1 && failed.attempt <= limit ? ` of ${limit}` : ""} ended `,
+        ago(failed.ended_at),
+        where,
+        ". ",
+        task.state !== "failed" && `${outcome(failed)}.`,
+      ),
   ];
 }
 
@@ -117,33 +154,83 @@ function lastLines({ task, excerpt }) {
   const { lastLine } = splitDetail(lastAttempt(task));
   if (!excerpt && !lastLine) return null;
   const label = excerpt ? `Last lines of ${task.one_output ? "the output" : excerpt.stream}` : "Last line of stderr";
-  return h("figure.excerpt", null, h("figcaption", null, label), h("pre.terminal", null, excerpt ? excerpt.lines : lastLine));
+  return h(
+    "figure.excerpt",
+    null,
+    h("figcaption", null, label),
+    h("pre.terminal", null, excerpt ? excerpt.lines : lastLine),
+  );
 }
 
-/** What the reader can do about a waiting task. @param {Finding} finding */
+/**
+ * What the reader can do about a waiting task.
+ * @param {Finding} finding
+ */
 function advice({ task, explanation: { why } }) {
   const link = (/** @type {string} */ target, /** @type {string} */ text) => h("a.button", { href: target }, text);
-  if (why === "no_workers") return [h("p", null, "Start an agent on a machine that should run tasks:"), copyable("dtss-agent")];
-  if (why === "signal" && task.awaits) return h("p", null, "Send the signal with ", h("code", null, "dtss signal"), ".");
-  if (why === "group" && task.after_group) return h("div.actions", null, link(href.workflow(task.after_group), "Open the workflow"));
-  return [...STUCK, "resource", "busy"].includes(why) && h("div.actions", null, link("#/workers", "Show the workers"),
-    !STUCK.includes(why) && link(href.tasks({ state: ACTIVE.join() }), "Show the running tasks"));
+  if (why === "no_workers")
+    return [h("p", null, "Start an agent on a machine that should run tasks:"), copyable("dtss-agent")];
+  if (why === "signal" && task.awaits)
+    return h("p", null, "Send the signal with ", h("code", null, "dtss signal"), ".");
+  if (why === "group" && task.after_group)
+    return h("div.actions", null, link(href.workflow(task.after_group), "Open the workflow"));
+  return (
+    [...STUCK, "resource", "busy"].includes(why) &&
+    h(
+      "div.actions",
+      null,
+      link("#/workers", "Show the workers"),
+      !STUCK.includes(why) && link(href.tasks({ state: ACTIVE.join() }), "Show the running tasks"),
+    )
+  );
 }
 
 /** @param {Page} page @param {Diagnosis} diagnosis */
 function rootCause(page, { own, root, via }) {
-  if (!root) return own.task.culprit && h("p", null, `The dependency, task ${own.task.culprit}, was removed, or your role may not read it.`);
+  if (!root)
+    return (
+      own.task.culprit &&
+      h("p", null, `The dependency, task ${own.task.culprit}, was removed, or your role may not read it.`)
+    );
   const { task } = root;
   const name = taskName(task);
   const short = name.length > 24 ? `task ${task.id}` : name;
-  const role = own.task.culprit ? (FAILURES.includes(task.state) ? "Failed dependency" : "Dependency") : own.task.indices && own.task.indices.failed ? "First failed index" : "Waiting for";
-  const action = task.state === "held" ? taskButton("release", task, page.signal, { label: `Release ${short}`, kind: "primary" })
-    : own.task.culprit && task.state !== "succeeded" && taskButton("retry", task, page.signal, { label: `Retry ${short}`, kind: "primary" });
-  return h("div.root-cause", null,
-    h("div.row", null, h("span.muted", null, role), taskLink(task), stateBadge(task.state),
-      via.length > 0 && h("span.muted", null, `through ${plural(via.length, "other task")}`)),
-    h("h3", null, headline(root)), particulars(root), lastLines(root), advice(root),
-    action && h("div.actions", null, action, own.task.culprit && h("span.hint", null, "This also runs the tasks that were skipped because of it.")));
+  const role = own.task.culprit
+    ? FAILURES.includes(task.state)
+      ? "Failed dependency"
+      : "Dependency"
+    : own.task.indices && own.task.indices.failed
+      ? "First failed index"
+      : "Waiting for";
+  const action =
+    task.state === "held"
+      ? taskButton("release", task, page.signal, { label: `Release ${short}`, kind: "primary" })
+      : own.task.culprit &&
+        task.state !== "succeeded" &&
+        taskButton("retry", task, page.signal, { label: `Retry ${short}`, kind: "primary" });
+  return h(
+    "div.root-cause",
+    null,
+    h(
+      "div.row",
+      null,
+      h("span.muted", null, role),
+      taskLink(task),
+      stateBadge(task.state),
+      via.length > 0 && h("span.muted", null, `through ${plural(via.length, "other task")}`),
+    ),
+    h("h3", null, headline(root)),
+    particulars(root),
+    lastLines(root),
+    advice(root),
+    action &&
+      h(
+        "div.actions",
+        null,
+        action,
+        own.task.culprit && h("span.hint", null, "This also runs the tasks that were skipped because of it."),
+      ),
+  );
 }
 
 /** @param {Page} page @param {Diagnosis} diagnosis */
@@ -151,7 +238,10 @@ export function whyPanel(page, diagnosis) {
   const { own } = diagnosis;
   const stuck = STUCK.includes(own.explanation.why);
   const tone = stuck || own.task.culprit ? "warn" : TONES[own.task.state];
-  return h(`section.why.card.tone-${tone}`, { "aria-label": "Explanation" },
+  return h(
+    `section.why.card.tone-${tone}`,
+    { "aria-label": "Explanation" },
     h("div.why-headline", null, icon(stuck ? "warning" : own.task.state), h("h2", null, headline(own))),
-    h("div.why-body", null, particulars(own), lastLines(own), advice(own), rootCause(page, diagnosis)));
+    h("div.why-body", null, particulars(own), lastLines(own), advice(own), rootCause(page, diagnosis)),
+  );
 }

@@ -16,7 +16,10 @@ import { lastAttempt, progress, splitDetail } from "./task_model.js";
 /** @typedef {import("./task_model.js").Task} Task */
 /** @typedef {import("../core/page.js").Page} Page */
 
-/** A short reason for the task's state. The task page has the full explanation. @param {Task} task */
+/**
+ * A short reason for the task's state. The task page has the full explanation.
+ * @param {Task} task
+ */
 function reason(task) {
   const { remark, lastLine } = splitDetail(lastAttempt(task));
   if (task.retried_by) return `Retried as #${task.retried_by}`;
@@ -26,7 +29,8 @@ function reason(task) {
   if (task.state === "delayed") return [task.cause ? `${outcome(task)}; next attempt ` : "Starts ", ago(task.due_at)];
   if (task.state === "ready") return "Waits for a worker";
   if (task.state !== "blocked") return "";
-  if (task.after && task.after.length > 0) return `Depends on ${task.after.length > 3 ? plural(task.after.length, "task") : `#${task.after.join(", #")}`}`;
+  if (task.after && task.after.length > 0)
+    return `Depends on ${task.after.length > 3 ? plural(task.after.length, "task") : `#${task.after.join(", #")}`}`;
   if (task.awaits) return `Waits for signal ${task.awaits}`;
   return task.after_group ? `Waits for workflow ${task.after_group}` : "";
 }
@@ -34,7 +38,11 @@ function reason(task) {
 /** @type {import("../core/widgets.js").Column<Task>[]} */
 const COLUMNS = [
   { title: "State", class: "state", cell: (task) => stateBadge(task.state) },
-  { title: "Task", class: "grow", cell: (task) => h("div.task-cell", null, taskLink(task), reason(task) && h("span.reason", null, reason(task))) },
+  {
+    title: "Task",
+    class: "grow",
+    cell: (task) => h("div.task-cell", null, taskLink(task), reason(task) && h("span.reason", null, reason(task))),
+  },
   { title: "Queue", class: "wide short", cell: (task) => task.queue },
   { title: "Worker", class: "widest short", cell: (task) => task.worker || none() },
   { title: "Duration", class: "wide num", cell: (task) => elapsed(task.started_at, task.finished_at) },
@@ -72,7 +80,10 @@ class Selection {
     this.set([], false);
   }
 
-  /** With the shift key, a click selects a range. @param {Task[]} rows @returns {import("../core/widgets.js").Column<Task>} */
+  /**
+   * With the shift key, a click selects a range.
+   * @param {Task[]} rows @returns {import("../core/widgets.js").Column<Task>}
+   */
   column(rows) {
     const count = rows.filter((task) => this.ids.has(task.id)).length;
     /** @param {Task} task @param {MouseEvent} event */
@@ -85,34 +96,64 @@ class Selection {
     };
     return {
       class: "select",
-      title: h("label", null, h("input", { type: "checkbox", checked: count === rows.length, indeterminate: count > 0 && count < rows.length,
-        onclick: () => this.set(rows, count < rows.length) }), h("span.visually-hidden", null, "Select all tasks on this page")),
-      cell: (task) => h("label", null, h("input", { type: "checkbox", "aria-label": `Select task ${task.id}`, checked: this.ids.has(task.id),
-        onclick: (/** @type {MouseEvent} */ event) => toggle(task, event) })),
+      title: h(
+        "label",
+        null,
+        h("input", {
+          type: "checkbox",
+          checked: count === rows.length,
+          indeterminate: count > 0 && count < rows.length,
+          onclick: () => this.set(rows, count < rows.length),
+        }),
+        h("span.visually-hidden", null, "Select all tasks on this page"),
+      ),
+      cell: (task) =>
+        h(
+          "label",
+          null,
+          h("input", {
+            type: "checkbox",
+            "aria-label": `Select task ${task.id}`,
+            checked: this.ids.has(task.id),
+            onclick: (/** @type {MouseEvent} */ event) => toggle(task, event),
+          }),
+        ),
     };
   }
 
-  /** The parameters of a bulk request, or null if the operation fits none of the tasks. @param {string} name @param {TaskList} list */
+  /**
+   * The parameters of a bulk request, or null if the operation fits none of the tasks.
+   * @param {string} name @param {TaskList} list
+   */
   query(name, { rows, filters }) {
     const { states } = OPERATIONS[name];
     if (!this.everything) {
       const ids = rows.filter((task) => this.ids.has(task.id) && allows(name, task)).map((task) => task.id);
       return ids.length > 0 ? { ids: ids.join() } : null;
     }
-    const state = (filters.state || "").split(",").filter((given) => states.includes(given)).join();
+    const state = (filters.state || "")
+      .split(",")
+      .filter((given) => states.includes(given))
+      .join();
     if ((filters.state && !state) || ((filters.since || filters.until) && !isFinished(states[0]))) return null;
     return { ...filters, state };
   }
 
-  /** Tells the reader which tasks were counted. @param {string} name @param {number} found */
+  /**
+   * Tells the reader which tasks were counted.
+   * @param {string} name @param {number} found
+   */
   scope(name, found) {
     const { query } = this.page;
     if (!this.everything) {
       const others = this.ids.size - found;
       return `You selected ${plural(this.ids.size, "task")}.${others > 0 ? ` The state of ${number(others)} does not allow this.` : ""}`;
     }
-    const filters = Object.keys(query).filter((key) => query[key] && key !== "after").map((key) => describeFilter(key, query[key]));
-    const which = name === "retry" && !query.state ? "failed, expired and quarantined tasks" : "tasks whose state allows it";
+    const filters = Object.keys(query)
+      .filter((key) => query[key] && key !== "after")
+      .map((key) => describeFilter(key, query[key]));
+    const which =
+      name === "retry" && !query.state ? "failed, expired and quarantined tasks" : "tasks whose state allows it";
     return `This applies to all ${which}, on all pages. ${filters.length > 0 ? `${filters.join("; ")}.` : "No filter is set."}`;
   }
 
@@ -120,23 +161,63 @@ class Selection {
   async apply(name, query) {
     if (this.status) return;
     this.counting = new AbortController();
-    const report = (/** @type {string} */ status) => { this.status = status; this.redraw(); };
-    if (await applyToMany(name, query, { scope: (found) => this.scope(name, found), report, signal: this.counting.signal })) this.clear();
+    const report = (/** @type {string} */ status) => {
+      this.status = status;
+      this.redraw();
+    };
+    if (
+      await applyToMany(name, query, {
+        scope: (found) => this.scope(name, found),
+        report,
+        signal: this.counting.signal,
+      })
+    )
+      this.clear();
   }
 
   /** @param {TaskList} list */
   bar(list) {
-    const selectEverything = () => { this.set(list.rows, true); this.everything = true; this.redraw(); };
-    return this.ids.size > 0 && h("section.selection", { "aria-label": "Selection" },
-      h("div.row", null,
-        button("", () => this.clear(), { icon: "close", kind: "quiet small", label: "Clear the selection" }),
-        h("strong", { role: "status" }, this.status || (this.everything ? "All matches selected" : `${number(this.ids.size)} selected`)),
-        h("button.button.quiet.small.link", { type: "button", onclick: this.everything ? () => this.set([], true) : selectEverything },
-          this.everything ? "Only this page" : "Select all matches")),
-      h("div.actions", null, Object.entries(OPERATIONS).map(([name, operation]) => {
-        const query = this.query(name, list);
-        return query && button(operation.label, () => this.apply(name, query), { icon: operation.icon, kind: operation.danger ? "danger" : "" });
-      })));
+    const selectEverything = () => {
+      this.set(list.rows, true);
+      this.everything = true;
+      this.redraw();
+    };
+    return (
+      this.ids.size > 0 &&
+      h(
+        "section.selection",
+        { "aria-label": "Selection" },
+        h(
+          "div.row",
+          null,
+          button("", () => this.clear(), { icon: "close", kind: "quiet small", label: "Clear the selection" }),
+          h(
+            "strong",
+            { role: "status" },
+            this.status || (this.everything ? "All matches selected" : `${number(this.ids.size)} selected`),
+          ),
+          h(
+            "button.button.quiet.small.link",
+            { type: "button", onclick: this.everything ? () => this.set([], true) : selectEverything },
+            this.everything ? "Only this page" : "Select all matches",
+          ),
+        ),
+        h(
+          "div.actions",
+          null,
+          Object.entries(OPERATIONS).map(([name, operation]) => {
+            const query = this.query(name, list);
+            return (
+              query &&
+              button(operation.label, () => this.apply(name, query), {
+                icon: operation.icon,
+                kind: operation.danger ? "danger" : "",
+              })
+            );
+          }),
+        ),
+      )
+    );
   }
 }
 
@@ -148,23 +229,54 @@ function nothing(page, list) {
   if (!list.complete) return h("p.loading", null, "Searching…");
   if (search) {
     const id = /^#?(\d+)$/.exec(search.trim());
-    return emptyState("No tasks match", `No task with these filters has “${search}” in its name.`,
+    return emptyState(
+      "No tasks match",
+      `No task with these filters has “${search}” in its name.`,
       id && h("a.button.primary", { href: href.task(Number(id[1])) }, `Open task ${id[1]}`),
-      h("a.button", { href: page.href({ search: "", key: search }) }, "Search by key"), clear);
+      h("a.button", { href: page.href({ search: "", key: search }) }, "Search by key"),
+      clear,
+    );
   }
-  if (Object.values(page.query).some(Boolean)) return emptyState("No tasks match", "Change or remove a filter. New matches appear here by themselves.", clear);
-  if (!can("submit")) return emptyState("No tasks yet", "Tasks appear here as soon as they are submitted to a queue that you may read.");
-  return emptyState("No tasks yet", "Submit a command with the button above, or from a terminal:", copyable("dtss submit -- echo hello"));
+  if (Object.values(page.query).some(Boolean))
+    return emptyState("No tasks match", "Change or remove a filter. New matches appear here by themselves.", clear);
+  if (!can("submit"))
+    return emptyState("No tasks yet", "Tasks appear here as soon as they are submitted to a queue that you may read.");
+  return emptyState(
+    "No tasks yet",
+    "Submit a command with the button above, or from a terminal:",
+    copyable("dtss submit -- echo hello"),
+  );
 }
 
 /** @param {Page} page @param {TaskList} list @param {boolean} pinned */
 function footer(page, list, pinned) {
-  const note = !list.complete ? "Searching for more…" : pinned ? "New tasks are hidden while you work with this list." : "";
-  return h("div.list-footer", null,
+  const note = !list.complete
+    ? "Searching for more…"
+    : pinned
+      ? "New tasks are hidden while you work with this list."
+      : "";
+  return h(
+    "div.list-footer",
+    null,
     h("span.muted", null, `${plural(list.rows.length, "task")}, newest first. ${note}`),
-    h("div.actions", null,
-      page.query.after && h("a.button.small", { key: "newest", href: page.href({ after: "" }), onclick: () => window.scrollTo(0, 0) }, "Newest"),
-      list.next && h("a.button.small", { key: "older", href: page.href({ after: list.next }), onclick: () => window.scrollTo(0, 0) }, "Older", icon("right"))));
+    h(
+      "div.actions",
+      null,
+      page.query.after &&
+        h(
+          "a.button.small",
+          { key: "newest", href: page.href({ after: "" }), onclick: () => window.scrollTo(0, 0) },
+          "Newest",
+        ),
+      list.next &&
+        h(
+          "a.button.small",
+          { key: "older", href: page.href({ after: list.next }), onclick: () => window.scrollTo(0, 0) },
+          "Older",
+          icon("right"),
+        ),
+    ),
+  );
 }
 
 /** @param {Page} page */
@@ -175,7 +287,9 @@ export default function tasks(page) {
   const toolbar = filterBar(page, redraw);
   const pinned = () => {
     const body = page.root.querySelector("tbody");
-    return selection.ids.size > 0 || (body !== null && (isSelected(body) || body.querySelector(":focus-visible") !== null));
+    return (
+      selection.ids.size > 0 || (body !== null && (isSelected(body) || body.querySelector(":focus-visible") !== null))
+    );
   };
   page.events.addEventListener("query", () => {
     list = new TaskList(page);
@@ -185,18 +299,26 @@ export default function tasks(page) {
 
   /** @param {TaskList} shown */
   const render = (shown) => [
-    pageHeader("Tasks", { actions: can("submit") && h("a.button.primary", { href: "#/submit" }, icon("plus"), "Submit a task") }),
+    pageHeader("Tasks", {
+      actions: can("submit") && h("a.button.primary", { href: "#/submit" }, icon("plus"), "Submit a task"),
+    }),
     toolbar(),
-    h("div.task-list.card", { inert: shown !== list }, shown.rows.length === 0 ? nothing(page, shown) : [
-      table({
-        label: "Tasks",
-        columns: can("submit") ? [selection.column(shown.rows), ...COLUMNS] : COLUMNS,
-        rows: shown.rows,
-        key: (task) => task.id,
-        rowClass: (task) => (selection.ids.has(task.id) ? "selected" : ""),
-      }),
-      footer(page, shown, pinned()),
-    ]),
+    h(
+      "div.task-list.card",
+      { inert: shown !== list },
+      shown.rows.length === 0
+        ? nothing(page, shown)
+        : [
+            table({
+              label: "Tasks",
+              columns: can("submit") ? [selection.column(shown.rows), ...COLUMNS] : COLUMNS,
+              rows: shown.rows,
+              key: (task) => task.id,
+              rowClass: (task) => (selection.ids.has(task.id) ? "selected" : ""),
+            }),
+            footer(page, shown, pinned()),
+          ],
+    ),
     selection.bar(shown),
   ];
   const load = async () => {
