@@ -52,7 +52,7 @@ static int sign(const uint8_t *key, const char *text, uint8_t ret_signature[SIGN
 }
 #endif
 
-static void write_hex(char *text, const uint8_t *bytes, size_t len)
+void token_secret_hex(char *text, const uint8_t *bytes, size_t len)
 {
 	for (size_t i = 0; i < len; i++)
 		snprintf(text + 2 * i, 3, "%02x", bytes[i]);
@@ -73,7 +73,7 @@ int token_secret_new(char ret_text[TOKEN_SECRET_CAP], uint8_t ret_hash[DTSS_TOKE
 				   "creating a token needs GnuTLS; install libgnutls28-dev and build dtssd again");
 	if (rc == 0) {
 		memcpy(ret_text, TOKEN_PREFIX, sizeof TOKEN_PREFIX);
-		write_hex(ret_text + strlen(TOKEN_PREFIX), bytes, sizeof bytes);
+		token_secret_hex(ret_text + strlen(TOKEN_PREFIX), bytes, sizeof bytes);
 		rc = token_secret_hash(ret_text, ret_hash);
 	}
 	explicit_bzero(bytes, sizeof bytes);
@@ -89,7 +89,7 @@ int token_attempt_sign(const uint8_t key[DTSS_TOKEN_KEY_LEN], dtss_task_id task,
 	int rc = sign(key, ret_text, signature);
 
 	if (rc == 0)
-		write_hex(ret_text + len, signature, sizeof signature);
+		token_secret_hex(ret_text + len, signature, sizeof signature);
 	return rc;
 }
 

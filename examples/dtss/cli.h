@@ -173,6 +173,7 @@ int command_store_copy(struct cli *cli);
 int command_token_create(struct cli *cli);
 int command_token_ls(struct cli *cli);
 int command_token_revoke(struct cli *cli);
+int command_ui(struct cli *cli);
 int command_up(struct cli *cli);
 int command_down(struct cli *cli);
 

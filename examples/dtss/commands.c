@@ -154,6 +154,10 @@ const struct command commands[] = {
 	  "Tasks that wait for the group start once it is closed and all its tasks have finished. A closed group whose tasks have all finished accepts no new tasks, except retries. Workflow groups are closed automatically.",
 	  1, INT_MAX, command_group_close },
 	{ "states", "", "Print the task states and the transitions between them.", 0, 0, command_states },
+	{ "ui", "",
+	  "Open the web UI in a browser, signed in, and print its address.\n"
+	  "With a token, the address contains a code that works once, within 5 minutes. With --path FILE, this command serves the UI until you press Ctrl-C. $BROWSER names the browser (default: xdg-open, if there is a display).",
+	  0, 0, command_ui },
 	{ "up", "",
 	  "Start your own scheduler and agent in the background.\n"
 	  "The options are saved and apply to later calls until you override them. dtss up prints the path of its state directory, DIR. Other HTTP clients, such as curl, need the bearer token in DIR/token.",

@@ -7,7 +7,7 @@ _dtss_options() {
 	dtss $1 --help 2>/dev/null | sed -n 's/^  \(-[a-z], \)\{0,1\}\(--[a-z-]*\).*/\2/p'
 }
 
-_dtss_commands='run submit ls show logs result step wait why cancel retry hold release rm workers drain cordon uncordon stats cluster token audit states graph rehearse workflow group cron schedule signal outbox up down store'
+_dtss_commands='run submit ls show logs result step wait why cancel retry hold release rm workers drain cordon uncordon stats cluster token audit states graph rehearse workflow group cron schedule signal outbox ui up down store'
 # The second words of commands that have two.
 _dtss_seconds() {
 	case $1 in

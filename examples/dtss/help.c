@@ -16,7 +16,7 @@ static const struct {
 	const char *commands; /* in display order; "schedule" stands for all of its subcommands */
 } topics[] = {
 	{ "Run", "run submit wait step outbox" },
-	{ "Inspect", "ls show logs result why states" },
+	{ "Inspect", "ls show logs result why ui states" },
 	{ "Control", "cancel retry hold release rm" },
 	{ "Schedules", "schedule cron signal" },
 	{ "Workflows", "graph rehearse group workflow" },

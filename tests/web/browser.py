@@ -11,7 +11,7 @@ from selenium.common import exceptions
 from selenium.webdriver.chrome.service import Service
 from selenium.webdriver.common.by import By
 
-from cluster import BUILD, DEADLINE_S, wait_for
+from cluster import BUILD, DEADLINE_S, http, wait_for
 
 AXE = Path(os.environ.get("DTSS_AXE", BUILD / "tools/node/node_modules/axe-core/axe.min.js"))
 # A live update can replace or cover an element between two commands.
@@ -75,6 +75,13 @@ class Page:
     def open(self, cluster, route=""):
         """For example: page.open(cluster, "#/tasks?state=failed")."""
         self.driver.get(f"{cluster.url}/{route}")
+
+    def sign_in(self, cluster, token=None):
+        """Sets the session cookie without the form. The default token is the admin's."""
+        cookie = http("POST", f"{cluster.url}/api/v2/session", {"token": token or cluster.admin}).headers["Set-Cookie"]
+        name, value = cookie.split(";")[0].split("=")
+        self.driver.execute_cdp_cmd("Network.setCookie", {"name": name, "value": value, "url": cluster.url,
+                                                          "path": "/api/v2", "httpOnly": True, "sameSite": "Strict"})
 
     def js(self, script, *arguments):
         """Runs the body of a function in the page. If it returns a promise, this returns the promise's value."""

@@ -8,6 +8,7 @@
 #include "dtssd/api/api_audit.h"
 #include "dtssd/api/api_outbox.h"
 #include "dtssd/api/api_token.h"
+#include "dtssd/auth/api_session.h"
 
 #define V2 "/api/v2"
 
@@ -123,6 +124,15 @@ const struct route routes[] = {
 	      "Exchange an invitation, sent as the bearer token, for a worker token", &json_token_join, &json_token),
 	ROUTE("GET", V2 "/whoami", ANY, api_whoami, 0, NULL, "Get the name and the rights of the caller", NULL,
 	      &json_principal),
+	ROUTE("POST", V2 "/session", ANY, api_sign_in, ROUTE_OPEN, NULL,
+	      "Sign in: exchange a token or a single-use code for a session cookie", &api_sign_in_request,
+	      &api_session),
+	ROUTE("GET", V2 "/session", ANY, api_session_get, 0, NULL, "Check whether the caller uses a session cookie",
+	      NULL, &api_session),
+	ROUTE("POST", V2 "/session/code", ANY, api_session_code_create, 0, NULL,
+	      "Create a single-use code that signs a browser in with the caller's token", NULL, &api_session_code),
+	ROUTE("POST", V2 "/signout", ANY, api_sign_out, 0, NULL, "Sign out: remove the session cookie", NULL,
+	      &api_session),
 	ROUTE("GET", V2 "/link", ANY, api_link, 0, NULL,
 	      "Upgrade the connection to the link protocol, see dtss_link(7)", NULL, NULL),
 	ROUTE("GET", V2 "/events", NODE, api_events, 0, &api_event_query, "List events as NDJSON", NULL, &api_event),

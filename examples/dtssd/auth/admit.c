@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "common/nearest.h"
+#include "dtssd/auth/api_session.h"
 #include "dtssd/auth/caller.h"
 #include "dtssd/auth/origin.h"
 #include "dtssd/cluster/cluster.h"
@@ -12,16 +13,6 @@
 #include "dtssd/ui/assets.h"
 
 /* ---- who asks, and whom ---- */
-
-/* A browser adds no such token by itself, unlike a client certificate or the identity of its local user. */
-static int needed_token(const struct exchange *x)
-{
-	enum caller_kind kind = x->caller->kind;
-
-	if (kind == CALLER_UNRESTRICTED)
-		return x->server->token->text[0] != '\0';
-	return kind != CALLER_LOCAL && kind != CALLER_CERTIFICATE;
-}
 
 static void reply_unknown(struct exchange *x)
 {
@@ -48,9 +39,11 @@ static int refuses_caller(struct exchange *x, const char *method)
 		return 1;
 	if (x->caller->kind == CALLER_UNRESTRICTED && x->peer->refused) {
 		(reply_is_v1(x) ? users_refuse_v1 : users_refuse)(x->server->users, x->peer->user, &p);
+	} else if (x->caller->proof == PROOF_BEARER) { /* A browser never adds that by itself. */
+		return 0;
 	} else {
-		status = needed_token(x) ? 0 : origin_check(x, method, &p);
-		if (!status && !needed_token(x) && x->caller->kind != CALLER_CERTIFICATE)
+		status = origin_check(x, method, &p);
+		if (!status && x->caller->kind != CALLER_CERTIFICATE)
 			status = origin_check_host(x, &p);
 	}
 	if (!status)
@@ -109,6 +102,8 @@ void admit(struct exchange *x, const char *method, const char *version)
 		return;
 	x->route = route_find(method, x->path, &x->segment, allow, sizeof allow);
 	if (!(x->route && (x->route->flags & ROUTE_OPEN)) && refuses_caller(x, method))
+		return;
+	if (x->route && x->route->handle == api_sign_in && api_sign_in_refuses(x))
 		return;
 	if (!x->route && allow[0]) {
 		problem_set(&p, DTSS_E_UNSUPPORTED, "%s is not allowed here: expected %s", method, allow);

@@ -143,7 +143,7 @@ int auth_open(struct auth *a, struct server *s, int listen_fd, const char *liste
 	s->auth = a;
 	if (listen_fd >= 0 && !listen_is_loopback(listen_fd))
 		snprintf(a->exposed, sizeof a->exposed, "%s", listen);
-	if (listen_fd >= 0 && !s->users && !s->token->text[0])
+	if (listen_fd >= 0 && !s->users)
 		owners_open(&a->owners, listen_fd);
 	dtss_node_attempt_tokens(s->node, issue_attempt_token, a);
 	(void)auth_update(a); /* A shared store is loaded later. */
@@ -156,4 +156,5 @@ void auth_close(struct auth *a)
 		return;
 	owners_close(&a->owners);
 	free(a->by_hash);
+	free(a->codes);
 }

@@ -3,7 +3,7 @@
 #define DTSSD_AUTH_H
 
 #include <dtss.h>
-#include "dtssd/auth/owner.h"
+#include "common/owner.h"
 
 /*
  * Authentication. The node authorises the resulting principal.
@@ -18,6 +18,7 @@
 struct caller;
 struct exchange;
 struct server;
+struct sign_in_codes;
 
 /* A zeroed structure knows no tokens yet. */
 struct auth {
@@ -29,7 +30,8 @@ struct auth {
 	char exposed[AUTH_ADDRESS_CAP];    /* the --listen address; "" if it is a loopback address */
 	int checked;                       /* The rule for clients without a token has been checked and logged ... */
 	int checked_in_use;                /* ... for a store with tokens. */
-	struct owners owners;              /* only with --open-loopback; otherwise the server's users has them */
+	struct owners owners;              /* unless the server's users has them */
+	struct sign_in_codes *codes;       /* NULL: none was issued yet */
 	struct caller *open;               /* of the exchanges in progress */
 	uint64_t swept_version;
 	uint64_t sweep_ns;
@@ -56,6 +58,9 @@ enum auth_verdict {
 /* identify.c. Sets x->caller and x->principal if the verdict is AUTH_VALID. */
 enum auth_verdict auth_request(struct exchange *x);
 void auth_request_end(struct exchange *x);
+const char *auth_bearer(const struct exchange *x); /* NULL: there is no Authorization header. "": another scheme. */
+/* Whether this is a token that a client could send as its bearer token. */
+enum auth_verdict auth_check_token(const struct exchange *x, const char *token);
 /* The response to every invalid credential, so that none can be told from another. reason is for the log. */
 void auth_reply_invalid(struct exchange *x, const char *reason);
 /* The caller of a link on the file socket, which sends no token; free() it. NULL: close the connection. */

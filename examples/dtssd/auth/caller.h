@@ -20,9 +20,16 @@ enum caller_kind {
 	CALLER_INVITATION
 };
 
+enum caller_proof {
+	PROOF_NONE, /* No token was needed, or the client has a certificate. */
+	PROOF_BEARER,
+	PROOF_COOKIE
+};
+
 /* An authenticated client. It is one block of memory, and does not point to the stored tokens. */
 struct caller {
 	enum caller_kind kind;
+	enum caller_proof proof; /* how an HTTP client sent its token */
 	struct dtss_principal principal;
 	uint8_t hash[DTSS_TOKEN_HASH_LEN]; /* of the token that had the principal's name; zeros: there was none */
 	struct exchange *exchange;         /* NULL: it belongs to a link */

@@ -6,18 +6,18 @@
 #include <unistd.h>
 #include "common/token_secret.h"
 #include "dtssd/auth/caller.h"
+#include "dtssd/auth/session.h"
 #include "dtssd/link/file_owner.h"
 #include "dtssd/server.h"
 
-/* Finds the caller of a new request or link. A token takes precedence over a certificate, and both over the Unix user. */
+/* Finds the caller of a new request or link. The order of precedence is token, cookie, certificate and Unix user. */
 
 static int starts_with(const char *text, const char *prefix)
 {
 	return strncmp(text, prefix, strlen(prefix)) == 0;
 }
 
-/* NULL: there is no such header. "": it has another scheme. */
-static const char *bearer_of(const struct exchange *x)
+const char *auth_bearer(const struct exchange *x)
 {
 	const char *header = MHD_lookup_connection_value(x->connection, MHD_HEADER_KIND, MHD_HTTP_HEADER_AUTHORIZATION);
 
@@ -114,24 +114,62 @@ static int may_be_new(const struct exchange *x, const char *bearer, int known)
 	if (known && (!x->server->standby || !x->route || (x->route->flags & ROUTE_STANDBY)))
 		return 0;
 	return bearer ? starts_with(bearer, TOKEN_PREFIX) || starts_with(bearer, TOKEN_ATTEMPT_PREFIX) :
-			x->peer->subject != NULL;
+			x->peer->subject != NULL || session_is_claimed(x);
+}
+
+/* Unlike a request, this never succeeds without a valid token. */
+static enum auth_verdict by_token(const struct exchange *x, const char *token, struct caller **ret_caller)
+{
+	if (auth_in_use(x->server->auth))
+		return by_bearer(x, token, 0, ret_caller);
+	return is_file_token(x, token) ? caller_new(x->server->auth, CALLER_UNRESTRICTED, NULL, ret_caller) :
+					 AUTH_INVALID;
+}
+
+enum auth_verdict auth_check_token(const struct exchange *x, const char *token)
+{
+	int known = auth_update(x->server->auth);
+	struct caller *c = NULL;
+	enum auth_verdict verdict = by_token(x, token, &c);
+
+	free(c);
+	return verdict == AUTH_INVALID && may_be_new(x, token, known) ? AUTH_UNKNOWN : verdict;
+}
+
+/* An invalid cookie counts as none. A link takes no cookie, because it would outlive the session. */
+static int by_cookie(const struct exchange *x, struct caller **ret_caller)
+{
+	struct token token;
+
+	return !(x->route && x->route->handle == api_link) && session_token(x, &token) &&
+	       by_token(x, token.text, ret_caller) == AUTH_VALID;
+}
+
+static enum caller_proof proof_of(const struct exchange *x, const struct caller *c, const char *bearer)
+{
+	return bearer && (c->kind != CALLER_UNRESTRICTED || is_file_token(x, bearer)) ? PROOF_BEARER : PROOF_NONE;
 }
 
 enum auth_verdict auth_request(struct exchange *x)
 {
 	struct auth *a = x->server->auth;
 	int known = !a || auth_update(a), joins = x->route && (x->route->flags & ROUTE_JOIN);
-	const char *bearer = bearer_of(x);
+	const char *bearer = auth_bearer(x);
 	enum auth_verdict verdict = AUTH_INVALID;
 	struct caller *c = NULL;
+	/* A proxy may ask for a password, so a header with another scheme does not hide the cookie. */
+	int has_session = !(bearer && bearer[0]) && !joins && by_cookie(x, &c);
 
-	if (a && auth_in_use(a))
+	if (has_session)
+		verdict = AUTH_VALID;
+	else if (a && auth_in_use(a))
 		verdict = with_tokens(x, bearer, joins, &c);
 	else if (!joins)
 		verdict = without_tokens(x, bearer, known, &c);
 	if (verdict != AUTH_VALID)
 		return may_be_new(x, bearer, known) ? AUTH_UNKNOWN : verdict;
 	auth_request_end(x);
+	c->proof = has_session ? PROOF_COOKIE : proof_of(x, c, bearer);
 	x->caller = c;
 	x->principal = caller_principal(c);
 	c->exchange = x;

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtssd/auth/origin.h"
 
+#include <stdio.h>
 #include <string.h>
 #include <strings.h>
 #include "dtssd/cluster/cluster.h"
 #include "dtssd/server.h"
+#include "dtssd/tls/tls.h"
 
 static const char *header(const struct exchange *x, const char *name)
 {
@@ -59,6 +61,14 @@ static int names_have(const char *names, const char *name, size_t len)
 	return 0;
 }
 
+static int is_in_certificate(const struct exchange *x, const char *host, size_t len)
+{
+	char name[256];
+
+	return x->peer->tls && snprintf(name, sizeof name, "%.*s", (int)len, host) < (int)sizeof name &&
+	       tls_covers(x->server->tls, name);
+}
+
 /* A page could point its own host name at this scheduler (DNS rebinding), and would then have the same origin. */
 unsigned origin_check_host(const struct exchange *x, struct problem *p)
 {
@@ -69,7 +79,7 @@ unsigned origin_check_host(const struct exchange *x, struct problem *p)
 	if (!host || host[0] == '[' || (len > 0 && strspn(host, "0123456789.") == len))
 		return 0;
 	if (names_have("localhost", host, len) || (s->hosts && names_have(s->hosts, host, len)) ||
-	    (s->membership && names_have(s->membership->advertise.host, host, len)))
+	    (s->membership && names_have(s->membership->advertise.host, host, len)) || is_in_certificate(x, host, len))
 		return 0;
 	problem_set(p, DTSS_E_INVALID,
 		    "Host: expected an address, localhost, or one of the names in the setting hosts");

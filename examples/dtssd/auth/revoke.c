@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <sys/socket.h>
 #include "dtssd/auth/caller.h"
+#include "dtssd/auth/session.h"
 #include "dtssd/link/links.h"
 #include "dtssd/server.h"
 
@@ -22,9 +23,16 @@ static int became_admin(struct exchange *x)
 	       x->principal->role == DTSS_ROLE_ADMIN;
 }
 
+static int session_ended(const struct exchange *x)
+{
+	struct token token;
+
+	return x->caller->proof == PROOF_COOKIE && !session_token(x, &token);
+}
+
 static void sweep_exchange(const struct auth *a, struct exchange *x)
 {
-	if (may_finish(x) || caller_check(a, x->caller) != AUTH_INVALID || became_admin(x))
+	if (may_finish(x) || (!session_ended(x) && (caller_check(a, x->caller) != AUTH_INVALID || became_admin(x))))
 		return;
 	if (x->begun)
 		shutdown(x->peer->fd, SHUT_RDWR); /* Its handler ends it as it does when a client disconnects. */
@@ -35,9 +43,9 @@ static void sweep_exchange(const struct auth *a, struct exchange *x)
 void auth_sweep(struct auth *a)
 {
 	struct server *s = a->server;
+	int can_expire = auth_in_use(a) || s->token->text[0];
 
-	if (!auth_update(a) ||
-	    (a->tokens.version == a->swept_version && (!auth_in_use(a) || s->now.mono_ns < a->sweep_ns)))
+	if (!auth_update(a) || (a->tokens.version == a->swept_version && (!can_expire || s->now.mono_ns < a->sweep_ns)))
 		return;
 	a->swept_version = a->tokens.version;
 	a->sweep_ns = s->now.mono_ns + AUTH_SWEEP_MS * NS_PER_MS;

@@ -3,7 +3,7 @@
 #define DTSSD_USERS_H
 
 #include "common/problem.h"
-#include "dtssd/auth/owner.h"
+#include "common/owner.h"
 
 /*
  * Whom a scheduler without a token serves, since whoever reaches it can run commands as its agents: its own user and root;

@@ -126,6 +126,10 @@ static const struct access_case {
 	{ "POST", V2 "/invitations", NULL, "{}", ADMINS },
 	{ "POST", V2 "/join", NULL, "{\"name\":\"$S\"}", "UU UU UU UU UU UU" },
 	{ "GET", V2 "/whoami", NULL, NULL, EVERYBODY },
+	{ "POST", V2 "/session", NULL, "{\"token\":\"wrong\"}", "UU UU UU UU UU UU" }, /* Only the body counts. */
+	{ "GET", V2 "/session", NULL, NULL, EVERYBODY },
+	{ "POST", V2 "/session/code", NULL, "", EVERYBODY },
+	{ "POST", V2 "/signout", NULL, "", EVERYBODY },
 	{ "GET", V2 "/audit", NULL, NULL, MANAGERS },
 	{ "GET", V2 "/link", NULL, NULL, "LL LL LL LL LL LL" }, /* L: admitted, but the request is no upgrade */
 	{ "GET", V2 "/events", NULL, NULL, EVERYBODY },

@@ -232,6 +232,8 @@ static const char *const but[] = { "GET /readyz 503",
 				   "JoinRequest.name",
 				   "Principal.queues",
 				   "Principal.run_as",
+				   "SessionCode.code", /* these two need a bearer token; see story/session */
+				   "SignInRequest.code",
 				   "Task.payload",  /* needs a link; see test_calls.py */
 				   "Spec.array_of", /* of an index, which begins at a worker */
 				   NULL };
@@ -247,12 +249,20 @@ static void call_token_routes(struct described *d, struct http_reply *reply, con
 		{ "POST", "/api/v2/invitations", "{\"name\":\"w\",\"queues\":[\"q\"],\"expires_ms\":60000}" },
 		{ "GET", "/api/v2/tokens", NULL },
 		{ "GET", "/api/v2/whoami", NULL },
+		{ "GET", "/api/v2/session", NULL },
+		{ "POST", "/api/v2/session/code", "" },
+		{ "POST", "/api/v2/signout", "" },
 	};
+	char body[128];
 
 	for (size_t i = 0; i < sizeof calls / sizeof calls[0]; i++) {
 		described_call(d, reply, run, calls[i][0], calls[i][1], calls[i][2]);
 		ck_assert_msg(reply->status / 100 == 2, "%s: %s", calls[i][1], reply->body);
 	}
+	http_post(reply, run, "/api/v2/tokens", "{\"name\":\"browser\",\"role\":\"reader\"}");
+	snprintf(body, sizeof body, "{\"token\":\"%s\"}", http_text(reply, "token"));
+	described_call(d, reply, run, "POST", "/api/v2/session", body);
+	ck_assert_int_eq(reply->status, 200);
 }
 
 START_TEST(what_is_described_is_what_comes)

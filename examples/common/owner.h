@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-#ifndef DTSSD_OWNER_H
-#define DTSSD_OWNER_H
+#ifndef COMMON_OWNER_H
+#define COMMON_OWNER_H
 
 #include <stdint.h>
 #include <sys/types.h>

@@ -10,7 +10,7 @@
 #include <sys/socket.h>
 #include <sys/syscall.h>
 #include <unistd.h>
-#include "dtssd/auth/owner.h"
+#include "common/owner.h"
 
 #define OTHER 65534
 

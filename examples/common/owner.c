@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "dtssd/auth/owner.h"
+#include "common/owner.h"
 
 #include <arpa/inet.h>
 #include <linux/inet_diag.h>

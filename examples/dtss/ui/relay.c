@@ -1,0 +1,148 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss/ui/relay.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <poll.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+#include "dtss/cli.h"
+
+#define ENDS_MAX 128 /* two for each connection; further connections wait */
+#define BUFFER_LEN 16384
+
+/* One socket of a connection. The ends at 2n and 2n + 1 are partners. */
+struct end {
+	int fd; /* -1: unused */
+	size_t sent, len;
+	char received[BUFFER_LEN]; /* for the partner */
+};
+
+int relay_open(struct relay *r)
+{
+	struct sockaddr_in at = { .sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
+	socklen_t len = sizeof at;
+
+	*r = (struct relay){ .fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0),
+			     .owners = { OWNER_UNTOLD, -1, 0 } };
+	if (r->fd < 0 || bind(r->fd, (struct sockaddr *)&at, len) != 0 || listen(r->fd, SOMAXCONN) != 0 ||
+	    getsockname(r->fd, (struct sockaddr *)&at, &len) != 0) {
+		say("cannot listen on 127.0.0.1: %s", strerror(errno));
+		return -1;
+	}
+	r->port = ntohs(at.sin_port);
+	owners_open(&r->owners, r->fd);
+	if (r->owners.way != OWNER_UNTOLD)
+		return 0;
+	say("cannot keep other users out, because this system does not report who owns a connection; "
+	    "serve the store with dtssd --store and --token-file instead");
+	return -1;
+}
+
+void relay_close(struct relay *r)
+{
+	if (r->fd >= 0)
+		close(r->fd);
+	owners_close(&r->owners);
+}
+
+static int connect_scheduler(const struct near *near)
+{
+	int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+
+	near_again(near);
+	if (fd >= 0 && unix_connect(fd, near->path) == 0)
+		return fd;
+	say("cannot connect to %s: %s", near->path, strerror(errno));
+	if (fd >= 0)
+		close(fd);
+	return -1;
+}
+
+static void accept_browser(struct relay *r, const struct near *near, struct end pair[2])
+{
+	int browser = accept4(r->fd, NULL, NULL, SOCK_CLOEXEC), scheduler = -1, one = 1;
+	uid_t uid;
+
+	if (browser < 0)
+		return;
+	if (owners_find(&r->owners, browser, &uid) == 0) {
+		if (uid == 0 || uid == geteuid())
+			scheduler = connect_scheduler(near);
+		else
+			say("rejected a connection from user %u; the browser must run as you", (unsigned)uid);
+	}
+	if (scheduler < 0) {
+		close(browser);
+		return;
+	}
+	(void)setsockopt(browser, IPPROTO_TCP, TCP_NODELAY, &one, sizeof one);
+	pair[0] = (struct end){ .fd = browser };
+	pair[1] = (struct end){ .fd = scheduler };
+}
+
+/* Returns 0, or -1 if the connection has ended. It reads only into an empty buffer, so nothing is lost at the end. */
+static int copy(struct end *from, const struct end *to)
+{
+	ssize_t n;
+
+	if (from->sent == from->len) {
+		n = recv(from->fd, from->received, sizeof from->received, MSG_DONTWAIT);
+		if (n <= 0)
+			return n < 0 && errno == EAGAIN ? 0 : -1;
+		from->sent = 0;
+		from->len = (size_t)n;
+	}
+	n = send(to->fd, from->received + from->sent, from->len - from->sent, MSG_DONTWAIT | MSG_NOSIGNAL);
+	if (n < 0)
+		return errno == EAGAIN ? 0 : -1;
+	from->sent += (size_t)n;
+	return 0;
+}
+
+/* fds[i] is what the copy from ends[i] waits for. Returns a free pair, or NULL. */
+static struct end *prepare_poll(struct end *ends, struct pollfd *fds)
+{
+	struct end *unused = NULL;
+
+	for (size_t i = 0; i < ENDS_MAX; i++) {
+		if (ends[i].fd < 0 || ends[i].sent == ends[i].len)
+			fds[i] = (struct pollfd){ .fd = ends[i].fd, .events = POLLIN };
+		else
+			fds[i] = (struct pollfd){ .fd = ends[i ^ 1].fd, .events = POLLOUT };
+		if (ends[i].fd < 0 && i % 2 == 0)
+			unused = &ends[i];
+	}
+	return unused;
+}
+
+void relay_run(struct relay *r, const struct near *near)
+{
+	struct end *ends = calloc(ENDS_MAX, sizeof *ends);
+	struct pollfd fds[ENDS_MAX + 1];
+
+	for (size_t i = 0; ends && i < ENDS_MAX; i++)
+		ends[i].fd = -1;
+	while (ends) {
+		struct end *unused = prepare_poll(ends, fds);
+
+		fds[ENDS_MAX] = (struct pollfd){ .fd = unused ? r->fd : -1, .events = POLLIN };
+		if (poll(fds, ENDS_MAX + 1, -1) < 0 && errno != EINTR)
+			break;
+		for (size_t i = 0; i < ENDS_MAX; i++) {
+			if (!fds[i].revents || ends[i].fd < 0 || copy(&ends[i], &ends[i ^ 1]) == 0)
+				continue;
+			close(ends[i].fd);
+			close(ends[i ^ 1].fd);
+			ends[i].fd = ends[i ^ 1].fd = -1;
+		}
+		if (unused && fds[ENDS_MAX].revents)
+			accept_browser(r, near, unused);
+	}
+	say("cannot serve the web UI: %s", strerror(errno));
+	free(ends);
+}

@@ -1,0 +1,112 @@
+/* SPDX-License-Identifier: MIT */
+#include <fcntl.h>
+#include <spawn.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+#include "dtss/client/again.h"
+#include "dtss/client/members.h"
+#include "dtss/tasks/view.h"
+#include "dtss/ui/relay.h"
+
+#define CODE_LEN_MAX 64
+
+static const char *variable(const char *name)
+{
+	const char *value = getenv(name);
+
+	return value && value[0] ? value : NULL;
+}
+
+/* The browser gets its own session, so that it outlives this command and its terminal. */
+static int spawn_detached(const char *program, const char *url)
+{
+	char *const argv[] = { (char *)program, (char *)url, NULL };
+	posix_spawn_file_actions_t files;
+	posix_spawnattr_t attributes;
+	pid_t pid;
+	int rc = posix_spawn_file_actions_init(&files);
+
+	if (rc != 0)
+		return rc;
+	for (int fd = STDIN_FILENO; rc == 0 && fd <= STDERR_FILENO; fd++)
+		rc = posix_spawn_file_actions_addopen(&files, fd, "/dev/null", O_RDWR, 0);
+	if (rc == 0 && (rc = posix_spawnattr_init(&attributes)) == 0) {
+		(void)posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSID); /* The flag is valid. */
+		rc = posix_spawnp(&pid, program, &files, &attributes, argv, environ);
+		posix_spawnattr_destroy(&attributes);
+	}
+	posix_spawn_file_actions_destroy(&files);
+	return rc;
+}
+
+/* Without a display, xdg-open would start a text browser, which cannot show the UI. */
+static int open_browser(const char *url)
+{
+	const char *program = variable("BROWSER");
+	int rc;
+
+	if (!program && !variable("DISPLAY") && !variable("WAYLAND_DISPLAY"))
+		return -1;
+	program = program ? program : "xdg-open";
+	rc = spawn_detached(program, url);
+	if (rc != 0)
+		say("cannot start %s: %s; set BROWSER to the name of your browser's program", program, strerror(rc));
+	return rc;
+}
+
+static void show(const char *base, const char *code)
+{
+	char url[URL_LEN_MAX + CODE_LEN_MAX + 8];
+
+	snprintf(url, sizeof url, "%s/%s%s", base, code[0] ? "#code=" : "", code);
+	puts(url);
+	(void)fflush(stdout); /* An error is reported at the end. */
+	if (open_browser(url) != 0)
+		say("open this address in a browser%s", code[0] ? "; it signs you in once, within 5 minutes" : "");
+}
+
+static int serve_file(const struct cli *cli, const char *code)
+{
+	struct relay relay;
+	char base[32];
+
+	if (relay_open(&relay) == 0) {
+		snprintf(base, sizeof base, "http://127.0.0.1:%u", relay.port);
+		show(base, code);
+		say("serving the web UI of %s; press Ctrl-C to stop", cli->url);
+		relay_run(&relay, &cli->near);
+	}
+	relay_close(&relay);
+	return CLI_FAILED;
+}
+
+/* The request also finds the leader, and shows that the scheduler accepts this user. Returns 0, or -1 after an error. */
+static int fetch_code(const struct cli *cli, char code[CODE_LEN_MAX + 1])
+{
+	struct call call = { .quiet = 1 };
+	int rc = call_round(cli, &call, "POST", "/session/code", CALL_JSON, "");
+	const char *text = task_text(call.json, "code");
+
+	if (rc == 0 && call.status == 404 && json_object_get(call.json, "error"))
+		say("the scheduler at %s has no web UI; upgrade dtssd", cli->url);
+	else if (rc == 0 && !call_succeeded(&call))
+		call_tell(cli, &call);
+	snprintf(code, CODE_LEN_MAX + 1, "%.*s", (int)strspn(text, "0123456789abcdef"), text);
+	rc = rc == 0 && call_succeeded(&call) ? 0 : -1;
+	call_fini(&call);
+	return rc;
+}
+
+int command_ui(struct cli *cli)
+{
+	char code[CODE_LEN_MAX + 1];
+
+	if (fetch_code(cli, code) != 0)
+		return CLI_FAILED;
+	if (cli->near.socket[0])
+		return serve_file(cli, code);
+	show(members_url(), code);
+	return CLI_OK;
+}

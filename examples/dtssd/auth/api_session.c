@@ -1,0 +1,237 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtssd/auth/api_session.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include "common/saved.h"
+#include "common/token_secret.h"
+#include "dtssd/auth/caller.h"
+#include "dtssd/auth/origin.h"
+#include "dtssd/auth/session.h"
+
+#define SIGN_IN_BODY_MAX 4096
+#define CODE_BYTES 16
+#define CODE_LIFETIME_S 300
+#define CODES_MAX 64
+#define NS_PER_S UINT64_C(1000000000)
+
+/* Single-use codes exist only in memory. When there are too many, a new one replaces the oldest. */
+struct sign_in_codes {
+	struct sign_in_code {
+		struct token code, token;
+		uint64_t until_ns; /* 0: the entry is free */
+		uid_t user;        /* the local user who asked for it; 0: root, or a client on another machine */
+	} all[CODES_MAX];
+	size_t next;
+};
+
+struct fields {
+	const char *token, *code;
+	uint32_t signed_in;
+};
+
+static const struct json_field request_fields[] = {
+	{ .name = "token", .kind = &kind_text, JSON_AT(struct fields, token), .about = "A bearer token" },
+	{ .name = "code", .kind = &kind_text, JSON_AT(struct fields, code), .about = "A single-use code, instead" },
+};
+const struct json_shape api_sign_in_request = { JSON_SHAPE("SignInRequest", request_fields, struct fields) };
+
+static const struct json_field session_fields[] = {
+	{ .name = "signed_in",
+	  .kind = &kind_truth,
+	  JSON_AT(struct fields, signed_in),
+	  .flags = JSON_ALWAYS | JSON_REQUIRED,
+	  .about = "True if the client uses a session cookie" },
+};
+const struct json_shape api_session = { JSON_SHAPE("Session", session_fields, struct fields) };
+
+static const struct json_field code_fields[] = {
+	{ .name = "code",
+	  .kind = &kind_text,
+	  JSON_AT(struct fields, code),
+	  .about = "Absent if the request used no token" },
+};
+const struct json_shape api_session_code = { JSON_SHAPE("SessionCode", code_fields, struct fields) };
+
+static void reply_session(struct exchange *x, int signed_in)
+{
+	reply_object(x, MHD_HTTP_OK, &api_session, &(struct fields){ .signed_in = (uint32_t)signed_in });
+}
+
+static void reply_failure(struct exchange *x, int code)
+{
+	struct problem p = { 0 };
+
+	if (code == DTSS_E_UNSUPPORTED)
+		problem_set(&p, code, "signing in needs GnuTLS; install libgnutls28-dev and build dtssd again");
+	else
+		problem_set(&p, code, "cannot sign in: %s", dtss_strerror(code));
+	reply_problem(x, &p);
+}
+
+static void reply_unauthorized(struct exchange *x, const char *reason)
+{
+	struct problem p = { 0 };
+
+	problem_set(&p, DTSS_E_INVALID, "%s", reason);
+	reply_status(x, MHD_HTTP_UNAUTHORIZED, &p);
+	MHD_add_response_header(x->response, MHD_HTTP_HEADER_WWW_AUTHENTICATE, "Bearer");
+	incidents_denied(x, reason);
+}
+
+/* ---- single-use codes ---- */
+
+static uid_t local_user(const struct exchange *x)
+{
+	struct server *s = x->server;
+	uid_t uid;
+
+	if (x->peer->near || owners_find(s->users ? &s->users->owners : &s->auth->owners, x->peer->fd, &uid) != 0)
+		return 0;
+	return uid;
+}
+
+static int code_issue(struct exchange *x, const struct sign_in_code **ret_entry)
+{
+	struct auth *a = x->server->auth;
+	uint8_t bytes[CODE_BYTES];
+	struct sign_in_code *entry;
+	struct problem p;
+
+	if (!token_secret_supported())
+		return DTSS_E_UNSUPPORTED;
+	if (!a->codes && !(a->codes = calloc(1, sizeof *a->codes)))
+		return DTSS_E_NOMEM;
+	if (token_secret_random(bytes, sizeof bytes) != 0)
+		return DTSS_E_IO;
+	*ret_entry = entry = &a->codes->all[a->codes->next++ % CODES_MAX];
+	*entry = (struct sign_in_code){ .until_ns = x->server->now.mono_ns + CODE_LIFETIME_S * NS_PER_S,
+					.user = local_user(x) };
+	token_secret_hex(entry->code.text, bytes, sizeof bytes);
+	return token_set(&entry->token, auth_bearer(x), &p);
+}
+
+/* Other local users can read a code in the browser's command line, so they may not use it. NULL: it has replied. */
+static struct sign_in_code *code_find(struct exchange *x, const char *code)
+{
+	struct sign_in_codes *codes = x->server->auth->codes;
+
+	for (size_t i = 0; codes && i < CODES_MAX; i++) {
+		struct sign_in_code *entry = &codes->all[i];
+		uid_t user;
+
+		if (x->server->now.mono_ns >= entry->until_ns || !token_equals(&entry->code, code))
+			continue;
+		user = local_user(x);
+		if (!entry->user || !user || user == entry->user)
+			return entry;
+		reply_unauthorized(x, "the sign-in link belongs to another user of this machine; sign in with a token");
+		return NULL;
+	}
+	reply_unauthorized(x, "the sign-in link has been used or has expired; run dtss ui again");
+	return NULL;
+}
+
+void api_session_code_create(struct exchange *x)
+{
+	const struct sign_in_code *entry = NULL;
+	struct problem p = { 0 };
+	int rc = x->caller->proof == PROOF_BEARER ? code_issue(x, &entry) : 0;
+
+	if (x->caller->proof == PROOF_COOKIE) { /* Otherwise a session could renew itself forever. */
+		problem_set(&p, DTSS_E_DENIED, "a session cannot create a sign-in code; send a bearer token");
+		reply_problem(x, &p);
+	} else if (rc != 0) {
+		reply_failure(x, rc);
+	} else {
+		reply_object(x, MHD_HTTP_OK, &api_session_code,
+			     &(struct fields){ .code = entry ? entry->code.text : NULL });
+		MHD_add_response_header(x->response, MHD_HTTP_HEADER_CACHE_CONTROL, "no-store");
+	}
+}
+
+/* ---- signing in and out ---- */
+
+int api_sign_in_refuses(struct exchange *x)
+{
+	const char *length =
+		MHD_lookup_connection_value(x->connection, MHD_HEADER_KIND, MHD_HTTP_HEADER_CONTENT_LENGTH);
+	struct problem p = { 0 };
+	unsigned status = origin_check(x, x->route->method, &p);
+
+	if (!status)
+		status = origin_check_host(x, &p);
+	if (!status && (!length || strtoull(length, NULL, 10) > SIGN_IN_BODY_MAX)) {
+		problem_set(&p, DTSS_E_TOO_BIG, "a sign-in request needs a Content-Length of at most %d bytes",
+			    SIGN_IN_BODY_MAX);
+		status = length ? MHD_HTTP_CONTENT_TOO_LARGE : MHD_HTTP_LENGTH_REQUIRED;
+	}
+	if (!status)
+		return 0;
+	reply_status(x, status, &p);
+	incidents_denied(x, p.sentence);
+	return 1;
+}
+
+static void sign_in_with_token(struct exchange *x, const char *token)
+{
+	enum auth_verdict verdict = auth_check_token(x, token);
+	char value[SEAL_TEXT_CAP];
+	int rc;
+
+	if (verdict == AUTH_INVALID) {
+		reply_unauthorized(x, "the token is wrong, expired or revoked");
+		return;
+	}
+	rc = verdict == AUTH_VALID ? session_create(x->server, token, value) : DTSS_E_AGAIN;
+	if (rc != 0) {
+		reply_failure(x, rc);
+		return;
+	}
+	reply_session(x, 1);
+	session_set_cookie(x, value);
+}
+
+static void sign_in_with_code(struct exchange *x, const char *code)
+{
+	struct sign_in_code *entry = code_find(x, code);
+
+	if (!entry)
+		return;
+	sign_in_with_token(x, entry->token.text);
+	explicit_bzero(entry, sizeof *entry);
+}
+
+void api_sign_in(struct exchange *x)
+{
+	struct json_reader r = { 0 };
+	json_t *body = json_read_text(&r, x->body ? x->body : "", x->body_len);
+	char pasted[SIGN_IN_BODY_MAX];
+	struct fields given = { 0 };
+
+	if (!body || json_read(&r, body, &api_sign_in_request, &given) != 0) {
+		reply_problem(x, &r.problem);
+	} else if (!given.token == !given.code) {
+		problem_set(&r.problem, DTSS_E_INVALID, "expected either \"token\" or \"code\"");
+		reply_problem(x, &r.problem);
+	} else if (given.code) {
+		sign_in_with_code(x, given.code);
+	} else {
+		snprintf(pasted, sizeof pasted, "%s", given.token);
+		sign_in_with_token(x, saved_trim(pasted));
+	}
+	json_reader_fini(&r);
+	json_decref(body);
+}
+
+void api_sign_out(struct exchange *x)
+{
+	reply_session(x, 0);
+	session_set_cookie(x, "");
+}
+
+void api_session_get(struct exchange *x)
+{
+	reply_session(x, x->caller->proof == PROOF_COOKIE);
+}
