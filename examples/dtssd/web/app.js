@@ -108,11 +108,7 @@ function signIn(problem) {
 async function redeemCode() {
   const code = new URLSearchParams(location.hash.slice(1)).get("code");
   history.replaceState(null, "", "#/");
-  return post("/session", { body: { code } }).then(
-    () => "",
-    (error) =>
-      error.status === 401 ? "This sign-in link has expired or was already used. Run dtss ui again." : errorText(error),
-  );
+  return post("/session", { body: { code } }).then(() => "", errorText);
 }
 
 async function start() {
