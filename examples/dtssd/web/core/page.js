@@ -8,6 +8,12 @@ import { errorState, loading, notice } from "./widgets.js";
 const ROUND_MS = 1000;
 const IDLE_MS = 10000;
 
+/** @param {unknown} failure Why the last update failed, or null. */
+function staleNotice(failure) {
+  const inBanner = failure instanceof ApiError && failure.unreachable;
+  return failure instanceof Error && !inBanner && notice("bad", `Could not update this page: ${failure.message}`);
+}
+
 export class Page {
   /** @param {HTMLElement} root @param {string} path @param {string[]} params @param {Record<string, string>} query */
   constructor(root, path, params, query) {
@@ -76,17 +82,11 @@ export class Page {
     };
     const redraw = () => {
       if (signal.aborted) return;
-      const error = failure instanceof ApiError ? failure : null;
-      if (!loaded || (error && error.status === 404)) {
+      if (!loaded || (failure instanceof ApiError && failure.status === 404)) {
         patch(root, failure ? errorState(failure, refresh) : loading());
         return;
       }
-      const reported = error && error.unreachable; // The banner reports a lost connection.
-      patch(
-        root,
-        failure instanceof Error && !reported && notice("bad", `Could not update this page: ${failure.message}`),
-        render(loaded.data),
-      );
+      patch(root, staleNotice(failure), render(loaded.data));
       if (after) after(loaded.data);
     };
     /** @param {number} ms @param {() => boolean} done */

@@ -31,8 +31,8 @@ function match(path) {
     const found = route.pattern.exec(path);
     try {
       if (found) return { ...route, params: found.slice(1).map(decodeURIComponent) };
-    } catch (malformedEscape) {
-      return null;
+    } catch {
+      return null; // The path has a malformed escape.
     }
   }
   return null;

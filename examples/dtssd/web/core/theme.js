@@ -23,7 +23,7 @@ function apply(name) {
 function withStorage(use) {
   try {
     use(localStorage);
-  } catch (disabled) {
+  } catch {
     // The choice then lasts until the page is reloaded.
   }
 }

@@ -7,6 +7,8 @@ import { href } from "../core/links.js";
 import { can, principal } from "../core/session.js";
 import { emptyState, errorText, field, notice, pageHeader } from "../core/widgets.js";
 
+/** @typedef {{field: string, text: string}} Problem */
+
 /** @type {Record<string, number>} */
 const UNITS = { ms: 1, s: 1000, m: 60000, h: 3600000, d: 86400000 };
 
@@ -91,7 +93,7 @@ function specification(form) {
   return task;
 }
 
-/** @param {string} name @param {{field: string, text: string}} problem */
+/** @param {string} name @param {Problem} problem */
 function input(name, problem) {
   const { label, hint, example, rows } = INPUTS[name];
   const invalid = problem.field === name;
@@ -107,6 +109,26 @@ function input(name, problem) {
         ? h("textarea.mono", { ...props, rows })
         : h("input", props);
   return field(label, control, invalid ? h("span.toned.tone-bad", { role: "alert" }, problem.text) : hint);
+}
+
+/** @param {Problem} problem @param {(event: Event) => void} onsubmit */
+function formFor(problem, onsubmit) {
+  const [command, name, queue, ...others] = Object.keys(INPUTS).map((each) => input(each, problem));
+  const hold = h("label.row", null, h("input", { type: "checkbox", name: "hold" }), "Hold until released");
+  return h(
+    "form.submit.card",
+    { onsubmit },
+    command,
+    h("div.pairs", null, name, queue),
+    h("details", null, h("summary", null, "More options"), h("div.pairs", null, others, hold)),
+    problem.text && !problem.field && notice("bad", problem.text),
+    h(
+      "div.actions",
+      null,
+      h("button.button.primary", null, "Submit"),
+      h("a.button.quiet", { href: href.tasks() }, "Back to the tasks"),
+    ),
+  );
 }
 
 /** @param {import("../core/page.js").Page} page */
@@ -151,38 +173,7 @@ export default function submit(page) {
       control.focus();
     }
   };
-  /** @param {{field: string, text: string}} problem */
-  const draw = (problem) => {
-    const [command, name, queue, ...others] = Object.keys(INPUTS).map((each) => input(each, problem));
-    patch(
-      page.root,
-      header,
-      h(
-        "form.submit.card",
-        { onsubmit },
-        command,
-        h("div.pairs", null, name, queue),
-        h(
-          "details",
-          null,
-          h("summary", null, "More options"),
-          h(
-            "div.pairs",
-            null,
-            others,
-            h("label.row", null, h("input", { type: "checkbox", name: "hold" }), "Hold until released"),
-          ),
-        ),
-        problem.text && !problem.field && notice("bad", problem.text),
-        h(
-          "div.actions",
-          null,
-          h("button.button.primary", null, "Submit"),
-          h("a.button.quiet", { href: href.tasks() }, "Back to the tasks"),
-        ),
-      ),
-    );
-  };
+  const draw = (/** @type {Problem} */ problem) => patch(page.root, header, formFor(problem, onsubmit));
   draw({ field: "", text: "" });
   /** @type {HTMLElement} */ (page.root.querySelector("textarea")).focus();
 }

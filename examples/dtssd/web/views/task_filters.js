@@ -6,6 +6,8 @@ import { href } from "../core/links.js";
 import { ACTIVE, CAUSES, FAILURES, STATES, WAITING, capitalize } from "../core/states.js";
 import { button, field, tabs } from "../core/widgets.js";
 
+/** @typedef {import("../core/page.js").Page} Page */
+
 const TYPING_MS = 250;
 
 const PRESETS = {
@@ -63,7 +65,7 @@ export function describeFilter(name, value) {
   return `${label}: ${options[value] || value.replace(/,/g, name === "state" || name === "ids" ? ", " : ",")}`;
 }
 
-/** @param {import("../core/page.js").Page} page @param {string} name */
+/** @param {Page} page @param {string} name */
 function control(page, name) {
   const { label, options, example } = FIELDS[name];
   const value = page.query[name] || "";
@@ -83,11 +85,10 @@ function control(page, name) {
 }
 
 /**
- * Returns the function that describes the toolbar.
- * @param {import("../core/page.js").Page} page @param {() => void} redraw
+ * Returns the function that describes the search field.
+ * @param {Page} page @param {() => void} redraw
  */
-export function filterBar(page, redraw) {
-  let open = false;
+function searchField(page, redraw) {
   let text = page.query.search || "";
   let typing = 0;
   const search = () => {
@@ -111,73 +112,68 @@ export function filterBar(page, redraw) {
     text = typing ? text : page.query.search || "";
   });
 
-  return () => {
-    const state = page.query.state || "";
-    const chips = Object.entries(page.query).filter(
-      ([name, value]) => value && name !== "search" && name !== "after" && !(name === "state" && presetOf(value)),
+  const label = "Search by name or ID";
+  return () =>
+    h(
+      "form.search",
+      { role: "search", onsubmit },
+      icon("search"),
+      h("input", { type: "search", value: text, oninput, "aria-label": label, placeholder: label }),
     );
-    return [
-      h(
-        "div.toolbar",
-        null,
-        tabs(
-          "States",
-          Object.entries(PRESETS).map(([label, states]) => ({
-            label,
-            href: page.href({ state: states, after: "" }),
-            current: states === state,
-          })),
-        ),
-        h(
-          "form.search",
-          { role: "search", onsubmit },
-          icon("search"),
-          h("input", {
-            type: "search",
-            value: text,
-            oninput,
-            "aria-label": "Search by name or ID",
-            placeholder: "Search by name or ID",
-          }),
-        ),
-        h(
-          "button.button",
-          {
-            type: "button",
-            "aria-expanded": open,
-            onclick: () => {
-              open = !open;
-              redraw();
-            },
-          },
-          icon("filter"),
-          "Filters",
-        ),
-      ),
-      open &&
-        h(
-          "div.filters.card",
-          null,
-          Object.keys(FIELDS).map((name) => control(page, name)),
-        ),
-      chips.length > 0 &&
-        h(
-          "div.chips.row",
-          null,
-          chips.map(([name, value]) =>
-            h(
-              "span.chip",
-              { key: name },
-              h("span.truncate", null, describeFilter(name, value)),
-              button("", () => page.setQuery({ [name]: "", after: "" }), {
-                icon: "close",
-                kind: "quiet",
-                label: `Remove the filter ${name}`,
-              }),
-            ),
-          ),
-          h("a", { href: href.tasks() }, "Clear all"),
-        ),
-    ];
+}
+
+/**
+ * The filters that neither the search field nor the state tabs show.
+ * @param {Page} page
+ */
+function chips(page) {
+  const shown = Object.entries(page.query).filter(
+    ([name, value]) => value && name !== "search" && name !== "after" && !(name === "state" && presetOf(value)),
+  );
+  const chip = (/** @type {string[]} */ [name, value]) =>
+    h(
+      "span.chip",
+      { key: name },
+      h("span.truncate", null, describeFilter(name, value)),
+      button("", () => page.setQuery({ [name]: "", after: "" }), {
+        icon: "close",
+        kind: "quiet",
+        label: `Remove the filter ${name}`,
+      }),
+    );
+  return shown.length > 0 && h("div.chips.row", null, shown.map(chip), h("a", { href: href.tasks() }, "Clear all"));
+}
+
+/**
+ * Returns the function that describes the toolbar.
+ * @param {Page} page @param {() => void} redraw
+ */
+export function filterBar(page, redraw) {
+  const search = searchField(page, redraw);
+  let open = false;
+  const onclick = () => {
+    open = !open;
+    redraw();
   };
+  const preset = (/** @type {string[]} */ [label, state]) => ({
+    label,
+    href: page.href({ state, after: "" }),
+    current: state === (page.query.state || ""),
+  });
+  return () => [
+    h(
+      "div.toolbar",
+      null,
+      tabs("States", Object.entries(PRESETS).map(preset)),
+      search(),
+      h("button.button", { type: "button", "aria-expanded": open, onclick }, icon("filter"), "Filters"),
+    ),
+    open &&
+      h(
+        "div.filters.card",
+        null,
+        Object.keys(FIELDS).map((name) => control(page, name)),
+      ),
+    chips(page),
+  ];
 }
