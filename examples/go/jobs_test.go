@@ -303,3 +303,20 @@ func TestAnyBytesDoNoHarm(t *testing.T) {
 		(&book{steps: b}).find("a")
 	}
 }
+
+func TestSecretsAreStoredAndCompared(t *testing.T) {
+	ctx, j := join(t, filepath.Join(t.TempDir(), "jobs.db"))
+	task := Task{Argv: []string{"true"}, Key: "k", Delay: time.Hour, Secrets: []string{"B", "A"}}
+	id := submit(ctx, t, j, task)
+	v, err := j.view(ctx, id)
+	if stored := decodeTask(&v.spec).Secrets; err != nil || strings.Join(stored, " ") != "A B" {
+		t.Errorf("stored %v, %v", stored, err)
+	}
+	if again := submit(ctx, t, j, task); again != id {
+		t.Errorf("the key gave task %d, and then task %d", id, again)
+	}
+	task.Secrets = []string{"A"}
+	if _, err := j.Submit(ctx, task); !errors.Is(err, ErrConflict) || !strings.Contains(err.Error(), "Secrets") {
+		t.Error(err)
+	}
+}

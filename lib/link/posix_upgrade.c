@@ -60,7 +60,7 @@ static const char *upgrade_header(const char *head, const char *name)
 
 static int upgrade_status(const struct posix_wire *wire)
 {
-	return wire->head_len > 9 && strncmp(wire->head, "HTTP/1.", 7) == 0 ? atoi(wire->head + 9) : 0;
+	return wire->head_len > 9 && strncmp(wire->head, "HTTP/1.", 7) == 0 ? (int)strtol(wire->head + 9, NULL, 10) : 0;
 }
 
 /* Appends the bytes that have arrived, as far as there is room. */

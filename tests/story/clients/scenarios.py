@@ -137,9 +137,9 @@ def python_works_in_processes_and_coroutines() -> None:
     Path("app.py").write_text(APP)
     alice = {"DTSS_URL": server.url, "DTSS_TOKEN": server.token("alice", "submitter")}
     env = {**alice, "DTSS_TOKEN": server.token("w", "worker", "--queue", "default")}
-    for mode, more in ("--processes", {}), ("--threads", {"UNTIL_REVOKED": "1"}):
+    for mode, until_revoked in ("--processes", ""), ("--threads", "1"):
         worker = Process([sys.executable, "-m", "dtss", "work", "app:q", mode, "2", "--queues", "default"], env)
-        client = Process([sys.executable, "-c", "import app; app.main()"], {**alice, **more})
+        client = Process([sys.executable, "-c", "import app; app.main()"], {**alice, "UNTIL_REVOKED": until_revoked})
         client.prints("[200000, 4000000, 'alice'] 3 alice")
         worker.stop()
         require(worker.text == "", worker.text)
@@ -235,7 +235,7 @@ def an_agent_joins_once() -> None:
     start("work", "--join", server.url).fails("expected https://HOST:PORT#INVITATION")
     start("work", "--join", line("ca").replace("https", "http", 1)).fails("expected only https URLs")
     start("work", "--join", line("ca")[:-40]).fails("CA")
-    for options in ["--join", line("ca")], ["--join", line("ca")], []:
+    for options in [["--join", line("ca")], ["--join", line("ca")], []]:
         process = start("work", *options)
         process.prints("link to the scheduler established")
         require(server.dtss("run", "--on", "w1", "--", "echo", "joined").endswith("joined\n"), process.text)
