@@ -68,6 +68,7 @@ static const uint64_t regressions[] = {
 	178541, /* The same, for a dependent in a group. */
 	173001, /* Arrays and their failed indices fill the scheduler. */
 	183844, /* A skipped final task runs again, and another task was skipped because of it. */
+	176317, /* A final task starts under a leader whose clock is ahead, and finishes under another. */
 };
 
 START_TEST(a_seed_that_once_failed_passes)
