@@ -90,6 +90,7 @@
 #define DTSS_ACTOR_LEN_MAX 255        /* who asks: an address, the name of a user or a token */
 #define DTSS_EVENTS_MAX 10000         /* events an answer: some 3 MB of JSON */
 #define DTSS_RETENTION_RULES_MAX 1000 /* each is asked for by itself */
+#define DTSS_QUERY_IDS_MAX 500        /* IDs in one query */
 #define DTSS_SCAN_MAX 10000           /* rows a store looks at for one page; then the page ends early, with a cursor */
 #define DTSS_HEARTBEAT_REPORTS_MAX 1024
 

@@ -127,7 +127,9 @@ enum dtss_request_type {
 	DTSS_REQUEST_GROUP = 25,    /* u.group */
 	DTSS_REQUEST_GROUPS = 26,   /* u.groups: as they came */
 	DTSS_REQUEST_TOKEN = 27,    /* u.tokens; not over a link */
-	DTSS_REQUEST_AUDIT = 28     /* u.audit; not over a link */
+	DTSS_REQUEST_AUDIT = 28,    /* u.audit; not over a link */
+	DTSS_REQUEST_QUEUES = 29,   /* u.queues: by name; not over a link */
+	DTSS_REQUEST_RECENT_GROUPS = 30 /* u.groups: the most recently active first; not over a link */
 };
 
 enum dtss_many_flag { DTSS_MANY_COUNT = 1 /* only how many those are */ };
@@ -156,6 +158,12 @@ struct dtss_many_done {
 	uint64_t below;   /* as it was asked for */
 	uint32_t more;    /* 1: there may be more */
 	uint32_t reserved;
+};
+
+/* The tasks of a queue that are unfinished, or finished and still stored. */
+struct dtss_queue_counts {
+	const char *name;
+	uint64_t tasks[DTSS_TASK_STATES]; /* by state; [0]: all of them */
 };
 
 /* Borrowed for the call. */
@@ -202,7 +210,7 @@ struct dtss_request {
 		struct {
 			const char *after; /* those behind it; NULL: from the first on */
 			size_t limit;      /* 1 to DTSS_LIST_MAX */
-		} groups;
+		} groups, queues;
 	} u;
 	const char *actor; /* who asks, for the log of events: at most DTSS_ACTOR_LEN_MAX bytes; NULL: not told */
 	/* Of a verb, such as SUBMIT or DRAIN: it is done once, however often it comes, and the answer is that of the first
@@ -274,6 +282,11 @@ struct dtss_answer {
 			const struct dtss_token *const *tokens; /* of LIST: all, by name; else the one that changed */
 			size_t count;
 		} tokens;
+		struct {
+			const struct dtss_queue_counts *queues;
+			size_t count;
+			uint32_t more; /* 1: more queues follow these */
+		} queues;
 	} u;
 };
 

@@ -86,6 +86,38 @@ static inline int query_in_sets(const struct dtss_task_query *q, uint32_t state,
 	       (q->causes == 0 || (q->causes >> (cause & 63) & 1) != 0);
 }
 
+/* Returns 1 if the query excludes every state that a task in the history can have. */
+static inline int query_unfinished_only(const struct dtss_task_query *q)
+{
+	return q->states != 0 && q->states >> DTSS_TASK_SUCCEEDED == 0;
+}
+
+/* Returns 1 if a store has to decode a task to know whether it matches. */
+static inline int query_needs_records(const struct dtss_task_query *q)
+{
+	return q->label_name != NULL || q->group != NULL || q->worker != NULL || q->key != NULL || q->depends_on.v != 0;
+}
+
+static inline int query_fold(char c)
+{
+	return c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c;
+}
+
+/* Returns 1 if the name passes the query's search. */
+static inline int query_in_name(const struct dtss_task_query *q, const char *name, size_t len)
+{
+	size_t wanted = q->search != NULL ? strlen(q->search) : 0, at, i;
+
+	for (at = 0; at + wanted <= len; at++) {
+		i = 0;
+		while (i < wanted && query_fold(name[at + i]) == query_fold(q->search[i]))
+			i++;
+		if (i == wanted)
+			return 1;
+	}
+	return 0;
+}
+
 /* State and cause of a task in a byte, for whoever keeps one for each; 0: there is none. Causes from QUERY_CAUSES on look
  * alike. */
 #define QUERY_CAUSES 15
@@ -117,7 +149,8 @@ static inline size_t query_text_size(const char *text)
 static inline size_t query_size(const struct dtss_task_query *q)
 {
 	return sizeof *q + query_text_size(q->queue) + query_text_size(q->name) + query_text_size(q->label_name) +
-	       query_text_size(q->label_value) + query_text_size(q->worker) + query_text_size(q->group);
+	       query_text_size(q->label_value) + query_text_size(q->worker) + query_text_size(q->group) +
+	       query_text_size(q->search) + query_text_size(q->key);
 }
 
 static inline const char *query_text(char **room, const char *text)
@@ -145,6 +178,8 @@ static inline const struct dtss_task_query *query_copy(void *room, const struct 
 	copy->label_value = query_text(&texts, q->label_value);
 	copy->worker = query_text(&texts, q->worker);
 	copy->group = query_text(&texts, q->group);
+	copy->search = query_text(&texts, q->search);
+	copy->key = query_text(&texts, q->key);
 	return copy;
 }
 
@@ -188,7 +223,8 @@ static inline int query_import(struct dtss_task_query *dst, const struct dtss_st
 				return DTSS_E_INVALID;
 		dst->size = sizeof *dst;
 	}
-	return dst->limit >= 1 && dst->limit <= DTSS_LIST_MAX && dst->order <= DTSS_ORDER_NEWEST && dst->flags == 0 ?
+	return dst->limit >= 1 && dst->limit <= DTSS_LIST_MAX && dst->order <= DTSS_ORDER_NEWEST && dst->flags == 0 &&
+			       dst->id_count == 0 ?
 		       1 :
 		       DTSS_E_INVALID;
 }

@@ -35,10 +35,13 @@ static int request_check_query(const struct dtss_task_query *query, struct dtss_
 {
 	struct dtss_task_query known;
 
-	return query == NULL || size_import(&known, sizeof known, query) < 0 ?
-		       problem_say(ret, DTSS_E_INVALID, "size",
-				   "a query whose struct size this library version supports", 0) :
-		       DTSS_OK;
+	if (query == NULL || size_import(&known, sizeof known, query) < 0)
+		return problem_say(ret, DTSS_E_INVALID, "size",
+				   "a query whose struct size this library version supports", 0);
+	if (known.search != NULL || known.key != NULL || known.depends_on.v != 0 || known.id_count != 0)
+		return problem_say(ret, DTSS_E_INVALID, "query",
+				   "no search, key, depends_on or ids over a link; use the HTTP API", 0);
+	return DTSS_OK;
 }
 
 static int request_check_many(const struct dtss_many *many, struct dtss_problem *ret)

@@ -38,13 +38,37 @@ static int filter_worker(const struct dtss_task_query *q, const struct dtss_task
 	return q->worker == NULL;
 }
 
+static int filter_dependency(uint64_t id, const struct dtss_task_spec *spec)
+{
+	size_t i;
+
+	for (i = 0; id != 0 && i < spec->after_count; i++) {
+		if (spec->after[i].task.v == id)
+			return 1;
+	}
+	return id == 0;
+}
+
+static int filter_id(const struct dtss_task_query *q, uint64_t id)
+{
+	size_t i;
+
+	for (i = 0; i < q->id_count; i++) {
+		if (q->ids[i].v == id)
+			return 1;
+	}
+	return q->id_count == 0;
+}
+
 static int filter_match(const struct dtss_task_query *q, const struct dtss_task_view *view)
 {
 	const struct dtss_task_spec *spec = view->spec;
+	const char *name = spec->name != NULL ? spec->name : "";
 
 	return query_in_sets(q, view->state, view->cause) && query_in_time(q, view->finished_ns) &&
-	       filter_string(q->queue, spec->queue != NULL ? spec->queue : "default") &&
-	       filter_string(q->name, spec->name != NULL ? spec->name : "") &&
+	       filter_string(q->queue, spec->queue != NULL ? spec->queue : "default") && filter_string(q->name, name) &&
+	       query_in_name(q, name, strlen(name)) && filter_string(q->key, spec->key != NULL ? spec->key : "") &&
+	       filter_dependency(q->depends_on.v, spec) && filter_id(q, view->id.v) &&
 	       (q->owner == NULL || strcmp(q->owner, filter_owner(spec)) == 0) &&
 	       filter_label(q->label_name, q->label_value, spec) &&
 	       filter_label(q->group != NULL ? DTSS_LABEL_GROUP : NULL, q->group, spec) && filter_worker(q, view);

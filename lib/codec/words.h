@@ -6,8 +6,9 @@
 #include "codec/spec.h"
 
 /*
- * What the tasks of a span, SPAN_IDS ids in a row, may be found by: their names, queues, labels and workers. It is a filter
- * after Bloom (Communications of the ACM 13, 1970), whose bits for one word stand in one line of a cache:
+ * What the tasks of a span, SPAN_IDS ids in a row, may be found by: their names, queues, labels, workers and
+ * dependencies. It is a filter after Bloom (Communications of the ACM 13, 1970), whose bits for one word stand in one line of
+ * a cache:
  *
  *      word ──► 64 bits ──► the high half: which line   4 x 9 of the low ones: which bits of it
  *
@@ -20,14 +21,15 @@
 #define WORDS_LINES 23
 #define WORDS_BYTES (WORDS_LINES * WORDS_LINE)
 #define WORDS_MAX (2 * DTSS_LABELS_MAX) /* of the labels of one specification */
-#define WORDS_ASKED_MAX 5               /* of one query */
+#define WORDS_ASKED_MAX 6               /* of one query */
 
 enum word_kind {
 	WORD_NAME = 1,
 	WORD_QUEUE = 2,
 	WORD_LABEL = 3,
 	WORD_WORKER = 4,
-	WORD_SIGNAL = 5 /* the engine's alone */
+	WORD_SIGNAL = 5, /* the engine's alone */
+	WORD_AFTER = 6   /* since release 3 */
 };
 
 /* Eight bytes at a time, and SplitMix64's finalizer (Steele, Lea, Flood 2014). */
@@ -74,6 +76,11 @@ static inline uint64_t word_of_pair(const void *name, size_t name_len, const voi
 	return word_end(word_add(word_add(hash, "=", 1), value, value_len));
 }
 
+static inline uint64_t word_of_dependency(uint64_t id)
+{
+	return word_end(word_mix(word_begin(WORD_AFTER)) ^ id);
+}
+
 static inline void words_put(uint8_t *words, uint64_t word)
 {
 	uint8_t *line = words + ((word >> 32) * WORDS_LINES >> 32) * WORDS_LINE;
@@ -102,11 +109,13 @@ static inline int words_have_all(const uint8_t *words, const uint64_t *asked, si
 	return 1;
 }
 
-/* What a query asks for; at most WORDS_ASKED_MAX. */
+/* What a query asks for; at most WORDS_ASKED_MAX. A dependency comes first, and a label last. */
 static inline size_t words_of_query(const struct dtss_task_query *q, uint64_t *ret_words)
 {
 	size_t count = 0;
 
+	if (q->depends_on.v != 0)
+		ret_words[count++] = word_of_dependency(q->depends_on.v);
 	if (q->name != NULL)
 		ret_words[count++] = word_of(WORD_NAME, q->name, strlen(q->name));
 	if (q->queue != NULL)
@@ -149,24 +158,11 @@ static inline int words_text_is(struct words_text text, const char *wanted)
 	       (text.len == strlen(wanted) && (text.len == 0 || memcmp(text.text, wanted, text.len) == 0));
 }
 
-/* Does it have the name and the queue that the query asks for? */
-static inline int words_match(const struct dtss_task_query *q, const void *spec, size_t len)
-{
-	struct wire_in in = wire_part(spec, len);
-	struct words_text name, queue;
-
-	if (q->name == NULL && q->queue == NULL)
-		return 1;
-	(void)wire_take(&in, SPEC_STRINGS_AT);
-	name = words_get_text(&in);
-	queue = words_get_text(&in);
-	return !in.failed && words_text_is(name, q->name) && words_text_is(queue, q->queue);
-}
-
 /* What every specification has; and where its labels are. */
 struct words_spec {
 	struct words_text name, queue;
 	uint32_t labels;
+	uint32_t dependencies;
 	const uint8_t *counts;
 	struct wire_in rest;
 };
@@ -180,6 +176,7 @@ static inline int words_open(struct words_spec *s, const void *spec, size_t len)
 	s->name = words_get_text(&s->rest);
 	s->queue = words_get_text(&s->rest);
 	s->labels = s->rest.failed ? 0 : wire_load32(s->counts + 8);
+	s->dependencies = s->rest.failed ? 0 : wire_load32(s->counts + 20);
 	return !s->rest.failed;
 }
 
@@ -193,13 +190,11 @@ static inline uint64_t words_queue(const struct words_spec *s)
 	return word_of(WORD_QUEUE, s->queue.text, s->queue.len);
 }
 
-/* Two for each; at most WORDS_MAX. Behind name and queue come key, working directory, tags, resources, and then the labels. */
-static inline size_t words_labels(const struct words_spec *s, uint64_t *ret_words)
+/* After name and queue come key, working directory, tags, resources, and then the labels. */
+static inline struct wire_in words_at_labels(const struct words_spec *s)
 {
 	uint32_t tags = wire_load32(s->counts), resources = wire_load32(s->counts + 4);
 	struct wire_in in = s->rest;
-	struct words_text name, value;
-	size_t count = 0;
 	uint32_t i;
 
 	for (i = 0; i < 2 + tags && !in.failed; i++)
@@ -208,6 +203,17 @@ static inline size_t words_labels(const struct words_spec *s, uint64_t *ret_word
 		(void)wire_take(&in, 8);
 		(void)words_get_text(&in);
 	}
+	return in;
+}
+
+/* Two for each; at most WORDS_MAX. */
+static inline size_t words_labels(const struct words_spec *s, uint64_t *ret_words)
+{
+	struct wire_in in = words_at_labels(s);
+	struct words_text name, value;
+	size_t count = 0;
+	uint32_t i;
+
 	for (i = 0; i < s->labels && i < DTSS_LABELS_MAX; i++) {
 		name = words_get_text(&in);
 		value = words_get_text(&in);
@@ -219,13 +225,62 @@ static inline size_t words_labels(const struct words_spec *s, uint64_t *ret_word
 	return count;
 }
 
+/* Returns the number of dependencies. Their IDs, of 8 bytes each, follow the labels, the environment and the arguments. */
+static inline size_t words_dependencies(const struct words_spec *s, const uint8_t **ret_ids)
+{
+	struct wire_in in;
+	uint64_t texts;
+
+	*ret_ids = NULL;
+	if (s->dependencies == 0 || s->dependencies > DTSS_AFTER_MAX)
+		return 0;
+	in = words_at_labels(s);
+	texts = 2 * ((uint64_t)s->labels + wire_load32(s->counts + 12)) + wire_load32(s->counts + 16);
+	for (; texts > 0 && !in.failed; texts--)
+		(void)words_get_text(&in);
+	*ret_ids = wire_take(&in, (size_t)s->dependencies * 8);
+	return in.failed ? 0 : s->dependencies;
+}
+
+static inline int words_depend_on(const struct words_spec *s, uint64_t id)
+{
+	const uint8_t *ids;
+	size_t count = words_dependencies(s, &ids);
+
+	while (count > 0)
+		if (wire_load64(ids + 8 * --count) == id)
+			return 1;
+	return 0;
+}
+
+/* Does it have the name, the queue, the key and the dependency that the query asks for? */
+static inline int words_match(const struct dtss_task_query *q, const void *spec, size_t len)
+{
+	struct words_spec s;
+	struct wire_in key;
+
+	if (q->name == NULL && q->queue == NULL && q->search == NULL && q->key == NULL && q->depends_on.v == 0)
+		return 1;
+	if (!words_open(&s, spec, len))
+		return 0;
+	key = s.rest;
+	return words_text_is(s.name, q->name) && words_text_is(s.queue, q->queue) &&
+	       query_in_name(q, s.name.text, s.name.len) &&
+	       (q->key == NULL || words_text_is(words_get_text(&key), q->key)) &&
+	       (q->depends_on.v == 0 || words_depend_on(&s, q->depends_on.v));
+}
+
 /* All that it may be found by goes into the filter. */
 static inline void words_put_spec(uint8_t *words, const void *spec, size_t len)
 {
 	struct words_spec s;
+	const uint8_t *ids;
+	size_t i;
 
 	if (!words_open(&s, spec, len))
 		return;
+	for (i = words_dependencies(&s, &ids); i > 0; i--)
+		words_put(words, word_of_dependency(wire_load64(ids + 8 * (i - 1))));
 	words_put(words, words_name(&s));
 	words_put(words, words_queue(&s));
 	if (s.labels > 0) { /* few have any, and their list is long */

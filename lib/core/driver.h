@@ -46,6 +46,13 @@ struct group_origin {
 int group_origin(const struct dtss_sched *s, const char *name, struct group_origin *ret);
 /* The first, with *at NULL, and then the next, as they came. No verb may come in between. */
 int group_next(const struct dtss_sched *s, const void **at, struct dtss_group *ret);
+/* The same in another order: the groups that are in use, then the others by when their last task finished, latest first. */
+int group_next_recent(const struct dtss_sched *s, const void **at, struct dtss_group *ret);
+
+/* queue_stats.c: the queues of which the engine holds a task or a key, in any order; *cursor starts at 0. queue_next() returns
+ * the number of tasks in each state that have not been retired, or NULL after the last queue. */
+size_t queue_count(const struct dtss_sched *s);
+const uint32_t *queue_next(const struct dtss_sched *s, size_t *cursor, const char **ret_name);
 
 /* signal.c, for the driver: how many tasks await it, but at most so many; all have ids below *ret_below. DTSS_E_NOMEM. */
 int signal_awaited(const struct dtss_sched *s, const char *name, size_t most, size_t *ret_count, uint64_t *ret_below);

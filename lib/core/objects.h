@@ -63,10 +63,11 @@ struct tally {
 struct queue {
 	struct intern *name;
 	struct tally *tally;
-	uint32_t refs;       /* tasks and keys */
-	uint32_t waiting;    /* tasks that wait, counted against queue_tasks_max */
-	uint32_t prepared;   /* those of the submit under way, likewise */
-	struct task *loaded; /* the last of its tasks whose specification was loaded; NULL: it has left */
+	uint32_t refs;                     /* tasks and keys */
+	uint32_t waiting;                  /* tasks that wait, counted against queue_tasks_max */
+	uint32_t prepared;                 /* those of the submit under way, likewise */
+	uint32_t counts[DTSS_TASK_STATES]; /* its tasks that have not been retired, by state */
+	struct task *loaded;               /* the last of its tasks whose specification was loaded; NULL: it has left */
 };
 
 struct policy {

@@ -114,6 +114,17 @@ static uint64_t verify_tallied(const struct dtss_sched *s, uint32_t state)
 	return count;
 }
 
+static uint64_t verify_queued(const struct dtss_sched *s, uint32_t state)
+{
+	uint64_t count = 0;
+	size_t cursor = 0;
+	void *queue;
+
+	while (map_next(&s->queues, &cursor, &queue))
+		count += ((const struct queue *)queue)->counts[state];
+	return count;
+}
+
 static void verify_tasks(const struct dtss_sched *s, struct verify *v)
 {
 	uint64_t live[DTSS_TASK_STATES] = { 0 }, count = 0;
@@ -128,6 +139,9 @@ static void verify_tasks(const struct dtss_sched *s, struct verify *v)
 		verify_task(s, t, v);
 	}
 	verify(v, count == s->task_count, "S23", "the count of unfinished tasks must be correct", 0, 0);
+	for (state = DTSS_TASK_BLOCKED; state < DTSS_TASK_STATES; state++)
+		verify(v, live[state] == verify_queued(s, state) || !s->epoch, "S23",
+		       "each queue must count its own tasks", 0, 0);
 	for (state = DTSS_TASK_BLOCKED; state < DTSS_TASK_SUCCEEDED; state++) {
 		verify(v, live[state] == s->stats.live[state], "S23", "the task counts per state must be correct", 0,
 		       0);

@@ -372,6 +372,14 @@ void node_list_begin(struct dtss_node *n, struct node_request *r, const struct d
 void node_list_look(struct dtss_node *n, struct node_request *r);
 void node_list_ask(struct dtss_node *n, struct node_request *r);
 void node_list_rows(struct dtss_node *n, struct node_request *r, const struct dtss_store_done *done);
+
+/* list_ids.c, queue_counts.c. done is NULL when the request has only waited for a commit. */
+int node_list_ids_check(struct dtss_node *n, struct node_request *r,
+			const struct dtss_task_query *query); /* 0: refused */
+void node_list_ids_begin(struct dtss_node *n, struct node_request *r, const struct dtss_task_query *query);
+void node_list_ids_resume(struct dtss_node *n, struct node_request *r, const struct dtss_store_done *done);
+void node_queues_begin(struct dtss_node *n, struct node_request *r, const struct dtss_request *request);
+void node_queues_resume(struct dtss_node *n, struct node_request *r, const struct dtss_store_done *done);
 void node_many_begin(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 		     const struct dtss_request *request);
 void node_many(struct dtss_node *n, struct dtss_time now); /* goes on with the parts that are answered */

@@ -124,7 +124,7 @@ int rig_answered(struct rig *r, uint64_t token, struct dtss_answer *ret_answer)
 	if (dtss_node_answer(r->node, ret_answer) != 1)
 		return 0;
 	ck_assert_uint_eq(ret_answer->token, token);
-	if (ret_answer->type != DTSS_REQUEST_AUDIT) /* It has no encoding for a link. */
+	if (ret_answer->type < DTSS_REQUEST_AUDIT) /* Later types have no encoding for a link. */
 		rig_received(r->node, ret_answer);
 	return 1;
 }

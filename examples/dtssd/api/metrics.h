@@ -7,7 +7,7 @@
 
 struct route;
 
-#define METRICS_ROUTES_MAX 64 /* what has none counts as the last */
+#define METRICS_ROUTES_MAX 96 /* what has none counts as the last */
 #define METRICS_CODES_FROM 200
 #define METRICS_CODES 312          /* up to 511 */
 #define METRICS_COMMIT_US_MIN 125  /* up to so long, then twice as long, and so on */

@@ -78,3 +78,23 @@ int group_next(const struct dtss_sched *s, const void **at, struct dtss_group *r
 	group_view(v->group, ret);
 	return 0;
 }
+
+int group_next_recent(const struct dtss_sched *s, const void **at, struct dtss_group *ret)
+{
+	const struct group *g = *at;
+	const struct value *v = g ? g->value->prev : s->value_last;
+
+	if (g && g->idle) {
+		g = g->older;
+	} else {
+		while (v && (!v->group || v->group->idle))
+			v = v->prev;
+		g = v ? v->group : s->group_newest;
+	}
+	*at = g;
+	if (!g)
+		return DTSS_E_NOT_FOUND;
+	DTSS_ASSERT(g->value->group == g);
+	group_view(g, ret);
+	return 0;
+}

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include "core/driver.h"
 #include "core/engine.h"
 
 /*
@@ -68,6 +69,7 @@ void tally_loaded(struct task *t, uint64_t now_ns)
 {
 	DTSS_ASSERT(t->queue != NULL);
 	DTSS_ASSERT(t->state != DTSS_TASK_NEW);
+	t->queue->counts[t->state]++;
 	if (!dtss_task_state_terminal(t->state))
 		t->queue->tally->stats.tasks[t->state]++;
 	if (t->state == DTSS_TASK_READY)
@@ -85,6 +87,8 @@ void tally_move(struct dtss_time now, struct task *t, uint32_t from, uint32_t to
 	else
 		stats->tasks[from]--;
 	stats->tasks[to]++;
+	t->queue->counts[from] -= from != DTSS_TASK_NEW;
+	t->queue->counts[to]++;
 	if (to == DTSS_TASK_LEASED)
 		tally_span(&stats->waits, (uint32_t)(tally_ms(now.mono_ns) - t->ready_ms) * NS_PER_MS);
 	if (to == DTSS_TASK_READY)
@@ -117,6 +121,25 @@ int dtss_sched_queue_stats(const struct dtss_sched *s, size_t i, struct dtss_que
 	memcpy(ret_stats, &s->tallies[i]->stats, size);
 	ret_stats->size = size;
 	return DTSS_OK;
+}
+
+size_t queue_count(const struct dtss_sched *s)
+{
+	return s->queues.count;
+}
+
+const uint32_t *queue_next(const struct dtss_sched *s, size_t *cursor, const char **ret_name)
+{
+	const struct queue *q;
+	void *item;
+
+	if (!map_next(&s->queues, cursor, &item))
+		return NULL;
+	q = item;
+	DTSS_ASSERT(q->refs > 0);
+	DTSS_ASSERT(q->counts[DTSS_TASK_NEW] == 0);
+	*ret_name = q->name->text;
+	return q->counts;
 }
 
 void dtss_sched_attempt_stats(const struct dtss_sched *s, struct dtss_attempt_stats *ret_stats)

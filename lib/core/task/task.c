@@ -243,6 +243,7 @@ void task_retire(struct dtss_sched *s, struct dtss_time now, struct task *t)
 	t->ready.higher = NULL;
 	wheel_cancel(&s->wheel, &t->timer);
 	s->task_count--;
+	t->queue->counts[t->state]--;
 	if (s->retiring_tail)
 		s->retiring_tail->ready.higher = &t->ready;
 	else

@@ -50,6 +50,8 @@ static struct access_rule access_rule(enum dtss_request_type type)
 	case DTSS_REQUEST_STATS:
 	case DTSS_REQUEST_GROUP:
 	case DTSS_REQUEST_GROUPS:
+	case DTSS_REQUEST_RECENT_GROUPS:
+	case DTSS_REQUEST_QUEUES:
 		return (struct access_rule){ ACCESS_READERS, "admin, operator, submitter or reader for this query" };
 	case DTSS_REQUEST_LOG_APPEND:
 		return (struct access_rule){ ACCESS_SUBMITTERS | ACCESS_WORKER,

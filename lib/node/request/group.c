@@ -28,14 +28,16 @@ static void group_answer(struct dtss_node *n, struct node_request *r, const char
 static int group_next_visible(const struct dtss_node *n, const struct node_request *r, const void **at,
 			      struct dtss_group *ret)
 {
+	int (*const next)(const struct dtss_sched *s, const void **at, struct dtss_group *ret) =
+		r->answer.type == DTSS_REQUEST_GROUPS ? group_next : group_next_recent;
 	int rc;
 
-	while ((rc = group_next(n->sched, at, ret)) == 0 && !node_access_sees_group(n, r->principal, ret->name))
+	while ((rc = next(n->sched, at, ret)) == 0 && !node_access_sees_group(n, r->principal, ret->name))
 		;
 	return rc;
 }
 
-/* Those behind that name, as they came. */
+/* Lists the groups that follow the one with that name. */
 static void group_list(struct dtss_node *n, struct node_request *r, const char *after, size_t limit)
 {
 	struct dtss_group *groups, group;
@@ -62,7 +64,7 @@ void node_group(struct dtss_node *n, struct dtss_time now, struct node_request *
 {
 	int rc = 0;
 
-	if (request->type == DTSS_REQUEST_GROUPS) {
+	if (request->type != DTSS_REQUEST_GROUP) {
 		group_list(n, r, request->u.groups.after, request->u.groups.limit);
 		return;
 	}

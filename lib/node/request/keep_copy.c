@@ -133,6 +133,9 @@ void keep_query(struct keep *k, struct dtss_task_query *ret_copy, const struct d
 	ret_copy->label_value = keep_string(k, query->label_value);
 	ret_copy->worker = keep_string(k, query->worker);
 	ret_copy->owner = keep_string(k, query->owner);
+	ret_copy->search = keep_string(k, query->search);
+	ret_copy->key = keep_string(k, query->key);
+	ret_copy->ids = keep_bytes(k, query->ids, query->id_count * sizeof *query->ids);
 }
 
 const struct dtss_explanation *keep_explanation(struct keep *k, const struct dtss_explanation *explanation)

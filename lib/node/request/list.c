@@ -25,7 +25,8 @@
  * Engine and store know neither owners nor rights. The node leaves out those tasks as they arrive, and asks for larger slices.
  */
 #define NODE_LIST_SLICES 100
-#define NODE_LIST_FILTERED 256 /* the smallest slice when the node filters by owner or rights */
+#define NODE_LIST_SEARCH_SLICES 4 /* A search reads every row, so its client sees progress sooner. */
+#define NODE_LIST_FILTERED 256    /* the smallest slice when the node filters by owner or rights */
 
 struct node_list {
 	struct dtss_task_query query; /* after: where this slice begins */
@@ -38,6 +39,7 @@ struct node_list {
 	uint32_t limit;     /* of the page; query.limit is that of a slice */
 	const char *owner;  /* NULL: any */
 	uint32_t old;       /* 1: the store knows LIST alone */
+	uint32_t plain;     /* 1: the store rejects the filters of release 3, so the node alone applies them. */
 	uint32_t flags;     /* enum dtss_find_flag */
 	uint64_t block_end; /* of the last array: the id of its last index */
 };
@@ -47,10 +49,18 @@ static struct spot node_list_spot(const struct node_list *l, const struct dtss_t
 	return query_spot(&l->query, view->id.v, view->finished_ns);
 }
 
+/* Returns 1 if the query has a filter that a store may not know. */
+static int node_list_is_new(const struct dtss_task_query *q)
+{
+	return q->search != NULL || q->key != NULL || q->depends_on.v != 0;
+}
+
 static int node_list_wants(const struct node_request *r, const struct dtss_task_view *view)
 {
 	const char *owner = r->list->owner;
 
+	if (node_list_is_new(&r->list->query) && !dtss_task_query_match(&r->list->query, view))
+		return 0;
 	if (owner != NULL && strcmp(owner, view->spec->owner != NULL ? view->spec->owner : "") != 0)
 		return 0;
 	return r->principal == NULL || node_access_lists(r, view);
@@ -143,7 +153,7 @@ static int node_list_check(struct dtss_node *n, struct node_request *r, const st
 		  ~(uint32_t)(DTSS_FIND_RETRIED | DTSS_FIND_NOT_RETRIED | DTSS_FIND_NO_INDICES | DTSS_FIND_UNMET)) != 0)
 		node_answer_invalid(n, r, "flags", "only known flags");
 	else
-		return 1;
+		return node_list_ids_check(n, r, q);
 	return 0;
 }
 
@@ -156,6 +166,8 @@ static void node_list_widen(const struct node_request *r, struct dtss_task_query
 		q->limit = NODE_LIST_FILTERED;
 	if (p != NULL && p->role == DTSS_ROLE_READER && p->queue_count == 1 && q->queue == NULL)
 		q->queue = p->queues[0];
+	if (q->order == DTSS_ORDER_OLDEST && !query_by_time(q) && q->after < q->depends_on.v)
+		q->after = q->depends_on.v; /* A dependent has a higher ID than its dependency. */
 	q->flags = 0;
 	q->owner = NULL;
 }
@@ -173,6 +185,10 @@ void node_list_begin(struct dtss_node *n, struct node_request *r, const struct d
 	}
 	if (!node_list_check(n, r, &q))
 		return;
+	if (q.id_count > 0) {
+		node_list_ids_begin(n, r, &q);
+		return;
+	}
 	r->list = l = keep_take(&r->keep, sizeof *l);
 	if (l != NULL) {
 		l->flags = q.flags;
@@ -219,24 +235,40 @@ static int node_list_ask_old(struct dtss_node *n, struct node_request *r)
 
 	memset(&op, 0, sizeof op);
 	op.type = DTSS_STORE_LIST;
-	r->list->old = 1;
 	if (!node_list_filter(&r->list->query, &op.u.list))
 		return DTSS_E_INVALID;
 	return node_store_submit(n, &op, &r->serial);
 }
 
+static int node_list_ask_find(struct dtss_node *n, struct node_request *r)
+{
+	struct dtss_task_query q = r->list->query;
+	struct dtss_store_op op = { .type = DTSS_STORE_FIND, .u.find = &q };
+
+	if (r->list->plain) {
+		q.search = q.key = NULL;
+		q.depends_on.v = 0;
+	}
+	return node_store_submit(n, &op, &r->serial);
+}
+
+/* After the store has rejected a query, chooses a simpler form of it. Returns 0 if there is none. */
+static int node_list_simplify(struct node_list *l)
+{
+	if (l->old)
+		return 0;
+	l->old = l->plain || !node_list_is_new(&l->query);
+	l->plain = 1;
+	return 1;
+}
+
 void node_list_ask(struct dtss_node *n, struct node_request *r)
 {
-	struct dtss_store_op op;
-	int rc = DTSS_E_INVALID;
+	int rc;
 
-	memset(&op, 0, sizeof op);
-	op.type = DTSS_STORE_FIND;
-	op.u.find = &r->list->query;
-	if (!r->list->old)
-		rc = node_store_submit(n, &op, &r->serial);
-	if (rc == DTSS_E_INVALID)
-		rc = node_list_ask_old(n, r);
+	do
+		rc = r->list->old ? node_list_ask_old(n, r) : node_list_ask_find(n, r);
+	while (rc == DTSS_E_INVALID && node_list_simplify(r->list));
 	if (rc == DTSS_E_INVALID) {
 		node_answer_invalid(
 			n, r, "",
@@ -371,6 +403,7 @@ static void node_list_answer(struct dtss_node *n, struct node_request *r, struct
 {
 	struct node_list *l = r->list;
 	struct spot next = page->end, end = query_end(&l->query);
+	uint32_t slices = l->query.search != NULL || l->query.key != NULL ? NODE_LIST_SEARCH_SLICES : NODE_LIST_SLICES;
 
 	if (page->more)
 		next = node_list_spot(l, l->tasks[page->count - 1]);
@@ -379,7 +412,7 @@ static void node_list_answer(struct dtss_node *n, struct node_request *r, struct
 	if (next.id != end.id || next.ns != end.ns) {
 		r->answer.u.list.next = l->query.after = next.id;
 		r->answer.u.list.next_ns = l->query.after_ns = next.ns;
-		if (page->count == 0 && ++l->slices < NODE_LIST_SLICES) {
+		if (page->count == 0 && ++l->slices < slices) {
 			node_list_later(n, r);
 			return;
 		}
@@ -399,8 +432,7 @@ void node_list_rows(struct dtss_node *n, struct node_request *r, const struct dt
 	int rc = done->result;
 
 	memset(&page, 0, sizeof page);
-	if (rc == DTSS_E_INVALID && !l->old) { /* it took what it does not know, and says so only now */
-		l->old = 1;
+	if (rc == DTSS_E_INVALID && node_list_simplify(l)) { /* it took what it does not know, and says so only now */
 		node_list_ask(n, r);
 		return;
 	}

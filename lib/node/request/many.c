@@ -148,7 +148,8 @@ static int many_spares(const struct node_many *m, const struct dtss_task_view *v
 {
 	if (m->verb == DTSS_REQUEST_HOLD) /* Of the running tasks, only an array can be held. */
 		return view->state == DTSS_TASK_RUNNING && view->attempt_count > 0;
-	if (m->verb != DTSS_REQUEST_CANCEL || !group_is_final(view->spec) || view->state == DTSS_TASK_HELD)
+	if (m->verb != DTSS_REQUEST_CANCEL || m->query.id_count > 0 || !group_is_final(view->spec) ||
+	    view->state == DTSS_TASK_HELD)
 		return 0;
 	return view->attempt_count == 0 || view->attempts[0].granted_ns >= m->begin_ns;
 }
@@ -388,9 +389,9 @@ void node_many(struct dtss_node *n, struct dtss_time now)
 	}
 }
 
-static int many_of_array(const struct dtss_task_query *query)
+static int many_names_indices(const struct dtss_task_query *query)
 {
-	return query->label_name != NULL && strcmp(query->label_name, DTSS_LABEL_ARRAY) == 0;
+	return query->id_count > 0 || (query->label_name != NULL && strcmp(query->label_name, DTSS_LABEL_ARRAY) == 0);
 }
 
 /* 0: what is wrong was answered. */
@@ -408,10 +409,12 @@ static int many_check(struct dtss_node *n, struct node_request *r, struct dtss_m
 		node_answer_invalid(n, r, "since", "no time range, because it applies only to finished tasks");
 	else if (query->order != DTSS_ORDER_OLDEST)
 		node_answer_invalid(n, r, "order", "oldest");
-	else {
-		query->states = query->states != 0 ? query->states : verb->meant;
+	else if (node_list_ids_check(n, r, query)) {
+		if (query->states ==
+		    0) /* Tasks that are named by ID are meant in any state that allows the operation. */
+			query->states = verb->meant | (query->id_count > 0 ? verb->states : 0);
 		if (in->verb == DTSS_REQUEST_RETRY) /* what was is done already, and an array sees to its indices */
-			query->flags |= DTSS_FIND_NOT_RETRIED | (many_of_array(query) ? 0 : DTSS_FIND_NO_INDICES);
+			query->flags |= DTSS_FIND_NOT_RETRIED | (many_names_indices(query) ? 0 : DTSS_FIND_NO_INDICES);
 		query->limit = in->flags & DTSS_MANY_COUNT ? NODE_MANY_LOOK : NODE_MANY_PAGE;
 		return 1;
 	}

@@ -137,6 +137,7 @@ void node_request_run(struct dtss_node *n, struct dtss_time now, struct node_req
 		return;
 	case DTSS_REQUEST_GROUP:
 	case DTSS_REQUEST_GROUPS:
+	case DTSS_REQUEST_RECENT_GROUPS:
 		node_group(n, now, r, request);
 		return;
 	case DTSS_REQUEST_TOKEN:
@@ -144,6 +145,9 @@ void node_request_run(struct dtss_node *n, struct dtss_time now, struct node_req
 		return;
 	case DTSS_REQUEST_WORKERS:
 		node_workers(n, r);
+		return;
+	case DTSS_REQUEST_QUEUES:
+		node_queues_begin(n, r, request);
 		return;
 	case DTSS_REQUEST_STATS:
 		node_stats(n, r);
@@ -196,6 +200,12 @@ static void request_resume(struct dtss_node *n, struct dtss_time now, struct nod
 		return;
 	case NODE_STAGE_LIST:
 		node_list_rows(n, r, done);
+		return;
+	case NODE_STAGE_LIST_IDS:
+		node_list_ids_resume(n, r, done);
+		return;
+	case NODE_STAGE_QUEUES:
+		node_queues_resume(n, r, done);
 		return;
 	case NODE_STAGE_FIRE:
 		schedule_fire_resume(n, now, r, done);
@@ -254,7 +264,7 @@ int node_request(struct dtss_node *n, struct dtss_time now, const struct dtss_re
 {
 	struct node_request *r;
 
-	if (request->type < DTSS_REQUEST_SUBMIT || request->type > DTSS_REQUEST_AUDIT ||
+	if (request->type < DTSS_REQUEST_SUBMIT || request->type > DTSS_REQUEST_RECENT_GROUPS ||
 	    (request->type > DTSS_REQUEST_MANY && request->type < DTSS_REQUEST_SCHEDULE))
 		return DTSS_E_INVALID;
 	if (request->actor != NULL && strlen(request->actor) > DTSS_ACTOR_LEN_MAX)

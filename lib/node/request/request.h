@@ -19,6 +19,8 @@ enum node_stage {
 	NODE_STAGE_LIST_STORED,  /* likewise, for history */
 	NODE_STAGE_LIST,         /* a page of history */
 	NODE_STAGE_LIST_MORE,    /* nothing was found so far: the next step looks further */
+	NODE_STAGE_LIST_IDS,     /* the rows of a task that a list names */
+	NODE_STAGE_QUEUES,       /* the number of finished tasks per queue */
 	NODE_STAGE_FIRE,         /* history is searched for the task of a slot */
 	NODE_STAGE_LOG,          /* log bytes */
 	NODE_STAGE_EVENTS,       /* events of the past */
@@ -36,6 +38,8 @@ enum node_waited {
 struct answer_held;
 struct node_fire;
 struct node_list;
+struct node_list_ids;
+struct node_queues;
 struct node_retention;
 struct node_many;
 struct node_array;
@@ -71,22 +75,24 @@ struct node_request {
 	uint64_t *hashes;                /* SUBMIT: as of retry_submit() */
 	uint64_t retried;                /* how many retries there were when the store was asked */
 	/* RETRY */
-	struct node_bytes record;     /* the TASK of the old one */
-	uint8_t ran;                  /* 1: the old one had all that it waited for */
-	uint8_t known;                /* 1: it had been retried before */
-	uint8_t follower;             /* 1: nobody asked, but it was skipped because of one that was retried */
-	uint8_t for_finals;           /* 1: its response goes to node_finals_answered() */
-	uint8_t orders;               /* 1: a part of a bulk retry that lets its dependencies go first; see many.c */
-	uint8_t postponed;            /* 1: it has found such a dependency */
-	uint8_t internal;             /* 1: its response goes to node_needed_answered() */
-	struct record_links links;    /* of the task that is the answer, or was asked for */
-	struct node_list *list;       /* LIST, FIND: list.c */
-	struct node_fire *fire;       /* SCHEDULE, for a past slot: schedule_fire.c */
-	struct node_many *many;       /* MANY: many.c */
-	struct node_array *array;     /* RETRY of one: array.c */
-	struct node_reopen *reopen;   /* RETRY of an index or a continuation: array_reopen.c */
-	struct node_removal *removal; /* REMOVE: deps/remove.c */
-	struct node_request *whole;   /* it is a part of that one; NULL: it is nobody's */
+	struct node_bytes record;       /* the TASK of the old one */
+	uint8_t ran;                    /* 1: the old one had all that it waited for */
+	uint8_t known;                  /* 1: it had been retried before */
+	uint8_t follower;               /* 1: nobody asked, but it was skipped because of one that was retried */
+	uint8_t for_finals;             /* 1: its response goes to node_finals_answered() */
+	uint8_t orders;                 /* 1: a part of a bulk retry that lets its dependencies go first; see many.c */
+	uint8_t postponed;              /* 1: it has found such a dependency */
+	uint8_t internal;               /* 1: its response goes to node_needed_answered() */
+	struct record_links links;      /* of the task that is the answer, or was asked for */
+	struct node_list *list;         /* LIST, FIND: list.c */
+	struct node_list_ids *list_ids; /* FIND with IDs: list_ids.c */
+	struct node_queues *queues;     /* QUEUES: queue_counts.c */
+	struct node_fire *fire;         /* SCHEDULE, for a past slot: schedule_fire.c */
+	struct node_many *many;         /* MANY: many.c */
+	struct node_array *array;       /* RETRY of one: array.c */
+	struct node_reopen *reopen;     /* RETRY of an index or a continuation: array_reopen.c */
+	struct node_removal *removal;   /* REMOVE: deps/remove.c */
+	struct node_request *whole;     /* it is a part of that one; NULL: it is nobody's */
 	/* EVENTS */
 	uint64_t watch_after;
 	uint32_t watch_limit;

@@ -38,7 +38,7 @@ static int memory_match(const struct memory_store *m, const struct memory_page *
 	size_t used;
 	int error, match;
 
-	if (page->query->label_name == NULL && page->query->worker == NULL && page->query->group == NULL)
+	if (!query_needs_records(page->query))
 		return 1;
 	error = dtss_task_view_decode(m->records + page->used, count, m->mem, &view, &used);
 	if (error < 0)

@@ -110,18 +110,34 @@ static void add_optional(struct pg_param *array, int present, uint64_t value)
 		pg_array_null(array);
 }
 
-/* The hashes of name and value, as the text of an array, because arrays cannot be nested. */
-static void add_labels(struct pg_param *array, const struct words_spec *spec)
+static void add_hash(struct pg_buf *text, uint64_t hash)
+{
+	char number[24];
+	int len = snprintf(number, sizeof number, "%c%" PRId64, text->len == 0 ? '{' : ',', (int64_t)hash);
+
+	pg_buf_add(text, number, (size_t)len);
+}
+
+/* The hashes of labels and dependencies, as the text of an array, because arrays cannot be nested. */
+static int add_labels(struct pg_param *array, const struct words_spec *spec)
 {
 	uint64_t words[WORDS_MAX];
-	char text[DTSS_LABELS_MAX * 21 + 2];
-	size_t count = spec->labels > 0 ? words_labels(spec, words) : 0, len = 0;
+	struct pg_buf text = { 0 };
+	const uint8_t *ids;
+	size_t count = spec->labels > 0 ? words_labels(spec, words) : 0;
+	int error;
 
 	for (size_t i = 1; i < count; i += 2)
-		len += (size_t)snprintf(text + len, sizeof text - len, "%c%" PRId64, i == 1 ? '{' : ',',
-					(int64_t)words[i]);
-	text[len] = '}';
-	pg_array_bytes(array, count > 0 ? text : NULL, len + 1);
+		add_hash(&text, words[i]);
+	count = words_dependencies(spec, &ids);
+	for (size_t i = 0; i < count; i++)
+		add_hash(&text, word_of_dependency(wire_load64(ids + 8 * i)));
+	if (text.len > 0)
+		pg_buf_add(&text, "}", 1);
+	pg_array_bytes(array, text.data, text.len);
+	error = text.failed ? DTSS_E_NOMEM : DTSS_OK;
+	pg_buf_free(&text);
+	return error;
 }
 
 static int open_spec(const struct dtss_record *r, struct words_spec *words)
@@ -150,9 +166,8 @@ static int add_spec(const struct columns *columns, const struct dtss_record *r)
 	add_record(columns->spec, r);
 	pg_array_text(columns->queue, valid ? words.queue.text : NULL);
 	pg_array_text(columns->name, valid ? words.name.text : NULL);
-	add_labels(columns->labels, &words);
 	add_optional(columns->input, input != 0, DTSS_INPUT_FENCE(input));
-	return DTSS_OK;
+	return add_labels(columns->labels, &words);
 }
 
 static int add_task(const struct columns *columns, const struct change *change)

@@ -36,10 +36,10 @@ static int get(struct pg_conn *conn, struct pg_op *o)
 
 enum { FOUND_ID, FOUND_NS, FOUND_QUEUE, FOUND_STATE, FOUND_SIZE, FOUND_RECORDS };
 
-/* SQL matches labels and workers only approximately. */
+/* SQL matches labels, workers, keys, dependencies and searches only approximately. */
 static int needs_decoding(const struct dtss_task_query *q)
 {
-	return q->label_name != NULL || q->group != NULL || q->worker != NULL;
+	return query_needs_records(q) || q->search != NULL;
 }
 
 static void add_string(struct pg_params *params, const char *text)
@@ -79,6 +79,8 @@ static void add_query(struct pg_params *params, const struct dtss_task_query *q,
 	pg_text(params, q->queue);
 	pg_text(params, q->name);
 	labels = pg_array(params, PG_INT8);
+	if (q->depends_on.v != 0) /* The first hash drives the scan, and few tasks have this one. */
+		pg_array_int(labels, word_of_dependency(q->depends_on.v));
 	add_label(labels, DTSS_LABEL_GROUP, q->group);
 	add_label(labels, q->label_name, q->label_value);
 	add_string(params, q->label_name);
@@ -86,6 +88,8 @@ static void add_query(struct pg_params *params, const struct dtss_task_query *q,
 	add_range(params, q);
 	(void)pg_int(params, q->limit);
 	(void)pg_int(params, !brief || needs_decoding(q));
+	pg_text(params, q->search);
+	add_string(params, q->key);
 }
 
 /* Adds the task's records if it matches. Returns 1, 0 or an error. */
@@ -129,9 +133,11 @@ static int find(struct pg_conn *conn, struct pg_op *o)
 	struct pg_params params = { 0 };
 	struct spot next = { 0, 0 };
 
+	if (query_unfinished_only(o->op.u.find))
+		return DTSS_OK;
 	add_query(&params, o->op.u.find, brief);
-	error = pg_call(conn, "SELECT * FROM @.find($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13)", &params,
-			&o->result);
+	error = pg_call(conn, "SELECT * FROM @.find($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15)",
+			&params, &o->result);
 	if (error < 0)
 		return error;
 	rows = PQntuples(o->result);

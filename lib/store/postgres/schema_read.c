@@ -43,11 +43,11 @@ const char *const pg_schema_read[] = {
 	"    AND NOT EXISTS (SELECT FROM removed WHERE fence = p_fence));\n"
 	"END $fn$;\n",
 
-	/* One page of the history. One index drives the scan, and the other conditions filter it. Labels and workers are
-	 * matched approximately here and exactly by the caller. A last row without a queue is the cursor of the next page. */
+	/* One page of the history. One index drives the scan, and the other conditions filter it. The caller repeats those
+	 * that are only approximate here. A last row without a queue is the cursor of the next page. */
 	"CREATE FUNCTION @.find(p_states bigint, p_causes bigint, p_queue text, p_name text, p_labels bigint[],\n"
 	"  p_label_name bytea, p_worker bytea, p_after_ns bigint, p_after bigint, p_end_ns bigint, p_newest bigint,\n"
-	"  p_limit bigint, p_records bigint)\n"
+	"  p_limit bigint, p_records bigint, p_search text, p_key bytea)\n"
 	"  RETURNS TABLE (id bigint, finished_ns bigint, queue text, state int, size bigint, records bytea) STABLE\n"
 	"  SET enable_sort = off\n" PG_FUNCTION " DECLARE\n"
 	"  beyond text := CASE WHEN p_newest <> 0 THEN '<' ELSE '>' END;\n"
@@ -58,12 +58,16 @@ const char *const pg_schema_read[] = {
 	"  bytes bigint := 0;\n"
 	"BEGIN\n"
 	"  source := CASE\n"
+	"    WHEN p_end_ns IS NOT NULL AND p_states <> 0 AND p_states & 128 = 0 THEN 'history h WHERE state <> 7\n"
+	"      AND (finished_ns, id) %1$s ($8, $9) AND $10 %1$s finished_ns ORDER BY finished_ns %2$s, id %2$s'\n"
 	"    WHEN p_end_ns IS NOT NULL THEN 'history h WHERE (finished_ns, id) %1$s ($8, $9) AND $10 %1$s finished_ns\n"
 	"      ORDER BY finished_ns %2$s, id %2$s'\n"
 	"    WHEN cardinality(p_labels) > 0 THEN 'label l, LATERAL (SELECT * FROM history WHERE id = l.id OFFSET 0) h\n"
 	"      WHERE l.hash = $5[1] AND l.id %1$s $9 ORDER BY l.id %2$s'\n"
 	"    WHEN p_name <> '' THEN 'history h WHERE name <> '''' AND name >= $4 AND name <= $4\n"
 	"      AND (name, id) %1$s ($4, $9) ORDER BY name %2$s, id %2$s'\n"
+	"    WHEN p_states > 128 AND p_states & (p_states - 1) = 0 THEN 'history h WHERE state <> 7\n"
+	"      AND state >= $13 AND state <= $13 AND (state, id) %1$s ($13, $9) ORDER BY state %2$s, id %2$s'\n"
 	"    WHEN p_states <> 0 AND p_states & 128 = 0 THEN 'history h WHERE state <> 7 AND id %1$s $9 ORDER BY id %2$s'\n"
 	"    WHEN p_queue <> 'default' THEN 'history h WHERE queue <> ''default'' AND queue >= $3 AND queue <= $3\n"
 	"      AND (queue, id) %1$s ($3, $9) ORDER BY queue %2$s, id %2$s'\n"
@@ -73,10 +77,13 @@ const char *const pg_schema_read[] = {
 	"      AND ($3 IS NULL OR h.queue = $3) AND ($4 IS NULL OR h.name = $4)\n"
 	"      AND (cardinality($5) = 0 OR arraycontains(h.labels, $5))\n"
 	"      AND ($6 IS NULL OR (h.labels IS NOT NULL AND position($6 IN h.spec) > 0))\n"
+	"      AND ($11 IS NULL OR position(lower($11 COLLATE \"C\") IN lower(h.name)) > 0)\n"
+	"      AND ($12 IS NULL OR position($12 IN h.spec) > 0)\n"
 	"      AND ($7 IS NULL OR position($7 IN h.attempt) > 0\n"
 	"        OR (SELECT bool_or(position($7 IN a.record) > 0) FROM attempt a WHERE a.id = h.id)) matches\n"
 	"      FROM ' || source, beyond, direction)\n"
-	"    USING p_states, p_causes, p_queue, p_name, p_labels, p_label_name, p_worker, p_after_ns, p_after, p_end_ns\n"
+	"    USING p_states, p_causes, p_queue, p_name, p_labels, p_label_name, p_worker, p_after_ns, p_after, p_end_ns,\n"
+	"      p_search, p_key, round(log(2, greatest(p_states, 1)))::smallint\n"
 	"  LOOP\n"
 	"    IF p_limit = 0 OR seen = " PG_NUMBER(DTSS_SCAN_MAX) " OR bytes >= " PG_NUMBER(
 		DTSS_LIST_BYTES_MAX) " THEN\n"

@@ -16,7 +16,7 @@
  * checkpoint  the last batch that the tables below reflect, and the META record at that point
  * task        live tasks, each with its specification and first attempt; queue and name are escaped copies
  * history     finished tasks, likewise; a task with the default queue, no name and no label costs two index entries
- * label       hashes of the labels of finished tasks
+ * label       hashes of the labels and dependencies of finished tasks
  * attempt     attempts after the first, of live and finished tasks
  * removed     fences of removed tasks whose output is still to be deleted
  *
@@ -65,6 +65,8 @@ const char *const pg_schema_tables[] = {
 	"  name text COLLATE \"C\" NOT NULL, labels bigint[], record bytea NOT NULL, spec bytea, attempt bytea);\n",
 	"CREATE INDEX history_finished ON @.history (finished_ns, id);\n",
 	"CREATE INDEX history_unsuccessful ON @.history (id) WHERE state <> 7;\n",
+	"CREATE INDEX history_unsuccessful_finished ON @.history (finished_ns, id) WHERE state <> 7;\n",
+	"CREATE INDEX history_state ON @.history (state, id) WHERE state <> 7;\n",
 	"CREATE INDEX history_name ON @.history (name, id) WHERE name <> '';\n",
 	"CREATE INDEX history_queue ON @.history (queue, id) WHERE queue <> 'default';\n",
 	"CREATE TABLE @.label (hash bigint, id bigint, PRIMARY KEY (hash, id));\n",

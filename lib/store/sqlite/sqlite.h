@@ -87,13 +87,13 @@ struct sqlite_vfs {
 	char name[32];
 };
 
-#define SQLITE_KNOWN_LABELS 2 /* of more the specification is read again */
+#define SQLITE_KNOWN_WORDS 8 /* With more, the specification is read again. */
 
 /* Of one of the newest tasks. */
 struct sqlite_known {
 	uint64_t id; /* 0: none */
 	struct sqlite_spec spec;
-	uint64_t words[2 + 2 * SQLITE_KNOWN_LABELS]; /* of name, queue and labels */
+	uint64_t words[SQLITE_KNOWN_WORDS]; /* of name, queue, labels and dependencies */
 	uint32_t word_count;
 	char text[SQLITE_SHORT_TEXT];
 };
@@ -101,7 +101,7 @@ struct sqlite_known {
 #define SQLITE_SWEEP_BYTES 1048576 /* of output that a transaction takes away, and twice what it writes: some ms */
 
 #define SQLITE_PATIENCE_MS 5000 /* for readers of the file, while it is opened */
-#define SQLITE_KNOWN_MAX 8192   /* 1.2 MB, taken only as there are tasks */
+#define SQLITE_KNOWN_MAX 8192   /* 1.3 MB, taken only as there are tasks */
 
 struct sqlite_index;
 
@@ -352,8 +352,12 @@ struct record_end;
 /* A task has finished: counts it, and for a row that it had before. Its words go into *ret_words. */
 int sqlite_index_add(struct sqlite_store *s, uint64_t id, const struct record_end *end, uint8_t **ret_words);
 int sqlite_index_drop(struct sqlite_store *s, uint64_t id); /* its row is going */
-int sqlite_index_write(struct sqlite_store *s);             /* what was collected, before a transaction ends */
-void sqlite_index_forget(struct sqlite_store *s);           /* it was rolled back */
+/* Writes the group's epoch; previous is the epoch that it replaces. Returns a result of SQLite. */
+int sqlite_epoch_put(struct sqlite_store *s, uint64_t previous);
+/* The first ID from which the spans have the dependencies of every task. DTSS_OK, or an error. */
+int sqlite_after_from(struct sqlite_store *s, uint64_t *ret_id);
+int sqlite_index_write(struct sqlite_store *s);   /* what was collected, before a transaction ends */
+void sqlite_index_forget(struct sqlite_store *s); /* it was rolled back */
 
 /* ---- sqlite_tally.c: how much there is ---- */
 

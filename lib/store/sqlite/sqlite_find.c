@@ -33,6 +33,13 @@ int sqlite_text_is(sqlite3_stmt *st, int column, const char *wanted)
 	return wanted == NULL || (text != NULL && strcmp((const char *)text, wanted) == 0);
 }
 
+int sqlite_name_passes(sqlite3_stmt *st, int column, const struct dtss_task_query *q)
+{
+	const char *name = q->search != NULL ? (const char *)sqlite3_column_text(st, column) : "";
+
+	return name != NULL && query_in_name(q, name, strlen(name)) && sqlite_text_is(st, column, q->name);
+}
+
 /* 1 when it passes what the columns tell, 0, or an error. */
 static int sqlite_find_columns(struct sqlite_find *f, uint64_t id)
 {
@@ -41,11 +48,11 @@ static int sqlite_find_columns(struct sqlite_find *f, uint64_t id)
 	struct record_end end;
 	int rc, passes = 0;
 
-	if (q->queue == NULL && q->name == NULL && q->causes == 0)
+	if (q->queue == NULL && q->name == NULL && q->search == NULL && q->causes == 0)
 		return 1;
 	f->cost += SQLITE_COST_ROW;
 	rc = sqlite_ask(f->s, STATEMENT_COLUMNS_OF, id);
-	if (rc == SQLITE_ROW && sqlite_text_is(st, 0, q->queue) && sqlite_text_is(st, 1, q->name)) {
+	if (rc == SQLITE_ROW && sqlite_text_is(st, 0, q->queue) && sqlite_name_passes(st, 1, q)) {
 		const void *data = sqlite3_column_blob(st, 2);
 
 		passes = data != NULL && record_end(data, (size_t)sqlite3_column_bytes(st, 2), &end) &&
@@ -64,7 +71,7 @@ static int sqlite_find_records(const struct sqlite_find *f, size_t from)
 	size_t used;
 	int error, match;
 
-	if (f->query->label_name == NULL && f->query->worker == NULL && f->query->group == NULL)
+	if (!query_needs_records(f->query))
 		return 1;
 	error = dtss_task_view_decode(s->records + from, s->record_count - from, mem, &view, &used);
 	if (error < 0)
@@ -121,7 +128,7 @@ static int sqlite_find_ended(struct sqlite_find *f, uint64_t id)
 int sqlite_find_task(struct sqlite_find *f, uint64_t id)
 {
 	size_t from = f->s->record_count;
-	int whole = !f->brief || f->query->label_name != NULL || f->query->worker != NULL || f->query->group != NULL;
+	int whole = !f->brief || query_needs_records(f->query);
 	struct sqlite_mark mark = sqlite_mark(f->s);
 	int passes = whole ? sqlite_find_look(f, id) : sqlite_find_columns(f, id);
 
@@ -142,9 +149,11 @@ int sqlite_find_task(struct sqlite_find *f, uint64_t id)
 int sqlite_span_has(const struct sqlite_find *f, sqlite3_stmt *st)
 {
 	const void *words = f->word_count > 0 ? sqlite3_column_blob(st, 1) : NULL;
+	size_t unindexed = f->query->depends_on.v != 0 &&
+			   (uint64_t)sqlite3_column_int64(st, 2) * SPAN_IDS < f->after_from;
 
 	return words == NULL || sqlite3_column_bytes(st, 1) != WORDS_BYTES ||
-	       words_have_all(words, f->words, f->word_count);
+	       words_have_all(words, f->words + unindexed, f->word_count - unindexed);
 }
 
 /* The tasks of a span, in the order of the query. 1: on to the next span; 0: the page ends; or an error. */
@@ -267,9 +276,13 @@ static int sqlite_find_by_index(struct sqlite_find *f)
 
 static int sqlite_find_by_time(struct sqlite_find *f)
 {
+	const struct dtss_task_query *q = f->query;
 	int error = sqlite_find_by_index(f);
+	/* Most tasks succeed, so the spans find the others much sooner than the index does. */
+	int sparse = !f->brief && q->states != 0 && !(q->states >> DTSS_TASK_SUCCEEDED & 1);
 
-	if (error < 0 || !f->more || f->found > 0)
+	if (error < 0 || !f->more || f->found == q->limit || f->bytes >= DTSS_LIST_BYTES_MAX ||
+	    (f->found > 0 && !sparse))
 		return error;
 	return sqlite_find_rare(f);
 }
@@ -277,7 +290,7 @@ static int sqlite_find_by_time(struct sqlite_find *f)
 int sqlite_find(struct sqlite_store *s, const struct dtss_task_query *query, struct dtss_store_done *done)
 {
 	struct sqlite_find f;
-	int error;
+	int error = DTSS_OK;
 
 	memset(&f, 0, sizeof f);
 	f.s = s;
@@ -286,7 +299,10 @@ int sqlite_find(struct sqlite_store *s, const struct dtss_task_query *query, str
 	f.last = query_begin(query);
 	f.word_count = words_of_query(query, f.words);
 	query_marks(query, f.marks);
-	error = query_by_time(query) ? sqlite_find_by_time(&f) : sqlite_find_by_id(&f);
+	if (query->depends_on.v != 0)
+		error = sqlite_after_from(s, &f.after_from);
+	if (error == DTSS_OK && !query_unfinished_only(query))
+		error = query_by_time(query) ? sqlite_find_by_time(&f) : sqlite_find_by_id(&f);
 	if (f.brief) {
 		done->u.ended.tasks = s->ended;
 		done->u.ended.count = s->ended_count;

@@ -26,7 +26,8 @@ struct sqlite_find {
 	uint8_t marks[256]; /* query_marks() */
 	uint64_t words[WORDS_ASKED_MAX];
 	size_t word_count;
-	struct spot last; /* what was looked at */
+	uint64_t after_from; /* Spans may lack the dependencies of tasks with lower IDs. */
+	struct spot last;    /* what was looked at */
 	uint32_t found;
 	uint32_t cost;
 	size_t bytes;
@@ -41,10 +42,12 @@ int sqlite_find_on(struct sqlite_find *f, uint32_t cost);
 int sqlite_find_look(struct sqlite_find *f, uint64_t id);
 /* Adds it to the page if it passes. DTSS_OK, or an error. */
 int sqlite_find_task(struct sqlite_find *f, uint64_t id);
-/* May a span have what is asked for? Its marks and words are the first two columns of the row. */
+/* May a span have what is asked for? Its marks, words and number are the first three columns of the row. */
 int sqlite_span_has(const struct sqlite_find *f, sqlite3_stmt *st);
 /* Is the text in that column the wanted one? NULL: any is. */
 int sqlite_text_is(sqlite3_stmt *st, int column, const char *wanted);
+/* Does the name in that column pass the query? */
+int sqlite_name_passes(sqlite3_stmt *st, int column, const struct dtss_task_query *q);
 /* The index of finished tasks in that order, behind begin and not beyond end. SQLITE_ROW, or what it answered. */
 int sqlite_find_index(struct sqlite_find *f, uint32_t order, struct spot begin, int64_t end, sqlite3_stmt **ret_st);
 

@@ -44,7 +44,7 @@ static int import_begin(struct sqlite_store *s, struct sqlite_op *o)
 	s->event_bytes = UINT64_MAX / 2; /* The next leader applies its own limit. */
 	s->group.leads = 1;
 	o->u.epoch = ++s->group.epoch;
-	return sqlite_number_put(s, "epoch", s->group.epoch);
+	return sqlite_epoch_put(s, 0);
 }
 
 static int import_head(struct sqlite_store *s, const struct dtss_import *import)
@@ -61,6 +61,7 @@ static int import_head(struct sqlite_store *s, const struct dtss_import *import)
 
 static int import_end(struct sqlite_store *s, const struct dtss_import *import)
 {
+	const uint64_t previous = s->group.epoch;
 	int rc = sqlite_identity_put(s, import->identity);
 
 	s->group.leads = 0;
@@ -68,7 +69,7 @@ static int import_end(struct sqlite_store *s, const struct dtss_import *import)
 		s->group.epoch = import->epoch;
 	if (rc == SQLITE_OK && (import->flags & DTSS_SUMS_KEPT))
 		rc = sqlite_number_put(s, "kept", 1);
-	return rc == SQLITE_OK ? sqlite_number_put(s, "epoch", s->group.epoch) : rc;
+	return rc == SQLITE_OK ? sqlite_epoch_put(s, previous) : rc;
 }
 
 int sqlite_import(struct sqlite_store *s, const struct dtss_store_op *op, struct sqlite_op *o)

@@ -213,3 +213,30 @@ int sqlite_index_write(struct sqlite_store *s)
 	x->change_count = 0;
 	return rc;
 }
+
+/* ---- dependencies ---- */
+
+/*
+ * Release 0.2 writes the same file format, but does not put dependencies into the spans. So later releases repeat the epoch
+ * as after_epoch. If the two differ, an older release was the last to lead, and the history so far counts as unindexed.
+ */
+int sqlite_epoch_put(struct sqlite_store *s, uint64_t previous)
+{
+	uint64_t indexed = 0;
+	int rc = sqlite_number_get(s, "after_epoch", &indexed);
+
+	if (rc == SQLITE_DONE || (rc == SQLITE_OK && indexed != previous))
+		rc = sqlite_run(s, STATEMENT_AFTER_RESET);
+	if (rc == SQLITE_OK)
+		rc = sqlite_number_put(s, "after_epoch", s->group.epoch);
+	return rc == SQLITE_OK ? sqlite_number_put(s, "epoch", s->group.epoch) : rc;
+}
+
+int sqlite_after_from(struct sqlite_store *s, uint64_t *ret_id)
+{
+	int rc;
+
+	*ret_id = UINT64_MAX;
+	rc = sqlite_number_get(s, "after_from", ret_id);
+	return rc == SQLITE_OK || rc == SQLITE_DONE ? DTSS_OK : sqlite_fail(s, s->writer, rc);
+}

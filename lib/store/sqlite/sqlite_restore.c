@@ -70,16 +70,19 @@ static int restore_put_meta(struct sqlite_snapshot *copy)
 static int restore_renew(struct sqlite_snapshot *copy, void *ctx)
 {
 	struct restore *r = ctx;
-	char sql[256];
+	const long long epoch = (long long)restore_max(copy->epoch, r->old_epoch);
+	char sql[512];
 	int rc, error = sqlite_outbox_extract(copy, &r->outboxes);
 
 	if (error < 0)
 		return error;
 	restore_advance(r, &copy->meta);
-	(void)snprintf(sql, sizeof sql,
-		       SQLITE_VERIFY_UNSEAL
-		       "INSERT OR REPLACE INTO meta VALUES('identity', randomblob(%d)), ('epoch', %lld)",
-		       DTSS_IDENTITY_LEN, (long long)restore_max(copy->epoch, r->old_epoch));
+	(void)snprintf(
+		sql, sizeof sql,
+		SQLITE_VERIFY_UNSEAL
+		"UPDATE meta SET value = %lld WHERE key = 'after_epoch' AND value = %lld;" /* see sqlite_index.c */
+		"INSERT OR REPLACE INTO meta VALUES('identity', randomblob(%d)), ('epoch', %lld)",
+		epoch, (long long)copy->epoch, DTSS_IDENTITY_LEN, epoch);
 	rc = sqlite3_exec(copy->db, sql, NULL, NULL, NULL);
 	if (rc == SQLITE_OK)
 		rc = restore_put_meta(copy);

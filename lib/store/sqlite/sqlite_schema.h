@@ -60,6 +60,8 @@
 	X(ROLLBACK, W, "ROLLBACK")                                                                                     \
 	X(NUMBER_GET, W, "SELECT value FROM meta WHERE key = ?1")                                                      \
 	X(NUMBER_PUT, W, "INSERT OR REPLACE INTO meta VALUES(?1, ?2)")                                                 \
+	X(AFTER_RESET, W,                                                                                              \
+	  "INSERT OR REPLACE INTO meta SELECT 'after_from', coalesce((SELECT max(id) FROM history) + 1, 0)")           \
 	X(META_PUT, W, "INSERT OR REPLACE INTO meta VALUES('record', ?1)")                                             \
 	X(META_DROP, W, "DELETE FROM meta WHERE key = 'record'")                                                       \
 	X(TASK_PUT, W,                                                                                                 \
@@ -130,7 +132,7 @@
 	X(ATTEMPT_GET, R, "SELECT data FROM attempt WHERE id = ?1 ORDER BY n")                                         \
 	X(SPAN_UP, R, "SELECT marks, words, n FROM span WHERE n >= ?1 AND first <= last ORDER BY n")                   \
 	X(SPAN_DOWN, R, "SELECT marks, words, n FROM span WHERE n <= ?1 AND first <= last ORDER BY n DESC")            \
-	X(SPAN_OF, R, "SELECT marks, words FROM span WHERE n = ?1")                                                    \
+	X(SPAN_OF, R, "SELECT marks, words, n FROM span WHERE n = ?1")                                                 \
 	X(SPAN_WITHIN, R, "SELECT marks, words, n, first, last FROM span WHERE last >= ?1 AND first <= ?2")            \
 	X(COLUMNS_OF, R, "SELECT queue, name, unpacked(data) FROM history WHERE id = ?1")                              \
 	X(ENDED_OF, R, "SELECT queue, state, finished, size FROM history WHERE id = ?1")                               \

@@ -22,18 +22,23 @@ static int sift_worker(sqlite3_stmt *st, const char *wanted)
 	return words_text_is(words_get_text(&in), wanted);
 }
 
-static int sift_label(const struct sqlite_find *f, sqlite3_stmt *st)
+static int sift_spec(const struct sqlite_find *f, sqlite3_stmt *st)
 {
-	uint64_t words[WORDS_MAX], wanted = f->words[f->word_count - 1]; /* labels come last */
+	const char *record = sqlite3_column_blob(st, 1);
+	uint64_t words[WORDS_MAX];
 	size_t len = (size_t)sqlite3_column_bytes(st, 1), count;
 	struct words_spec spec;
 
 	if (len < RECORD_SPEC_AT)
 		return 1;
-	if (!words_open(&spec, (const char *)sqlite3_column_blob(st, 1) + RECORD_SPEC_AT, len - RECORD_SPEC_AT))
+	if (!words_match(f->query, record + RECORD_SPEC_AT, len - RECORD_SPEC_AT))
+		return 0;
+	if (f->query->label_name == NULL && f->query->group == NULL)
+		return 1;
+	if (!words_open(&spec, record + RECORD_SPEC_AT, len - RECORD_SPEC_AT))
 		return 0;
 	count = words_labels(&spec, words);
-	while (count > 0 && words[count - 1] != wanted)
+	while (count > 0 && words[count - 1] != f->words[f->word_count - 1]) /* labels come last */
 		count--;
 	return count > 0;
 }
@@ -51,9 +56,9 @@ static int sift_rows(struct sqlite_find *f, int statement, uint64_t first, uint8
 		uint8_t *one = &may[(uint64_t)sqlite3_column_int64(st, 0) - first];
 
 		if (*one && statement == STATEMENT_SPECS_OF)
-			*one = (uint8_t)sift_label(f, st);
+			*one = (uint8_t)sift_spec(f, st);
 		else if (*one)
-			*one = sqlite_text_is(st, 1, q->queue) && sqlite_text_is(st, 2, q->name) &&
+			*one = sqlite_text_is(st, 1, q->queue) && sqlite_name_passes(st, 2, q) &&
 			       (q->worker == NULL || sift_worker(st, q->worker));
 	}
 	(void)sqlite3_reset(st); /* says the same again */
@@ -72,9 +77,9 @@ int sqlite_find_sift(struct sqlite_find *f, uint64_t first, const uint8_t *marks
 	}
 	if (count < SIFT_MIN)
 		return DTSS_OK;
-	if (q->queue != NULL || q->name != NULL || q->worker != NULL)
+	if (q->queue != NULL || q->name != NULL || q->search != NULL || q->worker != NULL)
 		error = sift_rows(f, q->worker != NULL ? STATEMENT_ROWS_OF : STATEMENT_NAMES_OF, first, ret_may);
-	if (error == DTSS_OK && (q->label_name != NULL || q->group != NULL))
+	if (error == DTSS_OK && (q->label_name != NULL || q->group != NULL || q->key != NULL || q->depends_on.v != 0))
 		error = sift_rows(f, STATEMENT_SPECS_OF, first, ret_may);
 	return error;
 }

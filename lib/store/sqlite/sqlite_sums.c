@@ -4,13 +4,15 @@
 
 /* How much history there is: the table, and what newer commits add to it. */
 
-static struct dtss_sum *sums_of(struct sqlite_store *s, const char *queue, size_t queue_len, uint32_t state)
+/* Looks for the sum among those from `from` on, and adds it if it is not there. */
+static struct dtss_sum *sums_of(struct sqlite_store *s, size_t from, const char *queue, size_t queue_len,
+				uint32_t state)
 {
 	struct dtss_sum *sum;
 	char *copy;
 	size_t i;
 
-	for (i = 0; i < s->sum_count; i++) {
+	for (i = from; i < s->sum_count; i++) {
 		sum = &s->sums[i];
 		if (sum->state == state && strncmp(sum->queue, queue, queue_len) == 0 && sum->queue[queue_len] == '\0')
 			return sum;
@@ -27,11 +29,8 @@ static struct dtss_sum *sums_of(struct sqlite_store *s, const char *queue, size_
 	return sum;
 }
 
-static int sums_add(struct sqlite_store *s, const char *queue, size_t queue_len, uint32_t state, int64_t count,
-		    int64_t size)
+static int sums_add(struct dtss_sum *sum, int64_t count, int64_t size)
 {
-	struct dtss_sum *sum = queue != NULL ? sums_of(s, queue, queue_len, state) : NULL;
-
 	if (sum == NULL)
 		return DTSS_E_NOMEM;
 	sum->count += (uint64_t)count;
@@ -46,8 +45,11 @@ static int sums_table(struct sqlite_store *s)
 
 	while ((rc = sqlite3_step(st)) == SQLITE_ROW && error == DTSS_OK) {
 		const char *queue = (const char *)sqlite3_column_text(st, 0);
+		size_t len = (size_t)sqlite3_column_bytes(st, 0);
+		uint32_t state = (uint32_t)sqlite3_column_int(st, 1);
 
-		error = sums_add(s, queue, (size_t)sqlite3_column_bytes(st, 0), (uint32_t)sqlite3_column_int(st, 1),
+		/* Each row is a new sum, and searching for it would take quadratic time. */
+		error = sums_add(queue != NULL ? sums_of(s, s->sum_count, queue, len, state) : NULL,
 				 sqlite3_column_int64(st, 2), sqlite3_column_int64(st, 3));
 	}
 	(void)sqlite3_reset(st); /* says the same again */
@@ -80,7 +82,7 @@ int sqlite_sums(struct sqlite_store *s, struct dtss_store_done *done)
 	for (i = 0; i < s->tallies.count && error == DTSS_OK; i++) {
 		const struct sqlite_tally *t = &s->tallies.all[i];
 
-		error = sums_add(s, t->queue, t->queue_len, t->state, t->count, t->size);
+		error = sums_add(sums_of(s, 0, t->queue, t->queue_len, t->state), t->count, t->size);
 	}
 	sums_pack(s);
 	done->u.sums.sums = s->sums;

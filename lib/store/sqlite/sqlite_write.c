@@ -126,7 +126,7 @@ static int sqlite_lead(struct sqlite_store *s, const struct dtss_store_op *op, s
 	s->group.epoch++;
 	s->group.leads = 1;
 	o->u.epoch = s->group.epoch;
-	return sqlite_number_put(s, "epoch", s->group.epoch);
+	return sqlite_epoch_put(s, s->group.epoch - 1);
 }
 
 static int sqlite_commit(struct sqlite_store *s, const struct dtss_batch *batch, struct sqlite_op *o)

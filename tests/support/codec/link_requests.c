@@ -133,6 +133,8 @@ int link_type_known(uint32_t type)
 		return 1;
 	case DTSS_REQUEST_TOKEN:
 	case DTSS_REQUEST_AUDIT:
+	case DTSS_REQUEST_QUEUES:
+	case DTSS_REQUEST_RECENT_GROUPS:
 		break; /* A link cannot carry these. */
 	}
 	return 0;
