@@ -34,6 +34,7 @@
 #include "dtssd/link/shared.h"
 #include "dtssd/tell.h"
 #include "dtssd/tls/tls.h"
+#include "dtssd/summary/summary.h"
 
 #define NS_PER_MS UINT64_C(1000000)
 
@@ -483,6 +484,7 @@ static void one_round(struct dtssd *d)
 	int accepted;
 
 	s->now = dtss_now();
+	series_sample(s);
 	server_look(s);
 	accepted = links_read(s->links, s->now);
 	if (!s->membership && file_watch_check(&d->watch, accepted))

@@ -53,7 +53,7 @@ struct server {
 	const char *trace;               /* where the node records; NULL: it does not */
 	struct past *past;               /* a look into it that is under way; or NULL */
 	struct metrics *metrics;
-	struct series *series;         /* see api/series.h */
+	struct series *series;         /* see summary/series.c */
 	struct membership *membership; /* NULL: the store is not shared */
 	int standby;                   /* the store is shared, and this scheduler is not its leader */
 	struct connections connections;

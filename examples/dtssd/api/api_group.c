@@ -2,13 +2,7 @@
 #include "dtssd/server.h"
 
 #include <string.h>
-
-static const char *const state_names[] = {
-#define STATE_NAME(name, value, text) [value] = (value) ? text : "all",
-	DTSS_TASK_STATE_MAP(STATE_NAME)
-#undef STATE_NAME
-};
-static const struct json_words group_states = { state_names, DTSS_TASK_NEW, DTSS_TASK_STATES };
+#include "dtssd/summary/summary.h"
 
 #define GROUP(member) .name = #member, JSON_AT(struct dtss_group, member), .flags = JSON_ALWAYS | JSON_REQUIRED
 static const struct json_field group_fields[] = {
@@ -17,7 +11,7 @@ static const struct json_field group_fields[] = {
 	  .about = "True if the group is closed: it finishes as soon as all of its tasks have finished" },
 	{ GROUP(ended), .kind = &kind_truth,
 	  .about = "True if the group is closed and all of its tasks have finished" },
-	{ GROUP(tasks), .kind = &kind_counts, .words = &group_states,
+	{ GROUP(tasks), .kind = &kind_counts, .words = &summary_counts,
 	  .about = "Task counts by state; removed tasks are included, tasks replaced by a retry are not" },
 };
 const struct json_shape api_group = { JSON_SHAPE("Group", group_fields, struct dtss_group), .tolerant = 1 };
@@ -43,8 +37,17 @@ const struct json_shape api_group_page = { JSON_SHAPE("GroupPage", page_fields, 
 struct page_query {
 	const char *after;
 	uint32_t limit;
+	uint32_t order;
 };
+static const char *const orders[] = { [DTSS_ORDER_OLDEST] = "oldest", [DTSS_ORDER_NEWEST] = "newest" };
+static const struct json_words order_words = { orders, DTSS_ORDER_OLDEST, DTSS_ORDER_NEWEST + 1 };
 static const struct json_field query_fields[] = {
+	{ .name = "order",
+	  .kind = &kind_word,
+	  .words = &order_words,
+	  JSON_AT(struct page_query, order),
+	  .about = "newest: groups with unfinished tasks first, then by when the last task finished (default: oldest)",
+	  .since = "0.3" },
 	{ .name = "after",
 	  .kind = &kind_text,
 	  JSON_AT(struct page_query, after),
@@ -90,10 +93,12 @@ static void all_answered(struct exchange *x, size_t index, const struct dtss_ans
 void api_groups_list(struct exchange *x)
 {
 	struct dtss_request request = { .type = DTSS_REQUEST_GROUPS };
-	struct page_query query = { NULL, DTSS_LIST_MAX };
+	struct page_query query = { .limit = DTSS_LIST_MAX };
 
 	if (exchange_query(x, &query) != 0)
 		return;
+	if (query.order == DTSS_ORDER_NEWEST)
+		request.type = DTSS_REQUEST_RECENT_GROUPS;
 	request.u.groups.after = query.after;
 	request.u.groups.limit = query.limit;
 	exchange_ask(x, &request, all_answered);

@@ -2,6 +2,7 @@
 #include "dtssd/api/listing.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include "common/nearest.h"
 #include "common/rfc3339.h"
@@ -105,6 +106,30 @@ static int read_array(struct exchange *x, uint64_t array, struct listing *l)
 	return 0;
 }
 
+/* "3,7,12" */
+static int read_ids(struct exchange *x, const char *at, struct listing *l)
+{
+	char expected[PROBLEM_EXPECTED_MAX];
+
+	while (at) {
+		const size_t len = strcspn(at, ","), before = strspn(at, " "),
+			     digits = strspn(at + before, "0123456789");
+		const uint64_t id = strtoull(at, NULL, 10);
+
+		if (before + digits + strspn(at + before + digits, " ") != len || id < 1 || id > DTSS_TASK_ID_MAX) {
+			snprintf(expected, sizeof expected, "task IDs separated by commas, not \"%.*s\"",
+				 len < 24 ? (int)len : 24, at);
+			return refuse(x, "ids", expected);
+		}
+		if (l->query.id_count == DTSS_QUERY_IDS_MAX)
+			return refuse(x, "ids", "at most 500 task IDs; send the others in another request");
+		l->ids[l->query.id_count++].v = id;
+		l->query.ids = l->ids;
+		at = at[len] ? at + len + 1 : NULL;
+	}
+	return 0;
+}
+
 /* A time, or how long ago by the scheduler's clock. */
 static int read_instant(struct exchange *x, const char *field, const char *text, int64_t *ret_ns)
 {
@@ -124,7 +149,7 @@ int listing_read(struct exchange *x, const struct listing_query *filters, struct
 
 	if (read_set(x, &states, filters->state, &state_set) != 0 ||
 	    read_set(x, &causes, filters->cause, &l->query.causes) != 0 || read_label(x, filters->label, l) != 0 ||
-	    read_array(x, filters->array, l) != 0 ||
+	    read_array(x, filters->array, l) != 0 || read_ids(x, filters->ids, l) != 0 ||
 	    read_instant(x, "since", filters->since, &l->query.since_ns) != 0 ||
 	    read_instant(x, "until", filters->until, &l->query.until_ns) != 0)
 		return DTSS_E_INVALID;
@@ -135,6 +160,9 @@ int listing_read(struct exchange *x, const struct listing_query *filters, struct
 	l->query.worker = filters->worker;
 	l->query.group = filters->group;
 	l->query.owner = filters->owner;
+	l->query.search = filters->search;
+	l->query.key = filters->key;
+	l->query.depends_on.v = filters->depends_on;
 	l->query.flags = filters->retried | filters->indices;
 	return 0;
 }

@@ -14,11 +14,15 @@ struct listing_query {
 	const char *worker;
 	const char *group;
 	const char *owner;
+	const char *search;
+	const char *key;
+	const char *ids;
 	const char *since;
 	const char *until;
 	uint32_t retried; /* enum dtss_find_flag */
 	uint32_t indices; /* likewise */
 	uint64_t array;
+	uint64_t depends_on;
 };
 
 extern const struct json_words listing_retried, listing_indices;
@@ -28,16 +32,27 @@ extern const struct json_words listing_retried, listing_indices;
 	{                                                                                                              \
 		.name = #member, .kind = &kind_text, JSON_AT(type, filters.member), .about = text                      \
 	}
+#define LISTING_FILTER_0_3(type, filters, member, text)                                                                \
+	{                                                                                                              \
+		.name = #member, .kind = &kind_text, JSON_AT(type, filters.member), .about = text, .since = "0.3"      \
+	}
 #define LISTING_FILTERS(type, filters)                                                                                 \
 	LISTING_FILTER(type, filters, state, "Comma-separated list of states"),                                        \
 		LISTING_FILTER(type, filters, cause, "Comma-separated list of causes"),                                \
 		LISTING_FILTER(type, filters, queue, NULL), LISTING_FILTER(type, filters, name, NULL),                 \
 		LISTING_FILTER(type, filters, label, "Label, as NAME or NAME=VALUE"),                                  \
 		LISTING_FILTER(type, filters, worker, "Only tasks that have or had an attempt on this worker"),        \
-		{ .name = "owner",                                                                                     \
-		  .kind = &kind_text,                                                                                  \
-		  JSON_AT(type, filters.owner),                                                                        \
-		  .about = "Only tasks with this owner",                                                               \
+		LISTING_FILTER_0_3(type, filters, owner, "Only tasks with this owner"),                                \
+		LISTING_FILTER_0_3(type, filters, search,                                                              \
+				   "Only tasks whose name contains this text, in any ASCII case"),                     \
+		LISTING_FILTER_0_3(type, filters, key, "Only tasks with this key"),                                    \
+		LISTING_FILTER_0_3(type, filters, ids, "Comma-separated list of at most 500 task IDs"),                \
+		{ .name = "depends_on",                                                                                \
+		  .kind = &kind_number,                                                                                \
+		  JSON_AT(type, filters.depends_on),                                                                   \
+		  .min = 1,                                                                                            \
+		  .max = DTSS_TASK_ID_MAX,                                                                             \
+		  .about = "Only tasks that have this task as a dependency",                                           \
 		  .since = "0.3" },                                                                                    \
 		{ .name = "array",                                                                                     \
 		  .kind = &kind_number,                                                                                \
@@ -68,6 +83,7 @@ struct listing {
 	struct dtss_task_query query;
 	char label[DTSS_NAME_LEN_MAX + DTSS_LABEL_VALUE_LEN_MAX + 2];
 	char array[24]; /* an id */
+	dtss_task_id ids[DTSS_QUERY_IDS_MAX];
 };
 
 /* 0, or 400 was replied. */

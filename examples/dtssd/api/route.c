@@ -7,8 +7,10 @@
 #include <string.h>
 #include "dtssd/api/api_audit.h"
 #include "dtssd/api/api_outbox.h"
+#include "dtssd/api/api_tail.h"
 #include "dtssd/api/api_token.h"
 #include "dtssd/auth/api_session.h"
+#include "dtssd/summary/summary.h"
 
 #define V2 "/api/v2"
 
@@ -42,6 +44,8 @@ const struct route routes[] = {
 	ROUTE("GET", V2 "/tasks/{id}", NODE, api_task_get, 0, NULL, "Get a task", NULL, &json_task_view),
 	ROUTE("GET", V2 "/tasks/{id}/log", NODE, api_task_log, 0, &api_log_query, "Get the output of an attempt", NULL,
 	      NULL),
+	ROUTE("GET", V2 "/tasks/{id}/tail", NODE, api_task_tail, 0, &api_tail_query,
+	      "Get the last bytes and the size of the output of an attempt", NULL, NULL),
 	ROUTE("GET", V2 "/tasks/{id}/result", NODE, api_task_result, 0, &api_result_query, "Get the result of a task",
 	      NULL, NULL),
 	ROUTE("POST", V2 "/tasks/{id}/input", NODE, api_task_input, ROUTE_COMMIT, &api_input_query,
@@ -82,6 +86,8 @@ const struct route routes[] = {
 	      "List schedules, sorted by name", NULL, &api_schedule_page),
 	ROUTE("GET", V2 "/schedules/{name}", NODE, api_schedule_get, 0, NULL, "Get a schedule", NULL,
 	      &json_schedule_view),
+	ROUTE("GET", V2 "/schedules/{name}/runs", NODE, api_schedule_runs, 0, &api_runs_query,
+	      "List the recent runs of a schedule with their tasks", NULL, &api_runs),
 	ROUTE("GET", V2 "/schedules/{name}/zone", NODE, api_schedule_get_zone, 0, NULL,
 	      "Get the time zone file of a schedule", NULL, &api_schedule_zone),
 	ROUTE("POST", V2 "/schedules/{name}/remove", NODE, api_schedule_remove, ROUTE_COMMIT | ROUTE_ONCE, NULL,
@@ -97,10 +103,12 @@ const struct route routes[] = {
 	      NULL, &json_schedule_view),
 	ROUTE("POST", V2 "/signals/{name}", NODE, api_signal, ROUTE_COMMIT | ROUTE_ONCE, NULL,
 	      "Send a signal to schedules and waiting tasks; the body is the payload", NULL, &api_signal_sent),
-	ROUTE("GET", V2 "/groups", NODE, api_groups_list, 0, &api_group_page_query, "List groups in order of creation",
-	      NULL, &api_group_page),
+	ROUTE("GET", V2 "/groups", NODE, api_groups_list, 0, &api_group_page_query, "List groups", NULL,
+	      &api_group_page),
 	ROUTE("GET", V2 "/groups/{name}", NODE, api_group_get, 0, NULL, "Get a group and its task counts by state",
 	      NULL, &api_group),
+	ROUTE("GET", V2 "/groups/{name}/graph", NODE, api_group_graph, 0, NULL,
+	      "Get the tasks of a group with their dependencies and times", NULL, &api_graph),
 	ROUTE("POST", V2 "/groups/{name}/close", NODE, api_group_close, ROUTE_COMMIT, NULL,
 	      "Close a group, so that it finishes when all of its tasks have finished", NULL, &api_group),
 	ROUTE("POST", V2 "/outboxes", ADMIN, api_outbox, 0, NULL,
@@ -139,6 +147,12 @@ const struct route routes[] = {
 	ROUTE("GET", V2 "/audit", NODE, api_audit, 0, &api_audit_query, "List the audit trail, oldest entry first",
 	      NULL, &api_audit_page),
 	ROUTE("GET", V2 "/stats", NODE, api_stats_get, 0, NULL, "Get scheduler statistics", NULL, &json_stats),
+	ROUTE("GET", V2 "/stats/series", ALL_QUEUES, api_series_get, 0, &api_series_query,
+	      "Get throughput and waiting time over the last hour or day", NULL, &api_series),
+	ROUTE("GET", V2 "/queues", NODE, api_queues_list, 0, &api_queue_page_query,
+	      "List queues with their task counts, sorted by name", NULL, &api_queue_page),
+	ROUTE("GET", V2 "/failures", NODE, api_failures_list, 0, &api_failures_query,
+	      "List recent failures, grouped by task name and cause", NULL, &api_failures),
 	ROUTE("GET", V2 "/cluster", ANY, api_cluster_get, ROUTE_STANDBY, NULL,
 	      "List the schedulers that share the store", NULL, &api_cluster),
 	ROUTE("GET", V2 "/openapi.json", ANY, api_openapi_get, 0, NULL, "Get this OpenAPI document", NULL, NULL),

@@ -9,6 +9,7 @@
 #include "common/log.h"
 #include "dtssd/api/recent.h"
 #include "dtssd/tls/tls.h"
+#include "dtssd/summary/summary.h"
 
 static void http_log(void *cls, const char *fmt, va_list args)
 {
@@ -130,4 +131,5 @@ void server_close(struct server *s)
 	if (s->plain)
 		MHD_stop_daemon(s->plain);
 	recent_free_all(s);
+	series_close(s);
 }

@@ -1,0 +1,115 @@
+/* SPDX-License-Identifier: MIT */
+#include <string.h>
+#include "dtssd/api/listing.h"
+#include "dtssd/summary/scan.h"
+
+/* GET /failures */
+#define FAILURES_TASKS_MAX 2000
+#define FAILURES_MS_MAX 200
+
+struct failure {
+	struct brief latest;
+	uint64_t count;
+};
+
+#define LATEST(title, member) .name = (title), JSON_AT(struct failure, latest.member)
+static const struct json_field failure_fields[] = {
+	{ LATEST("name", name), .kind = &kind_text, .flags = SUMMARY_THERE },
+	{ LATEST("cause", cause), .kind = &kind_word, .words = &json_causes },
+	{ .name = "count",
+	  .kind = &kind_number,
+	  JSON_AT(struct failure, count),
+	  .flags = SUMMARY_THERE,
+	  .about = "Number of tasks with this name and cause; the other members describe the latest of them" },
+	{ LATEST("task", id), .kind = &kind_number, .flags = SUMMARY_THERE },
+	{ LATEST("state", state), .kind = &kind_word, .words = &summary_states, .flags = SUMMARY_THERE },
+	{ LATEST("finished_at", finished_ns), .kind = &kind_time_ms, .flags = SUMMARY_THERE },
+	{ LATEST("queue", queue), .kind = &kind_text, .flags = SUMMARY_THERE },
+	{ LATEST("group", group), .kind = &kind_text },
+	{ LATEST("exit_code", outcome.exit_code), .kind = &kind_number, .min = INT32_MIN, .max = INT32_MAX },
+	{ LATEST("signal", outcome.signal), .kind = &kind_number },
+	{ LATEST("detail", outcome.detail), .kind = &kind_text, .about = "The agent's message about the last attempt" },
+};
+static const struct json_shape failure_shape = { JSON_SHAPE("Failure", failure_fields, struct failure), .tolerant = 1 };
+
+struct failures {
+	struct failure *failures;
+	size_t count;
+	uint64_t tasks;
+	uint32_t complete;
+};
+static const struct json_field failures_fields[] = {
+	{ .name = "failures",
+	  .kind = &kind_objects,
+	  JSON_MANY(struct failures, failures, count),
+	  .flags = SUMMARY_THERE,
+	  .of = &failure_shape },
+	{ .name = "count",
+	  .kind = &kind_number,
+	  JSON_AT(struct failures, tasks),
+	  .flags = SUMMARY_THERE,
+	  .about = "Number of tasks in all entries" },
+	{ .name = "complete",
+	  .kind = &kind_truth,
+	  JSON_AT(struct failures, complete),
+	  .flags = SUMMARY_THERE,
+	  .about = "False if only the latest failures were read, so that the counts are lower bounds" },
+};
+const struct json_shape api_failures = { JSON_SHAPE("Failures", failures_fields, struct failures), .tolerant = 1 };
+
+static const struct json_field query_fields[] = {
+	{ .name = "since",
+	  .kind = &kind_text,
+	  JSON_AT(struct listing_query, since),
+	  .about = "Only tasks finished at or after this time or age (default: 24h)" },
+};
+const struct json_shape api_failures_query = { JSON_SHAPE("FailuresQuery", query_fields, struct listing_query) };
+
+/* The node could drop these tasks too, but would then read up to 100 pages of them before the time limit is checked. */
+static enum scan_verdict judge_task(struct scan *scan, const struct json_shown *shown)
+{
+	(void)scan;
+	return shown->links.retried_by.v || shown->task->spec->array_of ? SCAN_SKIP : SCAN_KEEP;
+}
+
+static void reply_failures(struct exchange *x, struct scan *scan)
+{
+	struct failures all = { scan_alloc(scan, scan->count + 1, sizeof *all.failures), 0, scan->count,
+				(uint32_t)scan->complete };
+
+	if (!all.failures) {
+		summary_no_memory(x);
+		return;
+	}
+	for (const struct brief *task = scan->tasks; task < scan->tasks + scan->count; task++) {
+		struct failure *same = all.failures;
+
+		while (same->count > 0 &&
+		       (same->latest.cause != task->cause || strcmp(same->latest.name, task->name) != 0))
+			same++;
+		if (same->count++ == 0)
+			all.failures[all.count++].latest = *task;
+	}
+	reply_object(x, MHD_HTTP_OK, &api_failures, &all);
+}
+
+void api_failures_list(struct exchange *x)
+{
+	struct listing_query filters = { .state = "failed,expired,quarantined", .since = "24h" };
+	struct listing listing = { 0 };
+	struct scan *scan;
+
+	if (exchange_query(x, &filters) != 0 || listing_read(x, &filters, &listing) != 0)
+		return;
+	scan = scan_new(x);
+	if (!scan)
+		return;
+	scan->query.states = listing.query.states;
+	scan->query.since_ns = listing.query.since_ns > 0 ? listing.query.since_ns : 1; /* 0 would sort by ID. */
+	scan->query.order = DTSS_ORDER_NEWEST;
+	scan->tasks_max = FAILURES_TASKS_MAX;
+	scan->ms_max = FAILURES_MS_MAX;
+	scan->judge = judge_task;
+	scan->finish = reply_failures;
+	scan_start(x);
+}

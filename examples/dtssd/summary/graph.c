@@ -1,0 +1,106 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtssd/summary/scan.h"
+
+/* GET /groups/{name}/graph */
+
+/* A number is shorter than a text, and a chart needs no parser for it. */
+static void unix_ms_write(struct text *t, const struct json_field *field, const void *base)
+{
+	const int64_t ns = *(const int64_t *)((const char *)base + field->offset);
+
+	if (ns != 0 || field->flags & JSON_ALWAYS)
+		text_put_integer(t, field->name, ns / 1000000);
+}
+
+#define NODE(member) .name = #member, JSON_AT(struct brief, member)
+#define UNIX_MS(title, member)                                                                                         \
+	.name = (title), .kind = &kind_number, .write = unix_ms_write, JSON_AT(struct brief, member)
+static const struct json_field node_fields[] = {
+	{ NODE(id), .kind = &kind_number, .flags = SUMMARY_THERE },
+	{ NODE(name), .kind = &kind_text, .flags = SUMMARY_THERE },
+	{ NODE(state), .kind = &kind_word, .words = &summary_states, .flags = SUMMARY_THERE },
+	{ NODE(cause), .kind = &kind_word, .words = &json_causes },
+	{ .name = "after",
+	  .kind = &kind_numbers,
+	  JSON_MANY(struct brief, after, after_count),
+	  .about = "IDs of the dependencies, or of their latest retries; they can be outside the group" },
+	{ .name = "after_when",
+	  .kind = &kind_texts,
+	  JSON_MANY(struct brief, after_when, after_count),
+	  .about = "The condition of each dependency; absent if all are ok" },
+	{ NODE(after_group), .kind = &kind_text },
+	{ NODE(on_failure), .kind = &kind_truth },
+	{ UNIX_MS("created_ms", created_ns), .flags = SUMMARY_THERE,
+	  .about = "Submission, in milliseconds since 1970" },
+	{ UNIX_MS("started_ms", started_ns), .about = "First start, in milliseconds since 1970" },
+	{ UNIX_MS("finished_ms", finished_ns), .about = "Completion, in milliseconds since 1970" },
+	{ NODE(attempts), .kind = &kind_number, .about = "Number of attempts" },
+	{ NODE(retry_of), .kind = &kind_number, .about = "ID of the task that this one replaced" },
+	{ NODE(indices), .kind = &kind_indices, .of = &json_indices, .about = "Progress of a task array" },
+};
+const struct json_shape api_graph_node = { JSON_SHAPE("GraphNode", node_fields, struct brief), .tolerant = 1 };
+
+struct graph {
+	const char *name;
+	uint32_t complete;
+	struct brief *nodes;
+	size_t count;
+};
+static const struct json_field graph_fields[] = {
+	{ .name = "name", .kind = &kind_text, JSON_AT(struct graph, name), .flags = SUMMARY_THERE },
+	{ .name = "complete",
+	  .kind = &kind_truth,
+	  JSON_AT(struct graph, complete),
+	  .flags = SUMMARY_THERE,
+	  .about = "False if the group is too large, so that its newest tasks are missing" },
+	{ .name = "nodes",
+	  .kind = &kind_objects,
+	  JSON_MANY(struct graph, nodes, count),
+	  .flags = SUMMARY_THERE,
+	  .of = &api_graph_node },
+};
+const struct json_shape api_graph = { JSON_SHAPE("Graph", graph_fields, struct graph), .tolerant = 1 };
+
+static void reply_graph(struct exchange *x, struct scan *scan)
+{
+	struct graph graph = { x->segment, (uint32_t)scan->complete, NULL, 0 };
+	struct problem p = { 0 };
+
+	if (scan->count == 0 && scan->complete) {
+		problem_set(&p, DTSS_E_NOT_FOUND, "there is no task in group %s", x->segment);
+		reply_problem(x, &p);
+		return;
+	}
+	graph.nodes = scan_alloc(scan, scan->count + 1, sizeof *graph.nodes);
+	if (!graph.nodes) {
+		summary_no_memory(x);
+		return;
+	}
+	for (const struct brief *task = scan->tasks; task < scan->tasks + scan->count; task++) {
+		if (scan_latest(scan, task->id) != task)
+			continue;
+		for (size_t i = 0; i < task->after_count; i++) {
+			const struct brief *dependency = scan_latest(scan, task->after[i]);
+
+			if (dependency)
+				task->after[i] = dependency->id;
+		}
+		graph.nodes[graph.count++] = *task;
+	}
+	reply_object(x, MHD_HTTP_OK, &api_graph, &graph);
+}
+
+void api_group_graph(struct exchange *x)
+{
+	struct scan *scan = scan_new(x);
+
+	if (!scan)
+		return;
+	scan->query.group = x->segment;
+	scan->query.flags = DTSS_FIND_NO_INDICES;
+	scan->tasks_max = SCAN_TASKS_MAX;
+	scan->ms_max = SCAN_MS_MAX;
+	scan->edges = 1;
+	scan->finish = reply_graph;
+	scan_start(x);
+}

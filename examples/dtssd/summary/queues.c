@@ -1,0 +1,74 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtssd/summary/summary.h"
+
+/* GET /queues */
+
+#define QUEUE(member) .name = #member, JSON_AT(struct dtss_queue_counts, member), .flags = SUMMARY_THERE
+static const struct json_field queue_fields[] = {
+	{ QUEUE(name), .kind = &kind_text },
+	{ QUEUE(tasks), .kind = &kind_counts, .words = &summary_counts,
+	  .about = "Task counts by state; a finished task counts until it is removed" },
+};
+static const struct json_shape queue = { JSON_SHAPE("Queue", queue_fields, struct dtss_queue_counts), .tolerant = 1 };
+
+struct page {
+	const struct dtss_queue_counts *queues;
+	size_t count;
+	const char *next;
+};
+static const struct json_field page_fields[] = {
+	{ .name = "queues",
+	  .kind = &kind_objects,
+	  JSON_MANY(struct page, queues, count),
+	  .flags = SUMMARY_THERE,
+	  .of = &queue },
+	{ .name = "next",
+	  .kind = &kind_text,
+	  JSON_AT(struct page, next),
+	  .about = "Present if there are more queues; pass it as the parameter after to get the next page" },
+};
+const struct json_shape api_queue_page = { JSON_SHAPE("QueuePage", page_fields, struct page), .tolerant = 1 };
+
+struct query {
+	const char *after;
+	uint32_t limit;
+};
+static const struct json_field query_fields[] = {
+	{ .name = "after",
+	  .kind = &kind_text,
+	  JSON_AT(struct query, after),
+	  .about = "Return the queues whose names sort after this one" },
+	{ .name = "limit",
+	  .kind = &kind_number,
+	  JSON_AT(struct query, limit),
+	  .min = 1,
+	  .max = DTSS_LIST_MAX,
+	  .about = "Maximum number of queues to return (default: 1000)" },
+};
+const struct json_shape api_queue_page_query = { JSON_SHAPE("QueuePageQuery", query_fields, struct query) };
+
+static void queues_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+{
+	struct page page = { answer->u.queues.queues, answer->u.queues.count, NULL };
+
+	(void)index;
+	if (answer->result != 0) {
+		reply_refusal(x, answer, NULL);
+		return;
+	}
+	if (answer->u.queues.more)
+		page.next = page.queues[page.count - 1].name;
+	reply_object(x, MHD_HTTP_OK, &api_queue_page, &page);
+}
+
+void api_queues_list(struct exchange *x)
+{
+	struct dtss_request request = { .type = DTSS_REQUEST_QUEUES };
+	struct query query = { NULL, DTSS_LIST_MAX };
+
+	if (exchange_query(x, &query) != 0)
+		return;
+	request.u.queues.after = query.after;
+	request.u.queues.limit = query.limit;
+	exchange_ask(x, &request, queues_answered);
+}

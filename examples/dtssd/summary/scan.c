@@ -1,0 +1,210 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtssd/summary/scan.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define PAGE_MIN 16
+#define PAGE_FIRST 256
+
+static const char *const when_names[] = {
+#define WHEN_NAME(name, value, text) [value] = (text),
+	DTSS_AFTER_WHEN_MAP(WHEN_NAME)
+#undef WHEN_NAME
+};
+
+static void scan_free(void *state)
+{
+	struct scan *scan = state;
+
+	json_reader_fini(&scan->memory);
+	free(scan->tasks);
+	free(scan);
+}
+
+struct scan *scan_new(struct exchange *x)
+{
+	struct scan *scan = calloc(1, sizeof *scan);
+
+	if (!scan) {
+		summary_no_memory(x);
+		return NULL;
+	}
+	x->state = scan;
+	x->release = scan_free;
+	return scan;
+}
+
+void *scan_alloc(struct scan *scan, size_t count, size_t size)
+{
+	return json_reader_alloc(&scan->memory, count, size);
+}
+
+const char *scan_label(const struct dtss_task_spec *spec, const char *name)
+{
+	for (size_t i = 0; i < spec->label_count; i++)
+		if (strcmp(spec->labels[i].name, name) == 0)
+			return spec->labels[i].value;
+	return NULL;
+}
+
+/* ---- copies; a lack of memory is noted in scan->memory ---- */
+
+static const char *copy_text(struct scan *scan, const char *text)
+{
+	char *copy = text && text[0] ? scan_alloc(scan, strlen(text) + 1, 1) : NULL;
+
+	return copy ? memcpy(copy, text, strlen(text) + 1) : NULL;
+}
+
+static void copy_edges(struct scan *scan, struct brief *task, const struct dtss_task_spec *spec)
+{
+	task->after_group = copy_text(scan, spec->after_group);
+	if (spec->after_count == 0)
+		return;
+	scan->edge_count += spec->after_count;
+	task->after_count = spec->after_count;
+	task->after = scan_alloc(scan, spec->after_count, sizeof *task->after);
+	if (spec->after_when)
+		task->after_when = (const char **)scan_alloc(scan, spec->after_count, sizeof(const char *));
+	for (size_t i = 0; task->after && i < spec->after_count; i++) {
+		task->after[i] = spec->after[i].task.v;
+		if (spec->after_when && task->after_when)
+			task->after_when[i] = when_names[spec->after_when[i]];
+	}
+}
+
+static void copy_task(struct scan *scan, const struct json_shown *shown)
+{
+	const struct dtss_task_view *view = shown->task;
+	const char *name = copy_text(scan, view->spec->name);
+	struct brief *task = &scan->tasks[scan->count++];
+
+	*task = (struct brief){
+		.id = view->id.v,
+		.name = name ? name : "",
+		.queue = copy_text(scan, view->spec->queue ? view->spec->queue : "default"),
+		.group = copy_text(scan, scan_label(view->spec, DTSS_LABEL_GROUP)),
+		.slot = copy_text(scan, scan_label(view->spec, "slot")),
+		.state = view->state,
+		.cause = view->cause,
+		.on_failure = view->spec->on_failure,
+		.created_ns = view->created_ns,
+		.started_ns = view->started_ns,
+		.finished_ns = view->finished_ns,
+		.attempts = view->attempt_count,
+		.retry_of = view->retry_of.v,
+		.retried_by = shown->links.retried_by.v,
+		.indices = shown->links.indices,
+	};
+	if (view->attempt_count > 0) {
+		task->outcome = view->attempts[view->attempt_count - 1].outcome;
+		task->outcome.detail = copy_text(scan, task->outcome.detail);
+	}
+	if (scan->edges)
+		copy_edges(scan, task, view->spec);
+}
+
+/* ---- pages ---- */
+
+/* Returns 0 to go on, 1 if the scan ends within this page, or DTSS_E_NOMEM. */
+static int take_page(struct exchange *x, struct scan *scan, const struct dtss_answer *page)
+{
+	struct brief *tasks = realloc(scan->tasks, (scan->count + page->u.list.count + 1) * sizeof *tasks);
+
+	if (!tasks)
+		return DTSS_E_NOMEM;
+	scan->tasks = tasks;
+	for (size_t i = 0; i < page->u.list.count; i++) {
+		const struct json_shown shown = shown_task(x, page->u.list.tasks[i], i);
+		const enum scan_verdict verdict = scan->judge ? scan->judge(scan, &shown) : SCAN_KEEP;
+
+		if (verdict == SCAN_SKIP)
+			continue;
+		if (verdict == SCAN_STOP || scan->count == scan->tasks_max || scan->edge_count > SCAN_EDGES_MAX)
+			return 1;
+		copy_task(scan, &shown);
+		if (scan->memory.problem.code != 0)
+			return DTSS_E_NOMEM;
+	}
+	return 0;
+}
+
+/* A short page has usually ended in the indices of an array, which the node reads and drops. Small pages waste less. */
+static uint32_t next_limit(size_t count)
+{
+	return count * 4 < PAGE_MIN ? PAGE_MIN : count * 4 > DTSS_LIST_MAX ? DTSS_LIST_MAX : (uint32_t)count * 4;
+}
+
+static void ask_page(struct exchange *x);
+
+static void page_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+{
+	struct scan *scan = x->state;
+	int rc;
+
+	(void)index;
+	if (answer->result != 0) {
+		reply_refusal(x, answer, NULL);
+		return;
+	}
+	rc = take_page(x, scan, answer);
+	scan->complete = rc == 0 && answer->u.list.next == 0;
+	if (rc < 0) {
+		summary_no_memory(x);
+	} else if (rc > 0 || scan->complete || x->server->now.mono_ns >= scan->until_ns || !x->connection) {
+		scan->finish(x, scan);
+	} else {
+		scan->query.after = answer->u.list.next;
+		scan->query.after_ns = answer->u.list.next_ns;
+		scan->query.limit = scan->query.flags & DTSS_FIND_NO_INDICES ? next_limit(answer->u.list.count) :
+									       DTSS_LIST_MAX;
+		ask_page(x);
+	}
+}
+
+static void ask_page(struct exchange *x)
+{
+	const struct scan *scan = x->state;
+
+	exchange_ask(x, &(struct dtss_request){ .type = DTSS_REQUEST_FIND, .u.find = &scan->query }, page_answered);
+}
+
+void scan_start(struct exchange *x)
+{
+	struct scan *scan = x->state;
+
+	scan->query.size = sizeof scan->query;
+	scan->query.limit = PAGE_FIRST;
+	scan->until_ns = x->server->now.mono_ns + scan->ms_max * UINT64_C(1000000);
+	ask_page(x);
+}
+
+/* ---- retries ---- */
+
+static const struct brief *find_task(const struct scan *scan, uint64_t id)
+{
+	const int newest = scan->query.order == DTSS_ORDER_NEWEST;
+	size_t low = 0, high = scan->count;
+
+	while (low < high) {
+		const size_t middle = low + (high - low) / 2;
+
+		if (scan->tasks[middle].id == id)
+			return &scan->tasks[middle];
+		if ((scan->tasks[middle].id < id) != newest)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return NULL;
+}
+
+const struct brief *scan_latest(const struct scan *scan, uint64_t id)
+{
+	const struct brief *task = find_task(scan, id), *retry;
+
+	while (task && task->retried_by > task->id && (retry = find_task(scan, task->retried_by)))
+		task = retry;
+	return task;
+}

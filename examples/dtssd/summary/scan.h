@@ -1,0 +1,68 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSSD_SCAN_H
+#define DTSSD_SCAN_H
+
+#include "dtssd/summary/summary.h"
+
+#define SCAN_TASKS_MAX 5000   /* that a graph or a list of runs reads */
+#define SCAN_MS_MAX 5000      /* and for how long */
+#define SCAN_EDGES_MAX 100000 /* dependencies of all kept tasks */
+
+/* The part of a task that a summary can show. Texts are NULL if the task has none, except for name. */
+struct brief {
+	uint64_t id;
+	const char *name;
+	const char *queue;
+	const char *group;
+	const char *slot; /* the scheduled time of its run */
+	uint32_t state;
+	uint32_t cause;
+	uint64_t *after;         /* The dependencies are kept only with scan.edges. */
+	const char **after_when; /* NULL: all are "ok". */
+	size_t after_count;
+	const char *after_group;
+	uint64_t on_failure;
+	int64_t created_ns, started_ns, finished_ns;
+	uint64_t attempts;
+	struct dtss_outcome outcome; /* of the last attempt */
+	uint64_t retry_of;
+	uint64_t retried_by;
+	struct dtss_indices indices;
+};
+
+enum scan_verdict { SCAN_KEEP, SCAN_SKIP, SCAN_STOP };
+
+/* Reads the tasks of a query page by page, until one of its limits is reached. It is the state of its exchange. */
+struct scan {
+	struct dtss_task_query query;
+	size_t tasks_max;
+	uint64_t ms_max; /* No further page is requested after this time. */
+	int edges;
+	enum scan_verdict (*judge)(struct scan *scan, const struct json_shown *shown); /* NULL: keep all. */
+	void (*finish)(struct exchange *x, struct scan *scan);                         /* It replies. */
+	size_t runs_left; /* runs.c: how many more runs are wanted */
+	size_t run_at;    /* runs.c: 1 + the index of a task of the run that is being read; 0: none yet */
+
+	struct brief *tasks; /* in the order of the query */
+	size_t count;
+	int complete; /* 1: the query has no further tasks. */
+
+	size_t edge_count;
+	uint64_t until_ns;
+	struct json_reader memory;
+};
+
+/* Returns a zeroed scan, or NULL after replying. */
+struct scan *scan_new(struct exchange *x);
+void scan_start(struct exchange *x);
+/* Zeroed memory that lives as long as the scan. NULL: there is none. */
+void *scan_alloc(struct scan *scan, size_t count, size_t size);
+/* Returns the value of a label, or NULL. */
+const char *scan_label(const struct dtss_task_spec *spec, const char *name);
+/* For a scan in ID order: returns the task with that ID or its latest retry, as far as the scan has them; or NULL. */
+const struct brief *scan_latest(const struct scan *scan, uint64_t id);
+
+/* graph.c: a brief as JSON */
+extern const struct json_shape api_graph_node;
+
+#endif
