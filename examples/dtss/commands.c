@@ -191,6 +191,8 @@ static const struct {
 	const char *commands;
 } options[] = {
 	{ { "name", "NAME", "select tasks with this name" }, FILTER_COMMANDS },
+	{ { "search", "TEXT", "select tasks whose name contains TEXT, in upper or lower case" }, FILTER_COMMANDS },
+	{ { "key", "KEY", "select tasks that were submitted with this key" }, FILTER_COMMANDS },
 	{ { "queue", "QUEUE", "select tasks in this queue" }, FILTER_COMMANDS },
 	{ { "label", "NAME[=VALUE]", "select tasks with this label" }, FILTER_COMMANDS },
 	{ { "state", "STATE,STATE", "select tasks in one of these states, such as running,failed" }, FILTER_COMMANDS },

@@ -97,7 +97,7 @@ static const struct option_group task_groups[] = {
 
 static const struct option_group filter_groups[] = {
 	{ "Filters (a task must match all that you give)",
-	  "state name queue label group owner mine worker array cause since until" },
+	  "state name search key queue label group owner mine worker array cause since until" },
 	{ "Selection", "all retried indices limit" },
 	{ "Confirmation", "dry-run yes" },
 	{ "Output", "follow tail stderr attempt at sort columns json jsonl" },

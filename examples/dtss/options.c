@@ -118,7 +118,7 @@ const char *option_set(void *ctx, const char *name, const char *value)
 		return NULL; /* filter_mine() finds it in cli->given. */
 	if (!value)
 		return set_flag(cli, name);
-	if (strcmp(name, "key") == 0)
+	if (strcmp(name, "key") == 0 && cli->command->run == command_signal)
 		return signal_set_key(cli, value);
 	if (strcmp(name, "set") == 0 && !value[0] && cli->command->run == command_schedule_edit)
 		return set_flag(cli, "defaults");

@@ -64,6 +64,14 @@ static void next_write(struct text *t, const struct json_field *field, const voi
 		text_json(t, "null", 4);
 }
 
+static void start_write(struct text *t, const struct json_field *field, const void *base)
+{
+	char start[32];
+
+	snprintf(start, sizeof start, "0.0.%" PRIu64, ((const struct dtss_many_done *)base)->below);
+	text_put_string(t, field->name, start);
+}
+
 #define COUNT(member) .name = #member, .kind = &kind_number, JSON_AT(struct dtss_many_done, member)
 #define THERE (JSON_ALWAYS | JSON_REQUIRED)
 
@@ -78,6 +86,12 @@ static const struct json_field done_fields[] = {
 	  JSON_AT(struct dtss_many_done, after),
 	  .flags = JSON_NULLABLE,
 	  .about = "Pass this as the parameter after to continue; null when the operation is complete" },
+	{ .name = "start",
+	  .kind = &kind_text,
+	  .write = start_write,
+	  JSON_AT(struct dtss_many_done, below),
+	  .about = "Pass this as the parameter after to start again, without the tasks that were submitted since",
+	  .since = "0.3" },
 };
 const struct json_shape api_many_done = { JSON_SHAPE("ManyDone", done_fields, struct dtss_many_done), .tolerant = 1 };
 

@@ -48,6 +48,8 @@ const struct route routes[] = {
 	      "Get the last bytes and the size of the output of an attempt", NULL, NULL),
 	ROUTE("GET", V2 "/tasks/{id}/result", NODE, api_task_result, 0, &api_result_query, "Get the result of a task",
 	      NULL, NULL),
+	ROUTE("GET", V2 "/tasks/{id}/steps", NODE, api_task_steps, 0, NULL, "List the completed steps of a task", NULL,
+	      &api_step_list),
 	ROUTE("POST", V2 "/tasks/{id}/input", NODE, api_task_input, ROUTE_COMMIT, &api_input_query,
 	      "Append to the standard input of a task", NULL, &api_log_length),
 	ROUTE("GET", V2 "/tasks/{id}/explain", NODE, api_task_explain, 0, &api_explain_query,

@@ -4,16 +4,17 @@
 
 #include "dtssd/server.h"
 
-/* The routes that condense many tasks into one small response, for dashboards. Each does a bounded amount of work. */
+/* The routes that condense a lot of data into a small response, for dashboards. Each does a bounded amount of work. */
 
 void api_queues_list(struct exchange *x);
 void api_series_get(struct exchange *x);
 void api_failures_list(struct exchange *x);
 void api_group_graph(struct exchange *x);
 void api_schedule_runs(struct exchange *x);
+void api_task_steps(struct exchange *x);
 
 extern const struct json_shape api_queue_page_query, api_queue_page, api_series_query, api_series;
-extern const struct json_shape api_failures_query, api_failures, api_graph, api_runs_query, api_runs;
+extern const struct json_shape api_failures_query, api_failures, api_graph, api_runs_query, api_runs, api_step_list;
 
 /* Adds the engine's latest counts to the time series. Call it in each round, before the engine does anything. */
 void series_sample(struct server *s);

@@ -17,7 +17,8 @@
 #define ALL "*" /* a task with all that a task may have */
 
 #define GROUPS "/api/v2/groups"
-#define MANY "&cause=rule&queue=q&name=n&label=l&worker=w&owner=o&group=g&after=1.0.2&all=no&dry_run=yes"
+#define MANY                                                                                                           \
+	"&cause=rule&queue=q&name=n&label=l&worker=w&owner=o&group=g&search=s&key=k&depends_on=1&after=1.0.2&all=no&dry_run=yes"
 
 static const struct step {
 	const char *method;
@@ -71,6 +72,10 @@ static const struct step {
 	{ "GET", TASKS "/1", NULL, 200 },
 	{ "GET", TASKS "/2", NULL, 200 },
 	{ "GET", TASKS "/4", NULL, 200 },
+	{ "GET", "/api/v2/failures?since=1h", NULL, 200 },
+	{ "GET", GROUPS "/x/graph", NULL, 200 },
+	{ "GET", TASKS "/1/tail?attempt=1&stream=stdout&bytes=3&after=1&before=4", NULL, 200 },
+	{ "GET", TASKS "/1/steps", NULL, 200 },
 	{ "POST", TASKS "/4/remove", "", 200 },
 	{ "GET", TASKS "/4", NULL, 404 },
 	{ "GET", TASKS "/99", NULL, 404 },
@@ -97,6 +102,7 @@ static const struct step {
 	{ "GET", TASKS "/12/explain", NULL, 200 },
 	{ "GET", TASKS "?state=delayed&queue=q&name=n&label=l&group=g&after=1&limit=9", NULL, 200 },
 	{ "GET", TASKS "?cause=exit&worker=w&owner=o&since=2h&until=1h&order=newest", NULL, 200 },
+	{ "GET", TASKS "?search=s&key=k&depends_on=7&ids=8,9", NULL, 200 },
 	{ "GET", TASKS "/9/explain", NULL, 200 },
 	{ "GET", TASKS "/9/explain?at=99999", NULL, 400 },
 	{ "POST", TASKS "/8/release", "", 200 },
@@ -109,6 +115,11 @@ static const struct step {
 	{ "POST", TASKS "/cancel", "", 400 },
 	{ "POST", TASKS "/retry?state=failed&since=2h&until=1h&retried=yes" MANY, "", 200 },
 	{ "POST", TASKS "/remove?state=failed&since=2h&until=1h&retried=no" MANY, "", 200 },
+	{ "POST", TASKS "/hold?ids=99&dry_run=yes", "", 200 },
+	{ "POST", TASKS "/release?ids=99&dry_run=yes", "", 200 },
+	{ "POST", TASKS "/cancel?ids=99&dry_run=yes", "", 200 },
+	{ "POST", TASKS "/retry?ids=99&dry_run=yes", "", 200 },
+	{ "POST", TASKS "/remove?ids=99&dry_run=yes", "", 200 },
 	/* workers and numbers */
 	{ "GET", WORKERS, NULL, 200 },
 	{ "POST", WORKERS "/w/drain", "", 200 },
@@ -170,7 +181,10 @@ static const struct step {
 	{ "GET", GROUPS "/z", NULL, 404 },
 	{ "POST", GROUPS "/y/close", "", 200 },
 	{ "POST", GROUPS "/z/close", "", 404 },
+	{ "GET", GROUPS "?order=newest", NULL, 200 },
 	{ "GET", "/api/v2/stats", NULL, 200 },
+	{ "GET", "/api/v2/stats/series?range=day", NULL, 200 },
+	{ "GET", "/api/v2/queues?after=a&limit=1", NULL, 200 },
 	{ "GET", "/api/v2/cluster", NULL, 200 },
 	{ "GET", "/api/v2/events?after=0&limit=1000", NULL, 200 },
 	{ "GET", "/api/v2/audit?since=1h&actor=127.0.0.1&after=0&limit=1", NULL, 200 },
@@ -192,6 +206,7 @@ static const struct step {
 	{ "POST", SCHEDULES, "{\"name\":\"w\",\"cron\":\"@yearly\",\"tasks\":[{\"name\":\"a\",\"argv\":[\"a\"]}]}",
 	  200 },
 	{ "POST", SCHEDULES "/w/fire", "", 200 },
+	{ "GET", SCHEDULES "/w/runs?limit=1", NULL, 200 },
 	/* a worker that serves one queue */
 	{ "POST", WORKERS "/q/poll?wait_ms=0", "{\"name\":\"q\",\"incarnation\":1,\"tags\":[\"dtss:queue:q\"]}", 200 },
 	{ "GET", WORKERS, NULL, 200 },
@@ -207,6 +222,14 @@ static const char *const but[] = { "GET /readyz 503",
 				   "AuditEntry.task", /* these three: see story/audit */
 				   "AuditGap.log",
 				   "AuditGap.until",
+				   "Step.name", /* these eight: see story/http_summary */
+				   "Step.bytes",
+				   "GraphNode.after",
+				   "GraphNode.after_when",
+				   "GraphNode.after_group",
+				   "GraphNode.on_failure",
+				   "GraphNode.retry_of",
+				   "GraphNode.indices",
 				   "Answer.away_ms",
 				   "Assignment.spec_bytes",
 				   "Assignment.token", /* needs stored tokens */
