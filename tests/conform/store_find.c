@@ -25,6 +25,8 @@ struct fact {
 	const char *name;
 	const char *label; /* the value of "team", or NULL */
 	const char *workers[2];
+	const char *key;     /* or NULL */
+	uint64_t depends_on; /* 0: none */
 	int gone;
 };
 
@@ -47,6 +49,8 @@ static const char *pick(const char *const *words, size_t count)
 static const char *const queues[] = { "default", "nightly", "q3", "" };
 static const char *const names[] = { "resize", "import", "a name that is longer than forty-eight bytes are", "x" };
 static const char *const teams[] = { "red", "blue", "green" };
+static const char *const keys[] = { "k", "k2", "true" };
+static const char *const searches[] = { "SIZ", "r", "X", "%", "resizes" };
 static const char *const workers[] = { "w1", "w2", "w3", "w4" };
 
 static void put_attempts(const struct fact *f, uint32_t flags)
@@ -96,11 +100,21 @@ static int in_group(const struct fact *f)
 
 static void put(const struct fact *f)
 {
-	char label[16];
+	static const char *const argv[] = { "true" };
+	static const struct dtss_pair env = { "A", "b" };
+	const struct dtss_pair label = { in_group(f) ? "group" : "team", f->label };
+	const struct dtss_after after[] = { { .task = { 900 } }, { .task = { f->depends_on } } };
+	struct dtss_task_spec spec = { .size = sizeof spec, .name = f->name, .queue = f->queue, .key = f->key };
 
-	snprintf(label, sizeof label, "%s=%s", in_group(f) ? "group" : "team", f->label != NULL ? f->label : "");
-
-	kit_spec(&k, f->id, f->queue, f->name, f->label != NULL ? label : NULL);
+	spec.argv = argv;
+	spec.argc = 1;
+	spec.env = &env;
+	spec.env_count = f->id % 3 == 0;
+	spec.labels = &label;
+	spec.label_count = f->label != NULL;
+	spec.after = after;
+	spec.after_count = f->depends_on != 0 ? 2 : 0;
+	kit_add_spec(&k, f->id, &spec);
 	put_attempts(f, 0);
 	put_task(f, DTSS_RECORD_DONE);
 }
@@ -125,6 +139,8 @@ static struct fact fact_of(uint64_t id)
 		f.workers[0] = pick(workers, 4);
 	if (f.workers[0] != NULL && rand_below(&dice, 10) == 0)
 		f.workers[1] = pick(workers, 4);
+	f.key = id % 13 == 0 ? keys[id / 13 % 3] : NULL;
+	f.depends_on = id % 97 == 0 ? 1 + id / 700 % 3 : 0;
 	return f;
 }
 
@@ -210,6 +226,9 @@ static int passes(const struct dtss_task_query *q, const struct fact *f)
 	if (q->label_name != NULL && (strcmp(q->label_name, "team") != 0 || f->label == NULL || in_group(f)))
 		return 0;
 	if (q->group != NULL && (!in_group(f) || !is(q->group, f->label)))
+		return 0;
+	if ((q->search != NULL && strcasestr(f->name, q->search) == NULL) || !is(q->key, f->key) ||
+	    (q->depends_on.v != 0 && q->depends_on.v != f->depends_on))
 		return 0;
 	return is(q->queue, f->queue) && is(q->name, f->name) && is(q->label_value, f->label) &&
 	       (is(q->worker, f->workers[0]) || is(q->worker, f->workers[1]));
@@ -347,6 +366,43 @@ START_TEST(what_is_rare_is_found_by_time)
 }
 END_TEST
 
+START_TEST(names_keys_and_dependents_are_searched)
+{
+	dice.state = 7;
+	begin(_i, TASKS);
+	change();
+	for (int i = 0; i < 30; i++) {
+		struct dtss_task_query q = { .size = sizeof q, .limit = 50, .order = (uint32_t)i % 2 };
+
+		if (i >= 15)
+			q = draw_query();
+		if (i % 3 == 0)
+			q.search = searches[i / 3 % 5];
+		else if (i % 3 == 1)
+			q.key = keys[i / 3 % 3];
+		else
+			q.depends_on.v = 1 + (uint64_t)i / 3 % 4;
+		check_query(&q);
+	}
+	kit_close(&k);
+}
+END_TEST
+
+/* Each slice of the index by time has some of these tasks, but fewer than a page. */
+START_TEST(sparse_failures_are_found_by_time)
+{
+	dice.state = 9;
+	begin(_i, TASKS_MANY);
+	for (uint32_t i = 0; i < 4; i++)
+		check_query(&(struct dtss_task_query){ .size = sizeof(struct dtss_task_query),
+						       .states = 1u << DTSS_TASK_FAILED,
+						       .limit = i < 2 ? DTSS_LIST_MAX : 300,
+						       .order = i % 2,
+						       .since_ns = 1 });
+	kit_close(&k);
+}
+END_TEST
+
 /* ---- the edges ---- */
 
 START_TEST(what_a_store_cannot_know_is_refused)
@@ -387,6 +443,9 @@ Suite *suite_conform_store_find(void)
 	tcase_add_loop_test(tc, any_query_finds_what_a_look_at_each_would, STORE_POSTGRES, kit_kinds());
 	tcase_add_loop_test(tc, what_is_rare_is_found_by_time, STORE_MEMORY, STORE_SQLITE + 1);
 	tcase_add_loop_test(tc, what_is_rare_is_found_by_time, STORE_POSTGRES, kit_kinds());
+	tcase_add_loop_test(tc, names_keys_and_dependents_are_searched, STORE_MEMORY, STORE_SQLITE + 1);
+	tcase_add_loop_test(tc, names_keys_and_dependents_are_searched, STORE_POSTGRES, kit_kinds());
+	tcase_add_loop_test(tc, sparse_failures_are_found_by_time, STORE_SQLITE, STORE_SQLITE + 1);
 	tcase_add_loop_test(tc, what_a_store_cannot_know_is_refused, 0, kit_kinds());
 	suite_add_tcase(s, tc);
 	return s;

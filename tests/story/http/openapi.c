@@ -222,7 +222,7 @@ static const char *const but[] = { "GET /readyz 503",
 				   "AuditEntry.task", /* these three: see story/audit */
 				   "AuditGap.log",
 				   "AuditGap.until",
-				   "Step.name", /* these eight: see story/http_summary */
+				   "Step.name", /* these nine: see story/http_summary */
 				   "Step.bytes",
 				   "GraphNode.after",
 				   "GraphNode.after_when",
@@ -230,6 +230,7 @@ static const char *const but[] = { "GET /readyz 503",
 				   "GraphNode.on_failure",
 				   "GraphNode.retry_of",
 				   "GraphNode.indices",
+				   "GraphNode.started_ms",
 				   "Answer.away_ms",
 				   "Assignment.spec_bytes",
 				   "Assignment.token", /* needs stored tokens */

@@ -61,6 +61,7 @@ void kit_add(struct store_kit *k, const struct dtss_record_body *body); /* a rec
 /* The same; label: "name=value" or NULL. */
 void kit_meta(struct store_kit *k, uint64_t next_task);
 void kit_task(struct store_kit *k, uint64_t id, uint32_t state, uint32_t flags);
+void kit_add_spec(struct store_kit *k, uint64_t id, const struct dtss_task_spec *spec);
 void kit_spec(struct store_kit *k, uint64_t id, const char *queue, const char *name, const char *label);
 void kit_spec_payload(struct store_kit *k, uint64_t id, size_t payload_len);
 void kit_attempt(struct store_kit *k, uint64_t id, uint32_t n, uint64_t fence);

@@ -35,7 +35,7 @@ void kit_task(struct store_kit *k, uint64_t id, uint32_t state, uint32_t flags)
 	kit_add(k, &body);
 }
 
-static void kit_add_spec(struct store_kit *k, uint64_t id, const struct dtss_task_spec *spec)
+void kit_add_spec(struct store_kit *k, uint64_t id, const struct dtss_task_spec *spec)
 {
 	static unsigned char bytes[DTSS_SPEC_BYTES_MAX];
 	struct dtss_record_body body = { .kind = DTSS_RECORD_SPEC };
