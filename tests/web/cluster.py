@@ -9,7 +9,8 @@ import urllib.error
 import urllib.request
 from pathlib import Path
 
-BUILD = Path(os.environ.get("DTSS_BUILD", Path(__file__).parents[2] / "build")).resolve()
+SOURCE = Path(__file__).resolve().parents[2]
+BUILD = Path(os.environ.get("DTSS_BUILD", SOURCE / "build")).resolve()
 DEADLINE_S = 60  # generous, for a loaded machine
 SETTINGS = "heartbeat_ms = 500\n"
 
@@ -60,13 +61,13 @@ class Cluster:
         self.agents = {}
 
     def start(self, agents=("a",), tokens=False, settings="", options=(), dtssd=BUILD / "dtssd"):
-        """With tokens, every client needs one, even on loopback. self.admin is then an admin's token."""
+        """With tokens, every client needs one, even on loopback. self.admin is then that string, or a new token."""
         (self.dir / "dtssd.conf").write_text(settings if "heartbeat_ms" in settings else SETTINGS + settings)
         self.command = [dtssd, "--config", self.dir / "dtssd.conf", *options]
         if "--store" not in options:
             self.command += ["--store", f"sqlite:{self.dir}/store.db"]
         if tokens:
-            self.admin = self.env["DTSS_TOKEN"] = secrets.token_hex(32)
+            self.admin = self.env["DTSS_TOKEN"] = secrets.token_hex(32) if tokens is True else tokens
             (self.dir / "token").touch(0o600)
             (self.dir / "token").write_text(self.admin)
             self.command += ["--token-file", self.dir / "token"]
@@ -94,11 +95,15 @@ class Cluster:
 
     def start_agent(self, name, *options):
         """Starts an agent with four slots, and waits until it is online. Options are those of dtss-agent."""
-        command = [BUILD / "dtss-agent", "--name", name, "--grace", "0", "--work-dir", self.dir / "work", *options]
+        command = [BUILD / "dtss-agent", "--name", name, "--grace", "1", "--work-dir", self.dir / "work", *options]
         command += [] if "--slots" in options else ["--slots", "4"]
         self.agents[name] = self.spawn(name, command + (["--allow-root"] if os.geteuid() == 0 else []))
-        wait_for(lambda: any(worker["name"] == name and worker["state"] == "online"
-                             for worker in self.api("GET", "workers")["workers"]), f"agent {name}")
+
+        def is_online():
+            assert self.agents[name].poll() is None, (self.dir / f"{name}.log").read_text()
+            return (name, "online") in [(w["name"], w["status"]) for w in self.api("GET", "workers")["workers"]]
+
+        wait_for(is_online, f"agent {name}")
 
     def stop_agent(self, name):
         """The second signal ends its tasks at once."""
