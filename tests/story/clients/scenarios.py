@@ -235,8 +235,8 @@ def an_agent_joins_once() -> None:
     start("work", "--join", server.url).fails("expected https://HOST:PORT#INVITATION")
     start("work", "--join", line("ca").replace("https", "http", 1)).fails("expected only https URLs")
     start("work", "--join", line("ca")[:-40]).fails("CA")
-    for options in [["--join", line("ca")], ["--join", line("ca")], []]:
-        process = start("work", *options)
+    for with_line in True, True, False:
+        process = start("work", "--join", line("ca")) if with_line else start("work")
         process.prints("link to the scheduler established")
         require(server.dtss("run", "--on", "w1", "--", "echo", "joined").endswith("joined\n"), process.text)
         process.stop()
