@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "common/rfc3339.h"
+#include "common/slots.h"
 #include "common/zoneinfo.h"
 #include "dtss/client/again.h"
 #include "dtss/tasks/filter.h"
@@ -15,9 +16,6 @@
  * dtss schedule backfill: the slots of a span, less the excluded days, less those that have a task, are fired in their order.
  * So a backfill that was interrupted can be given again. The scheduler refuses a slot that got its task meanwhile.
  */
-#define BACKFILL_MAX 10000 /* slots of one command */
-#define SECOND_NS INT64_C(1000000000)
-#define DAY_LEN 10 /* 2026-12-24 */
 
 struct backfill {
 	struct cli *cli;
@@ -56,24 +54,6 @@ static int read_span(struct backfill *b)
 	return -1;
 }
 
-/* The scheduler has checked the days, and such dates compare as texts. */
-static int is_excluded(const struct backfill *b, int64_t slot_ns)
-{
-	const char *first = task_text(b->schedule, "except");
-	char day[RFC3339_LEN];
-
-	rfc3339_format(day, slot_ns + dtss_zone_offset(b->clocks, slot_ns) * SECOND_NS, 0);
-	while (*first) {
-		size_t len = strspn(first, "0123456789-.");
-
-		if (len >= DAY_LEN && memcmp(day, first, DAY_LEN) >= 0 &&
-		    memcmp(day, first + len - DAY_LEN, DAY_LEN) <= 0)
-			return 1;
-		first += len > 0 ? len : 1;
-	}
-	return 0;
-}
-
 static uint32_t dst_rules(const json_t *schedule)
 {
 	return (strcmp(task_text(schedule, "dst_gap"), "skip") == 0 ? DTSS_CRON_GAP_SKIP : 0) |
@@ -81,50 +61,44 @@ static uint32_t dst_rules(const json_t *schedule)
 	       (strcmp(task_text(schedule, "dst_fold"), "both") == 0 ? DTSS_CRON_FOLD_BOTH : 0);
 }
 
-/* Returns a slot of an interval. A paused one has no next, and a run by hand or by a signal falls on no whole second. */
-static int64_t known_slot(const struct backfill *b)
+/* Returns 0 if the schedule has no such time. */
+static int64_t time_of(const json_t *schedule, const char *field)
 {
-	static const char *const fields[] = { "next", "skipped", "last", "begin" };
 	int64_t ns;
 
-	for (size_t i = 0; i < sizeof fields / sizeof fields[0]; i++)
-		if (rfc3339_parse(task_text(b->schedule, fields[i]), &ns) == 0 && ns % SECOND_NS == 0)
-			return ns;
-	return rfc3339_parse(task_text(b->schedule, "created"), &ns) == 0 ? ns - ns % SECOND_NS : b->from_ns;
-}
-
-/* Returns the instant from which to look. An interval stays in step with its slots, or it would meet none that ran. */
-static int64_t before_first(const struct backfill *b, const struct dtss_cron *cron)
-{
-	int64_t every, ahead;
-
-	if (!strstr(task_text(b->schedule, "cron"), "@every") || dtss_cron_next(cron, NULL, 0, 0, &every) != 0)
-		return b->from_ns - 1;
-	ahead = (known_slot(b) % every - b->from_ns % every + every) % every;
-	return b->from_ns + ahead - every;
+	return rfc3339_parse(task_text(schedule, field), &ns) == 0 ? ns : 0;
 }
 
 static int list_slots(struct backfill *b)
 {
+	const struct dtss_schedule schedule = { .when = task_text(b->schedule, "cron"),
+						.except = task_text(b->schedule, "except"),
+						.begin_ns = time_of(b->schedule, "begin") };
+	const struct dtss_schedule_view view = { .schedule = &schedule,
+						 .created_ns = time_of(b->schedule, "created"),
+						 .next_ns = time_of(b->schedule, "next"),
+						 .last_ns = time_of(b->schedule, "last"),
+						 .skipped_ns = time_of(b->schedule, "skipped") };
 	char slot[RFC3339_LEN];
 	struct dtss_cron cron;
 	int64_t at;
 
-	if (dtss_cron_parse(&cron, task_text(b->schedule, "cron"), NULL) != 0) {
+	if (dtss_cron_parse(&cron, schedule.when, NULL) != 0) {
 		say("schedule %s has no scheduled times; backfill needs a schedule with --cron or --every",
 		    task_text(b->schedule, "name"));
 		return -1;
 	}
-	at = before_first(b, &cron);
+	at = slots_start(&view, &cron, b->from_ns);
 	for (int count = 0; dtss_cron_next(&cron, b->clocks, dst_rules(b->schedule), at, &at) == 0 && at < b->to_ns;
 	     count++) {
 		rfc3339_format(slot, at, 0);
-		if (count == BACKFILL_MAX) {
+		if (count == SLOTS_MAX) {
 			say("the period has more than %d scheduled times; shorten it, for example with --to %s",
-			    BACKFILL_MAX, slot);
+			    SLOTS_MAX, slot);
 			return -1;
 		}
-		if (!is_excluded(b, at) && json_object_set_new(b->slots, slot, json_true()) != 0) {
+		if (!slots_excluded(&schedule, b->clocks, at) &&
+		    json_object_set_new(b->slots, slot, json_true()) != 0) {
 			say("out of memory");
 			return -1;
 		}

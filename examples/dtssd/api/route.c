@@ -7,6 +7,7 @@
 #include <string.h>
 #include "dtssd/api/api_audit.h"
 #include "dtssd/api/api_outbox.h"
+#include "dtssd/api/api_schedule_times.h"
 #include "dtssd/api/api_tail.h"
 #include "dtssd/api/api_token.h"
 #include "dtssd/auth/api_session.h"
@@ -92,6 +93,8 @@ const struct route routes[] = {
 	      "List the recent runs of a schedule with their tasks", NULL, &api_runs),
 	ROUTE("GET", V2 "/schedules/{name}/zone", NODE, api_schedule_get_zone, 0, NULL,
 	      "Get the time zone file of a schedule", NULL, &api_schedule_zone),
+	ROUTE("GET", V2 "/schedules/{name}/times", NODE, api_schedule_times, 0, &api_schedule_times_query,
+	      "List the scheduled times of a period", NULL, &api_schedule_times_page),
 	ROUTE("POST", V2 "/schedules/{name}/remove", NODE, api_schedule_remove, ROUTE_COMMIT | ROUTE_ONCE, NULL,
 	      "Remove a schedule, but keep the tasks it submitted", NULL, &api_schedule_name),
 	ROUTE("POST", V2 "/schedules/{name}/pause", NODE, api_schedule_pause, ROUTE_COMMIT | ROUTE_ONCE, NULL,

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
+#include <stdlib.h>
 #include <string.h>
 #include "support/cli.h"
 
@@ -24,6 +25,38 @@ START_TEST(a_backfill_leaves_out_excluded_days_and_what_has_a_task)
 		  "dtss schedule backfill true --from 2026-01-01 --to 2026-01-06");
 	ck_assert_str_eq(run.out, "true\n2026-01-01T21:00:00Z\t1\n2026-01-04T21:00:00Z\t2\n");
 	ck_assert_ptr_nonnull(strstr(run.err, "skipped 1 of 2 scheduled times"));
+	close_all();
+}
+END_TEST
+
+static void expect_times(const char *request, const char *expected)
+{
+	long status;
+	json_t *page = cluster_call(&c, "GET", request, NULL, &status);
+	char *text = json_dumps(page, JSON_COMPACT);
+
+	ck_assert_str_eq(text, expected);
+	free(text);
+	json_decref(page);
+}
+
+START_TEST(the_api_lists_the_times_that_a_backfill_would_run)
+{
+	cluster_open(&c, NULL);
+	cli_shell(&c, &run,
+		  "dtss schedule add i --every 24h --begin 2200-01-01T06:00:00+09:00 --tz Asia/Tokyo "
+		  "--except 2026-01-01,2026-01-03..2026-01-04 -- true && dtss schedule pause i && "
+		  "dtss schedule add b --cron '30 2 * * *' --tz Europe/Berlin --dst-gap skip -- true && "
+		  "dtss schedule add s --on-signal go -- true");
+	ck_assert_msg(run.status == 0, "%s", run.err);
+	expect_times(
+		"/api/v2/schedules/i/times?from=2025-12-31T15:00:00Z&to=2026-01-05T21:00:00Z",
+		"{\"description\":\"every day\",\"times\":[\"2026-01-01T21:00:00Z\",\"2026-01-04T21:00:00Z\"]}");
+	expect_times(
+		"/api/v2/schedules/b/times?from=2026-03-28T01:30:00Z&limit=2",
+		"{\"description\":\"every day at 02:30\",\"times\":[\"2026-03-28T01:30:00Z\",\"2026-03-30T00:30:00Z\"],"
+		"\"next\":\"2026-03-31T00:30:00.000Z\"}");
+	expect_times("/api/v2/schedules/s/times", "{\"times\":[]}");
 	close_all();
 }
 END_TEST
@@ -76,6 +109,7 @@ Suite *suite_story_cli_backfill(void)
 
 	tcase_set_timeout(tcase, 60);
 	tcase_add_test(tcase, a_backfill_leaves_out_excluded_days_and_what_has_a_task);
+	tcase_add_test(tcase, the_api_lists_the_times_that_a_backfill_would_run);
 	tcase_add_test(tcase, backfills_at_once_make_one_task_a_slot);
 	tcase_add_test(tcase, a_paused_interval_that_was_run_by_hand_stays_in_step);
 	tcase_add_test(tcase, the_advice_for_a_cancelled_run_works);

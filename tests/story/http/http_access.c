@@ -113,6 +113,7 @@ static const struct access_case {
 	{ "GET", V2 "/schedules/{name}", V2 "/schedules/$S", NULL, READ },
 	{ "GET", V2 "/schedules/{name}/zone", V2 "/schedules/$S/zone", NULL, READ },
 	{ "GET", V2 "/schedules/{name}/runs", V2 "/schedules/$S/runs", NULL, READ },
+	{ "GET", V2 "/schedules/{name}/times", V2 "/schedules/$S/times", NULL, READ },
 	{ "POST", V2 "/schedules/{name}/remove", V2 "/schedules/$S/remove", "", CONTROL },
 	{ "POST", V2 "/schedules/{name}/pause", V2 "/schedules/$S/pause", "", CONTROL },
 	{ "POST", V2 "/schedules/{name}/resume", V2 "/schedules/$S/resume", "", CONTROL },

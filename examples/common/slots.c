@@ -1,0 +1,49 @@
+/* SPDX-License-Identifier: MIT */
+#include "common/slots.h"
+
+#include <string.h>
+#include "common/rfc3339.h"
+
+#define SECOND_NS INT64_C(1000000000)
+#define DAY_LEN 10 /* 2026-12-24 */
+
+/* Returns any scheduled time of an interval. A paused schedule has no next time, and a run that was started by hand or by
+ * a signal does not fall on a whole second. */
+static int64_t known_slot(const struct dtss_schedule_view *view)
+{
+	const int64_t times[] = { view->next_ns, view->skipped_ns, view->last_ns, view->schedule->begin_ns };
+
+	for (size_t i = 0; i < sizeof times / sizeof times[0]; i++)
+		if (times[i] != 0 && times[i] % SECOND_NS == 0)
+			return times[i];
+	return view->created_ns - view->created_ns % SECOND_NS;
+}
+
+/* An interval must stay in step with the schedule's own times, or it would match none of those that ran. */
+int64_t slots_start(const struct dtss_schedule_view *view, const struct dtss_cron *cron, int64_t from_ns)
+{
+	int64_t every, ahead;
+
+	if (!strstr(view->schedule->when, "@every") || dtss_cron_next(cron, NULL, 0, 0, &every) != 0)
+		return from_ns - 1;
+	ahead = (known_slot(view) % every - from_ns % every + every) % every;
+	return from_ns + (ahead - every);
+}
+
+/* The scheduler has validated the dates, and dates in this format compare as text. */
+int slots_excluded(const struct dtss_schedule *schedule, const struct dtss_zone *zone, int64_t slot_ns)
+{
+	const char *first = schedule->except ? schedule->except : "";
+	char day[RFC3339_LEN];
+
+	rfc3339_format(day, slot_ns + dtss_zone_offset(zone, slot_ns) * SECOND_NS, 0);
+	while (*first) {
+		size_t len = strspn(first, "0123456789-.");
+
+		if (len >= DAY_LEN && memcmp(day, first, DAY_LEN) >= 0 &&
+		    memcmp(day, first + len - DAY_LEN, DAY_LEN) <= 0)
+			return 1;
+		first += len > 0 ? len : 1;
+	}
+	return 0;
+}

@@ -1,0 +1,148 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtssd/api/api_schedule_times.h"
+
+#include <stdlib.h>
+#include "common/rfc3339.h"
+#include "common/slots.h"
+
+#define LIMIT_DEFAULT 10
+
+struct times_query {
+	int64_t from_ns, to_ns;
+	uint32_t limit;
+};
+static const struct json_field query_fields[] = {
+	{ .name = "from",
+	  .kind = &kind_time,
+	  JSON_AT(struct times_query, from_ns),
+	  .about = "Start of the period, inclusive (default: now)" },
+	{ .name = "to",
+	  .kind = &kind_time,
+	  JSON_AT(struct times_query, to_ns),
+	  .about = "End of the period, exclusive (default: no end)" },
+	{ .name = "limit",
+	  .kind = &kind_number,
+	  JSON_AT(struct times_query, limit),
+	  .min = 1,
+	  .max = SLOTS_MAX,
+	  .about = "Maximum number of times to return (default: 10)" },
+};
+const struct json_shape api_schedule_times_query = { JSON_SHAPE("ScheduleTimesQuery", query_fields,
+								struct times_query) };
+
+struct times {
+	char description[256];
+	int64_t *all_ns;
+	size_t count;
+	int64_t next_ns;
+};
+
+static void times_write(struct text *t, const struct json_field *field, const void *base)
+{
+	const struct times *times = base;
+	char time[RFC3339_LEN];
+
+	text_key(t, field->name);
+	text_open(t, '[');
+	for (size_t i = 0; i < times->count; i++) {
+		rfc3339_format(time, times->all_ns[i], 0);
+		text_string(t, time);
+	}
+	text_close(t, ']');
+}
+
+static const struct json_field page_fields[] = {
+	{ .name = "description",
+	  .kind = &kind_text,
+	  JSON_AT(struct times, description),
+	  .flags = JSON_WITHIN,
+	  .about = "The cron expression in words; absent if the schedule has none" },
+	{ .name = "times",
+	  .kind = &kind_texts,
+	  .write = times_write,
+	  JSON_MANY(struct times, all_ns, count),
+	  .flags = JSON_ALWAYS | JSON_REQUIRED,
+	  .about = "The scheduled times in RFC 3339 format, oldest first" },
+	{ .name = "next",
+	  .kind = &kind_time,
+	  JSON_AT(struct times, next_ns),
+	  .about = "Present if the period may have more times; pass it as the parameter from to get the next page" },
+};
+const struct json_shape api_schedule_times_page = { JSON_SHAPE("ScheduleTimes", page_fields, struct times),
+						    .tolerant = 1 };
+
+/* Returns 0 or a negative DTSS_E_*. */
+static int list_times(const struct dtss_schedule_view *view, const struct times_query *query, struct times *times)
+{
+	const struct dtss_schedule *schedule = view->schedule;
+	struct dtss_zone stored;
+	const struct dtss_zone *zone = schedule->zone_len > 0 ? &stored : NULL;
+	struct dtss_cron cron;
+	int64_t at;
+
+	if (!schedule->when || dtss_cron_parse(&cron, schedule->when, NULL) != 0)
+		return 0;
+	if (zone && dtss_zone_open(&stored, schedule->zone_data, schedule->zone_len) != 0)
+		return DTSS_E_CORRUPT;
+	times->all_ns = calloc(query->limit, sizeof *times->all_ns);
+	if (!times->all_ns)
+		return DTSS_E_NOMEM;
+	if (dtss_cron_words(&cron, times->description, sizeof times->description) >= (int)sizeof times->description)
+		times->description[0] = '\0';
+	at = slots_start(view, &cron, query->from_ns);
+	for (size_t seen = 0; dtss_cron_next(&cron, zone, schedule->rules, at, &at) == 0 && at < query->to_ns; seen++) {
+		if (seen == SLOTS_MAX || times->count == query->limit) {
+			times->next_ns = at;
+			break;
+		}
+		if (!slots_excluded(schedule, zone, at))
+			times->all_ns[times->count++] = at;
+	}
+	return 0;
+}
+
+static void schedule_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+{
+	struct times times = { 0 };
+	struct problem p = { 0 };
+	int rc = answer->result;
+
+	(void)index;
+	if (rc == DTSS_E_NOT_FOUND) {
+		problem_set(&p, rc, "there is no schedule %s", x->segment);
+		reply_problem(x, &p);
+	} else if (rc != 0) {
+		reply_refusal(x, answer, NULL);
+	} else if ((rc = list_times(answer->u.schedules.views, x->state, &times)) != 0) {
+		problem_set(&p, rc, "cannot list the times of schedule %s: %s", x->segment, dtss_strerror(rc));
+		reply_problem(x, &p);
+	} else {
+		reply_object(x, MHD_HTTP_OK, &api_schedule_times_page, &times);
+	}
+	free(times.all_ns);
+}
+
+void api_schedule_times(struct exchange *x)
+{
+	const struct dtss_schedule_request get = { .size = sizeof get, .what = DTSS_SCHEDULE_GET, .name = x->segment };
+	struct dtss_request request = { .type = DTSS_REQUEST_SCHEDULE, .u.schedule = &get };
+	struct times_query *query = malloc(sizeof *query);
+	struct problem p = { 0 };
+
+	if (!query) {
+		problem_set(&p, DTSS_E_NOMEM, "%s", dtss_strerror(DTSS_E_NOMEM));
+		reply_problem(x, &p);
+		return;
+	}
+	*query = (struct times_query){ dtss_now().wall_ns, INT64_MAX, LIMIT_DEFAULT };
+	x->state = query;
+	x->release = free;
+	if (exchange_query(x, query) != 0)
+		return;
+	if (query->from_ns >= query->to_ns) {
+		problem_field(&p, DTSS_E_INVALID, "to", "a time that is later than the parameter from (default: now)");
+		reply_problem(x, &p);
+		return;
+	}
+	exchange_ask(x, &request, schedule_answered);
+}
