@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: MIT
+// The wording and the actions of a schedule, for the list of schedules and for the page of one.
+import { post } from "../core/api.js";
+import { act, confirm } from "../core/dialog.js";
+import { h } from "../core/dom.js";
+import { clock, plural } from "../core/format.js";
+import { href } from "../core/links.js";
+import { badge } from "../core/states.js";
+import { button } from "../core/widgets.js";
+import { countStates, countsText, overallState, stateMark, toggleButton } from "./parts.js";
+
+/**
+ * @typedef {{name: string, cron?: string, signal?: string, tz?: string, paused: boolean, next?: string, runs: number, skips: number,
+ *   last_task?: number, last_group?: string, skipped?: string, skipped_for?: string, task?: any, tasks?: any[], each?: string,
+ *   overlap: string, missed: string, except?: string, begin?: string, end?: string, splay_ms?: number, created: string}} Schedule
+ * @typedef {{slot: string, group?: string, tasks: import("./workflow_node.js").GraphNode[]}} Run
+ */
+
+/** @param {string} name */
+export function schedulePath(name) {
+  return `/schedules/${encodeURIComponent(name)}`;
+}
+
+/** @param {Schedule} schedule */
+export function pausedBadge({ paused }) {
+  return paused && badge("warn", "held", "Paused");
+}
+
+/** @param {string} signal */
+export function signalText(signal) {
+  return signal.startsWith("file:") ? `On each file ${signal.slice(signal.indexOf("/"))}` : `On the signal ${signal}`;
+}
+
+/** @param {Run} run */
+export function runLink({ group, slot, tasks }) {
+  if (group) return href.workflow(group);
+  return tasks.length === 1 ? href.task(tasks[0].id) : href.tasks(tasks.length <= 500 ? { ids: tasks.map((task) => task.id).join() } : { label: `slot=${slot}` });
+}
+
+/** @param {Run} run @param {number} tabindex */
+export function runMark(run, tabindex) {
+  const counts = countStates(run.tasks);
+  return stateMark(overallState(counts), runLink(run), `Run of ${clock(run.slot)}: ${countsText(counts)}`, tabindex);
+}
+
+/** @param {Schedule} schedule */
+async function fire(schedule) {
+  const what = schedule.tasks ? `its workflow of ${plural(schedule.tasks.length, "task")}` : schedule.each ? `its task for each worker with the tag ${schedule.each}` : "its task";
+  const body = h("p", null, `The schedule submits ${what} once, in addition to its regular runs.`);
+  if (!await confirm({ title: `Run ${schedule.name} now?`, body, action: "Run now" })) return null;
+  /** @type {Schedule} */
+  const after = await post(`${schedulePath(schedule.name)}/fire`);
+  if (after.runs === schedule.runs) throw new Error(`${schedule.name} did not run: ${skipReason(after)}.`);
+  return [`Started ${schedule.name}. `, h("a", { href: after.last_group ? href.workflow(after.last_group) : href.task(after.last_task || 0) }, "Open the run")];
+}
+
+/** @param {Schedule} schedule */
+export function skipReason({ skipped_for: reason = "" }) {
+  return new Map([
+    ["missed", "the scheduler could not start it on time"], ["running", "an earlier run had not finished"], ["paused", "the schedule was paused"],
+    ["refused", "the queue was full"], ["excluded", "the day is excluded"], ["away", "no online worker had the tag"],
+  ]).get(reason) || reason;
+}
+
+/** @param {Schedule} schedule @param {string} [kind] */
+export function pauseButton({ name, paused }, kind) {
+  const [label, message] = paused ? ["Resume", `Resumed ${name}.`] : ["Pause", `Paused ${name}. Its runs are skipped until you resume it.`];
+  return toggleButton(label, () => act(() => post(`${schedulePath(name)}/${label.toLowerCase()}`).then(() => message)),
+    { icon: paused ? "play" : "pause", kind, label: `${label} ${name}` });
+}
+
+/** @param {Schedule} schedule @param {string} kind */
+export function fireButton(schedule, kind) {
+  return button("Run now", () => act(() => fire(schedule)), { kind, label: `Run now: ${schedule.name}` });
+}

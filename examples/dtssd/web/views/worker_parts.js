@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: MIT
+// The status, load and actions of a worker, for the list of workers and for the page of one.
+import { post } from "../core/api.js";
+import { act, confirm } from "../core/dialog.js";
+import { h } from "../core/dom.js";
+import { bytes, number, plural } from "../core/format.js";
+import { shellQuote } from "../core/links.js";
+import { can } from "../core/session.js";
+import { ACTIVE, badge } from "../core/states.js";
+import { button } from "../core/widgets.js";
+import { groupBy, toggleButton } from "./parts.js";
+
+/**
+ * @typedef {{name: string, kind: string, status: string, draining: boolean, cordoned: boolean, stopping?: boolean, max_tasks: number,
+ *   leased: number, address?: string, tags?: string[], users?: string[], queues?: string[], resources?: Record<string, number>,
+ *   last_seen_at?: string, skew_ms?: number}} Worker
+ * @typedef {{id: number, state: string, worker?: string, queue: string, resources?: Record<string, number>, started_at?: string,
+ *   attempts: {started_at?: string}[]}} RunningTask
+ */
+
+/** Whether the worker is given new tasks. @param {Worker} worker */
+export function isAvailable(worker) {
+  return worker.status === "online" && !worker.draining && !worker.cordoned && !worker.stopping;
+}
+
+export function agentCommand() {
+  return shellQuote(["dtss-agent", "--server", new URL(".", location.href).href.replace(/\/$/, "")]);
+}
+
+/** Returns the workers, and by name the first 1,000 tasks that they are running. @param {import("../core/page.js").Page} page @param {string} [name] */
+export async function loadWorkers(page, name) {
+  /** @type {[{workers: Worker[]}, {tasks: RunningTask[]}]} */
+  const [{ workers }, { tasks }] = await Promise.all([page.get("/workers"), page.get("/tasks", { state: ACTIVE.join(), worker: name, limit: 1000 })]);
+  return { workers, running: groupBy(tasks, (task) => task.worker) };
+}
+
+/** @param {Worker} worker */
+export function workerBadges({ status, draining, cordoned, stopping, leased }) {
+  const badges = [
+    status === "offline" && badge("bad", "failed", "Offline"),
+    status === "suspicious" && badge("warn", "warning", "Not responding"),
+    stopping && status === "online" && badge("warn", "cancelled", "Stopping"),
+    draining && badge("warn", "held", leased > 0 ? "Draining" : "Drained"),
+    cordoned && badge("warn", "blocked", "Cordoned"),
+  ].filter(Boolean);
+  return h("span.badges", null, badges.length > 0 ? badges : badge("ok", "succeeded", "Online"));
+}
+
+/** @param {number} used @param {number} capacity @param {string} text */
+function meter(used, capacity, text) {
+  return h("div.meter", null, h("span", null, text), h("span.meter-track", { "aria-hidden": true },
+    h("span", { style: { width: `${capacity > 0 ? Math.min(100, used / capacity * 100) : 0}%` } })));
+}
+
+/** @param {Worker} worker */
+export function slotMeter({ leased, max_tasks: slots }) {
+  return meter(leased, slots, `${number(leased)} of ${number(slots)}`);
+}
+
+/** The amount that the worker's tasks have requested. @param {Worker} worker @param {RunningTask[]} tasks @param {string} name */
+export function resourceMeter({ resources = {}, leased }, tasks, name) {
+  const format = name === "memory" ? bytes : (/** @type {number} */ amount) => number(name === "cpu" ? amount / 1000 : amount);
+  const used = tasks.reduce((sum, task) => sum + ((task.resources || {})[name] || 0), 0);
+  // The reader's role, or the limit of the list, can hide some of the worker's tasks.
+  const partial = tasks.length < leased;
+  return meter(used, resources[name], `${partial ? "≥ " : ""}${used > 0 ? format(used) : 0} of ${format(resources[name])}`);
+}
+
+/** @param {Worker} worker @param {string} verb @param {string} message */
+function send(worker, verb, message) {
+  return act(() => post(`/workers/${encodeURIComponent(worker.name)}/${verb}`).then(() => message));
+}
+
+/** @param {Worker} worker @param {"Drain" | "Cordon"} action */
+async function close(worker, action) {
+  const body = [
+    h("p", null, `The worker gets no new tasks until you undo this. It is running ${plural(worker.leased, "task")}${worker.leased > 0 ? ", which will continue" : ""}.`),
+    h("p.muted", null, action === "Drain" ? "It is shown as drained when its last task has finished." : "It is shown as cordoned, so that others know to leave it out of service."),
+  ];
+  if (await confirm({ title: `${action} ${worker.name}?`, body, action })) {
+    await send(worker, action.toLowerCase(), `${worker.name} gets no new tasks.`);
+  }
+}
+
+/** @param {Worker} worker @param {string} [kind] */
+export function workerActions(worker, kind) {
+  if (!can("operate")) return null;
+  if (worker.draining || worker.cordoned) {
+    const label = worker.draining ? "Undo drain" : "Undo cordon";
+    return toggleButton(label, () => send(worker, "uncordon", `${worker.name} is back in service.`), { kind, label: `${label} of ${worker.name}` });
+  }
+  return [
+    toggleButton("Drain", () => close(worker, "Drain"), { kind, label: `Drain ${worker.name}` }),
+    button("Cordon", () => close(worker, "Cordon"), { kind, label: `Cordon ${worker.name}` }),
+  ];
+}

@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: MIT
+// The list of workflows, newest first. The API calls a workflow a group.
+import { copyable } from "../core/dialog.js";
+import { h } from "../core/dom.js";
+import { ago, number } from "../core/format.js";
+import { href } from "../core/links.js";
+import { can } from "../core/session.js";
+import { ACTIVE, FAILURES, WAITING } from "../core/states.js";
+import { emptyState, pageHeader, table, tabs } from "../core/widgets.js";
+import { contains, countsText, nameLink, overallBadge, rowDetails, searchBox, stateBar, total } from "./parts.js";
+
+/** @typedef {{name: string, tasks: import("./parts.js").Counts}} Group */
+
+const PAGE_SIZE = 25;
+const SEARCHED = 1000;
+const FILTERS = [
+  { value: "", label: "All", states: ["all"] },
+  { value: "unfinished", label: "Unfinished", states: [...WAITING, ...ACTIVE] },
+  { value: "failed", label: "Failed", states: FAILURES },
+];
+
+/** The API has no filters for groups, so a filter reads a long page and applies to that. @param {import("../core/page.js").Page} page */
+async function load(page) {
+  const { search = "", after = "", state } = page.query;
+  const filter = FILTERS.find(({ value }) => value === state) || FILTERS[0];
+  const filtered = Boolean(search || filter.value);
+  /** @type {{groups: Group[], next?: string}} */
+  const response = await page.get("/groups", { order: "newest", after, limit: filtered ? SEARCHED : PAGE_SIZE });
+  const matches = response.groups.filter((group) => contains(group.name, search) && total(group.tasks, filter.states) > 0);
+  return { filter, filtered, after, groups: matches.slice(0, PAGE_SIZE), next: matches.length > PAGE_SIZE ? matches[PAGE_SIZE - 1].name : response.next };
+}
+
+function noWorkflows() {
+  return h("section.card", null, can("submit")
+    ? emptyState("No workflows yet", "A workflow is a set of tasks with dependencies. Submit a workflow file, or try this example.",
+      copyable("echo 'tasks: {build: sleep 5, test: {run: date, after: build}}' | dtss submit -f -"))
+    : emptyState("No workflows yet", "A workflow is a set of tasks with dependencies. It appears here when someone submits it to a queue that you may read."));
+}
+
+/** @param {import("../core/page.js").Page} page */
+export default function workflows(page) {
+  let typed = page.query.search || "";
+  let timer = 0;
+  /** @type {(name: string) => Promise<string>} */
+  const loadTime = (group) => page.get("/tasks", { group, order: "oldest", limit: 1 }).then(({ tasks }) => (tasks[0] ? tasks[0].created_at : ""));
+  const submitted = rowDetails(loadTime, () => false, () => view.redraw());
+
+  /** @param {string} text */
+  const search = (text) => {
+    typed = text;
+    clearTimeout(timer);
+    timer = window.setTimeout(() => page.signal.aborted || page.setQuery({ search: text, after: "" }), 200);
+  };
+  page.events.addEventListener("query", () => { typed = page.query.search || ""; });
+
+  /** @param {Group[]} groups */
+  const list = (groups) => table({
+    label: "Workflows",
+    rows: groups,
+    key: (group) => group.name,
+    columns: [
+      { title: "Workflow", class: "grow half", cell: (group) => nameLink(href.workflow(group.name), group.name) },
+      { title: "State", cell: (group) => overallBadge(group.tasks) },
+      { title: "Tasks", class: "grow half wide", cell: (group) => [stateBar(group.tasks), h("span.bar-text", null, countsText(group.tasks))] },
+      { title: "Submitted", class: "num", cell: (group) => submitted.get(group.name) !== null && ago(submitted.get(group.name)) },
+    ],
+  });
+
+  const view = page.live({
+    load: () => load(page),
+    render: ({ filter, filtered, after, groups, next }) => [
+      pageHeader("Workflows"),
+      groups.length === 0 && !filtered && !after && !typed ? noWorkflows() : h("section.card", { key: "list", "aria-label": "Workflows" },
+        h("div.card-header", null,
+          tabs("State", FILTERS.map(({ value, label }) => ({ label, href: page.href({ state: value, after: "" }), current: value === filter.value }))),
+          searchBox("Filter workflows", typed, search)),
+        groups.length > 0 ? list(groups) : h("p.card-note", null,
+          next ? `None of these ${number(SEARCHED)} workflows matches. Change the filter, or go on to the older ones.` : "No workflow matches. Change or clear the filter."),
+        (after || next) && h("div.card-footer.pager", null,
+          after && h("a.button.small", { key: "newest", href: page.href({ after: "" }) }, "Newest"),
+          next && h("a.button.small", { key: "older", href: page.href({ after: next }) }, "Older"))),
+    ],
+    after: ({ groups }) => submitted.fill(groups),
+  });
+}
