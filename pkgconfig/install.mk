@@ -14,7 +14,7 @@ libraries := $(headers) $(found_by) $(foreach l,libdtss $(extra_libraries),$(cal
 workflow_schema := $(if $(filter dtss,$(built)),$(BUILD)/workflow.schema.json)
 manifest = $(libraries) $(call in,bin,$(addprefix $(BUILD)/,$(built))) \
 	$(if $(filter dtss,$(built)),examples/dtss/completion.bash:share/bash-completion/completions/dtss) \
-	$(call in,share/dtss,$(workflow_schema)) \
+	$(call in,share/dtss,$(workflow_schema) $(if $(filter dtssd,$(built)),$(web_notice) examples/dtssd/grafana.json)) \
 	$(call in,share/gocode/src/dtss,examples/go/go.mod $(filter-out %_test.go,$(wildcard examples/go/*.go))) \
 	$(foreach m,$(wildcard man/*.[1-8]),$(m):share/man/man$(subst .,,$(suffix $(m)))/$(notdir $(m)))
 
@@ -69,7 +69,7 @@ uninstall:
 # ---- binary packages ----------------------------------------------------------------------------------------------
 
 all-packages:
-	$(call require,packaging,$(sort $(foreach n,$(backends) $(programs),$(missing_$(n)))))
+	$(call require,packaging,$(sort $(foreach n,$(backends) $(programs),$(missing_$(n))) $(web_missing)))
 
 deb: all-packages all
 	@rm -rf $(BUILD)/deb

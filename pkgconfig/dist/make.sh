@@ -29,7 +29,8 @@ for page in man/*.[1578]; do
 done
 cp examples/dtss/completion.bash "$to/share/bash-completion/completions/dtss"
 mkdir -p "$to/share/dtss" && "$1" workflow schema >"$to/share/dtss/workflow.schema.json"
-cp LICENSE "$to/share/doc/dtss/"
+cp examples/dtssd/grafana.json "$to/share/dtss/"
+cp LICENSE "$BUILD/web-licences.txt" "$to/share/doc/dtss/"
 for package in $(command -v dpkg >/dev/null && sed 's|.*/|*/|' "$to.libraries" | xargs dpkg -S 2>/dev/null | sed 's/[:,].*//' | sort -u); do
 	cp "/usr/share/doc/$package/copyright" "$to/share/doc/dtss/LICENSE.$package"
 done

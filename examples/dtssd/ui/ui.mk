@@ -26,17 +26,20 @@ web_list := $(web_build)/$(firstword $(shell echo $(web_inputs) | cksum)).list
 $(web_list):
 	@mkdir -p $(@D) && rm -f $(@D)/*.list && touch $@
 
+web_notice := $(BUILD)/web-licences.txt
+$(web_notice): $(web_list) $(web_licences)
+	@{ echo 'The web UI is part of libdtss, which has the MIT licence. The licences of its libraries follow.'; \
+		for file in $(web_licences); do printf '\n==== %s ====\n\n' "$$(basename "$${file%/*}")"; cat "$$file"; done; } >$@
+
 # web_module LIBRARY: a command that prints it as an ES module. The default export of a missing library is null.
 web_module = $(if $(web_file_$(1)),echo 'const module = { exports: {} }$(comma) exports = module.exports;'; \
 	cat $(web_file_$(1)); echo; echo 'export default module.exports.default ?? module.exports;',echo 'export default null;')
 
-$(web_build)/assets.c: examples/dtssd/ui/embed.sh examples/dtssd/ui/ui.mk $(web_list) $(web_inputs)
+$(web_build)/assets.c: examples/dtssd/ui/embed.sh examples/dtssd/ui/ui.mk $(web_list) $(web_inputs) $(web_notice)
 	$(call say,EMBED examples/dtssd/web)
 	@mkdir -p $(@D)/files/lib
 	@$(foreach l,$(web_libraries),{ $(call web_module,$(l)); } >$(@D)/files/lib/$(l).js &&) :
-	@{ echo 'The web UI is part of libdtss, which has the MIT licence. The licences of its libraries follow.'; \
-		for file in $(web_licences); do printf '\n==== %s ====\n\n' "$$(basename "$${file%/*}")"; cat "$$file"; done; \
-	} >$(@D)/files/lib/licences.txt
+	@cp $(web_notice) $(@D)/files/lib/licences.txt
 	$(quiet)sh $< examples/dtssd/web $(@D)/files >$@
 
 $(web_build)/assets.o: $(web_build)/assets.c examples/dtssd/ui/assets.h

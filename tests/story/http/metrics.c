@@ -109,6 +109,23 @@ START_TEST(each_is_described_and_the_alerts_rest_on_them)
 }
 END_TEST
 
+START_TEST(the_dashboard_uses_only_existing_metrics)
+{
+	char *dashboard = page_read("examples/dtssd/grafana.json"), name[64], type[80];
+	size_t count = 0;
+
+	cluster_open(&c, NULL);
+	scrape();
+	for (const char *at = dashboard; (at = next_name(at, name)); count++) {
+		snprintf(type, sizeof type, "# TYPE %s ", name);
+		ck_assert_msg(strstr(reply.body, type) != NULL, "grafana.json uses %s, which does not exist", name);
+	}
+	ck_assert_uint_gt(count, 20);
+	free(dashboard);
+	close_all();
+}
+END_TEST
+
 START_TEST(prometheus_has_nothing_to_say_against_them)
 {
 	char command[512], path[128];
@@ -143,6 +160,7 @@ Suite *suite_story_metrics(void)
 
 	tcase_add_test(t, numbers_follow_what_happens);
 	tcase_add_test(t, each_is_described_and_the_alerts_rest_on_them);
+	tcase_add_test(t, the_dashboard_uses_only_existing_metrics);
 	tcase_add_test(t, prometheus_has_nothing_to_say_against_them);
 	suite_add_tcase(s, t);
 	return s;
