@@ -105,9 +105,14 @@ cluster_close() {
 
 me=cluster
 cluster_open "${1:-build}"
+sh "$(dirname "$0")/samples.sh" "$dtss" || fail 'cannot submit the sample work'
 cat <<END
-A scheduler and three agents with four slots each are running. Press Ctrl-C to stop them.
-Try these commands in another shell:
+A scheduler and three agents with four slots each are running sample work. Press Ctrl-C to stop them.
+Watch it in a browser:
+
+    $DTSS_URL/
+
+Or try these commands in another shell:
 
     export DTSS_URL=$DTSS_URL PATH=$build:\$PATH
     dtss workers
