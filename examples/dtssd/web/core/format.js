@@ -89,7 +89,7 @@ export function relative(time) {
   const s = Math.floor(Math.abs(ms) / 1000);
   if (s < 1 || (ms > 0 && s < 5)) return "just now";
   const [size, unit] = s < 60 ? [1, "s"] : s < 3600 ? [60, "m"] : s < 172800 ? [3600, "h"] : [86400, "d"];
-  const amount = `${Math.floor(s / size)}${unit}`;
+  const amount = `${ms > 0 ? Math.floor(s / size) : Math.round(s / size)}${unit}`;
   return ms > 0 ? `${amount} ago` : `in ${amount}`;
 }
 

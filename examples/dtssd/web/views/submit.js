@@ -68,7 +68,7 @@ const INPUTS = {
   },
   tags: {
     label: "Required tags",
-    hint: "The worker needs all of them. Separate them with commas.",
+    hint: "Separated by commas, such as gpu, linux.",
     parse: (text) => text.split(/[\s,]+/).filter(Boolean),
   },
   cwd: { label: "Working directory", hint: "On the worker (default: a new directory)." },

@@ -74,7 +74,7 @@ async function applyToOne(name, task, signal) {
   const response = await post(`/tasks/${task.id}/${name}`);
   if (!signal.aborted && name === "retry") location.hash = href.task(response.id);
   if (!signal.aborted && name === "remove") location.replace(href.tasks());
-  return `${past} task ${task.id}${name === "retry" ? ` as task ${response.id}` : ""}.`;
+  return `${past} task ${task.id}${response.id !== task.id ? ` as task ${response.id}` : ""}.`;
 }
 
 /**

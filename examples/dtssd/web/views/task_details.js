@@ -70,7 +70,10 @@ function attemptMoment(page, attempt, readySince) {
       null,
       `Waited ${duration(millis(began) - millis(readySince))}`,
       attempt.started_at && [ended ? ", ran " : ", running for ", elapsed(attempt.started_at, attempt.ended_at)],
-      attempt.worker && [" on ", h("a", { href: href.worker(attempt.worker) }, attempt.worker)],
+      attempt.worker && [
+        attempt.started_at ? " on " : ", assigned to ",
+        h("a", { href: href.worker(attempt.worker) }, attempt.worker),
+      ],
     ),
     (lastLine || remark) && h("p.hint.mono.truncate", { title: attempt.detail }, lastLine || remark),
   );

@@ -36,7 +36,7 @@ const FIELDS = {
   worker: { label: "Worker" },
   name: { label: "Exact name" },
   key: { label: "Key" },
-  label: { label: "Label", example: "NAME or NAME=VALUE" },
+  label: { label: "Label", example: "team=data" },
   owner: { label: "Owner" },
 };
 
@@ -112,13 +112,18 @@ function searchField(page, redraw) {
     text = typing ? text : page.query.search || "";
   });
 
-  const label = "Search by name or ID";
   return () =>
     h(
       "form.search",
       { role: "search", onsubmit },
       icon("search"),
-      h("input", { type: "search", value: text, oninput, "aria-label": label, placeholder: label }),
+      h("input", {
+        type: "search",
+        value: text,
+        oninput,
+        "aria-label": "Search by name or ID",
+        placeholder: "Name or ID",
+      }),
     );
 }
 

@@ -21,7 +21,7 @@ function controls(page, { id, attempts = [], one_output: merged }, { attempt, st
     attempts.length > 1 &&
       h(
         "select.small",
-        { "aria-label": "Attempt", value: page.query.attempt || "", onchange },
+        { "aria-label": "Attempt", value: page.query.attempt || attempt < attempts.length ? attempt : "", onchange },
         h("option", { key: "", value: "" }, "Latest attempt"),
         attempts.map((each) => h("option", { key: each.attempt, value: each.attempt }, `Attempt ${each.attempt}`)),
       ),
@@ -88,10 +88,14 @@ export function outputCard(page, current) {
   const root = element("div.stack");
   /** @type {Shown | null} */
   let shown = null;
+  let { query } = page;
 
   const load = async () => {
     const { id, attempts = [] } = current();
-    const attempt = Number(page.query.attempt) || attempts.length;
+    // A new attempt must not replace the output that the reader has scrolled to or selected.
+    const reading = shown && query === page.query && !shown.log.isFollowing() && shown.attempt;
+    const attempt = Number(page.query.attempt) || reading || attempts.length;
+    query = page.query;
     const sizeOf = (/** @type {string} */ stream) => readTail(id, { attempt, stream, bytes: 0 }, page.signal);
     if (shown && shown.attempt === attempt && shown.stream === (page.query.stream || shown.stream) && shown.final)
       return shown;

@@ -185,6 +185,23 @@ function advice({ task, explanation: { why } }) {
   );
 }
 
+/**
+ * A name that fits on a button.
+ * @param {Task} task
+ */
+function shortName(task) {
+  return task.name && taskName(task).length <= 24 ? taskName(task) : `task ${task.id}`;
+}
+
+/**
+ * How the root cause relates to the task.
+ * @param {Task} task @param {Task} root
+ */
+function relation(task, root) {
+  if (task.culprit) return FAILURES.includes(root.state) ? "Failed dependency" : "Dependency";
+  return root.array_of === task.id ? "First failed index" : "Waiting for";
+}
+
 /** @param {Page} page @param {Diagnosis} diagnosis */
 function rootCause(page, { own, root, via }) {
   if (!root)
@@ -193,15 +210,7 @@ function rootCause(page, { own, root, via }) {
       h("p", null, `The dependency, task ${own.task.culprit}, was removed, or your role may not read it.`)
     );
   const { task } = root;
-  const name = taskName(task);
-  const short = name.length > 24 ? `task ${task.id}` : name;
-  const role = own.task.culprit
-    ? FAILURES.includes(task.state)
-      ? "Failed dependency"
-      : "Dependency"
-    : own.task.indices && own.task.indices.failed
-      ? "First failed index"
-      : "Waiting for";
+  const short = shortName(task);
   const action =
     task.state === "held"
       ? taskButton("release", task, page.signal, { label: `Release ${short}`, kind: "primary" })
@@ -214,7 +223,7 @@ function rootCause(page, { own, root, via }) {
     h(
       "div.row",
       null,
-      h("span.muted", null, role),
+      h("span.muted", null, relation(own.task, task)),
       taskLink(task),
       stateBadge(task.state),
       via.length > 0 && h("span.muted", null, `through ${plural(via.length, "other task")}`),
@@ -235,13 +244,19 @@ function rootCause(page, { own, root, via }) {
 
 /** @param {Page} page @param {Diagnosis} diagnosis */
 export function whyPanel(page, diagnosis) {
-  const { own } = diagnosis;
-  const stuck = STUCK.includes(own.explanation.why);
+  const { own, root } = diagnosis;
+  const stuck = STUCK.includes((root || own).explanation.why);
+  const failed = own.task.culprit && root && FAILURES.includes(root.task.state) && root.task;
   const tone = stuck || own.task.culprit ? "warn" : TONES[own.task.state];
   return h(
     `section.why.card.tone-${tone}`,
     { "aria-label": "Explanation" },
-    h("div.why-headline", null, icon(stuck ? "warning" : own.task.state), h("h2", null, headline(own))),
+    h(
+      "div.why-headline",
+      null,
+      icon(stuck ? "warning" : own.task.state),
+      h("h2", null, failed ? `Skipped because ${shortName(failed)} failed` : headline(own)),
+    ),
     h("div.why-body", null, particulars(own), lastLines(own), advice(own), rootCause(page, diagnosis)),
   );
 }

@@ -324,6 +324,8 @@ export default function tasks(page) {
   const load = async () => {
     const loading = list;
     if (await loading.load(pinned)) view.refresh();
+    // A selected task can be removed by somebody else.
+    selection.ids.forEach((id) => list.rows.some((task) => task.id === id) || selection.ids.delete(id));
     return loading;
   };
   /** @type {{refresh: () => void, redraw: () => void}} */
