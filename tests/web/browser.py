@@ -49,7 +49,7 @@ class Page:
 
     def __init__(self, driver):
         self.driver = driver
-        self.allowed = []
+        self.allowed = [r"/result - .* status of 404"]  # The API reports a task without a result as 404.
         self.errors = []
         self.home = driver.current_window_handle
         self.new_tab()

@@ -2,17 +2,9 @@
 """The task page and the submit form."""
 import subprocess
 
-import pytest
-
 from cluster import BUILD
 
 MARKUP = "<img src=x onerror=alert(1)>"
-
-
-@pytest.fixture(autouse=True)
-def allow_missing_results(page):
-    """The API reports a task without a result as 404, which Chromium logs."""
-    page.allow(r"/result - .* status of 404")
 
 
 def card(title):
@@ -87,6 +79,11 @@ def test_failed_array_shows_a_failed_index(cluster, page):
     assert "bad shard" in page.find(".root-cause", "shard [3]").text
     page.click("a", "List the indices")
     page.wait(lambda: len(page.all("tbody tr")) == 4)
+    page.click("a", "Clear all")
+    page.wait(lambda: len(page.all("tbody tr")) == 1)
+    page.click("button", "Filters")
+    page.type("select[name=indices]", "Shown")
+    page.wait(lambda: len(page.all("tbody tr")) == 5)
 
 
 def test_hold_release_cancel_and_remove(cluster, page):

@@ -121,6 +121,19 @@ def test_action_on_all_matches_covers_exactly_the_counted_tasks(cluster, page):
     assert states(cluster) == ["cancelled"] * 70 + ["held"] * 2
 
 
+def test_retry_of_all_matches_takes_only_failures(cluster, page):
+    cluster.wait_state(cluster.submit(), "succeeded")
+    failed = cluster.submit("exit 1")
+    cluster.wait_state(failed, "failed")
+    page.open(cluster, "#/tasks?indices=yes")
+    page.click("thead input")
+    page.click("button", "Select all matches")
+    page.click(".selection button", "Retry")
+    page.click("dialog button", "Retry 1 task")
+    page.find(ROWS, f"Retried as #{failed + 1}")
+    assert len(states(cluster)) == 3
+
+
 def test_live_update_keeps_the_selection_and_the_confirmation(cluster, page):
     first, second, third, fourth = submit_many(cluster, 4, hold=True)
     page.open(cluster, "#/tasks?state=held")

@@ -61,7 +61,12 @@ export const OPERATIONS = {
 
 /** @param {string} name @param {Task} task */
 export function allows(name, task) {
-  return can("submit") && OPERATIONS[name].states.includes(task.state) && !(name === "retry" && task.retried_by);
+  const runningArray = name === "hold" && task.state === "running" && Boolean(task.indices);
+  return (
+    can("submit") &&
+    (runningArray || OPERATIONS[name].states.includes(task.state)) &&
+    !(name === "retry" && task.retried_by)
+  );
 }
 
 /** @param {string} name @param {Task} task @param {AbortSignal} signal Aborted if the reader has left the page. */

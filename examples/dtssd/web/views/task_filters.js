@@ -47,7 +47,8 @@ const FIELDS = {
 export function apiFilters(query) {
   const filters = Object.fromEntries(Object.entries(query).filter(([name, value]) => value && name !== "after"));
   // An array stands for its indices, except where the reader asks for the tasks that really run.
-  return filters.array || filters.worker || filters.ids ? filters : { indices: "no", ...filters };
+  const { indices = filters.array || filters.worker || filters.ids ? "yes" : "no" } = filters;
+  return { ...filters, indices: indices === "yes" ? "" : indices };
 }
 
 /** @param {string} value */

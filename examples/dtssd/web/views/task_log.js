@@ -138,10 +138,14 @@ export class Log {
     this.scrollToEnd();
   }
 
+  /** @returns {Promise<void>} */
   async loadEarlier() {
     const before = this.start;
-    const { data, offset } = fromLineStart(await this.read({ before }));
+    const tail = await this.read({ before });
     if (before !== this.start) return;
+    // A short response begins just after output that was not stored. The next one crosses that gap.
+    const atGap = tail.offset > 0 && tail.data.length > 0 && tail.data.length < CHUNK_BYTES;
+    const { data, offset } = atGap ? tail : fromLineStart(tail);
     const missing = before - offset - data.length;
     const node = element(
       "div",
@@ -158,6 +162,7 @@ export class Log {
     }
     // Show the end of the added part, just above what was the first line.
     this.node.scrollTop = node.offsetHeight - this.node.clientHeight / 2;
+    if (atGap) await this.loadEarlier();
   }
 
   async jumpToEnd() {

@@ -135,8 +135,11 @@ class Selection {
       .split(",")
       .filter((given) => states.includes(given))
       .join();
-    if ((filters.state && !state) || ((filters.since || filters.until) && !isFinished(states[0]))) return null;
-    return { ...filters, state };
+    if (filters.state && !state) return null;
+    if (isFinished(states[0])) return { ...filters, state, all: "yes" };
+    // The operations on unfinished tasks take neither these filters nor `indices`.
+    if (filters.since || filters.until || filters.retried === "yes") return null;
+    return { ...filters, state, all: "yes", retried: "", indices: "" };
   }
 
   /**
@@ -153,7 +156,9 @@ class Selection {
       .filter((key) => query[key] && key !== "after")
       .map((key) => describeFilter(key, query[key]));
     const which =
-      name === "retry" && !query.state ? "failed, expired and quarantined tasks" : "tasks whose state allows it";
+      name === "retry" && !query.state && !query.ids
+        ? "failed, expired and quarantined tasks"
+        : "tasks whose state allows it";
     return `This applies to all ${which}, on all pages. ${filters.length > 0 ? `${filters.join("; ")}.` : "No filter is set."}`;
   }
 
