@@ -90,6 +90,25 @@
 #define AWAY_MS_DEFAULT 600000        /* an upgrade, or a reboot */
 #define ORPHAN_MS_DEFAULT 3600000     /* somebody notices that the scheduler died, and starts it again */
 
+/* event streams */
+#define STREAMS_MAX 1000            /* open at once: one for each browser of a large team */
+#define STREAM_TICK_MS 100          /* New events are collected so long, and then written together. */
+#define STREAM_COALESCE_MS 500      /* between two "changed" messages */
+#define STREAM_KEEP_ALIVE_MS 10000  /* well below the read timeout of a proxy */
+#define STREAM_RETRY_MS "1000"      /* A browser waits so long before it reconnects. */
+#define STREAM_END_MS 200           /* for the last message; less than HANDOVER_MS */
+#define STREAM_SLOW_END_MS 30000    /* likewise, for a slow reader */
+#define STREAM_PEER_MS 300000       /* A peer that acknowledges nothing for so long is gone. */
+#define STREAM_WRITE_BYTES 65536    /* of one turn, but for its last event */
+#define STREAM_SOCKET_BYTES 131072  /* the send buffer of the socket */
+#define STREAM_PAGE_EVENTS 4096     /* read from the store at once */
+#define STREAM_CACHE_BYTES 33554432 /* of the pages that the streams share */
+#define STREAM_CACHE_PAGES 128      /* likewise; a lookup examines each of them */
+#define STREAM_BUSY_EVENTS 1000     /* a second: the scheduler is busy from this rate on, */
+#define STREAM_BUSY_MS 1000         /* and for so long afterwards */
+#define STREAM_BUSY_PERCENT 4       /* of its time is then for the streams */
+#define STREAM_QUIET_PERCENT 50     /* otherwise */
+
 /* a member of a cluster */
 #define LEADER_HEADER                                                                                                  \
 	"Dtss-Leader" /* this scheduler does not lead and did nothing; the value is the leader's URL or "none" */

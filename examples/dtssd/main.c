@@ -21,6 +21,7 @@
 #include "dtssd/leave.h"
 #include "dtssd/link/file_watch.h"
 #include "dtssd/link/links.h"
+#include "dtssd/events/feed.h"
 #include "dtssd/http/listen.h"
 #include "dtssd/machine.h"
 #include "dtssd/http/mail.h"
@@ -366,6 +367,8 @@ static int idle_ms(const struct dtssd *d)
 		next = d->server.connections.due_ns;
 	if (links_next_ns(d->server.links) < next)
 		next = links_next_ns(d->server.links);
+	if (feed_next_ns(&d->server) < next)
+		next = feed_next_ns(&d->server);
 	if (d->stop_ns && d->stop_ns < next)
 		next = d->stop_ns;
 	if (next <= d->server.now.mono_ns || d->server.resumed)

@@ -9,6 +9,7 @@
 #include "dtssd/api/metrics.h"
 #include "dtssd/auth/auth.h"
 #include "dtssd/cluster/cluster.h"
+#include "dtssd/events/feed.h"
 #include "dtssd/link/identity.h"
 #include "dtssd/store/sql_outbox.h"
 
@@ -74,6 +75,7 @@ static void sweep_list(struct server *s, struct exchange *first)
 void server_sweep(struct server *s)
 {
 	api_link_sweep(s);
+	feed_step(s);
 	if (s->now.mono_ns < s->due_ns && !s->stopping && !s->standby)
 		return;
 	s->due_ns = DTSS_NEVER;
@@ -202,6 +204,7 @@ void server_answers(struct server *s)
 	}
 	while (dtss_node_event(s->node, &event) == 1) {
 		incidents_event(s, &event);
+		feed_event(s, &event);
 		if (event.task)
 			server_touch(s, event.task);
 	}

@@ -15,6 +15,7 @@
 struct auth;
 struct caller;
 struct exchange;
+struct feed;
 struct links;
 struct outboxes;
 struct follower;
@@ -51,6 +52,7 @@ struct server {
 	const struct dtss_config *sched; /* the settings of its engine; 0: the default */
 	const char *hosts;               /* names that a Host may have; NULL: none but localhost and addresses */
 	const char *trace;               /* where the node records; NULL: it does not */
+	struct feed *feed;               /* the event streams; NULL: none is open */
 	struct past *past;               /* a look into it that is under way; or NULL */
 	struct metrics *metrics;
 	struct series *series;         /* see summary/series.c */
@@ -108,7 +110,7 @@ struct exchange {
 	size_t body_len;
 	size_t body_cap;
 	int admitted;  /* its head has been looked at */
-	int delegated; /* It reads a dependency for a worker's attempt. That was authorised at submission. */
+	int delegated; /* Its requests have no principal: a dependency of an attempt, or the events of all streams. */
 	int begun;     /* the handler was called */
 	int suspended;
 	uint64_t left_round; /* in which it was left to be called again, or suspended; 0: it was not */

@@ -47,6 +47,17 @@ enum dtss_right {
 /* A principal also has the worker names that continue its own name with this mark, such as "web~2". */
 #define DTSS_WORKER_SUFFIX_MARK '~'
 
+/* The task and the worker of an event. A string is empty if there is none, or if the object no longer exists. */
+struct dtss_event_info {
+	const char *name; /* of the task, as are the next four */
+	const char *queue;
+	const char *group;
+	const char *schedule;
+	const char *owner;
+	const char *worker;
+	uint64_t array; /* the ID of the array whose index the task is; 0: none */
+};
+
 struct dtss_schedule;
 struct dtss_worker_view;
 
@@ -62,6 +73,8 @@ DTSS_API int dtss_principal_may_worker(const struct dtss_principal *principal, u
 				       const struct dtss_worker_view *worker);
 DTSS_API int dtss_principal_may_schedule(const struct dtss_principal *principal, uint32_t right,
 					 const struct dtss_schedule *schedule);
+/* Returns 1 if the principal may read the event, or is NULL. */
+DTSS_API int dtss_principal_may_event(const struct dtss_principal *principal, const struct dtss_event_info *info);
 /* Removes the fields that the principal may not see. env has room for spec->env_count pairs, and may be spec->env. */
 DTSS_API void dtss_principal_redact(const struct dtss_principal *principal, struct dtss_task_spec *spec,
 				    struct dtss_pair *env);

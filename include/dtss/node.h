@@ -218,6 +218,8 @@ struct dtss_request {
 	const struct dtss_once *once;
 	/* Since 0.3: the client whose rights apply; a request beyond them fails with DTSS_E_DENIED. NULL: no restriction. */
 	const struct dtss_principal *principal;
+	/* Since 0.3. 1: EVENTS also looks up names, for dtss_node_answer_event(); not over a link. */
+	uint64_t describe;
 };
 
 /* Valid until the next call on the node. With result < 0 only problem is filled in. */
@@ -390,6 +392,9 @@ DTSS_API const struct dtss_task_view *dtss_node_answer_task(struct dtss_node *no
 /* The links of the i-th task of the answer that was handed out last, to SUBMIT, GET, LIST, FIND, EXPLAIN or RETRY. 0, or
  * DTSS_E_NOT_FOUND: it has no such task. */
 DTSS_API int dtss_node_answer_links(struct dtss_node *node, size_t i, struct dtss_task_links *ret_links);
+/* The names for the i-th event of the last response; valid as long as that response. NULL: there is no such event, or the
+ * request did not set describe. */
+DTSS_API const struct dtss_event_info *dtss_node_answer_event(struct dtss_node *node, size_t i);
 /* For a transport, before it hands a heartbeat to the node. Returns 0, and may add the principal's queues to the message, which
  * then points into room. DTSS_E_DENIED, DTSS_E_TOO_BIG: see ret_problem. DTSS_E_NOT_LEADER, DTSS_E_INVALID, DTSS_E_NOMEM. */
 DTSS_API int dtss_node_authorize_heartbeat(struct dtss_node *node, const struct dtss_principal *principal,

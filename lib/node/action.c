@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
+#include "node/access/access.h"
 #include "node/node.h"
 
 #define NODE_EVENTS_MIN 64
@@ -49,10 +50,12 @@ int node_actions(struct dtss_node *n, struct dtss_time now)
 		action.size = sizeof action;
 		if (node_engine_next_action(n, &action) != 1)
 			break;
-		if (action.type == DTSS_ACTION_SEND)
+		if (action.type == DTSS_ACTION_SEND) {
 			node_action_send(n, &action);
-		else
+		} else {
 			n->events[n->event_count++] = action.u.event;
+			node_access_note(n, &action.u.event);
+		}
 		count++;
 	}
 	if (count > 0)

@@ -117,7 +117,7 @@ struct dtss_node {
 	struct node_actors actors;
 	struct node_audit *audit;               /* NULL: there is no audit trail */
 	struct node_retention *retention;       /* NULL: everything is kept */
-	struct node_access_cache *access_cache; /* access/events.c; NULL until events are first filtered */
+	struct node_access_cache *access_cache; /* access/names.c; NULL until events are first filtered */
 	struct node_schedules schedules;
 	struct node_tokens tokens;
 	struct node_guests guests;

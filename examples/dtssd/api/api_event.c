@@ -4,136 +4,141 @@
 #include <arpa/inet.h>
 #include <stdio.h>
 #include <string.h>
+#include "dtssd/events/feed.h"
+#include "dtssd/events/line.h"
 
-/* What happened, a line of JSON each. Only what an event says is there: a worker's event has no task. */
-struct line {
-	struct dtss_event event;
-	const char *from; /* a task's state, or a worker's status; NULL: none */
-	const char *to;
-	const char *by;
-};
-
-#define TYPE_NAME(name, value, text) [value] = text,
-static const char *const type_names[] = { DTSS_EVENT_MAP(TYPE_NAME) };
-#undef TYPE_NAME
-static const struct json_words types = { type_names, DTSS_EVENT_TASK, sizeof type_names / sizeof type_names[0] };
-
-#define EVENT(member) JSON_AT(struct line, event.member)
-#define TOLD (JSON_ALWAYS | JSON_REQUIRED)
-
-static const struct json_field line_fields[] = {
-	{ .name = "seq",
-	  .kind = &kind_number,
-	  EVENT(seq),
-	  .flags = TOLD,
-	  .about = "Sequence number of the event; the sequence has no gaps" },
-	{ .name = "time", .kind = &kind_time_ms, EVENT(wall_ns), .flags = TOLD },
-	{ .name = "type", .kind = &kind_word, EVENT(type), .flags = TOLD, .words = &types },
-	{ .name = "task", .kind = &kind_number, EVENT(task) },
-	{ .name = "attempt", .kind = &kind_number, EVENT(attempt) },
-	{ .name = "fence", .kind = &kind_number, EVENT(fence), .about = "Fencing token of the attempt" },
-	{ .name = "worker",
-	  .kind = &kind_number,
-	  EVENT(worker),
-	  .about = "Number of the worker, as listed by GET /api/v2/workers" },
-	{ .name = "from",
-	  .kind = &kind_text,
-	  JSON_AT(struct line, from),
-	  .about = "Previous state of the task or previous status of the worker" },
-	{ .name = "to", .kind = &kind_text, JSON_AT(struct line, to) },
-	{ .name = "cause", .kind = &kind_word, EVENT(cause), .words = &json_causes },
-	{ .name = "by",
-	  .kind = &kind_text,
-	  JSON_AT(struct line, by),
-	  .about = "Client that requested the change; absent if the scheduler made it on its own" },
-};
-const struct json_shape api_event = { JSON_SHAPE("Event", line_fields, struct line), .tolerant = 1 };
-
-/* New tasks and new workers come from nowhere, and forgotten workers go there. */
-static const char *state_name(uint32_t type, uint32_t state)
-{
-	if (state == 0)
-		return NULL;
-	if (type == DTSS_EVENT_WORKER)
-		return dtss_worker_status_name(state);
-	return type == DTSS_EVENT_TASK || type == DTSS_EVENT_REMOVED ? dtss_task_state_name(state) : NULL;
-}
-
-static void write_line(struct text *t, const struct dtss_event *event, const char *actor)
-{
-	struct line line = { .event = *event, .by = actor };
-
-	line.from = state_name(event->type, event->from);
-	line.to = state_name(event->type, event->to);
-	text_begin(t);
-	json_write(t, &api_event, &line);
-	text_add(t, "\n", 1);
-}
+#define LAST_ID_HEADER "Last-Event-ID"
+#define AFTER_NONE UINT64_MAX
 
 struct event_query {
 	uint64_t after;
 	uint32_t limit;
+	uint32_t names;
+	uint32_t coalesce;
+	struct event_filter filter;
 };
 
 /* A number from the future may be another store's, so its reader has to begin anew, like one who is too far behind. */
-static void reply_gone(struct exchange *x)
+static void reply_gone(struct exchange *x, uint64_t after)
 {
 	const struct dtss_sched *sched = dtss_node_sched(x->server->node);
 	char expected[PROBLEM_EXPECTED_MAX] =
 		"a more recent event number, because the events after this one are no longer stored";
 	struct dtss_stats stats = { .size = sizeof stats };
-	struct event_query query = { 0 };
 	struct problem p = { 0 };
 
-	if (exchange_query(x, &query) != 0)
-		return;
 	if (sched)
 		dtss_sched_stats(sched, &stats);
-	if (sched && query.after > stats.seq)
+	if (sched && after > stats.seq)
 		snprintf(expected, sizeof expected, "at most %llu, the number of the latest event in this store",
 			 (unsigned long long)stats.seq);
 	problem_field(&p, DTSS_E_COMPACTED, "after", expected);
 	reply_problem(x, &p);
 }
 
+/* If the filter hides the last event, an anonymous event with its number tells the client where to continue. */
+static void write_events(struct text *t, struct dtss_node *node, const struct dtss_answer *answer,
+			 const struct event_filter *filter)
+{
+	for (size_t i = 0; i < answer->u.events.count; i++) {
+		const struct dtss_event *event = &answer->u.events.events[i];
+		const struct dtss_event_info *info = dtss_node_answer_event(node, i);
+		const struct dtss_event mark = { .seq = event->seq,
+						 .wall_ns = event->wall_ns,
+						 .type = DTSS_EVENT_VALUE };
+
+		if (!info || event_filter_matches(filter, event, info))
+			event_line(t, event, answer->u.events.actors[i], info);
+		else if (i + 1 == answer->u.events.count)
+			event_line(t, &mark, NULL, NULL);
+	}
+}
+
 static void events_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
 {
+	struct event_query query = { 0 };
 	struct text t = { 0 };
 
 	(void)index;
+	if (!x->connection || exchange_query(x, &query) != 0)
+		return;
 	if (answer->result == DTSS_E_COMPACTED) {
-		reply_gone(x);
+		reply_gone(x, query.after);
 		return;
 	}
 	if (answer->result != 0) {
 		reply_refusal(x, answer, NULL);
 		return;
 	}
-	for (size_t i = 0; i < answer->u.events.count; i++)
-		write_line(&t, &answer->u.events.events[i], answer->u.events.actors[i]);
-	/* none is an answer too */
+	write_events(&t, x->server->node, answer, &query.filter);
 	reply_text(x, MHD_HTTP_OK, "application/x-ndjson", answer->u.events.count ? t.bytes : strdup(""), t.len);
 }
 
 #define QUERY(member) .name = #member, JSON_AT(struct event_query, member)
+#define FILTER(member) .name = #member, JSON_AT(struct event_query, filter.member)
 static const struct json_field query_fields[] = {
 	{ QUERY(after), .kind = &kind_number, .max = JSON_INTEGER_MAX,
-	  .about = "Return the events after this sequence number (default: 0)" },
+	  .about = "Return the events after this sequence number (default: 0; for a stream, the latest event)" },
 	{ QUERY(limit), .kind = &kind_number, .min = 1, .max = DTSS_EVENTS_MAX,
-	  .about = "Maximum number of events to return (default: 10000)" },
+	  .about = "Maximum number of events to examine (default: 10000); not for a stream" },
+	{ FILTER(task), .kind = &kind_number, .min = 1, .max = JSON_INTEGER_MAX,
+	  .about = "Only the events of this task, or of this array and its indices" },
+	{ FILTER(group), .kind = &kind_text, .about = "Only the events of the tasks in this group" },
+	{ FILTER(queue), .kind = &kind_text, .about = "Only the events of the tasks in this queue" },
+	{ FILTER(schedule), .kind = &kind_text, .about = "Only the events of the tasks of this schedule" },
+	{ FILTER(worker), .kind = &kind_text,
+	  .about = "Only the events of the worker with this name, and of its attempts" },
+	{ QUERY(names), .kind = &kind_number, .max = 1,
+	  .about = "Set to 1 to add the names of tasks and workers; a filter or a stream implies it" },
+	{ QUERY(coalesce), .kind = &kind_number, .max = 1,
+	  .about = "Set to 1 for a stream that only reports that something has changed, at most twice a second" },
 };
 const struct json_shape api_event_query = { JSON_SHAPE("EventQuery", query_fields, struct event_query) };
 
+static void reply_invalid(struct exchange *x, const char *field, const char *expected)
+{
+	struct problem p = { 0 };
+
+	problem_field(&p, DTSS_E_INVALID, field, expected);
+	reply_problem(x, &p);
+}
+
+/* A browser repeats the whole URL when it reconnects, so the header takes precedence over the parameter. */
+static void open_stream(struct exchange *x, const struct event_query *query, const char *last_id)
+{
+	struct event_id after = event_id_latest(x->server->node);
+
+	if (query->after != AFTER_NONE)
+		after.seq = query->after;
+	if (query->limit)
+		reply_invalid(x, "limit", "no limit, because a stream has no last event");
+	else if (last_id && event_id_parse(last_id, &after) != 0)
+		reply_invalid(x, LAST_ID_HEADER,
+			      "the id of a message, such as 9f2c41d07ab3e655-3-1041; for a number, use after");
+	else
+		feed_open(x, &query->filter, (int)query->coalesce, &after);
+}
+
 void api_events(struct exchange *x)
 {
+	const char *accept = MHD_lookup_connection_value(x->connection, MHD_HEADER_KIND, MHD_HTTP_HEADER_ACCEPT);
+	const char *last_id = MHD_lookup_connection_value(x->connection, MHD_HEADER_KIND, LAST_ID_HEADER);
 	struct dtss_request request = { .type = DTSS_REQUEST_EVENTS };
-	struct event_query query = { 0, DTSS_EVENTS_MAX };
+	struct event_query query = { .after = AFTER_NONE };
 
 	if (exchange_query(x, &query) != 0)
 		return;
-	request.u.events.after = query.after;
-	request.u.events.limit = query.limit;
-	exchange_ask(x, &request, events_answered);
+	last_id = last_id && last_id[0] ? last_id : NULL;
+	if (accept && strcasestr(accept, "text/event-stream")) {
+		open_stream(x, &query, last_id);
+	} else if (query.coalesce || last_id) {
+		reply_invalid(x, last_id ? LAST_ID_HEADER : "coalesce", "a request with Accept: text/event-stream");
+	} else {
+		request.u.events.after = query.after == AFTER_NONE ? 0 : query.after;
+		request.u.events.limit = query.limit;
+		request.describe = query.names || event_filter_is_set(&query.filter);
+		exchange_ask(x, &request, events_answered);
+	}
 }
 
 const char *exchange_actor(const struct exchange *x, char *text, size_t cap)

@@ -131,7 +131,8 @@ static json_t *answer_of(const struct route *route)
 	if (route->handle == api_v1_workers)
 		return json_pack("{s:{s:o}}", "application/json", "schema", many(route->gives));
 	if (route->handle == api_events)
-		return json_pack("{s:{s:o}}", "application/x-ndjson", "schema", reference(route->gives));
+		return json_pack("{s:{s:o}, s:{s:{s:s}}}", "application/x-ndjson", "schema", reference(route->gives),
+				 "text/event-stream", "schema", "type", "string");
 	if (route->gives)
 		return json_pack("{s:{s:o}}", "application/json", "schema", reference(route->gives));
 	if (route->handle == api_openapi_get)

@@ -2,6 +2,7 @@
 #include <sys/socket.h>
 #include "dtssd/auth/caller.h"
 #include "dtssd/auth/session.h"
+#include "dtssd/events/feed.h"
 #include "dtssd/link/links.h"
 #include "dtssd/server.h"
 
@@ -33,6 +34,8 @@ static int session_ended(const struct exchange *x)
 static void sweep_exchange(const struct auth *a, struct exchange *x)
 {
 	if (may_finish(x) || (!session_ended(x) && (caller_check(a, x->caller) != AUTH_INVALID || became_admin(x))))
+		return;
+	if (feed_revoke(x))
 		return;
 	if (x->begun)
 		shutdown(x->peer->fd, SHUT_RDWR); /* Its handler ends it as it does when a client disconnects. */

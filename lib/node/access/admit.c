@@ -207,6 +207,7 @@ void node_access_run(struct dtss_node *n, struct dtss_time now, struct node_requ
 {
 	struct node_admission a = { .request = { .size = sizeof a.request, .type = request->type, .u = request->u } };
 
+	a.request.describe = request->describe;
 	if (request->type == DTSS_REQUEST_SCHEDULE)
 		node_access_schedule(n, now, r, request->u.schedule);
 	else if (request->type == DTSS_REQUEST_HEARTBEAT)

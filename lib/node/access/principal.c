@@ -146,6 +146,17 @@ int dtss_principal_may_worker(const struct dtss_principal *p, uint32_t right, co
 	return p->queue_count == 0;
 }
 
+int dtss_principal_may_event(const struct dtss_principal *p, const struct dtss_event_info *info)
+{
+	if (access_reads_all(p))
+		return 1;
+	if (p->role == DTSS_ROLE_WORKER)
+		return access_has_name(p, info->worker, strlen(info->worker));
+	if (p->role == DTSS_ROLE_READER)
+		return access_listed(p->queues, p->queue_count, info->queue);
+	return p->role == DTSS_ROLE_SUBMITTER && strcmp(info->owner, p->name) == 0;
+}
+
 /* The signal of a file trigger starts with "file:WORKER:". */
 static int access_watches(const struct dtss_principal *p, const char *signal)
 {

@@ -162,6 +162,7 @@ void node_request_run(struct dtss_node *n, struct dtss_time now, struct node_req
 		node_audit_read(n, r, request->u.audit);
 		return;
 	case DTSS_REQUEST_EVENTS:
+		r->describe = request->describe != 0;
 		node_watch_begin(n, r, request);
 		return;
 	default:
@@ -295,6 +296,8 @@ int dtss_node_request(struct dtss_node *node, struct dtss_time now, const struct
 		return DTSS_E_INVALID;
 	/* A link has one principal, which its server has authenticated. */
 	if (known.principal != NULL && (node->linked.wire != NULL || !access_is_valid(known.principal)))
+		return DTSS_E_INVALID;
+	if (known.describe != 0 && (node->linked.wire != NULL || known.type != DTSS_REQUEST_EVENTS))
 		return DTSS_E_INVALID;
 	return node_request(node, now, &known, NULL);
 }

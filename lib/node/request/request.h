@@ -96,6 +96,7 @@ struct node_request {
 	/* EVENTS */
 	uint64_t watch_after;
 	uint32_t watch_limit;
+	int describe;
 	/* LOG_READ */
 	struct dtss_log_chunk chunk;
 	struct node_steps *steps; /* NULL: it looks for none */

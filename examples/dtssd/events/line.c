@@ -1,0 +1,78 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtssd/events/line.h"
+
+#include "dtssd/server.h"
+
+/* The JSON of an event. A member that does not apply is left out. */
+struct line {
+	struct dtss_event event;
+	const char *from; /* a task's state, or a worker's status; NULL: none */
+	const char *to;
+	const char *by;
+	struct dtss_event_info info;
+};
+
+#define TYPE_NAME(name, value, text) [value] = text,
+static const char *const type_names[] = { DTSS_EVENT_MAP(TYPE_NAME) };
+#undef TYPE_NAME
+static const struct json_words types = { type_names, DTSS_EVENT_TASK, sizeof type_names / sizeof type_names[0] };
+
+#define EVENT(member) JSON_AT(struct line, event.member)
+#define INFO(member) .name = #member, .kind = &kind_text, JSON_AT(struct line, info.member)
+#define TOLD (JSON_ALWAYS | JSON_REQUIRED)
+
+static const struct json_field line_fields[] = {
+	{ .name = "seq",
+	  .kind = &kind_number,
+	  EVENT(seq),
+	  .flags = TOLD,
+	  .about = "Sequence number of the event; the sequence has no gaps" },
+	{ .name = "time", .kind = &kind_time_ms, EVENT(wall_ns), .flags = TOLD },
+	{ .name = "type", .kind = &kind_word, EVENT(type), .flags = TOLD, .words = &types },
+	{ .name = "task", .kind = &kind_number, EVENT(task) },
+	{ .name = "attempt", .kind = &kind_number, EVENT(attempt) },
+	{ .name = "fence", .kind = &kind_number, EVENT(fence), .about = "Fencing token of the attempt" },
+	{ .name = "worker",
+	  .kind = &kind_number,
+	  EVENT(worker),
+	  .about = "Number of the worker, as listed by GET /api/v2/workers" },
+	{ .name = "from",
+	  .kind = &kind_text,
+	  JSON_AT(struct line, from),
+	  .about = "Previous state of the task or previous status of the worker" },
+	{ .name = "to", .kind = &kind_text, JSON_AT(struct line, to) },
+	{ .name = "cause", .kind = &kind_word, EVENT(cause), .words = &json_causes },
+	{ .name = "by",
+	  .kind = &kind_text,
+	  JSON_AT(struct line, by),
+	  .about = "Client that requested the change; absent if the scheduler made it on its own" },
+	{ INFO(name), .about = "Name of the task. This and the following members need names=1, a filter or a stream" },
+	{ INFO(queue) },
+	{ INFO(group) },
+	{ INFO(schedule) },
+	{ .name = "worker_name", .kind = &kind_text, JSON_AT(struct line, info.worker) },
+};
+const struct json_shape api_event = { JSON_SHAPE("Event", line_fields, struct line), .tolerant = 1 };
+
+/* New tasks and new workers come from nowhere, and forgotten workers go there. */
+static const char *state_name(uint32_t type, uint32_t state)
+{
+	if (state == 0)
+		return NULL;
+	if (type == DTSS_EVENT_WORKER)
+		return dtss_worker_status_name(state);
+	return type == DTSS_EVENT_TASK || type == DTSS_EVENT_REMOVED ? dtss_task_state_name(state) : NULL;
+}
+
+void event_line(struct text *t, const struct dtss_event *event, const char *actor, const struct dtss_event_info *info)
+{
+	struct line line = { .event = *event, .by = actor };
+
+	if (info)
+		line.info = *info;
+	line.from = state_name(event->type, event->from);
+	line.to = state_name(event->type, event->to);
+	text_begin(t);
+	json_write(t, &api_event, &line);
+	text_add(t, "\n", 1);
+}
