@@ -82,4 +82,13 @@
 #define PORT_COUNT 20            /* of so many; else any */
 #define COMMAND_TEXT_MAX 4096    /* of a command line that is shown */
 
+#define EVENTS_TAIL 20           /* events that dtss events prints by default */
+#define EVENTS_SEARCH_MAX 100000 /* of the latest events are searched for them: a few seconds at most */
+#define EVENTS_RANGE_MIN 256     /* events in the first request; a page with fewer has reached the end of the log */
+#define EVENTS_POLL_MS 200       /* between two requests at the end of the log */
+#define TOP_INTERVAL_MS 2000     /* between two samples */
+#define TOP_INTERVAL_MS_MIN 100
+#define TOP_INTERVAL_MS_MAX 3600000
+#define TOP_SCREEN_BYTES 65536
+
 #endif

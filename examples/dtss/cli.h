@@ -145,7 +145,10 @@ int command_task_verb(struct cli *cli);   /* cancel, retry, hold, release */
 int command_worker_verb(struct cli *cli); /* drain, cordon, uncordon */
 int command_drain(struct cli *cli);
 int command_workers(struct cli *cli);
+const char *worker_status_text(const json_t *worker, char *buf, size_t cap); /* such as "online,draining" */
 int command_stats(struct cli *cli);
+int command_events(struct cli *cli);
+int command_top(struct cli *cli);
 int command_cluster_status(struct cli *cli);
 int command_audit(struct cli *cli);
 int command_states(struct cli *cli);

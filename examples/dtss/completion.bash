@@ -7,7 +7,7 @@ _dtss_options() {
 	dtss $1 --help 2>/dev/null | sed -n 's/^  \(-[a-z], \)\{0,1\}\(--[a-z-]*\).*/\2/p'
 }
 
-_dtss_commands='run submit ls show logs result step wait why cancel retry hold release rm workers drain cordon uncordon stats cluster token audit states graph rehearse workflow group cron schedule signal outbox ui up down store'
+_dtss_commands='run submit ls show logs result step wait why events top cancel retry hold release rm workers drain cordon uncordon stats cluster token audit states graph rehearse workflow group cron schedule signal outbox ui up down store'
 # The second words of commands that have two.
 _dtss_seconds() {
 	case $1 in
@@ -66,6 +66,7 @@ _dtss() {
 	--cause) COMPREPLY=($(compgen -W "$_dtss_causes" -- "$word")) && return ;;
 	--worker) COMPREPLY=($(compgen -W "$(dtss workers 2>/dev/null | cut -f1)" -- "$word")) && return ;;
 	--group | --after-group) COMPREPLY=($(compgen -W "$(dtss group ls 2>/dev/null | cut -f1)" -- "$word")) && return ;;
+	--schedule) COMPREPLY=($(compgen -W "$(dtss schedule ls 2>/dev/null | cut -f1)" -- "$word")) && return ;;
 	--columns | --sort) COMPREPLY=($(compgen -W "$_dtss_columns" -- "$word")) && return ;;
 	--file | -f | --lines | --path | --token-file | --ca | --client-cert | --client-key | --cwd | --config | --secrets-dir) COMPREPLY=($(compgen -f -- "$word")) && return ;;
 	esac

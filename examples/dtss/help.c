@@ -16,7 +16,7 @@ static const struct {
 	const char *commands; /* in display order; "schedule" stands for all of its subcommands */
 } topics[] = {
 	{ "Run", "run submit wait step outbox" },
-	{ "Inspect", "ls show logs result why ui states" },
+	{ "Inspect", "ls show logs result why events top ui states" },
 	{ "Control", "cancel retry hold release rm" },
 	{ "Schedules", "schedule cron signal" },
 	{ "Workflows", "graph rehearse group workflow" },
@@ -105,6 +105,13 @@ static const struct option_group filter_groups[] = {
 	{ NULL, NULL },
 };
 
+static const struct option_group event_groups[] = {
+	{ "Filters (an event must match all that you give)", "task group queue schedule worker" },
+	{ "Output", "follow tail after json interval" },
+	{ "Connection", CONNECTION },
+	{ NULL, NULL },
+};
+
 /* These commands accept the connection options like all others, but do not talk to a scheduler that they name. */
 static const struct option_group local_groups[] = {
 	{ "Agent", "slots tags resource users secrets-dir" },
@@ -135,6 +142,8 @@ const struct option_group *help_groups_for(const struct command *command)
 		return task_groups;
 	if (command->run == command_store)
 		return store_groups;
+	if (command_is_among(command, "events top"))
+		return event_groups;
 	if (command_is_among(command, FILTER_COMMANDS))
 		return filter_groups;
 	return command_is_among(command,

@@ -71,6 +71,15 @@ static const char *queues_text(char *buf, size_t cap, const json_t *worker)
 	return queues ? join(buf, cap, queues) : "(all)";
 }
 
+const char *worker_status_text(const json_t *worker, char *buf, size_t cap)
+{
+	snprintf(buf, cap, "%s%s%s%s", task_text(worker, "status"),
+		 json_is_true(json_object_get(worker, "draining")) ? ",draining" : "",
+		 json_is_true(json_object_get(worker, "cordoned")) ? ",cordoned" : "",
+		 json_is_true(json_object_get(worker, "stopping")) ? ",stopping" : "");
+	return buf;
+}
+
 int command_workers(struct cli *cli)
 {
 	struct table t = { cli,
@@ -91,10 +100,7 @@ int command_workers(struct cli *cli)
 	if (any_has_queues(json_object_get(call.json, "workers")))
 		t.columns = 9;
 	json_array_foreach (cli->json ? NULL : json_object_get(call.json, "workers"), i, worker) {
-		snprintf(status, sizeof status, "%s%s%s%s", task_text(worker, "status"),
-			 json_is_true(json_object_get(worker, "draining")) ? ",draining" : "",
-			 json_is_true(json_object_get(worker, "cordoned")) ? ",cordoned" : "",
-			 json_is_true(json_object_get(worker, "stopping")) ? ",stopping" : "");
+		worker_status_text(worker, status, sizeof status);
 		number_text(used, sizeof used, task_number(worker, "used"));
 		number_text(slots, sizeof slots, task_number(worker, "max_tasks"));
 		task_span(worker, "last_seen_at", NULL, seen, sizeof seen);

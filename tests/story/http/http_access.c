@@ -142,6 +142,7 @@ static const struct access_case {
 	{ "GET", V2 "/audit", NULL, NULL, MANAGERS },
 	{ "GET", V2 "/link", NULL, NULL, "LL LL LL LL LL LL" }, /* L: admitted, but the request is no upgrade */
 	{ "GET", V2 "/events", NULL, NULL, EVERYBODY },
+	{ "GET", V2 "/events?queue=default", NULL, NULL, EVERYBODY },
 	{ "GET", V2 "/stats", NULL, NULL, "YY YY YY YY YY DD" },
 	{ "GET", V2 "/stats/series", NULL, NULL, MANAGERS },
 	{ "GET", V2 "/queues", NULL, NULL, "YY YY YY YY YY DD" },

@@ -30,7 +30,10 @@ def write_large_files() -> None:
 
 def defaults(site: Installation) -> None:
     plain_proxy(site)
+    stream = site.start('curl -sNH "Accept: text/event-stream" "$DTSS_URL/api/v2/events?after=0&task=1" >events')
     check_streaming(site)
+    eventually(lambda: '"to":"succeeded"' in read("events"), "the last event of the task in the open stream")
+    require(stream.poll() is None, "the event stream has ended")
     write_large_files()
     site.run("dtss submit --hold --lines lines >ids; wc -l <ids", "1500\n")
     site.run("dtss run -- wc -l <lines", "1500\n")

@@ -1,0 +1,226 @@
+/* SPDX-License-Identifier: MIT */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <time.h>
+#include <unistd.h>
+#include "common/units.h"
+#include "dtss/cli.h"
+#include "dtss/client/again.h"
+#include "dtss/output/table.h"
+#include "dtss/tasks/filter.h"
+#include "dtss/tasks/view.h"
+
+/* dtss top. It changes no mode of the terminal, so nothing has to be restored when a signal ends it. */
+#define NUMBER_MAX 24
+#define FIXED_LINES 10 /* all lines but the rows of the two tables, and the line of the cursor */
+#define ROWS_MIN 2
+
+struct top {
+	struct cli *cli;
+	struct call call;
+	json_t *stats, *queues, *workers;
+	json_t *earlier; /* the statistics of the sample before; NULL: there is none */
+	uint64_t sampled_ns, earlier_ns;
+};
+
+/* Adds up members of an object; names is a list such as "ready held". */
+static json_int_t sum(const json_t *object, const char *names)
+{
+	json_int_t total = 0;
+	char name[NUMBER_MAX];
+
+	for (int len; sscanf(names, "%23s%n", name, &len) == 1; names += len)
+		total += json_integer_value(json_object_get(object, name));
+	return total;
+}
+
+#define WAITING "blocked held delayed"
+#define RUNNING "leased running"
+#define FAILED "failed expired quarantined"
+
+/* Returns 0, or -1 after printing an error. */
+static int fetch(struct top *t, const char *path, json_t **value)
+{
+	if ((t->cli->terminal ? call_persist : call_ask)(t->cli, &t->call, "GET", path, NULL) != 0) {
+		if (t->call.status == 404)
+			say("scheduler at %s is older than this dtss and does not list its queues", t->cli->url);
+		else if (t->call.status)
+			call_tell(t->cli, &t->call);
+		return -1;
+	}
+	json_decref(*value);
+	*value = json_incref(t->call.json);
+	return 0;
+}
+
+static int sample(struct top *t)
+{
+	json_decref(t->earlier);
+	t->earlier = json_incref(t->stats);
+	t->earlier_ns = t->sampled_ns;
+	if (fetch(t, "/queues?limit=1000", &t->queues) != 0 || fetch(t, "/workers", &t->workers) != 0 ||
+	    fetch(t, "/stats", &t->stats) != 0)
+		return -1;
+	t->sampled_ns = dtss_now().mono_ns;
+	return 0;
+}
+
+/* The totals of a principal with queues begin again at each restart. */
+static double rate(const struct top *t, const char *names)
+{
+	const json_int_t more =
+		sum(json_object_get(t->stats, "totals"), names) - sum(json_object_get(t->earlier, "totals"), names);
+
+	return more > 0 ? (double)more * 1e9 / (double)(t->sampled_ns - t->earlier_ns) : 0;
+}
+
+static void print_summary(const struct top *t)
+{
+	const json_t *live = json_object_get(t->stats, "live");
+	const time_t now = time(NULL);
+	struct tm local;
+	char clock[16] = "";
+
+	if (localtime_r(&now, &local))
+		(void)strftime(clock, sizeof clock, "%H:%M:%S", &local);
+	output_printf(stdout, "%s  %s%s\n", clock, t->cli->url, t->cli->terminal ? "  (press Ctrl-C to quit)" : "");
+	printf("Tasks: %lld ready, %lld running, %lld waiting\n", (long long)sum(live, "ready"),
+	       (long long)sum(live, RUNNING), (long long)sum(live, WAITING));
+	if (t->earlier)
+		printf("Per second: %.1f submitted, %.1f succeeded, %.1f failed\n", rate(t, "submitted"),
+		       rate(t, "succeeded"), rate(t, FAILED));
+	else
+		puts("Per second: measuring");
+}
+
+/* ---- the tables ---- */
+
+struct row {
+	const json_t *object;
+	json_int_t weight; /* The heaviest row comes first. */
+};
+
+static int compare_rows(const void *left, const void *right)
+{
+	const struct row *a = left, *b = right;
+
+	if (a->weight != b->weight)
+		return a->weight > b->weight ? -1 : 1;
+	return strcmp(task_text(a->object, "name"), task_text(b->object, "name"));
+}
+
+static json_int_t queue_weight(const json_t *queue)
+{
+	return sum(json_object_get(queue, "tasks"), "ready " RUNNING " " WAITING);
+}
+
+static void queue_row(struct table *table, const json_t *queue)
+{
+	static const char *const states[] = { "ready", RUNNING, WAITING, "succeeded", FAILED };
+	char cells[sizeof states / sizeof states[0]][NUMBER_MAX];
+
+	for (size_t i = 0; i < sizeof states / sizeof states[0]; i++)
+		snprintf(cells[i], NUMBER_MAX, "%lld", (long long)sum(json_object_get(queue, "tasks"), states[i]));
+	table_add(table,
+		  (const char *[]){ task_text(queue, "name"), cells[0], cells[1], cells[2], cells[3], cells[4] });
+}
+
+static json_int_t worker_weight(const json_t *worker)
+{
+	return sum(worker, "used");
+}
+
+static void worker_row(struct table *table, const json_t *worker)
+{
+	char status[64], used[NUMBER_MAX], slots[NUMBER_MAX];
+
+	snprintf(used, sizeof used, "%lld", (long long)sum(worker, "used"));
+	snprintf(slots, sizeof slots, "%lld", (long long)sum(worker, "max_tasks"));
+	table_add(table, (const char *[]){ task_text(worker, "name"), worker_status_text(worker, status, sizeof status),
+					   used, slots });
+}
+
+static void print_rows(struct table *table, const json_t *objects, size_t rows_max,
+		       json_int_t (*weight)(const json_t *), void (*add)(struct table *, const json_t *))
+{
+	const size_t count = json_array_size(objects);
+	struct row *rows = calloc(count, sizeof *rows);
+
+	if (!rows)
+		abort(); /* as in table_add() */
+	for (size_t i = 0; i < count; i++)
+		rows[i] = (struct row){ json_array_get(objects, i), weight(json_array_get(objects, i)) };
+	qsort(rows, count, sizeof *rows, compare_rows);
+	for (size_t i = 0; i < count && i < rows_max; i++)
+		add(table, rows[i].object);
+	table_print(table);
+	if (count > rows_max)
+		printf("and %zu more\n", count - rows_max);
+	free(rows);
+}
+
+/* The number of rows that the two tables may have together. */
+static size_t rows_available(const struct cli *cli)
+{
+	struct winsize size = { 0 };
+
+	if (!cli->terminal || ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) != 0 || size.ws_row == 0)
+		return SIZE_MAX;
+	return size.ws_row > FIXED_LINES + ROWS_MIN ? (size_t)size.ws_row - FIXED_LINES : ROWS_MIN;
+}
+
+static void print_report(const struct top *t)
+{
+	const json_t *queues = json_object_get(t->queues, "queues"), *workers = json_object_get(t->workers, "workers");
+	const size_t rows = rows_available(t->cli), worker_count = json_array_size(workers);
+	size_t queue_rows = rows - (worker_count < rows / 2 ? worker_count : rows / 2);
+	struct cli aligned = *t->cli;
+	struct table queue_table = { &aligned,
+				     { "QUEUE", "READY", "RUNNING", "WAITING", "SUCCEEDED", "FAILED" },
+				     .columns = 6 };
+	struct table worker_table = { &aligned, { "WORKER", "STATUS", "TASKS", "SLOTS" }, .columns = 4 };
+
+	aligned.terminal = 1; /* The report is for people wherever it goes. */
+	queue_rows = json_array_size(queues) < queue_rows ? json_array_size(queues) : queue_rows;
+	print_summary(t);
+	puts(json_object_get(t->queues, "next") ? "Only the first 1000 queues by name are counted below." : "");
+	if (queue_rows > 0)
+		print_rows(&queue_table, queues, queue_rows, queue_weight, queue_row);
+	else
+		puts("No queue has tasks; submit one with dtss submit.");
+	putchar('\n');
+	if (worker_count > 0)
+		print_rows(&worker_table, workers, rows - queue_rows, worker_weight, worker_row);
+	else
+		puts("No worker is registered; start one with dtss-agent.");
+}
+
+int command_top(struct cli *cli)
+{
+	static char buffer[TOP_SCREEN_BYTES]; /* One write for each screen avoids flicker. */
+	const char *interval = filter_value(cli, "interval");
+	struct top t = { .cli = cli, .call.quiet = 1 };
+	int64_t ms = TOP_INTERVAL_MS;
+	int rc;
+
+	if (interval && (units_duration_ms(interval, TOP_INTERVAL_MS_MAX, &ms) != 0 || ms < TOP_INTERVAL_MS_MIN))
+		return options_refuse("dtss top", "--interval %s: expected a duration from 100ms to 1h", interval);
+	(void)setvbuf(stdout, buffer, _IOFBF, sizeof buffer);
+	while ((rc = sample(&t)) == 0) {
+		if (cli->terminal)
+			fputs("\033[H\033[J", stdout);
+		if (cli->terminal || t.earlier)
+			print_report(&t);
+		if (fflush(stdout) != 0 || (!cli->terminal && t.earlier))
+			break; /* main() reports write errors. */
+		(void)nanosleep(&(struct timespec){ ms / 1000, ms % 1000 * 1000000 }, NULL);
+	}
+	json_decref(t.stats);
+	json_decref(t.earlier);
+	json_decref(t.queues);
+	json_decref(t.workers);
+	call_fini(&t.call);
+	return rc == 0 ? CLI_OK : CLI_FAILED;
+}
