@@ -9,7 +9,7 @@
  * authenticated like one with that token, so revocation needs nothing more. The scheduler stores nothing, so sessions
  * survive restarts and failovers, and a copy of the store is not enough to forge one.
  */
-#define SESSION_LIFETIME_S (24 * 60 * 60)
+#define SESSION_LIFETIME_S 86400
 
 struct exchange;
 struct server;
