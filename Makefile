@@ -18,7 +18,7 @@
 #: Try it
 #: make demo          run a workload on three workers while a worker and the scheduler are killed
 #: make demo-ha       run three schedulers on a private PostgreSQL server, and kill the leader under load
-#: make cluster       run a scheduler and three agents until Ctrl-C, and show how to connect
+#: make cluster       run a scheduler and three agents with sample work until Ctrl-C, and show how to connect
 #:
 #: Install
 #: make install       install under PREFIX (default: /usr/local); also takes DESTDIR, BINDIR, LIBDIR, INCLUDEDIR,
@@ -43,6 +43,7 @@
 #: make proof         list the long-running test suites; PART=NAME runs or resumes one
 #: make deps-proof    like deps, plus the linters and compilers that lint, fuzz and proof need
 #: make picture       regenerate examples/demo/session.svg, the terminal session in the README
+#: make screenshot    regenerate examples/demo/screenshot.png, the web UI in the README
 #:
 #: Measure
 #: make bench         run the benchmarks; NAME="place timers" selects some
@@ -54,7 +55,8 @@
 #: make deps-bench    like deps, plus wrk for the HTTP benchmark
 #:
 #: BUILD=DIR changes the output directory (default: build). V=1 prints full commands. WITH_GNUTLS=no builds
-#: without GnuTLS, and so without a TLS server and stored tokens.
+#: without GnuTLS, and so without a TLS server, stored tokens and browser sign-in. WEB_ROOTS= builds the web UI
+#: without its JavaScript libraries.
 
 BUILD ?= build
 # Test programs that make deps-proof unpacks instead of installing them.

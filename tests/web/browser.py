@@ -38,7 +38,8 @@ def start_browser():
         options.add_argument("--no-sandbox")  # Chromium does not start as root otherwise.
     options.accept_insecure_certs = True  # The TLS tests make their own certificates.
     options.set_capability("goog:loggingPrefs", {"browser": "SEVERE"})
-    driver = webdriver.Chrome(service=Service(require(shutil.which("chromedriver"), "chromium-driver")), options=options)
+    service = Service(require(shutil.which("chromedriver"), "chromium-driver"))
+    driver = webdriver.Chrome(service=service, options=options)
     driver.set_script_timeout(DEADLINE_S)
     driver.set_page_load_timeout(DEADLINE_S)
     return driver

@@ -1,0 +1,158 @@
+# SPDX-License-Identifier: MIT
+"""Signing in, with the form and with "dtss ui"."""
+import os
+import subprocess
+import urllib.error
+
+import pytest
+
+from cluster import BUILD, DEADLINE_S, http, stop, wait_for
+
+ROWS = "table[aria-label=Tasks] tbody tr"
+
+
+def fill_in(page, token):
+    page.find("form.signin input[name=token]").clear()
+    page.type("form.signin input[name=token]", token)
+    page.click("form.signin button", "Sign in")
+
+
+def cookies(page):
+    return page.driver.execute_cdp_cmd("Storage.getCookies", {})["cookies"]
+
+
+def test_sign_in_and_out(page, new_cluster):
+    cluster = new_cluster(agents=(), tokens=True)
+    cluster.submit(name="private")
+    page.allow("401")
+    page.open(cluster, "#/tasks")
+    fill_in(page, "not-the-token-of-this-scheduler")
+    page.find(".notice", "wrong")
+    page.check_accessibility()
+    fill_in(page, cluster.token("ann", "reader"))
+    page.find(ROWS, "private")
+    page.find(".principal", "ann")
+    [cookie] = cookies(page)
+    assert (cookie["httpOnly"], cookie["sameSite"], cookie["secure"]) == (True, "Strict", False)
+    page.click("button", "Sign out")
+    page.find("form.signin")
+    assert cookies(page) == [] and "private" not in page.text()
+
+
+def test_revocation_signs_an_open_page_out(page, new_cluster):
+    cluster = new_cluster(agents=(), tokens=True)
+    page.allow("401|ERR_INCOMPLETE_CHUNKED_ENCODING")
+    page.sign_in(cluster, cluster.token("ann", "operator"))
+    page.open(cluster, "#/tasks")
+    page.find(".connection", "Live")
+    cluster.dtss("token", "revoke", "ann")
+    page.find("form.signin", "session has ended")
+
+
+def test_two_schedulers_on_one_host_keep_their_sessions(page, new_cluster):
+    clusters = {name: new_cluster(agents=(), tokens=True) for name in ("ann", "bob")}
+    page.allow("401")
+    for name, cluster in clusters.items():
+        page.open(cluster, "#/tasks")
+        fill_in(page, cluster.token(name, "reader"))
+        page.find(".principal", name)
+    page.click("button", "Sign out")
+    page.find("form.signin")
+    page.open(clusters["ann"], "#/tasks")
+    page.find(".principal", "ann")
+
+
+def test_tls_makes_the_cookie_secure_and_allows_the_certificates_name(page, new_cluster, tmp_path):
+    key, certificate = tmp_path / "key.pem", tmp_path / "cert.pem"
+    subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
+                    "-subj", "/CN=dtss.test", "-addext", "subjectAltName=DNS:dtss.test", "-keyout", key,
+                    "-out", certificate], check=True, capture_output=True)
+    cluster = new_cluster(agents=(), tokens=True, options=("--tls-cert", certificate, "--tls-key", key))
+    page.allow("401|421")
+    page.driver.get(cluster.url.replace("127.0.0.1", "other.test") + "/#/tasks")
+    fill_in(page, cluster.admin)
+    page.find(".notice", "hosts")
+    page.driver.get(cluster.url.replace("127.0.0.1", "dtss.test") + "/#/tasks")
+    fill_in(page, cluster.admin)
+    page.find("button", "Sign out")
+    assert [cookie["secure"] for cookie in cookies(page)] == [True]
+
+
+def test_dtss_ui_signs_in_to_dtss_up_once(page, new_cluster):
+    home = new_cluster(agents=())
+    del home.env["DTSS_URL"]
+    try:
+        home.dtss("up", "--listen", "127.0.0.1:0")
+        link = home.dtss("ui")
+        page.driver.get(link)
+        page.find("button", "Sign out")
+        assert "code" not in page.driver.current_url
+        page.allow("401")
+        page.click("button", "Sign out")
+        page.find("form.signin")
+        page.driver.get(link)
+        page.find(".notice", "dtss ui again")
+        page.driver.get("about:blank")
+    finally:
+        home.dtss("down")
+
+
+def test_dtss_ui_starts_the_browser_or_says_why_not(new_cluster):
+    cluster = new_cluster(agents=())
+    browser, opened = cluster.dir / "browser", cluster.dir / "opened"
+    browser.write_text(f'#!/bin/sh\necho "$@" >{opened}\n')
+    browser.chmod(0o700)
+    for program, message in (("", "open this address"), ("/no/such", "cannot start /no/such"), (str(browser), "")):
+        done = subprocess.run([BUILD / "dtss", "ui"], env={**cluster.env, "BROWSER": program}, capture_output=True,
+                              text=True, check=True, timeout=DEADLINE_S)
+        assert done.stdout == f"{cluster.url}/\n"
+        assert message in done.stderr if message else not done.stderr
+    wait_for(lambda: opened.read_text() == f"{cluster.url}/\n", ignore=FileNotFoundError)
+
+
+@pytest.fixture
+def relay(new_cluster):
+    """A scheduler that needs a token on its port, and the address at which "dtss ui --path" serves its file."""
+    cluster = new_cluster(agents=(), tokens=True)
+    del cluster.env["DTSS_TOKEN"]
+    process = cluster.spawn("ui", [BUILD / "dtss", "ui", "--path", cluster.dir / "store.db"], stdout=subprocess.PIPE)
+    yield cluster, process.stdout.readline().strip()
+    stop(process)
+
+
+def test_dtss_ui_serves_a_store_file(relay, page):
+    cluster, url = relay
+    page.driver.get(url + "#/tasks")
+    page.find(".connection", "Live")
+    cluster.submit(name="in-the-file")
+    page.find(ROWS, "in-the-file")
+    assert http("GET", url + "ui/lib/chart.js").data == http("GET", cluster.url + "/ui/lib/chart.js").data
+    assert http("POST", url + "api/v2/tasks", {"argv": ["a"]}, {"Origin": "http://page.test"}).status == 403
+    assert http("GET", url + "api/v2/tasks", headers={"Host": "page.test"}).status == 421
+
+
+def as_user(uid, function):
+    """Returns the HTTP status that function() gets with this user's sockets, or 0 if the connection is closed."""
+    os.seteuid(uid)
+    try:
+        return function().status
+    except (ConnectionError, urllib.error.URLError):
+        return 0
+    finally:
+        os.seteuid(0)
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="only root can act as other users")
+def test_other_local_users_can_use_neither_the_relay_nor_a_code(relay):
+    cluster, url = relay
+    assert as_user(0, lambda: http("GET", url)) == 200
+    assert as_user(1001, lambda: http("GET", url)) == 0
+    session, responses = f"{cluster.url}/api/v2/session", []
+
+    def ask_for_code():
+        responses.append(http("POST", session + "/code", b"", {"Authorization": f"Bearer {cluster.admin}"}))
+        return responses[0]
+
+    assert as_user(1001, ask_for_code) == 200
+    assert as_user(1002, lambda: http("POST", session, responses[0].data)) == 401
+    assert as_user(1001, lambda: http("POST", session, responses[0].data)) == 200
