@@ -10,6 +10,7 @@
 #include <unistd.h>
 #include "common/clock.h"
 #include "common/log.h"
+#include "dtss-agent/net/credentials.h"
 #include "dtss-agent/net/last.h"
 #include "dtss-agent/limits.h"
 #include "dtss-agent/net/transport.h"
@@ -154,6 +155,26 @@ static const char *daemon_server(const struct agent_daemon *d)
 	return d->finder.current ? d->finder.current->url : d->settings->server;
 }
 
+/* An agent that has been registered keeps retrying, because SIGHUP can bring a new token. */
+static void daemon_token_rejected(struct agent_daemon *d, const char *server)
+{
+	const struct settings *s = d->settings;
+	const char *what = s->token.text[0] ? "rejected the token" : "requires a token";
+	const char *fix = "pass the scheduler's token with --token-file or DTSS_TOKEN";
+
+	if (s->joined && !s->token_file)
+		fix = "it may have been revoked, so run dtss cluster invite and restart the agent with the new line";
+	else if (d->was_up && s->token_file)
+		fix = "put a valid token into the token file and send SIGHUP";
+	if (d->was_up) {
+		log_line(LOG_WARNING, "the scheduler at %s rejected this agent: its token is not valid; %s; retrying",
+			 server, fix);
+		return;
+	}
+	log_line(LOG_ERROR, "the scheduler at %s %s; %s", server, what, fix);
+	d->over = d->status = 1;
+}
+
 /* Each change once, and what to do about it. */
 static void daemon_link(struct agent_daemon *d)
 {
@@ -178,13 +199,10 @@ static void daemon_link(struct agent_daemon *d)
 		d->was_up = 1;
 	} else if (link == AGENT_LINK_DOWN) {
 		log_line(LOG_WARNING, "cannot reach the scheduler at %s: %s; retrying until it responds", server, why);
+	} else if (link == AGENT_LINK_REFUSED && status == 401) {
+		daemon_token_rejected(d, server);
 	} else if (link == AGENT_LINK_REFUSED && d->was_up) {
 		log_line(LOG_WARNING, "the scheduler at %s rejected this agent: %s; retrying", server, why);
-	} else if (link == AGENT_LINK_REFUSED && status == 401) {
-		log_line(LOG_ERROR,
-			 "the scheduler at %s %s; pass the scheduler's token with --token-file or DTSS_TOKEN", server,
-			 d->settings->token.text[0] ? "rejected the token" : "requires a token");
-		d->over = d->status = 1;
 	} else if (link == AGENT_LINK_REFUSED) {
 		log_line(LOG_ERROR, "the scheduler at %s rejected this agent: %s", server, why);
 		d->over = d->status = 1;
@@ -221,6 +239,8 @@ static void daemon_messages(struct agent_daemon *d, struct dtss_time now)
 			daemon_result(d, message->u.answer.result);
 			daemon_check_queues(d, &message->u.answer);
 			finder_learn(&d->finder, &message->u.answer);
+			if (message->u.answer.members)
+				credentials_remember_members(d->settings, &d->finder.addresses);
 			d->watched = message->u.answer.watched;
 			watches_identity(&d->watches, message->u.answer.identity);
 		}

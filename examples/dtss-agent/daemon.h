@@ -34,6 +34,7 @@ struct settings {
 	int poll_only;
 	const char *token_file;
 	const char *join;           /* the line of --join, or NULL */
+	struct join *joined;        /* the saved join whose credentials are in use, or NULL */
 	struct dtss_tls_config tls; /* ca is an absolute path, or NULL for the system's CAs */
 	char *server_urls;          /* a dtss:// or dtsss:// list, converted to HTTP URLs */
 	int log_json;
@@ -86,6 +87,8 @@ struct agent_daemon {
 
 /* 0, or the exit status after a sentence on stderr. */
 int agent_daemon_open(struct agent_daemon *d, const struct settings *settings);
+/* Checks, without starting anything, that an agent of this name could start. Returns the same. */
+int agent_daemon_check(const struct settings *settings, const char *name);
 int agent_daemon_run(struct agent_daemon *d); /* the exit status */
 /* For anything that can be waited for, but not after that time; daemon_wait.c. */
 void agent_daemon_wait(struct agent_daemon *d, uint64_t until_ns);

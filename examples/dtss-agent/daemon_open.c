@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include "common/log.h"
+#include "dtss-agent/net/credentials.h"
 #include "dtss-agent/net/farewell.h"
 #include "dtss-agent/net/last.h"
 #include "dtss-agent/limits.h"
@@ -74,7 +75,10 @@ static int daemon_open_way(const struct agent_daemon *d, const struct account *a
 		snprintf(part, sizeof part, "%.*s", (int)(end - d->settings->work_dir), d->settings->work_dir);
 		if (stat(part, &st) == 0 && daemon_may_pass(account, &st))
 			continue;
-		log_line(LOG_ERROR, "--work-dir: user %s has no permission to enter %s", account->name, part);
+		log_line(
+			LOG_ERROR,
+			"--work-dir: user %s has no permission to enter %s; run chmod o+x on it, or choose another directory",
+			account->name, part);
 		return 2;
 	}
 	if (account->drop && stat(d->settings->work_dir, &st) == 0 && !daemon_may_pass(account, &st) &&
@@ -196,6 +200,7 @@ static int daemon_open_client(struct agent_daemon *d)
 		return 1;
 	}
 	d->client.tls = d->settings->tls;
+	credentials_recall_members(d->settings, &d->finder.addresses);
 	d->finder.transport = d->transport;
 	d->finder.engine = d->engine;
 	return 0;
@@ -293,6 +298,30 @@ static int daemon_open_attempts(struct agent_daemon *d)
 	if (d->attempts.steps_fd < 0)
 		log_line(LOG_ERROR, "cannot set up polling for task steps: %s", strerror(errno));
 	return d->attempts.steps_fd < 0;
+}
+
+int agent_daemon_check(const struct settings *settings, const char *name)
+{
+	struct agent_daemon d = { .settings = settings };
+	char path[PATH_LEN_MAX + DTSS_NAME_LEN_MAX + 16];
+	int rc = kernel_check();
+
+	if (rc == 0)
+		rc = daemon_open_accounts(&d);
+	accounts_close(&d.accounts);
+	if (rc != 0)
+		return rc;
+	snprintf(path, sizeof path, "%s/agent-%s.journal", settings->work_dir, name);
+	rc = journal_open(&d.journal, path, JOURNAL_LOCK_MS);
+	journal_close(&d.journal);
+	if (rc == -EBUSY)
+		log_line(LOG_ERROR,
+			 "an agent named %s is already running in %s; stop it, or choose another --name or "
+			 "--work-dir; the invitation is still valid",
+			 name, settings->work_dir);
+	else if (rc < 0)
+		log_line(LOG_ERROR, "cannot use the journal %s: %s", path, strerror(-rc));
+	return rc < 0;
 }
 
 int agent_daemon_open(struct agent_daemon *d, const struct settings *settings)

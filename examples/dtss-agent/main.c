@@ -217,7 +217,7 @@ static const char *read_server(struct settings *s, const char *value)
 static const char *set_connection(struct settings *s, const char *name, const char *value)
 {
 	if (strcmp(name, "server") == 0) {
-		return s->join ? "the line of --join already names the scheduler" : read_server(s, value);
+		return read_server(s, value);
 	}
 	if (strcmp(name, "join") == 0) {
 		s->server = NULL; /* It overrides the --server of a systemd unit. */
@@ -287,12 +287,29 @@ static const char *set(void *ctx, const char *name, const char *value)
 	return refusal;
 }
 
+/* Another user's tasks must be able to pass through the parents of the default directory that the agent creates. */
+static void make_passable_parents(void)
+{
+	char path[PATH_LEN_MAX];
+
+	if (statedir_name(path) != 0)
+		return; /* statedir_open() reports every failure. */
+	for (char *slash = strchr(path + 1, '/'); slash; slash = strchr(slash + 1, '/')) {
+		*slash = '\0';
+		if (mkdir(path, 0700) == 0)
+			(void)chmod(path, 0711);
+		*slash = '/';
+	}
+}
+
 /* Tasks run in directories below it, so it must be absolute. */
 static int open_work_dir(struct settings *s)
 {
 	struct problem problem = { 0 };
 	char *absolute;
 
+	if (!s->work_dir[0] && (s->user || s->users))
+		make_passable_parents();
 	if (!s->work_dir[0] && statedir_open(s->work_dir, &problem) < 0) {
 		fprintf(stderr, PROGRAM ": %s\n", problem.sentence);
 		return 1;

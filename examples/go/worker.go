@@ -255,7 +255,8 @@ func (w *worker) acknowledged(r *reader) {
 		return
 	}
 	if result == ErrDenied.Code {
-		w.lose(fail(result, "a worker needs a token with the role worker that covers its queues"))
+		w.lose(fail(result, "this token has another role or other queues; "+
+			"create a worker token with `dtss token create NAME --role worker`"))
 		return
 	}
 	if result == 0 {

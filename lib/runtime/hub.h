@@ -132,6 +132,8 @@ int hub_grace_ms(struct hub *hub);                 /* how long an attempt may ta
 int hub_stopping(struct hub *hub, uint64_t fence); /* as dtss_node_stopping() */
 /* Restricts the worker and its lists to these queues, from the next change of its tags. Returns the tags that this takes. */
 int hub_queues(struct hub *hub, const char *const *queues, size_t count);
+/* Before the worker has had slots: returns 1 if the scheduler accepts it, 0 if that is not known yet, or an error. */
+int hub_admit(struct hub *hub);
 /*
  * Sets the number of slots, the number of extra attempts to prefetch and, unless tags is NULL, the worker's tags. With no
  * slots, prefetched attempts are released.

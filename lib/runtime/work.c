@@ -202,6 +202,20 @@ int hub_resize(struct hub *h, struct dtss_time now)
 	return dtss_node_slots(h->node, now, h->slots > 0 ? h->slots + h->retiring + (uint32_t)h->prefetch : 0);
 }
 
+int hub_admit(struct hub *h)
+{
+	int rc;
+
+	if (hub_enter(h) < 0)
+		return DTSS_E_CLOSED;
+	rc = h->works ? DTSS_E_STATE : hub_resize(h, dtss_now());
+	if (rc == 0)
+		rc = node_local_admit(h->node, dtss_now());
+	hub_turn(h);
+	pthread_mutex_unlock(&h->lock);
+	return rc;
+}
+
 /* Tags and slots change under one lock, so the scheduler learns of both in the same heartbeat. */
 int hub_slots(struct hub *h, uint32_t slots, uint32_t prefetch, const char *const *tags, size_t tag_count,
 	      uint64_t retiring)

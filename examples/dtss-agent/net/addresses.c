@@ -66,6 +66,19 @@ size_t addresses_tls_count(const char *list)
 	return count;
 }
 
+int addresses_within(const char *list, const char *all)
+{
+	for (; list; list = url_next(list)) {
+		const char *url = all;
+
+		while (url && (url_len(url) != url_len(list) || strncmp(url, list, url_len(list)) != 0))
+			url = url_next(url);
+		if (!url)
+			return 0;
+	}
+	return 1;
+}
+
 int address_is(const struct address *a, const char *url)
 {
 	size_t len = url_len(url);
@@ -97,6 +110,12 @@ struct address *addresses_add(struct addresses *set, const char *url)
 	memcpy((*link)->url, url, len);
 	set->count++;
 	return *link;
+}
+
+void addresses_add_all(struct addresses *set, const char *list)
+{
+	for (; list; list = url_next(list))
+		(void)addresses_add(set, list);
 }
 
 int addresses_open(struct addresses *set, const char *list)

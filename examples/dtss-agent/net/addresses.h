@@ -30,6 +30,10 @@ struct addresses {
 const char *addresses_check(const char *list);
 size_t addresses_count(const char *list);
 size_t addresses_tls_count(const char *list);
+/* Returns 1 if every URL of the list is also in all. */
+int addresses_within(const char *list, const char *all);
+/* Adds members as far as there is room. */
+void addresses_add_all(struct addresses *set, const char *list);
 int addresses_open(struct addresses *set, const char *list); /* a checked list; 0, or -1: no memory */
 void addresses_close(struct addresses *set, struct post_client *client);
 int address_is(const struct address *a, const char *url);

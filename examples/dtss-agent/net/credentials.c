@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "common/log.h"
 #include "common/saved.h"
 #include "dtss-agent/net/join.h"
 
@@ -22,16 +23,46 @@ static const char *variable(const char *name)
 	return value && value[0] ? value : NULL;
 }
 
-static int credentials_exchange(struct join *j, const struct settings *s, const char *host_name)
+/* The invitation works once, so everything that can keep the agent from starting is checked first. */
+static int credentials_exchange(struct join *j, const struct settings *s, const char *host_name, int saved)
 {
+	const char *name = s->name ? s->name : host_name;
 	struct dtss_tls_config tls = s->tls;
 	struct problem p = { 0 };
+	int rc = agent_daemon_check(s, saved > 0 ? j->name : name);
 
-	if (strchr(strchr(s->join, '#'), '.'))
+	if (rc != 0)
+		return rc;
+	if (join_has_ca(s->join))
 		tls.ca = ""; /* The line's CA replaces DTSS_CA. */
 	if (dtss_tls_resolve(&tls, p.sentence, sizeof p.sentence) < 0)
 		return refuse(EXIT_USAGE, "", p.sentence);
-	return join_exchange(j, s->join, s->name ? s->name : host_name, &tls, &p) ? refuse(1, "--join", p.sentence) : 0;
+	return join_exchange(j, s->join, s->server, name, &tls, &p) ? refuse(1, "--join", p.sentence) : 0;
+}
+
+static int is_all_tls(const char *list)
+{
+	return addresses_tls_count(list) == addresses_count(list);
+}
+
+static int credentials_check_join(const struct settings *s)
+{
+	if (s->token_file)
+		return refuse(EXIT_USAGE, "--join", "the invitation provides the token; remove --token-file");
+	if (s->tls.ca && join_has_ca(s->join))
+		return refuse(EXIT_USAGE, "--join", "the line provides the CA; remove --ca");
+	if (s->server && (addresses_check(s->server) || (addresses_tls_count(s->join) > 0 && !is_all_tls(s->server))))
+		return refuse(EXIT_USAGE, s->server, "expected https URLs in a --server after --join");
+	return 0;
+}
+
+/* Returns 1 if the saved token is meant for s->server. A new address qualifies if the cluster's own CA will verify it. */
+static int credentials_apply_to(const struct settings *s, const struct join *j)
+{
+	if (!s->server || addresses_within(s->server, j->server) || addresses_within(s->server, j->members))
+		return 1;
+	return join_has_ca(j->line) && is_all_tls(s->server) && !s->tls.ca && !s->token_file && !s->tls.cert &&
+	       !variable("DTSS_TOKEN") && !variable("DTSS_CLIENT_CERT");
 }
 
 int credentials_join(struct settings *s, const char *host_name)
@@ -40,25 +71,43 @@ int credentials_join(struct settings *s, const char *host_name)
 	struct problem p = { 0 };
 	int saved = join_load(&joined, s->work_dir, s->name, &p), rc;
 
-	if (s->join && s->token_file)
-		return refuse(EXIT_USAGE, "--join", "the invitation provides the token; remove --token-file");
-	if (s->join && s->tls.ca && strchr(strchr(s->join, '#'), '.'))
-		return refuse(EXIT_USAGE, "--join", "the line provides the CA; remove --ca");
+	if (s->join && (rc = credentials_check_join(s)) != 0)
+		return rc;
 	if (!s->join && saved < 0 && !s->server)
 		return refuse(1, "", p.sentence);
-	if (!s->join && (saved <= 0 || (s->server && strcmp(s->server, joined.server) != 0)))
+	if (!s->join && (saved <= 0 || !credentials_apply_to(s, &joined)))
 		return 0;
 	if (s->join && (saved <= 0 || strcmp(s->join, joined.line) != 0) &&
-	    (rc = credentials_exchange(&joined, s, host_name)) != 0)
+	    (rc = credentials_exchange(&joined, s, host_name, saved)) != 0)
 		return rc;
 	if (join_write_ca(&joined, &p) != 0)
 		return refuse(1, "", p.sentence);
-	s->server = joined.server;
+	s->joined = &joined;
+	s->server = s->server ? s->server : joined.server;
 	s->name = joined.name;
 	s->token = joined.token;
 	if (!s->tls.ca && joined.ca[0])
 		s->tls.ca = joined.ca;
 	return 0;
+}
+
+void credentials_recall_members(const struct settings *s, struct addresses *set)
+{
+	if (s->joined && s->joined->members[0])
+		addresses_add_all(set, s->joined->members);
+}
+
+void credentials_remember_members(const struct settings *s, const struct addresses *set)
+{
+	char members[JOIN_LINE_MAX + 1] = "";
+	struct problem p = { 0 };
+	size_t len = 0;
+
+	for (const struct address *a = set->first; s->joined && a; a = a->next)
+		if (a->listed && addresses_trust(set, a) && len + 1 + strlen(a->url) < sizeof members)
+			len += (size_t)snprintf(members + len, sizeof members - len, "%s%s", len ? "," : "", a->url);
+	if (len > 0 && join_set_members(s->joined, members, &p) != 0)
+		log_line(LOG_WARNING, "cannot save the cluster's members for the next start: %s", p.sentence);
 }
 
 static int credentials_token(struct settings *s)

@@ -4,11 +4,15 @@
 
 #include "dtss-agent/daemon.h"
 
-/* Both functions return 0, or an exit status after printing an error. The work directory must exist. */
+/* These two functions return 0, or an exit status after printing an error. The work directory must exist. */
 
 /* Performs --join, or uses the saved join unless another scheduler is specified. It sets the server, name, token and CA. */
 int credentials_join(struct settings *s, const char *host_name);
 /* Sets the token and the TLS files from the options or the environment, once the server is known. */
 int credentials_resolve(struct settings *s);
+
+/* A joined agent keeps the cluster's members across restarts, so that it can start while its first scheduler is down. */
+void credentials_recall_members(const struct settings *s, struct addresses *set);
+void credentials_remember_members(const struct settings *s, const struct addresses *set);
 
 #endif

@@ -37,6 +37,11 @@ static const char *join_certificates(const char *line)
 	return dot ? dot + 1 : NULL;
 }
 
+int join_has_ca(const char *line)
+{
+	return join_certificates(line) != NULL;
+}
+
 static void join_server(const char *line, char server[JOIN_LINE_MAX + 1])
 {
 	(void)snprintf(server, JOIN_LINE_MAX + 1, "%.*s", (int)strcspn(line, "#"), line);
@@ -140,18 +145,20 @@ static int join_take(struct join *j, const char *line, const json_t *object)
 {
 	const char *name = json_string_value(json_object_get(object, "name"));
 	const char *token = json_string_value(json_object_get(object, "token"));
+	const char *members = json_string_value(json_object_get(object, "members"));
 	struct problem p = { 0 };
 
 	if (!line || join_check(line) || !name || strlen(name) >= sizeof j->name || !token ||
 	    token_set(&j->token, token, &p) != 0)
 		return 0;
+	(void)snprintf(j->members, sizeof j->members, "%s", members && !addresses_check(members) ? members : "");
 	(void)snprintf(j->line, sizeof j->line, "%s", line);
 	(void)snprintf(j->name, sizeof j->name, "%s", name);
 	join_server(line, j->server);
 	return 1;
 }
 
-int join_load(struct join *j, const char *work_dir, const char *name, struct problem *p)
+static int join_read(struct join *j, const char *work_dir, const char *name, struct problem *p)
 {
 	char path[JOIN_PATH_MAX], *text;
 	json_t *state;
@@ -174,9 +181,21 @@ int join_load(struct join *j, const char *work_dir, const char *name, struct pro
 	return rc ? 1 : problem_set(p, DTSS_E_CORRUPT, "%s is damaged; join again with a new invitation", path);
 }
 
+/* An agent that took its name from the invitation may be started with that --name later. */
+int join_load(struct join *j, const char *work_dir, const char *name, struct problem *p)
+{
+	struct problem ignored = { 0 };
+
+	if (name && join_read(j, work_dir, name, p) == 0 && join_read(j, work_dir, NULL, &ignored) == 1 &&
+	    strcmp(j->name, name) == 0)
+		return 1;
+	return join_read(j, work_dir, name, p);
+}
+
 static int join_save(const struct join *j, struct problem *p)
 {
-	json_t *state = json_pack("{ss ss ss}", "line", j->line, "name", j->name, "token", j->token.text);
+	json_t *state = json_pack("{ss ss ss ss}", "line", j->line, "name", j->name, "token", j->token.text, "members",
+				  j->members);
 	char path[JOIN_PATH_MAX], *text = state ? json_dumps(state, JSON_INDENT(2)) : NULL;
 	int rc;
 
@@ -185,6 +204,14 @@ static int join_save(const struct join *j, struct problem *p)
 	free(text);
 	json_decref(state);
 	return rc;
+}
+
+int join_set_members(struct join *j, const char *members, struct problem *p)
+{
+	if (strcmp(j->members, members) == 0)
+		return 0;
+	(void)snprintf(j->members, sizeof j->members, "%s", members);
+	return join_save(j, p);
 }
 
 /* ---- the exchange ---- */
@@ -235,16 +262,14 @@ static int join_post(struct join *j, const char *line, struct post_client *clien
 }
 
 /* Tries each URL once. The problem lists the failure of each. */
-static int join_round(struct join *j, const char *line, const char *name, const struct dtss_tls_config *tls,
-		      struct problem *p)
+static int join_round(struct join *j, const char *line, const char *server, const char *name,
+		      const struct dtss_tls_config *tls, struct problem *p)
 {
-	char server[JOIN_LINE_MAX + 1];
 	struct addresses set = { 0 };
 	struct post_client client;
 	struct token invitation;
 	int rc = DTSS_E_AGAIN;
 
-	join_server(line, server);
 	if (join_invitation(line, &invitation) != 0 || post_client_init(&client, server, invitation.text) < 0)
 		return problem_set(p, DTSS_E_NOMEM, "out of memory");
 	client.tls = *tls;
@@ -264,12 +289,12 @@ static int join_round(struct join *j, const char *line, const char *name, const 
 }
 
 /* The trial file leaves an earlier join intact, and proves that the directory is writable before the invitation is spent. */
-int join_exchange(struct join *j, const char *line, const char *name, const struct dtss_tls_config *tls,
-		  struct problem *p)
+int join_exchange(struct join *j, const char *line, const char *server, const char *name,
+		  const struct dtss_tls_config *tls, struct problem *p)
 {
 	struct dtss_tls_config pinned = *tls;
 	const char *ca = join_certificates(line);
-	char trial[JOIN_PATH_MAX];
+	char trial[JOIN_PATH_MAX], own[JOIN_LINE_MAX + 1];
 	int rc;
 
 	*p = (struct problem){ 0 };
@@ -278,7 +303,8 @@ int join_exchange(struct join *j, const char *line, const char *name, const stru
 	if (rc != 0)
 		return rc;
 	pinned.ca = ca ? trial : tls->ca;
-	rc = join_round(j, line, name, &pinned, p);
+	join_server(line, own);
+	rc = join_round(j, line, server ? server : own, name, &pinned, p);
 	(void)unlink(trial);
 	return rc == 0 ? join_save(j, p) : rc;
 }

@@ -8,14 +8,16 @@
 /*
  * dtss-agent --join URL[,URL]#INVITATION[.CA[~CA]], where CA is a certificate in unpadded base64url DER.
  *
- * The agent exchanges the invitation for a worker token once. It saves the line, its name and the token in the work
- * directory as join.json, or as join-NAME.json with --name. The CA file beside it is rewritten from the line at each start.
+ * The agent exchanges the invitation for a worker token once. It saves the line, its name, the token and the members that it
+ * learns in the work directory as join.json, or as join-NAME.json with --name.
+ * The CA file beside it is rewritten from the line at each start.
  */
 #define JOIN_LINE_MAX 16384
 
 struct join {
 	char line[JOIN_LINE_MAX + 1];
 	char server[JOIN_LINE_MAX + 1];
+	char members[JOIN_LINE_MAX + 1]; /* the cluster's URLs as last learned, separated by commas; or "" */
 	char name[DTSS_NAME_LEN_MAX + 1];
 	char base[PATH_LEN_MAX];    /* the path of the files, without their suffixes */
 	char ca[PATH_LEN_MAX + 16]; /* "": the line has no CA */
@@ -26,9 +28,14 @@ struct join {
 const char *join_check(const char *line);
 /* Reads the saved state. name is that of --name, or NULL. Returns 1, 0 if there is none, or an error with a problem. */
 int join_load(struct join *j, const char *work_dir, const char *name, struct problem *p);
-/* After join_load(): exchanges the invitation in a checked line, and saves the result. Returns 0 or an error. */
-int join_exchange(struct join *j, const char *line, const char *name, const struct dtss_tls_config *tls,
-		  struct problem *p);
+/* After join_load(): exchanges the invitation in a checked line, at server or, if that is NULL, at the line's URLs, and saves the result.
+ * Returns 0 or an error. */
+int join_exchange(struct join *j, const char *line, const char *server, const char *name,
+		  const struct dtss_tls_config *tls, struct problem *p);
+/* Returns 1 if the line has a CA certificate. */
+int join_has_ca(const char *line);
+/* Saves another list of members. Returns 0 or an error. */
+int join_set_members(struct join *j, const char *members, struct problem *p);
 /* Sets j->ca, and writes that file. Returns 0 or an error. */
 int join_write_ca(struct join *j, struct problem *p);
 

@@ -112,16 +112,37 @@ static int is_set(const char *variable)
 	return value && value[0];
 }
 
-/* Selects the scheduler of dtss cluster init, if there is one. Options and variables override its CA and its token. */
+/* Returns 1 if every address that the user has given is in the comma-separated list. */
+static int are_all_listed(const char *list)
+{
+	for (size_t i = 0; members_listed(i); i++) {
+		const char *url = members_listed(i), *at = list;
+		size_t len = strlen(url);
+
+		while (at && (strncmp(at, url, len) != 0 || !strchr(",", at[len + strspn(at + len, "/")])))
+			at = strchr(at, ',') ? strchr(at, ',') + 1 : NULL;
+		if (!at)
+			return 0;
+	}
+	return 1;
+}
+
+/*
+ * Selects the scheduler of dtss cluster init, if there is one. If the user has named a scheduler, only the same one gets the
+ * CA and the admin token. Options and variables override both.
+ */
 static int address_profile(struct cli *cli)
 {
 	static char url[DTSS_MEMBERS_MAX * URL_LEN_MAX]; /* These two live as long as cli. */
 	static struct profile profile;
-	int rc = profile_find(&profile) == 0 ? profile_url(&profile, url, sizeof url) : 0;
+	int rc;
 
-	if (rc <= 0)
-		return rc;
-	cli->url = url;
+	if (profile_find(&profile) != 0 || (cli->named && access(profile.paths[PROFILE_TOKEN], R_OK) != 0))
+		return 0;
+	rc = profile_url(&profile, url, sizeof url);
+	if (rc <= 0 || (cli->named && !are_all_listed(url)))
+		return cli->named ? 0 : rc;
+	cli->url = cli->named ? cli->url : url;
 	if (!cli->tls.ca && !is_set("DTSS_CA"))
 		cli->tls.ca = profile.paths[PROFILE_CA];
 	if (!cli->token_file && !is_set("DTSS_TOKEN") && !cli->tls.cert && !is_set("DTSS_CLIENT_CERT"))
@@ -153,6 +174,8 @@ int address_find(struct cli *cli)
 	source = path && path[0] ? cli->named : "--url or DTSS_URL";
 	/* A dtssd has one port for links and for HTTP. */
 	if (link_url_is(cli->url) ? members_set_link(cli->url, source) : members_set(cli->url, source))
+		return -1;
+	if (cli->named && members_have_tls() && address_profile(cli) != 0)
 		return -1;
 	if (address_tls(cli, members_have_tls()) != 0 || address_token(cli, found && is_own(cli) ? &home : NULL) != 0)
 		return -1;

@@ -115,6 +115,11 @@ int members_set_link(const char *list, const char *source)
 	return members_parse(list, source, 1);
 }
 
+const char *members_listed(size_t index)
+{
+	return index < members.listed ? members.all[index].url : NULL;
+}
+
 int members_have_tls(void)
 {
 	for (size_t i = 0; i < members.count; i++)

@@ -13,6 +13,8 @@
 int members_set(const char *list, const char *source);
 /* The same for dtss://HOST:PORT,HOST:PORT and for dtsss://. */
 int members_set_link(const char *list, const char *source);
+/* The URL of an address that the user listed, or NULL after the last one. */
+const char *members_listed(size_t index);
 /* Returns 1 if one of the addresses uses TLS. */
 int members_have_tls(void);
 /* Records that the current scheduler has failed with a cause from dtss_tls_cause(), or has not (NULL). */

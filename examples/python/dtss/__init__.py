@@ -41,7 +41,7 @@ from ._interrupt import aside
 from ._native import Error, Hub, Refused, Stopped, View
 from ._outbox import Outboxes
 from ._postgres import Uncommitted, driver_of
-from ._run import work
+from ._run import declare, work
 from ._spec import SUBMIT_MANY_MAX, Options, as_json, specs, use_start_times
 
 if TYPE_CHECKING:
@@ -502,7 +502,8 @@ class Queue:
         Run a function without arguments on a cron schedule. Use it as a decorator: @q.every("*/5 * * * *").
 
         work() creates the schedule under the task's name. There is one schedule, however many workers start. Further
-        schedules of the same function get the suffixes -2, -3 and so on.
+        schedules of the same function get the suffixes -2, -3 and so on. If the workers have worker tokens, call
+        declare_schedules() with a submitter token instead.
 
         Options:
             tz       time zone of the expression, such as "Europe/Berlin" (default: UTC)
@@ -527,6 +528,10 @@ class Queue:
             self._schedules[name] = _schedule.Schedule(name, when, task, fields)
             return task
         return decorate
+
+    def declare_schedules(self) -> None:
+        """Create or update the schedules of every() without running jobs. Their jobs belong to this token."""
+        declare(self, self._hub)
 
     @overload
     def step(self, function: F) -> F: ...

@@ -12,6 +12,7 @@ EXAMPLES = """Examples:
   python -m dtss work tasks:q                    run jobs from the queue q in tasks.py
   python -m dtss work app.tasks:q --processes 4  run four jobs at a time, each in its own process
   python -m dtss work tasks:q --until-idle       run the pending jobs, then exit
+  python -m dtss declare tasks:q                 create or update the schedules of @q.every
 
 See the man page dtss_python(7)."""
 
@@ -30,11 +31,32 @@ def find(where: str) -> Queue:
     return found
 
 
+def run_declare(given: argparse.Namespace) -> None:
+    queue = find(given.queue)
+    if not queue.schedules:
+        raise Error(f"{given.queue} has no schedules; decorate a function with @q.every")
+    queue.declare_schedules()
+    for name, when in queue.schedules.items():
+        print(f"{name}\t{when}")
+
+
+def run_work(given: argparse.Namespace) -> None:
+    if not given.processes:
+        leave_foreground()
+    queues = given.queues and [name.strip() for names in given.queues for name in names.split(",")]
+    find(given.queue).work(given.threads, processes=given.processes, prefetch=given.prefetch,
+                           until_idle=given.until_idle, queues=queues)
+
+
 def main() -> int:
     verbatim = argparse.RawDescriptionHelpFormatter
     parser = argparse.ArgumentParser(prog="python -m dtss", description="Run workers for a dtss job queue.",
                                      epilog=EXAMPLES, formatter_class=verbatim)
-    work = parser.add_subparsers(dest="command", required=True).add_parser(
+    commands = parser.add_subparsers(dest="command", required=True)
+    declare = commands.add_parser("declare", help="create or update the schedules of a queue",
+                                  description="Create or update the schedules of @q.every. Use a submitter token.")
+    declare.add_argument("queue", metavar="MODULE:QUEUE", help="module and variable of the queue, such as app.tasks:q")
+    work = commands.add_parser(
         "work", help="run jobs from a queue", description="Run jobs from a queue until SIGINT or SIGTERM arrives.",
         epilog=EXAMPLES, formatter_class=verbatim)
     work.add_argument("queue", metavar="MODULE:QUEUE", help="module and variable of the queue, such as app.tasks:q")
@@ -47,13 +69,12 @@ def main() -> int:
                       help="run only jobs of these queues (default: all queues)")
     work.add_argument("--until-idle", action="store_true", help="exit when no jobs are left")
     given = parser.parse_args()
-    if not given.processes:
-        leave_foreground()
-    queues = given.queues and [name.strip() for names in given.queues for name in names.split(",")]
     sys.path.insert(0, "")
     try:
-        find(given.queue).work(given.threads, processes=given.processes, prefetch=given.prefetch,
-                               until_idle=given.until_idle, queues=queues)
+        if given.command == "declare":
+            run_declare(given)
+        else:
+            run_work(given)
     except KeyboardInterrupt:
         return 130
     except Error as error:

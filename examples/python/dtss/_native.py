@@ -273,12 +273,19 @@ class Hub:
 
     def take(self, timeout_ms: int) -> Optional[Work]:
         work = ctypes.POINTER(c.hub_work)()
-        code = self._explained(_lib.hub_take(self._hub, timeout_ms, ctypes.byref(work)))
-        if code == c.DTSS_E_DENIED:
-            raise Refused(code, "permission denied: a worker needs a token with the role worker that covers its queues")
+        return _work(work) if self._as_worker(_lib.hub_take(self._hub, timeout_ms, ctypes.byref(work))) else None
+
+    def admitted(self) -> bool:
+        """Register as a worker without slots. Return whether the scheduler has accepted that yet."""
+        return bool(self._as_worker(_lib.hub_admit(self._hub)))
+
+    def _as_worker(self, code: int) -> int:
+        if self._explained(code) == c.DTSS_E_DENIED:
+            raise Refused(code, "permission denied: this token has another role or other queues; "
+                                "create a worker token with `dtss token create NAME --role worker`")
         if code == c.DTSS_E_VERSION:
             raise Refused(code, "queues= needs a scheduler of release 0.3 or later; upgrade dtssd")
-        return _work(work) if _ok(code) else None
+        return _ok(code)
 
     def restrict(self, queues: List[str]) -> int:
         """Return the number of worker tags that the queues take."""

@@ -19,6 +19,7 @@ if TYPE_CHECKING:
     from . import Queue
 
 LOOK_S = 0.05  # how often the caller checks for signals
+ADMIT_S = 0.005  # how often a starting worker checks whether the scheduler has accepted it
 CTRL_C_S = 2.0  # After Ctrl-C, a worker waits this long for the scheduler to store the last outcomes.
 COUNT_MAX = 10000  # of threads, of processes and of prefetched jobs
 
@@ -28,11 +29,6 @@ def work(queue: Queue, threads: int, processes: int, prefetch: int, until_idle: 
     _check(queue, threads, processes, prefetch)
     names = _queue_names(queues)
     hub = queue._join()
-    for schedule in queue._schedules.values():
-        try:
-            schedule.put(hub)
-        except Refused as error:
-            raise Refused(error.code, f"{schedule.name}: every({schedule.when!r}): {error}") from None
     runner: Callable[[Worker], Runner] = ThreadRunner
     if processes:
         from ._process import ProcessRunner  # Most programs never need to import multiprocessing.
@@ -42,16 +38,49 @@ def work(queue: Queue, threads: int, processes: int, prefetch: int, until_idle: 
         name = next(iter(queue.tasks), "").rpartition(".")[0][:200] or "python"
         hub = Hub(queue.path, queue.token, name, queue._files)
         try:
+            if queue._schedules:
+                _await_admission(hub, names)
+                _declare_if_allowed(queue, hub)
             _work(Worker(queue, hub, slots, runner, names), until_idle)
         finally:
             _signals.start_thread("dtss", hub.close).join(CTRL_C_S)
     elif queue._working.acquire(blocking=False):
         try:
+            declare(queue, hub)
             _work(Worker(queue, hub, slots, runner, names), until_idle)
         finally:
             queue._working.release()
     else:
         raise Error("an in-memory queue allows only one work() call at a time; use threads= to run more jobs")
+
+
+def declare(queue: Queue, hub: Hub) -> None:
+    for schedule in queue._schedules.values():
+        try:
+            schedule.put(hub)
+        except Refused as error:
+            raise Refused(error.code, f"{schedule.name}: every({schedule.when!r}): {error}") from None
+
+
+def _await_admission(hub: Hub, queues: List[str]) -> None:
+    """A token that may create schedules but not run jobs must fail before it has created any."""
+    hub.restrict(queues)
+    hub.slots(0, 0, [], 0)
+    until = time.monotonic() + c.DTSS_LINK_PATIENCE_MS / 1000
+    while not hub.admitted():
+        if time.monotonic() >= until:
+            raise Refused(c.DTSS_E_NOT_LEADER, hub.link_problem())
+        time.sleep(ADMIT_S)
+
+
+def _declare_if_allowed(queue: Queue, hub: Hub) -> None:
+    try:
+        declare(queue, hub)
+    except Refused as error:
+        if error.code != c.DTSS_E_DENIED:
+            raise
+        log.warning("dtss: a worker token cannot create or update schedules (%s); after each change to them, run "
+                    "`python3 -m dtss declare MODULE:QUEUE` with a submitter token", ", ".join(queue._schedules))
 
 
 def _queue_names(queues: Optional[Iterable[str]]) -> List[str]:

@@ -182,6 +182,7 @@ void node_local_message(struct dtss_node *n, struct dtss_time now, const struct 
 	}
 	if (message->type == DTSS_MESSAGE_ANSWER) {
 		node_local_acks(n, &message->u.answer);
+		n->local.admitted |= message->u.answer.result == DTSS_OK;
 		n->local.denied = message->u.answer.result == DTSS_E_DENIED;
 		n->local.news |= (uint32_t)n->local.denied;
 	}

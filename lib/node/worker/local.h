@@ -48,6 +48,7 @@ struct node_local {
 	struct map by_fence;
 	size_t stops;   /* that are NODE_STOP_UNTOLD */
 	uint32_t stale; /* 1: a newer incarnation is registered elsewhere */
+	int admitted;   /* 1: the scheduler has accepted a heartbeat */
 	int denied;     /* 1: the scheduler has denied the last heartbeat */
 	uint32_t news;  /* 1: something came that the program has to look at */
 };

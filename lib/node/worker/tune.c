@@ -14,6 +14,16 @@ void node_local_retag(struct dtss_node *n, struct dtss_time now, const char **ta
 		agent_retag(n->local.agent, now, tags, count + (count + 2 <= DTSS_WORKER_TAGS_MAX ? 2 : 1));
 }
 
+int node_local_admit(struct dtss_node *n, struct dtss_time now)
+{
+	struct dtss_work none;
+	int rc;
+
+	DTSS_ASSERT(n->cfg.slots == 0);
+	rc = dtss_node_take(n, now, &none);
+	return rc < 0 ? rc : n->local.admitted;
+}
+
 const char *node_link_problem(const struct dtss_node *n)
 {
 	return n->linked.error == DTSS_E_IO || n->linked.error == DTSS_E_DENIED ? node_linked_why(&n->linked) : "";

@@ -11,6 +11,8 @@
  * until the next call or until the node is closed.
  */
 void node_local_retag(struct dtss_node *n, struct dtss_time now, const char **tags, size_t count);
+/* Registers a worker that has no slots. Returns 1 once the scheduler has accepted it, 0 until then, or an error. */
+int node_local_admit(struct dtss_node *n, struct dtss_time now);
 /* Returns why the link is down, if waiting is unlikely to fix it; or "". */
 const char *node_link_problem(const struct dtss_node *n);
 /* Returns how long an attempt may keep running after the scheduler has asked it to stop. */

@@ -59,6 +59,9 @@ static const char *const scenarios[] = {
 	"a_replaced_certificate_loses_no_work",
 	"no_client_follows_a_plain_leader",
 	"an_agent_joins_once",
+	"a_submitter_declares_what_a_worker_runs",
+	"the_admin_token_goes_only_to_the_saved_url",
+	"another_user_can_enter_a_new_state_directory",
 	"a_store_file_accepts_a_token",
 };
 

@@ -80,7 +80,7 @@ def jobs_submit_for_their_owner() -> None:
     tasks = server.dtss("ls", "--json", token=alice["DTSS_TOKEN"])
     require(tasks.count('"alice"') == 4 * len(LIBRARIES), tasks)
     for name in set(LIBRARIES) - {"cpp"}:  # The C++ program does not call join(), which reports a worker's error.
-        library(name, server.link, "work", "1", env=alice).fails("a worker needs a token with the role worker")
+        library(name, server.link, "work", "1", env=alice).fails("create a worker token with `dtss token create")
 
 
 def workers_keep_to_their_queues() -> None:
@@ -148,6 +148,34 @@ def python_works_in_processes_and_coroutines() -> None:
     outbox = ("import app, sqlite3; tx = sqlite3.connect('app.db'); job = app.size.submit('x', tx=tx); tx.commit(); "
               "print(job.state)")
     require(Process([sys.executable, "-c", outbox], {"DTSS_URL": server.link}).succeeds() == "ready\n", "tx=")
+
+
+PERIODIC = """
+import os, dtss
+q = dtss.open(os.environ["DTSS_URL"], queue="etl")
+
+@q.every("0 0 1 1 *")
+def tick():
+    return dtss.current().owner
+"""
+
+
+def a_submitter_declares_what_a_worker_runs() -> None:
+    def python(command: str, token: str) -> Process:
+        return Process([sys.executable, "-m", "dtss", command, "app:q"], {"DTSS_URL": server.url, "DTSS_TOKEN": token})
+
+    server = Server("good")
+    Path("app.py").write_text(PERIODIC)
+    alice, py = server.token("alice", "submitter", "--queue", "etl"), server.token("py", "worker", "--queue", "etl")
+    python("work", alice).fails("create a worker token")
+    python("declare", py).fails('"py" has the role worker')
+    worker = python("work", py)
+    worker.prints("run `python3 -m dtss declare MODULE:QUEUE` with a submitter token")
+    require("app.tick" not in server.dtss("schedule", "ls"), "a refused start has left a schedule")
+    require(python("declare", alice).succeeds() == "app.tick\t0 0 1 1 *\n", "the output of declare")
+    server.dtss("schedule", "fire", "app.tick", token=alice)
+    server.dtss("wait", "1")
+    require("alice" in server.dtss("result", "1") and worker.text.count("\n") == 1, worker.text)
 
 
 def a_replaced_certificate_loses_no_work() -> None:
@@ -219,31 +247,75 @@ def no_client_follows_a_plain_leader() -> None:
         require(set(seen[False]) <= {("/readyz", False)}, f"{client} sent {seen[False]} without TLS")
 
 
+def invite(server: Server, name: str) -> str:
+    """Return a line for --join without its CA."""
+    response = Process(["curl", "-sS", "--cacert", pem("ca")[0], "--oauth2-bearer", Path("admin.token").read_text(),
+                        "-H", "Content-Type: application/json", "-d", json.dumps({"name": name}),
+                        server.url + "/api/v2/invitations"]).succeeds()
+    return f"{server.url}#{json.loads(response)['token']}"
+
+
+def pinned(line: str, ca: str = "ca") -> str:
+    der = ssl.PEM_cert_to_DER_cert(Path(pem(ca)[0]).read_text())
+    return f"{line}.{base64.urlsafe_b64encode(der).decode().rstrip('=')}"
+
+
+def joined(*options: str, directory: str = "work") -> Process:
+    return agent("--work-dir", directory, *options, env={"DTSS_CA": pem("foreign_ca")[0], "DTSS_TOKEN": ""})
+
+
+def works_as_w1(server: Server, process: Process) -> Process:
+    process.prints("link to the scheduler established")
+    require(server.dtss("run", "--on", "w1", "--", "echo", "joined").endswith("joined\n"), process.text)
+    return process
+
+
 def an_agent_joins_once() -> None:
-    def line(ca: str) -> str:
-        der = ssl.PEM_cert_to_DER_cert(Path(pem(ca)[0]).read_text())
-        return f"{server.url}#{invitation}.{base64.urlsafe_b64encode(der).decode().rstrip('=')}"
-
-    def start(directory: str, *options: str) -> Process:
-        return agent("--work-dir", directory, *options, env={"DTSS_CA": pem("foreign_ca")[0], "DTSS_TOKEN": ""})
-
     server = Server("good")
-    invitation = json.loads(Process(["curl", "-sS", "--cacert", pem("ca")[0], "--oauth2-bearer",
-                                     Path("admin.token").read_text(), "-H", "Content-Type: application/json", "-d",
-                                     '{"name": "w1"}', server.url + "/api/v2/invitations"]).succeeds())["token"]
-    start("work", "--join", line("foreign_ca")).fails(UNKNOWN_CA)
-    start("work", "--join", server.url).fails("expected https://HOST:PORT#INVITATION")
-    start("work", "--join", line("ca").replace("https", "http", 1)).fails("expected only https URLs")
-    start("work", "--join", line("ca")[:-40]).fails("CA")
-    for with_line in True, True, False:
-        process = start("work", "--join", line("ca")) if with_line else start("work")
-        process.prints("link to the scheduler established")
-        require(server.dtss("run", "--on", "w1", "--", "echo", "joined").endswith("joined\n"), process.text)
-        process.stop()
+    bare = invite(server, "w1")
+    line = pinned(bare)
+    joined("--join", pinned(bare, "foreign_ca")).fails(UNKNOWN_CA)
+    joined("--join", server.url).fails("expected https://HOST:PORT#INVITATION")
+    joined("--join", line.replace("https", "http", 1)).fails("expected only https URLs")
+    joined("--join", line, "--server", server.url.replace("https", "http")).fails("expected https URLs")
+    joined("--join", line[:-40]).fails("CA")
+    joined("--join", line, "--user", "no-such-user").fails("no-such-user")
+    works_as_w1(server, joined("--join", line)).stop()
+    works_as_w1(server, joined("--join", line)).stop()
+    works_as_w1(server, joined("--name", "w1", "--server", f"https://localhost:{server.port}")).stop()
     modes = {path.name: path.stat().st_mode & 0o777 for path in Path("work").glob("join*")}
     require(modes == {"join.json": 0o600, "join.ca.pem": 0o600}, modes)
-    start("elsewhere", "--join", line("ca")).fails("rejected the invitation; it is wrong, expired or already used")
-    start("work", "--server", Server("foreign").url).fails("requires a token")  # The saved token stays with its URL.
+    joined("--join", line, directory="elsewhere").fails("rejected the invitation; it is wrong, expired or already used")
+    joined("--server", Server("foreign").url).fails(UNKNOWN_CA)  # The token goes only to servers of the saved CA.
+    joined("--server", Server(None).url).fails("requires a token")
+
+    old = works_as_w1(server, joined())
+    server.dtss("token", "revoke", "w1")
+    old.prints("run dtss cluster invite and restart the agent with the new line")
+    line = pinned(invite(server, "w1"))
+    joined("--join", line).fails("the invitation is still valid")
+    old.stop()
+    joined().fails("run dtss cluster invite")
+    works_as_w1(server, joined("--join", line))
+
+
+def the_admin_token_goes_only_to_the_saved_url() -> None:
+    server, other = Server("good"), Server("good")
+    Path("dtss").mkdir()
+    shutil.copy("admin.token", "dtss")
+    shutil.copy(pem("ca")[0], "dtss/ca.pem")
+    Path("dtss/url").write_text(f"{server.url}\n")
+    for url in server.url + "/", server.link:
+        Process([str(BUILD / "dtss"), "ls"], {"DTSS_URL": url, "DTSS_TOKEN": "", "DTSS_CA": ""}).succeeds()
+    for url in other.url, f"{other.url},{server.url}":
+        cli(url, "ls", env={"DTSS_TOKEN": ""}).fails("requires a token")
+
+
+def another_user_can_enter_a_new_state_directory() -> None:
+    if os.geteuid() == 0:
+        os.chmod(".", 0o711)
+        agent("--server", Server("good").url, "--user", "nobody",
+              env={"XDG_STATE_HOME": os.path.abspath("new/state")}).prints("registered")
 
 
 def a_store_file_accepts_a_token() -> None:
@@ -268,10 +340,11 @@ def every_client_follows_the_leader() -> None:
     options = ["--store", "postgres:" + os.environ["CONNINFO"], "--config", "dtssd.conf"]
     first = Server("good", *options)
     first.prints("leading")
+    runner = works_as_w1(first, joined("--join", pinned(invite(first, "w1"))))
     second = Server("good", *options)
+    eventually(lambda: second.url in Path("work/join.json").read_text(), lambda: runner.text)
     eventually(lambda: second.url in first.dtss("cluster", "status"), lambda: second.text)
     both = f"{first.link},127.0.0.1:{second.port}"
-    runner = agent("--server", both, "--work-dir", "work")
     workers = [library(name, both, "work", "1") for name in LIBRARIES]
     for name in LIBRARIES:  # Only the standby is listed, so the client has to learn the leader's address.
         require(connect(name, second.link, {}).succeeds() == "hello, 0\n", name)
@@ -281,6 +354,8 @@ def every_client_follows_the_leader() -> None:
     for name in LIBRARIES:
         require(connect(name, both, {}).succeeds() == "hello, 0\n", name)
     require(all(worker.popen.poll() is None for worker in workers), [worker.text for worker in workers])
+    runner.stop()
+    works_as_w1(second, joined())  # The only address in its line is down.
 
 
 def a_c_program_connects() -> None:
