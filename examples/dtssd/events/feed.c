@@ -16,8 +16,8 @@
  */
 #define NS_PER_MS UINT64_C(1000000)
 #define COST_READ_NS 100000     /* a request to the store */
-#define COST_READ_EVENT_NS 600  /* each event that it reads */
-#define COST_LOOKUPS_NS 4000000 /* a page that the node cut short, because many of its tasks were only in the store */
+#define COST_READ_EVENT_NS 800  /* each event that it reads */
+#define COST_BACKLOG_NS 5000000 /* Before the end of the log, the store decodes 1 MiB and looks up finished tasks. */
 #define COST_EXAMINE_NS 10
 #define COST_ENCODE_NS 800
 #define COST_WRITE_NS 30000 /* and 1 ns for each byte */
@@ -117,7 +117,7 @@ static void page_answered(struct exchange *x, size_t index, const struct dtss_an
 
 		f->credit_ns -= (int64_t)count * COST_READ_EVENT_NS;
 		if (stream->id.seq + count < f->head.seq)
-			f->credit_ns -= COST_LOOKUPS_NS;
+			f->credit_ns -= COST_BACKLOG_NS;
 		f->due_ns = 0;
 	}
 }
@@ -242,8 +242,10 @@ static void feed_tick(struct feed *f, uint64_t now_ns)
 	for (struct stream *stream = f->first; stream; stream = stream->next) {
 		if (!stream->exchange->connection)
 			continue;
-		if (checks_left && !stream->is_sending && exchange_left(stream->exchange))
-			stream_end(stream, END_ERROR);
+		if (checks_left && !stream->is_sending && exchange_left(stream->exchange)) {
+			stream->close_ns = now_ns;
+			stream_flush(stream);
+		}
 		stream_check(stream);
 	}
 }

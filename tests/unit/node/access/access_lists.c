@@ -141,6 +141,39 @@ START_TEST(pages_of_events_are_complete)
 }
 END_TEST
 
+START_TEST(described_events_have_names)
+{
+	struct dtss_request request = { .type = DTSS_REQUEST_EVENTS, .describe = 1 };
+	const struct dtss_answer *a = &callers.answer;
+	size_t count = 0;
+
+	callers_open(CALLERS_IN_PROCESS);
+	fill();
+	do {
+		ck_assert_int_eq(ask_as(NULL, request), 0);
+		for (size_t i = 0; i < a->u.events.count; i++) {
+			const struct dtss_event_info *info = dtss_node_answer_event(callers.rig.node, i);
+			const uint64_t id = a->u.events.events[i].task;
+
+			ck_assert_str_eq(info->name, id == 0                      ? "" :
+						     is_alices(id) && id % 2 == 0 ? "ready" :
+										    "finished");
+			ck_assert_int_eq(dtss_principal_may_event(&as_alice, info), is_alices(id));
+			ck_assert_int_eq(dtss_principal_may_event(&as_reader, info), is_alices(id));
+			ck_assert_int_eq(dtss_principal_may_event(&as_wa, info), 0);
+			request.u.events.after = a->u.events.events[i].seq;
+			count++;
+		}
+		ck_assert_ptr_null(dtss_node_answer_event(callers.rig.node, a->u.events.count));
+	} while (a->u.events.count > 0);
+	ck_assert_uint_eq(count, a->u.events.last);
+	ck_assert_int_eq(ask_as(NULL, (struct dtss_request){ .type = DTSS_REQUEST_EVENTS }), 0);
+	ck_assert_ptr_null(dtss_node_answer_event(callers.rig.node, 0));
+	request = (struct dtss_request){ .size = sizeof request, .type = DTSS_REQUEST_STATS, .describe = 1 };
+	ck_assert_int_eq(dtss_node_request(callers.rig.node, dtss_now(), &request), DTSS_E_INVALID);
+}
+END_TEST
+
 START_TEST(watchers_get_only_their_own_events)
 {
 	const struct dtss_principal *const who[] = { &as_alice, &as_bob, &as_operator };
@@ -261,6 +294,7 @@ Suite *suite_unit_access_lists(void)
 	tcase_add_loop_test(tcase, pages_of_tasks_are_complete, 0, CALLERS_WAYS);
 	tcase_add_loop_test(tcase, a_foreign_array_is_skipped_as_a_block, 0, CALLERS_WAYS);
 	tcase_add_loop_test(tcase, pages_of_events_are_complete, 0, CALLERS_WAYS);
+	tcase_add_test(tcase, described_events_have_names);
 	tcase_add_test(tcase, watchers_get_only_their_own_events);
 	tcase_add_loop_test(tcase, pages_of_groups_and_schedules_are_complete, 0, CALLERS_WAYS);
 	tcase_add_loop_test(tcase, statistics_count_only_own_queues, 0, CALLERS_WAYS);
