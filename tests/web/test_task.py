@@ -180,6 +180,16 @@ def test_large_log_is_read_in_bounded_parts(cluster, page):
     page.find(".log", f"{last:015}")
 
 
+def test_many_short_lines_are_loaded_without_a_gap(cluster, page):
+    task = cluster.submit("seq 9000")
+    cluster.wait_state(task, "succeeded")
+    page.open(cluster, f"#/tasks/{task}")
+    page.find(".log", "9000")
+    assert len(log_text(page).split()) == 5000
+    page.click("button", "Load earlier")
+    page.wait(lambda: log_text(page).split() == [str(line) for line in range(1, 9001)])
+
+
 def test_output_that_was_not_stored_is_marked(cluster, page):
     task = cluster.submit("seq 100000", output_max=4096)
     cluster.wait_state(task, "succeeded")

@@ -63,6 +63,20 @@ def test_search_and_filters_live_in_the_url(cluster, page):
     page.find("h1", "backup")
 
 
+def test_search_continues_over_several_requests(new_cluster, page):
+    cluster = new_cluster(agents=())
+    oldest = cluster.submit(name="needle-1")
+    submit_many(cluster, 10000, name="hay")
+    newest = cluster.submit(name="needle-2")
+    page.open(cluster, "#/tasks?search=needle")
+    expect_listed(page, [newest, oldest])
+    page.gone(".list-footer", "Searching")
+    assert page.js("return performance.getEntriesByType('resource').some(r => /search=.*after=/.test(r.name))")
+    cluster.api("POST", f"tasks/{oldest}/cancel")
+    page.find(ROWS, "Cancelled")
+    assert listed(page) == [newest, oldest]
+
+
 def test_invalid_filter_is_reported(cluster, page):
     page.allow("status of 400")
     page.open(cluster, "#/tasks?state=broken")

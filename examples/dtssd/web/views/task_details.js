@@ -246,7 +246,7 @@ export function dependenciesCard({ after = [], after_when: conditions = [] }, de
 /** @param {Task} task @param {{tasks: Task[], next: number | null}} dependents */
 export function dependentsCard({ id }, { tasks, next }) {
   return (
-    tasks.length > 0 &&
+    (tasks.length > 0 || Boolean(next)) &&
     relatedCard(
       "Dependents",
       tasks,

@@ -42,8 +42,15 @@ export class TaskList {
   async updateRows(keepAll) {
     if (this.rows.length === 0) return;
     const filters = keepAll ? {} : { ...this.filters, since: "", until: "" };
-    const { tasks } = await this.page.get("/tasks", { ...filters, ids: this.rows.map((task) => task.id).join() });
-    const current = new Map(tasks.map((/** @type {Task} */ task) => [task.id, task]));
+    const ids = this.rows.map((task) => task.id).join();
+    const current = new Map();
+    let after = null;
+    do {
+      /** @type {{tasks: Task[], next: number | null}} */
+      const part = await this.page.get("/tasks", { ...filters, ids, after });
+      part.tasks.forEach((task) => current.set(task.id, task));
+      after = part.next;
+    } while (after);
     this.rows = this.rows.map((task) => current.get(task.id)).filter(Boolean);
   }
 

@@ -5,10 +5,11 @@ import { element, isSelected, patch } from "../core/dom.js";
 import { bytes } from "../core/format.js";
 import { Painter, coloursReady } from "./task_ansi.js";
 
-/** @typedef {{data: Uint8Array, offset: number, size: number, ended: boolean}} Tail */
+/** @typedef {{data: Uint8Array, offset: number, size: number, ended: boolean, cut?: boolean}} Tail */
 
 const CHUNK_BYTES = 64 * 1024;
 const WINDOW_BYTES = 1024 * 1024;
+const CHUNK_LINES = 5000;
 const BLOCKS_MAX = 2000;
 const LINE_BYTES_MAX = 16 * 1024;
 const NEWLINE = 10;
@@ -44,11 +45,21 @@ export function fromLineStart(tail) {
   return { ...tail, data: tail.data.subarray(skip), offset: tail.offset + skip };
 }
 
+/**
+ * Keeps the last lines, because the time for layout grows with their number.
+ * @param {Tail} tail @returns {Tail}
+ */
+function limitLines(tail) {
+  let start = tail.data.length;
+  for (let lines = 0; lines <= CHUNK_LINES && start > 0; lines++) start = tail.data.lastIndexOf(NEWLINE, start - 1);
+  return start > 0 ? { ...tail, data: tail.data.subarray(start), offset: tail.offset + start, cut: true } : tail;
+}
+
 export class Log {
   /** @param {number} id @param {{attempt: number, stream: string}} source @param {AbortSignal} signal */
   constructor(id, source, signal) {
     this.read = (/** @type {import("../core/api.js").Query} */ range) =>
-      readTail(id, { ...source, bytes: CHUNK_BYTES, ...range }, signal);
+      readTail(id, { ...source, bytes: CHUNK_BYTES, ...range }, signal).then(limitLines);
     /** The unfinished last line. */
     this.rest = new Uint8Array();
     this.restNode = element("div");
@@ -144,7 +155,7 @@ export class Log {
     const tail = await this.read({ before });
     if (before !== this.start) return;
     // A short response begins just after output that was not stored. The next one crosses that gap.
-    const atGap = tail.offset > 0 && tail.data.length > 0 && tail.data.length < CHUNK_BYTES;
+    const atGap = !tail.cut && tail.offset > 0 && tail.data.length > 0 && tail.data.length < CHUNK_BYTES;
     const { data, offset } = atGap ? tail : fromLineStart(tail);
     const missing = before - offset - data.length;
     const node = element(
