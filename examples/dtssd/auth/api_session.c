@@ -99,7 +99,7 @@ static int code_issue(struct exchange *x, const struct sign_in_code **ret_entry)
 	struct sign_in_code *entry;
 	struct problem p;
 
-	if (!token_secret_supported())
+	if (!a || !token_secret_supported())
 		return DTSS_E_UNSUPPORTED;
 	if (!a->codes && !(a->codes = calloc(1, sizeof *a->codes)))
 		return DTSS_E_NOMEM;
@@ -115,7 +115,7 @@ static int code_issue(struct exchange *x, const struct sign_in_code **ret_entry)
 /* Other local users can read a code in the browser's command line, so they may not use it. NULL: it has replied. */
 static struct sign_in_code *code_find(struct exchange *x, const char *code)
 {
-	struct sign_in_codes *codes = x->server->auth->codes;
+	struct sign_in_codes *codes = x->server->auth ? x->server->auth->codes : NULL;
 
 	for (size_t i = 0; codes && i < CODES_MAX; i++) {
 		struct sign_in_code *entry = &codes->all[i];

@@ -128,7 +128,7 @@ static enum auth_verdict by_token(const struct exchange *x, const char *token, s
 
 enum auth_verdict auth_check_token(const struct exchange *x, const char *token)
 {
-	int known = auth_update(x->server->auth);
+	int known = !x->server->auth || auth_update(x->server->auth);
 	struct caller *c = NULL;
 	enum auth_verdict verdict = by_token(x, token, &c);
 
