@@ -14,7 +14,9 @@
 #define CONNECT_TRIES 3000
 #define POLL_MS 10
 
-const struct bench *const bench_list[] = { &bench_failover, &bench_cycle, &bench_drain, &bench_soak, NULL };
+const struct bench *const bench_list[] = {
+	&bench_failover, &bench_cycle, &bench_drain, &bench_soak, &bench_views, NULL
+};
 
 void ha_require(int condition, const char *what)
 {

@@ -9,7 +9,7 @@
 
 #define HA_TIMEOUT_NS UINT64_C(300000000000) /* for any one condition */
 
-extern const struct bench bench_failover, bench_cycle, bench_drain, bench_soak;
+extern const struct bench bench_failover, bench_cycle, bench_drain, bench_soak, bench_views;
 extern const struct peer peers_linked[], peers_postgres[];
 
 /* The number after the benchmark's name, or the default. With --quick, the default is small. */

@@ -383,9 +383,11 @@ static void expect_tail(const char *path, long long offset, const char *body, lo
 /* The output of seq 100000 has 588895 bytes. */
 START_TEST(a_tail_is_a_window_of_the_output)
 {
+	char body[512];
+
 	begin(_i);
-	post(V2 "/tasks",
-	     "[{'argv':['sh','-c','seq 100000; dtss step one -- echo hi >&2; exit 1']},{'argv':['true'],'hold':true}]");
+	(void)snprintf(body, sizeof body, "[{'argv':['sh','-c','seq 100000; %s step one -- echo hi >&2; exit 1']},{'argv':['true'],'hold':true}]", program_path("dtss"));
+	post(V2 "/tasks", body);
 	await(1, "failed");
 	expect_tail(V2 "/tasks/1/tail?bytes=13", 588882, "99999\n100000\n", 588895);
 	ck_assert_int_eq(header("Dtss-Attempt"), 1);
