@@ -2,6 +2,7 @@
 /* The routes and filters behind dashboards, with a real agent. Each test runs on SQLite, and then on PostgreSQL. */
 #include <check.h>
 #include <signal.h>
+#include <sqlite3.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -187,6 +188,38 @@ START_TEST(filters_find_finished_and_unfinished_tasks)
 	get(V2 "/tasks?ids=1&since=1h", 400);
 	cli_shell(&h.c, &run, "dtss ls --search LOAD --columns id && dtss ls --key k2 --columns id");
 	ck_assert_str_eq(run.out, "1\n3\n3\n");
+	end();
+}
+END_TEST
+
+/* Restarts the scheduler after erasing the index of the finished tasks and running more SQL. */
+static void erase_index(const char *sql)
+{
+	char path[128];
+	sqlite3 *db;
+
+	cluster_scheduler_kill(&h.c);
+	(void)snprintf(path, sizeof path, "%s/store.db", h.c.store);
+	ck_assert_int_eq(sqlite3_open(path, &db), SQLITE_OK);
+	ck_assert_int_eq(sqlite3_exec(db, "UPDATE span SET words = zeroblob(length(words))", NULL, NULL, NULL),
+			 SQLITE_OK);
+	ck_assert_int_eq(sqlite3_exec(db, sql, NULL, NULL, NULL), SQLITE_OK);
+	ck_assert_int_eq(sqlite3_close(db), SQLITE_OK);
+	cluster_scheduler_start(&h.c);
+}
+
+/* Release 0.2 does not index dependencies. All that it leaves to show that it has led is a higher epoch. */
+START_TEST(dependents_are_found_after_an_older_release_has_led)
+{
+	begin(0);
+	post(V2 "/tasks", "[{'name':'a','argv':['true']},{'argv':['true'],'after':['a']}]");
+	await(2, "succeeded");
+	erase_index("");
+	EXPECT_TASKS("depends_on=1", ""); /* This proves that the index is used. */
+	erase_index("UPDATE meta SET value = value + 1 WHERE key = 'epoch'");
+	EXPECT_TASKS("depends_on=1", "2");
+	restart();
+	EXPECT_TASKS("depends_on=1", "2");
 	end();
 }
 END_TEST
@@ -386,7 +419,10 @@ START_TEST(a_tail_is_a_window_of_the_output)
 	char body[512];
 
 	begin(_i);
-	(void)snprintf(body, sizeof body, "[{'argv':['sh','-c','seq 100000; %s step one -- echo hi >&2; exit 1']},{'argv':['true'],'hold':true}]", program_path("dtss"));
+	(void)snprintf(
+		body, sizeof body,
+		"[{'argv':['sh','-c','seq 100000; %s step --keep one -- echo hi >&2; exit 1']},{'argv':['true'],'hold':true}]",
+		program_path("dtss"));
 	post(V2 "/tasks", body);
 	await(1, "failed");
 	expect_tail(V2 "/tasks/1/tail?bytes=13", 588882, "99999\n100000\n", 588895);
@@ -452,6 +488,7 @@ Suite *suite_story_http_summary(void)
 	tcase_set_timeout(tc, 120);
 	tcase_add_loop_test(tc, every_queue_is_counted_across_a_restart, 0, stores);
 	tcase_add_loop_test(tc, filters_find_finished_and_unfinished_tasks, 0, stores);
+	tcase_add_test(tc, dependents_are_found_after_an_older_release_has_led);
 	tcase_add_loop_test(tc, a_bulk_request_changes_only_the_selection, 0, stores);
 	tcase_add_loop_test(tc, a_graph_follows_retries_and_folds_arrays, 0, stores);
 	tcase_add_loop_test(tc, a_large_graph_is_cut_and_says_so, 0, 1);

@@ -203,6 +203,11 @@ START_TEST(a_store_that_knows_lists_alone_lists)
 	ck_assert_uint_eq(walk(q, ids), count);
 	for (i = 0; i < count; i++)
 		ck_assert_uint_eq(ids[i], right[i].id);
+	q.name = NULL;
+	q.search = "MPOR"; /* The node applies this filter for the store. */
+	ck_assert_uint_eq(walk(q, ids), count);
+	for (i = 0; i < count; i++)
+		ck_assert_uint_eq(ids[i], right[i].id);
 	q.order = DTSS_ORDER_NEWEST;
 	request.u.find = &q;
 	ck_assert_int_eq(rig_ask(&r, &request, &answer), DTSS_E_INVALID);
