@@ -14,7 +14,7 @@ def take_picture(cluster: Cluster, page: Page) -> bytes:
     subprocess.run(["sh", SOURCE / "examples/demo/samples.sh", BUILD / "dtss"], env=cluster.env, check=True)
     cluster.dtss("wait", "nightly", check=False)
     failed = wait_for(lambda: cluster.api("GET", "tasks?state=failed")["tasks"], "a failed task")[0]
-    page.resize(1280, 590)
+    page.resize(1280, 630)
     page.open(cluster, f"#/workflows/{failed['labels']['group']}")
     page.find("a.graph-node", "publish")
     page.find("main", "503")
