@@ -15,6 +15,7 @@
 #ifdef WITH_SQLITE
 
 #define MESSAGE_MAX 2048
+#define WARNINGS_MAX 65536 /* for the names of 200 tokens */
 
 static void print_tasks(const struct dtss_sqlite_summary *summary)
 {
@@ -53,7 +54,7 @@ static int store_backup(const char *path, const char *backup)
 static int store_restore(const struct located *store, const char *backup)
 {
 	struct dtss_sqlite_summary summary;
-	char message[MESSAGE_MAX], *real;
+	char message[WARNINGS_MAX], *real, *rest;
 	int rc;
 
 	if (access(backup, R_OK) != 0) { /* Report this before asking the user to stop the scheduler. */
@@ -71,8 +72,8 @@ static int store_restore(const struct located *store, const char *backup)
 		say("%s", message);
 	if (rc != 0)
 		return CLI_FAILED;
-	if (message[0])
-		say("warning: %s", message);
+	for (const char *line = strtok_r(message, "\n", &rest); line; line = strtok_r(NULL, "\n", &rest))
+		output_printf(stderr, "dtss: warning: %s\n", line); /* say() would cut a long list. */
 	printf("restored %s from %s", store->path, backup);
 	print_tasks(&summary);
 	printf("new task IDs start at %llu\n", (unsigned long long)summary.next_task);

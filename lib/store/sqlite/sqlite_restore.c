@@ -24,6 +24,7 @@ struct restore {
 	struct sqlite_outbox_files outboxes;
 	struct dtss_meta_record old; /* of the store that is replaced; zeros if it cannot be read */
 	uint64_t old_epoch;
+	struct sqlite_tokens tokens;
 	struct dtss_sqlite_summary *summary;
 };
 
@@ -76,6 +77,7 @@ static int restore_renew(struct sqlite_snapshot *copy, void *ctx)
 
 	if (error < 0)
 		return error;
+	sqlite_tokens_note(&r->tokens, copy, SQLITE_TOKENS_NEW);
 	restore_advance(r, &copy->meta);
 	(void)snprintf(
 		sql, sizeof sql,
@@ -95,6 +97,7 @@ static int restore_note_old(struct sqlite_snapshot *old, void *ctx)
 
 	r->old = old->meta;
 	r->old_epoch = old->epoch;
+	sqlite_tokens_note(&r->tokens, old, SQLITE_TOKENS_OLD);
 	return DTSS_OK;
 }
 
@@ -275,6 +278,9 @@ int dtss_sqlite_restore(const char *path, const char *backup, struct dtss_sqlite
 		error = restore_lock(s, &store);
 	if (error == DTSS_OK)
 		error = restore_locked(&store, &source, s->lock_fd, &r);
+	if (error == DTSS_OK)
+		sqlite_tokens_warn(&r.tokens, ret_summary->kept[0] != '\0', &store);
+	sqlite_tokens_close(&r.tokens);
 	restore_clean_up(&r, error);
 	sqlite_unlock(s);
 	free(s);

@@ -52,6 +52,20 @@ int sqlite_copy_create(const struct sqlite_message *target, char ret_path[SQLITE
 /* Verifies the store at source->path and copies it, together with the state of its outboxes. */
 int sqlite_copy_make(const struct sqlite_message *source, struct sqlite_copy *copy);
 
+/* ---- sqlite_tokens.c ---- */
+
+/* The access tokens of a store that is replaced, and of its replacement. A zeroed structure is empty. */
+struct sqlite_tokens {
+	sqlite3 *db; /* in memory */
+	int is_known[2];
+};
+enum sqlite_tokens_side { SQLITE_TOKENS_OLD, SQLITE_TOKENS_NEW };
+
+void sqlite_tokens_note(struct sqlite_tokens *t, const struct sqlite_snapshot *from, enum sqlite_tokens_side side);
+/* Appends a line to the message for each way in which the replacement changes who has access. */
+void sqlite_tokens_warn(const struct sqlite_tokens *t, int had_store, const struct sqlite_message *message);
+void sqlite_tokens_close(struct sqlite_tokens *t);
+
 /* ---- sqlite_outbox.c ---- */
 
 #define SQLITE_OUTBOX_LEDGER ".outboxes.db"
