@@ -743,14 +743,15 @@ class core
 			return;
 		call *c = found->second;
 		if (answer.result < 0) {
-			c->why->set(answer.result, answer.problem.field != nullptr ? answer.problem.field : "");
+			const bool has_text = answer.problem.expected != nullptr && answer.problem.expected[0] != '\0';
+			const bool is_sentence = has_text && answer.result == DTSS_E_DENIED;
+
+			c->why->set(answer.result,
+				    answer.problem.field != nullptr && !is_sentence ? answer.problem.field : "");
 			if (answer.result == DTSS_E_CONFLICT && answer.type == DTSS_REQUEST_SUBMIT)
 				c->why->conflict = answer.u.submit.conflict.v;
-			if (answer.problem.expected != nullptr && answer.problem.expected[0] != '\0')
-				c->why->text += (answer.result == DTSS_E_DENIED && answer.problem.field[0] != '\0' ?
-							 ": expected " :
-							 ": ") +
-						std::string(answer.problem.expected);
+			if (has_text)
+				c->why->text += ": " + std::string(answer.problem.expected);
 		} else {
 			(*c->take)(answer);
 		}

@@ -47,10 +47,11 @@ static void boot_told(struct boot *b)
 static void boot_denied(struct boot *b)
 {
 	b->wanted = 0;
-	log_line(LOG_WARNING,
-		 "this agent's token cannot act for the name %s, so boot and file triggers for that name do not fire; "
-		 "create such schedules with --on and the worker's name",
-		 b->name);
+	log_line(
+		LOG_WARNING,
+		"@reboot and --on-file schedules for the host %s do not fire, because a worker token is valid only for "
+		"the worker's own name; create them with --on WORKER",
+		b->name);
 }
 
 void boot_step(struct boot *b, const struct dtss_transport *transport, struct post_client *client, uint64_t now_ns,

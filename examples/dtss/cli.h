@@ -175,6 +175,7 @@ int command_store(struct cli *cli); /* backup, restore, check */
 int command_store_copy(struct cli *cli);
 int command_token_create(struct cli *cli);
 int command_token_ls(struct cli *cli);
+int command_token_rotate(struct cli *cli);
 int command_token_revoke(struct cli *cli);
 int command_ui(struct cli *cli);
 int command_up(struct cli *cli);

@@ -103,9 +103,13 @@ const struct command commands[] = {
 	  1, 1, command_token_create },
 	{ "token ls", "", "List the tokens and invitations with their roles and expiry times.", 0, 0,
 	  command_token_ls },
+	{ "token rotate", "NAME",
+	  "Replace a token with a new one that has the same rights, and print it.\n"
+	  "The old token stays valid for a while, so that you can update its clients without an outage.",
+	  1, 1, command_token_rotate },
 	{ "token revoke", "NAME...",
 	  "Revoke tokens or invitations, and disconnect their clients.\n"
-	  "Their tasks and schedules are kept. A new token with the same name owns them.",
+	  "Their tasks and schedules keep running, and are reported. A new token with the same name owns them.",
 	  1, INT_MAX, command_token_revoke },
 	{ "audit", "",
 	  "Show who submitted, cancelled, retried, removed or changed what.\n"
@@ -218,6 +222,12 @@ static const struct {
 	{ { "since", "TIME", "show entries from TIME on, which is an RFC 3339 time or an age such as 12h" }, "audit" },
 	{ { "actor", "NAME", "show only the entries of this actor: a token's name or, without tokens, an address" },
 	  "audit" },
+	{ { "action", "ACTION", "show only this action, such as task.cancel, or one kind, such as schedule" },
+	  "audit" },
+	{ { "object", "NAME|ID", "show only the entries about this task, schedule, worker or token" }, "audit" },
+	{ { "owner", "NAME", "list only the schedules of this token name" }, "schedule.ls" },
+	{ { "mine", NULL, "list only the schedules that you own" }, "schedule.ls" },
+	{ { "owner", "NAME", "hand the schedule to the token NAME (requires the role admin)" }, "schedule.edit" },
 	{ { "task", "ID", "select the events of this task, or of this array and its indices" }, "events" },
 	{ { "group", "GROUP", "select the events of the tasks in this group" }, "events" },
 	{ { "queue", "QUEUE", "select the events of the tasks in this queue" }, "events" },
@@ -311,7 +321,7 @@ static const struct {
 	{ { "defaults", NULL, "discard the options saved by earlier calls of dtss up" }, "up" },
 	{ { "json", NULL, "print the API response as JSON" },
 	  "submit ls show wait why cancel retry hold release rm workers drain cordon uncordon stats cluster.status schedule.add schedule.edit schedule.ls "
-	  "schedule.show schedule.pause schedule.resume schedule.fire schedule.rm signal group.ls group.close token.create token.ls token.revoke audit" },
+	  "schedule.show schedule.pause schedule.resume schedule.fire schedule.rm signal group.ls group.close token.create token.ls token.rotate token.revoke audit" },
 	{ { "url", "URL",
 	    "connect to the scheduler at URL, or to the leader among URL,URL,... (default: $DTSS_URL, then the one that "
 	    "dtss up started or dtss cluster init set up, then http://127.0.0.1:8080)" },
@@ -368,6 +378,7 @@ static const struct described {
 	{ "run", &json_task, offsetof(struct cli, task), "array max-active max-failed", NULL },
 	{ "submit", &json_task, offsetof(struct cli, task), "", NULL },
 	{ "token.create", &json_token_create, offsetof(struct cli, task), "", NULL },
+	{ "token.rotate", &json_token_rotate, offsetof(struct cli, task), "", NULL },
 	{ "cluster.invite", &json_token_invite, offsetof(struct cli, task), "", NULL },
 	{ "rehearse", &json_task, offsetof(struct cli, task), "", "env" },
 	{ "run submit", &json_task_asked, offsetof(struct cli, task), "", NULL },

@@ -15,7 +15,7 @@ _dtss_seconds() {
 	cron) echo next ;;
 	group) echo ls close ;;
 	store) echo backup restore check copy ;;
-	token) echo create ls revoke ;;
+	token) echo create ls rotate revoke ;;
 	workflow) echo schema ;;
 	schedule) echo add edit ls show pause resume fire rm backfill import ;;
 	esac
@@ -39,7 +39,7 @@ _dtss_operands() {
 	outbox | schedule\ import | store\ *) compgen -f -- "$2" ;;
 	schedule\ add) compgen -c -- "$2" ;;
 	schedule\ *) dtss schedule ls 2>/dev/null | cut -f1 ;;
-	token\ revoke) dtss token ls 2>/dev/null | cut -f1 ;;
+	token\ rotate | token\ revoke) dtss token ls 2>/dev/null | cut -f1 ;;
 	help) echo "$_dtss_commands" ;;
 	run | submit | step) compgen -c -- "$2" ;;
 	esac

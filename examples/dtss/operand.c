@@ -27,6 +27,8 @@ static json_int_t last_of_schedule(struct cli *cli, const char *name)
 		say("\"%.64s\" is not a task ID or the name of a schedule; select tasks with --name or --group", name);
 	else if (rc != 0 && call.status)
 		call_tell(cli, &call);
+	if (rc == 0 && cli->command->run == command_why)
+		(void)schedule_warn_unwatched(cli, call.json, 1);
 	free(path);
 	call_fini(&call);
 	return id > 0 ? id : 0;

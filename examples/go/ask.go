@@ -79,11 +79,10 @@ func answered(r *reader) (*reader, error) {
 		return r, nil
 	}
 	field, expected := r.text(), r.text()
-	if field != "" && expected != "" {
+	if result == ErrDenied.Code && expected != "" {
+		field = "" // The text of a denial is a sentence.
+	} else if field != "" && expected != "" {
 		field += ": "
-		if result == ErrDenied.Code {
-			field += "expected "
-		}
 	}
 	err := fail(result, "%s", field+expected)
 	err.index, err.subject = r.u64(), r.u64()

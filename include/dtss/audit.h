@@ -48,10 +48,12 @@ struct dtss_audit_entry {
 
 struct dtss_audit_query {
 	size_t size;
-	uint64_t after;    /* only greater IDs */
-	int64_t since_ns;  /* only from this time on */
-	const char *actor; /* matched exactly; NULL: any */
-	uint64_t limit;    /* 1 to DTSS_LIST_MAX */
+	uint64_t after;     /* only greater IDs */
+	int64_t since_ns;   /* only from this time on */
+	const char *actor;  /* matched exactly; NULL: any */
+	uint64_t limit;     /* 1 to DTSS_LIST_MAX */
+	const char *action; /* an action, or its first word, such as "schedule"; NULL: any */
+	const char *object; /* a name, or one task ID; NULL: any */
 };
 
 /* A log from which retention has removed entries of the requested period. */

@@ -15,13 +15,15 @@ struct dtss_node;
 #define DTSS_TOKEN_HASH_LEN 32
 #define DTSS_TOKEN_KEY_LEN 32
 #define DTSS_TOKENS_MAX 10000
-#define DTSS_TOKEN_RESERVED "dtss:"     /* Names with this prefix belong to the server. */
+#define DTSS_TOKEN_OVERLAP_MS_MAX INT64_C(2592000000) /* 30 days */
+#define DTSS_TOKEN_RESERVED "dtss:"                   /* Names with this prefix belong to the server. */
 #define DTSS_TOKEN_OUTBOX "dtss:outbox" /* the owner of tasks from outboxes; a submitter token may have this name */
 
 enum dtss_token_flag {
 	DTSS_TOKEN_INVITATION = 1, /* It can only be exchanged for a worker token, once. */
 	DTSS_TOKEN_REVOKED = 2,    /* Only its name is remembered, because it may own tasks. */
-	DTSS_TOKEN_SUCCESSOR = 4   /* It replaced a revoked or expired token of the same name, and owns its tasks. */
+	DTSS_TOKEN_SUCCESSOR = 4,  /* It replaced a revoked or expired token of the same name, and owns its tasks. */
+	DTSS_TOKEN_ROTATED = 8     /* previous_hash and overlap_end_ns are set. */
 };
 
 struct dtss_token {
@@ -32,13 +34,16 @@ struct dtss_token {
 	int64_t expires_ns; /* by the wall clock; 0: never */
 	uint32_t flags;     /* enum dtss_token_flag */
 	uint32_t reserved;
+	uint8_t previous_hash[DTSS_TOKEN_HASH_LEN]; /* of the token before the last rotation */
+	int64_t overlap_end_ns;                     /* That token is valid until this time. */
 };
 
 enum dtss_token_op {
 	DTSS_TOKEN_CREATE = 1, /* token, key. An invitation without a name gets a generated one. */
 	DTSS_TOKEN_REVOKE = 2, /* name */
 	DTSS_TOKEN_LIST = 3,
-	DTSS_TOKEN_JOIN = 4 /* invitation, name, and the hash of the new worker token in token */
+	DTSS_TOKEN_JOIN = 4,  /* invitation, name, and the hash of the new worker token in token */
+	DTSS_TOKEN_ROTATE = 5 /* name, and hash, expires_ns and overlap_end_ns in token */
 };
 
 struct dtss_token_request {

@@ -28,7 +28,9 @@ void hub_answered(struct hub *h, const struct dtss_answer *answer)
 	if (answer->result == DTSS_E_CONFLICT && ask->request.type == DTSS_REQUEST_SUBMIT)
 		*(uint64_t *)ask->out = answer->u.submit.conflict.v;
 	if (answer->result < 0 && ask->message != NULL && problem->field != NULL && problem->field[0] != '\0')
-		snprintf(ask->message, HUB_MESSAGE_MAX, "%s: expected %s", problem->field, problem->expected);
+		snprintf(ask->message, HUB_MESSAGE_MAX, "%s: %s%s",
+			 answer->result == DTSS_E_DENIED ? "permission denied" : problem->field,
+			 answer->result == DTSS_E_DENIED ? "" : "expected ", problem->expected);
 	ask_done(h, ask, answer->result);
 }
 

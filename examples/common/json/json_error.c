@@ -42,6 +42,11 @@ int problem_of(struct problem *p, int code, const struct dtss_problem *found, lo
 		snprintf(p->sentence, sizeof p->sentence, "cannot remove the task: %s", expected);
 		return code;
 	}
+	if (code == DTSS_E_DENIED && expected[0]) { /* The text of a denial is a sentence. */
+		problem_field(p, code, field, expected);
+		snprintf(p->sentence, sizeof p->sentence, "permission denied: %s", expected);
+		return code;
+	}
 	if (expected[0])
 		return problem_field(p, code, field[0] ? field : "request", expected);
 	problem_set(p, code, "%s%s%s", field, field[0] ? ": " : "", dtss_strerror(code));

@@ -38,6 +38,19 @@ static const struct json_field create_fields[] = {
 };
 const struct json_shape json_token_create = { JSON_SHAPE("TokenRequest", create_fields, struct json_token_wanted) };
 
+static const struct json_field rotate_fields[] = {
+	{ .name = "overlap_ms",
+	  .kind = &kind_ms,
+	  JSON_AT(struct json_token_wanted, overlap_ms),
+	  .max = DTSS_TOKEN_OVERLAP_MS_MAX,
+	  .about = "Time for which the old token stays valid (default: one hour)",
+	  .option = { "overlap", "DURATION", "keep the old token valid for DURATION, from 0 to 30d (default: 1h)" } },
+	{ WANTED_EXPIRES, .about = "Time until the new token expires (default: the lifetime of the old one)",
+	  .option = { "expires", "DURATION",
+		      "let the new token expire after DURATION (default: the lifetime of the old one)" } },
+};
+const struct json_shape json_token_rotate = { JSON_SHAPE("RotationRequest", rotate_fields, struct json_token_wanted) };
+
 static const struct json_field invite_fields[] = {
 	{ WANTED_NAME, .about = "The only worker name that may join (default: any that no token has)" },
 	{ WANTED_QUEUES, .about = "Queues that the worker may serve (default: all)",
@@ -81,6 +94,10 @@ static const struct json_field token_fields[] = {
 	  .about = "active, invitation, expired or revoked" },
 	{ .name = "created", .kind = &kind_time_ms, JSON_AT(struct json_token, created_ns) },
 	{ .name = "expires", .kind = &kind_time_ms, JSON_AT(struct json_token, expires_ns), .about = "Absent: never" },
+	{ .name = "overlap_ends",
+	  .kind = &kind_time_ms,
+	  JSON_AT(struct json_token, overlap_end_ns),
+	  .about = "When the token before the last rotation stops working; absent if it has" },
 	{ .name = "takes_over",
 	  .kind = &kind_truth,
 	  JSON_AT(struct json_token, takes_over),

@@ -8,6 +8,7 @@
 #include "common/away.h"
 #include "common/curl_http.h"
 #include "dtss/client/identity.h"
+#include "common/token_secret.h"
 #include "dtss/client/members.h"
 #include "dtss/client/probe.h"
 #include "dtss/tasks/view.h"
@@ -263,6 +264,27 @@ static void tell_rejection(const struct cli *cli, const char *error)
 		say("%s", error);
 }
 
+static void tell_unauthorized(const struct cli *cli, const char *error)
+{
+	const char *url = members_can_fail_over() ? members_url() : cli->url;
+	const int is_attempt = strncmp(cli->token.text, TOKEN_ATTEMPT_PREFIX, strlen(TOKEN_ATTEMPT_PREFIX)) == 0;
+
+	if (is_attempt && error[0] && strcmp(error, TOKEN_REJECTED) != 0)
+		say("%s", error);
+	else if (is_attempt)
+		say("scheduler at %s rejected the token; it is the token of a task, and works only while that attempt runs",
+		    url);
+	else if (cli->token.text[0])
+		say("scheduler at %s rejected the token; it is wrong, expired or revoked, so ask an admin for a new one",
+		    url);
+	else if (getenv("DTSS_TASK"))
+		say("scheduler at %s requires a token; pass one with --token-file or DTSS_TOKEN. A task gets a token only if it "
+		    "has an owner; an admin can give a schedule one with dtss schedule edit --owner",
+		    url);
+	else
+		say("scheduler at %s requires a token; pass its token with --token-file or DTSS_TOKEN", url);
+}
+
 void call_tell(const struct cli *cli, const struct call *call)
 {
 	const char *error = task_text(call->json, "error");
@@ -278,9 +300,7 @@ void call_tell(const struct cli *cli, const struct call *call)
 		say("cannot reach the scheduler at %s (%s); start dtssd there, or change --url or DTSS_URL", cli->url,
 		    call->error);
 	else if (call->status == 401)
-		say("scheduler at %s %s; pass its token with --token-file or DTSS_TOKEN",
-		    members_can_fail_over() ? members_url() : cli->url,
-		    cli->token.text[0] ? "rejected the token" : "requires a token");
+		tell_unauthorized(cli, error);
 	else if (error[0])
 		tell_rejection(cli, error);
 	else if (call->status == 413)

@@ -166,8 +166,10 @@ int certificate_covers(const char *pem, const char *host)
 	const gnutls_datum_t text = { (unsigned char *)pem, (unsigned)strlen(pem) };
 	gnutls_x509_crt_t cert = NULL;
 	int good = gnutls_x509_crt_init(&cert) == 0 && gnutls_x509_crt_import(cert, &text, GNUTLS_X509_FMT_PEM) == 0 &&
-		   gnutls_x509_crt_check_hostname(cert, host) && gnutls_x509_crt_get_expiration_time(cert) > time(NULL);
+		   gnutls_x509_crt_check_hostname(cert, host);
 
+	if (good && gnutls_x509_crt_get_expiration_time(cert) <= time(NULL))
+		good = -1;
 	gnutls_x509_crt_deinit(cert);
 	return good;
 }

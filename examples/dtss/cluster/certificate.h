@@ -24,7 +24,7 @@ struct certificate {
 /* Creates an ECDSA P-256 key and its certificate, which is self-signed if issuer is NULL. Returns 0, or the problem. */
 int certificate_create(struct certificate *ret, const struct certificate_request *request,
 		       const struct certificate *issuer, struct problem *p);
-/* Returns 1 if the PEM certificate is valid for this host, and has not expired. */
+/* Returns 1 if the PEM certificate is valid for this host, 0 if it is not, and -1 if it has expired. */
 int certificate_covers(const char *pem, const char *host);
 void certificate_free(struct certificate *c);
 

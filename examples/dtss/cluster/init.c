@@ -122,14 +122,15 @@ static int check_server(const struct plan *plan)
 {
 	char *pem = read_text(plan, PROFILE_SERVER);
 	const char *missing = NULL;
-	int rc = pem ? 0 : -1;
+	int rc = pem ? 0 : -1, covers = 1;
 
 	for (size_t i = 0; pem && i < given.host_count && !missing; i++)
-		missing = certificate_covers(pem, given.hosts[i]) ? NULL : given.hosts[i];
+		missing = (covers = certificate_covers(pem, given.hosts[i])) > 0 ? NULL : given.hosts[i];
 	free(pem);
 	if (missing)
-		say("%s exists, but has expired or is not valid for %s; to replace it, remove it and %s first",
-		    plan->profile.paths[PROFILE_SERVER], missing, plan->profile.paths[PROFILE_SERVER_KEY]);
+		say("%s exists, but %s%s; to replace it, remove it and %s first", plan->profile.paths[PROFILE_SERVER],
+		    covers < 0 ? "has expired" : "is not valid for ", covers < 0 ? "" : missing,
+		    plan->profile.paths[PROFILE_SERVER_KEY]);
 	return missing ? -1 : rc;
 }
 

@@ -46,17 +46,6 @@ void needs_note(const json_t *task)
 	json_decref(need);
 }
 
-static int list_has(const json_t *list, const char *text)
-{
-	const json_t *item;
-	size_t i;
-
-	json_array_foreach (list, i, item)
-		if (json_is_string(item) && strcmp(json_string_value(item), text) == 0)
-			return 1;
-	return 0;
-}
-
 /* Returns the rest of a tag that starts with prefix, or NULL. */
 static const char *after(const char *tag, const char *prefix)
 {
@@ -67,10 +56,10 @@ static const char *after(const char *tag, const char *prefix)
 static int has_tag(const json_t *worker, const char *tag)
 {
 	if (after(tag, DTSS_TAG_ON) && json_object_get(worker, "names"))
-		return list_has(json_object_get(worker, "names"), after(tag, DTSS_TAG_ON));
+		return worker_lists(worker, "names", after(tag, DTSS_TAG_ON));
 	if (after(tag, DTSS_TAG_USER))
-		return list_has(json_object_get(worker, "users"), after(tag, DTSS_TAG_USER));
-	return json_tag_is_own(tag) || list_has(json_object_get(worker, "tags"), tag);
+		return worker_lists(worker, "users", after(tag, DTSS_TAG_USER));
+	return json_tag_is_own(tag) || worker_lists(worker, "tags", tag);
 }
 
 static void describe_tag(const char *tag, char text[SENTENCE_MAX])
@@ -114,7 +103,7 @@ static size_t count_unmet(const json_t *worker, const json_t *need, char text[SE
 			unmet++;
 		}
 	}
-	if (user[0] && !list_has(json_object_get(worker, "users"), user)) {
+	if (user[0] && !worker_lists(worker, "users", user)) {
 		snprintf(text, SENTENCE_MAX, "cannot run tasks as user \"%s\"", user);
 		unmet++;
 	}

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include "common/token_secret.h"
 #include "dtss/cli.h"
 
 #include <stdio.h>
@@ -306,16 +307,36 @@ static void print_range(const struct task_set *set)
 
 /* ---- a command, for each worker of a tag ---- */
 
-static int worker_has(const json_t *worker, const char *wanted)
+static int worker_has(const json_t *worker, const char *tag, const char *queue)
 {
-	json_t *tag;
-	size_t i;
+	return worker_lists(worker, "tags", tag) && worker_serves(worker, queue) &&
+	       strcmp(task_text(worker, "kind"), "agent") == 0 && strcmp(task_text(worker, "status"), "online") == 0;
+}
 
-	json_array_foreach (json_object_get(worker, "tags"), i, tag)
-		if (strcmp(json_string_value(tag), wanted) == 0)
-			return strcmp(task_text(worker, "kind"), "agent") == 0 &&
-			       strcmp(task_text(worker, "status"), "online") == 0;
-	return 0;
+/* The workers depend on the queue, so the scheduler's choice of a default queue has to be made here. */
+static int choose_queue(struct cli *cli)
+{
+	struct call who = { .quiet = 1 }, parent = { .quiet = 1 };
+	const char *queue = "";
+	char path[64];
+	int rc;
+
+	if (json_object_get(cli->task, "queue"))
+		return 0;
+	rc = call_ask(cli, &who, "GET", "/whoami", NULL); /* An older scheduler lacks this route. */
+	if (rc == 0 && json_array_size(json_object_get(who.json, "queues")) == 1)
+		queue = json_string_value(json_array_get(json_object_get(who.json, "queues"), 0));
+	if (rc == 0 && strncmp(cli->token.text, TOKEN_ATTEMPT_PREFIX, strlen(TOKEN_ATTEMPT_PREFIX)) == 0) {
+		snprintf(path, sizeof path, "/tasks/%llu",
+			 strtoull(cli->token.text + strlen(TOKEN_ATTEMPT_PREFIX), NULL, 10));
+		if (call_ask(cli, &parent, "GET", path, NULL) == 0 &&
+		    worker_serves(who.json, task_text(parent.json, "queue")))
+			queue = task_text(parent.json, "queue");
+	}
+	rc = queue && queue[0] ? json_object_set_new(cli->task, "queue", json_string(queue)) : 0;
+	call_fini(&who);
+	call_fini(&parent);
+	return rc;
 }
 
 /* The task as it is, for that worker alone. NULL: no memory. */
@@ -342,6 +363,7 @@ static int submit_on_each(struct cli *cli, struct call *call)
 	struct jobs jobs = { .tasks = json_array() };
 	struct progress progress = { 0 };
 	json_t *worker, *task;
+	const char *queue;
 	char *body = NULL;
 	size_t i;
 	int rc = caller_place(cli);
@@ -351,11 +373,14 @@ static int submit_on_each(struct cli *cli, struct call *call)
 	free(body);
 	if (rc == 0)
 		rc = call_ask(cli, call, "GET", "/workers", NULL);
+	if (rc == 0)
+		rc = choose_queue(cli);
+	queue = task_text(cli->task, "queue")[0] ? task_text(cli->task, "queue") : "default";
 	json_array_foreach (rc == 0 ? json_object_get(call->json, "workers") : NULL, i, worker)
-		if (worker_has(worker, cli->on) && (task = task_for(cli, task_text(worker, "name"))))
+		if (worker_has(worker, cli->on, queue) && (task = task_for(cli, task_text(worker, "name"))))
 			json_array_append_new(jobs.tasks, task);
 	if (rc == 0 && json_array_size(jobs.tasks) == 0) {
-		say("no online worker has the tag \"%s\"", cli->on);
+		say("no online worker has the tag \"%s\" and serves the queue \"%s\"", cli->on, queue);
 		rc = -1;
 	}
 	if (rc == 0)

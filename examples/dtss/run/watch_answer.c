@@ -48,7 +48,7 @@ void watch_lost(struct watch *w, const char *reason, uint64_t retry_after_ms)
 		return;
 	}
 	if (!w->plan->body) /* then a signal ends dtss as always */
-		parting_words("stopped waiting; task %lld was not cancelled", (long long)w->id);
+		parting_words("stopped waiting; this does not cancel task %lld", (long long)w->id);
 	if (w->again.pause_ms == 0)
 		say("scheduler at %s is unavailable (%s); retrying (press Ctrl-C to stop)", w->cli->url,
 		    again_reason(reason));

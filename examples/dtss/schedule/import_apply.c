@@ -271,6 +271,8 @@ static int put_job(struct apply *a, const struct import_job *job)
 	whole = definition_of(a->im, job);
 	same = json_equal(whole, job->existing);
 	rc = same || cli->dry_run ? 0 : schedule_put(cli, &a->call, whole, 0);
+	if (rc == 0 && !same && !cli->dry_run)
+		(void)schedule_warn_unwatched(cli, a->call.json, 0);
 	if (rc == 0 && job->former)
 		rc = follow_former(a, job, task_text(whole, "name"));
 	if (rc == 0) {

@@ -94,7 +94,8 @@ void schedule_told(const struct cli *cli, const json_t *schedule)
 	needs_note(json_object_get(schedule, "task"));
 	json_array_foreach (json_object_get(schedule, "tasks"), i, task)
 		needs_note(task);
-	needs_check(cli);
+	if (!schedule_warn_unwatched(cli, schedule, 0))
+		needs_check(cli);
 	if (cli->json) {
 		print_json(schedule);
 		return;
@@ -343,6 +344,20 @@ static int take_task(struct cli *cli)
 	return json_object_set(cli->schedule, "task", cli->task);
 }
 
+static void advise_on_conflict(const struct cli *cli, const char *name)
+{
+	char *path = schedule_path(name, "");
+	struct call call = { .quiet = 1 };
+
+	if (path && call_ask(cli, &call, "GET", path, NULL) != 0 && call.status == 404)
+		say("the name %s belongs to a schedule of another owner; choose another name with --name", name);
+	else
+		say("choose another name with --name, or change the existing schedule with dtss schedule edit %s",
+		    name);
+	call_fini(&call);
+	free(path);
+}
+
 int command_schedule_add(struct cli *cli)
 {
 	struct call call = { 0 };
@@ -363,8 +378,7 @@ int command_schedule_add(struct cli *cli)
 	if (rc == 0)
 		rc = schedule_bind(cli->schedule);
 	if (rc == 0 && (rc = schedule_put(cli, &call, cli->schedule, 1)) != 0 && call.status == 409)
-		say("choose another name with --name, or change the existing schedule with dtss schedule edit %s",
-		    task_text(cli->schedule, "name"));
+		advise_on_conflict(cli, task_text(cli->schedule, "name"));
 	if (rc == 0)
 		schedule_told(cli, call.json);
 	call_fini(&call);

@@ -3,7 +3,9 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include "common/json/json_schedule.h"
 #include "dtss/client/again.h"
+#include "dtss/tasks/filter.h"
 #include "dtss/tasks/view.h"
 
 /* dtss schedule edit: the definition that the scheduler has, less the options that were given empty, plus the others. */
@@ -82,6 +84,15 @@ static int merge_task(json_t *task, json_t *said)
 	return json_object_update_recursive(task, said);
 }
 
+/* Returns 1 if --on moves the task of an @reboot schedule, whose trigger must then move too. */
+static int follows_on(const struct cli *cli, const json_t *definition)
+{
+	return json_object_get(cli->given, "on") && !json_object_get(cli->unset, "on") &&
+	       !json_object_get(cli->schedule, "signal") && !json_object_get(definition, "cron") &&
+	       !json_object_get(definition, "each") &&
+	       strncmp(task_text(definition, "signal"), SCHEDULE_BOOT, strlen(SCHEDULE_BOOT)) == 0;
+}
+
 static int merge(struct cli *cli, json_t *definition)
 {
 	const char *option;
@@ -107,11 +118,33 @@ static int merge(struct cli *cli, json_t *definition)
 	}
 	if (cli->file && schedule_take_workflow(cli, definition) != 0)
 		return -1;
+	if (follows_on(cli, definition) && json_object_set_new(definition, "cron", json_string("@reboot")) != 0)
+		return -1;
 	return schedule_bind(definition);
+}
+
+/* Without tokens, the scheduler would store any name unchecked. Returns 0, or -1 after printing an error. */
+static int hand_over(const struct cli *cli, const json_t *definition, const char *owner)
+{
+	struct call call = { 0 };
+	int rc = call_ask(cli, &call, "GET", "/whoami", NULL);
+
+	if (rc == 0 && !json_object_get(call.json, "name")) {
+		say("--owner: the scheduler uses no tokens, so its schedules have no owner; see dtss token create");
+		rc = -1;
+	}
+	call_fini(&call);
+	for (size_t i = 0; rc == 0 && i < json_schedule_task_count(definition); i++) {
+		rc = json_object_set_new(json_schedule_task(definition, i), "owner", json_string(owner));
+		if (rc != 0)
+			say("--owner: expected the name of a token");
+	}
+	return rc;
 }
 
 int command_schedule_edit(struct cli *cli)
 {
+	const char *owner = filter_value(cli, "owner");
 	struct call call = { 0 };
 	json_t *definition = NULL;
 	int rc, has_workflow, status = CLI_OK;
@@ -119,7 +152,7 @@ int command_schedule_edit(struct cli *cli)
 
 	if (json_object_get(cli->task, "name") || json_object_get(cli->unset, "name"))
 		return options_refuse("dtss schedule edit", "--name: a schedule cannot be renamed");
-	if (json_object_size(cli->schedule) + json_object_size(cli->task) == 0 && !cli->unset &&
+	if (json_object_size(cli->schedule) + json_object_size(cli->task) == 0 && !cli->unset && !owner &&
 	    cli->operand_count == 1 && !cli->file && json_object_size(cli->set) == 0 && !cli->defaults)
 		return options_refuse("dtss schedule edit", "nothing to change: specify an option or a new command");
 	path = schedule_path(cli->operands[0], "");
@@ -130,6 +163,8 @@ int command_schedule_edit(struct cli *cli)
 		status = schedule_check_options(cli, has_workflow, cli->operand_count > 1);
 		rc = status == CLI_OK ? merge(cli, definition) : -1;
 	}
+	if (rc == 0 && owner)
+		rc = hand_over(cli, definition, owner);
 	if (rc == 0)
 		rc = schedule_put(cli, &call, definition, 0);
 	if (rc == 0)

@@ -74,7 +74,7 @@ static void result_text(const struct cli *cli, const json_t *schedule, char *buf
 }
 
 /* A schedule's owner is the owner of its tasks. */
-static const char *owner_of(const json_t *schedule)
+const char *schedule_owner(const json_t *schedule)
 {
 	const json_t *task = json_object_get(schedule, "task");
 
@@ -103,7 +103,7 @@ static void add_row(struct table *t, const json_t *schedule)
 				       json_is_true(json_object_get(schedule, "paused")) ? "paused" : next, last,
 				       t->cli->terminal ? result : runs, t->cli->terminal ? runs : skips,
 				       t->cli->terminal ? skips : command, t->cli->terminal ? command : result,
-				       owner_of(schedule) });
+				       schedule_owner(schedule) });
 }
 
 static int collect(void *ctx, const json_t *schedule)
@@ -121,10 +121,14 @@ int command_schedule_ls(struct cli *cli)
 			   { "NAME", "WHEN", "NEXT", "LAST", "RESULT", "RUNS", "SKIPPED", "COMMAND", "OWNER" },
 			   .columns = 8 };
 	json_t *all = json_array();
+	const char *owner = filter_value(cli, "owner");
 	int rc = schedules_each(cli, collect, all);
 
+	for (size_t i = json_array_size(all); owner && i-- > 0;)
+		if (strcmp(schedule_owner(json_array_get(all, i)), owner) != 0)
+			json_array_remove(all, i);
 	for (size_t i = 0; i < json_array_size(all); i++)
-		if (owner_of(json_array_get(all, i))[0])
+		if (schedule_owner(json_array_get(all, i))[0])
 			t.columns = 9;
 	for (size_t i = 0; i < json_array_size(all); i++)
 		add_row(&t, json_array_get(all, i));
@@ -183,8 +187,8 @@ static int show(struct cli *cli, const json_t *schedule)
 	result_text(cli, schedule, result, sizeof result);
 	json_object_del(plain, "task");
 	json_object_del(plain, "tasks");
-	if (!task && owner_of(schedule)[0])
-		(void)json_object_set_new(plain, "owner", json_string(owner_of(schedule)));
+	if (!task && schedule_owner(schedule)[0])
+		(void)json_object_set_new(plain, "owner", json_string(schedule_owner(schedule)));
 	schedule_words(schedule, words, sizeof words);
 	schedule_command_text(schedule, command, sizeof command);
 	for (size_t i = 0; i < sizeof not_shown / sizeof not_shown[0]; i++)

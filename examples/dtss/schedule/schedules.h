@@ -10,6 +10,7 @@
 char *schedule_path(const char *name, const char *rest);
 /* "every weekday at 02:30, Europe/Berlin". */
 void schedule_words(const json_t *schedule, char *buf, size_t cap);
+const char *schedule_owner(const json_t *schedule); /* "": it has none */
 /* Of every schedule there is. take gives 0, or -1 to end it. 0, or -1. */
 int schedules_each(struct cli *cli, int (*take)(void *ctx, const json_t *schedule), void *ctx);
 /* Makes it, or puts it in place of that of its name. 0, or -1: told. */
@@ -26,6 +27,9 @@ int schedule_take_command(struct cli *cli, char **words, int count);
 int schedule_bind(json_t *schedule);
 /* Prints what the scheduler has answered to a put. */
 void schedule_told(const struct cli *cli, const json_t *schedule);
+
+/* schedule_watcher.c: warns and returns 1 if no known worker can report the file or the reboot that triggers a schedule. */
+int schedule_warn_unwatched(const struct cli *cli, const json_t *schedule, int even_without_workers);
 
 /* schedule_workflow.c */
 /* Rejects the options that do not fit the presence or absence of a workflow. CLI_OK or CLI_USAGE. */

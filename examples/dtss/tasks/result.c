@@ -38,6 +38,6 @@ int command_result(struct cli *cli)
 	if (id == 0)
 		return CLI_FAILED;
 	if (cli->wait)
-		parting_words("stopped waiting; task %lld was not cancelled", (long long)id);
+		parting_words("stopped waiting; this does not cancel task %lld", (long long)id);
 	return result_of(cli, id);
 }

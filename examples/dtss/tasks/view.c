@@ -336,3 +336,19 @@ int task_complete(struct cli *cli, char **ret_body)
 		say("out of memory");
 	return *ret_body ? 0 : -1;
 }
+
+int worker_lists(const json_t *worker, const char *member, const char *text)
+{
+	const json_t *item;
+	size_t i;
+
+	json_array_foreach (json_object_get(worker, member), i, item)
+		if (json_is_string(item) && strcmp(json_string_value(item), text) == 0)
+			return 1;
+	return 0;
+}
+
+int worker_serves(const json_t *worker, const char *queue)
+{
+	return !json_object_get(worker, "queues") || worker_lists(worker, "queues", queue[0] ? queue : "default");
+}

@@ -41,4 +41,8 @@ int tell_again(json_int_t id, const json_t *attempt);
  * which is for comfort alone; to be freed. NULL: that was not the reason. */
 char *task_plain(struct cli *cli, const struct call *call);
 
+/* Returns 1 if the worker's list of texts with the name member, such as "tags", contains text. */
+int worker_lists(const json_t *worker, const char *member, const char *text);
+int worker_serves(const json_t *worker, const char *queue); /* "" is the queue "default". */
+
 #endif

@@ -362,9 +362,9 @@ int wait_for(struct cli *cli, struct task_set *set)
 	int rc;
 
 	if (set->count == 1)
-		parting_words("stopped waiting; task %lld was not cancelled", (long long)set->tasks[0].id);
+		parting_words("stopped waiting; this does not cancel task %lld", (long long)set->tasks[0].id);
 	else
-		parting_words("stopped waiting; the unfinished tasks were not cancelled");
+		parting_words("stopped waiting; this does not cancel the unfinished tasks");
 	task_set_sort(set);
 	fflush(stdout); /* ids of what was submitted, which others may want at once */
 	for (;;) {

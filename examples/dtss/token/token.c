@@ -6,8 +6,10 @@
 #include "dtss/client/again.h"
 #include "dtss/output/table.h"
 #include "dtss/tasks/view.h"
+#include "dtss/token/owned.h"
 
 #define NAMES_TEXT_MAX ((size_t)DTSS_PRINCIPAL_QUEUES_MAX * (DTSS_NAME_LEN_MAX + 1))
+#define TOKEN_PATH_CAP (3 * DTSS_OWNER_LEN_MAX + 32)
 
 /* Returns 1 if the scheduler says that its store has no tokens yet. */
 static int is_first(const struct cli *cli)
@@ -20,7 +22,7 @@ static int is_first(const struct cli *cli)
 	return first;
 }
 
-static void print_created(const struct cli *cli, const json_t *token, int first)
+static void print_secret(const struct cli *cli, const json_t *token)
 {
 	if (cli->json)
 		print_json(token);
@@ -29,6 +31,11 @@ static void print_created(const struct cli *cli, const json_t *token, int first)
 	(void)fflush(stdout); /* The notes follow the token on a terminal. An error is reported at the end. */
 	if (cli->terminal)
 		say("save this token now; it cannot be shown again");
+}
+
+static void print_created(const struct cli *cli, const json_t *token, int first)
+{
+	print_secret(cli, token);
 	if (json_is_true(json_object_get(token, "takes_over")))
 		say("an earlier token was also named %s; the new one owns its tasks and schedules",
 		    task_text(token, "name"));
@@ -109,11 +116,10 @@ int command_token_ls(struct cli *cli)
 	return rc == 0 ? CLI_OK : CLI_FAILED;
 }
 
-static int revoke_one(const struct cli *cli, const char *name)
+/* Returns 0, or -1 after printing an error. */
+static int token_path(const char *name, const char *verb, char path[TOKEN_PATH_CAP])
 {
-	char path[3 * DTSS_OWNER_LEN_MAX + 32], *escaped;
-	struct call call = { 0 };
-	int rc;
+	char *escaped;
 
 	if (name[0] == '\0' || strlen(name) > DTSS_OWNER_LEN_MAX) {
 		say("expected a token name of 1 to %d characters", DTSS_OWNER_LEN_MAX);
@@ -128,11 +134,42 @@ static int revoke_one(const struct cli *cli, const char *name)
 		say("out of memory");
 		return -1;
 	}
-	snprintf(path, sizeof path, "/tokens/%s/revoke", escaped);
+	snprintf(path, TOKEN_PATH_CAP, "/tokens/%s/%s", escaped, verb);
 	curl_free(escaped);
-	rc = call_ask(cli, &call, "POST", path, "");
+	return 0;
+}
+
+int command_token_rotate(struct cli *cli)
+{
+	char path[TOKEN_PATH_CAP], *body = json_dumps(cli->task, JSON_COMPACT);
+	struct call call = { .once = 1 };
+	int rc = body ? token_path(cli->operands[0], "rotate", path) : -1;
+
+	if (!body)
+		say("out of memory");
+	if (rc == 0)
+		rc = call_ask(cli, &call, "POST", path, body);
+	if (rc == 0)
+		print_secret(cli, call.json);
+	if (rc == 0 && json_object_get(call.json, "overlap_ends"))
+		say("the old token works until %s; give the new one to its clients before then",
+		    task_text(call.json, "overlap_ends"));
+	call_fini(&call);
+	free(body);
+	return rc == 0 ? CLI_OK : CLI_FAILED;
+}
+
+static int revoke_one(const struct cli *cli, const char *name)
+{
+	char path[TOKEN_PATH_CAP];
+	struct call call = { 0 };
+	int rc = token_path(name, "revoke", path) == 0 ? call_ask(cli, &call, "POST", path, "") : -1;
+
 	if (rc == 0 && cli->json)
 		print_json(call.json);
+	if (rc == 0 &&
+	    (strcmp(task_text(call.json, "role"), "worker") != 0 || json_object_get(call.json, "takes_over")))
+		owned_report(cli, name);
 	call_fini(&call);
 	return rc;
 }

@@ -58,13 +58,16 @@ const struct json_shape api_audit_page = { JSON_SHAPE("AuditPage", page_fields, 
 					   .tolerant = 1 };
 
 struct parameters {
-	const char *since, *actor;
+	const char *since, *actor, *action, *object;
 	uint64_t after, limit;
 };
 #define PARAMETER(member) .name = #member, JSON_AT(struct parameters, member)
 static const struct json_field parameter_fields[] = {
 	{ PARAMETER(since), .kind = &kind_text, .about = "Only entries at or after this time or age, e.g. 12h" },
 	{ PARAMETER(actor), .kind = &kind_text, .about = "Only entries of this actor" },
+	{ PARAMETER(action), .kind = &kind_text,
+	  .about = "Only entries with this action, or with this first word of an action, e.g. schedule" },
+	{ PARAMETER(object), .kind = &kind_text, .about = "Only entries about this name or task ID" },
 	{ PARAMETER(after), .kind = &kind_number, .max = JSON_INTEGER_MAX,
 	  .about = "Return the entries that follow the entry with this number (default: 0)" },
 	{ PARAMETER(limit), .kind = &kind_number, .min = 1, .max = DTSS_LIST_MAX,
@@ -90,7 +93,8 @@ void api_audit(struct exchange *x)
 	if (exchange_query(x, &given) != 0 ||
 	    listing_read(x, &(struct listing_query){ .since = given.since }, &period) != 0)
 		return;
-	query = (struct dtss_audit_query){ sizeof query, given.after, period.query.since_ns, given.actor, given.limit };
+	query = (struct dtss_audit_query){ sizeof query, given.after,  period.query.since_ns, given.actor,
+					   given.limit,  given.action, given.object };
 	exchange_ask(x, &(struct dtss_request){ .type = DTSS_REQUEST_AUDIT, .u.audit = &query }, page_answered);
 }
 

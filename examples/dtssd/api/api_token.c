@@ -9,6 +9,8 @@
 
 /* A new token exists only in its exchange and in one response. The node gets its hash, so nothing can replay it. */
 #define NS_PER_MS INT64_C(1000000)
+/* The name is not repeated in the error, because users paste the token itself by mistake. */
+#define NO_SUCH_TOKEN "token with that name; dtss token ls lists the names"
 
 struct creation {
 	char secret[TOKEN_SECRET_CAP];
@@ -26,6 +28,8 @@ static struct json_token shown_token(const struct exchange *x, const struct dtss
 				    .state = state,
 				    .created_ns = token->created_ns,
 				    .expires_ns = token->expires_ns,
+				    .overlap_end_ns =
+					    token->overlap_end_ns > x->server->now.wall_ns ? token->overlap_end_ns : 0,
 				    .takes_over = (token->flags & DTSS_TOKEN_SUCCESSOR) != 0 };
 }
 
@@ -53,7 +57,7 @@ static void created(struct exchange *x, size_t index, const struct dtss_answer *
 	struct problem p;
 
 	(void)index;
-	if (answer->result == DTSS_E_NOT_FOUND) {
+	if (answer->result == DTSS_E_NOT_FOUND && (x->route->flags & ROUTE_JOIN)) {
 		auth_reply_invalid(x, "the invitation has been used");
 	} else if (answer->result == DTSS_E_CONFLICT) {
 		problem_set(&p, answer->result, "the token name \"%s\" is taken; %s", c->name,
@@ -61,7 +65,7 @@ static void created(struct exchange *x, size_t index, const struct dtss_answer *
 		snprintf(p.field, sizeof p.field, "name");
 		reply_problem(x, &p);
 	} else if (answer->result != 0) {
-		reply_refusal(x, answer, NULL);
+		reply_refusal(x, answer, NO_SUCH_TOKEN);
 	} else {
 		shown = shown_token(x, answer->u.tokens.tokens[0]);
 		shown.secret = c->secret;
@@ -94,6 +98,11 @@ static int ask_to_create(struct exchange *x, struct json_token_wanted *wanted, u
 		request.op = DTSS_TOKEN_JOIN;
 		request.name = wanted->principal.name;
 		request.invitation = x->caller->hash;
+	} else if (x->route->handle == api_token_rotate) {
+		request.op = DTSS_TOKEN_ROTATE;
+		request.name = x->segment;
+		if (wanted->overlap_ms)
+			token.overlap_end_ns = x->server->now.wall_ns + (int64_t)wanted->overlap_ms * NS_PER_MS;
 	}
 	ask(x, &request, created);
 	return 0;
@@ -114,6 +123,11 @@ static void create(struct exchange *x, struct json_token_wanted wanted, uint32_t
 void api_token_create(struct exchange *x)
 {
 	create(x, (struct json_token_wanted){ 0 }, 0);
+}
+
+void api_token_rotate(struct exchange *x)
+{
+	create(x, (struct json_token_wanted){ .overlap_ms = TOKEN_OVERLAP_MS_DEFAULT }, 0);
 }
 
 void api_invite(struct exchange *x)
@@ -152,14 +166,13 @@ void api_tokens_list(struct exchange *x)
 	ask(x, &(struct dtss_token_request){ .op = DTSS_TOKEN_LIST }, listed);
 }
 
-/* The name is not repeated in the error, because users paste the token itself by mistake. */
 static void revoked(struct exchange *x, size_t index, const struct dtss_answer *answer)
 {
 	struct json_token shown;
 
 	(void)index;
 	if (answer->result != 0) {
-		reply_refusal(x, answer, "token with that name; dtss token ls lists the names");
+		reply_refusal(x, answer, NO_SUCH_TOKEN);
 		return;
 	}
 	shown = shown_token(x, answer->u.tokens.tokens[0]);

@@ -7,6 +7,7 @@
 
 void api_token_create(struct exchange *x);
 void api_tokens_list(struct exchange *x);
+void api_token_rotate(struct exchange *x);
 void api_token_revoke(struct exchange *x);
 void api_invite(struct exchange *x);
 void api_join(struct exchange *x);

@@ -129,6 +129,8 @@ const struct route routes[] = {
 	      "Create a token; only this response contains it", &json_token_create, &json_token),
 	ROUTE("GET", V2 "/tokens", NODE, api_tokens_list, 0, NULL, "List tokens and invitations, sorted by name", NULL,
 	      &json_token_page),
+	ROUTE("POST", V2 "/tokens/{name}/rotate", NODE, api_token_rotate, ROUTE_COMMIT, NULL,
+	      "Replace a token with a new one that has the same rights", &json_token_rotate, &json_token),
 	ROUTE("POST", V2 "/tokens/{name}/revoke", NODE, api_token_revoke, ROUTE_COMMIT, NULL,
 	      "Revoke a token or an invitation", NULL, &json_token),
 	ROUTE("POST", V2 "/invitations", NODE, api_invite, ROUTE_COMMIT, NULL,

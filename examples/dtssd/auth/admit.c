@@ -34,7 +34,7 @@ static int refuses_caller(struct exchange *x, const char *method)
 	if (verdict == AUTH_UNKNOWN)
 		reply_unknown(x);
 	else if (verdict == AUTH_INVALID)
-		auth_reply_invalid(x, "the bearer token is missing or wrong");
+		auth_reject(x);
 	if (verdict != AUTH_VALID)
 		return 1;
 	if (x->caller->kind == CALLER_UNRESTRICTED && x->peer->refused) {

@@ -140,7 +140,8 @@ void api_session_code_create(struct exchange *x)
 	int rc = x->caller->proof == PROOF_BEARER ? code_issue(x, &entry) : 0;
 
 	if (x->caller->proof == PROOF_COOKIE) { /* Otherwise a session could renew itself forever. */
-		problem_set(&p, DTSS_E_DENIED, "a session cannot create a sign-in code; send a bearer token");
+		problem_set(&p, DTSS_E_DENIED,
+			    "permission denied: a session cannot create a sign-in code; send a bearer token");
 		reply_problem(x, &p);
 	} else if (rc != 0) {
 		reply_failure(x, rc);

@@ -55,7 +55,19 @@ const struct dtss_token *auth_by_name(const struct auth *a, const char *name)
 
 const struct dtss_token *auth_by_hash(const struct auth *a, const uint8_t hash[DTSS_TOKEN_HASH_LEN])
 {
-	return search(a, a->by_hash, hash, compare_hash);
+	const struct dtss_token *token = search(a, a->by_hash, hash, compare_hash);
+
+	for (size_t i = 0; !token && auth_in_use(a) && i < a->tokens.count; i++)
+		if ((a->by_hash[i]->flags & DTSS_TOKEN_ROTATED) &&
+		    memcmp(hash, a->by_hash[i]->previous_hash, DTSS_TOKEN_HASH_LEN) == 0)
+			token = a->by_hash[i];
+	return token;
+}
+
+int auth_has_hash(const struct dtss_token *token, const uint8_t hash[DTSS_TOKEN_HASH_LEN], struct dtss_time now)
+{
+	return memcmp(hash, token->hash, DTSS_TOKEN_HASH_LEN) == 0 ||
+	       (now.wall_ns < token->overlap_end_ns && memcmp(hash, token->previous_hash, DTSS_TOKEN_HASH_LEN) == 0);
 }
 
 static int index_hashes(struct auth *a)

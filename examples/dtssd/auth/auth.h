@@ -44,10 +44,12 @@ int auth_refuse_address(const char *listen); /* Prints why it needs a token, and
 /* Reads the node's tokens again, which invalidates earlier pointers to them. Returns 1 if they are known. */
 int auth_update(struct auth *a);
 int auth_in_use(const struct auth *a); /* 1: the store has, or once had, a token. a may be NULL. */
-/* Both also return revoked and expired tokens. NULL: there is none. */
+/* Both also return revoked and expired tokens. The hash may be that before the last rotation. NULL: there is none. */
 const struct dtss_token *auth_by_name(const struct auth *a, const char *name);
 const struct dtss_token *auth_by_hash(const struct auth *a, const uint8_t hash[DTSS_TOKEN_HASH_LEN]);
 int auth_is_current(const struct dtss_token *token, struct dtss_time now); /* 1: neither revoked nor expired */
+/* 1: the hash is that of the token, or that of its predecessor during their overlap. */
+int auth_has_hash(const struct dtss_token *token, const uint8_t hash[DTSS_TOKEN_HASH_LEN], struct dtss_time now);
 
 enum auth_verdict {
 	AUTH_VALID,
@@ -63,6 +65,8 @@ const char *auth_bearer(const struct exchange *x); /* NULL: there is no Authoriz
 enum auth_verdict auth_check_token(const struct exchange *x, const char *token);
 /* The response to every invalid credential, so that none can be told from another. reason is for the log. */
 void auth_reply_invalid(struct exchange *x, const char *reason);
+/* Responds to a request whose verdict is AUTH_INVALID. Only a running attempt is told the cause. */
+void auth_reject(struct exchange *x);
 /* The caller of a link on the file socket, which sends no token; free() it. NULL: close the connection. */
 struct caller *auth_socket(struct auth *a, int fd);
 

@@ -124,6 +124,28 @@ enum auth_verdict caller_of_attempt(const struct auth *a, dtss_task_id task, uin
 	return verdict;
 }
 
+static int same_names(const char *const *a, size_t a_count, const char *const *b, size_t b_count)
+{
+	for (size_t i = 0; i < a_count && i < b_count; i++)
+		if (strcmp(a[i], b[i]) != 0)
+			return 0;
+	return a_count == b_count;
+}
+
+/* An attempt, a certificate and an outbox do not send the stored token, so its rotation does not concern them. */
+static int survives_rotation(const struct auth *a, const struct caller *c)
+{
+	const struct dtss_token *token = auth_by_name(a, c->principal.name);
+	const struct dtss_principal *had = &c->principal, *has = token ? token->principal : NULL;
+
+	if (!token || !(token->flags & DTSS_TOKEN_ROTATED))
+		return 0;
+	if (c->kind == CALLER_BEARER)
+		return auth_has_hash(token, c->hash, a->server->now);
+	return had->role == has->role && same_names(had->queues, had->queue_count, has->queues, has->queue_count) &&
+	       same_names(had->users, had->user_count, has->users, has->user_count);
+}
+
 enum auth_verdict caller_check(const struct auth *a, const struct caller *c)
 {
 	uint8_t hash[DTSS_TOKEN_HASH_LEN];
@@ -135,7 +157,8 @@ enum auth_verdict caller_check(const struct auth *a, const struct caller *c)
 		return AUTH_VALID; /* It has no rights to lose. */
 	if (c->kind == CALLER_UNRESTRICTED)
 		return auth_in_use(a) ? AUTH_INVALID : AUTH_VALID;
-	if (!resolve(a, c->kind, c->principal.name, &who, hash) || memcmp(hash, c->hash, sizeof hash) != 0)
+	if (!resolve(a, c->kind, c->principal.name, &who, hash) ||
+	    (memcmp(hash, c->hash, sizeof hash) != 0 && !survives_rotation(a, c)))
 		return AUTH_INVALID;
 	return c->kind == CALLER_ATTEMPT ? check_lease(a, c->principal.task, c->principal.fence) : AUTH_VALID;
 }

@@ -31,7 +31,7 @@ struct caller {
 	enum caller_kind kind;
 	enum caller_proof proof; /* how an HTTP client sent its token */
 	struct dtss_principal principal;
-	uint8_t hash[DTSS_TOKEN_HASH_LEN]; /* of the token that had the principal's name; zeros: there was none */
+	uint8_t hash[DTSS_TOKEN_HASH_LEN]; /* of the token that it sent, or else of that with its name; zeros: none */
 	struct exchange *exchange;         /* NULL: it belongs to a link */
 	struct caller *prev, *next;        /* in auth.open */
 	const char *names[];               /* the queues and the users, followed by all text */

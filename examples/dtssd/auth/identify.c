@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -11,6 +12,7 @@
 #include "dtssd/server.h"
 
 /* Finds the caller of a new request or link. The order of precedence is token, cookie, certificate and Unix user. */
+#define REASON_CAP 256
 
 static int starts_with(const char *text, const char *prefix)
 {
@@ -68,6 +70,7 @@ static enum auth_verdict by_bearer(const struct exchange *x, const char *bearer,
 	const struct auth *a = x->server->auth;
 	uint8_t hash[DTSS_TOKEN_HASH_LEN];
 	const struct dtss_token *token;
+	enum auth_verdict verdict;
 	dtss_task_id task;
 	uint64_t fence;
 
@@ -78,8 +81,12 @@ static enum auth_verdict by_bearer(const struct exchange *x, const char *bearer,
 	if (token_secret_hash(bearer, hash) != 0)
 		return AUTH_UNKNOWN;
 	token = auth_by_hash(a, hash);
-	return token ? caller_new(a, joins ? CALLER_INVITATION : CALLER_BEARER, token->principal->name, ret_caller) :
-		       AUTH_INVALID;
+	if (!token || !auth_has_hash(token, hash, x->server->now))
+		return AUTH_INVALID;
+	verdict = caller_new(a, joins ? CALLER_INVITATION : CALLER_BEARER, token->principal->name, ret_caller);
+	if (verdict == AUTH_VALID)
+		memcpy((*ret_caller)->hash, hash, sizeof hash);
+	return verdict;
 }
 
 static enum auth_verdict with_tokens(const struct exchange *x, const char *bearer, int joins,
@@ -194,15 +201,73 @@ void auth_request_end(struct exchange *x)
 	x->principal = NULL;
 }
 
-void auth_reply_invalid(struct exchange *x, const char *reason)
+static void reply_unauthorized(struct exchange *x, const char *text, const char *reason)
 {
 	struct problem p;
 
-	problem_set(&p, DTSS_E_INVALID, "no valid token: send \"Authorization: Bearer TOKEN\"");
+	problem_set(&p, DTSS_E_INVALID, "%s", text);
 	reply_status(x, MHD_HTTP_UNAUTHORIZED, &p);
 	MHD_add_response_header(x->response, MHD_HTTP_HEADER_WWW_AUTHENTICATE, "Bearer");
 	if (x->connection)
 		incidents_denied(x, reason);
+}
+
+void auth_reply_invalid(struct exchange *x, const char *reason)
+{
+	reply_unauthorized(x, TOKEN_REJECTED, reason);
+}
+
+/* Returns 1 if the attempt is running, so that its owner is the cause of the rejection. */
+static int explain_attempt(const struct server *s, dtss_task_id task, uint64_t fence, char ret[REASON_CAP])
+{
+	struct dtss_sched *sched = dtss_node_sched(s->node);
+	const struct dtss_token *token;
+	struct dtss_task_view view;
+
+	snprintf(ret, REASON_CAP, "the token belongs to an attempt of task %llu that has ended",
+		 (unsigned long long)task.v);
+	if (!sched || !dtss_sched_fence_live(sched, task, fence) || dtss_sched_task_get(sched, task, &view) != 0 ||
+	    !view.spec->owner)
+		return 0;
+	token = auth_by_name(s->auth, view.spec->owner);
+	snprintf(ret, REASON_CAP,
+		 "this task cannot use the scheduler, because the token of its owner \"%.64s\" %s; "
+		 "an admin can hand a schedule to another token with dtss schedule edit --owner",
+		 view.spec->owner,
+		 !token                            ? "does not exist" :
+		 token->flags & DTSS_TOKEN_REVOKED ? "was revoked" :
+						     "has expired");
+	return 1;
+}
+
+/* The hash of a revoked token is not kept, so such a token cannot be told from a wrong one. */
+static void explain_token(const struct server *s, const char *bearer, char ret[REASON_CAP])
+{
+	uint8_t hash[DTSS_TOKEN_HASH_LEN];
+	const struct dtss_token *token = token_secret_hash(bearer, hash) == 0 ? auth_by_hash(s->auth, hash) : NULL;
+
+	if (token && !auth_is_current(token, s->now))
+		snprintf(ret, REASON_CAP, "the token \"%.64s\" has expired", token->principal->name);
+	else if (token && !auth_has_hash(token, hash, s->now))
+		snprintf(ret, REASON_CAP, "the token \"%.64s\" was rotated, and the client sent the old one",
+			 token->principal->name);
+}
+
+void auth_reject(struct exchange *x)
+{
+	const struct auth *a = x->server->auth;
+	const char *bearer = auth_bearer(x);
+	char reason[REASON_CAP] = "the bearer token is missing or wrong";
+	int tells_client = 0;
+	dtss_task_id task;
+	uint64_t fence;
+
+	if (bearer && auth_in_use(a) && !(x->route && (x->route->flags & ROUTE_JOIN)) &&
+	    token_attempt_verify(a->tokens.key, bearer, &task, &fence))
+		tells_client = explain_attempt(x->server, task, fence, reason);
+	else if (bearer && auth_in_use(a))
+		explain_token(x->server, bearer, reason);
+	reply_unauthorized(x, tells_client ? reason : TOKEN_REJECTED, reason);
 }
 
 struct caller *auth_socket(struct auth *a, int fd)

@@ -147,7 +147,8 @@ static int take_batch(struct outboxes *o, struct outbox *box)
 			    "key: \"%s\" already belongs to task %llu, which is a different task",
 			    o->batch.specs[0].key, (unsigned long long)answer.u.submit.conflict.v);
 	else if (why->field && why->field[0])
-		problem_set(&o->batch.problem, rc, "%s: expected %s", why->field, why->expected);
+		problem_set(&o->batch.problem, rc, "%s: %s%s", rc == DTSS_E_DENIED ? "permission denied" : why->field,
+			    rc == DTSS_E_DENIED ? "" : "expected ", why->expected);
 	else
 		problem_set(&o->batch.problem, rc, "%s", dtss_strerror(rc));
 	if (rc != DTSS_E_FULL)

@@ -29,11 +29,13 @@ int access_has_queue_hash(const struct dtss_principal *p, uint64_t hash);
 const char *access_queue(const struct dtss_task_spec *spec);
 
 /* --- rules.c --- */
-/* Writes the text of a denial, such as: a queue of "ci", but "payroll" is not one. */
-void access_not_listed(char *ret, size_t cap, const struct dtss_principal *p, const char *kind, const char *value);
-int node_deny(struct dtss_node *n, struct node_request *r, const char *field, const char *expected, size_t index);
-int node_deny_unlisted(struct dtss_node *n, struct node_request *r, const char *field, const char *kind,
-		       const char *value, size_t index);
+/* The text of a denial is a sentence, which clients print after "permission denied: ". */
+enum access_list { ACCESS_QUEUES, ACCESS_USERS, ACCESS_NAMES };
+/* Writes that the value is not in this list of the principal, and what the list contains. */
+void access_not_listed(char *ret, size_t cap, const struct dtss_principal *p, enum access_list list, const char *value);
+int node_deny(struct dtss_node *n, struct node_request *r, const char *field, const char *reason, size_t index);
+int node_deny_unlisted(struct dtss_node *n, struct node_request *r, const struct dtss_principal *p, const char *field,
+		       enum access_list list, const char *value, size_t index);
 /* roles names those that may, such as "admin or operator to drain a worker". */
 void access_wrong_role(char *ret, size_t cap, const struct dtss_principal *p, const char *roles);
 int node_deny_role(struct dtss_node *n, struct node_request *r, const char *roles);
@@ -52,8 +54,12 @@ void node_access_ask(struct dtss_node *n, struct node_request *r, uint64_t task)
 int node_access_found(struct dtss_node *n, uint64_t task, const struct dtss_store_done *done, struct node_found *ret);
 
 /* --- specs.c --- */
-/* Checks the queue and the user of a task that a submitter causes to run. */
-int node_access_runs(struct dtss_node *n, struct node_request *r, const struct dtss_task_spec *spec, size_t index);
+/* Checks the queue and the user of a task that runs with the rights of p. */
+int node_access_runs(struct dtss_node *n, struct node_request *r, const struct dtss_principal *p,
+		     const struct dtss_task_spec *spec, size_t index);
+/* Gives a task without a queue the default queue of p. */
+int node_access_default_queue(struct dtss_node *n, struct node_request *r, const struct dtss_principal *p,
+			      struct dtss_task_spec *spec);
 /* Checks a valid specification, and gives it its owner, which may be NULL. */
 int node_access_stamp(struct dtss_node *n, struct node_request *r, struct dtss_task_spec *spec, const char *owner,
 		      size_t index);

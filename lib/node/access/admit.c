@@ -54,7 +54,7 @@ static void admit_missing(struct dtss_node *n, struct node_request *r, const str
 static int admit_readable(struct dtss_node *n, struct node_request *r, const struct dtss_task_view *task)
 {
 	return r->answer.type == DTSS_REQUEST_RETRY &&
-	       (node_access_runs(n, r, task->spec, 0) || node_access_joins(n, r, task->spec, 0));
+	       (node_access_runs(n, r, r->principal, task->spec, 0) || node_access_joins(n, r, task->spec, 0));
 }
 
 void node_access_ask(struct dtss_node *n, struct node_request *r, uint64_t task)

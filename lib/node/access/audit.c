@@ -38,6 +38,7 @@ static const struct audit_action schedule_actions[] = {
 static const struct audit_action token_actions[] = {
 	[DTSS_TOKEN_CREATE] = { "token.create", DTSS_AUDIT_ADMIN },
 	[DTSS_TOKEN_REVOKE] = { "token.revoke", DTSS_AUDIT_ADMIN },
+	[DTSS_TOKEN_ROTATE] = { "token.rotate", DTSS_AUDIT_ADMIN },
 	[DTSS_TOKEN_JOIN] = { "invitation.use", DTSS_AUDIT_ADMIN },
 };
 
@@ -53,9 +54,10 @@ static void audit_name(struct dtss_audit_entry *entry, const struct audit_action
 	entry->log = actions[index].log;
 }
 
-static void audit_describe_schedule(struct dtss_node *n, struct dtss_audit_entry *entry,
+static void audit_describe_schedule(struct dtss_node *n, struct node_request *r, struct dtss_audit_entry *entry,
 				    const struct dtss_schedule_request *theirs)
 {
+	char slot[sizeof "slot " + SLOT_TEXT_MAX] = "slot ";
 	struct dtss_schedule_request request;
 	size_t at;
 
@@ -65,6 +67,10 @@ static void audit_describe_schedule(struct dtss_node *n, struct dtss_audit_entry
 	entry->object = request.name;
 	if (request.what == DTSS_SCHEDULE_FILE)
 		entry->detail = request.payload;
+	if (request.what == DTSS_SCHEDULE_FIRE && request.slot_ns > 0) {
+		slot_text(slot + strlen(slot), request.slot_ns);
+		entry->detail = keep_string(&r->keep, slot);
+	}
 	if (request.what != DTSS_SCHEDULE_PUT && request.what != DTSS_SCHEDULE_ADD)
 		return;
 	entry->object = request.schedule != NULL ? request.schedule->name : NULL;
@@ -73,7 +79,8 @@ static void audit_describe_schedule(struct dtss_node *n, struct dtss_audit_entry
 }
 
 /* Leaves the action NULL if the request is not recorded. The request has not been validated yet. */
-static void audit_describe(struct dtss_node *n, struct dtss_audit_entry *entry, const struct dtss_request *request)
+static void audit_describe(struct dtss_node *n, struct node_request *r, struct dtss_audit_entry *entry,
+			   const struct dtss_request *request)
 {
 	struct dtss_token_request tokens;
 	struct dtss_many many;
@@ -95,7 +102,7 @@ static void audit_describe(struct dtss_node *n, struct dtss_audit_entry *entry, 
 		entry->detail = "bulk";
 		break;
 	case DTSS_REQUEST_SCHEDULE:
-		audit_describe_schedule(n, entry, request->u.schedule);
+		audit_describe_schedule(n, r, entry, request->u.schedule);
 		break;
 	case DTSS_REQUEST_TOKEN:
 		if (request->u.tokens != NULL && size_import(&tokens, sizeof tokens, request->u.tokens) == 0)
@@ -135,7 +142,7 @@ const struct dtss_audit_entry *node_audit_begin(struct dtss_node *n, struct dtss
 
 	if (n->audit == NULL || n->sched == NULL)
 		return NULL;
-	audit_describe(n, &entry, request);
+	audit_describe(n, r, &entry, request);
 	if (entry.action == NULL)
 		return NULL;
 	audit_identify(&entry, request->principal, request->actor);
@@ -246,7 +253,7 @@ void node_audit_denied(const struct dtss_guest *guest, const struct dtss_problem
 	if (a == NULL || a->config.denied == NULL)
 		return;
 	if (problem->field != NULL && problem->expected != NULL)
-		(void)snprintf(reason, sizeof reason, "%s: expected %s", problem->field, problem->expected);
+		(void)snprintf(reason, sizeof reason, "permission denied: %s", problem->expected);
 	a->config.denied(a->config.ctx, guest->principal != NULL ? guest->principal->name : NULL, guest->actor, reason);
 }
 

@@ -26,6 +26,9 @@ void node_audit_denied(const struct dtss_guest *guest, const struct dtss_problem
 void node_audit_forget(struct dtss_node *n); /* The engine is gone, and with it the actions that were not stored. */
 void node_audit_close(struct dtss_node *n);
 
+/* audit_change.c: notes the names of the fields in which the definitions differ. Both are decoded from their records. */
+void node_audit_change(struct node_request *r, const struct dtss_schedule *old, const struct dtss_schedule *def);
+
 /* audit_write.c */
 int node_audit_flush(struct dtss_node *n, struct dtss_time now); /* After DTSS_E_NOMEM, the batch must wait. */
 

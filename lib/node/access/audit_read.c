@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MIT */
+#include <stdlib.h>
+#include <string.h>
 #include "node/access/audit_log.h"
 #include "node/node.h"
 
@@ -80,6 +82,41 @@ static uint32_t audit_earliest(const struct audit_cursor *cursors)
 	return best;
 }
 
+/* ids is a list such as "17-40,43". */
+static int audit_has_task(const char *ids, const char *wanted)
+{
+	char *end;
+	const unsigned long long id = strtoull(wanted, &end, 10);
+
+	if (*end != '\0')
+		return 0;
+	do {
+		const unsigned long long first = strtoull(ids, &end, 10);
+		const unsigned long long last = *end == '-' ? strtoull(end + 1, &end, 10) : first;
+
+		if (id >= first && id <= last)
+			return 1;
+		ids = end + 1;
+	} while (*end == ',');
+	return 0;
+}
+
+static int audit_has_action(const char *action, const char *wanted)
+{
+	const size_t len = strlen(wanted);
+
+	return strncmp(action, wanted, len) == 0 && (action[len] == '\0' || action[len] == '.');
+}
+
+static int audit_matches(const struct dtss_audit_query *query, const struct dtss_audit_entry *entry)
+{
+	if (entry->wall_ns < query->since_ns || (query->actor != NULL && strcmp(entry->actor, query->actor) != 0) ||
+	    (query->action != NULL && !audit_has_action(entry->action, query->action)))
+		return 0;
+	return query->object == NULL || strcmp(entry->object, query->object) == 0 ||
+	       (audit_has_action(entry->action, "task") && audit_has_task(entry->object, query->object));
+}
+
 static void audit_keep(struct keep *k, struct dtss_audit_entry *ret_copy, const struct dtss_audit_entry *entry)
 {
 	*ret_copy = *entry;
@@ -114,8 +151,7 @@ static int audit_fill(struct dtss_node *n, struct keep *k, const struct dtss_aud
 
 		if (scanned == DTSS_SCAN_MAX || page->count == query->limit)
 			return 0;
-		if (entry->wall_ns >= query->since_ns &&
-		    (query->actor == NULL || strcmp(entry->actor, query->actor) == 0))
+		if (audit_matches(query, entry))
 			audit_keep(k, &entries[page->count++], entry);
 		page->next = entry->id;
 		rc = audit_advance(n, index, query->after, &cursors[index]);

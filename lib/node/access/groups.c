@@ -52,10 +52,9 @@ int node_access_joins(struct dtss_node *n, struct node_request *r, const struct 
 		return 0;
 	exists = group_origin(n->sched, name, &origin) == 0;
 	if (exists && !node_access_sees_group(n, p, name))
-		return node_deny(n, r, "group", "a different name, because this group belongs to another owner", index);
+		return node_deny(n, r, "group", "this group belongs to another owner; choose a different name", index);
 	if (!exists && name != NULL && groups_is_run(name) && r->answer.type != DTSS_REQUEST_RETRY)
-		return node_deny(n, r, "group", "a name that does not end in @NUMBER, which is reserved for schedules",
-				 index);
+		return node_deny(n, r, "group", "group names that end in @NUMBER are reserved for schedules", index);
 	if (group_origin(n->sched, spec->after_group, &origin) != 0 || node_access_sees_group(n, p, spec->after_group))
 		return 0;
 	node_answer_problem(n, r, DTSS_E_NOT_FOUND, &missing);

@@ -45,7 +45,8 @@ static struct access_rule access_rule(enum dtss_request_type type)
 	case DTSS_REQUEST_EVENTS:
 	case DTSS_REQUEST_WORKERS:
 	case DTSS_REQUEST_SCHEDULE: /* schedules.c has a rule for each operation. */
-		return (struct access_rule){ ACCESS_ALL, "a known role" };
+		return (struct access_rule){ ACCESS_ALL,
+					     "admin, operator, submitter, reader or worker for this request" };
 	case DTSS_REQUEST_FIND:
 	case DTSS_REQUEST_STATS:
 	case DTSS_REQUEST_GROUP:
@@ -70,7 +71,7 @@ static struct access_rule access_rule(enum dtss_request_type type)
 	case DTSS_REQUEST_AUDIT:
 		return (struct access_rule){ ACCESS_MANAGERS, "admin or operator to read the audit log" };
 	}
-	return (struct access_rule){ 0, "a role that may make this request" };
+	return (struct access_rule){ 0, "admin for an unknown request" };
 }
 #pragma GCC diagnostic pop
 
@@ -84,36 +85,48 @@ void access_wrong_role(char *ret, size_t cap, const struct dtss_principal *p, co
 
 	cut_text(name, sizeof name, p->name);
 	if (p->task.v != 0)
-		(void)snprintf(ret, cap, "%s, but this is the token of a task of %s \"%s\"", roles, names[p->role],
-			       name);
+		(void)snprintf(ret, cap, "you need the role %s, but this token belongs to a task of %s \"%s\"", roles,
+			       names[p->role], name);
 	else
-		(void)snprintf(ret, cap, "%s, but \"%s\" has the role %s", roles, name, names[p->role]);
+		(void)snprintf(ret, cap, "you need the role %s, but \"%s\" has the role %s", roles, name,
+			       names[p->role]);
 }
 
-void access_not_listed(char *ret, size_t cap, const struct dtss_principal *p, const char *kind, const char *value)
+void access_not_listed(char *ret, size_t cap, const struct dtss_principal *p, enum access_list list, const char *value)
 {
+	static const char *const verbs[] = { "use the queue", "run tasks as the user", "act as the worker" };
+	const char *const *allowed = list == ACCESS_QUEUES ? p->queues : list == ACCESS_USERS ? p->users : &p->name;
+	const size_t count = list == ACCESS_QUEUES ? p->queue_count : list == ACCESS_USERS ? p->user_count : 1;
 	char name[49], given[49];
 
 	cut_text(name, sizeof name, p->name);
 	cut_text(given, sizeof given, value);
-	(void)snprintf(ret, cap, "%s of %s \"%s\", but \"%s\" is not one", kind,
-		       p->role == DTSS_ROLE_WORKER ? "worker" : "submitter", name, given);
+	(void)snprintf(ret, cap, "\"%s\" may not %s \"%s\"; its token allows %s", name, verbs[list], given,
+		       count > 0 ? "only " : "none");
+	for (size_t i = 0; i < count; i++) {
+		const size_t len = strlen(ret);
+		const int fits = len + strlen(allowed[i]) + sizeof ", , ..." <= cap;
+
+		(void)snprintf(ret + len, cap - len, "%s%s", i > 0 ? ", " : "", fits ? allowed[i] : "...");
+		if (!fits)
+			return;
+	}
 }
 
-int node_deny(struct dtss_node *n, struct node_request *r, const char *field, const char *expected, size_t index)
+int node_deny(struct dtss_node *n, struct node_request *r, const char *field, const char *reason, size_t index)
 {
-	const struct dtss_problem problem = { field, expected, index };
+	const struct dtss_problem problem = { field, reason, index };
 
 	node_answer_problem(n, r, DTSS_E_DENIED, &problem);
 	return 1;
 }
 
-int node_deny_unlisted(struct dtss_node *n, struct node_request *r, const char *field, const char *kind,
-		       const char *value, size_t index)
+int node_deny_unlisted(struct dtss_node *n, struct node_request *r, const struct dtss_principal *p, const char *field,
+		       enum access_list list, const char *value, size_t index)
 {
 	char expected[sizeof r->expected];
 
-	access_not_listed(expected, sizeof expected, r->principal, kind, value);
+	access_not_listed(expected, sizeof expected, p, list, value);
 	return node_deny(n, r, field, expected, index);
 }
 
@@ -135,10 +148,12 @@ int node_access_role(struct dtss_node *n, struct node_request *r)
 	const struct access_rule rule = access_rule((enum dtss_request_type)r->answer.type);
 	const struct dtss_principal *p = r->principal;
 
-	if (!(rule.roles & 1U << p->role) || (p->task.v != 0 && rule.roles & ACCESS_NO_ATTEMPT))
+	if (!(rule.roles & 1U << p->role))
 		return node_deny_role(n, r, rule.expected);
+	if (p->task.v != 0 && rule.roles & ACCESS_NO_ATTEMPT)
+		return node_deny(n, r, "role", "the token of a task cannot manage tokens or send heartbeats", 0);
 	if (p->task.v != 0 && n->sched != NULL && !dtss_sched_fence_live(n->sched, p->task, p->fence))
-		return node_deny(n, r, "token", "the token of a running attempt, but this attempt has ended", 0);
+		return node_deny(n, r, "token", "this token belongs to an attempt that has ended", 0);
 	/* A receipt never expires and has no scope. */
 	if (r->once != NULL && r->once->part == ONCE_RECEIPT && !access_manages(p) && !access_is_reserved(p))
 		return node_deny_role(n, r, "admin or operator to store a receipt");

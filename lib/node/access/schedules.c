@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: MIT */
+#include <stdio.h>
 #include <string.h>
+#include "codec/cut.h"
 #include "codec/scope.h"
 #include "node/access/access.h"
 
-/* Schedules and signals. A schedule's owner is the owner of its tasks, and stays the same when the schedule is edited. */
+/* Schedules and signals. A schedule's owner is the owner of its tasks. Only an admin can change it. */
 #define ACCESS_BOOT_SIGNAL "boot:"
 
 /* Finds USER in "file:WORKER:USER:/PATH", or "" if there is none. Returns 0 if the signal has a different form. */
@@ -24,15 +26,17 @@ static int schedules_file_user(const char *signal, char ret[DTSS_NAME_LEN_MAX + 
 }
 
 /* The agent reads the directory of a file trigger with the rights of the user that the signal names. */
-static int schedules_check_trigger(struct dtss_node *n, struct node_request *r, const char *signal)
+static int schedules_check_trigger(struct dtss_node *n, struct node_request *r, const struct dtss_principal *p,
+				   const char *signal)
 {
 	char user[DTSS_NAME_LEN_MAX + 1];
 
-	if (access_manages(r->principal))
+	if (access_manages(p))
 		return 0;
 	if (!schedules_file_user(signal, user))
-		return node_deny(n, r, "signal", "file:WORKER:/PATH or file:WORKER:USER:/PATH", 0);
-	return !access_has_user(r->principal, user) && node_deny_unlisted(n, r, "signal", "a run-as user", user, 0);
+		return node_deny(n, r, "signal",
+				 "a file trigger must have the form file:WORKER:/PATH or file:WORKER:USER:/PATH", 0);
+	return !access_has_user(p, user) && node_deny_unlisted(n, r, p, "signal", ACCESS_USERS, user, 0);
 }
 
 /* Returns 1 if the schedule already runs a task in that queue as that user. */
@@ -56,17 +60,15 @@ static int schedules_check_loan(struct dtss_node *n, struct node_request *r, con
 
 	for (size_t i = 0; i < plan_task_count(def); i++) {
 		if (!schedules_uses(old, access_queue(&def->task[i]), NULL))
-			return node_deny(n, r, "task.queue",
-					 "a queue that the schedule already uses; only its owner can add one", i);
+			return node_deny(n, r, "task.queue", "only its owner may move a schedule to another queue", i);
 		if (!schedules_uses(old, NULL, def->task[i].user))
-			return node_deny(n, r, "task.user",
-					 "a user that the schedule already uses; only its owner can add one", i);
+			return node_deny(n, r, "task.user", "only its owner may make a schedule run as another user",
+					 i);
 	}
 	(void)schedules_file_user(old->signal, old_user);
 	if (!schedules_file_user(def->signal, user) ||
 	    (strcmp(user, old_user) != 0 && !schedules_uses(old, NULL, user)))
-		return node_deny(n, r, "signal", "a user that the schedule already uses; only its owner can add one",
-				 0);
+		return node_deny(n, r, "signal", "only its owner may make a schedule read files as another user", 0);
 	return 0;
 }
 
@@ -83,15 +85,14 @@ static void schedules_restore(struct dtss_task_spec *task, const struct dtss_sch
 static int schedules_check_groups(struct dtss_node *n, struct node_request *r, const struct dtss_schedule *def)
 {
 	return def->task_count == 0 && node_access_intrudes(n, def->task) &&
-	       node_deny(n, r, "task.group", "only groups of the schedule's owner", 0);
+	       node_deny(n, r, "task.group", "a schedule may use only the groups of its owner", 0);
 }
 
+/* old is NULL for a new schedule. The name of owner is NULL for one that stays without an owner. */
 static int schedules_stamp(struct dtss_node *n, struct node_request *r, struct dtss_schedule *def,
-			   const struct dtss_schedule *old)
+			   const struct dtss_schedule *old, const struct dtss_principal *owner)
 {
-	const char *owner = old != NULL ? keep_string(&r->keep, old->task->owner) : r->principal->name;
 	struct dtss_task_spec *tasks = keep_array(&r->keep, plan_task_count(def), sizeof *tasks);
-	const int is_foreign = old != NULL && !access_owns(r->principal, old->task);
 
 	if (r->keep.failed) {
 		node_answer(n, r, DTSS_E_NOMEM, 0);
@@ -99,20 +100,69 @@ static int schedules_stamp(struct dtss_node *n, struct node_request *r, struct d
 	}
 	for (size_t i = 0; i < plan_task_count(def); i++) {
 		(void)size_import(&tasks[i], sizeof tasks[i], plan_task(def, i));
-		if (node_access_stamp(n, r, &tasks[i], owner, i))
+		if (node_access_default_queue(n, r, owner, &tasks[i]) ||
+		    node_access_stamp(n, r, &tasks[i], owner->name, i))
 			return 1;
-		if (is_foreign)
+		if (old != NULL && !access_owns(r->principal, old->task))
 			schedules_restore(&tasks[i], old);
 	}
 	def->task = tasks;
-	if ((def->task_count == 0 && node_access_joins(n, r, tasks, 0)) || schedules_check_groups(n, r, def))
-		return 1;
-	return schedules_check_trigger(n, r, def->signal) ||
-	       (is_foreign && owner != NULL && schedules_check_loan(n, r, def, old));
+	return (def->task_count == 0 && node_access_joins(n, r, tasks, 0)) || schedules_check_groups(n, r, def) ||
+	       schedules_check_trigger(n, r, r->principal, def->signal);
 }
 
-static int schedules_put(struct dtss_node *n, struct node_request *r, struct dtss_schedule_request *request,
-			 struct dtss_schedule *def)
+/* The new owner gets the output of every run, so it needs the rights to create this schedule itself. */
+static int schedules_hand_over(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			       struct dtss_schedule *def, const struct dtss_schedule *old, const char *name)
+{
+	char expected[sizeof r->expected], given[49];
+	const struct dtss_token *token = NULL;
+	const int rc = token_get(n->sched, name, &r->keep, &token);
+
+	if (rc < 0 && rc != DTSS_E_NOT_FOUND) {
+		node_answer(n, r, rc, 0);
+		return 1;
+	}
+	if (rc < 0 || token_is_dead(token, now) || token->principal->role > DTSS_ROLE_SUBMITTER) {
+		cut_text(given, sizeof given, name);
+		(void)snprintf(expected, sizeof expected,
+			       "the name of an active admin, operator or submitter token, but \"%s\" %s", given,
+			       rc < 0                    ? "does not exist" :
+			       token_is_dead(token, now) ? "is revoked or expired" :
+							   "has another role");
+		node_answer_invalid(n, r, "owner", expected);
+		return 1;
+	}
+	if (schedules_stamp(n, r, def, old, token->principal))
+		return 1;
+	for (size_t i = 0; i < plan_task_count(def); i++)
+		if (node_access_runs(n, r, token->principal, &def->task[i], i))
+			return 1;
+	return schedules_check_trigger(n, r, token->principal, def->signal);
+}
+
+static int schedules_edit(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct dtss_schedule *def,
+			  const struct dtss_schedule *old)
+{
+	const struct dtss_principal *p = r->principal;
+	struct dtss_principal owner = { .size = sizeof owner, .role = DTSS_ROLE_SUBMITTER };
+	const struct dtss_token *token;
+	struct dtss_task_spec first;
+
+	(void)size_import(&first, sizeof first, def->task);
+	if (p->role == DTSS_ROLE_ADMIN && p->task.v == 0 && first.owner != NULL && first.owner[0] != '\0' &&
+	    !access_same_owner(&first, old->task))
+		return schedules_hand_over(n, now, r, def, old, first.owner);
+	if (access_owns(p, old->task))
+		return schedules_stamp(n, r, def, old, p);
+	owner.name = keep_string(&r->keep, old->task->owner);
+	if (owner.name != NULL && token_get(n->sched, owner.name, &r->keep, &token) == 0)
+		owner = *token->principal; /* A task without a queue gets the same one as in the owner's own edit. */
+	return schedules_stamp(n, r, def, old, &owner) || (owner.name != NULL && schedules_check_loan(n, r, def, old));
+}
+
+static int schedules_put(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			 struct dtss_schedule_request *request, struct dtss_schedule *def)
 {
 	struct dtss_problem problem = { "schedule", "a schedule definition", 0 };
 	int rc = request->schedule != NULL ? plan_import(def, request->schedule, &problem) : DTSS_E_INVALID;
@@ -130,7 +180,9 @@ static int schedules_put(struct dtss_node *n, struct node_request *r, struct dts
 		return 1;
 	}
 	request->schedule = def;
-	return schedules_stamp(n, r, def, old != NULL && request->what == DTSS_SCHEDULE_PUT ? &old->plan.def : NULL);
+	if (old == NULL || request->what != DTSS_SCHEDULE_PUT)
+		return schedules_stamp(n, r, def, NULL, r->principal);
+	return schedules_edit(n, now, r, def, &old->plan.def);
 }
 
 int node_access_schedule_op(struct dtss_node *n, struct node_request *r, uint32_t what, const struct dtss_schedule *def)
@@ -147,9 +199,9 @@ int node_access_schedule_op(struct dtss_node *n, struct node_request *r, uint32_
 	if (access_manages(p) || p->role != DTSS_ROLE_SUBMITTER || !starts)
 		return 0;
 	for (size_t i = 0; i < plan_task_count(def); i++)
-		if (node_access_runs(n, r, &def->task[i], i))
+		if (node_access_runs(n, r, p, &def->task[i], i))
 			return 1;
-	return schedules_check_trigger(n, r, def->signal);
+	return schedules_check_trigger(n, r, p, def->signal);
 }
 
 static int schedules_is_own_boot(const struct dtss_principal *p, const char *signal)
@@ -214,7 +266,7 @@ void node_access_schedule(struct dtss_node *n, struct dtss_time now, struct node
 	if (schedules_check_role(n, r, request.what))
 		return;
 	if (request.what == DTSS_SCHEDULE_PUT || request.what == DTSS_SCHEDULE_ADD) {
-		answered = schedules_put(n, r, &request, &def);
+		answered = schedules_put(n, now, r, &request, &def);
 	} else {
 		request.schedule = NULL; /* A repeated request would be answered with the schedule of this name. */
 		one = request.name != NULL ? schedule_find(n, request.name, &at) : NULL;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
+#include <dtss/token.h>
 #include "base/hash.h"
 #include "codec/request.h"
 #include "codec/scope.h"
@@ -7,17 +8,45 @@
 
 /* Checks the task specifications of a submission or a schedule, and stamps them with their owner. */
 
-int node_access_runs(struct dtss_node *n, struct node_request *r, const struct dtss_task_spec *spec, size_t index)
+int node_access_runs(struct dtss_node *n, struct node_request *r, const struct dtss_principal *p,
+		     const struct dtss_task_spec *spec, size_t index)
 {
-	const struct dtss_principal *p = r->principal;
-
 	if (access_manages(p))
 		return 0;
 	if (!dtss_principal_may_queue(p, DTSS_RIGHT_CONTROL, spec->queue))
-		return node_deny_unlisted(n, r, "queue", "a queue", access_queue(spec), index);
+		return node_deny_unlisted(n, r, p, "queue", ACCESS_QUEUES, access_queue(spec), index);
 	if (!access_has_user(p, spec->user))
-		return node_deny_unlisted(n, r, "user", "a run-as user", spec->user, index);
+		return node_deny_unlisted(n, r, p, "user", ACCESS_USERS, spec->user, index);
 	return 0;
+}
+
+/* Links and outboxes send a missing queue as "default". There, that name counts as missing if it would be denied. */
+static int specs_lacks_queue(const struct node_request *r, const struct dtss_principal *p,
+			     const struct dtss_task_spec *spec)
+{
+	const int is_ambiguous = r->guest != NULL || strcmp(r->principal->name, DTSS_TOKEN_OUTBOX) == 0;
+
+	return spec->queue == NULL || (is_ambiguous && strcmp(spec->queue, "default") == 0 &&
+				       !dtss_principal_may_queue(p, DTSS_RIGHT_CONTROL, spec->queue));
+}
+
+int node_access_default_queue(struct dtss_node *n, struct node_request *r, const struct dtss_principal *p,
+			      struct dtss_task_spec *spec)
+{
+	struct dtss_task_view parent;
+	int rc;
+
+	if (!specs_lacks_queue(r, p, spec))
+		return 0;
+	rc = p->task.v != 0 ? dtss_sched_task_get(n->sched, p->task, &parent) : DTSS_E_NOT_FOUND;
+	if (rc == 0 && dtss_principal_may_queue(p, DTSS_RIGHT_CONTROL, parent.spec->queue))
+		spec->queue = keep_string(&r->keep, parent.spec->queue);
+	else if (p->queue_count == 1 && !access_manages(p))
+		spec->queue = p->queues[0];
+	if (rc != DTSS_E_NOMEM && !r->keep.failed)
+		return 0;
+	node_answer(n, r, DTSS_E_NOMEM, 0);
+	return 1;
 }
 
 /* The scheduler finds the runs of a schedule and the parts of an array by these labels. */
@@ -32,10 +61,9 @@ static int specs_check_reserved(struct dtss_node *n, struct node_request *r, con
 {
 	for (size_t i = 0; i < spec->label_count; i++)
 		if (specs_label_is_reserved(spec->labels[i].name))
-			return node_deny(
-				n, r, "labels",
-				"no label named schedule, slot, notice_of or dtss:*, because a submitter may not set them",
-				index);
+			return node_deny(n, r, "labels",
+					 "a submitter may not set the labels schedule, slot, notice_of or dtss:*",
+					 index);
 	return 0;
 }
 
@@ -49,10 +77,12 @@ int node_access_stamp(struct dtss_node *n, struct node_request *r, struct dtss_t
 		      size_t index)
 {
 	if (spec->owner != NULL && spec->owner[0] != '\0' && (owner == NULL || strcmp(spec->owner, owner) != 0))
-		return node_deny(n, r, "owner", "no other owner, because the scheduler takes the owner from the token",
-				 index);
+		return node_deny(
+			n, r, "owner",
+			"the request may name no other owner; only an admin can hand an existing schedule to another token",
+			index);
 	if (!access_manages(r->principal) &&
-	    (node_access_runs(n, r, spec, index) || specs_check_reserved(n, r, spec, index)))
+	    (node_access_runs(n, r, r->principal, spec, index) || specs_check_reserved(n, r, spec, index)))
 		return 1;
 	spec->owner = owner;
 	if (spec->input != 0)
@@ -79,7 +109,8 @@ int node_access_submit(struct dtss_node *n, struct node_request *r, struct dtss_
 	}
 	for (size_t i = 0; i < count; i++) {
 		(void)size_import(&specs[i], sizeof specs[i], (const char *)theirs + i * theirs->size);
-		if (node_access_stamp(n, r, &specs[i], r->principal->name, i))
+		if (node_access_default_queue(n, r, r->principal, &specs[i]) ||
+		    node_access_stamp(n, r, &specs[i], r->principal->name, i))
 			return 1;
 	}
 	request->u.submit.specs = specs;

@@ -40,6 +40,7 @@ int token_put(struct dtss_node *n, struct dtss_time now, struct keep *k, const c
 void node_tokens_close(struct dtss_node *n);
 
 /* token_request.c */
+int token_is_dead(const struct dtss_token *token, struct dtss_time now); /* 1: revoked or expired */
 void node_token_request(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 			const struct dtss_token_request *request);
 

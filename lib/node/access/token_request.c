@@ -3,7 +3,7 @@
 #include "core/driver.h"
 #include "node/node.h"
 
-/* DTSS_REQUEST_TOKEN: create, revoke and list tokens, and exchange an invitation for a worker token. */
+/* DTSS_REQUEST_TOKEN: create, rotate, revoke and list tokens, and exchange an invitation for a worker token. */
 #define TOKEN_INVITATION_PREFIX DTSS_TOKEN_RESERVED "invitation-"
 #define TOKEN_INVITATION_DIGITS 12
 
@@ -27,7 +27,7 @@ static int token_refuse(struct token_change *c, int error, const char *field, co
 	return error;
 }
 
-static int token_is_dead(const struct dtss_token *token, struct dtss_time now)
+int token_is_dead(const struct dtss_token *token, struct dtss_time now)
 {
 	return (token->flags & DTSS_TOKEN_REVOKED) || (token->expires_ns != 0 && token->expires_ns <= now.wall_ns);
 }
@@ -175,7 +175,7 @@ static int token_check_free(struct token_change *c, const struct dtss_token *bef
 		return 0;
 	return token_refuse(c, DTSS_E_CONFLICT, "name",
 			    token_is_dead(before, c->now) ? "an earlier token had it, so choose another name" :
-							    "revoke that token first, or choose another name");
+							    "rotate or revoke that token, or choose another name");
 }
 
 static int token_create(struct token_change *c, const struct dtss_token_request *request)
@@ -210,12 +210,60 @@ static int token_revoke(struct token_change *c, const char *name)
 		return DTSS_E_NOT_FOUND;
 	c->token = *token;
 	c->who = *token->principal;
-	c->token.flags |= DTSS_TOKEN_REVOKED;
+	c->token.flags = (token->flags | DTSS_TOKEN_REVOKED) & ~(uint32_t)DTSS_TOKEN_ROTATED;
+	c->token.overlap_end_ns = 0;
 	memset(c->token.hash, 0, sizeof c->token.hash);
+	memset(c->token.previous_hash, 0, sizeof c->token.previous_hash);
 	if (token_may_own(token))
 		return token_store(c, NULL);
 	rc = token_prepare_answer(c);
 	return rc < 0 ? rc : token_remove(c, token);
+}
+
+/* Only one earlier token is kept, so a second overlap would lock out the clients of the first without warning. */
+static int token_check_rotation(struct token_change *c, const struct dtss_token *old)
+{
+	const int64_t now_ns = c->now.wall_ns, end_ns = c->token.overlap_end_ns;
+
+	if (old->flags & (DTSS_TOKEN_REVOKED | DTSS_TOKEN_INVITATION))
+		return token_refuse(c, DTSS_E_STATE, "name",
+				    "a token that is neither revoked nor an invitation; create a new one instead");
+	if (end_ns > now_ns + DTSS_TOKEN_OVERLAP_MS_MAX * 1000000)
+		return token_refuse(c, DTSS_E_INVALID, "overlap", "at most 30 days");
+	if (end_ns > now_ns && old->overlap_end_ns > now_ns)
+		return token_refuse(
+			c, DTSS_E_STATE, "overlap",
+			"0, because the overlap of the last rotation has not ended; 0 ends both earlier tokens now");
+	if (c->token.expires_ns != 0 && c->token.expires_ns <= now_ns)
+		return token_refuse(c, DTSS_E_INVALID, "expires", "a time in the future");
+	return 0;
+}
+
+static int token_rotate(struct token_change *c, const struct dtss_token_request *request)
+{
+	const struct dtss_token *old = token_find(c, request->name);
+	int rc;
+
+	if (request->token == NULL || size_import(&c->token, sizeof c->token, request->token) != 0)
+		return token_refuse(c, DTSS_E_INVALID, "token", "the hash of a new token");
+	rc = old != NULL ? token_check_rotation(c, old) : DTSS_E_NOT_FOUND;
+	if (rc < 0)
+		return rc;
+	c->who = *old->principal;
+	c->token.flags = old->flags | DTSS_TOKEN_ROTATED;
+	c->token.created_ns = c->now.wall_ns;
+	memcpy(c->token.previous_hash, old->hash, sizeof old->hash);
+	if (c->token.overlap_end_ns <= c->now.wall_ns)
+		c->token.overlap_end_ns = 0; /* A member whose clock is behind must reject the old token too. */
+	if (old->expires_ns != 0 && c->token.expires_ns == 0)
+		c->token.expires_ns = old->expires_ns - old->created_ns > INT64_MAX - c->now.wall_ns ?
+					      INT64_MAX :
+					      c->now.wall_ns + (old->expires_ns - old->created_ns);
+	if (old->expires_ns != 0 && old->expires_ns < c->token.overlap_end_ns)
+		c->token.overlap_end_ns = old->expires_ns;
+	if (c->token.expires_ns != 0 && c->token.expires_ns < c->token.overlap_end_ns)
+		c->token.overlap_end_ns = c->token.expires_ns;
+	return token_store(c, NULL);
 }
 
 static int token_join(struct token_change *c, const struct dtss_token_request *request)
@@ -255,12 +303,14 @@ static int token_run(struct token_change *c, const struct dtss_token_request *re
 		c->r->answer.u.tokens.count = c->count;
 		return 0;
 	}
-	if (request->op < DTSS_TOKEN_CREATE || request->op > DTSS_TOKEN_JOIN)
+	if (request->op < DTSS_TOKEN_CREATE || request->op > DTSS_TOKEN_ROTATE)
 		return token_refuse(c, DTSS_E_INVALID, "op", "a value of enum dtss_token_op");
 	if (c->n->quiet)
 		return DTSS_E_NOSPC;
 	if (request->op == DTSS_TOKEN_CREATE)
 		return token_create(c, request);
+	if (request->op == DTSS_TOKEN_ROTATE)
+		return token_rotate(c, request);
 	return request->op == DTSS_TOKEN_REVOKE ? token_revoke(c, request->name) : token_join(c, request);
 }
 

@@ -9,8 +9,8 @@
 #define TOKEN_VALUE_PREFIX "token/"
 #define TOKEN_VALUE_NAME_CAP (sizeof TOKEN_VALUE_PREFIX + DTSS_OWNER_LEN_MAX)
 #define TOKEN_BYTES_MAX                                                                                                \
-	(128 + (size_t)(1 + DTSS_PRINCIPAL_QUEUES_MAX + DTSS_PRINCIPAL_USERS_MAX) * (DTSS_NAME_LEN_MAX + 5))
-#define TOKEN_FLAGS (DTSS_TOKEN_INVITATION | DTSS_TOKEN_REVOKED | DTSS_TOKEN_SUCCESSOR)
+	(192 + (size_t)(1 + DTSS_PRINCIPAL_QUEUES_MAX + DTSS_PRINCIPAL_USERS_MAX) * (DTSS_NAME_LEN_MAX + 5))
+#define TOKEN_FLAGS (DTSS_TOKEN_INVITATION | DTSS_TOKEN_REVOKED | DTSS_TOKEN_SUCCESSOR | DTSS_TOKEN_ROTATED)
 
 static void token_value_name(const char *name, char ret_name[TOKEN_VALUE_NAME_CAP])
 {
@@ -46,6 +46,10 @@ static size_t token_encode(const struct dtss_token *token, void *buf, size_t cap
 	wire_put_bytes(&out, token->hash, sizeof token->hash);
 	wire_put64(&out, (uint64_t)token->created_ns);
 	wire_put64(&out, (uint64_t)token->expires_ns);
+	if (token->flags & DTSS_TOKEN_ROTATED) {
+		wire_put_bytes(&out, token->previous_hash, sizeof token->previous_hash);
+		wire_put64(&out, (uint64_t)token->overlap_end_ns);
+	}
 	wire_put_news(&out, WIRE_NEWS_KIND);
 	return wire_end(&out);
 }
@@ -61,11 +65,18 @@ static const char *const *token_get_names(struct wire_in *in, struct keep *k, si
 	return names;
 }
 
+static void token_get_hash(struct wire_in *in, uint8_t ret_hash[DTSS_TOKEN_HASH_LEN])
+{
+	const void *hash = wire_get_bytes(in, DTSS_TOKEN_HASH_LEN);
+
+	if (hash != NULL)
+		memcpy(ret_hash, hash, DTSS_TOKEN_HASH_LEN);
+}
+
 static int token_decode(const void *data, size_t len, struct keep *k, const struct dtss_token **ret_token)
 {
 	struct dtss_token *token = keep_take(k, sizeof *token);
 	struct dtss_principal *who = keep_take(k, sizeof *who);
-	const void *hash;
 	struct wire_in in;
 	uint32_t kind;
 	int rc = k->failed ? DTSS_E_NOMEM : wire_open(&in, data, len, &kind, &token->flags);
@@ -81,11 +92,13 @@ static int token_decode(const void *data, size_t len, struct keep *k, const stru
 	who->role = wire_in_range(&in, wire_get8(&in), DTSS_ROLE_ADMIN, DTSS_ROLE_END - 1);
 	who->queues = token_get_names(&in, k, DTSS_PRINCIPAL_QUEUES_MAX, &who->queue_count);
 	who->users = token_get_names(&in, k, DTSS_PRINCIPAL_USERS_MAX, &who->user_count);
-	hash = wire_get_bytes(&in, sizeof token->hash);
-	if (hash != NULL)
-		memcpy(token->hash, hash, sizeof token->hash);
+	token_get_hash(&in, token->hash);
 	token->created_ns = (int64_t)wire_get64(&in);
 	token->expires_ns = (int64_t)wire_get64(&in);
+	if (token->flags & DTSS_TOKEN_ROTATED) {
+		token_get_hash(&in, token->previous_hash);
+		token->overlap_end_ns = (int64_t)wire_get64(&in);
+	}
 	*ret_token = token;
 	return k->failed ? DTSS_E_NOMEM : wire_close(&in);
 }

@@ -32,7 +32,7 @@ static int workers_restrict(const struct dtss_principal *p, struct dtss_heartbea
 		has_queues |= dtss_tag_is_queue(hb->tags[i]);
 	while (dtss_tags_next_queue(hb->tags, hb->tag_count, &cursor, queue)) {
 		if (!dtss_principal_may_queue(p, DTSS_RIGHT_WORK, queue)) {
-			access_not_listed(room->expected, sizeof room->expected, p, "a queue", queue);
+			access_not_listed(room->expected, sizeof room->expected, p, ACCESS_QUEUES, queue);
 			return workers_deny(room, "queues", ret_problem);
 		}
 	}
@@ -63,7 +63,7 @@ static int workers_authorize(const struct dtss_principal *p, struct dtss_heartbe
 		access_wrong_role(room->expected, sizeof room->expected, p, "admin or worker to send heartbeats");
 		return workers_deny(room, "role", ret_problem);
 	}
-	access_not_listed(room->expected, sizeof room->expected, p, "a name", hb->name != NULL ? hb->name : "");
+	access_not_listed(room->expected, sizeof room->expected, p, ACCESS_NAMES, hb->name != NULL ? hb->name : "");
 	return workers_deny(room, "name", ret_problem);
 }
 
@@ -80,7 +80,7 @@ static int workers_check_reports(struct dtss_node *n, const struct dtss_principa
 			return rc;
 		if (rc == 0 && workers_is_foreign(p, &task, m->reports[i].fence)) {
 			*ret_problem =
-				(struct dtss_problem){ "reports", "only reports on this worker's own attempts", i };
+				(struct dtss_problem){ "reports", "a worker may report only on its own attempts", i };
 			return DTSS_E_DENIED;
 		}
 	}

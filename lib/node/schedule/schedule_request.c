@@ -170,7 +170,9 @@ static void schedule_put(struct dtss_node *n, struct dtss_time now, struct node_
 			node_answer_problem(n, r, DTSS_E_INVALID, &problem);
 			return;
 		}
-		rc = schedule_replace(n, now, made, old, at);
+		if (old != NULL)
+			node_audit_change(r, &old->plan.def, &made->plan.def);
+		rc = r->keep.failed ? DTSS_E_NOMEM : schedule_replace(n, now, made, old, at);
 		if (rc != 0)
 			schedule_free(n, made);
 	}

@@ -198,7 +198,7 @@ START_TEST(a_file_trigger_works_under_a_worker_token)
 		     "echo x >in/.new; mv in/.new in/a",
 	       "");
 	cluster_file_appears(&c, "fired");
-	cluster_log_has(&c, "one", "boot and file triggers for that name do not fire");
+	cluster_log_has(&c, "one", "do not fire, because a worker token");
 }
 END_TEST
 

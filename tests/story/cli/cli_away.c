@@ -151,8 +151,8 @@ START_TEST(who_only_looks_on_leaves_at_once)
 	(void)cluster_probe(&c, NULL, "exit", "3", NULL);
 	(void)cluster_probe(&c, NULL, "print", "on", "sleep", "600", NULL);
 	looks_on("exec dtss wait 1 2", 1, "task 1: exit 3\n",
-		 "dtss: stopped waiting; the unfinished tasks were not cancelled\n");
-	looks_on("exec dtss logs --follow 2", 0, "on\n", "dtss: stopped waiting; task 2 was not cancelled\n");
+		 "dtss: stopped waiting; this does not cancel the unfinished tasks\n");
+	looks_on("exec dtss logs --follow 2", 0, "on\n", "dtss: stopped waiting; this does not cancel task 2\n");
 }
 END_TEST
 

@@ -42,7 +42,7 @@ START_TEST(a_command_is_submitted_once_for_each)
 	ck_assert_int_eq(cli_count(run.out, "\n"), 4); /* the second of the last waits for ever */
 	ck_assert_ptr_nonnull(strstr(run.out, "1\n2\n"));
 	cli_shell(&c, &run, "dtss submit --on-each mail true");
-	ck_assert_str_eq(run.err, "dtss: no online worker has the tag \"mail\"\n");
+	ck_assert_str_eq(run.err, "dtss: no online worker has the tag \"mail\" and serves the queue \"default\"\n");
 	ck_assert_int_eq(run.status, 1);
 	close_all();
 }

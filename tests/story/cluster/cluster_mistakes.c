@@ -98,7 +98,7 @@ START_TEST(different_tokens_are_reported_and_a_rotation_works)
 	with_standby_first("dtss cluster status", 1);
 	assert_has(run.err, "have different tokens");
 	with_standby_first("dtss ls", 1);
-	assert_rejected_by(0, "pass its token");
+	assert_rejected_by(0, "it is wrong");
 	with_standby_first("dtss submit --hold true", 0);
 	ck_assert_msg(run.status == 0, "%s", run.err);
 	assert_rejected_by(1, "trying the next address");

@@ -131,6 +131,7 @@ static const struct access_case {
 	{ "GET", V2 "/outboxes/rows/{name}", V2 "/outboxes/rows/00112233445566778899aabbccddeeff", NULL, ADMINS },
 	{ "POST", V2 "/tokens", NULL, "{\"name\":\"$S\",\"role\":\"admin\"}", ADMINS },
 	{ "GET", V2 "/tokens", NULL, NULL, ADMINS },
+	{ "POST", V2 "/tokens/{name}/rotate", V2 "/tokens/$Q-spare/rotate", "{}", ADMINS },
 	{ "POST", V2 "/tokens/{name}/revoke", V2 "/tokens/$Q-spare/revoke", "", ADMINS },
 	{ "POST", V2 "/invitations", NULL, "{}", ADMINS },
 	{ "POST", V2 "/join", NULL, "{\"name\":\"$S\"}", "UU UU UU UU UU UU" },

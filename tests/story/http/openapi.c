@@ -272,6 +272,7 @@ static void call_token_routes(struct described *d, struct http_reply *reply, con
 {
 	static const char *const calls[][3] = {
 		{ "POST", "/api/v2/tokens", "{\"name\":\"t\",\"role\":\"reader\"}" },
+		{ "POST", "/api/v2/tokens/t/rotate", "{\"overlap_ms\":60000,\"expires_ms\":90000}" },
 		{ "POST", "/api/v2/tokens/t/revoke", "" },
 		{ "POST", "/api/v2/tokens",
 		  "{\"name\":\"t\",\"role\":\"submitter\",\"queues\":[\"q\"],\"run_as\":[\"u\"],\"expires_ms\":60000}" },

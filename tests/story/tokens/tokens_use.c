@@ -222,10 +222,11 @@ START_TEST(outbox_rows_have_the_rights_of_a_submitter)
 		  "dtss --token-file app ls --columns id && dtss token revoke dtss:outbox",
 	      "2\n");
 	ck_assert_int_eq(dtssd_stop(&server, SIGTERM), 0);
-	shell(SQL "row && row ', \"queue\": \"app\"'", ""); /* These are read during the start. */
+	shell(SQL "row ', \"queue\": \"other\"' && row", ""); /* These are read during the start. */
 	dtssd_again(&server, NULL);
-	shell(SQL "settle; sql 'SELECT task_id, substr(error, 1, instr(error, \":\")) FROM dtss_outbox ORDER BY id'",
-	      "1 None\n2 None\nNone user:\nNone owner:\nNone queue:\n3 None\n");
+	shell(SQL "settle; sql 'SELECT task_id, substr(error, 20, 28) FROM dtss_outbox ORDER BY id'",
+	      "1 None\n2 None\nNone \"dtss:outbox\" may not run ta\nNone the request may name no othe\n"
+	      "None \"dtss:outbox\" may not use th\n3 None\n");
 	shell("dtss ls --jsonl | grep -c '\"owner\": *\"dtss:outbox\"'", "2\n");
 }
 END_TEST

@@ -44,10 +44,10 @@ START_TEST(each_task_of_a_schedule_needs_the_rights_of_a_submission)
 	tasks[1].name = "second";
 	def.task = tasks;
 	def.task_count = 2;
-	assert_problem(put(&as_alice), DTSS_E_DENIED, "queue", "\"b\" is not one");
+	assert_problem(put(&as_alice), DTSS_E_DENIED, "queue", "may not use the queue \"b\"");
 	tasks[1].queue = "shared";
 	tasks[1].user = "root";
-	assert_problem(put(&as_alice), DTSS_E_DENIED, "user", "\"root\" is not one");
+	assert_problem(put(&as_alice), DTSS_E_DENIED, "user", "may not run tasks as the user \"root\"");
 	tasks[1].user = NULL;
 	tasks[1].owner = "bob";
 	assert_problem(put(&as_alice), DTSS_E_DENIED, "owner", "no other owner");
@@ -184,7 +184,7 @@ START_TEST(a_file_trigger_reads_only_as_an_allowed_user)
 {
 	open_with_schedule(_i);
 	def.signal = "file:wa:root:/root/*";
-	assert_problem(put(&as_alice), DTSS_E_DENIED, "signal", "\"root\" is not one");
+	assert_problem(put(&as_alice), DTSS_E_DENIED, "signal", "may not run tasks as the user \"root\"");
 	def.signal = "file:w/a:root:/root/*";
 	assert_problem(put(&as_alice), DTSS_E_DENIED, "signal", "file:WORKER:/PATH");
 	def.signal = "file:wa:alice:/home/alice/*";

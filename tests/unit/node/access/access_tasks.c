@@ -44,20 +44,22 @@ START_TEST(queues_users_and_owners_match_exactly)
 	struct dtss_principal longer = as_alice;
 
 	callers_open(_i);
-	assert_problem(ask_as(&as_alice,
-			      (struct dtss_request){ .type = DTSS_REQUEST_SUBMIT, .u.submit = { specs, 2 } }),
-		       DTSS_E_DENIED, "queue", "a queue of submitter \"alice\", but \"ab\" is not one");
+	assert_problem(
+		ask_as(&as_alice, (struct dtss_request){ .type = DTSS_REQUEST_SUBMIT, .u.submit = { specs, 2 } }),
+		DTSS_E_DENIED, "queue", "\"alice\" may not use the queue \"ab\"; its token allows only a, shared");
 	ck_assert_uint_eq(callers.answer.problem.index, 1);
 	ck_assert_uint_eq(task_newest().v, 0);
 	specs[1].queue = NULL;
 	assert_problem(ask_submit_as(&as_alice, &specs[1]), DTSS_E_DENIED, "queue", "\"default\"");
 	specs->user = "alice2";
-	assert_problem(ask_submit_as(&as_alice, specs), DTSS_E_DENIED, "user", "a run-as user");
+	assert_problem(ask_submit_as(&as_alice, specs), DTSS_E_DENIED, "user",
+		       "may not run tasks as the user \"alice2\"; its token allows only alice");
 	specs->user = "alice";
 	longer.name = "alice2";
 	ck_assert_int_eq(ask_task_as(&longer, DTSS_REQUEST_GET, submit_as(&as_alice, specs)), DTSS_E_NOT_FOUND);
 	longer.user_count = 0;
-	assert_problem(ask_submit_as(&longer, specs), DTSS_E_DENIED, "user", "\"alice\" is not one");
+	assert_problem(ask_submit_as(&longer, specs), DTSS_E_DENIED, "user",
+		       "the user \"alice\"; its token allows none");
 }
 END_TEST
 
@@ -140,7 +142,8 @@ START_TEST(a_retry_keeps_the_owner_and_needs_the_rights_of_a_submission)
 	spec.user = "alice";
 	id = finished_as(&as_alice, &spec);
 	rotated.user_count = 0;
-	assert_problem(ask_task_as(&rotated, DTSS_REQUEST_RETRY, id), DTSS_E_DENIED, "user", "a run-as user");
+	assert_problem(ask_task_as(&rotated, DTSS_REQUEST_RETRY, id), DTSS_E_DENIED, "user",
+		       "may not run tasks as the user \"alice2\"; its token allows only alice");
 	rotated.queue_count = 1;
 	assert_problem(ask_task_as(&rotated, DTSS_REQUEST_RETRY, id), DTSS_E_DENIED, "queue", "\"shared\"");
 	ck_assert_int_eq(ask_task_as(&as_operator, DTSS_REQUEST_RETRY, id), 0);

@@ -80,7 +80,7 @@ START_TEST(the_queues_of_a_token_restrict_its_worker)
 	hb.tag_count = 3;
 	ck_assert_int_eq(beat_as(&worker, hb, NULL), DTSS_E_DENIED);
 	assert_problem(ask_as(&worker, (struct dtss_request){ .type = DTSS_REQUEST_HEARTBEAT, .u.heartbeat = &hb }),
-		       DTSS_E_DENIED, "queues", "a queue of worker \"wa\", but \"b\" is not one");
+		       DTSS_E_DENIED, "queues", "\"wa\" may not use the queue \"b\"");
 	hb.tag_count = 1;
 	ck_assert_int_eq(beat_as(&worker, hb, NULL), 0);
 	ck_assert_uint_eq(task_unredacted((dtss_task_id){ 2 })->state, DTSS_TASK_LEASED);
@@ -179,7 +179,7 @@ START_TEST(a_transport_gets_the_same_checks)
 		       DTSS_E_DENIED, "role",
 		       "admin or worker to send heartbeats, but \"alice\" has the role submitter");
 	assert_problem(dtss_node_authorize_heartbeat(callers.rig.node, &as_wb, &message, &room, problem), DTSS_E_DENIED,
-		       "name", "a name of worker \"wb\", but \"wa\" is not one");
+		       "name", "\"wb\" may not act as the worker \"wa\"");
 	assert_problem(dtss_node_authorize_heartbeat(callers.rig.node, &as_wa, &message, &room, problem),
 		       DTSS_E_TOO_BIG, "tags", "at most 256");
 	hb->tag_count--;

@@ -1,0 +1,74 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss/schedule/schedules.h"
+
+#include <stdio.h>
+#include <string.h>
+#include "common/json/json_schedule.h"
+#include "dtss/client/again.h"
+#include "dtss/tasks/view.h"
+
+/* A file or boot trigger names a worker or a host, and fires only if an agent of that name reports the event. */
+
+/* Returns 1 if the signal is "file:WORKER:..." or "boot:WORKER". */
+static int watcher_of(const char *signal, char ret_name[DTSS_NAME_LEN_MAX + 1])
+{
+	const char *name = strchr(signal, ':');
+	const int is_file = strncmp(signal, DTSS_SIGNAL_FILE, strlen(DTSS_SIGNAL_FILE)) == 0 && strchr(signal, '/');
+
+	if (!is_file && strncmp(signal, SCHEDULE_BOOT, strlen(SCHEDULE_BOOT)) != 0)
+		return 0;
+	snprintf(ret_name, DTSS_NAME_LEN_MAX + 1, "%.*s", (int)strcspn(name + 1, ":"), name + 1);
+	return 1;
+}
+
+static int serves(const json_t *worker, const json_t *schedule)
+{
+	for (size_t i = 0; i < json_schedule_task_count(schedule); i++)
+		if (!worker_serves(worker, task_text(json_schedule_task(schedule, i), "queue")))
+			return 0;
+	return 1;
+}
+
+/* With tokens, an agent can act only for its own name. Its token might be an admin's, which no list shows. */
+static int warn(const json_t *workers, const json_t *schedule, const char *name)
+{
+	const json_t *worker, *on_host = NULL;
+	const char *title = task_text(schedule, "name");
+	size_t i;
+
+	json_array_foreach (workers, i, worker) {
+		if (strcmp(task_text(worker, "kind"), "agent") != 0 || !serves(worker, schedule))
+			continue;
+		if (strcmp(task_text(worker, "name"), name) == 0)
+			return 0;
+		if (worker_lists(worker, "names", name))
+			on_host = worker;
+	}
+	if (on_host && !schedule_owner(schedule)[0])
+		return 0;
+	if (on_host)
+		say("warning: the trigger of schedule %s is for the host \"%s\", but an agent with a worker token watches only "
+		    "for its own name; run dtss schedule edit %s --on %s",
+		    title, name, title, task_text(on_host, "name"));
+	else
+		say("warning: no worker watches for the trigger of schedule %s, because no known agent named \"%s\" serves its "
+		    "queue; choose one from dtss workers with --on",
+		    title, name);
+	return 1;
+}
+
+int schedule_warn_unwatched(const struct cli *cli, const json_t *schedule, int even_without_workers)
+{
+	char name[DTSS_NAME_LEN_MAX + 1];
+	struct call call = { 0 };
+	const json_t *workers;
+	int warned;
+
+	if (!watcher_of(task_text(schedule, "signal"), name))
+		return 0;
+	(void)call_round(cli, &call, "GET", "/workers", CALL_JSON, NULL);
+	workers = json_object_get(call.json, "workers");
+	warned = workers && (even_without_workers || json_array_size(workers) > 0) && warn(workers, schedule, name);
+	call_fini(&call);
+	return warned;
+}
