@@ -59,7 +59,7 @@ struct dtss_guest *link_as(const struct dtss_principal *p)
 	return guest;
 }
 
-void link_close(struct dtss_guest *guest)
+void link_hang_up(struct dtss_guest *guest)
 {
 	dtss_guest_close(guest, rig_now(&callers.rig), DTSS_GUEST_AWAY);
 }
@@ -145,7 +145,7 @@ uint64_t start_on(const struct dtss_principal *worker, dtss_task_id id)
 	const struct dtss_task_view *task;
 
 	ck_assert_int_eq(link_beat(guest, hb, NULL), 0);
-	link_close(guest);
+	link_hang_up(guest);
 	task = task_unredacted(id);
 	ck_assert_uint_eq(task->state, DTSS_TASK_LEASED);
 	ck_assert_str_eq(task->attempts[task->attempt_count - 1].worker, worker->name);
@@ -164,7 +164,7 @@ static int ask_over_link(const struct dtss_principal *p, const struct dtss_reque
 		ck_assert_int_eq(link_send(guest, frame, request_encode(request, frame, sizeof frame)), 0);
 		result = link_response(guest);
 	}
-	link_close(guest);
+	link_hang_up(guest);
 	return result;
 }
 

@@ -40,7 +40,7 @@ dtss_task_id task_newest(void);
 void assert_problem(int result, int expected, const char *field, const char *part);
 
 struct dtss_guest *link_as(const struct dtss_principal *p);
-void link_close(struct dtss_guest *guest);
+void link_hang_up(struct dtss_guest *guest);
 /* The strings of the result are valid until the next frame is taken. */
 struct link_welcome link_hello(struct dtss_guest *guest, const char *worker, uint32_t again);
 int link_take(struct dtss_guest *guest); /* 1: the next frame is in callers.frame */

@@ -40,7 +40,7 @@ static void upgraded(void *cls, struct MHD_Connection *connection, void *req_cls
 
 	(void)fd; /* Under TLS it is a socket pair, which is not used. */
 	tune(peer->fd);
-	extra = stream_take_over(end.tls, extra, &len);
+	extra = tls_stream_take_over(end.tls, extra, &len);
 	if (links_add(s->links, peer->fd, exchange_actor(x, actor, sizeof actor), x->caller, extra, len, end) != 0)
 		upgraded_end(handle);
 }

@@ -252,7 +252,7 @@ static void take(struct link *link, struct dtss_time now)
 	}
 
 	while (len > 0 && !dtss_guest_full(link->guest)) {
-		len = stream_read(link->end.tls, link->fd, buffer, LINKS_READ);
+		len = tls_stream_read(link->end.tls, link->fd, buffer, LINKS_READ);
 		if (len == 0 || (len < 0 && errno != EAGAIN && errno != EINTR) ||
 		    (len > 0 && dtss_guest_read(link->guest, now, buffer, (size_t)len) != 0)) {
 			lose(link, now);
@@ -272,7 +272,7 @@ static void give(struct link *link, struct dtss_time now)
 	size_t len;
 
 	while (!blocked && (data = dtss_guest_data(link->guest, &len)) && len > 0) {
-		ssize_t sent = stream_write(link->end.tls, link->fd, data, len);
+		ssize_t sent = tls_stream_write(link->end.tls, link->fd, data, len);
 
 		if (sent < 0 && errno != EAGAIN && errno != EINTR) {
 			take(link, now); /* Its last words count. */

@@ -31,7 +31,7 @@ static ssize_t pull(gnutls_transport_ptr_t unused, void *buffer, size_t cap)
 	return (ssize_t)len;
 }
 
-const void *stream_take_over(void *session, const void *data, size_t *len)
+const void *tls_stream_take_over(void *session, const void *data, size_t *len)
 {
 	static unsigned char all[HTTP_CONNECTION_MEMORY + STREAM_RECORD_MAX];
 	ssize_t more;
@@ -83,7 +83,7 @@ static ssize_t write_records(gnutls_session_t session, const unsigned char *data
 	return done > 0 ? (ssize_t)done : -1;
 }
 #else
-const void *stream_take_over(void *session, const void *data, size_t *len)
+const void *tls_stream_take_over(void *session, const void *data, size_t *len)
 {
 	(void)session;
 	(void)len;
@@ -91,7 +91,7 @@ const void *stream_take_over(void *session, const void *data, size_t *len)
 }
 #endif
 
-ssize_t stream_read(void *session, int fd, void *buffer, size_t cap)
+ssize_t tls_stream_read(void *session, int fd, void *buffer, size_t cap)
 {
 #ifdef WITH_GNUTLS
 	if (session)
@@ -101,7 +101,7 @@ ssize_t stream_read(void *session, int fd, void *buffer, size_t cap)
 	return recv(fd, buffer, cap, MSG_DONTWAIT);
 }
 
-ssize_t stream_write(void *session, int fd, const void *data, size_t len)
+ssize_t tls_stream_write(void *session, int fd, const void *data, size_t len)
 {
 #ifdef WITH_GNUTLS
 	if (session)

@@ -15,10 +15,10 @@
 
 /* Stops libmicrohttpd from reading the connection. Takes the bytes that it has read after the request, and returns them
  * together with those that GnuTLS holds. The result is valid until the next call. */
-const void *stream_take_over(void *session, const void *data, size_t *len);
+const void *tls_stream_take_over(void *session, const void *data, size_t *len);
 /* Like recv() and send() without blocking. cap must be at least 2 * STREAM_RECORD_MAX. After EAGAIN or a short write, the
  * next write must begin with the bytes that were not taken. */
-ssize_t stream_read(void *session, int fd, void *buffer, size_t cap);
-ssize_t stream_write(void *session, int fd, const void *data, size_t len);
+ssize_t tls_stream_read(void *session, int fd, void *buffer, size_t cap);
+ssize_t tls_stream_write(void *session, int fd, const void *data, size_t len);
 
 #endif

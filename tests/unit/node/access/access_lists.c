@@ -194,7 +194,7 @@ START_TEST(watchers_get_only_their_own_events)
 		ck_assert_uint_gt(callers.answer.u.events.count, 0);
 		ck_assert_uint_eq(callers.answer.u.events.events->task, who[i] == &as_bob ? 0 : id.v);
 		ck_assert_uint_eq(callers.answer.u.events.events->to, who[i] == &as_bob ? 0 : DTSS_TASK_CANCELLED);
-		link_close(guests[i]);
+		link_hang_up(guests[i]);
 	}
 }
 END_TEST
@@ -275,7 +275,7 @@ START_TEST(an_explanation_suggests_no_tag_of_a_foreign_worker)
 						   .name = workers[is_own]->name, .tags = &offered, .tag_count = 1 },
 					   NULL),
 				 0);
-		link_close(guest);
+		link_hang_up(guest);
 		ck_assert_int_eq(ask_task_as(&as_operator, DTSS_REQUEST_EXPLAIN, id), 0);
 		ck_assert_ptr_nonnull(strstr(callers.answer.u.explanation->text, offered));
 		ck_assert_int_eq(ask_task_as(&as_alice, DTSS_REQUEST_EXPLAIN, id), 0);

@@ -208,7 +208,7 @@ static int send_frame(const struct dtss_principal *p, const struct side *side, u
 		ck_assert_int_eq(link_beat(guest, hb, NULL), 0);
 		result = acknowledgement(guest);
 	}
-	link_close(guest);
+	link_hang_up(guest);
 	return result;
 }
 

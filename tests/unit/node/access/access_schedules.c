@@ -274,8 +274,8 @@ START_TEST(a_schedule_leaves_the_runs_of_an_earlier_namesake_alone)
 	ck_assert_int_eq(operate(&as_bob, DTSS_SCHEDULE_FIRE, def.name), 0);
 	ck_assert_uint_eq(task_unredacted((dtss_task_id){ 1 })->state, DTSS_TASK_READY);
 	ck_assert_uint_eq(task_unredacted((dtss_task_id){ 2 })->state, DTSS_TASK_READY);
-	link_close(guests[0]);
-	link_close(guests[1]);
+	link_hang_up(guests[0]);
+	link_hang_up(guests[1]);
 }
 END_TEST
 

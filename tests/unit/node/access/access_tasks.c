@@ -458,7 +458,7 @@ START_TEST(an_attempt_acts_for_its_owner_until_it_ends)
 	assert_problem(ask_task_as(&attempt, DTSS_REQUEST_GET, attempt.task), DTSS_E_DENIED, "token", "has ended");
 	link_watch(guest, 0);
 	ck_assert_int_eq(link_response(guest), DTSS_E_DENIED);
-	link_close(guest);
+	link_hang_up(guest);
 }
 END_TEST
 

@@ -11,7 +11,7 @@ static int beat_as(const struct dtss_principal *p, struct dtss_heartbeat hb, con
 	struct dtss_guest *guest = link_as(p);
 	const int result = link_beat(guest, hb, report);
 
-	link_close(guest);
+	link_hang_up(guest);
 	return result;
 }
 
@@ -41,7 +41,7 @@ START_TEST(a_program_is_named_after_its_token)
 		ck_assert_str_eq(link_hello(guests[i], "wb", 0).worker, names[i]);
 	}
 	for (size_t i = 0; i < 5; i++)
-		link_close(guests[i]);
+		link_hang_up(guests[i]);
 }
 END_TEST
 
@@ -55,7 +55,7 @@ START_TEST(a_denied_heartbeat_displaces_no_link)
 	ck_assert_int_eq(link_beat(guest, hb, NULL), 0);
 	ck_assert_int_eq(beat_as(&as_wb, hb, NULL), DTSS_E_DENIED);
 	ck_assert_int_eq(link_beat(guest, hb, NULL), 0);
-	link_close(guest);
+	link_hang_up(guest);
 }
 END_TEST
 

@@ -353,10 +353,10 @@ START_TEST(denials_on_links_are_reported)
 	ck_assert_int_eq(ask_submit_as(&as_bob, &spec), 0);
 	guest = link_as(&as_wb);
 	ck_assert_int_eq(link_hello(guest, "wa", 1).result, DTSS_E_DENIED);
-	link_close(guest);
+	link_hang_up(guest);
 	guest = link_as(&as_wa);
 	ck_assert_int_eq(link_beat(guest, (struct dtss_heartbeat){ .name = "wb" }, NULL), DTSS_E_DENIED);
-	link_close(guest);
+	link_hang_up(guest);
 	callers.way = CALLERS_IN_PROCESS; /* The server sees these responses itself. */
 	ck_assert_int_eq(ask_submit_as(&as_alice, &spec), DTSS_E_DENIED);
 	ck_assert_str_eq(denials, "alice queue; wb worker; wa name; ");
