@@ -7,7 +7,8 @@ ROWS = "table[aria-label=Tasks] tbody tr"
 
 
 def listed(page):
-    return page.js("return [...document.querySelectorAll(arguments[0])].map(e => +e.textContent.slice(1))", ROWS + " .id")
+    return page.js("return [...document.querySelectorAll(arguments[0])].map(e => +e.textContent.slice(1))",
+                   ROWS + " .id")
 
 
 def expect_listed(page, ids):

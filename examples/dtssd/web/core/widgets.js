@@ -8,7 +8,8 @@ import { icon } from "./icons.js";
 
 /**
  * @param {Child} title
- * @param {{parent?: [string, string], badge?: Child, subtitle?: Child, actions?: Child}} parts `parent` is a label and a link.
+ * @param {{parent?: [string, string], badge?: Child, subtitle?: Child, actions?: Child}} parts
+ *   `parent` is a label and a link.
  */
 export function pageHeader(title, { parent, badge, subtitle, actions } = {}) {
   return h(
@@ -79,7 +80,8 @@ export function button(label, onclick, options = {}) {
 
 /**
  * @template T
- * @param {{label: string, columns: Column<T>[], rows: T[], key: (row: T) => string | number, rowClass?: (row: T) => string}} spec
+ * @param {{label: string, columns: Column<T>[], rows: T[], key: (row: T) => string | number,
+ *   rowClass?: (row: T) => string}} spec
  */
 export function table({ label, columns, rows, key, rowClass }) {
   return h(

@@ -41,7 +41,8 @@ function parsePairs(text) {
 
 /**
  * The inputs, named after the fields of the task specification that they set.
- * @type {Record<string, {label: string, hint?: string, example?: string, rows?: number, parse?: (text: string) => unknown}>}
+ * @type {Record<string, {label: string, hint?: string, example?: string, rows?: number,
+ *   parse?: (text: string) => unknown}>}
  */
 const INPUTS = {
   argv: {

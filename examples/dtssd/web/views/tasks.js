@@ -150,7 +150,8 @@ class Selection {
     const { query } = this.page;
     if (!this.everything) {
       const others = this.ids.size - found;
-      return `You selected ${plural(this.ids.size, "task")}.${others > 0 ? ` The state of ${number(others)} does not allow this.` : ""}`;
+      const note = others > 0 ? ` The state of ${number(others)} does not allow this.` : "";
+      return `You selected ${plural(this.ids.size, "task")}.${note}`;
     }
     const filters = Object.keys(query)
       .filter((key) => query[key] && key !== "after")
@@ -159,7 +160,7 @@ class Selection {
       name === "retry" && !query.state && !query.ids
         ? "failed, expired and quarantined tasks"
         : "tasks whose state allows it";
-    return `This applies to all ${which}, on all pages. ${filters.length > 0 ? `${filters.join("; ")}.` : "No filter is set."}`;
+    return `This applies to all ${which}, on all pages. ${filters.join("; ") || "No filter is set"}.`;
   }
 
   /** @param {string} name @param {import("../core/api.js").Query} query */
