@@ -18,7 +18,7 @@ static const char *const type_names[] = { DTSS_EVENT_MAP(TYPE_NAME) };
 static const struct json_words types = { type_names, DTSS_EVENT_TASK, sizeof type_names / sizeof type_names[0] };
 
 #define EVENT(member) JSON_AT(struct line, event.member)
-#define INFO(member) .name = #member, .kind = &kind_text, JSON_AT(struct line, info.member)
+#define NAME(member) .kind = &kind_text, JSON_AT(struct line, member)
 #define TOLD (JSON_ALWAYS | JSON_REQUIRED)
 
 static const struct json_field line_fields[] = {
@@ -46,11 +46,13 @@ static const struct json_field line_fields[] = {
 	  .kind = &kind_text,
 	  JSON_AT(struct line, by),
 	  .about = "Client that requested the change; absent if the scheduler made it on its own" },
-	{ INFO(name), .about = "Name of the task. This and the following members need names=1, a filter or a stream" },
-	{ INFO(queue) },
-	{ INFO(group) },
-	{ INFO(schedule) },
-	{ .name = "worker_name", .kind = &kind_text, JSON_AT(struct line, info.worker) },
+	{ .name = "name",
+	  NAME(info.name),
+	  .about = "Name of the task. This and the following members need names=1, a filter or a stream" },
+	{ .name = "queue", NAME(info.queue) },
+	{ .name = "group", NAME(info.group) },
+	{ .name = "schedule", NAME(info.schedule) },
+	{ .name = "worker_name", NAME(info.worker) },
 };
 const struct json_shape api_event = { JSON_SHAPE("Event", line_fields, struct line), .tolerant = 1 };
 
