@@ -12,47 +12,47 @@ struct line {
 	struct dtss_event_info info;
 };
 
-#define TYPE_NAME(name, value, text) [value] = text,
+#define TYPE_NAME(name, value, text) [value] = (text),
 static const char *const type_names[] = { DTSS_EVENT_MAP(TYPE_NAME) };
 #undef TYPE_NAME
 static const struct json_words types = { type_names, DTSS_EVENT_TASK, sizeof type_names / sizeof type_names[0] };
 
-#define EVENT(member) JSON_AT(struct line, event.member)
-#define NAME(member) .kind = &kind_text, JSON_AT(struct line, member)
+#define AT(member) JSON_AT(struct line, member)
 #define TOLD (JSON_ALWAYS | JSON_REQUIRED)
 
 static const struct json_field line_fields[] = {
 	{ .name = "seq",
 	  .kind = &kind_number,
-	  EVENT(seq),
+	  AT(event.seq),
 	  .flags = TOLD,
 	  .about = "Sequence number of the event; the sequence has no gaps" },
-	{ .name = "time", .kind = &kind_time_ms, EVENT(wall_ns), .flags = TOLD },
-	{ .name = "type", .kind = &kind_word, EVENT(type), .flags = TOLD, .words = &types },
-	{ .name = "task", .kind = &kind_number, EVENT(task) },
-	{ .name = "attempt", .kind = &kind_number, EVENT(attempt) },
-	{ .name = "fence", .kind = &kind_number, EVENT(fence), .about = "Fencing token of the attempt" },
+	{ .name = "time", .kind = &kind_time_ms, AT(event.wall_ns), .flags = TOLD },
+	{ .name = "type", .kind = &kind_word, AT(event.type), .flags = TOLD, .words = &types },
+	{ .name = "task", .kind = &kind_number, AT(event.task) },
+	{ .name = "attempt", .kind = &kind_number, AT(event.attempt) },
+	{ .name = "fence", .kind = &kind_number, AT(event.fence), .about = "Fencing token of the attempt" },
 	{ .name = "worker",
 	  .kind = &kind_number,
-	  EVENT(worker),
+	  AT(event.worker),
 	  .about = "Number of the worker, as listed by GET /api/v2/workers" },
 	{ .name = "from",
 	  .kind = &kind_text,
-	  JSON_AT(struct line, from),
+	  AT(from),
 	  .about = "Previous state of the task or previous status of the worker" },
-	{ .name = "to", .kind = &kind_text, JSON_AT(struct line, to) },
-	{ .name = "cause", .kind = &kind_word, EVENT(cause), .words = &json_causes },
+	{ .name = "to", .kind = &kind_text, AT(to) },
+	{ .name = "cause", .kind = &kind_word, AT(event.cause), .words = &json_causes },
 	{ .name = "by",
 	  .kind = &kind_text,
-	  JSON_AT(struct line, by),
+	  AT(by),
 	  .about = "Client that requested the change; absent if the scheduler made it on its own" },
 	{ .name = "name",
-	  NAME(info.name),
+	  .kind = &kind_text,
+	  AT(info.name),
 	  .about = "Name of the task. This and the following members need names=1, a filter or a stream" },
-	{ .name = "queue", NAME(info.queue) },
-	{ .name = "group", NAME(info.group) },
-	{ .name = "schedule", NAME(info.schedule) },
-	{ .name = "worker_name", NAME(info.worker) },
+	{ .name = "queue", .kind = &kind_text, AT(info.queue) },
+	{ .name = "group", .kind = &kind_text, AT(info.group) },
+	{ .name = "schedule", .kind = &kind_text, AT(info.schedule) },
+	{ .name = "worker_name", .kind = &kind_text, AT(info.worker) },
 };
 const struct json_shape api_event = { JSON_SHAPE("Event", line_fields, struct line), .tolerant = 1 };
 

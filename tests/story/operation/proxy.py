@@ -30,7 +30,8 @@ def write_large_files() -> None:
 
 def defaults(site: Installation) -> None:
     plain_proxy(site)
-    stream = site.start('curl -sNH "Accept: text/event-stream" "$DTSS_URL/api/v2/events?after=0&task=1" >events')
+    stream = site.start('curl -sN -H "Accept: text/event-stream" -H "Authorization: Bearer $DTSS_TOKEN" '
+                        '"$DTSS_URL/api/v2/events?after=0&task=1" >events')
     check_streaming(site)
     eventually(lambda: '"to":"succeeded"' in read("events"), "the last event of the task in the open stream")
     require(stream.poll() is None, "the event stream has ended")
