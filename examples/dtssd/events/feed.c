@@ -87,7 +87,7 @@ static void feed_follow_node(struct feed *f, const struct server *s)
 
 	for (struct stream *stream = f->first; stream && (is_other || s->stopping || s->standby); stream = stream->next)
 		if (stream->exchange->connection)
-			stream_end(stream, s->stopping ? END_SHUTDOWN : END_STANDBY);
+			stream_finish(stream, s->stopping ? END_SHUTDOWN : END_STANDBY);
 	if (is_other) {
 		pages_free(&f->pages);
 		f->head = latest;
@@ -111,7 +111,7 @@ static void page_answered(struct exchange *x, size_t index, const struct dtss_an
 		stream_reset(stream, GAP_EVICTED, f->seen);
 	} else if (answer->result != 0 ||
 		   (answer->u.events.count > 0 && pages_add(&f->pages, x->server->node, answer) != 0)) {
-		stream_end(stream, answer->result == DTSS_E_NOT_LEADER ? END_STANDBY : END_ERROR);
+		stream_finish(stream, answer->result == DTSS_E_NOT_LEADER ? END_STANDBY : END_ERROR);
 	} else if (answer->u.events.count > 0) {
 		const size_t count = answer->u.events.count;
 
@@ -357,6 +357,6 @@ int feed_revoke(struct exchange *x)
 {
 	if (x->release != stream_release)
 		return 0;
-	stream_end(x->state, END_REVOKED);
+	stream_finish(x->state, END_REVOKED);
 	return 1;
 }

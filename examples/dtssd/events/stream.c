@@ -148,7 +148,7 @@ void stream_reset(struct stream *stream, enum stream_gap why, uint64_t seq)
 	message_end(stream, &gaps[why]);
 }
 
-void stream_end(struct stream *stream, enum stream_end why)
+void stream_finish(struct stream *stream, enum stream_end why)
 {
 	const uint64_t close_ns = now_ns(stream) + (why == END_SLOW ? STREAM_SLOW_END_MS : STREAM_END_MS) * NS_PER_MS;
 
@@ -170,7 +170,7 @@ void stream_check(struct stream *stream)
 			shutdown(x->peer->fd, SHUT_RDWR);
 	} else if (stream->is_sending) {
 		if (age_ms >= x->server->connections.limits->write_ms)
-			stream_end(stream, END_SLOW);
+			stream_finish(stream, END_SLOW);
 	} else if (age_ms >= STREAM_KEEP_ALIVE_MS) {
 		/* The ID moves a client with a narrow filter past the events that it has skipped. */
 		add(stream, ": keep-alive\n");

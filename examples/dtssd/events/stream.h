@@ -33,7 +33,7 @@ int stream_begin(struct stream *stream, int has_position);
 void stream_flush(struct stream *stream);
 void stream_changed(struct stream *stream, unsigned changes); /* a bit for each enum stream_change */
 void stream_reset(struct stream *stream, enum stream_gap why, uint64_t seq);
-void stream_end(struct stream *stream, enum stream_end why);
+void stream_finish(struct stream *stream, enum stream_end why);
 /* Sends a keep-alive comment if one is due, and ends the stream if its reader is slow. */
 void stream_check(struct stream *stream);
 

@@ -49,9 +49,8 @@ START_TEST(the_api_lists_the_times_that_a_backfill_would_run)
 		  "dtss schedule add b --cron '30 2 * * *' --tz Europe/Berlin --dst-gap skip -- true && "
 		  "dtss schedule add s --on-signal go -- true");
 	ck_assert_msg(run.status == 0, "%s", run.err);
-	expect_times(
-		"/api/v2/schedules/i/times?from=2025-12-31T15:00:00Z&to=2026-01-05T21:00:00Z",
-		"{\"description\":\"every day\",\"times\":[\"2026-01-01T21:00:00Z\",\"2026-01-04T21:00:00Z\"]}");
+	expect_times("/api/v2/schedules/i/times?from=2025-12-31T15:00:00Z&to=2026-01-05T21:00:00Z",
+		     "{\"description\":\"every day\",\"times\":[\"2026-01-01T21:00:00Z\",\"2026-01-04T21:00:00Z\"]}");
 	expect_times(
 		"/api/v2/schedules/b/times?from=2026-03-28T01:30:00Z&limit=2",
 		"{\"description\":\"every day at 02:30\",\"times\":[\"2026-03-28T01:30:00Z\",\"2026-03-30T00:30:00Z\"],"

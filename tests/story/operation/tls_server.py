@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 """Test the TLS port of dtssd. The argument names the function to run, and $CERTS holds the files of support/tls.h."""
 
+import contextlib
 import json
 import os
 import re
@@ -223,7 +224,8 @@ def closed_links(site: Installation) -> None:
     for index, link in enumerate(links):
         if index % 2:
             link.setblocking(False)
-            fails(link.unwrap, "did not complete")  # This sends close_notify.
+            with contextlib.suppress(ssl.SSLWantReadError):  # The response may not have arrived yet.
+                link.unwrap()  # This sends close_notify.
         link.close()
     eventually(lambda: len(os.listdir(f"/proc/{process.pid}/fd")) <= before, "the links to be closed")
 
