@@ -125,6 +125,10 @@ class Cluster:
         assert done.returncode == 0 or not check, done.stderr
         return done.stdout.strip()
 
+    def shell(self, script):
+        """Runs a shell script, which must succeed, as an admin in self.dir."""
+        subprocess.run(["sh", "-c", script], env=self.env, cwd=self.dir, check=True, timeout=DEADLINE_S)
+
     def submit(self, script="true", **fields):
         """Submits a shell script with these members of a task, and returns the task's ID."""
         return self.api("POST", "tasks", {"argv": ["sh", "-c", script], **fields})["id"]

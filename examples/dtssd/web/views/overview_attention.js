@@ -29,11 +29,18 @@ export const STUCK = ["no_workers", "no_tag", "no_tag_set", "not_online", "resou
  * @param {{key: string, tone: string, icon: string, title: Child, text: Child, code?: string, time?: Child, link?: [string, string]}} problem
  */
 function item({ key, tone, icon: iconName, title, text, code, time, link }) {
-  return h("li.problem", { key, class: `tone-${tone}` },
+  return h(
+    "li.problem",
+    { key, class: `tone-${tone}` },
     h("span.problem-icon", null, icon(iconName)),
-    h("div.problem-text", null, h("div.problem-title", null, title),
-      h("div.problem-cause", null, text, code && [": ", h("code", null, code)])),
-    h("div.problem-side", null, h("span.hint", null, time), link && h("a.button.small", { href: link[1] }, link[0])));
+    h(
+      "div.problem-text",
+      null,
+      h("div.problem-title", null, title),
+      h("div.problem-cause", null, text, code && [": ", h("code", null, code)]),
+    ),
+    h("div.problem-side", null, h("span.hint", null, time), link && h("a.button.small", { href: link[1] }, link[0])),
+  );
 }
 
 /** @param {Failure} failure @param {boolean} complete @param {string} since */
@@ -41,14 +48,21 @@ function failureItem(failure, complete, since) {
   const { name, cause, state, count, task, group } = failure;
   const all = href.tasks({ name, cause, state: FAILURES.join(), retried: "no", indices: "no", since });
   const verb = state === "quarantined" ? "was quarantined" : state;
-  const subject = h("a", { href: href.task(task) }, h("bdi", null, name || (count > 1 ? "Unnamed tasks" : `Task ${task}`)));
+  const subject = h(
+    "a",
+    { href: href.task(task) },
+    h("bdi", null, name || (count > 1 ? "Unnamed tasks" : `Task ${task}`)),
+  );
   return item({
     key: `failure ${cause} ${name}`,
     tone: "bad",
     icon: state,
-    title: [subject, ` ${name || count === 1 ? verb : state}`,
+    title: [
+      subject,
+      ` ${name || count === 1 ? verb : verb.replace("was", "were")}`,
       count > 1 && [" ", h("a", { href: all }, `${number(count)}${complete ? "" : "+"} times`)],
-      group && [count > 1 ? ", last in " : " in ", h("a", { href: href.workflow(group) }, h("bdi", null, group))]],
+      group && [count > 1 ? ", last in " : " in ", h("a", { href: href.workflow(group) }, h("bdi", null, group))],
+    ],
     text: outcome(failure),
     code: detailText(failure.detail),
     time: ago(failure.finished_at),
@@ -63,50 +77,92 @@ function failureItem(failure, complete, since) {
 async function loadStuck(page) {
   const { tasks, next } = await page.get("/tasks", { state: "ready", order: "oldest", limit: READY_READ });
   /** @type {any[][]} */
-  const kinds = [...groupBy(tasks, (/** @type {any} */ task) => JSON.stringify([task.queue, task.tags, task.resources, task.user])).values()];
-  const explained = await Promise.all(kinds.slice(0, EXPLAINED_MAX).map(async (same) =>
-    ({ tasks: same, why: await optional(page.get(`/tasks/${same[0].id}/explain`)) })));
-  const stuck = explained.filter(({ tasks: [first], why }) => why && (STUCK.includes(why.why) || (why.why === "busy" && waitedLong(first))));
-  return [...groupBy(stuck, ({ why }) => why.text).values()]
-    .map((same) => ({ why: same[0].why, tasks: same.flatMap((kind) => kind.tasks), more: Boolean(next) }));
+  const kinds = [
+    ...groupBy(tasks, (/** @type {any} */ task) =>
+      JSON.stringify([task.queue, task.tags, task.resources, task.user]),
+    ).values(),
+  ];
+  const explained = await Promise.all(
+    kinds
+      .slice(0, EXPLAINED_MAX)
+      .map(async (same) => ({ tasks: same, why: await optional(page.get(`/tasks/${same[0].id}/explain`)) })),
+  );
+  const stuck = explained.filter(
+    ({ tasks: [first], why }) => why && (STUCK.includes(why.why) || (why.why === "busy" && waitedLong(first))),
+  );
+  return [...groupBy(stuck, ({ why }) => why.text).values()].map((same) => ({
+    why: same[0].why,
+    tasks: same.flatMap((kind) => kind.tasks),
+    more: Boolean(next),
+  }));
 }
 
-/** A task that had to wait for something else has been ready for an unknown time. @param {any} task */
+/**
+ * A task that had to wait for something else has been ready for an unknown time.
+ * @param {any} task
+ */
 function waitedLong(task) {
-  const readyAtOnce = !task.after && !task.after_group && !task.awaits && !task.not_before && !task.hold && !task.singleton && !task.started_at;
+  const readyAtOnce =
+    !task.after &&
+    !task.after_group &&
+    !task.awaits &&
+    !task.not_before &&
+    !task.hold &&
+    !task.singleton &&
+    !task.started_at;
   return readyAtOnce && Date.now() - millis(task.created_at) > LONG_WAIT_MS;
 }
 
 /** @param {{why: {why: string, text: string}, tasks: any[], more: boolean}} stuck */
 function stuckItem({ why, tasks, more }) {
   const [first] = tasks;
-  const others = tasks.length > 1 &&
-    [" and ", h("a", { href: href.tasks(more ? { state: "ready" } : { ids: tasks.map((task) => task.id).join() }) }, `${tasks.length - 1}${more ? "+" : ""} more`)];
+  const others = tasks.length > 1 && [
+    " and ",
+    h(
+      "a",
+      { href: href.tasks(more ? { state: "ready" } : { ids: tasks.map((task) => task.id).join() }) },
+      `${tasks.length - 1}${more ? "+" : ""} more`,
+    ),
+  ];
   return item({
     key: `stuck ${first.id}`,
     tone: "warn",
     icon: "warning",
-    title: [h("a", { href: href.task(first.id) }, h("bdi", null, taskName(first))), others,
-      why.why === "busy" ? " cannot get a slot" : " cannot start"],
+    title: [
+      h("a", { href: href.task(first.id) }, h("bdi", null, taskName(first))),
+      others,
+      why.why === "busy" ? " cannot get a slot" : " cannot start",
+    ],
     text: capitalize(why.text),
     time: ago(first.created_at),
     link: ["Open task", href.task(first.id)],
   });
 }
 
-/** A worker that an operator took out of service is expected to go offline. @param {Worker[]} workers @param {string} status */
+/**
+ * A worker that an operator took out of service is expected to go offline.
+ * @param {Worker[]} workers @param {string} status
+ */
 function workerItem(workers, status) {
-  const lost = workers.filter((worker) => worker.status === status && !worker.draining && !worker.cordoned)
+  const lost = workers
+    .filter((worker) => worker.status === status && !worker.draining && !worker.cordoned)
     .sort((a, b) => millis(b.last_seen_at || 0) - millis(a.last_seen_at || 0));
   if (lost.length === 0) return null;
-  const names = lost.slice(0, 3).map((worker, i) => [i > 0 && ", ", h("a", { href: href.worker(worker.name) }, h("bdi", null, worker.name))]);
+  const names = lost
+    .slice(0, 3)
+    .map((worker, i) => [i > 0 && ", ", h("a", { href: href.worker(worker.name) }, h("bdi", null, worker.name))]);
   const one = lost.length === 1;
   return item({
     key: status,
     tone: "warn",
     icon: "workers",
-    title: [one ? "Worker " : "Workers ", names, lost.length > 3 && ` and ${number(lost.length - 3)} more`,
-      one ? " is " : " are ", status === "offline" ? "offline" : "not responding"],
+    title: [
+      one ? "Worker " : "Workers ",
+      names,
+      lost.length > 3 && ` and ${number(lost.length - 3)} more`,
+      one ? " is " : " are ",
+      status === "offline" ? "offline" : "not responding",
+    ],
     text: "Check that the agent is running and can reach the scheduler",
     time: lost[0].last_seen_at && ago(lost[0].last_seen_at),
     link: one ? ["Open worker", href.worker(lost[0].name)] : ["Open workers", "#/workers"],
@@ -116,13 +172,55 @@ function workerItem(workers, status) {
 /** @param {{problem: string, warnings: string[], members: {url: string, holder: string, state: string}[]}} cluster */
 function clusterItems({ problem, warnings, members }) {
   return [
-    problem && item({ key: "store", tone: "bad", icon: "warning", title: "The scheduler cannot use its store", text: capitalize(problem) }),
-    ...members.filter(({ state }) => state === "failed" || state === "silent").map(({ url, holder, state }) => item({
-      key: holder, tone: "warn", icon: "warning", title: `Scheduler ${url || holder} ${state === "failed" ? "has failed" : "is not responding"}`,
-      text: "It cannot take over if the leader fails. Check its log.",
-    })),
-    ...warnings.map((text) => item({ key: text, tone: "warn", icon: "warning", title: "Check the cluster's configuration", text: capitalize(text) })),
+    problem &&
+      item({
+        key: "store",
+        tone: "bad",
+        icon: "warning",
+        title: "The scheduler cannot use its store",
+        text: capitalize(problem),
+      }),
+    ...members
+      .filter(({ state }) => state === "failed" || state === "silent")
+      .map(({ url, holder, state }) =>
+        item({
+          key: holder,
+          tone: "warn",
+          icon: "warning",
+          title: `Scheduler ${url || holder} ${state === "failed" ? "has failed" : "is not responding"}`,
+          text: "It cannot take over if the leader fails. Check its log.",
+        }),
+      ),
+    ...warnings.map((text) =>
+      item({
+        key: text,
+        tone: "warn",
+        icon: "warning",
+        title: "Check the cluster's configuration",
+        text: capitalize(text),
+      }),
+    ),
   ];
+}
+
+/** @param {Page} page @param {string} since */
+function periodTabs(page, since) {
+  return tabs("Period of the failures", [
+    { label: "24 hours", href: page.href({ failures: "" }), current: since === "24h" },
+    { label: "7 days", href: page.href({ failures: "7d" }), current: since === "7d" },
+  ]);
+}
+
+/** @param {number} shown @param {number} found @param {boolean} complete @param {string} since */
+function extent(shown, found, complete, since) {
+  const all = href.tasks({ state: FAILURES.join(), retried: "no", indices: "no", since });
+  return h(
+    "span",
+    null,
+    `Showing ${shown} of ${plural(found, "kind")} of failure. `,
+    !complete && "Only the most recent failures were examined. ",
+    h("a.underlined", { href: all }, "List the failed tasks"),
+  );
 }
 
 /** @param {Page} page @param {() => void} redraw */
@@ -132,7 +230,12 @@ export function attention(page, redraw) {
     async load() {
       const since = page.query.failures === "7d" ? "7d" : "24h";
       const [response, stuck] = await Promise.all([page.get("/failures", { since }), loadStuck(page)]);
-      return { since, stuck, complete: Boolean(response.complete), failures: /** @type {Failure[]} */ (response.failures) };
+      return {
+        since,
+        stuck,
+        complete: Boolean(response.complete),
+        failures: /** @type {Failure[]} */ (response.failures),
+      };
     },
 
     /**
@@ -140,24 +243,37 @@ export function attention(page, redraw) {
      * @param {Worker[]} workers @param {Parameters<typeof clusterItems>[0]} cluster @param {boolean} hideIfEmpty
      */
     render({ since, stuck, complete, failures }, workers, cluster, hideIfEmpty) {
-      // A failed workflow stays failed until somebody acts, so a stream of other failures must not push it out of sight.
-      const sorted = [...failures.filter((failure) => failure.group), ...failures.filter((failure) => !failure.group)];
+      // A stream of ordinary failures must not push a failed workflow or a quarantined task out of sight.
+      const rank = (/** @type {Failure} */ failure) => (failure.group ? 0 : failure.state === "quarantined" ? 1 : 2);
+      const sorted = [...failures].sort((a, b) => rank(a) - rank(b));
       const shown = sorted.slice(0, expanded ? FAILURES_MAX : FAILURES_SHOWN);
-      const items = [...clusterItems(cluster), ...shown.map((failure) => failureItem(failure, complete, since)), ...stuck.map(stuckItem),
-        workerItem(workers, "offline"), workerItem(workers, "suspicious")].filter(Boolean);
+      const items = [
+        ...clusterItems(cluster),
+        ...shown.map((failure) => failureItem(failure, complete, since)),
+        ...stuck.map(stuckItem),
+        workerItem(workers, "offline"),
+        workerItem(workers, "suspicious"),
+      ].filter(Boolean);
       if (items.length === 0 && hideIfEmpty) return null;
-      const period = tabs("Period of the failures", [["24h", "24 hours"], ["7d", "7 days"]].map(([value, label]) =>
-        ({ label, href: page.href({ failures: value === "24h" ? "" : value }), current: value === since })));
       const calm = item({
-        key: "none", tone: "ok", icon: "succeeded", title: "Nothing needs attention",
-        text: `No task is stuck, and no failure of the last ${since === "7d" ? "7 days" : "24 hours"} is waiting for a retry`,
+        key: "none",
+        tone: "ok",
+        icon: "succeeded",
+        title: "Nothing needs attention",
+        text: `No failure of the last ${since === "7d" ? "7 days" : "24 hours"} is waiting for a retry`,
       });
-      const toggle = () => { expanded = !expanded; redraw(); };
-      return card("Needs attention", { flush: true, actions: period }, h("ul.problems", null, items.length > 0 ? items : calm),
-        (failures.length > FAILURES_SHOWN || !complete) && h("div.card-footer", null,
-          h("span", null, `Showing ${shown.length} of ${plural(failures.length, "kind")} of failure${complete ? "" : " among the most recent failures"}. `,
-            h("a.underlined", { href: href.tasks({ state: FAILURES.join(), retried: "no", indices: "no", since }) }, "List the failed tasks")),
-          failures.length > FAILURES_SHOWN && button(expanded ? "Show fewer" : "Show more", toggle, { kind: "small" })));
+      const toggle = () => {
+        expanded = !expanded;
+        redraw();
+      };
+      const more =
+        failures.length > FAILURES_SHOWN && button(expanded ? "Show fewer" : "Show more", toggle, { kind: "small" });
+      return card(
+        "Needs attention",
+        { flush: true, actions: periodTabs(page, since) },
+        h("ul.problems", null, items.length > 0 ? items : calm),
+        (more || !complete) && h("div.card-footer", null, extent(shown.length, failures.length, complete, since), more),
+      );
     },
   };
 }

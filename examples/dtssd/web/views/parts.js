@@ -11,6 +11,8 @@ import { button } from "../core/widgets.js";
 /** @typedef {Record<string, number>} Counts Numbers of tasks by state. */
 
 const PAGES_MAX = 10;
+const RETRY_MS = 10000;
+const DETAILS_KEPT = 1000;
 const BAR_ORDER = ["succeeded", ...FAILURES, ...ACTIVE, ...WAITING, "cancelled", "skipped"];
 
 /** @param {Counts} counts @param {string[]} states */
@@ -37,11 +39,16 @@ export function countStates(tasks) {
   return Object.fromEntries([...groupBy(tasks, (task) => task.state)].map(([state, same]) => [state, same.length]));
 }
 
-/** The one state that describes a set of tasks. @param {Counts} counts */
+/**
+ * The one state that describes a set of tasks.
+ * @param {Counts} counts
+ */
 export function overallState(counts) {
   if (total(counts, FAILURES) > 0) return "failed";
   if (total(counts, ACTIVE) > 0) return "running";
-  return ["ready", "held", "delayed", "blocked", "cancelled", "succeeded"].find((state) => counts[state] > 0) || "skipped";
+  return (
+    ["ready", "held", "delayed", "blocked", "cancelled", "succeeded"].find((state) => counts[state] > 0) || "skipped"
+  );
 }
 
 /** @param {Counts} counts */
@@ -51,29 +58,63 @@ export function overallBadge(counts) {
   return badge(TONES[state], state, failing ? "Failing" : state === "ready" ? "Waiting" : capitalize(state));
 }
 
-/** "3 succeeded, 1 failed" @param {Counts} counts */
+/**
+ * "3 succeeded, 1 failed"
+ * @param {Counts} counts
+ */
 export function countsText(counts) {
-  return BAR_ORDER.filter((state) => counts[state] > 0).map((state) => `${number(counts[state])} ${state}`).join(", ");
+  return BAR_ORDER.filter((state) => counts[state] > 0)
+    .map((state) => `${number(counts[state])} ${state}`)
+    .join(", ");
 }
 
-/** A bar that is divided by state. It is decorative: put the numbers next to it. @param {Counts} counts */
+/**
+ * A bar that is divided by state. It is decorative: put the numbers next to it.
+ * @param {Counts} counts
+ */
 export function stateBar(counts) {
-  return h("span.state-bar", { title: countsText(counts), "aria-hidden": true }, BAR_ORDER.filter((state) => counts[state] > 0)
-    .map((state) => h(`span.tone-${TONES[state]}`, { key: state, style: { "flex-grow": counts[state] / total(counts, STATES) * 100 } })));
+  return h(
+    "span.state-bar",
+    { title: countsText(counts), "aria-hidden": true },
+    BAR_ORDER.filter((state) => counts[state] > 0).map((state) =>
+      h(`span.tone-${TONES[state]}`, {
+        key: state,
+        style: { "flex-grow": (counts[state] / total(counts, STATES)) * 100 },
+      }),
+    ),
+  );
 }
 
-/** Each count as a link to its tasks. @param {Counts} counts @param {(state: string) => string} link */
+/**
+ * Each count as a link to its tasks.
+ * @param {Counts} counts @param {(state: string) => string} link
+ */
 export function countLinks(counts, link) {
-  return h("span.count-links", null, BAR_ORDER.filter((state) => counts[state] > 0).map((state) =>
-    h(`a.tone-${TONES[state]}`, { key: state, href: link(state) }, icon(state), `${number(counts[state])} ${state}`)));
+  return h(
+    "span.count-links",
+    null,
+    BAR_ORDER.filter((state) => counts[state] > 0).map((state) =>
+      h(`a.tone-${TONES[state]}`, { key: state, href: link(state) }, icon(state), `${number(counts[state])} ${state}`),
+    ),
+  );
 }
 
-/** A small square with the icon of a state. @param {string} state @param {string} link @param {string} label */
+/**
+ * A small square with the icon of a state.
+ * @param {string} state @param {string} link @param {string} label
+ */
 export function stateMark(state, link, label, tabindex = 0) {
-  return h("a.state-mark", { class: `tone-${TONES[state]}`, href: link, title: label, "aria-label": label, tabindex }, icon(state));
+  return h(
+    "a.state-mark",
+    { class: `tone-${TONES[state]}`, href: link, title: label, "aria-label": label, tabindex },
+    icon(state),
+  );
 }
 
-/** A table cell of two lines. @param {Child} first @param {Child} second */
+/**
+ * A table cell of two lines.
+ * @param {Child} first @param {Child} second
+ */
 export function twoLines(first, second) {
   return [h("div.cell-line", null, first), second && h("div.cell-line.hint", null, second)];
 }
@@ -83,13 +124,21 @@ export function nameLink(link, name) {
   return h("a.task-link", { href: link, title: name }, h("bdi", null, name));
 }
 
-/** A button whose label changes with the state, such as Pause and Resume. It keeps the focus. @type {typeof button} */
+/**
+ * A button whose label changes with the state, such as Pause and Resume. It keeps the focus.
+ * @type {typeof button}
+ */
 export function toggleButton(...args) {
   const description = button(...args);
   return { ...description, props: { ...description.props, key: "toggle" } };
 }
 
-/** @param {string} label @param {string} value @param {(text: string) => void} onchange @param {import("../core/dom.js").Props} [props] */
+/**
+ * @param {string} label
+ * @param {string} value
+ * @param {(text: string) => void} onchange
+ * @param {import("../core/dom.js").Props} [props]
+ */
 export function searchBox(label, value, onchange, props) {
   const oninput = (/** @type {Event} */ event) => onchange(/** @type {HTMLInputElement} */ (event.target).value);
   return h("input.name-search", { type: "search", placeholder: label, "aria-label": label, value, oninput, ...props });
@@ -108,15 +157,34 @@ export function nameFilter(noun, step, redraw) {
   let search = "";
   let limit = step;
   return {
-    box: () => searchBox(`Filter ${noun}`, search, (text) => { search = text; limit = step; redraw(); }),
+    box: () =>
+      searchBox(`Filter ${noun}`, search, (text) => {
+        search = text;
+        limit = step;
+        redraw();
+      }),
     /** @template {{name: string}} T @param {T[]} items */
     visible: (items) => items.filter((item) => contains(item.name, search)).slice(0, limit),
     /** @param {{name: string}[]} items */
     footer: (items) => {
       const count = items.filter((item) => contains(item.name, search)).length;
       if (count === 0) return h("p.card-note", null, `No ${noun} match. Change or clear the filter.`);
-      return count > limit && h("div.card-footer", null, `Showing ${number(limit)} of ${number(count)} ${noun}.`,
-        button("Show more", () => { limit += step; redraw(); }, { kind: "small" }));
+      return (
+        count > limit &&
+        h(
+          "div.card-footer",
+          null,
+          `Showing ${number(limit)} of ${number(count)} ${noun}.`,
+          button(
+            "Show more",
+            () => {
+              limit += step;
+              redraw();
+            },
+            { kind: "small" },
+          ),
+        )
+      );
     },
   };
 }
@@ -146,34 +214,44 @@ export async function listAll(page, name) {
 export function rowDetails(load, isStale, redraw) {
   /** @type {Map<string, {value: T | null, time: number}>} */
   const cache = new Map();
-  const RETRY_MS = 10000;
+  /** @type {{name: string}[]} */
+  let shown = [];
   let busy = false;
   /** @param {{name: string}} row */
   const isWanted = (row) => {
     const entry = cache.get(row.name);
     if (!entry) return true;
-    return entry.value === null ? Date.now() - entry.time > RETRY_MS : isStale(entry.value, row, Date.now() - entry.time);
+    return entry.value === null
+      ? Date.now() - entry.time > RETRY_MS
+      : isStale(entry.value, row, Date.now() - entry.time);
   };
   return {
     /** @param {string} name */
     get: (name) => (cache.get(name) || { value: null }).value,
     /** @param {{name: string}[]} rows */
     async fill(rows) {
+      shown = rows;
       if (busy) return;
       busy = true;
-      for (const row of rows.filter(isWanted)) {
+      const done = new Set();
+      let row;
+      while ((row = shown.find((other) => !done.has(other.name) && isWanted(other)))) {
+        done.add(row.name);
         // The list's own request reports a lost connection.
         cache.set(row.name, { value: await load(row.name).catch(() => null), time: Date.now() });
         redraw();
       }
-      const names = new Set(rows.map((row) => row.name));
-      for (const name of cache.keys()) if (cache.size > 1000 && !names.has(name)) cache.delete(name);
+      const names = new Set(shown.map((other) => other.name));
+      for (const name of cache.keys()) if (cache.size > DETAILS_KEPT && !names.has(name)) cache.delete(name);
       busy = false;
     },
   };
 }
 
-/** The agent's message about an attempt, which is usually the last line of standard error. @param {string} [detail] */
+/**
+ * The agent's message about an attempt, which is usually the last line of standard error.
+ * @param {string} [detail]
+ */
 export function detailText(detail = "") {
   return detail.replace(/^last words: /, "").replace(/([;,]) last words: /, "$1 ");
 }

@@ -34,7 +34,9 @@ export function signalText(signal) {
 /** @param {Run} run */
 export function runLink({ group, slot, tasks }) {
   if (group) return href.workflow(group);
-  return tasks.length === 1 ? href.task(tasks[0].id) : href.tasks(tasks.length <= 500 ? { ids: tasks.map((task) => task.id).join() } : { label: `slot=${slot}` });
+  return tasks.length === 1
+    ? href.task(tasks[0].id)
+    : href.tasks(tasks.length <= 500 ? { ids: tasks.map((task) => task.id).join() } : { label: `slot=${slot}` });
 }
 
 /** @param {Run} run @param {number} tabindex */
@@ -45,28 +47,50 @@ export function runMark(run, tabindex) {
 
 /** @param {Schedule} schedule */
 async function fire(schedule) {
-  const what = schedule.tasks ? `its workflow of ${plural(schedule.tasks.length, "task")}` : schedule.each ? `its task for each worker with the tag ${schedule.each}` : "its task";
+  const what = schedule.tasks
+    ? `its workflow of ${plural(schedule.tasks.length, "task")}`
+    : schedule.each
+      ? `its task for each worker with the tag ${schedule.each}`
+      : "its task";
   const body = h("p", null, `The schedule submits ${what} once, in addition to its regular runs.`);
-  if (!await confirm({ title: `Run ${schedule.name} now?`, body, action: "Run now" })) return null;
+  if (!(await confirm({ title: `Run ${schedule.name} now?`, body, action: "Run now" }))) return null;
   /** @type {Schedule} */
   const after = await post(`${schedulePath(schedule.name)}/fire`);
   if (after.runs === schedule.runs) throw new Error(`${schedule.name} did not run: ${skipReason(after)}.`);
-  return [`Started ${schedule.name}. `, h("a", { href: after.last_group ? href.workflow(after.last_group) : href.task(after.last_task || 0) }, "Open the run")];
+  return [
+    `Started ${schedule.name}. `,
+    h(
+      "a",
+      { href: after.last_group ? href.workflow(after.last_group) : href.task(after.last_task || 0) },
+      "Open the run",
+    ),
+  ];
 }
 
 /** @param {Schedule} schedule */
 export function skipReason({ skipped_for: reason = "" }) {
-  return new Map([
-    ["missed", "the scheduler could not start it on time"], ["running", "an earlier run had not finished"], ["paused", "the schedule was paused"],
-    ["refused", "the queue was full"], ["excluded", "the day is excluded"], ["away", "no online worker had the tag"],
-  ]).get(reason) || reason;
+  return (
+    new Map([
+      ["missed", "the scheduler could not start it on time"],
+      ["running", "an earlier run had not finished"],
+      ["paused", "the schedule was paused"],
+      ["refused", "the queue was full"],
+      ["excluded", "the day is excluded"],
+      ["away", "no online worker had the tag"],
+    ]).get(reason) || reason
+  );
 }
 
 /** @param {Schedule} schedule @param {string} [kind] */
 export function pauseButton({ name, paused }, kind) {
-  const [label, message] = paused ? ["Resume", `Resumed ${name}.`] : ["Pause", `Paused ${name}. Its runs are skipped until you resume it.`];
-  return toggleButton(label, () => act(() => post(`${schedulePath(name)}/${label.toLowerCase()}`).then(() => message)),
-    { icon: paused ? "play" : "pause", kind, label: `${label} ${name}` });
+  const [label, message] = paused
+    ? ["Resume", `Resumed ${name}.`]
+    : ["Pause", `Paused ${name}. Its runs are skipped until you resume it.`];
+  return toggleButton(
+    label,
+    () => act(() => post(`${schedulePath(name)}/${label.toLowerCase()}`).then(() => message)),
+    { icon: paused ? "play" : "pause", kind, label: `${label} ${name}` },
+  );
 }
 
 /** @param {Schedule} schedule @param {string} kind */

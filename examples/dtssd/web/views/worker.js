@@ -11,47 +11,90 @@ import { isAvailable, loadWorkers, resourceMeter, slotMeter, workerActions, work
 /** @typedef {import("./worker_parts.js").RunningTask} RunningTask */
 
 const SKEW_SHOWN_MS = 1000;
-const RESOURCE_NAMES = new Map([["cpu", "CPUs"], ["memory", "Memory"]]);
+const RESOURCE_NAMES = new Map([
+  ["cpu", "CPUs"],
+  ["memory", "Memory"],
+]);
 
 /** @param {Worker} worker @param {RunningTask[]} tasks */
 function runningTasks(worker, tasks) {
   const hidden = worker.leased - tasks.length;
-  const note = hidden > 0 ? `It holds ${plural(hidden, "task")} that this page cannot list.`
-    : tasks.length === 0 && (isAvailable(worker) ? "This worker is idle. It takes the next ready task that it can run." : "This worker is running nothing and gets no new tasks.");
-  return card("Running tasks", { flush: true, actions: h("a", { href: href.tasks({ worker: worker.name }) }, "All tasks of this worker") },
-    tasks.length > 0 && table({
-      label: "Running tasks",
-      rows: tasks,
-      key: (task) => task.id,
-      columns: [
-        { title: "Task", class: "grow", cell: taskLink },
-        { title: "Queue", class: "wide", cell: (task) => task.queue },
-        { title: "State", class: "wide", cell: (task) => stateBadge(task.state) },
-        { title: "Running for", class: "num", cell: ({ attempts }) => elapsed(attempts.length > 0 ? attempts[attempts.length - 1].started_at : null) },
-      ],
-    }), note && h("p.card-note", null, note));
+  const note =
+    hidden > 0
+      ? `It holds ${plural(hidden, "task")} that this page cannot list.`
+      : tasks.length === 0 &&
+        (isAvailable(worker)
+          ? "This worker is idle. It takes the next ready task that it can run."
+          : "This worker is running nothing and gets no new tasks.");
+  return card(
+    "Running tasks",
+    { flush: true, actions: h("a", { href: href.tasks({ worker: worker.name }) }, "All tasks of this worker") },
+    tasks.length > 0 &&
+      table({
+        label: "Running tasks",
+        rows: tasks,
+        key: (task) => task.id,
+        columns: [
+          { title: "Task", class: "grow", cell: (task) => taskLink(task) },
+          { title: "Queue", class: "wide", cell: (task) => task.queue },
+          { title: "State", class: "wide", cell: (task) => stateBadge(task.state) },
+          {
+            title: "Running for",
+            class: "num",
+            cell: ({ attempts }) => elapsed(attempts.length > 0 ? attempts[attempts.length - 1].started_at : null),
+          },
+        ],
+      }),
+    note && h("p.card-note", null, note),
+  );
 }
 
 /** @param {Worker} worker @param {RunningTask[]} tasks */
 function load(worker, tasks) {
   /** @type {[string, import("../core/dom.js").Child][]} */
-  const resources = Object.keys(worker.resources || {}).map((name) => [RESOURCE_NAMES.get(name) || name, resourceMeter(worker, tasks, name)]);
-  return card("Load", null, h("div.stack.full-meters", null, facts([["Slots", slotMeter(worker)], ...resources]),
-    resources.length > 0 && h("p.hint", null, "Resources show the amounts that the tasks requested, not their actual use.")));
+  const resources = Object.keys(worker.resources || {}).map((name) => [
+    RESOURCE_NAMES.get(name) || name,
+    resourceMeter(worker, tasks, name),
+  ]);
+  return card(
+    "Load",
+    null,
+    h(
+      "div.stack",
+      null,
+      facts([["Slots", slotMeter(worker)], ...resources]),
+      resources.length > 0 &&
+        h("p.hint", null, "Resources show the amounts that the tasks requested, not their actual use."),
+    ),
+  );
 }
 
 /** @param {Worker} worker */
 function details({ kind, address, tags, queues, users, last_seen_at: seen, skew_ms: skew = 0 }) {
-  const list = (/** @type {string[]} */ names = []) => names.length > 0 && h("div.row", null, names.map((name) => h("span.tag", null, name)));
-  return card("Details", null, facts([
-    ["Last seen", ago(seen)],
-    ["Queues", list(queues) || "All"],
-    ["Tags", list(tags) || "None"],
-    ["Users", list(users)],
-    ["Address", address],
-    ["Kind", kind === "placement" && "Placement worker (API version 1)"],
-    ["Clock", Math.abs(skew) >= SKEW_SHOWN_MS && `${duration(Math.abs(skew))} ${skew > 0 ? "ahead of" : "behind"} the scheduler`],
-  ]));
+  const list = (/** @type {string[]} */ names = []) =>
+    names.length > 0 &&
+    h(
+      "div.row",
+      null,
+      names.map((name) => h("span.tag", null, name)),
+    );
+  return card(
+    "Details",
+    null,
+    facts([
+      ["Last seen", ago(seen)],
+      ["Queues", list(queues) || "All"],
+      ["Tags", list(tags) || "None"],
+      ["Users", list(users)],
+      ["Address", address],
+      ["Kind", kind === "placement" && "Placement worker (API version 1)"],
+      [
+        "Clock",
+        Math.abs(skew) >= SKEW_SHOWN_MS &&
+          `${duration(Math.abs(skew))} ${skew > 0 ? "ahead of" : "behind"} the scheduler`,
+      ],
+    ]),
+  );
 }
 
 /** @param {import("../core/page.js").Page} page */
@@ -64,10 +107,23 @@ export default function worker(page) {
     render({ workers, running }) {
       const found = workers.find((other) => other.name === name);
       const tasks = running.get(name) || [];
-      if (!found) return emptyState("Worker not found", `The scheduler knows no worker named ${name}.`, h("a.button", { href: "#/workers" }, "List the workers"));
+      if (!found)
+        return emptyState(
+          "Worker not found",
+          `The scheduler knows no worker named ${name}.`,
+          h("a.button", { href: "#/workers" }, "List the workers"),
+        );
       return [
-        pageHeader(name, { parent: ["Workers", "#/workers"], badge: workerBadges(found), actions: workerActions(found) }),
-        found.status !== "online" && notice("warn", "The scheduler has lost contact with this worker. Check that its agent is running and can reach the scheduler."),
+        pageHeader(name, {
+          parent: ["Workers", "#/workers"],
+          badge: workerBadges(found),
+          actions: workerActions(found),
+        }),
+        found.status !== "online" &&
+          notice(
+            "warn",
+            "The scheduler has lost contact with this worker. Check that its agent is running and can reach the scheduler.",
+          ),
         runningTasks(found, tasks),
         h("div.columns", null, load(found, tasks), details(found)),
       ];

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: MIT
 // The status, load and actions of a worker, for the list of workers and for the page of one.
 import { post } from "../core/api.js";
-import { act, confirm } from "../core/dialog.js";
+import { act, confirm, copyable } from "../core/dialog.js";
 import { h } from "../core/dom.js";
 import { bytes, number, plural } from "../core/format.js";
 import { shellQuote } from "../core/links.js";
-import { can } from "../core/session.js";
+import { can, principal } from "../core/session.js";
 import { ACTIVE, badge } from "../core/states.js";
-import { button } from "../core/widgets.js";
+import { button, emptyState } from "../core/widgets.js";
 import { groupBy, toggleButton } from "./parts.js";
 
 /**
@@ -18,19 +18,47 @@ import { groupBy, toggleButton } from "./parts.js";
  *   attempts: {started_at?: string}[]}} RunningTask
  */
 
-/** Whether the worker is given new tasks. @param {Worker} worker */
+/**
+ * Whether the worker is given new tasks.
+ * @param {Worker} worker
+ */
 export function isAvailable(worker) {
   return worker.status === "online" && !worker.draining && !worker.cordoned && !worker.stopping;
 }
 
-export function agentCommand() {
-  return shellQuote(["dtss-agent", "--server", new URL(".", location.href).href.replace(/\/$/, "")]);
+/**
+ * The empty state that says how to start a worker.
+ * @param {string} title @param {...import("../core/dom.js").Child} actions
+ */
+export function firstWorker(title, ...actions) {
+  if (principal.role === "admin" && principal.name)
+    return emptyState(
+      title,
+      "This command prints a line that starts a worker on any machine.",
+      copyable("dtss cluster invite"),
+      actions,
+    );
+  if (principal.role && principal.role !== "admin")
+    return emptyState(title, "Tasks wait until a worker connects. Ask an admin to invite one.", ...actions);
+  const url = new URL(".", location.href).href.replace(/\/$/, "");
+  return emptyState(
+    title,
+    "Workers run the tasks. Start one on the scheduler's machine with this command.",
+    copyable(shellQuote(["dtss-agent", "--server", url])),
+    actions,
+  );
 }
 
-/** Returns the workers, and by name the first 1,000 tasks that they are running. @param {import("../core/page.js").Page} page @param {string} [name] */
+/**
+ * Returns the workers, and by name the first 1,000 tasks that they are running.
+ * @param {import("../core/page.js").Page} page @param {string} [name]
+ */
 export async function loadWorkers(page, name) {
   /** @type {[{workers: Worker[]}, {tasks: RunningTask[]}]} */
-  const [{ workers }, { tasks }] = await Promise.all([page.get("/workers"), page.get("/tasks", { state: ACTIVE.join(), worker: name, limit: 1000 })]);
+  const [{ workers }, { tasks }] = await Promise.all([
+    page.get("/workers"),
+    page.get("/tasks", { state: ACTIVE.join(), worker: name, limit: 1000 }),
+  ]);
   return { workers, running: groupBy(tasks, (task) => task.worker) };
 }
 
@@ -48,8 +76,16 @@ export function workerBadges({ status, draining, cordoned, stopping, leased }) {
 
 /** @param {number} used @param {number} capacity @param {string} text */
 function meter(used, capacity, text) {
-  return h("div.meter", null, h("span", null, text), h("span.meter-track", { "aria-hidden": true },
-    h("span", { style: { width: `${capacity > 0 ? Math.min(100, used / capacity * 100) : 0}%` } })));
+  return h(
+    "div.meter",
+    null,
+    h("span", null, text),
+    h(
+      "span.meter-track",
+      { "aria-hidden": true },
+      h("span", { style: { width: `${capacity > 0 ? Math.min(100, (used / capacity) * 100) : 0}%` } }),
+    ),
+  );
 }
 
 /** @param {Worker} worker */
@@ -57,13 +93,21 @@ export function slotMeter({ leased, max_tasks: slots }) {
   return meter(leased, slots, `${number(leased)} of ${number(slots)}`);
 }
 
-/** The amount that the worker's tasks have requested. @param {Worker} worker @param {RunningTask[]} tasks @param {string} name */
+/**
+ * The amount that the worker's tasks have requested.
+ * @param {Worker} worker @param {RunningTask[]} tasks @param {string} name
+ */
 export function resourceMeter({ resources = {}, leased }, tasks, name) {
-  const format = name === "memory" ? bytes : (/** @type {number} */ amount) => number(name === "cpu" ? amount / 1000 : amount);
+  const format =
+    name === "memory" ? bytes : (/** @type {number} */ amount) => number(name === "cpu" ? amount / 1000 : amount);
   const used = tasks.reduce((sum, task) => sum + ((task.resources || {})[name] || 0), 0);
   // The reader's role, or the limit of the list, can hide some of the worker's tasks.
   const partial = tasks.length < leased;
-  return meter(used, resources[name], `${partial ? "≥ " : ""}${used > 0 ? format(used) : 0} of ${format(resources[name])}`);
+  return meter(
+    used,
+    resources[name],
+    `${partial ? "≥ " : ""}${used > 0 ? format(used) : 0} of ${format(resources[name])}`,
+  );
 }
 
 /** @param {Worker} worker @param {string} verb @param {string} message */
@@ -74,8 +118,18 @@ function send(worker, verb, message) {
 /** @param {Worker} worker @param {"Drain" | "Cordon"} action */
 async function close(worker, action) {
   const body = [
-    h("p", null, `The worker gets no new tasks until you undo this. It is running ${plural(worker.leased, "task")}${worker.leased > 0 ? ", which will continue" : ""}.`),
-    h("p.muted", null, action === "Drain" ? "It is shown as drained when its last task has finished." : "It is shown as cordoned, so that others know to leave it out of service."),
+    h(
+      "p",
+      null,
+      `The worker gets no new tasks until you undo this. It is running ${plural(worker.leased, "task")}${worker.leased > 0 ? ", which will continue" : ""}.`,
+    ),
+    h(
+      "p.muted",
+      null,
+      action === "Drain"
+        ? "It is shown as drained when its last task has finished."
+        : "It is shown as cordoned, so that others know to leave it out of service.",
+    ),
   ];
   if (await confirm({ title: `${action} ${worker.name}?`, body, action })) {
     await send(worker, action.toLowerCase(), `${worker.name} gets no new tasks.`);
@@ -87,7 +141,10 @@ export function workerActions(worker, kind) {
   if (!can("operate")) return null;
   if (worker.draining || worker.cordoned) {
     const label = worker.draining ? "Undo drain" : "Undo cordon";
-    return toggleButton(label, () => send(worker, "uncordon", `${worker.name} is back in service.`), { kind, label: `${label} of ${worker.name}` });
+    return toggleButton(label, () => send(worker, "uncordon", `${worker.name} is back in service.`), {
+      kind,
+      label: `${label} of ${worker.name}`,
+    });
   }
   return [
     toggleButton("Drain", () => close(worker, "Drain"), { kind, label: `Drain ${worker.name}` }),

@@ -1,13 +1,20 @@
 // SPDX-License-Identifier: MIT
 // The workers, with their load and their running tasks.
-import { copyable } from "../core/dialog.js";
 import { h } from "../core/dom.js";
 import { ago, none, number, plural } from "../core/format.js";
 import { href, taskLink } from "../core/links.js";
 import { can } from "../core/session.js";
-import { card, emptyState, pageHeader, table } from "../core/widgets.js";
+import { card, pageHeader, table } from "../core/widgets.js";
 import { nameFilter, nameLink, twoLines } from "./parts.js";
-import { agentCommand, isAvailable, loadWorkers, resourceMeter, slotMeter, workerActions, workerBadges } from "./worker_parts.js";
+import {
+  firstWorker,
+  isAvailable,
+  loadWorkers,
+  resourceMeter,
+  slotMeter,
+  workerActions,
+  workerBadges,
+} from "./worker_parts.js";
 
 /** @typedef {import("./worker_parts.js").Worker} Worker */
 /** @typedef {Map<string | undefined, import("./worker_parts.js").RunningTask[]>} Running */
@@ -15,17 +22,27 @@ import { agentCommand, isAvailable, loadWorkers, resourceMeter, slotMeter, worke
 /** @param {Worker} worker */
 function summary({ status, last_seen_at: seen, tags = [], queues = [] }) {
   if (status !== "online" && seen) return ["Last seen ", ago(seen)];
-  return [tags.length > 0 && `Tags: ${tags.join(", ")}`, queues.length > 0 && `Queues: ${queues.join(", ")}`].filter(Boolean).join(" · ");
+  return [tags.length > 0 && `Tags: ${tags.join(", ")}`, queues.length > 0 && `Queues: ${queues.join(", ")}`]
+    .filter(Boolean)
+    .join(" · ");
 }
 
 /** @param {Running} running @returns {import("../core/widgets.js").Column<Worker>[]} */
 function columns(running) {
   const tasksOf = (/** @type {Worker} */ worker) => running.get(worker.name) || [];
   const resource = (/** @type {string} */ name) => (/** @type {Worker} */ worker) =>
-    (worker.resources && worker.resources[name] ? resourceMeter(worker, tasksOf(worker), name) : none());
-  const actions = { title: h("span.visually-hidden", null, "Actions"), class: "wide", cell: (/** @type {Worker} */ worker) => h("div.row-actions", null, workerActions(worker, "small")) };
+    worker.resources && worker.resources[name] ? resourceMeter(worker, tasksOf(worker), name) : none();
+  const actions = {
+    title: h("span.visually-hidden", null, "Actions"),
+    class: "wide",
+    cell: (/** @type {Worker} */ worker) => h("div.row-actions", null, workerActions(worker, "small")),
+  };
   return [
-    { title: "Worker", class: "grow half", cell: (worker) => twoLines(nameLink(href.worker(worker.name), worker.name), summary(worker)) },
+    {
+      title: "Worker",
+      class: "grow half",
+      cell: (worker) => twoLines(nameLink(href.worker(worker.name), worker.name), summary(worker)),
+    },
     { title: "Status", cell: workerBadges },
     { title: "Slots", cell: slotMeter },
     { title: "CPUs reserved", class: "widest", cell: resource("cpu") },
@@ -35,17 +52,16 @@ function columns(running) {
       class: "grow half wide",
       cell: (worker) => {
         const [first, ...others] = tasksOf(worker);
-        return first ? twoLines(taskLink(first), others.length > 0 && h("a", { href: href.worker(worker.name) }, `and ${number(others.length)} more`)) : none();
+        return first
+          ? twoLines(
+              taskLink(first),
+              others.length > 0 && h("a", { href: href.worker(worker.name) }, `and ${number(others.length)} more`),
+            )
+          : none();
       },
     },
     ...(can("operate") ? [actions] : []),
   ];
-}
-
-function noWorkers() {
-  return h("section.card", null, can("operate")
-    ? emptyState("No workers yet", ["Start an agent on this machine with the command below. To add another machine, run ", h("code", null, "dtss cluster invite"), "."], copyable(agentCommand()))
-    : emptyState("No workers yet", "Tasks wait until a worker connects. Ask an operator to start one."));
 }
 
 /** @param {import("../core/page.js").Page} page */
@@ -55,9 +71,24 @@ export default function workers(page) {
     idleMs: 5000,
     load: () => loadWorkers(page),
     render: ({ workers: all, running }) => [
-      pageHeader("Workers", { subtitle: all.length > 0 && `${number(all.filter(isAvailable).length)} of ${plural(all.length, "worker")} can take new tasks.` }),
-      all.length === 0 ? noWorkers() : card("All workers", { flush: true, actions: filter.box() },
-        table({ label: "Workers", rows: filter.visible(all), key: (worker) => worker.name, columns: columns(running) }), filter.footer(all)),
+      pageHeader("Workers", {
+        subtitle:
+          all.length > 0 &&
+          `${number(all.filter(isAvailable).length)} of ${plural(all.length, "worker")} can take new tasks.`,
+      }),
+      all.length === 0
+        ? h("section.card", null, firstWorker("No workers yet"))
+        : card(
+            "All workers",
+            { flush: true, actions: filter.box() },
+            table({
+              label: "Workers",
+              rows: filter.visible(all),
+              key: (worker) => worker.name,
+              columns: columns(running),
+            }),
+            filter.footer(all),
+          ),
     ],
   });
 }

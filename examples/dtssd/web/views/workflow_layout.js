@@ -13,7 +13,7 @@ import { nodeName } from "./workflow_node.js";
  *   frames: (Point & {width: number, height: number, count: number})[]}} Layout
  */
 
-export const NODE = { width: 196, height: 50 };
+export const NODE = { width: 184, height: 50 };
 export const hasDagre = Boolean(dagre);
 
 const GAP = 10;
@@ -22,41 +22,75 @@ const BLOCK_MIN = 9;
 /** dagre blocks the page while it works. Its time grows with the nodes plus the columns that the edges cross. */
 const WORK_MAX = 3000;
 const NODES_MAX = 2000;
-const CONDITIONS = new Map([["ok", ""], ["any", "any outcome"], ["notok", "if failed"], ["except", "if broken"], ["started", "once started"], ["each", "each index"]]);
+const CONDITIONS = new Map([
+  ["ok", ""],
+  ["any", "any outcome"],
+  ["notok", "if failed"],
+  ["except", "if broken"],
+  ["started", "once started"],
+  ["each", "each index"],
+]);
 const byName = new Intl.Collator("en", { numeric: true });
 
-/** Sorting by name keeps a node in its place when a retry changes its ID. @param {GraphNode[]} nodes */
+/**
+ * Sorting by name keeps a node in its place when a retry changes its ID.
+ * @param {GraphNode[]} nodes
+ */
 export function sortNodes(nodes) {
   return [...nodes].sort((a, b) => byName.compare(nodeName(a), nodeName(b)) || a.id - b.id);
 }
 
-/** A task that waits for its own workflow is drawn after the tasks that nothing else follows. @param {GraphNode[]} nodes @param {string} group @returns {Dependency[][]} */
+/**
+ * A task that waits for its own workflow is drawn after the tasks that nothing else follows.
+ * @param {GraphNode[]} nodes @param {string} group @returns {Dependency[][]}
+ */
 export function dependencies(nodes, group) {
   const indexOf = new Map(nodes.map((node, i) => [node.id, i]));
   const ordinary = nodes.filter((node) => node.after_group !== group);
   const followed = new Set(ordinary.flatMap((node) => node.after || []));
   const last = ordinary.filter((node) => !followed.has(node.id));
-  return nodes.map((node) => [
-    ...(node.after || []).map((id, i) => ({ id, when: node.after_when ? CONDITIONS.get(node.after_when[i]) || "" : "" })),
-    ...(node.after_group === group ? last.map(({ id }) => ({ id, when: node.on_failure ? "on failure" : "finally" })) : []),
-  ].filter(({ id }) => indexOf.has(id)).map(({ id, when }) => ({ from: indexOf.get(id) || 0, when })).sort((a, b) => a.from - b.from));
+  return nodes.map((node) =>
+    [
+      ...(node.after || []).map((id, i) => ({
+        id,
+        when: node.after_when ? CONDITIONS.get(node.after_when[i]) || "" : "",
+      })),
+      ...(node.after_group === group
+        ? last.map(({ id }) => ({ id, when: node.on_failure ? "on failure" : "finally" }))
+        : []),
+    ]
+      .filter(({ id }) => indexOf.has(id))
+      .map(({ id, when }) => ({ from: indexOf.get(id) || 0, when }))
+      .sort((a, b) => a.from - b.from),
+  );
 }
 
-/** Many tasks with the same dependencies and dependents would form one very tall column. They become a grid instead. @param {Dependency[][]} after */
+/**
+ * Many tasks with the same dependencies and dependents would form one very tall column. They become a grid instead.
+ * @param {Dependency[][]} after
+ */
 function blocks(after) {
   const dependents = after.map(() => /** @type {string[]} */ ([]));
   after.forEach((list, to) => list.forEach(({ from, when }) => dependents[from].push(`${to} ${when}`)));
-  const alike = groupBy(after.map((_, i) => i), (i) => JSON.stringify([after[i], dependents[i]]));
-  return [...alike.values()].flatMap((same) => (same.length >= BLOCK_MIN ? [same] : same.map((i) => [i]))).map((members) => {
-    const columns = Math.ceil(Math.sqrt(members.length / 5));
-    const padding = members.length > 1 ? FRAME.padding : 0;
-    const top = members.length > 1 ? FRAME.title + GAP : 0;
-    return {
-      members, columns, padding, top,
-      width: columns * (NODE.width + GAP) - GAP + 2 * padding,
-      height: Math.ceil(members.length / columns) * (NODE.height + GAP) - GAP + top + padding,
-    };
-  });
+  const alike = groupBy(
+    after.map((_, i) => i),
+    (i) => JSON.stringify([after[i], dependents[i]]),
+  );
+  return [...alike.values()]
+    .flatMap((same) => (same.length >= BLOCK_MIN ? [same] : same.map((i) => [i])))
+    .map((members) => {
+      const columns = Math.ceil(Math.sqrt(members.length / 5));
+      const padding = members.length > 1 ? FRAME.padding : 0;
+      const top = members.length > 1 ? FRAME.title + GAP : 0;
+      return {
+        members,
+        columns,
+        padding,
+        top,
+        width: columns * (NODE.width + GAP) - GAP + 2 * padding,
+        height: Math.ceil(members.length / columns) * (NODE.height + GAP) - GAP + top + padding,
+      };
+    });
 }
 
 /** @param {number} count @param {{from: number, to: number}[]} links */
@@ -75,22 +109,39 @@ function work(count, links) {
   return links.reduce((sum, { from, to }) => sum + Math.max(1, depth[to] - depth[from]), count);
 }
 
-/** Returns null if the graph is too large to lay out. @param {Dependency[][]} after @returns {Layout | null} */
+/**
+ * Returns null if the graph is too large to lay out.
+ * @param {Dependency[][]} after @returns {Layout | null}
+ */
 export function layOut(after) {
   if (after.length > NODES_MAX) return null;
   const boxes = blocks(after);
   const boxOf = new Map(boxes.flatMap(({ members }, box) => members.map((i) => [i, box])));
-  const links = boxes.flatMap(({ members }, to) => [...groupBy(after[members[0]], ({ from }) => boxOf.get(from) || 0)]
-    .map(([from, [{ when }]]) => ({ from, to, when })));
+  const links = boxes.flatMap(({ members }, to) =>
+    [...groupBy(after[members[0]], ({ from }) => boxOf.get(from) || 0)].map(([from, [{ when }]]) => ({
+      from,
+      to,
+      when,
+    })),
+  );
   if (work(boxes.length, links) > WORK_MAX) return null;
 
   const graph = new dagre.graphlib.Graph();
-  graph.setGraph({ rankdir: "LR", nodesep: 16, edgesep: 8, ranksep: 48, marginx: 24, marginy: 24, ranker: boxes.length > 100 ? "tight-tree" : "network-simplex" });
+  graph.setGraph({
+    rankdir: "LR",
+    nodesep: 16,
+    edgesep: 8,
+    ranksep: links.length > 60 ? 110 : 48,
+    marginx: 24,
+    marginy: 24,
+    ranker: boxes.length > 100 ? "tight-tree" : "network-simplex",
+  });
   boxes.forEach(({ width, height }, i) => graph.setNode(`${i}`, { width, height }));
-  for (const { from, to, when } of links) graph.setEdge(`${from}`, `${to}`, when ? { width: when.length * 6, height: 16, labelpos: "c" } : {});
+  for (const { from, to, when } of links)
+    graph.setEdge(`${from}`, `${to}`, when ? { width: when.length * 6, height: 16, labelpos: "c" } : {});
   try {
     dagre.layout(graph);
-  } catch (tooDeep) {
+  } catch {
     return null; // dagre is recursive.
   }
 
@@ -101,12 +152,17 @@ export function layOut(after) {
     const y = graph.node(`${box}`).y - height / 2;
     if (members.length > 1) layout.frames.push({ x, y, width, height, count: members.length });
     members.forEach((i, n) => {
-      layout.places[i] = { x: x + padding + (n % columns) * (NODE.width + GAP), y: y + top + Math.floor(n / columns) * (NODE.height + GAP) };
+      layout.places[i] = {
+        x: x + padding + (n % columns) * (NODE.width + GAP),
+        y: y + top + Math.floor(n / columns) * (NODE.height + GAP),
+      };
     });
   });
   layout.edges = links.map(({ from, to, when }) => {
     const [start, end, edge] = [graph.node(`${from}`), graph.node(`${to}`), graph.edge(`${from}`, `${to}`)];
-    const points = [{ x: start.x + start.width / 2, y: start.y }, ...edge.points.slice(1, -1), { x: end.x - end.width / 2, y: end.y }];
+    // An edge between neighbouring columns needs no bend, unless it has to pass through its label.
+    const bends = edge.points.length === 3 && !when ? [] : edge.points.slice(1, -1);
+    const points = [{ x: start.x + start.width / 2, y: start.y }, ...bends, { x: end.x - end.width / 2, y: end.y }];
     return { from: boxes[from].members, to: boxes[to].members, label: when, points, at: { x: edge.x, y: edge.y } };
   });
   return layout;

@@ -4,7 +4,7 @@ import { h } from "../core/dom.js";
 import { at, clock, duration, none, number } from "../core/format.js";
 import { icon } from "../core/icons.js";
 import { href } from "../core/links.js";
-import { TONES, isFinished, stateBadge } from "../core/states.js";
+import { TONES, stateBadge } from "../core/states.js";
 import { table } from "../core/widgets.js";
 import { matches, nodeName, progressText, runMs, statusText } from "./workflow_node.js";
 
@@ -36,8 +36,17 @@ function axis(started) {
   const stub = kept * 0.05;
   const size = kept + cuts.length * stub;
   /** @param {number} time */
-  const place = (time) => Math.max(0, Math.min(1, cuts.reduce((x, { from, to }) =>
-    x - Math.max(0, Math.min(time, to) - from) * (1 - stub / (to - from)), time - start) / size));
+  const place = (time) =>
+    Math.max(
+      0,
+      Math.min(
+        1,
+        cuts.reduce(
+          (x, { from, to }) => x - Math.max(0, Math.min(time, to) - from) * (1 - stub / (to - from)),
+          time - start,
+        ) / size,
+      ),
+    );
   /** @param {number} fraction */
   const offset = (fraction) => {
     const passed = cuts.filter(({ to }) => place(to) <= fraction);
@@ -49,58 +58,111 @@ function axis(started) {
 
 /** @param {GraphNode} node */
 function link(node) {
-  return h("a.task-link", { href: href.task(node.id), title: nodeName(node), "data-node": node.id }, h("bdi", null, nodeName(node)));
+  return h(
+    "a.task-link",
+    { href: href.task(node.id), title: nodeName(node), "data-node": node.id },
+    h("bdi", null, nodeName(node)),
+  );
 }
 
 /** @param {GraphNode[]} nodes */
 function inOrder(nodes) {
-  return [...nodes].sort((a, b) => (a.started_ms || Number.MAX_VALUE) - (b.started_ms || Number.MAX_VALUE) || a.id - b.id);
+  return [...nodes].sort(
+    (a, b) => (a.started_ms || Number.MAX_VALUE) - (b.started_ms || Number.MAX_VALUE) || a.id - b.id,
+  );
 }
 
-/** The current task is always among the rows. @param {GraphNode[]} nodes @param {string} search @param {number} current */
+/**
+ * The current task is always among the rows.
+ * @param {GraphNode[]} nodes @param {string} search @param {number} current
+ */
 function select(nodes, search, current) {
   const found = inOrder(nodes).filter((node) => matches(node, search));
-  const note = found.length === 0 ? "No task matches. Change or clear the search."
-    : found.length > ROWS_MAX && `Showing ${number(ROWS_MAX)} of ${number(found.length)} tasks. Search to find the others.`;
-  return { rows: found.filter((node, i) => i < ROWS_MAX || node.id === current), note: note && h("p.card-note", null, note) };
+  const note =
+    found.length === 0
+      ? "No task matches. Change or clear the search."
+      : found.length > ROWS_MAX &&
+        `Showing ${number(ROWS_MAX)} of ${number(found.length)} tasks. Search to find the others.`;
+  return {
+    rows: found.filter((node, i) => i < ROWS_MAX || node.id === current),
+    note: note && h("p.card-note", null, note),
+  };
 }
 
-/** When the last dependency finished, or else when the task was submitted. @param {GraphNode} node @param {Map<number, GraphNode>} byId @param {number} groupEnd */
+/**
+ * When the last dependency finished, or else when the task was submitted.
+ * @param {GraphNode} node @param {Map<number, GraphNode>} byId @param {number} groupEnd
+ */
 function readyAt(node, byId, groupEnd) {
   const ends = (node.after || []).map((id) => (byId.get(id) || node).finished_ms || 0);
   return Math.max(node.created_ms, node.after_group ? groupEnd : 0, ...ends);
 }
 
+/** @param {ReturnType<typeof axis>} scale */
+function ganttHeader({ start, offset }) {
+  const ticks = TICKS.map((fraction) => {
+    const ms = offset(fraction);
+    return h(
+      "span",
+      { style: { left: `${fraction * 100}%` } },
+      ms !== null && (fraction === 0 ? clock(start) : `+${duration(ms)}`),
+    );
+  });
+  return h(
+    "div.gantt-row.gantt-axis",
+    { "aria-hidden": true },
+    h("span", null, "Task"),
+    h("span.gantt-ticks", null, ticks),
+    h("span.gantt-time", null, "Time"),
+  );
+}
+
+/** @param {GraphNode} node @param {ReturnType<typeof axis>} scale @param {number} ready @param {boolean} isCurrent */
+function ganttRow(node, { cuts, place }, ready, isCurrent) {
+  /** @param {number} from @param {number} to */
+  const span = (from, to) => ({ left: `${place(from) * 100}%`, width: `${(place(to) - place(from)) * 100}%` });
+  const start = node.started_ms;
+  const ms = runMs(node) || 0;
+  const idle = cuts.map(({ from, to }) =>
+    h("span.gantt-cut", { style: span(from, to), title: `Idle for ${duration(to - from)}` }),
+  );
+  const bars = start
+    ? [
+        ready < start && h("span.gantt-wait", { style: span(ready, start) }),
+        h("span.gantt-bar", { style: span(start, start + ms), title: `${statusText(node)}, started ${clock(start)}` }),
+        h("span.visually-hidden", null, `${node.state}, started ${clock(start)}`),
+      ]
+    : h("span.hint", null, statusText(node));
+  const size = node.indices && h("span.id", null, `×${number(node.indices.count)}`);
+  return h(
+    "li.gantt-row",
+    { key: node.id, class: `tone-${TONES[node.state]}${isCurrent ? " current" : ""}` },
+    h("span.gantt-name", null, icon(node.state), link(node), size),
+    h("span.gantt-track", null, idle, bars),
+    h("span.gantt-time", null, start ? duration(ms) : none()),
+  );
+}
+
 /** @param {GraphNode[]} nodes @param {string} search @param {number} current */
 export function gantt(nodes, search, current) {
   const started = inOrder(nodes).filter((node) => node.started_ms);
-  if (started.length === 0) return h("p.card-note", null, "No task has started. The graph and the table show the tasks that are waiting.");
-  const { start, cuts, place, offset } = axis(started);
+  if (started.length === 0)
+    return h("p.card-note", null, "No task has started. The table shows the tasks that are waiting.");
+  const scale = axis(started);
   const { rows, note } = select(nodes, search, current);
   const byId = new Map(nodes.map((node) => [node.id, node]));
   const groupEnd = Math.max(...nodes.map((node) => (node.after_group ? 0 : node.finished_ms || 0)));
-  /** @param {number} from @param {number} to */
-  const span = (from, to) => ({ left: `${place(from) * 100}%`, width: `${(place(to) - place(from)) * 100}%` });
-  /** @param {GraphNode} node @param {number} from */
-  const bars = (node, from) => [
-    readyAt(node, byId, groupEnd) < from && h("span.gantt-wait", { style: span(readyAt(node, byId, groupEnd), from) }),
-    h("span.gantt-bar", { style: span(from, from + (runMs(node) || 0)), class: !isFinished(node.state) && "open", title: `${statusText(node)}, started ${clock(from)}` }),
-  ];
-  const tick = (/** @type {number} */ fraction) => {
-    const ms = offset(fraction);
-    return h("span", { style: { left: `${fraction * 100}%` } }, ms !== null && (fraction === 0 ? clock(start) : `+${duration(ms)}`));
-  };
+  const items = rows.map((node) => ganttRow(node, scale, readyAt(node, byId, groupEnd), node.id === current));
   return [
-    h("div.gantt", null,
-      h("div.gantt-row.gantt-axis", { "aria-hidden": true }, h("span", null, "Task"), h("span.gantt-ticks", null, TICKS.map(tick)), h("span.gantt-time", null, "Duration")),
-      h("ul", { "aria-label": "Gantt chart" }, rows.map((node) => h("li.gantt-row", { key: node.id, class: `tone-${TONES[node.state]}${node.id === current ? " current" : ""}` },
-        h("span.gantt-name", null, icon(node.state), link(node), node.indices && h("span.id", null, `×${number(node.indices.count)}`)),
-        h("span.gantt-track", null, cuts.map(({ from, to }) => h("span.gantt-cut", { style: span(from, to), title: `Idle for ${duration(to - from)}` })),
-          node.started_ms ? [bars(node, node.started_ms), h("span.visually-hidden", null, `${node.state}, started ${clock(node.started_ms)}`)] : h("span.hint", null, statusText(node))),
-        h("span.gantt-time", null, node.started_ms ? duration(runMs(node) || 0) : none()))))),
+    h("div.gantt", null, ganttHeader(scale), h("ul", { "aria-label": "Gantt chart" }, items)),
     note,
-    h("div.card-footer.legend", null, h("span.legend-item", null, h("span.swatch.ran"), "Running"), h("span.legend-item", null, h("span.swatch.submitted"), "Waiting to start"),
-      cuts.length > 0 && h("span.legend-item", null, h("span.swatch.gantt-cut"), "Idle period, shortened")),
+    h(
+      "div.card-footer.legend",
+      null,
+      h("span", null, h("span.swatch.ran"), "Run time"),
+      h("span", null, h("span.swatch.submitted"), "Waiting to start"),
+      scale.cuts.length > 0 && h("span", null, h("span.swatch.gantt-cut"), "Idle period, shortened"),
+    ),
   ];
 }
 
@@ -109,22 +171,34 @@ export function nodeTable(nodes, search, current) {
   const { rows, note } = select(nodes, search, current);
   const names = new Map(nodes.map((node) => [node.id, nodeName(node)]));
   /** @param {GraphNode} node */
-  const after = ({ after: ids = [], after_when: when, after_group: group, on_failure: onFailure }) => [
-    ...ids.slice(0, DEPENDENCIES_SHOWN).map((id, i) => `${names.get(id) || `#${id}`}${when && when[i] !== "ok" ? ` (${when[i]})` : ""}`),
-    ids.length > DEPENDENCIES_SHOWN && `${number(ids.length - DEPENDENCIES_SHOWN)} more`,
-    group && (onFailure ? "a failure in this workflow" : `the tasks of ${group}`),
-  ].filter(Boolean).join(", ") || none();
-  return [table({
-    label: "Tasks of the workflow",
-    rows,
-    key: (node) => node.id,
-    rowClass: (node) => (node.id === current ? "selected" : ""),
-    columns: [
-      { title: "Task", class: "grow half", cell: (node) => [link(node), " ", h("span.id", null, progressText(node))] },
-      { title: "State", cell: (node) => stateBadge(node.state) },
-      { title: "Runs after", class: "grow half wide", cell: after },
-      { title: "Started", class: "wide", cell: (node) => at(node.started_ms) },
-      { title: "Duration", class: "num", cell: (node) => (node.started_ms ? duration(runMs(node) || 0) : none()) },
-    ],
-  }), note];
+  const after = ({ after: ids = [], after_when: when, after_group: group, on_failure: onFailure }) =>
+    [
+      ...ids
+        .slice(0, DEPENDENCIES_SHOWN)
+        .map((id, i) => `${names.get(id) || `#${id}`}${when && when[i] !== "ok" ? ` (${when[i]})` : ""}`),
+      ids.length > DEPENDENCIES_SHOWN && `${number(ids.length - DEPENDENCIES_SHOWN)} more`,
+      group && (onFailure ? "a failure in this workflow" : `the tasks of ${group}`),
+    ]
+      .filter(Boolean)
+      .join(", ") || none();
+  return [
+    table({
+      label: "Tasks of the workflow",
+      rows,
+      key: (node) => node.id,
+      rowClass: (node) => (node.id === current ? "selected" : ""),
+      columns: [
+        {
+          title: "Task",
+          class: "grow half",
+          cell: (node) => [link(node), " ", h("span.id", null, progressText(node))],
+        },
+        { title: "State", cell: (node) => stateBadge(node.state) },
+        { title: "Runs after", class: "grow half wide", cell: after },
+        { title: "Started", class: "wide", cell: (node) => at(node.started_ms) },
+        { title: "Duration", class: "num", cell: (node) => (node.started_ms ? duration(runMs(node) || 0) : none()) },
+      ],
+    }),
+    note,
+  ];
 }

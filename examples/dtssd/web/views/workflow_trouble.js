@@ -22,27 +22,46 @@ const FAILURES_SHOWN = 3;
 const TAIL = { bytes: 2048, lines: 6 };
 const ESCAPES = new RegExp(`${String.fromCharCode(27)}\\[[0-?]*[ -/]*[@-~]`, "g");
 
-/** The last lines that a task wrote, preferably to standard error. @param {Page} page @param {number} id */
+/**
+ * The last lines that a task wrote, preferably to standard error.
+ * @param {Page} page @param {number} id
+ */
 async function lastLines(page, id) {
   for (const stream of ["stderr", "stdout"]) {
-    const text = await optional(request("GET", `/tasks/${id}/tail`, { query: { stream, bytes: TAIL.bytes }, signal: page.signal }, (response) => response.text()));
-    const lines = (text || "").replace(ESCAPES, "").trimEnd().split(/\r?\n/).map((line) => line.slice(line.lastIndexOf("\r") + 1));
+    const text = await optional(
+      request("GET", `/tasks/${id}/tail`, { query: { stream, bytes: TAIL.bytes }, signal: page.signal }, (response) =>
+        response.text(),
+      ),
+    );
+    const lines = (text || "")
+      .replace(ESCAPES, "")
+      .trimEnd()
+      .split(/\r?\n/)
+      .map((line) => line.slice(line.lastIndexOf("\r") + 1));
     if (lines.join("")) return lines.slice(-TAIL.lines).join("\n");
   }
   return "";
 }
 
-/** An array is explained by its first failed index. @param {Page} page @param {GraphNode} node @returns {Promise<Failure>} */
+/**
+ * An array is explained by its first failed index.
+ * @param {Page} page @param {GraphNode} node @returns {Promise<Failure>}
+ */
 async function loadFailure(page, node) {
-  const indices = node.indices && await page.get("/tasks", { array: node.id, state: FAILURES.join(), retried: "no", limit: 1 });
-  const task = (indices && indices.tasks[0]) || await optional(page.get(`/tasks/${node.id}`));
+  const indices =
+    node.indices && (await page.get("/tasks", { array: node.id, state: FAILURES.join(), retried: "no", limit: 1 }));
+  const task = (indices && indices.tasks[0]) || (await optional(page.get(`/tasks/${node.id}`)));
   return { node, task, output: task && task.attempts.length > 0 ? await lastLines(page, task.id) : "" };
 }
 
-/** Explains a task that keeps the workflow from going on, if there is one. @param {Page} page @param {GraphNode[]} nodes */
+/**
+ * Explains a task that keeps the workflow from going on, if there is one.
+ * @param {Page} page @param {GraphNode[]} nodes
+ */
 async function loadWaiting(page, nodes) {
   const idle = !nodes.some((node) => ACTIVE.includes(node.state) && !node.indices);
-  const oldest = (/** @type {string} */ state) => nodes.filter((node) => node.state === state).sort((a, b) => a.id - b.id)[0];
+  const oldest = (/** @type {string} */ state) =>
+    nodes.filter((node) => node.state === state).sort((a, b) => a.id - b.id)[0];
   const node = (idle ? ["ready", "held", "delayed", "blocked"] : ["ready"]).map(oldest).find(Boolean);
   if (!node || (node.state === "blocked" && nodes.some((other) => ACTIVE.includes(other.state)))) return null;
   const why = await optional(page.get(`/tasks/${node.id}/explain`));
@@ -50,21 +69,30 @@ async function loadWaiting(page, nodes) {
   return why && !passing && (idle || STUCK.includes(why.why)) ? { node, why } : null;
 }
 
-/** Returns a function that loads the explanations. A finished task does not change, so it is read only once. @param {Page} page */
+/**
+ * Returns a function that loads the explanations. A finished task does not change, so it is read only once.
+ * @param {Page} page
+ */
 export function troubleLoader(page) {
   /** @type {Failure[]} */
   let known = [];
   return async (/** @type {GraphNode[]} */ nodes) => {
     const failed = nodes.filter(hasFailed).sort((a, b) => (a.finished_ms || 0) - (b.finished_ms || 0) || a.id - b.id);
-    const cached = (/** @type {GraphNode} */ node) => known.find((old) => old.node.id === node.id && old.node.finished_ms && old.output);
+    const cached = (/** @type {GraphNode} */ node) =>
+      known.find((old) => old.node.id === node.id && old.node.finished_ms && old.output);
     const [failures, waiting] = await Promise.all([
-      Promise.all(failed.slice(0, FAILURES_SHOWN).map((node) => cached(node) || loadFailure(page, node))), loadWaiting(page, nodes)]);
+      Promise.all(failed.slice(0, FAILURES_SHOWN).map((node) => cached(node) || loadFailure(page, node))),
+      loadWaiting(page, nodes),
+    ]);
     known = failures;
     return { failures, failedCount: failed.length, waiting };
   };
 }
 
-/** Repeats a bulk request until it is complete. @param {string} verb @param {import("../core/api.js").Query} query */
+/**
+ * Repeats a bulk request until it is complete.
+ * @param {string} verb @param {import("../core/api.js").Query} query
+ */
 async function bulk(verb, query) {
   const sum = { found: 0, done: 0 };
   let after = "";
@@ -78,7 +106,7 @@ async function bulk(verb, query) {
 }
 
 /**
- * Retries the tasks in some states, and then the workflow's final tasks, as `dtss retry --group` does.
+ * Retries the tasks in some states. The scheduler then resubmits the skipped and the final tasks.
  * @param {string} group @param {GraphNode[]} nodes @param {string[]} states
  */
 async function retry(group, nodes, states) {
@@ -86,10 +114,24 @@ async function retry(group, nodes, states) {
   const { found } = await bulk("retry", { ...query, dry_run: "yes" });
   if (found === 0) return "There is nothing left to retry.";
   const body = [
-    h("p", null, "Tasks that were skipped because of ", found === 1 ? "it" : "them", " run too. Tasks that succeeded are not repeated."),
-    nodes.some((node) => node.after_group === group) && h("p", null, "The workflow's final tasks run again afterwards."),
+    h(
+      "p",
+      null,
+      "Tasks that were skipped because of ",
+      found === 1 ? "it" : "them",
+      " run too. Tasks that succeeded are not repeated.",
+    ),
+    nodes.some((node) => node.after_group === group) &&
+      h("p", null, "The workflow's final tasks run again afterwards."),
   ];
-  if (!await confirm({ title: `Retry ${plural(found, "task")} of ${group}?`, body, action: `Retry ${plural(found, "task")}` })) return null;
+  if (
+    !(await confirm({
+      title: `Retry ${plural(found, "task")} of ${group}?`,
+      body,
+      action: `Retry ${plural(found, "task")}`,
+    }))
+  )
+    return null;
   const { done } = await bulk("retry", query);
   return `Retried ${plural(done, "task")}.`;
 }
@@ -98,8 +140,20 @@ async function retry(group, nodes, states) {
 async function cancel(group) {
   const { found } = await bulk("cancel", { group, dry_run: "yes" });
   if (found === 0) return "There is nothing left to cancel.";
-  const body = h("p", null, "Running tasks are stopped, and waiting tasks do not start. If the workflow has a final task, that task still runs.");
-  if (!await confirm({ title: `Cancel ${plural(found, "task")} of ${group}?`, body, action: `Cancel ${plural(found, "task")}`, danger: true })) return null;
+  const body = h(
+    "p",
+    null,
+    "Running tasks are stopped, and waiting tasks do not start. If the workflow has a final task, that task still runs.",
+  );
+  if (
+    !(await confirm({
+      title: `Cancel ${plural(found, "task")} of ${group}?`,
+      body,
+      action: `Cancel ${plural(found, "task")}`,
+      danger: true,
+    }))
+  )
+    return null;
   await bulk("cancel", { group });
   return `Cancelled ${group}.`;
 }
@@ -107,12 +161,23 @@ async function cancel(group) {
 /** @param {string} group @param {GraphNode[]} nodes @param {Counts} counts */
 export function workflowActions(group, nodes, counts) {
   const failed = total(counts, FAILURES) > 0 || nodes.some(hasFailed);
-  return can("submit") && [
-    total(counts, [...WAITING, ...ACTIVE]) > 0 && button("Cancel the workflow", () => act(() => cancel(group)), { kind: "danger" }),
-    counts.cancelled > 0 && button(failed ? "Retry failed and cancelled" : "Retry the cancelled tasks",
-      () => act(() => retry(group, nodes, [...FAILURES, "cancelled"])), { icon: "retry" }),
-    failed && button("Retry the failed tasks", () => act(() => retry(group, nodes, FAILURES)), { icon: "retry", kind: "primary" }),
-  ];
+  return (
+    can("submit") && [
+      total(counts, [...WAITING, ...ACTIVE]) > 0 &&
+        button("Cancel the workflow", () => act(() => cancel(group)), { kind: "danger" }),
+      counts.cancelled > 0 &&
+        button(
+          failed ? "Retry failed and cancelled" : "Retry the cancelled tasks",
+          () => act(() => retry(group, nodes, [...FAILURES, "cancelled"])),
+          { icon: "retry" },
+        ),
+      failed &&
+        button("Retry the failed tasks", () => act(() => retry(group, nodes, FAILURES)), {
+          icon: "retry",
+          kind: "primary",
+        }),
+    ]
+  );
 }
 
 /** @param {Failure} failure */
@@ -121,25 +186,73 @@ function failureSection({ node, task, output }) {
   const state = task ? task.state : node.state;
   const detail = detailText(last.detail);
   const isIndex = task && task.id !== node.id;
-  return h("div.failure", { key: node.id },
-    h("div.failure-head", null, icon(state),
-      h("h2", null, h("a", { href: href.task(task ? task.id : node.id) }, h("bdi", null, task ? taskName(task) : nodeName(node))),
-        state === "quarantined" ? " was quarantined: " : ` ${state}: `, outcome(task || node).replace(/^./, (first) => first.toLowerCase()) || "some of its indices failed"),
-      h("span.hint", null, task && ago(task.finished_at), last.worker && ` on ${last.worker}`, last.attempt > 1 && `, attempt ${last.attempt}`,
-        isIndex && node.indices && [" · ", h("a.underlined", { href: href.tasks({ array: node.id, state: FAILURES.join() }) }, `${number(node.indices.failed || 0)} of ${number(node.indices.count)} indices failed`)])),
+  return h(
+    "div.failure",
+    { key: node.id },
+    h(
+      "div.failure-head",
+      null,
+      icon(state),
+      h(
+        "h2",
+        null,
+        h("a", { href: href.task(task ? task.id : node.id) }, h("bdi", null, task ? taskName(task) : nodeName(node))),
+        state === "quarantined" ? " was quarantined: " : ` ${state}: `,
+        outcome(task || node).replace(/^./, (first) => first.toLowerCase()) || "some of its indices failed",
+      ),
+      h(
+        "span.hint",
+        null,
+        task && ago(task.finished_at),
+        last.worker && ` on ${last.worker}`,
+        last.attempt > 1 && `, attempt ${last.attempt}`,
+        isIndex &&
+          node.indices && [
+            " · ",
+            h(
+              "a.underlined",
+              { href: href.tasks({ array: node.id, state: FAILURES.join() }) },
+              `${number(node.indices.failed || 0)} of ${number(node.indices.count)} indices failed`,
+            ),
+          ],
+      ),
+    ),
     detail && !(output && /last words: /.test(last.detail)) && h("p", null, capitalize(detail)),
-    output && h("pre.failure-output", null, output));
+    output ? h("pre.failure-output", null, output) : last.started_at && h("p.muted", null, "No output was recorded."),
+  );
 }
 
-/** @param {string} group @param {Awaited<ReturnType<ReturnType<typeof troubleLoader>>>} trouble @param {Counts} counts */
+/**
+ * @param {string} group @param {Awaited<ReturnType<ReturnType<typeof troubleLoader>>>} trouble @param {Counts} counts
+ */
 export function troubleNotices(group, { failures, failedCount, waiting }, counts) {
   const more = failedCount - failures.length;
   return [
-    failures.length > 0 && h("section.failures.tone-bad", { "aria-label": "Cause of the failure" }, failures.map(failureSection),
-      (more > 0 || counts.skipped > 0) && h("p.failure-footer", null,
-        more > 0 && [h("a", { href: href.tasks({ group, state: FAILURES.join(), retried: "no", indices: "no" }) }, `${plural(more, "more task")} failed`), ". "],
-        counts.skipped > 0 && `${plural(counts.skipped, "task was", "tasks were")} skipped.`)),
-    waiting && notice(STUCK.includes(waiting.why.why) ? "warn" : "wait",
-      h("a", { href: href.task(waiting.node.id) }, h("bdi", null, nodeName(waiting.node))), ` has not started: ${waiting.why.text}`),
+    failures.length > 0 &&
+      h(
+        "section.failures.tone-bad",
+        { "aria-label": "Cause of the failure" },
+        failures.map(failureSection),
+        (more > 0 || counts.skipped > 0) &&
+          h(
+            "p.failure-footer",
+            null,
+            more > 0 && [
+              h(
+                "a",
+                { href: href.tasks({ group, state: FAILURES.join(), retried: "no", indices: "no" }) },
+                `${plural(more, "more task")} failed`,
+              ),
+              ". ",
+            ],
+            counts.skipped > 0 && `${plural(counts.skipped, "task was", "tasks were")} skipped.`,
+          ),
+      ),
+    waiting &&
+      notice(
+        STUCK.includes(waiting.why.why) ? "warn" : "wait",
+        h("a", { href: href.task(waiting.node.id) }, h("bdi", null, nodeName(waiting.node))),
+        ` has not started: ${waiting.why.text}`,
+      ),
   ];
 }

@@ -19,22 +19,81 @@ const FILTERS = [
   { value: "failed", label: "Failed", states: FAILURES },
 ];
 
-/** The API has no filters for groups, so a filter reads a long page and applies to that. @param {import("../core/page.js").Page} page */
+/**
+ * The API has no filters for groups, so a filter reads a long page and applies to that.
+ * @param {import("../core/page.js").Page} page
+ */
 async function load(page) {
   const { search = "", after = "", state } = page.query;
   const filter = FILTERS.find(({ value }) => value === state) || FILTERS[0];
   const filtered = Boolean(search || filter.value);
   /** @type {{groups: Group[], next?: string}} */
   const response = await page.get("/groups", { order: "newest", after, limit: filtered ? SEARCHED : PAGE_SIZE });
-  const matches = response.groups.filter((group) => contains(group.name, search) && total(group.tasks, filter.states) > 0);
-  return { filter, filtered, after, groups: matches.slice(0, PAGE_SIZE), next: matches.length > PAGE_SIZE ? matches[PAGE_SIZE - 1].name : response.next };
+  const matches = response.groups.filter(
+    (group) => contains(group.name, search) && total(group.tasks, filter.states) > 0,
+  );
+  return {
+    filter,
+    filtered,
+    after,
+    groups: matches.slice(0, PAGE_SIZE),
+    next: matches.length > PAGE_SIZE ? matches[PAGE_SIZE - 1].name : response.next,
+  };
 }
 
 function noWorkflows() {
-  return h("section.card", null, can("submit")
-    ? emptyState("No workflows yet", "A workflow is a set of tasks with dependencies. Submit a workflow file, or try this example.",
-      copyable("echo 'tasks: {build: sleep 5, test: {run: date, after: build}}' | dtss submit -f -"))
-    : emptyState("No workflows yet", "A workflow is a set of tasks with dependencies. It appears here when someone submits it to a queue that you may read."));
+  return h(
+    "section.card",
+    null,
+    can("submit")
+      ? emptyState(
+          "No workflows yet",
+          "A workflow is a set of tasks with dependencies. Submit a workflow file, or try this example.",
+          copyable("echo 'tasks: {build: sleep 5, test: {run: date, after: build}}' | dtss submit -f -"),
+        )
+      : emptyState(
+          "No workflows yet",
+          "A workflow is a set of tasks with dependencies. It appears here when someone submits it to a queue that you may read.",
+        ),
+  );
+}
+
+/** @param {boolean} more */
+function noMatch(more) {
+  const advice = `None of these ${number(SEARCHED)} workflows matches. Change the filter, or go on to the older ones.`;
+  return h("p.card-note", null, more ? advice : "No workflow matches. Change or clear the filter.");
+}
+
+/** @param {Group[]} groups @param {(name: string) => string | null} submitted Null while the time is loading. */
+function list(groups, submitted) {
+  return table({
+    label: "Workflows",
+    rows: groups,
+    key: (group) => group.name,
+    columns: [
+      { title: "Workflow", class: "grow half", cell: (group) => nameLink(href.workflow(group.name), group.name) },
+      { title: "State", cell: (group) => overallBadge(group.tasks) },
+      {
+        title: "Tasks",
+        class: "grow half wide",
+        cell: (group) => [stateBar(group.tasks), h("span.bar-text", null, countsText(group.tasks))],
+      },
+      { title: "Submitted", class: "num", cell: ({ name }) => submitted(name) !== null && ago(submitted(name)) },
+    ],
+  });
+}
+
+/** @param {import("../core/page.js").Page} page @param {string} after @param {string} [next] */
+function pager(page, after, next) {
+  return (
+    (after || next) &&
+    h(
+      "div.card-footer.pager",
+      null,
+      after && h("a.button.small", { key: "newest", href: page.href({ after: "" }) }, "Newest"),
+      next && h("a.button.small", { key: "older", href: page.href({ after: next }) }, "Older"),
+    )
+  );
 }
 
 /** @param {import("../core/page.js").Page} page */
@@ -42,8 +101,13 @@ export default function workflows(page) {
   let typed = page.query.search || "";
   let timer = 0;
   /** @type {(name: string) => Promise<string>} */
-  const loadTime = (group) => page.get("/tasks", { group, order: "oldest", limit: 1 }).then(({ tasks }) => (tasks[0] ? tasks[0].created_at : ""));
-  const submitted = rowDetails(loadTime, () => false, () => view.redraw());
+  const loadTime = (group) =>
+    page.get("/tasks", { group, order: "oldest", limit: 1 }).then(({ tasks }) => (tasks[0] ? tasks[0].created_at : ""));
+  const submitted = rowDetails(
+    loadTime,
+    () => false,
+    () => view.redraw(),
+  );
 
   /** @param {string} text */
   const search = (text) => {
@@ -51,35 +115,32 @@ export default function workflows(page) {
     clearTimeout(timer);
     timer = window.setTimeout(() => page.signal.aborted || page.setQuery({ search: text, after: "" }), 200);
   };
-  page.events.addEventListener("query", () => { typed = page.query.search || ""; });
-
-  /** @param {Group[]} groups */
-  const list = (groups) => table({
-    label: "Workflows",
-    rows: groups,
-    key: (group) => group.name,
-    columns: [
-      { title: "Workflow", class: "grow half", cell: (group) => nameLink(href.workflow(group.name), group.name) },
-      { title: "State", cell: (group) => overallBadge(group.tasks) },
-      { title: "Tasks", class: "grow half wide", cell: (group) => [stateBar(group.tasks), h("span.bar-text", null, countsText(group.tasks))] },
-      { title: "Submitted", class: "num", cell: (group) => submitted.get(group.name) !== null && ago(submitted.get(group.name)) },
-    ],
+  page.events.addEventListener("query", () => {
+    typed = page.query.search || "";
   });
 
+  /** @type {{redraw: () => void}} */
   const view = page.live({
     load: () => load(page),
-    render: ({ filter, filtered, after, groups, next }) => [
-      pageHeader("Workflows"),
-      groups.length === 0 && !filtered && !after && !typed ? noWorkflows() : h("section.card", { key: "list", "aria-label": "Workflows" },
-        h("div.card-header", null,
-          tabs("State", FILTERS.map(({ value, label }) => ({ label, href: page.href({ state: value, after: "" }), current: value === filter.value }))),
-          searchBox("Filter workflows", typed, search)),
-        groups.length > 0 ? list(groups) : h("p.card-note", null,
-          next ? `None of these ${number(SEARCHED)} workflows matches. Change the filter, or go on to the older ones.` : "No workflow matches. Change or clear the filter."),
-        (after || next) && h("div.card-footer.pager", null,
-          after && h("a.button.small", { key: "newest", href: page.href({ after: "" }) }, "Newest"),
-          next && h("a.button.small", { key: "older", href: page.href({ after: next }) }, "Older"))),
-    ],
+    render(data) {
+      const { filter, filtered, after, groups } = data;
+      if (groups.length === 0 && !filtered && !after && !typed) return [pageHeader("Workflows"), noWorkflows()];
+      const states = FILTERS.map(({ value, label }) => ({
+        label,
+        href: page.href({ state: value, after: "" }),
+        current: value === filter.value,
+      }));
+      return [
+        pageHeader("Workflows"),
+        h(
+          "section.card",
+          { key: "list", "aria-label": "Workflows" },
+          h("div.card-header", null, tabs("State", states), searchBox("Filter workflows", typed, search)),
+          groups.length > 0 ? list(groups, submitted.get) : noMatch(Boolean(data.next)),
+          pager(page, after, data.next),
+        ),
+      ];
+    },
     after: ({ groups }) => submitted.fill(groups),
   });
 }

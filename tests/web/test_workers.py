@@ -1,0 +1,53 @@
+# SPDX-License-Identifier: MIT
+"""The list of workers, and the page of one."""
+from cluster import wait_for
+
+
+def worker(cluster):
+    return cluster.api("GET", "workers")["workers"][0]
+
+
+def test_load_resources_and_running_tasks(page, new_cluster):
+    cluster = new_cluster(agents=())
+    cluster.start_agent("big", "--resource", "gpu=2", "--resource", "cpu=8000", "--resource", "memory=4G")
+    page.open(cluster, "#/workers")
+    page.find("tbody tr", "0 of 4")
+    cluster.submit("sleep 600", name="train", resources={"gpu": 1, "cpu": 1500, "memory": 2 ** 30})
+    row = page.find("tbody tr", "train").text
+    assert all(text in row for text in ("Online", "1.5 of 8", "1 GiB of 4 GiB")), row
+    page.find("tbody tr", "1 of 4")
+    page.click("tbody a", "big")
+    page.find(".facts > div", "gpu\n1 of 2")
+    page.find("[aria-label='Running tasks'] tbody", "train")
+    page.open(cluster, "#/workers/nobody")
+    page.find(".empty", "Worker not found")
+
+
+def test_a_drain_lets_the_running_task_finish_and_can_be_undone(page, cluster):
+    first = cluster.submit(f"until test -e {cluster.dir}/go; do sleep 0.1; done")
+    cluster.wait_state(first, "running")
+    page.open(cluster, "#/workers")
+    page.click("button", "Drain")
+    page.find("dialog", "It is running 1 task")
+    page.click("dialog button", "Drain")
+    page.find(".badge", "Draining")
+    second = cluster.submit()
+    (cluster.dir / "go").touch()
+    cluster.wait_state(first, "succeeded")
+    page.find(".badge", "Drained")
+    assert cluster.api("GET", f"tasks/{second}")["state"] == "ready"
+    page.click("button", "Undo drain")
+    cluster.wait_state(second, "succeeded")
+    page.find(".badge", "Online")
+
+
+def test_a_cordon_can_be_undone_on_a_phone(page, cluster):
+    page.resize(360)
+    page.open(cluster, "#/workers")
+    page.click("tbody a", "a")
+    page.click(".page-header button", "Cordon")
+    page.click("dialog button", "Cordon")
+    page.find(".badge", "Cordoned")
+    assert worker(cluster)["cordoned"] and not worker(cluster)["draining"]
+    page.click("button", "Undo cordon")
+    wait_for(lambda: not worker(cluster)["cordoned"], "the end of the cordon")
