@@ -21,7 +21,7 @@
 static const struct option_def defs[] = {
 	{ "server", "URL",
 	  "connect to the scheduler at URL, to the leader among URL,URL, or to a shared store file such as ./jobs.db "
-	  "(default: $DTSS_URL, then the joined cluster, then " SERVER_DEFAULT ")" },
+	  "(default: $DTSS_URL, then the address saved by --join, then " SERVER_DEFAULT ")" },
 	{ "name", "NAME", "register under this worker name (default: the host name)" },
 	{ "tags", "TAG,TAG", "advertise tags that tasks can require (repeatable)" },
 	{ "queues", "QUEUE,QUEUE", "run only tasks from these queues (default: all; repeatable)" },
@@ -40,7 +40,7 @@ static const struct option_def defs[] = {
 	  "read a task's secret NAME from DIR/QUEUE/NAME or DIR/dtss.QUEUE.NAME (default: $CREDENTIALS_DIRECTORY)" },
 	{ "allow-root", NULL, "allow tasks to run as root" },
 	{ "token-file", "FILE", "read the bearer token from FILE (default: the token in $DTSS_TOKEN)" },
-	{ "join", "LINE", "join a cluster with the line that dtss cluster invite prints, and save the credentials" },
+	{ "join", "LINE", "join a cluster and save the credentials; LINE comes from dtss cluster invite" },
 	{ "ca", "FILE", "trust only the CA certificates in FILE (default: $DTSS_CA, then the system's CAs)" },
 	{ "client-cert", "FILE", "authenticate with the client certificate in FILE (default: $DTSS_CLIENT_CERT)" },
 	{ "client-key", "FILE", "read the client certificate's key from FILE (default: $DTSS_CLIENT_KEY)" },

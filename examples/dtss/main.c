@@ -186,6 +186,11 @@ static int check_option_pairs(const struct cli *cli)
 		return 0; /* The file or the stored schedule may have the other field. */
 	if (check_option_conflicts(cli->task) != 0)
 		return -1;
+	if (json_object_get(cli->task, "singleton") && !json_object_get(cli->task, "name") &&
+	    cli->command->run != command_schedule_add) {
+		say("--singleton needs a task name; add --name NAME");
+		return -1;
+	}
 	for (size_t i = 0; i < sizeof pairs / sizeof pairs[0]; i++) {
 		if (json_object_get(cli->task, pairs[i].field) && !json_object_get(cli->task, pairs[i].needs)) {
 			say("%s", pairs[i].message);

@@ -62,7 +62,7 @@ START_TEST(one_runs_at_a_time)
 		  "for i in 1 2 3; do dtss submit --name b --singleton --cwd . -- sh -c 'mkdir one && rmdir one'; done;"
 		  "dtss wait --name b; dtss submit --singleton -- true");
 	ck_assert_str_eq(run.out, "1\n2\n3\n");
-	ck_assert_ptr_nonnull(strstr(run.err, "singleton: expected a task with a name"));
+	ck_assert_ptr_nonnull(strstr(run.err, "--singleton needs a task name; add --name NAME"));
 	cli_shell(&c, &run,
 		  "dtss schedule add --cron '0 0 1 1 *' --name yearly --singleton -- true"); /* they have its name */
 	ck_assert_int_eq(run.status, 0);

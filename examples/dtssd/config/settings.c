@@ -37,10 +37,10 @@ const struct option_def settings_options[] = {
 	{ "token-file", "FILE",
 	  "require the bearer token in the first line of FILE; needed to listen on a "
 	  "non-loopback address" },
-	{ "tls-cert", "FILE", "serve HTTP and links over TLS, with the PEM certificate chain in FILE" },
+	{ "tls-cert", "FILE", "use TLS on the port, with the PEM certificate chain in FILE" },
 	{ "tls-key", "FILE", "read the certificate's private key from FILE" },
 	{ "tls-client-ca", "FILE",
-	  "accept a client certificate from a CA in FILE in place of the token that its common name names" },
+	  "accept client certificates signed by a CA in FILE; a certificate with the common name NAME acts as the token NAME" },
 	{ "open-loopback", NULL,
 	  "if no token is configured, accept all local users (default: only root and the user who runs "
 	  "dtssd, plus members of the Unix group dtss if dtssd runs with that group)" },
