@@ -410,8 +410,8 @@ static int many_check(struct dtss_node *n, struct node_request *r, struct dtss_m
 	else if (query->order != DTSS_ORDER_OLDEST)
 		node_answer_invalid(n, r, "order", "oldest");
 	else if (node_list_ids_check(n, r, query)) {
-		if (query->states ==
-		    0) /* Tasks that are named by ID are meant in any state that allows the operation. */
+		/* Tasks that are named by ID are meant in any state that allows the operation. */
+		if (query->states == 0)
 			query->states = verb->meant | (query->id_count > 0 ? verb->states : 0);
 		if (in->verb == DTSS_REQUEST_RETRY) /* what was is done already, and an array sees to its indices */
 			query->flags |= DTSS_FIND_NOT_RETRIED | (many_names_indices(query) ? 0 : DTSS_FIND_NO_INDICES);

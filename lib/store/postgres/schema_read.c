@@ -44,7 +44,8 @@ const char *const pg_schema_read[] = {
 	"END $fn$;\n",
 
 	/* One page of the history. One index drives the scan, and the other conditions filter it. The caller repeats those
-	 * that are only approximate here. A last row without a queue is the cursor of the next page. */
+	 * that are only approximate here. A last row without a queue is the cursor of the next page. If p_states has a single
+	 * bit, $13 is that state. */
 	"CREATE FUNCTION @.find(p_states bigint, p_causes bigint, p_queue text, p_name text, p_labels bigint[],\n"
 	"  p_label_name bytea, p_worker bytea, p_after_ns bigint, p_after bigint, p_end_ns bigint, p_newest bigint,\n"
 	"  p_limit bigint, p_records bigint, p_search text, p_key bytea)\n"
