@@ -13,8 +13,8 @@ import { detailText, groupBy } from "./parts.js";
 /** @typedef {import("../core/dom.js").Child} Child */
 /** @typedef {import("./worker_parts.js").Worker} Worker */
 /**
- * @typedef {{name: string, cause: string, state: string, count: number, task: number, finished_at: string, group?: string,
- *   exit_code?: number, signal?: number, detail?: string}} Failure
+ * @typedef {{name: string, cause: string, state: string, count: number, task: number, finished_at: string,
+ *   group?: string, exit_code?: number, signal?: number, detail?: string}} Failure
  */
 
 const FAILURES_SHOWN = 5;
@@ -26,7 +26,8 @@ const LONG_WAIT_MS = 15 * 60 * 1000;
 export const STUCK = ["no_workers", "no_tag", "no_tag_set", "not_online", "resource"];
 
 /**
- * @param {{key: string, tone: string, icon: string, title: Child, text: Child, code?: string, time?: Child, link?: [string, string]}} problem
+ * @param {{key: string, tone: string, icon: string, title: Child, text: Child, code?: string, time?: Child, link?:
+ * [string, string]}} problem
  */
 function item({ key, tone, icon: iconName, title, text, code, time, link }) {
   return h(
@@ -71,7 +72,8 @@ function failureItem(failure, complete, since) {
 }
 
 /**
- * Explains the oldest ready tasks. Tasks with the same requirements wait for the same reason, so one request covers them.
+ * Explains the oldest ready tasks. Tasks with the same requirements wait for the same reason, so one request covers
+ * them.
  * @param {Page} page
  */
 async function loadStuck(page) {

@@ -10,9 +10,10 @@ import { button } from "../core/widgets.js";
 import { countStates, countsText, overallState, stateMark, toggleButton } from "./parts.js";
 
 /**
- * @typedef {{name: string, cron?: string, signal?: string, tz?: string, paused: boolean, next?: string, runs: number, skips: number,
- *   last_task?: number, last_group?: string, skipped?: string, skipped_for?: string, task?: any, tasks?: any[], each?: string,
- *   overlap: string, missed: string, except?: string, begin?: string, end?: string, splay_ms?: number, created: string}} Schedule
+ * @typedef {{name: string, cron?: string, signal?: string, tz?: string, paused: boolean, next?: string,
+ *   runs: number, skips: number, last_task?: number, last_group?: string, skipped?: string, skipped_for?: string,
+ *   task?: any, tasks?: any[], each?: string, overlap: string, missed: string, except?: string, begin?: string,
+ *   end?: string, splay_ms?: number, created: string}} Schedule
  * @typedef {{slot: string, group?: string, tasks: import("./workflow_node.js").GraphNode[]}} Run
  */
 

@@ -5,9 +5,10 @@ import { FAILURES, capitalize, isFinished } from "../core/states.js";
 import { contains } from "./parts.js";
 
 /**
- * @typedef {{id: number, name?: string, state: string, cause?: string, after?: number[], after_when?: string[], after_group?: string,
- *   on_failure?: boolean, created_ms: number, started_ms?: number, finished_ms?: number, attempts?: number, retry_of?: number,
- *   indices?: {count: number, succeeded?: number, failed?: number}}} GraphNode
+ * @typedef {{id: number, name?: string, state: string, cause?: string, after?: number[], after_when?: string[],
+ *   after_group?: string, on_failure?: boolean, created_ms: number, started_ms?: number, finished_ms?: number,
+ *   attempts?: number, retry_of?: number, indices?: {count: number, succeeded?: number,
+ *   failed?: number}}} GraphNode
  */
 
 /** @param {GraphNode} node */

@@ -16,7 +16,8 @@ const IDLE_MIN_MS = 30000;
 const TICKS = [0, 0.25, 0.5, 0.75, 1];
 
 /**
- * A time axis from 0 to 1. A long period in which nothing ran is shortened, because a retry in the morning would otherwise
+ * A time axis from 0 to 1. A long period in which nothing ran is shortened, because a retry in the morning would
+ * otherwise
  * shrink the night's bars to nothing.
  * @param {GraphNode[]} started Sorted by start time.
  */
