@@ -26,8 +26,8 @@ const LONG_WAIT_MS = 15 * 60 * 1000;
 export const STUCK = ["no_workers", "no_tag", "no_tag_set", "not_online", "resource"];
 
 /**
- * @param {{key: string, tone: string, icon: string, title: Child, text: Child, code?: string, time?: Child, link?:
- * [string, string]}} problem
+ * @param {{key: string, tone: string, icon: string, title: Child, text: Child, code?: string, time?: Child,
+ *   link?: [string, string]}} problem
  */
 function item({ key, tone, icon: iconName, title, text, code, time, link }) {
   return h(

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Backfill: runs the scheduled times of a past period that have no task. The rules are those of `dtss schedule
-// backfill`.
+// Backfill: runs the scheduled times of a past period that have no task.
+// The rules are those of `dtss schedule backfill`.
 import { ApiError, get, post } from "../core/api.js";
 import { confirm } from "../core/dialog.js";
 import { element, h, patch } from "../core/dom.js";

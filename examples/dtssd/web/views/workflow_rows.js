@@ -17,8 +17,7 @@ const TICKS = [0, 0.25, 0.5, 0.75, 1];
 
 /**
  * A time axis from 0 to 1. A long period in which nothing ran is shortened, because a retry in the morning would
- * otherwise
- * shrink the night's bars to nothing.
+ * otherwise shrink the night's bars to nothing.
  * @param {GraphNode[]} started Sorted by start time.
  */
 function axis(started) {
