@@ -146,14 +146,23 @@ static int spec_check_owner(const struct dtss_task_spec *spec, struct dtss_probl
 			       SPEC_AT_MOST_BYTES(DTSS_OWNER_LEN_MAX));
 }
 
+static int spec_is_variable(const char *name)
+{
+	const char *c;
+
+	for (c = name; c != NULL && *c != '\0'; c++)
+		if (*c != '_' && (*c < 'A' || *c > 'Z') && (*c < 'a' || *c > 'z') &&
+		    (*c < '0' || *c > '9' || c == name))
+			return 0;
+	return c != name;
+}
+
 static int spec_check_secret(const struct dtss_task_spec *spec, size_t index, struct dtss_problem *ret)
 {
-	static const char allowed[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz_0123456789";
 	const char *name = spec->secrets[index];
 	size_t i;
 
-	if (name == NULL || name[0] == '\0' || name[strspn(name, allowed)] != '\0' ||
-	    (name[0] >= '0' && name[0] <= '9'))
+	if (!spec_is_variable(name))
 		return problem_say(ret, DTSS_E_INVALID, "secrets",
 				   "a variable name without a value (letters, digits and _, no digit first)", index);
 	if (strncmp(name, "DTSS_", 5) == 0)
