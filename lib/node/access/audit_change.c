@@ -4,7 +4,7 @@
 #include "node/node.h"
 
 /* The detail of schedule.change: the fields that differ, under their names in the HTTP API. Values may be confidential. */
-#define CHANGE_CAP (2 * DTSS_NAME_LEN_MAX) /* It is longer than a detail, so that truncation gets its mark. */
+#define CHANGE_CAP ((size_t)2 * DTSS_NAME_LEN_MAX) /* It is longer than a detail, so that truncation gets its mark. */
 
 static void change_note(char text[CHANGE_CAP], const char *field, int differs)
 {

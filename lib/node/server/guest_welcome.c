@@ -184,14 +184,14 @@ static int guest_enter(struct dtss_guest *guest, const struct link_hello *hello)
 	struct dtss_node *n = guest->node;
 
 	if (guest->principal != NULL && guest->principal->role == 0)
-		return guest_deny(guest, "principal", "a valid name and role");
+		return guest_deny(guest, "principal", "the client has no valid token");
 	if (n->sched == NULL)
 		return n->state == DTSS_NODE_FAILED ? n->error : DTSS_E_NOT_LEADER;
 	if (map_reserve(&n->guests.workers, &n->mem, 1) < 0)
 		return DTSS_E_NOMEM;
 	if (guest_is_confined(guest) && hello->again &&
 	    !access_has_name(guest->principal, hello->worker, strlen(hello->worker)))
-		return guest_deny(guest, "worker", "the name of the token");
+		return guest_deny(guest, "worker", "a worker must use the name of its token");
 	if (guest_is_confined(guest) && !hello->again)
 		guest_name(guest, guest->principal->name);
 	else if (!hello->again)

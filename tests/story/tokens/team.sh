@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-# shellcheck shell=sh disable=SC2016,SC2034,SC2154
+# shellcheck shell=sh disable=SC2016,SC2034,SC2094,SC2154
 # Usage: sh team.sh FUNCTION. team.c runs each function as a test of a team that shares a scheduler.
 
 # shellcheck source=/dev/null
@@ -92,12 +92,12 @@ an_admin_hands_a_schedule_over() {
 
 a_task_learns_that_its_owner_is_revoked_or_absent() {
 	# Without --token-file, the test's own user would be an admin.
-	echo 0123456789abcdef0123456789abcdef >admin
+	echo 0123456789abcdef0123456789abcdef >admin.token
 	crash
 	: >listening
-	background dtssd --store sqlite:jobs.db --listen "$address" --token-file admin >listening 2>>dtssd.log
+	background dtssd --store sqlite:jobs.db --listen "$address" --token-file admin.token >listening 2>>dtssd.log
 	eventually grep -q listening listening
-	DTSS_TOKEN=$(cat admin) && export DTSS_TOKEN
+	DTSS_TOKEN=$(cat admin.token) && export DTSS_TOKEN
 	ok dtss schedule add old --cron @yearly -- "$DTSS_BUILD/dtss" --url "$url" ls
 	token bob submitter && token w worker
 	background env -u DTSS_TOKEN dtss-agent --server "$url" --name w --token-file w --allow-root 2>>agent.log
@@ -126,9 +126,9 @@ def job(): pass
 job.submit()' "dtss://$address"
 	ok as olga submit -- true
 	same "$(dtss ls --columns queue | xargs)" "etl etl etl default"
-	echo '0 3 1 1 * true' >crontab
-	ok as alice schedule import crontab
-	ok as alice schedule import crontab
+	echo '0 3 1 1 * true' >jobs.cron
+	ok as alice schedule import jobs.cron
+	ok as alice schedule import jobs.cron
 	has out 'as it was'
 	ok as alice schedule add flow --cron @yearly -f flow.yaml
 	ok as olga schedule edit flow -f flow.yaml
@@ -213,8 +213,8 @@ a_trigger_without_a_watcher_is_reported() {
 		same "$(cat out)" f
 		ok dtss schedule rm f
 	done
-	echo '@reboot true' >crontab
-	ok as alice schedule import crontab
+	echo '@reboot true' >jobs.cron
+	ok as alice schedule import jobs.cron
 	has out 'warning: the trigger'
 }
 

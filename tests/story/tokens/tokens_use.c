@@ -224,9 +224,9 @@ START_TEST(outbox_rows_have_the_rights_of_a_submitter)
 	ck_assert_int_eq(dtssd_stop(&server, SIGTERM), 0);
 	shell(SQL "row ', \"queue\": \"other\"' && row", ""); /* These are read during the start. */
 	dtssd_again(&server, NULL);
-	shell(SQL "settle; sql 'SELECT task_id, substr(error, 20, 28) FROM dtss_outbox ORDER BY id'",
-	      "1 None\n2 None\nNone \"dtss:outbox\" may not run ta\nNone the request may name no othe\n"
-	      "None \"dtss:outbox\" may not use th\n3 None\n");
+	shell(SQL "settle; sql 'SELECT task_id, substr(error, 1, 47) FROM dtss_outbox ORDER BY id'",
+	      "1 None\n2 None\nNone permission denied: \"dtss:outbox\" may not run ta\nNone owner: expected none, because a row cannot choo\n"
+	      "None permission denied: \"dtss:outbox\" may not use th\n3 None\n");
 	shell("dtss ls --jsonl | grep -c '\"owner\": *\"dtss:outbox\"'", "2\n");
 }
 END_TEST

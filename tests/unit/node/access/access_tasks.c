@@ -143,7 +143,7 @@ START_TEST(a_retry_keeps_the_owner_and_needs_the_rights_of_a_submission)
 	id = finished_as(&as_alice, &spec);
 	rotated.user_count = 0;
 	assert_problem(ask_task_as(&rotated, DTSS_REQUEST_RETRY, id), DTSS_E_DENIED, "user",
-		       "may not run tasks as the user \"alice2\"; its token allows only alice");
+		       "may not run tasks as the user \"alice\"; its token allows none");
 	rotated.queue_count = 1;
 	assert_problem(ask_task_as(&rotated, DTSS_REQUEST_RETRY, id), DTSS_E_DENIED, "queue", "\"shared\"");
 	ck_assert_int_eq(ask_task_as(&as_operator, DTSS_REQUEST_RETRY, id), 0);

@@ -337,12 +337,12 @@ static void note_denial(void *ctx, const char *name, const char *address, const 
 	char *text = ctx;
 
 	(void)address;
-	(void)sprintf(text + strlen(text), "%s %.*s; ", name, (int)strcspn(reason, ":"), reason);
+	(void)sprintf(text + strlen(text), "%s %.*s; ", name, (int)strcspn(reason, ";"), reason);
 }
 
 START_TEST(denials_on_links_are_reported)
 {
-	char denials[256] = "";
+	char denials[512] = "";
 	const struct dtss_audit_config config = { sizeof config, .denied = note_denial, .ctx = denials };
 	const struct dtss_task_spec spec = spec_in("b");
 	struct dtss_guest *guest;
@@ -359,7 +359,9 @@ START_TEST(denials_on_links_are_reported)
 	link_hang_up(guest);
 	callers.way = CALLERS_IN_PROCESS; /* The server sees these responses itself. */
 	ck_assert_int_eq(ask_submit_as(&as_alice, &spec), DTSS_E_DENIED);
-	ck_assert_str_eq(denials, "alice queue; wb worker; wa name; ");
+	ck_assert_str_eq(denials, "alice permission denied: \"alice\" may not use the queue \"b\"; "
+				  "wb permission denied: a worker must use the name of its token; "
+				  "wa permission denied: \"wa\" may not act as the worker \"wb\"; ");
 	callers_close();
 }
 END_TEST
