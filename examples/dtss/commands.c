@@ -53,7 +53,7 @@ const struct command commands[] = {
 	  0, INT_MAX, command_task_verb },
 	{ "retry", "[ID]...",
 	  "Retry finished tasks as new tasks.\n"
-	  "Tasks that were skipped because of them run again too. Filters and --all select failed, expired and "
+	  "If a task's failure caused its dependents to be skipped, they are resubmitted too. Filters and --all select failed, expired and "
 	  "quarantined tasks, unless you give --state. If you select tasks by ID, the IDs of the new tasks are printed. Otherwise dtss prints only how many tasks it retried.",
 	  0, INT_MAX, command_task_verb },
 	{ "hold", "[ID]...",
@@ -99,7 +99,7 @@ const struct command commands[] = {
 	  0, 1, command_cluster_invite },
 	{ "token create", "NAME",
 	  "Create a token with a role, and print it.\n"
-	  "The token cannot be shown again. Once a token exists, all clients must use tokens. On the scheduler's machine, root and the user who runs the scheduler are exempt.",
+	  "The token cannot be shown again. Once a token exists, all clients must use tokens. dtss_security(7) lists the exceptions.",
 	  1, 1, command_token_create },
 	{ "token ls", "", "List the tokens and invitations with their roles and expiry times.", 0, 0,
 	  command_token_ls },
@@ -239,7 +239,7 @@ static const struct {
 	{ { "after", "EVENT", "print all events after event number EVENT, instead of the last ones" }, "events" },
 	{ { "json", NULL, "print each event as one line of JSON" }, "events" },
 	{ { "interval", "DURATION", "measure the rates and update the screen every DURATION (default: 2s)" }, "top" },
-	{ { "retried", NULL, "with --state, also select failed tasks that were already retried" }, "ls rm" },
+	{ { "retried", NULL, "include tasks that dtss retry has replaced; --state normally hides them" }, "ls rm" },
 	{ { "indices", NULL, "also list each index of an array as a separate task" }, "ls" },
 	{ { "all", NULL, "select all tasks that the command applies to" }, FILTER_VERBS },
 	{ { "dry-run", NULL, "report what would be affected, but change nothing" }, FILTER_VERBS },
@@ -297,7 +297,7 @@ static const struct {
 	{ { "key", "KEY", "idempotency key: a signal sent again with the same KEY is ignored" }, "signal" },
 	{ { "tz", "ZONE", "time zone of the jobs that have no CRON_TZ (default: local)" }, "schedule.import" },
 	{ { "read-only", NULL,
-	    "never let the scheduler write to the table (recommended). You must delete processed rows yourself; when you run this command again, it also prints the SQL that deletes them" },
+	    "never let the scheduler write to the table (recommended). You must then delete processed rows yourself. To get the SQL for that, rerun this command" },
 	  "outbox" },
 	{ { "list", NULL, "list the registered outboxes and their status" }, "outbox" },
 	{ { "remove", NULL, "stop taking tasks from FILE; the file is not changed" }, "outbox" },

@@ -84,14 +84,19 @@ static int word_take(struct problem *p, json_t *task, const struct json_field *f
 {
 	json_t *value = json_string(text);
 	struct json_reader r = { 0 };
+	const char *last;
 
 	if (value && word_find(field->words, value) >= 0)
 		return json_object_set_new(task, field->name, value) == 0 ?
 			       0 :
 			       problem_set(p, DTSS_E_NOMEM, "out of memory");
 	json_decref(value);
-	(void)word_refuse(&r, field->words->end - field->words->first == 2 ? "" : "one of: ", field->words);
-	return problem_set(p, DTSS_E_INVALID, "expected %s", r.problem.expected);
+	(void)word_refuse(&r, "", field->words);
+	last = strrchr(r.problem.expected, ',');
+	if (!last)
+		return problem_set(p, DTSS_E_INVALID, "expected %s", r.problem.expected);
+	return problem_set(p, DTSS_E_INVALID, "expected %.*s or%s", (int)(last - r.problem.expected),
+			   r.problem.expected, last + 1);
 }
 
 const struct json_kind kind_word = { word_read, word_write, word_describe, word_take };

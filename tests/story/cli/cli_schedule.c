@@ -218,7 +218,7 @@ static const struct {
 	{ "add --cron '0 25 * * *' -- true", "--cron: the hour must be 0 to 23, at \"25 * * *\"", 2 },
 	{ "add --cron '0 0 30 2 *' -- true", "this date never occurs", 2 },
 	{ "add --every soon -- true", "--every: expected a duration such as 90s or 2h", 2 },
-	{ "add --every 1h --missed never -- true", "--missed: expected one of: run_once, skip, run_all", 2 },
+	{ "add --every 1h --missed never -- true", "--missed: expected run_once, skip or run_all", 2 },
 	{ "add --every 1h --except today -- true", "except: expected dates such as 2026-12-24", 1 },
 	{ "add --every 1h --tz Europe/Berlim -- true", "(did you mean Europe/Berlin?)", 1 },
 	{ "add --every 1h -- taken", "a schedule with this name already exists", 1 },

@@ -68,7 +68,7 @@ END_TEST
 
 static const char *const mistakes[][2] = {
 	{ "create x", "missing --role" },
-	{ "create x --role boss", "--role: expected one of: admin, operator" },
+	{ "create x --role boss", "--role: expected admin, operator, submitter, reader or worker" },
 	{ "create x --role reader --expires 0", "--expires: expected a duration" },
 	{ "create 'a b' --role reader", "name: expected 1 to 255 printable" },
 	{ "create dtss:root --role admin", "does not start with \"dtss:\"" },
