@@ -46,7 +46,7 @@ prepare() {
 	END
 	cat >link <<-END
 		#!/bin/sh
-		exec ${CC:-cc} ${LDFLAGS:-} objects/*.o $build/private/libdtss.a ${libs:--lcurl -ljansson -lyaml} -lm -o dtss
+		exec ${CC:-cc} ${LDFLAGS:-} objects/*.o $build/private/libdtss-tls.a $build/private/libdtss.a ${libs:--lcurl -ljansson -lyaml} -lm -o dtss
 	END
 	chmod +x compile link
 	printf './compile %s\n' "${sources[@]}" >"$dir/commands.txt"

@@ -324,8 +324,8 @@ static const struct {
 	  "submit ls show wait why cancel retry hold release rm workers drain cordon uncordon stats cluster.status schedule.add schedule.edit schedule.ls "
 	  "schedule.show schedule.pause schedule.resume schedule.fire schedule.rm signal group.ls group.close token.create token.ls token.rotate token.revoke audit" },
 	{ { "url", "URL",
-	    "connect to the scheduler at URL, or to the leader among URL,URL,... (default: $DTSS_URL, then the one that "
-	    "dtss up started or dtss cluster init set up, then http://127.0.0.1:8080)" },
+	    "connect to the scheduler at URL, or to the leader among URL,URL,... (default: $DTSS_URL, then your own "
+	    "scheduler from 'dtss up' or 'dtss cluster init', then http://127.0.0.1:8080)" },
 	  "*" },
 	{ { "server", "URL", "same as --url" }, "*" },
 	{ { "path", "FILE", "use the store file FILE, or dtss://HOST:PORT, instead of --url (default: $DTSS_PATH)" },

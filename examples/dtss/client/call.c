@@ -216,7 +216,7 @@ static CURLcode call_wait(const struct cli *cli, struct call *call, struct probe
 	return CURLE_OUT_OF_MEMORY;
 }
 
-void call_perform(const struct cli *cli, struct call *call)
+static CURLcode call_attempt(const struct cli *cli, struct call *call)
 {
 	CURLcode result = CURLE_OUT_OF_MEMORY;
 	struct probe probe = { 0 };
@@ -228,6 +228,22 @@ void call_perform(const struct cli *cli, struct call *call)
 		probe_end(&probe, call->multi);
 		(void)curl_multi_remove_handle(call->multi, call->easy);
 	}
+	return result;
+}
+
+/*
+ * A handshake that fails for no known cause is repeated. A dtssd without TLS usually responds with an HTTP error, which
+ * shows the cause. But for about one handshake in ten, the random bytes make it close the connection without a response.
+ */
+void call_perform(const struct cli *cli, struct call *call)
+{
+	CURLcode result;
+	int attempts = 0;
+
+	do
+		result = call_attempt(cli, call);
+	while (result == CURLE_SSL_CONNECT_ERROR && !dtss_tls_cause((int)result, call->error) &&
+	       ++attempts < CALL_HANDSHAKES_MAX);
 	call_end(call, result);
 }
 

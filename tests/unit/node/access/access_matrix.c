@@ -62,6 +62,8 @@ static const struct row {
 	{ R(GROUP), 0,                    "YY YY YN YN DD DD YN YY" },
 	{ R(GROUP), 1 /* close */,        "YY YY YN DD DD DD YN YY" },
 	{ R(GROUPS), 0,                   "YY YY Y- Y- DD DD Y- YY" },
+	{ R(RECENT_GROUPS), 0,            "YY YY Y- Y- DD DD Y- YY" },
+	{ R(QUEUES), 0,                   "YY YY Y- Y- DD DD Y- YY" },
 	{ S(PUT),                         "YY YY YC DD DD DD YC YY" },
 	{ S(ADD),                         "YY YY YD DD DD DD YD YY" },
 	{ S(REMOVE),                      "YY YY YN DD DD DD YN YY" },
@@ -169,6 +171,8 @@ static int ask_request(const struct dtss_principal *p, const struct side *side, 
 		{ .type = R(UNCORDON), .u.worker = side->name },
 		{ .type = R(GROUP), .u.group = { side->name, row->variant } },
 		{ .type = R(GROUPS), .u.groups.limit = 100 },
+		{ .type = R(RECENT_GROUPS), .u.groups.limit = 100 },
+		{ .type = R(QUEUES), .u.queues.limit = 100 },
 		{ .type = R(TOKEN), .u.tokens = &tokens },
 		{ .type = R(AUDIT), .u.audit = &audit },
 	};
@@ -236,7 +240,10 @@ static int shows(const struct side *side, const struct row *row)
 	else if (row->type == R(WORKERS))
 		for (size_t i = 0; i < a->u.workers.count; i++)
 			found |= strcmp(a->u.workers.workers[i].name, side->name) == 0;
-	else if (row->type == R(GROUPS))
+	else if (row->type == R(QUEUES))
+		for (size_t i = 0; i < a->u.queues.count; i++)
+			found |= strcmp(a->u.queues.queues[i].name, side->queue) == 0;
+	else if (row->type == R(GROUPS) || row->type == R(RECENT_GROUPS))
 		for (size_t i = 0; i < a->u.groups.count; i++)
 			found |= strcmp(a->u.groups.groups[i].name, side->name) == 0;
 	else if (row->type == R(SCHEDULE) && row->variant == DTSS_SCHEDULE_LIST)
