@@ -83,7 +83,7 @@ static const struct option_group task_groups[] = {
 	{ "Calendar", "tz begin end except splay dst-gap dst-fold" },
 	{ "Catch-up and overlap", "missed missed-max missed-within overlap" },
 	{ "Tasks from a file", "file lines set" },
-	{ "Identification", "name key queue group label" },
+	{ "Identification", "name key queue group label owner" },
 	{ "Process environment", "cwd env secret no-env user no-input output-max" },
 	{ "Placement and resources", "on on-each tag cpus mem gpus resource priority" },
 	{ "Start conditions", "at in not-before after after-group on-failure await singleton hold" },
@@ -129,7 +129,7 @@ static const struct option_group store_groups[] = {
 
 static const struct option_group plain_groups[] = {
 	{ "Options",
-	  "role queue run-as expires since actor from to on tz system prune read-only list remove dry-run key set wait timeout dot json" },
+	  "role queue run-as expires overlap since actor action object owner mine from to on tz system prune read-only list remove dry-run key set wait timeout dot json" },
 	{ "Connection", CONNECTION },
 	{ NULL, NULL },
 };

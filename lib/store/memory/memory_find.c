@@ -150,10 +150,11 @@ static int memory_find_by_time(struct memory_store *m, struct memory_page *page)
 int memory_find(struct memory_store *m, const struct dtss_task_query *q, struct dtss_store_done *done)
 {
 	struct memory_page page = { .query = q, .brief = done->type == DTSS_STORE_ENDED };
-	int error;
+	int error = 0;
 
 	page.last = query_begin(q);
-	error = query_by_time(q) ? memory_find_by_time(m, &page) : memory_find_by_id(m, &page);
+	if (!query_unfinished_only(q))
+		error = query_by_time(q) ? memory_find_by_time(m, &page) : memory_find_by_id(m, &page);
 	if (page.brief) {
 		done->u.ended.tasks = m->ended;
 		done->u.ended.count = page.found;
