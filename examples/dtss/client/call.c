@@ -272,6 +272,8 @@ static void tell_rejection(const struct cli *cli, const char *error)
 	(void)snprintf(option, sizeof option, "%.*s", (int)len, error);
 	if (strcmp(option, "after_when") == 0)
 		option[strlen("after")] = '\0';
+	if (strcmp(option, "secrets") == 0 || strcmp(option, "tags") == 0 || strcmp(option, "labels") == 0)
+		option[len - 1] = '\0';
 	for (char *c = strchr(option, '_'); c; c = strchr(c, '_'))
 		*c = '-';
 	if (!cli->file && error[len] && json_object_get(cli->given, option))
