@@ -69,6 +69,7 @@ static const uint64_t regressions[] = {
 	173001, /* Arrays and their failed indices fill the scheduler. */
 	183844, /* A skipped final task runs again, and another task was skipped because of it. */
 	176317, /* A final task starts under a leader whose clock is ahead, and finishes under another. */
+	153100, /* An index is skipped after its dependency has already failed twice. */
 };
 
 START_TEST(a_seed_that_once_failed_passes)
