@@ -58,9 +58,12 @@ void dtss_assert_failed(const char *file, int line, const char *condition)
 
 int main(int argc, char **argv)
 {
-	int at = parse(argc, argv), status;
 	struct nearest near = { NULL, NULL, 0 };
+	int at, status;
 
+	if (argc > 1 && strncmp(argv[1], "--seed", strlen("--seed")) == 0)
+		return options_refuse("dtss-sim", "the command must come first, as in: dtss-sim run %s", argv[1]);
+	at = parse(argc, argv);
 	if (at < 0)
 		return options_status(at);
 	if (at >= argc)
