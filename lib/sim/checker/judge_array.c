@@ -73,13 +73,21 @@ static int array_index_wanted(const struct sim_judge *j, const struct judge_arra
 	return 0;
 }
 
-/* A continuation is as far as the array whose place it takes. Any other retry does what did not succeed. */
+/*
+ * A continuation is as far as the array whose place it takes. Any other retry does what did not succeed, or all indices of
+ * the original array if nothing is left.
+ */
 static void array_retried(struct sim *s, struct judge_array *a, const struct judge_array *old)
 {
 	const struct judge_array own = *a;
 	uint32_t rest = old->all & ~old->good;
+	uint64_t first = old->id;
 
-	if (a->all != (rest && !a->origin ? rest : old->all))
+	while (judge_task(s, first)->retry_of)
+		first = judge_task(s, first)->retry_of;
+	if (!rest && !a->origin && a->all != array_of(s, first)->all)
+		sim_violate(s, "S35", "the retry of a succeeded array does not cover all indices", a->id, a->all);
+	if ((rest || a->origin) && a->all != (a->origin ? old->all : rest))
 		sim_violate(s, "S35", "an array's retry does not cover its unsuccessful indices", a->id, a->all);
 	SOMETIMES(s, a->origin ? SIM_PROBE_ARRAY_REOPENED : SIM_PROBE_ARRAY_RETRIED);
 	if (!a->origin)

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
+#include <stdio.h>
 #include <string.h>
 #include "support/cli.h"
 
@@ -35,6 +36,51 @@ START_TEST(an_array_is_one_task_whose_indices_have_a_second_name)
 	ck_assert_ptr_nonnull(strstr(run.err, "dtss run: unknown option --array"));
 	cli_shell(&c, &run, "dtss rm 1; dtss ls --indices --columns id");
 	ck_assert_str_eq(run.out, "8\n12\n");
+	close_all();
+}
+END_TEST
+
+/* Ways to repair array 1, whose indices 2 and 3 have failed. */
+static const char *const repairs[] = {
+	"rm bad?; again",
+	"rm bad?; dtss retry --array 1; dtss wait 1",
+	"rm bad2; again; rm bad3; again",
+	"rm bad2; again; rm bad3; dtss retry \"$a[3]\"; dtss wait $a",
+	"rm bad2; dtss retry '1[2]'; dtss wait 1; rm bad3; a=$(latest); again",
+};
+
+static void repair_and(const char *repair, const char *then)
+{
+	char script[1024];
+
+	(void)snprintf(script, sizeof script,
+		       "latest() { dtss ls --columns id | sort -n | tail -n 1; }; "
+		       "again() { a=$(dtss retry $a) && dtss wait $a; }; "
+		       "rerun() { : >ran; again; echo $? $(sort ran); }; "
+		       "touch bad2 bad3; a=$(dtss submit --wait --array 1-3 -- sh -c "
+		       "'echo $DTSS_ARRAY_INDEX/$DTSS_ARRAY_COUNT >>ran; test ! -e bad$DTSS_ARRAY_INDEX'); "
+		       "{ %s; } >repair.out; a=$(latest); dtss wait $a && { %s; }",
+		       repair, then);
+	cli_shell(&c, &run, script);
+}
+
+START_TEST(the_retry_of_a_repaired_array_runs_all_indices)
+{
+	cluster_open_with_agent(&c);
+	/* The second rerun shows that an array which has all indices no longer needs the original. */
+	repair_and(repairs[_i], "rerun; dtss rm 1 >rm.out && rerun");
+	ck_assert_str_eq(run.out, "0 1/3 2/3 3/3\n0 1/3 2/3 3/3\n");
+	close_all();
+}
+END_TEST
+
+START_TEST(a_repaired_array_is_not_retried_without_its_original)
+{
+	cluster_open_with_agent(&c);
+	repair_and(repairs[_i],
+		   "dtss rm 1 >rm.out && rerun; dtss retry --state succeeded >bulk.out; echo $? $(cat ran)");
+	ck_assert_str_eq(run.out, "1\n1\n");
+	ck_assert_msg(strstr(run.err, "it has been removed; submit the array again"), "%s", run.err);
 	close_all();
 }
 END_TEST
@@ -160,6 +206,9 @@ Suite *suite_story_cli_array(void)
 
 	tcase_set_timeout(t, 60);
 	tcase_add_test(t, an_array_is_one_task_whose_indices_have_a_second_name);
+	tcase_add_loop_test(t, the_retry_of_a_repaired_array_runs_all_indices, 0, sizeof repairs / sizeof *repairs);
+	tcase_add_loop_test(t, a_repaired_array_is_not_retried_without_its_original, 0,
+			    sizeof repairs / sizeof *repairs);
 	tcase_add_test(t, a_group_waits_for_the_array_that_took_the_place_of_another);
 	tcase_add_test(t, each_index_of_one_follows_that_of_another_whoever_dies);
 	tcase_add_test(t, indices_find_the_results_of_what_their_array_waited_for);
