@@ -29,6 +29,8 @@ static const struct json_field failure_fields[] = {
 	{ LATEST("exit_code", outcome.exit_code), .kind = &kind_number, .min = INT32_MIN, .max = INT32_MAX },
 	{ LATEST("signal", outcome.signal), .kind = &kind_number },
 	{ LATEST("detail", outcome.detail), .kind = &kind_text, .about = "The agent's message about the last attempt" },
+	{ LATEST("indices", indices), .kind = &kind_indices, .of = &json_indices,
+	  .about = "Progress of a task array, whose cause dependency refers to its own indices" },
 };
 static const struct json_shape failure_shape = { JSON_SHAPE("Failure", failure_fields, struct failure), .tolerant = 1 };
 

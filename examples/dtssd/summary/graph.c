@@ -61,6 +61,17 @@ static const struct json_field graph_fields[] = {
 };
 const struct json_shape api_graph = { JSON_SHAPE("Graph", graph_fields, struct graph), .tolerant = 1 };
 
+/* The continuation of an array has no dependencies of its own, so it shows those of the array that it replaced. */
+static void inherit_edges(struct brief *retry, const struct brief *task)
+{
+	if (retry->indices.count == 0 || retry->after_count > 0 || retry->after_group)
+		return;
+	retry->after = task->after;
+	retry->after_when = task->after_when;
+	retry->after_count = task->after_count;
+	retry->after_group = task->after_group;
+}
+
 static void reply_graph(struct exchange *x, struct scan *scan)
 {
 	struct graph graph = { x->segment, (uint32_t)scan->complete, NULL, 0 };
@@ -77,8 +88,12 @@ static void reply_graph(struct exchange *x, struct scan *scan)
 		return;
 	}
 	for (const struct brief *task = scan->tasks; task < scan->tasks + scan->count; task++) {
-		if (scan_latest(scan, task->id) != task)
+		const struct brief *latest = scan_latest(scan, task->id);
+
+		if (latest != task) {
+			inherit_edges(&scan->tasks[latest - scan->tasks], task);
 			continue;
+		}
 		for (size_t i = 0; i < task->after_count; i++) {
 			const struct brief *dependency = scan_latest(scan, task->after[i]);
 

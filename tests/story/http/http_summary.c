@@ -293,6 +293,25 @@ static void submit_held(const char *group, int count)
 	free(body);
 }
 
+START_TEST(an_array_keeps_its_edges_and_counts_after_the_retry_of_an_index)
+{
+	begin(_i);
+	post(V2 "/tasks", "[{'name':'a','argv':['true'],'labels':{'group':'g'}},"
+			  "{'name':'b','argv':['false'],'after':['any:a'],'array':'0-2','labels':{'group':'g'}}]");
+	await(2, "failed");
+	post(V2 "/tasks/3/retry", "");
+	await(6, "failed");
+	get(V2 "/groups/g/graph", 200);
+	EXPECT("nodes", "id", "1 6");
+	EXPECT("nodes", "after", "- [1]");
+	EXPECT("nodes", "after_when", "- [any]");
+	get(V2 "/failures", 200);
+	EXPECT("failures", "task", "6");
+	ck_assert_int_eq(http_int(&reply, "failures.0.indices.failed"), 3);
+	end();
+}
+END_TEST
+
 START_TEST(a_large_graph_is_cut_and_says_so)
 {
 	begin(_i);
@@ -352,6 +371,7 @@ START_TEST(failures_are_grouped_by_name_and_cause)
 	EXPECT("failures", "count", "1 1 2 1");
 	EXPECT("failures", "task", "6 5 3 2");
 	EXPECT("failures", "exit_code", "- 1 3 -");
+	ck_assert_ptr_null(json_object_get(json_array_get(json_object_get(reply.json, "failures"), 1), "indices"));
 	ck_assert_str_eq(http_text(&reply, "failures.3.cause"), "signal");
 	ck_assert_pstr_ne(strstr(http_text(&reply, "failures.2.detail"), "no table"), NULL);
 	ck_assert_int_eq(http_int(&reply, "count"), 5);
@@ -491,6 +511,7 @@ Suite *suite_story_http_summary(void)
 	tcase_add_test(tc, dependents_are_found_after_an_older_release_has_led);
 	tcase_add_loop_test(tc, a_bulk_request_changes_only_the_selection, 0, stores);
 	tcase_add_loop_test(tc, a_graph_follows_retries_and_folds_arrays, 0, stores);
+	tcase_add_loop_test(tc, an_array_keeps_its_edges_and_counts_after_the_retry_of_an_index, 0, stores);
 	tcase_add_loop_test(tc, a_large_graph_is_cut_and_says_so, 0, 1);
 	tcase_add_loop_test(tc, groups_are_listed_by_their_latest_activity, 0, stores);
 	tcase_add_loop_test(tc, failures_are_grouped_by_name_and_cause, 0, stores);

@@ -228,8 +228,9 @@ static const char *const but[] = { "GET /readyz 503",
 				   "AuditEntry.task", /* these three: see story/audit */
 				   "AuditGap.log",
 				   "AuditGap.until",
-				   "Step.name", /* these nine: see story/http_summary */
+				   "Step.name", /* these ten: see story/http_summary */
 				   "Step.bytes",
+				   "Failure.indices",
 				   "GraphNode.after",
 				   "GraphNode.after_when",
 				   "GraphNode.after_group",
