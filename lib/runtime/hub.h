@@ -129,7 +129,7 @@ int hub_finish(struct hub *hub, uint64_t task, uint64_t fence, const char *text,
 int hub_fail(struct hub *hub, uint64_t task, uint64_t fence, const struct dtss_outcome *outcome, const char *text,
 	     size_t len);
 int hub_grace_ms(struct hub *hub);                 /* how long an attempt may take to stop */
-int hub_stopping(struct hub *hub, uint64_t fence); /* as dtss_node_stopping() */
+int hub_stopping(struct hub *hub, uint64_t fence); /* as dtss_node_stopping(), but 2 after a timeout */
 /* Restricts the worker and its lists to these queues, from the next change of its tags. Returns the tags that this takes. */
 int hub_queues(struct hub *hub, const char *const *queues, size_t count);
 /* Before the worker has had slots: returns 1 if the scheduler accepts it, 0 if that is not known yet, or an error. */

@@ -139,6 +139,8 @@ int hub_stopping(struct hub *h, uint64_t fence)
 	if (hub_enter(h) < 0)
 		return DTSS_E_CLOSED;
 	rc = dtss_node_stopping(h->node, fence);
+	if (rc == 1 && node_local_timed_out(h->node, fence))
+		rc = 2;
 	pthread_mutex_unlock(&h->lock);
 	return rc;
 }

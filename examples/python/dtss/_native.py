@@ -308,6 +308,9 @@ class Hub:
     def stopping(self, work: Work) -> bool:
         return int(_lib.hub_stopping(self._hub, work.fence)) != 0
 
+    def timed_out(self, work: Work) -> bool:
+        return int(_lib.hub_stopping(self._hub, work.fence)) == 2
+
     def grace_ms(self) -> int:
         return _ok(_lib.hub_grace_ms(self._hub))
 

@@ -254,16 +254,16 @@ class ProcessRunner:
         if self.process is not None and self.process.has_exited():
             self.close()
         process = self.process = self.process or Process(self.worker)
-        self.lines, start = [], time.monotonic()
+        self.lines = []
         with suppress(OSError):  # A dead child is noticed below.
             process.channel.send(work)
-        check_at = start + POLL_MS / 1000
+        check_at = time.monotonic() + POLL_MS / 1000
         try:
             while (outcome := self._relay(process, work)) is None:
                 if time.monotonic() >= check_at:
                     check_at = time.monotonic() + POLL_MS / 1000
                     if self.worker.stopping(work):
-                        return self._stop(process, work, time.monotonic() - start)
+                        return self._stop(process, work)
         except (EOFError, OSError):
             return self._died(process, work)
         return outcome
@@ -287,10 +287,10 @@ class ProcessRunner:
             with _forking:
                 log.warning("%s", self.lines[-1])
 
-    def _stop(self, process: Process, work: Work, elapsed: float) -> Outcome:
+    def _stop(self, process: Process, work: Work) -> Outcome:
         """The outcome is reported only after the process group is gone, so that attempts never overlap."""
         grace, timeout = min(GRACE_S, self.worker.hub.grace_ms() / 1000), work.timeout_ms / 1000
-        timed_out = 0 < timeout <= elapsed + POLL_MS / 1000
+        timed_out = self.worker.hub.timed_out(work)
         reason = f"timed out after {timeout:g} s" if timed_out else "was cancelled or lost its lease"
         process.stop[0] = 1
         process.send_signal(signal.SIGTERM)

@@ -88,7 +88,7 @@ static void node_local_start(struct dtss_node *n, struct dtss_time now, const st
 		node_local_end(n, now, start->fence, DTSS_CAUSE_RELEASED); /* it is not the task's fault */
 }
 
-static void node_local_stop(struct dtss_node *n, struct dtss_time now, uint64_t fence)
+static void node_local_stop(struct dtss_node *n, struct dtss_time now, uint64_t fence, uint32_t cause)
 {
 	struct node_taken *taken = node_taken_find(n, fence);
 
@@ -97,6 +97,7 @@ static void node_local_stop(struct dtss_node *n, struct dtss_time now, uint64_t 
 			node_taken_free(n, taken);
 		node_local_end(n, now, fence, DTSS_CAUSE_CANCEL);
 	} else if (taken->state == NODE_TAKEN_GIVEN) {
+		taken->timed_out |= cause == DTSS_CAUSE_TIMEOUT;
 		node_taken_stop(n, taken);
 	}
 }
@@ -141,7 +142,7 @@ static int node_local_actions(struct dtss_node *n, struct dtss_time now)
 			node_local_start(n, now, &action.u.start);
 			break;
 		case DTSS_AGENT_STOP:
-			node_local_stop(n, now, action.u.stop.fence);
+			node_local_stop(n, now, action.u.stop.fence, action.u.stop.cause);
 			break;
 		case DTSS_AGENT_SEND: /* what is lost is said again by the next */
 			node_local_send(n, now, action.u.message);

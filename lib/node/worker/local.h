@@ -27,6 +27,7 @@ struct node_taken {
 	uint32_t attempt;
 	uint32_t state;  /* enum node_taken_state */
 	uint32_t stop;   /* enum node_stop */
+	int timed_out;   /* 1: the stop is due to the task's timeout. */
 	int stop_polled; /* 1: dtss_node_stopping() has told the program to stop. */
 	int32_t result;
 	uint32_t cause; /* as it was reported */
