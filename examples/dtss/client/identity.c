@@ -49,8 +49,11 @@ void identity_check(const char *line, size_t len)
 		memcpy(known, line + PREFIX_LEN, DIGITS);
 	if (memcmp(known, line + PREFIX_LEN, DIGITS) == 0)
 		return;
-	say("the store at %s was restored or replaced while this command was running, so the outcome of its tasks "
-	    "is unknown; check with dtss ls",
-	    command->url);
+	say("the store at %s was restored or replaced while this command was running. %s", command->url,
+	    command->command->run == command_events ?
+		    "Earlier event numbers are no longer valid; run the command again" :
+	    command->command->run == command_top ?
+		    "Run the command again" :
+		    "Task IDs may now refer to other tasks; check your tasks with dtss ls");
 	exit(command->command->run == command_run ? CLI_NOT_RUN : CLI_FAILED);
 }

@@ -11,7 +11,7 @@ static const struct {
 } phrases[] = {
 	{ "attempt", "stopped" },
 	{ "lead", "became the leader" },
-	{ "leave", "shut down, or stopped waiting for its agents after a restart" },
+	{ "leave", "planned downtime began or ended" },
 	{ "blamed", "still skipped, because of another failed dependency" },
 	{ "removed", "removed" },
 	{ "heard", "received its signal" },

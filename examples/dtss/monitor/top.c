@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: MIT */
+#include <poll.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
+#include <termios.h>
 #include <time.h>
 #include <unistd.h>
 #include "common/units.h"
@@ -12,7 +15,7 @@
 #include "dtss/tasks/filter.h"
 #include "dtss/tasks/view.h"
 
-/* dtss top. It changes no mode of the terminal, so nothing has to be restored when a signal ends it. */
+/* dtss top. It changes the mode of the terminal only while it waits between two screens. */
 #define NUMBER_MAX 24
 #define FIXED_LINES 10 /* all lines but the rows of the two tables, and the line of the cursor */
 #define ROWS_MIN 2
@@ -85,7 +88,8 @@ static void print_summary(const struct top *t)
 
 	if (localtime_r(&now, &local))
 		(void)strftime(clock, sizeof clock, "%H:%M:%S", &local);
-	output_printf(stdout, "%s  %s%s\n", clock, t->cli->url, t->cli->terminal ? "  (press Ctrl-C to quit)" : "");
+	output_printf(stdout, "%s  %s%s\n", clock, t->cli->url,
+		      t->cli->terminal ? "  (press q or Ctrl-C to quit)" : "");
 	printf("Tasks: %lld ready, %lld running, %lld waiting\n", (long long)sum(live, "ready"),
 	       (long long)sum(live, RUNNING), (long long)sum(live, WAITING));
 	if (t->earlier)
@@ -197,6 +201,59 @@ static void print_report(const struct top *t)
 		puts("No worker is registered; start one with dtss-agent.");
 }
 
+/* ---- the keyboard ---- */
+
+static struct termios usual_mode;
+
+/* The signal has its default action again when this runs. */
+static void restore_and_raise(int number)
+{
+	(void)tcsetattr(STDIN_FILENO, TCSANOW, &usual_mode);
+	(void)raise(number);
+}
+
+/* Returns 1 if the user pressed q or the terminal is gone, or 0 after the time or a signal. */
+static int read_keys(int64_t ms)
+{
+	const int64_t end_ms = (int64_t)(dtss_now().mono_ns / 1000000) + ms;
+	struct pollfd input = { .fd = STDIN_FILENO, .events = POLLIN };
+	char key;
+
+	for (; ms > 0 && poll(&input, 1, (int)ms) > 0; ms = end_ms - (int64_t)(dtss_now().mono_ns / 1000000))
+		if (read(STDIN_FILENO, &key, 1) != 1 || key == 'q')
+			return 1;
+	return 0;
+}
+
+/* Waits for one interval. Returns 1 if the user wants to quit. */
+static int wait_or_quit(const struct cli *cli, int64_t ms)
+{
+	static const int signals[] = { SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGTSTP };
+	const struct sigaction restore = { .sa_handler = restore_and_raise, .sa_flags = (int)SA_RESETHAND };
+	struct sigaction before[sizeof signals / sizeof signals[0]];
+	struct termios mode;
+	int quit;
+
+	if (!cli->terminal || tcgetpgrp(STDIN_FILENO) != getpgrp() || tcgetattr(STDIN_FILENO, &usual_mode) != 0) {
+		(void)nanosleep(&(struct timespec){ ms / 1000, ms % 1000 * 1000000 }, NULL);
+		return 0;
+	}
+	for (size_t i = 0; i < sizeof signals / sizeof signals[0]; i++)
+		if (sigaction(signals[i], NULL, &before[i]) == 0 && before[i].sa_handler != SIG_IGN)
+			(void)sigaction(signals[i], &restore, NULL);
+	mode = usual_mode;
+	mode.c_lflag &= ~(tcflag_t)(ICANON | ECHO);
+	mode.c_cc[VMIN] = 1;
+	mode.c_cc[VTIME] = 0;
+	(void)tcsetattr(STDIN_FILENO, TCSANOW, &mode);
+	quit = read_keys(ms);
+	if (tcgetpgrp(STDIN_FILENO) == getpgrp()) /* After Ctrl-Z and bg, the terminal belongs to the shell. */
+		(void)tcsetattr(STDIN_FILENO, TCSANOW, &usual_mode);
+	for (size_t i = 0; i < sizeof signals / sizeof signals[0]; i++)
+		(void)sigaction(signals[i], &before[i], NULL);
+	return quit;
+}
+
 int command_top(struct cli *cli)
 {
 	static char buffer[TOP_SCREEN_BYTES]; /* One write for each screen avoids flicker. */
@@ -215,7 +272,8 @@ int command_top(struct cli *cli)
 			print_report(&t);
 		if (fflush(stdout) != 0 || (!cli->terminal && t.earlier))
 			break; /* main() reports write errors. */
-		(void)nanosleep(&(struct timespec){ ms / 1000, ms % 1000 * 1000000 }, NULL);
+		if (wait_or_quit(cli, ms))
+			break;
 	}
 	json_decref(t.stats);
 	json_decref(t.earlier);

@@ -11,7 +11,6 @@
 #include "common/rfc3339.h"
 #include "common/utf8.h"
 #include "common/words.h"
-#include "dtss/tasks/indices.h"
 #include "dtss/run/needs.h"
 
 const char *task_text(const json_t *object, const char *name)
@@ -98,6 +97,20 @@ static int attempt_status(const json_t *attempt, char *sentence, size_t cap)
 	return signal > 0 ? CLI_SIGNAL + (int)signal : CLI_NOT_RUN;
 }
 
+/* "failed: 2 of 3 indices succeeded, 1 failed" */
+static void array_sentence(const char *state, const json_t *indices, char *sentence, size_t cap)
+{
+	static const char *const words[] = { "failed", "cancelled", "skipped" };
+	size_t len = (size_t)snprintf(sentence, cap, "%s: %lld of %lld indices succeeded", state,
+				      (long long)task_number(indices, "succeeded"),
+				      (long long)task_number(indices, "count"));
+
+	for (size_t i = 0; i < sizeof words / sizeof words[0] && len < cap; i++)
+		if (task_number(indices, words[i]) > 0)
+			len += (size_t)snprintf(sentence + len, cap - len, ", %lld %s",
+						(long long)task_number(indices, words[i]), words[i]);
+}
+
 int task_status(const json_t *task, char *sentence, size_t cap)
 {
 	const json_t *last = last_attempt(task);
@@ -114,8 +127,7 @@ int task_status(const json_t *task, char *sentence, size_t cap)
 		return CLI_NOT_RUN;
 	}
 	if (json_object_get(task, "indices")) {
-		snprintf(sentence, cap, "%s: ", state);
-		indices_far(task, sentence + strlen(sentence), cap - strlen(sentence));
+		array_sentence(state, json_object_get(task, "indices"), sentence, cap);
 		return CLI_NOT_RUN;
 	}
 	snprintf(sentence, cap, "%s%s%s", state, strcmp(cause, "cancel") == 0 || !cause[0] ? "" : ": ",

@@ -40,8 +40,8 @@ static void print_created(const struct cli *cli, const json_t *token, int first)
 		say("an earlier token was also named %s; the new one owns its tasks and schedules",
 		    task_text(token, "name"));
 	if (first)
-		say("this is the first token: clients now need one, except the scheduler's own user and root on its "
-		    "machine; see dtssd(8)");
+		say("this is the first token, so clients now need a token. On the scheduler's machine, root and the "
+		    "scheduler's user need one only if dtssd runs with --token-file; see dtss_security(7)");
 }
 
 /* The options have put the role and the limits into cli->task. */

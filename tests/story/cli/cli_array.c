@@ -25,7 +25,7 @@ START_TEST(an_array_is_one_task_whose_indices_have_a_second_name)
 		"dtss wait 1; dtss logs '1[5]'; dtss ls --columns id,state,name,indices; dtss ls --array 1 --columns id,state");
 	ck_assert_str_eq(run.out,
 			 "1\n5 of 3\n1\tfailed\teach\t3 of 3 ended, 1 failed\n3\tsucceeded\n5\tfailed\n7\tsucceeded\n");
-	ck_assert_str_eq(run.err, "dtss: task 1: failed: 3 of 3 ended, 1 failed\n");
+	ck_assert_str_eq(run.err, "dtss: task 1: failed: 2 of 3 indices succeeded, 1 failed\n");
 	cli_shell(&c, &run,
 		  "touch ok; dtss retry 1; dtss wait 8; dtss ls --array 8 --columns id,state; dtss logs '8[3]'; "
 		  "dtss why 8; dtss logs '1[4]'; dtss submit --array 3-1 -- true; dtss run --array 1 -- true");
@@ -116,7 +116,7 @@ START_TEST(each_index_of_one_follows_that_of_another_whoever_dies)
 	cli_shell(&c, &run, "dtss release 1; dtss wait 6; dtss ls --array 6 --columns state; dtss logs '6[3]'");
 	ck_assert_str_eq(run.out, "succeeded\nsucceeded\nskipped\nsucceeded\n3\n");
 	ck_assert_str_eq(run.err,
-			 "dtss: task 6: failed: 4 of 4 ended, 1 skipped\n"
+			 "dtss: task 6: failed: 3 of 4 indices succeeded, 1 skipped\n"
 			 "dtss: array 6 has skipped indices; dtss why --array 6 --state skipped shows the reason\n");
 	cli_shell(&c, &run, "dtss why --array 6 --state skipped");
 	ck_assert_msg(strstr(run.out, "skipped") && strstr(run.out, "failed"), "%s", run.out);

@@ -60,7 +60,9 @@ START_TEST(a_task_is_removed_only_after_the_dependents_that_need_it)
 		strstr(run.err, "cannot remove the task: task 4 (held) needs task 1; wait until task 4 succeeds"));
 	restart();
 	expect("dtss release 4; dtss wait 4; dtss rm --state succeeded || echo refused", "1 task removed\nrefused\n");
-	ck_assert_ptr_nonnull(strstr(run.err, "task 3 (skipped) needs task 1 for a retry; remove task 3 first"));
+	ck_assert_ptr_nonnull(
+		strstr(run.err,
+		       "task 3 (skipped) depends on task 1 and could not be retried without it; remove task 3 first"));
 	expect("dtss rm 1 2 3 && dtss ls", "");
 	ck_assert_int_eq(run.status, 0);
 }
