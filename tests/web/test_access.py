@@ -47,6 +47,22 @@ def test_revocation_signs_an_open_page_out(page, new_cluster):
     page.find(".connection", "Live")
     cluster.dtss("token", "revoke", "ann")
     page.find("form.signin", "session has ended")
+    assert "store is restored" in page.text("form.signin")
+
+
+def test_an_error_does_not_outlast_the_session(page, new_cluster):
+    cluster = new_cluster(tokens=True)
+    page.allow("401|409")
+    failed = cluster.submit("exit 1")
+    cluster.wait_state(cluster.submit(after=[failed]), "skipped")
+    page.sign_in(cluster)
+    page.open(cluster, f"#/tasks/{failed}")
+    page.click(".page-header button", "Remove")
+    page.click("dialog button", "Remove task")
+    page.find(".toast", "could not be retried without it")
+    page.click("button", "Sign out")
+    page.find("form.signin")
+    assert not page.all(".toast")
 
 
 def test_two_schedulers_on_one_host_keep_their_sessions(page, new_cluster):

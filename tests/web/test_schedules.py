@@ -111,3 +111,25 @@ def test_a_long_backfill_can_be_stopped(page, new_cluster):
     page.click("dialog button", "Stop")
     message = page.find(".toast", "Start the backfill again to continue").text
     assert f"Started {cluster.api('GET', 'schedules/s')['runs']:,} run" in message
+
+
+def test_backfilled_runs_show_their_night_and_are_in_date_order(page, cluster):
+    add(cluster, "nightly", tasks=[{"name": "load", "argv": ["sh", "-c", "test $DTSS_SLOT != 2026-01-04T02:30:00Z"]},
+                                   {"name": "report", "argv": ["true"], "after": ["load"]}])
+    for start, end in (3, 5), (1, 3):
+        cluster.dtss("schedule", "backfill", "nightly", "--from", f"2026-01-0{start}", "--to", f"2026-01-0{end}")
+    open_in_zone(page, cluster, "#/schedules/nightly", "UTC")
+    page.find(".notice", "In the latest run, load failed")
+    assert [day.text for day in page.all(".run-grid thead th div")] == ["Jan 4", "Jan 3", "Jan 2", "Jan 1"]
+    page.click(".notice a", "See why")
+    page.find(".subtitle", "Scheduled for Jan 4, 2026, 02:30")
+    page.click(".tabs a", "Table")
+    page.find("tbody tr", "workflow nightly@1")
+    assert len(page.all("tbody tr", "nightly@")) == 1
+    page.open(cluster, "#/")
+    page.find(".problem", "scheduled for Jan 4, 2026, 02:30")
+    page.find("[aria-label='Recent workflows'] tbody", "scheduled for Jan 1, 2026, 02:30")
+    page.open(cluster, "#/tasks?search=night")
+    page.find(".empty a", "Open the schedule nightly")
+    page.click(".empty a", "Search the workflows")
+    page.wait(lambda: len(page.all("tbody tr", "scheduled for Jan")) == 4, "the four runs")

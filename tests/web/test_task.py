@@ -250,3 +250,30 @@ def test_submit_form_shows_the_schedulers_error_at_the_field(cluster, page):
     page.click("button", "Submit")
     page.find(".why h2", "Delayed; it starts in")
     assert [task["state"] for task in cluster.api("GET", "tasks")["tasks"]] == ["delayed"]
+
+
+def test_a_signal_can_be_sent_or_copied(cluster, page):
+    task = cluster.submit(awaits="data/ready")
+    page.open(cluster, f"#/tasks/{task}")
+    page.find(".why .copyable", "dtss signal data/ready")
+    page.click(".why button", "Send the signal")
+    page.click("dialog button", "Send the signal")
+    cluster.wait_state(task, "succeeded")
+
+
+def test_a_connection_error_goes_away_with_the_next_connection(cluster, page):
+    page.allow("ERR_")
+    page.open(cluster, f"#/tasks/{cluster.submit(hold=True)}")
+    page.find(".page-header button", "Release")
+    cluster.stop_scheduler()
+    page.click(".page-header button", "Release")
+    page.find(".toast", "did not respond")
+    cluster.start_scheduler()
+    page.find(".connection", "Live")
+    page.gone(".toast")
+
+
+def test_a_run_that_was_too_short_to_measure_is_not_shown_as_0ms(cluster, page):
+    page.open(cluster)
+    assert page.js("""return import('./ui/core/format.js').then(
+        ({elapsed}) => [elapsed(5000, 5000), elapsed(5000, 5020)].map(span => span.children[0]))""") == ["<1s", "20ms"]

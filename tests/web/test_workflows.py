@@ -106,7 +106,7 @@ def test_an_array_is_one_node_and_only_its_failed_index_runs_again(page, cluster
     script = f"cd {cluster.dir}; echo >>ran; test $DTSS_ARRAY_INDEX != 3 -o -e fixed || {{ echo bad shard; exit 2; }}"
     submit(cluster, "g", [("shards", script, {"array": "1-5"}), ("merge", "true", {"after": ["shards"]})])
     page.open(cluster, "#/workflows/g")
-    page.find(".graph-node.array", "Failed · 4 of 5, 1 failed")
+    page.find(".graph-node.array", "1 of 5 indices failed")
     assert len(page.all(".graph-node")) == 2
     page.find(".failures h2", "shards [3] failed")
     page.find(".failures pre", "bad shard")
@@ -192,3 +192,59 @@ def test_the_list_is_filtered_and_paged(page, cluster):
     page.type("input[type=search]", "ing-17")
     page.wait(lambda: [link.text for link in page.all("tbody a")] == ["waiting-17"], "one match")
     assert page.driver.current_url.endswith("search=ing-17")
+
+
+def test_a_failed_array_names_its_indices_even_after_one_was_retried(page, cluster):
+    script = f"test -e {cluster.dir}/fixed || {{ echo no file $DTSS_ARRAY_INDEX >&2; exit 4; }}"
+    submit(cluster, "g", [("extract", script, {"array": "1-3"})])
+    cluster.wait_state(1, "failed")
+    page.open(cluster)
+    page.find(".problem", "Indices 1, 2, 3 failed. Index 1: exited with status 4: no file 1")
+    (cluster.dir / "fixed").touch()
+    cluster.dtss("retry", "1[1]")
+    continuation = cluster.api("GET", "tasks/1")["retried_by"]
+    cluster.wait_state(continuation, "failed")
+    for route, selector in ("", ".problem"), ("workflows/g", ".failures"), (f"tasks/{continuation}", ".why"):
+        page.open(cluster, f"#/{route}")
+        text = page.find(selector, "Indices 2, 3 failed").text
+        assert "xited with status 4" in text and "no file 2" in text, text
+        assert "dependency not met" not in page.text("main").lower()
+    page.click("a", "List the indices")
+    page.find("tbody tr", "extract [3]")
+
+
+def test_a_task_runs_again_with_its_downstream_tasks_and_then_the_whole_workflow(page, cluster):
+    ran = cluster.dir / "ran"
+    group = cluster.dtss("submit", "-f", "-", input=f"""
+tasks:
+  prep: echo prep >>{ran}
+  merge: {{after: prep, run: sleep 0.3; echo merge >>{ran}}}
+  check: {{after: merge, run: echo check >>{ran}}}
+  load: {{after: check, run: echo load >>{ran}}}
+finally: echo finally >>{ran}
+""")
+    everything = ["prep", "merge", "check", "load", "finally"]
+    cluster.dtss("wait", group)
+    page.open(cluster, f"#/workflows/{group}")
+    page.click(".graph-node[title=merge]")
+    page.find("h1", "merge")
+    page.click(".page-header button", "Retry")
+    page.find("dialog", "Dependents that have already run do not run again. In a workflow, the final tasks run again.")
+    page.click("dialog button", "Go back")
+    page.click("button", "Run again with downstream tasks")
+    text = page.find("dialog", "dependencies: merge, check, load.").text
+    assert "do not run again: prep." in text and "final tasks run again" in text
+    page.click("dialog button", "Run 3 tasks again")
+    page.wait(lambda: ran.read_text().split() == everything + everything[1:], "the downstream tasks")
+    page.click("button", "Run the whole workflow again")
+    assert "do not run again" not in page.find("dialog", "prep, merge, check, load.").text
+    page.click("dialog button", "Run 4 tasks again")
+    page.wait(lambda: ran.read_text().split() == everything + everything[1:] + everything, "all tasks")
+
+
+def test_running_again_is_refused_while_a_downstream_task_is_unfinished(page, cluster):
+    submit(cluster, "g", [("a", "true", {}), ("b", "true", {"after": ["a"], "hold": True})])
+    page.open(cluster, "#/tasks/1")
+    page.click("button", "Run again with downstream tasks")
+    page.find(".toast", "have not finished: b.")
+    assert len(cluster.api("GET", "tasks")["tasks"]) == 2

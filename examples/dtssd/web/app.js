@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Starts the UI: signs in, draws the navigation and the connection banner, and hands over to the router.
 import { ApiError, failures, post } from "./core/api.js";
-import { act } from "./core/dialog.js";
+import { act, clearMessages } from "./core/dialog.js";
 import { byId, h, patch } from "./core/dom.js";
 import { clock } from "./core/format.js";
 import { icon } from "./core/icons.js";
@@ -14,6 +14,9 @@ import { nextTheme, theme, themeEvents } from "./core/theme.js";
 import { button, errorState, errorText } from "./core/widgets.js";
 
 const SECTIONS = ["", "tasks", "workflows", "schedules", "workers", "queues"];
+const SESSION_ENDED =
+  "Your session has ended. Sign in again. " +
+  "A session ends after 24 hours, when its token is no longer valid, or when the store is restored.";
 
 /** @type {"starting" | "signed-out" | "ready"} */
 let phase = "starting";
@@ -99,6 +102,7 @@ function connectionChanged() {
 function signIn(problem) {
   phase = "signed-out";
   follow(false);
+  clearMessages();
   closePage();
   drawSidebar();
   showSignIn(byId("main"), problem, start);
@@ -160,5 +164,5 @@ window.addEventListener("hashchange", navigate);
 document.addEventListener("keydown", shortcut);
 themeEvents.addEventListener("change", drawSidebar);
 updates.addEventListener("connection", connectionChanged);
-failures.addEventListener("unauthorized", () => phase === "ready" && signIn("Your session has ended. Sign in again."));
+failures.addEventListener("unauthorized", () => phase === "ready" && signIn(SESSION_ENDED));
 start();

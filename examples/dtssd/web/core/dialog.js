@@ -1,14 +1,18 @@
 // SPDX-License-Identifier: MIT
 // Dialogs and toasts. They live outside the page, so a live update cannot remove them.
+import { ApiError } from "./api.js";
 import { byId, element, h } from "./dom.js";
 import { icon } from "./icons.js";
-import { acted } from "./live.js";
+import { acted, connected, updates } from "./live.js";
 import { button, errorText } from "./widgets.js";
 
 /** @typedef {import("./dom.js").Child} Child */
 
 const TOAST_MS = 6000;
 const TOASTS_MAX = 3;
+
+/** Counts the sign-outs, so that an action that outlasts its session shows nothing. */
+let session = 0;
 
 /**
  * Asks for confirmation. Resolves to the values of the named inputs in `body`, or to null if the reader declines.
@@ -49,7 +53,7 @@ export function confirm({ title, body, action, danger = false }) {
 }
 
 /**
- * Shows a short message. An error stays until the reader dismisses it.
+ * Shows a short message. An error stays until the reader dismisses it or signs out.
  * @param {Child} message @param {"ok" | "bad"} [tone]
  */
 export function toast(message, tone = "ok") {
@@ -64,18 +68,32 @@ export function toast(message, tone = "ok") {
   toasts.append(node);
   if (toasts.children.length > TOASTS_MAX) toasts.children[0].remove();
   if (tone === "ok") setTimeout(() => node.remove(), TOAST_MS);
+  return node;
 }
+
+/** Removes all toasts and dialogs, because the next reader may not be allowed to see them. */
+export function clearMessages() {
+  session++;
+  byId("toasts").replaceChildren();
+  document.querySelectorAll("dialog").forEach((dialog) => dialog.close());
+}
+
+updates.addEventListener("connection", () => {
+  if (connected) document.querySelectorAll(".toast[data-unreachable]").forEach((node) => node.remove());
+});
 
 /**
  * Runs an action, shows the message that it returns or its error, and reloads the view.
  * @param {() => Promise<Child | void>} action
  */
 export async function act(action) {
+  const began = session;
   try {
     const message = await action();
-    if (message) toast(message);
+    if (message && began === session) toast(message);
   } catch (error) {
-    toast(errorText(error), "bad");
+    const unreachable = error instanceof ApiError && error.unreachable;
+    if (began === session) toast(errorText(error), "bad").toggleAttribute("data-unreachable", unreachable);
   }
   acted();
 }

@@ -8,6 +8,13 @@ const numbers = new Intl.NumberFormat("en");
 const CLOCK = /** @type {const} */ ({ hour: "2-digit", minute: "2-digit", second: "2-digit", hourCycle: "h23" });
 const today = new Intl.DateTimeFormat("en", CLOCK);
 const thisYear = new Intl.DateTimeFormat("en", { ...CLOCK, month: "short", day: "numeric" });
+const dayAndMinute = new Intl.DateTimeFormat("en", {
+  ...CLOCK,
+  second: undefined,
+  year: "numeric",
+  month: "short",
+  day: "numeric",
+});
 const complete = new Intl.DateTimeFormat("en", {
   ...CLOCK,
   year: "numeric",
@@ -54,6 +61,14 @@ export function duration(ms) {
   if (s < 3600) return `${Math.floor(s / 60)}m ${two(s % 60)}s`;
   if (s < 86400) return `${Math.floor(s / 3600)}h ${two((s / 60) % 60)}m`;
   return `${Math.floor(s / 86400)}d ${Math.floor(s / 3600) % 24}h`;
+}
+
+/**
+ * How long a task ran. A short task's start and end can reach the scheduler together, so 0 is not a measurement.
+ * @param {number} ms
+ */
+export function runTime(ms) {
+  return ms < 1 ? "<1s" : duration(ms);
 }
 
 /** @param {string | number} time */
@@ -117,6 +132,14 @@ export function at(time) {
 }
 
 /**
+ * "Dec 26, 2026, 01:30". A scheduled time always has its date, because the date identifies the run.
+ * @param {string} time
+ */
+export function dated(time) {
+  return h("time", { datetime: time, title: fullTime(time) }, dayAndMinute.format(new Date(time)));
+}
+
+/**
  * The time between two moments. Without an end, it keeps counting.
  * @param {Time} start @param {Time} [end]
  */
@@ -125,7 +148,7 @@ export function elapsed(start, end) {
   return h(
     "span.nowrap",
     { "data-since": end ? null : millis(start) },
-    duration((end ? millis(end) : Date.now()) - millis(start)),
+    end ? runTime(millis(end) - millis(start)) : duration(Date.now() - millis(start)),
   );
 }
 

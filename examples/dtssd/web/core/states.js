@@ -82,11 +82,24 @@ export function stateBadge(state) {
 
 /**
  * How a task or an attempt ended, such as "Exited with status 3".
- * @param {{cause?: string, exit_code?: number, signal?: number}} end
+ * @param {{state?: string, cause?: string, exit_code?: number, signal?: number}} end
  */
-export function outcome({ cause = "", exit_code: status, signal }) {
+export function outcome({ state, cause = "", exit_code: status, signal }) {
+  // Only an array fails with this cause. A task whose dependency is not met is skipped.
+  if (cause === "dependency" && state === "failed") return "Not all indices succeeded";
   if (cause === "exit" && status !== undefined) return `Exited with status ${status}`;
   if (cause === "signal" && signal)
     return `Killed by signal ${signal}${SIGNALS[signal] ? ` (SIG${SIGNALS[signal]})` : ""}`;
   return CAUSES[cause] || cause;
+}
+
+/**
+ * The scheduler's explanation of a task's state. It names a button where the scheduler names a command.
+ * @param {{text: string}} explanation
+ */
+export function explanationText({ text }) {
+  return text.replace(
+    /(drain|cordon)ed \(undo with dtss uncordon\)/g,
+    "$1ed (“Undo $1” on the Workers page puts it back in service)",
+  );
 }

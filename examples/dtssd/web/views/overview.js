@@ -9,7 +9,7 @@ import { ACTIVE, FAILURES, badge, capitalize } from "../core/states.js";
 import { card, emptyState, pageHeader, table } from "../core/widgets.js";
 import { attention } from "./overview_attention.js";
 import { activity } from "./overview_charts.js";
-import { countsText, listAll, nameLink, overallBadge, stateBar, total } from "./parts.js";
+import { countsText, listAll, nameLink, overallBadge, stateBar, total, twoLines, workflowTimes } from "./parts.js";
 import { firstWorker, isAvailable } from "./worker_parts.js";
 
 /** @typedef {import("./worker_parts.js").Worker} Worker */
@@ -54,7 +54,7 @@ function tiles(queues, workers) {
     "section.tiles",
     { "aria-label": "Counts" },
     tasks("Running", "busy", ACTIVE, "on a worker", "running"),
-    tasks("Ready", "wait", ["ready"], "waiting for a slot"),
+    tasks("Ready", "wait", ["ready"], "not yet on a worker"),
     tasks("Not ready", "wait", NOT_READY, "blocked, delayed, held"),
     tasks("Succeeded", "ok", ["succeeded"], "in the history"),
     tasks("Failed", "bad", FAILURES, "in the history"),
@@ -69,8 +69,8 @@ function tiles(queues, workers) {
   );
 }
 
-/** @param {{name: string, tasks: Counts}[]} groups */
-function recentWorkflows(groups) {
+/** @param {{name: string, tasks: Counts}[]} groups @param {ReturnType<typeof workflowTimes>} times */
+function recentWorkflows(groups, times) {
   return card(
     "Recent workflows",
     { flush: true, actions: groups.length > 0 && h("a", { href: "#/workflows" }, "All workflows") },
@@ -86,7 +86,11 @@ function recentWorkflows(groups) {
           rows: groups,
           key: (group) => group.name,
           columns: [
-            { title: "Workflow", class: "grow", cell: (group) => nameLink(href.workflow(group.name), group.name) },
+            {
+              title: "Workflow",
+              class: "grow",
+              cell: ({ name }) => twoLines(nameLink(href.workflow(name), name), times.scheduled(name)),
+            },
             {
               title: "Tasks",
               class: "wide",
@@ -156,6 +160,8 @@ function firstSteps(workers) {
 export default function overview(page) {
   const problems = attention(page, () => view.redraw());
   const charts = activity(page, () => view.redraw());
+  const times = workflowTimes(page, () => view.redraw());
+  /** @type {{redraw: () => void}} */
   const view = page.live({
     roundMs: 2000,
     async load() {
@@ -177,8 +183,12 @@ export default function overview(page) {
       principal.role === "submitter" &&
         h("p.hint", null, "The counts cover your queues, including the tasks of other owners."),
       queues.length > 0 && charts.render(series),
-      h("div.columns.top-aligned", { key: "lists" }, recentWorkflows(groups), members(cluster)),
+      h("div.columns.top-aligned", { key: "lists" }, recentWorkflows(groups, times), members(cluster)),
     ],
-    after: ({ queues, series }) => queues.length > 0 && charts.draw(series),
+    after({ queues, series, groups }) {
+      if (queues.length > 0) charts.draw(series);
+      times.fill(groups);
+      problems.fill();
+    },
   });
 }

@@ -2,12 +2,14 @@
 // The overview's list of problems: the cluster's own, failures, stuck tasks and unreachable workers.
 import { optional } from "../core/api.js";
 import { h } from "../core/dom.js";
-import { ago, millis, number, plural } from "../core/format.js";
+import { ago, dated, millis, number, plural } from "../core/format.js";
 import { icon } from "../core/icons.js";
 import { href, taskName } from "../core/links.js";
-import { FAILURES, capitalize, outcome } from "../core/states.js";
+import { FAILURES, capitalize, explanationText, outcome } from "../core/states.js";
 import { button, card, tabs } from "../core/widgets.js";
-import { detailText, groupBy } from "./parts.js";
+import { detailText, groupBy, rowDetails } from "./parts.js";
+import { failedIndicesText, loadFailedIndices } from "./task_indices.js";
+import { lastAttempt, slotOf } from "./task_model.js";
 
 /** @typedef {import("../core/page.js").Page} Page */
 /** @typedef {import("../core/dom.js").Child} Child */
@@ -44,8 +46,36 @@ function item({ key, tone, icon: iconName, title, text, code, time, link }) {
   );
 }
 
-/** @param {Failure} failure @param {boolean} complete @param {string} since */
-function failureItem(failure, complete, since) {
+/**
+ * Loads the facts that the list of failures lacks: the scheduled time, and the failed indices of an array.
+ * @param {Page} page @param {string} id
+ */
+async function loadParticulars(page, id) {
+  const task = await optional(page.get(`/tasks/${id}`));
+  return { slot: task ? slotOf(task) : "", indices: await loadFailedIndices(page, task) };
+}
+
+/**
+ * An array is explained by its first failed index.
+ * @param {Failure} failure @param {import("./task_indices.js").FailedIndices | null} indices
+ */
+function causeOf(failure, indices) {
+  if (!indices) return { text: outcome(failure), code: detailText(failure.detail) };
+  const [first] = indices.tasks;
+  const last = lastAttempt(first);
+  const cause = outcome(first).replace(/^./, (letter) => letter.toLowerCase());
+  return {
+    text: [failedIndicesText(indices), indices.count > 1 ? `. Index ${first.array}: ` : ": ", cause],
+    code: detailText(last && last.detail),
+  };
+}
+
+/**
+ * @param {Failure} failure @param {Awaited<ReturnType<typeof loadParticulars>> | null} particulars
+ * @param {boolean} complete @param {string} since
+ */
+function failureItem(failure, particulars, complete, since) {
+  const { slot, indices } = particulars || { slot: "", indices: null };
   const { name, cause, state, count, task, group } = failure;
   const all = href.tasks({ name, cause, state: FAILURES.join(), retried: "no", indices: "no", since });
   const verb = state === "quarantined" ? "was quarantined" : state;
@@ -63,9 +93,9 @@ function failureItem(failure, complete, since) {
       ` ${name || count === 1 ? verb : verb.replace("was", "were")}`,
       count > 1 && [" ", h("a", { href: all }, `${number(count)}${complete ? "" : "+"} times`)],
       group && [count > 1 ? ", last in " : " in ", h("a", { href: href.workflow(group) }, h("bdi", null, group))],
+      slot && [", scheduled for ", dated(slot)],
     ],
-    text: outcome(failure),
-    code: detailText(failure.detail),
+    ...causeOf(failure, indices),
     time: ago(failure.finished_at),
     link: group ? ["Open workflow", href.workflow(group)] : ["Open task", href.task(task)],
   });
@@ -135,7 +165,7 @@ function stuckItem({ why, tasks, more }) {
       others,
       why.why === "busy" ? " cannot get a slot" : " cannot start",
     ],
-    text: capitalize(why.text),
+    text: capitalize(explanationText(why)),
     time: ago(first.created_at),
     link: ["Open task", href.task(first.id)],
   });
@@ -228,7 +258,19 @@ function extent(shown, found, complete, since) {
 /** @param {Page} page @param {() => void} redraw */
 export function attention(page, redraw) {
   let expanded = false;
+  /** @type {Failure[]} */
+  let shown = [];
+  const particulars = rowDetails(
+    (id) => loadParticulars(page, id),
+    () => false,
+    redraw,
+  );
   return {
+    fill: () =>
+      particulars.fill(
+        shown.filter(({ group, cause }) => group || cause === "dependency").map(({ task }) => ({ name: String(task) })),
+      ),
+
     async load() {
       const since = page.query.failures === "7d" ? "7d" : "24h";
       const [response, stuck] = await Promise.all([page.get("/failures", { since }), loadStuck(page)]);
@@ -248,10 +290,10 @@ export function attention(page, redraw) {
       // A stream of ordinary failures must not push a failed workflow or a quarantined task out of sight.
       const rank = (/** @type {Failure} */ failure) => (failure.group ? 0 : failure.state === "quarantined" ? 1 : 2);
       const sorted = [...failures].sort((a, b) => rank(a) - rank(b));
-      const shown = sorted.slice(0, expanded ? FAILURES_MAX : FAILURES_SHOWN);
+      shown = sorted.slice(0, expanded ? FAILURES_MAX : FAILURES_SHOWN);
       const items = [
         ...clusterItems(cluster),
-        ...shown.map((failure) => failureItem(failure, complete, since)),
+        ...shown.map((failure) => failureItem(failure, particulars.get(String(failure.task)), complete, since)),
         ...stuck.map(stuckItem),
         workerItem(workers, "offline"),
         workerItem(workers, "suspicious"),
@@ -262,7 +304,7 @@ export function attention(page, redraw) {
         tone: "ok",
         icon: "succeeded",
         title: "Nothing needs attention",
-        text: `No failure of the last ${since === "7d" ? "7 days" : "24 hours"} is waiting for a retry`,
+        text: `No unresolved failures in the last ${since === "7d" ? "7 days" : "24 hours"}`,
       });
       const toggle = () => {
         expanded = !expanded;

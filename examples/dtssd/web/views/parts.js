@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: MIT
 // Building blocks of the overview, workflow, schedule, worker and queue views.
 import { h } from "../core/dom.js";
-import { number } from "../core/format.js";
+import { dated, number } from "../core/format.js";
 import { icon } from "../core/icons.js";
 import { ACTIVE, FAILURES, STATES, TONES, WAITING, badge, capitalize } from "../core/states.js";
 import { button } from "../core/widgets.js";
+import { slotOf } from "./task_model.js";
 
 /** @typedef {import("../core/page.js").Page} Page */
 /** @typedef {import("../core/dom.js").Child} Child */
@@ -244,6 +245,27 @@ export function rowDetails(load, isStale, redraw) {
       const names = new Set(shown.map((other) => other.name));
       for (const name of cache.keys()) if (cache.size > DETAILS_KEPT && !names.has(name)) cache.delete(name);
       busy = false;
+    },
+  };
+}
+
+/**
+ * Loads when each listed workflow was submitted and scheduled. Only its tasks have these times.
+ * @param {Page} page @param {() => void} redraw
+ */
+export function workflowTimes(page, redraw) {
+  /** @param {string} group @returns {Promise<{submitted: string, slot: string}>} */
+  const load = async (group) => {
+    const [first] = (await page.get("/tasks", { group, order: "oldest", limit: 1 })).tasks;
+    return { submitted: first ? first.created_at : "", slot: first ? slotOf(first) : "" };
+  };
+  const times = rowDetails(load, () => false, redraw);
+  return {
+    ...times,
+    /** @param {string} group */
+    scheduled(group) {
+      const found = times.get(group);
+      return found && found.slot && h("span.hint", null, " scheduled for ", dated(found.slot));
     },
   };
 }

@@ -12,6 +12,7 @@ import { countStates, countsText, groupBy, overallState, stateMark } from "./par
 import { backfill } from "./schedule_backfill.js";
 import {
   fireButton,
+  loadRuns,
   pauseButton,
   pausedBadge,
   runLink,
@@ -260,11 +261,8 @@ export default function scheduleView(page) {
   page.live({
     roundMs: 2000,
     async load() {
-      /** @type {[Schedule, {runs: Run[]}]} */
-      const [schedule, { runs }] = await Promise.all([
-        page.get(schedulePath(name)),
-        page.get(`${schedulePath(name)}/runs`, { limit: RUNS_SHOWN }),
-      ]);
+      /** @type {[Schedule, Run[]]} */
+      const [schedule, runs] = await Promise.all([page.get(schedulePath(name)), loadRuns(page, name, RUNS_SHOWN)]);
       return { schedule, runs, ...(await loadTimes(page, schedule)) };
     },
     render: ({ schedule, runs, description, times }) => [

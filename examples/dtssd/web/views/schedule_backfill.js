@@ -41,11 +41,15 @@ function askPeriod(schedule, period, problem) {
       h(
         "p",
         null,
-        "Run the scheduled times of a past period that have not run. You see their number before anything starts.",
+        "A backfill starts the runs that are missing in a past period. You see how many before any of them starts.",
       ),
       problem && notice("bad", problem),
       field("From", input("from"), `Times are in your time zone, ${Intl.DateTimeFormat().resolvedOptions().timeZone}.`),
-      field("Until", input("to"), "This time is not included. Without it, the period ends now."),
+      field(
+        "Until",
+        input("to"),
+        "Only runs scheduled before this time are started. Leave it empty to backfill until now.",
+      ),
     ],
   });
 }

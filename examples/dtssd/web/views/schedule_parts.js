@@ -3,7 +3,7 @@
 import { post } from "../core/api.js";
 import { act, confirm } from "../core/dialog.js";
 import { h } from "../core/dom.js";
-import { clock, plural } from "../core/format.js";
+import { clock, millis, plural } from "../core/format.js";
 import { href } from "../core/links.js";
 import { badge } from "../core/states.js";
 import { button } from "../core/widgets.js";
@@ -20,6 +20,16 @@ import { countStates, countsText, overallState, stateMark, toggleButton } from "
 /** @param {string} name */
 export function schedulePath(name) {
   return `/schedules/${encodeURIComponent(name)}`;
+}
+
+/**
+ * Loads the runs that were submitted last, and sorts them by scheduled time, latest first.
+ * @param {import("../core/page.js").Page} page @param {string} name @param {number} limit
+ */
+export async function loadRuns(page, name, limit) {
+  /** @type {{runs: Run[]}} */
+  const { runs } = await page.get(`${schedulePath(name)}/runs`, { limit });
+  return runs.sort((a, b) => millis(b.slot) - millis(a.slot));
 }
 
 /** @param {Schedule} schedule */

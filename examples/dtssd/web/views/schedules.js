@@ -8,7 +8,7 @@ import { can } from "../core/session.js";
 import { isFinished } from "../core/states.js";
 import { card, emptyState, notice, pageHeader, table } from "../core/widgets.js";
 import { listAll, nameFilter, nameLink, rowDetails, twoLines } from "./parts.js";
-import { fireButton, pauseButton, pausedBadge, runMark, schedulePath, signalText } from "./schedule_parts.js";
+import { fireButton, loadRuns, pauseButton, pausedBadge, runMark, signalText } from "./schedule_parts.js";
 
 /** @typedef {import("./schedule_parts.js").Schedule} Schedule */
 /**
@@ -106,7 +106,7 @@ export default function schedules(page) {
     const count = (latest.find((schedule) => schedule.name === name) || { runs: 0 }).runs;
     return {
       count,
-      runs: count === 0 ? [] : (await page.get(`${schedulePath(name)}/runs`, { limit: RUNS_SHOWN })).runs,
+      runs: count === 0 ? [] : await loadRuns(page, name, RUNS_SHOWN),
     };
   };
   const histories = rowDetails(loadHistory, isStale, () => view.redraw());

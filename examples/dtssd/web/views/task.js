@@ -2,11 +2,11 @@
 // The page of one task. It leads with the reason for the task's state.
 import { ApiError, optional, request } from "../core/api.js";
 import { h } from "../core/dom.js";
-import { ago } from "../core/format.js";
+import { ago, dated } from "../core/format.js";
 import { href, taskName } from "../core/links.js";
 import { FAILURES, isFinished, stateBadge } from "../core/states.js";
 import { notice, pageHeader } from "../core/widgets.js";
-import { OPERATIONS, taskButton } from "./task_actions.js";
+import { OPERATIONS, allows, taskButton } from "./task_actions.js";
 import {
   commandCard,
   dependenciesCard,
@@ -17,9 +17,10 @@ import {
   stepsCard,
   timelineCard,
 } from "./task_details.js";
-import { lastAttempt } from "./task_model.js";
+import { lastAttempt, slotOf } from "./task_model.js";
 import { outputCard } from "./task_output.js";
 import { diagnoser, whyPanel } from "./task_why.js";
+import { rerunButton } from "./workflow_rerun.js";
 
 /** @typedef {import("./task_model.js").Task} Task */
 /** @typedef {import("../core/page.js").Page} Page */
@@ -36,13 +37,17 @@ function header(page, task) {
     subtitle: [
       `Task ${task.id}`,
       group && [" in workflow ", h("a", { href: href.workflow(group) }, group)],
+      slotOf(task) && [", scheduled for ", dated(slotOf(task))],
       task.finished_at ? ", finished " : ", submitted ",
       ago(task.finished_at || task.created_at),
     ],
     // A retry of a skipped task would be skipped again. The explanation offers to retry the dependency instead.
     actions: Object.keys(OPERATIONS)
       .filter((name) => name !== "retry" || !task.culprit)
-      .map((name) => taskButton(name, task, page.signal, { kind: name === primary ? "primary" : "" })),
+      .map((name) => [
+        taskButton(name, task, page.signal, { kind: name === primary ? "primary" : "" }),
+        name === "retry" && group && !task.array_of && allows(name, task) && rerunButton(page, group, task.id),
+      ]),
   });
 }
 

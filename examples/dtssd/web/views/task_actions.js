@@ -16,6 +16,8 @@ import { button } from "../core/widgets.js";
  */
 
 const FINISHED = STATES.filter(isFinished);
+const ORDER =
+  "A retried task waits only for its direct dependencies. To keep the order of a chain, select every task in it.";
 
 /** @type {Record<string, Operation>} */
 export const OPERATIONS = {
@@ -25,7 +27,8 @@ export const OPERATIONS = {
     icon: "retry",
     states: FINISHED,
     effect:
-      "A retry runs the command again as a new task. Tasks that were skipped because of the old task run after it.",
+      "A retry runs the command again as a new task. Its skipped dependents then run too. " +
+      "Dependents that have already run do not run again. In a workflow, the final tasks run again.",
   },
   hold: {
     label: "Hold",
@@ -72,7 +75,12 @@ export function allows(name, task) {
 /** @param {string} name @param {Task} task @param {AbortSignal} signal Aborted if the reader has left the page. */
 async function applyToOne(name, task, signal) {
   const { label, past, effect, danger } = OPERATIONS[name];
-  const body = [h("p", null, h("strong", null, taskName(task))), h("p", null, effect)];
+  const inWorkflow = name === "retry" && task.labels && task.labels.group && !task.array_of;
+  const body = [
+    h("p", null, h("strong", null, taskName(task))),
+    h("p", null, effect),
+    inWorkflow && h("p", null, "To repeat the dependents too, go back and choose “Run again with downstream tasks”."),
+  ];
   const risky = danger || task.state === "succeeded";
   if (risky && !(await confirm({ title: `${label} task ${task.id}?`, body, action: `${label} task`, danger })))
     return null;
@@ -130,7 +138,11 @@ export async function applyToMany(name, query, { scope, report, signal }) {
     if (found === 0) return `There are no tasks to ${name}.`;
     report("");
     const tasks = plural(found, "task");
-    const body = [h("p", null, scope(found)), h("p", null, effect)];
+    const body = [
+      h("p", null, scope(found)),
+      h("p", null, effect),
+      name === "retry" && found > 1 && h("p", null, ORDER),
+    ];
     confirmed = Boolean(await confirm({ title: `${label} ${tasks}?`, body, action: `${label} ${tasks}`, danger }));
     if (!confirmed) return null;
     // Starting at the cursor of the count leaves out the tasks that were submitted while the dialog was open.

@@ -8,7 +8,7 @@ import { icon } from "../core/icons.js";
 import { href, shellQuote, taskLink } from "../core/links.js";
 import { FAILURES, TONES, capitalize, outcome, stateBadge } from "../core/states.js";
 import { card, facts } from "../core/widgets.js";
-import { hasFailed, splitDetail } from "./task_model.js";
+import { hasFailed, originOf, splitDetail } from "./task_model.js";
 
 /** @typedef {import("./task_model.js").Task} Task */
 /** @typedef {import("./task_model.js").Attempt} Attempt */
@@ -256,8 +256,10 @@ export function dependentsCard({ id }, { tasks, next }) {
 }
 
 /** @param {Task} task */
-export function indicesCard({ id, array, indices }) {
+export function indicesCard(task) {
+  const { array, indices } = task;
   if (!indices) return null;
+  const id = originOf(task);
   const ends = /** @type {const} */ (["succeeded", "failed", "cancelled", "skipped"]).filter(
     (state) => indices[state] > 0,
   );
@@ -287,7 +289,11 @@ export function indicesCard({ id, array, indices }) {
           ),
         ),
         unfinished > 0 && h("span.muted", null, `${number(unfinished)} unfinished`),
-        h("span.muted.truncate", null, `Range: ${array}`),
+        h(
+          "span.muted.truncate",
+          null,
+          `${task.retry_of && id === task.id ? "Indices in this retry" : "Indices"}: ${array}`,
+        ),
       ),
     ),
   );

@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: MIT
 // Loads one page of the task list. A search can take many requests, so its matches appear as they are found.
 import { ApiError } from "../core/api.js";
+import { contains, listAll } from "./parts.js";
 import { apiFilters } from "./task_filters.js";
 
 /** @typedef {import("./task_model.js").Task} Task */
 /** @typedef {{rows: Task[], after: string | number, began: number, requests: number}} Scan */
 
 const PAGE_SIZE = 50;
+const SCHEDULES_SUGGESTED = 3;
 /** After a search that took several requests, the next one waits this many times as long as that one took. */
 const REST_FACTOR = 10;
 
@@ -33,6 +35,18 @@ export class TaskList {
      */
     this.scan = null;
     this.restUntil = 0;
+    /**
+     * The schedules whose names match a search that found no task.
+     * @type {string[] | null}
+     */
+    this.schedules = null;
+  }
+
+  async suggestSchedules() {
+    const { search } = this.page.query;
+    if (!search || !this.complete || this.rows.length > 0 || this.schedules) return;
+    const names = (await listAll(this.page, "schedules")).items.map((schedule) => schedule.name);
+    this.schedules = names.filter((name) => contains(name, search)).slice(0, SCHEDULES_SUGGESTED);
   }
 
   /**

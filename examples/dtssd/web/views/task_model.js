@@ -40,9 +40,27 @@ export function hasFailed({ state, cause, exit_code: status }) {
 }
 
 /**
+ * The scheduled time of the task's run, or "".
+ * @param {Task} task
+ */
+export function slotOf({ labels: { schedule, slot } = {} }) {
+  return schedule && slot && !Number.isNaN(Date.parse(slot)) ? slot : "";
+}
+
+/**
+ * The ID under which an array's indices are listed. A continuation has no indices of its own.
+ * @param {Task} array
+ */
+export function originOf({ id, labels = {} }) {
+  return Number(labels["dtss:continues"]) || id;
+}
+
+/**
  * "7 of 10 indices succeeded, 1 failed"
  * @param {Indices} indices
  */
 export function progress({ count, succeeded, failed }) {
+  if (count === 1 && (succeeded || failed)) return `Its only index ${failed ? "failed" : "succeeded"}`;
+  if (succeeded === count || failed === count) return `All ${count} indices ${failed ? "failed" : "succeeded"}`;
   return `${succeeded || 0} of ${count} indices succeeded${failed ? `, ${failed} failed` : ""}`;
 }

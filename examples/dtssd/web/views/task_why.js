@@ -1,14 +1,26 @@
 // SPDX-License-Identifier: MIT
 // Explains why a task is not running or why it failed. The explanation follows dependencies to the root cause.
-import { optional } from "../core/api.js";
-import { copyable } from "../core/dialog.js";
+import { optional, post } from "../core/api.js";
+import { act, confirm, copyable } from "../core/dialog.js";
 import { h } from "../core/dom.js";
 import { ago, duration, elapsed, plural } from "../core/format.js";
 import { icon } from "../core/icons.js";
-import { href, taskLink, taskName } from "../core/links.js";
-import { ACTIVE, FAILURES, TONES, capitalize, isFinished, outcome, stateBadge } from "../core/states.js";
+import { href, shellQuote, taskLink, taskName } from "../core/links.js";
+import { can } from "../core/session.js";
+import {
+  ACTIVE,
+  FAILURES,
+  TONES,
+  capitalize,
+  explanationText,
+  isFinished,
+  outcome,
+  stateBadge,
+} from "../core/states.js";
+import { button } from "../core/widgets.js";
 import { taskButton } from "./task_actions.js";
 import { Painter, coloursReady } from "./task_ansi.js";
+import { failedIndicesText, loadFailedIndices } from "./task_indices.js";
 import { fromLineStart, readTail } from "./task_log.js";
 import { hasFailed, lastAttempt, progress, splitDetail } from "./task_model.js";
 
@@ -18,7 +30,8 @@ import { hasFailed, lastAttempt, progress, splitDetail } from "./task_model.js";
 /** @typedef {{why: string, text: string, subject?: string, waits_for?: number}} Explanation */
 /** @typedef {{stream: string, attempt: number, lines: Child}} Excerpt */
 /** @typedef {{task: Task, explanation: Explanation, excerpt: Excerpt | null}} Finding */
-/** @typedef {{own: Finding, root: Finding | null, via: number[]}} Diagnosis */
+/** @typedef {import("./task_indices.js").FailedIndices} FailedIndices */
+/** @typedef {{own: Finding, root: Finding | null, via: number[], indices: FailedIndices | null}} Diagnosis */
 
 const EXCERPT_BYTES = 4096;
 const EXCERPT_LINES = 10;
@@ -74,10 +87,6 @@ export function diagnoser(page) {
    */
   const chainOf = async ({ task, explanation }) => {
     if (task.culprit) return [task.culprit];
-    if (task.indices && task.indices.failed) {
-      const { tasks } = await page.get("/tasks", { array: task.id, state: FAILURES.join(), retried: "no", limit: 1 });
-      return tasks.map((/** @type {Task} */ index) => index.id);
-    }
     const chain = [];
     for (let id = explanation.waits_for; id && chain.length < CHAIN_MAX;) {
       chain.push(id);
@@ -90,10 +99,12 @@ export function diagnoser(page) {
 
   return /** @returns {Promise<Diagnosis>} */ async (/** @type {Task} */ task) => {
     const own = await examine(task);
-    const via = await chainOf(own);
+    const ownIndices = task.culprit ? null : await loadFailedIndices(page, task);
+    const via = ownIndices ? [] : await chainOf(own);
     const id = via.pop();
-    const root = id && (await optional(page.get(`/tasks/${id}`)));
-    return { own, root: root ? await examine(root) : null, via };
+    const root = ownIndices ? ownIndices.tasks[0] : id ? await optional(page.get(`/tasks/${id}`)) : null;
+    const indices = ownIndices || (await loadFailedIndices(page, root));
+    return { own, root: root ? await examine(root) : null, via, indices };
   };
 }
 
@@ -101,8 +112,8 @@ export function diagnoser(page) {
  * The scheduler's explanation as a sentence.
  * @param {Explanation} explanation
  */
-function sentence({ text }) {
-  return capitalize(text.replace(/^the task has ended: /, ""));
+function sentence(explanation) {
+  return capitalize(explanationText(explanation).replace(/^the task has ended: /, ""));
 }
 
 /** @param {Finding} finding @returns {Child} */
@@ -162,6 +173,32 @@ function lastLines({ task, excerpt }) {
   );
 }
 
+/** @param {string} name */
+async function sendSignal(name) {
+  const body = h(
+    "p",
+    null,
+    "Every task that waits for this signal continues, and every schedule with this signal runs.",
+  );
+  if (!(await confirm({ title: `Send the signal ${name}?`, body, action: "Send the signal" }))) return null;
+  await post(`/signals/${encodeURIComponent(name)}`);
+  return `Sent the signal ${name}.`;
+}
+
+/** @param {string} name */
+function signalAdvice(name) {
+  return [
+    can("submit") &&
+      h(
+        "div.actions",
+        null,
+        button("Send the signal", () => act(() => sendSignal(name)), { kind: "primary" }),
+      ),
+    h("p", null, "To send the signal from a terminal:"),
+    copyable(shellQuote(["dtss", "signal", ...(name.startsWith("-") ? ["--"] : []), name])),
+  ];
+}
+
 /**
  * What the reader can do about a waiting task.
  * @param {Finding} finding
@@ -170,8 +207,7 @@ function advice({ task, explanation: { why } }) {
   const link = (/** @type {string} */ target, /** @type {string} */ text) => h("a.button", { href: target }, text);
   if (why === "no_workers")
     return [h("p", null, "Start an agent on a machine that should run tasks:"), copyable("dtss-agent")];
-  if (why === "signal" && task.awaits)
-    return h("p", null, "Send the signal with ", h("code", null, "dtss signal"), ".");
+  if (why === "signal" && task.awaits) return signalAdvice(task.awaits);
   if (why === "group" && task.after_group)
     return h("div.actions", null, link(href.workflow(task.after_group), "Open the workflow"));
   return (
@@ -199,11 +235,11 @@ function shortName(task) {
  */
 function relation(task, root) {
   if (task.culprit) return FAILURES.includes(root.state) ? "Failed dependency" : "Dependency";
-  return root.array_of === task.id ? "First failed index" : "Waiting for";
+  return task.indices && task.indices.failed && root.array_of ? "First failed index" : "Waiting for";
 }
 
 /** @param {Page} page @param {Diagnosis} diagnosis */
-function rootCause(page, { own, root, via }) {
+function rootCause(page, { own, root, via, indices }) {
   if (!root)
     return (
       own.task.culprit &&
@@ -229,6 +265,7 @@ function rootCause(page, { own, root, via }) {
       via.length > 0 && h("span.muted", null, `through ${plural(via.length, "other task")}`),
     ),
     h("h3", null, headline(root)),
+    indices && h("p", { key: "indices" }, failedIndicesText(indices), "."),
     particulars(root),
     lastLines(root),
     advice(root),

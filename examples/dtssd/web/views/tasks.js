@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 // The task list, with search, filters and actions on many tasks.
+import { queryString } from "../core/api.js";
 import { copyable } from "../core/dialog.js";
 import { byId, h, isSelected } from "../core/dom.js";
 import { ago, elapsed, none, number, plural } from "../core/format.js";
@@ -159,8 +160,8 @@ class Selection {
     const which =
       name === "retry" && !query.state && !query.ids
         ? "failed, expired and quarantined tasks"
-        : "tasks whose state allows it";
-    return `This applies to all ${which}, on all pages. ${filters.join("; ") || "No filter is set"}.`;
+        : `tasks that can be ${OPERATIONS[name].past.toLowerCase()}`;
+    return `You selected all matching ${which}, including those on other pages. ${filters.join("; ") || "No filter is set"}.`;
   }
 
   /** @param {string} name @param {import("../core/api.js").Query} query */
@@ -239,6 +240,10 @@ function nothing(page, list) {
       "No tasks match",
       `No task with these filters has “${search}” in its name.`,
       id && h("a.button.primary", { href: href.task(Number(id[1])) }, `Open task ${id[1]}`),
+      (list.schedules || []).map((name) =>
+        h("a.button.primary", { href: href.schedule(name) }, `Open the schedule ${name}`),
+      ),
+      h("a.button", { href: `#/workflows${queryString({ search })}` }, "Search the workflows"),
       h("a.button", { href: page.href({ search: "", key: search }) }, "Search by key"),
       clear,
     );
@@ -330,6 +335,7 @@ export default function tasks(page) {
   const load = async () => {
     const loading = list;
     if (await loading.load(pinned)) view.refresh();
+    await loading.suggestSchedules();
     // A selected task can be removed by somebody else.
     selection.ids.forEach((id) => list.rows.some((task) => task.id === id) || selection.ids.delete(id));
     return loading;

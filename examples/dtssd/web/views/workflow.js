@@ -2,11 +2,12 @@
 // One workflow: the cause of its failure, and its tasks as a graph, a Gantt chart or a table.
 import { optional } from "../core/api.js";
 import { h } from "../core/dom.js";
-import { at, elapsed, number } from "../core/format.js";
+import { at, dated, elapsed, number } from "../core/format.js";
 import { href } from "../core/links.js";
 import { isFinished } from "../core/states.js";
 import { notice, pageHeader } from "../core/widgets.js";
 import { countStates, overallBadge } from "./parts.js";
+import { slotOf } from "./task_model.js";
 import { sortNodes } from "./workflow_layout.js";
 import { TasksCard } from "./workflow_tasks.js";
 import { troubleLoader, troubleNotices, workflowActions } from "./workflow_trouble.js";
@@ -14,14 +15,14 @@ import { troubleLoader, troubleNotices, workflowActions } from "./workflow_troub
 /** @typedef {import("../core/page.js").Page} Page */
 /** @typedef {import("./workflow_node.js").GraphNode} GraphNode */
 
-/** @param {GraphNode[]} nodes @param {string} schedule */
-function subtitle(nodes, schedule) {
+/** @param {GraphNode[]} nodes @param {string} schedule @param {string} slot */
+function subtitle(nodes, schedule, slot) {
   const submitted = Math.min(...nodes.map((node) => node.created_ms));
   const end = nodes.every((node) => isFinished(node.state))
     ? Math.max(...nodes.map((node) => node.finished_ms || submitted))
     : null;
   return [
-    "Submitted ",
+    slot ? ["Scheduled for ", h("strong", null, dated(slot)), " · submitted "] : "Submitted ",
     at(submitted),
     schedule && [" by the schedule ", h("a", { href: href.schedule(schedule) }, h("bdi", null, schedule))],
     end ? " · finished after " : " · unfinished for ",
@@ -36,6 +37,7 @@ export default function workflow(page) {
   const tasks = new TasksCard(page, () => view.redraw());
   /** @type {string | undefined} */
   let schedule;
+  let slot = "";
   page.setTitle(group);
 
   /** @type {{redraw: () => void}} */
@@ -50,15 +52,15 @@ export default function workflow(page) {
         schedule === undefined && optional(page.get(`/tasks/${response.nodes[0].id}`)),
         !response.complete && page.get(`/groups/${encodeURIComponent(group)}`),
       ]);
-      if (first) schedule = (first.labels || {}).schedule || "";
+      if (first) [schedule, slot] = [(first.labels || {}).schedule || "", slotOf(first)];
       return { nodes, trouble, complete: response.complete, counts: whole ? whole.tasks : countStates(nodes) };
     },
     render: ({ nodes, trouble, complete, counts }) => [
       pageHeader(group, {
         parent: ["Workflows", "#/workflows"],
         badge: overallBadge(counts),
-        subtitle: subtitle(nodes, schedule || ""),
-        actions: workflowActions(group, nodes, counts),
+        subtitle: subtitle(nodes, schedule || "", slot),
+        actions: workflowActions(page, group, nodes, counts),
       }),
       troubleNotices(group, trouble, counts),
       !complete &&

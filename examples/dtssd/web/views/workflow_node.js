@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // A node of GET /groups/{name}/graph: a task, or a whole task array.
-import { duration, number } from "../core/format.js";
+import { number, plural, runTime } from "../core/format.js";
 import { FAILURES, capitalize, isFinished } from "../core/states.js";
 import { contains } from "./parts.js";
 
@@ -33,13 +33,15 @@ export function runMs({ started_ms: start, finished_ms: end }) {
 }
 
 /**
- * "98 of 100, 2 failed"
+ * "2 of 100 indices failed", "98 of 100 done", "100 indices"
  * @param {GraphNode} node
  */
 export function progressText({ indices }) {
-  return indices
-    ? `${number(indices.succeeded || 0)} of ${number(indices.count)}${indices.failed ? `, ${number(indices.failed)} failed` : ""}`
-    : "";
+  if (!indices) return "";
+  const { count, succeeded = 0, failed } = indices;
+  const all = plural(count, "index", "indices");
+  if (failed) return `${number(failed)} of ${all} failed`;
+  return succeeded > 0 && succeeded < count ? `${number(succeeded)} of ${number(count)} done` : all;
 }
 
 /**
@@ -47,8 +49,11 @@ export function progressText({ indices }) {
  * @param {GraphNode} node
  */
 export function statusText(node) {
+  if (node.state === "failed" && node.indices && node.indices.failed) return progressText(node);
+  // The retry of an array can have fewer indices than the array, so its count would mislead.
+  if (node.state === "succeeded" && node.indices && node.retry_of) return "Succeeded on retry";
   const ms = node.finished_ms ? runMs(node) : null;
-  return [capitalize(node.state), progressText(node) || (ms !== null && duration(ms))].filter(Boolean).join(" · ");
+  return [capitalize(node.state), progressText(node) || (ms !== null && runTime(ms))].filter(Boolean).join(" · ");
 }
 
 /**

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // A workflow with one row for each task: the Gantt chart and the table.
 import { h } from "../core/dom.js";
-import { at, clock, duration, none, number } from "../core/format.js";
+import { at, clock, duration, none, number, runTime } from "../core/format.js";
 import { icon } from "../core/icons.js";
 import { href } from "../core/links.js";
 import { TONES, stateBadge } from "../core/states.js";
@@ -139,7 +139,7 @@ function ganttRow(node, { cuts, place }, ready, isCurrent) {
     { key: node.id, class: `tone-${TONES[node.state]}${isCurrent ? " current" : ""}` },
     h("span.gantt-name", null, icon(node.state), link(node), size),
     h("span.gantt-track", null, idle, bars),
-    h("span.gantt-time", null, start ? duration(ms) : none()),
+    h("span.gantt-time", null, start ? runTime(ms) : none()),
   );
 }
 
@@ -166,10 +166,11 @@ export function gantt(nodes, search, current) {
   ];
 }
 
-/** @param {GraphNode[]} nodes @param {string} search @param {number} current */
-export function nodeTable(nodes, search, current) {
+/** @param {GraphNode[]} nodes @param {string} search @param {number} current @param {string} own The workflow. */
+export function nodeTable(nodes, search, current, own) {
   const { rows, note } = select(nodes, search, current);
   const names = new Map(nodes.map((node) => [node.id, nodeName(node)]));
+  const awaited = new Map(nodes.map((node) => [node.id, node.after_group]));
   /** @param {GraphNode} node */
   const after = ({ after: ids = [], after_when: when, after_group: group, on_failure: onFailure }) =>
     [
@@ -177,7 +178,9 @@ export function nodeTable(nodes, search, current) {
         .slice(0, DEPENDENCIES_SHOWN)
         .map((id, i) => `${names.get(id) || `#${id}`}${when && when[i] !== "ok" ? ` (${when[i]})` : ""}`),
       ids.length > DEPENDENCIES_SHOWN && `${number(ids.length - DEPENDENCIES_SHOWN)} more`,
-      group && (onFailure ? "a failure in this workflow" : `the tasks of ${group}`),
+      group === own && (onFailure ? "a failure in this workflow" : "all other tasks"),
+      // A dependency that waits for the same workflow implies this wait.
+      group && group !== own && !ids.some((id) => awaited.get(id) === group) && `workflow ${group}`,
     ]
       .filter(Boolean)
       .join(", ") || none();
@@ -196,7 +199,7 @@ export function nodeTable(nodes, search, current) {
         { title: "State", cell: (node) => stateBadge(node.state) },
         { title: "Runs after", class: "grow half wide", cell: after },
         { title: "Started", class: "wide", cell: (node) => at(node.started_ms) },
-        { title: "Duration", class: "num", cell: (node) => (node.started_ms ? duration(runMs(node) || 0) : none()) },
+        { title: "Duration", class: "num", cell: (node) => (node.started_ms ? runTime(runMs(node) || 0) : none()) },
       ],
     }),
     note,

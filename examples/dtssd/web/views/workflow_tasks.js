@@ -85,7 +85,8 @@ export class TasksCard {
     const first = !this.painted;
     this.painted = true;
     this.drawn = false;
-    if (mode !== "graph") return (mode === "gantt" ? gantt : nodeTable)(nodes, this.search, this.current);
+    const asTable = () => nodeTable(nodes, this.search, this.current, this.page.params[0]);
+    if (mode !== "graph") return mode === "gantt" ? gantt(nodes, this.search, this.current) : asTable();
     if (first && nodes.length > QUICK_LAYOUT_MAX) {
       // A large layout takes a while, so the browser first paints the rest of the page with the cause of the failure.
       requestAnimationFrame(() => setTimeout(this.redraw));
@@ -93,7 +94,7 @@ export class TasksCard {
     }
     this.drawn = this.graph.prepare(nodes);
     if (this.drawn) return this.graph.render(this.search, this.current);
-    return [h("p.card-note", null, TOO_LARGE), nodeTable(nodes, this.search, this.current)];
+    return [h("p.card-note", null, TOO_LARGE), asTable()];
   }
 
   /** @param {GraphNode[]} nodes @param {import("./parts.js").Counts} counts */

@@ -3,20 +3,23 @@
 import { optional, post, request } from "../core/api.js";
 import { act, confirm } from "../core/dialog.js";
 import { h } from "../core/dom.js";
-import { ago, number, plural } from "../core/format.js";
+import { ago, plural } from "../core/format.js";
 import { icon } from "../core/icons.js";
 import { href, taskName } from "../core/links.js";
 import { can } from "../core/session.js";
-import { ACTIVE, FAILURES, WAITING, capitalize, outcome } from "../core/states.js";
+import { ACTIVE, FAILURES, WAITING, capitalize, explanationText, outcome } from "../core/states.js";
 import { button, notice } from "../core/widgets.js";
 import { STUCK } from "./overview_attention.js";
 import { detailText, total } from "./parts.js";
+import { failedIndicesText, loadFailedIndices } from "./task_indices.js";
 import { hasFailed, nodeName } from "./workflow_node.js";
+import { rerunButton } from "./workflow_rerun.js";
 
 /** @typedef {import("../core/page.js").Page} Page */
 /** @typedef {import("./workflow_node.js").GraphNode} GraphNode */
 /** @typedef {import("./parts.js").Counts} Counts */
-/** @typedef {{node: GraphNode, task: any, output: string}} Failure */
+/** @typedef {import("./task_indices.js").FailedIndices} FailedIndices */
+/** @typedef {{node: GraphNode, task: any, indices: FailedIndices | null, output: string}} Failure */
 
 const FAILURES_SHOWN = 3;
 const TAIL = { bytes: 2048, lines: 6 };
@@ -48,10 +51,10 @@ async function lastLines(page, id) {
  * @param {Page} page @param {GraphNode} node @returns {Promise<Failure>}
  */
 async function loadFailure(page, node) {
-  const indices =
-    node.indices && (await page.get("/tasks", { array: node.id, state: FAILURES.join(), retried: "no", limit: 1 }));
-  const task = (indices && indices.tasks[0]) || (await optional(page.get(`/tasks/${node.id}`)));
-  return { node, task, output: task && task.attempts.length > 0 ? await lastLines(page, task.id) : "" };
+  const own = await optional(page.get(`/tasks/${node.id}`));
+  const indices = await loadFailedIndices(page, own);
+  const task = indices ? indices.tasks[0] : own;
+  return { node, task, indices, output: task && task.attempts.length > 0 ? await lastLines(page, task.id) : "" };
 }
 
 /**
@@ -114,13 +117,7 @@ async function retry(group, nodes, states) {
   const { found } = await bulk("retry", { ...query, dry_run: "yes" });
   if (found === 0) return "There is nothing left to retry.";
   const body = [
-    h(
-      "p",
-      null,
-      "Tasks that were skipped because of ",
-      found === 1 ? "it" : "them",
-      " run too. Tasks that succeeded are not repeated.",
-    ),
+    h("p", null, "Skipped dependents then run too. Tasks and array indices that succeeded do not run again."),
     nodes.some((node) => node.after_group === group) &&
       h("p", null, "The workflow's final tasks run again afterwards."),
   ];
@@ -158,13 +155,14 @@ async function cancel(group) {
   return `Cancelled ${group}.`;
 }
 
-/** @param {string} group @param {GraphNode[]} nodes @param {Counts} counts */
-export function workflowActions(group, nodes, counts) {
+/** @param {Page} page @param {string} group @param {GraphNode[]} nodes @param {Counts} counts */
+export function workflowActions(page, group, nodes, counts) {
   const failed = total(counts, FAILURES) > 0 || nodes.some(hasFailed);
   return (
     can("submit") && [
-      total(counts, [...WAITING, ...ACTIVE]) > 0 &&
-        button("Cancel the workflow", () => act(() => cancel(group)), { kind: "danger" }),
+      total(counts, [...WAITING, ...ACTIVE]) > 0
+        ? button("Cancel the workflow", () => act(() => cancel(group)), { kind: "danger" })
+        : rerunButton(page, group),
       counts.cancelled > 0 &&
         button(
           failed ? "Retry failed and cancelled" : "Retry the cancelled tasks",
@@ -181,11 +179,10 @@ export function workflowActions(group, nodes, counts) {
 }
 
 /** @param {Failure} failure */
-function failureSection({ node, task, output }) {
+function failureSection({ node, task, indices, output }) {
   const last = (task && task.attempts[task.attempts.length - 1]) || {};
   const state = task ? task.state : node.state;
   const detail = detailText(last.detail);
-  const isIndex = task && task.id !== node.id;
   return h(
     "div.failure",
     { key: node.id },
@@ -206,17 +203,9 @@ function failureSection({ node, task, output }) {
         task && ago(task.finished_at),
         last.worker && ` on ${last.worker}`,
         last.attempt > 1 && `, attempt ${last.attempt}`,
-        isIndex &&
-          node.indices && [
-            " · ",
-            h(
-              "a.underlined",
-              { href: href.tasks({ array: node.id, state: FAILURES.join() }) },
-              `${number(node.indices.failed || 0)} of ${number(node.indices.count)} indices failed`,
-            ),
-          ],
       ),
     ),
+    indices && indices.count > 1 && h("p", { key: "indices" }, failedIndicesText(indices), "."),
     detail && !(output && /last words: /.test(last.detail)) && h("p", null, capitalize(detail)),
     output ? h("pre.failure-output", null, output) : last.started_at && h("p.muted", null, "No output was recorded."),
   );
@@ -252,7 +241,7 @@ export function troubleNotices(group, { failures, failedCount, waiting }, counts
       notice(
         STUCK.includes(waiting.why.why) ? "warn" : "wait",
         h("a", { href: href.task(waiting.node.id) }, h("bdi", null, nodeName(waiting.node))),
-        ` has not started: ${waiting.why.text}`,
+        ` has not started: ${explanationText(waiting.why)}`,
       ),
   ];
 }

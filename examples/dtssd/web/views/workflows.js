@@ -7,7 +7,17 @@ import { href } from "../core/links.js";
 import { can } from "../core/session.js";
 import { ACTIVE, FAILURES, WAITING } from "../core/states.js";
 import { emptyState, pageHeader, table, tabs } from "../core/widgets.js";
-import { contains, countsText, nameLink, overallBadge, rowDetails, searchBox, stateBar, total } from "./parts.js";
+import {
+  contains,
+  countsText,
+  nameLink,
+  overallBadge,
+  searchBox,
+  stateBar,
+  total,
+  twoLines,
+  workflowTimes,
+} from "./parts.js";
 
 /** @typedef {{name: string, tasks: import("./parts.js").Counts}} Group */
 
@@ -64,21 +74,29 @@ function noMatch(more) {
   return h("p.card-note", null, more ? advice : "No workflow matches. Change or clear the filter.");
 }
 
-/** @param {Group[]} groups @param {(name: string) => string | null} submitted Null while the time is loading. */
-function list(groups, submitted) {
+/** @param {Group[]} groups @param {ReturnType<typeof workflowTimes>} times */
+function list(groups, times) {
+  const submitted = (/** @type {Group} */ { name }) => {
+    const found = times.get(name);
+    return found && ago(found.submitted);
+  };
   return table({
     label: "Workflows",
     rows: groups,
     key: (group) => group.name,
     columns: [
-      { title: "Workflow", class: "grow half", cell: (group) => nameLink(href.workflow(group.name), group.name) },
+      {
+        title: "Workflow",
+        class: "grow half",
+        cell: ({ name }) => twoLines(nameLink(href.workflow(name), name), times.scheduled(name)),
+      },
       { title: "State", cell: (group) => overallBadge(group.tasks) },
       {
         title: "Tasks",
         class: "grow half wide",
         cell: (group) => [stateBar(group.tasks), h("span.bar-text", null, countsText(group.tasks))],
       },
-      { title: "Submitted", class: "num", cell: ({ name }) => submitted(name) !== null && ago(submitted(name)) },
+      { title: "Submitted", class: "num", cell: submitted },
     ],
   });
 }
@@ -100,14 +118,7 @@ function pager(page, after, next) {
 export default function workflows(page) {
   let typed = page.query.search || "";
   let timer = 0;
-  /** @type {(name: string) => Promise<string>} */
-  const loadTime = (group) =>
-    page.get("/tasks", { group, order: "oldest", limit: 1 }).then(({ tasks }) => (tasks[0] ? tasks[0].created_at : ""));
-  const submitted = rowDetails(
-    loadTime,
-    () => false,
-    () => view.redraw(),
-  );
+  const times = workflowTimes(page, () => view.redraw());
 
   /** @param {string} text */
   const search = (text) => {
@@ -136,11 +147,11 @@ export default function workflows(page) {
           "section.card",
           { key: "list", "aria-label": "Workflows" },
           h("div.card-header", null, tabs("State", states), searchBox("Filter workflows", typed, search)),
-          groups.length > 0 ? list(groups, submitted.get) : noMatch(Boolean(data.next)),
+          groups.length > 0 ? list(groups, times) : noMatch(Boolean(data.next)),
           pager(page, after, data.next),
         ),
       ];
     },
-    after: ({ groups }) => submitted.fill(groups),
+    after: ({ groups }) => times.fill(groups),
   });
 }
