@@ -19,7 +19,7 @@
 	X(DTSS_ROLE_READER, 4, "reader")       /* reads its queues, without environment values or payloads */          \
 	X(DTSS_ROLE_WORKER, 5, "worker")       /* only its own name, attempts and queues */
 
-#define DTSS_ROLE_ENUM(name, value, text) name = value,
+#define DTSS_ROLE_ENUM(name, value, text) name = (value),
 enum dtss_role { DTSS_ROLES(DTSS_ROLE_ENUM) DTSS_ROLE_END };
 #undef DTSS_ROLE_ENUM
 

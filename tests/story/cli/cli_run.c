@@ -94,7 +94,7 @@ START_TEST(what_cannot_be_run_has_the_status_that_a_shell_gives)
 	ck_assert_int_eq(run.status, 125);
 	cli(&c, &run, "run", "--tag", "", "true", NULL);
 	ck_assert_int_eq(run.status, 125);
-	ck_assert_ptr_nonnull(strstr(run.err, "tags"));
+	ck_assert_ptr_nonnull(strstr(run.err, "--tag: "));
 	cli(&c, &run, "run", "--after", "4711", "true", NULL);
 	ck_assert_int_eq(run.status, 125);
 	ck_assert_ptr_nonnull(strstr(run.err, "after"));

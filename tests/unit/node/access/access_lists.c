@@ -202,7 +202,7 @@ END_TEST
 START_TEST(pages_of_groups_and_schedules_are_complete)
 {
 	struct dtss_task_spec spec = spec_in("shared");
-	char name[8];
+	char name[16];
 	const struct dtss_pair group = { DTSS_LABEL_GROUP, name };
 	const struct dtss_schedule def = { .size = sizeof def, .name = name, .signal = "go", .task = &spec };
 
