@@ -141,7 +141,7 @@ END_TEST
 START_TEST(expiry_ends_a_session_and_its_open_requests)
 {
 	const int64_t expires_ns = dtss_now().wall_ns + INT64_C(1000000000);
-	char value[SEAL_TEXT_CAP], request[1024], response[1024];
+	char value[SEAL_TEXT_CAP], request[2048], response[1024];
 	int fd;
 
 	sign_in("token", FILE_TOKEN, 200);
