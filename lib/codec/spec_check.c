@@ -163,8 +163,9 @@ static int spec_check_secret(const struct dtss_task_spec *spec, size_t index, st
 	size_t i;
 
 	if (!spec_is_variable(name))
-		return problem_say(ret, DTSS_E_INVALID, "secrets",
-				   "a name of letters, digits and _ that does not start with a digit", index);
+		return problem_say(
+			ret, DTSS_E_INVALID, "secrets",
+			"a variable name without a value; use letters, digits and _, not starting with a digit", index);
 	if (strncmp(name, "DTSS_", 5) == 0)
 		return problem_say(ret, DTSS_E_INVALID, "secrets", "a name without the reserved prefix DTSS_", index);
 	for (i = 0; i < spec->env_count; i++)
