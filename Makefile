@@ -47,7 +47,7 @@
 #:
 #: Measure
 #: make bench         run the benchmarks; NAME="place timers" selects some
-#: make bench-peers   compare dtssd with Redis, PostgreSQL, Gearman and beanstalkd, after installing their Debian
+#: make bench-peers   compare dtssd with Redis, PostgreSQL, Gearman and beanstalkd, after unpacking their Debian
 #:                    packages; NAME="peers:redis,dtssd" selects some
 #: make bench-ha      measure failover and throughput on PostgreSQL; NAME="failover:10000" selects one and its size
 #: make bench-python  compare the Python package with RQ and Celery; NAME=burn runs 1,000,000 empty jobs instead

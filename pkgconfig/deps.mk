@@ -11,15 +11,24 @@ PACKAGES_deps-proof := clang-format-14 clang-14 libclang-rt-14-dev gcc-12-multil
 # Node.js runs only the linters of the web UI. One that is already installed is used, wherever it came from.
 PACKAGES_deps-web := chromium chromium-driver python3-selenium openssl $(if $(shell command -v npm),,npm)
 PACKAGES_deps-bench := wrk
-PACKAGES_deps-peers := beanstalkd gearman-job-server redis-server postgresql python3-rq python3-celery
+PACKAGES_deps-peers := python3-rq python3-celery
+PACKAGES_deps-containers := conmon runc catatonit tini iptables
 
-wanted := $(filter deps deps-proof deps-web deps-bench deps-peers,$(MAKECMDGOALS))
+wanted := $(filter deps deps-proof deps-web deps-bench deps-peers deps-containers,$(MAKECMDGOALS))
 others := $(filter-out $(wanted),$(MAKECMDGOALS))
 packages := $(foreach w,deps $(filter-out deps,$(wanted)),$(PACKAGES_$(w)))
-# Installing these packages would start a service, so only one program of each is unpacked into $(TOOLS).
+# Installing these packages would start a service. Only the listed programs are unpacked into $(TOOLS), and only their
+# libraries are installed. An entry is PACKAGE:PATH, or PACKAGE:PATH:NAME to rename the program.
+# Debian's redis-server is a link to redis-check-rdb, which chooses its role by its name.
+UNPACKED_deps += redis-tools:usr/bin/redis-check-rdb:redis-server redis-tools:usr/bin/redis-cli
 UNPACKED_deps-proof := prometheus:usr/bin/promtool nginx:usr/sbin/nginx
 UNPACKED_deps-web := nginx:usr/sbin/nginx
-unpacked := $(foreach w,$(wanted),$(UNPACKED_$(w)))
+UNPACKED_deps-peers := beanstalkd:usr/bin/beanstalkd gearman-job-server:usr/sbin/gearmand
+# busybox-static starts no service, but installing it would remove the package busybox.
+UNPACKED_deps-containers := podman:usr/bin/podman netavark:usr/lib/podman/netavark docker-registry:usr/bin/docker-registry \
+	docker.io:usr/bin/docker docker.io:usr/sbin/dockerd docker.io:usr/sbin/docker-proxy containerd:usr/bin/containerd \
+	containerd:usr/bin/containerd-shim-runc-v2 busybox-static:bin/busybox:busybox-static
+unpacked := $(foreach w,deps $(filter-out deps,$(wanted)),$(UNPACKED_$(w)))
 
 # install PACKAGES,OTHERWISE: shell commands that install the missing packages, or run OTHERWISE if there are none.
 install = missing=; for p in $(1); do \
@@ -37,13 +46,16 @@ install = missing=; for p in $(1); do \
 $(wanted): unpack unpack-postgresql unpack-dagre $(if $(filter deps-web,$(wanted)),web-tools)
 	@:
 unpack: packages
-	@for u in $(unpacked); do \
-		package=$${u%%:*} program=$${u##*/}; \
+	@tmp=$$(mktemp -d) && trap 'rm -rf "$$tmp"' EXIT && for u in $(unpacked); do \
+		package=$${u%%:*} path=$${u#*:} program=$${u##*[/:]}; \
 		! command -v $$program >/dev/null && [ ! -x $(TOOLS)/$$program ] || continue; \
 		echo "deps: unpacking $$program from $$package"; \
-		mkdir -p $(TOOLS) && tmp=$$(mktemp -d) && \
-		(cd $$tmp && { apt-get download -qq $$package 2>/dev/null || { apt-get update -qq && apt-get download -qq $$package; }; } && \
-			dpkg-deb -x *.deb root) && mv $$tmp/root/$${u#*:} $(TOOLS)/ && rm -r $$tmp || exit 1; \
+		[ -d $$tmp/$$package ] || (mkdir -p $(TOOLS) $$tmp/$$package && cd $$tmp/$$package && \
+			{ apt-get download -qq $$package 2>/dev/null || { apt-get update -qq && apt-get download -qq $$package; }; } && \
+			dpkg-deb -x *.deb root || exit 1; \
+			libraries=$$(dpkg-deb -f *.deb Depends | tr , '\n' | sed -n '/libjs-/d; s/^ *\(z\{0,1\}lib[^ ]*\).*/\1/p'); \
+			$(call install,$$libraries)) || exit 1; \
+		mv $$tmp/$$package/root/$${path%:*} $(TOOLS)/$$program || exit 1; \
 	done
 packages: # One target installs all packages, because apt-get cannot run twice in parallel.
 	@$(call install,$(packages),echo 'deps: all packages are installed';)

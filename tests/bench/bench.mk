@@ -52,7 +52,7 @@ $(BUILD)/bench-peers: $(BUILD)/peer_lists.o $(peer_objects) $(archives)
 bench-peers:
 	@$(MAKE) --no-print-directory deps-peers
 	@$(MAKE) --no-print-directory $(BUILD)/bench-peers all
-	@DTSS_BUILD=$(abspath $(BUILD)) $(BUILD)/bench-peers $(NAME)
+	@DTSS_BUILD=$(abspath $(BUILD)) PATH="$$PATH:$(TOOLS)" $(BUILD)/bench-peers $(NAME)
 
 # ---- bench-ha: dtssd on PostgreSQL, with the drivers of bench-peers ----------------------------------------------------
 
@@ -71,12 +71,12 @@ $(BUILD)/graphile/drain.cjs: tests/bench/ha/graphile.cjs
 	cp $< $@
 
 bench-ha: $(BUILD)/bench-ha all $(if $(filter drain%,$(or $(filter-out -%,$(NAME)),drain)),$(BUILD)/graphile/drain.cjs)
-	@DTSS_BUILD=$(abspath $(BUILD)) $(BUILD)/bench-ha $(NAME)
+	@DTSS_BUILD=$(abspath $(BUILD)) PATH="$$PATH:$(TOOLS)" $(BUILD)/bench-ha $(NAME)
 
 # RQ and Celery are installed for the system's Python.
 bench-python: python
 	@$(if $(filter burn,$(NAME)),:,$(MAKE) --no-print-directory deps-peers)
-	@PYTHONPATH=$(abspath $(PACKAGE)) /usr/bin/python3 tests/bench/programs/python.py $(NAME)
+	@PYTHONPATH=$(abspath $(PACKAGE)) PATH="$$PATH:$(TOOLS)" /usr/bin/python3 tests/bench/programs/python.py $(NAME)
 
 # FIGURES names the saved output of "dtss-bench --plain place" and "bench-peers --plain". Without it, both run first.
 bench-plot:

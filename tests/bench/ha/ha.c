@@ -55,7 +55,7 @@ void ha_postgres_start(struct peer_server *postgres)
 	postgres->peer = &peers_postgres[0];
 	if (postgres->peer->start(postgres) != 0) {
 		daemon_tell(&postgres->daemon);
-		ha_require(0, "PostgreSQL did not start; make deps-peers installs it");
+		ha_require(0, "PostgreSQL did not start; run make deps");
 	}
 	conninfo_of(postgres, conninfo);
 	for (int tries = 0; PQping(conninfo) != PQPING_OK; tries++) {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-#include <glob.h>
 #include <libpq-fe.h>
+#include <limits.h>
 #include <pwd.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -20,47 +20,50 @@ static const char *const prepared[][2] = {
 	{ "finish", "DELETE FROM tasks WHERE id = ANY($1::bigint[])" },
 };
 
-/* Where the packages put a program, of the newest version. */
-static int postgres_path(const char *name, char *path, size_t cap)
+/*
+ * Finds the directory of the server's programs. A server that was unpacked in root's home directory is out of other users'
+ * reach, so it is copied to dir.
+ */
+static int postgres_programs(const char *dir, char bin[PATH_MAX])
 {
-	char pattern[128];
-	glob_t found;
-	int rc;
+	const char *initdb = program_find("initdb"), *usr;
+	char real[PATH_MAX], command[2 * PATH_MAX];
 
-	snprintf(pattern, sizeof pattern, "/usr/lib/postgresql/*/bin/%s", name);
-	rc = glob(pattern, 0, NULL, &found);
-	if (rc == 0) {
-		snprintf(path, cap, "%s", found.gl_pathv[found.gl_pathc - 1]);
-		globfree(&found);
-	}
-	return rc == 0 ? 0 : -1;
+	if (!initdb || !realpath(initdb, real))
+		return -1;
+	*strrchr(real, '/') = '\0';
+	usr = strstr(real, "/usr/lib/postgresql/");
+	snprintf(bin, PATH_MAX, "%s", real);
+	if (geteuid() != 0 || !usr || usr == real)
+		return 0;
+	snprintf(command, sizeof command, "cp -R '%.*s/usr' %s && chmod -R a+rX %s/usr", (int)(usr - real), real, dir,
+		 dir);
+	return snprintf(bin, PATH_MAX, "%s%s", dir, usr) < PATH_MAX && system(command) == 0 ? 0 : -1;
 }
 
-/* It refuses to be root: as root it becomes the user that its package made. Who becomes another forgets that it is to end
- * with us, and is told again. */
+/* PostgreSQL refuses to run as root, so root runs it as nobody. Changing the user clears the parent-death signal. */
 static int postgres_start(struct peer_server *server)
 {
-	char initdb[256], postgres[256], data[96], port[16], command[1024];
-	const char *as = geteuid() == 0 ? "setpriv --reuid=postgres --regid=postgres --clear-groups --pdeathsig INT " :
-					  "";
-	const struct passwd *user = getpwnam("postgres");
+	const struct passwd *user = geteuid() == 0 ? getpwnam("nobody") : NULL;
+	const char *dir = server->daemon.dir;
+	char bin[PATH_MAX], as[96] = "", command[PATH_MAX + 512];
 	const char *argv[] = { "sh", "-c", command, NULL };
 
 	peer_server_prepare(server);
-	if (postgres_path("initdb", initdb, sizeof initdb) != 0 ||
-	    postgres_path("postgres", postgres, sizeof postgres) != 0 ||
-	    (as[0] && (!user || chown(server->daemon.dir, user->pw_uid, user->pw_gid) != 0)))
+	if (postgres_programs(dir, bin) != 0 || (user && chown(dir, user->pw_uid, user->pw_gid) != 0))
 		return -1;
-	snprintf(data, sizeof data, "%s/data", server->daemon.dir);
-	snprintf(port, sizeof port, "%u", server->daemon.port);
-	snprintf(command, sizeof command, "cd / && %s%s -D %s -A trust -U bench -E UTF8 --locale=C -N >/dev/null 2>&1",
-		 as, initdb, data);
+	if (user)
+		snprintf(as, sizeof as, "setpriv --reuid=%u --regid=%u --clear-groups --pdeathsig INT ", user->pw_uid,
+			 user->pw_gid);
+	snprintf(command, sizeof command,
+		 "cd / && %s'%s/initdb' -D %s/data -A trust -U bench -E UTF8 --locale=C -N >/dev/null 2>&1", as, bin,
+		 dir);
 	if (system(command) != 0)
 		return -1;
 	snprintf(command, sizeof command,
-		 "cd / && exec %s%s -D %s -p %s -c listen_addresses=127.0.0.1 -c unix_socket_directories= "
-		 "-c shared_buffers=256MB",
-		 as, postgres, data, port);
+		 "cd / && exec %s'%s/postgres' -D %s/data -p %u -c listen_addresses=127.0.0.1 "
+		 "-c unix_socket_directories= -c shared_buffers=256MB -c jit=off",
+		 as, bin, dir, server->daemon.port);
 	return peer_server_start(server, argv);
 }
 
@@ -166,7 +169,7 @@ static void postgres_close(struct line *line)
 const struct peer peers_postgres[] = { { .system = "postgres",
 					 .settings = "SKIP-LOCKED",
 					 .durable = "yes",
-					 .program = "psql",
+					 .program = "initdb",
 					 .version_option = "--version",
 					 .start = postgres_start,
 					 .open = postgres_open,

@@ -81,7 +81,7 @@ struct measured {
 struct measured peer_run(struct peer_server *server, unsigned batch, unsigned count, int ms);
 
 /* --- for drivers: servers --- */
-/* Where a program is, also beside the PATH of those who are not root; NULL: nowhere. Until the next call. */
+/* Returns the path of an installed or unpacked program, or NULL. The result is valid until the next call. */
 const char *program_find(const char *name);
 /* Starts it, with a directory and a port of its own, and waits until somebody can connect. argv[0] is replaced by where the
  * program is. 0, or -1. */

@@ -81,7 +81,7 @@ static int peer_measure(struct peers *p, const struct peer *peer)
 	int rc = 0;
 
 	if (!program_find(peer->program))
-		return bench_fail(p->run, "%s is not installed; make deps-peers installs it", peer->program);
+		return bench_fail(p->run, "%s was not found; run make deps-peers", peer->program);
 	version_of(peer, version, sizeof version);
 	if (peer->start(&server) != 0) {
 		daemon_tell(&server.daemon);

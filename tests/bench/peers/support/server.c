@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <arpa/inet.h>
+#include <glob.h>
+#include <limits.h>
 #include <netinet/in.h>
 #include <poll.h>
 #include <stdio.h>
@@ -14,21 +16,32 @@
 
 #define START_MS 10000
 
+/* Of several matches, the last has the highest version. */
+static int program_matches(const char *pattern, char file[PATH_MAX])
+{
+	glob_t found;
+
+	if (glob(pattern, 0, NULL, &found) != 0)
+		return 0;
+	snprintf(file, PATH_MAX, "%s", found.gl_pathv[found.gl_pathc - 1]);
+	globfree(&found);
+	return access(file, X_OK) == 0;
+}
+
 const char *program_find(const char *name)
 {
-	static char file[512];
-	char path[4096];
-	const char *at = path;
+	/* PostgreSQL is unpacked whole, into a directory of its own. */
+	static const char *const below[] = { "", "/postgresql/usr/lib/postgresql/*/bin" };
+	static char file[PATH_MAX];
+	char path[3 * PATH_MAX], pattern[PATH_MAX];
 
-	snprintf(path, sizeof path, "%s:%s:/usr/local/sbin:/usr/sbin:/sbin", bench_build(), getenv("PATH"));
-	while (*at) {
-		size_t len = strcspn(at, ":");
-
-		snprintf(file, sizeof file, "%.*s/%s", (int)len, at, name);
-		if (access(file, X_OK) == 0)
-			return file;
-		at += len + (at[len] == ':');
-	}
+	snprintf(path, sizeof path, "%s:%s:%s/tools:/usr/local/sbin:/usr/sbin:/sbin:/usr/lib/postgresql/*/bin",
+		 bench_build(), getenv("PATH"), bench_build());
+	for (char *rest = path, *dir; (dir = strsep(&rest, ":")) != NULL;)
+		for (size_t i = 0; i < sizeof below / sizeof below[0]; i++)
+			if (snprintf(pattern, sizeof pattern, "%s%s/%s", dir, below[i], name) < (int)sizeof pattern &&
+			    program_matches(pattern, file))
+				return file;
 	return NULL;
 }
 
