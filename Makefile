@@ -33,6 +33,9 @@
 #:                    number of processes (default: one per CPU)
 #: make check-web     test the web UI in Chromium; WEB_TESTS="test_tasks.py -k retry" selects tests
 #: make deps-web      like deps, plus Chromium, Selenium and the tools that check-web and lint need for the web UI
+#: make check-containers  test container tasks on a private Podman service, as root; ENGINE=docker uses Docker, and
+#:                    CONTAINER_TESTS="test_pull.py -k timeout" selects tests
+#: make deps-containers  like deps, plus Podman, Docker and a registry; they are unpacked, so no service starts
 #: make asan          run the tests under AddressSanitizer and UBSan
 #: make lint          run the static checks; prints nothing on success
 #: make format        format the C sources with clang-format

@@ -1,0 +1,121 @@
+# SPDX-License-Identifier: MIT
+"""A private container engine, and a scheduler whose agents can use it."""
+import http.client
+import json
+import os
+import signal
+import socket
+import subprocess
+import urllib.parse
+from pathlib import Path
+
+from cluster import BUILD, DEADLINE_S, Cluster, stop, wait_for
+
+IMAGE = "localhost/busybox:test"
+SCRIPT = ["bash", Path(__file__).with_name("engine.sh")]
+
+
+class Engine:
+    """Podman, or Docker if the variable ENGINE is "docker". It starts with the image IMAGE."""
+
+    def __init__(self, directory):
+        self.kind = os.environ.get("ENGINE") or "podman"
+        self.dir = directory
+        self.socket = directory / "api.sock"
+        self.url = f"unix://{self.socket}"
+        self.process = None
+        self.rootfs = subprocess.run([*SCRIPT, "rootfs"], stdout=subprocess.PIPE, check=True).stdout
+        directory.mkdir(exist_ok=True)
+        self.start()
+        self.add_image(IMAGE, ['CMD ["echo", "default command"]'])
+
+    def start(self):
+        """Starts the engine on the same socket and storage as before, and waits until it responds."""
+        with open(self.dir / "log", "a") as log:
+            self.process = subprocess.Popen([*SCRIPT, "serve", self.dir], stdin=subprocess.DEVNULL, stdout=log,
+                                            stderr=log, start_new_session=True)
+
+        def responds():
+            assert self.process.poll() is None, (self.dir / "log").read_text()[-2000:]
+            return self.request("GET", "/_ping")[0] == 200
+
+        wait_for(responds, "the engine", ignore=OSError)
+
+    def kill(self):
+        """Kills the process that serves the API. Its containers keep running."""
+        self.process.kill()
+        self.process.wait()
+
+    def suspend(self):
+        self.process.send_signal(signal.SIGSTOP)
+
+    def resume(self):
+        self.process.send_signal(signal.SIGCONT)
+
+    def request(self, method, path, body=None, headers=None):
+        """Returns the status and the body of the response. A body that is not bytes is sent as JSON."""
+        if body is not None and not isinstance(body, bytes):
+            body, headers = json.dumps(body).encode(), {"Content-Type": "application/json", **(headers or {})}
+        connection = http.client.HTTPConnection("localhost")
+        with socket.socket(socket.AF_UNIX) as connection.sock:
+            connection.sock.settimeout(DEADLINE_S)
+            connection.sock.connect(str(self.socket))
+            connection.request(method, "/v1.41" + path, body, headers or {})
+            response = connection.getresponse()
+            return response.status, response.read()
+
+    def api(self, method, path, body=None):
+        """Returns the JSON of a successful response, or None if it has no body."""
+        status, data = self.request(method, path, body)
+        assert status < 300, f"{method} {path}: {status} {data}"
+        return json.loads(data) if data else None
+
+    def containers(self):
+        """Lists the running and the stopped containers."""
+        return self.api("GET", "/containers/json?all=1")
+
+    def has_image(self, name):
+        return self.request("GET", f"/images/{name}/json")[0] == 200
+
+    def add_image(self, name, changes=()):
+        """Imports BusyBox as NAME:TAG. Changes are Dockerfile instructions, such as "USER 7"."""
+        query = [("fromSrc", "-"), ("repo", name), *(("changes", c) for c in ["ENV PATH=/bin", *changes])]
+        status, data = self.request("POST", "/images/create?" + urllib.parse.urlencode(query), self.rootfs)
+        assert status == 200 and self.has_image(name), data
+
+    def reset(self):
+        """Brings the engine back after a fault, and removes all containers."""
+        if self.process.poll() is None:
+            self.resume()
+        else:
+            self.start()
+
+        def is_empty():
+            containers = self.containers()
+            for container in containers:
+                self.request("POST", f"/containers/{container['Id']}/kill")
+                self.request("DELETE", f"/containers/{container['Id']}?force=1&v=1")
+            return not containers
+
+        wait_for(is_empty, "the removal of all containers")
+
+    def close(self):
+        self.reset()
+        stop(self.process)
+
+
+class ContainerCluster(Cluster):
+    def run(self, *arguments, input=""):
+        """Runs "dtss run", and returns the completed process whatever its status."""
+        return subprocess.run([BUILD / "dtss", "run", *map(str, arguments)], env=self.env, cwd=self.dir, input=input,
+                              capture_output=True, text=True, timeout=DEADLINE_S)
+
+    def kill_agent(self, name):
+        """Kills the agent, as a crash would. start_agent() with the same name then uses the same work directory."""
+        agent = self.agents.pop(name)
+        agent.kill()
+        agent.wait()
+
+    def log(self, name):
+        """Returns the log of an agent, or of "dtssd"."""
+        return (self.dir / f"{name}.log").read_text()
