@@ -3,7 +3,7 @@
 
 # The pure modules do no I/O and read no clock. Files named posix*.c and lib/runtime use the operating system.
 core_sources := $(sort $(wildcard lib/base/*.c)) $(call under,$(addprefix lib/,cron codec core agent schedule),*.c)
-lib_sources := $(filter-out lib/sim/% lib/tls/% $(foreach b,$(backends),lib/store/$(b)/%),$(call under,lib,*.c))
+lib_sources := $(filter-out lib/sim/% lib/tls/% lib/store/replicated/% $(foreach b,$(backends),lib/store/$(b)/%),$(call under,lib,*.c))
 posix_sources := $(filter lib/runtime/% $(call under,lib,posix*.c),$(lib_sources))
 lib_objects := $(call objects,$(lib_sources))
 
@@ -90,12 +90,17 @@ $(BUILD)/dtss.h: lib/amalgamate.awk include/dtss.h $(wildcard include/dtss/*.h)
 
 # ---- libdtss-NAME for each optional backend -----------------------------------------------------------------------
 
+# A backend that sets replicated_NAME is an adapter of lib/store/replicated. Its library contains a private copy of that
+# directory and of the SQLite store, so needs_NAME must include sqlite3.
+replicated_objects := $(call objects,$(call under,lib/store/replicated lib/store/sqlite,*.c))
+$(replicated_objects): C99 := $(C11) $(call package_cflags,sqlite3)
+
 define backend_rules
 missing_$(1) := $(strip $(call missing,$(needs_$(1))))
 $(2): C99 := $(C11) $(call package_cflags,$(needs_$(1)))
-$(BUILD)/private/libdtss-$(1).a: $(2)
-$(BUILD)/libdtss-$(1).so.$(version): LIBS := $(call package_libs,$(needs_$(1)))
-$(BUILD)/libdtss-$(1).so.$(version): $(2) $(BUILD)/libdtss.so
+$(BUILD)/private/libdtss-$(1).a: $(2) $(if $(replicated_$(1)),$(replicated_objects))
+$(BUILD)/libdtss-$(1).so.$(version): LIBS := $(call package_libs,$(needs_$(1))) $(if $(replicated_$(1)),-pthread)
+$(BUILD)/libdtss-$(1).so.$(version): $(2) $(if $(replicated_$(1)),$(replicated_objects)) $(BUILD)/libdtss.so
 endef
 $(foreach b,$(backends),$(eval $(call backend_rules,$(b),$(call objects,$(call under,lib/store/$(b),*.c)))))
 

@@ -152,6 +152,10 @@
 #define DTSS_SETTING_LEN_MAX 16384 /* bytes of one value */
 #define DTSS_STORE_PROBLEM_MAX 256 /* bytes of a store's error message, with the NUL */
 
+/* The size limit of a Redis or Raft store. Redis holds the data in memory, and Raft sends a snapshot as one buffer. */
+#define DTSS_REPLICATED_BYTES_DEFAULT 1073741824
+#define DTSS_REPLICATED_BYTES_MIN 4194304
+
 /* the node */
 #define DTSS_NODE_REQUESTS_MAX 65536 /* requests begun and not yet answered */
 #define DTSS_NODE_WAIT_MS 30000      /* how long a blocking call waits for an asynchronous store */

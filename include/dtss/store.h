@@ -88,6 +88,8 @@ struct dtss_store_info {
 	uint32_t shared;       /* 1: it supports LOAD and MEMBER. Its identity is zero until it has first connected */
 	uint32_t reserved;
 	char problem[DTSS_STORE_PROBLEM_MAX]; /* why a shared store is unavailable, without secrets; "": it works */
+	uint64_t bytes;                       /* the size of a store that has a limit */
+	uint64_t bytes_max; /* 0: no limit. Near it a node prunes history; at it, it rejects new tasks */
 };
 
 /* One scheduler of a shared store. */
@@ -430,6 +432,14 @@ struct dtss_postgres_config {
 /* In libdtss-postgres: a shared store; see dtss_postgres_open(3). An unreachable server is no error: the store keeps trying. */
 DTSS_API int dtss_postgres_open(struct dtss_store **ret_store, const struct dtss_postgres_config *cfg, char *message,
 				size_t message_cap);
+
+struct dtss_redis_config {
+	size_t size;
+	const char *url;
+	const char *password;  /* NULL: the one in the URL, if any */
+	const char *state_dir; /* for the local replica */
+	uint64_t bytes_max;    /* 0: DTSS_REPLICATED_BYTES_DEFAULT */
+};
 
 struct dtss_sqlite_summary {
 	uint64_t unfinished; /* tasks */
