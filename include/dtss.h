@@ -41,6 +41,7 @@
 #include <dtss/token.h>
 #include <dtss/link.h>
 #include <dtss/tls.h>
+#include <dtss/raft.h>
 #include <dtss/node.h>
 #include <dtss/sim.h>
 

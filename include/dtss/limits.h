@@ -152,9 +152,17 @@
 #define DTSS_SETTING_LEN_MAX 16384 /* bytes of one value */
 #define DTSS_STORE_PROBLEM_MAX 256 /* bytes of a store's error message, with the NUL */
 
-/* The size limit of a Redis or Raft store. Redis holds the data in memory, and Raft sends a snapshot as one buffer. */
+/* The size limit of a Redis or Raft store. Redis holds the data in memory, and Raft up to half of it. */
 #define DTSS_REPLICATED_BYTES_DEFAULT 1073741824
 #define DTSS_REPLICATED_BYTES_MIN 4194304
+
+/* a Raft store */
+#define DTSS_RAFT_MEMBERS_MAX 9           /* Every member votes, so more would only slow down each write. */
+#define DTSS_RAFT_ELECTION_MS_DEFAULT 666 /* An election takes up to twice as long, within a leader lease of 2 s. */
+#define DTSS_RAFT_ELECTION_MS_MIN 100
+#define DTSS_RAFT_ELECTION_MS_MAX 10000
+#define DTSS_RAFT_JOIN_MS 30000  /* for the cluster to admit a new member */
+#define DTSS_RAFT_TICKET_LEN 128 /* hexadecimal digits of what a new member receives, including the cluster secret */
 
 /* the node */
 #define DTSS_NODE_REQUESTS_MAX 65536 /* requests begun and not yet answered */
