@@ -54,7 +54,7 @@ $(BUILD)/%.so.$(soversion): $(BUILD)/%.so.$(version)
 $(BUILD)/%.so: $(BUILD)/%.so.$(soversion)
 	@ln -sf $(<F) $@
 
-write_version = $(quiet)mkdir -p $(@D) && sed 's|@VERSION@|$(version)|' $< >$@
+write_version = $(quiet)mkdir -p $(@D) && sed 's|@VERSION@|$(version)|; s|@LIBS@|$(PC_LIBS)|' $< >$@
 $(BUILD)/%.pc: pkgconfig/%.pc.in include/dtss/version.h
 	$(write_version)
 $(BUILD)/%.cmake: pkgconfig/cmake/%.cmake.in include/dtss/version.h
@@ -97,7 +97,7 @@ $(replicated_objects): C99 := $(C11) $(call package_cflags,sqlite3)
 
 define backend_rules
 missing_$(1) := $(strip $(call missing,$(needs_$(1))))
-$(2): C99 := $(C11) $(call package_cflags,$(needs_$(1)))
+$(2): C99 := $(C11) $(cflags_$(1)) $(call package_cflags,$(needs_$(1)))
 $(BUILD)/private/libdtss-$(1).a: $(2) $(if $(replicated_$(1)),$(replicated_objects))
 $(BUILD)/libdtss-$(1).so.$(version): LIBS := $(call package_libs,$(needs_$(1))) $(if $(replicated_$(1)),-pthread)
 $(BUILD)/libdtss-$(1).so.$(version): $(2) $(if $(replicated_$(1)),$(replicated_objects)) $(BUILD)/libdtss.so

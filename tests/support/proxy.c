@@ -56,13 +56,17 @@ static int proxy_refuse(struct proxy *p, int i)
 }
 
 /* An answer begins to come. 1: nobody gets it. */
-static int proxy_loses(struct proxy *p)
+static int proxy_loses(struct proxy *p, int i)
 {
 	int lost;
 
 	(void)pthread_mutex_lock(&p->lock);
 	lost = p->cuts > 0;
 	p->cuts -= lost;
+	if (p->doomed == i + 1) {
+		p->doomed = 0;
+		lost = 1;
+	}
 	(void)pthread_mutex_unlock(&p->lock);
 	return lost;
 }
@@ -88,6 +92,10 @@ static int proxy_swallows(struct proxy *p, int i, char *bytes, size_t len)
 	(void)pthread_mutex_lock(&p->lock);
 	links = p->links;
 	p->polls += memmem(bytes, len, "/poll?", strlen("/poll?")) != NULL;
+	if (p->cut_after && memmem(bytes, len, p->cut_after, strlen(p->cut_after))) {
+		p->cut_after = NULL;
+		p->doomed = i + 1;
+	}
 	(void)pthread_mutex_unlock(&p->lock);
 	p->is_link[i] |= upgrade != NULL;
 	if (upgrade && links == PROXY_STRIPS)
@@ -120,7 +128,7 @@ static void proxy_move(struct proxy *p, int i, int side)
 			proxy_forget(p, i, side);
 		return;
 	}
-	if (side == 1 && n > 0 && proxy_loses(p))
+	if (side == 1 && n > 0 && proxy_loses(p, i))
 		n = 0;
 	if (side == 0 && n > 0)
 		proxy_spoil(p, buf, (size_t)n);
@@ -223,6 +231,13 @@ void proxy_cut(struct proxy *p, int count)
 {
 	(void)pthread_mutex_lock(&p->lock);
 	p->cuts = count;
+	(void)pthread_mutex_unlock(&p->lock);
+}
+
+void proxy_cut_after(struct proxy *p, const char *text)
+{
+	(void)pthread_mutex_lock(&p->lock);
+	p->cut_after = text;
 	(void)pthread_mutex_unlock(&p->lock);
 }
 

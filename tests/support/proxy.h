@@ -32,6 +32,8 @@ struct proxy {
 	int answered;            /* since proxy_answer() */
 	uint64_t answered_ns[8]; /* when the first of them were */
 	int cuts;                /* answers that still get lost */
+	const char *cut_after;   /* see proxy_cut_after(); NULL once the request has passed */
+	int doomed;              /* 1 + the index of the pair whose next response is lost; 0: none */
 	int first;               /* 1: the scheduler is to be taken for one of the first release */
 	enum proxy_links links;
 	int polls; /* that have passed */
@@ -51,6 +53,8 @@ void proxy_answered(struct proxy *p, int count);
 
 /* So many requests reach the scheduler, and their answers nobody: the connection is cut when they come. */
 void proxy_cut(struct proxy *p, int count);
+/* Likewise for the next request that contains this text, which must stay valid. */
+void proxy_cut_after(struct proxy *p, const char *text);
 /* Nothing of what a request says of its key, or asks about keys, is understood from here on. */
 void proxy_first(struct proxy *p);
 

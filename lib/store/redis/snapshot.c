@@ -1,0 +1,110 @@
+/* SPDX-License-Identifier: MIT */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+#include <dtss/time.h>
+#include "store/redis/redis.h"
+
+/* Snapshots travel in chunks, so that no command blocks the server for long. */
+
+/* With Redis's own header a chunk just fits an allocation of 256 KiB. One byte more would waste a fifth of the memory. */
+#define CHUNK_LEN (262144 - 64)
+
+struct upload {
+	struct rd_lane *lane;
+	const struct replicated_snapshot *snapshot;
+	uint64_t token;
+};
+
+static void begin_args(struct rd_args *args, const char *operation, const struct upload *upload)
+{
+	args->count = 0;
+	rd_add_text(args, operation);
+	rd_add_number(args, upload->snapshot->term);
+	rd_add_number(args, upload->token);
+}
+
+static int put_chunk(const struct upload *upload, uint64_t number, void *buffer)
+{
+	uint64_t offset = number * CHUNK_LEN, left = upload->snapshot->size - offset;
+	size_t len = left < CHUNK_LEN ? (size_t)left : CHUNK_LEN;
+	ssize_t got = pread(upload->snapshot->fd, buffer, len, (off_t)offset);
+	struct rd_args args;
+
+	if (got != (ssize_t)len)
+		return rd_fail(&upload->lane->server, DTSS_E_AGAIN,
+			       "cannot read the snapshot in the state directory: %s",
+			       got < 0 ? strerror(errno) : "the file is too short");
+	begin_args(&args, "put_chunk", upload);
+	rd_add_number(&args, number);
+	rd_add_bytes(&args, buffer, len);
+	return rd_call(upload->lane, &args, "");
+}
+
+int rd_put_snapshot(struct replicated_log *log, struct replicated_call *call,
+		    const struct replicated_snapshot *snapshot)
+{
+	const struct upload upload = { rd_lane_begin(log, call), snapshot, dtss_now().mono_ns ^ snapshot->term };
+	uint64_t chunks = snapshot->size / CHUNK_LEN + 1; /* The last one is short, and may be empty. */
+	void *buffer = malloc(CHUNK_LEN);
+	struct rd_args args;
+	int error;
+
+	if (buffer == NULL)
+		return rd_fail(&upload.lane->server, DTSS_E_NOMEM, "out of memory");
+	begin_args(&args, "begin_upload", &upload);
+	rd_add_number(&args, snapshot->size);
+	error = rd_call(upload.lane, &args, "");
+	for (uint64_t number = 0; error == DTSS_OK && number < chunks; number++)
+		error = put_chunk(&upload, number, buffer);
+	free(buffer);
+	if (error < 0)
+		return error;
+	begin_args(&args, "end_upload", &upload);
+	rd_add_number(&args, chunks);
+	rd_add_number(&args, snapshot->index);
+	rd_add_number(&args, snapshot->trim_index);
+	return rd_call(upload.lane, &args, "");
+}
+
+static int write_chunk(struct rd_conn *conn, int fd, const redisReply *chunk, uint64_t offset)
+{
+	for (size_t done = 0; done < chunk->len;) {
+		ssize_t written = pwrite(fd, chunk->str + done, chunk->len - done, (off_t)(offset + done));
+		int failure = errno;
+
+		if (written < 0)
+			return rd_fail(conn, failure == ENOSPC || failure == EDQUOT ? DTSS_E_NOSPC : DTSS_E_AGAIN,
+				       "cannot write the snapshot to the state directory: %s", strerror(failure));
+		done += (size_t)written;
+	}
+	return DTSS_OK;
+}
+
+int rd_get_snapshot(struct replicated_log *log, struct replicated_call *call, int fd)
+{
+	struct rd_lane *lane = rd_lane_begin(log, call);
+	uint64_t offset = 0;
+
+	for (uint64_t number = 0;; number++) {
+		struct rd_args args = { 0 };
+		const redisReply *chunk;
+		int error;
+
+		rd_add_text(&args, "get_chunk");
+		rd_add_text(&args, number > 0 ? rd_value(lane, 0)->str : "");
+		rd_add_number(&args, number);
+		error = rd_call(lane, &args, "sis");
+		if (error < 0)
+			return error;
+		if (number > 0 && rd_value(lane, 0)->len == 0)
+			return rd_fail(&lane->server, DTSS_E_AGAIN, "%s lost its snapshot in a failover",
+				       lane->server.peer);
+		chunk = rd_value(lane, 2);
+		error = write_chunk(&lane->server, fd, chunk, offset);
+		offset += chunk->len;
+		if (error < 0 || offset >= rd_number(lane, 1))
+			return error;
+	}
+}
