@@ -95,6 +95,8 @@ $(BUILD)/dtss.h: lib/amalgamate.awk include/dtss.h $(wildcard include/dtss/*.h)
 replicated_objects := $(call objects,$(call under,lib/store/replicated lib/store/sqlite,*.c))
 $(replicated_objects): C99 := $(C11) $(call package_cflags,sqlite3)
 
+$(BUILD)/private/libdtss-replicated.a: $(call objects,$(call under,lib/store/replicated,*.c)) # for its own tests
+
 define backend_rules
 missing_$(1) := $(strip $(call missing,$(needs_$(1))))
 $(2): C99 := $(C11) $(cflags_$(1)) $(call package_cflags,$(needs_$(1)))

@@ -1,15 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "base/check.h"
+#include "store/contract.h"
 #include "store/postgres/postgres.h"
 
-/*
- * After a database failover, nobody knows which numbers the lost end of the log has handed out. Task ids therefore skip
- * more than it can plausibly have used, by the rule of a restore: 100,000,000, plus 10,000 for each second since the last
- * surviving commit during the first week, and 100 for each second after that.
- */
-#define GAP UINT64_C(100000000)
-#define GAP_FAST_MS (UINT64_C(7) * 24 * 3600 * 1000)
 #define FORK_ATTEMPTS 3
 #define NEEDS_META UINT64_MAX
 #define TTL_MS_MAX UINT64_C(1000000000000) /* keeps the expiry within PostgreSQL's timestamps */
@@ -25,18 +19,6 @@ struct fork {
 static uint64_t larger(uint64_t a, uint64_t b)
 {
 	return a > b ? a : b;
-}
-
-static void advance(struct dtss_meta_record *meta, uint64_t age_ms, uint64_t floor)
-{
-	uint64_t fast_ms = age_ms < GAP_FAST_MS ? age_ms : GAP_FAST_MS;
-	uint64_t gap = GAP + fast_ms * 10 + (age_ms - fast_ms) / 10;
-	uint64_t left = meta->next_task < DTSS_TASK_ID_MAX ? DTSS_TASK_ID_MAX - meta->next_task : 0;
-
-	meta->next_task = larger(meta->next_task, 1) + (gap < left / 2 ? gap : left / 2);
-	meta->next_worker = larger(meta->next_worker, 1);
-	/* Microseconds since 1970 stay below 2^53, the limit of JSON, until the year 2255. */
-	meta->fence = larger(meta->fence + gap, floor);
 }
 
 static int prepare_fork(struct pg_conn *conn, struct fork *fork)
@@ -65,7 +47,7 @@ static int prepare_fork(struct pg_conn *conn, struct fork *fork)
 	}
 	fork->old_fence = body.u.meta.fence;
 	fork->floor = pg_get_int(fork->old, 0, 1);
-	advance(&body.u.meta, pg_get_int(fork->old, 0, 2), fork->floor);
+	contract_fork_advance(&body.u.meta, pg_get_int(fork->old, 0, 2), fork->floor);
 	fork->meta_len = dtss_record_encode(&body, fork->meta, sizeof fork->meta);
 	DTSS_ASSERT(fork->meta_len <= sizeof fork->meta);
 	return DTSS_OK;

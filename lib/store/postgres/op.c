@@ -2,34 +2,18 @@
 #include <stdlib.h>
 #include "codec/query.h"
 #include "codec/wire.h"
+#include "store/contract.h"
 #include "store/postgres/outbox.h"
 #include "store/postgres/postgres.h"
 
 /* An operation's arguments are only borrowed, so submit copies them. */
-
-/* 0: src is from a newer version and sets an unknown field, or is shorter than any version's. */
-static int import(void *dst, size_t dst_size, const void *src, size_t min_size)
-{
-	size_t size;
-
-	if (src == NULL)
-		return 0;
-	memcpy(&size, src, sizeof size);
-	for (size_t i = dst_size; i < size; i++)
-		if (((const unsigned char *)src)[i] != 0)
-			return 0;
-	memset(dst, 0, dst_size);
-	memcpy(dst, src, size < dst_size ? size : dst_size);
-	memcpy(dst, &dst_size, sizeof dst_size);
-	return size >= min_size;
-}
 
 static int copy_commit(struct pg_op *o)
 {
 	struct dtss_batch *batch = &o->commit;
 	int error;
 
-	if (!import(batch, sizeof *batch, o->op.u.commit, offsetof(struct dtss_batch, actors)) ||
+	if (!contract_import(batch, sizeof *batch, o->op.u.commit, offsetof(struct dtss_batch, actors)) ||
 	    batch->first_seq > batch->last_seq)
 		return DTSS_E_INVALID;
 	for (size_t i = 0; i < batch->record_count; i++)
@@ -51,32 +35,6 @@ static int copy_query(struct pg_op *o)
 	return DTSS_OK;
 }
 
-static int check_text(const char *text, size_t min, size_t max, size_t *size)
-{
-	size_t len = text != NULL ? strlen(text) : 0;
-
-	*size += len + 1;
-	return len < min ? DTSS_E_INVALID : len > max ? DTSS_E_TOO_BIG : DTSS_OK;
-}
-
-static int check_registration(const struct dtss_registration *r, size_t *size)
-{
-	int error = r->setting_count > DTSS_SETTINGS_MAX        ? DTSS_E_TOO_BIG :
-		    r->setting_count > 0 && r->settings == NULL ? DTSS_E_INVALID :
-								  DTSS_OK;
-
-	if (error == DTSS_OK && r->member != NULL)
-		error = check_text(r->member->holder, 1, DTSS_NAME_LEN_MAX, size);
-	if (error == DTSS_OK && r->member != NULL)
-		error = check_text(r->member->url, 0, DTSS_MEMBER_URL_MAX, size);
-	for (size_t i = 0; i < r->setting_count && error == DTSS_OK; i++) {
-		error = check_text(r->settings[i].name, 1, DTSS_NAME_LEN_MAX, size);
-		if (error == DTSS_OK)
-			error = check_text(r->settings[i].value, 0, DTSS_SETTING_LEN_MAX, size);
-	}
-	return error;
-}
-
 static int copy_registration(struct pg_op *o)
 {
 	struct copy {
@@ -86,8 +44,9 @@ static int copy_registration(struct pg_op *o)
 	} * copy;
 	struct dtss_registration r;
 	size_t size = sizeof *copy;
-	int error = import(&r, sizeof r, o->op.u.registration, sizeof r) ? check_registration(&r, &size) :
-									   DTSS_E_INVALID;
+	int error = contract_import(&r, sizeof r, o->op.u.registration, sizeof r) ?
+			    contract_check_registration(&r, &size) :
+			    DTSS_E_INVALID;
 	char *texts;
 
 	copy = error == DTSS_OK ? (void *)pg_buf_room(&o->input, size) : NULL;
@@ -114,7 +73,7 @@ static int copy_import(struct pg_op *o)
 {
 	struct dtss_import step;
 
-	if (!import(&step, sizeof step, o->op.u.import, sizeof step) || step.step < DTSS_IMPORT_BEGIN ||
+	if (!contract_import(&step, sizeof step, o->op.u.import, sizeof step) || step.step < DTSS_IMPORT_BEGIN ||
 	    step.step > DTSS_IMPORT_END)
 		return DTSS_E_INVALID;
 	pg_buf_add(&o->input, &step, sizeof step);
@@ -130,7 +89,7 @@ static int copy_arguments(struct pg_op *o)
 
 	switch (op->type) {
 	case DTSS_STORE_LEAD:
-		error = check_text(op->u.lead.holder, 1, DTSS_NAME_LEN_MAX, &size);
+		error = contract_check_text(op->u.lead.holder, 1, DTSS_NAME_LEN_MAX, &size);
 		if (error == DTSS_OK)
 			pg_buf_add(&o->input, op->u.lead.holder, size);
 		op->u.lead.holder = (const char *)o->input.data;
@@ -164,8 +123,8 @@ int pg_op_new(const struct dtss_store_op *op, uint64_t token, struct pg_op **ret
 
 	if (o == NULL)
 		return DTSS_E_NOMEM;
-	error = import(&o->op, sizeof o->op, op, offsetof(struct dtss_store_op, epoch)) ? copy_arguments(o) :
-											  DTSS_E_INVALID;
+	error = contract_import(&o->op, sizeof o->op, op, offsetof(struct dtss_store_op, epoch)) ? copy_arguments(o) :
+												   DTSS_E_INVALID;
 	if (error == DTSS_OK && o->input.failed)
 		error = DTSS_E_NOMEM;
 	if (error < 0) {

@@ -84,6 +84,7 @@ struct sqlite_vfs {
 	sqlite3_vfs base;  /* first */
 	sqlite3_vfs *real; /* NULL: it is not registered */
 	int powersafe;     /* as the database file says */
+	int lazy;          /* 1: only checkpoints are synced, as with synchronous=NORMAL */
 	char name[32];
 };
 
@@ -308,8 +309,13 @@ int sqlite_upgrade(const struct sqlite_message *message);
 
 /* LEAD, COMMIT or LOG_APPEND: leaves the result in o, which is in the queue already, or lets it be the transaction's. */
 void sqlite_write(struct sqlite_store *s, const struct dtss_store_op *op, struct sqlite_op *o);
-/* Makes all that was written durable, and the results of the operations in it final. */
-void sqlite_group_commit(struct sqlite_store *s);
+/* Makes all that was written durable, and the results of the operations in it final. They also get its error. */
+int sqlite_group_commit(struct sqlite_store *s);
+/* The parts of sqlite_write(), for a replica, which decides itself when to commit. */
+int sqlite_group_begin(struct sqlite_store *s); /* unless a transaction is open */
+int sqlite_group_add(struct sqlite_store *s, const struct dtss_store_op *op,
+		     struct sqlite_op *o);             /* a result of SQLite */
+int sqlite_group_fail(struct sqlite_store *s, int rc); /* Rolls back, and returns the store's error for rc. */
 
 /* ---- sqlite_wal.c: a commit in few system calls ---- */
 

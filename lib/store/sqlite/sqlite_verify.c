@@ -160,7 +160,7 @@ static int verify_seal(struct sqlite_snapshot *s)
 	uint64_t stored, actual;
 	int error = sqlite_snapshot_number(s, "SELECT value FROM meta WHERE key = 'backup'", &stored);
 
-	if (error < 0 || stored >> 32 != s->epoch + 1)
+	if (error < 0 || stored >> 32 != (uint32_t)(s->epoch + 1))
 		return error;
 	error = verify_checksum(s, &actual);
 	if (error < 0 || actual == stored)

@@ -9,10 +9,12 @@
  * the WAL, and with synchronous=FULL every commit ends with a sync before any reader learns of it.
  */
 #define WAL_HELD_MAX 126976 /* The unix VFS takes less than 128 KiB in one write. */
+#define WAL_HEADER 32
 
 struct wal_file {
 	sqlite3_file base;
 	sqlite3_file *real; /* behind this struct */
+	const struct sqlite_vfs *vfs;
 	unsigned char *held;
 	sqlite3_int64 offset; /* of what is held */
 	int len;
@@ -62,11 +64,13 @@ static int wal_truncate(sqlite3_file *file, sqlite3_int64 size)
 	return rc == SQLITE_OK ? wal_real(file)->pMethods->xTruncate(wal_real(file), size) : rc;
 }
 
+/* Only a commit has pages held. The syncs before a checkpoint and after a new header keep the file consistent. */
 static int wal_sync(sqlite3_file *file, int flags)
 {
-	int rc = wal_flush(file);
+	const struct wal_file *w = (struct wal_file *)file;
+	int skips = w->vfs->lazy && w->len > WAL_HEADER, rc = wal_flush(file);
 
-	return rc == SQLITE_OK ? wal_real(file)->pMethods->xSync(wal_real(file), flags) : rc;
+	return rc == SQLITE_OK && !skips ? wal_real(file)->pMethods->xSync(wal_real(file), flags) : rc;
 }
 
 static int wal_size(sqlite3_file *file, sqlite3_int64 *ret_size)
@@ -173,6 +177,7 @@ static int wal_open(sqlite3_vfs *vfs, const char *name, sqlite3_file *file, int 
 		return wal_open_plain((struct sqlite_vfs *)vfs, name, file, flags, ret_flags);
 	memset(w, 0, (size_t)vfs->szOsFile);
 	w->real = (sqlite3_file *)(w + 1);
+	w->vfs = (struct sqlite_vfs *)vfs;
 	w->held = sqlite3_malloc(WAL_HELD_MAX);
 	rc = w->held != NULL ? real->xOpen(real, name, w->real, flags, ret_flags) : SQLITE_NOMEM;
 	if (w->real->pMethods != NULL)

@@ -22,7 +22,7 @@ static void sqlite_group_end(struct sqlite_store *s, int error)
 	s->group_bytes = 0;
 }
 
-static int sqlite_group_fail(struct sqlite_store *s, int rc)
+int sqlite_group_fail(struct sqlite_store *s, int rc)
 {
 	int error = sqlite_fail(s, s->writer, rc);
 
@@ -50,8 +50,7 @@ static int sqlite_group_replaced(struct sqlite_store *s)
 	return s->failed;
 }
 
-/* Opens one if there is none. */
-static int sqlite_group_begin(struct sqlite_store *s)
+int sqlite_group_begin(struct sqlite_store *s)
 {
 	uint64_t seq = 0;
 	int rc, error;
@@ -91,12 +90,12 @@ static void sqlite_checkpoint(struct sqlite_store *s)
 	(void)sqlite_moved_check(s);                 /* It notes the file's new contents. */
 }
 
-void sqlite_group_commit(struct sqlite_store *s)
+int sqlite_group_commit(struct sqlite_store *s)
 {
-	int rc;
+	int rc, error;
 
 	if (!s->group_open)
-		return;
+		return DTSS_OK;
 	rc = sqlite_sweep(s);
 	if (rc == SQLITE_OK)
 		rc = sqlite_index_write(s);
@@ -104,14 +103,14 @@ void sqlite_group_commit(struct sqlite_store *s)
 		rc = sqlite_tally_write(s);
 	if (rc == SQLITE_OK)
 		rc = sqlite_run(s, STATEMENT_COMMIT);
-	if (rc != SQLITE_OK) {
-		(void)sqlite_group_fail(s, rc); /* the operations have it */
-		return;
-	}
+	if (rc != SQLITE_OK)
+		return sqlite_group_fail(s, rc);
 	s->head = s->group;
-	sqlite_group_end(s, sqlite_moved_check(s)); /* Nothing is acknowledged into a file that has lost its name. */
+	error = sqlite_moved_check(s); /* Nothing is acknowledged into a file that has lost its name. */
+	sqlite_group_end(s, error);
 	if (!s->failed)
 		sqlite_checkpoint(s);
+	return error;
 }
 
 /* ---- operations ---- */
@@ -217,6 +216,15 @@ static int sqlite_log_append(struct sqlite_store *s, const struct dtss_store_op 
 	return sqlite_log_put(s, chunk, end);
 }
 
+int sqlite_group_add(struct sqlite_store *s, const struct dtss_store_op *op, struct sqlite_op *o)
+{
+	if (op->type == DTSS_STORE_LEAD)
+		return sqlite_lead(s, op, o);
+	if (op->type == DTSS_STORE_COMMIT)
+		return sqlite_commit(s, op->u.commit, o);
+	return op->type == DTSS_STORE_IMPORT ? sqlite_import(s, op, o) : sqlite_log_append(s, op, o);
+}
+
 void sqlite_write(struct sqlite_store *s, const struct dtss_store_op *op, struct sqlite_op *o)
 {
 	int rc;
@@ -224,14 +232,7 @@ void sqlite_write(struct sqlite_store *s, const struct dtss_store_op *op, struct
 	o->result = sqlite_group_begin(s);
 	if (o->result < 0)
 		return;
-	if (op->type == DTSS_STORE_LEAD)
-		rc = sqlite_lead(s, op, o);
-	else if (op->type == DTSS_STORE_COMMIT)
-		rc = sqlite_commit(s, op->u.commit, o);
-	else if (op->type == DTSS_STORE_IMPORT)
-		rc = sqlite_import(s, op, o);
-	else
-		rc = sqlite_log_append(s, op, o);
+	rc = sqlite_group_add(s, op, o);
 	o->grouped = 1;
 	if (rc != SQLITE_OK)
 		(void)sqlite_group_fail(s, rc); /* o has it */

@@ -1,0 +1,137 @@
+/* SPDX-License-Identifier: MIT */
+#include "store/replicated/replicated.h"
+
+/* MEMBER appends the registration. Once that entry is applied, the replica holds a current view of the cluster. */
+
+struct response {
+	struct dtss_cluster cluster;
+	struct dtss_member members[DTSS_MEMBERS_MAX];
+	struct dtss_setting settings[DTSS_SETTINGS_MAX];
+};
+
+static const char *column_text(struct repl_op *o, sqlite3_stmt *st, int column)
+{
+	const char *text = (const char *)sqlite3_column_text(st, column);
+
+	o->arena.failed |= text == NULL;
+	return repl_arena_text(&o->arena, text);
+}
+
+static uint64_t column_number(sqlite3_stmt *st, int column)
+{
+	return (uint64_t)sqlite3_column_int64(st, column);
+}
+
+static int read_members(const struct replica *r, const struct replicated_status *status, struct repl_op *o,
+			struct response *response)
+{
+	const int has_leader = r->head.leads && r->head.term == status->term;
+	sqlite3_stmt *st;
+	int rc = sqlite3_prepare_v2(r->db->writer,
+				    "SELECT *, holder = (SELECT value FROM meta WHERE key = 'holder') FROM member"
+				    " ORDER BY holder",
+				    -1, &st, NULL);
+
+	if (rc != SQLITE_OK)
+		return rc;
+	while (response->cluster.member_count < DTSS_MEMBERS_MAX && sqlite3_step(st) == SQLITE_ROW) {
+		uint64_t seen_us = column_number(st, 7),
+			 age_us = status->now_us > seen_us ? status->now_us - seen_us : 0;
+
+		if (age_us <= REPL_MEMBER_EXPIRY_US)
+			response->members[response->cluster.member_count++] = (struct dtss_member){
+				.holder = column_text(o, st, 0),
+				.url = column_text(o, st, 1),
+				.epoch = column_number(st, 2),
+				.seq = column_number(st, 3),
+				.lag_ms = column_number(st, 4),
+				.release = (uint32_t)column_number(st, 5),
+				.state = (uint32_t)column_number(st, 6),
+				.age_ms = age_us / 1000,
+				.leader = has_leader && column_number(st, 8) != 0,
+			};
+	}
+	return sqlite3_finalize(st);
+}
+
+static int read_settings(const struct replica *r, struct repl_op *o, struct response *response)
+{
+	sqlite3_stmt *st;
+	int rc = sqlite3_prepare_v2(r->db->writer, "SELECT name, value FROM setting ORDER BY name", -1, &st, NULL);
+
+	if (rc != SQLITE_OK)
+		return rc;
+	while (response->cluster.setting_count < DTSS_SETTINGS_MAX && sqlite3_step(st) == SQLITE_ROW)
+		response->settings[response->cluster.setting_count++] =
+			(struct dtss_setting){ column_text(o, st, 0), column_text(o, st, 1) };
+	return sqlite3_finalize(st);
+}
+
+static int respond(struct repl_lane *lane, struct repl_op *o, const struct replicated_status *status)
+{
+	struct response *response = repl_arena_take(&o->arena, sizeof *response);
+	struct replica *r = &lane->store->replica;
+	int rc, error = r->damaged ? DTSS_E_AGAIN : response == NULL ? DTSS_E_NOMEM : DTSS_OK;
+
+	if (error < 0)
+		return error;
+	error = sqlite_ready(r->db);
+	if (error < 0)
+		return repl_replica_failed(lane, replica_fail(r, error));
+	response->cluster = (struct dtss_cluster){
+		.size = sizeof response->cluster,
+		.epoch = r->head.epoch,
+		.seq = r->head.seq,
+		.members = response->members,
+		.settings = response->settings,
+		.fork_seq = r->head.fork_seq,
+		.fork_fence = r->head.fork_fence,
+		.fork_epoch = r->head.fork_epoch,
+		.lost = r->head.lost,
+	};
+	o->done.u.cluster = &response->cluster;
+	rc = read_members(r, status, o, response);
+	if (rc == SQLITE_OK)
+		rc = read_settings(r, o, response);
+	if (rc != SQLITE_OK)
+		return repl_replica_failed(lane, replica_fail(r, sqlite_fail(r->db, r->db->writer, rc)));
+	return o->arena.failed ? DTSS_E_NOMEM : DTSS_OK;
+}
+
+/* Ages are measured on the clock that stamps the entries, because that of a Raft follower may differ. */
+static int announce(struct repl_lane *lane, struct repl_op *o, struct replicated_status *status)
+{
+	struct repl_store *s = lane->store;
+	int error = repl_append(lane, o, 0);
+	struct replica_head head;
+
+	if (error == DTSS_E_NOSPC && o->op.u.registration->setting_count == 0) /* The leader must be able to reload. */
+		return repl_await(lane, status->head.index, 0);
+	if (error < 0)
+		return error;
+	if (o->done.result == DTSS_E_STATE)
+		return repl_refuse_import(lane);
+	(void)pthread_mutex_lock(&s->lock);
+	head = s->head;
+	(void)pthread_mutex_unlock(&s->lock);
+	if (head.leads && head.term != status->term) /* The leader may be newer than the status. */
+		error = repl_status(lane, status);
+	status->now_us = head.stamp_us;
+	return error;
+}
+
+int repl_member(struct repl_lane *lane, struct repl_op *o)
+{
+	struct repl_store *s = lane->store;
+	struct replicated_status status;
+	int error = repl_status(lane, &status);
+
+	if (error == DTSS_OK)
+		error = o->change != NULL ? announce(lane, o, &status) : repl_await(lane, status.head.index, 0);
+	if (error < 0 || o->done.result < 0)
+		return error;
+	(void)pthread_mutex_lock(&s->replica_lock);
+	error = respond(lane, o, &status);
+	(void)pthread_mutex_unlock(&s->replica_lock);
+	return error;
+}
