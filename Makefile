@@ -24,8 +24,8 @@
 #: make install       install under PREFIX (default: /usr/local); also takes DESTDIR, BINDIR, LIBDIR, INCLUDEDIR,
 #:                    DATADIR and MANDIR
 #: make uninstall     remove the installed files; pass the same variables as to make install
-#: make deb           build the Debian packages dtss, libdtss0, libdtss-postgres0, libdtss-tls0 and libdtss-dev in
-#:                    build/deb
+#: make deb           build the Debian packages dtss, libdtss0, libdtss-postgres0, libdtss-redis0, libdtss-tls0 and
+#:                    libdtss-dev in build/deb
 #: make dist          build a relocatable archive for other Linux systems in build/dist
 #:
 #: Test

@@ -441,6 +441,10 @@ struct dtss_redis_config {
 	uint64_t bytes_max;    /* 0: DTSS_REPLICATED_BYTES_DEFAULT */
 };
 
+/* In libdtss-redis: a shared store; see dtss_redis_open(3). An unreachable server is no error: the store keeps trying. */
+DTSS_API int dtss_redis_open(struct dtss_store **ret_store, const struct dtss_redis_config *cfg, char *message,
+			     size_t message_cap);
+
 struct dtss_sqlite_summary {
 	uint64_t unfinished; /* tasks */
 	uint64_t finished;

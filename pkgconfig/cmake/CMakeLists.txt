@@ -39,6 +39,23 @@ if(PostgreSQL_FOUND)
 		INTERFACE_LINK_LIBRARIES "dtss;${PostgreSQL_LIBRARIES}")
 endif()
 
+# dtss::redis exists if pkg-config finds hiredis, and is built in the same way.
+find_package(PkgConfig QUIET)
+if(PKG_CONFIG_FOUND)
+	pkg_check_modules(dtss_hiredis QUIET hiredis)
+	pkg_check_modules(dtss_hiredis_ssl QUIET hiredis_ssl openssl)
+endif()
+if(dtss_hiredis_FOUND)
+	set(dtss_archive "${CMAKE_CURRENT_BINARY_DIR}/libdtss-redis.a")
+	add_custom_target(dtss_redis_build BYPRODUCTS "${dtss_archive}"
+		COMMAND ${CMAKE_COMMAND} -E env --unset=MAKEFLAGS "${DTSS_MAKE}" -s -C "${dtss_source}" "CC=${CMAKE_C_COMPILER}" WERROR=
+			"BUILD=${CMAKE_CURRENT_BINARY_DIR}" "${dtss_archive}" VERBATIM)
+	add_library(dtss::redis STATIC IMPORTED GLOBAL)
+	add_dependencies(dtss::redis dtss_redis_build)
+	set_target_properties(dtss::redis PROPERTIES IMPORTED_LOCATION "${dtss_archive}"
+		INTERFACE_LINK_LIBRARIES "dtss;${dtss_hiredis_ssl_LINK_LIBRARIES};${dtss_hiredis_LINK_LIBRARIES}")
+endif()
+
 # dtss::tls exists if libcurl is found, and is built in the same way.
 find_package(CURL QUIET)
 if(CURL_FOUND)

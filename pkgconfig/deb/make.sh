@@ -36,7 +36,7 @@ move() { # PACKAGE PATH...
 	done
 }
 libraries=libdtss0
-for name in libdtss-postgres libdtss-tls; do
+for name in libdtss-postgres libdtss-redis libdtss-tls; do
 	move "${name}0" "usr/lib/*/$name.so.*"
 	if [ -d "debian/${name}0" ]; then
 		libraries="$libraries ${name}0"
