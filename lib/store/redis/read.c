@@ -10,11 +10,12 @@
 /* item is [ID, [name, value, ...]]. Returns 0 unless it is the entry with this index. */
 static int take_entry(const redisReply *item, uint64_t index, struct replicated_entry *ret_entry)
 {
-	const redisReply *fields = item->elements == 2 && item->element[0]->str != NULL ? item->element[1] : NULL;
+	const char *id = item->elements == 2 ? item->element[0]->str : NULL;
+	const redisReply *fields = id != NULL ? item->element[1] : NULL;
 	const redisReply *stamp = rd_field(fields, "stamp"), *previous = rd_field(fields, "previous");
 	const redisReply *data = rd_field(fields, "data");
 
-	if (stamp == NULL || previous == NULL || data == NULL || strtoull(item->element[0]->str, NULL, 10) != index)
+	if (id == NULL || stamp == NULL || previous == NULL || data == NULL || strtoull(id, NULL, 10) != index)
 		return 0;
 	*ret_entry = (struct replicated_entry){
 		.position = { index, strtoull(stamp->str, NULL, 10), strtoull(previous->str, NULL, 10) },
