@@ -42,7 +42,7 @@ int main(void)
 	DTSS_TASK_STATE_MAP(STATE)
 	puts(")\n\nvar stateNames = [...]string{");
 	DTSS_TASK_STATE_MAP(TEXT)
-	puts("}\n\n// The extension fields of a task specification, by bit: a Number, a Text, Whens or Secrets.");
+	puts("}\n\n// The extension fields of a task specification, by bit: a Number, a Text, Whens or a Set.");
 	puts("var specFields = [...]byte{");
 	SPEC_NEWS_MAP(FIELD)
 	puts("}\n\n// The output streams that Jobs.Output can read.\nconst (");

@@ -69,7 +69,7 @@ var stateNames = [...]string{
 	12: "quarantined",
 }
 
-// The extension fields of a task specification, by bit: a Number, a Text, Whens or Secrets.
+// The extension fields of a task specification, by bit: a Number, a Text, Whens or a Set.
 var specFields = [...]byte{
 	0:  'N', // output_max
 	1:  'T', // here
@@ -94,6 +94,10 @@ var specFields = [...]byte{
 	21: 'N', // delay_ms
 	22: 'T', // owner
 	23: 'S', // secrets
+	24: 'T', // image
+	25: 'N', // pull
+	26: 'N', // network
+	27: 'S', // volumes
 }
 
 // The output streams that Jobs.Output can read.

@@ -28,6 +28,13 @@ enum dtss_agent_flag {
 	                            it can always reach the agent, a heartbeat follows at once when none is unanswered */
 };
 
+/* The container tasks that an agent can run. Since 0.3. */
+enum dtss_containers_flag {
+	DTSS_CONTAINERS_RUN = 1, /* its container engine works; the other flags have no effect without this one */
+	DTSS_CONTAINERS_HOST_NETWORK = 2, /* it allows the host's network */
+	DTSS_CONTAINERS_VOLUMES = 4       /* it allows some host paths as volumes */
+};
+
 /* Zero is the default, but name and incarnation must be there. Strings are copied. */
 struct dtss_agent_config {
 	size_t size;
@@ -129,6 +136,12 @@ DTSS_API void dtss_agent_not_interrupted(struct dtss_agent *a, uint64_t fence);
 DTSS_API int dtss_agent_drain(struct dtss_agent *a, struct dtss_time now, uint64_t grace_ms);
 /* Another number of slots, at once; 0 takes no work; running attempts are not touched. DTSS_E_TOO_BIG. */
 DTSS_API int dtss_agent_resize(struct dtss_agent *a, struct dtss_time now, uint32_t max_tasks);
+/* Sets which container tasks the agent accepts from now on: enum dtss_containers_flag. A new agent accepts none. Running
+ * attempts continue. DTSS_E_INVALID; DTSS_E_TOO_BIG: the agent has too many other tags. Since 0.3. */
+DTSS_API int dtss_agent_containers(struct dtss_agent *a, struct dtss_time now, uint32_t flags);
+/* Records the digest of the attempt's image, such as "sha256:" and 64 digits. Call it before dtss_agent_started().
+ * DTSS_E_INVALID, DTSS_E_NOT_FOUND, DTSS_E_STATE (the attempt has started or ended). Since 0.3. */
+DTSS_API int dtss_agent_image(struct dtss_agent *a, uint64_t fence, const char *digest);
 /* There is a new connection: what was said over the one before may be lost, and is said again at once. */
 DTSS_API void dtss_agent_again(struct dtss_agent *a, struct dtss_time now);
 /* 1 when it lists nothing and has nothing to report. */

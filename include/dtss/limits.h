@@ -21,6 +21,10 @@
 #define DTSS_PRINCIPAL_USERS_MAX 32
 #define DTSS_SECRETS_MAX 32 /* of one task */
 #define DTSS_SECRET_NAME_LEN_MAX 128
+#define DTSS_IMAGE_LEN_MAX 512        /* a repository name of 255 bytes, a tag and a digest */
+#define DTSS_IMAGE_DIGEST_LEN_MAX 135 /* "sha512:" and 128 digits */
+#define DTSS_VOLUMES_MAX 32           /* of one task */
+#define DTSS_VOLUME_LEN_MAX 4095      /* so that each of its two paths fits PATH_MAX */
 #define DTSS_ATTEMPT_TOKEN_LEN_MAX 127
 #define DTSS_USER_LEN_MAX 54 /* so that DTSS_TAG_USER and the name are a tag */
 #define DTSS_RESOURCES_MAX 16
@@ -75,6 +79,7 @@
 #define DTSS_SUSPICIOUS_MS_DEFAULT 10000
 #define DTSS_OFFLINE_MS_DEFAULT 20000
 #define DTSS_START_CONFIRM_MS_DEFAULT 60000 /* leased, listed by its worker, but never started */
+#define DTSS_PULL_MS_MAX 86400000           /* a container task has this much longer to start, for pulling its image */
 #define DTSS_KILL_GRACE_MS_DEFAULT 10000    /* between SIGTERM and SIGKILL */
 #define DTSS_PLACEMENT_GRACE_MS_DEFAULT 1000
 #define DTSS_KEY_TTL_MS_DEFAULT 86400000

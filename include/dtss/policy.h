@@ -83,6 +83,10 @@ extern "C" {
 DTSS_API const char *dtss_cause_name(uint32_t cause);
 /* The cause of that name, or -1. */
 DTSS_API int dtss_cause_parse(const char *name);
+/* The detail of a container task's attempt starts with "image_digest=DIGEST". This function copies the digest, or "" if there is
+ * none, to ret_digest, which is NULL or has DTSS_IMAGE_DIGEST_LEN_MAX + 1 bytes. It returns the rest of the detail, or NULL if
+ * nothing remains. Since 0.3. */
+DTSS_API const char *dtss_outcome_image(const struct dtss_outcome *outcome, char *ret_digest);
 
 #ifdef __cplusplus
 }

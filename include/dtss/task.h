@@ -82,6 +82,21 @@ struct dtss_after {
 
 enum dtss_spec_flag { DTSS_SPEC_HELD = 1 /* starts as held */ };
 
+/* When the agent pulls the image of a container task. Since 0.3. */
+enum dtss_pull {
+	DTSS_PULL_MISSING = 0, /* only if the container engine does not have the image */
+	DTSS_PULL_ALWAYS = 1,  /* before every attempt */
+	DTSS_PULL_NEVER = 2
+};
+
+/* The network of a container task. Since 0.3. */
+enum dtss_network {
+	DTSS_NETWORK_DEFAULT = 0, /* the container engine's default, which is normally a bridge */
+	DTSS_NETWORK_NONE = 1,
+	DTSS_NETWORK_BRIDGE = 2,
+	DTSS_NETWORK_HOST = 3 /* requires an agent with DTSS_TAG_HOST_NETWORK */
+};
+
 /*
  * What to run. Zero is the default everywhere, so { sizeof spec } is a valid beginning. Strings end with NUL, are
  * UTF-8 by convention and compared byte by byte. Everything is borrowed for the call.
@@ -152,6 +167,15 @@ struct dtss_task_spec {
 	/* The names of secrets that the agent adds to the environment. They require an agent with DTSS_TAG_SECRETS. */
 	const char *const *secrets;
 	size_t secret_count; /* at most DTSS_SECRETS_MAX */
+	/* The task runs in a container of this image, on an agent with DTSS_TAG_CONTAINERS. Without argv, the image's own command
+	 * runs. NULL: no container, and the fields below must be 0. */
+	const char *image;
+	uint64_t pull;    /* enum dtss_pull */
+	uint64_t network; /* enum dtss_network */
+	/* Each is "SOURCE:TARGET", optionally followed by ":ro" or ":rw". Both paths are absolute and contain no colon. They
+	 * require an agent with DTSS_TAG_VOLUMES. */
+	const char *const *volumes;
+	size_t volume_count; /* at most DTSS_VOLUMES_MAX */
 };
 
 #define DTSS_LABEL_ARRAY "dtss:array" /* each index of an array has this label: the array's id */

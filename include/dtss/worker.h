@@ -37,12 +37,17 @@ enum dtss_worker_kind {
 #define DTSS_TAG_USER "dtss:user:" /* then the name of a user as whom it runs tasks: a task with a user requires it */
 #define DTSS_TAG_SECRETS "dtss:secrets" /* since 0.3: the worker resolves secrets; a task with secrets requires it */
 
+/* Since 0.3. An agent has these tags only while its container engine works; see dtss_agent_containers(3). */
+#define DTSS_TAG_CONTAINERS "dtss:containers"                /* a task with an image requires it */
+#define DTSS_TAG_HOST_NETWORK "dtss:containers:host-network" /* a task with DTSS_NETWORK_HOST requires it */
+#define DTSS_TAG_VOLUMES "dtss:containers:volumes"           /* a task with volumes requires it */
+
 /*
  * A worker with one or more of these tags is given only tasks of the sorts that they name, so that agents and programs can
  * share a store. One without any is given all.
  */
 #define DTSS_TAG_TAKES "dtss:takes:"
-#define DTSS_TAG_TAKES_COMMANDS "dtss:takes:commands" /* tasks with argv */
+#define DTSS_TAG_TAKES_COMMANDS "dtss:takes:commands" /* tasks with argv or an image */
 #define DTSS_TAG_TAKES_PAYLOADS "dtss:takes:payloads" /* tasks without */
 #define DTSS_TAG_TAKES_TAGGED "dtss:takes:tagged"     /* tasks without argv that require at least one tag */
 

@@ -67,9 +67,10 @@ struct agent_attempt {
 	uint8_t stop_given; /* the driver was told to stop it */
 	uint8_t started;
 	uint8_t started_acked;
-	uint8_t covered; /* the member list is recent enough to extend this attempt's lease: members.c */
-	uint8_t orphan;  /* of a store or an incarnation that is over: nobody wants its end */
-	void *spec;      /* until it has started */
+	uint8_t has_image; /* detail starts with the digest of its image */
+	uint8_t covered;   /* the member list is recent enough to extend this attempt's lease: members.c */
+	uint8_t orphan;    /* of a store or an incarnation that is over: nobody wants its end */
+	void *spec;        /* until it has started */
 	size_t spec_len;
 	size_t token_size; /* The token follows the specification in its block. 0: there is none. */
 	uint64_t timeout_ms;
@@ -129,6 +130,7 @@ struct dtss_agent {
 	uint64_t incarnation;
 	uint64_t kill_grace_ms;
 	uint32_t max_tasks;
+	uint32_t containers; /* enum dtss_containers_flag */
 
 	/* what the scheduler said */
 	uint8_t identity[DTSS_IDENTITY_LEN];

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "agent/agent.h"
+#include "codec/container.h"
 #include "codec/spec.h"
 #include "base/check.h"
 
@@ -162,6 +163,10 @@ static int agent_assign_judge(struct dtss_agent *a, const struct dtss_message_as
 	} else if (!dtss_tags_serve(a->tags, a->tag_count, spec_queue(m->spec, m->spec_len))) {
 		ret_refusal->cause = DTSS_CAUSE_REJECTED; /* A scheduler before 0.3 ignores queue tags. */
 		ret_refusal->detail = "the worker does not serve the task's queue";
+	} else if ((container_needs_encoded(m->spec, m->spec_len) & ~a->containers) != 0) {
+		ret_refusal->cause = DTSS_CAUSE_REJECTED; /* The scheduler may not have seen the change yet. */
+		ret_refusal->detail = a->containers == 0 ? "the worker has no working container engine" :
+							   "the worker does not allow the task's volumes or network";
 	}
 	return 0;
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "agent/agent.h"
+#include "codec/container.h"
 #include "base/check.h"
 #include "base/size.h"
 
@@ -97,7 +98,7 @@ static size_t agent_identity_size(const struct dtss_agent_config *cfg)
 {
 	size_t i, size = cfg->resource_count * sizeof(struct dtss_resource);
 
-	size += (cfg->tag_count + agent_release_tags(cfg)) * sizeof(char *);
+	size += (cfg->tag_count + agent_release_tags(cfg) + CONTAINER_TAGS_MAX) * sizeof(char *);
 
 	size += strlen(cfg->name) + 1;
 	if (cfg->address != NULL)
@@ -119,7 +120,7 @@ static const char *agent_identity_string(char **at, const char *string)
 	return copy;
 }
 
-/* resources | tags | the strings of everything */
+/* resources | tags | room for the container tags | the strings of everything */
 static int agent_identity_copy(struct dtss_agent *a, const struct dtss_agent_config *cfg)
 {
 	size_t i, size = agent_identity_size(cfg);
@@ -133,7 +134,7 @@ static int agent_identity_copy(struct dtss_agent *a, const struct dtss_agent_con
 	a->resources = a->identity_block;
 	a->tags = (const char **)(void *)(a->resources + cfg->resource_count);
 	a->tag_count = cfg->tag_count + agent_release_tags(cfg);
-	at = (char *)(a->tags + a->tag_count);
+	at = (char *)(a->tags + a->tag_count + CONTAINER_TAGS_MAX);
 	a->name = agent_identity_string(&at, cfg->name);
 	if (cfg->address != NULL)
 		a->address = agent_identity_string(&at, cfg->address);

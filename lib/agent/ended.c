@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "agent/agent.h"
-#include "codec/cut.h"
+#include "codec/image.h"
 #include "base/check.h"
 
 /*
@@ -23,6 +23,7 @@ void dtss_agent_not_interrupted(struct dtss_agent *a, uint64_t fence)
 
 int dtss_agent_ended(struct dtss_agent *a, struct dtss_time now, uint64_t fence, const struct dtss_outcome *outcome)
 {
+	char digest[DTSS_IMAGE_DIGEST_LEN_MAX + 1];
 	struct agent_attempt *t;
 
 	DTSS_ASSERT(outcome != NULL);
@@ -34,11 +35,12 @@ int dtss_agent_ended(struct dtss_agent *a, struct dtss_time now, uint64_t fence,
 		return DTSS_E_NOT_FOUND;
 	if (!agent_attempt_alive(t))
 		return DTSS_E_STATE;
+	(void)dtss_outcome_image(&t->outcome, digest);
 	t->outcome = *outcome;
 	t->outcome.cause = agent_ended_cause(t, outcome);
 	t->outcome.detail = NULL;
-	if (outcome->detail != NULL) {
-		cut_text(t->detail, sizeof t->detail, outcome->detail);
+	if (outcome->detail != NULL || t->has_image) {
+		image_detail(t->detail, digest, outcome->detail);
 		t->outcome.detail = t->detail;
 	}
 	a->ended_total++;

@@ -106,6 +106,8 @@ static void agent_report_write(struct dtss_report *report, const struct agent_at
 	report->kind = kind;
 	if (kind == DTSS_REPORT_ENDED)
 		report->outcome = t->outcome;
+	else if (t->has_image)
+		report->outcome.detail = t->detail;
 }
 
 /* A heartbeat that carries the report may be under way: a change elsewhere is no reason to repeat it. */

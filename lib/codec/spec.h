@@ -14,7 +14,7 @@
 
 /*
  * X(bit, kind, member, use): what came after the first release, in the order in which it is written; a NUMBER has 64 bits,
- * a TEXT may be NULL, WHENS are a byte for each of after, or NULL, and SECRETS are a count and the sorted names.
+ * a TEXT may be NULL, WHENS are a byte for each of after, or NULL, and a SET is a count and the sorted strings.
  * A further one is a line at the end with the next bit; no line ever changes.
  */
 #define SPEC_NEWS_MAP(X)                                                                                               \
@@ -40,7 +40,16 @@
 	X(20, NUMBER, on_failure, SPEC_COMPARED | SPEC_NEEDED)                                                         \
 	X(21, NUMBER, delay_ms, SPEC_COMPARED)                                                                         \
 	X(22, TEXT, owner, SPEC_COMPARED)                                                                              \
-	X(23, SECRETS, secrets, SPEC_COMPARED | SPEC_NEEDED)
+	X(23, SET, secrets, SPEC_COMPARED | SPEC_NEEDED)                                                               \
+	X(24, TEXT, image, SPEC_COMPARED | SPEC_NEEDED)                                                                \
+	X(25, NUMBER, pull, SPEC_COMPARED | SPEC_NEEDED)                                                               \
+	X(26, NUMBER, network, SPEC_COMPARED | SPEC_NEEDED)                                                            \
+	X(27, SET, volumes, SPEC_COMPARED | SPEC_NEEDED)
+
+/* The member that counts the strings of each SET. */
+#define SPEC_COUNT_secrets secret_count
+#define SPEC_COUNT_volumes volume_count
+#define SPEC_SET_MAX (DTSS_SECRETS_MAX + DTSS_VOLUMES_MAX) /* no SET has more */
 
 /* What the engine adds to the specification of an index: see core/array_spec.c. */
 #define SPEC_ARRAY_ENV "DTSS_ARRAY_"
@@ -57,6 +66,11 @@ enum spec_use {
 static inline int spec_is_sibling(uint64_t task, size_t count)
 {
 	return task >= DTSS_TASK_SIBLING && task - DTSS_TASK_SIBLING < count;
+}
+/* Returns 1 if the task is for an agent, which starts a process or a container. */
+static inline int spec_is_command(const struct dtss_task_spec *spec)
+{
+	return spec->argc > 0 || spec->image != NULL;
 }
 /* 1: one of these words is not DTSS_AFTER_OK. */
 int spec_has_whens(const struct dtss_task_spec *spec);

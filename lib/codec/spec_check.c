@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "codec/array_labels.h"
+#include "codec/container.h"
 #include "codec/indices.h"
 #include "codec/order.h"
 #include "codec/problem.h"
@@ -183,7 +184,7 @@ static int spec_check_secrets(const struct dtss_task_spec *spec, struct dtss_pro
 
 	for (i = 0; i < count && error == DTSS_OK; i++)
 		error = spec_check_secret(spec, i, ret);
-	if (error == DTSS_OK && count > 0 && spec->argc == 0)
+	if (error == DTSS_OK && count > 0 && !spec_is_command(spec))
 		error = problem_say(ret, DTSS_E_INVALID, "secrets",
 				    "a task with a command (argv), because only dtss-agent resolves secrets", 0);
 	return error < 0 ? error : spec_check_unique(ret, "secrets", spec->secrets, count, sizeof spec->secrets[0]);
@@ -450,9 +451,9 @@ static int spec_check_payload(const struct dtss_task_spec *spec, struct dtss_pro
 int spec_check_fields(const struct dtss_task_spec *spec, struct dtss_problem *ret_problem)
 {
 	static int (*const checks[])(const struct dtss_task_spec *, struct dtss_problem *) = {
-		spec_check_strings, spec_check_argv,    spec_check_env,     spec_check_tags,   spec_check_resources,
-		spec_check_labels,  spec_check_after,   spec_check_numbers, spec_check_call,   spec_check_notify,
-		spec_check_indices, spec_check_payload, spec_check_owner,   spec_check_secrets
+		spec_check_strings, spec_check_argv,    spec_check_env,     spec_check_tags,    spec_check_resources,
+		spec_check_labels,  spec_check_after,   spec_check_numbers, spec_check_call,    spec_check_notify,
+		spec_check_indices, spec_check_payload, spec_check_owner,   spec_check_secrets, container_check
 	};
 	size_t i;
 	int error = DTSS_OK;

@@ -7,10 +7,10 @@
 #include "base/check.h"
 
 #define SPEC_RULE_BYTES 13
-#define SPEC_GET_NUMBER(in, b, spec) wire_get64(in)
-#define SPEC_GET_TEXT(in, b, spec) wire_get_string(in, WIRE_TEXT_MAX)
-#define SPEC_GET_WHENS(in, b, spec) wire_get_bytes(in, (spec)->after_count)
-#define SPEC_GET_SECRETS(in, b, spec) spec_get_secrets(in, b, spec)
+#define SPEC_GET_NUMBER(in, b, spec, member) wire_get64(in)
+#define SPEC_GET_TEXT(in, b, spec, member) wire_get_string(in, WIRE_TEXT_MAX)
+#define SPEC_GET_WHENS(in, b, spec, member) wire_get_bytes(in, (spec)->after_count)
+#define SPEC_GET_SET(in, b, spec, member) spec_get_set(in, b, &(spec)->SPEC_COUNT_##member)
 
 static void spec_get_numbers(struct wire_in *in, struct dtss_task_spec *spec)
 {
@@ -113,21 +113,21 @@ static void spec_get_arrays(struct wire_in *in, struct block *b, struct dtss_tas
 	spec->payload = spec->payload_len > 0 ? wire_get_bytes(in, spec->payload_len) : NULL;
 }
 
-/* Without a block, it only counts the names. With one, the block has room for the count that spec_enter() found. */
-static const char *const *spec_get_secrets(struct wire_in *in, struct block *b, struct dtss_task_spec *spec)
+/* Without a block, it only counts the strings. With one, the block has room for the count that spec_enter() found. */
+static const char *const *spec_get_set(struct wire_in *in, struct block *b, size_t *known_count)
 {
 	size_t count = wire_get_count(in, SIZE_MAX, PARTS_STRING_MIN);
-	const char **names;
+	const char **strings;
 
 	if (b == NULL) {
-		spec->secret_count = count;
+		*known_count = count;
 		spec_skip_strings(in, count);
 		return NULL;
 	}
-	in->failed |= count != spec->secret_count;
-	names = block_take(b, spec->secret_count, sizeof *names);
-	parts_get_strings(in, names, spec->secret_count, WIRE_TEXT_MAX);
-	return names;
+	in->failed |= count != *known_count;
+	strings = block_take(b, *known_count, sizeof *strings);
+	parts_get_strings(in, strings, *known_count, WIRE_TEXT_MAX);
+	return strings;
 }
 
 static void spec_get_news(struct wire_in *in, struct block *b, struct dtss_task_spec *spec)
@@ -138,7 +138,7 @@ static void spec_get_news(struct wire_in *in, struct block *b, struct dtss_task_
 
 #define SPEC_NEWS_GET(bit, kind, member, uses)                                                                         \
 	if (news & UINT32_C(1) << (bit))                                                                               \
-		spec->member = SPEC_GET_##kind(in, b, spec);
+		spec->member = SPEC_GET_##kind(in, b, spec, member);
 	SPEC_NEWS_MAP(SPEC_NEWS_GET)
 #undef SPEC_NEWS_GET
 }
@@ -170,6 +170,7 @@ void spec_measure(struct block *b, const struct dtss_task_spec *spec)
 	block_add(b, spec->after_count, sizeof spec->after[0]);
 	block_add(b, spec->retry.rule_count, sizeof spec->retry.rules[0]);
 	block_add(b, spec->secret_count, sizeof spec->secrets[0]);
+	block_add(b, spec->volume_count, sizeof spec->volumes[0]);
 }
 
 static int spec_sorted(const void *array, size_t count, size_t stride)
@@ -194,6 +195,7 @@ int spec_canonical(const struct wire_in *in, size_t len, const struct dtss_task_
 	       spec_sorted(spec->labels, spec->label_count, sizeof spec->labels[0]) &&
 	       spec_sorted(spec->env, spec->env_count, sizeof spec->env[0]) &&
 	       spec_sorted(spec->secrets, spec->secret_count, sizeof spec->secrets[0]) &&
+	       spec_sorted(spec->volumes, spec->volume_count, sizeof spec->volumes[0]) &&
 	       in->news == spec_news(spec, 0); /* else a zero was written */
 }
 

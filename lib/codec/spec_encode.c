@@ -103,16 +103,16 @@ static void spec_put_pairs(struct wire_out *out, const struct dtss_pair *pairs, 
 	}
 }
 
-static void spec_put_secrets(struct wire_out *out, const struct dtss_task_spec *spec)
+static void spec_put_set(struct wire_out *out, const char *const *strings, size_t count)
 {
-	uint16_t order[DTSS_SECRETS_MAX];
+	uint16_t order[SPEC_SET_MAX];
 	size_t i;
 
-	DTSS_ASSERT(spec->secret_count <= DTSS_SECRETS_MAX);
-	order_by_name(order, spec->secrets, spec->secret_count, sizeof spec->secrets[0]);
-	wire_put32(out, (uint32_t)spec->secret_count);
-	for (i = 0; i < spec->secret_count; i++)
-		wire_put_string(out, spec->secrets[order[i]]);
+	DTSS_ASSERT(count <= SPEC_SET_MAX);
+	order_by_name(order, strings, count, sizeof strings[0]);
+	wire_put32(out, (uint32_t)count);
+	for (i = 0; i < count; i++)
+		wire_put_string(out, strings[order[i]]);
 }
 
 static void spec_put_rules(struct wire_out *out, const struct dtss_retry *retry)
@@ -151,15 +151,15 @@ static void spec_put_arrays(struct wire_out *out, const struct dtss_task_spec *s
 #define SPEC_HAS_NUMBER(spec, member) ((spec)->member > 0)
 #define SPEC_HAS_TEXT(spec, member) ((spec)->member != NULL && (spec)->member[0] != '\0')
 #define SPEC_HAS_WHENS(spec, member) ((spec)->member != NULL && spec_has_whens(spec))
-#define SPEC_HAS_SECRETS(spec, member) ((spec)->secret_count > 0)
+#define SPEC_HAS_SET(spec, member) ((spec)->SPEC_COUNT_##member > 0)
 #define SPEC_NONE_NUMBER 0
 #define SPEC_NONE_TEXT NULL
 #define SPEC_NONE_WHENS NULL
-#define SPEC_NONE_SECRETS NULL
+#define SPEC_NONE_SET NULL
 #define SPEC_PUT_NUMBER(out, spec, member) wire_put64(out, (spec)->member)
 #define SPEC_PUT_TEXT(out, spec, member) wire_put_string(out, (spec)->member)
 #define SPEC_PUT_WHENS(out, spec, member) wire_put_bytes(out, (spec)->member, (spec)->after_count)
-#define SPEC_PUT_SECRETS(out, spec, member) spec_put_secrets(out, spec)
+#define SPEC_PUT_SET(out, spec, member) spec_put_set(out, (spec)->member, (spec)->SPEC_COUNT_##member)
 
 int spec_has_whens(const struct dtss_task_spec *spec)
 {
@@ -198,7 +198,7 @@ int spec_strip(struct dtss_task_spec *spec)
 
 const char *spec_release_tag(const struct dtss_task_spec *spec)
 {
-	if (spec->on_failure != 0 || spec->secret_count > 0)
+	if (spec->on_failure != 0 || spec->secret_count > 0 || spec->image != NULL)
 		return DTSS_TAG_RELEASE_3;
 	return spec_news(spec, SPEC_NEEDED) != 0 ? DTSS_TAG_RELEASE_2 : NULL;
 }

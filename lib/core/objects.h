@@ -50,6 +50,7 @@ struct requirement {
 	struct requirement *next_parked, **link_parked;
 	struct intern **names; /* tags, then resources: held as long as this */
 	uint32_t name_count, tag_names;
+	uint32_t container; /* 1: DTSS_TAG_CONTAINERS is among the tags */
 };
 
 /* Of a queue, and of all that bear its name after it. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdio.h>
 #include <string.h>
+#include "base/check.h"
 #include "runtime/impl.h"
 
 /* Requests, whose answers any thread may find: it hands them to who waits. */
@@ -123,6 +124,7 @@ static void hub_copy_task(struct hub_ask *ask, const struct dtss_answer *answer)
 	struct dtss_task_links links = { .size = sizeof links };
 	struct hub_task *task = viewed->task;
 
+	DTSS_ASSERT(sizeof task->image_digest > DTSS_IMAGE_DIGEST_LEN_MAX);
 	memset(task, 0, sizeof *task);
 	task->state = view->state;
 	task->cause = view->cause;
@@ -132,9 +134,10 @@ static void hub_copy_task(struct hub_ask *ask, const struct dtss_answer *answer)
 	task->not_before_ns = view->spec->not_before_ns;
 	for (size_t i = 0; i < view->attempt_count; i++) {
 		const struct dtss_outcome *outcome = &view->attempts[i].outcome;
+		const char *message = dtss_outcome_image(outcome, task->image_digest);
 
 		task->lost += outcome->cause == DTSS_CAUSE_LOST;
-		snprintf(task->detail, sizeof task->detail, "%s", outcome->detail != NULL ? outcome->detail : "");
+		snprintf(task->detail, sizeof task->detail, "%s", message != NULL ? message : "");
 	}
 	if (dtss_node_answer_links(viewed->hub->node, 0, &links) == 0) {
 		task->retried_by = links.retried_by.v;

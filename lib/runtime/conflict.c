@@ -23,15 +23,21 @@ static int conflict_has_dependencies_of(const struct dtss_task_spec *a, const st
 	return 1;
 }
 
-/* Returns NULL if the difference is in none of the fields that the package sets. */
+/* Returns NULL if the difference is in none of the fields that it compares. */
 static const char *conflict_text(const struct dtss_task_spec *given, const struct dtss_task_view *view)
 {
 	const struct dtss_task_spec *stored = view->spec;
 	int64_t start_ns = given->delay_ms ? view->created_ns + (int64_t)given->delay_ms * 1000000 :
 					     given->not_before_ns;
 
+	if (strcmp(given->image != NULL ? given->image : "", stored->image != NULL ? stored->image : "") != 0)
+		return "the image differs";
+	if (given->pull != stored->pull)
+		return "pull differs";
+	if (given->network != stored->network)
+		return "network differs";
 	if (given->name != NULL && stored->name != NULL && strcmp(given->name, stored->name) != 0)
-		return "the function differs";
+		return given->image != NULL ? "name differs" : "the function differs";
 	if (given->payload_len != stored->payload_len ||
 	    (given->payload_len > 0 && memcmp(given->payload, stored->payload, given->payload_len) != 0))
 		return "the arguments differ";

@@ -54,6 +54,7 @@ struct hub_task {
 	int64_t not_before_ns;
 	char detail[256]; /* of the last attempt */
 	char owner[256];
+	char image_digest[136]; /* of the last attempt, or "" */
 };
 
 struct hub_text {

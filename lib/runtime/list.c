@@ -47,7 +47,8 @@ static void hub_list_add(struct hub_found *found, const struct dtss_task_view *v
 	const struct dtss_task_spec *spec = view->spec;
 	struct hub_work *work;
 
-	if (spec->argc > 0 || spec->tag_count > 1 || spec->resource_count > 0 || list_has_alike(found, spec))
+	if (spec->argc > 0 || spec->image != NULL || spec->tag_count > 1 || spec->resource_count > 0 ||
+	    list_has_alike(found, spec))
 		return;
 	if (!dtss_tags_serve(found->hub->queues.tags, found->hub->queues.count,
 			     spec->queue != NULL ? spec->queue : "default"))

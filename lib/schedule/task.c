@@ -80,7 +80,7 @@ void slot_task_make(struct slot_task *ret, const struct plan *plan, size_t index
 	spec->labels = pair_add(ret->labels, DTSS_LABELS_MAX, spec->labels, &spec->label_count, SLOT_LABEL_SCHEDULE,
 				plan->def.name);
 	spec->labels = pair_add(ret->labels, DTSS_LABELS_MAX, spec->labels, &spec->label_count, SLOT_LABEL, ret->when);
-	if (spec->argc > 0)
+	if (spec->argc > 0 || spec->image != NULL)
 		spec->env = pair_add(ret->env, DTSS_ENV_MAX, spec->env, &spec->env_count, "DTSS_SLOT", ret->when);
 	if (payload != NULL)
 		spec->env = pair_add(ret->env, DTSS_ENV_MAX, spec->env, &spec->env_count,

@@ -66,6 +66,8 @@ static void proc_runs(struct sim *s, uint32_t worker, struct sim_proc *p)
 	p->started_ns = 0;
 	if (p->timeout_ms)
 		p->timeout_ns = now.mono_ns + p->timeout_ms * SIM_MS;
+	if (p->container)
+		DTSS_ASSERT(dtss_agent_image(s->workers[worker].agent, p->fence, SIM_IMAGE_DIGEST) == 0);
 	DTSS_ASSERT(dtss_agent_started(s->workers[worker].agent, now, p->fence) == 0);
 }
 
@@ -95,6 +97,7 @@ void proc_start(struct sim *s, uint32_t worker, const struct dtss_agent_start *s
 	DTSS_ASSERT(dtss_spec_decode(start->spec, start->spec_len, &s->arena.mem, &spec) == 0);
 	memset(p, 0, sizeof *p);
 	p->gpus = spec->resource_count ? (uint32_t)spec->resources[0].amount : 0;
+	p->container = spec->image != NULL;
 	p->task = start->task.v;
 	p->fence = start->fence;
 	p->timeout_ms = spec->timeout_ms;

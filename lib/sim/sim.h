@@ -255,6 +255,8 @@ void scheduler_fini(struct sim *s, uint32_t index);
 #define SIM_AWAY_MS 20000   /* what those that go in good order grant */
 #define SIM_ORPHAN_MS 12000 /* so long work may go on while they refuse */
 
+#define SIM_IMAGE_DIGEST "sha256:0123456789abcdef0123456789abcdef"
+
 struct sim_proc {
 	uint64_t task, fence;
 	uint64_t end_ns;     /* true; 0: this slot is free; DTSS_NEVER: it does not end by itself */
@@ -266,6 +268,7 @@ struct sim_proc {
 	int32_t exit_code;
 	uint32_t cause; /* enum dtss_cause */
 	uint32_t signal;
+	int container;
 	int ignores_term;
 	int excused; /* its agent was paused: it may overlap with its successor */
 };

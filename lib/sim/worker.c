@@ -11,6 +11,7 @@
 #define WORKER_PAUSE_MS 90000
 #define WORKER_UNANSWERED_MAX 3 /* heartbeats; then it turns to the next scheduler */
 #define WORKER_AGAIN_NS 1000
+#define WORKER_ENGINE_MS 7000 /* the period in which a container engine is up or down */
 
 /* In runs with tags some workers take one sort of tasks alone, as agents and programs do that share a store. */
 static const char *worker_takes(struct sim *s, uint32_t index)
@@ -39,6 +40,19 @@ uint32_t worker_release(const struct sim *s, uint32_t index)
 	if (s->shared.on && index % 4 == 1)
 		return 2;
 	return index % 2 ? 1 : DTSS_RELEASE;
+}
+
+/* Every other agent has a container engine. While there are faults, each engine is down for one period in four. */
+static void worker_containers(struct sim *s, uint32_t index)
+{
+	uint32_t flags = DTSS_CONTAINERS_RUN | (index % 4 == 0 ? DTSS_CONTAINERS_VOLUMES : 0);
+
+	if (!client_uses_containers(s) || worker_release(s, index) < 3)
+		return;
+	if (s->faults_on && (s->true_ns / (WORKER_ENGINE_MS * SIM_MS) + index) % 4 == 3)
+		flags = 0;
+	DTSS_ASSERT(dtss_agent_containers(s->workers[index].agent, clock_now(s, SIM_PLACE_WORKERS + index), flags) ==
+		    0);
 }
 
 static void worker_start(struct sim *s, uint32_t index)
@@ -270,6 +284,7 @@ static void worker_act(struct sim *s, uint32_t index)
 
 	judge_woken(s, index);
 	proc_turn(s, index);
+	worker_containers(s, index);
 	DTSS_ASSERT(dtss_agent_tick(w->agent, clock_now(s, SIM_PLACE_WORKERS + index)) == 0);
 	worker_actions(s, index);
 	judge_overdue(s, index);

@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: MIT */
+#include "codec/container.h"
 #include "codec/spec.h"
 #include "core/engine.h"
 #include "core/dispatch/queues.h"
 #include "core/dispatch/takes.h"
 
-/* A task requires its own tags, and one each for the release of its fields, its user and its secrets. */
-#define REQUIREMENT_TAGS_MAX (DTSS_TASK_TAGS_MAX + 3)
+/* A task requires its own tags, and one each for the release of its fields, its user and its secrets, and those for its container. */
+#define REQUIREMENT_TAGS_MAX (DTSS_TASK_TAGS_MAX + 3 + CONTAINER_TAGS_MAX)
 
 /*
  * The required tags and resources that many tasks share. One block:
@@ -90,6 +91,7 @@ static struct requirement *requirement_make(struct dtss_sched *s, const struct d
 		n->names[n->name_count++] = name;
 		if (tag) {
 			n->tag_names++;
+			n->container |= strcmp(spec->tags[i], DTSS_TAG_CONTAINERS) == 0;
 			n->pool.tag_count =
 				requirement_add_tag((uint32_t *)n->pool.tags, n->pool.tag_count, name->number);
 			continue;
@@ -213,6 +215,7 @@ static struct requirement *requirement_with(struct dtss_sched *s, const struct d
 	}
 	if (spec->secret_count)
 		tags[with.tag_count++] = DTSS_TAG_SECRETS;
+	with.tag_count += container_tags(container_needs(spec), tags + with.tag_count);
 	return requirement_of(s, &with, takes_sort_of(spec));
 }
 

@@ -140,6 +140,48 @@ static int explain_queue(const struct dtss_sched *s, const struct task *t, struc
 	return 1;
 }
 
+/* Returns the explanation for a container tag that no agent has, or NULL for another tag. */
+static const char *explain_container_tag(const char *tag)
+{
+	if (strcmp(tag, DTSS_TAG_CONTAINERS) == 0)
+		return "the task has an image, but no agent has a working container engine; "
+		       "start Docker or Podman, and run dtss-agent with --container-engine";
+	if (strcmp(tag, DTSS_TAG_HOST_NETWORK) == 0)
+		return "the task uses the host network, but no agent with a working container engine allows that; "
+		       "run dtss-agent with --allow-host-network";
+	if (strcmp(tag, DTSS_TAG_VOLUMES) == 0)
+		return "the task has volumes, but no agent with a working container engine allows any; "
+		       "run dtss-agent with --allow-volume PATH";
+	return NULL;
+}
+
+/* Returns 1 if the agents that have all other tags of a container task lack only container tags, and explains that. */
+static int explain_container(const struct dtss_sched *s, const struct requirement *n, struct sentence *out)
+{
+	for (const struct worker *w = s->first_worker; w; w = w->next) {
+		const char *lacks = NULL;
+		uint32_t i;
+
+		for (i = 0; i < n->tag_names; i++) {
+			if (worker_has_tag(w, n->names[i]->number))
+				continue;
+			if (!explain_container_tag(n->names[i]->text))
+				break;
+			lacks = lacks ? lacks : n->names[i]->text;
+		}
+		if (w->kind != DTSS_WORKER_AGENT || i < n->tag_names || !lacks)
+			continue;
+		sentence_quoted(out, "worker ", w->name->text, " has the required tags, but ");
+		sentence_add(out, strcmp(lacks, DTSS_TAG_CONTAINERS) == 0 ?
+					  "no working container engine" :
+				  strcmp(lacks, DTSS_TAG_VOLUMES) == 0 ?
+					  "allows no volumes (--allow-volume)" :
+					  "does not allow the host network (--allow-host-network)");
+		return 1;
+	}
+	return 0;
+}
+
 /* Each tag is somewhere, but not all are at one place. */
 static void explain_tag_set(const struct requirement *n, struct sentence *out)
 {
@@ -180,6 +222,10 @@ static int explain_tag(const struct dtss_sched *s, const struct requirement *n, 
 		explain_user(s, e, out);
 		return 1;
 	}
+	if (explain_container_tag(e->subject)) {
+		sentence_add(out, explain_container_tag(e->subject));
+		return 1;
+	}
 	if (strcmp(e->subject, DTSS_TAG_SECRETS) == 0) {
 		sentence_add(
 			out,
@@ -210,7 +256,7 @@ static void explain_waits_for_worker(const struct dtss_sched *s, const struct ta
 		sentence_add(out, "no worker is registered");
 	} else if (!explain_workers(s, n, e, out) && !explain_tag(s, n, e, out)) {
 		e->why = DTSS_WHY_NO_TAG_SET;
-		if (!explain_queue(s, t, out) && !explain_sort(s, n, out))
+		if (!explain_queue(s, t, out) && !explain_sort(s, n, out) && !explain_container(s, n, out))
 			explain_tag_set(n, out);
 	}
 }
@@ -270,6 +316,8 @@ static void explain_attempt(const struct dtss_sched *s, const struct task *t, st
 			t->state == DTSS_TASK_RUNNING ? "" : ", which has not yet confirmed the start");
 	if (t->state == DTSS_TASK_RUNNING)
 		explain_silence(s, t, now, out);
+	else if (t->requirement->container)
+		sentence_add(out, "; if it is pulling the image, the task's stderr shows the progress");
 }
 
 #define EXPLAIN_TEXT_MAX 1024

@@ -231,7 +231,6 @@ void attempt_end(struct dtss_sched *s, struct dtss_time now, struct task *t, con
 	struct dtss_event e = { 0 };
 
 	DTSS_ASSERT(a);
-	DTSS_ASSERT(!a->detail);
 	wall_note(s, now, t);
 	attempt_unlink(s, t, a->worker);
 	a->worker = NULL;
@@ -241,7 +240,10 @@ void attempt_end(struct dtss_sched *s, struct dtss_time now, struct task *t, con
 	a->exit_code = o->exit_code;
 	a->signal = (uint8_t)o->signal;
 	a->err = o->err;
-	a->detail = detail;
+	if (detail && a->detail)
+		sched_free(s, a->detail, strlen(a->detail) + 1);
+	if (detail) /* Otherwise the image's digest stays. */
+		a->detail = detail;
 	tally_attempt(s, o);
 	batch_mark_task(s, t, MARK_ATTEMPT);
 	if (!stopping) {

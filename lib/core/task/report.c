@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include "codec/image.h"
 #include "core/engine.h"
 
 /* What became of an attempt. Only the live attempt's fence is believed (S5), with one exception: finished work of a lost
@@ -35,24 +36,6 @@ static void report_began(struct dtss_sched *s, struct dtss_time now, struct task
 	depend_started(s, t);
 }
 
-static int report_started(struct dtss_sched *s, struct dtss_time now, struct task *t, struct attempt *a)
-{
-	DTSS_ASSERT(a == task_live(t));
-	DTSS_ASSERT(t->state == DTSS_TASK_LEASED || dtss_task_state_terminal(t->state) ||
-		    t->state == DTSS_TASK_RUNNING);
-	if (a->state != DTSS_ATTEMPT_LEASED)
-		return 0;
-	if (batch_reserve(s, 1, BATCH_BYTES) != 0)
-		return DTSS_E_NOMEM;
-	a->state = DTSS_ATTEMPT_RUNNING;
-	tally_started(s, now, t);
-	t->tries->phase_ns = now.mono_ns;
-	report_began(s, now, t, a);
-	batch_mark_task(s, t, MARK_ATTEMPT);
-	task_move(s, now, t, DTSS_TASK_RUNNING, DTSS_CAUSE_NONE);
-	return 0;
-}
-
 static int report_detail(struct dtss_sched *s, const char *detail, char **ret_detail)
 {
 	*ret_detail = NULL;
@@ -65,14 +48,58 @@ static int report_detail(struct dtss_sched *s, const char *detail, char **ret_de
 	return 0;
 }
 
+/* The start of a container brings its image's digest, so that an attempt that is lost later has it too. */
+static int report_image(struct dtss_sched *s, const struct task *t, struct attempt *a, const struct dtss_outcome *o)
+{
+	char digest[DTSS_IMAGE_DIGEST_LEN_MAX + 1], detail[DTSS_DETAIL_LEN_MAX + 1];
+
+	if (!t->requirement->container || a->detail)
+		return 0;
+	(void)dtss_outcome_image(o, digest);
+	image_detail(detail, digest, NULL);
+	return report_detail(s, detail, &a->detail);
+}
+
+/* Makes the detail of an ended attempt. It keeps the digest from the start, even if the report lacks it. */
+static int report_end_detail(struct dtss_sched *s, const struct attempt *a, const struct dtss_outcome *o,
+			     char **ret_detail)
+{
+	const struct dtss_outcome started = { .detail = a->detail };
+	char digest[DTSS_IMAGE_DIGEST_LEN_MAX + 1], detail[DTSS_DETAIL_LEN_MAX + 1];
+
+	if (!a->detail)
+		return report_detail(s, o->detail, ret_detail);
+	(void)dtss_outcome_image(&started, digest);
+	image_detail(detail, digest, dtss_outcome_image(o, NULL));
+	return report_detail(s, detail, ret_detail);
+}
+
+static int report_started(struct dtss_sched *s, struct dtss_time now, struct task *t, struct attempt *a,
+			  const struct dtss_outcome *o)
+{
+	DTSS_ASSERT(a == task_live(t));
+	DTSS_ASSERT(t->state == DTSS_TASK_LEASED || dtss_task_state_terminal(t->state) ||
+		    t->state == DTSS_TASK_RUNNING);
+	if (a->state != DTSS_ATTEMPT_LEASED)
+		return 0;
+	if (batch_reserve(s, 1, BATCH_BYTES) != 0 || report_image(s, t, a, o) != 0)
+		return DTSS_E_NOMEM;
+	a->state = DTSS_ATTEMPT_RUNNING;
+	tally_started(s, now, t);
+	t->tries->phase_ns = now.mono_ns;
+	report_began(s, now, t, a);
+	batch_mark_task(s, t, MARK_ATTEMPT);
+	task_move(s, now, t, DTSS_TASK_RUNNING, DTSS_CAUSE_NONE);
+	return 0;
+}
+
 static int report_ended(struct dtss_sched *s, struct dtss_time now, struct task *t, struct attempt *a,
 			const struct dtss_outcome *o)
 {
 	char *detail;
 
 	DTSS_ASSERT(a == task_live(t));
-	DTSS_ASSERT(a->detail == NULL);
-	if (batch_reserve(s, 2, 2 * BATCH_BYTES) != 0 || report_detail(s, o->detail, &detail) != 0)
+	if (batch_reserve(s, 2, 2 * BATCH_BYTES) != 0 || report_end_detail(s, a, o, &detail) != 0)
 		return DTSS_E_NOMEM;
 	if (o->cause != DTSS_CAUSE_START_FAILED && o->cause != DTSS_CAUSE_REJECTED && o->cause != DTSS_CAUSE_RELEASED)
 		report_began(s, now, t, a);
@@ -125,7 +152,7 @@ int dtss_sched_report(struct dtss_sched *s, struct dtss_time now, const struct d
 	t = task_find(s, r.task.v);
 	a = t ? task_live(t) : NULL;
 	if (a && a->fence == r.fence)
-		return r.kind == DTSS_REPORT_STARTED ? report_started(s, now, t, a) :
+		return r.kind == DTSS_REPORT_STARTED ? report_started(s, now, t, a, &r.outcome) :
 						       report_ended(s, now, t, a, &r.outcome);
 	if (report_is_late_success(t, &r))
 		return report_late_success(s, now, t);

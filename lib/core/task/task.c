@@ -98,6 +98,12 @@ uint64_t task_silence_ns(const struct dtss_sched *s, const struct task *t)
 	return lease_ns > away_ns ? lease_ns : away_ns;
 }
 
+/* A container starts only after its image has been pulled. The lease still detects a dead agent meanwhile. */
+static uint64_t task_start_ms(const struct dtss_sched *s, const struct task *t)
+{
+	return s->cfg.start_confirm_ms + (t->requirement->container ? DTSS_PULL_MS_MAX : 0);
+}
+
 /* The end of the live attempt's patience: its lease, its confirmation of the start, or the backstop behind its run
  * timeout (the agent stops it long before; a worker that does not must not keep the task for ever). */
 static uint64_t task_attempt_due(const struct dtss_sched *s, const struct task *t)
@@ -109,7 +115,7 @@ static uint64_t task_attempt_due(const struct dtss_sched *s, const struct task *
 	if (!a->sent)
 		return DTSS_NEVER;
 	if (a->state == DTSS_ATTEMPT_LEASED)
-		other = t->tries->phase_ns + s->cfg.start_confirm_ms * NS_PER_MS;
+		other = t->tries->phase_ns + task_start_ms(s, t) * NS_PER_MS;
 	else if (a->state == DTSS_ATTEMPT_RUNNING && t->u.timeout_ms)
 		other = t->tries->phase_ns + (t->u.timeout_ms + s->cfg.kill_grace_ms + s->cfg.lease_ms) * NS_PER_MS;
 	if (other < away_ns)

@@ -74,11 +74,15 @@ static int change_retry(const struct dtss_retry *a, const struct dtss_retry *b)
 static void change_task(char text[CHANGE_CAP], const struct dtss_task_spec *a, const struct dtss_task_spec *b)
 {
 	change_note(text, "argv", change_texts(a->argv, a->argc, b->argv, b->argc));
+	CHANGE_TEXT(image);
 	change_note(text, "payload", change_bytes(a->payload, a->payload_len, b->payload, b->payload_len));
 	change_note(text, "env", change_pairs(a->env, a->env_count, b->env, b->env_count));
 	change_note(text, "secrets", change_texts(a->secrets, a->secret_count, b->secrets, b->secret_count));
 	change_note(text, "cwd", change_text(a->cwd, b->cwd) || change_text(a->here, b->here));
 	CHANGE_TEXT(user);
+	change_note(text, "volumes", change_texts(a->volumes, a->volume_count, b->volumes, b->volume_count));
+	CHANGE_NUMBER(network);
+	CHANGE_NUMBER(pull);
 	CHANGE_TEXT(queue);
 	CHANGE_TEXT(notify_run);
 	CHANGE_TEXT(name);

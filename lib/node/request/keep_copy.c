@@ -45,7 +45,7 @@ static const struct dtss_resource *keep_resources(struct keep *k, const struct d
 #define KEEP_TEXT(k, copy, spec, member) (copy)->member = keep_string(k, (spec)->member);
 #define KEEP_WHENS(k, copy, spec, member)                                                                              \
 	(copy)->member = (spec)->member != NULL ? keep_bytes(k, (spec)->member, (spec)->after_count) : NULL;
-#define KEEP_SECRETS(k, copy, spec, member) (copy)->member = keep_strings(k, (spec)->member, (spec)->secret_count);
+#define KEEP_SET(k, copy, spec, member) (copy)->member = keep_strings(k, (spec)->member, (spec)->SPEC_COUNT_##member);
 
 void keep_spec(struct keep *k, struct dtss_task_spec *ret_copy, const struct dtss_task_spec *spec)
 {

@@ -29,7 +29,7 @@
 #define JUDGE_STANDSTILL_MS 1000 /* who is called so much later stood still */
 #define JUDGE_WORKERS_MAX 24     /* by name: agents, and placement workers */
 #define JUDGE_TEAMS_MAX 128      /* numbers of jobs */
-#define JUDGE_TAGS_MAX 16
+#define JUDGE_TAGS_MAX 24
 #define JUDGE_RESOURCES_MAX 4
 #define JUDGE_AFTER_MAX 8
 #define JUDGE_RULES_MAX 4
@@ -81,6 +81,7 @@ struct judge_task {
 	uint8_t spec_seen, retired, held_asked, cancel_asked, hold_asked, release_asked, retry_asked, remove_asked;
 	uint8_t unmet;        /* Its record says that a dependency outside its group is why it was skipped. */
 	uint64_t outdated_by; /* The latest retry in its group for which this final task could no longer wait, or 0. */
+	uint8_t container;    /* It has an image. */
 	uint8_t key_gone;     /* its key was forgotten */
 	uint8_t removed;      /* it left the store */
 	uint8_t tell_later;   /* there was no room for that */
@@ -150,6 +151,7 @@ struct judge_array {
 
 /* An attempt: what is known of its process, and what was reported of it. */
 struct judge_fence {
+	uint8_t has_digest; /* Its last record has the digest of an image. */
 	uint64_t fence;
 	uint64_t incarnation;
 	uint64_t ended_seq;       /* it was live until then; 0: it still is, or never was */

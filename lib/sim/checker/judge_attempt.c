@@ -8,6 +8,7 @@ void judge_attempt_record(struct sim *s, const struct dtss_attempt_record *r, ui
 {
 	const struct dtss_attempt_view *v = &r->view;
 	struct judge_fence *f = &s->judge.fences[v->fence & (JUDGE_FENCES_MAX - 1)];
+	const uint8_t has_digest = v->outcome.detail && strstr(v->outcome.detail, SIM_IMAGE_DIGEST);
 
 	(void)flags;
 	if (f->fence > v->fence)
@@ -24,6 +25,12 @@ void judge_attempt_record(struct sim *s, const struct dtss_attempt_record *r, ui
 	if (f->record_state == DTSS_ATTEMPT_ENDED && f->record.cause != v->outcome.cause &&
 	    f->record.cause != DTSS_CAUSE_LOST)
 		sim_violate(s, "S10", "the outcome of an attempt changed", r->id, v->fence);
+	if (f->has_digest && !has_digest)
+		sim_violate(s, "S10", "an attempt lost the digest of its image", r->id, v->fence);
+	if (v->state == DTSS_ATTEMPT_RUNNING && judge_task(s, r->id)->container != has_digest)
+		sim_violate(s, "S10", "a running attempt has a digest without an image, or the reverse", r->id,
+			    v->fence);
+	f->has_digest = has_digest;
 	f->record = v->outcome;
 	f->record.detail = NULL;
 	f->record_state = v->state;
@@ -126,7 +133,7 @@ static int attempt_concluded(struct sim *s, const struct judge_task *t, struct j
 		f->given_up = !f->unlisted;
 		SOMETIMES(s, f->unlisted ? SIM_PROBE_UNLISTED : SIM_PROBE_NEVER_CONFIRMED);
 		return f->unlisted || (t->live == DTSS_ATTEMPT_LEASED &&
-				       (!now || !t->phase_ns || now >= t->phase_ns + c->start_confirm_ms * JUDGE_MS));
+				       (!now || !t->phase_ns || now >= t->phase_ns + judge_start_ms(s, t) * JUDGE_MS));
 	}
 	if (cause == DTSS_CAUSE_CANCEL) { /* it was never given out */
 		SOMETIMES(s, SIM_PROBE_CANCEL_UNTOLD);

@@ -76,7 +76,11 @@ uint32_t judge_requirement_intern(struct sim *s, const struct dtss_task_spec *sp
 	memset(&n, 0, sizeof n);
 	for (i = 0; i < spec->tag_count; i++)
 		n.tags |= judge_tag_bit(s, spec->tags[i]);
-	if (spec->on_failure)
+	if (spec->image)
+		n.tags |= judge_tag_bit(s, "dtss:containers"); /* S21: it must not run on the host */
+	if (spec->volume_count)
+		n.tags |= judge_tag_bit(s, "dtss:containers:volumes");
+	if (spec->on_failure || spec->image)
 		n.tags |= judge_tag_bit(s, "dtss:3");
 	else if (spec->output_max)
 		n.tags |= judge_tag_bit(s, "dtss:2"); /* S13: an older agent would ignore it */
@@ -85,8 +89,8 @@ uint32_t judge_requirement_intern(struct sim *s, const struct dtss_task_spec *sp
 	n.choosy = judge_tag_bit(s, "dtss:takes:commands");
 	n.choosy |= judge_tag_bit(s, "dtss:takes:payloads");
 	n.choosy |= judge_tag_bit(s, "dtss:takes:tagged");
-	n.takers = judge_tag_bit(s, spec->argc ? "dtss:takes:commands" : "dtss:takes:payloads");
-	if (!spec->argc && spec->tag_count)
+	n.takers = judge_tag_bit(s, spec->argc || spec->image ? "dtss:takes:commands" : "dtss:takes:payloads");
+	if (!spec->argc && !spec->image && spec->tag_count)
 		n.takers |= judge_tag_bit(s, "dtss:takes:tagged");
 	if (worker_queues_used(s))
 		requirement_queue(s, spec->queue, &n);
@@ -100,6 +104,11 @@ uint32_t judge_requirement_intern(struct sim *s, const struct dtss_task_spec *sp
 	DTSS_ASSERT(j->requirement_count < JUDGE_REQUIREMENTS_MAX);
 	j->requirements[j->requirement_count] = n;
 	return j->requirement_count++;
+}
+
+uint64_t judge_start_ms(const struct sim *s, const struct judge_task *t)
+{
+	return s->judge.cfg.start_confirm_ms + (t->container ? DTSS_PULL_MS_MAX : 0);
 }
 
 int judge_matches(const struct judge_worker *w, const struct judge_requirement *n)

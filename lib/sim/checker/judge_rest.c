@@ -125,7 +125,7 @@ static void rest_live(struct sim *s, uint64_t id, uint64_t now)
 	if (f->told_ns && f->renewed_max_ns && now > f->renewed_max_ns + c->lease_ms * JUDGE_MS)
 		sim_violate(s, "L2", "a lease was not reclaimed in time", id,
 			    (now - f->renewed_max_ns) / JUDGE_MS - c->lease_ms);
-	if (t->live == DTSS_ATTEMPT_LEASED && f->told_ns && now > f->told_ns + c->start_confirm_ms * JUDGE_MS)
+	if (t->live == DTSS_ATTEMPT_LEASED && f->told_ns && now > f->told_ns + judge_start_ms(s, t) * JUDGE_MS)
 		sim_violate(s, "L2", "an attempt whose start was never confirmed is still active", id, f->fence);
 	if (t->live == DTSS_ATTEMPT_RUNNING && t->timeout_ms && t->phase_ns && now > t->phase_ns + most * JUDGE_MS)
 		sim_violate(s, "L2", "an attempt is still running long after its timeout", id, f->fence);

@@ -97,6 +97,7 @@ void judge_spec_record(struct sim *s, const struct dtss_spec_record *r, uint32_t
 	else if (!client_submitted(s, t->job, t->asked_hash))
 		sim_violate(s, "S3", "a task exists that no client submitted", id, t->job);
 	judge_notice_asked(t, spec);
+	t->container = spec->image != NULL;
 	t->requirement = judge_requirement_intern(s, spec);
 	t->priority = spec->priority;
 	t->awaits = spec->awaits != NULL;

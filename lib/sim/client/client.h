@@ -111,6 +111,7 @@ struct sim_job {
 	uint32_t team;                 /* the number of the first of those that are a group; 0: it is in none */
 	uint8_t ends;                  /* it waits for all others of it */
 	uint8_t awaits;                /* the signal of the schedules */
+	uint8_t container;             /* enum dtss_containers_flag: what it needs of an agent */
 	uint8_t keyed, held, news;     /* news: it uses what the first release did not know */
 	uint8_t rounds[ASK_RETRY + 1]; /* how often each was decided */
 };
@@ -238,6 +239,7 @@ enum client_use {
 	CLIENT_USES
 };
 int client_uses(const struct sim *s, enum client_use use);
+int client_uses_containers(const struct sim *s);
 void client_plan(struct sim *s, uint32_t index); /* draws the jobs of a client */
 
 /* --- client_other.c: what is about no job --- */

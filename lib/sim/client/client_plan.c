@@ -9,6 +9,12 @@ int client_uses(const struct sim *s, enum client_use use)
 	return (int)(s->clients[0].uses >> use & 1);
 }
 
+/* It is derived and not drawn, so that the choices of older runs keep their meaning. */
+int client_uses_containers(const struct sim *s)
+{
+	return client_uses(s, USE_TAGS) && !client_uses(s, USE_GPUS) && client_uses(s, USE_LOGS);
+}
+
 /* 1 in n of the jobs, of runs that use it at all. */
 static int plan_use(struct sim *s, enum client_use use, uint32_t n)
 {
@@ -54,6 +60,8 @@ static void plan_requirements(struct sim *s, struct sim_job *job)
 	/* not drawn, so that the choices of older runs keep their meaning */
 	job->news = client_uses(s, USE_TAGS) && client_uses(s, USE_GPUS) && job->number % 3 == 0;
 	job->command = client_uses(s, USE_TAGS) && job->number % 3 == 1;
+	if (client_uses_containers(s) && job->number % 4 == 2)
+		job->container = DTSS_CONTAINERS_RUN | (job->number % 8 == 2 ? DTSS_CONTAINERS_VOLUMES : 0);
 	job->awaits = client_schedules(s) && job->number % 5 == 1;
 	if (client_uses(s, USE_PRIORITY)) {
 		job->priority = (int32_t)sim_choose(s, 5);

@@ -107,7 +107,7 @@ static void spec_labels(const struct sim_job *job, enum client_variant variant, 
 
 void client_spec(const struct sim_job *job, enum client_variant variant, struct client_spec *m)
 {
-	static const char *const argv[] = { "work" };
+	static const char *const argv[] = { "work" }, *const volumes[] = { "/in:/in:ro" };
 	static const char work[512];
 	struct dtss_task_spec *spec = &m->spec;
 
@@ -123,6 +123,9 @@ void client_spec(const struct sim_job *job, enum client_variant variant, struct 
 	spec->payload_len = job->work;
 	spec->argv = argv;
 	spec->argc = job->command;
+	spec->image = job->container ? "work:1" : NULL;
+	spec->volumes = volumes;
+	spec->volume_count = (job->container & DTSS_CONTAINERS_VOLUMES) != 0;
 	spec->priority = job->priority;
 	spec->timeout_ms = job->timeout_ms;
 	spec->start_deadline_ms = job->deadline_ms;

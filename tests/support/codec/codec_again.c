@@ -179,6 +179,19 @@ static size_t encode_spec_owner(void *buf, size_t cap)
 	return dtss_spec_encode(&spec, buf, cap);
 }
 
+static size_t encode_spec_container(void *buf, size_t cap)
+{
+	static const char *const volumes[] = { "/srv/out:/out", "/srv/in:/in:ro" };
+	const struct dtss_task_spec spec = { .size = sizeof spec,
+					     .image = "debian:12",
+					     .pull = DTSS_PULL_ALWAYS,
+					     .network = DTSS_NETWORK_HOST,
+					     .volumes = volumes,
+					     .volume_count = 2 };
+
+	return dtss_spec_encode(&spec, buf, cap);
+}
+
 static size_t encode_spec_single(void *buf, size_t cap)
 {
 	struct dtss_task_spec spec = { .size = sizeof spec, .name = "backup", .singleton = 1 };
@@ -461,6 +474,7 @@ const struct codec_sample codec_samples[] = {
 	{ "record_task_array", encode_task_array, again_task_links },
 	{ "record_task_held", encode_task_held, again_task_links },
 	{ "spec_owner", encode_spec_owner, again_spec },
+	{ "spec_container", encode_spec_container, again_spec },
 	{ "message_assign_token", encode_assign_token, again_message },
 	{ "message_renewed_token", encode_renewed_token, again_message },
 	{ "request_owner", encode_request_owner, again_request },

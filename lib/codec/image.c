@@ -1,0 +1,122 @@
+/* SPDX-License-Identifier: MIT */
+#include <string.h>
+#include "codec/cut.h"
+#include "codec/image.h"
+
+#define DIGITS "0123456789"
+#define LOWER DIGITS "abcdefghijklmnopqrstuvwxyz"
+#define ALNUM LOWER "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
+#define DIGEST_HEX_MIN 32
+#define TAG_LEN_MAX 128
+#define DETAIL_MARK "image_digest="
+#define DETAIL_MARK_LEN (sizeof DETAIL_MARK - 1)
+
+/* This is strspn(), which the pure modules do not link. */
+static size_t span(const char *text, const char *letters)
+{
+	size_t len = 0;
+
+	while (text[len] != '\0' && strchr(letters, text[len]) != NULL)
+		len++;
+	return len;
+}
+
+/* Returns the length of the digest at the start of the text, or 0. */
+static size_t digest_length(const char *text)
+{
+	size_t algorithm = span(text, LOWER), hex;
+
+	if (algorithm == 0 || text[algorithm] != ':')
+		return 0;
+	hex = span(text + algorithm + 1, DIGITS "abcdef");
+	return hex >= DIGEST_HEX_MIN && algorithm + 1 + hex <= DTSS_IMAGE_DIGEST_LEN_MAX ? algorithm + 1 + hex : 0;
+}
+
+int image_is_digest(const char *text)
+{
+	return text[0] != '\0' && text[digest_length(text)] == '\0';
+}
+
+/* Skips words of these letters that are joined by ".", "_", "__", "/" or dashes, as far as joints allows. NULL: no word. */
+static const char *skip_words(const char *at, const char *letters, const char *joints)
+{
+	for (;;) {
+		size_t len = span(at, letters);
+
+		if (len == 0)
+			return NULL;
+		at += len;
+		if (*at == '\0' || strchr(joints, *at) == NULL)
+			return at;
+		at += *at == '-' ? span(at, "-") : strncmp(at, "__", 2) == 0 ? 2 : 1;
+	}
+}
+
+/* Skips "HOST[:PORT]/", if the text starts that way. */
+static const char *skip_registry(const char *text)
+{
+	const char *at = skip_words(text, ALNUM, ".-");
+
+	if (text[0] == '[') {
+		size_t len = span(text + 1, DIGITS "abcdefABCDEF:");
+
+		at = len > 0 && text[1 + len] == ']' ? text + len + 2 : NULL;
+	}
+	if (at != NULL && at[0] == ':' && span(at + 1, DIGITS) > 0)
+		at += 1 + span(at + 1, DIGITS);
+	return at != NULL && *at == '/' ? at + 1 : text;
+}
+
+int image_is_reference(const char *text)
+{
+	const char *at = skip_words(skip_registry(text), LOWER, "._-/");
+
+	if (at != NULL && *at == ':') {
+		size_t len = span(++at, ALNUM "_.-");
+
+		if (len == 0 || len > TAG_LEN_MAX || *at == '.' || *at == '-')
+			return 0;
+		at += len;
+	}
+	return at != NULL && (*at == '\0' || (*at == '@' && image_is_digest(at + 1)));
+}
+
+void image_detail(char ret_detail[DTSS_DETAIL_LEN_MAX + 1], const char *digest, const char *message)
+{
+	size_t len = strlen(digest);
+
+	ret_detail[0] = '\0';
+	if (len > 0) {
+		memcpy(ret_detail, DETAIL_MARK, DETAIL_MARK_LEN);
+		memcpy(ret_detail + DETAIL_MARK_LEN, digest, len + 1);
+		len += DETAIL_MARK_LEN;
+	}
+	if (message == NULL || message[0] == '\0')
+		return;
+	if (len > 0) {
+		ret_detail[len++] = ';';
+		ret_detail[len++] = ' ';
+	}
+	cut_text(ret_detail + len, DTSS_DETAIL_LEN_MAX + 1 - len, message);
+}
+
+const char *dtss_outcome_image(const struct dtss_outcome *outcome, char *ret_digest)
+{
+	const char *detail = outcome->detail, *digest, *rest;
+	size_t len;
+
+	if (ret_digest != NULL)
+		ret_digest[0] = '\0';
+	if (detail == NULL || strncmp(detail, DETAIL_MARK, DETAIL_MARK_LEN) != 0)
+		return detail;
+	digest = detail + DETAIL_MARK_LEN;
+	len = digest_length(digest);
+	rest = digest + len;
+	if (len == 0 || (*rest != '\0' && strncmp(rest, "; ", 2) != 0))
+		return detail;
+	if (ret_digest != NULL) {
+		memcpy(ret_digest, digest, len);
+		ret_digest[len] = '\0';
+	}
+	return *rest != '\0' ? rest + 2 : NULL;
+}
