@@ -27,7 +27,7 @@ _dtss_causes='exit signal timeout start_failed out_of_memory rejected released l
 	lost_max attempts rule'
 
 _dtss_columns='id state name queue worker tries age runtime end waits created started finished reason command labels tags key
-	priority cause retry_of retried_by indices index owner'
+	priority cause retry_of retried_by indices index owner image'
 
 # What an operand of a command may be, asked from the scheduler; silence when it does not answer.
 _dtss_operands() {
@@ -64,6 +64,8 @@ _dtss() {
 	case $before in
 	--state) COMPREPLY=($(compgen -W "$_dtss_states" -- "$word")) && return ;;
 	--cause) COMPREPLY=($(compgen -W "$_dtss_causes" -- "$word")) && return ;;
+	--pull) COMPREPLY=($(compgen -W "missing always never" -- "$word")) && return ;;
+	--network) COMPREPLY=($(compgen -W "none bridge host" -- "$word")) && return ;;
 	--worker) COMPREPLY=($(compgen -W "$(dtss workers 2>/dev/null | cut -f1)" -- "$word")) && return ;;
 	--group | --after-group) COMPREPLY=($(compgen -W "$(dtss group ls 2>/dev/null | cut -f1)" -- "$word")) && return ;;
 	--schedule) COMPREPLY=($(compgen -W "$(dtss schedule ls 2>/dev/null | cut -f1)" -- "$word")) && return ;;

@@ -12,6 +12,7 @@
 #include "dtss/help.h"
 #include "dtss/tasks/filter.h"
 #include "dtss/tasks/indices.h"
+#include "dtss/tasks/view.h"
 #include "dtss/repeated.h"
 #include "dtss/schedule/schedules.h"
 #include "dtss/workflow/group.h"
@@ -65,7 +66,7 @@ static int parse_command(struct cli *cli, int argc, char **argv)
 	rc = parse_operands(cli, &o, argc, argv);
 	if (rc != 0)
 		return rc;
-	if (cli->operand_count < command->operands_min)
+	if (cli->operand_count < command->operands_min && !(command->run == command_run && task_has_image(cli->task)))
 		return -1 - options_refuse(program, "missing argument: expected %s", command->operands);
 	if (cli->operand_count > command->operands_max)
 		return -1 - options_refuse(program, "unexpected argument %s", cli->operands[command->operands_max]);
@@ -178,6 +179,9 @@ static int check_option_pairs(const struct cli *cli)
 		{ "max_active", "array", "--max-active applies only to arrays; add --array, such as --array 1-10" },
 		{ "max_failed", "array", "--max-failed applies only to arrays; add --array, such as --array 1-10" },
 		{ "notify_on", "notify_run", "--notify-on needs a command to run; add --notify-run" },
+		{ "pull", "image", "--pull applies only to containers; add --image IMAGE" },
+		{ "network", "image", "--network applies only to containers; add --image IMAGE" },
+		{ "volumes", "image", "--volume applies only to containers; add --image IMAGE" },
 		{ "on_failure", "after_group",
 		  "--on-failure needs --group NAME and --after-group NAME with the same NAME" },
 	};

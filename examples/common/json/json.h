@@ -100,6 +100,8 @@ struct json_shape {
 	size_t count;
 	size_t size;  /* of the structure */
 	int tolerant; /* whoever reads it steps over members that it does not know */
+	/* Checks the rules that involve several members, after all were read. It returns as json_read() does. May be NULL. */
+	int (*check)(struct json_reader *r, const json_t *value, const void *base);
 };
 
 #define JSON_SHAPE(title, table, structure)                                                                            \
@@ -119,7 +121,7 @@ extern const struct json_kind kind_text;      /* empty is as good as none */
 extern const struct json_kind kind_texts;     /* an array */
 extern const struct json_kind kind_pairs;     /* an object of strings */
 extern const struct json_kind kind_resources; /* an object of numbers */
-extern const struct json_kind kind_word;      /* a number of 32 bits */
+extern const struct json_kind kind_word;      /* a number of 32 or 64 bits */
 extern const struct json_kind kind_word_set;  /* an array of words; bits */
 extern const struct json_kind kind_result;    /* an error of the library, by its name */
 extern const struct json_kind kind_counts;    /* an array of 64 bits each; an object with a number for each word */

@@ -260,7 +260,7 @@ int json_read(struct json_reader *r, const json_t *value, const struct json_shap
 	for (size_t i = 0; !r->lenient && i < shape->count; i++)
 		if ((shape->fields[i].flags & JSON_REQUIRED) && !(there >> i & 1))
 			return read_member(r, NULL, &shape->fields[i], base);
-	return 0;
+	return shape->check ? shape->check(r, value, base) : 0;
 }
 
 const char *json_text_of(const json_t *value)

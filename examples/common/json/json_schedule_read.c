@@ -2,6 +2,7 @@
 #include "common/json/json_schedule.h"
 
 #include <string.h>
+#include "common/json/json_container.h"
 
 /* The rules for a schedule's definition that involve more than one field. */
 
@@ -19,7 +20,7 @@ json_t *json_schedule_task(const json_t *schedule, size_t index)
 
 static int lacks_command(const json_t *task)
 {
-	return json_is_object(task) && !json_object_get(task, "argv");
+	return json_is_object(task) && !json_task_is_command(task);
 }
 
 int json_schedule_lacks_command(const json_t *body)
@@ -30,6 +31,11 @@ int json_schedule_lacks_command(const json_t *body)
 	return 0;
 }
 
+static int has_no_command(const struct dtss_task_spec *task)
+{
+	return task->argc == 0 && !task->image;
+}
+
 /* Returns the stored task whose payload this task keeps, or NULL. The tasks of a workflow are matched by name. */
 static const struct dtss_task_spec *find_original(const struct dtss_schedule *stored, const json_t *task)
 {
@@ -38,9 +44,9 @@ static const struct dtss_task_spec *find_original(const struct dtss_schedule *st
 	if (!stored || !lacks_command(task))
 		return NULL;
 	if (stored->task_count == 0)
-		return stored->task->argc == 0 ? stored->task : NULL;
+		return has_no_command(stored->task) ? stored->task : NULL;
 	for (size_t i = 0; name && i < stored->task_count; i++)
-		if (stored->task[i].argc == 0 && strcmp(stored->task[i].name, name) == 0)
+		if (has_no_command(&stored->task[i]) && strcmp(stored->task[i].name, name) == 0)
 			return &stored->task[i];
 	return NULL;
 }

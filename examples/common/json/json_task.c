@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "common/json/json_container.h"
 #include "common/json/json_start.h"
 
 /*
@@ -262,9 +263,39 @@ static const struct json_field task_fields[] = {
 	{ .name = "argv",
 	  .kind = &kind_texts,
 	  JSON_MANY(struct dtss_task_spec, argv, argc),
+	  .about = "Program and arguments; executed directly, without a shell. Required unless the task has an "
+		   "image" }, /* the operands of dtss run */
+	{ .name = "image",
+	  .kind = &kind_text,
+	  .take = json_image_take,
+	  JSON_AT(struct dtss_task_spec, image),
 	  .min = 1,
-	  .flags = JSON_REQUIRED,
-	  .about = "Program and arguments; executed directly, without a shell" }, /* the operands of dtss run */
+	  .since = "0.3",
+	  .about = "Container image to run the task in; without argv, the image's own command runs",
+	  .option = { "image", "IMAGE", "run in a container of IMAGE; without a command, the image's own runs" } },
+	{ .name = "pull",
+	  .kind = &kind_word,
+	  JSON_AT(struct dtss_task_spec, pull),
+	  .words = &json_pulls,
+	  .since = "0.3",
+	  .about = "When the agent pulls the image (default: missing)",
+	  .option = { "pull", "WHEN", "when to pull the image: missing, always or never (default: missing)" } },
+	{ .name = "network",
+	  .kind = &kind_word,
+	  JSON_AT(struct dtss_task_spec, network),
+	  .words = &json_networks,
+	  .since = "0.3",
+	  .about = "Network of the container; host requires an agent that allows it (default: the container "
+		   "engine's default)",
+	  .option = { "network", "MODE", "container network: none, bridge or host (default: the engine's)" } },
+	{ .name = "volumes",
+	  .kind = &kind_texts,
+	  .take = json_volume_take,
+	  JSON_MANY(struct dtss_task_spec, volumes, volume_count),
+	  .since = "0.3",
+	  .about = "Host paths to mount in the container, each as SOURCE:TARGET or SOURCE:TARGET:ro; the agent must "
+		   "allow each source",
+	  .option = { "volume", "SRC:DST[:ro]", "mount the worker's path SRC at DST in the container (repeatable)" } },
 	{ .name = "env",
 	  .kind = &kind_pairs,
 	  .take = env_take,
@@ -402,7 +433,25 @@ static const struct json_field task_fields[] = {
 	  .about = "Submit the task in the held state; it does not run until it is released",
 	  .option = { "hold", NULL, "hold the task until 'dtss release'" } },
 };
-const struct json_shape json_task = { JSON_SHAPE("Spec", task_fields, struct dtss_task_spec) };
+
+/* A task needs a command or an image. The library cannot reject "pull":"missing" without an image, because that is its zero. */
+static int task_check(struct json_reader *r, const json_t *value, const void *base)
+{
+	const struct dtss_task_spec *spec = base;
+
+	if (spec->image)
+		return 0;
+	if (spec->argc == 0 && (!r->lenient || json_object_get(value, "argv"))) {
+		(void)json_path_push(r, "argv", -1);
+		return json_expected(r, DTSS_E_INVALID, "an array of at least one string");
+	}
+	if (!json_object_get(value, "pull"))
+		return 0;
+	(void)json_path_push(r, "pull", -1);
+	return json_expected(r, DTSS_E_INVALID, "a task with an image, because this field applies only to containers");
+}
+
+const struct json_shape json_task = { JSON_SHAPE("Spec", task_fields, struct dtss_task_spec), .check = task_check };
 
 int json_read_task(struct json_reader *r, const json_t *value, struct dtss_task_spec *ret_spec)
 {

@@ -37,6 +37,23 @@ static void exit_code_write(struct text *t, const struct json_field *field, cons
 		.about = "Signal that killed the process"                                                              \
 	}
 
+static void detail_write(struct text *t, const struct json_field *field, const void *base)
+{
+	const char *message = dtss_outcome_image(base, NULL);
+
+	if (message && message[0])
+		text_put_string(t, field->name, message);
+}
+
+static void digest_write(struct text *t, const struct json_field *field, const void *base)
+{
+	char digest[DTSS_IMAGE_DIGEST_LEN_MAX + 1];
+
+	(void)dtss_outcome_image(&((const struct dtss_attempt_view *)base)->outcome, digest);
+	if (digest[0])
+		text_put_string(t, field->name, digest);
+}
+
 static const struct json_field outcome_fields[] = {
 	{ .name = "cause",
 	  .kind = &kind_word,
@@ -52,6 +69,7 @@ static const struct json_field outcome_fields[] = {
 	  .about = "The errno value, if the process could not be started; 65536 marks a permanent failure" },
 	{ .name = "detail",
 	  .kind = &kind_text,
+	  .write = detail_write,
 	  JSON_AT(struct dtss_outcome, detail),
 	  .about = "Explanation of the outcome; after a failure it includes the last line of stderr" },
 };
@@ -82,6 +100,11 @@ static const struct json_field attempt_fields[] = {
 	  .flags = THERE,
 	  .about = "Fencing token; increases with each attempt" },
 	{ .name = "worker", .kind = &kind_text, ATTEMPT(worker), .flags = THERE },
+	{ .name = "image_digest",
+	  .kind = &kind_text,
+	  .write = digest_write,
+	  .since = "0.3",
+	  .about = "Digest of the container image that the attempt used" },
 	{ .write = outcome_write, .of = &outcome },
 	{ .name = "granted_at", .kind = &kind_time_ms, ATTEMPT(granted_ns) },
 	{ .name = "started_at", .kind = &kind_time_ms, ATTEMPT(started_ns) },

@@ -48,9 +48,15 @@ static json_t *words_describe(const struct json_words *words)
 
 static uint32_t load(const struct json_field *field, const void *base)
 {
+	const char *at = (const char *)base + field->offset;
 	uint32_t number;
+	uint64_t wide;
 
-	memcpy(&number, (const char *)base + field->offset, sizeof number);
+	if (field->size == sizeof wide) {
+		memcpy(&wide, at, sizeof wide);
+		return (uint32_t)wide;
+	}
+	memcpy(&number, at, sizeof number);
 	return number;
 }
 
@@ -63,7 +69,10 @@ static int word_read(struct json_reader *r, const json_t *value, const struct js
 
 	if (found < 0)
 		return word_refuse(r, field->words->end - field->words->first == 2 ? "" : "one of: ", field->words);
-	memcpy((char *)base + field->offset, &number, sizeof number);
+	if (field->size == sizeof found)
+		memcpy((char *)base + field->offset, &found, sizeof found);
+	else
+		memcpy((char *)base + field->offset, &number, sizeof number);
 	return 0;
 }
 

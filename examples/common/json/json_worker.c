@@ -29,11 +29,21 @@ static int tag_is_user(const char *tag)
 	return strncmp(tag, DTSS_TAG_USER, sizeof DTSS_TAG_USER - 1) == 0;
 }
 
+/* Returns the word for a container tag, or NULL for another tag. */
+static const char *container_word(const char *tag)
+{
+	if (strcmp(tag, DTSS_TAG_CONTAINERS) == 0)
+		return "run";
+	if (strcmp(tag, DTSS_TAG_HOST_NETWORK) == 0)
+		return "host_network";
+	return strcmp(tag, DTSS_TAG_VOLUMES) == 0 ? "volumes" : NULL;
+}
+
 int json_tag_is_own(const char *tag)
 {
 	return json_release_of(tag) > 0 || strncmp(tag, DTSS_TAG_ON, sizeof DTSS_TAG_ON - 1) == 0 || tag_is_user(tag) ||
 	       strncmp(tag, DTSS_TAG_TAKES, sizeof DTSS_TAG_TAKES - 1) == 0 || dtss_tag_is_queue(tag) ||
-	       strcmp(tag, DTSS_TAG_SECRETS) == 0;
+	       strcmp(tag, DTSS_TAG_SECRETS) == 0 || container_word(tag);
 }
 
 /* Those that people gave it. */
@@ -86,6 +96,23 @@ static void queues_write(struct text *t, const struct json_field *field, const v
 	text_open(t, '[');
 	while (dtss_tags_next_queue(view->tags, view->tag_count, &cursor, queue))
 		text_string(t, queue);
+	text_close(t, ']');
+}
+
+static void containers_write(struct text *t, const struct json_field *field, const void *base)
+{
+	const struct dtss_worker_view *view = base;
+	size_t i = 0;
+
+	while (i < view->tag_count && !container_word(view->tags[i]))
+		i++;
+	if (i == view->tag_count)
+		return;
+	text_key(t, field->name);
+	text_open(t, '[');
+	for (; i < view->tag_count; i++)
+		if (container_word(view->tags[i]))
+			text_string(t, container_word(view->tags[i]));
 	text_close(t, ']');
 }
 
@@ -164,6 +191,13 @@ static const struct json_field worker_fields[] = {
 	  JSON_MANY(struct dtss_worker_view, tags, tag_count),
 	  .since = "0.3",
 	  .about = "The only queues whose tasks the worker runs; absent if it serves all queues" },
+	{ .name = "containers",
+	  .kind = &kind_texts,
+	  .write = containers_write,
+	  JSON_MANY(struct dtss_worker_view, tags, tag_count),
+	  .since = "0.3",
+	  .about = "Container features of the worker: run, and host_network and volumes if it allows them; absent "
+		   "unless it has a working container engine" },
 	{ .name = "release",
 	  .kind = &kind_number,
 	  .write = release_write,

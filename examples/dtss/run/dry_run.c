@@ -93,7 +93,10 @@ static void print_task(const struct cli *cli, json_t *task, size_t number)
 	else
 		printf("task %zu", number);
 	fputs("\n  command: ", stdout);
-	print_words(json_incref(json_object_get(task, "argv")));
+	if (json_array_size(json_object_get(task, "argv")) > 0)
+		print_words(json_incref(json_object_get(task, "argv")));
+	else
+		fputs("(the image's own)", stdout);
 	putchar('\n');
 	print_pairs("env", json_object_get(task, "env"));
 	json_object_foreach (task, member, value)
@@ -190,6 +193,11 @@ static int show_command(struct cli *cli)
 	return 0;
 }
 
+int submit_has_command(const struct cli *cli)
+{
+	return cli->operand_count > 0 || (task_has_image(cli->task) && !cli->file && !cli->lines);
+}
+
 int submit_check_set(const struct cli *cli)
 {
 	if (cli->file && json_object_get(cli->task, "env")) {
@@ -207,5 +215,5 @@ int submit_dry_run(struct cli *cli)
 	if (cli->wait || cli->on)
 		return options_refuse("dtss submit", "--dry-run cannot be combined with %s, which needs a scheduler",
 				      cli->wait ? "--wait" : "--on-each");
-	return (cli->operand_count > 0 ? show_command(cli) : show_file(cli)) == 0 ? CLI_OK : CLI_FAILED;
+	return (submit_has_command(cli) ? show_command(cli) : show_file(cli)) == 0 ? CLI_OK : CLI_FAILED;
 }

@@ -11,7 +11,7 @@
 #define NEEDS_MAX 100                /* distinct requirements that are checked */
 #define WARNINGS_MAX 5
 
-static json_t *needs; /* objects with the members tags, resources and user of a task */
+static json_t *needs; /* objects with the members tags, resources and user of a task, and its containers */
 
 static void check_memory(const json_t *task)
 {
@@ -26,6 +26,17 @@ static void check_memory(const json_t *task)
 	    bytes, bytes);
 }
 
+/* Returns the words that a worker must list as its "containers", or NULL for a task without an image. */
+static json_t *container_needs(const json_t *task)
+{
+	const int has_volumes = json_array_size(json_object_get(task, "volumes")) > 0;
+
+	if (!task_has_image(task))
+		return NULL;
+	return json_pack("[s*, s*, s]", has_volumes ? "volumes" : NULL,
+			 strcmp(task_text(task, "network"), "host") == 0 ? "host_network" : NULL, "run");
+}
+
 void needs_note(const json_t *task)
 {
 	json_t *need, *known;
@@ -34,8 +45,9 @@ void needs_note(const json_t *task)
 	check_memory(task);
 	if (json_array_size(needs) == NEEDS_MAX)
 		return;
-	need = json_pack("{s:O*, s:O*, s:O*}", "tags", json_object_get(task, "tags"), "resources",
-			 json_object_get(task, "resources"), "user", json_object_get(task, "user"));
+	need = json_pack("{s:O*, s:O*, s:O*, s:o*}", "tags", json_object_get(task, "tags"), "resources",
+			 json_object_get(task, "resources"), "user", json_object_get(task, "user"), "containers",
+			 container_needs(task));
 	json_array_foreach (needs, i, known)
 		if (json_equal(known, need))
 			break;
@@ -82,6 +94,14 @@ static void describe_resource(const char *name, double offered, double wanted, c
 		snprintf(text, SENTENCE_MAX, "has %.0f of %.0f %s", offered, wanted, name);
 }
 
+static const char *describe_container(const char *word)
+{
+	if (strcmp(word, "run") == 0)
+		return "has no working container engine (--container-engine)";
+	return strcmp(word, "volumes") == 0 ? "allows no volumes (--allow-volume)" :
+					      "does not allow the host network (--allow-host-network)";
+}
+
 /* Returns the number of requirements that the worker does not meet, and describes the last of them. */
 static size_t count_unmet(const json_t *worker, const json_t *need, char text[SENTENCE_MAX])
 {
@@ -100,6 +120,12 @@ static size_t count_unmet(const json_t *worker, const json_t *need, char text[SE
 	json_array_foreach (json_object_get(need, "tags"), i, value) {
 		if (json_is_string(value) && !has_tag(worker, json_string_value(value))) {
 			describe_tag(json_string_value(value), text);
+			unmet++;
+		}
+	}
+	json_array_foreach (json_object_get(need, "containers"), i, value) {
+		if (!worker_lists(worker, "containers", json_string_value(value))) {
+			snprintf(text, SENTENCE_MAX, "%s", describe_container(json_string_value(value)));
 			unmet++;
 		}
 	}

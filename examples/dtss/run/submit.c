@@ -30,7 +30,7 @@ static void print_submitted(const struct cli *cli, const json_t *task)
 {
 	if (cli->json)
 		print_json(task);
-	else if (!cli->waited || !cli->terminal || cli->operand_count > 0)
+	else if (!cli->waited || !cli->terminal || submit_has_command(cli))
 		printf("%lld\n", (long long)task_number(task, "id"));
 	if (cli->waited)
 		task_set_add(cli->waited, task_number(task, "id"), 0);
@@ -394,15 +394,16 @@ int command_submit(struct cli *cli)
 	size_t keys = (json_object_get(cli->task, "key") != NULL) + (json_object_get(cli->task, "env") != NULL);
 	struct call call = { 0 };
 	struct task_set set = { .since_ns = dtss_now().wall_ns };
+	const int has_command = submit_has_command(cli);
 	int status;
 
-	if ((cli->operand_count > 0) + (cli->file != NULL) + (cli->lines != NULL) != 1)
+	if (has_command + (cli->file != NULL) + (cli->lines != NULL) != 1)
 		return options_refuse("dtss submit", "specify exactly one of a command, --file or --lines");
 	if (cli->file && json_object_size(cli->task) > keys)
 		return options_refuse(
 			"dtss submit",
 			"put task options in the file; with --file, only --key, --env and --set are allowed");
-	if (cli->on && cli->operand_count == 0)
+	if (cli->on && !has_command)
 		return options_refuse("dtss submit", "--on-each requires a command, not --file or --lines");
 	if (!cli->file && submit_check_set(cli) != 0)
 		return CLI_USAGE;
@@ -411,13 +412,13 @@ int command_submit(struct cli *cli)
 	if (indices_after(cli) != 0)
 		return CLI_FAILED;
 	cli->waited = cli->wait ? &set : NULL;
-	status = cli->on                ? submit_on_each(cli, &call) :
-		 cli->operand_count > 0 ? submit_command(cli, &call) :
-					  submit_file(cli, &call);
+	status = cli->on     ? submit_on_each(cli, &call) :
+		 has_command ? submit_command(cli, &call) :
+			       submit_file(cli, &call);
 	call_fini(&call);
 	if (status == CLI_OK)
 		needs_check(cli);
-	if (set.count > 0 && cli->terminal && cli->operand_count == 0 && !cli->json)
+	if (set.count > 0 && cli->terminal && !has_command && !cli->json)
 		print_range(&set);
 	if (set.count > 0 && wait_for(cli, &set) != CLI_OK)
 		status = CLI_FAILED;

@@ -123,6 +123,15 @@ static int mentions_file(char **words, int count)
 	return 0;
 }
 
+/* With an image, a schedule needs no command and therefore no "--". */
+static int mentions_image(char **words, int count)
+{
+	for (int i = 1; i < count; i++)
+		if (strcmp(words[i], "--image") == 0 || strncmp(words[i], "--image=", strlen("--image=")) == 0)
+			return 1;
+	return 0;
+}
+
 static int ends_with_yaml(const char *word)
 {
 	const char *dot = strrchr(word, '.');
@@ -139,7 +148,8 @@ int schedule_take_name(struct cli *cli, char **words, int count)
 		dashes++;
 	if (json_object_get(cli->task, "name") || (count > 1 && words[1][0] != '-'))
 		return 0;
-	if (cli->file || (!has_trigger(cli) && (dashes < count || mentions_file(words, count))))
+	if (cli->file || (!has_trigger(cli) && (dashes < count || mentions_file(words, count) ||
+						task_has_image(cli->task) || mentions_image(words, count))))
 		return json_object_set_new(cli->task, "name", json_string(words[0])) == 0;
 	if ((dashes == 1 && count > 1) || (count == 3 && mentions_file(words, count) && ends_with_yaml(words[2])))
 		say("treating \"%.64s\" as the command; "
@@ -160,6 +170,14 @@ static int refuse_without_trigger(const struct cli *cli)
 			      cli->operands[0]);
 }
 
+/* Returns "report" for the image registry.example:5000/team/report:2. */
+static json_t *name_of_image(const char *image)
+{
+	const char *name = strrchr(image, '/') ? strrchr(image, '/') + 1 : image;
+
+	return json_stringn(name, strcspn(name, ":@"));
+}
+
 /* --name is that of the schedule; its tasks are called so unless they say otherwise. */
 static int take_name(struct cli *cli)
 {
@@ -169,6 +187,8 @@ static int take_name(struct cli *cli)
 	const char *own = slash && slash[1] ? slash + 1 : program;
 	int rc = given || own ? json_object_set_new(cli->schedule, "name", json_string(given ? given : own)) : 0;
 
+	if (!given && !own && task_has_image(cli->task))
+		rc = json_object_set_new(cli->schedule, "name", name_of_image(task_text(cli->task, "image")));
 	json_object_del(cli->task, "name");
 	if (rc != 0)
 		say("--name: invalid UTF-8");
@@ -339,7 +359,8 @@ int schedule_bind(json_t *schedule)
 
 static int take_task(struct cli *cli)
 {
-	if (schedule_place(cli) != 0 || schedule_take_command(cli, cli->operands, cli->operand_count) != 0)
+	if (schedule_place(cli) != 0 ||
+	    (cli->operand_count > 0 && schedule_take_command(cli, cli->operands, cli->operand_count) != 0))
 		return -1;
 	return json_object_set(cli->schedule, "task", cli->task);
 }
@@ -363,7 +384,7 @@ int command_schedule_add(struct cli *cli)
 	struct call call = { 0 };
 	int rc;
 
-	if (cli->operand_count == 0 && !cli->file)
+	if (cli->operand_count == 0 && !cli->file && !task_has_image(cli->task))
 		return options_refuse("dtss schedule add", "missing argument: expected %s or --file FILE",
 				      cli->command->operands);
 	if (!has_trigger(cli))

@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include "common/json/json_container.h"
 #include "common/json/json_schedule.h"
 #include "dtss/client/again.h"
 #include "dtss/tasks/filter.h"
@@ -69,6 +70,8 @@ static void unset(struct cli *cli, json_t *definition, const char *option)
 		json_object_del(object, "notify_on");
 	if (strcmp(field, "cwd") == 0)
 		forget_directory(object);
+	if (strcmp(field, "image") == 0)
+		json_task_drop_container_options(object);
 }
 
 /* Variables, labels and resources change by name; new tags replace the old ones of their kind. */
@@ -93,6 +96,23 @@ static int follows_on(const struct cli *cli, const json_t *definition)
 	       strncmp(task_text(definition, "signal"), SCHEDULE_BOOT, strlen(SCHEDULE_BOOT)) == 0;
 }
 
+/* The options are read as for a new task, so they must know whether the task runs in a container. Returns 0, or -1 after
+ * printing an error. */
+static int merge_image(struct cli *cli, json_t *task)
+{
+	if (task_has_image(cli->task)) {
+		forget_directory(task);
+		return 0;
+	}
+	if (task_has_image(task))
+		return json_object_set(cli->task, "image", json_object_get(task, "image"));
+	if (json_object_get(cli->unset, "image") && !json_object_get(task, "argv") && cli->operand_count == 1) {
+		say("--image '': without an image, the schedule needs a command; add -- COMMAND");
+		return -1;
+	}
+	return 0;
+}
+
 static int merge(struct cli *cli, json_t *definition)
 {
 	const char *option;
@@ -102,6 +122,8 @@ static int merge(struct cli *cli, json_t *definition)
 		json_object_set_new(definition, "task", json_object());
 	json_object_foreach (cli->unset, option, value)
 		unset(cli, definition, option);
+	if (!cli->file && merge_image(cli, json_object_get(definition, "task")) != 0)
+		return -1;
 	/* The default for times would drop signals, so the scheduler chooses anew. */
 	if (json_object_get(cli->schedule, "signal") && !task_text(definition, "signal")[0] &&
 	    strcmp(task_text(definition, "overlap"), "skip") == 0)

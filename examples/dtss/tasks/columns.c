@@ -219,6 +219,7 @@ static const struct column columns[] = {
 	{ "indices", "INDICES", show_indices, NULL, "indices", NULL },
 	{ "index", "INDEX", show_index, key_index, "array", NULL },
 	{ "owner", "OWNER", show_text, NULL, "owner", NULL },
+	{ "image", "IMAGE", show_text, NULL, "image", NULL },
 };
 
 #define PLAIN "id,state,name,queue,worker,tries,age,runtime,end,waits,created,started,finished,reason"

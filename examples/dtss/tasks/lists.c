@@ -56,10 +56,10 @@ static const char *resources_text(char *buf, size_t cap, const json_t *resources
 	return buf;
 }
 
-static int any_has_queues(const json_t *workers)
+static int any_has(const json_t *workers, const char *member)
 {
 	for (size_t i = 0; i < json_array_size(workers); i++)
-		if (json_object_get(json_array_get(workers, i), "queues"))
+		if (json_object_get(json_array_get(workers, i), member))
 			return 1;
 	return 0;
 }
@@ -83,10 +83,11 @@ const char *worker_status_text(const json_t *worker, char *buf, size_t cap)
 int command_workers(struct cli *cli)
 {
 	struct table t = { cli,
-			   { "NAME", "STATUS", "TASKS", "SLOTS", "TAGS", "ADDRESS", "SEEN", "RESOURCES", "QUEUES" },
+			   { "NAME", "STATUS", "TASKS", "SLOTS", "TAGS", "ADDRESS", "SEEN", "RESOURCES", "QUEUES",
+			     "CONTAINERS" },
 			   .columns = cli->terminal ? 8 : 7 }; /* programs count on those of the first release */
 	char status[64], used[24], slots[24], tags[TABLE_CELL_MAX], seen[32], resources[TABLE_CELL_MAX];
-	char queues[TABLE_CELL_MAX];
+	char queues[TABLE_CELL_MAX], containers[TABLE_CELL_MAX];
 	struct call call = { 0 };
 	const json_t *worker;
 	size_t i;
@@ -97,8 +98,10 @@ int command_workers(struct cli *cli)
 	}
 	if (cli->json)
 		print_json(call.json);
-	if (any_has_queues(json_object_get(call.json, "workers")))
+	if (any_has(json_object_get(call.json, "workers"), "queues"))
 		t.columns = 9;
+	if (any_has(json_object_get(call.json, "workers"), "containers"))
+		t.columns = 10;
 	json_array_foreach (cli->json ? NULL : json_object_get(call.json, "workers"), i, worker) {
 		worker_status_text(worker, status, sizeof status);
 		number_text(used, sizeof used, task_number(worker, "used"));
@@ -109,7 +112,8 @@ int command_workers(struct cli *cli)
 				      join(tags, sizeof tags, json_object_get(worker, "tags")),
 				      task_text(worker, "address"), seen,
 				      resources_text(resources, sizeof resources, json_object_get(worker, "resources")),
-				      queues_text(queues, sizeof queues, worker) });
+				      queues_text(queues, sizeof queues, worker),
+				      join(containers, sizeof containers, json_object_get(worker, "containers")) });
 	}
 	table_print(&t);
 	call_fini(&call);
@@ -140,6 +144,26 @@ static void print_value(const json_t *value)
 		}
 	} else {
 		json_dumpf(value, stdout, JSON_ENCODE_ANY);
+	}
+}
+
+/* A tag can move between attempts, so each change of the digest gets a line. */
+static void print_digests(const json_t *attempts)
+{
+	const char *previous = "";
+	const json_t *a;
+	size_t i;
+
+	json_array_foreach (attempts, i, a) {
+		const char *digest = task_text(a, "image_digest");
+
+		if (!digest[0] || strcmp(digest, previous) == 0)
+			continue;
+		output_printf(stdout, "%-18s%s", "image_digest", digest);
+		if (previous[0])
+			printf(" (since attempt %lld)", (long long)task_number(a, "attempt"));
+		putchar('\n');
+		previous = digest;
 	}
 }
 
@@ -218,6 +242,7 @@ static int show_each(struct cli *cli)
 			if (cli->terminal)
 				label_lost_count(call.json);
 			print_members(call.json);
+			print_digests(json_object_get(call.json, "attempts"));
 			print_attempts(cli, json_object_get(call.json, "attempts"));
 		}
 	}

@@ -27,6 +27,11 @@ json_int_t task_number(const json_t *object, const char *name)
 	return json_is_integer(number) ? json_integer_value(number) : -1;
 }
 
+int task_has_image(const json_t *task)
+{
+	return json_is_string(json_object_get(task, "image"));
+}
+
 int task_is_final(const json_t *task)
 {
 	int state = dtss_task_state_parse(task_text(task, "state"));
@@ -199,6 +204,8 @@ void task_command(const json_t *task, char *buf, size_t cap)
 		fputs(i ? " " : "", out);
 		quote(out, json_string_value(word) ? json_string_value(word) : "");
 	}
+	if (i == 0 && task_has_image(task))
+		fprintf(out, "(image %s)", task_text(task, "image"));
 	(void)fclose(out); /* what does not fit is cut */
 	buf[cap - 1] = '\0';
 }
@@ -342,8 +349,9 @@ int task_complete(struct cli *cli, char **ret_body)
 			return -1;
 		}
 	}
-	if (json_object_set_new(cli->task, "argv", argv) == 0 && task_give_key(cli->task) == 0)
+	if ((cli->operand_count == 0 || json_object_set(cli->task, "argv", argv) == 0) && task_give_key(cli->task) == 0)
 		*ret_body = json_dumps(cli->task, JSON_COMPACT);
+	json_decref(argv);
 	if (!*ret_body)
 		say("out of memory");
 	return *ret_body ? 0 : -1;

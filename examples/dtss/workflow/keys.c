@@ -93,6 +93,9 @@ const struct workflow_key *workflow_keys(void)
 	add_options(keys, &json_task_asked);
 	for (const struct json_field *field = json_task.fields; field < json_task.fields + json_task.count; field++)
 		entry(keys, field->name, KEY_MEMBER, field->about)->member = field;
+	/* The plural reads its items as the option does, so that a source may be relative. */
+	keys[position(keys, "volumes")].option = keys[position(keys, "volume")].option;
+	keys[position(keys, "volumes")].type = KEY_REPEATED;
 	return keys;
 }
 
@@ -135,8 +138,13 @@ static const struct {
 	{ " mailon ", "; use \"notify_run:\" and \"notify_on:\"" },
 	{ " strategy matrix parallel ", "; use \"array:\", such as array: 1-10, and read $DTSS_ARRAY_INDEX" },
 	{ " schedule cron repeatpolicy ", "; use dtss schedule add to run a workflow at scheduled times" },
-	{ " image container uses executor build volumes ports ",
-	  "; tasks run directly on a worker, so call a tool such as docker in \"run:\"" },
+	{ " container ", "; use \"image:\", such as image: debian:12" },
+	{ " pullpolicy imagepullpolicy ", " (did you mean pull?)" },
+	{ " networkmode networks ", " (did you mean network?)" },
+	{ " mounts volumemounts ", " (did you mean volumes?)" },
+	{ " privileged capadd devices ", "; a task cannot give its container extra privileges" },
+	{ " uses executor build ports ",
+	  "; set \"image:\" to run in a container, or call a tool such as docker in \"run:\"" },
 	{ " output outputs ", "; write the result to the file $DTSS_RESULT, and read it from $DTSS_RESULTS/NAME" },
 	{ " defaults default ", "; put defaults such as \"shell:\" directly at the top level" },
 	{ " description version ", "; remove it, or turn it into a comment" },

@@ -68,6 +68,8 @@ int script_has_shebang(const char *text);
 json_t *task_settings_read(struct workflow *w, const struct node *map, unsigned scope);
 /* Returns defaults overridden by own. */
 json_t *task_settings_merge(const json_t *defaults, const json_t *own);
+/* Rejects container options in the file's defaults if no task has an image. */
+int task_settings_check_used(const struct workflow *w, const json_t *defaults);
 /* Appends a task to w->tasks. */
 int workflow_add_task(struct workflow *w, const char *name, const struct node *definition, const json_t *defaults,
 		      int is_final);

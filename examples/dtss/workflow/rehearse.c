@@ -277,6 +277,20 @@ static int check_secrets(const struct dtss_task_spec *specs, size_t count)
 	return 0;
 }
 
+/* A command that was written for a container could do harm on the host. Returns 0, or -1 after printing an error. */
+static int check_images(const struct dtss_task_spec *specs, size_t count)
+{
+	for (size_t i = 0; i < count; i++) {
+		if (!specs[i].image)
+			continue;
+		say("task %s has the image %s, but a rehearsal cannot run containers; "
+		    "rehearse a copy of the workflow without \"image:\"",
+		    specs[i].name, specs[i].image);
+		return -1;
+	}
+	return 0;
+}
+
 /* Tasks of the real scheduler are not here, and their ids would name others: they count as done. */
 static void strip_after(struct dtss_task_spec *spec)
 {
@@ -319,6 +333,8 @@ static int rehearse(struct rehearsal *r)
 	if (rc != 0)
 		say("%s", reader.problem.sentence);
 	else
+		rc = check_images(r->specs, r->count);
+	if (rc == 0)
 		rc = check_secrets(r->specs, r->count);
 	if (rc == 0) {
 		r->slots = slots_for(r->specs, r->count);

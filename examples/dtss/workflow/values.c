@@ -400,6 +400,9 @@ static int put(json_t *settings, const char *name, json_t *value)
 
 int workflow_value(struct workflow *w, const struct workflow_key *key, const struct node *value, json_t *settings)
 {
+	/* Only a literal "" selects the host. A parameter that happens to be empty is an invalid image. */
+	if (strcmp(key->name, "image") == 0 && value->kind == NODE_TEXT && !value->text[0])
+		return put(settings, "image", json_null());
 	switch (key->type) {
 	case KEY_COMMAND:
 		if (value->kind == NODE_TEXT)
@@ -423,7 +426,7 @@ int workflow_value(struct workflow *w, const struct workflow_key *key, const str
 			return workflow_wrong(w, value,
 					      "secrets: expected a list of names, such as [API_KEY]; "
 					      "the values belong in the agent's secrets directory");
-		if (key->member && (value->kind == NODE_MAP || !key->option))
+		if (key->member && ((value->kind == NODE_MAP && strcmp(key->name, "volumes") != 0) || !key->option))
 			return put(settings, key->member->name, member_of(w, value, key->member));
 		return read_options(w, key, value, settings);
 	case KEY_TASKS:

@@ -183,6 +183,8 @@ static int read_tasks(struct workflow *w, const json_t *base)
 	for (const struct workflow_key *key = workflow_keys(); rc == 0 && key->name; key++)
 		if (final_task(w, key))
 			rc = workflow_add_task(w, key->name, final_task(w, key), defaults, 1);
+	if (rc == 0)
+		rc = task_settings_check_used(w, own);
 	json_decref(own);
 	json_decref(defaults);
 	return rc;
@@ -232,6 +234,7 @@ static int read_file(struct cli *cli, const char *path, char *text, size_t len, 
 				.parameters = json_object(),
 				.exported = json_object(),
 				.saved = json_object_get(cli->set, "saved"),
+				.caller = cli->task,
 				.env = json_object_get(cli->task, "env"),
 				.warnings = json_object() };
 	if (tree_parse(&w->tree, text, len) != 0)

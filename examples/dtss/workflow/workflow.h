@@ -22,6 +22,7 @@ struct workflow {
 	json_t *parameters;       /* their values, by name */
 	json_t *exported;         /* the parameters that are also environment variables */
 	const json_t *saved;      /* the values that an earlier --set gave a schedule, or NULL */
+	json_t *caller;           /* the members that come from the command line and the current directory */
 	json_t *env;              /* the variables of --env, which override those of the file, or NULL */
 	json_t *warnings;         /* maps each message to its first line */
 	size_t bytes;             /* of the tasks as JSON */

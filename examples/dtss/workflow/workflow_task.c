@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "common/group_outcome.h"
+#include "dtss/tasks/view.h"
 
 /* Combines the keys of a mapping into settings, and the settings of the file and of a task into a task. */
 
@@ -33,10 +34,10 @@ static int refuse_key(const struct workflow *w, const struct node *name, const s
 /* Lists of these members are merged. */
 static int is_set(const char *member)
 {
-	return strcmp(member, "tags") == 0 || strcmp(member, "secrets") == 0;
+	return strcmp(member, "tags") == 0 || strcmp(member, "secrets") == 0 || strcmp(member, "volumes") == 0;
 }
 
-/* A secret may be named only once. Tags keep their duplicates, which are part of what an idempotency key stands for. */
+/* A secret or a volume may be named only once. Tags keep their duplicates, which are part of what an idempotency key stands for. */
 static void merge_set(const char *member, json_t *earlier, json_t *items)
 {
 	json_t *item;
@@ -137,7 +138,7 @@ json_t *task_settings_read(struct workflow *w, const struct node *map, unsigned 
 
 /* ---- defaults ---- */
 
-/* Mappings, tags and secrets are merged, and anything else is replaced. The result shares no list or mapping with the defaults. */
+/* Mappings, tags, secrets and volumes are merged, and anything else is replaced. The result shares no list or mapping with the defaults. */
 json_t *task_settings_merge(const json_t *defaults, const json_t *own)
 {
 	json_t *merged = json_object(), *value;
@@ -197,12 +198,53 @@ static int check_command(const struct workflow *w, const struct node *definition
 {
 	const char *script = json_string_value(json_object_get(own, SETTING_SCRIPT));
 
-	if (!script && !json_object_get(own, "argv"))
+	/* An inherited image does not count, because its command would silently run in place of a forgotten "run:". */
+	if (!script && !json_object_get(own, "argv") && !task_has_image(own))
 		return workflow_wrong(w, definition, "the task has no command; add \"run:\"");
+	if (json_object_get(own, SETTING_SHELL) && !script && !json_object_get(own, "argv"))
+		return workflow_wrong(
+			w, tree_get(definition, "shell"),
+			"shell has no effect, because the task has no \"run:\"; add one, or remove shell");
 	if (json_object_get(own, SETTING_SHELL) && (!script || script_has_shebang(script)))
 		return workflow_wrong(
 			w, tree_get(definition, "shell"), "shell has no effect, because %s; remove one of the two",
 			script ? "the script starts with #!" : "a command that is a list runs without a shell");
+	return 0;
+}
+
+static const char *const container_options[] = { "pull", "network", "volumes" };
+
+/* A container does not get the submitter's directory or environment. A host task does not inherit the container options. */
+static void choose_container_or_host(const struct workflow *w, const json_t *own, json_t *task)
+{
+	const char *name;
+	json_t *value;
+
+	if (task_has_image(task)) {
+		json_object_foreach (w->caller, name, value)
+			if (strncmp(name, "here", strlen("here")) == 0 && json_object_get(task, name) == value)
+				(void)json_object_del(task, name);
+		return;
+	}
+	(void)json_object_del(task, "image");
+	for (size_t i = 0; i < sizeof container_options / sizeof container_options[0]; i++)
+		if (!json_object_get(own, container_options[i]))
+			(void)json_object_del(task, container_options[i]);
+}
+
+int task_settings_check_used(const struct workflow *w, const json_t *defaults)
+{
+	for (size_t i = 0; i < json_array_size(w->tasks); i++)
+		if (task_has_image(json_array_get(w->tasks, i)))
+			return 0;
+	for (size_t i = 0; i < sizeof container_options / sizeof container_options[0]; i++) {
+		const struct node *at = tree_get(w->tree.top, container_options[i]);
+
+		if (json_object_get(defaults, container_options[i]))
+			return workflow_wrong(w, at ? at : w->tree.top,
+					      "%s applies only to containers, but no task has an image; add \"image:\"",
+					      container_options[i]);
+	}
 	return 0;
 }
 
@@ -300,6 +342,7 @@ int workflow_add_task(struct workflow *w, const char *name, const struct node *d
 		return -1;
 	}
 	task = task_settings_merge(defaults, own);
+	choose_container_or_host(w, own, task);
 	(void)json_object_update(json_object_get(task, "env"), w->env);
 	w->said[json_array_size(w->tasks)] = definition;
 	json_array_append_new(w->tasks, task);

@@ -99,7 +99,7 @@ static void copy_task(struct scan *scan, const struct json_shown *shown)
 	};
 	if (view->attempt_count > 0) {
 		task->outcome = view->attempts[view->attempt_count - 1].outcome;
-		task->outcome.detail = copy_text(scan, task->outcome.detail);
+		task->outcome.detail = copy_text(scan, dtss_outcome_image(&task->outcome, NULL));
 	}
 	if (scan->edges)
 		copy_edges(scan, task, view->spec);

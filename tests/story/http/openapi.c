@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "common/json/json_container.h"
 #include "support/described.h"
 #include "support/sample.h"
 #include "support/tls.h"
@@ -216,6 +217,11 @@ static const struct step {
 	/* a worker that serves one queue */
 	{ "POST", WORKERS "/q/poll?wait_ms=0", "{\"name\":\"q\",\"incarnation\":1,\"tags\":[\"dtss:queue:q\"]}", 200 },
 	{ "GET", WORKERS, NULL, 200 },
+	/* containers */
+	{ "POST", TASKS, "{\"image\":\"a\",\"pull\":\"never\",\"network\":\"none\",\"volumes\":[\"/a:/a\"]}", 201 },
+	{ "POST", WORKERS "/c/poll?wait_ms=0", "{\"name\":\"c\",\"incarnation\":1,\"tags\":[\"dtss:containers\"]}",
+	  200 },
+	{ "GET", WORKERS, NULL, 200 },
 };
 
 /* What is described but cannot occur here. */
@@ -238,6 +244,7 @@ static const char *const but[] = { "GET /readyz 503",
 				   "GraphNode.retry_of",
 				   "GraphNode.indices",
 				   "GraphNode.started_ms",
+				   "Attempt.image_digest", /* see story/image_fields */
 				   "Answer.away_ms",
 				   "Assignment.spec_bytes",
 				   "Assignment.token", /* needs stored tokens */
@@ -313,6 +320,9 @@ START_TEST(what_is_described_is_what_comes)
 		json_object_del(sample, of_arrays[i]);
 	json_object_del(sample, "on_failure");                              /* It excludes most other conditions. */
 	json_object_set_new(sample, "secrets", json_pack("[s]", "SECRET")); /* The sample has the names of env. */
+	/* No agent here takes a container task; a later step has these fields. */
+	json_object_del(sample, "image");
+	json_task_drop_container_options(sample);
 	all = json_dumps(sample, JSON_COMPACT);
 	dtssd_start(&run, NULL);
 	described_open(&d, &run);

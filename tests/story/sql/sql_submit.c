@@ -242,6 +242,11 @@ START_TEST(shape_errors_are_immediate)
 		{ "{" ARGV ", \"not_before\": \"+90 s\"}", "a delay such as \"+90s\"" },
 		{ "{" ARGV ", \"not_before\": \"2030-01-01T08:00:00\"}", "not_before: expected" },
 		{ "{" ARGV ", \"not_before\": \"2030-01-01 08:00:00+00\"}", "not_before: expected" },
+		{ "{\"image\": \"\"}", "image: expected 1 to 512 bytes" },
+		{ "{\"image\": \"a\", \"pull\": \"often\"}", "pull: expected one of: missing, always, never" },
+		{ "{\"image\": \"a\", \"network\": \"web\"}", "network: expected one of: none, bridge, host" },
+		{ "{\"image\": \"a\", \"volumes\": [1]}", "volumes: expected only strings" },
+		{ "{" ARGV ", \"network\": \"none\"}", "network: expected a task with an image" },
 		{ "{" ARGV ", \"timeout_ms\": 1.5}", "timeout_ms: expected an integer" },
 	};
 
@@ -289,6 +294,20 @@ START_TEST(the_fields_are_those_of_the_http_api)
 {
 	begin(NULL, 1, NULL);
 	assert_known(&json_task, "", "");
+}
+END_TEST
+
+START_TEST(a_task_with_an_image_needs_no_command)
+{
+	begin(NULL, 1, NULL);
+	postgres_sql(db,
+		     "SELECT submit('{\"key\": \"k\", \"image\": \"a\", \"pull\": \"never\", \"network\": \"none\", "
+		     "\"volumes\": [\"/a:/a\"]}' || more::jsonb) FROM unnest(ARRAY['{}', '{\"argv\": []}', "
+		     "'{\"volumes\": [\"/a:/b\"]}', '{\"volumes\": [\"a:/a\"]}']) AS more");
+	await_processed();
+	assert_sql(
+		"SELECT string_agg(coalesce(task_id::text, substring(error FROM '^[a-z]+')), ' ' ORDER BY id) FROM outbox",
+		"1 1 key volumes");
 }
 END_TEST
 
@@ -472,6 +491,7 @@ Suite *suite_story_sql_submit(void)
 		tcase_add_test(t, a_lagging_replica_is_promoted);
 		tcase_add_test(t, shape_errors_are_immediate);
 		tcase_add_test(t, the_fields_are_those_of_the_http_api);
+		tcase_add_test(t, a_task_with_an_image_needs_no_command);
 		tcase_add_test(t, a_rejected_row_blocks_no_other);
 		tcase_add_test(t, rejections_do_not_flood_the_log);
 		tcase_add_test(t, a_full_queue_blocks_no_other);

@@ -65,6 +65,7 @@ START_TEST(every_field_comes_back)
 	struct json_reader r = { 0 };
 	struct dtss_task_spec spec;
 
+	json_object_set_new(sent, "pull", json_string("never")); /* The sample has the default, which is not written. */
 	ck_assert_msg(json_read_task(&r, sent, &spec) == 0, "%s", r.problem.sentence);
 	back = task_value(&spec);
 	ck_assert_msg(json_equal(sent, back), "%s, not %s", json_dumps(back, 0), json_dumps(sent, 0));

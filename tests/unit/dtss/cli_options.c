@@ -56,6 +56,9 @@ static const char *some_value(const struct option_def *option)
 						 { "SIZE", "64K" },
 						 { "INDICES", "1-3%2" },
 						 { "DURATION", "90s" },
+						 { "WHEN", "never" },
+						 { "MODE", "none" },
+						 { "SRC:DST[:ro]", "/a:/b" },
 						 { "STATE,STATE", "failed,cancelled" } };
 
 	if (strcmp(option->name, "not-before") == 0)

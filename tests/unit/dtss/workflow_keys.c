@@ -26,6 +26,9 @@ static const char *const samples[][2] = {
 	{ "failed", "cancelled" },
 	{ "ok", "any" },
 	{ "a=1", "b=2" },
+	{ "always", "never" },
+	{ "none", "host" },
+	{ "/a:/a", "/b:/b" },
 	{ "2099-01-01T00:00:00Z", "2099-02-02T00:00:00Z" },
 	{ "{lost_max: 2}", "{backoff_ms_min: 4}" },
 };
@@ -63,9 +66,12 @@ __attribute__((format(printf, 1, 2))) static json_t *resolve(const char *fmt, ..
 /* Resolves a file with one task, in which the key has these values at the top level and in the task. NULL omits one. */
 static json_t *with(const struct workflow_key *key, const char *in_file, const char *in_task)
 {
-	return resolve("%s: %s\ntasks:\n  t:\n    %s\n    %s%s %s\n", in_file ? key->name : "x-unused",
-		       in_file ? in_file : "", key->type == KEY_COMMAND && in_task ? "" : "run: x",
-		       in_task ? key->name : "", in_task ? ":" : "", in_task ? in_task : "");
+	const int needs_image = key->option && strstr("pull network volumes", key->option->name);
+
+	return resolve("%s%s: %s\ntasks:\n  t:\n    %s\n    %s%s %s\n", needs_image ? "image: i\n" : "",
+		       in_file ? key->name : "x-unused", in_file ? in_file : "",
+		       key->type == KEY_COMMAND && in_task ? "" : "run: x", in_task ? key->name : "",
+		       in_task ? ":" : "", in_task ? in_task : "");
 }
 
 static json_t *with_at(const struct workflow_key *key, unsigned scope, const char *value)
@@ -143,11 +149,11 @@ START_TEST(null_in_json_means_absent)
 	for (const struct workflow_key *key = workflow_keys(); key->name; key++) {
 		if ((key->scope & KEY_IN_FILE) && key->type != KEY_TASKS)
 			ck_assert_msg(equal(resolve("{\"%s\": null, \"tasks\": {\"t\": \"x\"}}", key->name),
-					    with(key, NULL, NULL)),
+					    resolve("tasks: {t: x}")),
 				      "%s", key->name);
 		if ((key->scope & KEY_IN_TASK) && key->type != KEY_COMMAND)
 			ck_assert_msg(equal(resolve("{\"tasks\": {\"t\": {\"run\": \"x\", \"%s\": null}}}", key->name),
-					    with(key, NULL, NULL)),
+					    resolve("tasks: {t: x}")),
 				      "%s", key->name);
 	}
 	ck_assert(equal(
@@ -169,7 +175,7 @@ START_TEST(a_task_replaces_each_default_except_those_that_merge)
 		values = samples_for(key, KEY_IN_TASK);
 		ck_assert_msg(equal(with(key, values[0], NULL), with(key, NULL, values[0])), "%s", key->name);
 		snprintf(word, sizeof word, " %s ", key->name);
-		if (!strstr(" env label labels resource resources secret secrets tag tags retry ", word))
+		if (!strstr(" env label labels resource resources secret secrets tag tags retry volume volumes ", word))
 			snprintf(both, sizeof both, "%s", values[1]);
 		else if (values[0][0] == '{')
 			snprintf(both, sizeof both, "%.*s, %s", (int)strlen(values[0]) - 1, values[0], values[1] + 1);
@@ -383,6 +389,22 @@ static void random_line(struct rand *r, const char *key, int in_file, unsigned *
 		snprintf(buf, cap, "%s%s: %s\n", in_file ? "" : "    ", key, first);
 }
 
+/* Words such as "true" recur, so a line can repeat an earlier one under another name, as await and awaits do. */
+static int repeats_an_alias(const char *lines, size_t last, const struct workflow_key *key)
+{
+	const struct json_field *field = key->member ? key->member : key->option;
+	const char *value = strchr(lines + last, ':');
+	char line[256];
+
+	for (const struct workflow_key *alias = workflow_keys(); field && alias->name; alias++) {
+		snprintf(line, sizeof line, "%s%s", alias->name, value);
+		if (alias != key && (alias->member == field || alias->option == field) &&
+		    memmem(lines, last, line, strlen(line)))
+			return 1;
+	}
+	return 0;
+}
+
 /* Adds random keys to a file, one by one. The task "plain" inherits every default. Returns how many were accepted. */
 static size_t grow_file(uint64_t seed, size_t key_count, const json_t *schema)
 {
@@ -399,6 +421,10 @@ static size_t grow_file(uint64_t seed, size_t key_count, const json_t *schema)
 		json_t *after;
 
 		random_line(&r, key->name, in_file, &serial, parts[in_file] + len, sizeof parts[0] - len);
+		if (repeats_an_alias(parts[in_file], len, key)) {
+			parts[in_file][len] = '\0';
+			continue;
+		}
 		snprintf(text, sizeof text, "%.4000stasks:\n  plain: x\n  t:\n    run: y\n%.4000s", parts[1], parts[0]);
 		after = resolve("%s", text);
 		ck_assert_msg(!json_equal(before, after), "seed %llu: %s has no effect in\n%s",
