@@ -100,6 +100,11 @@ struct task {
 	std::uint64_t backoff_ms; /* before the second; 0: 1000 */
 	std::uint64_t timeout_ms; /* of one; 0: none */
 	std::uint64_t delay_ms;   /* from submission to the earliest start; 0: none */
+	/* An agent runs the task in a container of this image; without argv, the image's own command runs. "": none */
+	std::string image;
+	dtss_pull pull = DTSS_PULL_MISSING;
+	dtss_network network = DTSS_NETWORK_DEFAULT;
+	std::vector<std::string> volumes; /* each is "SOURCE:TARGET" or "SOURCE:TARGET:ro" */
 
 	task(std::string its_name = std::string(), std::string its_payload = std::string())
 	    : name(std::move(its_name)), payload(std::move(its_payload)), priority(0), attempts(0), backoff_ms(0),
@@ -113,7 +118,8 @@ struct outcome {
 	std::uint32_t state; /* enum dtss_task_state */
 	std::uint32_t cause; /* enum dtss_cause */
 	std::int32_t exit_code;
-	std::string detail; /* a sentence about its last attempt; "": none */
+	std::string detail;       /* a sentence about its last attempt; "": none */
+	std::string image_digest; /* of the container image that its last attempt used; "": none */
 
 	outcome() : state(DTSS_TASK_NEW), cause(DTSS_CAUSE_NONE), exit_code(0)
 	{
@@ -168,7 +174,8 @@ inline const char *text(const std::string &s)
 class spec_of
 {
       public:
-	explicit spec_of(const task &t) : argv_(pointers(t.argv)), tags_(pointers(t.tags))
+	explicit spec_of(const task &t)
+	    : argv_(pointers(t.argv)), tags_(pointers(t.tags)), volumes_(pointers(t.volumes))
 	{
 		std::memset(&spec, 0, sizeof spec);
 		for (std::uint64_t id : t.after) {
@@ -194,6 +201,11 @@ class spec_of
 		spec.retry.backoff_ms_min = t.backoff_ms;
 		spec.timeout_ms = t.timeout_ms;
 		spec.delay_ms = t.delay_ms;
+		spec.image = text(t.image);
+		spec.pull = t.pull;
+		spec.network = t.network;
+		spec.volumes = volumes_.data();
+		spec.volume_count = volumes_.size();
 	}
 	spec_of(const spec_of &) = delete;
 	spec_of &operator=(const spec_of &) = delete;
@@ -201,7 +213,7 @@ class spec_of
 	dtss_task_spec spec;
 
       private:
-	std::vector<const char *> argv_, tags_;
+	std::vector<const char *> argv_, tags_, volumes_;
 	std::vector<dtss_after> after_;
 };
 
@@ -229,6 +241,11 @@ inline const char *differing(const dtss_task_spec &given, const dtss_task_spec &
 				     (given.payload_len == 0 ||
 				      std::memcmp(given.payload, stored.payload, given.payload_len) == 0) },
 		{ "argv", list(given.argv, given.argv + given.argc) == list(stored.argv, stored.argv + stored.argc) },
+		{ "image", string_of(given.image) == string_of(stored.image) },
+		{ "pull", given.pull == stored.pull },
+		{ "network", given.network == stored.network },
+		{ "volumes", set(given.volumes, given.volumes + given.volume_count) ==
+				     set(stored.volumes, stored.volumes + stored.volume_count) },
 		{ "tags",
 		  set(given.tags, given.tags + given.tag_count) == set(stored.tags, stored.tags + stored.tag_count) },
 		{ "after", after(given) == after(stored) },
@@ -1513,9 +1530,11 @@ class node
 			end.cause = view->cause;
 			if (view->attempt_count > 0) {
 				const dtss_outcome &last = view->attempts[view->attempt_count - 1].outcome;
+				char digest[DTSS_IMAGE_DIGEST_LEN_MAX + 1];
 
 				end.exit_code = last.exit_code;
-				end.detail = detail::string_of(last.detail);
+				end.detail = detail::string_of(dtss_outcome_image(&last, digest));
+				end.image_digest = digest;
 			}
 			(void)c->links(links);
 		};

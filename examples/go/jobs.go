@@ -78,6 +78,10 @@ type Task struct {
 	Start    time.Time         // earliest start time
 	Delay    time.Duration     // time from submission to the earliest start; use it instead of Start if the task has a Key
 	Secrets  []string          // names of secrets that the agent adds to the command's environment
+	Image    string            // container image to run the task in; without Argv, the image's own command runs
+	Pull     string            // when to pull the image: "missing" (the default), "always" or "never"
+	Network  string            // network of the container: "none", "bridge" or "host"; the default is the engine's
+	Volumes  []string          // host paths to mount in the container, each as "SOURCE:TARGET" or "SOURCE:TARGET:ro"
 }
 
 func ms(d time.Duration) uint64 {
@@ -95,7 +99,7 @@ func (t *Task) check() error {
 	case t.Delay > 0 && !t.Start.IsZero():
 		return fail(-2, "Start and Delay are both set; set only one of them")
 	}
-	return nil
+	return t.checkContainer()
 }
 
 func names[V any](m map[string]V) []string {
@@ -212,6 +216,8 @@ type Outcome struct {
 	ExitCode int    // exit code of the last attempt
 	Detail   string // message about how the last attempt ended, such as the handler's error
 	Owner    string // name of the token that submitted the task; empty if the scheduler does not use tokens
+
+	ImageDigest string // digest of the container image that the last attempt used; empty without one
 }
 
 // Get returns the task's current state without waiting for it to finish.

@@ -18,6 +18,10 @@ const (
 	newsDelay   = 1 << 21
 	newsOwner   = 1 << 22
 	newsSecrets = 1 << 23
+	newsImage   = 1 << 24
+	newsPull    = 1 << 25
+	newsNetwork = 1 << 26
+	newsVolumes = 1 << 27
 )
 
 // sendsDelay reports whether the scheduler receives the Delay itself instead of a start time.
@@ -25,30 +29,48 @@ func (t *Task) sendsDelay() bool {
 	return t.Delay > 0 && t.Start.IsZero()
 }
 
+// extensions returns the mask of the task's extension fields, and their encoding.
+func (t *Task) extensions() (mask uint32, encoded []byte) {
+	w := &writer{}
+	number := func(bit uint32, n uint64) {
+		if n > 0 {
+			mask |= bit
+			w.u64(n)
+		}
+	}
+	set := func(bit uint32, texts []string) {
+		if len(texts) > 0 {
+			mask |= bit
+			texts = append([]string{}, texts...)
+			sort.Strings(texts)
+			w.u32(uint32(len(texts)))
+			w.texts(texts)
+		}
+	}
+	if t.sendsDelay() {
+		number(newsDelay, ms(t.Delay))
+	}
+	set(newsSecrets, t.Secrets)
+	if t.Image != "" {
+		mask |= newsImage
+		w.text(t.Image)
+	}
+	number(newsPull, uint64(wordNumber(pulls, t.Pull)))
+	number(newsNetwork, uint64(wordNumber(networks, t.Network)))
+	set(newsVolumes, t.Volumes)
+	return mask, w.b
+}
+
 // spec returns the encoded task specification.
 func (t *Task) spec() []byte {
-	mask := uint32(0)
-	if t.sendsDelay() {
-		mask |= newsDelay
-	}
-	if len(t.Secrets) > 0 {
-		mask |= newsSecrets
-	}
+	mask, extensions := t.extensions()
 	if mask == 0 {
 		return thing(kindSpec, 1, t.encode)
 	}
 	w := &writer{b: make([]byte, headerLen, 256)}
 	t.encode(w)
 	w.u32(mask)
-	if t.sendsDelay() {
-		w.u64(ms(t.Delay))
-	}
-	if len(t.Secrets) > 0 {
-		secrets := append([]string{}, t.Secrets...)
-		sort.Strings(secrets)
-		w.u32(uint32(len(secrets)))
-		w.texts(secrets)
-	}
+	w.b = append(w.b, extensions...)
 	return w.seal(kindSpec, 2)
 }
 

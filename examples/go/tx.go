@@ -157,15 +157,19 @@ func (t *Task) json() (string, error) {
 		Timeout  uint64            `json:"timeout_ms,omitempty"`
 		Start    string            `json:"not_before,omitempty"`
 		Secrets  []string          `json:"secrets,omitempty"`
+		Image    string            `json:"image,omitempty"`
+		Pull     string            `json:"pull,omitempty"`
+		Network  string            `json:"network,omitempty"`
+		Volumes  []string          `json:"volumes,omitempty"`
 	}{t.Name, t.Queue, t.Key, t.Argv, t.Env, t.Dir, t.Tags, t.Needs, t.Labels, t.After, t.Priority,
-		retry{t.Attempts, ms(t.Backoff)}, ms(t.Timeout), start, t.Secrets})
+		retry{t.Attempts, ms(t.Backoff)}, ms(t.Timeout), start, t.Secrets, t.Image, t.Pull, t.Network, t.Volumes})
 	return string(text), err
 }
 
 // checkText rejects strings that the JSON encoder would change silently.
 func (t *Task) checkText() error {
 	texts := append(append([]string{t.Name, t.Queue, t.Key, t.Dir}, t.Argv...), t.Tags...)
-	texts = append(texts, names(t.Needs)...)
+	texts = append(append(texts, names(t.Needs)...), t.Volumes...)
 	for _, pairs := range []map[string]string{t.Env, t.Labels} {
 		for name, value := range pairs {
 			texts = append(texts, name, value)

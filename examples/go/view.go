@@ -44,7 +44,7 @@ func (j *Jobs) view(ctx context.Context, id uint64) (view, error) {
 		r.u8()   // cause
 		v.ExitCode = r.i32()
 		r.take(4 + 4)
-		v.Detail = r.text()
+		v.ImageDigest, v.Detail = splitDetail(r.text())
 	}
 	if r.u32() > 0 {
 		v.retriedBy, v.culprit = r.u64(), r.u64()
@@ -86,7 +86,7 @@ func decodeTask(r *reader) Task {
 	return t
 }
 
-// decodeExtensions reads the extension fields of a specification. Of these, Task has only the secrets.
+// decodeExtensions reads the extension fields of a specification. Of these, Task has the secrets and the container.
 func decodeExtensions(r *reader, t *Task) (owner string) {
 	if len(r.b) == 0 {
 		return ""
@@ -97,6 +97,16 @@ func decodeExtensions(r *reader, t *Task) (owner string) {
 		case mask&(1<<bit) == 0:
 		case 1<<bit == newsOwner:
 			owner = r.text()
+		case 1<<bit == newsSecrets:
+			t.Secrets = r.texts(r.u32())
+		case 1<<bit == newsImage:
+			t.Image = r.text()
+		case 1<<bit == newsPull:
+			t.Pull = numberWord(pulls, r.u64())
+		case 1<<bit == newsNetwork:
+			t.Network = numberWord(networks, r.u64())
+		case 1<<bit == newsVolumes:
+			t.Volumes = r.texts(r.u32())
 		case kind == 'N':
 			r.u64()
 		case kind == 'T':
@@ -104,7 +114,7 @@ func decodeExtensions(r *reader, t *Task) (owner string) {
 		case kind == 'W':
 			r.take(uint64(len(t.After)))
 		case kind == 'S':
-			t.Secrets = r.texts(r.u32())
+			r.texts(r.u32())
 		}
 	}
 	return owner

@@ -136,6 +136,25 @@ inline void key_with_delay(dtss::node &jobs, const std::string &)
 	}
 }
 
+inline void container_fields(dtss::node &jobs, const std::string &)
+{
+	dtss::task task;
+	dtss::problem why;
+
+	task.key = "k";
+	task.image = "debian:12";
+	task.pull = DTSS_PULL_NEVER;
+	task.network = DTSS_NETWORK_NONE;
+	task.volumes = { "/a:/a:ro" };
+	std::cout << jobs.submit(task) << " " << jobs.submit(task) << std::endl;
+	if (std::system("$DTSS_BUILD/dtss --path jobs.db show 1 | grep -E '^(image|pull|network|volumes) ' | xargs") !=
+	    0)
+		std::exit(1);
+	task.volumes = { "/a:/a" };
+	jobs.submit(task, why);
+	std::cout << (why.text.find("differs in volumes") != std::string::npos ? "conflict" : why.text) << "\n";
+}
+
 inline int status_of(pid_t child)
 {
 	int status = -1;
@@ -222,15 +241,11 @@ inline void exit_in_handler(dtss::node &jobs, const std::string &)
 inline int run(const std::string &path, const std::string &name)
 {
 	const std::map<std::string, void (*)(dtss::node &, const std::string &)> all = {
-		{ "nested_steps", nested_steps },
-		{ "steps_of_0_2", steps_of_0_2 },
-		{ "repeated_step", repeated_step },
-		{ "different_handlers", different_handlers },
-		{ "retried_task", retried_task },
-		{ "key_with_delay", key_with_delay },
-		{ "forking", forking },
-		{ "signal_masks", signal_masks },
-		{ "stop_ends_waits", stop_ends_waits },
+		{ "nested_steps", nested_steps },         { "steps_of_0_2", steps_of_0_2 },
+		{ "repeated_step", repeated_step },       { "different_handlers", different_handlers },
+		{ "retried_task", retried_task },         { "key_with_delay", key_with_delay },
+		{ "container_fields", container_fields }, { "forking", forking },
+		{ "signal_masks", signal_masks },         { "stop_ends_waits", stop_ends_waits },
 		{ "exit_in_handler", exit_in_handler },
 	};
 	dtss::node jobs = dtss::open(path);

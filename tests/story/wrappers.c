@@ -169,6 +169,7 @@ static const struct {
 	{ "different_handlers", "40\n" },
 	{ "retried_task", "first second\nfailed\n" },
 	{ "key_with_delay", "1 1 delayed\ntask 1, which differs in delay_ms\ntask 1, which differs in payload\n" },
+	{ "container_fields", "1 1\nimage debian:12 pull never network none volumes /a:/a:ro\nconflict\n" },
 	{ "forking", "child: ran in the parent\nin memory: forked\n0 0\nran in the parent\n" },
 	{ "signal_masks", "handler: unblocked\nsigwait: SIGTERM\n" },
 	{ "stop_ends_waits", "closed\nsecond run\n" },

@@ -30,10 +30,10 @@ import uuid
 import weakref
 from contextlib import AsyncExitStack, nullcontext, suppress
 from typing import (TYPE_CHECKING, Any, Callable, Counter, Dict, Generator, Generic, Iterable, Iterator, List,
-                    NamedTuple, Optional, Tuple, TypeVar, Union, cast, overload)
+                    Mapping, NamedTuple, Optional, Sequence, Tuple, TypeVar, Union, cast, overload)
 
 from . import _declared as c
-from . import _loop, _schedule, _steps
+from . import _container, _loop, _schedule, _steps
 from ._access import Files, is_remote, uses_tls
 from ._attempt import Attempt, current, log, running, waiter
 from ._call import RawShape, Shape, from_json, name_of
@@ -42,7 +42,7 @@ from ._native import Error, Hub, Refused, Stopped, View
 from ._outbox import Outboxes
 from ._postgres import Uncommitted, driver_of
 from ._run import declare, work
-from ._spec import SUBMIT_MANY_MAX, Options, as_json, specs, use_start_times
+from ._spec import SUBMIT_MANY_MAX, Options, as_json, base_spec, specs, use_start_times
 
 if TYPE_CHECKING:
     from ._access import File
@@ -127,6 +127,11 @@ class Job(Generic[R]):
     def owner(self) -> Optional[str]:
         """The name of the token that submitted the job, or None if the scheduler does not use tokens."""
         return self._view().owner or None
+
+    @property
+    def image_digest(self) -> Optional[str]:
+        """The digest of the container image that the job's last attempt used, or None."""
+        return self._view().image_digest or None
 
     def why(self) -> str:
         """Return a sentence that explains the job's state, such as why it is not running yet."""
@@ -557,6 +562,32 @@ class Queue:
         if function is None:
             return functools.partial(self.step, name=name, key=key, strict=strict)
         return _steps.decorate(_steps.Step(function, name, key, strict, self._steps))
+
+    def submit_container(self, image: str, command: Sequence[str] = (), *, name: str = "", pull: str = "missing",
+                         network: Optional[str] = None, volumes: Sequence[str] = (),
+                         env: Optional[Mapping[str, str]] = None, secrets: Sequence[str] = (),
+                         cwd: Optional[str] = None, tags: Sequence[str] = (),
+                         resources: Optional[Mapping[str, int]] = None, **options: Any) -> Job[Optional[bytes]]:
+        """
+        Submit a job that a dtss-agent runs in a container. Without a command, the image's own command runs.
+
+            q.submit_container("debian:12", ["wc", "-l", "/in/log"], volumes=["/srv/in:/in:ro"], retries=2)
+
+        pull is "missing", "always" or "never", and network is "none", "bridge" or "host". The other options are those
+        of Task.options(). The job's result is the bytes that the command wrote to $DTSS_RESULT, or None.
+        """
+        chosen = Options().changed(options)
+        spec = base_spec(_container.text("name", name), self.name, chosen, None)
+        _container.set_container(spec, image, pull, network, volumes)
+        _container.set_process(spec, command, env or {}, secrets, cwd)
+        _container.set_placement(spec, tags, resources or {})
+        if self.path is None:
+            raise Error("no agent can reach an in-memory queue; pass a file path or a dtss:// URL to dtss.open()")
+        made = (c.dtss_task_spec * 1)(spec)
+        if chosen.tx is None:
+            return Job(self, self._hub.submit(made, 1)[0], True, chosen.key is not None)
+        self._hub.check(made)
+        return Job(self, self._outboxes.insert(chosen.tx, as_json(spec), b""), True)
 
     def job(self, id: int, *, raw: bool = False) -> Job[Any]:
         """Return a handle for the job with this ID. With raw=True, its result is returned as bytes."""

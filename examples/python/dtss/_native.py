@@ -106,6 +106,7 @@ class View(NamedTuple):
     not_before_ns: int = 0
     culprit: int = 0
     owner: str = ""
+    image_digest: str = ""
 
 
 def _work(pointer: Any) -> Work:
@@ -214,7 +215,7 @@ class Hub:
         state, ended = c.STATES[got.state], got.state >= c.DTSS_TASK_SUCCEEDED
         return View(state, ended, c.CAUSES[got.cause], got.attempts, got.detail.decode(errors="replace"), task,
                     got.retried_by, got.lost, got.created_ns, got.not_before_ns, got.culprit,
-                    got.owner.decode(errors="replace"))
+                    got.owner.decode(errors="replace"), got.image_digest.decode())
 
     def watch_fd(self) -> int:
         return _ok(_lib.hub_watch_fd(self._hub))

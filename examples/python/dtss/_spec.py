@@ -7,6 +7,7 @@ from datetime import datetime, timezone
 from typing import Any, Dict, List, NamedTuple, Optional, Sequence, Tuple
 
 from . import _declared as c
+from ._container import json_members
 from ._native import strings
 from ._postgres import Uncommitted
 
@@ -42,7 +43,7 @@ class Options(NamedTuple):
 def specs(name: str, queue: str, calls: List[Tuple[str, bytes]], options: Options, group: Optional[str],
           tagged: bool) -> Any:
     """An array of struct dtss_task_spec, one for each tag and payload. In memory each worker has all functions."""
-    first = _first(name, queue, options, group)
+    first = base_spec(name, queue, options, group)
     tags = {tag: strings([tag] if tag and tagged else []) for tag in {tag for tag, _ in calls}}
     templates = {}
     for tag, array in tags.items():
@@ -72,6 +73,8 @@ def as_json(spec: Any) -> str:
             "timeout_ms": spec.timeout_ms, "tags": [tag.decode() for tag in spec.tags[:spec.tag_count]],
             "after": [spec.after[i].task for i in range(spec.after_count)],
             "retry": {name: getattr(spec.retry, name) for name in ("attempts_max", "backoff_ms_min", "backoff_ms_max")}}
+    if spec.image:
+        task.update(json_members(spec))
     if spec.key is not None:
         task["key"] = spec.key.decode()
     if spec.delay_ms:
@@ -89,7 +92,7 @@ def _dependency_id(job: Any) -> Any:
                           "back. A job cannot depend on a job of the same transaction; commit that one first") from None
 
 
-def _first(name: str, queue: str, options: Options, group: Optional[str]) -> Any:
+def base_spec(name: str, queue: str, options: Options, group: Optional[str]) -> Any:
     spec: Any = c.dtss_task_spec(ctypes.sizeof(c.dtss_task_spec), name.encode(), queue.encode())
     spec.key = None if options.key is None else options.key.encode()
     spec.priority = options.priority

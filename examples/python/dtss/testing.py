@@ -30,7 +30,7 @@ from . import Queue, Task, Uncommitted
 from . import _declared as c
 from . import _loop
 from ._attempt import Attempt
-from ._native import Hub, Refused, View, Work
+from ._native import Error, Hub, Refused, View, Work
 from ._postgres import commit_probe, driver_of
 
 
@@ -73,6 +73,8 @@ class Inline:
         return [self._submit(spec) for spec in specs]
 
     def _submit(self, spec: Any) -> int:
+        if spec.image:
+            raise Error("dtss_inline cannot run containers; replace submit_container() with a mock in this test")
         key = spec.key and (spec.queue + b"/" + spec.key).decode()
         if key in self._keys:
             return self._keys[key]
