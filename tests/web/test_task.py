@@ -252,6 +252,35 @@ def test_submit_form_shows_the_schedulers_error_at_the_field(cluster, page):
     assert [task["state"] for task in cluster.api("GET", "tasks")["tasks"]] == ["delayed"]
 
 
+def test_a_container_task_is_submitted_and_shown(cluster, page):
+    digest = "sha256:" + "ab" * 32
+    page.open(cluster, "#/submit")
+    page.click("summary", "More options")
+    page.type("[name=image]", "debian:12")
+    page.type("[name=volumes]", "/a:/a:ro\n/b:/b\n")
+    page.js("document.querySelector('[name=network]').value = 'none'")
+    page.check_accessibility()
+    page.click("button", "Submit")
+    page.find(".card", "This task runs its image's own command.")
+    page.find(".tag", "/a:/a:ro")
+    page.find(".why", "working container engine")
+    [task] = cluster.api("GET", "tasks")["tasks"]
+    assert [task.get(name) for name in ("image", "argv", "pull", "network", "volumes")] == [
+        "debian:12", None, None, "none", ["/a:/a:ro", "/b:/b"]]
+
+    beat = {"name": "box", "incarnation": 1, "number": 1, "max_tasks": 1,
+            "tags": ["dtss:3", "dtss:containers", "dtss:containers:volumes"]}
+    cluster.api("POST", "workers/box/poll?wait_ms=0", beat)
+    fence = cluster.wait_state(task["id"], "leased")["attempts"][0]["fence"]
+    report = {"task": task["id"], "fence": fence, "attempt": 1, "kind": "ended", "cause": "out_of_memory",
+              "detail": f"image_digest={digest}"}
+    cluster.api("POST", "workers/box/poll?wait_ms=0", {**beat, "number": 2, "fence_seen": fence, "reports": [report]})
+    page.find(".timeline", "Ran out of memory")
+    page.find(".timeline", digest)
+    page.open(cluster, "#/workers/box")
+    page.find(".card", "Yes, with volumes")
+
+
 def test_a_signal_can_be_sent_or_copied(cluster, page):
     task = cluster.submit(awaits="data/ready")
     page.open(cluster, f"#/tasks/{task}")

@@ -21,14 +21,15 @@ export function shellQuote(words) {
 }
 
 /**
- * The command without the `sh -c` around it.
- * @param {{argv?: string[]}} task
+ * The command without the `sh -c` around it, or the image whose own command runs.
+ * @param {{argv?: string[], image?: string}} task
  */
-export function commandText({ argv = [] }) {
+export function commandText({ argv = [], image }) {
+  if (argv.length === 0 && image) return `(image ${image})`;
   return argv.length === 3 && /^(\/bin\/)?sh$/.test(argv[0]) && argv[1] === "-c" ? argv[2] : shellQuote(argv);
 }
 
-/** @param {{id: number, name?: string, argv?: string[], array_of?: number, array?: string}} task */
+/** @param {{id: number, name?: string, argv?: string[], image?: string, array_of?: number, array?: string}} task */
 export function taskName(task) {
   const name = task.name || commandText(task).slice(0, 200) || `Task ${task.id}`;
   return task.array_of ? `${name} [${task.array}]` : name;

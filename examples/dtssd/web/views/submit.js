@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The form that submits a shell command as a task.
+// The form that submits a shell command or a container as a task.
 import { ApiError, post } from "../core/api.js";
 import { toast } from "../core/dialog.js";
 import { h, patch } from "../core/dom.js";
@@ -41,7 +41,7 @@ function parsePairs(text) {
 
 /**
  * The inputs, named after the fields of the task specification that they set.
- * @type {Record<string, {label: string, hint?: string, example?: string, rows?: number,
+ * @type {Record<string, {label: string, hint?: string, example?: string, rows?: number, choices?: string[],
  *   parse?: (text: string) => unknown}>}
  */
 const INPUTS = {
@@ -73,6 +73,15 @@ const INPUTS = {
     parse: (text) => text.split(/[\s,]+/).filter(Boolean),
   },
   cwd: { label: "Working directory", hint: "On the worker (default: a new directory)." },
+  image: { label: "Image", example: "debian:12", hint: "Run in a container. The command is then optional." },
+  pull: { label: "Pull the image", choices: ["missing", "always", "never"], hint: "By default, only if it is missing." },
+  network: { label: "Container network", choices: ["none", "bridge", "host"] },
+  volumes: {
+    label: "Volumes",
+    rows: 3,
+    hint: "One SOURCE:TARGET or SOURCE:TARGET:ro on each line.",
+    parse: (text) => text.split(/\s*\n\s*/),
+  },
   env: { label: "Environment", rows: 3, hint: "One NAME=VALUE on each line.", parse: parsePairs },
   labels: { label: "Labels", rows: 3, hint: "One NAME=VALUE on each line.", parse: parsePairs },
 };
@@ -86,7 +95,7 @@ function specification(form) {
     const text = String(values.get(name)).replace(/\r\n/g, "\n").trim();
     try {
       if (text) task[name] = parse ? parse(text) : text;
-      else if (name === "argv") throw new Error("Enter a command.");
+      else if (name === "argv" && !String(values.get("image")).trim()) throw new Error("Enter a command.");
     } catch (error) {
       throw new ApiError(400, { error: errorText(error), field: name });
     }
@@ -96,19 +105,19 @@ function specification(form) {
 
 /** @param {string} name @param {Problem} problem */
 function input(name, problem) {
-  const { label, hint, example, rows } = INPUTS[name];
+  const { label, hint, example, rows, choices } = INPUTS[name];
   const invalid = problem.field === name;
   const props = { name, placeholder: example, "aria-invalid": invalid, spellcheck: "false", autocapitalize: "off" };
-  const control =
-    name === "queue" && principal.queues
-      ? h(
-          "select",
-          { name },
-          principal.queues.map((queue) => h("option", null, queue)),
-        )
-      : rows
-        ? h("textarea.mono", { ...props, rows })
-        : h("input", props);
+  const options = name === "queue" ? principal.queues : choices && ["", ...choices];
+  const control = options
+    ? h(
+        "select",
+        { name, "aria-invalid": invalid },
+        options.map((value) => h("option", { value }, value || "(default)")),
+      )
+    : rows
+      ? h("textarea.mono", { ...props, rows })
+      : h("input", props);
   return field(label, control, invalid ? h("span.toned.tone-bad", { role: "alert" }, problem.text) : hint);
 }
 

@@ -18,6 +18,9 @@ const ATTEMPTS_SHOWN = 20;
 const STEPS_SHOWN = 200;
 
 /** @type {Record<string, string>} */
+const PULLS = { missing: "If missing", always: "Always", never: "Never" };
+
+/** @type {Record<string, string>} */
 const CONDITIONS = {
   any: "any outcome",
   notok: "must fail",
@@ -75,6 +78,8 @@ function attemptMoment(page, attempt, readySince) {
         h("a", { href: href.worker(attempt.worker) }, attempt.worker),
       ],
     ),
+    attempt.image_digest &&
+      h("p.hint.mono.truncate", { key: "digest", title: attempt.image_digest }, `Image ${attempt.image_digest}`),
     (lastLine || remark) && h("p.hint.mono.truncate", { title: attempt.detail }, lastLine || remark),
   );
 }
@@ -147,6 +152,10 @@ export function detailsCard(task) {
       ["Time limit", task.timeout_ms ? duration(task.timeout_ms) : "None"],
       ["Required tags", tags(task.tags || [])],
       ["Resources", tags(Object.entries(task.resources || {}).map(resourceText))],
+      ["Image", task.image && h("span.mono", null, task.image)],
+      ["Pull", task.image && PULLS[task.pull || "missing"]],
+      ["Network", task.network && capitalize(task.network)],
+      ["Volumes", tags(task.volumes || [])],
       ["User", task.user],
       ["Directory", task.cwd && h("span.mono", null, task.cwd)],
       ["Secrets", tags(task.secrets || [])],
@@ -173,16 +182,17 @@ export function detailsCard(task) {
 }
 
 /** @param {Task} task */
-export function commandCard({ id, argv = [], payload }) {
+export function commandCard({ id, argv = [], image, payload }) {
+  const absent = image
+    ? "This task runs its image's own command."
+    : "This task has no command. A connected client handles it.";
   return card(
     "Command",
     null,
     h(
       "div.stack.tight",
       null,
-      argv.length > 0
-        ? copyable(shellQuote(argv))
-        : h("p.muted", null, "This task has no command. A connected client handles it."),
+      argv.length > 0 ? copyable(shellQuote(argv)) : h("p.muted", null, absent),
       payload && [h("p.hint", { key: "payload" }, "Payload (the first 4 KiB):"), h("pre.plain", null, payload)],
       h(
         "p.hint",

@@ -3,10 +3,11 @@
 
 /**
  * @typedef {{attempt: number, state: string, worker?: string, cause?: string, exit_code?: number, signal?: number,
- *   detail?: string, granted_at: string, started_at?: string, ended_at?: string}} Attempt
+ *   detail?: string, image_digest?: string, granted_at: string, started_at?: string, ended_at?: string}} Attempt
  * @typedef {{count: number, begun: number, succeeded: number, failed: number, cancelled: number,
  *   skipped: number}} Indices
  * @typedef {{id: number, state: string, queue: string, name?: string, key?: string, owner?: string, argv?: string[],
+ *   image?: string, pull?: string, network?: string, volumes?: string[],
  *   env?: Record<string, string>, secrets?: string[], cwd?: string, user?: string, tags?: string[],
  *   resources?: Record<string, number>, labels?: Record<string, string>, priority?: number, timeout_ms?: number,
  *   retry?: {attempts_max?: number}, after?: number[], after_when?: string[], after_group?: string, awaits?: string,

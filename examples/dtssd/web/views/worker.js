@@ -69,8 +69,15 @@ function load(worker, tasks) {
   );
 }
 
+/** @param {string[]} [features] */
+function containersText(features) {
+  if (!features) return "No working container engine";
+  const allowed = [features.includes("volumes") && "volumes", features.includes("host_network") && "the host network"];
+  return allowed.some(Boolean) ? `Yes, with ${allowed.filter(Boolean).join(" and ")}` : "Yes";
+}
+
 /** @param {Worker} worker */
-function details({ kind, address, tags, queues, users, last_seen_at: seen, skew_ms: skew = 0 }) {
+function details({ kind, address, tags, queues, users, containers, last_seen_at: seen, skew_ms: skew = 0 }) {
   const list = (/** @type {string[]} */ names = []) =>
     names.length > 0 &&
     h(
@@ -86,6 +93,7 @@ function details({ kind, address, tags, queues, users, last_seen_at: seen, skew_
       ["Queues", list(queues) || "All"],
       ["Tags", list(tags) || "None"],
       ["Users", list(users)],
+      ["Containers", kind === "agent" && containersText(containers)],
       ["Address", address],
       ["Kind", kind === "placement" && "Placement worker (API version 1)"],
       [

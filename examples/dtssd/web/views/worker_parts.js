@@ -13,7 +13,7 @@ import { groupBy, toggleButton } from "./parts.js";
 /**
  * @typedef {{name: string, kind: string, status: string, draining: boolean, cordoned: boolean, stopping?: boolean,
  *   max_tasks: number, leased: number, address?: string, tags?: string[], users?: string[], queues?: string[],
- *   resources?: Record<string, number>, last_seen_at?: string, skew_ms?: number}} Worker
+ *   containers?: string[], resources?: Record<string, number>, last_seen_at?: string, skew_ms?: number}} Worker
  * @typedef {{id: number, state: string, worker?: string, queue: string, resources?: Record<string, number>,
  *   started_at?: string, attempts: {started_at?: string}[]}} RunningTask
  */
