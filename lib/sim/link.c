@@ -97,6 +97,11 @@ static const struct dtss_wire_ops link_ops = { sizeof(struct dtss_wire_ops),
 					       NULL,
 					       NULL };
 
+int link_used(const struct sim *s)
+{
+	return s->sched_cfg.seed % 4 == 3;
+}
+
 void link_open(struct sim *s, uint32_t scheduler)
 {
 	struct sim_link *l = &s->schedulers[scheduler].link;
@@ -104,7 +109,7 @@ void link_open(struct sim *s, uint32_t scheduler)
 	int error;
 
 	memset(l, 0, sizeof *l);
-	if (s->sched_cfg.seed % 4 != 3)
+	if (!link_used(s))
 		return;
 	l->wire.ops = &link_ops;
 	l->sim = s;

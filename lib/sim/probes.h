@@ -186,6 +186,10 @@
 	X(SIM_PROBE_SIGNAL_OWED, "a run triggered by a signal waited for space in the queue")                          \
 	X(SIM_PROBE_SLOT_WORKFLOW, "a schedule ran a workflow")                                                        \
 	X(SIM_PROBE_SLOT_ON_EACH, "a schedule ran on each of several workers")                                         \
+	X(SIM_PROBE_STRANGER_REFUSED, "a submitter asked about another owner's task")                                  \
+	X(SIM_PROBE_ATTEMPT_DENIED, "an attempt without a lease tried to act for its owner")                           \
+	X(SIM_PROBE_TOKEN_REVOKED, "tokens were listed after a revocation")                                            \
+	X(SIM_PROBE_AUDIT_READ, "the audit entry of a submission was read")                                            \
 	X(SIM_PROBE_FILE_STARTED, "a watched file triggered a task")                                                   \
 	X(SIM_PROBE_FILE_KNOWN, "a watched file was reported again and triggered nothing")                             \
 	X(SIM_PROBE_FILE_PUT_OFF, "a watched file waited for a paused schedule or a full queue")                       \

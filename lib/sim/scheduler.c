@@ -167,6 +167,8 @@ static void scheduler_open(struct sim *s, uint32_t index)
 	sim_say(s, SIM_PLACE_SCHEDULERS + index, "starts");
 	sc->asked_ns = DTSS_NEVER;
 	error = dtss_node_open(&sc->node, &cfg, clock_now(s, SIM_PLACE_SCHEDULERS + index));
+	if (!error && client_access(s))
+		error = dtss_node_audit(sc->node, NULL);
 	if (error)
 		sim_violate(s, "P10", "the scheduler does not start again", (uint64_t)-error, index);
 	else

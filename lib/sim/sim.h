@@ -230,6 +230,7 @@ struct sim_scheduler {
 	uint32_t pending_hint;
 };
 
+int link_used(const struct sim *s);
 void link_open(struct sim *s, uint32_t scheduler);
 void link_close(struct sim *s, uint32_t scheduler);                                /* before the node */
 int link_request(struct sim *s, uint32_t scheduler, const struct dtss_request *r); /* as dtss_node_request() */

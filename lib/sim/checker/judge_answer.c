@@ -336,6 +336,8 @@ void judge_replied(struct sim *s, uint32_t scheduler, const struct sim_call *cal
 		replied_log(s, call, a, asked);
 	else if (call->ask == ASK_PLACE)
 		replied_place(s, call, a);
+	else if (call->ask == ASK_ACCESS)
+		judge_access_replied(s, call, a, asked);
 	else if (call->ask == ASK_FILE)
 		judge_file_replied(s, call, a->result, asked);
 	else if (call->ask < ASK_DRAIN)

@@ -132,7 +132,9 @@ void judge_key_lead(struct sim *s)
 
 void judge_key_record(struct sim *s, const struct dtss_key_record *r, uint32_t flags)
 {
-	struct judge_key *k = key_find(s, r->queue, r->key, 0);
+	static const char owned[] = SIM_OWNER "\x1f"; /* the prefix of an owner's key */
+	const size_t skip = strncmp(r->key, owned, sizeof owned - 1) == 0 ? sizeof owned - 1 : 0;
+	struct judge_key *k = key_find(s, r->queue, r->key + skip, 0);
 
 	if (flags & DTSS_RECORD_DELETE) {
 		s->judge.keys_dropped += k && k->finished_order && !k->dropped;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdlib.h>
+#include "codec/scope.h"
 #include "codec/wire.h"
 #include "sim/checker/judge_impl.h"
 
@@ -11,10 +12,11 @@
  */
 static struct judge_once *once_find(struct sim_judge *j, const char *key)
 {
+	const size_t len = scope_name_len(key); /* The runs have at most one owner. */
 	uint32_t i;
 
 	for (i = 0; i < j->once_count; i++)
-		if (strcmp(j->onces[i].key, key) == 0)
+		if (strlen(j->onces[i].key) == len && memcmp(j->onces[i].key, key, len) == 0)
 			return &j->onces[i];
 	return NULL;
 }
@@ -23,12 +25,12 @@ static struct judge_once *once_make(struct sim_judge *j, const char *key)
 {
 	struct judge_once *o;
 
-	DTSS_ASSERT(strlen(key) < sizeof o->key);
+	DTSS_ASSERT(scope_name_len(key) < sizeof o->key);
 	if (j->once_count == JUDGE_ONCES_MAX)
 		return NULL;
 	o = &j->onces[j->once_count++];
 	memset(o, 0, sizeof *o);
-	memcpy(o->key, key, strlen(key) + 1);
+	memcpy(o->key, key, scope_name_len(key));
 	return o;
 }
 

@@ -24,6 +24,8 @@ void client_init(struct sim *s, uint32_t index)
 		c->files.next_ns = s->true_ns + SIM_S;
 	if (index == 0 && client_arrays(s))
 		c->array_ns = s->true_ns + SIM_S;
+	if (index == 0 && client_access(s))
+		c->access_ns = s->true_ns + SIM_S;
 }
 
 void client_ask(struct sim *s, uint32_t index, uint32_t ask, uint32_t about, uint64_t arg, uint32_t more, uint32_t kind)
@@ -172,6 +174,8 @@ void client_turn(struct sim *s, uint32_t index)
 		client_file_turn(s);
 	if (c->array_ns && c->array_ns <= s->true_ns)
 		client_array_turn(s);
+	if (c->access_ns && c->access_ns <= s->true_ns)
+		client_access_turn(s);
 	for (i = 0; i < c->job_count; i++)
 		if (c->jobs[i].next_ns && c->jobs[i].next_ns <= s->true_ns)
 			client_job_turn(s, index, i);
@@ -191,6 +195,8 @@ uint64_t client_next_ns(const struct sim *s, uint32_t index)
 		next = c->files.next_ns;
 	if (c->array_ns && c->array_ns < next)
 		next = c->array_ns;
+	if (c->access_ns && c->access_ns < next)
+		next = c->access_ns;
 	for (i = 0; i < c->job_count; i++)
 		if (c->jobs[i].next_ns && c->jobs[i].next_ns < next)
 			next = c->jobs[i].next_ns;
@@ -361,6 +367,8 @@ void client_answer(struct sim *s, const struct sim_call *call, const struct sim_
 		client_file_answer(s, call, reply);
 	else if (call->ask == ASK_ARRAY)
 		client_array_answer(s, call, reply);
+	else if (call->ask == ASK_ACCESS)
+		client_access_answer(s, call, reply);
 	else if (call->ask >= ASK_DRAIN)
 		client_other_answer(s, call, reply);
 	else

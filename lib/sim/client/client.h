@@ -20,6 +20,7 @@ struct sim;
 #define SIM_FILES_MAX 16
 #define SIM_FILE_DIR "/in/"
 #define SIM_ARRAYS 4
+#define SIM_OWNER "owner"
 #define SIM_SPLAY_MS 3000
 #define SIM_PLACEMENTS 3 /* workers that are known by placement heartbeats alone */
 
@@ -49,8 +50,20 @@ enum sim_ask {
 	ASK_SCHEDULE,
 	ASK_ARRAY,
 	ASK_FILE,
+	ASK_ACCESS,
 	ASK_FORK,
 	SIM_ASKS
+};
+
+/* The kinds of ASK_ACCESS. */
+enum sim_access {
+	ACCESS_CHANGE_TOKEN,
+	ACCESS_LIST_TOKENS,
+	ACCESS_AUDIT_TOKENS,
+	ACCESS_AUDIT_JOB,
+	ACCESS_AS_STRANGER, /* Another submitter tries to read or change a job. */
+	ACCESS_AS_ATTEMPT,  /* An attempt, which may have ended, reads its own task. */
+	SIM_ACCESS_KINDS
 };
 
 /* What a client asks: made into a dtss_request where it arrives. */
@@ -147,6 +160,8 @@ struct sim_client {
 	uint32_t array_turns;
 	uint64_t arrays[SIM_ARRAYS]; /* ids; 0: not acknowledged */
 	uint64_t array_lead;         /* whom the last one follows, index by index */
+	uint64_t access_ns;          /* true time of the next ASK_ACCESS; 0: a response is awaited */
+	uint32_t token_changes;      /* that were acknowledged */
 };
 
 /* See client_fork.c. */
@@ -201,6 +216,7 @@ struct client_once {
 	struct dtss_once once;
 	char key[24];
 };
+int client_receipts(const struct sim *s); /* 1: the submits of this run ask for receipts */
 int client_asks_once(const struct sim_call *call, const struct sim_job *job); /* job: of a call about one */
 const struct dtss_once *client_once(const struct sim *s, const struct sim_call *call, const struct sim_job *job,
 				    struct client_once *ret); /* NULL: it does not */
@@ -260,6 +276,14 @@ int client_files(const struct sim *s); /* 1: this run has some */
 void client_file_turn(struct sim *s);
 void client_file_answer(struct sim *s, const struct sim_call *call, const struct sim_reply *reply);
 int client_file_deliver(struct sim *s, uint32_t scheduler, const struct sim_call *call, struct dtss_request *r);
+
+/* --- client_access.c --- */
+int client_access(const struct sim *s); /* 1: this run has owners, tokens and an audit log */
+const struct dtss_principal *client_owner(const struct sim *s, uint32_t ask); /* NULL: the request has none */
+void client_token_name(uint32_t token, char *ret_name);                       /* at most SIM_NAME_MAX bytes */
+void client_access_turn(struct sim *s);
+void client_access_answer(struct sim *s, const struct sim_call *call, const struct sim_reply *reply);
+int client_access_deliver(struct sim *s, uint32_t scheduler, const struct sim_call *call, const struct dtss_request *r);
 
 /* --- client_fork.c --- */
 void client_fork_begin(struct sim *s);

@@ -195,6 +195,8 @@ static int deliver_other(struct sim *s, uint32_t scheduler, const struct sim_cal
 		return client_schedule_deliver(s, scheduler, call, r);
 	case ASK_FILE:
 		return client_file_deliver(s, scheduler, call, r);
+	case ASK_ACCESS:
+		return client_access_deliver(s, scheduler, call, r);
 	case ASK_ARRAY:
 		return client_array_deliver(s, scheduler, call, r);
 	default:
@@ -215,6 +217,7 @@ int client_deliver(struct sim *s, uint32_t scheduler, const struct sim_call *cal
 	r.size = sizeof r;
 	r.token = token;
 	r.once = client_once(s, call, job, &once);
+	r.principal = client_owner(s, call->ask);
 	judge_asked(s, scheduler, call, token);
 	switch (call->ask) {
 	case ASK_SUBMIT:

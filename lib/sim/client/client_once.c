@@ -36,11 +36,16 @@ int client_asks_once(const struct sim_call *call, const struct sim_job *job)
 	return once_changes(call->ask) && (call->ask < ASK_DRAIN ? job->number : call->serial) % 2 == 1;
 }
 
+int client_receipts(const struct sim *s)
+{
+	return s->sched_cfg.seed % 5 == 2;
+}
+
 /* In a fifth of the runs jobs are submitted as an outbox does it. The network delivers old calls late, which the link of an
  * outbox never does, so each submit is a client of its own. */
 static void once_receipt(const struct sim *s, const struct sim_call *call, struct dtss_once *once)
 {
-	if (call->ask != ASK_SUBMIT || s->sched_cfg.seed % 5 != 2)
+	if (call->ask != ASK_SUBMIT || !client_receipts(s))
 		return;
 	once->client = once->key;
 	once->part = SIM_RECEIPT;

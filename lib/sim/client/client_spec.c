@@ -166,6 +166,9 @@ uint64_t client_spec_asked(struct sim *s, const struct dtss_task_spec *spec, int
 	if (!job || job->parent_count + (job->sibling != 0) != spec->after_count)
 		return 0;
 	client_spec(job, CLIENT_PLAIN, &made);
+	if (client_access(s) && (!spec->owner || strcmp(spec->owner, SIM_OWNER) != 0))
+		sim_violate(s, "S39", "a task does not belong to its submitter", job->number, (uint64_t)retry);
+	asked.owner = NULL;
 	asked.after = made.after;
 	if (retry) {
 		asked.key = made.spec.key;
