@@ -50,12 +50,14 @@ void relay_close(struct relay *r)
 	owners_close(&r->owners);
 }
 
+/* The socket gets a name from the kernel, which tells dtssd that a browser is behind it. */
 static int connect_scheduler(const struct near *near)
 {
+	const struct sockaddr any_name = { .sa_family = AF_UNIX };
 	int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
 
 	near_again(near);
-	if (fd >= 0 && unix_connect(fd, near->path) == 0)
+	if (fd >= 0 && bind(fd, &any_name, sizeof any_name.sa_family) == 0 && unix_connect(fd, near->path) == 0)
 		return fd;
 	say("cannot connect to %s: %s", near->path, strerror(errno));
 	if (fd >= 0)

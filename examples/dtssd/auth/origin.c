@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
+#include <sys/socket.h>
 #include "dtssd/cluster/cluster.h"
 #include "dtssd/server.h"
 #include "dtssd/tls/tls.h"
@@ -69,6 +70,16 @@ static int is_in_certificate(const struct exchange *x, const char *host, size_t 
 	       tls_covers(x->server->tls, name);
 }
 
+/* Programs connect to the file socket from an unnamed socket, and the relay of "dtss ui" from a named one. */
+static int is_local_program(const struct exchange *x)
+{
+	struct sockaddr_storage peer;
+	socklen_t len = sizeof peer;
+
+	return x->peer->near && getpeername(x->peer->fd, (struct sockaddr *)&peer, &len) == 0 &&
+	       len <= sizeof peer.ss_family;
+}
+
 /* A page could point its own host name at this scheduler (DNS rebinding), and would then have the same origin. */
 unsigned origin_check_host(const struct exchange *x, struct problem *p)
 {
@@ -77,6 +88,8 @@ unsigned origin_check_host(const struct exchange *x, struct problem *p)
 	size_t len = host ? strcspn(host, ":") : 0;
 
 	if (!host || host[0] == '[' || (len > 0 && strspn(host, "0123456789.") == len))
+		return 0;
+	if (s->token->text[0] && is_local_program(x)) /* Such a client could send any Host to release 0.2. */
 		return 0;
 	if (names_have("localhost", host, len) || (s->hosts && names_have(s->hosts, host, len)) ||
 	    (s->membership && names_have(s->membership->advertise.host, host, len)) || is_in_certificate(x, host, len))

@@ -277,6 +277,22 @@ START_TEST(the_file_socket_needs_a_token_from_other_users)
 }
 END_TEST
 
+/* Release 0.2 accepted this, and HTTP libraries invent a host name for a Unix socket. */
+START_TEST(with_a_token_file_a_program_may_send_any_host_to_the_file_socket)
+{
+	int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	char path[128], response[1024] = "";
+
+	dtssd_start(&run, NULL);
+	start_with_file_token(&alice);
+	snprintf(path, sizeof path, "%s/s.db.sock", run.dir);
+	ck_assert_int_eq(unix_connect(fd, path), 0);
+	ck_assert_int_gt(dprintf(fd, "GET " WHOAMI " HTTP/1.1\r\nHost: unix\r\nConnection: close\r\n\r\n"), 0);
+	ck_assert_msg(http_raw_until(fd, response, sizeof response, "HTTP/1.1 200"), "%s", response);
+	close(fd);
+}
+END_TEST
+
 START_TEST(web_pages_cannot_use_the_rights_of_the_local_user)
 {
 	dtssd_start(&run, NULL);
@@ -363,6 +379,7 @@ Suite *suite_story_tokens(void)
 	tcase_add_test(tc, expiry_ends_links_and_streams);
 	tcase_add_loop_test(tc, the_first_token_ends_access_without_one_for_good, 0, 2);
 	tcase_add_test(tc, the_file_socket_needs_a_token_from_other_users);
+	tcase_add_test(tc, with_a_token_file_a_program_may_send_any_host_to_the_file_socket);
 	tcase_add_test(tc, web_pages_cannot_use_the_rights_of_the_local_user);
 	tcase_add_test(tc, a_repeated_create_request_does_not_replay_the_token);
 	tcase_add_test(tc, an_admin_can_revoke_its_own_token);
