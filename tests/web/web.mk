@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: MIT
 # make check-web: the browser tests. WEB_TESTS takes arguments for pytest, which runs in tests/web.
 
-.PHONY: check-web screenshot
+.PHONY: check-web screenshot bench-web
 # Debian's Selenium is installed for Debian's Python, which need not be the first in PATH.
 web_python = $(or $(firstword $(foreach p,python3 /usr/bin/python3,$(shell $(p) -c 'import pytest, selenium' 2>/dev/null && echo $(p)))),\
 	$(error the browser tests need python3-pytest and python3-selenium; run make deps-web))
@@ -21,3 +21,6 @@ check-web: $(web_programs) $(BUILD)/dtssd-without-libraries
 
 screenshot: $(web_programs)
 	@$(web_environment) $(web_python) tests/web/screenshot.py examples/demo/screenshot.png
+
+bench-web: $(web_programs)
+	@$(web_environment) $(web_python) tests/web/bench.py $(or $(TASKS),200000)
