@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdlib.h>
-#include "codec/scope.h"
 #include "codec/wire.h"
 #include "sim/checker/judge_impl.h"
 
@@ -10,9 +9,16 @@
  * S30: what a request did stands beside it in the same batch, and for key_ttl no second time. Of those that are about a job
  * or a file there are too few for any to be pushed out.
  */
+
+/* An owner's key ends in a line feed and a hash, which the checker ignores because a run has at most one owner. */
+static size_t once_key_len(const char *key)
+{
+	return strcspn(key, "\n");
+}
+
 static struct judge_once *once_find(struct sim_judge *j, const char *key)
 {
-	const size_t len = scope_name_len(key); /* The runs have at most one owner. */
+	const size_t len = once_key_len(key);
 	uint32_t i;
 
 	for (i = 0; i < j->once_count; i++)
@@ -25,12 +31,12 @@ static struct judge_once *once_make(struct sim_judge *j, const char *key)
 {
 	struct judge_once *o;
 
-	DTSS_ASSERT(scope_name_len(key) < sizeof o->key);
+	DTSS_ASSERT(once_key_len(key) < sizeof o->key);
 	if (j->once_count == JUDGE_ONCES_MAX)
 		return NULL;
 	o = &j->onces[j->once_count++];
 	memset(o, 0, sizeof *o);
-	memcpy(o->key, key, scope_name_len(key));
+	memcpy(o->key, key, once_key_len(key));
 	return o;
 }
 
