@@ -36,6 +36,8 @@
 #: make check-containers  test container tasks on a private Podman service, as root; ENGINE=docker uses Docker, and
 #:                    CONTAINER_TESTS="test_pull.py -k timeout" selects tests
 #: make deps-containers  like deps, plus Podman, Docker and a registry; they are unpacked, so no service starts
+#: make check-grpcurl  test the gRPC services with grpcurl
+#: make deps-grpcurl  like deps, plus grpcurl from conda-forge (needs micromamba)
 #: make asan          run the tests under AddressSanitizer and UBSan
 #: make lint          run the static checks; prints nothing on success
 #: make format        format the C sources with clang-format
@@ -56,11 +58,11 @@
 #: make bench-python  compare the Python package with RQ and Celery; NAME=burn runs 1,000,000 empty jobs instead
 #: make bench-web     time the views of the web UI in Chromium; TASKS=5000000 sets the length of the history
 #: make bench-plot    plot the placement and peer benchmarks as SVG; FIGURES=FILE uses saved --plain output
-#: make deps-bench    like deps, plus wrk for the HTTP benchmark
+#: make deps-bench    like deps, plus wrk and h2load for the HTTP and gRPC benchmarks
 #:
 #: BUILD=DIR changes the output directory (default: build). V=1 prints full commands. WITH_GNUTLS=no builds
-#: without GnuTLS, and so without a TLS server, stored tokens and browser sign-in. WEB_ROOTS= builds the web UI
-#: without its JavaScript libraries.
+#: without GnuTLS, and so without a TLS server, stored tokens and browser sign-in. WITH_GRPC=no builds without gRPC.
+#: WEB_ROOTS= builds the web UI without its JavaScript libraries.
 
 BUILD ?= build
 # Test programs that make deps-proof unpacks instead of installing them.

@@ -4,7 +4,8 @@
 programs := dtssd dtss-agent dtss dtss-sim
 # GnuTLS is optional: without it there is no TLS server, no stored token and no "dtss cluster init".
 gnutls := $(if $(filter no,$(WITH_GNUTLS))$(strip $(call missing,gnutls)),,gnutls)
-needs_dtssd := libmicrohttpd jansson $(sort sqlite3 $(backend_needs)) $(gnutls)
+include examples/dtssd/grpc/grpc.mk
+needs_dtssd := libmicrohttpd jansson $(sort sqlite3 $(backend_needs)) $(gnutls) $(grpc)
 needs_dtss-agent := libcurl jansson
 needs_dtss := libcurl jansson yaml-0.1 $(backend_needs) $(gnutls)
 $(foreach p,$(programs),$(eval missing_$(p) := $(strip $(call missing,$(needs_$(p))))))
@@ -23,6 +24,7 @@ programs: $(foreach l,$(extra_libraries),$(addprefix $(BUILD)/$(l),.a .so .pc)) 
 	@$(foreach n,$(backends) tls $(programs),$(if $(missing_$(n)),\
 		echo 'skipped: $(if $(filter $(n),$(backends) tls),libdtss-)$(n) needs $(missing_$(n)); run make deps';)):
 	@$(if $(gnutls)$(WITH_GNUTLS),:,echo 'skipped: TLS and stored tokens in dtssd need gnutls; run make deps')
+	@$(if $(grpc)$(WITH_GRPC),:,echo 'skipped: gRPC in dtssd needs $(missing_grpc); run make deps')
 	@$(if $(and $(WEB_ROOTS),$(filter dtssd,$(built)),$(strip $(web_missing))),\
 		echo 'skipped: parts of the web UI need $(web_missing); run make deps',:)
 
@@ -54,7 +56,7 @@ include examples/dtssd/ui/ui.mk
 $(BUILD)/common.a: $(call objects,$(call under,examples/common,*.c))
 
 define program_rules
-$(BUILD)/$(1).a: $(call objects,$(filter-out %/main.c,$(call under,examples/$(1),*.c)))
+$(BUILD)/$(1).a: $(call objects,$(filter-out %/main.c $(left_out_$(1)),$(call under,examples/$(1),*.c)))
 $(BUILD)/$(1) $(BUILD)/movable/$(1): $(BUILD)/examples/$(1)/main.o $(BUILD)/$(1).a $(links_$(1)) $(BUILD)/private/libdtss.a
 	$$(call link,$$(RPATH) -pie $$^ $$(as_needed) $(call package_libs,$(needs_$(1))) -lm)
 endef

@@ -4,17 +4,19 @@
 
 PACKAGES_deps += gcc libc6-dev g++ pkg-config libmicrohttpd-dev libjansson-dev libcurl4-openssl-dev libyaml-dev check \
 	libgnutls28-dev mandoc python3 python3-pytest python3-flask gunicorn tzdata dpkg-dev iproute2 curl spin \
-	python3-psycopg libjs-chart.js libjs-ansi-up
+	python3-psycopg libjs-chart.js libjs-ansi-up libnghttp2-dev libprotobuf-c-dev protobuf-c-compiler libprotobuf-dev \
+	python3-grpcio python3-protobuf python3-hpack
 PACKAGES_deps-proof := clang-format-14 clang-14 libclang-rt-14-dev gcc-12-multilib libc6-dev-i386 gcc-s390x-linux-gnu \
 	libc6-dev-s390x-cross qemu-user gcc-mingw-w64-x86-64 cmake meson lintian debootstrap faketime flake8 mypy golang-go \
 	clang-tidy-14 shellcheck patch musl-tools openssl golang-github-lib-pq-dev python3-psycopg2
 # Node.js runs only the linters of the web UI. One that is already installed is used, wherever it came from.
 PACKAGES_deps-web := chromium chromium-driver python3-selenium openssl $(if $(shell command -v npm),,npm)
-PACKAGES_deps-bench := wrk
+PACKAGES_deps-grpcurl := openssl
+PACKAGES_deps-bench := wrk nghttp2-client
 PACKAGES_deps-peers := python3-rq python3-celery
 PACKAGES_deps-containers := conmon runc catatonit tini iptables
 
-wanted := $(filter deps deps-proof deps-web deps-bench deps-peers deps-containers,$(MAKECMDGOALS))
+wanted := $(filter deps deps-proof deps-web deps-bench deps-peers deps-containers deps-grpcurl,$(MAKECMDGOALS))
 others := $(filter-out $(wanted),$(MAKECMDGOALS))
 packages := $(foreach w,deps $(filter-out deps,$(wanted)),$(PACKAGES_$(w)))
 # Installing these packages would start a service. Only the listed programs are unpacked into $(TOOLS), and only their
@@ -42,8 +44,9 @@ install = missing=; for p in $(1); do \
 	$$sudo apt-get update -qq && \
 	$$sudo env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends $$missing >/dev/null
 
-.PHONY: $(wanted) packages unpack unpack-postgresql unpack-dagre web-tools others $(others)
-$(wanted): unpack unpack-postgresql unpack-dagre $(if $(filter deps-web,$(wanted)),web-tools)
+.PHONY: $(wanted) packages unpack unpack-postgresql unpack-dagre web-tools grpcurl others $(others)
+$(wanted): unpack unpack-postgresql unpack-dagre $(if $(filter deps-web,$(wanted)),web-tools) \
+		$(if $(filter deps-grpcurl,$(wanted)),grpcurl)
 	@:
 unpack: packages
 	@tmp=$$(mktemp -d) && trap 'rm -rf "$$tmp"' EXIT && for u in $(unpacked); do \
@@ -90,6 +93,13 @@ web-tools: packages
 	echo 'deps: installing axe-core, TypeScript and ESLint in $(TOOLS)/node'; \
 	mkdir -p $(TOOLS)/node && cp tests/web/package.json tests/web/package-lock.json $(TOOLS)/node && cd $(TOOLS)/node && \
 	npm ci --include=dev --ignore-scripts --no-audit --no-fund --loglevel=error >/dev/null && cp package-lock.json installed.json
+# Debian has no grpcurl.
+grpcurl:
+	@! command -v grpcurl >/dev/null && [ ! -x $(TOOLS)/grpcurl ] || exit 0; \
+	command -v micromamba >/dev/null || { echo 'deps: grpcurl is missing; put it or micromamba in PATH' >&2; exit 1; }; \
+	echo 'deps: installing grpcurl from conda-forge in $(TOOLS)'; \
+	tmp=$$(mktemp -d) && trap 'rm -rf "$$tmp"' EXIT && mkdir -p $(TOOLS) && \
+	micromamba create -qy -p $$tmp/env --override-channels -c conda-forge grpcurl >/dev/null && cp $$tmp/env/bin/grpcurl $(TOOLS)/
 others: $(wanted)
 	@$(MAKE) --no-print-directory $(others)
 $(others): others

@@ -15,6 +15,7 @@ workflow_schema := $(if $(filter dtss,$(built)),$(BUILD)/workflow.schema.json)
 manifest = $(libraries) $(call in,bin,$(addprefix $(BUILD)/,$(built))) \
 	$(if $(filter dtss,$(built)),examples/dtss/completion.bash:share/bash-completion/completions/dtss) \
 	$(call in,share/dtss,$(workflow_schema) $(if $(filter dtssd,$(built)),$(web_notice) examples/dtssd/grafana.json)) \
+	$(if $(filter dtssd,$(built)),$(grpc_manifest)) \
 	$(call in,share/gocode/src/dtss,examples/go/go.mod $(filter-out %_test.go,$(wildcard examples/go/*.go))) \
 	$(foreach m,$(wildcard man/*.[1-8]),$(m):share/man/man$(subst .,,$(suffix $(m)))/$(notdir $(m)))
 
@@ -63,13 +64,13 @@ install: all $(workflow_schema)
 		echo 'install: the dynamic loader does not search $(LIBDIR); link with -Wl,-rpath,$(LIBDIR), or set LD_LIBRARY_PATH'; }
 uninstall:
 	@for m in $(installed); do rm -f "$${m#*:}"; done
-	@rmdir "$(DESTDIR)$(INCLUDEDIR)/dtss" "$(DESTDIR)$(LIBDIR)/cmake/dtss" "$(DESTDIR)$(DATADIR)/gocode/src/dtss" \
+	@rmdir "$(DESTDIR)$(INCLUDEDIR)/dtss/v1" "$(DESTDIR)$(INCLUDEDIR)/dtss" "$(DESTDIR)$(LIBDIR)/cmake/dtss" "$(DESTDIR)$(DATADIR)/gocode/src/dtss" \
 		"$(DESTDIR)$(DATADIR)/dtss" 2>/dev/null || :
 
 # ---- binary packages ----------------------------------------------------------------------------------------------
 
 all-packages:
-	$(call require,packaging,$(sort $(foreach n,$(backends) $(programs),$(missing_$(n))) $(web_missing)))
+	$(call require,packaging,$(sort $(foreach n,$(backends) $(programs),$(missing_$(n))) $(web_missing) $(missing_grpc)))
 
 deb: all-packages all
 	@rm -rf $(BUILD)/deb

@@ -112,3 +112,12 @@ proof:
 
 planted:
 	@BUILD=$(BUILD) CC='$(CC)' MAKE='$(MAKE)' sh tests/planted/run.sh
+
+# ---- grpcurl, which Debian does not package -----------------------------------------------------------------------
+
+.PHONY: check-grpcurl
+check-grpcurl: $(addprefix $(BUILD)/,dtssd dtss-agent)
+	$(call require,make check-grpcurl,$(missing_grpc))
+	@export PATH="$$PATH:$(TOOLS)" DTSS_BUILD=$(abspath $(BUILD)); \
+	command -v grpcurl >/dev/null || { echo 'make check-grpcurl needs grpcurl; run make deps-grpcurl' >&2; exit 1; }; \
+	sh tests/story/grpc/python.sh tests/story/grpc/grpcurl.py

@@ -99,7 +99,8 @@ static void log_rejection(const char *name, const char *address, const char *tar
 
 void incidents_denied(const struct exchange *x, const char *reason)
 {
-	const char *brace = x->route ? strchr(x->route->path, '}') : NULL; /* Routing has cut the path there. */
+	const char *brace = x->route && !x->relay ? strchr(x->route->path, '}') :
+						    NULL; /* Routing has cut the path there. */
 	char address[DTSS_ACTOR_LEN_MAX + 1], path[256];
 
 	if (!within_limit(x->server, x->status == MHD_HTTP_UNAUTHORIZED ? INCIDENT_DENIED : INCIDENT_FORBIDDEN))

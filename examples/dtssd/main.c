@@ -22,6 +22,7 @@
 #include "dtssd/link/file_watch.h"
 #include "dtssd/link/links.h"
 #include "dtssd/events/feed.h"
+#include "dtssd/grpc/grpc.h"
 #include "dtssd/http/listen.h"
 #include "dtssd/machine.h"
 #include "dtssd/http/mail.h"
@@ -369,6 +370,8 @@ static int idle_ms(const struct dtssd *d)
 		next = links_next_ns(d->server.links);
 	if (feed_next_ns(&d->server) < next)
 		next = feed_next_ns(&d->server);
+	if (grpc_next_ns(&d->server) < next)
+		next = grpc_next_ns(&d->server);
 	if (d->stop_ns && d->stop_ns < next)
 		next = d->stop_ns;
 	if (next <= d->server.now.mono_ns || d->server.resumed)
@@ -436,6 +439,8 @@ static int wait_for_news(struct dtssd *d)
 		{ .fd = links_fd(d->server.links), .events = POLLIN },
 		{ .fd = server_fd(d->server.plain), .events = POLLIN },
 		{ .fd = tls_fd(d->server.tls), .events = POLLIN },
+		{ .fd = d->server.connections.silent_epoll, .events = POLLIN },
+		{ .fd = grpc_fd(&d->server), .events = POLLIN },
 	};
 
 	if (poll(fds, sizeof fds / sizeof fds[0], idle_ms(d)) <= 0 || !fds[1].revents ||
@@ -502,6 +507,7 @@ static void one_round(struct dtssd *d)
 		follow_cluster(d);
 	past_answer(s);
 	server_sweep(s);
+	grpc_write(s);
 	connections_sweep(&s->connections);
 	tell_news(s, &d->told);
 }

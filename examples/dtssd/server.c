@@ -10,6 +10,7 @@
 #include "dtssd/auth/auth.h"
 #include "dtssd/cluster/cluster.h"
 #include "dtssd/events/feed.h"
+#include "dtssd/http/relay.h"
 #include "dtssd/link/identity.h"
 #include "dtssd/store/sql_outbox.h"
 
@@ -87,6 +88,7 @@ void server_touch(struct server *s, uint64_t task)
 {
 	struct exchange *next;
 
+	s->touched[task % TOUCH_BUCKETS] = ++s->touches;
 	for (struct exchange *x = s->waiting[1]; x; x = next) {
 		void (*due)(struct exchange * x) = x->due;
 
@@ -98,8 +100,21 @@ void server_touch(struct server *s, uint64_t task)
 	}
 }
 
+void exchange_suspend(struct exchange *x)
+{
+	x->suspended = 1;
+	if (!x->relay)
+		MHD_suspend_connection(x->connection);
+}
+
 void exchange_resume(struct exchange *x)
 {
+	if (x->relay) {
+		x->suspended = 0;
+		if (x->connection)
+			x->relay->wake(x->relay->ctx);
+		return;
+	}
 	if (x->left_round)
 		x->server->resumed = 1;
 	if (!x->suspended)
@@ -115,6 +130,8 @@ int exchange_left(const struct exchange *x)
 
 	if (!x->connection) /* The client left while the store was working. */
 		return 1;
+	if (x->relay) /* A cancelled call ends its exchange at once. */
+		return 0;
 	fd.fd = MHD_get_connection_info(x->connection, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
 	return poll(&fd, 1, 0) == 1 && (fd.revents & (POLLRDHUP | POLLHUP | POLLERR)) != 0;
 }
@@ -171,6 +188,9 @@ static void exchange_free(struct exchange *x)
 		MHD_destroy_response(x->response);
 	x->server->open--;
 	exchange_drop_body(x);
+	if (x->relay)
+		free(x->relay->strings);
+	free(x->relay);
 	mem->release(mem->ctx, x, x->size);
 }
 
@@ -229,25 +249,44 @@ int exchange_task(struct exchange *x, dtss_task_id *ret_id)
 
 /* ---- a request arrives ---- */
 
+struct exchange *exchange_create(struct server *s, struct connection *peer, const char *target)
+{
+	size_t len = strcspn(target, "?"), copy = s->membership ? strlen(target) + 1 : 0;
+	size_t size = sizeof(struct exchange) + len + 1 + copy;
+	struct exchange *x = s->mem->alloc(s->mem->ctx, size);
+
+	if (!x)
+		return NULL;
+	*x = (struct exchange){ .server = s, .connection = peer->mhd, .peer = peer, .size = size };
+	memcpy(x->path, target, len);
+	x->path[len] = '\0';
+	x->target = copy ? memcpy(x->path + len + 1, target, copy) : NULL;
+	x->server->open++;
+	return x;
+}
+
+void exchange_end(struct exchange *x)
+{
+	exchange_wait_end(x);
+	x->peer = NULL;
+	x->connection = NULL;
+	if (x->asked == 0)
+		exchange_free(x);
+}
+
 /* Begins the exchange. The target as it was sent: a %2F in it ends no segment, and a route has none. */
 void *server_target(void *cls, const char *target, struct MHD_Connection *connection)
 {
-	struct server *s = cls;
-	size_t len = strcspn(target, "?"), copy = s->membership ? strlen(target) + 1 : 0;
-	size_t size = sizeof(struct exchange) + len + 1 + copy;
 	struct connection *peer = connection_of(connection);
-	struct exchange *x = peer ? s->mem->alloc(s->mem->ctx, size) : NULL;
+	/* Bytes that an HTTP/2 session has left unread must not run as a request. */
+	struct exchange *x = peer && !peer->http2 ? exchange_create(cls, peer, target) : NULL;
 
 	if (!x)
 		return NULL;
 	connection_enter(peer, CONNECTION_HEAD);
 	peer->requests++;
-	*x = (struct exchange){ .server = s, .connection = connection, .peer = peer, .size = size };
+	x->connection = connection;
 	x->flaw = framing_of_target(target);
-	memcpy(x->path, target, len);
-	x->path[len] = '\0';
-	x->target = copy ? memcpy(x->path + len + 1, target, copy) : NULL;
-	x->server->open++;
 	return x;
 }
 
@@ -351,9 +390,8 @@ static enum MHD_Result answer(struct exchange *x)
 		return MHD_YES;
 	if (x->status)
 		return send_reply(x);
-	x->suspended = 1;
 	x->left_round = x->server->round; /* who is resumed has company anyway */
-	MHD_suspend_connection(x->connection);
+	exchange_suspend(x);
 	return MHD_YES;
 }
 
@@ -394,10 +432,6 @@ void server_completed(void *cls, struct MHD_Connection *connection, void **con_c
 	if (!x)
 		return;
 	*con_cls = NULL;
-	exchange_wait_end(x);
 	connection_enter(x->peer, CONNECTION_IDLE);
-	x->peer = NULL;
-	x->connection = NULL;
-	if (x->asked == 0)
-		exchange_free(x);
+	exchange_end(x);
 }

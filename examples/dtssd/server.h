@@ -16,6 +16,7 @@ struct auth;
 struct caller;
 struct exchange;
 struct feed;
+struct grpc;
 struct links;
 struct outboxes;
 struct follower;
@@ -24,6 +25,7 @@ struct membership;
 struct pass;
 struct metrics;
 struct past;
+struct relay;
 struct series;
 struct sql_outbox;
 
@@ -39,6 +41,7 @@ struct server {
 	struct MHD_Daemon *daemon;
 	struct MHD_Daemon *plain; /* serves the file socket if the port uses TLS; otherwise NULL */
 	struct tls *tls;          /* NULL: the port is plain */
+	struct grpc *grpc;        /* NULL: no client has used HTTP/2 yet */
 	const struct dtss_mem *mem;
 	struct dtss_node *node;
 	struct outboxes *outboxes;     /* of applications; NULL: the store is in memory */
@@ -78,8 +81,10 @@ struct server {
 	struct follower *followers; /* see pass.h */
 	struct pass *passes;
 	struct expected expected;
-	struct recent *recents; /* see recent.h */
-	json_t *v1_tags;        /* of placement workers, in the order in which they told them */
+	struct recent *recents;          /* see recent.h */
+	json_t *v1_tags;                 /* of placement workers, in the order in which they told them */
+	uint64_t touches;                /* calls of server_touch() */
+	uint64_t touched[TOUCH_BUCKETS]; /* the value of touches at the latest call, by task ID modulo the size */
 };
 
 /* A question to the node; its address is the token. */
@@ -99,6 +104,7 @@ struct exchange {
 	struct server *server;
 	struct MHD_Connection *connection;
 	struct connection *peer; /* the same, as its deadlines see it */
+	struct relay *relay;     /* NULL unless it belongs to a gRPC call */
 	struct flaw flaw;
 	const struct route *route;
 	const struct dtss_principal
@@ -195,6 +201,20 @@ struct flaw framing_of_head(struct MHD_Connection *connection, const char *metho
 /* admit.c: everything that the head alone decides. Leaves a status when it refuses. */
 void admit(struct exchange *x, const char *method, const char *version);
 
+/* The two parts of it that also apply to gRPC. The first returns 1 after it has replied; the second needs x->route. */
+int admit_refuses_caller(struct exchange *x, const char *method);
+void admit_route(struct exchange *x);
+
+/* request.c: a header, or a parameter of the query. NULL: there is none, or the client has left. */
+const char *exchange_header(const struct exchange *x, const char *name);
+const char *exchange_parameter(const struct exchange *x, const char *name);
+void exchange_each(const struct exchange *x, enum MHD_ValueKind kind, MHD_KeyValueIterator visit, void *cls);
+
+/* Returns NULL if there is no memory. */
+struct exchange *exchange_create(struct server *s, struct connection *peer, const char *target);
+/* The response has been sent, or the client has left. The exchange is freed after the node's last response to it. */
+void exchange_end(struct exchange *x);
+
 /* rule.c: returns 1 if the principal does not satisfy the rule; the exchange then has its reply. */
 int rule_refuses(struct exchange *x, enum route_rule rule);
 
@@ -220,6 +240,8 @@ void exchange_wait(struct exchange *x, uint64_t ms, void (*due)(struct exchange 
 void exchange_wait_end(struct exchange *x);
 /* Nobody looks at the body any more: who waits, waits without it. */
 void exchange_drop_body(struct exchange *x);
+/* For the reader of a stream that has no data. It is not called again before exchange_resume(). */
+void exchange_suspend(struct exchange *x);
 /* Goes on with an exchange that has a reply, or data for its reader. */
 void exchange_resume(struct exchange *x);
 /* 1 when the client has closed its end. */
@@ -238,6 +260,8 @@ void reply_written(struct exchange *x, unsigned status, struct text *t); /* JSON
 void reply_text(struct exchange *x, unsigned status, const char *type, char *text, size_t len);
 void reply_bytes(struct exchange *x, unsigned status, const void *data, size_t len); /* copies them */
 void reply_response(struct exchange *x, unsigned status, struct MHD_Response *response);
+/* The body is a stream. Headers can be added to x->response afterwards. Returns 0, or -1 if there is no memory. */
+int reply_stream(struct exchange *x, size_t block_bytes, MHD_ContentReaderCallback read, void *cls);
 void reply_problem(struct exchange *x, const struct problem *p);
 void reply_status(struct exchange *x, unsigned status, const struct problem *p);
 /* As problem_of(); which setting it is that leaves no room is said too. */

@@ -5,7 +5,7 @@
 
 lint: all stage amalgamation python html $(BUILD)/core.o
 	@failed=; for check in tests/lint/*.sh; do \
-		PATH="$$PATH:$(TOOLS)" BUILD=$(BUILD) TOOLS=$(TOOLS) CC='$(CC)' MAKE='$(MAKE)' PACKAGE_CFLAGS='$(examples_cflags)' sh $$check || failed="$$failed $$check"; \
+		PATH="$$PATH:$(TOOLS)" BUILD=$(BUILD) TOOLS=$(TOOLS) CC='$(CC)' MAKE='$(MAKE)' PACKAGE_CFLAGS='$(examples_cflags) $(grpc_cflags)' sh $$check || failed="$$failed $$check"; \
 	done; \
 	[ -z "$$failed" ] || { echo "lint: failed:$$failed"; exit 1; }
 

@@ -10,7 +10,7 @@ fi
 tmp=$(mktemp -d) && trap 'rm -rf "$tmp"' EXIT
 
 # Only the headers of the kernel and of our dependencies are made visible, so that glibc cannot supply a missing one.
-for name in linux asm asm-generic curl jansson.h jansson_config.h microhttpd.h sqlite3.h yaml.h; do
+for name in linux asm asm-generic curl jansson.h jansson_config.h microhttpd.h nghttp2 protobuf-c sqlite3.h yaml.h; do
 	for dir in "/usr/include/$(${CC:-cc} -print-multiarch)" /usr/include; do
 		[ -e "$dir/$name" ] && ln -s "$dir/$name" "$tmp/" && break
 	done
@@ -18,4 +18,4 @@ done
 
 find lib examples -name '*.c' -print0 | xargs -0 -n 32 -P "$(nproc)" \
 	musl-gcc -std=c11 -D_GNU_SOURCE -Wall -Werror -fsyntax-only -Iinclude -Ilib -Iexamples -idirafter "$tmp" \
-	-idirafter "$(pkg-config --variable=includedir libpq)" || exit 1
+	-idirafter "${BUILD:-build}/proto" -idirafter "$(pkg-config --variable=includedir libpq)" || exit 1

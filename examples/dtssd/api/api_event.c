@@ -121,8 +121,8 @@ static void open_stream(struct exchange *x, const struct event_query *query, con
 
 void api_events(struct exchange *x)
 {
-	const char *accept = MHD_lookup_connection_value(x->connection, MHD_HEADER_KIND, MHD_HTTP_HEADER_ACCEPT);
-	const char *last_id = MHD_lookup_connection_value(x->connection, MHD_HEADER_KIND, LAST_ID_HEADER);
+	const char *accept = exchange_header(x, MHD_HTTP_HEADER_ACCEPT);
+	const char *last_id = exchange_header(x, LAST_ID_HEADER);
 	struct dtss_request request = { .type = DTSS_REQUEST_EVENTS };
 	struct event_query query = { .after = AFTER_NONE };
 

@@ -56,7 +56,7 @@ void api_link_sweep(struct server *s)
 
 void api_link(struct exchange *x)
 {
-	const char *wanted = MHD_lookup_connection_value(x->connection, MHD_HEADER_KIND, MHD_HTTP_HEADER_UPGRADE);
+	const char *wanted = exchange_header(x, MHD_HTTP_HEADER_UPGRADE);
 	struct MHD_Response *response;
 	struct problem p;
 

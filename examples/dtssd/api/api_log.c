@@ -93,8 +93,7 @@ static ssize_t follow_read(void *cls, uint64_t pos, char *buf, size_t max)
 	}
 	if (f->over)
 		return f->cut ? MHD_CONTENT_READER_END_WITH_ERROR : MHD_CONTENT_READER_END_OF_STREAM;
-	x->suspended = 1;
-	MHD_suspend_connection(x->connection);
+	exchange_suspend(x);
 	follow_look(x);
 	return 0;
 }
@@ -160,24 +159,20 @@ static uint64_t rest_begin(const struct follow *f)
 static void follow_stream(struct exchange *x)
 {
 	struct follow *f = x->state;
-	struct MHD_Response *response =
-		MHD_create_response_from_callback(MHD_SIZE_UNKNOWN, FOLLOW_CHUNK_MAX, follow_read, x, NULL);
 	char missing[24];
 
-	if (!response) {
+	if (reply_stream(x, FOLLOW_CHUNK_MAX, follow_read, x) != 0) {
 		follow_end(x);
 		return;
 	}
-	MHD_add_response_header(response, MHD_HTTP_HEADER_CONTENT_TYPE, "text/plain; charset=utf-8");
-	MHD_add_response_header(response, "X-Accel-Buffering", "no"); /* nginx would hold the output back */
+	MHD_add_response_header(x->response, MHD_HTTP_HEADER_CONTENT_TYPE, "text/plain; charset=utf-8");
 	if (f->whole && (f->skipped || rest_missing(f))) {
 		snprintf(missing, sizeof missing, "%llu", (unsigned long long)(f->skipped + rest_missing(f)));
-		MHD_add_response_header(response, LEFT_OUT_HEADER, missing);
+		MHD_add_response_header(x->response, LEFT_OUT_HEADER, missing);
 	}
 	if (f->whole && f->follow)
 		follower_add(x->server, &f->me);
 	f->streaming = 1;
-	reply_response(x, MHD_HTTP_OK, response);
 }
 
 static void follow_deliver(struct exchange *x, const struct dtss_answer *answer)

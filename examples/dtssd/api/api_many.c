@@ -123,7 +123,7 @@ static int many_check(struct exchange *x, const struct many_query *query)
 
 	for (size_t i = 0; i < known->count; i++) {
 		const char *name = known->fields[i].name;
-		const char *text = MHD_lookup_connection_value(x->connection, MHD_GET_ARGUMENT_KIND, name);
+		const char *text = exchange_parameter(x, name);
 
 		if (text && !text[0])
 			return refuse(x, name, "a value that is not empty");

@@ -274,8 +274,7 @@ static void all_answered(struct exchange *x, size_t index, const struct dtss_ans
 		s->items[i].id = answer->u.submit.ids[i];
 		s->items[i].known = answer->u.submit.known[i];
 	}
-	if (s->form == SUBMIT_ONE && x->connection &&
-	    MHD_lookup_connection_value(x->connection, MHD_HEADER_KIND, FOLLOW_HEADER))
+	if (s->form == SUBMIT_ONE && x->connection && exchange_header(x, FOLLOW_HEADER))
 		follower_expect(x->server, s->items[0].id.v);
 	x->answered = item_get_answered;
 	for (size_t i = 0; i < count; i++)
@@ -411,7 +410,7 @@ static void submit_lines(struct exchange *x)
 
 void api_tasks_submit(struct exchange *x)
 {
-	const char *type = MHD_lookup_connection_value(x->connection, MHD_HEADER_KIND, MHD_HTTP_HEADER_CONTENT_TYPE);
+	const char *type = exchange_header(x, MHD_HTTP_HEADER_CONTENT_TYPE);
 	struct json_reader r = { 0 };
 	json_t *body;
 

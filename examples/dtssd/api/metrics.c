@@ -25,6 +25,17 @@ void metrics_request(struct metrics *metrics, const struct route *route, unsigne
 	metrics->requests[i < METRICS_ROUTES_MAX ? i : METRICS_ROUTES_MAX - 1][code < METRICS_CODES ? code : 0]++;
 }
 
+void metrics_call(struct metrics *metrics, const char *method, enum grpc_code code)
+{
+	for (size_t i = method != NULL; i < METRICS_METHODS_MAX; i++) {
+		if (metrics->calls[i].method && metrics->calls[i].method != method)
+			continue;
+		metrics->calls[i].method = method;
+		metrics->calls[i].codes[code]++;
+		return;
+	}
+}
+
 static void family(FILE *out, const char *name, const char *type, const char *help)
 {
 	fprintf(out, "# HELP dtss_%s %s\n# TYPE dtss_%s %s\n", name, help, name, type);
@@ -187,6 +198,23 @@ static void requests(FILE *out, const struct metrics *m)
 	}
 }
 
+static void calls(FILE *out, const struct metrics *m)
+{
+#define CODE_NAME(name) #name,
+	static const char *const codes[] = { GRPC_CODES(CODE_NAME) };
+#undef CODE_NAME
+
+	family(out, "grpc_calls_total", "counter", "Finished gRPC calls by method and status code.");
+	for (size_t i = 0; i < METRICS_METHODS_MAX; i++)
+		for (size_t code = 0; code < GRPC_CODE_COUNT; code++)
+			if (m->calls[i].codes[code])
+				fprintf(out, "dtss_grpc_calls_total{method=\"%s\",code=\"%s\"} %llu\n",
+					i ? m->calls[i].method : "", codes[code],
+					(unsigned long long)m->calls[i].codes[code]);
+	single(out, "grpc_calls", "gauge", "gRPC calls in progress.", m->grpc_calls);
+	single(out, "grpc_connections", "gauge", "Open gRPC connections.", m->grpc_connections);
+}
+
 static void rejections(FILE *out, const struct incidents *incidents)
 {
 	static const char *const reasons[INCIDENT_KINDS] = {
@@ -250,6 +278,7 @@ static void all(FILE *out, const struct server *server)
 		fprintf(out, "dtss_tls_certificate_daysleft %.3f\n", tls_days_left(server->tls));
 	commits(out, server->metrics);
 	requests(out, server->metrics);
+	calls(out, server->metrics);
 	rejections(out, &server->incidents);
 }
 

@@ -4,10 +4,12 @@
 
 #include <stdint.h>
 #include <dtss.h>
+#include "dtssd/grpc/status.h"
 
 struct route;
 
-#define METRICS_ROUTES_MAX 96 /* what has none counts as the last */
+#define METRICS_ROUTES_MAX 96  /* what has none counts as the last */
+#define METRICS_METHODS_MAX 32 /* of gRPC; the first entry counts the calls of unknown methods */
 #define METRICS_CODES_FROM 200
 #define METRICS_CODES 312          /* up to 511 */
 #define METRICS_COMMIT_US_MIN 125  /* up to so long, then twice as long, and so on */
@@ -16,6 +18,12 @@ struct route;
 /* What the node does not count itself. */
 struct metrics {
 	uint64_t requests[METRICS_ROUTES_MAX][METRICS_CODES];
+	struct {
+		const char *method;
+		uint64_t codes[GRPC_CODE_COUNT];
+	} calls[METRICS_METHODS_MAX];
+	uint64_t grpc_connections;
+	uint64_t grpc_calls; /* in progress */
 	uint64_t commits[METRICS_COMMIT_CLASSES];
 	uint64_t commits_us;
 	uint64_t commits_failed;
@@ -23,6 +31,8 @@ struct metrics {
 
 /* route NULL: there is none of that path and method. metrics NULL: nobody counts. */
 void metrics_request(struct metrics *metrics, const struct route *route, unsigned status);
+/* method must stay, and is compared by its address. NULL: it is unknown. */
+void metrics_call(struct metrics *metrics, const char *method, enum grpc_code code);
 /* In place of *store comes one that does the same, and counts commits; the metrics last as long as it. DTSS_E_NOMEM: then the
  * store is closed. */
 int metrics_open(struct metrics **ret_metrics, struct dtss_store **store);

@@ -45,7 +45,7 @@ int once_admit(struct exchange *x)
 	struct problem p;
 	size_t len;
 
-	MHD_get_connection_values(x->connection, MHD_HEADER_KIND, look_at_field, &field);
+	exchange_each(x, MHD_HEADER_KIND, look_at_field, &field);
 	if (field.count == 0)
 		return 0;
 	len = unquote(&field.value);
@@ -76,7 +76,7 @@ static uint64_t hash_of(struct exchange *x)
 
 	if (x->segment)
 		hash = text_hash(hash, x->segment, strlen(x->segment) + 1);
-	MHD_get_connection_values(x->connection, MHD_GET_ARGUMENT_KIND, hash_parameter, &hash);
+	exchange_each(x, MHD_GET_ARGUMENT_KIND, hash_parameter, &hash);
 	return text_hash(hash, x->body ? x->body : "", x->body ? x->body_len : 0);
 }
 

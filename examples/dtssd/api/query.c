@@ -14,7 +14,7 @@ static json_t *value_of(const char *text)
 
 static int read_parameter(struct exchange *x, const struct json_field *field, void *base)
 {
-	const char *text = MHD_lookup_connection_value(x->connection, MHD_GET_ARGUMENT_KIND, field->name);
+	const char *text = exchange_parameter(x, field->name);
 	int given = text && text[0], rc;
 	struct json_reader r = { 0 };
 	json_t *value;

@@ -25,7 +25,7 @@ static void reply_unknown(struct exchange *x)
 }
 
 /* Returns 1 after it has replied. Otherwise x->caller and x->principal are set. */
-static int refuses_caller(struct exchange *x, const char *method)
+int admit_refuses_caller(struct exchange *x, const char *method)
 {
 	enum auth_verdict verdict = auth_request(x);
 	unsigned status = MHD_HTTP_FORBIDDEN;
@@ -63,11 +63,12 @@ static enum MHD_Result admit_parameter(void *cls, enum MHD_ValueKind kind, const
 	struct nearest near = { key, NULL, 0 };
 	struct problem p;
 
+	(void)kind;
 	for (size_t i = 0; query && i < query->count; i++) {
 		nearest_try(&near, query->fields[i].name);
 		if (strcmp(query->fields[i].name, key) != 0)
 			continue;
-		if (MHD_lookup_connection_value(x->connection, kind, key) == value)
+		if (exchange_parameter(x, key) == value)
 			return MHD_YES;
 		problem_field(&p, DTSS_E_INVALID, key, "one value");
 		reply_problem(x, &p);
@@ -84,10 +85,16 @@ static enum MHD_Result admit_parameter(void *cls, enum MHD_ValueKind kind, const
 
 /* ---- the whole head ---- */
 
+void admit_route(struct exchange *x)
+{
+	if (!standby_refuses(x) && !rule_refuses(x, x->route->rule) && !(x->route->flags & ROUTE_V1) &&
+	    !identity_refuses(x) && (!(x->route->flags & ROUTE_ONCE) || once_admit(x) == 0))
+		exchange_each(x, MHD_GET_ARGUMENT_KIND, admit_parameter, x);
+}
+
 void admit(struct exchange *x, const char *method, const char *version)
 {
-	const char *length =
-		MHD_lookup_connection_value(x->connection, MHD_HEADER_KIND, MHD_HTTP_HEADER_CONTENT_LENGTH);
+	const char *length = exchange_header(x, MHD_HTTP_HEADER_CONTENT_LENGTH);
 	struct problem p = { 0 };
 	char allow[64];
 
@@ -101,7 +108,7 @@ void admit(struct exchange *x, const char *method, const char *version)
 	if (assets_serve(x, method))
 		return;
 	x->route = route_find(method, x->path, &x->segment, allow, sizeof allow);
-	if (!(x->route && (x->route->flags & ROUTE_OPEN)) && refuses_caller(x, method))
+	if (!(x->route && (x->route->flags & ROUTE_OPEN)) && admit_refuses_caller(x, method))
 		return;
 	if (x->route && x->route->handle == api_sign_in && api_sign_in_refuses(x))
 		return;
@@ -115,8 +122,7 @@ void admit(struct exchange *x, const char *method, const char *version)
 	} else if (length && strtoull(length, NULL, 10) > HTTP_BODY_MAX) {
 		problem_set(&p, DTSS_E_TOO_BIG, "the body is too long: expected at most %d bytes", HTTP_BODY_MAX);
 		reply_status(x, MHD_HTTP_CONTENT_TOO_LARGE, &p);
-	} else if (!standby_refuses(x) && !rule_refuses(x, x->route->rule) && !(x->route->flags & ROUTE_V1) &&
-		   !identity_refuses(x) && (!(x->route->flags & ROUTE_ONCE) || once_admit(x) == 0)) {
-		MHD_get_connection_values(x->connection, MHD_GET_ARGUMENT_KIND, admit_parameter, x);
+	} else {
+		admit_route(x);
 	}
 }

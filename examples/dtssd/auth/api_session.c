@@ -156,8 +156,7 @@ void api_session_code_create(struct exchange *x)
 
 int api_sign_in_refuses(struct exchange *x)
 {
-	const char *length =
-		MHD_lookup_connection_value(x->connection, MHD_HEADER_KIND, MHD_HTTP_HEADER_CONTENT_LENGTH);
+	const char *length = exchange_header(x, MHD_HTTP_HEADER_CONTENT_LENGTH);
 	struct problem p = { 0 };
 	unsigned status = origin_check(x, x->route->method, &p);
 

@@ -21,7 +21,7 @@ static int starts_with(const char *text, const char *prefix)
 
 const char *auth_bearer(const struct exchange *x)
 {
-	const char *header = MHD_lookup_connection_value(x->connection, MHD_HEADER_KIND, MHD_HTTP_HEADER_AUTHORIZATION);
+	const char *header = exchange_header(x, MHD_HTTP_HEADER_AUTHORIZATION);
 
 	return !header ? NULL : strncasecmp(header, "Bearer ", 7) == 0 ? header + 7 : "";
 }

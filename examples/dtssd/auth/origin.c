@@ -11,7 +11,7 @@
 
 static const char *header(const struct exchange *x, const char *name)
 {
-	return MHD_lookup_connection_value(x->connection, MHD_HEADER_KIND, name);
+	return exchange_header(x, name);
 }
 
 static int equals(const char *text, const char *expected)

@@ -3,6 +3,7 @@
 #include "dtssd/auth/caller.h"
 #include "dtssd/auth/session.h"
 #include "dtssd/events/feed.h"
+#include "dtssd/http/relay.h"
 #include "dtssd/link/links.h"
 #include "dtssd/server.h"
 
@@ -35,6 +36,11 @@ static void sweep_exchange(const struct auth *a, struct exchange *x)
 {
 	if (may_finish(x) || (!session_ended(x) && (caller_check(a, x->caller) != AUTH_INVALID || became_admin(x))))
 		return;
+	if (x->relay) {
+		x->relay->revoked = 1;
+		x->relay->wake(x->relay->ctx);
+		return;
+	}
 	if (feed_revoke(x))
 		return;
 	if (x->begun)

@@ -13,7 +13,7 @@
 
 static const char *header(const struct exchange *x, const char *name)
 {
-	return MHD_lookup_connection_value(x->connection, MHD_HEADER_KIND, name);
+	return exchange_header(x, name);
 }
 
 /* Browsers do not separate cookies by port, so each store has its own name. The members of a cluster share it. */

@@ -84,6 +84,7 @@ static const struct limit {
 	{ "http_connections_max", LIMIT(http.connections_max), 1, 1000000 },
 	{ "http_address_connections_max", LIMIT(http.address_connections_max), 1, 1000000 },
 	{ "http_requests_max", LIMIT(http.requests_max), 1, 1000000 },
+	{ "grpc_streams_max", LIMIT(http.streams_max), 1, GRPC_STREAMS_MAX },
 };
 
 static const char *const placements[] = { "least_load", "round_robin", "pack" };
@@ -245,7 +246,8 @@ int settings_is_cluster_wide(const char *key)
 	size_t i = key_index(key);
 
 	return i >= OPTION_KEYS && i < KEYS && strcmp(key, key_name(i)) == 0 && strncmp(key, "http_", 5) != 0 &&
-	       strcmp(key, "hosts") != 0 && strcmp(key, "lead_ms") != 0 && strcmp(key, "trace_bytes_max") != 0;
+	       strncmp(key, "grpc_", 5) != 0 && strcmp(key, "hosts") != 0 && strcmp(key, "lead_ms") != 0 &&
+	       strcmp(key, "trace_bytes_max") != 0;
 }
 
 const struct dtss_setting *settings_given(const struct settings *s, const char *key)

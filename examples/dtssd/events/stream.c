@@ -82,8 +82,7 @@ static ssize_t stream_read(void *cls, uint64_t pos, char *buf, size_t max)
 		return MHD_CONTENT_READER_END_OF_STREAM;
 	stream->out.len = stream->sent = 0;
 	stream->is_sending = 0;
-	stream->exchange->suspended = 1;
-	MHD_suspend_connection(stream->exchange->connection);
+	exchange_suspend(stream->exchange);
 	stream->drained(stream);
 	return 0;
 }
@@ -101,17 +100,16 @@ static void tune_socket(int fd)
 
 int stream_begin(struct stream *stream, int has_position)
 {
-	struct MHD_Response *response =
-		MHD_create_response_from_callback(MHD_SIZE_UNKNOWN, STREAM_WRITE_BYTES, stream_read, stream, NULL);
+	struct exchange *x = stream->exchange;
 
-	if (!response)
+	if (reply_stream(x, STREAM_WRITE_BYTES, stream_read, stream) != 0)
 		return -1;
-	tune_socket(stream->exchange->peer->fd);
-	MHD_add_response_header(response, MHD_HTTP_HEADER_CONTENT_TYPE, "text/event-stream");
-	MHD_add_response_header(response, MHD_HTTP_HEADER_CACHE_CONTROL, "no-store, no-transform");
-	MHD_add_response_header(response, "X-Accel-Buffering", "no");
-	MHD_add_response_header(response, MHD_HTTP_HEADER_CONNECTION, "close");
-	reply_response(stream->exchange, MHD_HTTP_OK, response);
+	if (!x->relay)
+		tune_socket(x->peer->fd);
+	MHD_add_response_header(x->response, MHD_HTTP_HEADER_CONTENT_TYPE, "text/event-stream");
+	MHD_add_response_header(x->response, MHD_HTTP_HEADER_CACHE_CONTROL, "no-store, no-transform");
+	if (!x->server->stopping) /* Otherwise the response has this header already. */
+		MHD_add_response_header(x->response, MHD_HTTP_HEADER_CONNECTION, "close");
 	add(stream, "retry: " STREAM_RETRY_MS "\n\n");
 	/* With the new ID here, a client that is cut off before "reset" would never learn of its gap. */
 	message_begin(stream, "ready", has_position);
@@ -165,6 +163,8 @@ void stream_check(struct stream *stream)
 	const struct exchange *x = stream->exchange;
 	const uint64_t age_ms = (now_ns(stream) - stream->flushed_ns) / NS_PER_MS;
 
+	if (x->relay) /* A gRPC call shares its socket, and has its own limits and keep-alives. */
+		return;
 	if (stream->close_ns) {
 		if (now_ns(stream) >= stream->close_ns)
 			shutdown(x->peer->fd, SHUT_RDWR);

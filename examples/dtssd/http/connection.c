@@ -22,6 +22,7 @@ const struct http_limits http_limits_default = {
 	.connections_max = HTTP_CONNECTIONS_MAX,
 	.address_connections_max = HTTP_CONNECTIONS_MAX,
 	.requests_max = HTTP_REQUESTS_MAX,
+	.streams_max = GRPC_STREAMS_DEFAULT,
 };
 
 /* ---- deadlines ---- */
@@ -29,6 +30,13 @@ const struct http_limits http_limits_default = {
 static int is_pressed(const struct connections *all)
 {
 	return all->open > all->limits->connections_max / 4 * 3;
+}
+
+uint64_t connections_idle_ms(const struct connections *all)
+{
+	uint64_t ms = all->limits->idle_ms;
+
+	return is_pressed(all) && ms > HTTP_IDLE_PRESSED_MS ? HTTP_IDLE_PRESSED_MS : ms;
 }
 
 static uint64_t state_ms(const struct connection *c)
@@ -42,7 +50,7 @@ static uint64_t state_ms(const struct connection *c)
 		return limits->head_ms;
 	if (c->state == CONNECTION_BODY)
 		return ms < limits->body_ms_max ? ms : limits->body_ms_max;
-	return is_pressed(c->all) && limits->idle_ms > HTTP_IDLE_PRESSED_MS ? HTTP_IDLE_PRESSED_MS : limits->idle_ms;
+	return connections_idle_ms(c->all);
 }
 
 static uint64_t deadline_ns(const struct connection *c)
@@ -158,7 +166,9 @@ void connections_sweep(struct connections *all)
 
 void connections_init(struct connections *all, const struct http_limits *limits, const struct dtss_time *now)
 {
-	*all = (struct connections){ .limits = limits, .now = now, .due_ns = DTSS_NEVER };
+	*all = (struct connections){ .limits = limits, .now = now, .due_ns = DTSS_NEVER, .silent_epoll = -1 };
+	ring_init(&all->arrived);
+	ring_init(&all->silent);
 }
 
 /* It came by the socket beside the store, whose mode says who may. */
@@ -177,6 +187,7 @@ static struct connection *connection_create(struct connections *all, struct MHD_
 	if (!c)
 		return NULL;
 	c->all = all;
+	c->mhd = mhd;
 	c->fd = MHD_get_connection_info(mhd, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
 	c->state = CONNECTION_BUSY; /* and so in no list */
 	all->open++;
@@ -184,6 +195,8 @@ static struct connection *connection_create(struct connections *all, struct MHD_
 	c->tls = all->tls && !c->near ? tls_session_open(all->tls, c, mhd) : NULL;
 	connection_enter(c, all->tls && !c->near ? CONNECTION_HANDSHAKE : CONNECTION_IDLE);
 	c->received = 0;
+	if (!all->tls && !c->near)
+		ring_append(&all->arrived, &c->undecided);
 	c->refused = !c->near && all->users &&
 		     !users_serve(all->users, c->fd, &c->user); /* now: it may soon be closed */
 	if (is_pressed(all))
@@ -194,6 +207,7 @@ static struct connection *connection_create(struct connections *all, struct MHD_
 static void connection_destroy(struct connection *c)
 {
 	connection_enter(c, CONNECTION_BUSY);
+	ring_remove(&c->undecided);
 	tls_session_close(c->tls);
 	c->all->open--;
 	free(c);

@@ -7,6 +7,7 @@
 #include <microhttpd.h>
 #include <dtss.h>
 #include "dtssd/auth/users.h"
+#include "dtssd/ring.h"
 
 /*
  * How long each connection has been at what it does. libmicrohttpd reads and writes, and knows one deadline: for a client
@@ -32,6 +33,7 @@ struct http_limits {
 	uint32_t connections_max;
 	uint32_t address_connections_max;
 	uint32_t requests_max; /* of a connection */
+	uint32_t streams_max;  /* gRPC calls in progress on a connection */
 };
 
 extern const struct http_limits http_limits_default;
@@ -39,6 +41,8 @@ extern const struct http_limits http_limits_default;
 struct connection {
 	struct connections *all;
 	struct connection *prev, *next; /* of those that wait for their client */
+	struct ring undecided;          /* see preface.h */
+	struct MHD_Connection *mhd;
 	int fd;
 	enum connection_state state;
 	uint64_t since_ns; /* of the state */
@@ -47,6 +51,7 @@ struct connection {
 	uint64_t body_len; /* bytes of the body that have come */
 	uint32_t requests;
 	int near;    /* it came by the socket beside the store */
+	int http2;   /* It has chosen HTTP/2, so libmicrohttpd only closes it. */
 	int refused; /* its user is not served */
 	uid_t user;  /* set if the connections have users */
 
@@ -62,11 +67,16 @@ struct connections {
 	struct users *users;      /* who is served; NULL: whoever comes */
 	struct tls *tls;          /* of the port; NULL: it is plain */
 	struct connection *first; /* all but the busy ones: those have no deadline */
+	struct ring arrived;      /* may use HTTP/2, and libmicrohttpd still has them */
+	struct ring silent;       /* suspended until their first bytes arrive */
+	int silent_epoll;
 	size_t open;
 	uint64_t due_ns; /* no deadline is earlier */
 };
 
 void connections_init(struct connections *all, const struct http_limits *limits, const struct dtss_time *now);
+/* How long a connection may be without a request now. */
+uint64_t connections_idle_ms(const struct connections *all);
 /* Shuts down whoever is late. */
 void connections_sweep(struct connections *all);
 

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "dtssd/http/relay.h"
 
 unsigned reply_status_of(int code)
 {
@@ -40,6 +41,10 @@ void reply_response(struct exchange *x, unsigned status, struct MHD_Response *re
 	exchange_wait_end(x);
 	x->status = status;
 	x->response = response;
+	if (x->relay) {
+		exchange_resume(x);
+		return;
+	}
 	if (status == MHD_HTTP_TOO_MANY_REQUESTS || status == MHD_HTTP_SERVICE_UNAVAILABLE)
 		MHD_add_response_header(response, MHD_HTTP_HEADER_RETRY_AFTER, HTTP_RETRY_AFTER);
 	MHD_add_response_header(response, "X-Content-Type-Options", "nosniff"); /* a task's output is no page */
@@ -58,8 +63,29 @@ void reply_text(struct exchange *x, unsigned status, const char *type, char *tex
 
 	if (!response)
 		abort(); /* not even a few bytes: a restart finds everything in the store */
-	MHD_add_response_header(response, MHD_HTTP_HEADER_CONTENT_TYPE, type);
+	if (x->relay) {
+		x->relay->text = text;
+		x->relay->len = len;
+	} else {
+		MHD_add_response_header(response, MHD_HTTP_HEADER_CONTENT_TYPE, type);
+	}
 	reply_response(x, lost ? MHD_HTTP_SERVICE_UNAVAILABLE : status, response);
+}
+
+int reply_stream(struct exchange *x, size_t block_bytes, MHD_ContentReaderCallback read, void *cls)
+{
+	struct MHD_Response *response =
+		MHD_create_response_from_callback(MHD_SIZE_UNKNOWN, x->relay ? 1 : block_bytes, read, cls, NULL);
+
+	if (!response)
+		return -1;
+	if (x->relay) {
+		x->relay->read = read;
+		x->relay->read_cls = cls;
+	}
+	MHD_add_response_header(response, "X-Accel-Buffering", "no"); /* nginx would hold the output back. */
+	reply_response(x, MHD_HTTP_OK, response);
+	return 0;
 }
 
 void reply_bytes(struct exchange *x, unsigned status, const void *data, size_t len)
@@ -99,6 +125,8 @@ int reply_is_v1(const struct exchange *x)
 
 void reply_status(struct exchange *x, unsigned status, const struct problem *p)
 {
+	if (x->relay)
+		x->relay->problem = *p;
 	reply_object(x, status, reply_is_v1(x) ? &json_error_v1 : &json_error, p);
 }
 

@@ -8,6 +8,8 @@
 #include <sys/un.h>
 #include "common/log.h"
 #include "dtssd/api/recent.h"
+#include "dtssd/grpc/grpc.h"
+#include "dtssd/http/preface.h"
 #include "dtssd/tls/tls.h"
 #include "dtssd/summary/summary.h"
 
@@ -60,6 +62,8 @@ int server_open(struct server *s, int listen_fd, const struct http_limits *limit
 	connections_init(&s->connections, limits, &s->now);
 	s->connections.users = s->users;
 	s->connections.tls = s->tls;
+	if (preface_open(&s->connections) != 0)
+		return -1;
 	if (s->tls && !(s->plain = start_daemon(s, -1, NULL)))
 		return -1;
 	s->daemon = start_daemon(s, listen_fd, tls_options(s->tls));
@@ -93,16 +97,19 @@ void server_look(struct server *s)
 	s->crowded = s->requests >= HTTP_CROWD;
 	s->requests = 0;
 	tls_resume(s->tls);
+	preface_resume(s);
 	do {
 		before = s->requests;
 		s->resumed = 0;
 		MHD_run(s->daemon);
 		tls_suspend(s->tls);
+		preface_suspend(s);
 		if (s->plain)
 			MHD_run(s->plain);
 		looks++;
 		more = s->resumed || (answered && looks < HTTP_LOOKS) || s->requests - before >= HTTP_CROWD;
 	} while (more && looks < HTTP_LOOKS_MAX);
+	grpc_read(s);
 }
 
 int server_fd(struct MHD_Daemon *daemon)
@@ -126,6 +133,8 @@ uint64_t server_idle_ms(const struct server *s)
 
 void server_close(struct server *s)
 {
+	grpc_close(s);
+	preface_close(&s->connections);
 	tls_resume_all(s->tls);
 	MHD_stop_daemon(s->daemon);
 	if (s->plain)

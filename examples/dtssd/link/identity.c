@@ -8,7 +8,7 @@
 
 static const char *requested(const struct exchange *x)
 {
-	return x->connection ? MHD_lookup_connection_value(x->connection, MHD_HEADER_KIND, STORE_HEADER) : NULL;
+	return exchange_header(x, STORE_HEADER);
 }
 
 static const char *actual(const struct exchange *x, char text[DIGITS + 1])

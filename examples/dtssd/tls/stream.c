@@ -31,6 +31,11 @@ static ssize_t pull(gnutls_transport_ptr_t unused, void *buffer, size_t cap)
 	return (ssize_t)len;
 }
 
+void tls_stream_detach(void *session)
+{
+	gnutls_transport_set_pull_function(session, pull);
+}
+
 const void *tls_stream_take_over(void *session, const void *data, size_t *len)
 {
 	static unsigned char all[HTTP_CONNECTION_MEMORY + STREAM_RECORD_MAX];
@@ -38,7 +43,7 @@ const void *tls_stream_take_over(void *session, const void *data, size_t *len)
 
 	if (!session)
 		return data;
-	gnutls_transport_set_pull_function(session, pull);
+	tls_stream_detach(session);
 	if (*len > 0)
 		memcpy(all, data, *len);
 	more = gnutls_record_recv(session, all + *len, STREAM_RECORD_MAX);

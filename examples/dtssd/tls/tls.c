@@ -14,6 +14,7 @@
 #include <unistd.h>
 #include "common/log.h"
 #include "dtssd/server.h"
+#include "dtssd/tls/stream.h"
 
 /*
  * libmicrohttpd performs the handshakes. Left alone, it would perform all that are ready in one run, and it would poll a
@@ -86,6 +87,29 @@ static void report(const struct tls_session *s, const char *reason)
 	incidents_handshake(s->tls->server, address, reason);
 }
 
+/* gRPC clients offer only h2. Browsers and curl offer HTTP/1.1 as well, and need it for the HTTP API. */
+static int offer_protocols(gnutls_session_t gnutls)
+{
+	static const gnutls_datum_t protocols[] = { { (unsigned char *)"http/1.1", 8 },
+						    { (unsigned char *)"http/1.0", 8 },
+						    { (unsigned char *)"h2", 2 } };
+
+	return gnutls_alpn_set_protocols(gnutls, protocols, sizeof protocols / sizeof protocols[0],
+					 GNUTLS_ALPN_SERVER_PRECEDENCE);
+}
+
+static void follow_protocol(const struct tls_session *s)
+{
+	gnutls_datum_t chosen;
+
+	if (gnutls_alpn_get_selected_protocol(s->gnutls, &chosen) != 0 || chosen.size != 2 ||
+	    memcmp(chosen.data, "h2", 2) != 0)
+		return;
+	tls_stream_detach(s->gnutls);
+	s->connection->http2 = 1;
+	ring_append(&s->connection->all->arrived, &s->connection->undecided);
+}
+
 /*
  * The client's Finished message follows the proof that it has the key of its certificate. The certificate is verified
  * only now, because closing with that message unread would reset the connection before the client has seen the alert.
@@ -109,6 +133,7 @@ static int finished(gnutls_session_t gnutls, unsigned type, unsigned when, unsig
 	move_to(s, NULL);
 	s->connection->subject = s->subject[0] ? s->subject : NULL;
 	connection_enter(s->connection, CONNECTION_IDLE);
+	follow_protocol(s);
 	return 0;
 }
 
@@ -120,7 +145,7 @@ struct tls_session *tls_session_open(struct tls *tls, struct connection *c, stru
 		return NULL;
 	*s = (struct tls_session){ .tls = tls, .connection = c, .mhd = mhd };
 	s->gnutls = MHD_get_connection_info(mhd, MHD_CONNECTION_INFO_GNUTLS_SESSION)->tls_session;
-	s->credentials = credentials_attach(tls->credentials, s->gnutls);
+	s->credentials = offer_protocols(s->gnutls) == 0 ? credentials_attach(tls->credentials, s->gnutls) : NULL;
 	if (!s->credentials) {
 		free(s);
 		return NULL;

@@ -44,7 +44,7 @@ static void redirect(struct exchange *x, const char *base)
 /* If-None-Match is a list, and a proxy that compresses puts W/ before the tag. A 304 response is sent without its body. */
 static void reply_asset(struct exchange *x, const char *name)
 {
-	const char *cached = MHD_lookup_connection_value(x->connection, MHD_HEADER_KIND, MHD_HTTP_HEADER_IF_NONE_MATCH);
+	const char *cached = exchange_header(x, MHD_HTTP_HEADER_IF_NONE_MATCH);
 	const struct asset *a = assets;
 	struct problem p = { 0 };
 

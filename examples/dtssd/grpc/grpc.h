@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSSD_GRPC_H
+#define DTSSD_GRPC_H
+
+#include <stdint.h>
+
+struct connection;
+struct server;
+
+/* gRPC as the event loop sees it. A build without nghttp2 or protobuf-c has absent.c in place of this directory. */
+
+/* Takes a suspended connection that uses HTTP/2, and resumes it when it has to be closed. Returns 0, or -1. */
+int grpc_adopt(struct server *s, struct connection *c);
+/* Once a round, before the node's step: reads requests, and responds to those that need no commit. */
+void grpc_read(struct server *s);
+/* Once a round, after the node's responses: applies the time limits and continues the calls. */
+void grpc_write(struct server *s);
+int grpc_fd(const struct server *s);           /* readable when grpc_read() has work; may be -1 */
+uint64_t grpc_next_ns(const struct server *s); /* when there is work in any case */
+void grpc_close(struct server *s);
+
+#endif

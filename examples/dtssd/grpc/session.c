@@ -1,0 +1,302 @@
+/* SPDX-License-Identifier: MIT */
+#include <errno.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/epoll.h>
+#include <sys/socket.h>
+#include "common/log.h"
+#include "dtssd/api/metrics.h"
+#include "dtssd/grpc/h2.h"
+#include "dtssd/tls/stream.h"
+#include "dtssd/tls/tls.h"
+
+#define IO_BYTES 65536
+#define FRAME_BYTES_MAX (9 + 16384) /* nghttp2 makes no larger frame unless it is told to. */
+
+/* One thread serves all sessions, so they share this. */
+static uint8_t io[IO_BYTES + FRAME_BYTES_MAX];
+
+/* ---- what nghttp2 reports ---- */
+
+static int is_request(const nghttp2_frame *frame)
+{
+	return frame->hd.type == NGHTTP2_HEADERS && frame->headers.cat == NGHTTP2_HCAT_REQUEST;
+}
+
+static int on_begin_headers(nghttp2_session *ng, const nghttp2_frame *frame, void *ctx)
+{
+	struct h2_session *session = ctx;
+	const struct server *s = session->grpc->server;
+
+	(void)ng;
+	if (!is_request(frame))
+		return 0;
+	if (!h2_stream_create(session, frame->hd.stream_id))
+		return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;
+	session->head_ns = s->now.mono_ns;
+	h2_expect(session->grpc, session->head_ns + s->connections.limits->head_ms * H2_NS_PER_MS);
+	return 0;
+}
+
+static int on_header(nghttp2_session *ng, const nghttp2_frame *frame, const uint8_t *name, size_t name_len,
+		     const uint8_t *value, size_t value_len, uint8_t flags, void *ctx)
+{
+	struct h2_stream *stream = nghttp2_session_get_stream_user_data(ng, frame->hd.stream_id);
+
+	(void)flags;
+	(void)ctx;
+	if (stream && is_request(frame))
+		h2_request_header(stream, (const char *)name, (const char *)value, name_len + value_len);
+	return 0;
+}
+
+/* nghttp2 would drop such a header silently, and the call would run without it. */
+static int on_invalid_header(nghttp2_session *ng, const nghttp2_frame *frame, const uint8_t *name, size_t name_len,
+			     const uint8_t *value, size_t value_len, uint8_t flags, void *ctx)
+{
+	struct h2_stream *stream = nghttp2_session_get_stream_user_data(ng, frame->hd.stream_id);
+
+	(void)name;
+	(void)name_len;
+	(void)value;
+	(void)value_len;
+	(void)flags;
+	(void)ctx;
+	if (stream)
+		stream->flaw = "metadata: expected names and values without control characters or surrounding spaces";
+	return 0;
+}
+
+static int on_data(nghttp2_session *ng, uint8_t flags, int32_t id, const uint8_t *data, size_t len, void *ctx)
+{
+	struct h2_stream *stream = nghttp2_session_get_stream_user_data(ng, id);
+
+	(void)flags;
+	(void)ctx;
+	if (stream)
+		h2_request_data(stream, data, len);
+	return 0;
+}
+
+static int ends_stream(const nghttp2_frame *frame)
+{
+	return (frame->hd.type == NGHTTP2_HEADERS || frame->hd.type == NGHTTP2_DATA) &&
+	       (frame->hd.flags & NGHTTP2_FLAG_END_STREAM);
+}
+
+static int on_frame_received(nghttp2_session *ng, const nghttp2_frame *frame, void *ctx)
+{
+	struct h2_stream *stream = nghttp2_session_get_stream_user_data(ng, frame->hd.stream_id);
+	struct h2_session *session = ctx;
+
+	session->head_ns = 0;
+	if (stream && is_request(frame))
+		h2_request_admit(stream);
+	if (stream && ends_stream(frame)) {
+		stream->half_closed = 1;
+		h2_wake(stream);
+	}
+	return 0;
+}
+
+/* After a complete response, the client need not send the rest of its request (RFC 9113, section 8.1). */
+static int on_frame_sent(nghttp2_session *ng, const nghttp2_frame *frame, void *ctx)
+{
+	(void)ctx;
+	if (ends_stream(frame) && nghttp2_session_get_stream_remote_close(ng, frame->hd.stream_id) == 0 &&
+	    nghttp2_submit_rst_stream(ng, NGHTTP2_FLAG_NONE, frame->hd.stream_id, NGHTTP2_NO_ERROR) != 0)
+		return NGHTTP2_ERR_CALLBACK_FAILURE;
+	return 0;
+}
+
+static int on_stream_closed(nghttp2_session *ng, int32_t id, uint32_t error, void *ctx)
+{
+	struct h2_stream *stream = nghttp2_session_get_stream_user_data(ng, id);
+	struct h2_session *session = ctx;
+
+	(void)error;
+	if (!stream)
+		return 0;
+	if (stream->phase == H2_HEADERS) /* nghttp2 has rejected them. */
+		session->head_ns = 0;
+	h2_stream_destroy(stream);
+	return 0;
+}
+
+int h2_callbacks_create(struct grpc *g)
+{
+	if (nghttp2_session_callbacks_new(&g->callbacks) != 0 || nghttp2_option_new(&g->option) != 0)
+		return -1;
+	nghttp2_session_callbacks_set_on_begin_headers_callback(g->callbacks, on_begin_headers);
+	nghttp2_session_callbacks_set_on_header_callback(g->callbacks, on_header);
+	nghttp2_session_callbacks_set_on_invalid_header_callback(g->callbacks, on_invalid_header);
+	nghttp2_session_callbacks_set_on_data_chunk_recv_callback(g->callbacks, on_data);
+	nghttp2_session_callbacks_set_on_frame_recv_callback(g->callbacks, on_frame_received);
+	nghttp2_session_callbacks_set_on_frame_send_callback(g->callbacks, on_frame_sent);
+	nghttp2_session_callbacks_set_on_stream_close_callback(g->callbacks, on_stream_closed);
+	nghttp2_option_set_no_closed_streams(g->option, 1);
+	return 0;
+}
+
+/* ---- the socket ---- */
+
+static int session_watch(struct h2_session *session, int operation, uint32_t events)
+{
+	struct epoll_event event = { .events = events, .data.ptr = session };
+
+	return epoll_ctl(session->grpc->epoll, operation, session->peer->fd, &event);
+}
+
+int h2_session_read(struct h2_session *session)
+{
+	ssize_t len = tls_stream_read(tls_session_gnutls(session->peer->tls), session->peer->fd, io, IO_BYTES);
+
+	if (len <= 0)
+		return len < 0 && (errno == EAGAIN || errno == EINTR) ? 0 : -1;
+	len = nghttp2_session_mem_recv(session->ng, io, (size_t)len);
+	if (len < 0)
+		log_line(LOG_DEBUG, "grpc: closing a connection: %s", nghttp2_strerror((int)len));
+	return len < 0 ? -1 : 0;
+}
+
+/* Returns the number of bytes that the socket took, or -1. */
+static ssize_t session_send(const struct h2_session *session, const uint8_t *bytes, size_t len)
+{
+	ssize_t sent = tls_stream_write(tls_session_gnutls(session->peer->tls), session->peer->fd, bytes, len);
+
+	return sent < 0 && (errno == EAGAIN || errno == EINTR) ? 0 : sent;
+}
+
+static int send_unsent(struct h2_session *session)
+{
+	struct h2_buffer *unsent = &session->unsent;
+	ssize_t sent = session_send(session, unsent->bytes + unsent->at, h2_buffer_len(unsent));
+
+	if (sent < 0)
+		return -1;
+	unsent->at += (size_t)sent;
+	if (h2_buffer_len(unsent) > 0)
+		return 0;
+	h2_buffer_free(session->grpc->server, unsent);
+	return session_watch(session, EPOLL_CTL_MOD, EPOLLIN);
+}
+
+/* Sends as many frames as fit into one system call. Returns their length, or -1. */
+static ssize_t send_frames(struct h2_session *session)
+{
+	const uint8_t *frame;
+	ssize_t len = 0, sent, n = 0;
+	uint8_t *rest;
+
+	while (len < IO_BYTES && (n = nghttp2_session_mem_send(session->ng, &frame)) > 0) {
+		if ((size_t)(len + n) > sizeof io)
+			return -1;
+		memcpy(io + len, frame, (size_t)n);
+		len += n;
+	}
+	if (n < 0 || len == 0)
+		return n < 0 ? -1 : 0;
+	sent = session_send(session, io, (size_t)len);
+	if (sent < 0 || sent == len)
+		return sent;
+	rest = h2_buffer_extend(session->grpc->server, &session->unsent, (size_t)(len - sent));
+	if (!rest)
+		return -1;
+	memcpy(rest, io + sent, (size_t)(len - sent));
+	return session_watch(session, EPOLL_CTL_MOD, EPOLLOUT) == 0 ? len : -1;
+}
+
+int h2_session_write(struct h2_session *session)
+{
+	ssize_t len = IO_BYTES;
+
+	if (h2_buffer_len(&session->unsent) > 0 && send_unsent(session) != 0)
+		return -1;
+	while (len >= IO_BYTES && h2_buffer_len(&session->unsent) == 0)
+		len = send_frames(session);
+	if (len < 0)
+		return -1;
+	if (h2_buffer_len(&session->unsent) > 0)
+		return 0;
+	return nghttp2_session_want_read(session->ng) || nghttp2_session_want_write(session->ng) ? 0 : -1;
+}
+
+/* ---- opening and closing ---- */
+
+/* The kernel finds a peer that has vanished. A peer that is only slow is subject to the limits of its streams. */
+static void tune_socket(int fd)
+{
+	const int on = 1, probe_s = LINK_PROBE_S, timeout_ms = STREAM_PEER_MS;
+
+	(void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
+	(void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &probe_s, sizeof probe_s);
+	(void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &probe_s, sizeof probe_s);
+	(void)setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &timeout_ms, sizeof timeout_ms);
+	(void)setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
+}
+
+static int session_start(struct h2_session *session)
+{
+	const struct grpc *g = session->grpc;
+	const nghttp2_settings_entry settings[] = {
+		{ NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, g->server->connections.limits->streams_max },
+		{ NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, GRPC_WINDOW_BYTES },
+	};
+
+	if (nghttp2_session_server_new2(&session->ng, g->callbacks, session, g->option) != 0 ||
+	    nghttp2_submit_settings(session->ng, NGHTTP2_FLAG_NONE, settings, sizeof settings / sizeof *settings) !=
+		    0 ||
+	    nghttp2_session_set_local_window_size(session->ng, NGHTTP2_FLAG_NONE, 0, GRPC_WINDOW_BYTES) != 0)
+		return -1;
+	return session_watch(session, EPOLL_CTL_ADD, EPOLLIN);
+}
+
+int h2_session_create(struct grpc *g, struct connection *peer)
+{
+	struct h2_session *session = calloc(1, sizeof *session);
+
+	if (!session)
+		return -1;
+	*session = (struct h2_session){ .grpc = g, .peer = peer, .idle_ns = g->server->now.mono_ns };
+	ring_init(&session->streams);
+	if (session_start(session) != 0) {
+		nghttp2_session_del(session->ng);
+		free(session);
+		return -1;
+	}
+	tune_socket(peer->fd);
+	connection_enter(peer, CONNECTION_BUSY); /* From here on, loop.c applies the time limits. */
+	ring_append(&g->sessions, &session->link);
+	g->server->metrics->grpc_connections++;
+	h2_dirty(session);
+	h2_expect(g, session->idle_ns);
+	return 0;
+}
+
+void h2_session_goaway(struct h2_session *session)
+{
+	(void)nghttp2_submit_goaway(session->ng, NGHTTP2_FLAG_NONE,
+				    nghttp2_session_get_last_proc_stream_id(session->ng), NGHTTP2_NO_ERROR, NULL, 0);
+	h2_dirty(session);
+}
+
+/* libmicrohttpd finds the socket shut down, and closes it. */
+void h2_session_destroy(struct h2_session *session)
+{
+	struct server *s = session->grpc->server;
+
+	for (struct ring *link; (link = ring_take(&session->streams));)
+		h2_stream_destroy(RING_OWNER(link, struct h2_stream, link));
+	nghttp2_session_del(session->ng);
+	h2_buffer_free(s, &session->unsent);
+	ring_remove(&session->link);
+	ring_remove(&session->dirty);
+	(void)session_watch(session, EPOLL_CTL_DEL, 0);
+	shutdown(session->peer->fd, SHUT_RDWR);
+	MHD_resume_connection(session->peer->mhd);
+	s->resumed = 1;
+	s->metrics->grpc_connections--;
+	free(session);
+}

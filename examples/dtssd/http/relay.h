@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSSD_HTTP_RELAY_H
+#define DTSSD_HTTP_RELAY_H
+
+#include <microhttpd.h>
+#include "common/problem.h"
+
+/* Takes the place of libmicrohttpd when a gRPC call runs the handler of a route. The exchange owns it. */
+struct relay {
+	const char *const *query; /* name, value, name, value, NULL */
+	const char *const *headers;
+	void *strings; /* the memory of both lists and of the exchange's segment, or NULL */
+
+	const char *text; /* the body of the response, unless it is a stream */
+	size_t len;
+	MHD_ContentReaderCallback read; /* of a stream */
+	void *read_cls;
+	struct problem problem; /* of an error response */
+	int revoked;            /* The caller's credential is no longer valid. */
+
+	void (*wake)(void *ctx); /* One of the above has changed, or the stream has more data. */
+	void *ctx;
+};
+
+#endif
