@@ -36,9 +36,11 @@ $(BUILD)/%.a:
 # Tests and our own programs link the archives in $(BUILD)/private, which keep the original names.
 binutil = $(shell $(CC) -print-prog-name=$(1)) # asks the compiler, to support cross builds
 $(BUILD)/private/libdtss.a: $(lib_objects)
+# An adapter's copy of the SQLite store is private too, and gets a prefix of its own, so that it links beside the original.
+$(foreach b,$(backends),$(if $(replicated_$(b)),$(eval $(BUILD)/libdtss-$(b).a: own := $(b)_)))
 $(patsubst %,$(BUILD)/%.a,libdtss libdtss-sim libdtss-tls $(backends:%=libdtss-%)): $(BUILD)/%.a: $(BUILD)/private/%.a
 	$(call say,NAMES $@)
-	$(quiet)$(call binutil,nm) -g --defined-only $< | awk 'NF == 3 && $$3 !~ /^(dtss)?_/ { print $$3, "dtss_private_" $$3 }' >$<.names
+	$(quiet)$(call binutil,nm) -g --defined-only $< | awk 'NF == 3 && $$3 !~ /^(dtss_$(own)|_)/ { print $$3, "dtss_private_$(own)" $$3 }' >$<.names
 	$(quiet)$(call binutil,objcopy) --remove-section='.gnu.lto_*' --redefine-syms=$<.names $< $@
 
 # Shared libraries: the versioned file and its two symbolic links.

@@ -36,7 +36,7 @@ served() { # DIRECTORY: what pkg-config finds there
 	builds hello -u dtss_postgres_open $(pkg-config --cflags --libs libdtss-postgres)
 	builds hello -Wl,--whole-archive "$1/libdtss-postgres.a" -Wl,--no-whole-archive $(pkg-config --static --cflags --libs libdtss-postgres)
 	builds hello -u dtss_redis_open $(pkg-config --cflags --libs libdtss-redis)
-	builds hello -Wl,--whole-archive "$1/libdtss-redis.a" -Wl,--no-whole-archive $(pkg-config --static --cflags --libs libdtss-redis)
+	builds hello -Wl,--whole-archive "$1/libdtss-redis.a" "$1/libdtss-sqlite.a" -Wl,--no-whole-archive $(pkg-config --static --cflags --libs libdtss-redis)
 	builds hello -u dtss_tls_open $(pkg-config --cflags --libs libdtss-tls)
 	project cmake "cmake -B build -Ddtss_DIR=$1/cmake/dtss && cmake --build build"
 	project meson 'meson setup build && ninja -C build'
