@@ -22,7 +22,7 @@ examples_cflags := $(call package_cflags,$(sort $(foreach p,$(programs),$(needs_
 .PHONY: programs demo demo-ha cluster picture
 programs: $(foreach l,$(extra_libraries),$(addprefix $(BUILD)/$(l),.a .so .pc)) $(addprefix $(BUILD)/,$(built))
 	@$(foreach n,$(backends) tls $(programs),$(if $(missing_$(n)),\
-		echo 'skipped: $(if $(filter $(n),$(backends) tls),libdtss-)$(n) needs $(missing_$(n)); run make deps';)):
+		echo 'skipped: $(if $(filter $(n),$(backends) tls),libdtss-)$(n) needs $(missing_$(n)); run make $(or $(deps_of_$(n)),deps)';)):
 	@$(if $(gnutls)$(WITH_GNUTLS),:,echo 'skipped: TLS and stored tokens in dtssd need gnutls; run make deps')
 	@$(if $(grpc)$(WITH_GRPC),:,echo 'skipped: gRPC in dtssd needs $(missing_grpc); run make deps')
 	@$(if $(and $(WEB_ROOTS),$(filter dtssd,$(built)),$(strip $(web_missing))),\
@@ -50,6 +50,13 @@ gnutls_stamp := $(BUILD)/gnutls.$(if $(gnutls),yes,no)
 $(call objects,$(shell grep -rl --include='*.c' WITH_GNUTLS examples $(wildcard tests))): $(gnutls_stamp)
 $(gnutls_stamp):
 	@mkdir -p $(@D) && rm -f $(BUILD)/gnutls.* && touch $@
+
+# Likewise for libraft. The programs call dtss_raft_*() in any case.
+raft_stamp := $(BUILD)/raft.$(if $(filter raft,$(built_backends)),yes,no)
+$(call objects,examples/common/raft_absent.c): private examples_cflags += $(if $(filter raft,$(built_backends)),-DWITH_RAFT)
+$(call objects,examples/common/raft_absent.c): $(raft_stamp)
+$(raft_stamp):
+	@mkdir -p $(@D) && rm -f $(BUILD)/raft.yes $(BUILD)/raft.no && touch $@
 
 include examples/dtssd/ui/ui.mk
 

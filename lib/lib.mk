@@ -109,6 +109,7 @@ endef
 $(foreach b,$(backends),$(eval $(call backend_rules,$(b),$(call objects,$(call under,lib/store/$(b),*.c)))))
 
 built_backends := $(foreach b,$(backends),$(if $(missing_$(b)),,$(b)))
+basic_backends := $(foreach b,$(backends),$(if $(deps_of_$(b)),,$(b))) # make deps provides for these
 backend_archives := $(built_backends:%=$(BUILD)/private/libdtss-%.a)
 backend_needs := $(foreach b,$(built_backends),$(needs_$(b)))
 

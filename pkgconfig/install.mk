@@ -70,7 +70,7 @@ uninstall:
 # ---- binary packages ----------------------------------------------------------------------------------------------
 
 all-packages:
-	$(call require,packaging,$(sort $(foreach n,$(backends) $(programs),$(missing_$(n))) $(web_missing) $(missing_grpc)))
+	$(call require,packaging,$(sort $(foreach n,$(basic_backends) $(programs),$(missing_$(n))) $(web_missing) $(missing_grpc)))
 
 deb: all-packages all
 	@rm -rf $(BUILD)/deb

@@ -14,7 +14,7 @@ suite_names := $(patsubst sim_sim_%,sim_%,$(subst -,_,$(foreach s,$(suites),$(ca
 # Tests link the archives, so they can call private functions.
 archives := $(BUILD)/support.a $(built:%=$(BUILD)/%.a) $(BUILD)/common.a $(BUILD)/private/libdtss-sim.a $(backend_archives) \
 	$(BUILD)/private/libdtss-tls.a $(BUILD)/private/libdtss.a
-check_needs := check $(sort $(foreach n,$(programs) $(backends),$(needs_$(n))))
+check_needs := check $(sort $(foreach n,$(programs) $(basic_backends),$(needs_$(n))))
 missing_check := $(call missing,$(check_needs))
 
 check-needs:
