@@ -2,7 +2,8 @@
 #include <string.h>
 #include "dtssd/grpc/h2.h"
 
-static const struct grpc_method *const tables[] = { health_methods, reflection_methods };
+static const struct grpc_method *const tables[] = { scheduler_methods, titan_methods, health_methods,
+						    reflection_methods };
 
 #define TABLE_COUNT (sizeof tables / sizeof tables[0])
 

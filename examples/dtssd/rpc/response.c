@@ -1,0 +1,332 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtssd/rpc/response.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include "common/rfc3339.h"
+#include "dtssd/rpc/schema.h"
+
+/*
+ * One pass from JSON to the protobuf encoding, without a tree in between, because Get must be as fast as over HTTP.
+ * The JSON comes from common/text.h. It has no white space, and only control characters are escaped with \u.
+ */
+#define NS_PER_S 1000000000
+#define VARINT_MAX 10
+
+struct coder {
+	const char *at; /* in the JSON */
+	const char *end;
+	struct text *wire;
+};
+
+struct span {
+	const char *bytes;
+	size_t len;
+};
+
+/* ---- writing protobuf ---- */
+
+static size_t varint(char bytes[VARINT_MAX], uint64_t number)
+{
+	size_t len = 0;
+
+	for (; number >= 0x80; number >>= 7)
+		bytes[len++] = (char)(number | 0x80);
+	bytes[len++] = (char)number;
+	return len;
+}
+
+static void put_tagged(struct text *wire, uint32_t id, ProtobufCWireType type, uint64_t number)
+{
+	char bytes[2 * VARINT_MAX];
+	const size_t len = varint(bytes, (uint64_t)id << 3 | type);
+
+	text_add(wire, bytes, len + varint(bytes + len, number));
+}
+
+static void put_double(struct text *wire, uint32_t id, double number)
+{
+	char bytes[VARINT_MAX + sizeof number];
+	size_t len = varint(bytes, (uint64_t)id << 3 | PROTOBUF_C_WIRE_TYPE_64BIT);
+	uint64_t bits;
+
+	memcpy(&bits, &number, sizeof bits);
+	for (size_t i = 0; i < sizeof bits; i++)
+		bytes[len++] = (char)(bits >> 8 * i);
+	text_add(wire, bytes, len);
+}
+
+/* Starts a string or a message with one byte for its length. Returns the position of its content. */
+static size_t put_begin(struct text *wire, uint32_t id)
+{
+	put_tagged(wire, id, PROTOBUF_C_WIRE_TYPE_LENGTH_PREFIXED, 0);
+	return wire->len;
+}
+
+static void put_end(struct text *wire, size_t start)
+{
+	const size_t content = wire->len - start;
+	char bytes[VARINT_MAX];
+	const size_t len = varint(bytes, content);
+
+	text_add(wire, bytes, len - 1);
+	if (wire->failed)
+		return;
+	if (len > 1)
+		memmove(wire->bytes + start + len - 1, wire->bytes + start, content);
+	memcpy(wire->bytes + start - 1, bytes, len);
+}
+
+/* ---- reading JSON ---- */
+
+static void fail(struct coder *c)
+{
+	text_string(c->wire, NULL);
+	c->at = c->end;
+}
+
+static int take(struct coder *c, char expected)
+{
+	const int found = c->at < c->end && *c->at == expected;
+
+	c->at += found;
+	return found;
+}
+
+static void expect(struct coder *c, char expected)
+{
+	if (!take(c, expected))
+		fail(c);
+}
+
+/* Returns 1 if the array or the object has another element. */
+static int has_more(struct coder *c, char closing)
+{
+	if (c->at == c->end)
+		fail(c);
+	(void)take(c, ',');
+	return c->at < c->end && !take(c, closing);
+}
+
+/* Returns a number, a literal, or a string without its quotes. Escapes stay as they are. */
+static struct span take_scalar(struct coder *c)
+{
+	const int quoted = take(c, '"');
+	const char *start = c->at, *at = start;
+
+	if (quoted) {
+		while (at < c->end && *at != '"')
+			at += *at == '\\' && at + 1 < c->end ? 2 : 1;
+	} else {
+		while (at < c->end && *at != ',' && *at != '}' && *at != ']')
+			at++;
+	}
+	c->at = at;
+	if (quoted)
+		expect(c, '"');
+	else if (at == start)
+		fail(c);
+	return (struct span){ start, (size_t)(at - start) };
+}
+
+/* A longer text is no name and no number, and becomes empty. */
+static const char *terminated(char copy[SCHEMA_NAME_MAX], struct span text)
+{
+	const size_t len = text.len < SCHEMA_NAME_MAX ? text.len : 0;
+
+	memcpy(copy, text.bytes, len);
+	copy[len] = '\0';
+	return copy;
+}
+
+static void skip_value(struct coder *c)
+{
+	const int is_object = take(c, '{');
+
+	if (!is_object && !take(c, '[')) {
+		(void)take_scalar(c);
+		return;
+	}
+	while (has_more(c, is_object ? '}' : ']')) {
+		if (is_object) {
+			(void)take_scalar(c);
+			expect(c, ':');
+		}
+		skip_value(c);
+	}
+}
+
+/* ---- fields ---- */
+
+static void put_message(struct coder *c, const ProtobufCMessageDescriptor *type);
+
+/* Returns the length of the escape sequence at text, or 0 if it is invalid. */
+static size_t put_escape(struct text *wire, const char *text, size_t len)
+{
+	static const char letters[] = "\"\\bfnrt", characters[] = "\"\\\b\f\n\r\t";
+	const char *letter = len >= 2 ? memchr(letters, text[1], sizeof letters - 1) : NULL;
+	char character;
+
+	if (letter) {
+		text_add(wire, &characters[letter - letters], 1);
+		return 2;
+	}
+	if (len < 6 || memcmp(text, "\\u00", 4) != 0)
+		return 0;
+	character = (char)strtoul((const char[]){ text[4], text[5], '\0' }, NULL, 16);
+	text_add(wire, &character, 1);
+	return 6;
+}
+
+static void put_string(struct coder *c, uint32_t id, struct span text)
+{
+	const size_t start = put_begin(c->wire, id);
+	const char *at = text.bytes, *end = at + text.len, *escape;
+
+	while ((escape = memchr(at, '\\', (size_t)(end - at)))) {
+		text_add(c->wire, at, (size_t)(escape - at));
+		at = escape + put_escape(c->wire, escape, (size_t)(end - escape));
+		if (at == escape) {
+			fail(c);
+			return;
+		}
+	}
+	text_add(c->wire, at, (size_t)(end - at));
+	put_end(c->wire, start);
+}
+
+/* A time before 1970 or after 2200 comes from a broken clock, and is left out. */
+static void put_timestamp(struct text *wire, uint32_t id, struct span text)
+{
+	char copy[SCHEMA_NAME_MAX];
+	size_t start;
+	int64_t ns;
+
+	if (rfc3339_parse(terminated(copy, text), &ns) != 0)
+		return;
+	start = put_begin(wire, id);
+	put_tagged(wire, 1, PROTOBUF_C_WIRE_TYPE_VARINT, (uint64_t)(ns / NS_PER_S));
+	put_tagged(wire, 2, PROTOBUF_C_WIRE_TYPE_VARINT, (uint64_t)(ns % NS_PER_S));
+	put_end(wire, start);
+}
+
+/* protobuf encodes a negative number as its two's complement in 64 bits. */
+static uint64_t integer_of(const ProtobufCFieldDescriptor *field, struct span text)
+{
+	const int negative = text.len > 0 && text.bytes[0] == '-';
+	uint64_t number = 0;
+
+	if (field->type == PROTOBUF_C_TYPE_ENUM)
+		return (uint64_t)schema_enum_number(field->descriptor, text.bytes, text.len);
+	if (field->type == PROTOBUF_C_TYPE_BOOL)
+		return text.len > 0 && text.bytes[0] == 't';
+	for (size_t i = (size_t)negative; i < text.len && text.bytes[i] >= '0' && text.bytes[i] <= '9'; i++)
+		number = number * 10 + (uint64_t)(text.bytes[i] - '0');
+	return negative ? -number : number;
+}
+
+static void put_value(struct coder *c, const ProtobufCFieldDescriptor *field)
+{
+	char copy[SCHEMA_NAME_MAX];
+	struct span text;
+	uint64_t number;
+
+	if (field->type == PROTOBUF_C_TYPE_MESSAGE && c->at < c->end && *c->at != '"') {
+		const size_t start = put_begin(c->wire, field->id);
+
+		put_message(c, field->descriptor);
+		put_end(c->wire, start);
+		return;
+	}
+	text = take_scalar(c);
+	if (field->type == PROTOBUF_C_TYPE_MESSAGE) { /* Only a time is a string in JSON and a message in protobuf. */
+		put_timestamp(c->wire, field->id, text);
+	} else if (field->type == PROTOBUF_C_TYPE_STRING) {
+		put_string(c, field->id, text);
+	} else if (field->type == PROTOBUF_C_TYPE_DOUBLE) {
+		put_double(c->wire, field->id, strtod(terminated(copy, text), NULL));
+	} else {
+		number = integer_of(field, text); /* 0 for null */
+		if (number || field->label == PROTOBUF_C_LABEL_REPEATED || (field->flags & PROTOBUF_C_FIELD_FLAG_ONEOF))
+			put_tagged(c->wire, field->id, PROTOBUF_C_WIRE_TYPE_VARINT, number);
+	}
+}
+
+static void put_map(struct coder *c, const ProtobufCFieldDescriptor *field)
+{
+	const ProtobufCMessageDescriptor *entry = field->descriptor;
+
+	expect(c, '{');
+	while (has_more(c, '}')) {
+		const size_t start = put_begin(c->wire, field->id);
+
+		put_value(c, &entry->fields[0]);
+		expect(c, ':');
+		put_value(c, &entry->fields[1]);
+		put_end(c->wire, start);
+	}
+}
+
+static void put_field(struct coder *c, const ProtobufCFieldDescriptor *field)
+{
+	if (field->label != PROTOBUF_C_LABEL_REPEATED) {
+		put_value(c, field);
+	} else if (schema_is_map(field)) {
+		put_map(c, field);
+	} else {
+		expect(c, '[');
+		while (has_more(c, ']'))
+			put_value(c, field);
+	}
+}
+
+/* In JSON, the members of a task's specification stand among the task's own. In protobuf they form the field "spec". */
+static void put_message(struct coder *c, const ProtobufCMessageDescriptor *type)
+{
+	const ProtobufCFieldDescriptor *spec = schema_field(type, "spec");
+	size_t spec_start = 0; /* 0: the field is not open */
+
+	expect(c, '{');
+	while (has_more(c, '}')) {
+		char name[SCHEMA_NAME_MAX];
+		const ProtobufCFieldDescriptor *field = schema_field(type, terminated(name, take_scalar(c)));
+
+		expect(c, ':');
+		if (field && spec_start) {
+			put_end(c->wire, spec_start);
+			spec_start = 0;
+		} else if (!field && spec && (field = schema_field(spec->descriptor, name)) && !spec_start) {
+			spec_start = put_begin(c->wire, spec->id);
+		}
+		if (field)
+			put_field(c, field);
+		else
+			skip_value(c);
+	}
+	if (spec_start)
+		put_end(c->wire, spec_start);
+}
+
+void response_encode(struct text *wire, const ProtobufCMessageDescriptor *type, const char *json, size_t len)
+{
+	struct coder c = { json, json + len, wire };
+
+	put_message(&c, type);
+}
+
+void *response_decode(const ProtobufCMessageDescriptor *type, const char *json, size_t len)
+{
+	struct text wire = { 0 };
+	ProtobufCMessage *message;
+
+	response_encode(&wire, type, json, len);
+	message = wire.failed ? NULL : protobuf_c_message_unpack(type, NULL, wire.len, (const uint8_t *)wire.bytes);
+	text_fini(&wire);
+	return message;
+}
+
+void response_free(void *message)
+{
+	if (message)
+		protobuf_c_message_free_unpacked(message, NULL);
+}

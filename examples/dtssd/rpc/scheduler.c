@@ -1,0 +1,229 @@
+/* SPDX-License-Identifier: MIT */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <dtss/v1/scheduler.pb-c.h>
+#include "dtssd/rpc/relay.h"
+#include "dtssd/rpc/request.h"
+#include "dtssd/rpc/response.h"
+#include "dtssd/rpc/streams.h"
+
+/* The unary methods of dtss.v1.Scheduler. Each one runs the handler of an HTTP route, which validates and authorises. */
+#define NS_PER_MS UINT64_C(1000000)
+#define ELEMENT_OVERHEAD 5 /* bytes for the tag and the length of an element of a page */
+
+/* ---- Submit ---- */
+
+static void submit_replied(struct call *call, const struct forward_reply *reply)
+{
+	if (!relay_failed_as(call, reply, "[", "tasks["))
+		relay_reply(call, reply, &dtss__v1__submit_response__descriptor);
+}
+
+static void rpc_submit(struct call *call, const ProtobufCMessage *message)
+{
+	const Dtss__V1__SubmitRequest *request = (const void *)message;
+	char expected[PROBLEM_EXPECTED_MAX];
+	struct text json = { 0 };
+	struct problem p;
+
+	if (request->n_tasks == 0 || request->n_tasks > DTSS_SUBMIT_MANY_MAX) {
+		snprintf(expected, sizeof expected, "1 to %d tasks, not %zu", DTSS_SUBMIT_MANY_MAX, request->n_tasks);
+		relay_invalid(call, "tasks", expected);
+	} else if (request_body(message, "tasks", &json, &p) != 0) {
+		call_fail(call, &p);
+	} else {
+		const struct forward forward = {
+			.handle = api_tasks_submit, .body = json.bytes, .body_len = json.len, .replied = submit_replied
+		};
+
+		call_forward(call, &forward);
+	}
+	text_fini(&json);
+}
+
+/* ---- Get, Cancel and Retry ---- */
+
+static void task_replied(struct call *call, const struct forward_reply *reply)
+{
+	relay_reply(call, reply, &dtss__v1__task__descriptor);
+}
+
+static void rpc_get(struct call *call, const ProtobufCMessage *message)
+{
+	const Dtss__V1__GetRequest *request = (const void *)message;
+
+	relay_task(call, (struct forward){ .handle = api_task_get, .replied = task_replied }, request->id);
+}
+
+static void rpc_cancel(struct call *call, const ProtobufCMessage *message)
+{
+	const Dtss__V1__CancelRequest *request = (const void *)message;
+
+	relay_task(call, (struct forward){ .handle = api_task_cancel, .replied = task_replied }, request->id);
+}
+
+static void rpc_retry(struct call *call, const ProtobufCMessage *message)
+{
+	const Dtss__V1__RetryRequest *request = (const void *)message;
+
+	relay_task(call, (struct forward){ .handle = api_task_retry, .replied = task_replied }, request->id);
+}
+
+/* ---- Wait ---- */
+
+struct wait {
+	uint64_t id;
+	uint64_t until_ns; /* DTSS_NEVER: until the call ends */
+};
+
+static void wait_check(struct call *call);
+
+/* An event of the task ends the pause early. */
+static void wait_replied(struct call *call, const struct forward_reply *reply)
+{
+	const struct wait *wait = call->state;
+	const uint64_t now_ns = call->exchange->server->now.mono_ns;
+	Dtss__V1__Task *task = relay_decode(call, reply, &dtss__v1__task__descriptor);
+
+	if (!task)
+		return;
+	if (task->state >= DTSS__V1__TASK_STATE__TASK_STATE_SUCCEEDED || now_ns >= wait->until_ns) {
+		relay_finish(call, &task->base);
+	} else {
+		const uint64_t left_ms = (wait->until_ns - now_ns) / NS_PER_MS;
+
+		call_wait(call, wait->id, left_ms < FOLLOW_WAIT_MS ? left_ms : FOLLOW_WAIT_MS, wait_check);
+	}
+	response_free(task);
+}
+
+static void wait_check(struct call *call)
+{
+	const struct wait *wait = call->state;
+	char id[24];
+
+	snprintf(id, sizeof id, "%" PRIu64, wait->id);
+	call_forward(call, &(struct forward){ .handle = api_task_get, .segment = id, .replied = wait_replied });
+}
+
+static void rpc_wait(struct call *call, const ProtobufCMessage *message)
+{
+	const Dtss__V1__WaitRequest *request = (const void *)message;
+	char expected[PROBLEM_EXPECTED_MAX];
+	struct wait *wait;
+
+	if (request->id == 0) {
+		relay_invalid(call, "id", "a task ID, such as 17");
+	} else if (request->wait_ms > DTSS_DURATION_MS_MAX) {
+		snprintf(expected, sizeof expected, "at most %lld (a year), not %" PRIu64,
+			 (long long)DTSS_DURATION_MS_MAX, request->wait_ms);
+		relay_invalid(call, "wait_ms", expected);
+	} else if ((wait = relay_state(call, sizeof *wait, free))) {
+		wait->id = request->id;
+		wait->until_ns = request->wait_ms ? call->exchange->server->now.mono_ns + request->wait_ms * NS_PER_MS :
+						    DTSS_NEVER;
+		wait_check(call);
+	}
+}
+
+/* ---- GetResult ---- */
+
+static void result_replied(struct call *call, const struct forward_reply *reply)
+{
+	Dtss__V1__GetResultResponse response = DTSS__V1__GET_RESULT_RESPONSE__INIT;
+
+	if (relay_failed(call, reply))
+		return;
+	response.data = (ProtobufCBinaryData){ reply->len, (uint8_t *)reply->body };
+	relay_finish(call, &response.base);
+}
+
+static void rpc_get_result(struct call *call, const ProtobufCMessage *message)
+{
+	const Dtss__V1__GetResultRequest *request = (const void *)message;
+
+	relay_task(call, (struct forward){ .handle = api_task_result, .replied = result_replied }, request->id);
+}
+
+/* ---- List and ListWorkers ---- */
+
+/* Adds the element to the size of its page. Returns 1 if it fits; the first element always does. */
+static int page_takes(size_t *size, const ProtobufCMessage *element)
+{
+	const int is_first = *size == 0;
+
+	*size += protobuf_c_message_get_packed_size(element) + ELEMENT_OVERHEAD;
+	return is_first || *size <= RESPONSE_PAGE_MAX;
+}
+
+static void list_replied(struct call *call, const struct forward_reply *reply)
+{
+	Dtss__V1__ListResponse *all = relay_decode(call, reply, &dtss__v1__list_response__descriptor), page;
+	size_t size = 0;
+
+	if (!all)
+		return;
+	page = *all;
+	for (page.n_tasks = 0; page.n_tasks < all->n_tasks && page_takes(&size, &all->tasks[page.n_tasks]->base);)
+		page.n_tasks++;
+	if (page.n_tasks < all->n_tasks)
+		page.next = page.tasks[page.n_tasks - 1]->id;
+	relay_finish(call, &page.base);
+	response_free(all);
+}
+
+static void rpc_list(struct call *call, const ProtobufCMessage *message)
+{
+	(void)message;
+	relay_query(call, (struct forward){ .handle = api_tasks_list, .replied = list_replied }, NULL);
+}
+
+/* The route returns all workers, sorted by name. */
+static void workers_replied(struct call *call, const struct forward_reply *reply)
+{
+	const Dtss__V1__ListWorkersRequest *request = (const void *)call->request;
+	Dtss__V1__ListWorkersResponse *all = relay_decode(call, reply, &dtss__v1__list_workers_response__descriptor);
+	Dtss__V1__ListWorkersResponse page = DTSS__V1__LIST_WORKERS_RESPONSE__INIT;
+	size_t first = 0, end, size = 0;
+
+	if (!all)
+		return;
+	while (first < all->n_workers && strcmp(all->workers[first]->name, request->after) <= 0)
+		first++;
+	for (end = first; end < all->n_workers && (request->limit == 0 || end - first < request->limit); end++)
+		if (!page_takes(&size, &all->workers[end]->base))
+			break;
+	page.n_workers = end - first;
+	page.workers = end > first ? all->workers + first : NULL;
+	if (end < all->n_workers)
+		page.next = all->workers[end - 1]->name;
+	relay_finish(call, &page.base);
+	response_free(all);
+}
+
+static void rpc_list_workers(struct call *call, const ProtobufCMessage *message)
+{
+	(void)message;
+	call_forward(call, &(struct forward){ .handle = api_workers_list, .replied = workers_replied });
+}
+
+#define METHOD(name, request, start, flags)                                                                            \
+	{                                                                                                              \
+		"/dtss.v1.Scheduler/" name, &dtss__v1__##request##_request__descriptor, start, flags                   \
+	}
+
+const struct grpc_method scheduler_methods[] = {
+	METHOD("Get", get, rpc_get, 0),
+	METHOD("Submit", submit, rpc_submit, GRPC_ONCE),
+	METHOD("List", list, rpc_list, 0),
+	METHOD("Cancel", cancel, rpc_cancel, GRPC_ONCE),
+	METHOD("Retry", retry, rpc_retry, GRPC_ONCE),
+	METHOD("Wait", wait, rpc_wait, 0),
+	METHOD("GetResult", get_result, rpc_get_result, 0),
+	METHOD("ListWorkers", list_workers, rpc_list_workers, 0),
+	METHOD("Logs", logs, rpc_logs, GRPC_STREAM),
+	METHOD("Watch", watch, rpc_watch, GRPC_STREAM),
+	{ NULL },
+};

@@ -1,0 +1,147 @@
+/* SPDX-License-Identifier: MIT */
+#include <stdlib.h>
+#include <string.h>
+#include <dtss/v1/scheduler.pb-c.h>
+#include "dtssd/events/id.h"
+#include "dtssd/rpc/relay.h"
+#include "dtssd/rpc/response.h"
+#include "dtssd/rpc/streams.h"
+
+/*
+ * Watch: translates the server-sent events of GET /api/v2/events. A call therefore shares the cache, the time budget and
+ * the access rules of the other event streams. The ID of a message is its cursor.
+ */
+#define UNAVAILABLE_HINT "; call Watch again with the last cursor"
+
+/* One server-sent message. A line that it lacks is "". */
+struct lines {
+	const char *event;
+	char *id;
+	const char *data;
+};
+
+static void watch_free(void *state)
+{
+	text_fini(state);
+	free(state);
+}
+
+/* Cuts the text into lines. Every line ends with a newline. */
+static struct lines lines_of(char *at, const char *end)
+{
+	struct lines lines = { "", "", "" };
+
+	while (at < end) {
+		char *newline = memchr(at, '\n', (size_t)(end - at));
+
+		*newline = '\0';
+		if (strncmp(at, "event: ", strlen("event: ")) == 0)
+			lines.event = at + strlen("event: ");
+		else if (strncmp(at, "id: ", strlen("id: ")) == 0)
+			lines.id = at + strlen("id: ");
+		else if (strncmp(at, "data: ", strlen("data: ")) == 0)
+			lines.data = at + strlen("data: ");
+		at = newline + 1;
+	}
+	return lines;
+}
+
+/* The message "end" has the same members as a gap. */
+static void watch_end(struct call *call, const char *reason)
+{
+	if (strcmp(reason, "revoked") == 0)
+		call_finish(call, GRPC_UNAUTHENTICATED, "the token is no longer valid");
+	else if (strcmp(reason, "shutdown") == 0)
+		call_finish(call, GRPC_UNAVAILABLE, "the scheduler is shutting down" UNAVAILABLE_HINT);
+	else if (strcmp(reason, "standby") == 0)
+		call_finish(call, GRPC_UNAVAILABLE, "the scheduler is no longer the leader" UNAVAILABLE_HINT);
+	else
+		call_finish(call, GRPC_UNAVAILABLE, "the scheduler cannot read the events" UNAVAILABLE_HINT);
+}
+
+static void watch_translate(struct call *call, const struct lines *lines)
+{
+	Dtss__V1__WatchResponse response = DTSS__V1__WATCH_RESPONSE__INIT;
+	const int is_event = !lines->event[0] && lines->data[0], is_end = strcmp(lines->event, "end") == 0;
+	void *content = NULL;
+
+	if (!lines->id[0]) /* This is advice for browsers, or a "ready" that a gap follows. */
+		return;
+	if (is_event || is_end || strcmp(lines->event, "reset") == 0) {
+		content = response_decode(is_event ? &dtss__v1__event__descriptor :
+						     &dtss__v1__watch_response__gap__descriptor,
+					  lines->data, strlen(lines->data));
+		if (!content) {
+			relay_no_memory(call);
+			return;
+		}
+	}
+	response.cursor = lines->id;
+	if (is_event) {
+		response.content_case = DTSS__V1__WATCH_RESPONSE__CONTENT_EVENT;
+		response.event = content;
+	} else if (content && !is_end) {
+		response.content_case = DTSS__V1__WATCH_RESPONSE__CONTENT_GAP;
+		response.gap = content;
+	}
+	call_send_message(call, &response.base);
+	if (is_end)
+		watch_end(call, ((const Dtss__V1__WatchResponse__Gap *)content)->reason);
+	response_free(content);
+}
+
+/* Translates the complete messages, and keeps the rest. */
+static void watch_take(struct call *call, struct text *pending)
+{
+	char *at = pending->bytes, *end = at + pending->len, *blank;
+
+	while ((blank = memmem(at, (size_t)(end - at), "\n\n", 2))) {
+		const struct lines lines = lines_of(at, blank + 1);
+
+		watch_translate(call, &lines);
+		at = blank + 2;
+	}
+	pending->len = (size_t)(end - at);
+	memmove(pending->bytes, at, pending->len);
+}
+
+static void watch_send(struct call *call)
+{
+	struct text *pending = call->state;
+	char data[STREAM_WRITE_BYTES];
+	const ssize_t len = call_read(call, data, sizeof data);
+
+	if (len < 0) {
+		watch_end(call, "error");
+		return;
+	}
+	text_add(pending, data, (size_t)len);
+	if (pending->failed) {
+		relay_no_memory(call);
+		return;
+	}
+	watch_take(call, pending);
+	call_when_ready(call, watch_send);
+}
+
+static void watch_replied(struct call *call, const struct forward_reply *reply)
+{
+	if (!relay_failed(call, reply))
+		watch_send(call);
+}
+
+void rpc_watch(struct call *call, const ProtobufCMessage *message)
+{
+	const Dtss__V1__WatchRequest *request = (const void *)message;
+	const int resumes = request->start_case == DTSS__V1__WATCH_REQUEST__START_CURSOR && request->cursor[0];
+	const char *const headers[] = { MHD_HTTP_HEADER_ACCEPT, "text/event-stream", "Last-Event-ID",
+					resumes ? request->cursor : NULL, NULL };
+	struct event_id id;
+
+	if (resumes && event_id_parse(request->cursor, &id) != 0)
+		relay_invalid(call, "cursor", "the cursor of a WatchResponse, such as 9f2c41d07ab3e655-3-1041");
+	else if (relay_state(call, sizeof(struct text), watch_free))
+		relay_query(call,
+			    (struct forward){ .handle = api_events, .headers = headers, .replied = watch_replied },
+			    "cursor");
+}
