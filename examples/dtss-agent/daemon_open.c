@@ -283,6 +283,7 @@ static int daemon_open_attempts(struct agent_daemon *d)
 		.client = &d->client,
 		.journal = &d->journal,
 		.capacity = &d->capacity,
+		.gpus = &s->machine.gpus,
 		.cgroups = &d->cgroups,
 		.accounts = &d->accounts,
 		.search = s->path,

@@ -46,6 +46,17 @@
 #define RETRY_MS_MAX 2000
 #define RETRY_AFTER_MS_MAX 5000 /* however much later a server wants to be asked: two such pauses leave a lease time */
 
+#define TOOL_OUTPUT_MAX 262144 /* per stream of nvidia-smi or a credential helper; a token has a few KiB */
+#define TOOL_POLL_MS 10
+#define GPUS_MAX 256         /* 16 GPUs with seven MIG instances each are 112 devices */
+#define GPU_ID_LEN_MAX 63    /* MIG-GPU-UUID/N/N has about 50 characters */
+#define GPUS_DETECT_MS 20000 /* nvidia-smi may need seconds for each GPU while the driver starts */
+
+#define DOCKER_CONFIG_MAX 1048576  /* hundreds of registries with long tokens */
+#define CREDENTIAL_HELPER_MS 60000 /* a helper may have to ask a cloud service for a token */
+#define PULL_PROGRESS_MS 2000      /* between two byte counts in a task's log; engines report many per second */
+#define PULL_PING_MS 10000         /* after a failed pull, for the engine to show that it still works */
+
 #define SECRET_LEN_MAX 65536     /* half of what Linux allows for one environment variable */
 #define SECRETS_BYTES_MAX 262144 /* of one task: exec takes 2 MiB, including the arguments and the other variables */
 #define CA_FILE_MAX 4194304      /* the bundle of all public authorities has about 200 KiB */

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+#include "common/log.h"
 #include "common/units.h"
 #include "dtss-agent/exec/cgroup.h"
 
@@ -135,6 +136,32 @@ void machine_look(struct machine *m)
 	machine_found(m, "cpu", machine_cpus() * MILLI, cgroup_limit("cpu", cpu_of_2, cpu_of_1));
 	machine_found(m, "memory", (long long)sysconf(_SC_PHYS_PAGES) * sysconf(_SC_PAGESIZE),
 		      cgroup_limit("memory", memory_of_2, memory_of_1));
+}
+
+const char *machine_find_gpus(struct machine *m)
+{
+	const struct dtss_resource *offered = machine_find(m, GPUS_RESOURCE);
+	const char *visible = getenv(GPUS_VARIABLE);
+
+	if (offered && offered->amount > GPUS_MAX) {
+		log_line(LOG_WARNING, "--resource gpu: tasks get no device IDs, because the amount is above %d",
+			 GPUS_MAX);
+	} else if (offered) {
+		gpus_init(&m->gpus, visible, visible ? UINT32_MAX : (uint32_t)offered->amount);
+		if (m->gpus.count < offered->amount)
+			return "--resource gpu: " GPUS_VARIABLE
+			       " lists fewer devices than this amount; lower the amount "
+			       "or unset the variable";
+		m->gpus.count = (uint32_t)offered->amount;
+	} else {
+		gpus_init(&m->gpus, visible, gpus_detect(GPUS_DETECT_MS));
+		if (m->count < DTSS_RESOURCES_MAX)
+			machine_found(m, GPUS_RESOURCE, m->gpus.count, -1);
+		else if (m->gpus.count > 0)
+			log_line(LOG_WARNING, "offering no GPUs, because a worker can have at most %d resources",
+				 DTSS_RESOURCES_MAX);
+	}
+	return NULL;
 }
 
 uint32_t machine_slots(void)

@@ -3,6 +3,7 @@
 #define AGENT_MACHINE_H
 
 #include <dtss.h>
+#include "dtss-agent/gpus.h"
 
 /*
  * What tasks can ask this machine for: "cpu", in thousandths of a processor, and "memory", in bytes, are found, as far as
@@ -11,12 +12,15 @@
 struct machine {
 	struct dtss_resource resources[DTSS_RESOURCES_MAX];
 	size_t count;
+	struct gpus gpus;
 };
 
 /* "NAME=AMOUNT", kept by reference with its '=' replaced. NULL: fine; else a sentence. */
 const char *machine_offer(struct machine *m, char *text);
 /* Adds what can be found, unless it was offered. */
 void machine_look(struct machine *m);
+/* Chooses the GPUs' IDs, and detects the resource "gpu" unless it was offered. Returns NULL or an error message. */
+const char *machine_find_gpus(struct machine *m);
 /* Returns the default number of slots: the CPUs that the affinity mask and CPU quotas allow, rounded up. */
 uint32_t machine_slots(void);
 /* How often the kernel has killed for want of memory, on the whole machine. 0: it does not say. */

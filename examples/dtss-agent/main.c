@@ -27,7 +27,7 @@ static const struct option_def defs[] = {
 	{ "queues", "QUEUE,QUEUE", "run only tasks from these queues (default: all; repeatable)" },
 	{ "slots", "NUMBER", "run up to NUMBER tasks at once (default: the number of usable CPUs)" },
 	{ "resource", "NAME=AMOUNT",
-	  "offer a resource, e.g. gpu=2; cpu and memory are detected automatically (repeatable)" },
+	  "offer a resource, e.g. licence=2; cpu, memory and gpu are detected automatically (repeatable)" },
 	{ "address", "HOST:PORT", "advertise this address to /api/v1 placement clients (default: none)" },
 	{ "work-dir", "DIR",
 	  "keep the journal and task directories in DIR (default: $XDG_STATE_HOME/dtss or "
@@ -396,6 +396,7 @@ static int complete(struct settings *s)
 static int serve(struct settings *s)
 {
 	struct agent_daemon daemon;
+	const char *refusal;
 	int rc;
 
 	log_open(PROGRAM, s->log_json ? LOG_JSON : LOG_TEXT, LOG_INFO);
@@ -405,6 +406,8 @@ static int serve(struct settings *s)
 	machine_look(&s->machine);
 	if (s->log_file && log_to(s->log_file) != 0)
 		return options_refuse(PROGRAM, "--log-file %s: %s", s->log_file, strerror(errno));
+	if ((refusal = machine_find_gpus(&s->machine)) != NULL)
+		return options_refuse(PROGRAM, "%s", refusal);
 	rc = agent_daemon_open(&daemon, s);
 	if (rc == 0)
 		rc = agent_daemon_run(&daemon);

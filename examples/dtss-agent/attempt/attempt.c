@@ -334,6 +334,7 @@ static void attempt_free(struct attempt *a, struct post_client *client)
 		close(a->exec_fd);
 	if (a->pidfd >= 0)
 		close(a->pidfd);
+	free(a->gpus.ids);
 	free(a->here);
 	free(a->cwd);
 	free(a->dir);

@@ -7,6 +7,7 @@
 #include "common/limits.h"
 #include "dtss-agent/capacity.h"
 #include "dtss-agent/exec/cgroup.h"
+#include "dtss-agent/gpus.h"
 #include "dtss-agent/attempt/heritage.h"
 #include "dtss-agent/attempt/input.h"
 #include "dtss-agent/exec/journal.h"
@@ -49,6 +50,7 @@ struct attempt {
 	struct result result;     /* what it leaves to those after it */
 	struct steps steps;       /* what earlier attempts have done */
 	struct secrets secrets;   /* the task's secrets and the attempt's token */
+	struct gpu_claim gpus;    /* held until the state is past ATTEMPT_CLEARING */
 	struct dtss_outcome outcome;
 	uint64_t oom_kills; /* of the whole machine, when it was started */
 	char detail[DTSS_DETAIL_LEN_MAX + 1];
@@ -73,6 +75,7 @@ struct attempts {
 	struct post_client *client;
 	struct journal *journal;
 	struct capacity *capacity;
+	const struct gpus *gpus;
 	const struct cgroup_home *cgroups;
 	const struct accounts *accounts;
 	int steps_fd;                      /* an epoll: some attempt has something to say of its steps */

@@ -70,6 +70,8 @@ int attempt_prepare(struct attempt *a, const struct attempts *all, const struct 
 	a->spawn.open_files = all->capacity->inherited.rlim_max ? &all->capacity->inherited : NULL;
 	if (!err)
 		err = spawn_prepare(&a->spawn, start, spec, all->search, a->detail);
+	if (!err)
+		err = gpu_claim_init(&a->gpus, all->gpus, spec, a->detail);
 	if (err)
 		a->outcome.cause = DTSS_CAUSE_START_FAILED;
 	else
@@ -247,6 +249,28 @@ static int attempt_due(const struct attempt *a)
 	return a->state == ATTEMPT_INTENDED && (a->stop || heritage_ready(&a->heritage));
 }
 
+/*
+ * Returns 0, EBUSY or ENOMEM. The scheduler counts the GPUs of a lost attempt as free at once, but its processes may
+ * still be using them.
+ */
+static int attempt_gpus(struct attempt *a, const struct attempts *all)
+{
+	struct gpu_set busy = { 0 };
+	int err;
+
+	if (a->gpus.wanted == 0)
+		return 0;
+	for (const struct attempt *other = all->first; other; other = other->next)
+		if (other->state <= ATTEMPT_CLEARING)
+			gpu_claim_mark(&other->gpus, &busy);
+	err = gpu_claim_take(&a->gpus, all->gpus, &busy);
+	if (err || a->gpus.for_container)
+		return err;
+	/* By default CUDA numbers the devices by speed, unlike nvidia-smi and the container engines. */
+	err = spawn_set_variable(&a->spawn, "CUDA_DEVICE_ORDER", "PCI_BUS_ID");
+	return err ? err : spawn_set_variable(&a->spawn, GPUS_VARIABLE, a->gpus.ids);
+}
+
 void attempts_spawn(struct attempts *all, struct dtss_time now)
 {
 	for (struct attempt *a = all->first; a; a = a->next) {
@@ -254,7 +278,11 @@ void attempts_spawn(struct attempts *all, struct dtss_time now)
 
 		if (!attempt_due(a))
 			continue;
-		err = a->stop ? ECANCELED : attempt_place(a, all);
+		err = a->stop ? ECANCELED : attempt_gpus(a, all);
+		if (err == EBUSY)
+			continue;
+		if (!err)
+			err = attempt_place(a, all);
 		if (!err)
 			err = attempt_fork(all, a);
 		if (err)

@@ -213,10 +213,10 @@ SLURM = {
     DIFFERENCES: ("""
         id=$(dtss submit --wait --timeout 90 --mem 100 --queue any ./job.sh)
         for m in timeout_ms resources.memory; do dtss show --json $id | member $m; done
-        status dtss run --no-env --gpus 1 printenv CUDA_VISIBLE_DEVICES
+        dtss run --no-env --gpus 1 printenv CUDA_VISIBLE_DEVICES
         state $(dtss submit --gpus 99 ./job.sh)
         first=$(dtss submit -- test -e fixed); id=$(dtss submit --after $first ./job.sh); status dtss wait $id
-        touch fixed; dtss retry $first >&2; status dtss wait $id""", "90000\n100\n1\nready\n1\n0\n"),
+        touch fixed; dtss retry $first >&2; status dtss wait $id""", "90000\n100\n0\nready\n1\n0\n"),
 }
 
 PARALLEL = {
@@ -275,7 +275,7 @@ def prepare(shell, name, text):
     script("backup", "echo saved $MODE")
     script("job.sh", "echo done")
     script("job", 'echo "$1"')
-    shell.expect('PATH="$PWD/bin:$PATH"; unset MODE; ' + UP)
+    shell.expect('PATH="$PWD/bin:$PATH"; unset MODE CUDA_VISIBLE_DEVICES; ' + UP)
     shell.expect("NODE=$(dtss workers | cut -f 1)")
     if name == "slurm":
         (command, _), = session(blocks(PAGE)[0])
@@ -299,4 +299,5 @@ def main(name):
             shell.expect(f"(set -e\n{check}\n)", out)
 
 
-main(sys.argv[1])
+if __name__ == "__main__":
+    main(sys.argv[1])
