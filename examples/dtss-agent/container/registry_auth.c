@@ -1,0 +1,331 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss-agent/container/registry_auth.h"
+
+#include <errno.h>
+#include <jansson.h>
+#include <pwd.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <unistd.h>
+#include "common/log.h"
+#include "common/saved.h"
+#include "dtss-agent/limits.h"
+
+#define HUB_SERVER "https://index.docker.io/v1/"
+#define HEADER_NAME "X-Registry-Auth: "
+#define BASE62 "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789"
+#define BLANKS " \t\r\n"
+/* These two strings are part of the protocol of credential helpers. */
+#define HELPER_NOT_FOUND "credentials not found in native keychain"
+#define HELPER_TOKEN_USER "<token>"
+
+__attribute__((format(printf, 2, 3))) static void auth_fail(struct registry_auth *auth, const char *format, ...)
+{
+	va_list args;
+
+	va_start(args, format);
+	vsnprintf(auth->error, sizeof auth->error, format, args);
+	va_end(args);
+	auth->state = REGISTRY_AUTH_FAILED;
+}
+
+static void auth_erase(char *text)
+{
+	if (text)
+		explicit_bzero(text, strlen(text));
+	free(text);
+}
+
+/* Returns NULL if the member is missing, empty or not a string. */
+static const char *auth_text(const json_t *object, const char *name)
+{
+	const json_t *value = json_object_get(object, name);
+
+	return json_string_length(value) > 0 ? json_string_value(value) : NULL;
+}
+
+/* ---- names of registries ---- */
+
+/* Reduces "https://HOST/PATH" to HOST, and all names of Docker Hub to one. */
+static void auth_host(const char *server, char host[DTSS_IMAGE_LEN_MAX + 1])
+{
+	const char *scheme_end = strstr(server, "://");
+
+	server = scheme_end ? scheme_end + 3 : server;
+	snprintf(host, DTSS_IMAGE_LEN_MAX + 1, "%.*s", (int)strcspn(server, "/"), server);
+	if (strcasecmp(host, "index.docker.io") == 0 || strcasecmp(host, "registry-1.docker.io") == 0)
+		strcpy(host, "docker.io");
+}
+
+/* The first component of a name is a registry only if it cannot be a user of Docker Hub. */
+static void auth_server_of(const char *image, char server[DTSS_IMAGE_LEN_MAX + 1])
+{
+	auth_host(image, server);
+	if (!strchr(image, '/') || strcasecmp(server, "docker.io") == 0 ||
+	    (!strpbrk(server, ".:ABCDEFGHIJKLMNOPQRSTUVWXYZ") && strcmp(server, "localhost") != 0))
+		strcpy(server, HUB_SERVER);
+}
+
+/* Returns the member for a server, or NULL. A key that is spelled exactly like the server wins. */
+static json_t *auth_entry(json_t *entries, const char *server)
+{
+	char wanted[DTSS_IMAGE_LEN_MAX + 1], host[DTSS_IMAGE_LEN_MAX + 1];
+	json_t *entry = json_object_get(entries, server);
+	const char *key;
+
+	if (entry)
+		return entry;
+	auth_host(server, wanted);
+	json_object_foreach (entries, key, entry) {
+		auth_host(key, host);
+		if (strcasecmp(host, wanted) == 0)
+			return entry;
+	}
+	return NULL;
+}
+
+/* ---- the header ---- */
+
+/* Writes padded base64url, the only form that both engines accept. */
+static void auth_encode(const unsigned char *in, size_t len, char *out)
+{
+	static const char digits[] = BASE62 "-_=";
+
+	for (size_t i = 0; i < len; i += 3) {
+		uint32_t group = (uint32_t)in[i] << 16 | (i + 1 < len ? in[i + 1] << 8 : 0) |
+				 (i + 2 < len ? in[i + 2] : 0);
+
+		for (size_t k = 0; k < 4; k++)
+			*out++ = digits[i + k <= len ? group >> (18 - 6 * k) & 63 : 64];
+	}
+	*out = '\0';
+}
+
+/* Decodes base64 in place. Returns 0, or -1 if the text is not base64 or contains a NUL. */
+static int auth_decode(char *text)
+{
+	static const char digits[] = BASE62 "+/";
+	const char *in = text;
+	uint32_t group = 0;
+	int bits = 0;
+
+	for (; *in && *in != '='; in++) {
+		const char *digit = strchr(digits, *in);
+
+		if (strchr(BLANKS, *in)) /* The base64 command wraps its output. */
+			continue;
+		if (!digit)
+			return -1;
+		group = group << 6 | (uint32_t)(digit - digits);
+		bits += 6;
+		if (bits < 8)
+			continue;
+		bits -= 8;
+		if ((*text++ = (char)(group >> bits & 0xff)) == '\0')
+			return -1;
+	}
+	if (in[strspn(in, "=" BLANKS)] != '\0')
+		return -1;
+	memset(text, 0, strlen(text));
+	return 0;
+}
+
+/* Each value may be NULL. */
+static void auth_finish(struct registry_auth *auth, const char *user, const char *password, const char *identity_token,
+			const char *registry_token)
+{
+	json_t *object;
+	char *text;
+
+	auth->state = REGISTRY_AUTH_DONE;
+	if (!password && !identity_token && !registry_token)
+		return;
+	object = json_pack("{s:s*,s:s*,s:s*,s:s*,s:s}", "username", user, "password", password, "identitytoken",
+			   identity_token, "registrytoken", registry_token, "serveraddress", auth->server);
+	text = object ? json_dumps(object, JSON_COMPACT) : NULL;
+	auth->header = text ? malloc(sizeof HEADER_NAME + (strlen(text) + 2) / 3 * 4) : NULL;
+	if (auth->header)
+		auth_encode((const unsigned char *)text, strlen(text), stpcpy(auth->header, HEADER_NAME));
+	else
+		auth_fail(auth, "out of memory");
+	auth_erase(text);
+	json_decref(object);
+}
+
+/* ---- the configuration ---- */
+
+static int auth_is_utf8(const char *text)
+{
+	json_t *string = json_string(text);
+
+	json_decref(string);
+	return string != NULL;
+}
+
+static void auth_from_entry(struct registry_auth *auth, const json_t *entry, const char *path)
+{
+	const char *user = auth_text(entry, "username"), *password = auth_text(entry, "password");
+	const char *encoded = auth_text(entry, "auth");
+	char *pair = encoded ? strdup(encoded) : NULL, *colon = NULL;
+
+	if (pair && auth_decode(pair) == 0 && auth_is_utf8(pair) && (colon = strchr(pair, ':')) != NULL) {
+		*colon = '\0';
+		user = pair;
+		password = colon + 1;
+	}
+	if (encoded && !pair)
+		auth_fail(auth, "out of memory");
+	else if ((encoded && !colon) || (entry && !json_is_object(entry)))
+		auth_fail(auth,
+			  "%s: the entry for %s must have \"auth\": USER:PASSWORD in base64; run docker login again",
+			  path, auth->server);
+	else
+		auth_finish(auth, user, password, auth_text(entry, "identitytoken"), auth_text(entry, "registrytoken"));
+	if (colon)
+		*colon = ':';
+	auth_erase(pair);
+}
+
+static void auth_from_helper(struct registry_auth *auth, const char *name, const char *path, uint64_t timeout_ms)
+{
+	const char *const argv[] = { auth->helper, "get", NULL };
+	int err;
+
+	if (name[strspn(name, BASE62 "._-")] != '\0' ||
+	    snprintf(auth->helper, sizeof auth->helper, "docker-credential-%s", name) >= (int)sizeof auth->helper) {
+		auth_fail(auth, "%s: the name of a credential helper must be a word, such as \"pass\"", path);
+		return;
+	}
+	err = tool_start(&auth->tool, argv, auth->server, timeout_ms);
+	if (err == ENOENT)
+		auth_fail(auth, "%s is not in the agent's PATH; install it or remove it from %s", auth->helper, path);
+	else if (err)
+		auth_fail(auth, "cannot run %s: %s", auth->helper, strerror(err));
+}
+
+/* Docker's own parser treats null like a missing member. */
+static int auth_has_type(const json_t *value, json_type type)
+{
+	return !value || json_is_null(value) || json_typeof(value) == type;
+}
+
+static void auth_from_config(struct registry_auth *auth, json_t *config, const char *path, uint64_t timeout_ms)
+{
+	json_t *auths = json_object_get(config, "auths"), *helpers = json_object_get(config, "credHelpers");
+	const json_t *helper = auth_entry(helpers, auth->server);
+
+	if (!helper)
+		helper = json_object_get(config, "credsStore");
+	if (!json_is_object(config) || !auth_has_type(auths, JSON_OBJECT) || !auth_has_type(helpers, JSON_OBJECT) ||
+	    !auth_has_type(helper, JSON_STRING))
+		auth_fail(auth,
+			  "%s: expected an object in which auths and credHelpers are objects and helpers are strings",
+			  path);
+	else if (json_string_length(helper) > 0)
+		auth_from_helper(auth, json_string_value(helper), path, timeout_ms);
+	else
+		auth_from_entry(auth, auth_entry(auths, auth->server), path);
+}
+
+/* Returns 0 if there is no configuration. */
+static int auth_config_path(char path[PATH_LEN_MAX])
+{
+	const char *dir = getenv("DOCKER_CONFIG"), *home = getenv("HOME");
+	const struct passwd *user;
+
+	if (dir && dir[0])
+		snprintf(path, PATH_LEN_MAX, "%s/config.json", dir);
+	else if (home && home[0])
+		snprintf(path, PATH_LEN_MAX, "%s/.docker/config.json", home);
+	else if ((user = getpwuid(geteuid())) != NULL)
+		snprintf(path, PATH_LEN_MAX, "%s/.docker/config.json", user->pw_dir);
+	else
+		return 0;
+	return access(path, F_OK) == 0 || (errno != ENOENT && errno != ENOTDIR);
+}
+
+void registry_auth_begin(struct registry_auth *auth, const char *image, uint64_t helper_timeout_ms)
+{
+	struct problem problem = { 0 };
+	char path[PATH_LEN_MAX], *text = NULL;
+	json_t *config = NULL;
+	json_error_t error;
+	size_t len;
+
+	*auth = (struct registry_auth){ .state = REGISTRY_AUTH_BUSY };
+	auth_server_of(image, auth->server);
+	if (auth_config_path(path) && saved_read(path, DOCKER_CONFIG_MAX, &text, &len, &problem) != 0)
+		auth_fail(auth, "%s", problem.sentence);
+	else if (!text || text[strspn(text, BLANKS)] == '\0')
+		auth->state = REGISTRY_AUTH_DONE;
+	else if (!(config = json_loads(text, 0, &error))) /* Jansson's message would quote the file. */
+		auth_fail(auth, "%s:%d: the Docker configuration is not valid JSON", path, error.line);
+	else
+		auth_from_config(auth, config, path, helper_timeout_ms);
+	json_decref(config);
+	auth_erase(text);
+}
+
+/* ---- the helper's response ---- */
+
+/* Its message goes only to the agent's log, because the task's submitter may not be entitled to see it. */
+static void auth_helper_failed(struct registry_auth *auth)
+{
+	const char *out = auth->tool.out + strspn(auth->tool.out, BLANKS);
+	const char *message = out[0] && !strchr(out, '{') ? out : auth->tool.err + strspn(auth->tool.err, BLANKS);
+
+	if (!message[0])
+		message = "expected a JSON object with Username and Secret";
+	log_line(LOG_WARNING, "%s failed for %s: %.*s", auth->helper, auth->server, (int)strcspn(message, "\r\n"),
+		 message);
+	auth_fail(auth, "%s failed; see the agent's log", auth->helper);
+}
+
+static void auth_helper_exited(struct registry_auth *auth)
+{
+	json_t *response = json_loads(auth->tool.out, 0, NULL);
+	const char *user = auth_text(response, "Username"), *secret = auth_text(response, "Secret");
+
+	if (user && strcmp(user, HELPER_TOKEN_USER) == 0 && secret)
+		auth_finish(auth, NULL, NULL, secret, NULL);
+	else if (json_is_string(json_object_get(response, "Secret")))
+		auth_finish(auth, user, secret, NULL, NULL);
+	else if (strstr(auth->tool.out, HELPER_NOT_FOUND))
+		auth->state = REGISTRY_AUTH_DONE;
+	else
+		auth_helper_failed(auth);
+	json_decref(response);
+}
+
+void registry_auth_step(struct registry_auth *auth)
+{
+	if (auth->state != REGISTRY_AUTH_BUSY)
+		return;
+	switch (tool_poll(&auth->tool, 0)) {
+	case TOOL_RUNNING:
+		return;
+	case TOOL_EXITED:
+		auth_helper_exited(auth);
+		break;
+	case TOOL_TIMED_OUT:
+		auth_fail(auth, "%s did not finish in time; it may be waiting for a passphrase", auth->helper);
+		break;
+	case TOOL_TOO_MUCH_OUTPUT:
+		auth_fail(auth, "%s printed more than %d bytes", auth->helper, TOOL_OUTPUT_MAX);
+		break;
+	case TOOL_NO_MEMORY:
+		auth_fail(auth, "out of memory");
+		break;
+	}
+	tool_fini(&auth->tool);
+}
+
+void registry_auth_fini(struct registry_auth *auth)
+{
+	tool_fini(&auth->tool);
+	auth_erase(auth->header);
+	auth->header = NULL;
+}
