@@ -1,18 +1,8 @@
 # SPDX-License-Identifier: MIT
 """Fixtures of the container tests. Run them with "make check-containers"."""
-import tempfile
-from pathlib import Path
-
 import pytest
 
-from engine import ContainerCluster, Engine
-
-
-def new_directory():
-    """Unlike pytest's tmp_path, the path is short enough for a socket, and other users can reach it."""
-    path = Path(tempfile.mkdtemp())
-    path.chmod(0o755)
-    return path
+from engine import ContainerCluster, Engine, new_directory
 
 
 @pytest.fixture(scope="session")
@@ -31,7 +21,7 @@ def engine(shared_engine):
 
 
 @pytest.fixture
-def new_cluster(engine):
+def new_cluster(engine, request):
     """A function that starts a scheduler without agents. It takes the arguments of Cluster.start()."""
     clusters = []
 
@@ -44,7 +34,7 @@ def new_cluster(engine):
     for started in clusters:
         started.close()
         for log in sorted(started.dir.glob("*.log")):
-            print(f"{log.name}:\n{log.read_text()[-4000:]}")  # pytest shows this only if the test has failed.
+            request.node.add_report_section("teardown", log.name, log.read_text()[-4000:])  # shown after a failure
 
 
 @pytest.fixture

@@ -6,6 +6,7 @@ import os
 import signal
 import socket
 import subprocess
+import tempfile
 import urllib.parse
 from pathlib import Path
 
@@ -13,6 +14,13 @@ from cluster import BUILD, DEADLINE_S, Cluster, stop, wait_for
 
 IMAGE = "localhost/busybox:test"
 SCRIPT = ["bash", Path(__file__).with_name("engine.sh")]
+
+
+def new_directory():
+    """Unlike pytest's tmp_path, the path is short enough for a socket, and other users can reach it."""
+    path = Path(tempfile.mkdtemp())
+    path.chmod(0o755)
+    return path
 
 
 class Engine:
