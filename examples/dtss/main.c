@@ -6,13 +6,13 @@
 #include <string.h>
 #include <unistd.h>
 #include <dtss.h>
+#include "common/json/json_container.h"
 #include "common/log.h"
 #include "dtss/client/address.h"
 #include "dtss/cluster/setup.h"
 #include "dtss/help.h"
 #include "dtss/tasks/filter.h"
 #include "dtss/tasks/indices.h"
-#include "dtss/tasks/view.h"
 #include "dtss/repeated.h"
 #include "dtss/schedule/schedules.h"
 #include "dtss/workflow/group.h"
@@ -66,7 +66,8 @@ static int parse_command(struct cli *cli, int argc, char **argv)
 	rc = parse_operands(cli, &o, argc, argv);
 	if (rc != 0)
 		return rc;
-	if (cli->operand_count < command->operands_min && !(command->run == command_run && task_has_image(cli->task)))
+	if (cli->operand_count < command->operands_min &&
+	    !(command->run == command_run && json_task_has_image(cli->task)))
 		return -1 - options_refuse(program, "missing argument: expected %s", command->operands);
 	if (cli->operand_count > command->operands_max)
 		return -1 - options_refuse(program, "unexpected argument %s", cli->operands[command->operands_max]);

@@ -65,6 +65,11 @@ int json_volume_take(struct problem *p, json_t *task, const struct json_field *f
 	return rc;
 }
 
+int json_task_has_image(const json_t *task)
+{
+	return json_is_string(json_object_get(task, "image"));
+}
+
 int json_task_is_command(const json_t *task)
 {
 	return json_object_get(task, "argv") || json_object_get(task, "image");

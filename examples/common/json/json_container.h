@@ -11,6 +11,8 @@ extern const struct json_words json_pulls, json_networks;
 /* These read --image and --volume. A volume's source that starts with a dot is relative to the current directory. */
 int json_image_take(struct problem *p, json_t *task, const struct json_field *field, const char *text);
 int json_volume_take(struct problem *p, json_t *task, const struct json_field *field, const char *text);
+/* Returns 1 if the task runs in a container. */
+int json_task_has_image(const json_t *task);
 /* Returns 1 if the task is for an agent: it has argv or an image. */
 int json_task_is_command(const json_t *task);
 /* Removes pull, network and volumes, which apply only with an image. */

@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include "common/caller_env.h"
+#include "common/json/json_container.h"
 #include "common/place.h"
 #include "common/token_secret.h"
 #include "dtss/client/again.h"
@@ -68,11 +69,11 @@ int caller_place(struct cli *cli)
 		return json_object_del(cli->task, "cwd"); /* a fresh one, whoever has ours */
 	if (cwd && cwd[0] == '/')
 		return 0;
-	if (cwd && task_has_image(cli->task)) {
+	if (cwd && json_task_has_image(cli->task)) {
 		say("--cwd: expected an absolute path inside the container, not \"%.64s\"", cwd);
 		return -1;
 	}
-	if (task_has_image(cli->task))
+	if (json_task_has_image(cli->task))
 		return 0; /* A container has neither our directory nor our environment. */
 	here = get_current_dir_name();
 	rc = cwd ? caller_absolute(cli, cwd, here) : caller_here(cli, here);
@@ -118,7 +119,7 @@ int caller_env(struct cli *cli)
 	uint64_t number;
 	int rc;
 
-	if (cli->no_env || task_has_image(cli->task))
+	if (cli->no_env || json_task_has_image(cli->task))
 		return 0;
 	if (caller_owner(cli, owner) != 0)
 		return -1;

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "common/json/json_container.h"
 #include "dtss/run/caller.h"
 #include "dtss/run/jobs.h"
 #include "dtss/tasks/view.h"
@@ -195,7 +196,7 @@ static int show_command(struct cli *cli)
 
 int submit_has_command(const struct cli *cli)
 {
-	return cli->operand_count > 0 || (task_has_image(cli->task) && !cli->file && !cli->lines);
+	return cli->operand_count > 0 || (json_task_has_image(cli->task) && !cli->file && !cli->lines);
 }
 
 int submit_check_set(const struct cli *cli)

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "common/json/json.h"
+#include "common/json/json_container.h"
 #include "dtss/client/again.h"
 #include "dtss/tasks/view.h"
 
@@ -31,7 +32,7 @@ static json_t *container_needs(const json_t *task)
 {
 	const int has_volumes = json_array_size(json_object_get(task, "volumes")) > 0;
 
-	if (!task_has_image(task))
+	if (!json_task_has_image(task))
 		return NULL;
 	return json_pack("[s*, s*, s]", has_volumes ? "volumes" : NULL,
 			 strcmp(task_text(task, "network"), "host") == 0 ? "host_network" : NULL, "run");

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+#include "common/json/json_container.h"
 #include "common/json/json_schedule.h"
 #include "common/place.h"
 #include "common/zoneinfo.h"
@@ -149,7 +150,7 @@ int schedule_take_name(struct cli *cli, char **words, int count)
 	if (json_object_get(cli->task, "name") || (count > 1 && words[1][0] != '-'))
 		return 0;
 	if (cli->file || (!has_trigger(cli) && (dashes < count || mentions_file(words, count) ||
-						task_has_image(cli->task) || mentions_image(words, count))))
+						json_task_has_image(cli->task) || mentions_image(words, count))))
 		return json_object_set_new(cli->task, "name", json_string(words[0])) == 0;
 	if ((dashes == 1 && count > 1) || (count == 3 && mentions_file(words, count) && ends_with_yaml(words[2])))
 		say("treating \"%.64s\" as the command; "
@@ -187,7 +188,7 @@ static int take_name(struct cli *cli)
 	const char *own = slash && slash[1] ? slash + 1 : program;
 	int rc = given || own ? json_object_set_new(cli->schedule, "name", json_string(given ? given : own)) : 0;
 
-	if (!given && !own && task_has_image(cli->task))
+	if (!given && !own && json_task_has_image(cli->task))
 		rc = json_object_set_new(cli->schedule, "name", name_of_image(task_text(cli->task, "image")));
 	json_object_del(cli->task, "name");
 	if (rc != 0)
@@ -384,7 +385,7 @@ int command_schedule_add(struct cli *cli)
 	struct call call = { 0 };
 	int rc;
 
-	if (cli->operand_count == 0 && !cli->file && !task_has_image(cli->task))
+	if (cli->operand_count == 0 && !cli->file && !json_task_has_image(cli->task))
 		return options_refuse("dtss schedule add", "missing argument: expected %s or --file FILE",
 				      cli->command->operands);
 	if (!has_trigger(cli))

@@ -100,11 +100,11 @@ static int follows_on(const struct cli *cli, const json_t *definition)
  * printing an error. */
 static int merge_image(struct cli *cli, json_t *task)
 {
-	if (task_has_image(cli->task)) {
+	if (json_task_has_image(cli->task)) {
 		forget_directory(task);
 		return 0;
 	}
-	if (task_has_image(task))
+	if (json_task_has_image(task))
 		return json_object_set(cli->task, "image", json_object_get(task, "image"));
 	if (json_object_get(cli->unset, "image") && !json_object_get(task, "argv") && cli->operand_count == 1) {
 		say("--image '': without an image, the schedule needs a command; add -- COMMAND");

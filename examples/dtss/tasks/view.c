@@ -8,6 +8,7 @@
 #include <sys/random.h>
 #include <time.h>
 #include <dtss.h>
+#include "common/json/json_container.h"
 #include "common/rfc3339.h"
 #include "common/utf8.h"
 #include "common/words.h"
@@ -25,11 +26,6 @@ json_int_t task_number(const json_t *object, const char *name)
 	const json_t *number = json_object_get(object, name);
 
 	return json_is_integer(number) ? json_integer_value(number) : -1;
-}
-
-int task_has_image(const json_t *task)
-{
-	return json_is_string(json_object_get(task, "image"));
 }
 
 int task_is_final(const json_t *task)
@@ -204,7 +200,7 @@ void task_command(const json_t *task, char *buf, size_t cap)
 		fputs(i ? " " : "", out);
 		quote(out, json_string_value(word) ? json_string_value(word) : "");
 	}
-	if (i == 0 && task_has_image(task))
+	if (i == 0 && json_task_has_image(task))
 		fprintf(out, "(image %s)", task_text(task, "image"));
 	(void)fclose(out); /* what does not fit is cut */
 	buf[cap - 1] = '\0';

@@ -44,7 +44,5 @@ char *task_plain(struct cli *cli, const struct call *call);
 /* Returns 1 if the worker's list of texts with the name member, such as "tags", contains text. */
 int worker_lists(const json_t *worker, const char *member, const char *text);
 int worker_serves(const json_t *worker, const char *queue); /* "" is the queue "default". */
-/* Returns 1 if the task runs in a container. */
-int task_has_image(const json_t *task);
 
 #endif

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "common/group_outcome.h"
-#include "dtss/tasks/view.h"
+#include "common/json/json_container.h"
 
 /* Combines the keys of a mapping into settings, and the settings of the file and of a task into a task. */
 
@@ -199,7 +199,7 @@ static int check_command(const struct workflow *w, const struct node *definition
 	const char *script = json_string_value(json_object_get(own, SETTING_SCRIPT));
 
 	/* An inherited image does not count, because its command would silently run in place of a forgotten "run:". */
-	if (!script && !json_object_get(own, "argv") && !task_has_image(own))
+	if (!script && !json_object_get(own, "argv") && !json_task_has_image(own))
 		return workflow_wrong(w, definition, "the task has no command; add \"run:\"");
 	if (json_object_get(own, SETTING_SHELL) && !script && !json_object_get(own, "argv"))
 		return workflow_wrong(
@@ -220,7 +220,7 @@ static void choose_container_or_host(const struct workflow *w, const json_t *own
 	const char *name;
 	json_t *value;
 
-	if (task_has_image(task)) {
+	if (json_task_has_image(task)) {
 		json_object_foreach (w->caller, name, value)
 			if (strncmp(name, "here", strlen("here")) == 0 && json_object_get(task, name) == value)
 				(void)json_object_del(task, name);
@@ -235,7 +235,7 @@ static void choose_container_or_host(const struct workflow *w, const json_t *own
 int task_settings_check_used(const struct workflow *w, const json_t *defaults)
 {
 	for (size_t i = 0; i < json_array_size(w->tasks); i++)
-		if (task_has_image(json_array_get(w->tasks, i)))
+		if (json_task_has_image(json_array_get(w->tasks, i)))
 			return 0;
 	for (size_t i = 0; i < sizeof container_options / sizeof container_options[0]; i++) {
 		const struct node *at = tree_get(w->tree.top, container_options[i]);
