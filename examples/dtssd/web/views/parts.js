@@ -265,7 +265,7 @@ export function workflowTimes(page, redraw) {
     /** @param {string} group */
     scheduled(group) {
       const found = times.get(group);
-      return found && found.slot && h("span.hint", null, " scheduled for ", dated(found.slot));
+      return found && found.slot && h("span.hint", null, h("span.wide", null, " scheduled for"), " ", dated(found.slot));
     },
   };
 }

@@ -5,7 +5,7 @@ import { copyable } from "../core/dialog.js";
 import { h } from "../core/dom.js";
 import { at, bytes, duration, elapsed, millis, number, plural } from "../core/format.js";
 import { icon } from "../core/icons.js";
-import { href, shellQuote, taskLink } from "../core/links.js";
+import { commandText, href, taskLink } from "../core/links.js";
 import { FAILURES, TONES, capitalize, outcome, stateBadge } from "../core/states.js";
 import { card, facts } from "../core/widgets.js";
 import { hasFailed, originOf, splitDetail } from "./task_model.js";
@@ -192,7 +192,7 @@ export function commandCard({ id, argv = [], image, payload }) {
     h(
       "div.stack.tight",
       null,
-      argv.length > 0 ? copyable(shellQuote(argv)) : h("p.muted", null, absent),
+      argv.length > 0 ? copyable(commandText({ argv })) : h("p.muted", null, absent),
       payload && [h("p.hint", { key: "payload" }, "Payload (the first 4 KiB):"), h("pre.plain", null, payload)],
       h(
         "p.hint",
