@@ -72,7 +72,7 @@ static struct proto_span find_file(const char *symbol, struct proto_span name)
 
 static struct proto_span find_symbol(const char *symbol)
 {
-	return find_file(symbol, (struct proto_span){ NULL, 0 });
+	return find_file(symbol, (struct proto_span){ (const uint8_t *)"", 0 });
 }
 
 /* Adds the file and everything that it imports. */
