@@ -239,7 +239,7 @@ static const struct {
 	{ { "after", "EVENT", "print all events after event number EVENT, instead of the last ones" }, "events" },
 	{ { "json", NULL, "print each event as one line of JSON" }, "events" },
 	{ { "interval", "DURATION", "measure the rates and update the screen every DURATION (default: 2s)" }, "top" },
-	{ { "retried", NULL, "make --state also select tasks that already have a retry" }, "ls rm" },
+	{ { "retried", NULL, "include tasks that 'dtss retry' has replaced; --state leaves them out by default" }, "ls rm" },
 	{ { "indices", NULL, "also list each index of an array as a separate task" }, "ls" },
 	{ { "all", NULL, "select all tasks that the command applies to" }, FILTER_VERBS },
 	{ { "dry-run", NULL, "report what would be affected, but change nothing" }, FILTER_VERBS },

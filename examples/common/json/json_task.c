@@ -349,7 +349,7 @@ static const struct json_field task_fields[] = {
 	      "Run only if the group has failed; after_group must name the "
 	      "task's own group",
 	      OPTION("on-failure", NULL,
-		     "make this task the failure handler of group G: it runs after G's other tasks, and only if one of them failed, expired or was quarantined (dtss(1) has one more case). Requires --group G --after-group G")),
+		     "run this task only if its group has failed; use it with --group and --after-group")),
 	PLAIN(notify_run, kind_text, 0, 0, "0.2",
 	      "Shell command that runs with /bin/sh as a separate task when this task finishes",
 	      OPTION("notify-run", "COMMAND", "run COMMAND when the task finishes; DTSS_ENDED_* holds the outcome")),
