@@ -86,6 +86,7 @@ serve:2)
 	mkdir -p "$2"
 	dir=$(realpath "$2")
 	rm -f "$dir/api.sock"
+	cd "$dir" # conmon writes a file named oom into its working directory.
 	"serve_$ENGINE"
 	;;
 rootfs:1) rootfs ;;
