@@ -22,8 +22,8 @@ int grpc_story_available(void)
 	available = 0;
 #endif
 	if (!available)
-		printf("skipped: the tests of gRPC need a build with it, python3-grpcio, python3-protobuf and "
-		       "python3-hpack; run make deps\n");
+		printf("skipped: the tests of gRPC need a build with it, python3-grpcio, python3-grpc-tools, "
+		       "python3-protobuf and python3-hpack; run make deps\n");
 	return available;
 }
 

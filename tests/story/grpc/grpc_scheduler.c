@@ -1,0 +1,58 @@
+/* SPDX-License-Identifier: MIT */
+/* The methods of dtss.v1.Scheduler. The scenarios are in scheduler.py. */
+#include <stdlib.h>
+#include "support/grpc_story.h"
+#include "support/outside.h"
+#include "support/postgres.h"
+
+Suite *suite_story_grpc_scheduler(void);
+
+static const char *const scenarios[] = {
+	"the_messages_have_every_member_of_the_http_api",
+	"the_python_example_of_the_manual_works",
+	"a_specification_means_the_same_as_over_http",
+	"a_batch_is_stored_whole_or_not_at_all",
+	"idempotency_keys_survive_a_restart",
+	"errors_name_the_field",
+	"tasks_are_awaited_cancelled_and_retried",
+	"results_are_bytes",
+	"tasks_are_filtered_and_paged",
+	"a_page_of_large_tasks_fits_the_limit_of_clients",
+	"workers_are_paged",
+	"logs_are_live_separate_and_exact",
+	"watch_filters_and_resumes",
+	"watch_reports_a_gap",
+};
+
+START_TEST(the_scenario_passes)
+{
+	grpc_story_run("scheduler.py", scenarios[_i]);
+}
+END_TEST
+
+START_TEST(the_methods_work_on_postgresql)
+{
+	struct postgres pg;
+
+	postgres_database(&pg);
+	ck_assert_int_eq(setenv("URL", pg.url, 1), 0);
+	grpc_story_run("scheduler.py", "the_methods_work_on_postgresql");
+}
+END_TEST
+
+Suite *suite_story_grpc_scheduler(void)
+{
+	Suite *s = suite_create("story/grpc_scheduler");
+	TCase *tc;
+
+	if (!grpc_story_available())
+		return s;
+	tc = tcase_create("grpc_scheduler");
+	tcase_set_timeout(tc, 180);
+	tcase_add_checked_fixture(tc, outside_enter, outside_leave);
+	tcase_add_loop_test(tc, the_scenario_passes, 0, sizeof scenarios / sizeof scenarios[0]);
+	if (postgres_available())
+		tcase_add_test(tc, the_methods_work_on_postgresql);
+	suite_add_tcase(s, tc);
+	return s;
+}
