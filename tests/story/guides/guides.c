@@ -52,6 +52,12 @@ START_TEST(the_gnu_parallel_equivalents_work)
 }
 END_TEST
 
+START_TEST(the_titan_equivalents_work)
+{
+	run_script("migrating.py", "titan");
+}
+END_TEST
+
 Suite *suite_story_guides(void)
 {
 	Suite *s = suite_create("story/guides");
@@ -65,6 +71,7 @@ Suite *suite_story_guides(void)
 	tcase_add_test(t, the_celery_equivalents_work);
 	tcase_add_test(t, the_slurm_equivalents_work);
 	tcase_add_test(t, the_gnu_parallel_equivalents_work);
+	tcase_add_test(t, the_titan_equivalents_work);
 	suite_add_tcase(s, t);
 	return s;
 }

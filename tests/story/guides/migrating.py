@@ -244,8 +244,19 @@ PARALLEL = {
         id=$(dtss submit --group g --hold true); dtss cancel --group g >&2; state $id""", "1\n1\ncancelled\n"),
 }
 
+# The differences are tested through gRPC, in tests/story/grpc/titan.py.
+TITAN = {
+    "SubmitJob": ("id=$(CELL); dtss wait $id; dtss logs $id", "hello\n"),
+    "GetJobStatus": ("ID=1; CELL | grep -c '^state.*succeeded'", "1\n"),
+    "Its output": ("ID=1; CELL", "hello\n"),
+    "ListJobs": ("CELL | cut -f 1,2", "1\tsucceeded\n"),
+    "env": ("dtss run CELL printenv MODE", "full\n"),
+    "cpu_millicores: 500": option("resources.cpu", 500),
+    "memory_mb: 256": option("resources.memory", 256 << 20),
+}
+
 SECTIONS = {"cron": ("CRON", CRON), "celery": ("CELERY", CELERY), "slurm": ("SLURM", SLURM),
-            "parallel": ("GNU PARALLEL", PARALLEL)}
+            "parallel": ("GNU PARALLEL", PARALLEL), "titan": ("TITAN", TITAN)}
 
 
 def cell_text(cell):
