@@ -6,7 +6,6 @@
 #define COMMAND_OPTIONS_MAX 64
 #define COMMANDS_MAX 64
 #define CALL_CONNECT_MS 5000 /* a host that is switched off says nothing at all */
-#define STEP_NAME_MAX 240    /* with its number it stays below 255 */
 #define CALL_HANDSHAKES_MAX 8
 #define CALL_TIMEOUT_MS 30000      /* of one question; a body of 8 MiB takes its time */
 #define CALL_REPLY_MAX 536870912   /* a page of 1,000 tasks at their largest is half of it */

@@ -138,7 +138,6 @@ int command_show(struct cli *cli);
 int command_logs(struct cli *cli);
 int command_result(struct cli *cli);
 int command_step(struct cli *cli);
-int step_signal(const char *name); /* dtss signal in a rehearsal, which must not reach the real scheduler */
 int command_wait(struct cli *cli);
 int command_why(struct cli *cli);
 int command_task_verb(struct cli *cli);   /* cancel, retry, hold, release */

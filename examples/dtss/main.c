@@ -8,6 +8,7 @@
 #include <dtss.h>
 #include "common/json/json_container.h"
 #include "common/log.h"
+#include "common/step.h"
 #include "dtss/client/address.h"
 #include "dtss/cluster/setup.h"
 #include "dtss/help.h"

@@ -1,0 +1,255 @@
+/* SPDX-License-Identifier: MIT */
+#include "common/step.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+#include <dtss.h>
+#include "common/limits.h"
+#include "common/output.h"
+#include "common/unix_path.h"
+
+#define STEP_NAME_MAX 240 /* with its number it stays below 255 */
+
+/* These are the exit statuses of env(1) and of a shell. */
+enum { STEP_NOT_RUN = 125, STEP_NOT_STARTED = 126, STEP_NOT_FOUND = 127, STEP_SIGNAL = 128 };
+
+/* The value of a step that wrote to a redirected file without --keep. It is readable because release 0.2 prints it. */
+#define STEP_WROTE_FILE "dtss: this step was skipped, and its output had not been recorded\n"
+
+/*
+ * A part of a task's work, which its agent remembers once it is done:
+ *
+ *	"?NAME" ──► agent ──"=VALUE"──► it was done before: prints the value
+ *	                  ──"!NAME"───► runs the command ──0──► "+VALUE" ──► agent ──"="──► done, and durable
+ *	                                                └─ else its status; the next attempt does it again
+ */
+struct step {
+	int fd; /* to the agent; -1: this is no task */
+	char message[2 + DTSS_STEP_VALUE_LEN_MAX];
+	size_t len; /* of the agent's last message */
+	char value[DTSS_STEP_VALUE_LEN_MAX];
+	size_t value_len;
+	int too_long; /* it was printed, and is not kept */
+};
+
+__attribute__((format(printf, 1, 2))) static void say(const char *format, ...)
+{
+	char message[LOG_LINE_MAX];
+	va_list args;
+
+	va_start(args, format);
+	vsnprintf(message, sizeof message, format, args);
+	va_end(args);
+	output_printf(stderr, "dtss: %s\n", message);
+}
+
+/* 0, or -1: told. */
+static int step_connect(struct step *step, const char *path)
+{
+	step->fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0);
+	if (step->fd >= 0 && unix_connect(step->fd, path) == 0)
+		return 0;
+	say("cannot connect to the agent at $DTSS_STEPS (%s); the step was not run", strerror(errno));
+	return -1;
+}
+
+/* Sends a request and waits for the response, however long the scheduler is unavailable. Returns its first byte, or 0. */
+static char step_request(struct step *step, char what, const char *data, size_t len)
+{
+	ssize_t n;
+
+	step->message[0] = what;
+	memcpy(step->message + 1, data, len);
+	do
+		n = send(step->fd, step->message, 1 + len, MSG_NOSIGNAL);
+	while (n < 0 && errno == EINTR);
+	do
+		n = n < 0 ? n : recv(step->fd, step->message, sizeof step->message - 1, 0);
+	while (n < 0 && errno == EINTR);
+	step->len = n > 0 ? (size_t)n : 0;
+	step->message[step->len] = '\0';
+	return step->message[0];
+}
+
+/* Like step_request(), but prints an error and returns 0 if the request fails. */
+static char step_ask(struct step *step, char what, const char *data, size_t len)
+{
+	char response = step_request(step, what, data, len);
+
+	if (response && response != '-')
+		return response;
+	say("%s", response ? step->message + 1 :
+			     "lost the connection to the agent: it has stopped, or this attempt has ended");
+	return 0;
+}
+
+/* What it prints. When that is too much to be kept, all of it goes where it would have gone. */
+static void step_gather(struct step *step, int fd)
+{
+	char rest[DTSS_STEP_VALUE_LEN_MAX];
+	ssize_t n;
+
+	while ((n = read(fd, rest, sizeof rest)) > 0 || (n < 0 && errno == EINTR)) {
+		size_t len = n > 0 ? (size_t)n : 0;
+
+		if (!step->too_long && step->value_len + len <= sizeof step->value) {
+			memcpy(step->value + step->value_len, rest, len);
+			step->value_len += len;
+			continue;
+		}
+		fwrite(step->value, 1, step->value_len, stdout);
+		fwrite(rest, 1, len, stdout);
+		step->value_len = 0;
+		step->too_long = 1;
+	}
+}
+
+static void step_exec(char **argv)
+{
+	int status;
+
+	execvp(argv[0], argv);
+	status = errno == ENOENT ? STEP_NOT_FOUND : STEP_NOT_STARTED;
+	say("cannot run %s: %s", argv[0], strerror(errno));
+	_exit(status);
+}
+
+/* The status, as a shell has it. */
+static int step_run(struct step *step, char **argv, int keep)
+{
+	int ends[2] = { -1, -1 }, status = 0;
+	pid_t pid;
+
+	fflush(stdout);
+	if ((keep && pipe(ends) < 0) || (pid = fork()) < 0) {
+		say("cannot run %s: %s", argv[0], strerror(errno));
+		return STEP_NOT_STARTED;
+	}
+	if (pid == 0) {
+		if (keep && (dup2(ends[1], STDOUT_FILENO) < 0 || close(ends[0]) < 0 || close(ends[1]) < 0))
+			_exit(STEP_NOT_STARTED);
+		step_exec(argv);
+	}
+	if (keep) {
+		close(ends[1]);
+		step_gather(step, ends[0]);
+		close(ends[0]);
+	}
+	while (waitpid(pid, &status, 0) < 0 && errno == EINTR)
+		;
+	return WIFEXITED(status) ? WEXITSTATUS(status) : STEP_SIGNAL + WTERMSIG(status);
+}
+
+/* Returns the size of stdout if it is a file that the shell truncates in every attempt, and otherwise -1. */
+static off_t stdout_file_size(void)
+{
+	struct stat st;
+
+	if (fstat(STDOUT_FILENO, &st) < 0 || !S_ISREG(st.st_mode) || (fcntl(STDOUT_FILENO, F_GETFL) & O_APPEND))
+		return -1;
+	return st.st_size;
+}
+
+/* Returns 1 if stdout leads to another command. The task's own output is a pipe too, which only the agent can identify. */
+static int stdout_is_piped(struct step *step)
+{
+	struct stat st;
+	uint64_t inode;
+
+	if (fstat(STDOUT_FILENO, &st) < 0 || !(S_ISFIFO(st.st_mode) || S_ISSOCK(st.st_mode)))
+		return 0;
+	inode = st.st_ino;
+	return step_request(step, '|', (const char *)&inode, sizeof inode) == '!';
+}
+
+/* Prints the recorded output of a completed step, or warns if the script expects output that was not recorded. */
+static void step_skip(struct step *step, const char *name, int keep)
+{
+	const int wrote_file = step->len == sizeof STEP_WROTE_FILE && strcmp(step->message + 1, STEP_WROTE_FILE) == 0;
+
+	if (wrote_file)
+		say("warning: step %s was skipped, so the file that its output is redirected to lacks that output; "
+		    "redirect inside the step: dtss step %s -- sh -c 'COMMAND >FILE'",
+		    name, name);
+	else if (step->len > 1)
+		fwrite(step->message + 1, 1, step->len - 1, stdout);
+	else if (!keep && stdout_is_piped(step))
+		say("warning: step %s was skipped, so the pipe or $(...) that reads its output gets nothing; use --keep, "
+		    "or move the pipe inside the step: dtss step %s -- sh -c 'COMMAND | COMMAND'",
+		    name, name);
+}
+
+static int step_do(struct step *step, char **argv, int keep)
+{
+	const off_t size = stdout_file_size();
+	const int status = step_run(step, argv, keep);
+
+	if (step->too_long)
+		say("the command's output exceeds the --keep limit of %d bytes; the step was not recorded",
+		    DTSS_STEP_VALUE_LEN_MAX);
+	if (status != 0 || step->too_long) {
+		fwrite(step->value, 1, step->value_len, stdout);
+		return status ? status : STEP_NOT_RUN;
+	}
+	if (!keep && stdout_file_size() != size)
+		return step_ask(step, '+', STEP_WROTE_FILE, strlen(STEP_WROTE_FILE)) == '=' ? EXIT_SUCCESS :
+											      STEP_NOT_RUN;
+	if (step_ask(step, '+', step->value, step->value_len) != '=')
+		return STEP_NOT_RUN;
+	fwrite(step->value, 1, step->value_len, stdout);
+	return EXIT_SUCCESS;
+}
+
+int step_signal(const char *name)
+{
+	const char *path = getenv("DTSS_STEPS");
+	struct step step = { .fd = -1 };
+	int sent = step_connect(&step, path ? path : "") == 0 &&
+		   step_ask(&step, '^', name, strnlen(name, DTSS_STEP_VALUE_LEN_MAX)) == '=';
+
+	if (step.fd >= 0)
+		close(step.fd);
+	return sent ? EXIT_SUCCESS : EXIT_FAILURE;
+}
+
+int step_command(const char *name, char **argv, int keep)
+{
+	const char *path = getenv("DTSS_STEPS");
+	struct step step = { .fd = -1 };
+	int status = STEP_NOT_RUN;
+
+	if (!name[0] || strlen(name) > STEP_NAME_MAX || strchr(name, '#')) {
+		say("invalid step name \"%.64s\": expected 1 to %d bytes without #", name, STEP_NAME_MAX);
+		return STEP_NOT_RUN;
+	}
+	if (!path || !path[0]) {
+		say("warning: %s, so step %s will run but will not be recorded",
+		    getenv("DTSS_TASK") ? "the agent or its scheduler is version 0.1, which has no steps" :
+					  "not running inside a task",
+		    name);
+		step_exec(argv);
+	}
+	if (step_connect(&step, path) == 0) {
+		switch (step_ask(&step, '?', name, strlen(name))) {
+		case '=':
+			step_skip(&step, name, keep);
+			status = EXIT_SUCCESS;
+			break;
+		case '!':
+			status = step_do(&step, argv, keep);
+			break;
+		}
+	}
+	if (step.fd >= 0)
+		close(step.fd);
+	return status;
+}
