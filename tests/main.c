@@ -186,6 +186,8 @@ int main(int argc, char **argv)
 
 	if (setvbuf(stdout, NULL, _IOLBF, 0) != 0 || setenv("CK_DEFAULT_TIMEOUT", TEST_TIMEOUT_S, 0) != 0)
 		return 2;
+	if (setenv("DOCKER_HOST", "unix:///nonexistent", 1) != 0) /* This keeps dtss up from the machine's engine. */
+		return 2;
 	chosen = choose(argv + 1, argc - 1, &count);
 	jobs = jobs_wanted(count);
 	failed = jobs == 1 ? run_in_turn(chosen) : run_beside(chosen, count, jobs);

@@ -6,7 +6,7 @@
 set -u
 build=$(cd "$1" && pwd) source=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd) section=${2-}
 dir=$(mktemp -d "${TMPDIR:-/tmp}/dtss-session.XXXXXX") && cd "$dir" || exit 1
-export XDG_STATE_HOME=$dir/state
+export XDG_STATE_HOME=$dir/state DOCKER_HOST=unix:///nonexistent
 unset DTSS_URL DTSS_TOKEN MAKEFLAGS MAKELEVEL MFLAGS # a person has none of them
 trap '"$build/dtss" down >/dev/null 2>&1; rm -rf "$dir"' EXIT
 trap 'exit 130' INT

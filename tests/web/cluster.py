@@ -30,8 +30,9 @@ def wait_for(condition, what="", ignore=(), deadline_s=DEADLINE_S):
 
 
 def clean_environment(home):
-    """Keeps the programs away from the developer's own scheduler, settings, browser and proxy."""
-    return {"PATH": f"{BUILD}:{os.environ['PATH']}", "HOME": str(home), "XDG_RUNTIME_DIR": str(home), "LANG": "C.UTF-8"}
+    """Keeps the programs away from the developer's own scheduler, container engine, settings, browser and proxy."""
+    return {"PATH": f"{BUILD}:{os.environ['PATH']}", "HOME": str(home), "XDG_RUNTIME_DIR": str(home), "LANG": "C.UTF-8",
+            "DOCKER_HOST": "unix:///nonexistent"}
 
 
 def http(method, url, body=None, headers=None):

@@ -22,7 +22,7 @@ within() { # COMMAND, for the shell of that root, with processes and a network o
 		exec chroot "$1" /bin/sh -c "$2"' sh "$dir" "export PATH=/usr/local/bin:/bin HOME=/root; $1" 2>&1
 }
 
-case $(within 'dtss up && dtss run -- echo hello && dtss down') in *'
+case $(within 'DOCKER_HOST=unix:///nonexistent dtss up && dtss run -- echo hello && dtss down') in *'
 hello
 '*) ;; *) wrong 'it does not run a command' ;; esac
 printf '#!/bin/sh\necho glibc 2.17\n' >"$dir/bin/getconf"

@@ -23,7 +23,7 @@ is() { dtss show "$1" | grep -qw "$2"; }
 # For oneself: nothing but the package, and nothing that serves before it is asked to.
 alone() {
 	expect 'services after the installation' 'inactive inactive' "$(echo $(systemctl is-active dtssd dtss-agent))"
-	dtss up >/dev/null || wrong 'dtss up fails'
+	DOCKER_HOST=unix:///nonexistent dtss up >/dev/null || wrong 'dtss up fails'
 	expect 'a first command' hello "$(dtss run -- echo hello)"
 	dtss down >/dev/null || wrong 'dtss down fails'
 	man dtss | grep -q 'submit, inspect and control tasks' || wrong 'man dtss shows nothing'
