@@ -62,7 +62,8 @@
 #:
 #: BUILD=DIR changes the output directory (default: build). V=1 prints full commands. WITH_GNUTLS=no builds
 #: without GnuTLS, and so without a TLS server, stored tokens and browser sign-in. WITH_GRPC=no builds without gRPC.
-#: WEB_ROOTS= builds the web UI without its JavaScript libraries.
+#: WEB_ROOTS= builds the web UI without its JavaScript libraries. WITH_CONTAINERS=no builds an agent that
+#: cannot run containers.
 
 BUILD ?= build
 # Test programs that make deps-proof unpacks instead of installing them.

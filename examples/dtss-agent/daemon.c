@@ -242,6 +242,7 @@ static void daemon_messages(struct agent_daemon *d, struct dtss_time now)
 			if (message->u.answer.members)
 				credentials_remember_members(d->settings, &d->finder.addresses);
 			d->watched = message->u.answer.watched;
+			containers_set_store(&d->containers, message->u.answer.identity);
 			watches_identity(&d->watches, message->u.answer.identity);
 		}
 		if (rc < 0)
@@ -366,7 +367,9 @@ static void daemon_round(struct agent_daemon *d, uint64_t *ret_until_ns)
 	daemon_signals(d, now);
 	daemon_messages(d, now);
 	daemon_alone(d, now);
+	containers_receive(&d->containers, now);
 	*ret_until_ns = attempts_step(&d->attempts, now);
+	containers_send(&d->containers, now, ret_until_ns);
 	capacity_step(&d->capacity, d->engine, now, ret_until_ns);
 	(void)dtss_agent_tick(d->engine, now);
 	daemon_tell_fenced(d, now);

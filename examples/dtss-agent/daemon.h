@@ -8,6 +8,7 @@
 #include "common/files.h"
 #include "dtss-agent/attempt/attempt.h"
 #include "dtss-agent/boot.h"
+#include "dtss-agent/container/containers.h"
 #include "dtss-agent/machine.h"
 #include "dtss-agent/net/finder.h"
 #include "dtss-agent/exec/orphan_guard.h"
@@ -31,6 +32,7 @@ struct settings {
 	const char *user;
 	char *users; /* more, whom tasks may name */
 	int allow_root;
+	struct container_options containers;
 	int poll_only;
 	const char *token_file;
 	const char *join;           /* the line of --join, or NULL */
@@ -60,6 +62,7 @@ struct agent_daemon {
 	struct watches watches;
 	uint64_t
 		watched; /* another number when the schedules change that wait for files, by the last answer; 0: none does */
+	struct containers containers;
 	struct attempts attempts;
 	sigset_t old_mask;
 	int signal_fd;

@@ -273,6 +273,19 @@ static int daemon_open_task_access(struct agent_daemon *d)
 	return 1;
 }
 
+static int daemon_open_containers(struct agent_daemon *d)
+{
+	const struct settings *s = d->settings;
+	int other_users = 0;
+
+	for (size_t i = 0; i < d->accounts.count; i++)
+		other_users |= d->accounts.all[i].uid != geteuid();
+	d->containers = (struct containers){
+		.options = &s->containers, .agent = d->engine, .journal = &d->journal, .grace_ms = s->grace_ms
+	};
+	return containers_open(&d->containers, s->name, s->work_dir, d->dir, other_users);
+}
+
 static int daemon_open_attempts(struct agent_daemon *d)
 {
 	const struct settings *s = d->settings;
@@ -286,6 +299,7 @@ static int daemon_open_attempts(struct agent_daemon *d)
 		.gpus = &s->machine.gpus,
 		.cgroups = &d->cgroups,
 		.accounts = &d->accounts,
+		.containers = &d->containers,
 		.search = s->path,
 		.state_home = s->state_home,
 		.secrets_dir = s->secrets_dir,
@@ -355,7 +369,7 @@ int agent_daemon_open(struct agent_daemon *d, const struct settings *settings)
 		log_line(LOG_ERROR, "out of memory");
 		return 1;
 	}
-	if (daemon_open_task_access(d) != 0 || daemon_open_attempts(d) != 0)
+	if (daemon_open_task_access(d) != 0 || daemon_open_containers(d) != 0 || daemon_open_attempts(d) != 0)
 		return 1;
 	log_line(LOG_INFO, "starting agent %s with %u slots, work directory %s, control groups: %s", settings->name,
 		 d->capacity.slots, settings->work_dir, kinds[d->cgroups.version]);
@@ -365,6 +379,7 @@ int agent_daemon_open(struct agent_daemon *d, const struct settings *settings)
 void agent_daemon_close(struct agent_daemon *d)
 {
 	attempts_fini(&d->attempts);
+	containers_close(&d->containers);
 	for (size_t i = 0; i < sizeof d->boots / sizeof d->boots[0]; i++)
 		boot_fini(&d->boots[i], &d->client);
 	watches_fini(&d->watches, &d->client);

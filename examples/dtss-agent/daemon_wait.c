@@ -46,6 +46,7 @@ static void daemon_waited(struct agent_daemon *d, size_t count)
 	if (daemon_ready(d, count, &at, d->attempts.steps_fd))
 		steps_look(d->attempts.steps_fd);
 	(void)daemon_ready(d, count, &at, watches_fd(&d->watches));
+	(void)daemon_ready(d, count, &at, containers_fd(&d->containers));
 	for (struct attempt *a = d->attempts.first; a; a = a->next) {
 		a->streams[0].ready = daemon_ready(d, count, &at, daemon_stream_fd(&a->streams[0]));
 		a->streams[1].ready = daemon_ready(d, count, &at, daemon_stream_fd(&a->streams[1]));
@@ -62,6 +63,7 @@ void agent_daemon_wait(struct agent_daemon *d, uint64_t until_ns)
 	daemon_add_fd(d, &count, d->signal_fd, CURL_WAIT_POLLIN);
 	daemon_add_fd(d, &count, d->attempts.steps_fd, CURL_WAIT_POLLIN);
 	daemon_add_fd(d, &count, watches_fd(&d->watches), CURL_WAIT_POLLIN);
+	daemon_add_fd(d, &count, containers_fd(&d->containers), CURL_WAIT_POLLIN);
 	for (const struct attempt *a = d->attempts.first; a; a = a->next) {
 		daemon_add_fd(d, &count, daemon_stream_fd(&a->streams[0]), CURL_WAIT_POLLIN);
 		daemon_add_fd(d, &count, daemon_stream_fd(&a->streams[1]), CURL_WAIT_POLLIN);

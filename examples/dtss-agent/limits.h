@@ -61,6 +61,22 @@
 #define SECRETS_BYTES_MAX 262144 /* of one task: exec takes 2 MiB, including the arguments and the other variables */
 #define CA_FILE_MAX 4194304      /* the bundle of all public authorities has about 200 KiB */
 
+#define ENGINE_RESPONSE_MAX 16777216 /* a list of ten thousand containers */
+#define ENGINE_PING_MS 5000          /* between two checks of a container engine that works */
+#define ENGINE_PROBE_MS 15000        /* for a response to such a check; then the engine counts as hung */
+#define ENGINE_RETRY_MS 1000         /* after a failed request */
+#define ENGINE_REQUEST_MS 300000     /* a storage driver may copy the whole image for each container */
+#define PULL_MS_DEFAULT 600000
+#define VOLUME_ROOTS_MAX 64
+#define CONTAINER_REPORTS_MAX 16      /* read from one container before the others have their turn */
+#define CONTAINER_EXPLAIN_MS 30000    /* for the engine to report whether a failed task ran out of memory */
+#define CONTAINER_EXPLAIN_AGAIN_MS 20 /* between two such questions, while the engine has not noticed the exit */
+#define REMOVALS_MAX 16               /* containers that are being removed at a time; each takes a connection */
+#define REMOVAL_QUICK_TRIES 10        /* then a container that cannot be removed is logged, and tried with each sweep */
+#define REMOVAL_AT_EXIT_MS 10000      /* for the last containers, after the outcomes have been reported */
+#define SWEEP_MS_MIN 1000             /* between two searches for leftover containers; the pause doubles */
+#define SWEEP_MS_MAX 60000
+
 #define POLLS_MAX 8 /* under way at once, as many as the engine sends unanswered; each overtakes the others */
 #define POST_RESPONSE_MAX 16777216 /* a poll may bring assignments for every slot */
 #define POST_CONNECT_MS 5000

@@ -39,6 +39,12 @@ static const struct option_def defs[] = {
 	{ "secrets-dir", "DIR",
 	  "read a task's secret NAME from DIR/QUEUE/NAME or DIR/dtss.QUEUE.NAME (default: $CREDENTIALS_DIRECTORY)" },
 	{ "allow-root", NULL, "allow tasks to run as root" },
+	{ "container-engine", "URL",
+	  "run container tasks with the Docker or Podman engine at URL, such as unix:///var/run/docker.sock; auto tries "
+	  "$DOCKER_HOST, then the usual sockets (default: none)" },
+	{ "allow-volume", "PATH", "let container tasks mount PATH and everything below it (repeatable)" },
+	{ "allow-host-network", NULL, "let container tasks use this machine's network" },
+	{ "pull-timeout", "SECONDS", "fail a task whose image takes longer than this to pull (default: 600)" },
 	{ "token-file", "FILE", "read the bearer token from FILE (default: the token in $DTSS_TOKEN)" },
 	{ "join", "LINE", "join a cluster and save the credentials; LINE comes from dtss cluster invite" },
 	{ "ca", "FILE", "trust only the CA certificates in FILE (default: $DTSS_CA, then the system's CAs)" },
@@ -57,6 +63,7 @@ static const struct option_group groups[] = {
 	{ "Connection", "server join token-file ca client-cert client-key name poll address" },
 	{ "Capacity", "slots queues tags resource" },
 	{ "Task execution", "user users allow-root secrets-dir work-dir path state-home grace file-quiet" },
+	{ "Containers", "container-engine allow-volume allow-host-network pull-timeout" },
 	{ "Logging", "log-format log-file" },
 	{ NULL, NULL },
 };
@@ -228,6 +235,27 @@ static const char *set_connection(struct settings *s, const char *name, const ch
 	return value[0] ? NULL : "expected a file name";
 }
 
+static const char *set_container(struct container_options *o, const char *name, const char *value)
+{
+	const char *refusal = NULL;
+	uint64_t seconds = 0;
+
+	if (strcmp(name, "container-engine") == 0) {
+		o->sockets.count = 0;
+		o->automatic = strcmp(value, "auto") == 0;
+		if (!o->automatic && strcmp(value, "none") != 0)
+			refusal = engine_sockets_parse(&o->sockets, value);
+	} else if (strcmp(name, "allow-volume") == 0) {
+		refusal = volume_roots_add(&o->volume_roots, value);
+	} else if (strcmp(name, "allow-host-network") == 0) {
+		o->host_network = 1;
+	} else {
+		refusal = read_number(value, 1, DTSS_PULL_MS_MAX / 1000, &seconds);
+		o->pull_ms = seconds * 1000;
+	}
+	return refusal;
+}
+
 static const char *set(void *ctx, const char *name, const char *value)
 {
 	struct settings *s = ctx;
@@ -237,6 +265,9 @@ static const char *set(void *ctx, const char *name, const char *value)
 	if (strcmp(name, "server") == 0 || strcmp(name, "join") == 0 || strcmp(name, "ca") == 0 ||
 	    strncmp(name, "client-", strlen("client-")) == 0) {
 		refusal = set_connection(s, name, value);
+	} else if (strcmp(name, "container-engine") == 0 || strcmp(name, "allow-volume") == 0 ||
+		   strcmp(name, "allow-host-network") == 0 || strcmp(name, "pull-timeout") == 0) {
+		refusal = set_container(&s->containers, name, value);
 	} else if (strcmp(name, "name") == 0) {
 		refusal = read_name(s, value);
 	} else if (strcmp(name, "tags") == 0) {
@@ -361,6 +392,19 @@ static int check_secrets_dir(struct settings *s)
 	return 0;
 }
 
+static int check_containers(struct container_options *o)
+{
+	const char *given = o->host_network ? "--allow-host-network" : o->pull_ms ? "--pull-timeout" : NULL;
+
+	if (o->volume_roots.count > 0)
+		given = "--allow-volume";
+	if (given && !o->automatic && o->sockets.count == 0)
+		return options_refuse(PROGRAM, "%s applies only to containers; add --container-engine auto", given);
+	if (o->pull_ms == 0)
+		o->pull_ms = PULL_MS_DEFAULT;
+	return 0;
+}
+
 static int complete(struct settings *s)
 {
 	static char host[DTSS_NAME_LEN_MAX + 1], by_name[DTSS_TAG_LEN_MAX + 1], by_host[DTSS_TAG_LEN_MAX + 1];
@@ -375,7 +419,7 @@ static int complete(struct settings *s)
 				"--allow-root to give them full control of this machine\n");
 		return 2;
 	}
-	if (add_queue_tags(s) != 0 || check_secrets_dir(s) != 0)
+	if (add_queue_tags(s) != 0 || check_secrets_dir(s) != 0 || check_containers(&s->containers) != 0)
 		return 2;
 	(void)gethostname(host, sizeof host - 1); /* If this fails, the empty name is rejected. */
 	if ((rc = open_work_dir(s)) != 0 || (rc = credentials_join(s, host)) != 0)
@@ -447,5 +491,6 @@ int main(int argc, char **argv)
 	free(settings.server_urls);
 	free(settings.queue_lists);
 	free(settings.users);
+	volume_roots_fini(&settings.containers.volume_roots);
 	return rc;
 }

@@ -115,7 +115,7 @@ static const struct option_group event_groups[] = {
 
 /* These commands accept the connection options like all others, but do not talk to a scheduler that they name. */
 static const struct option_group local_groups[] = {
-	{ "Agent", "slots tags resource users secrets-dir" },
+	{ "Agent", "slots tags resource users secrets-dir container-engine allow-volume allow-host-network" },
 	{ "Scheduler", "listen config" },
 	{ "Options",
 	  "defaults file set env check keep dot number tz from dst-gap dst-fold store-schema host port start" },

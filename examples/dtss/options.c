@@ -117,7 +117,7 @@ const char *option_set(void *ctx, const char *name, const char *value)
 	if (strcmp(name, "mine") == 0)
 		return NULL; /* filter_mine() finds it in cli->given. */
 	if (!value)
-		return set_flag(cli, name);
+		return up_option(name) ? up_set(cli, name, NULL) : set_flag(cli, name);
 	if (strcmp(name, "key") == 0 && cli->command->run == command_signal)
 		return signal_set_key(cli, value);
 	if (strcmp(name, "set") == 0 && !value[0] && cli->command->run == command_schedule_edit)

@@ -9,6 +9,7 @@
 #include <time.h>
 #include <unistd.h>
 #include "common/log.h"
+#include "dtss-agent/container/container.h"
 #include "dtss-agent/limits.h"
 #include "dtss-agent/machine.h"
 #include "dtss-agent/exec/kernel.h"
@@ -28,6 +29,12 @@ static struct attempt *attempt_find(const struct attempts *all, uint64_t fence)
 static int attempt_alive(const struct attempt *a)
 {
 	return a->state == ATTEMPT_STARTING || a->state == ATTEMPT_RUNNING || a->state == ATTEMPT_CLEARING;
+}
+
+/* Returns 1 if the attempt may have had processes and output. */
+static int attempt_began(const struct attempt *a)
+{
+	return a->kin.pid || a->container;
 }
 
 /* When no other attempt runs, a process below us that cannot be told apart must be this one's. */
@@ -56,7 +63,8 @@ void attempt_rejected(struct attempts *all, const struct attempt *a, struct dtss
 	if (a->outcome.cause != DTSS_CAUSE_REJECTED)
 		return;
 	for (const struct attempt *other = all->first; other; other = other->next)
-		running += other->kin.pid && other->state != ATTEMPT_ENDED && other != a;
+		running += attempt_began(other) && other->state != ATTEMPT_INTENDED && other->state != ATTEMPT_ENDED &&
+			   other != a;
 	capacity_rejected(all->capacity, all->engine, now, &a->outcome, running);
 }
 
@@ -142,6 +150,8 @@ static void attempt_exec(struct attempts *all, struct attempt *a, struct dtss_ti
 /* While its first process is not reaped, nobody else's group can have that number; and no fork escapes a group's signal. */
 static int attempt_kill(const struct attempts *all, const struct attempt *a, uint64_t waited_ms)
 {
+	if (a->container)
+		return container_kill(a->container);
 	if (a->pidfd >= 0)
 		(void)kill(-a->kin.pid, SIGKILL); /* there may be none: then it has not made its session yet */
 	return kin_kill(&a->kin, attempt_scope(all, a), waited_ms);
@@ -163,6 +173,13 @@ void attempt_stop(struct attempts *all, uint64_t fence, int force)
 	if (!a || a->state > ATTEMPT_CLEARING)
 		return;
 	a->stop = force ? 2 : 1;
+	if (a->container && attempt_alive(a)) {
+		a->interrupted |= container_stop(a->container);
+		if (force)
+			(void)container_kill(a->container);
+		all->at_once = 1;
+		return;
+	}
 	a->interrupted |= a->state < ATTEMPT_CLEARING && !attempt_has_exited(a);
 	if (a->state == ATTEMPT_INTENDED)
 		return;
@@ -215,7 +232,7 @@ int attempts_exited(struct attempts *all, struct dtss_time now, const siginfo_t 
 
 static void attempt_clear(struct attempts *all, struct attempt *a, struct dtss_time now)
 {
-	int living = a->kin.pid ? attempt_kill(all, a, (now.mono_ns - a->clearing_ns) / NS_PER_MS) : 0;
+	int living = attempt_began(a) ? attempt_kill(all, a, (now.mono_ns - a->clearing_ns) / NS_PER_MS) : 0;
 
 	if (living == 0 && cgroup_remove(a->kin.cgroup) < 0)
 		living = 1;
@@ -233,7 +250,7 @@ static void attempt_clear(struct attempts *all, struct attempt *a, struct dtss_t
 	input_fini(&a->input, all->client);
 	steps_fini(&a->steps, all->client);
 	a->state = ATTEMPT_DELIVERING;
-	if (a->kin.pid && a->heritage.place && a->outcome.cause == DTSS_CAUSE_EXIT && a->outcome.exit_code == 0)
+	if (attempt_began(a) && a->heritage.place && a->outcome.cause == DTSS_CAUSE_EXIT && a->outcome.exit_code == 0)
 		result_find(&a->result, a->heritage.place, a->spawn.account, &a->secrets);
 	for (int i = 0; i < 2; i++) {
 		stream_read(&a->streams[i], all->dir,
@@ -247,6 +264,8 @@ static uint64_t attempt_step(struct attempts *all, struct attempt *a, struct dts
 	uint64_t again = DTSS_NEVER;
 	int delivered = 1;
 
+	if (a->container && (a->state == ATTEMPT_STARTING || a->state == ATTEMPT_RUNNING))
+		attempt_container_step(all, a, now, &again);
 	if (a->state == ATTEMPT_STARTING && a->exec_ready)
 		attempt_exec(all, a, now);
 	if (a->stop == 2 && attempt_alive(a) && a->state != ATTEMPT_CLEARING && now.mono_ns >= a->look_ns) {
@@ -256,7 +275,8 @@ static uint64_t attempt_step(struct attempts *all, struct attempt *a, struct dts
 	for (int i = 0; i < 2; i++)
 		if (a->streams[i].ready)
 			stream_read(&a->streams[i], all->dir, 0);
-	if (a->state == ATTEMPT_CLEARING && now.mono_ns >= a->look_ns)
+	if (a->state == ATTEMPT_CLEARING &&
+	    (now.mono_ns >= a->look_ns || (a->container && a->container->control.ready)))
 		attempt_clear(all, a, now);
 	if ((a->stop == 2 && attempt_alive(a)) || a->state == ATTEMPT_CLEARING)
 		again = a->look_ns;
@@ -267,7 +287,8 @@ static uint64_t attempt_step(struct attempts *all, struct attempt *a, struct dts
 	input_step(&a->input, all->client, a->input_path, now.mono_ns, &again);
 	steps_step(&a->steps, all->client, a->steps_path, a->log_path, now.mono_ns, &again);
 	for (int i = 0; i < 2; i++)
-		delivered &= stream_step(&a->streams[i], all->client, a->log_path, now.mono_ns, &again) || !a->kin.pid;
+		delivered &= stream_step(&a->streams[i], all->client, a->log_path, now.mono_ns, &again) ||
+			     !attempt_began(a);
 	if (a->state == ATTEMPT_DELIVERING)
 		delivered &= result_step(&a->result, all->client, a->log_path, now.mono_ns, &again);
 	if (a->state == ATTEMPT_DELIVERING && delivered)
@@ -319,6 +340,7 @@ int attempts_kill(struct attempts *all, int wait_ms)
 
 static void attempt_free(struct attempt *a, struct post_client *client)
 {
+	container_free(a->container);
 	spawn_fini(&a->spawn);
 	input_fini(&a->input, client);
 	steps_fini(&a->steps, client);

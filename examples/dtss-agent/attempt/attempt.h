@@ -34,6 +34,9 @@ enum attempt_state {
 	ATTEMPT_ENDED
 };
 
+struct container;
+struct containers;
+
 struct attempt {
 	struct attempt *next;
 	struct kin kin;
@@ -51,6 +54,10 @@ struct attempt {
 	struct steps steps;       /* what earlier attempts have done */
 	struct secrets secrets;   /* the task's secrets and the attempt's token */
 	struct gpu_claim gpus;    /* held until the state is past ATTEMPT_CLEARING */
+
+	struct container *container; /* NULL: the task runs on the host */
+	const char *spool_dir;       /* for the messages of the container */
+
 	struct dtss_outcome outcome;
 	uint64_t oom_kills; /* of the whole machine, when it was started */
 	char detail[DTSS_DETAIL_LEN_MAX + 1];
@@ -78,6 +85,7 @@ struct attempts {
 	const struct gpus *gpus;
 	const struct cgroup_home *cgroups;
 	const struct accounts *accounts;
+	struct containers *containers;
 	int steps_fd;                      /* an epoll: some attempt has something to say of its steps */
 	const char *search;                /* --path */
 	const char *state_home;            /* --state-home, or NULL */
@@ -97,6 +105,14 @@ int attempt_prepare(struct attempt *a, const struct attempts *all, const struct 
  * masks them in the output. Returns like attempt_prepare(). */
 int attempt_secrets(struct attempt *a, const struct attempts *all, const struct dtss_task_spec *spec,
 		    const char *token);
+/* attempt_container.c: takes over spec, even on failure. Returns like attempt_prepare(). */
+int attempt_container_prepare(struct attempt *a, const struct attempts *all, struct dtss_task_spec *spec);
+/* Adds the container's files to the attempt's place, while that is still the agent's. Returns 0 or a positive errno. */
+int attempt_container_place(struct attempt *a, const struct attempts *all);
+/* Takes the place of fork, once the pipes exist. */
+void attempt_container_begin(struct attempt *a, struct attempts *all);
+/* Follows the container from ATTEMPT_STARTING to ATTEMPT_CLEARING. */
+void attempt_container_step(struct attempts *all, struct attempt *a, struct dtss_time now, uint64_t *ret_again_ns);
 /* attempt_end.c: tells the engine how it ended. */
 void attempt_deliver(struct attempts *all, struct attempt *a, struct dtss_time now);
 /* It does not start. Unless something else is known, that is not the task's fault: another worker may have more luck. */

@@ -8,6 +8,7 @@
 #include "common/log.h"
 #include "common/utf8.h"
 #include "common/words.h"
+#include "dtss-agent/container/container.h"
 #include "dtss-agent/limits.h"
 
 /* What is said of an attempt's end, when all are gone and what they left was delivered. */
@@ -34,6 +35,8 @@ static void attempt_words(struct attempt *a)
 
 	if (taken + LAST_WORDS_MIN > sizeof a->detail)
 		return;
+	if (a->container && !a->container->started)
+		return; /* The output is the agent's own. */
 	stream_last_line(&a->streams[a->spawn.one_output ? 0 : 1], line, sizeof a->detail - taken);
 	if (line[0])
 		attempt_remark(a, LAST_WORDS "%s", line);

@@ -98,6 +98,8 @@ static int add_token(struct attempt *a, const struct attempts *all, const struct
 
 	if (spec_sets(spec, "DTSS_URL") || spec_sets(spec, "DTSS_PATH"))
 		return 0;
+	if (spec->image && all->store_file)
+		return 0; /* The store's file is outside the container. */
 	for (size_t i = 0; i < sizeof inherited / sizeof inherited[0]; i++)
 		if (!spec_sets(spec, inherited[i]))
 			spawn_unset_variable(&a->spawn, inherited[i]);

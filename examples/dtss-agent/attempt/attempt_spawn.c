@@ -10,6 +10,7 @@
 #include "common/group_outcome.h"
 #include "common/place.h"
 #include "common/utf8.h"
+#include "dtss-agent/container/init/protocol.h"
 #include "dtss-agent/machine.h"
 
 /*
@@ -66,7 +67,7 @@ int attempt_prepare(struct attempt *a, const struct attempts *all, const struct 
 		err = heritage_want_outcome(&a->heritage, a->kin.task);
 	a->heritage.parallel = all->capacity->downloads;
 	a->spawn.state_home = all->state_home;
-	a->spawn.place = a->heritage.place;
+	a->spawn.place = spec && spec->image ? INIT_PLACE : a->heritage.place;
 	a->spawn.open_files = all->capacity->inherited.rlim_max ? &all->capacity->inherited : NULL;
 	if (!err)
 		err = spawn_prepare(&a->spawn, start, spec, all->search, a->detail);
@@ -76,12 +77,14 @@ int attempt_prepare(struct attempt *a, const struct attempts *all, const struct 
 		a->outcome.cause = DTSS_CAUSE_START_FAILED;
 	else
 		err = attempt_secrets(a, all, spec, dtss_agent_token(all->engine, start->fence));
+	a->spawn.one_output = spec && spec->one_output;
+	a->spawn.has_input = spec && spec->input;
+	if (!err && spec->image)
+		return attempt_container_prepare(a, all, spec);
 	if (!err && spec->cwd && spec->cwd[0])
 		err = (a->cwd = strdup(spec->cwd)) ? 0 : ENOMEM;
 	else if (!err)
 		err = attempt_here(a, spec);
-	a->spawn.one_output = spec && spec->one_output;
-	a->spawn.has_input = spec && spec->input;
 	dtss_spec_free(spec, dtss_mem_libc());
 	cgroup_name(all->cgroups, all->journal->incarnation, a->kin.fence, a->kin.cgroup);
 	return err;
@@ -92,7 +95,7 @@ static int attempt_directory(struct attempt *a, const struct attempts *all)
 {
 	const struct account *account = a->spawn.account;
 
-	if (a->cwd)
+	if (a->cwd || a->container)
 		return 0;
 	if (asprintf(&a->dir, "%s/%llu", all->dir, (unsigned long long)a->kin.fence) < 0) {
 		a->dir = NULL;
@@ -173,13 +176,13 @@ static int attempt_fork(struct attempts *all, struct attempt *a)
 	err = attempt_input(a);
 	if (!err)
 		err = attempt_pipes(a);
+	if (!err && a->container) {
+		attempt_container_begin(a, all);
+		return 0;
+	}
 	if (!err)
 		err = spawn_fork(&a->spawn, &s);
-	if (a->spawn.in >= 0)
-		close(a->spawn.in);
-	for (int i = 0; i < 2; i++)
-		if (a->spawn.out[i] >= 0)
-			close(a->spawn.out[i]);
+	spawn_close_pipes(&a->spawn);
 	if (a->spawn.cgroup_fd >= 0)
 		close(a->spawn.cgroup_fd);
 	a->spawn.cgroup_fd = -1;
@@ -207,6 +210,8 @@ static int attempt_heritage(struct attempt *a, const struct attempts *all)
 
 	if (!err && a->heritage.place)
 		err = steps_open(&a->steps, a->heritage.place, a->spawn.account, all->steps_fd);
+	if (!err && a->container)
+		err = attempt_container_place(a, all);
 	return err ? err : heritage_give(&a->heritage, a->spawn.account, a->detail);
 }
 

@@ -84,7 +84,7 @@ static void pass_put(struct stream *s, const char *data, size_t len)
 }
 
 /* What does not fit, or a disk that is full, goes to the ring: the process must not notice. */
-static void stream_put(struct stream *s, const char *dir, const char *data, size_t len)
+void stream_put(struct stream *s, const char *dir, const char *data, size_t len)
 {
 	size_t room = s->size < s->head_max ? (size_t)(s->head_max - s->size) : 0;
 	size_t n = s->full ? 0 : len < room ? len : room;

@@ -71,6 +71,8 @@ void stream_fini(struct stream *s, struct post_client *client);
 int stream_wanted(const struct stream *s);
 /* Takes what the pipe holds; all: until it is empty, and closes it. dir is where a spool is made. */
 void stream_read(struct stream *s, const char *dir, int all);
+/* Adds bytes to the stream without masking them. */
+void stream_put(struct stream *s, const char *dir, const char *data, size_t len);
 /* Nothing more comes. */
 void stream_end(struct stream *s, uint64_t now_ns);
 /* Sends what there is to path, and takes note of answers. 1: all is acknowledged, or given up; 0: it goes on at once when

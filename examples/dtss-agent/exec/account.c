@@ -25,6 +25,18 @@ static int account_describe(struct account *account, const struct passwd *pw)
 	return 0;
 }
 
+/* A process inherits the agent's groups, but a container must be given them. */
+static int account_own_groups(struct account *account)
+{
+	const int count = getgroups(0, NULL);
+
+	account->groups = count < 0 ? NULL : calloc((size_t)count + 1, sizeof *account->groups);
+	if (account->groups && (account->group_count = getgroups(count, account->groups)) >= 0)
+		return 0;
+	account_fini(account);
+	return -ENOMEM;
+}
+
 int account_find(struct account *account, const char *name)
 {
 	const struct passwd *pw;
@@ -39,7 +51,7 @@ int account_find(struct account *account, const char *name)
 		return -ENOMEM;
 	}
 	if (!name)
-		return 0;
+		return account_own_groups(account);
 	account->drop = geteuid() == 0;
 	account->uid = pw->pw_uid;
 	account->gid = pw->pw_gid;

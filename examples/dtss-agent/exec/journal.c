@@ -16,6 +16,8 @@
 #include "dtss-agent/exec/cgroup.h"
 #include "dtss-agent/limits.h"
 
+#define JOURNAL_CONTAINER "container" /* in place of the control group, whose path is absolute */
+
 static const struct timespec journal_pause = { 0, 5000000 };
 
 /* FNV-1a: it is torn writes that are looked for, not forgery. */
@@ -110,7 +112,8 @@ static int journal_line(struct journal *j, char *line)
 		return 0;
 	if (sscanf(line, "intent %" SCNu64 " %" SCNu32 " %" SCNu64 " %39s %511s", &kin.task, &kin.attempt, &kin.fence,
 		   boot, kin.cgroup) == 5) {
-		if (strcmp(kin.cgroup, "-") == 0)
+		kin.container = strcmp(kin.cgroup, JOURNAL_CONTAINER) == 0;
+		if (kin.container || strcmp(kin.cgroup, "-") == 0)
 			kin.cgroup[0] = '\0';
 		return strcmp(boot, j->boot) == 0 ? journal_add(j, &kin) : 0;
 	}
@@ -197,8 +200,9 @@ void journal_close(struct journal *j)
 
 static int journal_put(const struct journal *j, int fd, off_t *end, const struct kin *kin)
 {
+	const char *none = kin->container ? JOURNAL_CONTAINER : "-";
 	int rc = journal_write(fd, end, "intent %" PRIu64 " %" PRIu32 " %" PRIu64 " %s %s", kin->task, kin->attempt,
-			       kin->fence, j->boot, kin->cgroup[0] ? kin->cgroup : "-");
+			       kin->fence, j->boot, kin->cgroup[0] ? kin->cgroup : none);
 
 	if (rc == 0 && kin->pid)
 		rc = journal_write(fd, end, "pid %" PRIu64 " %d %" PRIu64, kin->fence, (int)kin->pid, kin->start);

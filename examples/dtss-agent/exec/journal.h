@@ -12,7 +12,7 @@
  * find what that agent left running. Lines of text, each led by the checksum of the rest:
  *
  *	incarnation NUMBER
- *	intent TASK ATTEMPT FENCE BOOT-ID CGROUP       written before anything is started
+ *	intent TASK ATTEMPT FENCE BOOT-ID CGROUP       written before anything is started; CGROUP may be "-" or "container"
  *	pid FENCE PID START                            the process waits until this is written
  *	gone FENCE                                     no process of it lives any more
  *

@@ -10,6 +10,7 @@
 #include <string.h>
 #include <sys/syscall.h>
 #include <unistd.h>
+#include "dtss-agent/container/init/protocol.h"
 #include "dtss-agent/exec/cgroup.h"
 
 /* One row of /proc. */
@@ -20,7 +21,7 @@ struct proc {
 	pid_t session;
 	char dead;    /* all of its threads have exited */
 	char has_env; /* it has a nonempty environment, or exec is still setting one up */
-	char agent;   /* 1: an agent, 2: a guard */
+	char agent;   /* 1: an agent, 2: a guard, 3: dtss-init */
 	char member;
 };
 
@@ -89,6 +90,8 @@ static int proc_stat(pid_t pid, struct proc *ret_proc)
 		ret_proc->agent = 1;
 	else if (strcmp(open_paren + 1, KIN_GUARD_NAME) == 0)
 		ret_proc->agent = 2;
+	else if (strcmp(open_paren + 1, INIT_NAME) == 0)
+		ret_proc->agent = 3;
 	return 0;
 }
 
@@ -147,16 +150,20 @@ static struct proc *proc_find(const struct proc_table *t, pid_t pid)
 	return t->count ? bsearch(&key, t->rows, t->count, sizeof key, proc_compare) : NULL;
 }
 
-/* The agent that a process runs under: the nearest above it; 0: none. */
+/* The agent that a process runs under: the nearest above it, or else the dtss-init of its container; 0: none. */
 static pid_t proc_agent(const struct proc_table *t, const struct proc *proc)
 {
 	const struct proc *p = proc_find(t, proc->parent);
 	size_t steps = 0;
+	pid_t init = 0;
 
-	for (; p && steps < t->count; p = proc_find(t, p->parent), steps++)
+	for (; p && steps < t->count; p = proc_find(t, p->parent), steps++) {
 		if (p->agent == 1)
 			return p->pid;
-	return 0;
+		if (p->agent == 3)
+			init = p->pid;
+	}
+	return init;
 }
 
 /* name=number as a whole entry; shells put the environment in another order. */
@@ -297,10 +304,23 @@ int kin_signal(const struct kin *kin, enum kin_scope scope, int signal_number)
 	return living;
 }
 
+/* Process 1 of a PID namespace finishes exiting only after all other processes in the namespace have. */
+static int kin_kill_container(const struct kin *kin)
+{
+	struct proc init;
+
+	if (!kin->pid || proc_stat(kin->pid, &init) < 0 || init.start != kin->start || init.dead)
+		return 0;
+	kin_send(&init, SIGKILL);
+	return 1;
+}
+
 int kin_kill(const struct kin *kin, enum kin_scope scope, uint64_t waited_ms)
 {
 	int living;
 
+	if (kin->container)
+		return kin_kill_container(kin);
 	if (cgroup_empty(kin->cgroup))
 		return 0;
 	if (cgroup_kill(kin->cgroup) == 0 && cgroup_empty(kin->cgroup))

@@ -18,6 +18,7 @@ struct kin {
 		start; /* of the first process, in clock ticks since boot: a pid may be used again, both together not */
 	pid_t pid;     /* of the first process, which leads their session; 0: not yet started */
 	uint32_t attempt;
+	int container;                /* the first process is dtss-init, and the kernel kills the others when it dies */
 	char cgroup[CGROUP_PATH_MAX]; /* "": none */
 };
 

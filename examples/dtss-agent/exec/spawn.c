@@ -126,7 +126,7 @@ static int spawn_environment(struct spawn *spawn, const struct dtss_agent_start 
 		err = env_put_number(spawn->envp, &n, "DTSS_ATTEMPT", start->attempt);
 	if (!err)
 		err = env_put_place(spawn, &n, spec);
-	if (!err)
+	if (!err && !spec->image) /* A container has the environment of its image. */
 		err = env_put_login(spawn, &n, spec, caller, search);
 	if (!err)
 		err = env_put_caller(spawn, &n, spec, caller);
@@ -178,7 +178,7 @@ int spawn_prepare(struct spawn *spawn, const struct dtss_agent_start *start, con
 	char *caller = NULL;
 	int err;
 
-	if (spec->argc == 0) {
+	if (spec->argc == 0 && !spec->image) {
 		snprintf(detail, DTSS_DETAIL_LEN_MAX + 1, "the task has no command to run");
 		return EINVAL;
 	}
@@ -189,10 +189,10 @@ int spawn_prepare(struct spawn *spawn, const struct dtss_agent_start *start, con
 		if (!(spawn->argv[i] = strdup(spec->argv[i])))
 			return ENOMEM;
 	spawn->umask = SPAWN_UMASK;
-	if (!spawn->account->drop)
+	if (!spawn->account->drop && !spec->image)
 		caller = caller_env_find(spec->here_env, spec->owner, &spawn->umask, &spawn->foreign_env);
 	err = spawn_environment(spawn, start, spec, caller, search, detail);
-	if (!err)
+	if (!err && !spec->image)
 		err = spawn_paths(spawn, spec->argv[0], env_value(spec, caller, "PATH"), search);
 	free(caller);
 	return err;
@@ -239,6 +239,16 @@ static void free_strings(char **strings)
 	for (char **s = strings; s && *s; s++)
 		free_string(*s);
 	free(strings);
+}
+
+void spawn_close_pipes(struct spawn *spawn)
+{
+	if (spawn->in >= 0)
+		close(spawn->in);
+	for (int i = 0; i < 2; i++)
+		if (spawn->out[i] >= 0)
+			close(spawn->out[i]);
+	spawn->in = spawn->out[0] = spawn->out[1] = -1;
 }
 
 void spawn_fini(struct spawn *spawn)

@@ -57,6 +57,8 @@ int spawn_prepare(struct spawn *spawn, const struct dtss_agent_start *start, con
 /* Adds a variable to the prepared environment, or replaces it. Returns 0 or ENOMEM. */
 int spawn_set_variable(struct spawn *spawn, const char *name, const char *value);
 void spawn_unset_variable(struct spawn *spawn, const char *name);
+/* Closes in and out, the task's ends of its pipes. */
+void spawn_close_pipes(struct spawn *spawn);
 void spawn_fini(struct spawn *spawn);
 /* 0 or a positive errno. What spawn points to must stay until the process runs the task, or is about to end. */
 int spawn_fork(const struct spawn *spawn, struct spawned *ret_spawned);

@@ -42,7 +42,7 @@ static int chosen_add(struct cli *cli, struct home *h, const char *option, const
 		return -1;
 	}
 	cli->up[cli->up_count].option = known;
-	cli->up[cli->up_count++].value = value;
+	cli->up[cli->up_count++].value = strcmp(known, "--allow-host-network") == 0 ? NULL : value;
 	return 0;
 }
 
@@ -77,7 +77,8 @@ void chosen_text(const struct cli *cli, char *buf, size_t cap)
 
 	for (size_t i = cli->up_given; i < cli->up_count; i++) {
 		(void)json_array_append_new(words, json_string(cli->up[i].option));
-		(void)json_array_append_new(words, json_string(cli->up[i].value));
+		if (cli->up[i].value)
+			(void)json_array_append_new(words, json_string(cli->up[i].value));
 	}
 	(void)json_object_set_new(task, "argv", words);
 	task_command(task, buf, cap);
@@ -104,7 +105,7 @@ void chosen_write(const struct cli *cli, const struct home *h)
 	(void)unlink(fresh);
 	file = fopen(fresh, "wxe");
 	for (size_t i = 0; file && i < cli->up_count; i++)
-		put(file, cli->up[i].option, cli->up[i].value);
+		put(file, cli->up[i].option, cli->up[i].value ? cli->up[i].value : "");
 	if (file) {
 		put(file, "--path", h->path);
 		put(file, "--url", cli->url);

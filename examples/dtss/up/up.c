@@ -15,12 +15,15 @@
 #include "dtss/up/home.h"
 #include "dtss/tasks/view.h"
 
-#define ARGS_MAX (2 * UP_OPTIONS_MAX + 20)
+#define ARGS_MAX (2 * UP_OPTIONS_MAX + 24)
 #define HOST "127.0.0.1"
 #define LENGTH(array) (sizeof(array) / sizeof((array)[0]))
 
 static const char *const scheduler_options[] = { "--listen", "--config" };
-static const char *const agent_options[] = { "--slots", "--tags", "--resource", "--users", "--secrets-dir" };
+static const char *const agent_options[] = { "--slots",        "--tags",
+					     "--resource",     "--users",
+					     "--secrets-dir",  "--container-engine",
+					     "--allow-volume", "--allow-host-network" };
 
 static const char agent_grace[] =
 	"waiting up to 10s for running tasks; unfinished tasks will run again after the next dtss up";
@@ -96,7 +99,7 @@ static size_t add_options(const struct cli *cli, int for_agent, char **args, siz
 {
 	for (size_t i = 0; i < cli->up_count; i++)
 		if (is_for_agent(cli->up[i].option) == for_agent)
-			n = add(args, n, cli->up[i].option, cli->up[i].value);
+			n = add(args, n, cli->up[i].option, cli->up[i].value) - (cli->up[i].value == NULL);
 	return n;
 }
 
@@ -133,11 +136,21 @@ static const char *state_home(const struct home *h, char path[PATH_LEN_MAX])
 	return geteuid() != 0 || (given && given[0] == '/') ? path : NULL;
 }
 
+static int has_option(const struct cli *cli, const char *option)
+{
+	for (size_t i = 0; i < cli->up_count; i++)
+		if (strcmp(cli->up[i].option, option) == 0)
+			return 1;
+	return 0;
+}
+
 static int start_agent(const struct cli *cli, struct home *h)
 {
 	char *args[ARGS_MAX] = { NULL }, host[DTSS_NAME_LEN_MAX + 1] = "", state[PATH_LEN_MAX];
 	size_t n = add(args, 1, "--secrets-dir", h->secrets_dir); /* The user's own option follows and replaces it. */
 
+	if (!has_option(cli, "--container-engine"))
+		n = add(args, n, "--container-engine", "auto");
 	n = add_options(cli, 1, args, n);
 	chosen_path(h->path);
 	if (gethostname(host, sizeof host - 1) == 0 && host[0])
@@ -220,8 +233,8 @@ static int check_options(const struct cli *cli, const struct home *h)
 
 		if (service_pid(s) == 0 || (service_option(s, option, value, args) != NULL) == wanted)
 			continue;
-		say("%s is already running %s %s %s; run dtss down first", s->program, wanted ? "without" : "with",
-		    option, value);
+		say("%s is already running %s %s%s%s; run dtss down first", s->program, wanted ? "without" : "with",
+		    option, value ? " " : "", value ? value : "");
 		return -1;
 	}
 	if (service_pid(&h->scheduler) >= 0 && service_pid(&h->agent) >= 0)
@@ -297,23 +310,25 @@ static int bring_up(struct cli *cli, struct home *h)
 }
 
 /* The programs run in another directory. 0, or -1: told. */
-static int resolve_path(struct cli *cli, const char *option, char path[PATH_MAX])
+static int resolve_paths(struct cli *cli)
 {
+	static const char *const options[] = { "--config", "--secrets-dir", "--allow-volume" };
+	static char paths[UP_OPTIONS_MAX][PATH_MAX]; /* The options point to them. */
+
 	for (size_t i = 0; i < cli->up_count; i++) {
-		if (strcmp(cli->up[i].option, option) != 0)
+		if (!find_option(options, LENGTH(options), cli->up[i].option + 2))
 			continue;
-		if (!realpath(cli->up[i].value, path)) {
-			say("%s %s: %s", option, cli->up[i].value, strerror(errno));
+		if (!realpath(cli->up[i].value, paths[i])) {
+			say("%s %s: %s", cli->up[i].option, cli->up[i].value, strerror(errno));
 			return -1;
 		}
-		cli->up[i].value = path;
+		cli->up[i].value = paths[i];
 	}
 	return 0;
 }
 
 int command_up(struct cli *cli)
 {
-	static char config[PATH_MAX], secrets_dir[PATH_MAX]; /* The options point to them. */
 	const char *url = getenv("DTSS_URL");
 	char *before = NULL;
 	struct home home;
@@ -327,7 +342,7 @@ int command_up(struct cli *cli)
 		say("--ca, --client-cert and --client-key cannot be used with dtss up; for TLS, see dtss cluster init");
 		return CLI_USAGE;
 	}
-	if (resolve_path(cli, "--config", config) != 0 || resolve_path(cli, "--secrets-dir", secrets_dir) != 0)
+	if (resolve_paths(cli) != 0)
 		return CLI_USAGE;
 	if (home_open(&home) != 0)
 		return CLI_FAILED;

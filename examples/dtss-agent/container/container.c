@@ -1,0 +1,242 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss-agent/container/container.h"
+
+#include <errno.h>
+#include <signal.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
+#include "common/utf8.h"
+
+#define NS_PER_MS UINT64_C(1000000)
+#define SHOWN_MAX 64 /* bytes of a path in a message */
+
+struct container *container_new(struct containers *all, struct dtss_task_spec *spec, const struct kin *kin)
+{
+	struct container *c = malloc(sizeof *c);
+
+	if (c)
+		*c = (struct container){ .all = all, .spec = spec, .kin = *kin, .control.fd = -1 };
+	else
+		dtss_spec_free(spec, dtss_mem_libc());
+	return c;
+}
+
+void container_close_pipes(struct container *c)
+{
+	if (c->task.spawn)
+		spawn_close_pipes(c->task.spawn);
+}
+
+static void container_end(struct container *c)
+{
+	if (c->state < CONTAINER_RUNNING)
+		control_close(&c->control); /* A container that starts late finds no agent, and runs nothing. */
+	pull_free(c->pull);
+	c->pull = NULL;
+	engine_request_fini(&c->all->engine.client, &c->request);
+	inventory_release(&c->entry);
+	container_close_pipes(c);
+	c->state = CONTAINER_ENDED;
+}
+
+void container_free(struct container *c)
+{
+	if (!c)
+		return;
+	container_end(c);
+	control_close(&c->control);
+	volumes_fini(&c->volumes);
+	free(c->argv);
+	json_decref(c->image);
+	dtss_spec_free(c->spec, dtss_mem_libc());
+	free(c);
+}
+
+void container_fail(struct container *c, enum dtss_cause cause, int err, const char *format, ...)
+{
+	char text[2 * sizeof c->detail];
+	va_list args;
+
+	va_start(args, format);
+	vsnprintf(text, sizeof text, format, args);
+	va_end(args);
+	(void)utf8_cut(c->detail, sizeof c->detail, text);
+	c->outcome = (struct dtss_outcome){ .cause = cause, .err = err };
+	container_end(c);
+}
+
+/* ---- asking the engine ---- */
+
+void container_request(struct container *c, const char *method, const char *operation)
+{
+	char path[sizeof c->entry->name + 32];
+	const struct engine_call call = { .method = method, .path = path, .timeout_ms = ENGINE_REQUEST_MS };
+
+	snprintf(path, sizeof path, "/containers/%s/%s", c->entry->name, operation);
+	engine_request_begin(&c->all->engine.client, &c->entry->request, &call);
+}
+
+int container_has_stopped(const struct container *c, int *ret_status, int *ret_out_of_memory)
+{
+	json_t *response = c->entry->request.status == 200 ? engine_request_json(&c->entry->request) : NULL;
+	const json_t *state = json_object_get(response, "State");
+	const char *status = json_string_value(json_object_get(state, "Status"));
+	/* Podman clears "Running" in its state "stopping", before it knows the outcome. */
+	const int stopped = json_is_false(json_object_get(state, "Running")) && status &&
+			    strcmp(status, "stopping") != 0;
+
+	*ret_status = (int)json_integer_value(json_object_get(state, "ExitCode"));
+	*ret_out_of_memory = json_is_true(json_object_get(state, "OOMKilled"));
+	json_decref(response);
+	return stopped;
+}
+
+/* Without a report from dtss-init, the container was killed from outside. That is not the task's fault. */
+static void container_explained(struct container *c, int out_of_memory, int known)
+{
+	if (out_of_memory)
+		c->outcome = (struct dtss_outcome){ .cause = DTSS_CAUSE_OOM, .signal = SIGKILL };
+	if (c->outcome.cause == DTSS_CAUSE_NONE) {
+		container_fail(c, DTSS_CAUSE_RELEASED, 0, "the container was killed from outside");
+		return;
+	}
+	if (!known)
+		snprintf(c->detail, sizeof c->detail, "the engine did not report whether memory ran out");
+	container_end(c);
+}
+
+static void container_explain(struct container *c, uint64_t now_ns, uint64_t *ret_again_ns)
+{
+	struct engine_request *request = &c->entry->request;
+	int status, out_of_memory;
+
+	if (request->state == ENGINE_DONE && container_has_stopped(c, &status, &out_of_memory)) {
+		container_explained(c, out_of_memory, 1);
+		return;
+	}
+	if (request->state == ENGINE_DONE && request->status == 0)
+		container_engine_lost(&c->all->engine, request->error, now_ns);
+	if (request->status == 404 || now_ns >= c->deadline_ns || !container_engine_is_up(&c->all->engine)) {
+		container_explained(c, 0, 0);
+		return;
+	}
+	if (request->state == ENGINE_DONE) {
+		engine_request_fini(&c->all->engine.client, request);
+		c->due_ns = now_ns + CONTAINER_EXPLAIN_AGAIN_MS * NS_PER_MS;
+	}
+	if (request->state == ENGINE_IDLE && now_ns >= c->due_ns)
+		container_request(c, "GET", "json");
+	if (request->state == ENGINE_IDLE && c->due_ns < *ret_again_ns)
+		*ret_again_ns = c->due_ns;
+	if (c->deadline_ns < *ret_again_ns)
+		*ret_again_ns = c->deadline_ns;
+}
+
+/* ---- reports from dtss-init ---- */
+
+static void container_not_started(struct container *c, const struct init_report *report)
+{
+	const struct spawn spawn = { .argv = c->argv, .cwd = c->spec->cwd ? c->spec->cwd : "" };
+	const struct spawn_failure failure = { report->value, report->event == INIT_NO_EXEC ? SPAWN_EXEC : SPAWN_CWD };
+	char text[sizeof c->detail];
+
+	if (report->event == INIT_NO_EXEC || report->event == INIT_NO_DIRECTORY) {
+		spawn_explain(&failure, &spawn, text);
+		container_fail(c, DTSS_CAUSE_START_FAILED, failure.err, "%s", text);
+	} else if (report->event == INIT_NO_VOLUME && (size_t)report->value < c->volumes.count) {
+		container_fail(
+			c, DTSS_CAUSE_START_FAILED, EPERM,
+			"volume \"%s\": the task's user cannot reach the target, or the source has been replaced",
+			utf8_cut(text, SHOWN_MAX, c->volumes.all[report->value].target));
+	} else {
+		container_fail(c, DTSS_CAUSE_START_FAILED, failure.err, "cannot set up the task in its container: %s",
+			       strerror(failure.err));
+	}
+}
+
+static void container_exited(struct container *c, int status)
+{
+	if (WIFEXITED(status))
+		c->outcome = (struct dtss_outcome){ .cause = DTSS_CAUSE_EXIT, .exit_code = WEXITSTATUS(status) };
+	else
+		c->outcome = (struct dtss_outcome){ .cause = DTSS_CAUSE_SIGNAL, .signal = (uint32_t)WTERMSIG(status) };
+	/* X3: a process that handles SIGTERM may exit with code 0 and leave its work unfinished. */
+	if (c->interrupted)
+		container_fail(c, DTSS_CAUSE_RELEASED, 0, "the container was stopped from outside");
+	else if (status == 0 || c->stopping)
+		container_end(c);
+	else if (c->out_of_memory)
+		container_explained(c, 1, 1);
+	else
+		c->state = CONTAINER_EXPLAINING;
+}
+
+static void container_read_reports(struct container *c)
+{
+	struct init_report report;
+
+	for (int i = 0; i < CONTAINER_REPORTS_MAX && control_receive(&c->control, &report); i++) {
+		if (c->state != CONTAINER_RUNNING)
+			continue;
+		if (report.event == INIT_STARTED)
+			c->started = 1;
+		else if (report.event == INIT_INTERRUPTED)
+			c->interrupted = 1;
+		else if (report.event == INIT_OUT_OF_MEMORY)
+			c->out_of_memory = 1;
+		else if (report.event == INIT_EXITED)
+			container_exited(c, report.value);
+		else if (!c->started)
+			container_not_started(c, &report);
+	}
+	if (c->state == CONTAINER_RUNNING && c->control.fd < 0)
+		c->state = CONTAINER_EXPLAINING;
+}
+
+/* ---- the attempt's calls ---- */
+
+void container_step(struct container *c, uint64_t now_ns, uint64_t *ret_again_ns)
+{
+	if (c->state < CONTAINER_RUNNING)
+		container_start_step(c, now_ns, ret_again_ns);
+	else if (c->control.ready)
+		container_read_reports(c);
+	if (c->state != CONTAINER_EXPLAINING)
+		return;
+	if (c->deadline_ns == 0)
+		c->deadline_ns = now_ns + CONTAINER_EXPLAIN_MS * NS_PER_MS;
+	container_explain(c, now_ns, ret_again_ns);
+}
+
+int container_stop(struct container *c)
+{
+	if (c->state < CONTAINER_RUNNING) {
+		container_fail(c, DTSS_CAUSE_REJECTED, ECANCELED, "stopped before its container had started");
+		c->stopping = 1;
+		return 1;
+	}
+	container_read_reports(c);
+	if (c->state != CONTAINER_RUNNING)
+		return 0;
+	if (!c->stopping)
+		control_terminate(&c->control);
+	c->stopping = 1;
+	return 1;
+}
+
+/* Each of the three ways can fail: dtss-init may be frozen, the agent may not see its PID, and the engine may be down. */
+int container_kill(struct container *c)
+{
+	if (container_stop(c) && c->state == CONTAINER_RUNNING) {
+		c->outcome = (struct dtss_outcome){ .cause = DTSS_CAUSE_SIGNAL, .signal = SIGKILL };
+		container_end(c);
+	} else if (c->state == CONTAINER_EXPLAINING) {
+		container_explained(c, 0, 0);
+	}
+	control_hang_up(&c->control);
+	return kin_kill(&c->kin, KIN_OURS, 0) != 0 || c->control.fd >= 0;
+}

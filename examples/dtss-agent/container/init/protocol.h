@@ -1,0 +1,59 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef AGENT_CONTAINER_INIT_PROTOCOL_H
+#define AGENT_CONTAINER_INIT_PROTOCOL_H
+
+#include <stdint.h>
+
+/*
+ * dtss-init is process 1 of every task container. It connects to the agent, which sends it the task's pipes, command and
+ * environment. The engine therefore sees no secret and no output, and a running task does not depend on the engine.
+ *
+ *	agent                                       dtss-init
+ *	  ◄──────────────── connects ───────────────────
+ *	  ── INIT_RUN with INIT_FDS descriptors ───────►
+ *	  ◄──────── INIT_STARTED, or a failure ─────────
+ *	  ── INIT_TERMINATE ───────────────────────────►  sends SIGTERM to all processes
+ *	  ◄──────────────── INIT_EXITED ────────────────  then exits, and the kernel kills the remaining processes
+ *
+ * dtss-init also exits when the connection closes, so no task outlives its agent. Both ends come from the same build.
+ */
+
+/* Paths in the container. */
+#define INIT_ROOT "/.dtss"
+#define INIT_BIN INIT_ROOT "/bin"    /* dtss-init, and a link to it named dtss */
+#define INIT_PLACE INIT_ROOT "/task" /* the attempt's results and sockets */
+#define INIT_NAME "dtss-init"
+#define INIT_SOCKET "control" /* in INIT_PLACE; SOCK_SEQPACKET */
+
+/* A message from the agent is one byte. */
+enum init_request { INIT_RUN = 'R', INIT_TERMINATE = 'T' };
+
+/* The descriptors are stdin, stdout, stderr and an anonymous file of records. */
+enum { INIT_FD_RECORDS = 3, INIT_FDS = 4 };
+
+/* A record is one of these bytes, a text and a NUL. */
+enum init_record {
+	INIT_ARGUMENT = 'A',
+	INIT_VARIABLE = 'E',  /* NAME=VALUE, which overrides the image's */
+	INIT_DIRECTORY = 'D', /* the working directory, if it is not the image's */
+	INIT_VOLUME = 'V'     /* "DEVICE INODE TARGET": the file that must be mounted at TARGET */
+};
+
+enum init_event {
+	INIT_STARTED = 1,
+	INIT_NO_SETUP,      /* value: an errno */
+	INIT_NO_VOLUME,     /* value: the index of the volume */
+	INIT_NO_DIRECTORY,  /* value: an errno */
+	INIT_NO_EXEC,       /* value: an errno */
+	INIT_INTERRUPTED,   /* SIGTERM has come from outside the container, as it does when the engine shuts down */
+	INIT_OUT_OF_MEMORY, /* the kernel has killed a process of this container for lack of memory */
+	INIT_EXITED         /* value: the status from waitpid() */
+};
+
+/* A message from dtss-init. */
+struct init_report {
+	int32_t event; /* enum init_event */
+	int32_t value;
+};
+
+#endif

@@ -1,0 +1,232 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss-agent/container/init/supervise.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/resource.h>
+#include <sys/signalfd.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/un.h>
+#include <sys/wait.h>
+#include <unistd.h>
+#include "dtss-agent/container/init/protocol.h"
+
+#define PATH_DEFAULT "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+#define EXIT_NOT_RUN 125
+#define EXIT_SIGNAL 128
+
+static void report(int agent, int event, int value)
+{
+	const struct init_report message = { event, value };
+
+	(void)send(agent, &message, sizeof message, MSG_NOSIGNAL); /* A dead agent is noticed by recv(). */
+}
+
+/* Returns 0 or a positive errno. */
+static int receive_descriptors(int agent, int fds[INIT_FDS])
+{
+	union {
+		struct cmsghdr header;
+		char bytes[CMSG_SPACE(INIT_FDS * sizeof(int))];
+	} control = { 0 };
+	char request = 0;
+	struct iovec data = { &request, 1 };
+	struct msghdr message = {
+		.msg_iov = &data, .msg_iovlen = 1, .msg_control = &control, .msg_controllen = sizeof control
+	};
+	const ssize_t len = recvmsg(agent, &message, MSG_CMSG_CLOEXEC);
+
+	if (len <= 0)
+		return len < 0 ? errno : ECONNRESET;
+	if (request != INIT_RUN || control.header.cmsg_len != CMSG_LEN(INIT_FDS * sizeof(int)))
+		return EPROTO;
+	memcpy(fds, CMSG_DATA(&control.header), INIT_FDS * sizeof(int));
+	return 0;
+}
+
+/* ---- the task's first process ---- */
+
+static _Noreturn void child_fail(int fd, int event, int value)
+{
+	const struct init_report message = { event, value };
+
+	(void)!write(fd, &message, sizeof message);
+	_exit(EXIT_NOT_RUN);
+}
+
+static int volume_is_mounted(char *record)
+{
+	const unsigned long long device = strtoull(record, &record, 10), inode = strtoull(record, &record, 10);
+	struct stat st;
+
+	return stat(record + 1, &st) == 0 && st.st_dev == device && st.st_ino == inode;
+}
+
+/* The directory comes last, so that an image with a complete dtss uses its own. */
+static int extend_path(void)
+{
+	const char *path = getenv("PATH");
+	char *variable;
+
+	return asprintf(&variable, "PATH=%s:" INIT_BIN, path && path[0] ? path : PATH_DEFAULT) < 0 ? -1 :
+												     putenv(variable);
+}
+
+static _Noreturn void child_exec(char *records, size_t size, int failures)
+{
+	char **argv = calloc(size / 2 + 1, sizeof *argv); /* Each record has at least two bytes. */
+	int argc = 0, volume = 0;
+
+	if (!argv)
+		child_fail(failures, INIT_NO_SETUP, errno);
+	for (char *at = records; at < records + size; at += strlen(at) + 1) {
+		if (at[0] == INIT_ARGUMENT)
+			argv[argc++] = at + 1;
+		else if (at[0] == INIT_VARIABLE && putenv(at + 1) != 0)
+			child_fail(failures, INIT_NO_SETUP, errno);
+		else if (at[0] == INIT_DIRECTORY && chdir(at + 1) < 0)
+			child_fail(failures, INIT_NO_DIRECTORY, errno);
+		else if (at[0] == INIT_VOLUME && !volume_is_mounted(at + 1))
+			child_fail(failures, INIT_NO_VOLUME, volume);
+		volume += at[0] == INIT_VOLUME;
+	}
+	if (argc == 0 || extend_path() != 0)
+		child_fail(failures, INIT_NO_SETUP, argc == 0 ? EINVAL : errno);
+	execvp(argv[0], argv);
+	child_fail(failures, INIT_NO_EXEC, errno);
+}
+
+static _Noreturn void child_run(const int fds[INIT_FDS], int failures)
+{
+	const struct rlimit no_core = { 0, 0 };
+	char *records;
+	struct stat st;
+	sigset_t none;
+
+	sigemptyset(&none);
+	if (dup2(fds[0], 0) < 0 || setsid() < 0 || setrlimit(RLIMIT_CORE, &no_core) < 0 ||
+	    sigprocmask(SIG_SETMASK, &none, NULL) < 0 || fstat(fds[INIT_FD_RECORDS], &st) < 0)
+		child_fail(failures, INIT_NO_SETUP, errno);
+	records = mmap(NULL, (size_t)st.st_size, PROT_READ | PROT_WRITE, MAP_PRIVATE, fds[INIT_FD_RECORDS], 0);
+	if (records == MAP_FAILED)
+		child_fail(failures, INIT_NO_SETUP, errno);
+	child_exec(records, (size_t)st.st_size, failures);
+}
+
+/* Returns the process, or -1. Some images write to /proc/1/fd/1, so this process keeps stdout and stderr too. */
+static pid_t child_start(int agent, const int fds[INIT_FDS])
+{
+	struct init_report failure;
+	int ends[2];
+	pid_t pid;
+
+	if (dup2(fds[1], 1) < 0 || dup2(fds[2], 2) < 0 || pipe2(ends, O_CLOEXEC) < 0 || (pid = fork()) < 0) {
+		report(agent, INIT_NO_SETUP, errno);
+		return -1;
+	}
+	if (pid == 0)
+		child_run(fds, ends[1]);
+	for (int i = 0; i < INIT_FDS; i++)
+		close(fds[i]);
+	close(ends[1]);
+	if (read(ends[0], &failure, sizeof failure) == sizeof failure) {
+		report(agent, failure.event, failure.value);
+		return -1;
+	}
+	close(ends[0]);
+	report(agent, INIT_STARTED, 0);
+	return pid;
+}
+
+/* ---- supervising it ---- */
+
+/*
+ * Returns how often the kernel has killed for lack of memory in the container's control group. The engine's own report has
+ * the same source, but Podman before 5.0 loses it, and Docker can record the exit before it.
+ */
+static unsigned long long oom_kills(void)
+{
+	static const char *const paths[] = { "/sys/fs/cgroup/memory.events",
+					     "/sys/fs/cgroup/memory/memory.oom_control" };
+	static const char key[] = "\noom_kill ";
+	char text[512] = "";
+	const char *found;
+	int fd = -1;
+
+	for (size_t i = 0; fd < 0 && i < sizeof paths / sizeof paths[0]; i++)
+		fd = open(paths[i], O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+	if (fd < 0)
+		return 0;
+	found = read(fd, text, sizeof text - 1) > 0 ? strstr(text, key) : NULL;
+	close(fd);
+	return found ? strtoull(found + strlen(key), NULL, 10) : 0;
+}
+
+/* Returns 1 and the status if the task's first process has exited. Orphans are reaped too. */
+static int take_signal(int agent, int signals, pid_t child, int *ret_status)
+{
+	struct signalfd_siginfo info;
+	pid_t pid;
+
+	if (read(signals, &info, sizeof info) != sizeof info)
+		return 0;
+	while ((pid = waitpid(-1, ret_status, WNOHANG)) > 0)
+		if (pid == child)
+			return 1;
+	if (info.ssi_signo == SIGTERM && info.ssi_pid == 0)
+		report(agent, INIT_INTERRUPTED, 0);
+	if (info.ssi_signo != SIGCHLD)
+		(void)kill(info.ssi_signo == SIGTERM ? -1 : child, (int)info.ssi_signo);
+	return 0;
+}
+
+static int supervise(int agent, int signals, pid_t child, unsigned long long earlier_oom_kills)
+{
+	struct pollfd fds[] = { { .fd = agent, .events = POLLIN }, { .fd = signals, .events = POLLIN } };
+	char request;
+	int status;
+
+	for (;;) {
+		if (poll(fds, 2, -1) < 0)
+			continue;
+		if (fds[1].revents && take_signal(agent, signals, child, &status))
+			break;
+		if (!fds[0].revents)
+			continue;
+		if (recv(agent, &request, 1, 0) != 1)
+			return EXIT_SIGNAL + SIGKILL;
+		(void)kill(-1, SIGTERM);
+	}
+	if (oom_kills() > earlier_oom_kills)
+		report(agent, INIT_OUT_OF_MEMORY, 0);
+	report(agent, INIT_EXITED, status);
+	return WIFEXITED(status) ? WEXITSTATUS(status) : EXIT_SIGNAL + WTERMSIG(status);
+}
+
+int init_supervise(void)
+{
+	const struct sockaddr_un address = { .sun_family = AF_UNIX, .sun_path = INIT_PLACE "/" INIT_SOCKET };
+	const unsigned long long earlier_oom_kills = oom_kills();
+	const int agent = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0);
+	int fds[INIT_FDS] = { 0 }, signals, err;
+	sigset_t all;
+	pid_t child;
+
+	if (getpid() != 1)
+		return ESRCH; /* Without a PID namespace of its own, kill(-1) would reach the host's processes. */
+	sigfillset(&all);
+	if (agent < 0 || sigprocmask(SIG_SETMASK, &all, NULL) < 0 || (signals = signalfd(-1, &all, SFD_CLOEXEC)) < 0 ||
+	    connect(agent, (const struct sockaddr *)&address, sizeof address) < 0)
+		return errno;
+	if ((err = receive_descriptors(agent, fds)) != 0)
+		return err;
+	child = child_start(agent, fds);
+	return child < 0 ? EXIT_NOT_RUN : supervise(agent, signals, child, earlier_oom_kills);
+}

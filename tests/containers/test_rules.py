@@ -1,0 +1,107 @@
+# SPDX-License-Identifier: MIT
+"""The rules for users, volumes and secrets."""
+import io
+import json
+import os
+import pwd
+import subprocess
+import tarfile
+
+from engine import IMAGE
+from tasks import attempts_when, only_container, run_script, start_task, wait_output, wait_removed
+
+
+def open_directory(path):
+    path.mkdir()
+    path.chmod(0o777)
+    return path
+
+
+def test_a_task_has_the_agents_user_whatever_the_image_says(new_cluster, engine):
+    engine.add_image("localhost/user:1", ["USER 7"])
+    cluster = new_cluster()
+    cluster.dir.chmod(0o755)
+    cluster.start_agent("a", "--container-engine", engine.url, "--user", "nobody", "--users", "daemon")
+    script = "id -u; id -G; grep -E 'NoNewPrivs|CapEff' /proc/self/status | cut -f2; echo r | tee $DTSS_RESULT >/dev/stdout"
+    tasks = {"nobody": start_task(cluster, script), "daemon": start_task(cluster, script, image="localhost/user:1", user="daemon")}
+    for name, task in tasks.items():
+        user = pwd.getpwnam(name)
+        cluster.wait_state(task, "succeeded")
+        assert cluster.dtss("logs", task).split() == [str(user.pw_uid), str(user.pw_gid), "0" * 16, "1", "r"]
+
+
+def test_an_image_cannot_turn_a_group_into_another(new_cluster, engine):
+    archive = io.BytesIO()
+    with tarfile.open(fileobj=io.BytesIO(engine.rootfs)) as original, tarfile.open(fileobj=archive, mode="w") as tar:
+        for member in original:
+            if member.name != "./etc/group":
+                tar.addfile(member, original.extractfile(member) if member.isfile() else None)
+        member = tarfile.TarInfo("./etc/group")
+        member.size = len(group := b"4242:x:6:\n")
+        tar.addfile(member, io.BytesIO(group))
+    engine.request("POST", "/images/create?fromSrc=-&repo=localhost/groups:1", archive.getvalue())
+    assert engine.has_image("localhost/groups:1")
+    cluster, groups = new_cluster(), os.getgroups()
+    os.setgroups([4242])
+    try:
+        cluster.start_agent("a", "--container-engine", engine.url)
+    finally:
+        os.setgroups(groups)
+    assert run_script(cluster, "id -G").stdout == "0 4242\n"
+    done = cluster.run("--image", "localhost/groups:1", "--network", "none", "--", "id", "-G")
+    assert done.stdout == "0 4242\n" or (done.stdout == "" and "does not have the user and group IDs" in done.stderr)
+
+
+def test_volumes_must_be_below_an_allowed_path(new_cluster, engine):
+    cluster = new_cluster()
+    data, beside = open_directory(cluster.dir / "data"), open_directory(cluster.dir / "data2")
+    odd = open_directory(data / "a,source=b c")
+    (data / "in").write_text("input\n")
+    (data / "inside").symlink_to(odd)
+    (data / "outside").symlink_to(beside)
+    (cluster.dir / "alias").symlink_to(data)
+    cluster.start_agent("a", "--container-engine", engine.url, "--allow-volume", cluster.dir / "alias")
+
+    task = start_task(cluster, "cp /in /out/copy && ! touch /in", volumes=[f"{data}/in:/in:ro", f"{data}/inside:/out"])
+    cluster.wait_state(task, "succeeded")
+    assert (odd / "copy").read_text() == "input\n"
+
+    for volume, message in [(f"{beside}:/v", "--allow-volume"), (f"{data}/outside:/v", "--allow-volume"),
+                            (f"{data}/../data2:/v", "--allow-volume"), (f"{data}/absent:/v", "No such file"),
+                            (f"{data}:/.dtss/bin", "/.dtss is reserved")]:
+        attempt, = attempts_when(cluster, start_task(cluster, volumes=[volume]), "failed")
+        assert attempt["cause"] == "start_failed" and message in attempt["detail"], volume
+    assert not (data / "absent").exists()
+
+
+def test_secrets_reach_the_task_but_neither_the_engine_nor_a_file(new_cluster, engine):
+    cluster = new_cluster(tokens=True)
+    secret = "s3cr3t-" + os.urandom(8).hex()
+    (cluster.dir / "secrets/default").mkdir(parents=True)
+    (cluster.dir / "secrets/default/KEY").write_text(secret + "\n")
+    cluster.start_agent("a", "--container-engine", engine.url, "--secrets-dir", cluster.dir / "secrets")
+    cluster.admin = cluster.token("alice", "admin")  # Only a task with an owner gets a token.
+    task = start_task(cluster, "echo $KEY ${#KEY} $DTSS_TOKEN end; sleep 600", secrets=["KEY"])
+    words = wait_output(cluster, task, "end").split()
+    assert words[:2] == ["***", str(len(secret))] and words[2].endswith("***")
+    stored = json.dumps(only_container(engine))
+    assert secret not in stored and "DTSS_TOKEN" not in stored
+    found = subprocess.run(["grep", "-rlF", "--devices=skip", "--exclude=busybox", "--exclude-dir=proc", secret,
+                            engine.dir, "/run", cluster.dir / "work"], capture_output=True, text=True)
+    assert found.stdout == ""
+
+
+def test_dtss_up_uses_the_engine_in_docker_host_and_remembers_what_it_allows(new_cluster, engine):
+    home = new_cluster()
+    del home.env["DTSS_URL"]
+    home.env.update(XDG_STATE_HOME=str(home.dir / "state"), DOCKER_HOST=engine.url)
+    (open_directory(home.dir / "data") / "file").write_text("content")
+    try:
+        home.dtss("up", "--listen", "127.0.0.1:0", "--allow-host-network", "--allow-volume", "data")
+        home.dtss("down")
+        home.dtss("up")
+        assert home.dtss("run", "--image", IMAGE, "--network", "host", "--volume", f"{home.dir}/data:/d", "--",
+                         "cat", "/d/file") == "content"
+    finally:
+        home.dtss("down")
+    wait_removed(engine)
