@@ -78,6 +78,10 @@ class Engine:
         assert status < 300, f"{method} {path}: {status} {data}"
         return json.loads(data) if data else None
 
+    def version(self):
+        """Returns the major and the minor number."""
+        return tuple(map(int, self.api("GET", "/version")["Version"].split(".")[:2]))
+
     def containers(self):
         """Lists the running and the stopped containers."""
         return self.api("GET", "/containers/json?all=1")

@@ -56,15 +56,13 @@ serve_docker() {
 }
 
 rootfs() {
-	local applet
 	root=$(mktemp -d)
 	trap 'rm -rf "$root"' EXIT
 	install -d -m 755 "$root" "$root/bin" "$root/etc"
 	install -d -m 1777 "$root/tmp"
 	install "$(command -v busybox-static)" "$root/bin/busybox"
-	for applet in $("$root/bin/busybox" --list); do
-		[ "$applet" = busybox ] || echo /bin/busybox "$root/bin/$applet"
-	done | "$root/bin/busybox" sh -c 'while read -r target link; do ln -s "$target" "$link"; done'
+	# The copy runs with its own directory as the root, so its links point to /bin/busybox.
+	chroot "$root" /bin/busybox --install -s /bin
 	printf '%s\n' root:x:0:0::/:/bin/sh nobody:x:65534:65534::/:/bin/sh >"$root/etc/passwd"
 	printf '%s\n' root:x:0: nogroup:x:65534: >"$root/etc/group"
 	chmod 644 "$root"/etc/*
