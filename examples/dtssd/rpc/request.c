@@ -201,7 +201,7 @@ static int write_message(struct json_reader *r, struct text *t, const ProtobufCM
 
 int request_body(const ProtobufCMessage *message, const char *name, struct text *json, struct problem *ret_problem)
 {
-	const ProtobufCFieldDescriptor *field = schema_field(message->descriptor, name);
+	const ProtobufCFieldDescriptor *field = schema_field(message->descriptor, name, strlen(name));
 	struct json_reader r = { 0 };
 	char expected[PROBLEM_EXPECTED_MAX];
 	int rc;

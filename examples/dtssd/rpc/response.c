@@ -3,14 +3,13 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include "common/rfc3339.h"
 #include "dtssd/rpc/schema.h"
 
 /*
  * One pass from JSON to the protobuf encoding, without a tree in between, because Get must be as fast as over HTTP.
  * The JSON comes from common/text.h. It has no white space, and only control characters are escaped with \u.
  */
-#define NS_PER_S 1000000000
+#define NUMBER_LEN_MAX 32
 #define VARINT_MAX 10
 
 struct coder {
@@ -26,7 +25,7 @@ struct span {
 
 /* ---- writing protobuf ---- */
 
-static size_t varint(char bytes[VARINT_MAX], uint64_t number)
+static inline size_t varint(char bytes[VARINT_MAX], uint64_t number)
 {
 	size_t len = 0;
 
@@ -36,12 +35,21 @@ static size_t varint(char bytes[VARINT_MAX], uint64_t number)
 	return len;
 }
 
+static size_t tagged(char bytes[2 * VARINT_MAX], uint32_t id, ProtobufCWireType type, uint64_t number)
+{
+	const size_t len = varint(bytes, (uint64_t)id << 3 | type);
+
+	return len + varint(bytes + len, number);
+}
+
 static void put_tagged(struct text *wire, uint32_t id, ProtobufCWireType type, uint64_t number)
 {
 	char bytes[2 * VARINT_MAX];
-	const size_t len = varint(bytes, (uint64_t)id << 3 | type);
 
-	text_add(wire, bytes, len + varint(bytes + len, number));
+	if (wire->cap - wire->len >= sizeof bytes)
+		wire->len += tagged(wire->bytes + wire->len, id, type, number);
+	else
+		text_add(wire, bytes, tagged(bytes, id, type, number));
 }
 
 static void put_double(struct text *wire, uint32_t id, double number)
@@ -69,12 +77,15 @@ static void put_end(struct text *wire, size_t start)
 	char bytes[VARINT_MAX];
 	const size_t len = varint(bytes, content);
 
-	text_add(wire, bytes, len - 1);
+	if (len > 1)
+		text_add(wire, bytes, len - 1);
 	if (wire->failed)
 		return;
-	if (len > 1)
+	wire->bytes[start - 1] = bytes[0];
+	if (len > 1) {
 		memmove(wire->bytes + start + len - 1, wire->bytes + start, content);
-	memcpy(wire->bytes + start - 1, bytes, len);
+		memcpy(wire->bytes + start, bytes + 1, len - 1);
+	}
 }
 
 /* ---- reading JSON ---- */
@@ -85,7 +96,7 @@ static void fail(struct coder *c)
 	c->at = c->end;
 }
 
-static int take(struct coder *c, char expected)
+static inline int take(struct coder *c, char expected)
 {
 	const int found = c->at < c->end && *c->at == expected;
 
@@ -93,14 +104,14 @@ static int take(struct coder *c, char expected)
 	return found;
 }
 
-static void expect(struct coder *c, char expected)
+static inline void expect(struct coder *c, char expected)
 {
 	if (!take(c, expected))
 		fail(c);
 }
 
 /* Returns 1 if the array or the object has another element. */
-static int has_more(struct coder *c, char closing)
+static inline int has_more(struct coder *c, char closing)
 {
 	if (c->at == c->end)
 		fail(c);
@@ -127,16 +138,6 @@ static struct span take_scalar(struct coder *c)
 	else if (at == start)
 		fail(c);
 	return (struct span){ start, (size_t)(at - start) };
-}
-
-/* A longer text is no name and no number, and becomes empty. */
-static const char *terminated(char copy[SCHEMA_NAME_MAX], struct span text)
-{
-	const size_t len = text.len < SCHEMA_NAME_MAX ? text.len : 0;
-
-	memcpy(copy, text.bytes, len);
-	copy[len] = '\0';
-	return copy;
 }
 
 static void skip_value(struct coder *c)
@@ -195,19 +196,47 @@ static void put_string(struct coder *c, uint32_t id, struct span text)
 	put_end(c->wire, start);
 }
 
-/* A time before 1970 or after 2200 comes from a broken clock, and is left out. */
-static void put_timestamp(struct text *wire, uint32_t id, struct span text)
+static int64_t digits_at(struct span text, size_t at, size_t count)
 {
-	char copy[SCHEMA_NAME_MAX];
-	size_t start;
-	int64_t ns;
+	int64_t number = 0;
 
-	if (rfc3339_parse(terminated(copy, text), &ns) != 0)
+	for (size_t i = at; i < at + count; i++)
+		number = number * 10 + (text.bytes[i] - '0');
+	return number;
+}
+
+/* Counts years from March, so that the leap day is the last day of its year. */
+static int64_t days_since_1970(int64_t year, int64_t month, int64_t day)
+{
+	const int64_t years = year - (month <= 2), months = (month + 9) % 12;
+
+	return years * 365 + years / 4 - years / 100 + years / 400 + (153 * months + 2) / 5 + day - 719469;
+}
+
+/* rfc3339_parse() accepts any form and calls timegm(), which is too slow for the six times of a finished task. */
+static void put_timestamp(struct coder *c, uint32_t id, struct span text)
+{
+	int64_t seconds;
+	size_t start;
+
+	if (text.len != strlen("2026-01-31T08:00:00.123Z")) {
+		fail(c);
 		return;
-	start = put_begin(wire, id);
-	put_tagged(wire, 1, PROTOBUF_C_WIRE_TYPE_VARINT, (uint64_t)(ns / NS_PER_S));
-	put_tagged(wire, 2, PROTOBUF_C_WIRE_TYPE_VARINT, (uint64_t)(ns % NS_PER_S));
-	put_end(wire, start);
+	}
+	seconds = days_since_1970(digits_at(text, 0, 4), digits_at(text, 5, 2), digits_at(text, 8, 2)) * 86400 +
+		  digits_at(text, 11, 2) * 3600 + digits_at(text, 14, 2) * 60 + digits_at(text, 17, 2);
+	start = put_begin(c->wire, id);
+	put_tagged(c->wire, 1, PROTOBUF_C_WIRE_TYPE_VARINT, (uint64_t)seconds);
+	put_tagged(c->wire, 2, PROTOBUF_C_WIRE_TYPE_VARINT, (uint64_t)digits_at(text, 20, 3) * 1000000);
+	put_end(c->wire, start);
+}
+
+static double double_of(struct span text)
+{
+	char copy[NUMBER_LEN_MAX + 1] = "";
+
+	memcpy(copy, text.bytes, text.len < NUMBER_LEN_MAX ? text.len : NUMBER_LEN_MAX);
+	return strtod(copy, NULL);
 }
 
 /* protobuf encodes a negative number as its two's complement in 64 bits. */
@@ -227,7 +256,6 @@ static uint64_t integer_of(const ProtobufCFieldDescriptor *field, struct span te
 
 static void put_value(struct coder *c, const ProtobufCFieldDescriptor *field)
 {
-	char copy[SCHEMA_NAME_MAX];
 	struct span text;
 	uint64_t number;
 
@@ -240,11 +268,11 @@ static void put_value(struct coder *c, const ProtobufCFieldDescriptor *field)
 	}
 	text = take_scalar(c);
 	if (field->type == PROTOBUF_C_TYPE_MESSAGE) { /* Only a time is a string in JSON and a message in protobuf. */
-		put_timestamp(c->wire, field->id, text);
+		put_timestamp(c, field->id, text);
 	} else if (field->type == PROTOBUF_C_TYPE_STRING) {
 		put_string(c, field->id, text);
 	} else if (field->type == PROTOBUF_C_TYPE_DOUBLE) {
-		put_double(c->wire, field->id, strtod(terminated(copy, text), NULL));
+		put_double(c->wire, field->id, double_of(text));
 	} else {
 		number = integer_of(field, text); /* 0 for null */
 		if (number || field->label == PROTOBUF_C_LABEL_REPEATED || (field->flags & PROTOBUF_C_FIELD_FLAG_ONEOF))
@@ -283,20 +311,22 @@ static void put_field(struct coder *c, const ProtobufCFieldDescriptor *field)
 /* In JSON, the members of a task's specification stand among the task's own. In protobuf they form the field "spec". */
 static void put_message(struct coder *c, const ProtobufCMessageDescriptor *type)
 {
-	const ProtobufCFieldDescriptor *spec = schema_field(type, "spec");
+	const ProtobufCFieldDescriptor *spec = schema_field(type, "spec", strlen("spec"));
 	size_t spec_start = 0; /* 0: the field is not open */
 
 	expect(c, '{');
 	while (has_more(c, '}')) {
-		char name[SCHEMA_NAME_MAX];
-		const ProtobufCFieldDescriptor *field = schema_field(type, terminated(name, take_scalar(c)));
+		const struct span name = take_scalar(c);
+		const ProtobufCFieldDescriptor *field = schema_field(type, name.bytes, name.len);
 
 		expect(c, ':');
 		if (field && spec_start) {
 			put_end(c->wire, spec_start);
 			spec_start = 0;
-		} else if (!field && spec && (field = schema_field(spec->descriptor, name)) && !spec_start) {
-			spec_start = put_begin(c->wire, spec->id);
+		} else if (!field && spec) {
+			field = schema_field(spec->descriptor, name.bytes, name.len);
+			if (field && !spec_start)
+				spec_start = put_begin(c->wire, spec->id);
 		}
 		if (field)
 			put_field(c, field);

@@ -15,12 +15,27 @@ int schema_is_map(const ProtobufCFieldDescriptor *field)
 	       strcmp(entry->fields[1].name, "value") == 0;
 }
 
-/* "from" is a keyword in Python, so an event's members "from" and "to" have other names. */
-const ProtobufCFieldDescriptor *schema_field(const ProtobufCMessageDescriptor *message, const char *member)
+/* The first byte rules out most fields, which makes this faster than the binary search of protobuf-c. */
+static const ProtobufCFieldDescriptor *field_named(const ProtobufCMessageDescriptor *message, const char *name,
+						   size_t len)
 {
-	const char *name = strcmp(member, "from") == 0 ? "old_state" : strcmp(member, "to") == 0 ? "new_state" : member;
+	for (unsigned i = 0; len > 0 && i < message->n_fields; i++) {
+		const char *candidate = message->fields[i].name;
 
-	return protobuf_c_message_descriptor_get_field_by_name(message, name);
+		if (candidate[0] == name[0] && strncmp(candidate, name, len) == 0 && candidate[len] == '\0')
+			return &message->fields[i];
+	}
+	return NULL;
+}
+
+/* "from" is a keyword in Python, so an event's members "from" and "to" have other names. */
+const ProtobufCFieldDescriptor *schema_field(const ProtobufCMessageDescriptor *message, const char *member, size_t len)
+{
+	if (len == strlen("from") && memcmp(member, "from", len) == 0)
+		return field_named(message, "old_state", strlen("old_state"));
+	if (len == strlen("to") && memcmp(member, "to", len) == 0)
+		return field_named(message, "new_state", strlen("new_state"));
+	return field_named(message, member, len);
 }
 
 /* The first value of every enum is its prefix followed by UNSPECIFIED. */
@@ -46,10 +61,10 @@ int schema_enum_number(const ProtobufCEnumDescriptor *type, const char *word, si
 {
 	const size_t skip = prefix_len(type);
 
-	for (unsigned i = 1; i < type->n_values; i++) {
+	for (unsigned i = 1; len > 0 && i < type->n_values; i++) {
 		const char *name = type->values[i].name + skip;
 
-		if (strncasecmp(name, word, len) == 0 && name[len] == '\0')
+		if (name[0] - 'A' == word[0] - 'a' && strncasecmp(name, word, len) == 0 && name[len] == '\0')
 			return type->values[i].value;
 	}
 	return 0;

@@ -9,8 +9,8 @@
 
 /* Returns 1 if the field is a map. Its entries are messages whose two fields are the key and the value. */
 int schema_is_map(const ProtobufCFieldDescriptor *field);
-/* Returns the field for a JSON member, or NULL. */
-const ProtobufCFieldDescriptor *schema_field(const ProtobufCMessageDescriptor *message, const char *member);
+/* Returns the field for a JSON member, or NULL. The name need not end with a NUL. */
+const ProtobufCFieldDescriptor *schema_field(const ProtobufCMessageDescriptor *message, const char *member, size_t len);
 /* Writes "ready" for TASK_STATE_READY. Returns 0, or -1 if the number is 0 or unknown. */
 int schema_enum_word(const ProtobufCEnumDescriptor *type, int number, char ret_word[SCHEMA_NAME_MAX]);
 /* Returns the number for a word, or 0 if the enum has no such value. */

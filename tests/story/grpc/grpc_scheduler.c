@@ -15,6 +15,7 @@ static const char *const scenarios[] = {
 	"idempotency_keys_survive_a_restart",
 	"errors_name_the_field",
 	"tasks_are_awaited_cancelled_and_retried",
+	"times_are_right_on_any_date",
 	"results_are_bytes",
 	"tasks_are_filtered_and_paged",
 	"a_page_of_large_tasks_fits_the_limit_of_clients",

@@ -7,6 +7,7 @@ import os
 import re
 import subprocess
 import sys
+from datetime import datetime, timedelta, timezone
 from itertools import islice
 from pathlib import Path
 
@@ -237,6 +238,14 @@ def tasks_are_awaited_cancelled_and_retried():
     fails("FAILED_PRECONDITION", f"task {held} has already finished", api.Cancel, id=held)
     again = api.Retry(id=held)
     same((again.retry_of, api.Get(id=held).retried_by), (held, again.id))
+
+
+def times_are_right_on_any_date():
+    _, api = start()
+    dates = [datetime(year, month, 1, tzinfo=timezone.utc) - timedelta(hours=hours)
+             for year in (2096, 2100) for month in range(1, 13) for hours in (0, 1.5)]
+    api.Submit(tasks=[{"argv": ["true"], "not_before": date.isoformat()} for date in dates])
+    same([round(task.due_at.seconds / 60) for task in api.List().tasks], [date.timestamp() / 60 for date in dates])
 
 
 def results_are_bytes():
