@@ -83,8 +83,10 @@ class Engine:
         return tuple(map(int, self.api("GET", "/version")["Version"].split(".")[:2]))
 
     def containers(self):
-        """Lists the running and the stopped containers."""
-        return self.api("GET", "/containers/json?all=1")
+        """Lists the running and the stopped containers. Podman's Docker route fails while one is half removed."""
+        listed = self.api("GET", ("/libpod" if self.kind == "podman" else "") + "/containers/json?all=1")
+        return [{**container, "Names": ["/" + name.lstrip("/") for name in container["Names"] or []]}
+                for container in listed]
 
     def has_image(self, name):
         return self.request("GET", f"/images/{name}/json")[0] == 200
