@@ -40,7 +40,7 @@ def set_process(spec: Any, command: Sequence[str], env: Mapping[str, str], secre
                 cwd: Optional[str]) -> None:
     argv, names = strings(_texts("command", command)), strings(_texts("secrets", secrets))
     spec.argv, spec.argc, spec.secrets, spec.secret_count = argv, len(argv), names, len(names)
-    pairs = [(text("env", name).encode(), text("env", value).encode()) for name, value in env.items()]
+    pairs = [c.dtss_pair(text("env", name).encode(), text("env", value).encode()) for name, value in env.items()]
     spec.env, spec.env_count = (c.dtss_pair * len(pairs))(*pairs), len(pairs)
     spec.cwd = None if cwd is None else text("cwd", cwd).encode()
 
@@ -50,7 +50,7 @@ def set_placement(spec: Any, tags: Sequence[str], resources: Mapping[str, int]) 
         if not isinstance(amount, int) or ctypes.c_uint64(amount).value != amount:
             raise ValueError(f"resources: expected a positive integer for {name!r}, not {amount!r}")
     required = strings(_texts("tags", tags))
-    amounts = [(text("resources", name).encode(), amount) for name, amount in resources.items()]
+    amounts = [c.dtss_resource(text("resources", name).encode(), amount) for name, amount in resources.items()]
     spec.tags, spec.tag_count = required, len(required)
     spec.resources, spec.resource_count = (c.dtss_resource * len(amounts))(*amounts), len(amounts)
 
