@@ -98,6 +98,15 @@ static void feed_follow_node(struct feed *f, const struct server *s)
 
 /* ---- a stream's turn ---- */
 
+/* A read that is under way when the leadership ends can fail with any of several errors. */
+static int is_leading(const struct server *s)
+{
+	struct dtss_node_info info = { .size = sizeof info };
+
+	dtss_node_info(s->node, &info);
+	return info.state == DTSS_NODE_LEADING;
+}
+
 static void page_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
 {
 	struct feed *f = x->server->feed;
@@ -111,7 +120,7 @@ static void page_answered(struct exchange *x, size_t index, const struct dtss_an
 		stream_reset(stream, GAP_EVICTED, f->seen);
 	} else if (answer->result != 0 ||
 		   (answer->u.events.count > 0 && pages_add(&f->pages, x->server->node, answer) != 0)) {
-		stream_finish(stream, answer->result == DTSS_E_NOT_LEADER ? END_STANDBY : END_ERROR);
+		stream_finish(stream, is_leading(x->server) ? END_ERROR : END_STANDBY);
 	} else if (answer->u.events.count > 0) {
 		const size_t count = answer->u.events.count;
 
