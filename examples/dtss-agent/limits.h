@@ -64,8 +64,9 @@
 #define ENGINE_RESPONSE_MAX 16777216 /* a list of ten thousand containers */
 #define ENGINE_PING_MS 5000          /* between two checks of a container engine that works */
 #define ENGINE_PROBE_MS 15000        /* for a response to such a check; then the engine counts as hung */
-#define ENGINE_RETRY_MS 1000         /* after a failed request */
-#define ENGINE_REQUEST_MS 300000     /* a storage driver may copy the whole image for each container */
+#define ENGINE_DESCRIBE_MS 60000 /* for the first two requests; Podman runs the package manager to respond to them */
+#define ENGINE_RETRY_MS 1000     /* after a failed request */
+#define ENGINE_REQUEST_MS 300000 /* a storage driver may copy the whole image for each container */
 #define PULL_MS_DEFAULT 600000
 #define VOLUME_ROOTS_MAX 64
 #define CONTAINER_REPORTS_MAX 16      /* read from one container before the others have their turn */

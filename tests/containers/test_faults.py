@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from cluster import wait_for
+from cluster import stop, wait_for
 from engine import IMAGE
 from proxy import Proxy
 from tasks import attempts_when, only_container, start_task, start_waiting_task, wait_output, wait_removed
@@ -53,6 +53,27 @@ def test_running_tasks_do_not_need_the_engine(cluster, engine):
     wait_output(cluster, cancelled, "stopping")
     assert len(attempts_when(cluster, finishes, "succeeded")) == 1 and cluster.dtss("result", finishes) == "done"
     engine.resume()
+    wait_removed(engine)
+
+
+def test_a_restart_of_the_engine_loses_no_task(cluster, engine):
+    task = start_task(cluster, "trap 'exit 0' USR1; " + WAITS_ONCE)
+    wait_output(cluster, task, "ready")
+    pid = only_container(engine)["State"]["Pid"]
+    stop(engine.process)  # Docker stops its containers, and Podman does not.
+    queued = start_task(cluster)
+    engine.start()
+    if engine.kind == "podman":
+        os.kill(pid, signal.SIGUSR1)
+    assert len(attempts_when(cluster, task, "succeeded")) == (1 if engine.kind == "podman" else 2)
+    cluster.wait_state(queued, "succeeded")
+    wait_removed(engine)
+
+
+def test_a_paused_container_can_be_cancelled(cluster, engine):
+    task = start_waiting_task(cluster)
+    engine.api("POST", f"/containers/{only_container(engine)['Id']}/pause")
+    cluster.dtss("cancel", task)
     wait_removed(engine)
 
 

@@ -7,6 +7,9 @@ import pwd
 import subprocess
 import tarfile
 
+import pytest
+
+from cluster import BUILD, DEADLINE_S, wait_for
 from engine import IMAGE
 from tasks import attempts_when, only_container, run_script, start_task, wait_output, wait_removed
 
@@ -79,10 +82,15 @@ def test_secrets_reach_the_task_but_neither_the_engine_nor_a_file(new_cluster, e
     secret = "s3cr3t-" + os.urandom(8).hex()
     (cluster.dir / "secrets/default").mkdir(parents=True)
     (cluster.dir / "secrets/default/KEY").write_text(secret + "\n")
+    certificate = "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n"
+    (cluster.dir / "ca.pem").write_text(certificate + "a private key\n")
+    cluster.env["DTSS_CA"] = str(cluster.dir / "ca.pem")
     cluster.start_agent("a", "--container-engine", engine.url, "--secrets-dir", cluster.dir / "secrets")
     cluster.admin = cluster.token("alice", "admin")  # Only a task with an owner gets a token.
-    task = start_task(cluster, "echo $KEY ${#KEY} $DTSS_TOKEN end; sleep 600", secrets=["KEY"])
-    words = wait_output(cluster, task, "end").split()
+    task = start_task(cluster, "echo $KEY ${#KEY} $DTSS_TOKEN; cat $DTSS_CA; echo end; sleep 600", secrets=["KEY"])
+    first, rest = wait_output(cluster, task, "\nend").split("\n", 1)
+    words = first.split()
+    assert rest == certificate + "end"
     assert words[:2] == ["***", str(len(secret))] and words[2].endswith("***")
     stored = json.dumps(only_container(engine))
     assert secret not in stored and "DTSS_TOKEN" not in stored
@@ -105,3 +113,25 @@ def test_dtss_up_uses_the_engine_in_docker_host_and_remembers_what_it_allows(new
     finally:
         home.dtss("down")
     wait_removed(engine)
+
+
+@pytest.mark.parametrize("options, status, message", [
+    (["--container-engine", "tcp://engine.invalid:2375"], 2, "expected a socket on this machine"),
+    (["--allow-volume", "/tmp"], 2, "--allow-volume applies only to containers; add --container-engine"),
+    (["--allow-host-network"], 2, "--allow-host-network applies only to containers"),
+    (["--allow-volume", "/absent"], 2, "--allow-volume: /absent: No such file"),
+    (["--pull-timeout", "0"], 2, "expected a number from 1 to 86400"),
+    (["--container-engine", "unix:///nonexistent", "--name", "a:b"], 1, "contain no colon")])
+def test_options_that_cannot_work_are_rejected(new_cluster, options, status, message):
+    cluster = new_cluster()
+    done = subprocess.run([BUILD / "dtss-agent", "--allow-root", "--work-dir", cluster.dir / "work", *options],
+                          env=cluster.env, capture_output=True, text=True, timeout=DEADLINE_S)
+    assert done.returncode == status and message in done.stderr
+
+
+def test_auto_with_a_remote_docker_host_leaves_containers_off(new_cluster):
+    cluster = new_cluster()
+    cluster.env["DOCKER_HOST"] = "ssh://engine.invalid"
+    cluster.start_agent("a", "--container-engine", "auto")
+    wait_for(lambda: "DOCKER_HOST=ssh://engine.invalid: expected a socket" in cluster.log("a"), "the warning")
+    assert "containers" not in cluster.api("GET", "workers")["workers"][0]

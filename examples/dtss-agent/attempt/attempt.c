@@ -34,7 +34,7 @@ static int attempt_alive(const struct attempt *a)
 /* Returns 1 if the attempt may have had processes and output. */
 static int attempt_began(const struct attempt *a)
 {
-	return a->kin.pid || a->container;
+	return a->kin.pid || (a->container && a->container->task.spawn);
 }
 
 /* When no other attempt runs, a process below us that cannot be told apart must be this one's. */
@@ -63,8 +63,7 @@ void attempt_rejected(struct attempts *all, const struct attempt *a, struct dtss
 	if (a->outcome.cause != DTSS_CAUSE_REJECTED)
 		return;
 	for (const struct attempt *other = all->first; other; other = other->next)
-		running += attempt_began(other) && other->state != ATTEMPT_INTENDED && other->state != ATTEMPT_ENDED &&
-			   other != a;
+		running += attempt_began(other) && other->state != ATTEMPT_ENDED && other != a;
 	capacity_rejected(all->capacity, all->engine, now, &a->outcome, running);
 }
 
@@ -232,7 +231,7 @@ int attempts_exited(struct attempts *all, struct dtss_time now, const siginfo_t 
 
 static void attempt_clear(struct attempts *all, struct attempt *a, struct dtss_time now)
 {
-	int living = attempt_began(a) ? attempt_kill(all, a, (now.mono_ns - a->clearing_ns) / NS_PER_MS) : 0;
+	int living = a->kin.pid || a->container ? attempt_kill(all, a, (now.mono_ns - a->clearing_ns) / NS_PER_MS) : 0;
 
 	if (living == 0 && cgroup_remove(a->kin.cgroup) < 0)
 		living = 1;

@@ -171,7 +171,8 @@ static void engine_probed(struct container_engine *e, uint64_t now_ns)
 static void engine_probe(struct container_engine *e)
 {
 	static const char *const paths[] = { "/version", "/info", "/_ping" };
-	const struct engine_call call = { .method = "GET", .path = paths[e->probe], .timeout_ms = ENGINE_PROBE_MS };
+	const uint64_t timeout_ms = e->probe == ENGINE_PROBE_PING ? ENGINE_PROBE_MS : ENGINE_DESCRIBE_MS;
+	const struct engine_call call = { .method = "GET", .path = paths[e->probe], .timeout_ms = timeout_ms };
 	struct engine_client *client = &e->client;
 	const char first = client->version[0];
 

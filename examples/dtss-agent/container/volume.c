@@ -92,7 +92,7 @@ static int volume_check(struct volume *volume, const char *source, const struct 
 {
 	const int err = volume_locate(volume, source);
 
-	/* A path outside the allowed ones gets the same message whether or not it exists. */
+	/* For a path outside the allowed ones, the missing permission matters more than a missing file. */
 	if (err && is_allowed(source, roots) && !strstr(source, "/.."))
 		return volume_refuse(detail, source, err, strerror(err));
 	if (err || !volume->source || !is_allowed(volume->source, roots))
