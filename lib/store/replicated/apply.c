@@ -106,6 +106,8 @@ static int apply_import_begin(struct repl_change *c)
 	}
 	if (rc == SQLITE_OK && r->head.importing)
 		rc = replica_erase(r);
+	if (rc == SQLITE_OK) /* This keeps the file from passing as a backup. */
+		rc = replica_exec(r, "INSERT OR REPLACE INTO meta VALUES('importing', 1)");
 	r->head.importing = r->head.leads = 1;
 	r->head.term = c->lock.term;
 	r->head.timeline = c->lock.timeline;
@@ -135,7 +137,8 @@ static int apply_import(struct repl_change *c)
 	c->done->result = DTSS_E_EPOCH;
 	c->done->u.epoch = c->epoch;
 	rc = head->importing ? delegate(c, &op, &(struct sqlite_op){ 0 }) : SQLITE_OK;
-	if (c->done->result == DTSS_OK && step.step == DTSS_IMPORT_END) {
+	if (rc == SQLITE_OK && c->done->result == DTSS_OK && step.step == DTSS_IMPORT_END) {
+		rc = replica_exec(c->replica, "DELETE FROM meta WHERE key = 'importing'");
 		memcpy(head->identity, identity, DTSS_IDENTITY_LEN);
 		head->importing = 0;
 	}

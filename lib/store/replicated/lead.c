@@ -44,13 +44,15 @@ static int take_over(struct repl_lane *lane, struct repl_op *o, const char *hold
 	struct replicated_lock lock;
 	int error = s->log->ops->acquire(s->log, &lane->call, holder, ttl_ms, &lock);
 
-	if (error < 0)
+	if (error < 0 && error != DTSS_E_NOT_LEADER)
 		return error;
 	(void)pthread_mutex_lock(&s->lock);
-	s->term = lock.term;
+	s->term = error == DTSS_OK ? lock.term : 0;
 	s->epoch = 0;
 	s->leading = 0;
 	(void)pthread_mutex_unlock(&s->lock);
+	if (error < 0)
+		return error;
 	s->serial = 0;
 	s->timeline = lock.timeline;
 	error = repl_append(lane, o, lock.term);

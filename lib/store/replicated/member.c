@@ -124,12 +124,17 @@ int repl_member(struct repl_lane *lane, struct repl_op *o)
 {
 	struct repl_store *s = lane->store;
 	struct replicated_status status;
-	int error = repl_status(lane, &status);
+	int is_unfinished, error = repl_status(lane, &status);
 
 	if (error == DTSS_OK)
 		error = o->change != NULL ? announce(lane, o, &status) : repl_await(lane, status.head.index, 0);
 	if (error < 0 || o->done.result < 0)
 		return error;
+	(void)pthread_mutex_lock(&s->lock);
+	is_unfinished = s->head.importing && s->term == 0;
+	(void)pthread_mutex_unlock(&s->lock);
+	if (is_unfinished)
+		return repl_refuse_import(lane);
 	(void)pthread_mutex_lock(&s->replica_lock);
 	error = respond(lane, o, &status);
 	(void)pthread_mutex_unlock(&s->replica_lock);

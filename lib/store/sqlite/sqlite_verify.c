@@ -183,6 +183,7 @@ static const struct {
 	  " WHERE key IN ('epoch', 'seq') AND typeof(value) = 'integer')" },
 	{ 2, 5, verify_defect,
 	  "SELECT 'its identity is invalid' FROM meta WHERE key = 'identity' AND length(value) <> 16" },
+	{ 2, 5, verify_defect, "SELECT 'it is the replica of an unfinished copy' FROM meta WHERE key = 'importing'" },
 	{ 2, 5, verify_record, "SELECT 2, id, unpacked(data) FROM task" },
 	{ 2, 5, verify_record, "SELECT 2, id, unpacked(data) FROM history" },
 	{ 2, 5, verify_record, "SELECT 3, id, unpacked(data) FROM spec" },
