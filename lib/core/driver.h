@@ -49,6 +49,9 @@ int group_next(const struct dtss_sched *s, const void **at, struct dtss_group *r
 /* The same in another order: the groups that are in use, then the others by when their last task finished, latest first. */
 int group_next_recent(const struct dtss_sched *s, const void **at, struct dtss_group *ret);
 
+/* submit.c: returns 1 if a task has, or had, the key of this valid specification. */
+int submit_has_key(const struct dtss_sched *s, const struct dtss_task_spec *spec);
+
 /* queue_stats.c: the queues of which the engine holds a task or a key, in any order; *cursor starts at 0. queue_next() returns
  * the number of tasks in each state that have not been retired, or NULL after the last queue. */
 size_t queue_count(const struct dtss_sched *s);

@@ -10,6 +10,7 @@
 #include "node/access/token.h"
 #include "node/request/actor.h"
 #include "node/cluster/cluster.h"
+#include "node/cluster/prune.h"
 #include "node/deps/follow.h"
 #include "node/deps/needed.h"
 #include "node/server/guest.h"
@@ -158,6 +159,7 @@ struct dtss_node {
 	uint64_t stored;
 	struct node_follow follow;
 	struct node_needed needed;
+	struct node_prune prune;
 	uint64_t retried[NODE_RETRIED_MAX]; /* a ring of the last ids, by retried_count; or removed */
 	uint64_t retried_count;
 
@@ -255,7 +257,7 @@ void node_events_drop(struct dtss_node *n);
 int node_store_poll(struct dtss_node *n, struct dtss_time now);
 /* Asks the store; serial comes back with the completion. */
 int node_store_submit(struct dtss_node *n, struct dtss_store_op *op, uint64_t *ret_serial);
-void node_store_refresh(struct dtss_node *n); /* Reads the identity and durability of a shared store again. */
+void node_store_refresh(struct dtss_node *n); /* Reads the identity, durability and size of a store again. */
 
 /* posix.c */
 /* Waits until the store, or with transport 1 the transport, is readable, at most until until_ns. Advances p->now by the real

@@ -98,6 +98,7 @@ int node_round(struct dtss_node *n, struct dtss_time now)
 	node_grace_round(n, now);
 	more |= node_tick(n, now);
 	node_retention(n, now);
+	node_prune(n, now);
 	more |= node_follow(n, now);
 	more |= node_needed(n);
 	more |= node_commit(n, now);

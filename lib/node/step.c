@@ -39,7 +39,7 @@ static int node_step_owed(const struct dtss_node *n)
 	if (n->linked.wire != NULL)
 		return 0;
 	asked = n->commit_serial != 0 || n->lead_serial != 0 || n->renew_serial != 0 || n->asked.head != NULL ||
-		n->follow.serial != 0 || node_retention_asked(n, 0) ||
+		n->follow.serial != 0 || n->prune.serial != 0 || node_retention_asked(n, 0) ||
 		(n->cluster != NULL && (n->cluster->serial != 0 || n->cluster->standby.serial != 0));
 
 	return asked && n->store->ops->fd(n->store) < 0;
@@ -58,7 +58,7 @@ uint64_t node_due_ns(const struct dtss_node *node)
 		return node->fed_ns;
 	next = node_step_min(node->wake_ns, node_renew_next_ns(node));
 	next = node_step_min(next, node_retention_next_ns(node));
-	next = node_step_min(next, node_cluster_next_ns(node));
+	next = node_step_min(next, node_step_min(node_cluster_next_ns(node), node_prune_next_ns(node)));
 	if (node->linked.wire != NULL)
 		next = node_step_min(next, node_linked_next_ns(node));
 	if (node->sched != NULL && !node->quiet && !node->leaving) {

@@ -60,7 +60,7 @@ static void node_store_done(struct dtss_node *n, struct dtss_time now, const str
 		n->resign_serial = 0;
 		return;
 	}
-	if (node_cluster_done(n, now, done))
+	if (node_cluster_done(n, now, done) || node_prune_done(n, now, done))
 		return;
 	if (node_retention_asked(n, done->token)) {
 		node_retention_done(n, now, done);
@@ -96,5 +96,7 @@ int node_store_poll(struct dtss_node *n, struct dtss_time now)
 		node_store_done(n, now, &done);
 		count++;
 	}
+	if (count > 0 && n->store_info.bytes_max != 0)
+		node_store_refresh(n);
 	return count > 0;
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "codec/record.h"
 #include "codec/spec.h"
+#include "core/driver.h"
 #include "core/engine.h"
 
 /*
@@ -33,6 +34,11 @@ int submit_key_hash(struct dtss_sched *s, const struct dtss_task_spec *spec, con
 		return error;
 	*ret_hash = key_spec_hash(error ? bytes : s->scratch, len);
 	return 0;
+}
+
+int submit_has_key(const struct dtss_sched *s, const struct dtss_task_spec *spec)
+{
+	return key_of(s, spec) != NULL;
 }
 
 /* hash: of that for which its key stands; 0: itself. 1: key and specification are known. */

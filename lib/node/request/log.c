@@ -102,6 +102,11 @@ void node_log_append(struct dtss_node *n, struct node_request *r, const struct d
 		node_answer(n, r, DTSS_E_FENCED, node_engine_seq(n));
 		return;
 	}
+	if (node_store_is_full(n) && chunk.stream != DTSS_LOG_RESULT && chunk.stream != DTSS_LOG_STEPS &&
+	    !node_log_is_input(chunk.stream)) { /* The task goes on without its output. */
+		node_answer_full(n, r, DTSS_E_TOO_BIG);
+		return;
+	}
 	r->task = request->u.log_append.task;
 	r->chunk = chunk;
 	rc = chunk.stream == DTSS_LOG_RESULT ? node_result_frame(r, &chunk) : 0;

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "codec/spec.h"
+#include "core/driver.h"
 #include "node/access/access.h"
 #include "node/node.h"
 
@@ -106,6 +107,22 @@ static size_t node_submit_too_new(const struct dtss_node *n, const struct dtss_t
 	return count;
 }
 
+/* Returns 1 unless all keys are known. A client that repeats a submission must get its tasks, even from a full store. */
+static int node_submit_adds(const struct dtss_node *n, const struct dtss_task_spec *specs, size_t count)
+{
+	struct dtss_task_spec known;
+	size_t i;
+
+	for (i = 0; i < count; i++) {
+		if (size_import(&known, sizeof known, (const char *)specs + i * specs->size) != 0 ||
+		    dtss_spec_check(&known, NULL) != 0)
+			return 0; /* The engine words the error. */
+		if (!submit_has_key(n->sched, &known))
+			return 1;
+	}
+	return 0;
+}
+
 void node_submit_begin(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 		       const struct dtss_request *request)
 {
@@ -121,6 +138,8 @@ void node_submit_begin(struct dtss_node *n, struct dtss_time now, struct node_re
 	problem.index = node_submit_too_new(n, specs, count);
 	if (problem.index < count)
 		node_answer_problem(n, r, DTSS_E_UNSUPPORTED, &problem);
+	else if (node_store_is_full(n) && node_submit_adds(n, specs, count))
+		node_answer_full(n, r, DTSS_E_FULL);
 	else
 		node_submit_run(n, now, r, specs, count);
 }

@@ -122,6 +122,8 @@ int schedule_submit(struct dtss_node *n, struct dtss_time now, struct node_sched
 	dtss_task_id id;
 	int rc;
 
+	if (node_store_is_full(n))
+		return DTSS_E_FULL;
 	if (run->in_order && run->worker == NULL)
 		slots_prune(n, one);
 	rc = (one->plan.def.task_count > 0 ? workflow_run_submit : submit_task)(n, now, one, run, &id);

@@ -62,6 +62,10 @@ static void fire_submit(struct dtss_node *n, struct dtss_time now, struct node_r
 				    "a schedule that can run without a file, but this one uses {} for a file path");
 		return;
 	}
+	if (node_store_is_full(n)) {
+		node_answer_full(n, r, DTSS_E_FULL);
+		return;
+	}
 	if (one->plan.def.each == NULL) {
 		rc = schedule_submit(n, now, one, &(struct schedule_run){ .slot_ns = slot_ns, .in_order = in_order });
 	} else if ((rc = schedule_settle(n, now, one)) == 0) { /* another slot may be under way */

@@ -56,6 +56,7 @@ void node_engine_destroy(struct dtss_node *n)
 	dtss_sched_destroy(n->sched);
 	n->sched = NULL;
 	node_retention_again(n);
+	memset(&n->prune, 0, sizeof n->prune);
 	node_follow_forget(n);
 	node_actors_forget(n);
 	node_audit_forget(n);

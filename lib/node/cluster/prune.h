@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSS_NODE_PRUNE_H
+#define DTSS_NODE_PRUNE_H
+
+#include <dtss/node.h>
+
+/* The size limit of a store; see bytes_max in struct dtss_store_info. */
+
+struct node_request;
+
+struct node_prune {
+	uint64_t serial; /* of the ENDED in flight; 0: none */
+	uint64_t due_ns;
+	uint64_t seq;   /* The store's size includes the last removals once this event is stored. */
+	uint64_t after; /* the cursor; the tasks before it are removed, or still needed */
+	int64_t after_ns;
+	uint8_t active;   /* 1: the store is not yet back at the lower mark */
+	uint8_t removing; /* 1: seq is not known yet */
+};
+
+/* Returns 1 if the store has reached its limit. New tasks and output are rejected then. */
+int node_store_is_full(const struct dtss_node *n);
+void node_answer_full(struct dtss_node *n, struct node_request *r, int error);
+void node_prune(struct dtss_node *n, struct dtss_time now);
+/* Returns 1 if the completion was that of this module. */
+int node_prune_done(struct dtss_node *n, struct dtss_time now, const struct dtss_store_done *done);
+uint64_t node_prune_next_ns(const struct dtss_node *n);
+
+#endif
