@@ -37,14 +37,17 @@ $(BUILD)/examples/%.o: examples/%.c | $(staged_headers)
 	$(quiet)$(CC) $(C11) $(CFLAGS) $(HARDEN) -fPIE -I$(BUILD)/stage/include -Iexamples $(examples_cflags) \
 		$(depend) -c $< -o $@
 
-$(call objects,$(addprefix examples/dtss/store/,store.c copy_sqlite.c)): examples_cflags += \
+$(call objects,$(addprefix examples/dtss/store/,store.c copy_sqlite.c copy_replicated.c)): examples_cflags += \
 	$(if $(filter sqlite,$(built_backends)),-DWITH_SQLITE)
 
-# These objects must be compiled again when libpq has been installed since the last build.
-postgres_objects := $(call objects,examples/dtss/store/copy_postgres.c examples/dtssd/store/postgres.c \
-	$(wildcard examples/dtssd/store/sql_*.c))
-$(postgres_objects): private examples_cflags += $(if $(filter postgres,$(built_backends)),-DWITH_POSTGRES)
-$(postgres_objects): $(filter %postgres.a,$(backend_archives))
+# C files may test WITH_POSTGRES, WITH_REDIS and WITH_RAFT. They are compiled again when the set of backends has changed.
+backends_stamp := $(BUILD)/backends.$(subst $() ,+,$(strip $(built_backends)))
+backend_users := $(call objects,$(shell grep -rlE --include='*.c' 'WITH_(POSTGRES|REDIS|RAFT)' examples $(wildcard tests)))
+backend_defines := $(addprefix -DWITH_,$(shell echo $(filter-out sqlite,$(built_backends)) | tr a-z A-Z))
+$(backend_users): private examples_cflags += $(backend_defines)
+$(backend_users): $(backends_stamp)
+$(backends_stamp):
+	@mkdir -p $(@D) && rm -f $(BUILD)/backends.* && touch $@
 
 # Likewise when GnuTLS has been installed or removed. Only C files may test WITH_GNUTLS, not headers.
 gnutls_stamp := $(BUILD)/gnutls.$(if $(gnutls),yes,no)

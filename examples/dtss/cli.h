@@ -85,6 +85,7 @@ struct cli {
 	int dot;
 	int prune; /* of schedule import, as the next two */
 	int system;
+	const char *store;
 	const char *store_schema;
 	const char *on; /* of submit: --on-each */
 	struct {

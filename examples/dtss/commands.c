@@ -180,19 +180,19 @@ const struct command commands[] = {
 	  0, 0, command_down },
 	{ "store backup", "FILE",
 	  "Copy the store to a new file, even while the scheduler is running.\n"
-	  "By default, this copies the store that dtss up uses. Use --path to select another local store. FILE must not exist.",
+	  "By default, this copies the store that dtss up uses. Use --path to select another local store, or --store for Redis or Raft. FILE must not exist.",
 	  1, 1, command_store },
 	{ "store restore", "FILE",
 	  "Replace the store with a backup, and keep the previous store next to it.\n"
-	  "By default, this replaces the store that dtss up uses. Use --path to select another store. Stop the scheduler first.",
+	  "By default, this replaces the store that dtss up uses. Use --path to select another store. Stop the scheduler first. With --store, this fills a new Redis or Raft store.",
 	  1, 1, command_store },
 	{ "store check", "[FILE]",
 	  "Verify a store or a backup without changing it.\n"
 	  "Without FILE, check the file given by --path, or else the store of dtss up.",
 	  0, 1, command_store },
 	{ "store copy", "SOURCE TARGET",
-	  "Copy a stopped store between SQLite and PostgreSQL, and verify it.\n"
-	  "Each store is a file name, sqlite:FILE, postgres:CONNINFO or a postgres:// URL. TARGET must be new.",
+	  "Copy a stopped store to a new one of any kind, and verify it.\n"
+	  "Each store is a file name, sqlite:FILE, postgres:CONNINFO, a postgres:// or redis:// URL, or raft:DIR. TARGET must be new.",
 	  2, 2, command_store_copy },
 };
 const size_t command_count = LENGTH(commands);
@@ -239,7 +239,8 @@ static const struct {
 	{ { "after", "EVENT", "print all events after event number EVENT, instead of the last ones" }, "events" },
 	{ { "json", NULL, "print each event as one line of JSON" }, "events" },
 	{ { "interval", "DURATION", "measure the rates and update the screen every DURATION (default: 2s)" }, "top" },
-	{ { "retried", NULL, "include tasks that 'dtss retry' has replaced; --state leaves them out by default" }, "ls rm" },
+	{ { "retried", NULL, "include tasks that 'dtss retry' has replaced; --state leaves them out by default" },
+	  "ls rm" },
 	{ { "indices", NULL, "also list each index of an array as a separate task" }, "ls" },
 	{ { "all", NULL, "select all tasks that the command applies to" }, FILTER_VERBS },
 	{ { "dry-run", NULL, "report what would be affected, but change nothing" }, FILTER_VERBS },
@@ -322,6 +323,8 @@ static const struct {
 	  "cluster.init" },
 	{ { "port", "PORT", "listen on this port (default: 8443)" }, "cluster.init" },
 	{ { "start", NULL, "also start the scheduler in the background; dtss down stops it" }, "cluster.init" },
+	{ { "store", "STORE", "use the Redis or Raft store at this address: a redis:// URL or raft:DIR" },
+	  "store.backup store.restore" },
 	{ { "store-schema", "NAME", "the schema of the PostgreSQL store (default: dtss)" }, "store.copy" },
 	{ { "defaults", NULL, "discard the options saved by earlier calls of dtss up" }, "up" },
 	{ { "json", NULL, "print the API response as JSON" },

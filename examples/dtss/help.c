@@ -124,7 +124,7 @@ static const struct option_group local_groups[] = {
 };
 
 static const struct option_group store_groups[] = {
-	{ "Store", CONNECTION },
+	{ "Store", "store " CONNECTION },
 	{ NULL, NULL },
 };
 

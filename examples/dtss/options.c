@@ -82,6 +82,7 @@ static int set_text(struct cli *cli, const char *name, const char *value)
 		{ "on-each", &cli->on },
 		{ "to", &cli->cron.to },
 		{ "server", &cli->url },
+		{ "store", &cli->store },
 		{ "store-schema", &cli->store_schema },
 	};
 

@@ -16,7 +16,7 @@
 #include "dtssd/cluster/cluster.h"
 #include "dtssd/cluster/cluster_settings.h"
 #include "dtssd/store/committer.h"
-#include "dtssd/store/postgres.h"
+#include "dtssd/store/select.h"
 #include "dtssd/store/sql_outbox.h"
 #include "dtssd/leave.h"
 #include "dtssd/link/file_watch.h"
@@ -103,7 +103,7 @@ static int open_store(struct dtssd *d, struct dtss_store **ret_store)
 	if (in_memory(d))
 		return dtss_memory_open(ret_store, &d->blocks.mem);
 	if (d->server.membership)
-		return postgres_open(ret_store, settings->store, settings->store_schema);
+		return select_shared_store(ret_store, settings, &d->server);
 	if (settings->file) {
 		shared_take(&d->shared, settings->file, ret_store);
 		snprintf(d->file, sizeof d->file, "%s", d->shared.path);
@@ -205,7 +205,7 @@ static int open_links(struct dtssd *d)
 
 	if (links_open(&d->server.links, d->server.node, &d->auth, server_adopt, &d->server) != 0)
 		return -1;
-	if (d->server.membership)
+	if (postgres_conninfo(d->settings.store))
 		return sql_outbox_open(&d->server.sql_outbox, postgres_conninfo(d->settings.store),
 				       d->settings.store_schema);
 	if (d->file[0] == '\0')
@@ -225,7 +225,7 @@ static int store_is_new(const struct dtssd *d)
 	char statedir[PATH_LEN_MAX], path[PATH_LEN_MAX + 16];
 	const char *store = d->settings.store;
 
-	if (in_memory(d) || postgres_conninfo(store) || (!store && statedir_name(statedir) != 0))
+	if (in_memory(d) || store_type_of(store) != STORE_TYPE_LOCAL || (!store && statedir_name(statedir) != 0))
 		return in_memory(d);
 	snprintf(path, sizeof path, "%s%s", store ? store + strlen("sqlite:") : statedir, store ? "" : "/dtssd.db");
 	return access(path, F_OK) != 0 && errno == ENOENT;
@@ -327,7 +327,7 @@ static int start(struct dtssd *d)
 	machine_bound_memory();
 	blocks_init(&d->blocks);
 	status = d->settings.file ? 0 : open_port(d, d->where, sizeof d->where);
-	if (status == 0 && postgres_conninfo(d->settings.store))
+	if (status == 0 && store_type_of(d->settings.store) != STORE_TYPE_LOCAL)
 		status = open_membership(d);
 	if (status != 0)
 		return status;
@@ -553,9 +553,7 @@ static void serve(struct dtssd *d)
 
 int main(int argc, char **argv)
 {
-	struct dtssd d = {
-		.argc = argc, .argv = postgres_hide_arguments(argc, argv), .listen_fd = -1, .signal_fd = -1
-	};
+	struct dtssd d = { .argc = argc, .argv = select_hide_arguments(argc, argv), .listen_fd = -1, .signal_fd = -1 };
 	int status = files_standard() < 0 || !d.argv ? -1 - EXIT_FAILURE : settings_read(&d.settings, argc, d.argv);
 
 	log_open("dtssd", d.settings.log_format, LOG_INFO);

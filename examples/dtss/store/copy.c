@@ -3,10 +3,13 @@
 
 #include <stdio.h>
 #include <string.h>
-#include "dtss/store/locate.h"
+#include "common/store_address.h"
 
 #define MEMBER_SILENCE_MS                                                                                              \
 	5000 /* A scheduler registers every second, so one that is silent for this long has stopped. */
+
+#define BYTES_MAX_SETTING "store_bytes_max"
+#define MIB UINT64_C(1048576)
 
 struct copy {
 	struct copy_store source, target;
@@ -16,23 +19,25 @@ struct copy {
 	struct copy_summary copied;
 };
 
-static int parse_store(struct copy_store *s, const char *operand, const char *role)
+int copy_parse_store(struct copy_store *s, const char *operand, const char *role, int is_target)
 {
 	s->backend = &copy_sqlite;
 	s->address = operand;
-	if (store_is_postgres(operand)) {
+	if (postgres_conninfo(operand)) {
 		s->backend = &copy_postgres;
-		s->address += strncmp(operand + strcspn(operand, ":"), "://", 3) == 0 ? 0 : strlen("postgres:");
+		s->address = postgres_conninfo(operand);
+	} else if (store_has_replica(operand)) {
+		s->backend = store_raft_dir(operand) ? &copy_raft : &copy_redis;
 	} else if (strncmp(operand, "sqlite:", strlen("sqlite:")) == 0) {
 		s->address += strlen("sqlite:");
 	} else if (strpbrk(operand, ":=") || strcmp(operand, "memory") == 0 || strcmp(operand, "-") == 0) {
 		/* The operand may be a mistyped address with a password, so it is not printed. */
-		say("invalid %s: expected FILE, sqlite:FILE, postgres:CONNINFO or a postgres:// URL; "
+		say("invalid %s: expected FILE, sqlite:FILE, postgres:CONNINFO, a postgres:// or redis:// URL, or raft:DIR; "
 		    "write sqlite:FILE if the file's name contains : or =",
 		    role);
 		return -1;
 	}
-	if (!s->backend->open_source) {
+	if (!(is_target ? s->backend->open_target : s->backend->open_source)) {
 		say("cannot use this %s, because dtss was built without %s", role, s->backend->package);
 		return -1;
 	}
@@ -46,8 +51,8 @@ static int parse(const struct cli *cli, struct copy *c)
 		    cli->path ? "--path" : "--url");
 		return -1;
 	}
-	if (parse_store(&c->source, cli->operands[0], "SOURCE") != 0 ||
-	    parse_store(&c->target, cli->operands[1], "TARGET") != 0)
+	if (copy_parse_store(&c->source, cli->operands[0], "SOURCE", 0) != 0 ||
+	    copy_parse_store(&c->target, cli->operands[1], "TARGET", 1) != 0)
 		return -1;
 	if (cli->store_schema && c->source.backend != &copy_postgres && c->target.backend != &copy_postgres) {
 		say("--store-schema needs a PostgreSQL store as SOURCE or TARGET");
@@ -57,23 +62,9 @@ static int parse(const struct cli *cli, struct copy *c)
 	return 0;
 }
 
-/* The result is valid until the next call on the store. NULL: an error was printed. */
-static const struct dtss_cluster *read_cluster(struct copy_store *s, const struct dtss_setting *settings, size_t count)
-{
-	struct dtss_registration registration = { sizeof registration, NULL, settings, count };
-	struct dtss_store_op op = { .type = DTSS_STORE_MEMBER, .u.registration = &registration };
-	struct dtss_store_done done;
-	int rc = copy_call(s, &op, &done);
-
-	if (rc == 0)
-		return done.u.cluster;
-	(void)copy_fail(s, count ? "write the cluster settings" : "read the list of schedulers", rc);
-	return NULL;
-}
-
 static const struct dtss_cluster *read_stopped_cluster(struct copy_store *s)
 {
-	const struct dtss_cluster *cluster = read_cluster(s, NULL, 0);
+	const struct dtss_cluster *cluster = copy_read_cluster(s, NULL, 0);
 
 	for (size_t i = 0; cluster && i < cluster->member_count; i++) {
 		const struct dtss_member *member = &cluster->members[i];
@@ -86,6 +77,11 @@ static const struct dtss_cluster *read_stopped_cluster(struct copy_store *s)
 		}
 	}
 	return cluster;
+}
+
+static int check_submissions(struct copy_store *source)
+{
+	return source->backend->check_submissions ? source->backend->check_submissions(source) : 0;
 }
 
 /* A store that is not shared is locked while it is open, and reveals its epoch only by granting the next one. */
@@ -110,7 +106,7 @@ static int open_source(struct copy *c)
 	} else if (rc == 0 && (rc = copy_call(s, &lead, &done)) == 0) {
 		c->epoch = done.u.epoch;
 	}
-	return rc < 0 ? copy_fail(s, "open the store", rc) : s->backend->check_submissions(s);
+	return rc < 0 ? copy_fail(s, "open the store", rc) : check_submissions(s);
 }
 
 static int verify(struct copy *c)
@@ -131,27 +127,72 @@ static int verify(struct copy *c)
 	return 0;
 }
 
-/* Nothing keeps a scheduler from starting on a shared source, so it is checked again. Its settings are passed on. */
-static int finish_shared_source(struct copy *c)
+/* Only a store with a replica has a size limit. */
+static int pass_settings(struct copy *c, const struct dtss_setting *all, size_t all_count)
 {
-	const struct dtss_cluster *cluster = read_stopped_cluster(&c->source);
 	struct dtss_store_info target = { .size = sizeof target };
+	struct dtss_setting settings[DTSS_SETTINGS_MAX];
+	size_t count = 0;
 
+	(void)c->target.store->ops->info(c->target.store, &target);
+	for (size_t i = 0; i < all_count; i++)
+		if (target.bytes_max != 0 || strcmp(all[i].name, BYTES_MAX_SETTING) != 0)
+			settings[count++] = all[i];
+	if (count == 0)
+		return 0;
+	if (target.shared)
+		return copy_read_cluster(&c->target, settings, count) ? 0 : -1;
+	say("warning: %s cannot hold the cluster settings; add these lines to dtssd.conf before you start its scheduler:",
+	    c->target.name);
+	for (size_t i = 0; i < count; i++)
+		output_printf(stderr, "%s = %s\n", settings[i].name, settings[i].value);
+	return 0;
+}
+
+/* Nothing keeps a scheduler from starting on a shared source, so it is checked again. */
+static int finish_source(struct copy *c)
+{
+	const struct dtss_cluster *cluster;
+
+	if (!c->source_info.shared)
+		return pass_settings(c, c->source.settings, c->source.setting_count);
+	cluster = read_stopped_cluster(&c->source);
 	if (!cluster)
 		return -1;
 	if (cluster->epoch != c->epoch || cluster->seq != c->copied.meta.seq) {
 		say("%s: a scheduler has used the store during the copy; stop it and copy again", c->source.name);
 		return -1;
 	}
-	if (cluster->setting_count == 0)
+	return pass_settings(c, cluster->settings, cluster->setting_count);
+}
+
+/* The first leader would prune the history of a target that is above 90% of its size limit. */
+static int has_room(struct copy_store *target, struct dtss_store_info *ret_info)
+{
+	*ret_info = (struct dtss_store_info){ .size = sizeof *ret_info };
+	(void)target->store->ops->info(target->store, ret_info);
+	return ret_info->bytes_max == 0 || ret_info->bytes <= ret_info->bytes_max / 100 * 90;
+}
+
+static int make_room(struct copy_store *target)
+{
+	struct dtss_store_info info;
+	char value[24];
+
+	if (has_room(target, &info))
 		return 0;
-	if (c->target.store->ops->info(c->target.store, &target) == 0 && target.shared)
-		return read_cluster(&c->target, cluster->settings, cluster->setting_count) ? 0 : -1;
-	say("warning: %s cannot hold the cluster settings; add these lines to dtssd.conf before you start its scheduler:",
-	    c->target.name);
-	for (size_t i = 0; i < cluster->setting_count; i++)
-		output_printf(stderr, "%s = %s\n", cluster->settings[i].name, cluster->settings[i].value);
-	return 0;
+	(void)snprintf(value, sizeof value, "%llu", (unsigned long long)((2 * info.bytes / MIB + 1) * MIB));
+	if (!copy_read_cluster(target, &(struct dtss_setting){ BYTES_MAX_SETTING, value }, 1))
+		return -1;
+	if (has_room(target, &info)) {
+		say("warning: the store has %llu bytes, so the cluster setting " BYTES_MAX_SETTING " was raised to %s",
+		    (unsigned long long)info.bytes, value);
+		return 0;
+	}
+	say("%s: the store has %llu bytes, but the server's memory allows only %llu; raise maxmemory to five times the "
+	    "size of the store",
+	    target->name, (unsigned long long)info.bytes, (unsigned long long)info.bytes_max / 100 * 90);
+	return -1;
 }
 
 static void close_store(struct copy_store *s)
@@ -161,6 +202,13 @@ static void close_store(struct copy_store *s)
 	s->store = NULL;
 }
 
+void copy_close_store(struct copy_store *s)
+{
+	close_store(s);
+	if (s->backend->clean_up)
+		s->backend->clean_up(s);
+}
+
 static int finish(struct copy *c)
 {
 	struct dtss_import end = { .step = DTSS_IMPORT_END, .flags = c->copied.flags, .epoch = c->epoch };
@@ -168,17 +216,15 @@ static int finish(struct copy *c)
 	memcpy(end.identity, c->source_info.identity, sizeof end.identity);
 	if (c->source.backend->stop_submissions && c->source.backend->stop_submissions(&c->source, c->epoch) != 0)
 		return -1;
-	if (c->source.backend->check_submissions(&c->source) != 0 ||
-	    (c->source_info.shared && finish_shared_source(c) != 0) || copy_write_end(c->writer, &end) != 0)
+	if (check_submissions(&c->source) != 0 || finish_source(c) != 0 || make_room(&c->target) != 0 ||
+	    copy_write_end(c->writer, &end) != 0)
 		return -1;
 	close_store(&c->target);
 	return c->target.backend->publish ? c->target.backend->publish(&c->target) : 0;
 }
 
-static int run(struct copy *c)
+static int transfer(struct copy *c)
 {
-	const uint64_t *counts = c->copied.counts;
-
 	if (open_source(c) != 0 || c->target.backend->open_target(&c->target) != 0)
 		return -1;
 	c->writer = copy_writer_open(&c->target);
@@ -190,29 +236,52 @@ static int run(struct copy *c)
 	}
 	if (c->source.backend->print_omissions)
 		c->source.backend->print_omissions(&c->source);
-	output_printf(stdout, "copied %s to %s\n", c->source.name, c->target.name);
-	printf("verified %llu unfinished and %llu finished tasks, %llu bytes of output and %llu events\n",
-	       (unsigned long long)counts[COPY_LIVE], (unsigned long long)counts[COPY_HISTORY],
-	       (unsigned long long)counts[COPY_OUTPUT], (unsigned long long)counts[COPY_EVENTS]);
-	printf("use only one of the two stores from now on, or unfinished tasks and schedules will run twice\n");
 	return 0;
+}
+
+static int run(struct copy *c)
+{
+	int rc;
+
+	copy_catch_signals();
+	rc = transfer(c);
+	copy_writer_close(c->writer);
+	copy_close_store(&c->target);
+	copy_close_store(&c->source);
+	return rc;
 }
 
 int command_store_copy(struct cli *cli)
 {
 	struct copy c = { 0 };
-	struct copy_store *const stores[] = { &c.target, &c.source };
-	int rc;
+	const uint64_t *counts = c.copied.counts;
 
 	if (parse(cli, &c) != 0)
 		return CLI_USAGE;
-	copy_catch_signals();
-	rc = run(&c);
-	copy_writer_close(c.writer);
-	for (size_t i = 0; i < 2; i++) {
-		close_store(stores[i]);
-		if (stores[i]->backend->clean_up)
-			stores[i]->backend->clean_up(stores[i]);
-	}
-	return rc == 0 ? CLI_OK : CLI_FAILED;
+	if (run(&c) != 0)
+		return CLI_FAILED;
+	output_printf(stdout, "copied %s to %s\n", c.source.name, c.target.name);
+	printf("verified %llu unfinished and %llu finished tasks, %llu bytes of output and %llu events\n",
+	       (unsigned long long)counts[COPY_LIVE], (unsigned long long)counts[COPY_HISTORY],
+	       (unsigned long long)counts[COPY_OUTPUT], (unsigned long long)counts[COPY_EVENTS]);
+	printf("use only one of the two stores from now on, or unfinished tasks and schedules will run twice\n");
+	return CLI_OK;
+}
+
+int copy_restore(const char *address, const char *backup)
+{
+	struct copy c = { .source = { .backend = &copy_backup, .address = backup } };
+
+	if (copy_parse_store(&c.target, address, "--store", 1) != 0)
+		return CLI_USAGE;
+	if (run(&c) != 0)
+		return CLI_FAILED;
+	output_printf(stdout, "restored %s from %s: %llu unfinished and %llu finished tasks\n", c.target.name, backup,
+		      (unsigned long long)c.copied.counts[COPY_LIVE],
+		      (unsigned long long)c.copied.counts[COPY_HISTORY]);
+	printf("new task IDs start at %llu\n", (unsigned long long)c.copied.meta.next_task);
+	puts(store_raft_dir(address) ?
+		     "start a scheduler on this directory, and let the others join it with new directories" :
+		     "remove " STORE_REPLICA_FILE " from the state directory of each scheduler before you start it");
+	return CLI_OK;
 }

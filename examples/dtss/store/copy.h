@@ -13,15 +13,18 @@
  */
 
 #define COPY_MESSAGE_MAX 2048
+#define COPY_PATH_MAX (PATH_LEN_MAX + 64)
 
 /* The source or the target. */
 struct copy_store {
 	const struct copy_backend *backend;
-	const char *address; /* a path or a conninfo; it may contain a password */
+	const char *address; /* a path, a conninfo or a URL; it may contain a password */
 	const char *schema;
 	char name[PATH_LEN_MAX + 16]; /* for messages */
 	struct dtss_store *store;
-	void *state;        /* the backend's */
+	void *state;                         /* the backend's */
+	const struct dtss_setting *settings; /* the cluster settings of a source that is a file */
+	size_t setting_count;
 	size_t outstanding; /* operations that have not completed */
 };
 
@@ -31,7 +34,9 @@ struct copy_backend {
 	/* These are NULL if the backend was not built. They set name and store. */
 	int (*open_source)(struct copy_store *source);
 	int (*open_target)(struct copy_store *target);
-	/* Fails if the source has, or will get, submissions that are not tasks yet. */
+	/* Optional: finds or makes a current replica of the store, for a backup. It sets name. */
+	int (*locate_replica)(struct copy_store *source, char ret_path[COPY_PATH_MAX]);
+	/* Optional: fails if the source has, or will get, submissions that are not tasks yet. */
 	int (*check_submissions)(struct copy_store *source);
 	/* Optional: makes further submissions fail until a scheduler leads the source in a later epoch. */
 	int (*stop_submissions)(struct copy_store *source, uint64_t epoch);
@@ -44,7 +49,15 @@ struct copy_backend {
 	const char *not_empty_hint;
 };
 
-extern const struct copy_backend copy_sqlite, copy_postgres;
+extern const struct copy_backend copy_sqlite, copy_postgres, copy_redis, copy_raft, copy_backup;
+
+/* ---- copy.c ---- */
+
+/* Chooses the backend for an address. role names it in errors. */
+int copy_parse_store(struct copy_store *s, const char *operand, const char *role, int is_target);
+void copy_close_store(struct copy_store *s); /* and cleans up */
+/* Restores a backup into a new Redis or Raft store. Returns the exit status. */
+int copy_restore(const char *address, const char *backup);
 
 /* ---- copy_store.c: blocking calls on a store ---- */
 
@@ -57,6 +70,8 @@ int copy_fail(const struct copy_store *s, const char *action, int error);
 int copy_submit(struct copy_store *s, struct dtss_store_op *op);
 int copy_wait(struct copy_store *s, struct dtss_store_done *ret_done);
 int copy_call(struct copy_store *s, struct dtss_store_op *op, struct dtss_store_done *ret_done);
+/* Writes settings to a shared store, and reads its cluster, which is valid until the next call. NULL: an error was printed. */
+const struct dtss_cluster *copy_read_cluster(struct copy_store *s, const struct dtss_setting *settings, size_t count);
 
 /* ---- copy_write.c: filling the target in batches ---- */
 

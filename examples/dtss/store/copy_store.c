@@ -86,3 +86,16 @@ int copy_call(struct copy_store *s, struct dtss_store_op *op, struct dtss_store_
 
 	return rc < 0 ? rc : copy_wait(s, ret_done);
 }
+
+const struct dtss_cluster *copy_read_cluster(struct copy_store *s, const struct dtss_setting *settings, size_t count)
+{
+	struct dtss_registration registration = { sizeof registration, NULL, settings, count };
+	struct dtss_store_op op = { .type = DTSS_STORE_MEMBER, .u.registration = &registration };
+	struct dtss_store_done done;
+	int rc = copy_call(s, &op, &done);
+
+	if (rc == 0)
+		return done.u.cluster;
+	(void)copy_fail(s, count ? "write the cluster settings" : "read the list of schedulers", rc);
+	return NULL;
+}

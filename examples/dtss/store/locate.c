@@ -6,6 +6,7 @@
 #include <string.h>
 #include "common/conf_line.h"
 #include "common/saved.h"
+#include "common/store_address.h"
 #include "dtss/up/chosen.h"
 #include "dtss/up/home.h"
 #include "dtss/up/up.h"
@@ -21,13 +22,20 @@ static const char *variable(const char *name)
 
 int store_is_postgres(const char *address)
 {
-	return strncmp(address, "postgres:", strlen("postgres:")) == 0 ||
-	       strncmp(address, "postgresql://", strlen("postgresql://")) == 0;
+	return store_type_of(address) == STORE_TYPE_POSTGRES;
+}
+
+int refuse_replicated(const char *source)
+{
+	say("%s names a Redis or Raft store, which is not a file; give its address to dtss store backup or restore with "
+	    "--store",
+	    source);
+	return -1;
 }
 
 int refuse_postgres(const char *source)
 {
-	say("%s names a PostgreSQL store, but backup, restore and check work only on SQLite files; use pg_dump, "
+	say("%s names a PostgreSQL store, but backup, restore and check do not work on one; use pg_dump, "
 	    "pg_restore and pg_amcheck, or stop the schedulers and use dtss store copy; see dtss_cluster(7)",
 	    source);
 	return -1;
@@ -37,6 +45,8 @@ static int refuse_address(const char *source, const char *address)
 {
 	if (store_is_postgres(address))
 		return refuse_postgres(source);
+	if (store_has_replica(address))
+		return refuse_replicated(source);
 	say("%s is %s, but dtss store works on the store's file; run it on the scheduler's machine with --path FILE",
 	    source, address);
 	return -1;
@@ -71,8 +81,8 @@ static int read_config(const char *config, struct located *ret)
 	if (store && strncmp(store, SQLITE_SCHEME, strlen(SQLITE_SCHEME)) == 0) {
 		store += strlen(SQLITE_SCHEME);
 		snprintf(ret->path, sizeof ret->path, "%s%s", store[0] == '/' ? "" : "/", store);
-	} else if (store && store_is_postgres(store)) {
-		rc = refuse_postgres(config);
+	} else if (store_type_of(store) != STORE_TYPE_LOCAL) {
+		rc = refuse_address(config, store);
 	} else if (store) {
 		say("%s sets store = %s, which is not a file; name a store file with --path FILE", config, store);
 		rc = -1;
@@ -123,7 +133,7 @@ int locate_store(const struct cli *cli, int create, struct located *ret)
 	struct home home;
 
 	*ret = (struct located){ 0 };
-	if (path && (strstr(path, "://") || store_is_postgres(path)))
+	if (path && (strstr(path, "://") || store_type_of(path) != STORE_TYPE_LOCAL))
 		return refuse_address(cli->path ? "--path" : "DTSS_PATH", path);
 	if (path && (!path[0] || strlen(path) >= PATH_LEN_MAX)) {
 		say("invalid store path \"%.80s\": expected 1 to %d bytes", path, PATH_LEN_MAX - 1);

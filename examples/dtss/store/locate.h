@@ -19,5 +19,6 @@ int locate_store(const struct cli *cli, int create, struct located *ret);
 int store_is_postgres(const char *address);
 /* Explains that a PostgreSQL store has no file, without printing its address. Returns -1. */
 int refuse_postgres(const char *source);
+int refuse_replicated(const char *source); /* likewise for Redis and Raft */
 
 #endif

@@ -8,9 +8,11 @@
 #include <stdlib.h>
 #include <string.h>
 #include <dtss.h>
+#include "common/store_address.h"
+#include "dtss/store/copy.h"
 #include "dtss/store/locate.h"
 
-/* dtss store backup, restore and check. They work on the store's file and need no scheduler. */
+/* dtss store backup, restore and check. They work on the store's file or on a replica, and need no scheduler. */
 
 #ifdef WITH_SQLITE
 
@@ -37,7 +39,7 @@ static int store_check(const char *path)
 	return CLI_OK;
 }
 
-static int store_backup(const char *path, const char *backup)
+static int store_backup(const char *name, const char *path, const char *backup)
 {
 	struct dtss_sqlite_summary summary;
 	char message[MESSAGE_MAX];
@@ -46,7 +48,7 @@ static int store_backup(const char *path, const char *backup)
 		say("%s", message);
 		return CLI_FAILED;
 	}
-	printf("backed up %s to %s", path, backup);
+	printf("backed up %s to %s", name, backup);
 	print_tasks(&summary);
 	return CLI_OK;
 }
@@ -84,6 +86,35 @@ static int store_restore(const struct located *store, const char *backup)
 	return CLI_OK;
 }
 
+static int store_replicated(const struct cli *cli, int is_restore, const char *file)
+{
+	struct copy_store source = { 0 };
+	char path[COPY_PATH_MAX];
+	int status;
+
+	if (cli->path || cli->url) {
+		say("give either --store or %s, not both", cli->path ? "--path" : "--url");
+		return CLI_USAGE;
+	}
+	if (store_is_postgres(cli->store)) {
+		(void)refuse_postgres("--store");
+		return CLI_USAGE;
+	}
+	if (!store_has_replica(cli->store)) { /* It may be a mistyped address with a password, so it is not printed. */
+		say("invalid --store: expected a redis:// URL or raft:DIR; name a SQLite store with --path FILE");
+		return CLI_USAGE;
+	}
+	if (is_restore)
+		return copy_restore(cli->store, file);
+	if (copy_parse_store(&source, cli->store, "--store", 0) != 0)
+		return CLI_USAGE;
+	copy_catch_signals();
+	status = source.backend->locate_replica(&source, path) == 0 ? store_backup(source.name, path, file) :
+								      CLI_FAILED;
+	copy_close_store(&source);
+	return status;
+}
+
 int command_store(struct cli *cli)
 {
 	const char *file = cli->operand_count > 0 ? cli->operands[0] : NULL;
@@ -100,6 +131,12 @@ int command_store(struct cli *cli)
 		(void)refuse_postgres("FILE");
 		return CLI_USAGE;
 	}
+	if (file && store_has_replica(file)) {
+		(void)refuse_replicated("FILE");
+		return CLI_USAGE;
+	}
+	if (cli->store)
+		return store_replicated(cli, is_restore, file);
 	if (is_check && file && (cli->path || cli->url)) {
 		say("give either FILE or %s, not both", cli->path ? "--path" : "--url");
 		return CLI_USAGE;
@@ -111,7 +148,7 @@ int command_store(struct cli *cli)
 	if (is_check)
 		return store_check(store.path);
 	(void)signal(SIGXFSZ, SIG_IGN); /* A file size limit is then reported, and the temporary file is removed. */
-	return is_restore ? store_restore(&store, file) : store_backup(store.path, file);
+	return is_restore ? store_restore(&store, file) : store_backup(store.path, store.path, file);
 }
 
 #else

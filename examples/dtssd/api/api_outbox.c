@@ -93,7 +93,7 @@ static int check_store(const struct exchange *x, struct problem *p)
 	if (x->server->membership)
 		return problem_set(
 			p, DTSS_E_UNSUPPORTED,
-			"a SQLite outbox needs a SQLite store, but this scheduler uses PostgreSQL; see dtss_sql(7)");
+			"a SQLite outbox needs a SQLite store, but this scheduler uses a shared store; for PostgreSQL, see dtss_sql(7)");
 	return problem_set(p, DTSS_E_UNSUPPORTED,
 			   "outboxes need a SQLite store, but this scheduler uses --store memory");
 }

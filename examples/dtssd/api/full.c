@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include "dtssd/cluster/cluster.h"
 
 /* The engine knows that there is no room, and dtssd whose setting says so. */
 struct full {
@@ -14,6 +15,18 @@ struct full {
 static uint64_t or_default(uint64_t set, uint64_t otherwise)
 {
 	return set ? set : otherwise;
+}
+
+static void explain_store_size(struct problem *p, struct dtss_store *store)
+{
+	struct dtss_store_info info = { .size = sizeof info };
+
+	(void)store->ops->info(store, &info);
+	snprintf(
+		p->sentence, sizeof p->sentence,
+		"the store has reached its size limit of %llu bytes; wait for tasks to finish, cancel some, or raise the "
+		"setting store_bytes_max, see dtssd.conf(5)",
+		(unsigned long long)info.bytes_max);
 }
 
 void problem_of_answer(struct problem *p, const struct server *s, const struct dtss_answer *answer, long element)
@@ -34,6 +47,8 @@ void problem_of_answer(struct problem *p, const struct server *s, const struct d
 	problem_of(p, answer->result, &answer->problem, element);
 	if (answer->result == DTSS_E_REUSED)
 		problem_field(p, DTSS_E_REUSED, ONCE_HEADER, "a key that has not been used for a different request");
+	if (s->membership && strcmp(p->expected, "a store below its size limit") == 0)
+		explain_store_size(p, s->membership->store);
 	len = strlen(p->sentence);
 	for (size_t i = 0; i < sizeof all / sizeof all[0]; i++)
 		if (strcmp(p->expected, all[i].expected) == 0)

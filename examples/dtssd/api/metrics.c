@@ -234,6 +234,7 @@ static void membership(FILE *out, const struct server *server, int leading)
 	static const struct membership alone = { .joined = 1 };
 	const struct membership *m = server->membership ? server->membership : &alone;
 	struct dtss_cluster cluster = { .size = sizeof cluster };
+	struct dtss_store_info store = { .size = sizeof store };
 	const struct dtss_member *self;
 	uint64_t members = m == &alone;
 
@@ -252,6 +253,10 @@ static void membership(FILE *out, const struct server *server, int leading)
 	       m->joined && !m->problem[0]);
 	single(out, "store_lost_events", "gauge",
 	       "Events that the last database failover or restore is proven to have lost.", m->lost);
+	if (m->store && m->store->ops->info(m->store, &store) == 0 && store.bytes_max != 0) {
+		single(out, "store_bytes", "gauge", "The size of the Redis or Raft store.", store.bytes);
+		single(out, "store_bytes_max", "gauge", "The size limit of the Redis or Raft store.", store.bytes_max);
+	}
 }
 
 static void all(FILE *out, const struct server *server)

@@ -4,7 +4,7 @@
 const struct option_group help_groups[] = {
 	{ "Network and access", "listen token-file open-loopback" },
 	{ "TLS, see dtss_security(7)", "tls-cert tls-key tls-client-ca" },
-	{ "Storage", "store store-schema trace for" },
+	{ "Storage", "store store-schema state-dir trace for" },
 	{ "High availability, see dtss_cluster(7)", "advertise" },
 	{ "Configuration and logging", "config log-format log-file" },
 	{ NULL, NULL },

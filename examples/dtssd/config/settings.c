@@ -9,23 +9,27 @@
 #include "common/nearest.h"
 #include "common/output.h"
 #include "common/saved.h"
+#include "common/store_address.h"
 #include "common/conf_line.h"
 #include "dtssd/cluster/advertise.h"
 #include "dtssd/config/help.h"
 #include "dtssd/http/listen.h"
 #include "dtssd/config/retention.h"
-#include "dtssd/store/postgres.h"
 
 #define LIMIT(member) offsetof(struct settings, member), sizeof(((struct settings *)0)->member)
 #define LENGTH(array) (sizeof(array) / sizeof((array)[0]))
+#define RAFT_LEAD_MS 2000 /* The default of lead_ms on Raft, where no database failover has to fit into a lease. */
 #define DEFAULT_LISTEN "127.0.0.1:8080"
 
 const struct option_def settings_options[] = {
 	{ "listen", "HOST:PORT", "listen on this address; port 0 picks a free port (default: " DEFAULT_LISTEN ")" },
 	{ "store", "STORE",
-	  "store tasks in \"sqlite:PATH\", \"postgres:CONNINFO\", a postgres:// URL or \"memory\" (default: dtssd.db in "
+	  "store tasks in \"sqlite:PATH\", \"postgres:CONNINFO\", a postgres:// or redis:// URL, \"raft:DIR\" or \"memory\" (default: dtssd.db in "
 	  "$XDG_STATE_HOME/dtss or ~/.local/state/dtss; /var/lib/dtss for root)" },
 	{ "store-schema", "NAME", "keep the PostgreSQL tables in this schema (default: dtss)" },
+	{ "state-dir", "DIR",
+	  "keep this scheduler's replica of a Redis or Raft store in DIR (default: the directory of dtssd.db for Redis, "
+	  "the subdirectory replica of the store for Raft)" },
 	{ "advertise", "URL",
 	  "tell clients and agents of a cluster to reach this scheduler at URL (default: the --listen address, with the host name in place of a wildcard)" },
 	{ "for", "FILE",
@@ -74,6 +78,7 @@ static const struct limit {
 	{ "orphan_ms", LIMIT(sched.orphan_ms), 0, DTSS_DURATION_MS_MAX },
 	{ "lead_ms", LIMIT(lead_ms), DTSS_LEAD_MS_MIN, LEAD_MS_MAX },
 	{ "event_bytes_max", LIMIT(event_bytes_max), DTSS_EVENT_BYTES_MIN, JSON_INTEGER_MAX },
+	{ "store_bytes_max", LIMIT(store_bytes_max), DTSS_REPLICATED_BYTES_MIN, JSON_INTEGER_MAX },
 	{ "audit_bytes_max", LIMIT(audit_bytes_max), DTSS_AUDIT_BYTES_MIN, DTSS_AUDIT_BYTES_MAX },
 	{ "trace_bytes_max", LIMIT(trace_bytes_max), DTSS_TRACE_BYTES_MIN, TRACE_BYTES_MAX },
 	{ "http_head_ms", LIMIT(http.head_ms), 1, HTTP_MS_MAX },
@@ -120,10 +125,13 @@ static const char *set_store(struct settings *s, const char *value, int from_fil
 {
 	if (strcasecmp(value, "memory") == 0)
 		return set_text(&s->store, "memory", from_file);
-	if ((strncasecmp(value, "sqlite:", 7) == 0 && value[7]) || postgres_conninfo(value))
+	if (store_raft_dir(value) && !store_raft_dir(value)[0])
+		return "expected a directory after raft:";
+	if ((strncasecmp(value, "sqlite:", 7) == 0 && value[7]) || store_type_of(value) != STORE_TYPE_LOCAL)
 		return set_text(&s->store, value, from_file);
-	return may_be_secret(value) ? "a connection string must start with postgres: or postgresql://" :
-				      "expected memory, sqlite:PATH or postgres:CONNINFO";
+	return may_be_secret(value) ?
+		       "a connection string must start with postgres:, postgresql://, redis:// or rediss://" :
+		       "expected memory, sqlite:PATH, postgres:CONNINFO, redis://HOST or raft:DIR";
 }
 
 static const char *set_advertise(struct settings *s, const char *value, int from_file)
@@ -152,6 +160,8 @@ static const char *set_option(struct settings *s, const char *name, const char *
 		return set_store(s, value, from_file);
 	if (strcmp(name, "store-schema") == 0)
 		return value[0] ? set_text(&s->store_schema, value, from_file) : "expected the name of a schema";
+	if (strcmp(name, "state-dir") == 0)
+		return value[0] ? set_text(&s->state_dir, value, from_file) : "expected a directory";
 	if (strcmp(name, "advertise") == 0)
 		return set_advertise(s, value, from_file);
 	if (strcmp(name, "for") == 0)
@@ -212,7 +222,7 @@ static int set_limit(struct settings *s, const struct limit *limit, const char *
 
 static const char *const other_keys[] = { "placement", "hosts", "keep" };
 
-#define OPTION_KEYS 14 /* settings_options */
+#define OPTION_KEYS 15 /* settings_options */
 #define KEYS (OPTION_KEYS + LENGTH(limits) + LENGTH(other_keys))
 
 struct place {
@@ -362,8 +372,8 @@ static int check_characters(const struct place *at, const char *key, const char 
 {
 	char name[SAVED_NAME_MAX];
 
-	if (strcmp(key, "store") == 0 || strcmp(key, "trace") == 0 || strstr(key, "-file") ||
-	    strncmp(key, "tls-", 4) == 0 || !saved_find_lookalike(text, strlen(text), name))
+	if (strcmp(key, "store") == 0 || strcmp(key, "trace") == 0 || strcmp(key, "state-dir") == 0 ||
+	    strstr(key, "-file") || strncmp(key, "tls-", 4) == 0 || !saved_find_lookalike(text, strlen(text), name))
 		return 0;
 	return problem_set(p, DTSS_E_INVALID, "%s:%d: %s: unexpected %s; " SAVED_RETYPE, at->file, at->line, key, name);
 }
@@ -414,15 +424,27 @@ void settings_init(struct settings *s)
 	s->sched.orphan_ms = ORPHAN_MS_DEFAULT;
 }
 
-static int check_store(const struct settings *s, struct problem *p)
+static int refuse_for_store(const struct settings *s, const char *key, const char *stores, struct problem *p)
 {
-	const char *key = s->store_schema ? "store-schema" : s->advertise ? "advertise" : s->lead_ms ? "lead_ms" : NULL;
+	return problem_set(p, DTSS_E_INVALID, "%s%s%s applies only to a %s store", s->config ? s->config : "",
+			   s->config ? ": " : "", key, stores);
+}
 
-	if (s->file && postgres_conninfo(s->store))
-		return problem_set(p, DTSS_E_INVALID, "--for serves a SQLite file, so the store cannot be PostgreSQL");
-	if (key && !postgres_conninfo(s->store))
-		return problem_set(p, DTSS_E_INVALID, "%s%s%s applies only to a PostgreSQL store",
-				   s->config ? s->config : "", s->config ? ": " : "", key);
+static int check_store(struct settings *s, struct problem *p)
+{
+	const enum store_type type = store_type_of(s->store);
+
+	if (s->file && type != STORE_TYPE_LOCAL)
+		return problem_set(p, DTSS_E_INVALID, "--for serves a SQLite file, so the store cannot be %s",
+				   store_type_name(type));
+	if (s->store_schema && type != STORE_TYPE_POSTGRES)
+		return refuse_for_store(s, "store-schema", "PostgreSQL", p);
+	if ((s->state_dir || s->store_bytes_max) && !store_has_replica(s->store))
+		return refuse_for_store(s, s->state_dir ? "state-dir" : "store_bytes_max", "Redis or Raft", p);
+	if ((s->advertise || s->lead_ms) && type == STORE_TYPE_LOCAL)
+		return refuse_for_store(s, s->advertise ? "advertise" : "lead_ms", "PostgreSQL, Redis or Raft", p);
+	if (type == STORE_TYPE_RAFT && !s->lead_ms)
+		s->lead_ms = RAFT_LEAD_MS;
 	return 0;
 }
 
@@ -529,7 +551,7 @@ static int adopt_limit(struct settings *s, const struct settings *fresh, const s
 	int live = 0;
 
 	if (memcmp(old, new, limit->size) == 0 ||
-	    (postgres_conninfo(s->store) && settings_is_cluster_wide(limit->name)))
+	    (store_type_of(s->store) != STORE_TYPE_LOCAL && settings_is_cluster_wide(limit->name)))
 		return 0;
 	for (size_t i = 0; i < LENGTH(lively); i++)
 		live |= strcmp(limit->name, lively[i]) == 0;
@@ -569,6 +591,7 @@ int settings_adopt(struct settings *s, struct settings *fresh)
 	int changes = adopt_text("listen", &s->listen, &fresh->listen, 0) +
 		      adopt_text("store", &s->store, &fresh->store, 0) +
 		      adopt_text("store-schema", &s->store_schema, &fresh->store_schema, 0) +
+		      adopt_text("state-dir", &s->state_dir, &fresh->state_dir, 0) +
 		      adopt_text("advertise", &s->advertise, &fresh->advertise, 0) +
 		      adopt_text("trace", &s->trace, &fresh->trace, 0) +
 		      adopt_text("token-file", &s->token_file, &fresh->token_file, tokens) +
@@ -577,7 +600,7 @@ int settings_adopt(struct settings *s, struct settings *fresh)
 		      adopt_text("tls-client-ca", &s->tls.client_ca, &fresh->tls.client_ca, tls) +
 		      adopt_text("log-file", &s->log_file, &fresh->log_file, 0) +
 		      adopt_text("hosts", &s->hosts, &fresh->hosts, 1);
-	int shared = postgres_conninfo(s->store) != NULL;
+	int shared = store_type_of(s->store) != STORE_TYPE_LOCAL;
 
 	changes += shared ? adopt_given(s, fresh) : adopt_text("keep", &s->keep, &fresh->keep, 1);
 	if (s->log_format != fresh->log_format) {
@@ -598,6 +621,7 @@ void settings_fini(struct settings *s)
 	free(s->listen);
 	free(s->store);
 	free(s->store_schema);
+	free(s->state_dir);
 	free(s->advertise);
 	free(s->file);
 	free(s->config);

@@ -15,8 +15,10 @@
 /* What the command line and the configuration file say. Strings are owned. */
 struct settings {
 	char *listen; /* "HOST:PORT" */
-	char *store;  /* "memory", "sqlite:PATH", or see postgres_conninfo(); NULL: in the state directory */
+	char *store;  /* "memory", "sqlite:PATH", or see store_address.h; NULL: in the state directory */
 	char *store_schema;
+	char *state_dir;          /* of a replica; NULL: the default */
+	uint64_t store_bytes_max; /* The store reads it from the cluster settings. */
 	char *advertise;
 	uint64_t lead_ms; /* 0: the default */
 	char *file;       /* it serves that one, without HTTP; NULL: it does not */
