@@ -54,7 +54,8 @@
 #: make bench         run the benchmarks; NAME="place timers" selects some
 #: make bench-peers   compare dtssd with Redis, PostgreSQL, Gearman and beanstalkd, after unpacking their Debian
 #:                    packages; NAME="peers:redis,dtssd" selects some
-#: make bench-ha      measure failover and throughput on PostgreSQL; NAME="failover:10000" selects one and its size
+#: make bench-ha      measure failover and throughput on PostgreSQL, Redis and Raft; NAME="failover:10000" selects one
+#:                    and its size
 #: make bench-containers  compare a container task with docker run --rm, as root; takes ROUNDS=N and ENGINE=docker
 #: make bench-python  compare the Python package with RQ and Celery; NAME=burn runs 1,000,000 empty jobs instead
 #: make bench-web     time the views of the web UI in Chromium; TASKS=5000000 sets the length of the history

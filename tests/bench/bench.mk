@@ -54,7 +54,7 @@ bench-peers:
 	@$(MAKE) --no-print-directory $(BUILD)/bench-peers all
 	@DTSS_BUILD=$(abspath $(BUILD)) PATH="$$PATH:$(TOOLS)" $(BUILD)/bench-peers $(NAME)
 
-# ---- bench-ha: dtssd on PostgreSQL, with the drivers of bench-peers ----------------------------------------------------
+# ---- bench-ha: dtssd on shared stores, with the drivers of bench-peers -------------------------------------------------
 
 ha_sources := $(wildcard tests/bench/ha/*.c tests/bench/support/*.c) \
 	$(addprefix tests/bench/peers/,linked.c postgres.c support/line.c support/run.c support/server.c)

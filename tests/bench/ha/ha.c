@@ -13,10 +13,10 @@
 #define SIZE_LIMIT 100000000
 #define CONNECT_TRIES 3000
 #define POLL_MS 10
+#define CURRENT_NS 1000000000
 
-const struct bench *const bench_list[] = {
-	&bench_failover, &bench_cycle, &bench_drain, &bench_soak, &bench_views, NULL
-};
+const struct bench *const bench_list[] = { &bench_failover, &bench_cycle,    &bench_drain, &bench_soak, &bench_views,
+					   &bench_stores,   &bench_takeover, &bench_join,  NULL };
 
 void ha_require(int condition, const char *what)
 {
@@ -162,10 +162,14 @@ static long long applied_seq(const struct daemon *d, const char *state)
 void ha_await_standby(const struct daemon *standby, const struct daemon *leader)
 {
 	uint64_t deadline_ns = bench_ns() + HA_TIMEOUT_NS;
+	uint64_t read_ns = 0;
+	long long seq = -1;
 
 	for (;;) {
-		long long seq = applied_seq(leader, "\"self\":true,\"state\":\"leading\"");
-
+		if (seq < 0 || bench_ns() - read_ns > CURRENT_NS) { /* Under load, the head itself is never reached. */
+			seq = applied_seq(leader, "\"self\":true,\"state\":\"leading\"");
+			read_ns = bench_ns();
+		}
 		if (seq >= 0 && applied_seq(standby, "\"self\":true,\"state\":\"standby\"") >= seq)
 			return;
 		pause_until(deadline_ns, standby, "the standby did not catch up");

@@ -5,11 +5,12 @@
 #include "bench/bench.h"
 #include "bench/peers/support/peer.h"
 
-/* The benchmarks of dtssd on PostgreSQL; see dtss_performance(7). An error in these helpers ends the program. */
+/* The benchmarks of dtssd on shared stores; see dtss_performance(7). An error in these helpers ends the program. */
 
 #define HA_TIMEOUT_NS UINT64_C(300000000000) /* for any one condition */
 
 extern const struct bench bench_failover, bench_cycle, bench_drain, bench_soak, bench_views;
+extern const struct bench bench_stores, bench_takeover, bench_join;
 extern const struct peer peers_linked[], peers_postgres[];
 
 /* The number after the benchmark's name, or the default. With --quick, the default is small. */
@@ -27,7 +28,7 @@ double ha_skip_locked(struct peer_server *postgres, unsigned batch, int ms);
 /* A dtssd with default settings. It may still be loading when this returns. */
 void ha_scheduler_start(struct daemon *d, const struct peer_server *postgres, const char *schema);
 void ha_await_leader(const struct daemon *d);
-/* Waits until the standby has applied everything that the leader has stored. */
+/* Waits until the standby has applied everything that the leader had stored at most a second before. */
 void ha_await_standby(const struct daemon *standby, const struct daemon *leader);
 /* A connected client with that many slots. */
 struct dtss_node *ha_connect(const struct daemon *d, const char *worker, unsigned slots);
