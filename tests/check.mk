@@ -13,7 +13,7 @@ suite_names := $(patsubst sim_sim_%,sim_%,$(subst -,_,$(foreach s,$(suites),$(ca
 
 # Tests link the archives, so they can call private functions.
 archives := $(BUILD)/support.a $(built:%=$(BUILD)/%.a) $(BUILD)/common.a $(BUILD)/private/libdtss-sim.a $(backend_archives) \
-	$(BUILD)/private/libdtss-tls.a $(BUILD)/private/libdtss.a
+	$(BUILD)/private/libdtss-replicated.a $(BUILD)/private/libdtss-tls.a $(BUILD)/private/libdtss.a
 check_needs := check $(sort $(foreach n,$(programs) $(basic_backends),$(needs_$(n))))
 missing_check := $(call missing,$(check_needs))
 
@@ -56,7 +56,7 @@ $(BUILD)/probe: $(BUILD)/tests/support/probe.o
 # If SUITES names only unit tests of the library, the programs are not built.
 plain_suites := $(if $(filter-out unit/%,$(or $(SUITES),all)),,$(if $(shell grep -lE \
 	'DTSS_(BUILD|STAGE)|#include "(common|dtss[a-z-]*|support/(agent_story|cli|cluster|described|dtssd|outside|raw|tls|tokens))[./]' $(suites)),,yes))
-plain_archives := %/support.a %/libdtss.a $(backend_archives) $(if $(filter tests/unit/sim/%,$(suites)),%/libdtss-sim.a)
+plain_archives := %/support.a %/libdtss.a %/libdtss-replicated.a $(backend_archives) $(if $(filter tests/unit/sim/%,$(suites)),%/libdtss-sim.a)
 
 wrap_marks := -Wl,--wrap=_mark_point
 $(BUILD)/check: $(BUILD)/tests/main.o $(BUILD)/suites.o $(call objects,$(suites)) \

@@ -43,8 +43,9 @@ START_TEST(it_says_what_it_is)
 	ck_assert_int_eq(k.store->ops->info(k.store, &again), DTSS_OK);
 	ck_assert_mem_eq(info.identity, again.identity, DTSS_IDENTITY_LEN);
 	ck_assert_mem_ne(info.identity, none, DTSS_IDENTITY_LEN);
-	ck_assert_uint_eq(info.durability,
-			  kit_is_sqlite(&k) || kit_is_postgres(&k) ? DTSS_DURABILITY_D2 : DTSS_DURABILITY_D0);
+	ck_assert_uint_eq(info.durability, k.kind == STORE_RAFT                   ? DTSS_DURABILITY_D3 :
+					   kit_is_sqlite(&k) || kit_is_shared(&k) ? DTSS_DURABILITY_D2 :
+										    DTSS_DURABILITY_D0);
 	ck_assert_uint_gt(strlen(k.store->ops->name), 0);
 	ck_assert_uint_ge(k.store->ops->size, sizeof *k.store->ops);
 	ck_assert_int_ge(k.store->ops->fd(k.store), -1);
@@ -367,20 +368,20 @@ Suite *suite_conform_store(void)
 	Suite *s = suite_create("conform/store");
 	TCase *tc = tcase_create("every store");
 
-	tcase_add_loop_test(tc, it_says_what_it_is, 0, kit_kinds());
-	tcase_add_loop_test(tc, a_new_one_is_empty, 0, kit_kinds());
-	tcase_add_loop_test(tc, epochs_only_grow_and_an_old_one_writes_nothing, 0, kit_kinds());
-	tcase_add_loop_test(tc, who_resigned_writes_no_more, 0, kit_kinds());
-	tcase_add_loop_test(tc, load_gives_the_newest_of_each_record, 0, kit_kinds());
-	tcase_add_loop_test(tc, deleted_records_are_gone, 0, kit_kinds());
-	tcase_add_loop_test(tc, a_finished_task_is_history_with_all_that_belongs_to_it, 0, kit_kinds());
-	tcase_add_loop_test(tc, a_task_may_come_and_go_in_one_batch, 0, kit_kinds());
-	tcase_add_loop_test(tc, answers_come_in_the_order_of_submission, 0, kit_kinds());
-	tcase_add_loop_test(tc, what_was_not_polled_is_abandoned_by_close, 0, kit_kinds());
-	tcase_add_loop_test(tc, operations_out_of_range_are_not_begun, 0, kit_kinds());
+	kit_add_test(tc, it_says_what_it_is, STORE_MEMORY);
+	kit_add_test(tc, a_new_one_is_empty, STORE_MEMORY);
+	kit_add_test(tc, epochs_only_grow_and_an_old_one_writes_nothing, STORE_MEMORY);
+	kit_add_test(tc, who_resigned_writes_no_more, STORE_MEMORY);
+	kit_add_test(tc, load_gives_the_newest_of_each_record, STORE_MEMORY);
+	kit_add_test(tc, deleted_records_are_gone, STORE_MEMORY);
+	kit_add_test(tc, a_finished_task_is_history_with_all_that_belongs_to_it, STORE_MEMORY);
+	kit_add_test(tc, a_task_may_come_and_go_in_one_batch, STORE_MEMORY);
+	kit_add_test(tc, answers_come_in_the_order_of_submission, STORE_MEMORY);
+	kit_add_test(tc, what_was_not_polled_is_abandoned_by_close, STORE_MEMORY);
+	kit_add_test(tc, operations_out_of_range_are_not_begun, STORE_MEMORY);
 	tcase_add_loop_test(tc, too_many_operations_are_not_begun, STORE_MEMORY, STORE_SQLITE + 1);
-	tcase_add_loop_test(tc, too_many_operations_are_not_begun, STORE_POSTGRES, kit_kinds());
-	tcase_add_loop_test(tc, a_follower_gets_the_next_batch_or_learns_that_it_cannot, 0, kit_kinds());
+	kit_add_test(tc, too_many_operations_are_not_begun, STORE_SHARED);
+	kit_add_test(tc, a_follower_gets_the_next_batch_or_learns_that_it_cannot, STORE_MEMORY);
 	suite_add_tcase(s, tc);
 	return s;
 }

@@ -104,7 +104,7 @@ START_TEST(who_follows_gets_each_batch_whole)
 	kit_open(&k, (enum store_kind)_i);
 	commit(1);
 	/* A local store keeps batches from the first FOLLOW on, and a shared one always. */
-	ck_assert_int_eq(ask(DTSS_STORE_FOLLOW, 0, &done), kit_is_postgres(&k) ? DTSS_OK : DTSS_E_COMPACTED);
+	ck_assert_int_eq(ask(DTSS_STORE_FOLLOW, 0, &done), kit_is_shared(&k) ? DTSS_OK : DTSS_E_COMPACTED);
 	ck_assert_int_eq(ask(DTSS_STORE_FOLLOW, 1, &done), DTSS_E_AGAIN);
 	for (id = 2; id <= 10; id++)
 		commit(id);
@@ -151,10 +151,10 @@ Suite *suite_conform_store_event(void)
 	Suite *s = suite_create("conform/store_event");
 	TCase *tc = tcase_create("events");
 
-	tcase_add_loop_test(tc, every_event_is_found_after_any_other, 0, kit_kinds());
-	tcase_add_loop_test(tc, the_oldest_events_are_gone_when_there_are_too_many, 0, kit_kinds());
-	tcase_add_loop_test(tc, who_follows_gets_each_batch_whole, 0, kit_kinds());
-	tcase_add_loop_test(tc, what_was_refused_is_not_in_the_log, 0, kit_kinds());
+	kit_add_test(tc, every_event_is_found_after_any_other, STORE_MEMORY);
+	kit_add_test(tc, the_oldest_events_are_gone_when_there_are_too_many, STORE_MEMORY);
+	kit_add_test(tc, who_follows_gets_each_batch_whole, STORE_MEMORY);
+	kit_add_test(tc, what_was_refused_is_not_in_the_log, STORE_MEMORY);
 	tcase_add_test(tc, the_log_outlives_its_process);
 	suite_add_tcase(s, tc);
 	return s;

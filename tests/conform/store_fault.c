@@ -109,14 +109,16 @@ static void run(int kind, enum fault_mode mode, int at)
 	kit_close(&k);
 }
 
+static const int kinds[] = { STORE_FAULT_MEMORY, STORE_FAULT_SQLITE, STORE_FAULT_POSTGRES, STORE_FAULT_REDIS,
+			     STORE_FAULT_RAFT };
+
 START_TEST(a_failed_commit_is_there_or_not_but_never_in_part)
 {
-	static const int kinds[] = { STORE_FAULT_MEMORY, STORE_FAULT_SQLITE, STORE_FAULT_POSTGRES };
 	int mode = FAULT_NONE + 1 + _i % (FAULT_MODES - 1), kind = kinds[_i / (FAULT_MODES - 1)], at;
 
 	learn(kind);
 	for (at = 1; at <= STEPS; at++)
-		if (kind != STORE_FAULT_POSTGRES || kit_is_thorough() || at == 3)
+		if (kind < STORE_SHARED || kit_is_thorough() || at == 3)
 			run(kind, (enum fault_mode)mode, at);
 }
 END_TEST
@@ -145,8 +147,10 @@ Suite *suite_conform_store_fault(void)
 	Suite *s = suite_create("conform/store_fault");
 	TCase *tc = tcase_create("every write, every way");
 
-	tcase_add_loop_test(tc, a_failed_commit_is_there_or_not_but_never_in_part, 0,
-			    (kit_kinds() > STORE_POSTGRES ? 3 : 2) * (FAULT_MODES - 1));
+	for (int i = 0; i < (int)(sizeof kinds / sizeof kinds[0]); i++)
+		if (kit_has((enum store_kind)kinds[i]))
+			tcase_add_loop_test(tc, a_failed_commit_is_there_or_not_but_never_in_part,
+					    i * (FAULT_MODES - 1), (i + 1) * (FAULT_MODES - 1));
 	tcase_add_test(tc, a_late_answer_is_waited_for);
 	suite_add_tcase(s, tc);
 	return s;

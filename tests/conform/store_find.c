@@ -317,7 +317,7 @@ static void check_sums(void)
 /* A database server takes much longer for each, so make check asks it a part of them. */
 static int queries(int count)
 {
-	return kit_is_postgres(&k) && !kit_is_thorough() ? count / 6 : count;
+	return kit_is_shared(&k) && !kit_is_thorough() ? count / 6 : count;
 }
 
 START_TEST(any_query_finds_what_a_look_at_each_would)
@@ -440,13 +440,13 @@ Suite *suite_conform_store_find(void)
 
 	tcase_set_timeout(tc, kit_is_thorough() ? 600 : 60);
 	tcase_add_loop_test(tc, any_query_finds_what_a_look_at_each_would, STORE_MEMORY, STORE_SQLITE + 1);
-	tcase_add_loop_test(tc, any_query_finds_what_a_look_at_each_would, STORE_POSTGRES, kit_kinds());
+	kit_add_test(tc, any_query_finds_what_a_look_at_each_would, STORE_SHARED);
 	tcase_add_loop_test(tc, what_is_rare_is_found_by_time, STORE_MEMORY, STORE_SQLITE + 1);
-	tcase_add_loop_test(tc, what_is_rare_is_found_by_time, STORE_POSTGRES, kit_kinds());
+	kit_add_test(tc, what_is_rare_is_found_by_time, STORE_SHARED);
 	tcase_add_loop_test(tc, names_keys_and_dependents_are_searched, STORE_MEMORY, STORE_SQLITE + 1);
-	tcase_add_loop_test(tc, names_keys_and_dependents_are_searched, STORE_POSTGRES, kit_kinds());
+	kit_add_test(tc, names_keys_and_dependents_are_searched, STORE_SHARED);
 	tcase_add_loop_test(tc, sparse_failures_are_found_by_time, STORE_SQLITE, STORE_SQLITE + 1);
-	tcase_add_loop_test(tc, what_a_store_cannot_know_is_refused, 0, kit_kinds());
+	kit_add_test(tc, what_a_store_cannot_know_is_refused, STORE_MEMORY);
 	suite_add_tcase(s, tc);
 	return s;
 }

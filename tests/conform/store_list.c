@@ -245,18 +245,18 @@ Suite *suite_conform_store_list(void)
 	Suite *s = suite_create("conform/store_list");
 	TCase *tc = tcase_create("every store");
 
-	tcase_add_loop_test(tc, pages_give_each_finished_task_once_and_in_order, 0, kit_kinds());
-	tcase_add_loop_test(tc, after_is_where_a_page_begins, 0, kit_kinds());
-	tcase_add_loop_test(tc, new_tasks_do_not_disturb_a_walk, 0, kit_kinds());
-	tcase_add_loop_test(tc, states_choose, 0, kit_kinds());
-	tcase_add_loop_test(tc, names_queues_and_labels_choose, 0, kit_kinds());
-	tcase_add_loop_test(tc, a_filter_is_borrowed_for_the_call, 0, kit_kinds());
-	tcase_add_loop_test(tc, rows_of_a_page_are_whole, 0, kit_kinds());
+	kit_add_test(tc, pages_give_each_finished_task_once_and_in_order, STORE_MEMORY);
+	kit_add_test(tc, after_is_where_a_page_begins, STORE_MEMORY);
+	kit_add_test(tc, new_tasks_do_not_disturb_a_walk, STORE_MEMORY);
+	kit_add_test(tc, states_choose, STORE_MEMORY);
+	kit_add_test(tc, names_queues_and_labels_choose, STORE_MEMORY);
+	kit_add_test(tc, a_filter_is_borrowed_for_the_call, STORE_MEMORY);
+	kit_add_test(tc, rows_of_a_page_are_whole, STORE_MEMORY);
 	tcase_add_loop_test(tc, a_page_looks_at_a_bounded_number_of_tasks, STORE_MEMORY, STORE_SQLITE + 1);
-	tcase_add_loop_test(tc, a_page_looks_at_a_bounded_number_of_tasks, STORE_POSTGRES, kit_kinds());
+	kit_add_test(tc, a_page_looks_at_a_bounded_number_of_tasks, STORE_SHARED);
 	tcase_add_loop_test(tc, a_page_holds_a_bounded_number_of_bytes, STORE_MEMORY, STORE_SQLITE + 1);
-	tcase_add_loop_test(tc, a_page_holds_a_bounded_number_of_bytes, STORE_POSTGRES, kit_kinds());
-	tcase_add_loop_test(tc, a_finished_task_may_be_written_again_alone, 0, kit_kinds());
+	kit_add_test(tc, a_page_holds_a_bounded_number_of_bytes, STORE_SHARED);
+	kit_add_test(tc, a_finished_task_may_be_written_again_alone, STORE_MEMORY);
 	suite_add_tcase(s, tc);
 	return s;
 }

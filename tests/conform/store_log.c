@@ -199,14 +199,14 @@ Suite *suite_conform_store_log(void)
 	Suite *s = suite_create("conform/store_log");
 	TCase *tc = tcase_create("every store");
 
-	tcase_add_loop_test(tc, what_is_stored_already_is_skipped, 0, kit_kinds());
-	tcase_add_loop_test(tc, a_gap_is_refused_and_says_where_it_goes_on, 0, kit_kinds());
-	tcase_add_loop_test(tc, fences_and_streams_are_apart, 0, kit_kinds());
-	tcase_add_loop_test(tc, any_range_can_be_read, 0, kit_kinds());
-	tcase_add_loop_test(tc, a_chunk_over_its_limit_is_not_begun, 0, kit_kinds());
+	kit_add_test(tc, what_is_stored_already_is_skipped, STORE_MEMORY);
+	kit_add_test(tc, a_gap_is_refused_and_says_where_it_goes_on, STORE_MEMORY);
+	kit_add_test(tc, fences_and_streams_are_apart, STORE_MEMORY);
+	kit_add_test(tc, any_range_can_be_read, STORE_MEMORY);
+	kit_add_test(tc, a_chunk_over_its_limit_is_not_begun, STORE_MEMORY);
 	tcase_add_loop_test(tc, a_stream_is_bounded, STORE_MEMORY, STORE_SQLITE + 1);
-	tcase_add_loop_test(tc, a_stream_is_bounded, STORE_POSTGRES, kit_kinds());
-	tcase_add_loop_test(tc, bytes_are_borrowed_for_the_call, 0, kit_kinds());
+	kit_add_test(tc, a_stream_is_bounded, STORE_SHARED);
+	kit_add_test(tc, bytes_are_borrowed_for_the_call, STORE_MEMORY);
 	suite_add_tcase(s, tc);
 	return s;
 }

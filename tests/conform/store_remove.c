@@ -123,7 +123,7 @@ START_TEST(what_it_read_goes_too)
 	put_input(1, 17);
 	put_input(2, 18);
 	remove_task(1);
-	ck_assert_uint_eq(output_of(DTSS_INPUT_FENCE(17)), kit_is_sqlite(&k) || kit_is_postgres(&k) ? 0 : 5);
+	ck_assert_uint_eq(output_of(DTSS_INPUT_FENCE(17)), kit_is_sqlite(&k) || kit_is_shared(&k) ? 0 : 5);
 	ck_assert_uint_eq(output_of(DTSS_INPUT_FENCE(18)), 5);
 	kit_close(&k);
 }
@@ -157,10 +157,10 @@ Suite *suite_conform_store_remove(void)
 	Suite *s = suite_create("conform/store_remove");
 	TCase *c = tcase_create("remove");
 
-	tcase_add_loop_test(c, a_task_goes_with_all_that_belongs_to_it, 0, kit_kinds());
-	tcase_add_loop_test(c, what_is_not_there_can_go_too, 0, kit_kinds());
-	tcase_add_loop_test(c, what_it_read_goes_too, 0, kit_kinds());
-	tcase_add_loop_test(c, long_output_goes_with_what_is_written_next, 0, kit_kinds());
+	kit_add_test(c, a_task_goes_with_all_that_belongs_to_it, STORE_MEMORY);
+	kit_add_test(c, what_is_not_there_can_go_too, STORE_MEMORY);
+	kit_add_test(c, what_it_read_goes_too, STORE_MEMORY);
+	kit_add_test(c, long_output_goes_with_what_is_written_next, STORE_MEMORY);
 	suite_add_tcase(s, c);
 	return s;
 }

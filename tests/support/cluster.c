@@ -21,6 +21,8 @@
 #include <unistd.h>
 #include "dtss-agent/exec/tree.h"
 #include "support/postgres.h"
+#include "support/store/redis_server.h"
+#include "support/store/shared_store.h"
 
 #define CLUSTER_NOBODY_ID 65534
 #define CLUSTER_ARGS_MAX 40
@@ -195,21 +197,25 @@ void cluster_scheduler_start(struct cluster *c)
 {
 	const char *build = getenv("DTSS_BUILD");
 	char program[512], listen[64], store[256], config[128], out[128], err[128];
-	char *argv[] = { program,   (char *)"--listen",
-			 listen,    (char *)"--store",
-			 store,     (char *)"--config",
-			 config,    c->schema[0] ? (char *)"--store-schema" : NULL,
-			 c->schema, NULL };
-	struct postgres pg;
+	char *argv[] = { program,
+			 (char *)"--listen",
+			 listen,
+			 (char *)"--store",
+			 store,
+			 (char *)"--config",
+			 config,
+			 c->schema[0]  ? (char *)"--store-schema" :
+			 c->address[0] ? (char *)"--state-dir" :
+					 NULL,
+			 c->schema[0] ? c->schema : c->store,
+			 NULL };
 
 	ck_assert_msg(build != NULL, "DTSS_BUILD is not set: run make check");
 	snprintf(program, sizeof program, "%s/dtssd", build);
 	snprintf(listen, sizeof listen, "%s", c->url[0] ? c->url + strlen("http://") : "127.0.0.1:0");
 	snprintf(store, sizeof store, "sqlite:%s/store.db", c->store);
-	if (c->schema[0]) {
-		postgres_shared(&pg);
-		snprintf(store, sizeof store, "%s", pg.url);
-	}
+	if (c->address[0])
+		snprintf(store, sizeof store, "%s", c->address);
 	cluster_path(c, "dtssd.conf", config);
 	cluster_path(c, "dtssd.out", out);
 	cluster_path(c, "dtssd.log", err);
@@ -220,7 +226,7 @@ void cluster_scheduler_start(struct cluster *c)
 		int found = strchr(text, '\n') && sscanf(text, "listening on %63s", c->url) == 1;
 
 		free(text);
-		if (found && c->schema[0])
+		if (found && c->address[0])
 			wait_until_ready(c);
 		if (found)
 			return;
@@ -257,16 +263,33 @@ void cluster_prepare(struct cluster *c, const char *config)
 	file_copy(path, c->probe);
 }
 
+static void prepare_shared_store(struct cluster *c)
+{
+	struct postgres pg;
+
+	if (shared_store_is("postgres")) {
+		postgres_shared(&pg);
+		postgres_name(c->schema);
+		snprintf(c->address, sizeof c->address, "%s", pg.url);
+	} else if (shared_store_is("redis")) {
+		c->redis = malloc(sizeof *c->redis);
+		ck_assert_ptr_nonnull(c->redis);
+		redis_open(c->redis, SHARED_STORE_REDIS_SETTINGS);
+		snprintf(c->address, sizeof c->address, "%s", c->redis->url);
+	} else {
+		snprintf(c->address, sizeof c->address, "raft:%s/raft", c->store);
+	}
+}
+
 void cluster_open(struct cluster *c, const char *config)
 {
 	const char *store = getenv("DTSS_TEST_STORE");
 	char text[4096];
 
-	ck_assert_msg(!store || strcmp(store, "postgres") == 0, "DTSS_TEST_STORE: expected postgres, not %s", store);
 	snprintf(text, sizeof text, "lead_ms = 2000\n%s", config ? config : "");
 	cluster_prepare(c, store ? text : config);
 	if (store)
-		postgres_name(c->schema);
+		prepare_shared_store(c);
 	cluster_scheduler_start(c);
 }
 
@@ -291,6 +314,9 @@ void cluster_close(struct cluster *c)
 	cluster_stop_agents(c);
 	if (c->scheduler)
 		cluster_scheduler_kill(c);
+	if (c->redis)
+		redis_close(c->redis);
+	free(c->redis);
 	cluster_no_strays(c);
 	ck_assert_int_eq(tree_remove(c->store), 0);
 	ck_assert_int_eq(tree_remove(c->dir), 0);

@@ -21,7 +21,10 @@ struct cluster {
 	char servers[200]; /* the addresses that agents and the CLI get; "": url */
 	char probe[96];    /* the program that tasks run: see probe.c */
 	char config[512];
-	char schema[32]; /* not empty with DTSS_TEST_STORE=postgres, which puts the scheduler on PostgreSQL */
+	/* DTSS_TEST_STORE puts the scheduler on a shared store. */
+	char address[160]; /* "": it does not */
+	char schema[32];   /* for PostgreSQL */
+	struct redis_server *redis;
 	pid_t scheduler; /* 0: none */
 	pid_t agents[CLUSTER_AGENTS_MAX];
 	size_t agent_count;

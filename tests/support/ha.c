@@ -8,7 +8,9 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
+#include <unistd.h>
 #include <dtss.h>
+#include "dtss-agent/exec/tree.h"
 
 #define PAUSE_MS 10
 
@@ -36,16 +38,69 @@ void ha_configure(struct ha *h, size_t i, const char *config)
 	ck_assert_int_eq(fclose(file), 0);
 }
 
+static int is_kind(const struct ha *h, const char *kind)
+{
+	return strcmp(h->kind, kind) == 0;
+}
+
+void ha_address(const struct ha *h, size_t i, char address[HA_ADDRESS_MAX])
+{
+	if (is_kind(h, "raft"))
+		snprintf(address, HA_ADDRESS_MAX, "raft:%s/member%zu", h->c.store, i);
+	else
+		snprintf(address, HA_ADDRESS_MAX, "%s", h->store);
+}
+
+void ha_state_dir(const struct ha *h, size_t i, char path[128])
+{
+	snprintf(path, 128, "%s/member%zu%s", h->c.store, i, is_kind(h, "raft") ? "/replica" : "");
+}
+
+struct arguments {
+	char store[HA_ADDRESS_MAX], config[128], value[128];
+	const char *option; /* which takes the value; NULL: none */
+};
+
+/* A Raft member without a directory joins a running one. */
+static void member_arguments(const struct ha *h, size_t i, struct arguments *a)
+{
+	ck_assert_uint_lt(i, HA_MEMBERS_MAX);
+	member_path(h, i, "conf", a->config);
+	ha_address(h, i, a->store);
+	ha_state_dir(h, i, a->value);
+	a->option = is_kind(h, "redis") ? "--state-dir" : is_kind(h, "postgres") ? "--store-schema" : NULL;
+	if (is_kind(h, "postgres"))
+		snprintf(a->value, sizeof a->value, "%s", h->schema);
+	for (size_t j = 0; j < h->count && a->option == NULL && access(a->store + strlen("raft:"), F_OK) != 0; j++) {
+		a->option = h->members[j].pid != 0 ? "--join" : NULL;
+		snprintf(a->value, sizeof a->value, "%s", h->members[j].url);
+	}
+}
+
+int ha_fails(struct ha *h, size_t i, char *err, size_t cap)
+{
+	struct arguments a;
+	int status, is_new;
+
+	member_arguments(h, i, &a);
+	is_new = is_kind(h, "raft") && a.option != NULL;
+	status = dtssd_fails(err, cap, "--listen", "127.0.0.1:0", "--store", a.store, "--config", a.config, a.option,
+			     a.value, NULL);
+	if (is_new)
+		(void)tree_remove(a.store + strlen("raft:")); /* It may not have been created. */
+	return status;
+}
+
 void ha_start(struct ha *h, size_t i)
 {
 	struct dtssd_run *run = &h->members[i];
-	char config[128], log[128];
+	struct arguments a;
+	char log[128];
 
-	ck_assert_uint_lt(i, HA_MEMBERS_MAX);
-	member_path(h, i, "conf", config);
+	member_arguments(h, i, &a);
 	member_path(h, i, "log", log);
 	snprintf(run->err, sizeof run->err, "%.95s", log);
-	dtssd_again(run, "--store", h->store, "--store-schema", h->schema, "--config", config, NULL);
+	dtssd_again(run, "--store", a.store, "--config", a.config, a.option, a.value, NULL);
 	h->count = i < h->count ? h->count : i + 1;
 	h->c.servers[0] = '\0';
 	for (size_t j = 0, len = 0; j < h->count; j++)
@@ -123,16 +178,31 @@ size_t ha_settled(struct ha *h)
 	}
 }
 
-void ha_open(struct ha *h, const struct postgres *pg, size_t count, const char *config)
+int ha_available(void)
 {
-	*h = (struct ha){ .count = 0 };
+	return shared_store_available(shared_store_selected());
+}
+
+static void prepare(struct ha *h, const char *kind, const struct postgres *pg, const char *address)
+{
+	*h = (struct ha){ .kind = kind };
 	cluster_prepare(&h->c, NULL);
-	if (pg)
-		h->pg = *pg;
-	else
-		postgres_shared(&h->pg);
-	postgres_name(h->schema);
-	snprintf(h->store, sizeof h->store, "postgres:%s", h->pg.conninfo);
+	if (is_kind(h, "postgres")) {
+		if (pg)
+			h->pg = *pg;
+		else
+			postgres_shared(&h->pg);
+		postgres_name(h->schema);
+		snprintf(h->store, sizeof h->store, "postgres:%s", h->pg.conninfo);
+	} else if (is_kind(h, "redis")) {
+		if (!address)
+			redis_open(&h->redis, SHARED_STORE_REDIS_SETTINGS);
+		snprintf(h->store, sizeof h->store, "%s", address ? address : h->redis.url);
+	}
+}
+
+static void start_members(struct ha *h, size_t count, const char *config)
+{
 	for (size_t i = 0; i < HA_MEMBERS_MAX; i++)
 		ha_configure(h, i, config);
 	for (size_t i = 0; i < count; i++)
@@ -141,10 +211,50 @@ void ha_open(struct ha *h, const struct postgres *pg, size_t count, const char *
 		(void)ha_settled(h);
 }
 
+void ha_open(struct ha *h, const struct postgres *pg, size_t count, const char *config)
+{
+	prepare(h, pg ? "postgres" : shared_store_selected(), pg, NULL);
+	start_members(h, count, config);
+}
+
+void ha_open_on(struct ha *h, const char *kind, const char *address, size_t count, const char *config)
+{
+	prepare(h, kind, NULL, address);
+	start_members(h, count, config);
+}
+
+void ha_open_private(struct ha *h, size_t count, const char *config)
+{
+	struct postgres pg;
+
+	ck_assert(!shared_store_is("raft"));
+	if (shared_store_is("postgres"))
+		postgres_private(&pg, "");
+	ha_open(h, shared_store_is("postgres") ? &pg : NULL, count, config);
+}
+
+void ha_kill_server(struct ha *h)
+{
+	if (is_kind(h, "redis"))
+		redis_kill(&h->redis);
+	else
+		postgres_kill(&h->pg);
+}
+
+void ha_start_server(struct ha *h)
+{
+	if (is_kind(h, "redis"))
+		redis_start(&h->redis, SHARED_STORE_REDIS_SETTINGS);
+	else
+		postgres_start(&h->pg, "");
+}
+
 void ha_close(struct ha *h)
 {
 	cluster_stop_agents(&h->c);
 	for (size_t i = 0; i < h->count; i++)
 		dtssd_clean(&h->members[i]);
+	if (h->redis.port != 0)
+		redis_close(&h->redis);
 	cluster_close(&h->c);
 }

@@ -5,7 +5,7 @@
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
-#include "support/postgres.h"
+#include "support/store/shared_store.h"
 
 Suite *suite_torture_chaos(void);
 
@@ -67,10 +67,10 @@ END_TEST
 
 START_TEST(a_cluster_survives_faults_of_its_leader_and_its_database)
 {
-	char last[1024];
+	char last[1024], options[96];
 
-	run("unshare --net python3 -B \"$DTSS_SOURCE/tests/chaos/ha\"", "--rounds 5 --lead-ms 3000 --outage 5", last,
-	    sizeof last);
+	snprintf(options, sizeof options, "--store %s --rounds 5 --lead-ms 3000 --outage 5", shared_store_selected());
+	run("unshare --net python3 -B \"$DTSS_SOURCE/tests/chaos/ha\"", options, last, sizeof last);
 	ck_assert_uint_ge(figure(last, " tasks="), 20);
 	ck_assert_uint_eq(figure(last, "violations="), 0);
 }
@@ -92,7 +92,7 @@ Suite *suite_torture_chaos(void)
 	tcase_set_timeout(tcase, 300); /* much of it on a busy machine, under sanitizers */
 	tcase_add_test(tcase, what_is_killed_stopped_and_cut_loses_nothing);
 	tcase_add_test(tcase, what_dies_at_an_fsync_loses_nothing);
-	if (postgres_available() && can_make_namespaces())
+	if (shared_store_available(shared_store_selected()) && can_make_namespaces())
 		tcase_add_test(tcase, a_cluster_survives_faults_of_its_leader_and_its_database);
 	suite_add_tcase(suite, tcase);
 	return suite;

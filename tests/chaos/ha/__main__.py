@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""Kill, freeze and partition the leader of three schedulers, with five agents and PostgreSQL.
+"""Kill, freeze and partition the leader of three schedulers, with five agents and a shared store.
 
 Run it as root in a new network namespace: unshare --net python3 tests/chaos/ha
 """
@@ -14,6 +14,7 @@ import tempfile
 from cluster import Cluster
 from faults import LEADER_FAULTS, database_outage, lagging_replica
 from hosts import Violation
+from stores import STORES
 from workload import Workload
 
 
@@ -31,13 +32,14 @@ def leader_rounds(cluster, options):
     finally:
         workload.stop()
     tasks, violations = workload.check(cluster.may_restart)
-    return tasks, violations + cluster.stale_writes()
+    return tasks, violations + cluster.store.violations()
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--store", choices=STORES, default="postgres", help="the shared store (default: postgres)")
     parser.add_argument("--rounds", type=int, default=50, help="faults of the leader (default: 50)")
-    parser.add_argument("--outage", type=int, default=60, help="seconds without PostgreSQL (default: 60)")
+    parser.add_argument("--outage", type=int, default=60, help="seconds without the store's server (default: 60)")
     parser.add_argument("--seed", type=int, default=1, help="chooses the faults and the tasks (default: 1)")
     parser.add_argument("--lead-ms", type=int, default=5000, help="the leader lease (default: 5000)")
     parser.add_argument("--lease", type=int, default=30, help="the task lease in seconds (default: 30)")
@@ -46,14 +48,15 @@ def main():
     directory = tempfile.mkdtemp(prefix="dtss-ha-")
     tasks, violations = 0, []
     cluster = Cluster(directory, os.path.abspath(os.environ.get("DTSS_BUILD", "build")), options.lead_ms,
-                      options.lease)
+                      options.lease, STORES[options.store])
     try:
         cluster.start()
         tasks, violations = leader_rounds(cluster, options)
-        print(f"PostgreSQL is down for {options.outage} s", flush=True)
-        database_outage(cluster, options.outage)
-        print("a lagging replica is promoted", flush=True)
-        lagging_replica(cluster)
+        if cluster.store.host:
+            print(f"the store's server is down for {options.outage} s", flush=True)
+            database_outage(cluster, options.outage)
+            print("a lagging replica is promoted", flush=True)
+            lagging_replica(cluster)
     except Violation as error:
         violations.append(str(error))
     finally:
@@ -64,7 +67,8 @@ def main():
         print(f"the logs are in {directory}")
     else:
         shutil.rmtree(directory)
-    print(f"ha rounds={options.rounds} outage_s={options.outage} tasks={tasks} violations={len(violations)}")
+    print(f"ha store={options.store} rounds={options.rounds} outage_s={options.outage if cluster.store.host else 0}",
+          f"tasks={tasks} violations={len(violations)}")
     return 1 if violations else 0
 
 

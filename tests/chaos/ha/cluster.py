@@ -1,42 +1,20 @@
 # SPDX-License-Identifier: MIT
-"""Three schedulers, five agents and PostgreSQL, each on a host of its own."""
+"""Three schedulers, five agents and their store, each on a host of its own."""
 import http.client
 import json
 import os
 import secrets
-import shutil
 import signal
-import subprocess
 
-from hosts import WAIT_S, Host, Violation, open_bridge, until
-
-POSTGRES = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../../examples/demo/postgres.sh")
-PORT = 8080
-
-# The database itself notes, for each batch, which epoch held the leader lease when the batch was written.
-AUDIT = """
-CREATE TABLE audit (seq bigint, epoch bigint, lease_epoch bigint);
-CREATE FUNCTION audit() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
-  INSERT INTO public.audit SELECT new.seq, new.epoch, epoch FROM dtss.lease; RETURN NULL; END $$;
-CREATE TRIGGER audit AFTER INSERT ON dtss.batch FOR EACH ROW EXECUTE FUNCTION audit();
-GRANT INSERT ON audit TO dtss
-"""
-
-
-def run(argv, **options):
-    done = subprocess.run(argv, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=5 * WAIT_S, **options)
-    if done.returncode != 0:
-        raise Violation(f"{' '.join(argv)}: exit status {done.returncode}: {done.stderr.strip()}")
-    return done.stdout
+from hosts import PORT, Host, Violation, open_bridge, run, until
 
 
 class Cluster:
-    def __init__(self, directory, build, lead_ms, lease_s):
+    def __init__(self, directory, build, lead_ms, lease_s, store):
         os.chmod(directory, 0o755)
         self.directory, self.build, self.lease_s = directory, build, lease_s
         self.may_restart = []
         self.token = secrets.token_hex(16)
-        self.server = self.path("postgres")
         os.mkdir(self.path("live"))
         with open(self.path("token"), "w") as file:
             file.write(self.token)
@@ -44,7 +22,7 @@ class Cluster:
             file.write(f"lead_ms = {lead_ms}\nlease_ms = {lease_s * 1000}\nheartbeat_ms = 1000\n")
         open(self.path("runs"), "w").close()
         open_bridge()
-        self.database = Host("database", 2, directory)
+        self.store = store(self)
         self.schedulers = [Host(f"scheduler{i}", 10 + i, directory) for i in range(3)]
         self.agents = [Host(f"agent{i}", 20 + i, directory) for i in range(5)]
         self.urls = ",".join(f"http://{s.address}:{PORT}" for s in self.schedulers)
@@ -53,53 +31,23 @@ class Cluster:
         return os.path.join(self.directory, name)
 
     def start(self):
-        conninfo = self.start_database().replace("127.0.0.1", self.database.address)
+        self.store.start()
         for s in self.schedulers:
-            s.start([f"{self.build}/dtssd", "--listen", f"{s.address}:{PORT}", "--store", "postgres:" + conninfo,
+            s.start([f"{self.build}/dtssd", "--listen", f"{s.address}:{PORT}", *self.store.options(s),
                      "--token-file", self.path("token"), "--config", self.path("dtssd.conf"),
                      "--trace", self.path(s.name + ".trace")])
+            until(lambda: (self.get(s, "/healthz") or {}).get("leader_url"), f"{s.name} knows the leader")
         for i, a in enumerate(self.agents):
             a.start([f"{self.build}/dtss-agent", "--server", self.urls, "--name", a.name, "--slots", "6", "--grace",
                      "1", "--token-file", self.path("token"), "--work-dir", self.path(a.name), "--allow-root",
                      *["--poll"] * (i % 2)])
         self.settle()
-        self.sql(AUDIT)
+        self.store.begin_audit()
 
     def close(self):
         for host in self.agents + self.schedulers:
             host.stop(signal.SIGKILL)
-        self.stop_database()
-
-    # ---- PostgreSQL ----
-
-    def start_database(self):
-        conninfo = run([*self.database.enter, POSTGRES, "start", self.server,
-                        "listen_addresses=" + self.database.address])
-        run([POSTGRES, "watch", self.server, str(os.getpid())])
-        return conninfo.strip()
-
-    def stop_database(self):
-        run([POSTGRES, "kill", self.server])
-
-    def copy_database(self):
-        """The replica is not started, so it receives nothing from now on."""
-        run([POSTGRES, "replica", self.path("replica"), self.server])
-        shutil.copy(os.path.join(self.server, "port"), self.path("replica"))
-
-    def promote_copy(self):
-        self.stop_database()
-        self.server = self.path("replica")
-        self.start_database()
-        run([POSTGRES, "promote", self.server])
-
-    def sql(self, statements):
-        return run([POSTGRES, "psql", self.server, "-At", "-c", statements])
-
-    def stale_writes(self):
-        if self.sql("SELECT count(*) FROM audit").strip() == "0":
-            return ["the audit saw no batch"]
-        return self.sql("SELECT format('epoch %s wrote event %s during epoch %s', epoch, seq, lease_epoch)"
-                        " FROM audit WHERE epoch <> lease_epoch").splitlines()
+        self.store.stop()
 
     # ---- the schedulers ----
 

@@ -39,9 +39,10 @@ def directions(leader, others, outgoing, incoming):
     return [(leader, o) for o in others if outgoing] + [(o, leader) for o in others if incoming]
 
 
-def cut_from_database(outgoing, incoming):
+def cut_from_store(outgoing, incoming):
     def fault(cluster, leader, rng):
-        partition(directions(leader, [cluster.database], outgoing, incoming), lambda: cluster.leader(without=leader))
+        partition(directions(leader, cluster.store.hosts(leader), outgoing, incoming),
+                  lambda: cluster.leader(without=leader))
     return fault
 
 
@@ -57,7 +58,7 @@ def cut_from_agents(outgoing, incoming, leases):
 
 
 def isolate(cluster, leader, rng):
-    partition(directions(leader, [cluster.database, *cluster.agents], True, True),
+    partition(directions(leader, [*cluster.store.hosts(leader), *cluster.agents], True, True),
               lambda: cluster.leader(without=leader))
 
 
@@ -65,12 +66,12 @@ def isolate(cluster, leader, rng):
 LEADER_FAULTS = {
     "kill": kill,
     "freeze": freeze,
-    "cut from the database": cut_from_database(True, True),
+    "cut from the store": cut_from_store(True, True),
     "terminate": terminate,
     "cut from the agents": cut_from_agents(True, True, 0.15),
     "isolate": isolate,
-    "cut towards the database": cut_from_database(True, False),
-    "cut back from the database": cut_from_database(False, True),
+    "cut towards the store": cut_from_store(True, False),
+    "cut back from the store": cut_from_store(False, True),
     "cut towards the agents": cut_from_agents(True, False, 0.15),
     "cut back from the agents": cut_from_agents(False, True, 0.15),
     "cut from the agents past the lease": cut_from_agents(True, True, 1.3),
@@ -82,12 +83,12 @@ def database_outage(cluster, seconds):
     ids = [int(cluster.dtss("submit", "--no-env", "--", *cluster.job(ms))) for ms in
            (seconds * 500, seconds * 1000 + 5000) * 3]
     until(lambda: set(ids) <= {task for _, task, _, _ in cluster.runs()}, "the tasks start")
-    cluster.stop_database()
+    cluster.store.stop()
     time.sleep(seconds)
     for scheduler in cluster.schedulers:
         if cluster.get(scheduler, "/readyz") is not None or cluster.get(scheduler, "/healthz") is None:
             raise Violation(f"{scheduler.name} must be healthy but not ready without its database")
-    cluster.start_database()
+    cluster.store.start()
     cluster.dtss("wait", *map(str, ids))
     starts = [task for what, task, _, _ in cluster.runs() if what == "S" and task in ids]
     if sorted(starts) != ids:
@@ -99,10 +100,10 @@ def lagging_replica(cluster):
     def run_tasks():
         return [int(cluster.dtss("submit", "--wait", "--no-env", "--", *cluster.job(0)).split()[0]) for _ in range(5)]
 
-    cluster.copy_database()
+    cluster.store.copy()
     lost = run_tasks()
     last_fence = max(fence for _, _, fence, _ in cluster.runs())
-    cluster.promote_copy()
+    cluster.store.promote_copy()
     until(lambda: (cluster.get(cluster.leader(), "/api/v2/cluster") or {}).get("lost"), "the loss is reported")
     new = run_tasks()
     fences = [fence for _, task, fence, _ in cluster.runs() if task in new]

@@ -8,6 +8,7 @@ import subprocess
 import time
 
 WAIT_S = 120  # for anything that must happen, also on a busy machine
+PORT = 8080  # of each scheduler
 NOWHERE = "02:00:00:00:00:ff"  # a hardware address that no host has
 
 
@@ -24,6 +25,13 @@ def until(condition, what, seconds=WAIT_S):
         if time.monotonic() > deadline:
             raise Violation(f"not within {seconds} s: {what}")
         time.sleep(0.05)
+
+
+def run(argv, **options):
+    done = subprocess.run(argv, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=5 * WAIT_S, **options)
+    if done.returncode != 0:
+        raise Violation(f"{' '.join(argv)}: exit status {done.returncode}: {done.stderr.strip()}")
+    return done.stdout
 
 
 def ip(*words):

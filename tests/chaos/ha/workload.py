@@ -25,8 +25,9 @@ class Workload:
         self.slots = os.path.join(cluster.directory, "slots")
         cluster.dtss("schedule", "add", "tick", "--every", "1s", "--missed", "run_all", "--missed-max", "1000",
                      "--overlap", "allow", "--", "sh", "-c", 'echo "$DTSS_SLOT $DTSS_TASK" >>"$0"', self.slots)
+        third = self.by_sql if hasattr(cluster.store, "sql") else self.by_cli
         self.threads = [threading.Thread(target=self.client, args=(name, submit, random.Random(f"{seed}{name}")))
-                        for name, submit in [("a", self.by_cli), ("b", self.by_cli), ("s", self.by_sql)]]
+                        for name, submit in [("a", self.by_cli), ("b", self.by_cli), ("s", third)]]
         for thread in self.threads:
             thread.start()
 
@@ -36,7 +37,7 @@ class Workload:
 
     def by_sql(self, name, argv, rng):
         end = "ROLLBACK" if rng.random() < 0.3 else "COMMIT"
-        self.cluster.sql(f"BEGIN; SELECT dtss.submit('{json.dumps(dict(name=name, argv=argv))}'); {end}")
+        self.cluster.store.sql(f"BEGIN; SELECT dtss.submit('{json.dumps(dict(name=name, argv=argv))}'); {end}")
         if end == "COMMIT":
             self.acknowledged[name] = None
         else:

@@ -133,7 +133,7 @@ START_TEST(the_value_appears_in_no_file_and_no_response)
 	snprintf(script, sizeof script, "grep -rlaF " CANARY " . %s", c.store);
 	prints(script, "./s/default/KEY\n");
 	snprintf(script, sizeof script, "grep -rlaF DTSS_RESULT . %s | grep -q trace", c.store);
-	if (!c.schema[0])
+	if (!c.address[0])
 		prints(script, ""); /* The search above did cover a trace. */
 }
 END_TEST

@@ -64,18 +64,19 @@ static void close_all(void)
 
 START_TEST(an_agent_leaves_a_frozen_leader_with_its_output)
 {
+	char name[32];
 	size_t old;
 	uint64_t frozen_ns;
 
-	ha_open(&h, NULL, 2, "heartbeat_ms = 300\n");
+	ha_open(&h, NULL, 3, "heartbeat_ms = 300\n");
 	old = ha_leader(&h);
-	begin(1 - old, _i ? "--poll" : NULL);
+	begin((old + 1) % 3, _i ? "--poll" : NULL);
 	freeze(old);
 	frozen_ns = dtss_now().mono_ns;
-	(void)ha_leader(&h);
+	snprintf(name, sizeof name, "member%zu", ha_leader(&h));
 	snprintf(h.c.servers, sizeof h.c.servers, "%s", h.c.url);
 	ends_in_its_first_attempt();
-	cluster_log_has(&h.c, old ? "member0" : "member1", "1 task was running under the previous leader");
+	cluster_log_has(&h.c, name, "1 task was running under the previous leader");
 	/* A request to the frozen leader would time out after 20 s. */
 	ck_assert_uint_lt(dtss_now().mono_ns - frozen_ns, UINT64_C(18000000000));
 	ck_assert_int_eq(ha_stop(&h, old, SIGKILL), 128 + SIGKILL);
@@ -86,27 +87,25 @@ END_TEST
 /* S29 */
 START_TEST(tasks_outlast_a_database_outage_until_a_member_is_silent)
 {
-	struct postgres pg;
 	char silent[128];
 	size_t leader;
 
-	postgres_private(&pg, "");
-	ha_open(&h, &pg, 3, SHORT_LEASES);
+	ha_open_private(&h, 3, SHORT_LEASES);
 	leader = ha_leader(&h);
 	begin(leader, NULL);
 	ck_assert_int_eq(ha_stop(&h, (leader + 1) % 3, SIGKILL), 128 + SIGKILL);
-	postgres_kill(&pg);
+	ha_kill_server(&h);
 	cluster_log_has(&h.c, "one", "1 task can keep running without a scheduler");
 	shell("n=$(wc -l <count); until [ $(wc -l <count) -ge $((n + 90)) ] || [ -e stopped ]; do sleep 0.05; done; "
 	      "[ ! -e stopped ]");
-	postgres_start(&pg, "");
+	ha_start_server(&h);
 	(void)ha_leader(&h);
 	ends_in_its_first_attempt();
 
 	shell("dtss submit -- sh -c \"cd $PWD; trap 'touch stopped; exit 1' TERM; touch began; sleep 100 & wait\"");
 	cluster_file_appears(&h.c, "began");
 	freeze((leader + 2) % 3);
-	postgres_kill(&pg);
+	ha_kill_server(&h);
 	cluster_file_appears(&h.c, "stopped");
 	cluster_log_has(&h.c, "one", "stopping 1 task, because the scheduler at ");
 	snprintf(silent, sizeof silent, "cluster member %s is silent", h.members[(leader + 2) % 3].url);
@@ -126,9 +125,10 @@ Suite *suite_story_cluster_agent(void)
 
 	tcase_set_timeout(tc, 180);
 	suite_add_tcase(s, tc);
-	if (!postgres_available())
+	if (!ha_available())
 		return s;
 	tcase_add_loop_test(tc, an_agent_leaves_a_frozen_leader_with_its_output, 0, 2);
-	tcase_add_test(tc, tasks_outlast_a_database_outage_until_a_member_is_silent);
+	if (!shared_store_is("raft")) /* It has no server that could fail. */
+		tcase_add_test(tc, tasks_outlast_a_database_outage_until_a_member_is_silent);
 	return s;
 }

@@ -103,10 +103,7 @@ END_TEST
 /* The jobs have one attempt each, so a job that is stopped fails. */
 START_TEST(workers_keep_their_jobs_while_the_database_is_down)
 {
-	struct postgres pg;
-
-	postgres_private(&pg, "");
-	ha_open(&h, &pg, 2, "lead_ms = 1000\nlease_ms = 4000\n");
+	ha_open_private(&h, 2, "lead_ms = 1000\nlease_ms = 4000\n");
 	cli_shell_start(&h.c, &run,
 			PRELUDE JOBS_BEGIN
 			"touch ready; await 'test -e back'; dtss ls --state running | wc -l >running; "
@@ -114,9 +111,9 @@ START_TEST(workers_keep_their_jobs_while_the_database_is_down)
 			"for id in $(seq $n); do dtss show --json $id; done | grep -c '\"cause\": *\"lost\"' || true; "
 			"exec 4>&-; wait");
 	cluster_file_appears(&h.c, "ready");
-	postgres_kill(&pg);
+	ha_kill_server(&h);
 	poll(NULL, 0, 4500); /* The outage must last longer than a lease. */
-	postgres_start(&pg, "");
+	ha_start_server(&h);
 	(void)ha_leader(&h);
 	touch("back");
 	expect("0\n");
@@ -131,10 +128,11 @@ Suite *suite_story_cluster_clients(void)
 
 	tcase_set_timeout(tcase, 120);
 	suite_add_tcase(suite, tcase);
-	if (!postgres_available())
+	if (!ha_available())
 		return suite;
 	tcase_add_loop_test(tcase, every_client_continues_after_a_failover, 0, sizeof failures / sizeof failures[0]);
 	tcase_add_test(tcase, the_address_of_a_standby_is_enough);
-	tcase_add_test(tcase, workers_keep_their_jobs_while_the_database_is_down);
+	if (!shared_store_is("raft")) /* It has no server that could fail. */
+		tcase_add_test(tcase, workers_keep_their_jobs_while_the_database_is_down);
 	return suite;
 }

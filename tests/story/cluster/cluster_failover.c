@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/wait.h>
 #include <unistd.h>
 #include <dtss.h>
 #include "support/cli.h"
@@ -113,7 +114,7 @@ START_TEST(a_stalled_request_does_not_delay_the_handover)
 	size_t old;
 	int fd;
 
-	ha_open(&h, NULL, 2, "lead_ms = 600000\nhttp_body_ms = 30000\n");
+	ha_open(&h, NULL, 3, "lead_ms = 600000\nhttp_body_ms = 30000\n");
 	old = ha_leader(&h);
 	fd = http_raw(&h.members[old], stalled, strlen(stalled));
 	ck_assert(http_raw_until(fd, buf, sizeof buf, "100 Continue"));
@@ -157,11 +158,11 @@ static int closes_without(int fd, const char *text)
 
 START_TEST(a_deposed_leader_disconnects_its_clients)
 {
-	char buf[4096], name[16];
+	char buf[4096], name[32];
 	int link, stream, result;
-	size_t old;
+	size_t old, leader;
 
-	open_with_agent(2, NULL);
+	open_with_agent(3, NULL);
 	old = ha_leader(&h);
 	shell("dtss submit -- $PWD/probe print hello wait $PWD/stop");
 	result = request(&h.members[old], "/api/v2/tasks/1/result?wait_ms=20000", "");
@@ -170,8 +171,8 @@ START_TEST(a_deposed_leader_disconnects_its_clients)
 	stream = request(&h.members[old], "/api/v2/tasks/1/log?follow=1", "");
 	ck_assert(http_raw_until(stream, buf, sizeof buf, "hello"));
 	ck_assert_int_eq(kill(h.members[old].pid, SIGSTOP), 0);
-	snprintf(name, sizeof name, "member%zu", 1 - old);
-	cluster_log_has(&h.c, name, "leading, epoch");
+	ck_assert_int_eq(waitid(P_PID, (id_t)h.members[old].pid, &(siginfo_t){ 0 }, WSTOPPED | WNOWAIT), 0);
+	leader = ha_leader(&h);
 	ck_assert_int_eq(kill(h.members[old].pid, SIGCONT), 0);
 
 	ck_assert(http_raw_until(result, buf, sizeof buf, "NOT_LEADER"));
@@ -180,7 +181,7 @@ START_TEST(a_deposed_leader_disconnects_its_clients)
 	ck_assert(closes_without(link, "HTTP"));
 	snprintf(name, sizeof name, "member%zu", old);
 	cluster_log_has(&h.c, name, "lost the leadership");
-	ck_assert_uint_eq(ha_settled(&h), 1 - old);
+	ck_assert_uint_eq(ha_settled(&h), leader);
 	shell("touch stop && dtss wait 1 >&2 && dtss ls --columns tries");
 	ck_assert_str_eq(run.out, "1\n");
 	close(link);
@@ -200,7 +201,7 @@ static void *check_members(void *ctx)
 {
 	struct cluster *targets = ctx;
 
-	for (size_t i = 0; !balancer_stops; i = (i + 1) % 2) {
+	for (size_t i = 0; !balancer_stops; i = (i + 1) % 3) {
 		long status;
 
 		json_decref(cluster_call(&targets[i], "GET", "/readyz", NULL, &status));
@@ -240,16 +241,19 @@ static void v1_places(const struct cluster *front)
 
 START_TEST(one_address_behind_a_load_balancer_is_enough)
 {
-	struct cluster front, targets[2];
+	struct cluster front, targets[3];
 	pthread_t checker;
 	size_t old;
 
-	ha_open(&h, NULL, 2, NULL);
+	ha_open(&h, NULL, 3, NULL);
 	old = ha_leader(&h);
 	proxy_open(&balancer, h.c.url);
-	front = targets[0] = targets[1] = h.c;
+	front = h.c;
 	memcpy(front.url, balancer.url, sizeof front.url);
-	memcpy(targets[1].url, h.members[1 - old].url, sizeof front.url);
+	for (size_t i = 0; i < 3; i++) {
+		targets[i] = h.c;
+		memcpy(targets[i].url, h.members[i].url, sizeof front.url);
+	}
 	ck_assert_int_eq(pthread_create(&checker, NULL, check_members, targets), 0);
 	snprintf(h.c.servers, sizeof h.c.servers, "%s", balancer.url);
 	(void)cluster_agent(&h.c, CLUSTER_SAME, "one", "--slots", "8", "--grace", "1", NULL);
@@ -285,7 +289,7 @@ static void begin_features(void)
 
 START_TEST(all_features_continue_after_a_failover)
 {
-	open_with_agent(2, "keep = forever, queue=short 1\n");
+	open_with_agent(3, "keep = forever, queue=short 1\n");
 	begin_features();
 	cli_start(&h.c, &load, "logs", "--follow", "--attempt", "1", "3", NULL);
 	cli_says(&load, 0, "before");
@@ -318,7 +322,7 @@ Suite *suite_story_cluster_failover(void)
 
 	tcase_set_timeout(tcase, 120);
 	suite_add_tcase(suite, tcase);
-	if (!postgres_available())
+	if (!ha_available())
 		return suite;
 	tcase_add_test(tcase, a_killed_leader_is_replaced_and_every_task_runs_once);
 	tcase_add_test(tcase, a_rolling_upgrade_interrupts_nothing);

@@ -46,7 +46,13 @@ static const struct {
 	{ { "--store", "postgre://u:" SECRET "@127.0.0.1/app" }, "must start with postgres:" },
 	{ { "--strore=postgres://u:" SECRET "@127.0.0.1/app" }, "unknown option --strore (did you mean --store?)" },
 	{ { "--store", "postgres:host=127.0.0.1", "password=" SECRET }, "argument 3 is unexpected" },
-	{ { "--store", "memory", "--advertise", "http://a:1" }, "advertise applies only to a PostgreSQL store" },
+	{ { "--store", "memory", "--advertise", "http://a:1" },
+	  "advertise applies only to a PostgreSQL, Redis or Raft store" },
+	{ { "--store", "memory", "--state-dir", "d" }, "state-dir applies only to a Redis or Raft store" },
+	{ { "--store", "redis://:" SECRET "@127.0.0.1:1", "--store-schema", "s" },
+	  "store-schema applies only to a PostgreSQL store" },
+	{ { "--store", "reddis://:" SECRET "@127.0.0.1:1" }, "redis:// or rediss://" },
+	{ { "--store", "raft:" }, "expected a directory after raft:" },
 	{ { "--store", "memory", "--store-schema", "s" }, "store-schema applies only to a PostgreSQL store" },
 	{ { "--advertise", "a:8080" }, "expected http://HOST:PORT" },
 	{ { "--advertise", "http://0.0.0.0:8080" }, "expected an address that clients can connect to" },
@@ -125,7 +131,7 @@ START_TEST(a_standby_serves_its_health_and_redirects_the_rest)
 	assert_has(reply.body, "\ndtss_cluster_has_leader 1\n");
 	http_get(&reply, standby, "/healthz");
 	ck_assert(json_is_false(json_object_get(reply.json, "leader")));
-	ck_assert_str_eq(http_text(&reply, "durability"), "D2");
+	ck_assert_str_eq(http_text(&reply, "durability"), shared_store_is("raft") ? "D3" : "D2");
 	ck_assert_int_ge(http_int(&reply, "epoch"), 1);
 
 	described_open(&described, &h.members[ha_leader(&h)]);
@@ -161,12 +167,12 @@ END_TEST
 
 START_TEST(two_members_cannot_advertise_one_url)
 {
-	char err[2048];
+	char config[128], err[2048];
 
 	ha_open(&h, NULL, 1, LONG_LEAD);
-	ck_assert_int_eq(dtssd_fails(err, sizeof err, "--listen", "127.0.0.1:0", "--store", h.store, "--store-schema",
-				     h.schema, "--advertise", h.c.url, NULL),
-			 2);
+	snprintf(config, sizeof config, "advertise = %s\n", h.c.url);
+	ha_configure(&h, 1, config);
+	ck_assert_int_eq(ha_fails(&h, 1, err, sizeof err), 2);
 	assert_has(err, "give each scheduler its own --advertise URL");
 	ck_assert_uint_eq(ha_leader(&h), 0);
 	close_all();
@@ -206,7 +212,7 @@ static int submit(void)
 
 START_TEST(limits_are_shared_through_the_store)
 {
-	char config[128], err[2048];
+	char err[2048];
 
 	ha_open(&h, NULL, 0, LONG_LEAD);
 	ha_configure(&h, 0, LONG_LEAD "tasks_max = 1\nlease_ms = 10000\n");
@@ -219,10 +225,7 @@ START_TEST(limits_are_shared_through_the_store)
 	assert_has(reply.body, "the setting tasks_max allows 1");
 
 	ha_configure(&h, 2, "heartbeat_ms = 3000\n");
-	cluster_path(&h.c, "member2.conf", config);
-	ck_assert_int_eq(dtssd_fails(err, sizeof err, "--listen", "127.0.0.1:0", "--store", h.store, "--store-schema",
-				     h.schema, "--config", config, NULL),
-			 2);
+	ck_assert_int_eq(ha_fails(&h, 2, err, sizeof err), 2);
 	assert_has(err, "the cluster's settings: heartbeat_ms: expected at most 2000");
 
 	ha_start(&h, 0);
@@ -320,14 +323,16 @@ Suite *suite_story_cluster_member(void)
 	suite_add_tcase(suite, tcase);
 	tcase_add_loop_test(tcase, a_wrong_option_is_rejected_without_its_password, 0,
 			    sizeof mistakes / sizeof mistakes[0]);
-	if (!postgres_available())
+	if (!ha_available())
 		return suite;
-	tcase_add_loop_test(tcase, a_wrong_password_or_database_gives_one_error, 0, 3);
 	tcase_add_test(tcase, a_standby_serves_its_health_and_redirects_the_rest);
 	tcase_add_test(tcase, a_restarted_leader_does_not_redirect_to_itself);
 	tcase_add_test(tcase, two_members_cannot_advertise_one_url);
-	tcase_add_test(tcase, a_member_that_was_stalled_keeps_its_url);
 	tcase_add_test(tcase, limits_are_shared_through_the_store);
+	if (!shared_store_is("postgres")) /* The remaining tests work on the database itself. */
+		return suite;
+	tcase_add_loop_test(tcase, a_wrong_password_or_database_gives_one_error, 0, 3);
+	tcase_add_test(tcase, a_member_that_was_stalled_keeps_its_url);
 	tcase_add_test(tcase, an_absent_database_is_retried_and_its_password_stays_hidden);
 	tcase_add_test(tcase, the_promotion_of_a_lagging_replica_is_reported);
 	return suite;

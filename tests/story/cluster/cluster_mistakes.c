@@ -78,16 +78,13 @@ static void assert_rejected_by(size_t member, const char *rest)
 
 START_TEST(different_tokens_are_reported_and_a_rotation_works)
 {
-	char config[128], err[2048];
+	char err[2048];
 
 	ha_open(&h, NULL, 0, NULL);
 	set_token(0, "old");
 	ha_start(&h, 0);
 	set_token(1, "new");
-	cluster_path(&h.c, "member1.conf", config);
-	ck_assert_int_eq(dtssd_fails(err, sizeof err, "--listen", "127.0.0.1:0", "--store", h.store, "--store-schema",
-				     h.schema, "--config", config, NULL),
-			 2);
+	ck_assert_int_eq(ha_fails(&h, 1, err, sizeof err), 2);
 	assert_has(err, "have different tokens");
 
 	set_token(1, "old");
@@ -136,7 +133,7 @@ Suite *suite_story_cluster_mistakes(void)
 
 	tcase_set_timeout(tcase, 120);
 	suite_add_tcase(suite, tcase);
-	if (!postgres_available())
+	if (!ha_available())
 		return suite;
 	tcase_add_loop_test(tcase, a_lease_that_is_too_short_for_a_failover_is_reported, 0,
 			    sizeof timings / sizeof timings[0]);

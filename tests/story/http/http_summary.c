@@ -28,7 +28,7 @@ static void locate(void)
 static void begin(int postgres)
 {
 	if (postgres)
-		ha_open(&h, NULL, 1, NULL);
+		ha_open_on(&h, "postgres", NULL, 1, NULL);
 	else
 		cluster_open(&h.c, NULL);
 	locate();

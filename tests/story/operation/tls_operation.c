@@ -76,7 +76,7 @@ START_TEST(a_standby_redirects_to_the_https_url_of_the_leader)
 
 	snprintf(config, sizeof config, "tls-cert = %s\ntls-key = %s\nlead_ms = 20000\n", files.good.cert,
 		 files.good.key);
-	ha_open(&h, NULL, 0, config);
+	ha_open_on(&h, "postgres", NULL, 0, config);
 	ha_start(&h, 0);
 	until_status(&reply, &h.members[0], 200);
 	ha_start(&h, 1);

@@ -26,8 +26,8 @@ static void begin(void)
 	postgres_shared(&direct);
 	postgres_pgbouncer(&direct, &pooled);
 	postgres_database(&empty);
-	ha_open(&h, NULL, 2, "lead_ms = 600000\n");
-	ha_open(&other, NULL, 1, NULL);
+	ha_open_on(&h, "postgres", NULL, 2, "lead_ms = 600000\n");
+	ha_open_on(&other, "postgres", NULL, 1, NULL);
 	leader = ha_leader(&h);
 	snprintf(url, sizeof url, "dtss://%s,%s", address(&h, 1 - leader), address(&h, leader));
 	ck_assert_int_eq(setenv("TX_SCHEDULER", url, 1), 0);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Every member of a PostgreSQL cluster knows the tokens. */
+/* Every member of a cluster knows the tokens. */
 #include <check.h>
 #include <poll.h>
 #include <signal.h>
@@ -51,17 +51,18 @@ static void shell(const char *script)
 
 START_TEST(tokens_and_attempt_tokens_survive_a_failover)
 {
-	size_t old;
+	size_t old, other;
 	char path[128];
 
-	ha_open(&h, NULL, 2, NULL);
+	ha_open(&h, NULL, 3, NULL);
 	old = ha_leader(&h);
+	other = (old + 1) % 3;
 	tokens_create(&alice, h.c.url, "alice", "operator", NULL);
 	tokens_create(&bob, h.c.url, "bob", "operator", NULL);
-	await_status(&h.members[1 - old], &bob, 200);
+	await_status(&h.members[other], &bob, 200);
 	tokens_revoke(h.c.url, "bob");
-	await_status(&h.members[1 - old], &bob, 401);
-	ck_assert_int_eq(status_of(&h.members[1 - old], "/api/v2/stats", &alice), 307);
+	await_status(&h.members[other], &bob, 401);
+	ck_assert_int_eq(status_of(&h.members[other], "/api/v2/stats", &alice), 307);
 	cluster_path(&h.c, "alice", path);
 	tokens_save(&alice, path);
 	shell("umask 077; dtss token create w --role worker >w");
@@ -71,9 +72,9 @@ START_TEST(tokens_and_attempt_tokens_survive_a_failover)
 	      "'$(command -v dtss)' submit --hold -- true'");
 	cluster_file_appears(&h.c, "began");
 	ck_assert_int_eq(ha_stop(&h, old, SIGKILL), 128 + SIGKILL);
-	ck_assert_uint_eq(ha_leader(&h), 1 - old);
-	ck_assert_int_eq(status_of(&h.members[1 - old], "/api/v2/stats", &alice), 200);
-	ck_assert_int_eq(status_of(&h.members[1 - old], "/api/v2/stats", &bob), 401);
+	other = ha_leader(&h);
+	ck_assert_int_eq(status_of(&h.members[other], "/api/v2/stats", &alice), 200);
+	ck_assert_int_eq(status_of(&h.members[other], "/api/v2/stats", &bob), 401);
 	shell("touch go && dtss wait 1 && dtss show --json 2 | grep '\"owner\": *\"alice\"'");
 	ha_start(&h, old);
 	(void)ha_settled(&h);
@@ -87,7 +88,7 @@ START_TEST(sql_rows_have_the_rights_of_a_submitter)
 {
 	PGconn *db;
 
-	ha_open(&h, NULL, 1, NULL);
+	ha_open_on(&h, "postgres", NULL, 1, NULL);
 	tokens_create(&alice, h.c.url, "dtss:outbox", "submitter", "\"queues\": [\"default\"]");
 	db = postgres_connect(&h.pg);
 	postgres_sql(db, "SET search_path = %s", h.schema);
@@ -114,7 +115,7 @@ START_TEST(tokens_are_copied_with_the_store)
 	tokens_revoke(sqlite.url, "bob");
 	ck_assert_int_eq(dtssd_stop(&sqlite, SIGTERM), 0);
 	snprintf(source, sizeof source, "%s/s.db", sqlite.dir);
-	ha_open(&h, NULL, 0, NULL);
+	ha_open_on(&h, "postgres", NULL, 0, NULL);
 	cli(&h.c, &run, "store", "copy", "--store-schema", h.schema, source, h.store, NULL);
 	ck_assert_msg(run.status == 0, "%s", run.err);
 	ha_start(&h, 0);
@@ -153,7 +154,7 @@ Suite *suite_story_tokens_cluster(void)
 	TCase *tc = tcase_create("all");
 
 	suite_add_tcase(suite, tc);
-	if (!tls_available() || !postgres_available())
+	if (!tls_available() || !postgres_available() || !ha_available())
 		return suite;
 	tcase_set_timeout(tc, 120);
 	tcase_add_checked_fixture(tc, NULL, teardown);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
-#include <dirent.h>
+#include <ftw.h>
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,10 +11,14 @@
 #include "fault_store.h"
 #include "store_kit.h"
 #include "support/postgres_proxy.h"
+#include "support/store/fake_log.h"
+#include "support/store/redis_server.h"
+#include "support/store/shared_store.h"
 
 #define KIT_BYTES (8u << 20)
 #define KIT_POLLS 1000000
 #define KIT_WAIT_MS 50000
+#define KIT_LOST_RESPONSES 3
 #define KIT_CUTS 60 /* Each costs a new connection, so only make proof cuts all 1,500 commits of the longest test. */
 
 /* ---- stores ---- */
@@ -38,14 +42,31 @@ int kit_is_sqlite(const struct store_kit *k)
 	return k->kind == STORE_SQLITE || k->kind == STORE_FAULT_SQLITE;
 }
 
-int kit_is_postgres(const struct store_kit *k)
+int kit_is_shared(const struct store_kit *k)
 {
-	return k->kind >= STORE_POSTGRES;
+	return k->kind >= STORE_SHARED;
 }
 
-int kit_kinds(void)
+/* The value of DTSS_TEST_STORE that selects a shared kind. */
+static const char *kit_name(enum store_kind kind)
 {
-	return postgres_available() ? STORE_FAULT_POSTGRES : STORE_POSTGRES;
+	if (kind == STORE_REDIS || kind == STORE_FAULT_REDIS)
+		return "redis";
+	if (kind == STORE_RAFT || kind == STORE_FAULT_RAFT)
+		return "raft";
+	return kind > STORE_REPLICATED ? "postgres" : "";
+}
+
+int kit_has(enum store_kind kind)
+{
+	return kind <= STORE_REPLICATED || shared_store_is_tested(kit_name(kind));
+}
+
+void kit_add_test(TCase *tc, const TTest *test, enum store_kind first)
+{
+	for (int kind = (int)first; kind <= STORE_RAFT; kind++)
+		if (kit_has((enum store_kind)kind))
+			tcase_add_loop_test(tc, test, kind, kind + 1);
 }
 
 int kit_is_thorough(void)
@@ -64,18 +85,17 @@ void kit_make_path(struct store_kit *k)
 	snprintf(k->path, sizeof k->path, "%s/store", k->dir);
 }
 
+static int kit_remove_one(const char *path, const struct stat *st, int flag, struct FTW *ftw)
+{
+	(void)st;
+	(void)flag;
+	(void)ftw;
+	return remove(path);
+}
+
 void kit_remove_path(struct store_kit *k)
 {
-	DIR *dir = opendir(k->dir);
-	struct dirent *entry;
-
-	ck_assert_ptr_nonnull(dir);
-	while ((entry = readdir(dir)) != NULL) {
-		if (entry->d_name[0] != '.')
-			ck_assert_int_eq(unlinkat(dirfd(dir), entry->d_name, 0), 0);
-	}
-	ck_assert_int_eq(closedir(dir), 0);
-	ck_assert_int_eq(rmdir(k->dir), 0);
+	ck_assert_int_eq(nftw(k->dir, kit_remove_one, 8, FTW_DEPTH | FTW_PHYS), 0);
 }
 
 static int kit_open_postgres(struct store_kit *k, char *message, size_t message_cap)
@@ -98,20 +118,47 @@ static int kit_open_postgres(struct store_kit *k, char *message, size_t message_
 	return dtss_postgres_open(&k->store, &cfg, message, message_cap);
 }
 
+static int kit_open_replicated(struct store_kit *k, char *message)
+{
+	k->log = fake_log_new();
+	k->log->lost_responses = KIT_LOST_RESPONSES;
+	return fake_log_open(&k->store, k->log, &(struct replicated_config){ .state_dir = k->dir }, message);
+}
+
+static int kit_open_redis(struct store_kit *k, char *message, size_t message_cap)
+{
+	k->redis = malloc(sizeof *k->redis);
+	ck_assert_ptr_nonnull(k->redis);
+	redis_open(k->redis, SHARED_STORE_REDIS_SETTINGS);
+	return shared_store_open(&k->store, k->redis->url, k->dir, message, message_cap);
+}
+
 static void kit_open_store(struct store_kit *k)
 {
-	char message[512] = "";
+	char message[512] = "", address[128];
 	int error;
 
+	snprintf(address, sizeof address, "raft:%s", k->path);
 	if (kit_is_sqlite(k))
 		error = dtss_sqlite_open(&k->store, k->path, message, sizeof message);
-	else if (kit_is_postgres(k))
-		error = kit_open_postgres(k, message, sizeof message);
-	else
+	else if (!kit_is_shared(k))
 		error = dtss_memory_open(&k->store, NULL);
+	else if (k->kind == STORE_REPLICATED)
+		error = kit_open_replicated(k, message);
+	else if (strcmp(kit_name(k->kind), "postgres") == 0)
+		error = kit_open_postgres(k, message, sizeof message);
+	else if (strcmp(kit_name(k->kind), "redis") == 0)
+		error = kit_open_redis(k, message, sizeof message);
+	else
+		error = shared_store_open(&k->store, address, k->dir, message, sizeof message);
 	ck_assert_msg(error == DTSS_OK, "%s: %s", dtss_errname(error), message);
-	if (k->kind == STORE_FAULT_MEMORY || k->kind == STORE_FAULT_SQLITE || k->kind == STORE_FAULT_POSTGRES)
+	if (k->kind == STORE_FAULT_MEMORY || k->kind == STORE_FAULT_SQLITE || k->kind >= STORE_FAULT_POSTGRES)
 		k->store = fault_store_wrap(k->store);
+}
+
+static int kit_has_files(const struct store_kit *k)
+{
+	return kit_is_sqlite(k) || (kit_is_shared(k) && strcmp(kit_name(k->kind), "postgres") != 0);
 }
 
 void kit_init(struct store_kit *k, enum store_kind kind)
@@ -121,15 +168,22 @@ void kit_init(struct store_kit *k, enum store_kind kind)
 	k->cap = KIT_BYTES;
 	k->bytes = malloc(k->cap);
 	ck_assert_ptr_nonnull(k->bytes);
-	if (kit_is_sqlite(k))
+	if (kit_has_files(k))
 		kit_make_path(k);
 }
 
 void kit_open(struct store_kit *k, enum store_kind kind)
 {
+	int result;
+
 	kit_init(k, kind);
 	kit_open_store(k);
-	ck_assert_int_eq(kit_lead(k), DTSS_OK);
+	result = kit_lead(k);
+	for (int i = 0; result < 0 && strcmp(kit_name(kind), "raft") == 0 && i < KIT_WAIT_MS / 10; i++) {
+		poll(NULL, 0, 10); /* A new cluster has to elect itself first. */
+		result = kit_lead(k);
+	}
+	ck_assert_int_eq(result, DTSS_OK);
 }
 
 void kit_reopen(struct store_kit *k)
@@ -144,7 +198,12 @@ void kit_close(struct store_kit *k)
 {
 	if (k->store != NULL)
 		k->store->ops->close(k->store);
-	if (kit_is_sqlite(k))
+	if (k->log != NULL)
+		fake_log_free(k->log);
+	if (k->redis != NULL)
+		redis_close(k->redis);
+	free(k->redis);
+	if (kit_has_files(k))
 		kit_remove_path(k);
 	if (k->proxy != NULL) {
 		ck_assert(k->seq == 0 || k->proxy->cuts >= 2);
@@ -176,7 +235,7 @@ void kit_wait(struct store_kit *k, struct dtss_store_done *ret_done)
 				kit_check_server(k);
 			return;
 		}
-		if (kit_is_postgres(k) && poll(&ready, 1, KIT_WAIT_MS) == 0)
+		if (kit_is_shared(k) && poll(&ready, 1, KIT_WAIT_MS) == 0)
 			break;
 	}
 	ck_abort_msg("the completion does not come");

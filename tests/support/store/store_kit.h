@@ -2,6 +2,7 @@
 #ifndef TESTS_SUPPORT_STORE_KIT_H
 #define TESTS_SUPPORT_STORE_KIT_H
 
+#include <check.h>
 #include <dtss.h>
 
 /* What tests of stores need: a store of each kind, batches of real records, and calls that wait for their answer. */
@@ -10,14 +11,23 @@ enum store_kind {
 	STORE_SQLITE,
 	STORE_FAULT_MEMORY,
 	STORE_FAULT_SQLITE,
+	STORE_REPLICATED,   /* on a log in memory, which loses the responses to the first writes */
 	STORE_POSTGRES,     /* through PgBouncer in transaction mode */
 	STORE_POSTGRES_CUT, /* through a proxy that drops the connection before and after each commit */
-	STORE_FAULT_POSTGRES
+	STORE_REDIS,
+	STORE_RAFT, /* a cluster of one */
+	STORE_FAULT_POSTGRES,
+	STORE_FAULT_REDIS,
+	STORE_FAULT_RAFT
 };
 
-/* The end of a loop over the kinds. It leaves out PostgreSQL if there is no server, and always STORE_FAULT_POSTGRES. */
-int kit_kinds(void);
-/* Whether tests on PostgreSQL run at full length, as they do for make proof PART=postgres. */
+#define STORE_SHARED STORE_REPLICATED /* the first kind that is shared */
+
+/* Returns 0 if the kind was not built or has no server. With DTSS_TEST_STORE set, the other shared stores count as missing. */
+int kit_has(enum store_kind kind);
+/* Adds the test for each available kind from first to STORE_RAFT. The test finds its kind in _i. */
+void kit_add_test(TCase *tc, const TTest *test, enum store_kind first);
+/* Whether tests on shared stores run at full length, as they do for make proof PART=postgres. */
 int kit_is_thorough(void);
 
 #define STORE_KIT_RECORDS 5000
@@ -25,10 +35,12 @@ int kit_is_thorough(void);
 
 struct store_kit {
 	enum store_kind kind;
-	char dir[64]; /* of SQLite's file */
+	char dir[64]; /* of SQLite's file, or of a replica */
 	char path[80];
 	char schema[32];
 	struct postgres_proxy *proxy;
+	struct fake_log *log;
+	struct redis_server *redis;
 	struct dtss_store *store;
 	uint64_t epoch;
 	uint64_t seq;
@@ -53,7 +65,7 @@ void kit_reopen(struct store_kit *k);
 /* SQLite alone: the file of tests/golden takes the place of the store's, which is closed. */
 void kit_use_golden(struct store_kit *k, const char *name);
 int kit_is_sqlite(const struct store_kit *k);
-int kit_is_postgres(const struct store_kit *k);
+int kit_is_shared(const struct store_kit *k);
 void kit_make_path(struct store_kit *k);   /* a path in a directory of its own, without a store */
 void kit_remove_path(struct store_kit *k); /* with all that is there */
 
