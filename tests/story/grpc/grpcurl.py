@@ -3,6 +3,7 @@
 
 import json
 import os
+import re
 import subprocess
 import tempfile
 from pathlib import Path
@@ -47,6 +48,19 @@ def reflection_and_streams_work():
     assert "there is no task 9" in plain("dtss.v1.Scheduler/Get", data={"id": 9}, status=64 + 5)
 
 
+def the_examples_of_the_manual_work():
+    server = Server()
+    server.agent("w")
+    page = (Path(__file__).resolve().parents[3] / "man/dtss_grpc.7").read_text().replace("\\e\n", "")
+    examples = re.findall(r"^\$ (grpcurl -plaintext .*)\n((?:[^$.].*\n)*)", page, re.M)
+    same(len(examples), 5)
+    for command, shown in examples:
+        same(command.count("localhost:8080"), 1)
+        command = command.replace("localhost:8080", f"127.0.0.1:{server.port}").replace('"ID"', '"2"')
+        printed = subprocess.check_output(command, shell=True, text=True, timeout=WAIT_S, stdin=subprocess.DEVNULL)
+        assert printed == shown if shown else '"jobId": "2"' in printed, f"{command}: {printed}"
+
+
 def tls_and_tokens_work():
     token = "a-token-for-the-tests-of-grpc"
     Path("token").write_text(token)
@@ -61,7 +75,8 @@ def tls_and_tokens_work():
 
 for name in "http_proxy", "https_proxy", "HTTP_PROXY", "HTTPS_PROXY":
     os.environ.pop(name, None)
-for test in the_commands_of_titan_work, reflection_and_streams_work, tls_and_tokens_work:
+for test in (the_commands_of_titan_work, reflection_and_streams_work, the_examples_of_the_manual_work,
+             tls_and_tokens_work):
     with tempfile.TemporaryDirectory() as directory, cleanup:
         os.chdir(directory)
         test()

@@ -388,6 +388,7 @@ def watch_filters_and_resumes():
     last = rest(stream, "UNAVAILABLE")
     seen += [plain(each.event) for each in last if each.HasField("event")]
     server, api = start("sqlite:s.db")
+    submit(api, name="last")
     expected = stored(server)
     same(seen + events(api.Watch(cursor=last[-1].cursor if last else cursor), len(expected) - len(seen))[0], expected)
 

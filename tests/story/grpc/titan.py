@@ -58,10 +58,10 @@ def a_job_passes_through_every_status():
     server, titan, _ = start(agent=False)
     gate = Path("gate")
     submitted = titan.SubmitJob(command=f"echo \"$A\"; echo error >&2; ls -A; {until_exists(gate)}; echo end",
-                                env={"A": 'a "b"\\'}, resources={"cpu_millicores": 250, "memory_mb": 3})
+                                env={"A": 'a "b"\\'}, resources={"cpu_millicores": 250, "memory_mb": 64})
     same((submitted.job_id, submitted.status), ("1", "PENDING"))
     task = server.call("/tasks/1")
-    same((task["argv"][:2], task["resources"]), (["/bin/sh", "-c"], {"cpu": 250, "memory": 3 * MIB}))
+    same((task["argv"][:2], task["resources"]), (["/bin/sh", "-c"], {"cpu": 250, "memory": 64 * MIB}))
     same(titan.GetJobStatus(job_id="1"), message("titan.JobStatusResponse")(job_id="1", status="PENDING"))
     agent = server.agent("w")
     same(reaches(titan, "1", "RUNNING", 'a "b"\\\nerror\n').worker_id, "w")
@@ -69,8 +69,7 @@ def a_job_passes_through_every_status():
     job = reaches(titan, "1", "COMPLETED")
     same((job.output, job.exit_code, list(titan.ListJobs().jobs)), ('a "b"\\\nerror\nend\n', 0, [job]))
     agent.popen.send_signal(signal.SIGSTOP)
-    job = titan.GetJobStatus(job_id=titan.SubmitJob(command="true").job_id)
-    same((job.status, job.worker_id), ("SCHEDULED", "w"))
+    same(reaches(titan, titan.SubmitJob(command="true").job_id, "SCHEDULED").worker_id, "w")
 
 
 def a_failed_job_never_has_exit_code_zero():
