@@ -24,14 +24,13 @@ void standby_report(struct exchange *x)
 		MHD_add_response_header(x->response, LEADER_HEADER, m->leader_url[0] ? m->leader_url : "none");
 }
 
-int standby_refuses(struct exchange *x)
+/* The build clears the stack variables of each call, so these large ones stay out of the common path. */
+static __attribute__((noinline)) void reply_standby(struct exchange *x)
 {
 	const struct membership *m = x->server->membership;
 	char location[LOCATION_MAX];
 	struct problem p;
 
-	if (!x->server->standby || (x->route->flags & ROUTE_STANDBY))
-		return 0;
 	if (m->leader_url[0]) {
 		problem_set(&p, DTSS_E_NOT_LEADER, "this scheduler is a standby; the leader is %s", m->leader_url);
 		reply_status(x, MHD_HTTP_TEMPORARY_REDIRECT, &p);
@@ -43,6 +42,13 @@ int standby_refuses(struct exchange *x)
 		reply_problem(x, &p);
 	}
 	standby_report(x);
+}
+
+int standby_refuses(struct exchange *x)
+{
+	if (!x->server->standby || (x->route->flags & ROUTE_STANDBY))
+		return 0;
+	reply_standby(x);
 	return 1;
 }
 

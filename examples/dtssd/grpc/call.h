@@ -64,6 +64,8 @@ struct forward {
 	const char *const *headers;         /* likewise; ONCE_HEADER here takes precedence over the metadata */
 	const char *body;
 	size_t body_len;
+	/* Writes the body in place of json_write() if the handler succeeds with reply_object(). May be NULL. */
+	void (*encode)(struct text *body, const struct json_shape *shape, const void *base);
 	void (*replied)(struct call *call, const struct forward_reply *reply);
 };
 

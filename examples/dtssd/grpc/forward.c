@@ -196,6 +196,7 @@ void call_forward(struct call *call, const struct forward *request)
 		return;
 	x = call->exchange;
 	x->route = route_of(request->handle);
+	x->relay->encode = request->encode;
 	stream->replied = request->replied;
 	stream->touches_known = 0;
 	admit_route(x);

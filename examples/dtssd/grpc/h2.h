@@ -45,7 +45,8 @@ struct h2_session {
 	struct connection *peer;
 	nghttp2_session *ng;
 	struct ring streams;
-	struct h2_buffer unsent; /* The socket did not take this. Nothing is read until it has. */
+	struct h2_buffer unsent; /* frames */
+	int blocked;             /* The socket did not take them all. Nothing is read until it has. */
 	uint64_t idle_ns;        /* when its last stream closed */
 	uint64_t head_ns;        /* when the unfinished headers of a request began; 0: there are none */
 };
@@ -108,6 +109,7 @@ void h2_buffer_free(struct server *s, struct h2_buffer *b);
 int h2_callbacks_create(struct grpc *grpc);
 int h2_session_create(struct grpc *grpc, struct connection *peer);
 int h2_session_read(struct h2_session *session);
+int h2_session_produce(struct h2_session *session); /* makes frames, which frees the streams that they complete */
 int h2_session_write(struct h2_session *session);
 void h2_session_goaway(struct h2_session *session); /* It takes no new calls, and closes after the last one. */
 void h2_session_destroy(struct h2_session *session);
@@ -123,7 +125,8 @@ uint64_t h2_stream_sweep(struct h2_stream *stream);
 void h2_stream_destroy(struct h2_stream *stream);
 
 /* request.c */
-void h2_request_header(struct h2_stream *stream, const char *name, const char *value, size_t len);
+void h2_request_header(struct h2_stream *stream, const char *name, size_t name_len, const char *value,
+		       size_t value_len);
 void h2_request_admit(struct h2_stream *stream);
 void h2_request_data(struct h2_stream *stream, const uint8_t *data, size_t len);
 /* Unpacks the next message into call.request and returns 1. Returns 0 if there is none yet, or the call has ended. */

@@ -39,16 +39,32 @@ static void run_pass(struct grpc *g)
 	server_answers(g->server);
 }
 
-static void run_and_write(struct grpc *g)
+static void run_woken(struct grpc *g)
 {
 	for (int pass = 0; pass < ROUND_PASSES && !ring_is_empty(&g->woken); pass++)
 		run_pass(g);
+}
+
+static void write_dirty(struct grpc *g)
+{
 	for (struct ring *link; (link = ring_take(&g->dirty));) {
 		struct h2_session *session = RING_OWNER(link, struct h2_session, dirty);
 
 		if (h2_session_write(session) != 0)
 			h2_session_destroy(session);
 	}
+}
+
+/* Its calls finish while their memory is in the CPU's cache. The writes wait, so that a client is woken less often. */
+static int serve_session(struct grpc *g, struct h2_session *session)
+{
+	h2_dirty(session);
+	if (session->blocked)
+		return 0;
+	if (h2_session_read(session) != 0)
+		return -1;
+	run_woken(g);
+	return h2_session_produce(session);
 }
 
 void grpc_read(struct server *s)
@@ -60,14 +76,10 @@ void grpc_read(struct server *s)
 	if (!g || ring_is_empty(&g->sessions))
 		return;
 	count = epoll_wait(g->epoll, ready, ROUND_SESSIONS, 0);
-	for (int i = 0; i < count; i++) {
-		struct h2_session *session = ready[i].data.ptr;
-
-		h2_dirty(session);
-		if (h2_buffer_len(&session->unsent) == 0 && h2_session_read(session) != 0)
-			h2_session_destroy(session);
-	}
-	run_and_write(g);
+	for (int i = 0; i < count; i++)
+		if (serve_session(g, ready[i].data.ptr) != 0)
+			h2_session_destroy(ready[i].data.ptr);
+	write_dirty(g);
 }
 
 /* ---- time limits ---- */
@@ -135,7 +147,8 @@ void grpc_write(struct server *s)
 		follow_server(g);
 	if (s->now.mono_ns >= g->due_ns)
 		sweep(g);
-	run_and_write(g);
+	run_woken(g);
+	write_dirty(g);
 }
 
 int grpc_fd(const struct server *s)

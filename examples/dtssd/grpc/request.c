@@ -47,24 +47,26 @@ static int is_grpc_type(const char *type)
 	       strncasecmp(type, "application/grpc+proto", len) == 0;
 }
 
-void h2_request_header(struct h2_stream *stream, const char *name, const char *value, size_t len)
+#define NAME_IS(literal) (name_len == sizeof(literal) - 1 && memcmp(name, literal, sizeof(literal) - 1) == 0)
+
+void h2_request_header(struct h2_stream *stream, const char *name, size_t name_len, const char *value, size_t value_len)
 {
-	stream->head_bytes += len;
+	stream->head_bytes += name_len + value_len;
 	if (++stream->head_fields > HTTP_FIELDS_MAX || stream->head_bytes > HTTP_HEAD_MAX)
 		return;
-	if (strcmp(name, ":path") == 0)
+	if (NAME_IS(":path"))
 		memcpy(stream->path, value, strnlen(value, sizeof stream->path - 1));
-	else if (strcmp(name, ":method") == 0)
+	else if (NAME_IS(":method"))
 		read_method(stream, value);
-	else if (strcmp(name, "content-type") == 0)
+	else if (NAME_IS("content-type"))
 		stream->is_grpc = is_grpc_type(value);
-	else if (strcmp(name, "grpc-timeout") == 0)
+	else if (NAME_IS("grpc-timeout"))
 		read_timeout(stream, value);
-	else if (strcmp(name, "grpc-encoding") == 0)
+	else if (NAME_IS("grpc-encoding"))
 		stream->is_encoded = strcmp(value, "identity") != 0;
-	else if (strcmp(name, "authorization") == 0)
+	else if (NAME_IS("authorization"))
 		keep_value(stream, &stream->authorization, value, "authorization: expected at most one value");
-	else if (strcmp(name, "idempotency-key") == 0)
+	else if (NAME_IS("idempotency-key"))
 		keep_value(stream, &stream->once_key, value, "idempotency-key: expected at most one value");
 }
 

@@ -12,11 +12,8 @@
 #include "dtssd/tls/stream.h"
 #include "dtssd/tls/tls.h"
 
-#define IO_BYTES 65536
-#define FRAME_BYTES_MAX (9 + 16384) /* nghttp2 makes no larger frame unless it is told to. */
-
-/* One thread serves all sessions, so they share this. */
-static uint8_t io[IO_BYTES + FRAME_BYTES_MAX];
+#define IO_BYTES 65536  /* of one read or write */
+#define KEPT_BYTES 2048 /* An empty output buffer of up to this size is reused. */
 
 /* ---- what nghttp2 reports ---- */
 
@@ -48,7 +45,7 @@ static int on_header(nghttp2_session *ng, const nghttp2_frame *frame, const uint
 	(void)flags;
 	(void)ctx;
 	if (stream && is_request(frame))
-		h2_request_header(stream, (const char *)name, (const char *)value, name_len + value_len);
+		h2_request_header(stream, (const char *)name, name_len, (const char *)value, value_len);
 	return 0;
 }
 
@@ -151,76 +148,65 @@ static int session_watch(struct h2_session *session, int operation, uint32_t eve
 
 int h2_session_read(struct h2_session *session)
 {
-	ssize_t len = tls_stream_read(tls_session_gnutls(session->peer->tls), session->peer->fd, io, IO_BYTES);
+	static uint8_t input[IO_BYTES];
+	ssize_t len = tls_stream_read(tls_session_gnutls(session->peer->tls), session->peer->fd, input, sizeof input);
 
 	if (len <= 0)
 		return len < 0 && (errno == EAGAIN || errno == EINTR) ? 0 : -1;
-	len = nghttp2_session_mem_recv(session->ng, io, (size_t)len);
+	len = nghttp2_session_mem_recv(session->ng, input, (size_t)len);
 	if (len < 0)
 		log_line(LOG_DEBUG, "grpc: closing a connection: %s", nghttp2_strerror((int)len));
 	return len < 0 ? -1 : 0;
 }
 
-/* Returns the number of bytes that the socket took, or -1. */
-static ssize_t session_send(const struct h2_session *session, const uint8_t *bytes, size_t len)
-{
-	ssize_t sent = tls_stream_write(tls_session_gnutls(session->peer->tls), session->peer->fd, bytes, len);
-
-	return sent < 0 && (errno == EAGAIN || errno == EINTR) ? 0 : sent;
-}
-
-static int send_unsent(struct h2_session *session)
-{
-	struct h2_buffer *unsent = &session->unsent;
-	ssize_t sent = session_send(session, unsent->bytes + unsent->at, h2_buffer_len(unsent));
-
-	if (sent < 0)
-		return -1;
-	unsent->at += (size_t)sent;
-	if (h2_buffer_len(unsent) > 0)
-		return 0;
-	h2_buffer_free(session->grpc->server, unsent);
-	return session_watch(session, EPOLL_CTL_MOD, EPOLLIN);
-}
-
-/* Sends as many frames as fit into one system call. Returns their length, or -1. */
-static ssize_t send_frames(struct h2_session *session)
+int h2_session_produce(struct h2_session *session)
 {
 	const uint8_t *frame;
-	ssize_t len = 0, sent, n = 0;
-	uint8_t *rest;
+	ssize_t len = 0;
 
-	while (len < IO_BYTES && (n = nghttp2_session_mem_send(session->ng, &frame)) > 0) {
-		if ((size_t)(len + n) > sizeof io)
+	while (h2_buffer_len(&session->unsent) < IO_BYTES &&
+	       (len = nghttp2_session_mem_send(session->ng, &frame)) > 0) {
+		uint8_t *room = h2_buffer_extend(session->grpc->server, &session->unsent, (size_t)len);
+
+		if (!room)
 			return -1;
-		memcpy(io + len, frame, (size_t)n);
-		len += n;
+		memcpy(room, frame, (size_t)len);
 	}
-	if (n < 0 || len == 0)
-		return n < 0 ? -1 : 0;
-	sent = session_send(session, io, (size_t)len);
-	if (sent < 0 || sent == len)
-		return sent;
-	rest = h2_buffer_extend(session->grpc->server, &session->unsent, (size_t)(len - sent));
-	if (!rest)
-		return -1;
-	memcpy(rest, io + sent, (size_t)(len - sent));
-	return session_watch(session, EPOLL_CTL_MOD, EPOLLOUT) == 0 ? len : -1;
+	return len < 0 ? -1 : 0;
+}
+
+static int set_blocked(struct h2_session *session, int blocked)
+{
+	if (blocked == session->blocked)
+		return 0;
+	session->blocked = blocked;
+	return session_watch(session, EPOLL_CTL_MOD, blocked ? EPOLLOUT : EPOLLIN);
 }
 
 int h2_session_write(struct h2_session *session)
 {
-	ssize_t len = IO_BYTES;
+	struct h2_buffer *unsent = &session->unsent;
 
-	if (h2_buffer_len(&session->unsent) > 0 && send_unsent(session) != 0)
+	for (;;) {
+		ssize_t sent;
+
+		if (h2_session_produce(session) != 0)
+			return -1;
+		if (h2_buffer_len(unsent) == 0)
+			break;
+		sent = tls_stream_write(tls_session_gnutls(session->peer->tls), session->peer->fd,
+					unsent->bytes + unsent->at, h2_buffer_len(unsent));
+		if (sent < 0 && errno != EAGAIN && errno != EINTR)
+			return -1;
+		unsent->at += sent > 0 ? (size_t)sent : 0;
+		if (h2_buffer_len(unsent) > 0)
+			return set_blocked(session, 1);
+	}
+	if (unsent->cap > KEPT_BYTES)
+		h2_buffer_free(session->grpc->server, unsent);
+	if (!nghttp2_session_want_read(session->ng) && !nghttp2_session_want_write(session->ng))
 		return -1;
-	while (len >= IO_BYTES && h2_buffer_len(&session->unsent) == 0)
-		len = send_frames(session);
-	if (len < 0)
-		return -1;
-	if (h2_buffer_len(&session->unsent) > 0)
-		return 0;
-	return nghttp2_session_want_read(session->ng) || nghttp2_session_want_write(session->ng) ? 0 : -1;
+	return set_blocked(session, 0);
 }
 
 /* ---- opening and closing ---- */

@@ -81,22 +81,27 @@ static int is_streaming(const struct h2_stream *stream)
 	return stream->method && (stream->method->flags & GRPC_STREAM);
 }
 
+static __attribute__((noinline)) void interrupt(struct h2_stream *stream, int error, const char *reason)
+{
+	struct problem p;
+
+	problem_set(&p, error, "%s; repeat the call", reason);
+	call_fail(&stream->call, &p);
+}
+
 /* A request to a route gets its response in any case, because it may have had an effect. */
 static void check_server(struct h2_stream *stream)
 {
 	const struct server *s = h2_server(stream);
 	const int is_endless = is_streaming(stream) || stream->due;
-	struct problem p;
 
 	if (stream->call.exchange->relay->revoked) {
 		call_finish(&stream->call, GRPC_UNAUTHENTICATED,
 			    "the credential is no longer valid; call again with a valid token");
 	} else if (is_endless && s->stopping) {
-		problem_set(&p, DTSS_E_CLOSED, "the scheduler is shutting down; repeat the call");
-		call_fail(&stream->call, &p);
+		interrupt(stream, DTSS_E_CLOSED, "the scheduler is shutting down");
 	} else if (is_endless && s->standby && !(stream->method->flags & GRPC_STANDBY)) {
-		problem_set(&p, DTSS_E_NOT_LEADER, "the scheduler is no longer the leader; repeat the call");
-		call_fail(&stream->call, &p);
+		interrupt(stream, DTSS_E_NOT_LEADER, "the scheduler is no longer the leader");
 	}
 }
 

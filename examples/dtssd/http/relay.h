@@ -3,13 +3,14 @@
 #define DTSSD_HTTP_RELAY_H
 
 #include <microhttpd.h>
-#include "common/problem.h"
+#include "common/json/json.h"
 
 /* Takes the place of libmicrohttpd when a gRPC call runs the handler of a route. The exchange owns it. */
 struct relay {
 	const char *const *query; /* name, value, name, value, NULL */
 	const char *const *headers;
 	void *strings; /* the memory of both lists and of the exchange's segment, or NULL */
+	void (*encode)(struct text *body, const struct json_shape *shape, const void *base); /* NULL: JSON */
 
 	const char *text; /* the body of the response, unless it is a stream */
 	size_t len;

@@ -114,6 +114,12 @@ void reply_object(struct exchange *x, unsigned status, const struct json_shape *
 {
 	struct text t = { 0 };
 
+	if (x->relay && x->relay->encode && status < MHD_HTTP_MULTIPLE_CHOICES) {
+		text_add(&t, "", 0); /* An empty body needs memory too. */
+		x->relay->encode(&t, shape, base);
+		reply_text(x, status, "application/octet-stream", t.bytes, t.len);
+		return;
+	}
 	json_write(&t, shape, base);
 	reply_written(x, status, &t);
 }

@@ -3,14 +3,14 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include "dtssd/rpc/pb.h"
 #include "dtssd/rpc/schema.h"
 
 /*
- * One pass from JSON to the protobuf encoding, without a tree in between, because Get must be as fast as over HTTP.
+ * One pass from JSON to the protobuf encoding, without a tree in between.
  * The JSON comes from common/text.h. It has no white space, and only control characters are escaped with \u.
  */
 #define NUMBER_LEN_MAX 32
-#define VARINT_MAX 10
 
 struct coder {
 	const char *at; /* in the JSON */
@@ -22,71 +22,6 @@ struct span {
 	const char *bytes;
 	size_t len;
 };
-
-/* ---- writing protobuf ---- */
-
-static inline size_t varint(char bytes[VARINT_MAX], uint64_t number)
-{
-	size_t len = 0;
-
-	for (; number >= 0x80; number >>= 7)
-		bytes[len++] = (char)(number | 0x80);
-	bytes[len++] = (char)number;
-	return len;
-}
-
-static size_t tagged(char bytes[2 * VARINT_MAX], uint32_t id, ProtobufCWireType type, uint64_t number)
-{
-	const size_t len = varint(bytes, (uint64_t)id << 3 | type);
-
-	return len + varint(bytes + len, number);
-}
-
-static void put_tagged(struct text *wire, uint32_t id, ProtobufCWireType type, uint64_t number)
-{
-	char bytes[2 * VARINT_MAX];
-
-	if (wire->cap - wire->len >= sizeof bytes)
-		wire->len += tagged(wire->bytes + wire->len, id, type, number);
-	else
-		text_add(wire, bytes, tagged(bytes, id, type, number));
-}
-
-static void put_double(struct text *wire, uint32_t id, double number)
-{
-	char bytes[VARINT_MAX + sizeof number];
-	size_t len = varint(bytes, (uint64_t)id << 3 | PROTOBUF_C_WIRE_TYPE_64BIT);
-	uint64_t bits;
-
-	memcpy(&bits, &number, sizeof bits);
-	for (size_t i = 0; i < sizeof bits; i++)
-		bytes[len++] = (char)(bits >> 8 * i);
-	text_add(wire, bytes, len);
-}
-
-/* Starts a string or a message with one byte for its length. Returns the position of its content. */
-static size_t put_begin(struct text *wire, uint32_t id)
-{
-	put_tagged(wire, id, PROTOBUF_C_WIRE_TYPE_LENGTH_PREFIXED, 0);
-	return wire->len;
-}
-
-static void put_end(struct text *wire, size_t start)
-{
-	const size_t content = wire->len - start;
-	char bytes[VARINT_MAX];
-	const size_t len = varint(bytes, content);
-
-	if (len > 1)
-		text_add(wire, bytes, len - 1);
-	if (wire->failed)
-		return;
-	wire->bytes[start - 1] = bytes[0];
-	if (len > 1) {
-		memmove(wire->bytes + start + len - 1, wire->bytes + start, content);
-		memcpy(wire->bytes + start, bytes + 1, len - 1);
-	}
-}
 
 /* ---- reading JSON ---- */
 
@@ -181,7 +116,7 @@ static size_t put_escape(struct text *wire, const char *text, size_t len)
 
 static void put_string(struct coder *c, uint32_t id, struct span text)
 {
-	const size_t start = put_begin(c->wire, id);
+	const size_t start = pb_put_begin(c->wire, id);
 	const char *at = text.bytes, *end = at + text.len, *escape;
 
 	while ((escape = memchr(at, '\\', (size_t)(end - at)))) {
@@ -193,7 +128,7 @@ static void put_string(struct coder *c, uint32_t id, struct span text)
 		}
 	}
 	text_add(c->wire, at, (size_t)(end - at));
-	put_end(c->wire, start);
+	pb_put_end(c->wire, start);
 }
 
 static int64_t digits_at(struct span text, size_t at, size_t count)
@@ -217,7 +152,6 @@ static int64_t days_since_1970(int64_t year, int64_t month, int64_t day)
 static void put_timestamp(struct coder *c, uint32_t id, struct span text)
 {
 	int64_t seconds;
-	size_t start;
 
 	if (text.len != strlen("2026-01-31T08:00:00.123Z")) {
 		fail(c);
@@ -225,10 +159,7 @@ static void put_timestamp(struct coder *c, uint32_t id, struct span text)
 	}
 	seconds = days_since_1970(digits_at(text, 0, 4), digits_at(text, 5, 2), digits_at(text, 8, 2)) * 86400 +
 		  digits_at(text, 11, 2) * 3600 + digits_at(text, 14, 2) * 60 + digits_at(text, 17, 2);
-	start = put_begin(c->wire, id);
-	put_tagged(c->wire, 1, PROTOBUF_C_WIRE_TYPE_VARINT, (uint64_t)seconds);
-	put_tagged(c->wire, 2, PROTOBUF_C_WIRE_TYPE_VARINT, (uint64_t)digits_at(text, 20, 3) * 1000000);
-	put_end(c->wire, start);
+	pb_put_time(c->wire, id, seconds, digits_at(text, 20, 3));
 }
 
 static double double_of(struct span text)
@@ -257,13 +188,12 @@ static uint64_t integer_of(const ProtobufCFieldDescriptor *field, struct span te
 static void put_value(struct coder *c, const ProtobufCFieldDescriptor *field)
 {
 	struct span text;
-	uint64_t number;
 
 	if (field->type == PROTOBUF_C_TYPE_MESSAGE && c->at < c->end && *c->at != '"') {
-		const size_t start = put_begin(c->wire, field->id);
+		const size_t start = pb_put_begin(c->wire, field->id);
 
 		put_message(c, field->descriptor);
-		put_end(c->wire, start);
+		pb_put_end(c->wire, start);
 		return;
 	}
 	text = take_scalar(c);
@@ -272,11 +202,9 @@ static void put_value(struct coder *c, const ProtobufCFieldDescriptor *field)
 	} else if (field->type == PROTOBUF_C_TYPE_STRING) {
 		put_string(c, field->id, text);
 	} else if (field->type == PROTOBUF_C_TYPE_DOUBLE) {
-		put_double(c->wire, field->id, double_of(text));
+		pb_put_double(c->wire, field->id, double_of(text));
 	} else {
-		number = integer_of(field, text); /* 0 for null */
-		if (number || field->label == PROTOBUF_C_LABEL_REPEATED || (field->flags & PROTOBUF_C_FIELD_FLAG_ONEOF))
-			put_tagged(c->wire, field->id, PROTOBUF_C_WIRE_TYPE_VARINT, number);
+		pb_put_number(c->wire, field, integer_of(field, text)); /* 0 for null */
 	}
 }
 
@@ -286,12 +214,12 @@ static void put_map(struct coder *c, const ProtobufCFieldDescriptor *field)
 
 	expect(c, '{');
 	while (has_more(c, '}')) {
-		const size_t start = put_begin(c->wire, field->id);
+		const size_t start = pb_put_begin(c->wire, field->id);
 
 		put_value(c, &entry->fields[0]);
 		expect(c, ':');
 		put_value(c, &entry->fields[1]);
-		put_end(c->wire, start);
+		pb_put_end(c->wire, start);
 	}
 }
 
@@ -321,12 +249,12 @@ static void put_message(struct coder *c, const ProtobufCMessageDescriptor *type)
 
 		expect(c, ':');
 		if (field && spec_start) {
-			put_end(c->wire, spec_start);
+			pb_put_end(c->wire, spec_start);
 			spec_start = 0;
 		} else if (!field && spec) {
 			field = schema_field(spec->descriptor, name.bytes, name.len);
 			if (field && !spec_start)
-				spec_start = put_begin(c->wire, spec->id);
+				spec_start = pb_put_begin(c->wire, spec->id);
 		}
 		if (field)
 			put_field(c, field);
@@ -334,7 +262,7 @@ static void put_message(struct coder *c, const ProtobufCMessageDescriptor *type)
 			skip_value(c);
 	}
 	if (spec_start)
-		put_end(c->wire, spec_start);
+		pb_put_end(c->wire, spec_start);
 }
 
 void response_encode(struct text *wire, const ProtobufCMessageDescriptor *type, const char *json, size_t len)

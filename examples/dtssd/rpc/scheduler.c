@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <dtss/v1/scheduler.pb-c.h>
+#include "dtssd/rpc/direct.h"
 #include "dtssd/rpc/relay.h"
 #include "dtssd/rpc/request.h"
 #include "dtssd/rpc/response.h"
@@ -45,30 +46,43 @@ static void rpc_submit(struct call *call, const ProtobufCMessage *message)
 
 /* ---- Get, Cancel and Retry ---- */
 
+static void task_encode(struct text *wire, const struct json_shape *shape, const void *base)
+{
+	direct_encode(wire, &dtss__v1__task__descriptor, shape, base);
+}
+
 static void task_replied(struct call *call, const struct forward_reply *reply)
 {
-	relay_reply(call, reply, &dtss__v1__task__descriptor);
+	if (relay_failed(call, reply))
+		return;
+	call_send(call, reply->body, reply->len);
+	call_finish(call, GRPC_OK, NULL);
+}
+
+static void forward_task(struct call *call, void (*handle)(struct exchange *x), uint64_t id)
+{
+	relay_task(call, (struct forward){ .handle = handle, .encode = task_encode, .replied = task_replied }, id);
 }
 
 static void rpc_get(struct call *call, const ProtobufCMessage *message)
 {
 	const Dtss__V1__GetRequest *request = (const void *)message;
 
-	relay_task(call, (struct forward){ .handle = api_task_get, .replied = task_replied }, request->id);
+	forward_task(call, api_task_get, request->id);
 }
 
 static void rpc_cancel(struct call *call, const ProtobufCMessage *message)
 {
 	const Dtss__V1__CancelRequest *request = (const void *)message;
 
-	relay_task(call, (struct forward){ .handle = api_task_cancel, .replied = task_replied }, request->id);
+	forward_task(call, api_task_cancel, request->id);
 }
 
 static void rpc_retry(struct call *call, const ProtobufCMessage *message)
 {
 	const Dtss__V1__RetryRequest *request = (const void *)message;
 
-	relay_task(call, (struct forward){ .handle = api_task_retry, .replied = task_replied }, request->id);
+	forward_task(call, api_task_retry, request->id);
 }
 
 /* ---- Wait ---- */
