@@ -28,7 +28,8 @@ struct grpc {
 	struct ring dirty; /* sessions that may have output */
 	struct ring woken; /* streams */
 	uint64_t due_ns;   /* No time limit expires earlier. */
-	int stopping;      /* The server's state that the streams have been told of. */
+	uint64_t swept_ns;
+	int stopping; /* The server's state that the streams have been told of. */
 	int standby;
 	size_t health_watchers;
 };

@@ -20,8 +20,13 @@ void h2_dirty(struct h2_session *session)
 	ring_append(&session->grpc->dirty, &session->dirty);
 }
 
+/* A sweep visits every stream, so clients must not be able to cause one in each round. */
 void h2_expect(struct grpc *grpc, uint64_t when_ns)
 {
+	const uint64_t soonest_ns = grpc->swept_ns + HTTP_SWEEP_MS * H2_NS_PER_MS;
+
+	if (when_ns < soonest_ns)
+		when_ns = soonest_ns;
 	if (when_ns < grpc->due_ns)
 		grpc->due_ns = when_ns;
 }
@@ -109,15 +114,14 @@ static void sweep_session(struct grpc *g, struct h2_session *session)
 /* The idle limit shrinks when connections run short, so a sweep happens at least that often. */
 static void sweep(struct grpc *g)
 {
-	const uint64_t now_ns = g->server->now.mono_ns, soonest_ns = now_ns + HTTP_SWEEP_MS * H2_NS_PER_MS;
+	const uint64_t now_ns = g->server->now.mono_ns;
 
+	g->swept_ns = now_ns;
 	g->due_ns = ring_is_empty(&g->sessions) ? DTSS_NEVER : now_ns + HTTP_IDLE_PRESSED_MS * H2_NS_PER_MS;
 	for (struct ring *link = g->sessions.next, *next; link != &g->sessions; link = next) {
 		next = link->next;
 		sweep_session(g, RING_OWNER(link, struct h2_session, link));
 	}
-	if (g->due_ns < soonest_ns)
-		g->due_ns = soonest_ns;
 }
 
 static void follow_server(struct grpc *g)
