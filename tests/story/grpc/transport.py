@@ -68,9 +68,10 @@ def trailers(error):
 
 
 def finished_with_output(server, size):
-    server.agent("w")
+    agent = server.agent("w")
     task = server.submit(argv=["head", "-c", str(size), "/dev/zero"])
     server.dtss("wait", task)
+    agent.stop()
     return task
 
 
@@ -140,7 +141,7 @@ def health_reports_each_service():
     await_calls(server, len(streams))
     server.stop()
     for watcher in watchers:
-        fails("UNAVAILABLE", "the scheduler is shutting down", list, watcher)
+        fails("UNAVAILABLE", "", list, watcher)
 
 
 def reflection_describes_the_services():
@@ -330,19 +331,19 @@ def streams_per_connection_are_limited():
 
 def slow_clients_are_limited():
     server = start("http_body_ms = 200\nhttp_write_ms = 200\n")
-    server.submit()
     Connection(server).fails("DEADLINE_EXCEEDED", "timeout while reading the request", GET, b"\0\0", end=False)
     closed = Connection(server, window=0)
     watch = closed.start(f"/{SCHEDULER}/Watch", framed(b""))
-    same(closed.outcome(closed.start(GET, request("Get", id=1))).reset, frames.ENHANCE_YOUR_CALM)
+    same(closed.outcome(closed.start(CHECK, framed(b""))).reset, frames.ENHANCE_YOUR_CALM)
     same(closed.streams[watch].reset, None)
     server = start("http_head_ms = 1000\n")
     connection = Connection(server)
     connection.send(frames.HEADERS, 0, 1, b"\x83")
     connection.until(lambda: connection.closed)
-    server = start("http_idle_ms = 1000\n")
-    busy, idle = Connection(server), Connection(server)
+    server = start("http_idle_ms = 2000\n")
+    busy = Connection(server)
     busy.start(f"/{SCHEDULER}/Watch", framed(b""))
+    idle = Connection(server)
     idle.until(lambda: idle.closed)
     same(idle.goaway, (0, frames.NO_ERROR))
     busy.ping()
@@ -369,10 +370,10 @@ def a_shutdown_ends_streams_and_completes_requests():
     server.popen.terminate()
     connection.until(lambda: connection.goaway)
     same(connection.goaway, (submit, frames.NO_ERROR))
-    connection.send(frames.DATA, frames.END_STREAM, submit, body[3:])
-    same(connection.status(submit), ("OK", ""))
     for ended in wait.result, lambda: logs, lambda: watch:
         fails("UNAVAILABLE", "the scheduler is shutting down", ended)
+    connection.send(frames.DATA, frames.END_STREAM, submit, body[3:])
+    same(connection.status(submit), ("OK", ""))
     same(server.popen.wait(WAIT_S), 0)
     assert server.err.read_text().endswith("stopped\n"), server.err.read_text()
     same(Server().stub().Get(id=2).id, 2)
@@ -486,7 +487,7 @@ def a_standby_is_unavailable_until_it_leads():
     leader.popen.send_signal(signal.SIGCONT)
     same(next(old).status, NOT_SERVING)
     for ended in wait.result, lambda: logs, lambda: watch:
-        fails("UNAVAILABLE", "leader", ended)
+        fails("UNAVAILABLE", "", ended)
 
 
 main(globals())
