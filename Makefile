@@ -38,6 +38,8 @@
 #: make deps-containers  like deps, plus Podman, Docker and a registry; they are unpacked, so no service starts
 #: make check-grpcurl  test the gRPC services with grpcurl
 #: make deps-grpcurl  like deps, plus grpcurl from conda-forge (needs micromamba)
+#: make check-raft    test the Raft store; RAFT_TESTS="test_members.py -k removal" selects tests
+#: make deps-raft     like deps, plus libraft 0.22 and libuv; on Debian 12, libraft comes from the backports
 #: make asan          run the tests under AddressSanitizer and UBSan
 #: make lint          run the static checks; prints nothing on success
 #: make format        format the C sources with clang-format
@@ -65,7 +67,7 @@
 #: BUILD=DIR changes the output directory (default: build). V=1 prints full commands. WITH_GNUTLS=no builds
 #: without GnuTLS, and so without a TLS server, stored tokens and browser sign-in. WITH_GRPC=no builds without gRPC.
 #: WEB_ROOTS= builds the web UI without its JavaScript libraries. WITH_CONTAINERS=no builds an agent that
-#: cannot run containers.
+#: cannot run containers. WITH_RAFT=no builds without libraft.
 
 BUILD ?= build
 # Test programs that make deps-proof unpacks instead of installing them.

@@ -55,13 +55,6 @@ $(call objects,$(shell grep -rl --include='*.c' WITH_GNUTLS examples $(wildcard 
 $(gnutls_stamp):
 	@mkdir -p $(@D) && rm -f $(BUILD)/gnutls.* && touch $@
 
-# Likewise for libraft. The programs call dtss_raft_*() in any case.
-raft_stamp := $(BUILD)/raft.$(if $(filter raft,$(built_backends)),yes,no)
-$(call objects,examples/common/raft_absent.c): private examples_cflags += $(if $(filter raft,$(built_backends)),-DWITH_RAFT)
-$(call objects,examples/common/raft_absent.c): $(raft_stamp)
-$(raft_stamp):
-	@mkdir -p $(@D) && rm -f $(BUILD)/raft.yes $(BUILD)/raft.no && touch $@
-
 include examples/dtssd/ui/ui.mk examples/dtss-agent/container/init/init.mk
 
 $(BUILD)/common.a: $(call objects,$(call under,examples/common,*.c))

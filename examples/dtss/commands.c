@@ -88,6 +88,14 @@ const struct command commands[] = {
 	  "List the schedulers that share the store, and show the leader.\n"
 	  "Any member can respond. The exit status is 1 if there is no leader.",
 	  0, 0, command_cluster_status },
+	{ "cluster remove", "MEMBER",
+	  "Remove a member from a Raft cluster.\n"
+	  "MEMBER is an ID or a URL from dtss cluster status. The remaining members must have a majority; see dtss_raft(7).",
+	  1, 1, command_cluster_remove },
+	{ "cluster recover", "DIR",
+	  "Make a stopped Raft member a cluster of one, after the majority was lost.\n"
+	  "Changes that this member lacks are lost. Without --yes, it only prints how far the member's log goes; see dtss_raft(7).",
+	  1, 1, command_cluster_recover },
 	{ "cluster init", "",
 	  "Set up a scheduler that other machines reach over TLS.\n"
 	  "This creates a CA, a server certificate, an admin token and dtssd.conf in $XDG_CONFIG_HOME/dtss or "
@@ -321,6 +329,7 @@ static const struct {
 	{ { "config", "FILE", "read the scheduler's settings from FILE; see dtssd.conf(5)" }, "up" },
 	{ { "host", "NAME", "a DNS name or IP address at which other machines reach this one (required) (repeatable)" },
 	  "cluster.init" },
+	{ { "yes", NULL, "recover the member, instead of only inspecting it (-y)" }, "cluster.recover" },
 	{ { "port", "PORT", "listen on this port (default: 8443)" }, "cluster.init" },
 	{ { "start", NULL, "also start the scheduler in the background; dtss down stops it" }, "cluster.init" },
 	{ { "store", "STORE", "use the Redis or Raft store at this address: a redis:// URL or raft:DIR" },

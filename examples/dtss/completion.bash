@@ -11,7 +11,7 @@ _dtss_commands='run submit ls show logs result step wait why events top cancel r
 # The second words of commands that have two.
 _dtss_seconds() {
 	case $1 in
-	cluster) echo status init invite ;;
+	cluster) echo status init invite remove recover ;;
 	cron) echo next ;;
 	group) echo ls close ;;
 	store) echo backup restore check copy ;;
@@ -36,7 +36,7 @@ _dtss_operands() {
 	drain | cordon | uncordon) dtss workers 2>/dev/null | cut -f1 ;;
 	graph) compgen -f -- "$2"; dtss group ls 2>/dev/null | cut -f1 ;;
 	group\ close) dtss group ls 2>/dev/null | cut -f1 ;;
-	outbox | schedule\ import | store\ *) compgen -f -- "$2" ;;
+	outbox | cluster\ recover | schedule\ import | store\ *) compgen -f -- "$2" ;;
 	schedule\ add) compgen -c -- "$2" ;;
 	schedule\ *) dtss schedule ls 2>/dev/null | cut -f1 ;;
 	token\ rotate | token\ revoke) dtss token ls 2>/dev/null | cut -f1 ;;

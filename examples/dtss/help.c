@@ -147,8 +147,9 @@ const struct option_group *help_groups_for(const struct command *command)
 		return event_groups;
 	if (command_is_among(command, FILTER_COMMANDS))
 		return filter_groups;
-	return command_is_among(command,
-				"up down cron.next step states rehearse workflow.schema store.copy cluster.init") ?
+	return command_is_among(
+		       command,
+		       "up down cron.next step states rehearse workflow.schema store.copy cluster.init cluster.recover") ?
 		       local_groups :
 		       plain_groups;
 }

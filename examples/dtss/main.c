@@ -138,7 +138,8 @@ static int needs_address(const struct cli *cli)
 {
 	int (*run)(struct cli *) = cli->command->run;
 
-	if (run == command_schema || run == command_cluster_init || (run == command_submit && cli->dry_run))
+	if (run == command_schema || run == command_cluster_init || run == command_cluster_recover ||
+	    (run == command_submit && cli->dry_run))
 		return 0;
 	if (run == command_graph)
 		return !graph_is_file(cli->operands[0]);

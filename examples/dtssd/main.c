@@ -31,6 +31,7 @@
 #include "dtssd/store/outbox.h"
 #include "dtssd/api/past.h"
 #include "dtssd/config/retention.h"
+#include "dtssd/raft/raft.h"
 #include "dtssd/server.h"
 #include "dtssd/config/settings.h"
 #include "dtssd/link/shared.h"
@@ -303,6 +304,7 @@ static int open_membership(struct dtssd *d)
 	membership_init(&d->membership);
 	settings_init(&d->cluster_settings.current);
 	d->server.membership = &d->membership;
+	d->server.token = &d->token; /* A new Raft member joins with it. */
 	d->server.standby = 1;
 	d->announce_ns = dtss_now().mono_ns + ANNOUNCE_MS * NS_PER_MS;
 	return 0;
@@ -494,6 +496,7 @@ static void one_round(struct dtssd *d)
 	s->now = dtss_now();
 	series_sample(s);
 	server_look(s);
+	raft_peers_step(s);
 	accepted = links_read(s->links, s->now);
 	if (!s->membership && file_watch_check(&d->watch, accepted))
 		return;
@@ -573,6 +576,12 @@ int main(int argc, char **argv)
 			dtss_node_close(d.server.node);
 			_exit(status);
 		}
+		if (raft_store_of(&d.server)) { /* Handing over needs the connections of the other members. */
+			dtss_node_close(d.server.node);
+			d.server.node = NULL;
+			if (raft_peers_close(&d.server) > 0)
+				_exit(status);
+		}
 		server_close(&d.server);
 		past_close(&d.server);
 		log_line(LOG_INFO, "stopped");
@@ -581,6 +590,7 @@ int main(int argc, char **argv)
 	sql_outbox_close(
 		d.server.sql_outbox); /* It may wait for its thread, so the next leader must not wait for it. */
 	tls_close(d.server.tls);
+	free(d.membership.raft);
 	if (d.server.users)
 		users_close(d.server.users);
 	auth_close(&d.auth);

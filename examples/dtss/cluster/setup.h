@@ -8,5 +8,7 @@
 const char *cluster_init_set(const char *name, const char *value);
 int command_cluster_init(struct cli *cli);
 int command_cluster_invite(struct cli *cli);
+int command_cluster_remove(struct cli *cli);
+int command_cluster_recover(struct cli *cli);
 
 #endif

@@ -6,33 +6,55 @@
 #include "dtss/output/table.h"
 #include "dtss/tasks/view.h"
 
-static const char *seconds_text(char text[32], json_int_t ms)
+static void seconds_text(char text[32], json_int_t ms)
 {
 	snprintf(text, 32, "%.1fs", (double)ms / 1000);
-	return text;
 }
 
-static void add_member(struct table *t, const struct cli *cli, const json_t *member)
+/* member is NULL for a Raft member whose scheduler has not registered. raft is NULL for other stores. */
+static void add_member(struct table *t, const struct cli *cli, const json_t *member, const json_t *raft)
 {
-	const char *url = task_text(member, "url");
-	char seq[24], lag[32], seen[32];
+	const char *url = task_text(raft ? raft : member, "url"), *state = task_text(member, "state");
+	char seq[24] = "", lag[32] = "", seen[32] = "", behind[24];
 
-	snprintf(seq, sizeof seq, "%lld", (long long)task_number(member, "seq"));
-	table_add(t,
-		  (const char *[]){ url[0] ? url : cli->url, task_text(member, "state"), seq,
-				    seconds_text(lag, task_number(member, "lag_ms")),
-				    seconds_text(seen, task_number(member, "age_ms")), task_text(member, "holder") });
+	if (member) {
+		snprintf(seq, sizeof seq, "%lld", (long long)task_number(member, "seq"));
+		seconds_text(lag, task_number(member, "lag_ms"));
+		seconds_text(seen, task_number(member, "age_ms"));
+	}
+	if (raft && !json_is_true(json_object_get(raft, "online")))
+		state = "silent";
+	else if (!member)
+		state = "loading";
+	snprintf(behind, sizeof behind, "%lld", (long long)task_number(raft, "behind"));
+	table_add(t, (const char *[]){ url[0] ? url : cli->url, state, seq, lag, seen, task_text(member, "holder"),
+				       task_text(raft, "role"), behind, task_text(raft, "id") });
 }
 
+static const json_t *member_at(const json_t *cluster, const char *url)
+{
+	const json_t *member;
+	size_t i;
+
+	json_array_foreach (json_object_get(cluster, "members"), i, member)
+		if (strcmp(task_text(member, "url"), url) == 0)
+			return member;
+	return NULL;
+}
+
+/* A Raft member is listed until it is removed, however long it has been down. */
 static void print_cluster(const struct cli *cli, const json_t *cluster)
 {
-	struct table t = { cli, { "URL", "STATE", "EVENT", "LAG", "SEEN", "PROCESS" }, .columns = 6 };
+	const json_t *raft = json_object_get(cluster, "raft_members");
+	struct table t = { cli,
+			   { "URL", "STATE", "EVENT", "LAG", "SEEN", "PROCESS", "ROLE", "BEHIND", "ID" },
+			   .columns = raft ? 9 : 6 };
 	const char *name;
 	json_t *one;
 	size_t i;
 
-	json_array_foreach (json_object_get(cluster, "members"), i, one)
-		add_member(&t, cli, one);
+	json_array_foreach (raft ? raft : json_object_get(cluster, "members"), i, one)
+		add_member(&t, cli, raft ? member_at(cluster, task_text(one, "url")) : one, raft ? one : NULL);
 	table_print(&t);
 	if (!cli->terminal)
 		return;
@@ -57,6 +79,10 @@ static int diagnose(const json_t *cluster)
 		    (long long)task_number(cluster, "lost"), task_number(cluster, "lost") == 1 ? "event" : "events");
 	json_array_foreach (json_object_get(cluster, "warnings"), i, warning)
 		say("%s", json_is_string(warning) ? json_string_value(warning) : "");
+	json_array_foreach (json_object_get(cluster, "raft_members"), i, member)
+		if (task_text(member, "problem")[0])
+			say("the responding scheduler cannot connect to %s: %s", task_text(member, "url"),
+			    task_text(member, "problem"));
 	if (task_text(cluster, "problem")[0])
 		say("the responding scheduler cannot use its store: %s", task_text(cluster, "problem"));
 	else if (!leader)

@@ -4,6 +4,7 @@
 #include <string.h>
 #include "dtssd/api/api_outbox.h"
 #include "dtssd/api/api_token.h"
+#include "dtssd/raft/raft.h"
 
 /* What there is beside the answer of a route: other forms of it, and errors with more to say. */
 static const struct {
@@ -123,6 +124,11 @@ static json_t *body_of(const struct route *route)
 }
 
 /* Returns NULL for a route whose successful response has no body. */
+static int upgrades(const struct route *route)
+{
+	return route->handle == api_link || route->handle == api_raft_peer;
+}
+
 static json_t *answer_of(const struct route *route)
 {
 	if (route->handle == api_tasks_submit)
@@ -138,7 +144,7 @@ static json_t *answer_of(const struct route *route)
 	if (route->handle == api_openapi_get)
 		return json_pack("{s:{s:{s:s, s:b}}}", "application/json", "schema", "type", "object",
 				 "additionalProperties", 1);
-	if (route->handle == api_link)
+	if (upgrades(route))
 		return NULL;
 	return raw_content(raw_of(route).gives ? raw_of(route).gives : "text/plain");
 }
@@ -147,7 +153,7 @@ static json_t *responses_of(const struct route *route)
 {
 	int creates = route->handle == api_tasks_submit || route->handle == api_task_retry ||
 		      (route->takes && route->gives == &json_token);
-	const char *success = route->handle == api_link ? "101" : creates ? "201" : "200";
+	const char *success = upgrades(route) ? "101" : creates ? "201" : "200";
 	json_t *all = json_pack("{s:{s:s, s:o*}, s:{s:s, s:{s:{s:o}}}}", success, "description", "Success", "content",
 				answer_of(route), "default", "description",
 				route->flags & ROUTE_STANDBY ? "Error" : "Error, or 307 from a standby", "content",
@@ -176,7 +182,7 @@ static json_t *operation_of(const struct route *route)
 
 	if (body)
 		json_object_set_new(object, "requestBody", body);
-	if (route->flags & ROUTE_OPEN)
+	if ((route->flags & ROUTE_OPEN) && route->handle != api_raft_peer)
 		json_object_set_new(object, "security", json_array());
 	return object;
 }

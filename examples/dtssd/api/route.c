@@ -11,6 +11,7 @@
 #include "dtssd/api/api_tail.h"
 #include "dtssd/api/api_token.h"
 #include "dtssd/auth/api_session.h"
+#include "dtssd/raft/raft.h"
 #include "dtssd/summary/summary.h"
 
 #define V2 "/api/v2"
@@ -163,6 +164,13 @@ const struct route routes[] = {
 	      "List recent failures, grouped by task name and cause", NULL, &api_failures),
 	ROUTE("GET", V2 "/cluster", ANY, api_cluster_get, ROUTE_STANDBY, NULL,
 	      "List the schedulers that share the store", NULL, &api_cluster),
+	ROUTE("POST", V2 "/cluster/members", ADMIN, api_raft_add, 0, NULL,
+	      "Add a member to a Raft cluster (for dtssd --join); the response contains the cluster secret",
+	      &api_raft_newcomer, &api_raft_ticket),
+	ROUTE("POST", V2 "/cluster/members/{name}/remove", ADMIN, api_raft_remove, 0, NULL,
+	      "Remove a member from a Raft cluster; the name is its ID", NULL, &api_raft_member),
+	ROUTE("GET", V2 "/cluster/peer", ANY, api_raft_peer, ROUTE_OPEN | ROUTE_STANDBY, NULL,
+	      "Upgrade the connection for Raft replication (for members); it needs the cluster secret", NULL, NULL),
 	ROUTE("GET", V2 "/openapi.json", ANY, api_openapi_get, 0, NULL, "Get this OpenAPI document", NULL, NULL),
 	ROUTE("GET", "/metrics", ALL_QUEUES, api_metrics, ROUTE_STANDBY, NULL,
 	      "Get metrics in the Prometheus text format", NULL, NULL),

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "dtssd/cluster/cluster.h"
+#include "dtssd/raft/raft.h"
 #include "dtssd/server.h"
 
 #define ALWAYS (JSON_ALWAYS | JSON_REQUIRED)
@@ -45,6 +46,8 @@ struct shown_cluster {
 	size_t warning_count;
 	const struct shown_member *members;
 	size_t member_count;
+	const struct raft_shown *raft_members;
+	size_t raft_member_count;
 	const struct dtss_pair *settings;
 	size_t setting_count;
 };
@@ -69,6 +72,11 @@ static const struct json_field cluster_fields[] = {
 	  JSON_MANY(struct shown_cluster, members, member_count),
 	  .of = &member_shape,
 	  .flags = ALWAYS },
+	{ .name = "raft_members",
+	  .kind = &kind_objects,
+	  JSON_MANY(struct shown_cluster, raft_members, raft_member_count),
+	  .of = &api_raft_member,
+	  .about = "The members of a Raft store, whether or not they are running; absent for other stores" },
 	{ .name = "settings",
 	  .kind = &kind_pairs,
 	  JSON_MANY(struct shown_cluster, settings, setting_count),
@@ -106,6 +114,7 @@ void api_cluster_get(struct exchange *x)
 	struct shown_member members[DTSS_MEMBERS_MAX + 1];
 	struct dtss_pair settings[DTSS_SETTINGS_MAX];
 	const char *warnings[2];
+	struct raft_list raft;
 	struct shown_cluster shown = {
 		.shared = m != NULL, .warnings = warnings, .members = members, .settings = settings
 	};
@@ -143,5 +152,8 @@ void api_cluster_get(struct exchange *x)
 	for (size_t i = 0; i < cluster.setting_count && i < DTSS_SETTINGS_MAX; i++)
 		settings[shown.setting_count++] =
 			(struct dtss_pair){ cluster.settings[i].name, cluster.settings[i].value };
+	raft_list(x->server, &raft);
+	shown.raft_members = raft.shown;
+	shown.raft_member_count = raft.count;
 	reply_object(x, MHD_HTTP_OK, &api_cluster, &shown);
 }

@@ -6,6 +6,7 @@
 #include "dtssd/cluster/advertise.h"
 
 struct exchange;
+struct raft_port;
 struct server;
 
 /* The state of a dtssd whose store is shared with other schedulers; see dtss_cluster(7). */
@@ -13,6 +14,7 @@ struct membership {
 	struct advertise advertise;
 	char holder[DTSS_NAME_LEN_MAX + 1]; /* host and process ID; the node appends a random number */
 	struct dtss_store *store;           /* owned by the node */
+	struct raft_port *raft;             /* NULL unless the store is a Raft store */
 	int exit_status;                    /* not 0: the member cannot continue, and has logged why */
 
 	/* As of the last round. */

@@ -3,9 +3,9 @@
 
 const struct option_group help_groups[] = {
 	{ "Network and access", "listen token-file open-loopback" },
-	{ "TLS, see dtss_security(7)", "tls-cert tls-key tls-client-ca" },
+	{ "TLS, see dtss_security(7)", "tls-cert tls-key tls-client-ca tls-ca" },
 	{ "Storage", "store store-schema state-dir trace for" },
-	{ "High availability, see dtss_cluster(7)", "advertise" },
+	{ "High availability, see dtss_cluster(7) and dtss_raft(7)", "advertise join join-token-file" },
 	{ "Configuration and logging", "config log-format log-file" },
 	{ NULL, NULL },
 };

@@ -32,6 +32,10 @@ const struct option_def settings_options[] = {
 	  "the subdirectory replica of the store for Raft)" },
 	{ "advertise", "URL",
 	  "tell clients and agents of a cluster to reach this scheduler at URL (default: the --listen address, with the host name in place of a wildcard)" },
+	{ "join", "URL",
+	  "if the Raft directory is empty, join the cluster of the member at URL (default: start a new cluster)" },
+	{ "join-token-file", "FILE",
+	  "join with the admin token in FILE (default: the token of --token-file, then $DTSS_TOKEN)" },
 	{ "for", "FILE",
 	  "let your local programs share the store FILE, and exit when idle; the library normally starts this mode itself" },
 	{ "config", "FILE", "read more settings from FILE, see dtssd.conf(5)" },
@@ -45,6 +49,8 @@ const struct option_def settings_options[] = {
 	{ "tls-key", "FILE", "read the certificate's private key from FILE" },
 	{ "tls-client-ca", "FILE",
 	  "accept client certificates signed by a CA in FILE; a certificate with the common name NAME acts as the token NAME" },
+	{ "tls-ca", "FILE",
+	  "verify the other Raft members with the CAs in FILE (default: $DTSS_CA, then the system's CAs)" },
 	{ "open-loopback", NULL,
 	  "if no token is configured, accept all local users (default: only root and the user who runs "
 	  "dtssd, plus members of the Unix group dtss if dtssd runs with that group)" },
@@ -134,18 +140,19 @@ static const char *set_store(struct settings *s, const char *value, int from_fil
 		       "expected memory, sqlite:PATH, postgres:CONNINFO, redis://HOST or raft:DIR";
 }
 
-static const char *set_advertise(struct settings *s, const char *value, int from_file)
+static const char *set_url(char **where, const char *value, int from_file)
 {
 	struct advertise parsed;
 	const char *refusal = advertise_parse(&parsed, value);
 
-	return refusal ? refusal : set_text(&s->advertise, value, from_file);
+	return refusal ? refusal : set_text(where, parsed.url, from_file);
 }
 
 static const char *set_tls(struct settings *s, const char *name, const char *value, int from_file)
 {
 	char **where = strcmp(name, "tls-cert") == 0 ? &s->tls.cert :
 		       strcmp(name, "tls-key") == 0  ? &s->tls.key :
+		       strcmp(name, "tls-ca") == 0   ? &s->tls_ca :
 						       &s->tls.client_ca;
 
 	return value[0] ? set_text(where, value, from_file) : "expected a file name";
@@ -163,7 +170,11 @@ static const char *set_option(struct settings *s, const char *name, const char *
 	if (strcmp(name, "state-dir") == 0)
 		return value[0] ? set_text(&s->state_dir, value, from_file) : "expected a directory";
 	if (strcmp(name, "advertise") == 0)
-		return set_advertise(s, value, from_file);
+		return set_url(&s->advertise, value, from_file);
+	if (strcmp(name, "join") == 0)
+		return set_url(&s->join, value, from_file);
+	if (strcmp(name, "join-token-file") == 0)
+		return value[0] ? set_text(&s->join_token_file, value, from_file) : "expected a file name";
 	if (strcmp(name, "for") == 0)
 		return from_file ? "this option is allowed only on the command line" :
 		       value[0]  ? set_text(&s->file, value, 0) :
@@ -222,7 +233,7 @@ static int set_limit(struct settings *s, const struct limit *limit, const char *
 
 static const char *const other_keys[] = { "placement", "hosts", "keep" };
 
-#define OPTION_KEYS 15 /* settings_options */
+#define OPTION_KEYS 18 /* settings_options */
 #define KEYS (OPTION_KEYS + LENGTH(limits) + LENGTH(other_keys))
 
 struct place {
@@ -443,6 +454,10 @@ static int check_store(struct settings *s, struct problem *p)
 		return refuse_for_store(s, s->state_dir ? "state-dir" : "store_bytes_max", "Redis or Raft", p);
 	if ((s->advertise || s->lead_ms) && type == STORE_TYPE_LOCAL)
 		return refuse_for_store(s, s->advertise ? "advertise" : "lead_ms", "PostgreSQL, Redis or Raft", p);
+	if ((s->join || s->tls_ca) && type != STORE_TYPE_RAFT)
+		return refuse_for_store(s, s->join ? "join" : "tls-ca", "Raft", p);
+	if (s->join_token_file && !s->join)
+		return problem_set(p, DTSS_E_INVALID, "--join-token-file needs --join");
 	if (type == STORE_TYPE_RAFT && !s->lead_ms)
 		s->lead_ms = RAFT_LEAD_MS;
 	return 0;
@@ -588,18 +603,18 @@ int settings_adopt(struct settings *s, struct settings *fresh)
 {
 	int tokens = s->token_file && fresh->token_file; /* whether there is one decides where it may listen */
 	int tls = s->tls.cert && fresh->tls.cert;
-	int changes = adopt_text("listen", &s->listen, &fresh->listen, 0) +
-		      adopt_text("store", &s->store, &fresh->store, 0) +
-		      adopt_text("store-schema", &s->store_schema, &fresh->store_schema, 0) +
-		      adopt_text("state-dir", &s->state_dir, &fresh->state_dir, 0) +
-		      adopt_text("advertise", &s->advertise, &fresh->advertise, 0) +
-		      adopt_text("trace", &s->trace, &fresh->trace, 0) +
-		      adopt_text("token-file", &s->token_file, &fresh->token_file, tokens) +
-		      adopt_text("tls-cert", &s->tls.cert, &fresh->tls.cert, tls) +
-		      adopt_text("tls-key", &s->tls.key, &fresh->tls.key, tls) +
-		      adopt_text("tls-client-ca", &s->tls.client_ca, &fresh->tls.client_ca, tls) +
-		      adopt_text("log-file", &s->log_file, &fresh->log_file, 0) +
-		      adopt_text("hosts", &s->hosts, &fresh->hosts, 1);
+	int changes =
+		adopt_text("listen", &s->listen, &fresh->listen, 0) + adopt_text("store", &s->store, &fresh->store, 0) +
+		adopt_text("store-schema", &s->store_schema, &fresh->store_schema, 0) +
+		adopt_text("state-dir", &s->state_dir, &fresh->state_dir, 0) +
+		adopt_text("advertise", &s->advertise, &fresh->advertise, 0) +
+		adopt_text("tls-ca", &s->tls_ca, &fresh->tls_ca, 0) + adopt_text("trace", &s->trace, &fresh->trace, 0) +
+		adopt_text("token-file", &s->token_file, &fresh->token_file, tokens) +
+		adopt_text("tls-cert", &s->tls.cert, &fresh->tls.cert, tls) +
+		adopt_text("tls-key", &s->tls.key, &fresh->tls.key, tls) +
+		adopt_text("tls-client-ca", &s->tls.client_ca, &fresh->tls.client_ca, tls) +
+		adopt_text("log-file", &s->log_file, &fresh->log_file, 0) +
+		adopt_text("hosts", &s->hosts, &fresh->hosts, 1);
 	int shared = store_type_of(s->store) != STORE_TYPE_LOCAL;
 
 	changes += shared ? adopt_given(s, fresh) : adopt_text("keep", &s->keep, &fresh->keep, 1);
@@ -623,6 +638,9 @@ void settings_fini(struct settings *s)
 	free(s->store_schema);
 	free(s->state_dir);
 	free(s->advertise);
+	free(s->join);
+	free(s->join_token_file);
+	free(s->tls_ca);
 	free(s->file);
 	free(s->config);
 	free(s->token_file);

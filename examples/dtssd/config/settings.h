@@ -20,6 +20,9 @@ struct settings {
 	char *state_dir;          /* of a replica; NULL: the default */
 	uint64_t store_bytes_max; /* The store reads it from the cluster settings. */
 	char *advertise;
+	char *join; /* the URL of a Raft member */
+	char *join_token_file;
+	char *tls_ca;     /* verifies the other Raft members */
 	uint64_t lead_ms; /* 0: the default */
 	char *file;       /* it serves that one, without HTTP; NULL: it does not */
 	char *config;

@@ -7,6 +7,7 @@
 #include "common/limits.h"
 #include "common/log.h"
 #include "dtssd/config/settings.h"
+#include "dtssd/raft/raft.h"
 
 static int report(int rc, const char *message)
 {
@@ -69,10 +70,8 @@ static int open_redis(struct dtss_store **ret_store, const struct settings *sett
 
 int select_shared_store(struct dtss_store **ret_store, const struct settings *settings, struct server *server)
 {
-	(void)server;
 	if (store_type_of(settings->store) == STORE_TYPE_RAFT)
-		return report(DTSS_E_UNSUPPORTED,
-			      "this dtssd was built without Raft support; run make deps-raft and build it again");
+		return raft_store_open(ret_store, settings, server);
 	return postgres_conninfo(settings->store) ? open_postgres(ret_store, settings) :
 						    open_redis(ret_store, settings);
 }

@@ -21,9 +21,6 @@
  * stalled one in a busy loop. So a connection is suspended until its handshake is complete, and is resumed for one run
  * when its socket is ready. Suspending between runs is safe because they all happen on this thread.
  */
-#define PRIORITIES                                                                                                     \
-	"NORMAL:-VERS-ALL:+VERS-TLS1.3:+VERS-TLS1.2:-CIPHER-ALL:+AES-128-GCM:+AES-256-GCM:+CHACHA20-POLY1305:"         \
-	"-KX-ALL:+ECDHE-ECDSA:+ECDHE-RSA:-GROUP-DH-ALL"
 #define PLAIN_REASON "this port expects TLS; use https:// or dtsss://"
 #define PLAIN_BODY "{\"error\":\"" PLAIN_REASON "\",\"code\":\"INVALID\"}\n"
 #define DISCARD_BYTES 65536 /* per round, of a plain HTTP request */
@@ -277,7 +274,7 @@ static int no_certificate(void)
 const struct MHD_OptionItem *tls_options(const struct tls *tls)
 {
 	static const struct MHD_OptionItem options[] = {
-		{ MHD_OPTION_HTTPS_PRIORITIES, 0, PRIORITIES },
+		{ MHD_OPTION_HTTPS_PRIORITIES, 0, TLS_PRIORITIES },
 		{ MHD_OPTION_HTTPS_CERT_CALLBACK, 0, no_certificate },
 		{ MHD_OPTION_END, 0, NULL },
 	};

@@ -22,7 +22,7 @@ int rs_run_call(struct replicated_log *log, struct replicated_call *call, struct
 	job->interruptible = 1;
 	rc = rs_run((struct rs *)log, job);
 	if (rc < 0)
-		rs_problem(call->problem, rc, "%s", job->problem[0] != '\0' ? job->problem : dtss_strerror(rc));
+		memcpy(call->problem, job->problem, sizeof call->problem); /* Without a text, it is no outage. */
 	return rc;
 }
 
@@ -45,15 +45,13 @@ int rs_unavailable(struct rs *s, int error, char problem[DTSS_STORE_PROBLEM_MAX]
 		online += configuration->servers[i].role == RAFT_VOTER &&
 			  (id == s->identity.id || rs_peer_is_online(rs_peer_find(s, id)));
 	}
-	if (failed != NULL && voters > 0 && online <= voters / 2)
-		return rs_problem(problem, error, "no Raft majority: %u of %u voters are online; %s: %s", online,
-				  voters, failed->url, reason);
-	if (failed != NULL)
-		return rs_problem(problem, error, "no contact with a Raft leader; %s: %s", failed->url, reason);
 	if (voters == 0)
 		return rs_problem(problem, error, "the Raft leader has not connected yet; it must be able to reach %s",
 				  s->url);
-	return rs_problem(problem, error, "no contact with a Raft leader; %u of %u voters are online", online, voters);
+	return rs_problem(problem, error, "%s: %u of %u voters are online%s%s%s%s",
+			  online <= voters / 2 ? "no Raft majority" : "no contact with a Raft leader", online, voters,
+			  failed != NULL ? "; " : "", failed != NULL ? failed->url : "", failed != NULL ? ": " : "",
+			  reason);
 }
 
 static int run_status(struct rs *s, struct rs_job *job)

@@ -35,6 +35,8 @@ static int append_outcome(struct rs *s, struct append_job *j)
 	/* An entry of a deposed leader stays undecided until another leader's log reaches this member. */
 	if (rc == RS_WAIT && (j->job.expired || (j->append->term != 0 && !rs_leads(s))))
 		rc = DTSS_E_UNKNOWN;
+	if (rc < 0 && rs_leader(s) == 0)
+		return rs_unavailable(s, rc, j->job.problem);
 	return rc < 0 ? rs_problem(j->job.problem, rc, "a majority of the Raft members has not confirmed a write") : rc;
 }
 
@@ -83,6 +85,9 @@ static int run_unlocked(struct rs *s, struct rs_job *job)
 	struct append_job *j = (struct append_job *)job;
 	raft_id leader = rs_leader(s);
 
+	/* A program waits for its first registration before it serves its port, so no leader can connect yet. */
+	if (leader == 0 && s->contact_ms == s->started_ms && rs_now_ms() < s->started_ms + FORWARD_MS && !rs_leads(s))
+		return DTSS_E_AGAIN;
 	if (j->forwarded_to != 0 && s->forward.responded) {
 		j->forwarded_to = 0;
 		j->proposal = s->forward.proposal;

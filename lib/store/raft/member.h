@@ -143,7 +143,8 @@ struct rs {
 	struct rs_forward forward;
 	raft_index committed_before; /* at the previous tick */
 	uint64_t contact_ms;         /* when it last was the leader or heard from one */
-	int64_t clock_offset_us;     /* of the leader's wall clock from this member's */
+	uint64_t started_ms;
+	int64_t clock_offset_us; /* of the leader's wall clock from this member's */
 	int disk_full;
 	int closing;
 	int failure; /* a final error; the member then takes no part in the cluster */

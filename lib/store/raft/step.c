@@ -222,6 +222,6 @@ int rs_restore(struct rs *s, char problem[DTSS_STORE_PROBLEM_MAX])
 	if (rc < 0)
 		return rs_problem(problem, rc, "cannot load the Raft log in %s: %s", s->dir,
 				  s->failure != 0 ? s->failure_text : dtss_strerror(rc));
-	s->contact_ms = s->lease.renewed_ms = rs_now_ms();
+	s->started_ms = s->contact_ms = s->lease.renewed_ms = rs_now_ms();
 	return restore_file(s, problem);
 }

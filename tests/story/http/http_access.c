@@ -149,6 +149,10 @@ static const struct access_case {
 	{ "GET", V2 "/queues", NULL, NULL, "YY YY YY YY YY DD" },
 	{ "GET", V2 "/failures", NULL, NULL, "YY YY YY YY YY DD" }, /* See also story/http_summary. */
 	{ "GET", V2 "/cluster", NULL, NULL, EVERYBODY },
+	{ "POST", V2 "/cluster/members", NULL, "{}", "CC DD DD DD DD DD" }, /* The store is not a Raft store. */
+	{ "POST", V2 "/cluster/members/{name}/remove", V2 "/cluster/members/0123456789abcdef/remove", "",
+	  "CC DD DD DD DD DD" },
+	{ "GET", V2 "/cluster/peer", NULL, NULL, "UU UU UU UU UU UU" },
 	{ "GET", V2 "/openapi.json", NULL, NULL, EVERYBODY },
 	{ "GET", "/metrics", NULL, NULL, MANAGERS },
 	{ "GET", "/healthz", NULL, NULL, EVERYBODY },

@@ -229,6 +229,19 @@ static const char *const but[] = { "GET /readyz 503",
 				   "GET /api/v2/link 101",                   /* no HTTP any more */
 				   "POST /api/v2/workers/{name}/input 204",  /* see story/cli_input */
 				   "POST /api/v2/workers/{name}/result 204", /* see story/results */
+				   "GET /api/v2/cluster/peer 101",           /* these thirteen: see tests/raft */
+				   "POST /api/v2/cluster/members 200",
+				   "POST /api/v2/cluster/members/{name}/remove 200",
+				   "Cluster.raft_members",
+				   "RaftJoin.id",
+				   "RaftJoin.url",
+				   "RaftTicket.ticket",
+				   "RaftMember.id",
+				   "RaftMember.url",
+				   "RaftMember.role",
+				   "RaftMember.online",
+				   "RaftMember.behind",
+				   "RaftMember.problem",
 				   "Readiness.error",
 				   "Readiness.code",
 				   "AuditEntry.task", /* these three: see story/audit */

@@ -1,0 +1,82 @@
+# SPDX-License-Identifier: MIT
+"""Who may join and replicate, and TLS between the members."""
+import pytest
+
+from rig import STEADY, until
+
+
+def token_file(site, name, token):
+    path = site.path / name
+    path.write_text(token + "\n")
+    path.chmod(0o600)
+    return path
+
+
+def credential(member, ticket=None):
+    member_id, own = member.identity()
+    ticket = ticket or own
+    return ticket[:16] + bytes.fromhex(member_id)[::-1].hex() + ticket[64:]
+
+
+def test_joining_needs_an_admin_and_replication_needs_the_secret(site):
+    site.token = "file-token-0123456789abcdef"
+    first, = site.cluster(1, "", "--token-file", token_file(site, "shared", site.token))
+    tokens = {role: site.dtss([first], "token", "create", "a-" + role, "--role", role)[0].strip()
+              for role in ("admin", "operator", "worker")}
+    second = site.member("", "--token-file", site.path / "shared")
+    for token in "wrong-token-0123456789abcdef", tokens["operator"], tokens["worker"]:
+        log = second.fails("--join", first.url, "--join-token-file", token_file(site, "join", token))
+        assert "joining needs an admin's token" in log and token not in log
+    assert list(first.members()) == [first.url]
+    second.start("--join", first.url, "--join-token-file", token_file(site, "join", tokens["admin"]))
+    site.settle([first, second])
+
+    def peer(token):
+        status, body = second.call("GET", "/api/v2/cluster/peer", token=token)
+        return status, body.get("error", "")
+
+    for token in "", site.token, *tokens.values():
+        assert peer(token) == (401, "replication needs the cluster secret; no other token is accepted")
+    good = credential(second)
+    assert peer(good[:-1] + ("1" if good[-1] == "0" else "0")) == (401, "the cluster secret is wrong")
+    assert peer(credential(first)) == (401, f"the URL now belongs to the member {second.identity()[0]}")
+    stranger = site.member().start()
+    assert "different Raft clusters" in peer(credential(second, stranger.identity()[1]))[1]
+    assert peer(good)[0] == 101
+    assert second.call("GET", "/api/v2/cluster", token=good)[0] == 401
+
+    site.dtss([first, second], "token", "revoke", "a-admin")
+    (site.path / "join").unlink()
+    first.kill()
+    second.kill()
+    first.spawn()
+    second.spawn("--join", first.url, "--join-token-file", site.path / "join")
+    site.submit([first, second], "after a restart without a majority")
+    assert good[32:] not in first.log() + second.log()
+
+
+@pytest.fixture
+def secure(site):
+    """The options of a member whose certificate is valid for the first three addresses."""
+    site.dtss([], "cluster", "init", *[f"--host={site.host(i)}" for i in range(3)])
+    files = site.path / "config/dtss"
+    site.ca, site.token = files / "ca.pem", (files / "admin.token").read_text().strip()
+    return "--tls-cert", files / "server.pem", "--tls-key", files / "server.key", "--token-file", files / "admin.token"
+
+
+def test_members_use_the_tls_of_the_port(site, secure):
+    members = site.cluster(3, STEADY, *secure, "--tls-ca", site.ca)
+    big = [{"name": "big", "argv": ["true", "x" * 30000]}] * 20  # many TLS records in one frame
+    assert members[0].call("POST", "/api/v2/tasks", big)[0] in (200, 201)
+    members[0].stop()
+    assert site.names(members[1:]) == ["big"] * 20
+    leader = site.leader(members[1:])
+
+    wrong = site.member(STEADY, *secure)
+    assert "signed by an unknown CA" in wrong.fails("--join", leader.url)
+    assert "expected a certificate in PEM format" in wrong.fails("--tls-ca", wrong.config)
+    wrong.start("--join", leader.url, "--tls-ca", site.ca)
+    until(lambda: "not valid for the host" in leader.members()[wrong.url]["problem"], "its certificate is rejected")
+    assert leader.members()[wrong.url]["role"] == "joining"
+    plain = site.member(STEADY, *secure[4:], "--tls-ca", site.ca)
+    assert "must start with https://" in plain.fails("--join", leader.url)
