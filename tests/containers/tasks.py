@@ -32,7 +32,8 @@ def wait_output(cluster, task, text):
 def only_container(engine):
     """Inspects the engine's only container, once the engine knows that it runs."""
     container, = engine.containers()
-    return wait_for(lambda: (found := engine.api("GET", f"/containers/{container['Id']}/json"))["State"]["Running"] and found)
+    path = f"/containers/{container['Id']}/json"
+    return wait_for(lambda: (found := engine.api("GET", path))["State"]["Running"] and found)
 
 
 def wait_removed(engine):

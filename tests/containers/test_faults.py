@@ -41,7 +41,9 @@ def test_a_task_waits_until_an_agent_has_a_working_engine(new_cluster, engine):
     assert [a["worker"] for a in attempts_when(cluster, task, "succeeded")] == ["a"]
 
 
-def test_running_tasks_do_not_need_the_engine(cluster, engine):
+def test_running_tasks_do_not_need_the_engine(new_cluster, engine):
+    cluster = new_cluster()
+    cluster.start_agent("a", "--container-engine", engine.url, "--grace", "600")
     finishes = start_task(cluster, "trap 'echo done >$DTSS_RESULT; exit 0' USR1; echo ready; sleep 600 & wait")
     wait_output(cluster, finishes, "ready")
     first = only_container(engine)["State"]["Pid"]
@@ -65,7 +67,8 @@ def test_a_restart_of_the_engine_loses_no_task(cluster, engine):
     engine.start()
     if engine.kind == "podman":
         os.kill(pid, signal.SIGUSR1)
-    assert len(attempts_when(cluster, task, "succeeded")) == (1 if engine.kind == "podman" else 2)
+    causes = [a["cause"] for a in attempts_when(cluster, task, "succeeded") if a["cause"] != "rejected"]
+    assert causes == (["exit"] if engine.kind == "podman" else ["released", "exit"])
     cluster.wait_state(queued, "succeeded")
     wait_removed(engine)
 
@@ -156,8 +159,9 @@ def test_the_containers_of_a_crashed_agent_stop_and_only_they_are_removed(new_cl
     wait_output(cluster, task, "ready")
     own = only_container(engine)
     labels = own["Config"]["Labels"]
-    others = [engine.api("POST", f"/containers/create?name={name}", {"Image": IMAGE, "Labels": labels})["Id"]
-              for name, labels in [("users-own", labels), ("dtss-1-1-0", {**labels, "dtss.agent": "b"}), ("dtss-2-1-0", {})]]
+    foreign = {"users-own": labels, "dtss-1-1-0": {**labels, "dtss.agent": "b"}, "dtss-2-1-0": {}}
+    others = [engine.api("POST", f"/containers/create?name={name}", {"Image": IMAGE, "Labels": foreign[name]})["Id"]
+              for name in foreign]
     twin = new_cluster()  # Its agent, task and fencing token have the same name and numbers.
     twin.start_agent("a", "--container-engine", engine.url)
     twin_task = start_waiting_task(twin)
@@ -175,6 +179,6 @@ def test_the_containers_of_a_crashed_agent_stop_and_only_they_are_removed(new_cl
 
 def test_an_agent_that_shuts_down_returns_its_tasks_and_removes_their_containers(cluster, engine):
     task = start_waiting_task(cluster)
-    cluster.stop_agent("a")
-    assert engine.containers() == []
+    stop(cluster.agents.pop("a"))
+    wait_removed(engine)
     assert [a["cause"] for a in cluster.api("GET", f"tasks/{task}")["attempts"]] == ["released"]

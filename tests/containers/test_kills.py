@@ -10,6 +10,7 @@ import time
 
 from cluster import wait_for
 from engine import IMAGE
+from tasks import only_container, start_waiting_task, wait_removed
 
 TASKS = int(os.environ.get("TASKS") or 10)
 SEED = int(os.environ.get("SEED") or 1)
@@ -77,3 +78,17 @@ def test_every_task_ends_correctly_and_no_container_is_left(cluster, engine):
     print(f"\ncontainers: {TASKS} tasks in {attempts} attempts on {engine.kind}, seed {SEED}; killed the agent "
           f"{faults['agent']} times, the engine {faults['engine']} and both {faults['both']}; "
           "every outcome is right, and no container is left")
+
+
+def test_a_container_that_the_engine_had_half_removed_is_not_left(cluster, engine):
+    task = start_waiting_task(cluster)
+    container = only_container(engine)["Id"]
+    cluster.kill_agent("a")
+    cluster.dtss("cancel", task)
+    engine.api("POST", f"/containers/{container}/wait")
+    engine.kill()
+    if engine.kind == "podman":  # It deletes the container's storage first, and its record last.
+        (engine.dir / "root/vfs-containers/containers.json").write_text("[]")
+    engine.start()
+    cluster.start_agent("a", "--container-engine", engine.url)
+    wait_removed(engine)

@@ -25,8 +25,10 @@ def test_a_task_has_the_agents_user_whatever_the_image_says(new_cluster, engine)
     cluster = new_cluster()
     cluster.dir.chmod(0o755)
     cluster.start_agent("a", "--container-engine", engine.url, "--user", "nobody", "--users", "daemon")
-    script = "id -u; id -G; grep -E 'NoNewPrivs|CapEff' /proc/self/status | cut -f2; echo r | tee $DTSS_RESULT >/dev/stdout"
-    tasks = {"nobody": start_task(cluster, script), "daemon": start_task(cluster, script, image="localhost/user:1", user="daemon")}
+    script = "id -u; id -G; grep -E 'NoNewPrivs|CapEff' /proc/self/status | cut -f2; "
+    script += "echo r | tee $DTSS_RESULT >/dev/stdout"
+    tasks = {"nobody": start_task(cluster, script),
+             "daemon": start_task(cluster, script, image="localhost/user:1", user="daemon")}
     for name, task in tasks.items():
         user = pwd.getpwnam(name)
         cluster.wait_state(task, "succeeded")

@@ -105,6 +105,7 @@ def test_the_networks(new_cluster, engine):
     on_host = start_task(cluster, f"wget -q -O- http://127.0.0.1:{port}/readyz", network="host")
     assert run_script(cluster, "ls /sys/class/net | grep -c eth").stdout == "0\n"
     assert cluster.run("--image", IMAGE, "--", "ls", "/sys/class/net/eth0").returncode == 0
-    assert attempts_when(cluster, on_host, "ready") == [] and "--allow-host-network" in cluster.dtss("why", on_host, check=False)
+    assert attempts_when(cluster, on_host, "ready") == []
+    assert "--allow-host-network" in cluster.dtss("why", on_host, check=False)
     cluster.start_agent("b", "--container-engine", engine.url, "--allow-host-network")
     cluster.wait_state(on_host, "succeeded")

@@ -12,6 +12,8 @@
 
 #define NS_PER_MS UINT64_C(1000000)
 #define NAME_PREFIX "dtss-"
+/* The filter is {"label":["dtss.agent"]}. Comparing the values here avoids the engines' rules for quoting. */
+#define LIST_PATH "/containers/json?all=1&filters=%7B%22label%22%3A%5B%22" CONTAINER_LABEL_AGENT "%22%5D%7D"
 
 static struct inventory_entry *entry_new(struct inventory *inventory)
 {
@@ -70,14 +72,16 @@ static int has_label(const json_t *container, const char *name, const char *valu
 static const char *own_name(const struct inventory *inventory, const json_t *container)
 {
 	const char *name = json_string_value(json_array_get(json_object_get(container, "Names"), 0));
-	const size_t prefix = strlen("/" NAME_PREFIX);
+	const size_t prefix = strlen(NAME_PREFIX);
 
-	if (!name || strncmp(name, "/" NAME_PREFIX, prefix) != 0 || strlen(name) > sizeof inventory->first->name ||
+	if (name && name[0] == '/') /* Podman's own route omits the slash. */
+		name++;
+	if (!name || strncmp(name, NAME_PREFIX, prefix) != 0 || strlen(name) >= sizeof inventory->first->name ||
 	    name[prefix + strspn(name + prefix, "0123456789abcdef-")] ||
 	    !has_label(container, CONTAINER_LABEL_AGENT, inventory->agent) ||
 	    !has_label(container, CONTAINER_LABEL_WORK_DIR, inventory->work_dir))
 		return NULL;
-	return name + 1;
+	return name;
 }
 
 /* An entry is not freed during a sweep, so a container without an entry is not one that has just been removed. */
@@ -87,6 +91,10 @@ static void sweep_finish(struct inventory *inventory)
 	const json_t *container;
 	size_t i;
 
+	if (inventory->sweep.status != 0 && !list && !inventory->sweep_failed)
+		log_line(LOG_WARNING, "cannot search for leftover containers: %s; retrying",
+			 inventory->sweep.status == 200 ? "the response is not JSON" : inventory->sweep.error);
+	inventory->sweep_failed = !list;
 	json_array_foreach (list, i, container) {
 		const char *name = own_name(inventory, container);
 		struct inventory_entry *entry = inventory->first;
@@ -104,10 +112,10 @@ static void sweep_finish(struct inventory *inventory)
 
 static void sweep_begin(struct inventory *inventory)
 {
-	/* The filter is {"label":["dtss.agent"]}. Comparing the values here avoids the engines' rules for quoting. */
+	/* If Podman dies while it removes a container, its Docker route fails until that container is removed again. */
 	const struct engine_call call = {
 		.method = "GET",
-		.path = "/containers/json?all=1&filters=%7B%22label%22%3A%5B%22" CONTAINER_LABEL_AGENT "%22%5D%7D",
+		.path = inventory->engine->traits.podman ? "/libpod" LIST_PATH : LIST_PATH,
 		.timeout_ms = ENGINE_REQUEST_MS,
 	};
 

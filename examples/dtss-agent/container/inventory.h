@@ -34,6 +34,7 @@ struct inventory {
 	struct engine_request sweep;
 	uint64_t sweep_ns;
 	uint64_t sweep_pause_ms;
+	int sweep_failed; /* the last one; only the first failure in a row is logged */
 };
 
 /* Reserves a unique name. Returns NULL if memory is short. */
