@@ -12,7 +12,7 @@ import sys
 import tempfile
 
 from cluster import Cluster
-from faults import LEADER_FAULTS, database_outage, lagging_replica
+from faults import LEADER_FAULTS, RAFT_FAULTS, database_outage, lagging_replica
 from hosts import Violation
 from stores import STORES
 from workload import Workload
@@ -20,14 +20,15 @@ from workload import Workload
 
 def leader_rounds(cluster, options):
     rng = random.Random(options.seed)
-    names = list(LEADER_FAULTS)
+    faults = {**RAFT_FAULTS, **LEADER_FAULTS} if options.store == "raft" else LEADER_FAULTS
+    names = list(faults)
     workload = Workload(cluster, options.seed)
     try:
         for number in range(options.rounds):
             leader = cluster.settle()
             name = names[number] if number < len(names) else rng.choice(names)
             print(f"round {number + 1}: {name}: {leader.name}", flush=True)
-            LEADER_FAULTS[name](cluster, leader, rng)
+            faults[name](cluster, leader, rng)
         cluster.settle()
     finally:
         workload.stop()

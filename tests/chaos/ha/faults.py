@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
 """The faults. Each function injects one, waits until the cluster has dealt with it, and repairs it."""
+import itertools
 import signal
 import time
 
@@ -75,6 +76,57 @@ LEADER_FAULTS = {
     "cut towards the agents": cut_from_agents(True, False, 0.15),
     "cut back from the agents": cut_from_agents(False, True, 0.15),
     "cut from the agents past the lease": cut_from_agents(True, True, 1.3),
+}
+
+
+def no_leader(cluster):
+    return all(cluster.get(s, "/readyz") is None for s in cluster.schedulers)
+
+
+def kill_all(cluster, leader, rng):
+    for scheduler in cluster.schedulers:
+        scheduler.process.kill()
+    for scheduler in rng.sample(cluster.schedulers, len(cluster.schedulers)):
+        scheduler.stop(signal.SIGKILL)
+        scheduler.start()
+
+
+def cut_everybody(cluster, leader, rng):
+    """No majority is left. Every member still responds to the agents, so no task may restart."""
+    def wait():
+        until(lambda: no_leader(cluster), "the leader steps down without a majority")
+        deadline = time.monotonic() + 5
+        while time.monotonic() < deadline:
+            if not no_leader(cluster):
+                raise Violation("a scheduler leads without a majority")
+            time.sleep(0.1)
+    partition(list(itertools.permutations(cluster.schedulers, 2)), wait)
+
+
+def cut_standby(outgoing, incoming, from_both):
+    """A minority must not disturb the leader, neither while it is cut off nor when it returns."""
+    def fault(cluster, leader, rng):
+        def view():
+            return until(lambda: cluster.get(leader, "/api/v2/cluster"), f"{leader.name} responds")
+
+        epoch = view()["epoch"]
+        standby = rng.choice(cluster.store.hosts(leader))
+        partition(directions(standby, cluster.store.hosts(standby) if from_both else [leader], outgoing, incoming),
+                  lambda: time.sleep(8))
+        until(lambda: all(m["online"] and m["behind"] < 10 for m in view()["raft_members"]), "the standby catches up")
+        if view()["epoch"] != epoch:
+            raise Violation(f"cutting off {standby.name} ended epoch {epoch}")
+    return fault
+
+
+# On Raft, "cut from the store" leaves the leader in the minority.
+RAFT_FAULTS = {
+    "kill all": kill_all,
+    "cut a standby": cut_standby(True, True, True),
+    "cut everybody": cut_everybody,
+    "cut a standby from the leader": cut_standby(True, True, False),
+    "cut from a standby": cut_standby(True, False, True),
+    "cut towards a standby": cut_standby(False, True, True),
 }
 
 
