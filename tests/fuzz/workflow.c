@@ -30,7 +30,8 @@ static void is_whole(const struct workflow *w)
 		const char *name = json_string_value(json_object_get(task, "name"));
 
 		ck_assert(name && !json_object_get(names, name) && w->said[i]);
-		ck_assert(json_array_size(json_object_get(task, "argv")) > 0);
+		ck_assert(json_array_size(json_object_get(task, "argv")) > 0 ||
+			  json_is_string(json_object_get(task, "image")));
 		json_object_set_new(names, name, json_true());
 	}
 	json_array_foreach (w->tasks, i, task)

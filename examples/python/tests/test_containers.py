@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: MIT
 """Queue.submit_container()."""
+import http.client
 import json
+import socket
 
 import pytest
 
@@ -46,6 +48,34 @@ def test_a_key_compares_the_image_and_a_python_worker_leaves_the_job_alone(place
     assert "the image differs" in out[1]
     assert "lowercase" in out[2]
     assert out[3] == "2 ready"
+
+
+def poll(**members):
+    """Send a heartbeat of an agent with a container engine to the scheduler of jobs.db."""
+    connection = http.client.HTTPConnection("localhost")
+    connection.sock = socket.socket(socket.AF_UNIX)
+    connection.sock.connect("jobs.db.sock")
+    body = {"name": "box", "incarnation": 1, "max_tasks": 1, "tags": ["dtss:3", "dtss:containers"], **members}
+    connection.request("POST", "/api/v2/workers/box/poll?wait_ms=0", json.dumps(body),
+                       {"Content-Type": "application/json"})
+    assert connection.getresponse().status == 200
+    connection.close()
+
+
+def test_the_digest_is_separate_from_the_error(place):
+    digest, q = "sha256:" + "ab" * 32, dtss.open("jobs.db")
+    try:
+        job = q.submit_container("a")
+        poll(number=1)
+        place.until(lambda: job.state == "leased")
+        fence = json.loads(place.dtss("show", "--json", "1"))["attempts"][0]["fence"]
+        poll(number=2, fence_seen=fence, reports=[{"task": 1, "fence": fence, "attempt": 1, "kind": "ended",
+                                                   "cause": "out_of_memory", "detail": f"image_digest={digest}; 64M"}])
+        with pytest.raises(dtss.Failed, match="^job 1 failed: 64M$"):
+            job.result(timeout=30)
+        assert job.image_digest == digest
+    finally:
+        q.close()
 
 
 @pytest.mark.parametrize("options, error, words", [
