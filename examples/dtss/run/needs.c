@@ -9,6 +9,7 @@
 #include "dtss/tasks/view.h"
 
 #define MEMORY_PLAUSIBLE_MIN 4194304 /* hardly any process runs in less */
+#define MEGABYTE 1048576             /* a multiple of it was written with a unit */
 #define NEEDS_MAX 100                /* distinct requirements that are checked */
 #define WARNINGS_MAX 5
 
@@ -19,7 +20,7 @@ static void check_memory(const json_t *task)
 	static int warned;
 	long long bytes = task_number(json_object_get(task, "resources"), "memory");
 
-	if (bytes <= 0 || bytes >= MEMORY_PLAUSIBLE_MIN || warned)
+	if (bytes <= 0 || bytes >= MEMORY_PLAUSIBLE_MIN || bytes % MEGABYTE == 0 || warned)
 		return;
 	warned = 1;
 	say("warning: a task requests only %lld bytes of memory; a size without a unit means bytes, "
