@@ -58,6 +58,8 @@ int rd_log_open(struct replicated_log **ret_log, const char *url, const char *pa
 	}
 	for (int i = 0; i <= RD_KEYS; i++)
 		(void)snprintf(log->keys[i], sizeof log->keys[i], "%s:%s", log->url.prefix, suffixes[i]);
+	if (log->url.service != NULL)
+		log->lanes[REPLICATED_LANE_MEMBER].server.silence_ms = RD_WATCH_MS;
 	*ret_log = &log->base;
 	return DTSS_OK;
 }

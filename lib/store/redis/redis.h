@@ -20,6 +20,7 @@
 #define RD_CONNECT_MS 3000  /* the longest wait for each IP address of the server */
 #define RD_SILENCE_MS 10000 /* the longest wait for the server to send or accept a byte */
 #define RD_SENTINEL_MS 500  /* replaces both of the above for a Sentinel */
+#define RD_WATCH_MS 2000    /* the limit of silence on the member lane, before the Sentinels are asked again */
 #define RD_REFRESH_MS 1000  /* between two readings of the server's settings */
 
 #define RD_SHA_LEN 40

@@ -51,8 +51,8 @@ const char rd_script[] =
 	"local function holds(term) return head.term == term and now < get('expires') and same_server() end\n"
 
 	/*
-	 * Redis enforces maxmemory only until a script's first write, and HDEL is always allowed. A full server therefore still
-	 * keeps a leader. A replica rejects the HDEL, so that its stale data is never taken for the primary's.
+	 * Redis enforces maxmemory only until a script's first write, and HDEL is always allowed. A full server therefore keeps
+	 * its lock and members. A replica rejects the HDEL, so that its stale data is never taken for the primary's.
 	 */
 	"local function begin_small_write()\n"
 	"  call('HDEL', HEAD, '')\n"

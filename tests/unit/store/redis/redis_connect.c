@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* How the Redis adapter finds a server, logs in, and judges the server's settings. */
 #include <check.h>
+#include <signal.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -238,7 +239,7 @@ static int patiently(int result)
 	return result;
 }
 
-START_TEST(mistakes_with_sentinel_are_explained)
+START_TEST(problems_with_sentinel_are_explained)
 {
 	struct redis_server sentinel;
 
@@ -254,11 +255,14 @@ START_TEST(mistakes_with_sentinel_are_explained)
 	redis_say(&sentinel, "ACL SETUSER default >" SECRET);
 	expect(patiently(rdkit_try(&k, "redis+sentinel://127.0.0.1:%d/main", sentinel.port)), DTSS_E_INVALID,
 	       "add sentinel_password_file=");
-	expect(patiently(rdkit_try(&k,
-				   "redis+sentinel://127.0.0.1:%d/main?sentinel_user=default&sentinel_password_file=%s",
-				   sentinel.port, write_password(SECRET))),
-	       DTSS_OK, "");
+	rdkit_expect(&k,
+		     patiently(rdkit_try(
+			     &k, "redis+sentinel://127.0.0.1:%d/main?sentinel_user=default&sentinel_password_file=%s",
+			     sentinel.port, write_password(SECRET))),
+		     DTSS_OK, "");
 	ck_assert_uint_eq(k.status.durability, DTSS_DURABILITY_D1);
+	ck_assert_int_eq(kill(server.pid, SIGSTOP), 0);
+	rdkit_expect(&k, rdkit_status(&k), DTSS_E_AGAIN, "did not respond within 2000 ms");
 	redis_close(&sentinel);
 	close_all();
 }
@@ -327,7 +331,7 @@ Suite *suite_unit_redis_connect(void)
 	tcase_add_test(tcase, the_durability_class_follows_the_server);
 	tcase_add_loop_test(tcase, an_eviction_policy_that_could_drop_the_keys_is_rejected, 0,
 			    sizeof unsuitable / sizeof unsuitable[0]);
-	tcase_add_test(tcase, mistakes_with_sentinel_are_explained);
+	tcase_add_test(tcase, problems_with_sentinel_are_explained);
 	tcase_add_test(tcase, the_sentinel_with_the_newest_epoch_decides);
 	return suite;
 }
