@@ -1,0 +1,221 @@
+/* SPDX-License-Identifier: MIT */
+/* Real schedulers on a Redis server that restarts, fails over, splits or is flushed. */
+#include <check.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include "support/cli.h"
+#include "support/ha.h"
+#include "support/proxy.h"
+#include "support/store/redis_server.h"
+
+Suite *suite_story_redis_failures(void);
+
+#define DURABLE "appendonly yes\nappendfsync always"
+#define SHORT_LEAD "lead_ms = 1000\n"
+#define LONG_LEAD "lead_ms = 600000\n"
+#define GAP 100000000
+
+static struct redis_server server, replica;
+static struct ha h;
+static struct cli_run run;
+
+static void close_all(void)
+{
+	cli_free(&run);
+	ha_close(&h);
+	redis_close(&server);
+}
+
+static const char *shell(const char *script)
+{
+	cli_shell(&h.c, &run, script);
+	ck_assert_msg(run.status == 0, "%s\nstatus %d: %.1000s%.1000s", script, run.status, run.out, run.err);
+	return run.out;
+}
+
+static long long submit(const char *name)
+{
+	char script[128];
+
+	snprintf(script, sizeof script, "dtss submit --hold --name %s -- true", name);
+	return strtoll(shell(script), NULL, 10);
+}
+
+static const char *names(void)
+{
+	return shell("dtss ls --columns name | sort | xargs");
+}
+
+static void await_replica(void)
+{
+	redis_say(&server, "INCR marker");
+	redis_until(&replica, "EXISTS marker", "1");
+}
+
+START_TEST(a_lost_response_to_an_append_stores_the_task_once)
+{
+	struct proxy proxy;
+	struct http_reply reply = { 0 };
+	char url[64];
+
+	redis_open(&server, "");
+	proxy_open(&proxy, server.url);
+	snprintf(url, sizeof url, "redis%.50s", proxy.url + strlen("http"));
+	ha_open_on(&h, "redis", url, 1, LONG_LEAD);
+	proxy_cut_after(&proxy, "\"to\":\"held\"");
+	http_post(&reply, &h.members[0], "/api/v2/tasks", "{\"argv\":[\"true\"],\"name\":\"first\",\"hold\":true}");
+	ck_assert_msg(reply.status == 201, "%s", reply.body);
+	ck_assert(proxy.cut_after == NULL && proxy.doomed == 0);
+	ck_assert_int_eq(submit("second"), 2);
+	ck_assert_str_eq(names(), "first second\n");
+	ck_assert_int_eq(cluster_log_count(&h.c, "member0", "leading, epoch"), 1);
+	http_free(&reply);
+	close_all();
+	proxy_close(&proxy);
+}
+END_TEST
+
+START_TEST(a_running_task_survives_a_restart_of_redis)
+{
+	redis_open(&server, DURABLE);
+	ha_open_on(&h, "redis", server.url, 2, SHORT_LEAD);
+	(void)cluster_agent(&h.c, CLUSTER_SAME, "one", "--grace", "1", NULL);
+	shell("dtss submit -- $PWD/probe touch $PWD/began wait $PWD/stop");
+	cluster_file_appears(&h.c, "began");
+	redis_kill(&server);
+	cluster_log_has(&h.c, "member0", "the store is unavailable, retrying: ");
+	redis_start(&server, DURABLE);
+	ck_assert_int_gt(submit("later"), GAP);
+	ck_assert_str_eq(shell("touch stop && dtss wait 1 >&2 && dtss ls --state succeeded --columns tries"), "1\n");
+	(void)ha_settled(&h);
+	shell("! grep 'data loss' member?.log");
+	close_all();
+}
+END_TEST
+
+/* Both schedulers have applied a task that the promoted replica lacks. */
+START_TEST(a_sentinel_failover_that_loses_the_tail_is_reported)
+{
+	struct redis_server sentinel;
+	struct http_reply reply = { 0 };
+	long long lost;
+	char url[96];
+
+	redis_open(&server, DURABLE);
+	redis_open_replica(&replica, &server);
+	redis_open_sentinel(&sentinel, &server, "sentinel failover-timeout main 5000");
+	snprintf(url, sizeof url, "redis+sentinel://127.0.0.1:%d/main", sentinel.port);
+	ha_open_on(&h, "redis", url, 2, SHORT_LEAD);
+	http_get(&reply, &h.members[0], "/healthz");
+	ck_assert_str_eq(http_text(&reply, "durability"), "D1");
+	(void)submit("kept");
+	await_replica();
+	redis_until(&sentinel, "SENTINEL REPLICAS main", "master-link-status\nok");
+	redis_say(&server, "ACL SETUSER default -psync -sync");
+	redis_say(&server, "CLIENT KILL TYPE replica");
+	lost = submit("lost");
+	redis_kill(&server);
+	redis_say(&sentinel, "SENTINEL SET main down-after-milliseconds 2000");
+
+	cluster_log_has(&h.c, "member0", "error: data loss: ");
+	cluster_log_has(&h.c, "member1", "error: data loss: ");
+	ck_assert_int_gt(submit("new"), lost + GAP / 2);
+	ck_assert_str_eq(names(), "kept new\n");
+	ck_assert_int_eq(ha_stop(&h, ha_settled(&h), SIGTERM), 0);
+	ck_assert_str_eq(names(), "kept new\n");
+	http_free(&reply);
+	redis_close(&sentinel);
+	redis_close(&replica);
+	close_all();
+}
+END_TEST
+
+START_TEST(a_flushed_redis_stops_every_scheduler)
+{
+	char err[2048];
+
+	redis_open(&server, "");
+	ha_open_on(&h, "redis", server.url, 2, NULL);
+	(void)submit("first");
+	redis_say(&server, "FLUSHALL");
+	for (size_t i = 0; i < 2; i++) {
+		ck_assert_int_eq(ha_stop(&h, i, 0), 1);
+		cluster_log_has(&h.c, i == 0 ? "member0" : "member1", "flushed");
+	}
+	ck_assert_int_eq(ha_fails(&h, 0, err, sizeof err), 1);
+	ck_assert_msg(strstr(err, "flushed") != NULL, "%s", err);
+	ck_assert_str_eq(redis_say(&server, "DBSIZE"), "0");
+	close_all();
+}
+END_TEST
+
+START_TEST(a_full_redis_rejects_new_tasks_until_there_is_room)
+{
+	struct http_reply reply = { 0 };
+
+	redis_open(&server, "maxmemory 32mb");
+	ha_open_on(&h, "redis", server.url, 1, LONG_LEAD);
+	(void)submit("first");
+	redis_say(&server, "SETRANGE other 40000000 x");
+	http_post(&reply, &h.members[0], "/api/v2/tasks", "{\"argv\":[\"true\"],\"name\":\"rejected\"}");
+	ck_assert_msg(reply.status == 503 && strstr(reply.body, "NOSPC"), "%ld: %s", reply.status, reply.body);
+	cluster_log_has(&h.c, "member0", "has reached maxmemory");
+	http_get(&reply, &h.members[0], "/readyz");
+	ck_assert_int_eq(reply.status, 503);
+	redis_say(&server, "DEL other");
+	(void)ha_leader(&h);
+	(void)submit("second");
+	ck_assert_str_eq(names(), "first second\n");
+	http_free(&reply);
+	close_all();
+}
+END_TEST
+
+/* dtss_redis(7) warns of this. A leader stops when its server is demoted. */
+START_TEST(two_primaries_can_have_two_leaders)
+{
+	struct http_reply reply = { 0 };
+
+	redis_open(&server, "");
+	redis_open_replica(&replica, &server);
+	ha_open_on(&h, "redis", server.url, 1, SHORT_LEAD);
+	await_replica();
+	redis_say(&replica, "REPLICAOF NO ONE");
+	snprintf(h.store, sizeof h.store, "%s", replica.url);
+	ha_start(&h, 1);
+	cluster_log_has(&h.c, "member1", "leading, epoch");
+	for (size_t i = 0; i < 2; i++) {
+		do
+			http_post(&reply, &h.members[i], "/api/v2/tasks", "{\"argv\":[\"true\"]}");
+		while (reply.status != 201);
+		ck_assert_int_eq(http_int(&reply, "id") > GAP, i == 1);
+	}
+	redis_say(&server, "REPLICAOF 127.0.0.1 %d", replica.port);
+	cluster_log_has(&h.c, "member0", "the store is unavailable, retrying: ");
+	http_post(&reply, &h.members[0], "/api/v2/tasks", "{\"argv\":[\"true\"]}");
+	ck_assert_int_eq(reply.status, 503);
+	http_free(&reply);
+	redis_close(&replica);
+	close_all();
+}
+END_TEST
+
+Suite *suite_story_redis_failures(void)
+{
+	Suite *suite = suite_create("story/redis_failures");
+	TCase *tcase = tcase_create("all");
+
+	tcase_set_timeout(tcase, 120);
+	suite_add_tcase(suite, tcase);
+	if (!redis_available())
+		return suite;
+	tcase_add_test(tcase, a_lost_response_to_an_append_stores_the_task_once);
+	tcase_add_test(tcase, a_running_task_survives_a_restart_of_redis);
+	tcase_add_test(tcase, a_sentinel_failover_that_loses_the_tail_is_reported);
+	tcase_add_test(tcase, a_flushed_redis_stops_every_scheduler);
+	tcase_add_test(tcase, a_full_redis_rejects_new_tasks_until_there_is_room);
+	tcase_add_test(tcase, two_primaries_can_have_two_leaders);
+	return suite;
+}

@@ -1,0 +1,171 @@
+/* SPDX-License-Identifier: MIT */
+/* dtssd on a Redis server that works: recovery from Redis alone, the events channel, and the checks at startup. */
+#include <check.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include "support/cli.h"
+#include "support/ha.h"
+#include "support/store/redis_server.h"
+
+Suite *suite_story_redis_store(void);
+
+#define SECRET "hunter2"
+#define LONG_LEAD "lead_ms = 600000\n"
+
+static struct redis_server server;
+static struct ha h;
+static struct cli_run run;
+static struct http_reply reply;
+
+static void close_all(void)
+{
+	cli_free(&run);
+	http_free(&reply);
+	ha_close(&h);
+	redis_close(&server);
+}
+
+static const char *shell(const char *script)
+{
+	cli_shell(&h.c, &run, script);
+	ck_assert_msg(run.status == 0, "%s\nstatus %d: %.1000s%.1000s", script, run.status, run.out, run.err);
+	return run.out;
+}
+
+/* The output exceeds half the size limit, so the new scheduler needs a snapshot and the entries after it. */
+START_TEST(an_empty_state_directory_recovers_everything_from_redis)
+{
+	redis_open(&server, "");
+	ha_open_on(&h, "redis", server.url, 1, LONG_LEAD "store_bytes_max = 4194304\n");
+	(void)cluster_agent(&h.c, CLUSTER_SAME, "one", "--grace", "1", NULL);
+	shell("dtss submit --name early -- sh -c 'echo out; echo 42 >$DTSS_RESULT' && dtss wait 1 &&"
+	      "dtss schedule add nightly --every 24h -- true");
+	shell("for i in 1 2 3 4 5; do dtss run -- head -c 500000 /dev/zero >/dev/null || exit; done");
+	redis_until(&server, "EXISTS dtss:snapshot", "1");
+	shell("dtss submit --name late --hold -- true && dtss ls --columns id,name,state >before");
+	cluster_stop_agents(&h.c);
+	ck_assert_int_eq(ha_stop(&h, 0, SIGTERM), 0);
+
+	ha_start(&h, 1);
+	ck_assert_uint_eq(ha_leader(&h), 1);
+	shell("dtss ls --columns id,name,state | diff before -");
+	ck_assert_str_eq(shell("dtss logs 1; dtss result 1; dtss logs 2 | wc -c; dtss schedule ls | grep -c nightly"),
+			 "out\n42\n500000\n1\n");
+	close_all();
+}
+END_TEST
+
+/* Returns the task events of the HTTP API, without the members that the channel leaves out. */
+static json_t *stored_events(void)
+{
+	json_t *events = json_array();
+
+	http_get(&reply, &h.members[0], "/api/v2/events");
+	for (char *rest = reply.body, *line; (line = strtok_r(rest, "\n", &rest)) != NULL;) {
+		json_t *event = json_loads(line, 0, NULL);
+
+		json_object_del(event, "fence");
+		json_object_del(event, "by");
+		if (strcmp(cluster_text(event, "type"), "task") == 0)
+			json_array_append(events, event);
+		json_decref(event);
+	}
+	return events;
+}
+
+START_TEST(redis_cli_shows_each_change_of_a_task)
+{
+	struct cli_run subscriber = { 0 };
+	json_t *expected, *published;
+	char text[256];
+
+	redis_open(&server, "");
+	snprintf(text, sizeof text, "%s%s", server.url, _i == 0 ? "" : "/2?prefix=jobs");
+	ha_open_on(&h, "redis", text, 2, LONG_LEAD);
+	snprintf(text, sizeof text, "exec redis-cli -s %s subscribe %s:events", server.socket,
+		 _i == 0 ? "dtss" : "jobs");
+	cli_shell_start(&h.c, &subscriber, text);
+	redis_until(&server, "PUBSUB CHANNELS", ":events");
+	(void)cluster_agent(&h.c, CLUSTER_SAME, "one", "--grace", "1", NULL);
+	shell("dtss submit --name " SECRET " --env A=" SECRET " -- echo " SECRET " && dtss wait 1 &&"
+	      "dtss submit -- false && ! dtss wait 2");
+	cli_says(&subscriber, 0, "\"to\":\"failed\"");
+	ck_assert_int_eq(kill(subscriber.pid, SIGKILL), 0);
+	cli_end(&h.c, &subscriber);
+	ck_assert_ptr_null(strstr(subscriber.out, SECRET));
+
+	published = json_array();
+	for (char *rest = subscriber.out, *line; (line = strtok_r(rest, "\n", &rest)) != NULL;)
+		if (line[0] == '{')
+			ck_assert_int_eq(json_array_append_new(published, json_loads(line, 0, NULL)), 0);
+	expected = stored_events();
+	ck_assert_uint_ge(json_array_size(expected), 6);
+	ck_assert_msg(json_equal(published, expected), "%.1500s\n%.1500s", json_dumps(published, 0),
+		      json_dumps(expected, 0));
+	json_decref(published);
+	json_decref(expected);
+	cli_free(&subscriber);
+	close_all();
+}
+END_TEST
+
+static const char *const classes[][2] = {
+	{ "", "D0" },
+	{ "appendonly yes\nappendfsync always", "D2" },
+	{ "appendonly yes\nappendfsync always\nrename-command CONFIG \"\"", "D1" },
+};
+
+START_TEST(healthz_reports_the_durability_class)
+{
+	char url[256];
+
+	redis_open(&server, classes[_i][0]);
+	redis_say(&server, "ACL SETUSER app on >" SECRET " ~* &* +@all");
+	snprintf(url, sizeof url, "redis+unix://app:" SECRET "@%s", server.socket);
+	ha_open_on(&h, "redis", url, 1, LONG_LEAD);
+	http_get(&reply, &h.members[0], "/healthz");
+	ck_assert_str_eq(http_text(&reply, "durability"), classes[_i][1]);
+	snprintf(url, sizeof url, "! grep -a " SECRET " /proc/%d/cmdline member0.log", (int)h.members[0].pid);
+	shell(url);
+	close_all();
+}
+END_TEST
+
+/* The server's settings, the start of the URL, and the message. */
+static const char *const mistakes[][3] = {
+	{ "maxmemory-policy allkeys-lru", "redis://", "maxmemory-policy allkeys-lru, which could evict" },
+	{ "user app on >right ~* &* +@all", "redis://app:" SECRET "@", "rejected the password of user \"app\"" },
+	{ "", "redis://:a/" SECRET "@", "write / as %2F" },
+};
+
+START_TEST(a_mistake_at_startup_gives_one_error)
+{
+	char err[2048], url[128], state[128];
+
+	redis_open(&server, mistakes[_i][0]);
+	snprintf(url, sizeof url, "%s127.0.0.1:%d", mistakes[_i][1], server.port);
+	snprintf(state, sizeof state, "%s/state", server.dir);
+	ck_assert_int_ne(
+		dtssd_fails(err, sizeof err, "--listen", "127.0.0.1:0", "--store", url, "--state-dir", state, NULL), 0);
+	ck_assert_msg(strstr(err, mistakes[_i][2]) && cli_count(err, "error: ") == 1 && !strstr(err, SECRET), "%s",
+		      err);
+	redis_close(&server);
+}
+END_TEST
+
+Suite *suite_story_redis_store(void)
+{
+	Suite *suite = suite_create("story/redis_store");
+	TCase *tcase = tcase_create("all");
+
+	tcase_set_timeout(tcase, 120);
+	suite_add_tcase(suite, tcase);
+	if (!redis_available())
+		return suite;
+	tcase_add_test(tcase, an_empty_state_directory_recovers_everything_from_redis);
+	tcase_add_loop_test(tcase, redis_cli_shows_each_change_of_a_task, 0, 2);
+	tcase_add_loop_test(tcase, healthz_reports_the_durability_class, 0, sizeof classes / sizeof classes[0]);
+	tcase_add_loop_test(tcase, a_mistake_at_startup_gives_one_error, 0, sizeof mistakes / sizeof mistakes[0]);
+	return suite;
+}
