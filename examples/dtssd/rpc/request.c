@@ -270,7 +270,7 @@ int request_query(const ProtobufCMessage *message, const char *skip, struct requ
 	if (ret_query->values.failed)
 		return out_of_memory(ret_problem);
 	value = ret_query->values.bytes;
-	for (size_t i = 0; i < count; i++, value += strlen(value) + 1)
+	for (size_t i = 0; value && i < count; i++, value += strlen(value) + 1)
 		ret_query->pairs[2 * i + 1] = value;
 	ret_query->pairs[2 * count] = NULL;
 	return 0;

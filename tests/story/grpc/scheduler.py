@@ -35,7 +35,10 @@ def shell(api, command, **spec):
 
 
 def same_task(server, task):
-    same(plain(task), plain_json(server.call(f"/tasks/{task.id}")))
+    """Get encodes a task directly, and List translates its JSON."""
+    api, expected = server.stub(), plain_json(server.call(f"/tasks/{task.id}"))
+    for each in task, api.Get(id=task.id), api.List(ids=[task.id]).tasks[0]:
+        same(plain(each), expected)
 
 
 def pages(method, **request):
@@ -244,8 +247,9 @@ def times_are_right_on_any_date():
     _, api = start()
     dates = [datetime(year, month, 1, tzinfo=timezone.utc) - timedelta(hours=hours)
              for year in (2096, 2100) for month in range(1, 13) for hours in (0, 1.5)]
-    api.Submit(tasks=[{"argv": ["true"], "not_before": date.isoformat()} for date in dates])
-    same([round(task.due_at.seconds / 60) for task in api.List().tasks], [date.timestamp() / 60 for date in dates])
+    entries = api.Submit(tasks=[{"argv": ["true"], "not_before": date.isoformat()} for date in dates]).tasks
+    for tasks in api.List().tasks, [api.Get(id=task.id) for task in entries]:
+        same([round(task.due_at.seconds / 60) for task in tasks], [date.timestamp() / 60 for date in dates])
 
 
 def results_are_bytes():
