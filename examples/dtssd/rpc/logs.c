@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdlib.h>
 #include <dtss/v1/scheduler.pb-c.h>
-#include "dtssd/rpc/relay.h"
+#include "dtssd/rpc/gateway.h"
 #include "dtssd/rpc/streams.h"
 
 /* Logs: sends the body of GET /api/v2/tasks/{id}/log in pieces, as fast as the client reads them. */
@@ -32,7 +32,7 @@ static void logs_send(struct call *call)
 
 static void logs_replied(struct call *call, const struct forward_reply *reply)
 {
-	if (relay_failed(call, reply))
+	if (gateway_failed(call, reply))
 		return;
 	if (reply->body) /* The task has no attempt. */
 		call_finish(call, GRPC_OK, NULL);
@@ -43,10 +43,10 @@ static void logs_replied(struct call *call, const struct forward_reply *reply)
 void rpc_logs(struct call *call, const ProtobufCMessage *message)
 {
 	const Dtss__V1__LogsRequest *request = (const void *)message;
-	uint64_t *offset = relay_state(call, sizeof *offset, free);
+	uint64_t *offset = gateway_state(call, sizeof *offset, free);
 
 	if (!offset)
 		return;
 	*offset = request->offset;
-	relay_task(call, (struct forward){ .handle = api_task_log, .replied = logs_replied }, request->id);
+	gateway_task(call, (struct forward){ .handle = api_task_log, .replied = logs_replied }, request->id);
 }

@@ -5,7 +5,7 @@
 #include <string.h>
 #include <dtss/v1/scheduler.pb-c.h>
 #include "dtssd/rpc/direct.h"
-#include "dtssd/rpc/relay.h"
+#include "dtssd/rpc/gateway.h"
 #include "dtssd/rpc/request.h"
 #include "dtssd/rpc/response.h"
 #include "dtssd/rpc/streams.h"
@@ -18,8 +18,8 @@
 
 static void submit_replied(struct call *call, const struct forward_reply *reply)
 {
-	if (!relay_failed_as(call, reply, "[", "tasks["))
-		relay_reply(call, reply, &dtss__v1__submit_response__descriptor);
+	if (!gateway_failed_as(call, reply, "[", "tasks["))
+		gateway_reply(call, reply, &dtss__v1__submit_response__descriptor);
 }
 
 static void rpc_submit(struct call *call, const ProtobufCMessage *message)
@@ -31,7 +31,7 @@ static void rpc_submit(struct call *call, const ProtobufCMessage *message)
 
 	if (request->n_tasks == 0 || request->n_tasks > DTSS_SUBMIT_MANY_MAX) {
 		snprintf(expected, sizeof expected, "1 to %d tasks, not %zu", DTSS_SUBMIT_MANY_MAX, request->n_tasks);
-		relay_invalid(call, "tasks", expected);
+		gateway_invalid(call, "tasks", expected);
 	} else if (request_body(message, "tasks", &json, &p) != 0) {
 		call_fail(call, &p);
 	} else {
@@ -53,7 +53,7 @@ static void task_encode(struct text *wire, const struct json_shape *shape, const
 
 static void task_replied(struct call *call, const struct forward_reply *reply)
 {
-	if (relay_failed(call, reply))
+	if (gateway_failed(call, reply))
 		return;
 	call_send(call, reply->body, reply->len);
 	call_finish(call, GRPC_OK, NULL);
@@ -61,7 +61,7 @@ static void task_replied(struct call *call, const struct forward_reply *reply)
 
 static void forward_task(struct call *call, void (*handle)(struct exchange *x), uint64_t id)
 {
-	relay_task(call, (struct forward){ .handle = handle, .encode = task_encode, .replied = task_replied }, id);
+	gateway_task(call, (struct forward){ .handle = handle, .encode = task_encode, .replied = task_replied }, id);
 }
 
 static void rpc_get(struct call *call, const ProtobufCMessage *message)
@@ -99,12 +99,12 @@ static void wait_replied(struct call *call, const struct forward_reply *reply)
 {
 	const struct wait *wait = call->state;
 	const uint64_t now_ns = call->exchange->server->now.mono_ns;
-	Dtss__V1__Task *task = relay_decode(call, reply, &dtss__v1__task__descriptor);
+	Dtss__V1__Task *task = gateway_decode(call, reply, &dtss__v1__task__descriptor);
 
 	if (!task)
 		return;
 	if (task->state >= DTSS__V1__TASK_STATE__TASK_STATE_SUCCEEDED || now_ns >= wait->until_ns) {
-		relay_finish(call, &task->base);
+		gateway_finish(call, &task->base);
 	} else {
 		const uint64_t left_ms = (wait->until_ns - now_ns) / NS_PER_MS;
 
@@ -129,12 +129,12 @@ static void rpc_wait(struct call *call, const ProtobufCMessage *message)
 	struct wait *wait;
 
 	if (request->id == 0) {
-		relay_invalid(call, "id", "a task ID, such as 17");
+		gateway_invalid(call, "id", "a task ID, such as 17");
 	} else if (request->wait_ms > DTSS_DURATION_MS_MAX) {
 		snprintf(expected, sizeof expected, "at most %lld (a year), not %" PRIu64,
 			 (long long)DTSS_DURATION_MS_MAX, request->wait_ms);
-		relay_invalid(call, "wait_ms", expected);
-	} else if ((wait = relay_state(call, sizeof *wait, free))) {
+		gateway_invalid(call, "wait_ms", expected);
+	} else if ((wait = gateway_state(call, sizeof *wait, free))) {
 		wait->id = request->id;
 		wait->until_ns = request->wait_ms ? call->exchange->server->now.mono_ns + request->wait_ms * NS_PER_MS :
 						    DTSS_NEVER;
@@ -148,17 +148,17 @@ static void result_replied(struct call *call, const struct forward_reply *reply)
 {
 	Dtss__V1__GetResultResponse response = DTSS__V1__GET_RESULT_RESPONSE__INIT;
 
-	if (relay_failed(call, reply))
+	if (gateway_failed(call, reply))
 		return;
 	response.data = (ProtobufCBinaryData){ reply->len, (uint8_t *)reply->body };
-	relay_finish(call, &response.base);
+	gateway_finish(call, &response.base);
 }
 
 static void rpc_get_result(struct call *call, const ProtobufCMessage *message)
 {
 	const Dtss__V1__GetResultRequest *request = (const void *)message;
 
-	relay_task(call, (struct forward){ .handle = api_task_result, .replied = result_replied }, request->id);
+	gateway_task(call, (struct forward){ .handle = api_task_result, .replied = result_replied }, request->id);
 }
 
 /* ---- List and ListWorkers ---- */
@@ -174,7 +174,7 @@ static int page_takes(size_t *size, const ProtobufCMessage *element)
 
 static void list_replied(struct call *call, const struct forward_reply *reply)
 {
-	Dtss__V1__ListResponse *all = relay_decode(call, reply, &dtss__v1__list_response__descriptor), page;
+	Dtss__V1__ListResponse *all = gateway_decode(call, reply, &dtss__v1__list_response__descriptor), page;
 	size_t size = 0;
 
 	if (!all)
@@ -184,21 +184,21 @@ static void list_replied(struct call *call, const struct forward_reply *reply)
 		page.n_tasks++;
 	if (page.n_tasks < all->n_tasks)
 		page.next = page.tasks[page.n_tasks - 1]->id;
-	relay_finish(call, &page.base);
+	gateway_finish(call, &page.base);
 	response_free(all);
 }
 
 static void rpc_list(struct call *call, const ProtobufCMessage *message)
 {
 	(void)message;
-	relay_query(call, (struct forward){ .handle = api_tasks_list, .replied = list_replied }, NULL);
+	gateway_query(call, (struct forward){ .handle = api_tasks_list, .replied = list_replied }, NULL);
 }
 
 /* The route returns all workers, sorted by name. */
 static void workers_replied(struct call *call, const struct forward_reply *reply)
 {
 	const Dtss__V1__ListWorkersRequest *request = (const void *)call->request;
-	Dtss__V1__ListWorkersResponse *all = relay_decode(call, reply, &dtss__v1__list_workers_response__descriptor);
+	Dtss__V1__ListWorkersResponse *all = gateway_decode(call, reply, &dtss__v1__list_workers_response__descriptor);
 	Dtss__V1__ListWorkersResponse page = DTSS__V1__LIST_WORKERS_RESPONSE__INIT;
 	size_t first = 0, end, size = 0;
 
@@ -213,7 +213,7 @@ static void workers_replied(struct call *call, const struct forward_reply *reply
 	page.workers = end > first ? all->workers + first : NULL;
 	if (end < all->n_workers)
 		page.next = all->workers[end - 1]->name;
-	relay_finish(call, &page.base);
+	gateway_finish(call, &page.base);
 	response_free(all);
 }
 

@@ -7,7 +7,7 @@
 #include <titan.pb-c.h>
 #include "common/utf8.h"
 #include "dtssd/api/api_tail.h"
-#include "dtssd/rpc/relay.h"
+#include "dtssd/rpc/gateway.h"
 #include "dtssd/rpc/request.h"
 #include "dtssd/rpc/response.h"
 
@@ -48,13 +48,13 @@ static void submit_replied(struct call *call, const struct forward_reply *reply)
 	Dtss__V1__Task *task;
 	char id[24];
 
-	if (relay_failed_as(call, reply, "argv", "command") ||
-	    !(task = relay_decode(call, reply, &dtss__v1__task__descriptor)))
+	if (gateway_failed_as(call, reply, "argv", "command") ||
+	    !(task = gateway_decode(call, reply, &dtss__v1__task__descriptor)))
 		return;
 	snprintf(id, sizeof id, "%" PRIu64, task->id);
 	response.job_id = id;
 	response.status = status_of(task);
-	relay_finish(call, &response.base);
+	gateway_finish(call, &response.base);
 	response_free(task);
 }
 
@@ -93,7 +93,7 @@ static int rejects_amount(struct call *call, const char *field, int64_t amount, 
 	if (amount >= 0 && amount <= max)
 		return 0;
 	snprintf(expected, sizeof expected, "an integer from 0 to %" PRId64 ", not %" PRId64, max, amount);
-	relay_invalid(call, field, expected);
+	gateway_invalid(call, field, expected);
 	return 1;
 }
 
@@ -107,7 +107,7 @@ static void submit_job(struct call *call, const ProtobufCMessage *message)
 	struct problem p;
 
 	if (!request->command[0]) {
-		relay_invalid(call, "command", "a shell command, such as \"echo hello\"");
+		gateway_invalid(call, "command", "a shell command, such as \"echo hello\"");
 		return;
 	}
 	if (rejects_amount(call, "resources.cpu_millicores", resources->cpu_millicores, INT32_MAX) ||
@@ -204,13 +204,13 @@ static void output_replied(struct call *call, const struct forward_reply *reply)
 		job_report(call, "");
 		return;
 	}
-	if (relay_failed(call, reply))
+	if (gateway_failed(call, reply))
 		return;
 	output = output_text(reply->body, reply->len, offset ? strtoull(offset, NULL, 10) : 0);
 	if (output)
 		job_report(call, output);
 	else
-		relay_no_memory(call);
+		gateway_no_memory(call);
 	free(output);
 }
 
@@ -229,14 +229,14 @@ static void output_read(struct call *call, const Dtss__V1__Task *task, const cha
 
 static void status_done(struct call *call, const Titan__JobStatusResponse *job)
 {
-	relay_finish(call, &job->base);
+	gateway_finish(call, &job->base);
 }
 
 static void status_replied(struct call *call, const struct forward_reply *reply)
 {
 	struct jobs *jobs = call->state;
 
-	jobs->task = jobs->decoded = relay_decode(call, reply, &dtss__v1__task__descriptor);
+	jobs->task = jobs->decoded = gateway_decode(call, reply, &dtss__v1__task__descriptor);
 	if (jobs->task && has_attempt(jobs->task))
 		output_read(call, jobs->task, JOB_OUTPUT_MAX);
 	else if (jobs->task)
@@ -252,8 +252,8 @@ static void get_job_status(struct call *call, const ProtobufCMessage *message)
 	struct jobs *jobs;
 
 	if (!request->job_id[0]) {
-		relay_invalid(call, "job_id", "the ID that SubmitJob returned, such as \"17\"");
-	} else if ((jobs = relay_state(call, sizeof *jobs, jobs_free))) {
+		gateway_invalid(call, "job_id", "the ID that SubmitJob returned, such as \"17\"");
+	} else if ((jobs = gateway_state(call, sizeof *jobs, jobs_free))) {
 		jobs->done = status_done;
 		call_forward(call, &forward);
 	}
@@ -311,7 +311,7 @@ static void list_add(struct call *call, const Titan__JobStatusResponse *job)
 		text_add(&jobs->wire, (const char *)bytes, protobuf_c_message_pack(&list.base, bytes));
 	jobs->count++;
 	if (!bytes || jobs->wire.failed)
-		relay_no_memory(call);
+		gateway_no_memory(call);
 	else
 		list_continue(call);
 	free(bytes);
@@ -322,7 +322,7 @@ static void list_replied(struct call *call, const struct forward_reply *reply)
 	struct jobs *jobs = call->state;
 
 	response_free(jobs->decoded);
-	jobs->decoded = relay_decode(call, reply, &dtss__v1__list_response__descriptor);
+	jobs->decoded = gateway_decode(call, reply, &dtss__v1__list_response__descriptor);
 	jobs->next = 0;
 	jobs->pages++;
 	if (jobs->decoded)
@@ -340,7 +340,7 @@ static void list_read(struct call *call, uint64_t after)
 
 static void list_jobs(struct call *call, const ProtobufCMessage *message)
 {
-	struct jobs *jobs = relay_state(call, sizeof *jobs, jobs_free);
+	struct jobs *jobs = gateway_state(call, sizeof *jobs, jobs_free);
 
 	(void)message;
 	if (!jobs)

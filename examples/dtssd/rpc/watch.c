@@ -3,7 +3,7 @@
 #include <string.h>
 #include <dtss/v1/scheduler.pb-c.h>
 #include "dtssd/events/id.h"
-#include "dtssd/rpc/relay.h"
+#include "dtssd/rpc/gateway.h"
 #include "dtssd/rpc/response.h"
 #include "dtssd/rpc/streams.h"
 
@@ -72,7 +72,7 @@ static void watch_translate(struct call *call, const struct lines *lines)
 						     &dtss__v1__watch_response__gap__descriptor,
 					  lines->data, strlen(lines->data));
 		if (!content) {
-			relay_no_memory(call);
+			gateway_no_memory(call);
 			return;
 		}
 	}
@@ -117,7 +117,7 @@ static void watch_send(struct call *call)
 	}
 	text_add(pending, data, (size_t)len);
 	if (pending->failed) {
-		relay_no_memory(call);
+		gateway_no_memory(call);
 		return;
 	}
 	watch_take(call, pending);
@@ -126,7 +126,7 @@ static void watch_send(struct call *call)
 
 static void watch_replied(struct call *call, const struct forward_reply *reply)
 {
-	if (!relay_failed(call, reply))
+	if (!gateway_failed(call, reply))
 		watch_send(call);
 }
 
@@ -139,9 +139,9 @@ void rpc_watch(struct call *call, const ProtobufCMessage *message)
 	struct event_id id;
 
 	if (resumes && event_id_parse(request->cursor, &id) != 0)
-		relay_invalid(call, "cursor", "the cursor of a WatchResponse, such as 9f2c41d07ab3e655-3-1041");
-	else if (relay_state(call, sizeof(struct text), watch_free))
-		relay_query(call,
-			    (struct forward){ .handle = api_events, .headers = headers, .replied = watch_replied },
-			    "cursor");
+		gateway_invalid(call, "cursor", "the cursor of a WatchResponse, such as 9f2c41d07ab3e655-3-1041");
+	else if (gateway_state(call, sizeof(struct text), watch_free))
+		gateway_query(call,
+			      (struct forward){ .handle = api_events, .headers = headers, .replied = watch_replied },
+			      "cursor");
 }

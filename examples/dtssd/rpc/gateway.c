@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "dtssd/rpc/relay.h"
+#include "dtssd/rpc/gateway.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -7,7 +7,7 @@
 #include "dtssd/rpc/request.h"
 #include "dtssd/rpc/response.h"
 
-void relay_invalid(struct call *call, const char *field, const char *expected)
+void gateway_invalid(struct call *call, const char *field, const char *expected)
 {
 	struct problem p;
 
@@ -15,7 +15,7 @@ void relay_invalid(struct call *call, const char *field, const char *expected)
 	call_fail(call, &p);
 }
 
-void relay_no_memory(struct call *call)
+void gateway_no_memory(struct call *call)
 {
 	struct problem p;
 
@@ -23,17 +23,17 @@ void relay_no_memory(struct call *call)
 	call_fail(call, &p);
 }
 
-void *relay_state(struct call *call, size_t size, void (*release)(void *state))
+void *gateway_state(struct call *call, size_t size, void (*release)(void *state))
 {
 	call->state = calloc(1, size);
 	if (call->state)
 		call->release = release;
 	else
-		relay_no_memory(call);
+		gateway_no_memory(call);
 	return call->state;
 }
 
-void relay_query(struct call *call, struct forward forward, const char *skip)
+void gateway_query(struct call *call, struct forward forward, const char *skip)
 {
 	struct request_query query;
 	struct problem p;
@@ -46,26 +46,26 @@ void relay_query(struct call *call, struct forward forward, const char *skip)
 	text_fini(&query.values);
 }
 
-void relay_task(struct call *call, struct forward forward, uint64_t id)
+void gateway_task(struct call *call, struct forward forward, uint64_t id)
 {
 	char segment[24];
 
 	snprintf(segment, sizeof segment, "%" PRIu64, id);
 	forward.segment = segment;
 	if (id == 0)
-		relay_invalid(call, "id", "a task ID, such as 17");
+		gateway_invalid(call, "id", "a task ID, such as 17");
 	else
-		relay_query(call, forward, "id");
+		gateway_query(call, forward, "id");
 }
 
-int relay_failed(struct call *call, const struct forward_reply *reply)
+int gateway_failed(struct call *call, const struct forward_reply *reply)
 {
 	if (reply->problem)
 		call_fail(call, reply->problem);
 	return reply->problem != NULL;
 }
 
-int relay_failed_as(struct call *call, const struct forward_reply *reply, const char *prefix, const char *replacement)
+int gateway_failed_as(struct call *call, const struct forward_reply *reply, const char *prefix, const char *replacement)
 {
 	struct problem p;
 
@@ -77,15 +77,15 @@ int relay_failed_as(struct call *call, const struct forward_reply *reply, const 
 	return 1;
 }
 
-void relay_reply(struct call *call, const struct forward_reply *reply, const ProtobufCMessageDescriptor *type)
+void gateway_reply(struct call *call, const struct forward_reply *reply, const ProtobufCMessageDescriptor *type)
 {
 	struct text wire = { 0 };
 
-	if (relay_failed(call, reply))
+	if (gateway_failed(call, reply))
 		return;
 	response_encode(&wire, type, reply->body, reply->len);
 	if (wire.failed) {
-		relay_no_memory(call);
+		gateway_no_memory(call);
 		return;
 	}
 	call_send(call, wire.bytes, wire.len);
@@ -93,19 +93,19 @@ void relay_reply(struct call *call, const struct forward_reply *reply, const Pro
 	text_fini(&wire);
 }
 
-void *relay_decode(struct call *call, const struct forward_reply *reply, const ProtobufCMessageDescriptor *type)
+void *gateway_decode(struct call *call, const struct forward_reply *reply, const ProtobufCMessageDescriptor *type)
 {
 	void *message;
 
-	if (relay_failed(call, reply))
+	if (gateway_failed(call, reply))
 		return NULL;
 	message = response_decode(type, reply->body, reply->len);
 	if (!message)
-		relay_no_memory(call);
+		gateway_no_memory(call);
 	return message;
 }
 
-void relay_finish(struct call *call, const ProtobufCMessage *message)
+void gateway_finish(struct call *call, const ProtobufCMessage *message)
 {
 	call_send_message(call, message);
 	call_finish(call, GRPC_OK, NULL);
