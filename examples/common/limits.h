@@ -112,7 +112,7 @@
 /* gRPC */
 #define GRPC_STREAMS_DEFAULT 256    /* calls in progress on one connection; clients queue further ones */
 #define GRPC_STREAMS_MAX 10000      /* of that setting */
-#define GRPC_OPEN_MESSAGE_MAX 4096  /* of a request that needs no token */
+#define GRPC_OPEN_MESSAGE_MAX 256   /* of a request that needs no token */
 #define GRPC_UNPACKED_MAX 134217728 /* memory for one decoded request, in which 2 bytes can become a whole structure */
 #define GRPC_WINDOW_BYTES 1048576   /* A client may send so much ahead, so a large request takes few round trips. */
 #define GRPC_QUEUE_BYTES 65536      /* A stream produces no further message while so much is unsent. */

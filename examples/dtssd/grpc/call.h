@@ -22,9 +22,7 @@
 struct call {
 	struct exchange *exchange;       /* call_forward() and call_wait() replace it. */
 	const ProtobufCMessage *request; /* valid until release(), or until the next message of a request stream */
-	const uint8_t *bytes;            /* the same request in the wire format */
-	size_t len;
-	void *state; /* the method's own */
+	void *state;                     /* the method's own */
 	void (*release)(void *state);
 };
 

@@ -129,6 +129,7 @@ void h2_stream_destroy(struct h2_stream *stream);
 void h2_request_header(struct h2_stream *stream, const char *name, size_t name_len, const char *value,
 		       size_t value_len);
 void h2_request_admit(struct h2_stream *stream);
+void h2_metadata_free(struct h2_stream *stream);
 void h2_request_data(struct h2_stream *stream, const uint8_t *data, size_t len);
 /* Unpacks the next message into call.request and returns 1. Returns 0 if there is none yet, or the call has ended. */
 int h2_request_next(struct h2_stream *stream);

@@ -91,6 +91,14 @@ static int refuses_headers(struct h2_stream *stream)
 	return stream->phase == H2_ENDED;
 }
 
+void h2_metadata_free(struct h2_stream *stream)
+{
+	free(stream->authorization);
+	free(stream->once_key);
+	stream->authorization = stream->once_key = NULL;
+	stream->metadata[0] = NULL;
+}
+
 void h2_request_admit(struct h2_stream *stream)
 {
 	const char **pair = stream->metadata;
@@ -105,7 +113,9 @@ void h2_request_admit(struct h2_stream *stream)
 		*pair++ = ONCE_HEADER;
 		*pair = stream->once_key;
 	}
-	if (refuses_headers(stream) || h2_exchange_renew(stream) != 0)
+	if (refuses_headers(stream) || h2_exchange_renew(stream) != 0 || (stream->method->flags & GRPC_OPEN))
+		h2_metadata_free(stream); /* A client without a token must not be able to hold much memory. */
+	if (stream->phase == H2_ENDED)
 		return;
 	h2_expect(stream->session->grpc, stream->deadline_ns);
 	h2_expect(stream->session->grpc,
@@ -155,17 +165,17 @@ void h2_request_data(struct h2_stream *stream, const uint8_t *data, size_t len)
 	memcpy(room, data, len);
 	stream->received += len;
 	first = read_prefix(stream);
-	if (first == 0)
-		return;
-	if (stream->method->flags & GRPC_REQUEST_STREAM) {
+	if (first > 0 && (stream->method->flags & GRPC_REQUEST_STREAM)) {
 		if (h2_buffer_len(&stream->in) > H2_PREFIX_LEN + message_max(stream))
 			h2_fail(stream, GRPC_RESOURCE_EXHAUSTED,
 				"more than %zu bytes of requests are waiting; read the responses first",
 				message_max(stream));
 		h2_wake(stream);
-	} else if (h2_buffer_len(&stream->in) > first) {
+	} else if (first > 0 && h2_buffer_len(&stream->in) > first) {
 		h2_fail(stream, GRPC_UNIMPLEMENTED, "%s takes one request message, but got more", stream->path);
 	}
+	if (stream->phase == H2_ENDED)
+		h2_buffer_free(h2_server(stream), &stream->in);
 }
 
 void h2_request_free(struct h2_stream *stream)
@@ -181,17 +191,16 @@ static int unpack(struct h2_stream *stream, size_t len)
 	const struct grpc_method *method = stream->method;
 	struct server *s = h2_server(stream);
 	struct call *call = &stream->call;
+	const uint8_t *bytes = stream->in.bytes + stream->in.at + H2_PREFIX_LEN;
 	struct problem p;
 
 	h2_request_free(stream);
-	call->bytes = stream->in.bytes + stream->in.at + H2_PREFIX_LEN;
-	call->len = len - H2_PREFIX_LEN;
-	stream->in.at += len;
-	if (proto_check(method->takes, call->bytes, call->len, (method->flags & GRPC_LENIENT) != 0, &p) != 0) {
+	stream->in.at += H2_PREFIX_LEN + len;
+	if (proto_check(method->takes, bytes, len, (method->flags & GRPC_LENIENT) != 0, &p) != 0) {
 		call_fail(call, &p);
 		return 0;
 	}
-	call->request = proto_unpack(method->takes, call->bytes, call->len, &stream->unpacked_bytes);
+	call->request = proto_unpack(method->takes, bytes, len, &stream->unpacked_bytes);
 	s->bodies += stream->unpacked_bytes;
 	if (stream->unpacked_bytes > GRPC_UNPACKED_MAX)
 		h2_fail(stream, GRPC_RESOURCE_EXHAUSTED,
@@ -210,7 +219,7 @@ int h2_request_next(struct h2_stream *stream)
 
 	if (len > 0 && have >= len && (is_stream || stream->half_closed)) {
 		stream->begun_ns = h2_server(stream)->now.mono_ns;
-		return unpack(stream, len);
+		return unpack(stream, len - H2_PREFIX_LEN);
 	}
 	if (!stream->half_closed)
 		return 0;

@@ -213,6 +213,8 @@ static void finish(struct h2_stream *stream, enum grpc_code code, const char *me
 	add_headers(&only);
 	add_trailers(&only, stream);
 	submit(stream, &only, 0);
+	free(stream->trailers); /* nghttp2 has copied them. */
+	stream->trailers = NULL;
 }
 
 void call_finish(struct call *call, enum grpc_code code, const char *message)

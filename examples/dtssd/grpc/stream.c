@@ -64,8 +64,7 @@ void h2_stream_destroy(struct h2_stream *stream)
 	h2_request_free(stream);
 	h2_buffer_free(s, &stream->in);
 	h2_buffer_free(s, &stream->out);
-	free(stream->authorization);
-	free(stream->once_key);
+	h2_metadata_free(stream);
 	free(stream->trailers);
 	s->mem->release(s->mem->ctx, stream, sizeof *stream);
 	s->open--;

@@ -216,7 +216,7 @@ def oversized_requests_are_rejected():
     server = start()
     scheduler, connection = server.stub(), Connection(server)
     fails("RESOURCE_EXHAUSTED", "expected at most 8388608", scheduler.Submit, tasks=[{"argv": ["x" * 2 ** 23]}])
-    fails("RESOURCE_EXHAUSTED", "expected at most 4096", server.stub(HEALTH).Check, service="x" * 4096)
+    fails("RESOURCE_EXHAUSTED", "expected at most 256", server.stub(HEALTH).Check, service="x" * 256)
     fails("RESOURCE_EXHAUSTED", "of memory when decoded", server.channel().unary_unary(SUBMIT), b"\x0a\x00" * 10 ** 6,
           timeout=WAIT_S)
     fails("RESOURCE_EXHAUSTED", "at most 64 fields and 8192 bytes", scheduler.Get, id=1, metadata={"a": "b" * 8192})
