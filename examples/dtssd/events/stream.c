@@ -163,7 +163,7 @@ void stream_check(struct stream *stream)
 	const struct exchange *x = stream->exchange;
 	const uint64_t age_ms = (now_ns(stream) - stream->flushed_ns) / NS_PER_MS;
 
-	if (x->relay) /* A gRPC call shares its socket, and has its own limits and keep-alives. */
+	if (x->relay && (stream->close_ns || stream->is_sending)) /* gRPC has its own limits for a slow reader. */
 		return;
 	if (stream->close_ns) {
 		if (now_ns(stream) >= stream->close_ns)

@@ -22,6 +22,7 @@ static const char *const scenarios[] = {
 	"workers_are_paged",
 	"logs_are_live_separate_and_exact",
 	"watch_filters_and_resumes",
+	"an_idle_watch_advances_its_cursor",
 	"watch_reports_a_gap",
 };
 

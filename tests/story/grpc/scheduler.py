@@ -397,6 +397,16 @@ def watch_filters_and_resumes():
     same(seen + events(api.Watch(cursor=last[-1].cursor if last else cursor), len(expected) - len(seen))[0], expected)
 
 
+def an_idle_watch_advances_its_cursor():
+    """Otherwise a client with a narrow filter would resume from events that are no longer stored."""
+    server, api = start()
+    stream = api.Watch(queue="other")
+    first = next(stream).cursor
+    submit(api)
+    progress = next(each for each in stream if each.cursor != first)
+    same((progress.WhichOneof("content"), int(progress.cursor.split("-")[2])), (None, server.call("/stats")["seq"]))
+
+
 def watch_reports_a_gap():
     server, api = start(config="event_bytes_max = 65536\n")
     old = next(api.Watch()).cursor
