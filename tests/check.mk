@@ -70,6 +70,11 @@ check: $(BUILD)/check $(if $(plain_suites),,check-programs)
 	@DTSS_BUILD=$(abspath $(BUILD)) DTSS_STAGE=$(abspath $(STAGE)) DTSS_SOURCE=$(CURDIR) DTSS_PYTHON=$(abspath $(PACKAGE)) \
 		PATH="$$PATH:$(TOOLS)" CHECK_JOBS=$(JOBS) $(BUILD)/check
 
+# make check runs the cluster suites on PostgreSQL. This target repeats them on Redis.
+.PHONY: check-redis
+check-redis:
+	@DTSS_TEST_STORE=redis $(MAKE) --no-print-directory check SUITES='story/cluster story/tokens_cluster'
+
 # The stage and the Python package are built without sanitizers, because tests link them as users do.
 asan: stage python
 	@$(MAKE) --no-print-directory BUILD=$(BUILD)/asan TOOLS=$(TOOLS) STAGE=$(BUILD)/stage PACKAGE=$(BUILD)/python SANITIZE=address,undefined check

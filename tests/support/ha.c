@@ -80,11 +80,13 @@ static void member_arguments(const struct ha *h, size_t i, struct arguments *a)
 int ha_fails(struct ha *h, size_t i, char *err, size_t cap)
 {
 	struct arguments a;
+	char listen_at[32];
 	int status, is_new;
 
 	member_arguments(h, i, &a);
 	is_new = is_kind(h, "raft") && a.option != NULL;
-	status = dtssd_fails(err, cap, "--listen", "127.0.0.1:0", "--store", a.store, "--config", a.config, a.option,
+	snprintf(listen_at, sizeof listen_at, "127.0.0.1:%u", h->members[i].port);
+	status = dtssd_fails(err, cap, "--listen", listen_at, "--store", a.store, "--config", a.config, a.option,
 			     a.value, NULL);
 	if (is_new)
 		(void)tree_remove(a.store + strlen("raft:")); /* It may not have been created. */
@@ -160,6 +162,9 @@ static int follows(const struct ha *h, size_t i, const json_t *cluster)
 		listed |= strcmp(cluster_text(member, "url"), h->members[i].url) == 0 &&
 			  strcmp(cluster_text(member, "state"), "standby") == 0 &&
 			  cluster_number(member, "lag_ms") == 0;
+	json_array_foreach (json_object_get(cluster, "raft_members"), n, member)
+		if (strcmp(cluster_text(member, "url"), h->members[i].url) == 0)
+			listed = listed && strcmp(cluster_text(member, "role"), "voter") == 0;
 	return knows && listed;
 }
 

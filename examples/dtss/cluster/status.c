@@ -75,7 +75,7 @@ static int diagnose(const json_t *cluster)
 		if (json_is_true(json_object_get(member, "leader")))
 			leader = member;
 	if (task_number(cluster, "lost") > 0)
-		say("the last database failover or restore lost at least %lld %s; see dtss_cluster(7)",
+		say("the last failover or restore of the store lost at least %lld %s; see dtss_cluster(7)",
 		    (long long)task_number(cluster, "lost"), task_number(cluster, "lost") == 1 ? "event" : "events");
 	json_array_foreach (json_object_get(cluster, "warnings"), i, warning)
 		say("%s", json_is_string(warning) ? json_string_value(warning) : "");

@@ -78,12 +78,12 @@ static void update_fork(struct membership *m, const struct dtss_cluster *cluster
 {
 	if (cluster->fork_epoch != m->fork_epoch && m->joined && !cluster->lost)
 		log_line(LOG_WARNING,
-			 "the database has failed over or was restored, and continues from event %" PRIu64
+			 "the store has failed over or was restored, and continues from event %" PRIu64
 			 "; any later events are lost, and task IDs and fencing tokens skip ahead",
 			 cluster->fork_seq);
 	if (cluster->lost && (cluster->lost != m->lost || cluster->fork_epoch != m->fork_epoch))
 		log_line(LOG_ERROR,
-			 "data loss: the database has failed over or was restored, and lacks at least %" PRIu64
+			 "data loss: the store has failed over or was restored, and lacks at least %" PRIu64
 			 " %s after event %" PRIu64 ", so acknowledged tasks may be missing; see dtss_cluster(7)",
 			 cluster->lost, cluster->lost == 1 ? "event" : "events", cluster->fork_seq);
 	m->fork_epoch = cluster->fork_epoch;

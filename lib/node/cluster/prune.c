@@ -6,9 +6,10 @@
  * When a store nears its size limit, the oldest finished tasks go with their output, whatever the retention rules say. They leave
  * through the engine's batches, a page at a time. The store's size is read again after each page.
  */
-#define PRUNE_HIGH_PERCENT 90 /* of the limit; pruning starts here */
-#define PRUNE_LOW_PERCENT 80  /* and ends here */
-#define PRUNE_REST_MS 1000    /* after the whole history has been looked at */
+#define PRUNE_HIGH_PERCENT 90  /* of the limit; pruning starts here */
+#define PRUNE_LOW_PERCENT 80   /* and ends here */
+#define PRUNE_LATE_PERCENT 125 /* From here on the store is full even if pruning is only behind. */
+#define PRUNE_REST_MS 1000     /* after the whole history has been looked at */
 
 static uint64_t prune_mark(const struct dtss_node *n, uint64_t percent)
 {
@@ -17,7 +18,12 @@ static uint64_t prune_mark(const struct dtss_node *n, uint64_t percent)
 
 int node_store_is_full(const struct dtss_node *n)
 {
-	return n->store_info.bytes_max != 0 && n->store_info.bytes >= n->store_info.bytes_max;
+	const struct node_prune *p = &n->prune;
+	uint64_t limit = p->exhausted ? n->store_info.bytes_max : prune_mark(n, PRUNE_LATE_PERCENT);
+
+	if (p->removing || n->stored < p->seq)
+		limit += p->freed;
+	return n->store_info.bytes_max != 0 && n->store_info.bytes >= limit;
 }
 
 void node_answer_full(struct dtss_node *n, struct node_request *r, int error)
@@ -35,11 +41,14 @@ uint64_t node_prune_next_ns(const struct dtss_node *n)
 		return DTSS_NEVER;
 	if (p->serial != 0 || n->needed.expiring > 0 || n->stored < p->seq)
 		return DTSS_NEVER;
+	if (p->removing)
+		return 0;
 	return p->active || n->store_info.bytes > prune_mark(n, PRUNE_HIGH_PERCENT) ? p->due_ns : DTSS_NEVER;
 }
 
 static void prune_rest(struct node_prune *p, struct dtss_time now)
 {
+	p->exhausted = 1;
 	p->after = 0;
 	p->after_ns = 0;
 	p->due_ns = node_ns_after(now, PRUNE_REST_MS);
@@ -79,8 +88,8 @@ void node_prune(struct dtss_node *n, struct dtss_time now)
 int node_prune_done(struct dtss_node *n, struct dtss_time now, const struct dtss_store_done *done)
 {
 	struct node_prune *p = &n->prune;
-	uint64_t remaining = prune_mark(n, PRUNE_LOW_PERCENT);
 	size_t i;
+	int rc;
 
 	if (p->serial == 0 || done->token != p->serial)
 		return 0;
@@ -90,16 +99,20 @@ int node_prune_done(struct dtss_node *n, struct dtss_time now, const struct dtss
 		return 1;
 	}
 	p->removing = 1;
+	p->freed = 0;
 	for (i = 0; i < done->u.ended.count; i++) {
 		const struct dtss_ended *task = &done->u.ended.tasks[i];
 
-		if (remaining >= n->store_info.bytes)
+		if (prune_mark(n, PRUNE_LOW_PERCENT) + p->freed >= n->store_info.bytes) {
+			p->exhausted = 0;
 			return 1;
-		if (node_remove_expired(n, now, (dtss_task_id){ task->id }, task->state) == DTSS_E_NOMEM) {
+		}
+		rc = node_remove_expired(n, now, (dtss_task_id){ task->id }, task->state);
+		if (rc == DTSS_E_NOMEM) {
 			node_starve(n, now);
 			return 1;
 		}
-		remaining += task->bytes;
+		p->freed += rc == 0 ? task->bytes : 0;
 		p->after = task->id;
 		p->after_ns = task->finished_ns;
 	}

@@ -12,13 +12,15 @@ struct node_prune {
 	uint64_t serial; /* of the ENDED in flight; 0: none */
 	uint64_t due_ns;
 	uint64_t seq;   /* The store's size includes the last removals once this event is stored. */
+	uint64_t freed; /* bytes of those removals */
 	uint64_t after; /* the cursor; the tasks before it are removed, or still needed */
 	int64_t after_ns;
-	uint8_t active;   /* 1: the store is not yet back at the lower mark */
-	uint8_t removing; /* 1: seq is not known yet */
+	uint8_t active;    /* 1: the store is not yet back at the lower mark */
+	uint8_t exhausted; /* 1: removing the whole history was not enough for that */
+	uint8_t removing;  /* 1: seq is not known yet */
 };
 
-/* Returns 1 if the store has reached its limit. New tasks and output are rejected then. */
+/* Returns 1 if the store is at its limit, and pruning does not help. New tasks and output are rejected then. */
 int node_store_is_full(const struct dtss_node *n);
 void node_answer_full(struct dtss_node *n, struct node_request *r, int error);
 void node_prune(struct dtss_node *n, struct dtss_time now);

@@ -172,8 +172,13 @@ START_TEST(two_members_cannot_advertise_one_url)
 	ha_open(&h, NULL, 1, LONG_LEAD);
 	snprintf(config, sizeof config, "advertise = %s\n", h.c.url);
 	ha_configure(&h, 1, config);
-	ck_assert_int_eq(ha_fails(&h, 1, err, sizeof err), 2);
-	assert_has(err, "give each scheduler its own --advertise URL");
+	if (shared_store_is("raft")) { /* It is not even admitted. */
+		ck_assert_int_eq(ha_fails(&h, 1, err, sizeof err), 1);
+		assert_has(err, "which is this member's own URL");
+	} else {
+		ck_assert_int_eq(ha_fails(&h, 1, err, sizeof err), 2);
+		assert_has(err, "give each scheduler its own --advertise URL");
+	}
 	ck_assert_uint_eq(ha_leader(&h), 0);
 	close_all();
 }
@@ -219,15 +224,18 @@ START_TEST(limits_are_shared_through_the_store)
 	ha_start(&h, 0);
 	ck_assert_int_eq(submit(), 201);
 	ha_start(&h, 1);
+	ha_start(&h, 2);
+	(void)ha_settled(&h);
 	cluster_log_has(&h.c, "member1", "cluster setting: tasks_max = 1");
 	ck_assert_int_eq(ha_stop(&h, 0, SIGTERM), 0);
 	ck_assert_int_eq(submit(), 429);
 	assert_has(reply.body, "the setting tasks_max allows 1");
 
-	ha_configure(&h, 2, "heartbeat_ms = 3000\n");
-	ck_assert_int_eq(ha_fails(&h, 2, err, sizeof err), 2);
+	ha_configure(&h, 0, "heartbeat_ms = 3000\n");
+	ck_assert_int_eq(ha_fails(&h, 0, err, sizeof err), 2);
 	assert_has(err, "the cluster's settings: heartbeat_ms: expected at most 2000");
 
+	ha_configure(&h, 0, LONG_LEAD "tasks_max = 1\nlease_ms = 10000\n");
 	ha_start(&h, 0);
 	ha_configure(&h, 0, LONG_LEAD "tasks_max = default\n");
 	ck_assert_int_eq(kill(h.members[0].pid, SIGHUP), 0);
@@ -309,7 +317,7 @@ START_TEST(the_promotion_of_a_lagging_replica_is_reported)
 	ck_assert_int_eq(submit(), 201);
 	ck_assert_int_gt(http_int(&reply, "id"), lost_id);
 	cli(&h.c, &run, "cluster", "status", NULL);
-	assert_has(run.err, "the last database failover or restore lost at least");
+	assert_has(run.err, "the last failover or restore of the store lost at least");
 	close_all();
 }
 END_TEST
@@ -326,7 +334,8 @@ Suite *suite_story_cluster_member(void)
 	if (!ha_available())
 		return suite;
 	tcase_add_test(tcase, a_standby_serves_its_health_and_redirects_the_rest);
-	tcase_add_test(tcase, a_restarted_leader_does_not_redirect_to_itself);
+	if (!shared_store_is("raft")) /* The only member of a Raft cluster need not wait for its own lease. */
+		tcase_add_test(tcase, a_restarted_leader_does_not_redirect_to_itself);
 	tcase_add_test(tcase, two_members_cannot_advertise_one_url);
 	tcase_add_test(tcase, limits_are_shared_through_the_store);
 	if (!shared_store_is("postgres")) /* The remaining tests work on the database itself. */

@@ -84,8 +84,9 @@ START_TEST(different_tokens_are_reported_and_a_rotation_works)
 	set_token(0, "old");
 	ha_start(&h, 0);
 	set_token(1, "new");
-	ck_assert_int_eq(ha_fails(&h, 1, err, sizeof err), 2);
-	assert_has(err, "have different tokens");
+	/* A Raft member needs the token even to join. */
+	ck_assert_int_eq(ha_fails(&h, 1, err, sizeof err), shared_store_is("raft") ? 1 : 2);
+	assert_has(err, shared_store_is("raft") ? "joining needs an admin's token" : "have different tokens");
 
 	set_token(1, "old");
 	ha_start(&h, 1);

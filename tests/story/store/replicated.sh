@@ -130,6 +130,16 @@ a_replica_restores_a_lost_store() {
 	same "$(names)" kept
 }
 
+# A failover of the server raises the epoch to the time in microseconds.
+a_backup_after_a_failover_has_a_checksum() {
+	cp "$DTSS_SOURCE/tests/release/0.2.0/store.db" jobs.db
+	sqlite jobs.db "UPDATE meta SET value = 1798000000000000 WHERE key = 'epoch'"
+	ok dtss store copy jobs.db "$(address a)"
+	ok dtss store backup --store "$(address a)" backup.db
+	sqlite backup.db "UPDATE log SET data = 'changed'"
+	refused 1 'do not match its checksum' dtss store check backup.db
+}
+
 addresses_are_checked_and_passwords_are_not_printed() {
 	refused 2 'with --store' dtss store backup --path "redis://:hunter2@127.0.0.1:1" backup.db
 	cp out all
@@ -150,8 +160,18 @@ fill() {
 	dtss submit --no-env --env "A=$(head -c 75000 /dev/urandom | base64 -w 0)" "$@" -- true
 }
 
+has_limit() {
+	[ "$(metric dtss_store_bytes_max)" = "$1" ] && dtss cluster status --json | grep -q "\"store_bytes_max\":\"$1\""
+}
+
+set_limit() {
+	sed -i "s/^store_bytes_max.*/store_bytes_max = $1/" conf
+	kill -HUP "$scheduler"
+	eventually has_limit "$1"
+}
+
 history_is_pruned_first_and_then_submissions_are_rejected() {
-	start a 'store_bytes_max = 4194304
+	start a 'store_bytes_max = 5000000
 keep = forever'
 	agent "$DTSS_URL"
 	ok dtss submit --name running -- sh -c "until [ -e $PWD/stop ]; do sleep 0.05; done; echo late; echo 42 >\$DTSS_RESULT"
@@ -160,27 +180,29 @@ keep = forever'
 	done
 	eventually sh -c '! dtss show 2'
 	ok dtss show 7
-	same "$(metric dtss_store_bytes_max)" 4194304
+	same "$(metric dtss_store_bytes_max)" 5000000
 
 	ok dtss submit --hold --name repeated --key known -- true
 	ok dtss submit --after 1 -- sh -c "$(command -v dtss) result 1 >$PWD/used"
+	ok dtss schedule add yearly --cron @yearly -- true
 	count=0
-	while fill --hold --queue held --key "k$count" >out 2>&1; do
+	while fill --hold --queue held >out 2>&1; do
 		[ $((count += 1)) -lt 100 ] || fail "the store has no limit"
 	done
-	has out 'the store has reached its size limit of 4194304 bytes'
+	has out 'the store has reached its size limit of 5000000 bytes'
 	[ "$count" -ge 25 ] || fail "only $count tasks fitted, so the history was not pruned"
 	eventually sh -c '[ -z "$(dtss ls --state succeeded)" ]'
 	same "$(dtss ls --queue held | wc -l)" "$count"
-
+	set_limit 4194304
+	refused 1 'size limit' dtss schedule fire yearly
 	ok dtss submit --hold --name repeated --key known -- true
+
 	touch stop
 	eventually test -s used
-	has used 42
+	same "$(cat used)" 42
 
-	printf 'lead_ms = 1000\nstore_bytes_max = 50000000\nkeep = forever\n' >conf
-	kill -HUP "$scheduler"
-	eventually fill --hold
+	set_limit 50000000
+	ok fill --hold
 }
 
 "$@"
