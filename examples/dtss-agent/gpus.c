@@ -105,7 +105,7 @@ void gpus_init(struct gpus *gpus, const char *visible, uint32_t present)
 		return;
 	while (gpus->count < GPUS_MAX && gpus_next_id(&visible, present, id))
 		if (gpus_find(gpus, id) == gpus->count)
-			strcpy(gpus->ids[gpus->count++], id);
+			memcpy(gpus->ids[gpus->count++], id, strlen(id) + 1);
 	if (visible[0] && strcmp(visible, "-1") != 0) /* -1 is the usual way to hide all devices. */
 		log_line(LOG_WARNING, GPUS_VARIABLE ": not using \"%s\"; expected indices or UUIDs from nvidia-smi -L",
 			 utf8_cut(shown, sizeof shown, visible));

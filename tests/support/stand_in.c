@@ -15,7 +15,8 @@ static int log_fd, old_stderr;
 
 void stand_in_enter(void)
 {
-	ck_assert_ptr_nonnull(mkdtemp(strcpy(dir, "/tmp/dtss-stand-in-XXXXXX")));
+	snprintf(dir, sizeof dir, "/tmp/dtss-stand-in-XXXXXX");
+	ck_assert_ptr_nonnull(mkdtemp(dir));
 	ck_assert(chdir(dir) == 0 && setenv("PATH", dir, 1) == 0 && setenv("HOME", dir, 1) == 0);
 	log_fd = open("stderr", O_RDWR | O_CREAT | O_CLOEXEC, 0600);
 	old_stderr = dup(2);

@@ -76,7 +76,7 @@ static void pull_set_reason(struct pull *pull, const char *reason)
 	while (len > 0 && pull->reason[len - 1] == ' ')
 		pull->reason[--len] = '\0';
 	if (len == 0)
-		strcpy(pull->reason, "the engine gave no reason");
+		snprintf(pull->reason, sizeof pull->reason, "the engine gave no reason");
 }
 
 /* Engines put the cause at the end of a long chain of contexts, so a reason that does not fit loses its beginning. */
@@ -139,8 +139,10 @@ static void pull_line(void *ctx, const char *line, size_t len)
 static void pull_download(struct pull *pull)
 {
 	char name[sizeof pull->image], path[2 * sizeof pull->image + 64];
-	char *digest = strchr(strcpy(name, pull->image), '@'), *slash, *tag;
+	char *digest, *slash, *tag;
 
+	memcpy(name, pull->image, sizeof name);
+	digest = strchr(name, '@');
 	if (digest)
 		*digest++ = '\0';
 	slash = strrchr(name, '/');

@@ -57,7 +57,7 @@ static void auth_host(const char *server, char host[DTSS_IMAGE_LEN_MAX + 1])
 	server = scheme_end ? scheme_end + 3 : server;
 	snprintf(host, DTSS_IMAGE_LEN_MAX + 1, "%.*s", (int)strcspn(server, "/"), server);
 	if (strcasecmp(host, "index.docker.io") == 0 || strcasecmp(host, "registry-1.docker.io") == 0)
-		strcpy(host, "docker.io");
+		snprintf(host, DTSS_IMAGE_LEN_MAX + 1, "docker.io");
 }
 
 /* The first component of a name is a registry only if it cannot be a user of Docker Hub. */
@@ -66,7 +66,7 @@ static void auth_server_of(const char *image, char server[DTSS_IMAGE_LEN_MAX + 1
 	auth_host(image, server);
 	if (!strchr(image, '/') || strcasecmp(server, "docker.io") == 0 ||
 	    (!strpbrk(server, ".:ABCDEFGHIJKLMNOPQRSTUVWXYZ") && strcmp(server, "localhost") != 0))
-		strcpy(server, HUB_SERVER);
+		snprintf(server, DTSS_IMAGE_LEN_MAX + 1, HUB_SERVER);
 }
 
 /* Returns the member for a server, or NULL. A key that is spelled exactly like the server wins. */

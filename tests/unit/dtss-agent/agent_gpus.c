@@ -2,6 +2,7 @@
 /* GPU detection against a stand-in for nvidia-smi, lists of device IDs, and claims. */
 #include <check.h>
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include "dtss-agent/machine.h"
@@ -15,10 +16,11 @@ Suite *suite_unit_agent_gpus(void);
 static const char *joined(const struct gpus *gpus)
 {
 	static char text[512];
+	size_t len = 0;
 
 	text[0] = '\0';
 	for (uint32_t i = 0; i < gpus->count; i++)
-		strcat(strcat(text, i > 0 ? "," : ""), gpus->ids[i]);
+		len += (size_t)snprintf(text + len, sizeof text - len, "%s%s", i > 0 ? "," : "", gpus->ids[i]);
 	return text;
 }
 
@@ -83,8 +85,10 @@ START_TEST(the_ids_come_from_the_agents_variable_or_count_from_zero)
 		ck_assert_int_eq(setenv(GPUS_VARIABLE, machines[_i].visible, 1), 0);
 	else
 		ck_assert_int_eq(unsetenv(GPUS_VARIABLE), 0);
-	if (machines[_i].offer)
-		ck_assert_ptr_null(machine_offer(&m, strcpy(offer, machines[_i].offer)));
+	if (machines[_i].offer) {
+		snprintf(offer, sizeof offer, "%s", machines[_i].offer);
+		ck_assert_ptr_null(machine_offer(&m, offer));
+	}
 	ck_assert_ptr_null(machine_find_gpus(&m));
 	ck_assert_str_eq(joined(&m.gpus), machines[_i].ids);
 	ck_assert_uint_eq(m.count, machines[_i].amount > 0);
@@ -120,7 +124,7 @@ static const char *claim(const struct gpus *gpus, struct gpu_set *busy, uint64_t
 	if (gpu_claim_take(&c, gpus, busy) == EBUSY)
 		return "busy";
 	gpu_claim_mark(&c, busy);
-	strcpy(text, c.ids ? c.ids : "none");
+	snprintf(text, sizeof text, "%s", c.ids ? c.ids : "none");
 	free(c.ids);
 	return text;
 }

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/wait.h>
 #include "dtss-agent/container/registry_auth.h"
 #include "dtss-agent/limits.h"
 #include "support/stand_in.h"
@@ -23,7 +24,8 @@ static const char *quoted(const char *text)
 {
 	static char json[1024];
 
-	for (char *at = strcpy(json, text); (at = strchr(at, '\'')) != NULL;)
+	snprintf(json, sizeof json, "%s", text);
+	for (char *at = json; (at = strchr(at, '\'')) != NULL;)
 		*at = '"';
 	return json;
 }
@@ -38,7 +40,7 @@ static const char *look_up(const char *image, uint64_t timeout_ms)
 
 	for (registry_auth_begin(&auth, image, timeout_ms); auth.state == REGISTRY_AUTH_BUSY; registry_auth_step(&auth))
 		(void)poll(NULL, 0, TOOL_POLL_MS);
-	strcpy(result, auth.state == REGISTRY_AUTH_FAILED ? auth.error : "anonymous");
+	snprintf(result, sizeof result, "%s", auth.state == REGISTRY_AUTH_FAILED ? auth.error : "anonymous");
 	if (auth.header) {
 		ck_assert_mem_eq(auth.header, "X-Registry-Auth: ", 17);
 		snprintf(command, sizeof command, "echo %s | /usr/bin/basenc -d --base64url", auth.header + 17);
@@ -129,6 +131,8 @@ START_TEST(a_hanging_helper_is_stopped)
 	configure("{'credsStore':'store'}");
 	stand_in_program("docker-credential-store", "exec /bin/sleep 1000");
 	expect(look_up("alpine", 50), "docker-credential-store did not finish in time");
+	(void)wait(NULL); /* The test times out here if the helper still runs. */
+	ck_assert_int_eq(waitpid(-1, NULL, WNOHANG), -1);
 }
 END_TEST
 
