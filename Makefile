@@ -25,7 +25,7 @@
 #:                    DATADIR and MANDIR
 #: make uninstall     remove the installed files; pass the same variables as to make install
 #: make deb           build the Debian packages dtss, libdtss0, libdtss-postgres0, libdtss-redis0, libdtss-tls0 and
-#:                    libdtss-dev in build/deb
+#:                    libdtss-dev in build/deb, and libdtss-raft0 if libraft is installed
 #: make dist          build a relocatable archive for other Linux systems in build/dist
 #:
 #: Test

@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: MIT
-# find_package(dtss) gives dtss::dtss, and dtss::sqlite, dtss::postgres, dtss::redis, dtss::tls and dtss::sim if they are installed;
-# they can be requested as COMPONENTS.
+# find_package(dtss) gives dtss::dtss, and dtss::sqlite, dtss::postgres, dtss::raft, dtss::redis, dtss::tls and dtss::sim if they are
+# installed; they can be requested as COMPONENTS.
 # Relative to this file, so that an installation can be moved: the real one, since /lib may lead to /usr/lib.
 get_filename_component(dtss_libdir "${CMAKE_CURRENT_LIST_DIR}/../.." REALPATH)
 set(dtss_prefix "${dtss_libdir}/..")
 set(dtss_includedir "${dtss_prefix}/include")
 
-foreach(dtss_part dtss sqlite postgres redis tls sim)
+foreach(dtss_part dtss sqlite postgres raft redis tls sim)
 	string(REPLACE "-dtss" "" dtss_file "libdtss-${dtss_part}.so")
 	if(NOT TARGET dtss::${dtss_part} AND EXISTS "${dtss_libdir}/${dtss_file}")
 		add_library(dtss::${dtss_part} SHARED IMPORTED)

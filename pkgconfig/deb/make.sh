@@ -36,11 +36,11 @@ move() { # PACKAGE PATH...
 	done
 }
 libraries=libdtss0
-for name in libdtss-postgres libdtss-redis libdtss-tls; do
+for name in libdtss-postgres libdtss-raft libdtss-redis libdtss-tls; do
 	move "${name}0" "usr/lib/*/$name.so.*"
 	if [ -d "debian/${name}0" ]; then
 		libraries="$libraries ${name}0"
-	else # Releases before 0.3 lack it.
+	else # Releases before 0.3 lack it, and libraft is optional.
 		sed -i "s/ ${name}0 ([^)]*),//" debian/control
 	fi
 done

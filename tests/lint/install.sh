@@ -35,6 +35,7 @@ served() { # DIRECTORY: what pkg-config finds there
 	# Debian's libpq cannot be linked statically, so only our own archive is.
 	builds hello -u dtss_postgres_open $(pkg-config --cflags --libs libdtss-postgres)
 	builds hello -Wl,--whole-archive "$1/libdtss-postgres.a" -Wl,--no-whole-archive $(pkg-config --static --cflags --libs libdtss-postgres)
+	[ ! -e "$1/libdtss-raft.so" ] || builds hello -u dtss_raft_open $(pkg-config --cflags --libs libdtss-raft)
 	builds hello -u dtss_redis_open $(pkg-config --cflags --libs libdtss-redis)
 	builds hello -Wl,--whole-archive "$1/libdtss-redis.a" "$1/libdtss-sqlite.a" -Wl,--no-whole-archive $(pkg-config --static --cflags --libs libdtss-redis)
 	builds hello -u dtss_tls_open $(pkg-config --cflags --libs libdtss-tls)

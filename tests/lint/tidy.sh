@@ -30,6 +30,11 @@ tidy() {
 	grep -v '^[0-9]* warnings\{0,1\} generated' "$tmp/log"
 }
 
+if ! pkg-config --atleast-version=0.22 raft; then
+	echo 'tidy: skipped lib/store/raft, which needs libraft; run make deps-raft'
+	[ -z "${CI:-}" ] || code=1
+	sed -i '\|^lib/store/raft/|d' "$tmp/new"
+fi
 if installed clang-tidy-14; then
 	tidy '[.][ch]$' -x c -std=c11 -D_GNU_SOURCE
 	tidy '[.](cpp|hpp|cc)$' -x c++ -std=c++11

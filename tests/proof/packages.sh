@@ -23,7 +23,8 @@ for release in tests/release/[0-9]*; do
 	git archive "$(cat "$release/commit")" | tar x -C "$before" && BUILD=build OUT=$debs sh pkgconfig/deb/make.sh "$before" >"$dir/log" ||
 		{ tail -n 5 "$dir/log"; echo "packages: ${release##*/} is left out"; }
 done
-$MAKE -s --no-print-directory BUILD="$BUILD" deb dist >"$dir/log" || exit 1
+# The packages must install on Debian 12 itself, which lacks libraft 0.22.
+$MAKE -s --no-print-directory BUILD="$BUILD" WITH_RAFT=no deb dist >"$dir/log" || exit 1
 cp "$BUILD"/deb/*.deb "$debs/"
 version=$(sed -n 's/^#define DTSS_VERSION "\(.*\)"/\1/p' include/dtss/version.h)
 lintian --allow-root --fail-on error "$debs"/*"_$version"_*.deb >"$dir/lintian" || { cat "$dir/lintian"; wrong 'lintian finds errors'; }

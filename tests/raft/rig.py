@@ -24,9 +24,9 @@ def until(condition, what):
 
 class Member:
     def __init__(self, site, number, config, options):
-        self.site, self.options = site, list(options)
+        self.site, self.options, self.prefix = site, list(options), []
         self.host, self.port, self.process = site.host(number), 0, None
-        self.dir = site.path / f"member{number}"
+        self.dir = site.path / f"data/member{number}"
         self.log_file = site.path / f"member{number}.log"
         self.config = site.path / f"member{number}.conf"
         self.config.write_text(config)
@@ -39,7 +39,7 @@ class Member:
         with open(self.log_file, "a") as log:
             self.process = self.site.spawn(
                 "dtssd", "--listen", f"{self.host}:{self.port}", "--store", f"raft:{self.dir}", "--config", self.config,
-                *self.options, *options, stdout=subprocess.PIPE, stderr=log)
+                *self.options, *options, prefix=self.prefix, stdout=subprocess.PIPE, stderr=log)
         return self
 
     def start(self, *options):
@@ -115,11 +115,11 @@ class Site:
     def host(self, number):
         return f"{self.network}.{number + 1}"
 
-    def spawn(self, program, *arguments, env=(), **streams):
+    def spawn(self, program, *arguments, env=(), prefix=(), **streams):
         env = {"PATH": os.environ["PATH"], "HOME": str(self.path), "XDG_CONFIG_HOME": str(self.path / "config"),
                "XDG_STATE_HOME": str(self.path / "state"), **dict(env)}
-        process = subprocess.Popen([f"{BUILD}/{program}", *map(str, arguments)], cwd=self.path, env=env, text=True,
-                                   stdin=subprocess.DEVNULL, **streams)
+        process = subprocess.Popen([*prefix, f"{BUILD}/{program}", *map(str, arguments)], cwd=self.path, env=env,
+                                   text=True, stdin=subprocess.DEVNULL, **streams)
         self.processes.append(process)
         return process
 

@@ -1,10 +1,15 @@
 # SPDX-License-Identifier: MIT
 """Crashes, a lost response and a lost majority. tests/chaos/ha has the partitions."""
+import os
 import re
 import shutil
 import signal
+import subprocess
+from pathlib import Path
 
-from rig import until
+import pytest
+
+from rig import STEADY, until
 
 
 def test_no_task_is_lost_when_the_leader_or_every_member_is_killed(site):
@@ -38,6 +43,37 @@ def test_a_write_without_a_majority_is_not_acknowledged_and_happens_once(site):
     assert site.names(members) == ["once"]
 
 
+@pytest.fixture
+def small_disk(site):
+    """Return a tmpfs in a mount namespace of its own, as others see it, and the prefix of a command in there."""
+    disk = site.path / "disk"
+    disk.mkdir()
+    keeper = subprocess.Popen(["unshare", "--mount", "sh", "-c", 'mount -t tmpfs -o size=96m none "$0" && echo && cat',
+                               disk], stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+    with keeper:
+        if not keeper.stdout.readline():
+            (pytest.fail if os.environ.get("CI") else pytest.skip)("a mount namespace needs root")
+        yield Path(f"/proc/{keeper.pid}/root{disk}"), ["nsenter", f"--mount=/proc/{keeper.pid}/ns/mnt"]
+
+
+def test_a_leader_with_a_full_disk_lets_another_member_lead(site, small_disk):
+    first = site.member(STEADY)
+    disk, first.prefix = small_disk
+    first.dir = site.path / "disk/member"
+    members = [first.start(), *[site.member(STEADY).start("--join", first.url) for _ in range(2)]]
+    assert site.settle(members) is first
+    space = os.statvfs(disk)
+    (disk / "filler").write_bytes(bytes(space.f_bavail * space.f_frsize - (16 << 20)))
+
+    def has_handed_over():
+        assert first.call("POST", "/api/v2/tasks", {"name": "probe", "argv": ["true"]})[0] in (201, 307, 503)
+        return any(m.call("GET", "/readyz")[0] == 200 for m in members[1:])
+
+    until(has_handed_over, "another member leads")
+    site.submit(members, "after")
+    assert "after" in site.names(members)
+
+
 def store_identity(site, members):
     def ask():
         leader = site.leader(members)
@@ -66,6 +102,10 @@ def test_recovery_from_a_lost_majority(site):
 
     assert position(survivor) == position(survivor) < max(map(position, lost))
     assert "is not the directory of a Raft member" in site.dtss([], "cluster", "recover", site.path, status=1)[1]
+    if os.geteuid() == 0:
+        os.chown(survivor.dir / "log", 1, -1)
+        assert "run the command as that user" in site.dtss([], "cluster", "recover", "-y", survivor.dir, status=1)[1]
+        os.chown(survivor.dir / "log", 0, -1)
     site.dtss([], "cluster", "recover", "--yes", f"raft:{survivor.dir}")
     survivor.start()
     assert site.submit([survivor], "new") > last_id

@@ -35,6 +35,8 @@ static int append_outcome(struct rs *s, struct append_job *j)
 	/* An entry of a deposed leader stays undecided until another leader's log reaches this member. */
 	if (rc == RS_WAIT && (j->job.expired || (j->append->term != 0 && !rs_leads(s))))
 		rc = DTSS_E_UNKNOWN;
+	if (rc < 0 && j->append->term == 0 && rs_leader(s) != 0 && j->proposal.index > rs_entries_last(&s->entries))
+		return rs_problem(j->job.problem, rc, "this member is still catching up with the Raft leader");
 	if (rc < 0 && rs_leader(s) == 0)
 		return rs_unavailable(s, rc, j->job.problem);
 	return rc < 0 ? rs_problem(j->job.problem, rc, "a majority of the Raft members has not confirmed a write") : rc;
@@ -54,8 +56,10 @@ static int run_locked(struct rs *s, struct rs_job *job)
 	}
 	if (!rs_lease_is_held(s, append->term) || append->serial != s->lease.serial + 1)
 		return DTSS_E_EPOCH;
-	if (s->disk_full &&
-	    append->serial > 1) /* The first entry begins an epoch, in which task leases can be renewed. */
+	if (s->disk_full && rs_successor(s) != 0) /* After DTSS_E_NOSPC, the scheduler would keep the lock. */
+		return DTSS_E_EPOCH;
+	/* The first entry begins an epoch, in which task leases can be renewed. */
+	if (s->disk_full && append->serial > 1)
 		return rs_problem(job->problem, DTSS_E_NOSPC, "the disk of %s is full", s->dir);
 	rc = data_submit(s, rs_entry_hold(j->entry), &j->proposal);
 	if (rc < 0)

@@ -5,6 +5,6 @@ backends += raft
 replicated_raft := yes
 has_libraft := $(if $(filter no,$(WITH_RAFT)),,$(shell $(or $(PKG_CONFIG),pkg-config) --atleast-version=0.22 raft 2>/dev/null && echo yes))
 needs_raft := $(if $(has_libraft),raft,raft-0.22) libuv sqlite3
-# Its packages are not in Debian 12 itself, so make deps, make check and the binary packages do without it.
+# Its packages are not in Debian 12 itself, so make deps, make check and make deb do not require them.
 deps_of_raft := deps-raft
 PACKAGES_deps-raft := libuv1-dev

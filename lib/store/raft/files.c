@@ -59,6 +59,29 @@ int rs_rename(const char *dir, const char *from, const char *to)
 	return fd < 0 ? -1 : close_with(fd, renameat(fd, from, fd, to) == 0 ? fsync(fd) : -1);
 }
 
+/* Each new directory is made durable in its parent. */
+int rs_make_dir(const char *dir)
+{
+	char path[PATH_MAX], parent[PATH_MAX];
+
+	if (rs_path(path, dir, "") != 0)
+		return -1;
+	for (char *slash = strchr(path + 1, '/'); slash != NULL; slash = strchr(slash + 1, '/')) {
+		int fd;
+
+		*slash = '\0';
+		if (mkdir(path, 0700) == 0) {
+			if (rs_path(parent, path, "..") != 0 || (fd = open(parent, O_RDONLY | O_CLOEXEC)) < 0 ||
+			    close_with(fd, fsync(fd)) != 0)
+				return -1;
+		} else if (errno != EEXIST) {
+			return -1;
+		}
+		*slash = '/';
+	}
+	return 0;
+}
+
 int rs_file_problem(char problem[DTSS_STORE_PROBLEM_MAX], const char *action, const char *path)
 {
 	int error = errno == ENOSPC || errno == EDQUOT ? DTSS_E_NOSPC : errno == ENOMEM ? DTSS_E_NOMEM : DTSS_E_IO;

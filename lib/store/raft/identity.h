@@ -35,6 +35,7 @@ int rs_credential_check(const struct rs_identity *identity, const char *credenti
 /* files.c. These return 0, or -1 and set errno. */
 int rs_path(char ret[PATH_MAX], const char *dir, const char *name);
 int rs_write_all(int fd, const void *data, size_t len);
+int rs_make_dir(const char *dir);                                 /* with its parents; it may exist */
 int rs_rename(const char *dir, const char *from, const char *to); /* durably, within dir */
 /* Reports errno for an action on a file, and returns the matching error. */
 int rs_file_problem(char problem[DTSS_STORE_PROBLEM_MAX], const char *action, const char *path);

@@ -120,10 +120,16 @@ static int run_acquire(struct rs *s, struct rs_job *job)
 	if (j->proposal.index != 0)
 		return lease_outcome(s, j, DTSS_E_NOT_LEADER);
 	s->lease.asked_ms = rs_now_ms();
-	if (!rs_leads(s) || (s->disk_full && rs_successor(s) != 0))
+	if (!rs_leads(s))
 		return DTSS_E_NOT_LEADER;
 	if (term != 0 && (newest_state(s)->member != s->identity.id || strcmp(s->lease.holder, j->holder) != 0))
 		return DTSS_E_NOT_LEADER;
+	if (s->disk_full && rs_successor(s) != 0) {
+		if (term !=
+		    0) /* A holder that asks again no longer relies on its term. After an error, that term expires. */
+			(void)lease_submit(s, j, 0, 0);
+		return DTSS_E_NOT_LEADER;
+	}
 	rc = lease_submit(s, j, rs_entries_last(&s->entries) + 1, j->ttl_ms);
 	if (rc < 0)
 		return rc;

@@ -210,7 +210,7 @@ int rs_open(struct rs **ret, const struct dtss_raft_config *cfg, char problem[DT
 {
 	int rc = check_config(cfg, problem);
 
-	if (rc == 0 && mkdir(cfg->dir, 0700) != 0 && errno != EEXIST)
+	if (rc == 0 && rs_make_dir(cfg->dir) != 0)
 		rc = rs_file_problem(problem, "create", cfg->dir);
 	if (rc < 0 || (rc = rs_create(ret, cfg->dir, problem)) < 0)
 		return rc;

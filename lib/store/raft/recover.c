@@ -2,6 +2,7 @@
 /* Makes a stopped member a cluster of one, after the majority of its cluster was lost. */
 #include <errno.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 #include "store/raft/member.h"
 
@@ -54,11 +55,18 @@ static int recover(struct rs *s, char problem[DTSS_STORE_PROBLEM_MAX])
 static int with_log(const char *dir, int recovers, struct dtss_raft_summary *ret, char problem[DTSS_STORE_PROBLEM_MAX])
 {
 	char path[PATH_MAX];
+	struct stat status;
 	struct rs *s;
 	int rc;
 
-	if (rs_path(path, dir, "log") == 0 && access(path, F_OK) != 0 && (errno == ENOENT || errno == ENOTDIR))
-		return rs_problem(problem, DTSS_E_NOT_FOUND, "%s is not the directory of a Raft member", dir);
+	if (rs_path(path, dir, "log") != 0 || stat(path, &status) != 0)
+		return errno == ENOENT || errno == ENOTDIR ?
+			       rs_problem(problem, DTSS_E_NOT_FOUND, "%s is not the directory of a Raft member", dir) :
+			       rs_file_problem(problem, "open", dir);
+	if (status.st_uid != geteuid()) /* The scheduler could not read the files that another user has written. */
+		return rs_problem(problem, DTSS_E_DENIED,
+				  "%s belongs to the user with the ID %u; run the command as that user", dir,
+				  (unsigned)status.st_uid);
 	rc = rs_create(&s, dir, problem);
 	if (rc < 0)
 		return rc;
