@@ -30,9 +30,6 @@ uint64_t rs_lease_term(const struct rs *s)
 {
 	const struct rs_state *state = newest_state(s);
 
-	/* The directory is locked, so an earlier process of this member has ended. */
-	if (state->member == s->identity.id && state->term != s->lease.grant.index)
-		return 0;
 	return rs_now_ms() - s->lease.renewed_ms <= state->ttl_ms ? state->term : 0;
 }
 

@@ -334,8 +334,7 @@ Suite *suite_story_cluster_member(void)
 	if (!ha_available())
 		return suite;
 	tcase_add_test(tcase, a_standby_serves_its_health_and_redirects_the_rest);
-	if (!shared_store_is("raft")) /* The only member of a Raft cluster need not wait for its own lease. */
-		tcase_add_test(tcase, a_restarted_leader_does_not_redirect_to_itself);
+	tcase_add_test(tcase, a_restarted_leader_does_not_redirect_to_itself);
 	tcase_add_test(tcase, two_members_cannot_advertise_one_url);
 	tcase_add_test(tcase, limits_are_shared_through_the_store);
 	if (!shared_store_is("postgres")) /* The remaining tests work on the database itself. */
