@@ -51,6 +51,7 @@ static void note_settings(struct rd_log *log, const struct rd_server *server)
 	(void)pthread_mutex_lock(&log->lock);
 	log->durability = server->durability;
 	log->maxmemory = server->maxmemory;
+	log->sees_listeners = server->sees_listeners;
 	(void)pthread_mutex_unlock(&log->lock);
 }
 

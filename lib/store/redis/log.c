@@ -114,13 +114,11 @@ static int log_release(struct replicated_log *base, struct replicated_call *call
 	return call_with_term(rd_lane_begin(base, call), "release", term);
 }
 
-static int log_append(struct replicated_log *base, struct replicated_call *call, const struct replicated_append *append,
-		      struct replicated_position *ret_position)
+static int send_append(struct rd_lane *lane, const struct replicated_append *append, const char *mode)
 {
-	struct rd_lane *lane = rd_lane_begin(base, call);
 	struct rd_args args = { 0 };
 	size_t events_len = 0;
-	char *events = rd_events(append->batch, &events_len);
+	char *events = rd_events(strcmp(mode, "omit") != 0 ? append->batch : NULL, &events_len);
 	int error;
 
 	if (events == NULL)
@@ -131,8 +129,28 @@ static int log_append(struct replicated_log *base, struct replicated_call *call,
 	rd_add_bytes(&args, append->data, append->len);
 	rd_add_text(&args, lane->server.log->keys[RD_CHANNEL]);
 	rd_add_bytes(&args, events, events_len);
-	error = rd_write(lane, &args, "iii");
+	rd_add_text(&args, mode);
+	error = rd_write(lane, &args, "iiii");
 	free(events);
+	if (error == DTSS_OK && strcmp(mode, "publish") != 0)
+		lane->listeners = rd_value(lane, 3)->integer;
+	return error;
+}
+
+/* Publishing takes half of the server's time, so the events are left out while it is certain that nobody listens. */
+static int log_append(struct replicated_log *base, struct replicated_call *call, const struct replicated_append *append,
+		      struct replicated_position *ret_position)
+{
+	struct rd_lane *lane = rd_lane_begin(base, call);
+	struct rd_log *log = lane->server.log;
+	int counts, error;
+
+	(void)pthread_mutex_lock(&log->lock);
+	counts = append->batch != NULL && log->sees_listeners && lane->listeners >= 0;
+	(void)pthread_mutex_unlock(&log->lock);
+	error = send_append(lane, append, !counts ? "publish" : lane->listeners > 0 ? "count" : "omit");
+	if (error == DTSS_OK && rd_number(lane, 0) == 0)
+		error = send_append(lane, append, "publish");
 	if (error == DTSS_OK)
 		*ret_position = (struct replicated_position){ .index = rd_number(lane, 0),
 							      .stamp_us = rd_number(lane, 1),

@@ -51,6 +51,7 @@ struct rd_lane {
 	struct rd_conn sentinel; /* connected only during a query */
 	redisReply *reply;       /* the last response, into which entries point */
 	struct replicated_entry *entries;
+	long long listeners; /* of the events channel, at the last count; -1: the server does not tell */
 };
 
 /* The primary, as the Sentinels report it. */
@@ -76,6 +77,7 @@ struct rd_log {
 	uint64_t ttl_ms; /* of the last acquire */
 	uint32_t durability;
 	uint64_t maxmemory;
+	int sees_listeners;
 };
 
 /* A command. Start with { 0 }. Texts and bytes are borrowed. */
@@ -121,6 +123,7 @@ struct rd_server {
 	char policy[32]; /* an eviction policy that could drop the store's keys; "": they are safe */
 	uint32_t durability;
 	uint64_t maxmemory;
+	int sees_listeners; /* 0: subscribers may be on a replica, or behind the proxy of a managed service */
 };
 
 int rd_server_read(struct rd_conn *conn, struct rd_server *ret_server);

@@ -94,14 +94,25 @@ const char rd_script[] =
 	"  return {'ok'}\n"
 	"end\n"
 
-	/* A failure to publish must not turn a stored entry into an error. */
-	"function op.append(term, serial, data, channel, events)\n"
+	/* Returns -1 if the user may not ask. */
+	"local function count_listeners(channel)\n"
+	"  local direct, patterns = redis.pcall('PUBSUB', 'NUMSUB', channel), redis.pcall('PUBSUB', 'NUMPAT')\n"
+	"  return type(direct[2]) == 'number' and type(patterns) == 'number' and direct[2] + patterns or -1\n"
+	"end\n"
+
+	/*
+	 * mode is "publish", "count" to return the number of listeners as well, or "omit" if the events were left out. If
+	 * somebody listens then, nothing is stored. A failure to publish must not turn a stored entry into an error.
+	 */
+	"function op.append(term, serial, data, channel, events, mode)\n"
 	"  local last = {string.match(head.receipt or '', '(%d+) (%d+) (%d+) (%d+) (%d+)')}\n"
-	"  if last[1] == term and last[2] == serial then return {'ok', last[3] + 0, last[4] + 0, last[5] + 0} end\n"
+	"  if last[1] == term and last[2] == serial then return {'ok', last[3] + 0, last[4] + 0, last[5] + 0, 1} end\n"
 	"  if term == '0' or serial == '1' then begin_small_write() end\n"
 	"  if term ~= '0' and not (holds(term) and serial + 0 == (last[1] == term and last[2] + 1 or 1)) then\n"
 	"    return {'fenced'}\n"
 	"  end\n"
+	"  local listeners = mode == 'publish' and 1 or count_listeners(channel)\n"
+	"  if mode == 'omit' and listeners ~= 0 then return {'ok', 0, 0, 0, listeners} end\n"
 	"  local index, previous = get('index') + 1, get('stamp')\n"
 	"  local stamp = max(now, previous + 1)\n"
 	"  local receipt = table.concat({term, serial, text(index), text(stamp), text(previous)}, ' ')\n"
@@ -113,7 +124,7 @@ const char rd_script[] =
 	"    redis.pcall('PUBLISH', channel, string.sub(events, from, to - 1))\n"
 	"    from = to + 1\n"
 	"  end\n"
-	"  return {'ok', index, stamp, previous}\n"
+	"  return {'ok', index, stamp, previous, listeners}\n"
 	"end\n"
 
 	/* XRANGE has no limit in bytes, so entries are fetched one by one. */

@@ -107,6 +107,8 @@ int rd_server_read(struct rd_conn *conn, struct rd_server *ret_server)
 		safe = value[0] == '\0' || strcmp(value, "noeviction") == 0 || strncmp(value, "volatile-", 9) == 0;
 		(void)snprintf(ret_server->policy, sizeof ret_server->policy, "%.31s", safe ? "" : value);
 		ret_server->durability = safe ? durability(conn, reply->str) : DTSS_DURABILITY_D0;
+		ret_server->sees_listeners = safe && !conn->config_hidden && conn->log->url.service == NULL &&
+					     info_is(reply->str, "connected_slaves", "0");
 	}
 	freeReplyObject(reply);
 	return error == DTSS_OK && conn->context == NULL ? DTSS_E_AGAIN : error;

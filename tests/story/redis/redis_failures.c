@@ -64,8 +64,9 @@ START_TEST(a_lost_response_to_an_append_stores_the_task_once)
 	proxy_open(&proxy, server.url);
 	snprintf(url, sizeof url, "redis%.50s", proxy.url + strlen("http"));
 	ha_open_on(&h, "redis", url, 1, LONG_LEAD);
-	proxy_cut_after(&proxy, "\"to\":\"held\"");
-	http_post(&reply, &h.members[0], "/api/v2/tasks", "{\"argv\":[\"true\"],\"name\":\"first\",\"hold\":true}");
+	proxy_cut_after(&proxy, "conspicuous");
+	http_post(&reply, &h.members[0], "/api/v2/tasks",
+		  "{\"argv\":[\"conspicuous\"],\"name\":\"first\",\"hold\":true}");
 	ck_assert_msg(reply.status == 201, "%s", reply.body);
 	ck_assert(proxy.cut_after == NULL && proxy.doomed == 0);
 	ck_assert_int_eq(submit("second"), 2);

@@ -83,10 +83,10 @@ START_TEST(redis_cli_shows_each_change_of_a_task)
 	redis_open(&server, "");
 	snprintf(text, sizeof text, "%s%s", server.url, _i == 0 ? "" : "/2?prefix=jobs");
 	ha_open_on(&h, "redis", text, 2, LONG_LEAD);
-	snprintf(text, sizeof text, "exec redis-cli -s %s subscribe %s:events", server.socket,
-		 _i == 0 ? "dtss" : "jobs");
+	snprintf(text, sizeof text, "exec redis-cli -s %s %s", server.socket,
+		 _i == 0 ? "subscribe dtss:events" : "psubscribe 'jobs:even?s'");
 	cli_shell_start(&h.c, &subscriber, text);
-	redis_until(&server, "PUBSUB CHANNELS", ":events");
+	redis_until(&server, _i == 0 ? "PUBSUB CHANNELS" : "PUBSUB NUMPAT", _i == 0 ? ":events" : "1");
 	(void)cluster_agent(&h.c, CLUSTER_SAME, "one", "--grace", "1", NULL);
 	shell("dtss submit --name " SECRET " --env A=" SECRET " -- echo " SECRET " && dtss wait 1 &&"
 	      "dtss submit -- false && ! dtss wait 2");

@@ -13,7 +13,7 @@ Suite *suite_unit_redis_connect(void);
 #define SECRET "hunter2"
 #define ALWAYS "appendonly yes\nappendfsync always\n"
 #define NO_CONFIG "rename-command CONFIG \"\"\n"
-/* The rule of dtss_redis(7). */
+/* The rule of dtss_redis(7), without the optional +pubsub. */
 #define RIGHTS                                                                                                         \
 	"~dtss:* resetchannels &dtss:events -@all +info +config|get +select +multi +discard +script|load +evalsha "    \
 	"+time +exists +unlink +rename +hgetall +hmget +hset +hdel +hlen +xadd +xlen +xrange +xread +xtrim +publish"
