@@ -246,6 +246,8 @@ void membership_update(struct server *s)
 	if (dtss_node_cluster(s->node, &cluster, &self) != 0)
 		return;
 	update_leader(m, leading ? m->advertise.url : other_leader(m, &cluster), leading ? info.epoch : cluster.epoch);
+	if (!m->joined && cluster.epoch == 0)
+		log_line(LOG_INFO, "the store is new and empty");
 	update_fork(m, &cluster);
 	update_twin(m, &cluster, self);
 	update_token(s, &cluster);

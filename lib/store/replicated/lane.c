@@ -7,7 +7,7 @@
 
 #define GROUP_MAX 4096          /* operations in one entry */
 #define GROUP_BYTES_MAX 4194304 /* of output in one entry, but for its last chunk */
-#define CAPACITY_PARTS 4 /* two snapshots, the entries since the older one, and a reserve */
+#define CAPACITY_PARTS 4        /* two snapshots, the entries since the older one, and a reserve */
 #define IMPORT_RENEW_MS 1000
 #define SNAPSHOT_RETRY_MS 5000
 
@@ -55,7 +55,8 @@ uint64_t repl_bytes_max(const struct repl_store *s, const struct replica_head *h
 {
 	uint64_t limit = head->bytes_max != 0 ? head->bytes_max : s->bytes_max;
 
-	return s->capacity >= CAPACITY_PARTS && s->capacity / CAPACITY_PARTS < limit ? s->capacity / CAPACITY_PARTS : limit;
+	return s->capacity >= CAPACITY_PARTS && s->capacity / CAPACITY_PARTS < limit ? s->capacity / CAPACITY_PARTS :
+										       limit;
 }
 
 /* ---- errors ---- */
@@ -91,6 +92,7 @@ void repl_report(struct repl_lane *lane, int error)
 		(void)snprintf(s->fatal_problem, sizeof s->fatal_problem, "%s",
 			       lane->call.problem[0] != '\0' ? lane->call.problem : dtss_strerror(error));
 	}
+	lane->error = error;
 	lane->failures += error < 0;
 	if (error == DTSS_OK || error == DTSS_E_EPOCH)
 		lane->call.problem[0] = '\0';
@@ -98,7 +100,8 @@ void repl_report(struct repl_lane *lane, int error)
 	lane->call.problem[0] = '\0';
 	/* These lanes may have nothing more to do, so the registration that follows decides whether the log is available. */
 	if (error == DTSS_OK && lane->call.lane == REPLICATED_LANE_MEMBER) {
-		s->lanes[REPLICATED_LANE_WRITE].problem[0] = '\0';
+		if (s->lanes[REPLICATED_LANE_WRITE].error != DTSS_E_NOSPC) /* A full log still takes registrations. */
+			s->lanes[REPLICATED_LANE_WRITE].problem[0] = '\0';
 		s->lanes[REPLICATED_LANE_LEASE].problem[0] = '\0';
 		s->lanes[REPL_LANE_READ].problem[0] = '\0';
 	}

@@ -87,7 +87,8 @@ struct repl_lane {
 	struct repl_queue queue;
 	int busy;
 	uint64_t failures;
-	char problem[DTSS_STORE_PROBLEM_MAX]; /* of its last piece of work */
+	int error;                            /* of its last piece of work */
+	char problem[DTSS_STORE_PROBLEM_MAX]; /* likewise */
 	/* The operations in the entry that it is appending. They stay while another lane holds replica_lock. */
 	struct repl_op *proposed;
 	uint64_t number;
@@ -150,7 +151,7 @@ struct repl_store {
 	struct repl_batches recent;
 	uint32_t durability;
 	uint64_t snapshot_index; /* of the log */
-	uint64_t capacity; /* likewise */
+	uint64_t capacity;       /* likewise */
 	int tried;               /* the first attempt to reach the log has ended */
 	int connected;           /* the replica belongs to the log, and may apply its entries */
 	int rebuild;             /* the replica must be replaced first */

@@ -122,6 +122,7 @@ a_backup_of_a_running_store_is_restored_into_a_new_one() {
 
 a_replica_restores_a_lost_store() {
 	start a
+	has dtssd.log 'the store is new and empty'
 	ok add kept --hold
 	crash
 	unset DTSS_URL
