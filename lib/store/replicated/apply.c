@@ -13,6 +13,7 @@ struct applying {
 	struct repl_lane *lane;
 	struct repl_batches batches;
 	struct repl_lane *owners[REPL_LANES]; /* the lanes whose entries are in the transaction */
+	uint64_t bytes_max;
 	int has_own_batch;
 	int has_told; /* an entry of this process carried the head of a discarded replica */
 	int error;    /* of decoding */
@@ -52,7 +53,7 @@ static int delegate(struct repl_change *c, struct dtss_store_op *op, struct sqli
 static int apply_commit(struct applying *a, struct repl_change *c, const struct dtss_batch *batch)
 {
 	struct replica_head *head = &c->replica->head;
-	const uint64_t seq = head->seq, share = repl_bytes_max(a->lane->store, head) / EVENT_SHARE;
+	const uint64_t seq = head->seq, share = a->bytes_max / EVENT_SHARE;
 	struct dtss_store_op op = { .type = DTSS_STORE_COMMIT, .u.commit = batch };
 	const size_t len = c->in.left;
 	const void *data = wire_take(&c->in, len);
@@ -252,13 +253,15 @@ void repl_publish(struct repl_store *s, struct repl_batches *applied, int is_own
 }
 
 /* Returns 1 if the replica may be changed. It also learns here that another member has stored a snapshot. */
-static int prepare(struct repl_store *s)
+static int prepare(struct applying *a)
 {
+	struct repl_store *s = a->lane->store;
 	struct replica *r = &s->replica;
 	int is_usable;
 
 	(void)pthread_mutex_lock(&s->lock);
 	is_usable = s->connected && !s->rebuild && !r->damaged;
+	a->bytes_max = repl_bytes_max(s, &r->head);
 	if (s->snapshot_index > r->head.snapshot_index) {
 		r->head.snapshot_index = s->snapshot_index;
 		r->head.log_bytes = 0;
@@ -302,7 +305,7 @@ int repl_apply(struct repl_lane *lane, const struct replicated_entry *entries, s
 
 	for (; count > 0 && entries->position.index <= s->replica.head.index; count--)
 		entries++;
-	if (count == 0 || !prepare(s))
+	if (count == 0 || !prepare(&a))
 		return DTSS_OK;
 	if (!continues(&s->replica.head, &entries->position)) { /* The log has lost its tail, and has grown again. */
 		repl_discard(s);

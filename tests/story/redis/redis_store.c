@@ -82,6 +82,10 @@ START_TEST(redis_cli_shows_each_change_of_a_task)
 
 	redis_open(&server, "");
 	snprintf(text, sizeof text, "%s%s", server.url, _i == 0 ? "" : "/2?prefix=jobs");
+	if (_i == 2) { /* This scheduler cannot ask whether anybody listens. */
+		redis_say(&server, "ACL SETUSER app on >right ~* &* +@all -pubsub");
+		snprintf(text, sizeof text, "redis://app:right@127.0.0.1:%d?prefix=jobs", server.port);
+	}
 	ha_open_on(&h, "redis", text, 2, LONG_LEAD);
 	snprintf(text, sizeof text, "exec redis-cli -s %s %s", server.socket,
 		 _i == 0 ? "subscribe dtss:events" : "psubscribe 'jobs:even?s'");
@@ -164,7 +168,7 @@ Suite *suite_story_redis_store(void)
 	if (!redis_available())
 		return suite;
 	tcase_add_test(tcase, an_empty_state_directory_recovers_everything_from_redis);
-	tcase_add_loop_test(tcase, redis_cli_shows_each_change_of_a_task, 0, 2);
+	tcase_add_loop_test(tcase, redis_cli_shows_each_change_of_a_task, 0, 3);
 	tcase_add_loop_test(tcase, healthz_reports_the_durability_class, 0, sizeof classes / sizeof classes[0]);
 	tcase_add_loop_test(tcase, a_mistake_at_startup_gives_one_error, 0, sizeof mistakes / sizeof mistakes[0]);
 	return suite;
