@@ -13,23 +13,27 @@ static const char *set_plain(void *ctx, const char *name, const char *value)
 	return NULL;
 }
 
-static void replay_tell(struct dtss_replay *replay, int plain)
+/* Returns 0, or DTSS_E_NOT_FOUND if there was nothing to replay. */
+static int replay_tell(struct dtss_replay *replay, int plain)
 {
 	struct dtss_replay_info info = { .size = sizeof info };
 	struct dtss_sched *s = dtss_replay_sched(replay);
 	uint64_t digest = s ? dtss_sched_digest_all(s) : 0;
 
 	dtss_replay_info(replay, &info);
+	if (info.segments == 0)
+		return DTSS_E_NOT_FOUND;
 	if (!plain) {
 		printf("recorded by libdtss %s\n", info.version);
 		printf("%" PRIu64 " segments, %" PRIu64 " calls, %" PRIu64 " events; %" PRIu64
 		       " digests match the recording\n",
 		       info.segments, info.verbs, info.events, info.marks);
 		printf("last event %" PRIu64 ", final digest %016" PRIx64 "\n", info.seq, digest);
-		return;
+		return 0;
 	}
 	printf("replay verbs=%" PRIu64 " events=%" PRIu64 " seq=%" PRIu64 " digest=%016" PRIx64 "\n", info.verbs,
 	       info.events, info.seq, digest);
+	return 0;
 }
 
 static int replay_path(const char *path, int plain)
@@ -40,8 +44,8 @@ static int replay_path(const char *path, int plain)
 
 	if (rc == 0) {
 		rc = dtss_replay_path(replay, path, DTSS_NEVER, message, sizeof message);
-		if (rc == 0)
-			replay_tell(replay, plain);
+		if (rc == 0 && (rc = replay_tell(replay, plain)) != 0)
+			snprintf(message, sizeof message, "%s: expected a trace, but found no recorded segment", path);
 		dtss_replay_destroy(replay);
 	}
 	if (rc == 0)

@@ -272,7 +272,7 @@ static const struct json_field task_fields[] = {
 	  .min = 1,
 	  .since = "0.3",
 	  .about = "Container image to run the task in; without argv, the image's own command runs",
-	  .option = { "image", "IMAGE", "run in a container of IMAGE; without a command, the image's own runs" } },
+	  .option = { "image", "IMAGE", "run in a container of IMAGE (default command: that of the image)" } },
 	{ .name = "pull",
 	  .kind = &kind_word,
 	  JSON_AT(struct dtss_task_spec, pull),
@@ -349,7 +349,7 @@ static const struct json_field task_fields[] = {
 	      "Run only if the group has failed; after_group must name the "
 	      "task's own group",
 	      OPTION("on-failure", NULL,
-		     "run this task only if its group has failed; use it with --group and --after-group")),
+		     "run only if another task in the group fails; give the group's name to both --group and --after-group")),
 	PLAIN(notify_run, kind_text, 0, 0, "0.2",
 	      "Shell command that runs with /bin/sh as a separate task when this task finishes",
 	      OPTION("notify-run", "COMMAND", "run COMMAND when the task finishes; DTSS_ENDED_* holds the outcome")),

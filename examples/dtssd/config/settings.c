@@ -28,8 +28,8 @@ const struct option_def settings_options[] = {
 	  "$XDG_STATE_HOME/dtss or ~/.local/state/dtss; /var/lib/dtss for root)" },
 	{ "store-schema", "NAME", "keep the PostgreSQL tables in this schema (default: dtss)" },
 	{ "state-dir", "DIR",
-	  "keep this scheduler's replica of a Redis or Raft store in DIR (default: the directory of dtssd.db for Redis, "
-	  "the subdirectory replica of the store for Raft)" },
+	  "keep this scheduler's replica of a Redis or Raft store in DIR (default: PATH/replica for raft:PATH; "
+	  "for Redis, the directory of the default store)" },
 	{ "advertise", "URL",
 	  "tell clients and agents of a cluster to reach this scheduler at URL (default: the --listen address, with the host name in place of a wildcard)" },
 	{ "join", "URL",
