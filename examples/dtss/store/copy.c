@@ -9,7 +9,7 @@
 	5000 /* A scheduler registers every second, so one that is silent for this long has stopped. */
 
 #define BYTES_MAX_SETTING "store_bytes_max"
-#define MIB UINT64_C(1048576)
+#define MIB 1048576ULL
 
 struct copy {
 	struct copy_store source, target;
@@ -181,7 +181,7 @@ static int make_room(struct copy_store *target)
 
 	if (has_room(target, &info))
 		return 0;
-	(void)snprintf(value, sizeof value, "%llu", (unsigned long long)((2 * info.bytes / MIB + 1) * MIB));
+	(void)snprintf(value, sizeof value, "%llu", (2 * info.bytes / MIB + 1) * MIB);
 	if (!copy_read_cluster(target, &(struct dtss_setting){ BYTES_MAX_SETTING, value }, 1))
 		return -1;
 	if (has_room(target, &info)) {

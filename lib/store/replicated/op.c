@@ -66,7 +66,8 @@ static void put_change(struct wire_out *out, const struct dtss_store_op *op)
 
 static int encode(struct repl_op *o)
 {
-	struct wire_out out = { 0 };
+	uint8_t none;
+	struct wire_out out = { &none, 0, 0 }; /* The first pass only measures. */
 
 	put_change(&out, &o->op);
 	o->change_len = out.len;

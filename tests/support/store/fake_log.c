@@ -323,7 +323,8 @@ void fake_log_flush(struct fake_log *log)
 	truncate_log(log, 0);
 	free(log->snapshot);
 	log->snapshot = NULL;
-	log->snapshot_index = log->trimmed = 0;
+	log->snapshot_index = 0;
+	log->trimmed = 0;
 	log->exists = 0;
 	pthread_mutex_unlock(&log->lock);
 }

@@ -12,7 +12,7 @@
 
 Suite *suite_unit_replicated(void);
 
-#define LONG_MS 600000
+#define LONG_MS UINT64_C(600000)
 #define LARGE_PER_SNAPSHOT 11
 #define UNTIL(condition)                                                                                               \
 	for (uint64_t deadline_ms = pgkit_now_ms() + 30000; !(condition); usleep(2000))                                \
