@@ -208,7 +208,7 @@ START_TEST(options_that_are_wrong)
 	ck_assert_int_eq(dtssd_fails(err, sizeof err, "--listen", "127.0.0.1:65536", NULL), 2);
 	says("expected HOST:PORT");
 	ck_assert_int_eq(dtssd_fails(err, sizeof err, "--store", "nowhere:x", NULL), 2);
-	says("memory, sqlite:PATH or postgres:CONNINFO");
+	says("memory, sqlite:PATH, postgres:CONNINFO, redis://HOST or raft:DIR");
 	ck_assert_int_eq(dtssd_fails(err, sizeof err, "--log-format", "xml", NULL), 2);
 	says("text or json");
 	ck_assert_int_eq(dtssd_fails(err, sizeof err, "extra", NULL), 2);
