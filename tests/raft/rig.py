@@ -24,7 +24,7 @@ def until(condition, what):
 
 class Member:
     def __init__(self, site, number, config, options):
-        self.site, self.options, self.prefix = site, list(options), []
+        self.site, self.options, self.prefix, self.env = site, list(options), [], {}
         self.host, self.port, self.process = site.host(number), 0, None
         self.dir = site.path / f"data/member{number}"
         self.log_file = site.path / f"member{number}.log"
@@ -39,7 +39,7 @@ class Member:
         with open(self.log_file, "a") as log:
             self.process = self.site.spawn(
                 "dtssd", "--listen", f"{self.host}:{self.port}", "--store", f"raft:{self.dir}", "--config", self.config,
-                *self.options, *options, prefix=self.prefix, stdout=subprocess.PIPE, stderr=log)
+                *self.options, *options, prefix=self.prefix, env=self.env, stdout=subprocess.PIPE, stderr=log)
         return self
 
     def start(self, *options):

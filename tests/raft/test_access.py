@@ -75,8 +75,10 @@ def test_members_use_the_tls_of_the_port(site, secure):
     wrong = site.member(STEADY, *secure)
     assert "signed by an unknown CA" in wrong.fails("--join", leader.url)
     assert "expected a certificate in PEM format" in wrong.fails("--tls-ca", wrong.config)
-    wrong.start("--join", leader.url, "--tls-ca", site.ca)
+    wrong.env = {"DTSS_CA": str(site.ca)}
+    wrong.start("--join", leader.url)
     until(lambda: "not valid for the host" in leader.members()[wrong.url]["problem"], "its certificate is rejected")
     assert leader.members()[wrong.url]["role"] == "joining"
-    plain = site.member(STEADY, *secure[4:], "--tls-ca", site.ca)
+    plain = site.member(STEADY, "--tls-ca", site.ca)
+    plain.env = {"DTSS_TOKEN": site.token}
     assert "must start with https://" in plain.fails("--join", leader.url)

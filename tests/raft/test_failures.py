@@ -35,6 +35,7 @@ def test_a_write_without_a_majority_is_not_acknowledged_and_happens_once(site):
     others = [m for m in members if m is not leader]
     for member in others:
         member.process.send_signal(signal.SIGSTOP)
+        os.waitid(os.P_PID, member.process.pid, os.WSTOPPED)
     assert leader.call("POST", "/api/v2/tasks", task, headers=key)[0] in (307, 503)
     until(lambda: "no Raft majority: 1 of 3" in leader.view().get("problem", ""), "the outage is explained")
     for member in others:

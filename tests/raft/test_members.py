@@ -43,6 +43,7 @@ def test_members_join_vote_and_restart_without_the_option(site):
     members[2].start()
     site.settle(members)
     members[0].stop()
+    site.leader(members[1:])
     members[0].start("--join", members[1].url)
     assert site.settle(members) is not members[0]
     assert site.names(members) == ["a", "b", "before", "c"]

@@ -62,8 +62,13 @@ int raft_store_open(struct dtss_store **ret_store, const struct settings *settin
 		.ctx = port,
 	};
 	struct problem p = { 0 };
-	int rc = port ? choose_ca(port, settings, &p) : problem_set(&p, DTSS_E_NOMEM, "out of memory");
+	int rc;
 
+	if (!port) {
+		log_line(LOG_ERROR, "cannot open the store: out of memory");
+		return DTSS_E_NOMEM;
+	}
+	rc = choose_ca(port, settings, &p);
 	if (rc == 0)
 		rc = choose_token(&token, settings, s, &p);
 	if (rc == 0)

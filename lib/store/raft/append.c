@@ -102,9 +102,8 @@ static int run_unlocked(struct rs *s, struct rs_job *job)
 	if (j->proposal.index == 0 && j->forwarded_to == 0) {
 		if (job->expired)
 			return rs_unavailable(s, DTSS_E_AGAIN, job->problem);
-		if (rs_leads(s))
-			(void)data_submit(s, rs_entry_hold(j->entry),
-					  &j->proposal); /* After an error, it tries again. */
+		if (rs_leads(s)) /* After an error, it tries again. */
+			(void)data_submit(s, rs_entry_hold(j->entry), &j->proposal);
 		else if (leader != 0 && rs_now_ms() >= j->retry_ms)
 			forward(s, j, leader);
 	}

@@ -9,7 +9,7 @@
 
 #define RS_IDENTITY_FILE "member"
 #define RS_SECRET_LEN 32
-#define RS_CREDENTIAL_LEN (2 * (8 + 8 + RS_SECRET_LEN))
+#define RS_CREDENTIAL_LEN ((size_t)2 * (8 + 8 + RS_SECRET_LEN))
 
 /* Who this member is, and of which cluster. A ticket carries everything but the ID to a new member. */
 struct rs_identity {

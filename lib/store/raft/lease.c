@@ -68,18 +68,21 @@ raft_id rs_successor(struct rs *s)
 	return best;
 }
 
-/* A leader whose scheduler has resigned, hangs or is still loading would leave the cluster without a scheduler. */
+/*
+ * A leader whose scheduler has resigned, hangs or is still loading would leave the cluster without a scheduler. So would one
+ * whose disk hangs, so the entries need not be on that disk.
+ */
 void rs_hand_over(struct rs *s)
 {
 	struct raft_event event = { .type = RAFT_TRANSFER };
 	raft_index match;
 
-	if (!rs_leads(s) || raft_transferee(&s->raft) != 0 || s->applied < rs_entries_last(&s->entries) ||
+	if (!rs_leads(s) || raft_transferee(&s->raft) != 0 || s->committed < rs_entries_last(&s->entries) ||
 	    rs_is_ready(s) || (!s->closing && rs_lease_is_held(s, s->lease.grant.index)))
 		return;
 	event.transfer.server_id = rs_successor(s);
 	/* libraft gives a successor that lacks entries its signal too early, and then waits for an election timeout. */
-	if (raft_match_index(&s->raft, event.transfer.server_id, &match) == 0 && match == s->applied)
+	if (raft_match_index(&s->raft, event.transfer.server_id, &match) == 0 && match == s->committed)
 		(void)rs_step(s, &event); /* After an error, the next call tries again. */
 }
 

@@ -159,14 +159,13 @@ struct rs {
 /* open.c */
 int rs_create(struct rs **ret, const char *dir, char problem[DTSS_STORE_PROBLEM_MAX]); /* It locks the directory. */
 void rs_destroy(struct rs *s);
-int rs_open(struct rs **ret, const struct dtss_raft_config *cfg, char problem[DTSS_STORE_PROBLEM_MAX]);
 
 /* adapter.c */
 extern const struct replicated_log_ops rs_log_ops;
 struct rs *rs_of(struct dtss_store *store, char problem[DTSS_STORE_PROBLEM_MAX]); /* NULL: it is another store */
 int rs_run_call(struct replicated_log *log, struct replicated_call *call, struct rs_job *job);
-int rs_unavailable(struct rs *s, int error,
-		   char problem[DTSS_STORE_PROBLEM_MAX]); /* It explains why no leader is heard. */
+/* Explains why no leader is heard, and returns the error. */
+int rs_unavailable(struct rs *s, int error, char problem[DTSS_STORE_PROBLEM_MAX]);
 int rs_report(int error, const char *problem, char *message, size_t message_cap); /* for the public functions */
 void rs_read_clear(struct rs *s);
 

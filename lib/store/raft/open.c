@@ -206,17 +206,22 @@ static int start(struct rs *s, const struct dtss_raft_config *cfg, char problem[
 	return rc;
 }
 
-int rs_open(struct rs **ret, const struct dtss_raft_config *cfg, char problem[DTSS_STORE_PROBLEM_MAX])
+static int open_member(struct rs **ret, const struct dtss_raft_config *cfg, char problem[DTSS_STORE_PROBLEM_MAX])
 {
+	struct rs *s = NULL;
 	int rc = check_config(cfg, problem);
 
 	if (rc == 0 && rs_make_dir(cfg->dir) != 0)
 		rc = rs_file_problem(problem, "create", cfg->dir);
-	if (rc < 0 || (rc = rs_create(ret, cfg->dir, problem)) < 0)
+	if (rc == 0)
+		rc = rs_create(&s, cfg->dir, problem);
+	if (s == NULL)
 		return rc;
-	rc = start(*ret, cfg, problem);
+	rc = start(s, cfg, problem);
 	if (rc < 0)
-		rs_destroy(*ret);
+		rs_destroy(s);
+	else
+		*ret = s;
 	return rc;
 }
 
@@ -225,7 +230,7 @@ int dtss_raft_open(struct dtss_store **ret_store, const struct dtss_raft_config 
 	char problem[DTSS_STORE_PROBLEM_MAX] = "", state_dir[PATH_MAX];
 	struct replicated_config replicated = { 0 };
 	struct dtss_raft_config own = { 0 };
-	struct rs *s;
+	struct rs *s = NULL;
 	int rc;
 
 	memcpy(&own, cfg, cfg->size < sizeof own ? cfg->size : sizeof own);
@@ -233,8 +238,8 @@ int dtss_raft_open(struct dtss_store **ret_store, const struct dtss_raft_config 
 		if (((const char *)cfg)[i] != 0)
 			return rs_report(DTSS_E_INVALID, "the configuration is from a newer version", message,
 					 message_cap);
-	rc = rs_open(&s, &own, problem);
-	if (rc < 0)
+	rc = open_member(&s, &own, problem);
+	if (s == NULL)
 		return rs_report(rc, problem, message, message_cap);
 	(void)rs_path(state_dir, own.dir, "replica"); /* The length of the directory has been checked. */
 	replicated.state_dir = own.state_dir != NULL ? own.state_dir : state_dir;
