@@ -29,6 +29,13 @@ static void setup(void)
 	cluster_open(&c, NULL);
 }
 
+/* On a shared store, even a single scheduler is a member of a cluster. Each test runs in its own process. */
+static void setup_unshared(void)
+{
+	ck_assert_int_eq(unsetenv("DTSS_TEST_STORE"), 0);
+	setup();
+}
+
 static void teardown(void)
 {
 	cli_free(&run);
@@ -205,6 +212,11 @@ Suite *suite_story_cluster_addresses(void)
 	tcase_add_test(tcase, a_redirect_to_an_unknown_address_is_not_followed);
 	tcase_add_test(tcase, ipv6_addresses_work);
 	tcase_add_test(tcase, a_write_whose_response_is_lost_takes_effect_once);
+	suite_add_tcase(suite, tcase);
+
+	tcase = tcase_create("unshared");
+	tcase_set_timeout(tcase, 120);
+	tcase_add_checked_fixture(tcase, setup_unshared, teardown);
 	tcase_add_test(tcase, a_single_slow_scheduler_is_not_abandoned);
 	suite_add_tcase(suite, tcase);
 	return suite;
