@@ -118,7 +118,7 @@ static const struct option_group local_groups[] = {
 	{ "Agent", "slots tags resource users secrets-dir container-engine allow-volume allow-host-network" },
 	{ "Scheduler", "listen config" },
 	{ "Options",
-	  "defaults file set env check keep dot number tz from dst-gap dst-fold store-schema host port start" },
+	  "defaults file set env check keep dot number tz from dst-gap dst-fold store-schema host port start yes" },
 	{ "Connection (not used by this command)", CONNECTION },
 	{ NULL, NULL },
 };

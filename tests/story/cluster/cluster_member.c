@@ -241,6 +241,7 @@ START_TEST(limits_are_shared_through_the_store)
 	ck_assert_int_eq(kill(h.members[0].pid, SIGHUP), 0);
 	cluster_log_has(&h.c, "member0", "lease_ms is no longer set here, but the cluster keeps its value");
 	cluster_log_has(&h.c, "member1", "cluster setting: tasks_max = default");
+	cluster_log_has(&h.c, "member2", "cluster setting: tasks_max = default");
 	cli(&h.c, &run, "submit", "--", "true", NULL);
 	ck_assert_msg(run.status == 0, "%s", run.err);
 	cli(&h.c, &run, "cluster", "status", "--json", NULL);
