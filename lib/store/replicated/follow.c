@@ -109,6 +109,8 @@ static int read_status(struct repl_lane *lane, const struct replica_head *before
 	s->durability = status->durability;
 	s->capacity = status->capacity;
 	s->snapshot_index = status->snapshot_index;
+	if (status->head.index < s->goal && !s->log->ops->local_copies)
+		s->goal = status->head.index; /* The log has lost entries that the replica was about to read. */
 	(void)pthread_mutex_unlock(&s->lock);
 	return DTSS_OK;
 }

@@ -65,7 +65,7 @@ struct replicated_status {
 	uint64_t now_us;         /* the log's wall clock */
 	uint64_t term;           /* of the lock; 0: nobody holds it, or it has expired */
 	uint64_t snapshot_index; /* 0: there is no snapshot */
-	uint64_t capacity; /* bytes that the log and its snapshots can take; 0: unknown */
+	uint64_t capacity;       /* bytes that the log and its snapshots can take; 0: unknown */
 	uint32_t durability;     /* enum dtss_durability */
 };
 

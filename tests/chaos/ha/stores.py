@@ -80,7 +80,8 @@ class Replicated:
         pass
 
     def contents(self, scheduler):
-        with contextlib.closing(sqlite3.connect(f"file:{self.state_dir(scheduler)}/replica.db?mode=ro", uri=True)) as db:
+        uri = f"file:{self.state_dir(scheduler)}/replica.db?mode=ro"
+        with contextlib.closing(sqlite3.connect(uri, uri=True)) as db:
             return [db.execute(f"SELECT * FROM {table}").fetchall() for table in
                     ("task", "spec", "attempt", "history", "named", "event", "log")]
 

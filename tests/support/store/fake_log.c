@@ -188,6 +188,8 @@ static int fake_read(struct replicated_log *base, struct replicated_call *call, 
 	size_t bytes = 0;
 
 	forget_read(h);
+	if (error == DTSS_OK && log->is_unreadable)
+		error = DTSS_E_AGAIN;
 	if (error == DTSS_OK && after >= log->head && wait_ms > 0)
 		pthread_cond_timedwait(&log->grown, &log->lock,
 				       &(struct timespec){ until_ns / 1000000000, until_ns % 1000000000 });

@@ -12,6 +12,7 @@ struct fake_log {
 	atomic_int lost_responses;   /* The next so many appends with a term are stored, but return DTSS_E_UNKNOWN. */
 	atomic_int append_error;     /* not 0: appends return it, and store nothing */
 	atomic_int is_down;          /* 1: every call returns DTSS_E_AGAIN */
+	atomic_int is_unreadable;    /* 1: only read does */
 	atomic_ullong clock_step_us; /* is added to the clock */
 	atomic_ullong capacity;
 	/* A test may read these. */

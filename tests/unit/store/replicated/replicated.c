@@ -494,6 +494,20 @@ START_TEST(a_replica_of_a_lost_tail_is_discarded_although_the_log_has_grown_agai
 }
 END_TEST
 
+START_TEST(a_replica_does_not_wait_for_entries_that_were_lost_before_it_read_them)
+{
+	const uint64_t kept = the_log->head;
+
+	ck_assert(pgkit_submit(&a, 1) == DTSS_OK && pgkit_submit(&a, 2) == DTSS_OK);
+	close_store(&a);
+	the_log->is_unreadable = 1;
+	open_store(&b);
+	fake_log_lose_tail(the_log, kept, 1);
+	the_log->is_unreadable = 0;
+	ck_assert_uint_eq(view_of(&b)->seq, 0);
+}
+END_TEST
+
 START_TEST(a_flushed_log_is_never_replaced_by_an_empty_one)
 {
 	const struct dtss_cluster *c;
@@ -561,6 +575,7 @@ Suite *suite_unit_replicated(void)
 	tcase_add_test(tc, a_state_directory_serves_one_scheduler_and_holds_no_other_store);
 	tcase_add_loop_test(tc, after_a_lost_tail_numbers_skip_and_a_proven_loss_renews_the_identity, 0, WITNESSES);
 	tcase_add_test(tc, a_replica_of_a_lost_tail_is_discarded_although_the_log_has_grown_again);
+	tcase_add_test(tc, a_replica_does_not_wait_for_entries_that_were_lost_before_it_read_them);
 	tcase_add_test(tc, a_flushed_log_is_never_replaced_by_an_empty_one);
 	tcase_add_loop_test(tc, an_entry_or_snapshot_that_cannot_be_read_is_final, 0, 3);
 	suite_add_tcase(s, tc);
