@@ -171,6 +171,15 @@ START_TEST(a_scheduler_without_a_trace_says_so)
 }
 END_TEST
 
+START_TEST(a_file_that_is_no_trace_is_rejected)
+{
+	char line[512];
+
+	ck_assert_int_ne(said(line, "%s replay %s 2>&1", "dtss-sim", "\"$DTSS_SOURCE\"/LICENSE"), 0);
+	ck_assert_msg(strstr(line, "expected a trace"), "%s", line);
+}
+END_TEST
+
 Suite *suite_story_trace(void)
 {
 	Suite *s = suite_create("story/trace");
@@ -180,6 +189,7 @@ Suite *suite_story_trace(void)
 	tcase_add_test(t, a_killed_scheduler_leaves_a_trace_that_explains);
 	tcase_add_test(t, what_is_older_than_the_ring_was_compacted);
 	tcase_add_test(t, a_scheduler_without_a_trace_says_so);
+	tcase_add_test(t, a_file_that_is_no_trace_is_rejected);
 	suite_add_tcase(s, t);
 	return s;
 }
