@@ -102,6 +102,11 @@ class Member:
         """Return the ID and the ticket in its directory."""
         return (self.dir / "log/member").read_text().split()[2:]
 
+    def credential(self, ticket=None):
+        """Return the bearer token with which another member connects to it."""
+        member_id, own = self.identity()
+        return (ticket or own)[:16] + bytes.fromhex(member_id)[::-1].hex() + (ticket or own)[64:]
+
     def snapshots(self):
         return sorted(int(p.name[5:]) for p in (self.dir / "log").glob("data-[0-9]*"))
 

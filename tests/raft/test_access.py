@@ -12,12 +12,6 @@ def token_file(site, name, token):
     return path
 
 
-def credential(member, ticket=None):
-    member_id, own = member.identity()
-    ticket = ticket or own
-    return ticket[:16] + bytes.fromhex(member_id)[::-1].hex() + ticket[64:]
-
-
 def test_joining_needs_an_admin_and_replication_needs_the_secret(site):
     site.token = "file-token-0123456789abcdef"
     first, = site.cluster(1, "", "--token-file", token_file(site, "shared", site.token))
@@ -37,11 +31,11 @@ def test_joining_needs_an_admin_and_replication_needs_the_secret(site):
 
     for token in "", site.token, *tokens.values():
         assert peer(token) == (401, "replication needs the cluster secret; no other token is accepted")
-    good = credential(second)
+    good = second.credential()
     assert peer(good[:-1] + ("1" if good[-1] == "0" else "0")) == (401, "the cluster secret is wrong")
-    assert peer(credential(first)) == (401, f"the URL now belongs to the member {second.identity()[0]}")
+    assert peer(first.credential()) == (401, f"the URL now belongs to the member {second.identity()[0]}")
     stranger = site.member().start()
-    assert "different Raft clusters" in peer(credential(second, stranger.identity()[1]))[1]
+    assert "different Raft clusters" in peer(second.credential(stranger.identity()[1]))[1]
     assert peer(good)[0] == 101
     assert second.call("GET", "/api/v2/cluster", token=good)[0] == 401
 

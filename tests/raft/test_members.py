@@ -61,7 +61,6 @@ def test_a_member_that_cannot_be_reached_does_not_vote(site):
 
 
 def test_removal(site):
-    """The members that have joined last learn of all changes in one message, which libraft alone gets wrong."""
     first, second, third, fourth = members = site.cluster(4, STEADY)
     assert "is the leader; stop it" in site.dtss(members, "cluster", "remove", first.url, status=1)[1]
     assert "there is no member nobody" in site.dtss(members, "cluster", "remove", "nobody", status=1)[1]
