@@ -25,6 +25,8 @@ static const struct {
 	{ BIT(FAILOVER) | BIT(STORE_RESET), "a shared store rejected log bytes from a former leader" },
 	/* S37, S38: a lagging replica is promoted. */
 	{ BIT(PROMOTE) | BIT(FAILOVER), "a scheduler proved that a promotion had lost batches" },
+	/* S39, S40, S41: owners, tokens and the audit log survive failovers. */
+	{ BIT(FAILOVER) | BIT(COMMIT_HANG), "tokens were listed after a revocation" },
 };
 
 static uint64_t probe_hits(const struct dtss_sim *sim, const char *wanted)

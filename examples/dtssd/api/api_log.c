@@ -159,13 +159,15 @@ static uint64_t rest_begin(const struct follow *f)
 static void follow_stream(struct exchange *x)
 {
 	struct follow *f = x->state;
-	char missing[24];
+	char missing[24], attempt[12];
 
 	if (reply_stream(x, FOLLOW_CHUNK_MAX, follow_read, x) != 0) {
 		follow_end(x);
 		return;
 	}
 	MHD_add_response_header(x->response, MHD_HTTP_HEADER_CONTENT_TYPE, "text/plain; charset=utf-8");
+	snprintf(attempt, sizeof attempt, "%u", f->me.attempt);
+	MHD_add_response_header(x->response, ATTEMPT_HEADER, attempt);
 	if (f->whole && (f->skipped || rest_missing(f))) {
 		snprintf(missing, sizeof missing, "%llu", (unsigned long long)(f->skipped + rest_missing(f)));
 		MHD_add_response_header(x->response, LEFT_OUT_HEADER, missing);

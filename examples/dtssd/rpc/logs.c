@@ -9,6 +9,7 @@
 static void logs_send(struct call *call)
 {
 	Dtss__V1__LogsResponse response = DTSS__V1__LOGS_RESPONSE__INIT;
+	const char *attempt = call_reply_header(call, ATTEMPT_HEADER);
 	uint64_t *offset = call->state;
 	char data[FOLLOW_CHUNK_MAX];
 	const ssize_t len = call_read(call, data, sizeof data);
@@ -18,12 +19,14 @@ static void logs_send(struct call *call)
 		return;
 	}
 	if (len < 0) {
-		call_finish(call, GRPC_UNAVAILABLE, "cannot read the output; call Logs again with the next offset");
+		call_finish(call, GRPC_UNAVAILABLE,
+			    "cannot read the output; call Logs again with the attempt and the next offset");
 		return;
 	}
 	if (len > 0) {
 		response.data = (ProtobufCBinaryData){ (size_t)len, (uint8_t *)data };
 		response.offset = *offset;
+		response.attempt = attempt ? (uint32_t)strtoul(attempt, NULL, 10) : 0;
 		*offset += (uint64_t)len;
 		call_send_message(call, &response.base);
 	}

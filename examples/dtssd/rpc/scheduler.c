@@ -44,7 +44,7 @@ static void rpc_submit(struct call *call, const ProtobufCMessage *message)
 	text_fini(&json);
 }
 
-/* ---- Get, Cancel and Retry ---- */
+/* ---- Get, Cancel, Retry and Release ---- */
 
 static void task_encode(struct text *wire, const struct json_shape *shape, const void *base)
 {
@@ -83,6 +83,13 @@ static void rpc_retry(struct call *call, const ProtobufCMessage *message)
 	const Dtss__V1__RetryRequest *request = (const void *)message;
 
 	forward_task(call, api_task_retry, request->id);
+}
+
+static void rpc_release(struct call *call, const ProtobufCMessage *message)
+{
+	const Dtss__V1__ReleaseRequest *request = (const void *)message;
+
+	forward_task(call, api_task_release, request->id);
 }
 
 /* ---- Wait ---- */
@@ -234,6 +241,7 @@ const struct grpc_method scheduler_methods[] = {
 	METHOD("List", list, rpc_list, 0),
 	METHOD("Cancel", cancel, rpc_cancel, GRPC_ONCE),
 	METHOD("Retry", retry, rpc_retry, GRPC_ONCE),
+	METHOD("Release", release, rpc_release, GRPC_ONCE),
 	METHOD("Wait", wait, rpc_wait, 0),
 	METHOD("GetResult", get_result, rpc_get_result, 0),
 	METHOD("ListWorkers", list_workers, rpc_list_workers, 0),

@@ -338,7 +338,7 @@ def logs_are_live_separate_and_exact():
                  hold=True)
     same(output(api.Logs(id=task)), b"")
     live, errors = (api.Logs(id=task, follow=True, stream=stream) for stream in ("STREAM_STDOUT", "STREAM_STDERR"))
-    server.call(f"/tasks/{task}/release", {})
+    same(api.Release(id=task).id, task)
     same((next(live).data, next(errors).data, output(api.Logs(id=task))), (b"first", b"error", b"first"))
     gate.touch()
     same(state(api.Wait(id=task)), "succeeded")  # Nobody has read the followed stream meanwhile.
@@ -348,6 +348,7 @@ def logs_are_live_separate_and_exact():
 
     twice = api.Wait(id=shell(api, "echo $DTSS_ATTEMPT; false", retry={"attempts_max": 2, "backoff_ms_min": 1})).id
     same([output(api.Logs(id=twice, attempt=attempt)) for attempt in (0, 1, 2)], [b"2\n", b"1\n", b"2\n"])
+    same([next(api.Logs(id=twice, attempt=attempt)).attempt for attempt in (0, 1)], [2, 1])
     fails("NOT_FOUND", f"there is no attempt 3 of task {twice}", api.Logs, id=twice, attempt=3)
     cut = shell(api, "seq 100000", output_max=1000)
     followed = output(api.Logs(id=cut, follow=True))
