@@ -105,6 +105,8 @@ struct task {
 	dtss_pull pull = DTSS_PULL_MISSING;
 	dtss_network network = DTSS_NETWORK_DEFAULT;
 	std::vector<std::string> volumes; /* each is "SOURCE:TARGET" or "SOURCE:TARGET:ro" */
+	std::string entrypoint;           /* the program that replaces the image's ENTRYPOINT and CMD; "": none */
+	bool clear_entrypoint = false;    /* ignore the image's ENTRYPOINT even if entrypoint is "" */
 
 	task(std::string its_name = std::string(), std::string its_payload = std::string())
 	    : name(std::move(its_name)), payload(std::move(its_payload)), priority(0), attempts(0), backoff_ms(0),
@@ -202,6 +204,7 @@ class spec_of
 		spec.timeout_ms = t.timeout_ms;
 		spec.delay_ms = t.delay_ms;
 		spec.image = text(t.image);
+		spec.entrypoint = t.clear_entrypoint ? t.entrypoint.c_str() : text(t.entrypoint);
 		spec.pull = t.pull;
 		spec.network = t.network;
 		spec.volumes = volumes_.data();
@@ -242,6 +245,8 @@ inline const char *differing(const dtss_task_spec &given, const dtss_task_spec &
 				      std::memcmp(given.payload, stored.payload, given.payload_len) == 0) },
 		{ "argv", list(given.argv, given.argv + given.argc) == list(stored.argv, stored.argv + stored.argc) },
 		{ "image", string_of(given.image) == string_of(stored.image) },
+		{ "entrypoint", !given.entrypoint == !stored.entrypoint &&
+					string_of(given.entrypoint) == string_of(stored.entrypoint) },
 		{ "pull", given.pull == stored.pull },
 		{ "network", given.network == stored.network },
 		{ "volumes", set(given.volumes, given.volumes + given.volume_count) ==

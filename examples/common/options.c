@@ -190,6 +190,9 @@ static int unknown(const struct options *o, const char *word)
 	char bare[64];
 	struct nearest near = { bare, NULL, 0 }, any = near;
 
+	snprintf(bare, sizeof bare, "%.*s", len, word);
+	if (o->advise && o->advise(bare))
+		return options_refuse(o->program, "unknown option %s (%s)", bare, o->advise(bare));
 	snprintf(bare, sizeof bare, "%.*s", (int)strcspn(name, "="), name);
 	for (size_t i = 0; i < o->count + BUILTINS; i++) {
 		const char *known = i < o->count ? o->defs[i].name : builtins[i - o->count].name;

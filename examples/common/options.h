@@ -35,6 +35,8 @@ struct options {
 	void *ctx;
 	const struct option_group *groups;     /* optional */
 	const struct option_example *examples; /* optional */
+	/* Optional. Returns advice for an unknown option, such as "--rm", or NULL. */
+	const char *(*advise)(const char *option);
 };
 
 #define OPTIONS_EXIT_USAGE 2

@@ -238,7 +238,12 @@ static void daemon_warn_of_accounts(const struct agent_daemon *d)
 	for (size_t i = 0; i < d->accounts.count; i++) {
 		const struct account *account = &d->accounts.all[i];
 
-		if (account->uid == geteuid() && (has_credential || s->secrets_dir))
+		if (i > 0 && account->uid == geteuid() && (has_credential || s->secrets_dir))
+			log_line(
+				LOG_WARNING,
+				"--users lets tasks choose the agent's own user %s, who can read the agent's credentials and all secrets; to prevent that, remove %s from --users",
+				account->name, account->name);
+		else if (account->uid == geteuid() && (has_credential || s->secrets_dir))
 			log_line(
 				LOG_WARNING,
 				"tasks run as the agent's own user %s, so they can read %s%s%s; to prevent that, start "

@@ -85,7 +85,7 @@ static const struct option_group task_groups[] = {
 	{ "Tasks from a file", "file lines set" },
 	{ "Identification", "name key queue group label owner" },
 	{ "Process environment", "cwd env secret no-env user no-input output-max" },
-	{ "Container", "image pull network volume" },
+	{ "Container", "image entrypoint pull network volume" },
 	{ "Placement and resources", "on on-each tag cpus mem gpus resource priority" },
 	{ "Start conditions", "at in not-before after after-group on-failure await singleton hold" },
 	{ "Retries and time limits", "retries timeout start-deadline" },

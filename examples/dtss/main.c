@@ -15,6 +15,7 @@
 #include "dtss/tasks/filter.h"
 #include "dtss/tasks/indices.h"
 #include "dtss/repeated.h"
+#include "dtss/run/docker_advice.h"
 #include "dtss/schedule/schedules.h"
 #include "dtss/workflow/group.h"
 #include "dtss/workflow/keys.h"
@@ -60,6 +61,7 @@ static int parse_command(struct cli *cli, int argc, char **argv)
 		.ctx = cli,
 		.groups = help_groups_for(command),
 		.examples = help_examples_for(command),
+		.advise = command_is_among(command, "run submit schedule.add schedule.edit") ? docker_advice : NULL,
 	};
 	int rc;
 
@@ -182,6 +184,7 @@ static int check_option_pairs(const struct cli *cli)
 		{ "max_active", "array", "--max-active applies only to arrays; add --array, such as --array 1-10" },
 		{ "max_failed", "array", "--max-failed applies only to arrays; add --array, such as --array 1-10" },
 		{ "notify_on", "notify_run", "--notify-on needs a command to run; add --notify-run" },
+		{ "entrypoint", "image", "--entrypoint applies only to containers; add --image IMAGE" },
 		{ "pull", "image", "--pull applies only to containers; add --image IMAGE" },
 		{ "network", "image", "--network applies only to containers; add --image IMAGE" },
 		{ "volumes", "image", "--volume applies only to containers; add --image IMAGE" },

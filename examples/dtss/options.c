@@ -103,7 +103,8 @@ const char *option_set(void *ctx, const char *name, const char *value)
 	int64_t number;
 
 	(void)json_object_set_new(cli->given, name, json_true());
-	if (field && value && !value[0] && cli->command->run == command_schedule_edit)
+	if (field && value && !value[0] && cli->command->run == command_schedule_edit &&
+	    strcmp(name, "entrypoint") != 0)
 		return schedule_unset(cli, field->option.name);
 	if (field && object == cli->schedule && strcmp(field->name, "cron") == 0 && json_object_get(object, "cron"))
 		return "a schedule can have only one --cron or --every";

@@ -39,6 +39,8 @@ func (t *Task) checkContainer() error {
 		return fail(ErrInvalid.Code, "Network is %q, but must be none, bridge or host", t.Network)
 	case t.Image == "" && (t.Pull != "" || t.Network != "" || len(t.Volumes) > 0):
 		return fail(ErrInvalid.Code, "Pull, Network and Volumes apply only to containers; set Image")
+	case t.Image == "" && t.Entrypoint != nil:
+		return fail(ErrInvalid.Code, "Entrypoint applies only to containers; set Image")
 	}
 	return nil
 }

@@ -10,6 +10,14 @@ import (
 	"testing"
 )
 
+func TestAnEmptyEntrypointIsStored(t *testing.T) {
+	ctx, j := join(t, filepath.Join(t.TempDir(), "jobs.db"))
+	v, err := j.view(ctx, submit(ctx, t, j, Task{Image: "a", Argv: []string{"true"}, Entrypoint: new(string)}))
+	if got := decodeTask(&v.spec).Entrypoint; err != nil || got == nil || *got != "" {
+		t.Errorf("stored %v, %v", got, err)
+	}
+}
+
 func TestContainerFieldsAreStoredAndCompared(t *testing.T) {
 	ctx, j := join(t, filepath.Join(t.TempDir(), "jobs.db"))
 	task := Task{Key: "k", Image: "debian:12", Pull: "never", Network: "host", Volumes: []string{"/b:/b", "/a:/a:ro"},

@@ -98,6 +98,7 @@ var specFields = [...]byte{
 	25: 'N', // pull
 	26: 'N', // network
 	27: 'S', // volumes
+	28: 'T', // entrypoint
 }
 
 // The output streams that Jobs.Output can read.

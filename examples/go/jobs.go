@@ -82,6 +82,9 @@ type Task struct {
 	Pull     string            // when to pull the image: "missing" (the default), "always" or "never"
 	Network  string            // network of the container: "none", "bridge" or "host"; the default is the engine's
 	Volumes  []string          // host paths to mount in the container, each as "SOURCE:TARGET" or "SOURCE:TARGET:ro"
+
+	// Entrypoint is the program that replaces the image's ENTRYPOINT and CMD. If it points to "", Argv runs directly.
+	Entrypoint *string
 }
 
 func ms(d time.Duration) uint64 {

@@ -22,6 +22,8 @@ const (
 	newsPull    = 1 << 25
 	newsNetwork = 1 << 26
 	newsVolumes = 1 << 27
+
+	newsEntrypoint = 1 << 28
 )
 
 // sendsDelay reports whether the scheduler receives the Delay itself instead of a start time.
@@ -58,6 +60,10 @@ func (t *Task) extensions() (mask uint32, encoded []byte) {
 	number(newsPull, uint64(wordNumber(pulls, t.Pull)))
 	number(newsNetwork, uint64(wordNumber(networks, t.Network)))
 	set(newsVolumes, t.Volumes)
+	if t.Entrypoint != nil {
+		mask |= newsEntrypoint
+		w.text(*t.Entrypoint)
+	}
 	return mask, w.b
 }
 

@@ -161,8 +161,11 @@ func (t *Task) json() (string, error) {
 		Pull     string            `json:"pull,omitempty"`
 		Network  string            `json:"network,omitempty"`
 		Volumes  []string          `json:"volumes,omitempty"`
+
+		Entrypoint *string `json:"entrypoint,omitempty"`
 	}{t.Name, t.Queue, t.Key, t.Argv, t.Env, t.Dir, t.Tags, t.Needs, t.Labels, t.After, t.Priority,
-		retry{t.Attempts, ms(t.Backoff)}, ms(t.Timeout), start, t.Secrets, t.Image, t.Pull, t.Network, t.Volumes})
+		retry{t.Attempts, ms(t.Backoff)}, ms(t.Timeout), start, t.Secrets, t.Image, t.Pull, t.Network, t.Volumes,
+		t.Entrypoint})
 	return string(text), err
 }
 

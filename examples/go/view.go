@@ -107,6 +107,9 @@ func decodeExtensions(r *reader, t *Task) (owner string) {
 			t.Network = numberWord(networks, r.u64())
 		case 1<<bit == newsVolumes:
 			t.Volumes = r.texts(r.u32())
+		case 1<<bit == newsEntrypoint:
+			entrypoint := r.text()
+			t.Entrypoint = &entrypoint
 		case kind == 'N':
 			r.u64()
 		case kind == 'T':

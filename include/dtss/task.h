@@ -176,6 +176,9 @@ struct dtss_task_spec {
 	 * require an agent with DTSS_TAG_VOLUMES. */
 	const char *const *volumes;
 	size_t volume_count; /* at most DTSS_VOLUMES_MAX */
+	/* The program that replaces the image's ENTRYPOINT and CMD; argv are its arguments. "": argv runs directly. NULL: the
+	 * image's ENTRYPOINT applies. At most DTSS_VOLUME_LEN_MAX bytes. */
+	const char *entrypoint;
 };
 
 #define DTSS_LABEL_ARRAY "dtss:array" /* each index of an array has this label: the array's id */

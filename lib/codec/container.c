@@ -30,6 +30,11 @@ static int path_is_plain(const char *path)
 	return count > 0;
 }
 
+static int path_is_reserved(const char *path)
+{
+	return path_component(&path) == strlen(".dtss") && memcmp(path, ".dtss", strlen(".dtss")) == 0;
+}
+
 static int path_equal(const char *a, const char *b)
 {
 	size_t len;
@@ -46,12 +51,18 @@ static const char *volume_problem(const char *const *volumes, size_t index)
 	const char *source = volumes[index], *colon = source != NULL ? strchr(source, ':') : NULL;
 	const char *mode = colon != NULL ? strchr(colon + 1, ':') : NULL;
 
+	if (mode != NULL && strpbrk(mode, "zZ") != NULL)
+		return "SOURCE:TARGET or SOURCE:TARGET:ro (z and Z are not needed, because containers run without SELinux labels)";
 	if (colon == NULL || (mode != NULL && strcmp(mode, ":ro") != 0 && strcmp(mode, ":rw") != 0))
 		return "SOURCE:TARGET or SOURCE:TARGET:ro, such as /srv/data:/data:ro";
 	if (source[0] != '/')
 		return "an absolute host path before the colon (named volumes are not supported)";
-	if (colon[1] != '/' || !path_is_plain(colon + 1))
-		return "an absolute container path after the colon, other than / and without . or .. components";
+	if (colon[1] != '/')
+		return "an absolute container path after the colon, such as /data";
+	if (!path_is_plain(colon + 1))
+		return "a container path other than /, without . or .. components";
+	if (path_is_reserved(colon + 1))
+		return "a container path outside /.dtss (/.dtss is reserved for the agent)";
 	for (size_t i = 0; i < index; i++)
 		if (path_equal(strchr(volumes[i], ':') + 1, colon + 1))
 			return "a container path that no other volume uses";
@@ -80,7 +91,9 @@ static int container_check_absent(const struct dtss_task_spec *spec, struct dtss
 {
 	const char *field = spec->volume_count > 0 ? "volumes" : spec->network != 0 ? "network" : "pull";
 
-	if (spec->volume_count == 0 && spec->network == 0 && spec->pull == 0)
+	if (spec->entrypoint != NULL)
+		field = "entrypoint";
+	else if (spec->volume_count == 0 && spec->network == 0 && spec->pull == 0)
 		return DTSS_OK;
 	return problem_say(ret, DTSS_E_INVALID, field,
 			   "a task with an image, because this field applies only to containers", 0);
@@ -96,6 +109,12 @@ int container_check(const struct dtss_task_spec *spec, struct dtss_problem *ret_
 	if (!image_is_reference(spec->image))
 		return problem_say(ret_problem, DTSS_E_INVALID, "image",
 				   "[REGISTRY/]NAME[:TAG][@DIGEST] with a lowercase NAME, such as debian:12", 0);
+	if (spec->entrypoint != NULL && strlen(spec->entrypoint) > DTSS_VOLUME_LEN_MAX)
+		return problem_say(ret_problem, DTSS_E_TOO_BIG, "entrypoint",
+				   "at most " TEXT(DTSS_VOLUME_LEN_MAX) " bytes", 0);
+	if (spec->entrypoint != NULL && spec->entrypoint[0] == '\0' && spec->argc == 0)
+		return problem_say(ret_problem, DTSS_E_INVALID, "entrypoint",
+				   "a program, because the task has no command", 0);
 	if (spec->pull > DTSS_PULL_NEVER)
 		return problem_say(ret_problem, DTSS_E_INVALID, "pull", "missing, always or never", 0);
 	if (spec->network > DTSS_NETWORK_HOST)

@@ -6,7 +6,7 @@
 
 #define CONTAINER_TAGS_MAX 3
 
-/* Checks the image, pull, network and volumes of a specification. DTSS_E_INVALID, DTSS_E_TOO_BIG. */
+/* Checks the image, entrypoint, pull, network and volumes of a specification. DTSS_E_INVALID, DTSS_E_TOO_BIG. */
 int container_check(const struct dtss_task_spec *spec, struct dtss_problem *ret_problem);
 /* Returns the enum dtss_containers_flag bits that an agent needs for the task; 0: the task has no image. */
 uint32_t container_needs(const struct dtss_task_spec *spec);

@@ -15,6 +15,7 @@
 /*
  * X(bit, kind, member, use): what came after the first release, in the order in which it is written; a NUMBER has 64 bits,
  * a TEXT may be NULL, WHENS are a byte for each of after, or NULL, and a SET is a count and the sorted strings.
+ * An empty TEXT counts as NULL, but an empty TEXT_OR_EMPTY is a value.
  * A further one is a line at the end with the next bit; no line ever changes.
  */
 #define SPEC_NEWS_MAP(X)                                                                                               \
@@ -44,7 +45,8 @@
 	X(24, TEXT, image, SPEC_COMPARED | SPEC_NEEDED)                                                                \
 	X(25, NUMBER, pull, SPEC_COMPARED | SPEC_NEEDED)                                                               \
 	X(26, NUMBER, network, SPEC_COMPARED | SPEC_NEEDED)                                                            \
-	X(27, SET, volumes, SPEC_COMPARED | SPEC_NEEDED)
+	X(27, SET, volumes, SPEC_COMPARED | SPEC_NEEDED)                                                               \
+	X(28, TEXT_OR_EMPTY, entrypoint, SPEC_COMPARED | SPEC_NEEDED)
 
 /* The member that counts the strings of each SET. */
 #define SPEC_COUNT_secrets secret_count

@@ -150,14 +150,17 @@ static void spec_put_arrays(struct wire_out *out, const struct dtss_task_spec *s
 
 #define SPEC_HAS_NUMBER(spec, member) ((spec)->member > 0)
 #define SPEC_HAS_TEXT(spec, member) ((spec)->member != NULL && (spec)->member[0] != '\0')
+#define SPEC_HAS_TEXT_OR_EMPTY(spec, member) ((spec)->member != NULL)
 #define SPEC_HAS_WHENS(spec, member) ((spec)->member != NULL && spec_has_whens(spec))
 #define SPEC_HAS_SET(spec, member) ((spec)->SPEC_COUNT_##member > 0)
 #define SPEC_NONE_NUMBER 0
 #define SPEC_NONE_TEXT NULL
+#define SPEC_NONE_TEXT_OR_EMPTY NULL
 #define SPEC_NONE_WHENS NULL
 #define SPEC_NONE_SET NULL
 #define SPEC_PUT_NUMBER(out, spec, member) wire_put64(out, (spec)->member)
 #define SPEC_PUT_TEXT(out, spec, member) wire_put_string(out, (spec)->member)
+#define SPEC_PUT_TEXT_OR_EMPTY SPEC_PUT_TEXT
 #define SPEC_PUT_WHENS(out, spec, member) wire_put_bytes(out, (spec)->member, (spec)->after_count)
 #define SPEC_PUT_SET(out, spec, member) spec_put_set(out, (spec)->member, (spec)->SPEC_COUNT_##member)
 

@@ -32,6 +32,10 @@ static const char *conflict_text(const struct dtss_task_spec *given, const struc
 
 	if (strcmp(given->image != NULL ? given->image : "", stored->image != NULL ? stored->image : "") != 0)
 		return "the image differs";
+	if (given->entrypoint == NULL || stored->entrypoint == NULL ?
+		    given->entrypoint != stored->entrypoint :
+		    strcmp(given->entrypoint, stored->entrypoint) != 0)
+		return "entrypoint differs";
 	if (given->pull != stored->pull)
 		return "pull differs";
 	if (given->network != stored->network)

@@ -73,10 +73,19 @@ def test_volumes_must_be_below_an_allowed_path(new_cluster, engine):
 
     for volume, message in [(f"{beside}:/v", "--allow-volume"), (f"{data}/outside:/v", "--allow-volume"),
                             (f"{data}/../data2:/v", "--allow-volume"), (f"{data}/absent:/v", "No such file"),
-                            (f"{data}:/.dtss/bin", "/.dtss is reserved")]:
+                            (f"{data}/in:/bin", "ot a directory")]:
         attempt, = attempts_when(cluster, start_task(cluster, volumes=[volume]), "failed")
         assert attempt["cause"] == "start_failed" and message in attempt["detail"], volume
     assert not (data / "absent").exists()
+    assert cluster.run("--image", IMAGE, "--volume", f"{data}/absent:/v").returncode == 126
+    assert "/.dtss is reserved" in cluster.run("--image", IMAGE, "--volume", f"{data}:/.dtss/bin").stderr
+
+
+def test_the_warning_about_the_agents_own_user_names_the_option(new_cluster):
+    cluster = new_cluster()
+    cluster.start_agent("a", "--user", "nobody", "--users", "root", "--allow-root", "--secrets-dir",
+                        open_directory(cluster.dir / "secrets"))
+    wait_for(lambda: "remove root from --users" in cluster.log("a"), "the warning")
 
 
 def test_secrets_reach_the_task_but_neither_the_engine_nor_a_file(new_cluster, engine):

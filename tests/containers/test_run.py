@@ -56,6 +56,42 @@ def test_out_of_memory_comes_from_the_engine_and_not_from_the_status(cluster):
     assert [a["cause"] for a in attempts_when(cluster, hog, "failed")] == ["out_of_memory"]
 
 
+def test_an_out_of_memory_kill_of_a_child_keeps_the_status(cluster):
+    hog = "dd if=/dev/zero of=/dev/null bs=200M count=1"
+    for task, status in (1, 2), (2, 0):
+        run = cluster.run("--image", IMAGE, "--network", "none", "--mem", "32M", "--", "sh", "-c",
+                          f"{hog}; exit {status}")
+        attempt, = attempts_when(cluster, task, "failed" if status else "succeeded")
+        assert (run.returncode, attempt["exit_code"], attempt.get("signal", 0)) == (status, status, 0)
+        assert attempt["cause"] == ("out_of_memory" if status else "exit")
+        for text in run.stderr, cluster.dtss("show", task), cluster.dtss("why", task):
+            assert "the limit is 32M (raise it with --mem)" in text
+
+
+def test_shared_memory_is_as_large_as_the_memory_limit(cluster):
+    task = start_task(cluster, "dd if=/dev/zero of=/dev/shm/x bs=1M count=70", resources={"memory": 256 << 20})
+    assert len(attempts_when(cluster, task, "succeeded")) == 1
+
+
+def test_a_missing_interpreter_is_named(new_cluster, engine):
+    cluster = new_cluster()
+    cluster.start_agent("a", "--container-engine", engine.url, "--allow-volume", cluster.dir)
+    script = cluster.dir / "script"
+    inside = ["--image", IMAGE, "--network", "none", "--volume", f"{script}:/opt/script", "--env", "PATH=/bin:/opt"]
+    for text, message in (b"#!/bin/sh\r\n", "ends with CRLF"), (b"#! /absent -e\n", 'interpreter "/absent"'):
+        script.write_bytes(text)
+        script.chmod(0o755)
+        assert message in cluster.run("--", script).stderr
+        assert message in cluster.run(*inside, "--", "script").stderr
+    assert "--image" in cluster.run("alpine:3", "echo").stderr
+
+
+def test_a_failure_mentions_the_ignored_user_of_the_image(cluster, engine):
+    engine.add_image("localhost/own:1", ["USER 1234"])
+    attempt, = attempts_when(cluster, start_task(cluster, "exit 1", image="localhost/own:1"), "failed")
+    assert "not as the image's USER 1234" in attempt["detail"]
+
+
 def test_the_container_has_limits_and_labels_and_the_attempt_has_the_digest(cluster, engine):
     task = start_waiting_task(cluster, resources={"cpu": 500, "memory": 64 << 20})
     container = only_container(engine)

@@ -1,5 +1,8 @@
 # SPDX-License-Identifier: MIT
 """A workflow that mixes host and container tasks."""
+import subprocess
+
+from cluster import BUILD
 from engine import IMAGE
 
 # Only the host has dpkg, and only the image has /bin/busybox as its shell.
@@ -33,3 +36,33 @@ def test_results_pass_between_host_and_container_tasks(new_cluster, engine):
     cluster.dtss("wait", "--group", group)
     assert cluster.dtss("result", tasks["report"]) == "55\n110"
     assert {cluster.api("GET", f"tasks/{tasks[name]}")["worker"] for name in ("sum", "double")} == {"containers"}
+
+
+def test_a_script_runs_whatever_the_entrypoint_of_the_image(cluster, engine):
+    engine.add_image("localhost/shell:1", ['ENTRYPOINT ["/bin/sh", "-c"]', 'CMD ["echo default"]'])
+    image = ["--image", "localhost/shell:1", "--network", "none"]
+    group = cluster.dtss("submit", "-f", "-", input="""
+image: localhost/shell:1
+network: none
+tasks:
+  script: echo script
+  list: {run: [pwd]}
+  wrapped: {entrypoint: echo, run: exit 3}
+  cleared: {entrypoint: "", run: [echo, cleared]}
+""")
+    cluster.dtss("wait", "--group", group)
+    tasks = cluster.api("GET", f"tasks?group={group}")["tasks"]
+    assert {task["name"]: cluster.dtss("logs", task["id"]) for task in tasks} == {
+        "script": "script", "list": "/", "wrapped": "/bin/sh -c exit 3", "cleared": "cleared"}
+    cluster.dtss("submit", *image, "--group", "lines", "--lines", "-", input="exit 3\n")
+    line, = cluster.api("GET", "tasks?group=lines")["tasks"]
+    assert cluster.wait_state(line["id"], "failed")["exit_code"] == 3
+    assert cluster.run(*image, "--entrypoint", "echo").stdout == "\n"
+    assert cluster.run(*image, "--entrypoint", "", "--", "echo", "direct").stdout == "direct\n"
+
+
+def test_the_log_of_a_group_has_no_hint_about_its_arrays(new_cluster):
+    cluster = new_cluster(agents=["plain"])
+    cluster.dtss("submit", "--wait", "--group", "g", "--array", "1-1", "--", "echo", "index")
+    logs = subprocess.run([BUILD / "dtss", "logs", "--group", "g"], env=cluster.env, capture_output=True, text=True)
+    assert "index" in logs.stdout and "is an array" not in logs.stderr

@@ -107,6 +107,19 @@ START_TEST(mistakes_in_options_are_named)
 		{ "run --pull missing -- true", "--pull applies only to containers" },
 		{ "submit --network none -- true", "--network applies only to containers" },
 		{ "schedule add --every 1h --volume /a:/a -- true", "--volume applies only to containers" },
+		{ "submit --entrypoint sh -- true", "--entrypoint applies only to containers" },
+		{ "submit --image a --entrypoint ''", "a program, because the task has no command" },
+		{ "submit --image a --user 1000:1000", "expected the name of a user" },
+		{ "submit --image a --user 65534", "expected the name of a user" },
+		{ "submit --image a --volume /a:/.dtss", "/.dtss is reserved" },
+		{ "submit --image a --volume /a:/a:z", "z and Z are not needed" },
+		{ "run --rm --image a", "unknown option --rm (not needed" },
+		{ "run -it --image a", "unknown option -it (not needed" },
+		{ "run --image a -d", "use dtss submit" },
+		{ "submit --image a -w /a", "use --cwd" },
+		{ "submit --image a -m 1G", "use --mem" },
+		{ "submit --image a --shm-size=1G", "as large as --mem" },
+		{ "submit --image a --privileged", "not supported" },
 		{ "submit --image a --file w.yaml", "put task options in the file" },
 	};
 	char script[128];
@@ -253,6 +266,27 @@ START_TEST(a_schedule_runs_an_image_and_can_be_edited)
 }
 END_TEST
 
+START_TEST(an_empty_entrypoint_is_stored_and_compared)
+{
+	succeeds("dtss submit --key k --image a --entrypoint '' -- true");
+	fails("dtss submit --key k --image a -- true", "key");
+	succeeds("dtss schedule add s --every 1d --image a --entrypoint tini -- true");
+	succeeds("dtss schedule edit s --entrypoint ''");
+	cluster_scheduler_kill(&c);
+	cluster_scheduler_start(&c);
+	assert_members(V2 "/tasks/1", "{'entrypoint':''}");
+	assert_members(V2 "/schedules/s", "{'entrypoint':''}");
+	succeeds("dtss schedule edit s --image '' -- true");
+	assert_members(V2 "/schedules/s", "{'entrypoint':null}");
+}
+END_TEST
+
+START_TEST(too_little_memory_for_docker_gets_a_warning)
+{
+	prints("dtss submit --image a --mem 5M 2>&1", "Docker's minimum");
+}
+END_TEST
+
 /* ---- workflows ---- */
 
 START_TEST(a_workflow_mixes_containers_and_host_tasks)
@@ -295,6 +329,8 @@ START_TEST(mistakes_in_workflows_are_named)
 		{ "pull: never\\ntasks: {t: x}", "no task has an image" },
 		{ "tasks: {t: {image: a, volumes: {/a: /b}}}", "expected SRC:DST[:ro], not a mapping" },
 		{ "tasks: {t: {image: a, privileged: true}}", "extra privileges" },
+		{ "tasks: {t: {image: a, resources: {cpu: 2, memory: 1G}}}",
+		  "resources.memory: expected an integer in bytes" },
 		{ "tasks: {t: {run: x, container: a}}", "use \"image:\"" },
 	};
 	char script[256];
@@ -319,6 +355,8 @@ Suite *suite_story_image_fields(void)
 	tcase_add_test(tc, the_digest_and_the_cause_reach_the_history);
 	tcase_add_test(tc, run_needs_no_command);
 	tcase_add_test(tc, a_schedule_runs_an_image_and_can_be_edited);
+	tcase_add_test(tc, an_empty_entrypoint_is_stored_and_compared);
+	tcase_add_test(tc, too_little_memory_for_docker_gets_a_warning);
 	tcase_add_test(tc, a_workflow_mixes_containers_and_host_tasks);
 	tcase_add_test(tc, mistakes_in_workflows_are_named);
 	suite_add_tcase(s, tc);

@@ -145,9 +145,11 @@ inline void container_fields(dtss::node &jobs, const std::string &)
 	task.image = "debian:12";
 	task.pull = DTSS_PULL_NEVER;
 	task.network = DTSS_NETWORK_NONE;
+	task.entrypoint = "tini";
 	task.volumes = { "/a:/a:ro" };
 	std::cout << jobs.submit(task) << " " << jobs.submit(task) << std::endl;
-	if (std::system("$DTSS_BUILD/dtss --path jobs.db show 1 | grep -E '^(image|pull|network|volumes) ' | xargs") !=
+	if (std::system(
+		    "$DTSS_BUILD/dtss --path jobs.db show 1 | grep -E '^(image|entrypoint|pull|network|volumes) ' | xargs") !=
 	    0)
 		std::exit(1);
 	task.volumes = { "/a:/a" };

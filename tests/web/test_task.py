@@ -252,6 +252,16 @@ def test_submit_form_shows_the_schedulers_error_at_the_field(cluster, page):
     assert [task["state"] for task in cluster.api("GET", "tasks")["tasks"]] == ["delayed"]
 
 
+def test_a_command_bypasses_the_entrypoint_of_the_image(cluster, page):
+    page.open(cluster, "#/submit")
+    page.click("summary", "More options")
+    page.type("[name=image]", "debian:12")
+    page.type("[name=argv]", "exit 3")
+    page.click("button", "Submit")
+    page.find(".why", "working container engine")
+    assert [task["entrypoint"] for task in cluster.api("GET", "tasks")["tasks"]] == [""]
+
+
 def test_a_container_task_is_submitted_and_shown(cluster, page):
     digest = "sha256:" + "ab" * 32
     page.open(cluster, "#/submit")

@@ -65,6 +65,30 @@ int json_volume_take(struct problem *p, json_t *task, const struct json_field *f
 	return rc;
 }
 
+int json_user_take(struct problem *p, json_t *task, const struct json_field *field, const char *text)
+{
+	if (strchr(text, ':') || (text[0] && !text[strspn(text, "0123456789")]))
+		return problem_set(
+			p, DTSS_E_INVALID,
+			"expected the name of a user on the worker, such as nobody (IDs and groups are not supported)");
+	return kind_text.take(p, task, field, text);
+}
+
+void json_entrypoint_write(struct text *t, const struct json_field *field, const void *base)
+{
+	const struct dtss_task_spec *spec = base;
+
+	if (spec->entrypoint)
+		text_put_string(t, field->name, spec->entrypoint);
+}
+
+int json_task_bypass_entrypoint(json_t *task)
+{
+	if (!json_task_has_image(task) || json_object_get(task, "entrypoint"))
+		return 0;
+	return json_object_set_new(task, "entrypoint", json_string(""));
+}
+
 int json_task_has_image(const json_t *task)
 {
 	return json_is_string(json_object_get(task, "image"));
@@ -77,6 +101,7 @@ int json_task_is_command(const json_t *task)
 
 void json_task_drop_container_options(json_t *task)
 {
+	(void)json_object_del(task, "entrypoint");
 	(void)json_object_del(task, "pull");
 	(void)json_object_del(task, "network");
 	(void)json_object_del(task, "volumes");

@@ -22,14 +22,14 @@ static void exit_code_write(struct text *t, const struct json_field *field, cons
 {
 	const struct dtss_outcome *outcome = base;
 
-	if (outcome->cause == DTSS_CAUSE_EXIT)
+	if (outcome->cause == DTSS_CAUSE_EXIT || (outcome->cause == DTSS_CAUSE_OOM && outcome->exit_code != 0))
 		text_put_integer(t, field->name, outcome->exit_code);
 }
 
 #define EXIT_CODE                                                                                                      \
 	{                                                                                                              \
 		.name = "exit_code", .kind = &kind_number, .write = exit_code_write,                                   \
-		JSON_AT(struct dtss_outcome, exit_code), .about = "Exit code, if cause is exit"                        \
+		JSON_AT(struct dtss_outcome, exit_code), .about = "Exit code, if the process exited"                   \
 	}
 #define SIGNAL                                                                                                         \
 	{                                                                                                              \

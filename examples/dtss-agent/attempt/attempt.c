@@ -225,7 +225,7 @@ int attempts_exited(struct attempts *all, struct dtss_time now, const siginfo_t 
 	else
 		a->outcome = (struct dtss_outcome){ .cause = DTSS_CAUSE_SIGNAL, .signal = (uint32_t)info->si_status };
 	if (attempt_out_of_memory(a))
-		a->outcome = (struct dtss_outcome){ .cause = DTSS_CAUSE_OOM, .signal = SIGKILL };
+		a->outcome.cause = DTSS_CAUSE_OOM;
 	return 1;
 }
 

@@ -47,6 +47,8 @@ static void attempt_remarks(struct attempt *a)
 	uint64_t lost = stream_lost(&a->streams[0]) + stream_lost(&a->streams[1]);
 	char name[HERE_SHOWN_MAX];
 
+	if (a->outcome.cause == DTSS_CAUSE_OOM && !a->container)
+		attempt_remark(a, "a process was killed for lack of memory on the worker; reserve memory with --mem");
 	if (a->here_err)
 		attempt_remark(a, "ran in a temporary directory: %s \"%s\"",
 			       a->here_err == ENOENT ? "this worker does not have the submitter's directory" :

@@ -69,6 +69,14 @@ static json_t *config_devices(const struct container_config *config)
 	return json_pack("[{s:s s:o s:[[s]]}]", "Driver", "nvidia", "DeviceIDs", ids, "Capabilities", "gpu");
 }
 
+uint64_t container_memory_limit(const struct dtss_task_spec *spec)
+{
+	for (size_t i = 0; i < spec->resource_count; i++)
+		if (strcmp(spec->resources[i].name, "memory") == 0)
+			return spec->resources[i].amount;
+	return 0;
+}
+
 /* Docker rejects a NanoCpus above the number of CPUs, which --resource can offer. It accepts any quota. */
 static json_t *put_limits(json_t *host, const struct dtss_task_spec *spec)
 {
@@ -84,6 +92,7 @@ static json_t *put_limits(json_t *host, const struct dtss_task_spec *spec)
 		} else if (amount > 0 && strcmp(name, "memory") == 0) {
 			host = put(host, "Memory", json_integer(amount));
 			host = put(host, "MemorySwap", json_integer(amount)); /* the total, so there is no swap */
+			host = put(host, "ShmSize", json_integer(amount));    /* Its pages count against the limit. */
 		}
 	}
 	return host;

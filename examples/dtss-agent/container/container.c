@@ -10,6 +10,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 #include "common/utf8.h"
+#include "dtss-agent/container/config.h"
 
 #define NS_PER_MS UINT64_C(1000000)
 #define SHOWN_MAX 64 /* bytes of a path in a message */
@@ -95,17 +96,52 @@ int container_has_stopped(const struct container *c, int *ret_status, int *ret_o
 	return stopped;
 }
 
+/* The outcome keeps the exit status or signal, and a success stays a success. */
+static void container_ran_out_of_memory(struct container *c)
+{
+	const unsigned long long limit = container_memory_limit(c->spec);
+
+	if (c->outcome.cause == DTSS_CAUSE_NONE)
+		c->outcome.signal = SIGKILL; /* The kernel has killed dtss-init too. */
+	if (c->outcome.cause != DTSS_CAUSE_EXIT || c->outcome.exit_code != 0)
+		c->outcome.cause = DTSS_CAUSE_OOM;
+	if (limit)
+		snprintf(c->detail, sizeof c->detail,
+			 "a process was killed for lack of memory; the limit is %.6gM (raise it with --mem)",
+			 (double)limit / (1 << 20));
+	else
+		snprintf(c->detail, sizeof c->detail,
+			 "a process was killed for lack of memory on the worker; reserve memory with --mem");
+}
+
+/* Such an image often fails because its directories belong to its own user. */
+static void container_remark_user(struct container *c)
+{
+	const char *user = json_string_value(json_object_get(json_object_get(c->image, "Config"), "User"));
+	const struct account *account = c->task.spawn->account;
+	char wanted[SHOWN_MAX], uid[24];
+
+	(void)utf8_cut(wanted, sizeof wanted, user ? user : "");
+	wanted[strcspn(wanted, ":")] = '\0';
+	snprintf(uid, sizeof uid, "%u", (unsigned)account->uid);
+	if (wanted[0] && strcmp(wanted, uid) != 0 && strcmp(wanted, account->name) != 0)
+		snprintf(c->detail, sizeof c->detail, "ran as the worker's user %.64s, not as the image's USER %s",
+			 account->name, wanted);
+}
+
 /* Without a report from dtss-init, the container was killed from outside. That is not the task's fault. */
 static void container_explained(struct container *c, int out_of_memory, int known)
 {
 	if (out_of_memory)
-		c->outcome = (struct dtss_outcome){ .cause = DTSS_CAUSE_OOM, .signal = SIGKILL };
+		container_ran_out_of_memory(c);
 	if (c->outcome.cause == DTSS_CAUSE_NONE) {
 		container_fail(c, DTSS_CAUSE_RELEASED, 0, "the container was killed from outside");
 		return;
 	}
 	if (!known)
 		snprintf(c->detail, sizeof c->detail, "the engine did not report whether memory ran out");
+	else if (!out_of_memory)
+		container_remark_user(c);
 	container_end(c);
 }
 
@@ -141,10 +177,12 @@ static void container_explain(struct container *c, uint64_t now_ns, uint64_t *re
 static void container_not_started(struct container *c, const struct init_report *report)
 {
 	const struct spawn spawn = { .argv = c->argv, .cwd = c->spec->cwd ? c->spec->cwd : "" };
-	const struct spawn_failure failure = { report->value, report->event == INIT_NO_EXEC ? SPAWN_EXEC : SPAWN_CWD };
+	struct spawn_failure failure = { .err = report->value,
+					 .step = report->event == INIT_NO_EXEC ? SPAWN_EXEC : SPAWN_CWD };
 	char text[sizeof c->detail];
 
 	if (report->event == INIT_NO_EXEC || report->event == INIT_NO_DIRECTORY) {
+		memcpy(failure.interpreter, report->interpreter, sizeof failure.interpreter - 1);
 		spawn_explain(&failure, &spawn, text);
 		container_fail(c, DTSS_CAUSE_START_FAILED, failure.err, "%s", text);
 	} else if (report->event == INIT_NO_VOLUME && (size_t)report->value < c->volumes.count) {
@@ -167,10 +205,10 @@ static void container_exited(struct container *c, int status)
 	/* X3: a process that handles SIGTERM may exit with code 0 and leave its work unfinished. */
 	if (c->interrupted)
 		container_fail(c, DTSS_CAUSE_RELEASED, 0, "the container was stopped from outside");
+	else if (c->out_of_memory && !c->stopping)
+		container_explained(c, 1, 1);
 	else if (status == 0 || c->stopping)
 		container_end(c);
-	else if (c->out_of_memory)
-		container_explained(c, 1, 1);
 	else
 		c->state = CONTAINER_EXPLAINING;
 }

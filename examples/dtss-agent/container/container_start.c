@@ -55,13 +55,19 @@ static void start_request_failed(struct container *c, const struct engine_reques
 {
 	json_t *response = engine_request_json(request);
 	const char *message = json_string_value(json_object_get(response, "message"));
+	char why[sizeof request->error];
 
-	/* The cause is at the end of a long message, for which the attempt's detail has no room. */
-	if (c->retried && message && strlen(what) + strlen(message) + 2 > DTSS_DETAIL_LEN_MAX)
+	snprintf(why, sizeof why, "%s", request->error);
+	/* The cause is at the end of a long message. The attempt's detail keeps that end, and the log has all of it. */
+	if (c->retried && message && strlen(what) + strlen(message) + 2 > DTSS_DETAIL_LEN_MAX) {
+		const char *end = message + strlen(message) - (DTSS_DETAIL_LEN_MAX - strlen(what) - strlen(": ..."));
+
 		start_log(c, what, message);
+		snprintf(why, sizeof why, "...%s", strchr(end, ' ') ? strchr(end, ' ') : "");
+	}
 	json_decref(response);
 	if (request->status != 0) {
-		start_retry(c, what, request->error, now_ns);
+		start_retry(c, what, why, now_ns);
 		return;
 	}
 	container_engine_lost(&c->all->engine, request->error, now_ns);
@@ -294,7 +300,8 @@ static void start_answered(struct container *c, uint64_t now_ns)
 		engine_request_fini(&c->all->engine.client, request);
 		c->due_ns = now_ns + ENGINE_RETRY_MS * NS_PER_MS;
 	} else if (out_of_memory) {
-		container_fail(c, DTSS_CAUSE_OOM, 0, "the memory limit is too low to start the container");
+		container_fail(c, DTSS_CAUSE_OOM, 0,
+			       "the memory limit is too low to start the container; raise it with --mem");
 	} else {
 		snprintf(why, sizeof why, INIT_NAME " exited with status %d before it reached the agent", status);
 		start_retry(c, "cannot start the container", why, now_ns);

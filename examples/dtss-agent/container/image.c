@@ -55,15 +55,16 @@ char **image_command(const json_t *image, const struct dtss_task_spec *spec)
 {
 	const json_t *config = json_object_get(image, "Config");
 	const json_t *entrypoint = json_object_get(config, "Entrypoint"), *command = json_object_get(config, "Cmd");
-	char **argv = calloc(json_array_size(entrypoint) + json_array_size(command) + spec->argc + 1, sizeof *argv);
+	char **argv = calloc(json_array_size(entrypoint) + json_array_size(command) + spec->argc + 2, sizeof *argv);
 	size_t count;
 
 	if (!argv)
 		return NULL;
-	count = append_words(argv, 0, entrypoint);
+	argv[0] = (char *)spec->entrypoint;
+	count = spec->entrypoint ? 1 : append_words(argv, 0, entrypoint);
 	if (count == 1 && !argv[0][0])
 		count = 0; /* ENTRYPOINT [""] clears the entrypoint of the base image. */
-	if (spec->argc == 0)
+	if (spec->argc == 0 && !spec->entrypoint)
 		count = append_words(argv, count, command);
 	for (size_t i = 0; i < spec->argc; i++)
 		argv[count++] = (char *)spec->argv[i];

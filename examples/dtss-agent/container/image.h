@@ -10,8 +10,9 @@
 /* Returns the image's digest in the repository that name refers to, or the image's ID if it has none. NULL: neither exists. */
 const char *image_digest(const json_t *image, const char *name);
 /*
- * Returns the image's entrypoint, followed by the task's command or else by the image's, as "docker run" does. The array
- * ends with NULL and borrows its strings. Returns NULL if memory is short.
+ * Returns the image's entrypoint, followed by the task's command or else by the image's, as "docker run" does. The task's
+ * entrypoint replaces both the image's entrypoint and its command.
+ * The array ends with NULL and borrows its strings. Returns NULL if memory is short.
  */
 char **image_command(const json_t *image, const struct dtss_task_spec *spec);
 

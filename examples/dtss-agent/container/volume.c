@@ -96,9 +96,9 @@ static int volume_check(struct volume *volume, const char *source, const struct 
 	if (err && is_allowed(source, roots) && !strstr(source, "/.."))
 		return volume_refuse(detail, source, err, strerror(err));
 	if (err || !volume->source || !is_allowed(volume->source, roots))
-		return volume_refuse(detail, source, EPERM,
-				     "the source must exist below a path in the agent's --allow-volume, after "
-				     "resolving symbolic links");
+		return volume_refuse(
+			detail, source, EPERM,
+			"the source is not allowed; with symbolic links resolved, it must be below a path in the agent's --allow-volume");
 	if (!volume_path_is_plain(volume->source) || !volume_path_is_plain(volume->target))
 		return volume_refuse(detail, source, EINVAL, "the resolved paths must be UTF-8 and contain no colon");
 	if (is_within(volume->target + strspn(volume->target, "/") - 1, INIT_ROOT))

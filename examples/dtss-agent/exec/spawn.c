@@ -16,6 +16,7 @@
 #define ENV_OURS 6         /* DTSS_* */
 #define ENV_LOGIN 7        /* as of a login */
 
+#define IMAGE_ADVICE " (to run a container, put --image before the image's name)"
 #define LINE_ADVICE " (no shell is used; run a command line with sh -c)"
 
 /* kin.c finds processes by them. All else a task may say: whoever chooses its program chooses what that loads, too. */
@@ -265,6 +266,34 @@ static int is_line(char *const *argv)
 	return strchr(argv[0], ' ') && !argv[1];
 }
 
+/* Returns 1 if a host task's program looks like NAME:TAG. */
+static int is_image(const struct spawn *spawn)
+{
+	return spawn->paths && strchr(spawn->argv[0], ':') && !strchr("./", spawn->argv[0][0]);
+}
+
+static void explain_exec(const struct spawn_failure *failure, const struct spawn *spawn,
+			 char detail[DTSS_DETAIL_LEN_MAX + 1])
+{
+	char name[SPAWN_NAME_MAX], interpreter[INTERPRETER_MAX], why[INTERPRETER_MAX + 36];
+	const char *advice = failure->err != ENOENT ? "" :
+			     is_line(spawn->argv)   ? LINE_ADVICE :
+			     is_image(spawn)        ? IMAGE_ADVICE :
+						      "";
+
+	(void)utf8_cut(name, sizeof name, spawn->argv[0]);
+	if (!failure->interpreter[0])
+		snprintf(why, sizeof why, "%s%s", strerror(failure->err), advice);
+	else if (strchr(failure->interpreter, '\r'))
+		snprintf(why, sizeof why, "its #! line ends with CRLF; convert the file to LF line endings");
+	else if (strcmp(failure->interpreter, INTERPRETER_LOADER) == 0)
+		snprintf(why, sizeof why, "its dynamic loader was not found; it was built for another C library");
+	else
+		snprintf(why, sizeof why, "its interpreter \"%s\" was not found",
+			 utf8_cut(interpreter, sizeof interpreter, failure->interpreter));
+	snprintf(detail, DTSS_DETAIL_LEN_MAX + 1, "cannot run \"%s\": %.88s", name, why);
+}
+
 void spawn_explain(const struct spawn_failure *failure, const struct spawn *spawn, char detail[DTSS_DETAIL_LEN_MAX + 1])
 {
 	const char *why = strerror(failure->err);
@@ -285,8 +314,6 @@ void spawn_explain(const struct spawn_failure *failure, const struct spawn *spaw
 		snprintf(detail, DTSS_DETAIL_LEN_MAX + 1, "cannot set up the task's file descriptors: %s", why);
 		break;
 	default:
-		snprintf(detail, DTSS_DETAIL_LEN_MAX + 1, "cannot run \"%s\": %s%s",
-			 utf8_cut(name, sizeof name, spawn->argv[0]), why,
-			 failure->err == ENOENT && is_line(spawn->argv) ? LINE_ADVICE : "");
+		explain_exec(failure, spawn, detail);
 	}
 }

@@ -6,6 +6,7 @@
 #include <sys/resource.h>
 #include <sys/types.h>
 #include <dtss.h>
+#include "common/interpreter.h"
 #include "dtss-agent/exec/account.h"
 
 /* Everything that exec needs, made before fork: after it the C library may not be called. */
@@ -39,7 +40,8 @@ struct spawned {
 /* What comes out of exec_fd. */
 struct spawn_failure {
 	int err;
-	int step; /* enum spawn_step */
+	int step;                          /* enum spawn_step */
+	char interpreter[INTERPRETER_MAX]; /* the missing interpreter of a program that exists; "": none */
 };
 
 enum spawn_step {

@@ -41,6 +41,15 @@ static _Noreturn void child_fail(int fd, int step)
 	_exit(write(fd, &failure, sizeof failure) < 0 ? 126 : 127);
 }
 
+static _Noreturn void child_fail_exec(const struct spawn *spawn, int fd)
+{
+	struct spawn_failure failure = { .err = errno, .step = SPAWN_EXEC };
+
+	for (char **path = spawn->paths; failure.err == ENOENT && *path; path++)
+		interpreter_find(*path, failure.interpreter);
+	_exit(write(fd, &failure, sizeof failure) < 0 ? 126 : 127);
+}
+
 /* Handlers, ignored signals and the mask are inherited; a task starts with none of ours. */
 static void child_signals(void)
 {
@@ -146,5 +155,5 @@ void spawn_child_run(const struct spawn_child *c)
 	if (read(c->go[0], &byte, 1) != 1)
 		_exit(126); /* the agent died first: nobody knows us */
 	child_exec(spawn);
-	child_fail(c->exec_fd, SPAWN_EXEC);
+	child_fail_exec(spawn, c->exec_fd);
 }

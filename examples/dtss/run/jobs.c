@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <dtss.h>
+#include "common/json/json_container.h"
 #include "common/saved.h"
 #include "dtss/run/shell_text.h"
 #include "dtss/run/needs.h"
@@ -331,7 +332,8 @@ json_t *jobs_task(const struct jobs *jobs, size_t i)
 	else if (!jobs->options)
 		task = json_loadb(jobs->lines[i].text, jobs->lines[i].len, 0, NULL);
 	else if ((task = json_copy(jobs->options)))
-		rc = json_object_set_new(task, "argv", json_pack("[s,s,s]", "/bin/sh", "-c", jobs->lines[i].text));
+		rc = json_object_set_new(task, "argv", json_pack("[s,s,s]", "/bin/sh", "-c", jobs->lines[i].text)) ||
+		     json_task_bypass_entrypoint(task);
 	if (rc == 0 && task && jobs->key && !json_object_get(task, "key")) {
 		snprintf(key, sizeof key, "%s-%zu", jobs->key, i + 1);
 		rc = json_object_set_new(task, "key", json_string(key));

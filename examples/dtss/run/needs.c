@@ -8,6 +8,7 @@
 #include "dtss/client/again.h"
 #include "dtss/tasks/view.h"
 
+#define DOCKER_MEMORY_MIN (6 * MEGABYTE)
 #define MEMORY_PLAUSIBLE_MIN 4194304 /* hardly any process runs in less */
 #define MEGABYTE 1048576             /* a multiple of it was written with a unit */
 #define NEEDS_MAX 100                /* distinct requirements that are checked */
@@ -20,6 +21,10 @@ static void check_memory(const json_t *task)
 	static int warned;
 	long long bytes = task_number(json_object_get(task, "resources"), "memory");
 
+	if (bytes >= MEGABYTE && bytes < DOCKER_MEMORY_MIN && json_object_get(task, "image") && !warned) {
+		warned = 1;
+		say("warning: a container task requests less than 6M of memory, which is Docker's minimum; raise --mem");
+	}
 	if (bytes <= 0 || bytes >= MEMORY_PLAUSIBLE_MIN || bytes % MEGABYTE == 0 || warned)
 		return;
 	warned = 1;
@@ -99,7 +104,7 @@ static void describe_resource(const char *name, double offered, double wanted, c
 static const char *describe_container(const char *word)
 {
 	if (strcmp(word, "run") == 0)
-		return "has no working container engine (--container-engine)";
+		return "has no working container engine";
 	return strcmp(word, "volumes") == 0 ? "allows no volumes (--allow-volume)" :
 					      "does not allow the host network (--allow-host-network)";
 }

@@ -101,7 +101,9 @@ static void tell_nothing(const struct cli *cli, struct call *call, json_int_t id
 
 	snprintf(path, sizeof path, "/tasks/%lld", (long long)id);
 	call->quiet = 1;
-	if (call_ask(cli, call, "GET", path, NULL) == 0)
+	/* A group includes the indices of its arrays. */
+	if (call_ask(cli, call, "GET", path, NULL) == 0 &&
+	    !(json_object_get(cli->given, "group") && json_object_get(call->json, "indices")))
 		tell_elsewhere(call->json);
 }
 

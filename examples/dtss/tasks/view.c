@@ -76,6 +76,13 @@ void task_remark(const json_t *task, char *buf, size_t cap)
 	attempt_remark(last_attempt(task), buf, cap);
 }
 
+/* A missing directory, volume or image has the same errno as a missing program. */
+static int is_about_program(const char *detail)
+{
+	return strncmp(detail, "cwd:", 4) != 0 && strncmp(detail, "volume ", 7) != 0 &&
+	       (!strstr(detail, "image ") || strncmp(detail, "cannot run ", 11) == 0);
+}
+
 /* The status of a last attempt that a shell would have had a status for; else 125. */
 static int attempt_status(const json_t *attempt, char *sentence, size_t cap)
 {
@@ -93,8 +100,10 @@ static int attempt_status(const json_t *attempt, char *sentence, size_t cap)
 	attempt_remark(attempt, detail, sizeof detail);
 	snprintf(sentence, cap, "%s%s%s", started || !detail[0] ? cause : "", started && detail[0] ? ": " : "", detail);
 	if (!started)
-		return task_number(attempt, "err") == ENOENT && strncmp(detail, "cwd:", 4) != 0 ? CLI_NOT_FOUND :
-												  CLI_NOT_STARTED;
+		return task_number(attempt, "err") == ENOENT && is_about_program(detail) ? CLI_NOT_FOUND :
+											   CLI_NOT_STARTED;
+	if (code > 0 && code < 256) /* after an out-of-memory kill */
+		return (int)code;
 	return signal > 0 ? CLI_SIGNAL + (int)signal : CLI_NOT_RUN;
 }
 

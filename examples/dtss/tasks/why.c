@@ -68,6 +68,20 @@ static void print_failure(const struct cli *cli, json_int_t id)
 	call_fini(&call);
 }
 
+/* A task can succeed although something went wrong, such as an out-of-memory kill of a child process. */
+static void print_remark(const struct cli *cli, json_int_t id)
+{
+	char path[64], remark[SENTENCE_MAX] = "", clean[LOG_LINE_MAX];
+	struct call call = { .quiet = 1 };
+
+	snprintf(path, sizeof path, "/tasks/%lld", (long long)id);
+	if (call_ask(cli, &call, "GET", path, NULL) == 0)
+		task_remark(call.json, remark, sizeof remark);
+	log_escape(clean, sizeof clean, remark);
+	printf("%s%s", clean[0] ? "; " : "", clean);
+	call_fini(&call);
+}
+
 /* Because of whom it was skipped, and how that one ended, if that is still to be had. */
 static void print_culprit(const struct cli *cli, json_int_t id)
 {
@@ -112,9 +126,12 @@ static int why_answered(struct cli *cli, json_int_t id, const struct call *call)
 	if (cli->at)
 		printf("%s: ", task_text(answer, "time"));
 	fputs(clean, stdout);
-	if (!cli->at && !json_object_get(answer, "indices") && strcmp(task_text(answer, "why"), "finished") == 0 &&
-	    strstr(clean, "failed"))
-		print_failure(cli, task_number(answer, "id"));
+	if (!cli->at && !json_object_get(answer, "indices") && strcmp(task_text(answer, "why"), "finished") == 0) {
+		if (strstr(clean, "failed"))
+			print_failure(cli, task_number(answer, "id"));
+		else if (strstr(clean, "succeeded"))
+			print_remark(cli, task_number(answer, "id"));
+	}
 	print_links(cli, answer);
 	putchar('\n');
 	return CLI_OK;

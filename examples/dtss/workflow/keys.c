@@ -119,7 +119,7 @@ static const struct {
 	const char *hint;
 } foreign[] = {
 	{ " steps jobs services stages ", "; define tasks under a top-level \"tasks:\", each with one \"run:\"" },
-	{ " command commands cmd cmds script exec entrypoint ", " (did you mean run?)" },
+	{ " command commands cmd cmds script exec ", " (did you mean run?)" },
 	{ " args arguments ", "; write the program and its arguments as a list, such as run: [prog, arg]" },
 	{ " params parameters inputs vars ",
 	  "; declare parameters under a top-level \"set:\", such as set: {day: today}" },

@@ -152,6 +152,25 @@ static json_t *pair_of(struct workflow *w, const struct node *key, const struct 
 	return parameters_text(w, value, strcmp(field->name, "env") == 0 ? TEXT_WORD : TEXT_VALUE);
 }
 
+/* Kubernetes has units in these two amounts. */
+static int check_amounts(struct workflow *w, const struct node *resources)
+{
+	static const char *const keys[][3] = { { "memory", "bytes", "mem: 1G" },
+					       { "cpu", "thousandths of a CPU", "cpus: 0.5" } };
+
+	for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
+		const struct node *value = tree_get(resources, keys[i][0]);
+
+		if (value && value->kind == NODE_TEXT && !node_is_absent(value) && !strchr(value->text, '$') &&
+		    strpbrk(value->text, ".kKmMgGtT"))
+			return workflow_wrong(
+				w, value,
+				"resources.%s: expected an integer in %s, not \"%.32s\"; or use a task key such as %s",
+				keys[i][0], keys[i][1], value->text, keys[i][2]);
+	}
+	return 0;
+}
+
 static json_t *map_of(struct workflow *w, const struct node *n, const json_t *schema, const struct json_field *field)
 {
 	const json_t *each = json_object_get(schema, "additionalProperties");
@@ -166,6 +185,8 @@ static json_t *map_of(struct workflow *w, const struct node *n, const json_t *sc
 	if (n->kind != NODE_MAP)
 		return refuse(w, n, "a mapping, such as {name: value}");
 	if (check_count(w, n, field->name, DTSS_ENV_MAX) != 0)
+		return NULL;
+	if (strcmp(field->name, "resources") == 0 && check_amounts(w, n) != 0)
 		return NULL;
 	map = json_object();
 	for (size_t i = 0; i < n->count; i += 2) {

@@ -212,7 +212,7 @@ static int check_command(const struct workflow *w, const struct node *definition
 	return 0;
 }
 
-static const char *const container_options[] = { "pull", "network", "volumes" };
+static const char *const container_options[] = { "entrypoint", "pull", "network", "volumes" };
 
 /* A container does not get the submitter's directory or environment. A host task does not inherit the container options. */
 static void choose_container_or_host(const struct workflow *w, const json_t *own, json_t *task)
@@ -328,6 +328,8 @@ static int resolve(struct workflow *w, const struct node *definition, json_t *ta
 	json_array_append_new(w->tasks_0_2, json_copy(task));
 	if (argv)
 		json_object_set_new(task, "argv", argv);
+	if (argv && json_task_bypass_entrypoint(task) != 0)
+		tree_out_of_memory();
 	return parameters_export(w, command_node(definition), task);
 }
 

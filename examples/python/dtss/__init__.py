@@ -564,7 +564,7 @@ class Queue:
         return _steps.decorate(_steps.Step(function, name, key, strict, self._steps))
 
     def submit_container(self, image: str, command: Sequence[str] = (), *, name: str = "", pull: str = "missing",
-                         network: Optional[str] = None, volumes: Sequence[str] = (),
+                         network: Optional[str] = None, volumes: Sequence[str] = (), entrypoint: Optional[str] = None,
                          env: Optional[Mapping[str, str]] = None, secrets: Sequence[str] = (),
                          cwd: Optional[str] = None, tags: Sequence[str] = (),
                          resources: Optional[Mapping[str, int]] = None, **options: Any) -> Job[Optional[bytes]]:
@@ -573,12 +573,14 @@ class Queue:
 
             q.submit_container("debian:12", ["wc", "-l", "/in/log"], volumes=["/srv/in:/in:ro"], retries=2)
 
+        entrypoint replaces the image's ENTRYPOINT and CMD; with "", the command runs directly.
         pull is "missing", "always" or "never", and network is "none", "bridge" or "host". The other options are those
         of Task.options(). The job's result is the bytes that the command wrote to $DTSS_RESULT, or None.
         """
         chosen = Options().changed(options)
         spec = base_spec(_container.text("name", name), self.name, chosen, None)
         _container.set_container(spec, image, pull, network, volumes)
+        spec.entrypoint = None if entrypoint is None else _container.text("entrypoint", entrypoint).encode()
         _container.set_process(spec, command, env or {}, secrets, cwd)
         _container.set_placement(spec, tags, resources or {})
         if self.path is None:

@@ -63,5 +63,6 @@ def json_members(spec: Any) -> Mapping[str, Any]:
                "env": {pair.name.decode(): pair.value.decode() for pair in spec.env[:spec.env_count]},
                "secrets": [name.decode() for name in spec.secrets[:spec.secret_count]],
                "resources": {each.name.decode(): each.amount for each in spec.resources[:spec.resource_count]},
-               "cwd": spec.cwd and spec.cwd.decode()}
-    return {name: value for name, value in members.items() if value}
+               "cwd": spec.cwd and spec.cwd.decode(), "entrypoint": spec.entrypoint and spec.entrypoint.decode()}
+    present = {name: value for name, value in members.items() if value}
+    return {**present, "entrypoint": ""} if spec.entrypoint == b"" else present

@@ -9,10 +9,10 @@ import pytest
 import dtss
 
 EVERYTHING = """name="count", pull="never", network="host", volumes=["/b:/b", "/a:/a:ro"], env={"A": "1"},
-    secrets=["KEY"], cwd="/a", tags=["big"], resources={"gpu": 1}, retries=2"""
+    secrets=["KEY"], cwd="/a", entrypoint="", tags=["big"], resources={"gpu": 1}, retries=2"""
 STORED = {"name": "count", "image": "debian:12", "argv": ["wc", "-l"], "pull": "never", "network": "host",
           "volumes": ["/a:/a:ro", "/b:/b"], "env": {"A": "1"}, "secrets": ["KEY"], "cwd": "/a", "tags": ["big"],
-          "resources": {"gpu": 1}}
+          "resources": {"gpu": 1}, "entrypoint": ""}
 
 
 @pytest.mark.parametrize("tx", ["None", "db"])

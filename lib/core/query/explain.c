@@ -145,7 +145,7 @@ static const char *explain_container_tag(const char *tag)
 {
 	if (strcmp(tag, DTSS_TAG_CONTAINERS) == 0)
 		return "the task has an image, but no agent has a working container engine; "
-		       "start Docker or Podman, and run dtss-agent with --container-engine";
+		       "if an agent has --container-engine, start Docker or Podman and see the agent's log; otherwise add that option";
 	if (strcmp(tag, DTSS_TAG_HOST_NETWORK) == 0)
 		return "the task uses the host network, but no agent with a working container engine allows that; "
 		       "run dtss-agent with --allow-host-network";

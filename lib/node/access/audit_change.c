@@ -75,6 +75,8 @@ static void change_task(char text[CHANGE_CAP], const struct dtss_task_spec *a, c
 {
 	change_note(text, "argv", change_texts(a->argv, a->argc, b->argv, b->argc));
 	CHANGE_TEXT(image);
+	change_note(text, "entrypoint",
+		    (a->entrypoint == NULL) != (b->entrypoint == NULL) || change_text(a->entrypoint, b->entrypoint));
 	change_note(text, "payload", change_bytes(a->payload, a->payload_len, b->payload, b->payload_len));
 	change_note(text, "env", change_pairs(a->env, a->env_count, b->env, b->env_count));
 	change_note(text, "secrets", change_texts(a->secrets, a->secret_count, b->secrets, b->secret_count));

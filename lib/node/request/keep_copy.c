@@ -43,6 +43,7 @@ static const struct dtss_resource *keep_resources(struct keep *k, const struct d
 /* A number is copied with the structure. */
 #define KEEP_NUMBER(k, copy, spec, member)
 #define KEEP_TEXT(k, copy, spec, member) (copy)->member = keep_string(k, (spec)->member);
+#define KEEP_TEXT_OR_EMPTY KEEP_TEXT
 #define KEEP_WHENS(k, copy, spec, member)                                                                              \
 	(copy)->member = (spec)->member != NULL ? keep_bytes(k, (spec)->member, (spec)->after_count) : NULL;
 #define KEEP_SET(k, copy, spec, member) (copy)->member = keep_strings(k, (spec)->member, (spec)->SPEC_COUNT_##member);

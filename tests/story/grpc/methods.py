@@ -76,7 +76,7 @@ def plain_json(members):
             value = [plain_json(element) for element in value]
         elif name in ("retry", "indices"):
             value = plain_json(value)
-        if (value or name in ("exit_code", "jitter")) and (name, value) != ("cause", "none"):
+        if (value or name in ("exit_code", "jitter", "entrypoint")) and (name, value) != ("cause", "none"):
             result[name] = value
     return result
 

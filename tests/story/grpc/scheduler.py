@@ -130,6 +130,8 @@ def a_specification_means_the_same_as_over_http():
          {"argv": ["a"], "key": "2", "after": [f"notok:{first}"]}),
         ({"image": "alpine:3", "key": "3", "pull": "PULL_NEVER", "network": "NETWORK_NONE", "volumes": ["/a:/b:ro"]},
          {"image": "alpine:3", "key": "3", "pull": "never", "network": "none", "volumes": ["/a:/b:ro"]}),
+        ({"image": "alpine:3", "key": "3a", "entrypoint": "tini"},) * 2,
+        ({"image": "alpine:3", "key": "3b", "entrypoint": "", "argv": ["a"]},) * 2,
         ({"argv": ["a"], "key": "4", "array": "1-5", "max_active": 2, "max_failed": 1},) * 2,
         ({"argv": ["a"], "key": "5", "name": "n", "singleton": True, "awaits": "s", "not_before": "+1h",
           "start_deadline_ms": 1 << 34},) * 2,

@@ -219,6 +219,7 @@ static const struct step {
 	{ "GET", WORKERS, NULL, 200 },
 	/* containers */
 	{ "POST", TASKS, "{\"image\":\"a\",\"pull\":\"never\",\"network\":\"none\",\"volumes\":[\"/a:/a\"]}", 201 },
+	{ "POST", TASKS, "{\"image\":\"a\",\"entrypoint\":\"tini\"}", 201 },
 	{ "POST", WORKERS "/c/poll?wait_ms=0", "{\"name\":\"c\",\"incarnation\":1,\"tags\":[\"dtss:containers\"]}",
 	  200 },
 	{ "GET", WORKERS, NULL, 200 },

@@ -66,7 +66,7 @@ __attribute__((format(printf, 1, 2))) static json_t *resolve(const char *fmt, ..
 /* Resolves a file with one task, in which the key has these values at the top level and in the task. NULL omits one. */
 static json_t *with(const struct workflow_key *key, const char *in_file, const char *in_task)
 {
-	const int needs_image = key->option && strstr("pull network volumes", key->option->name);
+	const int needs_image = key->option && strstr("entrypoint pull network volumes", key->option->name);
 
 	return resolve("%s%s: %s\ntasks:\n  t:\n    %s\n    %s%s %s\n", needs_image ? "image: i\n" : "",
 		       in_file ? key->name : "x-unused", in_file ? in_file : "",

@@ -3,6 +3,7 @@
 #define AGENT_CONTAINER_INIT_PROTOCOL_H
 
 #include <stdint.h>
+#include "common/interpreter.h"
 
 /*
  * dtss-init is process 1 of every task container. It connects to the agent, which sends it the task's pipes, command and
@@ -54,6 +55,7 @@ enum init_event {
 struct init_report {
 	int32_t event; /* enum init_event */
 	int32_t value;
+	char interpreter[INTERPRETER_MAX]; /* for INIT_NO_EXEC, as in struct spawn_failure */
 };
 
 #endif

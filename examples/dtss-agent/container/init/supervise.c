@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
@@ -24,7 +25,7 @@
 
 static void report(int agent, int event, int value)
 {
-	const struct init_report message = { event, value };
+	const struct init_report message = { .event = event, .value = value };
 
 	(void)send(agent, &message, sizeof message, MSG_NOSIGNAL); /* A dead agent is noticed by recv(). */
 }
@@ -55,8 +56,28 @@ static int receive_descriptors(int agent, int fds[INIT_FDS])
 
 static _Noreturn void child_fail(int fd, int event, int value)
 {
-	const struct init_report message = { event, value };
+	const struct init_report message = { .event = event, .value = value };
 
+	(void)!write(fd, &message, sizeof message);
+	_exit(EXIT_NOT_RUN);
+}
+
+/* It looks for the program where execvp() did. */
+static _Noreturn void child_fail_exec(int fd, const char *program)
+{
+	struct init_report message = { .event = INIT_NO_EXEC, .value = errno };
+	const char *dir = message.value == ENOENT && !strchr(program, '/') ? getenv("PATH") : NULL;
+	char path[PATH_MAX];
+
+	if (message.value == ENOENT && !dir)
+		interpreter_find(program, message.interpreter);
+	for (; dir && *dir; dir += *dir == ':') {
+		const int len = (int)strcspn(dir, ":");
+
+		snprintf(path, sizeof path, "%.*s/%s", len, dir, program);
+		interpreter_find(path, message.interpreter);
+		dir += len;
+	}
 	(void)!write(fd, &message, sizeof message);
 	_exit(EXIT_NOT_RUN);
 }
@@ -100,7 +121,7 @@ static _Noreturn void child_exec(char *records, size_t size, int failures)
 	if (argc == 0 || extend_path() != 0)
 		child_fail(failures, INIT_NO_SETUP, argc == 0 ? EINVAL : errno);
 	execvp(argv[0], argv);
-	child_fail(failures, INIT_NO_EXEC, errno);
+	child_fail_exec(failures, argv[0]);
 }
 
 static _Noreturn void child_run(const int fds[INIT_FDS], int failures)
@@ -137,7 +158,7 @@ static pid_t child_start(int agent, const int fds[INIT_FDS])
 		close(fds[i]);
 	close(ends[1]);
 	if (read(ends[0], &failure, sizeof failure) == sizeof failure) {
-		report(agent, failure.event, failure.value);
+		(void)send(agent, &failure, sizeof failure, MSG_NOSIGNAL);
 		return -1;
 	}
 	close(ends[0]);

@@ -88,6 +88,7 @@ export function outcome({ state, cause = "", exit_code: status, signal }) {
   // Only an array fails with this cause. A task whose dependency is not met is skipped.
   if (cause === "dependency" && state === "failed") return "Not all indices succeeded";
   if (cause === "exit" && status !== undefined) return `Exited with status ${status}`;
+  if (cause === "out_of_memory" && status) return `${CAUSES[cause]} and exited with status ${status}`;
   if (cause === "signal" && signal)
     return `Killed by signal ${signal}${SIGNALS[signal] ? ` (SIG${SIGNALS[signal]})` : ""}`;
   return CAUSES[cause] || cause;

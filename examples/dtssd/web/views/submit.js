@@ -74,6 +74,7 @@ const INPUTS = {
   },
   cwd: { label: "Working directory", hint: "On the worker (default: a new directory)." },
   image: { label: "Image", example: "debian:12", hint: "Run in a container. The command is then optional." },
+  entrypoint: { label: "Entrypoint", hint: "Replaces the image's ENTRYPOINT. By default, a command runs without one." },
   pull: { label: "Pull the image", choices: ["missing", "always", "never"], hint: "By default, only if it is missing." },
   network: { label: "Container network", choices: ["none", "bridge", "host"] },
   volumes: {
@@ -100,6 +101,8 @@ function specification(form) {
       throw new ApiError(400, { error: errorText(error), field: name });
     }
   }
+  // The image's ENTRYPOINT could ignore the shell that runs the command.
+  if (task.image && task.argv && !task.entrypoint) task.entrypoint = "";
   return task;
 }
 

@@ -153,6 +153,7 @@ export function detailsCard(task) {
       ["Required tags", tags(task.tags || [])],
       ["Resources", tags(Object.entries(task.resources || {}).map(resourceText))],
       ["Image", task.image && h("span.mono", null, task.image)],
+      ["Entrypoint", task.entrypoint === "" ? "None" : task.entrypoint],
       ["Pull", task.image && PULLS[task.pull || "missing"]],
       ["Network", task.network && capitalize(task.network)],
       ["Volumes", tags(task.volumes || [])],

@@ -7,7 +7,7 @@
  * @typedef {{count: number, begun: number, succeeded: number, failed: number, cancelled: number,
  *   skipped: number}} Indices
  * @typedef {{id: number, state: string, queue: string, name?: string, key?: string, owner?: string, argv?: string[],
- *   image?: string, pull?: string, network?: string, volumes?: string[],
+ *   image?: string, entrypoint?: string, pull?: string, network?: string, volumes?: string[],
  *   env?: Record<string, string>, secrets?: string[], cwd?: string, user?: string, tags?: string[],
  *   resources?: Record<string, number>, labels?: Record<string, string>, priority?: number, timeout_ms?: number,
  *   retry?: {attempts_max?: number}, after?: number[], after_when?: string[], after_group?: string, awaits?: string,
