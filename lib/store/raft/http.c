@@ -125,6 +125,9 @@ static int join_once(struct rs_channel *c, const struct dtss_raft_config *cfg, c
 			return join_result(c, &response, ret_ticket);
 		if (rc < 0 || (rc = join_redirect(c, &response, url)) < 0)
 			return rc;
+		/* This member replaces the last leader. Its own port does not respond until it has joined. */
+		if (strcmp(url, cfg->url) == 0)
+			return rs_problem(c->problem, DTSS_E_AGAIN, "its leader has this member's URL, %s", url);
 	}
 	return rs_problem(c->problem, DTSS_E_AGAIN, "its members redirect to each other");
 }
