@@ -31,6 +31,7 @@
 #include "dtssd/store/outbox.h"
 #include "dtssd/api/past.h"
 #include "dtssd/config/retention.h"
+#include "dtssd/raft/founder.h"
 #include "dtssd/raft/raft.h"
 #include "dtssd/server.h"
 #include "dtssd/config/settings.h"
@@ -301,6 +302,8 @@ static int open_membership(struct dtssd *d)
 			 "--tls-cert %s is not valid for %s, so clients that are redirected there will reject it; set "
 			 "--advertise to a URL with a name from the certificate",
 			 d->settings.tls.cert, d->membership.advertise.url);
+	if (raft_founder_check(&d->settings, d->server.tls, d->listen_fd, d->membership.advertise.url) != 0)
+		return EXIT_FAILURE;
 	membership_init(&d->membership);
 	settings_init(&d->cluster_settings.current);
 	d->server.membership = &d->membership;

@@ -1,7 +1,5 @@
 # SPDX-License-Identifier: MIT
 """Who may join and replicate, and TLS between the members."""
-import pytest
-
 from rig import STEADY, until
 
 
@@ -33,7 +31,8 @@ def test_joining_needs_an_admin_and_replication_needs_the_secret(site):
         assert peer(token) == (401, "replication needs the cluster secret; no other token is accepted")
     good = second.credential()
     assert peer(good[:-1] + ("1" if good[-1] == "0" else "0")) == (401, "the cluster secret is wrong")
-    assert peer(first.credential()) == (401, f"the URL now belongs to the member {second.identity()[0]}")
+    assert peer(first.credential()) == (
+        401, f"the request is for a former member at this URL, which the member {second.identity()[0]} has replaced")
     stranger = site.member().start()
     assert "different Raft clusters" in peer(second.credential(stranger.identity()[1]))[1]
     assert peer(good)[0] == 101
@@ -47,15 +46,6 @@ def test_joining_needs_an_admin_and_replication_needs_the_secret(site):
     second.spawn("--join", first.url, "--join-token-file", site.path / "join")
     site.submit([first, second], "after a restart without a majority")
     assert good[32:] not in first.log() + second.log()
-
-
-@pytest.fixture
-def secure(site):
-    """The options of a member whose certificate is valid for the first three addresses."""
-    site.dtss([], "cluster", "init", *[f"--host={site.host(i)}" for i in range(3)])
-    files = site.path / "config/dtss"
-    site.ca, site.token = files / "ca.pem", (files / "admin.token").read_text().strip()
-    return "--tls-cert", files / "server.pem", "--tls-key", files / "server.key", "--token-file", files / "admin.token"
 
 
 def test_members_use_the_tls_of_the_port(site, secure):

@@ -87,13 +87,18 @@ int rs_credential_check(const struct rs_identity *identity, const char *credenti
 		return rs_problem(problem, DTSS_E_DENIED,
 				  "replication needs the cluster secret; no other token is accepted");
 	if (rs_word_get(bytes, 0) != identity->cluster)
-		return rs_problem(problem, DTSS_E_DENIED, "the two schedulers are members of different Raft clusters");
+		return rs_problem(
+			problem, DTSS_E_DENIED,
+			"the two schedulers are members of different Raft clusters; see \"Lost member\" in dtss_raft(7)");
 	for (size_t i = 0; i < sizeof identity->secret; i++)
 		difference |= bytes[16 + i] ^ identity->secret[i];
 	if (difference != 0)
 		return rs_problem(problem, DTSS_E_DENIED, "the cluster secret is wrong");
 	if (rs_word_get(bytes, 1) != identity->id)
-		return rs_problem(problem, DTSS_E_DENIED, "the URL now belongs to the member %016llx", identity->id);
+		return rs_problem(
+			problem, DTSS_E_DENIED,
+			"the request is for a former member at this URL, which the member %016llx has replaced",
+			identity->id);
 	return 0;
 }
 
