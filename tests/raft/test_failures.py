@@ -44,6 +44,17 @@ def test_a_write_without_a_majority_is_not_acknowledged_and_happens_once(site):
     assert site.names(members) == ["once"]
 
 
+def test_the_status_does_not_show_dead_members_as_running(site):
+    leader, voter, survivor = site.cluster(3, STEADY)
+    for member, message in (leader, "cannot reach the last known leader"), (voter, "there is no majority"):
+        member.kill()
+        until(lambda: survivor.members()[member.url]["problem"], "the failure to connect is known")
+        out, err = site.dtss([survivor], "cluster", "status", status=1)
+        states = dict(line.split("\t")[:2] for line in out.splitlines())
+        assert states[member.url] in ("unreachable", "silent")
+        assert message in err or (member is leader and "there is no leader" in err)
+
+
 @pytest.fixture
 def small_disk(site):
     """Return a tmpfs in a mount namespace of its own, as others see it, and the prefix of a command in there."""

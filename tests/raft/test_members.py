@@ -95,6 +95,14 @@ def test_a_member_that_has_lost_its_disk_rejoins_as_a_new_one(site):
     site.submit([members[0]], "needs the new member's vote")
 
 
+def test_a_backup_of_a_stopped_member_warns(site):
+    one, = site.cluster(1)
+    site.submit([one], "task")
+    assert site.dtss([], "store", "backup", "--store", f"raft:{one.dir}", "running.db")[1] == ""
+    one.stop()
+    assert "is not running" in site.dtss([], "store", "backup", "--store", f"raft:{one.dir}", "stopped.db")[1]
+
+
 def test_a_damaged_log_is_reported_and_not_repaired(site):
     one, = site.cluster(1)
     site.submit([one], "task")
@@ -103,6 +111,8 @@ def test_a_damaged_log_is_reported_and_not_repaired(site):
     intact = segment.read_bytes()
     segment.write_bytes(intact[:-20] + bytes([intact[-20] ^ 1]) + intact[-19:])
     assert "is damaged" in one.fails()
+    segment.write_bytes(intact[:-10])
+    assert "empty the directory and use --join" in one.fails()
     segment.write_bytes(intact)
     assert site.names([one.start()]) == ["task"]
     one.stop()

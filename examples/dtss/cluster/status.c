@@ -24,6 +24,8 @@ static void add_member(struct table *t, const struct cli *cli, const json_t *mem
 	}
 	if (raft && !json_is_true(json_object_get(raft, "online")))
 		state = "silent";
+	else if (raft && task_text(raft, "problem")[0])
+		state = "unreachable";
 	else if (!member)
 		state = "loading";
 	snprintf(behind, sizeof behind, "%lld", (long long)task_number(raft, "behind"));
@@ -65,6 +67,33 @@ static void print_cluster(const struct cli *cli, const json_t *cluster)
 	}
 }
 
+/* The registrations in a Raft store stop changing without a leader, so only the connections show who is running. */
+static int raft_is_available(const json_t *cluster, const json_t *leader)
+{
+	unsigned voters = 0, reachable = 0;
+	int leader_is_lost = 0;
+	const json_t *member;
+	size_t i;
+
+	json_array_foreach (json_object_get(cluster, "raft_members"), i, member) {
+		int votes = strcmp(task_text(member, "role"), "joining") != 0;
+		int is_up = json_is_true(json_object_get(member, "online")) && !task_text(member, "problem")[0];
+
+		voters += (unsigned)votes;
+		reachable += votes && is_up;
+		leader_is_lost |= leader && !is_up && strcmp(task_text(member, "url"), task_text(leader, "url")) == 0;
+	}
+	if (voters > 0 && reachable <= voters / 2) {
+		say("there is no majority: the responding scheduler reaches %u of %u voters; start "
+		    "the others, or see \"Lost majority\" in dtss_raft(7)",
+		    reachable, voters);
+		return 0;
+	}
+	if (leader_is_lost)
+		say("the responding scheduler cannot reach the last known leader, %s", task_text(leader, "url"));
+	return !leader_is_lost;
+}
+
 /* Reports what is wrong with the cluster, and returns the exit status. */
 static int diagnose(const json_t *cluster)
 {
@@ -85,7 +114,9 @@ static int diagnose(const json_t *cluster)
 			    task_text(member, "problem"));
 	if (task_text(cluster, "problem")[0])
 		say("the responding scheduler cannot use its store: %s", task_text(cluster, "problem"));
-	else if (!leader)
+	if (!raft_is_available(cluster, leader))
+		return CLI_FAILED;
+	if (!leader && !task_text(cluster, "problem")[0])
 		say("there is no leader; a standby takes over once it has loaded the store and the last leader's lease has expired");
 	return leader ? CLI_OK : CLI_FAILED;
 }

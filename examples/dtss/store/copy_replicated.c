@@ -170,6 +170,25 @@ static int locate_raft(struct copy_store *source, char ret_path[COPY_PATH_MAX])
 	return -1;
 }
 
+/* A stopped member misses the changes that the others make. */
+static int locate_raft_backup(struct copy_store *source, char ret_path[COPY_PATH_MAX])
+{
+	char lock[COPY_PATH_MAX];
+	int fd;
+
+	if (locate_raft(source, ret_path) != 0)
+		return -1;
+	(void)snprintf(lock, sizeof lock, "%s/lock", store_raft_dir(source->address));
+	fd = open(lock, O_RDONLY | O_CLOEXEC);
+	if (fd < 0 ? errno == ENOENT : flock(fd, LOCK_SH | LOCK_NB) == 0)
+		say("warning: the member %s is not running, so the backup lacks any changes since it stopped; if other "
+		    "members are running, back up one of them",
+		    source->name);
+	if (fd >= 0)
+		(void)close(fd);
+	return 0;
+}
+
 static int lock_member(struct copy_store *source, const char *replica)
 {
 	struct scratch *scratch = source->state;
@@ -224,7 +243,7 @@ const struct copy_backend copy_raft = {
 #ifdef WITH_RAFT
 	.open_target = open_raft_target,
 #endif
-	.locate_replica = locate_raft,
+	.locate_replica = locate_raft_backup,
 	.clean_up = clean_up,
 	.not_empty_hint = "name a new directory",
 };

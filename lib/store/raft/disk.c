@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* libraft's libuv backend, of which only the part that stores the log is used. */
 #include <stdlib.h>
+#include <string.h>
 #include "store/raft/member.h"
 
 #define DISK_RETRY_MS 500 /* after a write has failed, for example on a full disk */
@@ -37,10 +38,13 @@ int rs_disk_error(const struct rs *s, int status, char problem[DTSS_STORE_PROBLE
 {
 	const char *detail = s->io.errmsg[0] != '\0' ? s->io.errmsg : raft_strerror(status);
 
-	if (status == RAFT_CORRUPT || status == RAFT_MALFORMED)
-		return rs_problem(problem, DTSS_E_CORRUPT,
-				  "the Raft log in %.80s is damaged (%.100s); see \"Lost member\" in dtss_raft(7)",
-				  s->dir, detail);
+	/* libraft reports a truncated file as an I/O error. */
+	if (status == RAFT_CORRUPT || status == RAFT_MALFORMED || strstr(detail, "short read") != NULL)
+		return rs_problem(
+			problem, DTSS_E_CORRUPT,
+			"the Raft log in %.60s is damaged (%.64s); if a majority is running, empty the directory "
+			"and use --join; see \"Lost member\" in dtss_raft(7)",
+			s->dir, detail);
 	return rs_problem(problem,
 			  status == RAFT_NOSPACE ? DTSS_E_NOSPC :
 			  status == RAFT_NOMEM   ? DTSS_E_NOMEM :

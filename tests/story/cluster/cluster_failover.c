@@ -98,7 +98,7 @@ START_TEST(a_rolling_upgrade_interrupts_nothing)
 	load_progresses();
 	load_end();
 	/* The responding member's list can be a second older than the leader's. */
-	shell("while dtss cluster status | grep -q loading; do sleep 0.05; done");
+	shell("while dtss cluster status | grep -q -e loading -e unreachable; do sleep 0.05; done");
 	shell("dtss cluster status | cut -f2 | sort | xargs");
 	ck_assert_str_eq(run.out, "leading standby standby\n");
 	shell("! grep -e lost -e error: -e 'without a scheduler' member?.log");
