@@ -129,8 +129,8 @@ static int has_entry(const char *dir, const char *name)
 /* No cluster can know a port that the system has just picked. The store itself rejects a replica without a log. */
 static int needs_check(const struct settings *settings, const char *dir)
 {
-	return dir && !settings->join && atoi(strrchr(settings->listen, ':') + 1) != 0 && !has_entry(dir, "log") &&
-	       !has_entry(dir, STORE_RAFT_REPLICA_DIR);
+	return dir && !settings->join && strtoul(strrchr(settings->listen, ':') + 1, NULL, 10) != 0 &&
+	       !has_entry(dir, "log") && !has_entry(dir, STORE_RAFT_REPLICA_DIR);
 }
 
 int raft_founder_check(const struct settings *settings, const struct tls *tls, int listen_fd, const char *url)
