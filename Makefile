@@ -67,6 +67,7 @@
 #:
 #: BUILD=DIR changes the output directory (default: build). V=1 prints full commands. WITH_GNUTLS=no builds
 #: without GnuTLS, and so without a TLS server, stored tokens and browser sign-in. WITH_GRPC=no builds without gRPC.
+#: WITH_ZLIB=no builds without zlib, and so without compressed gRPC requests.
 #: WEB_ROOTS= builds the web UI without its JavaScript libraries. WITH_CONTAINERS=no builds an agent that
 #: cannot run containers. WITH_RAFT=no builds without libraft.
 

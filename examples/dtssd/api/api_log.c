@@ -288,6 +288,12 @@ static void task_answered(struct exchange *x, size_t index, const struct dtss_an
 		else
 			problem_of(&p, answer->result, &answer->problem, -1);
 		reply_problem(x, &p);
+	} else if (x->relay && view->spec->array && !view->spec->array_of) {
+		/* Released HTTP clients rely on an empty response here, so only gRPC reports the error. */
+		problem_set(&p, DTSS_E_STATE,
+			    "task %s is an array: each index has its own output; request task %llu + INDEX", x->segment,
+			    (unsigned long long)DTSS_ARRAY_TASK(x->task, 0));
+		reply_problem(x, &p);
 	} else if (view->attempt_count >= (f->me.attempt ? f->me.attempt : 1)) {
 		if (!f->me.attempt)
 			f->me.attempt = view->attempts[view->attempt_count - 1].attempt;

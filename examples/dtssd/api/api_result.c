@@ -210,7 +210,7 @@ static void task_looked_at(struct exchange *x, size_t index, const struct dtss_a
 	struct dtss_task_links links = { .size = sizeof links };
 	const struct dtss_task_view *task = answer->u.task;
 	struct look *look = x->state;
-	char what[32];
+	char what[32], why[128];
 
 	(void)index;
 	if (look->agent && (answer->result == 0 || answer->result == DTSS_E_NOT_FOUND) &&
@@ -228,7 +228,11 @@ static void task_looked_at(struct exchange *x, size_t index, const struct dtss_a
 	if (!dtss_task_state_terminal(task->state)) {
 		not_ended(x, task);
 	} else if (task->state == DTSS_TASK_SUCCEEDED && links.indices.count > 0) {
-		none(x, DTSS_E_NOT_FOUND, "is an array: each index has its own result; request it as ID[INDEX]");
+		snprintf(
+			why, sizeof why,
+			"is an array: each index has its own result; request task %llu + INDEX, which dtss calls ID[INDEX]",
+			(unsigned long long)DTSS_ARRAY_TASK(x->task, 0));
+		none(x, DTSS_E_NOT_FOUND, why);
 	} else if (task->state == DTSS_TASK_SUCCEEDED) {
 		snprintf(look->name, sizeof look->name, "%s", task->spec->name ? task->spec->name : "");
 		request.u.log_read.chunk.stream = DTSS_LOG_RESULT;

@@ -140,12 +140,14 @@ static void item_refused(struct exchange *x, struct submit *s, size_t index, con
 }
 
 /* Gone from the engine and not to be had from the store at this moment: the id is what was promised. */
-static void item_bare(struct exchange *x, struct submit *s, size_t index)
+static void item_bare(struct exchange *x, struct submit *s, size_t index, int error)
 {
 	size_t at = text_begin(&s->outcomes);
 
 	text_open(&s->outcomes, '{');
 	text_put_number(&s->outcomes, "id", s->items[index].id.v);
+	if (x->relay && error == DTSS_E_NOT_FOUND) /* gRPC cannot leave the state out. */
+		text_put_string(&s->outcomes, "state", "removed");
 	text_close(&s->outcomes, '}');
 	item_done(x, s, index, at);
 }
@@ -157,7 +159,7 @@ static void item_get_answered(struct exchange *x, size_t index, const struct dts
 	struct json_shown shown;
 
 	if (answer->result != 0) {
-		item_bare(x, s, index);
+		item_bare(x, s, index, answer->result);
 		return;
 	}
 	shown = shown_task(x, answer->u.task, 0);
@@ -186,7 +188,7 @@ static void item_ask(struct exchange *x, struct submit *s, size_t index)
 	struct dtss_request request = { .type = DTSS_REQUEST_GET, .u.task = s->items[index].id };
 
 	if (exchange_put(x, &s->items[index].ask, &request) != 0)
-		item_bare(x, s, index);
+		item_bare(x, s, index, DTSS_E_AGAIN);
 }
 
 static void key_field(const struct submit *s, size_t index, char field[PROBLEM_FIELD_MAX])
@@ -220,9 +222,10 @@ static void refuse_conflict(struct exchange *x, size_t index, const struct dtss_
 	else if (stored)
 		conflict_field(x->body, x->body_len, index, stored, differs);
 	key_field(s, index, field);
-	problem_set(&p, DTSS_E_CONFLICT, "%s: already used for task %llu, which has a different specification%s%s%s",
+	problem_set(&p, DTSS_E_CONFLICT, "%s: already used for task %llu, which has a different specification%s%s%s%s",
 		    field, (unsigned long long)item->conflict, differs[0] ? " (" : "", differs,
-		    differs[0] ? " differs)" : "");
+		    differs[0] ? " differs)" : "",
+		    strcmp(differs, "after") == 0 ? "; a dependency given by name never matches one given by ID" : "");
 	snprintf(p.field, sizeof p.field, "%s", field);
 	snprintf(p.expected, sizeof p.expected, "a new key, or the same specification as task %llu",
 		 (unsigned long long)item->conflict);

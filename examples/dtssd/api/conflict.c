@@ -87,7 +87,8 @@ static void compare(struct dtss_task_spec asked, const struct dtss_task_view *vi
 	b = canonical_json(&stored);
 	if (a && b)
 		compare_fields(a, b, field);
-	if (a && b && !field[0] && by_name && !view->retry_of.v)
+	/* The stored task does not show whether its dependencies were given by name, or its start as a delay. */
+	if (a && b && !field[0] && (by_name || (asked.after_count > 0 && !stored.not_before_ns)) && !view->retry_of.v)
 		(void)snprintf(field, PROBLEM_FIELD_MAX, "after");
 	json_decref(a);
 	json_decref(b);

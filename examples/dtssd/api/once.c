@@ -9,8 +9,13 @@
  * Idempotency-Key, a string of RFC 8941, with or without its quotes: the request is done once, however often it comes.
  *
  *	"5f0c9a/17"        the 17th request of a program that calls itself 5f0c9a, and is counted as one client
- *	"8e03978e-40d5"    counted for the address that it comes from
+ *	"8e03978e-40d5"    counted for one of the SHARES clients of the address that it comes from
+ *
+ * The engine keeps DTSS_ONCE_CLIENT_MAX keys for each client. Random keys spread evenly over the shares, so an address can
+ * fill most of DTSS_ONCE_MAX with them, but not all of it.
  */
+#define SHARES 64
+
 struct once_field {
 	const char *value;
 	unsigned count;
@@ -80,6 +85,13 @@ static uint64_t hash_of(struct exchange *x)
 	return text_hash(hash, x->body ? x->body : "", x->body ? x->body_len : 0);
 }
 
+static unsigned share_of(const char *key)
+{
+	const uint64_t hash = text_hash(TEXT_HASH, key, strlen(key));
+
+	return (unsigned)((hash ^ hash >> 32) % SHARES);
+}
+
 const struct dtss_once *once_of(struct exchange *x, size_t part, const char *actor, struct once *ret)
 {
 	const char *slash;
@@ -91,10 +103,10 @@ const struct dtss_once *once_of(struct exchange *x, size_t part, const char *act
 	memcpy(ret->key, x->once_key, x->once_len);
 	ret->key[x->once_len] = '\0';
 	slash = strrchr(ret->key, '/');
-	snprintf(ret->client, sizeof ret->client, "%.*s", slash ? (int)(slash - ret->key) : DTSS_NAME_LEN_MAX,
-		 slash ? ret->key :
-		 actor ? actor :
-			 "");
+	if (slash)
+		snprintf(ret->client, sizeof ret->client, "%.*s", (int)(slash - ret->key), ret->key);
+	else
+		snprintf(ret->client, sizeof ret->client, "%u %.200s", share_of(ret->key), actor ? actor : "");
 	ret->once = (struct dtss_once){ .size = sizeof ret->once, .key = ret->key, .client = ret->client };
 	ret->once.hash = x->once_hash;
 	ret->once.part = part;

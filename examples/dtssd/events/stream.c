@@ -16,8 +16,8 @@ struct reason {
 static const struct reason gaps[] = {
 	[GAP_EVICTED] = { "evicted", "some events are no longer stored; read the current state again" },
 	[GAP_REPLACED] = { "replaced",
-			   "the store was restored or replaced, so earlier task IDs and event numbers are invalid; "
-			   "read the current state again" },
+			   "the store was restored or replaced, or has not reached this event number; saved task IDs "
+			   "may refer to other tasks, so read the current state again" },
 };
 
 static const struct reason ends[] = {

@@ -8,6 +8,9 @@ missing_grpc := $(strip $(if $(call missing,libnghttp2),libnghttp2-dev) $(if $(c
 	$(if $(shell command -v $(PROTOC_C)),,protobuf-c-compiler) \
 	$(if $(wildcard $(proto_system)/google/protobuf/timestamp.proto),,libprotobuf-dev))
 grpc := $(if $(filter no,$(WITH_GRPC))$(missing_grpc),,libnghttp2 libprotobuf-c)
+# Only compressed requests need zlib.
+zlib := $(if $(grpc),$(if $(filter no,$(WITH_ZLIB))$(strip $(call missing,zlib)),,zlib))
+grpc := $(strip $(grpc) $(zlib))
 
 grpc_absent := examples/dtssd/grpc/absent.c
 grpc_sources := $(filter-out $(grpc_absent),$(wildcard examples/dtssd/grpc/*.c examples/dtssd/rpc/*.c))
@@ -20,7 +23,7 @@ proto_names := $(proto_sources:$(proto_source)/%=%) google/protobuf/timestamp.pr
 proto_objects := $(proto_names:%.proto=$(proto_build)/%.pb-c.o) $(proto_build)/files.o
 proto_alpha := grpc/reflection/v1alpha/reflection.proto
 protoc = $(PROTOC_C) -I$(proto_source) -I$(proto_build) -I$(proto_system)
-grpc_cflags := $(if $(grpc),-DWITH_GRPC -isystem $(proto_build))
+grpc_cflags := $(if $(grpc),-DWITH_GRPC -isystem $(proto_build)) $(if $(zlib),-DWITH_ZLIB)
 # For make install, as SOURCE:DESTINATION.
 grpc_manifest := $(if $(grpc),$(foreach p,$(filter dtss/% titan.proto,$(proto_names)),\
 	$(proto_source)/$(p):include/dtss/$(p:dtss/%=%)))
@@ -49,4 +52,8 @@ $(grpc_objects): private examples_cflags += $(grpc_cflags)
 $(grpc_objects): $(grpc_stamp) $(if $(grpc),$(proto_build)/all.desc)
 $(grpc_stamp):
 	@mkdir -p $(@D) && rm -f $(BUILD)/grpc.* && touch $@
+zlib_stamp := $(BUILD)/zlib.$(if $(zlib),yes,no)
+$(call objects,examples/dtssd/grpc/gzip.c): $(zlib_stamp)
+$(zlib_stamp):
+	@mkdir -p $(@D) && rm -f $(BUILD)/zlib.* && touch $@
 $(BUILD)/dtssd.a: $(if $(grpc),$(proto_objects))

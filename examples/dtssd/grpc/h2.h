@@ -71,7 +71,7 @@ struct h2_stream {
 	char *authorization, *once_key;
 	const char *metadata[5]; /* those two as the headers of a relay */
 	size_t head_bytes, head_fields;
-	int is_post, is_head, is_grpc, is_encoded;
+	int is_post, is_head, is_grpc, is_encoded, is_gzip;
 	const char *flaw; /* what is wrong with the headers */
 	struct h2_buffer in;
 	size_t received;       /* bytes of the body */
@@ -134,6 +134,11 @@ void h2_request_data(struct h2_stream *stream, const uint8_t *data, size_t len);
 /* Unpacks the next message into call.request and returns 1. Returns 0 if there is none yet, or the call has ended. */
 int h2_request_next(struct h2_stream *stream);
 void h2_request_free(struct h2_stream *stream);
+
+/* gzip.c */
+extern const char h2_encodings[]; /* the value of grpc-accept-encoding */
+/* Appends the decompressed message to plain. Ends the call if the message is invalid or has more than max bytes. */
+void h2_gunzip(struct h2_stream *stream, const uint8_t *bytes, size_t len, size_t max, struct h2_buffer *plain);
 
 /* forward.c: gives the stream an exchange that is authenticated and has run no handler. Returns -1 if the call has ended. */
 int h2_exchange_renew(struct h2_stream *stream);

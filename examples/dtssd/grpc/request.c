@@ -31,6 +31,12 @@ static void read_timeout(struct h2_stream *stream, const char *value)
 		stream->deadline_ns = dtss_now().mono_ns + count * unit_ns[unit - units];
 }
 
+static void read_encoding(struct h2_stream *stream, const char *value)
+{
+	stream->is_encoded = strcmp(value, "identity") != 0;
+	stream->is_gzip = strcmp(value, "gzip") == 0;
+}
+
 static void keep_value(struct h2_stream *stream, char **where, const char *value, const char *if_repeated)
 {
 	if (*where)
@@ -63,7 +69,7 @@ void h2_request_header(struct h2_stream *stream, const char *name, size_t name_l
 	else if (NAME_IS("grpc-timeout"))
 		read_timeout(stream, value);
 	else if (NAME_IS("grpc-encoding"))
-		stream->is_encoded = strcmp(value, "identity") != 0;
+		read_encoding(stream, value);
 	else if (NAME_IS("authorization"))
 		keep_value(stream, &stream->authorization, value, "authorization: expected at most one value");
 	else if (NAME_IS("idempotency-key"))
@@ -139,10 +145,10 @@ static size_t read_prefix(struct h2_stream *stream)
 		return 0;
 	prefix = stream->in.bytes + stream->in.at;
 	len = (size_t)prefix[1] << 24 | (size_t)prefix[2] << 16 | (size_t)prefix[3] << 8 | prefix[4];
-	if (prefix[0] == 1 && stream->is_encoded)
+	if (prefix[0] == 1 && stream->is_encoded && !stream->is_gzip)
 		call_finish(&stream->call, GRPC_UNIMPLEMENTED,
-			    "grpc-encoding: expected identity; turn compression off in the client");
-	else if (prefix[0] != 0)
+			    "grpc-encoding: expected gzip or identity; turn compression off in the client");
+	else if (prefix[0] > stream->is_gzip)
 		h2_fail(stream, GRPC_INTERNAL, "the compression flag of the message is %u: expected 0", prefix[0]);
 	else if (len > message_max(stream))
 		h2_fail(stream, GRPC_RESOURCE_EXHAUSTED, "the request message has %zu bytes: expected at most %zu", len,
@@ -186,19 +192,16 @@ void h2_request_free(struct h2_stream *stream)
 	stream->unpacked_bytes = 0;
 }
 
-static int unpack(struct h2_stream *stream, size_t len)
+static void decode(struct h2_stream *stream, const uint8_t *bytes, size_t len)
 {
 	const struct grpc_method *method = stream->method;
 	struct server *s = h2_server(stream);
 	struct call *call = &stream->call;
-	const uint8_t *bytes = stream->in.bytes + stream->in.at + H2_PREFIX_LEN;
 	struct problem p;
 
-	h2_request_free(stream);
-	stream->in.at += H2_PREFIX_LEN + len;
 	if (proto_check(method->takes, bytes, len, (method->flags & GRPC_LENIENT) != 0, &p) != 0) {
 		call_fail(call, &p);
-		return 0;
+		return;
 	}
 	call->request = proto_unpack(method->takes, bytes, len, &stream->unpacked_bytes);
 	s->bodies += stream->unpacked_bytes;
@@ -209,6 +212,23 @@ static int unpack(struct h2_stream *stream, size_t len)
 		h2_fail_memory(stream);
 	if (stream->phase == H2_ENDED)
 		h2_request_free(stream);
+}
+
+static int unpack(struct h2_stream *stream, size_t len)
+{
+	const uint8_t *prefix = stream->in.bytes + stream->in.at;
+	struct h2_buffer plain = { 0 };
+
+	h2_request_free(stream);
+	stream->in.at += H2_PREFIX_LEN + len;
+	if (prefix[0] == 0) {
+		decode(stream, prefix + H2_PREFIX_LEN, len);
+	} else {
+		h2_gunzip(stream, prefix + H2_PREFIX_LEN, len, message_max(stream), &plain);
+		if (stream->phase != H2_ENDED)
+			decode(stream, plain.bytes, h2_buffer_len(&plain));
+		h2_buffer_free(h2_server(stream), &plain);
+	}
 	return stream->phase != H2_ENDED;
 }
 

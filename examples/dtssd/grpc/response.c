@@ -45,7 +45,7 @@ static void add_trailers(struct fields *f, const struct h2_stream *stream)
 
 	add_field(f, "grpc-status", numbers[stream->code]);
 	if (stream->is_encoded && stream->code == GRPC_UNIMPLEMENTED)
-		add_field(f, "grpc-accept-encoding", "identity");
+		add_field(f, "grpc-accept-encoding", h2_encodings);
 	if (!stream->trailers)
 		return;
 	add_field(f, "grpc-message", stream->trailers->message);

@@ -60,9 +60,7 @@ void gateway_task(struct call *call, struct forward forward, uint64_t id)
 
 int gateway_failed(struct call *call, const struct forward_reply *reply)
 {
-	if (reply->problem)
-		call_fail(call, reply->problem);
-	return reply->problem != NULL;
+	return gateway_failed_as(call, reply, NULL, NULL);
 }
 
 int gateway_failed_as(struct call *call, const struct forward_reply *reply, const char *prefix, const char *replacement)
@@ -72,7 +70,9 @@ int gateway_failed_as(struct call *call, const struct forward_reply *reply, cons
 	if (!reply->problem)
 		return 0;
 	p = *reply->problem;
-	request_rename(&p, prefix, replacement);
+	if (prefix)
+		request_rename(&p, prefix, replacement);
+	request_rename(&p, ONCE_HEADER, "idempotency-key");
 	call_fail(call, &p);
 	return 1;
 }

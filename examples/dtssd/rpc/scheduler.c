@@ -6,6 +6,7 @@
 #include <dtss/v1/scheduler.pb-c.h>
 #include "dtssd/rpc/direct.h"
 #include "dtssd/rpc/gateway.h"
+#include "dtssd/rpc/index.h"
 #include "dtssd/rpc/request.h"
 #include "dtssd/rpc/response.h"
 #include "dtssd/rpc/streams.h"
@@ -18,7 +19,11 @@
 
 static void submit_replied(struct call *call, const struct forward_reply *reply)
 {
-	if (!gateway_failed_as(call, reply, "[", "tasks["))
+	const char *member = reply->problem ? strchr(reply->problem->field, '.') : NULL;
+
+	if (member && strcmp(member, ".tasks") == 0) /* A limit on the number of tasks concerns the whole request. */
+		(void)gateway_failed_as(call, reply, reply->problem->field, "tasks");
+	else if (!gateway_failed_as(call, reply, "[", "tasks["))
 		gateway_reply(call, reply, &dtss__v1__submit_response__descriptor);
 }
 
@@ -94,35 +99,22 @@ static void rpc_release(struct call *call, const ProtobufCMessage *message)
 
 /* ---- Wait ---- */
 
-struct wait {
-	uint64_t id;
-	uint64_t until_ns; /* DTSS_NEVER: until the call ends */
-};
-
-static void wait_check(struct call *call);
-
-/* An event of the task ends the pause early. */
 static void wait_replied(struct call *call, const struct forward_reply *reply)
 {
-	const struct wait *wait = call->state;
-	const uint64_t now_ns = call->exchange->server->now.mono_ns;
-	Dtss__V1__Task *task = gateway_decode(call, reply, &dtss__v1__task__descriptor);
+	Dtss__V1__Task *task;
 
-	if (!task)
+	if (index_failed(call, reply) || !(task = gateway_decode(call, reply, &dtss__v1__task__descriptor)))
 		return;
-	if (task->state >= DTSS__V1__TASK_STATE__TASK_STATE_SUCCEEDED || now_ns >= wait->until_ns) {
+	if (task->state >= DTSS__V1__TASK_STATE__TASK_STATE_SUCCEEDED || index_left_ms(call) == 0)
 		gateway_finish(call, &task->base);
-	} else {
-		const uint64_t left_ms = (wait->until_ns - now_ns) / NS_PER_MS;
-
-		call_wait(call, wait->id, left_ms < FOLLOW_WAIT_MS ? left_ms : FOLLOW_WAIT_MS, wait_check);
-	}
+	else
+		index_pause(call);
 	response_free(task);
 }
 
 static void wait_check(struct call *call)
 {
-	const struct wait *wait = call->state;
+	const struct awaited *wait = call->state;
 	char id[24];
 
 	snprintf(id, sizeof id, "%" PRIu64, wait->id);
@@ -133,7 +125,7 @@ static void rpc_wait(struct call *call, const ProtobufCMessage *message)
 {
 	const Dtss__V1__WaitRequest *request = (const void *)message;
 	char expected[PROBLEM_EXPECTED_MAX];
-	struct wait *wait;
+	struct awaited *wait;
 
 	if (request->id == 0) {
 		gateway_invalid(call, "id", "a task ID, such as 17");
@@ -143,6 +135,7 @@ static void rpc_wait(struct call *call, const ProtobufCMessage *message)
 		gateway_invalid(call, "wait_ms", expected);
 	} else if ((wait = gateway_state(call, sizeof *wait, free))) {
 		wait->id = request->id;
+		wait->again = wait_check;
 		wait->until_ns = request->wait_ms ? call->exchange->server->now.mono_ns + request->wait_ms * NS_PER_MS :
 						    DTSS_NEVER;
 		wait_check(call);
@@ -153,18 +146,45 @@ static void rpc_wait(struct call *call, const ProtobufCMessage *message)
 
 static void result_replied(struct call *call, const struct forward_reply *reply)
 {
+	const Dtss__V1__GetResultRequest *request = (const void *)call->request;
 	Dtss__V1__GetResultResponse response = DTSS__V1__GET_RESULT_RESPONSE__INIT;
+	struct problem p;
 
-	if (gateway_failed(call, reply))
-		return;
-	response.data = (ProtobufCBinaryData){ reply->len, (uint8_t *)reply->body };
-	gateway_finish(call, &response.base);
+	/* The handler stops waiting at a shutdown, and reports that as if the time had run out. */
+	if (reply->problem && reply->problem->code == DTSS_E_AGAIN && request->wait_ms &&
+	    call->exchange->server->stopping) {
+		problem_set(&p, DTSS_E_CLOSED, "the scheduler is shutting down; repeat the call");
+		call_fail(call, &p);
+	} else if (!index_failed(call, reply)) {
+		response.data = (ProtobufCBinaryData){ reply->len, (uint8_t *)reply->body };
+		gateway_finish(call, &response.base);
+	}
+}
+
+static void result_again(struct call *call)
+{
+	const struct awaited *awaited = call->state;
+	char id[24], left_ms[24];
+	const char *const query[] = { "wait_ms", left_ms, NULL };
+
+	snprintf(id, sizeof id, "%" PRIu64, awaited->id);
+	snprintf(left_ms, sizeof left_ms, "%" PRIu64, index_left_ms(call));
+	call_forward(call,
+		     &(struct forward){
+			     .handle = api_task_result, .segment = id, .query = query, .replied = result_replied });
 }
 
 static void rpc_get_result(struct call *call, const ProtobufCMessage *message)
 {
 	const Dtss__V1__GetResultRequest *request = (const void *)message;
+	struct awaited *awaited = gateway_state(call, sizeof *awaited, free);
 
+	if (!awaited)
+		return;
+	awaited->id = request->id;
+	awaited->again = result_again;
+	if (request->wait_ms <= RESULT_WAIT_MS_MAX) /* The handler rejects any other value. */
+		awaited->until_ns = call->exchange->server->now.mono_ns + request->wait_ms * NS_PER_MS;
 	gateway_task(call, (struct forward){ .handle = api_task_result, .replied = result_replied }, request->id);
 }
 

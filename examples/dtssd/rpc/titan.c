@@ -35,6 +35,8 @@ static char *status_of(const Dtss__V1__Task *task)
 		return "RUNNING";
 	case DTSS__V1__TASK_STATE__TASK_STATE_SUCCEEDED:
 		return "COMPLETED";
+	case DTSS__V1__TASK_STATE__TASK_STATE_REMOVED: /* The outcome is unknown, and GetJobStatus reports NOT_FOUND. */
+		return "PENDING";
 	default:
 		return task->state > DTSS__V1__TASK_STATE__TASK_STATE_SUCCEEDED ? "FAILED" : "PENDING";
 	}

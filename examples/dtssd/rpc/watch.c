@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MIT */
+#include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <dtss/v1/scheduler.pb-c.h>
@@ -59,6 +61,21 @@ static void watch_end(struct call *call, const char *reason)
 		call_finish(call, GRPC_UNAVAILABLE, "the scheduler cannot read the events" UNAVAILABLE_HINT);
 }
 
+/* A sequence number names no store, so its only gap of this kind is that the store has not reached it. */
+static void watch_check_after(struct call *call, const Dtss__V1__WatchResponse__Gap *gap, const char *cursor)
+{
+	const Dtss__V1__WatchRequest *request = (const void *)call->request;
+	char expected[PROBLEM_EXPECTED_MAX];
+	struct event_id latest;
+
+	if (request->start_case != DTSS__V1__WATCH_REQUEST__START_AFTER || strcmp(gap->reason, "replaced") != 0 ||
+	    event_id_parse(cursor, &latest) != 0)
+		return;
+	snprintf(expected, sizeof expected, "at most %" PRIu64 " (the latest event), not %" PRIu64, latest.seq,
+		 request->after);
+	gateway_invalid(call, "after", expected);
+}
+
 static void watch_translate(struct call *call, const struct lines *lines)
 {
 	Dtss__V1__WatchResponse response = DTSS__V1__WATCH_RESPONSE__INIT;
@@ -83,6 +100,7 @@ static void watch_translate(struct call *call, const struct lines *lines)
 	} else if (content && !is_end) {
 		response.content_case = DTSS__V1__WATCH_RESPONSE__CONTENT_GAP;
 		response.gap = content;
+		watch_check_after(call, content, lines->id);
 	}
 	call_send_message(call, &response.base);
 	if (is_end)

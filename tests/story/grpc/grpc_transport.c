@@ -16,6 +16,7 @@ static const char *const scenarios[] = {
 	"health_reports_each_service",
 	"reflection_describes_the_services",
 	"malformed_requests_get_a_clear_status",
+	"gzip_requests_are_accepted_within_the_limits",
 	"oversized_requests_are_rejected",
 	"damaged_requests_do_no_harm",
 	"deadlines_are_honoured",

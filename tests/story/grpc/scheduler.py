@@ -7,10 +7,12 @@ import os
 import re
 import subprocess
 import sys
+import uuid
 from datetime import datetime, timedelta, timezone
 from itertools import islice
 from pathlib import Path
 
+from frames import Connection, framed
 from methods import EVENT_MEMBERS, invalid, is_map, plain, plain_json, rest, state, until_exists, word
 from rig import WAIT_S, Server, eventually, fails, main, message, pool, same
 
@@ -174,8 +176,44 @@ def idempotency_keys_survive_a_restart():
         same(message("dtss.v1.SubmitResponse").FromString(response).tasks[0].id, 3)
     same(state(api.Cancel(id=3, metadata={"idempotency-key": "cancel"})), "cancelled")
     same(api.Retry(id=3, metadata={"idempotency-key": "retry"}).id, 4)
-    fails("ALREADY_EXISTS", "different request", api.Submit, tasks=[{"argv": ["b"]}], metadata=once)
+    fails("ALREADY_EXISTS", "idempotency-key: expected a key that has not been used for a different request",
+          api.Submit, tasks=[{"argv": ["b"]}], metadata=once)
     same((submit(api, key="a"), ids(api)), (1, [1, 2, 3, 4]))
+
+
+def a_random_idempotency_key_outlasts_thousands_of_others():
+    _, api = start()
+    keys = [{"idempotency-key": str(uuid.uuid4())} for _ in range(2001)]
+    tasks = [{"argv": ["true"]}]
+    first = api.Submit(tasks=tasks, metadata=keys[0]).tasks[0].id
+    for at in range(1, len(keys), 100):
+        for call in [api.Submit.future(tasks=tasks, metadata=key) for key in keys[at:at + 100]]:
+            call.result()
+    same(api.Submit(tasks=tasks, metadata=keys[0]).tasks[0].id, first)
+
+
+def a_task_key_compares_dependencies_by_their_keys():
+    _, api = start()
+
+    def batch(command, deploy_key, **build):
+        return api.Submit(tasks=[{"argv": [command], "name": "build", **build},
+                                 {"argv": ["deploy"], "key": deploy_key, "after": ["build"]}]).tasks
+
+    same([task.id for command in ("v1", "v2") for task in batch(command, "loose")], [1, 2, 3, 2])
+    deploy = batch("v1", "strict", key="v1")[1].id
+    fails("ALREADY_EXISTS", "(after differs)", batch, "v2", "strict", key="v2")
+    fails("ALREADY_EXISTS", "(after differs); a dependency given by name never matches one given by ID",
+          api.Submit, tasks=[api.Get(id=deploy).spec])
+
+
+def the_key_of_a_removed_task_has_a_state():
+    server, api = start("sqlite:s.db")
+    task = api.Cancel(id=submit(api, key="k")).id
+    connection = http.client.HTTPConnection("127.0.0.1", server.port, timeout=WAIT_S)
+    connection.request("POST", f"/api/v2/tasks/{task}/remove")
+    same(connection.getresponse().status, 200)
+    again, = api.Submit(tasks=[{"argv": ["true"], "key": "k"}]).tasks
+    same((again.id, state(again)), (task, "removed"))
 
 
 def errors_name_the_field():
@@ -190,7 +228,7 @@ def errors_name_the_field():
         ("not_before", "tomorrow", {"not_before": "tomorrow"}),
         ("after[0]", '"absent"', {"after": ["absent"]}),
         ("after_when", "one condition for each", {"after_when": ["CONDITION_OK"]}),
-        ("notify_on[1]", "dtss.v1.TaskState from 1 to 12, not 99", {"notify_on": [8, 99]}),
+        ("notify_on[1]", "dtss.v1.TaskState from 1 to 13, not 99", {"notify_on": [8, 99]}),
         ("notify_on[0]", "not 0", {"notify_on": [0]}),
         ("retry.multiplier", "from 1 to 1000", {"retry": {"multiplier": float("nan")}}),
         ("retry.rules[0].action", "retry, fail", {"retry": {"rules": [{}]}}),
@@ -211,7 +249,8 @@ def errors_name_the_field():
     invalid("cursor", "the cursor of a WatchResponse", api.Watch, cursor="17")
     same(ids(api), [])
     submit(api, 2)
-    fails("RESOURCE_EXHAUSTED", "tasks_max", submit, api)
+    error = fails("RESOURCE_EXHAUSTED", "tasks_max", submit, api)
+    same((error.details().split(": ")[0], dict(error.trailing_metadata())["dtss-field"]), ("tasks", "tasks"))
 
 
 # ---- one task ----
@@ -268,6 +307,42 @@ def results_are_bytes():
     Path("input").write_text("second")
     api.Wait(id=api.Retry(id=failed).id)
     same(api.GetResult(id=failed).data, b"second")
+
+
+def a_shutdown_makes_a_waiting_result_unavailable():
+    server, api = start()
+    task = submit(api)
+    connection = Connection(server)
+    request = message("dtss.v1.GetResultRequest")(id=task, wait_ms=20000)
+    waiting = connection.start("/dtss.v1.Scheduler/GetResult", framed(request.SerializeToString()))
+    connection.ping()
+    api.Get(id=task)
+    server.popen.terminate()
+    same(connection.status(waiting), ("UNAVAILABLE", "the scheduler is shutting down; repeat the call"))
+
+
+def calls_wait_for_an_index_of_an_array():
+    _, api = start("sqlite:s.db", agent=True)
+    gate = Path("gate")
+    array = shell(api, f"{until_exists(gate)}; echo $DTSS_ARRAY_INDEX | tee $DTSS_RESULT", array="1,4-8:2",
+                  max_active=1)
+    last, held = array + 1 + 8, submit(api, array="0-1", hold=True)
+    wait, result = api.Wait.future(id=last), api.GetResult.future(id=last, wait_ms=20000)
+    logs, never = api.Logs(id=last, follow=True), api.Wait.future(id=held + 2)
+    eventually(lambda: api.Get(id=array).indices.begun)
+    for method, options in (api.Wait, {"wait_ms": 1}), (api.GetResult, {}), (api.Logs, {}):
+        fails("FAILED_PRECONDITION", f"task {last} has not started (index 8 of array {array})", method, id=last,
+              **options)
+    for absent in array + 1, last - 1, held + 3:
+        fails("NOT_FOUND", f"there is no task {absent}", api.Wait, id=absent)
+    for follow in False, True:
+        fails("FAILED_PRECONDITION", f"request task {array + 1} + INDEX", api.Logs, id=array, follow=follow)
+    gate.touch()
+    same((state(wait.result()), result.result().data, output(logs)), ("succeeded", b"8\n", b"8\n"))
+    fails("NOT_FOUND", f"request task {array + 1} + INDEX", api.GetResult, id=api.Wait(id=array).id)
+    assert not never.done()
+    api.Cancel(id=held)
+    fails("NOT_FOUND", f"there is no task {held + 2}", never.result)
 
 
 # ---- lists ----
@@ -414,6 +489,7 @@ def watch_reports_a_gap():
     server, api = start(config="event_bytes_max = 65536\n")
     old = next(api.Watch()).cursor
     same(next(api.Watch(cursor="0" * 16 + old[16:])).gap.reason, "replaced")
+    invalid("after", "(the latest event), not 99999", api.Watch, after=99999)
     seq = server.call("/stats")["seq"]
     eventually(lambda: submit(api, 1000) and server.request(f"/events?after={seq}&limit=1").status == 410)
     stream = api.Watch(cursor=old)

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 """Usage: transport.py FUNCTION. grpc_transport.c runs each function as a test, in an empty directory."""
 
+import gzip
 import json
 import os
 import random
@@ -18,7 +19,7 @@ from google.protobuf import descriptor_pb2
 
 import frames
 from frames import Connection, dial, frame, framed, unframed
-from rig import WAIT_S, Server, cleanup, eventually, fails, main, message, same, stub
+from rig import BUILD, WAIT_S, Server, cleanup, eventually, fails, main, message, same, stub
 
 HEALTH, SCHEDULER = "grpc.health.v1.Health", "dtss.v1.Scheduler"
 CHECK = f"/{HEALTH}/Check"
@@ -207,9 +208,30 @@ def malformed_requests_get_a_clear_status():
     error = fails("INVALID_ARGUMENT", "tasks[1].argv[2]: expected text without a NUL", server.stub().Submit,
                   tasks=[*TRUE, {"argv": ["rm", "-r", "a\0b"]}])
     same(trailers(error), {"dtss-code": "INVALID", "dtss-field": "tasks[1].argv[2]"})
-    gzip = stub(server.channel(default_compression_algorithm=2), SCHEDULER)
-    fails("UNIMPLEMENTED", "turn compression off", gzip.Submit, tasks=TRUE * 1000)
     same(server.call("/tasks")["tasks"], [])
+
+
+def gzip_requests_are_accepted_within_the_limits():
+    server = start()
+    api = stub(server.channel(default_compression_algorithm=2), SCHEDULER)
+    if (BUILD / "zlib.no").exists():
+        fails("UNIMPLEMENTED", "built without zlib1g-dev", api.Submit, tasks=TRUE * 1000)
+        return
+    argv = ["echo", "a" * 40000]
+    same(api.Get(id=api.Submit(tasks=[{"argv": argv}]).tasks[0].id).spec.argv, argv)
+    connection, packed = Connection(server), gzip.compress(b"\x08\x01")
+    for code, text, path, data in [
+        ("OK", "", GET, packed),
+        ("OK", "", CHECK, gzip.compress(b"")),
+        ("OK", "", CHECK, gzip.compress(b"\x78\x01" * 128)),
+        ("RESOURCE_EXHAUSTED", "decompressed: expected at most 256 bytes", CHECK, gzip.compress(bytes(257))),
+        ("RESOURCE_EXHAUSTED", "decompressed: expected at most 8388608", GET, gzip.compress(bytes(9 << 20))),
+        *(("INTERNAL", "one complete gzip stream", GET, bad) for bad in (b"", b"plain", packed[:-1], packed + b"x")),
+    ]:
+        connection.fails(code, text, path, framed(data, flag=1), fields=[("grpc-encoding", "gzip")])
+    connection.fails("UNIMPLEMENTED", "expected gzip or identity", GET, framed(b"x", flag=1),
+                     fields=[("grpc-encoding", "snappy")])
+    same(connection.streams[connection.last].fields["grpc-accept-encoding"], "identity,gzip")
 
 
 def oversized_requests_are_rejected():
