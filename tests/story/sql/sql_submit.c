@@ -269,7 +269,6 @@ static void assert_known(const struct json_shape *shape, const char *before, con
 {
 	for (const struct json_field *field = shape->fields; field < shape->fields + shape->count; field++) {
 		int internal = (field->flags & JSON_CALLED) && strcmp(field->name, "one_output") != 0;
-		int unsupported = strcmp(field->name, "entrypoint") == 0; /* submit() must reject it, not ignore it. */
 		json_t *schema = field->kind->describe(field);
 		const char *type = json_string_value(json_object_get(schema, "type"));
 		char task[128], expected[128];
@@ -277,7 +276,7 @@ static void assert_known(const struct json_shape *shape, const char *before, con
 		type = !type ? "object" : strcmp(type, "integer") == 0 ? "number" : type;
 		snprintf(task, sizeof task, "%s{\"%s\": null}%s", before, field->name, after);
 		snprintf(expected, sizeof expected, "%s: expected a JSON %s", field->name, type);
-		assert_refused(db, task, "22023", internal || unsupported ? "unknown field" : expected);
+		assert_refused(db, task, "22023", internal ? "unknown field" : expected);
 		if (!internal && strcmp(type, "number") == 0 && field->max > 0) {
 			snprintf(task, sizeof task, "%s{%s\"%s\": -1e10}%s", before, before[0] ? "" : ARGV ", ",
 				 field->name, after);
