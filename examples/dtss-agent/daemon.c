@@ -337,8 +337,8 @@ static void daemon_tell_alone(struct agent_daemon *d, struct dtss_time now, uint
 	dtss_agent_stats(d->engine, &stats);
 	if (stats.running == 0 || (d->alone_ns && until_ns < d->alone_ns + ALONE_LATER_MS * NS_PER_MS))
 		return;
-	log_line(LOG_INFO, "%s can keep running without a scheduler until about %s at the latest",
-		 daemon_tasks(stats.running, tasks), clock_text(now, until_ns, until));
+	log_line(LOG_INFO, "%s can keep running without a scheduler until about %s", daemon_tasks(stats.running, tasks),
+		 clock_text(now, until_ns, until));
 	d->alone_ns = until_ns;
 }
 

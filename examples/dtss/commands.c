@@ -191,8 +191,8 @@ const struct command commands[] = {
 	  "By default, this copies the store that dtss up uses. Use --path to select another local store, or --store for Redis or Raft. FILE must not exist.",
 	  1, 1, command_store },
 	{ "store restore", "FILE",
-	  "Replace the store with a backup, and keep the previous store next to it.\n"
-	  "By default, this replaces the store that dtss up uses. Use --path to select another store. Stop the scheduler first. With --store, this fills a new Redis or Raft store.",
+	  "Restore a store from a backup.\n"
+	  "Stop the scheduler first. By default, this replaces the store that dtss up uses, and keeps the previous file next to it. Use --path to select another local store. With --store, this fills a new Redis or Raft store; it never replaces an existing one.",
 	  1, 1, command_store },
 	{ "store check", "[FILE]",
 	  "Verify a store or a backup without changing it.\n"

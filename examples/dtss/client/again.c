@@ -123,6 +123,7 @@ static int again_loop(const struct cli *cli, struct call *call, const char *meth
 		      enum call_type type, const char *body, uint64_t limit_ms)
 {
 	struct again again = { 0 };
+	int told_store = 0;
 
 	call->number++;
 	for (;;) {
@@ -147,6 +148,10 @@ static int again_loop(const struct cli *cli, struct call *call, const char *meth
 		if (first)
 			say("scheduler at %s is unavailable (%s); retrying (press Ctrl-C to stop)", cli->url,
 			    again_reason(call->error));
+		if (!told_store && strstr(task_text(call->json, "error"), "store is unavailable: ")) {
+			say("%s", task_text(call->json, "error"));
+			told_store = 1;
+		}
 		usleep((useconds_t)pause_ms * 1000);
 	}
 }

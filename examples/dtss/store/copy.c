@@ -9,6 +9,7 @@
 	5000 /* A scheduler registers every second, so one that is silent for this long has stopped. */
 
 #define BYTES_MAX_SETTING "store_bytes_max"
+#define REMOVE_REPLICAS "remove " STORE_REPLICA_FILE " from the state directory of each scheduler before you start it"
 #define MIB 1048576ULL
 
 struct copy {
@@ -265,6 +266,8 @@ int command_store_copy(struct cli *cli)
 	       (unsigned long long)counts[COPY_LIVE], (unsigned long long)counts[COPY_HISTORY],
 	       (unsigned long long)counts[COPY_OUTPUT], (unsigned long long)counts[COPY_EVENTS]);
 	printf("use only one of the two stores from now on, or unfinished tasks and schedules will run twice\n");
+	if (c.target.backend == &copy_redis)
+		puts(REMOVE_REPLICAS);
 	return CLI_OK;
 }
 
@@ -282,6 +285,6 @@ int copy_restore(const char *address, const char *backup)
 	printf("new task IDs start at %llu\n", (unsigned long long)c.copied.meta.next_task);
 	puts(store_raft_dir(address) ?
 		     "start a scheduler on this directory, and let the others join it with new directories" :
-		     "remove " STORE_REPLICA_FILE " from the state directory of each scheduler before you start it");
+		     REMOVE_REPLICAS);
 	return CLI_OK;
 }

@@ -28,6 +28,7 @@ struct scratch {
 	int lock_fd;              /* of a Raft member's state directory; -1: none */
 	struct dtss_setting settings[DTSS_SETTINGS_MAX];
 	size_t setting_count;
+	char warnings[WARNINGS_MAX]; /* of a restore, one per line */
 };
 
 static struct scratch *scratch_new(struct copy_store *s)
@@ -126,21 +127,31 @@ static int open_file(struct copy_store *source, time_t *ret_active)
 /* The restore of a temporary store gives it a new identity, and skips the task IDs and fencing tokens that may have been used. */
 static int open_backup(struct copy_store *source)
 {
-	const struct scratch *scratch = scratch_new(source);
+	struct scratch *scratch = scratch_new(source);
 	struct dtss_sqlite_summary summary;
-	char message[WARNINGS_MAX], *rest;
 	time_t active;
 
 	(void)snprintf(source->name, sizeof source->name, "%s", source->address);
-	if (!scratch || opened(dtss_sqlite_restore(scratch->file, source->address, &summary, message, sizeof message),
-			       message) != 0)
+	if (!scratch ||
+	    opened(dtss_sqlite_restore(scratch->file, source->address, &summary, scratch->warnings, WARNINGS_MAX),
+		   scratch->warnings) != 0)
 		return -1;
-	for (const char *line = strtok_r(message, "\n", &rest); line; line = strtok_r(NULL, "\n", &rest))
-		output_printf(stderr, "dtss: warning: %s\n", line); /* say() would cut a long list. */
 	return open_file(source, &active);
 }
 
-const struct copy_backend copy_backup = { .open_source = open_backup, .clean_up = clean_up };
+/* The warnings are true only once the restore has succeeded. */
+static void print_warnings(struct copy_store *source)
+{
+	struct scratch *scratch = source->state;
+	char *rest;
+
+	for (const char *line = strtok_r(scratch->warnings, "\n", &rest); line; line = strtok_r(NULL, "\n", &rest))
+		output_printf(stderr, "dtss: warning: %s\n", line); /* say() would cut a long list. */
+}
+
+const struct copy_backend copy_backup = { .open_source = open_backup,
+					  .print_omissions = print_warnings,
+					  .clean_up = clean_up };
 
 /* ---- Raft ---- */
 
@@ -294,7 +305,7 @@ const struct copy_backend copy_redis = {
 	.open_target = open_redis_target,
 	.locate_replica = locate_redis,
 	.clean_up = clean_up,
-	.not_empty_hint = "a scheduler or a copy has used it; choose another prefix or database, or delete its keys",
+	.not_empty_hint = "it already holds a store; add ?prefix=NAME with an unused NAME to the URL",
 };
 #else
 const struct copy_backend copy_redis = { .package = "libhiredis-dev" };

@@ -27,8 +27,8 @@ int store_is_postgres(const char *address)
 
 int refuse_replicated(const char *source)
 {
-	say("%s names a Redis or Raft store, which is not a file; give its address to dtss store backup or restore with "
-	    "--store",
+	say("%s must name a file, not a Redis or Raft store; to back up or restore such a store, name it with --store, "
+	    "as in dtss store backup --store ADDRESS backup.db",
 	    source);
 	return -1;
 }

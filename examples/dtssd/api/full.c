@@ -29,6 +29,15 @@ static void explain_store_size(struct problem *p, struct dtss_store *store)
 		(unsigned long long)info.bytes_max);
 }
 
+/* The server of a shared store is full, not this machine's disk. Nothing was written, and the code makes clients retry. */
+static void explain_no_space(struct problem *p, struct dtss_store *store)
+{
+	struct dtss_store_info info = { .size = sizeof info };
+
+	if (store->ops->info(store, &info) == 0 && info.problem[0])
+		problem_set(p, DTSS_E_AGAIN, "the store is unavailable: %s", info.problem);
+}
+
 void problem_of_answer(struct problem *p, const struct server *s, const struct dtss_answer *answer, long element)
 {
 	const struct dtss_config *c = s->sched;
@@ -49,6 +58,8 @@ void problem_of_answer(struct problem *p, const struct server *s, const struct d
 		problem_field(p, DTSS_E_REUSED, ONCE_HEADER, "a key that has not been used for a different request");
 	if (s->membership && strcmp(p->expected, "a store below its size limit") == 0)
 		explain_store_size(p, s->membership->store);
+	if (s->membership && answer->result == DTSS_E_NOSPC)
+		explain_no_space(p, s->membership->store);
 	len = strlen(p->sentence);
 	for (size_t i = 0; i < sizeof all / sizeof all[0]; i++)
 		if (strcmp(p->expected, all[i].expected) == 0)

@@ -113,7 +113,7 @@ void api_cluster_get(struct exchange *x)
 	struct dtss_member own = { .holder = m ? m->holder : "dtssd", .url = m ? m->advertise.url : "" };
 	struct shown_member members[DTSS_MEMBERS_MAX + 1];
 	struct dtss_pair settings[DTSS_SETTINGS_MAX];
-	const char *warnings[2];
+	const char *warnings[4];
 	struct raft_list raft;
 	struct shown_cluster shown = {
 		.shared = m != NULL, .warnings = warnings, .members = members, .settings = settings
@@ -135,6 +135,10 @@ void api_cluster_get(struct exchange *x)
 			warnings[shown.warning_count++] = m->timing_warning;
 		if (m->token_warning[0])
 			warnings[shown.warning_count++] = m->token_warning;
+		if (m->watch.size_warning[0])
+			warnings[shown.warning_count++] = m->watch.size_warning;
+		if (m->watch.durability_warning)
+			warnings[shown.warning_count++] = m->watch.durability_warning;
 	}
 	own.state = info.state;
 	own.leader = info.state == DTSS_NODE_LEADING;

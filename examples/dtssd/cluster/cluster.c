@@ -18,6 +18,7 @@
 #define NS_PER_MS UINT64_C(1000000)
 #define TWIN_FRESH_MS 2000   /* a running member registers every second */
 #define TWIN_SIGNS 6         /* the entry of a predecessor that has just exited is fresh in fewer readings */
+#define TWIN_SIGN_MS 700     /* between two of them, because readings come in a burst during a takeover */
 #define TOKEN_CHECK_MS 10000 /* between two checks of the other members' tokens */
 #define TAKEOVER_MS                                                                                                    \
 	3000 /* for a standby to take a free lease, and for agents to find it; they probe at least every 2 s */
@@ -72,15 +73,18 @@ static void update_problem(struct membership *m, const struct dtss_node_info *no
 	if (!info.problem[0] && m->problem[0])
 		log_line(LOG_INFO, "the store is available again after %.1f s", (double)(now_ns - m->outage_ns) / 1e9);
 	memcpy(m->problem, info.problem, sizeof m->problem);
+	if (m->joined)
+		store_watch_update(&m->watch, &info, node->state == DTSS_NODE_LEADING, now_ns);
 }
 
 static void update_fork(struct membership *m, const struct dtss_cluster *cluster)
 {
 	if (cluster->fork_epoch != m->fork_epoch && m->joined && !cluster->lost)
-		log_line(LOG_WARNING,
-			 "the store has failed over or was restored, and continues from event %" PRIu64
-			 "; any later events are lost, and task IDs and fencing tokens skip ahead",
-			 cluster->fork_seq);
+		log_line(
+			LOG_WARNING,
+			"the store's server has restarted, failed over or been restored, and continues from event %" PRIu64
+			"; no loss has been detected; as a precaution, task IDs, epochs and fencing tokens skip ahead",
+			cluster->fork_seq);
 	if (cluster->lost && (cluster->lost != m->lost || cluster->fork_epoch != m->fork_epoch))
 		log_line(LOG_ERROR,
 			 "data loss: the store has failed over or was restored, and lacks at least %" PRIu64
@@ -97,7 +101,8 @@ static void update_fork(struct membership *m, const struct dtss_cluster *cluster
  * readings, two running schedulers have one URL, and the later one gives way. A silent entry is still watched, because
  * its scheduler may only be stalled.
  */
-static void update_twin(struct membership *m, const struct dtss_cluster *cluster, const struct dtss_member *self)
+static void update_twin(struct membership *m, const struct dtss_cluster *cluster, const struct dtss_member *self,
+			uint64_t now_ns)
 {
 	const struct dtss_member *twin = NULL;
 
@@ -108,11 +113,14 @@ static void update_twin(struct membership *m, const struct dtss_cluster *cluster
 		    (m->joined ? strcmp(other->holder, m->twin) == 0 : !twin || other->age_ms < twin->age_ms))
 			twin = other;
 	}
-	if (!twin)
+	if (!twin || now_ns < m->twin_sign_ns)
 		return;
 	if (!m->joined)
 		snprintf(m->twin, sizeof m->twin, "%s", twin->holder);
-	m->twin_signs += twin->age_ms < TWIN_FRESH_MS && twin->age_ms + 1 != m->twin_age_ms;
+	if (twin->age_ms < TWIN_FRESH_MS && twin->age_ms + 1 != m->twin_age_ms) {
+		m->twin_signs++;
+		m->twin_sign_ns = now_ns + TWIN_SIGN_MS * NS_PER_MS;
+	}
 	m->twin_age_ms = twin->age_ms + 1;
 	if (m->twin_signs < TWIN_SIGNS)
 		return;
@@ -249,7 +257,7 @@ void membership_update(struct server *s)
 	if (!m->joined && cluster.epoch == 0)
 		log_line(LOG_INFO, "the store is new and empty");
 	update_fork(m, &cluster);
-	update_twin(m, &cluster, self);
+	update_twin(m, &cluster, self, s->now.mono_ns);
 	update_token(s, &cluster);
 	m->lag_ms = self->lag_ms;
 	m->successors = count_successors(&cluster);

@@ -4,6 +4,7 @@
 
 #include <dtss.h>
 #include "dtssd/cluster/advertise.h"
+#include "dtssd/cluster/store_watch.h"
 
 struct exchange;
 struct raft_port;
@@ -16,6 +17,7 @@ struct membership {
 	struct dtss_store *store;           /* owned by the node */
 	struct raft_port *raft;             /* NULL unless the store is a Raft store */
 	int exit_status;                    /* not 0: the member cannot continue, and has logged why */
+	struct store_watch watch;
 
 	/* As of the last round. */
 	int joined; /* the members have been read */
@@ -42,6 +44,7 @@ struct membership {
 	char twin[DTSS_NAME_LEN_MAX + 1]; /* the member that had this URL when this one joined; "": there was none */
 	uint64_t twin_age_ms;             /* 1 + the age of its entry in the last reading */
 	unsigned twin_signs;              /* readings in which its entry was fresh */
+	uint64_t twin_sign_ns;            /* the earliest time of the next one that counts */
 };
 
 /* Chooses the holder name. */

@@ -1,13 +1,16 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtssd/store/select.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include "common/files.h"
 #include "common/limits.h"
 #include "common/log.h"
+#include "dtssd/cluster/cluster.h"
 #include "dtssd/config/settings.h"
 #include "dtssd/raft/raft.h"
+#include "dtssd/server.h"
 
 static int report(int rc, const char *message)
 {
@@ -41,7 +44,7 @@ static int open_postgres(struct dtss_store **ret_store, const struct settings *s
 #endif
 
 #ifdef WITH_REDIS
-static int open_redis(struct dtss_store **ret_store, const struct settings *settings)
+static int open_redis(struct dtss_store **ret_store, const struct settings *settings, struct store_watch *watch)
 {
 	char statedir[PATH_LEN_MAX], message[PROBLEM_SENTENCE_MAX] = "";
 	const struct dtss_redis_config config = { .size = sizeof config,
@@ -52,16 +55,18 @@ static int open_redis(struct dtss_store **ret_store, const struct settings *sett
 
 	if (rc != 0)
 		return report(rc, p.sentence);
+	snprintf(watch->ahead_path, sizeof watch->ahead_path, "%s/" STORE_REPLICA_FILE ".ahead", config.state_dir);
 	rc = dtss_redis_open(ret_store, &config, message, sizeof message);
 	if (rc == 0)
 		log_line(LOG_INFO, "using a Redis store, with the replica %s/" STORE_REPLICA_FILE, config.state_dir);
 	return report(rc, message);
 }
 #else
-static int open_redis(struct dtss_store **ret_store, const struct settings *settings)
+static int open_redis(struct dtss_store **ret_store, const struct settings *settings, struct store_watch *watch)
 {
 	(void)ret_store;
 	(void)settings;
+	(void)watch;
 	return report(
 		DTSS_E_UNSUPPORTED,
 		"this dtssd was built without Redis support; install the package libhiredis-dev and build it again");
@@ -73,7 +78,7 @@ int select_shared_store(struct dtss_store **ret_store, const struct settings *se
 	if (store_type_of(settings->store) == STORE_TYPE_RAFT)
 		return raft_store_open(ret_store, settings, server);
 	return postgres_conninfo(settings->store) ? open_postgres(ret_store, settings) :
-						    open_redis(ret_store, settings);
+						    open_redis(ret_store, settings, &server->membership->watch);
 }
 
 static void hide(char *argument)

@@ -103,6 +103,8 @@ int repl_append(struct repl_lane *lane, struct repl_op *first, uint64_t term)
 	if (error == DTSS_OK && !lane->applied)
 		error = DTSS_E_UNKNOWN; /* The entry has arrived within a snapshot. */
 	lane->proposed = NULL;
+	if (error == DTSS_OK && first->op.type == DTSS_STORE_LOG_APPEND)
+		s->full_problem[0] = '\0';
 	if (term != 0 && error < 0 && error != DTSS_E_NOSPC)
 		s->leading = 0;
 	(void)pthread_mutex_unlock(&s->lock);

@@ -70,6 +70,7 @@ static int apply_commit(struct applying *a, struct repl_change *c, const struct 
 		rc = delegate(c, &op, &(struct sqlite_op){ 0 });
 	if (rc == SQLITE_OK && head->seq != seq) {
 		head->written_us = c->stamp_us;
+		head->written_index = head->index + 1;
 		if (!head->importing)
 			a->error = repl_batches_add(&a->batches, op.u.commit, data, len);
 	}
@@ -242,6 +243,8 @@ void repl_publish(struct repl_store *s, struct repl_batches *applied, int is_own
 	} else {
 		repl_batches_join(&s->recent, applied, is_own ? RECENT_OWN_BYTES : RECENT_BYTES);
 	}
+	if (s->head.seq != s->replica.head.seq)
+		s->full_problem[0] = '\0';
 	s->head = s->replica.head;
 	s->bytes = s->replica.bytes;
 	if (repl_is_current(s))

@@ -187,12 +187,38 @@ static int connect_log(struct repl_lane *lane)
 	return DTSS_OK;
 }
 
+/* Only lost batches count. A replica that is ahead by mere registrations must not displace one that was set aside earlier. */
+static int check_ahead(struct repl_lane *lane)
+{
+	struct repl_store *s = lane->store;
+	const struct replicated_entry *entries = NULL;
+	struct replica_head head;
+	size_t count = 0;
+	int error, damaged;
+
+	(void)pthread_mutex_lock(&s->replica_lock);
+	head = s->replica.committed;
+	damaged = s->replica.damaged;
+	(void)pthread_mutex_unlock(&s->replica_lock);
+	if (damaged || head.written_index == 0 || head.importing || s->log->ops->local_copies)
+		return DTSS_OK;
+	error = s->log->ops->read(s->log, &lane->call, head.written_index - 1, 0, &entries, &count);
+	if (error < 0)
+		return error == DTSS_E_COMPACTED ? DTSS_OK : error;
+	(void)pthread_mutex_lock(&s->replica_lock);
+	s->replica.is_ahead = count == 0 || entries[0].position.stamp_us != head.written_us;
+	(void)pthread_mutex_unlock(&s->replica_lock);
+	return DTSS_OK;
+}
+
 static int rebuild(struct repl_lane *lane)
 {
 	struct repl_store *s = lane->store;
 	struct replicated_status status;
 	int error = repl_status(lane, &status); /* The replica may be the last copy of a log that has disappeared. */
 
+	if (error == DTSS_OK)
+		error = check_ahead(lane);
 	if (error < 0)
 		return error;
 	(void)pthread_mutex_lock(&s->lock);

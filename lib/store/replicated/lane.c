@@ -92,7 +92,12 @@ void repl_report(struct repl_lane *lane, int error)
 		(void)snprintf(s->fatal_problem, sizeof s->fatal_problem, "%s",
 			       lane->call.problem[0] != '\0' ? lane->call.problem : dtss_strerror(error));
 	}
-	lane->error = error;
+	if (error == DTSS_E_NOSPC && lane->call.lane == REPLICATED_LANE_WRITE) {
+		memcpy(s->full_problem, lane->call.problem, sizeof s->full_problem);
+		lane->call.problem[0] = '\0';
+	} else if (error == DTSS_OK && lane->call.lane == REPLICATED_LANE_WRITE && s->term == 0) {
+		s->full_problem[0] = '\0'; /* A standby has nothing to write, so the message would stay. */
+	}
 	lane->failures += error < 0;
 	if (error == DTSS_OK || error == DTSS_E_EPOCH)
 		lane->call.problem[0] = '\0';
@@ -100,8 +105,7 @@ void repl_report(struct repl_lane *lane, int error)
 	lane->call.problem[0] = '\0';
 	/* These lanes may have nothing more to do, so the registration that follows decides whether the log is available. */
 	if (error == DTSS_OK && lane->call.lane == REPLICATED_LANE_MEMBER) {
-		if (s->lanes[REPLICATED_LANE_WRITE].error != DTSS_E_NOSPC) /* A full log still takes registrations. */
-			s->lanes[REPLICATED_LANE_WRITE].problem[0] = '\0';
+		s->lanes[REPLICATED_LANE_WRITE].problem[0] = '\0';
 		s->lanes[REPLICATED_LANE_LEASE].problem[0] = '\0';
 		s->lanes[REPL_LANE_READ].problem[0] = '\0';
 	}

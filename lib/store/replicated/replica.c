@@ -19,7 +19,7 @@ static const size_t head_fields[] = {
 	FIELD(term),     FIELD(timeline),       FIELD(importing),   FIELD(seq),
 	FIELD(hash),     FIELD(written_us),     FIELD(event_bytes), FIELD(bytes_max),
 	FIELD(fork_seq), FIELD(fork_fence),     FIELD(fork_epoch),  FIELD(lost),
-	FIELD(seen_seq), FIELD(snapshot_index), FIELD(log_bytes),
+	FIELD(seen_seq), FIELD(snapshot_index), FIELD(log_bytes),   FIELD(written_index),
 };
 #define HEAD_FIELDS (sizeof head_fields / sizeof head_fields[0])
 
@@ -276,6 +276,28 @@ static int open_file(struct replica *r)
 	return error;
 }
 
+/* The file is closed. Its write-ahead log remains only if another process is reading it, and must then move with it. */
+static int set_aside(struct replica *r)
+{
+	char kept[SQLITE_NAME_MAX], kept_wal[SQLITE_NAME_MAX], name[SQLITE_NAME_MAX];
+	int fd = open(r->path, O_RDONLY | O_CLOEXEC);
+
+	if (fd < 0)
+		return errno == ENOENT ? DTSS_OK : fail_errno(r, "set aside", r->path);
+	(void)fsync(fd); /* Commits were not synced. The file is worth keeping even if this fails. */
+	(void)close(fd);
+	replica_name(r, REPLICA_AHEAD, kept);
+	replica_name(r, REPLICA_AHEAD "-wal", kept_wal);
+	replica_name(r, REPLICA_AHEAD "-shm", name);
+	(void)unlink(name);
+	(void)unlink(kept_wal);
+	if (rename(r->path, kept) < 0)
+		return fail_errno(r, "set the replica aside as", kept);
+	replica_name(r, "-wal", name);
+	(void)rename(name, kept_wal);
+	return DTSS_OK;
+}
+
 int replica_replace(struct replica *r, const char *path)
 {
 	static const char *const suffixes[] = { "-wal", "-shm", "-wal.stale" };
@@ -286,6 +308,9 @@ int replica_replace(struct replica *r, const char *path)
 
 	r->damaged = 1;
 	close_file(r);
+	if (r->is_ahead && (error = set_aside(r)) < 0)
+		return error;
+	r->is_ahead = 0;
 	for (size_t i = 0; i < sizeof suffixes / sizeof suffixes[0]; i++) {
 		replica_name(r, suffixes[i], name);
 		if (unlink(name) < 0 && errno != ENOENT)

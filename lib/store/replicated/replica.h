@@ -12,6 +12,7 @@
  * Functions that return an error of the store also set r->problem. Those marked "rc" return a result of SQLite.
  */
 #define REPLICA_FILE "replica.db"
+#define REPLICA_AHEAD ".ahead" /* the suffix of a replica that was set aside */
 
 /* To add a field, append it here and to head_fields in replica.c. Heads that lack it are read with a zero. */
 struct replica_head {
@@ -26,7 +27,8 @@ struct replica_head {
 	uint64_t importing;
 	uint64_t seq; /* of the last batch */
 	uint64_t hash;
-	uint64_t written_us;
+	uint64_t written_us; /* the position of its entry */
+	uint64_t written_index;
 	uint64_t event_bytes;
 	uint64_t bytes_max; /* the cluster setting; 0: it is not set */
 	uint64_t fork_seq;  /* these four as in struct dtss_cluster */
@@ -41,11 +43,12 @@ struct replica_head {
 
 struct replica {
 	char path[SQLITE_FILE_PATH_MAX];
-	int dir_fd;                    /* holds the lock on the state directory */
-	struct sqlite_store *db;       /* NULL: the file is damaged, and must be replaced */
-	int damaged;                   /* likewise, but it may still be open */
-	int bound;                     /* 1: head.log_id is set */
-	struct replica_head head;      /* includes the open transaction */
+	int dir_fd;               /* holds the lock on the state directory */
+	struct sqlite_store *db;  /* NULL: the file is damaged, and must be replaced */
+	int damaged;              /* likewise, but it may still be open */
+	int is_ahead;             /* 1: it has a batch that the log has lost, so it is set aside when it is replaced */
+	int bound;                /* 1: head.log_id is set */
+	struct replica_head head; /* includes the open transaction */
 	struct replica_head committed; /* does not */
 	uint64_t page_size;
 	uint64_t bytes; /* of the pages in use */

@@ -87,8 +87,7 @@ struct repl_lane {
 	struct repl_queue queue;
 	int busy;
 	uint64_t failures;
-	int error;                            /* of its last piece of work */
-	char problem[DTSS_STORE_PROBLEM_MAX]; /* likewise */
+	char problem[DTSS_STORE_PROBLEM_MAX]; /* of its last piece of work */
 	/* The operations in the entry that it is appending. They stay while another lane holds replica_lock. */
 	struct repl_op *proposed;
 	uint64_t number;
@@ -144,6 +143,8 @@ struct repl_store {
 	uint64_t proposals; /* the number of this process's last entry */
 	int fatal;
 	char fatal_problem[DTSS_STORE_PROBLEM_MAX];
+	/* Why the log was full. It still takes registrations and LEADs, so only a batch or output proves that it has room. */
+	char full_problem[DTSS_STORE_PROBLEM_MAX];
 	struct replica_head head; /* a copy of the replica's */
 	uint64_t bytes;           /* likewise */
 	uint8_t identity

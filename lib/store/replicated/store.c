@@ -20,7 +20,7 @@ static const char *first_problem(const struct repl_store *s)
 	for (int i = 0; i < REPL_LANES && s->fatal == 0; i++)
 		if (s->lanes[order[i]].problem[0] != '\0')
 			return s->lanes[order[i]].problem;
-	return s->fatal_problem;
+	return s->fatal != 0 ? s->fatal_problem : s->full_problem;
 }
 
 static int store_info(struct dtss_store *store, struct dtss_store_info *ret_info)

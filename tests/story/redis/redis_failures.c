@@ -91,7 +91,8 @@ START_TEST(a_running_task_survives_a_restart_of_redis)
 	ck_assert_int_gt(submit("later"), GAP);
 	ck_assert_str_eq(shell("touch stop && dtss wait 1 >&2 && dtss ls --state succeeded --columns tries"), "1\n");
 	(void)ha_settled(&h);
-	shell("! grep 'data loss' member?.log");
+	shell("! grep 'data loss' member?.log && [ -z \"$(find . -name '*.ahead')\" ]");
+	cluster_log_has(&h.c, "member0", "no loss has been detected");
 	close_all();
 }
 END_TEST
@@ -133,6 +134,109 @@ START_TEST(a_sentinel_failover_that_loses_the_tail_is_reported)
 }
 END_TEST
 
+/* The procedure in dtss_redis(7). Without the pause, the old primary would acknowledge the second task and lose it. */
+START_TEST(a_planned_failover_with_paused_writes_loses_nothing)
+{
+	struct redis_server sentinel;
+	char url[96];
+
+	redis_open(&server, DURABLE);
+	redis_open_replica(&replica, &server);
+	redis_open_sentinel(&sentinel, &server, "");
+	snprintf(url, sizeof url, "redis+sentinel://127.0.0.1:%d/main", sentinel.port);
+	ha_open_on(&h, "redis", url, 1, SHORT_LEAD);
+	(void)submit("before");
+	redis_until(&sentinel, "SENTINEL REPLICAS main", "master-link-status\nok");
+	await_replica();
+	redis_say(&server, "CLIENT PAUSE 60000 WRITE");
+	shell("(dtss submit --hold --name during -- true && touch submitted) >client.log 2>&1 </dev/null &");
+	redis_until(&sentinel, "SENTINEL FAILOVER main", "OK");
+	cluster_file_appears(&h.c, "submitted");
+	ck_assert_str_eq(names(), "before during\n");
+	shell("! grep 'data loss' member0.log");
+	redis_close(&sentinel);
+	redis_close(&replica);
+	close_all();
+}
+END_TEST
+
+/* Redis returns to its RDB file twice: under a running scheduler, and while that is stopped. */
+START_TEST(a_replica_that_is_ahead_is_set_aside_and_can_be_restored)
+{
+	char state[128], text[512];
+
+	redis_open(&server, "");
+	ha_open_on(&h, "redis", server.url, 1, SHORT_LEAD);
+	ha_state_dir(&h, 0, state);
+	(void)submit("saved");
+	redis_say(&server, "SAVE");
+	(void)submit("lost");
+	redis_kill(&server);
+	redis_start(&server, "");
+	snprintf(text, sizeof text, "was set aside as %s/replica.db.ahead;", state);
+	cluster_log_has(&h.c, "member0", text);
+	(void)ha_leader(&h);
+	ck_assert_str_eq(names(), "saved\n");
+	snprintf(text, sizeof text, "dtss store restore --path lost.db %s/replica.db.ahead", state);
+	ck_assert_ptr_nonnull(strstr(shell(text), "2 unfinished"));
+
+	redis_say(&server, "SAVE");
+	(void)submit("x");
+	(void)submit("y");
+	ck_assert_int_eq(ha_stop(&h, 0, SIGTERM), 0);
+	redis_kill(&server);
+	redis_start(&server, "");
+	ha_start(&h, 0);
+	(void)ha_leader(&h);
+	ck_assert_str_eq(names(), "saved\n");
+
+	redis_say(&server, "SAVE"); /* The loss of mere registrations must leave the file alone. */
+	snprintf(text, sizeof text, "XRANGE dtss:log %lld + COUNT 1",
+		 strtoll(redis_say(&server, "HGET dtss:head index"), NULL, 10) + 2);
+	redis_until(&server, text, "stamp");
+	redis_kill(&server);
+	redis_start(&server, "");
+	(void)submit("z");
+	ck_assert_int_eq(ha_stop(&h, 0, SIGTERM), 0);
+	snprintf(h.store, sizeof h.store, "%s?prefix=new", server.url);
+	snprintf(text, sizeof text,
+		 "TMPDIR=$PWD dtss store restore --store '%.99s' %s/replica.db.ahead && rm %s/replica.db", h.store,
+		 state, state);
+	shell(text);
+	ha_start(&h, 0);
+	ck_assert_str_eq(names(), "saved x y\n");
+	close_all();
+}
+END_TEST
+
+START_TEST(eviction_that_is_switched_on_later_is_reported)
+{
+	redis_open(&server, DURABLE);
+	ha_open_on(&h, "redis", server.url, 1, LONG_LEAD);
+	(void)submit("first");
+	redis_say(&server, "CONFIG SET maxmemory-policy allkeys-lru");
+	cluster_log_has(&h.c, "member0", "warning: the store's durability class has dropped to D0");
+	shell("dtss cluster status 2>&1 | grep maxmemory-policy");
+	redis_say(&server, "CONFIG SET maxmemory-policy noeviction");
+	cluster_log_has(&h.c, "member0", "above D0 again");
+	shell("! dtss cluster status 2>&1 | grep maxmemory-policy");
+	close_all();
+}
+END_TEST
+
+START_TEST(a_scheduler_that_starts_on_a_redis_replica_logs_it)
+{
+	redis_open(&server, "");
+	ha_open_on(&h, "redis", server.url, 1, SHORT_LEAD);
+	redis_open_replica(&replica, &server);
+	snprintf(h.store, sizeof h.store, "%s", replica.url);
+	ha_start(&h, 1);
+	cluster_log_has(&h.c, "member1", "is a replica; the store needs the primary");
+	redis_close(&replica);
+	close_all();
+}
+END_TEST
+
 START_TEST(a_flushed_redis_stops_every_scheduler)
 {
 	char err[2048];
@@ -161,13 +265,25 @@ START_TEST(a_full_redis_rejects_new_tasks_until_there_is_room)
 	(void)submit("first");
 	redis_say(&server, "SETRANGE other 40000000 x");
 	http_post(&reply, &h.members[0], "/api/v2/tasks", "{\"argv\":[\"true\"],\"name\":\"rejected\"}");
-	ck_assert_msg(reply.status == 503 && strstr(reply.body, "NOSPC"), "%ld: %s", reply.status, reply.body);
+	ck_assert_msg(reply.status == 503 && strstr(reply.body, "has reached maxmemory"), "%ld: %s", reply.status,
+		      reply.body);
+	ck_assert_str_eq(http_text(&reply, "code"), "AGAIN");
 	cluster_log_has(&h.c, "member0", "has reached maxmemory");
 	http_get(&reply, &h.members[0], "/readyz");
 	ck_assert_int_eq(reply.status, 503);
+	redis_say(&server, "CONFIG RESETSTAT");
+	redis_until(&server, "INFO errorstats", "errorstat_"); /* The leader has tried again. */
+	shell("dtss cluster status 2>&1 | grep 'has reached maxmemory'");
+	ck_assert_int_eq(cluster_log_count(&h.c, "member0", "available again"), 0);
 	redis_say(&server, "DEL other");
 	(void)ha_leader(&h);
-	(void)submit("second");
+	cluster_log_has(&h.c, "member0", "the store is available again");
+
+	redis_say(&server, "SETRANGE other 40000000 x");
+	shell("(dtss submit --hold --name second -- true && touch submitted) >client.log 2>&1 </dev/null &");
+	cluster_log_has(&h.c, "client", "has reached maxmemory");
+	redis_say(&server, "DEL other");
+	cluster_file_appears(&h.c, "submitted");
 	ck_assert_str_eq(names(), "first second\n");
 	http_free(&reply);
 	close_all();
@@ -215,6 +331,10 @@ Suite *suite_story_redis_failures(void)
 	tcase_add_test(tcase, a_lost_response_to_an_append_stores_the_task_once);
 	tcase_add_test(tcase, a_running_task_survives_a_restart_of_redis);
 	tcase_add_test(tcase, a_sentinel_failover_that_loses_the_tail_is_reported);
+	tcase_add_test(tcase, a_planned_failover_with_paused_writes_loses_nothing);
+	tcase_add_test(tcase, a_replica_that_is_ahead_is_set_aside_and_can_be_restored);
+	tcase_add_test(tcase, eviction_that_is_switched_on_later_is_reported);
+	tcase_add_test(tcase, a_scheduler_that_starts_on_a_redis_replica_logs_it);
 	tcase_add_test(tcase, a_flushed_redis_stops_every_scheduler);
 	tcase_add_test(tcase, a_full_redis_rejects_new_tasks_until_there_is_room);
 	tcase_add_test(tcase, two_primaries_can_have_two_leaders);

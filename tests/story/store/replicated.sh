@@ -55,6 +55,7 @@ a_store_survives_a_round_trip() {
 	cp "$DTSS_SOURCE/tests/release/0.2.0/store.db" jobs.db
 	ok dtss store copy jobs.db "$(address a)"
 	has out 'verified 22 unfinished and 10 finished'
+	[ -z "${REDIS:-}" ] || has out 'remove replica.db'
 	refused 1 'the target is not empty' dtss store copy jobs.db "$(address a)"
 	ok dtss store copy "$(address a)" "$(address b)"
 	ok dtss store copy "$(address b)" back.db
@@ -131,6 +132,17 @@ a_replica_restores_a_lost_store() {
 	same "$(names)" kept
 }
 
+a_restore_warns_of_tokens_only_if_it_succeeds() {
+	start a
+	ok dtss token create root --role admin
+	stop
+	ok dtss store backup --store "$(address a)" backup.db
+	refused 1 'the target is not empty' dtss store restore --store "$(address a)" backup.db
+	! grep 'valid again' out || fail "a failed restore has warned of tokens"
+	ok dtss store restore --store "$(address b)" backup.db
+	has out 'are valid again'
+}
+
 # A failover of the server raises the epoch to the time in microseconds.
 a_backup_after_a_failover_has_a_checksum() {
 	cp "$DTSS_SOURCE/tests/release/0.2.0/store.db" jobs.db
@@ -181,6 +193,7 @@ keep = forever'
 	done
 	eventually sh -c '! dtss show 2'
 	ok dtss show 7
+	has dtssd.log 'warning: the store is above 90% .* regardless of the setting keep'
 	same "$(metric dtss_store_bytes_max)" 5000000
 
 	ok dtss submit --hold --name repeated --key known -- true
@@ -196,6 +209,9 @@ keep = forever'
 	same "$(dtss ls --queue held | wc -l)" "$count"
 	set_limit 4194304
 	refused 1 'size limit' dtss schedule fire yearly
+	has dtssd.log 'warning: the store has reached its size limit'
+	ok dtss cluster status
+	has out 'the store has reached its size limit of 4194304 bytes'
 	ok dtss submit --hold --name repeated --key known -- true
 
 	touch stop
@@ -204,6 +220,9 @@ keep = forever'
 
 	set_limit 50000000
 	ok fill --hold
+	has dtssd.log 'the store is below its size limit again'
+	ok dtss cluster status
+	! grep -q 'size limit' out || fail "the warning has stayed"
 }
 
 "$@"

@@ -20,6 +20,7 @@ static const char *const scenarios[] = {
 	"a_copy_raises_the_size_limit_or_fails",
 	"a_backup_of_a_running_store_is_restored_into_a_new_one",
 	"a_replica_restores_a_lost_store",
+	"a_restore_warns_of_tokens_only_if_it_succeeds",
 	"a_backup_after_a_failover_has_a_checksum",
 	"addresses_are_checked_and_passwords_are_not_printed",
 	"history_is_pruned_first_and_then_submissions_are_rejected",
