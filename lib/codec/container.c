@@ -51,7 +51,7 @@ static const char *volume_problem(const char *const *volumes, size_t index)
 	const char *source = volumes[index], *colon = source != NULL ? strchr(source, ':') : NULL;
 	const char *mode = colon != NULL ? strchr(colon + 1, ':') : NULL;
 
-	if (mode != NULL && strpbrk(mode, "zZ") != NULL)
+	if (mode != NULL && (strchr(mode, 'z') != NULL || strchr(mode, 'Z') != NULL))
 		return "SOURCE:TARGET or SOURCE:TARGET:ro (z and Z are not needed, because containers run without SELinux labels)";
 	if (colon == NULL || (mode != NULL && strcmp(mode, ":ro") != 0 && strcmp(mode, ":rw") != 0))
 		return "SOURCE:TARGET or SOURCE:TARGET:ro, such as /srv/data:/data:ro";
