@@ -43,7 +43,8 @@ def reflection_and_streams_work():
         assert f"{service} is a service" in plain("describe", service)
     same(json.loads(plain("grpc.health.v1.Health/Check")), {"status": "SERVING"})
     plain("dtss.v1.Scheduler/Submit", data={"tasks": [{"argv": ["echo", "hello"]}]})
-    same(json.loads(plain("dtss.v1.Scheduler/Logs", data={"id": 1, "follow": True})), {"data": "aGVsbG8K"})
+    same(json.loads(plain("dtss.v1.Scheduler/Logs", data={"id": 1, "follow": True})),
+         {"data": "aGVsbG8K", "attempt": 1})
     same(json.loads(plain("dtss.v1.Scheduler/Wait", data={"id": 1}))["state"], "TASK_STATE_SUCCEEDED")
     assert "there is no task 9" in plain("dtss.v1.Scheduler/Get", data={"id": 9}, status=64 + 5)
 

@@ -184,6 +184,7 @@ static size_t encode_spec_container(void *buf, size_t cap)
 	static const char *const volumes[] = { "/srv/out:/out", "/srv/in:/in:ro" };
 	const struct dtss_task_spec spec = { .size = sizeof spec,
 					     .image = "debian:12",
+					     .entrypoint = "/bin/env",
 					     .pull = DTSS_PULL_ALWAYS,
 					     .network = DTSS_NETWORK_HOST,
 					     .volumes = volumes,
