@@ -124,7 +124,7 @@ END_TEST
 
 START_TEST(a_task_may_require_every_kind_of_tag_at_once)
 {
-	char names[DTSS_TASK_TAGS_MAX][8];
+	char names[DTSS_TASK_TAGS_MAX][16];
 	const char *tags[DTSS_TASK_TAGS_MAX];
 	struct dtss_task_spec spec = container;
 
