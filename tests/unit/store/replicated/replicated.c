@@ -248,7 +248,7 @@ START_TEST(settings_are_shared_bounded_and_set_the_size_limit)
 {
 	const struct dtss_setting first[] = { { "z", "1" }, { "store_bytes_max", "50000000" }, { "z", "\xc3'" } };
 	struct dtss_setting many[DTSS_SETTINGS_MAX];
-	char names[DTSS_SETTINGS_MAX][8];
+	char names[DTSS_SETTINGS_MAX][16];
 	const struct dtss_cluster *c;
 
 	open_store(&b);
