@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "base/check.h"
-#include "store/contract.h"
+#include "store/contract_shared.h"
 #include "store/postgres/postgres.h"
 
 #define FORK_ATTEMPTS 3

@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include "codec/query.h"
 #include "codec/wire.h"
-#include "store/contract.h"
+#include "store/contract_shared.h"
 #include "store/postgres/outbox.h"
 #include "store/postgres/postgres.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "base/hash.h"
-#include "store/contract.h"
+#include "store/contract_shared.h"
 #include "store/replicated/replicated.h"
 
 /* Applying LEAD and MEMBER: epochs, forks of the log, members and settings. The rules are those of the PostgreSQL store. */

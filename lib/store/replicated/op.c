@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdlib.h>
 #include "codec/query.h"
-#include "store/contract.h"
+#include "store/contract_shared.h"
 #include "store/replicated/replicated.h"
 
 /* An operation's arguments are only borrowed, so submit copies them. A write is encoded as a change right away. */
