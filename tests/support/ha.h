@@ -9,7 +9,7 @@
 #include "support/store/shared_store.h"
 
 #define HA_MEMBERS_MAX 3
-#define HA_ADDRESS_MAX (2 * POSTGRES_CONNINFO_MAX)
+#define HA_ADDRESS_MAX ((size_t)2 * POSTGRES_CONNINFO_MAX)
 
 /*
  * Real schedulers that share a store. The functions of cluster.h and cli.h work on the field c: agents and the CLI get all

@@ -8,7 +8,7 @@
 #include "dtss/client/again.h"
 #include "dtss/tasks/view.h"
 
-#define DOCKER_MEMORY_MIN (6 * MEGABYTE)
+#define DOCKER_MEMORY_MIN (6LL * MEGABYTE)
 #define MEMORY_PLAUSIBLE_MIN 4194304 /* hardly any process runs in less */
 #define MEGABYTE 1048576             /* a multiple of it was written with a unit */
 #define NEEDS_MAX 100                /* distinct requirements that are checked */
