@@ -179,12 +179,18 @@ static size_t encode_spec_owner(void *buf, size_t cap)
 	return dtss_spec_encode(&spec, buf, cap);
 }
 
+static size_t encode_spec_entrypoint(void *buf, size_t cap)
+{
+	const struct dtss_task_spec spec = { .size = sizeof spec, .image = "debian:12", .entrypoint = "/bin/env" };
+
+	return dtss_spec_encode(&spec, buf, cap);
+}
+
 static size_t encode_spec_container(void *buf, size_t cap)
 {
 	static const char *const volumes[] = { "/srv/out:/out", "/srv/in:/in:ro" };
 	const struct dtss_task_spec spec = { .size = sizeof spec,
 					     .image = "debian:12",
-					     .entrypoint = "/bin/env",
 					     .pull = DTSS_PULL_ALWAYS,
 					     .network = DTSS_NETWORK_HOST,
 					     .volumes = volumes,
@@ -476,6 +482,7 @@ const struct codec_sample codec_samples[] = {
 	{ "record_task_held", encode_task_held, again_task_links },
 	{ "spec_owner", encode_spec_owner, again_spec },
 	{ "spec_container", encode_spec_container, again_spec },
+	{ "spec_entrypoint", encode_spec_entrypoint, again_spec },
 	{ "message_assign_token", encode_assign_token, again_message },
 	{ "message_renewed_token", encode_renewed_token, again_message },
 	{ "request_owner", encode_request_owner, again_request },
