@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/time.h>
 #include <time.h>
 #include <unistd.h>
 #include <dtss.h>
@@ -16,9 +17,13 @@
 static int proxy_socket(int port, int listens)
 {
 	struct sockaddr_in at = { .sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
+	const struct timeval limit = { .tv_sec = 3 };
 	int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
 
 	at.sin_port = htons((uint16_t)port);
+	/* One thread serves all connections, so an upload to a frozen scheduler must not block it for ever. */
+	if (fd >= 0 && !listens)
+		(void)setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit);
 	if (fd >= 0 && (listens ? bind(fd, (struct sockaddr *)&at, sizeof at) < 0 || listen(fd, 16) < 0 :
 				  connect(fd, (struct sockaddr *)&at, sizeof at) < 0)) {
 		close(fd);
