@@ -93,9 +93,9 @@ $(BUILD)/dtss.h: lib/amalgamate.awk include/dtss.h $(wildcard include/dtss/*.h)
 # ---- libdtss-NAME for each optional backend -----------------------------------------------------------------------
 
 # A backend that sets replicated_NAME is an adapter of lib/store/replicated. Its library contains a private copy of that
-# directory and of the SQLite store, so needs_NAME must include sqlite3.
+# directory and of the SQLite store, so needs_NAME must include libzstd and sqlite3.
 replicated_objects := $(call objects,$(call under,lib/store/replicated lib/store/sqlite,*.c))
-$(replicated_objects): C99 := $(C11) $(call package_cflags,sqlite3)
+$(replicated_objects): C99 := $(C11) $(call package_cflags,sqlite3) $(call package_cflags,libzstd)
 
 $(BUILD)/private/libdtss-replicated.a: $(call objects,$(call under,lib/store/replicated,*.c)) # for its own tests
 

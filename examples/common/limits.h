@@ -80,7 +80,7 @@
 #define STORE_TROUBLE_MS 10000            /* how long /readyz remembers that the store refused a write */
 #define TRACE_BYTES_MAX 1099511627776     /* a terabyte: nobody looks further back */
 #define JSON_INTEGER_MAX 9007199254740992 /* 2^53: what every reader keeps */
-#define MEMORY_LONG 262144                /* bytes of one block: from here on it is mapped by itself */
+#define MEMORY_LONG 1048576               /* Larger blocks are mapped separately; a typical batch is smaller. */
 #define MEMORY_SPARE 4194304              /* freed bytes that are kept for what comes next */
 #define COMMIT_LARGE_RECORDS 128 /* of a batch that a thread commits: a smaller one would lose by the two wake-ups */
 #define COMMIT_COPY_BYTES_MAX 4194304 /* of a batch that is copied for that thread: some 5,000 tasks */

@@ -12,8 +12,8 @@ static int absent(char *message, size_t message_cap)
 	if (message)
 		snprintf(
 			message, message_cap,
-			"this program was built without Raft support, which needs libraft 0.22 and libuv (the packages "
-			"libraft-dev and libuv1-dev); run make deps-raft and build it again");
+			"this program was built without Raft support, which needs libraft 0.22, libuv and libzstd (the packages "
+			"libraft-dev, libuv1-dev and libzstd-dev); run make deps-raft and build it again");
 	return DTSS_E_UNSUPPORTED;
 }
 

@@ -39,10 +39,10 @@ if(PostgreSQL_FOUND)
 		INTERFACE_LINK_LIBRARIES "dtss;${PostgreSQL_LIBRARIES}")
 endif()
 
-# dtss::redis exists if pkg-config finds hiredis, and is built in the same way.
+# dtss::redis exists if pkg-config finds hiredis and libzstd, and is built in the same way.
 find_package(PkgConfig QUIET)
 if(PKG_CONFIG_FOUND)
-	pkg_check_modules(dtss_hiredis QUIET hiredis)
+	pkg_check_modules(dtss_hiredis QUIET hiredis libzstd)
 	pkg_check_modules(dtss_hiredis_ssl QUIET hiredis_ssl openssl)
 endif()
 if(dtss_hiredis_FOUND)

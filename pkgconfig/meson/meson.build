@@ -23,14 +23,15 @@ if dtss_libpq.found()
   meson.override_dependency('libdtss-postgres', declare_dependency(link_with: dtss_archive, dependencies: [dtss_dep, dtss_libpq]))
 endif
 
-# dependency('libdtss-redis') exists if hiredis is found, and is built in the same way.
+# dependency('libdtss-redis') exists if hiredis and libzstd are found, and is built in the same way.
 dtss_hiredis = dependency('hiredis', required: false)
-if dtss_hiredis.found()
+dtss_zstd = dependency('libzstd', required: false)
+if dtss_hiredis.found() and dtss_zstd.found()
   dtss_archive = custom_target('libdtss-redis.a', output: 'libdtss-redis.a', build_always_stale: true,
     command: [find_program('gmake', 'make'), '-s', '-C', dtss_source, 'BUILD=' + meson.current_build_dir(), 'WERROR=',
       'CC=' + ' '.join(meson.get_compiler('c').cmd_array()), meson.current_build_dir() / 'libdtss-redis.a'])
   meson.override_dependency('libdtss-redis', declare_dependency(link_with: dtss_archive,
-    dependencies: [dtss_dep, dependency('hiredis_ssl', required: false), dependency('openssl', required: false), dtss_hiredis]))
+    dependencies: [dtss_dep, dependency('hiredis_ssl', required: false), dependency('openssl', required: false), dtss_hiredis, dtss_zstd]))
 endif
 
 # dependency('libdtss-tls') exists if libcurl is found, and is built in the same way.

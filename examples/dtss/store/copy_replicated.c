@@ -308,7 +308,7 @@ const struct copy_backend copy_redis = {
 	.not_empty_hint = "it already holds a store; add ?prefix=NAME with an unused NAME to the URL",
 };
 #else
-const struct copy_backend copy_redis = { .package = "libhiredis-dev" };
+const struct copy_backend copy_redis = { .package = "libhiredis-dev and libzstd-dev" };
 #endif
 
 #else

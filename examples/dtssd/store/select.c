@@ -69,7 +69,7 @@ static int open_redis(struct dtss_store **ret_store, const struct settings *sett
 	(void)watch;
 	return report(
 		DTSS_E_UNSUPPORTED,
-		"this dtssd was built without Redis support; install the package libhiredis-dev and build it again");
+		"this dtssd was built without Redis support; install the packages libhiredis-dev and libzstd-dev and build it again");
 }
 #endif
 

@@ -1,5 +1,4 @@
 /* SPDX-License-Identifier: MIT */
-#include <stdlib.h>
 #include "store/contract.h"
 #include "store/replicated/replicated.h"
 
@@ -10,7 +9,7 @@
 #define MEMBER_WAIT_MS 2000 /* and that of a registration */
 
 /* Also lets whichever lane applies the entry put the results into the operations. */
-static void build_entry(struct repl_lane *lane, struct repl_op *first, uint64_t term, struct repl_buf *entry)
+static int build_entry(struct repl_lane *lane, struct repl_op *first, uint64_t term)
 {
 	struct repl_store *s = lane->store;
 	uint8_t header[REPL_HEADER];
@@ -28,10 +27,10 @@ static void build_entry(struct repl_lane *lane, struct repl_op *first, uint64_t 
 	(void)pthread_mutex_unlock(&s->lock);
 	wire_put64(&out, term);
 	wire_put64(&out, term != 0 ? s->timeline : 0);
-	repl_buf_add(entry, header, sizeof header);
 	for (const struct repl_op *o = first; o != NULL; o = o->next)
 		if (o->change != NULL)
-			repl_buf_add(entry, o->change, o->change_len);
+			repl_buf_add(&lane->changes, o->change, o->change_len);
+	return repl_compress(lane, header);
 }
 
 static const struct dtss_batch *batch_to_publish(struct repl_store *s, const struct repl_op *o)
@@ -85,19 +84,19 @@ int repl_append(struct repl_lane *lane, struct repl_op *first, uint64_t term)
 	struct repl_store *s = lane->store;
 	struct replicated_append append = { .term = term, .serial = term != 0 ? s->serial + 1 : 0 };
 	struct replicated_entry entry = { 0 };
-	struct repl_buf bytes = { 0 };
 	int error;
 
-	build_entry(lane, first, term, &bytes);
-	entry.data = append.data = bytes.data;
-	entry.len = append.len = bytes.len;
+	error = build_entry(lane, first, term);
+	entry.data = append.data = lane->entry.data;
+	entry.len = append.len = lane->entry.len;
 	append.batch = batch_to_publish(s, first);
-	error = bytes.failed ? DTSS_E_NOMEM : send_entry(lane, &append, &entry.position);
+	if (error == DTSS_OK)
+		error = send_entry(lane, &append, &entry.position);
 	if (error == DTSS_OK && term != 0)
 		s->serial++;
 	if (error == DTSS_OK)
 		error = apply_entry(lane, &entry, first->op.type == DTSS_STORE_MEMBER ? MEMBER_WAIT_MS : APPLY_WAIT_MS);
-	free(bytes.data);
+	repl_compress_reset(lane);
 	(void)pthread_mutex_lock(&s->replica_lock); /* Another lane may be writing the results. */
 	(void)pthread_mutex_lock(&s->lock);
 	if (error == DTSS_OK && !lane->applied)

@@ -7,7 +7,8 @@
 #define RECENT_BYTES 67108864    /* of batches for a standby that follows */
 #define RECENT_OWN_BYTES 1048576 /* The leader does not follow. */
 #define ENTRY_BYTES_MIN 1024     /* Small entries count as this much towards a snapshot, which bounds their number. */
-#define EVENT_SHARE 8            /* Events take at most this part of the size limit. */
+#define REPLAY_SHARE 4 /* Entries count as at least this part of their uncompressed size, which bounds a replay. */
+#define EVENT_SHARE 8  /* Events take at most this part of the size limit. */
 
 struct applying {
 	struct repl_lane *lane;
@@ -193,6 +194,13 @@ static struct repl_op *find_own(struct applying *a, uint64_t origin, uint64_t nu
 	return first;
 }
 
+static uint64_t entry_weight(size_t stored, size_t uncompressed)
+{
+	size_t bytes = stored > uncompressed / REPLAY_SHARE ? stored : uncompressed / REPLAY_SHARE;
+
+	return bytes > ENTRY_BYTES_MIN ? bytes : ENTRY_BYTES_MIN;
+}
+
 static int apply_entry(struct applying *a, const struct replicated_entry *entry)
 {
 	struct replica *r = &a->lane->store->replica;
@@ -202,6 +210,7 @@ static int apply_entry(struct applying *a, const struct replicated_entry *entry)
 	const uint64_t origin = wire_get64(&in), number = wire_get64(&in);
 	const uint64_t seen_epoch = wire_get64(&in), seen_seq = wire_get64(&in);
 	struct repl_op *own = find_own(a, origin, number);
+	const struct repl_buf *changes = &a->lane->changes;
 	int rc;
 
 	c.fork_renews_identity = a->lane->store->log->ops->timeline_renews_identity;
@@ -211,6 +220,10 @@ static int apply_entry(struct applying *a, const struct replicated_entry *entry)
 		a->error = format > REPL_FORMAT ? DTSS_E_VERSION : DTSS_E_CORRUPT;
 		return SQLITE_OK;
 	}
+	a->error = repl_decompress(a->lane, entry);
+	if (a->error < 0)
+		return SQLITE_OK;
+	in = wire_part(changes->data, changes->len);
 	rc = repl_apply_witness(r, seen_epoch, seen_seq, c.stamp_us);
 	a->has_told |= origin == a->lane->store->origin && seen_epoch != 0;
 	while (rc == SQLITE_OK && a->error == DTSS_OK && in.left > 0) {
@@ -228,7 +241,7 @@ static int apply_entry(struct applying *a, const struct replicated_entry *entry)
 	}
 	r->head.index = entry->position.index;
 	r->head.stamp_us = entry->position.stamp_us;
-	r->head.log_bytes += entry->len > ENTRY_BYTES_MIN ? entry->len : ENTRY_BYTES_MIN;
+	r->head.log_bytes += entry_weight(entry->len, changes->len);
 	return rc;
 }
 
@@ -315,6 +328,7 @@ int repl_apply(struct repl_lane *lane, const struct replicated_entry *entries, s
 		return DTSS_OK;
 	}
 	error = apply_all(&a, entries, count);
+	repl_compress_reset(lane);
 	if (error == DTSS_OK) {
 		(void)pthread_mutex_lock(&s->lock);
 		for (int i = 0; i < REPL_LANES; i++)

@@ -13,20 +13,25 @@ struct repl_block {
 	max_align_t data[];
 };
 
-void repl_buf_add(struct repl_buf *buf, const void *data, size_t len)
+int repl_buf_reserve(struct repl_buf *buf, size_t len)
 {
-	if (buf->failed || len == 0)
-		return;
-	if (len > buf->cap - buf->len) {
+	if (!buf->failed && len > buf->cap - buf->len) {
 		size_t cap = buf->len + (len > buf->len ? len : buf->len);
 		uint8_t *larger = realloc(buf->data, cap);
 
 		buf->failed = larger == NULL;
 		if (larger == NULL)
-			return;
+			return 0;
 		buf->data = larger;
 		buf->cap = cap;
 	}
+	return !buf->failed;
+}
+
+void repl_buf_add(struct repl_buf *buf, const void *data, size_t len)
+{
+	if (len == 0 || !repl_buf_reserve(buf, len))
+		return;
 	memcpy(buf->data + buf->len, data, len);
 	buf->len += len;
 }

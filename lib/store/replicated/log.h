@@ -36,7 +36,7 @@ enum replicated_lane {
 };
 
 #define REPLICATED_ID_LEN 16
-#define REPLICATED_READ_BYTES 4194304 /* of entries in one read, not counting the last entry */
+#define REPLICATED_READ_BYTES 1048576 /* of compressed entries in one read, not counting the last entry */
 
 struct replicated_call {
 	enum replicated_lane lane;

@@ -32,8 +32,10 @@ void repl_store_free(struct repl_store *s)
 	repl_batches_free(&s->recent);
 	replica_close(&s->replica);
 	s->log->ops->close(s->log);
-	for (int i = 0; i < REPL_LANES; i++)
+	for (int i = 0; i < REPL_LANES; i++) {
+		repl_compress_free(&s->lanes[i]);
 		(void)pthread_cond_destroy(&s->lanes[i].wake);
+	}
 	(void)pthread_cond_destroy(&s->changed);
 	(void)pthread_mutex_destroy(&s->lock);
 	(void)pthread_mutex_destroy(&s->replica_lock);

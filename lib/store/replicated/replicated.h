@@ -3,6 +3,7 @@
 #define DTSS_STORE_REPLICATED_H
 
 #include <pthread.h>
+#include <zstd.h>
 #include "codec/wire.h"
 #include "store/replicated/replica.h"
 
@@ -30,7 +31,7 @@
 #define REPL_DOWNLOAD ".download"
 
 /*
- * An entry is a header and a list of changes. Numbers and strings are encoded as in codec/wire.h.
+ * An entry is a header and a compressed list of changes. Numbers and strings are encoded as in codec/wire.h.
  *
  *      header       u8 format, u64 origin, number, seen_epoch, seen_seq, term and timeline
  *      change       u8 type of the operation, u32 length of the rest, u64 epoch, and then:
@@ -87,6 +88,10 @@ struct repl_lane {
 	struct repl_queue queue;
 	int busy;
 	uint64_t failures;
+	ZSTD_CCtx *compressor; /* Both are created on first use. */
+	ZSTD_DCtx *decompressor;
+	struct repl_buf changes;              /* of the entry that it is appending or applying, uncompressed */
+	struct repl_buf entry;                /* that it is appending */
 	char problem[DTSS_STORE_PROBLEM_MAX]; /* of its last piece of work */
 	/* The operations in the entry that it is appending. They stay while another lane holds replica_lock. */
 	struct repl_op *proposed;
@@ -169,6 +174,7 @@ struct repl_store {
 
 /* ---- buffer.c ---- */
 
+int repl_buf_reserve(struct repl_buf *buf, size_t len); /* Returns 1 if it has room for len more bytes. */
 void repl_buf_add(struct repl_buf *buf, const void *data, size_t len);
 void *repl_arena_take(struct repl_arena *arena, size_t size);                  /* NULL and arena->failed: no memory */
 void *repl_arena_copy(struct repl_arena *arena, const void *data, size_t len); /* NULL gives NULL */
@@ -176,6 +182,15 @@ const char *repl_arena_text(struct repl_arena *arena, const char *text);       /
 /* The batch points into data. DTSS_E_CORRUPT, DTSS_E_VERSION, DTSS_E_NOMEM. */
 int repl_arena_batch(struct repl_arena *arena, const void *data, size_t len, const struct dtss_batch **ret_batch);
 void repl_arena_free(struct repl_arena *arena);
+
+/* ---- compress.c ---- */
+
+/* Builds lane->entry from the header and lane->changes. DTSS_E_NOMEM. */
+int repl_compress(struct repl_lane *lane, const uint8_t header[REPL_HEADER]);
+/* Sets lane->changes from an entry that has a whole header. DTSS_E_CORRUPT, DTSS_E_NOMEM. */
+int repl_decompress(struct repl_lane *lane, const struct replicated_entry *entry);
+void repl_compress_reset(struct repl_lane *lane); /* empties both buffers */
+void repl_compress_free(struct repl_lane *lane);
 
 /* ---- op.c ---- */
 
