@@ -24,8 +24,7 @@ static int has_input(void)
 	return !(S_ISCHR(st.st_mode) && st.st_rdev == makedev(1, 3));
 }
 
-/* Reads once, if that does not wait. */
-static void input_read(struct input *in)
+void input_read(struct input *in)
 {
 	struct pollfd fd = { STDIN_FILENO, POLLIN, 0 };
 	ssize_t n;

@@ -28,6 +28,7 @@ void input_close(struct input *in, CURLM *multi);
 void input_abandon(struct input *in, CURLM *multi);
 /* 1: it should be waited for. */
 int input_wanted(const struct input *in);
+void input_read(struct input *in); /* Reads one chunk, if none is pending and that does not block. */
 /* Reads what is there, and sends it to the task. 0, or -1: no memory, which was told. */
 int input_step(const struct cli *cli, struct input *in, CURLM *multi, json_int_t id, uint64_t now_ms);
 /* Its request is over. 0; or -1, once: the task cannot have all of it, which was told. */

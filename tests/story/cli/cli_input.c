@@ -91,6 +91,24 @@ START_TEST(a_restart_of_the_scheduler_loses_no_input)
 END_TEST
 
 /* Half of a file would be worse than none. */
+/* The pipe holds 64 KiB, so the writer finishes only if dtss reads from it. Otherwise dtss would poll it in a busy loop. */
+START_TEST(input_that_arrives_while_the_scheduler_is_down_is_buffered)
+{
+	cli_shell_start(&c, &run,
+			"(echo on; until [ -e go ]; do sleep 0.01; done; head -c 65537 /dev/zero; echo written >&2) | "
+			"dtss run -- sh -c 'head -n 1; wc -c'");
+	cli_says(&run, 0, "on\n");
+	cluster_scheduler_kill(&c);
+	cli_says(&run, 1, "); retrying (press Ctrl-C to stop)");
+	cli_shell_aside(&c, ": >go");
+	cli_says(&run, 1, "written\n");
+	cluster_scheduler_start(&c);
+	cli_end(&c, &run);
+	ck_assert_str_eq(run.out, "on\n65537\n");
+	ck_assert_int_eq(run.status, 0);
+}
+END_TEST
+
 START_TEST(what_is_too_long_is_refused_and_ends_the_command)
 {
 	cli_shell(&c, &run, "head -c 16777217 /dev/zero | dtss run -- sh -c 'cat >/dev/null && echo whole'");
@@ -111,6 +129,7 @@ Suite *suite_story_cli_input(void)
 	tcase_add_test(tcase, a_command_does_not_wait_for_the_end_of_its_input);
 	tcase_add_test(tcase, a_further_attempt_reads_from_the_beginning);
 	tcase_add_test(tcase, a_restart_of_the_scheduler_loses_no_input);
+	tcase_add_test(tcase, input_that_arrives_while_the_scheduler_is_down_is_buffered);
 	tcase_add_test(tcase, what_is_too_long_is_refused_and_ends_the_command);
 	suite_add_tcase(suite, tcase);
 	return suite;
