@@ -115,6 +115,17 @@ static void proxy_forget(struct proxy *p, int i, int side)
 	p->fds[i][side] = -2;
 }
 
+static int proxy_connect(struct proxy *p)
+{
+	int port;
+
+	(void)pthread_mutex_lock(&p->lock);
+	port = p->port;
+	p->connections++;
+	(void)pthread_mutex_unlock(&p->lock);
+	return proxy_socket(port, 0);
+}
+
 static void proxy_move(struct proxy *p, int i, int side)
 {
 	char buf[65536];
@@ -123,7 +134,7 @@ static void proxy_move(struct proxy *p, int i, int side)
 	if (side == 0 && p->fds[i][1] == -1) {
 		if (proxy_refuse(p, i))
 			p->fds[i][1] = -2;
-		else if ((p->fds[i][1] = proxy_socket(p->port, 0)) < 0)
+		else if ((p->fds[i][1] = proxy_connect(p)) < 0)
 			proxy_drop(p, i);
 		return;
 	}
@@ -270,15 +281,25 @@ int proxy_polls(struct proxy *p)
 	return polls;
 }
 
-void proxy_answered(struct proxy *p, int count)
+static void proxy_await(struct proxy *p, const int *counter, int count)
 {
 	const struct timespec pause = { 0, 10000000 };
 
-	for (int i = 0, answered = 0; answered < count; i++) {
+	for (int i = 0, seen = 0; seen < count; i++) {
 		(void)pthread_mutex_lock(&p->lock);
-		answered = p->answered;
+		seen = *counter;
 		(void)pthread_mutex_unlock(&p->lock);
-		ck_assert_msg(i < CLUSTER_WAIT_MS / 10, "only %d of %d requests come", answered, count);
+		ck_assert_msg(i < CLUSTER_WAIT_MS / 10, "only %d of %d requests come", seen, count);
 		nanosleep(&pause, NULL);
 	}
+}
+
+void proxy_answered(struct proxy *p, int count)
+{
+	proxy_await(p, &p->answered, count);
+}
+
+void proxy_connected(struct proxy *p, int count)
+{
+	proxy_await(p, &p->connections, count);
 }

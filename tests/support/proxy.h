@@ -36,7 +36,8 @@ struct proxy {
 	int doomed;              /* 1 + the index of the pair whose next response is lost; 0: none */
 	int first;               /* 1: the scheduler is to be taken for one of the first release */
 	enum proxy_links links;
-	int polls; /* that have passed */
+	int polls;       /* that have passed */
+	int connections; /* made to a scheduler */
 	int over;
 };
 
@@ -60,5 +61,7 @@ void proxy_first(struct proxy *p);
 
 void proxy_links(struct proxy *p, enum proxy_links links);
 int proxy_polls(struct proxy *p);
+/* Waits until it has made this many connections to a scheduler. */
+void proxy_connected(struct proxy *p, int count);
 
 #endif

@@ -203,7 +203,7 @@ static CURLcode call_wait(const struct cli *cli, struct call *call, struct probe
 		for (const CURLMsg *msg; (msg = curl_multi_info_read(call->multi, &left));) {
 			if (msg->easy_handle == call->easy)
 				return msg->data.result;
-			abandon = probe_done(probe, call->multi, msg->data.result);
+			abandon = probe_done(probe, call->multi, msg->data.result, call->len == 0 ? call->easy : NULL);
 		}
 		if (abandon) {
 			snprintf(call->error, sizeof call->error, PROBE_REASON);

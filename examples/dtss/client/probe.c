@@ -92,7 +92,7 @@ static int probe_found_standby(const struct probe *p)
 	return standby;
 }
 
-int probe_done(struct probe *p, CURLM *multi, CURLcode result)
+int probe_done(struct probe *p, CURLM *multi, CURLcode result, CURL *waiting)
 {
 	long status = 0;
 	int replaced;
@@ -105,6 +105,14 @@ int probe_done(struct probe *p, CURLM *multi, CURLcode result)
 	}
 	/* A load balancer sends the probe to the new leader, while the requests are stuck at the old one. */
 	replaced = members_epoch() != p->epoch && (p->epoch != 0 || p->missed);
+	/*
+	 * A first request has not learned which leader has it, and the balancer may have switched since. Every member of a
+	 * cluster knows idempotency keys, so it is safe to send the request to the leader that has just responded.
+	 */
+	if (!replaced && p->epoch == 0 && members_epoch() != 0 && waiting) {
+		(void)curl_multi_remove_handle(multi, waiting);
+		replaced = curl_multi_add_handle(multi, waiting) != CURLM_OK;
+	}
 	p->epoch = members_epoch();
 	p->heard_ms = now_ms();
 	p->next_ms = p->heard_ms + PROBE_MS;

@@ -25,8 +25,11 @@ struct probe {
 /* Starts a probe if one is due. progress is any number that changes when the requests transfer bytes. Returns the ms until
  * the next call. */
 int probe_step(struct probe *p, const struct cli *cli, CURLM *multi, uint64_t progress);
-/* Takes the result of p->easy. Returns 1 if the requests must be abandoned and repeated. */
-int probe_done(struct probe *p, CURLM *multi, CURLcode result);
+/*
+ * Takes the result of p->easy. Returns 1 if the requests must be abandoned and repeated. It may also send the request
+ * "waiting" again by itself; NULL: there is none.
+ */
+int probe_done(struct probe *p, CURLM *multi, CURLcode result, CURL *waiting);
 /* Stops the probe and resets it, for new requests. */
 void probe_end(struct probe *p, CURLM *multi);
 

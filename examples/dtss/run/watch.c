@@ -104,6 +104,9 @@ static void watch_wait(struct watch *w, int ms)
 			fds[count++] = (struct curl_waitfd){ w->follows[i].fd, CURL_WAIT_POLLOUT, 0 };
 	/* After a failure, everything is checked all the same. */
 	(void)curl_multi_poll(w->multi, fds, count, ms < probe_ms ? ms : probe_ms, NULL);
+	/* Unread input would end every wait at once, for as long as the scheduler is unavailable. */
+	if (w->plan->input && input_wanted(w->plan->input))
+		input_read(w->plan->input);
 }
 
 /* A request that is still connecting fails like any other, so that a list of unreachable addresses is an error. */
@@ -131,7 +134,8 @@ static void watch_step(struct watch *w)
 
 		(void)curl_easy_getinfo(msg->easy_handle, CURLINFO_PRIVATE, &owner);
 		if (owner == &w->probe) {
-			if (probe_done(&w->probe, w->multi, result))
+			if (probe_done(&w->probe, w->multi, result,
+				       w->asking != ASK_NOTHING && w->call.len == 0 ? w->call.easy : NULL))
 				watch_silent(w);
 		} else if (w->plan->input && owner == &w->plan->input->call) {
 			(void)curl_multi_remove_handle(w->multi, msg->easy_handle);
