@@ -232,15 +232,17 @@ void ha_open_private(struct ha *h, size_t count, const char *config)
 {
 	struct postgres pg;
 
-	ck_assert(!shared_store_is("raft"));
 	if (shared_store_is("postgres"))
 		postgres_private(&pg, "");
 	ha_open(h, shared_store_is("postgres") ? &pg : NULL, count, config);
+	h->server = count > 0 ? ha_leader(h) : 0;
 }
 
 void ha_kill_server(struct ha *h)
 {
-	if (is_kind(h, "redis"))
+	if (is_kind(h, "raft"))
+		(void)ha_stop(h, h->server, SIGKILL);
+	else if (is_kind(h, "redis"))
 		redis_kill(&h->redis);
 	else
 		postgres_kill(&h->pg);
@@ -248,7 +250,9 @@ void ha_kill_server(struct ha *h)
 
 void ha_start_server(struct ha *h)
 {
-	if (is_kind(h, "redis"))
+	if (is_kind(h, "raft"))
+		ha_start(h, h->server);
+	else if (is_kind(h, "redis"))
 		redis_start(&h->redis, SHARED_STORE_REDIS_SETTINGS);
 	else
 		postgres_start(&h->pg, "");

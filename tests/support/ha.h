@@ -24,6 +24,7 @@ struct ha {
 	char store[HA_ADDRESS_MAX]; /* the value of --store, but for Raft; a test may change it before ha_start() */
 	struct dtssd_run members[HA_MEMBERS_MAX]; /* for http_get() and the like; pid is 0 while a member is down */
 	size_t count;
+	size_t server; /* the Raft member that ha_kill_server() kills */
 };
 
 /* Whether to add tests that use ha_open() without a server of their own to a suite. */
@@ -37,7 +38,10 @@ int ha_available(void);
 void ha_open(struct ha *h, const struct postgres *pg, size_t count, const char *config);
 /* Likewise for a kind of store. address: that of a Redis store, or NULL for a new store. */
 void ha_open_on(struct ha *h, const char *kind, const char *address, size_t count, const char *config);
-/* Likewise for the selected kind, which must not be Raft, on a server that the next two functions may use. */
+/*
+ * Likewise for the selected kind, on a server that the next two functions may use. Raft has no server, so they kill and start
+ * the first leader instead; the test must have left no majority without it.
+ */
 void ha_open_private(struct ha *h, size_t count, const char *config);
 void ha_kill_server(struct ha *h);
 void ha_start_server(struct ha *h);

@@ -128,7 +128,6 @@ Suite *suite_story_cluster_agent(void)
 	if (!ha_available())
 		return s;
 	tcase_add_loop_test(tc, an_agent_leaves_a_frozen_leader_with_its_output, 0, 2);
-	if (!shared_store_is("raft")) /* It has no server that could fail. */
-		tcase_add_test(tc, tasks_outlast_a_database_outage_until_a_member_is_silent);
+	tcase_add_test(tc, tasks_outlast_a_database_outage_until_a_member_is_silent);
 	return s;
 }

@@ -90,6 +90,36 @@ START_TEST(every_client_continues_after_a_failover)
 }
 END_TEST
 
+static const char *const first_commands[] = { "dtss submit -- true >/dev/null", "dtss run -- true" };
+
+/* The client has never heard of the frozen leader, and its first probe already reaches the new one. */
+START_TEST(a_first_request_to_a_frozen_leader_is_repeated)
+{
+	struct proxy balancer;
+	char script[256];
+	size_t leader;
+
+	ha_open(&h, NULL, 3, NULL);
+	leader = ha_leader(&h);
+	(void)cluster_agent(&h.c, CLUSTER_SAME, "one", "--slots", "1", NULL);
+	cluster_agent_online(&h.c, "one");
+	proxy_open(&balancer, h.members[leader].url);
+	ck_assert_int_eq(setenv("DTSS_URL", balancer.url, 1), 0);
+	ck_assert_int_eq(kill(h.members[leader].pid, SIGSTOP), 0);
+	while (ha_leader(&h) == leader)
+		poll(NULL, 0, 1); /* SIGSTOP has not taken effect yet. */
+	(void)snprintf(script, sizeof script,
+		       "%s 2>err && ! grep 'timed out' err && dtss wait 1 >/dev/null && dtss ls | wc -l",
+		       first_commands[_i]);
+	cli_shell_start(&h.c, &run, script);
+	proxy_connected(&balancer, 1);
+	proxy_point(&balancer, h.members[ha_leader(&h)].url);
+	expect("1\n");
+	proxy_close(&balancer);
+	ha_close(&h);
+}
+END_TEST
+
 START_TEST(the_address_of_a_standby_is_enough)
 {
 	ha_open(&h, NULL, 2, "lead_ms = 600000\n");
@@ -103,7 +133,7 @@ END_TEST
 /* The jobs have one attempt each, so a job that is stopped fails. */
 START_TEST(workers_keep_their_jobs_while_the_database_is_down)
 {
-	ha_open_private(&h, 2, "lead_ms = 1000\nlease_ms = 4000\n");
+	ha_open_private(&h, 2, "lead_ms = 1000\nlease_ms = 8000\n"); /* A Raft member is silent while it starts. */
 	cli_shell_start(&h.c, &run,
 			PRELUDE JOBS_BEGIN
 			"touch ready; await 'test -e back'; dtss ls --state running | wc -l >running; "
@@ -112,7 +142,7 @@ START_TEST(workers_keep_their_jobs_while_the_database_is_down)
 			"exec 4>&-; wait");
 	cluster_file_appears(&h.c, "ready");
 	ha_kill_server(&h);
-	poll(NULL, 0, 4500); /* The outage must last longer than a lease. */
+	poll(NULL, 0, 8500); /* The outage must last longer than a lease. */
 	ha_start_server(&h);
 	(void)ha_leader(&h);
 	touch("back");
@@ -131,8 +161,9 @@ Suite *suite_story_cluster_clients(void)
 	if (!ha_available())
 		return suite;
 	tcase_add_loop_test(tcase, every_client_continues_after_a_failover, 0, sizeof failures / sizeof failures[0]);
+	tcase_add_loop_test(tcase, a_first_request_to_a_frozen_leader_is_repeated, 0,
+			    sizeof first_commands / sizeof first_commands[0]);
 	tcase_add_test(tcase, the_address_of_a_standby_is_enough);
-	if (!shared_store_is("raft")) /* It has no server that could fail. */
-		tcase_add_test(tcase, workers_keep_their_jobs_while_the_database_is_down);
+	tcase_add_test(tcase, workers_keep_their_jobs_while_the_database_is_down);
 	return suite;
 }
