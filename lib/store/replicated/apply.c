@@ -7,8 +7,7 @@
 #define RECENT_BYTES 67108864    /* of batches for a standby that follows */
 #define RECENT_OWN_BYTES 1048576 /* The leader does not follow. */
 #define ENTRY_BYTES_MIN 1024     /* Small entries count as this much towards a snapshot, which bounds their number. */
-#define REPLAY_SHARE 4 /* Entries count as at least this part of their uncompressed size, which bounds a replay. */
-#define EVENT_SHARE 8  /* Events take at most this part of the size limit. */
+#define EVENT_SHARE 8            /* Events take at most this part of the size limit. */
 
 struct applying {
 	struct repl_lane *lane;
@@ -194,13 +193,6 @@ static struct repl_op *find_own(struct applying *a, uint64_t origin, uint64_t nu
 	return first;
 }
 
-static uint64_t entry_weight(size_t stored, size_t uncompressed)
-{
-	size_t bytes = stored > uncompressed / REPLAY_SHARE ? stored : uncompressed / REPLAY_SHARE;
-
-	return bytes > ENTRY_BYTES_MIN ? bytes : ENTRY_BYTES_MIN;
-}
-
 static int apply_entry(struct applying *a, const struct replicated_entry *entry)
 {
 	struct replica *r = &a->lane->store->replica;
@@ -241,7 +233,7 @@ static int apply_entry(struct applying *a, const struct replicated_entry *entry)
 	}
 	r->head.index = entry->position.index;
 	r->head.stamp_us = entry->position.stamp_us;
-	r->head.log_bytes += entry_weight(entry->len, changes->len);
+	r->head.log_bytes += changes->len > ENTRY_BYTES_MIN ? changes->len : ENTRY_BYTES_MIN;
 	return rc;
 }
 

@@ -6,10 +6,12 @@
 #include "store/sqlite/sqlite_snapshot.h"
 
 /*
- * A snapshot is a copy of the replica's file. One is due when the log has grown by the size of the replica, so its cost per entry
- * is constant. The log is trimmed only up to the previous snapshot, so that a member that is still installing that one can go on.
+ * A snapshot is a copy of the replica's file. One is due when the uncompressed log has grown by a multiple of the replica's size,
+ * so its cost per entry is constant.
+ * The log is trimmed only up to the previous snapshot, so that a member that is still installing that one can go on.
  */
-#define INTERVAL_BYTES_MIN 33554432
+#define INTERVAL_BYTES_MIN 134217728
+#define INTERVAL_SIZES 4
 #define COPY_PAGES 1024    /* between two looks at whether the store is closing */
 #define CHECK_STEPS 100000 /* likewise, in instructions of SQLite */
 
@@ -88,7 +90,8 @@ static int check(struct repl_lane *lane, struct snapshot *snapshot)
 
 int repl_snapshot_is_due(const struct repl_store *s)
 {
-	uint64_t interval = s->bytes > INTERVAL_BYTES_MIN ? s->bytes : INTERVAL_BYTES_MIN;
+	uint64_t interval = s->bytes > INTERVAL_BYTES_MIN / INTERVAL_SIZES ? s->bytes * INTERVAL_SIZES :
+									     INTERVAL_BYTES_MIN;
 	uint64_t half = repl_bytes_max(s, &s->head) / 2;
 
 	return repl_is_current(s) && (s->leading || s->log->ops->local_copies) &&
