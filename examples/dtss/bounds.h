@@ -3,7 +3,7 @@
 #define DTSS_BOUNDS_H
 
 /* Every bound of the client, with its reason; those that the programs share are in common/limits.h. */
-#define COMMAND_OPTIONS_MAX 64
+#define COMMAND_OPTIONS_MAX 96
 #define COMMANDS_MAX 64
 #define CALL_CONNECT_MS 5000 /* a host that is switched off says nothing at all */
 #define CALL_HANDSHAKES_MAX 8

@@ -184,6 +184,8 @@ static int check_option_pairs(const struct cli *cli)
 		{ "max_active", "array", "--max-active applies only to arrays; add --array, such as --array 1-10" },
 		{ "max_failed", "array", "--max-failed applies only to arrays; add --array, such as --array 1-10" },
 		{ "notify_on", "notify_run", "--notify-on needs a command to run; add --notify-run" },
+		{ "debounce_max_ms", "debounce",
+		  "--debounce-max needs a key to debounce; add --debounce KEY=DURATION" },
 		{ "entrypoint", "image", "--entrypoint applies only to containers; add --image IMAGE" },
 		{ "pull", "image", "--pull applies only to containers; add --image IMAGE" },
 		{ "network", "image", "--network applies only to containers; add --image IMAGE" },

@@ -42,7 +42,7 @@ int main(void)
 	DTSS_TASK_STATE_MAP(STATE)
 	puts(")\n\nvar stateNames = [...]string{");
 	DTSS_TASK_STATE_MAP(TEXT)
-	puts("}\n\n// The extension fields of a task specification, by bit: a Number, a Text, Whens or a Set.");
+	puts("}\n\n// The extension fields of a task specification, by bit: a Number, a Text, Whens, a Set, Amounts, Rates or Pairs.");
 	puts("var specFields = [...]byte{");
 	SPEC_NEWS_MAP(FIELD)
 	puts("}\n\n// The output streams that Jobs.Output can read.\nconst (");
@@ -64,6 +64,7 @@ int main(void)
 	NUMBER(headerLen, WIRE_HEADER);
 	NUMBER(frameMax, DTSS_LINK_FRAME_MAX);
 	NUMBER(noText, WIRE_NULL);
+	NUMBER(newsMore, SPEC_NEWS_MORE);
 	NUMBER(noNews, WIRE_NEWS_KIND);
 	NUMBER(askSubmit, DTSS_REQUEST_SUBMIT);
 	NUMBER(askCancel, DTSS_REQUEST_CANCEL);

@@ -69,7 +69,7 @@ var stateNames = [...]string{
 	12: "quarantined",
 }
 
-// The extension fields of a task specification, by bit: a Number, a Text, Whens or a Set.
+// The extension fields of a task specification, by bit: a Number, a Text, Whens, a Set, Amounts, Rates or Pairs.
 var specFields = [...]byte{
 	0:  'N', // output_max
 	1:  'T', // here
@@ -99,6 +99,15 @@ var specFields = [...]byte{
 	26: 'N', // network
 	27: 'S', // volumes
 	28: 'T', // entrypoint
+	32: 'A', // concurrency
+	33: 'R', // rates
+	34: 'T', // debounce
+	35: 'N', // debounce_ms
+	36: 'N', // debounce_max_ms
+	37: 'T', // fair_key
+	38: 'S', // prefer_tags
+	39: 'S', // avoid_tags
+	40: 'P', // headers
 }
 
 // The output streams that Jobs.Output can read.
@@ -123,6 +132,7 @@ const (
 	headerLen        = 12                    // WIRE_HEADER
 	frameMax         = 67108864              // DTSS_LINK_FRAME_MAX
 	noText           = 4294967295            // WIRE_NULL
+	newsMore         = 536870912             // SPEC_NEWS_MORE
 	noNews           = 1073741824            // WIRE_NEWS_KIND
 	askSubmit        = 1                     // DTSS_REQUEST_SUBMIT
 	askCancel        = 2                     // DTSS_REQUEST_CANCEL

@@ -91,7 +91,10 @@ func decodeExtensions(r *reader, t *Task) (owner string) {
 	if len(r.b) == 0 {
 		return ""
 	}
-	mask := r.u32()
+	mask := uint64(r.u32())
+	if mask&newsMore != 0 {
+		mask |= uint64(r.u32()) << 32
+	}
 	for bit, kind := range specFields {
 		switch {
 		case mask&(1<<bit) == 0:
@@ -118,6 +121,13 @@ func decodeExtensions(r *reader, t *Task) (owner string) {
 			r.take(uint64(len(t.After)))
 		case kind == 'S':
 			r.texts(r.u32())
+		case kind == 'P':
+			r.texts(2 * r.u32())
+		case kind == 'A' || kind == 'R':
+			for n := r.u32(); n > 0 && len(r.b) > 0; n-- {
+				r.take(map[byte]uint64{'A': 8, 'R': 24}[kind])
+				r.text()
+			}
 		}
 	}
 	return owner

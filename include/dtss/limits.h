@@ -26,7 +26,13 @@
 #define DTSS_VOLUMES_MAX 32           /* of one task */
 #define DTSS_VOLUME_LEN_MAX 4095      /* so that each of its two paths fits PATH_MAX */
 #define DTSS_ATTEMPT_TOKEN_LEN_MAX 127
-#define DTSS_USER_LEN_MAX 54 /* so that DTSS_TAG_USER and the name are a tag */
+#define DTSS_USER_LEN_MAX 54        /* so that DTSS_TAG_USER and the name are a tag */
+#define DTSS_LIMIT_KEYS_MAX 8       /* concurrency keys of one task, and likewise its rate keys */
+#define DTSS_LIMIT_MAX 1000000      /* a concurrency limit, and the count and burst of a rate */
+#define DTSS_DEBOUNCE_MAX_FACTOR 10 /* the default of debounce_max_ms, in units of debounce_ms */
+#define DTSS_PREFERENCES_MAX 8      /* preferred tags of one task, and likewise its avoided tags */
+#define DTSS_HEADERS_MAX 32
+#define DTSS_HEADER_VALUE_LEN_MAX 8192 /* the size of W3C baggage */
 #define DTSS_RESOURCES_MAX 16
 #define DTSS_LABELS_MAX 32
 #define DTSS_ARGC_MAX 4096

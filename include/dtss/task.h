@@ -44,6 +44,14 @@ struct dtss_resource {
 	uint64_t amount; /* 1 to DTSS_RESOURCE_AMOUNT_MAX, in whatever unit the name means */
 };
 
+/* A rate limit: tasks with this key start at most count times in each period. Since 0.3. */
+struct dtss_rate {
+	const char *key;
+	uint64_t count;     /* 1 to DTSS_LIMIT_MAX */
+	uint64_t period_ms; /* 1 to DTSS_DURATION_MS_MAX */
+	uint64_t burst;     /* starts that may happen at once after an idle time, at most DTSS_LIMIT_MAX; 0: 1 */
+};
+
 /* What a task waits for in another one. What can no longer hold skips it. X(enumerator, value, name) */
 #define DTSS_AFTER_WHEN_MAP(X)                                                                                         \
 	X(DTSS_AFTER_OK, 0, "ok")           /* it succeeded */                                                         \
@@ -179,6 +187,24 @@ struct dtss_task_spec {
 	/* The program that replaces the image's ENTRYPOINT and CMD; argv are its arguments. "": argv runs directly. NULL: the
 	 * image's ENTRYPOINT applies. At most DTSS_VOLUME_LEN_MAX bytes. */
 	const char *entrypoint;
+	/* Concurrency limits; see dtss_limits(7). At most `amount` attempts hold the key `name` at once. */
+	const struct dtss_resource *concurrency;
+	size_t concurrency_count;      /* at most DTSS_LIMIT_KEYS_MAX */
+	const struct dtss_rate *rates; /* Each start is charged to all of them. */
+	size_t rate_count;             /* at most DTSS_LIMIT_KEYS_MAX */
+	/* The task replaces the waiting task that has the same debounce key, queue and owner. NULL: no debounce */
+	const char *debounce;
+	uint64_t debounce_ms; /* The task starts after this long without a replacement. Required with debounce. */
+	uint64_t
+		debounce_max_ms; /* the longest wait, from the first replaced task on; 0: DTSS_DEBOUNCE_MAX_FACTOR * debounce_ms */
+	const char *fair_key; /* the tenant, for fair share inside the queue; see dtss_fairness(7). NULL: none */
+	const char *const *prefer_tags; /* Workers with these tags are chosen first. */
+	size_t prefer_tag_count;        /* at most DTSS_PREFERENCES_MAX */
+	const char *const *avoid_tags;  /* Workers with these tags are chosen last. */
+	size_t avoid_tag_count;         /* at most DTSS_PREFERENCES_MAX */
+	/* Metadata for the handler, such as a W3C traceparent. An idempotency key does not compare it. */
+	const struct dtss_pair *headers;
+	size_t header_count; /* at most DTSS_HEADERS_MAX */
 };
 
 #define DTSS_LABEL_ARRAY "dtss:array" /* each index of an array has this label: the array's id */

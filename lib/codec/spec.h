@@ -15,8 +15,10 @@
 /*
  * X(bit, kind, member, use): what came after the first release, in the order in which it is written; a NUMBER has 64 bits,
  * a TEXT may be NULL, WHENS are a byte for each of after, or NULL, and a SET is a count and the sorted strings.
+ * AMOUNTS, RATES and PAIRS are a count and the elements, sorted by name.
  * An empty TEXT counts as NULL, but an empty TEXT_OR_EMPTY is a value.
  * A further one is a line at the end with the next bit; no line ever changes.
+ * Bits 32 to 63 are in a second u32. It directly follows the first one if that has SPEC_NEWS_MORE.
  */
 #define SPEC_NEWS_MAP(X)                                                                                               \
 	X(0, NUMBER, output_max, SPEC_COMPARED | SPEC_NEEDED)                                                          \
@@ -46,11 +48,27 @@
 	X(25, NUMBER, pull, SPEC_COMPARED | SPEC_NEEDED)                                                               \
 	X(26, NUMBER, network, SPEC_COMPARED | SPEC_NEEDED)                                                            \
 	X(27, SET, volumes, SPEC_COMPARED | SPEC_NEEDED)                                                               \
-	X(28, TEXT_OR_EMPTY, entrypoint, SPEC_COMPARED | SPEC_NEEDED)
+	X(28, TEXT_OR_EMPTY, entrypoint, SPEC_COMPARED | SPEC_NEEDED)                                                  \
+	X(32, AMOUNTS, concurrency, SPEC_COMPARED)                                                                     \
+	X(33, RATES, rates, SPEC_COMPARED)                                                                             \
+	X(34, TEXT, debounce, SPEC_COMPARED)                                                                           \
+	X(35, NUMBER, debounce_ms, SPEC_COMPARED)                                                                      \
+	X(36, NUMBER, debounce_max_ms, SPEC_COMPARED)                                                                  \
+	X(37, TEXT, fair_key, SPEC_COMPARED)                                                                           \
+	X(38, SET, prefer_tags, SPEC_COMPARED)                                                                         \
+	X(39, SET, avoid_tags, SPEC_COMPARED)                                                                          \
+	X(40, PAIRS, headers, 0)
 
-/* The member that counts the strings of each SET. */
+#define SPEC_NEWS_MORE (UINT32_C(1) << 29)
+
+/* The member that counts the elements of each array. */
 #define SPEC_COUNT_secrets secret_count
 #define SPEC_COUNT_volumes volume_count
+#define SPEC_COUNT_concurrency concurrency_count
+#define SPEC_COUNT_rates rate_count
+#define SPEC_COUNT_prefer_tags prefer_tag_count
+#define SPEC_COUNT_avoid_tags avoid_tag_count
+#define SPEC_COUNT_headers header_count
 #define SPEC_SET_MAX (DTSS_SECRETS_MAX + DTSS_VOLUMES_MAX) /* no SET has more */
 
 /* What the engine adds to the specification of an index: see core/array_spec.c. */
@@ -82,9 +100,13 @@ static inline uint32_t spec_when(const struct dtss_task_spec *spec, size_t i)
 	return spec->after_when != NULL ? spec->after_when[i] : DTSS_AFTER_OK;
 }
 /* Which of them it uses, of those that have all bits of use. */
-uint32_t spec_news(const struct dtss_task_spec *spec, uint32_t use);
+uint64_t spec_news(const struct dtss_task_spec *spec, uint32_t use);
 /* Takes out what a key does not compare. 1: there was something. */
 int spec_strip(struct dtss_task_spec *spec);
+/* Removes the fields that an agent of release 2 cannot decode and does not need. */
+void spec_strip_for_release_2(struct dtss_task_spec *spec);
+/* Returns 1 if spec_strip_for_release_2() would change an encoded specification whose checksum was verified. */
+int spec_is_beyond_release_2(const void *spec, size_t len);
 /* The tag of the agents that know all that it uses; NULL: every agent does. */
 const char *spec_release_tag(const struct dtss_task_spec *spec);
 /* A specification of this library's own size, with the defaults of name, queue and retry in place of zeros.
@@ -114,6 +136,12 @@ const char *spec_owner(const void *spec, size_t len);
 int spec_alike(const uint8_t *a, size_t a_len, const uint8_t *b, size_t b_len);
 /* dtss_spec_check() of a resolved one, but for the length of its encoding. */
 int spec_check_fields(const struct dtss_task_spec *spec, struct dtss_problem *ret_problem);
+
+/* Each returns what was expected instead, or NULL if the argument is valid. The key of the rate is not examined. */
+const char *spec_key_problem(const char *key);
+const char *spec_rate_problem(const struct dtss_rate *rate);
+/* The part of spec_check_fields() for limits, debounce, fair share, preferences and headers. */
+int spec_check_sharing(const struct dtss_task_spec *spec, struct dtss_problem *ret_problem);
 
 /* A private flag in dtss_after.outcome: the node has found that the dependency is in the same group as its dependent. */
 #define SPEC_OUTCOME_SAME_GROUP UINT32_C(128)

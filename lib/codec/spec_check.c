@@ -451,9 +451,10 @@ static int spec_check_payload(const struct dtss_task_spec *spec, struct dtss_pro
 int spec_check_fields(const struct dtss_task_spec *spec, struct dtss_problem *ret_problem)
 {
 	static int (*const checks[])(const struct dtss_task_spec *, struct dtss_problem *) = {
-		spec_check_strings, spec_check_argv,    spec_check_env,     spec_check_tags,    spec_check_resources,
-		spec_check_labels,  spec_check_after,   spec_check_numbers, spec_check_call,    spec_check_notify,
-		spec_check_indices, spec_check_payload, spec_check_owner,   spec_check_secrets, container_check
+		spec_check_strings,   spec_check_argv,    spec_check_env,     spec_check_tags,
+		spec_check_resources, spec_check_labels,  spec_check_after,   spec_check_numbers,
+		spec_check_call,      spec_check_notify,  spec_check_indices, spec_check_payload,
+		spec_check_owner,     spec_check_secrets, container_check,    spec_check_sharing
 	};
 	size_t i;
 	int error = DTSS_OK;

@@ -7,11 +7,15 @@
 #include "base/check.h"
 
 #define SPEC_RULE_BYTES 13
+#define SPEC_RATE_NUMBERS_BYTES (3 * sizeof(uint64_t))
 #define SPEC_GET_NUMBER(in, b, spec, member) wire_get64(in)
 #define SPEC_GET_TEXT(in, b, spec, member) wire_get_string(in, WIRE_TEXT_MAX)
 #define SPEC_GET_TEXT_OR_EMPTY SPEC_GET_TEXT
 #define SPEC_GET_WHENS(in, b, spec, member) wire_get_bytes(in, (spec)->after_count)
 #define SPEC_GET_SET(in, b, spec, member) spec_get_set(in, b, &(spec)->SPEC_COUNT_##member)
+#define SPEC_GET_AMOUNTS(in, b, spec, member) spec_get_amounts(in, b, &(spec)->SPEC_COUNT_##member)
+#define SPEC_GET_RATES(in, b, spec, member) spec_get_rates(in, b, &(spec)->SPEC_COUNT_##member)
+#define SPEC_GET_PAIRS(in, b, spec, member) spec_get_counted_pairs(in, b, &(spec)->SPEC_COUNT_##member)
 
 static void spec_get_numbers(struct wire_in *in, struct dtss_task_spec *spec)
 {
@@ -114,34 +118,95 @@ static void spec_get_arrays(struct wire_in *in, struct block *b, struct dtss_tas
 	spec->payload = spec->payload_len > 0 ? wire_get_bytes(in, spec->payload_len) : NULL;
 }
 
-/* Without a block, it only counts the strings. With one, the block has room for the count that spec_enter() found. */
-static const char *const *spec_get_set(struct wire_in *in, struct block *b, size_t *known_count)
+/*
+ * Begins an array whose elements are number_bytes of numbers and then some strings. Without a block, it stores the count,
+ * skips the elements and returns NULL. With one, it returns room for the count that spec_enter() found.
+ */
+static void *spec_get_room(struct wire_in *in, struct block *b, size_t *known_count, size_t size, size_t number_bytes,
+			   size_t strings)
 {
-	size_t count = wire_get_count(in, SIZE_MAX, PARTS_STRING_MIN);
-	const char **strings;
+	size_t count = wire_get_count(in, SIZE_MAX, number_bytes + strings * PARTS_STRING_MIN);
 
-	if (b == NULL) {
-		*known_count = count;
-		spec_skip_strings(in, count);
-		return NULL;
+	in->failed |= count == 0; /* An empty array is not written. */
+	if (b != NULL) {
+		in->failed |= count != *known_count;
+		return block_take(b, *known_count, size);
 	}
-	in->failed |= count != *known_count;
-	strings = block_take(b, *known_count, sizeof *strings);
-	parts_get_strings(in, strings, *known_count, WIRE_TEXT_MAX);
+	for (*known_count = count; count > 0; count--) {
+		(void)wire_take(in, number_bytes);
+		spec_skip_strings(in, strings);
+	}
+	return NULL;
+}
+
+static const char *const *spec_get_set(struct wire_in *in, struct block *b, size_t *count)
+{
+	const char **strings = spec_get_room(in, b, count, sizeof *strings, 0, 1);
+
+	if (strings != NULL)
+		parts_get_strings(in, strings, *count, WIRE_TEXT_MAX);
 	return strings;
+}
+
+static const struct dtss_resource *spec_get_amounts(struct wire_in *in, struct block *b, size_t *count)
+{
+	struct dtss_resource *amounts = spec_get_room(in, b, count, sizeof *amounts, sizeof(uint64_t), 1);
+
+	if (amounts != NULL)
+		parts_get_resources(in, amounts, *count, WIRE_TEXT_MAX);
+	return amounts;
+}
+
+static const struct dtss_rate *spec_get_rates(struct wire_in *in, struct block *b, size_t *count)
+{
+	struct dtss_rate *rates = spec_get_room(in, b, count, sizeof *rates, SPEC_RATE_NUMBERS_BYTES, 1);
+
+	for (size_t i = 0; rates != NULL && i < *count; i++) {
+		rates[i].count = wire_get64(in);
+		rates[i].period_ms = wire_get64(in);
+		rates[i].burst = wire_get64(in);
+		rates[i].key = wire_get_string(in, WIRE_TEXT_MAX);
+	}
+	return rates;
+}
+
+static const struct dtss_pair *spec_get_counted_pairs(struct wire_in *in, struct block *b, size_t *count)
+{
+	struct dtss_pair *pairs = spec_get_room(in, b, count, sizeof *pairs, 0, 2);
+
+	if (pairs != NULL)
+		spec_get_pairs(in, pairs, *count);
+	return pairs;
+}
+
+/* Returns both words of the bitmap, without SPEC_NEWS_MORE. */
+static uint64_t spec_get_bitmap(struct wire_in *in)
+{
+#define SPEC_NEWS_KNOWN(bit, kind, member, uses) | UINT64_C(1) << (bit)
+	const uint64_t known = 0 SPEC_NEWS_MAP(SPEC_NEWS_KNOWN);
+#undef SPEC_NEWS_KNOWN
+	uint64_t news = wire_get_news(in, (uint32_t)known | SPEC_NEWS_MORE), more;
+
+	if ((news & SPEC_NEWS_MORE) == 0)
+		return news;
+	more = (uint64_t)wire_get32(in) << 32;
+	in->failed |= more == 0 || (more & ~known) != 0;
+	return in->failed ? 0 : (news ^ SPEC_NEWS_MORE) | more;
 }
 
 static void spec_get_news(struct wire_in *in, struct block *b, struct dtss_task_spec *spec)
 {
-#define SPEC_NEWS_KNOWN(bit, kind, member, uses) | UINT32_C(1) << (bit)
-	uint32_t news = wire_get_news(in, 0 SPEC_NEWS_MAP(SPEC_NEWS_KNOWN));
-#undef SPEC_NEWS_KNOWN
+	uint64_t news = spec_get_bitmap(in);
 
+	if (news == 0)
+		return;
 #define SPEC_NEWS_GET(bit, kind, member, uses)                                                                         \
-	if (news & UINT32_C(1) << (bit))                                                                               \
+	if (news & UINT64_C(1) << (bit))                                                                               \
 		spec->member = SPEC_GET_##kind(in, b, spec, member);
 	SPEC_NEWS_MAP(SPEC_NEWS_GET)
 #undef SPEC_NEWS_GET
+	/* The first word is compared by spec_canonical(). An empty field in the second one has no encoding. */
+	in->failed |= news >> 32 != 0 && news >> 32 != spec_news(spec, 0) >> 32;
 }
 
 /* Skips from the counts to the extension fields, and reads those that need no memory. spec_get() reports any damage. */
@@ -172,6 +237,11 @@ void spec_measure(struct block *b, const struct dtss_task_spec *spec)
 	block_add(b, spec->retry.rule_count, sizeof spec->retry.rules[0]);
 	block_add(b, spec->secret_count, sizeof spec->secrets[0]);
 	block_add(b, spec->volume_count, sizeof spec->volumes[0]);
+	block_add(b, spec->concurrency_count, sizeof spec->concurrency[0]);
+	block_add(b, spec->rate_count, sizeof spec->rates[0]);
+	block_add(b, spec->prefer_tag_count, sizeof spec->prefer_tags[0]);
+	block_add(b, spec->avoid_tag_count, sizeof spec->avoid_tags[0]);
+	block_add(b, spec->header_count, sizeof spec->headers[0]);
 }
 
 static int spec_sorted(const void *array, size_t count, size_t stride)
@@ -183,6 +253,18 @@ static int spec_sorted(const void *array, size_t count, size_t stride)
 			return 0;
 	}
 	return 1;
+}
+
+static int spec_sharing_canonical(const struct dtss_task_spec *spec)
+{
+	for (size_t i = 0; i < spec->rate_count; i++)
+		if (spec->rates[i].burst == 0)
+			return 0;
+	return spec_sorted(spec->concurrency, spec->concurrency_count, sizeof spec->concurrency[0]) &&
+	       spec_sorted(spec->rates, spec->rate_count, sizeof spec->rates[0]) &&
+	       spec_sorted(spec->prefer_tags, spec->prefer_tag_count, sizeof spec->prefer_tags[0]) &&
+	       spec_sorted(spec->avoid_tags, spec->avoid_tag_count, sizeof spec->avoid_tags[0]) &&
+	       spec_sorted(spec->headers, spec->header_count, sizeof spec->headers[0]);
 }
 
 int spec_canonical(const struct wire_in *in, size_t len, const struct dtss_task_spec *spec)
@@ -197,7 +279,8 @@ int spec_canonical(const struct wire_in *in, size_t len, const struct dtss_task_
 	       spec_sorted(spec->env, spec->env_count, sizeof spec->env[0]) &&
 	       spec_sorted(spec->secrets, spec->secret_count, sizeof spec->secrets[0]) &&
 	       spec_sorted(spec->volumes, spec->volume_count, sizeof spec->volumes[0]) &&
-	       in->news == spec_news(spec, 0); /* else a zero was written */
+	       ((in->news & SPEC_NEWS_MORE) == 0 || spec_sharing_canonical(spec)) &&
+	       (in->news & ~SPEC_NEWS_MORE) == (uint32_t)spec_news(spec, 0); /* else a zero was written */
 }
 
 int spec_enter(struct wire_in *in, const void *data, size_t len, struct dtss_task_spec *ret_spec)
@@ -275,6 +358,16 @@ const char *spec_owner(const void *spec, size_t len)
 	if (((const uint8_t *)spec)[4] == WIRE_FORMAT_FIRST)
 		return NULL;
 	return spec_enter(&in, spec, len, &fixed) == DTSS_OK ? fixed.owner : NULL;
+}
+
+int spec_is_beyond_release_2(const void *spec, size_t len)
+{
+	struct dtss_task_spec fixed;
+	struct wire_in in;
+
+	if (((const uint8_t *)spec)[4] == WIRE_FORMAT_FIRST || spec_enter(&in, spec, len, &fixed) != DTSS_OK)
+		return 0;
+	return fixed.owner != NULL || spec_news(&fixed, 0) >> 32 != 0;
 }
 
 int spec_alike(const uint8_t *a, size_t a_len, const uint8_t *b, size_t b_len)

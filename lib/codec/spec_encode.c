@@ -79,15 +79,32 @@ static size_t spec_order_tags(uint16_t *order, const struct dtss_task_spec *spec
 	return unique;
 }
 
-static void spec_put_resources(struct wire_out *out, const struct dtss_task_spec *spec)
+static void spec_put_amounts(struct wire_out *out, const struct dtss_resource *amounts, size_t count)
 {
 	uint16_t order[DTSS_RESOURCES_MAX];
 	size_t i;
 
-	order_by_name(order, spec->resources, spec->resource_count, sizeof spec->resources[0]);
-	for (i = 0; i < spec->resource_count; i++) {
-		wire_put64(out, spec->resources[order[i]].amount);
-		wire_put_string(out, spec->resources[order[i]].name);
+	DTSS_ASSERT(count <= DTSS_RESOURCES_MAX);
+	order_by_name(order, amounts, count, sizeof amounts[0]);
+	for (i = 0; i < count; i++) {
+		wire_put64(out, amounts[order[i]].amount);
+		wire_put_string(out, amounts[order[i]].name);
+	}
+}
+
+static void spec_put_rates(struct wire_out *out, const struct dtss_rate *rates, size_t count)
+{
+	uint16_t order[DTSS_LIMIT_KEYS_MAX];
+
+	DTSS_ASSERT(count <= DTSS_LIMIT_KEYS_MAX);
+	order_by_name(order, rates, count, sizeof rates[0]);
+	for (size_t i = 0; i < count; i++) {
+		const struct dtss_rate *rate = &rates[order[i]];
+
+		wire_put64(out, rate->count);
+		wire_put64(out, rate->period_ms);
+		wire_put64(out, rate->burst > 0 ? rate->burst : 1);
+		wire_put_string(out, rate->key);
 	}
 }
 
@@ -136,7 +153,7 @@ static void spec_put_arrays(struct wire_out *out, const struct dtss_task_spec *s
 		wire_put_string(out, spec->tags[tags[i]]);
 	/* not called for nothing: their lists of indexes are long */
 	if (spec->resource_count > 0)
-		spec_put_resources(out, spec);
+		spec_put_amounts(out, spec->resources, spec->resource_count);
 	if (spec->label_count > 0)
 		spec_put_pairs(out, spec->labels, spec->label_count);
 	if (spec->env_count > 0)
@@ -153,11 +170,24 @@ static void spec_put_arrays(struct wire_out *out, const struct dtss_task_spec *s
 #define SPEC_HAS_TEXT_OR_EMPTY(spec, member) ((spec)->member != NULL)
 #define SPEC_HAS_WHENS(spec, member) ((spec)->member != NULL && spec_has_whens(spec))
 #define SPEC_HAS_SET(spec, member) ((spec)->SPEC_COUNT_##member > 0)
-#define SPEC_NONE_NUMBER 0
-#define SPEC_NONE_TEXT NULL
-#define SPEC_NONE_TEXT_OR_EMPTY NULL
-#define SPEC_NONE_WHENS NULL
-#define SPEC_NONE_SET NULL
+#define SPEC_HAS_AMOUNTS SPEC_HAS_SET
+#define SPEC_HAS_RATES SPEC_HAS_SET
+#define SPEC_HAS_PAIRS SPEC_HAS_SET
+#define SPEC_CLEAR_NUMBER(spec, member) (spec)->member = 0
+#define SPEC_CLEAR_TEXT(spec, member) (spec)->member = NULL
+#define SPEC_CLEAR_TEXT_OR_EMPTY SPEC_CLEAR_TEXT
+#define SPEC_CLEAR_WHENS SPEC_CLEAR_TEXT
+#define SPEC_CLEAR_SET(spec, member) (spec)->SPEC_COUNT_##member = 0
+#define SPEC_CLEAR_AMOUNTS SPEC_CLEAR_SET
+#define SPEC_CLEAR_RATES SPEC_CLEAR_SET
+#define SPEC_CLEAR_PAIRS SPEC_CLEAR_SET
+#define SPEC_PUT_COUNTED(out, put, array, count) (wire_put32(out, (uint32_t)(count)), put(out, array, count))
+#define SPEC_PUT_AMOUNTS(out, spec, member)                                                                            \
+	SPEC_PUT_COUNTED(out, spec_put_amounts, (spec)->member, (spec)->SPEC_COUNT_##member)
+#define SPEC_PUT_RATES(out, spec, member)                                                                              \
+	SPEC_PUT_COUNTED(out, spec_put_rates, (spec)->member, (spec)->SPEC_COUNT_##member)
+#define SPEC_PUT_PAIRS(out, spec, member)                                                                              \
+	SPEC_PUT_COUNTED(out, spec_put_pairs, (spec)->member, (spec)->SPEC_COUNT_##member)
 #define SPEC_PUT_NUMBER(out, spec, member) wire_put64(out, (spec)->member)
 #define SPEC_PUT_TEXT(out, spec, member) wire_put_string(out, (spec)->member)
 #define SPEC_PUT_TEXT_OR_EMPTY SPEC_PUT_TEXT
@@ -175,13 +205,13 @@ int spec_has_whens(const struct dtss_task_spec *spec)
 	return 0;
 }
 
-uint32_t spec_news(const struct dtss_task_spec *spec, uint32_t use)
+uint64_t spec_news(const struct dtss_task_spec *spec, uint32_t use)
 {
-	uint32_t news = 0;
+	uint64_t news = 0;
 
 #define SPEC_NEWS_USED(bit, kind, member, uses)                                                                        \
 	if (((uses)&use) == use && SPEC_HAS_##kind(spec, member))                                                      \
-		news |= UINT32_C(1) << (bit);
+		news |= UINT64_C(1) << (bit);
 	SPEC_NEWS_MAP(SPEC_NEWS_USED)
 #undef SPEC_NEWS_USED
 	return news;
@@ -193,10 +223,20 @@ int spec_strip(struct dtss_task_spec *spec)
 		return 0;
 #define SPEC_NEWS_STRIP(bit, kind, member, uses)                                                                       \
 	if (((uses)&SPEC_COMPARED) == 0)                                                                               \
-		spec->member = SPEC_NONE_##kind;
+		SPEC_CLEAR_##kind(spec, member);
 	SPEC_NEWS_MAP(SPEC_NEWS_STRIP)
 #undef SPEC_NEWS_STRIP
 	return 1;
+}
+
+void spec_strip_for_release_2(struct dtss_task_spec *spec)
+{
+	spec->owner = NULL;
+#define SPEC_NEWS_STRIP(bit, kind, member, uses)                                                                       \
+	if ((bit) >= 32)                                                                                               \
+		SPEC_CLEAR_##kind(spec, member);
+	SPEC_NEWS_MAP(SPEC_NEWS_STRIP)
+#undef SPEC_NEWS_STRIP
 }
 
 const char *spec_release_tag(const struct dtss_task_spec *spec)
@@ -208,11 +248,15 @@ const char *spec_release_tag(const struct dtss_task_spec *spec)
 
 static void spec_put_news(struct wire_out *out, const struct dtss_task_spec *spec)
 {
-	uint32_t news = spec_news(spec, 0);
+	uint64_t news = spec_news(spec, 0);
 
-	wire_put_news(out, news);
+	if (news == 0)
+		return;
+	wire_put_news(out, (uint32_t)news | (news >> 32 != 0 ? SPEC_NEWS_MORE : 0));
+	if (news >> 32 != 0)
+		wire_put32(out, (uint32_t)(news >> 32));
 #define SPEC_NEWS_PUT(bit, kind, member, uses)                                                                         \
-	if (news & UINT32_C(1) << (bit))                                                                               \
+	if (news & UINT64_C(1) << (bit))                                                                               \
 		SPEC_PUT_##kind(out, spec, member);
 	SPEC_NEWS_MAP(SPEC_NEWS_PUT)
 #undef SPEC_NEWS_PUT

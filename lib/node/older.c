@@ -11,14 +11,14 @@ int node_older_assign(struct dtss_node *n, const char *peer, int local, const st
 	void *bytes;
 
 	DTSS_ASSERT(message->type == DTSS_MESSAGE_ASSIGN && n->sched != NULL);
-	if ((assign->token == NULL && spec_owner(assign->spec, assign->spec_len) == NULL) ||
+	if ((assign->token == NULL && !spec_is_beyond_release_2(assign->spec, assign->spec_len)) ||
 	    worker_tagged(n->sched, peer, DTSS_TAG_RELEASE_3))
 		return 0;
 	if (spec_decode(assign->spec, assign->spec_len, &n->mem, &spec) != 0)
 		return 1; /* Without memory the assignment is lost, and the next heartbeat repeats it. */
 	bytes = n->mem.alloc(n->mem.ctx, assign->spec_len);
 	if (bytes != NULL) {
-		spec->owner = NULL;
+		spec_strip_for_release_2(spec);
 		older = *message;
 		older.u.assign.token = NULL;
 		older.u.assign.spec = bytes;

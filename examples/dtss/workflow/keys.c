@@ -32,6 +32,7 @@ static const struct workflow_key declared[] = {
 	KEY("after_when", KEY_MEMBER, KEY_IN_TASK, NULL),
 	KEY("after_group", KEY_SINGLE, KEY_IN_TASK, NULL),
 	KEY("array", KEY_JOINED, KEY_IN_TASK, NULL),
+	KEY("debounce", KEY_SINGLE, KEY_IN_TASK, NULL), /* With one key for all, the tasks would replace each other. */
 	KEY("notify_on", KEY_JOINED, KEY_ANYWHERE, NULL),
 	KEY("notify_run", KEY_SCRIPT, KEY_ANYWHERE, NULL),
 	KEY("on", KEY_WORKER, KEY_ANYWHERE, NULL),

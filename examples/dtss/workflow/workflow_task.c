@@ -34,7 +34,8 @@ static int refuse_key(const struct workflow *w, const struct node *name, const s
 /* Lists of these members are merged. */
 static int is_set(const char *member)
 {
-	return strcmp(member, "tags") == 0 || strcmp(member, "secrets") == 0 || strcmp(member, "volumes") == 0;
+	return strcmp(member, "tags") == 0 || strcmp(member, "secrets") == 0 || strcmp(member, "volumes") == 0 ||
+	       strcmp(member, "prefer_tags") == 0 || strcmp(member, "avoid_tags") == 0;
 }
 
 /* A secret or a volume may be named only once. Tags keep their duplicates, which are part of what an idempotency key stands for. */

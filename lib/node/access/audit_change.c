@@ -42,13 +42,21 @@ static int change_pairs(const struct dtss_pair *a, size_t a_count, const struct 
 	return a_count != b_count;
 }
 
-static int change_resources(const struct dtss_task_spec *a, const struct dtss_task_spec *b)
+static int change_amounts(const struct dtss_resource *a, size_t a_count, const struct dtss_resource *b, size_t b_count)
 {
-	for (size_t i = 0; i < a->resource_count && i < b->resource_count; i++)
-		if (change_text(a->resources[i].name, b->resources[i].name) ||
-		    a->resources[i].amount != b->resources[i].amount)
+	for (size_t i = 0; i < a_count && i < b_count; i++)
+		if (change_text(a[i].name, b[i].name) || a[i].amount != b[i].amount)
 			return 1;
-	return a->resource_count != b->resource_count;
+	return a_count != b_count;
+}
+
+static int change_rates(const struct dtss_rate *a, size_t a_count, const struct dtss_rate *b, size_t b_count)
+{
+	for (size_t i = 0; i < a_count && i < b_count; i++)
+		if (change_text(a[i].key, b[i].key) || a[i].count != b[i].count || a[i].period_ms != b[i].period_ms ||
+		    a[i].burst != b[i].burst)
+			return 1;
+	return a_count != b_count;
 }
 
 static int change_after(const struct dtss_task_spec *a, const struct dtss_task_spec *b)
@@ -90,7 +98,8 @@ static void change_task(char text[CHANGE_CAP], const struct dtss_task_spec *a, c
 	CHANGE_TEXT(name);
 	change_note(text, "tags", change_texts(a->tags, a->tag_count, b->tags, b->tag_count));
 	change_note(text, "labels", change_pairs(a->labels, a->label_count, b->labels, b->label_count));
-	change_note(text, "resources", change_resources(a, b));
+	change_note(text, "resources",
+		    change_amounts(a->resources, a->resource_count, b->resources, b->resource_count));
 	change_note(text, "after", change_after(a, b));
 	change_note(text, "retry", change_retry(&a->retry, &b->retry));
 	CHANGE_TEXT(after_group);
@@ -108,6 +117,18 @@ static void change_task(char text[CHANGE_CAP], const struct dtss_task_spec *a, c
 	CHANGE_NUMBER(max_active);
 	CHANGE_NUMBER(max_failed);
 	CHANGE_NUMBER(on_failure);
+	change_note(text, "concurrency",
+		    change_amounts(a->concurrency, a->concurrency_count, b->concurrency, b->concurrency_count));
+	change_note(text, "rate", change_rates(a->rates, a->rate_count, b->rates, b->rate_count));
+	CHANGE_TEXT(debounce);
+	CHANGE_NUMBER(debounce_ms);
+	CHANGE_NUMBER(debounce_max_ms);
+	CHANGE_TEXT(fair_key);
+	change_note(text, "prefer_tags",
+		    change_texts(a->prefer_tags, a->prefer_tag_count, b->prefer_tags, b->prefer_tag_count));
+	change_note(text, "avoid_tags",
+		    change_texts(a->avoid_tags, a->avoid_tag_count, b->avoid_tags, b->avoid_tag_count));
+	change_note(text, "headers", change_pairs(a->headers, a->header_count, b->headers, b->header_count));
 }
 
 static void change_schedule(char text[CHANGE_CAP], const struct dtss_schedule *a, const struct dtss_schedule *b)

@@ -40,6 +40,17 @@ static const struct dtss_resource *keep_resources(struct keep *k, const struct d
 	return copy;
 }
 
+static const struct dtss_rate *keep_rates(struct keep *k, const struct dtss_rate *rates, size_t count)
+{
+	struct dtss_rate *copy = keep_array(k, count, sizeof *copy);
+
+	for (size_t i = 0; copy != NULL && i < count; i++) {
+		copy[i] = rates[i];
+		copy[i].key = keep_string(k, rates[i].key);
+	}
+	return copy;
+}
+
 /* A number is copied with the structure. */
 #define KEEP_NUMBER(k, copy, spec, member)
 #define KEEP_TEXT(k, copy, spec, member) (copy)->member = keep_string(k, (spec)->member);
@@ -47,6 +58,10 @@ static const struct dtss_resource *keep_resources(struct keep *k, const struct d
 #define KEEP_WHENS(k, copy, spec, member)                                                                              \
 	(copy)->member = (spec)->member != NULL ? keep_bytes(k, (spec)->member, (spec)->after_count) : NULL;
 #define KEEP_SET(k, copy, spec, member) (copy)->member = keep_strings(k, (spec)->member, (spec)->SPEC_COUNT_##member);
+#define KEEP_AMOUNTS(k, copy, spec, member)                                                                            \
+	(copy)->member = keep_resources(k, (spec)->member, (spec)->SPEC_COUNT_##member);
+#define KEEP_RATES(k, copy, spec, member) (copy)->member = keep_rates(k, (spec)->member, (spec)->SPEC_COUNT_##member);
+#define KEEP_PAIRS(k, copy, spec, member) (copy)->member = keep_pairs(k, (spec)->member, (spec)->SPEC_COUNT_##member);
 
 void keep_spec(struct keep *k, struct dtss_task_spec *ret_copy, const struct dtss_task_spec *spec)
 {
