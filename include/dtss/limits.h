@@ -43,6 +43,7 @@
 #define DTSS_RULES_MAX 16
 #define DTSS_SPEC_BYTES_MAX 262144 /* the whole encoded specification, payload included */
 #define DTSS_SUBMIT_MANY_MAX 10000
+#define DTSS_AGEING_MS_MAX 2592000000    /* 30 days, for ageing_ms and reserve_ms */
 #define DTSS_DURATION_MS_MAX 31536000000 /* a year; longer waits are a calendar's business */
 
 /* retry */

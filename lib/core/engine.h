@@ -65,7 +65,7 @@ const struct tries *task_tries(const struct task *t);                   /* of on
 int task_waits(uint32_t state);                                         /* blocked, held, delayed or ready */
 void task_enter(struct dtss_sched *s, struct task *t, uint64_t now_ns); /* was loaded, and is counted from here on */
 void task_free(struct dtss_sched *s, struct task *t);
-void task_put_parts(struct dtss_sched *s, struct requirement *n, struct policy *p, struct queue *q); /* or NULL */
+void task_put_parts(struct dtss_sched *s, struct lane *l, struct policy *p, struct queue *q); /* or NULL */
 void task_arm(struct dtss_sched *s, struct dtss_time now, struct task *t);
 /* So long the silence of its worker about its live attempt is borne; mono. */
 uint64_t task_silence_ns(const struct dtss_sched *s, const struct task *t);
@@ -303,10 +303,12 @@ struct policy *policy_get(struct dtss_sched *s, const struct dtss_retry *r);
 void policy_put(struct dtss_sched *s, struct policy *p);
 /* t, if the encoded specification is its own but for the payload, as mostly within one submit; else NULL. */
 const struct task *shared_twin(const struct task *t, const uint8_t *spec, size_t len);
-/* Gives t its policy and its requirement: those of its twin, if it has one. DTSS_E_NOMEM. */
+/* Gives t its policy and its lane: those of its twin, if it has one. DTSS_E_NOMEM. */
 int shared_get(struct dtss_sched *s, const struct dtss_task_spec *spec, const struct task *twin, struct task *t);
 struct requirement *requirement_get(struct dtss_sched *s, const struct dtss_task_spec *spec);
 void requirement_put(struct dtss_sched *s, struct requirement *n);
+/* Returns 1 if both have the same required tags and resources, whatever their queues and preferences. */
+int requirement_same_needs(const struct pool_requirement *a, const struct pool_requirement *b);
 
 /* --- roster.c: the workers by name, from s->first_worker on --- */
 void roster_insert(struct dtss_sched *s, struct worker *w);
@@ -343,10 +345,13 @@ uint64_t young_from_ns(const struct dtss_sched *s, const struct worker *w); /* w
 void young_expire(struct dtss_sched *s, struct dtss_time now, struct worker *w);
 
 /* --- dispatch.c --- */
-void dispatch_queue(struct dtss_sched *s, struct task *t);   /* it became ready; room was reserved */
-void dispatch_unqueue(struct dtss_sched *s, struct task *t); /* it is ready no more */
-void dispatch_remove_requirement(struct dtss_sched *s, struct requirement *n);
-int dispatch_run(struct dtss_sched *s, struct dtss_time now, size_t *budget); /* DTSS_E_NOMEM: not all yet */
+void dispatch_queue(struct dtss_sched *s, struct task *t);          /* it became ready; room was reserved */
+void dispatch_unqueue(struct dtss_sched *s, struct task *t);        /* it is ready no more */
+void dispatch_changed(struct dtss_sched *s, struct requirement *n); /* One of its lines has moved. */
+struct task *dispatch_head(const struct dtss_sched *s, const struct requirement *n); /* NULL: it has no task */
+int dispatch_run(struct dtss_sched *s, struct dtss_time now, size_t *budget);        /* DTSS_E_NOMEM: not all yet */
+/* Assigns the task and counts that against the budget. DTSS_E_NOMEM. */
+int dispatch_grant(struct dtss_sched *s, struct dtss_time now, struct task *t, struct worker *w, size_t *budget);
 int dispatch_pending(const struct dtss_sched *s);
 void dispatch_park(struct dtss_sched *s, struct requirement *n); /* it is in the heap: no worker fits it now */
 void dispatch_renumber(struct dtss_sched *s);

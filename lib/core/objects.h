@@ -14,7 +14,7 @@
 #include "base/map.h"
 #include "core/task/once.h"
 #include "core/pool/pool.h"
-#include "core/dispatch/ready.h"
+#include "core/dispatch/lane.h"
 #include "core/rules.h"
 #include "base/size.h"
 #include "base/wheel.h"
@@ -23,9 +23,9 @@
 /*
  * The engine's objects, and who points to whom:
  *
- *        keys ◄──── task ────► requirement ────► pool's view   required tags and resources, shared by all tasks that
- *          ▲         │ ▲         │                              require the same; holds their ready queue
- *          │         │ └─────────┘ ready queue
+ *        keys ◄──── task ────► lane ────► requirement ────► pool's view
+ *          ▲         │ ▲         │             required tags and resources, shared by all tasks that require the same
+ *          │         │ └─────────┘ ready queue (dispatch/lane.h)
  *        queue ◄─────┤
  *                    ├────► policy                             retry policy, shared likewise
  *      parent ◄─dep──┤
@@ -40,8 +40,10 @@
 enum timer_owner { TIMER_TASK = 0, TIMER_WORKER = 1, TIMER_YOUNG = 2, TIMER_KEY = 3 };
 
 struct requirement {
-	struct pool_requirement pool; /* first: its tags and resources stand behind this block's end */
-	struct ready ready;
+	struct pool_requirement pool;  /* first: its tags and resources stand behind this block's end */
+	struct heap_node *lines[2][2]; /* heaps of those that have tasks, by [aged][weighted] */
+	uint64_t first_id;             /* its key in the dispatch heap, with first_priority */
+	int32_t first_priority;
 	uint64_t hash;
 	uint32_t refs;
 	uint32_t heap_at; /* index + 1 in the dispatch heap; 0: not there */
@@ -69,6 +71,7 @@ struct queue {
 	uint32_t prepared;                 /* those of the submit under way, likewise */
 	uint32_t counts[DTSS_TASK_STATES]; /* its tasks that have not been retired, by state */
 	struct task *loaded;               /* the last of its tasks whose specification was loaded; NULL: it has left */
+	struct fair_queue fair;
 };
 
 struct policy {
@@ -153,7 +156,7 @@ enum loaded { LOADED_TASK = 1, LOADED_SPEC = 2, LOADED_MORE = 4, LOADED_JOINED =
  *
  *      0        32       64                      120                                     216
  *      +--------+--------+-----------------------+---------------------------------------+- - - - - - - - -+
- *      | ready  | timer  | requirement, queue,   | times, deps, children, counts, flags  | its SPEC record |
+ *      | ready  | timer  | lane, queue,          | times, deps, children, counts, flags  | its SPEC record |
  *      |        |        | policy, key, record,  |                                       |                 |
  *      +--------+--------+-----------------------+---------------------------------------+- - - - - - - - -+
  *        │                                 └──► tries: live list, lease, backoff, attempts
@@ -162,7 +165,7 @@ enum loaded { LOADED_TASK = 1, LOADED_SPEC = 2, LOADED_MORE = 4, LOADED_JOINED =
 struct task {
 	struct ready_item ready; /* first: the ready queue gives it back; holds id and priority */
 	struct timer timer;      /* whatever is due next in its state */
-	struct requirement *requirement;
+	struct lane *lane;
 	struct queue *queue;
 	struct policy *policy;
 	struct key *key;     /* NULL: none */
@@ -181,7 +184,7 @@ struct task {
 	int64_t created_ns, started_ns, finished_ns;
 	struct dep *deps;     /* own: one per parent that it waited for at submit */
 	struct dep *children; /* others' */
-	uint32_t ready_ms;    /* mono, its low bits: since when it is ready, for the statistics of up to 49 days */
+	uint32_t ready_ms;    /* mono, its low bits: since when it is ready, for waits of up to 49 days */
 	/* 16 bits hold DTSS_AFTER_MAX and DTSS_ATTEMPTS_MAX */
 	uint16_t attempt_count; /* of tries */
 	uint16_t dep_count;
@@ -299,6 +302,8 @@ struct worker {
 	uint64_t young_from; /* the bucket number of young[0]'s round */
 	uint16_t young[YOUNG_BUCKETS];
 	struct worker *next_improved;
+	struct task *reserved_for; /* NULL: none; see dispatch/reserve.c */
+	struct worker *next_reserved;
 };
 
 static inline const char *worker_said(const struct worker *w)
@@ -370,6 +375,7 @@ struct dtss_sched {
 	struct requirement **heap; /* by their best task */
 	size_t heap_count, heap_cap;
 	struct requirement *parked;
+	struct fair_state fair;
 	struct worker *improved;
 	struct task *resolving_head, *resolving_tail;
 	size_t array_count;                   /* without any, nobody looks for what they keep */

@@ -84,6 +84,8 @@ int dtss_sched_create(struct dtss_sched **ret_sched, const struct dtss_config *c
 	map_init(&s->removals);
 	map_init(&s->queues);
 	map_init(&s->requirements);
+	map_init(&s->fair.lanes);
+	map_init(&s->fair.tenants);
 	map_init(&s->policies);
 	map_init(&s->onces);
 	map_init(&s->values);
@@ -205,6 +207,8 @@ void dtss_sched_destroy(struct dtss_sched *s)
 	map_fini(&s->removals, &mem);
 	map_fini(&s->queues, &mem);
 	map_fini(&s->requirements, &mem);
+	map_fini(&s->fair.lanes, &mem);
+	map_fini(&s->fair.tenants, &mem);
 	map_fini(&s->policies, &mem);
 	map_fini(&s->onces, &mem);
 	map_fini(&s->values, &mem);

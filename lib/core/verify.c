@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "core/engine.h"
+#include "core/dispatch/fair.h"
 
 /* Every invariant of the engine, by the identifier it has in dtss_failure_model(7). since: 0.1 */
 struct verify {
@@ -138,6 +138,7 @@ static void verify_tasks(const struct dtss_sched *s, struct verify *v)
 		live[t->state]++;
 		verify_task(s, t, v);
 	}
+	verify(v, fair_check(s), "S21", "each queue and tenant must be charged for exactly its own attempts", 0, 0);
 	verify(v, count == s->task_count, "S23", "the count of unfinished tasks must be correct", 0, 0);
 	for (state = DTSS_TASK_BLOCKED; state < DTSS_TASK_STATES; state++)
 		verify(v, live[state] == verify_queued(s, state) || !s->epoch, "S23",
@@ -164,11 +165,13 @@ static void verify_worker(const struct dtss_sched *s, const struct worker *w, st
 		for (i = 0; i < w->shape.resource_count; i++) {
 			uint16_t j;
 
-			for (j = 0; j < t->requirement->pool.resource_count; j++)
-				if (t->requirement->pool.resources[j].resource == w->shape.amounts[i].resource)
-					taken[i] += t->requirement->pool.resources[j].amount;
+			for (j = 0; j < t->lane->requirement->pool.resource_count; j++)
+				if (t->lane->requirement->pool.resources[j].resource == w->shape.amounts[i].resource)
+					taken[i] += t->lane->requirement->pool.resources[j].amount;
 		}
 	}
+	verify(v, !w->reserved_for || w->reserved_for->ready.starved, "L4",
+	       "a worker may be reserved only for a starved task", 0, w->number);
 	verify(v, leased == w->leased, "S23", "a worker's lease count must be correct", 0, w->number);
 	verify(v, !w->away || (leased && s->absence.wait_ms), "S29",
 	       "a worker awaited after downtime must hold a lease", 0, w->number);

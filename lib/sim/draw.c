@@ -100,6 +100,12 @@ static uint64_t draw_limit(struct sim *s, uint64_t least, uint64_t most)
 	return sim_choose(s, 3) ? 0 : least + sim_choose(s, most - least + 1);
 }
 
+/* A quarter of the runs use fair share. This is not drawn, so that the other runs keep their choices. */
+int draw_is_fair(const struct sim *s)
+{
+	return !s->cfg.sched && s->sched_cfg.seed % 4 == 3;
+}
+
 static void draw_config(struct sim *s)
 {
 	static const uint64_t leases_ms[] = { 30000, 10000, 5000, 2000 };
@@ -124,6 +130,10 @@ static void draw_config(struct sim *s)
 	}
 	c->size = sizeof *c;
 	c->seed = sim_choose(s, 1000000);
+	if (draw_is_fair(s)) {
+		c->ageing_ms = c->seed / 4 % 3 * 1500;
+		c->reserve_ms = c->seed / 12 % 3 * 500;
+	}
 	if (!c->lease_ms)
 		c->lease_ms = DTSS_LEASE_MS_DEFAULT;
 }

@@ -132,6 +132,10 @@
 	X(SIM_PROBE_WORKER_FULL, "a worker became full")                                                               \
 	X(SIM_PROBE_WORKER_RESOURCE_USED_UP, "a worker's resource was used up")                                        \
 	X(SIM_PROBE_PLACED_AMONG_SEVERAL, "several workers matched a task")                                            \
+	X(SIM_PROBE_WORKER_RESERVED, "a worker with room was kept for a starved task")                                 \
+	X(SIM_PROBE_GRANT_AGED, "an aged task was assigned before a higher priority")                                  \
+	X(SIM_PROBE_GRANT_BY_TENANT, "a task was assigned before an older task of another tenant")                     \
+	X(SIM_PROBE_PLACED_BY_PREFERENCE, "a tag preference decided between two workers")                              \
 	X(SIM_PROBE_PLACED_TIE, "several workers matched a task equally well")                                         \
 	X(SIM_PROBE_PASSED_ONE_THAT_FITS_NOWHERE, "a task overtook an earlier one that fits no worker")                \
 	X(SIM_PROBE_GRANT_SAME_WORKER, "a task was reassigned to its previous worker")                                 \

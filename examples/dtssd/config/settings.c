@@ -80,6 +80,8 @@ static const struct limit {
 	{ "placement_grace_ms", LIMIT(sched.placement_grace_ms), 1, DTSS_DURATION_MS_MAX },
 	{ "key_ttl_ms", LIMIT(sched.key_ttl_ms), 1, DTSS_DURATION_MS_MAX },
 	{ "worker_forget_ms", LIMIT(sched.worker_forget_ms), 1, DTSS_DURATION_MS_MAX },
+	{ "ageing_ms", LIMIT(sched.ageing_ms), 0, DTSS_AGEING_MS_MAX },
+	{ "reserve_ms", LIMIT(sched.reserve_ms), 0, DTSS_AGEING_MS_MAX },
 	{ "away_ms", LIMIT(away_ms), 0, DTSS_DURATION_MS_MAX },
 	{ "orphan_ms", LIMIT(sched.orphan_ms), 0, DTSS_DURATION_MS_MAX },
 	{ "lead_ms", LIMIT(lead_ms), DTSS_LEAD_MS_MIN, LEAD_MS_MAX },

@@ -7,7 +7,7 @@ int explain_gate(const struct dtss_sched *s, const struct task *t, struct dtss_e
 	enum array_gate gate = array_gate(s, t);
 	const struct task *array;
 
-	if (gate == GATE_OPEN && t->requirement->ready.count > 0)
+	if (gate == GATE_OPEN && (!task_kin(t)->gated || dispatch_head(s, t->lane->requirement)))
 		return 0;
 	array = t->kin->array->task;
 	e->why = array->state == DTSS_TASK_HELD ? DTSS_WHY_HELD : DTSS_WHY_DEPENDENCY;

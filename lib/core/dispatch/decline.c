@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "core/dispatch/decline.h"
 #include "base/hash.h"
+#include "core/dispatch/fair.h"
 
 /*
  * A worker that declines tasks is usually idle, so the placement policy would choose it again and again. A declined task
@@ -47,7 +48,7 @@ struct worker *decline_choose(const struct dtss_sched *s, const struct task *t, 
 		struct pool_entry *e = pool_at(s->pool, slot);
 		uint32_t declined;
 
-		if (e == NULL || !pool_fits(e, &t->requirement->pool))
+		if (e == NULL || !pool_fits(e, &t->lane->requirement->pool) || reserve_blocks((struct worker *)e, t))
 			continue;
 		declined = last_declined(t, (struct worker *)e);
 		if (declined < oldest) {

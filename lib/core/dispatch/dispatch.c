@@ -1,29 +1,29 @@
 /* SPDX-License-Identifier: MIT */
 #include "core/dispatch/decline.h"
+#include "core/dispatch/fair.h"
 #include "core/dispatch/prefer.h"
-#include "core/engine.h"
 
 /*
- * Each requirement has its own ready queue, so a task that fits nowhere blocks nobody else. Requirements with waiting
+ * Each requirement has its own ready queues, so a task that fits nowhere blocks nobody else. Requirements with waiting
  * tasks stand in a heap by their best task; one that no worker fits is parked until a worker improves that could fit it.
  *
  *      heap:  priority 9, id 4          parked:  requirement ── requirement
  *            /                \                   ▲
  *      5, id 2           5, id 7                  └── a worker improved: those that it fits go back
+ *
+ * The top of the heap is the next task unless weights, fair keys or ageing are involved. In that case order.c chooses.
  */
 static int heap_before(const struct requirement *a, const struct requirement *b)
 {
-	const struct ready_item *x = ready_head(&a->ready), *y = ready_head(&b->ready);
-
-	if (x->priority != y->priority)
-		return x->priority > y->priority;
-	return x->id < y->id; /* S21 */
+	if (a->first_priority != b->first_priority)
+		return a->first_priority > b->first_priority;
+	return a->first_id < b->first_id; /* S21 */
 }
 
 static void heap_put(struct dtss_sched *s, size_t at, struct requirement *n)
 {
 	DTSS_ASSERT(at < s->heap_cap);
-	DTSS_ASSERT(n->ready.count > 0 && !n->parked);
+	DTSS_ASSERT(!n->parked);
 	s->heap[at] = n;
 	n->heap_at = (uint32_t)at + 1;
 }
@@ -82,7 +82,7 @@ static void heap_add(struct dtss_sched *s, struct requirement *n)
 
 void dispatch_park(struct dtss_sched *s, struct requirement *n)
 {
-	DTSS_ASSERT(n->heap_at && n->ready.count > 0);
+	DTSS_ASSERT(n->heap_at);
 	DTSS_ASSERT(!n->parked);
 	heap_remove(s, n);
 	n->parked = 1;
@@ -104,47 +104,53 @@ static void unpark(struct requirement *n)
 	n->parked = 0;
 }
 
-void dispatch_queue(struct dtss_sched *s, struct task *t)
+/* No task of the requirement fits on more workers than this one, because none has a higher priority. */
+struct task *dispatch_head(const struct dtss_sched *s, const struct requirement *n)
 {
-	struct requirement *n = t->requirement;
+	struct task *t = line_first(s, n, 0);
 
-	DTSS_ASSERT(t->state == DTSS_TASK_READY);
+	return t ? t : line_first(s, n, 1);
+}
+
+void dispatch_changed(struct dtss_sched *s, struct requirement *n)
+{
+	const struct task *t = dispatch_head(s, n);
+
 	DTSS_ASSERT(!(n->parked && n->heap_at));
-	ready_push(&n->ready, &t->ready);
+	if (n->parked && (!t || s->fair.reserved)) /* A higher priority may use a reserved worker. */
+		unpark(n);
+	if (!t) {
+		if (n->heap_at)
+			heap_remove(s, n);
+		return;
+	}
+	n->first_priority = t->ready.priority;
+	n->first_id = t->ready.id;
 	if (n->parked)
 		return;
-	s->due_at_once = 1;
-	if (n->heap_at)
-		heap_up(s, n->heap_at - 1);
-	else
+	if (!n->heap_at) {
 		heap_add(s, n);
-	DTSS_ASSERT(n->heap_at && s->heap[n->heap_at - 1] == n);
+		s->due_at_once = 1;
+	} else if (s->heap_count > 1) {
+		heap_up(s, n->heap_at - 1);
+		heap_down(s, n->heap_at - 1);
+	}
+}
+
+void dispatch_queue(struct dtss_sched *s, struct task *t)
+{
+	DTSS_ASSERT(t->state == DTSS_TASK_READY);
+	line_push(s, t);
 }
 
 void dispatch_unqueue(struct dtss_sched *s, struct task *t)
 {
-	struct requirement *n = t->requirement;
-	int head = ready_head(&n->ready) == &t->ready;
-
 	if (t->kin && t->kin->gated) {
 		ready_remove(t->kin->gated, &t->ready);
 		t->kin->gated = NULL;
 		return;
 	}
-	DTSS_ASSERT(t->ready.queued && t->requirement->ready.count > 0);
-	if (n->ready.count == 1)
-		dispatch_remove_requirement(s, n);
-	ready_remove(&n->ready, &t->ready);
-	if (head && n->heap_at)
-		heap_down(s, n->heap_at - 1);
-}
-
-void dispatch_remove_requirement(struct dtss_sched *s, struct requirement *n)
-{
-	if (n->heap_at)
-		heap_remove(s, n);
-	if (n->parked)
-		unpark(n);
+	line_remove(s, t);
 }
 
 void dispatch_improved(struct dtss_sched *s, struct worker *w)
@@ -167,6 +173,8 @@ void dispatch_forget(struct dtss_sched *s, struct worker *w)
 
 	DTSS_ASSERT(!w->improved || s->improved != NULL);
 	DTSS_ASSERT(s->improved != w || w->improved);
+	if (w->reserved_for)
+		reserve_end(s, w);
 	while (*p && *p != w)
 		p = &(*p)->next_improved;
 	if (*p)
@@ -233,32 +241,64 @@ void dispatch_renumber(struct dtss_sched *s)
 	DTSS_ASSERT(s->stamp < UINT32_MAX);
 }
 
+int dispatch_grant(struct dtss_sched *s, struct dtss_time now, struct task *t, struct worker *w, size_t *budget)
+{
+	if (batch_reserve(s, 1, BATCH_BYTES) != 0 || attempt_reserve(s, t, t->attempt_count + 1) != 0)
+		return DTSS_E_NOMEM;
+	dispatch_renumber(s);
+	attempt_grant(s, now, t, w);
+	*budget -= 1;
+	return 0;
+}
+
+static int dispatch_fits(const struct order *o, const struct task *t)
+{
+	return t == o->context || reserve_place(o->s, t) != NULL;
+}
+
+/* Parks the first requirement, diverts a task, reserves a worker, or assigns a task. */
+static int dispatch_step(struct dtss_sched *s, struct dtss_time now, size_t *budget)
+{
+	struct task *t = dispatch_head(s, s->heap[0]);
+	int closed = gate_closed(s, now, t);
+	struct worker *w = closed ? NULL : reserve_place(s, t);
+
+	if (w && (s->fair.unordered || t->queue->fair.keyed)) {
+		const struct order o = { s, now, dispatch_fits, t, 0 };
+
+		t = order_choose(&o);
+		closed = t != o.context && gate_closed(s, now, t);
+		w = t == o.context ? w : reserve_place(s, t);
+	}
+	if (closed) {
+		gate_divert(s, now, t);
+		return 0;
+	}
+	if (!w) {
+		dispatch_park(s, s->heap[0]);
+		return 0;
+	}
+	w = decline_choose(s, t, w);
+	if (s->fair.starved && reserve_instead(s, now, t, w))
+		return 0;
+	return dispatch_grant(s, now, t, w, budget);
+}
+
 int dispatch_run(struct dtss_sched *s, struct dtss_time now, size_t *budget)
 {
-	DTSS_ASSERT(*budget <= DTSS_STEP_MAX);
-	if (prefer_run(s, now, budget) != 0)
-		return DTSS_E_NOMEM;
-	dispatch_unpark(s);
-	while (s->heap_count && *budget) {
-		struct requirement *n = s->heap[0];
-		struct task *t = (struct task *)ready_head(&n->ready);
-		struct pool_entry *e = pool_best(s->pool, &n->pool);
+	int error = prefer_run(s, now, budget);
 
-		if (!e) {
-			dispatch_park(s, n);
-			continue;
-		}
-		if (t->kin && array_gate(s, t) != GATE_OPEN) {
-			array_gate_divert(s, t);
-			continue;
-		}
-		if (batch_reserve(s, 1, BATCH_BYTES) != 0 || attempt_reserve(s, t, t->attempt_count + 1) != 0)
-			return DTSS_E_NOMEM;
-		dispatch_renumber(s);
-		attempt_grant(s, now, t, decline_choose(s, t, (struct worker *)e));
-		*budget -= 1;
+	DTSS_ASSERT(*budget <= DTSS_STEP_MAX);
+	while (!error) {
+		struct worker *w = s->fair.reserved ? reserve_review(s, now) : NULL;
+
+		if (s->improved)
+			dispatch_unpark(s);
+		if (!*budget || (!w && !s->heap_count))
+			break;
+		error = w ? dispatch_grant(s, now, w->reserved_for, w, budget) : dispatch_step(s, now, budget);
 	}
-	return 0;
+	return error;
 }
 
 int dispatch_pending(const struct dtss_sched *s)

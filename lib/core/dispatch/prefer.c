@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "core/dispatch/prefer.h"
+#include "core/dispatch/fair.h"
 
 /*
  * A task that waits for another task lends its slot. Without a preference, that slot would go to the oldest ready task,
@@ -37,16 +38,12 @@ static int prefer_grant(struct dtss_sched *s, struct dtss_time now, struct worke
 		uint64_t id = prefer_id(w->shape.tags[i]);
 		struct task *t = id != 0 ? task_find(s, id) : NULL;
 
-		if (t == NULL || !t->ready.queued || !pool_fits(&w->entry, &t->requirement->pool))
+		if (t == NULL || !t->ready.queued || !pool_fits(&w->entry, &t->lane->requirement->pool))
 			continue;
-		if (array_gate(s, t) !=
-		    GATE_OPEN) /* S35: a preference does not override the hold or limits of an array. */
+		if (gate_closed(s, now, t)) /* S35: a preference overrides no hold and no limit. */
 			continue;
-		if (batch_reserve(s, 1, BATCH_BYTES) != 0 || attempt_reserve(s, t, t->attempt_count + 1) != 0)
+		if (dispatch_grant(s, now, t, w, budget) != 0)
 			return DTSS_E_NOMEM;
-		dispatch_renumber(s);
-		attempt_grant(s, now, t, w);
-		*budget -= 1;
 	}
 	return 0;
 }

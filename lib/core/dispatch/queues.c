@@ -32,20 +32,20 @@ static int queues_move(struct dtss_sched *s, struct task *t)
 {
 	int is_ready = t->ready.queued && !task_kin(t)->gated;
 	struct dtss_task_spec *spec;
-	struct requirement *n;
+	struct lane *lane;
 
-	DTSS_ASSERT(t->requirement->pool.queue == 0);
+	DTSS_ASSERT(t->lane->requirement->pool.queue == 0);
 	if (spec_decode(task_spec(t), t->spec_len, &s->mem, &spec) != 0)
 		return DTSS_E_NOMEM;
-	n = requirement_get(s, spec);
+	lane = lane_get(s, t->queue, spec);
 	dtss_spec_free(spec, &s->mem);
-	if (!n)
+	if (!lane)
 		return DTSS_E_NOMEM;
-	DTSS_ASSERT(n->pool.queue != 0);
+	DTSS_ASSERT(lane->requirement->pool.queue != 0);
 	if (is_ready)
 		dispatch_unqueue(s, t);
-	requirement_put(s, t->requirement);
-	t->requirement = n;
+	lane_put(s, t->lane);
+	t->lane = lane;
 	if (is_ready)
 		dispatch_queue(s, t);
 	return 0;
@@ -57,7 +57,7 @@ static int queues_split(struct dtss_sched *s)
 	uint64_t at = 0;
 
 	while ((t = ids_walk(&s->tasks, &at)) != NULL) {
-		if (t->done || !t->requirement || t->requirement->pool.queue || !queues_number(s, t->queue->name->text))
+		if (t->done || !t->lane || t->lane->requirement->pool.queue || !queues_number(s, t->queue->name->text))
 			continue;
 		if (queues_move(s, t) != 0)
 			return DTSS_E_NOMEM;

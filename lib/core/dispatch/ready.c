@@ -27,11 +27,6 @@ void ready_init(struct ready *q)
 	memset(q, 0, sizeof(*q));
 }
 
-static int ready_before(const struct ready_item *a, const struct ready_item *b)
-{
-	return a->priority != b->priority ? a->priority > b->priority : a->id < b->id;
-}
-
 /* Is a above b in the treap? */
 static int ready_above(const struct ready_item *a, const struct ready_item *b)
 {
@@ -101,7 +96,7 @@ static void ready_tree_remove(struct ready *q, struct ready_item *item)
 
 static void ready_list_append(struct ready_list *l, struct ready_item *item)
 {
-	DTSS_ASSERT(l->head == NULL || l->priority == item->priority);
+	DTSS_ASSERT(l->head == NULL || l->priority == ready_rank(item));
 	DTSS_ASSERT(l->head == NULL || l->tail->id < item->id);
 	item->lower = l->tail;
 	item->higher = NULL;
@@ -110,7 +105,7 @@ static void ready_list_append(struct ready_list *l, struct ready_item *item)
 	else
 		l->head = item;
 	l->tail = item;
-	l->priority = item->priority;
+	l->priority = ready_rank(item);
 	DTSS_ASSERT(l->tail == item && l->head != NULL);
 }
 
@@ -137,7 +132,7 @@ static size_t ready_list_for(const struct ready *q, const struct ready_item *ite
 	for (i = 0; i < READY_LISTS; i++) {
 		const struct ready_list *l = &q->lists[i];
 
-		if (l->head != NULL && l->priority == item->priority)
+		if (l->head != NULL && l->priority == ready_rank(item))
 			return item->id > l->tail->id ? i : READY_LISTS;
 		if (l->head == NULL && found == READY_LISTS)
 			found = i;
@@ -152,7 +147,7 @@ void ready_push(struct ready *q, struct ready_item *item)
 	DTSS_ASSERT(item->queued == 0);
 	if (i < READY_LISTS) {
 		ready_list_append(&q->lists[i], item);
-		item->queued = (uint32_t)i + 1;
+		item->queued = (uint16_t)(i + 1);
 	} else {
 		ready_tree_insert(q, item);
 		item->queued = READY_IN_TREE;
@@ -172,7 +167,7 @@ static struct ready_item *ready_find_head(const struct ready *q)
 	for (i = 0; i < READY_LISTS; i++) {
 		const struct ready_list *l = &q->lists[i];
 
-		if (l->head == NULL || (head != NULL && l->priority < head->priority))
+		if (l->head == NULL || (head != NULL && l->priority < ready_rank(head)))
 			continue;
 		if (head == NULL || ready_before(l->head, head))
 			head = l->head;

@@ -59,8 +59,48 @@ static struct requirement *requirement_block(struct dtss_sched *s, size_t tags, 
 	n->pool.resources = amounts;
 	n->pool.tags = (uint32_t *)(void *)(n->names + tags + resources);
 	n->pool.mode = POOL_TASK;
-	ready_init(&n->ready);
 	return n;
+}
+
+static void preference_free(struct dtss_sched *s, struct pool_preference *p)
+{
+	for (uint16_t i = 0; i < p->prefer_count; i++)
+		intern_put(&s->tags, &s->mem, s->tags.at[p->prefer[i]]);
+	for (uint16_t i = 0; i < p->avoid_count; i++)
+		intern_put(&s->tags, &s->mem, s->tags.at[p->avoid[i]]);
+	sched_free(s, p, sizeof *p);
+}
+
+static int preference_add(struct dtss_sched *s, const char *const *tags, size_t count, uint32_t *numbers,
+			  uint16_t *number_count)
+{
+	DTSS_ASSERT(count <= DTSS_PREFERENCES_MAX);
+	for (size_t i = 0; i < count; i++) {
+		struct intern *name = intern_get(&s->tags, &s->mem, tags[i]);
+		uint16_t before = *number_count;
+
+		if (!name)
+			return DTSS_E_NOMEM;
+		*number_count = requirement_add_tag(numbers, before, name->number);
+		if (*number_count == before)
+			intern_put(&s->tags, &s->mem, name);
+	}
+	return 0;
+}
+
+/* Returns the task's preferred and avoided tags, with a reference to each. NULL: no memory. */
+static struct pool_preference *preference_make(struct dtss_sched *s, const struct dtss_task_spec *spec)
+{
+	struct pool_preference *p = sched_alloc(s, sizeof *p);
+
+	if (!p)
+		return NULL;
+	memset(p, 0, sizeof *p);
+	if (preference_add(s, spec->prefer_tags, spec->prefer_tag_count, p->prefer, &p->prefer_count) == 0 &&
+	    preference_add(s, spec->avoid_tags, spec->avoid_tag_count, p->avoid, &p->avoid_count) == 0)
+		return p;
+	preference_free(s, p);
+	return NULL;
 }
 
 static void requirement_release(struct dtss_sched *s, struct requirement *n)
@@ -69,6 +109,8 @@ static void requirement_release(struct dtss_sched *s, struct requirement *n)
 
 	for (i = 0; i < n->name_count; i++)
 		intern_put(i < n->tag_names ? &s->tags : &s->resources, &s->mem, n->names[i]);
+	if (n->pool.preference)
+		preference_free(s, n->pool.preference);
 	queues_put(s, n->pool.queue);
 	sched_free(s, n, n->size);
 }
@@ -111,18 +153,26 @@ static uint64_t requirement_hash(const struct dtss_sched *s, const struct pool_r
 		hash = hash_word(hash ^ pool->tags[i]);
 	for (i = 0; i < pool->resource_count; i++)
 		hash = hash_word(hash_word(~hash ^ pool->resources[i].resource) ^ pool->resources[i].amount);
+	if (pool->preference)
+		hash = hash_bytes(hash, s->key1, pool->preference, sizeof *pool->preference);
 	return hash;
+}
+
+int requirement_same_needs(const struct pool_requirement *a, const struct pool_requirement *b)
+{
+	return a->sort == b->sort && a->tag_count == b->tag_count && a->resource_count == b->resource_count &&
+	       (!a->tag_count || memcmp(a->tags, b->tags, a->tag_count * sizeof *a->tags) == 0) &&
+	       (!a->resource_count ||
+		memcmp(a->resources, b->resources, a->resource_count * sizeof *a->resources) == 0);
 }
 
 static int requirement_equal(const void *item, const void *key)
 {
 	const struct pool_requirement *a = &((const struct requirement *)item)->pool, *b = key;
 
-	return a->sort == b->sort && a->queue == b->queue && a->tag_count == b->tag_count &&
-	       a->resource_count == b->resource_count &&
-	       (!a->tag_count || memcmp(a->tags, b->tags, a->tag_count * sizeof *a->tags) == 0) &&
-	       (!a->resource_count ||
-		memcmp(a->resources, b->resources, a->resource_count * sizeof *a->resources) == 0);
+	return a->queue == b->queue && requirement_same_needs(a, b) &&
+	       (a->preference && b->preference ? memcmp(a->preference, b->preference, sizeof *a->preference) == 0 :
+						 a->preference == b->preference);
 }
 
 static struct requirement *requirement_find_same(const struct dtss_sched *s, const struct pool_requirement *key)
@@ -132,16 +182,18 @@ static struct requirement *requirement_find_same(const struct dtss_sched *s, con
 
 /* Nearly every task needs what others do: then nothing is made. NULL: there is none yet. */
 static struct requirement *requirement_find_parts(const struct dtss_sched *s, const struct dtss_task_spec *spec,
-						  uint8_t sort, uint32_t queue)
+						  const struct pool_requirement *base)
 {
 	uint32_t tags[REQUIREMENT_TAGS_MAX];
 	struct pool_amount amounts[DTSS_RESOURCES_MAX];
-	struct pool_requirement key = { .tags = tags, .resources = amounts, .sort = sort, .queue = queue };
+	struct pool_requirement key = *base;
 	const struct intern *name;
 	size_t i;
 
 	DTSS_ASSERT(spec->tag_count <= REQUIREMENT_TAGS_MAX);
 	DTSS_ASSERT(spec->resource_count <= DTSS_RESOURCES_MAX);
+	key.tags = tags;
+	key.resources = amounts;
 	for (i = 0; i < spec->tag_count; i++) {
 		name = intern_find(&s->tags, spec->tags[i]);
 		if (!name)
@@ -157,27 +209,12 @@ static struct requirement *requirement_find_parts(const struct dtss_sched *s, co
 	return requirement_find_same(s, &key);
 }
 
-/* Most need nothing. */
-static struct requirement *requirement_find(const struct dtss_sched *s, const struct dtss_task_spec *spec, uint8_t sort,
-					    uint32_t queue)
+/* base has the sort, the queue and the preference. The new requirement takes the preference over. */
+static struct requirement *requirement_new(struct dtss_sched *s, const struct dtss_task_spec *spec,
+					   const struct pool_requirement *base)
 {
-	const struct pool_requirement nothing = { .sort = sort, .queue = queue };
+	struct requirement *n = requirement_make(s, spec);
 
-	return spec->tag_count || spec->resource_count ? requirement_find_parts(s, spec, sort, queue) :
-							 requirement_find_same(s, &nothing);
-}
-
-static struct requirement *requirement_of(struct dtss_sched *s, const struct dtss_task_spec *spec, uint8_t sort)
-{
-	uint32_t queue = queues_number(s, spec->queue);
-	struct requirement *n = requirement_find(s, spec, sort, queue);
-
-	DTSS_ASSERT(s->requirements.count <= s->requirements.cap);
-	if (n) {
-		n->refs++;
-		return n;
-	}
-	n = requirement_make(s, spec);
 	if (!n)
 		return NULL;
 	/* with room in the heap, so that none of its tasks needs any to become ready */
@@ -186,11 +223,34 @@ static struct requirement *requirement_of(struct dtss_sched *s, const struct dts
 		requirement_release(s, n);
 		return NULL;
 	}
-	n->pool.sort = sort;
-	n->pool.queue = queue;
-	queues_hold(s, queue);
+	n->pool.sort = base->sort;
+	n->pool.queue = base->queue;
+	n->pool.preference = base->preference;
+	queues_hold(s, base->queue);
 	n->hash = requirement_hash(s, &n->pool);
 	map_insert(&s->requirements, n->hash, n);
+	return n;
+}
+
+static struct requirement *requirement_of(struct dtss_sched *s, const struct dtss_task_spec *spec, uint8_t sort)
+{
+	struct pool_requirement base = { .sort = sort, .queue = queues_number(s, spec->queue) };
+	struct requirement *n;
+
+	DTSS_ASSERT(s->requirements.count <= s->requirements.cap);
+	if (spec->prefer_tag_count || spec->avoid_tag_count) {
+		base.preference = preference_make(s, spec);
+		if (!base.preference)
+			return NULL;
+	}
+	n = spec->tag_count || spec->resource_count ? requirement_find_parts(s, spec, &base) :
+						      requirement_find_same(s, &base);
+	if (n)
+		n->refs++;
+	else
+		n = requirement_new(s, spec, &base);
+	if (base.preference && (!n || n->pool.preference != base.preference))
+		preference_free(s, base.preference);
 	return n;
 }
 
@@ -232,8 +292,7 @@ void requirement_put(struct dtss_sched *s, struct requirement *n)
 	DTSS_ASSERT(n->refs > 0);
 	if (--n->refs)
 		return;
-	DTSS_ASSERT(n->ready.count == 0);
-	dispatch_remove_requirement(s, n);
+	DTSS_ASSERT(!n->heap_at && !n->parked);
 	map_remove(&s->requirements, n->hash, n);
 	pool_requirement_fini(s->pool, &n->pool);
 	requirement_release(s, n);

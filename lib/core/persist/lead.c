@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "codec/spec.h"
+#include "core/dispatch/fair.h"
 #include "core/engine.h"
 #include "base/sort.h"
 
@@ -245,7 +246,7 @@ static void lead_attempt(struct task *t, struct dtss_time now)
 	struct attempt *a = task_live(t);
 	struct worker *w;
 
-	DTSS_ASSERT(t->requirement != NULL && t->policy != NULL);
+	DTSS_ASSERT(t->lane != NULL && t->policy != NULL);
 	DTSS_ASSERT(a == NULL || a->fence > 0);
 	if (!a)
 		return;
@@ -262,13 +263,15 @@ static void lead_start_task(struct dtss_sched *s, struct task *t, struct dtss_ti
 {
 	struct tries *r = t->tries;
 
-	DTSS_ASSERT(t->queue != NULL && t->requirement != NULL);
+	DTSS_ASSERT(t->queue != NULL && t->lane != NULL);
 	DTSS_ASSERT(t->state != DTSS_TASK_NEW);
 	if (r) {
 		wall_lead(s, now, t);
 		r->due_ns = r->due_wait_ns ? now.mono_ns + lead_left(r->due_since_ns, r->due_wait_ns, now.wall_ns) : 0;
 	}
 	task_enter(s, t, now.mono_ns);
+	if (t->state == DTSS_TASK_READY && starve_watched(s))
+		starve_lead(now, t);
 	if (task_kin(t)->links.follows)
 		kin_follow(s, t->kin);
 	task_arm(s, now, t);

@@ -103,7 +103,7 @@ int load_task(struct dtss_sched *s, const struct dtss_task_record *r, const stru
 struct load_said {
 	struct queue *queue;
 	struct policy *policy;
-	struct requirement *requirement;
+	struct lane *lane;
 	struct key *key; /* NULL: none */
 	uint64_t timeout_ms;
 	int64_t not_before_ns;
@@ -121,13 +121,13 @@ static int load_said_alike(struct dtss_sched *s, const struct load_spec *in, str
 	if (!t || t->key || !spec_alike(task_spec(t), t->spec_len, in->spec, in->spec_len))
 		return 0;
 	DTSS_ASSERT(t->queue == q);
-	DTSS_ASSERT(t->requirement && t->policy);
+	DTSS_ASSERT(t->lane && t->policy);
 	ret->key = NULL;
 	ret->queue = queue_share(q);
 	ret->policy = t->policy;
 	ret->policy->refs++;
-	ret->requirement = t->requirement;
-	ret->requirement->refs++;
+	ret->lane = t->lane;
+	ret->lane->refs++;
 	ret->timeout_ms = t->u.timeout_ms;
 	ret->not_before_ns = t->not_before_ns;
 	ret->priority = t->ready.priority;
@@ -154,14 +154,14 @@ static int load_said(struct dtss_sched *s, const struct load_spec *in, struct lo
 	notice_asked(s, spec);
 	ret->queue = queue_get(s, spec->queue);
 	ret->policy = ret->queue ? policy_get(s, &spec->retry) : NULL;
-	ret->requirement = ret->policy ? requirement_get(s, spec) : NULL;
+	ret->lane = ret->policy ? lane_get(s, ret->queue, spec) : NULL;
 	ret->key = NULL;
-	error = ret->requirement ? 0 : DTSS_E_NOMEM;
+	error = ret->lane ? 0 : DTSS_E_NOMEM;
 	if (!error && spec->key)
 		error = staged_key_make(s, ret->queue, spec, in, &ret->key);
 	dtss_spec_free(spec, &s->mem);
 	if (error)
-		task_put_parts(s, ret->requirement, ret->policy, ret->queue);
+		task_put_parts(s, ret->lane, ret->policy, ret->queue);
 	return error;
 }
 
@@ -172,7 +172,7 @@ static void load_spec_fields(struct task *t, const struct load_spec *in, const s
 	t->record = memcpy(t + 1, in->record, in->record_len);
 	t->record_len = (uint32_t)in->record_len;
 	t->spec_len = (uint32_t)in->spec_len;
-	t->requirement = said->requirement;
+	t->lane = said->lane;
 	t->policy = said->policy;
 	t->queue = said->queue;
 	t->queue->loaded = t;
@@ -198,11 +198,11 @@ int load_spec(struct dtss_sched *s, const struct load_spec *in)
 	if (!t) {
 		if (said.key)
 			key_free(s, said.key);
-		task_put_parts(s, said.requirement, said.policy, said.queue);
+		task_put_parts(s, said.lane, said.policy, said.queue);
 		return DTSS_E_NOMEM;
 	}
 	find_add(s, t, in->spec, in->spec_len);
-	task_put_parts(s, t->requirement, t->policy, t->queue); /* of the one that it had before */
+	task_put_parts(s, t->lane, t->policy, t->queue); /* of the one that it had before */
 	load_spec_fields(t, in, &said);
 	if (said.key)
 		staged_key_add(s, t, said.key);

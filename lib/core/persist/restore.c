@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "core/persist/snapshot.h"
+#include "core/dispatch/fair.h"
 
 /*
  * An engine from the pieces of a snapshot. Until the last piece it does not lead, so no verb sees it half made. What
@@ -158,7 +159,7 @@ static int restore_task(struct dtss_sched *s, struct wire_in *in)
 	struct task *t = restore_find(s, wire_get64(in));
 	struct tries none = { 0 }, *r = t && t->tries ? t->tries : &none;
 	struct attempt *a;
-	uint32_t flags, deps;
+	uint32_t flags, deps, news;
 
 	if (!t || t->flags & LOADED_RESTORED)
 		return DTSS_E_CORRUPT;
@@ -172,7 +173,8 @@ static int restore_task(struct dtss_sched *s, struct wire_in *in)
 	deps = wire_get32(in);
 	flags = wire_get8(in);
 	r->wall_offset = s->wall_offset;
-	if (wire_get_news(in, SNAPSHOT_TASK_WALL) & SNAPSHOT_TASK_WALL)
+	news = wire_get_news(in, SNAPSHOT_TASK_WALL | SNAPSHOT_TASK_FAIR);
+	if (news & SNAPSHOT_TASK_WALL)
 		r->wall_offset = wire_get64(in);
 	if (none.renewed_ns | none.phase_ns | none.due_ns | none.listed)
 		return DTSS_E_CORRUPT; /* it was never tried */
@@ -184,6 +186,8 @@ static int restore_task(struct dtss_sched *s, struct wire_in *in)
 	if (task_kin(t)->links.follows && !(flags & SNAPSHOT_FOLLOWED))
 		kin_follow(s, t->kin);
 	task_enter(s, t, s->restored_ns);
+	if (news & SNAPSHOT_TASK_FAIR && fair_snapshot_get(in, s, t) != 0)
+		return DTSS_E_CORRUPT;
 	return restore_deps(s, t, deps);
 }
 
@@ -205,11 +209,11 @@ static int restore_parked(struct dtss_sched *s, const uint8_t *ids, size_t count
 		struct wire_in in = wire_part(ids + count * 8, 8);
 		struct task *t = restore_find(s, wire_get64(&in));
 
-		if (t && t->requirement->parked)
+		if (t && t->lane->requirement->parked)
 			continue; /* Requirements that were split for a worker that is gone are one again. */
-		if (!t || !t->requirement->heap_at)
+		if (!t || !t->lane->requirement->heap_at)
 			return DTSS_E_CORRUPT;
-		dispatch_park(s, t->requirement);
+		dispatch_park(s, t->lane->requirement);
 	}
 	return 0;
 }

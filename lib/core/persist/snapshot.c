@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "core/persist/snapshot.h"
+#include "core/dispatch/fair.h"
 
 /* The pieces of a snapshot, one a call; snapshot.h says what they are. */
 int snapshot_room(struct dtss_sched *s, size_t size)
@@ -183,6 +184,7 @@ static int snapshot_task_state(struct dtss_sched *s, struct dtss_snapshot *c, co
 	const struct task *t = ids_next(&s->tasks, c->at);
 	const struct attempt *a;
 	const struct tries *r;
+	uint32_t news;
 	struct wire_out out;
 
 	if (!t) {
@@ -191,7 +193,7 @@ static int snapshot_task_state(struct dtss_sched *s, struct dtss_snapshot *c, co
 		return 0;
 	}
 	DTSS_ASSERT(!t->done && !t->marks);
-	if (snapshot_begin(s, &out, SNAPSHOT_TASK, 80) != 0)
+	if (snapshot_begin(s, &out, SNAPSHOT_TASK, 80 + FAIR_SNAPSHOT_BYTES) != 0)
 		return DTSS_E_NOMEM;
 	a = task_live(t);
 	r = task_tries(t);
@@ -205,10 +207,13 @@ static int snapshot_task_state(struct dtss_sched *s, struct dtss_snapshot *c, co
 	wire_put32(&out, t->dep_count);
 	wire_put8(&out, (a && a->sent ? SNAPSHOT_SENT : 0) | (a && a->rejected ? SNAPSHOT_REJECTED : 0) |
 				(task_kin(t)->links.follows && !task_kin(t)->waits ? SNAPSHOT_FOLLOWED : 0));
-	if (t->tries && r->wall_offset != s->wall_offset) {
-		wire_put_news(&out, SNAPSHOT_TASK_WALL);
+	news = (t->tries && r->wall_offset != s->wall_offset ? SNAPSHOT_TASK_WALL : 0) |
+	       (fair_snapshot_needed(s, t) ? SNAPSHOT_TASK_FAIR : 0);
+	wire_put_news(&out, news);
+	if (news & SNAPSHOT_TASK_WALL)
 		wire_put64(&out, r->wall_offset);
-	}
+	if (news & SNAPSHOT_TASK_FAIR)
+		fair_snapshot_put(&out, s, t);
 	c->at = t->ready.id;
 	return snapshot_end(s, &out, ret_piece, ret_len);
 }
@@ -239,7 +244,7 @@ static int snapshot_lists(struct dtss_sched *s, struct dtss_snapshot *c, const v
 	for (t = s->resolving_head; t; t = task_next(t))
 		wire_put64(&out, t->ready.id);
 	for (n = s->parked; n; n = n->next_parked)
-		wire_put64(&out, ready_head(&n->ready)->id);
+		wire_put64(&out, dispatch_head(s, n)->ready.id);
 	for (w = s->improved; w; w = w->next_improved)
 		wire_put64(&out, w->entry.slot);
 	snapshot_put_starting(&out, s, starting);

@@ -54,7 +54,10 @@ enum snapshot_phase {
 };
 
 /* What came after the first release, in each section: bits of wire_put_news(). */
-enum snapshot_task_news { SNAPSHOT_TASK_WALL = 1 }; /* its instants belong to another setting of the wall clock */
+enum snapshot_task_news {
+	SNAPSHOT_TASK_WALL = 1, /* its instants belong to another setting of the wall clock */
+	SNAPSHOT_TASK_FAIR = 2  /* see dispatch/fair_snapshot.c */
+};
 enum snapshot_engine_news {
 	SNAPSHOT_ENGINE_AWAY = 1,  /* until when workers may be away */
 	SNAPSHOT_ENGINE_LEAVES = 2 /* it goes, since then */

@@ -4,6 +4,7 @@
 
 #include <stddef.h>
 #include <stdint.h>
+#include <dtss/limits.h>
 #include <dtss/mem.h>
 
 /*
@@ -11,7 +12,8 @@
  * (numbers), the stamp of the last gift. The engine fills in an entry and says pool_update(); everything else here
  * (groups, trees, views) is a cache: without memory for it a scan makes the identical choice.
  *
- * Order of the candidates, exactly: the policy's rank, then the lower stamp, then the lower slot.
+ * Order of the candidates, exactly: the fewest avoided tags, the most preferred tags, the policy's rank, the lower stamp,
+ * the lower slot.
  *   least load:   used / max, lowest first, exactly
  *   round robin:  none
  *   pack:         used / max, highest first, exactly
@@ -45,10 +47,19 @@ struct pool_entry {
 	const uint32_t *queues;             /* the queues that it serves, followed by 0; NULL: all */
 };
 
+/* Tags that rank the entries without excluding any. Both lists are sorted and unique, and the rest is 0. */
+struct pool_preference {
+	uint32_t prefer[DTSS_PREFERENCES_MAX];
+	uint32_t avoid[DTSS_PREFERENCES_MAX];
+	uint16_t prefer_count;
+	uint16_t avoid_count;
+};
+
 /* What a task requires; the engine interns them, so that one stands for all tasks that need the same. */
 struct pool_requirement {
 	const uint32_t *tags;                /* sorted, unique */
 	const struct pool_amount *resources; /* sorted, unique */
+	struct pool_preference *preference;  /* NULL: none */
 	uint16_t tag_count;
 	uint16_t resource_count;
 	uint8_t mode;   /* enum pool_mode */
@@ -78,6 +89,8 @@ struct pool_entry *pool_best(struct pool *p, struct pool_requirement *requiremen
 struct pool_entry *pool_best_scan(const struct pool *p, const struct pool_requirement *requirement);
 /* Has e all tags of the requirement, whatever its load? */
 int pool_matches(const struct pool_entry *e, const struct pool_requirement *requirement);
+/* Returns 0 if e has every preferred tag and no avoided one. A greater number is a worse match. */
+uint32_t pool_penalty(const struct pool_entry *e, const struct pool_requirement *requirement);
 /* Does e serve the requirement's queue? */
 int pool_serves(const struct pool_entry *e, const struct pool_requirement *requirement);
 /* Could e run it now: tags, sort, queue, mode, slot, resources? */

@@ -74,11 +74,30 @@ int pool_fits(const struct pool_entry *e, const struct pool_requirement *require
 	return pool_matches(e, requirement) && pool_has_resources(e, requirement);
 }
 
+static uint32_t pool_count_tags(const struct pool_entry *e, const uint32_t *tags, uint16_t count)
+{
+	uint32_t found = 0;
+
+	for (uint16_t i = 0; i < count; i++)
+		found += (uint32_t)pool_subset(&tags[i], 1, e->tags, e->tag_count);
+	return found;
+}
+
+uint32_t pool_penalty(const struct pool_entry *e, const struct pool_requirement *requirement)
+{
+	const struct pool_preference *p = requirement->preference;
+
+	if (p == NULL)
+		return 0;
+	return pool_count_tags(e, p->avoid, p->avoid_count) * (DTSS_PREFERENCES_MAX + 1) + p->prefer_count -
+	       pool_count_tags(e, p->prefer, p->prefer_count);
+}
+
 struct pool_entry *pool_best_scan(const struct pool *p, const struct pool_requirement *requirement)
 {
 	struct pool_rank best = pool_rank_none();
 	struct pool_entry *found = NULL;
-	uint32_t slot;
+	uint32_t slot, penalty, least = UINT32_MAX;
 
 	for (slot = 0; slot < p->slots; slot++) {
 		struct pool_entry *e = p->entries[slot];
@@ -87,8 +106,10 @@ struct pool_entry *pool_best_scan(const struct pool *p, const struct pool_requir
 		if (e == NULL || !pool_fits(e, requirement))
 			continue;
 		rank = pool_rank_of(p, e);
-		if (!pool_rank_before(&rank, &best))
+		penalty = pool_penalty(e, requirement);
+		if (penalty != least ? penalty > least : !pool_rank_before(&rank, &best))
 			continue;
+		least = penalty;
 		best = rank;
 		found = e;
 	}

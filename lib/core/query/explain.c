@@ -126,7 +126,7 @@ static int explain_sort(const struct dtss_sched *s, const struct requirement *n,
 /* Returns 1 if some worker could run the task, but serves only other queues. */
 static int explain_queue(const struct dtss_sched *s, const struct task *t, struct sentence *out)
 {
-	const struct pool_requirement *needs = &t->requirement->pool;
+	const struct pool_requirement *needs = &t->lane->requirement->pool;
 	const struct worker *w = s->first_worker;
 
 	while (w &&
@@ -248,9 +248,8 @@ static int explain_tag(const struct dtss_sched *s, const struct requirement *n, 
 static void explain_waits_for_worker(const struct dtss_sched *s, const struct task *t, struct dtss_explanation *e,
 				     struct sentence *out)
 {
-	const struct requirement *n = t->requirement;
+	const struct requirement *n = t->lane->requirement;
 
-	DTSS_ASSERT(n->ready.count > 0);
 	if (!s->worker_count) {
 		e->why = DTSS_WHY_NO_WORKERS;
 		sentence_add(out, "no worker is registered");
@@ -316,8 +315,9 @@ static void explain_attempt(const struct dtss_sched *s, const struct task *t, st
 			t->state == DTSS_TASK_RUNNING ? "" : ", which has not yet confirmed the start");
 	if (t->state == DTSS_TASK_RUNNING)
 		explain_silence(s, t, now, out);
-	else if (t->requirement->container)
+	else if (t->lane->requirement->container)
 		sentence_add(out, "; if it is pulling the image, the task's stderr shows the progress");
+	explain_preference(s, t, out);
 }
 
 #define EXPLAIN_TEXT_MAX 1024
@@ -369,6 +369,8 @@ int dtss_sched_explain(struct dtss_sched *s, struct dtss_time now, dtss_task_id 
 		if (!explain_gate(s, t, &e, &out))
 			explain_waits_for_worker(s, t, &e, &out);
 		explain_array_ahead(s, t, &e, &out);
+		if (e.why == DTSS_WHY_BUSY)
+			explain_fair(s, now, t, &out);
 	} else if (array_own(t)) {
 		explain_array(s, array_own(t), &e, &out);
 	} else {

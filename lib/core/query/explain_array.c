@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: MIT */
+#include "core/dispatch/fair.h"
 #include "core/engine.h"
 #include "base/sentence.h"
 
 /* What arrays have to do with a wait, in words. */
 
-static int explain_share_a_worker(const struct dtss_sched *s, const struct requirement *a, const struct requirement *b)
+int explain_share_a_worker(const struct dtss_sched *s, const struct requirement *a, const struct requirement *b)
 {
 	const struct worker *w;
 
-	DTSS_ASSERT(a->ready.count > 0 && b->ready.count > 0);
 	for (w = s->first_worker; w; w = w->next)
 		if (w->entry.for_task && pool_matches(&w->entry, &a->pool) && pool_matches(&w->entry, &b->pool) &&
 		    pool_serves(&w->entry, &a->pool) && pool_serves(&w->entry, &b->pool))
@@ -19,20 +19,20 @@ static int explain_share_a_worker(const struct dtss_sched *s, const struct requi
 /* Returns the next task of that requirement if it is an index of another array, which gets a worker before t does. */
 static const struct task *explain_rival(const struct dtss_sched *s, const struct requirement *n, const struct task *t)
 {
-	const struct task *head = (const struct task *)ready_head(&n->ready);
+	const struct task *head = dispatch_head(s, n);
 
-	DTSS_ASSERT(head != NULL);
-	if (!task_kin(head)->array || head->kin->array == task_kin(t)->array ||
-	    head->ready.priority < t->ready.priority ||
-	    (head->ready.priority == t->ready.priority && head->ready.id > t->ready.id))
+	if (!head || !task_kin(head)->array || head->kin->array == task_kin(t)->array ||
+	    !ready_before(&head->ready, &t->ready))
 		return NULL;
-	return explain_share_a_worker(s, n, t->requirement) ? head : NULL;
+	if (head->ready.priority == t->ready.priority && !fair_same_party(s, head, t))
+		return NULL;
+	return explain_share_a_worker(s, n, t->lane->requirement) ? head : NULL;
 }
 
 /* The ids of indices were reserved with their array, so even those that have not begun come before a later task. */
 static void explain_overtaking(const struct dtss_sched *s, const struct task *t, struct sentence *out)
 {
-	const struct task *rival = explain_rival(s, t->requirement, t);
+	const struct task *rival = explain_rival(s, t->lane->requirement, t);
 	const struct requirement *n;
 	const struct array *a;
 	int64_t priority;

@@ -124,6 +124,11 @@ static void write_busy(struct sentence *out, const struct worker *w, const struc
 {
 	const struct intern *resource = resource_short(w, n, amount_free);
 
+	if (!resource && w->reserved_for && w->entry.used < w->entry.max) {
+		sentence_add(out, " is reserved for task ");
+		sentence_number(out, w->reserved_for->ready.id);
+		return;
+	}
 	if (!resource) {
 		sentence_add(out, " has no free slot (it has ");
 		sentence_number(out, w->entry.max);

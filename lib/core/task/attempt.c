@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "core/dispatch/decline.h"
+#include "core/dispatch/fair.h"
 #include "core/engine.h"
 
 int attempt_reserve(struct dtss_sched *s, struct task *t, uint32_t count)
@@ -63,7 +64,7 @@ void attempt_capacity(struct worker *w)
 		attempt_take(&w->shape, i, 0, 1);
 	}
 	for (t = w->live; t; t = t->tries->next_live)
-		attempt_account(&w->shape, t->requirement, 1);
+		attempt_account(&w->shape, t->lane->requirement, 1);
 }
 
 void attempt_link(struct dtss_sched *s, struct task *t, struct worker *w)
@@ -79,7 +80,8 @@ void attempt_link(struct dtss_sched *s, struct task *t, struct worker *w)
 		w->live->tries->link_live = &r->next_live;
 	w->live = t;
 	w->leased++;
-	attempt_account(&w->shape, t->requirement, 1);
+	fair_count_running(s, t, 1);
+	attempt_account(&w->shape, t->lane->requirement, 1);
 	worker_refresh(s, w);
 	DTSS_ASSERT(w->live == t && *r->link_live == t);
 }
@@ -90,11 +92,12 @@ void attempt_unlink(struct dtss_sched *s, struct task *t, struct worker *w)
 	DTSS_ASSERT(w->leased > 0);
 	task_unlink_live(t);
 	w->leased--;
+	fair_count_running(s, t, -1);
 	if (!w->live)
 		absence_over(s, w);
-	attempt_account(&w->shape, t->requirement, -1);
+	attempt_account(&w->shape, t->lane->requirement, -1);
 	worker_refresh(s, w);
-	if (t->requirement->pool.resource_count)
+	if (t->lane->requirement->pool.resource_count)
 		dispatch_improved(s, w);
 }
 
@@ -124,6 +127,7 @@ void attempt_grant(struct dtss_sched *s, struct dtss_time now, struct task *t, s
 	r->due_wait_ns = 0;
 	w->entry.stamp = ++s->stamp;
 	find_add_worker(s, t->ready.id, w->name);
+	fair_served(s, t);
 	attempt_link(s, t, w);
 	batch_mark_task(s, t, MARK_ATTEMPT);
 	task_move(s, now, t, DTSS_TASK_LEASED, DTSS_CAUSE_NONE);

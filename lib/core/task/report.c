@@ -53,7 +53,7 @@ static int report_image(struct dtss_sched *s, const struct task *t, struct attem
 {
 	char digest[DTSS_IMAGE_DIGEST_LEN_MAX + 1], detail[DTSS_DETAIL_LEN_MAX + 1];
 
-	if (!t->requirement->container || a->detail)
+	if (!t->lane->requirement->container || a->detail)
 		return 0;
 	(void)dtss_outcome_image(o, digest);
 	image_detail(detail, digest, NULL);

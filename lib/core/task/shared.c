@@ -150,22 +150,22 @@ void policy_put(struct dtss_sched *s, struct policy *p)
 
 const struct task *shared_twin(const struct task *t, const uint8_t *spec, size_t len)
 {
-	DTSS_ASSERT(t->queue && t->policy && t->requirement);
+	DTSS_ASSERT(t->queue && t->policy && t->lane);
 	return spec_alike(task_spec(t), t->spec_len, spec, len) ? t : NULL;
 }
 
 int shared_get(struct dtss_sched *s, const struct dtss_task_spec *spec, const struct task *twin, struct task *t)
 {
-	DTSS_ASSERT(!t->policy && !t->requirement);
+	DTSS_ASSERT(!t->policy && !t->lane);
 	DTSS_ASSERT(!twin || twin->queue == t->queue);
 	if (twin) {
 		t->policy = twin->policy;
 		t->policy->refs++;
-		t->requirement = twin->requirement;
-		t->requirement->refs++;
+		t->lane = twin->lane;
+		t->lane->refs++;
 		return 0;
 	}
 	t->policy = policy_get(s, &spec->retry);
-	t->requirement = t->policy ? requirement_get(s, spec) : NULL;
-	return t->requirement ? 0 : DTSS_E_NOMEM;
+	t->lane = t->policy ? lane_get(s, t->queue, spec) : NULL;
+	return t->lane ? 0 : DTSS_E_NOMEM;
 }

@@ -113,7 +113,7 @@ static int prepare_key(struct dtss_sched *s, const struct dtss_task_spec *spec, 
 static int prepare_parts(struct dtss_sched *s, const struct dtss_task_spec *spec, struct queue *q,
 			 const struct task *twin, struct task *t)
 {
-	DTSS_ASSERT(t->queue == NULL && t->requirement == NULL);
+	DTSS_ASSERT(t->queue == NULL && t->lane == NULL);
 	DTSS_ASSERT(t->record != NULL);
 	t->queue = q ? queue_share(q) : queue_get(s, spec->queue);
 	if (!t->queue)

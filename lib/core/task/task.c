@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include "core/dispatch/fair.h"
 #include "core/engine.h"
 
 struct task *task_any(const struct dtss_sched *s, uint64_t id)
@@ -28,7 +29,7 @@ const struct tries *task_tries(const struct task *t)
 void task_enter(struct dtss_sched *s, struct task *t, uint64_t now_ns)
 {
 	DTSS_ASSERT(t->state != DTSS_TASK_NEW);
-	DTSS_ASSERT(t->requirement != NULL && t->queue != NULL);
+	DTSS_ASSERT(t->lane != NULL && t->queue != NULL);
 	s->task_count++;
 	if (!dtss_task_state_terminal(t->state))
 		s->stats.live[t->state]++;
@@ -36,8 +37,10 @@ void task_enter(struct dtss_sched *s, struct task *t, uint64_t now_ns)
 		t->queue->waiting++;
 	tally_loaded(t, now_ns);
 	stopping_begin(s, t);
-	if (t->state == DTSS_TASK_READY)
-		dispatch_queue(s, t);
+	if (t->state != DTSS_TASK_READY)
+		return;
+	fair_count_ready(s, t, 1);
+	dispatch_queue(s, t);
 }
 
 void task_unlink_live(struct task *t)
@@ -55,10 +58,10 @@ void task_unlink_live(struct task *t)
 	r->next_live = NULL;
 }
 
-void task_put_parts(struct dtss_sched *s, struct requirement *n, struct policy *p, struct queue *q)
+void task_put_parts(struct dtss_sched *s, struct lane *l, struct policy *p, struct queue *q)
 {
-	if (n)
-		requirement_put(s, n);
+	if (l)
+		lane_put(s, l);
 	if (p)
 		policy_put(s, p);
 	if (q)
@@ -86,7 +89,7 @@ void task_free(struct dtss_sched *s, struct task *t)
 		t->key->task = NULL;
 	if (t->queue && t->queue->loaded == t)
 		t->queue->loaded = NULL;
-	task_put_parts(s, t->requirement, t->policy, t->queue);
+	task_put_parts(s, t->lane, t->policy, t->queue);
 	sched_free(s, t, sizeof *t + t->record_len);
 }
 
@@ -101,7 +104,7 @@ uint64_t task_silence_ns(const struct dtss_sched *s, const struct task *t)
 /* A container starts only after its image has been pulled. The lease still detects a dead agent meanwhile. */
 static uint64_t task_start_ms(const struct dtss_sched *s, const struct task *t)
 {
-	return s->cfg.start_confirm_ms + (t->requirement->container ? DTSS_PULL_MS_MAX : 0);
+	return s->cfg.start_confirm_ms + (t->lane->requirement->container ? DTSS_PULL_MS_MAX : 0);
 }
 
 /* The end of the live attempt's patience: its lease, its confirmation of the start, or the backstop behind its run
@@ -153,6 +156,11 @@ void task_arm(struct dtss_sched *s, struct dtss_time now, struct task *t)
 
 			until = wall > until ? wall : until;
 		}
+		due = until < due ? until : due;
+	}
+	if (t->state == DTSS_TASK_READY && starve_watched(s)) {
+		uint64_t until = starve_due_ns(s, now, t);
+
 		due = until < due ? until : due;
 	}
 	wheel_set(&s->wheel, &t->timer, due);
@@ -212,6 +220,8 @@ void task_due(struct dtss_sched *s, struct dtss_time now, struct task *t)
 		task_attempt_fired(s, now, t, a);
 		return;
 	}
+	if (t->state == DTSS_TASK_READY && starve_watched(s))
+		starve_due(s, now, t);
 	if (task_waits(t->state) && !t->started_ns && now.mono_ns >= t->deadline_ns)
 		task_move(s, now, t, DTSS_TASK_EXPIRED, DTSS_CAUSE_DEADLINE);
 	else if (t->state == DTSS_TASK_DELAYED && task_tries(t)->due_ns <= now.mono_ns &&

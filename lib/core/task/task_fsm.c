@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include "core/dispatch/fair.h"
 #include "core/engine.h"
 
 /*
@@ -71,8 +72,12 @@ void task_move(struct dtss_sched *s, struct dtss_time now, struct task *t, uint3
 	DTSS_ASSERT(!t->done);
 	if (t->tries && ends)
 		wall_note(s, now, t);
-	if (from == DTSS_TASK_READY)
+	if (from == DTSS_TASK_READY) {
 		dispatch_unqueue(s, t);
+		fair_count_ready(s, t, -1);
+		if (t->ready.aged || t->ready.starved)
+			starve_end(s, t);
+	}
 	fsm_count(s, t, from, to);
 	tally_move(now, t, from, to);
 	t->state = (uint8_t)to;
@@ -107,8 +112,10 @@ void task_move(struct dtss_sched *s, struct dtss_time now, struct task *t, uint3
 	}
 	if (t->kin && t->kin->array)
 		array_moved(s, t, from);
-	if (to == DTSS_TASK_READY)
+	if (to == DTSS_TASK_READY) {
+		fair_count_ready(s, t, 1);
 		dispatch_queue(s, t);
+	}
 	task_arm(s, now, t);
 	if (ends)
 		task_retire(s, now, t);

@@ -72,7 +72,10 @@ enum trace_kind {
 };
 
 /* What came after the first release, in HEAD: bits of wire_put_news(). */
-enum trace_head_news { TRACE_HEAD_ABSENCE = 1 }; /* orphan_ms and door, of the configuration */
+enum trace_head_news {
+	TRACE_HEAD_ABSENCE = 1,   /* orphan_ms and door, of the configuration */
+	TRACE_HEAD_STARVATION = 2 /* ageing_ms and reserve_ms */
+};
 
 #define TRACE_RUN_BYTES 13 /* of ONCE: the first id, how many follow it, their flag */
 #define TRACE_NEWS_BYTES 4 /* behind a call of such a kind */

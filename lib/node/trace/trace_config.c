@@ -48,17 +48,30 @@ void trace_get_config(struct wire_in *in, struct dtss_config *cfg)
 
 void trace_put_config_news(struct wire_out *out, const struct dtss_config *cfg)
 {
-	if (cfg->orphan_ms == 0 && cfg->door == 0)
-		return;
-	wire_put_news(out, TRACE_HEAD_ABSENCE);
-	wire_put64(out, cfg->orphan_ms);
-	wire_put64(out, cfg->door);
+	uint32_t news = (cfg->orphan_ms != 0 || cfg->door != 0 ? TRACE_HEAD_ABSENCE : 0) |
+			(cfg->ageing_ms != 0 || cfg->reserve_ms != 0 ? TRACE_HEAD_STARVATION : 0);
+
+	wire_put_news(out, news);
+	if (news & TRACE_HEAD_ABSENCE) {
+		wire_put64(out, cfg->orphan_ms);
+		wire_put64(out, cfg->door);
+	}
+	if (news & TRACE_HEAD_STARVATION) {
+		wire_put64(out, cfg->ageing_ms);
+		wire_put64(out, cfg->reserve_ms);
+	}
 }
 
 void trace_get_config_news(struct wire_in *in, struct dtss_config *cfg)
 {
-	if ((wire_get_news(in, TRACE_HEAD_ABSENCE) & TRACE_HEAD_ABSENCE) == 0)
-		return;
-	cfg->orphan_ms = wire_get64(in);
-	cfg->door = wire_get64(in);
+	uint32_t news = wire_get_news(in, TRACE_HEAD_ABSENCE | TRACE_HEAD_STARVATION);
+
+	if (news & TRACE_HEAD_ABSENCE) {
+		cfg->orphan_ms = wire_get64(in);
+		cfg->door = wire_get64(in);
+	}
+	if (news & TRACE_HEAD_STARVATION) {
+		cfg->ageing_ms = wire_get64(in);
+		cfg->reserve_ms = wire_get64(in);
+	}
 }

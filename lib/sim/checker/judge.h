@@ -66,6 +66,20 @@ struct judge_past {
 	uint32_t state;
 };
 
+/* See judge_fair.c. */
+struct judge_fair_task {
+	uint32_t tenant;        /* 0: it has no fair key */
+	uint32_t prefer, avoid; /* bit sets of tags */
+	uint64_t ready_ns;      /* when it last became ready, on the leader's monotonic clock; 0: not known */
+	uint64_t ready_reign;   /* under which leader */
+	uint64_t ready_gift;    /* after how many assignments */
+};
+
+struct judge_fair {
+	uint64_t lead_ns;                             /* when the leader began, on its monotonic clock; 0: not known */
+	uint64_t served[SIM_QUEUES + 1][SIM_TENANTS]; /* the last assignment under this leader; 0: none */
+};
+
 struct judge_task {
 	uint32_t state; /* enum dtss_task_state; NEW: not yet */
 	uint32_t cause;
@@ -113,6 +127,7 @@ struct judge_task {
 	uint8_t follows;                /* a retry that nobody had to ask for */
 	uint64_t spec_hash, asked_hash; /* of its specification: as it is stored, and as its client asked for it */
 	struct judge_policy policy;
+	struct judge_fair_task fair;
 	uint64_t timeout_ms, deadline_ms;
 	int64_t not_before_ns;
 	uint32_t after_count;
@@ -338,6 +353,7 @@ struct sim_judge {
 	struct judge_clock clocks[JUDGE_SCHEDULERS_MAX];
 	struct judge_stood stood[JUDGE_SCHEDULERS_MAX][JUDGE_STOOD_MAX]; /* the last one first */
 	struct judge_reign reign;
+	struct judge_fair fair;
 	struct dtss_absence_record absence;
 	struct judge_schedule schedules[SIM_SCHEDULES];
 	struct judge_each each;

@@ -6,45 +6,42 @@
 /* Which task goes to which worker: S6, S13, S14, S21, and the policy of placement. The engine grants in its tick, after
  * the messages of the same moment, so what its workers had said by then is known here too. */
 
-static int grant_better(const struct judge_task *a, uint64_t a_id, const struct judge_task *b, uint64_t b_id)
-{
-	return a->priority != b->priority ? a->priority > b->priority : a_id < b_id;
-}
-
 static int grant_open(const struct sim *s, const struct judge_worker *w)
 {
 	return judge_open(s, w, s->judge.silence_ns, s->judge.event_true);
 }
 
-/* Is there a worker that beyond doubt could take it at that moment? */
-static int grant_somebody_fits(const struct sim *s, const struct judge_requirement *n)
+/* Could the worker beyond doubt take the task at that moment? */
+static int grant_could_take(const struct sim *s, const struct judge_worker *w, const struct judge_task *t)
+{
+	return judge_fits(w, &s->judge.requirements[t->requirement]) && grant_open(s, w) &&
+	       !judge_may_be_reserved(s, w, t, s->judge.event_ns);
+}
+
+static int grant_somebody_fits(const struct sim *s, const struct judge_task *t)
 {
 	uint32_t i;
 
 	for (i = 0; i < s->judge.worker_count; i++)
-		if (judge_fits(&s->judge.workers[i], n) && grant_open(s, &s->judge.workers[i]))
+		if (grant_could_take(s, &s->judge.workers[i], t))
 			return 1;
 	return 0;
 }
 
 /* S21: no task that is ready, fits, and is better. */
-static void grant_order(struct sim *s, uint64_t id, const struct judge_task *t)
+static void grant_order(struct sim *s, uint64_t id, const struct judge_task *t, const struct judge_worker *w)
 {
 	const struct sim_judge *j = &s->judge;
-	uint64_t asked = 0, fits = 0;
 	uint32_t i;
 
 	for (i = 0; i < j->list_count[JUDGE_READY]; i++) {
 		const struct judge_task *u = &j->tasks[j->ready[i]];
-		uint64_t bit = UINT64_C(1) << u->requirement;
 
-		if (j->ready[i] == id || !grant_better(u, j->ready[i], t, id) || judge_gated(j, u))
+		if (j->ready[i] == id || !judge_fair_ahead(s, j->ready[i], id) || judge_gated(j, u))
 			continue;
-		if (!(asked & bit) && u->requirement != t->requirement &&
-		    grant_somebody_fits(s, &j->requirements[u->requirement]))
-			fits |= bit;
-		asked |= bit;
-		if (u->requirement == t->requirement || fits & bit) {
+		if ((u->requirement == t->requirement && !judge_may_be_reserved(s, w, u, j->event_ns) &&
+		     (w->changes == 0 || j->cfg.reserve_ms == 0)) ||
+		    grant_somebody_fits(s, u)) {
 			sim_violate(s, "S21", "a task was assigned before one that is ahead of it", id, j->ready[i]);
 			return;
 		}
@@ -75,7 +72,7 @@ static void grant_placement(struct sim *s, const struct judge_task *t, const str
 		const struct judge_worker *v = &s->judge.workers[i];
 
 		old += v->now.number && n->tags & ~v->now.tags & judge_tag_bit(s, "dtss:2") && grant_open(s, v);
-		if (v == w || !judge_fits(v, n) || !grant_open(s, v))
+		if (v == w || !grant_could_take(s, v, t))
 			continue;
 		fit++;
 		if (t->declined &&
@@ -84,6 +81,13 @@ static void grant_placement(struct sim *s, const struct judge_task *t, const str
 				sim_violate(s, "S21",
 					    "a task returned to the worker that declined it, although another had room",
 					    s->judge.last_fence, v->now.number);
+			continue;
+		}
+		if (judge_penalty(t, v) < judge_penalty(t, w))
+			sim_violate(s, "S21", "a worker that suits the task's tag preferences better had room",
+				    s->judge.last_fence, v->now.number);
+		if (judge_penalty(t, v) != judge_penalty(t, w)) {
+			SOMETIMES(s, SIM_PROBE_PLACED_BY_PREFERENCE);
 			continue;
 		}
 		if (!grant_prefers(s, w, v) && !grant_prefers(s, v, w))
@@ -213,11 +217,12 @@ void judge_grant(struct sim *s, uint64_t id, const struct dtss_event *e)
 	grant_allowed(s, id, w);
 	grant_room(s, id, t, w);
 	s->judge.last_fence = e->fence;
-	if (!grant_asked_for(s, id, w)) {
+	if (!grant_asked_for(s, id, w) && !judge_may_reserve(s, t, s->judge.event_ns)) {
 		if (s->judge.event_ns)
-			grant_order(s, id, t);
+			grant_order(s, id, t, w);
 		grant_placement(s, t, w);
 	}
+	judge_fair_grant(s, id, w, grant_asked_for(s, id, w));
 	grant_probe(s, t, w);
 	s->judge.grants++;
 	s->judge.retries += t->attempts++ != 0;

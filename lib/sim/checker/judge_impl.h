@@ -197,6 +197,18 @@ uint64_t judge_continued(const struct sim *s, int64_t since_wall, uint64_t wait_
 void judge_reign(struct sim *s, uint32_t scheduler, uint64_t epoch, const struct dtss_event *e);
 void judge_rest(struct sim *s, struct dtss_time now); /* the leader has nothing left to do */
 
+/* --- judge_fair.c: S21, L4 --- */
+void judge_fair_spec(struct sim *s, struct judge_task *t, const struct dtss_task_spec *spec);
+void judge_fair_ready(struct sim *s, struct judge_task *t);
+void judge_fair_grant(struct sim *s, uint64_t id, const struct judge_worker *w, int asked_for);
+/* Returns 1 if the ready task u, should it fit on a worker, must be assigned before the task t. */
+int judge_fair_ahead(struct sim *s, uint64_t u_id, uint64_t t_id);
+int judge_may_reserve(const struct sim *s, const struct judge_task *t, uint64_t now_ns);
+/* Returns 1 if a reservation for another task may keep t off the worker. */
+int judge_may_be_reserved(const struct sim *s, const struct judge_worker *w, const struct judge_task *t,
+			  uint64_t now_ns);
+uint32_t judge_penalty(const struct judge_task *t, const struct judge_worker *w); /* The lowest is preferred. */
+
 /* --- judge_view.c: S26 --- */
 uint32_t judge_why(struct sim *s, uint64_t id, struct dtss_time now, uint32_t *ret_count); /* 0: not known */
 void judge_view_stats(struct sim *s, const struct dtss_stats *stats);

@@ -70,6 +70,7 @@ void judge_reign(struct sim *s, uint32_t scheduler, uint64_t epoch, const struct
 	r->epoch = epoch;
 	r->seq = e->seq;
 	r->lead_ns = j->event_ns;
+	j->fair = (struct judge_fair){ .lead_ns = j->event_ns };
 	r->event_true = j->event_true;
 	r->lead_wall = e->wall_ns;
 	r->count++;
@@ -176,11 +177,16 @@ static void rest_ready(struct sim *s, uint64_t now)
 		if (asked & bit || judge_gated(j, t))
 			continue;
 		asked |= bit;
-		for (n = 0; n < j->worker_count; n++)
-			if (judge_fits(&j->workers[n], &j->requirements[t->requirement]) &&
-			    judge_open(s, &j->workers[n], now, s->true_ns))
+		for (n = 0; n < j->worker_count; n++) {
+			if (!judge_fits(&j->workers[n], &j->requirements[t->requirement]) ||
+			    !judge_open(s, &j->workers[n], now, s->true_ns))
+				continue;
+			if (judge_may_be_reserved(s, &j->workers[n], t, now))
+				SOMETIMES(s, SIM_PROBE_WORKER_RESERVED);
+			else
 				sim_violate(s, "L4", "a task is waiting although a matching worker is idle",
 					    j->ready[i], j->workers[n].now.number);
+		}
 		SOMETIMES(s, SIM_PROBE_READY_AT_REST);
 	}
 }

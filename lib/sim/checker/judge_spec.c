@@ -100,6 +100,7 @@ void judge_spec_record(struct sim *s, const struct dtss_spec_record *r, uint32_t
 	t->container = spec->image != NULL;
 	t->requirement = judge_requirement_intern(s, spec);
 	t->priority = spec->priority;
+	judge_fair_spec(s, t, spec);
 	t->awaits = spec->awaits != NULL;
 	t->singleton = spec->singleton != 0;
 	spec_turn(t, spec);

@@ -245,6 +245,8 @@ static void task_moves(struct sim *s, struct judge_task *t, const struct dtss_ev
 	t->state = e->to;
 	t->cause = e->cause;
 	if (e->to == DTSS_TASK_READY)
+		judge_fair_ready(s, t);
+	if (e->to == DTSS_TASK_READY)
 		judge_list_put(s, e->task, JUDGE_READY);
 	else if (t->live)
 		judge_list_put(s, e->task, JUDGE_LIVE);

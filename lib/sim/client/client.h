@@ -13,6 +13,7 @@ struct sim;
 #define SIM_PARENTS_MAX 4
 #define SIM_PAGE_MAX 12
 #define SIM_QUEUES 3
+#define SIM_TENANTS 3 /* of a queue, including the tasks without a fair key */
 #define SIM_SCHEDULES 2
 #define SIM_EACH_SCHEDULE 1
 #define SIM_EACH_TAG "one"
@@ -125,6 +126,7 @@ struct sim_job {
 	uint8_t ends;                  /* it waits for all others of it */
 	uint8_t awaits;                /* the signal of the schedules */
 	uint8_t container;             /* enum dtss_containers_flag: what it needs of an agent */
+	uint8_t fair;                  /* 1: it may have a fair key and tag preferences */
 	uint8_t keyed, held, news;     /* news: it uses what the first release did not know */
 	uint8_t rounds[ASK_RETRY + 1]; /* how often each was decided */
 };

@@ -62,6 +62,9 @@ static void plan_requirements(struct sim *s, struct sim_job *job)
 	job->command = client_uses(s, USE_TAGS) && job->number % 3 == 1;
 	if (client_uses_containers(s) && job->number % 4 == 2)
 		job->container = DTSS_CONTAINERS_RUN | (job->number % 8 == 2 ? DTSS_CONTAINERS_VOLUMES : 0);
+	job->fair = draw_is_fair(s);
+	if (s->sched_cfg.reserve_ms != 0 && job->fair && client_uses(s, USE_GPUS)) /* Reservations need contention. */
+		job->gpus = job->number % 4 == 1 ? 2 : 1;
 	job->awaits = client_schedules(s) && job->number % 5 == 1;
 	if (client_uses(s, USE_PRIORITY)) {
 		job->priority = (int32_t)sim_choose(s, 5);

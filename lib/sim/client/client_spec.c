@@ -84,6 +84,17 @@ static void spec_requirements(const struct sim_job *job, struct client_spec *m)
 	spec->after_count = job->parent_count + (job->sibling != 0);
 }
 
+static void spec_fair(const struct sim_job *job, struct dtss_task_spec *spec)
+{
+	static const char *const keys[SIM_TENANTS] = { NULL, "1", "2" }, *const tags[] = { "one", "two" };
+
+	spec->fair_key = keys[job->set % SIM_TENANTS];
+	spec->prefer_tags = &tags[job->number / 5 % 2];
+	spec->prefer_tag_count = job->number % 5 < 2;
+	spec->avoid_tags = &tags[1 - job->number / 5 % 2];
+	spec->avoid_tag_count = job->number % 3 == 1 && job->tags == 0; /* A required tag cannot be avoided. */
+}
+
 static void spec_labels(const struct sim_job *job, enum client_variant variant, struct client_spec *m)
 {
 	snprintf(m->set, sizeof m->set, "%u", (unsigned)job->set);
@@ -138,6 +149,8 @@ void client_spec(const struct sim_job *job, enum client_variant variant, struct 
 	spec->user = job->news && job->number % 2 ? "u" : NULL;
 	spec_retry(job, m);
 	spec_requirements(job, m);
+	if (job->fair)
+		spec_fair(job, spec);
 	spec_labels(job, variant, m);
 }
 

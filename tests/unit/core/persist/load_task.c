@@ -121,11 +121,11 @@ START_TEST(tasks_of_one_queue_that_are_nearly_alike_are_told_apart)
 		ck_assert_uint_eq(b->u.timeout_ms, a->u.timeout_ms);
 		ck_assert_str_eq(b->queue->name->text, a->queue->name->text);
 		ck_assert_uint_eq(b->policy->retry.attempts_max, a->policy->retry.attempts_max);
-		ck_assert_uint_eq(b->requirement->tag_names, a->requirement->tag_names);
+		ck_assert_uint_eq(b->lane->requirement->tag_names, a->lane->requirement->tag_names);
 		ck_assert_uint_eq(b->record_len, a->record_len);
 		ck_assert_mem_eq(b->record, a->record, a->record_len);
 	}
-	ck_assert_ptr_eq(task_find(fresh, ids[0].v)->requirement, task_find(fresh, ids[1].v)->requirement);
+	ck_assert_ptr_eq(task_find(fresh, ids[0].v)->lane, task_find(fresh, ids[1].v)->lane);
 	ck_assert_int_eq(dtss_sched_lead(fresh, e.now, 7), 0);
 	ck_assert_uint_eq(dtss_sched_check(fresh, NULL, 0), 0);
 	ck_assert_ptr_nonnull(task_find(fresh, ids[7].v)->key);

@@ -1,0 +1,90 @@
+/* SPDX-License-Identifier: MIT */
+#include "core/dispatch/fair.h"
+
+/*
+ * Turns, waiting times and reservations affect decisions but are not stored, so a trace needs them in its snapshot. Only an
+ * active party has a turn, and each such party has a ready or running task. The task's section therefore carries the turns.
+ */
+#define FAIR_TURN_MAX (INT64_C(1) << 62)
+
+enum fair_mark { FAIR_AGED = 1, FAIR_STARVED = 2 };
+
+static int is_active(const struct task *t)
+{
+	return t->state == DTSS_TASK_READY || task_live(t) != NULL;
+}
+
+static int is_contested(const struct rotation *r, const struct party *p)
+{
+	return r->parties > 1 || r->start != 0 || r->finish != 0 || p->turn != 0;
+}
+
+int fair_snapshot_needed(const struct dtss_sched *s, const struct task *t)
+{
+	return is_active(t) && (starve_watched(s) || is_contested(&s->fair.shares, fair_share(s, t->queue)) ||
+				is_contested(&t->queue->fair.tenants, &t->lane->tenant->party));
+}
+
+static void put_turns(struct wire_out *out, const struct rotation *r, const struct party *p)
+{
+	wire_put64(out, (uint64_t)r->start);
+	wire_put64(out, (uint64_t)r->finish);
+	wire_put64(out, (uint64_t)p->turn);
+}
+
+void fair_snapshot_put(struct wire_out *out, const struct dtss_sched *s, const struct task *t)
+{
+	const struct worker *w = t->ready.starved ? reserve_find(s, t) : NULL;
+
+	put_turns(out, &s->fair.shares, fair_share(s, t->queue));
+	put_turns(out, &t->queue->fair.tenants, &t->lane->tenant->party);
+	wire_put32(out, t->state == DTSS_TASK_READY && starve_watched(s) ? t->ready_ms : 0);
+	wire_put8(out, (t->ready.aged ? FAIR_AGED : 0) | (t->ready.starved ? FAIR_STARVED : 0));
+	wire_put32(out, w != NULL ? w->entry.slot + 1 : 0);
+}
+
+static int64_t get_turn(struct wire_in *in)
+{
+	int64_t turn = (int64_t)wire_get64(in);
+
+	return wire_in_range(in, turn >= -1 && turn < FAIR_TURN_MAX, 1, 1) != 0 && !in->failed ? turn : 0;
+}
+
+static void get_turns(struct wire_in *in, struct rotation *r, struct party *p)
+{
+	r->start = get_turn(in);
+	r->finish = get_turn(in);
+	p->turn = get_turn(in);
+}
+
+static int get_wait(struct wire_in *in, struct dtss_sched *s, struct task *t)
+{
+	uint32_t ready_ms = wire_get32(in), marks = wire_get8(in), slot = wire_get32(in);
+	uint32_t allowed = (s->cfg.ageing_ms != 0 ? FAIR_AGED : 0) | (s->cfg.reserve_ms != 0 ? FAIR_STARVED : 0);
+	struct worker *w = slot != 0 ? (struct worker *)pool_at(s->pool, slot - 1) : NULL;
+
+	if (t->state != DTSS_TASK_READY || allowed == 0)
+		return (ready_ms | marks | slot) != 0 ? DTSS_E_CORRUPT : 0;
+	if ((marks & ~allowed) != 0 || (slot != 0 && (w == NULL || w->reserved_for != NULL || !(marks & FAIR_STARVED))))
+		return DTSS_E_CORRUPT;
+	t->ready_ms = ready_ms;
+	starve_mark(s, t, (marks & FAIR_AGED) != 0, (marks & FAIR_STARVED) != 0);
+	if (w != NULL)
+		reserve_begin(s, w, t);
+	return 0;
+}
+
+int fair_snapshot_get(struct wire_in *in, struct dtss_sched *s, struct task *t)
+{
+	struct fair_queue *q = &t->queue->fair;
+
+	if (!is_active(t))
+		return DTSS_E_CORRUPT;
+	get_turns(in, &s->fair.shares, q->weight != 0 ? &q->party : &s->fair.unweighted);
+	get_turns(in, &q->tenants, &t->lane->tenant->party);
+	if (t->lane->tenant->key != NULL)
+		line_resort_tenant(t->lane->tenant);
+	if (q->weight != 0)
+		line_resort_queue(s, t->queue);
+	return get_wait(in, s, t);
+}

@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: MIT */
+#include "core/dispatch/fair.h"
+
+/* A ready task may be forbidden to start although a worker has room. Dispatch checks this when the task is next in line. */
+
+int gate_closed(const struct dtss_sched *s, struct dtss_time now, const struct task *t)
+{
+	(void)now;
+	return t->queue->fair.closed || (t->kin != NULL && array_gate(s, t) != GATE_OPEN); /* S35 */
+}
+
+void gate_divert(struct dtss_sched *s, struct dtss_time now, struct task *t)
+{
+	(void)now;
+	DTSS_ASSERT(!t->queue->fair.closed); /* Dispatch does not see the tasks of a closed queue. */
+	array_gate_divert(s, t);
+}

@@ -1,0 +1,209 @@
+/* SPDX-License-Identifier: MIT */
+#include "core/engine.h"
+
+/* Creates and frees lanes, lines and tenants. Each exists only as long as a task refers to it. */
+
+/* A tenant with a fair key. The keyless tenant is part of its queue. */
+struct keyed_tenant {
+	struct tenant tenant; /* must be first */
+	const struct queue *queue;
+	char key[];
+};
+
+struct tenant_name {
+	const struct queue *queue;
+	const char *key;
+};
+
+struct lane_name {
+	const struct requirement *requirement;
+	const struct tenant *tenant;
+};
+
+static uint64_t tenant_hash(const struct dtss_sched *s, const struct queue *q, const char *key)
+{
+	return hash_bytes(s->key0 ^ q->name->hash, s->key1, key, strlen(key));
+}
+
+static int tenant_equal(const void *item, const void *key)
+{
+	const struct keyed_tenant *keyed = item;
+	const struct tenant_name *name = key;
+
+	return keyed->queue == name->queue && strcmp(keyed->key, name->key) == 0;
+}
+
+static struct tenant *tenant_get(struct dtss_sched *s, struct queue *q, const char *key)
+{
+	const struct tenant_name name = { q, key };
+	uint64_t hash = tenant_hash(s, q, key);
+	struct keyed_tenant *keyed = map_find(&s->fair.tenants, hash, tenant_equal, &name);
+
+	if (keyed != NULL)
+		return &keyed->tenant;
+	if (map_reserve(&s->fair.tenants, &s->mem, 1) != 0)
+		return NULL;
+	keyed = sched_alloc(s, sizeof *keyed + strlen(key) + 1);
+	if (keyed == NULL)
+		return NULL;
+	memset(keyed, 0, sizeof *keyed);
+	keyed->tenant.key = memcpy(keyed->key, key, strlen(key) + 1);
+	keyed->queue = q;
+	q->fair.keyed++;
+	map_insert(&s->fair.tenants, hash, keyed);
+	return &keyed->tenant;
+}
+
+static void tenant_free_if_unused(struct dtss_sched *s, struct queue *q, struct tenant *tenant)
+{
+	if (tenant->lanes != NULL)
+		return;
+	q->fair.keyed--;
+	map_remove(&s->fair.tenants, tenant_hash(s, q, tenant->key), tenant);
+	sched_free(s, tenant, sizeof(struct keyed_tenant) + strlen(tenant->key) + 1);
+}
+
+/* No decision depends on the layout of the table, so the hash may use an address. */
+static uint64_t lane_hash(const struct requirement *n, const struct tenant *tenant)
+{
+	return hash_word(n->hash ^ (uintptr_t)tenant);
+}
+
+static int lane_equal(const void *item, const void *key)
+{
+	const struct lane *lane = item;
+	const struct lane_name *name = key;
+
+	return lane->requirement == name->requirement && lane->tenant == name->tenant;
+}
+
+static struct lane *lane_share(const struct dtss_sched *s, const struct requirement *n, const struct tenant *tenant)
+{
+	const struct lane_name name = { n, tenant };
+	struct lane *lane = map_find(&s->fair.lanes, lane_hash(n, tenant), lane_equal, &name);
+
+	if (lane != NULL)
+		lane->refs++;
+	return lane;
+}
+
+/* A keyless lane is allocated as the beginning of its line. A twin follows in the same block. */
+static size_t lane_size(const struct tenant *tenant)
+{
+	return tenant->key != NULL ? sizeof(struct lane) : sizeof(struct line);
+}
+
+static size_t lane_block_size(const struct dtss_sched *s, const struct tenant *tenant)
+{
+	return lane_size(tenant) * (s->cfg.ageing_ms != 0 ? 2 : 1);
+}
+
+static struct lane *lane_new(struct dtss_sched *s, struct requirement *n, struct tenant *tenant)
+{
+	struct lane *lane = map_reserve(&s->fair.lanes, &s->mem, 1) == 0 ? sched_alloc(s, lane_block_size(s, tenant)) :
+									   NULL;
+
+	if (lane == NULL)
+		return NULL;
+	memset(lane, 0, lane_block_size(s, tenant));
+	if (s->cfg.ageing_ms != 0)
+		lane->aged = (struct lane *)(void *)((char *)lane + lane_size(tenant));
+	for (struct lane *each = lane; each != NULL; each = each->aged) {
+		each->requirement = n;
+		each->tenant = tenant;
+	}
+	lane->refs = 1;
+	lane->next = tenant->lanes;
+	lane->link = &tenant->lanes;
+	if (lane->next != NULL)
+		lane->next->link = &lane->next;
+	tenant->lanes = lane;
+	map_insert(&s->fair.lanes, lane_hash(n, tenant), lane);
+	return lane;
+}
+
+static void lane_free(struct dtss_sched *s, struct lane *lane)
+{
+	DTSS_ASSERT(lane->ready.count == 0 && (lane->aged == NULL || lane->aged->ready.count == 0));
+	*lane->link = lane->next;
+	if (lane->next != NULL)
+		lane->next->link = lane->link;
+	map_remove(&s->fair.lanes, lane_hash(lane->requirement, lane->tenant), lane);
+	sched_free(s, lane, lane_block_size(s, lane->tenant));
+}
+
+static struct lane *lane_get_keyless(struct dtss_sched *s, struct queue *q, struct requirement *n)
+{
+	struct lane *lane = lane_share(s, n, &q->fair.keyless);
+
+	if (lane != NULL)
+		return lane;
+	lane = lane_new(s, n, &q->fair.keyless);
+	n->refs += lane != NULL;
+	for (struct lane *each = lane; each != NULL; each = each->aged) {
+		each->line = (struct line *)each;
+		each->line->queue = q;
+		each->line->aged = each != lane;
+	}
+	return lane;
+}
+
+static struct lane *lane_get_keyed(struct dtss_sched *s, struct lane *keyless, const char *key)
+{
+	struct tenant *tenant = tenant_get(s, keyless->line->queue, key);
+	struct lane *lane = tenant != NULL ? lane_share(s, keyless->requirement, tenant) : NULL;
+
+	if (lane != NULL || tenant == NULL)
+		return lane;
+	lane = lane_new(s, keyless->requirement, tenant);
+	if (lane == NULL) {
+		tenant_free_if_unused(s, keyless->line->queue, tenant);
+		return NULL;
+	}
+	keyless->refs++;
+	lane->line = keyless->line;
+	if (lane->aged != NULL)
+		lane->aged->line = keyless->aged->line;
+	return lane;
+}
+
+struct lane *lane_get(struct dtss_sched *s, struct queue *q, const struct dtss_task_spec *spec)
+{
+	struct requirement *n = requirement_get(s, spec);
+	struct lane *keyless, *lane;
+
+	if (n == NULL)
+		return NULL;
+	keyless = lane_get_keyless(s, q, n);
+	requirement_put(s, n);
+	if (keyless == NULL || spec->fair_key == NULL || spec->fair_key[0] == '\0')
+		return keyless;
+	lane = lane_get_keyed(s, keyless, spec->fair_key);
+	lane_put(s, keyless);
+	return lane;
+}
+
+static void lane_put_keyless(struct dtss_sched *s, struct lane *lane)
+{
+	struct requirement *n = lane->requirement;
+
+	if (--lane->refs > 0)
+		return;
+	lane_free(s, lane);
+	requirement_put(s, n);
+}
+
+void lane_put(struct dtss_sched *s, struct lane *lane)
+{
+	struct tenant *tenant = lane->tenant;
+	struct line *line = lane->line;
+
+	DTSS_ASSERT(lane->refs > 0);
+	if (tenant->key != NULL) {
+		if (--lane->refs > 0)
+			return;
+		lane_free(s, lane);
+		tenant_free_if_unused(s, line->queue, tenant);
+	}
+	lane_put_keyless(s, &line->keyless);
+}

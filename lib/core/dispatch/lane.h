@@ -1,0 +1,93 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSS_CORE_LANE_H
+#define DTSS_CORE_LANE_H
+
+#include <dtss/task.h>
+#include "base/map.h"
+#include "core/dispatch/heap.h"
+#include "core/dispatch/ready.h"
+
+/*
+ * Ready tasks are sorted in three levels:
+ *
+ *      requirement     tasks that fit on the same workers; parked as a whole if none has room   dispatch.c
+ *        └ line        those of one queue, ordered by the queue's share                         line.c
+ *           └ lane     those of one tenant (fair key), ordered by the tenant's share            line.c
+ *              └ task  by priority, then ID                                                     ready.c
+ *
+ * With ageing, every line and lane has a twin for its aged tasks. Only parties (fair.c) hold state that affects a decision.
+ * Everything else here can be rebuilt from the tasks.
+ */
+struct dtss_sched;
+struct queue;
+struct requirement;
+struct task;
+struct worker;
+
+/* A competitor for slots: a weighted queue, all unweighted queues together, or a tenant. */
+struct party {
+	int64_t turn;     /* of parties with equal usage, the lowest goes first */
+	uint32_t running; /* attempts that have not ended, including those that are stopping */
+	uint32_t active;  /* those attempts plus ready tasks */
+};
+
+/* The parties that compete with each other. */
+struct rotation {
+	int64_t start;    /* the turn of the party that was served last, before ... */
+	int64_t finish;   /* ... and after it was served */
+	uint32_t parties; /* that are active */
+};
+
+struct tenant {
+	struct party party;
+	struct lane *lanes; /* without their twins */
+	const char *key;    /* NULL: the tasks without a fair key */
+};
+
+struct lane {
+	struct heap_node by_age, by_turn; /* in its line, unless it is the keyless lane */
+	struct ready ready;
+	struct requirement *requirement;
+	struct line *line;
+	struct tenant *tenant;
+	struct lane *aged;         /* its twin; NULL in a twin, and without ageing */
+	struct lane *next, **link; /* in its tenant's list */
+	uint32_t refs;             /* tasks; for a keyless lane, also the other lanes of its line */
+};
+
+struct line {
+	struct lane keyless; /* must be first */
+	struct heap_node node;
+	struct heap_node **listed;          /* the heap of its requirement that it is in; NULL: none */
+	struct heap_node *by_age, *by_turn; /* its other lanes that have tasks */
+	struct task *first;                 /* by priority and ID */
+	struct queue *queue;
+	uint8_t aged;
+	uint8_t unordered; /* 1: it counts in fair_state.unordered */
+};
+
+/* Part of a queue. */
+struct fair_queue {
+	struct party party; /* the counts are always kept; the turn matters only with a weight */
+	struct rotation tenants;
+	struct tenant keyless;
+	uint32_t weight; /* 0: none */
+	uint32_t keyed;  /* tenants with a fair key */
+	uint8_t closed;  /* 1: none of its tasks may start */
+};
+
+/* Part of the engine. */
+struct fair_state {
+	struct party unweighted;
+	struct rotation shares;
+	struct map lanes, tenants;
+	size_t unordered; /* listed lines that are weighted or aged; with none, the heap of requirements decides */
+	size_t starved;   /* ready tasks that may reserve a worker */
+	struct worker *reserved; /* ordered by the IDs of their tasks */
+};
+
+/* Returns a new reference to the lane for a task of that queue, or NULL if there is no memory. */
+struct lane *lane_get(struct dtss_sched *s, struct queue *q, const struct dtss_task_spec *spec);
+void lane_put(struct dtss_sched *s, struct lane *lane); /* The queue must still exist. */
+
+#endif

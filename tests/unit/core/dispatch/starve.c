@@ -1,0 +1,321 @@
+/* SPDX-License-Identifier: MIT */
+#include <check.h>
+#include <string.h>
+#include "support/engine_job.h"
+
+/* L4: ageing and reservations. */
+Suite *suite_unit_starve(void);
+
+#define WAIT_MS 60000
+
+static struct engine e;
+
+static void setup(void)
+{
+	const struct dtss_config cfg = { .size = sizeof cfg, .start_confirm_ms = UINT64_C(100) * WAIT_MS };
+
+	engine_open(&e, &cfg);
+}
+
+static void teardown(void)
+{
+	engine_close(&e);
+}
+
+static void configure(uint64_t ageing_ms, uint64_t reserve_ms)
+{
+	struct dtss_config cfg = e.cfg;
+
+	cfg.ageing_ms = ageing_ms;
+	cfg.reserve_ms = reserve_ms;
+	engine_close(&e);
+	engine_open(&e, &cfg);
+}
+
+static void assert_state(dtss_task_id id, uint32_t state)
+{
+	engine_pump(&e);
+	ck_assert_str_eq(dtss_task_state_name(engine_state(&e, id)), dtss_task_state_name(state));
+}
+
+static void assert_why(dtss_task_id id, const char *part)
+{
+	const char *text = engine_text(&e, id);
+
+	ck_assert_msg(strstr(text, part) != NULL, "%s", text);
+}
+
+/* Replaces the running task with one of a high priority, if that gets the slot. */
+static dtss_task_id overtake(void)
+{
+	dtss_task_id running = engine_newest(&e);
+
+	JOB(&e, .priority = 1000);
+	engine_exit(&e, running, 0);
+	return engine_newest(&e);
+}
+
+START_TEST(without_ageing_priorities_are_strict)
+{
+	dtss_task_id low;
+
+	engine_join(&e, "w", 1, NULL);
+	JOB(&e, .priority = 1000);
+	low = JOB(&e, .priority = -5);
+	engine_pass(&e, UINT64_C(10) * WAIT_MS);
+	ck_assert_uint_ne(overtake().v, low.v);
+}
+END_TEST
+
+START_TEST(ageing_bounds_the_wait_of_a_low_priority)
+{
+	dtss_task_id low;
+
+	configure(WAIT_MS, 0);
+	engine_join(&e, "w", 1, NULL);
+	JOB(&e, .priority = 1000);
+	low = JOB(&e, .priority = -5);
+	engine_pass(&e, WAIT_MS / 2);
+	engine_change(&e, _i);
+	engine_pass(&e, WAIT_MS / 2 - 1000);
+	ck_assert_uint_ne(overtake().v, low.v);
+	JOB(&e, .priority = 1000);
+	assert_why(low, "; higher priorities go first until the task ages in 1");
+	engine_pass(&e, 1000);
+	engine_change(&e, _i);
+	assert_why(low, "; the task has aged");
+	ck_assert_int_eq(engine_view(&e, low).spec->priority, -5);
+	ck_assert_uint_eq(overtake().v, low.v);
+}
+END_TEST
+
+START_TEST(an_aged_backlog_does_not_override_fair_share)
+{
+	dtss_task_id other;
+
+	configure(WAIT_MS, 0);
+	engine_join(&e, "w", 2, NULL);
+	for (int i = 0; i < 6; i++)
+		JOB(&e, .fair_key = "a");
+	engine_pass(&e, WAIT_MS);
+	other = JOB(&e, .fair_key = "b");
+	engine_exit(&e, engine_newest(&e), 0);
+	assert_state(other, DTSS_TASK_LEASED);
+}
+END_TEST
+
+START_TEST(aged_tasks_start_in_id_order_and_a_retry_ages_again)
+{
+	dtss_task_id low, higher;
+
+	configure(WAIT_MS, 0);
+	engine_join(&e, "w", 1, NULL);
+	JOB(&e, .priority = 1000);
+	low = JOB(&e, .priority = -5, .attempts = 2);
+	higher = JOB(&e, .priority = 5);
+	engine_pass(&e, WAIT_MS);
+	ck_assert_uint_eq(overtake().v, low.v);
+	engine_exit(&e, low, 1);
+	assert_state(higher, DTSS_TASK_LEASED);
+	engine_wait(&e, low, DTSS_TASK_READY, WAIT_MS);
+	ck_assert_uint_ne(overtake().v, low.v);
+}
+END_TEST
+
+/* Two small tasks run on a worker with two GPUs, and a task that needs both has waited for WAIT_MS. */
+static dtss_task_id starve(dtss_task_id small[2])
+{
+	dtss_task_id large;
+
+	engine_join_gpus(&e, "w", 4, 2);
+	small[0] = JOB(&e, .gpus = 1);
+	small[1] = JOB(&e, .gpus = 1);
+	large = JOB(&e, .gpus = 2);
+	engine_pass(&e, WAIT_MS);
+	return large;
+}
+
+START_TEST(without_reservations_small_tasks_overtake)
+{
+	dtss_task_id small[2];
+
+	starve(small);
+	engine_exit(&e, small[0], 0);
+	assert_state(JOB(&e, .gpus = 1), DTSS_TASK_LEASED);
+}
+END_TEST
+
+START_TEST(small_tasks_overtake_until_the_set_time)
+{
+	dtss_task_id small[2], large;
+
+	configure(0, WAIT_MS + 1000);
+	large = starve(small);
+	assert_why(large, "the task may reserve a worker in 1");
+	engine_exit(&e, small[0], 0);
+	assert_state(JOB(&e, .gpus = 1), DTSS_TASK_LEASED);
+}
+END_TEST
+
+START_TEST(a_starved_task_reserves_a_worker)
+{
+	dtss_task_id small[2], large, later;
+
+	configure(0, WAIT_MS);
+	large = starve(small);
+	later = JOB(&e, .gpus = 1);
+	engine_exit(&e, small[0], 0);
+	engine_change(&e, _i);
+	assert_state(later, DTSS_TASK_READY);
+	assert_why(later, "\"w\" is reserved for task 3");
+	assert_why(large, "; worker \"w\" is reserved for this task");
+	engine_exit(&e, small[1], 0);
+	assert_state(large, DTSS_TASK_LEASED);
+	engine_exit(&e, large, 0);
+	assert_state(later, DTSS_TASK_LEASED);
+}
+END_TEST
+
+START_TEST(tasks_of_one_size_reserve_only_one_worker)
+{
+	dtss_task_id small[4], later[3];
+
+	configure(0, WAIT_MS);
+	engine_join_gpus(&e, "a", 4, 2);
+	engine_join_gpus(&e, "b", 4, 2);
+	for (int i = 0; i < 4; i++)
+		small[i] = JOB(&e, .gpus = 1);
+	JOB(&e, .gpus = 2);
+	JOB(&e, .gpus = 2, .queue = "other");
+	engine_pass(&e, WAIT_MS);
+	for (int i = 0; i < 3; i++)
+		later[i] = JOB(&e, .gpus = 1);
+	ck_assert_ptr_ne(engine_holder(&e, small[0]), engine_holder(&e, small[1]));
+	engine_exit(&e, small[0], 0);
+	engine_exit(&e, small[1], 0);
+	ck_assert_str_eq(engine_holder(&e, later[0])->name, "b");
+	assert_state(later[1], DTSS_TASK_READY);
+}
+END_TEST
+
+START_TEST(a_reserved_worker_takes_higher_priorities_and_tasks_without_the_resource)
+{
+	dtss_task_id small[2], later;
+
+	configure(0, WAIT_MS);
+	starve(small);
+	later = JOB(&e, .gpus = 1);
+	engine_exit(&e, small[0], 0);
+	assert_state(JOB(&e, .gpus = 0), DTSS_TASK_LEASED);
+	assert_state(JOB(&e, .gpus = 1, .priority = 1), DTSS_TASK_LEASED);
+	assert_state(later, DTSS_TASK_READY);
+}
+END_TEST
+
+START_TEST(an_aged_task_reserves_against_higher_priorities)
+{
+	dtss_task_id small[2], large, urgent;
+
+	configure(WAIT_MS, WAIT_MS);
+	large = starve(small);
+	urgent = JOB(&e, .gpus = 1, .priority = 9);
+	engine_exit(&e, small[0], 0);
+	assert_state(urgent, DTSS_TASK_READY);
+	engine_exit(&e, small[1], 0);
+	assert_state(large, DTSS_TASK_LEASED);
+}
+END_TEST
+
+START_TEST(a_task_that_no_worker_can_hold_reserves_nothing)
+{
+	configure(0, WAIT_MS);
+	engine_join_gpus(&e, "w", 4, 2);
+	JOB(&e, .gpus = 3);
+	JOB(&e, .gpus = 2, .tag = "missing");
+	engine_pass(&e, WAIT_MS);
+	assert_state(JOB(&e, .gpus = 1), DTSS_TASK_LEASED);
+}
+END_TEST
+
+enum release { CANCELLED, HELD, STARTED_ELSEWHERE, WORKER_SHRINKS, RELEASES };
+
+START_TEST(a_reservation_ends_when_it_is_useless)
+{
+	dtss_task_id small[2], large, later;
+	int stopping;
+
+	configure(0, WAIT_MS);
+	large = starve(small);
+	later = JOB(&e, .gpus = 1);
+	engine_exit(&e, small[0], 0);
+	assert_state(later, DTSS_TASK_READY);
+	if (_i == CANCELLED) {
+		ck_assert_int_eq(dtss_sched_cancel(e.s, e.now, large, &stopping), 0);
+	} else if (_i == HELD) {
+		ck_assert_int_eq(dtss_sched_hold(e.s, e.now, large), 0);
+	} else if (_i == STARTED_ELSEWHERE) {
+		engine_join_gpus(&e, "new", 1, 2);
+	} else {
+		e.agents[0].resources[0].amount = 1;
+		ck_assert_int_eq(engine_beat(&e, &e.agents[0]), 0);
+		engine_exit(&e, small[1], 0);
+	}
+	assert_state(later, DTSS_TASK_LEASED);
+	ck_assert_str_eq(engine_holder(&e, later)->name, "w");
+}
+END_TEST
+
+START_TEST(the_reservation_moves_when_its_worker_is_drained)
+{
+	dtss_task_id small[2], large, later;
+
+	configure(0, WAIT_MS);
+	large = starve(small);
+	engine_join_gpus(&e, "other", 4, 1);
+	JOB(&e, .gpus = 1);
+	later = JOB(&e, .gpus = 1);
+	engine_exit(&e, small[0], 0);
+	assert_why(large, "worker \"w\" is reserved");
+	ck_assert_int_eq(dtss_sched_drain(e.s, e.now, "w"), 0);
+	e.agents[1].resources[0].amount = 2;
+	ck_assert_int_eq(engine_beat(&e, &e.agents[1]), 0);
+	assert_why(large, "worker \"other\" is reserved");
+	assert_state(later, DTSS_TASK_READY);
+}
+END_TEST
+
+START_TEST(both_times_have_a_limit)
+{
+	struct dtss_config cfg = { .size = sizeof cfg, .ageing_ms = DTSS_AGEING_MS_MAX + 1 };
+	struct dtss_sched *s;
+
+	ck_assert_int_eq(dtss_sched_create(&s, &cfg, dtss_mem_libc()), DTSS_E_INVALID);
+	cfg.reserve_ms = cfg.ageing_ms--;
+	ck_assert_int_eq(dtss_sched_create(&s, &cfg, dtss_mem_libc()), DTSS_E_INVALID);
+	configure(DTSS_AGEING_MS_MAX, DTSS_AGEING_MS_MAX);
+}
+END_TEST
+
+Suite *suite_unit_starve(void)
+{
+	Suite *s = suite_create("unit_starve");
+	TCase *c = tcase_create("starve");
+
+	tcase_add_checked_fixture(c, setup, teardown);
+	tcase_add_test(c, without_ageing_priorities_are_strict);
+	tcase_add_loop_test(c, ageing_bounds_the_wait_of_a_low_priority, 0, ENGINE_CHANGES);
+	tcase_add_test(c, an_aged_backlog_does_not_override_fair_share);
+	tcase_add_test(c, aged_tasks_start_in_id_order_and_a_retry_ages_again);
+	tcase_add_test(c, without_reservations_small_tasks_overtake);
+	tcase_add_test(c, small_tasks_overtake_until_the_set_time);
+	tcase_add_loop_test(c, a_starved_task_reserves_a_worker, 0, ENGINE_CHANGES);
+	tcase_add_test(c, tasks_of_one_size_reserve_only_one_worker);
+	tcase_add_test(c, a_reserved_worker_takes_higher_priorities_and_tasks_without_the_resource);
+	tcase_add_test(c, an_aged_task_reserves_against_higher_priorities);
+	tcase_add_test(c, a_task_that_no_worker_can_hold_reserves_nothing);
+	tcase_add_loop_test(c, a_reservation_ends_when_it_is_useless, 0, RELEASES);
+	tcase_add_test(c, the_reservation_moves_when_its_worker_is_drained);
+	tcase_add_test(c, both_times_have_a_limit);
+	suite_add_tcase(s, c);
+	return s;
+}
