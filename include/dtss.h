@@ -34,6 +34,7 @@
 #include <dtss/transport.h>
 #include <dtss/sched.h>
 #include <dtss/schedule.h>
+#include <dtss/share.h>
 #include <dtss/trace.h>
 #include <dtss/agent.h>
 #include <dtss/access.h>

@@ -56,6 +56,12 @@
 #define DTSS_MULTIPLIER_MILLI_MAX 1000000
 #define DTSS_JITTER_PERCENT 25 /* jitter adds 0 to 25 % to a backoff */
 
+/* queue settings and key overrides */
+#define DTSS_WEIGHT_MAX 10000
+#define DTSS_LIMIT_OVERRIDES_MAX 100000
+#define DTSS_LIMIT_VALUES_MAX 256 /* different limits that unfinished tasks specify for one key */
+#define DTSS_POSITION_MAX 10000   /* an explanation counts at most this many tasks ahead */
+
 /* a worker */
 #define DTSS_WORKER_TAGS_MAX 256
 #define DTSS_WORKER_QUEUES_MAX 32

@@ -105,7 +105,14 @@ enum dtss_why {
 	DTSS_WHY_BUSY = 12,        /* those that would fit are full */
 	DTSS_WHY_DISPATCHING = 13, /* nothing: it goes out with the next tick */
 	DTSS_WHY_SIGNAL = 14,      /* waits for a signal, and for no task */
-	DTSS_WHY_GROUP = 15        /* waits for the end of a group, and for nothing else */
+	DTSS_WHY_GROUP = 15,       /* waits for the end of a group, and for nothing else */
+	/* Since 0.3. subject is the key or the queue, count is the task's position, and task is a holder. */
+	DTSS_WHY_CONCURRENCY = 16, /* a concurrency key is full */
+	DTSS_WHY_RATE = 17,        /* a rate key allows no start yet */
+	DTSS_WHY_DEBOUNCE = 18,    /* an earlier task with the same debounce key has not ended */
+	DTSS_WHY_PAUSED = 19,      /* the queue is paused */
+	DTSS_WHY_QUEUE_CONCURRENCY = 20,
+	DTSS_WHY_QUEUE_RATE = 21
 };
 
 struct dtss_explanation {

@@ -126,7 +126,7 @@
 	X(I64, skew_ns, 0)
 
 #define FIELDS_EXPLANATION(X)                                                                                          \
-	X(KIND, why, DTSS_WHY_GROUP)                                                                                   \
+	X(KIND, why, DTSS_WHY_QUEUE_RATE)                                                                              \
 	X(U32, candidates, 0)                                                                                          \
 	X(U64, task.v, 0)                                                                                              \
 	X(U64, count, 0)                                                                                               \
