@@ -15,6 +15,14 @@ void batch_get_event(struct wire_in *in, struct dtss_event *event);
 
 /* The record of this value has VALUE_NEWS_TOKENS, so that release 0.2 refuses a store with tokens instead of ignoring them. */
 #define RECORD_VALUE_TOKENS "tokens"
+#define RECORD_VALUE_SHARE "share/" /* Likewise for the values with this prefix: queue settings and key overrides. */
+
+static inline uint32_t record_value_news(const char *name)
+{
+	if (strncmp(name, RECORD_VALUE_SHARE, sizeof RECORD_VALUE_SHARE - 1) == 0)
+		return VALUE_NEWS_SHARE;
+	return strcmp(name, RECORD_VALUE_TOKENS) == 0 ? VALUE_NEWS_TOKENS : 0;
+}
 
 /* queue NUL key: a key's record is found by both */
 #define RECORD_OWNED_KEY_LEN_MAX (DTSS_OWNER_LEN_MAX + 1 + DTSS_NAME_LEN_MAX) /* see key_text() */
@@ -45,13 +53,18 @@ struct record_links {
 	uint64_t hold;      /* TASK_NEWS_HELD or TASK_NEWS_RELEASED after the latest such request; otherwise 0. */
 	uint64_t unmet;     /* 1: it was skipped because a dependency outside its group did not succeed. */
 	uint64_t bypassed;  /* Of the retry of a skipped task, together with follows: the cause of that skip. */
+	uint64_t debounce_at; /* wall clock: when an unfinished debounced task may start */
+	uint64_t debounce_by; /* wall clock: the end of its maximum wait */
+	uint64_t replaced_by; /* the task whose debounce key cancelled this one */
 };
 
 #define RECORD_LINKS 4 /* numbers, in the order of enum task_news */
 #define RECORD_ARRAY 7 /* numbers of an array, behind all others */
 #define RECORD_TOLERATED (RECORD_LINKS + RECORD_ARRAY)
 #define RECORD_BYPASSED (RECORD_TOLERATED + 1)
-#define RECORD_NUMBERS (RECORD_BYPASSED + 1)
+#define RECORD_DEBOUNCE (RECORD_BYPASSED + 1)
+#define RECORD_REPLACED (RECORD_DEBOUNCE + 2)
+#define RECORD_NUMBERS (RECORD_REPLACED + 1)
 #define RECORD_TASK_VALUE 59 /* bytes of a TASK's value, behind its id; then come the links */
 
 static inline struct record_links record_links_of(const uint64_t *values, uint32_t news)
@@ -74,6 +87,9 @@ static inline struct record_links record_links_of(const uint64_t *values, uint32
 	links.array.skipped = array[6];
 	links.tolerated = values[RECORD_TOLERATED];
 	links.bypassed = values[RECORD_BYPASSED];
+	links.debounce_at = values[RECORD_DEBOUNCE];
+	links.debounce_by = values[RECORD_DEBOUNCE + 1];
+	links.replaced_by = values[RECORD_REPLACED];
 	links.hold = news & (TASK_NEWS_HELD | TASK_NEWS_RELEASED);
 	links.unmet = (news & TASK_NEWS_UNMET) != 0;
 	return links;
@@ -98,6 +114,10 @@ static inline struct record_links record_links(const void *data, size_t len)
 		values[RECORD_TOLERATED] = wire_next64(&p);
 	if (news & TASK_NEWS_BYPASSED && end - p >= 8)
 		values[RECORD_BYPASSED] = wire_next64(&p);
+	for (i = RECORD_DEBOUNCE; news & TASK_NEWS_DEBOUNCE && i < RECORD_REPLACED && end - p >= 8; i++)
+		values[i] = wire_next64(&p);
+	if (news & TASK_NEWS_REPLACED && end - p >= 8)
+		values[RECORD_REPLACED] = wire_next64(&p);
 	return record_links_of(values, news);
 }
 

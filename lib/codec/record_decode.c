@@ -117,7 +117,8 @@ static void record_get_links(struct wire_in *in, uint64_t id, struct record_link
 {
 	uint32_t news = wire_get_news(in, ((1u << RECORD_LINKS) - 1) | TASK_NEWS_FOLLOWS | TASK_NEWS_HEARD |
 						  TASK_NEWS_HELD | TASK_NEWS_RELEASED | TASK_NEWS_ARRAY |
-						  TASK_NEWS_TOLERATED | TASK_NEWS_UNMET | TASK_NEWS_BYPASSED);
+						  TASK_NEWS_TOLERATED | TASK_NEWS_UNMET | TASK_NEWS_BYPASSED |
+ TASK_NEWS_DEBOUNCE | TASK_NEWS_REPLACED);
 	uint64_t values[RECORD_NUMBERS] = { 0 };
 	uint32_t i;
 
@@ -129,7 +130,14 @@ static void record_get_links(struct wire_in *in, uint64_t id, struct record_link
 		values[RECORD_TOLERATED] = wire_get64(in);
 	if (news & TASK_NEWS_BYPASSED)
 		values[RECORD_BYPASSED] = wire_get64(in);
+	for (i = RECORD_DEBOUNCE; news & TASK_NEWS_DEBOUNCE && i < RECORD_REPLACED; i++)
+		values[i] = wire_get64(in);
+	if (news & TASK_NEWS_REPLACED)
+		values[RECORD_REPLACED] = wire_get64(in);
 	*links = record_links_of(values, news);
+	if (links->debounce_at > links->debounce_by || links->debounce_by > INT64_MAX ||
+	    (links->replaced_by && links->replaced_by <= id))
+		in->failed = 1;
 	if (links->tolerated > links->array.count || links->hold == (TASK_NEWS_HELD | TASK_NEWS_RELEASED))
 		in->failed = 1;
 	if (news & TASK_NEWS_ARRAY && !record_array_sound(&links->array))
@@ -303,7 +311,7 @@ static int record_get_value(struct wire_in *in, const struct dtss_record *record
 	value->name = record->key;
 	value->len = wire_get_count(in, DTSS_VALUE_BYTES_MAX, 1);
 	value->data = wire_get_bytes(in, value->len);
-	(void)wire_get_news(in, strcmp(value->name, RECORD_VALUE_TOKENS) == 0 ? VALUE_NEWS_TOKENS : 0);
+	(void)wire_get_news(in, record_value_news(value->name));
 	return wire_close(in);
 }
 

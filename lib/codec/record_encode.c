@@ -121,7 +121,7 @@ static void record_put_value(struct wire_out *out, const struct dtss_value_recor
 	wire_put_string(out, value->name);
 	wire_put32(out, (uint32_t)value->len);
 	wire_put_bytes(out, value->data, value->len);
-	wire_put_news(out, WIRE_NEWS_KIND | (strcmp(value->name, RECORD_VALUE_TOKENS) == 0 ? VALUE_NEWS_TOKENS : 0));
+	wire_put_news(out, WIRE_NEWS_KIND | record_value_news(value->name));
 }
 
 static void record_put_spec(struct wire_out *out, const struct dtss_spec_record *spec)
@@ -190,7 +190,8 @@ static void record_put_links(struct wire_out *out, const struct record_links *li
 	uint32_t news = (links->follows ? TASK_NEWS_FOLLOWS : 0) | (links->heard ? TASK_NEWS_HEARD : 0) |
 			(uint32_t)links->hold | (a->count ? TASK_NEWS_ARRAY : 0) |
 			(links->tolerated ? TASK_NEWS_TOLERATED : 0) | (links->unmet ? TASK_NEWS_UNMET : 0) |
-			(links->bypassed ? TASK_NEWS_BYPASSED : 0);
+			(links->bypassed ? TASK_NEWS_BYPASSED : 0) | (links->debounce_by ? TASK_NEWS_DEBOUNCE : 0) |
+			(links->replaced_by ? TASK_NEWS_REPLACED : 0);
 	uint32_t i;
 
 	for (i = 0; i < RECORD_LINKS; i++)
@@ -205,6 +206,12 @@ static void record_put_links(struct wire_out *out, const struct record_links *li
 		wire_put64(out, links->tolerated);
 	if (links->bypassed)
 		wire_put64(out, links->bypassed);
+	if (links->debounce_by) {
+		wire_put64(out, links->debounce_at);
+		wire_put64(out, links->debounce_by);
+	}
+	if (links->replaced_by)
+		wire_put64(out, links->replaced_by);
 }
 
 size_t record_encode_task(const struct dtss_task_record *task, uint32_t flags, const struct record_links *links,

@@ -54,6 +54,7 @@ enum wire_kind {
 	WIRE_SIGNAL = 19,
 	WIRE_GROUP = 20,   /* a value of lib/core/group/group.c */
 	WIRE_TOKEN = 21,   /* a value of lib/node/access/token_store.c */
+	WIRE_LIMIT = 22,   /* a value of lib/core/limit/limit_store.c */
 	WIRE_MESSAGE = 32, /* + enum dtss_message_type */
 	WIRE_ASSIGN = 40,  /* an ASSIGN that names a heartbeat: its number, then as the one without */
 	WIRE_BATCH = 48,
@@ -91,10 +92,12 @@ enum task_news {
 	TASK_NEWS_ARRAY = 65536,      /* it is one: how far, behind all other numbers */
 	TASK_NEWS_TOLERATED = 131072, /* one number, after those of the array */
 	TASK_NEWS_UNMET = 262144,
-	TASK_NEWS_BYPASSED = 524288 /* one number, after tolerated */
+	TASK_NEWS_BYPASSED = 524288, /* one number, after tolerated */
+	TASK_NEWS_DEBOUNCE = 1048576, /* two numbers, after bypassed */
+	TASK_NEWS_REPLACED = 2097152 /* one number, after those */
 };
 enum group_news { GROUP_NEWS_UNMET = 1 /* one number */, GROUP_NEWS_ORIGIN = 2 /* two numbers */ };
-enum value_news { VALUE_NEWS_TOKENS = 1 }; /* no field; see RECORD_VALUE_TOKENS */
+enum value_news { VALUE_NEWS_TOKENS = 1, VALUE_NEWS_SHARE = 2 }; /* no fields; see RECORD_VALUE_TOKENS */
 enum links_news {
 	LINKS_NEWS_INDICES = 1
 }; /* of an answer: how many arrays it has links of, and of each which, and how far */

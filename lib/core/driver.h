@@ -7,6 +7,7 @@
  * header of lib/core, so it cannot see the engine's data structures.
  */
 #include <dtss/sched.h>
+#include <dtss/share.h>
 #include "base/sentence.h"
 #include "codec/record.h"
 #include "core/config.h"
@@ -96,6 +97,8 @@ int absence_acknowledged(const struct dtss_sched *s, struct dtss_time now, uint3
 
 /* explain.c: describes a terminal state, with its cause and remedy where the state alone does not tell them. */
 void explain_outcome(struct sentence *out, uint32_t state, uint32_t cause);
+/* limit_explain.c: extends that description if debouncing has replaced the task. */
+void explain_replaced(struct sentence *out, const struct record_links *links);
 /* array_tell.c: how far one is that is in this state, "array of 9 indices: 3 succeeded, 2 failed". */
 void array_tell(struct sentence *out, const struct record_array *far, uint32_t state);
 

@@ -11,6 +11,7 @@
 #include "core/task/ids.h"
 #include "base/intern.h"
 #include "core/deps/kin.h"
+#include "core/limit/hooks.h"
 #include "base/map.h"
 #include "core/task/once.h"
 #include "core/pool/pool.h"
@@ -66,6 +67,7 @@ struct tally {
 struct queue {
 	struct intern *name;
 	struct tally *tally;
+	struct limit *limit; /* its settings; NULL: none */
 	uint32_t refs;                     /* tasks and keys */
 	uint32_t waiting;                  /* tasks that wait, counted against queue_tasks_max */
 	uint32_t prepared;                 /* those of the submit under way, likewise */
@@ -181,6 +183,7 @@ struct task {
 	} u;
 	int64_t not_before_ns;
 	struct kin *kin; /* NULL: no other is linked to it; task_kin() gives zeros then */
+	struct limit_use *limits; /* NULL: it has no keys, or has released them */
 	int64_t created_ns, started_ns, finished_ns;
 	struct dep *deps;     /* own: one per parent that it waited for at submit */
 	struct dep *children; /* others' */
@@ -204,6 +207,11 @@ int group_blocks(const struct task *t); /* it waits for a group, which has not e
 static inline int task_blocked(const struct task *t)
 {
 	return t->waiting || t->flags & TASK_AWAITS || (t->flags & TASK_AFTER_GROUP && group_blocks(t));
+}
+
+static inline int task_limited(const struct task *t)
+{
+	return t->limits || t->queue->limit;
 }
 
 static inline int task_stopping(const struct task *t)
@@ -369,6 +377,7 @@ struct dtss_sched {
 	size_t group_count, group_idle, group_fresh;
 	struct group *group_oldest, *group_newest; /* of the idle ones */
 	struct group *ending;                      /* who waits for them is to be told */
+	struct limits limits;
 	struct pool *pool;
 	struct wheel wheel;
 	struct timer key_timer;

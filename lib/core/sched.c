@@ -182,6 +182,7 @@ void dtss_sched_destroy(struct dtss_sched *s)
 	for (cursor = 0; map_next(&s->staged, &cursor, &item);)
 		key_free(s, item);
 	groups_drop(s);
+	limits_drop(s);
 	values_drop(s);
 	while (s->once_first) {
 		struct once *o = s->once_first;

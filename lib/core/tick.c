@@ -54,6 +54,8 @@ int dtss_sched_tick(struct dtss_sched *s, struct dtss_time now)
 		budget -= !error;
 	}
 	if (!error)
+		error = limits_tick(s, now, &budget);
+	if (!error)
 		error = depend_resolve(s, now, &budget);
 	if (!error)
 		error = groups_tell(s, now, &budget);
@@ -74,7 +76,10 @@ int depend_pending(const struct dtss_sched *s)
 
 uint64_t dtss_sched_next_ns(const struct dtss_sched *s)
 {
+	uint64_t next_ns;
+
 	if (!s->epoch || s->leaving)
 		return DTSS_NEVER;
-	return s->due_at_once ? 0 : wheel_next(&s->wheel);
+	next_ns = s->due_at_once ? 0 : wheel_next(&s->wheel);
+	return limits_next_ns(s) < next_ns ? limits_next_ns(s) : next_ns;
 }

@@ -210,6 +210,7 @@ size_t dtss_sched_check(const struct dtss_sched *s, struct dtss_violation *ret_v
 	uint32_t away = 0;
 	size_t keys = 0;
 	const struct key *k;
+	const char *limits;
 
 	if (s->epoch) /* what belongs to a task is joined by lead */
 		verify_tasks(s, &v);
@@ -227,6 +228,8 @@ size_t dtss_sched_check(const struct dtss_sched *s, struct dtss_violation *ret_v
 		verify(&v, !k->next || k->expires_ns <= k->next->expires_ns, "S2",
 		       "idempotency keys must expire oldest first", k->id, 0);
 	verify_once(s, &v);
+	limits = limits_violation(s);
+	verify(&v, !limits, "S16", limits, 0, 0);
 	verify(&v, slots == s->stats.slots && used == s->stats.used, "S23", "the slot counts must be correct", 0, 0);
 	verify(&v, away == s->away_count, "S29", "the count of workers awaited after downtime must be correct", 0, 0);
 	verify(&v, keys == s->key_count, "S23", "the count of idempotency keys must be correct", 0, 0);

@@ -8,6 +8,7 @@
 #include <unistd.h>
 #include <dtss.h>
 #include "dtss/client/again.h"
+#include "dtss/tasks/deadlock.h"
 #include "dtss/tasks/filter.h"
 #include "dtss/tasks/indices.h"
 #include "dtss/output/live.h"
@@ -37,6 +38,7 @@ struct wait {
 	size_t failed;
 	uint64_t next_ms; /* since then what takes the place of the next to be told has been expected; 0: it is not */
 	int shown;        /* a line on the terminal */
+	int deadlock; /* The wait could never end, and the error has been printed. */
 	struct wait_meant meant;
 };
 
@@ -59,8 +61,22 @@ uint32_t wait_state(const json_t *task)
 
 /* ---- looks ---- */
 
-static void see_task(struct wait *w, json_int_t id, const json_t *task)
+static const struct task_set_one *nth(const struct wait *w, size_t i)
 {
+	return &w->set->tasks[w->set->by_id[i]];
+}
+
+static int is_awaited(const struct wait *w, json_int_t id)
+{
+	size_t i = task_set_from(w->set, id);
+
+	return i < w->set->count && nth(w, i)->id == id;
+}
+
+static void see_task(struct wait *w, json_int_t id, json_t *task)
+{
+	if (task && !w->deadlock && is_awaited(w, id))
+		w->deadlock = deadlock_check(w->cli, task) != 0;
 	w->stopping |= json_is_true(json_object_get(task, "stopping"));
 	task_set_see(w->set, id, task ? wait_state(task) : TASK_SET_GONE);
 }
@@ -75,11 +91,6 @@ static int look_at(struct wait *w, json_int_t id)
 	rc = call_persist(w->cli, &w->call, "GET", path, NULL);
 	see_task(w, id, rc == 0 ? w->call.json : NULL);
 	return rc == 0 || w->call.status == 404 ? 0 : -1;
-}
-
-static const struct task_set_one *nth(const struct wait *w, size_t i)
-{
-	return &w->set->tasks[w->set->by_id[i]];
 }
 
 /* How many would come with a page of the list that begins with this one. */
@@ -370,7 +381,7 @@ int wait_for(struct cli *cli, struct task_set *set)
 	for (;;) {
 		uint64_t asked_ms = wait_ms();
 
-		rc = refresh(&w);
+		rc = refresh(&w) != 0 || w.deadlock ? -1 : 0;
 		if (rc == 0)
 			rc = tell_ended(&w);
 		if (rc != 0 || w.told == set->count)

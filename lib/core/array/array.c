@@ -320,7 +320,8 @@ void array_begin(struct dtss_sched *s, struct dtss_time now, struct task *t)
 static int array_crowded(const struct dtss_sched *s, const struct array *a)
 {
 	return a->live > 0 &&
-	       (s->task_count >= s->cfg.tasks_max / 2 || a->task->queue->waiting >= s->cfg.queue_tasks_max / 2);
+	       (s->task_count >= s->cfg.tasks_max / 2 || a->task->queue->waiting >= s->cfg.queue_tasks_max / 2 ||
+		a->task->queue->waiting > (limit_max_waiting(a->task->queue) - 1) / 2);
 }
 
 static int array_next(struct dtss_sched *s, struct dtss_time now, struct array *a)

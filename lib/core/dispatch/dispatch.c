@@ -145,6 +145,8 @@ void dispatch_queue(struct dtss_sched *s, struct task *t)
 
 void dispatch_unqueue(struct dtss_sched *s, struct task *t)
 {
+	if (t->limits && limit_unqueue(s, t))
+		return;
 	if (t->kin && t->kin->gated) {
 		ready_remove(t->kin->gated, &t->ready);
 		t->kin->gated = NULL;
@@ -243,7 +245,8 @@ void dispatch_renumber(struct dtss_sched *s)
 
 int dispatch_grant(struct dtss_sched *s, struct dtss_time now, struct task *t, struct worker *w, size_t *budget)
 {
-	if (batch_reserve(s, 1, BATCH_BYTES) != 0 || attempt_reserve(s, t, t->attempt_count + 1) != 0)
+	if (batch_reserve(s, 1, BATCH_BYTES) != 0 || attempt_reserve(s, t, t->attempt_count + 1) != 0 ||
+	    (task_limited(t) && limit_reserve(s, t) != 0))
 		return DTSS_E_NOMEM;
 	dispatch_renumber(s);
 	attempt_grant(s, now, t, w);
@@ -270,10 +273,8 @@ static int dispatch_step(struct dtss_sched *s, struct dtss_time now, size_t *bud
 		closed = t != o.context && gate_closed(s, now, t);
 		w = t == o.context ? w : reserve_place(s, t);
 	}
-	if (closed) {
-		gate_divert(s, now, t);
-		return 0;
-	}
+	if (closed)
+		return gate_divert(s, now, t);
 	if (!w) {
 		dispatch_park(s, s->heap[0]);
 		return 0;

@@ -53,7 +53,8 @@ int fair_ahead(const struct dtss_sched *s, const struct task *a, const struct ta
 
 /* --- gate.c: rules that keep a ready task from starting --- */
 int gate_closed(const struct dtss_sched *s, struct dtss_time now, const struct task *t);
-void gate_divert(struct dtss_sched *s, struct dtss_time now, struct task *t); /* Takes such a task out of dispatch. */
+/* Takes such a task out of dispatch. DTSS_E_NOMEM. */
+int gate_divert(struct dtss_sched *s, struct dtss_time now, struct task *t);
 
 /* --- starve.c: how long a task has been ready --- */
 static inline int starve_watched(const struct dtss_sched *s)

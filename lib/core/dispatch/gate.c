@@ -6,12 +6,16 @@
 int gate_closed(const struct dtss_sched *s, struct dtss_time now, const struct task *t)
 {
 	(void)now;
-	return t->queue->fair.closed || (t->kin != NULL && array_gate(s, t) != GATE_OPEN); /* S35 */
+	return t->queue->fair.closed || (t->kin != NULL && array_gate(s, t) != GATE_OPEN) /* S35 */ ||
+	       (t->limits != NULL && limit_closed(t)) /* S16 */;
 }
 
-void gate_divert(struct dtss_sched *s, struct dtss_time now, struct task *t)
+int gate_divert(struct dtss_sched *s, struct dtss_time now, struct task *t)
 {
 	(void)now;
 	DTSS_ASSERT(!t->queue->fair.closed); /* Dispatch does not see the tasks of a closed queue. */
+	if (array_gate(s, t) == GATE_OPEN)
+		return limit_divert(s, t);
 	array_gate_divert(s, t);
+	return 0;
 }

@@ -132,6 +132,7 @@ uint64_t dtss_sched_digest_all(const struct dtss_sched *s)
 		if (w->away)
 			sum += hash_word(w->number ^ s->away_until_ns);
 	}
+	sum += limits_digest(s);
 	for (o = s->once_first; o; o = o->next)
 		sum += hash_word(o->seq ^ o->expires_ns);
 	{

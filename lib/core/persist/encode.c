@@ -30,7 +30,7 @@ static size_t encode_linked(const struct task *t, const struct dtss_task_record 
 	struct record_links links = t->kin->links;
 
 	if (t->done) /* for as long as it lives */
-		links.follows = links.key_hash = links.bypassed = 0;
+		links.follows = links.key_hash = links.bypassed = links.debounce_at = links.debounce_by = 0;
 	if (links.hold == TASK_NEWS_RELEASED && (t->attempt_count || t->started_ns))
 		links.hold = 0; /* That goes without saying, and release 0.2 can read the record without it. */
 	return record_encode_task(r, r->done ? DTSS_RECORD_DONE : 0, &links, buf, cap);

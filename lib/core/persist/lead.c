@@ -189,6 +189,8 @@ static int lead_more(struct dtss_sched *s, struct task *t, struct dtss_time now)
 		error = array_lead(s, spec, t);
 	if (!error)
 		stopping_join(s, t, spec);
+	if (!error)
+		error = limit_join(s, spec, t);
 	if (spec && spec->start_deadline_ms)
 		t->deadline_ns =
 			now.mono_ns + lead_left(t->created_ns, spec->start_deadline_ms * NS_PER_MS, now.wall_ns);
@@ -224,6 +226,8 @@ static void lead_part(struct dtss_sched *s, struct task *t)
 		attempt_unlink(s, t, a->worker);
 		a->worker = NULL;
 	}
+	if (t->limits)
+		limit_release(s, t);
 	if (t->key && !t->key->staged) {
 		map_remove(&s->keys, t->key->hash, t->key);
 		key_free(s, t->key);
@@ -334,6 +338,8 @@ int dtss_sched_lead(struct dtss_sched *s, struct dtss_time now, uint64_t epoch)
 	if (batch_reserve(s, 1, BATCH_BYTES) != 0)
 		return DTSS_E_NOMEM;
 	error = groups_lead(s);
+	if (!error)
+		error = limits_lead(s, now);
 	for (at = 0; !error && (t = ids_walk(&s->tasks, &at)) != NULL;)
 		error = lead_join(s, t, now);
 	if (!error)
@@ -342,6 +348,7 @@ int dtss_sched_lead(struct dtss_sched *s, struct dtss_time now, uint64_t epoch)
 		lead_part(s, t);
 	if (error) {
 		groups_drop(s);
+		limits_drop(s);
 		return error;
 	}
 	wheel_init(&s->wheel, now.mono_ns);

@@ -41,6 +41,8 @@ static int restore_join(struct dtss_sched *s, struct task *t)
 		error = group_join(s, t, spec);
 	if (!error && spec)
 		stopping_join(s, t, spec);
+	if (!error && spec)
+		error = limit_join(s, spec, t);
 	dtss_spec_free(spec, &s->mem);
 	if (error || !lead_sound(s, t))
 		return error ? error : DTSS_E_CORRUPT;
@@ -58,6 +60,8 @@ static int restore_engine(struct dtss_sched *s, struct wire_in *in)
 	DTSS_ASSERT(s->epoch == 0 && !s->restoring);
 	DTSS_ASSERT(s->worker_count == s->workers.count);
 	s->restoring = 1;
+	if (!error)
+		error = limits_lead(s, (struct dtss_time){ 0, 0 }); /* The buckets get their times later. */
 	if (!error)
 		error = staged_keys_merge(s);
 	wheel_init(&s->wheel, 0);
@@ -338,6 +342,8 @@ static int restore_section(struct dtss_sched *s, struct wire_in *in)
 		return restore_lists(s, in);
 	case SNAPSHOT_TIMERS:
 		return restore_timers(s, in);
+	case SNAPSHOT_BUCKET:
+		return limits_restore(s, in);
 	case SNAPSHOT_END:
 		return restore_last(s, in);
 	default:

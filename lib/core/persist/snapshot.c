@@ -281,7 +281,8 @@ static int snapshot_timers(struct dtss_sched *s, struct dtss_snapshot *c, const 
 	while (c->at < WHEEL_LISTS && !(t = wheel_list(&s->wheel, (unsigned)c->at)))
 		c->at++;
 	if (!t) {
-		c->phase = PHASE_END;
+		c->phase = PHASE_BUCKETS;
+		c->sub = 0;
 		return 0;
 	}
 	for (each = t; each; each = each->next)
@@ -328,6 +329,7 @@ int dtss_sched_snapshot(struct dtss_sched *s, struct dtss_snapshot *snapshot, co
 		[PHASE_CHILDREN] = snapshot_children,
 		[PHASE_LISTS] = snapshot_lists,
 		[PHASE_TIMERS] = snapshot_timers,
+		[PHASE_BUCKETS] = limits_snapshot,
 		[PHASE_END] = snapshot_last,
 	};
 	int rc = 0;

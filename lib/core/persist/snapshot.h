@@ -11,7 +11,7 @@
  *
  *      META · [ ABSENCE ] · WORKER … · (SPEC, ATTEMPT …, TASK) … · (KEY, KEY section) … · (ONCE, ONCE section) …
  *      · VALUE …
- *      ENGINE · WORKER … · TASK … · CHILDREN … · LISTS · TIMERS … · END
+ *      ENGINE · WORKER … · TASK … · CHILDREN … · LISTS · TIMERS … · BUCKET … · END
  *
  *      workers    as records by slot, upwards, so that they get the slots 0, 1, …; as sections downwards, so that each
  *                 can move to its own, which is free by then
@@ -31,7 +31,8 @@ enum snapshot_section {
 	SNAPSHOT_LISTS = 6,  /* resolving tasks, parked requirements (by a task that waits in them), improved workers */
 	SNAPSHOT_TIMERS = 7, /* one list of the wheel */
 	SNAPSHOT_END = 8,
-	SNAPSHOT_ONCE = 9 /* of the record before: when it expires */
+	SNAPSHOT_ONCE = 9, /* of the record before: when it expires */
+	SNAPSHOT_BUCKET = 16 /* the latest start of a rate limit */
 };
 
 /* Where a snapshot that is being taken stands. */
@@ -49,6 +50,7 @@ enum snapshot_phase {
 	PHASE_CHILDREN,
 	PHASE_LISTS,
 	PHASE_TIMERS, /* at: the list */
+	PHASE_BUCKETS, /* sub: 1 after the first; then next: the value */
 	PHASE_END,
 	PHASE_OVER
 };

@@ -145,7 +145,7 @@ static int put_value(struct dtss_sched *s, const struct dtss_time *now, const ch
 	v = value_find(s, name);
 	if (!data)
 		return put_remove(s, now, v);
-	if (!v && now && s->values.count >= DTSS_VALUES_MAX)
+	if (!v && now && s->values.count - s->limits.buckets >= DTSS_VALUES_MAX)
 		return sched_problem(s, DTSS_E_FULL, "name", "at most 1000000 values", 0);
 	if (!v)
 		v = made = value_new(s, name);
@@ -180,7 +180,7 @@ int value_prepare(struct dtss_sched *s, const char *name, size_t len, size_t spe
 
 	DTSS_ASSERT(len <= DTSS_VALUE_BYTES_MAX);
 	if (!v || value_room(s, v, len) != 0 ||
-	    batch_reserve(s, 2, BATCH_BYTES + spec_len + RECORD_SMALL_MAX + 3 * VALUE_BYTES + len) != 0)
+	    batch_reserve(s, 3, 2 * BATCH_BYTES + spec_len + RECORD_SMALL_MAX + 3 * VALUE_BYTES + len) != 0)
 		return DTSS_E_NOMEM;
 	/* and what is made for the task: its group, in the place of another */
 	return sched_grow(s, (void **)&o->values, &o->value_cap, o->value_count + group_room(s) + 3, sizeof *o->values);
@@ -190,7 +190,7 @@ int value_prepare_many(struct dtss_sched *s, const char *name, size_t len, size_
 {
 	DTSS_ASSERT(count > 0);
 	DTSS_ASSERT(count <= DTSS_SUBMIT_MANY_MAX);
-	if (batch_reserve(s, 2 * count + 4, spec_bytes + (count + 4) * BATCH_BYTES + len) != 0)
+	if (batch_reserve(s, 2 * count + 4, spec_bytes + (2 * count + 4) * BATCH_BYTES + len) != 0)
 		return DTSS_E_NOMEM;
 	return value_prepare(s, name, len, 0);
 }

@@ -289,6 +289,7 @@ static void explain_delayed(const struct task *t, struct dtss_time now, struct d
 	e->count = left / NS_PER_MS;
 	sentence_add(out, t->attempt_count ? "retry backoff ends in " : "the earliest start time is in ");
 	sentence_span(out, e->count);
+	explain_debounce(t, out);
 }
 
 /* Work that its worker is silent about goes to another one, but not at once. */
@@ -346,6 +347,7 @@ int dtss_sched_explain(struct dtss_sched *s, struct dtss_time now, dtss_task_id 
 	if (dtss_task_state_terminal(t->state)) {
 		e.why = DTSS_WHY_FINISHED;
 		explain_outcome(&out, t->state, t->cause);
+		explain_replaced(&out, &task_kin(t)->links);
 		if (array_own(t)) {
 			sentence_add(&out, "; ");
 			array_tell(&out, &t->kin->links.array, t->state);
@@ -366,13 +368,14 @@ int dtss_sched_explain(struct dtss_sched *s, struct dtss_time now, dtss_task_id 
 	} else if (t->state == DTSS_TASK_DELAYED) {
 		explain_delayed(t, now, &e, &out);
 	} else if (t->state == DTSS_TASK_READY) {
-		if (!explain_gate(s, t, &e, &out))
+		if (!explain_limit(s, now, t, &e, &out) && !explain_gate(s, t, &e, &out))
 			explain_waits_for_worker(s, t, &e, &out);
 		explain_array_ahead(s, t, &e, &out);
 		if (e.why == DTSS_WHY_BUSY)
 			explain_fair(s, now, t, &out);
 	} else if (array_own(t)) {
 		explain_array(s, array_own(t), &e, &out);
+		explain_array_limit(s, now, t, &out);
 	} else {
 		explain_attempt(s, t, now, &e, &out);
 	}

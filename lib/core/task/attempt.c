@@ -82,6 +82,8 @@ void attempt_link(struct dtss_sched *s, struct task *t, struct worker *w)
 	w->leased++;
 	fair_count_running(s, t, 1);
 	attempt_account(&w->shape, t->lane->requirement, 1);
+	if (task_limited(t))
+		limit_running(s, t, 1);
 	worker_refresh(s, w);
 	DTSS_ASSERT(w->live == t && *r->link_live == t);
 }
@@ -93,6 +95,8 @@ void attempt_unlink(struct dtss_sched *s, struct task *t, struct worker *w)
 	task_unlink_live(t);
 	w->leased--;
 	fair_count_running(s, t, -1);
+	if (task_limited(t))
+		limit_running(s, t, -1);
 	if (!w->live)
 		absence_over(s, w);
 	attempt_account(&w->shape, t->lane->requirement, -1);
@@ -109,6 +113,8 @@ void attempt_grant(struct dtss_sched *s, struct dtss_time now, struct task *t, s
 	DTSS_ASSERT(t->state == DTSS_TASK_READY);
 	DTSS_ASSERT(t->attempt_count < r->cap);
 	DTSS_ASSERT(worker_used(w) < w->max_tasks); /* S13 */
+	if (task_limited(t))
+		limit_charge(s, now, t);
 	wall_note(s, now, t);
 	memset(a, 0, sizeof *a);
 	a->fence = ++s->meta.fence; /* S6 */
@@ -252,6 +258,8 @@ void attempt_end(struct dtss_sched *s, struct dtss_time now, struct task *t, con
 	batch_mark_task(s, t, MARK_ATTEMPT);
 	if (!stopping) {
 		attempt_decide(s, now, t, o);
+		if (t->limits)
+			debounce_attempt_ended(s, now, t);
 		return;
 	}
 	e.type = DTSS_EVENT_ATTEMPT;
@@ -265,6 +273,8 @@ void attempt_end(struct dtss_sched *s, struct dtss_time now, struct task *t, con
 	e.cause = o->cause;
 	batch_mark_task(s, t, MARK_TASK);
 	batch_event(s, now, &e);
+	if (t->limits)
+		limit_release(s, t);
 	stopping_attempt_ended(s, t);
 	task_retire(s, now, t);
 }

@@ -66,6 +66,7 @@ struct prepare {
 	uint64_t before; /* others that were prepared for the same call */
 	uint64_t hash;   /* of that for which its key stands; 0: itself */
 	int only_index;  /* 1: it is the only unfinished index of its array, so the task limits do not apply. */
+	int replaces;    /* 1: it replaces a waiting task, so the queue does not grow. */
 };
 
 static int prepare_full(struct dtss_sched *s, const struct queue *q, const struct prepare *how)
@@ -80,6 +81,10 @@ static int prepare_full(struct dtss_sched *s, const struct queue *q, const struc
 		return sched_problem(s, DTSS_E_FULL, "tasks", "fewer unfinished tasks", 0);
 	if (!how->only_index && q && q->waiting + q->prepared >= s->cfg.queue_tasks_max)
 		return sched_problem(s, DTSS_E_FULL, "queue", "fewer waiting tasks in the queue", 0);
+	if (q && q->limit && !how->replaces && q->prepared >= limit_max_waiting(q))
+		return sched_problem(s, DTSS_E_TOO_BIG, "queue", "at most as many tasks at once as the queue's max_waiting", 0);
+	if (q && q->limit && !how->replaces && !how->only_index && q->waiting + q->prepared >= limit_max_waiting(q))
+		return sched_problem(s, DTSS_E_FULL, "queue", "fewer waiting tasks than the queue's max_waiting", 0);
 	if (!q && s->queues.count >= s->cfg.queues_max)
 		return sched_problem(s, DTSS_E_FULL, "queue", "fewer queues in use", 0);
 	return how->id <= DTSS_TASK_ID_MAX ?
@@ -207,6 +212,8 @@ static int task_prepare(struct dtss_sched *s, const struct dtss_task_spec *spec,
 		error = prepare_parts(s, spec, q, twin, t);
 	if (!error)
 		error = group_prepare(s, spec, t, !ret_known);
+	if (!error && limit_named(spec))
+		error = limit_prepare(s, spec, t, ret_known != NULL);
 	if (!error && ret_known)
 		error = prepare_key(s, spec, how->hash, t);
 	if (!error && ret_known)
@@ -241,6 +248,8 @@ static void task_admit(struct dtss_sched *s, struct dtss_time now, struct task *
 	culprit = after_admit(s, spec, t);
 	signal_await(s, t, spec);
 	group_admit(s, spec, t);
+	if (t->limits && !culprit)
+		limit_admit(s, now, spec, t);
 	batch_mark_task(s, t, MARK_TASK | MARK_SPEC);
 	if (culprit) {
 		kin_blame(s, t, culprit);
@@ -257,13 +266,15 @@ static void task_admit(struct dtss_sched *s, struct dtss_time now, struct task *
 	DTSS_ASSERT(t->state != DTSS_TASK_NEW);
 }
 
-/* Room in the batch for those prepared: an admission that is doomed makes two transitions. */
+/* Room in the batch for those prepared: an admission that is doomed makes two transitions, as does a replacement. */
 static int submit_reserve(struct dtss_sched *s, struct task *const *tasks, size_t count)
 {
 	size_t bytes = 0, i;
 
-	for (i = 0; i < count; i++)
+	for (i = 0; i < count; i++) {
 		bytes += tasks[i]->record_len + 2 * BATCH_TASK_BYTES + (tasks[i]->key ? BATCH_KEY_BYTES : 0);
+		bytes += tasks[i]->limits ? BATCH_KEY_BYTES : 0;
+	}
 	return batch_reserve(s, 2 * count, bytes);
 }
 
@@ -310,13 +321,14 @@ static int submit_prepare(struct dtss_sched *s, struct dtss_time now, struct sub
 	}
 	if (!error && in->specs[i].delay_ms)
 		error = delay_prepare(s, now, &in->specs[i], &how->hash);
+	how->replaces = !error && in->specs[i].debounce && debounce_replaces(s, now, &in->specs[i]);
 	return error ? error : task_prepare(s, &in->specs[i], how, ret_task, ret_known);
 }
 
 int submit_all(struct dtss_sched *s, struct dtss_time now, struct submit *in, struct task **tasks,
 	       dtss_task_id *ret_ids, uint8_t *ret_known)
 {
-	struct prepare how = { s->meta.next_task, 0, 0, 0 };
+	struct prepare how = { s->meta.next_task, 0, 0, 0, 0 };
 	size_t n, i, made = 0, at = 0;
 	uint64_t known = 0;
 	int error = 0;
@@ -351,6 +363,9 @@ int submit_all(struct dtss_sched *s, struct dtss_time now, struct submit *in, st
 		if (!ret_known[i])
 			task_admit(s, now, tasks[at++], &in->specs[i]);
 	}
+	for (n = 0; n < made && error >= 0 && s->limits.table.count; n++)
+		if (tasks[n]->limits)
+			debounce_submitted(s, now, tasks[n]);
 	while (error < 0 && made)
 		task_unprepare(s, tasks[--made]);
 	s->prepared = NULL;
@@ -385,7 +400,7 @@ static int submit_one(struct dtss_sched *s, struct dtss_time now, const struct d
 int submit_again(struct dtss_sched *s, struct dtss_time now, const struct dtss_task_spec *spec, struct kin *kin,
 		 struct key *key, struct task **ret_task)
 {
-	const struct prepare how = { s->meta.next_task, 0, 0, 0 };
+	const struct prepare how = { s->meta.next_task, 0, 0, 0, 0 };
 	struct task *t = NULL;
 	struct dtss_task_spec timed = *spec;
 	int error = spec_check_fields(spec, &s->problem);
@@ -410,7 +425,7 @@ int submit_index(struct dtss_sched *s, struct dtss_time now, const struct dtss_t
 {
 	/* L1: the array and its dependents may fill the scheduler, and only an index can let them finish. */
 	const int only_index = sched_since(s, RULES_0_3) && array_of(s, spec->array_of)->live == 0;
-	const struct prepare how = { id, 0, 0, only_index };
+	const struct prepare how = { id, 0, 0, only_index, 0 };
 	struct task *t = NULL;
 	int error = task_prepare(s, spec, &how, &t, NULL); /* it is right, since that of its array was */
 

@@ -83,6 +83,8 @@ void task_free(struct dtss_sched *s, struct task *t)
 	if (t->tries)
 		sched_free(s, t->tries, TRIES_BYTES(t->tries->cap));
 	sched_free(s, t->deps, t->dep_count * sizeof *t->deps);
+	if (t->limits)
+		limit_release(s, t);
 	array_free(s, t);
 	kin_free(s, t);
 	if (t->key && t->key->task == t)

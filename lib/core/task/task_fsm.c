@@ -109,6 +109,8 @@ void task_move(struct dtss_sched *s, struct dtss_time now, struct task *t, uint3
 		if (t->key)
 			key_finish(s, now, t->key);
 		depend_ended(s, t);
+		if (t->limits && !task_live(t))
+			limit_release(s, t);
 	}
 	if (t->kin && t->kin->array)
 		array_moved(s, t, from);

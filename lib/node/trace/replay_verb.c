@@ -206,6 +206,29 @@ static int replay_await(struct dtss_replay *r, struct wire_in *in)
 	return replay_whole(in) ? absence_await(r->sched, r->info.now, wait_ms) : 0;
 }
 
+static int replay_queue_set(struct dtss_replay *r, struct wire_in *in)
+{
+	struct dtss_queue_settings q = { .size = sizeof q };
+
+	q.queue = wire_get_string(in, DTSS_NAME_LEN_MAX);
+#define X(member) q.member = wire_get64(in);
+	TRACE_QUEUE_NUMBERS(X)
+#undef X
+	return replay_whole(in) ? dtss_sched_queue_set(r->sched, r->info.now, &q) : 0;
+}
+
+static int replay_limit_set(struct dtss_replay *r, struct wire_in *in)
+{
+	struct dtss_limit_settings l = { .size = sizeof l };
+
+	l.key = wire_get_string(in, DTSS_NAME_LEN_MAX);
+	l.owner = wire_get_optional(in, DTSS_OWNER_LEN_MAX);
+#define X(member) l.member = wire_get64(in);
+	TRACE_LIMIT_NUMBERS(X)
+#undef X
+	return replay_whole(in) ? dtss_sched_limit_set(r->sched, r->info.now, &l) : 0;
+}
+
 static int replay_tick(struct dtss_replay *r, struct wire_in *in)
 {
 	return replay_whole(in) ? dtss_sched_tick(r->sched, r->info.now) : 0;
@@ -262,7 +285,7 @@ int replay_verb(struct dtss_replay *r, uint32_t kind, struct wire_in *in, uint32
 		[TRACE_SIGNAL] = replay_signal,     [TRACE_AGAIN] = replay_again,
 		[TRACE_BLAME] = replay_blame,       [TRACE_FOLLOWED] = replay_followed,
 		[TRACE_HASHES] = replay_hashes,     [TRACE_CLOSE] = replay_close,
-		[TRACE_AWAIT] = replay_await,
+		[TRACE_AWAIT] = replay_await, [TRACE_QUEUE_SET] = replay_queue_set, [TRACE_LIMIT_SET] = replay_limit_set,
 	};
 
 	DTSS_ASSERT(kind < TRACE_KINDS);

@@ -61,13 +61,15 @@
 	X(TRACE_SIGNAL, 27, "signal")                                                                                  \
 	X(TRACE_PUT, 28, "put")                                                                                        \
 	X(TRACE_CLOSE, 32, "close") /* a group */                                                                      \
-	X(TRACE_AWAIT, 33, "await") /* the agents of an earlier leader */
+	X(TRACE_AWAIT, 33, "await") /* the agents of an earlier leader */ \
+	X(TRACE_QUEUE_SET, 34, "queue_set") \
+	X(TRACE_LIMIT_SET, 35, "limit_set")
 
 enum trace_kind {
 #define TRACE_KIND_ENUM(name, value, text) name = value,
 	TRACE_KIND_MAP(TRACE_KIND_ENUM)
 #undef TRACE_KIND_ENUM
-		TRACE_KINDS = 34,
+		TRACE_KINDS = 36,
 	TRACE_NEWS = TRACE_STANDSTILL /* from this one on the first release knew none */
 };
 
@@ -76,6 +78,11 @@ enum trace_head_news {
 	TRACE_HEAD_ABSENCE = 1,   /* orphan_ms and door, of the configuration */
 	TRACE_HEAD_STARVATION = 2 /* ageing_ms and reserve_ms */
 };
+
+/* The numbers of QUEUE_SET and LIMIT_SET, which follow the names. */
+#define TRACE_SHARE_NUMBERS(X) X(fields) X(concurrency) X(rate_count) X(rate_period_ms) X(rate_burst)
+#define TRACE_QUEUE_NUMBERS(X) TRACE_SHARE_NUMBERS(X) X(paused) X(max_waiting) X(weight)
+#define TRACE_LIMIT_NUMBERS(X) TRACE_SHARE_NUMBERS(X) X(shared)
 
 #define TRACE_RUN_BYTES 13 /* of ONCE: the first id, how many follow it, their flag */
 #define TRACE_NEWS_BYTES 4 /* behind a call of such a kind */

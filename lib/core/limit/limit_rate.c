@@ -1,0 +1,316 @@
+/* SPDX-License-Identifier: MIT */
+#include "core/limit/limit.h"
+#include "core/persist/snapshot.h"
+
+/*
+ * Rate limits, by the generic cell rate algorithm (GCRA). Each start adds one interval to the debt of a bucket, and time pays
+ * the debt off. A start is allowed while the debt is at most burst - 1 intervals.
+ *
+ * The bucket is stored in the same batch as the assignment that it was charged for. It stays after the key's last task until
+ * its debt is paid, so neither a restart nor a pause between two tasks grants an extra start.
+ */
+#define BUCKET_NS_MAX (INT64_C(1) << 61)
+#define BUCKET_CHARGES_MAX (DTSS_LIMIT_KEYS_MAX + 1) /* of one start: its keys and its queue */
+
+static struct limiter *bucket_limiter(struct limit *l)
+{
+	return &l->limiters[LIMITER_RATE];
+}
+
+/* Returns when the debt is paid. A changed rate applies from the latest start on, to the debt in whole starts. */
+static int64_t bucket_paid_ns(const struct limit *l)
+{
+	const struct quota *q = &l->limiters[LIMITER_RATE].quota;
+	const struct bucket *b = &l->bucket;
+	uint64_t interval_ns, starts;
+
+	if (!q->count)
+		return b->last_ns + (l->type == LIMIT_QUEUE ? 0 : (int64_t)b->debt_ns);
+	interval_ns = quota_interval_ns(q);
+	starts = (b->debt_ns + b->interval_ns - 1) / b->interval_ns;
+	if (starts > q->burst)
+		return b->last_ns + (int64_t)(q->burst * interval_ns);
+	return b->last_ns + (int64_t)(interval_ns == b->interval_ns ? b->debt_ns : starts * interval_ns);
+}
+
+/* Returns when the next start is allowed; 0: at any time. */
+static uint64_t bucket_opens_ns(const struct limit *l)
+{
+	const struct quota *q = &l->limiters[LIMITER_RATE].quota;
+	int64_t opens_ns;
+
+	if (!l->bucket.charged || !q->count)
+		return 0;
+	opens_ns = bucket_paid_ns(l) - (int64_t)((q->burst - 1) * quota_interval_ns(q));
+	return opens_ns > 0 ? (uint64_t)opens_ns : 0;
+}
+
+int bucket_closed(const struct dtss_sched *s, const struct limit *l)
+{
+	return bucket_opens_ns(l) > s->limits.now_ns;
+}
+
+uint64_t bucket_wait_ms(const struct limit *l, struct dtss_time now)
+{
+	uint64_t opens_ns = bucket_opens_ns(l);
+
+	return opens_ns > now.mono_ns ? (opens_ns - now.mono_ns + NS_PER_MS - 1) / NS_PER_MS : 0;
+}
+
+/* ---- The buckets that will open or expire, in a binary heap. Its order follows from their state, unlike the wheel's. ---- */
+
+static int bucket_before(const struct limit *a, const struct limit *b)
+{
+	if (a->bucket.due_ns != b->bucket.due_ns)
+		return a->bucket.due_ns < b->bucket.due_ns;
+	return a->hash != b->hash ? a->hash < b->hash : strcmp(a->bucket.value->name, b->bucket.value->name) < 0;
+}
+
+static void bucket_place(struct limits *all, size_t at, struct limit *l)
+{
+	all->heap[at] = l;
+	l->bucket.heap_at = (uint32_t)at + 1;
+}
+
+/* Puts l into the free place at, and moves it up or down to where it belongs. */
+static void bucket_sift(struct limits *all, size_t at, struct limit *l)
+{
+	for (; at && bucket_before(l, all->heap[(at - 1) / 2]); at = (at - 1) / 2)
+		bucket_place(all, at, all->heap[(at - 1) / 2]);
+	for (size_t child; (child = 2 * at + 1) < all->heap_count; at = child) {
+		child += child + 1 < all->heap_count && bucket_before(all->heap[child + 1], all->heap[child]);
+		if (!bucket_before(all->heap[child], l))
+			break;
+		bucket_place(all, at, all->heap[child]);
+	}
+	bucket_place(all, at, l);
+}
+
+static void bucket_disarm(struct limits *all, struct limit *l)
+{
+	size_t at = l->bucket.heap_at;
+
+	if (!at)
+		return;
+	l->bucket.heap_at = 0;
+	if (at - 1 < --all->heap_count)
+		bucket_sift(all, at - 1, all->heap[all->heap_count]);
+}
+
+void bucket_arm(struct dtss_sched *s, struct limit *l)
+{
+	const struct limiter *g = bucket_limiter(l);
+	struct bucket *b = &l->bucket;
+	int in_use = l->type == LIMIT_QUEUE ? g->quota.count != 0 : g->tasks != 0;
+
+	if (!b->charged || (in_use && !g->closed)) {
+		bucket_disarm(&s->limits, l);
+		return;
+	}
+	if (g->closed)
+		b->due_ns = bucket_opens_ns(l);
+	else
+		b->due_ns = bucket_paid_ns(l) > 0 ? (uint64_t)bucket_paid_ns(l) : 0;
+	DTSS_ASSERT(b->heap_at || s->limits.heap_count < s->limits.heap_cap);
+	bucket_sift(&s->limits, b->heap_at ? b->heap_at - 1 : s->limits.heap_count++, l);
+}
+
+static int bucket_heap_room(struct dtss_sched *s, size_t more)
+{
+	return sched_grow(s, (void **)&s->limits.heap, &s->limits.heap_cap, s->limits.buckets + more,
+			  sizeof(struct limit *));
+}
+
+/* ---- charging ---- */
+
+/* Returns the limits whose buckets a start of the task is charged to. */
+static size_t buckets_of(const struct task *t, struct limit *ret[BUCKET_CHARGES_MAX])
+{
+	size_t count = 0;
+
+	if (t->queue->limit && bucket_limiter(t->queue->limit)->quota.count)
+		ret[count++] = t->queue->limit;
+	for (size_t i = 0; t->limits && i < t->limits->count; i++)
+		if (t->limits->slots[i].limiter->kind == LIMITER_RATE)
+			ret[count++] = t->limits->slots[i].limiter->counted->limit;
+	return count;
+}
+
+int limit_reserve(struct dtss_sched *s, const struct task *t)
+{
+	struct limit *limits[BUCKET_CHARGES_MAX];
+	size_t count = buckets_of(t, limits);
+	struct open_batch *o = &s->open;
+	char name[LIMIT_VALUE_NAME_MAX];
+
+	if (!count)
+		return 0;
+	for (size_t i = 0; i < count; i++) {
+		struct bucket *b = &limits[i]->bucket;
+
+		if (!b->value) {
+			limit_value_name(limits[i], LIMIT_RECORD_BUCKET, name);
+			b->value = value_new(s, name);
+		}
+		if (!b->value || value_room(s, b->value, 64 + strlen(limits[i]->owner)) != 0)
+			return DTSS_E_NOMEM;
+	}
+	if (map_reserve(&s->values, &s->mem, count) != 0 || bucket_heap_room(s, count) != 0 ||
+	    batch_reserve(s, 1 + count, BATCH_BYTES + count * (VALUE_BYTES + LIMIT_RECORD_MAX)) != 0)
+		return DTSS_E_NOMEM;
+	return sched_grow(s, (void **)&o->values, &o->value_cap, o->value_count + group_room(s) + count,
+			  sizeof(struct value *));
+}
+
+static void bucket_hold(struct dtss_sched *s, struct limit *l)
+{
+	l->bucket.charged = 1;
+	l->refs++;
+	s->limits.buckets++;
+}
+
+static void bucket_charge(struct dtss_sched *s, struct dtss_time now, struct limit *l)
+{
+	struct bucket *b = &l->bucket;
+	int64_t owed_ns = b->charged ? bucket_paid_ns(l) - (int64_t)now.mono_ns : 0;
+	uint8_t data[LIMIT_RECORD_MAX];
+	struct wire_out out;
+
+	if (!b->charged) {
+		value_link(s, b->value);
+		bucket_hold(s, l);
+	}
+	b->interval_ns = quota_interval_ns(&bucket_limiter(l)->quota);
+	b->debt_ns = (owed_ns > 0 ? (uint64_t)owed_ns : 0) + b->interval_ns;
+	b->last_ns = (int64_t)now.mono_ns;
+	limit_record_begin(&out, l, data);
+	wire_put64(&out, (uint64_t)now.wall_ns);
+	wire_put64(&out, b->debt_ns);
+	wire_put64(&out, b->interval_ns);
+	b->value->len = limit_record_end(&out);
+	DTSS_ASSERT(b->value->len <= b->value->cap);
+	memcpy(b->value->data, data, b->value->len);
+	batch_mark_value(s, b->value);
+	limiter_refresh(s, bucket_limiter(l));
+}
+
+void limit_charge(struct dtss_sched *s, struct dtss_time now, const struct task *t)
+{
+	struct limit *limits[BUCKET_CHARGES_MAX];
+	size_t count = buckets_of(t, limits);
+
+	DTSS_ASSERT(!limit_closed(t)); /* S16 */
+	for (size_t i = 0; i < count; i++)
+		bucket_charge(s, now, limits[i]);
+}
+
+/* ---- time ---- */
+
+/* The table of values keeps the record. This may free the limit. */
+void bucket_drop(struct dtss_sched *s, struct limit *l)
+{
+	DTSS_ASSERT(l->bucket.charged && s->limits.buckets > 0);
+	bucket_disarm(&s->limits, l);
+	memset(&l->bucket, 0, sizeof l->bucket);
+	s->limits.buckets--;
+	limit_put(s, l);
+}
+
+int limits_tick(struct dtss_sched *s, struct dtss_time now, size_t *budget)
+{
+	s->limits.now_ns = now.mono_ns;
+	while (*budget && limits_next_ns(s) <= now.mono_ns) {
+		struct limit *l = s->limits.heap[0];
+
+		if (bucket_limiter(l)->closed) {
+			limiter_refresh(s, bucket_limiter(l));
+			continue;
+		}
+		if (value_put(s, now, l->bucket.value->name, NULL, 0) != 0)
+			return DTSS_E_NOMEM;
+		bucket_drop(s, l);
+		*budget -= 1;
+	}
+	return 0;
+}
+
+uint64_t limits_next_ns(const struct dtss_sched *s)
+{
+	return s->limits.heap_count ? s->limits.heap[0]->bucket.due_ns : DTSS_NEVER;
+}
+
+/* ---- loading and snapshots ---- */
+
+/* The time since the latest start comes from the wall clock. If that clock went back, the start counts as just now. */
+int bucket_load(struct dtss_sched *s, struct dtss_time now, struct limit *l, struct value *v, struct wire_in *in)
+{
+	int64_t since_ns = (int64_t)wire_get64(in);
+	uint64_t debt_ns = wire_get64(in), interval_ns = wire_get64(in);
+	uint64_t gone_ns = BUCKET_NS_MAX - lead_left(since_ns, BUCKET_NS_MAX, now.wall_ns);
+
+	if (!interval_ns || interval_ns > debt_ns || debt_ns > BUCKET_NS_MAX)
+		return DTSS_E_CORRUPT;
+	if (bucket_heap_room(s, 1) != 0)
+		return DTSS_E_NOMEM;
+	l->bucket = (struct bucket){ v, (int64_t)now.mono_ns - (int64_t)gone_ns, debt_ns, interval_ns, 0, 0, 0 };
+	bucket_hold(s, l);
+	limiter_refresh(s, bucket_limiter(l));
+	return 0;
+}
+
+uint64_t limits_digest(const struct dtss_sched *s)
+{
+	uint64_t sum = 0;
+	size_t cursor = 0;
+	void *item;
+
+	while (s->limits.buckets && map_next(&s->limits.table, &cursor, &item)) {
+		const struct limit *l = item;
+
+		if (l->bucket.charged)
+			sum += hash_word(l->hash ^ (uint64_t)l->bucket.last_ns);
+	}
+	return sum;
+}
+
+/* One section for each bucket, in the order of the values. */
+int limits_snapshot(struct dtss_sched *s, struct dtss_snapshot *c, const void **ret_piece, size_t *ret_len)
+{
+	const struct value *v = c->sub ? c->next : s->value_first;
+	const struct limit *l = NULL;
+	struct wire_out out;
+
+	while (v && !((l = limit_of_value(s, v)) != NULL && l->bucket.value == v))
+		v = v->next;
+	if (!v) {
+		c->phase = PHASE_END;
+		return 0;
+	}
+	if (snapshot_begin(s, &out, SNAPSHOT_BUCKET, 24 + v->name_len) != 0)
+		return DTSS_E_NOMEM;
+	wire_put_string(&out, v->name);
+	wire_put64(&out, (uint64_t)l->bucket.last_ns);
+	wire_put64(&out, s->limits.now_ns);
+	c->next = v->next;
+	c->sub = 1;
+	return snapshot_end(s, &out, ret_piece, ret_len);
+}
+
+int limits_restore(struct dtss_sched *s, struct wire_in *in)
+{
+	const char *name = wire_get_string(in, DTSS_VALUE_NAME_LEN_MAX);
+	int64_t last_ns = (int64_t)wire_get64(in);
+	uint64_t now_ns = wire_get64(in);
+	const struct value *v = in->failed ? NULL : value_find(s, name);
+	struct limit *l = v ? limit_of_value(s, v) : NULL;
+
+	if (!l || l->bucket.value != v || now_ns > 2 * (uint64_t)BUCKET_NS_MAX || last_ns > (int64_t)now_ns ||
+	    last_ns < -BUCKET_NS_MAX)
+		return DTSS_E_CORRUPT;
+	l->bucket.last_ns = last_ns;
+	s->limits.now_ns = now_ns;
+	if (s->restored_ns < now_ns)
+		s->restored_ns = now_ns;
+	limiter_refresh(s, bucket_limiter(l));
+	return 0;
+}
