@@ -5,8 +5,10 @@
 #include <stddef.h>
 #include <stdio.h>
 #include <string.h>
+#include "common/json/json_share.h"
 #include "common/json/json_token.h"
 #include "dtss/cluster/setup.h"
+#include "dtss/share/share.h"
 #include "dtss/tasks/filter.h"
 #include "dtss/workflow/keys.h"
 
@@ -83,6 +85,24 @@ const struct command commands[] = {
 	  INT_MAX, command_worker_verb },
 	{ "uncordon", "WORKER...", "Let drained or cordoned workers receive tasks again.", 1, INT_MAX,
 	  command_worker_verb },
+	{ "queue ls", "", "List the queues with their settings and load.", 0, 0, command_queue_ls },
+	{ "queue pause", "QUEUE...",
+	  "Stop starting the tasks of queues.\n"
+	  "Running tasks continue, and the queues still accept new tasks.",
+	  1, INT_MAX, command_queue_verb },
+	{ "queue resume", "QUEUE...", "Resume paused queues.", 1, INT_MAX, command_queue_verb },
+	{ "queue set", "QUEUE",
+	  "Change the limits or the weight of a queue.\n"
+	  "The change applies at once, also to waiting tasks. Settings that you do not specify are kept. The value none removes a setting. See dtss_limits(7).",
+	  1, 1, command_queue_set },
+	{ "limit ls", "[KEY]",
+	  "List the concurrency and rate keys with their limits and load.\n"
+	  "A key is listed while an unfinished task names it, or if it has an override.",
+	  0, 1, command_limit_ls },
+	{ "limit set", "KEY",
+	  "Override the limits that tasks specify for a key.\n"
+	  "The change applies at once, also to waiting tasks. The value none removes an override. See dtss_limits(7).",
+	  1, 1, command_limit_set },
 	{ "stats", "", "Print the scheduler's statistics.", 0, 0, command_stats },
 	{ "cluster status", "",
 	  "List the schedulers that share the store, and show the leader.\n"
@@ -233,10 +253,12 @@ static const struct {
 	{ { "action", "ACTION",
 	    "show only this action (such as task.cancel) or category of actions (such as schedule)" },
 	  "audit" },
-	{ { "object", "NAME|ID", "show only the entries about this task, schedule, worker or token" }, "audit" },
+	{ { "object", "NAME|ID", "show only the entries about this task, schedule, worker, token, queue or key" },
+	  "audit" },
 	{ { "owner", "NAME", "list only the schedules that the token NAME owns" }, "schedule.ls" },
 	{ { "mine", NULL, "list only the schedules that you own" }, "schedule.ls" },
 	{ { "owner", "NAME", "make the token NAME the schedule's owner (admins only)" }, "schedule.edit" },
+	{ { "owner", "NAME", "list only the keys of the token NAME, and shared keys" }, "limit.ls" },
 	{ { "task", "ID", "select the events of this task, or of this array and its indices" }, "events" },
 	{ { "group", "GROUP", "select the events of the tasks in this group" }, "events" },
 	{ { "queue", "QUEUE", "select the events of the tasks in this queue" }, "events" },
@@ -339,7 +361,8 @@ static const struct {
 	{ { "defaults", NULL, "discard the options saved by earlier calls of dtss up" }, "up" },
 	{ { "json", NULL, "print the API response as JSON" },
 	  "submit ls show wait why cancel retry hold release rm workers drain cordon uncordon stats cluster.status schedule.add schedule.edit schedule.ls "
-	  "schedule.show schedule.pause schedule.resume schedule.fire schedule.rm signal group.ls group.close token.create token.ls token.rotate token.revoke audit" },
+	  "schedule.show schedule.pause schedule.resume schedule.fire schedule.rm signal group.ls group.close token.create token.ls token.rotate token.revoke audit "
+	  "queue.ls queue.pause queue.resume queue.set limit.ls limit.set" },
 	{ { "url", "URL",
 	    "connect to the scheduler at URL, or to the leader among URL,URL,... (default: $DTSS_URL, then your own "
 	    "scheduler from 'dtss up' or 'dtss cluster init', then http://127.0.0.1:8080)" },
@@ -398,6 +421,9 @@ static const struct described {
 	{ "token.create", &json_token_create, offsetof(struct cli, task), "", NULL },
 	{ "token.rotate", &json_token_rotate, offsetof(struct cli, task), "", NULL },
 	{ "cluster.invite", &json_token_invite, offsetof(struct cli, task), "", NULL },
+	{ "queue.set", &json_queue_settings, offsetof(struct cli, task), "", NULL },
+	{ "limit.set", &json_limit_settings, offsetof(struct cli, task), "", NULL },
+	{ "limit.set", &json_limit_asked, offsetof(struct cli, task), "", NULL },
 	{ "rehearse", &json_task, offsetof(struct cli, task), "", "env" },
 	{ "run submit", &json_task_asked, offsetof(struct cli, task), "", NULL },
 	{ SCHEDULED, &json_schedule, offsetof(struct cli, schedule), "", NULL },

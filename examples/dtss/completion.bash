@@ -7,13 +7,15 @@ _dtss_options() {
 	dtss $1 --help 2>/dev/null | sed -n 's/^  \(-[a-z], \)\{0,1\}\(--[a-z-]*\).*/\2/p'
 }
 
-_dtss_commands='run submit ls show logs result step wait why events top cancel retry hold release rm workers drain cordon uncordon stats cluster token audit states graph rehearse workflow group cron schedule signal outbox ui up down store'
+_dtss_commands='run submit ls show logs result step wait why events top cancel retry hold release rm workers drain cordon uncordon queue limit stats cluster token audit states graph rehearse workflow group cron schedule signal outbox ui up down store'
 # The second words of commands that have two.
 _dtss_seconds() {
 	case $1 in
 	cluster) echo status init invite remove recover ;;
 	cron) echo next ;;
 	group) echo ls close ;;
+	limit) echo ls set ;;
+	queue) echo ls pause resume set ;;
 	store) echo backup restore check copy ;;
 	token) echo create ls rotate revoke ;;
 	workflow) echo schema ;;
@@ -40,6 +42,8 @@ _dtss_operands() {
 	schedule\ add) compgen -c -- "$2" ;;
 	schedule\ *) dtss schedule ls 2>/dev/null | cut -f1 ;;
 	token\ rotate | token\ revoke) dtss token ls 2>/dev/null | cut -f1 ;;
+	queue\ pause | queue\ resume | queue\ set) dtss queue ls 2>/dev/null | cut -f1 ;;
+	limit\ *) dtss limit ls 2>/dev/null | cut -f1 ;;
 	help) echo "$_dtss_commands" ;;
 	run | submit | step) compgen -c -- "$2" ;;
 	esac

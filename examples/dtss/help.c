@@ -18,6 +18,7 @@ static const struct {
 	{ "Run", "run submit wait step outbox" },
 	{ "Inspect", "ls show logs result why events top ui states" },
 	{ "Control", "cancel retry hold release rm" },
+	{ "Limits", "queue limit" },
 	{ "Schedules", "schedule cron signal" },
 	{ "Workflows", "graph rehearse group workflow" },
 	{ "Cluster", "up down workers drain cordon uncordon stats cluster" },

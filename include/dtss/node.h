@@ -9,6 +9,7 @@
 #include <dtss/link.h>
 #include <dtss/sched.h>
 #include <dtss/schedule.h>
+#include <dtss/share.h>
 #include <dtss/token.h>
 #include <dtss/trace.h>
 #include <dtss/transport.h>
@@ -128,8 +129,11 @@ enum dtss_request_type {
 	DTSS_REQUEST_GROUPS = 26,   /* u.groups: as they came */
 	DTSS_REQUEST_TOKEN = 27,    /* u.tokens; not over a link */
 	DTSS_REQUEST_AUDIT = 28,    /* u.audit; not over a link */
-	DTSS_REQUEST_QUEUES = 29,   /* u.queues: by name; not over a link */
-	DTSS_REQUEST_RECENT_GROUPS = 30 /* u.groups: the most recently active first; not over a link */
+	DTSS_REQUEST_QUEUES = 29,   /* u.queues: by name */
+	DTSS_REQUEST_RECENT_GROUPS = 30, /* u.groups: the most recently active first; not over a link */
+	DTSS_REQUEST_QUEUE_SET = 31,     /* u.queue_settings; the response is u.queue */
+	DTSS_REQUEST_LIMITS = 32,        /* u.limit_query, which may be NULL; the response is u.limits */
+	DTSS_REQUEST_LIMIT_SET = 33      /* u.limit_settings; the response is u.limits, with the keys of that name */
 };
 
 enum dtss_many_flag { DTSS_MANY_COUNT = 1 /* only how many those are */ };
@@ -163,7 +167,8 @@ struct dtss_many_done {
 /* The tasks of a queue that are unfinished, or finished and still stored. */
 struct dtss_queue_counts {
 	const char *name;
-	uint64_t tasks[DTSS_TASK_STATES]; /* by state; [0]: all of them */
+	uint64_t tasks[DTSS_TASK_STATES];   /* by state; [0]: all of them */
+	const struct dtss_queue_view *view; /* its settings and its load; never NULL */
 };
 
 /* Borrowed for the call. */
@@ -203,6 +208,9 @@ struct dtss_request {
 		} events;
 		const struct dtss_schedule_request *schedule;
 		const struct dtss_token_request *tokens;
+		const struct dtss_queue_settings *queue_settings;
+		const struct dtss_limit_settings *limit_settings;
+		const struct dtss_limit_query *limit_query;
 		struct {
 			const char *name;
 			uint32_t close; /* 1: from now on it ends as soon as nothing in it lives */
@@ -289,6 +297,12 @@ struct dtss_answer {
 			size_t count;
 			uint32_t more; /* 1: more queues follow these */
 		} queues;
+		const struct dtss_queue_view *queue;
+		struct {
+			const struct dtss_limit_view *const *views; /* sorted by key, then by owner */
+			size_t count;
+			uint32_t more; /* 1: more keys follow these */
+		} limits;
 	} u;
 };
 

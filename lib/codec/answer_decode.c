@@ -3,6 +3,7 @@
 #include "codec/fields.h"
 #include "codec/parts.h"
 #include "codec/record.h"
+#include "codec/share.h"
 #include "codec/spec.h"
 
 /* What they take, at least. */
@@ -343,7 +344,10 @@ static void answer_get(struct pass *p, void *object)
 	if (a->result < 0) {
 		answer_get_problem(p, a);
 	} else {
-		answer_get_type(p, a);
+		if (share_is_request(a->type))
+			share_get_answer(p, a);
+		else
+			answer_get_type(p, a);
 		answer_get_links(p, held);
 	}
 	answer_get_news(p, held);

@@ -3,6 +3,7 @@
 #include "codec/fields.h"
 #include "codec/parts.h"
 #include "codec/record.h"
+#include "codec/share.h"
 #include "codec/spec.h"
 #include "codec/schedule_record.h"
 
@@ -277,7 +278,9 @@ static size_t answer_put(struct wire_out *out, const struct dtss_answer *a, size
 	case DTSS_REQUEST_LOG_READ:
 		answer_put_log(out, a);
 		break;
-	default: /* that it is done */
+	default: /* Most other responses have no body. */
+		if (share_is_request(a->type))
+			share_put_answer(out, a);
 		break;
 	}
 	return 0;

@@ -3,6 +3,7 @@
 #define DTSS_CODEC_REQUEST_H
 
 #include <dtss/node.h>
+#include "codec/share.h"
 #include "codec/wire.h"
 
 /*
@@ -16,7 +17,13 @@
  * so that who cannot read a request can still answer it: news that a node does not know ask for something that it cannot do.
  * The lists of fields are in fields.h, their growth in wire.h.
  */
-#define REQUEST_TYPE_LAST DTSS_REQUEST_GROUPS
+
+/* Returns 1 if requests of this type can travel over a link. */
+static inline int request_has_encoding(uint32_t type)
+{
+	return (type >= DTSS_REQUEST_SUBMIT && type <= DTSS_REQUEST_MANY) ||
+	       (type >= DTSS_REQUEST_SCHEDULE && type <= DTSS_REQUEST_GROUPS) || share_is_request(type);
+}
 
 /* Length as for dtss_spec_encode(). The request must have passed request_check(). */
 size_t request_encode(const struct dtss_request *request, void *buf, size_t cap);

@@ -79,13 +79,14 @@ int request_check(const struct dtss_request *request, struct dtss_problem *ret_p
 	struct dtss_request r;
 	struct dtss_once once;
 
-	if (size_import(&r, sizeof r, request) < 0 || r.type < DTSS_REQUEST_SUBMIT || r.type > REQUEST_TYPE_LAST ||
-	    (r.type > DTSS_REQUEST_MANY && r.type < DTSS_REQUEST_SCHEDULE))
+	if (size_import(&r, sizeof r, request) < 0 || !request_has_encoding(r.type))
 		return problem_say(ret_problem, DTSS_E_INVALID, "type", "a request that this library version supports",
 				   0);
 	if (r.once != NULL && size_import(&once, sizeof once, r.once) < 0)
 		return problem_say(ret_problem, DTSS_E_INVALID, "once",
 				   "a struct size that this library version supports", 0);
+	if (share_is_request(r.type))
+		return share_check_request(&r, ret_problem);
 	switch (r.type) {
 	case DTSS_REQUEST_SUBMIT:
 		return request_check_specs(r.u.submit.specs, r.u.submit.count, ret_problem);

@@ -173,7 +173,10 @@ static void request_get(struct pass *p, void *object)
 	r->type = wire_get32(&p->in);
 	r->actor = pass_text(p, DTSS_ACTOR_LEN_MAX);
 	request_get_once(p, &r->once);
-	request_get_type(p, r);
+	if (share_is_request(r->type))
+		share_get_request(p, r);
+	else
+		request_get_type(p, r);
 	request_get_news(p, r);
 }
 

@@ -200,7 +200,10 @@ size_t request_encode(const struct dtss_request *request, void *buf, size_t cap)
 	wire_put32(&out, r.type);
 	wire_put_string(&out, r.actor);
 	request_put_once(&out, r.once);
-	request_put(&out, &r);
+	if (share_is_request(r.type))
+		share_put_request(&out, &r);
+	else
+		request_put(&out, &r);
 	request_put_news(&out, &r);
 	return wire_end(&out);
 }

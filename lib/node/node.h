@@ -382,6 +382,8 @@ int node_list_ids_check(struct dtss_node *n, struct node_request *r,
 			const struct dtss_task_query *query); /* 0: refused */
 void node_list_ids_begin(struct dtss_node *n, struct node_request *r, const struct dtss_task_query *query);
 void node_list_ids_resume(struct dtss_node *n, struct node_request *r, const struct dtss_store_done *done);
+/* share.c: DTSS_REQUEST_QUEUE_SET, LIMITS and LIMIT_SET */
+void node_share(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_request *request);
 void node_queues_begin(struct dtss_node *n, struct node_request *r, const struct dtss_request *request);
 void node_queues_resume(struct dtss_node *n, struct node_request *r, const struct dtss_store_done *done);
 void node_many_begin(struct dtss_node *n, struct dtss_time now, struct node_request *r,

@@ -2,11 +2,11 @@
 #include <check.h>
 #include <stdlib.h>
 #include <string.h>
-#include "codec/wire.h"
+#include "codec/spec.h"
 #include "support/page.h"
 #include "support/page_walk.h"
 
-#define TABLE_ROWS_MAX 64
+#define TABLE_ROWS_MAX 96
 
 /* One table, as it stands in the bytes. */
 struct walk {
@@ -14,7 +14,7 @@ struct walk {
 	size_t first;                    /* its row */
 	uint64_t values[TABLE_ROWS_MAX]; /* of the numbers, by row */
 	uint32_t format;                 /* of its header; 0: it has none */
-	uint32_t news;
+	uint64_t news;
 	int asked; /* for news */
 };
 
@@ -103,6 +103,8 @@ static void walk_news(struct wire_in *in, struct walk *w)
 {
 	if (!w->asked && w->format > WIRE_FORMAT_FIRST)
 		w->news = wire_get32(in);
+	if (!w->asked && (w->news & SPEC_NEWS_MORE) && strcmp(w->t->rows[w->first].table, "spec") == 0)
+		w->news |= (uint64_t)wire_get32(in) << 32;
 	w->asked = 1;
 }
 

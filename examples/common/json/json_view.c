@@ -283,9 +283,12 @@ const struct json_shape json_stats = { JSON_SHAPE("Stats", stats_fields, struct 
 
 #define WHY(member) JSON_AT(struct dtss_explanation, member)
 
-static const char *const why_names[] = { NULL,      "finished",    "running", "leased",     "held",       "dependency",
-					 "delayed", "no_workers",  "no_tag",  "no_tag_set", "not_online", "resource",
-					 "busy",    "dispatching", "signal",  "group" };
+static const char *const why_names[] = {
+	NULL,         "finished", "running",     "leased",     "held",     "dependency", "delayed",
+	"no_workers", "no_tag",   "no_tag_set",  "not_online", "resource", "busy",       "dispatching",
+	"signal",     "group",    "concurrency", "rate",       "debounce", "paused",     "queue_concurrency",
+	"queue_rate"
+};
 static const struct json_words whys = WORDS(why_names, DTSS_WHY_FINISHED);
 
 static const struct json_field why_fields[] = {
@@ -303,7 +306,7 @@ static const struct json_field why_fields[] = {
 	{ .name = "subject",
 	  .kind = &kind_text,
 	  WHY(subject),
-	  .about = "The tag, resource, worker or signal that the explanation refers to" },
+	  .about = "The tag, resource, worker, signal, key or queue that the explanation refers to" },
 	{ .name = "near",
 	  .kind = &kind_text,
 	  WHY(near),
@@ -311,12 +314,12 @@ static const struct json_field why_fields[] = {
 	{ .name = "waits_for",
 	  .kind = &kind_number,
 	  WHY(task),
-	  .about = "ID of the first dependency that the task is waiting for" },
+	  .about = "ID of the first dependency that the task is waiting for, or of a task that holds its limit" },
 	{ .name = "count",
 	  .kind = &kind_number,
 	  WHY(count),
 	  .about = "Number of pending dependencies or, for a delayed task, the approximate remaining "
-		   "delay in milliseconds" },
+		   "delay in milliseconds; for a limit, the task's position" },
 };
 static const struct json_shape explanation = { JSON_SHAPE(NULL, why_fields, struct dtss_explanation), .tolerant = 1 };
 

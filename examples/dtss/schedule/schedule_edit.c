@@ -68,6 +68,10 @@ static void unset(struct cli *cli, json_t *definition, const char *option)
 		json_object_del(object, field);
 	if (strcmp(field, "notify_run") == 0)
 		json_object_del(object, "notify_on");
+	if (strcmp(field, "debounce") == 0) {
+		(void)json_object_del(object, "debounce_ms");
+		(void)json_object_del(object, "debounce_max_ms");
+	}
 	if (strcmp(field, "cwd") == 0)
 		forget_directory(object);
 	if (strcmp(field, "image") == 0)

@@ -295,9 +295,11 @@ static int task_give_key(json_t *task)
 
 int tell_waiting(const json_t *explanation)
 {
-	static const char *const waits[] = { "held",   "dependency", "delayed",    "no_workers",
-					     "no_tag", "no_tag_set", "not_online", "resource",
-					     "busy",   "signal",     "group" };
+	static const char *const waits[] = { "held",      "dependency", "delayed",    "no_workers",
+					     "no_tag",    "no_tag_set", "not_online", "resource",
+					     "busy",      "signal",     "group",      "concurrency",
+					     "rate",      "debounce",   "paused",     "queue_concurrency",
+					     "queue_rate" };
 	const char *text = task_text(explanation, "text");
 
 	for (size_t i = 0; i < sizeof waits / sizeof waits[0]; i++) {

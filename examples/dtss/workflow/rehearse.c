@@ -315,6 +315,7 @@ static void strip(struct dtss_task_spec *spec, const char *group)
 	if (spec->after_group && strcmp(spec->after_group, group) != 0)
 		spec->after_group = NULL;
 	spec->tag_count = spec->resource_count = spec->secret_count = 0;
+	spec->rate_count = 0; /* A rate would only slow the runs down. */
 	spec->user = spec->notify_run = spec->here = NULL;
 	spec->notify_on = spec->here_boot = spec->here_host = spec->here_env = spec->input = spec->input_min = 0;
 	spec->flags = 0;

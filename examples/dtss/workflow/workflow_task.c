@@ -276,11 +276,10 @@ static int make_final(struct workflow *w, const struct node *definition, const j
 /* The outcome of the group alone decides whether a failure handler runs. */
 static int make_handler(const struct workflow *w, const struct node *definition, const json_t *own, json_t *task)
 {
-	static const char *const conditions[][2] = { { "after", "after" },
-						     { "awaits", "await" },
-						     { "array", "array" },
-						     { "singleton", "singleton" },
-						     { "start_deadline_ms", "start_deadline" } };
+	static const char *const conditions[][2] = {
+		{ "after", "after" },         { "awaits", "await" },      { "array", "array" },
+		{ "singleton", "singleton" }, { "debounce", "debounce" }, { "start_deadline_ms", "start_deadline" }
+	};
 
 	for (size_t i = 0; i < sizeof conditions / sizeof conditions[0]; i++) {
 		if (json_object_get(own, conditions[i][0]))

@@ -73,6 +73,7 @@ static void compare(struct dtss_task_spec asked, const struct dtss_task_view *vi
 	if (asked.delay_ms && stored.not_before_ns &&
 	    (view->retry_of.v || stored.not_before_ns - view->created_ns == (int64_t)asked.delay_ms * 1000000))
 		asked.delay_ms = stored.not_before_ns = 0;
+	asked.header_count = stored.header_count = 0; /* A key does not compare them. */
 	if (view->retry_of.v)
 		asked.flags = stored.flags;
 	for (size_t i = 0; i < asked.after_count; i++)

@@ -138,6 +138,36 @@ static void queues(FILE *out, const struct dtss_sched *sched)
 	}
 }
 
+/* A setting that is not set has no sample. */
+static void queue_settings(FILE *out, struct dtss_sched *sched)
+{
+	static const char *const gauges[][2] = {
+		{ "queue_paused", "1 for each queue that is paused." },
+		{ "queue_concurrency_limit", "The concurrency limit of each queue that has one." },
+		{ "queue_rate_limit", "The rate limit of each queue that has one, in starts per second." },
+		{ "queue_max_waiting", "The limit on waiting tasks of each queue that has one." },
+		{ "queue_weight", "The fair-share weight of each queue that has one." },
+	};
+	enum { GAUGES = sizeof gauges / sizeof gauges[0] };
+	char after[DTSS_NAME_LEN_MAX + 1], queue[LABEL_MAX];
+
+	for (size_t i = 0; i < GAUGES; i++) {
+		struct dtss_queue_view v = { .size = sizeof v };
+
+		family(out, gauges[i][0], "gauge", gauges[i][1]);
+		while (dtss_sched_queue_next(sched, v.queue ? after : NULL, &v) == 0) {
+			const double rate = v.rate_count ? 1000.0 * (double)v.rate_count / (double)v.rate_period_ms : 0;
+			const double values[GAUGES] = { (double)v.paused, (double)v.concurrency, rate,
+							(double)v.max_waiting, (double)v.weight };
+
+			snprintf(after, sizeof after, "%s", v.queue);
+			if (values[i] > 0)
+				fprintf(out, "dtss_%s{queue=\"%s\"} %.12g\n", gauges[i][0], label(queue, after),
+					values[i]);
+		}
+	}
+}
+
 static void attempts(FILE *out, const struct dtss_sched *sched)
 {
 	static const char *const causes[] = {
@@ -262,7 +292,7 @@ static void membership(FILE *out, const struct server *server, int leading)
 static void all(FILE *out, const struct server *server)
 {
 	struct dtss_node_info info = { .size = sizeof info };
-	const struct dtss_sched *sched = dtss_node_sched(server->node); /* NULL: it is being loaded */
+	struct dtss_sched *sched = dtss_node_sched(server->node); /* NULL: it is being loaded */
 
 	dtss_node_info(server->node, &info);
 	family(out, "build_info", "gauge", "Always 1; the label gives the version of dtssd.");
@@ -274,6 +304,7 @@ static void all(FILE *out, const struct server *server)
 	membership(out, server, info.state == DTSS_NODE_LEADING);
 	if (sched) {
 		queues(out, sched);
+		queue_settings(out, sched);
 		attempts(out, sched);
 		workers(out, sched);
 	}

@@ -8,6 +8,7 @@
 #include "dtssd/api/api_audit.h"
 #include "dtssd/api/api_outbox.h"
 #include "dtssd/api/api_schedule_times.h"
+#include "dtssd/api/api_share.h"
 #include "dtssd/api/api_tail.h"
 #include "dtssd/api/api_token.h"
 #include "dtssd/auth/api_session.h"
@@ -159,7 +160,17 @@ const struct route routes[] = {
 	ROUTE("GET", V2 "/stats/series", ALL_QUEUES, api_series_get, 0, &api_series_query,
 	      "Get throughput and waiting time over the last hour or day", NULL, &api_series),
 	ROUTE("GET", V2 "/queues", NODE, api_queues_list, 0, &api_queue_page_query,
-	      "List queues with their task counts, sorted by name", NULL, &api_queue_page),
+	      "List queues with their settings and task counts, sorted by name", NULL, &api_queue_page),
+	ROUTE("POST", V2 "/queues/{name}/set", NODE, api_queue_set, ROUTE_COMMIT, NULL,
+	      "Change the given settings of a queue", &json_queue_settings, &json_queue_view),
+	ROUTE("POST", V2 "/queues/{name}/pause", NODE, api_queue_pause, ROUTE_COMMIT, NULL,
+	      "Pause a queue: it accepts tasks, but starts none", NULL, &json_queue_view),
+	ROUTE("POST", V2 "/queues/{name}/resume", NODE, api_queue_resume, ROUTE_COMMIT, NULL, "Resume a paused queue",
+	      NULL, &json_queue_view),
+	ROUTE("GET", V2 "/limits", NODE, api_limits_list, 0, &api_limit_query,
+	      "List the concurrency and rate keys, sorted by key and owner", NULL, &api_limit_page),
+	ROUTE("POST", V2 "/limits/{name}/set", NODE, api_limit_set, ROUTE_COMMIT, NULL,
+	      "Override the limits of a key, or share it between owners", &json_limit_settings, &api_limit_page),
 	ROUTE("GET", V2 "/failures", NODE, api_failures_list, 0, &api_failures_query,
 	      "List recent failures, grouped by task name and cause", NULL, &api_failures),
 	ROUTE("GET", V2 "/cluster", ANY, api_cluster_get, ROUTE_STANDBY, NULL,

@@ -9,6 +9,7 @@
 #include "dtssd/rpc/index.h"
 #include "dtssd/rpc/request.h"
 #include "dtssd/rpc/response.h"
+#include "dtssd/rpc/share.h"
 #include "dtssd/rpc/streams.h"
 
 /* The unary methods of dtss.v1.Scheduler. Each one runs the handler of an HTTP route, which validates and authorises. */
@@ -265,6 +266,10 @@ const struct grpc_method scheduler_methods[] = {
 	METHOD("Wait", wait, rpc_wait, 0),
 	METHOD("GetResult", get_result, rpc_get_result, 0),
 	METHOD("ListWorkers", list_workers, rpc_list_workers, 0),
+	METHOD("ListQueues", list_queues, rpc_list_queues, 0),
+	METHOD("SetQueue", set_queue, rpc_set_queue, 0),
+	METHOD("ListLimits", list_limits, rpc_list_limits, 0),
+	METHOD("SetLimit", set_limit, rpc_set_limit, 0),
 	METHOD("Logs", logs, rpc_logs, GRPC_STREAM),
 	METHOD("Watch", watch, rpc_watch, GRPC_STREAM),
 	{ NULL },

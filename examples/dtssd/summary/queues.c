@@ -1,11 +1,16 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtssd/summary/summary.h"
 
+#include "common/json/json_share.h"
+
 /* GET /queues */
 
 #define QUEUE(member) .name = #member, JSON_AT(struct dtss_queue_counts, member), .flags = SUMMARY_THERE
 static const struct json_field queue_fields[] = {
-	{ QUEUE(name), .kind = &kind_text },
+	{ .kind = &kind_members,
+	  JSON_AT(struct dtss_queue_counts, view),
+	  .flags = JSON_REQUIRED,
+	  .of = &json_queue_view },
 	{ QUEUE(tasks), .kind = &kind_counts, .words = &summary_counts,
 	  .about = "Task counts by state; a finished task counts until it is removed" },
 };

@@ -90,7 +90,7 @@ int node_access_append(struct dtss_node *n, struct node_request *r, const struct
 /* --- response.c --- */
 int node_access_lists(const struct node_request *r, const struct dtss_task_view *task); /* 1: the list includes it */
 void node_access_response(struct dtss_node *n, struct node_request *r);
-void node_access_hide_owners(struct node_request *r); /* for a client of 0.2, which cannot decode them */
+void node_access_for_release_2(struct node_request *r); /* Removes what a client of 0.2 cannot decode. */
 
 /* --- events.c --- */
 /* Answers with those of the response's events that the principal may read. They must be in the request's arena. */

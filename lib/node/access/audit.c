@@ -22,6 +22,8 @@ static const struct audit_action request_actions[] = {
 	[DTSS_REQUEST_CORDON] = { "worker.cordon", DTSS_AUDIT_ADMIN },
 	[DTSS_REQUEST_UNCORDON] = { "worker.uncordon", DTSS_AUDIT_ADMIN },
 	[DTSS_REQUEST_GROUP] = { "group.close", DTSS_AUDIT_LOAD },
+	[DTSS_REQUEST_QUEUE_SET] = { "queue.set", DTSS_AUDIT_ADMIN },
+	[DTSS_REQUEST_LIMIT_SET] = { "limit.set", DTSS_AUDIT_ADMIN },
 };
 
 static const struct audit_action schedule_actions[] = {
@@ -103,6 +105,10 @@ static void audit_describe(struct dtss_node *n, struct node_request *r, struct d
 		break;
 	case DTSS_REQUEST_SCHEDULE:
 		audit_describe_schedule(n, r, entry, request->u.schedule);
+		break;
+	case DTSS_REQUEST_QUEUE_SET:
+	case DTSS_REQUEST_LIMIT_SET:
+		audit_describe_share(r, entry, request);
 		break;
 	case DTSS_REQUEST_TOKEN:
 		if (request->u.tokens != NULL && size_import(&tokens, sizeof tokens, request->u.tokens) == 0)

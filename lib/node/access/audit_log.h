@@ -64,4 +64,9 @@ int audit_add(struct dtss_node *n, const struct dtss_audit_entry *entry);
 /* The object is the tasks from first to last. They join the previous entry if it is pending and otherwise equal. */
 int audit_add_tasks(struct dtss_node *n, const struct dtss_audit_entry *entry, uint64_t first, uint64_t last);
 
+/* audit_share.c: fills in the object and the detail of a change to a queue or a key. */
+struct node_request;
+struct dtss_request;
+void audit_describe_share(struct node_request *r, struct dtss_audit_entry *entry, const struct dtss_request *request);
+
 #endif

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
+#include "codec/spec.h"
 #include "node/access/access.h"
 
 /* Filters and redacts a successful response. Everything that it points to is a copy in the request's arena. */
@@ -30,12 +31,12 @@ static void response_redact(const struct dtss_principal *p, struct dtss_task_spe
 	}
 }
 
-static void response_hide_owner(const struct dtss_principal *p, struct dtss_task_spec *spec,
-				const struct dtss_task_view *task)
+static void response_for_release_2(const struct dtss_principal *p, struct dtss_task_spec *spec,
+				   const struct dtss_task_view *task)
 {
 	(void)p;
 	(void)task;
-	spec->owner = NULL;
+	spec_strip_for_release_2(spec);
 }
 
 static void response_each_spec(struct node_request *r,
@@ -133,7 +134,10 @@ void node_access_response(struct dtss_node *n, struct node_request *r)
 		response_each_spec(r, response_redact);
 }
 
-void node_access_hide_owners(struct node_request *r)
+void node_access_for_release_2(struct node_request *r)
 {
-	response_each_spec(r, response_hide_owner);
+	/* The text still gives the real reason. */
+	if (r->answer.type == DTSS_REQUEST_EXPLAIN && r->answer.u.explanation->why > DTSS_WHY_GROUP)
+		((struct dtss_explanation *)r->answer.u.explanation)->why = DTSS_WHY_BUSY;
+	response_each_spec(r, response_for_release_2);
 }

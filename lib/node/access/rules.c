@@ -53,6 +53,7 @@ static struct access_rule access_rule(enum dtss_request_type type)
 	case DTSS_REQUEST_GROUPS:
 	case DTSS_REQUEST_RECENT_GROUPS:
 	case DTSS_REQUEST_QUEUES:
+	case DTSS_REQUEST_LIMITS:
 		return (struct access_rule){ ACCESS_READERS, "admin, operator, submitter or reader for this query" };
 	case DTSS_REQUEST_LOG_APPEND:
 		return (struct access_rule){ ACCESS_SUBMITTERS | ACCESS_WORKER,
@@ -66,6 +67,9 @@ static struct access_rule access_rule(enum dtss_request_type type)
 	case DTSS_REQUEST_CORDON:
 	case DTSS_REQUEST_UNCORDON:
 		return (struct access_rule){ ACCESS_MANAGERS, "admin or operator to control workers" };
+	case DTSS_REQUEST_QUEUE_SET:
+	case DTSS_REQUEST_LIMIT_SET:
+		return (struct access_rule){ ACCESS_MANAGERS, "admin or operator to change queues and limits" };
 	case DTSS_REQUEST_TOKEN:
 		return (struct access_rule){ ACCESS_ADMIN | ACCESS_NO_ATTEMPT, "admin to manage tokens" };
 	case DTSS_REQUEST_AUDIT:

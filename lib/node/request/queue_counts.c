@@ -14,12 +14,29 @@ struct node_queues {
 	size_t limit;
 	struct dtss_sum *live;
 	size_t live_count;
+	struct dtss_queue_view *views; /* of the first queues that the engine has, sorted by name */
+	size_t view_count;
 };
 
 static int queues_wanted(const struct node_request *r, const char *name)
 {
 	return (r->queues->after == NULL || strcmp(name, r->queues->after) > 0) &&
 	       dtss_principal_may_queue(r->principal, DTSS_RIGHT_READ, name);
+}
+
+/* One view beyond the limit tells whether another page follows. */
+static void queues_views(const struct dtss_node *n, struct node_request *r)
+{
+	struct node_queues *q = r->queues;
+	struct dtss_queue_view view = { .size = sizeof view, .queue = q->after };
+
+	q->views = keep_array(&r->keep, q->limit + 1, sizeof *q->views);
+	while (!r->keep.failed && q->view_count <= q->limit &&
+	       dtss_sched_queue_next(n->sched, view.queue, &view) == 0) {
+		view.queue = keep_string(&r->keep, view.queue);
+		if (!r->keep.failed && queues_wanted(r, view.queue))
+			q->views[q->view_count++] = view;
+	}
 }
 
 static void queues_from_engine(const struct dtss_node *n, struct node_request *r)
@@ -46,19 +63,32 @@ static int queues_by_name(const void *a, const void *b)
 	return strcmp(((const struct dtss_sum *)a)->queue, ((const struct dtss_sum *)b)->queue);
 }
 
+/* The names arrive in ascending order. A queue with only finished tasks gets an empty view. */
+static const struct dtss_queue_view *queues_view_of(struct node_request *r, size_t *at, const char *name)
+{
+	const struct node_queues *q = r->queues;
+	const struct dtss_queue_view empty = { .size = sizeof empty, .queue = name };
+
+	if (name != NULL && *at < q->view_count && strcmp(q->views[*at].queue, name) == 0)
+		return &q->views[(*at)++];
+	return keep_bytes(&r->keep, &empty, sizeof empty);
+}
+
 /* Makes the page from sums that are sorted by queue. */
 static void queues_page(struct node_request *r, const struct dtss_sum *sums, size_t sum_count)
 {
 	const size_t cap = sum_count < r->queues->limit ? sum_count : r->queues->limit;
 	struct dtss_queue_counts *queues = keep_array(&r->keep, cap, sizeof *queues);
-	size_t count = 0;
+	size_t count = 0, view_at = 0;
 
 	for (size_t i = 0; i < sum_count && !r->keep.failed; i++) {
 		if (i == 0 || queues_by_name(&sums[i - 1], &sums[i]) != 0) {
 			r->answer.u.queues.more = count == cap;
 			if (count == cap)
 				break;
-			queues[count++].name = keep_string(&r->keep, sums[i].queue);
+			queues[count].name = keep_string(&r->keep, sums[i].queue);
+			queues[count].view = queues_view_of(r, &view_at, queues[count].name);
+			count++;
 		}
 		queues[count - 1].tasks[sums[i].state] += sums[i].count;
 		queues[count - 1].tasks[DTSS_TASK_NEW] += sums[i].count;
@@ -70,13 +100,15 @@ static void queues_page(struct node_request *r, const struct dtss_sum *sums, siz
 static int queues_merge(struct node_request *r, const struct dtss_sum *stored, size_t stored_count)
 {
 	const struct node_queues *q = r->queues;
-	struct dtss_sum *sums = keep_array(&r->keep, q->live_count + stored_count + 1, sizeof *sums);
+	struct dtss_sum *sums = keep_array(&r->keep, q->live_count + q->view_count + stored_count + 1, sizeof *sums);
 	size_t count = 0;
 
 	if (sums == NULL)
 		return DTSS_E_NOMEM;
 	for (; count < q->live_count; count++)
 		sums[count] = q->live[count];
+	for (size_t i = 0; i < q->view_count; i++) /* A queue that has only settings is listed too. */
+		sums[count++] = (struct dtss_sum){ .queue = q->views[i].queue, .state = DTSS_TASK_BLOCKED };
 	for (size_t i = 0; i < stored_count; i++) {
 		if (stored[i].state < DTSS_TASK_SUCCEEDED || stored[i].state >= DTSS_TASK_STATES)
 			return DTSS_E_CORRUPT;
@@ -114,6 +146,7 @@ void node_queues_begin(struct dtss_node *n, struct node_request *r, const struct
 		r->queues->after = keep_string(&r->keep, request->u.queues.after);
 		r->queues->limit = request->u.queues.limit;
 		queues_from_engine(n, r);
+		queues_views(n, r);
 	}
 	if (r->queues == NULL || r->keep.failed)
 		node_answer(n, r, DTSS_E_NOMEM, 0);

@@ -67,7 +67,8 @@ int node_request_is_once(uint32_t type)
 
 static int node_request_writes(uint32_t type)
 {
-	return type == DTSS_REQUEST_LOG_APPEND || type == DTSS_REQUEST_MANY || node_request_acts(type);
+	return type == DTSS_REQUEST_LOG_APPEND || type == DTSS_REQUEST_MANY || type == DTSS_REQUEST_QUEUE_SET ||
+	       type == DTSS_REQUEST_LIMIT_SET || node_request_acts(type);
 }
 
 int node_refusal(const struct dtss_node *n, uint32_t type)
@@ -148,6 +149,11 @@ void node_request_run(struct dtss_node *n, struct dtss_time now, struct node_req
 		return;
 	case DTSS_REQUEST_QUEUES:
 		node_queues_begin(n, r, request);
+		return;
+	case DTSS_REQUEST_QUEUE_SET:
+	case DTSS_REQUEST_LIMITS:
+	case DTSS_REQUEST_LIMIT_SET:
+		node_share(n, now, r, request);
 		return;
 	case DTSS_REQUEST_STATS:
 		node_stats(n, r);
@@ -265,7 +271,7 @@ int node_request(struct dtss_node *n, struct dtss_time now, const struct dtss_re
 {
 	struct node_request *r;
 
-	if (request->type < DTSS_REQUEST_SUBMIT || request->type > DTSS_REQUEST_RECENT_GROUPS ||
+	if (request->type < DTSS_REQUEST_SUBMIT || request->type > DTSS_REQUEST_LIMIT_SET ||
 	    (request->type > DTSS_REQUEST_MANY && request->type < DTSS_REQUEST_SCHEDULE))
 		return DTSS_E_INVALID;
 	if (request->actor != NULL && strlen(request->actor) > DTSS_ACTOR_LEN_MAX)

@@ -217,7 +217,7 @@ static int guest_put(struct dtss_node *n, struct dtss_guest *guest, struct node_
 	uint8_t *room;
 
 	if (guest->release < 3 && r->answer.result == 0)
-		node_access_hide_owners(r);
+		node_access_for_release_2(r);
 	for (i = 0; i < count && links != NULL; i++) {
 		links[i].size = sizeof links[i];
 		if (node_answer_links(n, r, i, &links[i]) < 0)

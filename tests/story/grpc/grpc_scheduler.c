@@ -25,6 +25,7 @@ static const char *const scenarios[] = {
 	"tasks_are_filtered_and_paged",
 	"a_page_of_large_tasks_fits_the_limit_of_clients",
 	"workers_are_paged",
+	"queues_and_limits_are_set_and_listed",
 	"logs_are_live_separate_and_exact",
 	"watch_filters_and_resumes",
 	"an_idle_watch_advances_its_cursor",

@@ -89,6 +89,8 @@ def the_messages_have_every_member_of_the_http_api():
     for_the_cli = "here", "here_boot", "here_host", "here_env", "input", "input_min"
     compare_schema(document, schemas["Task"], fields("Task", "spec") + fields("TaskSpec"), "Task", for_the_cli)
     compare_schema(document, schemas["Worker"], fields("Worker"), "Worker")
+    for name in "Queue", "QueueSettings", "Limit", "LimitSettings":
+        compare_schema(document, schemas[name], fields(name, "overridden"), name, ("overridden",))
     compare_schema(document, schemas["Event"], fields("Event"), "Event")
     same({parameter["name"] for parameter in document["paths"]["/api/v2/tasks"]["get"]["parameters"]
           if parameter["in"] == "query"}, {field.name for field in fields("ListRequest")})
@@ -134,6 +136,9 @@ def a_specification_means_the_same_as_over_http():
          {"image": "alpine:3", "key": "3", "pull": "never", "network": "none", "volumes": ["/a:/b:ro"]}),
         ({"image": "alpine:3", "key": "3a", "entrypoint": "tini"},) * 2,
         ({"image": "alpine:3", "key": "3b", "entrypoint": "", "argv": ["a"]},) * 2,
+        ({"argv": ["a"], "key": "3c", "concurrency": {"db": 3}, "rate": {"api": "10/s", "mail": "5/90s:2"},
+          "debounce": "d", "debounce_ms": 60000, "debounce_max_ms": 90000, "fair_key": "f", "prefer_tags": ["p"],
+          "avoid_tags": ["v"], "headers": {"h": "1"}},) * 2,
         ({"argv": ["a"], "key": "4", "array": "1-5", "max_active": 2, "max_failed": 1},) * 2,
         ({"argv": ["a"], "key": "5", "name": "n", "singleton": True, "awaits": "s", "not_before": "+1h",
           "start_deadline_ms": 1 << 34},) * 2,
@@ -514,6 +519,25 @@ def the_methods_work_on_postgresql():
     api.Wait(id=int(job))
     same([(each.status, each.output) for each in titan.ListJobs().jobs],
          [("COMPLETED", "job\n"), ("COMPLETED", "out\n")])
+
+
+# ---- Queues and limits ----
+
+def queues_and_limits_are_set_and_listed():
+    _, api = start()
+    queue = api.SetQueue(queue="a/b", settings={"paused": True, "concurrency": 2, "rate": "6/60s", "weight": 3})
+    same((queue.name, queue.paused, queue.concurrency, queue.rate, queue.weight), ("a/b", True, 2, "6/m", 3))
+    queue = api.SetQueue(queue="a/b", settings={"paused": False, "concurrency": 0})
+    same((queue.paused, queue.concurrency, queue.rate), (False, 0, "6/m"))
+    submit(api, concurrency={"db": 3, "api": 1})
+    same([(each.name, each.waiting, each.tasks["all"]) for page in pages(api.ListQueues, limit=1)
+          for each in page.queues], [("a/b", 0, 0), ("default", 1, 1)])
+    limit, = api.SetLimit(key="db", settings={"concurrency": 5, "shared": True}).limits
+    same((limit.concurrency, limit.shared, list(limit.overridden), limit.waiting), (5, True, ["concurrency"], 1))
+    same([each.key for page in pages(api.ListLimits, limit=1) for each in page.limits], ["api", "db"])
+    invalid("queue", "a name", api.SetQueue, settings={"weight": 1})
+    invalid("settings", "at least one setting", api.SetQueue, queue="q")
+    invalid("rate", "such as 10/s", api.SetLimit, key="db", settings={"rate": "fast"})
 
 
 main(globals())

@@ -147,6 +147,12 @@ static const struct access_case {
 	{ "GET", V2 "/stats", NULL, NULL, "YY YY YY YY YY DD" },
 	{ "GET", V2 "/stats/series", NULL, NULL, MANAGERS },
 	{ "GET", V2 "/queues", NULL, NULL, "YY YY YY YY YY DD" },
+	{ "POST", V2 "/queues/{name}/set", V2 "/queues/$Q/set", "{\"max_waiting\":1000}", MANAGERS },
+	{ "POST", V2 "/queues/{name}/pause", V2 "/queues/$Q-unused/pause", "", MANAGERS },
+	{ "POST", V2 "/queues/{name}/resume", V2 "/queues/$Q-unused/resume", "", MANAGERS },
+	{ "GET", V2 "/limits", NULL, NULL, "YY YY YY YY YY DD" },
+	{ "GET", V2 "/limits", V2 "/limits?owner=$Q-owner", NULL, "YY YY YD DD DD DD" },
+	{ "POST", V2 "/limits/{name}/set", V2 "/limits/$Q/set", "{\"concurrency\":5}", MANAGERS },
 	{ "GET", V2 "/failures", NULL, NULL, "YY YY YY YY YY DD" }, /* See also story/http_summary. */
 	{ "GET", V2 "/cluster", NULL, NULL, EVERYBODY },
 	{ "POST", V2 "/cluster/members", NULL, "{}", "CC DD DD DD DD DD" }, /* The store is not a Raft store. */

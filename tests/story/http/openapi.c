@@ -223,6 +223,23 @@ static const struct step {
 	{ "POST", WORKERS "/c/poll?wait_ms=0", "{\"name\":\"c\",\"incarnation\":1,\"tags\":[\"dtss:containers\"]}",
 	  200 },
 	{ "GET", WORKERS, NULL, 200 },
+	/* queues and limits */
+	{ "POST", TASKS,
+	  "{\"argv\":[\"a\"],\"queue\":\"s\",\"concurrency\":{\"db\":1},\"rate\":{\"db\":\"1/h\"},\"debounce\":\"d\","
+	  "\"debounce_ms\":9000,\"debounce_max_ms\":9000,\"fair_key\":\"f\",\"prefer_tags\":[\"p\"],\"avoid_tags\":[\"v\"],\"headers\":{\"h\":\"\"}}",
+	  201 },
+	{ "POST", "/api/v2/queues/s/set",
+	  "{\"paused\":false,\"concurrency\":1,\"rate\":\"1/s\",\"max_waiting\":9,\"weight\":2}", 200 },
+	{ "POST", "/api/v2/queues/s/set", "{}", 400 },
+	{ "POST", "/api/v2/queues/s/pause", "", 200 },
+	{ "POST", "/api/v2/queues/s/resume", "", 200 },
+	{ "GET", "/api/v2/queues", NULL, 200 },
+	{ "POST", "/api/v2/limits/db/set", "{\"owner\":\"a\",\"concurrency\":2,\"rate\":\"2/s\"}", 200 },
+	{ "POST", "/api/v2/limits/db/set", "{\"owner\":\"b\",\"concurrency\":2}", 200 },
+	{ "POST", "/api/v2/limits/all/set", "{\"shared\":true}", 200 },
+	{ "POST", "/api/v2/limits/db/set", "{\"rate\":\"fast\"}", 400 },
+	{ "GET", "/api/v2/limits?key=db&limit=2", NULL, 200 },
+	{ "GET", "/api/v2/limits?owner=b&after=db&after_owner=a", NULL, 200 },
 };
 
 /* What is described but cannot occur here. */
@@ -259,6 +276,7 @@ static const char *const but[] = { "GET /readyz 503",
 				   "GraphNode.indices",
 				   "GraphNode.started_ms",
 				   "Attempt.image_digest", /* see story/image_fields */
+				   "Limit.next_ms",        /* see story/cli_limits */
 				   "Answer.away_ms",
 				   "Assignment.spec_bytes",
 				   "Assignment.token", /* needs stored tokens */

@@ -186,6 +186,32 @@ static size_t encode_spec_entrypoint(void *buf, size_t cap)
 	return dtss_spec_encode(&spec, buf, cap);
 }
 
+static size_t encode_spec_sharing(void *buf, size_t cap)
+{
+	static const struct dtss_resource concurrency[] = { { "db", 3 }, { "api", 1 } };
+	static const struct dtss_rate rates[] = { { "mail", 100, 60000, 5 }, { "api", 10, 1000, 0 } };
+	static const struct dtss_pair headers[] = { { "tracestate", "" }, { "baggage", "a=1" } };
+	static const char *const tags[] = { "ssd", "near", "spot" };
+	const struct dtss_task_spec spec = { .size = sizeof spec,
+					     .owner = "alice",
+					     .concurrency = concurrency,
+					     .concurrency_count = 2,
+					     .rates = rates,
+					     .rate_count = 2,
+					     .debounce = "index",
+					     .debounce_ms = 30000,
+					     .debounce_max_ms = 60000,
+					     .fair_key = "acme",
+					     .prefer_tags = tags,
+					     .prefer_tag_count = 2,
+					     .avoid_tags = tags + 2,
+					     .avoid_tag_count = 1,
+					     .headers = headers,
+					     .header_count = 2 };
+
+	return dtss_spec_encode(&spec, buf, cap);
+}
+
 static size_t encode_spec_container(void *buf, size_t cap)
 {
 	static const char *const volumes[] = { "/srv/out:/out", "/srv/in:/in:ro" };
@@ -483,6 +509,7 @@ const struct codec_sample codec_samples[] = {
 	{ "spec_owner", encode_spec_owner, again_spec },
 	{ "spec_container", encode_spec_container, again_spec },
 	{ "spec_entrypoint", encode_spec_entrypoint, again_spec },
+	{ "spec_sharing", encode_spec_sharing, again_spec },
 	{ "message_assign_token", encode_assign_token, again_message },
 	{ "message_renewed_token", encode_renewed_token, again_message },
 	{ "request_owner", encode_request_owner, again_request },

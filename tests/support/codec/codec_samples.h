@@ -55,6 +55,10 @@ int again_signal(const void *data, size_t len, const struct dtss_mem *mem, void 
 	X(events, DTSS_REQUEST_EVENTS)                                                                                 \
 	X(find, DTSS_REQUEST_FIND)                                                                                     \
 	X(many, DTSS_REQUEST_MANY)                                                                                     \
+	X(queues, DTSS_REQUEST_QUEUES)                                                                                 \
+	X(queue_set, DTSS_REQUEST_QUEUE_SET)                                                                           \
+	X(limits, DTSS_REQUEST_LIMITS)                                                                                 \
+	X(limit_set, DTSS_REQUEST_LIMIT_SET)                                                                           \
 	X(schedule, DTSS_REQUEST_SCHEDULE)
 #define CODEC_ANSWER_MAP(X)                                                                                            \
 	X(submit, DTSS_REQUEST_SUBMIT)                                                                                 \
@@ -70,6 +74,9 @@ int again_signal(const void *data, size_t len, const struct dtss_mem *mem, void 
 	X(events, DTSS_REQUEST_EVENTS)                                                                                 \
 	X(find, DTSS_REQUEST_FIND)                                                                                     \
 	X(many, DTSS_REQUEST_MANY)                                                                                     \
+	X(queues, DTSS_REQUEST_QUEUES)                                                                                 \
+	X(queue, DTSS_REQUEST_QUEUE_SET)                                                                               \
+	X(limits, DTSS_REQUEST_LIMITS)                                                                                 \
 	X(schedules, DTSS_REQUEST_SCHEDULE)
 #define CODEC_REQUEST_ENCODE(name, type) size_t encode_request_##name(void *buf, size_t cap);
 #define CODEC_ANSWER_ENCODE(name, type) size_t encode_answer_##name(void *buf, size_t cap);

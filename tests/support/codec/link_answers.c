@@ -134,6 +134,12 @@ static const struct dtss_group groups[] = {
 	{ .size = sizeof groups[0], .name = "flac" },
 };
 
+static const struct dtss_queue_view queue = { sizeof queue, "night", 1, 2, 3, 4000, 5, 6, 7, 8, 9, 10 };
+static const struct dtss_queue_counts queues[] = { { "night", { 9, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12 }, &queue } };
+static const struct dtss_limit_view limit = { sizeof limit, "db", "alice", 6, 1, 2, 3, 4000, 5, 6, 7, 8 };
+static const struct dtss_limit_view plain_limit = { .size = sizeof plain_limit, .key = "gpu" };
+static const struct dtss_limit_view *const limits[] = { &limit, &plain_limit };
+
 #define ANSWER(answer_type, ...)                                                                                       \
 	[answer_type] = { .answer = { .size = sizeof(struct dtss_answer),                                              \
 				      .token = UINT64_C(0x1122334455667700) + (answer_type),                           \
@@ -172,6 +178,10 @@ static const struct answer_held answers[LINK_TYPES_END] = {
 	ANSWER(DTSS_REQUEST_SCHEDULE, .u.schedules = { schedules, 2, 1 }),
 	ANSWER(DTSS_REQUEST_GROUP, .u.groups = { groups, 1, 0 }),
 	ANSWER(DTSS_REQUEST_GROUPS, .u.groups = { groups, 2, 1 }),
+	ANSWER(DTSS_REQUEST_QUEUES, .u.queues = { queues, 1, 1 }),
+	ANSWER(DTSS_REQUEST_QUEUE_SET, .u.queue = &queue),
+	ANSWER(DTSS_REQUEST_LIMITS, .u.limits = { limits, 2, 1 }),
+	ANSWER(DTSS_REQUEST_LIMIT_SET, .u.limits = { limits, 1, 0 }),
 };
 
 const struct answer_held *linked_answer(uint32_t type)
@@ -185,6 +195,8 @@ const struct answer_held *linked_answer(uint32_t type)
 	link_is_full(&stats, sizeof stats);
 	link_is_full(&events[0], sizeof events[0]);
 	link_is_full(&schedules[0], sizeof schedules[0]);
+	link_is_full(&queue, sizeof queue);
+	link_is_full(&limit, sizeof limit);
 	return answers[type].answer.size != 0 ? &answers[type] : NULL;
 }
 

@@ -66,6 +66,10 @@ static const struct dtss_schedule_request schedule_request = {
 	.signal = "file:",
 };
 
+static const struct dtss_queue_settings queue_settings = { sizeof queue_settings, "night", 31, 1, 2, 3, 4000, 5, 6, 7 };
+static const struct dtss_limit_settings limit_settings = { sizeof limit_settings, "db", "alice", 38, 2, 3, 4000, 5, 1 };
+static const struct dtss_limit_query limit_query = { sizeof limit_query, "db", "alice", "api", "bob", 9 };
+
 #define REQUEST(request_type, ...)                                                                                     \
 	[request_type] = { .size = sizeof(struct dtss_request),                                                        \
 			   .token = UINT64_C(0x1122334455667700) + (request_type),                                     \
@@ -101,6 +105,10 @@ static const struct dtss_request requests[LINK_TYPES_END] = {
 	REQUEST(DTSS_REQUEST_SCHEDULE, .u.schedule = &schedule_request),
 	REQUEST(DTSS_REQUEST_GROUP, .u.group = { "nightly", 1 }),
 	REQUEST(DTSS_REQUEST_GROUPS, .u.groups = { "nightly", 9 }),
+	REQUEST(DTSS_REQUEST_QUEUES, .u.queues = { "night", 9 }),
+	REQUEST(DTSS_REQUEST_QUEUE_SET, .u.queue_settings = &queue_settings),
+	REQUEST(DTSS_REQUEST_LIMITS, .u.limit_query = &limit_query),
+	REQUEST(DTSS_REQUEST_LIMIT_SET, .u.limit_settings = &limit_settings),
 };
 
 int link_type_known(uint32_t type)
@@ -130,10 +138,13 @@ int link_type_known(uint32_t type)
 	case DTSS_REQUEST_SCHEDULE:
 	case DTSS_REQUEST_GROUP:
 	case DTSS_REQUEST_GROUPS:
+	case DTSS_REQUEST_QUEUES:
+	case DTSS_REQUEST_QUEUE_SET:
+	case DTSS_REQUEST_LIMITS:
+	case DTSS_REQUEST_LIMIT_SET:
 		return 1;
 	case DTSS_REQUEST_TOKEN:
 	case DTSS_REQUEST_AUDIT:
-	case DTSS_REQUEST_QUEUES:
 	case DTSS_REQUEST_RECENT_GROUPS:
 		break; /* A link cannot carry these. */
 	}
@@ -149,5 +160,8 @@ const struct dtss_request *linked_request(uint32_t type)
 	link_is_full(&many, sizeof many);
 	link_is_full(&heartbeat, sizeof heartbeat);
 	link_is_full(&schedule_request, sizeof schedule_request);
+	link_is_full(&queue_settings, sizeof queue_settings);
+	link_is_full(&limit_settings, sizeof limit_settings);
+	link_is_full(&limit_query, sizeof limit_query);
 	return requests[type].size != 0 ? &requests[type] : NULL;
 }

@@ -147,6 +147,37 @@ static void same_schedule_request(const struct dtss_schedule_request *sample, co
 	END();
 }
 
+static void same_queue_settings(const struct dtss_queue_settings *sample, const struct dtss_queue_settings *got)
+{
+	struct dtss_queue_settings copy;
+
+	BEGIN(got);
+	TEXT(queue);
+	END();
+}
+
+static void same_limit_settings(const struct dtss_limit_settings *sample, const struct dtss_limit_settings *got)
+{
+	struct dtss_limit_settings copy;
+
+	BEGIN(got);
+	TEXT(key);
+	TEXT(owner);
+	END();
+}
+
+static void same_limit_query(const struct dtss_limit_query *sample, const struct dtss_limit_query *got)
+{
+	struct dtss_limit_query copy;
+
+	BEGIN(got);
+	TEXT(key);
+	TEXT(owner);
+	TEXT(after_key);
+	TEXT(after_owner);
+	END();
+}
+
 static void same_submit(const struct dtss_request *sample, const struct dtss_request *got)
 {
 	size_t i;
@@ -192,6 +223,17 @@ void link_same_request(const struct dtss_request *sample, const struct dtss_requ
 		TEXT(u.group.name);
 	} else if (sample->type == DTSS_REQUEST_GROUPS) {
 		TEXT(u.groups.after);
+	} else if (sample->type == DTSS_REQUEST_QUEUES) {
+		TEXT(u.queues.after);
+	} else if (sample->type == DTSS_REQUEST_QUEUE_SET) {
+		same_queue_settings(sample->u.queue_settings, got->u.queue_settings);
+		SEEN(u.queue_settings);
+	} else if (sample->type == DTSS_REQUEST_LIMIT_SET) {
+		same_limit_settings(sample->u.limit_settings, got->u.limit_settings);
+		SEEN(u.limit_settings);
+	} else if (sample->type == DTSS_REQUEST_LIMITS) {
+		same_limit_query(sample->u.limit_query, got->u.limit_query);
+		SEEN(u.limit_query);
 	} else if (sample->type == DTSS_REQUEST_SCHEDULE) {
 		same_schedule_request(sample->u.schedule, got->u.schedule);
 		SEEN(u.schedule);

@@ -75,6 +75,36 @@ static void same_group(const struct dtss_group *sample, const struct dtss_group 
 	END();
 }
 
+static void same_queue_view(const struct dtss_queue_view *sample, const struct dtss_queue_view *got)
+{
+	struct dtss_queue_view copy;
+
+	BEGIN(got);
+	TEXT(queue);
+	END();
+}
+
+static void same_limit_view(const struct dtss_limit_view *sample, const struct dtss_limit_view *got)
+{
+	struct dtss_limit_view copy;
+
+	BEGIN(got);
+	TEXT(key);
+	TEXT(owner);
+	END();
+}
+
+static void same_queue_counts(const struct dtss_queue_counts *sample, const struct dtss_queue_counts *got)
+{
+	struct dtss_queue_counts copy;
+
+	BEGIN(got);
+	TEXT(name);
+	same_queue_view(sample->view, got->view);
+	SEEN(view);
+	END();
+}
+
 /* With arrays, whose counts are compared with all else. */
 static void same_lists(const struct dtss_answer *sample, const struct dtss_answer *got, struct dtss_answer *ret_copy)
 {
@@ -104,6 +134,14 @@ static void same_lists(const struct dtss_answer *sample, const struct dtss_answe
 		for (i = 0; i < sample->u.groups.count && i < got->u.groups.count; i++)
 			same_group(&sample->u.groups.groups[i], &got->u.groups.groups[i]);
 		ret_copy->u.groups.groups = sample->u.groups.groups;
+	} else if (sample->type == DTSS_REQUEST_QUEUES) {
+		for (i = 0; i < sample->u.queues.count && i < got->u.queues.count; i++)
+			same_queue_counts(&sample->u.queues.queues[i], &got->u.queues.queues[i]);
+		ret_copy->u.queues.queues = sample->u.queues.queues;
+	} else if (sample->type == DTSS_REQUEST_LIMITS || sample->type == DTSS_REQUEST_LIMIT_SET) {
+		for (i = 0; i < sample->u.limits.count && i < got->u.limits.count; i++)
+			same_limit_view(sample->u.limits.views[i], got->u.limits.views[i]);
+		ret_copy->u.limits.views = sample->u.limits.views;
 	}
 }
 
@@ -133,6 +171,9 @@ static void same_answer(const struct dtss_answer *sample, const struct dtss_answ
 	} else if (sample->type == DTSS_REQUEST_EXPLAIN) {
 		same_explanation(sample->u.explanation, got->u.explanation);
 		SEEN(u.explanation);
+	} else if (sample->type == DTSS_REQUEST_QUEUE_SET) {
+		same_queue_view(sample->u.queue, got->u.queue);
+		SEEN(u.queue);
 	} else if (sample->type == DTSS_REQUEST_PLACE) {
 		TEXT(u.placement.worker);
 		TEXT(u.placement.address);

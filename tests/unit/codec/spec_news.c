@@ -193,7 +193,7 @@ START_TEST(what_this_version_does_not_know_is_newer_and_not_damaged)
 {
 	ck_assert_int_eq(decode_news(1, 4096), DTSS_OK);
 	ck_assert_int_eq(decode_news(1, 0), DTSS_E_VERSION);                 /* a zero is not written */
-	ck_assert_int_eq(decode_news(UINT32_C(1) << 29, 1), DTSS_E_VERSION); /* a field of tomorrow */
+	ck_assert_int_eq(decode_news(UINT32_C(1) << 15, 1), DTSS_E_VERSION); /* a field of tomorrow */
 	ck_assert_int_eq(decode_news(1, UINT64_MAX), DTSS_E_VERSION);        /* tomorrow's limit */
 }
 END_TEST

@@ -26,6 +26,8 @@ static const char *const samples[][2] = {
 	{ "failed", "cancelled" },
 	{ "ok", "any" },
 	{ "a=1", "b=2" },
+	{ "a=1/s", "b=2/s" },
+	{ "{a: 1}", "{b: 2}" },
 	{ "always", "never" },
 	{ "none", "host" },
 	{ "/a:/a", "/b:/b" },
@@ -175,7 +177,9 @@ START_TEST(a_task_replaces_each_default_except_those_that_merge)
 		values = samples_for(key, KEY_IN_TASK);
 		ck_assert_msg(equal(with(key, values[0], NULL), with(key, NULL, values[0])), "%s", key->name);
 		snprintf(word, sizeof word, " %s ", key->name);
-		if (!strstr(" env label labels resource resources secret secrets tag tags retry volume volumes ", word))
+		if (!strstr(" env label labels resource resources secret secrets tag tags retry volume volumes "
+			    " concurrency rate header headers prefer-tag prefer_tags avoid-tag avoid_tags ",
+			    word))
 			snprintf(both, sizeof both, "%s", values[1]);
 		else if (values[0][0] == '{')
 			snprintf(both, sizeof both, "%.*s, %s", (int)strlen(values[0]) - 1, values[0], values[1] + 1);

@@ -30,14 +30,25 @@ static dtss_task_id submit(const struct dtss_task_spec *spec)
 
 static const char *const release_tags[] = { "gpu", DTSS_TAG_RELEASE_2, DTSS_TAG_RELEASE_3 };
 
-START_TEST(only_a_current_worker_is_sent_the_owner)
+START_TEST(only_a_current_worker_is_sent_the_owner_and_the_sharing_fields)
 {
-	struct dtss_task_spec spec = { .size = sizeof spec, .name = "job", .owner = "alice" };
+	const struct dtss_task_spec plain = { .size = sizeof plain, .name = "job" };
+	struct dtss_task_spec spec = plain;
+	const struct dtss_resource limit = { "db", 1 };
+	const struct dtss_pair header = { "baggage", "a=1" };
 	struct dtss_message beat = { .size = sizeof beat, .type = DTSS_MESSAGE_HEARTBEAT };
 	const struct dtss_message *got;
 	uint8_t expected[256];
 	const char *peer;
 
+	if (_i < 3) {
+		spec.owner = "alice";
+	} else {
+		spec.fair_key = "acme";
+		spec.concurrency_count = spec.header_count = 1;
+		spec.concurrency = &limit;
+		spec.headers = &header;
+	}
 	(void)submit(&spec);
 	beat.u.heartbeat.heartbeat = (struct dtss_heartbeat){ .size = sizeof(struct dtss_heartbeat),
 							      .name = "w",
@@ -46,13 +57,13 @@ START_TEST(only_a_current_worker_is_sent_the_owner)
 							      .kind = DTSS_WORKER_AGENT,
 							      .max_tasks = 1,
 							      .tags = release_tags,
-							      .tag_count = (size_t)_i + 1 };
+							      .tag_count = (size_t)_i % 3 + 1 };
 	ck_assert_int_eq(r.far->ops->send(r.far, NULL, &beat), 0);
 	rig_step(&r);
 	do
 		ck_assert_int_eq(r.far->ops->poll(r.far, &got, &peer), 1);
 	while (got->type != DTSS_MESSAGE_ASSIGN);
-	spec.owner = _i == 2 ? "alice" : NULL;
+	spec = _i % 3 == 2 ? spec : plain;
 	ck_assert_uint_eq(got->u.assign.spec_len, dtss_spec_encode(&spec, expected, sizeof expected));
 	ck_assert_mem_eq(got->u.assign.spec, expected, got->u.assign.spec_len);
 }
@@ -84,7 +95,7 @@ Suite *suite_unit_node_older(void)
 	TCase *tc = tcase_create("node_older");
 
 	tcase_add_checked_fixture(tc, set_up, tear_down);
-	tcase_add_loop_test(tc, only_a_current_worker_is_sent_the_owner, 0, 3);
+	tcase_add_loop_test(tc, only_a_current_worker_is_sent_the_owner_and_the_sharing_fields, 0, 6);
 	tcase_add_test(tc, a_notification_keeps_the_owner_but_no_secret);
 	suite_add_tcase(s, tc);
 	return s;

@@ -64,6 +64,10 @@ static const struct row {
 	{ R(GROUPS), 0,                   "YY YY Y- Y- DD DD Y- YY" },
 	{ R(RECENT_GROUPS), 0,            "YY YY Y- Y- DD DD Y- YY" },
 	{ R(QUEUES), 0,                   "YY YY Y- Y- DD DD Y- YY" },
+	{ R(QUEUE_SET), 0,                "YY YY DD DD DD DD DD YY" },
+	{ R(LIMIT_SET), 0,                "YY YY DD DD DD DD DD YY" },
+	{ R(LIMITS), 0,                   "YY YY Y- Y- DD DD Y- YY" },
+	{ R(LIMITS), 1 /* by owner */,    "YY YY YD YD DD DD YD YY" },
 	{ S(PUT),                         "YY YY YC DD DD DD YC YY" },
 	{ S(ADD),                         "YY YY YD DD DD DD YD YY" },
 	{ S(REMOVE),                      "YY YY YN DD DD DD YN YY" },
@@ -108,6 +112,7 @@ static void build(struct side *side)
 	const struct dtss_principal owner = principal_of(side, DTSS_ROLE_SUBMITTER),
 				    worker = principal_of(side, DTSS_ROLE_WORKER);
 	const struct dtss_pair group = { DTSS_LABEL_GROUP, side->name };
+	const struct dtss_resource limit = { side->name, 1 };
 	struct dtss_task_spec spec = spec_in(side->queue);
 
 	spec.input = 7;
@@ -118,7 +123,8 @@ static void build(struct side *side)
 	spec.flags = DTSS_SPEC_HELD;
 	spec.awaits = side->boot;
 	spec.labels = &group;
-	spec.label_count = 1;
+	spec.label_count = spec.concurrency_count = 1;
+	spec.concurrency = &limit;
 	side->held = submit_as(&owner, &spec);
 	ck_assert_int_eq(put_schedule(&owner, side, DTSS_SCHEDULE_ADD, side->name), 0);
 }
@@ -155,6 +161,11 @@ static int ask_request(const struct dtss_principal *p, const struct side *side, 
 	const struct dtss_token_request tokens = { .size = sizeof tokens, .op = DTSS_TOKEN_LIST };
 	const struct dtss_audit_query audit = { .size = sizeof audit, .limit = 1 };
 	const struct dtss_log_chunk chunk = { .fence = side->fence, .stream = row->variant, .data = "x", .len = 1 };
+	const struct dtss_queue_settings queue = { .size = sizeof queue,
+						   .queue = side->queue,
+						   .fields = DTSS_SHARE_PAUSED };
+	const struct dtss_limit_settings limit = { .size = sizeof limit, .key = side->name, .fields = DTSS_SHARE_RATE };
+	const struct dtss_limit_query owned = { .size = sizeof owned, .owner = side->name };
 	/* clang-format off */
 	const struct dtss_request requests[] = {
 		{ .type = R(SUBMIT), .u.submit = { &spec, 1 } },
@@ -173,6 +184,9 @@ static int ask_request(const struct dtss_principal *p, const struct side *side, 
 		{ .type = R(GROUPS), .u.groups.limit = 100 },
 		{ .type = R(RECENT_GROUPS), .u.groups.limit = 100 },
 		{ .type = R(QUEUES), .u.queues.limit = 100 },
+		{ .type = R(QUEUE_SET), .u.queue_settings = &queue },
+		{ .type = R(LIMIT_SET), .u.limit_settings = &limit },
+		{ .type = R(LIMITS), .u.limit_query = row->variant ? &owned : NULL },
 		{ .type = R(TOKEN), .u.tokens = &tokens },
 		{ .type = R(AUDIT), .u.audit = &audit },
 	};
@@ -243,6 +257,9 @@ static int shows(const struct side *side, const struct row *row)
 	else if (row->type == R(QUEUES))
 		for (size_t i = 0; i < a->u.queues.count; i++)
 			found |= strcmp(a->u.queues.queues[i].name, side->queue) == 0;
+	else if (row->type == R(LIMITS))
+		for (size_t i = 0; i < a->u.limits.count; i++)
+			found |= strcmp(a->u.limits.views[i]->key, side->name) == 0;
 	else if (row->type == R(GROUPS) || row->type == R(RECENT_GROUPS))
 		for (size_t i = 0; i < a->u.groups.count; i++)
 			found |= strcmp(a->u.groups.groups[i].name, side->name) == 0;

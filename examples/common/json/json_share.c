@@ -1,0 +1,206 @@
+/* SPDX-License-Identifier: MIT */
+#include "common/json/json_share.h"
+
+#include <string.h>
+#include "common/json/json_limit.h"
+
+#define NONE "none" /* removes a setting */
+#define THERE (JSON_ALWAYS | JSON_REQUIRED)
+
+/* The names of enum dtss_share_field, by bit number. */
+static const char *const field_names[] = { "paused", "concurrency", "rate", "max_waiting", "weight", "shared" };
+static const struct json_words limit_names = { field_names, 1, 3 };
+
+uint64_t json_share_fields(const json_t *settings)
+{
+	uint64_t fields = 0;
+
+	for (size_t bit = 0; bit < sizeof field_names / sizeof field_names[0]; bit++)
+		if (json_object_get(settings, field_names[bit]))
+			fields |= UINT64_C(1) << bit;
+	return fields;
+}
+
+static int put(struct problem *p, json_t *object, const struct json_field *field, json_t *value)
+{
+	if (json_object_set_new(object, field->name, value) == 0)
+		return 0;
+	return problem_set(p, DTSS_E_NOMEM, "%s", dtss_strerror(DTSS_E_NOMEM));
+}
+
+/* The command line rejects 0, because a user who types "--concurrency 0" means "run nothing", and would get "no limit". */
+static int setting_take(struct problem *p, json_t *object, const struct json_field *field, const char *text)
+{
+	int64_t number = 0;
+
+	if (strcmp(text, NONE) != 0 && option_number(text, 1, field->max, &number) != 0)
+		return problem_set(p, DTSS_E_INVALID, "expected an integer from 1 to %lld, or none",
+				   (long long)field->max);
+	return put(p, object, field, json_integer(number));
+}
+
+/* ---- a rate, which is three consecutive numbers in the structure: count, period and burst ---- */
+
+static int rate_read(struct json_reader *r, const json_t *value, const struct json_field *field, void *base)
+{
+	const char *text = json_text_of(value);
+	struct dtss_rate rate = { 0 };
+
+	if (!text || (strcmp(text, NONE) != 0 && json_rate_parse(text, &rate) != 0))
+		return json_expected(r, DTSS_E_INVALID, JSON_RATE_EXPECTED ", or none");
+	memcpy((char *)base + field->offset, (const uint64_t[]){ rate.count, rate.period_ms, rate.burst },
+	       3 * sizeof(uint64_t));
+	return 0;
+}
+
+static void rate_write(struct text *t, const struct json_field *field, const void *base)
+{
+	char text[JSON_RATE_LEN];
+	uint64_t numbers[3];
+
+	memcpy(numbers, (const char *)base + field->offset, sizeof numbers);
+	json_rate_format(text, &(struct dtss_rate){ NULL, numbers[0], numbers[1], numbers[2] });
+	text_put_string(t, field->name, text);
+}
+
+static json_t *rate_describe(const struct json_field *field)
+{
+	return kind_text.describe(field);
+}
+
+static int rate_take(struct problem *p, json_t *object, const struct json_field *field, const char *text)
+{
+	struct dtss_rate rate;
+
+	if (strcmp(text, NONE) != 0 && json_rate_parse(text, &rate) != 0)
+		return problem_set(p, DTSS_E_INVALID, "expected " JSON_RATE_EXPECTED ", or none");
+	return put(p, object, field, json_string(text));
+}
+
+static const struct json_kind kind_rate = { rate_read, rate_write, rate_describe, rate_take };
+
+/* ---- queues ---- */
+
+#define RATE(structure) .name = "rate", .kind = &kind_rate, JSON_AT(structure, rate_count)
+#define SETTING(structure, member, most)                                                                               \
+	.name = #member, .kind = &kind_number, .take = setting_take, JSON_AT(structure, member), .max = (most)
+#define SHOWN(structure, member) .name = #member, .kind = &kind_number, JSON_AT(structure, member)
+
+static const struct json_field queue_settings_fields[] = {
+	{ .name = "paused",
+	  .kind = &kind_truth,
+	  JSON_AT(struct dtss_queue_settings, paused),
+	  .about = "Pause or resume the queue" },
+	{ SETTING(struct dtss_queue_settings, concurrency, DTSS_LIMIT_MAX),
+	  .about = "Maximum number of the queue's tasks that run at once; 0 removes the limit",
+	  .option = { "concurrency", "N", "run at most N of the queue's tasks at once" } },
+	{ RATE(struct dtss_queue_settings),
+	  .about = "How often the queue's tasks may start, as N/PERIOD or N/PERIOD:BURST; none removes the limit",
+	  .option = { "rate", "N/PERIOD[:BURST]", "start at most N tasks in each PERIOD, e.g. 10/s or 100/5m" } },
+	{ SETTING(struct dtss_queue_settings, max_waiting, UINT32_MAX),
+	  .about = "Submissions beyond this many waiting tasks are rejected; 0 removes the limit",
+	  .option = { "max-waiting", "N", "reject submissions while N tasks are waiting" } },
+	{ SETTING(struct dtss_queue_settings, weight, DTSS_WEIGHT_MAX),
+	  .about = "The queue's share of the slots, relative to other queues; 0 removes the weight",
+	  .option = { "weight", "W", "give the queue W shares of the slots; see dtss_fairness(7)" } },
+};
+const struct json_shape json_queue_settings = { JSON_SHAPE("QueueSettings", queue_settings_fields,
+							   struct dtss_queue_settings) };
+
+static const struct json_field queue_view_fields[] = {
+	{ .name = "name", .kind = &kind_text, JSON_AT(struct dtss_queue_view, queue), .flags = THERE },
+	{ .name = "paused",
+	  .kind = &kind_truth,
+	  JSON_AT(struct dtss_queue_view, paused),
+	  .flags = THERE,
+	  .about = "True if no task of the queue starts" },
+	{ SHOWN(struct dtss_queue_view, concurrency), .about = "Maximum number of tasks that run at once, if set" },
+	{ RATE(struct dtss_queue_view), .about = "How often tasks may start, such as 10/s, if set" },
+	{ SHOWN(struct dtss_queue_view, max_waiting), .about = "Maximum number of waiting tasks, if set" },
+	{ SHOWN(struct dtss_queue_view, weight), .about = "Weight for fair share, if set" },
+	{ SHOWN(struct dtss_queue_view, waiting), .flags = THERE,
+	  .about = "Tasks that are blocked, held, delayed or ready" },
+	{ SHOWN(struct dtss_queue_view, ready), .flags = THERE, .about = "Tasks that are ready" },
+	{ SHOWN(struct dtss_queue_view, running), .flags = THERE,
+	  .about = "Attempts that are leased, running or stopping" },
+};
+const struct json_shape json_queue_view = { JSON_SHAPE("QueueState", queue_view_fields, struct dtss_queue_view),
+					    .tolerant = 1 };
+
+/* ---- keys ---- */
+
+static const struct json_field limit_settings_fields[] = {
+	{ SETTING(struct dtss_limit_settings, concurrency, DTSS_LIMIT_MAX),
+	  .about = "Replaces the concurrency limit that tasks specify for the key; 0 removes the override",
+	  .option = { "concurrency", "N", "run at most N tasks with this concurrency key at once" } },
+	{ RATE(struct dtss_limit_settings),
+	  .about =
+		  "Replaces the rate that tasks specify for the key, as N/PERIOD or N/PERIOD:BURST; none removes the override",
+	  .option = { "rate", "N/PERIOD[:BURST]",
+		      "start at most N tasks with this rate key in each PERIOD, e.g. 10/s" } },
+	{ .name = "owner",
+	  .kind = &kind_text,
+	  JSON_AT(struct dtss_limit_settings, owner),
+	  .min = 1,
+	  .about = "Change only this owner's key (default: the keys of all owners)",
+	  .option = { "owner", "NAME", "change only the key of the token NAME (default: the keys of all owners)" } },
+	{ .name = "shared",
+	  .kind = &kind_truth,
+	  JSON_AT(struct dtss_limit_settings, shared),
+	  .about = "True: the tasks of all owners count against one key. False: each owner has its own key.",
+	  .option = { "shared", NULL, "count the tasks of all owners against one key" } },
+};
+const struct json_shape json_limit_settings = { JSON_SHAPE("LimitSettings", limit_settings_fields,
+							   struct dtss_limit_settings) };
+
+static int private_take(struct problem *p, json_t *object, const struct json_field *field, const char *text)
+{
+	(void)text;
+	return put(p, object, field, json_false());
+}
+
+static const struct json_field limit_asked_fields[] = {
+	{ .name = "shared",
+	  .take = private_take,
+	  .option = { "private", NULL, "undo --shared, so that each owner has its own key" } },
+};
+const struct json_shape json_limit_asked = { .fields = limit_asked_fields, .count = 1 };
+
+static void overridden_write(struct text *t, const struct json_field *field, const void *base)
+{
+	const struct json_field narrow = { .name = field->name, .words = field->words, .flags = field->flags };
+	const uint32_t set = (uint32_t)((const struct dtss_limit_view *)base)->overridden &
+			     (DTSS_SHARE_CONCURRENCY | DTSS_SHARE_RATE);
+
+	kind_word_set.write(t, &narrow, &set);
+}
+
+static const struct json_field limit_view_fields[] = {
+	{ .name = "key", .kind = &kind_text, JSON_AT(struct dtss_limit_view, key), .flags = THERE },
+	{ .name = "owner",
+	  .kind = &kind_text,
+	  JSON_AT(struct dtss_limit_view, owner),
+	  .about =
+		  "Absent for a shared key, for the key of tasks without an owner, and for an override for all owners" },
+	{ .name = "shared",
+	  .kind = &kind_truth,
+	  JSON_AT(struct dtss_limit_view, shared),
+	  .flags = THERE,
+	  .about = "True if the tasks of all owners count against this key" },
+	{ SHOWN(struct dtss_limit_view, concurrency), .about = "The concurrency limit in force, if any" },
+	{ RATE(struct dtss_limit_view), .about = "The rate in force, if any, such as 10/s" },
+	{ .name = "overridden",
+	  .kind = &kind_word_set,
+	  .write = overridden_write,
+	  .words = &limit_names,
+	  .flags = THERE,
+	  .about = "The limits that come from an override and not from the tasks" },
+	{ SHOWN(struct dtss_limit_view, waiting), .flags = THERE,
+	  .about = "Tasks with this key that are blocked, held, delayed or ready" },
+	{ SHOWN(struct dtss_limit_view, running), .flags = THERE,
+	  .about = "Attempts with this key that are leased, running or stopping" },
+	{ SHOWN(struct dtss_limit_view, next_ms),
+	  .about = "Time until the rate allows another start; absent if it allows one now" },
+};
+const struct json_shape json_limit_view = { JSON_SHAPE("Limit", limit_view_fields, struct dtss_limit_view),
+					    .tolerant = 1 };

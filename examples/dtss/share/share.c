@@ -1,0 +1,230 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss/share/share.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include "common/json/json_share.h"
+#include "dtss/client/again.h"
+#include "dtss/output/table.h"
+#include "dtss/tasks/filter.h"
+#include "dtss/tasks/view.h"
+
+#define NUMBER_CAP 24
+
+/* Queues and keys are listed and changed in the same way. */
+struct kind {
+	const char *plural; /* the route, and the member of a page */
+	const char *noun;
+	struct table table;
+	void (*add)(struct table *t, const json_t *element);
+};
+
+/* ---- rows ---- */
+
+static const char *number_text(const json_t *object, const char *member, char text[NUMBER_CAP])
+{
+	text[0] = '\0';
+	if (json_object_get(object, member))
+		snprintf(text, NUMBER_CAP, "%lld", (long long)task_number(object, member));
+	return text;
+}
+
+static void add_queue(struct table *t, const json_t *queue)
+{
+	char numbers[6][NUMBER_CAP];
+
+	table_add(t, (const char *[]){
+			     task_text(queue, "name"),
+			     json_is_true(json_object_get(queue, "paused")) ? "paused" : "active",
+			     number_text(queue, "running", numbers[0]), number_text(queue, "ready", numbers[1]),
+			     number_text(queue, "waiting", numbers[2]), number_text(queue, "concurrency", numbers[3]),
+			     task_text(queue, "rate"), number_text(queue, "max_waiting", numbers[4]),
+			     number_text(queue, "weight", numbers[5]) });
+}
+
+static void add_limit(struct table *t, const json_t *limit)
+{
+	const int concurrency = worker_lists(limit, "overridden", "concurrency"),
+		  rate = worker_lists(limit, "overridden", "rate");
+	char numbers[3][NUMBER_CAP], overridden[NUMBER_CAP];
+
+	snprintf(overridden, sizeof overridden, "%s%s%s", concurrency ? "concurrency" : "",
+		 concurrency && rate ? "," : "", rate ? "rate" : "");
+	table_add(t, (const char *[]){
+			     task_text(limit, "key"),
+			     json_is_true(json_object_get(limit, "shared")) ? "(shared)" : task_text(limit, "owner"),
+			     number_text(limit, "running", numbers[0]), number_text(limit, "waiting", numbers[1]),
+			     number_text(limit, "concurrency", numbers[2]), task_text(limit, "rate"), overridden });
+}
+
+static struct kind queues_of(const struct cli *cli)
+{
+	const struct table table = { cli,
+				     { "NAME", "STATE", "RUNNING", "READY", "WAITING", "CONCURRENCY", "RATE",
+				       "MAX-WAITING", "WEIGHT" },
+				     .columns = 9 };
+
+	return (struct kind){ "queues", "queue name", table, add_queue };
+}
+
+static struct kind limits_of(const struct cli *cli)
+{
+	const struct table table = { cli,
+				     { "KEY", "OWNER", "RUNNING", "WAITING", "CONCURRENCY", "RATE", "OVERRIDE" },
+				     .columns = 7 };
+
+	return (struct kind){ "limits", "key", table, add_limit };
+}
+
+static void add_page(struct kind *kind, const json_t *page)
+{
+	const json_t *elements = json_object_get(page, kind->plural);
+
+	for (size_t i = 0; i < json_array_size(elements); i++)
+		kind->add(&kind->table, json_array_get(elements, i));
+}
+
+/* ---- requests ---- */
+
+/* Appends the prefix and the escaped name. Returns 0, or -1 after printing an error. */
+static int path_add(char path[CALL_PATH_MAX], const char *prefix, const char *name, const char *noun)
+{
+	const size_t len = strlen(path);
+	char *escaped;
+
+	if (!name[0] || strlen(name) > DTSS_NAME_LEN_MAX) {
+		say("expected a %s of 1 to %d bytes", noun, DTSS_NAME_LEN_MAX);
+		return -1;
+	}
+	escaped = curl_easy_escape(NULL, name, 0);
+	if (!escaped) {
+		say("out of memory");
+		return -1;
+	}
+	snprintf(path + len, CALL_PATH_MAX - len, "%s%s", prefix, escaped);
+	curl_free(escaped);
+	return 0;
+}
+
+/* path ends with its first query parameters. */
+static int list(const struct cli *cli, struct kind kind, char path[CALL_PATH_MAX])
+{
+	const size_t len = strlen(path);
+	struct call call = { 0 };
+	int rc;
+
+	while ((rc = call_ask(cli, &call, "GET", path, NULL)) == 0) {
+		const char *next = task_text(call.json, "next"), *owner = task_text(call.json, "next_owner");
+
+		if (cli->json)
+			print_json(call.json);
+		else
+			add_page(&kind, call.json);
+		if (!next[0])
+			break;
+		path[len] = '\0';
+		rc = path_add(path, "&after=", next, kind.noun);
+		if (rc == 0 && owner[0])
+			rc = path_add(path, "&after_owner=", owner, "token name");
+		if (rc != 0)
+			break;
+	}
+	table_print(&kind.table);
+	call_fini(&call);
+	return rc == 0 ? CLI_OK : CLI_FAILED;
+}
+
+/* A repeated change has no further effect, so the request may be sent again after a lost connection. */
+static int change(const struct cli *cli, const struct kind *kind, const char *name, const char *verb, struct call *call)
+{
+	char path[CALL_PATH_MAX], *body = strcmp(verb, "set") == 0 ? json_dumps(cli->task, JSON_COMPACT) : strdup("");
+	int rc = -1;
+
+	snprintf(path, sizeof path, "/%s", kind->plural);
+	if (!body)
+		say("out of memory");
+	else if (path_add(path, "/", name, kind->noun) == 0 && path_add(path, "/", verb, "verb") == 0)
+		rc = call_persist(cli, call, "POST", path, body);
+	if (rc == 0 && cli->json)
+		print_json(call->json);
+	free(body);
+	return rc;
+}
+
+/* ---- dtss queue ---- */
+
+int command_queue_ls(struct cli *cli)
+{
+	char path[CALL_PATH_MAX] = "/queues?limit=1000";
+
+	return list(cli, queues_of(cli), path);
+}
+
+/* A terminal shows the result, so that a misspelled name stands out as a queue without tasks. */
+static int change_queues(struct cli *cli, const char *verb)
+{
+	struct kind kind = queues_of(cli);
+	int status = CLI_OK;
+
+	for (int i = 0; i < cli->operand_count; i++) {
+		struct call call = { 0 };
+
+		if (change(cli, &kind, cli->operands[i], verb, &call) != 0)
+			status = CLI_FAILED;
+		else if (cli->terminal && !cli->json)
+			add_queue(&kind.table, call.json);
+		call_fini(&call);
+	}
+	if (kind.table.count > 0)
+		table_print(&kind.table);
+	return status;
+}
+
+int command_queue_verb(struct cli *cli)
+{
+	return change_queues(cli, cli->command->name + strlen("queue "));
+}
+
+int command_queue_set(struct cli *cli)
+{
+	if (json_share_fields(cli->task) == 0)
+		return options_refuse("dtss queue set",
+				      "nothing to change: specify --concurrency, --rate, --max-waiting or --weight");
+	return change_queues(cli, "set");
+}
+
+/* ---- dtss limit ---- */
+
+int command_limit_ls(struct cli *cli)
+{
+	const char *owner = filter_value(cli, "owner");
+	char path[CALL_PATH_MAX] = "/limits?limit=1000";
+
+	if ((cli->operand_count > 0 && path_add(path, "&key=", cli->operands[0], "key") != 0) ||
+	    (owner && path_add(path, "&owner=", owner, "token name") != 0))
+		return CLI_FAILED;
+	return list(cli, limits_of(cli), path);
+}
+
+int command_limit_set(struct cli *cli)
+{
+	struct kind kind = limits_of(cli);
+	struct call call = { 0 };
+	int rc;
+
+	if (json_share_fields(cli->task) == 0)
+		return options_refuse("dtss limit set",
+				      "nothing to change: specify --concurrency, --rate, --shared or --private");
+	if (json_object_get(cli->given, "shared") && json_object_get(cli->given, "private"))
+		return options_refuse("dtss limit set", "--shared cannot be combined with --private");
+	if (json_object_get(cli->task, "shared") && json_object_get(cli->task, "owner"))
+		return options_refuse("dtss limit set", "--shared and --private apply to all owners; remove --owner");
+	rc = change(cli, &kind, cli->operands[0], "set", &call);
+	if (rc == 0 && cli->terminal && !cli->json)
+		add_page(&kind, call.json);
+	if (kind.table.count > 0)
+		table_print(&kind.table);
+	call_fini(&call);
+	return rc == 0 ? CLI_OK : CLI_FAILED;
+}

@@ -1,0 +1,133 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtssd/api/api_share.h"
+
+/* Reads the body into settings, which the request points to, and makes the request. */
+static void ask_to_set(struct exchange *x, struct dtss_request *request, void *settings, uint64_t *fields,
+		       void (*answered)(struct exchange *x, size_t index, const struct dtss_answer *answer))
+{
+	struct json_reader r = { 0 };
+	json_t *body = json_read_text(&r, x->body ? x->body : "", x->body_len);
+	int rc = body ? json_read(&r, body, x->route->takes, settings) : -1;
+
+	*fields = json_share_fields(body);
+	if (rc == 0 && *fields == 0)
+		rc = json_expected(&r, DTSS_E_INVALID, "at least one setting to change, such as concurrency or rate");
+	if (rc == 0)
+		exchange_ask(x, request, answered);
+	else
+		reply_problem(x, &r.problem);
+	json_reader_fini(&r);
+	json_decref(body);
+}
+
+/* ---- queues ---- */
+
+static void queue_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+{
+	(void)index;
+	if (answer->result != 0)
+		reply_refusal(x, answer, NULL);
+	else
+		reply_object(x, MHD_HTTP_OK, &json_queue_view, answer->u.queue);
+}
+
+void api_queue_set(struct exchange *x)
+{
+	struct dtss_queue_settings settings = { .size = sizeof settings, .queue = x->segment };
+	struct dtss_request request = { .type = DTSS_REQUEST_QUEUE_SET, .u.queue_settings = &settings };
+
+	ask_to_set(x, &request, &settings, &settings.fields, queue_answered);
+}
+
+static void set_paused(struct exchange *x, uint64_t paused)
+{
+	const struct dtss_queue_settings settings = {
+		.size = sizeof settings, .queue = x->segment, .fields = DTSS_SHARE_PAUSED, .paused = paused
+	};
+	struct dtss_request request = { .type = DTSS_REQUEST_QUEUE_SET, .u.queue_settings = &settings };
+
+	exchange_ask(x, &request, queue_answered);
+}
+
+void api_queue_pause(struct exchange *x)
+{
+	set_paused(x, 1);
+}
+
+void api_queue_resume(struct exchange *x)
+{
+	set_paused(x, 0);
+}
+
+/* ---- keys ---- */
+
+#define QUERY(json, member) .name = (json), .kind = &kind_text, JSON_AT(struct dtss_limit_query, member)
+static const struct json_field query_fields[] = {
+	{ QUERY("key", key), .about = "Return only the keys of this name" },
+	{ QUERY("owner", owner), .about = "Return only the keys of this owner, and shared keys" },
+	{ QUERY("after", after_key), .about = "The member next of the previous page" },
+	{ QUERY("after_owner", after_owner), .about = "The member next_owner of the previous page" },
+	{ .name = "limit",
+	  .kind = &kind_number,
+	  JSON_AT(struct dtss_limit_query, limit),
+	  .min = 1,
+	  .max = DTSS_LIST_MAX,
+	  .about = "Maximum number of keys to return (default: 1000)" },
+};
+const struct json_shape api_limit_query = { JSON_SHAPE("LimitPageQuery", query_fields, struct dtss_limit_query) };
+
+struct page {
+	const struct dtss_limit_view *const *limits;
+	size_t count;
+	const char *next;
+	const char *next_owner;
+};
+static const struct json_field page_fields[] = {
+	{ .name = "limits",
+	  .kind = &kind_objects,
+	  JSON_MANY(struct page, limits, count),
+	  .flags = JSON_ALWAYS | JSON_REQUIRED | JSON_POINTERS,
+	  .of = &json_limit_view },
+	{ .name = "next",
+	  .kind = &kind_text,
+	  JSON_AT(struct page, next),
+	  .about = "Present if there are more keys; pass it as the parameter after to get the next page" },
+	{ .name = "next_owner",
+	  .kind = &kind_text,
+	  JSON_AT(struct page, next_owner),
+	  .about = "If present, pass it as the parameter after_owner" },
+};
+const struct json_shape api_limit_page = { JSON_SHAPE("LimitPage", page_fields, struct page), .tolerant = 1 };
+
+static void limits_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+{
+	struct page page = { answer->u.limits.views, answer->u.limits.count, NULL, NULL };
+
+	(void)index;
+	if (answer->result != 0) {
+		reply_refusal(x, answer, NULL);
+		return;
+	}
+	if (answer->u.limits.more) {
+		page.next = page.limits[page.count - 1]->key;
+		page.next_owner = page.limits[page.count - 1]->owner;
+	}
+	reply_object(x, MHD_HTTP_OK, &api_limit_page, &page);
+}
+
+void api_limits_list(struct exchange *x)
+{
+	struct dtss_limit_query query = { .size = sizeof query };
+	struct dtss_request request = { .type = DTSS_REQUEST_LIMITS, .u.limit_query = &query };
+
+	if (exchange_query(x, &query) == 0)
+		exchange_ask(x, &request, limits_answered);
+}
+
+void api_limit_set(struct exchange *x)
+{
+	struct dtss_limit_settings settings = { .size = sizeof settings, .key = x->segment };
+	struct dtss_request request = { .type = DTSS_REQUEST_LIMIT_SET, .u.limit_settings = &settings };
+
+	ask_to_set(x, &request, &settings, &settings.fields, limits_answered);
+}
