@@ -59,9 +59,9 @@
 /* queue settings and key overrides */
 #define DTSS_WEIGHT_MAX 10000
 #define DTSS_LIMIT_OVERRIDES_MAX 100000
-#define DTSS_LIMIT_VALUES_MAX 256 /* different limits that unfinished tasks specify for one key */
+#define DTSS_LIMIT_VALUES_MAX 256  /* different limits that unfinished tasks specify for one key */
 #define DTSS_RATE_KEYS_MAX 1000000 /* rate keys with a recent start; each has a record */
-#define DTSS_POSITION_MAX 10000   /* an explanation counts at most this many tasks ahead */
+#define DTSS_POSITION_MAX 10000    /* an explanation counts at most this many tasks ahead */
 
 /* a worker */
 #define DTSS_WORKER_TAGS_MAX 256

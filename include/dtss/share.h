@@ -73,9 +73,9 @@ struct dtss_limit_settings {
 struct dtss_limit_view {
 	size_t size;
 	const char *key;
-	const char *owner;    /* NULL: a shared key, the key of tasks without an owner, or an override for every owner */
-	uint64_t overridden;  /* enum dtss_share_field: the limits below that come from an override */
-	uint64_t shared;      /* 1: all owners use this key */
+	const char *owner;   /* NULL: a shared key, the key of tasks without an owner, or an override for every owner */
+	uint64_t overridden; /* enum dtss_share_field: the limits below that come from an override */
+	uint64_t shared;     /* 1: all owners use this key */
 	uint64_t concurrency; /* the limit in force; 0: none */
 	uint64_t rate_count;  /* the rate in force; 0: none */
 	uint64_t rate_period_ms;
@@ -117,8 +117,7 @@ DTSS_API int dtss_sched_limit_list(struct dtss_sched *s, struct dtss_time now, c
 
 /* Call this before a running task waits for another task. It returns a concurrency or debounce key that the waiter holds and
  * the awaited task needs, so that the wait could deadlock. It returns NULL if there is no such key. */
-DTSS_API const char *dtss_spec_wait_conflict(const struct dtss_task_spec *waiter,
-					     const struct dtss_task_spec *awaited);
+DTSS_API const char *dtss_spec_wait_conflict(const struct dtss_task_spec *waiter, const struct dtss_task_spec *awaited);
 
 #ifdef __cplusplus
 }

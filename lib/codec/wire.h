@@ -92,9 +92,9 @@ enum task_news {
 	TASK_NEWS_ARRAY = 65536,      /* it is one: how far, behind all other numbers */
 	TASK_NEWS_TOLERATED = 131072, /* one number, after those of the array */
 	TASK_NEWS_UNMET = 262144,
-	TASK_NEWS_BYPASSED = 524288, /* one number, after tolerated */
+	TASK_NEWS_BYPASSED = 524288,  /* one number, after tolerated */
 	TASK_NEWS_DEBOUNCE = 1048576, /* two numbers, after bypassed */
-	TASK_NEWS_REPLACED = 2097152 /* one number, after those */
+	TASK_NEWS_REPLACED = 2097152  /* one number, after those */
 };
 enum group_news { GROUP_NEWS_UNMET = 1 /* one number */, GROUP_NEWS_ORIGIN = 2 /* two numbers */ };
 enum value_news { VALUE_NEWS_TOKENS = 1, VALUE_NEWS_SHARE = 2 }; /* no fields; see RECORD_VALUE_TOKENS */

@@ -67,7 +67,7 @@ struct tally {
 struct queue {
 	struct intern *name;
 	struct tally *tally;
-	struct limit *limit; /* its settings; NULL: none */
+	struct limit *limit;               /* its settings; NULL: none */
 	uint32_t refs;                     /* tasks and keys */
 	uint32_t waiting;                  /* tasks that wait, counted against queue_tasks_max */
 	uint32_t prepared;                 /* those of the submit under way, likewise */
@@ -182,7 +182,7 @@ struct task {
 		uint64_t retired_seq; /* done: it leaves when this is stored */
 	} u;
 	int64_t not_before_ns;
-	struct kin *kin; /* NULL: no other is linked to it; task_kin() gives zeros then */
+	struct kin *kin;          /* NULL: no other is linked to it; task_kin() gives zeros then */
 	struct limit_use *limits; /* NULL: it has no keys, or has released them */
 	int64_t created_ns, started_ns, finished_ns;
 	struct dep *deps;     /* own: one per parent that it waited for at submit */

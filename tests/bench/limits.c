@@ -33,7 +33,9 @@ static void limits_submit(struct dtss_sched *s, const struct limits_way *way)
 	char key[24];
 	const struct dtss_resource concurrency = { key, 1 };
 	const struct dtss_rate rate = { key, 1, 1, 0 };
-	struct dtss_task_spec spec = { .size = sizeof spec, .name = "job", .concurrency = &concurrency, .rates = &rate };
+	struct dtss_task_spec spec = {
+		.size = sizeof spec, .name = "job", .concurrency = &concurrency, .rates = &rate
+	};
 	dtss_task_id id;
 
 	spec.concurrency_count = way->layout == LIMITS_SPREAD || way->layout == LIMITS_CLUSTERED;
@@ -106,7 +108,8 @@ static int limits(struct bench_run *run)
 	int failed;
 
 	for (int i = 0; i < LIMITS_LAYOUTS; i++) {
-		contexts[i] = (struct limits_way){ (enum limits_layout)i, bench_quick(run) ? LIMITS_QUICK_TASKS : LIMITS_TASKS, 0 };
+		contexts[i] = (struct limits_way){ (enum limits_layout)i,
+						   bench_quick(run) ? LIMITS_QUICK_TASKS : LIMITS_TASKS, 0 };
 		ways[i] = (struct bench_way){ limits_once, &contexts[i], { 0 } };
 	}
 	failed = bench_interleave(run, ways, LIMITS_LAYOUTS, LIMITS_ROUNDS, 15.0);
@@ -116,7 +119,8 @@ static int limits(struct bench_run *run)
 		bench_count(run, "tasks", contexts[i].tasks);
 		bench_figure(run, "dispatch_ns", bench_median(&ways[i].figures));
 		bench_figure(run, "times_none", bench_ratio(&ways[i], &ways[LIMITS_NONE]));
-		bench_figure(run, "left_bytes", (double)contexts[i].left_bytes - (double)contexts[LIMITS_NONE].left_bytes);
+		bench_figure(run, "left_bytes",
+			     (double)contexts[i].left_bytes - (double)contexts[LIMITS_NONE].left_bytes);
 	}
 	for (int i = 0; i < LIMITS_LAYOUTS; i++)
 		bench_samples_fini(&ways[i].figures);

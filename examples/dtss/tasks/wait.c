@@ -38,7 +38,7 @@ struct wait {
 	size_t failed;
 	uint64_t next_ms; /* since then what takes the place of the next to be told has been expected; 0: it is not */
 	int shown;        /* a line on the terminal */
-	int deadlock; /* The wait could never end, and the error has been printed. */
+	int deadlock;     /* The wait could never end, and the error has been printed. */
 	struct wait_meant meant;
 };
 

@@ -263,7 +263,7 @@ static int dispatch_fits(const struct order *o, const struct task *t)
 static int dispatch_step(struct dtss_sched *s, struct dtss_time now, size_t *budget)
 {
 	struct task *t = dispatch_head(s, s->heap[0]);
-	int closed = gate_closed(s, now, t);
+	int closed = gate_closed(s, now, t), again;
 	struct worker *w = closed ? NULL : reserve_place(s, t);
 
 	if (w && (s->fair.unordered || t->queue->fair.keyed)) {
@@ -280,8 +280,9 @@ static int dispatch_step(struct dtss_sched *s, struct dtss_time now, size_t *bud
 		return 0;
 	}
 	w = decline_choose(s, t, w);
-	if (s->fair.starved && reserve_instead(s, now, t, w))
-		return 0;
+	again = s->fair.starved ? reserve_instead(s, now, t, w) : 0;
+	if (again)
+		return again < 0 ? again : 0;
 	return dispatch_grant(s, now, t, w, budget);
 }
 

@@ -71,7 +71,8 @@ void starve_lead(struct dtss_time now, struct task *t); /* The ready task was lo
 /* --- reserve.c: workers that are kept for starved tasks --- */
 int reserve_blocks(const struct worker *w, const struct task *t); /* Returns 1 if a reservation keeps t off w. */
 struct worker *reserve_place(struct dtss_sched *s, const struct task *t); /* Returns the best worker, or NULL. */
-/* The task t is about to be assigned to w. Returns 1 if that must be decided again, because something has changed. */
+/* The task t is about to be assigned to w. Returns 1 if that must be decided again, because something has changed.
+ * DTSS_E_NOMEM. */
 int reserve_instead(struct dtss_sched *s, struct dtss_time now, const struct task *t, struct worker *w);
 /* Ends the reservations that have become useless. Returns a reserved worker that has room for its task, or NULL. */
 struct worker *reserve_review(struct dtss_sched *s, struct dtss_time now);

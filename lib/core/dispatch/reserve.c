@@ -143,10 +143,8 @@ int reserve_instead(struct dtss_sched *s, struct dtss_time now, const struct tas
 
 	if (large == NULL)
 		return 0;
-	if (gate_closed(s, now, large)) {
-		gate_divert(s, now, large);
-		return 1;
-	}
+	if (gate_closed(s, now, large))
+		return gate_divert(s, now, large) != 0 ? DTSS_E_NOMEM : 1;
 	if (!large->ready.starved || !fair_ahead(s, large, t))
 		return 0;
 	DTSS_ASSERT(keeps_out(large, t));

@@ -57,8 +57,9 @@ void debounce_submitted(struct dtss_sched *s, struct dtss_time now, struct task 
 void debounce_attempt_ended(struct dtss_sched *s, struct dtss_time now, struct task *t);
 
 /* --- limit_store.c --- */
-int limits_lead(struct dtss_sched *s, struct dtss_time now); /* before the tasks are joined; DTSS_E_NOMEM, DTSS_E_CORRUPT */
-void limits_drop(struct dtss_sched *s);                      /* after all tasks have released their keys */
+int limits_lead(struct dtss_sched *s,
+		struct dtss_time now);  /* before the tasks are joined; DTSS_E_NOMEM, DTSS_E_CORRUPT */
+void limits_drop(struct dtss_sched *s); /* after all tasks have released their keys */
 
 /* --- limit_set.c --- */
 uint32_t limit_max_waiting(const struct queue *q); /* UINT32_MAX: none */

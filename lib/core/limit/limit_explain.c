@@ -15,9 +15,9 @@ static int position_count(struct position *p, const struct task *other)
 {
 	const struct ready_item *mine = &p->task->ready;
 
-	p->ahead += other->state == DTSS_TASK_READY && (other->ready.priority != mine->priority ?
-								other->ready.priority > mine->priority :
-								other->ready.id < mine->id);
+	p->ahead += other->state == DTSS_TASK_READY &&
+		    (other->ready.priority != mine->priority ? other->ready.priority > mine->priority :
+							       other->ready.id < mine->id);
 	return p->ahead < DTSS_POSITION_MAX && (++p->seen < DTSS_POSITION_MAX || other->ready.id < mine->id);
 }
 

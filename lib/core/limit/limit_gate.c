@@ -182,12 +182,6 @@ int limit_unqueue(struct dtss_sched *s, struct task *t)
 	return waiters_leave(s, &t->limits->peers, t) || diverted;
 }
 
-static int peers_ahead(const struct task *a, const struct task *b)
-{
-	return a->ready.priority != b->ready.priority ? a->ready.priority > b->ready.priority :
-							a->ready.id < b->ready.id;
-}
-
 int limit_divert(struct dtss_sched *s, struct task *t)
 {
 	struct limiter *g = (struct limiter *)limit_blocker(t);
@@ -200,7 +194,7 @@ int limit_divert(struct dtss_sched *s, struct task *t)
 		if (!peers)
 			return DTSS_E_NOMEM;
 	}
-	if (peers && peers_ahead(peers->scout, t)) {
+	if (peers && ready_before(&peers->scout->ready, &t->ready)) {
 		dispatch_unqueue(s, t);
 		ready_push(&peers->ready, &t->ready);
 		u->peers = peers;
@@ -228,7 +222,7 @@ int waiters_sound(const struct task *t)
 
 	if ((w || peers) && t->state != DTSS_TASK_READY)
 		return 0;
-	if (w && w->scout != t && !(w->scout ? peers_ahead(w->scout, t) : w->limiter->closed))
+	if (w && w->scout != t && !(w->scout ? ready_before(&w->scout->ready, &t->ready) : w->limiter->closed))
 		return 0;
-	return !peers || peers->scout == t || peers_ahead(peers->scout, t);
+	return !peers || peers->scout == t || ready_before(&peers->scout->ready, &t->ready);
 }

@@ -31,7 +31,8 @@ static int queue_describe(const struct queue *q, struct dtss_queue_view *ret_vie
 /* A queue also stays in the table for the idempotency keys of its finished tasks. */
 static int queue_in_use(const struct queue *q)
 {
-	return q->waiting || q->counts[DTSS_TASK_RUNNING] || q->fair.party.running || (q->limit && q->limit->configured);
+	return q->waiting || q->counts[DTSS_TASK_RUNNING] || q->fair.party.running ||
+	       (q->limit && q->limit->configured);
 }
 
 int dtss_sched_queue_get(struct dtss_sched *s, const char *queue, struct dtss_queue_view *ret_view)
@@ -83,7 +84,8 @@ static int limit_wanted(const struct limit *l, const struct dtss_limit_query *q)
 		return 0;
 	if (!l->configured && !l->limiters[LIMITER_CONCURRENCY].tasks && !l->limiters[LIMITER_RATE].tasks)
 		return 0;
-	return (!q->key || strcmp(l->name, q->key) == 0) && (!q->owner || l->shared || strcmp(l->owner, q->owner) == 0) &&
+	return (!q->key || strcmp(l->name, q->key) == 0) &&
+	       (!q->owner || l->shared || strcmp(l->owner, q->owner) == 0) &&
 	       (!q->after_key || limit_compare(l, q->after_key, q->after_owner ? q->after_owner : "") > 0);
 }
 

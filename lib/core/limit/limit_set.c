@@ -41,8 +41,9 @@ static int share_check(struct dtss_sched *s, const struct share_change *c, uint6
 
 	if (!f || f & ~known)
 		return sched_problem(s, DTSS_E_INVALID, "fields",
-				     known & DTSS_SHARE_SHARED ? "at least one of concurrency, rate and shared" :
-								 "at least one of paused, concurrency, rate, max_waiting and weight",
+				     known & DTSS_SHARE_SHARED ?
+					     "at least one of concurrency, rate and shared" :
+					     "at least one of paused, concurrency, rate, max_waiting and weight",
 				     0);
 	if (share_check_member(s, "concurrency", f & DTSS_SHARE_CONCURRENCY, c->concurrency, DTSS_LIMIT_MAX,
 			       "at most 1000000") ||

@@ -215,7 +215,8 @@ void limiter_refresh(struct dtss_sched *s, struct limiter *g)
 	if (!changed)
 		return;
 	if (l->type == LIMIT_QUEUE)
-		fair_set_closed(s, l->queue, l->limiters[LIMITER_CONCURRENCY].closed || l->limiters[LIMITER_RATE].closed);
+		fair_set_closed(s, l->queue,
+				l->limiters[LIMITER_CONCURRENCY].closed || l->limiters[LIMITER_RATE].closed);
 	if (closed)
 		return;
 	s->due_at_once = 1; /* This must not depend on waiters, because a restored engine has none. */

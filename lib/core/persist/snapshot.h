@@ -31,7 +31,7 @@ enum snapshot_section {
 	SNAPSHOT_LISTS = 6,  /* resolving tasks, parked requirements (by a task that waits in them), improved workers */
 	SNAPSHOT_TIMERS = 7, /* one list of the wheel */
 	SNAPSHOT_END = 8,
-	SNAPSHOT_ONCE = 9, /* of the record before: when it expires */
+	SNAPSHOT_ONCE = 9,   /* of the record before: when it expires */
 	SNAPSHOT_BUCKET = 16 /* the latest start of a rate limit */
 };
 
@@ -49,7 +49,7 @@ enum snapshot_phase {
 	PHASE_TASK_STATES,
 	PHASE_CHILDREN,
 	PHASE_LISTS,
-	PHASE_TIMERS, /* at: the list */
+	PHASE_TIMERS,  /* at: the list */
 	PHASE_BUCKETS, /* sub: 1 after the first; then next: the value */
 	PHASE_END,
 	PHASE_OVER

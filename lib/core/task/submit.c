@@ -82,7 +82,8 @@ static int prepare_full(struct dtss_sched *s, const struct queue *q, const struc
 	if (!how->only_index && q && q->waiting + q->prepared >= s->cfg.queue_tasks_max)
 		return sched_problem(s, DTSS_E_FULL, "queue", "fewer waiting tasks in the queue", 0);
 	if (q && q->limit && !how->replaces && q->prepared >= limit_max_waiting(q))
-		return sched_problem(s, DTSS_E_TOO_BIG, "queue", "at most as many tasks at once as the queue's max_waiting", 0);
+		return sched_problem(s, DTSS_E_TOO_BIG, "queue",
+				     "at most as many tasks at once as the queue's max_waiting", 0);
 	if (q && q->limit && !how->replaces && !how->only_index && q->waiting + q->prepared >= limit_max_waiting(q))
 		return sched_problem(s, DTSS_E_FULL, "queue", "fewer waiting tasks than the queue's max_waiting", 0);
 	if (!q && s->queues.count >= s->cfg.queues_max)

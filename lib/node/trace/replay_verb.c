@@ -272,20 +272,21 @@ static int replay_actions(struct dtss_replay *r, struct wire_in *in)
 int replay_verb(struct dtss_replay *r, uint32_t kind, struct wire_in *in, uint32_t flags)
 {
 	static int (*const verbs[TRACE_KINDS])(struct dtss_replay *, struct wire_in *) = {
-		[TRACE_LEAD] = replay_lead,         [TRACE_CANCEL] = replay_cancel,
-		[TRACE_RETRY] = replay_retry,       [TRACE_HOLD] = replay_hold,
-		[TRACE_RELEASE] = replay_release,   [TRACE_HEARTBEAT] = replay_heartbeat,
-		[TRACE_REPORT] = replay_report,     [TRACE_PLACE] = replay_place,
-		[TRACE_DRAIN] = replay_drain,       [TRACE_CORDON] = replay_cordon,
-		[TRACE_UNCORDON] = replay_uncordon, [TRACE_TICK] = replay_tick,
-		[TRACE_BATCH] = replay_batch,       [TRACE_STORED] = replay_stored,
-		[TRACE_ACTIONS] = replay_actions,   [TRACE_STANDSTILL] = replay_standstill,
-		[TRACE_REMOVE] = replay_remove,     [TRACE_ONCE] = replay_once,
-		[TRACE_LEAVE] = replay_leave,       [TRACE_PUT] = replay_put,
-		[TRACE_SIGNAL] = replay_signal,     [TRACE_AGAIN] = replay_again,
-		[TRACE_BLAME] = replay_blame,       [TRACE_FOLLOWED] = replay_followed,
-		[TRACE_HASHES] = replay_hashes,     [TRACE_CLOSE] = replay_close,
-		[TRACE_AWAIT] = replay_await, [TRACE_QUEUE_SET] = replay_queue_set, [TRACE_LIMIT_SET] = replay_limit_set,
+		[TRACE_LEAD] = replay_lead,           [TRACE_CANCEL] = replay_cancel,
+		[TRACE_RETRY] = replay_retry,         [TRACE_HOLD] = replay_hold,
+		[TRACE_RELEASE] = replay_release,     [TRACE_HEARTBEAT] = replay_heartbeat,
+		[TRACE_REPORT] = replay_report,       [TRACE_PLACE] = replay_place,
+		[TRACE_DRAIN] = replay_drain,         [TRACE_CORDON] = replay_cordon,
+		[TRACE_UNCORDON] = replay_uncordon,   [TRACE_TICK] = replay_tick,
+		[TRACE_BATCH] = replay_batch,         [TRACE_STORED] = replay_stored,
+		[TRACE_ACTIONS] = replay_actions,     [TRACE_STANDSTILL] = replay_standstill,
+		[TRACE_REMOVE] = replay_remove,       [TRACE_ONCE] = replay_once,
+		[TRACE_LEAVE] = replay_leave,         [TRACE_PUT] = replay_put,
+		[TRACE_SIGNAL] = replay_signal,       [TRACE_AGAIN] = replay_again,
+		[TRACE_BLAME] = replay_blame,         [TRACE_FOLLOWED] = replay_followed,
+		[TRACE_HASHES] = replay_hashes,       [TRACE_CLOSE] = replay_close,
+		[TRACE_AWAIT] = replay_await,         [TRACE_QUEUE_SET] = replay_queue_set,
+		[TRACE_LIMIT_SET] = replay_limit_set,
 	};
 
 	DTSS_ASSERT(kind < TRACE_KINDS);

@@ -61,8 +61,8 @@
 	X(TRACE_SIGNAL, 27, "signal")                                                                                  \
 	X(TRACE_PUT, 28, "put")                                                                                        \
 	X(TRACE_CLOSE, 32, "close") /* a group */                                                                      \
-	X(TRACE_AWAIT, 33, "await") /* the agents of an earlier leader */ \
-	X(TRACE_QUEUE_SET, 34, "queue_set") \
+	X(TRACE_AWAIT, 33, "await") /* the agents of an earlier leader */                                              \
+	X(TRACE_QUEUE_SET, 34, "queue_set")                                                                            \
 	X(TRACE_LIMIT_SET, 35, "limit_set")
 
 enum trace_kind {

@@ -134,7 +134,8 @@ START_TEST(a_running_task_gets_exactly_one_successor)
 	ck_assert_state(&e, second, "cancelled");
 	engine_pass(&e, 3000);
 	ck_assert_state(&e, first, "running");
-	ck_assert_str_eq(engine_text(&e, third), "waits for task 1 to end, because both have the debounce key \"index\"");
+	ck_assert_str_eq(engine_text(&e, third),
+			 "waits for task 1 to end, because both have the debounce key \"index\"");
 	engine_exit(&e, first, 0);
 	ck_assert_state(&e, third, "leased");
 }
@@ -225,7 +226,8 @@ START_TEST(a_full_queue_accepts_a_replacement)
 	struct dtss_task_spec spec = debounced_spec(0);
 	dtss_task_id id;
 
-	limited_queue_set(&e, (struct dtss_queue_settings){ .queue = "default", .fields = DTSS_SHARE_MAX_WAITING, .max_waiting = 1 });
+	limited_queue_set(&e, (struct dtss_queue_settings){
+				      .queue = "default", .fields = DTSS_SHARE_MAX_WAITING, .max_waiting = 1 });
 	debounced(0);
 	debounced(0);
 	spec.debounce = "other";

@@ -50,8 +50,9 @@ START_TEST(a_full_key_blocks_only_its_own_tasks)
 	ck_assert_state(&e, other, "leased");
 	ck_assert_state(&e, plain, "leased");
 	ck_assert_uint_eq(engine_why(&e, db[3]), DTSS_WHY_CONCURRENCY);
-	ck_assert_str_eq(engine_text(&e, db[3]), "key \"db\" has reached its concurrency limit of 2, held by tasks 2, 1; "
-						 "this task is at position 2");
+	ck_assert_str_eq(engine_text(&e, db[3]),
+			 "key \"db\" has reached its concurrency limit of 2, held by tasks 2, 1; "
+			 "this task is at position 2");
 	engine_exit(&e, db[0], 0);
 	ck_assert_state(&e, db[2], "leased");
 	ck_assert_state(&e, db[3], "ready");
@@ -230,8 +231,9 @@ START_TEST(owners_have_their_own_keys_until_they_are_shared)
 	limited_survive(&e, _i);
 	ck_assert_uint_eq(limited_keys(&e), 1);
 	engine_exit(&e, bob, 0);
-	ck_assert_str_eq(engine_text(&e, later), "shared key \"db\" has reached its concurrency limit of 1, held by task 1; "
-						 "this task is at position 1");
+	ck_assert_str_eq(engine_text(&e, later),
+			 "shared key \"db\" has reached its concurrency limit of 1, held by task 1; "
+			 "this task is at position 1");
 	share.shared = 0;
 	limited_key_set(&e, share);
 	ck_assert_state(&e, later, "leased");

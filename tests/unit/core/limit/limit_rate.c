@@ -137,7 +137,9 @@ END_TEST
 
 START_TEST(the_slowest_rate_wins_and_an_override_applies_at_once)
 {
-	struct dtss_limit_settings set = { .key = "api", .fields = DTSS_SHARE_RATE, .rate_count = 1, .rate_period_ms = 3000 };
+	struct dtss_limit_settings set = {
+		.key = "api", .fields = DTSS_SHARE_RATE, .rate_count = 1, .rate_period_ms = 3000
+	};
 	dtss_task_id next;
 
 	engine_join(&e, "w", 8, NULL);

@@ -165,7 +165,9 @@ START_TEST(invalid_settings_are_refused)
 	}
 	ck_assert_int_eq(dtss_sched_limit_set(e.standby, e.now, &key), DTSS_E_NOT_LEADER);
 	limited_key_set(&e, (struct dtss_limit_settings){ .key = "k", .fields = DTSS_SHARE_SHARED, .shared = 1 });
-	key = (struct dtss_limit_settings){ .size = sizeof key, .key = "k", .owner = "ann", .fields = DTSS_SHARE_CONCURRENCY, .concurrency = 1 };
+	key = (struct dtss_limit_settings){
+		.size = sizeof key, .key = "k", .owner = "ann", .fields = DTSS_SHARE_CONCURRENCY, .concurrency = 1
+	};
 	ck_assert_int_eq(dtss_sched_limit_set(e.s, e.now, &key), DTSS_E_STATE);
 }
 END_TEST
@@ -175,7 +177,8 @@ START_TEST(the_longest_names_are_stored)
 	char name[DTSS_NAME_LEN_MAX + 1] = { 0 };
 
 	memset(name, 'x', DTSS_NAME_LEN_MAX);
-	limited_key_set(&e, (struct dtss_limit_settings){ .key = name, .owner = name, .fields = DTSS_SHARE_CONCURRENCY, .concurrency = 1 });
+	limited_key_set(&e, (struct dtss_limit_settings){
+				    .key = name, .owner = name, .fields = DTSS_SHARE_CONCURRENCY, .concurrency = 1 });
 	limited_queue_set(&e, (struct dtss_queue_settings){ .queue = name, .fields = DTSS_SHARE_PAUSED, .paused = 1 });
 	engine_join(&e, "w", 8, NULL);
 	limited_survive(&e, _i);
@@ -215,17 +218,28 @@ START_TEST(keys_are_listed_in_pages)
 END_TEST
 
 /* Repeats the call until it no longer runs out of memory. A refusal must change nothing. */
-#define UNTIL_DONE(call) \
-	for (uint64_t digest = dtss_sched_digest_all(e.s); (call) == DTSS_E_NOMEM;) \
-		ck_assert_uint_eq(dtss_sched_digest_all(e.s), digest)
+#define UNTIL_DONE(call)                                                                                               \
+	for (uint64_t digest = dtss_sched_digest_all(e.s); (call) == DTSS_E_NOMEM;)                                    \
+	ck_assert_uint_eq(dtss_sched_digest_all(e.s), digest)
 
 static void busy_day(void)
 {
-	const struct dtss_queue_settings queue = { .size = sizeof queue, .queue = "default", .fields = DTSS_SHARE_RATE, .rate_count = 9, .rate_period_ms = 9 };
-	const struct dtss_limit_settings key = { .size = sizeof key, .key = "a", .fields = DTSS_SHARE_SHARED, .shared = 1 };
+	const struct dtss_queue_settings queue = { .size = sizeof queue,
+						   .queue = "default",
+						   .fields = DTSS_SHARE_RATE,
+						   .rate_count = 9,
+						   .rate_period_ms = 9 };
+	const struct dtss_limit_settings key = {
+		.size = sizeof key, .key = "a", .fields = DTSS_SHARE_SHARED, .shared = 1
+	};
 	const struct dtss_resource keys[] = { { "b", 1 }, { "a", 1 } };
 	const struct dtss_rate rate = { "c", 1, 10, 0 };
-	struct dtss_task_spec spec = { .size = sizeof spec, .owner = "ann", .concurrency = keys, .concurrency_count = 2, .rates = &rate, .rate_count = 1 };
+	struct dtss_task_spec spec = { .size = sizeof spec,
+				       .owner = "ann",
+				       .concurrency = keys,
+				       .concurrency_count = 2,
+				       .rates = &rate,
+				       .rate_count = 1 };
 	dtss_task_id id;
 
 	UNTIL_DONE(dtss_sched_queue_set(e.s, e.now, &queue));
