@@ -308,13 +308,20 @@
 	X(SIM_PROBE_PROMOTED_LAGGING, "a replica that lacked batches was promoted")                                    \
 	X(SIM_PROBE_LOSS_PROVEN, "a scheduler proved that a promotion had lost batches")
 
+#define SIM_PROBE_LIMIT_MAP(X)                                                                                         \
+	X(SIM_PROBE_LIMIT_FULL, "an assignment filled a concurrency limit")                                            \
+	X(SIM_PROBE_RATE_OVER_LEADERS, "a new leader continued the debt of a rate limit")                              \
+	X(SIM_PROBE_DEBOUNCE_REPLACED, "a debounced task was replaced")                                                \
+	X(SIM_PROBE_DEBOUNCE_SUCCESSOR, "a debounced task got a successor")
+
 #define SIM_PROBE_MAP(X)                                                                                               \
 	SIM_PROBE_TASK_MAP(X)                                                                                          \
 	SIM_PROBE_ATTEMPT_MAP(X)                                                                                       \
 	SIM_PROBE_WORKER_MAP(X)                                                                                        \
 	SIM_PROBE_CLIENT_MAP(X)                                                                                        \
 	SIM_PROBE_STORE_MAP(X)                                                                                         \
-	SIM_PROBE_CLUSTER_MAP(X)
+	SIM_PROBE_CLUSTER_MAP(X)                                                                                       \
+	SIM_PROBE_LIMIT_MAP(X)
 
 enum sim_probe {
 #define SIM_PROBE_ENUM(name, text) name,

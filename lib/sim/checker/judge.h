@@ -5,6 +5,7 @@
 #include <dtss.h>
 #include <dtss/sim.h>
 #include "sim/client/client.h"
+#include "sim/checker/judge_limit.h"
 #include "sim/checker/judge_schedule.h"
 #include "sim/shared/shared.h"
 
@@ -128,6 +129,7 @@ struct judge_task {
 	uint64_t spec_hash, asked_hash; /* of its specification: as it is stored, and as its client asked for it */
 	struct judge_policy policy;
 	struct judge_fair_task fair;
+	struct judge_keys keys;
 	uint64_t timeout_ms, deadline_ms;
 	int64_t not_before_ns;
 	uint32_t after_count;
@@ -357,6 +359,7 @@ struct sim_judge {
 	struct dtss_absence_record absence;
 	struct judge_schedule schedules[SIM_SCHEDULES];
 	struct judge_each each;
+	struct judge_limits limits;
 	struct judge_file files[SIM_FILES_MAX];
 	struct judge_team teams[JUDGE_TEAMS_MAX];
 	struct judge_array arrays[JUDGE_ARRAYS_MAX];

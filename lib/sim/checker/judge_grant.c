@@ -37,7 +37,8 @@ static void grant_order(struct sim *s, uint64_t id, const struct judge_task *t, 
 	for (i = 0; i < j->list_count[JUDGE_READY]; i++) {
 		const struct judge_task *u = &j->tasks[j->ready[i]];
 
-		if (j->ready[i] == id || !judge_fair_ahead(s, j->ready[i], id) || judge_gated(j, u))
+		if (j->ready[i] == id || !judge_fair_ahead(s, j->ready[i], id) || judge_gated(j, u) ||
+		    judge_limited(j, u))
 			continue;
 		if ((u->requirement == t->requirement && !judge_may_be_reserved(s, w, u, j->event_ns) &&
 		     (w->changes == 0 || j->cfg.reserve_ms == 0)) ||
@@ -212,6 +213,8 @@ void judge_grant(struct sim *s, uint64_t id, const struct dtss_event *e)
 		sim_violate(s, "S14", "a task was assigned before its dependencies were met", id, 0);
 	if (judge_gated(&s->judge, t))
 		sim_violate(s, "S35", "an index started despite its array's hold or limits", id, t->array_of);
+	judge_limit_count(s, s->judge.event_ns);
+	judge_debounce_grant(s, t, id);
 	judge_after_probe(s, t);
 	grant_fence(s, id, e, t, w);
 	grant_allowed(s, id, w);
@@ -223,6 +226,7 @@ void judge_grant(struct sim *s, uint64_t id, const struct dtss_event *e)
 		grant_placement(s, t, w);
 	}
 	judge_fair_grant(s, id, w, grant_asked_for(s, id, w));
+	judge_limit_grant(s, t, e);
 	grant_probe(s, t, w);
 	s->judge.grants++;
 	s->judge.retries += t->attempts++ != 0;

@@ -72,6 +72,23 @@ uint32_t judge_array_active(const struct sim_judge *j, uint64_t array); /* Its u
 int judge_too_many_failed(const struct sim_judge *j, const struct judge_task *t); /* max_failed stops that index. */
 int judge_gated(const struct sim_judge *j, const struct judge_task *t); /* Its array does not let it start now. */
 
+/* --- judge_limit.c --- */
+void judge_limit_spec(struct judge_task *t, const struct dtss_task_spec *spec);
+void judge_limit_record(struct sim *s, const struct dtss_value_record *r, uint32_t flags);
+void judge_limit_count(struct sim *s, uint64_t now_ns);                   /* Call it before the next three. */
+int judge_limited(const struct sim_judge *j, const struct judge_task *t); /* A limit may keep it from starting. */
+uint32_t judge_limit_why(const struct sim_judge *j, const struct judge_task *t); /* of such a task; 0: not known */
+void judge_limit_grant(struct sim *s, const struct judge_task *t, const struct dtss_event *e);
+void judge_limit_lead(struct sim *s);
+void judge_limit_settle(struct sim *s); /* the batch is over */
+
+/* --- judge_debounce.c --- */
+uint64_t judge_debounce_front(const struct sim_judge *j, const struct judge_task *t); /* its predecessor, or 0 */
+void judge_debounce_begins(struct sim *s, struct judge_task *t, const struct dtss_event *e);
+void judge_debounce_again(struct sim *s, struct judge_task *t, const struct dtss_event *e);
+void judge_debounce_grant(struct sim *s, const struct judge_task *t, uint64_t id);
+void judge_debounce_settle(struct sim *s);
+
 /* --- judge_retry.c --- */
 void judge_retry_prepare(struct sim *s, const struct dtss_batch *b); /* of which its new tasks are retries */
 void judge_retry_begins(struct sim *s, uint64_t id);                 /* any new task */

@@ -96,6 +96,7 @@ void judge_reign(struct sim *s, uint32_t scheduler, uint64_t epoch, const struct
 	j->strangers = 0;
 	judge_key_lead(s);
 	judge_once_lead(s);
+	judge_limit_lead(s);
 	r->lead_ns = j->silence_ns; /* from here on silences alone are counted from it */
 	judge_absence_lead(s);
 }
@@ -174,7 +175,7 @@ static void rest_ready(struct sim *s, uint64_t now)
 		uint64_t bit = UINT64_C(1) << t->requirement;
 
 		rest_deadline(s, j->ready[i], now);
-		if (asked & bit || judge_gated(j, t))
+		if (asked & bit || judge_gated(j, t) || judge_limited(j, t))
 			continue;
 		asked |= bit;
 		for (n = 0; n < j->worker_count; n++) {
@@ -222,6 +223,7 @@ void judge_rest(struct sim *s, struct dtss_time now)
 	if (j->quiet && j->strangers)
 		sim_violate(s, "S5", "a worker was not told to stop a superseded attempt", j->strangers,
 			    j->reign.count);
+	judge_limit_count(s, now.mono_ns);
 	rest_ready(s, now.mono_ns);
 	rest_workers(s, now.mono_ns);
 	judge_key_rest(s, now.mono_ns);

@@ -141,6 +141,8 @@ void judge_value_record(struct sim *s, const struct dtss_value_record *r, uint32
 		judge_signal_record(s, r, flags);
 	if (strncmp(r->name, "receipt:", 8) == 0)
 		judge_receipt_record(s, r, flags);
+	if (strncmp(r->name, "share/", 6) == 0)
+		judge_limit_record(s, r, flags);
 	if (strncmp(r->name, "group/t", 7) == 0)
 		judge_team_record(s, r);
 	if (strncmp(r->name, "schedule/s", 10) == 0) {

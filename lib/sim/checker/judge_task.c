@@ -66,6 +66,8 @@ static void task_begins(struct sim *s, struct judge_task *t, const struct dtss_e
 		t->deadline_ns = j->event_ns ? j->event_ns + t->deadline_ms * JUDGE_MS : 0;
 	t->on_hold = t->held_asked;
 	t->heard = t->retry_of && judge_task(s, t->retry_of)->heard;
+	if (!judge_doomed(s, t))
+		judge_debounce_begins(s, t, e);
 	if (judge_doomed(s, t) ||
 	    (!t->held_asked && (judge_missing(s, t) || (t->awaits && !t->heard) || judge_team_lives(s, t))))
 		to = DTSS_TASK_BLOCKED;
@@ -161,7 +163,7 @@ static void task_waits_on(struct sim *s, struct judge_task *t, const struct dtss
 							     SIM_PROBE_HELD_READY);
 		break;
 	case DTSS_TASK_CANCELLED:
-		if (!t->cancel_asked && !judge_too_many_failed(&s->judge, t))
+		if (!t->cancel_asked && !t->keys.replaced_by && !judge_too_many_failed(&s->judge, t))
 			sim_violate(s, "S3", "a task was cancelled without a request", e->task, 0);
 		SOMETIMES(s, SIM_PROBE_CANCEL_BLOCKED + t->state - DTSS_TASK_BLOCKED);
 		break;
@@ -215,6 +217,8 @@ static void task_runs_on(struct sim *s, struct judge_task *t, const struct dtss_
 		t->live_seq = e->seq;
 	} else {
 		judge_attempt_ended(s, e->task, e);
+		if (e->to < DTSS_TASK_SUCCEEDED)
+			judge_debounce_again(s, t, e);
 	}
 }
 

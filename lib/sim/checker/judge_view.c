@@ -144,6 +144,9 @@ uint32_t judge_why(struct sim *s, uint64_t id, struct dtss_time now, uint32_t *r
 		return DTSS_WHY_DELAYED;
 	case DTSS_TASK_READY:
 		*ret_count = 1;
+		judge_limit_count(s, now.mono_ns);
+		if (judge_limited(&s->judge, t))
+			return judge_limit_why(&s->judge, t);
 		if (judge_gated(&s->judge, t))
 			return judge_task(s, t->array_of)->state == DTSS_TASK_HELD ? DTSS_WHY_HELD :
 										     DTSS_WHY_DEPENDENCY;

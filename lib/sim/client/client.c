@@ -24,6 +24,8 @@ void client_init(struct sim *s, uint32_t index)
 		c->files.next_ns = s->true_ns + SIM_S;
 	if (index == 0 && client_arrays(s))
 		c->array_ns = s->true_ns + SIM_S;
+	if (index == 0 && client_limits(s))
+		c->limit_ns = s->true_ns + SIM_S;
 	if (index == 0 && client_access(s))
 		c->access_ns = s->true_ns + SIM_S;
 }
@@ -174,6 +176,8 @@ void client_turn(struct sim *s, uint32_t index)
 		client_file_turn(s);
 	if (c->array_ns && c->array_ns <= s->true_ns)
 		client_array_turn(s);
+	if (c->limit_ns && c->limit_ns <= s->true_ns)
+		client_limit_turn(s);
 	if (c->access_ns && c->access_ns <= s->true_ns)
 		client_access_turn(s);
 	for (i = 0; i < c->job_count; i++)
@@ -195,6 +199,8 @@ uint64_t client_next_ns(const struct sim *s, uint32_t index)
 		next = c->files.next_ns;
 	if (c->array_ns && c->array_ns < next)
 		next = c->array_ns;
+	if (c->limit_ns && c->limit_ns < next)
+		next = c->limit_ns;
 	if (c->access_ns && c->access_ns < next)
 		next = c->access_ns;
 	for (i = 0; i < c->job_count; i++)
@@ -367,6 +373,8 @@ void client_answer(struct sim *s, const struct sim_call *call, const struct sim_
 		client_file_answer(s, call, reply);
 	else if (call->ask == ASK_ARRAY)
 		client_array_answer(s, call, reply);
+	else if (call->ask == ASK_LIMIT)
+		client_limit_answer(s);
 	else if (call->ask == ASK_ACCESS)
 		client_access_answer(s, call, reply);
 	else if (call->ask >= ASK_DRAIN)

@@ -14,6 +14,7 @@ struct sim;
 #define SIM_PAGE_MAX 12
 #define SIM_QUEUES 3
 #define SIM_TENANTS 3 /* of a queue, including the tasks without a fair key */
+#define SIM_LIMIT_KEYS 2
 #define SIM_SCHEDULES 2
 #define SIM_EACH_SCHEDULE 1
 #define SIM_EACH_TAG "one"
@@ -53,6 +54,7 @@ enum sim_ask {
 	ASK_FILE,
 	ASK_ACCESS,
 	ASK_FORK,
+	ASK_LIMIT,
 	SIM_ASKS
 };
 
@@ -122,12 +124,13 @@ struct sim_job {
 	uint32_t retries;
 	uint32_t ended; /* the terminal state that was seen; 0: none yet */
 	int32_t priority;
-	uint32_t team;                 /* the number of the first of those that are a group; 0: it is in none */
-	uint8_t ends;                  /* it waits for all others of it */
-	uint8_t awaits;                /* the signal of the schedules */
-	uint8_t container;             /* enum dtss_containers_flag: what it needs of an agent */
-	uint8_t fair;                  /* 1: it may have a fair key and tag preferences */
-	uint8_t keyed, held, news;     /* news: it uses what the first release did not know */
+	uint32_t team;             /* the number of the first of those that are a group; 0: it is in none */
+	uint8_t ends;              /* it waits for all others of it */
+	uint8_t awaits;            /* the signal of the schedules */
+	uint8_t container;         /* enum dtss_containers_flag: what it needs of an agent */
+	uint8_t fair;              /* 1: it may have a fair key and tag preferences */
+	uint8_t keyed, held, news; /* news: it uses what the first release did not know */
+	uint8_t limited, debounced;
 	uint8_t rounds[ASK_RETRY + 1]; /* how often each was decided */
 };
 
@@ -163,6 +166,7 @@ struct sim_client {
 	uint64_t arrays[SIM_ARRAYS]; /* ids; 0: not acknowledged */
 	uint64_t array_lead;         /* whom the last one follows, index by index */
 	uint64_t access_ns;          /* true time of the next ASK_ACCESS; 0: a response is awaited */
+	uint64_t limit_ns;           /* likewise, of ASK_LIMIT */
 	uint32_t token_changes;      /* that were acknowledged */
 };
 
@@ -286,6 +290,13 @@ void client_token_name(uint32_t token, char *ret_name);                       /*
 void client_access_turn(struct sim *s);
 void client_access_answer(struct sim *s, const struct sim_call *call, const struct sim_reply *reply);
 int client_access_deliver(struct sim *s, uint32_t scheduler, const struct sim_call *call, const struct dtss_request *r);
+
+/* --- client_limit.c --- */
+int client_limits(const struct sim *s);                                              /* 1: this run has limits */
+void client_limit_spec(uint32_t number, int debounces, struct dtss_task_spec *spec); /* Adds the keys of that job. */
+void client_limit_turn(struct sim *s);
+void client_limit_answer(struct sim *s);
+int client_limit_deliver(struct sim *s, uint32_t scheduler, const struct sim_call *call, struct dtss_request *r);
 
 /* --- client_fork.c --- */
 void client_fork_begin(struct sim *s);

@@ -96,6 +96,8 @@ int client_array_deliver(struct sim *s, uint32_t scheduler, const struct sim_cal
 		spec.after_count = 1;
 		spec.max_active = (uint64_t)client_uses(s, USE_CHAINS); /* With 1 it lags behind. */
 	}
+	if (client_limits(s))
+		client_limit_spec(call->index + 1, 0, &spec);
 	r->type = call->more;
 	if (r->type == DTSS_REQUEST_SUBMIT) {
 		r->u.submit.specs = &spec;

@@ -195,6 +195,8 @@ static int deliver_other(struct sim *s, uint32_t scheduler, const struct sim_cal
 		return client_schedule_deliver(s, scheduler, call, r);
 	case ASK_FILE:
 		return client_file_deliver(s, scheduler, call, r);
+	case ASK_LIMIT:
+		return client_limit_deliver(s, scheduler, call, r);
 	case ASK_ACCESS:
 		return client_access_deliver(s, scheduler, call, r);
 	case ASK_ARRAY:

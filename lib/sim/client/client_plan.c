@@ -188,6 +188,8 @@ static void plan_job(struct sim *s, struct sim_client *c, uint32_t at, uint32_t 
 	plan_parents(s, c, at, group_begin);
 	plan_whens(s, job);
 	plan_asks(s, job);
+	job->limited = (uint8_t)client_limits(s);
+	job->debounced = client_uses(s, USE_HOLD) && plan_walls_agree(s) && job->number % 4 != 0;
 }
 
 static uint32_t plan_count(struct sim *s)

@@ -152,6 +152,8 @@ void client_spec(const struct sim_job *job, enum client_variant variant, struct 
 	if (job->fair)
 		spec_fair(job, spec);
 	spec_labels(job, variant, m);
+	if (job->limited)
+		client_limit_spec(job->number, job->debounced, spec);
 }
 
 static uint64_t spec_encoded_hash(const struct dtss_task_spec *spec)

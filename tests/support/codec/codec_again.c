@@ -276,7 +276,9 @@ static int again_record(const void *data, size_t len, const struct dtss_mem *mem
 /* What a struct dtss_task_record has no room for. */
 static size_t encode_task_links(void *buf, size_t cap)
 {
-	static const struct record_links links = { 43, 41, 40, 4711, 1, 1, { 0 }, 0, 0, 0, 0 };
+	static const struct record_links links = {
+		.successor = 43, .culprit = 41, .first = 40, .key_hash = 4711, .follows = 1, .heard = 1
+	};
 	struct dtss_task_record task = sample_task.u.task;
 	size_t len = record_encode_task(&task, sample_task.flags, &links, buf, cap);
 

@@ -1,0 +1,78 @@
+/* SPDX-License-Identifier: MIT */
+#include <stdio.h>
+#include "sim/sim.h"
+
+/*
+ * In some runs, jobs and arrays have concurrency, rate and debounce keys, and an operator changes queue settings and key
+ * overrides. The choice of these runs is not drawn, so that the recorded choices of other runs keep their meaning.
+ */
+int client_limits(const struct sim *s)
+{
+	return client_uses(s, USE_BACKOFF) && client_uses(s, USE_EXPLAIN);
+}
+
+/* Tasks disagree about concurrency limits. They agree about rates, which only the operator changes. */
+void client_limit_spec(uint32_t number, int debounces, struct dtss_task_spec *spec)
+{
+	static const struct dtss_resource keys[][SIM_LIMIT_KEYS] = { { { "k0", 1 }, { "k1", 3 } },
+								     { { "k0", 2 }, { "k1", 2 } },
+								     { { "k1", 2 }, { "k0", 3 } } };
+	static const struct dtss_rate rates[SIM_LIMIT_KEYS] = { { "k1", 2, 3000, 3 }, { "k0", 1, 700, 0 } };
+
+	spec->concurrency = keys[number % 3];
+	spec->concurrency_count = number % 7 < 2 ? 0 : number % 7 < 5 ? 1 : 2;
+	spec->rates = &rates[number % 5 == 1];
+	spec->rate_count = number % 5 < 2 ? 1 : number % 5 == 2 ? 2 : 0;
+	if (!debounces || spec->on_failure)
+		return;
+	spec->debounce = "d";
+	spec->debounce_ms = 300 + number % 5 * 700;
+	spec->debounce_max_ms = number % 3 ? 3500 : 0;
+}
+
+/* call.index is a queue or a key, call.kind a field, and call.more its value. Once the faults stop, all queues are resumed. */
+void client_limit_turn(struct sim *s)
+{
+	static const uint32_t fields[] = { DTSS_SHARE_PAUSED, DTSS_SHARE_CONCURRENCY, DTSS_SHARE_RATE,
+					   DTSS_SHARE_CONCURRENCY | DTSS_SHARE_SHARED,
+					   DTSS_SHARE_RATE | DTSS_SHARE_SHARED };
+	uint32_t field = fields[sim_choose(s, sizeof fields / sizeof *fields)];
+	uint32_t index = (uint32_t)sim_choose(s, field & DTSS_SHARE_SHARED ? SIM_LIMIT_KEYS : SIM_QUEUES);
+	uint32_t value = (uint32_t)sim_choose(s, 4);
+
+	s->clients[0].limit_ns = 0;
+	if (s->faults_on)
+		client_ask(s, 0, ASK_LIMIT, index, sim_choose(s, 2), value, field);
+	else if (s->judge.limits.queues[index].paused)
+		client_ask(s, 0, ASK_LIMIT, index, 0, 0, DTSS_SHARE_PAUSED);
+	else
+		s->clients[0].limit_ns = s->true_ns + SIM_S;
+}
+
+void client_limit_answer(struct sim *s)
+{
+	s->clients[0].limit_ns = s->true_ns + (100 + sim_choose(s, 4000)) * SIM_MS;
+}
+
+int client_limit_deliver(struct sim *s, uint32_t scheduler, const struct sim_call *call, struct dtss_request *r)
+{
+	char name[12];
+	struct dtss_queue_settings q = { .size = sizeof q, .queue = name, .fields = call->kind };
+	struct dtss_limit_settings k = { .size = sizeof k, .key = name, .fields = call->kind, .shared = call->arg };
+
+	snprintf(name, sizeof name, "%c%u", call->kind & DTSS_SHARE_SHARED ? 'k' : 'q', (unsigned)call->index);
+	q.paused = call->kind == DTSS_SHARE_PAUSED && call->more == 1;
+	if (call->kind & DTSS_SHARE_CONCURRENCY)
+		k.concurrency = q.concurrency = call->more;
+	if (call->kind & DTSS_SHARE_RATE && call->more) {
+		k.rate_count = q.rate_count = call->more;
+		k.rate_period_ms = q.rate_period_ms = 1000;
+		k.rate_burst = q.rate_burst = call->more - 1;
+	}
+	r->type = call->kind & DTSS_SHARE_SHARED ? DTSS_REQUEST_LIMIT_SET : DTSS_REQUEST_QUEUE_SET;
+	if (r->type == DTSS_REQUEST_LIMIT_SET)
+		r->u.limit_settings = &k;
+	else
+		r->u.queue_settings = &q;
+	return link_request(s, scheduler, r);
+}
