@@ -141,6 +141,8 @@ void dispatch_queue(struct dtss_sched *s, struct task *t)
 {
 	DTSS_ASSERT(t->state == DTSS_TASK_READY);
 	line_push(s, t);
+	/* A restored engine may have the requirement in the heap already, with tasks whose gates are closed. */
+	s->due_at_once |= t->lane->requirement->heap_at != 0;
 }
 
 void dispatch_unqueue(struct dtss_sched *s, struct task *t)

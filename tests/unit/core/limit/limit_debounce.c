@@ -237,7 +237,7 @@ END_TEST
 
 Suite *suite_unit_limit_debounce(void)
 {
-	Suite *s = suite_create("unit_limit_debounce");
+	Suite *s = suite_create("unit/limit_debounce");
 	TCase *c = tcase_create("limit_debounce");
 
 	tcase_add_checked_fixture(c, setup, teardown);

@@ -5,6 +5,7 @@
 
 Suite *suite_unit_limit_keys(void);
 
+/* S16: concurrency keys. */
 static struct engine e;
 
 static void setup(void)
@@ -350,7 +351,7 @@ END_TEST
 
 Suite *suite_unit_limit_keys(void)
 {
-	Suite *s = suite_create("unit_limit_keys");
+	Suite *s = suite_create("unit/limit_keys");
 	TCase *c = tcase_create("limit_keys");
 
 	tcase_add_checked_fixture(c, setup, teardown);

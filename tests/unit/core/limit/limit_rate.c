@@ -167,7 +167,7 @@ END_TEST
 
 Suite *suite_unit_limit_rate(void)
 {
-	Suite *s = suite_create("unit_limit_rate");
+	Suite *s = suite_create("unit/limit_rate");
 	TCase *c = tcase_create("limit_rate");
 
 	tcase_add_checked_fixture(c, setup, teardown);

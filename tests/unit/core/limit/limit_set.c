@@ -291,7 +291,7 @@ END_TEST
 
 Suite *suite_unit_limit_set(void)
 {
-	Suite *s = suite_create("unit_limit_set");
+	Suite *s = suite_create("unit/limit_set");
 	TCase *c = tcase_create("limit_set");
 
 	tcase_add_checked_fixture(c, setup, teardown);

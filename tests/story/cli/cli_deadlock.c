@@ -1,0 +1,68 @@
+/* SPDX-License-Identifier: MIT */
+#include <check.h>
+#include <stdio.h>
+#include <string.h>
+#include "support/cli.h"
+
+/* A task that waits for a child with one of its own concurrency keys gets an error. */
+
+Suite *suite_story_cli_deadlock(void);
+
+static struct cluster c;
+static struct cli_run run;
+
+static void setup(void)
+{
+	cluster_open_with_agent(&c);
+}
+
+static void teardown(void)
+{
+	cli_free(&run);
+	cluster_close(&c);
+}
+
+static void run_in_parent(const char *child)
+{
+	char script[512];
+
+	(void)snprintf(script, sizeof script,
+		       "dtss run --concurrency db=1 --env DTSS_URL=\"$DTSS_URL\" --env PATH=\"$PATH\" -- sh -c '%s'",
+		       child);
+	cli_shell(&c, &run, script);
+}
+
+static const char *const waits[] = {
+	"dtss run --concurrency db=1 -- true",
+	"dtss submit --wait --concurrency db=1 -- true",
+	"dtss wait $(dtss submit --array 1-3 --concurrency db=1 -- true)",
+};
+
+START_TEST(a_wait_for_the_own_key_is_an_error)
+{
+	run_in_parent(waits[_i]);
+	ck_assert_msg(run.status != 0 && strstr(run.err, "task 1 holds key \"db\", which"), "%s", run.err);
+}
+END_TEST
+
+START_TEST(a_child_runs_after_a_parent_that_does_not_wait)
+{
+	run_in_parent("dtss submit --concurrency db=1 -- true");
+	ck_assert_msg(run.status == 0, "%s", run.err);
+	cli_shell(&c, &run, "dtss wait 2");
+	ck_assert_msg(run.status == 0, "%s", run.err);
+}
+END_TEST
+
+Suite *suite_story_cli_deadlock(void)
+{
+	Suite *s = suite_create("story/cli_deadlock");
+	TCase *t = tcase_create("cli_deadlock");
+
+	tcase_add_checked_fixture(t, setup, teardown);
+	tcase_set_timeout(t, 120);
+	tcase_add_loop_test(t, a_wait_for_the_own_key_is_an_error, 0, sizeof waits / sizeof *waits);
+	tcase_add_test(t, a_child_runs_after_a_parent_that_does_not_wait);
+	suite_add_tcase(s, t);
+	return s;
+}
