@@ -98,6 +98,9 @@ void judge_limit_count(struct sim *s, uint64_t now_ns)
 		l->allowed = set->concurrency;
 		l->rate = set->rate;
 		l->running = 0;
+		if (!now_ns || now_ns >= l->paid_ns)
+			l->debt_ns =
+				0; /* The leader may have deleted the record, so no later clock can revive the debt. */
 		if (l->started_ns == DTSS_NEVER && now_ns)
 			l->started_ns = now_ns;
 	}
