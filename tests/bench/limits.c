@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include <malloc.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include "bench/bench.h"
@@ -30,7 +31,7 @@ struct limits_way {
 
 static void limits_submit(struct dtss_sched *s, const struct limits_way *way)
 {
-	char key[24];
+	char key[32];
 	const struct dtss_resource concurrency = { key, 1 };
 	const struct dtss_rate rate = { key, 1, 1, 0 };
 	struct dtss_task_spec spec = {
@@ -51,7 +52,7 @@ static void limits_submit(struct dtss_sched *s, const struct limits_way *way)
 }
 
 /* Assigns what it can and reports the success of each task. Returns their number. */
-static size_t limits_round(struct dtss_sched *s, struct dtss_time now)
+__attribute__((noinline)) static size_t limits_round(struct dtss_sched *s, struct dtss_time now)
 {
 	static struct dtss_report reports[LIMITS_SLOTS];
 	struct dtss_action action;
@@ -86,6 +87,9 @@ static double limits_once(void *ctx)
 	struct dtss_sched *s;
 	uint64_t ms = 1, ns;
 
+#ifdef __GLIBC__
+	(void)malloc_trim(0); /* Otherwise the blocks of the previous case are reused in a scattered order. */
+#endif
 	bench_mem_init(&mem);
 	s = engine_make(&mem.mem, 1);
 	limits_submit(s, way);

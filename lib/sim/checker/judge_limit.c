@@ -43,8 +43,7 @@ void judge_limit_record(struct sim *s, const struct dtss_value_record *r, uint32
 	memset(to, 0, sizeof *to);
 	if (flags & DTSS_RECORD_DELETE)
 		return;
-	(void)wire_take(&in, WIRE_HEADER);
-	(void)wire_get_string(&in, 0);
+	(void)wire_take(&in, WIRE_HEADER + 4 + 1); /* The owner is an empty string. */
 	to->concurrency = wire_get32(&in);
 	count = wire_get32(&in);
 	burst = wire_get32(&in);
