@@ -28,7 +28,8 @@ static inline int limit_named(const struct dtss_task_spec *spec)
 }
 
 /* --- limit_use.c. limit_admit() and limit_release() need t->limits. --- */
-/* Allocates t->limits for a task that names keys. Only a new submission is debounced. DTSS_E_NOMEM, DTSS_E_FULL. */
+size_t limit_room(const struct dtss_task_spec *spec); /* the bytes that limit_prepare() uses right after the task */
+/* Sets t->limits for a task that names keys. Only a new submission is debounced. DTSS_E_NOMEM, DTSS_E_FULL. */
 int limit_prepare(struct dtss_sched *s, const struct dtss_task_spec *spec, struct task *t, int submitted);
 int limit_join(struct dtss_sched *s, const struct dtss_task_spec *spec, struct task *t); /* The task was loaded. */
 void limit_admit(struct dtss_sched *s, struct dtss_time now, const struct dtss_task_spec *spec, struct task *t);

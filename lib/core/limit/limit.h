@@ -58,7 +58,12 @@ struct bucket {
 	uint32_t charged;
 };
 
+/* Dispatch reads only the first members, which share a cache line with the concurrency limiter. */
 struct limit {
+	uint8_t type; /* enum limit_type */
+	uint8_t paused, shared;
+	uint8_t configured; /* 1: it has stored settings */
+	uint32_t refs;      /* of claims, members, debounced tasks, stored settings and a charged bucket */
 	struct limiter limiters[LIMITER_KINDS];
 	struct bucket bucket;
 	uint64_t hash;
@@ -68,13 +73,9 @@ struct limit {
 	struct limit *next_member, **link_member; /* in that list */
 	struct limit *next_listed;                /* used while a listing is sorted */
 	struct task *front, *successor;           /* of LIMIT_DEBOUNCE */
-	uint32_t refs;
 	uint32_t max_waiting, weight;
-	uint8_t type; /* enum limit_type */
-	uint8_t paused, shared;
-	uint8_t configured; /* 1: it has stored settings, which hold a reference */
-	const char *owner;  /* "": none */
-	char name[];        /* followed by the owner */
+	const char *owner; /* "": none */
+	char name[];       /* followed by the owner */
 };
 
 struct limit_slot {
@@ -85,7 +86,7 @@ struct limit_slot {
 	uint8_t twin;
 };
 
-/* The keys of one task, until its last attempt has ended. */
+/* The keys of one task, until its last attempt has ended. A submitted task has them in its own block, before its record. */
 struct limit_use {
 	struct waiters *waiters; /* It is one of these waiters, or their scout; see limit_gate.c. */
 	struct waiters *peers;   /* likewise */

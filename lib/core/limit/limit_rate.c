@@ -283,7 +283,7 @@ int limits_snapshot(struct dtss_sched *s, struct dtss_snapshot *c, const void **
 	while (v && !((l = limit_of_value(s, v)) != NULL && l->bucket.value == v))
 		v = v->next;
 	if (!v) {
-		c->phase = PHASE_END;
+		c->phase = PHASE_WORKER_STATES;
 		return 0;
 	}
 	if (snapshot_begin(s, &out, SNAPSHOT_BUCKET, 24 + v->name_len) != 0)

@@ -7,6 +7,14 @@ static size_t use_size(size_t slots)
 	return sizeof(struct limit_use) + slots * sizeof(struct limit_slot);
 }
 
+/* An array never runs, so only its indices take its keys. */
+size_t limit_room(const struct dtss_task_spec *spec)
+{
+	if (!limit_named(spec) || (spec->array && !spec->array_of))
+		return 0;
+	return use_size(spec->concurrency_count + spec->rate_count);
+}
+
 /* Returns the place in the sorted list that has the claim for this quota, or that would have it. */
 static struct claim **claim_place(struct limiter *g, const struct quota *q)
 {
@@ -44,6 +52,7 @@ static int claim_get(struct dtss_sched *s, struct limiter *g, const struct quota
 			return error ? error : DTSS_E_NOMEM;
 		*c = (struct claim){ .next = *at, .end = &c->first, .quota = *q };
 		*at = c;
+		g->limit->refs++;
 	}
 	c->refs++;
 	*ret = c;
@@ -57,6 +66,7 @@ static void claim_put(struct dtss_sched *s, struct limiter *g, struct claim *c)
 	DTSS_ASSERT(!c->first);
 	*claim_place(g, &c->quota) = c->next;
 	sched_free(s, c, sizeof *c);
+	limit_put(s, g->limit);
 }
 
 /* Slots are sorted, because their order decides the order of records, and a replay sees only the sorted specification. */
@@ -73,10 +83,9 @@ static int use_add(struct dtss_sched *s, struct task *t, const struct limit_name
 		return DTSS_E_NOMEM;
 	slot.limiter = &l->limiters[q->period_ms ? LIMITER_RATE : LIMITER_CONCURRENCY];
 	error = claim_get(s, slot.limiter, q, checked, &slot.claim);
-	if (error) {
-		limit_put(s, l);
+	limit_put(s, l);
+	if (error)
 		return error;
-	}
 	for (size_t i = 0; i < u->count; i++)
 		slot.twin |= u->slots[i].limiter->limit == l;
 	for (; at && u->slots[at - 1].limiter->kind == slot.limiter->kind &&
@@ -95,10 +104,7 @@ static int use_make(struct dtss_sched *s, const struct dtss_task_spec *spec, str
 	size_t cap = spec->concurrency_count + spec->rate_count;
 	int error = 0;
 
-	DTSS_ASSERT(!t->limits && cap <= 2 * DTSS_LIMIT_KEYS_MAX);
-	t->limits = sched_alloc(s, use_size(cap));
-	if (!t->limits)
-		return DTSS_E_NOMEM;
+	DTSS_ASSERT(t->limits && cap <= (size_t)2 * DTSS_LIMIT_KEYS_MAX);
 	memset(t->limits, 0, sizeof *t->limits);
 	t->limits->cap = (uint8_t)cap;
 	for (size_t i = 0; i < spec->concurrency_count && !error; i++) {
@@ -117,13 +123,14 @@ static int use_make(struct dtss_sched *s, const struct dtss_task_spec *spec, str
 	return error;
 }
 
-/* An array never runs, so only its indices count. They were accepted with the array, and are never refused. */
+/* Indices were accepted with their array, so they are never refused. */
 int limit_prepare(struct dtss_sched *s, const struct dtss_task_spec *spec, struct task *t, int submitted)
 {
 	int error;
 
-	if (spec->array && !spec->array_of)
+	if (!limit_room(spec))
 		return 0;
+	t->limits = (struct limit_use *)(void *)(t + 1);
 	error = use_make(s, spec, t, !spec->array_of);
 	return error || !spec->debounce || !submitted ? error : debounce_prepare(s, spec, t);
 }
@@ -166,10 +173,10 @@ int limit_join(struct dtss_sched *s, const struct dtss_task_spec *spec, struct t
 {
 	int error;
 
-	if (!limit_named(spec) || (spec->array && !spec->array_of) ||
-	    (dtss_task_state_terminal(t->state) && !task_live(t)))
+	if (!limit_room(spec) || (dtss_task_state_terminal(t->state) && !task_live(t)))
 		return 0;
-	error = use_make(s, spec, t, 0);
+	t->limits = sched_alloc(s, limit_room(spec));
+	error = t->limits ? use_make(s, spec, t, 0) : DTSS_E_NOMEM;
 	if (error)
 		return error;
 	use_enter(s, t->limits);
@@ -218,9 +225,9 @@ void limit_release(struct dtss_sched *s, struct task *t)
 		if (u->admitted)
 			slot_leave(s, slot);
 		claim_put(s, slot->limiter, slot->claim);
-		limit_put(s, slot->limiter->limit);
 	}
-	sched_free(s, u, use_size(u->cap));
+	if ((void *)u != t + 1)
+		sched_free(s, u, use_size(u->cap));
 	t->limits = NULL;
 }
 

@@ -124,7 +124,8 @@ static int snapshot_engine(struct dtss_sched *s, struct dtss_snapshot *c, const 
 		wire_put64(&out, s->away_until_ns);
 	if (s->leaving)
 		wire_put64(&out, s->left_ns);
-	c->phase = PHASE_WORKER_STATES;
+	c->phase = PHASE_BUCKETS;
+	c->sub = 0;
 	c->at = pool_slots(s->pool);
 	return snapshot_end(s, &out, ret_piece, ret_len);
 }
@@ -281,8 +282,7 @@ static int snapshot_timers(struct dtss_sched *s, struct dtss_snapshot *c, const 
 	while (c->at < WHEEL_LISTS && !(t = wheel_list(&s->wheel, (unsigned)c->at)))
 		c->at++;
 	if (!t) {
-		c->phase = PHASE_BUCKETS;
-		c->sub = 0;
+		c->phase = PHASE_END;
 		return 0;
 	}
 	for (each = t; each; each = each->next)
@@ -324,12 +324,12 @@ int dtss_sched_snapshot(struct dtss_sched *s, struct dtss_snapshot *snapshot, co
 		[PHASE_ONCES] = snapshot_once,
 		[PHASE_VALUES] = snapshot_value,
 		[PHASE_ENGINE] = snapshot_engine,
+		[PHASE_BUCKETS] = limits_snapshot,
 		[PHASE_WORKER_STATES] = snapshot_worker_state,
 		[PHASE_TASK_STATES] = snapshot_task_state,
 		[PHASE_CHILDREN] = snapshot_children,
 		[PHASE_LISTS] = snapshot_lists,
 		[PHASE_TIMERS] = snapshot_timers,
-		[PHASE_BUCKETS] = limits_snapshot,
 		[PHASE_END] = snapshot_last,
 	};
 	int rc = 0;

@@ -11,7 +11,7 @@
  *
  *      META · [ ABSENCE ] · WORKER … · (SPEC, ATTEMPT …, TASK) … · (KEY, KEY section) … · (ONCE, ONCE section) …
  *      · VALUE …
- *      ENGINE · WORKER … · TASK … · CHILDREN … · LISTS · TIMERS … · BUCKET … · END
+ *      ENGINE · BUCKET … · WORKER … · TASK … · CHILDREN … · LISTS · TIMERS … · END
  *
  *      workers    as records by slot, upwards, so that they get the slots 0, 1, …; as sections downwards, so that each
  *                 can move to its own, which is free by then
@@ -45,12 +45,12 @@ enum snapshot_phase {
 	PHASE_ONCES,   /* likewise */
 	PHASE_VALUES,  /* next: the value */
 	PHASE_ENGINE,
+	PHASE_BUCKETS,       /* sub: 1 after the first; then next: the value */
 	PHASE_WORKER_STATES, /* at: slots left */
 	PHASE_TASK_STATES,
 	PHASE_CHILDREN,
 	PHASE_LISTS,
-	PHASE_TIMERS,  /* at: the list */
-	PHASE_BUCKETS, /* sub: 1 after the first; then next: the value */
+	PHASE_TIMERS, /* at: the list */
 	PHASE_END,
 	PHASE_OVER
 };

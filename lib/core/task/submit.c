@@ -157,7 +157,7 @@ static struct task *prepare_task(struct dtss_sched *s, const struct dtss_task_sp
 {
 	struct dtss_record_body body;
 	struct task *t;
-	size_t len;
+	size_t len, room = limit_named(spec) ? limit_room(spec) : 0;
 
 	DTSS_ASSERT(spec_len > 0 && spec_len <= DTSS_SPEC_BYTES_MAX);
 	memset(&body, 0, sizeof body);
@@ -166,11 +166,11 @@ static struct task *prepare_task(struct dtss_sched *s, const struct dtss_task_sp
 	body.u.spec.data = s->scratch;
 	body.u.spec.len = spec_len;
 	len = RECORD_SPEC_AT + spec_len;
-	t = sched_alloc(s, sizeof *t + len);
+	t = sched_alloc(s, sizeof *t + room + len);
 	if (!t)
 		return NULL;
 	memset(t, 0, sizeof *t);
-	t->record = (uint8_t *)(t + 1);
+	t->record = (uint8_t *)(t + 1) + room;
 	t->record_len = (uint32_t)dtss_record_encode(&body, t->record, len);
 	t->spec_len = (uint32_t)spec_len;
 	t->ready.id = id;

@@ -92,7 +92,7 @@ void task_free(struct dtss_sched *s, struct task *t)
 	if (t->queue && t->queue->loaded == t)
 		t->queue->loaded = NULL;
 	task_put_parts(s, t->lane, t->policy, t->queue);
-	sched_free(s, t, sizeof *t + t->record_len);
+	sched_free(s, t, t->record ? (size_t)(t->record - (uint8_t *)t) + t->record_len : sizeof *t);
 }
 
 uint64_t task_silence_ns(const struct dtss_sched *s, const struct task *t)
