@@ -49,6 +49,7 @@
 /* retry */
 #define DTSS_ATTEMPTS_MAX 1000  /* attempts_max, and all attempts of a task together: every loop is bounded */
 #define DTSS_LOST_MAX_DEFAULT 3 /* workers that one task may take down before it is quarantined */
+#define DTSS_SNOOZES_MAX 1000000 /* of one task; a snooze does not count toward DTSS_ATTEMPTS_MAX */
 #define DTSS_BACKOFF_MS_MIN_DEFAULT 1000
 #define DTSS_BACKOFF_MS_MAX_DEFAULT 300000
 #define DTSS_BACKOFF_FREE_MS 100 /* after ends that count nowhere, so that they cannot spin */
@@ -132,6 +133,12 @@
 #define DTSS_STEPS_BYTES_MAX 1048576                     /* of all steps of a task: what one append may bring */
 #define DTSS_INPUT_MAX 9007199254740991                  /* the number of an input: what every reader of JSON keeps */
 #define DTSS_INPUT_FENCE(number) (UINT64_MAX - (number)) /* greater than that of any attempt */
+
+/* progress */
+#define DTSS_PROGRESS_MAX 9007199254740991 /* done and total: every JSON reader keeps them */
+#define DTSS_PROGRESS_MESSAGE_LEN_MAX 255
+#define DTSS_PROGRESS_GAP_MS 250     /* A worker sends an attempt's progress at most this often. */
+#define DTSS_PROGRESS_REPEAT_MS 5000 /* It repeats unchanged progress this often, for a restarted scheduler. */
 
 /* values */
 #define DTSS_VALUE_NAME_LEN_MAX 400  /* of programs on top of the engine: a kind, a slash, and a name */

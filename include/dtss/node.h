@@ -323,6 +323,9 @@ struct dtss_task_links {
 	dtss_task_id culprit;    /* of a skipped task: the first one because of whose end it was; 0: none */
 	uint64_t known;          /* RETRY: 1 when it had been retried before, and u.retry is the newest in its place */
 	struct dtss_indices indices;
+	/* since 0.3 */
+	uint64_t snoozes;              /* how often the task has snoozed */
+	struct dtss_progress progress; /* of its live attempt; message is NULL if there is no progress */
 };
 
 /* Memory for dtss_node_authorize_heartbeat(). It needs no initialisation, and must not be moved while it is in use. */
@@ -386,6 +389,10 @@ DTSS_API int dtss_node_recall(struct dtss_node *node, struct dtss_time now, uint
  * together are longer than they may be; DTSS_E_INVALID: the name; else as finish, and it may be called again. */
 DTSS_API int dtss_node_record(struct dtss_node *node, struct dtss_time now, uint64_t fence, const char *name,
 			      const void *value, size_t len);
+/* Reports how far a taken attempt is. It never waits and causes no commit. DTSS_E_INVALID, DTSS_E_TOO_BIG, DTSS_E_NOT_FOUND,
+ * DTSS_E_NOMEM; DTSS_E_VERSION: the scheduler is older than 0.3. Since 0.3. */
+DTSS_API int dtss_node_progress(struct dtss_node *node, struct dtss_time now, uint64_t fence,
+				const struct dtss_progress *progress);
 /* outcome NULL: exit code 0, success. Returns when it is durable. DTSS_E_FENCED: refused, somebody else has the task;
  * DTSS_E_NOT_FOUND: no such attempt was taken here; DTSS_E_UNKNOWN as for submit: finish it again. */
 DTSS_API int dtss_node_finish(struct dtss_node *node, struct dtss_time now, uint64_t fence,

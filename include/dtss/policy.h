@@ -41,6 +41,14 @@ struct dtss_outcome {
 	const char *detail; /* a sentence for people, at most DTSS_DETAIL_LEN_MAX; NULL: none */
 };
 
+/* A handler's own decision about the next attempt; see dtss_outcome_control(3). Since 0.3. */
+enum dtss_control {
+	DTSS_CONTROL_NONE = 0,  /* The retry policy decides. */
+	DTSS_CONTROL_FATAL = 1, /* The task fails without further attempts. */
+	DTSS_CONTROL_RETRY = 2, /* The attempt counts as failed, and the delay replaces the backoff. */
+	DTSS_CONTROL_SNOOZE = 3 /* The task runs again after the delay, and the attempt does not count. */
+};
+
 enum dtss_retry_action {
 	DTSS_RETRY_RETRY = 1,     /* counts as a failure; another attempt if attempts_max allows */
 	DTSS_RETRY_FAIL = 2,      /* no further attempt */
@@ -87,6 +95,11 @@ DTSS_API int dtss_cause_parse(const char *name);
  * none, to ret_digest, which is NULL or has DTSS_IMAGE_DIGEST_LEN_MAX + 1 bytes. It returns the rest of the detail, or NULL if
  * nothing remains. Since 0.3. */
 DTSS_API const char *dtss_outcome_image(const struct dtss_outcome *outcome, char *ret_digest);
+/* Turns an outcome into a failure or a snooze with that enum dtss_control. It keeps the detail and a failure's exit code.
+ * DTSS_E_INVALID; DTSS_E_TOO_BIG: delay_ms exceeds DTSS_DURATION_MS_MAX. Since 0.3, as is the next function. */
+DTSS_API int dtss_outcome_set_control(struct dtss_outcome *outcome, uint32_t control, uint64_t delay_ms);
+/* Returns the outcome's enum dtss_control, and its delay unless ret_delay_ms is NULL. */
+DTSS_API uint32_t dtss_outcome_control(const struct dtss_outcome *outcome, uint64_t *ret_delay_ms);
 
 #ifdef __cplusplus
 }

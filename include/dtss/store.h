@@ -206,6 +206,8 @@ enum dtss_log_stream {
 	DTSS_LOG_RESULT = 7, /* what an attempt leaves for others: in one piece, and kept as long as its task */
 	DTSS_LOG_STEPS = 8   /* what need not be done again, kept likewise: as dtss_step_encode() */
 };
+/* Since 0.3, an append to this stream replaces the attempt's progress; see dtss_node_progress(3). It never reaches a store. */
+#define DTSS_LOG_PROGRESS 9
 
 enum dtss_task_order { DTSS_ORDER_OLDEST = 0, DTSS_ORDER_NEWEST = 1 /* first */ };
 

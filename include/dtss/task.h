@@ -233,6 +233,13 @@ struct dtss_attempt_view {
 	struct dtss_outcome outcome; /* of an ended one */
 };
 
+/* How far a running attempt is. The scheduler keeps it in memory only. Since 0.3. */
+struct dtss_progress {
+	uint64_t done;       /* at most total, unless that is 0 */
+	uint64_t total;      /* 0: unknown */
+	const char *message; /* at most DTSS_PROGRESS_MESSAGE_LEN_MAX bytes; NULL: "" */
+};
+
 /* A task as it stands. Valid until the next call on the handle that it came from. */
 struct dtss_task_view {
 	dtss_task_id id;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "agent/agent.h"
+#include "codec/control.h"
 #include "codec/image.h"
 #include "base/check.h"
 
@@ -38,6 +39,8 @@ int dtss_agent_ended(struct dtss_agent *a, struct dtss_time now, uint64_t fence,
 	(void)dtss_outcome_image(&t->outcome, digest);
 	t->outcome = *outcome;
 	t->outcome.cause = agent_ended_cause(t, outcome);
+	if (t->outcome.cause != outcome->cause && outcome->err >= CONTROL_DELAYED)
+		t->outcome.err = 0; /* Otherwise a released retry would read as a snooze. */
 	t->outcome.detail = NULL;
 	if (outcome->detail != NULL || t->has_image) {
 		image_detail(t->detail, digest, outcome->detail);

@@ -321,6 +321,22 @@ static void answer_get_arrays(struct pass *p, struct answer_held *held)
 	}
 }
 
+static void answer_get_progress(struct pass *p, struct answer_held *held)
+{
+	const uint32_t count = wire_in_range(&p->in, wire_get32(&p->in), 1, (uint32_t)held->link_count);
+
+	for (uint32_t i = 0, least = 0; i < count && !p->in.failed; i++) {
+		const uint32_t at = wire_in_range(&p->in, wire_get32(&p->in), least, (uint32_t)held->link_count - 1);
+		struct dtss_task_links first, *to = &first;
+
+		if (held->links != NULL && !p->in.failed)
+			to = (struct dtss_task_links *)&held->links[at]; /* The decoder still owns them. */
+		FIELDS_PROGRESS(FIELDS_GET)
+		p->in.failed |= to->snoozes == 0 && to->progress.message == NULL;
+		least = at + 1;
+	}
+}
+
 /* What a later release says beyond it is left out. */
 static void answer_get_news(struct pass *p, struct answer_held *held)
 {
@@ -328,7 +344,9 @@ static void answer_get_news(struct pass *p, struct answer_held *held)
 
 	if (news & LINKS_NEWS_INDICES)
 		answer_get_arrays(p, held);
-	if ((news & ~(WIRE_NEWS_KIND | WIRE_NEWS_VALUE | LINKS_NEWS_INDICES)) != 0)
+	if (news & LINKS_NEWS_PROGRESS)
+		answer_get_progress(p, held);
+	if ((news & ~(WIRE_NEWS_KIND | WIRE_NEWS_VALUE | LINKS_NEWS_INDICES | LINKS_NEWS_PROGRESS)) != 0)
 		p->in.left = 0;
 }
 

@@ -8,10 +8,10 @@
 #include "codec/schedule_record.h"
 
 #define ANSWER_TAIL_BYTES                                                                                              \
-	28 /* behind the last element of a list: where it goes on, how many links there are, news, arrays */
+	32 /* behind the last element of a list: where it goes on, how many links there are, news, arrays */
 
-/* Of each task, at most: its links, and how far it is, if it is an array. */
-#define ANSWER_LINKED_BYTES ((size_t)(0 FIELDS_LINKS(FIELDS_MIN) + 4 FIELDS_INDICES(FIELDS_MIN)))
+/* Of each task, at most: its links, and how far it is as an array or by its progress. */
+#define ANSWER_LINKED_BYTES ((size_t)(0 FIELDS_LINKS(FIELDS_MIN) + 4 FIELDS_PROGRESS(FIELDS_MIN) + DTSS_PROGRESS_MESSAGE_LEN_MAX + 1))
 
 /* A count, when what it counts has been written. */
 static void answer_set32(struct wire_out *out, size_t at, uint32_t v)
@@ -286,9 +286,14 @@ static size_t answer_put(struct wire_out *out, const struct dtss_answer *a, size
 	return 0;
 }
 
+static int answer_has_progress(const struct dtss_task_links *links)
+{
+	return links->snoozes != 0 || links->progress.message != NULL;
+}
+
 static int answer_links_none(const struct dtss_task_links *links)
 {
-	return links->retried_by.v == 0 && links->culprit.v == 0 && links->known == 0 && links->indices.count == 0;
+	return links->retried_by.v == 0 && links->culprit.v == 0 && links->known == 0 && links->indices.count == 0 && !answer_has_progress(links);
 }
 
 static void answer_put_links(struct wire_out *out, const struct dtss_task_links *links, size_t count)
@@ -328,6 +333,28 @@ static void answer_put_arrays(struct wire_out *out, const struct dtss_task_links
 	}
 }
 
+static uint32_t answer_progress_count(const struct dtss_task_links *links, size_t count)
+{
+	uint32_t found = 0;
+
+	while (count > 0)
+		found += (uint32_t)answer_has_progress(&links[--count]);
+	return found;
+}
+
+static void answer_put_progress(struct wire_out *out, const struct dtss_task_links *links, size_t count)
+{
+	wire_put32(out, answer_progress_count(links, count));
+	for (size_t i = 0; i < count; i++) {
+		const struct dtss_task_links *from = &links[i];
+
+		if (!answer_has_progress(from))
+			continue;
+		wire_put32(out, (uint32_t)i);
+		FIELDS_PROGRESS(FIELDS_PUT)
+	}
+}
+
 /* In place of what would end the link to whoever reads it. */
 static size_t answer_put_refusal(const struct dtss_answer *answer, void *buf, size_t cap)
 {
@@ -347,7 +374,7 @@ size_t answer_encode(const struct dtss_answer *answer, const struct dtss_task_li
 {
 	struct wire_out out;
 	size_t tasks = 0;
-	uint32_t arrays;
+	uint32_t arrays, progress;
 
 	wire_begin(&out, buf, cap, WIRE_ANSWER, 0);
 	wire_put64(&out, answer->token);
@@ -361,11 +388,14 @@ size_t answer_encode(const struct dtss_answer *answer, const struct dtss_task_li
 		answer_put_links(&out, links, tasks);
 	}
 	arrays = answer_arrays(links, tasks);
-	wire_put_news(&out, WIRE_NEWS_KIND | (arrays > 0 ? LINKS_NEWS_INDICES : 0));
+	progress = answer_progress_count(links, tasks) > 0 ? LINKS_NEWS_PROGRESS : 0;
+	wire_put_news(&out, WIRE_NEWS_KIND | (arrays > 0 ? LINKS_NEWS_INDICES : 0) | progress);
 	if (arrays > 0) {
 		wire_put32(&out, arrays);
 		answer_put_arrays(&out, links, tasks);
 	}
+	if (progress)
+		answer_put_progress(&out, links, tasks);
 	if (out.len > DTSS_LINK_FRAME_MAX)
 		return answer_put_refusal(answer, buf, cap);
 	return wire_end(&out);

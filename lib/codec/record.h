@@ -56,6 +56,7 @@ struct record_links {
 	uint64_t debounce_at; /* wall clock: when an unfinished debounced task may start */
 	uint64_t debounce_by; /* wall clock: the end of its maximum wait */
 	uint64_t replaced_by; /* the task whose debounce key cancelled this one */
+	uint64_t snoozes;     /* how often the task has snoozed */
 };
 
 #define RECORD_LINKS 4 /* numbers, in the order of enum task_news */
@@ -64,7 +65,8 @@ struct record_links {
 #define RECORD_BYPASSED (RECORD_TOLERATED + 1)
 #define RECORD_DEBOUNCE (RECORD_BYPASSED + 1)
 #define RECORD_REPLACED (RECORD_DEBOUNCE + 2)
-#define RECORD_NUMBERS (RECORD_REPLACED + 1)
+#define RECORD_SNOOZES (RECORD_REPLACED + 1)
+#define RECORD_NUMBERS (RECORD_SNOOZES + 1)
 #define RECORD_TASK_VALUE 59 /* bytes of a TASK's value, behind its id; then come the links */
 
 static inline struct record_links record_links_of(const uint64_t *values, uint32_t news)
@@ -90,6 +92,7 @@ static inline struct record_links record_links_of(const uint64_t *values, uint32
 	links.debounce_at = values[RECORD_DEBOUNCE];
 	links.debounce_by = values[RECORD_DEBOUNCE + 1];
 	links.replaced_by = values[RECORD_REPLACED];
+	links.snoozes = values[RECORD_SNOOZES];
 	links.hold = news & (TASK_NEWS_HELD | TASK_NEWS_RELEASED);
 	links.unmet = (news & TASK_NEWS_UNMET) != 0;
 	return links;
@@ -118,6 +121,8 @@ static inline struct record_links record_links(const void *data, size_t len)
 		values[i] = wire_next64(&p);
 	if (news & TASK_NEWS_REPLACED && end - p >= 8)
 		values[RECORD_REPLACED] = wire_next64(&p);
+	if (news & TASK_NEWS_SNOOZES && end - p >= 8)
+		values[RECORD_SNOOZES] = wire_next64(&p);
 	return record_links_of(values, news);
 }
 

@@ -94,13 +94,15 @@ enum task_news {
 	TASK_NEWS_UNMET = 262144,
 	TASK_NEWS_BYPASSED = 524288,  /* one number, after tolerated */
 	TASK_NEWS_DEBOUNCE = 1048576, /* two numbers, after bypassed */
-	TASK_NEWS_REPLACED = 2097152  /* one number, after those */
+	TASK_NEWS_REPLACED = 2097152, /* one number, after those */
+	TASK_NEWS_SNOOZES = 4194304   /* one number, after replaced */
 };
 enum group_news { GROUP_NEWS_UNMET = 1 /* one number */, GROUP_NEWS_ORIGIN = 2 /* two numbers */ };
 enum value_news { VALUE_NEWS_TOKENS = 1, VALUE_NEWS_SHARE = 2 }; /* no fields; see RECORD_VALUE_TOKENS */
 enum links_news {
-	LINKS_NEWS_INDICES = 1
-}; /* of an answer: how many arrays it has links of, and of each which, and how far */
+	LINKS_NEWS_INDICES = 1, /* of an answer: how many arrays it has links of, and of each which, and how far */
+	LINKS_NEWS_PROGRESS = 2 /* likewise, the tasks that have snoozed or have progress */
+};
 enum batch_news { BATCH_NEWS_ACTORS = 1 }; /* their names, and for each event which of them */
 
 /* Writes while there is room, and counts in any case. */

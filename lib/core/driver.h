@@ -83,6 +83,11 @@ int group_retry_reopens(const struct dtss_sched *s, const struct dtss_task_spec 
 int group_unmet(const struct dtss_sched *s, const struct dtss_task_spec *spec);
 const char *group_of(const struct dtss_task_spec *spec); /* NULL: it is in none */
 
+/* progress.c: the progress of a live attempt. DTSS_E_FENCED, DTSS_E_NOMEM. progress_get() returns NULL if there is none. */
+struct progress;
+int progress_set(struct dtss_sched *s, dtss_task_id id, uint64_t fence, const struct progress *progress);
+const struct progress *progress_get(const struct dtss_sched *s, dtss_task_id id, uint64_t fence);
+
 /* Returns 1 if a worker of that name is registered with the tag. */
 int worker_tagged(const struct dtss_sched *s, const char *name, const char *tag);
 /* 1 and an attempt of that incarnation whose start was not reported, or 0. */

@@ -67,6 +67,8 @@ uint64_t node_due_ns(const struct dtss_node *node)
 	}
 	if (node->local.agent != NULL)
 		next = node_step_min(next, dtss_agent_next_ns(node->local.agent));
+	if (node->local.progress_due_ns != 0)
+		next = node_step_min(next, node->local.progress_due_ns);
 	return next;
 }
 

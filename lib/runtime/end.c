@@ -165,6 +165,11 @@ int hub_fail(struct hub *h, uint64_t task, uint64_t fence, const struct dtss_out
 	return end_report(h, end);
 }
 
+int hub_control(struct dtss_outcome *outcome, uint32_t control, uint64_t delay_ms)
+{
+	return dtss_outcome_set_control(outcome, control, delay_ms);
+}
+
 int hub_flush(struct hub *h, int timeout_ms)
 {
 	struct timespec until = hub_until(timeout_ms);

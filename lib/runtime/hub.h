@@ -129,6 +129,10 @@ int hub_finish(struct hub *hub, uint64_t task, uint64_t fence, const char *text,
 /* text, which may be NULL, becomes the attempt's stderr. */
 int hub_fail(struct hub *hub, uint64_t task, uint64_t fence, const struct dtss_outcome *outcome, const char *text,
 	     size_t len);
+/* As dtss_outcome_set_control(). Pass the outcome to hub_fail(); the text of a snooze should be NULL. */
+int hub_control(struct dtss_outcome *outcome, uint32_t control, uint64_t delay_ms);
+/* As dtss_node_progress(). */
+int hub_progress(struct hub *hub, uint64_t fence, uint64_t done, uint64_t total, const char *text);
 int hub_grace_ms(struct hub *hub);                 /* how long an attempt may take to stop */
 int hub_stopping(struct hub *hub, uint64_t fence); /* as dtss_node_stopping(), but 2 after a timeout */
 /* Restricts the worker and its lists to these queues, from the next change of its tags. Returns the tags that this takes. */

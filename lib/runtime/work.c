@@ -130,6 +130,19 @@ void hub_free(struct hub_work *work)
 	free(work);
 }
 
+int hub_progress(struct hub *h, uint64_t fence, uint64_t done, uint64_t total, const char *text)
+{
+	const struct dtss_progress progress = { done, total, text };
+	int rc;
+
+	if (hub_enter(h) < 0)
+		return DTSS_E_CLOSED;
+	rc = dtss_node_progress(h->node, dtss_now(), fence, &progress);
+	hub_turn_by(h, dtss_node_next_ns(h->node));
+	pthread_mutex_unlock(&h->lock);
+	return rc;
+}
+
 /* ---- and are stopped ---- */
 
 int hub_stopping(struct hub *h, uint64_t fence)

@@ -264,7 +264,7 @@ void array_moved(struct dtss_sched *s, struct task *t, uint32_t from)
 	DTSS_ASSERT(a->live > 0);
 	a->waiting += (uint64_t)task_waits(t->state);
 	a->waiting -= (uint64_t)task_waits(from);
-	a->started += t->state == DTSS_TASK_LEASED && t->attempt_count == 1;
+	a->started += t->state == DTSS_TASK_LEASED && t->attempt_count == 1 && !t->kin->links.snoozes;
 	if (dtss_task_state_terminal(t->state)) {
 		array_leave(a, t);
 		++*array_ended(array_far(a), t->state);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "core/engine.h"
+#include "core/task/snooze.h"
 #include "base/sentence.h"
 #include "core/dispatch/takes.h"
 
@@ -287,7 +288,10 @@ static void explain_delayed(const struct task *t, struct dtss_time now, struct d
 		left = wall;
 	e->why = DTSS_WHY_DELAYED;
 	e->count = left / NS_PER_MS;
-	sentence_add(out, t->attempt_count ? "retry backoff ends in " : "the earliest start time is in ");
+	if (snooze_was_last(t))
+		sentence_add(out, "its handler snoozed it; it runs again in ");
+	else
+		sentence_add(out, t->attempt_count ? "retry backoff ends in " : "the earliest start time is in ");
 	sentence_span(out, e->count);
 	explain_debounce(t, out);
 }

@@ -2,6 +2,7 @@
 #include "core/dispatch/decline.h"
 #include "core/dispatch/fair.h"
 #include "core/engine.h"
+#include "core/task/snooze.h"
 
 int attempt_reserve(struct dtss_sched *s, struct task *t, uint32_t count)
 {
@@ -108,7 +109,8 @@ void attempt_unlink(struct dtss_sched *s, struct task *t, struct worker *w)
 void attempt_grant(struct dtss_sched *s, struct dtss_time now, struct task *t, struct worker *w)
 {
 	struct tries *r = t->tries;
-	struct attempt *a = &r->at[t->attempt_count];
+	const int snoozed = snooze_was_last(t);
+	struct attempt *a;
 
 	DTSS_ASSERT(t->state == DTSS_TASK_READY);
 	DTSS_ASSERT(t->attempt_count < r->cap);
@@ -116,6 +118,9 @@ void attempt_grant(struct dtss_sched *s, struct dtss_time now, struct task *t, s
 	if (task_limited(t))
 		limit_charge(s, now, t);
 	wall_note(s, now, t);
+	if (snoozed)
+		snooze_drop(s, t);
+	a = &r->at[t->attempt_count];
 	memset(a, 0, sizeof *a);
 	a->fence = ++s->meta.fence; /* S6 */
 	a->incarnation = w->incarnation;
@@ -124,7 +129,7 @@ void attempt_grant(struct dtss_sched *s, struct dtss_time now, struct task *t, s
 	w->name->refs++;
 	a->granted_ns = now.wall_ns;
 	a->state = DTSS_ATTEMPT_LEASED;
-	if (t->attempt_count++)
+	if (t->attempt_count++ && !snoozed)
 		s->meta.retries++;
 	s->meta.grants++;
 	r->phase_ns = now.mono_ns;
@@ -189,6 +194,7 @@ static void attempt_failed(struct dtss_sched *s, struct dtss_time now, struct ta
 {
 	const struct dtss_retry *r = &t->policy->retry;
 	uint32_t action = retry_decide(r, o);
+	uint64_t wait_ns;
 
 	DTSS_ASSERT(t->failed_count <= t->policy->retry.attempts_max);
 	DTSS_ASSERT(task_live(t) == NULL);
@@ -202,9 +208,23 @@ static void attempt_failed(struct dtss_sched *s, struct dtss_time now, struct ta
 		task_move(s, now, t, DTSS_TASK_FAILED, DTSS_CAUSE_ATTEMPTS);
 	else if (action == DTSS_RETRY_IGNORE)
 		attempt_free_end(s, now, t, o->cause);
+	else if (snooze_control(s, o, &wait_ns) == DTSS_CONTROL_RETRY)
+		attempt_backoff(s, now, t, wait_ns, o->cause);
 	else
 		attempt_backoff(s, now, t, backoff_ns(s->cfg.seed, t->ready.id, t->attempt_count, r, t->failed_count),
 				o->cause);
+}
+
+/* S11: a snooze has its own bound, and changes none of the counts from which backoffs are computed. */
+static void attempt_snoozed(struct dtss_sched *s, struct dtss_time now, struct task *t, uint64_t wait_ns)
+{
+	DTSS_ASSERT(t->kin != NULL); /* The report has reserved it. */
+	if (t->kin->links.snoozes >= DTSS_SNOOZES_MAX) {
+		task_move(s, now, t, DTSS_TASK_FAILED, DTSS_CAUSE_ATTEMPTS);
+		return;
+	}
+	t->kin->links.snoozes++;
+	attempt_backoff(s, now, t, wait_ns, DTSS_CAUSE_RELEASED);
 }
 
 /* Its agent ended it, because nobody answered, and is there to say so: the task took no worker down. */
@@ -217,6 +237,7 @@ static int attempt_given_back(const struct task *t, const struct dtss_outcome *o
 static void attempt_decide(struct dtss_sched *s, struct dtss_time now, struct task *t, const struct dtss_outcome *o)
 {
 	int given_back = attempt_given_back(t, o);
+	uint64_t wait_ns;
 
 	DTSS_ASSERT(task_live(t) == NULL);
 	DTSS_ASSERT(t->attempt_count > 0);
@@ -230,6 +251,8 @@ static void attempt_decide(struct dtss_sched *s, struct dtss_time now, struct ta
 		attempt_failed(s, now, t, o);
 	else if (t->attempt_count >= DTSS_ATTEMPTS_MAX)
 		task_move(s, now, t, DTSS_TASK_FAILED, DTSS_CAUSE_ATTEMPTS);
+	else if (snooze_control(s, o, &wait_ns) == DTSS_CONTROL_SNOOZE)
+		attempt_snoozed(s, now, t, wait_ns);
 	else
 		attempt_free_end(s, now, t, o->cause);
 }
@@ -243,6 +266,7 @@ void attempt_end(struct dtss_sched *s, struct dtss_time now, struct task *t, con
 	DTSS_ASSERT(a);
 	wall_note(s, now, t);
 	attempt_unlink(s, t, a->worker);
+	progress_free(s, t);
 	a->worker = NULL;
 	a->state = DTSS_ATTEMPT_ENDED;
 	a->ended_ns = now.wall_ns;

@@ -2,6 +2,8 @@
 #include <string.h>
 #include "codec/answer.h"
 #include "codec/cut.h"
+#include "codec/progress.h"
+#include "core/driver.h"
 #include "node/access/access.h"
 #include "node/node.h"
 
@@ -220,6 +222,19 @@ size_t node_answer_tasks(const struct node_request *r)
 	}
 }
 
+/* Progress is not durable, so it is looked up when the response is handed out. */
+static void answer_progress(const struct dtss_node *n, const struct dtss_answer *a, size_t i, struct dtss_progress *ret)
+{
+	const int is_list = a->type == DTSS_REQUEST_LIST || a->type == DTSS_REQUEST_FIND;
+	const struct dtss_task_view *task = is_list ? a->u.list.tasks[i] : a->type == DTSS_REQUEST_GET ? a->u.task : NULL;
+	const struct progress *found = NULL;
+
+	if (task != NULL && task->attempt_count > 0 && n->sched != NULL)
+		found = progress_get(n->sched, task->id, task->attempts[task->attempt_count - 1].fence);
+	if (found != NULL)
+		*ret = (struct dtss_progress){ found->done, found->total, found->message };
+}
+
 int node_answer_links(struct dtss_node *n, const struct node_request *r, size_t i, struct dtss_task_links *ret_links)
 {
 	struct dtss_task_links links;
@@ -243,6 +258,8 @@ int node_answer_links(struct dtss_node *n, const struct node_request *r, size_t 
 	links.indices.failed = found.array.failed;
 	links.indices.cancelled = found.array.cancelled;
 	links.indices.skipped = found.array.skipped;
+	links.snoozes = found.snoozes;
+	answer_progress(n, &r->answer, i, &links.progress);
 	memcpy(ret_links, &links, size < sizeof links ? size : sizeof links);
 	return 0;
 }

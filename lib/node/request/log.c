@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
+#include "codec/progress.h"
+#include "core/driver.h"
 #include "node/node.h"
 #include "node/request/result.h"
 
@@ -81,11 +83,29 @@ static int node_input_live(struct dtss_node *n, dtss_task_id task, struct dtss_l
 	return 1;
 }
 
+/* Progress stays in the engine's memory, so the response waits for no commit. */
+static void node_log_progress(struct dtss_node *n, struct node_request *r, dtss_task_id task,
+			      const struct dtss_log_chunk *chunk)
+{
+	struct progress progress;
+
+	if (chunk->data == NULL || chunk->offset != 0 || progress_decode(&progress, chunk->data, chunk->len) != 0)
+		node_answer_invalid(n, r, "data",
+				    "\"DONE TOTAL MESSAGE\" at offset 0, with DONE at most TOTAL (unless that is 0) "
+				    "and a message of at most 255 bytes");
+	else
+		node_answer(n, r, progress_set(n->sched, task, chunk->fence, &progress), 0);
+}
+
 void node_log_append(struct dtss_node *n, struct node_request *r, const struct dtss_request *request)
 {
 	struct dtss_log_chunk chunk = request->u.log_append.chunk;
 	int live, rc;
 
+	if (chunk.stream == DTSS_LOG_PROGRESS) {
+		node_log_progress(n, r, request->u.log_append.task, &chunk);
+		return;
+	}
 	if (!node_log_check(n, r, &chunk))
 		return;
 	if (chunk.data == NULL && chunk.len > 0) {

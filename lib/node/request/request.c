@@ -88,12 +88,23 @@ static size_t request_parts(const struct dtss_request *request)
 	return request->u.submit.count <= DTSS_SUBMIT_MANY_MAX ? request->u.submit.count : 0;
 }
 
+/* A snooze must keep the record of an attempt that has stored something. */
+static void request_note_append(const struct dtss_node *n, const struct dtss_log_chunk *chunk)
+{
+	struct node_taken *taken = node_taken_find(n, chunk->fence);
+
+	if (taken != NULL && chunk->stream != DTSS_LOG_PROGRESS)
+		taken->stored = 1;
+}
+
 void node_request_begin(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 			const struct dtss_request *request)
 {
 	size_t parts = request_parts(request);
 	int refusal;
 
+	if (request->type == DTSS_REQUEST_LOG_APPEND)
+		request_note_append(n, &request->u.log_append.chunk);
 	if (n->linked.wire != NULL) {
 		node_linked_ask(n, now, r, request);
 		return;

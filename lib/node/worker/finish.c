@@ -1,18 +1,36 @@
 /* SPDX-License-Identifier: MIT */
+#include <stdio.h>
 #include <string.h>
+#include "codec/control.h"
 #include "node/node.h"
+
+/* A scheduler before 0.3 would ignore retry control, so the attempt fails with an explanation instead. */
+static void node_finish_control(const struct dtss_node *n, const struct node_taken *taken, struct dtss_outcome *outcome,
+				char *detail, size_t cap)
+{
+	const uint32_t control = dtss_outcome_control(outcome, NULL);
+
+	if (control == DTSS_CONTROL_SNOOZE && taken->stored)
+		outcome->err |= CONTROL_STORED;
+	if (control == DTSS_CONTROL_NONE || n->linked.wire == NULL || n->linked.release >= 3)
+		return;
+	(void)snprintf(detail, cap, "retry control needs a scheduler of release 0.3 or later%s%s",
+		       outcome->detail != NULL ? "; " : "", outcome->detail != NULL ? outcome->detail : "");
+	*outcome = (struct dtss_outcome){ .cause = DTSS_CAUSE_EXIT, .exit_code = 1, .detail = detail };
+}
 
 /* Before any tick: what comes late is not too late while nobody else has the task. */
 static int node_finish_report(struct dtss_node *n, struct dtss_time now, struct node_taken *taken,
 			      const struct dtss_outcome *outcome)
 {
-	struct dtss_outcome success;
+	struct dtss_outcome reported = { .cause = DTSS_CAUSE_EXIT };
+	char detail[2 * DTSS_DETAIL_LEN_MAX]; /* The agent cuts it at a character boundary. */
 	int rc;
 
-	memset(&success, 0, sizeof success);
-	success.cause = DTSS_CAUSE_EXIT;
-	if (outcome == NULL)
-		outcome = &success;
+	if (outcome != NULL)
+		reported = *outcome;
+	node_finish_control(n, taken, &reported, detail, sizeof detail);
+	outcome = &reported;
 	if (taken->stop == NODE_STOP_UNTOLD && !taken->stop_polled && outcome->cause == DTSS_CAUSE_EXIT &&
 	    outcome->exit_code == 0)
 		dtss_agent_not_interrupted(n->local.agent, taken->fence);

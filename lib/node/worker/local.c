@@ -217,7 +217,8 @@ int node_local_pump(struct dtss_node *n, struct dtss_time now)
 	more = node_local_messages(n, now);
 	if (dtss_agent_next_ns(n->local.agent) <= now.mono_ns)
 		(void)dtss_agent_tick(n->local.agent, now); /* it cannot fail */
-	return node_local_actions(n, now) || more;
+	more |= node_local_actions(n, now);
+	return node_progress_pump(n, now) || more;
 }
 
 /* Before BYE the scheduler hears of every start and end, for it takes back uncounted what was not started. */

@@ -36,7 +36,9 @@ struct node_taken {
 	const char *token;   /* of the attempt, in the same block; NULL: none */
 	uint32_t has_result; /* 1: it has left one */
 	uint32_t polled;     /* 1: dtss_node_end() was told to come again, so dtss_node_run() returns when it may */
+	int stored;          /* 1: output or steps may be stored under its fencing token. */
 	struct node_book book;
+	struct node_progress *progress; /* NULL until the program reports any */
 };
 
 struct node_local {
@@ -52,6 +54,8 @@ struct node_local {
 	int admitted;   /* 1: the scheduler has accepted a heartbeat */
 	int denied;     /* 1: the scheduler has denied the last heartbeat */
 	uint32_t news;  /* 1: something came that the program has to look at */
+	uint64_t progress_due_ns;  /* when progress is sent next; 0: no attempt has any */
+	uint64_t progress_gate_ns; /* the earliest time at which it may be sent again */
 };
 
 int node_local_open(struct dtss_node *n, struct dtss_time now);
@@ -59,6 +63,10 @@ void node_local_close(struct dtss_node *n);
 void node_local_last_word(struct dtss_node *n);
 int node_local_pump(struct dtss_node *n, struct dtss_time now);
 void node_local_message(struct dtss_node *n, struct dtss_time now, const struct dtss_message *message);
+
+/* progress.c */
+int node_progress_pump(struct dtss_node *n, struct dtss_time now); /* 1: it has sent some */
+void node_progress_free(struct dtss_node *n, struct node_taken *taken);
 
 /* taken.c */
 int node_taken_add(struct dtss_node *n, const struct dtss_agent_start *start); /* DTSS_E_NOMEM */

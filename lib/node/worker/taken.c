@@ -112,6 +112,7 @@ void node_taken_free(struct dtss_node *n, struct node_taken *taken)
 		l->fresh = taken->next;
 	l->stops -= taken->stop == NODE_STOP_UNTOLD;
 	map_remove(&l->by_fence, hash_word(taken->fence), taken);
+	node_progress_free(n, taken);
 	node_book_fini(n, &taken->book);
 	block_free(taken, &n->mem);
 }

@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: MIT */
+#include "core/task/snooze.h"
+#include "codec/control.h"
+
+uint32_t snooze_control(const struct dtss_sched *s, const struct dtss_outcome *o, uint64_t *ret_wait_ns)
+{
+	uint64_t delay_ms;
+	const uint32_t control = dtss_outcome_control(o, &delay_ms);
+
+	*ret_wait_ns = (delay_ms > 0 ? delay_ms : 1) * NS_PER_MS; /* A record's wait of 0 means that there is none. */
+	return sched_since(s, RULES_0_3) ? control : DTSS_CONTROL_NONE;
+}
+
+int snooze_was_last(const struct task *t)
+{
+	const struct attempt *a = t->attempt_count && task_kin(t)->links.snoozes ? &t->tries->at[t->attempt_count - 1] : NULL;
+
+	return a && a->cause == DTSS_CAUSE_RELEASED && a->err >= CONTROL_DELAYED;
+}
+
+/* Stores find an attempt's output and steps by the fencing token in its record, so an attempt that has any must stay. */
+void snooze_drop(struct dtss_sched *s, struct task *t)
+{
+	struct attempt *a = snooze_was_last(t) ? &t->tries->at[t->attempt_count - 1] : NULL;
+
+	if (!a || !control_is_replaceable(a->cause, a->err))
+		return;
+	intern_put(&s->names, &s->mem, a->worker_name);
+	if (a->detail)
+		sched_free(s, a->detail, strlen(a->detail) + 1);
+	t->attempt_count--;
+}
