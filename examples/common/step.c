@@ -16,11 +16,12 @@
 #include "common/limits.h"
 #include "common/output.h"
 #include "common/unix_path.h"
+#include "common/utf8.h"
 
 #define STEP_NAME_MAX 240 /* with its number it stays below 255 */
 
 /* These are the exit statuses of env(1) and of a shell. */
-enum { STEP_NOT_RUN = 125, STEP_NOT_STARTED = 126, STEP_NOT_FOUND = 127, STEP_SIGNAL = 128 };
+enum { STEP_USAGE = 2, STEP_NOT_RUN = 125, STEP_NOT_STARTED = 126, STEP_NOT_FOUND = 127, STEP_SIGNAL = 128 };
 
 /* The value of a step that wrote to a redirected file without --keep. It is readable because release 0.2 prints it. */
 #define STEP_WROTE_FILE "dtss: this step was skipped, and its output had not been recorded\n"
@@ -53,12 +54,12 @@ __attribute__((format(printf, 1, 2))) static void say(const char *format, ...)
 }
 
 /* 0, or -1: told. */
-static int step_connect(struct step *step, const char *path)
+static int step_connect(struct step *step, const char *path, const char *consequence)
 {
 	step->fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0);
 	if (step->fd >= 0 && unix_connect(step->fd, path) == 0)
 		return 0;
-	say("cannot connect to the agent at $DTSS_STEPS (%s); the step was not run", strerror(errno));
+	say("cannot connect to the agent at $DTSS_STEPS (%s); %s", strerror(errno), consequence);
 	return -1;
 }
 
@@ -213,9 +214,46 @@ int step_signal(const char *name)
 {
 	const char *path = getenv("DTSS_STEPS");
 	struct step step = { .fd = -1 };
-	int sent = step_connect(&step, path ? path : "") == 0 &&
+	int sent = step_connect(&step, path ? path : "", "the signal was not sent") == 0 &&
 		   step_ask(&step, '^', name, strnlen(name, DTSS_STEP_VALUE_LEN_MAX)) == '=';
 
+	if (step.fd >= 0)
+		close(step.fd);
+	return sent ? EXIT_SUCCESS : EXIT_FAILURE;
+}
+
+/* Returns 0, or prints an error and returns -1. */
+static int progress_number(const char *name, const char *text, unsigned long long *ret)
+{
+	*ret = strtoull(text, NULL, 10);
+	if (text[0] && !text[strspn(text, "0123456789")] && *ret <= DTSS_PROGRESS_MAX)
+		return 0;
+	say("%s is \"%.64s\", but must be an integer from 0 to %llu", name, text,
+	    (unsigned long long)DTSS_PROGRESS_MAX);
+	return -1;
+}
+
+int step_progress(const char *done_text, const char *total_text, const char *message)
+{
+	char cut[DTSS_PROGRESS_MESSAGE_LEN_MAX + 1], text[STEP_PROGRESS_MAX + 1];
+	const char *path = getenv("DTSS_STEPS");
+	struct step step = { .fd = -1 };
+	unsigned long long done, total;
+	int sent;
+
+	if (progress_number("DONE", done_text, &done) != 0 || progress_number("TOTAL", total_text, &total) != 0)
+		return STEP_USAGE;
+	if (total > 0 && done > total) {
+		say("DONE is %llu, but must not exceed TOTAL (%llu); if the total is unknown, specify 0", done, total);
+		return STEP_USAGE;
+	}
+	if (!path || !path[0]) {
+		say("warning: not running inside a task, so the progress is not reported");
+		return EXIT_SUCCESS;
+	}
+	snprintf(text, sizeof text, "%llu %llu %s", done, total, utf8_cut(cut, sizeof cut, message));
+	sent = step_connect(&step, path, "the progress was not reported") == 0 &&
+	       step_ask(&step, '%', text, strlen(text)) == '=';
 	if (step.fd >= 0)
 		close(step.fd);
 	return sent ? EXIT_SUCCESS : EXIT_FAILURE;
@@ -238,7 +276,7 @@ int step_command(const char *name, char **argv, int keep)
 		    name);
 		step_exec(argv);
 	}
-	if (step_connect(&step, path) == 0) {
+	if (step_connect(&step, path, "the step was not run") == 0) {
 		switch (step_ask(&step, '?', name, strlen(name))) {
 		case '=':
 			step_skip(&step, name, keep);

@@ -2,10 +2,16 @@
 #ifndef COMMON_STEP_H
 #define COMMON_STEP_H
 
-/* The task's side of steps, for dtss and for the program that the agent mounts into containers. Both return an exit status. */
+#include <dtss/limits.h>
+
+#define STEP_PROGRESS_MAX (2 * 21 + DTSS_PROGRESS_MESSAGE_LEN_MAX) /* "DONE TOTAL MESSAGE" */
+
+/* The task's side of steps, for dtss and for the program that the agent mounts into containers. All return an exit status. */
 
 /* dtss step. argv ends with NULL. */
 int step_command(const char *name, char **argv, int keep);
+/* dtss progress. A message that is too long is cut. */
+int step_progress(const char *done, const char *total, const char *message);
 /* dtss signal in a rehearsal, which must not reach the real scheduler. */
 int step_signal(const char *name);
 

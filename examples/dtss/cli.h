@@ -139,6 +139,7 @@ int command_show(struct cli *cli);
 int command_logs(struct cli *cli);
 int command_result(struct cli *cli);
 int command_step(struct cli *cli);
+int command_progress(struct cli *cli);
 int command_wait(struct cli *cli);
 int command_why(struct cli *cli);
 int command_task_verb(struct cli *cli);   /* cancel, retry, hold, release */

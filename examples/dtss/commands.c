@@ -41,6 +41,10 @@ const struct command commands[] = {
 	  "Mark a step in a task's script, so that a retry does not repeat it.\n"
 	  "Run CMD, or skip it if it succeeded in an earlier attempt of the same task.",
 	  2, INT_MAX, command_step },
+	{ "progress", "DONE TOTAL [MESSAGE]",
+	  "Report from a task's script how far the task is.\n"
+	  "dtss ls and dtss show display it while the task runs. A TOTAL of 0 means that the total is unknown.",
+	  2, 3, command_progress },
 	{ "wait", "[ID]...",
 	  "Wait for tasks to finish; exit with 0 if all of them succeeded.\n"
 	  "Select tasks by ID or with filters. A schedule's name stands for its latest task.",

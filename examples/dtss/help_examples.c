@@ -43,6 +43,8 @@ static const struct {
 	  { { "In a task's script, skip the download if an earlier attempt completed it",
 	      "dtss step download -- ./download.sh" },
 	    { "Get the same timestamp in every attempt of a task", "stamp=$(dtss step --keep stamp -- date +%s)" } } },
+	{ "progress",
+	  { { "In a task's script, report that 3 of 10 files are done", "dtss progress 3 10 'resizing photos'" } } },
 	{ "wait",
 	  { { "Wait for task 42 and print its stderr if it does not succeed", "dtss wait 42 || dtss logs --stderr 42" },
 	    { "Wait for all tasks of a group", "dtss wait --group reports" } } },

@@ -47,8 +47,8 @@
 #define DTSS_DURATION_MS_MAX 31536000000 /* a year; longer waits are a calendar's business */
 
 /* retry */
-#define DTSS_ATTEMPTS_MAX 1000  /* attempts_max, and all attempts of a task together: every loop is bounded */
-#define DTSS_LOST_MAX_DEFAULT 3 /* workers that one task may take down before it is quarantined */
+#define DTSS_ATTEMPTS_MAX 1000   /* attempts_max, and all attempts of a task together: every loop is bounded */
+#define DTSS_LOST_MAX_DEFAULT 3  /* workers that one task may take down before it is quarantined */
 #define DTSS_SNOOZES_MAX 1000000 /* of one task; a snooze does not count toward DTSS_ATTEMPTS_MAX */
 #define DTSS_BACKOFF_MS_MIN_DEFAULT 1000
 #define DTSS_BACKOFF_MS_MAX_DEFAULT 300000

@@ -11,7 +11,8 @@
 	32 /* behind the last element of a list: where it goes on, how many links there are, news, arrays */
 
 /* Of each task, at most: its links, and how far it is as an array or by its progress. */
-#define ANSWER_LINKED_BYTES ((size_t)(0 FIELDS_LINKS(FIELDS_MIN) + 4 FIELDS_PROGRESS(FIELDS_MIN) + DTSS_PROGRESS_MESSAGE_LEN_MAX + 1))
+#define ANSWER_LINKED_BYTES                                                                                            \
+	((size_t)(0 FIELDS_LINKS(FIELDS_MIN) + 4 FIELDS_PROGRESS(FIELDS_MIN) + DTSS_PROGRESS_MESSAGE_LEN_MAX + 1))
 
 /* A count, when what it counts has been written. */
 static void answer_set32(struct wire_out *out, size_t at, uint32_t v)
@@ -293,7 +294,8 @@ static int answer_has_progress(const struct dtss_task_links *links)
 
 static int answer_links_none(const struct dtss_task_links *links)
 {
-	return links->retried_by.v == 0 && links->culprit.v == 0 && links->known == 0 && links->indices.count == 0 && !answer_has_progress(links);
+	return links->retried_by.v == 0 && links->culprit.v == 0 && links->known == 0 && links->indices.count == 0 &&
+	       !answer_has_progress(links);
 }
 
 static void answer_put_links(struct wire_out *out, const struct dtss_task_links *links, size_t count)

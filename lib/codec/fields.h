@@ -174,10 +174,10 @@
 	X(U64, skipped, 0)
 
 /* Of a task that has snoozed or has progress, as news: see LINKS_NEWS_PROGRESS. */
-#define FIELDS_PROGRESS(X) \
-	X(U64, snoozes, 0) \
-	X(U64, progress.done, 0) \
-	X(U64, progress.total, 0) \
+#define FIELDS_PROGRESS(X)                                                                                             \
+	X(U64, snoozes, 0)                                                                                             \
+	X(U64, progress.done, 0)                                                                                       \
+	X(U64, progress.total, 0)                                                                                      \
 	X(TEXT, progress.message, DTSS_PROGRESS_MESSAGE_LEN_MAX)
 
 #define FIELDS_PUT_U8(out, v) wire_put8(out, (uint32_t)(v))

@@ -134,10 +134,10 @@ struct tries {
 	uint64_t due_ns;                     /* mono: end of the backoff */
 	int64_t due_since_ns;
 	uint64_t due_wait_ns;
-	uint64_t wall_offset; /* wall - mono, to which its instants belong: wall.c */
+	uint64_t wall_offset;      /* wall - mono, to which its instants belong: wall.c */
 	struct progress *progress; /* of the live attempt; volatile, and NULL until it reports any */
-	uint32_t listed;      /* its worker's listing that listed it last */
-	uint16_t from, to;    /* of the attempts those marked */
+	uint32_t listed;           /* its worker's listing that listed it last */
+	uint16_t from, to;         /* of the attempts those marked */
 	uint32_t cap;
 	struct attempt at[];
 };

@@ -252,6 +252,9 @@
 	X(SIM_PROBE_LEAVE_OVER, "a grace period ended: all workers reconnected or it expired")                         \
 	X(SIM_PROBE_LEAVE_USED, "an attempt survived scheduler downtime longer than its lease")                        \
 	X(SIM_PROBE_REFUSED, "an agent found that there is no leader")                                                 \
+	X(SIM_PROBE_RETRY_AFTER, "a handler chose its retry delay")                                                    \
+	X(SIM_PROBE_SNOOZE_REPLACED, "a handler snoozed without storing anything")                                     \
+	X(SIM_PROBE_SNOOZE_KEPT, "a handler snoozed after storing something")                                          \
 	X(SIM_PROBE_GIVEN_BACK, "an agent returned an attempt it stopped for lack of responses")                       \
 	X(SIM_PROBE_NEWS_GRANTED, "a task that needs a newer agent bypassed an older agent")
 

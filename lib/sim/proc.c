@@ -145,19 +145,34 @@ void proc_stop(struct sim *s, uint32_t worker, const struct dtss_agent_action *s
 	p->started_ns = 0;
 }
 
+/* Processes with exit code 3 stand for handlers that choose their next attempt. Returns 1 if it must store nothing. */
+static int proc_control(const struct sim_proc *p, struct dtss_outcome *o)
+{
+	const uint32_t control = p->fence % 3 == 0 ? DTSS_CONTROL_RETRY : DTSS_CONTROL_SNOOZE;
+
+	if (o->exit_code != 3)
+		return 0;
+	DTSS_ASSERT(dtss_outcome_set_control(o, control, p->fence * 37 % 8 * 300) == 0);
+	if (p->fence % 3 == 1)
+		o->err |= JUDGE_STORED;
+	return p->fence % 3 == 2;
+}
+
 static void proc_end(struct sim *s, uint32_t worker, struct sim_proc *p)
 {
 	struct dtss_outcome o = { 0, 0, 0, 0, NULL };
+	int bare;
 
 	o.cause = p->cause;
 	o.signal = p->cause == DTSS_CAUSE_EXIT ? 0 : p->signal;
 	o.exit_code = p->cause == DTSS_CAUSE_EXIT ? p->exit_code : 0;
+	bare = proc_control(p, &o);
 	p->end_ns = 0;
 	judge_outlived(s, worker, p);
 	judge_ended(s, p, &o);
 	sim_say(s, SIM_PLACE_WORKERS + worker, "task %llu ends: %s", (unsigned long long)p->task,
 		dtss_cause_name(p->cause));
-	if (!hand_begin(s, worker, p->task, p->fence, &o))
+	if (bare || !hand_begin(s, worker, p->task, p->fence, &o))
 		DTSS_ASSERT(dtss_agent_ended(s->workers[worker].agent, clock_now(s, SIM_PLACE_WORKERS + worker),
 					     p->fence, &o) == 0);
 }

@@ -131,7 +131,8 @@ def test_a_retry_skips_completed_steps_and_leaves_a_result(cluster):
     second = start_task(cluster, "cat $DTSS_RESULTS/first; dtss ls 2>&1 | head -n 1", after=[first])
     cluster.wait_state(second, "succeeded")
     assert cluster.dtss("logs", second).splitlines() == [
-        "1 2", "dtss: only dtss step is available in this container; for other commands, add dtss to the image"]
+        "1 2", "dtss: only dtss step and dtss progress are available in this container; "
+        "for other commands, add dtss to the image"]
 
 
 def test_the_networks(new_cluster, engine):

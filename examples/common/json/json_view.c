@@ -54,6 +54,34 @@ static void digest_write(struct text *t, const struct json_field *field, const v
 		text_put_string(t, field->name, digest);
 }
 
+static const char *const control_names[] = { NULL, "fatal", "retry", "snooze" };
+static const struct json_words controls = WORDS(control_names, DTSS_CONTROL_FATAL);
+
+static void control_write(struct text *t, const struct json_field *field, const void *base)
+{
+	const uint32_t control = dtss_outcome_control(base, NULL);
+
+	if (control != DTSS_CONTROL_NONE)
+		text_put_string(t, field->name, control_names[control]);
+}
+
+static void delay_write(struct text *t, const struct json_field *field, const void *base)
+{
+	uint64_t delay_ms;
+
+	if (dtss_outcome_control(base, &delay_ms) > DTSS_CONTROL_FATAL)
+		text_put_integer(t, field->name, (int64_t)delay_ms);
+}
+
+/* The err field of a retry or snooze only encodes its delay. */
+static void err_write(struct text *t, const struct json_field *field, const void *base)
+{
+	const struct dtss_outcome *ended = base;
+
+	if (ended->err != 0 && dtss_outcome_control(ended, NULL) <= DTSS_CONTROL_FATAL)
+		text_put_integer(t, field->name, ended->err);
+}
+
 static const struct json_field outcome_fields[] = {
 	{ .name = "cause",
 	  .kind = &kind_word,
@@ -64,9 +92,23 @@ static const struct json_field outcome_fields[] = {
 	SIGNAL,
 	{ .name = "err",
 	  .kind = &kind_number,
+	  .write = err_write,
 	  JSON_AT(struct dtss_outcome, err),
 	  .min = INT32_MIN,
 	  .about = "The errno value, if the process could not be started; 65536 marks a permanent failure" },
+	{ .name = "control",
+	  .kind = &kind_word,
+	  .write = control_write,
+	  JSON_AT(struct dtss_outcome, err),
+	  .words = &controls,
+	  .since = "0.3",
+	  .about = "The handler's decision about the next attempt" },
+	{ .name = "delay_ms",
+	  .kind = &kind_number,
+	  .write = delay_write,
+	  .max = DTSS_DURATION_MS_MAX,
+	  .since = "0.3",
+	  .about = "The delay that the handler chose for a retry or snooze" },
 	{ .name = "detail",
 	  .kind = &kind_text,
 	  .write = detail_write,
@@ -209,9 +251,36 @@ static const struct json_field task_fields[] = {
 };
 static const struct json_shape task = { JSON_SHAPE(NULL, task_fields, struct dtss_task_view), .tolerant = 1 };
 
+#define PROGRESS(member) .name = #member, JSON_AT(struct dtss_progress, member)
+static const struct json_field progress_fields[] = {
+	{ PROGRESS(done), .kind = &kind_number, .flags = THERE, .about = "Units of work that are complete" },
+	{ PROGRESS(total), .kind = &kind_number, .about = "Total units of work, if known" },
+	{ PROGRESS(message), .kind = &kind_text },
+};
+static const struct json_shape progress = { JSON_SHAPE("Progress", progress_fields, struct dtss_progress),
+					    .tolerant = 1 };
+
+static void progress_write(struct text *t, const struct json_field *field, const void *base)
+{
+	if (((const struct json_shown *)base)->links.progress.message)
+		kind_object.write(t, field, base);
+}
+
 static const struct json_field task_view_fields[] = {
 	{ .kind = &kind_members, JSON_AT(struct json_shown, task), .flags = JSON_REQUIRED, .of = &task },
 	LINKS(struct json_shown),
+	{ .name = "snoozes",
+	  .kind = &kind_number,
+	  JSON_AT(struct json_shown, links.snoozes),
+	  .since = "0.3",
+	  .about = "Number of times that the task's handler has snoozed it" },
+	{ .name = "progress",
+	  .kind = &kind_object,
+	  .write = progress_write,
+	  JSON_AT(struct json_shown, links.progress),
+	  .of = &progress,
+	  .since = "0.3",
+	  .about = "The latest progress that the running attempt has reported" },
 	{ .name = "payload",
 	  .kind = &kind_text,
 	  .write = json_payload_write,

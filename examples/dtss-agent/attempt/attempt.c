@@ -260,6 +260,7 @@ static void attempt_clear(struct attempts *all, struct attempt *a, struct dtss_t
 
 static uint64_t attempt_step(struct attempts *all, struct attempt *a, struct dtss_time now)
 {
+	const uint32_t release = dtss_agent_scheduler_release(all->engine);
 	uint64_t again = DTSS_NEVER;
 	int delivered = 1;
 
@@ -284,6 +285,7 @@ static uint64_t attempt_step(struct attempts *all, struct attempt *a, struct dts
 	if (a->state == ATTEMPT_INTENDED || a->state == ATTEMPT_ENDED)
 		return again;
 	input_step(&a->input, all->client, a->input_path, now.mono_ns, &again);
+	a->steps.progress.unsupported = release > 0 && release < 3;
 	steps_step(&a->steps, all->client, a->steps_path, a->log_path, now.mono_ns, &again);
 	for (int i = 0; i < 2; i++)
 		delivered &= stream_step(&a->streams[i], all->client, a->log_path, now.mono_ns, &again) ||

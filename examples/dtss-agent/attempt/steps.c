@@ -87,6 +87,7 @@ static void clients_free(struct steps_client **first)
 void steps_fini(struct steps *s, struct post_client *client)
 {
 	post_fini(client, &s->post);
+	post_fini(client, &s->progress.post);
 	clients_free(&s->clients);
 	clients_free(&s->passed);
 	if (s->fd >= 0)
@@ -214,6 +215,18 @@ static const char *secret_refusal(const struct steps *s, const char *message, si
 	return why;
 }
 
+static void client_reports(struct steps *s, struct steps_client *c, const char *text, size_t len)
+{
+	const char *why = secrets_find(s->secrets, text, len) ?
+				  "the progress cannot be reported, because it contains a secret" :
+				  progress_note(&s->progress, text, len);
+
+	if (why)
+		client_refuse(c, why);
+	else
+		client_say(c, '=', "", 0);
+}
+
 static void client_hears(struct steps *s, struct steps_client *c, const char *message, size_t len)
 {
 	const struct dtss_step step = { c->name, message + 1, len - 1 };
@@ -231,6 +244,8 @@ static void client_hears(struct steps *s, struct steps_client *c, const char *me
 			client_refuse(c, why);
 		c->state = why ? c->state : CLIENT_TELLS;
 		c->end = s->len;
+	} else if (message[0] == '%' && c->state == CLIENT_SILENT) {
+		client_reports(s, c, message + 1, len - 1);
 	} else if (message[0] == '|' && c->state == CLIENT_SILENT && len == 1 + sizeof s->outputs[0]) {
 		uint64_t inode;
 
@@ -372,6 +387,7 @@ void steps_step(struct steps *s, struct post_client *client, const char *path, c
 	if (s->post.state == POST_DONE)
 		steps_answered(s, now_ns);
 	steps_tell(s);
+	progress_step(&s->progress, client, log_path, now_ns, ret_again_ns);
 	if (!steps_wanted(s) || s->post.state == POST_BUSY)
 		return;
 	if (now_ns >= s->retry_ns)

@@ -5,6 +5,7 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <dtss.h>
+#include "dtss-agent/attempt/progress.h"
 #include "dtss-agent/exec/account.h"
 #include "dtss-agent/net/post.h"
 #include "dtss-agent/secret/secrets.h"
@@ -19,6 +20,7 @@
  *	     └─"+VALUE"──► book, longer by one ──► POST .../log ──acknowledged──► "="
  *
  * "|INODE" asks whether a pipe carries the task's own output, and gets "=" or "!". Release 0.2 responds with an error.
+ * "%DONE TOTAL MESSAGE" reports progress, and gets "=" at once.
  *
  * A name that was used before in this attempt gets the next number, however that step came to its end; one whose command
  * failed keeps its own for the next try.
@@ -43,6 +45,7 @@ struct steps {
 	struct post post;
 	uint64_t retry_ns; /* not before */
 	uint32_t failures; /* in a row */
+	struct progress_feed progress;
 	struct steps_client *clients;
 	struct steps_client *passed; /* what was done, or found to be, in this attempt */
 };

@@ -51,6 +51,13 @@ static void show_indices(const struct column *column, const json_t *task, int pe
 	indices_far(task, buf, cap);
 }
 
+static void show_progress(const struct column *column, const json_t *task, int people, char *buf, size_t cap)
+{
+	(void)column;
+	(void)people;
+	task_progress(task, buf, cap);
+}
+
 static void show_time(const struct column *column, const json_t *task, int people, char *buf, size_t cap)
 {
 	if (people)
@@ -88,6 +95,9 @@ static void show_name(const struct column *column, const json_t *task, int peopl
 	indices_far(task, far, sizeof far);
 	if (people && far[0])
 		snprintf(buf + strlen(buf), cap - strlen(buf), " (%s)", far);
+	task_progress(task, far, sizeof far);
+	if (people && far[0])
+		snprintf(buf + strlen(buf), cap - strlen(buf), ": %s", far);
 }
 
 static void show_tries(const struct column *column, const json_t *task, int people, char *buf, size_t cap)
@@ -220,6 +230,8 @@ static const struct column columns[] = {
 	{ "index", "INDEX", show_index, key_index, "array", NULL },
 	{ "owner", "OWNER", show_text, NULL, "owner", NULL },
 	{ "image", "IMAGE", show_text, NULL, "image", NULL },
+	{ "progress", "PROGRESS", show_progress, NULL, "progress", NULL },
+	{ "snoozes", "SNOOZES", show_number, key_number, "snoozes", NULL },
 };
 
 #define PLAIN "id,state,name,queue,worker,tries,age,runtime,end,waits,created,started,finished,reason"

@@ -197,7 +197,9 @@ void print_members(const json_t *object)
 			continue;
 		output_printf(stdout, "%-18s", name);
 		task_command(object, command, sizeof command);
-		if (strcmp(name, "argv") == 0)
+		if (strcmp(name, "progress") == 0)
+			task_progress(object, command, sizeof command);
+		if (strcmp(name, "argv") == 0 || strcmp(name, "progress") == 0)
 			output_printf(stdout, "%s", command);
 		else
 			print_value(value);

@@ -35,12 +35,27 @@ int task_is_final(const json_t *task)
 	return state >= 0 && dtss_task_state_terminal((uint32_t)state);
 }
 
+static const json_t *last_attempt(const json_t *task)
+{
+	const json_t *attempts = json_object_get(task, "attempts");
+
+	return json_array_get(attempts, json_array_size(attempts) - 1);
+}
+
+static int is_snooze(const json_t *attempt)
+{
+	return strcmp(task_text(attempt, "control"), "snooze") == 0;
+}
+
 void task_end(const json_t *object, char *buf, size_t cap)
 {
 	const char *cause = task_text(object, "cause");
 	json_int_t code = task_number(object, "exit_code"), signal = task_number(object, "signal");
 
-	if (strcmp(cause, "exit") == 0 && code >= 0)
+	if (strcmp(cause, "released") == 0 &&
+	    is_snooze(json_object_get(object, "attempts") ? last_attempt(object) : object))
+		snprintf(buf, cap, "snoozed");
+	else if (strcmp(cause, "exit") == 0 && code >= 0)
 		snprintf(buf, cap, "exit %lld", (long long)code);
 	else if (strcmp(cause, "signal") == 0 && signal > 0)
 		snprintf(buf, cap, "signal %lld", (long long)signal);
@@ -48,11 +63,18 @@ void task_end(const json_t *object, char *buf, size_t cap)
 		snprintf(buf, cap, "%s", cause);
 }
 
-static const json_t *last_attempt(const json_t *task)
+void task_progress(const json_t *task, char *buf, size_t cap)
 {
-	const json_t *attempts = json_object_get(task, "attempts");
+	const json_t *progress = json_object_get(task, "progress");
+	const long long done = task_number(progress, "done"), total = task_number(progress, "total");
+	const char *message = task_text(progress, "message"), *space = message[0] ? " " : "";
 
-	return json_array_get(attempts, json_array_size(attempts) - 1);
+	if (!json_is_object(progress))
+		buf[0] = '\0';
+	else if (total > 0)
+		snprintf(buf, cap, "%lld/%lld (%lld%%)%s%s", done, total, done * 100 / total, space, message);
+	else
+		snprintf(buf, cap, "%lld%s%s", done, space, message);
 }
 
 const char *task_words(const json_t *task)

@@ -130,6 +130,8 @@ static void hear(struct stage *s, struct process *p, struct client *c, const cha
 {
 	if (message[0] == '?') {
 		step_begins(s, p, c, message + 1);
+	} else if (message[0] == '%') { /* A rehearsal shows no progress. */
+		answer(c, '=', "", 0);
 	} else if (message[0] == '^') {
 		answer(c, stage_signal(s, message + 1) == 0 ? '=' : '-', "", 0);
 	} else if (is_moment(s, p, c)) { /* it was quicker than last time, or this is what was waited for */

@@ -345,8 +345,8 @@ struct query {
 	uint64_t offset;
 };
 
-static const char *const stream_names[] = { NULL,          "stdout",      "stderr", NULL,   NULL,
-					    "stdout-rest", "stderr-rest", "result", "steps" };
+static const char *const stream_names[] = { NULL,          "stdout",      "stderr", NULL,    NULL,
+					    "stdout-rest", "stderr-rest", "result", "steps", "progress" };
 static const struct json_words read_streams = { stream_names, 1, 3 };
 const struct json_words api_streams = { stream_names, 1, sizeof stream_names / sizeof stream_names[0] };
 

@@ -104,7 +104,8 @@ static int report_ended(struct dtss_sched *s, struct dtss_time now, struct task 
 		return DTSS_E_NOMEM;
 	if (batch_reserve(s, 2, 2 * BATCH_BYTES) != 0 || report_end_detail(s, a, o, &detail) != 0)
 		return DTSS_E_NOMEM;
-	if (snoozes || (o->cause != DTSS_CAUSE_START_FAILED && o->cause != DTSS_CAUSE_REJECTED && o->cause != DTSS_CAUSE_RELEASED))
+	if (snoozes ||
+	    (o->cause != DTSS_CAUSE_START_FAILED && o->cause != DTSS_CAUSE_REJECTED && o->cause != DTSS_CAUSE_RELEASED))
 		report_began(s, now, t, a);
 	a->given_back = o->cause == DTSS_CAUSE_LOST;
 	attempt_end(s, now, t, o, detail);

@@ -13,7 +13,8 @@ uint32_t snooze_control(const struct dtss_sched *s, const struct dtss_outcome *o
 
 int snooze_was_last(const struct task *t)
 {
-	const struct attempt *a = t->attempt_count && task_kin(t)->links.snoozes ? &t->tries->at[t->attempt_count - 1] : NULL;
+	const struct attempt *a = t->attempt_count && task_kin(t)->links.snoozes ? &t->tries->at[t->attempt_count - 1] :
+										   NULL;
 
 	return a && a->cause == DTSS_CAUSE_RELEASED && a->err >= CONTROL_DELAYED;
 }

@@ -226,7 +226,9 @@ size_t node_answer_tasks(const struct node_request *r)
 static void answer_progress(const struct dtss_node *n, const struct dtss_answer *a, size_t i, struct dtss_progress *ret)
 {
 	const int is_list = a->type == DTSS_REQUEST_LIST || a->type == DTSS_REQUEST_FIND;
-	const struct dtss_task_view *task = is_list ? a->u.list.tasks[i] : a->type == DTSS_REQUEST_GET ? a->u.task : NULL;
+	const struct dtss_task_view *task = is_list                     ? a->u.list.tasks[i] :
+					    a->type == DTSS_REQUEST_GET ? a->u.task :
+									  NULL;
 	const struct progress *found = NULL;
 
 	if (task != NULL && task->attempt_count > 0 && n->sched != NULL)

@@ -49,11 +49,11 @@ struct node_local {
 	struct node_taken *fresh; /* the first that is NODE_TAKEN_NEW, as are all behind it */
 	struct node_taken *last;
 	struct map by_fence;
-	size_t stops;   /* that are NODE_STOP_UNTOLD */
-	uint32_t stale; /* 1: a newer incarnation is registered elsewhere */
-	int admitted;   /* 1: the scheduler has accepted a heartbeat */
-	int denied;     /* 1: the scheduler has denied the last heartbeat */
-	uint32_t news;  /* 1: something came that the program has to look at */
+	size_t stops;              /* that are NODE_STOP_UNTOLD */
+	uint32_t stale;            /* 1: a newer incarnation is registered elsewhere */
+	int admitted;              /* 1: the scheduler has accepted a heartbeat */
+	int denied;                /* 1: the scheduler has denied the last heartbeat */
+	uint32_t news;             /* 1: something came that the program has to look at */
 	uint64_t progress_due_ns;  /* when progress is sent next; 0: no attempt has any */
 	uint64_t progress_gate_ns; /* the earliest time at which it may be sent again */
 };

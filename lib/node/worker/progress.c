@@ -68,7 +68,8 @@ int node_progress_pump(struct dtss_node *n, struct dtss_time now)
 	return sent;
 }
 
-int dtss_node_progress(struct dtss_node *node, struct dtss_time now, uint64_t fence, const struct dtss_progress *progress)
+int dtss_node_progress(struct dtss_node *node, struct dtss_time now, uint64_t fence,
+		       const struct dtss_progress *progress)
 {
 	struct node_local *l = &node->local;
 	struct node_taken *taken;

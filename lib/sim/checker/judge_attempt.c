@@ -185,6 +185,17 @@ static void attempt_wait(struct judge_task *t, int counted)
 	t->wait_high_ns = p->jitter ? wait + wait / 4 : wait;
 }
 
+/* S12: a handler's own delay replaces the backoff, without jitter. Returns the enum dtss_control. */
+static uint32_t attempt_chosen(struct judge_task *t, const struct dtss_outcome *o)
+{
+	uint64_t delay_ms;
+	const uint32_t control = dtss_outcome_control(o, &delay_ms);
+
+	if (control > DTSS_CONTROL_FATAL)
+		t->wait_low_ns = t->wait_high_ns = (delay_ms ? delay_ms : 1) * JUDGE_MS;
+	return control;
+}
+
 static uint32_t attempt_failed(struct sim *s, struct judge_task *t, const struct dtss_outcome *o)
 {
 	int action = attempt_rule(&t->policy, o);
@@ -203,6 +214,8 @@ static uint32_t attempt_failed(struct sim *s, struct judge_task *t, const struct
 	if (action == DTSS_RETRY_FAIL || t->failed >= t->policy.attempts_max)
 		return DTSS_TASK_FAILED;
 	attempt_wait(t, 1);
+	if (attempt_chosen(t, o) == DTSS_CONTROL_RETRY)
+		SOMETIMES(s, SIM_PROBE_RETRY_AFTER);
 	return DTSS_TASK_DELAYED;
 }
 
@@ -228,6 +241,12 @@ static uint32_t attempt_decide(struct sim *s, struct judge_task *t, const struct
 	}
 	if (o->cause != DTSS_CAUSE_REJECTED && o->cause != DTSS_CAUSE_RELEASED && o->cause != DTSS_CAUSE_CANCEL)
 		return attempt_failed(s, t, o);
+	if (attempt_chosen(t, o) == DTSS_CONTROL_SNOOZE) { /* S11: it counts nowhere. */
+		t->snoozed = 1;
+		t->replaceable = !(o->err & JUDGE_STORED);
+		SOMETIMES(s, t->replaceable ? SIM_PROBE_SNOOZE_REPLACED : SIM_PROBE_SNOOZE_KEPT);
+		return DTSS_TASK_DELAYED;
+	}
 	t->free++;
 	attempt_wait(t, 0);
 	if (o->cause == DTSS_CAUSE_RELEASED && o->err == JUDGE_DECLINED) { /* 50 to 100 ms for each attempt so far */
@@ -274,7 +293,8 @@ static void attempt_began(struct judge_task *t, const struct judge_fence *f, con
 	int64_t at = t->finished_wall ? t->finished_wall : e->wall_ns; /* nothing begins after its end */
 
 	if (t->started_wall || !f || o->cause == DTSS_CAUSE_START_FAILED || o->cause == DTSS_CAUSE_REJECTED ||
-	    o->cause == DTSS_CAUSE_RELEASED || !attempt_was_reported(f, o))
+	    (o->cause == DTSS_CAUSE_RELEASED && dtss_outcome_control(o, NULL) != DTSS_CONTROL_SNOOZE) ||
+	    !attempt_was_reported(f, o))
 		return;
 	if (o->cause == DTSS_CAUSE_LOST)
 		t->perhaps_wall = at; /* it may have been lost for its silence all the same */
@@ -290,6 +310,8 @@ void judge_attempt_ended(struct sim *s, uint64_t id, const struct dtss_event *e)
 	const struct dtss_outcome *o = f ? &f->record : &lost;
 	uint32_t to;
 
+	if (f && f->record_state != DTSS_ATTEMPT_ENDED && f->reported_count)
+		o = &f->reported[0]; /* The next attempt has overwritten a snooze within one batch. */
 	if (e->cause == DTSS_CAUSE_LOST || e->cause == DTSS_CAUSE_LOST_MAX)
 		o = &lost;
 	if (o->cause == DTSS_CAUSE_LOST || o->cause == DTSS_CAUSE_REJECTED)

@@ -159,7 +159,7 @@ static void grant_fence(struct sim *s, uint64_t id, const struct dtss_event *e, 
 
 	if (e->fence != s->judge.last_fence + 1 || e->fence <= t->fence)
 		sim_violate(s, "S6", "a fencing token was granted twice or decreased", id, e->fence);
-	if (e->attempt != t->attempts + 1 || !f || f->task != id)
+	if (e->attempt != t->attempts + !t->replaceable || !f || f->task != id)
 		sim_violate(s, "S6", "a lease was granted without an attempt record", id, e->fence);
 	if (e->incarnation != w->now.incarnation && w->changes <= 1)
 		sim_violate(s, "S13", "a task was assigned to a replaced worker process", id, e->incarnation);
@@ -229,7 +229,9 @@ void judge_grant(struct sim *s, uint64_t id, const struct dtss_event *e)
 	judge_limit_grant(s, t, e);
 	grant_probe(s, t, w);
 	s->judge.grants++;
-	s->judge.retries += t->attempts++ != 0;
+	s->judge.retries += t->attempts != 0 && !t->snoozed;
+	t->attempts += !t->replaceable;
+	t->snoozed = t->replaceable = 0;
 	t->fence = e->fence;
 	t->live = DTSS_ATTEMPT_LEASED;
 	t->live_seq = e->seq;

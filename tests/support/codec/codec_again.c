@@ -320,6 +320,16 @@ static size_t encode_task_debounced(void *buf, size_t cap)
 	return len;
 }
 
+static size_t encode_task_snoozed(void *buf, size_t cap)
+{
+	static const struct record_links links = { .first = 40, .snoozes = 10000 };
+	size_t len = record_encode_task(&sample_task.u.task, sample_task.flags, &links, buf, cap);
+
+	if (len <= cap)
+		wire_seal(buf, len);
+	return len;
+}
+
 static int again_task_links(const void *data, size_t len, const struct dtss_mem *mem, void *buf, size_t *ret_len)
 {
 	struct dtss_record_body *body;
@@ -517,6 +527,7 @@ const struct codec_sample codec_samples[] = {
 	{ "spec_array", encode_spec_array, again_spec },
 	{ "spec_index", encode_spec_index, again_spec },
 	{ "record_task_array", encode_task_array, again_task_links },
+	{ "record_task_snoozed", encode_task_snoozed, again_task_links },
 	{ "record_task_held", encode_task_held, again_task_links },
 	{ "record_task_debounced", encode_task_debounced, again_task_links },
 	{ "spec_owner", encode_spec_owner, again_spec },

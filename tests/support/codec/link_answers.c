@@ -51,8 +51,9 @@ static const struct dtss_task_view waiting = {
 };
 static const struct dtss_task_view *const tasks[] = { &task, &waiting };
 
-static const struct dtss_task_links links[] = { { .size = sizeof links[0] },
-						{ sizeof links[0], { 51 }, { 52 }, 1, { 0 } } };
+static const struct dtss_task_links links[] = {
+	{ .size = sizeof links[0] }, { .size = sizeof links[0], .retried_by = { 51 }, .culprit = { 52 }, .known = 1 }
+};
 
 static const struct dtss_many_done many = { sizeof many, 100, 90, 8, 4712, SAMPLE_NS, 4711, 1, 0 };
 

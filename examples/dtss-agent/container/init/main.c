@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * The program that the agent mounts into every task container. It is linked statically, so that it runs in any image. Under
- * the name dtss-init it supervises the task. Under the name dtss it provides "dtss step", which few images have.
+ * the name dtss-init it supervises the task. Under the name dtss it provides "dtss step" and "dtss progress", which few images have.
  */
 #include <stdio.h>
 #include <string.h>
@@ -13,7 +13,9 @@
 
 static int usage(const char *problem)
 {
-	fprintf(stderr, "dtss: %s\nusage: dtss step [--keep] NAME -- CMD [ARGUMENT]...\n", problem);
+	fprintf(stderr,
+		"dtss: %s\nusage: dtss step [--keep] NAME -- CMD [ARGUMENT]...\n       dtss progress DONE TOTAL [MESSAGE]\n",
+		problem);
 	return EXIT_USAGE;
 }
 
@@ -42,9 +44,12 @@ int main(int argc, char **argv)
 
 	if (argc == 1 && strcmp(argv[0], INIT_BIN "/" INIT_NAME) == 0)
 		return init_supervise();
+	if (argc > 1 && strcmp(argv[1], "progress") == 0)
+		return argc == 4 || argc == 5 ? step_progress(argv[2], argv[3], argc == 5 ? argv[4] : "") :
+						usage("expected two numbers and an optional message");
 	if (argc < 2 || strcmp(argv[1], "step") != 0)
 		return usage(
-			"only dtss step is available in this container; for other commands, add dtss to the image");
+			"only dtss step and dtss progress are available in this container; for other commands, add dtss to the image");
 	status = run_step(argv + 2);
 	if (fflush(stdout) == 0 && !ferror(stdout))
 		return status;
