@@ -102,7 +102,8 @@ static void engine_see_task(struct engine *e, const struct dtss_event *ev)
 	e->changes++;
 	if (ev->to == DTSS_TASK_LEASED) {
 		MUST(ev->fence > e->fence); /* S6, over restarts too */
-		MUST(ev->attempt == t->attempt + 1);
+		MUST(ev->attempt == t->attempt + !t->snoozed);
+		t->snoozed = 0;
 		e->fence = t->fence = ev->fence;
 		t->attempt = ev->attempt;
 	}

@@ -51,6 +51,7 @@ struct engine_sent {
 /* What the events told about a task. */
 struct engine_task {
 	uint8_t state, cause, retired;
+	uint8_t snoozed; /* Its next attempt keeps the number. */
 	uint32_t attempt, steps;
 	uint64_t fence;
 };

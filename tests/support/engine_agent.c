@@ -250,6 +250,7 @@ int engine_ended(struct engine *e, dtss_task_id id, const struct dtss_outcome *o
 	r.attempt = engine_attempt(e, id);
 	r.kind = DTSS_REPORT_ENDED;
 	r.outcome = *outcome;
+	e->tasks[id.v].snoozed = dtss_outcome_control(outcome, NULL) == DTSS_CONTROL_SNOOZE;
 	engine_forget(e, id);
 	return engine_tell(e, &r);
 }

@@ -91,7 +91,7 @@ START_TEST(news_that_a_program_does_not_know_are_left_out)
 	size_t len = answer_encode(&sample->answer, sample->links, sample->link_count, 0, bytes, sizeof bytes);
 	struct answer_held *held;
 
-	bytes[len - 4] |= 2;
+	bytes[len - 4] |= 0x80;
 	memcpy(bytes + len, "more", 4);
 	len += 4;
 	wire_store32(bytes + 8, (uint32_t)len);
@@ -99,7 +99,7 @@ START_TEST(news_that_a_program_does_not_know_are_left_out)
 	held = decode(len);
 	link_same_answer(sample, held);
 	discard(held);
-	bytes[len - 8] &= 0xfd; /* but nothing may follow that no bit announces */
+	bytes[len - 8] &= 0x7f; /* but nothing may follow that no bit announces */
 	wire_seal(bytes, len);
 	ck_assert_int_eq(answer_decode(bytes, len, &memory.mem, &held), DTSS_E_VERSION);
 }

@@ -137,7 +137,7 @@ START_TEST(progress_reappears_after_a_restart)
 	ck_assert_int_eq(report(3, 0, NULL), 0);
 	pass(2, 1);
 	bridge_kill(&bridge);
-	bridge_start(&bridge);
+	program.guest = NULL;
 	pass(DTSS_PROGRESS_REPEAT_MS / 100 + 2, 100);
 	(void)get();
 	ck_assert_uint_eq(links.progress.done, 3);
