@@ -61,6 +61,7 @@
 #:                    and its size
 #: make bench-containers  compare a container task with docker run --rm, as root; takes ROUNDS=N and ENGINE=docker
 #: make bench-python  compare the Python package with RQ and Celery; NAME=burn runs 1,000,000 empty jobs instead
+#: make bench-go      compare the Go package with the C client; MS=2000 sets the length of each run
 #: make bench-web     time the views of the web UI in Chromium; TASKS=5000000 sets the length of the history
 #: make bench-plot    plot the placement and peer benchmarks as SVG; FIGURES=FILE uses saved --plain output
 #: make deps-bench    like deps, plus wrk and h2load for the HTTP and gRPC benchmarks

@@ -17,6 +17,7 @@ manifest = $(libraries) $(call in,bin,$(addprefix $(BUILD)/,$(built))) \
 	$(call in,share/dtss,$(workflow_schema) $(if $(filter dtssd,$(built)),$(web_notice) examples/dtssd/grafana.json)) \
 	$(if $(filter dtssd,$(built)),$(grpc_manifest)) \
 	$(call in,share/gocode/src/dtss,examples/go/go.mod $(filter-out %_test.go,$(wildcard examples/go/*.go))) \
+	$(foreach d,dtsstest internal/offline,$(call in,share/gocode/src/dtss/$(d),$(filter-out %_test.go,$(wildcard examples/go/$(d)/*.go)))) \
 	$(foreach m,$(wildcard man/*.[1-8]),$(m):share/man/man$(subst .,,$(suffix $(m)))/$(notdir $(m)))
 
 source = $(firstword $(subst :, ,$(1)))

@@ -94,7 +94,7 @@ $(BUILD)/wrapper-cpp: tests/story/wrapper.cpp tests/story/wrapper_checks.hpp $(S
 $(BUILD)/wrapper-python: tests/story/wrapper.py
 	@mkdir -p $(@D) && printf '#!/bin/sh\nPYTHONPATH=$$DTSS_PYTHON exec "%s" "%s" "$$@"\n' \
 		"$$(python3 -c 'import sys; print(sys.executable)')" $(abspath $<) >$@ && chmod +x $@
-$(BUILD)/wrapper-go: tests/story/wrapper.go $(wildcard examples/go/*.go)
+$(BUILD)/wrapper-go: tests/story/wrapper.go $(wildcard examples/go/*.go examples/go/internal/*/*.go)
 	$(call say,GO $<)
 	@mkdir -p $(BUILD)/go && cp $< $(BUILD)/go/main.go
 	@printf 'module wrapper\ngo 1.18\nrequire dtss v0.0.0\nreplace dtss => %s\n' $(CURDIR)/examples/go >$(BUILD)/go/go.mod

@@ -60,7 +60,7 @@ func (j *Jobs) deny(err error, down time.Duration) {
 		switch {
 		case c.kind == askLogAppend && down < patience:
 			kept = append(kept, c)
-		case c.sent && (c.kind == askSubmit || c.kind == askCancel):
+		case c.sent && changesState(c.kind):
 			c.failed <- fail(ErrUnknown.Code, "%s", denied.About)
 		default:
 			c.failed <- err
@@ -79,7 +79,10 @@ type ownerLink struct {
 
 // acting returns the connection for a call with this context: inside a handler of j, the one with the attempt's token.
 func (j *Jobs) acting(ctx context.Context) (*Jobs, error) {
-	a, _ := ctx.Value(attemptKey{}).(*Attempt)
+	if j == nil {
+		return nil, fail(ErrUnsupported.Code, "this call needs a scheduler, but the *dtss.Jobs is nil")
+	}
+	a := Current(ctx)
 	if a == nil || a.jobs != j || a.link.token == "" {
 		return j, nil
 	}

@@ -9,22 +9,30 @@ import (
 
 // ask has a request done once, however often the connection breaks meanwhile, and returns the body of its answer.
 func (j *Jobs) ask(ctx context.Context, kind uint32, body func(w *writer)) (*reader, error) {
-	return j.exchange(ctx, kind, func(token uint64) []byte {
-		return thing(kindRequest, 2, func(w *writer) {
-			w.u64(token)
-			w.u32(kind)
-			w.u32(noText) // actor: who serves knows
-			if kind == askSubmit || kind == askCancel {
-				w.u8(1)
-				w.text(j.client + "." + strconv.FormatUint(token, 16))
-				w.text(j.client)
-				w.u64(uint64(kind))
-				w.u64(0)
-			} else {
-				w.u8(0)
-			}
-			body(w)
-		})
+	return j.exchange(ctx, kind, func(token uint64) []byte { return j.request(token, kind, body) })
+}
+
+// changesState reports whether a request needs an idempotency key.
+func changesState(kind uint32) bool {
+	return kind == askSubmit || kind == askCancel || kind == askRetry || kind == askSchedule
+}
+
+// request encodes a request. The caller holds the lock.
+func (j *Jobs) request(token uint64, kind uint32, body func(w *writer)) []byte {
+	return thing(kindRequest, 2, func(w *writer) {
+		w.u64(token)
+		w.u32(kind)
+		w.u32(noText) // actor: who serves knows
+		if changesState(kind) {
+			w.u8(1)
+			w.text(j.client + "." + strconv.FormatUint(token, 16))
+			w.text(j.client)
+			w.u64(uint64(kind))
+			w.u64(0)
+		} else {
+			w.u8(0)
+		}
+		body(w)
 	})
 }
 

@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"hash/crc32"
 	"io"
+	"time"
 )
 
 // The bytes of man page dtss_link(7).
@@ -18,6 +19,13 @@ func (w *writer) u8(v uint8)   { w.b = append(w.b, v) }
 func (w *writer) u32(v uint32) { w.b = append(w.b, byte(v), byte(v>>8), byte(v>>16), byte(v>>24)) }
 func (w *writer) u64(v uint64) { w.u32(uint32(v)); w.u32(uint32(v >> 32)) }
 func (w *writer) i32(v int)    { w.u32(uint32(int32(v))) }
+
+// reserve makes room for about n more bytes, which saves copying a large frame as it grows.
+func (w *writer) reserve(n int) {
+	if cap(w.b)-len(w.b) < n {
+		w.b = append(make([]byte, 0, len(w.b)+n), w.b...)
+	}
+}
 
 func (w *writer) text(s string) {
 	w.u32(uint32(len(s)))
@@ -96,6 +104,28 @@ func (r *reader) texts(n uint32) []string {
 		all = append(all, r.text())
 	}
 	return all
+}
+
+// pairs returns nil for none.
+func (r *reader) pairs(n uint32) (all map[string]string) {
+	for ; n > 0 && !r.bad; n-- {
+		if all == nil {
+			all = map[string]string{}
+		}
+		name := r.text()
+		all[name] = r.text()
+	}
+	return all
+}
+
+func (r *reader) duration() time.Duration { return time.Duration(r.u64()) * time.Millisecond }
+
+// time returns the zero Time for 0.
+func (r *reader) time() time.Time {
+	if ns := r.u64(); ns != 0 {
+		return time.Unix(0, int64(ns))
+	}
+	return time.Time{}
 }
 
 // inner skips a thing within this one, and gives what is behind its header.

@@ -13,7 +13,7 @@ import (
 func TestAnEmptyEntrypointIsStored(t *testing.T) {
 	ctx, j := join(t, filepath.Join(t.TempDir(), "jobs.db"))
 	v, err := j.view(ctx, submit(ctx, t, j, Task{Image: "a", Argv: []string{"true"}, Entrypoint: new(string)}))
-	if got := decodeTask(&v.spec).Entrypoint; err != nil || got == nil || *got != "" {
+	if got := v.Task.Entrypoint; err != nil || got == nil || *got != "" {
 		t.Errorf("stored %v, %v", got, err)
 	}
 }
@@ -24,7 +24,7 @@ func TestContainerFieldsAreStoredAndCompared(t *testing.T) {
 		Secrets: []string{"KEY"}}
 	id := submit(ctx, t, j, task)
 	v, err := j.view(ctx, id)
-	stored := decodeTask(&v.spec)
+	stored := v.Task
 	got := append(append([]string{stored.Image, stored.Pull, stored.Network}, stored.Volumes...), stored.Secrets...)
 	if want := []string{"debian:12", "never", "host", "/a:/a:ro", "/b:/b", "KEY"}; err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("stored %v, %v", got, err)

@@ -9,6 +9,8 @@ cat >"$dir/declare.c" <<'END'
 #include <stdio.h>
 #include <string.h>
 #include <dtss.h>
+#include "base/permanent.h"
+#include "codec/control.h"
 #include "codec/spec.h"
 #include "codec/wire.h"
 #include "core/dispatch/decline.h"
@@ -90,6 +92,26 @@ int main(void)
 	NUMBER(causeReleased, DTSS_CAUSE_RELEASED);
 	NUMBER(causeLost, DTSS_CAUSE_LOST);
 	NUMBER(errDeclined, OUTCOME_DECLINED);
+	NUMBER(errPermanent, OUTCOME_PERMANENT);
+	NUMBER(controlDelayed, CONTROL_DELAYED);
+	NUMBER(controlStored, CONTROL_STORED);
+	NUMBER(controlSeconds, CONTROL_SECONDS);
+	NUMBER(durationMax, DTSS_DURATION_MS_MAX);
+	NUMBER(streamProgress, DTSS_LOG_PROGRESS);
+	NUMBER(progressMax, DTSS_PROGRESS_MAX);
+	NUMBER(progressGap, DTSS_PROGRESS_GAP_MS);
+	NUMBER(progressRepeat, DTSS_PROGRESS_REPEAT_MS);
+	NUMBER(linksArrays, LINKS_NEWS_INDICES);
+	NUMBER(linksProgress, LINKS_NEWS_PROGRESS);
+	NUMBER(headerValueMax, DTSS_HEADER_VALUE_LEN_MAX);
+	NUMBER(askRetry, DTSS_REQUEST_RETRY);
+	NUMBER(askFind, DTSS_REQUEST_FIND);
+	NUMBER(askSchedule, DTSS_REQUEST_SCHEDULE);
+	NUMBER(kindSchedule, WIRE_SCHEDULE);
+	NUMBER(schedulePut, DTSS_SCHEDULE_PUT);
+	NUMBER(scheduleRemove, DTSS_SCHEDULE_REMOVE);
+	NUMBER(orderNewest, DTSS_ORDER_NEWEST);
+	NUMBER(listMax, DTSS_LIST_MAX);
 	NUMBER(backoffDefault, DTSS_BACKOFF_MS_MIN_DEFAULT);
 	NUMBER(sentMax, DTSS_AGENT_SENT_MAX);
 	NUMBER(unheardMax, DTSS_AGENT_UNANSWERED_MAX);

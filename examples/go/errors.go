@@ -2,7 +2,10 @@
 
 package dtss
 
-import "fmt"
+import (
+	"fmt"
+	"strings"
+)
 
 // An Error is a libdtss error code with context. Test for a code with errors.Is, as in errors.Is(err, dtss.ErrConflict).
 type Error struct {
@@ -46,9 +49,18 @@ func fail(code int, format string, args ...interface{}) *Error {
 type TaskError struct {
 	Task uint64
 	Outcome
+	Name  string
+	Cause *TaskError // for a skipped task, the dependency that did not succeed
 }
 
 func (e *TaskError) Error() string {
+	if c := e.Cause; c != nil {
+		if c.State == 0 { // The dependency has been removed.
+			return fmt.Sprintf("task %d: %s: its dependency task %d did not succeed", e.Task, e.State, c.Task)
+		}
+		text := fmt.Sprintf("task %d: %s: its dependency task %d (%s) %s: %s", e.Task, e.State, c.Task, c.Name, c.State, c.Detail)
+		return strings.TrimSuffix(text, ": ")
+	}
 	if e.Detail == "" {
 		return fmt.Sprintf("task %d: %s", e.Task, e.State)
 	}

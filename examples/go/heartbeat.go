@@ -14,6 +14,7 @@ func (w *worker) beat(now time.Time) {
 		return
 	}
 	w.number++
+	w.unlisted = 0
 	w.sent[w.number%sentMax] = now
 	if w.leaving && w.left == 0 {
 		w.left = w.number
@@ -31,11 +32,12 @@ func (w *worker) beat(now time.Time) {
 	}
 	sort.Slice(held, func(x, y int) bool { return held[x].Fence < held[y].Fence })
 	var reports writer
+	reports.reserve(80 * len(held))
 	count := uint32(0)
 	for _, a := range held {
 		count += w.report(&reports, a, now, count)
 	}
-	o, format := &writer{b: make([]byte, headerLen, 256)}, uint8(1)
+	o, format := &writer{b: make([]byte, headerLen, 256+24*len(held)+len(reports.b))}, uint8(1)
 	w.encode(o, held, used, reports.b, count)
 	if w.members.mustEcho && w.members.version != 0 {
 		format = 2
@@ -65,6 +67,9 @@ func workerTags(own []string) []string {
 	}
 	if len(tags) < tagsMax {
 		tags = append(tags, knowsMembers)
+	}
+	if len(tags) < tagsMax {
+		tags = append(tags, inputsTag)
 	}
 	return tags
 }

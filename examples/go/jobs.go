@@ -43,6 +43,12 @@ type Options struct {
 	// StrictSteps makes Step return an error when an attempt uses a step name a second time. By default, Step returns the
 	// first call's result and writes a warning to the task's stderr.
 	StrictSteps bool
+
+	// Middleware wraps the handler of Work. The first element is the outermost.
+	Middleware []Middleware
+
+	// OnSubmit runs, in order, for each task of Submit and SubmitTx.
+	OnSubmit []SubmitHook
 }
 
 // Open connects to a scheduler. The path is a store file, "dtss://HOST:PORT", "dtsss://HOST:PORT" for TLS, or empty.
@@ -85,6 +91,17 @@ type Task struct {
 
 	// Entrypoint is the program that replaces the image's ENTRYPOINT and CMD. If it points to "", Argv runs directly.
 	Entrypoint *string
+
+	// Headers carry context, such as "traceparent", to the handler. An idempotency key does not compare them.
+	Headers map[string]string
+
+	// See the man pages dtss_limits(7) and dtss_fairness(7) for the remaining fields.
+	Concurrency map[string]int  // for each key, how many tasks with that key may run at a time
+	Rates       map[string]Rate // for each key, how often tasks with that key may start
+	Debounce    Debounce
+	FairKey     string   // tasks with different keys, such as tenants, take turns within their queue
+	PreferTags  []string // workers with these tags are chosen first
+	AvoidTags   []string // workers with these tags are chosen last
 }
 
 func ms(d time.Duration) uint64 {
@@ -102,10 +119,16 @@ func (t *Task) check() error {
 	case t.Delay > 0 && !t.Start.IsZero():
 		return fail(-2, "Start and Delay are both set; set only one of them")
 	}
+	if err := t.checkLimits(); err != nil {
+		return err
+	}
 	return t.checkContainer()
 }
 
 func names[V any](m map[string]V) []string {
+	if len(m) == 0 {
+		return nil
+	}
 	all := make([]string, 0, len(m))
 	for name := range m {
 		all = append(all, name)
@@ -157,15 +180,22 @@ func (t *Task) encode(w *writer) {
 
 // Submit stores the tasks atomically and returns their IDs in the same order.
 func (j *Jobs) Submit(ctx context.Context, tasks ...Task) ([]uint64, error) {
-	j, err := j.acting(ctx)
-	if err != nil {
-		return nil, err
-	}
+	var err error
 	tasks = append([]Task{}, tasks...)
 	for i := range tasks {
-		if err := tasks[i].check(); err != nil {
+		if err = j.prepare(ctx, &tasks[i]); err != nil {
 			return nil, err
 		}
+	}
+	if record := recorder(ctx); record != nil {
+		ids := make([]uint64, len(tasks))
+		for i, t := range tasks {
+			ids[i] = record(t)
+		}
+		return ids, nil
+	}
+	if j, err = j.acting(ctx); err != nil {
+		return nil, err
 	}
 	useStartTimes(tasks, false)
 	for {
@@ -184,9 +214,10 @@ func (j *Jobs) Submit(ctx context.Context, tasks ...Task) ([]uint64, error) {
 
 func (j *Jobs) submit(ctx context.Context, tasks []Task) ([]uint64, error) {
 	r, err := j.ask(ctx, askSubmit, func(w *writer) {
+		w.reserve(160 * len(tasks))
 		w.u32(uint32(len(tasks)))
 		for i := range tasks {
-			w.b = append(w.b, tasks[i].spec()...)
+			tasks[i].appendSpec(w)
 		}
 	})
 	if err != nil {
@@ -237,6 +268,8 @@ func (j *Jobs) Get(ctx context.Context, id uint64) (Outcome, error) {
 }
 
 // Wait blocks until the task reaches a terminal state. A failed task is not an error; check Outcome.State.
+//
+// In a handler, Wait and Result fail with ErrState if the task needs a concurrency or debounce key of the handler's own task.
 func (j *Jobs) Wait(ctx context.Context, id uint64) (Outcome, error) {
 	j, err := j.acting(ctx)
 	if err != nil {
@@ -252,7 +285,7 @@ func (j *Jobs) wait(ctx context.Context, id uint64) (view, error) {
 		if err != nil || v.State >= Succeeded {
 			return v, err
 		}
-		id, last = v.id, v
+		id, last = v.ID, v
 	}
 }
 
@@ -261,11 +294,17 @@ func (j *Jobs) look(ctx context.Context, id uint64, last view) (view, error) {
 	news := j.listen(id)
 	defer j.leave(id)
 	v, err := j.latest(ctx, id)
-	if err == nil && v.id == last.id && !v.created.Equal(last.created) { // A new in-memory store has reused the ID.
+	if err == nil && v.ID == last.ID && !v.Created.Equal(last.Created) { // A new in-memory store has reused the ID.
 		return view{}, ErrReplaced
 	}
-	if err != nil || v.State >= Succeeded || v.id != id {
+	if err != nil || v.State >= Succeeded || v.ID != id {
 		return v, err
+	}
+	if a := Current(ctx); a != nil && a.jobs != nil && a.jobs.path == j.path && a.Owner == v.Owner {
+		if key := a.waitConflict(&v.Task); key != "" {
+			return v, fail(ErrState.Code, "task %d holds key %q, which task %d needs; waiting for it could deadlock, "+
+				"so pass it as an argument to another task instead", a.Task, key, v.ID)
+		}
 	}
 	select {
 	case <-news:
@@ -289,10 +328,10 @@ func (j *Jobs) Result(ctx context.Context, id uint64) ([]byte, error) {
 		return nil, err
 	}
 	if v.State != Succeeded {
-		return nil, &TaskError{v.id, v.Outcome}
+		return nil, j.taskError(ctx, v)
 	}
 	r, err := j.ask(ctx, askLogRead, func(w *writer) {
-		w.u64(v.id)
+		w.u64(v.ID)
 		w.u32(0) // the last attempt
 		w.u32(streamResult)
 		w.u64(0)
@@ -309,6 +348,16 @@ func (j *Jobs) Result(ctx context.Context, id uint64) ([]byte, error) {
 	return append([]byte{}, r.take(uint64(n))...), nil
 }
 
+// taskError adds the failed dependency of a skipped task, if that can still be read.
+func (j *Jobs) taskError(ctx context.Context, v view) *TaskError {
+	e := &TaskError{Task: v.ID, Outcome: v.Outcome, Name: v.Task.Name}
+	if v.State == Skipped && v.culprit != 0 {
+		cause, _ := j.view(ctx, v.culprit)
+		e.Cause = &TaskError{Task: v.culprit, Outcome: cause.Outcome, Name: cause.Task.Name}
+	}
+	return e
+}
+
 // Output returns the last attempt's output so far on stream, which is Stdout or Stderr. If the log was truncated, Output
 // returns only its beginning.
 func (j *Jobs) Output(ctx context.Context, id uint64, stream uint32) ([]byte, error) {
@@ -323,7 +372,7 @@ func (j *Jobs) Output(ctx context.Context, id uint64, stream uint32) ([]byte, er
 	var all []byte
 	for {
 		r, err := j.ask(ctx, askLogRead, func(w *writer) {
-			w.u64(v.id)
+			w.u64(v.ID)
 			w.u32(0)
 			w.u32(stream)
 			w.u64(uint64(len(all)))
@@ -349,7 +398,7 @@ func (j *Jobs) Cancel(ctx context.Context, id uint64) error {
 	}
 	v, err := j.latest(ctx, id)
 	if err == nil {
-		_, err = j.ask(ctx, askCancel, func(w *writer) { w.u64(v.id) })
+		_, err = j.ask(ctx, askCancel, func(w *writer) { w.u64(v.ID) })
 	}
 	return err
 }

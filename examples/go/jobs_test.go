@@ -309,7 +309,7 @@ func TestSecretsAreStoredAndCompared(t *testing.T) {
 	task := Task{Argv: []string{"true"}, Key: "k", Delay: time.Hour, Secrets: []string{"B", "A"}}
 	id := submit(ctx, t, j, task)
 	v, err := j.view(ctx, id)
-	if stored := decodeTask(&v.spec).Secrets; err != nil || strings.Join(stored, " ") != "A B" {
+	if stored := v.Task.Secrets; err != nil || strings.Join(stored, " ") != "A B" {
 		t.Errorf("stored %v, %v", stored, err)
 	}
 	if again := submit(ctx, t, j, task); again != id {

@@ -24,6 +24,16 @@ const (
 	newsVolumes = 1 << 27
 
 	newsEntrypoint = 1 << 28
+
+	newsConcurrency  = 1 << 32
+	newsRates        = 1 << 33
+	newsDebounce     = 1 << 34
+	newsDebounceWait = 1 << 35
+	newsDebounceMax  = 1 << 36
+	newsFairKey      = 1 << 37
+	newsPreferTags   = 1 << 38
+	newsAvoidTags    = 1 << 39
+	newsHeaders      = 1 << 40
 )
 
 // sendsDelay reports whether the scheduler receives the Delay itself instead of a start time.
@@ -32,15 +42,15 @@ func (t *Task) sendsDelay() bool {
 }
 
 // extensions returns the mask of the task's extension fields, and their encoding.
-func (t *Task) extensions() (mask uint32, encoded []byte) {
+func (t *Task) extensions() (mask uint64, encoded []byte) {
 	w := &writer{}
-	number := func(bit uint32, n uint64) {
+	number := func(bit uint64, n uint64) {
 		if n > 0 {
 			mask |= bit
 			w.u64(n)
 		}
 	}
-	set := func(bit uint32, texts []string) {
+	set := func(bit uint64, texts []string) {
 		if len(texts) > 0 {
 			mask |= bit
 			texts = append([]string{}, texts...)
@@ -49,14 +59,17 @@ func (t *Task) extensions() (mask uint32, encoded []byte) {
 			w.texts(texts)
 		}
 	}
+	text := func(bit uint64, s string) {
+		if s != "" {
+			mask |= bit
+			w.text(s)
+		}
+	}
 	if t.sendsDelay() {
 		number(newsDelay, ms(t.Delay))
 	}
 	set(newsSecrets, t.Secrets)
-	if t.Image != "" {
-		mask |= newsImage
-		w.text(t.Image)
-	}
+	text(newsImage, t.Image)
 	number(newsPull, uint64(wordNumber(pulls, t.Pull)))
 	number(newsNetwork, uint64(wordNumber(networks, t.Network)))
 	set(newsVolumes, t.Volumes)
@@ -64,20 +77,66 @@ func (t *Task) extensions() (mask uint32, encoded []byte) {
 		mask |= newsEntrypoint
 		w.text(*t.Entrypoint)
 	}
+	mask |= encodeMap(w, newsConcurrency, t.Concurrency, func(key string, n int) {
+		w.u64(uint64(n))
+		w.text(key)
+	})
+	mask |= encodeMap(w, newsRates, t.Rates, func(key string, rate Rate) {
+		w.u64(uint64(rate.Count))
+		w.u64(ms(rate.Period))
+		if rate.Burst == 0 {
+			rate.Burst = 1
+		}
+		w.u64(uint64(rate.Burst))
+		w.text(key)
+	})
+	text(newsDebounce, t.Debounce.Key)
+	number(newsDebounceWait, ms(t.Debounce.Wait))
+	number(newsDebounceMax, ms(t.Debounce.MaxWait))
+	text(newsFairKey, t.FairKey)
+	set(newsPreferTags, t.PreferTags)
+	set(newsAvoidTags, t.AvoidTags)
+	mask |= encodeMap(w, newsHeaders, t.Headers, func(name, value string) {
+		w.text(name)
+		w.text(value)
+	})
 	return mask, w.b
+}
+
+// encodeMap writes a map in the order of its keys and returns bit, or returns 0 for an empty map.
+func encodeMap[V any](w *writer, bit uint64, m map[string]V, element func(string, V)) uint64 {
+	if len(m) == 0 {
+		return 0
+	}
+	w.u32(uint32(len(m)))
+	for _, key := range names(m) {
+		element(key, m[key])
+	}
+	return bit
 }
 
 // spec returns the encoded task specification.
 func (t *Task) spec() []byte {
-	mask, extensions := t.extensions()
-	if mask == 0 {
-		return thing(kindSpec, 1, t.encode)
-	}
-	w := &writer{b: make([]byte, headerLen, 256)}
+	w := &writer{}
+	t.appendSpec(w)
+	return w.b
+}
+
+func (t *Task) appendSpec(w *writer) {
+	start, format := len(w.b), uint8(2)
+	w.b = append(w.b, make([]byte, headerLen)...)
 	t.encode(w)
-	w.u32(mask)
+	mask, extensions := t.extensions()
+	switch {
+	case mask == 0:
+		format = 1
+	case mask>>32 == 0:
+		w.u32(uint32(mask))
+	default:
+		w.u64(mask | newsMore)
+	}
 	w.b = append(w.b, extensions...)
-	return w.seal(kindSpec, 2)
+	(&writer{b: w.b[start:]}).seal(kindSpec, format)
 }
 
 // useStartTimes replaces delays with start times, which a scheduler of release 0.2 understands, and reports whether there were
@@ -106,11 +165,11 @@ func (j *Jobs) resolveConflict(ctx context.Context, tasks []Task, err error) err
 	if err != nil {
 		return fail(conflict.Code, "key %q belongs to task %d", t.Key, conflict.subject)
 	}
-	spec := decodeTask(&stored.spec)
+	spec := stored.Task
 	if t.sendsDelay() {
-		t.Start = stored.created.Add(time.Duration(ms(t.Delay)) * time.Millisecond) // only to name the field
+		t.Start = stored.Created.Add(time.Duration(ms(t.Delay)) * time.Millisecond) // only to name the field
 	} else if t.Delay > 0 && !spec.Start.IsZero() && !spec.Start.Equal(t.Start) {
-		if off := spec.Start.Sub(stored.created) - t.Delay; -delayTolerance <= off && off <= delayTolerance {
+		if off := spec.Start.Sub(stored.Created) - t.Delay; -delayTolerance <= off && off <= delayTolerance {
 			t.Start = spec.Start
 			return nil
 		}
@@ -144,6 +203,7 @@ func withDefaults(t Task) Task {
 	if t.Backoff == 0 {
 		t.Backoff = backoffDefault * time.Millisecond
 	}
+	t.Headers = nil // A key does not compare them.
 	tags := map[string]bool{}
 	for _, tag := range t.Tags {
 		tags[tag] = true

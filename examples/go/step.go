@@ -46,7 +46,7 @@ func Step[T any](ctx context.Context, name string, f func() (T, error)) (T, erro
 // StepContext is like Step, but passes f a context that makes steps in other goroutines nested steps of this one.
 func StepContext[T any](ctx context.Context, name string, f func(context.Context) (T, error)) (T, error) {
 	var value T
-	a, _ := ctx.Value(attemptKey{}).(*Attempt)
+	a := Current(ctx)
 	if a == nil {
 		return f(ctx)
 	}
@@ -55,7 +55,7 @@ func StepContext[T any](ctx context.Context, name string, f func(context.Context
 	}
 	full, leave := a.scope.enter(ctx, name)
 	defer leave()
-	if uses := a.scope.use(full, 1); uses > 1 && a.jobs.options.StrictSteps {
+	if uses := a.scope.use(full, 1); uses > 1 && a.jobs != nil && a.jobs.options.StrictSteps {
 		return value, fail(-8, repeatedStep, full)
 	} else if uses == 2 {
 		a.log(ctx, fmt.Sprintf("dtss: warning: "+repeatedStep+"\n", full))
@@ -178,14 +178,11 @@ func (a *Attempt) record(ctx context.Context, name string, value []byte) error {
 		if len(steps) > stepsMax {
 			return fail(-3, "step %q: the task's steps would total %d bytes, but the limit is %d", name, len(steps), stepsMax)
 		}
-		_, err := a.jobs.ask(ctx, askLogAppend, func(w *writer) {
-			w.u64(a.Task)
-			w.u64(a.Fence)
-			w.u32(streamSteps)
-			w.u64(uint64(a.book.own))
-			w.u32(uint32(len(steps) - a.book.own))
-			w.b = append(w.b, steps[a.book.own:]...)
-		})
+		if a.offline != nil {
+			a.book.steps = steps
+			return a.offline.Record(name, steps)
+		}
+		err := a.store(ctx, streamSteps, uint64(a.book.own), steps[a.book.own:])
 		if err == nil {
 			a.book.steps, a.book.own = steps, len(steps)
 			return nil

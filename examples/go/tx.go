@@ -33,6 +33,12 @@ func (e *RejectedError) Error() string {
 // SubmitTx submits a task as part of tx: the scheduler accepts it exactly once if tx commits, and never if tx rolls back.
 // The transaction must be in the PostgreSQL database of the scheduler's store. After an error, roll tx back.
 func (j *Jobs) SubmitTx(ctx context.Context, tx *sql.Tx, t Task) (Ref, error) {
+	if err := j.prepare(ctx, &t); err != nil {
+		return "", err
+	}
+	if record := recorder(ctx); record != nil {
+		return Ref(fmt.Sprint(record(t))), nil
+	}
 	if j.cluster == nil {
 		return "", fail(ErrUnsupported.Code, "SubmitTx needs a dtss:// scheduler with a PostgreSQL store")
 	}
@@ -125,9 +131,6 @@ func (j *Jobs) checkStore(ctx context.Context, tx *sql.Tx) error {
 
 // json returns the task, without its payload, in the form that dtss.submit() takes.
 func (t *Task) json() (string, error) {
-	if err := t.check(); err != nil {
-		return "", err
-	}
 	if err := t.checkText(); err != nil {
 		return "", err
 	}
@@ -140,6 +143,12 @@ func (t *Task) json() (string, error) {
 		start = fmt.Sprintf("+%dms", ms(t.Delay))
 	} else if !t.Start.IsZero() {
 		start = t.Start.UTC().Format(time.RFC3339Nano)
+	}
+	rates := map[string]string{}
+	for key, rate := range t.Rates {
+		if rates[key] = fmt.Sprintf("%d/%dms", rate.Count, ms(rate.Period)); rate.Burst > 0 {
+			rates[key] += fmt.Sprintf(":%d", rate.Burst)
+		}
 	}
 	text, err := json.Marshal(struct {
 		Name     string            `json:"name,omitempty"`
@@ -163,9 +172,20 @@ func (t *Task) json() (string, error) {
 		Volumes  []string          `json:"volumes,omitempty"`
 
 		Entrypoint *string `json:"entrypoint,omitempty"`
+
+		Headers      map[string]string `json:"headers,omitempty"`
+		Concurrency  map[string]int    `json:"concurrency,omitempty"`
+		Rates        map[string]string `json:"rate,omitempty"`
+		Debounce     string            `json:"debounce,omitempty"`
+		DebounceWait uint64            `json:"debounce_ms,omitempty"`
+		DebounceMax  uint64            `json:"debounce_max_ms,omitempty"`
+		FairKey      string            `json:"fair_key,omitempty"`
+		PreferTags   []string          `json:"prefer_tags,omitempty"`
+		AvoidTags    []string          `json:"avoid_tags,omitempty"`
 	}{t.Name, t.Queue, t.Key, t.Argv, t.Env, t.Dir, t.Tags, t.Needs, t.Labels, t.After, t.Priority,
 		retry{t.Attempts, ms(t.Backoff)}, ms(t.Timeout), start, t.Secrets, t.Image, t.Pull, t.Network, t.Volumes,
-		t.Entrypoint})
+		t.Entrypoint, t.Headers, t.Concurrency, rates, t.Debounce.Key, ms(t.Debounce.Wait), ms(t.Debounce.MaxWait),
+		t.FairKey, t.PreferTags, t.AvoidTags})
 	return string(text), err
 }
 
@@ -173,7 +193,9 @@ func (t *Task) json() (string, error) {
 func (t *Task) checkText() error {
 	texts := append(append([]string{t.Name, t.Queue, t.Key, t.Dir}, t.Argv...), t.Tags...)
 	texts = append(append(texts, names(t.Needs)...), t.Volumes...)
-	for _, pairs := range []map[string]string{t.Env, t.Labels} {
+	texts = append(append(append(texts, names(t.Concurrency)...), names(t.Rates)...), t.Debounce.Key, t.FairKey)
+	texts = append(append(texts, t.PreferTags...), t.AvoidTags...)
+	for _, pairs := range []map[string]string{t.Env, t.Labels, t.Headers} {
 		for name, value := range pairs {
 			texts = append(texts, name, value)
 		}

@@ -6,6 +6,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"strconv"
 )
 
 // Names maps task names to their handlers. Pass its Handle method to Jobs.Work.
@@ -62,4 +63,92 @@ func Call[Out any](ctx context.Context, j *Jobs, t Task, in any) (out Out, err e
 		return out, fail(-13, "result of task %d: %v", ids[0], err)
 	}
 	return out, nil
+}
+
+// A Kind ties a task name and its options to a function, so that the compiler checks the arguments of every submission.
+type Kind[In, Out any] struct {
+	task      Task
+	handle    Handler
+	configure []func(In, *Task)
+}
+
+// Define returns a Kind whose tasks are like t and run f. Arguments and results are encoded as JSON.
+func Define[In, Out any](t Task, f func(context.Context, In) (Out, error)) Kind[In, Out] {
+	return Kind[In, Out]{task: t, handle: Func(f)}
+}
+
+// With returns a copy of k that calls configure for each task. Use it to compute keys from the arguments, or to change an
+// option for one submission. The task's Headers, Labels, Concurrency and Rates are not nil, and configure may modify them.
+func (k Kind[In, Out]) With(configure func(in In, t *Task)) Kind[In, Out] {
+	k.configure = append(k.configure[:len(k.configure):len(k.configure)], configure)
+	return k
+}
+
+// Name returns the name of the kind's tasks.
+func (k Kind[In, Out]) Name() string { return k.task.Name }
+
+// Handle is the kind's Handler.
+func (k Kind[In, Out]) Handle(ctx context.Context, a *Attempt) ([]byte, error) {
+	return k.handle(ctx, a)
+}
+
+// Task returns the task for these arguments, for SubmitTx, Schedule, or a Submit of several tasks.
+func (k Kind[In, Out]) Task(in In) (t Task, err error) {
+	t = k.task
+	if t.Payload, err = json.Marshal(in); err != nil {
+		return t, fail(ErrInvalid.Code, "payload: %v", err)
+	}
+	if len(k.configure) > 0 {
+		t.Headers, t.Labels, t.Concurrency, t.Rates = clone(t.Headers), clone(t.Labels), clone(t.Concurrency), clone(t.Rates)
+		t.Tags, t.After = append([]string{}, t.Tags...), append([]uint64{}, t.After...)
+	}
+	for _, configure := range k.configure {
+		configure(in, &t)
+	}
+	return t, nil
+}
+
+// Submit submits one task with these arguments.
+func (k Kind[In, Out]) Submit(ctx context.Context, j *Jobs, in In) (Job[Out], error) {
+	jobs, err := k.SubmitMany(ctx, j, []In{in})
+	if err != nil {
+		return Job[Out]{}, err
+	}
+	return jobs[0], nil
+}
+
+// SubmitMany atomically submits one task for each element, up to 10,000.
+func (k Kind[In, Out]) SubmitMany(ctx context.Context, j *Jobs, ins []In) (jobs []Job[Out], err error) {
+	if len(ins) == 0 {
+		return []Job[Out]{}, nil
+	}
+	tasks := make([]Task, len(ins))
+	for i, in := range ins {
+		if tasks[i], err = k.Task(in); err != nil {
+			return nil, err
+		}
+	}
+	ids, err := j.Submit(ctx, tasks...)
+	for _, id := range ids {
+		jobs = append(jobs, Job[Out]{ID: id})
+	}
+	return jobs, err
+}
+
+// A NamedHandler is a handler that knows its task name, such as a Kind.
+type NamedHandler interface {
+	Name() string
+	Handle(ctx context.Context, a *Attempt) ([]byte, error)
+}
+
+// Handlers returns a Handler for all these kinds. It panics if two of them have the same name.
+func Handlers(kinds ...NamedHandler) Handler {
+	all := Names{}
+	for _, kind := range kinds {
+		if all[kind.Name()] != nil {
+			panic("dtss: two handlers have the task name " + strconv.Quote(kind.Name()))
+		}
+		all[kind.Name()] = kind.Handle
+	}
+	return all.Handle
 }

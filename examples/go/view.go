@@ -15,28 +15,31 @@ const (
 
 // A view is a task as the scheduler reports it.
 type view struct {
-	Outcome
-	id        uint64
-	created   time.Time
-	spec      reader
-	retriedBy uint64 // the task that replaced it, or 0
-	culprit   uint64 // for a skipped task, the failed dependency
+	Info
+	culprit uint64 // for a skipped task, the failed dependency
 }
 
 func (j *Jobs) view(ctx context.Context, id uint64) (view, error) {
-	v := view{id: id}
 	r, err := j.ask(ctx, askGet, func(w *writer) { w.u64(id) })
 	if err != nil {
-		return v, err
+		return view{Info: Info{ID: id}}, err
 	}
-	r.take(16) // id, retry_of
+	one := []view{decodeView(r)}
+	if decodeLinks(r, one); r.bad {
+		return one[0], fail(-13, "task %d: the scheduler's response is truncated", id)
+	}
+	return one[0], nil
+}
+
+func decodeView(r *reader) (v view) {
+	v.ID = r.u64()
+	r.u64() // retry_of
 	v.State = State(r.u8())
-	r.take(2 + 2*4)
-	v.created = time.Unix(0, int64(r.u64()))
-	r.take(3 * 8)
-	v.spec = *r.inner()
-	spec := v.spec
-	_, v.Owner = decodeOwnedTask(&spec)
+	r.take(2) // cause, stopping
+	v.Failures = int(r.u32())
+	r.u32() // lost_count
+	v.Created, v.Started, v.Finished, v.Due = r.time(), r.time(), r.time(), r.time()
+	v.Task, v.Owner = decodeOwnedTask(r.inner())
 	v.Attempts = int(r.u32())
 	for i := 0; i < v.Attempts && !r.bad; i++ {
 		r.take(4 + 1 + 5*8)
@@ -46,13 +49,37 @@ func (j *Jobs) view(ctx context.Context, id uint64) (view, error) {
 		r.take(4 + 4)
 		v.ImageDigest, v.Detail = splitDetail(r.text())
 	}
-	if r.u32() > 0 {
-		v.retriedBy, v.culprit = r.u64(), r.u64()
+	return v
+}
+
+// decodeLinks reads what follows the body of a response.
+func decodeLinks(r *reader, views []view) {
+	at := func(i uint32) *view {
+		if r.bad = r.bad || uint64(i) >= uint64(len(views)); r.bad {
+			return &view{}
+		}
+		return &views[i]
 	}
-	if r.bad {
-		return v, fail(-13, "task %d: the scheduler's response is truncated", id)
+	for i, n := uint32(0), r.u32(); i < n && !r.bad; i++ {
+		v := at(i)
+		v.RetriedBy, v.culprit, _ = r.u64(), r.u64(), r.u8()
 	}
-	return v, nil
+	mask := r.u32()
+	if mask&linksArrays != 0 {
+		r.take(uint64(r.u32()) * (4 + 6*8))
+	}
+	if mask&linksProgress == 0 {
+		return
+	}
+	for n := r.u32(); n > 0 && !r.bad; n-- {
+		v := at(r.u32())
+		v.Snoozes = int(r.u64())
+		progress := Progress{Done: r.u64(), Total: r.u64()}
+		if peek := *r; peek.u32() != noText {
+			v.Progress = &progress
+		}
+		progress.Message = r.text()
+	}
 }
 
 // latest follows a task that did not succeed to the newest retry of it.
@@ -61,12 +88,12 @@ func (j *Jobs) latest(ctx context.Context, id uint64) (view, error) {
 	for until := time.Now().Add(followWait); ; {
 		v, err := j.view(ctx, id)
 		switch {
-		case replaced.id != 0 && errors.Is(err, ErrNotFound): // The retry has been removed.
+		case replaced.ID != 0 && errors.Is(err, ErrNotFound): // The retry has been removed.
 			return replaced, nil
 		case err != nil || v.State <= Succeeded:
 			return v, err
-		case v.retriedBy != 0:
-			replaced, id = v, v.retriedBy
+		case v.RetriedBy != 0:
+			replaced, id = v, v.RetriedBy
 		case v.State == Skipped && time.Now().Before(until) && j.wasRetried(ctx, v.culprit):
 			time.Sleep(followPoll) // The scheduler retries skipped tasks only after it has responded to the retry.
 		default:
@@ -77,7 +104,7 @@ func (j *Jobs) latest(ctx context.Context, id uint64) (view, error) {
 
 func (j *Jobs) wasRetried(ctx context.Context, id uint64) bool {
 	v, err := j.view(ctx, id)
-	return err == nil && v.retriedBy != 0
+	return err == nil && v.RetriedBy != 0
 }
 
 // decodeTask reads those fields of a task specification that Task has.
@@ -86,7 +113,7 @@ func decodeTask(r *reader) Task {
 	return t
 }
 
-// decodeExtensions reads the extension fields of a specification. Of these, Task has the secrets and the container.
+// decodeExtensions reads the extension fields of a specification, and skips those that Task does not have.
 func decodeExtensions(r *reader, t *Task) (owner string) {
 	if len(r.b) == 0 {
 		return ""
@@ -96,23 +123,10 @@ func decodeExtensions(r *reader, t *Task) (owner string) {
 		mask |= uint64(r.u32()) << 32
 	}
 	for bit, kind := range specFields {
-		switch {
-		case mask&(1<<bit) == 0:
-		case 1<<bit == newsOwner:
+		switch field := mask & (1 << bit); {
+		case field == 0 || t.decodeField(r, field):
+		case field == newsOwner:
 			owner = r.text()
-		case 1<<bit == newsSecrets:
-			t.Secrets = r.texts(r.u32())
-		case 1<<bit == newsImage:
-			t.Image = r.text()
-		case 1<<bit == newsPull:
-			t.Pull = numberWord(pulls, r.u64())
-		case 1<<bit == newsNetwork:
-			t.Network = numberWord(networks, r.u64())
-		case 1<<bit == newsVolumes:
-			t.Volumes = r.texts(r.u32())
-		case 1<<bit == newsEntrypoint:
-			entrypoint := r.text()
-			t.Entrypoint = &entrypoint
 		case kind == 'N':
 			r.u64()
 		case kind == 'T':
@@ -121,30 +135,73 @@ func decodeExtensions(r *reader, t *Task) (owner string) {
 			r.take(uint64(len(t.After)))
 		case kind == 'S':
 			r.texts(r.u32())
-		case kind == 'P':
-			r.texts(2 * r.u32())
-		case kind == 'A' || kind == 'R':
-			for n := r.u32(); n > 0 && len(r.b) > 0; n-- {
-				r.take(map[byte]uint64{'A': 8, 'R': 24}[kind])
-				r.text()
-			}
 		}
 	}
 	return owner
 }
 
+// decodeField reads one extension field, or returns false if Task does not have it.
+func (t *Task) decodeField(r *reader, field uint64) bool {
+	switch field {
+	case newsSecrets:
+		t.Secrets = r.texts(r.u32())
+	case newsImage:
+		t.Image = r.text()
+	case newsPull:
+		t.Pull = numberWord(pulls, r.u64())
+	case newsNetwork:
+		t.Network = numberWord(networks, r.u64())
+	case newsVolumes:
+		t.Volumes = r.texts(r.u32())
+	case newsEntrypoint:
+		entrypoint := r.text()
+		t.Entrypoint = &entrypoint
+	case newsConcurrency:
+		t.Concurrency = decodeKeyed(r, r.u32(), func() int { return int(r.u64()) })
+	case newsRates:
+		t.Rates = decodeKeyed(r, r.u32(), func() Rate { return Rate{int(r.u64()), r.duration(), int(r.u64())} })
+	case newsDebounce:
+		t.Debounce.Key = r.text()
+	case newsDebounceWait:
+		t.Debounce.Wait = r.duration()
+	case newsDebounceMax:
+		t.Debounce.MaxWait = r.duration()
+	case newsFairKey:
+		t.FairKey = r.text()
+	case newsPreferTags:
+		t.PreferTags = r.texts(r.u32())
+	case newsAvoidTags:
+		t.AvoidTags = r.texts(r.u32())
+	case newsHeaders:
+		t.Headers = r.pairs(r.u32())
+	default:
+		return false
+	}
+	return true
+}
+
+// decodeKeyed reads n elements that consist of a value and then its key. It returns nil for none.
+func decodeKeyed[V any](r *reader, n uint32, value func() V) (all map[string]V) {
+	for ; n > 0 && !r.bad; n-- {
+		if all == nil {
+			all = map[string]V{}
+		}
+		v := value()
+		all[r.text()] = v
+	}
+	return all
+}
+
 func decodeOwnedTask(r *reader) (Task, string) {
-	t := Task{Needs: map[string]uint64{}, Labels: map[string]string{}, Env: map[string]string{}}
+	var t Task
 	r.u32() // flags
 	t.Priority = r.i32()
-	if start := r.u64(); start != 0 {
-		t.Start = time.Unix(0, int64(start))
-	}
+	t.Start = r.time()
 	r.u64() // start_deadline_ms
-	t.Timeout = time.Duration(r.u64()) * time.Millisecond
+	t.Timeout = r.duration()
 	t.Attempts = int(r.u32())
 	r.u32() // lost_max
-	t.Backoff = time.Duration(r.u64()) * time.Millisecond
+	t.Backoff = r.duration()
 	r.take(8 + 4 + 1) // backoff_ms_max, multiplier_milli, jitter
 	var n [8]uint32
 	for i := range n {
@@ -152,16 +209,7 @@ func decodeOwnedTask(r *reader) (Task, string) {
 	}
 	t.Name, t.Queue, t.Key, t.Dir = r.text(), r.text(), r.text(), r.text()
 	t.Tags = r.texts(n[0])
-	for ; n[1] > 0 && !r.bad; n[1]-- {
-		amount := r.u64()
-		t.Needs[r.text()] = amount
-	}
-	for i, pairs := range []map[string]string{t.Labels, t.Env} {
-		for left := n[2+i]; left > 0 && !r.bad; left-- {
-			name := r.text()
-			pairs[name] = r.text()
-		}
-	}
+	t.Needs, t.Labels, t.Env = decodeKeyed(r, n[1], r.u64), r.pairs(n[2]), r.pairs(n[3])
 	t.Argv = r.texts(n[4])
 	for ; n[5] > 0 && !r.bad; n[5]-- {
 		t.After = append(t.After, r.u64())

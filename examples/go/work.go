@@ -11,10 +11,13 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"dtss/internal/offline"
 )
 
 // A Handler runs one attempt and returns the task's result, or nil for no result. If it returns an error or panics, the
-// attempt fails, and the task is retried if it has attempts left.
+// attempt fails, and the task is retried if it has attempts left. To decide otherwise, return the error of Fatal,
+// RetryAfter or Snooze.
 //
 // The handler should return when ctx is done. That happens when the task is cancelled or times out, when Work shuts down,
 // or when the lease expires because the scheduler is unreachable.
@@ -31,19 +34,28 @@ type Attempt struct {
 	Payload []byte
 	Argv    []string
 	Owner   string // name of the token that submitted the task; empty if the scheduler does not use tokens
+	Queue   string
+	Labels  map[string]string
+	Headers map[string]string
 
-	jobs    *Jobs
-	link    ownerLink
-	book    book
-	scope   scope
-	logMu   sync.Mutex
-	logged  uint64 // bytes in its stderr log
-	timeout time.Duration
-	state   uint8 // of an attempt
-	stop    uint8 // the cause for which it is to stop; 0: it is not
-	cancel  context.CancelFunc
-	ended   chan struct{}
-	orphan  bool // of a store that is not there any more
+	jobs        *Jobs
+	worker      *worker
+	offline     offline.Store // replaces jobs in dtsstest
+	timeout     time.Duration
+	hasInputs   bool
+	concurrency map[string]int
+	debounce    string
+	link        ownerLink
+	book        book
+	scope       scope
+	logMu       sync.Mutex
+	logged      uint64 // bytes in its stderr log
+	stored      bool   // Output or steps may be stored under its fencing token.
+	state       uint8  // of an attempt
+	stop        uint8  // the cause for which it is to stop; 0: it is not
+	cancel      context.CancelFunc
+	ended       chan struct{}
+	orphan      bool // of a store that is not there any more
 
 	startAcked bool
 	startTold  time.Time
@@ -57,6 +69,10 @@ type Attempt struct {
 	from    time.Time // when its lease began
 	lease   time.Duration
 	covered bool // The member list is recent enough to extend the lease.
+
+	progress      Progress
+	progressSent  time.Time
+	progressEvery time.Duration // from progressSent until it is sent again; 0: there is no progress
 
 	interrupted bool // The handler used its context, which was cancelled before it returned.
 }
@@ -72,6 +88,7 @@ func (j *Jobs) Work(ctx context.Context, n int, handle Handler) error {
 	if len(j.queueTags) > 0 && len(j.options.Tags)+len(j.queueTags) > tagsMax-3 {
 		return fail(-3, "Work: Tags and Queues take more than %d worker tags", tagsMax-3)
 	}
+	handle = Chain(handle, j.options.Middleware...)
 	j.mu.Lock()
 	if len(j.queueTags) > 0 && j.greeting.release < 3 {
 		j.mu.Unlock()
@@ -87,7 +104,7 @@ func (j *Jobs) Work(ctx context.Context, n int, handle Handler) error {
 		return fail(-8, "Work is already running")
 	}
 	storing, giveUp := context.WithCancel(context.Background())
-	w.handle, w.slots, w.leaving, w.storing = handle, n, false, storing
+	w.handle, w.slots, w.leaving, w.storing = withInputs(handle), n, false, storing
 	w.change()
 	j.mu.Unlock()
 
@@ -120,6 +137,18 @@ func (j *Jobs) Work(ctx context.Context, n int, handle Handler) error {
 	return ctx.Err()
 }
 
+// withInputs fills in the results that a payload refers to, before any middleware sees it.
+func withInputs(handle Handler) Handler {
+	return func(ctx context.Context, a *Attempt) ([]byte, error) {
+		if a.hasInputs {
+			if err := a.readInputs(ctx); err != nil {
+				return nil, err
+			}
+		}
+		return handle(ctx, a)
+	}
+}
+
 // run works on one attempt, when the one before it of the same task has ended.
 func (w *worker) run(a, before *Attempt) {
 	defer w.wait.Done()
@@ -141,58 +170,69 @@ func (w *worker) run(a, before *Attempt) {
 	}
 	a.state, a.cancel = running, cancel
 	w.handling++
-	w.change()
+	w.advance()
 	w.j.mu.Unlock()
 	watched := &watchedContext{Context: ctx}
-	result, err := a.call(watched, handle)
-	a.interrupted = ctx.Err() != nil && atomic.LoadInt32(&watched.used) != 0
-	a.link.close()
-	w.handled()
-	if err == nil && result != nil {
-		err = w.leaveResult(a, result)
-	}
-	w.j.mu.Lock()
-	defer w.j.mu.Unlock()
-	w.end(a, err)
+	a.call(watched, handle, func(result []byte, err error) {
+		a.interrupted = ctx.Err() != nil && atomic.LoadInt32(&watched.used) != 0
+		a.link.close()
+		w.handled()
+		if err == nil && result != nil {
+			err = w.leaveResult(a, result)
+		}
+		w.j.mu.Lock()
+		defer w.j.mu.Unlock()
+		w.end(a, err)
+	})
 }
 
-// call runs the handler in a goroutine of its own, so that neither a panic nor runtime.Goexit ends more than the attempt.
-func (a *Attempt) call(ctx context.Context, handle Handler) (result []byte, err error) {
-	done := make(chan struct{})
-	go func() {
-		returned := false
-		defer close(done)
-		defer func() {
-			if value := recover(); value != nil {
-				err = fmt.Errorf("panic: %v", value)
-				a.log(ctx, fmt.Sprintf("%v\n\n%s", err, debug.Stack()))
-			} else if !returned {
-				err = errors.New("the handler called runtime.Goexit or panic(nil)")
-			}
-		}()
-		result, err = handle(ctx, a)
-		returned = true
+// call runs the handler and passes its outcome to finish, even if the handler panics or calls runtime.Goexit.
+func (a *Attempt) call(ctx context.Context, handle Handler, finish func([]byte, error)) {
+	result, err := []byte(nil), errExited
+	defer func() {
+		if value := recover(); value != nil {
+			err = fmt.Errorf("panic: %v", value)
+			a.log(ctx, fmt.Sprintf("%v\n\n%s", err, debug.Stack()))
+		}
+		finish(result, err)
 	}()
-	<-done
-	return result, err
+	result, err = handle(ctx, a)
 }
+
+var errExited = errors.New("the handler called runtime.Goexit or panic(nil)")
 
 // log appends text to the attempt's stderr. The text is lost if the scheduler does not respond within StopWait.
 func (a *Attempt) log(ctx context.Context, text string) {
+	if a.offline != nil {
+		a.offline.Log(text)
+		return
+	}
 	ctx, cancel := context.WithTimeout(ctx, a.jobs.options.StopWait)
 	defer cancel()
 	a.logMu.Lock()
 	defer a.logMu.Unlock()
-	_, err := a.jobs.ask(ctx, askLogAppend, func(w *writer) {
+	if a.store(ctx, Stderr, a.logged, []byte(text)) == nil {
+		a.logged += uint64(len(text))
+	}
+}
+
+// store appends to one of the attempt's streams.
+func (a *Attempt) store(ctx context.Context, stream uint32, offset uint64, data []byte) error {
+	a.jobs.mu.Lock()
+	a.stored = true
+	a.jobs.mu.Unlock()
+	_, err := a.jobs.ask(ctx, askLogAppend, a.chunk(stream, offset, data))
+	return err
+}
+
+func (a *Attempt) chunk(stream uint32, offset uint64, data []byte) func(w *writer) {
+	return func(w *writer) {
 		w.u64(a.Task)
 		w.u64(a.Fence)
-		w.u32(Stderr)
-		w.u64(a.logged)
-		w.u32(uint32(len(text)))
-		w.b = append(w.b, text...)
-	})
-	if err == nil {
-		a.logged += uint64(len(text))
+		w.u32(stream)
+		w.u64(offset)
+		w.u32(uint32(len(data)))
+		w.b = append(w.b, data...)
 	}
 }
 
@@ -210,14 +250,7 @@ func (w *worker) handled() {
 // leaveResult stores it, before the end is told. An attempt that somebody else has now leaves none, and its end is refused.
 func (w *worker) leaveResult(a *Attempt, result []byte) error {
 	for {
-		_, err := w.j.ask(w.storing, askLogAppend, func(w *writer) {
-			w.u64(a.Task)
-			w.u64(a.Fence)
-			w.u32(streamResult)
-			w.u64(0)
-			w.u32(uint32(len(result)))
-			w.b = append(w.b, result...)
-		})
+		err := a.store(w.storing, streamResult, 0, result)
 		if errors.Is(err, ErrFenced) {
 			return nil
 		}
@@ -246,15 +279,26 @@ func (w *worker) end(a *Attempt, err error) {
 	if errors.Is(err, ErrNoHandler) {
 		a.cause, a.exitCode, a.errno = causeReleased, 0, errDeclined
 	}
+	if err != nil && a.cause == causeExit {
+		a.decide(err)
+	}
 	if a.stop != 0 && (err != nil || a.interrupted || a.cancel == nil || (a.stop != causeReleased && a.stop != causeLost)) {
+		if a.cause != a.stop && a.errno != errDeclined {
+			a.errno = 0 // The stop overrides the handler's decision.
+		}
 		a.cause = a.stop
 	}
 	a.state = ended
 	close(a.ended)
 	if a.orphan {
 		w.orphans--
+	} else if a.listed == 0 {
+		w.unlisted--
 	}
-	w.change()
+	if w.active[a.Task] == a {
+		delete(w.active, a.Task)
+	}
+	w.advance()
 }
 
 // cut makes a detail of at most 255 bytes, of whole characters. A detail cannot contain a NUL.

@@ -11,9 +11,10 @@ import (
 
 const (
 	gather       = 100 * time.Millisecond
-	tellAgain    = time.Second // a report that was not acknowledged
-	knowsRelease = "dtss:2"    // a tag: it is given tasks that use what release 2 has brought
-	knowsMembers = "dtss:3"    // likewise for release 3, which also sends the member list
+	briefTask    = 2 * time.Millisecond // A heartbeat waits this long for attempts that have just been assigned.
+	tellAgain    = time.Second          // a report that was not acknowledged
+	knowsRelease = "dtss:2"             // a tag: it is given tasks that use what release 2 has brought
+	knowsMembers = "dtss:3"             // likewise for release 3, which also sends the member list
 )
 
 // A worker is this program at work. It speaks as an agent does: man pages dtss_link(7) and dtss_failure_model(7). Its lock is
@@ -32,16 +33,19 @@ type worker struct {
 	handling int             // handlers that have not returned
 	storing  context.Context // ends when Work no longer waits for results to be stored
 
-	held    map[uint64]*Attempt // by fence
-	orphans int                 // that still run
-	news    bool                // the scheduler should know at once
-	beaten  time.Time
-	number  uint64 // of the last heartbeat
-	heard   uint64 // the last that was answered
-	heardAt time.Time
-	sent    [sentMax]time.Time
-	orphan  time.Duration // so long work goes on while connections are refused
-	members memberList
+	held     map[uint64]*Attempt // by fence
+	active   map[uint64]*Attempt // by task: the newest attempt, unless it has ended
+	unlisted int                 // attempts that have not ended and that no heartbeat has listed yet
+	orphans  int                 // that still run
+	news     bool                // the scheduler should know at once
+	newsAt   time.Time           // since then
+	beaten   time.Time
+	number   uint64 // of the last heartbeat
+	heard    uint64 // the last that was answered
+	heardAt  time.Time
+	sent     [sentMax]time.Time
+	orphan   time.Duration // so long work goes on while connections are refused
+	members  memberList
 
 	incarnation uint64
 	identity    []byte
@@ -53,13 +57,24 @@ type worker struct {
 }
 
 func newWorker(j *Jobs) *worker {
-	return &worker{j: j, changed: make(chan struct{}, 1), held: map[uint64]*Attempt{}, identity: make([]byte, 16),
+	return &worker{j: j, changed: make(chan struct{}, 1), held: map[uint64]*Attempt{}, active: map[uint64]*Attempt{},
+		identity:    make([]byte, 16),
 		incarnation: j.greeting.incarnation, every: j.greeting.heartbeat, grace: j.greeting.grace}
 }
 
 func (w *worker) change() {
-	w.news = true
+	if !w.news {
+		w.news, w.newsAt = true, time.Now()
+	}
 	w.wake()
+}
+
+// advance is change for the steps of an attempt. Brief attempts that were assigned together often end together, so the
+// heartbeat waits for them for a moment. That saves the scheduler a commit for each start.
+func (w *worker) advance() {
+	if !w.news || w.unlisted == 0 {
+		w.change()
+	}
 }
 
 // wake has Work look at what there is to do.
@@ -130,7 +145,9 @@ func (w *worker) disown() {
 			w.orphans++
 		}
 		delete(w.held, fence)
+		delete(w.active, a.Task)
 	}
+	w.unlisted = 0
 }
 
 // alone renews the leases, as far as nobody else can have the tasks: whoever leads after that time begins with whole ones.
@@ -171,6 +188,8 @@ func (w *worker) round() (time.Duration, bool) {
 		next = now
 		if w.number-w.heard >= unheardMax {
 			next = w.beaten.Add(gather)
+		} else if w.unlisted > 0 {
+			next = w.newsAt.Add(briefTask)
 		}
 	}
 	if !next.After(now) {
@@ -183,6 +202,7 @@ func (w *worker) round() (time.Duration, bool) {
 		} else if term.Before(next) {
 			next = term
 		}
+		next = a.sendProgress(now, next)
 	}
 	if w.leaving && w.handling == 0 && w.leaveBy.Before(next) {
 		next = w.leaveBy
@@ -279,7 +299,7 @@ func (w *worker) acked(r *reader) {
 	case a == nil:
 	case kind == 2 && a.state == ended:
 		delete(w.held, fence)
-		w.change()
+		w.wake()
 	case kind == 1:
 		a.startAcked = true
 		if result < 0 {
@@ -327,7 +347,7 @@ func (w *worker) renew(r *reader, number uint64) {
 }
 
 func (w *worker) assigned(r *reader, from time.Time) {
-	a := &Attempt{Task: r.u64(), Fence: r.u64(), jobs: w.j, state: leased, ended: make(chan struct{}), from: from}
+	a := &Attempt{Task: r.u64(), Fence: r.u64(), jobs: w.j, worker: w, state: leased, ended: make(chan struct{}), from: from}
 	epoch, incarnation := r.u64(), r.u64()
 	a.lease = time.Duration(r.u64()) * time.Millisecond
 	a.Number = int(r.u32())
@@ -342,33 +362,25 @@ func (w *worker) assigned(r *reader, from time.Time) {
 	}
 	w.follow(epoch)
 	w.fence, a.covered = a.Fence, w.members.covers(w.lease)
-	used := 0
-	var before *Attempt
-	for _, other := range w.held {
-		if other.state == ended {
-			continue
-		}
-		used++
-		if other.Task == a.Task && (before == nil || other.Fence > before.Fence) {
-			before = other
-		}
-	}
+	before := w.active[a.Task]
 	w.held[a.Fence] = a
 	switch {
 	case w.leaving:
 		a.state, a.cause = ended, causeReleased
 	case !w.serves(queue): // The scheduler was replaced by an older one.
 		a.state, a.cause, a.detail = ended, causeRejected, "the worker does not serve this queue"
-	case before == nil && used >= w.slots:
+	case before == nil && len(w.active) >= w.slots:
 		a.state, a.cause, a.detail = ended, causeRejected, "the worker has no free slot"
 	default:
 		if before != nil {
 			w.halt(before, causeLost)
 		}
+		w.active[a.Task] = a
+		w.unlisted++
 		w.wait.Add(1)
 		go w.run(a, before)
 	}
-	w.change()
+	w.advance()
 }
 
 func (w *worker) serves(queue string) bool {
@@ -383,12 +395,16 @@ func (w *worker) serves(queue string) bool {
 // specified takes what a handler needs to know of a specification. It returns the task's queue.
 func (a *Attempt) specified(r *reader) string {
 	t, owner := decodeOwnedTask(r)
-	a.Owner = owner
-	a.Name, a.Argv, a.Payload, a.timeout = t.Name, t.Argv, t.Payload, t.Timeout
-	if t.Queue == "" {
-		return "default"
+	a.Owner, a.timeout = owner, t.Timeout
+	for _, tag := range t.Tags {
+		a.hasInputs = a.hasInputs || tag == inputsTag
 	}
-	return t.Queue
+	a.concurrency, a.debounce = t.Concurrency, t.Debounce.Key
+	a.Name, a.Argv, a.Payload, a.Queue, a.Labels, a.Headers = t.Name, t.Argv, t.Payload, t.Queue, t.Labels, t.Headers
+	if a.Queue == "" {
+		a.Queue = "default"
+	}
+	return a.Queue
 }
 
 func (w *worker) stopped(r *reader) {

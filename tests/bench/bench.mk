@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: MIT
 # Benchmarks. The file tests/bench/NAME.c defines bench_NAME.
 
-.PHONY: bench bench-peers bench-ha bench-python bench-plot
+.PHONY: bench bench-peers bench-ha bench-python bench-go bench-plot
 
 bench_names := $(patsubst tests/bench/%.c,%,$(sort $(wildcard tests/bench/*.c)))
 
@@ -86,3 +86,12 @@ bench-plot:
 		awk -f tests/bench/plot_$$f.awk $(or $(FIGURES),$(BUILD)/plot.figures) >$(BUILD)/$$f.svg.new && \
 			mv $(BUILD)/$$f.svg.new $(BUILD)/$$f.svg && echo '  $(BUILD)'/$$f.svg || exit 1; \
 	done
+
+# ---- bench-go: the Go package and the C library as clients of the same scheduler ---------------------------------------
+
+$(BUILD)/bench-client: $(BUILD)/tests/bench/programs/client.o $(BUILD)/private/libdtss.a
+	$(call link,-pie $^ -pthread)
+
+bench-go: $(BUILD)/bench-client $(BUILD)/dtssd
+	@cd examples/go && GOFLAGS= GOPROXY=off GOCACHE=$(abspath $(BUILD))/go/cache DTSSD=$(abspath $(BUILD))/dtssd \
+		go run ../../tests/bench/programs/client.go $(abspath $<) $(or $(MS),2000)

@@ -54,7 +54,23 @@ END_TEST
 START_TEST(its_own_tests_pass)
 {
 	if (enter_module())
-		outside_ok("GOCACHE=$DTSS_BUILD/go/cache DTSSD=$DTSS_BUILD/dtssd go test dtss", NULL);
+		outside_ok("GOCACHE=$DTSS_BUILD/go/cache DTSSD=$DTSS_BUILD/dtssd go test dtss dtss/shop", NULL);
+}
+END_TEST
+
+START_TEST(dtsstest_needs_neither_a_scheduler_nor_cgo)
+{
+	if (enter_module())
+		outside_ok("GOCACHE=$DTSS_BUILD/go/cache DTSSD=/nothing CGO_ENABLED=0 go test dtss/dtsstest", NULL);
+}
+END_TEST
+
+START_TEST(the_program_of_the_readme_runs)
+{
+	if (!enter_module())
+		return;
+	outside_ok("sed -n '/^package main/,/^```/{/^```/d; p}' $DTSS_SOURCE/examples/go/README.md >main.go", "");
+	outside_ok(RUN, "hello, world <nil>\n");
 }
 END_TEST
 
@@ -76,6 +92,8 @@ Suite *suite_story_go(void)
 	tcase_add_test(t, the_program_of_the_page_does_what_it_says);
 	tcase_add_test(t, it_has_a_scheduler_of_its_own);
 	tcase_add_test(t, its_own_tests_pass);
+	tcase_add_test(t, dtsstest_needs_neither_a_scheduler_nor_cgo);
+	tcase_add_test(t, the_program_of_the_readme_runs);
 	tcase_add_test(t, its_declarations_are_those_of_the_headers);
 	suite_add_tcase(s, t);
 	return s;

@@ -1,0 +1,172 @@
+// SPDX-License-Identifier: MIT
+
+package dtss
+
+import (
+	"bytes"
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"regexp"
+	"strconv"
+	"sync"
+)
+
+const (
+	inputsTag     = "dtss:inputs" // A task with this tag has references to results in its payload.
+	inputsMax     = 64 << 20      // bytes of a payload with its results filled in
+	inputsReaders = 16            // results that an attempt reads at a time
+)
+
+// A Job is a submitted task whose result has the type T.
+//
+// A Job can be part of another task's arguments, alone or in a slice. That task then waits for the job, and its handler finds
+// the job's result in Value. If the job does not succeed, the other task is skipped.
+type Job[T any] struct {
+	ID    uint64 // 0 in the arguments that a handler receives
+	Value T      // the result, in the arguments that a handler receives; a Job without an ID passes it on as it is
+}
+
+// Result waits for the job and decodes its JSON result. If the job did not succeed, the error is a *TaskError.
+func (job Job[T]) Result(ctx context.Context, j *Jobs) (out T, err error) {
+	if job.ID == 0 {
+		return job.Value, nil
+	}
+	result, err := j.Result(ctx, job.ID)
+	if err != nil || result == nil {
+		return out, err
+	}
+	if err := json.Unmarshal(result, &out); err != nil {
+		return out, fail(ErrCorrupt.Code, "result of task %d: %v", job.ID, err)
+	}
+	return out, nil
+}
+
+// A Job is marshalled with a random member name, which linkInputs replaces. Data from outside can therefore not pass for one.
+var (
+	jobPrefix = randomPrefix()
+	anyJob    = regexp.MustCompile(`^\{"\$job\.[0-9a-f]+":([1-9][0-9]{0,15})\}$`)
+	ownJob    = regexp.MustCompile(regexp.QuoteMeta(jobPrefix) + `([1-9][0-9]{0,15})\}`)
+	reference = regexp.MustCompile(`\{"\$job":([1-9][0-9]{0,15})\}`)
+)
+
+func randomPrefix() string {
+	var random [12]byte
+	if _, err := rand.Read(random[:]); err != nil {
+		panic(err)
+	}
+	return fmt.Sprintf(`{"$job.%x":`, random)
+}
+
+// MarshalJSON writes a reference to the job, which Submit turns into a dependency.
+func (job Job[T]) MarshalJSON() ([]byte, error) {
+	if job.ID == 0 {
+		return json.Marshal(job.Value)
+	}
+	return []byte(jobPrefix + strconv.FormatUint(job.ID, 10) + "}"), nil
+}
+
+// UnmarshalJSON reads a result into Value. It also reads what MarshalJSON wrote, so a step can return a Job.
+func (job *Job[T]) UnmarshalJSON(text []byte) error {
+	*job = Job[T]{}
+	if found := anyJob.FindSubmatch(text); found != nil {
+		return json.Unmarshal(found[1], &job.ID)
+	}
+	return json.Unmarshal(text, &job.Value)
+}
+
+// referenced returns the IDs that the pattern finds and that are not among the known ones, each once.
+func referenced(pattern *regexp.Regexp, payload []byte, known []uint64) (ids []uint64) {
+	seen := map[uint64]bool{}
+	for _, id := range known {
+		seen[id] = true
+	}
+	for _, found := range pattern.FindAllSubmatch(payload, -1) {
+		if id, _ := strconv.ParseUint(string(found[1]), 10, 64); !seen[id] {
+			seen[id], ids = true, append(ids, id)
+		}
+	}
+	return ids
+}
+
+// linkInputs turns the jobs in the payload into dependencies; see "Results as arguments" in dtss_go(7).
+func (t *Task) linkInputs() error {
+	if !bytes.Contains(t.Payload, []byte(jobPrefix)) {
+		return nil
+	}
+	if found := reference.Find(t.Payload); found != nil {
+		return fail(ErrInvalid.Code, "the payload has both a Job and the data %s, which would be mistaken for one", found)
+	}
+	t.After = append(t.After[:len(t.After):len(t.After)], referenced(ownJob, t.Payload, t.After)...)
+	t.Tags = append(t.Tags[:len(t.Tags):len(t.Tags)], inputsTag)
+	t.Payload = bytes.ReplaceAll(t.Payload, []byte(jobPrefix), []byte(`{"$job":`))
+	return nil
+}
+
+// readInputs replaces the references in the payload with the results of their tasks.
+func (a *Attempt) readInputs(ctx context.Context) error {
+	results, err := a.readResults(ctx, referenced(reference, a.Payload, nil))
+	if err != nil {
+		return err
+	}
+	size, whole := len(a.Payload), len(reference.Find(a.Payload)) == len(a.Payload)
+	a.Payload = reference.ReplaceAllFunc(a.Payload, func(found []byte) []byte {
+		id, _ := strconv.ParseUint(string(found[len(`{"$job":`):len(found)-1]), 10, 64)
+		result := results[id]
+		if len(result) == 0 && !whole {
+			result = []byte("null")
+		}
+		if size += len(result) - len(found); size > inputsMax {
+			return nil
+		}
+		return result
+	})
+	if size > inputsMax {
+		return errInputsTooBig
+	}
+	return nil
+}
+
+var errInputsTooBig = Fatal(errors.New("the arguments and the results in them exceed the limit of 64 MiB"))
+
+func (a *Attempt) readResults(ctx context.Context, ids []uint64) (map[uint64][]byte, error) {
+	var (
+		mu      sync.Mutex
+		wait    sync.WaitGroup
+		first   error
+		size    int
+		results = map[uint64][]byte{}
+		readers = make(chan struct{}, inputsReaders)
+	)
+	for _, id := range ids {
+		readers <- struct{}{}
+		wait.Add(1)
+		go func(id uint64) {
+			defer func() { <-readers; wait.Done() }()
+			result, err := a.readInput(ctx, id)
+			mu.Lock()
+			defer mu.Unlock()
+			if size += len(result); size > inputsMax {
+				err = errInputsTooBig
+			}
+			if first == nil {
+				first, results[id] = err, result
+			}
+		}(id)
+	}
+	wait.Wait()
+	return results, first
+}
+
+func (a *Attempt) readInput(ctx context.Context, id uint64) ([]byte, error) {
+	result, err := a.jobs.Result(ctx, id)
+	if err == nil {
+		return result, nil
+	}
+	if err = fmt.Errorf("cannot read the result of task %d: %w", id, err); errors.Is(err, ErrNotFound) {
+		return nil, Fatal(err)
+	}
+	return nil, err
+}

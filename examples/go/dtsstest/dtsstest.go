@@ -1,0 +1,178 @@
+// SPDX-License-Identifier: MIT
+
+// Package dtsstest runs handlers and their steps in a test. It needs no scheduler, no files and no cgo, and it never waits
+// for a backoff or a snooze.
+//
+//	job := dtsstest.New(handler, dtss.Task{Attempts: 3, Payload: payload})
+//	job.CrashAfter("charge")
+//	last := job.Run(ctx)
+//
+// Tasks that the handler submits are recorded instead of run, so its *dtss.Jobs may be nil.
+package dtsstest
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"sync"
+	"time"
+
+	"dtss"
+	"dtss/internal/offline"
+)
+
+// runsMax bounds Run, because a handler that snoozes for ever would otherwise hang the test.
+const runsMax = 10000
+
+// ErrCrashed is the error of an attempt that CrashAfter interrupted.
+var ErrCrashed = errors.New("dtsstest: the worker crashed")
+
+// A Job is one task. It keeps its completed steps from one attempt to the next, as a scheduler does.
+type Job struct {
+	Results []Result // of all attempts so far
+
+	handler  dtss.Handler
+	task     dtss.Task
+	number   int
+	failures int
+	steps    []byte
+	crashes  map[string]bool
+}
+
+// A Result describes one attempt.
+type Result struct {
+	State     dtss.State    // of the task afterwards: Succeeded, Failed, Delayed, or Ready after a crash
+	Value     []byte        // the handler's result
+	Err       error         // the handler's error
+	Snoozed   bool          // The handler returned the error of dtss.Snooze.
+	Delay     time.Duration // that the handler passed to dtss.Snooze or dtss.RetryAfter
+	Steps     []string      // the steps that this attempt completed; skipped ones are not listed
+	Progress  []dtss.Progress
+	Submitted []dtss.Task
+	Stderr    string // warnings, and the stack trace of a panic
+}
+
+// New returns a job that has not run yet. To include middleware, wrap the handler with dtss.Chain.
+func New(handler dtss.Handler, task dtss.Task) *Job {
+	if task.Queue == "" {
+		task.Queue = "default"
+	}
+	return &Job{handler: handler, task: task, number: 1, crashes: map[string]bool{}}
+}
+
+// Call runs a task of this kind to its end, and returns its result or the error of its last attempt. To pass the result of
+// another job, set the Value of a dtss.Job.
+func Call[In, Out any](ctx context.Context, kind dtss.Kind[In, Out], in In) (out Out, err error) {
+	task, err := kind.Task(in)
+	if err != nil {
+		return out, err
+	}
+	last := New(dtss.Handlers(kind), task).Run(ctx)
+	if last.Err != nil {
+		return out, last.Err
+	}
+	err = json.Unmarshal(last.Value, &out)
+	return out, err
+}
+
+// CrashAfter interrupts the attempt that completes this step, right after the step is stored. The step returns ErrCrashed,
+// the handler's context is cancelled, and whatever the handler does afterwards is not stored.
+func (j *Job) CrashAfter(step string) { j.crashes[step] = true }
+
+// Run makes attempts until the task has succeeded or failed, and returns the last one. It gives up after 10,000 attempts,
+// or when ctx is done.
+func (j *Job) Run(ctx context.Context) Result {
+	for n := 1; ; n++ {
+		if last := j.Attempt(ctx); last.State >= dtss.Succeeded || n == runsMax || ctx.Err() != nil {
+			return last
+		}
+	}
+}
+
+// Attempt makes one attempt. If the task has already succeeded or failed, Attempt returns the last result again.
+func (j *Job) Attempt(ctx context.Context) Result {
+	if n := len(j.Results); n > 0 && j.Results[n-1].State >= dtss.Succeeded {
+		return j.Results[n-1]
+	}
+	t := j.task
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	if t.Timeout > 0 {
+		defer time.AfterFunc(t.Timeout, cancel).Stop()
+	}
+	handlerCtx, recorder := Record(ctx)
+	s := &store{job: j, cancel: cancel}
+	attempt := &dtss.Attempt{Task: 1, Number: j.number, Fence: uint64(len(j.Results) + 1), Name: t.Name,
+		Payload: t.Payload, Argv: t.Argv, Queue: t.Queue, Labels: t.Labels, Headers: t.Headers}
+	value, err := offline.Run(handlerCtx, s, attempt, j.handler)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	r := s.result
+	r.Value, r.Err, r.Submitted = value, err, recorder.Tasks()
+	if s.over {
+		r.State, r.Value, r.Err = dtss.Ready, nil, ErrCrashed
+	} else {
+		j.decide(&r, ctx.Err())
+	}
+	if !r.Snoozed || len(r.Steps) > 0 || r.Stderr != "" {
+		j.number++
+	}
+	s.over = true
+	j.Results = append(j.Results, r)
+	return r
+}
+
+// decide applies the scheduler's rules. A timeout overrides the handler's outcome.
+func (j *Job) decide(r *Result, stopped error) {
+	decision := &dtss.Decision{}
+	if stopped == nil {
+		errors.As(r.Err, &decision)
+	} else if r.Err == nil {
+		r.Value, r.Err = nil, stopped
+	}
+	r.Snoozed, r.Delay, r.State = decision.Kind == dtss.DecideSnooze, decision.Delay, dtss.Delayed
+	if r.Err == nil {
+		r.State = dtss.Succeeded
+	} else if !r.Snoozed {
+		if j.failures++; j.failures >= j.task.Attempts || decision.Kind == dtss.DecideFatal {
+			r.State = dtss.Failed
+		}
+	}
+}
+
+// A store receives the steps, output and progress of one attempt.
+type store struct {
+	job    *Job
+	cancel context.CancelFunc
+	mu     sync.Mutex
+	result Result
+	over   bool // The attempt has crashed or ended.
+}
+
+func (s *store) Steps() []byte { return append([]byte{}, s.job.steps...) }
+
+func (s *store) Record(name string, steps []byte) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.over {
+		return ErrCrashed
+	}
+	s.job.steps, s.result.Steps = steps, append(s.result.Steps, name)
+	if s.over = s.job.crashes[name]; s.over {
+		s.cancel()
+		return ErrCrashed
+	}
+	return nil
+}
+
+func (s *store) Log(text string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.result.Stderr += text
+}
+
+func (s *store) Progress(done, total uint64, message string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.result.Progress = append(s.result.Progress, dtss.Progress{Done: done, Total: total, Message: message})
+}

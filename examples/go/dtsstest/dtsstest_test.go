@@ -1,0 +1,107 @@
+// SPDX-License-Identifier: MIT
+
+package dtsstest_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"testing"
+	"time"
+
+	"dtss"
+	"dtss/dtsstest"
+)
+
+var ctx = context.Background()
+
+// The card is charged once, although the worker crashes before it ships the order.
+func Example() {
+	order := func(ctx context.Context, a *dtss.Attempt) ([]byte, error) {
+		for _, name := range []string{"charge", "ship"} {
+			_, err := dtss.Step(ctx, name, func() (int, error) { return fmt.Println(name, "in attempt", a.Number) })
+			if err != nil {
+				return nil, err
+			}
+		}
+		return nil, nil
+	}
+	job := dtsstest.New(order, dtss.Task{})
+	job.CrashAfter("charge")
+	fmt.Println(job.Run(ctx).State)
+	// Output:
+	// charge in attempt 1
+	// ship in attempt 2
+	// succeeded
+}
+
+func ExampleCall() {
+	double := dtss.Define(dtss.Task{Name: "double"}, func(_ context.Context, n dtss.Job[int]) (int, error) {
+		return 2 * n.Value, nil
+	})
+	fmt.Println(dtsstest.Call(ctx, double, dtss.Job[int]{Value: 21}))
+	// Output: 42 <nil>
+}
+
+func ExampleRecord() {
+	var jobs *dtss.Jobs // A recorded submission needs no connection.
+	ctx, recorder := dtsstest.Record(ctx)
+	if _, err := jobs.Submit(ctx, dtss.Task{Name: "welcome"}); err == nil {
+		fmt.Println(recorder.Tasks()[0].Name)
+	}
+	// Output: welcome
+}
+
+func TestItAppliesTheRetryRules(t *testing.T) {
+	failures := []error{io.EOF, dtss.Snooze(time.Hour), dtss.RetryAfter(time.Minute, io.EOF), dtss.Fatal(io.EOF)}
+	job := dtsstest.New(func(_ context.Context, a *dtss.Attempt) ([]byte, error) {
+		a.Progress(a.Number, 0, "")
+		return nil, failures[a.Fence-1]
+	}, dtss.Task{Attempts: 9})
+	job.Run(ctx)
+	seen := ""
+	for _, r := range job.Results {
+		seen += fmt.Sprintln(r.Progress[0].Done, r.State, r.Snoozed, r.Delay)
+	}
+	if seen != "1 delayed false 0s\n2 delayed true 1h0m0s\n2 delayed false 1m0s\n3 failed false 0s\n" {
+		t.Error(seen)
+	}
+}
+
+func TestEveryRunEnds(t *testing.T) {
+	for want, handler := range map[string]dtss.Handler{
+		"2 failed panic: oh":           func(context.Context, *dtss.Attempt) ([]byte, error) { panic("oh") },
+		"10000 delayed snoozed":        func(context.Context, *dtss.Attempt) ([]byte, error) { return nil, dtss.Snooze(0) },
+		"2 failed the result is 70000": func(context.Context, *dtss.Attempt) ([]byte, error) { return make([]byte, 70000), nil },
+	} {
+		job := dtsstest.New(handler, dtss.Task{Attempts: 2})
+		if last := job.Run(ctx); !strings.HasPrefix(fmt.Sprint(len(job.Results), " ", last.State, " ", last.Err), want) {
+			t.Errorf("%s: %+v", want, last)
+		}
+	}
+	slow := func(ctx context.Context, _ *dtss.Attempt) ([]byte, error) { <-ctx.Done(); return nil, nil }
+	if last := dtsstest.New(slow, dtss.Task{Timeout: time.Millisecond}).Run(ctx); last.State != dtss.Failed {
+		t.Errorf("%+v", last)
+	}
+}
+
+func TestAStepKeepsASubmittedJob(t *testing.T) {
+	child := dtss.Define(dtss.Task{Name: "child"}, func(_ context.Context, in dtss.Job[int]) (int, error) { return 0, nil })
+	job := dtsstest.New(func(ctx context.Context, _ *dtss.Attempt) ([]byte, error) {
+		first, err := dtss.Step(ctx, "first", func() (dtss.Job[int], error) { return child.Submit(ctx, nil, dtss.Job[int]{}) })
+		if err == nil {
+			_, err = child.Submit(ctx, nil, first)
+		}
+		if _, waited := first.Result(ctx, nil); err == nil && !errors.Is(waited, dtss.ErrUnsupported) {
+			t.Error(waited)
+		}
+		return nil, err
+	}, dtss.Task{})
+	job.CrashAfter("first")
+	last := job.Run(ctx)
+	if len(last.Submitted) != 1 || string(last.Submitted[0].Payload) != `{"$job":1001}` || last.Submitted[0].After[0] != 1001 {
+		t.Errorf("%+v", last)
+	}
+}

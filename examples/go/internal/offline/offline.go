@@ -1,0 +1,20 @@
+// SPDX-License-Identifier: MIT
+
+// Package offline lets dtsstest run handlers and record submissions without a scheduler.
+package offline
+
+import "context"
+
+// A Store replaces the scheduler for one attempt.
+type Store interface {
+	Steps() []byte                          // the encoded steps that are complete
+	Record(name string, steps []byte) error // steps includes the new one
+	Log(text string)
+	Progress(done, total uint64, message string)
+}
+
+// RecorderKey is the context key of a func(dtss.Task) uint64, which receives submitted tasks and returns their IDs.
+type RecorderKey struct{}
+
+// Run calls a dtss.Handler for a *dtss.Attempt. Package dtss sets it, because this package cannot import those types.
+var Run func(ctx context.Context, store Store, attempt, handler any) ([]byte, error)

@@ -1,0 +1,188 @@
+// SPDX-License-Identifier: MIT
+
+package dtss
+
+import (
+	"context"
+	"time"
+)
+
+// Info describes a task in full.
+type Info struct {
+	ID   uint64
+	Task Task // as the scheduler stores it, with defaults filled in
+	Outcome
+
+	Created, Started, Finished time.Time // zero until then
+	Due                        time.Time // when a delayed task becomes ready
+	Failures                   int       // attempts that counted against Task.Attempts
+	Snoozes                    int
+	Progress                   *Progress // nil unless the running attempt has reported any
+	RetriedBy                  uint64    // the task that replaced this one after Retry, or 0
+}
+
+// Info is like Get, but describes the task in full.
+func (j *Jobs) Info(ctx context.Context, id uint64) (Info, error) {
+	j, err := j.acting(ctx)
+	if err != nil {
+		return Info{}, err
+	}
+	v, err := j.latest(ctx, id)
+	return v.Info, err
+}
+
+// A Filter selects tasks for List. The zero value of each field matches all tasks.
+type Filter struct {
+	States     []State
+	Queue      string
+	Name       string
+	Label      string // a label that the task must have
+	LabelValue string // the value of that label
+	Before     uint64 // only lower IDs; for the next page, pass the last ID of the previous one
+	Limit      int    // the default is 100
+}
+
+// List returns the tasks that match the filter, newest first.
+func (j *Jobs) List(ctx context.Context, f Filter) ([]Info, error) {
+	j, err := j.acting(ctx)
+	if err != nil {
+		return nil, err
+	}
+	states, err := f.check()
+	if err != nil {
+		return nil, err
+	}
+	var found []Info
+	for cursor, cursorTime := f.Before, uint64(0); ; {
+		r, err := j.ask(ctx, askFind, func(w *writer) { f.encode(w, states, f.Limit-len(found), cursor, cursorTime) })
+		if err != nil {
+			return nil, err
+		}
+		var page []view
+		for n := r.u32(); n > 0 && !r.bad; n-- {
+			page = append(page, decodeView(r))
+		}
+		cursor, cursorTime = r.u64(), r.u64()
+		if decodeLinks(r, page); r.bad {
+			return nil, fail(ErrCorrupt.Code, "List: the scheduler's response is truncated")
+		}
+		for _, v := range page {
+			found = append(found, v.Info)
+		}
+		if cursor == 0 || len(found) >= f.Limit {
+			return found, nil
+		}
+	}
+}
+
+// check fills in the default limit, and returns the mask of the states.
+func (f *Filter) check() (states uint32, err error) {
+	if f.Limit < 0 || (f.LabelValue != "" && f.Label == "") {
+		return 0, fail(ErrInvalid.Code, "List: Limit must not be negative, and LabelValue needs a Label")
+	}
+	if f.Limit == 0 {
+		f.Limit = 100
+	}
+	for _, state := range f.States {
+		if state < Blocked || state > Quarantined {
+			return 0, fail(ErrInvalid.Code, "List: %d is not a task state", state)
+		}
+		states |= 1 << state
+	}
+	return states, nil
+}
+
+func (f *Filter) encode(w *writer, states uint32, limit int, cursor, cursorTime uint64) {
+	if limit > listMax {
+		limit = listMax
+	}
+	w.u32(states)
+	w.u32(uint32(limit))
+	w.u32(orderNewest)
+	w.u32(0) // flags
+	w.u64(0) // causes
+	w.u64(cursor)
+	w.u64(cursorTime)
+	w.u64(0) // since_ns
+	w.u64(0) // until_ns
+	for _, text := range []string{f.Queue, f.Name, f.Label, f.LabelValue, "", ""} {
+		w.given(text)
+	}
+}
+
+// Retry submits a finished task again, and returns the ID of the new task. Dependents that were skipped because of the old
+// task are submitted again too.
+func (j *Jobs) Retry(ctx context.Context, id uint64) (uint64, error) {
+	j, err := j.acting(ctx)
+	if err != nil {
+		return 0, err
+	}
+	v, err := j.latest(ctx, id)
+	if err != nil {
+		return 0, err
+	}
+	r, err := j.ask(ctx, askRetry, func(w *writer) { w.u64(v.ID) })
+	if err != nil {
+		return 0, err
+	}
+	return r.u64(), nil
+}
+
+// A Schedule submits a task periodically; see the man page dtss_schedule(7). The scheduler stores it, so each run happens
+// once, however many programs register it. A run is skipped while the previous one is unfinished.
+type Schedule struct {
+	Name string // the default is the task's name
+	When string // a cron expression, such as "0 3 * * *" or "@hourly"
+	Zone string // the time zone of the expression, such as "Europe/Berlin"; the default is UTC
+	Task Task
+}
+
+// Schedule creates the schedule, or replaces the one of that name. You can call it at every start of your program.
+func (j *Jobs) Schedule(ctx context.Context, s Schedule) error {
+	if s.Name == "" {
+		s.Name = s.Task.Name
+	}
+	if err := s.Task.linkInputs(); err != nil {
+		return err
+	}
+	if err := s.Task.check(); err != nil {
+		return err
+	}
+	return j.changeSchedule(ctx, schedulePut, s.Name, thing(kindSchedule, 2, func(w *writer) {
+		spec := s.Task.spec()
+		w.text(s.Name)
+		for _, text := range []string{s.When, "", s.Zone, ""} { // when, signal, zone, except
+			w.given(text)
+		}
+		w.b = append(w.b, make([]byte, 3+4+4*8)...) // the defaults of the other options
+		w.u32(uint32(len(spec)))
+		w.b = append(w.b, spec...)
+	}))
+}
+
+// Unschedule removes a schedule. Tasks that it has submitted are not affected.
+func (j *Jobs) Unschedule(ctx context.Context, name string) error {
+	return j.changeSchedule(ctx, scheduleRemove, name, nil)
+}
+
+func (j *Jobs) changeSchedule(ctx context.Context, what uint32, name string, schedule []byte) error {
+	j, err := j.acting(ctx)
+	if err != nil {
+		return err
+	}
+	_, err = j.ask(ctx, askSchedule, func(w *writer) {
+		w.u32(what)
+		w.u32(0) // limit
+		w.u64(0) // slot_ns
+		w.given(name)
+		w.given("") // payload
+		w.given("") // signal
+		if schedule == nil {
+			w.u8(0)
+			return
+		}
+		w.u8(1)
+		w.b = append(w.b, schedule...)
+	})
+	return err
+}

@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: MIT
+
+package dtss
+
+import (
+	"context"
+
+	"dtss/internal/offline"
+)
+
+// This file connects the package to dtsstest.
+
+func init() {
+	offline.Run = func(ctx context.Context, store offline.Store, attempt, handler any) (result []byte, err error) {
+		a := attempt.(*Attempt)
+		a.offline, a.book.steps, a.book.known = store, store.Steps(), true
+		done := make(chan struct{})
+		go a.call(context.WithValue(ctx, attemptKey{}, a), handler.(Handler), func(r []byte, e error) {
+			result, err = r, e
+			close(done)
+		})
+		<-done
+		if err == nil && len(result) > resultMax {
+			err = fail(ErrTooBig.Code, "the result is %d bytes, but the limit is %d", len(result), resultMax)
+		}
+		return result, err
+	}
+}
+
+// recorder returns the function that receives submissions instead of a scheduler, or nil.
+func recorder(ctx context.Context) func(Task) uint64 {
+	record, _ := ctx.Value(offline.RecorderKey{}).(func(Task) uint64)
+	return record
+}
