@@ -162,6 +162,9 @@ func (a *Attempt) readResults(ctx context.Context, ids []uint64) (map[uint64][]b
 
 func (a *Attempt) readInput(ctx context.Context, id uint64) ([]byte, error) {
 	result, err := a.jobs.Result(ctx, id)
+	if errors.Is(err, ErrNotFound) {
+		result, err = a.readRetried(ctx, id)
+	}
 	if err == nil {
 		return result, nil
 	}
@@ -169,4 +172,27 @@ func (a *Attempt) readInput(ctx context.Context, id uint64) ([]byte, error) {
 		return nil, Fatal(err)
 	}
 	return nil, err
+}
+
+// readRetried handles a task that failed, was retried and was then removed. The dependencies name its retry, which leads
+// back to it.
+func (a *Attempt) readRetried(ctx context.Context, removed uint64) ([]byte, error) {
+	j, err := a.jobs.acting(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, dependency := range a.after {
+		id := dependency
+		for id > removed {
+			v, err := j.view(ctx, id)
+			if err != nil && !errors.Is(err, ErrNotFound) {
+				return nil, err
+			}
+			id = v.retryOf
+		}
+		if id == removed {
+			return j.Result(ctx, dependency)
+		}
+	}
+	return nil, ErrNotFound
 }

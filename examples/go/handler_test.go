@@ -5,6 +5,7 @@ package dtss
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -206,6 +207,28 @@ func TestResultsBecomeArguments(t *testing.T) {
 	}
 	if fourth, err := Call[int](ctx, j, Task{Name: "square"}, squares[1]); fourth != 81 {
 		t.Error(fourth, err)
+	}
+}
+
+func TestAnArgumentOutlastsTheRemovalOfItsFailedTask(t *testing.T) {
+	ctx, j := working(t, Options{}, nil)
+	failed := submit(ctx, t, j, Task{Name: "part"})
+	payload, err := json.Marshal(Job[int]{ID: failed})
+	must(t, err)
+	whole := submit(ctx, t, j, Task{Payload: payload})
+	must(t, j.Cancel(ctx, failed))
+	until(ctx, t, j, whole, finished)
+	_, err = j.Retry(ctx, failed)
+	must(t, err)
+	revived := until(ctx, t, j, whole, func(i Info) bool { return i.State == Blocked })
+	for _, id := range []uint64{whole, failed} {
+		const askRemove = 20
+		_, err = j.ask(ctx, askRemove, func(w *writer) { w.u64(id) })
+		must(t, err)
+	}
+	go j.Work(ctx, 1, func(_ context.Context, a *Attempt) ([]byte, error) { return append(a.Payload, '7'), nil })
+	if result, err := j.Result(ctx, revived.ID); string(result) != "77" {
+		t.Errorf("%s, %v", result, err)
 	}
 }
 

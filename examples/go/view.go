@@ -16,6 +16,7 @@ const (
 // A view is a task as the scheduler reports it.
 type view struct {
 	Info
+	retryOf uint64
 	culprit uint64 // for a skipped task, the failed dependency
 }
 
@@ -33,7 +34,7 @@ func (j *Jobs) view(ctx context.Context, id uint64) (view, error) {
 
 func decodeView(r *reader) (v view) {
 	v.ID = r.u64()
-	r.u64() // retry_of
+	v.retryOf = r.u64()
 	v.State = State(r.u8())
 	r.take(2) // cause, stopping
 	v.Failures = int(r.u32())

@@ -42,6 +42,7 @@ type Attempt struct {
 	worker      *worker
 	offline     offline.Store // replaces jobs in dtsstest
 	timeout     time.Duration
+	after       []uint64
 	hasInputs   bool
 	concurrency map[string]int
 	debounce    string

@@ -395,7 +395,7 @@ func (w *worker) serves(queue string) bool {
 // specified takes what a handler needs to know of a specification. It returns the task's queue.
 func (a *Attempt) specified(r *reader) string {
 	t, owner := decodeOwnedTask(r)
-	a.Owner, a.timeout = owner, t.Timeout
+	a.Owner, a.timeout, a.after = owner, t.Timeout, t.After
 	for _, tag := range t.Tags {
 		a.hasInputs = a.hasInputs || tag == inputsTag
 	}
