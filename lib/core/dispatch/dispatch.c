@@ -107,9 +107,7 @@ static void unpark(struct requirement *n)
 /* No task of the requirement fits on more workers than this one, because none has a higher priority. */
 struct task *dispatch_head(const struct dtss_sched *s, const struct requirement *n)
 {
-	struct task *t = line_first(s, n, 0);
-
-	return t ? t : line_first(s, n, 1);
+	return s->fair.unordered ? line_first(s, n, !n->lines[0][0] && !n->lines[0][1]) : line_head(n->lines[0][0]);
 }
 
 void dispatch_changed(struct dtss_sched *s, struct requirement *n)

@@ -51,46 +51,65 @@ static void rotation_serve(struct rotation *r, struct party *p, uint32_t weight)
 	r->finish = p->turn = r->start + FAIR_STRIDE / (weight != 0 ? weight : 1);
 }
 
-static inline void party_count(struct rotation *r, struct party *p, int32_t active, int32_t running)
+static inline void party_add(struct rotation *r, struct party *p, uint32_t active, uint32_t running)
 {
-	if (p->active == 0 && active > 0)
+	if (p->active == 0)
 		rotation_join(r, p);
-	p->active += (uint32_t)active;
-	p->running += (uint32_t)running;
-	if (p->active == 0 && active < 0)
-		r->parties--;
+	p->active += active;
+	p->running += running;
 }
 
-static inline void fair_count(struct dtss_sched *s, const struct task *t, int active, int running)
+static inline void party_subtract(struct rotation *r, struct party *p, uint32_t active, uint32_t running)
+{
+	p->active -= active;
+	p->running -= running;
+	r->parties -= p->active == 0;
+}
+
+static inline void fair_add(struct dtss_sched *s, const struct task *t, uint32_t running)
 {
 	struct fair_queue *q = &t->queue->fair;
-	struct tenant *tenant = t->lane->tenant;
 
-	DTSS_ASSERT(active > 0 || tenant->party.active > 0);
-	if (q->weight != 0) {
-		party_count(&s->fair.shares, &q->party, active, running);
-	} else {
-		party_count(&s->fair.shares, &s->fair.unweighted, active, running);
-		q->party.active += (uint32_t)active;
-		q->party.running += (uint32_t)running;
+	party_add(&s->fair.shares, q->weight != 0 ? &q->party : &s->fair.unweighted, 1, running);
+	party_add(&q->tenants, &t->lane->tenant->party, 1, running);
+	if (q->weight == 0) {
+		q->party.active++;
+		q->party.running += running;
 	}
-	party_count(&q->tenants, &tenant->party, active, running);
+}
+
+static inline void fair_subtract(struct dtss_sched *s, const struct task *t, uint32_t running)
+{
+	struct fair_queue *q = &t->queue->fair;
+
+	party_subtract(&s->fair.shares, q->weight != 0 ? &q->party : &s->fair.unweighted, 1, running);
+	party_subtract(&q->tenants, &t->lane->tenant->party, 1, running);
+	if (q->weight == 0) {
+		q->party.active--;
+		q->party.running -= running;
+	}
 }
 
 /* A party that becomes active has no ready task yet, so its new turn changes no heap. */
 void fair_count_ready(struct dtss_sched *s, const struct task *t, int change)
 {
-	fair_count(s, t, change, 0);
+	if (change > 0)
+		fair_add(s, t, 0);
+	else
+		fair_subtract(s, t, 0);
 }
 
 /* The unweighted share and the keyless tenant are not in any heap, so tasks that use neither feature pay nothing more. */
 void fair_count_running(struct dtss_sched *s, const struct task *t, int change)
 {
-	fair_count(s, t, change, change);
-	if (t->lane->tenant->key != NULL)
-		line_resort_tenant(t->lane->tenant);
+	if (change > 0)
+		fair_add(s, t, 1);
+	else
+		fair_subtract(s, t, 1);
 	if (t->queue->fair.weight != 0)
 		line_resort_queue(s, t->queue);
+	if (t->lane->tenant->key != NULL)
+		line_resort_tenant(t->lane->tenant);
 }
 
 void fair_served(struct dtss_sched *s, const struct task *t)
@@ -104,16 +123,15 @@ void fair_served(struct dtss_sched *s, const struct task *t)
 void fair_set_weight(struct dtss_sched *s, struct queue *q, uint32_t weight)
 {
 	struct party *own = &q->fair.party;
-	int32_t active = (int32_t)own->active, running = (int32_t)own->running;
 
 	if (weight == q->fair.weight)
 		return;
-	if (active > 0 && q->fair.weight == 0) {
-		party_count(&s->fair.shares, &s->fair.unweighted, -active, -running);
+	if (own->active > 0 && q->fair.weight == 0) {
+		party_subtract(&s->fair.shares, &s->fair.unweighted, own->active, own->running);
 		rotation_join(&s->fair.shares, own);
-	} else if (active > 0 && weight == 0) {
+	} else if (own->active > 0 && weight == 0) {
 		s->fair.shares.parties--;
-		party_count(&s->fair.shares, &s->fair.unweighted, active, running);
+		party_add(&s->fair.shares, &s->fair.unweighted, own->active, own->running);
 	}
 	q->fair.weight = weight;
 	line_resort_queue(s, q);

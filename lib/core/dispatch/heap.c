@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "core/dispatch/heap.h"
 
-#include <stddef.h>
 #include "base/check.h"
 
 static void heap_point(struct heap_node **link, struct heap_node *node)
@@ -12,7 +11,7 @@ static void heap_point(struct heap_node **link, struct heap_node *node)
 }
 
 /* Joins two trees. Either may be NULL. */
-static struct heap_node *heap_meld(struct heap_node *a, struct heap_node *b, heap_order before)
+static inline struct heap_node *heap_meld(struct heap_node *a, struct heap_node *b, heap_order before)
 {
 	struct heap_node *root, *below;
 

@@ -80,8 +80,10 @@ static int lane_equal(const void *item, const void *key)
 static struct lane *lane_share(const struct dtss_sched *s, const struct requirement *n, const struct tenant *tenant)
 {
 	const struct lane_name name = { n, tenant };
-	struct lane *lane = map_find(&s->fair.lanes, lane_hash(n, tenant), lane_equal, &name);
+	struct lane *lane = tenant->unmapped;
 
+	if (lane == NULL || lane->requirement != n)
+		lane = tenant->lanes != NULL ? map_find(&s->fair.lanes, lane_hash(n, tenant), lane_equal, &name) : NULL;
 	if (lane != NULL)
 		lane->refs++;
 	return lane;
@@ -100,9 +102,10 @@ static size_t lane_block_size(const struct dtss_sched *s, const struct tenant *t
 
 static struct lane *lane_new(struct dtss_sched *s, struct requirement *n, struct tenant *tenant)
 {
-	struct lane *lane = map_reserve(&s->fair.lanes, &s->mem, 1) == 0 ? sched_alloc(s, lane_block_size(s, tenant)) :
-									   NULL;
+	struct lane *lane = NULL;
 
+	if (tenant->unmapped == NULL || map_reserve(&s->fair.lanes, &s->mem, 1) == 0)
+		lane = sched_alloc(s, lane_block_size(s, tenant));
 	if (lane == NULL)
 		return NULL;
 	memset(lane, 0, lane_block_size(s, tenant));
@@ -118,7 +121,10 @@ static struct lane *lane_new(struct dtss_sched *s, struct requirement *n, struct
 	if (lane->next != NULL)
 		lane->next->link = &lane->next;
 	tenant->lanes = lane;
-	map_insert(&s->fair.lanes, lane_hash(n, tenant), lane);
+	if (tenant->unmapped == NULL)
+		tenant->unmapped = lane;
+	else
+		map_insert(&s->fair.lanes, lane_hash(n, tenant), lane);
 	return lane;
 }
 
@@ -128,7 +134,10 @@ static void lane_free(struct dtss_sched *s, struct lane *lane)
 	*lane->link = lane->next;
 	if (lane->next != NULL)
 		lane->next->link = lane->link;
-	map_remove(&s->fair.lanes, lane_hash(lane->requirement, lane->tenant), lane);
+	if (lane->tenant->unmapped == lane)
+		lane->tenant->unmapped = NULL;
+	else
+		map_remove(&s->fair.lanes, lane_hash(lane->requirement, lane->tenant), lane);
 	sched_free(s, lane, lane_block_size(s, lane->tenant));
 }
 

@@ -41,6 +41,7 @@ struct rotation {
 struct tenant {
 	struct party party;
 	struct lane *lanes; /* without their twins */
+	struct lane *unmapped; /* one of them that is not in fair_state.lanes; most tenants have no other */
 	const char *key;    /* NULL: the tasks without a fair key */
 };
 
@@ -60,11 +61,18 @@ struct line {
 	struct heap_node node;
 	struct heap_node **listed;          /* the heap of its requirement that it is in; NULL: none */
 	struct heap_node *by_age, *by_turn; /* its other lanes that have tasks */
-	struct task *first;                 /* by priority and ID */
 	struct queue *queue;
+	struct task *first;                 /* by priority and ID */
+	uint64_t first_id; /* These two save a cache miss in each comparison. */
+	int32_t first_rank;
 	uint8_t aged;
 	uint8_t unordered; /* 1: it counts in fair_state.unordered */
 };
+
+static inline struct task *line_head(const struct heap_node *node)
+{
+	return node != NULL ? HEAP_OWNER(struct line, node, node)->first : NULL;
+}
 
 /* Part of a queue. */
 struct fair_queue {

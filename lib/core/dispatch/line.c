@@ -5,8 +5,6 @@
  * Keeps lanes sorted within their line, and lines within their requirement. A heap holds at most one node of each party,
  * so a change of usage moves one node in each heap.
  */
-#define OWNER_OF(type, member, node) ((const type *)(const void *)((const char *)(node)-offsetof(type, member)))
-
 static struct task *lane_head(const struct lane *lane)
 {
 	return (struct task *)lane->ready.head;
@@ -14,34 +12,29 @@ static struct task *lane_head(const struct lane *lane)
 
 static int lane_older(const struct heap_node *a, const struct heap_node *b)
 {
-	return ready_before(OWNER_OF(struct lane, by_age, a)->ready.head, OWNER_OF(struct lane, by_age, b)->ready.head);
+	return ready_before(HEAP_OWNER(struct lane, by_age, a)->ready.head, HEAP_OWNER(struct lane, by_age, b)->ready.head);
 }
 
 static int lane_sooner(const struct heap_node *a, const struct heap_node *b)
 {
-	return order_by_tenant(lane_head(OWNER_OF(struct lane, by_turn, a)),
-			       lane_head(OWNER_OF(struct lane, by_turn, b)));
-}
-
-static struct task *line_head(const struct heap_node *node)
-{
-	return node != NULL ? OWNER_OF(struct line, node, node)->first : NULL;
+	return order_by_tenant(lane_head(HEAP_OWNER(struct lane, by_turn, a)),
+			       lane_head(HEAP_OWNER(struct lane, by_turn, b)));
 }
 
 static int line_older(const struct heap_node *a, const struct heap_node *b)
 {
-	return ready_before(&line_head(a)->ready, &line_head(b)->ready);
+	const struct line *x = HEAP_OWNER(struct line, node, a), *y = HEAP_OWNER(struct line, node, b);
+
+	return x->first_rank != y->first_rank ? x->first_rank > y->first_rank : x->first_id < y->first_id;
 }
 
 static int line_sooner(const struct heap_node *a, const struct heap_node *b)
 {
-	const struct task *x = line_head(a), *y = line_head(b);
+	const struct line *x = HEAP_OWNER(struct line, node, a), *y = HEAP_OWNER(struct line, node, b);
 	const struct fair_queue *p = &x->queue->fair, *q = &y->queue->fair;
-	int order = ready_rank(&x->ready) == ready_rank(&y->ready) ?
-			    fair_compare(&p->party, p->weight, &q->party, q->weight) :
-			    0;
+	int order = x->first_rank == y->first_rank ? fair_compare(&p->party, p->weight, &q->party, q->weight) : 0;
 
-	return order != 0 ? order < 0 : ready_before(&x->ready, &y->ready);
+	return order != 0 ? order < 0 : line_older(a, b);
 }
 
 static void line_resort(struct dtss_sched *s, struct line *line)
@@ -82,12 +75,16 @@ static void lane_head_changed(struct dtss_sched *s, struct lane *lane)
 
 	if (lane != &line->keyless)
 		lane_resort(lane);
-	keyed = line->by_age != NULL ? lane_head(OWNER_OF(struct lane, by_age, line->by_age)) : NULL;
+	keyed = line->by_age != NULL ? lane_head(HEAP_OWNER(struct lane, by_age, line->by_age)) : NULL;
 	if (first == NULL || (keyed != NULL && ready_before(&keyed->ready, &first->ready)))
 		first = keyed;
 	if (first == line->first)
 		return;
 	line->first = first;
+	if (first != NULL) {
+		line->first_id = first->ready.id;
+		line->first_rank = ready_rank(&first->ready);
+	}
 	line_resort(s, line);
 }
 
@@ -142,7 +139,7 @@ struct task *line_first(const struct dtss_sched *s, const struct requirement *n,
 struct task *line_next_tenant(const struct line *line)
 {
 	struct task *keyless = lane_head(&line->keyless);
-	struct task *keyed = line->by_turn != NULL ? lane_head(OWNER_OF(struct lane, by_turn, line->by_turn)) : NULL;
+	struct task *keyed = line->by_turn != NULL ? lane_head(HEAP_OWNER(struct lane, by_turn, line->by_turn)) : NULL;
 
 	return keyed == NULL || (keyless != NULL && order_by_tenant(keyless, keyed)) ? keyless : keyed;
 }

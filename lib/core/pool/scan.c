@@ -106,7 +106,7 @@ struct pool_entry *pool_best_scan(const struct pool *p, const struct pool_requir
 		if (e == NULL || !pool_fits(e, requirement))
 			continue;
 		rank = pool_rank_of(p, e);
-		penalty = pool_penalty(e, requirement);
+		penalty = requirement->preference != NULL ? pool_penalty(e, requirement) : 0;
 		if (penalty != least ? penalty > least : !pool_rank_before(&rank, &best))
 			continue;
 		least = penalty;
