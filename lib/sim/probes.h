@@ -134,6 +134,7 @@
 	X(SIM_PROBE_PLACED_AMONG_SEVERAL, "several workers matched a task")                                            \
 	X(SIM_PROBE_WORKER_RESERVED, "a worker with room was kept for a starved task")                                 \
 	X(SIM_PROBE_GRANT_AGED, "an aged task was assigned before a higher priority")                                  \
+	X(SIM_PROBE_GRANT_BY_WEIGHT, "a task was assigned before an older task of another share")                      \
 	X(SIM_PROBE_GRANT_BY_TENANT, "a task was assigned before an older task of another tenant")                     \
 	X(SIM_PROBE_PLACED_BY_PREFERENCE, "a tag preference decided between two workers")                              \
 	X(SIM_PROBE_PLACED_TIE, "several workers matched a task equally well")                                         \

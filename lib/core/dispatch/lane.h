@@ -40,9 +40,9 @@ struct rotation {
 
 struct tenant {
 	struct party party;
-	struct lane *lanes; /* without their twins */
+	struct lane *lanes;    /* without their twins */
 	struct lane *unmapped; /* one of them that is not in fair_state.lanes; most tenants have no other */
-	const char *key;    /* NULL: the tasks without a fair key */
+	const char *key;       /* NULL: the tasks without a fair key */
 };
 
 struct lane {
@@ -62,8 +62,8 @@ struct line {
 	struct heap_node **listed;          /* the heap of its requirement that it is in; NULL: none */
 	struct heap_node *by_age, *by_turn; /* its other lanes that have tasks */
 	struct queue *queue;
-	struct task *first;                 /* by priority and ID */
-	uint64_t first_id; /* These two save a cache miss in each comparison. */
+	struct task *first; /* by priority and ID */
+	uint64_t first_id;  /* These two save a cache miss in each comparison. */
 	int32_t first_rank;
 	uint8_t aged;
 	uint8_t unordered; /* 1: it counts in fair_state.unordered */

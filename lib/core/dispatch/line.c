@@ -12,7 +12,8 @@ static struct task *lane_head(const struct lane *lane)
 
 static int lane_older(const struct heap_node *a, const struct heap_node *b)
 {
-	return ready_before(HEAP_OWNER(struct lane, by_age, a)->ready.head, HEAP_OWNER(struct lane, by_age, b)->ready.head);
+	return ready_before(HEAP_OWNER(struct lane, by_age, a)->ready.head,
+			    HEAP_OWNER(struct lane, by_age, b)->ready.head);
 }
 
 static int lane_sooner(const struct heap_node *a, const struct heap_node *b)

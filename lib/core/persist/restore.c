@@ -217,7 +217,8 @@ static int restore_parked(struct dtss_sched *s, const uint8_t *ids, size_t count
 			continue; /* Requirements that were split for a worker that is gone are one again. */
 		if (!t || !t->lane->requirement->heap_at)
 			return DTSS_E_CORRUPT;
-		dispatch_park(s, t->lane->requirement);
+		if (!s->fair.reserved) /* A task that was diverted is back, and its priority may let it use a reserved worker. */
+			dispatch_park(s, t->lane->requirement);
 	}
 	return 0;
 }
@@ -308,7 +309,7 @@ static int restore_last(struct dtss_sched *s, struct wire_in *in)
 	DTSS_ASSERT(s->epoch == 0);
 	if (!epoch || wire_close(in) != 0)
 		return DTSS_E_CORRUPT;
-	s->due_at_once = due_at_once != 0;
+	s->due_at_once = due_at_once != 0 || s->fair.reserved != NULL; /* See restore_parked(). */
 	s->answer_seq = DTSS_NEVER;
 	s->epoch = epoch;
 	if (!restored_sound(s)) {

@@ -69,12 +69,36 @@ static uint64_t tenant_running(const struct sim_judge *j, const struct judge_tas
 	return running;
 }
 
-/* Returns the number of the tenant's last assignment under this leader, or 0. Only the queues of jobs have fair keys. */
+/* Only the queues of jobs have weights and fair keys. All others have the number SIM_QUEUES. */
+static uint32_t queue_number(const struct judge_task *t)
+{
+	return t->queue[0] == 'q' && t->queue[1] >= '0' && t->queue[1] < '0' + SIM_QUEUES ?
+		       (uint32_t)(t->queue[1] - '0') :
+		       SIM_QUEUES;
+}
+
+/* All unweighted queues are the share SIM_QUEUES. */
+static uint32_t share_of(const struct sim_judge *j, const struct judge_task *t)
+{
+	uint32_t queue = queue_number(t);
+
+	return queue < SIM_QUEUES && j->limits.queues[queue].weight != 0 ? queue : SIM_QUEUES;
+}
+
+/* Returns the running attempts of one share times the weight of another, to compare without division. */
+static uint64_t share_usage(const struct sim_judge *j, uint32_t share, uint32_t other)
+{
+	uint64_t running = 0;
+
+	for (uint32_t i = 0; i < j->list_count[JUDGE_LIVE]; i++)
+		running += share_of(j, &j->tasks[j->live[i]]) == share;
+	return running * (other < SIM_QUEUES ? j->limits.queues[other].weight : 1);
+}
+
+/* Returns the number of the tenant's last assignment under this leader, or 0. */
 static uint64_t *tenant_served(struct sim *s, const struct judge_task *t)
 {
-	uint32_t queue = t->queue[0] == 'q' ? (uint32_t)(t->queue[1] - '0') : SIM_QUEUES;
-
-	return &s->judge.fair.served[queue < SIM_QUEUES ? queue : SIM_QUEUES][t->fair.tenant];
+	return &s->judge.fair.served[queue_number(t)][t->fair.tenant];
 }
 
 static int tenant_is_ahead(struct sim *s, const struct judge_task *u, const struct judge_task *t)
@@ -113,12 +137,16 @@ static int is_older_than_queue(const struct sim *s, uint64_t u_id, uint64_t t_id
 
 int judge_fair_ahead(struct sim *s, uint64_t u_id, uint64_t t_id)
 {
-	const struct judge_task *u = &s->judge.tasks[u_id], *t = &s->judge.tasks[t_id];
+	const struct sim_judge *j = &s->judge;
+	const struct judge_task *u = &j->tasks[u_id], *t = &j->tasks[t_id];
+	uint32_t u_share = share_of(j, u), t_share = share_of(j, t);
 
 	if (!is_aged(s, u) && (may_be_aged(s, t) || u->priority < t->priority))
 		return 0;
 	if (!may_be_aged(s, u) && u->priority > t->priority)
 		return 1;
+	if (u_share != t_share)
+		return share_usage(j, u_share, t_share) < share_usage(j, t_share, u_share);
 	if (!same_queue(u, t))
 		return is_older_than_queue(s, u_id, t_id);
 	return same_tenant(u, t) ? is_older(s, u_id, t_id) : tenant_is_ahead(s, u, t);
@@ -225,7 +253,11 @@ void judge_fair_grant(struct sim *s, uint64_t id, const struct judge_worker *w, 
 			continue;
 		if (u->priority > t->priority && is_aged(s, t))
 			SOMETIMES(s, SIM_PROBE_GRANT_AGED);
-		if (u->priority == t->priority && j->ready[i] < id && same_queue(u, t) && !same_tenant(u, t))
+		if (u->priority != t->priority || j->ready[i] >= id)
+			continue;
+		if (share_of(j, u) != share_of(j, t))
+			SOMETIMES(s, SIM_PROBE_GRANT_BY_WEIGHT);
+		if (same_queue(u, t) && !same_tenant(u, t))
 			SOMETIMES(s, SIM_PROBE_GRANT_BY_TENANT);
 	}
 	*tenant_served(s, t) = j->gifts + 1;

@@ -24,7 +24,7 @@ void client_init(struct sim *s, uint32_t index)
 		c->files.next_ns = s->true_ns + SIM_S;
 	if (index == 0 && client_arrays(s))
 		c->array_ns = s->true_ns + SIM_S;
-	if (index == 0 && client_limits(s))
+	if (index == 0 && (client_limits(s) || client_weights(s)))
 		c->limit_ns = s->true_ns + SIM_S;
 	if (index == 0 && client_access(s))
 		c->access_ns = s->true_ns + SIM_S;

@@ -11,6 +11,11 @@ int client_limits(const struct sim *s)
 	return client_uses(s, USE_BACKOFF) && client_uses(s, USE_EXPLAIN);
 }
 
+int client_weights(const struct sim *s)
+{
+	return draw_is_fair(s) && client_uses(s, USE_LIST);
+}
+
 /* Tasks disagree about concurrency limits. They agree about rates, which only the operator changes. */
 void client_limit_spec(uint32_t number, int debounces, struct dtss_task_spec *spec)
 {
@@ -36,7 +41,8 @@ void client_limit_turn(struct sim *s)
 	static const uint32_t fields[] = { DTSS_SHARE_PAUSED, DTSS_SHARE_CONCURRENCY, DTSS_SHARE_RATE,
 					   DTSS_SHARE_CONCURRENCY | DTSS_SHARE_SHARED,
 					   DTSS_SHARE_RATE | DTSS_SHARE_SHARED };
-	uint32_t field = fields[sim_choose(s, sizeof fields / sizeof *fields)];
+	int weighs = client_weights(s) && (!client_limits(s) || sim_choose(s, 2));
+	uint32_t field = weighs ? DTSS_SHARE_WEIGHT : fields[sim_choose(s, sizeof fields / sizeof *fields)];
 	uint32_t index = (uint32_t)sim_choose(s, field & DTSS_SHARE_SHARED ? SIM_LIMIT_KEYS : SIM_QUEUES);
 	uint32_t value = (uint32_t)sim_choose(s, 4);
 
@@ -62,6 +68,7 @@ int client_limit_deliver(struct sim *s, uint32_t scheduler, const struct sim_cal
 
 	snprintf(name, sizeof name, "%c%u", call->kind & DTSS_SHARE_SHARED ? 'k' : 'q', (unsigned)call->index);
 	q.paused = call->kind == DTSS_SHARE_PAUSED && call->more == 1;
+	q.weight = call->kind == DTSS_SHARE_WEIGHT ? call->more : 0;
 	if (call->kind & DTSS_SHARE_CONCURRENCY)
 		k.concurrency = q.concurrency = call->more;
 	if (call->kind & DTSS_SHARE_RATE && call->more) {
