@@ -2,7 +2,7 @@
 #include <check.h>
 #include <stdio.h>
 #include <string.h>
-#include "support/engine_job.h"
+#include "support/share/engine_job.h"
 
 /* S21: fair share between the tenants of a queue. */
 Suite *suite_unit_fair_key(void);

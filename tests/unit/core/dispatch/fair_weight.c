@@ -2,7 +2,7 @@
 #include <check.h>
 #include <string.h>
 #include "base/hash.h"
-#include "support/engine_job.h"
+#include "support/share/engine_job.h"
 
 /* S21: fair share between queues. */
 Suite *suite_unit_fair_weight(void);

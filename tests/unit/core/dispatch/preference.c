@@ -2,7 +2,7 @@
 #include <check.h>
 #include <stdio.h>
 #include <string.h>
-#include "support/engine_job.h"
+#include "support/share/engine_job.h"
 
 /* S21: preferred and avoided tags. */
 Suite *suite_unit_preference(void);

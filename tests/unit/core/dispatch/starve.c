@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
 #include <string.h>
-#include "support/engine_job.h"
+#include "support/share/engine_job.h"
 
 /* L4: ageing and reservations. */
 Suite *suite_unit_starve(void);

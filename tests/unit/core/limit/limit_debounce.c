@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
 #include <stdio.h>
-#include "support/limited.h"
+#include "support/share/limited.h"
 
 Suite *suite_unit_limit_debounce(void);
 

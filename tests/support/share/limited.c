@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "support/limited.h"
+#include "support/share/limited.h"
 
 #include <check.h>
 

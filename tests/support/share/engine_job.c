@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "support/engine_job.h"
+#include "support/share/engine_job.h"
 
 #include <check.h>
 
