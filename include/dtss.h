@@ -43,6 +43,7 @@
 #include <dtss/link.h>
 #include <dtss/tls.h>
 #include <dtss/raft.h>
+#include <dtss/forecast.h>
 #include <dtss/node.h>
 #include <dtss/sim.h>
 

@@ -142,6 +142,8 @@ int command_step(struct cli *cli);
 int command_progress(struct cli *cli);
 int command_wait(struct cli *cli);
 int command_why(struct cli *cli);
+int command_eta(struct cli *cli);
+int command_what_if(struct cli *cli);
 int command_task_verb(struct cli *cli);   /* cancel, retry, hold, release */
 int command_worker_verb(struct cli *cli); /* drain, cordon, uncordon */
 int command_drain(struct cli *cli);

@@ -5,6 +5,7 @@
 #include <stddef.h>
 #include <stdio.h>
 #include <string.h>
+#include "common/json/json_forecast.h"
 #include "common/json/json_share.h"
 #include "common/json/json_token.h"
 #include "dtss/cluster/setup.h"
@@ -53,6 +54,11 @@ const struct command commands[] = {
 	  "Explain why a task is not running, or why it failed.\n"
 	  "Select tasks by ID or with filters. A schedule's name stands for its latest task.",
 	  0, INT_MAX, command_why },
+	{ "eta", "[ID]...",
+	  "Estimate when tasks start and finish.\n"
+	  "The estimate uses the durations of earlier tasks with the same name; see dtss_planning(7). "
+	  "Select tasks by ID or with filters. A schedule's name stands for its latest task.",
+	  0, INT_MAX, command_eta },
 	{ "cancel", "[ID]...",
 	  "Cancel tasks and stop their processes.\n"
 	  "Select tasks by ID, with filters or with --all.",
@@ -108,6 +114,10 @@ const struct command commands[] = {
 	  "The change applies at once, also to waiting tasks. The value none removes an override. See dtss_limits(7).",
 	  1, 1, command_limit_set },
 	{ "stats", "", "Print the scheduler's statistics.", 0, 0, command_stats },
+	{ "what-if", "",
+	  "Predict the effect of other workers or settings on waiting times.\n"
+	  "The scheduler replays the recorded tasks in virtual time, with and without the changes. It runs no task and changes nothing; see dtss_planning(7).",
+	  0, 0, command_what_if },
 	{ "cluster status", "",
 	  "List the schedulers that share the store, and show the leader.\n"
 	  "Any member can respond. The exit status is 1 if there is no leader.",
@@ -366,7 +376,7 @@ static const struct {
 	{ { "json", NULL, "print the API response as JSON" },
 	  "submit ls show wait why cancel retry hold release rm workers drain cordon uncordon stats cluster.status schedule.add schedule.edit schedule.ls "
 	  "schedule.show schedule.pause schedule.resume schedule.fire schedule.rm signal group.ls group.close token.create token.ls token.rotate token.revoke audit "
-	  "queue.ls queue.pause queue.resume queue.set limit.ls limit.set" },
+	  "queue.ls queue.pause queue.resume queue.set limit.ls limit.set eta what-if" },
 	{ { "url", "URL",
 	    "connect to the scheduler at URL, or to the leader among URL,URL,... (default: $DTSS_URL, then your own "
 	    "scheduler from 'dtss up' or 'dtss cluster init', then http://127.0.0.1:8080)" },
@@ -428,6 +438,7 @@ static const struct described {
 	{ "queue.set", &json_queue_settings, offsetof(struct cli, task), "", NULL },
 	{ "limit.set", &json_limit_settings, offsetof(struct cli, task), "", NULL },
 	{ "limit.set", &json_limit_asked, offsetof(struct cli, task), "", NULL },
+	{ "what-if", &json_what_if, offsetof(struct cli, task), "", NULL },
 	{ "rehearse", &json_task, offsetof(struct cli, task), "", "env" },
 	{ "run submit", &json_task_asked, offsetof(struct cli, task), "", NULL },
 	{ SCHEDULED, &json_schedule, offsetof(struct cli, schedule), "", NULL },

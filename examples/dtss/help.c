@@ -16,12 +16,12 @@ static const struct {
 	const char *commands; /* in display order; "schedule" stands for all of its subcommands */
 } topics[] = {
 	{ "Run", "run submit wait step outbox" },
-	{ "Inspect", "ls show logs result why events top ui states" },
+	{ "Inspect", "ls show logs result why eta events top ui states" },
 	{ "Control", "cancel retry hold release rm" },
 	{ "Limits", "queue limit" },
 	{ "Schedules", "schedule cron signal" },
 	{ "Workflows", "graph rehearse group workflow" },
-	{ "Cluster", "up down workers drain cordon uncordon stats cluster" },
+	{ "Cluster", "up down workers drain cordon uncordon stats what-if cluster" },
 	{ "Security", "token audit" },
 	{ "Backups", "store" },
 };

@@ -199,6 +199,19 @@
 #define DTSS_MESSAGE_BYTES_MAX 8388608
 #define DTSS_LOOP_MESSAGES_MAX 4096 /* on the way to one end of a loop; more are lost, as on any network */
 
+/* forecasts; see dtss_planning(7) */
+#define DTSS_ETA_SAMPLES_MIN 3    /* With fewer earlier tasks, a duration is unknown. */
+#define DTSS_ETA_SAMPLES_MAX 50   /* Only the latest tasks count, so that an estimate follows a change. */
+#define DTSS_ETA_TASKS_MAX 200000 /* unfinished tasks, including the remaining indices of arrays */
+#define DTSS_ETA_MS_MAX 20000
+#define DTSS_ETA_REQUESTS_MAX 4 /* at a time; there is one what-if at a time */
+#define DTSS_WHAT_IF_TASKS_MAX 1000000
+#define DTSS_WHAT_IF_MS_MAX 120000
+#define DTSS_WHAT_IF_DAYS_MAX 300 /* A run must end before its leases do, which last DTSS_DURATION_MS_MAX. */
+#define DTSS_WHAT_IF_WORKERS_MAX 10000
+#define DTSS_WHAT_IF_CHANGES_MAX 64       /* weights, and likewise workers to leave out */
+#define DTSS_FORECAST_BYTES_MAX 536870912 /* for the tasks of one request, apart from its private engine */
+
 /* a link between programs */
 #define DTSS_LINK_FRAME_MAX 67108864  /* one request or answer */
 #define DTSS_LINK_ASKED_MAX 500       /* sent and not yet answered; fewer than are remembered of a client */

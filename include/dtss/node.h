@@ -6,6 +6,7 @@
 #include <stdint.h>
 #include <dtss/access.h>
 #include <dtss/audit.h>
+#include <dtss/forecast.h>
 #include <dtss/link.h>
 #include <dtss/sched.h>
 #include <dtss/schedule.h>
@@ -124,6 +125,8 @@ enum dtss_request_type {
 	DTSS_REQUEST_FIND = 19,     /* u.find, answered as LIST is */
 	DTSS_REQUEST_REMOVE = 20,   /* u.task: a finished one, with all its records and its output */
 	DTSS_REQUEST_MANY = 21,     /* u.many: one of these verbs, on all tasks that a query finds */
+	DTSS_REQUEST_ETA = 22,      /* u.task; since 0.3, not over a link */
+	DTSS_REQUEST_WHAT_IF = 23,  /* u.what_if; since 0.3, not over a link */
 	DTSS_REQUEST_SCHEDULE = 24, /* u.schedule */
 	DTSS_REQUEST_GROUP = 25,    /* u.group */
 	DTSS_REQUEST_GROUPS = 26,   /* u.groups: as they came */
@@ -186,6 +189,7 @@ struct dtss_request {
 		struct dtss_task_filter list;
 		const struct dtss_task_query *find;
 		const struct dtss_many *many;
+		const struct dtss_what_if *what_if;
 		const struct dtss_audit_query *audit;
 		const struct dtss_heartbeat *heartbeat;
 		struct {
@@ -256,6 +260,8 @@ struct dtss_answer {
 			int64_t next_ns; /* FIND: goes with it */
 		} list;
 		const struct dtss_many_done *many;
+		const struct dtss_eta *eta;
+		const struct dtss_what_if_result *what_if;
 		const struct dtss_audit_page *audit;
 		const struct dtss_explanation *explanation;
 		struct dtss_placement placement;

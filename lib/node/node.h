@@ -163,11 +163,13 @@ struct dtss_node {
 	uint64_t retried[NODE_RETRIED_MAX]; /* a ring of the last ids, by retried_count; or removed */
 	uint64_t retried_count;
 
-	struct node_queue held;  /* by seq */
-	struct node_queue asked; /* by serial */
-	struct node_queue later; /* lists that look further, one with each step */
-	struct node_queue whole; /* verbs on many tasks */
-	struct node_queue parts; /* of theirs, answered */
+	struct node_queue held;                 /* by seq */
+	struct node_queue asked;                /* by serial */
+	struct node_queue later;                /* lists that look further, one with each step */
+	struct node_queue whole;                /* verbs on many tasks */
+	struct node_queue parts;                /* of theirs, answered */
+	struct node_queue forecasts;            /* that wait for a part; see forecast/forecast.h */
+	uint32_t forecast_count, what_if_count; /* under way; the first includes the second */
 	struct node_queue ready;
 	struct node_queue waited;   /* answers that a call in progress waits for */
 	struct node_request *given; /* its answer was handed out by the last call */
@@ -389,6 +391,14 @@ void node_queues_resume(struct dtss_node *n, struct node_request *r, const struc
 void node_many_begin(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 		     const struct dtss_request *request);
 void node_many(struct dtss_node *n, struct dtss_time now); /* goes on with the parts that are answered */
+
+/* forecast/ */
+void node_eta_begin(struct dtss_node *n, struct dtss_time now, struct node_request *r, dtss_task_id task);
+void node_what_if_begin(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			const struct dtss_what_if *change);
+void node_forecast_answered(struct dtss_node *n, struct dtss_time now, struct node_request *part);
+void node_forecast_resume(struct dtss_time now, struct node_request *r);
+void node_forecast_free(struct dtss_node *n, struct node_request *r);
 
 /* watch.c */
 void node_watch_begin(struct dtss_node *n, struct node_request *r, const struct dtss_request *request);

@@ -12,6 +12,7 @@ around='dtss_sched_create dtss_sched_destroy dtss_sched_load dtss_sched_apply dt
 # what the node calls instead, and what only it can call
 inner='dtss_sched_submit_many=retry_submit dtss_sched_retry=retry_task retry_blame retry_followed value_put'
 
+# lib/node/forecast/engine.c is exempt by its name: it drives a private engine, whose calls are not recorded.
 for v in $verbs $inner; do
 	case " $queries $around " in *" $v "*) continue ;; esac
 	case " $inner " in *" $v="*) continue ;; esac

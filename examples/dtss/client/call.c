@@ -105,7 +105,9 @@ int call_begin(const struct cli *cli, struct call *call, const char *method, con
 		call->text[0] = '\0';
 	if (call_prepare(cli, &call->easy, method, path) != 0)
 		return -1;
-	(void)curl_easy_setopt(call->easy, CURLOPT_TIMEOUT_MS, (long)CALL_TIMEOUT_MS); /* these cannot fail */
+	/* These cannot fail. */
+	(void)curl_easy_setopt(call->easy, CURLOPT_TIMEOUT_MS,
+			       call->timeout_ms ? call->timeout_ms : (long)CALL_TIMEOUT_MS);
 	(void)curl_easy_setopt(call->easy, CURLOPT_HTTPHEADER, call_headers(cli, call, method, type));
 	(void)curl_easy_setopt(call->easy, CURLOPT_WRITEFUNCTION, call_receive);
 	(void)curl_easy_setopt(call->easy, CURLOPT_WRITEDATA, call);

@@ -24,6 +24,7 @@ struct call {
 	char client[TASK_KEY_LEN];   /* in front of all its numbers; "": not yet */
 	int quiet;                   /* likewise: a refusal is an answer too, and is not told */
 	int unread;                  /* likewise: nobody needs what was created, so json is null after a 201 */
+	long timeout_ms;             /* likewise: for a request that may take long; 0: CALL_TIMEOUT_MS */
 	uint64_t retry_after_ms;     /* as the server says; 0: it does not */
 	uint64_t left_out;           /* bytes of a log that are not in the answer */
 	char error[CURL_ERROR_SIZE]; /* why it did not succeed, in a few words */

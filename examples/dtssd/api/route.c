@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "dtssd/api/api_audit.h"
+#include "dtssd/api/api_forecast.h"
 #include "dtssd/api/api_outbox.h"
 #include "dtssd/api/api_schedule_times.h"
 #include "dtssd/api/api_share.h"
@@ -57,6 +58,8 @@ const struct route routes[] = {
 	      "Append to the standard input of a task", NULL, &api_log_length),
 	ROUTE("GET", V2 "/tasks/{id}/explain", NODE, api_task_explain, 0, &api_explain_query,
 	      "Explain why a task is not running, now or at a past event", NULL, &json_explained),
+	ROUTE("GET", V2 "/tasks/{id}/eta", NODE, api_task_eta, 0, NULL, "Estimate when a task starts and finishes",
+	      NULL, &json_eta),
 	ROUTE("POST", V2 "/tasks/{id}/cancel", NODE, api_task_cancel, ROUTE_COMMIT | ROUTE_ONCE, NULL, "Cancel a task",
 	      NULL, &json_task_view),
 	ROUTE("POST", V2 "/tasks/{id}/remove", NODE, api_task_remove, ROUTE_COMMIT | ROUTE_ONCE, NULL,
@@ -171,6 +174,9 @@ const struct route routes[] = {
 	      "List the concurrency and rate keys, sorted by key and owner", NULL, &api_limit_page),
 	ROUTE("POST", V2 "/limits/{name}/set", NODE, api_limit_set, ROUTE_COMMIT, NULL,
 	      "Override the limits of a key, or share it between owners", &json_limit_settings, &api_limit_page),
+	ROUTE("POST", V2 "/what-if", NODE, api_what_if, 0, NULL,
+	      "Replay past tasks with other workers or settings; nothing is changed", &json_what_if,
+	      &json_what_if_result),
 	ROUTE("GET", V2 "/failures", NODE, api_failures_list, 0, &api_failures_query,
 	      "List recent failures, grouped by task name and cause", NULL, &api_failures),
 	ROUTE("GET", V2 "/cluster", ANY, api_cluster_get, ROUTE_STANDBY, NULL,

@@ -201,18 +201,19 @@ static int write_message(struct json_reader *r, struct text *t, const ProtobufCM
 
 int request_body(const ProtobufCMessage *message, const char *name, struct text *json, struct problem *ret_problem)
 {
-	const ProtobufCFieldDescriptor *field = schema_field(message->descriptor, name, strlen(name));
+	const ProtobufCFieldDescriptor *field = name ? schema_field(message->descriptor, name, strlen(name)) : NULL;
 	struct json_reader r = { 0 };
 	char expected[PROBLEM_EXPECTED_MAX];
 	int rc;
 
-	(void)json_path_push(&r, name, -1);
-	rc = write_field(&r, json, field, values_of(message, field));
+	if (name)
+		(void)json_path_push(&r, name, -1);
+	rc = name ? write_field(&r, json, field, values_of(message, field)) : write_message(&r, json, message);
 	json_reader_fini(&r);
 	if (json->len > HTTP_BODY_MAX) {
 		snprintf(expected, sizeof expected, "at most %d bytes when written as JSON; split the request",
 			 HTTP_BODY_MAX);
-		return problem_field(ret_problem, DTSS_E_TOO_BIG, name, expected);
+		return problem_field(ret_problem, DTSS_E_TOO_BIG, name ? name : "request", expected);
 	}
 	if (rc != 0)
 		*ret_problem = r.problem;

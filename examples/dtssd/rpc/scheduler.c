@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <dtss/v1/scheduler.pb-c.h>
+#include "dtssd/api/api_forecast.h"
 #include "dtssd/rpc/direct.h"
 #include "dtssd/rpc/gateway.h"
 #include "dtssd/rpc/index.h"
@@ -251,6 +252,40 @@ static void rpc_list_workers(struct call *call, const ProtobufCMessage *message)
 	call_forward(call, &(struct forward){ .handle = api_workers_list, .replied = workers_replied });
 }
 
+/* ---- GetEta and WhatIf ---- */
+
+static void eta_replied(struct call *call, const struct forward_reply *reply)
+{
+	gateway_reply(call, reply, &dtss__v1__eta__descriptor);
+}
+
+static void rpc_get_eta(struct call *call, const ProtobufCMessage *message)
+{
+	const Dtss__V1__GetEtaRequest *request = (const void *)message;
+
+	gateway_task(call, (struct forward){ .handle = api_task_eta, .replied = eta_replied }, request->id);
+}
+
+static void what_if_replied(struct call *call, const struct forward_reply *reply)
+{
+	gateway_reply(call, reply, &dtss__v1__what_if_response__descriptor);
+}
+
+static void rpc_what_if(struct call *call, const ProtobufCMessage *message)
+{
+	struct text json = { 0 };
+	struct problem p;
+
+	if (request_body(message, NULL, &json, &p) != 0)
+		call_fail(call, &p);
+	else
+		call_forward(call, &(struct forward){ .handle = api_what_if,
+						      .body = json.bytes,
+						      .body_len = json.len,
+						      .replied = what_if_replied });
+	text_fini(&json);
+}
+
 #define METHOD(name, request, start, flags)                                                                            \
 	{                                                                                                              \
 		"/dtss.v1.Scheduler/" name, &dtss__v1__##request##_request__descriptor, start, flags                   \
@@ -270,6 +305,8 @@ const struct grpc_method scheduler_methods[] = {
 	METHOD("SetQueue", set_queue, rpc_set_queue, 0),
 	METHOD("ListLimits", list_limits, rpc_list_limits, 0),
 	METHOD("SetLimit", set_limit, rpc_set_limit, 0),
+	METHOD("GetEta", get_eta, rpc_get_eta, 0),
+	METHOD("WhatIf", what_if, rpc_what_if, 0),
 	METHOD("Logs", logs, rpc_logs, GRPC_STREAM),
 	METHOD("Watch", watch, rpc_watch, GRPC_STREAM),
 	{ NULL },

@@ -48,6 +48,8 @@ static struct access_rule access_rule(enum dtss_request_type type)
 		return (struct access_rule){ ACCESS_ALL,
 					     "admin, operator, submitter, reader or worker for this request" };
 	case DTSS_REQUEST_FIND:
+	case DTSS_REQUEST_ETA:
+	case DTSS_REQUEST_WHAT_IF:
 	case DTSS_REQUEST_STATS:
 	case DTSS_REQUEST_GROUP:
 	case DTSS_REQUEST_GROUPS:

@@ -380,6 +380,11 @@ void node_many(struct dtss_node *n, struct dtss_time now)
 	while ((part = n->parts.head) != NULL) {
 		node_queue_remove(part);
 		r = part->whole;
+		if (r->forecast != NULL) {
+			node_forecast_answered(n, now, part);
+			node_request_free(n, part);
+			return;
+		}
 		many_answered(r, part);
 		node_request_free(n, part);
 		if (r->many->parts > 0)

@@ -31,6 +31,8 @@ void node_request_free(struct dtss_node *n, struct node_request *r)
 		node_finals_answered(n, r);
 	if (r->internal)
 		node_needed_answered(n, r);
+	if (r->forecast != NULL)
+		node_forecast_free(n, r);
 	if (r->guest != NULL) {
 		DTSS_ASSERT(r->guest->asked > 0);
 		r->guest->asked--;
@@ -141,6 +143,12 @@ void node_request_run(struct dtss_node *n, struct dtss_time now, struct node_req
 	case DTSS_REQUEST_MANY:
 		node_many_begin(n, now, r, request);
 		return;
+	case DTSS_REQUEST_ETA:
+		node_eta_begin(n, now, r, request->u.task);
+		return;
+	case DTSS_REQUEST_WHAT_IF:
+		node_what_if_begin(n, now, r, request->u.what_if);
+		return;
 	case DTSS_REQUEST_HEARTBEAT:
 		node_heartbeat(n, now, r, request->u.heartbeat);
 		return;
@@ -237,6 +245,9 @@ static void request_resume(struct dtss_node *n, struct dtss_time now, struct nod
 	case NODE_STAGE_ACCESS:
 		node_access_resume(n, now, r, done);
 		return;
+	case NODE_STAGE_FORECAST:
+		node_forecast_resume(now, r);
+		return;
 	case NODE_STAGE_ARRAY:
 		node_array_done(n, now, r, done);
 		return;
@@ -282,8 +293,7 @@ int node_request(struct dtss_node *n, struct dtss_time now, const struct dtss_re
 {
 	struct node_request *r;
 
-	if (request->type < DTSS_REQUEST_SUBMIT || request->type > DTSS_REQUEST_LIMIT_SET ||
-	    (request->type > DTSS_REQUEST_MANY && request->type < DTSS_REQUEST_SCHEDULE))
+	if (request->type < DTSS_REQUEST_SUBMIT || request->type > DTSS_REQUEST_LIMIT_SET)
 		return DTSS_E_INVALID;
 	if (request->actor != NULL && strlen(request->actor) > DTSS_ACTOR_LEN_MAX)
 		return DTSS_E_INVALID;

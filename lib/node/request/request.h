@@ -26,6 +26,7 @@ enum node_stage {
 	NODE_STAGE_EVENTS,       /* events of the past */
 	NODE_STAGE_LATEST,       /* the rows of a dependency that may have been retried */
 	NODE_STAGE_ACCESS,       /* the rows of a task whose owner decides about the request */
+	NODE_STAGE_FORECAST,     /* the next step computes another slice */
 	NODE_STAGE_ARRAY         /* indices of an array that did not succeed */
 };
 
@@ -36,6 +37,7 @@ enum node_waited {
 };
 
 struct answer_held;
+struct forecast;
 struct node_fire;
 struct node_list;
 struct node_list_ids;
@@ -89,6 +91,7 @@ struct node_request {
 	struct node_queues *queues;     /* QUEUES: queue_counts.c */
 	struct node_fire *fire;         /* SCHEDULE, for a past slot: schedule_fire.c */
 	struct node_many *many;         /* MANY: many.c */
+	struct forecast *forecast;      /* ETA, WHAT_IF: forecast/ */
 	struct node_array *array;       /* RETRY of one: array.c */
 	struct node_reopen *reopen;     /* RETRY of an index or a continuation: array_reopen.c */
 	struct node_removal *removal;   /* REMOVE: deps/remove.c */

@@ -24,6 +24,7 @@ static const char *const scenarios[] = {
 	"calls_wait_for_an_index_of_an_array",
 	"tasks_are_filtered_and_paged",
 	"a_page_of_large_tasks_fits_the_limit_of_clients",
+	"tasks_are_estimated_and_replayed",
 	"workers_are_paged",
 	"queues_and_limits_are_set_and_listed",
 	"logs_are_live_separate_and_exact",

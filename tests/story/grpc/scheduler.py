@@ -92,6 +92,8 @@ def the_messages_have_every_member_of_the_http_api():
     for name in "Queue", "QueueSettings", "Limit", "LimitSettings":
         compare_schema(document, schemas[name], fields(name, "overridden"), name, ("overridden",))
     compare_schema(document, schemas["Event"], fields("Event"), "Event")
+    for name in "Eta", "WhatIfRequest", "WhatIfResponse":
+        compare_schema(document, schemas[name], fields(name), name)
     same({parameter["name"] for parameter in document["paths"]["/api/v2/tasks"]["get"]["parameters"]
           if parameter["in"] == "query"}, {field.name for field in fields("ListRequest")})
 
@@ -501,6 +503,21 @@ def watch_reports_a_gap():
     same(next(each for each in stream if each.WhichOneof("content")).gap.reason, "evicted")
     task = submit(api)
     same(events(stream, 1)[0][0]["task"], task)
+
+
+def tasks_are_estimated_and_replayed():
+    server, api = start(agent=True)
+    for _ in range(3):
+        api.Wait(id=submit(api, name="n"))
+    task = submit(api, name="n", not_before="+1h")
+    eta = api.GetEta(id=task)
+    same((eta.status, eta.samples), (eta.STATUS_ESTIMATED, 3))
+    same(3500 < eta.start.likely.seconds - eta.now.seconds <= 3600, True)
+    result = api.WhatIf(add_workers=2, weights={"default": 2}, policy="POLICY_PACK")
+    same((result.before.workers, result.after.workers, result.after.waits.started, result.left_out), (1, 3, 3, 1))
+    same(api.WhatIf().after.workers, 1)
+    fails("NOT_FOUND", "there is no task 99", api.GetEta, id=99)
+    fails("INVALID_ARGUMENT", "nobody", api.WhatIf, without=["nobody"])
 
 
 def the_methods_work_on_postgresql():

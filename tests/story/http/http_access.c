@@ -85,6 +85,7 @@ static const struct access_case {
 	{ "GET", V2 "/tasks/{id}/steps", V2 "/tasks/$R/steps", NULL, READ_ATTEMPT },
 	{ "GET", V2 "/tasks/{id}/result", V2 "/tasks/$P/result", NULL, READ_ATTEMPT },
 	{ "POST", V2 "/tasks/{id}/input", V2 "/tasks/$T/input", "text", "YY YY YC CC DD DD" },
+	{ "GET", V2 "/tasks/{id}/eta", V2 "/tasks/$T/eta", NULL, "YY YY YN NN YN DD" },
 	{ "GET", V2 "/tasks/{id}/explain", V2 "/tasks/$T/explain", NULL, "YY YY YN NN YN NN" },
 	{ "GET", V2 "/tasks/{id}/explain", V2 "/tasks/$T/explain?at=$E", NULL, MANAGERS },
 	{ "POST", V2 "/tasks/{id}/cancel", V2 "/tasks/$T/cancel", "", CONTROL },
@@ -153,6 +154,7 @@ static const struct access_case {
 	{ "GET", V2 "/limits", NULL, NULL, "YY YY YY YY YY DD" },
 	{ "GET", V2 "/limits", V2 "/limits?owner=$Q-owner", NULL, "YY YY YD DD DD DD" },
 	{ "POST", V2 "/limits/{name}/set", V2 "/limits/$Q/set", "{\"concurrency\":5}", MANAGERS },
+	{ "POST", V2 "/what-if", NULL, "{}", MANAGERS },
 	{ "GET", V2 "/failures", NULL, NULL, "YY YY YY YY YY DD" }, /* See also story/http_summary. */
 	{ "GET", V2 "/cluster", NULL, NULL, EVERYBODY },
 	{ "POST", V2 "/cluster/members", NULL, "{}", "CC DD DD DD DD DD" }, /* The store is not a Raft store. */

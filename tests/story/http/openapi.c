@@ -74,6 +74,10 @@ static const struct step {
 	{ "GET", TASKS "/2", NULL, 200 },
 	{ "GET", TASKS "/4", NULL, 200 },
 	{ "GET", "/api/v2/failures?since=1h", NULL, 200 },
+	{ "POST", "/api/v2/what-if",
+	  "{\"since\":\"1h\",\"until\":\"2099-01-02T03:04:05Z\",\"add_workers\":1,\"like\":\"w\",\"without\":[\"w\"],"
+	  "\"weights\":{\"default\":2},\"policy\":\"pack\"}",
+	  200 },
 	{ "GET", GROUPS "/x/graph", NULL, 200 },
 	{ "GET", TASKS "/1/tail?attempt=1&stream=stdout&bytes=3&after=1&before=4", NULL, 200 },
 	{ "GET", TASKS "/1/steps", NULL, 200 },
@@ -83,6 +87,7 @@ static const struct step {
 	{ "POST", TASKS "/1/retry", "", 201 },
 	{ "POST", TASKS "/1/retry", "", 200 },
 	{ "GET", TASKS "/1", NULL, 200 },
+	{ "GET", TASKS "/1/eta", NULL, 200 },
 	{ "GET", TASKS "/1/explain", NULL, 200 },
 	{ "GET", TASKS "?state=failed&retried=no", NULL, 200 },
 	{ "POST", POLL "0", "{\"name\":\"w\",\"incarnation\":1,\"number\":1}", 409 },

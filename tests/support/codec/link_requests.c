@@ -143,6 +143,8 @@ int link_type_known(uint32_t type)
 	case DTSS_REQUEST_LIMITS:
 	case DTSS_REQUEST_LIMIT_SET:
 		return 1;
+	case DTSS_REQUEST_ETA:
+	case DTSS_REQUEST_WHAT_IF:
 	case DTSS_REQUEST_TOKEN:
 	case DTSS_REQUEST_AUDIT:
 	case DTSS_REQUEST_RECENT_GROUPS:

@@ -43,6 +43,8 @@ static const struct row {
 	{ R(GET), 1 /* finished */,       "YY YY YN YN NN DD YN YY" },
 	{ R(EXPLAIN), 0,                  "YY YY YN YN YN DD YN YY" },
 	{ R(EXPLAIN), 1 /* finished */,   "YY YY YN YN NN DD YN YY" },
+	{ R(ETA), 0,                      "YY YY YN YN DD DD YN YY" },
+	{ R(WHAT_IF), 0,                  "YY YY DD DD DD DD DD YY" },
 	{ R(LIST), 0,                     "YY YY Y- Y- Y- DD Y- YY" },
 	{ R(FIND), 0,                     "YY YY Y- Y- DD DD Y- YY" },
 	{ R(EVENTS), 0,                   "YY YY Y- Y- Y- DD Y- YY" },
@@ -160,6 +162,8 @@ static int ask_request(const struct dtss_principal *p, const struct side *side, 
 	};
 	const struct dtss_token_request tokens = { .size = sizeof tokens, .op = DTSS_TOKEN_LIST };
 	const struct dtss_audit_query audit = { .size = sizeof audit, .limit = 1 };
+	const struct dtss_what_if what_if = { .size = sizeof what_if,
+					      .since_ns = rig_now(&callers.rig).wall_ns - 1000000000 };
 	const struct dtss_log_chunk chunk = { .fence = side->fence, .stream = row->variant, .data = "x", .len = 1 };
 	const struct dtss_queue_settings queue = { .size = sizeof queue,
 						   .queue = side->queue,
@@ -170,6 +174,7 @@ static int ask_request(const struct dtss_principal *p, const struct side *side, 
 	const struct dtss_request requests[] = {
 		{ .type = R(SUBMIT), .u.submit = { &spec, 1 } },
 		{ .type = R(MANY), .u.many = &many },
+		{ .type = R(WHAT_IF), .u.what_if = &what_if },
 		{ .type = R(LIST), .u.list.limit = 100 },
 		{ .type = R(FIND), .u.find = &query },
 		{ .type = R(EVENTS) },

@@ -113,7 +113,7 @@ START_TEST(bad_requests_are_answered_with_the_field)
 	request.u.heartbeat = &hb;
 	ck_assert_int_eq(rig_ask(&r, &request, &answer), DTSS_E_TOO_BIG);
 	ck_assert_str_eq(answer.problem.field, "max_tasks");
-	request.type = DTSS_REQUEST_MANY + 1;
+	request.type = UINT32_MAX;
 	ck_assert_int_eq(dtss_node_request(r.node, rig_now(&r), &request), DTSS_E_INVALID);
 	request.type = DTSS_REQUEST_STATS;
 	request.size = 0;

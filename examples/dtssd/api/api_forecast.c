@@ -1,0 +1,68 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtssd/api/api_forecast.h"
+
+#include <stdio.h>
+#include "dtssd/api/listing.h"
+
+/* GET /tasks/{id}/eta and POST /what-if. The node does the work; see dtss_planning(7). */
+
+static void forecast_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+{
+	const int is_eta = answer->type == DTSS_REQUEST_ETA;
+	struct problem p = { 0 };
+	char what[32];
+
+	(void)index;
+	if (answer->result == 0 && is_eta) {
+		reply_object(x, MHD_HTTP_OK, &json_eta, answer->u.eta);
+	} else if (answer->result == 0) {
+		reply_object(x, MHD_HTTP_OK, &json_what_if_result, answer->u.what_if);
+	} else if (answer->result == DTSS_E_FULL) {
+		problem_set(&p, DTSS_E_FULL, "%s; try again shortly",
+			    is_eta ? "the scheduler is busy with other estimates" : "another replay is running");
+		reply_problem(x, &p);
+	} else if (answer->result == DTSS_E_STATE) {
+		problem_set(&p, DTSS_E_STATE, "cannot replay tasks without workers; start an agent first");
+		reply_problem(x, &p);
+	} else {
+		(void)snprintf(what, sizeof what, "task %.20s", is_eta ? x->segment : "");
+		reply_refusal(x, answer, what);
+	}
+}
+
+void api_task_eta(struct exchange *x)
+{
+	struct dtss_request request = { .type = DTSS_REQUEST_ETA };
+
+	if (exchange_task(x, &request.u.task) == 0)
+		exchange_ask(x, &request, forecast_answered);
+}
+
+static void ask_what_if(struct exchange *x, struct json_what_if *wanted)
+{
+	const struct listing_query period = { .since = wanted->since, .until = wanted->until };
+	struct listing times = { 0 };
+
+	if (listing_read(x, &period, &times) != 0)
+		return;
+	wanted->change.since_ns = times.query.since_ns;
+	wanted->change.until_ns = times.query.until_ns;
+	wanted->change.set_placement = wanted->policy != 0;
+	wanted->change.placement = wanted->policy != 0 ? wanted->policy - 1 : 0;
+	exchange_ask(x, &(struct dtss_request){ .type = DTSS_REQUEST_WHAT_IF, .u.what_if = &wanted->change },
+		     forecast_answered);
+}
+
+void api_what_if(struct exchange *x)
+{
+	struct json_what_if wanted = { .change.size = sizeof wanted.change, .since = "1d" };
+	struct json_reader r = { 0 };
+	json_t *body = x->body_len > 0 ? json_read_text(&r, x->body, x->body_len) : json_object();
+
+	if (body && json_read(&r, body, &json_what_if, &wanted) == 0)
+		ask_what_if(x, &wanted);
+	else if (r.problem.code != 0 || problem_set(&r.problem, DTSS_E_NOMEM, "%s", dtss_strerror(DTSS_E_NOMEM)) != 0)
+		reply_problem(x, &r.problem);
+	json_reader_fini(&r);
+	json_decref(body);
+}
