@@ -4,7 +4,10 @@
 const TIMEOUT_MS = 30000;
 
 /** @typedef {Record<string, string | number | null | undefined>} Query */
-/** @typedef {{query?: Query, body?: unknown, signal?: AbortSignal, headers?: Record<string, string>}} Options */
+/**
+ * @typedef {{query?: Query, body?: unknown, signal?: AbortSignal, headers?: Record<string, string>,
+ *   timeoutMs?: number}} Options
+ */
 
 /** Dispatches "unreachable" and "unauthorized" when a request fails for that reason. */
 export const failures = new EventTarget();
@@ -54,10 +57,10 @@ async function errorOf(response) {
  * @param {string} method @param {string} path @param {Options} options @param {(response: Response) => Promise<T>} read
  * @returns {Promise<T>}
  */
-export async function request(method, path, { query, body, signal, headers }, read) {
+export async function request(method, path, { query, body, signal, headers, timeoutMs = TIMEOUT_MS }, read) {
   const controller = new AbortController();
   const abort = () => controller.abort();
-  const timer = setTimeout(abort, TIMEOUT_MS);
+  const timer = setTimeout(abort, timeoutMs);
   if (signal) signal.addEventListener("abort", abort);
   if (signal && signal.aborted) abort();
   try {

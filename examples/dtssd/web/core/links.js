@@ -9,6 +9,7 @@ export const href = {
   tasks: (/** @type {import("./api.js").Query} */ filters = {}) => `#/tasks${queryString(filters)}`,
   workflow: (/** @type {string} */ group) => `#/workflows/${encodeURIComponent(group)}`,
   schedule: (/** @type {string} */ name) => `#/schedules/${encodeURIComponent(name)}`,
+  limit: (/** @type {string} */ key) => `#/limits${queryString({ key })}`,
   worker: (/** @type {string} */ name) => `#/workers/${encodeURIComponent(name)}`,
 };
 

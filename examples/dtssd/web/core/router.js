@@ -18,6 +18,8 @@ const ROUTES = [
   { pattern: /^\/workers$/, view: "workers", section: "workers" },
   { pattern: /^\/workers\/(.+)$/, view: "worker", section: "workers" },
   { pattern: /^\/queues$/, view: "queues", section: "queues" },
+  { pattern: /^\/limits$/, view: "limits", section: "queues" },
+  { pattern: /^\/what-if$/, view: "what_if", section: "queues" },
 ];
 
 /** @type {Page | null} */

@@ -82,9 +82,10 @@ export function stateBadge(state) {
 
 /**
  * How a task or an attempt ended, such as "Exited with status 3".
- * @param {{state?: string, cause?: string, exit_code?: number, signal?: number}} end
+ * @param {{state?: string, cause?: string, exit_code?: number, signal?: number, control?: string}} end
  */
-export function outcome({ state, cause = "", exit_code: status, signal }) {
+export function outcome({ state, cause = "", exit_code: status, signal, control }) {
+  if (control === "snooze") return "Snoozed";
   // Only an array fails with this cause. A task whose dependency is not met is skipped.
   if (cause === "dependency" && state === "failed") return "Not all indices succeeded";
   if (cause === "exit" && status !== undefined) return `Exited with status ${status}`;

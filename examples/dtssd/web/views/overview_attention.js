@@ -25,7 +25,7 @@ const READY_READ = 50;
 const EXPLAINED_MAX = 5;
 const LONG_WAIT_MS = 15 * 60 * 1000;
 /** The reasons that do not go away unless somebody acts. */
-export const STUCK = ["no_workers", "no_tag", "no_tag_set", "not_online", "resource"];
+export const STUCK = ["no_workers", "no_tag", "no_tag_set", "not_online", "resource", "paused"];
 
 /**
  * @param {{key: string, tone: string, icon: string, title: Child, text: Child, code?: string, time?: Child,

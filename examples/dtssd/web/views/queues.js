@@ -1,16 +1,22 @@
 // SPDX-License-Identifier: MIT
-// The queues, with their counts by state.
+// The queues, with their settings and their counts by state.
+import { post } from "../core/api.js";
+import { act, confirm } from "../core/dialog.js";
 import { h } from "../core/dom.js";
 import { number } from "../core/format.js";
 import { icon } from "../core/icons.js";
 import { href } from "../core/links.js";
 import { can, principal } from "../core/session.js";
 import { FAILURES, STATES, badge, capitalize } from "../core/states.js";
-import { card, emptyState, notice, pageHeader, table } from "../core/widgets.js";
-import { countLinks, listAll, nameFilter, nameLink, stateBar } from "./parts.js";
+import { button, card, emptyState, notice, pageHeader, table } from "../core/widgets.js";
+import { countLinks, listAll, nameFilter, nameLink, stateBar, toggleButton } from "./parts.js";
+import { editSettings, shareTabs } from "./share_parts.js";
 import { isAvailable } from "./worker_parts.js";
 
-/** @typedef {{name: string, tasks: import("./parts.js").Counts}} Queue */
+/**
+ * @typedef {{name: string, tasks: import("./parts.js").Counts, paused?: boolean, concurrency?: number, rate?: string,
+ *   max_waiting?: number, weight?: number}} Queue
+ */
 /** @typedef {import("./worker_parts.js").Worker} Worker */
 
 const ALWAYS = ["ready", "running", "succeeded", "failed"];
@@ -23,6 +29,73 @@ function serving(queue, workers) {
   return count === 0 && queue.tasks.ready > 0
     ? h("a", { href: "#/workers" }, badge("warn", "warning", "None"))
     : number(count);
+}
+
+/** @param {Queue} queue */
+function settingsText({ concurrency, rate, max_waiting: waiting, weight }) {
+  return [
+    concurrency && `Concurrency ${number(concurrency)}`,
+    rate && `Rate ${rate}`,
+    waiting && `At most ${number(waiting)} waiting`,
+    weight && `Weight ${number(weight)}`,
+  ]
+    .filter(Boolean)
+    .join(" · ");
+}
+
+/** @param {Queue} queue */
+function edit({ name, concurrency, rate, max_waiting: waiting, weight }) {
+  return editSettings({
+    title: `Settings of ${name}`,
+    path: `/queues/${encodeURIComponent(name)}/set`,
+    settings: [
+      { name: "concurrency", label: "Concurrency", hint: "Tasks that may run at once.", value: concurrency },
+      { name: "rate", label: "Rate", hint: "Starts per period, such as 10/s or 100/5m.", value: rate },
+      { name: "max_waiting", label: "Maximum waiting tasks", hint: "More are rejected.", value: waiting },
+      { name: "weight", label: "Weight", hint: "The queue's share of the slots, relative to others.", value: weight },
+    ],
+  });
+}
+
+/** @param {Queue} queue */
+async function toggle({ name, paused }) {
+  const body = h("p", null, "No task of this queue starts until you resume it. Running tasks continue.");
+  if (!paused && !(await confirm({ title: `Pause ${name}?`, body, action: "Pause" }))) return null;
+  await post(`/queues/${encodeURIComponent(name)}/${paused ? "resume" : "pause"}`);
+  return `${paused ? "Resumed" : "Paused"} ${name}.`;
+}
+
+/** @param {Queue} queue */
+function actions(queue) {
+  const verb = queue.paused ? "Resume" : "Pause";
+  return [
+    toggleButton(verb, () => act(() => toggle(queue)), { kind: "small", label: `${verb} ${queue.name}` }),
+    button("Settings", () => edit(queue), { kind: "small", label: `Settings of ${queue.name}` }),
+  ];
+}
+
+/** @type {import("../core/widgets.js").Column<Queue>} */
+const ACTIONS = {
+  title: h("span.visually-hidden", null, "Actions"),
+  class: "wide",
+  cell: (queue) => h("div.row-actions", null, actions(queue)),
+};
+
+/** @param {Queue} queue */
+function nameCell(queue) {
+  const { name, tasks, paused } = queue;
+  const settings = settingsText(queue);
+  return [
+    h("div.cell-line", null, paused && [badge("warn", "held", "Paused"), " "], nameLink(href.tasks({ queue: name }), name)),
+    stateBar(tasks),
+    settings && h("div.hint.wrap", null, settings),
+    h(
+      "div.unless-widest",
+      null,
+      countLinks(tasks, (state) => href.tasks({ queue: name, state })),
+    ),
+    can("operate") && h("div.narrow-actions", null, actions(queue)),
+  ];
 }
 
 /** @param {string} state @returns {import("../core/widgets.js").Column<Queue>} */
@@ -59,23 +132,12 @@ export default function queues(page) {
         rows: filter.visible(all),
         key: (queue) => queue.name,
         columns: [
-          {
-            title: "Queue",
-            class: "grow queue-name",
-            cell: ({ name, tasks }) => [
-              h("div.cell-line", null, nameLink(href.tasks({ queue: name }), name)),
-              stateBar(tasks),
-              h(
-                "div.unless-widest",
-                null,
-                countLinks(tasks, (state) => href.tasks({ queue: name, state })),
-              ),
-            ],
-          },
+          { title: "Queue", class: "grow queue-name", cell: nameCell },
           ...STATES.filter((state) => ALWAYS.includes(state) || all.some((queue) => queue.tasks[state] > 0)).map(
             stateColumn,
           ),
           { title: "Workers", class: "num", cell: (queue) => serving(queue, workers) },
+          ...(can("operate") ? [ACTIONS] : []),
         ],
       }),
       filter.footer(all),
@@ -85,6 +147,7 @@ export default function queues(page) {
     load: () => Promise.all([listAll(page, "queues"), page.get("/workers")]),
     render: ([{ items, complete }, { workers }]) => [
       pageHeader("Queues", {
+        actions: shareTabs("queues"),
         subtitle: items.length > 0 && [
           "Finished tasks are counted until they are removed from the history.",
           principal.role === "submitter" && " The counts include the tasks of other owners, which you cannot open.",

@@ -39,6 +39,17 @@ function parsePairs(text) {
   return Object.fromEntries(pairs);
 }
 
+/** @param {string} text */
+function parseWords(text) {
+  return text.split(/[\s,]+/).filter(Boolean);
+}
+
+/** @param {string} text */
+function parseConcurrency(text) {
+  const pairs = Object.entries(parsePairs(text));
+  return Object.fromEntries(pairs.map(([key, value]) => [key, parseInteger(value.trim(), 1, 1000000)]));
+}
+
 /**
  * The inputs, named after the fields of the task specification that they set.
  * @type {Record<string, {label: string, hint?: string, example?: string, rows?: number, choices?: string[],
@@ -70,8 +81,15 @@ const INPUTS = {
   tags: {
     label: "Required tags",
     hint: "Separated by commas, such as gpu, linux.",
-    parse: (text) => text.split(/[\s,]+/).filter(Boolean),
+    parse: parseWords,
   },
+  prefer_tags: { label: "Preferred tags", hint: "Workers with these tags are chosen first.", parse: parseWords },
+  avoid_tags: { label: "Avoided tags", hint: "Workers with these tags are chosen last.", parse: parseWords },
+  fair_key: { label: "Fair key", hint: "Tasks with different keys share the queue equally." },
+  concurrency: { label: "Concurrency limits", rows: 2, hint: "One KEY=N on each line.", parse: parseConcurrency },
+  rate: { label: "Rate limits", rows: 2, hint: "One KEY=N/PERIOD on each line, such as api=10/s.", parse: parsePairs },
+  debounce: { label: "Debounce key", hint: "The task replaces the waiting task with this key." },
+  debounce_ms: { label: "Debounce time", hint: "The wait for a replacement, such as 30s.", parse: parseDuration },
   cwd: { label: "Working directory", hint: "On the worker (default: a new directory)." },
   image: { label: "Image", example: "debian:12", hint: "Run in a container. The command is then optional." },
   entrypoint: { label: "Entrypoint", hint: "Replaces the image's ENTRYPOINT. By default, a command runs without one." },
@@ -85,6 +103,7 @@ const INPUTS = {
   },
   env: { label: "Environment", rows: 3, hint: "One NAME=VALUE on each line.", parse: parsePairs },
   labels: { label: "Labels", rows: 3, hint: "One NAME=VALUE on each line.", parse: parsePairs },
+  headers: { label: "Headers", rows: 3, hint: "One NAME=VALUE on each line.", parse: parsePairs },
 };
 
 /** @param {HTMLFormElement} form */

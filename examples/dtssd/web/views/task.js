@@ -17,6 +17,7 @@ import {
   stepsCard,
   timelineCard,
 } from "./task_details.js";
+import { estimator, progressCard } from "./task_eta.js";
 import { lastAttempt, slotOf } from "./task_model.js";
 import { outputCard } from "./task_output.js";
 import { diagnoser, whyPanel } from "./task_why.js";
@@ -26,6 +27,8 @@ import { rerunButton } from "./workflow_rerun.js";
 /** @typedef {import("../core/page.js").Page} Page */
 
 const RELATED_SHOWN = 20;
+/** Progress causes no event, so the page asks for it. */
+const IDLE_MS = 3000;
 
 /** @param {Page} page @param {Task} task */
 function header(page, task) {
@@ -72,6 +75,7 @@ async function loadProducts(page, task) {
 export default function taskPage(page) {
   const [id] = page.params;
   const diagnose = diagnoser(page);
+  const estimate = estimator(page, () => view.redraw());
   /** @type {Task} */
   let latest;
   /** @type {HTMLElement | null} */
@@ -84,6 +88,7 @@ export default function taskPage(page) {
     const task = await page.get(`/tasks/${id}`);
     const ids = (task.after || []).slice(0, RELATED_SHOWN).join();
     latest = task;
+    estimate.update(task);
     page.setTitle(`${taskName(task)} (${task.state})`);
     if (!output && lastAttempt(task)) output = outputCard(page, () => latest);
     const [diagnosis, dependencies, dependents, produced] = await Promise.all([
@@ -96,7 +101,8 @@ export default function taskPage(page) {
     return { task, diagnosis, dependencies, dependents, ...produced };
   };
 
-  page.live({
+  const view = page.live({
+    idleMs: IDLE_MS,
     load,
     render: ({ task, diagnosis, dependencies, dependents, steps, result }) => [
       header(page, task),
@@ -114,6 +120,7 @@ export default function taskPage(page) {
           "div.stack",
           null,
           whyPanel(page, diagnosis),
+          progressCard(task),
           indicesCard(task),
           resultCard(task, result),
           output,
@@ -122,6 +129,7 @@ export default function taskPage(page) {
         h(
           "div.stack",
           null,
+          estimate.card(task),
           timelineCard(page, task),
           stepsCard(steps),
           dependenciesCard(task, dependencies.tasks),

@@ -45,17 +45,35 @@ function moment(key, state, title, time, ...details) {
   );
 }
 
+/**
+ * The task state whose icon stands for the attempt.
+ * @param {Attempt} attempt
+ */
+function attemptState(attempt) {
+  if (attempt.state !== "ended") return "running";
+  if (attempt.control === "snooze") return "delayed";
+  return hasFailed(attempt) ? "failed" : attempt.cause === "cancel" ? "cancelled" : "succeeded";
+}
+
+/** @param {Attempt} attempt */
+function usageText({ peak_memory: memory, cpu_ms: cpu }) {
+  return [memory && `peak memory ${bytes(memory)}`, cpu !== undefined && `CPU time ${duration(cpu)}`]
+    .filter(Boolean)
+    .join(", ");
+}
+
+/** @param {Attempt} attempt */
+function controlText({ control, delay_ms: delay = 0 }) {
+  if (control === "fatal") return "The handler ruled out further attempts.";
+  return control && `The handler asked to run again after ${duration(delay)}.`;
+}
+
 /** @param {import("../core/page.js").Page} page @param {Attempt} attempt @param {string} readySince */
 function attemptMoment(page, attempt, readySince) {
   const { remark, lastLine } = splitDetail(attempt);
   const ended = attempt.state === "ended";
-  const state = !ended
-    ? "running"
-    : hasFailed(attempt)
-      ? "failed"
-      : attempt.cause === "cancel"
-        ? "cancelled"
-        : "succeeded";
+  const state = attemptState(attempt);
+  const usage = usageText(attempt);
   const began = attempt.started_at || attempt.granted_at;
   const showOutput = () =>
     page.root.querySelectorAll("[aria-label=Output]").forEach((node) => node.scrollIntoView({ block: "nearest" }));
@@ -78,6 +96,8 @@ function attemptMoment(page, attempt, readySince) {
         h("a", { href: href.worker(attempt.worker) }, attempt.worker),
       ],
     ),
+    usage && h("p.hint", { key: "usage" }, capitalize(usage)),
+    attempt.control && h("p.hint", { key: "control" }, controlText(attempt)),
     attempt.image_digest &&
       h("p.hint.mono.truncate", { key: "digest", title: attempt.image_digest }, `Image ${attempt.image_digest}`),
     (lastLine || remark) && h("p.hint.mono.truncate", { title: attempt.detail }, lastLine || remark),
@@ -131,12 +151,33 @@ function resourceText([name, amount]) {
   return name === "memory" ? `${bytes(amount)} memory` : `${name}=${amount}`;
 }
 
+/**
+ * Pairs that are shown on request.
+ * @param {Record<string, string> | undefined} pairs @param {string} noun
+ */
+function folded(pairs, noun) {
+  const lines = Object.entries(pairs || {}).map((pair) => pair.join("="));
+  return (
+    lines.length > 0 &&
+    h("details", null, h("summary", null, plural(lines.length, noun)), h("pre.plain", null, lines.join("\n")))
+  );
+}
+
+/** @param {Record<string, string | number>} [limits] */
+function limitTags(limits = {}) {
+  return tags(Object.entries(limits).map(([key, value]) => h("a", { href: href.limit(key) }, `${key}=${value}`)));
+}
+
+/** @param {Task} task */
+function debounceText({ debounce, debounce_ms: wait = 0, debounce_max_ms: max }) {
+  return debounce && `${debounce}, for ${duration(wait)}${max ? ` (at most ${duration(max)})` : ""}`;
+}
+
 /** @param {Task} task */
 export function detailsCard(task) {
   const { group, schedule, ...labels } = task.labels || {};
   const link = (/** @type {string} */ target, /** @type {string} */ text) => h("a", { href: target }, text);
   const limit = (task.retry && task.retry.attempts_max) || 1;
-  const env = Object.entries(task.env || {});
   return card(
     "Details",
     null,
@@ -149,8 +190,15 @@ export function detailsCard(task) {
       ["Key", task.key && h("span.mono", null, task.key)],
       ["Priority", task.priority || null],
       ["Retries", limit > 1 ? `Up to ${number(limit - 1)}` : "None"],
+      ["Snoozes", task.snoozes ? number(task.snoozes) : null],
       ["Time limit", task.timeout_ms ? duration(task.timeout_ms) : "None"],
+      ["Concurrency", limitTags(task.concurrency)],
+      ["Rate", limitTags(task.rate)],
+      ["Debounce", debounceText(task)],
+      ["Fair key", task.fair_key],
       ["Required tags", tags(task.tags || [])],
+      ["Preferred tags", tags(task.prefer_tags || [])],
+      ["Avoided tags", tags(task.avoid_tags || [])],
       ["Resources", tags(Object.entries(task.resources || {}).map(resourceText))],
       ["Image", task.image && h("span.mono", null, task.image)],
       ["Entrypoint", task.entrypoint === "" ? "None" : task.entrypoint],
@@ -168,16 +216,8 @@ export function detailsCard(task) {
           ),
         ),
       ],
-      [
-        "Environment",
-        env.length > 0 &&
-          h(
-            "details",
-            null,
-            h("summary", null, plural(env.length, "variable")),
-            h("pre.plain", null, env.map((pair) => pair.join("=")).join("\n")),
-          ),
-      ],
+      ["Environment", folded(task.env, "variable")],
+      ["Headers", folded(task.headers, "header")],
     ]),
   );
 }

@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: MIT
 // The JSON of a task, and the facts that the task views derive from it.
+import { number } from "../core/format.js";
 
 /**
  * @typedef {{attempt: number, state: string, worker?: string, cause?: string, exit_code?: number, signal?: number,
- *   detail?: string, image_digest?: string, granted_at: string, started_at?: string, ended_at?: string}} Attempt
+ *   detail?: string, image_digest?: string, granted_at: string, started_at?: string, ended_at?: string,
+ *   control?: string, delay_ms?: number, peak_memory?: number, cpu_ms?: number}} Attempt
+ * @typedef {{done?: number, total?: number, message?: string}} Progress
  * @typedef {{count: number, begun: number, succeeded: number, failed: number, cancelled: number,
  *   skipped: number}} Indices
  * @typedef {{id: number, state: string, queue: string, name?: string, key?: string, owner?: string, argv?: string[],
@@ -14,7 +17,9 @@
  *   one_output?: boolean, payload?: string, array?: string, array_of?: number, indices?: Indices, worker?: string,
  *   cause?: string, exit_code?: number, signal?: number, created_at: string, started_at?: string, finished_at?: string,
  *   due_at?: string, failed_count?: number, retry_of?: number, retried_by?: number, culprit?: number,
- *   stopping?: boolean, attempts?: Attempt[]}} Task
+ *   stopping?: boolean, attempts?: Attempt[], concurrency?: Record<string, number>, rate?: Record<string, string>,
+ *   debounce?: string, debounce_ms?: number, debounce_max_ms?: number, fair_key?: string, prefer_tags?: string[],
+ *   avoid_tags?: string[], headers?: Record<string, string>, progress?: Progress, snoozes?: number}} Task
  */
 
 const LAST_WORDS = "last words: ";
@@ -36,8 +41,8 @@ export function splitDetail(attempt) {
 }
 
 /** @param {Attempt} attempt */
-export function hasFailed({ state, cause, exit_code: status }) {
-  return state === "ended" && cause !== "cancel" && !(cause === "exit" && !status);
+export function hasFailed({ state, cause, exit_code: status, control }) {
+  return state === "ended" && cause !== "cancel" && control !== "snooze" && !(cause === "exit" && !status);
 }
 
 /**
@@ -64,4 +69,21 @@ export function progress({ count, succeeded, failed }) {
   if (count === 1 && (succeeded || failed)) return `Its only index ${failed ? "failed" : "succeeded"}`;
   if (succeeded === count || failed === count) return `All ${count} indices ${failed ? "failed" : "succeeded"}`;
   return `${succeeded || 0} of ${count} indices succeeded${failed ? `, ${failed} failed` : ""}`;
+}
+
+/**
+ * "30% (3 of 10): resizing"
+ * @param {Progress} reported
+ */
+export function progressText({ done = 0, total, message }) {
+  const amount = total
+    ? `${Math.floor((100 * done) / total)}% (${number(done)} of ${number(total)})`
+    : (done > 0 || !message) && `${number(done)} done`;
+  return [amount, message].filter(Boolean).join(": ");
+}
+
+/** @param {Task} task */
+export function isSnoozed(task) {
+  const last = lastAttempt(task);
+  return task.state === "delayed" && last !== undefined && last.control === "snooze";
 }

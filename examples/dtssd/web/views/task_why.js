@@ -22,7 +22,7 @@ import { taskButton } from "./task_actions.js";
 import { Painter, coloursReady } from "./task_ansi.js";
 import { failedIndicesText, loadFailedIndices } from "./task_indices.js";
 import { fromLineStart, readTail } from "./task_log.js";
-import { hasFailed, lastAttempt, progress, splitDetail } from "./task_model.js";
+import { hasFailed, isSnoozed, lastAttempt, progress, splitDetail } from "./task_model.js";
 
 /** @typedef {import("./task_model.js").Task} Task */
 /** @typedef {import("../core/page.js").Page} Page */
@@ -37,7 +37,8 @@ const EXCERPT_BYTES = 4096;
 const EXCERPT_LINES = 10;
 const CHAIN_MAX = 8;
 /** No worker can take the task until somebody changes the cluster. */
-const STUCK = ["no_workers", "no_tag", "no_tag_set", "not_online"];
+const STUCK = ["no_workers", "no_tag", "no_tag_set", "not_online", "paused"];
+const QUEUE_LIMITS = ["paused", "queue_concurrency", "queue_rate"];
 
 /**
  * The last lines that a failed attempt wrote.
@@ -125,6 +126,7 @@ function headline({ task, explanation }) {
     return task.stopping
       ? "Cancelled; its process is still stopping"
       : `Cancelled ${last ? "after" : "before"} it started`;
+  if (isSnoozed(task)) return ["Snoozed; it runs again ", ago(task.due_at)];
   if (task.state === "delayed" && task.due_at)
     return [last ? "The next attempt starts " : "Delayed; it starts ", ago(task.due_at)];
   if (task.culprit) return "Skipped because of a dependency";
@@ -203,11 +205,13 @@ function signalAdvice(name) {
  * What the reader can do about a waiting task.
  * @param {Finding} finding
  */
-function advice({ task, explanation: { why } }) {
+function advice({ task, explanation: { why, subject = "" } }) {
   const link = (/** @type {string} */ target, /** @type {string} */ text) => h("a.button", { href: target }, text);
   if (why === "no_workers")
     return [h("p", null, "Start an agent on a machine that should run tasks:"), copyable("dtss-agent")];
   if (why === "signal" && task.awaits) return signalAdvice(task.awaits);
+  if (why === "concurrency" || why === "rate") return h("div.actions", null, link(href.limit(subject), "Show the limit"));
+  if (QUEUE_LIMITS.includes(why)) return h("div.actions", null, link("#/queues", "Show the queues"));
   if (why === "group" && task.after_group)
     return h("div.actions", null, link(href.workflow(task.after_group), "Open the workflow"));
   return (

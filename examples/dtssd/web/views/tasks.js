@@ -12,7 +12,7 @@ import { button, emptyState, pageHeader, table } from "../core/widgets.js";
 import { OPERATIONS, allows, applyToMany } from "./task_actions.js";
 import { describeFilter, filterBar } from "./task_filters.js";
 import { TaskList } from "./task_list.js";
-import { lastAttempt, progress, splitDetail } from "./task_model.js";
+import { isSnoozed, lastAttempt, progress, progressText, splitDetail } from "./task_model.js";
 
 /** @typedef {import("./task_model.js").Task} Task */
 /** @typedef {import("../core/page.js").Page} Page */
@@ -27,8 +27,10 @@ function reason(task) {
   if (task.culprit) return `Skipped because of #${task.culprit}`;
   if (task.indices && task.indices.begun) return progress(task.indices);
   if (FAILURES.includes(task.state)) return [outcome(task), lastLine || remark].filter(Boolean).join(": ");
+  if (task.progress) return progressText(task.progress);
+  if (isSnoozed(task)) return ["Snoozed; runs again ", ago(task.due_at)];
   if (task.state === "delayed") return [task.cause ? `${outcome(task)}; next attempt ` : "Starts ", ago(task.due_at)];
-  if (task.state === "ready") return "Waits for a worker";
+  if (task.state === "ready") return task.concurrency || task.rate ? "Waits for a limit or a worker" : "Waits for a worker";
   if (task.state !== "blocked") return "";
   if (task.after && task.after.length > 0)
     return `Depends on ${task.after.length > 3 ? plural(task.after.length, "task") : `#${task.after.join(", #")}`}`;

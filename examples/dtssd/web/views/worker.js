@@ -77,7 +77,7 @@ function containersText(features) {
 }
 
 /** @param {Worker} worker */
-function details({ kind, address, tags, queues, users, containers, last_seen_at: seen, skew_ms: skew = 0 }) {
+function details({ kind, address, tags, queues, users, containers, enforce, last_seen_at: seen, skew_ms: skew = 0 }) {
   const list = (/** @type {string[]} */ names = []) =>
     names.length > 0 &&
     h(
@@ -94,6 +94,7 @@ function details({ kind, address, tags, queues, users, containers, last_seen_at:
       ["Tags", list(tags) || "None"],
       ["Users", list(users)],
       ["Containers", kind === "agent" && containersText(containers)],
+      ["Memory and CPUs", kind === "agent" && (enforce ? "Enforced with cgroups" : "Reserved, but not enforced")],
       ["Address", address],
       ["Kind", kind === "placement" && "Placement worker (API version 1)"],
       [

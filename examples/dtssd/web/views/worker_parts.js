@@ -13,7 +13,8 @@ import { groupBy, toggleButton } from "./parts.js";
 /**
  * @typedef {{name: string, kind: string, status: string, draining: boolean, cordoned: boolean, stopping?: boolean,
  *   max_tasks: number, leased: number, address?: string, tags?: string[], users?: string[], queues?: string[],
- *   containers?: string[], resources?: Record<string, number>, last_seen_at?: string, skew_ms?: number}} Worker
+ *   containers?: string[], resources?: Record<string, number>, last_seen_at?: string, skew_ms?: number,
+ *   enforce?: boolean}} Worker
  * @typedef {{id: number, state: string, worker?: string, queue: string, resources?: Record<string, number>,
  *   started_at?: string, attempts: {started_at?: string}[]}} RunningTask
  */
@@ -75,7 +76,7 @@ export function workerBadges({ status, draining, cordoned, stopping, leased }) {
 }
 
 /** @param {number} used @param {number} capacity @param {string} text */
-function meter(used, capacity, text) {
+export function meter(used, capacity, text) {
   return h(
     "div.meter",
     null,

@@ -20,9 +20,13 @@ import {
 /** @typedef {Map<string | undefined, import("./worker_parts.js").RunningTask[]>} Running */
 
 /** @param {Worker} worker */
-function summary({ status, last_seen_at: seen, tags = [], queues = [] }) {
+function summary({ status, last_seen_at: seen, tags = [], queues = [], enforce }) {
   if (status !== "online" && seen) return ["Last seen ", ago(seen)];
-  return [tags.length > 0 && `Tags: ${tags.join(", ")}`, queues.length > 0 && `Queues: ${queues.join(", ")}`]
+  return [
+    tags.length > 0 && `Tags: ${tags.join(", ")}`,
+    queues.length > 0 && `Queues: ${queues.join(", ")}`,
+    enforce && "Enforces memory and CPUs",
+  ]
     .filter(Boolean)
     .join(" · ");
 }

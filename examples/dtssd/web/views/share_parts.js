@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: MIT
+// The parts that the pages of queues, limits and replays share.
+import { post } from "../core/api.js";
+import { act, confirm } from "../core/dialog.js";
+import { h } from "../core/dom.js";
+import { principal } from "../core/session.js";
+import { field, tabs } from "../core/widgets.js";
+
+/** @typedef {{name: string, label: string, hint: string, value: string | number | undefined}} Setting */
+
+/** A replay covers all queues, so the reader must be allowed to see them all. */
+export function mayReplay() {
+  const { role = "admin", queues = [] } = principal;
+  return role === "admin" || role === "operator" || (role === "reader" && queues.length === 0);
+}
+
+/** @param {string} current The path of the page, without its slash. */
+export function shareTabs(current) {
+  const pages = [["queues", "Queues"], ["limits", "Limits"], ...(mayReplay() ? [["what-if", "What if"]] : [])];
+  return tabs(
+    "Queues and limits",
+    pages.map(([path, label]) => ({ label, href: `#/${path}`, current: path === current })),
+  );
+}
+
+/** @param {Setting} setting */
+function settingField({ name, label, hint, value = "" }) {
+  const rule =
+    name === "rate"
+      ? { pattern: "\\s*(\\d+/[0-9.]*(ms|s|m|h|d)(:\\d+)?)?\\s*", title: "A rate such as 10/s, 100/5m or 10/s:20" }
+      : { type: "number", min: 1, step: 1 };
+  return field(label, h("input", { name, value, placeholder: "None", autocomplete: "off", ...rule }), hint);
+}
+
+/**
+ * Asks for settings, and sends those that the reader has changed. An empty field removes its setting.
+ * @param {{title: string, path: string, settings: Setting[], shared?: boolean, owner?: string}} form
+ *   If `shared` is defined, the form has a check box for it.
+ */
+export async function editSettings({ title, path, settings, shared, owner }) {
+  const body = [
+    h("p", null, "Changes apply at once to the waiting tasks. Running tasks continue."),
+    settings.map(settingField),
+    shared !== undefined &&
+      h(
+        "label.row",
+        null,
+        h("input", { type: "checkbox", name: "shared", checked: shared }),
+        "Count the tasks of all owners together",
+      ),
+  ];
+  const values = await confirm({ title, body, action: "Save" });
+  if (!values) return;
+  /** @type {Record<string, unknown>} */
+  const changes = shared !== undefined && shared !== "shared" in values ? { shared: !shared } : {};
+  for (const { name, value = "" } of settings) {
+    const text = values[name].trim();
+    if (text !== String(value)) changes[name] = name === "rate" ? text || "none" : Number(text);
+  }
+  if (Object.keys(changes).length > 0)
+    await act(() => post(path, { body: { ...changes, owner } }).then(() => "Saved the settings."));
+}
