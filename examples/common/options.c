@@ -11,7 +11,7 @@
 #include "common/nearest.h"
 #include "common/output.h"
 
-#define OPTIONS_MAX 64
+#define OPTIONS_MAX 96
 #define SHOWN_MAX 80   /* bytes of a value that is refused: a longer one hides the sentence */
 #define HELP_COLUMN 29 /* where the description of an option starts */
 #define HELP_TEXT_MAX 512

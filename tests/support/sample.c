@@ -8,6 +8,8 @@ static json_t *sample_string(const json_t *schema)
 {
 	json_t *word = json_array_get(json_object_get(schema, "enum"), 0);
 
+	if (!word)
+		word = json_object_get(schema, "example");
 	if (word)
 		return json_incref(word);
 	return json_string(json_object_get(schema, "format") ? "2099-01-02T03:04:05.000Z" : "x");

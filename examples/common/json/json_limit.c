@@ -175,7 +175,9 @@ static void rates_write(struct text *t, const struct json_field *field, const vo
 
 static json_t *rates_describe(const struct json_field *field)
 {
-	return kind_pairs.describe(field);
+	(void)field;
+	return json_pack("{s:s, s:{s:s, s:s}}", "type", "object", "additionalProperties", "type", "string", "example",
+			 "10/s");
 }
 
 static int rates_take(struct problem *p, json_t *task, const struct json_field *field, const char *text)

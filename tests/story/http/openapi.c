@@ -360,6 +360,11 @@ START_TEST(what_is_described_is_what_comes)
 	/* No agent here takes a container task; a later step has these fields. */
 	json_object_del(sample, "image");
 	json_task_drop_container_options(sample);
+	/* These conflict with the sample's array and tags; a later step has them too. */
+	json_object_del(sample, "debounce");
+	json_object_del(sample, "debounce_ms");
+	json_object_del(sample, "debounce_max_ms");
+	json_object_del(sample, "avoid_tags");
 	all = json_dumps(sample, JSON_COMPACT);
 	dtssd_start(&run, NULL);
 	described_open(&d, &run);

@@ -172,7 +172,7 @@ START_TEST(workflows_and_schedules_carry_the_fields)
 	       "dtss submit -f w >/dev/null; dtss show --json 1 | grep -o '\"concurrency.*\"ssd\"]'",
 	       "\"concurrency\":{\"api\":1,\"db\":2},\"rate\":{\"api\":\"6/m\"},\"debounce\":\"k\",\"debounce_ms\":5000,"
 	       "\"fair_key\":\"f\",\"prefer_tags\":[\"near\",\"ssd\"]\n");
-	expect("dtss schedule add s --cron @yearly --concurrency a=b=2 --debounce d=1h --header h=1 true >/dev/null; "
+	expect("dtss schedule add s --cron @yearly --concurrency a=b=2 --debounce d=1h --header h=1 -- true >/dev/null; "
 	       "dtss schedule edit s --debounce '' --rate r=1/d:3 >/dev/null",
 	       "");
 	restart();

@@ -247,6 +247,8 @@ START_TEST(shape_errors_are_immediate)
 		{ "{\"image\": \"a\", \"network\": \"web\"}", "network: expected one of: none, bridge, host" },
 		{ "{\"image\": \"a\", \"volumes\": [1]}", "volumes: expected only strings" },
 		{ "{" ARGV ", \"network\": \"none\"}", "network: expected a task with an image" },
+		{ "{" ARGV ", \"concurrency\": {\"db\": 0}}", "concurrency.db: expected an integer" },
+		{ "{" ARGV ", \"rate\": {\"api\": \"10 per second\"}}", "rate.api: expected N/PERIOD" },
 		{ "{" ARGV ", \"timeout_ms\": 1.5}", "timeout_ms: expected an integer" },
 	};
 
@@ -294,6 +296,9 @@ START_TEST(the_fields_are_those_of_the_http_api)
 {
 	begin(NULL, 1, NULL);
 	assert_known(&json_task, "", "");
+	postgres_sql(db,
+		     "SELECT submit('{" ARGV ", \"concurrency\": {\"db\": 3}, \"rate\": {\"api\": \"5/1m30s:2\"}}')");
+	assert_exactly_once("1");
 }
 END_TEST
 
