@@ -132,7 +132,7 @@ static const struct option_group store_groups[] = {
 
 static const struct option_group plain_groups[] = {
 	{ "Options",
-	  "role queue run-as expires overlap since actor action object owner mine from to on tz system prune read-only list remove dry-run key set wait timeout dot json" },
+	  "concurrency rate max-waiting weight shared private role queue run-as expires overlap since actor action object owner mine from to on tz system prune read-only list remove dry-run key set wait timeout dot json" },
 	{ "Connection", CONNECTION },
 	{ NULL, NULL },
 };
