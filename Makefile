@@ -39,6 +39,8 @@
 #: make deps-containers  like deps, plus Podman, Docker and a registry; they are unpacked, so no service starts
 #: make check-grpcurl  test the gRPC services with grpcurl
 #: make deps-grpcurl  like deps, plus grpcurl from conda-forge (needs micromamba)
+#: make check-telemetry  test the OpenTelemetry and Sentry recipes of the Python package
+#: make deps-telemetry  like deps, plus the SDKs of both from conda-forge (needs micromamba)
 #: make check-raft    test the Raft store; RAFT_TESTS="test_members.py -k removal" selects tests
 #: make deps-raft     like deps, plus libraft 0.22 and libuv; on Debian 12, libraft comes from the backports
 #: make asan          run the tests under AddressSanitizer and UBSan

@@ -48,6 +48,7 @@ namespace dtss
 {
 
 class attempt;
+class node;
 
 /* Why something was refused. */
 struct problem {
@@ -86,6 +87,48 @@ class error : public std::runtime_error
 };
 #endif
 
+#ifdef DTSS_EXCEPTIONS
+/* A handler throws these three to decide about the next attempt. The methods of dtss::attempt with the same names explain them. */
+class fatal : public std::runtime_error
+{
+      public:
+	using std::runtime_error::runtime_error;
+};
+
+class retry : public std::runtime_error
+{
+      public:
+	explicit retry(std::chrono::milliseconds delay, const std::string &reason = "the task asked for a retry")
+	    : std::runtime_error(reason), after(delay)
+	{
+	}
+	std::chrono::milliseconds after;
+};
+
+class snooze : public std::runtime_error
+{
+      public:
+	explicit snooze(std::chrono::milliseconds delay) : std::runtime_error("snoozed"), after(delay)
+	{
+	}
+	std::chrono::milliseconds after;
+};
+#endif
+
+typedef std::map<std::string, std::string> pairs;
+
+/* At most count starts in each period. */
+struct rate {
+	std::uint64_t count;
+	std::chrono::milliseconds period;
+	std::uint64_t burst; /* starts that may happen at once after an idle time */
+
+	rate(std::uint64_t starts = 0, std::chrono::milliseconds per = std::chrono::seconds(1), std::uint64_t at_once = 1)
+	    : count(starts), period(per), burst(at_once)
+	{
+	}
+};
+
 /* What to run. More than this has struct dtss_task_spec, which node::submit() takes as well. */
 struct task {
 	std::string name;
@@ -107,11 +150,38 @@ struct task {
 	std::vector<std::string> volumes; /* each is "SOURCE:TARGET" or "SOURCE:TARGET:ro" */
 	std::string entrypoint;           /* the program that replaces the image's ENTRYPOINT and CMD; "": none */
 	bool clear_entrypoint = false;    /* ignore the image's ENTRYPOINT even if entrypoint is "" */
+	pairs labels;  /* for finding the task */
+	pairs headers; /* for handlers and middleware; the key does not compare them */
+	/* Limits by key; see dtss_limits(7). */
+	std::map<std::string, std::uint64_t> concurrency;
+	std::map<std::string, rate> rates;
+	std::string debounce; /* The task replaces the waiting task with this key. "": none */
+	std::uint64_t debounce_ms = 0, debounce_max_ms = 0;
+	/* See dtss_fairness(7). */
+	std::string fair_key;
+	std::vector<std::string> prefer_tags, avoid_tags;
+	std::set<std::uint64_t> inputs; /* the tasks that were passed to input() */
 
 	task(std::string its_name = std::string(), std::string its_payload = std::string())
 	    : name(std::move(its_name)), payload(std::move(its_payload)), priority(0), attempts(0), backoff_ms(0),
 	      timeout_ms(0), delay_ms(0)
 	{
+	}
+
+	/* Makes another task a dependency. Put the returned reference into the payload: the handler gets the result there. */
+	std::string input(std::uint64_t id)
+	{
+		inputs.insert(id);
+		return "{\"$job\":" + std::to_string(id) + "}";
+	}
+	/* The same for several tasks. It returns a JSON array of references. */
+	std::string input(const std::vector<std::uint64_t> &ids)
+	{
+		std::string list;
+
+		for (std::uint64_t id : ids)
+			list += (list.empty() ? "" : ",") + input(id);
+		return "[" + list + "]";
 	}
 };
 
@@ -131,6 +201,42 @@ struct outcome {
 		return state == DTSS_TASK_SUCCEEDED;
 	}
 };
+
+/* A snapshot of a task. */
+struct task_info : outcome {
+	std::uint64_t id = 0;
+	std::string name, queue, key, payload, owner;
+	pairs labels, headers;
+	std::int32_t priority = 0;
+	std::uint32_t attempts = 0;
+	std::uint64_t snoozes = 0;
+	std::uint64_t retried_by = 0; /* the task that replaced this one; 0: none */
+	std::uint64_t dependency = 0; /* the task whose outcome caused this one to be skipped; 0: none */
+	std::int64_t created_ns = 0, started_ns = 0, finished_ns = 0; /* since 1970; 0: not yet */
+	bool has_progress = false;                                    /* The running attempt has set the next three fields. */
+	std::uint64_t done = 0, total = 0;
+	std::string message;
+};
+
+/* Selects tasks for node::list(). An empty field matches every task. */
+struct filter {
+	std::vector<dtss_task_state> states;
+	std::string queue, name;
+	std::string label_name, label_value;
+	std::uint64_t before = 0; /* only tasks with a lower ID */
+	std::size_t limit = 100;
+};
+
+/* The C views of dtss/share.h. Their string pointers are null; use these strings instead. */
+struct queue_info : dtss_queue_view {
+	std::string name;
+};
+struct limit_info : dtss_limit_view {
+	std::string name, owner_name;
+};
+
+/* Wraps every handler. It calls proceed() to run the handler. */
+typedef std::function<void(attempt &, const std::function<void()> &proceed)> middleware;
 
 struct options {
 	std::string worker; /* its name; "": one is found */
@@ -172,20 +278,103 @@ inline const char *text(const std::string &s)
 	return s.empty() ? nullptr : s.c_str();
 }
 
+inline std::vector<dtss_pair> pointers(const pairs &values)
+{
+	std::vector<dtss_pair> all;
+
+	for (const auto &value : values)
+		all.push_back(dtss_pair{ value.first.c_str(), value.second.c_str() });
+	return all;
+}
+
+inline pairs pairs_of(const dtss_pair *values, std::size_t count)
+{
+	pairs all;
+
+	for (std::size_t i = 0; i < count; i++)
+		all[values[i].name] = values[i].value;
+	return all;
+}
+
+/* A task requires this tag if its payload has references to other tasks; see dtss_results(7). */
+inline const char *inputs_tag()
+{
+	return "dtss:inputs";
+}
+
+/* Returns the payload with replace(id, is_whole_payload) in place of each reference. */
+template <class F> std::string replace_references(const std::string &payload, F replace)
+{
+	const std::string start = "{\"$job\":";
+	std::size_t copied = 0;
+	std::string replaced;
+
+	for (std::size_t at = 0; (at = payload.find(start, at)) != std::string::npos; at++) {
+		const std::size_t first = at + start.size(), end = payload.find_first_not_of("0123456789", first);
+
+		if (end == std::string::npos || end == first || end - first > 19 || payload[first] == '0' ||
+		    payload[end] != '}')
+			continue;
+		replaced.append(payload, copied, at - copied);
+		replaced += replace(std::strtoull(payload.c_str() + first, nullptr, 10), end + 1 - at == payload.size());
+		copied = end + 1;
+	}
+	return replaced.append(payload, copied, std::string::npos);
+}
+
+inline bool is_traceparent(const std::string &value)
+{
+	for (std::size_t i = 0; i < value.size(); i++)
+		if (i == 2 || i == 35 || i == 52 ? value[i] != '-' :
+						   value[i] == '\0' || std::strchr("0123456789abcdef", value[i]) == nullptr)
+			return false;
+	return value.size() == 55 && value.compare(0, 2, "ff") != 0 && value.find_first_not_of('0', 3) < 35 &&
+	       value.find_first_not_of('0', 36) < 52;
+}
+
+/* An append-only list. It needs no lock, so a forked child can use its parent's. */
+template <class T> class chain
+{
+      public:
+	explicit chain(T own = T()) : value(std::move(own))
+	{
+	}
+	~chain()
+	{
+		delete next.load();
+	}
+	void append(T added)
+	{
+		chain *link = new chain(std::move(added)), *at = this, *found = nullptr;
+
+		while (!at->next.compare_exchange_strong(found, link)) {
+			at = found;
+			found = nullptr;
+		}
+	}
+
+	const T value; /* The first link has none. */
+	std::atomic<chain *> next{ nullptr };
+};
+
 /* A specification for as long as its task stays. */
 class spec_of
 {
       public:
 	explicit spec_of(const task &t)
-	    : argv_(pointers(t.argv)), tags_(pointers(t.tags)), volumes_(pointers(t.volumes))
+	    : argv_(pointers(t.argv)), tags_(pointers(t.tags)), volumes_(pointers(t.volumes)),
+	      prefer_(pointers(t.prefer_tags)), avoid_(pointers(t.avoid_tags)), labels_(pointers(t.labels)),
+	      headers_(pointers(t.headers))
 	{
 		std::memset(&spec, 0, sizeof spec);
-		for (std::uint64_t id : t.after) {
-			dtss_after after = dtss_after();
-
-			after.task.v = id;
-			after_.push_back(after);
-		}
+		for (std::uint64_t id : t.after)
+			if (t.inputs.count(id) == 0)
+				after_.push_back(dtss_after{ { id }, 0, 0 });
+		for (std::uint64_t id : t.inputs)
+			after_.push_back(dtss_after{ { id }, 0, 0 });
+		if (!t.inputs.empty())
+			tags_.push_back(inputs_tag());
+		set_sharing(t);
 		spec.size = sizeof spec;
 		spec.name = text(t.name);
 		spec.queue = text(t.queue);
@@ -216,7 +405,36 @@ class spec_of
 	dtss_task_spec spec;
 
       private:
-	std::vector<const char *> argv_, tags_, volumes_;
+	void set_sharing(const task &t)
+	{
+		for (const auto &limit : t.concurrency)
+			concurrency_.push_back(dtss_resource{ limit.first.c_str(), limit.second });
+		for (const auto &limit : t.rates)
+			rates_.push_back(dtss_rate{ limit.first.c_str(), limit.second.count,
+						    static_cast<std::uint64_t>(limit.second.period.count()),
+						    limit.second.burst });
+		spec.labels = labels_.data();
+		spec.label_count = labels_.size();
+		spec.headers = headers_.data();
+		spec.header_count = headers_.size();
+		spec.concurrency = concurrency_.data();
+		spec.concurrency_count = concurrency_.size();
+		spec.rates = rates_.data();
+		spec.rate_count = rates_.size();
+		spec.debounce = text(t.debounce);
+		spec.debounce_ms = t.debounce_ms;
+		spec.debounce_max_ms = t.debounce_max_ms;
+		spec.fair_key = text(t.fair_key);
+		spec.prefer_tags = prefer_.data();
+		spec.prefer_tag_count = prefer_.size();
+		spec.avoid_tags = avoid_.data();
+		spec.avoid_tag_count = avoid_.size();
+	}
+
+	std::vector<const char *> argv_, tags_, volumes_, prefer_, avoid_;
+	std::vector<dtss_pair> labels_, headers_;
+	std::vector<dtss_resource> concurrency_;
+	std::vector<dtss_rate> rates_;
 	std::vector<dtss_after> after_;
 };
 
@@ -254,6 +472,9 @@ inline const char *differing(const dtss_task_spec &given, const dtss_task_spec &
 		{ "tags",
 		  set(given.tags, given.tags + given.tag_count) == set(stored.tags, stored.tags + stored.tag_count) },
 		{ "after", after(given) == after(stored) },
+		{ "labels", pairs_of(given.labels, given.label_count) == pairs_of(stored.labels, stored.label_count) },
+		{ "debounce", string_of(given.debounce) == string_of(stored.debounce) },
+		{ "fair_key", string_of(given.fair_key) == string_of(stored.fair_key) },
 		{ "priority", given.priority == stored.priority },
 		{ "attempts", std::max<std::uint32_t>(given.retry.attempts_max, 1) == stored.retry.attempts_max },
 		{ "backoff_ms",
@@ -265,7 +486,45 @@ inline const char *differing(const dtss_task_spec &given, const dtss_task_spec &
 	for (const auto &field : same)
 		if (!field.second)
 			return field.first;
-	return "a field that dtss::task does not have";
+	return "a limit, a preferred tag or another field";
+}
+
+inline task_info info_of(const dtss_task_view &view, const dtss_task_links &links)
+{
+	const dtss_task_spec &spec = *view.spec;
+	task_info info;
+
+	if (view.attempt_count > 0) {
+		const dtss_outcome &last = view.attempts[view.attempt_count - 1].outcome;
+		char digest[DTSS_IMAGE_DIGEST_LEN_MAX + 1];
+
+		info.exit_code = last.exit_code;
+		info.detail = string_of(dtss_outcome_image(&last, digest));
+		info.image_digest = digest;
+	}
+	info.state = view.state;
+	info.cause = view.cause;
+	info.id = view.id.v;
+	info.name = string_of(spec.name);
+	info.queue = string_of(spec.queue);
+	info.key = string_of(spec.key);
+	info.owner = string_of(spec.owner);
+	info.payload.assign(static_cast<const char *>(spec.payload), spec.payload_len);
+	info.labels = pairs_of(spec.labels, spec.label_count);
+	info.headers = pairs_of(spec.headers, spec.header_count);
+	info.priority = spec.priority;
+	info.attempts = static_cast<std::uint32_t>(view.attempt_count);
+	info.created_ns = view.created_ns;
+	info.started_ns = view.started_ns;
+	info.finished_ns = view.finished_ns;
+	info.snoozes = links.snoozes;
+	info.retried_by = links.retried_by.v;
+	info.dependency = links.culprit.v;
+	info.has_progress = links.progress.message != nullptr;
+	info.done = links.progress.done;
+	info.total = links.progress.total;
+	info.message = string_of(links.progress.message);
+	return info;
 }
 
 /* Sets the calling thread's signal mask, by default to all signals, until the end of the scope. */
@@ -456,10 +715,40 @@ class core
 		return std::string(info.identity, info.identity + sizeof info.identity);
 	}
 
-	int links(dtss_task_links &ret_links) /* This is for the take function of ask(), which holds the lock. */
+	/* Converts a task of a response. This is for the take function of ask(), which holds the lock. */
+	task_info info(const dtss_task_view &view, std::size_t index)
 	{
-		return dtss_node_answer_links(node_, 0, &ret_links);
+		dtss_task_links links = dtss_task_links();
+
+		links.size = sizeof links;
+		(void)dtss_node_answer_links(node_, index, &links);
+		return info_of(view, links);
 	}
+
+	const std::string &path() const
+	{
+		return path_;
+	}
+
+	options options_with(const std::string &token) const
+	{
+		options o = options_;
+
+		o.token = token;
+		return o;
+	}
+
+	int progress(std::uint64_t fence, const dtss_progress &report)
+	{
+		std::lock_guard<std::mutex> lock(mutex_);
+		int rc = dtss_node_progress(node_, dtss_now(), fence, &report);
+
+		settle();
+		return rc;
+	}
+
+	chain<middleware> around;
+	chain<std::function<void(task &)>> on_submit;
 
 	void open(const char *path, const options &o, problem &why)
 	{
@@ -475,6 +764,7 @@ class core
 			return;
 		}
 		tags.insert(tags.end(), queue_tags->tags, queue_tags->tags + queue_tags->count);
+		tags.push_back(inputs_tag());
 		std::memset(&cfg, 0, sizeof cfg);
 		cfg.size = sizeof cfg;
 		cfg.path = path;
@@ -923,10 +1213,46 @@ class attempt
 	{
 		return spec_->name != nullptr ? spec_->name : "";
 	}
+	/* References to other tasks are replaced by their results; see task::input(). */
 	std::string payload() const
 	{
-		return std::string(static_cast<const char *>(spec_->payload), spec_->payload_len);
+		return payload_;
 	}
+	/* The results that replaced the references, in the order of the payload. */
+	const std::vector<std::string> &inputs() const
+	{
+		return inputs_;
+	}
+	pairs headers() const
+	{
+		return detail::pairs_of(spec_->headers, spec_->header_count);
+	}
+	/* Reports how far the attempt is, without waiting and without a commit. total 0: unknown. A long message is cut off. */
+	void progress(std::uint64_t done, std::uint64_t total, std::string message, problem &why)
+	{
+		std::size_t len = std::min<std::size_t>(message.size(), DTSS_PROGRESS_MESSAGE_LEN_MAX);
+
+		while (len > 0 && (message[len] & 0xc0) == 0x80) /* Do not split a UTF-8 character. */
+			len--;
+		message.resize(len);
+		int rc = core_.is_parents() ? DTSS_E_FORKED : core_.progress(fence_, { done, total, message.c_str() });
+
+		why = problem();
+		if (rc < 0 && rc != DTSS_E_NOT_FOUND) /* The attempt has lost its lease, which stopping() reports. */
+			why.set(rc, "progress " + std::to_string(done) + " of " + std::to_string(total));
+	}
+#ifdef DTSS_EXCEPTIONS
+	void progress(std::uint64_t done, std::uint64_t total = 0, const std::string &message = std::string())
+	{
+		problem why;
+
+		progress(done, total, message, why);
+		if (why.code == DTSS_E_VERSION && !warned_.exchange(true))
+			log("dtss: warning: progress needs a scheduler of release 0.3 or later\n");
+		if (why && why.code != DTSS_E_VERSION)
+			throw error(why);
+	}
+#endif
 	/* As options.token of another node, it acts for the task's owner until this attempt ends; "": no tokens are in use. */
 	std::string token() const
 	{
@@ -981,6 +1307,27 @@ class attempt
 	{
 		failure_ = std::move(why);
 		exit_code_ = exit_code;
+		control_ = DTSS_CONTROL_NONE;
+	}
+	/* The task fails without further attempts. */
+	void fatal(std::string why)
+	{
+		control(std::move(why), DTSS_CONTROL_FATAL, std::chrono::milliseconds(0));
+	}
+	/* The attempt fails. If the task has attempts left, the next one starts after this delay instead of the backoff. */
+	void retry(std::chrono::milliseconds after, std::string why = "the task asked for a retry")
+	{
+		control(std::move(why), DTSS_CONTROL_RETRY, after);
+	}
+	/* The task runs again after this delay, and the attempt does not count. */
+	void snooze(std::chrono::milliseconds after)
+	{
+		control("snoozed for " + std::to_string(after.count()) + " ms", DTSS_CONTROL_SNOOZE, after);
+	}
+	/* For middleware: whether the handler has called fail(), fatal() or retry(). */
+	bool failed() const
+	{
+		return exit_code_ != 0 && control_ != DTSS_CONTROL_SNOOZE;
 	}
 	/* This program has no handler for the task. The attempt does not count as failed, and other workers get the task first. */
 	void decline()
@@ -990,6 +1337,7 @@ class attempt
 
       private:
 	friend class detail::core;
+	friend class node;
 
 	attempt(detail::core &core, const dtss_work &work)
 	    : core_(core), task_(work.task.v), fence_(work.fence), number_(work.attempt), spec_(nullptr),
@@ -999,6 +1347,7 @@ class attempt
 		(void)dtss_spec_encode(work.spec, bytes_.data(), bytes_.size());
 		if (dtss_spec_decode(bytes_.data(), bytes_.size(), dtss_mem_libc(), &spec_) < 0)
 			std::terminate(); /* no memory, as for the line before */
+		payload_.assign(static_cast<const char *>(spec_->payload), spec_->payload_len);
 	}
 	~attempt()
 	{
@@ -1007,11 +1356,27 @@ class attempt
 	attempt(const attempt &) = delete;
 	attempt &operator=(const attempt &) = delete;
 
+	void control(std::string why, dtss_control decision, std::chrono::milliseconds after)
+	{
+		if (after.count() < 0 || static_cast<std::uint64_t>(after.count()) > DTSS_DURATION_MS_MAX)
+			return fail("a delay of " + std::to_string(after.count()) + " ms: expected 0 to " +
+				    std::to_string(DTSS_DURATION_MS_MAX));
+		fail(std::move(why));
+		control_ = decision;
+		delay_ms_ = static_cast<std::uint64_t>(after.count());
+	}
+
 	void run(const std::function<void(attempt &)> &handler)
 	{
 #ifdef DTSS_EXCEPTIONS
 		try {
 			handler(*this);
+		} catch (const dtss::fatal &e) {
+			fatal(e.what());
+		} catch (const dtss::retry &e) {
+			retry(e.after, e.what());
+		} catch (const dtss::snooze &e) {
+			snooze(e.after);
 		} catch (const error &e) {
 			interrupted_ = interrupted_ ||
 				       e.code() == DTSS_E_CLOSED; /* Another thread may have done the waiting. */
@@ -1161,6 +1526,8 @@ class attempt
 			outcome.cause = stopping() ? DTSS_CAUSE_CANCEL : DTSS_CAUSE_EXIT;
 		}
 		outcome.exit_code = exit_code_;
+		if (outcome.cause == DTSS_CAUSE_EXIT && control_ != DTSS_CONTROL_NONE)
+			(void)dtss_outcome_set_control(&outcome, control_, delay_ms_);
 		failure_.resize(std::min<std::size_t>(failure_.size(), DTSS_DETAIL_LEN_MAX));
 		outcome.detail = detail::text(failure_);
 		core_.finish(fence_, outcome);
@@ -1171,10 +1538,15 @@ class attempt
 	std::uint32_t number_;
 	std::vector<unsigned char> bytes_;
 	dtss_task_spec *spec_;
+	std::string payload_;
+	std::vector<std::string> inputs_;
 	std::string result_;
 	bool has_result_;
 	std::string failure_;
 	int exit_code_;
+	dtss_control control_ = DTSS_CONTROL_NONE;
+	std::uint64_t delay_ms_ = 0;
+	std::atomic<bool> warned_{ false }; /* about progress */
 	bool declined_ = false;
 	bool interrupted_ = false;            /* stop() has ended one of the handler's waits. */
 	std::atomic<bool> unscoped_{ false }; /* Steps that earlier attempts recorded are those of release 0.2. */
@@ -1256,6 +1628,34 @@ inline void core::work(unsigned threads, const std::function<void(attempt &)> &h
 		workers_.emplace_back([this, handler, mask] { work_on(handler, mask); });
 }
 
+inline void call_through(const chain<middleware> *link, attempt &a, const std::function<void(attempt &)> &handler)
+{
+	if (link == nullptr)
+		handler(a);
+	else
+		link->value(a, [&] { call_through(link->next.load(), a, handler); });
+}
+
+/* Returns the W3C trace context of the running handler or, outside a handler, of the environment. */
+inline pairs trace_context()
+{
+	const pairs all = current_attempt() != nullptr ? current_attempt()->headers() : pairs();
+	auto get = [&all](const char *header, const char *variable) {
+		if (current_attempt() == nullptr)
+			return string_of(std::getenv(variable));
+		return all.count(header) != 0 ? all.at(header) : std::string();
+	};
+	const std::string parent = get("traceparent", "TRACEPARENT");
+
+	if (!is_traceparent(parent))
+		return pairs();
+	pairs context = { { "traceparent", parent }, { "tracestate", get("tracestate", "TRACESTATE") } };
+
+	if (context["tracestate"].empty())
+		context.erase("tracestate");
+	return context;
+}
+
 /* A handler that returns something leaves it as the result. */
 template <class F> void call_handler(F &f, attempt &a, std::true_type)
 {
@@ -1267,6 +1667,47 @@ template <class F> void call_handler(F &f, attempt &a, std::false_type)
 }
 
 } /* namespace detail */
+
+/* The attempt whose handler the calling thread is running, or nullptr. A logger can use it to add the task's ID. */
+inline attempt *current()
+{
+	return detail::current_attempt();
+}
+
+#ifdef DTSS_EXCEPTIONS
+namespace detail
+{
+
+template <class... None> typename std::enable_if<sizeof...(None) == 0, bool>::type is_one_of(const std::exception &)
+{
+	return false;
+}
+template <class E, class... Others> bool is_one_of(const std::exception &e)
+{
+	return dynamic_cast<const E *>(&e) != nullptr || is_one_of<Others...>(e);
+}
+
+} /* namespace detail */
+
+/* Middleware that retries only these exception types. Any other exception fails the task without further attempts. */
+template <class... E> middleware retry_on()
+{
+	return [](attempt &a, const std::function<void()> &proceed) {
+		try {
+			proceed();
+		} catch (const std::exception &e) {
+			if (detail::is_one_of<E..., retry, snooze>(e) ||
+			    (detail::is_one_of<error>(e) && static_cast<const error &>(e).code() == DTSS_E_CLOSED))
+				throw;
+			a.fatal(e.what());
+		} catch (...) {
+			a.fatal("the handler threw an exception that is not a std::exception");
+		}
+	};
+}
+#endif
+
+inline node open(const char *path, const options &o, problem &why);
 
 /* Tasks, and workers for them. It is moved, not copied; its end waits for the handlers that run. */
 class node
@@ -1296,10 +1737,36 @@ class node
 	}
 	std::uint64_t submit(const task &t, problem &why)
 	{
-		if (t.delay_ms <= DTSS_DURATION_MS_MAX)
-			return submit_task(detail::spec_of(t).spec, why);
-		why.set(DTSS_E_TOO_BIG, "delay_ms: expected at most " + std::to_string(DTSS_DURATION_MS_MAX));
-		return 0;
+		const pairs trace = t.headers.count("traceparent") != 0 ? pairs() : detail::trace_context();
+
+		if (own(why) == nullptr)
+			return 0;
+		if (trace.empty() && core_->on_submit.next.load() == nullptr)
+			return submit_checked(t, why);
+		task changed = t;
+
+		changed.headers.insert(trace.begin(), trace.end());
+		for (auto *hook = core_->on_submit.next.load(); hook != nullptr; hook = hook->next.load())
+			hook->value(changed);
+		std::uint64_t id = submit_checked(changed, why);
+
+		if (why.code != DTSS_E_VERSION || !t.headers.empty() || changed.headers != trace)
+			return id;
+		changed.headers.clear(); /* An inherited trace context must not make a scheduler of release 0.2 reject it. */
+		return submit_checked(changed, why);
+	}
+
+	/* Calls hook(dtss::task &) before each dtss::task is submitted. The hook may change the task. */
+	void on_submit(std::function<void(task &)> hook)
+	{
+		if (core_ != nullptr)
+			core_->on_submit.append(std::move(hook));
+	}
+	/* Wraps every handler. The middleware that is added first is the outermost. */
+	void around(middleware wrapper)
+	{
+		if (core_ != nullptr)
+			core_->around.append(std::move(wrapper));
 	}
 
 	/* Waits until the task has ended. Here and below, the ID of a task that was retried by hand stands for the newest retry. */
@@ -1311,28 +1778,148 @@ class node
 	/* Waits until it has succeeded, and gives what it left: "" when that is nothing. DTSS_E_STATE: it did not succeed. */
 	std::string result(std::uint64_t id, problem &why)
 	{
+		task_info end = wait_for_latest(id, why);
+
+		return why ? std::string() : result_of(end, why);
+	}
+
+	task_info info(std::uint64_t id, problem &why)
+	{
+		return latest(id, why);
+	}
+
+	/* The newest tasks that match, newest first. */
+	std::vector<task_info> list(const filter &f, problem &why)
+	{
 		dtss_request request = dtss_request();
-		outcome end = wait_for_latest(id, why);
-		std::string bytes;
-		auto take = [&bytes](const dtss_answer &answer) {
-			bytes.assign(static_cast<const char *>(answer.u.log.data), answer.u.log.len);
+		dtss_task_query query = dtss_task_query();
+		detail::core *c = own(why);
+		std::vector<task_info> found;
+		auto take = [&](const dtss_answer &answer) {
+			for (std::size_t i = 0; i < answer.u.list.count; i++)
+				found.push_back(c->info(*answer.u.list.tasks[i], i));
+			query.after = answer.u.list.next;
 		};
 
-		if (!why && !end.ok()) {
-			why.code = DTSS_E_STATE;
-			why.text = "task " + std::to_string(id) + ": " + dtss_task_state_name(end.state) +
-				   (end.detail.empty() ? "" : ": " + end.detail);
-		}
-		if (why)
-			return bytes;
-		request.type = DTSS_REQUEST_LOG_READ;
-		request.u.log_read.task.v = id;
-		request.u.log_read.chunk.stream = DTSS_LOG_RESULT;
-		request.u.log_read.chunk.len = DTSS_RESULT_LEN_MAX;
-		ask(request, take, why);
-		if (why.code == DTSS_E_NOT_FOUND)
-			why = problem();
-		return bytes;
+		query.size = sizeof query;
+		query.order = DTSS_ORDER_NEWEST;
+		for (dtss_task_state state : f.states)
+			query.states |= UINT32_C(1) << state;
+		query.queue = detail::text(f.queue);
+		query.name = detail::text(f.name);
+		query.label_name = detail::text(f.label_name);
+		query.label_value = detail::text(f.label_value);
+		query.after = f.before;
+		request.type = DTSS_REQUEST_FIND;
+		request.u.find = &query;
+		do {
+			query.limit =
+				static_cast<std::uint32_t>(std::min<std::size_t>(f.limit - found.size(), DTSS_LIST_MAX));
+			ask(request, take, why);
+		} while (!why && query.after != 0 && found.size() < f.limit);
+		return found;
+	}
+
+	/* Submits a finished task again, like dtss retry, and returns the ID of the new task. */
+	std::uint64_t retry(std::uint64_t id, problem &why)
+	{
+		dtss_request request = dtss_request();
+		auto take = [&id](const dtss_answer &answer) { id = answer.u.retry.v; };
+
+		(void)latest(id, why);
+		request.type = DTSS_REQUEST_RETRY;
+		request.u.task.v = id;
+		if (!why)
+			ask(request, take, why);
+		return id;
+	}
+
+	/* The settings are those of dtss/share.h. These two functions fill in size. */
+	void set_queue(dtss_queue_settings settings, problem &why)
+	{
+		dtss_request request = dtss_request();
+
+		settings.size = sizeof settings;
+		request.type = DTSS_REQUEST_QUEUE_SET;
+		request.u.queue_settings = &settings;
+		ask(request, detail::ignore, why);
+	}
+	void set_limit(dtss_limit_settings settings, problem &why)
+	{
+		dtss_request request = dtss_request();
+
+		settings.size = sizeof settings;
+		request.type = DTSS_REQUEST_LIMIT_SET;
+		request.u.limit_settings = &settings;
+		ask(request, detail::ignore, why);
+	}
+	/* No task of a paused queue starts. Running tasks continue. */
+	void pause(const std::string &queue, problem &why)
+	{
+		set_paused(queue, 1, why);
+	}
+	void resume(const std::string &queue, problem &why)
+	{
+		set_paused(queue, 0, why);
+	}
+
+	std::vector<queue_info> queues(problem &why)
+	{
+		dtss_request request = dtss_request();
+		std::vector<queue_info> found;
+		bool more = false;
+		auto take = [&](const dtss_answer &answer) {
+			for (std::size_t i = 0; i < answer.u.queues.count; i++) {
+				found.emplace_back();
+				static_cast<dtss_queue_view &>(found.back()) = *answer.u.queues.queues[i].view;
+				found.back().name = answer.u.queues.queues[i].name;
+				found.back().queue = nullptr;
+			}
+			more = answer.u.queues.more != 0;
+		};
+
+		request.type = DTSS_REQUEST_QUEUES;
+		request.u.queues.limit = DTSS_LIST_MAX;
+		do {
+			const std::string after = found.empty() ? "" : found.back().name;
+
+			request.u.queues.after = detail::text(after);
+			ask(request, take, why);
+		} while (!why && more);
+		return found;
+	}
+
+	/* The concurrency and rate keys that are in use or overridden. */
+	std::vector<limit_info> limits(problem &why)
+	{
+		dtss_request request = dtss_request();
+		dtss_limit_query query = dtss_limit_query();
+		std::vector<limit_info> found;
+		bool more = false;
+		auto take = [&](const dtss_answer &answer) {
+			for (std::size_t i = 0; i < answer.u.limits.count; i++) {
+				const dtss_limit_view &view = *answer.u.limits.views[i];
+
+				found.emplace_back();
+				static_cast<dtss_limit_view &>(found.back()) = view;
+				found.back().name = view.key;
+				found.back().owner_name = detail::string_of(view.owner);
+				found.back().key = found.back().owner = nullptr;
+			}
+			more = answer.u.limits.more != 0;
+		};
+
+		query.size = sizeof query;
+		request.type = DTSS_REQUEST_LIMITS;
+		request.u.limit_query = &query;
+		do {
+			const limit_info last = found.empty() ? limit_info() : found.back();
+
+			query.after_key = detail::text(last.name);
+			query.after_owner = detail::text(last.owner_name);
+			ask(request, take, why);
+		} while (!why && more);
+		return found;
 	}
 
 	void cancel(std::uint64_t id, problem &why)
@@ -1358,27 +1945,16 @@ class node
 	template <class F> void work(unsigned threads, F handler)
 	{
 		typedef decltype(handler(std::declval<attempt &>())) returned;
-		problem why;
 
-		if (detail::core *c = own(why))
-			c->work(threads, [handler](attempt &a) mutable {
-				detail::call_handler(handler, a, typename std::is_void<returned>::type());
-			});
-#ifdef DTSS_EXCEPTIONS
-		if (why) /* Without exceptions, join() reports this error. */
-			throw error(why);
-#endif
+		start(threads, nullptr, [handler](attempt &a) mutable {
+			detail::call_handler(handler, a, typename std::is_void<returned>::type());
+		});
 	}
 	void work(unsigned threads, handlers by_name)
 	{
-		work(threads, [by_name](attempt &a) {
-			auto found = by_name.find(a.name());
-
-			if (found == by_name.end())
-				a.decline();
-			else
-				a.result(found->second(a));
-		});
+		start(
+			threads, [by_name](attempt &a) { return by_name.count(a.name()) != 0; },
+			[by_name](attempt &a) { a.result(by_name.at(a.name())(a)); });
 	}
 
 	/* Nothing new is begun. Waits for tasks that this node is not running fail with DTSS_E_CLOSED. */
@@ -1414,6 +1990,42 @@ class node
 	std::string result(std::uint64_t id)
 	{
 		return checked([&](problem &why) { return result(id, why); });
+	}
+	task_info info(std::uint64_t id)
+	{
+		return checked([&](problem &why) { return info(id, why); });
+	}
+	std::vector<task_info> list(const filter &f = filter())
+	{
+		return checked([&](problem &why) { return list(f, why); });
+	}
+	std::uint64_t retry(std::uint64_t id)
+	{
+		return checked([&](problem &why) { return retry(id, why); });
+	}
+	void set_queue(const dtss_queue_settings &settings)
+	{
+		checked([&](problem &why) { return set_queue(settings, why), 0; });
+	}
+	void set_limit(const dtss_limit_settings &settings)
+	{
+		checked([&](problem &why) { return set_limit(settings, why), 0; });
+	}
+	void pause(const std::string &queue)
+	{
+		checked([&](problem &why) { return pause(queue, why), 0; });
+	}
+	void resume(const std::string &queue)
+	{
+		checked([&](problem &why) { return resume(queue, why), 0; });
+	}
+	std::vector<queue_info> queues()
+	{
+		return checked([&](problem &why) { return queues(why); });
+	}
+	std::vector<limit_info> limits()
+	{
+		return checked([&](problem &why) { return limits(why); });
 	}
 	void cancel(std::uint64_t id)
 	{
@@ -1451,6 +2063,162 @@ class node
 			return core_->of_this_process(why);
 		why.set(DTSS_E_CLOSED, "the node is not open");
 		return nullptr;
+	}
+
+	/* accepts may be empty. A declined task passes through no middleware. */
+	void start(unsigned threads, std::function<bool(attempt &)> accepts, std::function<void(attempt &)> handler)
+	{
+		const detail::core *root = core_;
+		problem why;
+
+		if (detail::core *c = own(why))
+			c->work(threads, [root, accepts, handler](attempt &a) {
+				if (accepts && !accepts(a))
+					a.decline();
+				else if (load_inputs(a))
+					detail::call_through(root->around.next.load(), a, handler);
+			});
+#ifdef DTSS_EXCEPTIONS
+		if (why) /* Without exceptions, join() reports this error. */
+			throw error(why);
+#endif
+	}
+
+	/* Replaces the references in the payload. If that is impossible, it fails the attempt and returns false. */
+	static bool load_inputs(attempt &a)
+	{
+		const char *const *tags = a.spec().tags, *const *end = tags + a.spec().tag_count;
+		problem why;
+
+		if (std::find(tags, end, std::string(detail::inputs_tag())) == end)
+			return true;
+		const std::string token = a.token();
+		node owner = token.empty() ? node() : open(a.core_.path().c_str(), a.core_.options_with(token), why);
+		node borrowed;
+		const std::unique_ptr<node, void (*)(node *)> give_back(&borrowed, [](node *n) { n->core_ = nullptr; });
+		const std::size_t size_max = 64 << 20;
+		std::size_t size = a.payload_.size();
+
+		borrowed.core_ = token.empty() ? &a.core_ : owner.core_;
+		a.payload_ = detail::replace_references(a.payload_, [&](std::uint64_t id, bool whole) {
+			if (size > size_max)
+				return std::string();
+			const task_info input = why ? task_info() : borrowed.latest(id, why);
+
+			a.inputs_.push_back(why ? std::string() : borrowed.result_of(input, why));
+			size += a.inputs_.back().size();
+			if (why && a.failure_.empty())
+				a.failure_ = "cannot read the result of task " + std::to_string(id) +
+					     ", which is an input: " + why.text;
+			return a.inputs_.back().empty() && !whole ? "null" : a.inputs_.back();
+		});
+		if (size > size_max)
+			a.fatal("the results that are inputs of this task exceed " + std::to_string(size_max) + " bytes in total");
+		else if (why.code == DTSS_E_NOT_FOUND || why.code == DTSS_E_STATE || why.code == DTSS_E_DENIED)
+			a.fatal(a.failure_);
+		else if (why)
+			a.fail(a.failure_);
+		return !a.failed();
+	}
+
+	std::string result_of(const task_info &end, problem &why)
+	{
+		dtss_request request = dtss_request();
+		std::string bytes;
+		auto take = [&bytes](const dtss_answer &answer) {
+			bytes.assign(static_cast<const char *>(answer.u.log.data), answer.u.log.len);
+		};
+
+		if (!end.ok()) {
+			const std::string reason = end.dependency != 0 ? failed_dependency(end.dependency) : end.detail;
+
+			why.code = DTSS_E_STATE;
+			why.text = "task " + std::to_string(end.id) + ": " + dtss_task_state_name(end.state) +
+				   (reason.empty() ? "" : ": " + reason);
+			return bytes;
+		}
+		request.type = DTSS_REQUEST_LOG_READ;
+		request.u.log_read.task.v = end.id;
+		request.u.log_read.chunk.stream = DTSS_LOG_RESULT;
+		request.u.log_read.chunk.len = DTSS_RESULT_LEN_MAX;
+		ask(request, take, why);
+		if (why.code == DTSS_E_NOT_FOUND)
+			why = problem();
+		return bytes;
+	}
+
+	std::string failed_dependency(std::uint64_t id)
+	{
+		problem why;
+		const task_info cause = get(id, why);
+		const std::string start = "its dependency task " + std::to_string(id);
+
+		if (why) /* It may have been removed. */
+			return start + " did not succeed";
+		return start + " (" + cause.name + ") " + dtss_task_state_name(cause.state) +
+		       (cause.detail.empty() ? "" : ": " + cause.detail);
+	}
+
+	/* Fails if the calling handler holds a key that the awaited task or one of its dependencies needs. */
+	void check_wait(detail::core &c, std::uint64_t awaited, problem &why)
+	{
+		attempt *a = current();
+		dtss_request request = dtss_request();
+		std::vector<std::uint64_t> todo = { awaited };
+		std::set<std::uint64_t> seen;
+		problem removed;
+		auto take = [&](const dtss_answer &answer) {
+			const dtss_task_view &view = *answer.u.task;
+			const char *key = dtss_spec_wait_conflict(&a->spec(), view.spec);
+
+			if (key != nullptr && view.state < DTSS_TASK_LEASED) {
+				why.code = DTSS_E_STATE;
+				why.text = "task " + std::to_string(a->task()) + " cannot wait for task " +
+					   std::to_string(awaited) + ": it holds the key \"" + key + "\", which task " +
+					   std::to_string(view.id.v) + " needs in order to start";
+			}
+			for (std::size_t i = 0; view.state == DTSS_TASK_BLOCKED && i < view.spec->after_count; i++)
+				if (seen.insert(view.spec->after[i].task.v).second)
+					todo.push_back(view.spec->after[i].task.v);
+		};
+
+		if (a == nullptr || (a->spec().concurrency_count == 0 && a->spec().debounce == nullptr) ||
+		    a->core_.is_parents() || (&a->core_ != &c && (c.path().empty() || c.path() != a->core_.path())))
+			return;
+		request.type = DTSS_REQUEST_GET;
+		while (!todo.empty() && !why) {
+			request.u.task.v = todo.back();
+			todo.pop_back();
+			ask(request, take, removed);
+		}
+	}
+
+	void set_paused(const std::string &queue, std::uint64_t paused, problem &why)
+	{
+		dtss_queue_settings settings = dtss_queue_settings();
+
+		settings.queue = queue.c_str();
+		settings.fields = DTSS_SHARE_PAUSED;
+		settings.paused = paused;
+		set_queue(settings, why);
+	}
+
+	std::uint64_t submit_checked(const task &t, problem &why)
+	{
+		std::set<std::uint64_t> referred;
+
+		if (!t.inputs.empty())
+			(void)detail::replace_references(t.payload, [&referred](std::uint64_t id, bool) {
+				referred.insert(id);
+				return "";
+			});
+		if (t.delay_ms > DTSS_DURATION_MS_MAX)
+			why.set(DTSS_E_TOO_BIG, "delay_ms: expected at most " + std::to_string(DTSS_DURATION_MS_MAX));
+		else if (referred != t.inputs)
+			why.set(DTSS_E_INVALID, "payload: expected each reference that input() returned, and no others");
+		else
+			return submit_task(detail::spec_of(t).spec, why);
+		return 0;
 	}
 
 	std::uint64_t submit_once(const dtss_task_spec &spec, problem &why)
@@ -1523,62 +2291,43 @@ class node
 		return 0;
 	}
 
-	outcome get(std::uint64_t id, dtss_task_links &links, problem &why)
+	task_info get(std::uint64_t id, problem &why)
 	{
 		dtss_request request = dtss_request();
 		detail::core *c = own(why);
-		outcome end;
-		auto take = [&](const dtss_answer &answer) {
-			const dtss_task_view *view = answer.u.task;
+		task_info found;
+		auto take = [&](const dtss_answer &answer) { found = c->info(*answer.u.task, 0); };
 
-			end.state = view->state;
-			end.cause = view->cause;
-			if (view->attempt_count > 0) {
-				const dtss_outcome &last = view->attempts[view->attempt_count - 1].outcome;
-				char digest[DTSS_IMAGE_DIGEST_LEN_MAX + 1];
-
-				end.exit_code = last.exit_code;
-				end.detail = detail::string_of(dtss_outcome_image(&last, digest));
-				end.image_digest = digest;
-			}
-			(void)c->links(links);
-		};
-
-		links = dtss_task_links();
-		links.size = sizeof links;
 		request.type = DTSS_REQUEST_GET;
 		request.u.task.v = id;
 		if (c != nullptr)
 			c->ask(request, take, why);
-		return end;
+		return found;
 	}
 
 	bool was_retried(std::uint64_t id)
 	{
-		dtss_task_links links;
 		problem why;
 
-		(void)get(id, links, why);
-		return links.retried_by.v != 0;
+		return get(id, why).retried_by != 0;
 	}
 
 	/* Follows a task that did not succeed to its newest retry, and changes id to that task. */
-	outcome latest(std::uint64_t &id, problem &why)
+	task_info latest(std::uint64_t &id, problem &why)
 	{
-		dtss_task_links links;
-		outcome end = get(id, links, why);
+		task_info end = get(id, why);
 
 		for (int polls = 0; !why && !end.ok() && dtss_task_state_terminal(end.state);) {
-			std::uint64_t next = links.retried_by.v;
+			std::uint64_t next = end.retried_by;
 
 			if (next == 0) {
-				if (end.state != DTSS_TASK_SKIPPED || polls++ == 100 || !was_retried(links.culprit.v))
+				if (end.state != DTSS_TASK_SKIPPED || polls++ == 100 || !was_retried(end.dependency))
 					break;
 				(void)poll(nullptr, 0,
 					   10); /* A skipped task is retried shortly after its failed dependency. */
 				next = id;
 			}
-			outcome later = get(next, links, why);
+			task_info later = get(next, why);
 
 			if (why.code == DTSS_E_NOT_FOUND) { /* The retry has been removed. */
 				why = problem();
@@ -1590,11 +2339,13 @@ class node
 		return end;
 	}
 
-	outcome wait_for_latest(std::uint64_t &id, problem &why)
+	task_info wait_for_latest(std::uint64_t &id, problem &why)
 	{
 		detail::core *c = own(why);
-		outcome end;
+		task_info end;
 
+		if (c != nullptr)
+			check_wait(*c, id, why);
 		while (!why && !dtss_task_state_terminal(end.state)) {
 			const std::uint64_t watched = id;
 			const std::string store = c->store_identity();

@@ -16,7 +16,7 @@ PACKAGES_deps-bench := wrk nghttp2-client
 PACKAGES_deps-peers := python3-rq python3-celery
 PACKAGES_deps-containers := conmon runc catatonit tini iptables
 
-wanted := $(filter deps deps-proof deps-web deps-bench deps-peers deps-containers deps-grpcurl deps-raft,$(MAKECMDGOALS))
+wanted := $(filter deps deps-proof deps-web deps-bench deps-peers deps-containers deps-grpcurl deps-telemetry deps-raft,$(MAKECMDGOALS))
 others := $(filter-out $(wanted),$(MAKECMDGOALS))
 packages := $(foreach w,deps $(filter-out deps,$(wanted)),$(PACKAGES_$(w)))
 # Installing these packages would start a service. Only the listed programs are unpacked into $(TOOLS), and only their
@@ -44,9 +44,10 @@ install = missing=; for p in $(1); do \
 	$$sudo apt-get update -qq && \
 	$$sudo env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends $$missing >/dev/null
 
-.PHONY: $(wanted) packages unpack unpack-postgresql unpack-dagre web-tools grpcurl libraft others $(others)
+.PHONY: $(wanted) packages unpack unpack-postgresql unpack-dagre web-tools grpcurl telemetry libraft others $(others)
 $(wanted): unpack unpack-postgresql unpack-dagre $(if $(filter deps-web,$(wanted)),web-tools) \
-		$(if $(filter deps-grpcurl,$(wanted)),grpcurl) $(if $(filter deps-raft,$(wanted)),libraft)
+		$(if $(filter deps-grpcurl,$(wanted)),grpcurl) $(if $(filter deps-raft,$(wanted)),libraft) \
+		$(if $(filter deps-telemetry,$(wanted)),telemetry)
 	@:
 unpack: packages
 	@tmp=$$(mktemp -d) && trap 'rm -rf "$$tmp"' EXIT && for u in $(unpacked); do \
@@ -100,6 +101,13 @@ grpcurl:
 	echo 'deps: installing grpcurl from conda-forge in $(TOOLS)'; \
 	tmp=$$(mktemp -d) && trap 'rm -rf "$$tmp"' EXIT && mkdir -p $(TOOLS) && \
 	micromamba create -qy -p $$tmp/env --override-channels -c conda-forge grpcurl >/dev/null && cp $$tmp/env/bin/grpcurl $(TOOLS)/
+# Debian 12 has no OpenTelemetry SDK for Python, and only release 1 of Sentry's.
+telemetry:
+	@[ ! -x $(TOOLS)/telemetry/bin/python ] || exit 0; \
+	command -v micromamba >/dev/null || { echo 'deps: micromamba is missing; put it in PATH' >&2; exit 1; }; \
+	echo 'deps: installing the OpenTelemetry and Sentry SDKs from conda-forge in $(TOOLS)/telemetry'; \
+	micromamba create -qy -p $(abspath $(TOOLS))/telemetry --override-channels -c conda-forge \
+		python=3.12 opentelemetry-sdk 'sentry-sdk>=2' pytest >/dev/null
 libraft: unpack-dagre
 	@sh pkgconfig/deps-raft.sh
 others: $(wanted)

@@ -86,7 +86,7 @@ check-programs: $(BUILD)/wrapper-cpp $(BUILD)/wrapper-python $(if $(go),$(BUILD)
 without-go:
 	@echo 'skipped: the tests of examples/go need go; run make deps-proof'
 
-$(BUILD)/wrapper-cpp: tests/story/wrapper.cpp tests/story/wrapper_checks.hpp $(STAGE)/include/dtss.hpp $(STAGE)/lib/libdtss.a \
+$(BUILD)/wrapper-cpp: tests/story/wrapper.cpp $(wildcard tests/story/wrapper_*.hpp) $(STAGE)/include/dtss.hpp $(STAGE)/lib/libdtss.a \
 		$(STAGE)/lib/libdtss-tls.a | stage
 	$(call say,CXX $<)
 	$(quiet)$(CXX) -std=c++11 -Wall -Wextra $(WERROR) -O1 -I$(STAGE)/include $< $(filter %-tls.a,$^) $(STAGE)/lib/libdtss.a \
@@ -117,6 +117,13 @@ proof:
 
 planted:
 	@BUILD=$(BUILD) CC='$(CC)' MAKE='$(MAKE)' sh tests/planted/run.sh
+
+# ---- the OpenTelemetry and Sentry recipes, whose SDKs come from conda-forge -----------------------------------------
+
+.PHONY: check-telemetry
+check-telemetry: python
+	@[ -x $(TOOLS)/telemetry/bin/python ] || { echo 'make check-telemetry needs the SDKs; run make deps-telemetry' >&2; exit 1; }
+	@PYTHONPATH=$(abspath $(PACKAGE)) $(TOOLS)/telemetry/bin/python -B -m pytest -q -p no:cacheprovider tests/telemetry
 
 # ---- grpcurl, which Debian does not package -----------------------------------------------------------------------
 

@@ -4,14 +4,19 @@ import re
 import sys
 from pathlib import Path
 
-STRUCTS = """dtss_pair dtss_resource dtss_after dtss_retry_rule dtss_retry dtss_task_spec dtss_schedule
-    dtss_outcome dtss_step dtss_tls_config hub_config hub_work hub_task hub_text""".split()
+STRUCTS = """dtss_pair dtss_resource dtss_rate dtss_after dtss_retry_rule dtss_retry dtss_task_spec dtss_schedule
+    dtss_outcome dtss_step dtss_tls_config dtss_task_query
+    dtss_queue_settings dtss_queue_view dtss_limit_settings dtss_limit_view dtss_limit_query hub_share
+    hub_config hub_work hub_task hub_entry hub_text""".split()
 NUMBERS = {"int": "c_int", "size_t": "c_size_t", "dtss_task_id": "c_uint64", "char": "c_char"}
 MAPS = {"ERRORS": "DTSS_ERROR_MAP", "STATES": "DTSS_TASK_STATE_MAP", "CAUSES": "DTSS_CAUSE_MAP"}
 LIMITS = """DTSS_TAG_LEN_MAX DTSS_DETAIL_LEN_MAX DTSS_RESULT_LEN_MAX DTSS_STEP_VALUE_LEN_MAX DTSS_NAME_LEN_MAX
     DTSS_SUBMIT_MANY_MAX DTSS_WORKER_TAGS_MAX DTSS_LOG_CHUNK_MAX DTSS_LINK_PATIENCE_MS
     DTSS_DURATION_MS_MAX DTSS_MISSED_RUNS_MAX
     DTSS_LIST_MAX DTSS_LOST_MAX_DEFAULT DTSS_STEPS_BYTES_MAX DTSS_WORKER_QUEUES_MAX
+    DTSS_PROGRESS_MAX DTSS_PROGRESS_MESSAGE_LEN_MAX DTSS_SNOOZES_MAX
+    DTSS_CONTROL_FATAL DTSS_CONTROL_RETRY DTSS_CONTROL_SNOOZE DTSS_ORDER_NEWEST
+    DTSS_SHARE_PAUSED DTSS_SHARE_CONCURRENCY DTSS_SHARE_RATE DTSS_SHARE_MAX_WAITING DTSS_SHARE_WEIGHT DTSS_SHARE_SHARED
     HUB_MESSAGE_MAX OUTCOME_PERMANENT OUTCOME_DECLINED""".split()
 
 
@@ -55,7 +60,7 @@ def main(include: Path, *headers: Path) -> None:
     source = re.sub(r"/\*.*?\*/", "", commented, flags=re.S)
     print("# Made by declare.py from the headers.\n# mypy: ignore-errors\nfrom ctypes import *\n")
     for name in LIMITS:
-        print(f"{name} =", re.search(r"#define %s (\d+)" % name, source).group(1))
+        print(f"{name} =", re.search(r"(?:#define %s|\b%s =) (\d+)" % (name, name), source).group(1))
     for name, macro in MAPS.items():
         body = re.search(r"#define %s\(X\)((?:.*\\\n)*.*\n)" % macro, source).group(1)
         entries = re.findall(r'X\(\s*(\w+),\s*(-?\d+),\s*("[^"]*")\)', body)

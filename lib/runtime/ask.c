@@ -117,20 +117,20 @@ struct viewed {
 	struct hub_task *task;
 };
 
-static void hub_copy_task(struct hub_ask *ask, const struct dtss_answer *answer)
+void hub_task_of(struct hub *h, const struct dtss_task_view *view, size_t index, struct hub_task *task)
 {
-	const struct dtss_task_view *view = answer->u.task;
-	const struct viewed *viewed = ask->out;
 	struct dtss_task_links links = { .size = sizeof links };
-	struct hub_task *task = viewed->task;
 
 	DTSS_ASSERT(sizeof task->image_digest > DTSS_IMAGE_DIGEST_LEN_MAX);
 	memset(task, 0, sizeof *task);
+	task->id = view->id.v;
 	task->state = view->state;
 	task->cause = view->cause;
 	task->attempts = (uint32_t)view->attempt_count;
 	snprintf(task->owner, sizeof task->owner, "%s", view->spec->owner != NULL ? view->spec->owner : "");
 	task->created_ns = view->created_ns;
+	task->started_ns = view->started_ns;
+	task->finished_ns = view->finished_ns;
 	task->not_before_ns = view->spec->not_before_ns;
 	for (size_t i = 0; i < view->attempt_count; i++) {
 		const struct dtss_outcome *outcome = &view->attempts[i].outcome;
@@ -139,10 +139,24 @@ static void hub_copy_task(struct hub_ask *ask, const struct dtss_answer *answer)
 		task->lost += outcome->cause == DTSS_CAUSE_LOST;
 		snprintf(task->detail, sizeof task->detail, "%s", message != NULL ? message : "");
 	}
-	if (dtss_node_answer_links(viewed->hub->node, 0, &links) == 0) {
-		task->retried_by = links.retried_by.v;
-		task->culprit = links.culprit.v;
+	if (dtss_node_answer_links(h->node, index, &links) < 0)
+		return;
+	task->retried_by = links.retried_by.v;
+	task->culprit = links.culprit.v;
+	task->snoozes = links.snoozes;
+	if (links.progress.message != NULL) {
+		task->has_progress = 1;
+		task->done = links.progress.done;
+		task->total = links.progress.total;
+		snprintf(task->progress, sizeof task->progress, "%s", links.progress.message);
 	}
+}
+
+static void hub_copy_task(struct hub_ask *ask, const struct dtss_answer *answer)
+{
+	const struct viewed *viewed = ask->out;
+
+	hub_task_of(viewed->hub, answer->u.task, 0, viewed->task);
 }
 
 int hub_task(struct hub *h, uint64_t task, struct hub_task *ret_task)
@@ -193,6 +207,19 @@ int hub_cancel(struct hub *h, uint64_t task, char *message)
 
 	ask.request.u.task.v = task;
 	return hub_ask(h, &ask, DTSS_REQUEST_CANCEL);
+}
+
+static void keep_retry(struct hub_ask *ask, const struct dtss_answer *answer)
+{
+	*(uint64_t *)ask->out = answer->u.retry.v;
+}
+
+int hub_retry(struct hub *h, uint64_t task, uint64_t *ret_id, char *message)
+{
+	struct hub_ask ask = { .keep = keep_retry, .out = ret_id, .message = message };
+
+	ask.request.u.task.v = task;
+	return hub_ask(h, &ask, DTSS_REQUEST_RETRY);
 }
 
 int hub_schedule(struct hub *h, const struct dtss_schedule *schedule, char *message)

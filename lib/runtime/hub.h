@@ -31,10 +31,16 @@ struct hub_work {
 	uint32_t attempt;
 	uint32_t state; /* set by hub_list() */
 	uint64_t timeout_ms;
+	uint64_t holds_keys; /* 1: the task has a concurrency key or a debounce key */
 	size_t len;
 	const void *payload;
 	const char *name;
-	const char *tag; /* the tag that the task requires, or "" */
+	const char *queue;
+	/* The required tags, and the names and values of the headers. Each string in these two blocks ends with NUL. */
+	const void *tags;
+	size_t tags_len;
+	const void *headers;
+	size_t headers_len;
 	/* The schedule that submitted the task, and the scheduled time in RFC 3339 format. Both may be "". */
 	const char *schedule;
 	const char *scheduled;
@@ -44,6 +50,7 @@ struct hub_work {
 };
 
 struct hub_task {
+	uint64_t id;
 	uint32_t state; /* enum dtss_task_state */
 	uint32_t cause; /* enum dtss_cause */
 	uint32_t attempts;
@@ -52,9 +59,32 @@ struct hub_task {
 	uint64_t culprit;    /* the failed dependency of a skipped task, or 0 */
 	int64_t created_ns;
 	int64_t not_before_ns;
+	int64_t started_ns;
+	int64_t finished_ns;
+	uint64_t snoozes;
+	uint64_t has_progress; /* 1: the next three fields are set */
+	uint64_t done;
+	uint64_t total;
+	char progress[256];
 	char detail[256]; /* of the last attempt */
 	char owner[256];
 	char image_digest[136]; /* of the last attempt, or "" */
+};
+
+/* A task with its specification. Free a list of these with hub_entries_free(). */
+struct hub_entry {
+	struct hub_task task;
+	struct dtss_task_spec *spec;
+	struct hub_entry *next;
+};
+
+/* A queue or a key. Free a list of these with hub_shares_free(). */
+struct hub_share {
+	const char *name;
+	const char *owner;
+	struct dtss_queue_view queue; /* set by hub_queue_list() */
+	struct dtss_limit_view limit; /* set by hub_limit_list() */
+	struct hub_share *next;
 };
 
 struct hub_text {
@@ -85,9 +115,28 @@ int hub_wait(struct hub *hub, uint64_t task, int timeout_ms, struct hub_task *re
 int hub_result(struct hub *hub, uint64_t task, struct hub_text *ret_text); /* DTSS_E_NOT_FOUND: it left none */
 int hub_why(struct hub *hub, uint64_t task, struct hub_text *ret_text);
 int hub_cancel(struct hub *hub, uint64_t task, char *message);
+int hub_retry(struct hub *hub, uint64_t task, uint64_t *ret_id, char *message);
 int hub_schedule(struct hub *hub, const struct dtss_schedule *schedule, char *message);
 /* How many tasks of the group are in each state; [0]: all. ret_tasks has room for DTSS_TASK_STATES. */
 int hub_group(struct hub *hub, const char *name, uint64_t *ret_tasks);
+
+/* ---- inspecting tasks: find.c ---- */
+
+int hub_describe(struct hub *hub, uint64_t task, struct hub_entry **ret_list);
+/* Returns one page of tasks, and sets query->after to the next page or to 0. The query must not have a time range. */
+int hub_find(struct hub *hub, struct dtss_task_query *query, char *message, struct hub_entry **ret_list);
+void hub_entries_free(struct hub_entry *list);
+/* As dtss_spec_wait_conflict(). It returns 1 and copies the key to message, or returns 0. */
+int hub_wait_conflict(const struct dtss_task_spec *waiter, const struct dtss_task_spec *awaited, char *message);
+
+/* ---- queues and limits: share.c ---- */
+
+/* Both functions return one page, and 1 if more pages follow. */
+int hub_queue_list(struct hub *hub, const char *after, char *message, struct hub_share **ret_list);
+int hub_limit_list(struct hub *hub, const struct dtss_limit_query *query, char *message, struct hub_share **ret_list);
+void hub_shares_free(struct hub_share *list);
+int hub_queue_set(struct hub *hub, const struct dtss_queue_settings *settings, char *message);
+int hub_limit_set(struct hub *hub, const struct dtss_limit_settings *settings, char *message);
 
 /* ---- finding work: list.c ---- */
 
@@ -95,7 +144,7 @@ int hub_group(struct hub *hub, const char *name, uint64_t *ret_tasks);
 int hub_needs(struct hub *hub, uint64_t task, struct hub_work **ret_list);
 /*
  * Reads up to limit tasks in these states, starting after *cursor, and sets *cursor to the next page or to 0. Returns the
- * first task for each name and tag. Leaves out tasks that no Python worker could run, and those that have a start delay.
+ * first task for each name and set of tags. Leaves out tasks that no Python worker could run, and those that have a start delay.
  */
 int hub_list(struct hub *hub, uint32_t states, uint32_t limit, uint64_t *cursor, struct hub_work **ret_list);
 

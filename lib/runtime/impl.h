@@ -109,8 +109,9 @@ void hub_answered(struct hub *hub, const struct dtss_answer *answer); /* ask.c *
 int hub_begin(struct hub *hub, struct hub_ask *ask);                  /* ask.c: with the lock */
 /* ask.c: sends the request and waits for its response. Call it without the lock. */
 int hub_ask(struct hub *hub, struct hub_ask *ask, uint32_t type);
-/* work.c: copies the name, the first tag, the schedule, the owner, the payload, the timeout and the token, which may be
- * NULL. Returns NULL without memory. */
+/* ask.c: converts the task with that index in the current response. */
+void hub_task_of(struct hub *hub, const struct dtss_task_view *view, size_t index, struct hub_task *ret_task);
+/* work.c: copies the fields that a worker needs, and the token, which may be NULL. Returns NULL without memory. */
 struct hub_work *hub_work_new(const struct dtss_task_spec *spec, const char *token);
 int hub_zone(void *ctx, const char *name, const void **ret_bytes, size_t *ret_len); /* zone.c */
 void hub_asks_drop(struct hub *hub);                                                /* ask.c */

@@ -32,12 +32,23 @@ int hub_found_give(struct hub_found *found, int rc, struct hub_work **ret_list)
 	return rc;
 }
 
+static int list_has_tags(const struct hub_work *work, const struct dtss_task_spec *spec)
+{
+	const char *tags = work->tags;
+	size_t at = 0;
+
+	for (size_t i = 0; i < spec->tag_count; i++) {
+		if (at == work->tags_len || strcmp(tags + at, spec->tags[i]) != 0)
+			return 0;
+		at += strlen(tags + at) + 1;
+	}
+	return at == work->tags_len;
+}
+
 static int list_has_alike(const struct hub_found *found, const struct dtss_task_spec *spec)
 {
-	const char *name = spec->name != NULL ? spec->name : "", *tag = spec->tag_count > 0 ? spec->tags[0] : "";
-
 	for (const struct hub_work *work = found->first; work != NULL; work = work->next)
-		if (strcmp(work->tag, tag) == 0 && strcmp(work->name, name) == 0)
+		if (list_has_tags(work, spec) && strcmp(work->name, spec->name != NULL ? spec->name : "") == 0)
 			return 1;
 	return 0;
 }
@@ -47,8 +58,7 @@ static void hub_list_add(struct hub_found *found, const struct dtss_task_view *v
 	const struct dtss_task_spec *spec = view->spec;
 	struct hub_work *work;
 
-	if (spec->argc > 0 || spec->image != NULL || spec->tag_count > 1 || spec->resource_count > 0 ||
-	    list_has_alike(found, spec))
+	if (spec->argc > 0 || spec->image != NULL || spec->resource_count > 0 || list_has_alike(found, spec))
 		return;
 	if (!dtss_tags_serve(found->hub->queues.tags, found->hub->queues.count,
 			     spec->queue != NULL ? spec->queue : "default"))

@@ -24,13 +24,38 @@ static const char *work_append(char **at, const char *text)
 	return copy;
 }
 
+static size_t work_lists_len(const struct dtss_task_spec *spec)
+{
+	size_t len = 0;
+
+	for (size_t i = 0; i < spec->tag_count; i++)
+		len += strlen(spec->tags[i]) + 1;
+	for (size_t i = 0; i < spec->header_count; i++)
+		len += strlen(spec->headers[i].name) + 1 + strlen(spec->headers[i].value) + 1;
+	return len;
+}
+
+static void work_append_lists(struct hub_work *work, char **at, const struct dtss_task_spec *spec)
+{
+	work->tags = *at;
+	for (size_t i = 0; i < spec->tag_count; i++)
+		(void)work_append(at, spec->tags[i]);
+	work->tags_len = (size_t)(*at - (const char *)work->tags);
+	work->headers = *at;
+	for (size_t i = 0; i < spec->header_count; i++) {
+		(void)work_append(at, spec->headers[i].name);
+		(void)work_append(at, spec->headers[i].value);
+	}
+	work->headers_len = (size_t)(*at - (const char *)work->headers);
+}
+
 struct hub_work *hub_work_new(const struct dtss_task_spec *spec, const char *token)
 {
-	const char *name = spec->name != NULL ? spec->name : "", *tag = spec->tag_count > 0 ? spec->tags[0] : "";
+	const char *name = spec->name != NULL ? spec->name : "", *queue = spec->queue != NULL ? spec->queue : "default";
 	const char *schedule = work_label(spec, SLOT_LABEL_SCHEDULE), *scheduled = work_label(spec, SLOT_LABEL);
 	const char *owner = spec->owner != NULL ? spec->owner : "", *secret = token != NULL ? token : "";
-	size_t texts = strlen(name) + 1 + strlen(tag) + 1 + strlen(schedule) + 1 + strlen(scheduled) + 1 +
-		       strlen(owner) + 1 + strlen(secret) + 1;
+	size_t texts = strlen(name) + 1 + strlen(queue) + 1 + strlen(schedule) + 1 + strlen(scheduled) + 1 +
+		       strlen(owner) + 1 + strlen(secret) + 1 + work_lists_len(spec);
 	struct hub_work *work = malloc(sizeof *work + texts + spec->payload_len);
 	char *at;
 
@@ -38,12 +63,14 @@ struct hub_work *hub_work_new(const struct dtss_task_spec *spec, const char *tok
 		return NULL;
 	at = (char *)(work + 1);
 	*work = (struct hub_work){ .timeout_ms = spec->timeout_ms, .len = spec->payload_len, .payload = at + texts };
+	work->holds_keys = spec->concurrency_count > 0 || spec->debounce != NULL;
 	work->name = work_append(&at, name);
-	work->tag = work_append(&at, tag);
+	work->queue = work_append(&at, queue);
 	work->schedule = work_append(&at, schedule);
 	work->scheduled = work_append(&at, scheduled);
 	work->owner = work_append(&at, owner);
 	work->token = work_append(&at, secret);
+	work_append_lists(work, &at, spec);
 	if (work->len > 0)
 		memcpy(at, spec->payload, work->len);
 	return work;

@@ -103,6 +103,20 @@ START_TEST(the_program_of_the_cpp_page_does_without_exceptions)
 }
 END_TEST
 
+START_TEST(the_cpp_readme_and_example_application_work)
+{
+	outside_ok("sed -n '/^```cpp/,/^```$/{/^```/d; p}' $DTSS_SOURCE/examples/cpp/README.md >example.cpp", "");
+	outside_ok("c++ example.cpp $(pkg-config --cflags --libs libdtss) && PATH=$DTSS_BUILD:$PATH ./a.out",
+		   "hello, world!\n");
+	outside_ok("c++ -Wall -Wextra -Werror $DTSS_SOURCE/examples/cpp/duplicates.cpp "
+		   "$(pkg-config --cflags --libs libdtss)",
+		   "");
+	outside_ok("echo x >a && echo y >b && echo x >c && touch -t 202001010000 a b c && "
+		   "PATH=$DTSS_BUILD:$PATH ./a.out a b c",
+		   "a c\n");
+}
+END_TEST
+
 START_TEST(python_says_hello_too)
 {
 	outside_ok("python3 $DTSS_SOURCE/examples/python/hello.py", "hello, world\n");
@@ -141,6 +155,7 @@ Suite *suite_story_hello(void)
 	tcase_add_test(t, cpp_says_hello_too);
 	tcase_add_test(t, cpp_compilers_have_nothing_to_say);
 	tcase_add_test(t, the_program_of_the_cpp_page_does_without_exceptions);
+	tcase_add_test(t, the_cpp_readme_and_example_application_work);
 	tcase_add_test(t, python_says_hello_too);
 	suite_add_tcase(s, t);
 	return s;

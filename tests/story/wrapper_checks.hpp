@@ -7,6 +7,7 @@
 #include <future>
 #include <iostream>
 #include <sys/wait.h>
+#include "wrapper_handlers.hpp"
 
 namespace checks
 {
@@ -249,6 +250,12 @@ inline int run(const std::string &path, const std::string &name)
 		{ "container_fields", container_fields }, { "forking", forking },
 		{ "signal_masks", signal_masks },         { "stop_ends_waits", stop_ends_waits },
 		{ "exit_in_handler", exit_in_handler },
+		{ "retry_control", retry_control },
+		{ "progress", progress },
+		{ "middleware", middleware },
+		{ "composition", composition },
+		{ "listing", listing },
+		{ "limits", limits },
 	};
 	dtss::node jobs = dtss::open(path);
 

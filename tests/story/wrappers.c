@@ -175,6 +175,16 @@ static const struct {
 	{ "signal_masks", "handler: unblocked\nsigwait: SIGTERM\n" },
 	{ "stop_ends_waits", "closed\nsecond run\n" },
 	{ "exit_in_handler", "status 7\n" },
+	{ "retry_control", "task 1: failed: declined\n1 0\ntask 2: failed: not yet\n3 0\ntask 3: failed: listed\n3 0\n"
+			   "task 4: failed: unlisted\n1 0\n"
+			   "task 5: failed: a delay of -1 ms: expected 0 to 31536000000\n3 0\nawake\n1 4\n" },
+	{ "progress", "3 of 4, 254 bytes\nDTSS_E_INVALID\n" },
+	{ "middleware", "1\nouter 1\ninner 1\n3 00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01\n" },
+	{ "composition", "task 4: skipped: its dependency task 2 (flaky) failed: broken\n"
+			 "{\"$job\":x} [{\"$job\":1},2,null,2] 2\nDTSS_E_INVALID\n" },
+	{ "listing", "4 3 2 1 \n4 3 \n2 1 \n5 5 a\n" },
+	{ "limits", "default 1 1\napi 0 20\ndb 1 0\ntask 1: failed: task 1 cannot wait for task 2: it holds the key \"db\", "
+		    "which task 2 needs in order to start\ncancelled\n" },
 };
 
 START_TEST(cpp_scenarios_have_their_results)

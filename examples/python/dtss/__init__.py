@@ -30,19 +30,24 @@ import uuid
 import weakref
 from contextlib import AsyncExitStack, nullcontext, suppress
 from typing import (TYPE_CHECKING, Any, Callable, Counter, Dict, Generator, Generic, Iterable, Iterator, List,
-                    Mapping, NamedTuple, Optional, Sequence, Tuple, TypeVar, Union, cast, overload)
+                    Mapping, NamedTuple, Optional, Sequence, Tuple, Type, TypeVar, Union, cast, overload)
 
 from . import _declared as c
-from . import _container, _loop, _schedule, _steps
+from . import _container, _info, _inputs, _limits, _loop, _options, _schedule, _steps
 from ._access import Files, is_remote, uses_tls
 from ._attempt import Attempt, current, log, running, waiter
 from ._call import RawShape, Shape, from_json, name_of
+from ._control import Fatal, Retry, Snooze
+from ._info import JobInfo, JobProgress
 from ._interrupt import aside
+from ._limits import KEEP, LimitInfo, QueueInfo
+from ._middleware import Call, Hooks, require_async, trace_context
 from ._native import Error, Hub, Refused, Stopped, View
+from ._options import Options
 from ._outbox import Outboxes
 from ._postgres import Uncommitted, driver_of
 from ._run import declare, work
-from ._spec import SUBMIT_MANY_MAX, Options, as_json, base_spec, specs, use_start_times
+from ._spec import SUBMIT_MANY_MAX, Packed, as_json, base_spec, drop_inherited_headers, specs, use_start_times
 
 if TYPE_CHECKING:
     from ._access import File
@@ -57,9 +62,13 @@ else:
     P = TypeVar("P")
 R = TypeVar("R")
 F = TypeVar("F", bound=Callable[..., Any])
+Around = TypeVar("Around", bound=Callable[[Call, Callable[[], Any]], Any])
+OnSubmit = TypeVar("OnSubmit", bound=Callable[[Call], None])
+Exceptions = Union[Type[BaseException], Tuple[Type[BaseException], ...]]
 
 __all__ = ["open", "Queue", "Task", "Job", "Jobs", "Progress", "Attempt", "current", "Error", "Refused",
-           "Failed", "Stopped", "Uncommitted"]
+           "Failed", "Stopped", "Uncommitted", "Fatal", "Retry", "Snooze", "Call", "JobInfo", "JobProgress",
+           "QueueInfo", "LimitInfo"]
 WAIT_S = 0.25  # A wait for a job is cut into slices of this length, so that Ctrl-C is heard.
 SKEW_NS = 60 * 10 ** 9  # With a scheduler of release 0.2, delays this close count as equal for an idempotency key.
 TOKEN_MAX = 2048
@@ -67,10 +76,21 @@ REVIVAL_POLLS, REVIVAL_POLL_S = 100, 0.01
 
 
 class Failed(Error):
-    """Raised by Job.result() if the job did not succeed. `state` is its terminal state and `detail` is the error."""
+    """
+    Raised by Job.result() if the job did not succeed.
+
+    `state` is the job's terminal state and `detail` is its error. If the job was skipped, `dependency` is the ID of
+    the job that caused this; otherwise it is None.
+    """
 
     def __init__(self, job: Job[Any], view: View) -> None:
-        reason = view.detail or view.cause
+        reason, self.dependency = view.detail or view.cause, view.culprit or None
+        if view.culprit:
+            reason = f"its dependency job {view.culprit} did not succeed"
+            with suppress(Refused):  # The dependency may have been removed.
+                cause = job.queue._hub.describe(view.culprit, _info.info_of)
+                reason = f"its dependency job {cause.id} ({cause.name}) {cause.state}"
+                reason += f": {cause.error}" if cause.error else ""
         if view.cause == "lost_max":
             reason = (f"its worker died or lost contact in {view.lost} attempts (lost_max); if the job crashes the "
                       "interpreter, a worker with --processes reports the signal")
@@ -141,6 +161,21 @@ class Job(Generic[R]):
         """Cancel the job. If it is running, current().stopping becomes true inside its function."""
         self.queue._hub.cancel(self._view().id)
 
+    def retry(self) -> Job[R]:
+        """Submit a finished job again, like `dtss retry`, and return the new job. Skipped dependents run again too."""
+        view = self._view()
+        if not view.ended:
+            raise Refused(c.DTSS_E_STATE, f"{self} is {view.state}; only a finished job can be retried")
+        return Job(self.queue, self.queue._hub.retry(view.id), self._raw)
+
+    def info(self) -> JobInfo:
+        """Return the job's state, times, progress, labels and headers."""
+        return self.queue._hub.describe(self._view().id, _info.info_of)
+
+    def as_argument(self) -> R:
+        """Return this job, typed as its result, so that a type checker accepts it as an argument of submit()."""
+        return cast(R, self)
+
     def result(self, timeout: Optional[float] = None) -> R:
         """
         Wait for the job to finish and return its function's return value. You can call this more than once.
@@ -150,6 +185,8 @@ class Job(Generic[R]):
         until = None if timeout is None else time.monotonic() + timeout
         view, attempt = self._latest(self._resolve(timeout)), waiter()
         while not view.ended:
+            if attempt:
+                attempt._check_wait(self.queue, view.id)
             with attempt._waiting(self.queue, view.id) if attempt else nullcontext():
                 view = self._block(view, until, timeout)
         return self._result(view)
@@ -184,6 +221,8 @@ class Job(Generic[R]):
         while not view.ended:
             async with AsyncExitStack() as stack:
                 if attempt:
+                    if attempt._work.holds_keys:
+                        await _aside(attempt._check_wait, self.queue, view.id)
                     await stack.enter_async_context(attempt._awaiting(self.queue, view.id))
                 id, ended = view.id, self.queue._watch(view.id)
                 while not (view := await _aside(self._latest, id)).ended and view.id == id:
@@ -268,6 +307,10 @@ class Jobs(List[Job[R]]):
                 yield now
             last = now
 
+    def as_argument(self) -> List[R]:
+        """Return this list, typed as its results, so that a type checker accepts it as an argument of submit()."""
+        return cast(List[R], self)
+
     def results(self, timeout: Optional[float] = None) -> List[R]:
         """Wait up to `timeout` seconds in total and return all results in order. Raises like Job.result()."""
         until = None if timeout is None else time.monotonic() + timeout
@@ -277,10 +320,11 @@ class Jobs(List[Job[R]]):
 class Task(Generic[P, R]):
     """A function registered with @Queue.task. Call it to run it directly, or use submit() to run it on a worker."""
 
-    def __init__(self, queue: Queue, function: Callable[P, R], shape: Shape, options: Options) -> None:
+    def __init__(self, queue: Queue, function: Callable[P, R], shape: Shape, options: Options,
+                 retry_on: Exceptions = BaseException) -> None:
         functools.update_wrapper(self, function)
         self.queue, self.function, self.name, self._options = queue, function, shape.name, options
-        self.shape, self._raw = shape, isinstance(shape, RawShape)
+        self.shape, self._raw, self._retry_on = shape, isinstance(shape, RawShape), retry_on
 
     def __call__(self, *args: P.args, **kwargs: P.kwargs) -> R:
         return self.function(*args, **kwargs)
@@ -289,28 +333,42 @@ class Task(Generic[P, R]):
         """
         Submit a call with these arguments, which must be JSON values, and return its Job once it is stored.
 
+        An argument can be or contain a Job. The call then waits for that job and receives its result instead.
+
         Pass a sqlite3 or psycopg connection as tx= to store the job when, and only if, its transaction commits.
         """
         named = cast(Dict[str, Any], kwargs)
         tx = named.pop("tx", self._options.tx)
-        call = self.shape.pack(args, named)
+        call = self._pack(args, named)
         if tx is not None:
             return Job(self.queue, self._insert(tx, call), self._raw)
-        self._warn_if_repeated()
-        return Job(self.queue, self._submit(self._specs([call]))[0], self._raw, self._options.key is not None)
+        self._warn_if_repeated(call)
+        return Job(self.queue, self._submit(self._specs([call]))[0], self._raw, call.options.key is not None)
+
+    def _pack(self, args: Tuple[Any, ...], kwargs: Dict[str, Any], hooks: bool = True) -> Packed:
+        options = self._options
+        if options.computed:
+            options = options.resolved(self.shape.arguments(args, kwargs))
+        if hooks:
+            args, kwargs, options = self.queue._before_submit(self.name, args, kwargs, options)
+        try:
+            return Packed(*self.shape.pack(args, kwargs), options)
+        except Error:  # A Job is not a JSON value. Looking for jobs only now keeps ordinary calls fast.
+            pass
+        return _inputs.pack(self.queue, self.shape, args, kwargs, options)
 
     def _submit(self, made: Any) -> List[int]:
-        hub = self.queue._hub
-        if self._options.key is None:  # Only a key needs the delay itself.
+        hub, delay_ms = self.queue._hub, made[0].delay_ms
+        if made[0].key is None:  # Only a key needs the delay itself.
             use_start_times(made)
         try:
             return hub.submit(made, len(made))
         except Refused as error:
-            if error.code != c.DTSS_E_VERSION or not use_start_times(made):
+            if error.code != c.DTSS_E_VERSION or not (use_start_times(made) | drop_inherited_headers(made)):
                 raise
-        return self._submit_to_release_0_2(hub, made)
+        return self._submit_to_release_0_2(hub, made, delay_ms)
 
-    def _submit_to_release_0_2(self, hub: Hub, made: Any) -> List[int]:
+    def _submit_to_release_0_2(self, hub: Hub, made: Any, delay_ms: int) -> List[int]:
         """The start time moves with each submit. That alone must not cause a conflict."""
         try:
             return hub.submit(made, len(made))
@@ -319,14 +377,14 @@ class Task(Generic[P, R]):
                 known = hub.task(conflict._job)
             except Refused:
                 raise conflict from None
-            if abs(known.not_before_ns - known.created_ns - self._options.delay * 10 ** 9) > SKEW_NS:
+            if abs(known.not_before_ns - known.created_ns - delay_ms * 10 ** 6) > SKEW_NS:
                 raise
         made[0].not_before_ns = known.not_before_ns
         return hub.submit(made, len(made))
 
-    def _warn_if_repeated(self) -> None:
+    def _warn_if_repeated(self, call: Packed) -> None:
         attempt = current()
-        if attempt and attempt.number > 1 and self._options.key is None and not _steps.is_inside(attempt):
+        if attempt and attempt.number > 1 and call.options.key is None and not _steps.is_inside(attempt):
             text = (f"attempt {attempt.number} submits {self.name} without a key; if an earlier attempt submitted it "
                     "too, it runs twice; use options(key=...) or submit it in a step")
             if text not in attempt._warnings:
@@ -345,24 +403,26 @@ class Task(Generic[P, R]):
             raise Error("submit_many() does not support tx=; call submit(..., tx=) for each job and commit once")
         group, ids, left = f"{self.name[:200]}-{uuid.uuid4().hex[:12]}", [], iter(calls)
         while batch := [self._pack_one_of_many(call) for call in itertools.islice(left, SUBMIT_MANY_MAX)]:
-            self._warn_if_repeated()
+            self._warn_if_repeated(batch[0])
             ids += self._submit(self._specs(batch, group))
         return Jobs((Job(self.queue, id, self._raw) for id in ids), group)
 
-    def _pack_one_of_many(self, call: Any) -> Tuple[str, bytes]:
+    def _pack_one_of_many(self, call: Any) -> Packed:
         if not isinstance(call, (tuple, list)):
             raise TypeError(f"{self.name}: submit_many() needs a tuple of arguments for each call, not {call!r}")
-        return self.shape.pack(tuple(call), {})
+        return self._pack(tuple(call), {})
 
-    def _specs(self, calls: List[Tuple[str, bytes]], group: Optional[str] = None) -> Any:
-        return specs(self.name, self.queue.name, calls, self._options, group, self.queue.path is not None)
+    def _specs(self, calls: List[Packed], group: Optional[str] = None) -> Any:
+        return specs(self.name, self.queue.name, calls, group, self.queue.path is not None)
 
-    def _insert(self, tx: Any, call: Tuple[str, bytes]) -> Callable[[], Optional[int]]:
+    def _insert(self, tx: Any, call: Packed) -> Callable[[], Optional[int]]:
         """The task is checked first, while the caller can still roll back."""
         made = self._specs([call])
         self.queue._hub.check(made)
-        if made[0].delay_ms and (self._options.key is None or not self.queue._outboxes_take_delays(tx)):
+        if made[0].delay_ms and (call.options.key is None or not self.queue._outboxes_take_delays(tx)):
             use_start_times(made)
+        if made.inherited and not self.queue._outboxes_take_delays(tx):
+            drop_inherited_headers(made)
         return self.queue._outboxes.insert(tx, as_json(made[0]), call[1])
 
     def options(self, **changes: Any) -> Task[P, R]:
@@ -372,17 +432,31 @@ class Task(Generic[P, R]):
             resize.options(delay=60, key="a.png").submit("a.png", 200)
 
         In addition to retries, backoff, timeout and priority (see Queue.task), the options are:
-            delay  seconds to wait before the job may start
-            key    idempotency key: submitting the same call with the same key again returns the same job
-            after  jobs that must succeed before this job starts
-            tx     sqlite3 or psycopg connection whose transaction stores the job
+            delay         seconds to wait before the job may start
+            key           idempotency key: submitting the same call with the same key again returns the same job
+            after         jobs that must succeed before this job starts
+            tx            database connection whose transaction stores the job
+            queue         name of the job's queue
+            tags          tags that the worker must have; see also prefer_tags and avoid_tags
+            labels        dict of strings for finding the job
+            headers       dict of strings for middleware; not compared by `key`
+            concurrency   at most N jobs of this task run at once; or {KEY: N}
+            rate          such as "10/s": how often jobs of this task may start; or {KEY: "10/s"}
+            debounce      seconds in which an equal call replaces this one; or {KEY: SECONDS}; see also debounce_max
+            fair_key      the tenant, for fair sharing within the queue
+
+        Except for retries, backoff, timeout, after and tx, an option can be a function of the task's arguments:
+
+            @q.task(concurrency=lambda user: {f"user:{user}": 1})
+            def sync(user, path): ...
 
         You can change `timeout` only if the task was registered with one.
         """
         if changes.get("timeout") is not None and self.queue.tasks[self.name]._options.timeout is None:
             raise Error(f"{self.name}: options(timeout=) requires a timeout= in @q.task, "
                         "because a task without one may run in a thread, which cannot be stopped")
-        return Task(self.queue, self.function, self.shape, self._options.changed(changes))
+        options = self._options.changed(changes, self.shape.names)
+        return Task(self.queue, self.function, self.shape, options, self._retry_on)
 
 
 class Queue:
@@ -404,6 +478,7 @@ class Queue:
         self.tasks: Dict[str, Task[Any, Any]] = {}
         self._schedules: Dict[str, _schedule.Schedule] = {}
         self._steps: Counter[str] = Counter()
+        self._hooks = Hooks()
         self._own: Optional[Hub] = None
         self._elsewhere = self._takes_delays = False
         self._waiting: Dict[int, List[asyncio.Future[None]]] = {}
@@ -438,6 +513,19 @@ class Queue:
         if hub is not None:
             hub.close()
         self._outboxes.sql.close()
+
+    def _has_store_of(self, other: Queue) -> bool:
+        return other is self or (self.path is not None and other.path == self.path)
+
+    def _before_submit(self, name: str, args: Tuple[Any, ...], kwargs: Dict[str, Any],
+                       options: Options) -> Tuple[Tuple[Any, ...], Dict[str, Any], Options]:
+        """Add the submitter's trace context, and run the on_submit hooks."""
+        attempt = current()
+        trace = trace_context(attempt.headers if attempt else None)
+        if not trace and not self._hooks.on_submit:
+            return args, kwargs, options
+        call, options = self._hooks.submit(name, self.name, args, kwargs, options, trace)
+        return tuple(call.args), call.kwargs, options
 
     def _outboxes_take_delays(self, tx: Any) -> bool:
         """A scheduler of release 0.2 would reject such a row after the commit. It cannot list its outboxes either."""
@@ -478,29 +566,58 @@ class Queue:
     def task(self, function: Callable[P, R]) -> Task[P, R]: ...  # type: ignore[misc]
 
     @overload
-    def task(self, *, name: Optional[str] = None, **options: Any) -> Callable[[Callable[P, R]], Task[P, R]]: ...
+    def task(self, *, name: Optional[str] = None, raw: bool = False, retry_on: Exceptions = BaseException,
+             **options: Any) -> Callable[[Callable[P, R]], Task[P, R]]: ...
 
-    def task(self, function: Any = None, *, name: Optional[str] = None, raw: bool = False, **options: Any) -> Any:
+    def task(self, function: Any = None, *, name: Optional[str] = None, raw: bool = False,
+             retry_on: Exceptions = BaseException, **options: Any) -> Any:
         """
         Register a function as a task. Use it as a decorator: @q.task or @q.task(retries=3).
 
         Options:
             name      task name (default: the function's module and name)
             retries   number of retries after a failure (default: 0)
+            retry_on  exception class or tuple of classes; any other exception fails the job at once (default: all)
             backoff   seconds before the first retry; the delay doubles with each retry (default: 1)
             timeout   seconds that one attempt may run; requires work(processes=N) (default: no limit)
             priority  jobs with a higher priority run first (default: 0)
             raw       the function takes and returns bytes instead of JSON values (default: False)
+
+        All options of Task.options() are accepted too.
         """
         if function is None:
-            return functools.partial(self.task, name=name, raw=raw, **options)
+            return functools.partial(self.task, name=name, raw=raw, retry_on=retry_on, **options)
         shape = (RawShape if raw else Shape)(name or name_of(function), function)
         if "tx" in shape.signature.parameters:
             raise Error(f"{shape.name}: the parameter name tx is reserved for submit(tx=); rename the parameter")
-        task = Task(self, function, shape, Options().changed(options))
+        if self._hooks.awaited:
+            require_async(shape.name, function)
+        task = Task(self, function, shape, Options().changed(options, shape.names), _options.exception_types(retry_on))
         if self.tasks.setdefault(task.name, task) is not task:
             raise Error(f"{task.name}: a task with this name is already registered; use name= to choose another")
         return task
+
+    def around(self, middleware: Around) -> Around:
+        """
+        Wrap every job that a worker of this queue runs. The middleware that is registered first is the outermost.
+
+            @q.around
+            def timed(call, proceed):
+                start = time.monotonic()
+                try:
+                    return proceed()
+                finally:
+                    print(call.name, time.monotonic() - start)
+
+        If all tasks are async, the middleware can be async too, and use `await proceed()`.
+        """
+        self._hooks.add_around(middleware, {name: task.function for name, task in self.tasks.items()})
+        return middleware
+
+    def on_submit(self, hook: OnSubmit) -> OnSubmit:
+        """Call hook(call) before each job is submitted. The hook can change call.headers, or raise an exception."""
+        self._hooks.add_on_submit(hook)
+        return hook
 
     def every(self, when: str, **options: Any) -> Callable[[Callable[[], R]], Task[[], R]]:
         """
@@ -577,12 +694,15 @@ class Queue:
         pull is "missing", "always" or "never", and network is "none", "bridge" or "host". The other options are those
         of Task.options(). The job's result is the bytes that the command wrote to $DTSS_RESULT, or None.
         """
-        chosen = Options().changed(options)
-        spec = base_spec(_container.text("name", name), self.name, chosen, None)
+        chosen = Options().changed({**options, "tags": tags}).resolved({})
+        if None in [*chosen.debounce, *([] if name else [*chosen.concurrency, *chosen.rate])]:
+            raise Error('a limit of a container job needs a key, such as concurrency={"db": 3} or debounce={"site": 5}')
+        chosen = self._before_submit(_options.text("name", name), (), {}, chosen)[2]
+        spec = base_spec(name, self.name, chosen, None)
         _container.set_container(spec, image, pull, network, volumes)
-        spec.entrypoint = None if entrypoint is None else _container.text("entrypoint", entrypoint).encode()
+        spec.entrypoint = None if entrypoint is None else _options.text("entrypoint", entrypoint).encode()
         _container.set_process(spec, command, env or {}, secrets, cwd)
-        _container.set_placement(spec, tags, resources or {})
+        _container.set_resources(spec, resources or {})
         if self.path is None:
             raise Error("no agent can reach an in-memory queue; pass a file path or a dtss:// URL to dtss.open()")
         made = (c.dtss_task_spec * 1)(spec)
@@ -594,6 +714,47 @@ class Queue:
     def job(self, id: int, *, raw: bool = False) -> Job[Any]:
         """Return a handle for the job with this ID. With raw=True, its result is returned as bytes."""
         return Job(self, int(id), raw)
+
+    def jobs(self, *, state: Union[str, Sequence[str], None] = None, queue: Optional[str] = None,
+             task: Union[str, Task[Any, Any], None] = None, labels: Optional[Mapping[str, str]] = None,
+             before: Optional[int] = None, limit: int = 100) -> List[JobInfo]:
+        """
+        Return the newest jobs that match all given filters, newest first.
+
+        state   a state such as "failed", or a list of states
+        queue   name of a queue (default: all queues)
+        task    a task or its name
+        labels  labels that the job must have
+        before  only jobs with a lower ID; pass the last ID of one page to get the next page
+        """
+        return _info.find(self._hub, state, queue, task.name if isinstance(task, Task) else task, labels, before, limit)
+
+    def queues(self) -> List[QueueInfo]:
+        """Return the settings and job counts of all queues, sorted by name."""
+        return _limits.queues(self._hub)
+
+    def pause(self, queue: Optional[str] = None) -> None:
+        """Start no more jobs of a queue (default: this queue). Running jobs continue, and submitting still works."""
+        _limits.set_queue(self._hub, self.name if queue is None else queue, paused=True)
+
+    def resume(self, queue: Optional[str] = None) -> None:
+        """Undo pause()."""
+        _limits.set_queue(self._hub, self.name if queue is None else queue, paused=False)
+
+    def set_queue(self, queue: Optional[str] = None, *, concurrency: Optional[int] = KEEP, rate: Optional[str] = KEEP,
+                  max_waiting: Optional[int] = KEEP, weight: Optional[int] = KEEP) -> None:
+        """Change the given settings of a queue (default: this queue), like `dtss queue set`. None removes a setting."""
+        _limits.set_queue(self._hub, self.name if queue is None else queue, concurrency=concurrency, rate=rate,
+                          max_waiting=max_waiting, weight=weight)
+
+    def limits(self, key: Optional[str] = None) -> List[LimitInfo]:
+        """Return the concurrency and rate keys that are in use or overridden, or only those with this name."""
+        return _limits.limits(self._hub, key)
+
+    def set_limit(self, key: str, *, concurrency: Optional[int] = KEEP, rate: Optional[str] = KEEP,
+                  shared: bool = KEEP, owner: Optional[str] = None) -> None:
+        """Override the limits that jobs specify for a key, like `dtss limit set`. None removes an override."""
+        _limits.set_limit(self._hub, key, owner, concurrency=concurrency, rate=rate, shared=shared)
 
     def work(self, threads: int = 1, *, processes: int = 0, prefetch: int = 0, until_idle: bool = False,
              queues: Optional[Iterable[str]] = None) -> None:

@@ -10,13 +10,15 @@ import os
 import threading
 import time
 import traceback
-from contextlib import asynccontextmanager, contextmanager
+from contextlib import asynccontextmanager, contextmanager, suppress
 from datetime import datetime
-from typing import TYPE_CHECKING, Any, AsyncIterator, Callable, Iterator, Optional, Protocol, Set
+from typing import TYPE_CHECKING, Any, AsyncIterator, Callable, Dict, Iterator, Optional, Protocol, Set, Tuple
 
 from . import _declared as c
-from . import _loop, _schedule
-from ._native import SUCCEEDED, Hub, Outcome, Refused, Stopped, Unstorable, Work
+from . import _inputs, _loop, _schedule
+from ._control import Fatal, Retry, Snooze
+from ._middleware import Call
+from ._native import SUCCEEDED, Error, Hub, Outcome, Refused, Stopped, Unstorable, Work, cut, wait_conflict
 
 if TYPE_CHECKING:
     from . import Queue, Task
@@ -34,6 +36,22 @@ os.register_at_fork(after_in_child=lambda: _attempt.set(None))  # The job stays 
 def current() -> Optional[Attempt]:
     """Return the Attempt that the calling thread is running, or None outside a job."""
     return _attempt.get()
+
+
+def _add_job_to_log_records() -> None:
+    """Every record gets the attributes, so that a format string can use them outside jobs too."""
+    make = logging.getLogRecordFactory()
+
+    def make_record(*args: Any, **kwargs: Any) -> logging.LogRecord:
+        record, attempt = make(*args, **kwargs), _attempt.get()
+        vars(record).update(dtss_job=attempt and attempt.job, dtss_task=attempt and attempt._task.name,
+                            dtss_attempt=attempt and attempt.number)
+        return record
+
+    logging.setLogRecordFactory(make_record)
+
+
+_add_job_to_log_records()
 
 
 def waiter() -> Optional[Attempt]:
@@ -54,6 +72,9 @@ class Host(Protocol):
     def note(self, fence: int, text: str) -> None:
         """Add a line to the attempt's stderr."""
 
+    def progress(self, fence: int, report: Tuple[int, int, bytes]) -> bool:
+        """Pass on the values of Attempt.progress(). Return False if the scheduler does not support them."""
+
     def begin_wait(self, fence: int, job: int) -> None:
         """Lend the attempt's slot to this job. The ID 0 stands for a job in another store."""
 
@@ -68,12 +89,14 @@ class Attempt:
     One execution of a job. Call dtss.current() inside a task's function to get it.
 
     `job` is the job's ID, `number` is the attempt number (starting at 1), and `fence` is the fencing token, which
-    increases with every attempt. `owner` is the name of the token that submitted the job, or None.
+    increases with every attempt. `owner` is the name of the token that submitted the job, or None. `queue` is the name
+    of the job's queue, and `headers` is a dict of its headers.
     """
 
     def __init__(self, host: Host, task: Task[Any, Any], work: Work) -> None:
         self.job, self.number, self.fence = work.task, work.attempt, work.fence
-        self.owner = work.owner or None
+        self.owner, self.queue = work.owner or None, work.queue
+        self.headers: Dict[str, str] = dict(work.headers)
         self._host, self._task, self._work = host, task, work
         self._pid, self._lock = os.getpid(), threading.Lock()
         self._steps: Optional[Steps] = None
@@ -90,6 +113,26 @@ class Attempt:
     def scheduled(self) -> Optional[datetime]:
         """The time that a schedule submitted this job for, in the time zone of every(), or None for other jobs."""
         return _schedule.time_of(self._work, self._task.queue._schedules.get(self._work.schedule))
+
+    def progress(self, done: int, total: Optional[int] = None, message: str = "") -> None:
+        """
+        Report how far the job is, for `dtss ls`, `dtss show`, the web UI and Job.info().
+
+        The call does not wait for the scheduler and causes no commit. The message is cut off after 255 bytes.
+        """
+        if not (isinstance(done, int) and isinstance(total, (int, type(None))) and isinstance(message, str)
+                and 0 <= done <= (done if total is None else total) <= c.DTSS_PROGRESS_MAX):
+            raise ValueError(f"progress({done!r}, {total!r}, {message!r}): expected integers with "
+                             f"0 <= done <= total <= {c.DTSS_PROGRESS_MAX}, and a string")
+        if self._pid != os.getpid():
+            problem = "progress() has no effect in a child process of the job"
+        elif self._host.progress(self.fence, (done, total or 0, cut(message, c.DTSS_PROGRESS_MESSAGE_LEN_MAX))):
+            return
+        else:
+            problem = "progress() needs a scheduler of release 0.3 or later; upgrade dtssd"
+        if problem not in self._warnings:
+            self._warnings.add(problem)
+            log.warning("dtss: job %d (%s): %s", self.job, self._task.name, problem)
 
     def _acts_on(self, queue: Queue) -> bool:
         """Whether calls on this queue use the attempt's token. A queue with other credentials keeps its own."""
@@ -117,10 +160,7 @@ class Attempt:
         token, task = _attempt.set(self), self._task
         running.add(self)
         try:
-            arguments, named = task.shape.unpack(self._work.payload, self._work.tag)
-            value = task.function(*arguments, **named)
-            if inspect.iscoroutine(value):
-                value = drive(value, self.job, lambda: self.stopping)
+            value = self._call(lambda coroutine: drive(coroutine, self.job, lambda: self.stopping))
             return SUCCEEDED if value is None else Outcome(result=task.shape.pack_result(value))
         except BaseException as error:
             return self._failure(error)
@@ -130,17 +170,60 @@ class Attempt:
             if self._work.token:
                 self._unlink()
 
+    def _call(self, drive: Callable[[Any], Any]) -> Any:
+        """Call the task's function inside the middleware. If it is async, return drive(coroutine)."""
+        task, work, hooks = self._task, self._work, self._task.queue._hooks
+        payload = _inputs.resolve(task.queue, work.payload) if _inputs.TAG in work.tags else work.payload
+        args, kwargs = task.shape.unpack(payload, work.tag)
+        if hooks.plain or hooks.awaited:
+            return hooks.run(Call(task.name, work.queue, args, kwargs, self.headers), task.function, drive)
+        value = task.function(*args, **kwargs)
+        return drive(value) if inspect.iscoroutine(value) else value
+
     def _failure(self, error: BaseException) -> Outcome:
         if isinstance(error, (Stopped, asyncio.CancelledError)) and self.stopping:
             return Outcome(cause=c.DTSS_CAUSE_CANCEL, trace=traceback.format_exc())
+        if isinstance(error, Snooze):  # A traceback in the job's log would make the record grow with each snooze.
+            log.info("job %d (%s) %s", self.job, self._task.name, error)
+            return Outcome(exit_code=1, detail=str(error), control=c.DTSS_CONTROL_SNOOZE,
+                           delay_ms=round(error.seconds * 1000))
+        if isinstance(error, Retry):
+            log.warning("job %d (%s) failed in attempt %d: %s", self.job, self._task.name, self.number, error)
+            return Outcome(exit_code=1, detail=str(error), trace=traceback.format_exc(),
+                           control=0 if error.after is None else c.DTSS_CONTROL_RETRY,
+                           delay_ms=round((error.after or 0) * 1000))
         log.exception("job %d (%s) failed in attempt %d", self.job, self._task.name, self.number)
         detail = "".join(traceback.format_exception_only(type(error), error)).strip()
+        if isinstance(error, Fatal):
+            detail = str(error) or "the job raised dtss.Fatal"
+        final = isinstance(error, (Fatal, Unstorable)) or not isinstance(error, self._task._retry_on)
         return Outcome(exit_code=1, detail=detail, trace=traceback.format_exc(),
-                       err=c.OUTCOME_PERMANENT if isinstance(error, Unstorable) else 0)
+                       err=c.OUTCOME_PERMANENT if final else 0)
+
+    def _check_wait(self, queue: Queue, job: int) -> None:
+        """Raise Error if the awaited job or one of its dependencies needs a key that this attempt holds."""
+        if not (self._work.holds_keys and self._task.queue._has_store_of(queue)):
+            return
+        hub, todo, seen = queue._hub, [job], {job}
+
+        def check(own: Any, entry: Any) -> None:
+            spec, state = entry.spec.contents, entry.task.state
+            if state < c.DTSS_TASK_LEASED and (key := wait_conflict(own.spec, spec)):
+                raise Error(f"job {self.job} cannot wait for job {job}: it holds the key {key!r}, which job "
+                            f"{entry.task.id} needs in order to start; use another key, or pass the job as an argument")
+            if state == c.DTSS_TASK_BLOCKED:
+                todo.extend({after.task for after in spec.after[:spec.after_count]} - seen)
+                seen.update(todo)
+
+        def check_all(own: Any) -> None:
+            while todo:
+                with suppress(Refused):  # A finished dependency may have been removed.
+                    hub.describe(todo.pop(), lambda entry: check(own, entry))
+
+        hub.describe(self.job, check_all)
 
     def _begin_wait(self, queue: Queue, job: int) -> int:
-        own = self._task.queue
-        job = job if queue is own or (queue.path is not None and queue.path == own.path) else 0
+        job = job if self._task.queue._has_store_of(queue) else 0
         self._host.begin_wait(self.fence, job)
         return job
 

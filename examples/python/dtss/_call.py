@@ -8,7 +8,7 @@ import sys
 from typing import Any, Callable, Dict, Iterable, List, Optional, Tuple
 
 from ._declared import DTSS_RESULT_LEN_MAX, DTSS_TAG_LEN_MAX
-from ._native import Error, Unstorable
+from ._native import Error, Unstorable, tag_prefix
 
 _encode = json.JSONEncoder(allow_nan=False, separators=(",", ":")).encode
 _decode = json.JSONDecoder().decode
@@ -101,9 +101,9 @@ class Shape:
         self.name = name
         self.signature = inspect.signature(function)
         self.parameters = list(self.signature.parameters.values())
-        self._names = list(self.signature.parameters)
+        self.names = list(self.signature.parameters)
         self._stars = {p.name: STARS.get(p.kind, "") for p in self.parameters}
-        self._tags = [self._tag(self._names[:count]) for count in range(len(self.parameters) + 1)]
+        self._tags = [self._tag(self.names[:count]) for count in range(len(self.parameters) + 1)]
         self._required = max((i + 1 for i, p in enumerate(self.parameters)
                               if p.default is p.empty and p.kind not in STARS), default=0)
         # Most functions have ordinary parameters alone, and their calls need none of inspect's slow binding.
@@ -114,7 +114,7 @@ class Shape:
         if len(tag.encode()) <= DTSS_TAG_LEN_MAX:
             return tag
         digest = hashlib.sha256(tag.encode()).hexdigest()[:10]
-        return _shorten(tag) + "~" + digest
+        return tag_prefix(tag) + "~" + digest
 
     def tags(self) -> List[str]:
         """Return the tags of the calls that this version of the function submits, apart from unusual ones."""
@@ -123,10 +123,10 @@ class Shape:
     def _bind(self, arguments: Tuple[Any, ...], named: Dict[str, Any]) -> Dict[str, Any]:
         """Skipped parameters get their defaults, as in release 0.2, unless JSON cannot represent the default."""
         if self._ordinary and not named and self._required <= len(arguments) <= len(self.parameters):
-            return dict(zip(self._names, arguments))
+            return dict(zip(self.names, arguments))
         bound = self.signature.bind(*arguments, **named)
         given = set(bound.arguments)
-        count = max((i + 1 for i, name in enumerate(self._names) if name in given), default=0)
+        count = max((i + 1 for i, name in enumerate(self.names) if name in given), default=0)
         if len(given) < count:
             bound.apply_defaults()
         return {p.name: list(bound.arguments[p.name]) if p.kind is p.VAR_POSITIONAL else bound.arguments[p.name]
@@ -135,7 +135,7 @@ class Shape:
     def pack(self, arguments: Tuple[Any, ...], named: Dict[str, Any]) -> Tuple[str, bytes]:
         """Return the tag and the payload of a call. Raise TypeError if Python would reject the call."""
         values = self._bind(arguments, named)
-        complete = not values or self._names[len(values) - 1] == next(reversed(values))
+        complete = not values or self.names[len(values) - 1] == next(reversed(values))
         try:
             return self._tags[len(values)] if complete else self._tag(values), to_json(values, self.name)
         except Error:
@@ -143,10 +143,16 @@ class Shape:
                 to_json(value, f"{self.name}: argument {argument}")
             raise
 
+    def arguments(self, arguments: Tuple[Any, ...], named: Dict[str, Any]) -> Dict[str, Any]:
+        """Return the value of each parameter in this call, including defaults."""
+        bound = self.signature.bind(*arguments, **named)
+        bound.apply_defaults()
+        return dict(bound.arguments)
+
     def unpack(self, payload: bytes, tag: str) -> Tuple[Tuple[Any, ...], Dict[str, Any]]:
         """Rebuild a call, which another version of the function may have submitted."""
         values = _decode(payload.decode())
-        if self._ordinary and list(values) == self._names and "*" not in tag:
+        if self._ordinary and list(values) == self.names and "*" not in tag:
             return tuple(values.values()), {}
         positional: List[Any] = []
         named, extra = {}, {}
@@ -172,9 +178,8 @@ class Shape:
 
     def problem(self, payload: bytes, tag: str) -> Optional[str]:
         """Return the reason why the function does not accept this job, or None."""
-        if not tag.startswith(_shorten(self.name + "(")):
-            found = f"its first tag is {tag!r}" if tag else "it has no tags"
-            return (f"{found}, but the function needs a tag that lists the arguments, such as {self._tags[-1]!r} "
+        if not tag:
+            return (f"it has no tag that lists the arguments, but the function needs one such as {self._tags[-1]!r} "
                     '(see "Submitting Python jobs" in dtss_sql(7))')
         try:
             self.unpack(payload, tag)
@@ -184,10 +189,6 @@ class Shape:
 
     def pack_result(self, value: Any) -> bytes:
         return to_result(value, f"the result of {self.name}", DTSS_RESULT_LEN_MAX, isinstance(self, RawShape))
-
-
-def _shorten(tag: str) -> str:
-    return tag.encode()[:DTSS_TAG_LEN_MAX - 11].decode(errors="ignore")
 
 
 class RawShape(Shape):
@@ -209,4 +210,4 @@ class RawShape(Shape):
         return (payload,), {}
 
     def problem(self, payload: bytes, tag: str) -> Optional[str]:
-        return "it requires a tag, but the task is raw" if tag else None
+        return "it has JSON arguments, but the task is raw" if tag else None

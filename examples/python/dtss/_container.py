@@ -1,26 +1,15 @@
 # SPDX-License-Identifier: MIT
 """The task specification of a job that runs in a container."""
 import ctypes
-from typing import Any, Iterable, List, Mapping, Optional, Sequence
+from typing import Any, Mapping, Optional, Sequence
 
 from . import _declared as c
 from ._native import strings
+from ._options import text, texts
 
 # The position of each word is its number in the specification.
 PULLS = ("missing", "always", "never")
 NETWORKS = (None, "none", "bridge", "host")
-
-
-def text(option: str, value: Any) -> str:
-    if not isinstance(value, str) or "\0" in value:  # C would end the string at the NUL.
-        raise ValueError(f"{option}: expected a string without NUL characters, not {value!r}")
-    return value
-
-
-def _texts(option: str, values: Iterable[Any]) -> List[str]:
-    if isinstance(values, (str, bytes, Mapping)):
-        raise TypeError(f"{option}={values!r}: expected a list of strings")
-    return [text(option, value) for value in values]
 
 
 def _number(option: str, words: Sequence[Optional[str]], word: Optional[str]) -> int:
@@ -32,26 +21,24 @@ def _number(option: str, words: Sequence[Optional[str]], word: Optional[str]) ->
 def set_container(spec: Any, image: str, pull: str, network: Optional[str], volumes: Sequence[str]) -> None:
     spec.image = text("image", image).encode()
     spec.pull, spec.network = _number("pull", PULLS, pull), _number("network", NETWORKS, network)
-    mounts = strings(_texts("volumes", volumes))
+    mounts = strings(texts("volumes", volumes))
     spec.volumes, spec.volume_count = mounts, len(mounts)
 
 
 def set_process(spec: Any, command: Sequence[str], env: Mapping[str, str], secrets: Sequence[str],
                 cwd: Optional[str]) -> None:
-    argv, names = strings(_texts("command", command)), strings(_texts("secrets", secrets))
+    argv, names = strings(texts("command", command)), strings(texts("secrets", secrets))
     spec.argv, spec.argc, spec.secrets, spec.secret_count = argv, len(argv), names, len(names)
     pairs = [c.dtss_pair(text("env", name).encode(), text("env", value).encode()) for name, value in env.items()]
     spec.env, spec.env_count = (c.dtss_pair * len(pairs))(*pairs), len(pairs)
     spec.cwd = None if cwd is None else text("cwd", cwd).encode()
 
 
-def set_placement(spec: Any, tags: Sequence[str], resources: Mapping[str, int]) -> None:
+def set_resources(spec: Any, resources: Mapping[str, int]) -> None:
     for name, amount in resources.items():
         if not isinstance(amount, int) or ctypes.c_uint64(amount).value != amount:
             raise ValueError(f"resources: expected a positive integer for {name!r}, not {amount!r}")
-    required = strings(_texts("tags", tags))
     amounts = [c.dtss_resource(text("resources", name).encode(), amount) for name, amount in resources.items()]
-    spec.tags, spec.tag_count = required, len(required)
     spec.resources, spec.resource_count = (c.dtss_resource * len(amounts))(*amounts), len(amounts)
 
 

@@ -6,7 +6,7 @@ import os
 import weakref
 from contextlib import suppress
 from pathlib import Path
-from typing import Any, Callable, Iterable, List, NamedTuple, Optional, Tuple, Type
+from typing import Any, Callable, Iterable, List, NamedTuple, Optional, Tuple, Type, TypeVar
 
 from . import _declared as c
 from ._access import Files, uses_tls
@@ -17,6 +17,7 @@ if "DTSSD" not in os.environ and (_here / "dtssd").exists():
     os.environ["DTSSD"] = str(_here / "dtssd")
 _lib = ctypes.CDLL(str(_here / "libhub.so"))
 c.declare(_lib)
+T = TypeVar("T")
 UNREACHABLE = (c.DTSS_E_DENIED, c.DTSS_E_NOT_LEADER, c.DTSS_E_UNKNOWN)  # A broken link can cause these errors.
 
 
@@ -63,13 +64,17 @@ class Work(NamedTuple):
     attempt: int
     name: str
     payload: bytes
-    tag: str = ""
+    tag: str = ""  # the tag that names the function and its arguments
     timeout_ms: int = 0
     state: int = 0  # only in lists
     schedule: str = ""
     scheduled: str = ""
     owner: str = ""
     token: str = ""  # lets the attempt act for the job's owner
+    queue: str = "default"
+    tags: Tuple[str, ...] = ()  # the other required tags
+    headers: Tuple[Tuple[str, str], ...] = ()
+    holds_keys: bool = False
 
 
 class Outcome(NamedTuple):
@@ -82,6 +87,8 @@ class Outcome(NamedTuple):
     detail: str = ""
     trace: str = ""  # the attempt's stderr
     err: int = 0  # OUTCOME_PERMANENT or OUTCOME_DECLINED
+    control: int = 0  # DTSS_CONTROL_RETRY or DTSS_CONTROL_SNOOZE
+    delay_ms: int = 0
 
     @property
     def succeeded(self) -> bool:
@@ -109,13 +116,42 @@ class View(NamedTuple):
     image_digest: str = ""
 
 
+def view_of(got: Any) -> View:
+    """Convert a struct hub_task."""
+    state, ended = c.STATES[got.state], got.state >= c.DTSS_TASK_SUCCEEDED
+    return View(state, ended, c.CAUSES[got.cause], got.attempts, got.detail.decode(errors="replace"), got.id,
+                got.retried_by, got.lost, got.created_ns, got.not_before_ns, got.culprit,
+                got.owner.decode(errors="replace"), got.image_digest.decode())
+
+
+def cut(text: str, limit: int) -> bytes:
+    """Return a C string of at most `limit` bytes of UTF-8."""
+    return text.replace("\0", "\\x00").encode(errors="replace")[:limit].decode(errors="ignore").encode()
+
+
+def tag_prefix(tag: str) -> str:
+    """Return the part of a call's tag that remains if the tag is too long and ends in a digest."""
+    return tag.encode()[:c.DTSS_TAG_LEN_MAX - 11].decode(errors="ignore")
+
+
+def _block(address: int, size: int) -> List[str]:
+    return ctypes.string_at(address, size).decode(errors="replace").split("\0")[:-1] if size else []
+
+
 def _work(pointer: Any) -> Work:
     """Copy and free a struct hub_work."""
     got = pointer.contents
-    work = Work(got.task, got.fence, got.attempt, got.name.decode(errors="replace"),
-                ctypes.string_at(got.payload, got.len), got.tag.decode(errors="replace"), got.timeout_ms, got.state,
-                got.schedule.decode(errors="replace"), got.scheduled.decode(errors="replace"),
-                got.owner.decode(errors="replace"), got.token.decode(errors="replace"))
+    name, tags = got.name.decode(errors="replace"), _block(got.tags, got.tags_len)
+    headers, prefix, call = _block(got.headers, got.headers_len), tag_prefix(name + "("), ""
+    for tag in tags:
+        if tag.startswith(prefix):
+            call = tags.pop(tags.index(tag))
+            break
+    work = Work(got.task, got.fence, got.attempt, name, ctypes.string_at(got.payload, got.len), call, got.timeout_ms,
+                got.state, got.schedule.decode(errors="replace"), got.scheduled.decode(errors="replace"),
+                got.owner.decode(errors="replace"), got.token.decode(errors="replace"),
+                got.queue.decode(errors="replace"), tuple(tags),
+                tuple(zip(headers[::2], headers[1::2])) if headers else (), bool(got.holds_keys))
     _lib.hub_free(pointer)
     return work
 
@@ -123,6 +159,25 @@ def _work(pointer: Any) -> Work:
 def strings(texts: Iterable[str]) -> Any:
     encoded = [text.encode() for text in texts]
     return (ctypes.c_char_p * len(encoded))(*encoded)
+
+
+def wait_conflict(waiter: Any, awaited: Any) -> str:
+    """Return a key that the first specification holds and the second one needs, or an empty string."""
+    key = ctypes.create_string_buffer(c.HUB_MESSAGE_MAX)
+    _lib.hub_wait_conflict(waiter, awaited, key)
+    return key.value.decode(errors="replace")
+
+
+def _converted(first: Any, convert: Callable[[Any], T], free: Callable[[Any], None]) -> List[T]:
+    """Convert each struct of a linked list, and free the list."""
+    try:
+        entry, converted = first, []
+        while entry:
+            converted.append(convert(entry.contents))
+            entry = ctypes.cast(entry.contents.next, type(first))
+        return converted
+    finally:
+        free(first)
 
 
 def _tls_wire(path: str, token: Optional[str], files: Files) -> Optional[int]:
@@ -212,10 +267,38 @@ class Hub:
         """As it is, or when it has ended, but after that time at the latest."""
         got = c.hub_task()
         _ok(self._ask(_lib.hub_wait, task, wait_ms, got) if wait_ms else self._ask(_lib.hub_task, task, got))
-        state, ended = c.STATES[got.state], got.state >= c.DTSS_TASK_SUCCEEDED
-        return View(state, ended, c.CAUSES[got.cause], got.attempts, got.detail.decode(errors="replace"), task,
-                    got.retried_by, got.lost, got.created_ns, got.not_before_ns, got.culprit,
-                    got.owner.decode(errors="replace"), got.image_digest.decode())
+        return view_of(got)
+
+    def describe(self, task: int, convert: Callable[[Any], T]) -> T:
+        first = ctypes.POINTER(c.hub_entry)()
+        _ok(self._ask(_lib.hub_describe, task, ctypes.byref(first)))
+        return _converted(first, convert, _lib.hub_entries_free)[0]
+
+    def find(self, query: Any, convert: Callable[[Any], T]) -> List[T]:
+        first = ctypes.POINTER(c.hub_entry)()
+        self._request(_lib.hub_find, query, ctypes.byref(first))
+        return _converted(first, convert, _lib.hub_entries_free)
+
+    def _request(self, function: Callable[..., int], argument: Any, *outputs: Any) -> int:
+        message = self._message()
+        return _ok(self._ask(function, argument, message, *outputs), message)
+
+    def _shares(self, function: Callable[..., int], query: Any, convert: Callable[[Any], T]) -> Tuple[List[T], bool]:
+        first = ctypes.POINTER(c.hub_share)()
+        more = self._request(function, query, ctypes.byref(first))
+        return _converted(first, convert, _lib.hub_shares_free), bool(more)
+
+    def queue_list(self, after: Optional[bytes], convert: Callable[[Any], T]) -> Tuple[List[T], bool]:
+        return self._shares(_lib.hub_queue_list, after, convert)
+
+    def limit_list(self, query: Any, convert: Callable[[Any], T]) -> Tuple[List[T], bool]:
+        return self._shares(_lib.hub_limit_list, query, convert)
+
+    def queue_set(self, settings: Any) -> None:
+        self._request(_lib.hub_queue_set, settings)
+
+    def limit_set(self, settings: Any) -> None:
+        self._request(_lib.hub_limit_set, settings)
 
     def watch_fd(self) -> int:
         return _ok(_lib.hub_watch_fd(self._hub))
@@ -246,6 +329,11 @@ class Hub:
     def cancel(self, task: int) -> None:
         message = self._message()
         _ok(self._ask(_lib.hub_cancel, task, message), message)
+
+    def retry(self, task: int) -> int:
+        id, message = ctypes.c_uint64(), self._message()
+        _ok(self._ask(_lib.hub_retry, task, ctypes.byref(id), message), message)
+        return id.value
 
     def schedule(self, schedule: Any) -> None:
         message = self._message()
@@ -296,15 +384,19 @@ class Hub:
         if outcome is SUCCEEDED or outcome.succeeded:
             _ok(_lib.hub_finish(self._hub, work.task, work.fence, outcome.result, len(outcome.result or b"")))
             return
-        detail = outcome.detail.replace("\0", "\\x00").encode(errors="replace")  # A NUL would end the C string.
-        detail = detail[:c.DTSS_DETAIL_LEN_MAX].decode(errors="ignore").encode()
+        detail = cut(outcome.detail, c.DTSS_DETAIL_LEN_MAX)
         text = outcome.trace.encode(errors="replace")[:c.DTSS_LOG_CHUNK_MAX]
         how = c.dtss_outcome(outcome.cause, outcome.exit_code, outcome.signal, outcome.err, detail or None)
+        if outcome.control:
+            _ok(_lib.hub_control(how, outcome.control, outcome.delay_ms))
         _ok(_lib.hub_fail(self._hub, work.task, work.fence, how, text or None, len(text)))
 
     def log(self, work: Work, text: str) -> None:
         data = text.encode(errors="replace")[:c.DTSS_LOG_CHUNK_MAX]
         _ok(self._ask(_lib.hub_log, work.task, work.fence, data, len(data)))
+
+    def progress(self, fence: int, done: int, total: int, message: bytes) -> int:
+        return int(_lib.hub_progress(self._hub, fence, done, total, message))
 
     def stopping(self, work: Work) -> bool:
         return int(_lib.hub_stopping(self._hub, work.fence)) != 0

@@ -18,7 +18,7 @@ import time
 import traceback
 from contextlib import suppress
 from multiprocessing.connection import Connection, Pipe
-from typing import Any, List, Optional, Set
+from typing import Any, List, Optional, Set, Tuple
 
 from . import _attempt, _loop, _signals
 from . import _declared as c
@@ -119,6 +119,9 @@ class Child:
 
     def note(self, fence: int, text: str) -> None:
         self._call("note", fence, text)
+
+    def progress(self, fence: int, report: Tuple[int, int, bytes]) -> bool:
+        return bool(self._call("progress", fence, report))
 
     def begin_wait(self, fence: int, job: int) -> None:
         self._call("begin_wait", fence, job)

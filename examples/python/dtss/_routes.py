@@ -11,11 +11,12 @@ from __future__ import annotations
 import shlex
 import threading
 import time
-from typing import TYPE_CHECKING, Dict, Iterable, List, Optional, Set
+from typing import TYPE_CHECKING, Dict, Iterable, List, Optional, Sequence, Set
 
 from . import _declared as c
+from . import _inputs, _options
 from ._attempt import log
-from ._native import Hub, Work
+from ._native import Error, Hub, Work
 from ._slots import PREFERRED_MAX
 
 if TYPE_CHECKING:
@@ -24,7 +25,8 @@ if TYPE_CHECKING:
 TAKES_TAGGED = "dtss:takes:tagged"
 TAKES_PAYLOADS = "dtss:takes:payloads"  # Jobs of raw tasks require no tag.
 PREFERS = "dtss:prefers:"
-TAGS_MAX = c.DTSS_WORKER_TAGS_MAX - PREFERRED_MAX - 3  # Two more name the release, and one is TAKES_*.
+TAGS_MAX = c.DTSS_WORKER_TAGS_MAX - PREFERRED_MAX - 4  # Two name the release, one is TAKES_*, and one is dtss:inputs.
+OWN_TAGS_MAX = 32
 READY = 1 << c.DTSS_TASK_READY
 UNFINISHED = READY | 1 << c.DTSS_TASK_DELAYED | 1 << c.DTSS_TASK_LEASED | 1 << c.DTSS_TASK_RUNNING
 SLOW_S, FAST_S = 1.0, 0.1  # pauses between two pages of ready jobs
@@ -33,8 +35,12 @@ WARNINGS_MAX = 20
 
 
 class Routes:
-    def __init__(self, queue: Queue, hub: Hub, queue_tags: int) -> None:
-        self.queue, self.hub, self.tags_max = queue, hub, TAGS_MAX - queue_tags
+    def __init__(self, queue: Queue, hub: Hub, queue_tags: int, tags: Sequence[str] = ()) -> None:
+        self.own = list(dict.fromkeys(_options.texts("tags", tags)))
+        if len(self.own) > OWN_TAGS_MAX or not all(1 <= len(tag.encode()) <= c.DTSS_TAG_LEN_MAX for tag in self.own):
+            raise Error(f"tags={tags!r}: expected at most {OWN_TAGS_MAX} tags of 1 to {c.DTSS_TAG_LEN_MAX} bytes")
+        self.queue, self.hub, self.tags_max = queue, hub, TAGS_MAX - queue_tags - len(self.own)
+        self.own.append(_inputs.TAG)
         self.shared = queue.path is not None  # The jobs of an in-memory queue have no tags.
         self.raw = any(task._raw for task in queue.tasks.values())
         self.usual = {tag: None for task in queue.tasks.values() for tag in task.shape.tags() if self.shared}
@@ -46,14 +52,17 @@ class Routes:
 
     def advertised(self, preferred: Iterable[int]) -> List[str]:
         takes = [TAKES_PAYLOADS if self.raw else TAKES_TAGGED] if self.shared else []
-        return self.tags + takes + [f"{PREFERS}{job}" for job in preferred]
+        return self.tags + self.own + takes + [f"{PREFERS}{job}" for job in preferred]
 
     def problem(self, job: Work) -> Optional[str]:
         """Return the reason why this worker cannot run the job, or None."""
         task = self.queue.tasks.get(job.name)
         if task is None:
             return "it has no task of that name"
-        if job.tag in self.usual or (not job.tag and (self.raw or not self.shared)):
+        for tag in job.tags:
+            if tag not in self.own:
+                return f"it requires the worker tag {tag!r}"
+        if job.tag in self.usual or (not job.tag and (task._raw or not self.shared)):
             return None
         return task.shape.problem(job.payload, job.tag)
 

@@ -1,61 +1,46 @@
 # SPDX-License-Identifier: MIT
-"""Calls as the library's structs."""
+"""Converts calls to the library's task specifications."""
 import ctypes
+import hashlib
 import json
 import time
 from datetime import datetime, timezone
-from typing import Any, Dict, List, NamedTuple, Optional, Sequence, Tuple
+from typing import Any, Dict, List, Mapping, NamedTuple, Optional, Sequence, Tuple
 
 from . import _declared as c
 from ._container import json_members
-from ._native import strings
+from ._native import Error, strings
+from ._options import Options, Rate
 from ._postgres import Uncommitted
 
 SUBMIT_MANY_MAX = c.DTSS_SUBMIT_MANY_MAX
-NUMBER_MAX = 2 ** 31 - 1  # ctypes would cut a greater one off without a word.
-NUMBERS = {"retries": (int, 0), "priority": (int, -NUMBER_MAX), "backoff": (float, 0), "timeout": (float, 0),
-           "delay": (float, -NUMBER_MAX)}  # the type and the least value of each option that is a number
 
 
-class Options(NamedTuple):
-    retries: int = 0
-    backoff: float = 1.0  # seconds before the second attempt; each further one waits twice as long
-    timeout: Optional[float] = None
-    priority: int = 0
-    delay: float = 0.0
-    key: Optional[str] = None  # the same key is the same job, however often it is submitted
-    after: Sequence[Any] = ()  # jobs that have to succeed first
-    tx: Any = None  # a sqlite3 or psycopg connection whose transaction stores the job
+class Packed(NamedTuple):
+    """One call, ready to be submitted."""
 
-    def changed(self, changes: Dict[str, Any]) -> "Options":
-        for name, value in changes.items():
-            if name not in self._fields:
-                raise TypeError(f"{name}: unknown option; the options are {', '.join(self._fields)}")
-            if name in NUMBERS and (name, value) != ("timeout", None):
-                kind, least = NUMBERS[name]
-                if not isinstance(value, (int, kind)) or not least <= changes[name] <= NUMBER_MAX:
-                    raise ValueError(f"{name}={value!r}: expected {kind.__name__} from {least} to {NUMBER_MAX}")
-            if name == "key" and value is not None and (not isinstance(value, str) or "\0" in value):
-                raise ValueError(f"key={value!r}: expected a string without NUL characters")
-        return self._replace(**changes)
+    tag: str
+    payload: bytes
+    options: Options
 
 
-def specs(name: str, queue: str, calls: List[Tuple[str, bytes]], options: Options, group: Optional[str],
-          tagged: bool) -> Any:
-    """An array of struct dtss_task_spec, one for each tag and payload. In memory each worker has all functions."""
-    first = base_spec(name, queue, options, group)
-    tags = {tag: strings([tag] if tag and tagged else []) for tag in {tag for tag, _ in calls}}
-    templates = {}
-    for tag, array in tags.items():
-        first.tags, first.tag_count = array, len(array)
-        templates[tag] = bytes(first)
-    made: Any = (c.dtss_task_spec * len(calls)).from_buffer_copy(b"".join(templates[tag] for tag, _ in calls))
-    payloads = ctypes.c_char_p(b"".join(payload for _, payload in calls))
+def specs(name: str, queue: str, calls: List[Packed], group: Optional[str], tagged: bool) -> Any:
+    """Return an array of struct dtss_task_spec. An in-memory queue needs no call tags, because it has one worker."""
+    templates: Dict[Tuple[str, int], Any] = {}
+    for tag, _, options in calls:
+        if (tag, id(options)) not in templates:
+            templates[tag, id(options)] = base_spec(name, queue, options, group, tag if tagged else "")
+    made: Any = (c.dtss_task_spec * len(calls)).from_buffer_copy(
+        b"".join([bytes(templates[tag, id(options)]) for tag, _, options in calls]))
+    payloads = ctypes.c_char_p(b"".join([call.payload for call in calls]))
     address = ctypes.c_size_t.from_buffer(payloads).value
-    for spec, (_, payload) in zip(made, calls):
+    for spec, (_, payload, options) in zip(made, calls):
         spec.payload, spec.payload_len = address, len(payload)
         address += len(payload)
-    made.keep = first, tags, payloads  # what the structs point to lives as long as they do
+        if None in options.debounce:  # A call replaces only a call with the same arguments.
+            spec.debounce = f"{name[:50]}:{hashlib.sha256(payload).hexdigest()[:32]}".encode()
+    made.keep = templates, payloads  # The structs point into these objects.
+    made.inherited = all(call.options.inherited for call in calls)
     return made
 
 
@@ -67,12 +52,39 @@ def use_start_times(made: Any) -> bool:
     return bool(delayed)
 
 
+def drop_inherited_headers(made: Any) -> bool:
+    """A scheduler of release 0.2 has no headers. An inherited trace context must not make the submission fail."""
+    if not made.inherited:
+        return False
+    made.inherited = False
+    for spec in made:
+        spec.header_count = 0
+    return True
+
+
+def texts_of(array: Any, count: int) -> List[str]:
+    return [text.decode(errors="replace") for text in array[:count]]
+
+
+def pairs_of(array: Any, count: int) -> Dict[str, str]:
+    return {pair.name.decode(errors="replace"): pair.value.decode(errors="replace") for pair in array[:count]}
+
+
 def as_json(spec: Any) -> str:
-    """The same task as a row of an outbox has it, without its payload."""
+    """Return the task as a row of an outbox has it, without its payload."""
     task = {"name": spec.name.decode(), "queue": spec.queue.decode(), "priority": spec.priority,
-            "timeout_ms": spec.timeout_ms, "tags": [tag.decode() for tag in spec.tags[:spec.tag_count]],
+            "timeout_ms": spec.timeout_ms, "tags": texts_of(spec.tags, spec.tag_count),
             "after": [spec.after[i].task for i in range(spec.after_count)],
             "retry": {name: getattr(spec.retry, name) for name in ("attempts_max", "backoff_ms_min", "backoff_ms_max")}}
+    optional = {"labels": pairs_of(spec.labels, spec.label_count), "headers": pairs_of(spec.headers, spec.header_count),
+                "prefer_tags": texts_of(spec.prefer_tags, spec.prefer_tag_count),
+                "avoid_tags": texts_of(spec.avoid_tags, spec.avoid_tag_count),
+                "concurrency": {each.name.decode(): each.amount for each in spec.concurrency[:spec.concurrency_count]},
+                "rate": {each.key.decode(): str(Rate(each.count, each.period_ms, each.burst))
+                         for each in spec.rates[:spec.rate_count]},
+                "debounce": spec.debounce and spec.debounce.decode(), "debounce_ms": spec.debounce_ms,
+                "debounce_max_ms": spec.debounce_max_ms, "fair_key": spec.fair_key and spec.fair_key.decode()}
+    task.update((name, value) for name, value in optional.items() if value)
     if spec.image:
         task.update(json_members(spec))
     if spec.key is not None:
@@ -84,15 +96,36 @@ def as_json(spec: Any) -> str:
     return json.dumps(task)
 
 
-def _dependency_id(job: Any) -> Any:
+def dependency_id(job: Any, where: str = "after: a job in the list") -> int:
     try:
-        return job.id
+        return int(job.id)
     except Uncommitted:
-        raise Uncommitted("after: a job in the list has no ID, because its transaction is still open or was rolled "
-                          "back. A job cannot depend on a job of the same transaction; commit that one first") from None
+        raise Uncommitted(f"{where} has no ID, because its transaction is still open or was rolled back. "
+                          "A job cannot depend on a job of the same transaction; commit that one first") from None
 
 
-def base_spec(name: str, queue: str, options: Options, group: Optional[str]) -> Any:
+def _array(kind: Any, rows: Sequence[Tuple[Any, ...]]) -> Tuple[Any, int]:
+    return (kind * len(rows))(*rows), len(rows)
+
+
+def _pairs(values: Mapping[str, str]) -> Tuple[Any, int]:
+    return _array(c.dtss_pair, [(name.encode(), value.encode()) for name, value in values.items()])
+
+
+def _set_limits(spec: Any, name: str, options: Options) -> None:
+    def key(given: Optional[str]) -> bytes:
+        return (name if given is None else given).encode()
+
+    spec.concurrency, spec.concurrency_count = _array(
+        c.dtss_resource, [(key(given), limit) for given, limit in options.concurrency.items()])
+    spec.rates, spec.rate_count = _array(c.dtss_rate, [(key(given), *rate) for given, rate in options.rate.items()])
+    for given, seconds in options.debounce.items():
+        spec.debounce, spec.debounce_ms = key(given), round(seconds * 1000)
+    spec.debounce_max_ms = round((options.debounce_max or 0) * 1000)
+
+
+def base_spec(name: str, queue: str, options: Options, group: Optional[str], tag: str = "") -> Any:
+    queue = queue if options.queue is None else options.queue
     spec: Any = c.dtss_task_spec(ctypes.sizeof(c.dtss_task_spec), name.encode(), queue.encode())
     spec.key = None if options.key is None else options.key.encode()
     spec.priority = options.priority
@@ -101,10 +134,21 @@ def base_spec(name: str, queue: str, options: Options, group: Optional[str]) -> 
     spec.retry.attempts_max = options.retries + 1
     spec.retry.backoff_ms_min = max(1, int(options.backoff * 1000))
     spec.retry.backoff_ms_max = max(spec.retry.backoff_ms_min, 300000)
+    tags = strings([tag, *options.tags] if tag else options.tags)
+    spec.tags, spec.tag_count = tags, len(tags)
     if options.after:
-        spec.after, spec.after_count = (c.dtss_after * len(options.after))(), len(options.after)
-        for at, job in enumerate(options.after):
-            spec.after[at].task = _dependency_id(job)
-    if group is not None:
-        spec.labels, spec.label_count = ctypes.pointer(c.dtss_pair(b"group", group.encode())), 1
+        spec.after, spec.after_count = _array(c.dtss_after, [(dependency_id(job),) for job in options.after])
+    if group is not None and "group" in options.labels:
+        raise Error("labels: submit_many() sets the label 'group' itself; use another label name")
+    if group is not None or options.labels:
+        spec.labels, spec.label_count = _pairs(options.labels if group is None else {**options.labels, "group": group})
+    if options.headers:
+        spec.headers, spec.header_count = _pairs(options.headers)
+    if options.prefer_tags or options.avoid_tags:
+        spec.prefer_tags, spec.prefer_tag_count = strings(options.prefer_tags), len(options.prefer_tags)
+        spec.avoid_tags, spec.avoid_tag_count = strings(options.avoid_tags), len(options.avoid_tags)
+    if options.fair_key is not None:
+        spec.fair_key = options.fair_key.encode()
+    if options.concurrency or options.rate or options.debounce or options.debounce_max:
+        _set_limits(spec, name, options)
     return spec

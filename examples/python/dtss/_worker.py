@@ -133,6 +133,9 @@ class Worker:
             if fence in self.slots.started and len(self._notes.setdefault(fence, [])) < NOTES_MAX:
                 self._notes[fence].append(text + "\n")
 
+    def progress(self, fence: int, report: Tuple[int, int, bytes]) -> bool:
+        return self.hub.progress(fence, *report) != c.DTSS_E_VERSION
+
     def begin_wait(self, fence: int, job: int) -> None:
         with self._changed:
             self.slots.begin_wait(fence, job)

@@ -5,7 +5,7 @@ The pytest fixture dtss_inline, which runs each job in the test's own thread as 
     def test_resize(dtss_inline):
         assert resize.submit("a.png", 200).result() == "a-200.png"
 
-Arguments, results and step values are converted to JSON and back, as in production. Retries happen without delay.
+Arguments, results and step values are converted to JSON and back, as in production. Retries and snoozes take no time.
 
 Set dtss_inline.kill = True to simulate crashes. Each job is then killed twice at each step: once after the step has run
 but before its result is stored, and once after the result is stored.
@@ -19,6 +19,7 @@ import ctypes
 import functools
 import sqlite3
 import threading
+import time
 import uuid
 import warnings
 from contextlib import suppress
@@ -30,8 +31,12 @@ from . import Queue, Task, Uncommitted
 from . import _declared as c
 from . import _loop
 from ._attempt import Attempt
-from ._native import Error, Hub, Refused, View, Work
+from ._info import STATES
+from ._native import Error, Hub, Refused, View, Work, cut
 from ._postgres import commit_probe, driver_of
+from ._spec import Packed, pairs_of, texts_of
+
+SNOOZES_MAX = 10_000
 
 
 class Killed(BaseException):
@@ -45,12 +50,28 @@ class StepWarning(UserWarning):
 class Run:
     """The outcome and the stored steps of one job."""
 
-    def __init__(self, id: int, group: str) -> None:
-        self.id, self.group = id, group
+    def __init__(self, id: int, queue: Queue, spec: Any) -> None:
+        self.id, self.queue, self.spec, self.labels = id, queue, spec, pairs_of(spec.labels, spec.label_count)
+        self.created_ns, self.snoozes = time.time_ns(), 0
+        self.progress: List[Tuple[int, int, bytes]] = []
         self.view, self.result = View("running", False, "none", 0, ""), None  # type: View, Optional[bytes]
         self.steps: Dict[str, bytes] = {}
         self.done: Set[str] = set()  # steps whose first kill is over
         self.killed = False
+
+    def entry(self) -> Any:
+        """Return the job as a struct hub_entry."""
+        task = c.hub_task(id=self.id, state=STATES[self.view.state], attempts=self.view.attempts, snoozes=self.snoozes,
+                          detail=cut(self.view.detail, c.DTSS_DETAIL_LEN_MAX), retried_by=self.view.retried_by,
+                          created_ns=self.created_ns)
+        if self.progress and not self.view.ended:
+            task.has_progress, (task.done, task.total, task.progress) = 1, self.progress[-1]
+        return c.hub_entry(task, ctypes.pointer(self.spec))
+
+    def matches(self, query: Any) -> bool:
+        return bool((not query.states or query.states >> STATES[self.view.state] & 1)
+                    and query.queue in (None, self.spec.queue) and query.name in (None, self.spec.name)
+                    and (not query.after or self.id < query.after))
 
 
 class Inline:
@@ -63,6 +84,8 @@ class Inline:
         self._later: List[Callable[[], int]] = []
         self._queue = threading.local()
         self._notes: List[str] = []
+        self._fence = 0
+        self._running: Dict[int, Run] = {}  # by fencing token
         self._loop: Optional[asyncio.AbstractEventLoop] = None
 
     def of(self, queue: Queue) -> Inline:
@@ -78,32 +101,46 @@ class Inline:
         key = spec.key and (spec.queue + b"/" + spec.key).decode()
         if key in self._keys:
             return self._keys[key]
-        run = Run(len(self.runs) + 1, spec.labels[0].value.decode() if spec.label_count else "")
-        self.runs.append(run)
         if key:
-            self._keys[key] = run.id
-        if all(self._run(spec.after[i].task).view.state == "succeeded" for i in range(spec.after_count)):
-            self._work(run, self._queue.now.tasks[spec.name.decode()], spec)
-        else:
-            run.view = View("skipped", True, "dependency", 0, "")
+            self._keys[key] = len(self.runs) + 1
+        return self._start(self._queue.now, spec)
+
+    def _start(self, queue: Queue, spec: Any) -> int:
+        run = Run(len(self.runs) + 1, queue, spec)
+        self.runs.append(run)
+        for after in spec.after[:spec.after_count]:
+            dependency = queue.job(after.task)._view()
+            if dependency.state != "succeeded":
+                run.view = View("skipped", True, "dependency", 0, "", culprit=dependency.culprit or dependency.id)
+                return run.id
+        self._work(run, queue.tasks[spec.name.decode()], spec)
         return run.id
 
     def _work(self, run: Run, task: Task[Any, Any], spec: Any) -> None:
-        payload, failed, attempt = ctypes.string_at(spec.payload, spec.payload_len), 0, 0
-        while not run.view.ended:
-            attempt += 1
-            run.killed = False
-            work = Work(run.id, attempt, attempt, task.name, payload)
-            outcome = Attempt(self, task, work)._run(self._drive)
-            run.view = View("succeeded" if outcome.succeeded else "failed", True, "exit", attempt, outcome.detail)
-            run.result = outcome.result
+        work = Work(run.id, run.id, 1, task.name, ctypes.string_at(spec.payload, spec.payload_len),
+                    queue=spec.queue.decode(), tags=tuple(texts_of(spec.tags, spec.tag_count)),
+                    headers=tuple(pairs_of(spec.headers, spec.header_count).items()))
+        failed, attempt = 0, 1
+        while True:
+            run.killed, self._fence = False, self._fence + 1
+            self._running[self._fence] = run
+            outcome = Attempt(self, task, work._replace(fence=self._fence, attempt=attempt))._run(self._drive)
             while self._notes:
                 warnings.warn(f"job {run.id} ({task.name}): {self._notes.pop(0)}", StepWarning, stacklevel=2)
-            if outcome.err == c.OUTCOME_PERMANENT:
+            if outcome.control == c.DTSS_CONTROL_SNOOZE:
+                run.snoozes += 1
+                if run.snoozes < SNOOZES_MAX:
+                    continue
+                raise Error(f"job {run.id} ({task.name}) has snoozed {SNOOZES_MAX} times; dtss_inline does not wait, "
+                            "so mock the condition that the job waits for")
+            failed += not run.killed
+            final = outcome.err == c.OUTCOME_PERMANENT or failed >= spec.retry.attempts_max
+            if outcome.succeeded or (final and not run.killed):
+                run.view = View("succeeded" if outcome.succeeded else "failed", True, "exit", attempt, outcome.detail)
+                run.result = outcome.result
                 return
-            failed += run.view.state == "failed" and not run.killed
-            if run.view.state == "failed" and (run.killed or failed < spec.retry.attempts_max):
-                run.view = View("running", False, "none", attempt, "")
+            run.view = View("running", False, "none", attempt, "")
+            attempt += 1
 
     def _drive(self, coroutine: Coroutine[Any, Any, Any], job: int, stopping: Callable[[], bool]) -> Any:
         """The async jobs of a test share one event loop. A thread that is running a loop cannot run another."""
@@ -136,8 +173,26 @@ class Inline:
     def cancel(self, id: int) -> None:
         self._run(id)
 
+    def retry(self, id: int) -> int:
+        run = self._run(id)
+        run.view = run.view._replace(retried_by=len(self.runs) + 1)
+        return self._start(run.queue, run.spec)
+
+    def describe(self, id: int, convert: Callable[[Any], Any]) -> Any:
+        return convert(self._run(id).entry())
+
+    def find(self, query: Any, convert: Callable[[Any], Any]) -> List[Any]:
+        found = [convert(run.entry()) for run in reversed(self.runs) if run.matches(query)]
+        query.after = 0
+        return found
+
+    def queue_list(self, *arguments: Any) -> Any:
+        raise Error("dtss_inline has no queue settings or limits; use an in-memory queue, dtss.open(), in this test")
+
+    limit_list = queue_set = limit_set = queue_list
+
     def group(self, name: str) -> List[int]:
-        states = [run.view.state for run in self.runs if run.group == name]
+        states = [run.view.state for run in self.runs if run.labels.get("group") == name]
         return [len(states)] + [states.count(c.STATES[state]) for state in range(1, len(c.STATES))]
 
     def steps(self, work: Work) -> List[Tuple[str, bytes]]:
@@ -163,6 +218,10 @@ class Inline:
     def note(self, fence: int, text: str) -> None:
         self._notes.append(text)
 
+    def progress(self, fence: int, report: Tuple[int, int, bytes]) -> bool:
+        self._running[fence].progress[:] = [report]
+        return True
+
     def begin_wait(self, fence: int, job: int) -> None:
         pass
 
@@ -172,7 +231,7 @@ class Inline:
     def resume(self, fence: int, force: bool) -> bool:
         return True
 
-    def later(self, task: Task[Any, Any], tx: Any, call: Tuple[str, bytes]) -> Callable[[], int]:
+    def later(self, task: Task[Any, Any], tx: Any, call: Packed) -> Callable[[], int]:
         """Simulate the outbox: once tx has committed, the job runs when it is queried or when work() is called."""
         committed = commit_probe(tx) if driver_of(tx) else _sqlite_commit_probe(tx)
 

@@ -83,6 +83,20 @@ def memory():
 
 
 @pytest.fixture
+def on_file(place):
+    """A queue on the store that place.dtss() uses."""
+    import dtss
+    q = dtss.open("jobs.db")
+    yield q
+    q.close()
+
+
+@pytest.fixture(params=["memory", "on_file"])
+def any_store(request):
+    return request.getfixturevalue(request.param)
+
+
+@pytest.fixture
 def server(tmp_path):
     """A dtssd with short leases: the process, with its address."""
     (tmp_path / "dtssd.conf").write_text("lease_ms = 1000\nheartbeat_ms = 100\nkill_grace_ms = 100\n")

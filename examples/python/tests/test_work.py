@@ -124,7 +124,7 @@ def test_a_worker_gets_only_what_fits_its_functions(place):
 def test_a_command_is_left_to_agents(place):
     said = place.run("""
         from dtss._native import strings
-        command = add._specs([("", b"")])
+        command = add._specs([add._pack((1,), {})._replace(payload=b"")])
         command[0].name, command[0].argv, command[0].argc, command[0].tag_count = b"echo", strings(["echo"]), 1, 0
         print(q._hub.submit(command, 1)[0])
     """)

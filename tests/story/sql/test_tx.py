@@ -78,7 +78,7 @@ def test_the_manual_s_recipe_submits_a_python_job(echo: Any, caplog: Any) -> Non
         db.execute(f"""SELECT {SCHEMA}.submit('{{"name": "tasks.resize"}}', '{{}}')""")
     echo.queue.work(until_idle=True)
     assert calls == [("a.png", 200)] * 2
-    assert "it has no tags, but the function needs a tag" in caplog.text
+    assert "it has no tag that lists the arguments, but the function needs one" in caplog.text
     assert "'tasks.resize(path,width,sharp)'" in caplog.text
 
 

@@ -1,0 +1,38 @@
+# SPDX-License-Identifier: MIT
+"""The exceptions with which a job decides about its next attempt."""
+from typing import Any, Optional
+
+from . import _declared as c
+from ._native import Error
+
+
+def _seconds(what: str, value: Any) -> float:
+    if not isinstance(value, (int, float)) or not 0 <= value <= c.DTSS_DURATION_MS_MAX / 1000:
+        raise ValueError(f"{what}{value!r}): expected a number of seconds from 0 to {c.DTSS_DURATION_MS_MAX // 1000}")
+    return value
+
+
+class Fatal(Error):
+    """Raise Fatal(reason) in a job to fail it without further attempts."""
+
+
+class Retry(Error):
+    """
+    Raise Retry(after=SECONDS) in a job to fail this attempt and start the next one after that time.
+
+    The attempt counts against `retries`, so the job fails if none are left. Without `after`, the backoff applies.
+    """
+
+    def __init__(self, reason: str = "", *, after: Optional[float] = None) -> None:
+        if not isinstance(reason, str):
+            raise TypeError(f"Retry({reason!r}): expected a reason as a string; pass the delay as after=SECONDS")
+        self.after = None if after is None else _seconds("Retry(after=", after)
+        super().__init__(reason or "the job asked for a retry")
+
+
+class Snooze(Error):
+    """Raise Snooze(SECONDS) in a job to run it again after that time. The attempt does not count against `retries`."""
+
+    def __init__(self, seconds: float) -> None:
+        self.seconds = _seconds("Snooze(", seconds)
+        super().__init__(f"snoozed for {seconds:g} s")

@@ -1,0 +1,95 @@
+# SPDX-License-Identifier: MIT
+"""Snapshots of jobs, for Queue.jobs() and Job.info()."""
+from __future__ import annotations
+
+import ctypes
+from datetime import datetime, timezone
+from typing import Any, Dict, List, Mapping, NamedTuple, Optional, Sequence, Union
+
+from . import _declared as c
+from . import _options
+from ._native import Hub, view_of
+from ._spec import pairs_of, texts_of
+
+STATES = {name: number for number, name in c.STATES.items() if number != c.DTSS_TASK_NEW}
+
+
+class JobProgress(NamedTuple):
+    """The values that a running job last passed to progress(). `total` is None if the job does not know it."""
+
+    done: int
+    total: Optional[int]
+    message: str
+
+
+class JobInfo(NamedTuple):
+    """The state of a job at the time of the query. `error` is the error of the last attempt, or None."""
+
+    id: int
+    name: str
+    queue: str
+    state: str
+    priority: int
+    attempts: int
+    snoozes: int
+    error: Optional[str]
+    progress: Optional[JobProgress]
+    created: datetime
+    not_before: Optional[datetime]
+    started: Optional[datetime]
+    finished: Optional[datetime]
+    payload: bytes
+    key: Optional[str]
+    tags: List[str]
+    labels: Dict[str, str]
+    headers: Dict[str, str]
+    owner: Optional[str]
+    retried_by: Optional[int]
+
+
+def _time(ns: int) -> datetime:
+    return datetime.fromtimestamp(ns / 1e9, timezone.utc)
+
+
+def _text(value: Optional[bytes]) -> str:
+    return (value or b"").decode(errors="replace")
+
+
+def info_of(entry: Any) -> JobInfo:
+    """Convert a struct hub_entry."""
+    task, spec, view = entry.task, entry.spec.contents, view_of(entry.task)
+    progress = JobProgress(task.done, task.total or None, _text(task.progress)) if task.has_progress else None
+    not_before, started, finished = (_time(ns) if ns else None
+                                     for ns in (task.not_before_ns, task.started_ns, task.finished_ns))
+    return JobInfo(view.id, _text(spec.name), _text(spec.queue), view.state, spec.priority, view.attempts, task.snoozes,
+                   view.detail or None, progress, _time(view.created_ns), not_before, started, finished,
+                   ctypes.string_at(spec.payload, spec.payload_len), _text(spec.key) or None,
+                   texts_of(spec.tags, spec.tag_count), pairs_of(spec.labels, spec.label_count),
+                   pairs_of(spec.headers, spec.header_count), view.owner or None, view.retried_by or None)
+
+
+def find(hub: Hub, state: Union[str, Sequence[str], None], queue: Optional[str], name: Optional[str],
+         labels: Optional[Mapping[str, str]], before: Optional[int], limit: int) -> List[JobInfo]:
+    """The scheduler filters by one label, and this function by the others."""
+    query = c.dtss_task_query(ctypes.sizeof(c.dtss_task_query), order=c.DTSS_ORDER_NEWEST)
+    for each in [] if state is None else [state] if isinstance(state, str) else list(state) or [""]:
+        if each not in STATES:
+            raise ValueError(f"state={state!r}: expected one or more of {', '.join(STATES)}")
+        query.states |= 1 << STATES[each]
+    query.queue = None if queue is None else _options.text("queue", queue).encode()
+    query.name = None if name is None else _options.text("task", name).encode()
+    wanted = _options.pairs("labels", {} if labels is None else labels).items()
+    for label, value in wanted:
+        query.label_name, query.label_value = label.encode(), value.encode()
+    if before is not None:
+        if not isinstance(before, int) or not 1 <= before < 2 ** 53:
+            raise ValueError(f"before={before!r}: expected the ID of a job")
+        query.after = before
+    _options.number(int, 1)("limit", limit)
+    found: List[JobInfo] = []
+    while len(found) < limit:
+        query.limit = c.DTSS_LIST_MAX if len(wanted) > 1 else min(limit - len(found), c.DTSS_LIST_MAX)
+        found += [job for job in hub.find(query, info_of) if wanted <= job.labels.items()]
+        if not query.after:
+            break
+    return found[:limit]

@@ -1,0 +1,166 @@
+# SPDX-License-Identifier: MIT
+"""The options of Queue.task() and Task.options(), and the checks of their values."""
+from __future__ import annotations
+
+import inspect
+import re
+from typing import Any, Callable, Dict, Iterable, List, Mapping, NamedTuple, Optional, Sequence, Tuple, Type, Union
+
+NUMBER_MAX = 2 ** 31 - 1  # ctypes would silently truncate a greater number.
+UNITS_MS = {"ms": 1, "s": 1000, "m": 60_000, "h": 3_600_000, "d": 86_400_000}
+RATE = re.compile(r"([0-9]+)/([0-9]*)(ms|s|m|h|d)(?::([0-9]+))?")
+NOTHING: Mapping[str, Any] = {}
+
+Check = Callable[[str, Any], Any]  # takes the option's name and value, and returns the value to store
+
+
+class Rate(NamedTuple):
+    starts: int
+    period_ms: int
+    burst: int  # 0 stands for the default.
+
+    def __str__(self) -> str:
+        unit, size = [(unit, size) for unit, size in UNITS_MS.items() if self.period_ms % size == 0][-1]
+        period = unit if self.period_ms == size else f"{self.period_ms // size}{unit}"
+        return f"{self.starts}/{period}" + (f":{self.burst}" if self.burst > 1 else "")
+
+
+def rate(option: str, value: Any) -> Rate:
+    found = RATE.fullmatch(value) if isinstance(value, str) else None
+    if not found or not all(1 <= int(number or 1) <= NUMBER_MAX for number in found.group(1, 2, 4)):
+        raise ValueError(f"{option}={value!r}: expected N/PERIOD or N/PERIOD:BURST, such as '10/s' or '100/5m:20'")
+    return Rate(int(found[1]), int(found[2] or 1) * UNITS_MS[found[3]], int(found[4] or 0))
+
+
+def text(option: str, value: Any) -> str:
+    if not isinstance(value, str) or "\0" in value:  # C would end the string at the NUL.
+        raise ValueError(f"{option}={value!r}: expected a string without NUL characters")
+    return value
+
+
+def texts(option: str, values: Any) -> List[str]:
+    if isinstance(values, (str, bytes, Mapping)) or not isinstance(values, Iterable):
+        raise TypeError(f"{option}={values!r}: expected a list of strings")
+    return [text(option, value) for value in values]
+
+
+def number(kind: type, least: float) -> Check:
+    def check(option: str, value: Any) -> Any:
+        in_range = isinstance(value, (int, kind)) and isinstance(value, (int, float)) and least <= value <= NUMBER_MAX
+        if not in_range:
+            raise ValueError(f"{option}={value!r}: expected {kind.__name__} from {least} to {NUMBER_MAX}")
+        return value
+    return check
+
+
+def _optional(check: Check) -> Check:
+    return lambda option, value: None if value is None else check(option, value)
+
+
+def _mapping(check: Check) -> Check:
+    def check_all(option: str, values: Any) -> Any:
+        if not isinstance(values, Mapping):
+            raise TypeError(f"{option}={values!r}: expected a dict")
+        return {text(option, key): check(f"{option}[{key!r}]", value) for key, value in values.items()}
+    return check_all
+
+
+def _keyed(check: Check) -> Check:
+    """A limit is a dict by key, or a single value, which is stored under the key None."""
+    def check_all(option: str, value: Any) -> Any:
+        if isinstance(value, Mapping):
+            return _mapping(check)(option, value)
+        return {} if value is None else {None: check(option, value)}
+    return check_all
+
+
+def _debounce(option: str, value: Any) -> Any:
+    if isinstance(value, Mapping) and len(value) > 1:
+        raise ValueError(f"{option}={value!r}: a job can have only one debounce key")
+    return _keyed(number(float, 0.001))(option, value)
+
+
+def _jobs(option: str, value: Any) -> List[Any]:
+    jobs = list(value or ()) if value is None or isinstance(value, Iterable) else [None]
+    if not all(hasattr(type(job), "id") or hasattr(job, "id") for job in jobs):
+        raise TypeError(f"{option}={value!r}: expected a list of jobs")
+    return jobs
+
+
+def exception_types(value: Any) -> Tuple[Type[BaseException], ...]:
+    kinds = tuple(value) if isinstance(value, (tuple, list)) else (value,)
+    if not all(isinstance(kind, type) and issubclass(kind, BaseException) for kind in kinds):
+        raise TypeError(f"retry_on={value!r}: expected an exception class or a tuple of them")
+    return kinds
+
+
+pairs = _mapping(text)
+CHECKS: Dict[str, Check] = {
+    "retries": number(int, 0), "backoff": number(float, 0), "timeout": _optional(number(float, 0)),
+    "priority": number(int, -NUMBER_MAX), "delay": number(float, -NUMBER_MAX), "key": _optional(text),
+    "after": _jobs, "tx": lambda option, value: value, "queue": _optional(text), "tags": texts, "prefer_tags": texts,
+    "avoid_tags": texts, "labels": pairs, "headers": pairs, "concurrency": _keyed(number(int, 1)),
+    "rate": _keyed(rate), "debounce": _debounce, "debounce_max": _optional(number(float, 0.001)),
+    "fair_key": _optional(text)}
+FIXED = ("retries", "backoff", "timeout", "after", "tx")  # These options cannot be computed from the arguments.
+
+
+class Computed:
+    """An option whose value is a function. The function gets the job's arguments that its parameters name."""
+
+    def __init__(self, option: str, function: Callable[..., Any], known: Sequence[str]) -> None:
+        self.function, self.names = function, []
+        for p in inspect.signature(function).parameters.values():
+            if p.kind is p.VAR_KEYWORD:
+                self.names = list(known)
+            elif p.name in known and p.kind is not p.POSITIONAL_ONLY:
+                self.names.append(p.name)
+            elif p.default is p.empty:
+                raise TypeError(f"{option}: cannot pass {p.name!r} to the function; name its parameters like those "
+                                f"of the task ({', '.join(known)})")
+
+    def __call__(self, arguments: Mapping[str, Any]) -> Any:
+        return self.function(**{name: arguments[name] for name in self.names})
+
+
+class Options(NamedTuple):
+    """Task.options() describes the fields."""
+
+    retries: int = 0
+    backoff: float = 1.0
+    timeout: Optional[float] = None
+    priority: int = 0
+    delay: float = 0.0
+    key: Optional[str] = None
+    after: Sequence[Any] = ()
+    tx: Any = None
+    queue: Optional[str] = None
+    tags: Sequence[str] = ()
+    prefer_tags: Sequence[str] = ()
+    avoid_tags: Sequence[str] = ()
+    labels: Mapping[str, str] = NOTHING
+    headers: Mapping[str, str] = NOTHING
+    concurrency: Mapping[Any, int] = NOTHING
+    rate: Mapping[Any, Rate] = NOTHING
+    debounce: Mapping[Any, Union[int, float]] = NOTHING
+    debounce_max: Optional[float] = None
+    fair_key: Optional[str] = None
+    computed: Mapping[str, Computed] = NOTHING
+    inherited: bool = False  # The only headers are the submitter's trace context, which the caller has not asked for.
+
+    def changed(self, changes: Mapping[str, Any], parameters: Sequence[str] = ()) -> Options:
+        values, computed = {}, dict(self.computed)
+        for name, value in changes.items():
+            if name == "retry_on":
+                raise TypeError("retry_on: the worker's code decides this, so pass it to @q.task")
+            if name not in CHECKS:
+                raise TypeError(f"{name}: unknown option; the options are {', '.join(CHECKS)}")
+            if callable(value) and name not in FIXED:
+                computed[name] = Computed(name, value, parameters)
+            else:
+                computed.pop(name, None)
+                values[name] = CHECKS[name](name, value)
+        return self._replace(computed=computed, **values)
+
+    def resolved(self, arguments: Mapping[str, Any]) -> Options:
+        return self.changed({name: compute(arguments) for name, compute in self.computed.items()})

@@ -1,0 +1,120 @@
+# SPDX-License-Identifier: MIT
+"""Jobs as arguments of other jobs."""
+import sqlite3
+
+import pytest
+
+import dtss
+from dtss.testing import dtss_inline  # noqa: F401
+
+
+def test_a_job_is_replaced_by_its_result_and_a_list_gives_fan_in(any_store):
+    square = any_store.task(name="square")(lambda x: x * x)
+    nothing = any_store.task(name="nothing")(lambda: None)
+
+    @any_store.task
+    async def report(values, extra, *more):
+        return [sum(values), extra, list(more)]
+
+    first = square.submit(2)
+    job = report.submit(square.submit_many((n,) for n in range(4)), {"twice": [first, first], "text": '{"$job":1}'},
+                        square.submit(first), nothing.submit())
+    assert job.state == "blocked"
+    any_store.work(threads=2, until_idle=True)
+    assert job.result(0) == [14, {"twice": [4, 4], "text": '{"$job":1}'}, [16, None]]
+
+
+def test_a_failed_dependency_is_named_and_its_retry_is_used(any_store):
+    problems = ["the database is down"]
+
+    @any_store.task(name="fetch")
+    def fetch():
+        if problems:
+            raise OSError(problems.pop())
+        return 20
+
+    increment = any_store.task(name="increment")(lambda x: x + 1)
+    source = fetch.submit()
+    last = increment.submit(increment.submit(source))
+    any_store.work(until_idle=True)
+    with pytest.raises(dtss.Failed) as failure:
+        last.result()
+    assert str(failure.value) == "job 3 skipped: its dependency job 1 (fetch) failed: OSError: the database is down"
+    assert (failure.value.state, failure.value.dependency) == ("skipped", 1)
+    source.retry()
+    later = increment.submit(source)
+    any_store.work(until_idle=True)
+    assert (last.result(0), later.result(0)) == (22, 21)
+
+
+def test_data_that_looks_like_a_reference_stays_data(any_store):
+    echo = any_store.task(name="echo")(lambda value, other=None: value)
+    secret = echo.submit("secret")
+    data = echo.submit({"$job": secret.id})
+    passed_on = echo.submit(data)
+    with pytest.raises(dtss.Error, match="cannot also contain data"):
+        echo.submit({"$job": 1}, secret)
+    any_store.work(until_idle=True)
+    assert data.result() == passed_on.result() == {"$job": 1}
+
+
+def test_a_raw_task_gets_the_bytes_of_the_result(any_store):
+    upper = any_store.task(name="upper", raw=True)(lambda data: data.upper())
+    echo = any_store.task(name="echo")(lambda value: value)
+    jobs = [upper.submit(upper.submit(b"\xff a")), upper.submit(echo.submit(["a"])), upper.submit(echo.submit(None))]
+    with pytest.raises(dtss.Error, match="returns bytes, which only a raw task"):
+        echo.submit(jobs[0])
+    any_store.work(until_idle=True)
+    assert [job.result() for job in jobs] == [b"\xff A", b'["A"]', b""]
+
+
+def test_jobs_that_cannot_be_arguments(on_file, memory):
+    echo = on_file.task(name="echo")(lambda value: value)
+    with pytest.raises(dtss.Error, match="job 1 is in another store"):
+        echo.submit(memory.task(name="echo")(lambda: 1).submit())
+    with pytest.raises(dtss.Error, match="argument value is not a JSON value"):
+        echo.submit((echo.submit(1),))
+    with sqlite3.connect("app.db") as db:
+        with pytest.raises(dtss.Uncommitted, match="a job among the arguments has no ID"):
+            echo.submit(echo.submit(1, tx=db), tx=db)
+        job = echo.submit([echo.submit(2)], tx=db)
+    on_file.work(until_idle=True)
+    assert job.result() == [2]
+
+
+def test_a_removed_dependency_fails_the_job_with_its_id(place, on_file):
+    echo = on_file.task(name="echo", retries=3)(lambda value: value)
+    job = echo.submit(echo.submit(1))
+    on_file.work(until_idle=True)
+    again = job.retry()
+    place.dtss("rm", "1")
+    on_file.work(until_idle=True)
+    with pytest.raises(dtss.Failed, match="cannot read the result of job 1, which is an argument"):
+        again.result(0)
+
+
+def test_the_size_of_the_arguments_is_limited(memory):
+    large = memory.task(name="large")(lambda: "x" * 65000).submit()
+    job = memory.task(name="count", retries=3)(lambda texts: len(texts)).submit([large] * 1100)
+    memory.work(until_idle=True)
+    assert "exceed 67108864 bytes" in job.info().error and job.info().attempts == 1
+
+
+def test_the_inline_fixture_composes_snoozes_and_lists(dtss_inline):  # noqa: F811
+    q, snoozes = dtss.open(), [1, 1]
+
+    @q.task(name="fetch", headers={"a": "b"})
+    def fetch(fail):
+        dtss.current().progress(1, 2)
+        if snoozes:
+            raise dtss.Snooze(3600 * snoozes.pop())
+        if fail:
+            raise dtss.Fatal("no")
+        return dtss.current().headers["a"]
+
+    join = q.task(name="join")(lambda parts: "".join(parts))
+    assert join.submit([fetch.submit(False), "c"]).result() == "bc"
+    with pytest.raises(dtss.Failed, match=r"its dependency job 3 \(fetch\) failed: no"):
+        join.submit([fetch.submit(True)]).result()
+    assert [(job.id, job.snoozes) for job in q.jobs(task=fetch)] == [(3, 0), (1, 2)]
+    assert q.job(3).retry().state == "failed"

@@ -1,0 +1,87 @@
+# SPDX-License-Identifier: MIT
+"""Limits as a Python program sees them, and the control of queues and keys."""
+import time
+
+import pytest
+
+import dtss
+
+
+def test_a_computed_key_limits_concurrency(any_store):
+    running, peaks = [], []
+
+    @any_store.task(concurrency=lambda user: {user: 1})
+    def sync(user):
+        running.append(user)
+        peaks.append(running.count(user))
+        time.sleep(0.01)
+        running.remove(user)
+
+    sync.submit_many([("ann",), ("bob",)] * 5)
+    any_store.work(threads=8, until_idle=True)
+    assert peaks == [1] * 10
+
+
+def test_a_rate_spaces_the_starts(any_store):
+    jobs = any_store.task(name="call", rate="20/s")(lambda: None).submit_many([()] * 4)
+    any_store.work(threads=4, until_idle=True)
+    assert (max(job.info().started for job in jobs) - jobs[0].info().created).total_seconds() >= 0.149
+
+
+def test_debounce_replaces_only_an_equal_call(any_store):
+    index = any_store.task(name="index", debounce=3600)(lambda page: None)
+    jobs = [index.submit(page) for page in "aba"]
+    assert [job.state for job in jobs] == ["cancelled", "delayed", "delayed"]
+
+
+def test_waiting_for_a_job_that_needs_the_same_key_is_an_error(any_store):
+    child = any_store.task(name="child", concurrency={"db": 1})(lambda: 1)
+    free = any_store.task(name="free")(lambda value: value)
+
+    @any_store.task(concurrency={"db": 1})
+    def direct():
+        return free.submit(1).result() + child.submit().result()
+
+    @any_store.task(concurrency={"db": 1})
+    async def indirect():
+        return await free.submit(child.submit())
+
+    jobs = [direct.submit(), indirect.submit()]
+    any_store.work(threads=2, until_idle=True)
+    for job in jobs:
+        with pytest.raises(dtss.Failed, match=f"job {job.id} cannot wait for job .*: it holds the key 'db'"):
+            job.result(0)
+
+
+def test_queues_are_paused_and_configured(any_store):
+    q = any_store
+    send = q.task(name="send", queue="mail")(lambda: "sent")
+    q.pause("mail")
+    q.set_queue("mail", concurrency=2, rate="60/m:5", max_waiting=1, weight=3)
+    q.set_queue("mail", weight=None)
+    job = send.submit()
+    with pytest.raises(dtss.Refused):
+        send.submit()
+    assert q.queues() == [("mail", True, 2, "60/m:5", 1, None, 1, 0)]
+    assert "paused" in job.why()
+    q.resume("mail")
+    q.work(until_idle=True)
+    assert job.result(0) == "sent"
+    q.pause()
+    assert [(queue.name, queue.paused) for queue in q.queues()] == [("default", True), ("mail", False)]
+    with pytest.raises(TypeError, match="at least one of the settings"):
+        q.set_queue("mail")
+    with pytest.raises(ValueError, match="concurrency=0"):
+        q.set_queue(concurrency=0)
+
+
+def test_limits_are_listed_and_overridden(any_store):
+    q = any_store
+    query = q.task(name="query", concurrency=lambda key: {key: 3})(lambda key: None)
+    query.submit("db")
+    q.set_limit("db", concurrency=5, rate="1/s")
+    assert q.limits() == [("db", None, False, 5, "1/s", ["concurrency", "rate"], 1, 0)]
+    q.set_limit("db", concurrency=None, rate=None)
+    query.submit_many((f"key{number:04}",) for number in range(1100))
+    assert q.limits("db") == [("db", None, False, 3, None, [], 1, 0)]
+    assert [limit.key for limit in q.limits()][1:] == [f"key{number:04}" for number in range(1100)]

@@ -1,0 +1,190 @@
+/* SPDX-License-Identifier: MIT */
+/* C++ scenarios for retry control, progress, middleware, composition and limits. wrappers.c has their expected output. */
+#ifndef TESTS_WRAPPER_HANDLERS_HPP
+#define TESTS_WRAPPER_HANDLERS_HPP
+
+#include <dtss.hpp>
+#include <future>
+#include <iostream>
+
+namespace checks
+{
+
+inline void print_outcome(dtss::node &jobs, std::uint64_t id)
+{
+	dtss::problem why;
+	const std::string result = jobs.result(id, why);
+
+	std::cout << (why ? why.text : result) << "\n";
+}
+
+inline void retry_control(dtss::node &jobs, const std::string &)
+{
+	const std::chrono::milliseconds soon(1);
+	std::atomic<int> snoozes(0);
+
+	jobs.around(dtss::retry_on<std::range_error, std::bad_alloc>());
+	jobs.work(1, [&](dtss::attempt &a) {
+		if (a.name() == "fatal")
+			throw dtss::fatal("declined");
+		if (a.name() == "retry")
+			throw dtss::retry(soon, "not yet");
+		if (a.name() == "listed")
+			throw std::range_error("listed");
+		if (a.name() == "unlisted")
+			throw std::logic_error("unlisted");
+		if (a.name() == "negative")
+			a.snooze(-soon);
+		else if (++snoozes == 1)
+			a.snooze(soon);
+		else if (snoozes < 5)
+			throw dtss::snooze(soon);
+		return "awake";
+	});
+	for (std::string name : { "fatal", "retry", "listed", "unlisted", "negative", "snooze" }) {
+		dtss::task task(name);
+
+		task.attempts = 3;
+		task.backoff_ms = name == "retry" ? 200000 : 1;
+		const std::uint64_t id = jobs.submit(task);
+
+		print_outcome(jobs, id);
+		std::cout << jobs.info(id).attempts << " " << jobs.info(id).snoozes << "\n";
+	}
+	jobs.stop();
+	jobs.join();
+}
+
+inline void progress(dtss::node &jobs, const std::string &)
+{
+	std::promise<void> seen;
+	const std::uint64_t id = jobs.submit(dtss::task());
+
+	jobs.work(1, [&seen](dtss::attempt &a) {
+		dtss::problem why;
+
+		a.progress(3, 2, "", why);
+		a.progress(3, 4, std::string(254, 'x') + "\xc3\xa9");
+		seen.get_future().wait();
+		return dtss_errname(why.code);
+	});
+	while (!jobs.info(id).has_progress)
+		std::this_thread::sleep_for(std::chrono::milliseconds(1));
+	const dtss::task_info info = jobs.info(id);
+
+	std::cout << info.done << " of " << info.total << ", " << info.message.size() << " bytes\n";
+	seen.set_value();
+	print_outcome(jobs, id);
+}
+
+inline void middleware(dtss::node &jobs, const std::string &)
+{
+	dtss::task parent("parent");
+	int requests = 0;
+
+	jobs.on_submit([&requests](dtss::task &task) { task.headers["request"] = std::to_string(++requests); });
+	for (const char *name : { "outer", "inner" })
+		jobs.around([name](dtss::attempt &a, const std::function<void()> &proceed) {
+			if (a.name() == "parent")
+				std::cout << name << " " << dtss::current()->task() << "\n";
+			proceed();
+		});
+	setenv("TRACEPARENT", "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01", 1);
+	parent.key = "once";
+	const std::uint64_t id = jobs.submit(parent);
+
+	unsetenv("TRACEPARENT");
+	std::cout << jobs.submit(parent) << "\n";
+	jobs.work(2, [&jobs](dtss::attempt &a) {
+		if (a.name() == "parent")
+			return jobs.result(jobs.submit({ "child" }));
+		return a.headers().at("request") + " " + a.headers().at("traceparent");
+	});
+	print_outcome(jobs, id);
+}
+
+inline void composition(dtss::node &jobs, const std::string &)
+{
+	std::atomic<bool> broken(true);
+	dtss::task join("join"), stray("echo");
+	dtss::problem why;
+
+	jobs.work(2, [&broken](dtss::attempt &a) {
+		if (a.name() == "flaky" && broken)
+			throw dtss::fatal("broken");
+		return a.name() == "join" ? a.payload() + " " + a.inputs().at(1) : a.payload();
+	});
+	const std::uint64_t data = jobs.submit({ "echo", "{\"$job\":1}" }), flaky = jobs.submit({ "flaky", "2" });
+
+	join.payload = "{\"$job\":x} " + join.input({ data, flaky, jobs.submit({ "echo" }), flaky });
+	const std::uint64_t id = jobs.submit(join);
+
+	print_outcome(jobs, id);
+	broken = false;
+	jobs.retry(flaky);
+	print_outcome(jobs, id);
+	stray.payload = stray.input(data) + "{\"$job\":2}";
+	jobs.submit(stray, why);
+	std::cout << dtss_errname(why.code) << "\n";
+}
+
+inline void listing(dtss::node &jobs, const std::string &)
+{
+	dtss::task task("mail");
+	dtss::filter labelled, waiting;
+
+	jobs.submit(task);
+	task.labels["team"] = "a";
+	for (int i = 0; i < 3; i++)
+		jobs.submit(task);
+	jobs.cancel(3);
+	labelled.label_name = "team";
+	labelled.limit = 2;
+	waiting.states = { DTSS_TASK_READY };
+	waiting.before = 4;
+	for (const dtss::filter &filter : { dtss::filter(), labelled, waiting }) {
+		for (const dtss::task_info &found : jobs.list(filter))
+			std::cout << found.id << " ";
+		std::cout << "\n";
+	}
+	std::cout << jobs.retry(3) << " " << jobs.info(3).id << " " << jobs.info(3).labels.at("team") << "\n";
+}
+
+inline void limits(dtss::node &jobs, const std::string &)
+{
+	dtss_limit_settings raised = dtss_limit_settings();
+	dtss::task parent("parent"), child("child"), save("save");
+
+	parent.concurrency = child.concurrency = { { "db", 1 } };
+	parent.rates["api"] = dtss::rate(10, std::chrono::seconds(1), 2);
+	parent.fair_key = "tenant";
+	parent.prefer_tags = { "ssd" };
+	parent.avoid_tags = { "spot" };
+	jobs.pause("default");
+	jobs.work(2, [&](dtss::attempt &a) { return a.name() == "parent" ? jobs.result(jobs.submit(child)) : "done"; });
+	const std::uint64_t id = jobs.submit(parent);
+
+	raised.key = "api";
+	raised.fields = DTSS_SHARE_RATE;
+	raised.rate_count = 20;
+	raised.rate_period_ms = 1000;
+	jobs.set_limit(raised);
+	for (const dtss::queue_info &queue : jobs.queues())
+		std::cout << queue.name << " " << queue.paused << " " << queue.waiting << "\n";
+	for (const dtss::limit_info &limit : jobs.limits())
+		std::cout << limit.name << " " << limit.concurrency << " " << limit.rate_count << "\n";
+	jobs.resume("default");
+	print_outcome(jobs, id);
+	save.debounce = "file";
+	save.debounce_ms = 3600000;
+	const std::uint64_t replaced = jobs.submit(save);
+
+	jobs.submit(save);
+	std::cout << dtss_task_state_name(jobs.wait(replaced).state) << "\n";
+	jobs.stop();
+	jobs.join();
+}
+
+} /* namespace checks */
+
+#endif
