@@ -211,6 +211,7 @@ struct task_info : outcome {
 	std::uint32_t attempts = 0;
 	std::uint64_t snoozes = 0;
 	std::uint64_t retried_by = 0; /* the task that replaced this one; 0: none */
+	std::uint64_t retry_of = 0; /* the task that this one replaced; 0: none */
 	std::uint64_t dependency = 0; /* the task whose outcome caused this one to be skipped; 0: none */
 	std::int64_t created_ns = 0, started_ns = 0, finished_ns = 0; /* since 1970; 0: not yet */
 	bool has_progress = false;                                    /* The running attempt has set the next three fields. */
@@ -518,6 +519,7 @@ inline task_info info_of(const dtss_task_view &view, const dtss_task_links &link
 	info.started_ns = view.started_ns;
 	info.finished_ns = view.finished_ns;
 	info.snoozes = links.snoozes;
+	info.retry_of = view.retry_of.v;
 	info.retried_by = links.retried_by.v;
 	info.dependency = links.culprit.v;
 	info.has_progress = links.progress.message != nullptr;
@@ -2103,7 +2105,7 @@ class node
 		a.payload_ = detail::replace_references(a.payload_, [&](std::uint64_t id, bool whole) {
 			if (size > size_max)
 				return std::string();
-			const task_info input = why ? task_info() : borrowed.latest(id, why);
+			const task_info input = why ? task_info() : borrowed.input_of(a.spec(), id, why);
 
 			a.inputs_.push_back(why ? std::string() : borrowed.result_of(input, why));
 			size += a.inputs_.back().size();
@@ -2119,6 +2121,24 @@ class node
 		else if (why)
 			a.fail(a.failure_);
 		return !a.failed();
+	}
+
+	/* If an input failed, was retried and was then removed, only the dependencies of spec lead to its retry. */
+	task_info input_of(const dtss_task_spec &spec, std::uint64_t id, problem &why)
+	{
+		std::uint64_t newest = id;
+		const task_info found = latest(newest, why);
+
+		for (std::size_t i = 0; why.code == DTSS_E_NOT_FOUND && i < spec.after_count; i++) {
+			std::uint64_t earlier = newest = spec.after[i].task.v;
+			problem removed;
+
+			while (earlier > id)
+				earlier = get(earlier, removed).retry_of;
+			if (earlier == id && newest != id)
+				return latest(newest, why);
+		}
+		return found;
 	}
 
 	std::string result_of(const task_info &end, problem &why)

@@ -124,6 +124,7 @@ void hub_task_of(struct hub *h, const struct dtss_task_view *view, size_t index,
 	DTSS_ASSERT(sizeof task->image_digest > DTSS_IMAGE_DIGEST_LEN_MAX);
 	memset(task, 0, sizeof *task);
 	task->id = view->id.v;
+	task->retry_of = view->retry_of.v;
 	task->state = view->state;
 	task->cause = view->cause;
 	task->attempts = (uint32_t)view->attempt_count;

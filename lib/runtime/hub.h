@@ -56,6 +56,7 @@ struct hub_task {
 	uint32_t attempts;
 	uint32_t lost;       /* the number of attempts that ended with DTSS_CAUSE_LOST */
 	uint64_t retried_by; /* the task that replaced this one, or 0 */
+	uint64_t retry_of;   /* the task that this one replaced, or 0 */
 	uint64_t culprit;    /* the failed dependency of a skipped task, or 0 */
 	int64_t created_ns;
 	int64_t not_before_ns;

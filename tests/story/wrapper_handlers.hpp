@@ -106,6 +106,7 @@ inline void middleware(dtss::node &jobs, const std::string &)
 inline void composition(dtss::node &jobs, const std::string &)
 {
 	std::atomic<bool> broken(true);
+	dtss_request remove = dtss_request();
 	dtss::task join("join"), stray("echo");
 	dtss::problem why;
 
@@ -123,6 +124,10 @@ inline void composition(dtss::node &jobs, const std::string &)
 	broken = false;
 	jobs.retry(flaky);
 	print_outcome(jobs, id);
+	remove.type = DTSS_REQUEST_REMOVE;
+	remove.u.task.v = flaky;
+	jobs.ask(remove, [](const dtss_answer &) {});
+	print_outcome(jobs, jobs.retry(id));
 	stray.payload = stray.input(data) + "{\"$job\":2}";
 	jobs.submit(stray, why);
 	std::cout << dtss_errname(why.code) << "\n";

@@ -181,6 +181,7 @@ static const struct {
 	{ "progress", "3 of 4, 254 bytes\nDTSS_E_INVALID\n" },
 	{ "middleware", "1\nouter 1\ninner 1\n3 00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01\n" },
 	{ "composition", "task 4: skipped: its dependency task 2 (flaky) failed: broken\n"
+			 "{\"$job\":x} [{\"$job\":1},2,null,2] 2\n"
 			 "{\"$job\":x} [{\"$job\":1},2,null,2] 2\nDTSS_E_INVALID\n" },
 	{ "listing", "4 3 2 1 \n4 3 \n2 1 \n5 5 a\n" },
 	{ "limits", "default 1 1\napi 0 20\ndb 1 0\ntask 1: failed: task 1 cannot wait for task 2: it holds the key \"db\", "

@@ -91,6 +91,8 @@ class Failed(Error):
                 cause = job.queue._hub.describe(view.culprit, _info.info_of)
                 reason = f"its dependency job {cause.id} ({cause.name}) {cause.state}"
                 reason += f": {cause.error}" if cause.error else ""
+        if reason == Retry.REASON and view.state == "failed":
+            reason += ", but it has no retries left; increase retries=, or use dtss.Snooze"
         if view.cause == "lost_max":
             reason = (f"its worker died or lost contact in {view.lost} attempts (lost_max); if the job crashes the "
                       "interpreter, a worker with --processes reports the signal")
@@ -298,7 +300,7 @@ class Jobs(List[Job[R]]):
             until = time.monotonic() + pause
             with suppress(TimeoutError):  # Inside a job, waiting for the results lends the slot.
                 while left and (rest := until - time.monotonic()) > 0:
-                    with suppress(Error):
+                    with suppress(Failed, Refused):
                         left[-1].result(rest)
                     left.pop()
             time.sleep(max(0, until - time.monotonic()))

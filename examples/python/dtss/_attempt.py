@@ -173,7 +173,7 @@ class Attempt:
     def _call(self, drive: Callable[[Any], Any]) -> Any:
         """Call the task's function inside the middleware. If it is async, return drive(coroutine)."""
         task, work, hooks = self._task, self._work, self._task.queue._hooks
-        payload = _inputs.resolve(task.queue, work.payload) if _inputs.TAG in work.tags else work.payload
+        payload = _inputs.resolve(task.queue, self.job, work.payload) if _inputs.TAG in work.tags else work.payload
         args, kwargs = task.shape.unpack(payload, work.tag)
         if hooks.plain or hooks.awaited:
             return hooks.run(Call(task.name, work.queue, args, kwargs, self.headers), task.function, drive)
@@ -207,12 +207,12 @@ class Attempt:
         hub, todo, seen = queue._hub, [job], {job}
 
         def check(own: Any, entry: Any) -> None:
-            spec, state = entry.spec.contents, entry.task.state
-            if state < c.DTSS_TASK_LEASED and (key := wait_conflict(own.spec, spec)):
+            state = entry.task.state
+            if state < c.DTSS_TASK_LEASED and (key := wait_conflict(own.spec, entry.spec)):
                 raise Error(f"job {self.job} cannot wait for job {job}: it holds the key {key!r}, which job "
                             f"{entry.task.id} needs in order to start; use another key, or pass the job as an argument")
             if state == c.DTSS_TASK_BLOCKED:
-                todo.extend({after.task for after in spec.after[:spec.after_count]} - seen)
+                todo.extend(set(_inputs.dependencies(entry)) - seen)
                 seen.update(todo)
 
         def check_all(own: Any) -> None:

@@ -23,11 +23,13 @@ class Retry(Error):
     The attempt counts against `retries`, so the job fails if none are left. Without `after`, the backoff applies.
     """
 
+    REASON = "the job asked for a retry"
+
     def __init__(self, reason: str = "", *, after: Optional[float] = None) -> None:
         if not isinstance(reason, str):
             raise TypeError(f"Retry({reason!r}): expected a reason as a string; pass the delay as after=SECONDS")
         self.after = None if after is None else _seconds("Retry(after=", after)
-        super().__init__(reason or "the job asked for a retry")
+        super().__init__(reason or self.REASON)
 
 
 class Snooze(Error):

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import re
 from collections import Counter
+from contextlib import suppress
 from typing import TYPE_CHECKING, Any, Callable, Dict, List, Tuple
 
 from . import _declared as c
@@ -62,13 +63,35 @@ def pack(queue: Queue, shape: Shape, args: Tuple[Any, ...], kwargs: Dict[str, An
     return Packed(tag, payload, options._replace(after=list(after.values()), tags=[*options.tags, TAG]))
 
 
-def resolve(queue: Queue, payload: bytes) -> bytes:
+def _result(queue: Queue, job: int, id: int) -> Any:
+    """If the argument failed, was retried and was then removed, only the dependencies of `job` lead to its retry."""
+    try:
+        return queue.job(id, raw=True).result(0)
+    except Refused as error:
+        if error.code != c.DTSS_E_NOT_FOUND:
+            raise
+        for after in queue._hub.describe(job, dependencies):
+            earlier = after
+            with suppress(Refused):
+                while earlier > id:
+                    earlier = queue._hub.describe(earlier, lambda entry: int(entry.task.retry_of))
+            if earlier == id != after:
+                return queue.job(after, raw=True).result(0)
+        raise
+
+
+def dependencies(entry: Any) -> List[int]:
+    spec = entry.spec.contents
+    return [after.task for after in spec.after[:spec.after_count]]
+
+
+def resolve(queue: Queue, job: int, payload: bytes) -> bytes:
     """Replace each reference with the result of its job."""
     from . import Failed
     results, size = {}, len(payload)
     for id, uses in Counter(REFERENCE.findall(payload)).items():
         try:
-            results[id] = queue.job(int(id), raw=True).result(0)
+            results[id] = _result(queue, job, int(id))
         except (Failed, TimeoutError, Refused) as error:
             passing = isinstance(error, Refused) and error.code not in (c.DTSS_E_NOT_FOUND, c.DTSS_E_DENIED)
             kind = Retry if passing else Fatal

@@ -81,7 +81,7 @@ class Routes:
             problem = self.problem(job)
             if problem is None:
                 self._ready[job.tag] = None
-            elif job.name in self.queue.tasks:
+            elif job.name in self.queue.tasks and set(job.tags) <= set(self.own):  # Other workers may have the tags.
                 self._warn(job, problem)
             self.check_schedule(job)
         self.add(self._ready)

@@ -121,6 +121,8 @@ def _set_limits(spec: Any, name: str, options: Options) -> None:
     spec.rates, spec.rate_count = _array(c.dtss_rate, [(key(given), *rate) for given, rate in options.rate.items()])
     for given, seconds in options.debounce.items():
         spec.debounce, spec.debounce_ms = key(given), round(seconds * 1000)
+    if options.debounce_max and not options.debounce:
+        raise ValueError(f"debounce_max={options.debounce_max!r}: this option requires debounce=")
     spec.debounce_max_ms = round((options.debounce_max or 0) * 1000)
 
 

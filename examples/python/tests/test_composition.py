@@ -86,11 +86,24 @@ def test_a_removed_dependency_fails_the_job_with_its_id(place, on_file):
     echo = on_file.task(name="echo", retries=3)(lambda value: value)
     job = echo.submit(echo.submit(1))
     on_file.work(until_idle=True)
-    again = job.retry()
     place.dtss("rm", "1")
+    again = job.retry()
     on_file.work(until_idle=True)
     with pytest.raises(dtss.Failed, match="cannot read the result of job 1, which is an argument"):
         again.result(0)
+
+
+def test_the_failed_original_of_a_retried_dependency_can_be_removed(place, on_file):
+    values = [7, None, None]
+    fetch = on_file.task(name="fetch")(lambda: values.pop() + 0)
+    source = fetch.submit()
+    job = on_file.task(name="echo", queue="later")(lambda value: value).submit(source)
+    for _ in range(2):
+        on_file.work(until_idle=True, queues=["default"])
+        source.retry()
+    place.dtss("rm", "1")
+    on_file.work(until_idle=True)
+    assert job.result(0) == 7
 
 
 def test_the_size_of_the_arguments_is_limited(memory):

@@ -38,6 +38,17 @@ def test_retry_replaces_the_backoff_and_counts_as_an_attempt(any_store):
     assert starts[2][1] - starts[0][1] >= 0.1
 
 
+def test_retry_without_retries_explains_the_failure(memory):
+    @memory.task
+    def poll():
+        raise dtss.Retry(after=1)
+
+    job = poll.submit()
+    memory.work(until_idle=True)
+    with pytest.raises(dtss.Failed, match="it has no retries left; increase retries="):
+        job.result()
+
+
 def test_a_snooze_uses_no_retry_and_leaves_no_attempt(any_store):
     numbers = []
 

@@ -46,7 +46,11 @@ def test_waiting_for_a_job_that_needs_the_same_key_is_an_error(any_store):
     async def indirect():
         return await free.submit(child.submit())
 
-    jobs = [direct.submit(), indirect.submit()]
+    @any_store.task(concurrency={"db": 1})
+    def following():
+        return list(child.submit_many([()]).follow())
+
+    jobs = [direct.submit(), indirect.submit(), following.submit()]
     any_store.work(threads=2, until_idle=True)
     for job in jobs:
         with pytest.raises(dtss.Failed, match=f"job {job.id} cannot wait for job .*: it holds the key 'db'"):
