@@ -123,7 +123,8 @@ struct rate {
 	std::chrono::milliseconds period;
 	std::uint64_t burst; /* starts that may happen at once after an idle time */
 
-	rate(std::uint64_t starts = 0, std::chrono::milliseconds per = std::chrono::seconds(1), std::uint64_t at_once = 1)
+	rate(std::uint64_t starts = 0, std::chrono::milliseconds per = std::chrono::seconds(1),
+	     std::uint64_t at_once = 1)
 	    : count(starts), period(per), burst(at_once)
 	{
 	}
@@ -150,8 +151,8 @@ struct task {
 	std::vector<std::string> volumes; /* each is "SOURCE:TARGET" or "SOURCE:TARGET:ro" */
 	std::string entrypoint;           /* the program that replaces the image's ENTRYPOINT and CMD; "": none */
 	bool clear_entrypoint = false;    /* ignore the image's ENTRYPOINT even if entrypoint is "" */
-	pairs labels;  /* for finding the task */
-	pairs headers; /* for handlers and middleware; the key does not compare them */
+	pairs labels;                     /* for finding the task */
+	pairs headers;                    /* for handlers and middleware; the key does not compare them */
 	/* Limits by key; see dtss_limits(7). */
 	std::map<std::string, std::uint64_t> concurrency;
 	std::map<std::string, rate> rates;
@@ -211,10 +212,10 @@ struct task_info : outcome {
 	std::uint32_t attempts = 0;
 	std::uint64_t snoozes = 0;
 	std::uint64_t retried_by = 0; /* the task that replaced this one; 0: none */
-	std::uint64_t retry_of = 0; /* the task that this one replaced; 0: none */
+	std::uint64_t retry_of = 0;   /* the task that this one replaced; 0: none */
 	std::uint64_t dependency = 0; /* the task whose outcome caused this one to be skipped; 0: none */
 	std::int64_t created_ns = 0, started_ns = 0, finished_ns = 0; /* since 1970; 0: not yet */
-	bool has_progress = false;                                    /* The running attempt has set the next three fields. */
+	bool has_progress = false; /* The running attempt has set the next three fields. */
 	std::uint64_t done = 0, total = 0;
 	std::string message;
 };
@@ -317,7 +318,8 @@ template <class F> std::string replace_references(const std::string &payload, F 
 		    payload[end] != '}')
 			continue;
 		replaced.append(payload, copied, at - copied);
-		replaced += replace(std::strtoull(payload.c_str() + first, nullptr, 10), end + 1 - at == payload.size());
+		replaced +=
+			replace(std::strtoull(payload.c_str() + first, nullptr, 10), end + 1 - at == payload.size());
 		copied = end + 1;
 	}
 	return replaced.append(payload, copied, std::string::npos);
@@ -326,8 +328,9 @@ template <class F> std::string replace_references(const std::string &payload, F 
 inline bool is_traceparent(const std::string &value)
 {
 	for (std::size_t i = 0; i < value.size(); i++)
-		if (i == 2 || i == 35 || i == 52 ? value[i] != '-' :
-						   value[i] == '\0' || std::strchr("0123456789abcdef", value[i]) == nullptr)
+		if (i == 2 || i == 35 || i == 52 ?
+			    value[i] != '-' :
+			    value[i] == '\0' || std::strchr("0123456789abcdef", value[i]) == nullptr)
 			return false;
 	return value.size() == 55 && value.compare(0, 2, "ff") != 0 && value.find_first_not_of('0', 3) < 35 &&
 	       value.find_first_not_of('0', 36) < 52;
@@ -1754,7 +1757,8 @@ class node
 
 		if (why.code != DTSS_E_VERSION || !t.headers.empty() || changed.headers != trace)
 			return id;
-		changed.headers.clear(); /* An inherited trace context must not make a scheduler of release 0.2 reject it. */
+		changed.headers
+			.clear(); /* An inherited trace context must not make a scheduler of release 0.2 reject it. */
 		return submit_checked(changed, why);
 	}
 
@@ -1815,8 +1819,8 @@ class node
 		request.type = DTSS_REQUEST_FIND;
 		request.u.find = &query;
 		do {
-			query.limit =
-				static_cast<std::uint32_t>(std::min<std::size_t>(f.limit - found.size(), DTSS_LIST_MAX));
+			query.limit = static_cast<std::uint32_t>(
+				std::min<std::size_t>(f.limit - found.size(), DTSS_LIST_MAX));
 			ask(request, take, why);
 		} while (!why && query.after != 0 && found.size() < f.limit);
 		return found;
@@ -2115,7 +2119,8 @@ class node
 			return a.inputs_.back().empty() && !whole ? "null" : a.inputs_.back();
 		});
 		if (size > size_max)
-			a.fatal("the results that are inputs of this task exceed " + std::to_string(size_max) + " bytes in total");
+			a.fatal("the results that are inputs of this task exceed " + std::to_string(size_max) +
+				" bytes in total");
 		else if (why.code == DTSS_E_NOT_FOUND || why.code == DTSS_E_STATE || why.code == DTSS_E_DENIED)
 			a.fatal(a.failure_);
 		else if (why)
@@ -2235,7 +2240,8 @@ class node
 		if (t.delay_ms > DTSS_DURATION_MS_MAX)
 			why.set(DTSS_E_TOO_BIG, "delay_ms: expected at most " + std::to_string(DTSS_DURATION_MS_MAX));
 		else if (referred != t.inputs)
-			why.set(DTSS_E_INVALID, "payload: expected each reference that input() returned, and no others");
+			why.set(DTSS_E_INVALID,
+				"payload: expected each reference that input() returned, and no others");
 		else
 			return submit_task(detail::spec_of(t).spec, why);
 		return 0;

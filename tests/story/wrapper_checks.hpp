@@ -244,11 +244,16 @@ inline void exit_in_handler(dtss::node &jobs, const std::string &)
 inline int run(const std::string &path, const std::string &name)
 {
 	const std::map<std::string, void (*)(dtss::node &, const std::string &)> all = {
-		{ "nested_steps", nested_steps },         { "steps_of_0_2", steps_of_0_2 },
-		{ "repeated_step", repeated_step },       { "different_handlers", different_handlers },
-		{ "retried_task", retried_task },         { "key_with_delay", key_with_delay },
-		{ "container_fields", container_fields }, { "forking", forking },
-		{ "signal_masks", signal_masks },         { "stop_ends_waits", stop_ends_waits },
+		{ "nested_steps", nested_steps },
+		{ "steps_of_0_2", steps_of_0_2 },
+		{ "repeated_step", repeated_step },
+		{ "different_handlers", different_handlers },
+		{ "retried_task", retried_task },
+		{ "key_with_delay", key_with_delay },
+		{ "container_fields", container_fields },
+		{ "forking", forking },
+		{ "signal_masks", signal_masks },
+		{ "stop_ends_waits", stop_ends_waits },
 		{ "exit_in_handler", exit_in_handler },
 		{ "retry_control", retry_control },
 		{ "progress", progress },

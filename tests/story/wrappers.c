@@ -184,8 +184,9 @@ static const struct {
 			 "{\"$job\":x} [{\"$job\":1},2,null,2] 2\n"
 			 "{\"$job\":x} [{\"$job\":1},2,null,2] 2\nDTSS_E_INVALID\n" },
 	{ "listing", "4 3 2 1 \n4 3 \n2 1 \n5 5 a\n" },
-	{ "limits", "default 1 1\napi 0 20\ndb 1 0\ntask 1: failed: task 1 cannot wait for task 2: it holds the key \"db\", "
-		    "which task 2 needs in order to start\ncancelled\n" },
+	{ "limits",
+	  "default 1 1\napi 0 20\ndb 1 0\ntask 1: failed: task 1 cannot wait for task 2: it holds the key \"db\", "
+	  "which task 2 needs in order to start\ncancelled\n" },
 };
 
 START_TEST(cpp_scenarios_have_their_results)
