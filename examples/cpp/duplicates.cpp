@@ -14,6 +14,7 @@
 #include <iostream>
 #include <sys/stat.h>
 
+static const std::streamsize block_size = 1 << 20;
 static const long settle_s = 2; /* A file that changed more recently than this may still be growing. */
 
 static struct stat status_of(const std::string &path)
@@ -32,7 +33,7 @@ static std::string checksum(dtss::attempt &a)
 	const struct stat status = status_of(path);
 	const long age_s = std::time(nullptr) - status.st_mtime;
 	std::ifstream file(path, std::ios::binary);
-	std::vector<char> block(1 << 20);
+	std::vector<char> block(block_size);
 	std::uint64_t sum = 14695981039346656037u, done = 0;
 
 	if (!file || !S_ISREG(status.st_mode))
@@ -40,7 +41,7 @@ static std::string checksum(dtss::attempt &a)
 	if (age_s >= 0 && age_s < settle_s)
 		throw dtss::snooze(std::chrono::seconds(settle_s - age_s));
 	file.exceptions(std::ios::badbit);
-	while (!a.stopping() && file.read(block.data(), block.size()).gcount() > 0) {
+	while (!a.stopping() && file.read(block.data(), block_size).gcount() > 0) {
 		for (std::streamsize i = 0; i < file.gcount(); i++)
 			sum = (sum ^ static_cast<unsigned char>(block[i])) * 1099511628211u;
 		done += file.gcount();

@@ -83,6 +83,18 @@ def jobs_submit_for_their_owner() -> None:
         library(name, server.link, "work", "1", env=alice).fails("create a worker token with `dtss token create")
 
 
+def every_worker_reads_the_results_of_its_owner() -> None:
+    server = Server("good")
+    alice = {"DTSS_TOKEN": server.token("alice", "submitter")}
+    submit = ("import dtss, sys; greet = dtss.open(sys.argv[1]).task(name='greet', raw=True)(lambda payload: payload); "
+              "print(greet.submit(greet.submit(b'x')).result())")
+    for name in LIBRARIES:
+        worker = library(name, server.link, "work", "1", env={"DTSS_TOKEN": server.token(name, "worker")})
+        result = Process([sys.executable, "-c", submit, server.link], alice).succeeds()
+        require(result == "b'hello, hello, x'\n", f"{name}: {result}{worker.text}")
+        worker.stop()
+
+
 def workers_keep_to_their_queues() -> None:
     server, long_name = Server("good"), "a" + "\u00e9" * 100
     submit = ("import dtss, sys; q = dtss.open(sys.argv[1], queue=sys.argv[2]); "
