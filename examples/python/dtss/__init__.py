@@ -91,6 +91,10 @@ class Failed(Error):
                 cause = job.queue._hub.describe(view.culprit, _info.info_of)
                 reason = f"its dependency job {cause.id} ({cause.name}) {cause.state}"
                 reason += f": {cause.error}" if cause.error else ""
+        if view.state == "cancelled" and not view.attempts:
+            with suppress(Refused):
+                why = job.queue._hub.why(view.id)
+                reason = why.partition(", because ")[2] or reason
         if reason == Retry.REASON and view.state == "failed":
             reason += ", but it has no retries left; increase retries=, or use dtss.Snooze"
         if view.cause == "lost_max":

@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import functools
+import json
 import os
 import sys
 import threading
 import uuid
 from contextlib import closing
-from typing import Any, Callable, Dict, Optional, Tuple
+from typing import Any, Callable, Dict, Optional, Set, Tuple
 
 from ._native import Error
 
@@ -122,6 +123,7 @@ class SqlOutbox:
         self.name, self._identify, self._identity = schema, identify, ""
         self._schema = '"' + schema.replace('"', '""').replace("%", "%%") + '"'
         self._readers: Dict[Tuple[str, str], _Reader] = {}
+        self._queues: Set[str] = set()
 
     def insert(self, tx: Any, task: str, payload: bytes) -> Callable[[], Optional[int]]:
         """Return a function that gives the job's ID, or None while the row waits for the scheduler."""
@@ -139,6 +141,7 @@ class SqlOutbox:
                 raise
             raise Error(f"tx: database {tx.info.dbname} has no store in schema {self.name}; connect to the "
                         "scheduler's database, and pass its schema as dtss.open(schema=)") from error
+        self._queues.add(json.loads(task)["queue"])
         key = tx.info.dsn if hasattr(tx.info, "dsn") else tx.dsn, role
         reader = self._readers.get(key) or self._readers.setdefault(key, _Reader(tx, role))
         return functools.partial(self._job_id, reader, ref)
@@ -153,10 +156,10 @@ class SqlOutbox:
         return None if row[0] is None else int(row[0])
 
     def waiting(self, queue: str) -> bool:
-        """Whether a committed row of that queue is waiting, as far as the connections of this process can see."""
-        sql = f"SELECT 1 FROM {self._schema}.submissions WHERE processed_at IS NULL AND queue = %s LIMIT 1"
+        """Whether a committed row is waiting in that queue, or in one that this process has submitted to."""
+        sql = f"SELECT 1 FROM {self._schema}.submissions WHERE processed_at IS NULL AND queue = ANY(%s) LIMIT 1"
         try:
-            return any(reader.select(sql, queue) for reader in list(self._readers.values()))
+            return any(reader.select(sql, [queue, *self._queues]) for reader in list(self._readers.values()))
         except Error:  # The database is restarting.
             return True
 

@@ -68,6 +68,19 @@ def test_a_snooze_uses_no_retry_and_leaves_no_attempt(any_store):
     assert (job.info().attempts, job.info().snoozes) == (2, 4)
 
 
+def test_snoozes_beyond_the_attempt_limit_leave_one_attempt(memory):
+    left = iter(range(1_100))
+
+    @memory.task
+    def poll():
+        for _ in left:
+            raise dtss.Snooze(0)
+
+    job = poll.submit()
+    memory.work(until_idle=True)
+    assert (job.state, job.info().attempts, job.info().snoozes) == ("succeeded", 1, 1_100)
+
+
 def test_retry_on_selects_exception_types(memory):
     @memory.task(retries=2, backoff=0.001, retry_on=(OSError, KeyError))
     def fail(kind):

@@ -49,6 +49,16 @@ def test_a_job_exists_only_after_the_commit(echo: Any, db: Any) -> None:
         lost.id
 
 
+def test_options_and_jobs_as_arguments(echo: Any, db: Any) -> None:
+    limited = echo.options(queue="other", headers={"a": "b"}, labels={"c": "d"}, concurrency=1, rate="100/s:5",
+                           fair_key="tenant", prefer_tags=["ssd"])
+    job = limited.submit([echo.submit(1), 2], tx=db)
+    db.commit()
+    echo.queue.work(until_idle=True)
+    assert job.result(0) == [1, 2]
+    assert (job.info().queue, job.info().headers, job.info().labels) == ("other", {"a": "b"}, {"c": "d"})
+
+
 def test_keys_delays_and_rejections(echo: Any, db: Any) -> None:
     keyed = echo.options(key=type(db).__module__, delay=3600)
     first = keyed.submit(1)
