@@ -15,13 +15,18 @@ Version: {version}
 Summary: Task queue for Python functions, with retries, dependencies and cron schedules
 License: MIT
 Requires-Python: >=3.8
-"""
+Description-Content-Type: text/markdown
+
+{readme}"""
 WHEEL = """Wheel-Version: 1.0
 Generator: dtss
 Root-Is-Purelib: false
 Tag: {tag}
 """
-ENTRY_POINTS = """[pytest11]
+ENTRY_POINTS = """[console_scripts]
+dtss = dtss.__main__:command
+
+[pytest11]
 dtss = dtss.testing
 """
 
@@ -53,10 +58,11 @@ def build_wheel(wheel_directory, config_settings=None, metadata_directory=None):
             digest = base64.urlsafe_b64encode(hashlib.sha256(data).digest()).rstrip(b"=").decode()
             record.append(f"{path},sha256={digest},{len(data)}\n")
 
-        for file in sorted(built.glob("dtss/*")):
-            if file.is_file():
-                add(f"dtss/{file.name}", file.read_bytes(), file.stat().st_mode & 0o777)
-        add(f"{info}/METADATA", METADATA.format(version=version).encode())
+        for file in sorted(built.glob("dtss/**/*")):
+            if file.is_file() and file.suffix != ".pyc":
+                add(file.relative_to(built).as_posix(), file.read_bytes(), file.stat().st_mode & 0o777)
+        readme = Path(__file__).with_name("README.md").read_text(encoding="utf-8")
+        add(f"{info}/METADATA", METADATA.format(version=version, readme=readme).encode())
         add(f"{info}/WHEEL", WHEEL.format(tag=tag).encode())
         add(f"{info}/entry_points.txt", ENTRY_POINTS.encode())
         add(f"{info}/LICENSE", (ROOT / "LICENSE").read_bytes())

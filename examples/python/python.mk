@@ -2,8 +2,10 @@
 # The Python package, laid out in $(PACKAGE) as it is imported and installed.
 
 PACKAGE ?= $(BUILD)/python
-python_files := $(patsubst examples/python/%,$(PACKAGE)/%,$(wildcard examples/python/dtss/*)) \
-	$(addprefix $(PACKAGE)/dtss/,_declared.py libhub.so dtssd $(if $(missing_tls),,libhubtls.so))
+# The dtss command starts the other two programs from its own directory.
+python_programs := $(filter dtssd dtss dtss-agent,$(built))
+python_files := $(patsubst examples/python/%,$(PACKAGE)/%,$(call under,examples/python/dtss,*.py) examples/python/dtss/py.typed) \
+	$(addprefix $(PACKAGE)/dtss/,_declared.py libhub.so $(python_programs) $(if $(missing_tls),,libhubtls.so))
 .PHONY: python python-needs
 
 # A sanitized build would need a sanitized interpreter, so the package is skipped then.
@@ -29,5 +31,5 @@ $(PACKAGE)/dtss/libhub.so: $(runtime_objects) $(BUILD)/private/libdtss.a
 $(PACKAGE)/dtss/libhubtls.so: $(tls_objects) $(BUILD)/private/libdtss.a
 	$(call link,$(hub_flags) $^ $(call package_libs,$(needs_tls)))
 
-$(PACKAGE)/dtss/dtssd: $(BUILD)/dtssd
+$(addprefix $(PACKAGE)/dtss/,$(python_programs)): $(PACKAGE)/dtss/%: $(BUILD)/%
 	@mkdir -p $(@D) && cp $< $@

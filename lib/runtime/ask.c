@@ -17,6 +17,8 @@ static void ask_done(struct hub *h, struct hub_ask *ask, int result)
 	ask->done = 1;
 	if (ask->came != NULL)
 		pthread_cond_signal(ask->came);
+	if (ask->answered != NULL)
+		ask->answered(ask);
 }
 
 void hub_answered(struct hub *h, const struct dtss_answer *answer)
@@ -80,7 +82,7 @@ int hub_ask(struct hub *h, struct hub_ask *ask, uint32_t type)
 	return rc;
 }
 
-static void keep_ids(struct hub_ask *ask, const struct dtss_answer *answer)
+void hub_keep_ids(struct hub_ask *ask, const struct dtss_answer *answer)
 {
 	uint64_t *ids = ask->out;
 	size_t i;
@@ -91,7 +93,7 @@ static void keep_ids(struct hub_ask *ask, const struct dtss_answer *answer)
 
 int hub_submit(struct hub *h, const struct dtss_task_spec *specs, size_t count, uint64_t *ret_ids, char *message)
 {
-	struct hub_ask ask = { .keep = keep_ids, .out = ret_ids, .message = message };
+	struct hub_ask ask = { .keep = hub_keep_ids, .out = ret_ids, .message = message };
 	int rc;
 
 	ask.request.u.submit.specs = specs;
@@ -175,14 +177,14 @@ static void keep_text(struct hub_text *text, const void *data, size_t len)
 	memcpy(text->text, data, text->len);
 }
 
-static void keep_log(struct hub_ask *ask, const struct dtss_answer *answer)
+void hub_keep_log(struct hub_ask *ask, const struct dtss_answer *answer)
 {
 	keep_text(ask->out, answer->u.log.data, answer->u.log.len);
 }
 
 int hub_result(struct hub *h, uint64_t task, struct hub_text *ret_text)
 {
-	struct hub_ask ask = { .keep = keep_log, .out = ret_text };
+	struct hub_ask ask = { .keep = hub_keep_log, .out = ret_text };
 
 	ask.request.u.log_read.task.v = task;
 	ask.request.u.log_read.chunk.stream = DTSS_LOG_RESULT;

@@ -40,8 +40,16 @@ void hub_turn_by(struct hub *h, uint64_t due_ns)
 	hub_wake(h);
 }
 
+int hub_is_connected(struct hub *h)
+{
+	struct dtss_node_info info = { .size = sizeof info };
+
+	dtss_node_info(h->node, &info);
+	return info.state == DTSS_NODE_LEADING;
+}
+
 /* Taking reads from the connection too, so answers and ends are looked at after it. */
-void hub_turn(struct hub *h)
+static void hub_turns(struct hub *h, int may_connect)
 {
 	struct dtss_answer answer = { .size = sizeof answer };
 	struct dtss_time now;
@@ -59,9 +67,19 @@ void hub_turn(struct hub *h)
 		h->due_ns = dtss_node_next_ns(h->node);
 		if (again_ns < h->due_ns)
 			h->due_ns = again_ns;
-	} while (++turns < HUB_TURNS_MAX && h->due_ns <= now.mono_ns);
+	} while (++turns < HUB_TURNS_MAX && h->due_ns <= now.mono_ns && (may_connect || hub_is_connected(h)));
 	if (!pthread_equal(pthread_self(), h->thread))
 		hub_wake(h);
+}
+
+void hub_turn(struct hub *h)
+{
+	hub_turns(h, 1);
+}
+
+void hub_turn_while_connected(struct hub *h)
+{
+	hub_turns(h, 0);
 }
 
 /* Until when the node, or an end that is to be tried again, wants nothing. */

@@ -111,7 +111,7 @@ void hub_forked(struct hub *hub);
 int hub_submit(struct hub *hub, const struct dtss_task_spec *specs, size_t count, uint64_t *ret_ids, char *message);
 int hub_check(const struct dtss_task_spec *spec, char *message); /* as dtss_spec_check() */
 int hub_task(struct hub *hub, uint64_t task, struct hub_task *ret_task);
-/* Returns when the task has ended, or after that time: then with a state that is not terminal. */
+/* Reads the task, and waits up to timeout_ms if it has not ended. Returns 1 if it may have ended since; read it again then. */
 int hub_wait(struct hub *hub, uint64_t task, int timeout_ms, struct hub_task *ret_task);
 int hub_result(struct hub *hub, uint64_t task, struct hub_text *ret_text); /* DTSS_E_NOT_FOUND: it left none */
 int hub_why(struct hub *hub, uint64_t task, struct hub_text *ret_text);
@@ -161,6 +161,44 @@ int hub_record(struct hub *hub, uint64_t task, uint64_t fence, const struct dtss
 	       uint64_t *offset);
 /* Stores the stderr of an attempt that is about to succeed. */
 int hub_log(struct hub *hub, uint64_t task, uint64_t fence, const char *text, size_t len);
+
+/* ---- requests whose response is awaited in a second step: call.c ---- */
+
+struct hub_call;
+
+struct hub_reply {
+	int32_t error;           /* 0, or the error of the submission or of reading the task */
+	uint32_t result_attempt; /* the attempt whose result is included; 0: none, so use hub_result() */
+	size_t result_len;
+	struct hub_task task; /* after a submission, only its ID */
+	char message[HUB_MESSAGE_MAX];
+	char result[2048];
+};
+
+/*
+ * These two never block. They return DTSS_E_AGAIN if the hub is busy or not connected; use hub_submit() or hub_task() then.
+ * hub_call_result() reads a task and its result in one round trip.
+ */
+int hub_call_submit(struct hub *hub, const struct dtss_task_spec *spec, struct hub_call **ret_call);
+int hub_call_result(struct hub *hub, uint64_t task, struct hub_call **ret_call);
+/* Returns 1 with the reply, and frees the call. Returns 0 after timeout_ms, unless that is negative. */
+int hub_call_wait(struct hub_call *call, int timeout_ms, struct hub_reply *ret_reply);
+
+/* ---- earlier attempts: history.c ---- */
+
+struct hub_attempt {
+	uint32_t number;
+	uint32_t cause;  /* enum dtss_cause; DTSS_CAUSE_NONE until the attempt has ended */
+	uint32_t failed; /* 1: it has ended with an error */
+	int64_t started_ns;
+	char worker[256];
+	char detail[256];
+};
+
+/* Copies up to *count attempts of the task, oldest first. Then sets *count to the number of attempts that the task has. */
+int hub_attempts(struct hub *hub, uint64_t task, struct hub_attempt *ret_attempts, uint64_t *count);
+/* Reads the start of the attempt's stderr. */
+int hub_stderr(struct hub *hub, uint64_t task, uint32_t attempt, struct hub_text *ret_text);
 
 /* ---- for event loops: wait.c ---- */
 

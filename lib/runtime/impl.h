@@ -37,6 +37,9 @@ struct hub_ask {
 	int done;
 	struct hub_ask *next; /* of those that wait */
 	pthread_cond_t *came; /* NULL: nobody waits */
+	/* If set, it is called with the lock once the request is done. The hub does not use the request afterwards. */
+	void (*answered)(struct hub_ask *ask);
+	void *owner; /* for keep and answered */
 };
 
 enum hub_end_state { HUB_END_NEW, HUB_END_RESULT, HUB_END_REPORTED };
@@ -96,6 +99,9 @@ int hub_enter(struct hub *hub);
 void hub_turn_by(struct hub *hub, uint64_t due_ns);
 /* With the lock: lets the node do what there is to do, and gives everybody what came for him. */
 void hub_turn(struct hub *hub);
+/* Like hub_turn(), but leaves reconnecting, which can block, to the hub's thread. */
+void hub_turn_while_connected(struct hub *hub);
+int hub_is_connected(struct hub *hub);                           /* with the lock */
 uint64_t hub_turn_ends(struct hub *hub, struct dtss_time now);   /* end.c: when they need another turn */
 int hub_end_as(struct hub *hub, uint64_t fence, uint32_t cause); /* end.c: with the lock */
 int hub_resize(struct hub *hub, struct dtss_time now);           /* work.c: passes the slot count to the node */
@@ -107,6 +113,10 @@ struct timespec hub_until(int ms);
 int hub_pipe(int fds[2]);                                             /* DTSS_E_IO */
 void hub_answered(struct hub *hub, const struct dtss_answer *answer); /* ask.c */
 int hub_begin(struct hub *hub, struct hub_ask *ask);                  /* ask.c: with the lock */
+/* ask.c: copies the IDs of a DTSS_REQUEST_SUBMIT to ask->out. */
+void hub_keep_ids(struct hub_ask *ask, const struct dtss_answer *answer);
+/* ask.c: copies the bytes of a DTSS_REQUEST_LOG_READ to ask->out, which is a struct hub_text. */
+void hub_keep_log(struct hub_ask *ask, const struct dtss_answer *answer);
 /* ask.c: sends the request and waits for its response. Call it without the lock. */
 int hub_ask(struct hub *hub, struct hub_ask *ask, uint32_t type);
 /* ask.c: converts the task with that index in the current response. */

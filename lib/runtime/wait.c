@@ -99,12 +99,12 @@ int hub_wait(struct hub *h, uint64_t task, int timeout_ms, struct hub_task *ret_
 	if (rc == 0 && !dtss_task_state_terminal(ret_task->state)) {
 		while (!w.ended && rc == 0)
 			rc = pthread_cond_timedwait(&w.came, &h->lock, &until);
-		rc = w.ended; /* asked again when it may have changed */
+		rc = w.ended;
 	}
 	waiter_remove(h, &w);
 	pthread_mutex_unlock(&h->lock);
 	pthread_cond_destroy(&w.came);
-	return rc == 1 ? hub_task(h, task, ret_task) : rc;
+	return rc;
 }
 
 int hub_watch_fd(struct hub *h)

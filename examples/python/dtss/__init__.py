@@ -40,6 +40,7 @@ from ._call import RawShape, Shape, from_json, name_of
 from ._control import Fatal, Retry, Snooze
 from ._info import JobInfo, JobProgress
 from ._interrupt import aside
+from ._lifecycle import Lifecycle
 from ._limits import KEEP, LimitInfo, QueueInfo
 from ._middleware import Call, Hooks, require_async, trace_context
 from ._native import Error, Hub, Refused, Stopped, View
@@ -47,7 +48,9 @@ from ._options import Options
 from ._outbox import Outboxes
 from ._postgres import Uncommitted, driver_of
 from ._run import declare, work
-from ._spec import SUBMIT_MANY_MAX, Packed, as_json, base_spec, drop_inherited_headers, specs, use_start_times
+from ._spec import (SUBMIT_MANY_MAX, Packed, as_json, base_spec, drop_inherited_headers, payload_of, specs,
+                    use_start_times)
+from ._sqlalchemy import unwrap_sqlalchemy
 
 if TYPE_CHECKING:
     from ._access import File
@@ -189,7 +192,7 @@ class Job(Generic[R]):
         Raises Failed if the job did not succeed, and TimeoutError if it has not finished after `timeout` seconds.
         """
         until = None if timeout is None else time.monotonic() + timeout
-        view, attempt = self._latest(self._resolve(timeout)), waiter()
+        view, attempt = self._latest(self._resolve(timeout), with_result=True), waiter()
         while not view.ended:
             if attempt:
                 attempt._check_wait(self.queue, view.id)
@@ -238,10 +241,10 @@ class Job(Generic[R]):
     def _view(self) -> View:
         return self._latest(self.id)
 
-    def _latest(self, id: int, wait_ms: int = 0) -> View:
+    def _latest(self, id: int, wait_ms: int = 0, with_result: bool = False) -> View:
         """Follow a job that did not succeed to its newest manual retry."""
         hub, polls = self.queue._hub, 0
-        view = hub.task(id, wait_ms)
+        view = hub.task_with_result(id) if with_result else hub.task(id, wait_ms)
         seen_id, created_ns = self._seen
         if seen_id == id and created_ns != view.created_ns:  # A new in-memory store has reused the ID.
             raise Refused(c.DTSS_E_REPLACED)
@@ -262,7 +265,7 @@ class Job(Generic[R]):
     def _result(self, view: View) -> R:
         if view.state != "succeeded":
             raise Failed(self, view)
-        result = self.queue._hub.result(view.id)
+        result = self.queue._hub.result(view.id) if view.result is None else view.result
         return cast(R, result if self._raw else from_json(result))
 
 
@@ -341,11 +344,15 @@ class Task(Generic[P, R]):
 
         An argument can be or contain a Job. The call then waits for that job and receives its result instead.
 
-        Pass a sqlite3 or psycopg connection as tx= to store the job when, and only if, its transaction commits.
+        Pass a sqlite3, psycopg or SQLAlchemy connection, or a SQLAlchemy session, as tx= to store the job when, and
+        only if, its transaction commits.
         """
         named = cast(Dict[str, Any], kwargs)
         tx = named.pop("tx", self._options.tx)
-        call = self._pack(args, named)
+        return self._submit_call(self._pack(args, named), tx)
+
+    def _submit_call(self, call: Packed, tx: Any) -> Job[R]:
+        tx = self.queue._transaction(tx)
         if tx is not None:
             return Job(self.queue, self._insert(tx, call), self._raw)
         self._warn_if_repeated(call)
@@ -401,14 +408,17 @@ class Task(Generic[P, R]):
         """Like submit(), for use in asyncio code."""
         if cast(Dict[str, Any], kwargs).get("tx", self._options.tx) is not None:
             return self.submit(*args, **kwargs)  # A connection belongs to the thread that opened it.
-        return await _aside(functools.partial(self.submit, *args, **kwargs))
+        return await self.queue._submit_aside(functools.partial(self.submit, *args, **kwargs))
 
     def submit_many(self, calls: Iterable[Tuple[Any, ...]]) -> Jobs[R]:
         """Submit one job for each tuple of arguments in `calls`. The jobs are stored in batches of 10,000."""
-        if self._options.tx is not None:
-            raise Error("submit_many() does not support tx=; call submit(..., tx=) for each job and commit once")
-        group, ids, left = f"{self.name[:200]}-{uuid.uuid4().hex[:12]}", [], iter(calls)
+        tx = self.queue._transaction(self._options.tx)
+        group, left = f"{self.name[:200]}-{uuid.uuid4().hex[:12]}", iter(calls)
+        ids: List[Union[int, Callable[[], Optional[int]]]] = []
         while batch := [self._pack_one_of_many(call) for call in itertools.islice(left, SUBMIT_MANY_MAX)]:
+            if tx is not None:
+                ids += [self._insert(tx, call, group) for call in batch]
+                continue
             self._warn_if_repeated(batch[0])
             ids += self._submit(self._specs(batch, group))
         return Jobs((Job(self.queue, id, self._raw) for id in ids), group)
@@ -421,15 +431,9 @@ class Task(Generic[P, R]):
     def _specs(self, calls: List[Packed], group: Optional[str] = None) -> Any:
         return specs(self.name, self.queue.name, calls, group, self.queue.path is not None)
 
-    def _insert(self, tx: Any, call: Packed) -> Callable[[], Optional[int]]:
-        """The task is checked first, while the caller can still roll back."""
-        made = self._specs([call])
-        self.queue._hub.check(made)
-        if made[0].delay_ms and (call.options.key is None or not self.queue._outboxes_take_delays(tx)):
-            use_start_times(made)
-        if made.inherited and not self.queue._outboxes_take_delays(tx):
-            drop_inherited_headers(made)
-        return self.queue._outboxes.insert(tx, as_json(made[0]), call[1])
+    def _insert(self, tx: Any, call: Packed, group: Optional[str] = None) -> Callable[[], Optional[int]]:
+        made = self._specs([call], group)
+        return self.queue._insert(tx, made, lambda: self._submit(made))
 
     def options(self, **changes: Any) -> Task[P, R]:
         """
@@ -490,6 +494,7 @@ class Queue:
         self._waiting: Dict[int, List[asyncio.Future[None]]] = {}
         self._lock = threading.Lock()
         self._working = threading.Lock()
+        self._lifecycle = Lifecycle()
         _queues.add(self)
 
     @property
@@ -532,6 +537,23 @@ class Queue:
             return args, kwargs, options
         call, options = self._hooks.submit(name, self.name, args, kwargs, options, trace)
         return tuple(call.args), call.kwargs, options
+
+    def _transaction(self, tx: Any) -> Any:
+        """Return the transaction that stores a job which was submitted with this tx=, or None."""
+        return tx if tx is None else unwrap_sqlalchemy(tx)
+
+    def _insert(self, tx: Any, made: Any, submit: Callable[[], List[int]]) -> Callable[[], Optional[int]]:
+        """The task is checked first, while the caller can still roll back. Only dtss.django calls submit()."""
+        spec = made[0]
+        self._hub.check(made)
+        if spec.delay_ms and (spec.key is None or not self._outboxes_take_delays(tx)):
+            use_start_times(made)
+        if getattr(made, "inherited", False) and not self._outboxes_take_delays(tx):
+            drop_inherited_headers(made)
+        return self._outboxes.insert(tx, as_json(spec), payload_of(spec))
+
+    async def _submit_aside(self, submit: Callable[[], R]) -> R:
+        return await _aside(submit)
 
     def _outboxes_take_delays(self, tx: Any) -> bool:
         """A scheduler of release 0.2 would reject such a row after the commit. It cannot list its outboxes either."""
@@ -712,10 +734,10 @@ class Queue:
         if self.path is None:
             raise Error("no agent can reach an in-memory queue; pass a file path or a dtss:// URL to dtss.open()")
         made = (c.dtss_task_spec * 1)(spec)
-        if chosen.tx is None:
+        tx = self._transaction(chosen.tx)
+        if tx is None:
             return Job(self, self._hub.submit(made, 1)[0], True, chosen.key is not None)
-        self._hub.check(made)
-        return Job(self, self._outboxes.insert(chosen.tx, as_json(spec), b""), True)
+        return Job(self, self._insert(tx, made, lambda: self._hub.submit(made, 1)), True)
 
     def job(self, id: int, *, raw: bool = False) -> Job[Any]:
         """Return a handle for the job with this ID. With raw=True, its result is returned as bytes."""
@@ -762,8 +784,19 @@ class Queue:
         """Override the limits that jobs specify for a key, like `dtss limit set`. None removes an override."""
         _limits.set_limit(self._hub, key, owner, concurrency=concurrency, rate=rate, shared=shared)
 
+    def on_start(self, function: F) -> F:
+        """Call a function without arguments in each process that runs jobs, before its first job. Use @q.on_start."""
+        self._lifecycle.on_start.append(function)
+        return function
+
+    def on_stop(self, function: F) -> F:
+        """Call a function without arguments in each process that runs jobs, after its last job. Use @q.on_stop."""
+        self._lifecycle.on_stop.append(function)
+        return function
+
     def work(self, threads: int = 1, *, processes: int = 0, prefetch: int = 0, until_idle: bool = False,
-             queues: Optional[Iterable[str]] = None) -> None:
+             queues: Optional[Iterable[str]] = None, tags: Sequence[str] = (), max_jobs: Optional[int] = None,
+             max_memory: Optional[int] = None) -> None:
         """
         Run jobs until SIGINT or SIGTERM arrives, then wait for the running jobs and return.
 
@@ -772,8 +805,11 @@ class Queue:
         prefetch    number of extra jobs to fetch in advance, which speeds up very short jobs
         until_idle  also return when no jobs are left
         queues      run only jobs of these queues (default: all queues)
+        tags        also run jobs that require these tags
+        max_jobs    replace a child process after this many jobs (default: no limit)
+        max_memory  replace a child process that uses more than this many bytes after a job (default: no limit)
         """
-        work(self, threads, processes, prefetch, until_idle, queues)
+        work(self, threads, processes, prefetch, until_idle, queues, tags, max_jobs, max_memory)
 
 
 _queues: weakref.WeakSet[Queue] = weakref.WeakSet()

@@ -1,18 +1,22 @@
 # SPDX-License-Identifier: MIT
-"""python -m dtss work app.tasks:q"""
+"""`python -m dtss`, and the entry point of the `dtss` command that the wheel installs."""
 import argparse
+import glob
 import importlib
+import os
+import signal
 import sys
-from typing import Any
+from pathlib import Path
+from typing import Any, List, NoReturn
 
-from . import Error, Queue
-from ._terminal import leave_foreground
+from . import Error, Queue, _work_command
 
 EXAMPLES = """Examples:
   python -m dtss work tasks:q                    run jobs from the queue q in tasks.py
   python -m dtss work app.tasks:q --processes 4  run four jobs at a time, each in its own process
   python -m dtss work tasks:q --until-idle       run the pending jobs, then exit
   python -m dtss declare tasks:q                 create or update the schedules of @q.every
+  python -m dtss ui jobs.db                      open the web UI of the store jobs.db
 
 See the man page dtss_python(7)."""
 
@@ -40,12 +44,42 @@ def run_declare(given: argparse.Namespace) -> None:
         print(f"{name}\t{when}")
 
 
-def run_work(given: argparse.Namespace) -> None:
-    if not given.processes:
-        leave_foreground()
-    queues = given.queues and [name.strip() for names in given.queues for name in names.split(",")]
-    find(given.queue).work(given.threads, processes=given.processes, prefetch=given.prefetch,
-                           until_idle=given.until_idle, queues=queues)
+def run_dtss(arguments: List[str]) -> NoReturn:
+    """Replace this process with the dtss command in the package."""
+    program = Path(__file__).with_name("dtss")
+    for number in signal.SIGPIPE, signal.SIGXFSZ:  # Python ignores these, and the command would inherit that.
+        signal.signal(number, signal.SIG_DFL)
+    try:
+        os.execv(program, [str(program), *arguments])
+    except OSError as error:
+        sys.exit(f"dtss: cannot run {program}: {error.strerror}; install libcurl and libyaml with their headers "
+                 "(libcurl4-openssl-dev and libyaml-dev), and install this package again")
+
+
+def command() -> NoReturn:
+    run_dtss(sys.argv[1:])
+
+
+def only_store() -> str:
+    """A scheduler leaves the file FILE.lock beside each store that it has opened."""
+    stores = [lock[:-len(".lock")] for lock in sorted(glob.glob("*.lock")) if os.path.isfile(lock[:-len(".lock")])]
+    stores = [store for store in stores if is_sqlite(store)]
+    if len(stores) != 1:
+        raise Error(f"this directory has {'the stores ' + ', '.join(stores) if stores else 'no store'}; "
+                    "name the file, as in: python -m dtss ui jobs.db")
+    return stores[0]
+
+
+def is_sqlite(path: str) -> bool:
+    with open(path, "rb") as file:
+        return file.read(15) == b"SQLite format 3"
+
+
+def run_ui(given: argparse.Namespace) -> None:
+    store = given.store or os.environ.get("DTSS_PATH") or only_store()
+    if not os.path.isfile(store):
+        raise Error(f"{store}: no such file; expected the store file that your program passes to dtss.open()")
+    run_dtss(["ui", "--path", store])
 
 
 def main() -> int:
@@ -60,21 +94,20 @@ def main() -> int:
         "work", help="run jobs from a queue", description="Run jobs from a queue until SIGINT or SIGTERM arrives.",
         epilog=EXAMPLES, formatter_class=verbatim)
     work.add_argument("queue", metavar="MODULE:QUEUE", help="module and variable of the queue, such as app.tasks:q")
-    work.add_argument("--threads", type=int, default=1, metavar="N", help="run jobs in N threads (default: 1)")
-    work.add_argument("--processes", type=int, default=0, metavar="N",
-                      help="run jobs in N child processes instead of threads; required for tasks with a timeout")
-    work.add_argument("--prefetch", type=int, default=0, metavar="N",
-                      help="fetch N extra jobs in advance, which speeds up very short jobs (default: 0)")
-    work.add_argument("--queues", action="append", metavar="NAME,NAME",
-                      help="run only jobs of these queues (default: all queues)")
-    work.add_argument("--until-idle", action="store_true", help="exit when no jobs are left")
+    _work_command.add_arguments(work)
+    ui = commands.add_parser("ui", help="open the web UI of a store file",
+                             description="Serve the web UI of a store file until Ctrl-C, and open it in a browser.")
+    ui.add_argument("store", nargs="?", metavar="FILE",
+                    help="the store file (default: $DTSS_PATH, then the only store in this directory)")
     given = parser.parse_args()
     sys.path.insert(0, "")
     try:
         if given.command == "declare":
             run_declare(given)
+        elif given.command == "ui":
+            run_ui(given)
         else:
-            run_work(given)
+            _work_command.work(lambda: find(given.queue), vars(given))
     except KeyboardInterrupt:
         return 130
     except Error as error:

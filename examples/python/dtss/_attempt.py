@@ -160,7 +160,10 @@ class Attempt:
         token, task = _attempt.set(self), self._task
         running.add(self)
         try:
-            value = self._call(lambda coroutine: drive(coroutine, self.job, lambda: self.stopping))
+            lifecycle = task.queue._lifecycle
+            with lifecycle.around_job():
+                value = self._call(lambda coroutine: drive(lifecycle.around_coroutine(coroutine), self.job,
+                                                           lambda: self.stopping))
             return SUCCEEDED if value is None else Outcome(result=task.shape.pack_result(value))
         except BaseException as error:
             return self._failure(error)

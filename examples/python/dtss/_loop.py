@@ -6,13 +6,15 @@ import asyncio
 import os
 import threading
 from contextlib import contextmanager, suppress
+from contextvars import Context
 from queue import Empty, Queue
-from typing import Any, Callable, Coroutine, Iterator, List, Optional, Set
+from typing import Any, Callable, Coroutine, Dict, Iterator, List, Optional, Set
 
 from ._interrupt import Outcome, unwrap
 
 POLL_S = 0.05  # how often a running coroutine is checked for cancellation
 PUMP_S = 0.05
+CROWD = 100  # With more jobs or threads than this, each of them is checked proportionally less often.
 
 
 class Loop(threading.Thread):
@@ -23,6 +25,8 @@ class Loop(threading.Thread):
         self.loop = asyncio.new_event_loop()
         self.jobs: Set[int] = set()  # the jobs that have started on this loop
         self.blocked: List[int] = []  # the jobs whose synchronous waits are blocking it, outermost first
+        self.watched: Dict[asyncio.Task[Any], Callable[[], bool]] = {}  # whether each task has to be cancelled
+        self.checking = False
         self.start()
 
     def run(self) -> None:
@@ -30,6 +34,20 @@ class Loop(threading.Thread):
         while True:
             with suppress(SystemExit, KeyboardInterrupt):  # One job must not end the loop of the others.
                 self.loop.run_forever()
+
+    def check_soon(self) -> None:
+        """One timer checks all jobs. If the thread of each job did that, a thousand of them would starve the loop."""
+        if self.watched and not self.checking:
+            self.checking = True
+            Context().run(self.loop.call_later, POLL_S * max(1, len(self.watched) / CROWD), self._check)
+
+    def _check(self) -> None:
+        self.checking = False
+        for task, stopping in list(self.watched.items()):
+            if stopping():
+                del self.watched[task]
+                task.cancel()
+        self.check_soon()
 
     def pump(self) -> None:
         """Run the loop for a moment from inside the callback that is blocking it."""
@@ -99,35 +117,35 @@ def run(coroutine: Coroutine[Any, Any, Any], job: int, stopping: Callable[[], bo
     """Run the coroutine on the shared loop and return its result. Cancel it once stopping() is true."""
     # Not a SimpleQueue: its get() can block forever if a signal handler or the system delays it past its timeout.
     done: Queue[Outcome] = Queue()
-    claim, started = threading.Lock(), []
+    claim = threading.Lock()
 
     async def main(loop: Loop) -> None:
         if not claim.acquire(blocking=False):
             return  # Another loop was faster.
-        started.append(asyncio.current_task())
+        task: Any = asyncio.current_task()
+        loop.watched[task] = stopping
+        loop.check_soon()
         loop.jobs.add(job)
         try:
             outcome: Outcome = await coroutine, None
         except BaseException as error:
             outcome = None, error
         loop.jobs.discard(job)
+        loop.watched.pop(task, None)
         done.put(outcome)
 
     def start(loop: Loop) -> None:
         loop.loop.create_task(main(loop))
 
     with blocking():
-        offered, cancelled = None, False
-        while True:
-            if not claim.locked() and (offered is None or offered.blocked):
+        offered = None
+        while not claim.locked():
+            if offered is None or offered.blocked:
                 offered = _unblocked_loop()
                 offered.loop.call_soon_threadsafe(start, offered)  # The callback gets a copy of this context.
-            try:
-                outcome = done.get(timeout=POLL_S)
+            with suppress(Empty):
+                outcome = done.get(timeout=POLL_S * max(1, threading.active_count() / CROWD))
                 break
-            except Empty:
-                task = started[0] if started else None
-                if task is not None and not cancelled and stopping():
-                    cancelled = True
-                    task.get_loop().call_soon_threadsafe(task.cancel)
+        else:
+            outcome = done.get()
     return unwrap(outcome)

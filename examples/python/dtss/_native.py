@@ -18,6 +18,7 @@ if "DTSSD" not in os.environ and (_here / "dtssd").exists():
 _lib = ctypes.CDLL(str(_here / "libhub.so"))
 c.declare(_lib)
 T = TypeVar("T")
+DIRECT_MS = 20  # A thread waits this long for a response itself, without hearing Ctrl-C. Then a helper thread waits.
 UNREACHABLE = (c.DTSS_E_DENIED, c.DTSS_E_NOT_LEADER, c.DTSS_E_UNKNOWN)  # A broken link can cause these errors.
 
 
@@ -114,6 +115,7 @@ class View(NamedTuple):
     culprit: int = 0
     owner: str = ""
     image_digest: str = ""
+    result: Optional[bytes] = None  # only from task_with_result()
 
 
 def view_of(got: Any) -> View:
@@ -211,6 +213,15 @@ class Hub:
             return function(self._hub, *arguments)
         return self._explained(interruptibly(lambda: function(self._hub, *arguments)))
 
+    def _call(self, begin: Callable[..., int], argument: Any) -> Any:
+        """Return a struct hub_reply, or None if the caller must use _ask(). This usually needs no helper thread."""
+        call, reply = ctypes.c_void_p(), c.hub_reply()
+        if not self._linked or begin(self._hub, argument, ctypes.byref(call)) < 0:
+            return None
+        if not _lib.hub_call_wait(call, DIRECT_MS, reply):
+            interruptibly(_lib.hub_call_wait, call, -1, reply)
+        return reply
+
     def _explained(self, code: int) -> int:
         if code in UNREACHABLE and (problem := self.link_problem()):
             raise Refused(code, f"{c.ERRORS[code]}: {problem}")
@@ -250,6 +261,11 @@ class Hub:
         _lib.hub_forked(self._hub)
 
     def submit(self, specs: Any, count: int) -> List[int]:
+        reply = self._call(_lib.hub_call_submit, specs) if count == 1 else None
+        if reply is not None and reply.error != c.DTSS_E_CONFLICT:  # hub_submit() explains a conflict.
+            if self._explained(reply.error) < 0:
+                raise Refused(reply.error, reply.message.decode(errors="replace"))
+            return [reply.task.id]
         ids, message = (ctypes.c_uint64 * count)(), self._message()
         code = self._ask(_lib.hub_submit, specs, count, ids, message)
         if code == c.DTSS_E_CONFLICT and ids[0]:
@@ -266,8 +282,21 @@ class Hub:
     def task(self, task: int, wait_ms: int = 0) -> View:
         """As it is, or when it has ended, but after that time at the latest."""
         got = c.hub_task()
-        _ok(self._ask(_lib.hub_wait, task, wait_ms, got) if wait_ms else self._ask(_lib.hub_task, task, got))
+        if _ok(self._ask(_lib.hub_wait, task, wait_ms, got) if wait_ms else self._ask(_lib.hub_task, task, got)):
+            return self.task_with_result(task)
         return view_of(got)
+
+    def task_with_result(self, task: int) -> View:
+        """Like task(). If the job has succeeded with a short result, the view usually includes it."""
+        reply = self._call(_lib.hub_call_result, task)
+        if reply is None:
+            return self.task(task)
+        _ok(self._explained(reply.error))
+        view = view_of(reply.task)
+        if view.state != "succeeded" or reply.result_attempt != max(1, view.attempts):
+            return view
+        return view._replace(result=ctypes.string_at(ctypes.addressof(reply) + c.hub_reply.result.offset,
+                                                     reply.result_len))
 
     def describe(self, task: int, convert: Callable[[Any], T]) -> T:
         first = ctypes.POINTER(c.hub_entry)()

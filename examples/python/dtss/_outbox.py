@@ -60,8 +60,8 @@ class Outboxes:
                 raise Error(f"tx: a PostgreSQL connection needs a PostgreSQL store, but {self.store} is a SQLite store")
             return self.sql.insert(tx, task, payload)
         if not isinstance(tx, sqlite3.Connection):
-            raise TypeError("tx: expected a synchronous psycopg connection or a sqlite3.Connection, "
-                            f"not {type(tx).__name__}")
+            raise TypeError("tx: expected a synchronous SQLAlchemy session or connection, psycopg connection or "
+                            f"sqlite3.Connection, not {type(tx).__name__}")
         with closing(tx.cursor()) as cursor:
             cursor.row_factory = None
             file, ref = os.fsdecode(cursor.execute("PRAGMA database_list").fetchall()[0][2]), os.urandom(16)
@@ -91,6 +91,22 @@ class Outboxes:
             except (OSError, http.client.HTTPException):  # The scheduler is restarting.
                 return True
         return self.sql.waiting(self.queue)
+
+    def waiting_row(self, tx: Any, text: str) -> Optional[Tuple[str, bytes]]:
+        """Return the task and the payload of a row whose task contains this text, unless it has become a job."""
+        if driver_of(tx):
+            return self.sql.waiting_row(tx, text)
+        with closing(tx.cursor()) as cursor:
+            if not cursor.execute("SELECT 1 FROM sqlite_master WHERE name = 'dtss_outbox'").fetchall():
+                return None
+            file = os.fsdecode(cursor.execute("PRAGMA database_list").fetchall()[0][2])
+            rows = cursor.execute("SELECT id, ref, task, payload FROM dtss_outbox WHERE instr(task, ?)", (text,))
+            for row, ref, task, payload in rows.fetchall():
+                with suppress(Uncommitted):
+                    if self._job_id(tx, file, row, ref):
+                        return None
+                return task, payload
+        return None
 
     def _has_waiting_row(self, file: str) -> bool:
         if _writes_back(file):

@@ -155,6 +155,14 @@ class SqlOutbox:
             raise Error(f"the scheduler rejected the job: {row[1]}")
         return None if row[0] is None else int(row[0])
 
+    def waiting_row(self, tx: Any, text: str) -> Optional[Tuple[str, bytes]]:
+        view = f"{self._schema}.submissions"
+        if _first_row(tx, "SELECT to_regclass(%s)", view.replace("%%", "%")) == (None,):
+            return None
+        row = _select(tx, f"SELECT task::text, payload FROM {view} "
+                          "WHERE processed_at IS NULL AND strpos(task::text, %s) > 0", text)
+        return (row[0], bytes(row[1])) if row else None
+
     def waiting(self, queue: str) -> bool:
         """Whether a committed row is waiting in that queue, or in one that this process has submitted to."""
         sql = f"SELECT 1 FROM {self._schema}.submissions WHERE processed_at IS NULL AND queue = ANY(%s) LIMIT 1"

@@ -3,7 +3,8 @@
 Runs jobs in a child process, one at a time.
 
 The child leads its own session and process group. A terminal's Ctrl-C therefore reaches only the supervisor, and the
-supervisor can stop a job together with its subprocesses. The child is reused until it dies or a job has to be stopped.
+supervisor can stop a job together with its subprocesses. The child is reused until it dies, a job has to be stopped,
+or it reaches a limit.
 """
 from __future__ import annotations
 
@@ -24,12 +25,13 @@ from . import _attempt, _loop, _signals
 from . import _declared as c
 from ._attempt import Attempt, log
 from ._interrupt import interruptibly
-from ._native import Hub, Outcome, Refused, Stopped, Work
+from ._native import RELEASED, Error, Hub, Outcome, Refused, Stopped, Work
 from ._worker import Worker
 
 POLL_MS = 50  # how often a running job is checked for a timeout, a cancellation or a dead process
 REAP_S = 0.002
 GRACE_S = 5.0  # between SIGTERM and SIGKILL, unless the scheduler's kill_grace_ms is shorter
+START_S = 600.0  # for the start hooks of one child
 FROM_OUTSIDE = (signal.SIGKILL, signal.SIGTERM, signal.SIGINT, signal.SIGHUP)
 STOPPED = Outcome(cause=c.DTSS_CAUSE_CANCEL)
 
@@ -70,7 +72,22 @@ class Child:
         self.lock = threading.Lock()  # One thread at a time uses the channel.
 
     def serve(self) -> None:
+        """If there are hooks, the first message is the error of the start hooks, or None."""
+        hooks = self.queue._lifecycle
+        try:
+            hooks.start()
+        except Error as error:
+            with suppress(ConnectionError):
+                self.channel.send(str(error))
+            return
+        self._run_jobs(bool(hooks))
+        hooks.stop()
+
+    def _run_jobs(self, announce: bool) -> None:
         with suppress(EOFError, ConnectionError):
+            if announce:
+                _flush()
+                self.channel.send(None)
             while True:
                 work = self.channel.recv()
                 outcome = self._run(work)
@@ -194,6 +211,14 @@ class Process:
                 os.kill(self.pid, number)
         return True
 
+    def memory(self) -> int:
+        """Return the resident set size in bytes."""
+        try:
+            with open(f"/proc/{self.pid}/statm", "rb") as file:
+                return int(file.read().split()[1]) * mmap.PAGESIZE
+        except OSError:  # The child has ended.
+            return 0
+
     def has_exited(self, block: bool = False) -> bool:
         if self.status is None:
             try:
@@ -233,20 +258,61 @@ class Process:
 
 
 class ProcessRunner:
-    def __init__(self, worker: Worker) -> None:
-        self.worker = worker
+    def __init__(self, max_jobs: Optional[int], max_memory: Optional[int], worker: Worker) -> None:
+        self.worker, self.max_jobs, self.max_memory = worker, max_jobs, max_memory
         self.process: Optional[Process] = None
+        self.jobs = 0  # that the process has run
+        self.spent = False  # The process has reached a limit.
         self.lines: List[str] = []  # what happened to the current job's process
 
     def idle(self) -> None:
-        if self.process is None and not self.worker.stop.is_set():
+        if (self.process is None or self.spent) and not self.worker.stop.is_set():
             with suppress(OSError):  # run() tries again.
-                self.process = Process(self.worker)
+                self._prepare()
+
+    def must_run_hooks(self) -> bool:
+        return (self.process is None or self.spent) and bool(self.worker.queue._lifecycle)
+
+    def _prepare(self) -> Optional[Process]:
+        """Return a child that is ready for a job, or None if the worker was stopped during its start hooks."""
+        if self.process is not None and (self.spent or self.process.has_exited()):
+            self.close()
+        if self.process is None:
+            self.process, self.jobs, self.spent = Process(self.worker), 0, False
+            if self.worker.queue._lifecycle:
+                self._await_start_hooks(self.process)
+        return self.process
+
+    def _await_start_hooks(self, process: Process) -> None:
+        deadline = time.monotonic() + START_S
+        while not process.poll.poll(POLL_MS):
+            if self.worker.stop.is_set() and not self.worker.slots.started:
+                return self.close()
+            if time.monotonic() >= deadline:
+                self.close()
+                raise Error(f"the start hooks did not finish within {START_S:g} s")
+        try:
+            problem = process.channel.recv()
+        except (EOFError, OSError):
+            problem = "a child process exited during its start hooks"
+        if problem:
+            self.close()
+            raise Error(problem)
+
+    def _check_limits(self, process: Process, work: Work) -> None:
+        self.jobs += 1
+        self.spent = self.jobs == self.max_jobs
+        if self.max_memory and (used := process.memory()) > self.max_memory:
+            self.spent = True
+            with _forking:
+                log.warning("dtss: replacing process %d, which uses %.0f MiB after job %d (%s); the limit is %g MiB",
+                            process.pid, used / 2 ** 20, work.task, work.name, self.max_memory / 2 ** 20)
 
     def close(self) -> None:
         process, self.process = self.process, None
-        if process is not None:
-            process.end(time.monotonic() + GRACE_S, whole_group=False)
+        if process is not None and process.end(time.monotonic() + GRACE_S, whole_group=False):
+            with _forking:
+                log.warning("dtss: process %d did not exit within %g s; killed it", process.pid, GRACE_S)
 
     def abort(self) -> None:
         process = self.process
@@ -254,9 +320,9 @@ class ProcessRunner:
             process.send_signal(signal.SIGKILL)
 
     def run(self, work: Work) -> Outcome:
-        if self.process is not None and self.process.has_exited():
-            self.close()
-        process = self.process = self.process or Process(self.worker)
+        process = self._prepare()
+        if process is None:
+            return RELEASED
         self.lines = []
         with suppress(OSError):  # A dead child is noticed below.
             process.channel.send(work)
@@ -269,6 +335,7 @@ class ProcessRunner:
                         return self._stop(process, work)
         except (EOFError, OSError):
             return self._died(process, work)
+        self._check_limits(process, work)
         return outcome
 
     def _relay(self, process: Process, work: Work) -> Optional[Outcome]:

@@ -2,11 +2,13 @@
 """Queue.work(): starts a worker, and stops it in an orderly way when a signal arrives."""
 from __future__ import annotations
 
+import functools
+import os
 import signal
 import threading
 import time
 from contextlib import contextmanager
-from typing import TYPE_CHECKING, Any, Callable, Iterable, Iterator, List, Optional
+from typing import TYPE_CHECKING, Any, Callable, Iterable, Iterator, List, Optional, Sequence
 
 from . import _declared as c
 from . import _signals
@@ -25,14 +27,16 @@ COUNT_MAX = 10000  # of threads, of processes and of prefetched jobs
 
 
 def work(queue: Queue, threads: int, processes: int, prefetch: int, until_idle: bool,
-         queues: Optional[Iterable[str]]) -> None:
+         queues: Optional[Iterable[str]], tags: Sequence[str], max_jobs: Optional[int],
+         max_memory: Optional[int]) -> None:
     _check(queue, threads, processes, prefetch)
+    _check_limits(processes, max_jobs, max_memory)
     names = _queue_names(queues)
     hub = queue._join()
     runner: Callable[[Worker], Runner] = ThreadRunner
     if processes:
         from ._process import ProcessRunner  # Most programs never need to import multiprocessing.
-        runner = ProcessRunner
+        runner = functools.partial(ProcessRunner, max_jobs, max_memory)
     slots = Slots(processes or threads, prefetch)
     if queue.path is not None:
         name = next(iter(queue.tasks), "").rpartition(".")[0][:200] or "python"
@@ -41,13 +45,13 @@ def work(queue: Queue, threads: int, processes: int, prefetch: int, until_idle: 
             if queue._schedules:
                 _await_admission(hub, names)
                 _declare_if_allowed(queue, hub)
-            _work(Worker(queue, hub, slots, runner, names), until_idle)
+            _work(Worker(queue, hub, slots, runner, names, tags), until_idle, not processes)
         finally:
             _signals.start_thread("dtss", hub.close).join(CTRL_C_S)
     elif queue._working.acquire(blocking=False):
         try:
             declare(queue, hub)
-            _work(Worker(queue, hub, slots, runner, names), until_idle)
+            _work(Worker(queue, hub, slots, runner, names, tags), until_idle, True)
         finally:
             queue._working.release()
     else:
@@ -110,6 +114,17 @@ def _check(queue: Queue, threads: int, processes: int, prefetch: int) -> None:
                         "use work(processes=N) or --processes N")
 
 
+def _check_limits(processes: int, max_jobs: Optional[int], max_memory: Optional[int]) -> None:
+    for name, limit in ("max_jobs", max_jobs), ("max_memory", max_memory):
+        if limit is not None and (not isinstance(limit, int) or limit < 1):
+            raise Error(f"{name}={limit!r}: expected a positive integer")
+        if limit is not None and not processes:
+            raise Error(f"{name}= replaces child processes, and this worker has none; "
+                        "use work(processes=N) or --processes N")
+    if max_memory and not os.path.exists("/proc/self/statm"):
+        raise Error("max_memory= needs the /proc file system")
+
+
 @contextmanager
 def _stop_signals() -> Iterator[List[int]]:
     """Collect the first signal, and raise an exception at the second."""
@@ -130,7 +145,9 @@ def _stop_signals() -> Iterator[List[int]]:
         _signals.restore()
 
 
-def _work(worker: Worker, until_idle: bool) -> None:
+def _work(worker: Worker, until_idle: bool, runs_hooks: bool) -> None:
+    if runs_hooks:
+        worker.queue._lifecycle.start()
     try:
         with _stop_signals() as heard:
             worker.heard = heard
@@ -141,6 +158,8 @@ def _work(worker: Worker, until_idle: bool) -> None:
             _finish(worker, heard)
     finally:
         worker.abort()
+    if runs_hooks:
+        worker.queue._lifecycle.stop()
     if worker.error is not None:
         raise worker.error
 

@@ -33,6 +33,7 @@ class Slots:
     def __init__(self, count: int, prefetch: int) -> None:
         self.count, self.prefetch = count, prefetch
         self.stopping = False
+        self.closed = 0  # slots whose child process is running its start or stop hooks
         self.started: Dict[int, Work] = {}  # by fencing token, as are the next two
         self.waits: Dict[int, Wait] = {}
         self.pending: Dict[int, Work] = {}  # assigned to this worker but not started
@@ -41,11 +42,11 @@ class Slots:
         self.seen: Set[int] = set()  # IDs that have started here since the last survey began
 
     def free(self) -> int:
-        return max(0, self.count - len(self.started) + len(self.waits))
+        return max(0, self.count - self.closed - len(self.started) + len(self.waits))
 
     def is_simple(self) -> bool:
         """Whether the next job from the scheduler can start without further thought."""
-        return not (self.waits or self.pending or self.stopping) and len(self.started) < self.count
+        return not (self.waits or self.pending or self.stopping or self.closed) and len(self.started) < self.count
 
     def unreserved(self) -> int:
         """Return the number of slots that any job may take."""
@@ -104,7 +105,8 @@ class Slots:
 
     def offer(self) -> Offer:
         if not self.waits:
-            return Offer(0, 0) if self.stopping else Offer(max(self.count, len(self.started)), self.prefetch)
+            slots = max(self.count - self.closed, len(self.started))
+            return Offer(0, 0) if self.stopping else Offer(slots, self.prefetch)
         wanted = [job for job in self.ready if job not in self.seen][:min(self.free(), PREFERRED_MAX)]
         slots = len(self.started) + max(self.unreserved(), len(wanted))
         return Offer(slots, 0 if self.stopping else self.prefetch, tuple(wanted))

@@ -70,6 +70,10 @@ def pairs_of(array: Any, count: int) -> Dict[str, str]:
     return {pair.name.decode(errors="replace"): pair.value.decode(errors="replace") for pair in array[:count]}
 
 
+def payload_of(spec: Any) -> bytes:
+    return ctypes.string_at(spec.payload, spec.payload_len)
+
+
 def as_json(spec: Any) -> str:
     """Return the task as a row of an outbox has it, without its payload."""
     task = {"name": spec.name.decode(), "queue": spec.queue.decode(), "priority": spec.priority,

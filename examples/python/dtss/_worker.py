@@ -11,7 +11,7 @@ import threading
 import time
 from contextlib import suppress
 from queue import Empty, SimpleQueue
-from typing import TYPE_CHECKING, Any, Callable, Dict, List, Optional, Protocol, Set, Tuple
+from typing import TYPE_CHECKING, Any, Callable, Dict, List, Optional, Protocol, Sequence, Set, Tuple
 
 from . import _declared as c
 from . import _signals
@@ -37,6 +37,9 @@ class Runner(Protocol):
     def idle(self) -> None:
         """Prepare for the next job. Called before the lane goes to sleep."""
 
+    def must_run_hooks(self) -> bool:
+        """Whether the next idle() runs hooks. The slot stays closed meanwhile, so they do not use up a job's time."""
+
     def run(self, work: Work) -> Outcome: ...
 
     def close(self) -> None: ...
@@ -53,6 +56,9 @@ class ThreadRunner:
         if not self.blocked:
             self.blocked = True
             _signals.set_mask(_signals.ALL)
+
+    def must_run_hooks(self) -> bool:
+        return False
 
     def run(self, work: Work) -> Outcome:
         if self.blocked:  # The job's subprocesses inherit the signal mask.
@@ -72,7 +78,7 @@ class ThreadRunner:
 
 class Worker:
     def __init__(self, queue: Queue, hub: Hub, slots: Slots, runner: Callable[[Worker], Runner],
-                 queues: List[str]) -> None:
+                 queues: List[str], tags: Sequence[str]) -> None:
         self.queue, self.hub, self.slots = queue, hub, slots
         self.mask = _signals.get_mask()  # Jobs run with the signal mask of the thread that called work().
         self.stop = threading.Event()
@@ -80,20 +86,20 @@ class Worker:
         self.heard: List[int] = []  # A signal handler appends to this list, because it must not take locks.
         self.aborted = False
         self.error: Optional[BaseException] = None
-        self._routes, self._make_runner = Routes(queue, hub, hub.restrict(queues)), runner
+        self._routes, self._make_runner = Routes(queue, hub, hub.restrict(queues), tags), runner
         self._changed = threading.Condition(threading.Lock())  # protects slots and everything below
         self._runners: Set[Runner] = set()
         self._idle: List[SimpleQueue[Optional[Work]]] = []  # the inboxes of idle lanes
         self._notes: Dict[int, List[str]] = {}
         self._offered, self._tags = Offer(0, 0), None  # type: Offer, Optional[List[str]]
-        self._taking = False
+        self._taking = self._lanes_ended = False
         self._survey = threading.Event()
 
     def start(self, until_idle: bool) -> None:
         self._spawn(self._drain)
         with self._changed:
             for _ in range(self.slots.count):
-                self._idle.append(self._add_lane())
+                self._add_lane()
         self._spawn(self._take)
         self._spawn(self._watch_awaited)
         if self._routes.shared:
@@ -163,9 +169,11 @@ class Worker:
             if self.hub.stopping(work):
                 unwanted.append(work)
                 continue
-            inbox = self._idle.pop() if self._idle else self._add_lane()
+            if self._idle:
+                self._idle.pop().put(work)
+            else:
+                self._add_lane(work)
             slots.start(work)
-            inbox.put(work)
         unwanted += slots.pop_surplus()
         self._offer()
         for work in unwanted:
@@ -188,36 +196,46 @@ class Worker:
         else:
             self.hub.end(work, DECLINED)
 
-    def _add_lane(self) -> SimpleQueue[Optional[Work]]:
+    def _add_lane(self, work: Optional[Work] = None) -> None:
         inbox: SimpleQueue[Optional[Work]] = SimpleQueue()
         runner = self._make_runner(self)
-        self._spawn(self._lane, runner, inbox)
+        closed = work is None and runner.must_run_hooks()
+        self._spawn(self._lane, runner, inbox, work, closed)
         self._runners.add(runner)
-        return inbox
+        if closed:
+            self.slots.closed += 1
+        elif work is None:
+            self._idle.append(inbox)
 
     # ---- threads ----
 
-    def _lane(self, runner: Runner, inbox: SimpleQueue[Optional[Work]]) -> None:
+    def _lane(self, runner: Runner, inbox: SimpleQueue[Optional[Work]], work: Optional[Work], closed: bool) -> None:
         try:
-            runner.idle()
-            while work := self._wait_for_job(inbox):
-                while work:
-                    outcome = RELEASED
-                    self._routes.check_schedule(work)
-                    try:
-                        outcome = runner.run(work)
-                    except BaseException as error:  # The job has not run, for example because fork() failed.
-                        self.error = self.error or error
-                        self.stop.set()
-                    work = self._finish(work, outcome, inbox)
-                runner.idle()
+            while work := work or self._wait_for_job(runner, inbox, closed):
+                outcome = RELEASED
+                self._routes.check_schedule(work)
+                try:
+                    outcome = runner.run(work)
+                except BaseException as error:  # The job has not run, for example because fork() failed.
+                    self.error = self.error or error
+                    self.stop.set()
+                closed = runner.must_run_hooks()
+                work = self._finish(work, outcome, inbox, closed)
         finally:
             runner.close()
             with self._changed:
                 self._runners.discard(runner)
                 self._changed.notify_all()
 
-    def _wait_for_job(self, inbox: SimpleQueue[Optional[Work]]) -> Optional[Work]:
+    def _wait_for_job(self, runner: Runner, inbox: SimpleQueue[Optional[Work]], closed: bool) -> Optional[Work]:
+        runner.idle()
+        if closed:
+            with self._changed:
+                self.slots.closed -= 1
+                if self._lanes_ended:
+                    return None
+                self._idle.append(inbox)
+                self._advance()
         while True:
             with suppress(Empty):
                 return inbox.get(timeout=SPARE_S)
@@ -226,7 +244,7 @@ class Worker:
                     self._idle.remove(inbox)
                     return None
 
-    def _finish(self, work: Work, outcome: Outcome, inbox: SimpleQueue[Optional[Work]]) -> Optional[Work]:
+    def _finish(self, work: Work, outcome: Outcome, inbox: SimpleQueue[Optional[Work]], close: bool) -> Optional[Work]:
         """Report the outcome. Return the next job if one is at hand, which saves waking another thread."""
         if work.fence in self._notes:
             outcome = outcome._replace(trace="".join(self._notes.pop(work.fence)) + outcome.trace)
@@ -236,6 +254,7 @@ class Worker:
         slots = self.slots
         with self._changed:
             slots.end(work)
+            slots.closed += close
             slots.stopping = bool(self.heard) or self.stop.is_set()
             following = None
             try:
@@ -254,7 +273,8 @@ class Worker:
                 return following
             finally:
                 if following is None:
-                    self._idle.append(inbox)
+                    if not close:
+                        self._idle.append(inbox)
                     self._changed.notify_all()
                     if slots.waits:
                         self._survey.set()
@@ -371,6 +391,7 @@ class Worker:
                     self._advance()
                     self._changed.wait_for(lambda: not self.slots.started and not self._taking)
                 finally:
+                    self._lanes_ended = True
                     while self._idle:
                         self._idle.pop().put(None)
                 self._changed.wait_for(lambda: not self._runners)

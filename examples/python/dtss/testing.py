@@ -164,6 +164,8 @@ class Inline:
     def task(self, id: int, wait_ms: int = 0) -> View:
         return self._run(id).view._replace(id=id)
 
+    task_with_result = task
+
     def result(self, id: int) -> Optional[bytes]:
         return self._run(id).result
 
@@ -231,14 +233,18 @@ class Inline:
     def resume(self, fence: int, force: bool) -> bool:
         return True
 
-    def later(self, task: Task[Any, Any], tx: Any, call: Packed) -> Callable[[], int]:
+    def later(self, task: Task[Any, Any], tx: Any, call: Packed,
+              group: Optional[str] = None) -> Callable[[], int]:
         """Simulate the outbox: once tx has committed, the job runs when it is queried or when work() is called."""
+        made = task._specs([call], group)
+        if hasattr(tx, "postpone"):  # a transaction of dtss.django
+            return cast(Callable[[], int], tx.postpone(made, lambda: task._submit(made)))
         committed = commit_probe(tx) if driver_of(tx) else _sqlite_commit_probe(tx)
 
         @functools.lru_cache(maxsize=None)
         def job_id() -> int:
             if committed():
-                return self.of(task.queue).submit(task._specs([call]), 1)[0]
+                return self.of(task.queue).submit(made, 1)[0]
             raise Uncommitted()
 
         self._later.append(job_id)

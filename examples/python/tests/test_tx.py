@@ -50,6 +50,16 @@ def test_a_result_is_refused_before_the_commit_and_after_a_rollback(shop):
         undone.result()
 
 
+def test_submit_many_stores_its_jobs_in_the_transaction(shop):
+    q, echo, db = shop
+    echo.options(tx=db).submit_many([("lost",)])
+    db.rollback()
+    with db:
+        jobs = echo.options(tx=db).submit_many([(1,), (2,)])
+    q.work(until_idle=True)
+    assert [job.id for job in jobs] == jobs.results(0) == [1, 2] and jobs.progress() == (2, 0, 2)
+
+
 def test_options_mean_the_same(shop):
     """A key refuses a task that differs in any field."""
     q, echo, db = shop

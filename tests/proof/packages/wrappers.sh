@@ -13,12 +13,12 @@ try() { # NAME: that function, in a directory of its own
 	bad=$((bad + 1))
 }
 
-python_from() {
-	env/bin/pip install --no-index "$1" && env -u DTSSD -u PYTHONPATH env/bin/python -c 'import dtss
-q = dtss.open("jobs.db")
-job = q.task(name="greet")(lambda who: "hello, " + who).submit("world")
-q.work(until_idle=True)
-print(job.result())'
+readme_block() { awk -v n="$1" '/^```/ { inside = /python/ && ++seen == n; next } inside' "$source/examples/python/README.md"; }
+python_from() { # Runs the example of the package's README, and the dtss command, without any other part of libdtss.
+	unset DTSSD PYTHONPATH
+	env/bin/pip install --no-index "$1" && readme_block 1 >tasks.py && readme_block 2 >main.py &&
+		[ "$(env/bin/python main.py)" = '6 words' ] && env/bin/dtss ls --path jobs.db | grep tasks.report &&
+		env/bin/pip show --files dtss | grep management/commands/dtss_work.py && echo 'hello, world'
 }
 python_git() { python3 -m venv env && python_from "git+$url@$commit#subdirectory=examples/python"; }
 python_wheel() { python3 -m venv env && env/bin/pip wheel --no-index "$source/examples/python" && python_from ./dtss-*.whl; }

@@ -112,6 +112,20 @@ def test_autocommit_needs_a_transaction(echo: Any, db: Any) -> None:
     assert job.state == "cancelled"
 
 
+def test_a_sqlalchemy_session(echo: Any) -> None:
+    sqlalchemy, psycopg2 = ((importlib.import_module if os.environ.get("CI") else pytest.importorskip)(name)
+                            for name in ("sqlalchemy", "psycopg2"))
+    engine = sqlalchemy.create_engine("postgresql+psycopg2://", creator=lambda: psycopg2.connect(DATABASE))
+    with importlib.import_module("sqlalchemy.orm").Session(engine) as session:
+        lost = echo.submit("lost", tx=session)
+        session.rollback()
+        job = echo.submit("kept", tx=session)
+        session.commit()
+    job.cancel()
+    with pytest.raises(dtss.Uncommitted):
+        lost.id
+
+
 def test_the_row_factory_does_not_matter(echo: Any) -> None:
     with psycopg.connect(DATABASE, row_factory=psycopg.rows.dict_row) as db:
         job = echo.submit(1, tx=db)

@@ -1,0 +1,33 @@
+# SPDX-License-Identifier: MIT
+"""The attempts of a job, and what each of them wrote to stderr."""
+import ctypes
+from typing import List, NamedTuple
+
+from . import _declared as c
+from ._native import Hub, _lib, _ok
+
+FIRST_GUESS = 4  # attempts
+
+
+class PastAttempt(NamedTuple):
+    number: int
+    worker: str
+    started: float  # seconds since 1970
+    cause: str
+    detail: str
+    failed: bool
+
+
+def attempts_of(hub: Hub, job: int) -> List[PastAttempt]:
+    count, room = ctypes.c_uint64(FIRST_GUESS), 0
+    while count.value > room:
+        room = count.value
+        found = (c.hub_attempt * room)()
+        _ok(hub._ask(_lib.hub_attempts, job, found, ctypes.byref(count)))
+    return [PastAttempt(each.number, each.worker.decode(errors="replace"), each.started_ns / 1e9, c.CAUSES[each.cause],
+                        each.detail.decode(errors="replace"), bool(each.failed)) for each in found[:count.value]]
+
+
+def stderr_of(hub: Hub, job: int, attempt: int) -> str:
+    code, text = hub._text(_lib.hub_stderr, job, attempt)
+    return "" if code == c.DTSS_E_NOT_FOUND else (_ok(code), text)[1].decode(errors="replace")

@@ -1,0 +1,20 @@
+# SPDX-License-Identifier: MIT
+"""tx= with a SQLAlchemy session or connection. SQLAlchemy is not imported."""
+import sys
+from typing import Any
+
+from ._native import Error
+
+
+def unwrap_sqlalchemy(tx: Any) -> Any:
+    """Return the driver's connection in SQLAlchemy's transaction. Any other object is returned as it is."""
+    orm, engine = sys.modules.get("sqlalchemy.orm"), sys.modules.get("sqlalchemy.engine")
+    if orm and isinstance(tx, (orm.Session, orm.scoped_session)):
+        tx = tx.connection()
+    if not (engine and isinstance(tx, engine.Connection)):
+        return tx
+    if not tx.in_transaction():  # Otherwise commit() and rollback() would not reach the driver.
+        if not hasattr(tx, "commit"):
+            raise Error("tx: this SQLAlchemy 1.4 connection has no open transaction; call begin() first")
+        tx.begin()
+    return tx.connection.dbapi_connection

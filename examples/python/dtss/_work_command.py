@@ -1,0 +1,52 @@
+# SPDX-License-Identifier: MIT
+"""The options that `python -m dtss work` and `manage.py dtss_work` share."""
+from __future__ import annotations
+
+import argparse
+import re
+from typing import Any, Callable, List, Mapping, Optional
+
+from . import Error, Queue, _reload
+from ._terminal import leave_foreground
+
+
+def _size(text: str) -> int:
+    """A unit is required, because Celery's option counts KiB and most other tools count bytes."""
+    found = re.fullmatch(r"([1-9][0-9]*)([KMGT])(I?B)?", text.upper())
+    if not found:
+        raise argparse.ArgumentTypeError(f"{text!r}: expected a size with a unit, such as 512M or 2G")
+    return int(found[1]) << 10 * ("KMGT".index(found[2]) + 1)
+
+
+def _names(lists: Optional[List[str]]) -> Optional[List[str]]:
+    return lists and [name.strip() for names in lists for name in names.split(",")]
+
+
+def add_arguments(parser: argparse.ArgumentParser) -> None:
+    add = parser.add_argument
+    add("--threads", type=int, default=1, metavar="N", help="run jobs in N threads (default: 1)")
+    add("--processes", type=int, default=0, metavar="N",
+        help="run jobs in N child processes instead of threads; required for tasks with a timeout")
+    add("--prefetch", type=int, default=0, metavar="N",
+        help="fetch N extra jobs in advance, which speeds up very short jobs (default: 0)")
+    add("--queues", action="append", metavar="NAME,NAME", help="run only jobs of these queues (default: all queues)")
+    add("--tags", action="append", metavar="TAG,TAG", help="also run jobs that require these tags")
+    add("--max-jobs", type=int, metavar="N", help="replace a child process after N jobs; requires --processes")
+    add("--max-memory", type=_size, metavar="SIZE",
+        help="replace a child process that uses more than SIZE after a job, such as 512M; requires --processes")
+    end = parser.add_mutually_exclusive_group()
+    end.add_argument("--until-idle", action="store_true", help="exit when no jobs are left")
+    end.add_argument("--reload", action="store_true", help="restart when a source file changes (for development)")
+
+
+def work(load: Callable[[], Queue], given: Mapping[str, Any], owns_process: bool = True) -> None:
+    """`load` imports the tasks. It is called in the process that runs the worker, which may be a new one."""
+    if given["reload"]:
+        if not owns_process:
+            raise Error("--reload works only on the command line")
+        _reload.supervise()
+    if owns_process and not given["processes"]:
+        leave_foreground()
+    load().work(given["threads"], processes=given["processes"], prefetch=given["prefetch"],
+                until_idle=given["until_idle"], queues=_names(given["queues"]), tags=_names(given["tags"]) or (),
+                max_jobs=given["max_jobs"], max_memory=given["max_memory"])

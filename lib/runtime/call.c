@@ -1,0 +1,138 @@
+/* SPDX-License-Identifier: MIT */
+#include <sched.h>
+#include <stdlib.h>
+#include <string.h>
+#include "runtime/impl.h"
+
+/*
+ * The two most frequent requests, for a thread that must stay interruptible. A call has its own lock, because the hub's
+ * thread may hold the hub's lock for a long time while it connects.
+ */
+
+#define CALL_LOCK_TRIES 4
+
+struct hub_call {
+	pthread_mutex_t lock;
+	pthread_cond_t answered;
+	int pending; /* requests without a response */
+	struct hub *hub;
+	struct hub_ask asks[2];
+	struct hub_reply reply;
+};
+
+static void call_answered(struct hub_ask *ask)
+{
+	struct hub_call *call = ask->owner;
+
+	pthread_mutex_lock(&call->lock);
+	if (--call->pending == 0)
+		pthread_cond_signal(&call->answered);
+	pthread_mutex_unlock(&call->lock);
+}
+
+static void call_keep_task(struct hub_ask *ask, const struct dtss_answer *answer)
+{
+	struct hub_call *call = ask->owner;
+
+	hub_task_of(call->hub, answer->u.task, 0, &call->reply.task);
+}
+
+static void call_keep_result(struct hub_ask *ask, const struct dtss_answer *answer)
+{
+	struct hub_reply *reply = &((struct hub_call *)ask->owner)->reply;
+
+	if (answer->u.log.len > sizeof reply->result || !answer->u.log.ended)
+		return;
+	if (answer->u.log.len > 0)
+		memcpy(reply->result, answer->u.log.data, answer->u.log.len);
+	reply->result_len = answer->u.log.len;
+	reply->result_attempt = answer->u.log.attempt;
+}
+
+static int call_enter(struct hub *h)
+{
+	for (int tries = 1; pthread_mutex_trylock(&h->lock) != 0; tries++) {
+		if (tries == CALL_LOCK_TRIES)
+			return DTSS_E_AGAIN;
+		sched_yield();
+	}
+	if (!h->closing && hub_is_connected(h))
+		return 0;
+	pthread_mutex_unlock(&h->lock);
+	return DTSS_E_AGAIN;
+}
+
+/* Takes ownership of the call, whose first count requests are filled in. */
+static int call_begin(struct hub *h, struct hub_call *call, int count, struct hub_call **ret_call)
+{
+	if (call_enter(h) < 0) {
+		free(call);
+		return DTSS_E_AGAIN;
+	}
+	pthread_mutex_init(&call->lock, NULL);
+	pthread_cond_init(&call->answered, &h->clock);
+	call->hub = h;
+	call->pending = count;
+	call->asks[0].message = call->reply.message;
+	for (struct hub_ask *ask = call->asks; ask < call->asks + count; ask++) {
+		ask->owner = call;
+		ask->answered = call_answered;
+		ask->result = hub_begin(h, ask);
+		call->pending -= ask->result < 0;
+	}
+	hub_turn_while_connected(h);
+	pthread_mutex_unlock(&h->lock);
+	*ret_call = call;
+	return 0;
+}
+
+int hub_call_submit(struct hub *h, const struct dtss_task_spec *spec, struct hub_call **ret_call)
+{
+	struct hub_call *call = calloc(1, sizeof *call);
+
+	if (call == NULL)
+		return DTSS_E_AGAIN;
+	call->asks[0].request.type = DTSS_REQUEST_SUBMIT;
+	call->asks[0].request.u.submit.specs = spec;
+	call->asks[0].request.u.submit.count = 1;
+	call->asks[0].keep = hub_keep_ids;
+	call->asks[0].out = &call->reply.task.id;
+	return call_begin(h, call, 1, ret_call);
+}
+
+int hub_call_result(struct hub *h, uint64_t task, struct hub_call **ret_call)
+{
+	struct hub_call *call = calloc(1, sizeof *call);
+
+	if (call == NULL)
+		return DTSS_E_AGAIN;
+	call->asks[0].request.type = DTSS_REQUEST_GET;
+	call->asks[0].request.u.task.v = task;
+	call->asks[0].keep = call_keep_task;
+	call->asks[1].request.type = DTSS_REQUEST_LOG_READ;
+	call->asks[1].request.u.log_read.task.v = task;
+	call->asks[1].request.u.log_read.chunk.stream = DTSS_LOG_RESULT;
+	call->asks[1].keep = call_keep_result;
+	return call_begin(h, call, 2, ret_call);
+}
+
+int hub_call_wait(struct hub_call *call, int timeout_ms, struct hub_reply *ret_reply)
+{
+	const struct timespec until = hub_until(timeout_ms < 0 ? 0 : timeout_ms);
+	int rc = 0, pending;
+
+	pthread_mutex_lock(&call->lock);
+	while (call->pending > 0 && rc == 0)
+		rc = timeout_ms < 0 ? pthread_cond_wait(&call->answered, &call->lock) :
+				      pthread_cond_timedwait(&call->answered, &call->lock, &until);
+	pending = call->pending;
+	pthread_mutex_unlock(&call->lock);
+	if (pending > 0)
+		return 0;
+	*ret_reply = call->reply;
+	ret_reply->error = call->asks[0].result;
+	pthread_cond_destroy(&call->answered);
+	pthread_mutex_destroy(&call->lock);
+	free(call);
+	return 1;
+}
