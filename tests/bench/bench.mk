@@ -73,10 +73,11 @@ $(BUILD)/graphile/drain.cjs: tests/bench/ha/graphile.cjs
 bench-ha: $(BUILD)/bench-ha all $(if $(filter drain%,$(or $(filter-out -%,$(NAME)),drain)),$(BUILD)/graphile/drain.cjs)
 	@DTSS_BUILD=$(abspath $(BUILD)) PATH="$$PATH:$(TOOLS)" $(BUILD)/bench-ha $(NAME)
 
-# RQ and Celery are installed for the system's Python.
+# RQ and Celery are installed for the system's Python. deps-peers unpacks huey if micromamba is available.
 bench-python: python
-	@$(if $(filter burn,$(NAME)),:,$(MAKE) --no-print-directory deps-peers)
-	@PYTHONPATH=$(abspath $(PACKAGE)) PATH="$$PATH:$(TOOLS)" /usr/bin/python3 tests/bench/programs/python.py $(NAME)
+	@$(if $(filter burn async,$(NAME)),:,$(MAKE) --no-print-directory deps-peers)
+	@PYTHONPATH=$(abspath $(PACKAGE)):$(TOOLS)/python-peers$${PYTHONPATH:+:$$PYTHONPATH} PATH="$$PATH:$(TOOLS)" \
+		/usr/bin/python3 tests/bench/programs/python.py $(NAME)
 
 # FIGURES names the saved output of "dtss-bench --plain place" and "bench-peers --plain". Without it, both run first.
 bench-plot:

@@ -2,15 +2,21 @@
 """
 The Python package, measured on a durable store in TMPDIR.
 
-cycle: from submit to result, beside RQ and Celery on Redis, which syncs each write as dtssd does, or ("no sync") does
-not. Each has one worker process that is running already: dtss and Celery with 16 threads, RQ with its SimpleWorker,
-which does not fork. They take turns in each round, the first round does not count, and the medians are printed.
+cycle: from submit to result, beside RQ, Celery and Dramatiq on Redis, and huey on SQLite. All of them sync each write as
+dtssd does, except for those marked "no sync". huey and Dramatiq are measured only if they can be imported. Each system
+has one worker process that is running already. They take turns in each round, the first round does not count, and the
+medians are printed. The run ends with the measure "async" and a comparison with the targets.
+
+async: the peak memory of one worker process in which 1,000 async jobs are running at the same time.
 
 burn: River's measure. Empty jobs are inserted, and then one worker process works until none is left.
 """
 import argparse
+import gc
 import importlib
+import importlib.util
 import os
+import signal
 import socket
 import statistics
 import struct
@@ -36,6 +42,34 @@ celery_task = app.task(name="add")(add)
 server = redis.Redis(unix_socket_path="redis")
 queue = rq.Queue(connection=server)
 """
+# The workers of these two poll. Their pauses are shortened, so they are suspended while the others are measured.
+OPTIONAL = {"huey": ("""
+import huey
+app = huey.SqliteHuey(filename="huey.db", fsync=True)
+submit = app.task(name="add")(lambda a, b: a + b)
+result = lambda job: job.get(blocking=True, timeout=60, backoff=1, max_delay=0.001)
+work = lambda: app.create_consumer(workers=2, periodic=False, initial_delay=0.001, max_delay=0.001).run()
+"""), "dramatiq": ("""
+import dramatiq, dramatiq.brokers.redis, dramatiq.results.backends, redis, signal
+client = redis.Redis(unix_socket_path="redis", db=2)
+broker = dramatiq.brokers.redis.RedisBroker(client=client)
+backend = dramatiq.results.backends.RedisBackend(client=client)
+broker.add_middleware(dramatiq.results.Results(backend=backend))
+submit = dramatiq.actor(lambda a, b: a + b, actor_name="add", broker=broker, store_results=True).send
+result = lambda job: job.get_result(backend=backend, block=True, timeout=60000)
+work = lambda: (dramatiq.Worker(broker, worker_threads=16, worker_timeout=5).start(), signal.pause())
+""")}
+ASYNC_PROGRAM = """
+import asyncio, dtss
+q, waiting = dtss.open("async.db"), []
+@q.task
+async def meet(count):
+    waiting.append(asyncio.get_running_loop().create_future())
+    if len(waiting) == count:
+        for each in waiting:
+            each.set_result(None)
+    await waiting[-1]
+"""
 WORKERS = [["-m", "dtss", "work", "jobs:task.queue", "--threads", "16"],
            ["-m", "celery", "-A", "jobs:app", "worker", "-P", "threads", "-c", "16"],
            ["-c", "import jobs, rq; rq.SimpleWorker([jobs.queue], connection=jobs.server).work(logging_level='ERROR')"]]
@@ -48,6 +82,7 @@ class Peer(NamedTuple):
     submit: Callable[..., Any]
     submit_many: Optional[Callable[[Any], List[Any]]]
     result: Callable[[Any], Any]
+    suspended: Any = None  # a worker process that runs only in its own turns
 
 
 def poll(ask: Callable[[], Any]) -> Any:
@@ -79,19 +114,58 @@ def rate(peer: Peer, way: str, count: int) -> float:
     return count / (time.monotonic() - start)
 
 
+def latency_ms(peer: Peer, count: int) -> float:
+    """Return the median time from submit to result. The pause lets the worker become idle."""
+    times = []
+    for number in range(count):
+        time.sleep(0.005)
+        start = time.monotonic()
+        assert peer.result(peer.submit(number, 1)) == number + 1
+        times.append(time.monotonic() - start)
+    return statistics.median(times) * 1000
+
+
 @contextmanager
-def running(*command: str) -> Iterator[None]:
+def running(*command: str) -> Iterator[Any]:
     with open("log", "a") as log, subprocess.Popen(command, stdout=log, stderr=log) as program:
         try:
-            yield
+            yield program
         finally:
             program.terminate()
+            program.send_signal(signal.SIGCONT)
+            try:
+                program.wait(10)
+            except subprocess.TimeoutExpired:
+                program.kill()
 
 
-def cycle(count: int, rounds: int) -> None:
-    Path("jobs.py").write_text(PROGRAM)
-    sys.path.insert(0, os.getcwd())
-    jobs = importlib.import_module("jobs")
+def load(name: str, source: str) -> Any:
+    Path(f"{name}.py").write_text(source)
+    importlib.invalidate_caches()
+    return importlib.import_module(name)
+
+
+def optional_peers(stack: ExitStack) -> Iterator[Peer]:
+    for name, source in OPTIONAL.items():
+        if importlib.util.find_spec(name) is None:
+            print(f"skipped: {name} is not installed")
+            continue
+        jobs = load(f"{name}_jobs", source)
+        worker = stack.enter_context(running(sys.executable, "-c", f"import {name}_jobs as jobs; jobs.work()"))
+        yield Peer(name, "always", jobs.submit, None, jobs.result, worker)
+
+
+def measure(peer: Peer, way: str, count: int) -> float:
+    if peer.suspended:
+        peer.suspended.send_signal(signal.SIGCONT)
+    figure = latency_ms(peer, count // 5 + 1) if way == "idle" else rate(peer, way, count)
+    if peer.suspended:
+        peer.suspended.send_signal(signal.SIGSTOP)
+    return figure
+
+
+def cycle(count: int, rounds: int) -> Dict[Tuple[str, str], float]:
+    jobs = load("jobs", PROGRAM)
     figures: Dict[Tuple[str, str], List[float]] = {}
     with ExitStack() as stack:
         stack.enter_context(running("redis-server", "--port", "0", "--unixsocket", "redis", "--save", "",
@@ -99,13 +173,41 @@ def cycle(count: int, rounds: int) -> None:
         poll(lambda: "ready to accept" in Path("log").read_text().lower())
         for worker in WORKERS:
             stack.enter_context(running(sys.executable, *worker))
-        for way in ["in turn", "by 1", "by 100"] * (rounds + 1):
-            for peer in peers(jobs):
+        measured = [*peers(jobs), *optional_peers(stack)]
+        for way in ["in turn", "by 1", "by 100", "idle"] * (rounds + 1):
+            for peer in measured:
                 if way != "by 100" or peer.submit_many:
                     jobs.server.config_set("appendfsync", peer.sync)
-                    figures.setdefault((way, peer.name), []).append(rate(peer, way, count))
-    for (way, name), rates in figures.items():
-        print(f"{name:16} {way:8} {statistics.median(rates[1:]):7.0f} jobs/s from submit to result")
+                    figures.setdefault((way, peer.name), []).append(measure(peer, way, count))
+        gc.collect()  # Celery's results unsubscribe from Redis when they are freed.
+    medians = {key: statistics.median(values[1:]) for key, values in figures.items()}
+    for (way, name), value in medians.items():
+        print(f"{name:16} {way:8}", f"{value:7.2f} ms" if way == "idle" else f"{value:7.0f} jobs/s",
+              "from submit to result")
+    return medians
+
+
+def async_megabytes(count: int) -> float:
+    """No job can finish before all have started."""
+    jobs = load("async_jobs", ASYNC_PROGRAM).meet.submit_many([(count,)] * count)
+    with running(sys.executable, "-m", "dtss", "work", "async_jobs:q", "--threads", str(count)) as worker:
+        jobs.results(PATIENCE_S)
+        peak = int(Path(f"/proc/{worker.pid}/status").read_text().split("VmHWM:")[1].split()[0]) * 1024 / 1e6
+    print(f"{count} concurrent async jobs: one process, {peak:.0f} MB at its peak")
+    return peak
+
+
+def compare(medians: Dict[Tuple[str, str], float], megabytes: float) -> None:
+    def target(text: str, met: bool) -> None:
+        print(f"target {'met' if met else 'MISSED'}: {text}")
+
+    for name, least in ("Celery", 3), ("huey", 1), ("dramatiq", 1):
+        if ("by 1", name) in medians:
+            ratio = medians["by 1", "dtss"] / medians["by 1", name]
+            target(f"{ratio:.2f} times the jobs/s of {name}, submitted one by one (at least {least})", ratio >= least)
+    ratio = medians["idle", "dtss"] / medians["idle", "Celery"]
+    target(f"{ratio:.2f} times the median latency of Celery (under 0.5)", ratio < 0.5)
+    target(f"{megabytes:.0f} MB for 1,000 concurrent async jobs (under 150)", megabytes < 150)
 
 
 def server_cpu_s() -> float:
@@ -138,16 +240,19 @@ def burn(count: int, prefetch: int) -> None:
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("measure", choices=["cycle", "burn"], nargs="?", default="cycle")
+    parser.add_argument("measure", choices=["cycle", "async", "burn"], nargs="?", default="cycle")
     parser.add_argument("--jobs", type=int, help="300 in each turn of cycle, 1000000 for burn")
     parser.add_argument("--rounds", type=int, default=5, help="of cycle")
     parser.add_argument("--prefetch", type=int, default=200, help="of burn")
     given = parser.parse_args()
-    os.environ["PYTHONPATH"] = str(Path(dtss.__file__).resolve().parents[1])
+    os.environ["PYTHONPATH"] = os.pathsep.join(map(os.path.abspath, sys.path[1:]))
     with tempfile.TemporaryDirectory() as here:
         os.chdir(here)
+        sys.path.insert(0, here)
         if given.measure == "cycle":
-            cycle(given.jobs or 300, given.rounds)
+            compare(cycle(given.jobs or 300, given.rounds), async_megabytes(1000))
+        elif given.measure == "async":
+            async_megabytes(given.jobs or 1000)
         else:
             burn(given.jobs or 1000000, given.prefetch)
 
