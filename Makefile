@@ -41,6 +41,8 @@
 #: make deps-grpcurl  like deps, plus grpcurl from conda-forge (needs micromamba)
 #: make check-telemetry  test the OpenTelemetry and Sentry recipes of the Python package
 #: make deps-telemetry  like deps, plus the SDKs of both from conda-forge (needs micromamba)
+#: make check-django  test the Django integration; DJANGO=6.0 selects a release, and DJANGO_TESTS=WORD selects tests
+#: make deps-django   like deps, plus Django 4.2, 5.2 and 6.0 from conda-forge (needs micromamba)
 #: make check-raft    test the Raft store; RAFT_TESTS="test_members.py -k removal" selects tests
 #: make deps-raft     like deps, plus libraft 0.22 and libuv; on Debian 12, libraft comes from the backports
 #: make asan          run the tests under AddressSanitizer and UBSan
@@ -62,7 +64,7 @@
 #: make bench-ha      measure failover and throughput on PostgreSQL, Redis and Raft; NAME="failover:10000" selects one
 #:                    and its size
 #: make bench-containers  compare a container task with docker run --rm, as root; takes ROUNDS=N and ENGINE=docker
-#: make bench-python  compare the Python package with RQ and Celery; NAME=burn runs 1,000,000 empty jobs instead
+#: make bench-python  compare the Python package with RQ, Celery and huey; NAME=burn runs 1,000,000 empty jobs
 #: make bench-go      compare the Go package with the C client; MS=2000 sets the length of each run
 #: make bench-web     time the views of the web UI in Chromium; TASKS=5000000 sets the length of the history
 #: make bench-plot    plot the placement and peer benchmarks as SVG; FIGURES=FILE uses saved --plain output

@@ -4,7 +4,7 @@
 
 PACKAGES_deps += gcc libc6-dev g++ pkg-config libmicrohttpd-dev libjansson-dev libcurl4-openssl-dev libyaml-dev check \
 	libgnutls28-dev mandoc python3 python3-pytest python3-flask gunicorn tzdata dpkg-dev iproute2 curl spin \
-	python3-psycopg libjs-chart.js libjs-ansi-up libnghttp2-dev libprotobuf-c-dev protobuf-c-compiler libprotobuf-dev \
+	python3-psycopg python3-sqlalchemy libjs-chart.js libjs-ansi-up libnghttp2-dev libprotobuf-c-dev protobuf-c-compiler libprotobuf-dev \
 	zlib1g-dev python3-grpcio python3-grpc-tools python3-protobuf python3-hpack
 PACKAGES_deps-proof := clang-format-14 clang-14 libclang-rt-14-dev gcc-12-multilib libc6-dev-i386 gcc-s390x-linux-gnu \
 	libc6-dev-s390x-cross qemu-user gcc-mingw-w64-x86-64 cmake meson lintian debootstrap faketime flake8 mypy golang-go \
@@ -16,7 +16,8 @@ PACKAGES_deps-bench := wrk nghttp2-client
 PACKAGES_deps-peers := python3-rq python3-celery
 PACKAGES_deps-containers := conmon runc catatonit tini iptables
 
-wanted := $(filter deps deps-proof deps-web deps-bench deps-peers deps-containers deps-grpcurl deps-telemetry deps-raft,$(MAKECMDGOALS))
+wanted := $(filter deps deps-proof deps-web deps-bench deps-peers deps-containers deps-grpcurl deps-telemetry deps-raft \
+	deps-django,$(MAKECMDGOALS))
 others := $(filter-out $(wanted),$(MAKECMDGOALS))
 packages := $(foreach w,deps $(filter-out deps,$(wanted)),$(PACKAGES_$(w)))
 # Installing these packages would start a service. Only the listed programs are unpacked into $(TOOLS), and only their
@@ -44,10 +45,11 @@ install = missing=; for p in $(1); do \
 	$$sudo apt-get update -qq && \
 	$$sudo env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends $$missing >/dev/null
 
-.PHONY: $(wanted) packages unpack unpack-postgresql unpack-dagre web-tools grpcurl telemetry libraft others $(others)
+.PHONY: $(wanted) packages unpack unpack-postgresql unpack-dagre web-tools grpcurl telemetry django huey libraft others $(others)
 $(wanted): unpack unpack-postgresql unpack-dagre $(if $(filter deps-web,$(wanted)),web-tools) \
 		$(if $(filter deps-grpcurl,$(wanted)),grpcurl) $(if $(filter deps-raft,$(wanted)),libraft) \
-		$(if $(filter deps-telemetry,$(wanted)),telemetry)
+		$(if $(filter deps-telemetry,$(wanted)),telemetry) $(if $(filter deps-django,$(wanted)),django) \
+		$(if $(filter deps-peers,$(wanted)),huey)
 	@:
 unpack: packages
 	@tmp=$$(mktemp -d) && trap 'rm -rf "$$tmp"' EXIT && for u in $(unpacked); do \
@@ -108,6 +110,22 @@ telemetry:
 	echo 'deps: installing the OpenTelemetry and Sentry SDKs from conda-forge in $(TOOLS)/telemetry'; \
 	micromamba create -qy -p $(abspath $(TOOLS))/telemetry --override-channels -c conda-forge \
 		python=3.12 opentelemetry-sdk 'sentry-sdk>=2' pytest >/dev/null
+# Debian 12 has only Django 3.2, and Django 6 needs Python 3.12.
+django:
+	@for version in 4.2 5.2 6.0; do \
+		[ ! -x $(TOOLS)/django-$$version/bin/django-admin ] || continue; \
+		command -v micromamba >/dev/null || { echo 'deps: Django comes from conda-forge; put micromamba in PATH' >&2; exit 1; }; \
+		echo "deps: installing Django $$version from conda-forge in $(TOOLS)"; \
+		micromamba create -qy -p $(TOOLS)/django-$$version --override-channels -c conda-forge python=3.12 django=$$version \
+			pytest psycopg sqlalchemy >/dev/null || exit 1; \
+	done
+# Debian 12 has no huey. It is pure Python, so the system's interpreter can use conda-forge's copy.
+huey:
+	@[ ! -d $(TOOLS)/python-peers/huey ] && command -v micromamba >/dev/null || exit 0; \
+	echo 'deps: installing huey from conda-forge in $(TOOLS)'; \
+	tmp=$$(mktemp -d) && trap 'rm -rf "$$tmp"' EXIT && mkdir -p $(TOOLS)/python-peers && \
+	micromamba create -qy -p $$tmp/env --override-channels -c conda-forge python=3.12 huey >/dev/null && \
+	cp -R $$tmp/env/lib/python3.12/site-packages/huey $(TOOLS)/python-peers/
 libraft: unpack-dagre
 	@sh pkgconfig/deps-raft.sh
 others: $(wanted)

@@ -1,0 +1,134 @@
+# SPDX-License-Identifier: MIT
+# mypy: disable-error-code="import", allow-subclassing-any
+"""The backend for django.tasks. Each Django task is registered with the project's queue under its module path."""
+from __future__ import annotations
+
+import functools
+import inspect
+import secrets
+import sys
+from typing import Any, Dict, Mapping, Sequence
+
+from asgiref.sync import sync_to_async
+from django.core.exceptions import ImproperlyConfigured
+from django.tasks import Task, TaskContext, TaskResultStatus, task_backends
+from django.tasks.backends.base import BaseTaskBackend
+from django.tasks.exceptions import InvalidTask
+from django.tasks.signals import task_enqueued, task_finished, task_started
+from django.utils import timezone
+from django.utils.json import normalize_json
+
+from .. import Snooze
+from .. import Task as DtssTask
+from .._call import Shape
+from .._options import Options
+from . import _results
+from ._queue import project_queue
+
+OPTIONS = ("retries", "backoff", "timeout", "tags", "prefer_tags", "avoid_tags", "concurrency", "rate", "fair_key")
+
+
+class Backend(BaseTaskBackend):
+    supports_defer = supports_async_task = supports_get_result = supports_priority = True
+
+    def __init__(self, alias: str, params: Mapping[str, Any]) -> None:
+        super().__init__(alias, params)
+        for name, value in self.options.items():
+            if name not in OPTIONS:
+                raise ImproperlyConfigured(f"TASKS[{alias!r}]['OPTIONS'][{name!r}]: unknown option; the options are "
+                                           f"{', '.join(OPTIONS)}, and the setting DTSS selects the store")
+            try:
+                Options().changed({} if callable(value) else {name: value})
+            except (TypeError, ValueError) as error:
+                raise ImproperlyConfigured(f"TASKS[{alias!r}]['OPTIONS']: {error}") from None
+
+    def validate_task(self, task: Any) -> None:
+        """Django calls this whenever it creates a task, so importing a module registers its tasks."""
+        super().validate_task(task)
+        _register(task, self.options)
+
+    def enqueue(self, task: Any, args: Sequence[Any], kwargs: Dict[str, Any]) -> Any:
+        self.validate_task(task)
+        registered = project_queue().tasks[task.module_path]
+        args, kwargs, now = normalize_json(args), normalize_json(kwargs), timezone.now()
+        envelope = _results.Envelope.of(secrets.token_hex(16), task, now, registered.shape, args, kwargs)
+        options = {"timeout": None, **self.options, "queue": task.queue_name, "priority": int(task.priority),
+                   "labels": {_results.LABEL: envelope.id}, "headers": {_results.HEADER: envelope.encode()}}
+        if task.run_after is not None:
+            options["delay"] = max(0, task.run_after.timestamp() - now.timestamp())
+        chosen = registered.options(**options)
+        chosen._submit_call(chosen._pack(tuple(args), kwargs), None)  # submit() would take an argument named tx.
+        result = _results.ready(task, envelope, args, kwargs)
+        task_enqueued.send(type(self), task_result=result)
+        return result
+
+    def get_result(self, result_id: str) -> Any:
+        return _results.find(result_id)
+
+
+def _register(task: Any, options: Mapping[str, Any]) -> None:
+    """Only the timeout is registered, because a worker must know it. enqueue() applies the backend's options."""
+    queue, name = project_queue(), task.module_path
+    known = _results.tasks.get(name)
+    if known is not None and known.func is task.func:
+        return
+    if known is None and name in queue.tasks:
+        raise InvalidTask(f"{name}: @q.task has already registered a task with this name")
+    runner = _runner(task)
+    queue.tasks[name] = DtssTask(queue, runner, Shape(name, runner), Options(timeout=options.get("timeout")))
+    _results.tasks[name] = task
+
+
+def register_all() -> None:
+    """Register the tasks of other backends too, because using(backend=...) can send them to this one."""
+    if not any(isinstance(backend, Backend) for backend in task_backends.all()):
+        return
+    for module in list(sys.modules.values()):
+        for value in list(getattr(module, "__dict__", {}).values()):
+            if issubclass(type(value), Task):  # isinstance() would evaluate lazy objects.
+                _register(value, {})
+
+
+def _runner(task: Any) -> Any:
+    """Return the function that the worker calls. It has the task's parameters, except for the context."""
+    def call(result: Any, args: Sequence[Any], kwargs: Dict[str, Any]) -> Any:
+        return task.func(*([TaskContext(task_result=result)] if task.takes_context else []), *args, **kwargs)
+
+    def run(*args: Any, **kwargs: Any) -> Any:
+        result = _start()
+        try:
+            value = normalize_json(call(result, args, kwargs))
+        except BaseException as error:
+            _finish(result, None, error)
+            raise
+        return _finish(result, value, None)
+
+    async def run_async(*args: Any, **kwargs: Any) -> Any:
+        result = await sync_to_async(_start)()
+        try:
+            value = normalize_json(await call(result, args, kwargs))
+        except BaseException as error:
+            await sync_to_async(_finish)(result, None, error)
+            raise
+        return await sync_to_async(_finish)(result, value, None)
+
+    runner: Any = functools.wraps(task.func)(run_async if inspect.iscoroutinefunction(task.func) else run)
+    runner.__signature__ = inspect.signature(functools.partial(task.func, None) if task.takes_context else task.func)
+    return runner
+
+
+def _start() -> Any:
+    result = _results.running()
+    task_started.send(type(result.task.get_backend()), task_result=result)
+    return result
+
+
+def _finish(result: Any, value: Any, error: Any) -> Any:
+    """A receiver that fails must not make a finished task run again, so its exception is only logged."""
+    if not isinstance(error, Snooze):
+        if error is not None:
+            result.errors.append(_results.record_error(error))
+        _results.update(result, finished_at=timezone.now(), _return_value=value,
+                        status=TaskResultStatus.SUCCESSFUL if error is None else TaskResultStatus.FAILED)
+        task_finished.send_robust(type(result.task.get_backend()), task_result=result)
+    return value

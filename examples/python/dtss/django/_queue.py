@@ -1,0 +1,127 @@
+# SPDX-License-Identifier: MIT
+# mypy: disable-error-code="import"
+"""The project's queue. It reads the setting DTSS, and submits jobs in Django's current transaction."""
+from __future__ import annotations
+
+import functools
+import os
+from typing import Any, Callable, List, Mapping, Optional, TypeVar, cast
+
+from asgiref.sync import sync_to_async
+from django.conf import settings
+from django.core.exceptions import ImproperlyConfigured
+from django.db import DEFAULT_DB_ALIAS, connections, transaction
+
+from .. import Error, Queue, Uncommitted
+from .._access import is_remote
+from .._spec import use_start_times
+
+R = TypeVar("R")
+OPEN_KEYS = ("path", "token", "schema", "ca", "client_cert", "client_key")
+KEYS = (*OPEN_KEYS, "queue", "database", "on_commit", "imports")
+ADVICE = 'set "on_commit": True in the setting DTSS to submit after the commit instead, which is not atomic'
+
+
+class Postponed:
+    """A job that transaction.on_commit() submits."""
+
+    def __init__(self, submit: Callable[[], List[int]], made: Any) -> None:
+        self.submit, self.made = submit, made
+        self.__qualname__ = "dtss.django.submit"  # Django logs the name of a callback that fails.
+        self.ids: List[int] = []
+
+    def __call__(self) -> None:
+        self.ids = self.submit()
+
+    def job_id(self) -> int:
+        if not self.ids:
+            raise Uncommitted()
+        return self.ids[0]
+
+
+class DjangoTransaction:
+    """An open transaction of a Django connection."""
+
+    def __init__(self, connection: Any) -> None:
+        self.connection = connection
+
+    def postpone(self, made: Any, submit: Callable[[], List[int]]) -> Callable[[], int]:
+        postponed = Postponed(submit, made)
+        self.connection.on_commit(postponed)
+        return postponed.job_id
+
+
+class ProjectQueue(Queue):
+    def __init__(self, config: Mapping[str, Any]) -> None:
+        given = {key: config[key] for key in OPEN_KEYS if key in config}
+        given["path"] = config["path"] and os.fspath(config["path"])
+        super().__init__(name=config.get("queue", "default"), **given)
+        self.database: str = config.get("database", DEFAULT_DB_ALIAS)
+        self.on_commit: bool = config.get("on_commit", False)
+        self.imports: List[str] = list(config.get("imports", ()))
+
+    def _transaction(self, tx: Any) -> Any:
+        if tx is not None:
+            return super()._transaction(tx)
+        opened = [each for each in connections.all(initialized_only=True)
+                  if each.in_atomic_block or (each.connection is not None and not each.autocommit)]
+        if not opened:
+            return None
+        return DjangoTransaction(next((each for each in opened if each.alias == self.database), opened[0]))
+
+    def _insert(self, tx: Any, made: Any, submit: Callable[[], List[int]]) -> Callable[[], Optional[int]]:
+        if not isinstance(tx, DjangoTransaction):
+            return super()._insert(tx, made, submit)
+        connection = tx.connection
+        if self.on_commit:
+            self._hub.check(made)
+            if made[0].key is None:  # A delay counts from now, not from the commit.
+                use_start_times(made)
+            return tx.postpone(made, submit)
+        if obstacle := self._obstacle(connection):
+            raise ImproperlyConfigured(f"cannot submit a job in this transaction: {obstacle}; {ADVICE}")
+        connection.validate_no_broken_transaction()
+        try:
+            with transaction.mark_for_rollback_on_error(connection.alias), connection.wrap_database_errors:
+                return super()._insert(connection.connection, made, submit)
+        except Error as error:
+            if not str(error).startswith("tx: "):
+                raise
+            raise ImproperlyConfigured(f"cannot submit a job in this transaction: {str(error)[4:]}; or {ADVICE}") \
+                from error
+
+    def _obstacle(self, connection: Any) -> Optional[str]:
+        """Return the reason why the connection's database cannot store jobs, as far as the settings show it."""
+        if connection.alias != self.database:
+            return f"it is on the database {connection.alias!r}, but DTSS['database'] is {self.database!r}"
+        if self.path is None:
+            return "the queue is in memory"
+        if connection.vendor not in ("sqlite", "postgresql"):
+            return f"{connection.display_name} cannot store jobs"
+        if connection.vendor == "postgresql" and not is_remote(self.path):
+            return f"the database is PostgreSQL, but {self.path} is a SQLite store"
+        return None
+
+    async def _submit_aside(self, submit: Callable[[], R]) -> R:
+        """A transaction belongs to the thread in which Django runs the caller's synchronous code."""
+        return cast(R, await sync_to_async(submit)())
+
+
+@functools.lru_cache(maxsize=None)
+def project_queue() -> ProjectQueue:
+    config = getattr(settings, "DTSS", None)
+    if not isinstance(config, Mapping) or "path" not in config:
+        raise ImproperlyConfigured('DTSS: expected a dict with a path, such as DTSS = {"path": BASE_DIR / "jobs.db"}')
+    for key in config:
+        if key not in KEYS:
+            raise ImproperlyConfigured(f"DTSS[{key!r}]: unknown key; the keys are {', '.join(KEYS)}")
+    if not isinstance(config.get("on_commit", False), bool):
+        raise ImproperlyConfigured(f"DTSS['on_commit']: expected True or False, not {config['on_commit']!r}")
+    if not isinstance(config.get("imports", ()), (list, tuple)):
+        raise ImproperlyConfigured(f"DTSS['imports']: expected a list of module names, not {config['imports']!r}")
+    if config.get("database", DEFAULT_DB_ALIAS) not in connections:
+        raise ImproperlyConfigured(f"DTSS['database']: {config['database']!r} is not in DATABASES")
+    try:
+        return ProjectQueue(config)
+    except (Error, TypeError) as error:
+        raise ImproperlyConfigured(f"DTSS: {error}") from None

@@ -1,0 +1,49 @@
+# SPDX-License-Identifier: MIT
+# mypy: disable-error-code="import", allow-subclassing-any
+import argparse
+import importlib
+from typing import Any
+
+import django
+from django.core.management.base import BaseCommand, CommandError
+from django.utils.module_loading import autodiscover_modules
+
+from .... import Error, Queue, _queues, _work_command
+from ... import _connections
+from ..._queue import project_queue
+
+
+class Command(BaseCommand):
+    help = "Run background jobs until SIGINT or SIGTERM arrives. See the man page dtss_django(7)."
+
+    def add_arguments(self, parser: argparse.ArgumentParser) -> None:
+        _work_command.add_arguments(parser)
+
+    def handle(self, *arguments: str, **options: Any) -> None:
+        try:
+            _work_command.work(self.load, options, self._called_from_command_line)
+        except Error as error:
+            raise CommandError(str(error)) from None
+        except KeyboardInterrupt:
+            raise SystemExit(130) from None
+
+    def load(self) -> Queue:
+        queue = project_queue()
+        if queue.path is None and self._called_from_command_line:
+            raise Error("DTSS['path'] is None, so no other process can submit jobs to this worker; set it to a file")
+        autodiscover_modules("tasks")
+        for module in queue.imports:
+            importlib.import_module(module)
+        if django.VERSION >= (6,):
+            from ..._backend import register_all
+            register_all()
+        for name in sorted(name for other in _queues if other is not queue for name in other.tasks):
+            self.stderr.write(f"dtss: this worker does not run {name}, which belongs to another queue; "
+                              "to change that, register it with `from dtss.django import q`")
+        if not queue.tasks:
+            raise Error("found no tasks; define them in the module tasks.py of an installed app, "
+                        "or list their modules in DTSS['imports']")
+        queue._lifecycle.around_job = _connections.around_job
+        queue._lifecycle.around_coroutine = _connections.around_coroutine
+        _connections.close_before_fork()
+        return queue

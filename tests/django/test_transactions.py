@@ -1,0 +1,127 @@
+# SPDX-License-Identifier: MIT
+"""A submit inside transaction.atomic() commits or rolls back with it, or is rejected."""
+import pytest
+
+TASKS = """
+    from dtss.django import q
+    @q.task
+    def note(word):
+        with open("notes", "a") as file:
+            print(word, file=file)
+        return word
+"""
+SCENARIO = """
+    from asgiref.sync import async_to_sync
+    with pytest.raises(ZeroDivisionError), transaction.atomic():
+        lost = note.submit("lost")
+        note.submit_many([("lost",)])
+        async_to_sync(note.asubmit)("lost")
+        1 / 0
+    with transaction.atomic():
+        Order.objects.create()
+        kept = note.submit("kept")
+        many = note.submit_many([("many",), ("more",)])
+        with pytest.raises(ZeroDivisionError), transaction.atomic():
+            note.submit("savepoint")
+            1 / 0
+        with pytest.raises(dtss.Uncommitted):
+            kept.id
+    note.submit("outside")
+    work()
+    assert kept.result(30) == "kept" and many.results(30) == ["many", "more"] and many.progress() == (2, 0, 2)
+    with pytest.raises(dtss.Uncommitted):
+        lost.id
+"""
+REJECTED = """
+    with pytest.raises(ImproperlyConfigured, match={reason!r} + ".*on_commit.*not atomic"):
+        with transaction.atomic({alias!r}):
+            note.submit("rejected")
+    note.submit("outside")
+"""
+
+
+def run_scenario(project):
+    project.write("shop/tasks.py", TASKS)
+    project.run(SCENARIO)
+    assert sorted(project.read("notes").split()) == ["kept", "many", "more", "outside"]
+
+
+def test_jobs_commit_and_roll_back_with_the_transaction(atomic_project):
+    run_scenario(atomic_project)
+
+
+def test_a_crash_between_the_commit_and_its_callbacks_loses_no_job(atomic_project):
+    atomic_project.write("shop/tasks.py", TASKS)
+    atomic_project.run("""
+        with transaction.atomic():
+            transaction.on_commit(lambda: os._exit(0))
+            note.submit("committed")
+    """)
+    atomic_project.run("with transaction.atomic(): note.submit('open'), os._exit(0)")
+    atomic_project.worker()
+    atomic_project.run("note.submit('last').result(60)")
+    atomic_project.until(lambda: sorted(atomic_project.read("notes").split()) == ["committed", "last"])
+
+
+def test_manual_transaction_management_counts_as_a_transaction(atomic_project):
+    atomic_project.write("shop/tasks.py", TASKS)
+    atomic_project.run("""
+        transaction.set_autocommit(False)
+        note.submit("lost"), transaction.rollback(), note.submit("kept"), transaction.commit()
+        work()
+    """)
+    assert atomic_project.read("notes") == "kept\n"
+
+
+@pytest.mark.parametrize("combination, reason", [
+    ("memory", "the queue is in memory"), ("application", "is a SQLite store"), ("store", "needs a SQLite store"),
+    ("schema", "has no store in schema other")])
+def test_other_combinations_need_on_commit(project, postgres, combination, reason):
+    project.write("shop/tasks.py", TASKS)
+    if combination == "memory":
+        project.configure("DTSS['path'] = None")
+    else:
+        postgres.hold_application(project)
+    if combination in ("store", "schema"):
+        postgres.hold_store(project)
+        project.configure("DTSS['schema'] = 'other'" if combination == "schema" else
+                          "DATABASES['default'] = {'ENGINE': 'django.db.backends.sqlite3', 'NAME': 'app.db'}")
+    project.run(REJECTED.format(reason=reason, alias="default") + "    work()")
+    project.write("notes", "")
+    project.configure("DTSS['on_commit'] = True")
+    run_scenario(project)
+
+
+def test_a_transaction_on_another_database_is_not_ignored(project):
+    project.write("shop/tasks.py", TASKS)
+    project.configure("DATABASES['other'] = {**DATABASES['default'], 'NAME': 'other.db'}")
+    project.run(REJECTED.format(reason="on the database 'other'", alias="other"))
+    project.configure("DTSS['database'] = 'other'")
+    project.run("with transaction.atomic('other'): job = note.submit('other')\nwork(), job.result(30)")
+
+
+@pytest.mark.parametrize("setting, message", [
+    ("del DTSS", "expected a dict with a path"), ("DTSS['ON_COMMIT'] = True", "unknown key"),
+    ("DTSS['on_commit'] = 'no'", "expected True or False"), ("DTSS['database'] = 'x'", "not in DATABASES"),
+    ("DTSS['path'] = 'redis://x'", "expected a file path")])
+def test_a_wrong_setting_is_reported_at_startup(project, setting, message):
+    project.configure(setting)
+    assert message in project.python("manage.py", "check", status=1)
+
+
+def test_dtss_inline_runs_a_job_when_its_transaction_commits(project):
+    project.write("shop/tasks.py", TASKS)
+    project.write("test_inline.py", """
+        import os, django
+        os.environ["DJANGO_SETTINGS_MODULE"] = "settings"
+        django.setup()
+        from django.db import transaction
+        from dtss.testing import dtss_inline
+        from shop.tasks import note
+        def test(dtss_inline):
+            with transaction.atomic():
+                job = note.submit("inline")
+                assert not os.path.exists("notes")
+            assert os.path.exists("notes") and job.result() == "inline"
+    """)
+    project.python("-m", "pytest", "test_inline.py")
