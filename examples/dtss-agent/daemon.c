@@ -106,6 +106,8 @@ static void daemon_signals(struct agent_daemon *d, struct dtss_time now)
 	while (read(d->signal_fd, &info, sizeof info) == sizeof info)
 		if (info.ssi_signo == SIGHUP)
 			daemon_reload(d);
+		else if (info.ssi_signo == SIGUSR2)
+			reexec_request(d, now);
 		else if (info.ssi_signo != SIGCHLD)
 			daemon_told_to_end(d, now);
 	daemon_reap(d, now);
@@ -406,6 +408,8 @@ int agent_daemon_run(struct agent_daemon *d)
 		uint64_t until_ns;
 
 		daemon_round(d, &until_ns);
+		if (d->reexec.phase != REEXEC_IDLE)
+			reexec_step(d, dtss_now(), &until_ns);
 		if (!d->over)
 			agent_daemon_wait(d, until_ns);
 	}

@@ -13,9 +13,11 @@
 #include "dtss-agent/net/finder.h"
 #include "dtss-agent/exec/orphan_guard.h"
 #include "dtss-agent/filewatch/watches.h"
+#include "dtss-agent/reexec/reexec.h"
 
 /* What the command line said. */
 struct settings {
+	struct command_line command;
 	const char *server;
 	const char *name;
 	const char *address;
@@ -32,6 +34,7 @@ struct settings {
 	const char *user;
 	char *users; /* more, whom tasks may name */
 	int allow_root;
+	int enforce;
 	struct container_options containers;
 	int poll_only;
 	const char *token_file;
@@ -57,6 +60,8 @@ struct agent_daemon {
 	struct guard guard;
 	struct capacity capacity;
 	struct cgroup_home cgroups;
+	struct enforcer enforcer;
+	struct reexec reexec;
 	struct accounts accounts;
 	struct boot boots[2]; /* for the host, and for the worker if that has another name */
 	struct watches watches;
@@ -88,9 +93,10 @@ struct agent_daemon {
 	uint32_t untold;                /* so much of it is not acknowledged */
 };
 
-/* 0, or the exit status after a sentence on stderr. */
-int agent_daemon_open(struct agent_daemon *d, const struct settings *settings);
-/* Checks, without starting anything, that an agent of this name could start. Returns the same. */
+/* 0, or the exit status after a sentence on stderr. saved is the state of the agent's previous program, or NULL. */
+int agent_daemon_open(struct agent_daemon *d, const struct settings *settings, const struct state *saved);
+/* Checks, without starting anything, that an agent of this name could start. A NULL name skips the journal. Returns the
+ * same. */
 int agent_daemon_check(const struct settings *settings, const char *name);
 int agent_daemon_run(struct agent_daemon *d); /* the exit status */
 /* For anything that can be waited for, but not after that time; daemon_wait.c. */

@@ -21,7 +21,7 @@
 #include "dtss-agent/secret/ca_copy.h"
 
 /* Kills what an agent of this name left running here, before anybody is told that there is a new one. */
-static int daemon_open_journal(struct agent_daemon *d, const char *base)
+static int daemon_open_journal(struct agent_daemon *d, const char *base, const struct state *saved)
 {
 	char path[PATH_LEN_MAX + 16];
 	uint64_t wall_ms = (uint64_t)(dtss_now().wall_ns / 1000000), least;
@@ -29,6 +29,8 @@ static int daemon_open_journal(struct agent_daemon *d, const char *base)
 	int rc, left;
 
 	snprintf(path, sizeof path, "%s.journal", base);
+	if (saved)
+		return resume_journal(d, path, *saved);
 	rc = journal_open(&d->journal, path, JOURNAL_LOCK_MS);
 	if (rc == -EBUSY) {
 		log_line(LOG_ERROR, "an agent named %s is already running in %s; choose another --name or --work-dir",
@@ -91,10 +93,10 @@ static int daemon_open_way(const struct agent_daemon *d, const struct account *a
 }
 
 /* The directory of the attempts. Other users' tasks must be able to pass through it, not to look around. */
-static int daemon_open_dir(struct agent_daemon *d, const char *base)
+static int daemon_open_dir(struct agent_daemon *d, const char *base, int in_use)
 {
 	snprintf(d->dir, sizeof d->dir, "%s", base);
-	if (tree_remove(d->dir) < 0)
+	if (!in_use && tree_remove(d->dir) < 0)
 		log_line(LOG_WARNING, "cannot remove all of %s: %s", d->dir, strerror(errno));
 	if ((mkdir(d->dir, 0711) < 0 && errno != EEXIST) ||
 	    chmod(d->dir, accounts_drop(&d->accounts) ? 0711 : 0700) < 0) {
@@ -119,6 +121,17 @@ static int daemon_open_accounts(struct agent_daemon *d)
 	return rc;
 }
 
+static int daemon_open_cgroups(struct agent_daemon *d)
+{
+	struct problem problem = { 0 };
+
+	cgroup_probe(&d->cgroups);
+	if (!d->settings->enforce || enforce_open(&d->enforcer, &d->cgroups, &problem) == 0)
+		return 0;
+	log_line(LOG_ERROR, "--enforce: %s", problem.sentence);
+	return 1;
+}
+
 static int daemon_open_signals(struct agent_daemon *d)
 {
 	sigset_t mask;
@@ -127,6 +140,7 @@ static int daemon_open_signals(struct agent_daemon *d)
 	sigaddset(&mask, SIGTERM);
 	sigaddset(&mask, SIGINT);
 	sigaddset(&mask, SIGHUP);
+	sigaddset(&mask, SIGUSR2);
 	sigaddset(&mask, SIGCHLD);
 	if (sigprocmask(SIG_BLOCK, &mask, &d->old_mask) < 0 || signal(SIGPIPE, SIG_IGN) == SIG_ERR)
 		return -1;
@@ -152,7 +166,7 @@ size_t agent_daemon_tags(const struct agent_daemon *d, const char *tags[DTSS_WOR
 	return count;
 }
 
-static int daemon_open_engine(struct agent_daemon *d)
+static int daemon_open_engine(struct agent_daemon *d, const struct state *saved)
 {
 	const char *tags[DTSS_WORKER_TAGS_MAX];
 	const struct settings *s = d->settings;
@@ -178,6 +192,8 @@ static int daemon_open_engine(struct agent_daemon *d)
 			 DTSS_WORKER_TAGS_MAX - 3);
 		return 2;
 	}
+	if (saved)
+		return resume_engine(d, &config, *saved);
 	last_read(&last, d->last);
 	config.last = last.message;
 	rc = dtss_agent_create(&d->engine, &config, dtss_mem_libc());
@@ -295,7 +311,6 @@ static int daemon_open_attempts(struct agent_daemon *d)
 {
 	const struct settings *s = d->settings;
 
-	cgroup_probe(&d->cgroups);
 	d->attempts = (struct attempts){
 		.engine = d->engine,
 		.client = &d->client,
@@ -303,6 +318,7 @@ static int daemon_open_attempts(struct agent_daemon *d)
 		.capacity = &d->capacity,
 		.gpus = &s->machine.gpus,
 		.cgroups = &d->cgroups,
+		.enforcer = &d->enforcer,
 		.accounts = &d->accounts,
 		.containers = &d->containers,
 		.search = s->path,
@@ -329,7 +345,9 @@ int agent_daemon_check(const struct settings *settings, const char *name)
 	if (rc == 0)
 		rc = daemon_open_accounts(&d);
 	accounts_close(&d.accounts);
-	if (rc != 0)
+	if (rc == 0 && settings->enforce)
+		rc = daemon_open_cgroups(&d);
+	if (rc != 0 || !name)
 		return rc;
 	snprintf(path, sizeof path, "%s/agent-%s.journal", settings->work_dir, name);
 	rc = journal_open(&d.journal, path, JOURNAL_LOCK_MS);
@@ -344,7 +362,7 @@ int agent_daemon_check(const struct settings *settings, const char *name)
 	return rc < 0;
 }
 
-int agent_daemon_open(struct agent_daemon *d, const struct settings *settings)
+int agent_daemon_open(struct agent_daemon *d, const struct settings *settings, const struct state *saved)
 {
 	static const char *const kinds[] = { "none (tracking task processes by session and environment)", "version 1",
 					     "version 2" };
@@ -364,9 +382,10 @@ int agent_daemon_open(struct agent_daemon *d, const struct settings *settings)
 		return 1;
 	}
 	capacity_init(&d->capacity, settings->slots ? settings->slots : machine_slots());
-	if ((rc = kernel_check()) != 0 || (rc = daemon_open_accounts(d)) != 0 ||
-	    (rc = daemon_open_journal(d, base)) != 0 || (rc = daemon_open_dir(d, base)) != 0 ||
-	    (rc = daemon_open_engine(d)) != 0 || (rc = daemon_open_client(d)) != 0 || (rc = daemon_open_guard(d)) != 0)
+	if ((rc = kernel_check()) != 0 || (rc = daemon_open_accounts(d)) != 0 || (rc = daemon_open_cgroups(d)) != 0 ||
+	    (rc = daemon_open_journal(d, base, saved)) != 0 || (rc = daemon_open_dir(d, base, saved != NULL)) != 0 ||
+	    (rc = daemon_open_engine(d, saved)) != 0 || (rc = daemon_open_client(d)) != 0 ||
+	    (rc = daemon_open_guard(d)) != 0)
 		return rc;
 	daemon_warn_of_accounts(d);
 	daemon_open_boots(d, base);
@@ -376,13 +395,17 @@ int agent_daemon_open(struct agent_daemon *d, const struct settings *settings)
 	}
 	if (daemon_open_task_access(d) != 0 || daemon_open_containers(d) != 0 || daemon_open_attempts(d) != 0)
 		return 1;
-	log_line(LOG_INFO, "starting agent %s with %u slots, work directory %s, control groups: %s", settings->name,
-		 d->capacity.slots, settings->work_dir, kinds[d->cgroups.version]);
+	if (saved)
+		return resume_daemon(d, *saved);
+	log_line(LOG_INFO, "starting agent %s with %u slots, work directory %s, control groups: %s%s", settings->name,
+		 d->capacity.slots, settings->work_dir, kinds[d->cgroups.version],
+		 settings->enforce ? ", enforcing limits" : "");
 	return 0;
 }
 
 void agent_daemon_close(struct agent_daemon *d)
 {
+	tool_fini(&d->reexec.check);
 	attempts_fini(&d->attempts);
 	containers_close(&d->containers);
 	for (size_t i = 0; i < sizeof d->boots / sizeof d->boots[0]; i++)

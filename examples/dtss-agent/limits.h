@@ -5,6 +5,7 @@
 /* Every bound of the agent, with its reason; those of the three programs together are in common/limits.h. */
 
 #define CGROUP_PATH_MAX 512   /* the deepest of containers stay far below */
+#define CGROUP_NAME_MAX 65    /* of an attempt's group, with its slash and NUL */
 #define CGROUP_DEPTH_MAX 32   /* levels of groups that a task nests; each takes a descriptor during removal */
 #define JOURNAL_LINE_MAX 1024 /* such a path, and some numbers */
 #define JOURNAL_GONE_MAX 1000 /* attempts that have ended, before the journal is written anew */
@@ -23,18 +24,19 @@
 #define CLOSER_FDS_MAX 32  /* removed directories that wait to be freed */
 #define TREE_DEPTH_MAX 256 /* of directories that a task left: each takes a descriptor while it is removed */
 
-#define ENVIRON_MAX 524288       /* of a process that may be an attempt's: a specification's, twice over */
-#define KILL_AGAIN_MS 10         /* between two looks at what must die */
-#define KILL_UNSURE_MS 2000      /* for repeating an inconclusive search, which busy neighbors could prolong forever */
-#define STREAM_READ_SIZE 65536   /* at once: what a pipe holds */
-#define STREAM_READ_MAX 262144   /* read from one pipe before the others have their turn */
-#define STREAM_CHUNK_MAX 262144  /* bytes of output in one request */
-#define STREAM_PASS_MAX 524288   /* waits for who follows: a request, and what was read meanwhile */
-#define STREAM_RECENT_MS 200     /* between two updates of the latest output beyond the limit */
-#define STREAM_REPEAT_MS 5000    /* then all of it is sent again, because a scheduler that restarts forgets it */
-#define STREAM_PASS_MS 10000     /* so long the process waits for a scheduler that is away, or who follows to be back */
-#define LAST_LINE_LOOK 4096      /* of stderr: its last line is not longer, when people can read it */
-#define LAST_WORDS_MIN 16        /* bytes of it that say anything */
+#define ENVIRON_MAX 524288      /* of a process that may be an attempt's: a specification's, twice over */
+#define KILL_AGAIN_MS 10        /* between two looks at what must die */
+#define KILL_UNSURE_MS 2000     /* for repeating an inconclusive search, which busy neighbors could prolong forever */
+#define STREAM_READ_SIZE 65536  /* at once: what a pipe holds */
+#define STREAM_READ_MAX 262144  /* read from one pipe before the others have their turn */
+#define STREAM_CHUNK_MAX 262144 /* bytes of output in one request */
+#define STREAM_PASS_MAX 524288  /* waits for who follows: a request, and what was read meanwhile */
+#define STREAM_RECENT_MS 200    /* between two updates of the latest output beyond the limit */
+#define STREAM_REPEAT_MS 5000   /* then all of it is sent again, because a scheduler that restarts forgets it */
+#define STREAM_PASS_MS 10000    /* so long the process waits for a scheduler that is away, or who follows to be back */
+#define LAST_LINE_LOOK 4096     /* of stderr: its last line is not longer, when people can read it */
+#define LAST_WORDS_MIN 16       /* bytes of it that say anything */
+#define USAGE_ROOM 32 /* bytes of an attempt's detail that its peak memory and CPU time usually take at most */
 #define STREAM_GIVE_UP_MS 90000  /* a scheduler that is back within a minute has lost no output */
 #define HERITAGE_ASKS 16         /* at a time: ten thousand are there within seconds */
 #define HERITAGE_MS_MAX 30000    /* without an answer about the tasks before it: a start is confirmed within 60 s */
@@ -116,6 +118,10 @@
 #define WATCH_END_MS 1000 /* a directory that hangs does not hold up the end for longer */
 #define TOLD_SYNC_MAX 500 /* files that are told before that is on the disk: the scheduler knows the last 1,000 */
 #define TOLD_MAX 2000000  /* files that are remembered, some 100 MB: at least half of them have gone */
+
+#define REEXEC_CHECK_MS 30000 /* for the new program to check the options */
+#define REEXEC_HOLD_MS 1000   /* of waiting for tasks to start, before the agent takes no new ones */
+#define REEXEC_WAIT_MS 900000 /* of waiting in all: longer than the default time for pulling an image */
 
 #define GRACE_MS_MAX 86400000
 #define STOP_REPORT_MS 15000 /* after the grace: to tell the scheduler, then the agent ends without */

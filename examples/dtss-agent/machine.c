@@ -138,7 +138,7 @@ void machine_look(struct machine *m)
 		      cgroup_limit("memory", memory_of_2, memory_of_1));
 }
 
-const char *machine_find_gpus(struct machine *m)
+const char *machine_find_gpus(struct machine *m, int known)
 {
 	const struct dtss_resource *offered = machine_find(m, GPUS_RESOURCE);
 	const char *visible = getenv(GPUS_VARIABLE);
@@ -154,7 +154,8 @@ const char *machine_find_gpus(struct machine *m)
 			       "or unset the variable";
 		m->gpus.count = (uint32_t)offered->amount;
 	} else {
-		gpus_init(&m->gpus, visible, gpus_detect(GPUS_DETECT_MS));
+		if (!known)
+			gpus_init(&m->gpus, visible, gpus_detect(GPUS_DETECT_MS));
 		if (m->count < DTSS_RESOURCES_MAX)
 			machine_found(m, GPUS_RESOURCE, m->gpus.count, -1);
 		else if (m->gpus.count > 0)

@@ -19,8 +19,9 @@ struct machine {
 const char *machine_offer(struct machine *m, char *text);
 /* Adds what can be found, unless it was offered. */
 void machine_look(struct machine *m);
-/* Chooses the GPUs' IDs, and detects the resource "gpu" unless it was offered. Returns NULL or an error message. */
-const char *machine_find_gpus(struct machine *m);
+/* Chooses the GPUs' IDs, and detects the resource "gpu" unless it was offered. If m->gpus is known already, nothing
+ * is detected. Returns NULL or an error message. */
+const char *machine_find_gpus(struct machine *m, int known);
 /* Returns the default number of slots: the CPUs that the affinity mask and CPU quotas allow, rounded up. */
 uint32_t machine_slots(void);
 /* How often the kernel has killed for want of memory, on the whole machine. 0: it does not say. */

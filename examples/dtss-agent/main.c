@@ -28,6 +28,7 @@ static const struct option_def defs[] = {
 	{ "slots", "NUMBER", "run up to NUMBER tasks at once (default: the number of usable CPUs)" },
 	{ "resource", "NAME=AMOUNT",
 	  "offer a resource, e.g. licence=2; cpu, memory and gpu are detected automatically (repeatable)" },
+	{ "enforce", NULL, "limit each task to the memory and CPUs that it requests with --mem and --cpus" },
 	{ "address", "HOST:PORT", "advertise this address to /api/v1 placement clients (default: none)" },
 	{ "work-dir", "DIR",
 	  "keep the journal and task directories in DIR (default: $XDG_STATE_HOME/dtss or "
@@ -61,7 +62,7 @@ static const struct option_def defs[] = {
 
 static const struct option_group groups[] = {
 	{ "Connection", "server join token-file ca client-cert client-key name poll address" },
-	{ "Capacity", "slots queues tags resource" },
+	{ "Capacity", "slots queues tags resource enforce" },
 	{ "Task execution", "user users allow-root secrets-dir work-dir path state-home grace file-quiet" },
 	{ "Containers", "container-engine allow-volume allow-host-network pull-timeout" },
 	{ "Logging", "log-format log-file" },
@@ -304,6 +305,8 @@ static const char *set(void *ctx, const char *name, const char *value)
 		refusal = append_list(&s->users, ",", value);
 	} else if (strcmp(name, "allow-root") == 0) {
 		s->allow_root = 1;
+	} else if (strcmp(name, "enforce") == 0) {
+		s->enforce = 1;
 	} else if (strcmp(name, "poll") == 0) {
 		s->poll_only = 1;
 	} else if (strcmp(name, "token-file") == 0) {
@@ -376,6 +379,16 @@ static int add_queue_tags(struct settings *s)
 	return 0;
 }
 
+static int add_enforce_tag(struct settings *s)
+{
+	if (s->enforce && s->tag_count >= DTSS_WORKER_TAGS_MAX - 2)
+		return options_refuse(PROGRAM, "--enforce: the option needs one of the %d tags; give fewer --tags",
+				      DTSS_WORKER_TAGS_MAX - 2);
+	if (s->enforce)
+		s->tags[s->tag_count++] = DTSS_TAG_ENFORCE;
+	return 0;
+}
+
 static int check_secrets_dir(struct settings *s)
 {
 	const char *from = s->secrets_dir ? "--secrets-dir" : "$CREDENTIALS_DIRECTORY";
@@ -419,7 +432,8 @@ static int complete(struct settings *s)
 				"--allow-root to give them full control of this machine\n");
 		return 2;
 	}
-	if (add_queue_tags(s) != 0 || check_secrets_dir(s) != 0 || check_containers(&s->containers) != 0)
+	if (add_queue_tags(s) != 0 || add_enforce_tag(s) != 0 || check_secrets_dir(s) != 0 ||
+	    check_containers(&s->containers) != 0)
 		return 2;
 	(void)gethostname(host, sizeof host - 1); /* If this fails, the empty name is rejected. */
 	if ((rc = open_work_dir(s)) != 0 || (rc = credentials_join(s, host)) != 0)
@@ -437,7 +451,21 @@ static int complete(struct settings *s)
 	return credentials_resolve(s);
 }
 
-static int serve(struct settings *s)
+/* The running agent starts its next program in this mode first; see reexec/reexec.h. */
+static int check(struct settings *s)
+{
+	int rc;
+
+	log_open(PROGRAM, LOG_TEXT, LOG_ERROR);
+	if ((rc = complete(s)) != 0 || (rc = agent_daemon_check(s, NULL)) != 0)
+		return rc;
+	if (s->log_file && log_to(s->log_file) != 0)
+		return options_refuse(PROGRAM, "--log-file %s: %s", s->log_file, strerror(errno));
+	return fputs(REEXEC_CHECK_PASSED, stdout) < 0;
+}
+
+/* saved is the state of the agent's previous program, or NULL. */
+static int serve(struct settings *s, const struct state *saved)
 {
 	struct agent_daemon daemon;
 	const char *refusal;
@@ -450,13 +478,46 @@ static int serve(struct settings *s)
 	machine_look(&s->machine);
 	if (s->log_file && log_to(s->log_file) != 0)
 		return options_refuse(PROGRAM, "--log-file %s: %s", s->log_file, strerror(errno));
-	if ((refusal = machine_find_gpus(&s->machine)) != NULL)
+	if (saved)
+		gpus_transfer(&s->machine.gpus, *saved);
+	if ((refusal = machine_find_gpus(&s->machine, saved != NULL)) != NULL)
 		return options_refuse(PROGRAM, "%s", refusal);
-	rc = agent_daemon_open(&daemon, s);
+	rc = agent_daemon_open(&daemon, s, saved);
+	if (saved && rc != 0) {
+		reexec_afresh(&s->command);
+		return rc;
+	}
+	if (saved)
+		state_close(saved->file);
 	if (rc == 0)
 		rc = agent_daemon_run(&daemon);
 	agent_daemon_close(&daemon);
 	return rc;
+}
+
+static int start(struct settings *s)
+{
+	const char *variable = getenv(STATE_VARIABLE);
+	struct state_file file;
+	struct state saved;
+
+	if (!variable)
+		return serve(s, NULL);
+	saved = state_open(&file, variable);
+	(void)unsetenv(STATE_VARIABLE);
+	return serve(s, &saved);
+}
+
+/* SIGUSR2 would kill the agent while it starts. Blocked, it waits for the main loop. */
+static int prepare_process(struct settings *s, int argc, char **argv)
+{
+	sigset_t mask;
+
+	sigemptyset(&mask);
+	sigaddset(&mask, SIGUSR2);
+	if (sigprocmask(SIG_BLOCK, &mask, NULL) < 0 || files_standard() < 0)
+		return -1;
+	return command_line_copy(&s->command, argc, argv);
 }
 
 int main(int argc, char **argv)
@@ -478,14 +539,19 @@ int main(int argc, char **argv)
 		.groups = groups,
 		.examples = examples,
 	};
-	int rc = files_standard() < 0 ? -2 : options_parse(&options, argc, argv);
+	const int checks = argc > 1 && strcmp(argv[1], REEXEC_CHECK_OPTION) == 0;
+	int rc;
 
+	argc -= checks;
+	argv += checks;
+	rc = prepare_process(&settings, argc, argv) < 0 ? -2 : options_parse(&options, argc, argv);
 	if (rc < 0)
 		rc = options_status(rc);
 	else if (rc < argc)
 		rc = options_refuse(PROGRAM, "unexpected argument %s", argv[rc]);
 	else
-		rc = serve(&settings);
+		rc = checks ? check(&settings) : start(&settings);
+	command_line_free(&settings.command);
 	free(settings.tag_text);
 	free(settings.tag_lists);
 	free(settings.server_urls);

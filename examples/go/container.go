@@ -45,13 +45,10 @@ func (t *Task) checkContainer() error {
 	return nil
 }
 
-var digestPrefix = regexp.MustCompile(`^image_digest=([a-z0-9]+:[a-f0-9]{32,})(; |$)`)
+var detailPrefix = regexp.MustCompile(`^(?:image_digest=([a-z0-9]+:[a-f0-9]{32,})(?:; |$))?(?:usage=\d+KiB,\d+ms(?:; |$))?`)
 
-// splitDetail separates the image's digest from the message about an attempt; see dtss_outcome_image(3).
+// splitDetail separates the image's digest from the message about an attempt, and drops the usage; see dtss_outcome_image(3).
 func splitDetail(detail string) (digest, message string) {
-	found := digestPrefix.FindStringSubmatch(detail)
-	if found == nil {
-		return "", detail
-	}
+	found := detailPrefix.FindStringSubmatch(detail)
 	return found[1], strings.TrimPrefix(detail, found[0])
 }

@@ -58,6 +58,7 @@ func TestTheDigestIsSplitFromTheDetail(t *testing.T) {
 	for detail, want := range map[string][2]string{
 		"image_digest=" + digest:           {digest, ""},
 		"image_digest=" + digest + "; 64M": {digest, "64M"},
+		"usage=8KiB,2ms; 64M":              {"", "64M"},
 		"image_digest=none":                {"", "image_digest=none"},
 	} {
 		if got, message := splitDetail(detail); got != want[0] || message != want[1] {

@@ -142,6 +142,15 @@ DTSS_API int dtss_agent_containers(struct dtss_agent *a, struct dtss_time now, u
 /* Records the digest of the attempt's image, such as "sha256:" and 64 digits. Call it before dtss_agent_started().
  * DTSS_E_INVALID, DTSS_E_NOT_FOUND, DTSS_E_STATE (the attempt has started or ended). Since 0.3. */
 DTSS_API int dtss_agent_image(struct dtss_agent *a, uint64_t fence, const char *digest);
+/* Records the attempt's peak memory and CPU time. Call it before dtss_agent_ended(). DTSS_E_NOT_FOUND, DTSS_E_STATE (the attempt
+ * has ended). Since 0.3. */
+DTSS_API int dtss_agent_usage(struct dtss_agent *a, uint64_t fence, uint64_t peak_bytes, uint64_t cpu_ms);
+/* Encodes the agent's state for dtss_agent_restore(), and returns the length, which may exceed cap. Since 0.3. */
+DTSS_API size_t dtss_agent_save(const struct dtss_agent *a, void *buf, size_t cap);
+/* Like dtss_agent_create(), but continues a saved agent with the same name and incarnation. Further errors: DTSS_E_CORRUPT,
+ * DTSS_E_VERSION. Since 0.3. */
+DTSS_API int dtss_agent_restore(struct dtss_agent **ret_agent, const struct dtss_agent_config *cfg,
+				const struct dtss_mem *mem, const void *data, size_t len);
 /* There is a new connection: what was said over the one before may be lost, and is said again at once. */
 DTSS_API void dtss_agent_again(struct dtss_agent *a, struct dtss_time now);
 /* 1 when it lists nothing and has nothing to report. */

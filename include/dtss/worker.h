@@ -36,6 +36,8 @@ enum dtss_worker_kind {
 #define DTSS_TAG_ON "dtss:on:"     /* then its name, or that of its host: for tasks that belong to one */
 #define DTSS_TAG_USER "dtss:user:" /* then the name of a user as whom it runs tasks: a task with a user requires it */
 #define DTSS_TAG_SECRETS "dtss:secrets" /* since 0.3: the worker resolves secrets; a task with secrets requires it */
+#define DTSS_TAG_ENFORCE                                                                                               \
+	"dtss:enforce" /* since 0.3: the worker limits tasks to the memory and CPUs that they request */
 
 /* Since 0.3. An agent has these tags only while its container engine works; see dtss_agent_containers(3). */
 #define DTSS_TAG_CONTAINERS "dtss:containers"                /* a task with an image requires it */

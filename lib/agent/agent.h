@@ -68,6 +68,7 @@ struct agent_attempt {
 	uint8_t started;
 	uint8_t started_acked;
 	uint8_t has_image; /* detail starts with the digest of its image */
+	uint8_t has_usage; /* peak_kib and cpu_ms are set */
 	uint8_t covered;   /* the member list is recent enough to extend this attempt's lease: members.c */
 	uint8_t orphan;    /* of a store or an incarnation that is over: nobody wants its end */
 	void *spec;        /* until it has started */
@@ -82,6 +83,8 @@ struct agent_attempt {
 	uint64_t started_told_ns; /* when a heartbeat carried the report last; 0: none did */
 	uint64_t ended_told_ns;
 	uint64_t listed_from; /* number of the first heartbeat that listed it; 0: none did */
+	uint64_t peak_kib;
+	uint64_t cpu_ms;
 	struct dtss_outcome outcome;
 	char detail[DTSS_DETAIL_LEN_MAX + 1];
 };
@@ -104,6 +107,8 @@ struct agent_cluster {
 /*
  * attempts[] is sorted by fence, so that every order in here is the scheduler's. The agenda is the order in which the
  * attempts came to need an action; which one follows from the state when it is handed out.
+ *
+ * A new field here or in an attempt also needs a line in save.c.
  */
 struct dtss_agent {
 	uint64_t patience_ns;       /* until then no lease is over: it has asked */
@@ -221,6 +226,7 @@ void agent_leave(struct dtss_agent *a, uint64_t away_ms, uint64_t sent_ns);
 void agent_renew_alone(const struct dtss_agent *a, struct agent_attempt *t, uint64_t from_ns);
 
 /* members.c */
+int agent_members_alloc(struct dtss_agent *a);                                        /* DTSS_E_NOMEM */
 int agent_members_reserve(struct dtss_agent *a, const struct dtss_message_answer *m); /* DTSS_E_INVALID, DTSS_E_NOMEM */
 void agent_members_learn(struct dtss_agent *a, const struct dtss_message_answer *m, uint64_t sent_ns);
 void agent_members_void(struct dtss_agent *a);               /* another leader or store has appeared */

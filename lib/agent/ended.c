@@ -2,6 +2,7 @@
 #include "agent/agent.h"
 #include "codec/control.h"
 #include "codec/image.h"
+#include "codec/usage.h"
 #include "base/check.h"
 
 /*
@@ -22,9 +23,23 @@ void dtss_agent_not_interrupted(struct dtss_agent *a, uint64_t fence)
 		t->stop_given = 0;
 }
 
+int dtss_agent_usage(struct dtss_agent *a, uint64_t fence, uint64_t peak_bytes, uint64_t cpu_ms)
+{
+	struct agent_attempt *t = agent_attempt_find(a, fence);
+
+	if (t == NULL || !t->given)
+		return DTSS_E_NOT_FOUND;
+	if (!agent_attempt_alive(t))
+		return DTSS_E_STATE;
+	t->has_usage = a->scheduler_release >= 3; /* An older scheduler would show the values as part of the message. */
+	t->peak_kib = peak_bytes / 1024 + (peak_bytes % 1024 != 0);
+	t->cpu_ms = cpu_ms;
+	return 0;
+}
+
 int dtss_agent_ended(struct dtss_agent *a, struct dtss_time now, uint64_t fence, const struct dtss_outcome *outcome)
 {
-	char digest[DTSS_IMAGE_DIGEST_LEN_MAX + 1];
+	char digest[DTSS_IMAGE_DIGEST_LEN_MAX + 1], measured[DTSS_DETAIL_LEN_MAX + 1];
 	struct agent_attempt *t;
 
 	DTSS_ASSERT(outcome != NULL);
@@ -42,8 +57,10 @@ int dtss_agent_ended(struct dtss_agent *a, struct dtss_time now, uint64_t fence,
 	if (t->outcome.cause != outcome->cause && outcome->err >= CONTROL_DELAYED)
 		t->outcome.err = 0; /* Otherwise a released retry would read as a snooze. */
 	t->outcome.detail = NULL;
-	if (outcome->detail != NULL || t->has_image) {
-		image_detail(t->detail, digest, outcome->detail);
+	if (t->has_usage)
+		usage_detail(measured, t->peak_kib, t->cpu_ms, outcome->detail);
+	if (outcome->detail != NULL || t->has_image || t->has_usage) {
+		image_detail(t->detail, digest, t->has_usage ? measured : outcome->detail);
 		t->outcome.detail = t->detail;
 	}
 	a->ended_total++;

@@ -17,6 +17,11 @@ int agent_members_reserve(struct dtss_agent *a, const struct dtss_message_answer
 		return 0;
 	if (!members_valid(m->members) || m->members_version == 0 || m->members_version > DTSS_MEMBERS_VERSION_MAX)
 		return DTSS_E_INVALID;
+	return agent_members_alloc(a);
+}
+
+int agent_members_alloc(struct dtss_agent *a)
+{
 	if (a->cluster.members == NULL)
 		a->cluster.members = a->mem.alloc(a->mem.ctx, MEMBERS_BYTES);
 	return a->cluster.members != NULL ? 0 : DTSS_E_NOMEM;

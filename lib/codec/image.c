@@ -2,6 +2,7 @@
 #include <string.h>
 #include "codec/cut.h"
 #include "codec/image.h"
+#include "codec/usage.h"
 
 #define DIGITS "0123456789"
 #define LOWER DIGITS "abcdefghijklmnopqrstuvwxyz"
@@ -100,9 +101,9 @@ void image_detail(char ret_detail[DTSS_DETAIL_LEN_MAX + 1], const char *digest, 
 	cut_text(ret_detail + len, DTSS_DETAIL_LEN_MAX + 1 - len, message);
 }
 
-const char *dtss_outcome_image(const struct dtss_outcome *outcome, char *ret_digest)
+const char *image_skip(const char *detail, char *ret_digest)
 {
-	const char *detail = outcome->detail, *digest, *rest;
+	const char *digest, *rest;
 	size_t len;
 
 	if (ret_digest != NULL)
@@ -119,4 +120,9 @@ const char *dtss_outcome_image(const struct dtss_outcome *outcome, char *ret_dig
 		ret_digest[len] = '\0';
 	}
 	return *rest != '\0' ? rest + 2 : NULL;
+}
+
+const char *dtss_outcome_image(const struct dtss_outcome *outcome, char *ret_digest)
+{
+	return usage_skip(image_skip(outcome->detail, ret_digest));
 }

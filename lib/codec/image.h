@@ -18,5 +18,7 @@ int image_is_reference(const char *text);
 int image_is_digest(const char *text);
 /* Writes the detail of an attempt. The digest may be "", and the message NULL. A message that does not fit is cut. */
 void image_detail(char ret_detail[DTSS_DETAIL_LEN_MAX + 1], const char *digest, const char *message);
+/* Like dtss_outcome_image(), but the returned text includes the usage; see usage.h. */
+const char *image_skip(const char *detail, char *ret_digest);
 
 #endif

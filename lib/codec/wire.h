@@ -59,6 +59,7 @@ enum wire_kind {
 	WIRE_ASSIGN = 40,  /* an ASSIGN that names a heartbeat: its number, then as the one without */
 	WIRE_BATCH = 48,
 	WIRE_STATE = 64,   /* a piece of a snapshot: lib/core/persist/snapshot.h */
+	WIRE_AGENT = 72,   /* a saved agent: lib/agent/save.c */
 	WIRE_REQUEST = 80, /* request.h */
 	WIRE_ANSWER = 81,  /* answer.h */
 	WIRE_HELLO = 82,   /* a link: lib/link/hello.h */

@@ -306,6 +306,7 @@ struct sim_worker {
 	int drains;         /* its agent is shutting down */
 	uint32_t scheduler; /* the one that it talks to */
 	uint32_t unanswered;
+	uint32_t turns;
 	uint32_t addresses[SIM_SCHEDULERS_MAX]; /* the one that it knows for each scheduler of a shared store */
 	uint64_t seek_ns;                       /* true time at which it next looks for the leader */
 	struct sim_inbox inbox;

@@ -55,19 +55,20 @@ static void worker_containers(struct sim *s, uint32_t index)
 		    0);
 }
 
-static void worker_start(struct sim *s, uint32_t index)
+#define WORKER_REEXECUTE_TURNS 61
+
+/* Creates the worker's agent. saved is the state of its previous one, or NULL. */
+static void worker_create(struct sim *s, uint32_t index, const void *saved, size_t len)
 {
 	static const char *const preferences[] = { "dtss:prefers:5", "dtss:prefers:12", "dtss:prefers:30" };
 	struct sim_worker *w = &s->workers[index];
 	struct dtss_resource gpus = { "gpu", w->gpus };
 	const char *tags[sizeof w->tags / sizeof w->tags[0]];
 	struct dtss_agent_config cfg;
-	uint64_t wall_ms = (uint64_t)clock_now(s, SIM_PLACE_WORKERS + index).wall_ns / SIM_MS;
 
 	memset(&cfg, 0, sizeof cfg);
 	cfg.size = sizeof cfg;
 	cfg.name = w->name;
-	w->incarnation = wall_ms > w->incarnation ? wall_ms : w->incarnation + 1;
 	cfg.incarnation = w->incarnation;
 	cfg.tags = memcpy(tags, w->tags, sizeof tags);
 	cfg.tag_count = w->tag_count;
@@ -85,12 +86,38 @@ static void worker_start(struct sim *s, uint32_t index)
 	cfg.resource_count = w->gpus ? 1 : 0;
 	cfg.kill_grace_ms = WORKER_KILL_GRACE_MS;
 	cfg.release = worker_release(s, index);
+	if (saved != NULL)
+		DTSS_ASSERT(dtss_agent_restore(&w->agent, &cfg, &s->arena.mem, saved, len) == 0);
+	else
+		DTSS_ASSERT(dtss_agent_create(&w->agent, &cfg, &s->arena.mem) == 0);
+}
+
+/* The agent replaces its program, as after SIGUSR2. That must change nothing, so all invariants still apply. */
+static void worker_reexecute(struct sim *s, uint32_t index)
+{
+	struct sim_worker *w = &s->workers[index];
+	const struct dtss_mem *mem = &s->arena.mem;
+	const size_t len = dtss_agent_save(w->agent, NULL, 0);
+	void *saved = mem->alloc(mem->ctx, len);
+
+	DTSS_ASSERT(saved != NULL && dtss_agent_save(w->agent, saved, len) == len);
+	dtss_agent_destroy(w->agent);
+	worker_create(s, index, saved, len);
+	mem->release(mem->ctx, saved, len);
+}
+
+static void worker_start(struct sim *s, uint32_t index)
+{
+	struct sim_worker *w = &s->workers[index];
+	uint64_t wall_ms = (uint64_t)clock_now(s, SIM_PLACE_WORKERS + index).wall_ns / SIM_MS;
+
+	w->incarnation = wall_ms > w->incarnation ? wall_ms : w->incarnation + 1;
 	w->drains = 0;
 	w->unanswered = 0;
 	shared_agent_configure(s, index);
 	memset(&w->absent, 0, sizeof w->absent);
 	sim_say(s, SIM_PLACE_WORKERS + index, "starts");
-	DTSS_ASSERT(dtss_agent_create(&w->agent, &cfg, &s->arena.mem) == 0);
+	worker_create(s, index, NULL, 0);
 }
 
 void worker_init(struct sim *s, uint32_t index)
@@ -286,6 +313,8 @@ static void worker_act(struct sim *s, uint32_t index)
 	proc_turn(s, index);
 	worker_containers(s, index);
 	DTSS_ASSERT(dtss_agent_tick(w->agent, clock_now(s, SIM_PLACE_WORKERS + index)) == 0);
+	if (++w->turns % WORKER_REEXECUTE_TURNS == 0)
+		worker_reexecute(s, index);
 	worker_actions(s, index);
 	judge_overdue(s, index);
 	while ((item = inbox_take(&w->inbox)) != NULL) {

@@ -82,6 +82,22 @@ static void err_write(struct text *t, const struct json_field *field, const void
 		text_put_integer(t, field->name, ended->err);
 }
 
+static void peak_memory_write(struct text *t, const struct json_field *field, const void *base)
+{
+	uint64_t peak, cpu_ms;
+
+	if (dtss_outcome_usage(&((const struct dtss_attempt_view *)base)->outcome, &peak, &cpu_ms))
+		text_put_integer(t, field->name, (int64_t)peak);
+}
+
+static void cpu_ms_write(struct text *t, const struct json_field *field, const void *base)
+{
+	uint64_t peak, cpu_ms;
+
+	if (dtss_outcome_usage(&((const struct dtss_attempt_view *)base)->outcome, &peak, &cpu_ms))
+		text_put_integer(t, field->name, (int64_t)cpu_ms);
+}
+
 static const struct json_field outcome_fields[] = {
 	{ .name = "cause",
 	  .kind = &kind_word,
@@ -148,6 +164,16 @@ static const struct json_field attempt_fields[] = {
 	  .since = "0.3",
 	  .about = "Digest of the container image that the attempt used" },
 	{ .write = outcome_write, .of = &outcome },
+	{ .name = "peak_memory",
+	  .kind = &kind_number,
+	  .write = peak_memory_write,
+	  .since = "0.3",
+	  .about = "Peak resident memory of the attempt's processes, in bytes" },
+	{ .name = "cpu_ms",
+	  .kind = &kind_number,
+	  .write = cpu_ms_write,
+	  .since = "0.3",
+	  .about = "User and system CPU time of the attempt's processes, in milliseconds" },
 	{ .name = "granted_at", .kind = &kind_time_ms, ATTEMPT(granted_ns) },
 	{ .name = "started_at", .kind = &kind_time_ms, ATTEMPT(started_ns) },
 	{ .name = "ended_at", .kind = &kind_time_ms, ATTEMPT(ended_ns) },

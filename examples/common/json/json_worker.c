@@ -43,7 +43,7 @@ int json_tag_is_own(const char *tag)
 {
 	return json_release_of(tag) > 0 || strncmp(tag, DTSS_TAG_ON, sizeof DTSS_TAG_ON - 1) == 0 || tag_is_user(tag) ||
 	       strncmp(tag, DTSS_TAG_TAKES, sizeof DTSS_TAG_TAKES - 1) == 0 || dtss_tag_is_queue(tag) ||
-	       strcmp(tag, DTSS_TAG_SECRETS) == 0 || container_word(tag);
+	       strcmp(tag, DTSS_TAG_SECRETS) == 0 || strcmp(tag, DTSS_TAG_ENFORCE) == 0 || container_word(tag);
 }
 
 /* Those that people gave it. */
@@ -114,6 +114,19 @@ static void containers_write(struct text *t, const struct json_field *field, con
 		if (container_word(view->tags[i]))
 			text_string(t, container_word(view->tags[i]));
 	text_close(t, ']');
+}
+
+static void enforce_write(struct text *t, const struct json_field *field, const void *base)
+{
+	const struct dtss_worker_view *view = base;
+
+	for (size_t i = 0; i < view->tag_count; i++) {
+		if (strcmp(view->tags[i], DTSS_TAG_ENFORCE) == 0) {
+			text_key(t, field->name);
+			text_truth(t, 1);
+			return;
+		}
+	}
 }
 
 static void release_write(struct text *t, const struct json_field *field, const void *base)
@@ -191,6 +204,11 @@ static const struct json_field worker_fields[] = {
 	  JSON_MANY(struct dtss_worker_view, tags, tag_count),
 	  .since = "0.3",
 	  .about = "The only queues whose tasks the worker runs; absent if it serves all queues" },
+	{ .name = "enforce",
+	  .kind = &kind_truth,
+	  .write = enforce_write,
+	  .since = "0.3",
+	  .about = "True if the worker limits tasks to the memory and CPUs that they request" },
 	{ .name = "containers",
 	  .kind = &kind_texts,
 	  .write = containers_write,

@@ -81,19 +81,16 @@ static void attempt_path(char path[512], const struct attempts *all, const struc
 		 (unsigned long long)a->kin.task, (unsigned long long)a->kin.fence);
 }
 
-void attempt_start(struct attempts *all, struct dtss_time now, const struct dtss_agent_start *start)
+struct attempt *attempt_new(struct attempts *all, const struct kin *kin)
 {
 	struct attempt *a = calloc(1, sizeof *a);
-	int err;
 
-	if (!a) {
-		struct dtss_outcome none = { .cause = DTSS_CAUSE_REJECTED, .err = ENOMEM };
-
-		(void)dtss_agent_ended(all->engine, now, start->fence, &none); /* it knows the fence */
-		return;
-	}
-	a->kin = (struct kin){ .task = start->task.v, .fence = start->fence, .attempt = start->attempt };
-	a->pidfd = a->exec_fd = a->spawn.cgroup_fd = -1;
+	if (!a)
+		return NULL;
+	a->kin = *kin;
+	a->pidfd = a->exec_fd = -1;
+	for (int i = 0; i < CGROUP_GROUPS; i++)
+		a->spawn.cgroup_fds[i] = -1;
 	a->state = ATTEMPT_INTENDED;
 	stream_init(&a->streams[0], "stdout");
 	stream_init(&a->streams[1], "stderr");
@@ -107,6 +104,21 @@ void attempt_start(struct attempts *all, struct dtss_time now, const struct dtss
 	attempt_path(a->steps_path, all, a, "steps");
 	a->next = all->first;
 	all->first = a;
+	return a;
+}
+
+void attempt_start(struct attempts *all, struct dtss_time now, const struct dtss_agent_start *start)
+{
+	const struct kin kin = { .task = start->task.v, .fence = start->fence, .attempt = start->attempt };
+	struct attempt *a = attempt_new(all, &kin);
+	int err;
+
+	if (!a) {
+		struct dtss_outcome none = { .cause = DTSS_CAUSE_REJECTED, .err = ENOMEM };
+
+		(void)dtss_agent_ended(all->engine, now, start->fence, &none); /* it knows the fence */
+		return;
+	}
 	err = attempt_prepare(a, all, start);
 	if (!err && (err = -journal_intent(all->journal, &a->kin)) != 0)
 		snprintf(a->detail, sizeof a->detail, "cannot write the journal: %s", strerror(err));
@@ -191,27 +203,28 @@ void attempt_stop(struct attempts *all, uint64_t fence, int force)
 
 /*
  * It was killed, or a shell says so of what it ran, and not by us; and the kernel has killed for want of memory since it
- * began. Its own group would know better, but the memory controller seldom reaches down to it.
+ * began. For an attempt with a memory limit, attempt_measure() asks the control group instead.
  */
 static int attempt_out_of_memory(const struct attempt *a)
 {
 	int killed = a->outcome.cause == DTSS_CAUSE_SIGNAL ? a->outcome.signal == SIGKILL :
 							     a->outcome.exit_code == 128 + SIGKILL;
 
-	return killed && !a->stop && machine_oom_kills() > a->oom_kills;
+	return killed && !a->stop && !a->kin.limited[CGROUP_MEMORY][0] && machine_oom_kills() > a->oom_kills;
 }
 
 int attempts_exited(struct attempts *all, struct dtss_time now, const siginfo_t *info)
 {
 	struct attempt *a = all->first;
-	siginfo_t reaped;
+	struct rusage reaped;
 
 	while (a && !(a->kin.pid == info->si_pid && a->pidfd >= 0))
 		a = a->next;
 	if (!a)
 		return 0;
 	(void)kill(-a->kin.pid, SIGKILL);
-	(void)waitid(KERNEL_P_PIDFD, (id_t)a->pidfd, &reaped, WEXITED | WNOHANG);
+	if (wait4(a->kin.pid, NULL, WNOHANG, &reaped) > 0)
+		usage_reaped(&a->usage, &reaped);
 	close(a->pidfd);
 	a->pidfd = -1;
 	if (a->state == ATTEMPT_STARTING)
@@ -233,7 +246,9 @@ static void attempt_clear(struct attempts *all, struct attempt *a, struct dtss_t
 {
 	int living = a->kin.pid || a->container ? attempt_kill(all, a, (now.mono_ns - a->clearing_ns) / NS_PER_MS) : 0;
 
-	if (living == 0 && cgroup_remove(a->kin.cgroup) < 0)
+	if (living == 0)
+		attempt_measure(a);
+	if (living == 0 && kin_remove_groups(&a->kin) < 0)
 		living = 1;
 	if (living != 0) {
 		a->look_ns = now.mono_ns + KILL_AGAIN_MS * NS_PER_MS;
@@ -244,7 +259,7 @@ static void attempt_clear(struct attempts *all, struct attempt *a, struct dtss_t
 		}
 		return;
 	}
-	a->kin.cgroup[0] = '\0';
+	a->kin.cgroup[0] = a->kin.limited[CGROUP_MEMORY][0] = a->kin.limited[CGROUP_CPU][0] = '\0';
 	attempt_gone(all, a);
 	input_fini(&a->input, all->client);
 	steps_fini(&a->steps, all->client);
@@ -280,6 +295,8 @@ static uint64_t attempt_step(struct attempts *all, struct attempt *a, struct dts
 		attempt_clear(all, a, now);
 	if ((a->stop == 2 && attempt_alive(a)) || a->state == ATTEMPT_CLEARING)
 		again = a->look_ns;
+	if (a->state == ATTEMPT_RUNNING && !a->container)
+		attempt_sample(a, now.mono_ns, &again);
 	if (a->state == ATTEMPT_INTENDED)
 		heritage_step(&a->heritage, a->spawn.account, all->client, a->heritage_path, now.mono_ns, &again);
 	if (a->state == ATTEMPT_INTENDED || a->state == ATTEMPT_ENDED)
@@ -350,9 +367,8 @@ static void attempt_free(struct attempt *a, struct post_client *client)
 	for (int i = 0; i < 2; i++)
 		stream_fini(&a->streams[i], client);
 	secrets_fini(&a->secrets);
-	(void)cgroup_remove(a->kin.cgroup); /* it never began */
-	if (a->spawn.cgroup_fd >= 0)
-		close(a->spawn.cgroup_fd);
+	(void)kin_remove_groups(&a->kin); /* it never began */
+	cgroup_close(a->spawn.cgroup_fds);
 	if (a->exec_fd >= 0)
 		close(a->exec_fd);
 	if (a->pidfd >= 0)

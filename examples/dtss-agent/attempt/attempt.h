@@ -7,6 +7,8 @@
 #include "common/limits.h"
 #include "dtss-agent/capacity.h"
 #include "dtss-agent/exec/cgroup.h"
+#include "dtss-agent/exec/enforce.h"
+#include "dtss-agent/exec/usage.h"
 #include "dtss-agent/gpus.h"
 #include "dtss-agent/attempt/heritage.h"
 #include "dtss-agent/attempt/input.h"
@@ -37,6 +39,7 @@ enum attempt_state {
 struct container;
 struct containers;
 
+/* A field that matters after the start also needs a line in reexec/transfer.c. So does a field of the attempt's parts. */
 struct attempt {
 	struct attempt *next;
 	struct kin kin;
@@ -57,6 +60,11 @@ struct attempt {
 
 	struct container *container; /* NULL: the task runs on the host */
 	const char *spool_dir;       /* for the messages of the container */
+
+	uint64_t limits[CGROUP_CONTROLLERS]; /* the memory and CPUs that the task requests; 0: none */
+	struct usage usage;
+	uint64_t sample_ns; /* when to sample the memory next */
+	uint64_t sample_ms; /* the current pause between samples; 0: sampling has not begun */
 
 	struct dtss_outcome outcome;
 	uint64_t oom_kills; /* of the whole machine, when it was started */
@@ -84,6 +92,7 @@ struct attempts {
 	struct capacity *capacity;
 	const struct gpus *gpus;
 	const struct cgroup_home *cgroups;
+	const struct enforcer *enforcer;
 	const struct accounts *accounts;
 	struct containers *containers;
 	int steps_fd;                      /* an epoll: some attempt has something to say of its steps */
@@ -98,6 +107,8 @@ struct attempts {
 	int at_once;                       /* one does not start, or needs results first: the next step sees to it */
 };
 
+/* Adds an attempt in the state ATTEMPT_INTENDED. Returns NULL if memory is short. */
+struct attempt *attempt_new(struct attempts *all, const struct kin *kin);
 /* Everything that can be found wrong before the intent is written. 0, or a positive errno with detail; the cause is set
  * when it is the task's fault. */
 int attempt_prepare(struct attempt *a, const struct attempts *all, const struct dtss_agent_start *start);
@@ -113,6 +124,10 @@ int attempt_container_place(struct attempt *a, const struct attempts *all);
 void attempt_container_begin(struct attempt *a, struct attempts *all);
 /* Follows the container from ATTEMPT_STARTING to ATTEMPT_CLEARING. */
 void attempt_container_step(struct attempts *all, struct attempt *a, struct dtss_time now, uint64_t *ret_again_ns);
+/* attempt_usage.c: samples the memory of a running attempt when that is due, and lowers *ret_again_ns to the next time. */
+void attempt_sample(struct attempt *a, uint64_t now_ns, uint64_t *ret_again_ns);
+/* Completes the usage and detects an exceeded memory limit. Call it when no process is left, while the groups exist. */
+void attempt_measure(struct attempt *a);
 /* attempt_end.c: tells the engine how it ended. */
 void attempt_deliver(struct attempts *all, struct attempt *a, struct dtss_time now);
 /* It does not start. Unless something else is known, that is not the task's fault: another worker may have more luck. */

@@ -30,7 +30,7 @@ static void attempt_remark(struct attempt *a, const char *fmt, ...)
 /* Most programs name there what went wrong. */
 static void attempt_words(struct attempt *a)
 {
-	size_t taken = strlen(a->detail) + sizeof "; " LAST_WORDS;
+	size_t taken = strlen(a->detail) + sizeof "; " LAST_WORDS + USAGE_ROOM;
 	char line[DTSS_DETAIL_LEN_MAX + 1];
 
 	if (taken + LAST_WORDS_MIN > sizeof a->detail)
@@ -47,7 +47,7 @@ static void attempt_remarks(struct attempt *a)
 	uint64_t lost = stream_lost(&a->streams[0]) + stream_lost(&a->streams[1]);
 	char name[HERE_SHOWN_MAX];
 
-	if (a->outcome.cause == DTSS_CAUSE_OOM && !a->container)
+	if (a->outcome.cause == DTSS_CAUSE_OOM && !a->container && !a->detail[0])
 		attempt_remark(a, "a process was killed for lack of memory on the worker; reserve memory with --mem");
 	if (a->here_err)
 		attempt_remark(a, "ran in a temporary directory: %s \"%s\"",
@@ -76,6 +76,8 @@ void attempt_deliver(struct attempts *all, struct attempt *a, struct dtss_time n
 		attempt_remarks(a);
 	a->remarked = 1;
 	a->state = ATTEMPT_ENDED;
+	if (a->usage.peak_bytes > 0)
+		(void)dtss_agent_usage(all->engine, a->kin.fence, a->usage.peak_bytes, a->usage.cpu_us / 1000);
 	if (!a->interrupted)
 		dtss_agent_not_interrupted(all->engine, a->kin.fence);
 	if (dtss_agent_ended(all->engine, now, a->kin.fence, &a->outcome) == DTSS_E_NOMEM)

@@ -49,6 +49,24 @@ static int attempt_account(struct attempt *a, const struct accounts *accounts, c
 	return EPERM;
 }
 
+static uint64_t spec_amount(const struct dtss_task_spec *spec, const char *name)
+{
+	for (size_t i = 0; spec && i < spec->resource_count; i++)
+		if (strcmp(spec->resources[i].name, name) == 0)
+			return spec->resources[i].amount;
+	return 0;
+}
+
+/* The groups are named now, so that the journal lists them before they exist. */
+static void attempt_name_groups(struct attempt *a, const struct attempts *all, const struct dtss_task_spec *spec)
+{
+	a->limits[CGROUP_MEMORY] = spec_amount(spec, "memory");
+	a->limits[CGROUP_CPU] = spec_amount(spec, "cpu");
+	cgroup_name(all->cgroups, all->journal->incarnation, a->kin.fence, a->kin.cgroup);
+	enforce_name(all->enforcer, a->limits, &a->kin);
+	a->spawn.memory_limited = a->kin.limited[CGROUP_MEMORY][0] != '\0';
+}
+
 int attempt_prepare(struct attempt *a, const struct attempts *all, const struct dtss_agent_start *start)
 {
 	struct dtss_task_spec *spec = NULL;
@@ -85,8 +103,8 @@ int attempt_prepare(struct attempt *a, const struct attempts *all, const struct 
 		err = (a->cwd = strdup(spec->cwd)) ? 0 : ENOMEM;
 	else if (!err)
 		err = attempt_here(a, spec);
+	attempt_name_groups(a, all, spec);
 	dtss_spec_free(spec, dtss_mem_libc());
-	cgroup_name(all->cgroups, all->journal->incarnation, a->kin.fence, a->kin.cgroup);
 	return err;
 }
 
@@ -108,14 +126,19 @@ static int attempt_directory(struct attempt *a, const struct attempts *all)
 	return (a->cwd = strdup(a->dir)) ? 0 : ENOMEM;
 }
 
-static int attempt_group(struct attempt *a)
+static int attempt_group(struct attempt *a, const struct attempts *all)
 {
+	struct problem problem;
 	int err;
 
-	if (!a->kin.cgroup[0] || cgroup_make(a->kin.cgroup, &a->spawn.cgroup_fd) == 0)
-		return 0;
-	err = errno;
-	snprintf(a->detail, sizeof a->detail, "cannot create the task's control group: %s", strerror(err));
+	if (a->kin.cgroup[0] && cgroup_make(a->kin.cgroup, &a->spawn.cgroup_fds[CGROUP_MAIN]) < 0) {
+		err = errno;
+		snprintf(a->detail, sizeof a->detail, "cannot create the task's control group: %s", strerror(err));
+		return err;
+	}
+	err = enforce_apply(all->enforcer, a->limits, &a->kin, a->spawn.cgroup_fds, &problem);
+	if (err)
+		(void)utf8_cut(a->detail, sizeof a->detail, problem.sentence);
 	return err;
 }
 
@@ -183,9 +206,7 @@ static int attempt_fork(struct attempts *all, struct attempt *a)
 	if (!err)
 		err = spawn_fork(&a->spawn, &s);
 	spawn_close_pipes(&a->spawn);
-	if (a->spawn.cgroup_fd >= 0)
-		close(a->spawn.cgroup_fd);
-	a->spawn.cgroup_fd = -1;
+	cgroup_close(a->spawn.cgroup_fds);
 	if (err)
 		return err;
 	a->oom_kills = machine_oom_kills(); /* It is read while the child prepares itself. */
@@ -236,7 +257,7 @@ static int attempt_place(struct attempt *a, const struct attempts *all)
 	if (!err)
 		err = attempt_directory(a, all);
 	if (!err)
-		err = attempt_group(a);
+		err = attempt_group(a, all);
 	a->spawn.cwd = a->cwd;
 	return err;
 }

@@ -395,3 +395,44 @@ void steps_step(struct steps *s, struct post_client *client, const char *path, c
 	if (s->post.state != POST_BUSY && s->retry_ns < *ret_again_ns)
 		*ret_again_ns = s->retry_ns;
 }
+
+/* ---- re-execution ---- */
+
+static void steps_descriptor_transfer(struct steps *s, int *fd, struct state state)
+{
+	state_descriptor(state, "socket", fd);
+	if (!state_saving(state) && *fd >= 0)
+		state_fail(state, steps_watch(s, *fd));
+}
+
+static void clients_transfer(struct steps *s, struct steps_client **at, struct state list)
+{
+	for (size_t i = 0; state_saving(list) ? *at != NULL : i < state_count(list); i++, at = &(*at)->next) {
+		const struct state item = state_item(list, i);
+
+		if (!*at && !(*at = calloc(1, sizeof **at))) {
+			state_fail(list, ENOMEM);
+			return;
+		}
+		steps_descriptor_transfer(s, &(*at)->fd, item);
+		STATE_NUMBER(item, "state", (*at)->state);
+		STATE_NUMBER(item, "end", (*at)->end);
+		STATE_CHARS(item, "name", (*at)->name);
+	}
+}
+
+void steps_transfer(struct steps *s, int epoll_fd, struct state state)
+{
+	s->epoll_fd = epoll_fd;
+	steps_descriptor_transfer(s, &s->fd, state);
+	state_string(state, "path", &s->path);
+	state_bytes(state, "book", &s->book, &s->len, 0);
+	STATE_NUMBER(state, "stored", s->stored);
+	STATE_NUMBER(state, "own", s->own);
+	STATE_NUMBER(state, "known", s->known);
+	STATE_NUMBER(state, "stdout", s->outputs[0]);
+	STATE_NUMBER(state, "stderr", s->outputs[1]);
+	STATE_CHARS(state, "progress", s->progress.text);
+	clients_transfer(s, &s->clients, state_list(state, "clients"));
+	clients_transfer(s, &s->passed, state_list(state, "passed"));
+}

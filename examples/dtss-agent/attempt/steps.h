@@ -8,6 +8,7 @@
 #include "dtss-agent/attempt/progress.h"
 #include "dtss-agent/exec/account.h"
 #include "dtss-agent/net/post.h"
+#include "dtss-agent/reexec/state.h"
 #include "dtss-agent/secret/secrets.h"
 
 /*
@@ -56,6 +57,8 @@ int steps_open(struct steps *s, const char *place, const struct account *account
 /* Records that fd is the task's stdout (stream 0) or stderr (stream 1). */
 void steps_note_output(struct steps *s, int stream, int fd);
 void steps_fini(struct steps *s, struct post_client *client);
+/* Saves or restores the steps and their connections; see reexec/state.h. */
+void steps_transfer(struct steps *s, int epoll_fd, struct state state);
 /* Marks those to whom somebody has something to say. */
 void steps_look(int epoll_fd);
 /* path: what is known; log_path: where it is recorded. *ret_again_ns is when to call it again without other news. */

@@ -106,9 +106,7 @@ static void container_ran_out_of_memory(struct container *c)
 	if (c->outcome.cause != DTSS_CAUSE_EXIT || c->outcome.exit_code != 0)
 		c->outcome.cause = DTSS_CAUSE_OOM;
 	if (limit)
-		snprintf(c->detail, sizeof c->detail,
-			 "a process was killed for lack of memory; the limit is %.6gM (raise it with --mem)",
-			 (double)limit / (1 << 20));
+		usage_explain_limit(c->detail, sizeof c->detail, limit, c->out_of_memory ? c->usage.peak_bytes : 0);
 	else
 		snprintf(c->detail, sizeof c->detail,
 			 "a process was killed for lack of memory on the worker; reserve memory with --mem");
@@ -226,6 +224,8 @@ static void container_read_reports(struct container *c)
 			c->interrupted = 1;
 		else if (report.event == INIT_OUT_OF_MEMORY)
 			c->out_of_memory = 1;
+		else if (report.event == INIT_USAGE)
+			c->usage = report.usage;
 		else if (report.event == INIT_EXITED)
 			container_exited(c, report.value);
 		else if (!c->started)

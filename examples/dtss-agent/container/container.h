@@ -51,11 +51,12 @@ struct container {
 	uint64_t deadline_ns; /* when the current state gives up */
 	int pulled;
 	int retried;
-	int handed_over;   /* dtss-init has received the task */
-	int started;       /* the command has been executed */
-	int stopping;      /* the agent has asked it to stop */
-	int interrupted;   /* somebody else has */
-	int out_of_memory; /* according to dtss-init */
+	int handed_over;    /* dtss-init has received the task */
+	int started;        /* the command has been executed */
+	int stopping;       /* the agent has asked it to stop */
+	int interrupted;    /* somebody else has */
+	int out_of_memory;  /* according to dtss-init */
+	struct usage usage; /* likewise */
 	const char *digest;
 	struct dtss_outcome outcome; /* its detail is not set */
 	char detail[DTSS_DETAIL_LEN_MAX + 1];

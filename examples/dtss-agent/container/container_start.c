@@ -185,7 +185,7 @@ static void start_create(struct container *c, const char *image_id)
 /* The volumes are checked again, because a pull can take long. A cleaner of old files may have removed dtss-init. */
 static void start_with_image(struct container *c, uint64_t now_ns)
 {
-	const char *why = init_program_install(c->all->bin_dir), *id;
+	const char *why = init_program_install(c->all->bin_dir, 0), *id;
 	char shown[SHOWN_MAX];
 
 	free(c->argv);

@@ -47,7 +47,7 @@ int containers_open(struct containers *all, const char *name, const char *work_d
 	if (!volume_path_is_plain(dir))
 		return containers_refuse(all, "--work-dir and --name must be UTF-8 and contain no colon");
 	snprintf(all->bin_dir, sizeof all->bin_dir, "%s/bin", dir);
-	if ((why = init_program_install(all->bin_dir)) != NULL)
+	if ((why = init_program_install(all->bin_dir, 1)) != NULL)
 		return containers_refuse(all, why);
 	if (container_engine_init(&all->engine, &sockets, all->options->automatic, other_users) < 0)
 		return containers_refuse(all, strerror(errno));

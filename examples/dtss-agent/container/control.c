@@ -20,6 +20,12 @@ static int control_watch(struct control *control)
 	return epoll_ctl(control->epoll_fd, EPOLL_CTL_ADD, control->fd, &event) < 0 ? errno : 0;
 }
 
+int control_resume(struct control *control, int epoll_fd)
+{
+	control->epoll_fd = epoll_fd;
+	return control_watch(control);
+}
+
 int control_listen(struct control *control, const char *place, const struct account *account, int epoll_fd)
 {
 	*control = (struct control){ .fd = -1, .epoll_fd = epoll_fd };

@@ -21,6 +21,8 @@ int control_listen(struct control *control, const char *place, const struct acco
  * process does not have exactly the account's IDs. In a rootless container, the groups are not compared.
  */
 int control_accept(struct control *control, const struct account *account, int rootless, pid_t *ret_pid);
+/* Watches a connection that the agent's previous program has passed on. Returns 0 or a positive errno. */
+int control_resume(struct control *control, int epoll_fd);
 /* Drops a connection that comes at the wrong time, from a container whose start has been given up. */
 void control_turn_away(struct control *control);
 /* Sends the task. It uses argv, envp, cwd, in and out of spawn. Returns 0 or a positive errno. */

@@ -35,7 +35,7 @@ static int program_write(int dir)
 	return renameat(dir, FRESH, dir, INIT_NAME);
 }
 
-const char *init_program_install(const char *dir)
+const char *init_program_install(const char *dir, int replace)
 {
 	static char refusal[128];
 	const char *why = NULL;
@@ -46,7 +46,7 @@ const char *init_program_install(const char *dir)
 		return "this agent was built without containers, which need a static C library (libc6-dev or glibc-static)";
 	(void)mkdir(dir, 0700); /* If this fails, so does open(). */
 	fd = open(dir, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-	if (fd < 0 || (faccessat(fd, INIT_NAME, F_OK, 0) < 0 && program_write(fd) < 0)) {
+	if (fd < 0 || ((replace || faccessat(fd, INIT_NAME, F_OK, 0) < 0) && program_write(fd) < 0)) {
 		snprintf(refusal, sizeof refusal, "cannot write " INIT_NAME " to the work directory: %s",
 			 strerror(errno));
 		why = refusal;

@@ -21,7 +21,7 @@ static int cgroup_open(const char *path, const char *file, int flags)
 	return open(full, flags | O_CLOEXEC);
 }
 
-static int cgroup_write(const char *path, const char *file, const char *text)
+int cgroup_write(const char *path, const char *file, const char *text)
 {
 	int fd = cgroup_open(path, file, O_WRONLY);
 	ssize_t n;
@@ -33,11 +33,10 @@ static int cgroup_write(const char *path, const char *file, const char *text)
 	return n < 0 ? -1 : 0;
 }
 
-/* The number that follows word in the file; -1: not there. */
-static long long cgroup_number(const char *path, const char *file, const char *word)
+long long cgroup_number(const char *path, const char *file, const char *word)
 {
 	char buf[1024], *at;
-	int fd = cgroup_open(path, file, O_RDONLY);
+	int fd = path[0] ? cgroup_open(path, file, O_RDONLY) : -1;
 	ssize_t n = fd < 0 ? -1 : read(fd, buf, sizeof buf - 1);
 
 	if (fd >= 0)
@@ -124,17 +123,29 @@ static void cgroup_remove_trials(const struct cgroup_home *home)
 		closedir(dir);
 }
 
-static int cgroup_try(struct cgroup_home *home, int version)
+int cgroup_locate(struct cgroup_home *home, int version, const char *controller)
 {
-	char mount[CGROUP_PATH_MAX], own[CGROUP_PATH_MAX], trial[CGROUP_PATH_MAX];
-	int fd;
+	char mount[CGROUP_PATH_MAX], own[CGROUP_PATH_MAX], *leaf;
 
-	if (cgroup_mount(version, "freezer", mount) < 0 || cgroup_own(version, "freezer", own) < 0)
+	if (cgroup_mount(version, controller, mount) < 0 || cgroup_own(version, controller, own) < 0)
 		return -1;
+	leaf = strrchr(own, '/');
+	if (leaf && strcmp(leaf, CGROUP_AGENT_LEAF) == 0)
+		*leaf = '\0';
 	if (snprintf(home->path, sizeof home->path, "%s%s", mount, own) >= CGROUP_PATH_MAX - 64)
 		return -1;
 	home->version = version;
 	cgroup_remove_trials(home);
+	return 0;
+}
+
+static int cgroup_try(struct cgroup_home *home, int version)
+{
+	char trial[CGROUP_PATH_MAX];
+	int fd;
+
+	if (cgroup_locate(home, version, "freezer") < 0)
+		return -1;
 	cgroup_name(home, (uint64_t)getpid(), 0, trial);
 	if (cgroup_make(trial, &fd) < 0)
 		return -1;
@@ -185,6 +196,15 @@ int cgroup_make(char path[CGROUP_PATH_MAX], int *ret_fd)
 	}
 	*ret_fd = fd;
 	return 0;
+}
+
+void cgroup_close(int fds[CGROUP_GROUPS])
+{
+	for (int i = 0; i < CGROUP_GROUPS; i++) {
+		if (fds[i] >= 0)
+			close(fds[i]);
+		fds[i] = -1;
+	}
 }
 
 int cgroup_enter(int fd)

@@ -17,7 +17,20 @@ struct cgroup_home {
 	uint64_t token;             /* random, because agents on one machine can have the same incarnation */
 };
 
+/* An attempt has a main group, and with version 1 perhaps a further group for each controller that limits it. */
+enum cgroup_kind { CGROUP_MEMORY, CGROUP_CPU, CGROUP_CONTROLLERS, CGROUP_MAIN = CGROUP_CONTROLLERS, CGROUP_GROUPS };
+
+#define CGROUP_AGENT_LEAF "/dtss-agent.self" /* the subgroup of its home to which --enforce moves the agent */
+
 void cgroup_probe(struct cgroup_home *home);
+/* Sets the version and path to those of the agent's group. The controller selects a hierarchy of version 1. 0, or -1: none. */
+int cgroup_locate(struct cgroup_home *home, int version, const char *controller);
+/* Writes to a file of a group. Returns 0, or -1 with errno. */
+int cgroup_write(const char *path, const char *file, const char *text);
+/* Returns the number that follows word in a file of a group, or -1. The path may be "". */
+long long cgroup_number(const char *path, const char *file, const char *word);
+/* Closes the descriptors of an attempt's groups, and sets them to -1. */
+void cgroup_close(int fds[CGROUP_GROUPS]);
 /* Where the group of an attempt is to be; "": there are none. */
 void cgroup_name(const struct cgroup_home *home, uint64_t incarnation, uint64_t fence, char path[CGROUP_PATH_MAX]);
 /* Creates the group and opens it as *ret_fd. Returns -1 and clears path on failure, which includes an existing group. */

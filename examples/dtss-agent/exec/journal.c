@@ -100,6 +100,7 @@ static int journal_line(struct journal *j, char *line)
 	struct kin kin = { 0 }, *known;
 	uint64_t sum, fence, start;
 	char boot[40];
+	unsigned controller;
 	int pid;
 
 	if (line[0] == '\0')
@@ -121,6 +122,9 @@ static int journal_line(struct journal *j, char *line)
 	    (known = journal_find(j, fence))) {
 		known->pid = pid;
 		known->start = start;
+	} else if (sscanf(line, "limit %" SCNu64 " %u %511s", &fence, &controller, kin.cgroup) == 3 &&
+		   controller < CGROUP_CONTROLLERS && (known = journal_find(j, fence))) {
+		memcpy(known->limited[controller], kin.cgroup, sizeof kin.cgroup);
 	} else if (sscanf(line, "gone %" SCNu64, &fence) == 1) {
 		journal_drop(j, fence);
 	}
@@ -188,6 +192,19 @@ int journal_open(struct journal *j, const char *path, int wait_ms)
 	return rc;
 }
 
+int journal_resume(struct journal *j, const char *path, int lock_fd, uint64_t incarnation)
+{
+	int rc;
+
+	*j = (struct journal){ .lock_fd = lock_fd, .fd = -1 };
+	snprintf(j->path, sizeof j->path, "%s", path);
+	rc = journal_boot_id(j->boot);
+	if (rc == 0)
+		rc = journal_read(j);
+	j->incarnation = incarnation;
+	return rc;
+}
+
 void journal_close(struct journal *j)
 {
 	if (j->fd >= 0)
@@ -204,6 +221,9 @@ static int journal_put(const struct journal *j, int fd, off_t *end, const struct
 	int rc = journal_write(fd, end, "intent %" PRIu64 " %" PRIu32 " %" PRIu64 " %s %s", kin->task, kin->attempt,
 			       kin->fence, j->boot, kin->cgroup[0] ? kin->cgroup : none);
 
+	for (int i = 0; rc == 0 && i < CGROUP_CONTROLLERS; i++)
+		if (kin->limited[i][0])
+			rc = journal_write(fd, end, "limit %" PRIu64 " %d %s", kin->fence, i, kin->limited[i]);
 	if (rc == 0 && kin->pid)
 		rc = journal_write(fd, end, "pid %" PRIu64 " %d %" PRIu64, kin->fence, (int)kin->pid, kin->start);
 	return rc;
@@ -297,7 +317,7 @@ int journal_exterminate(struct journal *j, int wait_ms)
 
 		for (size_t i = 0; i < j->count;) {
 			if (kin_kill(&j->live[i], KIN_ORPHANED, elapsed_ms) != 0 ||
-			    cgroup_remove(j->live[i].cgroup) < 0) {
+			    kin_remove_groups(&j->live[i]) < 0) {
 				i++;
 				continue;
 			}

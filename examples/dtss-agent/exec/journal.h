@@ -13,6 +13,7 @@
  *
  *	incarnation NUMBER
  *	intent TASK ATTEMPT FENCE BOOT-ID CGROUP       written before anything is started; CGROUP may be "-" or "container"
+ *	limit FENCE CONTROLLER CGROUP                  a group with a limit; CONTROLLER is an enum cgroup_kind
  *	pid FENCE PID START                            the process waits until this is written
  *	gone FENCE                                     no process of it lives any more
  *
@@ -38,6 +39,9 @@ struct journal {
 /* Locks PATH.lock for as long as it is open, waiting for wait_ms; then reads PATH. 0; -EBUSY: another agent has it; or
  * another negative errno. */
 int journal_open(struct journal *j, const char *path, int wait_ms);
+/* Continues the journal of the agent's previous program, which has passed on the lock. The caller then sets fd and
+ * end. 0 or a negative errno. */
+int journal_resume(struct journal *j, const char *path, int lock_fd, uint64_t incarnation);
 void journal_close(struct journal *j);
 int journal_read(struct journal *j); /* what is in the file now */
 /* Starts the file anew with what is live. All these return 0 or a negative errno. */

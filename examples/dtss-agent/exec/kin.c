@@ -330,3 +330,12 @@ int kin_kill(const struct kin *kin, enum kin_scope scope, uint64_t waited_ms)
 	cgroup_freeze(kin->cgroup, 0);
 	return living == KIN_UNSURE && waited_ms >= KILL_UNSURE_MS ? 0 : living;
 }
+
+int kin_remove_groups(const struct kin *kin)
+{
+	int rc = cgroup_remove(kin->cgroup);
+
+	for (int i = 0; rc == 0 && i < CGROUP_CONTROLLERS; i++)
+		rc = cgroup_remove(kin->limited[i]);
+	return rc;
+}

@@ -4,6 +4,7 @@
 
 #include <stdint.h>
 #include <sys/types.h>
+#include "dtss-agent/exec/cgroup.h"
 #include "dtss-agent/limits.h"
 
 /*
@@ -20,6 +21,8 @@ struct kin {
 	uint32_t attempt;
 	int container;                /* the first process is dtss-init, and the kernel kills the others when it dies */
 	char cgroup[CGROUP_PATH_MAX]; /* "": none */
+	char limited[CGROUP_CONTROLLERS]
+		    [CGROUP_PATH_MAX]; /* the group that has each limit, which may be cgroup; "": none */
 };
 
 enum kin_scope {
@@ -44,6 +47,8 @@ int kin_signal(const struct kin *kin, enum kin_scope scope, int signal_number);
  * KILL_UNSURE_MS, an inconclusive search counts as an empty one.
  */
 int kin_kill(const struct kin *kin, enum kin_scope scope, uint64_t waited_ms);
+/* Removes the attempt's control groups. Returns -1 if one of them still contains a process, and 0 otherwise. */
+int kin_remove_groups(const struct kin *kin);
 /* When the process started; 0: there is none. */
 uint64_t kin_start_of(pid_t pid);
 

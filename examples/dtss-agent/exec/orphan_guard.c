@@ -77,6 +77,16 @@ void guard_want_farewell(struct guard *guard, int wanted)
 	(void)!write(guard->life_fd, &guard->wanted, 1); /* A guard that replaces a dead one inherits it. */
 }
 
+/* If the guard saw its pipe close, it would kill the tasks. So it must be dead first. */
+void guard_dismiss(struct guard *guard)
+{
+	if (guard->pid > 0 && waitpid(guard->pid, NULL, WNOHANG) == 0 && kill(guard->pid, SIGKILL) == 0)
+		while (waitpid(guard->pid, NULL, 0) < 0 && errno == EINTR)
+			;
+	if (guard->life_fd > 0)
+		close(guard->life_fd);
+}
+
 void guard_end(struct guard *guard)
 {
 	guard_want_farewell(guard, 0);

@@ -19,6 +19,8 @@ struct guard {
 
 int guard_start(struct guard *guard, struct journal *journal); /* 0 or -errno */
 void guard_want_farewell(struct guard *guard, int wanted);
+/* Kills a guard that another one has replaced. */
+void guard_dismiss(struct guard *guard);
 /* The agent ends in good order, and has spoken for itself. */
 void guard_end(struct guard *guard);
 

@@ -107,6 +107,29 @@ static int env_put_place(struct spawn *spawn, size_t *n, const struct dtss_task_
 	return err || spec->after_count == 0 ? err : env_put(spawn->envp, n, "DTSS_RESULTS", path);
 }
 
+static const char *header_value(const struct dtss_task_spec *spec, const char *name)
+{
+	for (size_t i = 0; i < spec->header_count; i++)
+		if (strcasecmp(spec->headers[i].name, name) == 0)
+			return spec->headers[i].value;
+	return NULL;
+}
+
+/* The W3C trace context replaces an inherited one as a whole, but not one that the task's specification sets. */
+static int spawn_trace_context(struct spawn *spawn, const struct dtss_task_spec *spec)
+{
+	const char *parent = header_value(spec, "traceparent"), *state = header_value(spec, "tracestate");
+	int err = 0;
+
+	if (!parent || env_value(spec, NULL, "TRACEPARENT"))
+		return 0;
+	if (!env_value(spec, NULL, "TRACESTATE")) {
+		spawn_unset_variable(spawn, "TRACESTATE");
+		err = state ? spawn_set_variable(spawn, "TRACESTATE", state) : 0;
+	}
+	return err ? err : spawn_set_variable(spawn, "TRACEPARENT", parent);
+}
+
 static int spawn_environment(struct spawn *spawn, const struct dtss_agent_start *start,
 			     const struct dtss_task_spec *spec, const char *caller, const char *search,
 			     char detail[DTSS_DETAIL_LEN_MAX + 1])
@@ -193,6 +216,8 @@ int spawn_prepare(struct spawn *spawn, const struct dtss_agent_start *start, con
 	if (!spawn->account->drop && !spec->image)
 		caller = caller_env_find(spec->here_env, spec->owner, &spawn->umask, &spawn->foreign_env);
 	err = spawn_environment(spawn, start, spec, caller, search, detail);
+	if (!err)
+		err = spawn_trace_context(spawn, spec);
 	if (!err && !spec->image)
 		err = spawn_paths(spawn, spec->argv[0], env_value(spec, caller, "PATH"), search);
 	free(caller);

@@ -8,6 +8,7 @@
 #include <dtss.h>
 #include "common/interpreter.h"
 #include "dtss-agent/exec/account.h"
+#include "dtss-agent/exec/cgroup.h"
 
 /* Everything that exec needs, made before fork: after it the C library may not be called. */
 struct spawn {
@@ -26,7 +27,8 @@ struct spawn {
 	int has_input;   /* else there is nothing to read */
 	int in;          /* stdin of the task; -1: /dev/null */
 	int out[2];      /* stdout and stderr of the task */
-	int cgroup_fd;   /* the directory of its group; -1: none */
+	int memory_limited;
+	int cgroup_fds[CGROUP_GROUPS]; /* the directories of its groups; -1: none */
 };
 
 /* A process that waits for a byte on go_fd. exec_fd then ends when it runs the task, or brings why it cannot. */

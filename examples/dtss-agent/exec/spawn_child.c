@@ -145,8 +145,9 @@ void spawn_child_run(const struct spawn_child *c)
 	child_signals();
 	if (setsid() < 0)
 		child_fail(c->exec_fd, SPAWN_FILES);
-	if (spawn->cgroup_fd >= 0 && (errno = cgroup_enter(spawn->cgroup_fd)) != 0)
-		child_fail(c->exec_fd, SPAWN_CGROUP);
+	for (int i = CGROUP_GROUPS - 1; i >= 0; i--)
+		if (spawn->cgroup_fds[i] >= 0 && (errno = cgroup_enter(spawn->cgroup_fds[i])) != 0)
+			child_fail(c->exec_fd, SPAWN_CGROUP);
 	if (child_limits(spawn) < 0 || child_account(spawn->account) < 0 || prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) < 0)
 		child_fail(c->exec_fd, SPAWN_ACCOUNT);
 	child_directory(spawn, c->exec_fd);

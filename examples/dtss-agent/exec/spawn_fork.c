@@ -14,11 +14,12 @@
  * a thread for each, so a program or directory on a file system that hangs holds up nobody else.
  *
  * One that gives up our rights gets memory of its own, lest somebody with the new ones finds ours through it.
+ * So does one with a memory limit, because an out-of-memory kill hits every process that shares the victim's memory.
  */
 static void *fork_thread(void *arg)
 {
 	const struct spawn_child child = *(const struct spawn_child *)arg; /* which is gone when we have told a pid */
-	pid_t pid = child.spawn.account->drop ? fork() : vfork();
+	pid_t pid = child.spawn.account->drop || child.spawn.memory_limited ? fork() : vfork();
 
 	if (pid == 0)
 		spawn_child_run(&child);

@@ -25,6 +25,8 @@ static int tool_find(const char *name, char path[PATH_LEN_MAX])
 	const char *search = getenv("PATH");
 	struct stat st;
 
+	if (name[0] == '/')
+		return snprintf(path, PATH_LEN_MAX, "%s", name) < PATH_LEN_MAX ? 0 : ENAMETOOLONG;
 	for (search = search ? search : "/usr/local/bin:/usr/bin:/bin"; *search;) {
 		size_t len = strcspn(search, ":");
 

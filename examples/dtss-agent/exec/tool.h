@@ -19,7 +19,8 @@ struct tool {
 
 enum tool_state { TOOL_RUNNING, TOOL_EXITED, TOOL_TIMED_OUT, TOOL_TOO_MUCH_OUTPUT, TOOL_NO_MEMORY };
 
-/* Searches the absolute directories in PATH for argv[0]. Returns 0, ENOENT if it is not there, or another errno. */
+/* Searches the absolute directories in PATH for argv[0], unless that is an absolute path.
+ * Returns 0, ENOENT if it is not there, or another errno. */
 int tool_start(struct tool *tool, const char *const *argv, const char *input, uint64_t timeout_ms);
 /* Waits for up to wait_ms. Do not call it again after it has returned another state than TOOL_RUNNING. */
 enum tool_state tool_poll(struct tool *tool, int wait_ms);

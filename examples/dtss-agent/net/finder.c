@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtss-agent/net/finder.h"
 
+#include <errno.h>
 #include <jansson.h>
 #include <stdatomic.h>
 #include <stdio.h>
@@ -254,4 +255,45 @@ uint64_t finder_next_ns(const struct finder *f)
 		next_ns = due_ns < next_ns ? due_ns : next_ns;
 	}
 	return next_ns;
+}
+
+/* ---- re-execution ---- */
+
+static void address_transfer(struct finder *f, struct address *a, struct state s)
+{
+	STATE_NUMBER(s, "listed", a->listed);
+	STATE_NUMBER(s, "logged", a->logged);
+	STATE_NUMBER(s, "direct", a->direct);
+	STATE_NUMBER(s, "heard_ns", a->heard_ns);
+	if (!state_flag(s, "current", a == f->current) || a == f->current)
+		return;
+	if (agent_transport_move(f->transport, a->url) < 0)
+		state_fail(s, ENOMEM);
+	f->current = a;
+	finder_share(f, a->url);
+}
+
+/* The scheduler that --server names may be gone by now, so the learned members must be kept. */
+void finder_transfer(struct finder *f, struct state s)
+{
+	const struct state list = state_list(s, "addresses");
+
+	STATE_NUMBER(s, "clustered", f->client->clustered);
+	STATE_NUMBER(s, "lease_ms", f->lease_ms);
+	for (struct address *a = f->addresses.first; state_saving(s) && a; a = a->next) {
+		const struct state item = state_item(list, 0);
+		char *url = a->url;
+
+		state_string(item, "url", &url);
+		address_transfer(f, a, item);
+	}
+	for (size_t i = 0; !state_saving(s) && i < state_count(list); i++) {
+		struct address *a;
+		char *url = NULL;
+
+		state_string(state_item(list, i), "url", &url);
+		if (url && (a = addresses_add(&f->addresses, url)) != NULL)
+			address_transfer(f, a, state_item(list, i));
+		free(url);
+	}
 }

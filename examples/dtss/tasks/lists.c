@@ -84,7 +84,7 @@ int command_workers(struct cli *cli)
 {
 	struct table t = { cli,
 			   { "NAME", "STATUS", "TASKS", "SLOTS", "TAGS", "ADDRESS", "SEEN", "RESOURCES", "QUEUES",
-			     "CONTAINERS" },
+			     "CONTAINERS", "ENFORCE" },
 			   .columns = cli->terminal ? 8 : 7 }; /* programs count on those of the first release */
 	char status[64], used[24], slots[24], tags[TABLE_CELL_MAX], seen[32], resources[TABLE_CELL_MAX];
 	char queues[TABLE_CELL_MAX], containers[TABLE_CELL_MAX];
@@ -102,6 +102,8 @@ int command_workers(struct cli *cli)
 		t.columns = 9;
 	if (any_has(json_object_get(call.json, "workers"), "containers"))
 		t.columns = 10;
+	if (any_has(json_object_get(call.json, "workers"), "enforce"))
+		t.columns = 11;
 	json_array_foreach (cli->json ? NULL : json_object_get(call.json, "workers"), i, worker) {
 		worker_status_text(worker, status, sizeof status);
 		number_text(used, sizeof used, task_number(worker, "used"));
@@ -113,7 +115,8 @@ int command_workers(struct cli *cli)
 				      task_text(worker, "address"), seen,
 				      resources_text(resources, sizeof resources, json_object_get(worker, "resources")),
 				      queues_text(queues, sizeof queues, worker),
-				      join(containers, sizeof containers, json_object_get(worker, "containers")) });
+				      join(containers, sizeof containers, json_object_get(worker, "containers")),
+				      json_is_true(json_object_get(worker, "enforce")) ? "mem,cpus" : "" });
 	}
 	table_print(&t);
 	call_fini(&call);
@@ -167,10 +170,38 @@ static void print_digests(const json_t *attempts)
 	}
 }
 
+/* Both texts are empty if the worker did not measure the attempt. */
+static void usage_texts(const json_t *attempt, char peak[32], char cpu[32])
+{
+	const double mib = (double)task_number(attempt, "peak_memory") / (1 << 20);
+
+	peak[0] = cpu[0] = '\0';
+	if (!json_object_get(attempt, "peak_memory"))
+		return;
+	if (mib < 1)
+		snprintf(peak, 32, "%.0fK", mib * 1024);
+	else
+		snprintf(peak, 32, mib < 1024 ? "%.1fM" : "%.2fG", mib < 1024 ? mib : mib / 1024);
+	span_text(task_number(attempt, "cpu_ms") * 1000000, cpu, 32);
+}
+
+static void print_usage(const json_t *attempts)
+{
+	char peak[32] = "", cpu[32];
+
+	for (size_t i = json_array_size(attempts); i > 0 && !peak[0]; i--)
+		usage_texts(json_array_get(attempts, i - 1), peak, cpu);
+	if (peak[0])
+		printf("%-18s%s\n%-18s%s\n", "peak_memory", peak, "cpu_time", cpu);
+}
+
+/* Programs count on the seven columns of the first release, so only a terminal gets the usage. */
 static void print_attempts(const struct cli *cli, const json_t *attempts)
 {
-	struct table t = { cli, { "ATTEMPT", "STATE", "WORKER", "END", "WAITED", "RUNTIME", "DETAIL" }, .columns = 7 };
-	char number[24], end[64], waited[32], span[32];
+	struct table t = { cli,
+			   { "ATTEMPT", "STATE", "WORKER", "END", "WAITED", "RUNTIME", "CPU", "PEAK", "DETAIL" },
+			   .columns = cli->terminal ? 9 : 7 };
+	char number[24], end[64], waited[32], span[32], peak[32], cpu[32];
 	const json_t *a;
 	size_t i;
 
@@ -180,8 +211,10 @@ static void print_attempts(const struct cli *cli, const json_t *attempts)
 		task_span(a, "granted_at", task_text(a, "started_at")[0] ? "started_at" : "ended_at", waited,
 			  sizeof waited);
 		task_span(a, "started_at", "ended_at", span, sizeof span);
+		usage_texts(a, peak, cpu);
 		table_add(&t, (const char *[]){ number, task_text(a, "state"), task_text(a, "worker"), end, waited,
-						span, task_text(a, "detail") });
+						span, cli->terminal ? cpu : task_text(a, "detail"), peak,
+						task_text(a, "detail") });
 	}
 	table_print(&t);
 }
@@ -245,6 +278,7 @@ static int show_each(struct cli *cli)
 				label_lost_count(call.json);
 			print_members(call.json);
 			print_digests(json_object_get(call.json, "attempts"));
+			print_usage(json_object_get(call.json, "attempts"));
 			print_attempts(cli, json_object_get(call.json, "attempts"));
 		}
 	}

@@ -70,7 +70,7 @@ static int report_end_detail(struct dtss_sched *s, const struct attempt *a, cons
 	if (!a->detail)
 		return report_detail(s, o->detail, ret_detail);
 	(void)dtss_outcome_image(&started, digest);
-	image_detail(detail, digest, dtss_outcome_image(o, NULL));
+	image_detail(detail, digest, image_skip(o->detail, NULL));
 	return report_detail(s, detail, ret_detail);
 }
 

@@ -46,6 +46,9 @@ started() {
 	eventually is "$runs" running
 }
 
+agent_program() { readlink "/proc/$(systemctl show --property MainPID --value dtss-agent)/exe"; }
+agent_is_new() { [ "$(agent_program)" = /usr/bin/dtss-agent ]; }
+
 ended() {
 	eventually ready || exit 1
 	is "$runs" running || wrong 'the task does not run any more'
@@ -60,6 +63,10 @@ packages install /debs/dtss_"${before:-$version}"_*.deb /debs/libdtss0_"${before
 started
 packages install --reinstall /debs/dtss_"$version"_*.deb /debs/libdtss0_"$version"_*.deb
 expect 'the program that serves' /usr/bin/dtssd "$(readlink "/proc/$(pidof dtssd)/exe")" # "(deleted)": still the old one
+case $before in
+0.[12].*) expect 'an older agent keeps running' '/usr/bin/dtss-agent (deleted)' "$(agent_program)" ;;
+*) eventually agent_is_new || wrong 'the agent does not re-execute itself' ;;
+esac
 units
 ended
 

@@ -225,8 +225,8 @@ static const struct step {
 	/* containers */
 	{ "POST", TASKS, "{\"image\":\"a\",\"pull\":\"never\",\"network\":\"none\",\"volumes\":[\"/a:/a\"]}", 201 },
 	{ "POST", TASKS, "{\"image\":\"a\",\"entrypoint\":\"tini\"}", 201 },
-	{ "POST", WORKERS "/c/poll?wait_ms=0", "{\"name\":\"c\",\"incarnation\":1,\"tags\":[\"dtss:containers\"]}",
-	  200 },
+	{ "POST", WORKERS "/c/poll?wait_ms=0",
+	  "{\"name\":\"c\",\"incarnation\":1,\"tags\":[\"dtss:containers\",\"dtss:enforce\"]}", 200 },
 	{ "GET", WORKERS, NULL, 200 },
 	/* queues and limits */
 	{ "POST", TASKS,
@@ -282,6 +282,8 @@ static const char *const but[] = { "GET /readyz 503",
 				   "GraphNode.started_ms",
 				   "Attempt.image_digest", /* see story/image_fields */
 				   "Limit.next_ms",        /* see story/cli_limits */
+				   "Attempt.peak_memory",  /* these two: see story/agent_enforce */
+				   "Attempt.cpu_ms",
 				   "Answer.away_ms",
 				   "Assignment.spec_bytes",
 				   "Assignment.token", /* needs stored tokens */

@@ -89,7 +89,7 @@ START_TEST(the_ids_come_from_the_agents_variable_or_count_from_zero)
 		snprintf(offer, sizeof offer, "%s", machines[_i].offer);
 		ck_assert_ptr_null(machine_offer(&m, offer));
 	}
-	ck_assert_ptr_null(machine_find_gpus(&m));
+	ck_assert_ptr_null(machine_find_gpus(&m, 0));
 	ck_assert_str_eq(joined(&m.gpus), machines[_i].ids);
 	ck_assert_uint_eq(m.count, machines[_i].amount > 0);
 	ck_assert_uint_eq(m.resources[0].amount, machines[_i].amount);
@@ -102,7 +102,7 @@ START_TEST(the_variable_alone_makes_no_gpus)
 	static struct machine m;
 
 	ck_assert_int_eq(setenv(GPUS_VARIABLE, "GPU-8932f937,0", 1), 0);
-	ck_assert_ptr_null(machine_find_gpus(&m));
+	ck_assert_ptr_null(machine_find_gpus(&m, 0));
 	ck_assert_uint_eq(m.count + m.gpus.count, 0);
 }
 END_TEST

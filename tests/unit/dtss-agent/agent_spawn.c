@@ -52,7 +52,7 @@ static struct spawn spawn_of(char **argv, char **paths, const struct account *ac
 			       .account = account,
 			       .in = -1,
 			       .out = { 0, 0 },
-			       .cgroup_fd = cgroup_fd };
+			       .cgroup_fds = { -1, -1, cgroup_fd } };
 }
 
 /* Lets it go, and waits for its end. What came out of exec_fd is in *ret_failure: so many bytes. */
@@ -87,7 +87,7 @@ START_TEST(a_process_enters_its_group)
 	ck_assert_int_eq(read(procs, entered, sizeof entered), 1);
 	ck_assert_int_eq(entered[0], '0'); /* the writer itself */
 	close(procs);
-	close(spawn.cgroup_fd);
+	cgroup_close(spawn.cgroup_fds);
 }
 END_TEST
 

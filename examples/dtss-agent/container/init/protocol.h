@@ -4,6 +4,7 @@
 
 #include <stdint.h>
 #include "common/interpreter.h"
+#include "dtss-agent/exec/usage.h"
 
 /*
  * dtss-init is process 1 of every task container. It connects to the agent, which sends it the task's pipes, command and
@@ -16,7 +17,8 @@
  *	  ── INIT_TERMINATE ───────────────────────────►  sends SIGTERM to all processes
  *	  ◄──────────────── INIT_EXITED ────────────────  then exits, and the kernel kills the remaining processes
  *
- * dtss-init also exits when the connection closes, so no task outlives its agent. Both ends come from the same build.
+ * dtss-init also exits when the connection closes, so no task outlives its agent. After SIGUSR2 the agent can be newer than a
+ * running dtss-init, so a change to this protocol needs a new STATE_FORMAT.
  */
 
 /* Paths in the container. */
@@ -48,13 +50,15 @@ enum init_event {
 	INIT_NO_EXEC,       /* value: an errno */
 	INIT_INTERRUPTED,   /* SIGTERM has come from outside the container, as it does when the engine shuts down */
 	INIT_OUT_OF_MEMORY, /* the kernel has killed a process of this container for lack of memory */
-	INIT_EXITED         /* value: the status from waitpid() */
+	INIT_EXITED,        /* value: the status from waitpid() */
+	INIT_USAGE          /* usage: the figures so far; it comes with each sample, and before INIT_EXITED */
 };
 
 /* A message from dtss-init. */
 struct init_report {
 	int32_t event; /* enum init_event */
 	int32_t value;
+	struct usage usage;
 	char interpreter[INTERPRETER_MAX]; /* for INIT_NO_EXEC, as in struct spawn_failure */
 };
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtss-agent/container/init/supervise.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -16,12 +17,14 @@
 #include <sys/stat.h>
 #include <sys/un.h>
 #include <sys/wait.h>
+#include <time.h>
 #include <unistd.h>
 #include "dtss-agent/container/init/protocol.h"
 
 #define PATH_DEFAULT "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 #define EXIT_NOT_RUN 125
 #define EXIT_SIGNAL 128
+#define SAMPLED_MAX 4096 /* processes */
 
 static void report(int agent, int event, int value)
 {
@@ -168,26 +171,72 @@ static pid_t child_start(int agent, const int fds[INIT_FDS])
 
 /* ---- supervising it ---- */
 
+/* Returns the number after the key in a file of the container's control group, or 0. The files are of version 2 and 1. */
+static unsigned long long group_number(const char *path_2, const char *path_1, const char *key)
+{
+	char text[512] = "";
+	const char *found;
+	int fd = open(path_2, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+
+	if (fd < 0)
+		fd = open(path_1, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+	if (fd < 0)
+		return 0;
+	found = read(fd, text, sizeof text - 1) > 0 ? strstr(text, key) : NULL;
+	close(fd);
+	return found ? strtoull(found + strlen(key), NULL, 10) : 0;
+}
+
 /*
  * Returns how often the kernel has killed for lack of memory in the container's control group. The engine's own report has
  * the same source, but Podman before 5.0 loses it, and Docker can record the exit before it.
  */
 static unsigned long long oom_kills(void)
 {
-	static const char *const paths[] = { "/sys/fs/cgroup/memory.events",
-					     "/sys/fs/cgroup/memory/memory.oom_control" };
-	static const char key[] = "\noom_kill ";
-	char text[512] = "";
-	const char *found;
-	int fd = -1;
+	return group_number("/sys/fs/cgroup/memory.events", "/sys/fs/cgroup/memory/memory.oom_control", "\noom_kill ");
+}
 
-	for (size_t i = 0; fd < 0 && i < sizeof paths / sizeof paths[0]; i++)
-		fd = open(paths[i], O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-	if (fd < 0)
-		return 0;
-	found = read(fd, text, sizeof text - 1) > 0 ? strstr(text, key) : NULL;
-	close(fd);
-	return found ? strtoull(found + strlen(key), NULL, 10) : 0;
+static void sample(struct usage *usage)
+{
+	static pid_t pids[SAMPLED_MAX];
+	DIR *dir = opendir("/proc");
+	const struct dirent *entry;
+	size_t count = 0;
+
+	while (dir && count < SAMPLED_MAX && (entry = readdir(dir)))
+		if ((pids[count] = (pid_t)strtol(entry->d_name, NULL, 10)) > 1)
+			count++;
+	if (dir)
+		closedir(dir);
+	usage_sample(usage, pids, count);
+}
+
+/* The control group's CPU time includes processes that are still running. Version 1 counts it in nanoseconds. */
+static void report_usage(int agent, struct usage usage, int flags)
+{
+	const uint64_t cpu_us = group_number("/sys/fs/cgroup/cpu.stat", "", "usage_usec ") +
+				group_number("", "/sys/fs/cgroup/cpuacct/cpuacct.usage", "") / 1000;
+	struct init_report message = { .event = INIT_USAGE, .usage = usage };
+
+	if (cpu_us > usage.cpu_us)
+		message.usage.cpu_us = cpu_us;
+	(void)send(agent, &message, sizeof message, MSG_NOSIGNAL | flags);
+}
+
+static void report_exit(int agent, struct usage usage, int out_of_memory, int status)
+{
+	const uint64_t peak =
+		group_number("/sys/fs/cgroup/memory.peak", "/sys/fs/cgroup/memory/memory.max_usage_in_bytes", "");
+	struct rusage reaped;
+
+	if (getrusage(RUSAGE_CHILDREN, &reaped) == 0)
+		usage_reaped(&usage, &reaped);
+	if (peak > 0 && (out_of_memory || peak < usage.peak_bytes))
+		usage.peak_bytes = peak;
+	report_usage(agent, usage, 0);
+	if (out_of_memory)
+		report(agent, INIT_OUT_OF_MEMORY, 0);
+	report(agent, INIT_EXITED, status);
 }
 
 /* Returns 1 and the status if the task's first process has exited. Orphans are reaped too. */
@@ -211,12 +260,19 @@ static int take_signal(int agent, int signals, pid_t child, int *ret_status)
 static int supervise(int agent, int signals, pid_t child, unsigned long long earlier_oom_kills)
 {
 	struct pollfd fds[] = { { .fd = agent, .events = POLLIN }, { .fd = signals, .events = POLLIN } };
+	struct usage usage = { 0 };
+	time_t sampled = time(NULL);
 	char request;
 	int status;
 
 	for (;;) {
-		if (poll(fds, 2, -1) < 0)
+		if (poll(fds, 2, USAGE_SAMPLE_MS_MAX) < 0)
 			continue;
+		if (time(NULL) != sampled) { /* A task that is killed later keeps these figures. */
+			sampled = time(NULL);
+			sample(&usage);
+			report_usage(agent, usage, MSG_DONTWAIT);
+		}
 		if (fds[1].revents && take_signal(agent, signals, child, &status))
 			break;
 		if (!fds[0].revents)
@@ -225,9 +281,7 @@ static int supervise(int agent, int signals, pid_t child, unsigned long long ear
 			return EXIT_SIGNAL + SIGKILL;
 		(void)kill(-1, SIGTERM);
 	}
-	if (oom_kills() > earlier_oom_kills)
-		report(agent, INIT_OUT_OF_MEMORY, 0);
-	report(agent, INIT_EXITED, status);
+	report_exit(agent, usage, oom_kills() > earlier_oom_kills, status);
 	return WIFEXITED(status) ? WEXITSTATUS(status) : EXIT_SIGNAL + WTERMSIG(status);
 }
 

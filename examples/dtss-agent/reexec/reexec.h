@@ -1,0 +1,60 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef AGENT_REEXEC_H
+#define AGENT_REEXEC_H
+
+#include <stdint.h>
+#include <sys/stat.h>
+#include <dtss.h>
+#include "common/limits.h"
+#include "dtss-agent/exec/tool.h"
+#include "dtss-agent/gpus.h"
+#include "dtss-agent/reexec/state.h"
+
+/*
+ * SIGUSR2 replaces the agent's program. The process stays, so the tasks remain its children and their pipes remain open:
+ *
+ *	IDLE ──SIGUSR2──► CHECKING ──────────► WAITING ──────────► save the state, exec
+ *	                  the new program      until no attempt
+ *	                  tests the options    is starting
+ *
+ * After any failure before exec, the agent logs the reason and continues with the old program.
+ */
+#define REEXEC_CHECK_OPTION "--can-resume=" STATE_FORMAT /* as the first argument; release 0.2 rejects it */
+#define REEXEC_CHECK_PASSED "ready\n"
+
+/* The command line with which the agent was started. */
+struct command_line {
+	char path[PATH_LEN_MAX]; /* absolute, with symbolic links unresolved, because an upgrade may redirect one */
+	char **argv;             /* a copy, because parsing changes the original */
+	int argc;
+};
+
+enum reexec_phase { REEXEC_IDLE, REEXEC_CHECKING, REEXEC_WAITING };
+
+struct reexec {
+	enum reexec_phase phase;
+	struct tool check;
+	struct stat checked; /* the program's file */
+	uint64_t since_ns;   /* of the phase REEXEC_WAITING */
+};
+
+struct agent_daemon;
+
+int command_line_copy(struct command_line *line, int argc, char **argv); /* 0, or -1: no memory */
+void command_line_free(struct command_line *line);
+
+void reexec_request(struct agent_daemon *d, struct dtss_time now);
+/* Call it when the engine has no more actions. It may not return. Lowers *ret_again_ns to the time of its next step. */
+void reexec_step(struct agent_daemon *d, struct dtss_time now, uint64_t *ret_again_ns);
+/* Starts the agent afresh, after the state could not be restored. The guard then kills the tasks. Returns only on failure. */
+void reexec_afresh(const struct command_line *line);
+
+/* These save or restore the parts of the daemon; resume.c. Restoring needs them at different times. */
+void gpus_transfer(struct gpus *gpus, struct state s);
+void reexec_save(struct agent_daemon *d, struct state s);
+/* These return 0, or an exit status after logging an error. */
+int resume_journal(struct agent_daemon *d, const char *path, struct state s);
+int resume_engine(struct agent_daemon *d, const struct dtss_agent_config *config, struct state s);
+int resume_daemon(struct agent_daemon *d, struct state s);
+
+#endif

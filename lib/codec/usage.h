@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSS_CODEC_USAGE_H
+#define DTSS_CODEC_USAGE_H
+
+#include <dtss/policy.h>
+
+/*
+ * The peak memory and CPU time of an attempt. Like the image's digest (see image.h), they travel in the detail of the outcome.
+ * They follow the digest and precede the message:
+ *
+ *      usage=1536KiB,12ms; last words: no such table
+ */
+
+#define USAGE_NUMBER_MAX UINT64_C(999999999999) /* 900 TiB, or 31 years */
+
+/* Writes the usage and the message, which may be NULL. A message that does not fit is cut. */
+void usage_detail(char ret_detail[DTSS_DETAIL_LEN_MAX + 1], uint64_t peak_kib, uint64_t cpu_ms, const char *message);
+/* Returns the text after the usage at its start, or NULL if nothing remains. Other text, and NULL, are returned unchanged. */
+const char *usage_skip(const char *text);
+
+#endif
