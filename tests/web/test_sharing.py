@@ -2,7 +2,7 @@
 """Queue settings, limits, estimates and replays; and the progress, usage and headers of a task."""
 from selenium.webdriver.common.keys import Keys
 
-from cluster import wait_for
+from cluster import BUILD, wait_for
 
 CLEAR = Keys.CONTROL + "a" + Keys.NULL + Keys.DELETE
 
@@ -115,8 +115,8 @@ def test_a_replay_is_shown_and_a_mistake_is_explained(page, cluster):
 
 
 def test_progress_headers_and_usage(page, cluster):
-    task = cluster.submit(f"dtss progress 3 10 '<i>resizing'; until test -e {cluster.dir}/go; do sleep 0.1; done",
-                          headers={"tenant": "acme"}, fair_key="blue", prefer_tags=["ssd"])
+    script = f"{BUILD}/dtss progress 3 10 '<i>resizing'; until test -e {cluster.dir}/go; do sleep 0.1; done"
+    task = cluster.submit(script, name="images", headers={"tenant": "acme"}, fair_key="blue", prefer_tags=["ssd"])
     page.open(cluster, "#/tasks")
     page.find(".reason", "30% (3 of 10): <i>resizing")
     page.open(cluster, f"#/tasks/{task}")

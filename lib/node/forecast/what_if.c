@@ -127,8 +127,9 @@ static int what_if_take(struct forecast *f, const struct dtss_task_view *view, c
 
 	if ((view->created_ns >= w->result.until_ns && spec->array_of == 0) || (t = forecast_add(f, view)) == NULL)
 		return 0;
-	/* A task does not record when it was released or got its signal, so its start stands in for that time. */
-	if (spec->flags & DTSS_SPEC_HELD || links->hold != 0 || spec->awaits != NULL || spec->debounce != NULL)
+	/* A task does not record when its hold, signal, debounce or snooze ended, so its start stands in for that time. */
+	if (spec->flags & DTSS_SPEC_HELD || links->hold != 0 || spec->awaits != NULL || spec->debounce != NULL ||
+	    links->snoozes != 0)
 		t->earliest_ns = view->attempt_count > 0 ? view->attempts[0].granted_ns : view->started_ns;
 	if (forecast_is_array(spec))
 		return 0;

@@ -44,7 +44,8 @@ START_TEST(what_if_compares_three_runs)
 {
 	expect_output("dtss what-if 2>&1; echo $?", "start an agent first\n1\n");
 	cluster_agent(&c, CLUSTER_SAME, "w", NULL);
-	expect_output("dtss what-if 2>&1", "a period in which a task was submitted and started");
+	expect_output("until dtss workers | grep -q online; do sleep 0.05; done; dtss what-if 2>&1",
+		      "a period in which a task was submitted and started");
 	expect_output("dtss submit --wait --array 1-3 true; dtss submit --wait --queue b true; "
 		      "dtss what-if --since 1d --add-workers 4 --weight b=2 --policy pack | tr -s ' '",
 		      "Each added worker is a copy of w.\n\n RECORDED BEFORE AFTER\nworkers 1 1 5\n");

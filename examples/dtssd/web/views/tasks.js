@@ -343,5 +343,5 @@ export default function tasks(page) {
     return loading;
   };
   /** @type {{refresh: () => void, redraw: () => void}} */
-  const view = page.live({ load, render });
+  const view = page.live({ load, render, idleMs: 5000 }); // Progress causes no event.
 }
