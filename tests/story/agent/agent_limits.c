@@ -171,7 +171,7 @@ START_TEST(without_close_range_the_guard_still_closes_its_files)
 	deny(SYS_close_range, ENOSYS);
 #endif
 	snprintf(script, sizeof script,
-		 "guard=$(grep -ls '(dtss-guard) . %d ' /proc/[0-9]*/stat) && ls ${guard%%stat}fd | wc -l",
+		 "guard=$(grep -ls '(dtss-guard) . %d ' /proc/[0-9]*/stat); ls ${guard%%stat}fd | wc -l",
 		 (int)start_agent("1"));
 	for (int i = 0; i == 0 || strcmp(run.out, "5\n") != 0; i++) {
 		ck_assert_msg(i < 100, "the guard has this many files: %s", run.out);
