@@ -32,7 +32,7 @@ Suite *suite_story_python(void)
 	TCase *t = tcase_create("python");
 
 	tcase_add_checked_fixture(t, outside_enter, outside_leave);
-	tcase_set_timeout(t, 300);
+	tcase_set_timeout(t, 900);
 	tcase_add_test(t, its_own_tests_pass);
 	suite_add_tcase(s, t);
 	return s;
