@@ -61,6 +61,9 @@ void problem_of_answer(struct problem *p, const struct server *s, const struct d
 	if (s->membership && answer->result == DTSS_E_NOSPC)
 		explain_no_space(p, s->membership->store);
 	len = strlen(p->sentence);
+	if (strstr(p->expected, "the queue's max_waiting"))
+		snprintf(p->sentence + len, sizeof p->sentence - len,
+			 "; see dtss queue ls, and raise the limit with dtss queue set QUEUE --max-waiting N");
 	for (size_t i = 0; i < sizeof all / sizeof all[0]; i++)
 		if (strcmp(p->expected, all[i].expected) == 0)
 			snprintf(p->sentence + len, sizeof p->sentence - len,

@@ -82,7 +82,7 @@ static void check_backlog(void)
 	expect("dtss queue ls | grep -e ^mail -e ^slow",
 	       "mail\tpaused\t0\t1\t1\t-\t-\t-\t-\nslow\tactive\t1\t1\t1\t1\t-\t1\t3\n");
 	expect("dtss limit ls --json api | grep -c next_ms", "1\n");
-	fails("dtss submit --queue slow true", "waiting");
+	fails("dtss submit --queue slow true", "dtss queue set QUEUE --max-waiting");
 }
 
 /* Each change must reach a task that is already waiting. Tasks 1 and 6 still hold their slots. */
