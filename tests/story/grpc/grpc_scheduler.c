@@ -22,6 +22,7 @@ static const char *const scenarios[] = {
 	"results_are_bytes",
 	"a_shutdown_makes_a_waiting_result_unavailable",
 	"calls_wait_for_an_index_of_an_array",
+	"a_running_task_shows_its_progress",
 	"tasks_are_filtered_and_paged",
 	"a_page_of_large_tasks_fits_the_limit_of_clients",
 	"tasks_are_estimated_and_replayed",

@@ -354,6 +354,15 @@ def calls_wait_for_an_index_of_an_array():
 
 # ---- lists ----
 
+def a_running_task_shows_its_progress():
+    server, api = start(agent=True)
+    task = shell(api, os.environ["DTSS_BUILD"] + "/dtss progress 3 4 rows && exec sleep 600")
+    eventually(lambda: api.Get(id=task).HasField("progress"))
+    same(plain(api.Get(id=task))["progress"], {"done": 3, "total": 4, "message": "rows"})
+    same_task(server, api.Get(id=task))
+    api.Cancel(id=task)
+
+
 def tasks_are_filtered_and_paged():
     server, api = start("sqlite:s.db")
     submit(api, 120, name="Nightly & co", queue="q 1")
