@@ -53,7 +53,8 @@ int dtss_sched_tick(struct dtss_sched *s, struct dtss_time now)
 		error = tick_fire(s, now, t);
 		budget -= !error;
 	}
-	if (!error)
+	s->limits.now_ns = now.mono_ns;
+	if (!error && s->limits.heap_count)
 		error = limits_tick(s, now, &budget);
 	if (!error)
 		error = depend_resolve(s, now, &budget);
@@ -80,6 +81,8 @@ uint64_t dtss_sched_next_ns(const struct dtss_sched *s)
 
 	if (!s->epoch || s->leaving)
 		return DTSS_NEVER;
-	next_ns = s->due_at_once ? 0 : wheel_next(&s->wheel);
-	return limits_next_ns(s) < next_ns ? limits_next_ns(s) : next_ns;
+	if (s->due_at_once)
+		return 0;
+	next_ns = wheel_next(&s->wheel);
+	return s->limits.heap_count && limits_next_ns(s) < next_ns ? limits_next_ns(s) : next_ns;
 }

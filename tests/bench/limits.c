@@ -13,20 +13,24 @@
  *      clustered   The ten tasks of a key are neighbours and the limit is 1, so nine of them are diverted first.
  *      rate        As spread, with rate keys. Each start also writes the key's record.
  *
+ * The two engines take turns, so that other load on the machine slows both alike.
  * left_bytes is the memory that remains after all tasks have finished, beyond that of the backlog without keys.
  */
 #define LIMITS_TASKS 1000000
 #define LIMITS_QUICK_TASKS 2000
 #define LIMITS_PER_KEY 10
 #define LIMITS_SLOTS 1000
-#define LIMITS_ROUNDS 3
+#define LIMITS_SLICE 20000 /* tasks */
 
-enum limits_layout { LIMITS_NONE, LIMITS_SPREAD, LIMITS_CLUSTERED, LIMITS_RATE, LIMITS_LAYOUTS };
+enum limits_layout { LIMITS_NONE, LIMITS_SPREAD, LIMITS_CLUSTERED, LIMITS_RATE };
 
 struct limits_way {
 	enum limits_layout layout;
-	size_t tasks;
-	uint64_t left_bytes;
+	size_t tasks, done;
+	struct bench_mem mem;
+	struct dtss_sched *sched;
+	uint64_t ms; /* the engine's time */
+	uint64_t cpu_ns;
 };
 
 static void limits_submit(struct dtss_sched *s, const struct limits_way *way)
@@ -52,7 +56,7 @@ static void limits_submit(struct dtss_sched *s, const struct limits_way *way)
 }
 
 /* Assigns what it can and reports the success of each task. Returns their number. */
-__attribute__((noinline)) static size_t limits_round(struct dtss_sched *s, struct dtss_time now)
+static size_t limits_round(struct dtss_sched *s, struct dtss_time now)
 {
 	static struct dtss_report reports[LIMITS_SLOTS];
 	struct dtss_action action;
@@ -74,7 +78,7 @@ __attribute__((noinline)) static size_t limits_round(struct dtss_sched *s, struc
 	return count;
 }
 
-static double limits_once(void *ctx)
+static void limits_open(struct limits_way *way)
 {
 	const struct dtss_heartbeat heartbeat = { .size = sizeof heartbeat,
 						  .name = "w",
@@ -82,53 +86,59 @@ static double limits_once(void *ctx)
 						  .number = 1,
 						  .kind = DTSS_WORKER_AGENT,
 						  .max_tasks = LIMITS_SLOTS };
-	struct limits_way *way = ctx;
-	struct bench_mem mem;
-	struct dtss_sched *s;
-	uint64_t ms = 1, ns;
 
+	bench_mem_init(&way->mem);
+	way->sched = engine_make(&way->mem.mem, 1);
+	limits_submit(way->sched, way);
+	bench_must(dtss_sched_heartbeat(way->sched, bench_now(0), &heartbeat), "dtss_sched_heartbeat");
+}
+
+static void limits_advance(struct limits_way *way, size_t until)
+{
+	uint64_t from_ns = bench_cpu_ns();
+
+	while (way->done < until && way->done < way->tasks)
+		way->done += limits_round(way->sched, bench_now(++way->ms));
+	way->cpu_ns += bench_cpu_ns() - from_ns;
+}
+
+static void limits_compare(struct bench_run *run, enum limits_layout layout, const char *name)
+{
+	const size_t tasks = bench_quick(run) ? LIMITS_QUICK_TASKS : LIMITS_TASKS;
+	struct limits_way none = { .layout = LIMITS_NONE, .tasks = tasks },
+			  keyed = { .layout = layout, .tasks = tasks };
+
+	if (!bench_case(run, name))
+		return;
 #ifdef __GLIBC__
 	(void)malloc_trim(0); /* Otherwise the blocks of the previous case are reused in a scattered order. */
 #endif
-	bench_mem_init(&mem);
-	s = engine_make(&mem.mem, 1);
-	limits_submit(s, way);
-	bench_must(dtss_sched_heartbeat(s, bench_now(ms), &heartbeat), "dtss_sched_heartbeat");
-	ns = bench_cpu_ns();
-	for (size_t done = 0; done < way->tasks; ms++)
-		done += limits_round(s, bench_now(ms));
-	ns = bench_cpu_ns() - ns;
-	engine_settle(s, ms + 1);
-	way->left_bytes = mem.bytes;
-	dtss_sched_destroy(s);
-	return (double)ns / (double)way->tasks;
+	limits_open(&none);
+	limits_open(&keyed);
+	for (size_t until = LIMITS_SLICE; until < tasks + LIMITS_SLICE; until += LIMITS_SLICE) {
+		limits_advance(&none, until);
+		limits_advance(&keyed, until);
+	}
+	engine_settle(none.sched, none.ms + 2);
+	engine_settle(keyed.sched, keyed.ms + 2);
+	bench_row(run);
+	bench_text(run, "case", name);
+	bench_count(run, "tasks", tasks);
+	bench_figure(run, "dispatch_ns", (double)keyed.cpu_ns / (double)tasks);
+	bench_figure(run, "no_keys_ns", (double)none.cpu_ns / (double)tasks);
+	bench_figure(run, "times", (double)keyed.cpu_ns / (double)none.cpu_ns);
+	bench_figure(run, "left_bytes", (double)keyed.mem.bytes - (double)none.mem.bytes);
+	dtss_sched_destroy(none.sched);
+	dtss_sched_destroy(keyed.sched);
 }
 
 static int limits(struct bench_run *run)
 {
-	static const char *const names[LIMITS_LAYOUTS] = { "none", "spread", "clustered", "rate" };
-	struct limits_way contexts[LIMITS_LAYOUTS];
-	struct bench_way ways[LIMITS_LAYOUTS];
-	int failed;
-
-	for (int i = 0; i < LIMITS_LAYOUTS; i++) {
-		contexts[i] = (struct limits_way){ (enum limits_layout)i,
-						   bench_quick(run) ? LIMITS_QUICK_TASKS : LIMITS_TASKS, 0 };
-		ways[i] = (struct bench_way){ limits_once, &contexts[i], { 0 } };
-	}
-	failed = bench_interleave(run, ways, LIMITS_LAYOUTS, LIMITS_ROUNDS, 15.0);
-	for (int i = 0; i < LIMITS_LAYOUTS && !failed; i++) {
-		bench_row(run);
-		bench_text(run, "keys", names[i]);
-		bench_count(run, "tasks", contexts[i].tasks);
-		bench_figure(run, "dispatch_ns", bench_median(&ways[i].figures));
-		bench_figure(run, "times_none", bench_ratio(&ways[i], &ways[LIMITS_NONE]));
-		bench_figure(run, "left_bytes",
-			     (double)contexts[i].left_bytes - (double)contexts[LIMITS_NONE].left_bytes);
-	}
-	for (int i = 0; i < LIMITS_LAYOUTS; i++)
-		bench_samples_fini(&ways[i].figures);
-	return failed;
+	limits_compare(run, LIMITS_SPREAD, "spread");
+	limits_compare(run, LIMITS_CLUSTERED, "clustered");
+	limits_compare(run, LIMITS_RATE, "rate");
+	return 0;
 }
 
-const struct bench bench_limits = { "limits", "dispatch with a million tasks over 100,000 keys", NULL, limits };
+const struct bench bench_limits = { "limits", "dispatch with a million tasks over 100,000 keys",
+				    "spread,clustered,rate", limits };

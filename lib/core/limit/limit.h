@@ -150,7 +150,7 @@ struct limit_settings {
 };
 void limit_value_name(const struct limit *l, enum limit_record record, char name[LIMIT_VALUE_NAME_MAX]);
 struct limit *limit_of_value(const struct dtss_sched *s, const struct value *v); /* NULL: it is no record of a limit */
-void limit_record_begin(struct wire_out *out, const struct limit *l, uint8_t data[LIMIT_RECORD_MAX]);
+void limit_record_begin(struct wire_out *out, const struct limit *l, uint8_t *data, size_t cap);
 size_t limit_record_end(struct wire_out *out);
 /* Stores the settings and applies them. On an error, nothing has changed. */
 int limit_configure(struct dtss_sched *s, struct dtss_time now, struct limit *l, const struct limit_settings *to);

@@ -173,7 +173,6 @@ static void bucket_charge(struct dtss_sched *s, struct dtss_time now, struct lim
 {
 	struct bucket *b = &l->bucket;
 	int64_t owed_ns = b->charged ? bucket_paid_ns(l) - (int64_t)now.mono_ns : 0;
-	uint8_t data[LIMIT_RECORD_MAX];
 	struct wire_out out;
 
 	if (!b->charged) {
@@ -183,13 +182,11 @@ static void bucket_charge(struct dtss_sched *s, struct dtss_time now, struct lim
 	b->interval_ns = quota_interval_ns(&bucket_limiter(l)->quota);
 	b->debt_ns = (owed_ns > 0 ? (uint64_t)owed_ns : 0) + b->interval_ns;
 	b->last_ns = (int64_t)now.mono_ns;
-	limit_record_begin(&out, l, data);
+	limit_record_begin(&out, l, b->value->data, b->value->cap);
 	wire_put64(&out, (uint64_t)now.wall_ns);
 	wire_put64(&out, b->debt_ns);
 	wire_put64(&out, b->interval_ns);
 	b->value->len = limit_record_end(&out);
-	DTSS_ASSERT(b->value->len <= b->value->cap);
-	memcpy(b->value->data, data, b->value->len);
 	batch_mark_value(s, b->value);
 	limiter_refresh(s, bucket_limiter(l));
 }
@@ -218,7 +215,6 @@ void bucket_drop(struct dtss_sched *s, struct limit *l)
 
 int limits_tick(struct dtss_sched *s, struct dtss_time now, size_t *budget)
 {
-	s->limits.now_ns = now.mono_ns;
 	while (*budget && limits_next_ns(s) <= now.mono_ns) {
 		struct limit *l = s->limits.heap[0];
 

@@ -21,28 +21,30 @@ static const char *const limit_prefixes[] = {
 void limit_value_name(const struct limit *l, enum limit_record record, char name[LIMIT_VALUE_NAME_MAX])
 {
 	struct sentence out = { name, LIMIT_VALUE_NAME_MAX - 1 };
-	uint64_t hash = hash_bytes(0, 0, l->owner, strlen(l->owner));
+	uint64_t hash;
 	char digits[LIMIT_HASH_DIGITS + 2] = "\t";
 
 	sentence_add(&out, limit_prefixes[record]);
 	sentence_add(&out, l->type == LIMIT_QUEUE ? "q/" : "k/");
 	sentence_add(&out, l->type == LIMIT_QUEUE ? l->queue->name->text : l->name);
+	if (!l->owner[0])
+		return;
+	hash = hash_bytes(0, 0, l->owner, strlen(l->owner));
 	for (int i = 0; i < LIMIT_HASH_DIGITS; i++)
 		digits[i + 1] = "0123456789abcdef"[hash >> 4 * i & 15];
-	if (l->owner[0])
-		sentence_add(&out, digits);
+	sentence_add(&out, digits);
 }
 
-void limit_record_begin(struct wire_out *out, const struct limit *l, uint8_t data[LIMIT_RECORD_MAX])
+void limit_record_begin(struct wire_out *out, const struct limit *l, uint8_t *data, size_t cap)
 {
-	wire_begin(out, data, LIMIT_RECORD_MAX, WIRE_LIMIT, 0);
+	wire_begin(out, data, cap, WIRE_LIMIT, 0);
 	wire_put_string(out, l->owner);
 }
 
 size_t limit_record_end(struct wire_out *out)
 {
 	wire_put_news(out, WIRE_NEWS_KIND);
-	DTSS_ASSERT(out->len <= LIMIT_RECORD_MAX);
+	DTSS_ASSERT(out->len <= out->cap);
 	return wire_end(out);
 }
 
@@ -137,7 +139,7 @@ int limit_configure(struct dtss_sched *s, struct dtss_time now, struct limit *l,
 	if (!l->configured && l->type == LIMIT_KEY && s->limits.overrides >= DTSS_LIMIT_OVERRIDES_MAX)
 		return sched_problem(s, DTSS_E_FULL, "key", "at most 100000 keys with overrides", 0);
 	limit_value_name(l, LIMIT_RECORD_SETTINGS, name);
-	limit_record_begin(&out, l, data);
+	limit_record_begin(&out, l, data, sizeof data);
 	wire_put32(&out, to->overrides[LIMITER_CONCURRENCY].count);
 	wire_put32(&out, to->overrides[LIMITER_RATE].count);
 	wire_put32(&out, to->overrides[LIMITER_RATE].burst);
