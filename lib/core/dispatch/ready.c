@@ -124,20 +124,26 @@ static void ready_list_remove(struct ready_list *l, struct ready_item *item)
 	DTSS_ASSERT((l->head == NULL) == (l->tail == NULL));
 }
 
-/* The list of its priority, or one that is free; READY_LISTS: neither, or it belongs before the tail. */
+/*
+ * Returns a list that the item can be appended to, or READY_LISTS. A priority may have two lists, because tasks that return
+ * from a limit or a backoff mostly do so in the order of their IDs.
+ */
 static size_t ready_list_for(const struct ready *q, const struct ready_item *item)
 {
-	size_t i, found = READY_LISTS;
+	size_t i, found = READY_LISTS, passed = 0;
 
 	for (i = 0; i < READY_LISTS; i++) {
 		const struct ready_list *l = &q->lists[i];
 
-		if (l->head != NULL && l->priority == ready_rank(item))
-			return item->id > l->tail->id ? i : READY_LISTS;
+		if (l->head != NULL && l->priority == ready_rank(item)) {
+			if (item->id > l->tail->id)
+				return i;
+			passed++;
+		}
 		if (l->head == NULL && found == READY_LISTS)
 			found = i;
 	}
-	return found;
+	return passed < 2 ? found : READY_LISTS;
 }
 
 void ready_push(struct ready *q, struct ready_item *item)

@@ -6,16 +6,16 @@
 #include "base/map.h"
 
 /* The calls that the rest of the engine makes into lib/core/limit. limit.h has the data structures. */
-struct limit;
+struct bucket_timer;
 struct queue;
 struct sentence;
 struct task;
 struct wire_in;
 
 struct limits {
-	struct map table;    /* struct limit */
-	struct map waiters;  /* struct waiters */
-	struct limit **heap; /* by bucket.due_ns */
+	struct map table;   /* struct limit */
+	struct map waiters; /* struct waiters */
+	struct bucket_timer *heap;
 	size_t heap_count, heap_cap;
 	size_t buckets;   /* that are charged */
 	size_t overrides; /* keys with stored settings */

@@ -53,9 +53,15 @@ struct bucket {
 	int64_t last_ns;     /* mono: the latest start */
 	uint64_t debt_ns;    /* The bucket is full again this long after that start. */
 	uint64_t interval_ns;
-	uint64_t due_ns;  /* mono */
 	uint32_t heap_at; /* index + 1 in limits.heap; 0: nothing is due */
 	uint32_t charged;
+};
+
+/* An entry of limits.heap. The hash breaks ties without a look at the limit. */
+struct bucket_timer {
+	uint64_t due_ns; /* mono */
+	uint64_t hash;
+	struct limit *limit;
 };
 
 /* Dispatch reads only the first members, which share a cache line with the concurrency limiter. */

@@ -27,10 +27,10 @@ static int64_t bucket_paid_ns(const struct limit *l)
 	if (!q->count)
 		return b->last_ns + (l->type == LIMIT_QUEUE ? 0 : (int64_t)b->debt_ns);
 	interval_ns = quota_interval_ns(q);
+	if (interval_ns == b->interval_ns && b->debt_ns <= q->burst * interval_ns)
+		return b->last_ns + (int64_t)b->debt_ns;
 	starts = (b->debt_ns + b->interval_ns - 1) / b->interval_ns;
-	if (starts > q->burst)
-		return b->last_ns + (int64_t)(q->burst * interval_ns);
-	return b->last_ns + (int64_t)(interval_ns == b->interval_ns ? b->debt_ns : starts * interval_ns);
+	return b->last_ns + (int64_t)((starts < q->burst ? starts : q->burst) * interval_ns);
 }
 
 /* Returns when the next start is allowed; 0: at any time. */
@@ -59,31 +59,33 @@ uint64_t bucket_wait_ms(const struct limit *l, struct dtss_time now)
 
 /* ---- The buckets that will open or expire, in a binary heap. Its order follows from their state, unlike the wheel's. ---- */
 
-static int bucket_before(const struct limit *a, const struct limit *b)
+static int bucket_before(const struct bucket_timer *a, const struct bucket_timer *b)
 {
-	if (a->bucket.due_ns != b->bucket.due_ns)
-		return a->bucket.due_ns < b->bucket.due_ns;
-	return a->hash != b->hash ? a->hash < b->hash : strcmp(a->bucket.value->name, b->bucket.value->name) < 0;
+	if (a->due_ns != b->due_ns)
+		return a->due_ns < b->due_ns;
+	if (a->hash != b->hash)
+		return a->hash < b->hash;
+	return strcmp(a->limit->bucket.value->name, b->limit->bucket.value->name) < 0;
 }
 
-static void bucket_place(struct limits *all, size_t at, struct limit *l)
+static void bucket_place(struct limits *all, size_t at, const struct bucket_timer *timer)
 {
-	all->heap[at] = l;
-	l->bucket.heap_at = (uint32_t)at + 1;
+	all->heap[at] = *timer;
+	timer->limit->bucket.heap_at = (uint32_t)at + 1;
 }
 
-/* Puts l into the free place at, and moves it up or down to where it belongs. */
-static void bucket_sift(struct limits *all, size_t at, struct limit *l)
+/* Puts the timer into the free place at, and moves it up or down to where it belongs. */
+static void bucket_sift(struct limits *all, size_t at, struct bucket_timer timer)
 {
-	for (; at && bucket_before(l, all->heap[(at - 1) / 2]); at = (at - 1) / 2)
-		bucket_place(all, at, all->heap[(at - 1) / 2]);
+	for (; at && bucket_before(&timer, &all->heap[(at - 1) / 2]); at = (at - 1) / 2)
+		bucket_place(all, at, &all->heap[(at - 1) / 2]);
 	for (size_t child; (child = 2 * at + 1) < all->heap_count; at = child) {
-		child += child + 1 < all->heap_count && bucket_before(all->heap[child + 1], all->heap[child]);
-		if (!bucket_before(all->heap[child], l))
+		child += child + 1 < all->heap_count && bucket_before(&all->heap[child + 1], &all->heap[child]);
+		if (!bucket_before(&all->heap[child], &timer))
 			break;
-		bucket_place(all, at, all->heap[child]);
+		bucket_place(all, at, &all->heap[child]);
 	}
-	bucket_place(all, at, l);
+	bucket_place(all, at, &timer);
 }
 
 static void bucket_disarm(struct limits *all, struct limit *l)
@@ -100,7 +102,8 @@ static void bucket_disarm(struct limits *all, struct limit *l)
 void bucket_arm(struct dtss_sched *s, struct limit *l)
 {
 	const struct limiter *g = bucket_limiter(l);
-	struct bucket *b = &l->bucket;
+	const struct bucket *b = &l->bucket;
+	struct bucket_timer timer = { 0, l->hash, l };
 	int in_use = l->type == LIMIT_QUEUE ? g->quota.count != 0 : g->tasks != 0;
 
 	if (!b->charged || (in_use && !g->closed)) {
@@ -108,17 +111,17 @@ void bucket_arm(struct dtss_sched *s, struct limit *l)
 		return;
 	}
 	if (g->closed)
-		b->due_ns = bucket_opens_ns(l);
-	else
-		b->due_ns = bucket_paid_ns(l) > 0 ? (uint64_t)bucket_paid_ns(l) : 0;
+		timer.due_ns = bucket_opens_ns(l);
+	else if (bucket_paid_ns(l) > 0)
+		timer.due_ns = (uint64_t)bucket_paid_ns(l);
 	DTSS_ASSERT(b->heap_at || s->limits.heap_count < s->limits.heap_cap);
-	bucket_sift(&s->limits, b->heap_at ? b->heap_at - 1 : s->limits.heap_count++, l);
+	bucket_sift(&s->limits, b->heap_at ? b->heap_at - 1 : s->limits.heap_count++, timer);
 }
 
 static int bucket_heap_room(struct dtss_sched *s, size_t more)
 {
 	return sched_grow(s, (void **)&s->limits.heap, &s->limits.heap_cap, s->limits.buckets + more,
-			  sizeof(struct limit *));
+			  sizeof *s->limits.heap);
 }
 
 /* ---- charging ---- */
@@ -148,6 +151,8 @@ int limit_reserve(struct dtss_sched *s, const struct task *t)
 	for (size_t i = 0; i < count; i++) {
 		struct bucket *b = &limits[i]->bucket;
 
+		if (b->charged) /* The record of a limit always has the same length. */
+			continue;
 		if (!b->value) {
 			limit_value_name(limits[i], LIMIT_RECORD_BUCKET, name);
 			b->value = value_new(s, name);
@@ -216,7 +221,7 @@ void bucket_drop(struct dtss_sched *s, struct limit *l)
 int limits_tick(struct dtss_sched *s, struct dtss_time now, size_t *budget)
 {
 	while (*budget && limits_next_ns(s) <= now.mono_ns) {
-		struct limit *l = s->limits.heap[0];
+		struct limit *l = s->limits.heap[0].limit;
 
 		if (bucket_limiter(l)->closed) {
 			limiter_refresh(s, bucket_limiter(l));
@@ -232,7 +237,7 @@ int limits_tick(struct dtss_sched *s, struct dtss_time now, size_t *budget)
 
 uint64_t limits_next_ns(const struct dtss_sched *s)
 {
-	return s->limits.heap_count ? s->limits.heap[0]->bucket.due_ns : DTSS_NEVER;
+	return s->limits.heap_count ? s->limits.heap[0].due_ns : DTSS_NEVER;
 }
 
 /* ---- loading and snapshots ---- */
@@ -248,7 +253,7 @@ int bucket_load(struct dtss_sched *s, struct dtss_time now, struct limit *l, str
 		return DTSS_E_CORRUPT;
 	if (bucket_heap_room(s, 1) != 0)
 		return DTSS_E_NOMEM;
-	l->bucket = (struct bucket){ v, (int64_t)now.mono_ns - (int64_t)gone_ns, debt_ns, interval_ns, 0, 0, 0 };
+	l->bucket = (struct bucket){ v, (int64_t)now.mono_ns - (int64_t)gone_ns, debt_ns, interval_ns, 0, 0 };
 	bucket_hold(s, l);
 	limiter_refresh(s, bucket_limiter(l));
 	return 0;

@@ -130,7 +130,7 @@ static void limit_free(struct dtss_sched *s, struct limit *l)
 		return;
 	map_fini(&s->limits.table, &s->mem);
 	map_fini(&s->limits.waiters, &s->mem);
-	sched_free(s, s->limits.heap, s->limits.heap_cap * sizeof(struct limit *));
+	sched_free(s, s->limits.heap, s->limits.heap_cap * sizeof *s->limits.heap);
 	s->limits = (struct limits){ .now_ns = s->limits.now_ns };
 }
 
