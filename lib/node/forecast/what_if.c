@@ -9,7 +9,7 @@ enum what_if_run { WHAT_IF_RECORDED, WHAT_IF_BEFORE, WHAT_IF_AFTER, WHAT_IF_RUNS
 
 /* A histogram of milliseconds. Each doubling has 32 buckets, and a bucket reports the mean of its values. */
 #define WHAT_IF_STEPS 32
-#define WHAT_IF_BUCKETS (32 * WHAT_IF_STEPS)
+#define WHAT_IF_BUCKETS 1024 /* enough for two years */
 
 struct what_if_histogram {
 	struct {
