@@ -39,7 +39,7 @@ static void expect(const char *name, const char *text)
 	char found[64] = "";
 
 	(void)!fread(found, 1, sizeof found - 1, file);
-	fclose(file);
+	ck_assert_int_eq(fclose(file), 0);
 	ck_assert_str_eq(found, text);
 }
 
