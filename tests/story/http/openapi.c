@@ -147,6 +147,16 @@ static const struct step {
 	{ "POST", WORKERS "/r/result?task=14&fence=8&page=0&of=12", "", 409 },
 	{ "POST", WORKERS "/r/steps?task=14&fence=8", "", 200 },
 	{ "POST", WORKERS "/r/steps?task=14&fence=7", "", 409 },
+	/* Task 14 reports progress, and then snoozes for a day. */
+	{ "POST", WORKERS "/r/log?task=14&fence=8&stream=progress", "1 2 rows", 200 },
+	{ "POST", WORKERS "/r/log?task=14&fence=8&stream=progress", "3 2 rows", 400 },
+	{ "GET", TASKS "/14", NULL, 200 },
+	{ "POST", WORKERS "/r/poll?wait_ms=0",
+	  AGENT_R
+	  "\"number\":4,\"fence_seen\":8,\"reports\":["
+	  "{\"task\":14,\"fence\":8,\"attempt\":1,\"kind\":\"ended\",\"cause\":\"released\",\"err\":1160141824}]}",
+	  200 },
+	{ "GET", TASKS "/14", NULL, 200 },
 	/* schedules */
 	{ "POST", SCHEDULES "?new=1",
 	  "{\"name\":\"s\",\"cron\":\"30 2 * * *\",\"tz\":\"Asia/Tokyo\",\"except\":\"2026-12-24\","
