@@ -30,7 +30,9 @@ static const struct link_welcome welcome = { -10,  2,     3,      { 1, 2, 3 }, 5
 /* Every sample, of what was encoded ever, and a refusal. */
 static void walk_samples(void)
 {
-	const struct dtss_task_links array = { .size = sizeof array, .indices = { 6, 5, 4, 3, 2, 1 } };
+	const struct dtss_task_links array = {
+		.size = sizeof array, .indices = { 6, 5, 4, 3, 2, 1 }, .snoozes = 7, .progress = { 8, 9, "rows" }
+	};
 	struct answer_held refusal = link_refusal(DTSS_REQUEST_SUBMIT);
 	const struct dtss_request *request;
 	const struct answer_held *held;
