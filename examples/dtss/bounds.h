@@ -4,7 +4,7 @@
 
 /* Every bound of the client, with its reason; those that the programs share are in common/limits.h. */
 #define COMMAND_OPTIONS_MAX 96
-#define COMMANDS_MAX 64
+#define COMMANDS_MAX 96
 #define CALL_CONNECT_MS 5000 /* a host that is switched off says nothing at all */
 #define CALL_HANDSHAKES_MAX 8
 #define CALL_TIMEOUT_MS 30000      /* of one question; a body of 8 MiB takes its time */

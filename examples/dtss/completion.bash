@@ -7,7 +7,7 @@ _dtss_options() {
 	dtss $1 --help 2>/dev/null | sed -n 's/^  \(-[a-z], \)\{0,1\}\(--[a-z-]*\).*/\2/p'
 }
 
-_dtss_commands='run submit ls show logs result step wait why eta events top cancel retry hold release rm workers drain cordon uncordon queue limit stats what-if cluster token audit states graph rehearse workflow group cron schedule signal outbox ui up down store'
+_dtss_commands='run submit ls show logs result step progress wait why eta events top cancel retry hold release rm workers drain cordon uncordon queue limit stats what-if cluster token audit states graph rehearse workflow group cron schedule signal outbox ui up down store'
 # The second words of commands that have two.
 _dtss_seconds() {
 	case $1 in
@@ -29,7 +29,7 @@ _dtss_causes='exit signal timeout start_failed out_of_memory rejected released l
 	lost_max attempts rule'
 
 _dtss_columns='id state name queue worker tries age runtime end waits created started finished reason command labels tags key
-	priority cause retry_of retried_by indices index owner image'
+	priority cause retry_of retried_by indices index owner image progress snoozes'
 
 # What an operand of a command may be, asked from the scheduler; silence when it does not answer.
 _dtss_operands() {

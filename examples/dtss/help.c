@@ -15,7 +15,7 @@ static const struct {
 	const char *title;
 	const char *commands; /* in display order; "schedule" stands for all of its subcommands */
 } topics[] = {
-	{ "Run", "run submit wait step outbox" },
+	{ "Run", "run submit wait step progress outbox" },
 	{ "Inspect", "ls show logs result why eta events top ui states" },
 	{ "Control", "cancel retry hold release rm" },
 	{ "Limits", "queue limit" },
@@ -132,7 +132,7 @@ static const struct option_group store_groups[] = {
 
 static const struct option_group plain_groups[] = {
 	{ "Options",
-	  "concurrency rate max-waiting weight shared private role queue run-as expires overlap since actor action object owner mine from to on tz system prune read-only list remove dry-run key set wait timeout dot json" },
+	  "concurrency rate max-waiting weight shared private role queue run-as expires overlap since until add-workers like without policy actor action object owner mine from to on tz system prune read-only list remove dry-run key set wait timeout dot json" },
 	{ "Connection", CONNECTION },
 	{ NULL, NULL },
 };
