@@ -43,8 +43,8 @@ const struct command commands[] = {
 	  "Run CMD, or skip it if it succeeded in an earlier attempt of the same task.",
 	  2, INT_MAX, command_step },
 	{ "progress", "DONE TOTAL [MESSAGE]",
-	  "Report from a task's script how far the task is.\n"
-	  "dtss ls and dtss show display it while the task runs. A TOTAL of 0 means that the total is unknown.",
+	  "Report progress from within a task's script.\n"
+	  "dtss ls and dtss show display the progress while the task runs. A TOTAL of 0 means that the total is unknown.",
 	  2, 3, command_progress },
 	{ "wait", "[ID]...",
 	  "Wait for tasks to finish; exit with 0 if all of them succeeded.\n"
@@ -103,7 +103,7 @@ const struct command commands[] = {
 	{ "queue resume", "QUEUE...", "Resume paused queues.", 1, INT_MAX, command_queue_verb },
 	{ "queue set", "QUEUE",
 	  "Change the limits or the weight of a queue.\n"
-	  "The change applies at once, also to waiting tasks. Settings that you do not specify are kept. The value none removes a setting. See dtss_limits(7).",
+	  "The change applies immediately, even to waiting tasks. Settings that you do not specify are kept. The value none removes a setting. See dtss_limits(7).",
 	  1, 1, command_queue_set },
 	{ "limit ls", "[KEY]",
 	  "List the concurrency and rate keys with their limits and load.\n"
@@ -111,12 +111,12 @@ const struct command commands[] = {
 	  0, 1, command_limit_ls },
 	{ "limit set", "KEY",
 	  "Override the limits that tasks specify for a key.\n"
-	  "The change applies at once, also to waiting tasks. The value none removes an override. See dtss_limits(7).",
+	  "The change applies immediately, even to waiting tasks. The value none removes an override. See dtss_limits(7).",
 	  1, 1, command_limit_set },
 	{ "stats", "", "Print the scheduler's statistics.", 0, 0, command_stats },
 	{ "what-if", "",
 	  "Predict the effect of other workers or settings on waiting times.\n"
-	  "The scheduler replays the recorded tasks in virtual time, with and without the changes. It runs no task and changes nothing; see dtss_planning(7).",
+	  "The scheduler replays past tasks in a simulation, with and without the changes. It runs no task and changes nothing; see dtss_planning(7).",
 	  0, 0, command_what_if },
 	{ "cluster status", "",
 	  "List the schedulers that share the store, and show the leader.\n"
@@ -272,7 +272,7 @@ static const struct {
 	{ { "owner", "NAME", "list only the schedules that the token NAME owns" }, "schedule.ls" },
 	{ { "mine", NULL, "list only the schedules that you own" }, "schedule.ls" },
 	{ { "owner", "NAME", "make the token NAME the schedule's owner (admins only)" }, "schedule.edit" },
-	{ { "owner", "NAME", "list only the keys of the token NAME, and shared keys" }, "limit.ls" },
+	{ { "owner", "NAME", "list only shared keys and the keys that token NAME owns" }, "limit.ls" },
 	{ { "task", "ID", "select the events of this task, or of this array and its indices" }, "events" },
 	{ { "group", "GROUP", "select the events of the tasks in this group" }, "events" },
 	{ { "queue", "QUEUE", "select the events of the tasks in this queue" }, "events" },

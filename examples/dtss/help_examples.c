@@ -49,7 +49,7 @@ static const struct {
 	  { { "Wait for task 42 and print its stderr if it does not succeed", "dtss wait 42 || dtss logs --stderr 42" },
 	    { "Wait for all tasks of a group", "dtss wait --group reports" } } },
 	{ "queue ls", { { "List the queues", "dtss queue ls" } } },
-	{ "queue pause", { { "Start no further tasks of the queue mail", "dtss queue pause mail" } } },
+	{ "queue pause", { { "Stop starting the tasks in queue mail", "dtss queue pause mail" } } },
 	{ "queue resume", { { "Let the tasks of the queue mail start again", "dtss queue resume mail" } } },
 	{ "queue set",
 	  { { "Run at most 4 tasks of the queue mail at once, and start at most 100 a minute",

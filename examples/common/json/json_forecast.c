@@ -59,7 +59,7 @@ static int weight_take(struct problem *p, json_t *object, const struct json_fiel
 static const struct json_field what_if_fields[] = {
 	{ WANTED("since", since), .kind = &kind_text, .min = 1,
 	  .about = "Start of the period: an RFC 3339 time, or an age such as 12h (default: 1d)",
-	  .option = { "since", "TIME", "replay the tasks since TIME: an RFC 3339 time, or an age (default: 1d)" } },
+	  .option = { "since", "TIME", "replay from TIME: an RFC 3339 time, or an age such as 12h (default: 1d)" } },
 	{ WANTED("until", until), .kind = &kind_text, .min = 1, .about = "End of the period (default: now)",
 	  .option = { "until", "TIME", "replay only the tasks that were submitted before TIME (default: now)" } },
 	{ WANTED("add_workers", change.add_workers), .kind = &kind_number, .max = DTSS_WHAT_IF_WORKERS_MAX,
@@ -72,7 +72,7 @@ static const struct json_field what_if_fields[] = {
 	  .kind = &kind_texts,
 	  JSON_MANY(struct json_what_if, change.without, change.without_count),
 	  .about = "Names of workers to leave out",
-	  .option = { "without", "WORKER", "leave WORKER out (repeatable)" } },
+	  .option = { "without", "WORKER", "simulate without WORKER (repeatable)" } },
 	{ .name = "weights",
 	  .kind = &kind_resources,
 	  .take = weight_take,

@@ -102,7 +102,7 @@ static const struct json_field queue_settings_fields[] = {
 	  .option = { "max-waiting", "N", "reject submissions while N tasks are waiting" } },
 	{ SETTING(struct dtss_queue_settings, weight, DTSS_WEIGHT_MAX),
 	  .about = "The queue's share of the slots, relative to other queues; 0 removes the weight",
-	  .option = { "weight", "W", "give the queue W shares of the slots; see dtss_fairness(7)" } },
+	  .option = { "weight", "W", "set the queue's fair-share weight; see dtss_fairness(7)" } },
 };
 const struct json_shape json_queue_settings = { JSON_SHAPE("QueueSettings", queue_settings_fields,
 							   struct dtss_queue_settings) };
