@@ -18,7 +18,8 @@ BLOCKS = {
                 "(umask 077; dtss token": "tokens", "dtss token create dtss:outbox": "tokens",
                 "scrape_configs": "prometheus", "server {": "proxy.py", "usermod": "not run: it changes the system"},
     "dtss-agent.8": {"dtss-agent --server": "remote_access", "# install": "secrets",
-                     "$ dtss run --gpus": "story/agent_gpu_tasks", "[Service]": "not run: it needs systemd"},
+                     "$ dtss run --gpus": "story/agent_gpu_tasks", "[Service]": "not run: it needs systemd",
+                     "install dtss-agent": "not run: it needs systemd"},
     "dtssd.conf.5": {"# ": "settings"},
 }
 
