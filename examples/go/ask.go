@@ -37,6 +37,12 @@ func (j *Jobs) request(token uint64, kind uint32, body func(w *writer)) []byte {
 }
 
 func (j *Jobs) exchange(ctx context.Context, kind uint32, frame func(token uint64) []byte) (*reader, error) {
+	// A completed step and the trace of a panic are worth storing even if the attempt has just been stopped.
+	if err := ctx.Err(); err != nil && kind != askLogAppend {
+		j.mu.Lock()
+		defer j.mu.Unlock()
+		return nil, &absence{err, j.why, j.conn == nil, false}
+	}
 	c := &call{answer: make(chan *reader, 1), failed: make(chan error, 1), kind: kind}
 	j.mu.Lock()
 	j.token++
@@ -58,7 +64,7 @@ func (j *Jobs) exchange(ctx context.Context, kind uint32, frame func(token uint6
 		j.mu.Lock()
 		defer j.mu.Unlock()
 		c.gone = true
-		return nil, &absence{ctx.Err(), j.why, j.conn == nil}
+		return nil, &absence{ctx.Err(), j.why, j.conn == nil, c.sent && changesState(kind)}
 	case <-j.done:
 		return nil, j.ended
 	}
@@ -69,14 +75,21 @@ type absence struct {
 	error
 	why  error
 	away bool
+	sent bool // The request may have taken effect.
 }
 
 func (a *absence) Error() string {
-	if !a.away || a.why == nil {
-		return a.error.Error()
+	text := a.error.Error()
+	if a.sent {
+		text += " (the request may have taken effect)"
 	}
-	return a.error.Error() + ": " + a.why.Error()
+	if !a.away || a.why == nil {
+		return text
+	}
+	return text + ": " + a.why.Error()
 }
+
+func (a *absence) Is(target error) bool { return a.sent && ErrUnknown.Is(target) }
 
 func (a *absence) Unwrap() error { return a.error }
 
@@ -90,7 +103,7 @@ func answered(r *reader) (*reader, error) {
 	if result == ErrDenied.Code && expected != "" {
 		field = "" // The text of a denial is a sentence.
 	} else if field != "" && expected != "" {
-		field += ": "
+		field += ": expected "
 	}
 	err := fail(result, "%s", field+expected)
 	err.index, err.subject = r.u64(), r.u64()

@@ -25,8 +25,12 @@ const (
 // A Job can be part of another task's arguments, alone or in a slice. That task then waits for the job, and its handler finds
 // the job's result in Value. If the job does not succeed, the other task is skipped.
 type Job[T any] struct {
-	ID    uint64 // 0 in the arguments that a handler receives
-	Value T      // the result, in the arguments that a handler receives; a Job without an ID passes it on as it is
+	// ID is the task's ID. Submit sets it. In a handler's arguments, the job has finished, and ID is 0.
+	ID uint64
+
+	// Value is the job's result. It is set in a handler's arguments. If you submit a Job whose ID is 0, the new task
+	// receives Value and waits for nothing.
+	Value T
 }
 
 // Result waits for the job and decodes its JSON result. If the job did not succeed, the error is a *TaskError.
@@ -60,7 +64,8 @@ func randomPrefix() string {
 	return fmt.Sprintf(`{"$job.%x":`, random)
 }
 
-// MarshalJSON writes a reference to the job, which Submit turns into a dependency.
+// MarshalJSON writes a reference to the job, which Submit turns into a dependency. The reference has a random member name;
+// Submit replaces it with "$job".
 func (job Job[T]) MarshalJSON() ([]byte, error) {
 	if job.ID == 0 {
 		return json.Marshal(job.Value)

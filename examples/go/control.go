@@ -63,11 +63,7 @@ func (d *Decision) Error() string {
 func (d *Decision) Unwrap() error { return d.Err }
 
 // decide encodes a Decision in the outcome; see "Progress and retry control" in dtss_link(7). The caller holds the lock.
-func (a *Attempt) decide(err error) {
-	var d *Decision
-	if !errors.As(err, &d) {
-		return
-	}
+func (a *Attempt) decide(d *Decision) {
 	if a.jobs.greeting.release < 3 {
 		a.detail = cut("retry control needs a scheduler of release 0.3 or later; " + a.detail)
 		return

@@ -36,6 +36,10 @@ type Options struct {
 	// files in DTSS_CLIENT_CERT and DTSS_CLIENT_KEY.
 	ClientCert, ClientKey string
 
+	// SoftStop is how long running handlers may continue after the context of Work is done. Work takes no new tasks in that
+	// time, and returns as soon as the handlers have finished. By default, Work cancels their contexts at once.
+	SoftStop time.Duration
+
 	// StopWait is how long Work, when it shuts down, waits for the scheduler to record outcomes after the last
 	// handler has returned. The default is 5 seconds.
 	StopWait time.Duration
@@ -89,6 +93,10 @@ type Task struct {
 	Network  string            // network of the container: "none", "bridge" or "host"; the default is the engine's
 	Volumes  []string          // host paths to mount in the container, each as "SOURCE:TARGET" or "SOURCE:TARGET:ro"
 
+	// MaxBackoff limits the delay between retries, which doubles after each failure. The default is 5 minutes or Backoff,
+	// whichever is longer.
+	MaxBackoff time.Duration
+
 	// Entrypoint is the program that replaces the image's ENTRYPOINT and CMD. If it points to "", Argv runs directly.
 	Entrypoint *string
 
@@ -116,13 +124,34 @@ func (t *Task) check() error {
 		return fail(-2, "Attempts is %d, but must not be negative", t.Attempts)
 	case t.Backoff < 0 || t.Timeout < 0 || t.Delay < 0:
 		return fail(-2, "Backoff, Timeout and Delay must not be negative")
+	case t.MaxBackoff != 0 && t.MaxBackoff < t.backoff():
+		return fail(-2, "MaxBackoff is %v, but must be at least Backoff (%v)", t.MaxBackoff, t.backoff())
 	case t.Delay > 0 && !t.Start.IsZero():
 		return fail(-2, "Start and Delay are both set; set only one of them")
+	}
+	if err := t.eachText(checkNUL); err != nil {
+		return err
 	}
 	if err := t.checkLimits(); err != nil {
 		return err
 	}
 	return t.checkContainer()
+}
+
+// backoff returns the delay before the first retry.
+func (t *Task) backoff() time.Duration {
+	if t.Backoff == 0 {
+		return backoffDefault * time.Millisecond
+	}
+	return t.Backoff
+}
+
+// maxBackoff returns the longest delay between retries, or 0 for the scheduler's default.
+func (t *Task) maxBackoff() time.Duration {
+	if t.MaxBackoff == 0 && t.Backoff > backoffMaxDefault*time.Millisecond {
+		return t.Backoff
+	}
+	return t.MaxBackoff
 }
 
 func names[V any](m map[string]V) []string {
@@ -150,7 +179,7 @@ func (t *Task) encode(w *writer) {
 	w.u32(uint32(t.Attempts))
 	w.u32(0) // lost_max
 	w.u64(ms(t.Backoff))
-	w.u64(0) // backoff_ms_max
+	w.u64(ms(t.maxBackoff()))
 	w.u32(0) // multiplier_milli
 	w.u8(0)  // jitter
 	for _, n := range []int{len(t.Tags), len(t.Needs), len(t.Labels), len(t.Env), len(t.Argv), len(t.After), 0, len(t.Payload)} {
@@ -179,6 +208,9 @@ func (t *Task) encode(w *writer) {
 }
 
 // Submit stores the tasks atomically and returns their IDs in the same order.
+//
+// If ctx is already done, Submit sends nothing. If ctx ends after the request was sent, the tasks may exist, and the error
+// also matches ErrUnknown. Give the tasks a Key to repeat such a call safely.
 func (j *Jobs) Submit(ctx context.Context, tasks ...Task) ([]uint64, error) {
 	var err error
 	tasks = append([]Task{}, tasks...)

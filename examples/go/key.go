@@ -200,8 +200,8 @@ func withDefaults(t Task) Task {
 	if t.Attempts == 0 {
 		t.Attempts = 1
 	}
-	if t.Backoff == 0 {
-		t.Backoff = backoffDefault * time.Millisecond
+	if t.Backoff, t.MaxBackoff = t.backoff(), t.maxBackoff(); t.MaxBackoff == 0 {
+		t.MaxBackoff = backoffMaxDefault * time.Millisecond
 	}
 	t.Headers = nil // A key does not compare them.
 	tags := map[string]bool{}

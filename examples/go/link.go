@@ -76,6 +76,9 @@ func (o Options) Open(ctx context.Context, path string) (*Jobs, error) {
 	if o.StopWait < 0 {
 		return nil, fail(-2, "StopWait is %v, but must not be negative", o.StopWait)
 	}
+	if o.SoftStop < 0 {
+		return nil, fail(-2, "SoftStop is %v, but must not be negative", o.SoftStop)
+	}
 	if o.StopWait == 0 {
 		o.StopWait = stopWait
 	}

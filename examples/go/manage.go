@@ -89,7 +89,7 @@ func (f *Filter) check() (states uint32, err error) {
 		}
 		states |= 1 << state
 	}
-	return states, nil
+	return states, checkNUL("List: the filter", f.Queue, f.Name, f.Label, f.LabelValue)
 }
 
 func (f *Filter) encode(w *writer, states uint32, limit int, cursor, cursorTime uint64) {
@@ -148,6 +148,9 @@ func (j *Jobs) Schedule(ctx context.Context, s Schedule) error {
 	if err := s.Task.check(); err != nil {
 		return err
 	}
+	if err := checkNUL("When and Zone", s.When, s.Zone); err != nil {
+		return err
+	}
 	return j.changeSchedule(ctx, schedulePut, s.Name, thing(kindSchedule, 2, func(w *writer) {
 		spec := s.Task.spec()
 		w.text(s.Name)
@@ -166,6 +169,9 @@ func (j *Jobs) Unschedule(ctx context.Context, name string) error {
 }
 
 func (j *Jobs) changeSchedule(ctx context.Context, what uint32, name string, schedule []byte) error {
+	if err := checkNUL("the name of a schedule", name); err != nil {
+		return err
+	}
 	j, err := j.acting(ctx)
 	if err != nil {
 		return err

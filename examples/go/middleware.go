@@ -31,7 +31,8 @@ func Current(ctx context.Context) *Attempt {
 	return a
 }
 
-// Logger returns a logger like the standard one, whose messages start with the task's ID.
+// Logger returns a logger like the standard one, whose messages start with the task's ID. It writes to the program's log,
+// not to the task's stderr.
 func (a *Attempt) Logger() *log.Logger {
 	if a == nil {
 		return log.Default()
@@ -42,6 +43,9 @@ func (a *Attempt) Logger() *log.Logger {
 // prepare completes a copy of the caller's task, without modifying the maps and slices that they share. j is nil if a test
 // records the submission.
 func (j *Jobs) prepare(ctx context.Context, t *Task) error {
+	if err := ctx.Err(); err != nil {
+		return err
+	}
 	j.inheritTrace(ctx, t)
 	if j != nil && len(j.options.OnSubmit) > 0 {
 		t.Headers, t.Labels = clone(t.Headers), clone(t.Labels)

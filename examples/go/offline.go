@@ -15,14 +15,13 @@ func init() {
 		a := attempt.(*Attempt)
 		a.offline, a.book.steps, a.book.known = store, store.Steps(), true
 		done := make(chan struct{})
-		go a.call(context.WithValue(ctx, attemptKey{}, a), handler.(Handler), func(r []byte, e error) {
-			result, err = r, e
+		go a.call(context.WithValue(ctx, attemptKey{}, a), handler.(Handler), func(r []byte, f *failure) {
+			if result = r; f != nil {
+				result, err = nil, f.err
+			}
 			close(done)
 		})
 		<-done
-		if err == nil && len(result) > resultMax {
-			err = fail(ErrTooBig.Code, "the result is %d bytes, but the limit is %d", len(result), resultMax)
-		}
 		return result, err
 	}
 }

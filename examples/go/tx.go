@@ -9,9 +9,9 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"regexp"
 	"strings"
 	"time"
-	"unicode/utf8"
 )
 
 // acceptedPoll is the time between two queries of Accepted.
@@ -131,12 +131,13 @@ func (j *Jobs) checkStore(ctx context.Context, tx *sql.Tx) error {
 
 // json returns the task, without its payload, in the form that dtss.submit() takes.
 func (t *Task) json() (string, error) {
-	if err := t.checkText(); err != nil {
+	if err := t.checkEarly(); err != nil {
 		return "", err
 	}
 	type retry struct {
 		Attempts int    `json:"attempts_max,omitempty"`
 		Backoff  uint64 `json:"backoff_ms_min,omitempty"`
+		Max      uint64 `json:"backoff_ms_max,omitempty"`
 	}
 	start := ""
 	if t.Delay > 0 {
@@ -183,27 +184,33 @@ func (t *Task) json() (string, error) {
 		PreferTags   []string          `json:"prefer_tags,omitempty"`
 		AvoidTags    []string          `json:"avoid_tags,omitempty"`
 	}{t.Name, t.Queue, t.Key, t.Argv, t.Env, t.Dir, t.Tags, t.Needs, t.Labels, t.After, t.Priority,
-		retry{t.Attempts, ms(t.Backoff)}, ms(t.Timeout), start, t.Secrets, t.Image, t.Pull, t.Network, t.Volumes,
+		retry{t.Attempts, ms(t.Backoff), ms(t.maxBackoff())}, ms(t.Timeout), start, t.Secrets, t.Image, t.Pull, t.Network, t.Volumes,
 		t.Entrypoint, t.Headers, t.Concurrency, rates, t.Debounce.Key, ms(t.Debounce.Wait), ms(t.Debounce.MaxWait),
 		t.FairKey, t.PreferTags, t.AvoidTags})
 	return string(text), err
 }
 
-// checkText rejects strings that the JSON encoder would change silently.
-func (t *Task) checkText() error {
-	texts := append(append([]string{t.Name, t.Queue, t.Key, t.Dir}, t.Argv...), t.Tags...)
-	texts = append(append(texts, names(t.Needs)...), t.Volumes...)
-	texts = append(append(append(texts, names(t.Concurrency)...), names(t.Rates)...), t.Debounce.Key, t.FairKey)
-	texts = append(append(texts, t.PreferTags...), t.AvoidTags...)
-	for _, pairs := range []map[string]string{t.Env, t.Labels, t.Headers} {
-		for name, value := range pairs {
-			texts = append(texts, name, value)
+var variable = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)
+
+// checkEarly finds mistakes that PostgreSQL accepts, and that the scheduler would reject only after the commit.
+func (t *Task) checkEarly() error {
+	if len(t.Secrets) > 0 && len(t.Argv) == 0 && t.Image == "" {
+		return fail(ErrInvalid.Code, "Secrets apply only to commands; set Argv or Image")
+	}
+	for _, name := range t.Secrets {
+		if _, inEnv := t.Env[name]; inEnv || !variable.MatchString(name) || strings.HasPrefix(name, "DTSS_") {
+			return fail(ErrInvalid.Code, "Secrets: expected variable names that are not in Env and do not start with DTSS_")
 		}
 	}
-	for _, text := range texts {
-		if !utf8.ValidString(text) {
-			return fail(ErrInvalid.Code, "SubmitTx: %q is not valid UTF-8", text)
+	for name := range t.Env {
+		if name == "" || strings.Contains(name, "=") {
+			return fail(ErrInvalid.Code, "Env: expected non-empty variable names without '='")
 		}
 	}
-	return nil
+	for name, amount := range t.Needs {
+		if name == "" || amount == 0 {
+			return fail(ErrInvalid.Code, "Needs[%q] is %d, but needs a name and a positive amount", name, amount)
+		}
+	}
+	return t.eachText(checkUTF8)
 }

@@ -6,6 +6,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"strconv"
 )
 
@@ -41,7 +42,11 @@ func Func[In, Out any](f func(context.Context, In) (Out, error)) Handler {
 		if err != nil {
 			return nil, err
 		}
-		return json.Marshal(out)
+		result, err := json.Marshal(out)
+		if err != nil { // A retry would only repeat the side effects of f.
+			return nil, Fatal(fmt.Errorf("cannot encode the result: %w", err))
+		}
+		return result, nil
 	}
 }
 

@@ -203,7 +203,8 @@ func decodeOwnedTask(r *reader) (Task, string) {
 	t.Attempts = int(r.u32())
 	r.u32() // lost_max
 	t.Backoff = r.duration()
-	r.take(8 + 4 + 1) // backoff_ms_max, multiplier_milli, jitter
+	t.MaxBackoff = r.duration()
+	r.take(4 + 1) // multiplier_milli, jitter
 	var n [8]uint32
 	for i := range n {
 		n[i] = r.u32()

@@ -20,7 +20,7 @@ import (
 // RetryAfter or Snooze.
 //
 // The handler should return when ctx is done. That happens when the task is cancelled or times out, when Work shuts down,
-// or when the lease expires because the scheduler is unreachable.
+// or when the lease expires because the scheduler is unreachable. After Task.Timeout, ctx.Err() is context.DeadlineExceeded.
 //
 // If the scheduler uses tokens, calls such as Submit that receive the handler's ctx act for the owner of the task.
 type Handler func(ctx context.Context, a *Attempt) ([]byte, error)
@@ -28,7 +28,7 @@ type Handler func(ctx context.Context, a *Attempt) ([]byte, error)
 // An Attempt is one execution of a task.
 type Attempt struct {
 	Task    uint64
-	Number  int    // attempt number, starting at 1
+	Number  int    // attempt number, starting at 1; it does not count snoozes, but Info.Snoozes does
 	Fence   uint64 // fencing token; it increases with every attempt, so other systems can reject stale writes
 	Name    string
 	Payload []byte
@@ -38,10 +38,13 @@ type Attempt struct {
 	Labels  map[string]string
 	Headers map[string]string
 
+	MaxAttempts int // the task's Attempts
+
 	jobs        *Jobs
 	worker      *worker
 	offline     offline.Store // replaces jobs in dtsstest
 	timeout     time.Duration
+	deadline    time.Time // zero without a timeout
 	after       []uint64
 	hasInputs   bool
 	concurrency map[string]int
@@ -80,8 +83,10 @@ type Attempt struct {
 
 // Work runs up to n tasks at a time, calling handle for each attempt. It returns when ctx is done or the worker can no
 // longer receive tasks; ErrStale means that another process has registered under the worker's name. ErrDenied means that the
-// scheduler has rejected the token for a minute. Unfinished attempts are
-// returned to the scheduler and do not count toward a task's attempt limit.
+// scheduler has rejected the token for a minute.
+//
+// When ctx is done, Work takes no new tasks and gives running handlers Options.SoftStop to finish. Then it cancels their
+// contexts and returns their tasks to the scheduler. Those attempts do not count toward a task's attempt limit.
 func (j *Jobs) Work(ctx context.Context, n int, handle Handler) error {
 	if n < 1 || n > 65535 {
 		return fail(-2, "Work: n is %d, but must be 1 to 65535", n)
@@ -110,6 +115,7 @@ func (j *Jobs) Work(ctx context.Context, n int, handle Handler) error {
 	j.mu.Unlock()
 
 	end := ctx.Done()
+	var hardStop <-chan time.Time
 	for {
 		wait, over := w.round()
 		if over {
@@ -121,7 +127,13 @@ func (j *Jobs) Work(ctx context.Context, n int, handle Handler) error {
 		case <-w.changed:
 		case <-end:
 			end = nil
-			w.leave()
+			if w.leave(j.options.SoftStop == 0); j.options.SoftStop > 0 {
+				soft := time.NewTimer(j.options.SoftStop)
+				defer soft.Stop()
+				hardStop = soft.C
+			}
+		case <-hardStop:
+			w.leave(true)
 		case <-j.done:
 			w.lost(j.ended)
 		}
@@ -158,7 +170,12 @@ func (w *worker) run(a, before *Attempt) {
 	}
 	ctx, cancel := context.WithCancel(context.WithValue(context.Background(), attemptKey{}, a))
 	defer cancel()
+	var deadline time.Time
 	if a.timeout > 0 {
+		var release context.CancelFunc
+		deadline = time.Now().Add(a.timeout)
+		ctx, release = context.WithDeadline(ctx, deadline)
+		defer release()
 		timer := time.AfterFunc(a.timeout, func() { w.stop(a, causeTimeout) })
 		defer timer.Stop()
 	}
@@ -169,38 +186,72 @@ func (w *worker) run(a, before *Attempt) {
 		w.j.mu.Unlock()
 		return
 	}
-	a.state, a.cancel = running, cancel
+	a.state, a.cancel, a.deadline = running, cancel, deadline
 	w.handling++
 	w.advance()
 	w.j.mu.Unlock()
 	watched := &watchedContext{Context: ctx}
-	a.call(watched, handle, func(result []byte, err error) {
+	a.call(watched, handle, func(result []byte, f *failure) {
+		if a.timeout > 0 && !time.Now().Before(deadline) { // The handler can notice the deadline before the timer fires.
+			w.stop(a, causeTimeout)
+		}
 		a.interrupted = ctx.Err() != nil && atomic.LoadInt32(&watched.used) != 0
 		a.link.close()
 		w.handled()
-		if err == nil && result != nil {
-			err = w.leaveResult(a, result)
+		if f == nil && result != nil {
+			f = describe(w.leaveResult(a, result))
 		}
 		w.j.mu.Lock()
 		defer w.j.mu.Unlock()
-		w.end(a, err)
+		w.end(a, f)
 	})
 }
 
 // call runs the handler and passes its outcome to finish, even if the handler panics or calls runtime.Goexit.
-func (a *Attempt) call(ctx context.Context, handle Handler, finish func([]byte, error)) {
-	result, err := []byte(nil), errExited
+func (a *Attempt) call(ctx context.Context, handle Handler, finish func([]byte, *failure)) {
+	result, err, f := []byte(nil), error(nil), exited
 	defer func() {
 		if value := recover(); value != nil {
-			err = fmt.Errorf("panic: %v", value)
-			a.log(ctx, fmt.Sprintf("%v\n\n%s", err, debug.Stack()))
+			where := ""
+			if err != nil {
+				where = fmt.Sprintf(" in a method of the handler's error (%T)", err)
+			}
+			f = describe(fmt.Errorf("panic%s: %v", where, value))
+			a.log(ctx, fmt.Sprintf("%s\n\n%s", f.text, debug.Stack()))
 		}
-		finish(result, err)
+		finish(result, f)
 	}()
-	result, err = handle(ctx, a)
+	if result, err = handle(ctx, a); err == nil && len(result) > resultMax {
+		err = Fatal(fail(ErrTooBig.Code, "the result is %d bytes, but the limit is %d", len(result), resultMax))
+	}
+	f = describe(err)
 }
 
-var errExited = errors.New("the handler called runtime.Goexit or panic(nil)")
+var exited = describe(errors.New("the handler called runtime.Goexit or panic(nil)"))
+
+// A failure holds what the worker needs to know about an error. The methods of a handler's error can panic, for example on a
+// nil pointer, so only describe calls them.
+type failure struct {
+	err      error
+	text     string
+	exitCode int
+	declined bool
+	decision *Decision
+}
+
+// describe returns nil for nil.
+func describe(err error) *failure {
+	if err == nil {
+		return nil
+	}
+	f := &failure{err: err, text: err.Error(), exitCode: 1, declined: errors.Is(err, ErrNoHandler)}
+	var coded interface{ ExitCode() int }
+	if errors.As(err, &coded) && coded.ExitCode() != 0 {
+		f.exitCode = coded.ExitCode()
+	}
+	errors.As(err, &f.decision)
+	return f
+}
 
 // log appends text to the attempt's stderr. The text is lost if the scheduler does not respond within StopWait.
 func (a *Attempt) log(ctx context.Context, text string) {
@@ -268,24 +319,22 @@ func (w *worker) leaveResult(a *Attempt, result []byte) error {
 
 // end notes how it ended. A handler whose context was cancelled may have returned early, so its task runs again; one that had
 // already returned nil has succeeded, unless it was cancelled or timed out. The caller holds the lock.
-func (w *worker) end(a *Attempt, err error) {
+func (w *worker) end(a *Attempt, f *failure) {
 	a.cause, a.exitCode, a.detail = causeExit, 0, ""
-	if err != nil {
-		a.exitCode, a.detail = 1, cut(err.Error())
-		var coded interface{ ExitCode() int }
-		if errors.As(err, &coded) && coded.ExitCode() != 0 {
-			a.exitCode = coded.ExitCode()
+	if f != nil {
+		a.exitCode, a.detail = f.exitCode, cut(f.text)
+		if f.declined {
+			a.cause, a.exitCode, a.errno = causeReleased, 0, errDeclined
+		} else if f.decision != nil {
+			a.decide(f.decision)
 		}
 	}
-	if errors.Is(err, ErrNoHandler) {
-		a.cause, a.exitCode, a.errno = causeReleased, 0, errDeclined
-	}
-	if err != nil && a.cause == causeExit {
-		a.decide(err)
-	}
-	if a.stop != 0 && (err != nil || a.interrupted || a.cancel == nil || (a.stop != causeReleased && a.stop != causeLost)) {
+	if a.stop != 0 && (f != nil || a.interrupted || a.cancel == nil || (a.stop != causeReleased && a.stop != causeLost)) {
 		if a.cause != a.stop && a.errno != errDeclined {
 			a.errno = 0 // The stop overrides the handler's decision.
+			if f != nil && f.decision != nil && f.decision.Err == nil {
+				a.detail = "" // It would describe a snooze or a retry that does not happen.
+			}
 		}
 		a.cause = a.stop
 	}

@@ -13,6 +13,7 @@ const (
 	gather       = 100 * time.Millisecond
 	briefTask    = 2 * time.Millisecond // A heartbeat waits this long for attempts that have just been assigned.
 	tellAgain    = time.Second          // a report that was not acknowledged
+	timeoutSkew  = time.Second          // The scheduler may notice a timeout this much earlier than the worker.
 	knowsRelease = "dtss:2"             // a tag: it is given tasks that use what release 2 has brought
 	knowsMembers = "dtss:3"             // likewise for release 3, which also sends the member list
 )
@@ -100,7 +101,10 @@ func (w *worker) halt(a *Attempt, cause uint8) {
 	}
 	a.stop = cause
 	if a.cancel != nil {
-		a.cancel()
+		// If the context is about to expire anyway, let it, so that its error is DeadlineExceeded.
+		if cause != causeTimeout || a.deadline.IsZero() || time.Until(a.deadline) > timeoutSkew {
+			a.cancel()
+		}
 		a.state = stopping
 	}
 }
@@ -111,13 +115,15 @@ func (w *worker) stop(a *Attempt, cause uint8) {
 	w.halt(a, cause)
 }
 
-// leave takes nothing new and gives back what is not finished.
-func (w *worker) leave() {
+// leave takes no new tasks, and gives back those that have not started. With interrupt, it also stops running handlers.
+func (w *worker) leave(interrupt bool) {
 	w.j.mu.Lock()
 	defer w.j.mu.Unlock()
 	w.leaving, w.left, w.leaveBy = true, 0, time.Now().Add(w.j.options.StopWait)
 	for _, a := range w.held {
-		w.halt(a, causeReleased)
+		if interrupt || a.cancel == nil {
+			w.halt(a, causeReleased)
+		}
 	}
 	w.change()
 }
@@ -395,12 +401,15 @@ func (w *worker) serves(queue string) bool {
 // specified takes what a handler needs to know of a specification. It returns the task's queue.
 func (a *Attempt) specified(r *reader) string {
 	t, owner := decodeOwnedTask(r)
-	a.Owner, a.timeout, a.after = owner, t.Timeout, t.After
+	a.Owner, a.MaxAttempts, a.timeout, a.after = owner, t.Attempts, t.Timeout, t.After
 	for _, tag := range t.Tags {
 		a.hasInputs = a.hasInputs || tag == inputsTag
 	}
 	a.concurrency, a.debounce = t.Concurrency, t.Debounce.Key
 	a.Name, a.Argv, a.Payload, a.Queue, a.Labels, a.Headers = t.Name, t.Argv, t.Payload, t.Queue, t.Labels, t.Headers
+	if a.MaxAttempts == 0 {
+		a.MaxAttempts = 1
+	}
 	if a.Queue == "" {
 		a.Queue = "default"
 	}

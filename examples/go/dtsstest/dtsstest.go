@@ -54,8 +54,8 @@ type Result struct {
 
 // New returns a job that has not run yet. To include middleware, wrap the handler with dtss.Chain.
 func New(handler dtss.Handler, task dtss.Task) *Job {
-	if task.Queue == "" {
-		task.Queue = "default"
+	if task.Queue = queueOf(task); task.Attempts == 0 {
+		task.Attempts = 1
 	}
 	return &Job{handler: handler, task: task, number: 1, crashes: map[string]bool{}}
 }
@@ -98,12 +98,14 @@ func (j *Job) Attempt(ctx context.Context) Result {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	if t.Timeout > 0 {
-		defer time.AfterFunc(t.Timeout, cancel).Stop()
+		var release context.CancelFunc
+		ctx, release = context.WithTimeout(ctx, t.Timeout)
+		defer release()
 	}
 	handlerCtx, recorder := Record(ctx)
 	s := &store{job: j, cancel: cancel}
 	attempt := &dtss.Attempt{Task: 1, Number: j.number, Fence: uint64(len(j.Results) + 1), Name: t.Name,
-		Payload: t.Payload, Argv: t.Argv, Queue: t.Queue, Labels: t.Labels, Headers: t.Headers}
+		Payload: t.Payload, Argv: t.Argv, Queue: t.Queue, Labels: t.Labels, Headers: t.Headers, MaxAttempts: t.Attempts}
 	value, err := offline.Run(handlerCtx, s, attempt, j.handler)
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -74,7 +74,7 @@ func TestEveryRunEnds(t *testing.T) {
 	for want, handler := range map[string]dtss.Handler{
 		"2 failed panic: oh":           func(context.Context, *dtss.Attempt) ([]byte, error) { panic("oh") },
 		"10000 delayed snoozed":        func(context.Context, *dtss.Attempt) ([]byte, error) { return nil, dtss.Snooze(0) },
-		"2 failed the result is 70000": func(context.Context, *dtss.Attempt) ([]byte, error) { return make([]byte, 70000), nil },
+		"1 failed the result is 70000": func(context.Context, *dtss.Attempt) ([]byte, error) { return make([]byte, 70000), nil },
 	} {
 		job := dtsstest.New(handler, dtss.Task{Attempts: 2})
 		if last := job.Run(ctx); !strings.HasPrefix(fmt.Sprint(len(job.Results), " ", last.State, " ", last.Err), want) {
@@ -103,5 +103,14 @@ func TestAStepKeepsASubmittedJob(t *testing.T) {
 	last := job.Run(ctx)
 	if len(last.Submitted) != 1 || string(last.Submitted[0].Payload) != `{"$job":1001}` || last.Submitted[0].After[0] != 1001 {
 		t.Errorf("%+v", last)
+	}
+}
+
+func TestRecordHonoursKeys(t *testing.T) {
+	ctx, recorder := dtsstest.Record(context.Background())
+	var jobs *dtss.Jobs
+	ids, err := jobs.Submit(ctx, dtss.Task{Key: "k"}, dtss.Task{Key: "k", Queue: "default"}, dtss.Task{Key: "k", Queue: "q"})
+	if err != nil || ids[0] != ids[1] || ids[0] == ids[2] || len(recorder.Tasks()) != 2 {
+		t.Error(ids, err)
 	}
 }

@@ -17,7 +17,8 @@ type Recorder struct {
 }
 
 // Record returns a context with which Submit and SubmitTx record their tasks instead of sending them. Use it to test code
-// that submits tasks; that code's *dtss.Jobs may be nil. The tasks get the IDs 1001, 1002 and so on.
+// that submits tasks; that code's *dtss.Jobs may be nil. The tasks get the IDs 1001, 1002 and so on. A task with the Queue
+// and Key of an earlier one gets that task's ID, and is not recorded again.
 func Record(ctx context.Context) (context.Context, *Recorder) {
 	r := &Recorder{}
 	return context.WithValue(ctx, offline.RecorderKey{}, r.add), r
@@ -26,8 +27,20 @@ func Record(ctx context.Context) (context.Context, *Recorder) {
 func (r *Recorder) add(t dtss.Task) uint64 {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	for i := 0; t.Key != "" && i < len(r.tasks); i++ {
+		if r.tasks[i].Key == t.Key && queueOf(r.tasks[i]) == queueOf(t) {
+			return uint64(1001 + i)
+		}
+	}
 	r.tasks = append(r.tasks, t)
 	return uint64(1000 + len(r.tasks))
+}
+
+func queueOf(t dtss.Task) string {
+	if t.Queue == "" {
+		return "default"
+	}
+	return t.Queue
 }
 
 // Tasks returns the recorded tasks in the order of their submission.

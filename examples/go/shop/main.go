@@ -30,7 +30,7 @@ func main() {
 	if store == "" {
 		store = "shop.db"
 	}
-	jobs, err := dtss.Options{Middleware: []dtss.Middleware{logged}}.Open(ctx, store)
+	jobs, err := dtss.Options{SoftStop: 20 * time.Second, Middleware: []dtss.Middleware{logged}}.Open(ctx, store)
 	if err != nil {
 		log.Fatal(err)
 	}

@@ -72,7 +72,7 @@ func TestEveryFieldArrives(t *testing.T) {
 	tasks := []dtss.Task{
 		{Key: "all", Name: "é", Queue: "q", Argv: []string{"echo", ""}, Env: map[string]string{"AA": "1", "B": "2"},
 			Dir: "/", Tags: []string{"b", "a"}, Needs: map[string]uint64{"gpu": 1}, Labels: map[string]string{"a": "b"},
-			After: first, Priority: -3, Attempts: 4, Backoff: time.Minute, Timeout: time.Hour, Delay: time.Hour},
+			After: first, Priority: -3, Attempts: 4, Backoff: time.Hour, Timeout: time.Hour, Delay: time.Hour},
 		{Key: "start", Start: time.Now().Add(time.Hour), Concurrency: map[string]int{"db": 2}, FairKey: "acme",
 			Rates:    map[string]dtss.Rate{"a": {Count: 5, Period: time.Second}, "b": {Count: 1, Period: time.Hour, Burst: 3}},
 			Debounce: dtss.Debounce{Key: "d", Wait: time.Second, MaxWait: time.Minute}, PreferTags: []string{"ssd"},
