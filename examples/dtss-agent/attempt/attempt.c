@@ -145,7 +145,7 @@ static void attempt_exec(struct attempts *all, struct attempt *a, struct dtss_ti
 	a->exec_fd = -1;
 	a->state = ATTEMPT_RUNNING;
 	if (n == sizeof failure) {
-		if (failure.step != SPAWN_CGROUP && failure.step != SPAWN_FILES)
+		if (failure.step != SPAWN_CGROUP && failure.step != SPAWN_FILES && failure.step != SPAWN_MAKE_CWD)
 			a->outcome.cause = DTSS_CAUSE_START_FAILED;
 		spawn_explain(&failure, &a->spawn, a->detail);
 		attempt_fail(a, failure.err, a->detail);

@@ -108,7 +108,7 @@ int attempt_prepare(struct attempt *a, const struct attempts *all, const struct 
 	return err;
 }
 
-/* Its own, unless it was given another. */
+/* A task that can enter the submitter's directory needs none of its own, so the child creates that on demand if it may. */
 static int attempt_directory(struct attempt *a, const struct attempts *all)
 {
 	const struct account *account = a->spawn.account;
@@ -119,7 +119,9 @@ static int attempt_directory(struct attempt *a, const struct attempts *all)
 		a->dir = NULL;
 		return ENOMEM;
 	}
-	if (mkdir(a->dir, 0700) < 0 || (account->drop && chown(a->dir, account->uid, account->gid) < 0)) {
+	a->spawn.make_cwd = a->spawn.here && !account->drop;
+	if (!a->spawn.make_cwd &&
+	    (mkdir(a->dir, 0700) < 0 || (account->drop && chown(a->dir, account->uid, account->gid) < 0))) {
 		snprintf(a->detail, sizeof a->detail, "cannot create the task's directory: %s", strerror(errno));
 		return errno;
 	}

@@ -335,6 +335,9 @@ void spawn_explain(const struct spawn_failure *failure, const struct spawn *spaw
 		snprintf(detail, DTSS_DETAIL_LEN_MAX + 1, "cwd: cannot enter \"%s\": %s",
 			 utf8_cut(name, sizeof name, spawn->cwd), why);
 		break;
+	case SPAWN_MAKE_CWD:
+		snprintf(detail, DTSS_DETAIL_LEN_MAX + 1, "cannot create the task's directory: %s", why);
+		break;
 	case SPAWN_FILES:
 		snprintf(detail, DTSS_DETAIL_LEN_MAX + 1, "cannot set up the task's file descriptors: %s", why);
 		break;

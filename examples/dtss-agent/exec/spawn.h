@@ -22,6 +22,7 @@ struct spawn {
 	const struct account *account;
 	const struct rlimit *open_files; /* the task's limit; NULL: the agent's */
 	mode_t umask;
+	int make_cwd;    /* cwd does not exist yet */
 	int foreign_env; /* here_env names the environment of another owner, so the task does not get it */
 	int one_output;  /* both go where stdout goes */
 	int has_input;   /* else there is nothing to read */
@@ -52,7 +53,8 @@ enum spawn_step {
 	SPAWN_CWD = 3,
 	SPAWN_FILES = 4,
 	SPAWN_EXEC = 5,
-	SPAWN_HERE = 6 /* no failure: it goes on, in cwd */
+	SPAWN_HERE = 6, /* no failure: it goes on, in cwd */
+	SPAWN_MAKE_CWD = 7
 };
 
 /* From the specification, and the attempt's numbers. 0 or a positive errno, and what is wrong in detail. */

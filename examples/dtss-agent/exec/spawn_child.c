@@ -96,6 +96,12 @@ static void child_directory(const struct spawn *spawn, int fd)
 	if (spawn->here && chdir(spawn->here) == 0)
 		return;
 	missed.err = errno;
+	if (spawn->make_cwd) {
+		umask(0); /* The task's umask could lock it out. */
+		if (mkdir(spawn->cwd, 0700) < 0)
+			child_fail(fd, SPAWN_MAKE_CWD);
+		umask(spawn->umask);
+	}
 	if (chdir(spawn->cwd) < 0 || (spawn->here && write(fd, &missed, sizeof missed) < 0))
 		child_fail(fd, SPAWN_CWD);
 }

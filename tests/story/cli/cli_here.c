@@ -91,6 +91,22 @@ START_TEST(who_may_not_enter_it_runs_elsewhere_and_says_so)
 }
 END_TEST
 
+START_TEST(a_temporary_directory_is_created_only_when_it_is_needed)
+{
+	prints("dtss run -- sh -c 'ls -d \"${DTSS_RESULT%.own/result}\"*' | sed 's/.*[0-9]//'", ".own\n");
+	if (geteuid() != 0)
+		return;
+	cluster_close(&c);
+	cluster_open_for(&c, CLUSTER_NOBODY);
+	(void)cluster_agent(&c, CLUSTER_NOBODY, "other", NULL);
+	cluster_agent_online(&c, "other");
+	cli_shell(&c, &run, "mkdir -m 700 mine; cd mine; dtss run -- sh -c 'stat -c %a .; false'");
+	ck_assert_str_eq(run.out, "700\n");
+	ck_assert_ptr_nonnull(
+		strstr(run.err, "ran in a temporary directory: no permission to enter the submitter's directory"));
+}
+END_TEST
+
 START_TEST(a_key_is_the_same_from_everywhere)
 {
 	prints("mkdir a b; cd a; dtss submit --key k -- true; cd ../b; dtss submit --key k -- true", "1\n1\n");
@@ -154,6 +170,7 @@ Suite *suite_story_cli_here(void)
 	tcase_add_test(tcase, a_directory_that_was_asked_for_must_be_there);
 	tcase_add_test(tcase, a_directory_is_known_by_more_than_its_name);
 	tcase_add_test(tcase, who_may_not_enter_it_runs_elsewhere_and_says_so);
+	tcase_add_test(tcase, a_temporary_directory_is_created_only_when_it_is_needed);
 	tcase_add_test(tcase, a_key_is_the_same_from_everywhere);
 	tcase_add_test(tcase, a_command_has_the_environment_that_is_here);
 	tcase_add_test(tcase, secrets_stay_here);
