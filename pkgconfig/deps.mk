@@ -17,7 +17,7 @@ PACKAGES_deps-peers := python3-rq python3-celery
 PACKAGES_deps-containers := conmon runc catatonit tini iptables
 
 wanted := $(filter deps deps-proof deps-web deps-bench deps-peers deps-containers deps-grpcurl deps-telemetry deps-raft \
-	deps-django,$(MAKECMDGOALS))
+	deps-django deps-launch,$(MAKECMDGOALS))
 others := $(filter-out $(wanted),$(MAKECMDGOALS))
 packages := $(foreach w,deps $(filter-out deps,$(wanted)),$(PACKAGES_$(w)))
 # Installing these packages would start a service. Only the listed programs are unpacked into $(TOOLS), and only their
@@ -45,11 +45,11 @@ install = missing=; for p in $(1); do \
 	$$sudo apt-get update -qq && \
 	$$sudo env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends $$missing >/dev/null
 
-.PHONY: $(wanted) packages unpack unpack-postgresql unpack-dagre web-tools grpcurl telemetry django huey libraft others $(others)
+.PHONY: $(wanted) packages unpack unpack-postgresql unpack-dagre web-tools grpcurl telemetry django huey launchers libraft others $(others)
 $(wanted): unpack unpack-postgresql unpack-dagre $(if $(filter deps-web,$(wanted)),web-tools) \
 		$(if $(filter deps-grpcurl,$(wanted)),grpcurl) $(if $(filter deps-raft,$(wanted)),libraft) \
 		$(if $(filter deps-telemetry,$(wanted)),telemetry) $(if $(filter deps-django,$(wanted)),django) \
-		$(if $(filter deps-peers,$(wanted)),huey)
+		$(if $(filter deps-peers,$(wanted)),huey) $(if $(filter deps-launch,$(wanted)),launchers)
 	@:
 unpack: packages
 	@tmp=$$(mktemp -d) && trap 'rm -rf "$$tmp"' EXIT && for u in $(unpacked); do \
@@ -126,6 +126,17 @@ huey:
 	tmp=$$(mktemp -d) && trap 'rm -rf "$$tmp"' EXIT && mkdir -p $(TOOLS)/python-peers && \
 	micromamba create -qy -p $$tmp/env --override-channels -c conda-forge python=3.12 huey >/dev/null && \
 	cp -R $$tmp/env/lib/python3.12/site-packages/huey $(TOOLS)/python-peers/
+# Installing Slurm or GNU parallel would start services, so they are unpacked, and only their libraries are installed.
+launchers: unpack-dagre
+	@[ ! -d $(TOOLS)/launchers ] || exit 0; \
+	debs='parallel slurmctld slurmd slurm-client slurm-wlm-basic-plugins'; \
+	apt-cache show slurmd >/dev/null 2>&1 || $$([ "$$(id -u)" = 0 ] || echo sudo) apt-get update -qq || exit 1; \
+	libraries=$$(apt-cache depends $$debs | sed -n 's/^ *Depends: \(z\{0,1\}lib.*\)/\1/p' | sort -u); \
+	($(call install,$$libraries)) || exit 1; \
+	echo "deps: unpacking $$debs"; \
+	tmp=$$(mktemp -d) && trap 'rm -rf "$$tmp"' EXIT && mkdir -p $(TOOLS) && \
+	(cd $$tmp && { apt-get download -qq $$debs 2>/dev/null || { apt-get update -qq && apt-get download -qq $$debs; }; } && \
+		for deb in *.deb; do dpkg-deb -x $$deb root || exit 1; done) && mv $$tmp/root $(TOOLS)/launchers
 libraft: unpack-dagre
 	@sh pkgconfig/deps-raft.sh
 others: $(wanted)

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: MIT
 # Benchmarks. The file tests/bench/NAME.c defines bench_NAME.
 
-.PHONY: bench bench-peers bench-ha bench-python bench-go bench-plot
+.PHONY: bench bench-peers bench-ha bench-python bench-go bench-launch bench-plot
 
 bench_names := $(patsubst tests/bench/%.c,%,$(sort $(wildcard tests/bench/*.c)))
 
@@ -78,6 +78,10 @@ bench-python: python
 	@$(if $(filter burn async,$(NAME)),:,$(MAKE) --no-print-directory deps-peers)
 	@PYTHONPATH=$(abspath $(PACKAGE)):$(TOOLS)/python-peers$${PYTHONPATH:+:$$PYTHONPATH} PATH="$$PATH:$(TOOLS)" \
 		/usr/bin/python3 tests/bench/programs/python.py $(NAME)
+
+bench-launch: $(addprefix $(BUILD)/,dtss dtssd dtss-agent)
+	@$(if $(filter parallel slurm,$(or $(NAME),slurm)),$(MAKE) --no-print-directory deps-launch)
+	@python3 tests/bench/programs/launch.py --build $(BUILD) --tools $(TOOLS) $(NAME)
 
 # FIGURES names the saved output of "dtss-bench --plain place" and "bench-peers --plain". Without it, both run first.
 bench-plot:
