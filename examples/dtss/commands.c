@@ -115,7 +115,7 @@ const struct command commands[] = {
 	  1, 1, command_limit_set },
 	{ "stats", "", "Print the scheduler's statistics.", 0, 0, command_stats },
 	{ "what-if", "",
-	  "Predict the effect of other workers or settings on waiting times.\n"
+	  "Predict waiting times with added workers or changed settings.\n"
 	  "The scheduler replays past tasks in a simulation, with and without the changes. It runs no task and changes nothing; see dtss_planning(7).",
 	  0, 0, command_what_if },
 	{ "cluster status", "",

@@ -98,10 +98,11 @@ static int outbox_list_print(const struct sqlite_snapshot *copy, int fd)
 		if (outbox == NULL || store == NULL)
 			error = sqlite_snapshot_fail(copy, SQLITE_CORRUPT);
 		else if (strcmp(store, copy->message->path) != 0 && outbox_is_listed(store, outbox))
-			(void)sqlite_say(copy->message, DTSS_OK,
-					 "outboxes that %s still uses, such as %s, were not registered; to move one, "
-					 "run dtss outbox --remove on that store and dtss outbox on this one",
-					 store, outbox);
+			(void)sqlite_say(
+				copy->message, DTSS_OK,
+				"skipped the outboxes that the store %s still uses, such as %s; to move an outbox, "
+				"run dtss outbox --remove on that store, then dtss outbox on this store",
+				store, outbox);
 		else if (dprintf(fd, "%s\n", outbox) < 0)
 			error = sqlite_file_say(copy->message, "cannot write the list of outboxes");
 	}
