@@ -58,6 +58,11 @@ int submit_has_key(const struct dtss_sched *s, const struct dtss_task_spec *spec
 size_t queue_count(const struct dtss_sched *s);
 const uint32_t *queue_next(const struct dtss_sched *s, size_t *cursor, const char **ret_name);
 
+/* limit_rate.c: the debt of a queue's rate is the time until its whole burst is available again. */
+uint64_t queue_rate_debt_ns(const struct dtss_sched *s, struct dtss_time now, const char *queue);
+/* Only for the private engine of a forecast, because the debt is not stored. The queue must have a rate. DTSS_E_NOMEM. */
+int queue_rate_set_debt(struct dtss_sched *s, struct dtss_time now, const char *queue, uint64_t debt_ns);
+
 /* signal.c, for the driver: how many tasks await it, but at most so many; all have ids below *ret_below. DTSS_E_NOMEM. */
 int signal_awaited(const struct dtss_sched *s, const char *name, size_t most, size_t *ret_count, uint64_t *ret_below);
 

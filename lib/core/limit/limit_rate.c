@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include "core/driver.h"
 #include "core/limit/limit.h"
 #include "core/persist/snapshot.h"
 
@@ -139,15 +140,11 @@ static size_t buckets_of(const struct task *t, struct limit *ret[BUCKET_CHARGES_
 	return count;
 }
 
-int limit_reserve(struct dtss_sched *s, const struct task *t)
+static int buckets_reserve(struct dtss_sched *s, struct limit *const *limits, size_t count)
 {
-	struct limit *limits[BUCKET_CHARGES_MAX];
-	size_t count = buckets_of(t, limits);
 	struct open_batch *o = &s->open;
 	char name[LIMIT_VALUE_NAME_MAX];
 
-	if (!count)
-		return 0;
 	for (size_t i = 0; i < count; i++) {
 		struct bucket *b = &limits[i]->bucket;
 
@@ -165,6 +162,14 @@ int limit_reserve(struct dtss_sched *s, const struct task *t)
 		return DTSS_E_NOMEM;
 	return sched_grow(s, (void **)&o->values, &o->value_cap, o->value_count + group_room(s) + count,
 			  sizeof(struct value *));
+}
+
+int limit_reserve(struct dtss_sched *s, const struct task *t)
+{
+	struct limit *limits[BUCKET_CHARGES_MAX];
+	size_t count = buckets_of(t, limits);
+
+	return count ? buckets_reserve(s, limits, count) : 0;
 }
 
 static void bucket_hold(struct dtss_sched *s, struct limit *l)
@@ -204,6 +209,30 @@ void limit_charge(struct dtss_sched *s, struct dtss_time now, const struct task 
 	DTSS_ASSERT(!limit_closed(t)); /* S16 */
 	for (size_t i = 0; i < count; i++)
 		bucket_charge(s, now, limits[i]);
+}
+
+/* ---- forecasts ---- */
+
+uint64_t queue_rate_debt_ns(const struct dtss_sched *s, struct dtss_time now, const char *queue)
+{
+	const struct queue *q = queue_find(s, queue);
+	int64_t owed_ns = 0;
+
+	if (q && q->limit && q->limit->bucket.charged && q->limit->limiters[LIMITER_RATE].quota.count)
+		owed_ns = bucket_paid_ns(q->limit) - (int64_t)now.mono_ns;
+	return owed_ns > 0 ? (uint64_t)owed_ns : 0;
+}
+
+int queue_rate_set_debt(struct dtss_sched *s, struct dtss_time now, const char *queue, uint64_t debt_ns)
+{
+	struct limit *l = queue_find(s, queue)->limit;
+
+	if (buckets_reserve(s, &l, 1) != 0)
+		return DTSS_E_NOMEM;
+	bucket_charge(s, now, l);
+	l->bucket.debt_ns = debt_ns;
+	limiter_refresh(s, bucket_limiter(l));
+	return 0;
 }
 
 /* ---- time ---- */

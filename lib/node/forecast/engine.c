@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdio.h>
+#include "core/driver.h"
 #include "node/forecast/forecast.h"
 
 /*
@@ -10,6 +11,7 @@ struct forecast_share {
 	struct forecast_share *next;
 	struct dtss_queue_settings queue; /* queue.queue NULL: this is a key */
 	struct dtss_limit_settings key;
+	uint64_t debt_ns; /* of the queue's rate, when the request arrived */
 };
 
 /* ---- copying the cluster ---- */
@@ -25,7 +27,7 @@ static struct forecast_share *forecast_add_share(struct forecast *f)
 	return share;
 }
 
-static void forecast_copy_queues(struct forecast *f)
+static void forecast_copy_queues(struct forecast *f, struct dtss_time now)
 {
 	struct dtss_queue_view q = { .size = sizeof q };
 	struct forecast_share *share;
@@ -33,20 +35,22 @@ static void forecast_copy_queues(struct forecast *f)
 
 	while (!f->keep->failed && dtss_sched_queue_next(f->node->sched, name, &q) == 0) {
 		name = keep_string(f->keep, q.queue);
-		if ((q.paused | q.concurrency | q.rate_count | q.weight) != 0 &&
-		    (share = forecast_add_share(f)) != NULL)
-			share->queue = (struct dtss_queue_settings){ .size = sizeof share->queue,
-								     .queue = name,
-								     .paused = q.paused,
-								     .concurrency = q.concurrency,
-								     .rate_count = q.rate_count,
-								     .rate_period_ms = q.rate_period_ms,
-								     .rate_burst = q.rate_burst,
-								     .weight = q.weight };
+		if ((q.paused | q.concurrency | q.rate_count | q.weight) == 0 ||
+		    (share = forecast_add_share(f)) == NULL)
+			continue;
+		share->debt_ns = queue_rate_debt_ns(f->node->sched, now, name);
+		share->queue = (struct dtss_queue_settings){ .size = sizeof share->queue,
+							     .queue = name,
+							     .paused = q.paused,
+							     .concurrency = q.concurrency,
+							     .rate_count = q.rate_count,
+							     .rate_period_ms = q.rate_period_ms,
+							     .rate_burst = q.rate_burst,
+							     .weight = q.weight };
 	}
 }
 
-void forecast_copy_cluster(struct forecast *f)
+void forecast_copy_cluster(struct forecast *f, struct dtss_time now)
 {
 	struct dtss_stats stats = { .size = sizeof stats };
 	struct dtss_worker_view w = { .name = NULL };
@@ -64,7 +68,7 @@ void forecast_copy_cluster(struct forecast *f)
 		f->workers[f->worker_count++].open = w.status == DTSS_WORKER_ONLINE && !w.draining && !w.cordoned &&
 						     !w.stopping;
 	}
-	forecast_copy_queues(f);
+	forecast_copy_queues(f, now);
 }
 
 static void forecast_copy_key(struct forecast *f, const struct dtss_limit_view *view, struct dtss_time now)
@@ -176,13 +180,19 @@ static int forecast_set_weight(struct forecast *f, const char *queue, uint64_t w
 	return dtss_sched_queue_set(f->engine, forecast_now(f), &settings);
 }
 
-/* A pause is temporary, so a replay of the past ignores it. */
-static int forecast_set_limits(struct forecast *f, struct dtss_queue_settings settings)
+/* A pause and the debt of a rate are temporary, so a replay of the past ignores them. */
+static int forecast_set_limits(struct forecast *f, const struct forecast_share *share)
 {
+	struct dtss_queue_settings settings = share->queue;
+	int rc;
+
 	settings.fields = DTSS_SHARE_PAUSED | DTSS_SHARE_CONCURRENCY | DTSS_SHARE_RATE;
 	settings.paused = f->eta != NULL && settings.paused;
 	settings.weight = 0;
-	return dtss_sched_queue_set(f->engine, forecast_now(f), &settings);
+	rc = dtss_sched_queue_set(f->engine, forecast_now(f), &settings);
+	if (rc < 0 || f->eta == NULL || share->debt_ns == 0)
+		return rc;
+	return queue_rate_set_debt(f->engine, forecast_now(f), settings.queue, share->debt_ns);
 }
 
 int forecast_engine_create(struct forecast *f)
@@ -214,7 +224,7 @@ int forecast_engine_open(struct forecast *f)
 
 	for (const struct forecast_share *share = f->share; share != NULL && rc >= 0; share = share->next)
 		if (share->queue.queue != NULL)
-			rc = forecast_set_limits(f, share->queue);
+			rc = forecast_set_limits(f, share);
 	for (size_t i = 0; f->eta != NULL && i < f->worker_count && rc >= 0; i++)
 		if (!f->workers[i].open)
 			rc = dtss_sched_cordon(f->engine, forecast_now(f), f->workers[i].view.name);

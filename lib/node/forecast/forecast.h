@@ -189,7 +189,7 @@ int forecast_run_slice(struct forecast *f);                             /* 1: th
 void forecast_run_assigned(struct forecast *f, struct forecast_task *t);
 
 /* --- engine.c --- */
-void forecast_copy_cluster(struct forecast *f);
+void forecast_copy_cluster(struct forecast *f, struct dtss_time now);
 int forecast_copy_keys(struct forecast *f, struct dtss_time now); /* one page; 1: there are more. */
 int forecast_engine_create(struct forecast *f);
 int forecast_engine_open(struct forecast *f); /* Applies all that must not affect the placement of running tasks. */

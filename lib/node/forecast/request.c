@@ -57,7 +57,7 @@ struct forecast *forecast_create(struct dtss_node *n, struct dtss_time now, stru
 	f->keys.size = sizeof f->keys;
 	n->forecast_count++;
 	n->what_if_count += is_what_if;
-	forecast_copy_cluster(f);
+	forecast_copy_cluster(f, now);
 	if (!r->keep.failed)
 		return f;
 	forecast_end(f, DTSS_E_NOMEM);

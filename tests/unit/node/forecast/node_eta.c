@@ -210,6 +210,29 @@ START_TEST(limits_count)
 }
 END_TEST
 
+/* The queue starts one task a minute, with a burst of 1 or 3. One task started 15 s ago. */
+START_TEST(the_used_part_of_a_queue_rate_counts)
+{
+	const int burst = _i == 0 ? 1 : 3;
+	dtss_task_id task;
+	int64_t promised_ns;
+
+	farm_queue((struct dtss_queue_settings){ .queue = "q",
+						 .fields = DTSS_SHARE_RATE,
+						 .rate_count = 1,
+						 .rate_period_ms = 60000,
+						 .rate_burst = (uint64_t)burst });
+	submit_many(SPEC(.queue = "q"), 1);
+	farm_pass(15);
+	task = submit_many(SPEC(.queue = "q"), burst + 1);
+	EXPECT(task, 105, 115);
+	promised_ns = eta.finish.likely_ns;
+	farm_pass(120);
+	estimate(task, DTSS_ETA_FINISHED);
+	ck_assert_int_lt(llabs(eta.finish.likely_ns - promised_ns), FARM_SECOND_NS);
+}
+END_TEST
+
 START_TEST(fair_share_counts)
 {
 	submit_many(SPEC(.fair_key = "big"), 20);
@@ -295,6 +318,7 @@ Suite *suite_unit_node_eta(void)
 	tcase_add_test(c, dependencies_delays_and_holds_count);
 	tcase_add_test(c, an_array_counts_with_all_its_indices);
 	tcase_add_test(c, limits_count);
+	tcase_add_loop_test(c, the_used_part_of_a_queue_rate_counts, 0, 2);
 	tcase_add_test(c, fair_share_counts);
 	tcase_add_test(c, a_submitter_waits_behind_tasks_that_it_cannot_read);
 	tcase_add_loop_test(c, requests_are_limited_and_end_with_the_node, 0, 5);
