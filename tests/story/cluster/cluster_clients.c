@@ -120,6 +120,26 @@ START_TEST(a_first_request_to_a_frozen_leader_is_repeated)
 }
 END_TEST
 
+/* The new leader has seen none of the tasks run, so it must read their durations from the store. */
+START_TEST(eta_and_what_if_work_after_a_failover)
+{
+	ha_open(&h, NULL, 3, NULL);
+	(void)cluster_agent(&h.c, CLUSTER_SAME, "one", "--slots", "2", NULL);
+	cluster_agent_online(&h.c, "one");
+	cli_shell_start(&h.c, &run,
+			PRELUDE "for i in 1 2 3; do dtss submit --wait --name n true >/dev/null; done; "
+				"dtss submit --name n --in 2h true");
+	expect("4\n");
+	(void)ha_stop(&h, ha_leader(&h), SIGKILL);
+	cli_shell_start(&h.c, &run,
+			PRELUDE "dtss run -- true; dtss eta 4 >eta; grep -c ', in 1h5' eta; grep note: eta; "
+				"dtss what-if --add-workers 1 | tr -s ' ' >replay; "
+				"grep -o 'Replayed [0-9]* tasks' replay; grep ^slots replay");
+	expect("2\nnote:   based on the last 3 tasks with the same name\nReplayed 4 tasks\nslots 2 2 4\n");
+	ha_close(&h);
+}
+END_TEST
+
 START_TEST(the_address_of_a_standby_is_enough)
 {
 	ha_open(&h, NULL, 2, "lead_ms = 600000\n");
@@ -163,6 +183,7 @@ Suite *suite_story_cluster_clients(void)
 	tcase_add_loop_test(tcase, every_client_continues_after_a_failover, 0, sizeof failures / sizeof failures[0]);
 	tcase_add_loop_test(tcase, a_first_request_to_a_frozen_leader_is_repeated, 0,
 			    sizeof first_commands / sizeof first_commands[0]);
+	tcase_add_test(tcase, eta_and_what_if_work_after_a_failover);
 	tcase_add_test(tcase, the_address_of_a_standby_is_enough);
 	tcase_add_test(tcase, workers_keep_their_jobs_while_the_database_is_down);
 	return suite;
