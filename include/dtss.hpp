@@ -237,6 +237,11 @@ struct limit_info : dtss_limit_view {
 	std::string name, owner_name;
 };
 
+/* The estimate of dtss/forecast.h. Its text is null; use note instead. */
+struct eta_info : dtss_eta {
+	std::string note;
+};
+
 /* Wraps every handler. It calls proceed() to run the handler. */
 typedef std::function<void(attempt &, const std::function<void()> &proceed)> middleware;
 
@@ -1794,6 +1799,25 @@ class node
 		return latest(id, why);
 	}
 
+	/* Estimates when the task starts and finishes, like dtss eta. */
+	eta_info eta(std::uint64_t id, problem &why)
+	{
+		dtss_request request = dtss_request();
+		eta_info found = eta_info();
+		auto take = [&found](const dtss_answer &answer) {
+			static_cast<dtss_eta &>(found) = *answer.u.eta;
+			found.note = found.text;
+			found.text = nullptr;
+		};
+
+		(void)latest(id, why);
+		request.type = DTSS_REQUEST_ETA;
+		request.u.task.v = id;
+		if (!why)
+			ask(request, take, why);
+		return found;
+	}
+
 	/* The newest tasks that match, newest first. */
 	std::vector<task_info> list(const filter &f, problem &why)
 	{
@@ -2000,6 +2024,10 @@ class node
 	task_info info(std::uint64_t id)
 	{
 		return checked([&](problem &why) { return info(id, why); });
+	}
+	eta_info eta(std::uint64_t id)
+	{
+		return checked([&](problem &why) { return eta(id, why); });
 	}
 	std::vector<task_info> list(const filter &f = filter())
 	{

@@ -44,6 +44,8 @@ int main(void)
 	DTSS_TASK_STATE_MAP(STATE)
 	puts(")\n\nvar stateNames = [...]string{");
 	DTSS_TASK_STATE_MAP(TEXT)
+	puts("}\n\nvar etaStatusNames = map[uint8]string{");
+	DTSS_ETA_STATUS_MAP(TEXT)
 	puts("}\n\n// The extension fields of a task specification, by bit: a Number, a Text, Whens, a Set, Amounts, Rates or Pairs.");
 	puts("var specFields = [...]byte{");
 	SPEC_NEWS_MAP(FIELD)
@@ -107,6 +109,18 @@ int main(void)
 	NUMBER(askRetry, DTSS_REQUEST_RETRY);
 	NUMBER(askFind, DTSS_REQUEST_FIND);
 	NUMBER(askSchedule, DTSS_REQUEST_SCHEDULE);
+	NUMBER(askETA, DTSS_REQUEST_ETA);
+	NUMBER(askQueues, DTSS_REQUEST_QUEUES);
+	NUMBER(askQueueSet, DTSS_REQUEST_QUEUE_SET);
+	NUMBER(askLimits, DTSS_REQUEST_LIMITS);
+	NUMBER(askLimitSet, DTSS_REQUEST_LIMIT_SET);
+	NUMBER(sharePaused, DTSS_SHARE_PAUSED);
+	NUMBER(shareConcurrency, DTSS_SHARE_CONCURRENCY);
+	NUMBER(shareRate, DTSS_SHARE_RATE);
+	NUMBER(shareMaxWaiting, DTSS_SHARE_MAX_WAITING);
+	NUMBER(shareWeight, DTSS_SHARE_WEIGHT);
+	NUMBER(shareShared, DTSS_SHARE_SHARED);
+	NUMBER(stateCount, DTSS_TASK_STATES);
 	NUMBER(kindSchedule, WIRE_SCHEDULE);
 	NUMBER(schedulePut, DTSS_SCHEDULE_PUT);
 	NUMBER(scheduleRemove, DTSS_SCHEDULE_REMOVE);

@@ -69,6 +69,15 @@ var stateNames = [...]string{
 	12: "quarantined",
 }
 
+var etaStatusNames = map[uint8]string{
+	1: "estimated",
+	2: "finished",
+	3: "no_history",
+	4: "overdue",
+	5: "stuck",
+	6: "backlog",
+}
+
 // The extension fields of a task specification, by bit: a Number, a Text, Whens, a Set, Amounts, Rates or Pairs.
 var specFields = [...]byte{
 	0:  'N', // output_max
@@ -173,6 +182,18 @@ const (
 	askRetry          = 3                     // DTSS_REQUEST_RETRY
 	askFind           = 19                    // DTSS_REQUEST_FIND
 	askSchedule       = 24                    // DTSS_REQUEST_SCHEDULE
+	askETA            = 22                    // DTSS_REQUEST_ETA
+	askQueues         = 29                    // DTSS_REQUEST_QUEUES
+	askQueueSet       = 31                    // DTSS_REQUEST_QUEUE_SET
+	askLimits         = 32                    // DTSS_REQUEST_LIMITS
+	askLimitSet       = 33                    // DTSS_REQUEST_LIMIT_SET
+	sharePaused       = 1                     // DTSS_SHARE_PAUSED
+	shareConcurrency  = 2                     // DTSS_SHARE_CONCURRENCY
+	shareRate         = 4                     // DTSS_SHARE_RATE
+	shareMaxWaiting   = 8                     // DTSS_SHARE_MAX_WAITING
+	shareWeight       = 16                    // DTSS_SHARE_WEIGHT
+	shareShared       = 32                    // DTSS_SHARE_SHARED
+	stateCount        = 13                    // DTSS_TASK_STATES
 	kindSchedule      = 17                    // WIRE_SCHEDULE
 	schedulePut       = 1                     // DTSS_SCHEDULE_PUT
 	scheduleRemove    = 2                     // DTSS_SCHEDULE_REMOVE

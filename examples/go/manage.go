@@ -31,6 +31,41 @@ func (j *Jobs) Info(ctx context.Context, id uint64) (Info, error) {
 	return v.Info, err
 }
 
+// A TimeRange is an estimated time. All three values are equal for a time in the past, and zero for an unknown time.
+type TimeRange struct{ Earliest, Likely, Latest time.Time }
+
+// An Estimate predicts when a task starts and finishes.
+type Estimate struct {
+	Status        string // such as "estimated" or "no_history"; see the man page dtss_planning(7)
+	Start, Finish TimeRange
+	Note          string // the basis of the estimate, or the reason why a time is unknown
+}
+
+// ETA estimates when the task starts and finishes, like "dtss eta". An unknown time is not an error.
+func (j *Jobs) ETA(ctx context.Context, id uint64) (Estimate, error) {
+	j, err := j.acting(ctx)
+	if err != nil {
+		return Estimate{}, err
+	}
+	v, err := j.latest(ctx, id)
+	if err != nil {
+		return Estimate{}, err
+	}
+	r, err := j.ask(ctx, askETA, func(w *writer) { w.u64(v.ID) })
+	if err != nil {
+		return Estimate{}, err
+	}
+	r.u64() // task
+	e := Estimate{Status: etaStatusNames[r.u8()]}
+	r.take(1 + 8 + 8) // state, samples, now_ns
+	e.Start = TimeRange{r.time(), r.time(), r.time()}
+	e.Finish = TimeRange{r.time(), r.time(), r.time()}
+	if e.Note = r.text(); r.bad {
+		return Estimate{}, fail(ErrCorrupt.Code, "ETA: the scheduler's response is truncated")
+	}
+	return e, nil
+}
+
 // A Filter selects tasks for List. The zero value of each field matches all tasks.
 type Filter struct {
 	States     []State

@@ -125,7 +125,7 @@ enum dtss_request_type {
 	DTSS_REQUEST_FIND = 19,     /* u.find, answered as LIST is */
 	DTSS_REQUEST_REMOVE = 20,   /* u.task: a finished one, with all its records and its output */
 	DTSS_REQUEST_MANY = 21,     /* u.many: one of these verbs, on all tasks that a query finds */
-	DTSS_REQUEST_ETA = 22,      /* u.task; since 0.3, not over a link */
+	DTSS_REQUEST_ETA = 22,      /* u.task; since 0.3 */
 	DTSS_REQUEST_WHAT_IF = 23,  /* u.what_if; since 0.3, not over a link */
 	DTSS_REQUEST_SCHEDULE = 24, /* u.schedule */
 	DTSS_REQUEST_GROUP = 25,    /* u.group */

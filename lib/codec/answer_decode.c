@@ -126,6 +126,15 @@ static void answer_get_explanation(struct pass *p, struct dtss_answer *a)
 	a->u.explanation = explanation;
 }
 
+static void answer_get_eta(struct pass *p, struct dtss_answer *a)
+{
+	struct dtss_eta *eta = pass_array(p, 1, sizeof *eta), first, *to = eta != NULL ? eta : &first;
+
+	to->size = sizeof *to;
+	FIELDS_ETA(FIELDS_GET)
+	a->u.eta = eta;
+}
+
 static void answer_get_placement(struct pass *p, struct dtss_placement *to)
 {
 	FIELDS_PLACEMENT(FIELDS_GET)
@@ -252,6 +261,9 @@ static void answer_get_type(struct pass *p, struct dtss_answer *a)
 		break;
 	case DTSS_REQUEST_MANY:
 		answer_get_many(p, a);
+		break;
+	case DTSS_REQUEST_ETA:
+		answer_get_eta(p, a);
 		break;
 	case DTSS_REQUEST_PLACE:
 		answer_get_placement(p, &a->u.placement);

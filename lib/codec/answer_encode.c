@@ -144,6 +144,11 @@ static void answer_put_explanation(struct wire_out *out, const struct dtss_expla
 	FIELDS_EXPLANATION(FIELDS_PUT)
 }
 
+static void answer_put_eta(struct wire_out *out, const struct dtss_eta *from)
+{
+	FIELDS_ETA(FIELDS_PUT)
+}
+
 static void answer_put_placement(struct wire_out *out, const struct dtss_placement *from)
 {
 	FIELDS_PLACEMENT(FIELDS_PUT)
@@ -246,6 +251,9 @@ static size_t answer_put(struct wire_out *out, const struct dtss_answer *a, size
 		return 1;
 	case DTSS_REQUEST_MANY:
 		answer_put_many(out, a->u.many);
+		break;
+	case DTSS_REQUEST_ETA:
+		answer_put_eta(out, a->u.eta);
 		break;
 	case DTSS_REQUEST_PLACE:
 		answer_put_placement(out, &a->u.placement);

@@ -134,6 +134,20 @@
 	X(TEXT, near, FIELDS_TEXT_MAX)                                                                                 \
 	X(NAME, text, FIELDS_TEXT_MAX)
 
+#define FIELDS_ETA(X)                                                                                                  \
+	X(U64, task.v, 0)                                                                                              \
+	X(KIND, status, DTSS_ETA_STATUSES - 1)                                                                         \
+	X(U8, state, DTSS_TASK_STATES - 1)                                                                             \
+	X(U64, samples, 0)                                                                                             \
+	X(I64, now_ns, 0)                                                                                              \
+	X(I64, start.earliest_ns, 0)                                                                                   \
+	X(I64, start.likely_ns, 0)                                                                                     \
+	X(I64, start.latest_ns, 0)                                                                                     \
+	X(I64, finish.earliest_ns, 0)                                                                                  \
+	X(I64, finish.likely_ns, 0)                                                                                    \
+	X(I64, finish.latest_ns, 0)                                                                                    \
+	X(NAME, text, FIELDS_TEXT_MAX)
+
 #define FIELDS_PLACEMENT(X)                                                                                            \
 	X(NAME, worker, DTSS_NAME_LEN_MAX)                                                                             \
 	X(TEXT, address, DTSS_ADDRESS_LEN_MAX)

@@ -21,7 +21,7 @@
 /* Returns 1 if requests of this type can travel over a link. */
 static inline int request_has_encoding(uint32_t type)
 {
-	return (type >= DTSS_REQUEST_SUBMIT && type <= DTSS_REQUEST_MANY) ||
+	return (type >= DTSS_REQUEST_SUBMIT && type <= DTSS_REQUEST_ETA) ||
 	       (type >= DTSS_REQUEST_SCHEDULE && type <= DTSS_REQUEST_GROUPS) || share_is_request(type);
 }
 

@@ -78,8 +78,12 @@ int request_check(const struct dtss_request *request, struct dtss_problem *ret_p
 {
 	struct dtss_request r;
 	struct dtss_once once;
+	const int known = size_import(&r, sizeof r, request) >= 0;
 
-	if (size_import(&r, sizeof r, request) < 0 || !request_has_encoding(r.type))
+	if (known && r.type == DTSS_REQUEST_WHAT_IF)
+		return problem_say(ret_problem, DTSS_E_INVALID, "type",
+				   "no what-if request over a link; use dtss what-if, HTTP or gRPC", 0);
+	if (!known || !request_has_encoding(r.type))
 		return problem_say(ret_problem, DTSS_E_INVALID, "type", "a request that this library version supports",
 				   0);
 	if (r.once != NULL && size_import(&once, sizeof once, r.once) < 0)

@@ -97,6 +97,7 @@ static void request_get_type(struct pass *p, struct dtss_request *r)
 	case DTSS_REQUEST_GET:
 	case DTSS_REQUEST_EXPLAIN:
 	case DTSS_REQUEST_REMOVE:
+	case DTSS_REQUEST_ETA:
 		r->u.task.v = wire_get64(&p->in);
 		break;
 	case DTSS_REQUEST_LIST:

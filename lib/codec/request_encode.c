@@ -122,6 +122,7 @@ static void request_put(struct wire_out *out, const struct dtss_request *r)
 	case DTSS_REQUEST_GET:
 	case DTSS_REQUEST_EXPLAIN:
 	case DTSS_REQUEST_REMOVE:
+	case DTSS_REQUEST_ETA:
 		wire_put64(out, r->u.task.v);
 		break;
 	case DTSS_REQUEST_LIST:

@@ -204,6 +204,28 @@ int hub_why(struct hub *h, uint64_t task, struct hub_text *ret_text)
 	return hub_ask(h, &ask, DTSS_REQUEST_EXPLAIN);
 }
 
+struct kept_eta {
+	struct dtss_eta *eta;
+	struct hub_text *text;
+};
+
+static void keep_eta(struct hub_ask *ask, const struct dtss_answer *answer)
+{
+	const struct kept_eta *kept = ask->out;
+
+	*kept->eta = *answer->u.eta;
+	kept->eta->text = NULL;
+	keep_text(kept->text, answer->u.eta->text, strlen(answer->u.eta->text));
+}
+
+int hub_eta(struct hub *h, uint64_t task, struct dtss_eta *ret_eta, struct hub_text *ret_text)
+{
+	struct hub_ask ask = { .keep = keep_eta, .out = &(struct kept_eta){ ret_eta, ret_text } };
+
+	ask.request.u.task.v = task;
+	return hub_ask(h, &ask, DTSS_REQUEST_ETA);
+}
+
 int hub_cancel(struct hub *h, uint64_t task, char *message)
 {
 	struct hub_ask ask = { .message = message };

@@ -115,6 +115,8 @@ int hub_task(struct hub *hub, uint64_t task, struct hub_task *ret_task);
 int hub_wait(struct hub *hub, uint64_t task, int timeout_ms, struct hub_task *ret_task);
 int hub_result(struct hub *hub, uint64_t task, struct hub_text *ret_text); /* DTSS_E_NOT_FOUND: it left none */
 int hub_why(struct hub *hub, uint64_t task, struct hub_text *ret_text);
+/* The estimate's text is in ret_text, and ret_eta->text is NULL. */
+int hub_eta(struct hub *hub, uint64_t task, struct dtss_eta *ret_eta, struct hub_text *ret_text);
 int hub_cancel(struct hub *hub, uint64_t task, char *message);
 int hub_retry(struct hub *hub, uint64_t task, uint64_t *ret_id, char *message);
 int hub_schedule(struct hub *hub, const struct dtss_schedule *schedule, char *message);

@@ -104,6 +104,20 @@ int main(int, char **argv)
 		jobs.work(std::stoi(argv[3]), handle);
 		while (std::getline(std::cin, line))
 			;
+	} else if (what == "eta") {
+		dtss::task task("greet");
+
+		task.delay_ms = 5400000;
+		const dtss::eta_info eta = jobs.eta(jobs.submit(task));
+		auto hours = [&eta](const dtss_time_range &at) {
+			return at.likely_ns != 0 ? (at.likely_ns - eta.now_ns) / 3600000000000 : -1;
+		};
+
+		std::cout << (eta.status == DTSS_ETA_ESTIMATED  ? "estimated" :
+			      eta.status == DTSS_ETA_NO_HISTORY ? "no_history" :
+								  "other")
+			  << " " << hours(eta.start) << " " << hours(eta.finish) << " "
+			  << eta.note.substr(0, eta.note.find(':')) << "\n";
 	} else if (what == "cancel") {
 		ids.push_back(jobs.submit({ "endless" }));
 		while (lines("begun") == 0)

@@ -5,6 +5,7 @@
 //	PATH work N                  works on N tasks at a time until its standard input ends
 //	PATH do NAME COUNT ATTEMPTS  submits so many, with the payloads 0, 1, ..., and says what they leave
 //	PATH cancel                  one that goes on until it is told to stop
+//	PATH eta                     submits "greet" with a delay of 90 minutes, and prints its estimate in whole hours
 //
 // WRAPPER_QUEUE restricts a worker to one queue. The task "parent" submits "greet" and returns its result.
 package main
@@ -127,6 +128,20 @@ func cancel(ctx context.Context, jobs *dtss.Jobs) {
 	fmt.Println(end.State)
 }
 
+func eta(ctx context.Context, jobs *dtss.Jobs) {
+	ids, err := jobs.Submit(ctx, dtss.Task{Name: "greet", Delay: 90 * time.Minute})
+	check(err)
+	e, err := jobs.ETA(ctx, ids[0])
+	check(err)
+	hours := func(at dtss.TimeRange) int {
+		if at.Likely.IsZero() {
+			return -1
+		}
+		return int(time.Until(at.Likely).Hours())
+	}
+	fmt.Println(e.Status, hours(e.Start), hours(e.Finish), strings.Split(e.Note, ":")[0])
+}
+
 func main() {
 	ctx := context.Background()
 	var err error
@@ -141,6 +156,8 @@ func main() {
 	switch os.Args[2] {
 	case "work":
 		work(ctx, jobs, numbers[0])
+	case "eta":
+		eta(ctx, jobs)
 	case "cancel":
 		cancel(ctx, jobs)
 	default:

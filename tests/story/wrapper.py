@@ -104,6 +104,13 @@ def cancel():
     print(job.state)
 
 
+def eta():
+    job = greet.options(delay=5400).submit(b"")
+    estimate = job.eta()
+    hours = [int((at.likely.timestamp() - time.time()) / 3600) if at else -1 for at in (estimate.start, estimate.finish)]
+    print(estimate.status, *hours, estimate.note.split(":")[0])
+
+
 def do(name, count, attempts):
     submit = q.tasks[name].options(retries=int(attempts) - 1, backoff=0.01).submit
     for job in [submit(b"%d" % i if name in SHARED else i) for i in range(int(count))]:
@@ -113,4 +120,4 @@ def do(name, count, attempts):
             print(f"task {job.id}: {error.state}: {error.detail.replace('ValueError: ', '')}")
 
 
-{"work": work, "cancel": cancel, "do": do}[sys.argv[2]](*sys.argv[3:])
+{"work": work, "cancel": cancel, "eta": eta, "do": do}[sys.argv[2]](*sys.argv[3:])

@@ -89,6 +89,17 @@ START_TEST(who_is_cancelled_hears_it)
 }
 END_TEST
 
+/* The first job shows that the worker has registered. An unknown time is printed as -1. */
+START_TEST(a_job_has_an_estimate)
+{
+	if (begin(_i))
+		with_workers(1, 1, "jobs.db",
+			     "$P jobs.db do greet 1 1; $P jobs.db eta; $P jobs.db do greet 2 1; $P jobs.db eta",
+			     "hello, 0\nno_history 1 -1 too little history\n"
+			     "hello, 0\nhello, 1\nestimated 1 1 based on the last 3 tasks with the same name\n");
+}
+END_TEST
+
 /* A lease of two seconds, and a scheduler that is found by its address. */
 START_TEST(work_outlasts_its_lease)
 {
@@ -290,6 +301,7 @@ Suite *suite_story_wrappers(void)
 	tcase_add_loop_test(t, two_share_the_work, 0, LANGUAGES);
 	tcase_add_loop_test(t, one_language_works_for_the_other, 0, LANGUAGES);
 	tcase_add_loop_test(t, who_is_cancelled_hears_it, 0, LANGUAGES);
+	tcase_add_loop_test(t, a_job_has_an_estimate, 0, LANGUAGES);
 	tcase_add_loop_test(t, work_outlasts_its_lease, 0, LANGUAGES);
 	tcase_add_loop_test(t, work_goes_on_while_nobody_leads, 0, LANGUAGES);
 	tcase_add_loop_test(t, its_server_is_killed_and_nothing_is_lost_or_done_twice, 0, LANGUAGES);

@@ -38,7 +38,7 @@ from ._access import Files, is_remote, uses_tls
 from ._attempt import Attempt, current, log, running, waiter
 from ._call import RawShape, Shape, from_json, name_of
 from ._control import Fatal, Retry, Snooze
-from ._info import JobInfo, JobProgress
+from ._info import Eta, JobInfo, JobProgress, TimeRange
 from ._interrupt import aside
 from ._lifecycle import Lifecycle
 from ._limits import KEEP, LimitInfo, QueueInfo
@@ -71,7 +71,7 @@ Exceptions = Union[Type[BaseException], Tuple[Type[BaseException], ...]]
 
 __all__ = ["open", "Queue", "Task", "Job", "Jobs", "Progress", "Attempt", "current", "Error", "Refused",
            "Failed", "Stopped", "Uncommitted", "Fatal", "Retry", "Snooze", "Call", "JobInfo", "JobProgress",
-           "QueueInfo", "LimitInfo"]
+           "QueueInfo", "LimitInfo", "Eta", "TimeRange"]
 WAIT_S = 0.25  # A wait for a job is cut into slices of this length, so that Ctrl-C is heard.
 SKEW_NS = 60 * 10 ** 9  # With a scheduler of release 0.2, delays this close count as equal for an idempotency key.
 TOKEN_MAX = 2048
@@ -165,6 +165,10 @@ class Job(Generic[R]):
     def why(self) -> str:
         """Return a sentence that explains the job's state, such as why it is not running yet."""
         return self.queue._hub.why(self._view().id)
+
+    def eta(self) -> Eta:
+        """Estimate when the job starts and finishes, like `dtss eta`."""
+        return _info.eta_of(*self.queue._hub.eta(self._view().id))
 
     def cancel(self) -> None:
         """Cancel the job. If it is running, current().stopping becomes true inside its function."""

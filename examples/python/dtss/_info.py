@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""Snapshots of jobs, for Queue.jobs() and Job.info()."""
+"""Snapshots of jobs, for Queue.jobs(), Job.info() and Job.eta()."""
 from __future__ import annotations
 
 import ctypes
@@ -47,6 +47,23 @@ class JobInfo(NamedTuple):
     retried_by: Optional[int]
 
 
+class TimeRange(NamedTuple):
+    """An estimated time. All three values are equal for a time in the past."""
+
+    earliest: datetime
+    likely: datetime
+    latest: datetime
+
+
+class Eta(NamedTuple):
+    """When a job starts and finishes; see dtss_planning(7). If a time is None, `note` gives the reason."""
+
+    status: str
+    start: Optional[TimeRange]
+    finish: Optional[TimeRange]
+    note: str
+
+
 def _time(ns: int) -> datetime:
     return datetime.fromtimestamp(ns / 1e9, timezone.utc)
 
@@ -66,6 +83,13 @@ def info_of(entry: Any) -> JobInfo:
                    ctypes.string_at(spec.payload, spec.payload_len), _text(spec.key) or None,
                    texts_of(spec.tags, spec.tag_count), pairs_of(spec.labels, spec.label_count),
                    pairs_of(spec.headers, spec.header_count), view.owner or None, view.retried_by or None)
+
+
+def eta_of(eta: Any, text: bytes) -> Eta:
+    """Convert a struct dtss_eta."""
+    start, finish = (TimeRange(_time(at.earliest_ns), _time(at.likely_ns), _time(at.latest_ns))
+                     if at.likely_ns else None for at in (eta.start, eta.finish))
+    return Eta(c.ETA_STATUSES[eta.status], start, finish, _text(text))
 
 
 def find(hub: Hub, state: Union[str, Sequence[str], None], queue: Optional[str], name: Optional[str],

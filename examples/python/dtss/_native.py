@@ -350,6 +350,13 @@ class Hub:
         code, text = self._text(_lib.hub_result, task)
         return None if code == c.DTSS_E_NOT_FOUND else (_ok(code), text)[1]
 
+    def eta(self, task: int) -> Tuple[Any, bytes]:
+        """Return a struct dtss_eta and its text."""
+        eta = c.dtss_eta()
+        code, text = self._text(_lib.hub_eta, task, eta)
+        _ok(code)
+        return eta, text
+
     def why(self, task: int) -> str:
         code, text = self._text(_lib.hub_why, task)
         _ok(code)

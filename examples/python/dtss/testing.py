@@ -172,6 +172,9 @@ class Inline:
     def why(self, id: int) -> str:
         return f"the task has ended: {self._run(id).view.state}"
 
+    def eta(self, id: int) -> Any:
+        raise Error("dtss_inline makes no estimates; use an in-memory queue, dtss.open(), in this test")
+
     def cancel(self, id: int) -> None:
         self._run(id)
 

@@ -77,6 +77,7 @@ int again_signal(const void *data, size_t len, const struct dtss_mem *mem, void 
 	X(queues, DTSS_REQUEST_QUEUES)                                                                                 \
 	X(queue, DTSS_REQUEST_QUEUE_SET)                                                                               \
 	X(limits, DTSS_REQUEST_LIMITS)                                                                                 \
+	X(eta, DTSS_REQUEST_ETA)                                                                                       \
 	X(schedules, DTSS_REQUEST_SCHEDULE)
 #define CODEC_REQUEST_ENCODE(name, type) size_t encode_request_##name(void *buf, size_t cap);
 #define CODEC_ANSWER_ENCODE(name, type) size_t encode_answer_##name(void *buf, size_t cap);

@@ -60,6 +60,15 @@ static const struct dtss_many_done many = { sizeof many, 100, 90, 8, 4712, SAMPL
 static const struct dtss_explanation explanation = {
 	sizeof explanation, DTSS_WHY_NO_TAG, 7, "gpuu", "gpu", { 41 }, 2, "no worker has tag \"gpuu\""
 };
+static const struct dtss_eta eta = { .size = sizeof eta,
+				     .task = { 49 },
+				     .status = DTSS_ETA_ESTIMATED,
+				     .state = DTSS_TASK_READY,
+				     .samples = 3,
+				     .now_ns = SAMPLE_NS,
+				     .start = { SAMPLE_NS + 1, SAMPLE_NS + 2, SAMPLE_NS + 3 },
+				     .finish = { SAMPLE_NS + 4, SAMPLE_NS + 5, SAMPLE_NS + 6 },
+				     .text = "based on the last 3 tasks with the same name" };
 
 static const char *const tags[] = { "gpu", "linux" };
 static const struct dtss_resource resources[] = { { "mem", 1ULL << 33 }, { "gpu", 2 } };
@@ -176,6 +185,7 @@ static const struct answer_held answers[LINK_TYPES_END] = {
 	LINKED(DTSS_REQUEST_FIND, 2, .u.list = { tasks, 2, 44, SAMPLE_NS }),
 	ANSWER(DTSS_REQUEST_REMOVE, .u.retry = { 0 }),
 	ANSWER(DTSS_REQUEST_MANY, .u.many = &many),
+	ANSWER(DTSS_REQUEST_ETA, .u.eta = &eta),
 	ANSWER(DTSS_REQUEST_SCHEDULE, .u.schedules = { schedules, 2, 1 }),
 	ANSWER(DTSS_REQUEST_GROUP, .u.groups = { groups, 1, 0 }),
 	ANSWER(DTSS_REQUEST_GROUPS, .u.groups = { groups, 2, 1 }),
@@ -192,6 +202,7 @@ const struct answer_held *linked_answer(uint32_t type)
 	link_is_full(&links[1], offsetof(struct dtss_task_links, indices)); /* those are news: unit/answer */
 	link_is_full(&many, sizeof many);
 	link_is_full(&explanation, sizeof explanation);
+	link_is_full(&eta, sizeof eta);
 	link_is_full(&workers[0], sizeof workers[0]);
 	link_is_full(&stats, sizeof stats);
 	link_is_full(&events[0], sizeof events[0]);

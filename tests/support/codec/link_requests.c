@@ -102,6 +102,7 @@ static const struct dtss_request requests[LINK_TYPES_END] = {
 	REQUEST(DTSS_REQUEST_FIND, .u.find = &query),
 	REQUEST(DTSS_REQUEST_REMOVE, .u.task = { 48 }),
 	REQUEST(DTSS_REQUEST_MANY, .u.many = &many),
+	REQUEST(DTSS_REQUEST_ETA, .u.task = { 49 }),
 	REQUEST(DTSS_REQUEST_SCHEDULE, .u.schedule = &schedule_request),
 	REQUEST(DTSS_REQUEST_GROUP, .u.group = { "nightly", 1 }),
 	REQUEST(DTSS_REQUEST_GROUPS, .u.groups = { "nightly", 9 }),
@@ -135,6 +136,7 @@ int link_type_known(uint32_t type)
 	case DTSS_REQUEST_FIND:
 	case DTSS_REQUEST_REMOVE:
 	case DTSS_REQUEST_MANY:
+	case DTSS_REQUEST_ETA:
 	case DTSS_REQUEST_SCHEDULE:
 	case DTSS_REQUEST_GROUP:
 	case DTSS_REQUEST_GROUPS:
@@ -143,7 +145,6 @@ int link_type_known(uint32_t type)
 	case DTSS_REQUEST_LIMITS:
 	case DTSS_REQUEST_LIMIT_SET:
 		return 1;
-	case DTSS_REQUEST_ETA:
 	case DTSS_REQUEST_WHAT_IF:
 	case DTSS_REQUEST_TOKEN:
 	case DTSS_REQUEST_AUDIT:

@@ -40,6 +40,15 @@ static void same_explanation(const struct dtss_explanation *sample, const struct
 	END();
 }
 
+static void same_eta(const struct dtss_eta *sample, const struct dtss_eta *got)
+{
+	struct dtss_eta copy;
+
+	BEGIN(got);
+	TEXT(text);
+	END();
+}
+
 static void same_worker(const struct dtss_worker_view *sample, const struct dtss_worker_view *got)
 {
 	struct dtss_worker_view copy;
@@ -171,6 +180,9 @@ static void same_answer(const struct dtss_answer *sample, const struct dtss_answ
 	} else if (sample->type == DTSS_REQUEST_EXPLAIN) {
 		same_explanation(sample->u.explanation, got->u.explanation);
 		SEEN(u.explanation);
+	} else if (sample->type == DTSS_REQUEST_ETA) {
+		same_eta(sample->u.eta, got->u.eta);
+		SEEN(u.eta);
 	} else if (sample->type == DTSS_REQUEST_QUEUE_SET) {
 		same_queue_view(sample->u.queue, got->u.queue);
 		SEEN(u.queue);

@@ -197,10 +197,13 @@ END_TEST
 
 START_TEST(what_no_node_takes_is_refused)
 {
-	struct dtss_request request = { .size = sizeof request, .type = 23 };
+	struct dtss_request request = { .size = sizeof request, .type = DTSS_REQUEST_WHAT_IF };
 	struct dtss_once once = { 0 };
 	struct dtss_problem problem;
 
+	ck_assert_int_eq(request_check(&request, &problem), DTSS_E_INVALID);
+	ck_assert_str_eq(problem.expected, "no what-if request over a link; use dtss what-if, HTTP or gRPC");
+	request.type = LINK_TYPES_END;
 	ck_assert_int_eq(request_check(&request, &problem), DTSS_E_INVALID);
 	request.type = DTSS_REQUEST_CANCEL;
 	ck_assert_int_eq(request_check(&request, &problem), 0);

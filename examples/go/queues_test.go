@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: MIT
+
+package dtss
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"reflect"
+	"testing"
+	"time"
+)
+
+func TestQueuesAndLimitsCanBeSetAndListed(t *testing.T) {
+	ctx, j := working(t, Options{}, func(context.Context, *Attempt) ([]byte, error) { return nil, nil })
+	rate := Rate{10, time.Second, 2}
+	must(t, j.Pause(ctx, "mail"))
+	must(t, j.SetQueue(ctx, "mail", WithConcurrency(3), WithRate(rate), WithMaxWaiting(9), WithWeight(5)))
+	must(t, j.SetQueue(ctx, "mail", WithMaxWaiting(7)))
+	must(t, j.SetLimit(ctx, "api", "ann", WithRate(rate), WithConcurrency(8)))
+	must(t, j.SetLimit(ctx, "api", "ann", WithConcurrency(0)))
+	must(t, j.SetLimit(ctx, "db", "", WithConcurrency(4), WithShared(true)))
+	id := submit(ctx, t, j, Task{Name: "send", Queue: "mail", Concurrency: map[string]int{"db": 1}})
+
+	queues, err := j.Queues(ctx)
+	if must(t, err); !reflect.DeepEqual(queues, []QueueInfo{{"mail", true, 3, rate, 7, 5, 1, 0}}) {
+		t.Errorf("%+v", queues)
+	}
+	want := []LimitInfo{{Key: "api", Owner: "ann", Rate: rate, RateOverridden: true},
+		{Key: "db", Shared: true, Concurrency: 4, Waiting: 1, ConcurrencyOverridden: true}}
+	for key, want := range map[string][]LimitInfo{"": want, "db": want[1:]} {
+		limits, err := j.Limits(ctx, key)
+		if must(t, err); !reflect.DeepEqual(limits, want) {
+			t.Errorf("%q: %+v", key, limits)
+		}
+	}
+	must(t, j.Resume(ctx, "mail"))
+	until(ctx, t, j, id, finished)
+
+	for i, err := range []error{j.SetQueue(ctx, "mail"), j.SetQueue(ctx, "mail", WithShared(true)),
+		j.SetQueue(ctx, "mail", WithConcurrency(-1)), j.SetQueue(ctx, "mail", WithRate(Rate{Count: 1})),
+		j.SetQueue(ctx, "mail", WithRate(Rate{Period: time.Second})), j.SetLimit(ctx, "db", "", WithWeight(1)), j.Pause(ctx, "")} {
+		if !errors.Is(err, ErrInvalid) && !errors.Is(err, ErrTooBig) {
+			t.Errorf("mistake %d: %v", i, err)
+		}
+	}
+}
+
+func TestLimitsReadsAllPages(t *testing.T) {
+	ctx, j := working(t, Options{}, nil)
+	tasks := make([]Task, listMax+1)
+	for i := range tasks {
+		tasks[i] = Task{Name: "a", Concurrency: map[string]int{fmt.Sprint("key", i): 1}}
+	}
+	_, err := j.Submit(ctx, tasks...)
+	must(t, err)
+	limits, err := j.Limits(ctx, "")
+	if must(t, err); len(limits) != len(tasks) {
+		t.Errorf("%d keys", len(limits))
+	}
+}
