@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "common/json/json_share.h"
 
+#include <stdio.h>
 #include <string.h>
 #include "common/json/json_limit.h"
 
@@ -28,7 +29,23 @@ static int put(struct problem *p, json_t *object, const struct json_field *field
 	return problem_set(p, DTSS_E_NOMEM, "%s", dtss_strerror(DTSS_E_NOMEM));
 }
 
-/* The command line rejects 0, because a user who types "--concurrency 0" means "run nothing", and would get "no limit". */
+/* ---- a number that can be removed. 0 is rejected: the user means "run nothing", but the engine reads "no limit". ---- */
+
+static int setting_read(struct json_reader *r, const json_t *value, const struct json_field *field, void *base)
+{
+	char expected[PROBLEM_EXPECTED_MAX];
+
+	if (json_is_null(value)) {
+		memset((char *)base + field->offset, 0, field->size);
+		return 0;
+	}
+	if (kind_number.read(r, value, field, base) == 0)
+		return 0;
+	snprintf(expected, sizeof expected, "an integer from 1 to %lld, or null to remove the setting",
+		 (long long)field->max);
+	return json_expected(r, DTSS_E_INVALID, expected);
+}
+
 static int setting_take(struct problem *p, json_t *object, const struct json_field *field, const char *text)
 {
 	int64_t number = 0;
@@ -36,14 +53,14 @@ static int setting_take(struct problem *p, json_t *object, const struct json_fie
 	if (strcmp(text, NONE) != 0 && option_number(text, 1, field->max, &number) != 0)
 		return problem_set(p, DTSS_E_INVALID, "expected an integer from 1 to %lld, or none",
 				   (long long)field->max);
-	return put(p, object, field, json_integer(number));
+	return put(p, object, field, number > 0 ? json_integer(number) : json_null());
 }
 
 /* ---- a rate, which is three consecutive numbers in the structure: count, period and burst ---- */
 
 static int rate_read(struct json_reader *r, const json_t *value, const struct json_field *field, void *base)
 {
-	const char *text = json_text_of(value);
+	const char *text = json_is_null(value) ? NONE : json_text_of(value);
 	struct dtss_rate rate = { 0 };
 
 	if (!text || (strcmp(text, NONE) != 0 && json_rate_parse(text, &rate) != 0))
@@ -83,7 +100,8 @@ static const struct json_kind kind_rate = { rate_read, rate_write, rate_describe
 
 #define RATE(structure) .name = "rate", .kind = &kind_rate, JSON_AT(structure, rate_count)
 #define SETTING(structure, member, most)                                                                               \
-	.name = #member, .kind = &kind_number, .take = setting_take, JSON_AT(structure, member), .max = (most)
+	.name = #member, .kind = &kind_number, .read = setting_read, .take = setting_take, JSON_AT(structure, member), \
+	.min = 1, .max = (most), .flags = JSON_NULLABLE
 #define SHOWN(structure, member) .name = #member, .kind = &kind_number, JSON_AT(structure, member)
 
 static const struct json_field queue_settings_fields[] = {
@@ -92,16 +110,17 @@ static const struct json_field queue_settings_fields[] = {
 	  JSON_AT(struct dtss_queue_settings, paused),
 	  .about = "Pause or resume the queue" },
 	{ SETTING(struct dtss_queue_settings, concurrency, DTSS_LIMIT_MAX),
-	  .about = "Maximum number of the queue's tasks that run at once; 0 removes the limit",
+	  .about = "Maximum number of the queue's tasks that run at once; null removes the limit",
 	  .option = { "concurrency", "N", "run at most N of the queue's tasks at once" } },
-	{ RATE(struct dtss_queue_settings),
-	  .about = "How often the queue's tasks may start, as N/PERIOD or N/PERIOD:BURST; none removes the limit",
+	{ RATE(struct dtss_queue_settings), .flags = JSON_NULLABLE,
+	  .about =
+		  "How often the queue's tasks may start, as N/PERIOD or N/PERIOD:BURST; null or none removes the limit",
 	  .option = { "rate", "N/PERIOD[:BURST]", "start at most N tasks in each PERIOD, e.g. 10/s or 100/5m" } },
 	{ SETTING(struct dtss_queue_settings, max_waiting, UINT32_MAX),
-	  .about = "Submissions beyond this many waiting tasks are rejected; 0 removes the limit",
+	  .about = "Submissions beyond this many waiting tasks are rejected; null removes the limit",
 	  .option = { "max-waiting", "N", "reject submissions while N tasks are waiting" } },
 	{ SETTING(struct dtss_queue_settings, weight, DTSS_WEIGHT_MAX),
-	  .about = "The queue's share of the slots, relative to other queues; 0 removes the weight",
+	  .about = "The queue's share of the slots, relative to other queues; null removes the weight",
 	  .option = { "weight", "W", "set the queue's fair-share weight; see dtss_fairness(7)" } },
 };
 const struct json_shape json_queue_settings = { JSON_SHAPE("QueueSettings", queue_settings_fields,
@@ -131,11 +150,11 @@ const struct json_shape json_queue_view = { JSON_SHAPE("QueueState", queue_view_
 
 static const struct json_field limit_settings_fields[] = {
 	{ SETTING(struct dtss_limit_settings, concurrency, DTSS_LIMIT_MAX),
-	  .about = "Replaces the concurrency limit that tasks specify for the key; 0 removes the override",
+	  .about = "Replaces the concurrency limit that tasks specify for the key; null removes the override",
 	  .option = { "concurrency", "N", "run at most N tasks with this concurrency key at once" } },
-	{ RATE(struct dtss_limit_settings),
+	{ RATE(struct dtss_limit_settings), .flags = JSON_NULLABLE,
 	  .about =
-		  "Replaces the rate that tasks specify for the key, as N/PERIOD or N/PERIOD:BURST; none removes the override",
+		  "Replaces the rate that tasks specify for the key, as N/PERIOD or N/PERIOD:BURST; null or none removes the override",
 	  .option = { "rate", "N/PERIOD[:BURST]",
 		      "start at most N tasks with this rate key in each PERIOD, e.g. 10/s" } },
 	{ .name = "owner",

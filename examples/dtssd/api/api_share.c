@@ -1,14 +1,30 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtssd/api/api_share.h"
 
+#include <string.h>
+
+/* Protocol buffers have no null, so a gRPC client removes a setting by setting its optional field to 0. */
+static void replace_zeros(json_t *settings)
+{
+	const char *name;
+	json_t *value;
+
+	json_object_foreach (settings, name, value)
+		if (json_is_integer(value) && json_integer_value(value) == 0)
+			(void)json_object_set(settings, name, json_null());
+}
+
 /* Reads the body into settings, which the request points to, and makes the request. */
 static void ask_to_set(struct exchange *x, struct dtss_request *request, void *settings, uint64_t *fields,
 		       void (*answered)(struct exchange *x, size_t index, const struct dtss_answer *answer))
 {
 	struct json_reader r = { 0 };
 	json_t *body = json_read_text(&r, x->body ? x->body : "", x->body_len);
-	int rc = body ? json_read(&r, body, x->route->takes, settings) : -1;
+	int rc;
 
+	if (x->relay)
+		replace_zeros(body);
+	rc = body ? json_read(&r, body, x->route->takes, settings) : -1;
 	*fields = json_share_fields(body);
 	if (rc == 0 && *fields == 0)
 		rc = json_expected(&r, DTSS_E_INVALID, "at least one setting to change, such as concurrency or rate");
@@ -45,8 +61,14 @@ static void set_paused(struct exchange *x, uint64_t paused)
 		.size = sizeof settings, .queue = x->segment, .fields = DTSS_SHARE_PAUSED, .paused = paused
 	};
 	struct dtss_request request = { .type = DTSS_REQUEST_QUEUE_SET, .u.queue_settings = &settings };
+	struct problem p;
 
-	exchange_ask(x, &request, queue_answered);
+	if (x->body_len == 0 || (x->body_len == 2 && memcmp(x->body, "{}", 2) == 0)) {
+		exchange_ask(x, &request, queue_answered);
+		return;
+	}
+	problem_field(&p, DTSS_E_INVALID, "body", "no body; to change settings, use POST /queues/{name}/set");
+	reply_problem(x, &p);
 }
 
 void api_queue_pause(struct exchange *x)

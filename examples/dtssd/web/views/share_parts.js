@@ -55,7 +55,9 @@ export async function editSettings({ title, path, settings, shared, owner }) {
   const changes = shared !== undefined && shared !== "shared" in values ? { shared: !shared } : {};
   for (const { name, value = "" } of settings) {
     const text = values[name].trim();
-    if (text !== String(value)) changes[name] = name === "rate" ? text || "none" : Number(text);
+    if (text === String(value)) continue;
+    if (text === "") changes[name] = null;
+    else changes[name] = name === "rate" ? text : Number(text);
   }
   if (Object.keys(changes).length > 0)
     await act(() => post(path, { body: { ...changes, owner } }).then(() => "Saved the settings."));
