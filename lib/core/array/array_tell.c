@@ -27,7 +27,8 @@ void array_tell(struct sentence *out, const struct record_array *far, uint32_t s
 	tell_part(out, far->failed, " failed");
 	tell_part(out, far->cancelled, " cancelled");
 	tell_part(out, far->skipped, " skipped");
-	tell_part(out, far->begun - ended, dtss_task_state_terminal(state) ? " being cancelled" : " active");
+	tell_part(out, far->begun - ended,
+		  dtss_task_state_terminal(state) ? " being cancelled" : " waiting or running");
 	tell_part(out, far->count - far->begun,
 		  dtss_task_state_terminal(state) ? " never started" : " not started yet");
 }

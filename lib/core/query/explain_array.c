@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MIT */
+#include <string.h>
 #include "core/dispatch/fair.h"
+#include "core/query/explain_owner.h"
 #include "core/engine.h"
 #include "base/sentence.h"
 
@@ -16,7 +18,17 @@ int explain_share_a_worker(const struct dtss_sched *s, const struct requirement 
 	return 0;
 }
 
-/* Returns the next task of that requirement if it is an index of another array, which gets a worker before t does. */
+int explain_same_owner(const struct task *a, const struct task *b)
+{
+	const char *first = spec_owner(task_spec(a), a->spec_len), *second = spec_owner(task_spec(b), b->spec_len);
+
+	return first && second ? strcmp(first, second) == 0 : first == second;
+}
+
+/*
+ * Returns the next task of that requirement if it is an index of another array, which gets a worker before t does. Only an
+ * array of the same queue, tenant and owner counts: nobody should be shown another team's work, or be advised to outbid it.
+ */
 static const struct task *explain_rival(const struct dtss_sched *s, const struct requirement *n, const struct task *t)
 {
 	const struct task *head = dispatch_head(s, n);
@@ -24,7 +36,7 @@ static const struct task *explain_rival(const struct dtss_sched *s, const struct
 	if (!head || !task_kin(head)->array || head->kin->array == task_kin(t)->array ||
 	    !ready_before(&head->ready, &t->ready))
 		return NULL;
-	if (head->ready.priority == t->ready.priority && !fair_same_party(s, head, t))
+	if (head->queue != t->queue || !fair_same_party(s, head, t) || !explain_same_owner(head, t))
 		return NULL;
 	return explain_share_a_worker(s, n, t->lane->requirement) ? head : NULL;
 }
@@ -50,7 +62,7 @@ static void explain_overtaking(const struct dtss_sched *s, const struct task *t,
 		out, a->waiting + (a->origin ? 0 : a->task->kin->links.array.count - a->task->kin->links.array.begun));
 	sentence_add(out, " more to start");
 	priority = (int64_t)rival->ready.priority + 1;
-	if (priority > INT32_MAX)
+	if (priority > INT32_MAX || rival->ready.aged)
 		return;
 	sentence_add(out, priority < 0 ? "; submit with --priority -" : "; submit with --priority ");
 	sentence_number(out, (uint64_t)(priority < 0 ? -priority : priority));

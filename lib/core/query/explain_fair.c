@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "base/sentence.h"
 #include "core/dispatch/fair.h"
+#include "core/query/explain_owner.h"
 
 /* Explains how fair share, ageing, reservations and tag preferences affect a task. */
 
@@ -41,13 +42,21 @@ static void explain_next_slot(const struct dtss_sched *s, const struct task *t, 
 
 	if (!by_share && !by_tenant && (next->queue != t->queue || s->fair.shares.parties == 1))
 		return;
+	if (next != t && fair_same_party(s, next, t)) {
+		sentence_add(out, by_tenant && t->lane->tenant->key != NULL ?
+					  "; other tasks with the same fair key go first" :
+					  "; other tasks in the same queue go first");
+		return;
+	}
 	sentence_add(out, "; fair share favors ");
-	if (by_tenant)
+	if (!explain_same_owner(next, t))
+		sentence_add(out, by_tenant ? "another tenant" : "another queue");
+	else if (by_tenant)
 		write_tenant(out, next->lane->tenant);
 	else
 		write_share(out, s, next->queue);
-	if (fair_same_party(s, next, t)) {
-		sentence_add(out, next == t ? ", and this task is next" : ", but older tasks there go first");
+	if (next == t) {
+		sentence_add(out, ", and this task is next");
 		return;
 	}
 	sentence_add(out, " over ");
@@ -73,11 +82,16 @@ static void explain_order(struct dtss_sched *s, struct dtss_time now, const stru
 		sentence_add(out, "; the task has aged, so it competes with the highest priority");
 	if (next == NULL || gate_closed(s, now, next))
 		return;
-	if (t->ready.aged || next->ready.aged || next->ready.priority == t->ready.priority) {
+	if (next->ready.aged && next->ready.priority < t->ready.priority && fair_same_party(s, next, t)) {
+		sentence_add(out,
+			     "; tasks of a lower priority go first, because they have waited longer than ageing_ms");
+	} else if (t->ready.aged || next->ready.aged || next->ready.priority == t->ready.priority) {
 		explain_next_slot(s, t, next, out);
 	} else if (s->cfg.ageing_ms != 0 && next->ready.priority > t->ready.priority) {
 		sentence_add(out, "; higher priorities go first until the task ages in ");
 		write_time_left(out, now, t, s->cfg.ageing_ms);
+	} else if (next->ready.priority > t->ready.priority) {
+		sentence_add(out, "; tasks with a higher priority go first");
 	}
 }
 

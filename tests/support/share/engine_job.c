@@ -11,6 +11,7 @@ dtss_task_id engine_job(struct engine *e, struct engine_job job)
 
 	spec.queue = job.queue;
 	spec.fair_key = job.fair_key;
+	spec.owner = job.owner;
 	spec.priority = job.priority;
 	spec.retry.attempts_max = job.attempts;
 	spec.tags = &job.tag;

@@ -6,7 +6,7 @@
 
 /* The fields of a task that affect dispatch, for tests of its order. Zero is the default everywhere. */
 struct engine_job {
-	const char *queue, *fair_key, *tag, *prefer, *avoid;
+	const char *queue, *fair_key, *tag, *prefer, *avoid, *owner;
 	int32_t priority;
 	uint32_t attempts;
 	uint64_t gpus;

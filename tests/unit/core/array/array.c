@@ -177,7 +177,7 @@ START_TEST(after_too_many_failures_the_rest_does_not_begin)
 	exits(id, 2, 1);
 	ck_assert_uint_eq(engine_state(&e, id), DTSS_TASK_RUNNING);
 	ck_assert_str_eq(engine_text(&e, id),
-			 "array of 10 indices: 1 succeeded, 2 failed, 1 active, 6 not started yet; "
+			 "array of 10 indices: 1 succeeded, 2 failed, 1 waiting or running, 6 not started yet; "
 			 "max_failed is reached, so no more will start");
 	exits(id, 3, 0);
 	ck_assert_uint_eq(engine_state(&e, id), DTSS_TASK_FAILED);

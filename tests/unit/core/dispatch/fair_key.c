@@ -212,7 +212,21 @@ START_TEST(why_names_the_tenant_that_is_next)
 			 "all matching workers are busy: \"w\" has no free slot (it has 1); wait, or add a worker; "
 			 "fair share favors fair key \"b\" (0 running) over fair key \"a\" (1 running)");
 	ck_assert_ptr_nonnull(strstr(engine_text(&e, b), "favors fair key \"b\" (0 running), and this task is next"));
-	ck_assert_ptr_nonnull(strstr(engine_text(&e, behind), "but older tasks there go first"));
+	ck_assert_ptr_nonnull(strstr(engine_text(&e, behind), "; other tasks with the same fair key go first"));
+}
+END_TEST
+
+START_TEST(why_does_not_name_the_tenant_of_another_owner)
+{
+	dtss_task_id mine;
+
+	engine_join(&e, "w", 1, NULL);
+	JOB(&e, .fair_key = "a", .owner = "alice");
+	mine = JOB(&e, .fair_key = "a", .owner = "alice");
+	JOB(&e, .fair_key = "b", .owner = "bob");
+	ck_assert_ptr_nonnull(strstr(engine_text(&e, mine), "favors another tenant over fair key \"a\""));
+	JOB(&e, .fair_key = "b", .owner = "bob", .priority = 1);
+	ck_assert_ptr_nonnull(strstr(engine_text(&e, mine), "; tasks with a higher priority go first"));
 }
 END_TEST
 
@@ -255,6 +269,7 @@ Suite *suite_unit_fair_key(void)
 	tcase_add_loop_test(c, no_way_of_ending_an_attempt_leaks_a_charge, 0, ENDINGS * ENGINE_CHANGES);
 	tcase_add_test(c, a_stopping_attempt_is_still_charged);
 	tcase_add_test(c, why_names_the_tenant_that_is_next);
+	tcase_add_test(c, why_does_not_name_the_tenant_of_another_owner);
 	tcase_add_loop_test(c, a_failed_allocation_leaves_nothing_behind, 1, 32);
 	suite_add_tcase(s, c);
 	return s;
