@@ -44,13 +44,14 @@ static void boot_told(struct boot *b)
 		fclose(f);
 }
 
+/* The denial is recorded like a success, so that later starts of the agent do not repeat it. */
 static void boot_denied(struct boot *b)
 {
-	b->wanted = 0;
+	boot_told(b);
 	log_line(
-		LOG_WARNING,
-		"@reboot and --on-file schedules for the host %s do not fire, because a worker token is valid only for "
-		"the worker's own name; create them with --on WORKER",
+		LOG_INFO,
+		"if you have @reboot or --on-file schedules for the host %s, they do not fire, because a worker token is "
+		"valid only for the worker's own name; create such schedules with --on WORKER",
 		b->name);
 }
 

@@ -68,7 +68,7 @@ void usage_explain_limit(char *detail, size_t cap, uint64_t limit, uint64_t peak
 	const int in_bytes = (double)limit < MIB;
 	char seen[48] = "";
 
-	if (peak > 0)
+	if (peak > 0 && !in_bytes) /* A process exceeds such a limit before the command has even started. */
 		snprintf(seen, sizeof seen, ", and the peak was %.1fM", (double)peak / MIB);
 	snprintf(detail, cap, "a process was killed for lack of memory; the limit is %.7g%s (raise it with --mem)%s",
 		 in_bytes ? (double)limit : (double)limit / MIB, in_bytes ? " bytes" : "M", seen);

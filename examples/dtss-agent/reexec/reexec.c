@@ -79,7 +79,9 @@ static void check_step(struct agent_daemon *d, struct dtss_time now)
 		tool_fini(&r->check);
 		r->phase = REEXEC_WAITING;
 		r->since_ns = now.mono_ns;
-	} else if (!r->check.err[0] || strstr(r->check.err, "--can-resume")) {
+	} else if (!r->check.err[0]) {
+		reexec_abandon(d, now, "it ended without a message and may be damaged; install it again");
+	} else if (strstr(r->check.err, "--can-resume")) {
 		reexec_abandon(d, now,
 			       "it cannot take over running tasks from this release; restart the agent instead");
 	} else {

@@ -222,8 +222,9 @@ static int schedules_signal(struct dtss_node *n, struct node_request *r, struct 
 		/* With a payload or a scope, it would be more than the report of a reboot. */
 		return (!schedules_is_own_boot(p, request->name) || strchr(request->name, '\n') != NULL ||
 			(request->payload != NULL && request->payload[0] != '\0')) &&
-		       node_deny_role(n, r,
-				      "admin, operator or submitter to send a signal other than its own boot:NAME");
+		       node_deny_role(
+			       n, r,
+			       "admin, operator or submitter to send this signal; a worker may only report its own reboot");
 	}
 	if (strlen(request->name) > SCOPE_NAME_LEN_MAX) {
 		node_answer_invalid(n, r, "name", "at most 238 bytes in a submitter's signal");

@@ -162,6 +162,7 @@ START_TEST(an_unsuitable_program_is_not_executed)
 {
 	static const char *const cases[][2] = {
 		{ INSTALL("printf '#!/bin/sh\\necho unknown option $1 >&2; exit 2\\n'"), "restart the agent instead" },
+		{ INSTALL("printf '#!/bin/sh\\nkill -KILL $$\\n'"), "may be damaged" },
 		{ INSTALL("echo damaged"), "the file cannot be executed" },
 		{ "rm dtss-agent", "No such file or directory" },
 		{ "cp \"$DTSS_BUILD/dtss-agent\" .; rmdir secrets", "--secrets-dir secrets: No such file" },
