@@ -156,8 +156,9 @@ static json_t *refuse_reference(const struct workflow *w, const struct node *n, 
 	const char *last = strrchr(name, '.') ? strrchr(name, '.') + 1 : name;
 
 	if (use == TEXT_KEY)
-		(void)workflow_wrong(w, n, "${{ %s }} is not substituted in a key or in the default of a parameter",
-				     name);
+		(void)workflow_wrong(
+			w, n, "${{ %s }} is not substituted in the key of a mapping or in the default of a parameter",
+			name);
 	else if (use == TEXT_PROGRAM)
 		(void)workflow_wrong(w, n, "${{ %s }} is not substituted in a script; read the environment variable %s",
 				     name, last);
@@ -177,6 +178,9 @@ static json_t *verbatim(struct workflow *w, const struct node *n, enum text_use 
 	for (const char *at = n->text; (at = strchr(at, '$')); at++)
 		if (parse_reference(at, name) > 0)
 			return refuse_reference(w, n, name, use);
+	if (use == TEXT_KEY && next_variable(w, n->text, name))
+		workflow_warn(w, n, "$%s stays literal in \"%s\", because parameters are not substituted there", name,
+			      n->text);
 	return json_string(n->text);
 }
 

@@ -133,9 +133,17 @@ static json_t *pair_of(struct workflow *w, const struct node *key, const struct 
 		       const struct json_field *field)
 {
 	const char *type = json_string_value(json_object_get(schema, "type"));
-	json_t *name = parameters_text(w, key, TEXT_KEY);
 	int is_text = value->kind == NODE_TEXT && type && strcmp(type, "string") == 0;
+	json_t *name;
 
+	if (strstr(key->text, "${{") && value->kind == NODE_TEXT &&
+	    (strcmp(field->name, "concurrency") == 0 || strcmp(field->name, "rate") == 0)) {
+		(void)workflow_wrong(w, key,
+				     "parameters are not substituted in the key of a mapping; write %s: \"%s=%s\"",
+				     field->name, key->text, value->text);
+		return NULL;
+	}
+	name = parameters_text(w, key, TEXT_KEY);
 	if (!name)
 		return NULL;
 	json_decref(name);
