@@ -78,6 +78,22 @@ int units_duration_ms(const char *text, int64_t max, int64_t *ret)
 	return *ret > 0 && *ret <= max ? 0 : -1;
 }
 
+/* Parses a size with a fraction, such as "1.5G", and rounds it down to whole bytes. It removes the unit from the text. */
+static int units_fraction(char *text, const struct unit *units, size_t count, int64_t max, int64_t *ret)
+{
+	char *unit = text + strlen(text) - 1;
+	int64_t size, milli;
+
+	if (isdigit((unsigned char)*unit) ||
+	    units_parse((char[]){ '1', *unit, '\0' }, units, count, INT64_MAX, &size) != 0)
+		return -1;
+	*unit = '\0';
+	if (units_milli(text, INT64_MAX / size - 1000, &milli) != 0)
+		return -1;
+	*ret = milli * size / 1000;
+	return *ret <= max ? 0 : -1;
+}
+
 int units_amount(const char *text, int64_t max, int64_t *ret)
 {
 	static const struct unit units[] = {
@@ -99,6 +115,8 @@ int units_amount(const char *text, int64_t max, int64_t *ret)
 		plain[--len] = '\0';
 	if (len > 0)
 		plain[len - 1] = (char)toupper((unsigned char)plain[len - 1]);
+	if (strchr(plain, '.'))
+		return units_fraction(plain, units, sizeof units / sizeof units[0], max, ret);
 	return units_parse(plain, units, sizeof units / sizeof units[0], max, ret);
 }
 

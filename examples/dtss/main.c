@@ -45,6 +45,16 @@ static int parse_operands(struct cli *cli, const struct options *o, int argc, ch
 	return 0;
 }
 
+static const char *retry_advice(const char *option)
+{
+	static const char *const fixed[] = { "--mem", "--cpus", "--gpus", "--resource", "--timeout", "--priority" };
+
+	for (size_t i = 0; i < sizeof fixed / sizeof fixed[0]; i++)
+		if (strcmp(option, fixed[i]) == 0)
+			return "a retry keeps the task's options; to change them, submit the task again";
+	return NULL;
+}
+
 /* As options_parse(), and 0 when the command may run. */
 static int parse_command(struct cli *cli, int argc, char **argv)
 {
@@ -61,7 +71,9 @@ static int parse_command(struct cli *cli, int argc, char **argv)
 		.ctx = cli,
 		.groups = help_groups_for(command),
 		.examples = help_examples_for(command),
-		.advise = command_is_among(command, "run submit schedule.add schedule.edit") ? docker_advice : NULL,
+		.advise = command_is_among(command, "run submit schedule.add schedule.edit") ? docker_advice :
+			  command_is_among(command, "retry")                                 ? retry_advice :
+											       NULL,
 	};
 	int rc;
 

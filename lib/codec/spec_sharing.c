@@ -137,9 +137,8 @@ static int check_debounce(const struct dtss_task_spec *spec, struct dtss_problem
 	const char *expected = spec_key_problem(spec->debounce);
 
 	if (expected != NULL)
-		return problem_say(
-			ret, DTSS_E_INVALID, "debounce",
-			spec->debounce == NULL ? "a key and a duration, such as --debounce reindex=30s" : expected, 0);
+		return problem_say(ret, DTSS_E_INVALID, "debounce",
+				   spec->debounce == NULL ? "a key to go with the debounce duration" : expected, 0);
 	if (spec->debounce_ms == 0 || spec->debounce_ms > DTSS_DURATION_MS_MAX)
 		return problem_say(ret, DTSS_E_INVALID, "debounce_ms", "a duration from 1 ms to one year", 0);
 	if (spec->debounce_max_ms > DTSS_DURATION_MS_MAX ||
@@ -147,7 +146,8 @@ static int check_debounce(const struct dtss_task_spec *spec, struct dtss_problem
 		return problem_say(ret, DTSS_E_INVALID, "debounce_max_ms",
 				   "at least the debounce duration, and at most one year", 0);
 	if ((spec->array != NULL && spec->array[0] != '\0') || spec->on_failure != 0)
-		return problem_say(ret, DTSS_E_INVALID, "debounce", "a task without array or on_failure", 0);
+		return problem_say(ret, DTSS_E_INVALID, "debounce",
+				   "an ordinary task; an array or a failure handler cannot be debounced", 0);
 	return DTSS_OK;
 }
 

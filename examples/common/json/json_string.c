@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include "common/units.h"
 #include "common/utf8.h"
 
 /* Kinds of fields that are texts, arrays of them, and objects whose names the sender chooses. */
@@ -314,8 +315,9 @@ static int resources_take(struct problem *p, json_t *task, const struct json_fie
 
 	if (!name)
 		return problem_set(p, DTSS_E_INVALID, "expected NAME=AMOUNT");
-	if (option_number(value, 1, DTSS_RESOURCE_AMOUNT_MAX, &amount) != 0)
-		problem_set(p, DTSS_E_INVALID, "expected NAME=AMOUNT with a positive integer as AMOUNT");
+	if (units_amount(value, DTSS_RESOURCE_AMOUNT_MAX, &amount) != 0)
+		problem_set(p, DTSS_E_INVALID,
+			    "expected NAME=AMOUNT with a positive integer or a size such as 2G as AMOUNT");
 	else if ((rc = json_object_set_new(part_of(task, field->name, json_object()), name, json_integer(amount))) != 0)
 		problem_set(p, DTSS_E_INVALID, "expected a name in UTF-8");
 	free(name);

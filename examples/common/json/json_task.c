@@ -504,6 +504,11 @@ static int task_check(struct json_reader *r, const json_t *value, const void *ba
 {
 	const struct dtss_task_spec *spec = base;
 
+	if (spec->start_deadline_ms != 0 && spec->start_deadline_ms < spec->debounce_ms) {
+		(void)json_path_push(r, "start_deadline_ms", -1);
+		return json_expected(r, DTSS_E_INVALID,
+				     "at least the debounce duration, so that the task can start in time");
+	}
 	if (spec->image)
 		return 0;
 	if (spec->argc == 0 && (!r->lenient || json_object_get(value, "argv"))) {

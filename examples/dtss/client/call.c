@@ -11,6 +11,7 @@
 #include "common/token_secret.h"
 #include "dtss/client/members.h"
 #include "dtss/client/probe.h"
+#include "dtss/client/queues.h"
 #include "dtss/tasks/view.h"
 
 static const long keepalive_s = 10; /* a peer that vanished is noticed, however quiet a task is */
@@ -265,17 +266,42 @@ int call_succeeded(const struct call *call)
 	return call->status >= 200 && call->status < 300;
 }
 
+#define QUEUE_FULL "queue: the queue is full"
+
+/* The scheduler's message has neither the name nor the limit of the queue. It is printed if they are not available. */
+static void tell_queue_full(const struct cli *cli, const char *message)
+{
+	const char *name = json_string_value(json_object_get(cli->task, "queue"));
+	json_t *queues = queues_fetch(cli);
+	const json_t *queue = json_object_get(queues, name && name[0] ? name : "default");
+	const long long most = json_integer_value(json_object_get(queue, "max_waiting"));
+
+	if (most > 0)
+		say("queue \"%s\" is full (%lld of %lld tasks waiting); try again later, or ask an operator to raise its --max-waiting",
+		    json_string_value(json_object_get(queue, "name")),
+		    (long long)json_integer_value(json_object_get(queue, "waiting")), most);
+	else
+		say("%s", message);
+	json_decref(queues);
+}
+
 /* The scheduler names the JSON field, but without a file the user has typed an option. */
 static void tell_rejection(const struct cli *cli, const char *error)
 {
 	const size_t len = strcspn(error, ":");
 	char option[PROBLEM_FIELD_MAX];
 
+	if (!cli->file && strncmp(error, QUEUE_FULL, strlen(QUEUE_FULL)) == 0) {
+		tell_queue_full(cli, error + len + 2);
+		return;
+	}
 	(void)snprintf(option, sizeof option, "%.*s", (int)len, error);
 	if (strcmp(option, "after_when") == 0)
 		option[strlen("after")] = '\0';
 	if (strcmp(option, "secrets") == 0 || strcmp(option, "tags") == 0 || strcmp(option, "labels") == 0)
 		option[len - 1] = '\0';
+	if (strlen(option) > 3 && strcmp(option + strlen(option) - 3, "_ms") == 0)
+		option[strlen(option) - 3] = '\0';
 	for (char *c = strchr(option, '_'); c; c = strchr(c, '_'))
 		*c = '-';
 	if (!cli->file && error[len] && json_object_get(cli->given, option))

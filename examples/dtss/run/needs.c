@@ -94,11 +94,13 @@ static void describe_tag(const char *tag, char text[SENTENCE_MAX])
 static void describe_resource(const char *name, double offered, double wanted, char text[SENTENCE_MAX])
 {
 	if (strcmp(name, "cpu") == 0)
-		snprintf(text, SENTENCE_MAX, "has %g of %g CPUs", offered / 1000, wanted / 1000);
+		snprintf(text, SENTENCE_MAX, "has %g CPUs in total, but the task needs %g", offered / 1000,
+			 wanted / 1000);
 	else if (strcmp(name, "memory") == 0)
-		snprintf(text, SENTENCE_MAX, "has %.4gG of %.4gG memory", offered / (1 << 30), wanted / (1 << 30));
+		snprintf(text, SENTENCE_MAX, "has %.4gG of memory in total, but the task needs %.4gG",
+			 offered / (1 << 30), wanted / (1 << 30));
 	else
-		snprintf(text, SENTENCE_MAX, "has %.0f of %.0f %s", offered, wanted, name);
+		snprintf(text, SENTENCE_MAX, "has %.0f %s in total, but the task needs %.0f", offered, name, wanted);
 }
 
 static const char *describe_container(const char *word)

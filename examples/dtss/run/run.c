@@ -8,6 +8,7 @@
 #include "dtss/tasks/indices.h"
 #include "dtss/run/input.h"
 #include "dtss/tasks/view.h"
+#include "dtss/tasks/why.h"
 #include "dtss/run/watch.h"
 
 static int run_may_wait(const struct cli *cli, const char *body)
@@ -35,6 +36,7 @@ int command_run(struct cli *cli)
 	}
 	if (task) {
 		status = task_status(task, sentence, sizeof sentence);
+		why_add_replacement(cli, task, sentence, sizeof sentence);
 		if (!sentence[0]) /* the status is the command's own; but something may have been otherwise than here */
 			task_remark(task, sentence, sizeof sentence);
 		if (sentence[0])

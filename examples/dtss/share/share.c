@@ -85,6 +85,11 @@ static void add_page(struct kind *kind, const json_t *page)
 		kind->add(&kind->table, json_array_get(elements, i));
 }
 
+static int has_tasks(const json_t *queue_or_key)
+{
+	return task_number(queue_or_key, "waiting") > 0 || task_number(queue_or_key, "running") > 0;
+}
+
 /* ---- requests ---- */
 
 /* Appends the prefix and the escaped name. Returns 0, or -1 after printing an error. */
@@ -161,7 +166,15 @@ int command_queue_ls(struct cli *cli)
 	return list(cli, queues_of(cli), path);
 }
 
-/* A terminal shows the result, so that a misspelled name stands out as a queue without tasks. */
+static void report_queue(const struct cli *cli, struct kind *kind, const json_t *queue)
+{
+	if (!has_tasks(queue))
+		say("note: queue \"%s\" has no unfinished tasks; check the name if you expected some",
+		    task_text(queue, "name"));
+	if (cli->terminal && !cli->json)
+		add_queue(&kind->table, queue);
+}
+
 static int change_queues(struct cli *cli, const char *verb)
 {
 	struct kind kind = queues_of(cli);
@@ -172,8 +185,8 @@ static int change_queues(struct cli *cli, const char *verb)
 
 		if (change(cli, &kind, cli->operands[i], verb, &call) != 0)
 			status = CLI_FAILED;
-		else if (cli->terminal && !cli->json)
-			add_queue(&kind.table, call.json);
+		else
+			report_queue(cli, &kind, call.json);
 		call_fini(&call);
 	}
 	if (kind.table.count > 0)
@@ -207,10 +220,58 @@ int command_limit_ls(struct cli *cli)
 	return list(cli, limits_of(cli), path);
 }
 
+/* Returns 1 if the page has a key with tasks and with the given member, or if the page is incomplete. */
+static int is_in_use(const json_t *page, const char *member)
+{
+	const json_t *limit;
+	size_t i;
+
+	json_array_foreach (json_object_get(page, "limits"), i, limit)
+		if (has_tasks(limit) && json_object_get(limit, member))
+			return 1;
+	return task_text(page, "next")[0] != '\0';
+}
+
+/* before lists the keys before the change, because afterwards an override looks like a limit that tasks have. */
+static void note_unused(const struct cli *cli, const json_t *before)
+{
+	const char *key = cli->operands[0], *owner = task_text(cli->task, "owner"),
+		   *rate = task_text(cli->task, "rate");
+	const int sets_concurrency = json_is_integer(json_object_get(cli->task, "concurrency"));
+	const int sets_rate = rate[0] && strcmp(rate, "none") != 0;
+	const char *use;
+
+	if (!sets_concurrency && !sets_rate && !json_is_true(json_object_get(cli->task, "shared")))
+		return;
+	if (!is_in_use(before, "key"))
+		use = "";
+	else if (sets_concurrency && !is_in_use(before, "concurrency"))
+		use = " with --concurrency";
+	else if (sets_rate && !is_in_use(before, "rate"))
+		use = " with --rate";
+	else
+		return;
+	say("note: no unfinished task%s%s uses the key \"%s\"%s; the setting applies to future tasks that do%s",
+	    owner[0] ? " of " : "", owner, key, use, strchr(key, '*') ? " (* is not a wildcard)" : "");
+}
+
+static int fetch_key(const struct cli *cli, struct call *call)
+{
+	const char *owner = task_text(cli->task, "owner");
+	char path[CALL_PATH_MAX] = "/limits?limit=1000";
+
+	if (path_add(path, "&key=", cli->operands[0], "key") != 0 ||
+	    (owner[0] && path_add(path, "&owner=", owner, "token name") != 0))
+		return -1;
+	call->quiet = 1; /* If this request fails, the change reports the cause. */
+	(void)call_ask(cli, call, "GET", path, NULL);
+	return 0;
+}
+
 int command_limit_set(struct cli *cli)
 {
 	struct kind kind = limits_of(cli);
-	struct call call = { 0 };
+	struct call call = { 0 }, before = { 0 };
 	int rc;
 
 	if (json_share_fields(cli->task) == 0)
@@ -220,7 +281,10 @@ int command_limit_set(struct cli *cli)
 		return options_refuse("dtss limit set", "--shared cannot be combined with --private");
 	if (json_object_get(cli->task, "shared") && json_object_get(cli->task, "owner"))
 		return options_refuse("dtss limit set", "--shared and --private apply to all owners; remove --owner");
-	rc = change(cli, &kind, cli->operands[0], "set", &call);
+	rc = fetch_key(cli, &before) != 0 ? -1 : change(cli, &kind, cli->operands[0], "set", &call);
+	if (rc == 0 && call_succeeded(&before))
+		note_unused(cli, before.json);
+	call_fini(&before);
 	if (rc == 0 && cli->terminal && !cli->json)
 		add_page(&kind, call.json);
 	if (kind.table.count > 0)

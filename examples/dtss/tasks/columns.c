@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "common/nearest.h"
+#include "dtss/client/queues.h"
 #include "dtss/tasks/filter.h"
 #include "dtss/tasks/indices.h"
 #include "dtss/tasks/view.h"
@@ -143,6 +144,40 @@ static void show_many(const struct column *column, const json_t *task, int peopl
 						json_string_value(one) ? json_string_value(one) : "");
 }
 
+/* The queues by name; see columns_load_queues(). */
+static json_t *queues;
+
+void columns_load_queues(const struct cli *cli, const struct column *column, const json_t *task)
+{
+	if (!queues && strcmp(column->name, "waits") == 0 && strcmp(task_text(task, "state"), "ready") == 0)
+		queues = queues_fetch(cli);
+}
+
+/* Only the scheduler knows whether a limit is what keeps the task waiting; dtss why asks it. */
+static const char *ready_waits_for(const json_t *task)
+{
+	const json_t *queue =
+		json_object_get(queues, task_text(task, "queue")[0] ? task_text(task, "queue") : "default");
+
+	if (json_is_true(json_object_get(queue, "paused")))
+		return "paused queue";
+	if (json_object_get(task, "concurrency") || json_object_get(task, "rate") ||
+	    json_object_get(task, "debounce") || json_object_get(queue, "concurrency") ||
+	    json_object_get(queue, "rate"))
+		return "limit or worker";
+	return "worker";
+}
+
+void columns_memory_text(json_int_t bytes, char *buf, size_t cap)
+{
+	const double mib = (double)bytes / (1 << 20);
+
+	if (mib < 1)
+		snprintf(buf, cap, "%.0fK", mib * 1024);
+	else
+		snprintf(buf, cap, mib < 1024 ? "%.1fM" : "%.2fG", mib < 1024 ? mib : mib / 1024);
+}
+
 /* What must happen before it starts. */
 static void show_waits(const struct column *column, const json_t *task, int people, char *buf, size_t cap)
 {
@@ -161,7 +196,43 @@ static void show_waits(const struct column *column, const json_t *task, int peop
 	else if (strcmp(state, "delayed") == 0)
 		show_time(&due, task, people, buf, cap);
 	else if (strcmp(state, "ready") == 0)
-		snprintf(buf, cap, "worker");
+		snprintf(buf, cap, "%s", ready_waits_for(task));
+}
+
+/* The largest peak, or the total CPU time, of all attempts. Returns -1 if no attempt was measured. */
+static json_int_t usage_of(const struct column *column, const json_t *task)
+{
+	const int is_total = strcmp(column->member, "cpu_ms") == 0;
+	const json_t *attempt;
+	json_int_t usage = -1;
+	size_t i;
+
+	json_array_foreach (json_object_get(task, "attempts"), i, attempt) {
+		const json_int_t one = json_integer_value(json_object_get(attempt, column->member));
+
+		if (!json_object_get(attempt, "peak_memory"))
+			continue;
+		if (is_total && usage > 0)
+			usage += one;
+		else if (one > usage)
+			usage = one;
+	}
+	return usage;
+}
+
+/* Programs get bytes and milliseconds, which they can add up. */
+static void show_usage(const struct column *column, const json_t *task, int people, char *buf, size_t cap)
+{
+	const json_int_t usage = usage_of(column, task);
+
+	if (usage < 0)
+		buf[0] = '\0';
+	else if (!people)
+		snprintf(buf, cap, "%lld", (long long)usage);
+	else if (strcmp(column->member, "cpu_ms") == 0)
+		span_text(usage * 1000000, buf, cap);
+	else
+		columns_memory_text(usage, buf, cap);
 }
 
 /* ---- what it is sorted by ---- */
@@ -179,6 +250,15 @@ static void key_number(const struct column *column, const json_t *task, char *bu
 	if (member)
 		sortable(json_is_integer(member) ? json_integer_value(member) : (json_int_t)json_array_size(member),
 			 buf, cap);
+}
+
+static void key_usage(const struct column *column, const json_t *task, char *buf, size_t cap)
+{
+	const json_int_t usage = usage_of(column, task);
+
+	buf[0] = '\0';
+	if (usage >= 0)
+		sortable(usage, buf, cap);
 }
 
 static void key_index(const struct column *column, const json_t *task, char *buf, size_t cap)
@@ -232,6 +312,8 @@ static const struct column columns[] = {
 	{ "image", "IMAGE", show_text, NULL, "image", NULL },
 	{ "progress", "PROGRESS", show_progress, NULL, "progress", NULL },
 	{ "snoozes", "SNOOZES", show_number, key_number, "snoozes", NULL },
+	{ "peak_memory", "PEAK MEMORY", show_usage, key_usage, "peak_memory", NULL },
+	{ "cpu_time", "CPU TIME", show_usage, key_usage, "cpu_ms", NULL },
 };
 
 #define PLAIN "id,state,name,queue,worker,tries,age,runtime,end,waits,created,started,finished,reason"

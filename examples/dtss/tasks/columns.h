@@ -20,6 +20,10 @@ struct column {
 const char *columns_parse(struct columns *columns, const char *text, int sort, char sentence[PROBLEM_SENTENCE_MAX]);
 /* Those that answer what the filters ask; and where programs read, always the same. */
 void columns_choose(struct columns *columns, const struct cli *cli);
+/* Call this before column->show(). The first time that a column needs the queues' settings, it fetches them. */
+void columns_load_queues(const struct cli *cli, const struct column *column, const json_t *task);
+/* "640K", "12.5M" or "1.20G". */
+void columns_memory_text(json_int_t bytes, char *buf, size_t cap);
 /* All names, with a comma behind each but the last. */
 void columns_names(char *buf, size_t cap);
 

@@ -6,6 +6,7 @@
 #include "dtss/client/again.h"
 #include "dtss/tasks/filter.h"
 #include "dtss/output/table.h"
+#include "dtss/tasks/columns.h"
 #include "dtss/tasks/view.h"
 
 static const char *number_text(char *buf, size_t cap, json_int_t number)
@@ -173,15 +174,10 @@ static void print_digests(const json_t *attempts)
 /* Both texts are empty if the worker did not measure the attempt. */
 static void usage_texts(const json_t *attempt, char peak[32], char cpu[32])
 {
-	const double mib = (double)task_number(attempt, "peak_memory") / (1 << 20);
-
 	peak[0] = cpu[0] = '\0';
 	if (!json_object_get(attempt, "peak_memory"))
 		return;
-	if (mib < 1)
-		snprintf(peak, 32, "%.0fK", mib * 1024);
-	else
-		snprintf(peak, 32, mib < 1024 ? "%.1fM" : "%.2fG", mib < 1024 ? mib : mib / 1024);
+	columns_memory_text(task_number(attempt, "peak_memory"), peak, 32);
 	span_text(task_number(attempt, "cpu_ms") * 1000000, cpu, 32);
 }
 

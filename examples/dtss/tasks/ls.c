@@ -97,6 +97,7 @@ static int take(void *ctx, json_t *task)
 	for (size_t i = 0; i < list->columns.count && !dump; i++) {
 		const struct column *column = list->columns.all[i];
 
+		columns_load_queues(list->cli, column, task);
 		column->show(column, task, list->cli->terminal, texts[i], sizeof texts[i]);
 		cells[i] = texts[i];
 	}

@@ -15,6 +15,7 @@
 #include "dtss/output/pace.h"
 #include "dtss/run/parting.h"
 #include "dtss/tasks/view.h"
+#include "dtss/tasks/why.h"
 
 /*
  * First each task is looked at. Then a few are looked at again and again; of many the events tell, which cost the scheduler
@@ -255,6 +256,7 @@ static int tell(struct wait *w, const struct task_set_one *one)
 		return 0;
 	task_end(w->call.json, end, sizeof end);
 	(void)task_status(w->call.json, sentence, sizeof sentence);
+	why_add_replacement(w->cli, w->call.json, sentence, sizeof sentence);
 	words = task_words(w->call.json);
 	say("task %lld: %s%s%s", (long long)one->id, sentence[0] ? sentence : end, words[0] ? ": " : "", words);
 	if (task_number(json_object_get(w->call.json, "indices"), "skipped") > 0)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "dtss/cli.h"
+#include "dtss/tasks/why.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -36,6 +36,22 @@ static void print_words(const struct cli *cli, struct call *call)
 		utf8_cut(line, sizeof line, last_line(call->text));
 	log_escape(clean, sizeof clean, line);
 	printf("%s%s", clean[0] ? "; last output: " : "", clean);
+}
+
+void why_add_replacement(const struct cli *cli, const json_t *task, char *sentence, size_t cap)
+{
+	const size_t len = strlen(sentence);
+	struct call call = { .quiet = 1 };
+	const char *reason;
+	char path[64];
+
+	if (!task_text(task, "debounce")[0] || strcmp(task_text(task, "state"), "cancelled") != 0)
+		return;
+	snprintf(path, sizeof path, "/tasks/%lld/explain", (long long)task_number(task, "id"));
+	if (call_ask(cli, &call, "GET", path, NULL) == 0 &&
+	    (reason = strstr(task_text(call.json, "text"), ", because task ")))
+		snprintf(sentence + len, cap - len, "%s", reason);
+	call_fini(&call);
 }
 
 #define END_MAX 64 /* with what stands behind it */

@@ -38,6 +38,14 @@ static void explain_no_space(struct problem *p, struct dtss_store *store)
 		problem_set(p, DTSS_E_AGAIN, "the store is unavailable: %s", info.problem);
 }
 
+static void explain_max_waiting(struct problem *p)
+{
+	snprintf(p->sentence, sizeof p->sentence,
+		 "%s: %s, or ask an operator to raise the queue's max_waiting; dtss queue ls shows the limit", p->field,
+		 p->code == DTSS_E_FULL ? "the queue is full; try again later" :
+					  "the queue cannot hold this many waiting tasks; submit fewer at once");
+}
+
 void problem_of_answer(struct problem *p, const struct server *s, const struct dtss_answer *answer, long element)
 {
 	const struct dtss_config *c = s->sched;
@@ -62,8 +70,7 @@ void problem_of_answer(struct problem *p, const struct server *s, const struct d
 		explain_no_space(p, s->membership->store);
 	len = strlen(p->sentence);
 	if (strstr(p->expected, "the queue's max_waiting"))
-		snprintf(p->sentence + len, sizeof p->sentence - len,
-			 "; see dtss queue ls, and raise the limit with dtss queue set QUEUE --max-waiting N");
+		explain_max_waiting(p);
 	for (size_t i = 0; i < sizeof all / sizeof all[0]; i++)
 		if (strcmp(p->expected, all[i].expected) == 0)
 			snprintf(p->sentence + len, sizeof p->sentence - len,

@@ -82,7 +82,9 @@ static void check_backlog(void)
 	expect("dtss queue ls | grep -e ^mail -e ^slow",
 	       "mail\tpaused\t0\t1\t1\t-\t-\t-\t-\nslow\tactive\t1\t1\t1\t1\t-\t1\t3\n");
 	expect("dtss limit ls --json api | grep -c next_ms", "1\n");
-	fails("dtss submit --queue slow true", "dtss queue set QUEUE --max-waiting");
+	fails("dtss submit --queue slow true", "queue \"slow\" is full (1 of 1 tasks waiting)");
+	expect("dtss ls --state ready --columns waits",
+	       "limit or worker\nlimit or worker\npaused queue\nlimit or worker\n");
 }
 
 /* Each change must reach a task that is already waiting. Tasks 1 and 6 still hold their slots. */
@@ -182,6 +184,43 @@ START_TEST(workflows_and_schedules_carry_the_fields)
 }
 END_TEST
 
+START_TEST(a_setting_that_affects_no_task_gets_a_note)
+{
+	expect("dtss submit --hold --rate api=1/s true; dtss limit set api --rate 2/s 2>&1; dtss queue pause default 2>&1",
+	       "1\n");
+	expect("dtss limit set api --concurrency 1 2>&1 | grep -c 'uses the key \"api\" with --concurrency'; "
+	       "dtss limit set api --owner al --rate 1/s 2>&1 | grep -c 'no unfinished task of al uses'; "
+	       "dtss limit set 'a*' --rate 1/s 2>&1 | grep -c 'not a wildcard'; dtss limit set 'a*' --rate none 2>&1; "
+	       "dtss queue pause mial 2>&1 | grep -c 'queue \"mial\" has no unfinished tasks'",
+	       "1\n1\n1\n1\n");
+}
+END_TEST
+
+START_TEST(over_http_null_removes_a_setting_and_zero_is_rejected)
+{
+	expect("post() { curl -s --noproxy '*' -H 'Content-Type: application/json' -o reply -w '%{http_code} ' -d \"$2\" $DTSS_URL/api/v2/$1; }; "
+	       "dtss queue set q --concurrency 2 --rate 1/s --weight 3; post queues/q/resume '{\"paused\":true}'; "
+	       "post limits/db/set '{\"concurrency\":0}'; post queues/q/set '{\"concurrency\":0}'; grep -c 'or null' reply; "
+	       "post queues/q/set '{\"concurrency\":null,\"rate\":null}'; dtss queue ls | grep ^q",
+	       "400 400 400 1\n200 q\tactive\t0\t0\t0\t-\t-\t-\t3\n");
+}
+END_TEST
+
+START_TEST(wait_names_the_replacement_of_a_debounced_task)
+{
+	fails("dtss submit --debounce k=1h true; dtss submit --debounce k=1h true; dtss wait 1",
+	      "cancelled, because task 2");
+}
+END_TEST
+
+START_TEST(sizes_may_have_fractions_and_ls_shows_the_usage)
+{
+	expect("dtss submit --hold --mem 1.5G --resource disk=2K true; dtss show --json 1 | grep -o '\"resources[^}]*}'; dtss run true; "
+	       "dtss ls --sort -peak_memory --columns id,peak_memory,cpu_time | sed 's/\t[0-9][0-9]*/ N/g'",
+	       "1\n\"resources\":{\"disk\":2048,\"memory\":1610612736}\n2 N N\n1\t-\t-\n");
+}
+END_TEST
+
 START_TEST(mistakes_are_explained)
 {
 	static const char *const mistakes[][2] = {
@@ -193,8 +232,11 @@ START_TEST(mistakes_are_explained)
 		{ "dtss submit --rate api=1/week true", "such as 10/s" },
 		{ "dtss submit --debounce 5s true", "expected KEY=DURATION" },
 		{ "dtss submit --debounce-max 5s true", "add --debounce KEY=DURATION" },
-		{ "dtss submit --debounce k=5s --debounce-max 1s true", "at least the debounce duration" },
-		{ "dtss submit --debounce k=5s --array 1-2 true", "without array" },
+		{ "dtss submit --debounce k=5s --debounce-max 1s true",
+		  "--debounce-max: expected at least the debounce duration" },
+		{ "dtss submit --debounce k=5s --start-deadline 1s true", "so that the task can start in time" },
+		{ "dtss retry 1 --mem 1G", "submit the task again" },
+		{ "dtss submit --debounce k=5s --array 1-2 true", "an array or a failure handler cannot" },
 		{ "dtss submit --tag a --avoid-tag a true", "does not also require or prefer" },
 		{ "printf '%s\\n' 'debounce: k=1s' 'tasks: {a: echo}' | dtss submit -f -", "move it into a task" },
 		{ "dtss submit --key k --header h=1 --fair-key a true; dtss submit --key k --header h=2 --fair-key b true",
@@ -225,6 +267,10 @@ Suite *suite_story_cli_limits(void)
 	tcase_add_test(tc, keys_belong_to_their_owner_until_they_are_shared);
 	tcase_add_test(tc, changes_are_audited_and_exported);
 	tcase_add_test(tc, workflows_and_schedules_carry_the_fields);
+	tcase_add_test(tc, a_setting_that_affects_no_task_gets_a_note);
+	tcase_add_test(tc, over_http_null_removes_a_setting_and_zero_is_rejected);
+	tcase_add_test(tc, wait_names_the_replacement_of_a_debounced_task);
+	tcase_add_test(tc, sizes_may_have_fractions_and_ls_shows_the_usage);
 	tcase_add_test(tc, mistakes_are_explained);
 	suite_add_tcase(s, tc);
 	tcase_set_timeout(cluster, 120);

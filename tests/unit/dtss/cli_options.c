@@ -116,7 +116,7 @@ START_TEST(resources_are_asked_for_as_people_count_them)
 		{ "mem", "512MiB", "memory", 512 << 20 },
 		{ "mem", "64k", "memory", 64 << 10 },
 		{ "mem", "2TB", "memory", 2LL << 40 },
-		{ "mem", "8.5G", NULL, 0 },
+		{ "mem", "8.5", NULL, 0 },
 		{ "mem", "G", NULL, 0 },
 		{ "gpus", "1", "gpu", 1 },
 		{ "gpus", "0", NULL, 0 },
