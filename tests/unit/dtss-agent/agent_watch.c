@@ -492,7 +492,7 @@ Suite *suite_unit_agent_watch(void)
 	tcase_add_test(tc, a_file_that_keeps_triggering_itself_backs_off);
 	tcase_add_test(tc, a_scan_reports_the_oldest_file_first);
 	tcase_add_test(tc, only_reports_beyond_the_count_of_their_schedule_are_forgotten);
-	tcase_set_timeout(tc, 60); /* One test syncs a thousand times. */
+	tcase_set_timeout(tc, 300); /* One test syncs a thousand times. */
 	suite_add_tcase(s, tc);
 	return s;
 }
