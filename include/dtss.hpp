@@ -2212,38 +2212,27 @@ class node
 		       (cause.detail.empty() ? "" : ": " + cause.detail);
 	}
 
-	/* Fails if the calling handler holds a key that the awaited task or one of its dependencies needs. */
+	/* Fails if the calling handler holds a limit that the awaited task or one of its dependencies needs. */
 	void check_wait(detail::core &c, std::uint64_t awaited, problem &why)
 	{
 		attempt *a = current();
 		dtss_request request = dtss_request();
-		std::vector<std::uint64_t> todo = { awaited };
-		std::set<std::uint64_t> seen;
-		problem removed;
-		auto take = [&](const dtss_answer &answer) {
-			const dtss_task_view &view = *answer.u.task;
-			const char *key = dtss_spec_wait_conflict(&a->spec(), view.spec);
-
-			if (key != nullptr && view.state < DTSS_TASK_LEASED) {
+		problem ignored; /* An older scheduler has no limits, and the wait itself reports other errors. */
+		auto take = [&why](const dtss_answer &answer) {
+			if (answer.u.wait_check.conflict != nullptr) {
 				why.code = DTSS_E_STATE;
-				why.text = "task " + std::to_string(a->task()) + " cannot wait for task " +
-					   std::to_string(awaited) + ": it holds the key \"" + key + "\", which task " +
-					   std::to_string(view.id.v) + " needs in order to start";
+				why.text = answer.u.wait_check.conflict;
 			}
-			for (std::size_t i = 0; view.state == DTSS_TASK_BLOCKED && i < view.spec->after_count; i++)
-				if (seen.insert(view.spec->after[i].task.v).second)
-					todo.push_back(view.spec->after[i].task.v);
 		};
 
-		if (a == nullptr || (a->spec().concurrency_count == 0 && a->spec().debounce == nullptr) ||
-		    a->core_.is_parents() || (&a->core_ != &c && (c.path().empty() || c.path() != a->core_.path())))
+		if (a == nullptr || a->core_.is_parents() ||
+		    (&a->core_ != &c && (c.path().empty() || c.path() != a->core_.path())))
 			return;
-		request.type = DTSS_REQUEST_GET;
-		while (!todo.empty() && !why) {
-			request.u.task.v = todo.back();
-			todo.pop_back();
-			ask(request, take, removed);
-		}
+		request.type = DTSS_REQUEST_WAIT_CHECK;
+		request.u.wait_check.task.v = awaited;
+		request.u.wait_check.waiter.v = a->task();
+		request.u.wait_check.fence = a->fence();
+		ask(request, take, ignored);
 	}
 
 	void set_paused(const std::string &queue, std::uint64_t paused, problem &why)

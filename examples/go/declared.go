@@ -181,6 +181,7 @@ const (
 	headerValueMax    = 8192                  // DTSS_HEADER_VALUE_LEN_MAX
 	askRetry          = 3                     // DTSS_REQUEST_RETRY
 	askFind           = 19                    // DTSS_REQUEST_FIND
+	askWaitCheck      = 34                    // DTSS_REQUEST_WAIT_CHECK
 	askSchedule       = 24                    // DTSS_REQUEST_SCHEDULE
 	askETA            = 22                    // DTSS_REQUEST_ETA
 	askQueues         = 29                    // DTSS_REQUEST_QUEUES

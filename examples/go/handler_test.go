@@ -269,6 +269,20 @@ func TestWaitingForOnesOwnKeyFails(t *testing.T) {
 	}
 }
 
+func TestWaitingForADependencyWithOnesOwnKeyFails(t *testing.T) {
+	keys := map[string]int{"db": 1}
+	ctx, j := working(t, Options{}, func(ctx context.Context, a *Attempt) ([]byte, error) {
+		first, err := a.jobs.Submit(ctx, Task{Concurrency: keys, Tags: []string{"none"}})
+		if err == nil {
+			_, err = Call[int](ctx, a.jobs, Task{After: first}, 0)
+		}
+		return nil, err
+	})
+	if o, err := j.Wait(ctx, submit(ctx, t, j, Task{Concurrency: keys})); !strings.Contains(o.Detail, `holds key "db", which task 2`) {
+		t.Error(o, err)
+	}
+}
+
 func TestList(t *testing.T) {
 	ctx, j := working(t, Options{}, nil)
 	tasks := make([]Task, 1100)

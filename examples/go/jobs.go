@@ -332,11 +332,8 @@ func (j *Jobs) look(ctx context.Context, id uint64, last view) (view, error) {
 	if err != nil || v.State >= Succeeded || v.ID != id {
 		return v, err
 	}
-	if a := Current(ctx); a != nil && a.jobs != nil && a.jobs.path == j.path && a.Owner == v.Owner {
-		if key := a.waitConflict(&v.Task); key != "" {
-			return v, fail(ErrState.Code, "task %d holds key %q, which task %d needs; waiting for it could deadlock, "+
-				"so pass it as an argument to another task instead", a.Task, key, v.ID)
-		}
+	if err := j.checkWait(ctx, id); err != nil {
+		return v, err
 	}
 	select {
 	case <-news:

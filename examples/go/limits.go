@@ -2,7 +2,10 @@
 
 package dtss
 
-import "time"
+import (
+	"context"
+	"time"
+)
 
 // A Rate limits how often tasks with the same key start; see the man page dtss_limits(7).
 type Rate struct {
@@ -36,15 +39,22 @@ func (t *Task) checkLimits() error {
 	return nil
 }
 
-// waitConflict returns a key that the attempt holds and the awaited task needs; see dtss_spec_wait_conflict(3).
-func (a *Attempt) waitConflict(awaited *Task) string {
-	for _, key := range names(a.concurrency) {
-		if awaited.Concurrency[key] > 0 {
-			return key
-		}
+// checkWait fails if the calling handler holds a limit that the awaited task or one of its dependencies needs.
+func (j *Jobs) checkWait(ctx context.Context, awaited uint64) error {
+	a := Current(ctx)
+	if a == nil || a.jobs == nil || a.jobs.path != j.path {
+		return nil
 	}
-	if a.debounce == awaited.Debounce.Key && a.Queue == awaited.Queue {
-		return a.debounce
+	r, err := j.ask(ctx, askWaitCheck, func(w *writer) {
+		w.u64(awaited)
+		w.u64(a.Task)
+		w.u64(a.Fence)
+	})
+	if err != nil { // An older scheduler has no limits, and the wait itself reports other errors.
+		return nil
 	}
-	return ""
+	if conflict := r.text(); conflict != "" {
+		return fail(ErrState.Code, "%s", conflict)
+	}
+	return nil
 }

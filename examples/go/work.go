@@ -40,26 +40,24 @@ type Attempt struct {
 
 	MaxAttempts int // the task's Attempts
 
-	jobs        *Jobs
-	worker      *worker
-	offline     offline.Store // replaces jobs in dtsstest
-	timeout     time.Duration
-	deadline    time.Time // zero without a timeout
-	after       []uint64
-	hasInputs   bool
-	concurrency map[string]int
-	debounce    string
-	link        ownerLink
-	book        book
-	scope       scope
-	logMu       sync.Mutex
-	logged      uint64 // bytes in its stderr log
-	stored      bool   // Output or steps may be stored under its fencing token.
-	state       uint8  // of an attempt
-	stop        uint8  // the cause for which it is to stop; 0: it is not
-	cancel      context.CancelFunc
-	ended       chan struct{}
-	orphan      bool // of a store that is not there any more
+	jobs      *Jobs
+	worker    *worker
+	offline   offline.Store // replaces jobs in dtsstest
+	timeout   time.Duration
+	deadline  time.Time // zero without a timeout
+	after     []uint64
+	hasInputs bool
+	link      ownerLink
+	book      book
+	scope     scope
+	logMu     sync.Mutex
+	logged    uint64 // bytes in its stderr log
+	stored    bool   // Output or steps may be stored under its fencing token.
+	state     uint8  // of an attempt
+	stop      uint8  // the cause for which it is to stop; 0: it is not
+	cancel    context.CancelFunc
+	ended     chan struct{}
+	orphan    bool // of a store that is not there any more
 
 	startAcked bool
 	startTold  time.Time

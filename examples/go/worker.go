@@ -405,7 +405,6 @@ func (a *Attempt) specified(r *reader) string {
 	for _, tag := range t.Tags {
 		a.hasInputs = a.hasInputs || tag == inputsTag
 	}
-	a.concurrency, a.debounce = t.Concurrency, t.Debounce.Key
 	a.Name, a.Argv, a.Payload, a.Queue, a.Labels, a.Headers = t.Name, t.Argv, t.Payload, t.Queue, t.Labels, t.Headers
 	if a.MaxAttempts == 0 {
 		a.MaxAttempts = 1

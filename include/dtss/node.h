@@ -136,7 +136,8 @@ enum dtss_request_type {
 	DTSS_REQUEST_RECENT_GROUPS = 30, /* u.groups: the most recently active first; not over a link */
 	DTSS_REQUEST_QUEUE_SET = 31,     /* u.queue_settings; the response is u.queue */
 	DTSS_REQUEST_LIMITS = 32,        /* u.limit_query, which may be NULL; the response is u.limits */
-	DTSS_REQUEST_LIMIT_SET = 33      /* u.limit_settings; the response is u.limits, with the keys of that name */
+	DTSS_REQUEST_LIMIT_SET = 33,     /* u.limit_settings; the response is u.limits, with the keys of that name */
+	DTSS_REQUEST_WAIT_CHECK = 34     /* u.wait_check: may a running attempt wait for a task? */
 };
 
 enum dtss_many_flag { DTSS_MANY_COUNT = 1 /* only how many those are */ };
@@ -215,6 +216,11 @@ struct dtss_request {
 		const struct dtss_queue_settings *queue_settings;
 		const struct dtss_limit_settings *limit_settings;
 		const struct dtss_limit_query *limit_query;
+		struct {
+			dtss_task_id task;   /* the awaited task */
+			dtss_task_id waiter; /* the running task */
+			uint64_t fence;      /* of the waiter's attempt */
+		} wait_check;
 		struct {
 			const char *name;
 			uint32_t close; /* 1: from now on it ends as soon as nothing in it lives */
@@ -309,6 +315,10 @@ struct dtss_answer {
 			size_t count;
 			uint32_t more; /* 1: more keys follow these */
 		} limits;
+		struct {
+			const char *conflict; /* why the wait could deadlock; NULL: it cannot */
+			uint32_t limited; /* 0: no limit applies to the attempt, so no other wait conflicts either */
+		} wait_check;
 	} u;
 };
 

@@ -115,10 +115,6 @@ DTSS_API int dtss_sched_limit_set(struct dtss_sched *s, struct dtss_time now,
 DTSS_API int dtss_sched_limit_list(struct dtss_sched *s, struct dtss_time now, const struct dtss_limit_query *query,
 				   const struct dtss_limit_view **ret_views, size_t *ret_count);
 
-/* Call this before a running task waits for another task. It returns a concurrency or debounce key that the waiter holds and
- * the awaited task needs, so that the wait could deadlock. It returns NULL if there is no such key. */
-DTSS_API const char *dtss_spec_wait_conflict(const struct dtss_task_spec *waiter, const struct dtss_task_spec *awaited);
-
 #ifdef __cplusplus
 }
 #endif

@@ -98,6 +98,8 @@ int share_check_request(const struct dtss_request *request, struct dtss_problem 
 		valid = request->u.limit_query == NULL ||
 			size_import(&query, sizeof query, request->u.limit_query) == 0;
 		break;
+	case DTSS_REQUEST_WAIT_CHECK:
+		return DTSS_OK;
 	default:
 		return request->u.queues.limit > DTSS_LIST_MAX ?
 			       problem_say(ret_problem, DTSS_E_INVALID, "limit", "1..1000", 0) :
@@ -120,6 +122,11 @@ void share_put_request(struct wire_out *out, const struct dtss_request *request)
 	case DTSS_REQUEST_LIMITS:
 		put_limit_query(out, request->u.limit_query);
 		break;
+	case DTSS_REQUEST_WAIT_CHECK:
+		wire_put64(out, request->u.wait_check.task.v);
+		wire_put64(out, request->u.wait_check.waiter.v);
+		wire_put64(out, request->u.wait_check.fence);
+		break;
 	default:
 		wire_put_string(out, request->u.queues.after);
 		wire_put32(out, (uint32_t)request->u.queues.limit);
@@ -137,6 +144,11 @@ void share_get_request(struct pass *p, struct dtss_request *request)
 		break;
 	case DTSS_REQUEST_LIMITS:
 		request->u.limit_query = get_limit_query(p);
+		break;
+	case DTSS_REQUEST_WAIT_CHECK:
+		request->u.wait_check.task.v = wire_get64(&p->in);
+		request->u.wait_check.waiter.v = wire_get64(&p->in);
+		request->u.wait_check.fence = wire_get64(&p->in);
 		break;
 	default:
 		request->u.queues.after = pass_text(p, DTSS_NAME_LEN_MAX);
@@ -197,12 +209,26 @@ static void get_limits(struct pass *p, struct dtss_answer *a)
 	a->u.limits.more = wire_in_range(&p->in, wire_get8(&p->in), 0, 1);
 }
 
+static void put_wait_check(struct wire_out *out, const struct dtss_answer *a)
+{
+	wire_put_string(out, a->u.wait_check.conflict);
+	wire_put8(out, a->u.wait_check.limited != 0);
+}
+
+static void get_wait_check(struct pass *p, struct dtss_answer *a)
+{
+	a->u.wait_check.conflict = pass_text(p, SHARE_CONFLICT_LEN_MAX);
+	a->u.wait_check.limited = wire_in_range(&p->in, wire_get8(&p->in), 0, 1);
+}
+
 void share_put_answer(struct wire_out *out, const struct dtss_answer *answer)
 {
 	if (answer->type == DTSS_REQUEST_QUEUES)
 		put_queues(out, answer);
 	else if (answer->type == DTSS_REQUEST_QUEUE_SET)
 		put_queue_view(out, answer->u.queue);
+	else if (answer->type == DTSS_REQUEST_WAIT_CHECK)
+		put_wait_check(out, answer);
 	else
 		put_limits(out, answer);
 }
@@ -213,6 +239,8 @@ void share_get_answer(struct pass *p, struct dtss_answer *answer)
 		get_queues(p, answer);
 	else if (answer->type == DTSS_REQUEST_QUEUE_SET)
 		answer->u.queue = get_queue_view(p);
+	else if (answer->type == DTSS_REQUEST_WAIT_CHECK)
+		get_wait_check(p, answer);
 	else
 		get_limits(p, answer);
 }

@@ -7,10 +7,12 @@
 
 /* The bodies of the requests about queues and limits, and of their responses, on a link. See dtss_link(7). */
 
+#define SHARE_CONFLICT_LEN_MAX 511 /* the explanation of a wait that could deadlock */
+
 static inline int share_is_request(uint32_t type)
 {
 	return type == DTSS_REQUEST_QUEUES || type == DTSS_REQUEST_QUEUE_SET || type == DTSS_REQUEST_LIMITS ||
-	       type == DTSS_REQUEST_LIMIT_SET;
+	       type == DTSS_REQUEST_LIMIT_SET || type == DTSS_REQUEST_WAIT_CHECK;
 }
 
 /* Checks only that the request can be encoded. The scheduler checks the values. */

@@ -121,6 +121,7 @@ struct attempt {
 	uint8_t rejected;   /* a heartbeat had seen it and does not list it: ends with the next tick */
 	uint8_t sent;       /* its ASSIGN was released, so its lease runs */
 	uint8_t given_back; /* lost, and its agent said so itself */
+	uint8_t waits;      /* volatile: it has waited for a task of its own queue; see limit_wait.c */
 	int32_t exit_code;
 	int32_t err;
 	char *detail; /* owned, or NULL */

@@ -226,6 +226,23 @@ int hub_eta(struct hub *h, uint64_t task, struct dtss_eta *ret_eta, struct hub_t
 	return hub_ask(h, &ask, DTSS_REQUEST_ETA);
 }
 
+static void keep_conflict(struct hub_ask *ask, const struct dtss_answer *answer)
+{
+	const char *text = answer->u.wait_check.conflict != NULL ? answer->u.wait_check.conflict : "";
+
+	keep_text(ask->out, text, strlen(text));
+}
+
+int hub_wait_check(struct hub *h, uint64_t task, uint64_t waiter, uint64_t fence, struct hub_text *ret_text)
+{
+	struct hub_ask ask = { .keep = keep_conflict, .out = ret_text };
+
+	ask.request.u.wait_check.task.v = task;
+	ask.request.u.wait_check.waiter.v = waiter;
+	ask.request.u.wait_check.fence = fence;
+	return hub_ask(h, &ask, DTSS_REQUEST_WAIT_CHECK);
+}
+
 int hub_cancel(struct hub *h, uint64_t task, char *message)
 {
 	struct hub_ask ask = { .message = message };

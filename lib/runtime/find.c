@@ -1,5 +1,4 @@
 /* SPDX-License-Identifier: MIT */
-#include <stdio.h>
 #include <stdlib.h>
 #include "runtime/impl.h"
 
@@ -95,13 +94,4 @@ void hub_entries_free(struct hub_entry *list)
 		free(list);
 		list = next;
 	}
-}
-
-int hub_wait_conflict(const struct dtss_task_spec *waiter, const struct dtss_task_spec *awaited, char *message)
-{
-	const char *key = dtss_spec_wait_conflict(waiter, awaited);
-
-	if (key != NULL)
-		(void)snprintf(message, HUB_MESSAGE_MAX, "%s", key);
-	return key != NULL;
 }

@@ -31,7 +31,6 @@ struct hub_work {
 	uint32_t attempt;
 	uint32_t state; /* set by hub_list() */
 	uint64_t timeout_ms;
-	uint64_t holds_keys; /* 1: the task has a concurrency key or a debounce key */
 	size_t len;
 	const void *payload;
 	const char *name;
@@ -117,6 +116,8 @@ int hub_result(struct hub *hub, uint64_t task, struct hub_text *ret_text); /* DT
 int hub_why(struct hub *hub, uint64_t task, struct hub_text *ret_text);
 /* The estimate's text is in ret_text, and ret_eta->text is NULL. */
 int hub_eta(struct hub *hub, uint64_t task, struct dtss_eta *ret_eta, struct hub_text *ret_text);
+/* Returns why that attempt's wait for the task could deadlock, or an empty text. */
+int hub_wait_check(struct hub *hub, uint64_t task, uint64_t waiter, uint64_t fence, struct hub_text *ret_text);
 int hub_cancel(struct hub *hub, uint64_t task, char *message);
 int hub_retry(struct hub *hub, uint64_t task, uint64_t *ret_id, char *message);
 int hub_schedule(struct hub *hub, const struct dtss_schedule *schedule, char *message);
@@ -129,8 +130,6 @@ int hub_describe(struct hub *hub, uint64_t task, struct hub_entry **ret_list);
 /* Returns one page of tasks, and sets query->after to the next page or to 0. The query must not have a time range. */
 int hub_find(struct hub *hub, struct dtss_task_query *query, char *message, struct hub_entry **ret_list);
 void hub_entries_free(struct hub_entry *list);
-/* As dtss_spec_wait_conflict(). It returns 1 and copies the key to message, or returns 0. */
-int hub_wait_conflict(const struct dtss_task_spec *waiter, const struct dtss_task_spec *awaited, char *message);
 
 /* ---- queues and limits: share.c ---- */
 

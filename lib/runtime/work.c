@@ -63,7 +63,6 @@ struct hub_work *hub_work_new(const struct dtss_task_spec *spec, const char *tok
 		return NULL;
 	at = (char *)(work + 1);
 	*work = (struct hub_work){ .timeout_ms = spec->timeout_ms, .len = spec->payload_len, .payload = at + texts };
-	work->holds_keys = spec->concurrency_count > 0 || spec->debounce != NULL;
 	work->name = work_append(&at, name);
 	work->queue = work_append(&at, queue);
 	work->schedule = work_append(&at, schedule);

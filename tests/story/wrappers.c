@@ -196,8 +196,8 @@ static const struct {
 			 "{\"$job\":x} [{\"$job\":1},2,null,2] 2\nDTSS_E_INVALID\n" },
 	{ "listing", "4 3 2 1 \n4 3 \n2 1 \n5 5 a\n" },
 	{ "limits",
-	  "default 1 1\napi 0 20\ndb 1 0\ntask 1: failed: task 1 cannot wait for task 2: it holds the key \"db\", "
-	  "which task 2 needs in order to start\ncancelled\n" },
+	  "default 1 1\napi 0 20\ndb 1 0\ntask 1: failed: task 1 holds key \"db\", which task 2 needs, so waiting could "
+	  "deadlock; use different keys, or move the remaining work to a task that depends on it\ncancelled\n" },
 };
 
 START_TEST(cpp_scenarios_have_their_results)

@@ -4,21 +4,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include "dtss/run/caller.h"
-#include "dtss/tasks/deadlock.h"
 #include "dtss/tasks/indices.h"
 #include "dtss/run/input.h"
 #include "dtss/tasks/view.h"
 #include "dtss/tasks/why.h"
 #include "dtss/run/watch.h"
-
-static int run_may_wait(const struct cli *cli, const char *body)
-{
-	json_t *spec = getenv("DTSS_TASK") ? json_loads(body, 0, NULL) : NULL;
-	int rc = spec ? deadlock_check(cli, spec) : 0;
-
-	json_decref(spec);
-	return rc == 0;
-}
 
 int command_run(struct cli *cli)
 {
@@ -29,7 +19,7 @@ int command_run(struct cli *cli)
 	json_t *task = NULL;
 
 	if (indices_after(cli) == 0 && caller_place(cli) == 0 && caller_env(cli) == 0 && caller_output(cli) == 0 &&
-	    input_open(cli, &input) == 0 && task_complete(cli, &body) == 0 && run_may_wait(cli, body)) {
+	    input_open(cli, &input) == 0 && task_complete(cli, &body) == 0) {
 		plan.body = body;
 		plan.input = &input;
 		task = watch_task(cli, &plan);

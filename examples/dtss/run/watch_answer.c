@@ -6,6 +6,7 @@
 #include "dtss/client/members.h"
 #include "dtss/run/input.h"
 #include "dtss/run/parting.h"
+#include "dtss/tasks/deadlock.h"
 #include "dtss/tasks/view.h"
 
 static void watch_fail(struct watch *w)
@@ -172,9 +173,12 @@ void watch_answered(struct watch *w)
 	if (question == ASK_SUBMIT) {
 		w->id = task_number(w->call.json, "id");
 		w->explain_ms = watch_ms() + EXPLAIN_MS;
+		w->deadlock = deadlock_check(w->cli, w->id) != 0;
+		if (w->deadlock)
+			watch_cancel(w);
 	} else if (question == ASK_CANCEL) {
 		w->cancel = 0;
-		w->over = w->deaf;
+		w->over = w->deaf || w->deadlock;
 	} else if (question == ASK_EXPLAIN) {
 		watch_explained(w);
 	} else {

@@ -41,6 +41,7 @@ struct watch {
 	int cancel;          /* to be asked for */
 	int leaving;         /* a signal came */
 	int deaf;            /* nobody reads any more what it writes: this ends as by SIGPIPE */
+	int deadlock;        /* The task is being cancelled, because the wait for it could never end. */
 	uint64_t look_ms;    /* when to look at the task, while leaving */
 	uint64_t drain_ms;   /* until then what it had written is shown; 0: it has not ended */
 	uint64_t apart_ms;   /* when to look at the task because only one stream has ended; 0: not needed */

@@ -39,6 +39,7 @@ struct wait {
 	size_t failed;
 	uint64_t next_ms; /* since then what takes the place of the next to be told has been expected; 0: it is not */
 	int shown;        /* a line on the terminal */
+	int checked;      /* Each task has been checked for a deadlock. */
 	int deadlock;     /* The wait could never end, and the error has been printed. */
 	struct wait_meant meant;
 };
@@ -76,8 +77,8 @@ static int is_awaited(const struct wait *w, json_int_t id)
 
 static void see_task(struct wait *w, json_int_t id, json_t *task)
 {
-	if (task && !w->deadlock && is_awaited(w, id))
-		w->deadlock = deadlock_check(w->cli, task) != 0;
+	if (task && !w->checked && !w->deadlock && !task_is_final(task) && is_awaited(w, id))
+		w->deadlock = deadlock_check(w->cli, id) != 0;
 	w->stopping |= json_is_true(json_object_get(task, "stopping"));
 	task_set_see(w->set, id, task ? wait_state(task) : TASK_SET_GONE);
 }
@@ -384,6 +385,7 @@ int wait_for(struct cli *cli, struct task_set *set)
 		uint64_t asked_ms = wait_ms();
 
 		rc = refresh(&w) != 0 || w.deadlock ? -1 : 0;
+		w.checked = 1;
 		if (rc == 0)
 			rc = tell_ended(&w);
 		if (rc != 0 || w.told == set->count)

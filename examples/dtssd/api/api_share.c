@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtssd/api/api_share.h"
 
+#include <stdio.h>
 #include <string.h>
 
 /* Protocol buffers have no null, so a gRPC client removes a setting by setting its optional field to 0. */
@@ -152,4 +153,51 @@ void api_limit_set(struct exchange *x)
 	struct dtss_request request = { .type = DTSS_REQUEST_LIMIT_SET, .u.limit_settings = &settings };
 
 	ask_to_set(x, &request, &settings, &settings.fields, limits_answered);
+}
+
+/* ---- GET /tasks/{id}/wait-check ---- */
+
+#define WAIT_NUMBER(member, text)                                                                                      \
+	{                                                                                                              \
+		.name = #member, JSON_AT(struct dtss_request, u.wait_check.member), .kind = &kind_number,              \
+		.flags = JSON_REQUIRED, .min = 1, .max = JSON_INTEGER_MAX, .about = (text)                             \
+	}
+static const struct json_field wait_query_fields[] = {
+	WAIT_NUMBER(waiter, "ID of the running task that wants to wait"),
+	WAIT_NUMBER(fence, "Fencing token of that task's attempt"),
+};
+const struct json_shape api_wait_query = { JSON_SHAPE("WaitQuery", wait_query_fields, struct dtss_request) };
+
+static const struct json_field wait_verdict_fields[] = {
+	{ .name = "conflict",
+	  JSON_AT(struct dtss_answer, u.wait_check.conflict),
+	  .kind = &kind_text,
+	  .about = "Why the wait could deadlock; absent if it cannot" },
+	{ .name = "limited",
+	  JSON_AT(struct dtss_answer, u.wait_check.limited),
+	  .kind = &kind_truth,
+	  .flags = JSON_ALWAYS,
+	  .about = "False if no limit applies to the attempt, so that no other wait conflicts either" },
+};
+const struct json_shape api_wait_verdict = { JSON_SHAPE("WaitVerdict", wait_verdict_fields, struct dtss_answer),
+					     .tolerant = 1 };
+
+static void wait_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+{
+	char what[32];
+
+	(void)index;
+	(void)snprintf(what, sizeof what, "task %.20s", x->segment);
+	if (answer->result == 0)
+		reply_object(x, MHD_HTTP_OK, &api_wait_verdict, answer);
+	else
+		reply_refusal(x, answer, what);
+}
+
+void api_wait_check(struct exchange *x)
+{
+	struct dtss_request request = { .type = DTSS_REQUEST_WAIT_CHECK };
+
+	if (exchange_query(x, &request) == 0 && exchange_task(x, &request.u.wait_check.task) == 0)
+		exchange_ask(x, &request, wait_answered);
 }

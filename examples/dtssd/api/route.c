@@ -60,6 +60,8 @@ const struct route routes[] = {
 	      "Explain why a task is not running, now or at a past event", NULL, &json_explained),
 	ROUTE("GET", V2 "/tasks/{id}/eta", NODE, api_task_eta, 0, NULL, "Estimate when a task starts and finishes",
 	      NULL, &json_eta),
+	ROUTE("GET", V2 "/tasks/{id}/wait-check", NODE, api_wait_check, 0, &api_wait_query,
+	      "Check whether a running task can wait for this task without a deadlock", NULL, &api_wait_verdict),
 	ROUTE("POST", V2 "/tasks/{id}/cancel", NODE, api_task_cancel, ROUTE_COMMIT | ROUTE_ONCE, NULL, "Cancel a task",
 	      NULL, &json_task_view),
 	ROUTE("POST", V2 "/tasks/{id}/remove", NODE, api_task_remove, ROUTE_COMMIT | ROUTE_ONCE, NULL,

@@ -234,8 +234,7 @@ class Job(Generic[R]):
         while not view.ended:
             async with AsyncExitStack() as stack:
                 if attempt:
-                    if attempt._work.holds_keys:
-                        await _aside(attempt._check_wait, self.queue, view.id)
+                    await _aside(attempt._check_wait, self.queue, view.id)
                     await stack.enter_async_context(attempt._awaiting(self.queue, view.id))
                 id, ended = view.id, self.queue._watch(view.id)
                 while not (view := await _aside(self._latest, id)).ended and view.id == id:

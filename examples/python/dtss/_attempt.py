@@ -10,7 +10,7 @@ import os
 import threading
 import time
 import traceback
-from contextlib import asynccontextmanager, contextmanager, suppress
+from contextlib import asynccontextmanager, contextmanager
 from datetime import datetime
 from typing import TYPE_CHECKING, Any, AsyncIterator, Callable, Dict, Iterator, Optional, Protocol, Set, Tuple
 
@@ -18,7 +18,7 @@ from . import _declared as c
 from . import _inputs, _loop, _schedule
 from ._control import Fatal, Retry, Snooze
 from ._middleware import Call
-from ._native import SUCCEEDED, Error, Hub, Outcome, Refused, Stopped, Unstorable, Work, cut, wait_conflict
+from ._native import SUCCEEDED, Error, Hub, Outcome, Refused, Stopped, Unstorable, Work, cut
 
 if TYPE_CHECKING:
     from . import Queue, Task
@@ -204,26 +204,9 @@ class Attempt:
                        err=c.OUTCOME_PERMANENT if final else 0)
 
     def _check_wait(self, queue: Queue, job: int) -> None:
-        """Raise Error if the awaited job or one of its dependencies needs a key that this attempt holds."""
-        if not (self._work.holds_keys and self._task.queue._has_store_of(queue)):
-            return
-        hub, todo, seen = queue._hub, [job], {job}
-
-        def check(own: Any, entry: Any) -> None:
-            state = entry.task.state
-            if state < c.DTSS_TASK_LEASED and (key := wait_conflict(own.spec, entry.spec)):
-                raise Error(f"job {self.job} cannot wait for job {job}: it holds the key {key!r}, which job "
-                            f"{entry.task.id} needs in order to start; use another key, or pass the job as an argument")
-            if state == c.DTSS_TASK_BLOCKED:
-                todo.extend(set(_inputs.dependencies(entry)) - seen)
-                seen.update(todo)
-
-        def check_all(own: Any) -> None:
-            while todo:
-                with suppress(Refused):  # A finished dependency may have been removed.
-                    hub.describe(todo.pop(), lambda entry: check(own, entry))
-
-        hub.describe(self.job, check_all)
+        """Raise Error if the awaited job or one of its dependencies needs a limit that this attempt holds."""
+        if self._task.queue._has_store_of(queue) and (conflict := queue._hub.wait_conflict(job, self.job, self.fence)):
+            raise Error(conflict)
 
     def _begin_wait(self, queue: Queue, job: int) -> int:
         job = job if self._task.queue._has_store_of(queue) else 0

@@ -75,7 +75,6 @@ class Work(NamedTuple):
     queue: str = "default"
     tags: Tuple[str, ...] = ()  # the other required tags
     headers: Tuple[Tuple[str, str], ...] = ()
-    holds_keys: bool = False
 
 
 class Outcome(NamedTuple):
@@ -153,7 +152,7 @@ def _work(pointer: Any) -> Work:
                 got.state, got.schedule.decode(errors="replace"), got.scheduled.decode(errors="replace"),
                 got.owner.decode(errors="replace"), got.token.decode(errors="replace"),
                 got.queue.decode(errors="replace"), tuple(tags),
-                tuple(zip(headers[::2], headers[1::2])) if headers else (), bool(got.holds_keys))
+                tuple(zip(headers[::2], headers[1::2])) if headers else ())
     _lib.hub_free(pointer)
     return work
 
@@ -161,13 +160,6 @@ def _work(pointer: Any) -> Work:
 def strings(texts: Iterable[str]) -> Any:
     encoded = [text.encode() for text in texts]
     return (ctypes.c_char_p * len(encoded))(*encoded)
-
-
-def wait_conflict(waiter: Any, awaited: Any) -> str:
-    """Return a key that the first specification holds and the second one needs, or an empty string."""
-    key = ctypes.create_string_buffer(c.HUB_MESSAGE_MAX)
-    _lib.hub_wait_conflict(waiter, awaited, key)
-    return key.value.decode(errors="replace")
 
 
 def _converted(first: Any, convert: Callable[[Any], T], free: Callable[[Any], None]) -> List[T]:
@@ -361,6 +353,10 @@ class Hub:
         code, text = self._text(_lib.hub_why, task)
         _ok(code)
         return text.decode(errors="replace")
+
+    def wait_conflict(self, task: int, waiter: int, fence: int) -> str:
+        """Return why the wait could deadlock, or "". After an error, the wait itself reports what is wrong."""
+        return self._text(_lib.hub_wait_check, task, waiter, fence)[1].decode(errors="replace")
 
     def cancel(self, task: int) -> None:
         message = self._message()

@@ -55,8 +55,21 @@ def test_waiting_for_a_job_that_needs_the_same_key_is_an_error(any_store):
     jobs = [direct.submit(), indirect.submit(), following.submit()]
     any_store.work(threads=2, until_idle=True)
     for job in jobs:
-        with pytest.raises(dtss.Failed, match=f"job {job.id} cannot wait for job .*: it holds the key 'db'"):
+        with pytest.raises(dtss.Failed, match=f'task {job.id} holds key "db", which task'):
             job.result(0)
+
+
+def test_waiting_for_a_job_in_the_same_full_queue_is_an_error(any_store):
+    child = any_store.task(name="child")(lambda: 1)
+    parent = any_store.task(name="parent")(lambda: sum(job.result() for job in [child.submit(), child.submit()]))
+    for limit in 1, 2:
+        any_store.set_queue("default", concurrency=limit)
+        job = parent.submit()
+        any_store.work(threads=2, until_idle=True)
+        if limit == 1:
+            with pytest.raises(dtss.Failed, match='task 1 holds the last slot of queue "default", which task 2'):
+                job.result(0)
+    assert job.result(0) == 2
 
 
 def test_queues_are_paused_and_configured(any_store):

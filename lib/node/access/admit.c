@@ -20,7 +20,9 @@ static int admit_next(struct node_admission *a, dtss_task_id *ret_id)
 	const struct dtss_request *request = &a->request;
 
 	if (request->type != DTSS_REQUEST_SUBMIT) {
-		*ret_id = request->type == DTSS_REQUEST_LOG_READ ? request->u.log_read.task : request->u.task;
+		*ret_id = request->type == DTSS_REQUEST_LOG_READ   ? request->u.log_read.task :
+			  request->type == DTSS_REQUEST_WAIT_CHECK ? request->u.wait_check.task :
+								     request->u.task;
 		return a->after_at == 0;
 	}
 	for (; a->spec_at < request->u.submit.count; a->spec_at++, a->after_at = 0) {
@@ -187,6 +189,7 @@ static int admit_objects(struct dtss_node *n, struct node_request *r, struct nod
 		       (checks_tasks && admit_tasks(n, r, a));
 	case DTSS_REQUEST_GET:
 	case DTSS_REQUEST_EXPLAIN:
+	case DTSS_REQUEST_WAIT_CHECK:
 	case DTSS_REQUEST_CANCEL: /* Each role that may change tasks may change all those that it can read. */
 	case DTSS_REQUEST_RETRY:
 	case DTSS_REQUEST_HOLD:

@@ -41,6 +41,7 @@ static struct access_rule access_rule(enum dtss_request_type type)
 	case DTSS_REQUEST_GET:
 	case DTSS_REQUEST_LIST:
 	case DTSS_REQUEST_EXPLAIN:
+	case DTSS_REQUEST_WAIT_CHECK:
 	case DTSS_REQUEST_LOG_READ:
 	case DTSS_REQUEST_EVENTS:
 	case DTSS_REQUEST_WORKERS:

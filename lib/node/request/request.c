@@ -172,6 +172,7 @@ void node_request_run(struct dtss_node *n, struct dtss_time now, struct node_req
 	case DTSS_REQUEST_QUEUE_SET:
 	case DTSS_REQUEST_LIMITS:
 	case DTSS_REQUEST_LIMIT_SET:
+	case DTSS_REQUEST_WAIT_CHECK:
 		node_share(n, now, r, request);
 		return;
 	case DTSS_REQUEST_STATS:
@@ -293,7 +294,7 @@ int node_request(struct dtss_node *n, struct dtss_time now, const struct dtss_re
 {
 	struct node_request *r;
 
-	if (request->type < DTSS_REQUEST_SUBMIT || request->type > DTSS_REQUEST_LIMIT_SET)
+	if (request->type < DTSS_REQUEST_SUBMIT || request->type > DTSS_REQUEST_WAIT_CHECK)
 		return DTSS_E_INVALID;
 	if (request->actor != NULL && strlen(request->actor) > DTSS_ACTOR_LEN_MAX)
 		return DTSS_E_INVALID;

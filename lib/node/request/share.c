@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
+#include "base/sentence.h"
+#include "codec/share.h"
+#include "core/limit/hooks.h"
 #include "node/access/access.h"
 #include "node/node.h"
 
-/* The requests that change queue settings and key overrides, and that list keys. */
+/* The requests that change queue settings and key overrides, that list keys, and that check a wait. */
 
 #define SHARE_KNOWN_SIZE "a struct size that this library version supports"
 
@@ -96,12 +99,29 @@ static void share_set_queue(struct dtss_node *n, struct dtss_time now, struct no
 	node_answer_engine(n, r, rc < 0 ? rc : 0, dtss_sched_seq(n->sched));
 }
 
+static void share_check_wait(struct dtss_node *n, struct node_request *r, const struct dtss_request *request)
+{
+	const dtss_task_id waiter = request->u.wait_check.waiter;
+	char text[SHARE_CONFLICT_LEN_MAX + 1];
+	struct sentence out = { text, sizeof text - 1 };
+	int rc = limit_wait_holds(n->sched, waiter, request->u.wait_check.fence);
+
+	r->answer.u.wait_check.limited = (uint32_t)rc;
+	if (rc == 1)
+		rc = limit_wait_conflict(n->sched, waiter, request->u.wait_check.task, &out);
+	if (rc == 1)
+		r->answer.u.wait_check.conflict = keep_string(&r->keep, text);
+	node_answer(n, r, rc < 0 ? rc : 0, 0); /* The response is advice, so it does not wait for a commit. */
+}
+
 void node_share(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_request *request)
 {
 	if (request->type == DTSS_REQUEST_QUEUE_SET)
 		share_set_queue(n, now, r, request->u.queue_settings);
 	else if (request->type == DTSS_REQUEST_LIMIT_SET)
 		share_set_limit(n, now, r, request->u.limit_settings);
+	else if (request->type == DTSS_REQUEST_WAIT_CHECK)
+		share_check_wait(n, r, request);
 	else
 		share_list(n, now, r, request->u.limit_query);
 }

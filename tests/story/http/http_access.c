@@ -86,6 +86,7 @@ static const struct access_case {
 	{ "GET", V2 "/tasks/{id}/result", V2 "/tasks/$P/result", NULL, READ_ATTEMPT },
 	{ "POST", V2 "/tasks/{id}/input", V2 "/tasks/$T/input", "text", "YY YY YC CC DD DD" },
 	{ "GET", V2 "/tasks/{id}/eta", V2 "/tasks/$T/eta", NULL, "YY YY YN NN YN DD" },
+	{ "GET", V2 "/tasks/{id}/wait-check", V2 "/tasks/$T/wait-check?waiter=1&fence=1", NULL, "YY YY YN NN YN NN" },
 	{ "GET", V2 "/tasks/{id}/explain", V2 "/tasks/$T/explain", NULL, "YY YY YN NN YN NN" },
 	{ "GET", V2 "/tasks/{id}/explain", V2 "/tasks/$T/explain?at=$E", NULL, MANAGERS },
 	{ "POST", V2 "/tasks/{id}/cancel", V2 "/tasks/$T/cancel", "", CONTROL },

@@ -88,6 +88,7 @@ static const struct step {
 	{ "POST", TASKS "/1/retry", "", 200 },
 	{ "GET", TASKS "/1", NULL, 200 },
 	{ "GET", TASKS "/1/eta", NULL, 200 },
+	{ "GET", TASKS "/1/wait-check?waiter=1&fence=1", NULL, 200 },
 	{ "GET", TASKS "/1/explain", NULL, 200 },
 	{ "GET", TASKS "?state=failed&retried=no", NULL, 200 },
 	{ "POST", POLL "0", "{\"name\":\"w\",\"incarnation\":1,\"number\":1}", 409 },
@@ -280,7 +281,8 @@ static const char *const but[] = { "GET /readyz 503",
 				   "AuditEntry.task", /* these three: see story/audit */
 				   "AuditGap.log",
 				   "AuditGap.until",
-				   "Step.name", /* these ten: see story/http_summary */
+				   "WaitVerdict.conflict", /* see story/cli_deadlock */
+				   "Step.name",            /* these ten: see story/http_summary */
 				   "Step.bytes",
 				   "Failure.indices",
 				   "GraphNode.after",

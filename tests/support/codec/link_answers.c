@@ -193,6 +193,7 @@ static const struct answer_held answers[LINK_TYPES_END] = {
 	ANSWER(DTSS_REQUEST_QUEUE_SET, .u.queue = &queue),
 	ANSWER(DTSS_REQUEST_LIMITS, .u.limits = { limits, 2, 1 }),
 	ANSWER(DTSS_REQUEST_LIMIT_SET, .u.limits = { limits, 1, 0 }),
+	ANSWER(DTSS_REQUEST_WAIT_CHECK, .u.wait_check = { "task 1 holds key \"db\"", 1 }),
 };
 
 const struct answer_held *linked_answer(uint32_t type)

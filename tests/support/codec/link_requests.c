@@ -110,6 +110,7 @@ static const struct dtss_request requests[LINK_TYPES_END] = {
 	REQUEST(DTSS_REQUEST_QUEUE_SET, .u.queue_settings = &queue_settings),
 	REQUEST(DTSS_REQUEST_LIMITS, .u.limit_query = &limit_query),
 	REQUEST(DTSS_REQUEST_LIMIT_SET, .u.limit_settings = &limit_settings),
+	REQUEST(DTSS_REQUEST_WAIT_CHECK, .u.wait_check = { { 7 }, { 5 }, 9 }),
 };
 
 int link_type_known(uint32_t type)
@@ -144,6 +145,7 @@ int link_type_known(uint32_t type)
 	case DTSS_REQUEST_QUEUE_SET:
 	case DTSS_REQUEST_LIMITS:
 	case DTSS_REQUEST_LIMIT_SET:
+	case DTSS_REQUEST_WAIT_CHECK:
 		return 1;
 	case DTSS_REQUEST_WHAT_IF:
 	case DTSS_REQUEST_TOKEN:

@@ -186,6 +186,8 @@ static void same_answer(const struct dtss_answer *sample, const struct dtss_answ
 	} else if (sample->type == DTSS_REQUEST_QUEUE_SET) {
 		same_queue_view(sample->u.queue, got->u.queue);
 		SEEN(u.queue);
+	} else if (sample->type == DTSS_REQUEST_WAIT_CHECK) {
+		TEXT(u.wait_check.conflict);
 	} else if (sample->type == DTSS_REQUEST_PLACE) {
 		TEXT(u.placement.worker);
 		TEXT(u.placement.address);

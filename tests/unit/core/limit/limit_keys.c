@@ -331,24 +331,6 @@ START_TEST(the_values_for_one_key_are_limited)
 }
 END_TEST
 
-START_TEST(a_wait_conflicts_with_a_common_key)
-{
-	const struct dtss_resource keys[] = { { "a", 1 }, { "db", 5 }, { "b", 1 } };
-	struct dtss_task_spec parent = { .size = sizeof parent, .concurrency = keys, .concurrency_count = 2 };
-	struct dtss_task_spec child = { .size = sizeof child, .concurrency = keys + 1, .concurrency_count = 2 };
-
-	ck_assert_str_eq(dtss_spec_wait_conflict(&parent, &child), "db");
-	child.owner = "ann";
-	ck_assert_ptr_null(dtss_spec_wait_conflict(&parent, &child));
-	child = (struct dtss_task_spec){ .size = sizeof child, .debounce = "index", .queue = "default" };
-	ck_assert_ptr_null(dtss_spec_wait_conflict(&parent, &child));
-	parent.debounce = "index";
-	ck_assert_str_eq(dtss_spec_wait_conflict(&parent, &child), "index");
-	child.queue = "other";
-	ck_assert_ptr_null(dtss_spec_wait_conflict(&parent, &child));
-}
-END_TEST
-
 Suite *suite_unit_limit_keys(void)
 {
 	Suite *s = suite_create("unit/limit_keys");
@@ -370,7 +352,6 @@ Suite *suite_unit_limit_keys(void)
 	tcase_add_test(c, a_preferred_task_does_not_exceed_the_limit);
 	tcase_add_test(c, unused_keys_take_no_memory);
 	tcase_add_test(c, the_values_for_one_key_are_limited);
-	tcase_add_test(c, a_wait_conflicts_with_a_common_key);
 	suite_add_tcase(s, c);
 	return s;
 }
