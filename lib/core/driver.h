@@ -112,4 +112,11 @@ void explain_replaced(struct sentence *out, const struct record_links *links);
 /* array_tell.c: how far one is that is in this state, "array of 9 indices: 3 succeeded, 2 failed". */
 void array_tell(struct sentence *out, const struct record_array *far, uint32_t state);
 
+/* --- limit_wait.c --- */
+struct sentence;
+/* Returns 1 if that attempt is live, and has a key or is in a queue with a concurrency limit. */
+int limit_wait_holds(const struct dtss_sched *s, dtss_task_id waiter, uint64_t fence);
+/* For such a waiter: returns 1 if the wait could deadlock, and explains why. Otherwise returns 0 or DTSS_E_NOMEM. */
+int limit_wait_conflict(struct dtss_sched *s, dtss_task_id waiter, dtss_task_id awaited, struct sentence *out);
+
 #endif

@@ -84,7 +84,7 @@ void stopping_join(struct dtss_sched *s, struct task *t, const struct dtss_task_
 struct task *stopping_predecessor(const struct dtss_sched *s, const struct task *t, int or_stopped);
 
 /* --- attempt.c, backoff.c --- */
-void progress_free(struct dtss_sched *s, struct task *t);                  /* progress.c */
+void progress_free(struct dtss_sched *s, struct task *t);                  /* progress.c; it has progress */
 int attempt_reserve(struct dtss_sched *s, struct task *t, uint32_t count); /* room for so many */
 void attempt_link(struct dtss_sched *s, struct task *t, struct worker *w); /* the last attempt is on that worker */
 void attempt_unlink(struct dtss_sched *s, struct task *t, struct worker *w);

@@ -248,7 +248,8 @@ int dispatch_grant(struct dtss_sched *s, struct dtss_time now, struct task *t, s
 	if (batch_reserve(s, 1, BATCH_BYTES) != 0 || attempt_reserve(s, t, t->attempt_count + 1) != 0 ||
 	    (task_limited(t) && limit_reserve(s, t) != 0))
 		return DTSS_E_NOMEM;
-	dispatch_renumber(s);
+	if (s->stamp == UINT32_MAX)
+		dispatch_renumber(s);
 	attempt_grant(s, now, t, w);
 	*budget -= 1;
 	return 0;
@@ -279,7 +280,8 @@ static int dispatch_step(struct dtss_sched *s, struct dtss_time now, size_t *bud
 		dispatch_park(s, s->heap[0]);
 		return 0;
 	}
-	w = decline_choose(s, t, w);
+	if (t->attempt_count)
+		w = decline_choose(s, t, w);
 	again = s->fair.starved ? reserve_instead(s, now, t, w) : 0;
 	if (again)
 		return again < 0 ? again : 0;

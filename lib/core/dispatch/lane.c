@@ -77,7 +77,8 @@ static int lane_equal(const void *item, const void *key)
 	return lane->requirement == name->requirement && lane->tenant == name->tenant;
 }
 
-static struct lane *lane_share(const struct dtss_sched *s, const struct requirement *n, const struct tenant *tenant)
+static inline struct lane *lane_share(const struct dtss_sched *s, const struct requirement *n,
+				      const struct tenant *tenant)
 {
 	const struct lane_name name = { n, tenant };
 	struct lane *lane = tenant->unmapped;

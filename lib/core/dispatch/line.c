@@ -69,7 +69,7 @@ static void lane_resort(struct lane *lane)
 	}
 }
 
-static void lane_head_changed(struct dtss_sched *s, struct lane *lane)
+static inline void lane_head_changed(struct dtss_sched *s, struct lane *lane)
 {
 	struct line *line = lane->line;
 	struct task *first = lane_head(&line->keyless), *keyed;

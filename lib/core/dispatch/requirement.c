@@ -144,7 +144,7 @@ static struct requirement *requirement_make(struct dtss_sched *s, const struct d
 	return n;
 }
 
-static uint64_t requirement_hash(const struct dtss_sched *s, const struct pool_requirement *pool)
+static inline uint64_t requirement_hash(const struct dtss_sched *s, const struct pool_requirement *pool)
 {
 	uint64_t hash = s->key0 + pool->sort + ((uint64_t)pool->queue << 8);
 	uint32_t i;

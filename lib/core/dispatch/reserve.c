@@ -68,7 +68,7 @@ struct worker *reserve_place(struct dtss_sched *s, const struct task *t)
 	struct pool_requirement *needs = &t->lane->requirement->pool;
 	struct worker *w = (struct worker *)pool_best(s->pool, needs);
 
-	if (w == NULL || !reserve_blocks(w, t))
+	if (w == NULL || w->reserved_for == NULL || !reserve_blocks(w, t))
 		return w;
 	reserve_hide(s, t, 1);
 	w = (struct worker *)pool_best(s->pool, needs);

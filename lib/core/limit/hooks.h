@@ -73,12 +73,6 @@ int explain_limit(const struct dtss_sched *s, struct dtss_time now, const struct
 void explain_array_limit(const struct dtss_sched *s, struct dtss_time now, const struct task *t, struct sentence *out);
 void explain_debounce(const struct task *t, struct sentence *out); /* Extends the explanation of a delay. */
 
-/* --- limit_wait.c --- */
-/* Returns 1 if that attempt is live, and has a key or is in a queue with a concurrency limit. */
-int limit_wait_holds(const struct dtss_sched *s, dtss_task_id waiter, uint64_t fence);
-/* For such a waiter: returns 1 if the wait could deadlock, and explains why. Otherwise returns 0 or DTSS_E_NOMEM. */
-int limit_wait_conflict(struct dtss_sched *s, dtss_task_id waiter, dtss_task_id awaited, struct sentence *out);
-
 /* --- limit_verify.c --- */
 const char *limits_violation(const struct dtss_sched *s); /* NULL: S16 holds */
 

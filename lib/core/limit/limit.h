@@ -90,6 +90,7 @@ struct limit_slot {
 	struct limit_slot *next, **link; /* in the claim's list */
 	struct task *task;
 	uint8_t twin;
+	uint8_t rate; /* the kind of the limiter, so that its limit can be located without a cache miss */
 };
 
 /* The keys of one task, until its last attempt has ended. A submitted task has them in its own block, before its record. */

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include "base/prefetch.h"
 #include "core/driver.h"
 #include "core/limit/limit.h"
 #include "core/persist/snapshot.h"
@@ -140,6 +141,43 @@ static size_t buckets_of(const struct task *t, struct limit *ret[BUCKET_CHARGES_
 	return count;
 }
 
+#define LIMIT_CACHE_LINE 64
+
+/* Returns the limit of the task's last key, which is a rate key if the task has one. t may be NULL. */
+static const struct limit *limit_of_last_key(const struct task *t)
+{
+	const struct limit_use *u = t ? t->limits : NULL;
+
+	return u && u->count ? u->slots[u->count - 1].limiter->limit : NULL;
+}
+
+/*
+ * With many keys, a start misses the cache three times in a row: for the limit, its value and the value's data. The tasks
+ * behind this one usually start next, so each start loads one of the three for a different task.
+ */
+static void limit_prefetch(const struct task *t)
+{
+	const struct task *next = (const struct task *)t->ready.higher;
+	const struct task *later = next ? (const struct task *)next->ready.higher : NULL;
+	const struct limit *l = limit_of_last_key(t);
+
+	if (l && l->bucket.value)
+		PREFETCH(l->bucket.value->data);
+	l = limit_of_last_key(next);
+	if (l && l->bucket.value) {
+		PREFETCH(&l->bucket.value->data);
+		PREFETCH(l->bucket.value->name);
+	}
+	if (later && later->limits && later->limits->count) {
+		const struct limit_slot *slot = &later->limits->slots[later->limits->count - 1];
+		const char *start = (const char *)(slot->limiter - slot->rate) - offsetof(struct limit, limiters);
+
+		for (size_t at = 0; at < offsetof(struct limit, next_member); at += LIMIT_CACHE_LINE)
+			PREFETCH(start + at);
+		PREFETCH(slot->claim);
+	}
+}
+
 static int buckets_reserve(struct dtss_sched *s, struct limit *const *limits, size_t count)
 {
 	struct open_batch *o = &s->open;
@@ -169,6 +207,8 @@ int limit_reserve(struct dtss_sched *s, const struct task *t)
 	struct limit *limits[BUCKET_CHARGES_MAX];
 	size_t count = buckets_of(t, limits);
 
+	if (count && t->ready.queued)
+		limit_prefetch(t);
 	return count ? buckets_reserve(s, limits, count) : 0;
 }
 
@@ -252,6 +292,8 @@ int limits_tick(struct dtss_sched *s, struct dtss_time now, size_t *budget)
 	while (*budget && limits_next_ns(s) <= now.mono_ns) {
 		struct limit *l = s->limits.heap[0].limit;
 
+		for (size_t next = 1; next <= 2 && next < s->limits.heap_count; next++)
+			PREFETCH(&bucket_limiter(s->limits.heap[next].limit)->closed);
 		if (bucket_limiter(l)->closed) {
 			limiter_refresh(s, bucket_limiter(l));
 			continue;

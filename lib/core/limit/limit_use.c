@@ -82,6 +82,7 @@ static int use_add(struct dtss_sched *s, struct task *t, const struct limit_name
 	if (!l)
 		return DTSS_E_NOMEM;
 	slot.limiter = &l->limiters[q->period_ms ? LIMITER_RATE : LIMITER_CONCURRENCY];
+	slot.rate = slot.limiter->kind;
 	error = claim_get(s, slot.limiter, q, checked, &slot.claim);
 	limit_put(s, l);
 	if (error)

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "codec/record.h"
+#include "base/prefetch.h"
 #include "core/engine.h"
 
 /*
@@ -201,8 +202,14 @@ static void batch_encode_all(struct dtss_sched *s)
 		batch_add_once(s, o->onces[i]);
 	if (o->absence)
 		batch_add_absence(s);
-	for (i = 0; i < o->value_count; i++)
+	for (i = 0; i < o->value_count; i++) {
+		if (i + 8 < o->value_count) { /* A batch may have a value for each of thousands of rate keys. */
+			PREFETCH(&o->values[i + 8]->data);
+			PREFETCH(o->values[i + 8]->name);
+			PREFETCH(o->values[i + 4]->data);
+		}
 		batch_add_value(s, o->values[i]);
+	}
 	batch_seal_last(s);
 	DTSS_ASSERT(s->closed.record_count <= s->closed.record_cap && s->closed.len <= s->closed.cap);
 }

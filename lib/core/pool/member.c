@@ -2,6 +2,7 @@
 #include <string.h>
 #include <dtss/error.h>
 #include "base/check.h"
+#include "base/prefetch.h"
 #include "core/pool/impl.h"
 
 /*
@@ -338,7 +339,7 @@ void pool_view_group_changed(struct pool *p, struct pool_group *g)
 		}
 		pool_tree_set(&v->tree, g->in[i].at, &g->tree.best);
 		if (v->tree.best.key != POOL_UNUSABLE)
-			POOL_SOON(p->entries[v->tree.best.slot]); /* the view's next answer */
+			PREFETCH(p->entries[v->tree.best.slot]); /* the view's next answer */
 		v->debt++;
 		if (!v->whole && v->debt > (uint64_t)(POOL_VIEW_CREDIT + 1) * p->groups.count) {
 			pool_view_open(p, v);

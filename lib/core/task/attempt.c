@@ -109,7 +109,7 @@ void attempt_unlink(struct dtss_sched *s, struct task *t, struct worker *w)
 void attempt_grant(struct dtss_sched *s, struct dtss_time now, struct task *t, struct worker *w)
 {
 	struct tries *r = t->tries;
-	const int snoozed = snooze_was_last(t);
+	const int snoozed = t->kin && snooze_was_last(t);
 	struct attempt *a;
 
 	DTSS_ASSERT(t->state == DTSS_TASK_READY);
@@ -266,7 +266,8 @@ void attempt_end(struct dtss_sched *s, struct dtss_time now, struct task *t, con
 	DTSS_ASSERT(a);
 	wall_note(s, now, t);
 	attempt_unlink(s, t, a->worker);
-	progress_free(s, t);
+	if (t->tries->progress)
+		progress_free(s, t);
 	a->worker = NULL;
 	a->state = DTSS_ATTEMPT_ENDED;
 	a->ended_ns = now.wall_ns;

@@ -27,8 +27,6 @@ const struct progress *progress_get(const struct dtss_sched *s, dtss_task_id id,
 
 void progress_free(struct dtss_sched *s, struct task *t)
 {
-	if (!t->tries || !t->tries->progress)
-		return;
 	sched_free(s, t->tries->progress, sizeof *t->tries->progress);
 	t->tries->progress = NULL;
 }

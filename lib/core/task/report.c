@@ -96,7 +96,7 @@ static int report_started(struct dtss_sched *s, struct dtss_time now, struct tas
 static int report_ended(struct dtss_sched *s, struct dtss_time now, struct task *t, struct attempt *a,
 			const struct dtss_outcome *o)
 {
-	const int snoozes = dtss_outcome_control(o, NULL) == DTSS_CONTROL_SNOOZE;
+	const int snoozes = o->err != 0 && dtss_outcome_control(o, NULL) == DTSS_CONTROL_SNOOZE;
 	char *detail;
 
 	DTSS_ASSERT(a == task_live(t));

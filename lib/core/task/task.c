@@ -80,7 +80,8 @@ void task_free(struct dtss_sched *s, struct task *t)
 		if (t->tries->at[i].detail)
 			sched_free(s, t->tries->at[i].detail, strlen(t->tries->at[i].detail) + 1);
 	}
-	progress_free(s, t);
+	if (t->tries && t->tries->progress)
+		progress_free(s, t);
 	if (t->tries)
 		sched_free(s, t->tries, TRIES_BYTES(t->tries->cap));
 	sched_free(s, t->deps, t->dep_count * sizeof *t->deps);

@@ -2,7 +2,7 @@
 #include <string.h>
 #include "base/sentence.h"
 #include "codec/share.h"
-#include "core/limit/hooks.h"
+#include "core/driver.h"
 #include "node/access/access.h"
 #include "node/node.h"
 

@@ -2,7 +2,7 @@
 #include <check.h>
 #include <string.h>
 #include "base/sentence.h"
-#include "core/limit/hooks.h"
+#include "core/driver.h"
 #include "support/share/limited.h"
 
 Suite *suite_unit_limit_wait(void);
