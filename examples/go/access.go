@@ -18,6 +18,7 @@ import (
 const (
 	tokenRejected = "the scheduler rejected the token; it is wrong, expired or revoked"
 	tokenRequired = "the scheduler requires a token; specify one, for example in DTSS_TOKEN"
+	ownerRejected = "this task cannot use the scheduler" // dtssd goes on to name the cause.
 
 	deniedWait    = 2 * time.Second // A shorter rejection may come from a member that has not seen a new token yet.
 	errorBytesMax = 4096
@@ -34,9 +35,9 @@ func refused(where, token string, response *http.Response) *Error {
 	switch status := response.StatusCode; {
 	case status == 401 && token == "":
 		code, reason = ErrDenied.Code, tokenRequired
-	case status == 401:
+	case status == 401 && !strings.HasPrefix(reason, ownerRejected):
 		code, reason = ErrDenied.Code, tokenRejected
-	case status == 403:
+	case status == 401 || status == 403:
 		code = ErrDenied.Code
 	case status >= 502 && status <= 504:
 		code = ErrNotLeader.Code

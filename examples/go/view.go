@@ -22,6 +22,10 @@ type view struct {
 
 func (j *Jobs) view(ctx context.Context, id uint64) (view, error) {
 	r, err := j.ask(ctx, askGet, func(w *writer) { w.u64(id) })
+	if errors.Is(err, ErrNotFound) {
+		err = fail(ErrNotFound.Code, "task %d does not exist, or belongs to another owner (tasks from SubmitTx belong to "+
+			"the token dtss:outbox)", id)
+	}
 	if err != nil {
 		return view{Info: Info{ID: id}}, err
 	}

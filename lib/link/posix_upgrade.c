@@ -12,6 +12,7 @@
 #define UPGRADE_HOST_MAX 64 /* an IPv6 address with its interface */
 #define UPGRADE_ADDRESS_LINE "\r\nDtss-Address: %s %s\r\n"
 #define UPGRADE_REASON_MAX 512
+#define UPGRADE_OWNER_REJECTED "this task cannot use the scheduler" /* dtssd goes on to name the cause */
 
 /* The request fits into the buffer of a new connection. HTTP/1.0 keeps a proxy from sending the member list in chunks. */
 int posix_upgrade_begin(struct posix_wire *wire, struct dtss_time now)
@@ -96,6 +97,8 @@ static int upgrade_refused(struct posix_wire *wire, int status)
 	(void)upgrade_read_body(wire); /* dtssd sends the body together with the head. */
 	upgrade_reason(wire->head, reason);
 	wire->rejected |= status == 401 || status == 403;
+	if (status == 401 && strncmp(reason, UPGRADE_OWNER_REJECTED, strlen(UPGRADE_OWNER_REJECTED)) == 0)
+		return posix_wire_fail(wire, DTSS_E_DENIED, reason);
 	if (status == 401)
 		return posix_wire_fail(
 			wire, DTSS_E_DENIED,

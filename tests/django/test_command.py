@@ -69,3 +69,93 @@ def test_reload(project):
 def test_a_worker_for_a_queue_in_memory_is_rejected(project):
     project.configure("DTSS['path'] = None")
     assert "no other process can submit" in project.python("manage.py", "dtss_work", status=1)
+
+
+@pytest.mark.parametrize("how", ["--threads=1", "--processes=1"])
+def test_a_job_that_leaves_a_transaction_open_fails_alone(atomic_project, how):
+    atomic_project.write("shop/tasks.py", COUNT + """
+    from asgiref.sync import sync_to_async
+    from django.db import transaction
+    def write(manual):
+        transaction.set_autocommit(False) if manual else transaction.atomic().__enter__()
+        Order.objects.create()
+    leak = q.task(write)
+    @q.task
+    async def aleak(manual):
+        await sync_to_async(write)(manual)
+    @q.task
+    def commit():
+        write(True), transaction.commit()
+        return Order.objects.count()
+    """)
+    atomic_project.run(f"""
+        pairs = [(task.submit(manual), count.submit()) for task in (leak, aleak) for manual in (False, True)]
+        committed = commit.submit()
+        work({how!r})
+        for leaked, later in pairs:
+            with pytest.raises(dtss.Failed, match="left a transaction open on the database 'default'"):
+                leaked.result(60)
+            assert later.result(60) == 0
+        assert committed.result(60) == 1
+    """)
+
+
+def test_each_job_starts_with_the_default_time_zone_and_language(project):
+    project.write("shop/tasks.py", """
+        from django.utils import timezone, translation
+        from dtss.django import q
+        @q.task
+        def switch():
+            before = [timezone.get_current_timezone_name(), translation.get_language()]
+            timezone.activate("Asia/Tokyo"), translation.activate("de")
+            return before
+    """)
+    project.run("""
+        jobs = switch.submit_many([(), ()])
+        work("--threads=1")
+        assert jobs.results(60) == [["America/Chicago", "en-us"]] * 2
+    """)
+
+
+def test_the_query_of_a_stopped_job_is_cancelled(project, postgres):
+    postgres.hold_application(project)
+    project.write("shop/tasks.py", """
+        import signal
+        from asgiref.sync import sync_to_async
+        from django.db import connection, transaction
+        from dtss.django import q
+        def insert():
+            connection.cursor().execute("INSERT INTO shop_order(email) SELECT 'late' FROM pg_sleep(600)")
+        plain = q.task(insert)
+        atomic = q.task(transaction.atomic(insert), name="atomic")
+        @q.task
+        async def awaited():
+            await sync_to_async(insert)()
+        @q.task
+        def deaf():  # as in a C call, where Python runs no signal handler
+            signal.signal(signal.SIGTERM, signal.SIG_IGN), insert()
+    """)
+    project.run("")
+    project.worker("--processes=1")
+    project.run("""
+        def until_sleeping(count):
+            sql, deadline = "SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep'", time.monotonic() + 40
+            while connection.cursor().execute(sql).fetchone() != (count,):
+                assert time.monotonic() < deadline, task.name
+                time.sleep(0.02)
+        for task in plain, atomic, awaited, deaf:
+            job = task.submit()
+            until_sleeping(1), job.cancel(), until_sleeping(0)
+        assert Order.objects.count() == 0
+    """)
+
+
+def test_schedules_are_declared_without_a_worker(project, monkeypatch):
+    assert "found no schedules" in project.python("manage.py", "dtss_declare", status=1)
+    project.write("shop/tasks.py", COUNT + "    q.every('0 3 * * *')(count)")
+    assert project.python("manage.py", "dtss_declare") == "shop.tasks.count\t0 3 * * *\n"
+    assert "shop.tasks.count" in project.python("-c", "from dtss.__main__ import command; command()",
+                                                "schedule", "ls", "--path", "jobs.db")
+    monkeypatch.setenv("DJANGO_SETTINGS_MODULE", "settings")
+    for where in "shop.tasks:q", "dtss.django:q":
+        assert "manage.py dtss_declare" in project.python("-m", "dtss", "declare", where, status=1)

@@ -125,3 +125,40 @@ def test_dtss_inline_runs_a_job_when_its_transaction_commits(project):
             assert os.path.exists("notes") and job.result() == "inline"
     """)
     project.python("-m", "pytest", "test_inline.py")
+
+
+def test_a_new_process_submits_to_postgres_while_no_scheduler_runs(project, postgres):
+    project.write("shop/tasks.py", TASKS)
+    postgres.hold_application(project)
+    postgres.hold_store(project)
+    project.run("q.jobs()")
+    project.running[0].terminate()
+    project.running[0].communicate()
+    project.run("with transaction.atomic(): note.submit('waited')")
+    postgres.hold_store(project)
+    project.worker()
+    project.until(lambda: project.read("notes") == "waited\n")
+
+
+def test_the_advice_on_tokens(atomic_project, monkeypatch):
+    project = atomic_project
+    project.write("shop/tasks.py", TASKS + """
+    fan_out = q.task(lambda: note.submit("child").id, name="fan_out")
+    """)
+    path = project.run("q.jobs(), print(q.path)").strip()
+    is_remote = path.startswith("dtss://")
+    where = ["--url", path.replace("dtss", "http")] if is_remote else ["--path", path]
+
+    def create(name, role):
+        return project.python("-c", "from dtss.__main__ import command; command()",
+                              "token", "create", name, "--role", role, *where).strip()
+
+    web, worker = create("dtss:outbox", "submitter"), create("django-worker", "worker")
+    monkeypatch.setenv("DTSS_TOKEN", worker)
+    project.worker()
+    monkeypatch.setenv("DTSS_TOKEN", web) if is_remote else monkeypatch.delenv("DTSS_TOKEN")
+    project.run("""
+        with transaction.atomic():
+            job = fan_out.submit()
+        assert q.job(job.result(60)).result(60) == "child"
+    """)

@@ -229,6 +229,12 @@ static int explain_attempt(const struct server *s, dtss_task_id task, uint64_t f
 	if (!sched || !dtss_sched_fence_live(sched, task, fence) || dtss_sched_task_get(sched, task, &view) != 0 ||
 	    !view.spec->owner)
 		return 0;
+	if (strcmp(view.spec->owner, DTSS_TOKEN_OUTBOX) == 0) {
+		snprintf(ret, REASON_CAP,
+			 "this task cannot use the scheduler until an admin runs dtss token create " DTSS_TOKEN_OUTBOX
+			 " --role submitter; that token owns all tasks from database transactions");
+		return 1;
+	}
 	token = auth_by_name(s->auth, view.spec->owner);
 	snprintf(ret, REASON_CAP,
 		 "this task cannot use the scheduler, because the token of its owner \"%.64s\" %s; "

@@ -43,7 +43,7 @@ from ._interrupt import aside
 from ._lifecycle import Lifecycle
 from ._limits import KEEP, LimitInfo, QueueInfo
 from ._middleware import Call, Hooks, require_async, trace_context
-from ._native import Error, Hub, Refused, Stopped, View
+from ._native import NOT_FOUND, Error, Hub, Refused, Stopped, View, tag_prefix
 from ._options import Options
 from ._outbox import Outboxes
 from ._postgres import Uncommitted, driver_of
@@ -164,7 +164,15 @@ class Job(Generic[R]):
 
     def why(self) -> str:
         """Return a sentence that explains the job's state, such as why it is not running yet."""
-        return self.queue._hub.why(self._view().id)
+        why = self.queue._hub.why(self._view().id)
+        if why.startswith('no worker has tag "'):
+            info = self.info()
+            if why.partition('"')[2].startswith(tag_prefix(info.name + "(")):  # The tag lists the argument names.
+                with suppress(ValueError, TypeError):
+                    names = ", ".join(from_json(info.payload))
+                    return (f"no worker accepts the call {info.name}({names}); start a worker whose function has "
+                            "these parameters")
+        return why
 
     def eta(self) -> Eta:
         """Estimate when the job starts and finishes, like `dtss eta`."""
@@ -247,7 +255,12 @@ class Job(Generic[R]):
     def _latest(self, id: int, wait_ms: int = 0, with_result: bool = False) -> View:
         """Follow a job that did not succeed to its newest manual retry."""
         hub, polls = self.queue._hub, 0
-        view = hub.task_with_result(id) if with_result else hub.task(id, wait_ms)
+        try:
+            view = hub.task_with_result(id) if with_result else hub.task(id, wait_ms)
+        except Refused as error:
+            if error.code != c.DTSS_E_NOT_FOUND:
+                raise
+            raise Refused(error.code, f"job {id} was not found: {NOT_FOUND}") from None
         seen_id, created_ns = self._seen
         if seen_id == id and created_ns != view.created_ns:  # A new in-memory store has reused the ID.
             raise Refused(c.DTSS_E_REPLACED)
@@ -475,6 +488,8 @@ class Task(Generic[P, R]):
 class Queue:
     """A job queue and the tasks registered with it. Create one with dtss.open()."""
 
+    _declare_command = "python3 -m dtss declare MODULE:QUEUE"
+
     def __init__(self, path: Optional[str] = None, token: Optional[str] = None, name: str = "default",
                  schema: str = "dtss", ca: File = None, client_cert: File = None, client_key: File = None) -> None:
         if (ca or client_cert or client_key) and not uses_tls(path):
@@ -548,7 +563,10 @@ class Queue:
     def _insert(self, tx: Any, made: Any, submit: Callable[[], List[int]]) -> Callable[[], Optional[int]]:
         """The task is checked first, while the caller can still roll back. Only dtss.django calls submit()."""
         spec = made[0]
-        self._hub.check(made)
+        if driver_of(tx) and is_remote(self.path):  # A PostgreSQL store takes jobs while no scheduler is running.
+            Hub.check(made)
+        else:
+            self._hub.check(made)
         if spec.delay_ms and (spec.key is None or not self._outboxes_take_delays(tx)):
             use_start_times(made)
         if getattr(made, "inherited", False) and not self._outboxes_take_delays(tx):
@@ -684,7 +702,11 @@ class Queue:
 
     def declare_schedules(self) -> None:
         """Create or update the schedules of every() without running jobs. Their jobs belong to this token."""
+        self._import_tasks()
         declare(self, self._hub)
+
+    def _import_tasks(self) -> None:
+        """Only the queue of dtss.django knows which modules define its tasks."""
 
     @overload
     def step(self, function: F) -> F: ...

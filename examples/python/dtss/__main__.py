@@ -28,10 +28,15 @@ def find(where: str) -> Queue:
         if module and not f"{module}.".startswith(f"{error.name}."):
             raise  # The module is there, and lacks another.
         raise Error(f"{where}: no module named {module!r}; for the queue q in tasks.py, use tasks:q") from None
+    except Exception as error:
+        if type(error).__name__ != "AppRegistryNotReady":
+            raise
+        raise Error(f"{where} needs Django; use `manage.py dtss_work` or `manage.py dtss_declare`") from None
     for name in (names or "q").split("."):
         found = getattr(found, name, None)
     if not isinstance(found, Queue):
         raise Error(f"{where}: expected MODULE:QUEUE, where QUEUE is a variable set to dtss.open(...)")
+    found._import_tasks()
     return found
 
 

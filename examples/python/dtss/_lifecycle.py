@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import inspect
 from contextlib import nullcontext
-from typing import Any, Callable, ContextManager, List
+from typing import Any, Callable, ContextManager, List, Optional
 
 from . import _loop
 from ._attempt import log
@@ -28,9 +28,10 @@ class Lifecycle:
     def __init__(self) -> None:
         self.on_start: List[Hook] = []
         self.on_stop: List[Hook] = []
-        # manage.py dtss_work replaces these two, to manage the database connections of each job.
+        # manage.py dtss_work replaces these three, to manage the database connections of each job.
         self.around_job: Callable[[], ContextManager[None]] = nullcontext
         self.around_coroutine: Callable[[Any], Any] = lambda coroutine: coroutine
+        self.cancel_queries: Optional[Hook] = None  # A child process calls this once, when its job has to stop.
 
     def __bool__(self) -> bool:
         return bool(self.on_start or self.on_stop)

@@ -20,6 +20,8 @@ c.declare(_lib)
 T = TypeVar("T")
 DIRECT_MS = 20  # A thread waits this long for a response itself, without hearing Ctrl-C. Then a helper thread waits.
 UNREACHABLE = (c.DTSS_E_DENIED, c.DTSS_E_NOT_LEADER, c.DTSS_E_UNKNOWN)  # A broken link can cause these errors.
+NOT_FOUND = ("it does not exist, or it belongs to another owner (if the scheduler uses tokens, a job that was "
+             "submitted in a transaction belongs to the token dtss:outbox)")
 
 
 class Error(Exception):
@@ -267,8 +269,9 @@ class Hub:
         _ok(code, message)
         return list(ids)
 
-    def check(self, spec: Any) -> None:
-        message = self._message()
+    @staticmethod
+    def check(spec: Any) -> None:
+        message = Hub._message()
         _ok(_lib.hub_check(spec, message), message)
 
     def task(self, task: int, wait_ms: int = 0) -> View:

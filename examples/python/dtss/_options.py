@@ -45,10 +45,13 @@ def texts(option: str, values: Any) -> List[str]:
 
 
 def number(kind: type, least: float) -> Check:
+    """Only durations can have a fraction."""
+    expected = "a number of seconds" if kind is float else "int"
+
     def check(option: str, value: Any) -> Any:
         in_range = isinstance(value, (int, kind)) and isinstance(value, (int, float)) and least <= value <= NUMBER_MAX
         if not in_range:
-            raise ValueError(f"{option}={value!r}: expected {kind.__name__} from {least} to {NUMBER_MAX}")
+            raise ValueError(f"{option}={value!r}: expected {expected} from {least} to {NUMBER_MAX}")
         return value
     return check
 

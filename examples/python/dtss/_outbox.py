@@ -14,6 +14,7 @@ from pathlib import Path
 from typing import Any, Callable, Dict, Optional, Tuple, TypeVar
 
 from ._access import Files, hosts, is_remote, uses_tls
+from ._attempt import log
 from ._declared import DTSS_E_DENIED, DTSS_LINK_PATIENCE_MS
 from ._native import Error, Refused
 from ._postgres import SqlOutbox, Uncommitted, driver_of
@@ -21,6 +22,8 @@ from ._postgres import SqlOutbox, Uncommitted, driver_of
 T = TypeVar("T")
 PATIENCE_S = DTSS_LINK_PATIENCE_MS / 1000
 SILENT_S = 3.0  # After this time without a response, the next address of a list is tried.
+IDENTIFY_S = 2.0  # A PostgreSQL transaction waits this long for each response of a scheduler.
+IDENTIFY_AGAIN_S = 10.0  # If none has responded, transactions do not ask again for this time.
 LOCKED_S = 1.0  # A reader waits so long for the lock of the application's file.
 ROWS_KEPT = 100_000  # The scheduler knows the task ID of a row until this many more rows were added.
 PRUNE_ROWS, PRUNE_S = 100, 1.0  # Processed rows are deleted after this many inserts or this time, whichever is first.
@@ -50,6 +53,7 @@ class Outboxes:
         self.store, self.token, self.queue, self.files = store or "", token, queue, files
         self.sql = SqlOutbox(schema, self._identity)
         self._tables: Dict[str, _Table] = {}
+        self._identify_at = 0.0
 
     def insert(self, tx: Any, task: str, payload: bytes) -> Callable[[], Optional[int]]:
         """Returns a function that gives the job's id, or None while the row waits for the scheduler."""
@@ -178,12 +182,26 @@ class Outboxes:
                     raise Error(f"{self.store}: {error}") from None
                 time.sleep(0.05)
 
-    def _identity(self) -> str:
-        """Return the identity of the scheduler's PostgreSQL store. A copy in a SQLite file would have the same one."""
-        if self._retry(lambda: self._request("GET", "/cluster")).get("shared") is False:
-            raise Error(f"tx: a PostgreSQL connection needs a PostgreSQL store, but {self.store} does not use one")
-        response, _ = self._retry(lambda: self._exchange("GET", "/readyz", None, PATIENCE_S, {"Dtss-Store": "*"}))
-        identity = response.getheader("Dtss-Store")
+    def _identity(self) -> Optional[str]:
+        """
+        Return the identity of the scheduler's PostgreSQL store, or None if no scheduler responds. The caller's
+        transaction is open, so this does not wait for a restart or a failover.
+        """
+        if time.monotonic() < self._identify_at:
+            return None
+        try:
+            # A copy of the store in a SQLite file would have the same identity.
+            if self._request("GET", "/cluster", None, IDENTIFY_S).get("shared") is False:
+                raise Error(f"tx: a PostgreSQL connection needs a PostgreSQL store, but {self.store} does not use one")
+            response, _ = self._exchange("GET", "/readyz", None, IDENTIFY_S, {"Dtss-Store": "*"})
+            identity = response.getheader("Dtss-Store")
+            if identity is None and response.status >= 500:
+                raise ConnectionError(f"HTTP {response.status}")
+        except (OSError, http.client.HTTPException, ValueError) as error:
+            self._identify_at = time.monotonic() + IDENTIFY_AGAIN_S
+            log.warning("dtss: cannot ask %s which store it uses (%s); jobs wait in the transaction's database until "
+                        "a scheduler reads them", self.store, error)
+            return None
         if identity is None:
             raise Error(f"tx: {self.store} did not identify its store (HTTP {response.status})")
         return identity

@@ -13,7 +13,7 @@ from typing import Any, Callable, Dict, Optional, Set, Tuple
 
 from ._native import Error
 
-IDLE, IN_TRANSACTION = 0, 2  # libpq's PGTransactionStatusType
+IDLE, ACTIVE, IN_TRANSACTION = 0, 1, 2  # libpq's PGTransactionStatusType
 CONNECT_TIMEOUT_S = 5
 NO_STORE = ("3F000", "42883")  # The schema or the function does not exist.
 
@@ -119,7 +119,7 @@ class _Reader:
 class SqlOutbox:
     """The outbox of a PostgreSQL store. `identify` asks the scheduler for the identity of its store."""
 
-    def __init__(self, schema: str, identify: Callable[[], str]) -> None:
+    def __init__(self, schema: str, identify: Callable[[], Optional[str]]) -> None:
         self.name, self._identify, self._identity = schema, identify, ""
         self._schema = '"' + schema.replace('"', '""').replace("%", "%%") + '"'
         self._readers: Dict[Tuple[str, str], _Reader] = {}
@@ -131,8 +131,8 @@ class SqlOutbox:
             identity, role = _first_row(tx, f"SELECT {self._schema}.store_identity(), current_user::text")
             _require_transaction(tx)
             if identity != self._identity:
-                self._identity = self._identify()
-            if identity != self._identity:
+                self._identity = self._identify() or self._identity
+            if self._identity and identity != self._identity:
                 raise Error(f"tx: schema {self.name} of database {tx.info.dbname} holds store {identity}, "
                             f"but the scheduler uses store {self._identity}")
             ref, = _first_row(tx, f"SELECT {self._schema}.submit(%s::jsonb, %s::bytea)::text", task, payload)

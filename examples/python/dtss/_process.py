@@ -70,6 +70,7 @@ class Child:
         self.queue, self.channel, self.stop = worker.queue, channel, stop
         self.fence, self.interruptible = 0, False
         self.lock = threading.Lock()  # One thread at a time uses the channel.
+        self.cancelling, self.cancelled = threading.RLock(), False
 
     def serve(self) -> None:
         """If there are hooks, the first message is the error of the start hooks, or None."""
@@ -80,8 +81,23 @@ class Child:
             with suppress(ConnectionError):
                 self.channel.send(str(error))
             return
+        if hooks.cancel_queries:
+            _signals.start_thread("dtss-stop", self._await_stop)
         self._run_jobs(bool(hooks))
         hooks.stop()
+
+    def _await_stop(self) -> None:
+        """The signal handler cannot run while a driver such as psycopg2 waits in C code."""
+        while not self.stop[0]:
+            time.sleep(POLL_MS / 1000)
+        self._cancel_queries()
+
+    def _cancel_queries(self) -> None:
+        """A second call does nothing, so that the job can still run queries to clean up."""
+        with self.cancelling:
+            cancel, self.cancelled = None if self.cancelled else self.queue._lifecycle.cancel_queries, True
+            if cancel:
+                cancel()
 
     def _run_jobs(self, announce: bool) -> None:
         with suppress(EOFError, ConnectionError):
@@ -114,6 +130,8 @@ class Child:
 
     def handle(self, number: int, frame: Any) -> None:
         """A service manager may signal all processes of the worker. Only the supervisor's request stops a job."""
+        if self.stop[0]:
+            self._cancel_queries()
         if self.stop[0] and self.interruptible:
             self.interruptible = False
             raise Stopped("the job timed out, was cancelled or lost its lease")

@@ -84,7 +84,7 @@ def _declare_if_allowed(queue: Queue, hub: Hub) -> None:
         if error.code != c.DTSS_E_DENIED:
             raise
         log.warning("dtss: a worker token cannot create or update schedules (%s); after each change to them, run "
-                    "`python3 -m dtss declare MODULE:QUEUE` with a submitter token", ", ".join(queue._schedules))
+                    "`%s` with a submitter token", ", ".join(queue._schedules), queue._declare_command)
 
 
 def _queue_names(queues: Optional[Iterable[str]]) -> List[str]:

@@ -341,7 +341,7 @@ def test_result_waits_so_long():
     job.cancel()
     with pytest.raises(dtss.Failed, match="job 1 cancelled"):
         job.result()
-    with pytest.raises(dtss.Refused, match="^not found$"):
+    with pytest.raises(dtss.Refused, match="^job 99 was not found: it does not exist"):
         q.job(99).result()
     q.close()
 
@@ -385,3 +385,15 @@ def test_memory_has_one_worker():
     with pytest.raises(dtss.Failed, match="one work.. call at a time"):
         job.result()
     q.close()
+
+
+def test_why_names_the_call_that_no_worker_accepts(place):
+    name = "a_long_parameter_name_" * 4
+    place.write("app.py", "import dtss\nq = dtss.open('jobs.db')")
+    place.write("new.py", "from app import q\nq.task(lambda renamed: 1, name='f')")
+    place.begin("-m", "dtss", "work", "new:q")
+    place.run(f"""
+        job = q.task(lambda {name}: 1, name="f").submit(1)
+        while not job.why().startswith("no worker accepts the call f({name});"):
+            pass
+    """)

@@ -54,6 +54,7 @@ static const char *const scenarios[] = {
 	"server_failures_have_the_same_words",
 	"credential_failures_have_the_same_words",
 	"jobs_submit_for_their_owner",
+	"tasks_from_transactions_need_the_outbox_token",
 	"every_worker_reads_the_results_of_its_owner",
 	"workers_keep_to_their_queues",
 	"python_works_in_processes_and_coroutines",

@@ -13,8 +13,8 @@ import threading
 from pathlib import Path
 from typing import Any
 
-from rig import (BUILD, CLIENTS, LIBRARIES, Env, Process, Server, agent, cleanup, cli, connect, eventually, library,
-                 pem, require)
+from rig import (BUILD, CLIENTS, LIBRARIES, WAIT_S, Env, Process, Server, agent, cleanup, cli, connect, eventually,
+                 library, pem, require)
 
 UNKNOWN_CA = "the server's certificate is signed by an unknown CA; specify the right CA file, for example in DTSS_CA"
 EXPIRED = "the server's certificate has expired or is not valid yet; renew it, or check this machine's clock"
@@ -81,6 +81,28 @@ def jobs_submit_for_their_owner() -> None:
     require(tasks.count('"alice"') == 4 * len(LIBRARIES), tasks)
     for name in set(LIBRARIES) - {"cpp"}:  # The C++ program does not call join(), which reports a worker's error.
         library(name, server.link, "work", "1", env=alice).fails("create a worker token with `dtss token create")
+
+
+def tasks_from_transactions_need_the_outbox_token() -> None:
+    server = Server("good", "--store", "sqlite:s.db")
+    alice = {"DTSS_TOKEN": server.token("alice", "submitter")}
+    submit = ("import dtss, sqlite3, sys; q, tx = dtss.open(sys.argv[1]), sqlite3.connect('app.db'); "
+              "job = q.task(name='parent', raw=True)(lambda payload: payload).submit(b'', tx=tx); tx.commit(); "
+              "print(job.result())")
+    command, workers = [sys.executable, "-c", submit, server.link], {}
+    for name in LIBRARIES:
+        workers[name] = {"DTSS_TOKEN": server.token(name, "worker")}
+        worker = library(name, server.link, "work", "2", env=workers[name])
+        Process(command).fails("dtss token create dtss:outbox --role submitter")
+        worker.popen.communicate(timeout=WAIT_S)  # The end of stdin makes the worker sign off.
+    read = [sys.executable, "-c", "import dtss, sys; print(dtss.open(sys.argv[1]).job(1).state)", server.link]
+    Process(read, alice).fails("belongs to the token dtss:outbox")
+    application = {"DTSS_TOKEN": server.token("dtss:outbox", "submitter")}
+    require(Process(read, application).succeeds() == "failed\n", "the holder of the token cannot read the task")
+    for name in LIBRARIES:
+        worker = library(name, server.link, "work", "2", env=workers[name])
+        require(Process(command).succeeds() == "b'hello, dtss:outbox'\n", name)
+        worker.popen.communicate(timeout=WAIT_S)
 
 
 def every_worker_reads_the_results_of_its_owner() -> None:

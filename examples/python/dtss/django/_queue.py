@@ -4,13 +4,16 @@
 from __future__ import annotations
 
 import functools
+import importlib
 import os
 from typing import Any, Callable, List, Mapping, Optional, TypeVar, cast
 
 from asgiref.sync import sync_to_async
+from django.apps import apps
 from django.conf import settings
 from django.core.exceptions import ImproperlyConfigured
 from django.db import DEFAULT_DB_ALIAS, connections, transaction
+from django.utils.module_loading import autodiscover_modules
 
 from .. import Error, Queue, Uncommitted
 from .._access import is_remote
@@ -52,6 +55,8 @@ class DjangoTransaction:
 
 
 class ProjectQueue(Queue):
+    _declare_command = "manage.py dtss_declare"
+
     def __init__(self, config: Mapping[str, Any]) -> None:
         given = {key: config[key] for key in OPEN_KEYS if key in config}
         given["path"] = config["path"] and os.fspath(config["path"])
@@ -59,6 +64,13 @@ class ProjectQueue(Queue):
         self.database: str = config.get("database", DEFAULT_DB_ALIAS)
         self.on_commit: bool = config.get("on_commit", False)
         self.imports: List[str] = list(config.get("imports", ()))
+
+    def _import_tasks(self) -> None:
+        if not apps.models_ready:
+            raise Error("Django has not loaded its apps; use `manage.py dtss_work` or `manage.py dtss_declare`")
+        autodiscover_modules("tasks")
+        for module in self.imports:
+            importlib.import_module(module)
 
     def _transaction(self, tx: Any) -> Any:
         if tx is not None:

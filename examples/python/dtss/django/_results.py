@@ -29,7 +29,7 @@ from .. import Attempt, Refused, current
 from .. import _declared as c
 from .._call import Shape
 from .._history import PastAttempt, attempts_of, stderr_of
-from .._native import Hub
+from .._native import NOT_FOUND, Hub
 from .._spec import as_json, payload_of
 from ._queue import Postponed, project_queue
 
@@ -177,7 +177,7 @@ def _waiting_row(id: str) -> Optional[Tuple[str, bytes]]:
 def _job_id(id: str) -> int:
     for job in project_queue().jobs(labels={LABEL: id}, limit=1):
         return job.id
-    raise TaskResultDoesNotExist(id)
+    raise TaskResultDoesNotExist(f"{id}: {NOT_FOUND}")
 
 
 def _stored(id: str) -> Any:

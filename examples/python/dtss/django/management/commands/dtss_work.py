@@ -1,12 +1,10 @@
 # SPDX-License-Identifier: MIT
 # mypy: disable-error-code="import", allow-subclassing-any
 import argparse
-import importlib
 from typing import Any
 
 import django
 from django.core.management.base import BaseCommand, CommandError
-from django.utils.module_loading import autodiscover_modules
 
 from .... import Error, Queue, _queues, _work_command
 from ... import _connections
@@ -31,9 +29,7 @@ class Command(BaseCommand):
         queue = project_queue()
         if queue.path is None and self._called_from_command_line:
             raise Error("DTSS['path'] is None, so no other process can submit jobs to this worker; set it to a file")
-        autodiscover_modules("tasks")
-        for module in queue.imports:
-            importlib.import_module(module)
+        queue._import_tasks()
         if django.VERSION >= (6,):
             from ..._backend import register_all
             register_all()
@@ -45,5 +41,6 @@ class Command(BaseCommand):
                         "or list their modules in DTSS['imports']")
         queue._lifecycle.around_job = _connections.around_job
         queue._lifecycle.around_coroutine = _connections.around_coroutine
+        queue._lifecycle.cancel_queries = _connections.cancel_queries
         _connections.close_before_fork()
         return queue
