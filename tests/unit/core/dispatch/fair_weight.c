@@ -192,7 +192,8 @@ static uint64_t run_at_random(uint64_t seed, int change)
 		act_at_random(hash_word(seed * 1000 + step));
 		if (step % 7 == 0) {
 			engine_change(&e, change);
-			ck_assert_int_eq(dtss_sched_tick(e.s, e.now), 0); /* A replay does not ask when a tick is due. */
+			ck_assert_int_eq(dtss_sched_tick(e.s, e.now),
+					 0); /* A replay does not ask when a tick is due. */
 		}
 		engine_pump(&e);
 	}
