@@ -118,8 +118,8 @@ def warnings(site: Installation) -> None:
         "submit --on one --tag ssd -- true": "fits no known worker",
         "submit --user nobody -- true": 'as user "nobody"',
         "submit --tag nvme --lines lines": 'lacks the tag "nvme"',
-        "submit -f flow.yml": "of 3 gpu",
-        "schedule add g --cron '0 0 29 2 *' --gpus 9 -- true": "of 9 gpu",
+        "submit -f flow.yml": "2 gpu in total, but the task needs 3",
+        "schedule add g --cron '0 0 29 2 *' --gpus 9 -- true": "2 gpu in total, but the task needs 9",
     }.items():
         error = site.run("dtss " + command).stderr
         require(error.count("warning:") == 1 and warning in error, f"{command}: {error}")
