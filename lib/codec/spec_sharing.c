@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "codec/order.h"
 #include "codec/problem.h"
+#include "codec/schedule_record.h"
 #include "codec/spec.h"
 
 /* Validates the fields for sharing a cluster: limits, debounce, fair share, preferences and headers. */
@@ -132,6 +133,15 @@ static int check_arrays(const struct dtss_task_spec *spec, struct dtss_problem *
 	return error;
 }
 
+/* A schedule makes a run wait for its previous run, whatever the outcome. Its definition was checked without that wait. */
+static int waits_for_others(const struct dtss_task_spec *spec)
+{
+	if (slot_label(spec, SLOT_LABEL) != NULL && slot_label(spec, SLOT_LABEL_SCHEDULE) != NULL)
+		return 0;
+	return spec->after_count != 0 || (spec->after_group != NULL && spec->after_group[0] != '\0') ||
+	       (spec->awaits != NULL && spec->awaits[0] != '\0');
+}
+
 static int check_debounce(const struct dtss_task_spec *spec, struct dtss_problem *ret)
 {
 	const char *expected = spec_key_problem(spec->debounce);
@@ -148,6 +158,11 @@ static int check_debounce(const struct dtss_task_spec *spec, struct dtss_problem
 	if ((spec->array != NULL && spec->array[0] != '\0') || spec->on_failure != 0)
 		return problem_say(ret, DTSS_E_INVALID, "debounce",
 				   "an ordinary task; an array or a failure handler cannot be debounced", 0);
+	if (waits_for_others(spec)) /* It would cancel the waiting task at once, and might never run itself. */
+		return problem_say(
+			ret, DTSS_E_INVALID, "debounce",
+			"a task that waits for no other task and no signal; let a task that waits submit the debounced one",
+			0);
 	return DTSS_OK;
 }
 

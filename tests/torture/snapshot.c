@@ -15,6 +15,7 @@ Suite *suite_torture_snapshot(void);
  */
 #define STEPS 1200
 #define PLAIN_SEEDS 24 /* The later seeds use limits. */
+#define LIMIT_SEEDS 36 /* The later seeds use reservations too. */
 #define AGENTS 5
 #define HELD 64
 #define MS UINT64_C(1000000)
@@ -87,7 +88,8 @@ static void twin(void)
 	if (dtss_sched_check(two, &v, 1))
 		ck_abort_msg("seed %u: %s: %s", seed_now, v.id, v.text);
 	MUST(dtss_sched_digest_all(one) == dtss_sched_digest_all(two));
-	MUST(dtss_sched_next_ns(one) == dtss_sched_next_ns(two));
+	/* A restored engine with a reserved worker always asks for a tick. */
+	MUST(dtss_sched_next_ns(one) == dtss_sched_next_ns(two) || (cfg.reserve_ms && dtss_sched_next_ns(two) == 0));
 	twins++;
 }
 
@@ -109,7 +111,7 @@ static void add_limits(struct dtss_task_spec *spec)
 	spec->concurrency_count = dice(3);
 	spec->rates = rates + dice(2);
 	spec->rate_count = dice(2) ? 0 : 1 + dice(2);
-	spec->debounce = dice(5) ? NULL : "d";
+	spec->debounce = dice(5) || spec->after_count || spec->after_group || spec->awaits ? NULL : "d";
 	spec->debounce_ms = spec->debounce ? 1 + dice(2000) : 0;
 	spec->fair_key = dice(4) ? NULL : tags[dice(3)];
 }
@@ -398,6 +400,7 @@ static void begin(unsigned seed)
 	memset(agents, 0, sizeof agents);
 	cfg = (struct dtss_config){ .size = sizeof cfg, .seed = seed, .placement = seed % 3, .keys_max = 8 };
 	cfg.worker_forget_ms = 60000;
+	cfg.reserve_ms = seed > LIMIT_SEEDS ? 500 : 0;
 	now = (struct dtss_time){ 5000000 * MS, INT64_C(1700000000) * 1000000000 };
 	fail_mem_init(&mem_one, 0);
 	fail_mem_init(&mem_two, 0);
@@ -435,7 +438,7 @@ Suite *suite_torture_snapshot(void)
 	Suite *s = suite_create("torture_snapshot");
 	TCase *c = tcase_create("snapshot");
 
-	tcase_add_loop_test(c, a_restored_engine_goes_on_as_the_first, 0, PLAIN_SEEDS + 12);
+	tcase_add_loop_test(c, a_restored_engine_goes_on_as_the_first, 0, LIMIT_SEEDS + 6);
 	suite_add_tcase(s, c);
 	return s;
 }

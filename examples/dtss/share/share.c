@@ -47,10 +47,13 @@ static void add_limit(struct table *t, const json_t *limit)
 {
 	const int concurrency = worker_lists(limit, "overridden", "concurrency"),
 		  rate = worker_lists(limit, "overridden", "rate");
-	char numbers[3][NUMBER_CAP], overridden[NUMBER_CAP];
+	char numbers[3][NUMBER_CAP], overridden[sizeof "concurrency (unused),rate (unused)"];
+	const int no_concurrency = !json_integer_value(json_object_get(limit, "concurrency")),
+		  no_rate = !json_is_string(json_object_get(limit, "rate"));
 
-	snprintf(overridden, sizeof overridden, "%s%s%s", concurrency ? "concurrency" : "",
-		 concurrency && rate ? "," : "", rate ? "rate" : "");
+	snprintf(overridden, sizeof overridden, "%s%s%s%s%s", concurrency ? "concurrency" : "",
+		 concurrency && no_concurrency ? " (unused)" : "", concurrency && rate ? "," : "", rate ? "rate" : "",
+		 rate && no_rate ? " (unused)" : "");
 	table_add(t, (const char *[]){
 			     task_text(limit, "key"),
 			     json_is_true(json_object_get(limit, "shared")) ? "(shared)" : task_text(limit, "owner"),

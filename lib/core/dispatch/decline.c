@@ -5,7 +5,8 @@
 
 /*
  * A worker that declines tasks is usually idle, so the placement policy would choose it again and again. A declined task
- * therefore goes to a worker that has not declined it, or else to the one that declined it longest ago.
+ * therefore goes to a worker that has not declined it, or else to the one that declined it longest ago. That also holds
+ * after a snooze or a retry.
  */
 static int is_declined(const struct attempt *a)
 {
@@ -42,7 +43,7 @@ static uint32_t last_declined(const struct task *t, const struct worker *w)
 
 struct worker *decline_choose(const struct dtss_sched *s, const struct task *t, struct worker *best)
 {
-	uint32_t slot, oldest = decline_was_last(t) ? last_declined(t, best) : 0;
+	uint32_t slot, oldest = last_declined(t, best);
 
 	for (slot = 0; oldest > 0 && slot < pool_slots(s->pool); slot++) {
 		struct pool_entry *e = pool_at(s->pool, slot);

@@ -296,6 +296,8 @@ int dispatch_run(struct dtss_sched *s, struct dtss_time now, size_t *budget)
 	while (!error) {
 		struct worker *w = s->fair.reserved ? reserve_review(s, now) : NULL;
 
+		if (s->limits.kept)
+			limits_review(s);
 		if (s->improved)
 			dispatch_unpark(s);
 		if (!*budget || (!w && !s->heap_count))

@@ -69,6 +69,7 @@ void starve_end(struct dtss_sched *s, struct task *t);  /* The task has left dis
 void starve_lead(struct dtss_time now, struct task *t); /* The ready task was loaded. */
 
 /* --- reserve.c: workers that are kept for starved tasks --- */
+#define RESERVE_WORKERS_MAX 8                                     /* for all tasks with the same tags and resources */
 int reserve_blocks(const struct worker *w, const struct task *t); /* Returns 1 if a reservation keeps t off w. */
 struct worker *reserve_place(struct dtss_sched *s, const struct task *t); /* Returns the best worker, or NULL. */
 /* The task t is about to be assigned to w. Returns 1 if that must be decided again, because something has changed.
@@ -76,12 +77,12 @@ struct worker *reserve_place(struct dtss_sched *s, const struct task *t); /* Ret
 int reserve_instead(struct dtss_sched *s, struct dtss_time now, const struct task *t, struct worker *w);
 /* Ends the reservations that have become useless. Returns a reserved worker that has room for its task, or NULL. */
 struct worker *reserve_review(struct dtss_sched *s, struct dtss_time now);
-struct worker *reserve_find(const struct dtss_sched *s, const struct task *t); /* NULL: it has none */
+struct worker *reserve_find(const struct dtss_sched *s, const struct task *t); /* its first; NULL: none */
 void reserve_begin(struct dtss_sched *s, struct worker *w, struct task *t);
 void reserve_end(struct dtss_sched *s, struct worker *w);
 
 /* --- fair_snapshot.c: the volatile state, as part of each task's section --- */
-#define FAIR_SNAPSHOT_BYTES 64
+#define FAIR_SNAPSHOT_BYTES (64 + 4 * RESERVE_WORKERS_MAX)
 int fair_snapshot_needed(const struct dtss_sched *s, const struct task *t);
 void fair_snapshot_put(struct wire_out *out, const struct dtss_sched *s, const struct task *t);
 int fair_snapshot_get(struct wire_in *in, struct dtss_sched *s, struct task *t); /* DTSS_E_CORRUPT */

@@ -40,7 +40,9 @@ void fair_snapshot_put(struct wire_out *out, const struct dtss_sched *s, const s
 	put_turns(out, &t->queue->fair.tenants, &t->lane->tenant->party);
 	wire_put32(out, t->state == DTSS_TASK_READY && starve_watched(s) ? t->ready_ms : 0);
 	wire_put8(out, (t->ready.aged ? FAIR_AGED : 0) | (t->ready.starved ? FAIR_STARVED : 0));
-	wire_put32(out, w != NULL ? w->entry.slot + 1 : 0);
+	for (; w != NULL && w->reserved_for == t; w = w->next_reserved)
+		wire_put32(out, w->entry.slot + 1);
+	wire_put32(out, 0);
 }
 
 static int64_t get_turn(struct wire_in *in)
@@ -61,16 +63,20 @@ static int get_wait(struct wire_in *in, struct dtss_sched *s, struct task *t)
 {
 	uint32_t ready_ms = wire_get32(in), marks = wire_get8(in), slot = wire_get32(in);
 	uint32_t allowed = (s->cfg.ageing_ms != 0 ? FAIR_AGED : 0) | (s->cfg.reserve_ms != 0 ? FAIR_STARVED : 0);
-	struct worker *w = slot != 0 ? (struct worker *)pool_at(s->pool, slot - 1) : NULL;
 
 	if (t->state != DTSS_TASK_READY || allowed == 0)
 		return (ready_ms | marks | slot) != 0 ? DTSS_E_CORRUPT : 0;
-	if ((marks & ~allowed) != 0 || (slot != 0 && (w == NULL || w->reserved_for != NULL || !(marks & FAIR_STARVED))))
+	if ((marks & ~allowed) != 0 || (slot != 0 && !(marks & FAIR_STARVED)))
 		return DTSS_E_CORRUPT;
 	t->ready_ms = ready_ms;
 	starve_mark(s, t, (marks & FAIR_AGED) != 0, (marks & FAIR_STARVED) != 0);
-	if (w != NULL)
+	for (int count = 0; slot != 0; slot = wire_get32(in)) {
+		struct worker *w = (struct worker *)pool_at(s->pool, slot - 1);
+
+		if (w == NULL || w->reserved_for != NULL || ++count > RESERVE_WORKERS_MAX)
+			return DTSS_E_CORRUPT;
 		reserve_begin(s, w, t);
+	}
 	return 0;
 }
 

@@ -7,7 +7,7 @@ int gate_closed(const struct dtss_sched *s, struct dtss_time now, const struct t
 {
 	(void)now;
 	return t->queue->fair.closed || (t->kin != NULL && array_gate(s, t) != GATE_OPEN) /* S35 */ ||
-	       (t->limits != NULL && limit_closed(t)) /* S16 */;
+	       (t->limits != NULL && (limit_closed(t) || (s->fair.starved && limit_kept(s, t)))) /* S16, L4 */;
 }
 
 int gate_divert(struct dtss_sched *s, struct dtss_time now, struct task *t)

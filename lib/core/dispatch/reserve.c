@@ -6,7 +6,8 @@
  * is large enough for the starved task, that worker is reserved instead. Its resources then accumulate as attempts end.
  *
  * A reservation is made only at that moment, so a cluster that is merely full reserves nothing. Tasks with the same tags and
- * resources have one reservation at a time. Reservations are volatile: a new leader makes them again by the same rule.
+ * resources have one reservation at first. A long attempt can block that worker, so they may reserve one more after each further
+ * reserve_ms. Reservations are volatile: a new leader makes them again by the same rule.
  */
 struct overtaking {
 	const struct task *task;
@@ -90,7 +91,8 @@ void reserve_begin(struct dtss_sched *s, struct worker *w, struct task *t)
 	struct worker **link = &s->fair.reserved;
 
 	DTSS_ASSERT(w->reserved_for == NULL && t->ready.starved);
-	while (*link != NULL && (*link)->reserved_for->ready.id < t->ready.id)
+	while (*link != NULL && ((*link)->reserved_for == t ? (*link)->entry.slot < w->entry.slot :
+							      (*link)->reserved_for->ready.id < t->ready.id))
 		link = &(*link)->next_reserved;
 	w->reserved_for = t;
 	w->next_reserved = *link;
@@ -122,6 +124,21 @@ struct worker *reserve_review(struct dtss_sched *s, struct dtss_time now)
 	return ready;
 }
 
+static int may_reserve_another(const struct order *o, const struct task *t)
+{
+	uint64_t count = 0, longest_ms = 0;
+
+	for (const struct worker *w = o->s->fair.reserved; w != NULL; w = w->next_reserved) {
+		uint64_t waited_ms = starve_waited_ms(o->now, w->reserved_for);
+
+		if (!requirement_same_needs(needs_of(w->reserved_for), needs_of(t)))
+			continue;
+		count++;
+		longest_ms = waited_ms > longest_ms ? waited_ms : longest_ms;
+	}
+	return count == 0 || (count < RESERVE_WORKERS_MAX && count < longest_ms / o->s->cfg.reserve_ms);
+}
+
 /* Accepts a task that fits nowhere now, and that the overtaking task would keep off the worker for longer. */
 static int is_overtaken(const struct order *o, const struct task *t)
 {
@@ -129,10 +146,7 @@ static int is_overtaken(const struct order *o, const struct task *t)
 
 	if (!share_a_resource(needs_of(t), needs_of(by->task)) || !is_large_enough(by->worker, t))
 		return 0;
-	for (const struct worker *w = o->s->fair.reserved; w != NULL; w = w->next_reserved)
-		if (requirement_same_needs(needs_of(w->reserved_for), needs_of(t)))
-			return 0;
-	return reserve_place(o->s, t) == NULL;
+	return may_reserve_another(o, t) && reserve_place(o->s, t) == NULL;
 }
 
 int reserve_instead(struct dtss_sched *s, struct dtss_time now, const struct task *t, struct worker *w)

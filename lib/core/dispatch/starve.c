@@ -3,7 +3,8 @@
 
 /*
  * The task's timer marks a task that has been ready for long. After ageing_ms it is aged, and its priority no longer holds it
- * back (order.c). After reserve_ms it is starved, and may reserve a worker (reserve.c). Both marks end with the ready state.
+ * back (order.c). After reserve_ms it is starved, and may reserve a worker (reserve.c) or places in its keys
+ * (limit_keep.c). Both marks end with the ready state.
  */
 uint64_t starve_waited_ms(struct dtss_time now, const struct task *t)
 {
@@ -19,9 +20,9 @@ static uint64_t aged_after_ms(const struct dtss_sched *s, const struct task *t)
 
 static uint64_t starved_after_ms(const struct dtss_sched *s, const struct task *t)
 {
-	return s->cfg.reserve_ms != 0 && !t->ready.starved && t->lane->requirement->pool.resource_count > 0 ?
-		       s->cfg.reserve_ms :
-		       DTSS_NEVER;
+	if (s->cfg.reserve_ms == 0 || t->ready.starved)
+		return DTSS_NEVER;
+	return t->lane->requirement->pool.resource_count > 0 || limit_needs_several(t) ? s->cfg.reserve_ms : DTSS_NEVER;
 }
 
 uint64_t starve_due_ns(const struct dtss_sched *s, struct dtss_time now, const struct task *t)
@@ -45,6 +46,8 @@ void starve_mark(struct dtss_sched *s, struct task *t, int aged, int starved)
 		t->ready.aged = 1;
 		dispatch_queue(s, t);
 	}
+	if (t->ready.starved)
+		limit_starved(s, t, 1);
 }
 
 void starve_due(struct dtss_sched *s, struct dtss_time now, struct task *t)
@@ -56,11 +59,13 @@ void starve_due(struct dtss_sched *s, struct dtss_time now, struct task *t)
 
 void starve_end(struct dtss_sched *s, struct task *t)
 {
-	struct worker *w = t->ready.starved ? reserve_find(s, t) : NULL;
+	struct worker *w;
 
 	DTSS_ASSERT(!t->ready.queued);
-	if (w != NULL)
+	while (t->ready.starved && (w = reserve_find(s, t)) != NULL)
 		reserve_end(s, w);
+	if (t->ready.starved)
+		limit_starved(s, t, 0);
 	s->fair.starved -= t->ready.starved;
 	t->ready.starved = 0;
 	t->ready.aged = 0;

@@ -7,6 +7,8 @@
 
 /* The calls that the rest of the engine makes into lib/core/limit. limit.h has the data structures. */
 struct bucket_timer;
+struct limit;
+struct limiter;
 struct queue;
 struct sentence;
 struct task;
@@ -16,6 +18,7 @@ struct limits {
 	struct map table;   /* struct limit */
 	struct map waiters; /* struct waiters */
 	struct bucket_timer *heap;
+	struct limit *kept; /* a list of the keys whose waiters wait for a reserved place */
 	size_t heap_count, heap_cap;
 	size_t buckets;   /* that are charged */
 	size_t overrides; /* keys with stored settings */
@@ -42,7 +45,15 @@ int limit_divert(struct dtss_sched *s, struct task *t); /* Takes such a task out
 /* A ready task with t->limits is unqueued. Returns 1 if it was diverted, and so is not in dispatch. */
 int limit_unqueue(struct dtss_sched *s, struct task *t);
 
+/* --- limit_keep.c --- */
+int limit_needs_several(const struct task *t);                         /* 1: it has several concurrency keys. */
+void limit_starved(struct dtss_sched *s, struct task *t, int starved); /* That mark or the task's rank has changed. */
+/* Returns a key whose last place is reserved against this ready task, or NULL. */
+const struct limiter *limit_kept(const struct dtss_sched *s, const struct task *t);
+void limits_review(struct dtss_sched *s); /* Wakes the waiters of the reservations that have ended. */
+
 /* --- limit_rate.c --- */
+int limit_refund(struct dtss_sched *s, const struct task *t);  /* The live attempt was declined. DTSS_E_NOMEM. */
 int limit_reserve(struct dtss_sched *s, const struct task *t); /* Makes room for limit_charge(). DTSS_E_NOMEM. */
 void limit_charge(struct dtss_sched *s, struct dtss_time now, const struct task *t);
 int limits_tick(struct dtss_sched *s, struct dtss_time now, size_t *budget); /* DTSS_E_NOMEM */

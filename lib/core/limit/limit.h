@@ -4,6 +4,7 @@
 
 #include <dtss/share.h>
 #include "codec/wire.h"
+#include "core/dispatch/heap.h"
 #include "core/engine.h"
 
 /*
@@ -64,6 +65,20 @@ struct bucket_timer {
 	struct limit *limit;
 };
 
+/* The reservation of a concurrency key's last place; see limit_keep.c. */
+struct limit_keep {
+	struct heap_node *starved;  /* struct limit_starved, best first */
+	uint64_t holders;           /* the sum of the key set hashes of the running attempts that have several keys */
+	uint64_t watched_id;        /* the task for which the waiters wait */
+	struct limit *next, **link; /* in limits.kept */
+};
+
+/* A task with several keys has one of these for each slot, after its slots. */
+struct limit_starved {
+	struct heap_node node;
+	const struct task *task;
+};
+
 /* Dispatch reads only the first members, which share a cache line with the concurrency limiter. */
 struct limit {
 	uint8_t type; /* enum limit_type */
@@ -79,6 +94,7 @@ struct limit {
 	struct limit *next_member, **link_member; /* in that list */
 	struct limit *next_listed;                /* used while a listing is sorted */
 	struct task *front, *successor;           /* of LIMIT_DEBOUNCE */
+	struct limit_keep keep;
 	uint32_t max_waiting, weight;
 	const char *owner; /* "": none */
 	char name[];       /* followed by the owner */
@@ -135,7 +151,17 @@ void waiters_wake(struct dtss_sched *s, struct limiter *g);
 void waiters_flush(struct dtss_sched *s, struct limiter *g); /* Returns all of them to dispatch. */
 int waiters_sound(const struct task *t);
 
+/* --- limit_keep.c --- */
+const struct task *keep_holder(const struct dtss_sched *s, const struct limiter *g); /* NULL: no place is reserved */
+void keep_running(const struct task *t, int sign);
+void keep_count(const struct limit_slot *slot, int sign); /* The slot leaves (-1) or enters (1) its counted limiter. */
+void keep_watch(struct dtss_sched *s, struct limiter *g); /* A task waits for its reserved place. */
+void keep_unwatch(struct limit *l);
+
 /* --- limit_rate.c --- */
+/* Makes room for bucket_merge() after a change of sharing. DTSS_E_NOMEM. */
+int bucket_merge_reserve(struct dtss_sched *s, struct limit *root, int shared);
+void bucket_merge(struct dtss_sched *s, struct limit *root);
 int bucket_closed(const struct dtss_sched *s, const struct limit *l);
 uint64_t bucket_wait_ms(const struct limit *l, struct dtss_time now);
 void bucket_arm(struct dtss_sched *s, struct limit *l);

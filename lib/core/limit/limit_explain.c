@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include "core/dispatch/fair.h"
 #include "core/limit/limit.h"
 
 /* Explains which limit a task waits for, which tasks hold it, and how many are ahead. */
@@ -117,12 +118,45 @@ static void explain_successor(const struct limit *l, struct dtss_explanation *e,
 	sentence_quoted(out, " to end, because both have the debounce key ", l->name, "");
 }
 
+static void explain_kept(const struct task *holder, struct dtss_explanation *e, struct sentence *out)
+{
+	e->why = DTSS_WHY_CONCURRENCY;
+	e->task.v = holder->ready.id;
+	sentence_add(out, " has one free place, which is reserved for task ");
+	sentence_number(out, e->task.v);
+}
+
+/* The position in one key does not tell when a task with several keys starts. */
+static void explain_several(const struct dtss_sched *s, struct dtss_time now, const struct task *t,
+			    struct sentence *out)
+{
+	uint64_t waited_ms = starve_waited_ms(now, t);
+
+	for (size_t i = 0; i < t->limits->count; i++) {
+		const struct limiter *g = t->limits->slots[i].limiter->counted;
+
+		if (keep_holder(s, g) == t) {
+			sentence_quoted(out, "; a place in key ", g->limit->name, " is reserved for this task");
+			return;
+		}
+	}
+	sentence_add(out, "; it needs all its keys at once, so later tasks can overtake it");
+	if (!s->cfg.reserve_ms) {
+		sentence_add(out, " (the setting reserve_ms limits that)");
+	} else if (waited_ms < s->cfg.reserve_ms) {
+		sentence_add(out, " for another ");
+		sentence_span(out, s->cfg.reserve_ms - waited_ms);
+	}
+}
+
 int explain_limit(const struct dtss_sched *s, struct dtss_time now, const struct task *t, struct dtss_explanation *e,
 		  struct sentence *out)
 {
 	const struct limiter *g = limit_blocker(t);
 	int is_queue;
 
+	if (!g)
+		g = limit_kept(s, t);
 	if (!g)
 		return 0;
 	is_queue = g->limit->type == LIMIT_QUEUE;
@@ -139,11 +173,15 @@ int explain_limit(const struct dtss_sched *s, struct dtss_time now, const struct
 	} else if (g->kind == LIMITER_RATE) {
 		e->why = is_queue ? DTSS_WHY_QUEUE_RATE : DTSS_WHY_RATE;
 		explain_rate(g, now, out);
+	} else if (!g->closed) {
+		explain_kept(keep_holder(s, g), e, out);
 	} else {
 		e->why = is_queue ? DTSS_WHY_QUEUE_CONCURRENCY : DTSS_WHY_CONCURRENCY;
 		explain_holders(s, g, e, out);
 	}
 	explain_position(s, t, g, e, out);
+	if (e->why == DTSS_WHY_CONCURRENCY && limit_needs_several(t))
+		explain_several(s, now, t, out);
 	return 1;
 }
 
@@ -154,7 +192,7 @@ void explain_array_limit(const struct dtss_sched *s, struct dtss_time now, const
 
 	while (index && index->state != DTSS_TASK_READY)
 		index = index->kin->behind;
-	if (!index || !limit_closed(index))
+	if (!index || (!limit_closed(index) && !limit_kept(s, index)))
 		return;
 	sentence_add(out, "; task ");
 	sentence_number(out, index->ready.id);

@@ -184,7 +184,8 @@ int limit_unqueue(struct dtss_sched *s, struct task *t)
 
 int limit_divert(struct dtss_sched *s, struct task *t)
 {
-	struct limiter *g = (struct limiter *)limit_blocker(t);
+	const struct limiter *closed = limit_blocker(t);
+	struct limiter *g = (struct limiter *)(closed ? closed : limit_kept(s, t));
 	struct limit_use *u = t->limits;
 	struct waiters *peers = NULL, *w;
 
@@ -203,6 +204,8 @@ int limit_divert(struct dtss_sched *s, struct task *t)
 	w = waiters_get(s, g, t);
 	if (!w)
 		return DTSS_E_NOMEM;
+	if (!closed)
+		keep_watch(s, g);
 	if (peers)
 		waiters_dismiss_scout(peers);
 	waiters_dismiss_scout(w); /* The task may rank ahead of that scout. */
@@ -215,14 +218,16 @@ int limit_divert(struct dtss_sched *s, struct task *t)
 	return 0;
 }
 
-/* L4: a diverted task waits for a closed key, or behind a scout that ranks ahead of it. */
+/* L4: a diverted task waits for a closed or reserved key, or behind a scout that ranks ahead of it. */
 int waiters_sound(const struct task *t)
 {
 	const struct waiters *w = t->limits->waiters, *peers = t->limits->peers;
 
 	if ((w || peers) && t->state != DTSS_TASK_READY)
 		return 0;
-	if (w && w->scout != t && !(w->scout ? ready_before(&w->scout->ready, &t->ready) : w->limiter->closed))
+	if (w && w->scout != t &&
+	    !(w->scout ? ready_before(&w->scout->ready, &t->ready) :
+			 w->limiter->closed || w->limiter->limit->keep.link))
 		return 0;
 	return !peers || peers->scout == t || ready_before(&peers->scout->ready, &t->ready);
 }

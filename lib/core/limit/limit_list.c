@@ -134,10 +134,14 @@ static struct dtss_limit_view limit_describe(const struct limit *l, struct dtss_
 	v.overridden = (limiter_overridden(slots) ? DTSS_SHARE_CONCURRENCY : 0) |
 		       (limiter_overridden(rate) ? DTSS_SHARE_RATE : 0);
 	v.shared = l->shared;
-	v.concurrency = slots->quota.count;
-	v.rate_count = rate->quota.count;
-	v.rate_period_ms = rate->quota.period_ms;
-	v.rate_burst = rate->quota.burst;
+	/* An override is not in force if all tasks name the key as the other kind. */
+	if (slots->tasks || !rate->tasks)
+		v.concurrency = slots->quota.count;
+	if (rate->tasks || !slots->tasks) {
+		v.rate_count = rate->quota.count;
+		v.rate_period_ms = rate->quota.period_ms;
+		v.rate_burst = rate->quota.burst;
+	}
 	v.running = (uint64_t)slots->running + rate->running;
 	v.waiting = (uint64_t)slots->tasks + rate->tasks - rate->twins - v.running;
 	v.next_ms = bucket_wait_ms(l, now);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "base/prefetch.h"
+#include "base/sort.h"
 #include "core/driver.h"
 #include "core/limit/limit.h"
 #include "core/persist/snapshot.h"
@@ -178,23 +179,26 @@ static void limit_prefetch(const struct task *t)
 	}
 }
 
-static int buckets_reserve(struct dtss_sched *s, struct limit *const *limits, size_t count)
+/* Gives the bucket a record. The record of a limit always has the same length. */
+static int bucket_prepare(struct dtss_sched *s, struct limit *l)
 {
-	struct open_batch *o = &s->open;
+	struct bucket *b = &l->bucket;
 	char name[LIMIT_VALUE_NAME_MAX];
 
-	for (size_t i = 0; i < count; i++) {
-		struct bucket *b = &limits[i]->bucket;
-
-		if (b->charged) /* The record of a limit always has the same length. */
-			continue;
-		if (!b->value) {
-			limit_value_name(limits[i], LIMIT_RECORD_BUCKET, name);
-			b->value = value_new(s, name);
-		}
-		if (!b->value || value_room(s, b->value, 64 + strlen(limits[i]->owner)) != 0)
-			return DTSS_E_NOMEM;
+	if (b->charged)
+		return 0;
+	if (!b->value) {
+		limit_value_name(l, LIMIT_RECORD_BUCKET, name);
+		b->value = value_new(s, name);
 	}
+	return !b->value || value_room(s, b->value, 64 + strlen(l->owner)) != 0 ? DTSS_E_NOMEM : 0;
+}
+
+/* Makes room for writing that many buckets, and one more record. */
+static int buckets_room(struct dtss_sched *s, size_t count)
+{
+	struct open_batch *o = &s->open;
+
 	if (map_reserve(&s->values, &s->mem, count) != 0 || bucket_heap_room(s, count) != 0 ||
 	    batch_reserve(s, 1 + count, BATCH_BYTES + count * (VALUE_BYTES + LIMIT_RECORD_MAX)) != 0)
 		return DTSS_E_NOMEM;
@@ -207,9 +211,14 @@ int limit_reserve(struct dtss_sched *s, const struct task *t)
 	struct limit *limits[BUCKET_CHARGES_MAX];
 	size_t count = buckets_of(t, limits);
 
-	if (count && t->ready.queued)
+	if (!count)
+		return 0;
+	if (t->ready.queued)
 		limit_prefetch(t);
-	return count ? buckets_reserve(s, limits, count) : 0;
+	for (size_t i = 0; i < count; i++)
+		if (bucket_prepare(s, limits[i]) != 0)
+			return DTSS_E_NOMEM;
+	return buckets_room(s, count);
 }
 
 static void bucket_hold(struct dtss_sched *s, struct limit *l)
@@ -219,26 +228,44 @@ static void bucket_hold(struct dtss_sched *s, struct limit *l)
 	s->limits.buckets++;
 }
 
-static void bucket_charge(struct dtss_sched *s, struct dtss_time now, struct limit *l)
+/* last_wall_ns is the wall clock time of the latest start. */
+static void bucket_store(struct dtss_sched *s, struct limit *l, int64_t last_wall_ns)
 {
 	struct bucket *b = &l->bucket;
-	int64_t owed_ns = b->charged ? bucket_paid_ns(l) - (int64_t)now.mono_ns : 0;
 	struct wire_out out;
 
 	if (!b->charged) {
 		value_link(s, b->value);
 		bucket_hold(s, l);
 	}
-	b->interval_ns = quota_interval_ns(&bucket_limiter(l)->quota);
-	b->debt_ns = (owed_ns > 0 ? (uint64_t)owed_ns : 0) + b->interval_ns;
-	b->last_ns = (int64_t)now.mono_ns;
 	limit_record_begin(&out, l, b->value->data, b->value->cap);
-	wire_put64(&out, (uint64_t)now.wall_ns);
+	wire_put64(&out, (uint64_t)last_wall_ns);
 	wire_put64(&out, b->debt_ns);
 	wire_put64(&out, b->interval_ns);
 	b->value->len = limit_record_end(&out);
 	batch_mark_value(s, b->value);
 	limiter_refresh(s, bucket_limiter(l));
+}
+
+/* Only the record has this time. */
+static int64_t bucket_last_wall_ns(const struct limit *l)
+{
+	struct wire_in in = wire_part(l->bucket.value->data, l->bucket.value->len);
+
+	(void)wire_take(&in, WIRE_HEADER);
+	(void)wire_get_string(&in, DTSS_OWNER_LEN_MAX);
+	return (int64_t)wire_get64(&in);
+}
+
+static void bucket_charge(struct dtss_sched *s, struct dtss_time now, struct limit *l)
+{
+	struct bucket *b = &l->bucket;
+	int64_t owed_ns = b->charged ? bucket_paid_ns(l) - (int64_t)now.mono_ns : 0;
+
+	b->interval_ns = quota_interval_ns(&bucket_limiter(l)->quota);
+	b->debt_ns = (owed_ns > 0 ? (uint64_t)owed_ns : 0) + b->interval_ns;
+	b->last_ns = (int64_t)now.mono_ns;
+	bucket_store(s, l, now.wall_ns);
 }
 
 void limit_charge(struct dtss_sched *s, struct dtss_time now, const struct task *t)
@@ -249,6 +276,75 @@ void limit_charge(struct dtss_sched *s, struct dtss_time now, const struct task 
 	DTSS_ASSERT(!limit_closed(t)); /* S16 */
 	for (size_t i = 0; i < count; i++)
 		bucket_charge(s, now, limits[i]);
+}
+
+/* Only the latest start is refunded. Refunding an earlier one would let the next start follow the latest too closely. */
+int limit_refund(struct dtss_sched *s, const struct task *t)
+{
+	struct limit *limits[BUCKET_CHARGES_MAX];
+	size_t count = buckets_of(t, limits);
+	int64_t granted_ns = task_live(t)->granted_ns;
+
+	/* The end of the attempt, which follows, needs room in the batch too. */
+	if (count && (buckets_room(s, count) != 0 ||
+		      batch_reserve(s, 2 + count, 2 * BATCH_BYTES + count * (VALUE_BYTES + LIMIT_RECORD_MAX)) != 0))
+		return DTSS_E_NOMEM;
+	for (size_t i = 0; i < count; i++) {
+		struct bucket *b = &limits[i]->bucket;
+
+		if (!b->charged || b->debt_ns < b->interval_ns || bucket_last_wall_ns(limits[i]) != granted_ns)
+			continue;
+		b->debt_ns -= b->interval_ns;
+		bucket_store(s, limits[i], granted_ns);
+	}
+	return 0;
+}
+
+/* ---- A key becomes shared or private. Each bucket that counts from now on takes over the longest debt before. ---- */
+
+int bucket_merge_reserve(struct dtss_sched *s, struct limit *root, int shared)
+{
+	size_t count = 0;
+
+	for (struct limit *m = root->members; m; m = m->next_member) {
+		if (!(shared ? m : root)->bucket.charged)
+			continue;
+		if (bucket_prepare(s, shared ? root : m) != 0)
+			return DTSS_E_NOMEM;
+		count = shared ? 1 : count + 1;
+	}
+	return count ? buckets_room(s, count + 1) : 0; /* one more for the settings */
+}
+
+static void bucket_inherit(struct dtss_sched *s, struct limit *l, const struct limit *from)
+{
+	struct bucket *b = &l->bucket;
+	const struct bucket *other = &from->bucket;
+
+	if (!other->charged ||
+	    (b->charged && b->last_ns + (int64_t)b->debt_ns >= other->last_ns + (int64_t)other->debt_ns))
+		return;
+	b->last_ns = other->last_ns;
+	b->debt_ns = other->debt_ns;
+	b->interval_ns = other->interval_ns;
+	bucket_store(s, l, bucket_last_wall_ns(from));
+}
+
+/* The order of the members differs between engines, so they are sorted first. */
+static int bucket_owner_before(const void *a, const void *b)
+{
+	return strcmp(((const struct limit *)a)->owner, ((const struct limit *)b)->owner) < 0;
+}
+
+void bucket_merge(struct dtss_sched *s, struct limit *root)
+{
+	struct limit *m;
+
+	for (m = root->members; m; m = m->next_member)
+		m->next_listed = m->next_member;
+	m = sort_list(root->members, offsetof(struct limit, next_listed), bucket_owner_before);
+	for (; m; m = m->next_listed)
+		bucket_inherit(s, root->shared ? root : m, root->shared ? m : root);
 }
 
 /* ---- forecasts ---- */
@@ -267,7 +363,7 @@ int queue_rate_set_debt(struct dtss_sched *s, struct dtss_time now, const char *
 {
 	struct limit *l = queue_find(s, queue)->limit;
 
-	if (buckets_reserve(s, &l, 1) != 0)
+	if (bucket_prepare(s, l) != 0 || buckets_room(s, 1) != 0)
 		return DTSS_E_NOMEM;
 	bucket_charge(s, now, l);
 	l->bucket.debt_ns = debt_ns;
@@ -320,7 +416,7 @@ int bucket_load(struct dtss_sched *s, struct dtss_time now, struct limit *l, str
 	uint64_t debt_ns = wire_get64(in), interval_ns = wire_get64(in);
 	uint64_t gone_ns = BUCKET_NS_MAX - lead_left(since_ns, BUCKET_NS_MAX, now.wall_ns);
 
-	if (!interval_ns || interval_ns > debt_ns || debt_ns > BUCKET_NS_MAX)
+	if (!interval_ns || interval_ns > BUCKET_NS_MAX || debt_ns > BUCKET_NS_MAX)
 		return DTSS_E_CORRUPT;
 	if (bucket_heap_room(s, 1) != 0)
 		return DTSS_E_NOMEM;

@@ -131,6 +131,7 @@ int limit_configure(struct dtss_sched *s, struct dtss_time now, struct limit *l,
 {
 	char name[LIMIT_VALUE_NAME_MAX];
 	uint8_t data[LIMIT_RECORD_MAX];
+	const int reshared = l->shared != to->shared;
 	struct wire_out out;
 	int error;
 
@@ -148,10 +149,16 @@ int limit_configure(struct dtss_sched *s, struct dtss_time now, struct limit *l,
 	wire_put32(&out, to->weight);
 	wire_put8(&out, to->paused);
 	wire_put8(&out, to->shared);
+	if (reshared && bucket_merge_reserve(s, l, to->shared) != 0)
+		return DTSS_E_NOMEM;
 	error = value_put(s, now, name, settings_any(to) ? data : NULL, limit_record_end(&out));
-	if (!error)
-		settings_apply(s, l, to);
-	return error;
+	if (error)
+		return error;
+	settings_apply(s, l, to);
+	if (reshared)
+		bucket_merge(s, l);
+	s->due_at_once |= s->fair.starved != 0; /* The change may end the reservation of a place. */
+	return 0;
 }
 
 static int settings_load(struct dtss_sched *s, struct limit *l, struct wire_in *in)

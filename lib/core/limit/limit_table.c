@@ -118,6 +118,7 @@ static void limit_free(struct dtss_sched *s, struct limit *l)
 		if (l->next_member)
 			l->next_member->link_member = l->link_member;
 	}
+	keep_unwatch(l);
 	if (l->bucket.value)
 		value_free(s, l->bucket.value);
 	if (l->type == LIMIT_QUEUE)

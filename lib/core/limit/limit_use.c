@@ -4,7 +4,8 @@
 /* The keys of a task, from its submission until its last attempt has ended. Preparing only allocates; admitting counts. */
 static size_t use_size(size_t slots)
 {
-	return sizeof(struct limit_use) + slots * sizeof(struct limit_slot);
+	return sizeof(struct limit_use) +
+	       slots * (sizeof(struct limit_slot) + (slots > 1 ? sizeof(struct limit_starved) : 0));
 }
 
 /* An array never runs, so only its indices take its keys. */
@@ -106,7 +107,7 @@ static int use_make(struct dtss_sched *s, const struct dtss_task_spec *spec, str
 	int error = 0;
 
 	DTSS_ASSERT(t->limits && cap <= (size_t)2 * DTSS_LIMIT_KEYS_MAX);
-	memset(t->limits, 0, sizeof *t->limits);
+	memset(t->limits, 0, cap > 1 ? use_size(cap) : sizeof *t->limits);
 	t->limits->cap = (uint8_t)cap;
 	for (size_t i = 0; i < spec->concurrency_count && !error; i++) {
 		const struct quota q = { .count = (uint32_t)spec->concurrency[i].amount };
@@ -202,6 +203,9 @@ void limit_running(struct dtss_sched *s, struct task *t, int sign)
 	for (size_t i = 0; t->limits && i < t->limits->count; i++)
 		if (!t->limits->slots[i].twin)
 			limiter_running(s, t->limits->slots[i].limiter->counted, sign);
+	if (t->limits && t->limits->count > 1)
+		keep_running(t, sign);
+	s->due_at_once |= sign < 0 && s->fair.starved; /* A reserved place may no longer be the last one. */
 }
 
 static void slot_leave(struct dtss_sched *s, struct limit_slot *slot)
@@ -218,6 +222,8 @@ void limit_release(struct dtss_sched *s, struct task *t)
 	struct limit_use *u = t->limits;
 
 	DTSS_ASSERT(!u->waiters && !u->peers && !u->replaces);
+	if (t->ready.starved) /* The engine is being unloaded. */
+		limit_starved(s, t, 0);
 	if (u->debounce)
 		debounce_release(s, t);
 	for (size_t i = 0; i < u->count; i++) {
@@ -235,8 +241,10 @@ void limit_release(struct dtss_sched *s, struct task *t)
 static void limiter_count_all(const struct limiter *g, int sign)
 {
 	for (const struct claim *c = g->claims; c; c = c->next)
-		for (const struct limit_slot *slot = c->first; slot; slot = slot->next)
+		for (const struct limit_slot *slot = c->first; slot; slot = slot->next) {
 			slot_count(slot, sign, task_live(slot->task) != NULL);
+			keep_count(slot, sign);
+		}
 }
 
 /* Moves the tasks of all owners to the root's counters, or back. The caller then resolves the limiters. */

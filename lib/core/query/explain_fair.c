@@ -102,6 +102,8 @@ void explain_fair(struct dtss_sched *s, struct dtss_time now, const struct task 
 	if (w != NULL) {
 		sentence_quoted(out, "; worker ", w->name->text,
 				" is reserved for this task, which starts when enough attempts there have ended");
+		while ((w = w->next_reserved) != NULL && w->reserved_for == t)
+			sentence_quoted(out, "; worker ", w->name->text, " is reserved too");
 		return;
 	}
 	if (s->cfg.ageing_ms != 0 || s->fair.shares.parties > 1 || t->queue->fair.tenants.parties > 1)

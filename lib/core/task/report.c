@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "codec/image.h"
+#include "core/dispatch/decline.h"
 #include "core/engine.h"
 
 /* What became of an attempt. Only the live attempt's fence is believed (S5), with one exception: finished work of a lost
@@ -104,6 +105,11 @@ static int report_ended(struct dtss_sched *s, struct dtss_time now, struct task 
 		return DTSS_E_NOMEM;
 	if (batch_reserve(s, 2, 2 * BATCH_BYTES) != 0 || report_end_detail(s, a, o, &detail) != 0)
 		return DTSS_E_NOMEM;
+	if (o->cause == DTSS_CAUSE_RELEASED && o->err == OUTCOME_DECLINED && limit_refund(s, t) != 0) {
+		if (detail)
+			sched_free(s, detail, strlen(detail) + 1);
+		return DTSS_E_NOMEM;
+	}
 	if (snoozes ||
 	    (o->cause != DTSS_CAUSE_START_FAILED && o->cause != DTSS_CAUSE_REJECTED && o->cause != DTSS_CAUSE_RELEASED))
 		report_began(s, now, t, a);

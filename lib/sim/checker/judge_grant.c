@@ -76,9 +76,8 @@ static void grant_placement(struct sim *s, const struct judge_task *t, const str
 		if (v == w || !grant_could_take(s, v, t))
 			continue;
 		fit++;
-		if (t->declined &&
-		    t->declined == t->attempts) { /* Avoiding a worker takes precedence over the policy. */
-			if (w == &s->judge.workers[t->worker - 1])
+		if (t->declined) { /* Avoiding a worker takes precedence over the policy. */
+			if (t->declined == t->attempts && !t->snoozed && w == &s->judge.workers[t->worker - 1])
 				sim_violate(s, "S21",
 					    "a task returned to the worker that declined it, although another had room",
 					    s->judge.last_fence, v->now.number);

@@ -79,6 +79,7 @@ void judge_limit_count(struct sim *s, uint64_t now_ns);                   /* Cal
 int judge_limited(const struct sim_judge *j, const struct judge_task *t); /* A limit may keep it from starting. */
 uint32_t judge_limit_why(const struct sim_judge *j, const struct judge_task *t); /* of such a task; 0: not known */
 void judge_limit_grant(struct sim *s, const struct judge_task *t, const struct dtss_event *e);
+void judge_limit_refund(struct sim *s, const struct judge_task *t); /* Its attempt was declined. */
 void judge_limit_lead(struct sim *s);
 void judge_limit_settle(struct sim *s); /* the batch is over */
 

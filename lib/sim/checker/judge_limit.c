@@ -159,10 +159,28 @@ static int limit_may_throttle(const struct judge_limits *all, const struct judge
 	return 0;
 }
 
+/* The last place of a key may be reserved for a better task that has waited for a place in another key. */
+static int limit_may_be_kept(const struct sim_judge *j, const struct judge_task *t)
+{
+	const uint32_t own = limit_sets(&j->limits, t).concurrency;
+
+	for (uint32_t n = 0; j->cfg.reserve_ms != 0 && n < j->list_count[JUDGE_READY]; n++) {
+		const struct judge_task *other = &j->tasks[j->ready[n]];
+		const uint32_t both = own & limit_sets(&j->limits, other).concurrency;
+
+		if (!other->keys.concurrency[0] || !other->keys.concurrency[1] || !limit_full(j, other))
+			continue;
+		for (uint32_t i = SIM_QUEUES; other != t && i < JUDGE_LIMITERS; i++)
+			if (both >> i & 1 && j->limits.limiters[i].running + 1 == j->limits.limiters[i].allowed)
+				return 1;
+	}
+	return 0;
+}
+
 int judge_limited(const struct sim_judge *j, const struct judge_task *t)
 {
 	return j->limits.changing || limit_full(j, t) || limit_may_throttle(&j->limits, t) ||
-	       judge_debounce_front(j, t);
+	       judge_debounce_front(j, t) || limit_may_be_kept(j, t);
 }
 
 uint32_t judge_limit_why(const struct sim_judge *j, const struct judge_task *t)
@@ -205,6 +223,23 @@ void judge_limit_grant(struct sim *s, const struct judge_task *t, const struct d
 			SOMETIMES(s, SIM_PROBE_LIMIT_FULL);
 		if (sets.rate >> i & 1 && l->rate.interval_ns)
 			limit_charge(s, l, e);
+	}
+}
+
+/* The engine refunds only the latest start. The model refunds any, which only weakens its check. */
+void judge_limit_refund(struct sim *s, const struct judge_task *t)
+{
+	struct judge_limits *all = &s->judge.limits;
+	const struct limit_sets sets = limit_sets(all, t);
+
+	for (uint32_t i = 0; i < JUDGE_LIMITERS; i++) {
+		struct judge_limiter *l = &all->limiters[i];
+		uint64_t refund_ns = l->rate.interval_ns;
+
+		if (!(sets.rate >> i & 1))
+			continue;
+		l->debt_ns -= refund_ns < l->debt_ns ? refund_ns : l->debt_ns;
+		l->paid_ns -= refund_ns < l->paid_ns ? refund_ns : l->paid_ns;
 	}
 }
 

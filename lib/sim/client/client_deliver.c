@@ -61,6 +61,8 @@ static int deliver_invalid(struct sim *s, uint32_t scheduler, const struct sim_j
 	if (kind >= 4) {
 		made.after[0].task.v = kind == 4 ? DTSS_TASK_ID_MAX : 0;
 		made.spec.after_count = 1;
+		made.spec.debounce = NULL;
+		made.spec.debounce_ms = made.spec.debounce_max_ms = 0;
 	}
 	r->type = DTSS_REQUEST_SUBMIT;
 	r->u.submit.specs = &made.spec;

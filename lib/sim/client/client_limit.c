@@ -28,7 +28,7 @@ void client_limit_spec(uint32_t number, int debounces, struct dtss_task_spec *sp
 	spec->concurrency_count = number % 7 < 2 ? 0 : number % 7 < 5 ? 1 : 2;
 	spec->rates = &rates[number % 5 == 1];
 	spec->rate_count = number % 5 < 2 ? 1 : number % 5 == 2 ? 2 : 0;
-	if (!debounces || spec->on_failure)
+	if (!debounces || spec->on_failure || spec->after_count || spec->after_group || spec->awaits)
 		return;
 	spec->debounce = "d";
 	spec->debounce_ms = 300 + number % 5 * 700;

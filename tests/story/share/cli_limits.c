@@ -237,6 +237,8 @@ START_TEST(mistakes_are_explained)
 		{ "dtss submit --debounce k=5s --start-deadline 1s true", "so that the task can start in time" },
 		{ "dtss retry 1 --mem 1G", "submit the task again" },
 		{ "dtss submit --debounce k=5s --array 1-2 true", "an array or a failure handler cannot" },
+		{ "printf '%s\\n' 'tasks: {a: echo, b: {run: echo, after: a, debounce: k=1s}}' | dtss submit --dry-run -f -",
+		  "waits for no other task" },
 		{ "dtss submit --tag a --avoid-tag a true", "does not also require or prefer" },
 		{ "printf '%s\\n' 'debounce: k=1s' 'tasks: {a: echo}' | dtss submit -f -", "move it into a task" },
 		{ "dtss submit --key k --header h=1 --fair-key a true; dtss submit --key k --header h=2 --fair-key b true",

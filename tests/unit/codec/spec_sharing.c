@@ -42,6 +42,8 @@ START_TEST(each_mistake_names_its_field)
 		{ "debounce", SPEC(.debounce_ms = 1) },
 		{ "debounce", SPEC(.debounce = "", .debounce_ms = 1) },
 		{ "debounce", SPEC(.debounce = "k", .debounce_ms = 1, .array = "1-2") },
+		{ "debounce", SPEC(.debounce = "k", .debounce_ms = 1, .awaits = "go") },
+		{ "debounce", SPEC(.debounce = "k", .debounce_ms = 1, .after_group = "g") },
 		{ "debounce_ms", SPEC(.debounce = "k") },
 		{ "debounce_max_ms", SPEC(.debounce = "k", .debounce_ms = 2, .debounce_max_ms = 1) },
 		{ "fair_key", SPEC(.fair_key = "") },
@@ -59,6 +61,16 @@ START_TEST(each_mistake_names_its_field)
 		ck_assert_msg(dtss_spec_check(&mistakes[i].spec, &problem) < 0, "mistake %zu was accepted", i);
 		ck_assert_str_eq(problem.field, mistakes[i].field);
 	}
+}
+END_TEST
+
+START_TEST(a_debounced_run_of_a_schedule_may_wait_for_the_previous_run)
+{
+	static const struct dtss_pair labels[] = { { "schedule", "s" }, { "slot", "2026-01-01T00:00:00Z" } };
+	const struct dtss_task_spec run =
+		SPEC(.debounce = "k", .debounce_ms = 1, .after_group = "s@1", .labels = labels, .label_count = 2);
+
+	ck_assert_int_eq(dtss_spec_check(&run, NULL), 0);
 }
 END_TEST
 
@@ -113,6 +125,7 @@ Suite *suite_unit_spec_sharing(void)
 	tcase_add_test(tc, each_mistake_names_its_field);
 	tcase_add_test(tc, a_key_compares_the_limits_but_not_the_headers);
 	tcase_add_test(tc, a_changed_byte_gives_another_specification_or_an_error);
+	tcase_add_test(tc, a_debounced_run_of_a_schedule_may_wait_for_the_previous_run);
 	suite_add_tcase(s, tc);
 	return s;
 }

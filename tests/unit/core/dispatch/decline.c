@@ -47,6 +47,23 @@ START_TEST(a_declined_task_visits_every_worker_before_it_returns)
 }
 END_TEST
 
+START_TEST(a_later_attempt_avoids_the_worker_that_declined)
+{
+	const struct dtss_outcome released = { .cause = DTSS_CAUSE_RELEASED };
+	struct engine_agent *able;
+	dtss_task_id id;
+
+	(void)engine_join(&e, "a", 2, NULL);
+	(void)engine_join(&e, "b", 2, NULL);
+	id = engine_task(&e, "declined");
+	engine_pump(&e);
+	able = decline(id);
+	ck_assert_int_eq(engine_ended(&e, id, &released), 0);
+	engine_wait(&e, id, DTSS_TASK_LEASED, 1000);
+	ck_assert_ptr_eq(engine_holder(&e, id), able);
+}
+END_TEST
+
 Suite *suite_unit_decline(void)
 {
 	Suite *s = suite_create("unit_decline");
@@ -54,6 +71,7 @@ Suite *suite_unit_decline(void)
 
 	tcase_add_checked_fixture(t, set_up, tear_down);
 	tcase_add_test(t, a_declined_task_visits_every_worker_before_it_returns);
+	tcase_add_test(t, a_later_attempt_avoids_the_worker_that_declined);
 	suite_add_tcase(s, t);
 	return s;
 }

@@ -284,6 +284,108 @@ START_TEST(the_reservation_moves_when_its_worker_is_drained)
 }
 END_TEST
 
+START_TEST(a_blocked_reservation_gets_a_second_worker)
+{
+	dtss_task_id small[4], large, later[2];
+
+	configure(0, WAIT_MS);
+	engine_join_gpus(&e, "a", 4, 2);
+	engine_join_gpus(&e, "b", 4, 2);
+	for (int i = 0; i < 4; i++)
+		small[i] = JOB(&e, .gpus = 1);
+	large = JOB(&e, .gpus = 2);
+	engine_pass(&e, WAIT_MS);
+	for (int i = 0; i < 2; i++)
+		later[i] = JOB(&e, .gpus = 1);
+	engine_exit(&e, small[0], 0);
+	engine_pass(&e, WAIT_MS);
+	engine_exit(&e, small[1], 0);
+	engine_change(&e, _i);
+	assert_state(later[0], DTSS_TASK_READY);
+	assert_why(large, " is reserved too");
+	engine_exit(&e, small[3], 0);
+	assert_state(large, DTSS_TASK_LEASED);
+	assert_state(later[0], DTSS_TASK_LEASED);
+}
+END_TEST
+
+/* Each letter is a concurrency key with that many places. */
+static dtss_task_id keyed(const char *letters, uint64_t places, int32_t priority, const char *queue)
+{
+	const char names[2][2] = { { letters[0] }, { letters[1] } };
+	const struct dtss_resource keys[] = { { names[0], places }, { names[1], 1 } };
+	struct dtss_task_spec spec = engine_spec("keyed");
+	dtss_task_id id;
+
+	spec.concurrency = keys;
+	spec.concurrency_count = strlen(letters);
+	spec.priority = priority;
+	spec.queue = queue;
+	id = engine_submit(&e, &spec);
+	engine_pump(&e);
+	return id;
+}
+
+/* A task needs the keys a and b. It has starved, and a has just become free. */
+static dtss_task_id starve_of_keys(dtss_task_id *ret_b, dtss_task_id *ret_later)
+{
+	dtss_task_id a, both;
+
+	configure(0, WAIT_MS);
+	engine_join(&e, "w", 8, NULL);
+	a = keyed("a", 1, 0, NULL);
+	*ret_b = keyed("b", 1, 0, NULL);
+	both = keyed("ab", 1, 0, "both");
+	*ret_later = keyed("a", 1, 0, NULL);
+	assert_why(both, "later tasks can overtake it for another ");
+	engine_pass(&e, WAIT_MS);
+	engine_exit(&e, a, 0);
+	assert_state(*ret_later, DTSS_TASK_READY);
+	return both;
+}
+
+START_TEST(a_starved_task_reserves_a_place_in_its_keys)
+{
+	dtss_task_id b, later, both = starve_of_keys(&b, &later), urgent;
+
+	engine_change(&e, _i);
+	assert_why(later, "key \"a\" has one free place, which is reserved for task 3");
+	assert_why(both, "; a place in key \"a\" is reserved for this task");
+	assert_state(keyed("c", 1, 0, NULL), DTSS_TASK_LEASED);
+	urgent = keyed("a", 1, 1, NULL);
+	assert_state(urgent, DTSS_TASK_LEASED);
+	engine_exit(&e, urgent, 0);
+	engine_exit(&e, b, 0);
+	assert_state(both, DTSS_TASK_LEASED);
+	engine_exit(&e, both, 0);
+	assert_state(later, DTSS_TASK_LEASED);
+}
+END_TEST
+
+START_TEST(a_task_that_cannot_start_reserves_no_place)
+{
+	const struct dtss_queue_settings pause = {
+		.size = sizeof pause, .queue = "both", .fields = DTSS_SHARE_PAUSED, .paused = 1
+	};
+	dtss_task_id b, later, both = starve_of_keys(&b, &later);
+
+	ck_assert_int_eq(_i ? dtss_sched_hold(e.s, e.now, both) : dtss_sched_queue_set(e.s, e.now, &pause), 0);
+	assert_state(later, DTSS_TASK_LEASED);
+}
+END_TEST
+
+START_TEST(a_backlog_behind_its_own_kind_reserves_no_place)
+{
+	configure(0, WAIT_MS);
+	engine_join(&e, "w", 8, NULL);
+	keyed("da", 2, 0, NULL);
+	keyed("da", 2, 0, NULL);
+	engine_pass(&e, WAIT_MS);
+	engine_change(&e, _i);
+	assert_state(keyed("db", 2, 0, NULL), DTSS_TASK_LEASED);
+}
+END_TEST
+
 START_TEST(both_times_have_a_limit)
 {
 	struct dtss_config cfg = { .size = sizeof cfg, .ageing_ms = DTSS_AGEING_MS_MAX + 1 };
@@ -316,6 +418,10 @@ Suite *suite_unit_starve(void)
 	tcase_add_loop_test(c, a_reservation_ends_when_it_is_useless, 0, RELEASES);
 	tcase_add_test(c, the_reservation_moves_when_its_worker_is_drained);
 	tcase_add_test(c, both_times_have_a_limit);
+	tcase_add_loop_test(c, a_blocked_reservation_gets_a_second_worker, 0, ENGINE_CHANGES);
+	tcase_add_loop_test(c, a_starved_task_reserves_a_place_in_its_keys, 0, ENGINE_CHANGES);
+	tcase_add_loop_test(c, a_task_that_cannot_start_reserves_no_place, 0, 2);
+	tcase_add_loop_test(c, a_backlog_behind_its_own_kind_reserves_no_place, 0, ENGINE_CHANGES);
 	suite_add_tcase(s, c);
 	return s;
 }

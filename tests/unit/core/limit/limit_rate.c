@@ -165,6 +165,70 @@ START_TEST(a_clock_that_went_back_does_not_stall_the_key)
 }
 END_TEST
 
+START_TEST(a_declined_assignment_is_refunded)
+{
+	const struct dtss_outcome declined = { .cause = DTSS_CAUSE_RELEASED, .err = 65537 };
+	dtss_task_id id;
+
+	engine_join(&e, "w", 8, NULL);
+	id = rated("api", 1, 5000, 0);
+	ck_assert_int_eq(engine_ended(&e, id, &declined), 0);
+	engine_pump(&e);
+	limited_survive(&e, _i);
+	engine_wait(&e, id, DTSS_TASK_LEASED, 200);
+	ck_assert_state(&e, rated("api", 1, 5000, 0), "ready");
+}
+END_TEST
+
+START_TEST(a_late_decline_does_not_refund_another_start)
+{
+	const struct dtss_outcome declined = { .cause = DTSS_CAUSE_RELEASED, .err = 65537 };
+	dtss_task_id id;
+
+	engine_join(&e, "w", 8, NULL);
+	id = rated("api", 1, 1000, 0);
+	starts_after(rated("api", 1, 1000, 0), 1000);
+	ck_assert_int_eq(engine_ended(&e, id, &declined), 0);
+	starts_after(id, 1000);
+}
+END_TEST
+
+START_TEST(sharing_a_key_keeps_its_latest_start)
+{
+	const struct dtss_rate rate = { "api", 1, 2000, 0 };
+	struct dtss_task_spec spec = engine_spec("rated");
+	dtss_task_id ids[3];
+
+	spec.owner = "alice";
+	spec.rates = &rate;
+	spec.rate_count = 1;
+	engine_join(&e, "w", 8, NULL);
+	for (int i = 0; i < 3; i++)
+		ids[i] = engine_submit(&e, &spec);
+	engine_pump(&e);
+	for (int i = 1; i < 3; i++) {
+		engine_pass(&e, 500);
+		limited_key_set(&e, (struct dtss_limit_settings){
+					    .key = "api", .fields = DTSS_SHARE_SHARED, .shared = i == 1 });
+		limited_survive(&e, _i);
+		starts_after(ids[i], 1500);
+	}
+}
+END_TEST
+
+START_TEST(an_override_of_the_other_kind_is_not_listed_as_in_force)
+{
+	const struct dtss_limit_view *views;
+	size_t count;
+
+	limited_key_set(
+		&e, (struct dtss_limit_settings){ .key = "api", .fields = DTSS_SHARE_CONCURRENCY, .concurrency = 1 });
+	rated("api", 1, 1000, 0);
+	ck_assert_int_eq(dtss_sched_limit_list(e.s, e.now, NULL, &views, &count), 0);
+	ck_assert(count == 1 && views[0].overridden == DTSS_SHARE_CONCURRENCY && views[0].concurrency == 0);
+}
+END_TEST
+
 Suite *suite_unit_limit_rate(void)
 {
 	Suite *s = suite_create("unit/limit_rate");
@@ -179,6 +243,10 @@ Suite *suite_unit_limit_rate(void)
 	tcase_add_test(c, a_task_that_waits_for_another_key_is_not_charged);
 	tcase_add_loop_test(c, the_slowest_rate_wins_and_an_override_applies_at_once, 0, LIMITED_EVENTS);
 	tcase_add_loop_test(c, a_clock_that_went_back_does_not_stall_the_key, 0, LIMITED_EVENTS);
+	tcase_add_loop_test(c, a_declined_assignment_is_refunded, 0, LIMITED_EVENTS);
+	tcase_add_test(c, a_late_decline_does_not_refund_another_start);
+	tcase_add_loop_test(c, sharing_a_key_keeps_its_latest_start, 0, LIMITED_EVENTS);
+	tcase_add_test(c, an_override_of_the_other_kind_is_not_listed_as_in_force);
 	suite_add_tcase(s, c);
 	return s;
 }
