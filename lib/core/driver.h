@@ -63,6 +63,13 @@ uint64_t queue_rate_debt_ns(const struct dtss_sched *s, struct dtss_time now, co
 /* Only for the private engine of a forecast, because the debt is not stored. The queue must have a rate. DTSS_E_NOMEM. */
 int queue_rate_set_debt(struct dtss_sched *s, struct dtss_time now, const char *queue, uint64_t debt_ns);
 
+/* starve.c: how long a ready task has waited, and the worker that is reserved for it (NULL: none). Returns 0 if the task
+ * is not ready, or if neither ageing nor reservations are on. */
+int starve_get(const struct dtss_sched *s, struct dtss_time now, dtss_task_id id, uint64_t *ret_waited_ms,
+	       const char **ret_worker);
+/* Only for the private engine of a forecast, because neither value is stored. It ignores a task that is not ready. */
+void starve_set(struct dtss_sched *s, struct dtss_time now, dtss_task_id id, uint64_t waited_ms, const char *worker);
+
 /* signal.c, for the driver: how many tasks await it, but at most so many; all have ids below *ret_below. DTSS_E_NOMEM. */
 int signal_awaited(const struct dtss_sched *s, const char *name, size_t most, size_t *ret_count, uint64_t *ret_below);
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "core/dispatch/fair.h"
+#include "core/driver.h"
 
 /*
  * The task's timer marks a task that has been ready for long. After ageing_ms it is aged, and its priority no longer holds it
@@ -86,4 +87,32 @@ void starve_lead(struct dtss_time now, struct task *t)
 	waited_ns = now.wall_ns > since_ns ? (uint64_t)now.wall_ns - (uint64_t)since_ns : 0;
 	waited_ns = waited_ns > backoff_ns ? waited_ns - backoff_ns : 0;
 	t->ready_ms -= (uint32_t)((waited_ns < max_ns ? waited_ns : max_ns) / NS_PER_MS);
+}
+
+int starve_get(const struct dtss_sched *s, struct dtss_time now, dtss_task_id id, uint64_t *ret_waited_ms,
+	       const char **ret_worker)
+{
+	const struct task *t = starve_watched(s) ? task_find(s, id.v) : NULL;
+	const struct worker *w;
+
+	if (t == NULL || t->state != DTSS_TASK_READY)
+		return 0;
+	w = t->ready.starved ? reserve_find(s, t) : NULL;
+	*ret_waited_ms = starve_waited_ms(now, t);
+	*ret_worker = w != NULL ? w->name->text : NULL;
+	return 1;
+}
+
+void starve_set(struct dtss_sched *s, struct dtss_time now, dtss_task_id id, uint64_t waited_ms, const char *worker)
+{
+	struct task *t = task_find(s, id.v);
+	struct worker *w = worker != NULL ? worker_find(s, worker) : NULL;
+
+	if (t == NULL || t->state != DTSS_TASK_READY)
+		return;
+	t->ready_ms -= (uint32_t)(waited_ms < DTSS_AGEING_MS_MAX ? waited_ms : DTSS_AGEING_MS_MAX);
+	starve_due(s, now, t);
+	task_arm(s, now, t);
+	if (w != NULL && w->reserved_for == NULL && t->ready.starved)
+		reserve_begin(s, w, t);
 }

@@ -252,7 +252,12 @@ int forecast_engine_submit(struct forecast *f, struct forecast_task *t)
 
 int forecast_engine_release(struct forecast *f, const struct forecast_task *t)
 {
-	return dtss_sched_release(f->engine, forecast_now(f), t->copy);
+	const int rc = dtss_sched_release(f->engine, forecast_now(f), t->copy);
+
+	if (rc >= 0 && t->waiting_since_ns != 0)
+		starve_set(f->engine, forecast_now(f), t->copy,
+			   (uint64_t)forecast_max(f->now_ns - t->waiting_since_ns, 0) / NODE_NS_PER_MS, t->worker);
+	return rc;
 }
 
 int forecast_engine_report(struct forecast *f, const struct forecast_task *t, int failed)

@@ -10,10 +10,11 @@
  * little history ends at once in the first run, and never in the other two.
  */
 enum eta_run { ETA_SHORT, ETA_TYPICAL, ETA_LONG, ETA_RUNS };
-enum eta_reading { ETA_READ_LIVE, ETA_READ_RECENT, ETA_READ_NAMES };
+enum eta_reading { ETA_READ_LIVE, ETA_READ_INDICES, ETA_READ_RECENT, ETA_READ_NAMES };
 
 #define ETA_NAMES_MAX 32      /* names that get a query of their own */
 #define ETA_SAMPLES_ENOUGH 20 /* With this many, a name needs no such query. */
+#define ETA_INDICES_READ 32   /* The start of an array is sought among so many of its first indices. */
 #define ETA_TEXT_MAX 256
 
 struct forecast_history {
@@ -31,9 +32,11 @@ struct forecast_eta {
 	uint32_t reading;                             /* enum eta_reading */
 	uint32_t names_asked;
 	uint64_t read_until;                      /* Tasks from this ID on have been read as history. */
-	int64_t started_ns;                       /* the real start of a target that is running; otherwise 0 */
+	int64_t started_ns;                       /* the real start of the target; 0: it is still to come */
 	int64_t starts[ETA_RUNS], ends[ETA_RUNS]; /* 0: not in that run */
 	int own_only;                             /* 1: the target is running, so other tasks do not matter. */
+	int unknown_ahead;                        /* 1: a task with an unknown duration starts before the target. */
+	int unknown_blocks; /* 1: such a task holds resources of the worker that is reserved for the target. */
 	char text[ETA_TEXT_MAX];
 };
 
@@ -149,11 +152,37 @@ static int eta_indices(struct forecast *f, const struct dtss_task_view *view, co
 	return 0;
 }
 
+/* An array starts when its first index does. Its own started_ns only tells when it began to create indices. */
+static void eta_array_start(struct forecast *f, const struct dtss_task_view *view, const struct record_links *links)
+{
+	struct forecast_eta *e = f->eta;
+
+	if (view->spec->array_of == e->result.task.v && view->attempt_count > 0 &&
+	    (e->started_ns == 0 || view->attempts[0].granted_ns < e->started_ns))
+		e->started_ns = view->attempts[0].granted_ns;
+	if (view->id.v == e->result.task.v && links->array.succeeded > 0 && e->started_ns == 0)
+		e->started_ns = view->started_ns; /* Its first indices have been removed from the store. */
+}
+
+static void eta_waiting(struct forecast *f, struct forecast_task *t)
+{
+	uint64_t waited_ms;
+	const char *worker;
+
+	if (!starve_get(f->node->sched, f->read_at, (dtss_task_id){ t->id }, &waited_ms, &worker))
+		return;
+	t->waiting_since_ns = f->read_at.wall_ns - (int64_t)waited_ms * NODE_NS_PER_MS;
+	t->worker = keep_string(f->keep, worker);
+}
+
 static int eta_take(struct forecast *f, const struct dtss_task_view *view, const struct record_links *links)
 {
 	struct dtss_worker_view worker = { .number = 0 };
 	struct forecast_task *t;
 
+	eta_array_start(f, view, links);
+	if (f->eta->reading == ETA_READ_INDICES)
+		return 0;
 	if (f->eta->reading != ETA_READ_LIVE) {
 		eta_sample(f, view);
 		return 0;
@@ -171,10 +200,31 @@ static int eta_take(struct forecast *f, const struct dtss_task_view *view, const
 	if (t->running) {
 		t->granted_ns = view->attempts[view->attempt_count - 1].granted_ns;
 		(void)dtss_sched_worker_get(f->node->sched, view->attempts[view->attempt_count - 1].worker, &worker);
+		if (f->config.reserve_ms != 0)
+			t->worker = keep_string(f->keep, worker.name);
+	} else {
+		eta_waiting(f, t);
 	}
 	t->spec = forecast_spec(f, view->spec, worker.number);
 	t->u.history = eta_history(f, view->spec);
 	return 0;
+}
+
+static int eta_query_live(struct forecast *f)
+{
+	f->eta->reading = ETA_READ_LIVE;
+	f->query = (struct dtss_task_query){ .size = sizeof f->query,
+					     .states = FORECAST_LIVE_STATES,
+					     .limit = DTSS_LIST_MAX };
+	return 1;
+}
+
+static int eta_query_indices(struct forecast *f)
+{
+	f->eta->reading = ETA_READ_INDICES;
+	f->query.after = f->eta->result.task.v;
+	f->query.limit = ETA_INDICES_READ;
+	return 1;
 }
 
 static void eta_query_history(struct forecast *f, const char *name)
@@ -194,6 +244,8 @@ static int eta_next_query(struct forecast *f, int more)
 	struct forecast_eta *e = f->eta;
 	const char *name;
 
+	if (e->reading == ETA_READ_INDICES)
+		return f->target != NULL ? eta_query_live(f) : 0;
 	if (e->reading == ETA_READ_LIVE) {
 		if (!more) {
 			e->reading = ETA_READ_RECENT;
@@ -251,6 +303,7 @@ static void eta_finish(struct forecast *f)
 	struct forecast_eta *e = f->eta;
 	const size_t count = e->own->count;
 	const char *same = e->own->name != NULL && e->own->name[0] != '\0' ? "name" : "command";
+	const int uncertain = e->unknown_ahead && e->starts[ETA_SHORT] < e->starts[ETA_TYPICAL];
 
 	e->result.samples = count;
 	e->result.start = e->started_ns != 0 ? eta_exactly(e->started_ns) : eta_range(e->starts);
@@ -258,6 +311,10 @@ static void eta_finish(struct forecast *f)
 	if (e->ends[ETA_SHORT] == 0) {
 		eta_conclude(f, DTSS_ETA_STUCK,
 			     "it or a dependency waits for a release, a signal, a paused queue or a matching worker");
+	} else if (e->unknown_blocks && e->starts[ETA_SHORT] != e->starts[ETA_TYPICAL]) {
+		e->result.start = e->result.finish = eta_exactly(0);
+		eta_conclude(f, DTSS_ETA_NO_HISTORY,
+			     "too little history: the worker that is reserved for it runs a task of unknown duration");
 	} else if (count < DTSS_ETA_SAMPLES_MIN) {
 		(void)snprintf(e->text, sizeof e->text,
 			       "too little history: %d earlier tasks with the same %s must have succeeded, and %u %s",
@@ -272,8 +329,9 @@ static void eta_finish(struct forecast *f)
 		e->result.finish = eta_exactly(0);
 		eta_conclude(f, DTSS_ETA_OVERDUE, e->text);
 	} else {
-		(void)snprintf(e->text, sizeof e->text, "based on the last %u tasks with the same %s", (unsigned)count,
-			       same);
+		(void)snprintf(
+			e->text, sizeof e->text, "based on the last %u tasks with the same %s%s", (unsigned)count, same,
+			uncertain ? "; it may be much earlier, because a task ahead of it has too little history" : "");
 		eta_conclude(f, DTSS_ETA_ESTIMATED, e->text);
 	}
 }
@@ -287,6 +345,10 @@ static int64_t eta_start(struct forecast *f, struct forecast_task *t)
 	if (t == f->target) {
 		t->end_ns = remaining_ns == FORECAST_NEVER ? 0 : f->now_ns + remaining_ns;
 		f->stop = 1;
+	} else if (remaining_ns == FORECAST_NEVER && (t->array == NULL || t->array->node != f->target)) {
+		f->eta->unknown_ahead = 1;
+		f->eta->unknown_blocks |= t->running && t->spec->resource_count > 0 && t->worker != NULL &&
+					  f->target->worker != NULL && strcmp(t->worker, f->target->worker) == 0;
 	}
 	return remaining_ns;
 }
@@ -295,6 +357,11 @@ static int eta_next_run(struct forecast *f)
 {
 	struct forecast_eta *e = f->eta;
 
+	if (f->target == NULL) { /* a finished array */
+		if (e->started_ns != 0)
+			e->result.start = eta_exactly(e->started_ns);
+		return 0;
+	}
 	for (uint32_t run = 0; e->own_only && run < ETA_RUNS; run++) {
 		const int64_t remaining_ns = eta_remaining(f, f->target, run);
 
@@ -331,7 +398,7 @@ int forecast_eta_target(struct forecast *f, const struct dtss_task_view *view)
 		e->result.start = eta_exactly(view->started_ns);
 		e->result.finish = eta_exactly(view->finished_ns);
 		eta_conclude(f, DTSS_ETA_FINISHED, "the task has finished");
-		return 0;
+		return forecast_is_array(view->spec) ? eta_query_indices(f) : 0;
 	}
 	e->own = eta_history(f, view->spec);
 	f->target = forecast_node(f, view->id.v);
@@ -344,11 +411,7 @@ int forecast_eta_target(struct forecast *f, const struct dtss_task_view *view)
 		f->target->u.history = e->own;
 		return eta_next_query(f, 0);
 	}
-	if (forecast_is_array(view->spec))
-		e->started_ns = view->started_ns;
-	f->query.states = FORECAST_LIVE_STATES;
-	f->query.limit = DTSS_LIST_MAX;
-	return 1;
+	return forecast_is_array(view->spec) ? eta_query_indices(f) : eta_query_live(f);
 }
 
 void node_eta_begin(struct dtss_node *n, struct dtss_time now, struct node_request *r, dtss_task_id task)

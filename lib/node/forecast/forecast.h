@@ -45,6 +45,8 @@ struct forecast_task {
 	int64_t arrival_ns;
 	int64_t earliest_ns;             /* FORECAST_NEVER: the task waits for a person or a signal. */
 	int64_t granted_ns, finished_ns; /* as recorded; ETA: the start of the running attempt, or 0 */
+	int64_t waiting_since_ns;        /* ETA: when it became ready, if ageing or reservations are on; otherwise 0 */
+	const char *worker;              /* ETA: the worker that runs it or is reserved for it; NULL: none */
 	union {
 		struct forecast_history *history; /* ETA */
 		struct forecast_queue *queue;     /* WHAT_IF; NULL: the task is not counted. */
@@ -102,7 +104,8 @@ struct forecast {
 	struct keep *keep; /* that of the request */
 	struct dtss_problem problem;
 	struct dtss_task_query query;
-	uint32_t phase; /* enum forecast_phase */
+	uint32_t phase;           /* enum forecast_phase */
+	struct dtss_time read_at; /* of the current response */
 	uint64_t deadline_ns;
 	int64_t begin_ns; /* Runs begin here. Running tasks are placed a moment earlier. */
 

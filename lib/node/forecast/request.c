@@ -117,6 +117,7 @@ void node_forecast_answered(struct dtss_node *n, struct dtss_time now, struct no
 
 	node_queue_remove(f->request);
 	f->problem = part->answer.problem;
+	f->read_at = now;
 	if (rc == 0)
 		rc = is_page ? forecast_page(f, &part->answer) : forecast_eta_target(f, part->answer.u.task);
 	if (rc >= 0 && forecast_check(f, now) != 0)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdio.h>
 #include <stdlib.h>
+#include "codec/array_labels.h"
 #include "node/access/access.h"
 #include "node/forecast/forecast.h"
 
@@ -131,8 +132,11 @@ static int what_if_take(struct forecast *f, const struct dtss_task_view *view, c
 	if (spec->flags & DTSS_SPEC_HELD || links->hold != 0 || spec->awaits != NULL || spec->debounce != NULL ||
 	    links->snoozes != 0)
 		t->earliest_ns = view->attempt_count > 0 ? view->attempts[0].granted_ns : view->started_ns;
-	if (forecast_is_array(spec))
+	if (forecast_is_array(spec)) {
+		if (view->created_ns >= f->begin_ns && spec_array_origin(spec) == 0)
+			w->result.left_out += links->array.count - links->array.begun; /* They have no task yet. */
 		return 0;
+	}
 	if (view->attempt_count > 0)
 		what_if_attempts(f, t, view);
 	if (t->attempt_count == 0) {

@@ -10,11 +10,18 @@ struct farm farm;
 
 void farm_open(void)
 {
+	farm_open_fair(0, 0);
+}
+
+void farm_open_fair(uint64_t ageing_ms, uint64_t reserve_ms)
+{
 	const struct dtss_config sched = { .size = sizeof sched,
 					   .lease_ms = DTSS_DURATION_MS_MAX,
 					   .suspicious_ms = DTSS_DURATION_MS_MAX,
 					   .offline_ms = DTSS_DURATION_MS_MAX,
-					   .start_confirm_ms = DTSS_DURATION_MS_MAX };
+					   .start_confirm_ms = DTSS_DURATION_MS_MAX,
+					   .ageing_ms = ageing_ms,
+					   .reserve_ms = reserve_ms };
 	const struct dtss_node_config config = { .size = sizeof config, .mem = &farm.memory.mem, .sched = &sched };
 
 	farm = (struct farm){ .now = { FARM_SECOND_NS, 1800000000 * FARM_SECOND_NS },

@@ -18,6 +18,7 @@ struct farm {
 extern struct farm farm;
 
 void farm_open(void);
+void farm_open_fair(uint64_t ageing_ms, uint64_t reserve_ms);
 void farm_close(void);
 void farm_worker(const char *name, uint32_t slots, const char *tag); /* tag may be NULL. */
 /* All attempts of the task take that long. Only the last one that its retry policy allows succeeds. */

@@ -105,6 +105,7 @@ START_TEST(too_little_history_is_reported)
 	known = submit_many(SPEC(0), 1);
 	EXPECT(known, 20, 30); /* The unknown task may keep one slot for any time. */
 	ck_assert_int_eq(IN(eta.start.earliest_ns), 10);
+	ck_assert_ptr_nonnull(strstr(eta.text, "may be much earlier"));
 
 	farm_submit(SPEC(.name = "new", .priority = 1), 5);
 	estimate(known, DTSS_ETA_NO_HISTORY);
@@ -240,6 +241,97 @@ START_TEST(fair_share_counts)
 }
 END_TEST
 
+/* The backlog has aged already, or it ages before a slot is free. It consists of plain tasks or of an array. */
+START_TEST(the_time_that_tasks_have_waited_counts)
+{
+	const unsigned waited = _i % 2 == 0 ? 7 : 5;
+	dtss_task_id urgent;
+
+	farm_close();
+	farm_open_fair(6000, 0);
+	farm_worker("w", 2, NULL);
+	history(SPEC(.name = "a"), 10, 3);
+	submit_many(SPEC(.array = _i < 2 ? NULL : "1-8"), _i < 2 ? 8 : 1);
+	farm_pass(waited);
+	urgent = submit_many(SPEC(.priority = 100), 1);
+	estimate(urgent, DTSS_ETA_ESTIMATED);
+	const int64_t promised_ns = eta.finish.likely_ns;
+
+	farm_pass(60);
+	estimate(urgent, DTSS_ETA_FINISHED);
+	ck_assert_int_lt(llabs(eta.finish.likely_ns - promised_ns), FARM_SECOND_NS);
+}
+END_TEST
+
+static void two_cpu_worker(const char *name)
+{
+	const struct dtss_resource cpus = { "cpu", 2 };
+	const struct dtss_heartbeat heartbeat = { .size = sizeof heartbeat,
+						  .name = name,
+						  .incarnation = 1,
+						  .kind = DTSS_WORKER_AGENT,
+						  .max_tasks = 2,
+						  .resources = &cpus,
+						  .resource_count = 1 };
+
+	ck_assert_int_eq(dtss_sched_heartbeat(dtss_node_sched(farm.node), farm.now, &heartbeat), 0);
+}
+
+/* Worker "x" is reserved while a task of 100 s runs there, with or without history. Small tasks keep worker "y" busy. */
+START_TEST(a_reservation_counts)
+{
+	const struct dtss_resource one = { "cpu", 1 }, two = { "cpu", 2 };
+	const struct dtss_task_spec small = { .resources = &one, .resource_count = 1 };
+	dtss_task_id large;
+	int64_t promised_ns;
+
+	farm_close();
+	farm_open_fair(0, 3000);
+	two_cpu_worker("x");
+	history(SPEC(.name = "a"), 10, 3);
+	history(SPEC(.name = "long"), 100, _i == 0 ? 3 : 0);
+	farm_submit(SPEC(.name = "long", .resources = &one, .resource_count = 1), 100);
+	submit_many(small, 1);
+	farm_pass(2);
+	two_cpu_worker("y");
+	submit_many(small, 1);
+	farm_pass(2);
+	submit_many(small, 1);
+	large = submit_many(SPEC(.resources = &two, .resource_count = 1), 1);
+	submit_many(small, 40);
+	farm_pass(6);
+	if (_i == 1) {
+		estimate(large, DTSS_ETA_NO_HISTORY);
+		ck_assert_ptr_nonnull(strstr(eta.text, "reserved"));
+		ck_assert_int_eq(eta.start.likely_ns, 0);
+		return;
+	}
+	estimate(large, DTSS_ETA_ESTIMATED);
+	promised_ns = eta.finish.likely_ns;
+	farm_pass(100);
+	estimate(large, DTSS_ETA_FINISHED);
+	ck_assert_int_lt(llabs(eta.finish.likely_ns - promised_ns), FARM_SECOND_NS);
+}
+END_TEST
+
+START_TEST(an_array_starts_with_its_first_index)
+{
+	dtss_task_id array;
+
+	submit_many(SPEC(0), 2);
+	array = submit_many(SPEC(.array = "1-4"), 1);
+	farm_pass(1);
+	EXPECT(array, 9, 29);
+	const int64_t start_ns = farm.now.wall_ns + 9 * FARM_SECOND_NS;
+
+	for (int i = 1; i <= 3; i++) { /* The first index is running, then it has ended, then all have. */
+		farm_pass(10);
+		estimate(array, i < 3 ? DTSS_ETA_ESTIMATED : DTSS_ETA_FINISHED);
+		ck_assert_int_eq(eta.start.likely_ns, start_ns);
+	}
+}
+END_TEST
+
 START_TEST(a_submitter_waits_behind_tasks_that_it_cannot_read)
 {
 	const struct dtss_principal ann = { .size = sizeof ann, .name = "ann", .role = DTSS_ROLE_SUBMITTER };
@@ -320,6 +412,9 @@ Suite *suite_unit_node_eta(void)
 	tcase_add_test(c, limits_count);
 	tcase_add_loop_test(c, the_used_part_of_a_queue_rate_counts, 0, 2);
 	tcase_add_test(c, fair_share_counts);
+	tcase_add_loop_test(c, the_time_that_tasks_have_waited_counts, 0, 4);
+	tcase_add_loop_test(c, a_reservation_counts, 0, 2);
+	tcase_add_test(c, an_array_starts_with_its_first_index);
 	tcase_add_test(c, a_submitter_waits_behind_tasks_that_it_cannot_read);
 	tcase_add_loop_test(c, requests_are_limited_and_end_with_the_node, 0, 5);
 	tcase_add_test(c, a_slow_estimate_ends_at_its_time_limit);

@@ -174,6 +174,18 @@ START_TEST(the_period_selects_the_tasks)
 }
 END_TEST
 
+START_TEST(all_indices_that_have_not_started_are_left_out)
+{
+	const struct dtss_what_if_result *r;
+
+	farm_submit(SPEC(.array = "1-400"), 1);
+	farm_pass(4);
+	r = replay(CHANGE(0));
+	ck_assert_uint_eq(r->before.waits.started, 10);
+	ck_assert_uint_eq(r->left_out, 390);
+}
+END_TEST
+
 START_TEST(time_on_hold_is_not_a_wait)
 {
 	const dtss_task_id task = farm_submit(SPEC(.flags = DTSS_SPEC_HELD), 1);
@@ -266,6 +278,7 @@ Suite *suite_unit_node_what_if(void)
 	tcase_add_test(c, weights_move_the_wait_between_queues);
 	tcase_add_test(c, the_policy_and_the_workers_can_change);
 	tcase_add_test(c, the_period_selects_the_tasks);
+	tcase_add_test(c, all_indices_that_have_not_started_are_left_out);
 	tcase_add_test(c, time_on_hold_is_not_a_wait);
 	tcase_add_test(c, many_queues_share_the_last_entry);
 	tcase_add_test(c, a_change_that_cannot_apply_is_rejected);
