@@ -286,8 +286,9 @@ int limit_refund(struct dtss_sched *s, const struct task *t)
 	int64_t granted_ns = task_live(t)->granted_ns;
 
 	/* The end of the attempt, which follows, needs room in the batch too. */
-	if (count && (buckets_room(s, count) != 0 ||
-		      batch_reserve(s, 2 + count, 2 * BATCH_BYTES + count * (VALUE_BYTES + LIMIT_RECORD_MAX)) != 0))
+	if (count &&
+	    (buckets_room(s, count) != 0 ||
+	     batch_reserve(s, 2 + count, (size_t)2 * BATCH_BYTES + count * (VALUE_BYTES + LIMIT_RECORD_MAX)) != 0))
 		return DTSS_E_NOMEM;
 	for (size_t i = 0; i < count; i++) {
 		struct bucket *b = &limits[i]->bucket;
