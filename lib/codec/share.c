@@ -58,7 +58,6 @@
 	static void put_##name(struct wire_out *out, const struct dtss_##name *theirs)                                 \
 	{                                                                                                              \
 		struct dtss_##name known = { 0 }, *from = &known;                                                      \
-                                                                                                                       \
 		if (theirs != NULL)                                                                                    \
 			(void)size_import(&known, sizeof known, theirs);                                               \
 		FIELDS(FIELDS_PUT)                                                                                     \
@@ -66,7 +65,6 @@
 	static const struct dtss_##name *get_##name(struct pass *p)                                                    \
 	{                                                                                                              \
 		struct dtss_##name *room = pass_array(p, 1, sizeof *room), first, *to = room != NULL ? room : &first;  \
-                                                                                                                       \
 		to->size = sizeof *to;                                                                                 \
 		FIELDS(FIELDS_GET)                                                                                     \
 		return room;                                                                                           \
