@@ -26,6 +26,7 @@ Suite *suite_release_programs(void)
 	Suite *suite = suite_create("release/programs");
 	TCase *tcase = tcase_create("all");
 
+	tcase_set_timeout(tcase, 300); /* It compiles programs. */
 	tcase_add_loop_test(tcase, programs_of_each_release_are_still_served, 0, sizeof files / sizeof files[0]);
 	suite_add_tcase(suite, tcase);
 	return suite;
