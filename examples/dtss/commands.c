@@ -69,7 +69,7 @@ const struct command commands[] = {
 	  "quarantined tasks, unless you give --state. If you select tasks by ID, the IDs of the new tasks are printed. Otherwise dtss prints only how many tasks it retried.",
 	  0, INT_MAX, command_task_verb },
 	{ "hold", "[ID]...",
-	  "Keep waiting tasks from starting until you release them.\n"
+	  "Prevent waiting tasks from starting until you release them.\n"
 	  "Select tasks by ID, with filters or with --all.",
 	  0, INT_MAX, command_task_verb },
 	{ "release", "[ID]...",

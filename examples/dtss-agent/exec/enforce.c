@@ -133,10 +133,11 @@ static int enforce_vacate(const char *home, const char *leaf, struct problem *pr
 		return problem_set(problem, -1, "cannot move the agent to %s: %s; " DELEGATE, leaf, strerror(errno));
 	if (cgroup_number(home, "cgroup.procs", "") < 0)
 		return 0;
-	return problem_set(problem, -1,
-			   "other processes share the control group %s; start the agent in its own, for example with "
-			   "systemd-run --scope -p Delegate=yes",
-			   home);
+	return problem_set(
+		problem, -1,
+		"other processes share the control group %s; start the agent in a separate group, for example with "
+		"systemd-run --scope -p Delegate=yes",
+		home);
 }
 
 static int enforce_enable(const char *home, const char *controller, struct problem *problem)

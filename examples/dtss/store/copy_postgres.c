@@ -112,7 +112,7 @@ static void print_omissions(struct copy_store *source)
 	long long rows = count_rows(source, "outbox"), permissions = count_rows(source, "submit_queues");
 
 	if (rows > 0 || permissions > 0)
-		say("warning: the tasks of dtss.submit() were copied, but not the view submissions (rows: %lld) or the "
+		say("warning: the tasks of dtss.submit() were copied, but not the SQL view \"submissions\" (rows: %lld) or the "
 		    "permissions from allow_submit() (rows: %lld); applications must now submit to the target",
 		    rows, permissions);
 }

@@ -31,7 +31,8 @@ static int share_check_member(struct dtss_sched *s, const char *member, uint64_t
 			      const char *expected)
 {
 	if (value && !selected)
-		return sched_problem(s, DTSS_E_INVALID, member, "0, because fields does not select it", 0);
+		return sched_problem(s, DTSS_E_INVALID, member, "0, because this member is not in the mask \"fields\"",
+				     0);
 	return value > max ? sched_problem(s, DTSS_E_INVALID, member, expected, 0) : 0;
 }
 

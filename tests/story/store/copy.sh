@@ -237,7 +237,7 @@ waiting_submissions_are_not_dropped() {
 	eventually has_task --name from-sql
 	stop
 	ok dtss store copy "$URL" back.db
-	has out 'not the view submissions (rows: 1)'
+	has out 'not the SQL view "submissions" (rows: 1)'
 	start sqlite:back.db
 	same "$(names)" from-sql
 }
