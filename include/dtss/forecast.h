@@ -21,7 +21,7 @@
 	X(DTSS_ETA_BACKLOG, 6, "backlog")       /* The backlog is too large to simulate. */
 
 enum dtss_eta_status {
-#define DTSS_ETA_STATUS_ENUM(name, value, text) name = value,
+#define DTSS_ETA_STATUS_ENUM(name, value, text) name = (value),
 	DTSS_ETA_STATUS_MAP(DTSS_ETA_STATUS_ENUM)
 #undef DTSS_ETA_STATUS_ENUM
 		DTSS_ETA_STATUSES = 7
