@@ -99,7 +99,11 @@ def test_limits_are_listed_and_overridden(any_store):
     query = q.task(name="query", concurrency=lambda key: {key: 3})(lambda key: None)
     query.submit("db")
     q.set_limit("db", concurrency=5, rate="1/s")
-    assert q.limits() == [("db", None, False, 5, "1/s", ["concurrency", "rate"], 1, 0)]
+    # No task names the key as a rate, so that override is not in force.
+    assert q.limits() == [("db", None, False, 5, None, ["concurrency", "rate"], 1, 0)]
+    q.set_limit("api", rate="1/s")
+    assert q.limits("api") == [("api", None, False, None, "1/s", ["rate"], 0, 0)]
+    q.set_limit("api", rate=None)
     q.set_limit("db", concurrency=None, rate=None)
     query.submit_many((f"key{number:04}",) for number in range(1100))
     assert q.limits("db") == [("db", None, False, 3, None, [], 1, 0)]

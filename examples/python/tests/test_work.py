@@ -116,7 +116,7 @@ def test_a_worker_gets_only_what_fits_its_functions(place):
         print(short.result())
         print(add.submit(1).why())
     """).splitlines()
-    assert says[0].startswith("old ready ") and "scale(a,by)" in says[0]
+    assert says[0].startswith("old ready ") and "scale(a, by)" in says[0]
     assert says[1:3] == ["newest ready", "new"]
     assert "app.add(a)" in says[3]
 
