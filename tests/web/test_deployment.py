@@ -13,7 +13,7 @@ from browser import require
 from cluster import BUILD, SOURCE, http, stop, wait_for
 from test_access import ROWS, cookies, fill_in
 
-DISCONNECTED = "net::ERR_(CONNECTION_|INCOMPLETE_CHUNKED_ENCODING|EMPTY_RESPONSE)"
+DISCONNECTED = "net::ERR_"  # The error depends on the moment at which a request loses its scheduler.
 VIEWS = ("", "tasks", "workflows", "schedules", "workers", "queues")
 
 
