@@ -306,6 +306,7 @@ static int open_membership(struct dtssd *d)
 		return EXIT_FAILURE;
 	membership_init(&d->membership);
 	settings_init(&d->cluster_settings.current);
+	d->cluster_settings.current.sched.cell = d->settings.sched.cell;
 	d->server.membership = &d->membership;
 	d->server.token = &d->token; /* A new Raft member joins with it. */
 	d->server.standby = 1;

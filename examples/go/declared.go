@@ -35,6 +35,7 @@ var (
 	ErrReused      = known(-27, "the idempotency key was already used for a different request")
 	ErrReplaced    = known(-28, "the store was removed, replaced or restored from a backup; open it again")
 	ErrDenied      = known(-29, "permission denied")
+	ErrCell        = known(-30, "the store belongs to another cell")
 )
 
 // The task states; see the man page dtss_task_states(7).

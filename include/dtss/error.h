@@ -38,7 +38,8 @@
 	X(DTSS_E_FORKED, -26, "a handle opened before a fork cannot be used in the child process")                     \
 	X(DTSS_E_REUSED, -27, "the idempotency key was already used for a different request")                          \
 	X(DTSS_E_REPLACED, -28, "the store was removed, replaced or restored from a backup; open it again")            \
-	X(DTSS_E_DENIED, -29, "permission denied")
+	X(DTSS_E_DENIED, -29, "permission denied")                                                                     \
+	X(DTSS_E_CELL, -30, "the store belongs to another cell")
 
 enum dtss_error {
 #define DTSS_ERROR_ENUM(name, value, text) name = value,

@@ -71,8 +71,13 @@
 #define DTSS_WORKER_TASKS_MAX 65535               /* keeps the exact load ratio in 32 bits */
 #define DTSS_RESOURCE_AMOUNT_MAX 4503599627370496 /* 2^52: sums stay exact, and every JSON reader keeps them */
 
-/* ids stay below 2^53, so every JSON reader keeps them; bits 40 to 47 are the cell */
-#define DTSS_TASK_ID_MAX 1099511627775
+/* Task IDs stay below 2^53, so every JSON reader keeps them. Bits 40 to 47 are the cell; see dtss_cells(7). */
+#define DTSS_TASK_ID_MAX 281474976710655
+#define DTSS_CELLS_MAX 256 /* Cells are numbered from 0 to 255. */
+#define DTSS_CELL_SHIFT 40
+#define DTSS_TASK_CELL(id) ((uint32_t)((uint64_t)(id) >> DTSS_CELL_SHIFT)) /* of an ID up to DTSS_TASK_ID_MAX */
+#define DTSS_CELL_FIRST_ID(cell) (((uint64_t)(cell) << DTSS_CELL_SHIFT) + 1)
+#define DTSS_CELL_LAST_ID(cell) ((((uint64_t)(cell) + 1) << DTSS_CELL_SHIFT) - 1)
 
 /* tables: raise them for a bigger machine */
 #define DTSS_TASKS_MAX_DEFAULT 1000000

@@ -471,6 +471,8 @@ DTSS_API int dtss_node_audit_add(struct dtss_node *node, struct dtss_time now, c
 				 const char *address, const char *action, const char *object);
 /* The last event that is durable: an answer of the engine that rests on no later one, dtss_sched_seq(), may be told. */
 DTSS_API uint64_t dtss_node_stored(const struct dtss_node *node);
+/* The cell of the node's store. It differs from the configured cell only if the node has failed with DTSS_E_CELL. */
+DTSS_API uint32_t dtss_node_store_cell(const struct dtss_node *node);
 
 /* lib/node/posix.c, in the amalgamation with DTSS_FULL: steps until timeout_ms (-1: for ever) have passed or an answer
  * is there, waiting on the descriptors of store and transport. 1: answers or events wait, or, over a link, work to take; 0:

@@ -51,7 +51,7 @@ int config_valid(const struct dtss_config *c)
 	for (i = 0; i < sizeof ms / sizeof *ms; i++)
 		if (ms[i] > DTSS_DURATION_MS_MAX)
 			return 0;
-	if (c->ageing_ms > DTSS_AGEING_MS_MAX || c->reserve_ms > DTSS_AGEING_MS_MAX)
+	if (c->ageing_ms > DTSS_AGEING_MS_MAX || c->reserve_ms > DTSS_AGEING_MS_MAX || c->cell >= DTSS_CELLS_MAX)
 		return 0;
 	return c->placement <= DTSS_PLACE_PACK && c->suspicious_ms <= c->offline_ms &&
 	       c->heartbeat_ms <= c->lease_ms / DTSS_LEASE_HEARTBEATS_MIN;

@@ -75,7 +75,7 @@ int dtss_sched_create(struct dtss_sched **ret_sched, const struct dtss_config *c
 	s->rules = RULES_CURRENT;
 	s->key0 = hash_word(c.seed + 1);
 	s->key1 = hash_word(c.seed + 2);
-	s->meta.next_task = 1;
+	s->meta.next_task = DTSS_CELL_FIRST_ID(c.cell);
 	s->meta.next_worker = 1;
 	ids_init(&s->tasks);
 	map_init(&s->keys);

@@ -32,3 +32,9 @@ uint64_t dtss_node_stored(const struct dtss_node *node)
 	DTSS_ASSERT(node != NULL);
 	return node->stored;
 }
+
+uint32_t dtss_node_store_cell(const struct dtss_node *node)
+{
+	DTSS_ASSERT(node != NULL);
+	return node->error == DTSS_E_CELL ? node->store_cell : (uint32_t)node->sched_cfg.cell;
+}

@@ -109,6 +109,7 @@ struct dtss_node {
 	struct keep keep;
 	struct dtss_store *store;
 	struct dtss_store_info store_info;
+	uint32_t store_cell;                 /* valid if error is DTSS_E_CELL */
 	uint8_t hash_key[DTSS_IDENTITY_LEN]; /* for the tables of guests: the identity when they were last empty */
 	struct dtss_transport *transport;    /* NULL: none */
 	struct node_local local;
@@ -277,6 +278,8 @@ void node_recover(struct dtss_node *n, struct dtss_time now, int error);
 void node_settled(struct dtss_node *n);        /* writing works */
 int node_error_final(int error);               /* 1: no retry can cure it */
 void node_dismiss_guests(struct dtss_node *n); /* Has every link closed. */
+/* dtss_sched_load(), which also records the cell of a store that the engine rejects. */
+int node_load_record(struct dtss_node *n, struct dtss_sched *sched, const void *record, size_t len);
 void node_fail(struct dtss_node *n, int error);
 /* Makes a loaded engine the leader's, with the node's epoch. The engine is destroyed on failure. */
 int node_promote(struct dtss_node *n, struct dtss_time now, struct dtss_sched *sched);

@@ -144,12 +144,27 @@ static int node_open_wire(struct dtss_node_config *c)
 #endif
 }
 
+static void node_open_tell_cell(const struct dtss_node *n, const struct dtss_node_config *c)
+{
+	struct sentence out = { c->message, c->message_cap - 1 };
+
+	sentence_add(&out, "the store belongs to cell ");
+	sentence_number(&out, n->store_cell);
+	sentence_add(&out, ", not to cell ");
+	sentence_number(&out, n->sched_cfg.cell);
+	sentence_add(&out, "; start dtssd with --cell ");
+	sentence_number(&out, n->store_cell);
+	*out.at = '\0';
+}
+
 static void node_open_tell(const struct dtss_node *n, const struct dtss_node_config *c)
 {
 	if (c->message == NULL || c->message_cap == 0)
 		return;
 	if (c->wire != NULL)
 		cut_text(c->message, c->message_cap, node_linked_why(&n->linked));
+	else if (n->error == DTSS_E_CELL)
+		node_open_tell_cell(n, c);
 	else if (n->store_info.shared)
 		cut_text(c->message, c->message_cap, n->store_info.problem);
 }

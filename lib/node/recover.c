@@ -22,6 +22,7 @@ int node_error_final(int error)
 	case DTSS_E_VERSION:
 	case DTSS_E_NOT_OURS:
 	case DTSS_E_REPLACED:
+	case DTSS_E_CELL:
 	case DTSS_E_FULL:
 	case DTSS_E_INVALID:
 	case DTSS_E_UNSUPPORTED:
@@ -38,6 +39,18 @@ static int recover_answer(int error)
 	return error == DTSS_E_NOSPC || node_error_final(error) ? error : DTSS_E_UNKNOWN;
 }
 
+int node_load_record(struct dtss_node *n, struct dtss_sched *sched, const void *record, size_t len)
+{
+	struct dtss_problem problem;
+	int rc = dtss_sched_load(sched, record, len);
+
+	if (rc == DTSS_E_CELL) {
+		dtss_sched_problem(sched, &problem);
+		n->store_cell = (uint32_t)problem.index;
+	}
+	return rc;
+}
+
 static int recover_stream(struct dtss_node *n, struct dtss_sched *s)
 {
 	const void *data;
@@ -47,7 +60,7 @@ static int recover_stream(struct dtss_node *n, struct dtss_sched *s)
 	/* to its end in any case: the next load begins anew only then */
 	while ((rc = n->store->ops->load(n->store, &data, &len)) == 1) {
 		if (failed == 0)
-			failed = dtss_sched_load(s, data, len);
+			failed = node_load_record(n, s, data, len);
 	}
 	return failed < 0 ? failed : rc;
 }

@@ -51,6 +51,14 @@ static inline int contract_check_registration(const struct dtss_registration *r,
 	return error;
 }
 
+/* Returns the number of unused task IDs after next_task in its cell. next_task is 0 in an unused store. */
+static inline uint64_t contract_ids_left(uint64_t next_task)
+{
+	const uint64_t last = DTSS_CELL_LAST_ID(next_task != 0 ? DTSS_TASK_CELL(next_task - 1) : 0);
+
+	return next_task < last ? last - next_task : 0;
+}
+
 /*
  * After a failover of the storage server, nobody knows which numbers the lost end of the log has handed out. Task IDs therefore
  * skip more than it can plausibly have used, by the rule of a restore: 100,000,000, plus 10,000 for each second since the last
@@ -60,7 +68,7 @@ static inline void contract_fork_advance(struct dtss_meta_record *meta, uint64_t
 {
 	const uint64_t week_ms = UINT64_C(7) * 24 * 3600 * 1000, fast_ms = age_ms < week_ms ? age_ms : week_ms;
 	uint64_t gap = UINT64_C(100000000) + fast_ms * 10 + (age_ms - fast_ms) / 10;
-	uint64_t left = meta->next_task < DTSS_TASK_ID_MAX ? DTSS_TASK_ID_MAX - meta->next_task : 0;
+	uint64_t left = contract_ids_left(meta->next_task);
 
 	meta->next_task += (meta->next_task == 0) + (gap < left / 2 ? gap : left / 2);
 	meta->next_worker += meta->next_worker == 0;

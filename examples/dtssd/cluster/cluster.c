@@ -241,6 +241,14 @@ void membership_update(struct server *s)
 	if (m->exit_status)
 		return;
 	dtss_node_info(s->node, &info);
+	if (info.error == DTSS_E_CELL) {
+		log_line(LOG_ERROR,
+			 "cannot load the store: the store belongs to cell %" PRIu32 ", not to cell %" PRIu64
+			 "; start dtssd with --cell %" PRIu32,
+			 dtss_node_store_cell(s->node), s->sched->cell, dtss_node_store_cell(s->node));
+		m->exit_status = EXIT_FAILURE;
+		return;
+	}
 	update_problem(m, &info, s->now.mono_ns);
 	leading = info.state == DTSS_NODE_LEADING;
 	if (m->leading && (!leading || info.epoch != m->epoch))

@@ -108,6 +108,7 @@ int cluster_settings_update(struct cluster_settings *c, struct dtss_node *node, 
 		settings_fini(&merged);
 		return c->loaded ? 0 : rc;
 	}
+	merged.sched.cell = own->sched.cell; /* The store records its cell in the task IDs, not as a setting. */
 	log_changes(&c->current, &merged);
 	settings_fini(&c->current);
 	c->current = merged;

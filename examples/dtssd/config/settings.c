@@ -36,6 +36,7 @@ const struct option_def settings_options[] = {
 	  "if the Raft directory is empty, join the cluster of the member at URL (default: start a new cluster)" },
 	{ "join-token-file", "FILE",
 	  "join with the admin token in FILE (default: the token of --token-file, then $DTSS_TOKEN)" },
+	{ "cell", "N", "be a scheduler of cell N, from 0 to 255; a store keeps its cell for life (default: 0)" },
 	{ "for", "FILE",
 	  "let your local programs share the store FILE, and exit when idle; the library normally starts this mode itself" },
 	{ "config", "FILE", "read more settings from FILE, see dtssd.conf(5)" },
@@ -160,6 +161,18 @@ static const char *set_tls(struct settings *s, const char *name, const char *val
 	return value[0] ? set_text(where, value, from_file) : "expected a file name";
 }
 
+static const char *set_cell(struct settings *s, const char *value, int from_file)
+{
+	const size_t len = strlen(value);
+
+	if (len == 0 || len > 3 || strspn(value, "0123456789") != len || strtoul(value, NULL, 10) >= DTSS_CELLS_MAX)
+		return "expected a number from 0 to 255";
+	if (!from_file || !s->cell_set)
+		s->sched.cell = strtoul(value, NULL, 10);
+	s->cell_set |= !from_file;
+	return NULL;
+}
+
 static const char *set_option(struct settings *s, const char *name, const char *value, int from_file)
 {
 	if (strcmp(name, "listen") == 0)
@@ -177,6 +190,8 @@ static const char *set_option(struct settings *s, const char *name, const char *
 		return set_url(&s->join, value, from_file);
 	if (strcmp(name, "join-token-file") == 0)
 		return value[0] ? set_text(&s->join_token_file, value, from_file) : "expected a file name";
+	if (strcmp(name, "cell") == 0)
+		return set_cell(s, value, from_file);
 	if (strcmp(name, "for") == 0)
 		return from_file ? "this option is allowed only on the command line" :
 		       value[0]  ? set_text(&s->file, value, 0) :
@@ -235,7 +250,7 @@ static int set_limit(struct settings *s, const struct limit *limit, const char *
 
 static const char *const other_keys[] = { "placement", "hosts", "keep" };
 
-#define OPTION_KEYS 18 /* settings_options */
+#define OPTION_KEYS 19 /* settings_options */
 #define KEYS (OPTION_KEYS + LENGTH(limits) + LENGTH(other_keys))
 
 struct place {
@@ -450,6 +465,8 @@ static int check_store(struct settings *s, struct problem *p)
 	if (s->file && type != STORE_TYPE_LOCAL)
 		return problem_set(p, DTSS_E_INVALID, "--for serves a SQLite file, so the store cannot be %s",
 				   store_type_name(type));
+	if (s->file && s->sched.cell != 0)
+		return problem_set(p, DTSS_E_INVALID, "--for opens no port, so it cannot be combined with --cell");
 	if (s->store_schema && type != STORE_TYPE_POSTGRES)
 		return refuse_for_store(s, "store-schema", "PostgreSQL", p);
 	if ((s->state_dir || s->store_bytes_max) && !store_has_replica(s->store))
@@ -626,6 +643,8 @@ int settings_adopt(struct settings *s, struct settings *fresh)
 	}
 	if (s->open_loopback != fresh->open_loopback)
 		changes += tell_change("open-loopback", 0);
+	if (s->sched.cell != fresh->sched.cell)
+		changes += tell_change("cell", 0);
 	if (!shared && s->sched.placement != fresh->sched.placement)
 		changes += tell_change("placement", 0);
 	for (size_t i = 0; i < LENGTH(limits); i++)

@@ -41,6 +41,7 @@ struct settings {
 	char *keep;               /* retention.h; NULL: the default */
 	struct http_limits http;
 	struct dtss_config sched;
+	int cell_set; /* sched.cell was given on the command line */
 	struct dtss_setting
 		given[DTSS_SETTINGS_MAX]; /* the cluster-wide keys that were set; a NULL value is the default */
 	size_t given_count;

@@ -159,7 +159,7 @@ int array_prepare(struct dtss_sched *s, const struct dtss_task_spec *spec, struc
 		return error;
 	t->kin->links.array.count = indices_count(spec->array);
 	DTSS_ASSERT(array_own(t) != NULL);
-	if (t->ready.id + array_own(t)->span > DTSS_TASK_ID_MAX)
+	if (t->ready.id + array_own(t)->span > DTSS_CELL_LAST_ID(s->cfg.cell))
 		return sched_problem(s, DTSS_E_FULL, "id", "enough unused task IDs for all indices", 0);
 	return array_own(t)->origin ? reopen_prepare(s, array_own(t)) : 0;
 }

@@ -13,7 +13,7 @@
  *
  * Where the array itself says COUNT, MAX and MIN, they stay: a retry has fewer indices, which still are so many of a whole.
  */
-#define SAMPLE_DIGITS 14 /* of an id, and NUL */
+#define SAMPLE_DIGITS 16 /* of an id, and NUL */
 
 struct array_index {
 	struct dtss_task_spec spec;

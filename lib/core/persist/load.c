@@ -201,13 +201,21 @@ static int load_worker(struct dtss_sched *s, const struct dtss_record_body *b)
 	return 0;
 }
 
+/* The next task ID also records the cell of the store. */
 static int load_meta(struct dtss_sched *s, const struct dtss_record_body *b)
 {
+	const uint64_t last = b->u.meta.next_task - 1;
+	const int is_id = last <= DTSS_TASK_ID_MAX; /* If not, dtss_sched_lead() reports corruption. */
+
 	DTSS_ASSERT(s->epoch == 0);
 	DTSS_ASSERT(!s->restoring);
 	DTSS_ASSERT(b->kind == DTSS_RECORD_META);
-	DTSS_ASSERT(s->epoch == 0);
+	if (is_id && b->u.meta.seq != 0 && DTSS_TASK_CELL(last) != s->cfg.cell)
+		return sched_problem(s, DTSS_E_CELL, "cell", "the cell of the store", DTSS_TASK_CELL(last));
 	s->meta = b->u.meta;
+	/* A failover or a restore advances the counters even of a store that no scheduler has written to. */
+	if (is_id && s->meta.seq == 0)
+		s->meta.next_task = DTSS_CELL_FIRST_ID(s->cfg.cell) + (last & DTSS_CELL_LAST_ID(0));
 	s->closed_seq = s->stored_seq = s->meta.seq;
 	return 0;
 }
@@ -216,7 +224,9 @@ static int load_meta(struct dtss_sched *s, const struct dtss_record_body *b)
  * comes first from our stores and in batches; when it comes later, lead finds the same. */
 static int load_id_known(const struct dtss_sched *s, uint64_t id)
 {
-	return s->meta.next_task == 1 || id < s->meta.next_task;
+	if (id != 0 && DTSS_TASK_CELL(id) != s->cfg.cell)
+		return 0;
+	return s->meta.next_task == DTSS_CELL_FIRST_ID(s->cfg.cell) || id < s->meta.next_task;
 }
 
 static int load_record_task(struct dtss_sched *s, struct wire_in *in, const struct dtss_record *r)

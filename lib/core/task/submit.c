@@ -88,7 +88,7 @@ static int prepare_full(struct dtss_sched *s, const struct queue *q, const struc
 		return sched_problem(s, DTSS_E_FULL, "queue", "fewer waiting tasks than the queue's max_waiting", 0);
 	if (!q && s->queues.count >= s->cfg.queues_max)
 		return sched_problem(s, DTSS_E_FULL, "queue", "fewer queues in use", 0);
-	return how->id <= DTSS_TASK_ID_MAX ?
+	return how->id <= DTSS_CELL_LAST_ID(s->cfg.cell) ?
 		       0 :
 		       sched_problem(s, DTSS_E_FULL, "id", "an unused task ID, but none is left", 0);
 }

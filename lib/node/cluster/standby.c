@@ -80,13 +80,14 @@ static int standby_load(struct dtss_node *n)
 	return node_store_submit(n, &op, &s->serial);
 }
 
-static int standby_loaded(struct node_standby *s, const struct dtss_store_done *done)
+static int standby_loaded(struct dtss_node *n, const struct dtss_store_done *done)
 {
+	struct node_standby *s = &n->cluster->standby;
 	int rc = done->result;
 	size_t i;
 
 	for (i = 0; rc == 0 && i < done->u.rows.count; i++)
-		rc = dtss_sched_load(s->sched, done->u.rows.records[i].data, done->u.rows.records[i].len);
+		rc = node_load_record(n, s->sched, done->u.rows.records[i].data, done->u.rows.records[i].len);
 	s->loaded = rc == 0 && done->u.rows.next == 0;
 	return rc;
 }
@@ -151,7 +152,7 @@ void node_standby_done(struct dtss_node *n, struct dtss_time now, const struct d
 		standby_followed(n, now, done);
 		return;
 	}
-	rc = standby_loaded(s, done);
+	rc = standby_loaded(n, done);
 	if (rc < 0)
 		standby_failed(n, now, rc);
 }

@@ -205,6 +205,7 @@ int forecast_engine_create(struct forecast *f)
 	config.workers_max = (uint32_t)f->worker_count + DTSS_WHAT_IF_WORKERS_MAX;
 	config.lease_ms = config.suspicious_ms = config.offline_ms = config.start_confirm_ms = DTSS_DURATION_MS_MAX;
 	config.heartbeat_ms = config.orphan_ms = 0;
+	config.cell = 0; /* The forecast numbers its own tasks from 1. */
 	if (f->change != NULL && f->change->set_placement)
 		config.placement = f->change->placement;
 	rc = dtss_sched_create(&f->engine, &config, &f->node->mem);

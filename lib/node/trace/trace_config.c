@@ -49,7 +49,8 @@ void trace_get_config(struct wire_in *in, struct dtss_config *cfg)
 void trace_put_config_news(struct wire_out *out, const struct dtss_config *cfg)
 {
 	uint32_t news = (cfg->orphan_ms != 0 || cfg->door != 0 ? TRACE_HEAD_ABSENCE : 0) |
-			(cfg->ageing_ms != 0 || cfg->reserve_ms != 0 ? TRACE_HEAD_STARVATION : 0);
+			(cfg->ageing_ms != 0 || cfg->reserve_ms != 0 ? TRACE_HEAD_STARVATION : 0) |
+			(cfg->cell != 0 ? TRACE_HEAD_CELL : 0);
 
 	wire_put_news(out, news);
 	if (news & TRACE_HEAD_ABSENCE) {
@@ -60,11 +61,13 @@ void trace_put_config_news(struct wire_out *out, const struct dtss_config *cfg)
 		wire_put64(out, cfg->ageing_ms);
 		wire_put64(out, cfg->reserve_ms);
 	}
+	if (news & TRACE_HEAD_CELL)
+		wire_put64(out, cfg->cell);
 }
 
 void trace_get_config_news(struct wire_in *in, struct dtss_config *cfg)
 {
-	uint32_t news = wire_get_news(in, TRACE_HEAD_ABSENCE | TRACE_HEAD_STARVATION);
+	uint32_t news = wire_get_news(in, TRACE_HEAD_ABSENCE | TRACE_HEAD_STARVATION | TRACE_HEAD_CELL);
 
 	if (news & TRACE_HEAD_ABSENCE) {
 		cfg->orphan_ms = wire_get64(in);
@@ -74,4 +77,6 @@ void trace_get_config_news(struct wire_in *in, struct dtss_config *cfg)
 		cfg->ageing_ms = wire_get64(in);
 		cfg->reserve_ms = wire_get64(in);
 	}
+	if (news & TRACE_HEAD_CELL)
+		cfg->cell = wire_get64(in);
 }

@@ -8,6 +8,7 @@
 #include <unistd.h>
 #include <dtss/limits.h>
 #include <dtss/time.h>
+#include "store/contract_shared.h"
 #include "store/sqlite/sqlite_snapshot.h"
 
 /*
@@ -41,7 +42,7 @@ static void restore_advance(const struct restore *r, struct dtss_meta_record *me
 	uint64_t age_ms = now_ns > r->copy.newest_ns ? (uint64_t)(now_ns - r->copy.newest_ns) / 1000000 : 0;
 	uint64_t fast_ms = age_ms < RESTORE_FAST_MS ? age_ms : RESTORE_FAST_MS;
 	uint64_t gap = RESTORE_GAP + fast_ms * 10 + (age_ms - fast_ms) / 10;
-	uint64_t left = meta->next_task < DTSS_TASK_ID_MAX ? DTSS_TASK_ID_MAX - meta->next_task : 0;
+	uint64_t left = contract_ids_left(meta->next_task);
 
 	meta->next_task = restore_max(meta->next_task + (gap < left / 2 ? gap : left / 2), r->old.next_task);
 	meta->next_worker = restore_max(meta->next_worker, 1);
