@@ -40,6 +40,7 @@
 #include <dtss/access.h>
 #include <dtss/audit.h>
 #include <dtss/token.h>
+#include <dtss/cell_map.h>
 #include <dtss/link.h>
 #include <dtss/tls.h>
 #include <dtss/raft.h>

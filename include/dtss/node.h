@@ -6,6 +6,7 @@
 #include <stdint.h>
 #include <dtss/access.h>
 #include <dtss/audit.h>
+#include <dtss/cell_map.h>
 #include <dtss/forecast.h>
 #include <dtss/link.h>
 #include <dtss/sched.h>
@@ -137,7 +138,8 @@ enum dtss_request_type {
 	DTSS_REQUEST_QUEUE_SET = 31,     /* u.queue_settings; the response is u.queue */
 	DTSS_REQUEST_LIMITS = 32,        /* u.limit_query, which may be NULL; the response is u.limits */
 	DTSS_REQUEST_LIMIT_SET = 33,     /* u.limit_settings; the response is u.limits, with the keys of that name */
-	DTSS_REQUEST_WAIT_CHECK = 34     /* u.wait_check: may a running attempt wait for a task? */
+	DTSS_REQUEST_WAIT_CHECK = 34,    /* u.wait_check: may a running attempt wait for a task? */
+	DTSS_REQUEST_CELLS = 35          /* u.cells */
 };
 
 enum dtss_many_flag { DTSS_MANY_COUNT = 1 /* only how many those are */ };
@@ -213,6 +215,7 @@ struct dtss_request {
 		} events;
 		const struct dtss_schedule_request *schedule;
 		const struct dtss_token_request *tokens;
+		const struct dtss_cell_request *cells;
 		const struct dtss_queue_settings *queue_settings;
 		const struct dtss_limit_settings *limit_settings;
 		const struct dtss_limit_query *limit_query;
@@ -310,6 +313,7 @@ struct dtss_answer {
 			uint32_t more; /* 1: more queues follow these */
 		} queues;
 		const struct dtss_queue_view *queue;
+		const struct dtss_cell_report *cells;
 		struct {
 			const struct dtss_limit_view *const *views; /* sorted by key, then by owner */
 			size_t count;

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include "codec/cell_map.h"
 #include "codec/answer.h"
 #include "codec/fields.h"
 #include "codec/parts.h"
@@ -244,6 +245,9 @@ static void answer_get_type(struct pass *p, struct dtss_answer *a)
 		break;
 	case DTSS_REQUEST_GET:
 		answer_get_one(p, a);
+		break;
+	case DTSS_REQUEST_CELLS:
+		a->u.cells = cell_get_report(p);
 		break;
 	case DTSS_REQUEST_STATS:
 		answer_get_stats(p, a);

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include "codec/cell_map.h"
 #include "codec/answer.h"
 #include "codec/fields.h"
 #include "codec/parts.h"
@@ -286,6 +287,9 @@ static size_t answer_put(struct wire_out *out, const struct dtss_answer *a, size
 	case DTSS_REQUEST_LOG_APPEND:
 	case DTSS_REQUEST_LOG_READ:
 		answer_put_log(out, a);
+		break;
+	case DTSS_REQUEST_CELLS:
+		cell_put_report(out, a->u.cells);
 		break;
 	default: /* Most other responses have no body. */
 		if (share_is_request(a->type))

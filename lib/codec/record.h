@@ -16,11 +16,14 @@ void batch_get_event(struct wire_in *in, struct dtss_event *event);
 /* The record of this value has VALUE_NEWS_TOKENS, so that release 0.2 refuses a store with tokens instead of ignoring them. */
 #define RECORD_VALUE_TOKENS "tokens"
 #define RECORD_VALUE_SHARE "share/" /* Likewise for the values with this prefix: queue settings and key overrides. */
+#define RECORD_VALUE_CELLS "cells"  /* Likewise for the cell map. */
 
 static inline uint32_t record_value_news(const char *name)
 {
 	if (strncmp(name, RECORD_VALUE_SHARE, sizeof RECORD_VALUE_SHARE - 1) == 0)
 		return VALUE_NEWS_SHARE;
+	if (strcmp(name, RECORD_VALUE_CELLS) == 0)
+		return VALUE_NEWS_CELLS;
 	return strcmp(name, RECORD_VALUE_TOKENS) == 0 ? VALUE_NEWS_TOKENS : 0;
 }
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
+#include "codec/cell_map.h"
 #include "codec/problem.h"
 #include "codec/request.h"
 #include "codec/spec.h"
@@ -92,6 +93,8 @@ int request_check(const struct dtss_request *request, struct dtss_problem *ret_p
 	if (share_is_request(r.type))
 		return share_check_request(&r, ret_problem);
 	switch (r.type) {
+	case DTSS_REQUEST_CELLS:
+		return cell_check_request(r.u.cells, ret_problem);
 	case DTSS_REQUEST_SUBMIT:
 		return request_check_specs(r.u.submit.specs, r.u.submit.count, ret_problem);
 	case DTSS_REQUEST_FIND:

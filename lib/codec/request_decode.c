@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include "codec/cell_map.h"
 #include "codec/fields.h"
 #include "codec/request.h"
 #include "codec/spec.h"
@@ -136,6 +137,9 @@ static void request_get_type(struct pass *p, struct dtss_request *r)
 		break;
 	case DTSS_REQUEST_SCHEDULE:
 		r->u.schedule = request_get_schedule(p);
+		break;
+	case DTSS_REQUEST_CELLS:
+		r->u.cells = cell_get_request(p);
 		break;
 	case DTSS_REQUEST_GROUP:
 		r->u.group.name = pass_text(p, DTSS_NAME_LEN_MAX);

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include "codec/cell_map.h"
 #include "codec/fields.h"
 #include "codec/parts.h"
 #include "codec/request.h"
@@ -158,6 +159,9 @@ static void request_put(struct wire_out *out, const struct dtss_request *r)
 	case DTSS_REQUEST_EVENTS:
 		wire_put64(out, r->u.events.after);
 		wire_put32(out, r->u.events.limit);
+		break;
+	case DTSS_REQUEST_CELLS:
+		cell_put_request(out, r->u.cells);
 		break;
 	case DTSS_REQUEST_GROUP:
 		wire_put_string(out, r->u.group.name);

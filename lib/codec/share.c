@@ -76,6 +76,16 @@ SHARE_CODEC(limit_settings, FIELDS_LIMIT_SETTINGS)
 SHARE_CODEC(limit_query, FIELDS_LIMIT_QUERY)
 SHARE_CODEC(limit_view, FIELDS_LIMIT_VIEW)
 
+void share_put_queue_settings(struct wire_out *out, const struct dtss_queue_settings *settings)
+{
+	put_queue_settings(out, settings);
+}
+
+const struct dtss_queue_settings *share_get_queue_settings(struct pass *p)
+{
+	return get_queue_settings(p);
+}
+
 int share_check_request(const struct dtss_request *request, struct dtss_problem *ret_problem)
 {
 	struct dtss_queue_settings queue;

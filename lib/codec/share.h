@@ -21,5 +21,7 @@ void share_put_request(struct wire_out *out, const struct dtss_request *request)
 void share_get_request(struct pass *p, struct dtss_request *request);
 void share_put_answer(struct wire_out *out, const struct dtss_answer *answer);
 void share_get_answer(struct pass *p, struct dtss_answer *answer);
+void share_put_queue_settings(struct wire_out *out, const struct dtss_queue_settings *settings);
+const struct dtss_queue_settings *share_get_queue_settings(struct pass *p);
 
 #endif

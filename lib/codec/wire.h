@@ -52,9 +52,11 @@ enum wire_kind {
 	WIRE_SCHEDULE = 17, /* values of lib/schedule */
 	WIRE_SLOTS = 18,
 	WIRE_SIGNAL = 19,
-	WIRE_GROUP = 20,   /* a value of lib/core/group/group.c */
-	WIRE_TOKEN = 21,   /* a value of lib/node/access/token_store.c */
-	WIRE_LIMIT = 22,   /* a value of lib/core/limit/limit_store.c */
+	WIRE_GROUP = 20,    /* a value of lib/core/group/group.c */
+	WIRE_TOKEN = 21,    /* a value of lib/node/access/token_store.c */
+	WIRE_LIMIT = 22,    /* a value of lib/core/limit/limit_store.c */
+	WIRE_CELL_MAP = 23, /* a value of lib/node/cells/map.c */
+	WIRE_CELL_COPY = 24,
 	WIRE_MESSAGE = 32, /* + enum dtss_message_type */
 	WIRE_ASSIGN = 40,  /* an ASSIGN that names a heartbeat: its number, then as the one without */
 	WIRE_BATCH = 48,
@@ -99,7 +101,8 @@ enum task_news {
 	TASK_NEWS_SNOOZES = 4194304   /* one number, after replaced */
 };
 enum group_news { GROUP_NEWS_UNMET = 1 /* one number */, GROUP_NEWS_ORIGIN = 2 /* two numbers */ };
-enum value_news { VALUE_NEWS_TOKENS = 1, VALUE_NEWS_SHARE = 2 }; /* no fields; see RECORD_VALUE_TOKENS */
+/* These have no fields; see RECORD_VALUE_TOKENS. */
+enum value_news { VALUE_NEWS_TOKENS = 1, VALUE_NEWS_SHARE = 2, VALUE_NEWS_CELLS = 4 };
 enum links_news {
 	LINKS_NEWS_INDICES = 1, /* of an answer: how many arrays it has links of, and of each which, and how far */
 	LINKS_NEWS_PROGRESS = 2 /* likewise, the tasks that have snoozed or have progress */

@@ -120,6 +120,7 @@ struct dtss_node {
 	struct node_audit *audit;               /* NULL: there is no audit trail */
 	struct node_retention *retention;       /* NULL: everything is kept */
 	struct node_access_cache *access_cache; /* access/names.c; NULL until events are first filtered */
+	struct node_map *map;                   /* cells/map_store.c; NULL until the store has a cell map */
 	struct node_schedules schedules;
 	struct node_tokens tokens;
 	struct node_guests guests;

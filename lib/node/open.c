@@ -3,6 +3,7 @@
 #include "codec/cut.h"
 #include "core/driver.h"
 #include "node/access/access.h"
+#include "node/cells/map.h"
 #include "node/node.h"
 
 /* Commands in a shared store are for agents, unless a program says that it takes them. One more tag is for its release. */
@@ -248,6 +249,7 @@ void dtss_node_close(struct dtss_node *node)
 	node_actors_fini(node);
 	node_access_close(node);
 	node_tokens_close(node);
+	cell_map_close(node);
 	node_audit_close(node);
 	if (node->events != NULL)
 		mem.release(mem.ctx, node->events, node->event_cap * sizeof *node->events);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "core/driver.h"
+#include "node/cells/map.h"
 #include "node/node.h"
 #include "node/deps/notice.h"
 
@@ -76,6 +77,8 @@ static int recover_start(struct dtss_node *n, struct dtss_time now, struct dtss_
 	rc = node_engine_lead(n, now);
 	if (rc == 0)
 		rc = node_schedules_load(n, now);
+	if (rc == 0)
+		rc = cell_map_load(n, now);
 	if (rc == 0) {
 		node_notices_load(n);
 		n->stored = node_engine_seq(n); /* that it leads is an event too, but no answer rests on it */

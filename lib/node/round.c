@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include "node/cells/map.h"
 #include "node/node.h"
 #include "node/deps/notice.h"
 
@@ -103,6 +104,8 @@ int node_round(struct dtss_node *n, struct dtss_time now)
 	more |= node_needed(n);
 	more |= node_commit(n, now);
 	more |= node_store_poll(n, now);
+	if (n->map != NULL)
+		more |= cell_map_round(n, now);
 	more |= node_actions(n, now);
 	more |= node_guests_tell(n);
 	node_trace_turn(n, now);

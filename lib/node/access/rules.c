@@ -57,6 +57,7 @@ static struct access_rule access_rule(enum dtss_request_type type)
 	case DTSS_REQUEST_RECENT_GROUPS:
 	case DTSS_REQUEST_QUEUES:
 	case DTSS_REQUEST_LIMITS:
+	case DTSS_REQUEST_CELLS: /* cells/map_request.c has a rule for each operation. */
 		return (struct access_rule){ ACCESS_READERS, "admin, operator, submitter or reader for this query" };
 	case DTSS_REQUEST_LOG_APPEND:
 		return (struct access_rule){ ACCESS_SUBMITTERS | ACCESS_WORKER,

@@ -37,6 +37,9 @@ int token_list(const struct dtss_sched *s, struct keep *k, const struct dtss_tok
 /* Stores the token, or removes the name if token is NULL. key may be NULL if the store has tokens. */
 int token_put(struct dtss_node *n, struct dtss_time now, struct keep *k, const char *name,
 	      const struct dtss_token *token, const uint8_t *key);
+/* For copies between cells: returns 1 if the value belongs to the tokens, and checks such a value. Errors as of token_get(). */
+int token_owns_value(const char *value_name);
+int token_check_value(const char *value_name, const void *data, size_t len, struct keep *k);
 void node_tokens_close(struct dtss_node *n);
 
 /* token_request.c */

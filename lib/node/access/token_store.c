@@ -103,6 +103,20 @@ static int token_decode(const void *data, size_t len, struct keep *k, const stru
 	return k->failed ? DTSS_E_NOMEM : wire_close(&in);
 }
 
+int token_owns_value(const char *value_name)
+{
+	return token_is_value(value_name) || strcmp(value_name, RECORD_VALUE_TOKENS) == 0;
+}
+
+int token_check_value(const char *value_name, const void *data, size_t len, struct keep *k)
+{
+	const struct dtss_token *token;
+
+	if (token_is_value(value_name))
+		return token_decode(data, len, k, &token);
+	return token_owns_value(value_name) && len == TOKEN_HEAD_LEN ? 0 : DTSS_E_VERSION;
+}
+
 int token_in_use(const struct dtss_sched *s)
 {
 	const void *data;

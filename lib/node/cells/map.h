@@ -1,0 +1,73 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSS_NODE_CELLS_MAP_H
+#define DTSS_NODE_CELLS_MAP_H
+
+#include <dtss/cell_map.h>
+#include <dtss/node.h>
+
+/*
+ * The cell map lists the cells and the placement of queues. It is the engine value "cells". Only cell 0 changes it, and
+ * pushes each version to the other cells together with the tokens. A node uses a version only after it is durable.
+ */
+#define CELL_PREVIOUS_MAX 8 /* earlier placements of one queue */
+
+struct keep;
+
+struct cell_entry {
+	uint32_t number;
+	const char *url; /* "http://HOST:PORT,http://HOST:PORT", or the same with https */
+	uint8_t identity[DTSS_IDENTITY_LEN];
+};
+
+/* Cell numbers in ascending order. */
+struct cell_list {
+	const uint8_t *numbers;
+	size_t count; /* at least 1 */
+};
+
+/* An earlier placement, whose cells may still remember keys. A forced removal can leave numbers that are not in the map. */
+struct cell_previous {
+	struct cell_list cells;
+	int64_t until_ns; /* by the wall clock */
+};
+
+struct cell_placement {
+	const char *queue;
+	uint64_t version; /* of the map that introduced these cells */
+	struct cell_list cells;
+	const struct cell_previous *previous;
+	size_t previous_count;
+};
+
+struct cell_map {
+	uint64_t version; /* grows with every change of the map or the tokens */
+	uint8_t secret[DTSS_CELL_SECRET_LEN];
+	uint8_t removed[DTSS_CELLS_MAX / 8]; /* a bit for each cell that was removed */
+	const struct cell_entry *cells;      /* by number; the first is cell 0 */
+	size_t cell_count;
+	const struct cell_placement *placements; /* by queue */
+	size_t placement_count;
+};
+
+/* map.c: pure functions. */
+const struct cell_entry *cell_map_find(const struct cell_map *map, uint32_t number); /* NULL: it is not in the map. */
+/* Never NULL: a queue without a placement lives in cell 0. A NULL or empty name is the default queue. */
+const struct cell_placement *cell_map_placement(const struct cell_map *map, const char *queue);
+int cell_list_has(struct cell_list list, uint32_t number);
+/* Returns the length, also if cap is too small. */
+size_t cell_map_encode(const struct cell_map *map, void *buf, size_t cap);
+/* The map points into k. DTSS_E_NOMEM, DTSS_E_CORRUPT, DTSS_E_VERSION. */
+int cell_map_decode(const void *data, size_t len, struct keep *k, struct cell_map *ret_map);
+
+/*
+ * map_store.c: the durable map, or NULL if the store has none. The pointer is valid only until the node's next round, so
+ * call again in each callback. A cell that is being added, or was removed, is not in its own map.
+ */
+const struct cell_map *cell_map(const struct dtss_node *n);
+/* Stores a map in the open batch. DTSS_E_NOMEM, DTSS_E_TOO_BIG. */
+int cell_map_put(struct dtss_node *n, struct dtss_time now, const struct cell_map *map);
+int cell_map_load(struct dtss_node *n, struct dtss_time now);  /* The node has begun to lead. */
+int cell_map_round(struct dtss_node *n, struct dtss_time now); /* 1: it has installed another version. */
+void cell_map_close(struct dtss_node *n);
+
+#endif

@@ -1,0 +1,156 @@
+/* SPDX-License-Identifier: MIT */
+#include "node/cells/map_store.h"
+
+#include <string.h>
+#include "codec/wire.h"
+#include "core/driver.h"
+
+/* The cell map as a value of the engine, and the durable copy by which the node routes. */
+
+const struct cell_map *cell_map(const struct dtss_node *n)
+{
+	return n->map != NULL && n->map->installed != NULL ? &n->map->installed->map : NULL;
+}
+
+int cell_map_newest(const struct dtss_node *n, struct keep *k, struct cell_map *ret_map)
+{
+	const void *data;
+	size_t len;
+	const int rc = value_get(n->sched, RECORD_VALUE_CELLS, &data, &len);
+
+	return rc < 0 ? rc : cell_map_decode(data, len, k, ret_map);
+}
+
+static int map_open(struct dtss_node *n)
+{
+	if (n->map == NULL && (n->map = n->mem.alloc(n->mem.ctx, sizeof *n->map)) != NULL)
+		memset(n->map, 0, sizeof *n->map);
+	return n->map != NULL ? 0 : DTSS_E_NOMEM;
+}
+
+int cell_map_put(struct dtss_node *n, struct dtss_time now, const struct cell_map *map)
+{
+	const size_t len = cell_map_encode(map, NULL, 0);
+	void *bytes = map_open(n) == 0 ? n->mem.alloc(n->mem.ctx, len) : NULL;
+	int rc;
+
+	if (bytes == NULL)
+		return DTSS_E_NOMEM;
+	rc = node_engine_put(n, now, RECORD_VALUE_CELLS, bytes, cell_map_encode(map, bytes, len));
+	n->mem.release(n->mem.ctx, bytes, len);
+	if (rc < 0)
+		return rc;
+	n->map->changed_seq = node_engine_seq(n);
+	n->dirty = 1;
+	return 0;
+}
+
+static void map_drop(struct dtss_node *n, struct cell_copy **copy)
+{
+	if (*copy == NULL)
+		return;
+	keep_fini(&(*copy)->keep);
+	n->mem.release(n->mem.ctx, *copy, sizeof **copy);
+	*copy = NULL;
+}
+
+static int map_take_copy(struct dtss_node *n)
+{
+	struct cell_copy *copy = n->mem.alloc(n->mem.ctx, sizeof *copy);
+	int rc;
+
+	if (copy == NULL)
+		return DTSS_E_NOMEM;
+	keep_init(&copy->keep, &n->mem);
+	copy->seq = n->map->changed_seq;
+	rc = cell_map_newest(n, &copy->keep, &copy->map);
+	if (rc == 0)
+		rc = cell_copy_encode(n->sched, &copy->map, &copy->keep, &copy->bytes, &copy->len);
+	if (rc < 0) {
+		map_drop(n, &copy);
+		return rc;
+	}
+	n->map->pending = copy;
+	n->map->changed_seq = 0;
+	return 0;
+}
+
+static void map_secret_text(const uint8_t *secret, char ret_text[CELL_SECRET_CAP])
+{
+	char *at = ret_text + sizeof DTSS_CELL_SECRET_PREFIX - 1;
+
+	memcpy(ret_text, DTSS_CELL_SECRET_PREFIX, sizeof DTSS_CELL_SECRET_PREFIX);
+	for (size_t i = 0; i < DTSS_CELL_SECRET_LEN; i++) {
+		*at++ = "0123456789abcdef"[secret[i] >> 4];
+		*at++ = "0123456789abcdef"[secret[i] & 15];
+	}
+	*at = '\0';
+}
+
+static int map_install(struct dtss_node *n, struct dtss_time now)
+{
+	struct node_map *m = n->map;
+
+	(void)now;
+	map_drop(n, &m->installed);
+	m->installed = m->pending;
+	m->pending = NULL;
+	return 0;
+}
+
+int cell_map_load(struct dtss_node *n, struct dtss_time now)
+{
+	const void *data;
+	size_t len;
+	int rc;
+
+	cell_map_close(n);
+	if (value_get(n->sched, RECORD_VALUE_CELLS, &data, &len) != 0)
+		return 0;
+	if ((rc = map_open(n)) < 0 || (rc = map_take_copy(n)) < 0)
+		return rc;
+	return map_install(n, now);
+}
+
+/* A copy is not replaced while it is pending, so that a stream of changes cannot delay all of them. */
+int cell_map_round(struct dtss_node *n, struct dtss_time now)
+{
+	struct node_map *m = n->map;
+	int installed = 0;
+
+	while (n->sched != NULL && (m->pending != NULL ? m->pending->seq <= n->stored : m->changed_seq != 0)) {
+		installed |= m->pending != NULL;
+		if ((m->pending != NULL ? map_install(n, now) : map_take_copy(n)) < 0) {
+			node_starve(n, now);
+			return 0;
+		}
+	}
+	return installed;
+}
+
+void cell_map_close(struct dtss_node *n)
+{
+	if (n->map == NULL)
+		return;
+	map_drop(n, &n->map->installed);
+	map_drop(n, &n->map->pending);
+	n->mem.release(n->mem.ctx, n->map, sizeof *n->map);
+	n->map = NULL;
+}
+
+const char *dtss_node_cell_secret(struct dtss_node *node)
+{
+	const struct dtss_sched *s = node->sched;
+	const void *data;
+	size_t len;
+
+	if (!node_is_own(node))
+		return NULL;
+	if (s == NULL && node->cluster != NULL && node->cluster->standby.loaded)
+		s = node->cluster->standby.sched;
+	/* The secret is the first field, and a standby has no use for the others. */
+	if (s != NULL && value_get(s, RECORD_VALUE_CELLS, &data, &len) == 0 &&
+	    len >= WIRE_HEADER + DTSS_CELL_SECRET_LEN && map_open(node) == 0)
+		map_secret_text((const uint8_t *)data + WIRE_HEADER, node->map->secret);
+	return node->map != NULL && node->map->secret[0] != '\0' ? node->map->secret : NULL;
+}

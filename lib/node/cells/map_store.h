@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSS_NODE_CELLS_MAP_STORE_H
+#define DTSS_NODE_CELLS_MAP_STORE_H
+
+#include "node/cells/map.h"
+#include "node/node.h"
+
+#define CELL_SECRET_CAP (sizeof DTSS_CELL_SECRET_PREFIX + 2 * (size_t)DTSS_CELL_SECRET_LEN)
+
+/* One version of the map, with the tokens of that version. */
+struct cell_copy {
+	struct keep keep;
+	struct cell_map map;
+	const void *bytes; /* both, as they travel to other cells */
+	size_t len;
+	uint64_t seq; /* It is durable once this event is. */
+};
+
+/*
+ *      the engine's values ──► pending ── stored ──► installed ──► routing, and pushes to other cells
+ */
+struct node_map {
+	struct cell_copy *installed; /* NULL: the store has no durable map */
+	struct cell_copy *pending;   /* NULL: none */
+	uint64_t changed_seq;        /* the last change that neither copy has; 0: none */
+	char secret[CELL_SECRET_CAP];
+};
+
+/* map_store.c: decodes the newest map, which may not be durable yet. DTSS_E_NOT_FOUND, or as cell_map_decode(). */
+int cell_map_newest(const struct dtss_node *n, struct keep *k, struct cell_map *ret_map);
+
+/* map_copy.c */
+int cell_copy_encode(const struct dtss_sched *s, const struct cell_map *map, struct keep *k, const void **ret_bytes,
+		     size_t *ret_len);
+/* Decodes the map of a copy, and checks the rest. Errors as of cell_map_decode(). */
+int cell_copy_decode(const void *bytes, size_t len, struct keep *k, struct cell_map *ret_map);
+/* Replaces the node's map and tokens by those of a copy that was decoded to map. */
+int cell_copy_store(struct dtss_node *n, struct dtss_time now, const void *bytes, size_t len,
+		    const struct cell_map *map);
+
+#endif
