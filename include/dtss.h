@@ -42,6 +42,7 @@
 #include <dtss/token.h>
 #include <dtss/cell_map.h>
 #include <dtss/link.h>
+#include <dtss/cell.h>
 #include <dtss/tls.h>
 #include <dtss/raft.h>
 #include <dtss/forecast.h>

@@ -61,6 +61,7 @@ struct dtss_guest_config {
 	const char *actor; /* who it is, for the log of events: at most DTSS_ACTOR_LEN_MAX bytes; NULL: not told */
 	void *ctx;         /* what dtss_guest_next() gives back */
 	const struct dtss_principal *principal; /* since 0.3; copied. NULL: no restriction */
+	uint64_t peer; /* Since 0.3. 1: it has shown the cell secret, and may act for any principal. */
 };
 
 enum dtss_guest_end {

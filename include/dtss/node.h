@@ -6,6 +6,7 @@
 #include <stdint.h>
 #include <dtss/access.h>
 #include <dtss/audit.h>
+#include <dtss/cell.h>
 #include <dtss/cell_map.h>
 #include <dtss/forecast.h>
 #include <dtss/link.h>
@@ -241,6 +242,10 @@ struct dtss_request {
 	const struct dtss_principal *principal;
 	/* Since 0.3. 1: EVENTS also looks up names, for dtss_node_answer_event(); not over a link. */
 	uint64_t describe;
+	/* Since 0.3; see dtss_node_cells(3). */
+	uint32_t cell_flags; /* enum dtss_cell_flag */
+	uint32_t cell;       /* with DTSS_CELLS_ONE; otherwise 0 */
+	const char *cursor;  /* the position of a list in every cell; "": its start; NULL: it is paged by after */
 };
 
 /* Valid until the next call on the node. With result < 0 only problem is filled in. */

@@ -20,6 +20,8 @@ struct answer_held {
 	struct dtss_answer answer;
 	const struct dtss_task_links *links; /* of its first tasks; those behind them have none */
 	size_t link_count;
+	struct dtss_answer_cells cells;
+	const struct dtss_event_info *infos; /* of each event; NULL: none */
 };
 
 /*
@@ -29,6 +31,8 @@ struct answer_held {
  */
 size_t answer_encode(const struct dtss_answer *answer, const struct dtss_task_links *links, size_t link_count,
 		     size_t budget, void *buf, size_t cap);
+/* The same, with all members of held. */
+size_t answer_encode_held(const struct answer_held *held, size_t budget, void *buf, size_t cap);
 /* One block from mem; all texts, payloads and log bytes point into data, which must outlive it. DTSS_E_CORRUPT, DTSS_E_VERSION,
  * DTSS_E_NOMEM. */
 int answer_decode(const void *data, size_t len, const struct dtss_mem *mem, struct answer_held **ret_answer);

@@ -2,6 +2,7 @@
 #include "codec/cell_map.h"
 #include "codec/answer.h"
 #include "codec/fields.h"
+#include "codec/forward.h"
 #include "codec/parts.h"
 #include "codec/record.h"
 #include "codec/share.h"
@@ -283,6 +284,7 @@ static void answer_get_type(struct pass *p, struct dtss_answer *a)
 		break;
 	case DTSS_REQUEST_GROUP:
 	case DTSS_REQUEST_GROUPS:
+	case DTSS_REQUEST_RECENT_GROUPS:
 		answer_get_groups(p, a);
 		break;
 	case DTSS_REQUEST_HOLD:
@@ -294,7 +296,7 @@ static void answer_get_type(struct pass *p, struct dtss_answer *a)
 	case DTSS_REQUEST_UNCORDON:
 		break;
 	default:
-		p->in.failed = 1;
+		forward_get_answer(p, a);
 	}
 }
 
@@ -362,7 +364,8 @@ static void answer_get_news(struct pass *p, struct answer_held *held)
 		answer_get_arrays(p, held);
 	if (news & LINKS_NEWS_PROGRESS)
 		answer_get_progress(p, held);
-	if ((news & ~(WIRE_NEWS_KIND | WIRE_NEWS_VALUE | LINKS_NEWS_INDICES | LINKS_NEWS_PROGRESS)) != 0)
+	forward_get_answer_news(p, news, held);
+	if ((news & ~(WIRE_NEWS_KIND | WIRE_NEWS_VALUE | LINKS_NEWS_KNOWN)) != 0)
 		p->in.left = 0;
 }
 

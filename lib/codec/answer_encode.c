@@ -2,6 +2,7 @@
 #include "codec/cell_map.h"
 #include "codec/answer.h"
 #include "codec/fields.h"
+#include "codec/forward.h"
 #include "codec/parts.h"
 #include "codec/record.h"
 #include "codec/share.h"
@@ -270,6 +271,7 @@ static size_t answer_put(struct wire_out *out, const struct dtss_answer *a, size
 		break;
 	case DTSS_REQUEST_GROUP:
 	case DTSS_REQUEST_GROUPS:
+	case DTSS_REQUEST_RECENT_GROUPS:
 		answer_put_groups(out, a);
 		break;
 	case DTSS_REQUEST_CANCEL:
@@ -294,6 +296,8 @@ static size_t answer_put(struct wire_out *out, const struct dtss_answer *a, size
 	default: /* Most other responses have no body. */
 		if (share_is_request(a->type))
 			share_put_answer(out, a);
+		else if (forward_is_request(a->type))
+			forward_put_answer(out, a);
 		break;
 	}
 	return 0;
@@ -386,6 +390,15 @@ static size_t answer_put_refusal(const struct dtss_answer *answer, void *buf, si
 size_t answer_encode(const struct dtss_answer *answer, const struct dtss_task_links *links, size_t link_count,
 		     size_t budget, void *buf, size_t cap)
 {
+	const struct answer_held held = { .answer = *answer, .links = links, .link_count = link_count };
+
+	return answer_encode_held(&held, budget, buf, cap);
+}
+
+size_t answer_encode_held(const struct answer_held *held, size_t budget, void *buf, size_t cap)
+{
+	const struct dtss_answer *answer = &held->answer;
+	const struct dtss_task_links *links = held->links;
 	struct wire_out out;
 	size_t tasks = 0;
 	uint32_t arrays, progress;
@@ -398,18 +411,20 @@ size_t answer_encode(const struct dtss_answer *answer, const struct dtss_task_li
 		answer_put_problem(&out, answer);
 	} else {
 		tasks = answer_put(&out, answer, budget > 0 ? budget : SIZE_MAX);
-		tasks = tasks < link_count ? tasks : link_count;
+		tasks = tasks < held->link_count ? tasks : held->link_count;
 		answer_put_links(&out, links, tasks);
 	}
 	arrays = answer_arrays(links, tasks);
 	progress = answer_progress_count(links, tasks) > 0 ? LINKS_NEWS_PROGRESS : 0;
-	wire_put_news(&out, WIRE_NEWS_KIND | (arrays > 0 ? LINKS_NEWS_INDICES : 0) | progress);
+	wire_put_news(&out,
+		      WIRE_NEWS_KIND | (arrays > 0 ? LINKS_NEWS_INDICES : 0) | progress | forward_answer_news(held));
 	if (arrays > 0) {
 		wire_put32(&out, arrays);
 		answer_put_arrays(&out, links, tasks);
 	}
 	if (progress)
 		answer_put_progress(&out, links, tasks);
+	forward_put_answer_news(&out, held);
 	if (out.len > DTSS_LINK_FRAME_MAX)
 		return answer_put_refusal(answer, buf, cap);
 	return wire_end(&out);

@@ -3,6 +3,7 @@
 #define DTSS_CODEC_REQUEST_H
 
 #include <dtss/node.h>
+#include "codec/forward.h"
 #include "codec/share.h"
 #include "codec/wire.h"
 
@@ -27,6 +28,10 @@ static inline int request_has_encoding(uint32_t type)
 
 /* Length as for dtss_spec_encode(). The request must have passed request_check(). */
 size_t request_encode(const struct dtss_request *request, void *buf, size_t cap);
+/* The same for a request to another cell. The request must have passed request_check_forwarded(). */
+size_t request_encode_forwarded(const struct dtss_request *request, const struct request_origin *origin, void *buf,
+				size_t cap);
+int request_check_forwarded(const struct dtss_request *request, struct dtss_problem *ret_problem);
 /* What has no encoding, and what a node would say of it: 0, DTSS_E_INVALID, DTSS_E_TOO_BIG; then ret_problem has static strings. */
 int request_check(const struct dtss_request *request, struct dtss_problem *ret_problem);
 /*
@@ -37,6 +42,8 @@ int request_check(const struct dtss_request *request, struct dtss_problem *ret_p
  * request_token().
  */
 int request_decode(const void *data, size_t len, const struct dtss_mem *mem, struct dtss_request **ret_request);
+/* Of a decoded request; NULL unless another cell has forwarded it. */
+const struct request_origin *request_origin(const struct dtss_request *decoded);
 void request_free(struct dtss_request *request, const struct dtss_mem *mem); /* NULL is fine */
 /* Of a request that is whole and cannot be read; 0: it is too short to have one. */
 uint64_t request_token(const void *data, size_t len, uint32_t *ret_type);

@@ -32,26 +32,28 @@ static int request_check_specs(const struct dtss_task_spec *specs, size_t count,
 	return DTSS_OK;
 }
 
-static int request_check_query(const struct dtss_task_query *query, struct dtss_problem *ret)
+static int request_check_query(const struct dtss_task_query *query, int forwarded, struct dtss_problem *ret)
 {
 	struct dtss_task_query known;
 
 	if (query == NULL || size_import(&known, sizeof known, query) < 0)
 		return problem_say(ret, DTSS_E_INVALID, "size",
 				   "a query whose struct size this library version supports", 0);
-	if (known.search != NULL || known.key != NULL || known.depends_on.v != 0 || known.id_count != 0)
+	if (known.id_count > DTSS_QUERY_IDS_MAX || (known.id_count > 0 && known.ids == NULL))
+		return problem_say(ret, DTSS_E_INVALID, "ids", "at most 500 task IDs", 0);
+	if (!forwarded && (known.search != NULL || known.key != NULL || known.depends_on.v != 0 || known.id_count != 0))
 		return problem_say(ret, DTSS_E_INVALID, "query",
 				   "no search, key, depends_on or ids over a link; use the HTTP API", 0);
 	return DTSS_OK;
 }
 
-static int request_check_many(const struct dtss_many *many, struct dtss_problem *ret)
+static int request_check_many(const struct dtss_many *many, int forwarded, struct dtss_problem *ret)
 {
 	struct dtss_many known;
 
 	if (many == NULL || size_import(&known, sizeof known, many) < 0)
 		return problem_say(ret, DTSS_E_INVALID, "size", "a struct size that this library version supports", 0);
-	return request_check_query(known.query, ret);
+	return request_check_query(known.query, forwarded, ret);
 }
 
 static int request_check_heartbeat(const struct dtss_heartbeat *heartbeat, struct dtss_problem *ret)
@@ -75,16 +77,16 @@ static int request_check_schedule(const struct dtss_schedule_request *request, s
 	return known.schedule != NULL ? plan_import(&def, known.schedule, ret) : DTSS_OK;
 }
 
-int request_check(const struct dtss_request *request, struct dtss_problem *ret_problem)
+static int request_check_all(const struct dtss_request *request, int forwarded, struct dtss_problem *ret_problem)
 {
 	struct dtss_request r;
 	struct dtss_once once;
 	const int known = size_import(&r, sizeof r, request) >= 0;
 
-	if (known && r.type == DTSS_REQUEST_WHAT_IF)
+	if (known && r.type == DTSS_REQUEST_WHAT_IF && !forwarded)
 		return problem_say(ret_problem, DTSS_E_INVALID, "type",
 				   "no what-if request over a link; use dtss what-if, HTTP or gRPC", 0);
-	if (!known || !request_has_encoding(r.type))
+	if (!known || !(request_has_encoding(r.type) || (forwarded && forward_is_request(r.type))))
 		return problem_say(ret_problem, DTSS_E_INVALID, "type", "a request that this library version supports",
 				   0);
 	if (r.once != NULL && size_import(&once, sizeof once, r.once) < 0)
@@ -98,9 +100,9 @@ int request_check(const struct dtss_request *request, struct dtss_problem *ret_p
 	case DTSS_REQUEST_SUBMIT:
 		return request_check_specs(r.u.submit.specs, r.u.submit.count, ret_problem);
 	case DTSS_REQUEST_FIND:
-		return request_check_query(r.u.find, ret_problem);
+		return request_check_query(r.u.find, forwarded, ret_problem);
 	case DTSS_REQUEST_MANY:
-		return request_check_many(r.u.many, ret_problem);
+		return request_check_many(r.u.many, forwarded, ret_problem);
 	case DTSS_REQUEST_HEARTBEAT:
 		return request_check_heartbeat(r.u.heartbeat, ret_problem);
 	case DTSS_REQUEST_SCHEDULE:
@@ -111,6 +113,16 @@ int request_check(const struct dtss_request *request, struct dtss_problem *ret_p
 					   "a non-NULL pointer to the data to append", 0);
 		return DTSS_OK;
 	default:
-		return DTSS_OK;
+		return forward_check_request(&r, ret_problem);
 	}
+}
+
+int request_check(const struct dtss_request *request, struct dtss_problem *ret_problem)
+{
+	return request_check_all(request, 0, ret_problem);
+}
+
+int request_check_forwarded(const struct dtss_request *request, struct dtss_problem *ret_problem)
+{
+	return request_check_all(request, 1, ret_problem);
 }

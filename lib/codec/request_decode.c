@@ -6,6 +6,11 @@
 
 #define REQUEST_SPEC_BYTES SPEC_STRINGS_AT /* that a specification takes, at least */
 
+struct request_held {
+	struct dtss_request request; /* first */
+	struct request_origin origin;
+};
+
 /* What stands behind a pointer, is in the block as an array of one. */
 static void request_get_once(struct pass *p, const struct dtss_once **ret_once)
 {
@@ -146,27 +151,37 @@ static void request_get_type(struct pass *p, struct dtss_request *r)
 		r->u.group.close = wire_in_range(&p->in, wire_get8(&p->in), 0, 1);
 		break;
 	case DTSS_REQUEST_GROUPS:
+	case DTSS_REQUEST_RECENT_GROUPS:
 		r->u.groups.after = pass_text(p, DTSS_NAME_LEN_MAX);
 		r->u.groups.limit = wire_get32(&p->in);
 		break;
-	default: /* of a later release */
-		p->in.failed = 1;
+	default:
+		forward_get_request(p, r);
 	}
 }
 
-static void request_get_news(struct pass *p, const struct dtss_request *r)
+static void request_get_news(struct pass *p, struct request_held *held)
 {
-	int has_query = r->type == DTSS_REQUEST_FIND || r->type == DTSS_REQUEST_MANY;
-	const struct dtss_task_query *query;
-	const char *owner;
+	struct dtss_request *r = &held->request;
+	const int has_query = r->type == DTSS_REQUEST_FIND || r->type == DTSS_REQUEST_MANY;
+	const uint32_t news =
+		wire_get_news(&p->in, REQUEST_NEWS_CELLS | REQUEST_NEWS_FORWARD | (has_query ? REQUEST_NEWS_OWNER : 0));
+	struct dtss_task_query first, *query = &first;
 
-	if ((wire_get_news(&p->in, has_query ? REQUEST_NEWS_OWNER : 0) & REQUEST_NEWS_OWNER) == 0)
-		return;
-	owner = pass_name(p, DTSS_OWNER_LEN_MAX);
-	if (p->b.start == NULL) /* The query exists only in the second pass. */
-		return;
-	query = r->type == DTSS_REQUEST_FIND ? r->u.find : r->u.many->query;
-	((struct dtss_task_query *)(uintptr_t)query)->owner = owner;
+	if (has_query && p->b.start != NULL) /* The query exists only in the second pass. */
+		query = (void *)(uintptr_t)(r->type == DTSS_REQUEST_FIND ? r->u.find : r->u.many->query);
+	if (news & REQUEST_NEWS_OWNER)
+		query->owner = pass_name(p, DTSS_OWNER_LEN_MAX);
+	if (news & REQUEST_NEWS_CELLS) {
+		r->cell_flags = wire_get8(&p->in);
+		r->cell = wire_get8(&p->in);
+		r->cursor = pass_text(p, DTSS_CELL_CURSOR_MAX);
+		p->in.failed |= !request_has_cells(r);
+	}
+	if (news & REQUEST_NEWS_FORWARD)
+		forward_get_origin(p, r, has_query ? query : NULL, &held->origin);
+	else
+		p->in.failed |= !request_has_encoding(r->type);
 }
 
 static void request_get(struct pass *p, void *object)
@@ -182,18 +197,25 @@ static void request_get(struct pass *p, void *object)
 		share_get_request(p, r);
 	else
 		request_get_type(p, r);
-	request_get_news(p, r);
+	request_get_news(p, object);
 }
 
 int request_decode(const void *data, size_t len, const struct dtss_mem *mem, struct dtss_request **ret_request)
 {
-	struct dtss_request first;
+	struct request_held first;
 	void *request = NULL;
 	int error = pass_decode(data, len, WIRE_REQUEST, mem, request_get, &first, sizeof first, &request);
 
 	if (error == DTSS_OK)
 		*ret_request = request;
 	return error;
+}
+
+const struct request_origin *request_origin(const struct dtss_request *decoded)
+{
+	const struct request_origin *origin = &((const struct request_held *)(const void *)decoded)->origin;
+
+	return origin->hops > 0 ? origin : NULL;
 }
 
 void request_free(struct dtss_request *request, const struct dtss_mem *mem)

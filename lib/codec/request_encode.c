@@ -168,32 +168,49 @@ static void request_put(struct wire_out *out, const struct dtss_request *r)
 		wire_put8(out, r->u.group.close != 0);
 		break;
 	case DTSS_REQUEST_GROUPS:
+	case DTSS_REQUEST_RECENT_GROUPS:
 		wire_put_string(out, r->u.groups.after);
 		wire_put32(out, (uint32_t)r->u.groups.limit);
 		break;
-	default:
-		DTSS_ASSERT(r->type == DTSS_REQUEST_SCHEDULE);
+	case DTSS_REQUEST_SCHEDULE:
 		request_put_schedule(out, r->u.schedule);
+		break;
+	default:
+		forward_put_request(out, r);
 	}
 }
 
-static void request_put_news(struct wire_out *out, const struct dtss_request *r)
+static void request_put_news(struct wire_out *out, const struct dtss_request *r, const struct request_origin *origin)
 {
-	const struct dtss_task_query *query = r->type == DTSS_REQUEST_FIND ? r->u.find : NULL;
-	struct dtss_task_query known;
+	const struct dtss_task_query *theirs = r->type == DTSS_REQUEST_FIND ? r->u.find : NULL;
+	struct dtss_task_query query = { 0 };
 	struct dtss_many many;
 
 	if (r->type == DTSS_REQUEST_MANY && size_import(&many, sizeof many, r->u.many) == DTSS_OK)
-		query = many.query;
-	if (query == NULL || size_import(&known, sizeof known, query) < 0 || known.owner == NULL) {
-		wire_put_news(out, WIRE_NEWS_KIND);
-		return;
+		theirs = many.query;
+	if (theirs != NULL)
+		(void)size_import(&query, sizeof query, theirs); /* It has been checked. */
+	wire_put_news(out, WIRE_NEWS_KIND | (query.owner != NULL ? REQUEST_NEWS_OWNER : 0) |
+				   (request_has_cells(r) ? REQUEST_NEWS_CELLS : 0) |
+				   (origin != NULL ? REQUEST_NEWS_FORWARD : 0));
+	if (query.owner != NULL)
+		wire_put_string(out, query.owner);
+	if (request_has_cells(r)) {
+		wire_put8(out, r->cell_flags);
+		wire_put8(out, r->cell);
+		wire_put_string(out, r->cursor);
 	}
-	wire_put_news(out, WIRE_NEWS_KIND | REQUEST_NEWS_OWNER);
-	wire_put_string(out, known.owner);
+	if (origin != NULL)
+		forward_put_origin(out, r, theirs != NULL ? &query : NULL, origin);
 }
 
 size_t request_encode(const struct dtss_request *request, void *buf, size_t cap)
+{
+	return request_encode_forwarded(request, NULL, buf, cap);
+}
+
+size_t request_encode_forwarded(const struct dtss_request *request, const struct request_origin *origin, void *buf,
+				size_t cap)
 {
 	struct dtss_request r;
 	struct wire_out out;
@@ -209,6 +226,6 @@ size_t request_encode(const struct dtss_request *request, void *buf, size_t cap)
 		share_put_request(&out, &r);
 	else
 		request_put(&out, &r);
-	request_put_news(&out, &r);
+	request_put_news(&out, &r, origin);
 	return wire_end(&out);
 }

@@ -82,7 +82,11 @@ enum answer_news {
 };
 enum heartbeat_news { HEARTBEAT_NEWS_MEMBERS = 1 }; /* the acknowledged version of the member list */
 enum assign_news { ASSIGN_NEWS_TOKEN = 1 };
-enum request_news { REQUEST_NEWS_OWNER = 1 }; /* of the query in a FIND or MANY */
+enum request_news {
+	REQUEST_NEWS_OWNER = 1,  /* of the query in a FIND or MANY */
+	REQUEST_NEWS_CELLS = 2,  /* cell_flags, cell and cursor */
+	REQUEST_NEWS_FORWARD = 4 /* between cells; see forward.h */
+};
 enum task_news {
 	TASK_NEWS_SUCCESSOR = 1,
 	TASK_NEWS_CULPRIT = 2,
@@ -104,8 +108,11 @@ enum group_news { GROUP_NEWS_UNMET = 1 /* one number */, GROUP_NEWS_ORIGIN = 2 /
 /* These have no fields; see RECORD_VALUE_TOKENS. */
 enum value_news { VALUE_NEWS_TOKENS = 1, VALUE_NEWS_SHARE = 2, VALUE_NEWS_CELLS = 4 };
 enum links_news {
-	LINKS_NEWS_INDICES = 1, /* of an answer: how many arrays it has links of, and of each which, and how far */
-	LINKS_NEWS_PROGRESS = 2 /* likewise, the tasks that have snoozed or have progress */
+	LINKS_NEWS_INDICES = 1,  /* of an answer: how many arrays it has links of, and of each which, and how far */
+	LINKS_NEWS_PROGRESS = 2, /* likewise, the tasks that have snoozed or have progress */
+	LINKS_NEWS_CELLS = 4,    /* struct dtss_answer_cells */
+	LINKS_NEWS_INFOS = 8,    /* the names for each event */
+	LINKS_NEWS_KNOWN = 15
 };
 enum batch_news { BATCH_NEWS_ACTORS = 1 }; /* their names, and for each event which of them */
 

@@ -102,6 +102,14 @@ struct node_trace {
 	size_t cap;
 };
 
+/* The node's calls to other cells: cells/call.h. */
+struct node_calls {
+	struct dtss_cells_config config;
+	struct cell_peer *peers;    /* including temporary ones */
+	struct cell_call *wholes;   /* the requests that have parts */
+	struct node_queue answered; /* parts whose callback is due */
+};
+
 struct dtss_node {
 	struct dtss_mem mem;
 	struct dtss_config sched_cfg;
@@ -125,6 +133,8 @@ struct dtss_node {
 	struct node_tokens tokens;
 	struct node_guests guests;
 	struct node_linked linked;
+	struct node_cells *cells; /* NULL: it has no cell map, or does not lead */
+	struct node_calls calls;
 
 	uint32_t state; /* enum dtss_node_state */
 	int32_t error;
@@ -202,6 +212,15 @@ void node_starve(struct dtss_node *n, struct dtss_time now); /* something is lef
 void node_awake(struct dtss_node *n, struct dtss_time now);  /* standstill.c: the first thing of a call */
 void node_sleep(struct dtss_node *n);                        /* and the last */
 void node_rest(struct dtss_node *n, int more);               /* after the last round of a call, which returned more */
+
+/* cells/ */
+/* Returns 1 if it has taken the request, and 0 if the request runs in this cell. */
+int node_route(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_request *request);
+int node_cells_round(struct dtss_node *n, struct dtss_time now);
+uint64_t node_cells_next_ns(const struct dtss_node *n);
+void node_cells_close(struct dtss_node *n);
+void node_part_answered(struct node_request *part);
+void node_call_free(struct dtss_node *n, struct node_request *whole);
 
 /* commit.c */
 int node_commit(struct dtss_node *n, struct dtss_time now);
@@ -324,13 +343,17 @@ struct dtss_time node_await_role(struct dtss_node *n, struct dtss_time now);
 /* Waits for a completion without stepping. Returns 0 when p's deadline, or its number of rounds, is used up. */
 int node_store_wait(struct dtss_node *n, struct node_patience *p);
 
+/* open.c: a bare linked node, for node_linked_round() and node_linked_close(). It owns the wire, also on failure. */
+int node_open_peer(struct dtss_node **ret_node, struct dtss_wire *wire, const struct dtss_mem *mem,
+		   struct dtss_time now);
 void node_close_requests(struct dtss_node *n); /* open.c: nobody waits for them any more */
 
 /* request.c */
 int node_request_is_once(uint32_t type); /* 1: what can be done twice, and must not be */
-/* As dtss_node_request(), of one that is known to this version. guest: who asks; NULL: this process */
+/* As dtss_node_request(), of one that is known to this version. guest is NULL for this process, and origin is NULL
+ * unless another cell has forwarded the request. */
 int node_request(struct dtss_node *n, struct dtss_time now, const struct dtss_request *request,
-		 struct dtss_guest *guest);
+		 struct dtss_guest *guest, const struct request_origin *origin);
 struct node_request *node_request_new(struct dtss_node *n, uint64_t token, uint32_t type);
 void node_request_free(struct dtss_node *n, struct node_request *r);
 void node_request_begin(struct dtss_node *n, struct dtss_time now, struct node_request *r,
@@ -345,6 +368,8 @@ int node_refusal(const struct dtss_node *n, uint32_t type);   /* 0, or why a req
 /* answer.c */
 size_t node_answer_tasks(const struct node_request *r); /* how many tasks it has that may be linked to others */
 int node_answer_links(struct dtss_node *n, const struct node_request *r, size_t i, struct dtss_task_links *ret_links);
+const struct dtss_event_info *node_answer_infos(const struct node_request *r); /* of its events; NULL: none */
+struct dtss_answer_cells node_answer_cells(const struct node_request *r);
 void node_answer(struct dtss_node *n, struct node_request *r, int result, uint64_t seq);
 void node_answer_words(struct node_request *r, const struct dtss_problem *problem); /* copies them */
 void node_answer_problem(struct dtss_node *n, struct node_request *r, int result, const struct dtss_problem *problem);

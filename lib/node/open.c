@@ -170,6 +170,20 @@ static void node_open_tell(const struct dtss_node *n, const struct dtss_node_con
 		cut_text(c->message, c->message_cap, n->store_info.problem);
 }
 
+int node_open_peer(struct dtss_node **ret_node, struct dtss_wire *wire, const struct dtss_mem *mem,
+		   struct dtss_time now)
+{
+	const struct dtss_node_config c = { .size = sizeof c, .mem = mem, .wire = wire, .worker = "cell" };
+	int rc = node_open_new(ret_node, &c);
+
+	if (rc < 0) {
+		node_open_drop(&c);
+		return rc;
+	}
+	(*ret_node)->linked.peer = 1;
+	return node_linked_open(*ret_node, now);
+}
+
 int dtss_node_open(struct dtss_node **ret_node, const struct dtss_node_config *cfg, struct dtss_time now)
 {
 	struct dtss_node_config c;
@@ -210,9 +224,9 @@ int dtss_node_open(struct dtss_node **ret_node, const struct dtss_node_config *c
 
 void node_close_requests(struct dtss_node *n)
 {
-	struct node_queue *const queues[] = { &n->needed.waiting,  &n->held,     &n->asked, &n->later,
-					      &n->whole,           &n->parts,    &n->ready, &n->waited,
-					      &n->guests.watchers, &n->forecasts };
+	struct node_queue *const queues[] = { &n->needed.waiting,  &n->held,      &n->asked,         &n->later,
+					      &n->whole,           &n->parts,     &n->ready,         &n->waited,
+					      &n->guests.watchers, &n->forecasts, &n->calls.answered };
 	size_t i;
 
 	for (i = 0; i < sizeof queues / sizeof *queues; i++) {
@@ -236,6 +250,7 @@ void dtss_node_close(struct dtss_node *node)
 	node_enter(node);
 	node_disown(node);
 	node_farewell(node);
+	node_cells_close(node);
 	node_close_requests(node);
 	node_replies_drop(node);
 	node_guests_close(node);

@@ -101,6 +101,7 @@ int node_round(struct dtss_node *n, struct dtss_time now)
 	node_retention(n, now);
 	node_prune(n, now);
 	more |= node_follow(n, now);
+	more |= node_cells_round(n, now);
 	more |= node_needed(n);
 	more |= node_commit(n, now);
 	more |= node_store_poll(n, now);
@@ -111,5 +112,5 @@ int node_round(struct dtss_node *n, struct dtss_time now)
 	node_trace_turn(n, now);
 	more |= node_answers_release(n, now);
 	node_replies_release(n);
-	return more;
+	return more || n->calls.answered.head != NULL;
 }

@@ -59,6 +59,8 @@ uint64_t node_due_ns(const struct dtss_node *node)
 	next = node_step_min(node->wake_ns, node_renew_next_ns(node));
 	next = node_step_min(next, node_retention_next_ns(node));
 	next = node_step_min(next, node_step_min(node_cluster_next_ns(node), node_prune_next_ns(node)));
+	if (node->calls.peers != NULL)
+		next = node_step_min(next, node_cells_next_ns(node));
 	if (node->linked.wire != NULL)
 		next = node_step_min(next, node_linked_next_ns(node));
 	if (node->sched != NULL && !node->quiet && !node->leaving) {

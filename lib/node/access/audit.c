@@ -243,8 +243,6 @@ void node_audit_end(struct dtss_node *n, const struct node_request *r, int resul
 {
 	const struct dtss_audit_entry *note = r->whole != NULL ? r->whole->audit : r->audit;
 
-	if (result == DTSS_E_DENIED && r->guest != NULL)
-		node_audit_denied(r->guest, &r->answer.problem);
 	if (n->audit == NULL || n->sched == NULL || result < 0 || snapshot_seq(n->sched) <= n->actors.before)
 		return;
 	if (note != NULL ? audit_done(n, r, *note) != 0 : r->keep.failed)

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
+#include "codec/answer.h"
 #include "node/access/access.h"
+#include "node/cells/call.h"
 
 /*
  * Filters and describes events. An event has only the ID of its task, so the owner and the names come from names.c or, if the
@@ -116,11 +118,23 @@ void node_access_events_found(struct dtss_node *n, struct node_request *r, const
 		events_filter(n, r);
 }
 
+const struct dtss_event_info *node_answer_infos(const struct node_request *r)
+{
+	if (r->answer.type != DTSS_REQUEST_EVENTS || r->answer.result != 0)
+		return NULL;
+	if (r->result != NULL && r->result->infos != NULL)
+		return r->result->infos;
+	if (r->call != NULL && r->call->adopted != NULL)
+		return node_answer_infos(r->call->adopted);
+	if (r->held != NULL)
+		return r->held->infos;
+	return r->filter != NULL ? r->filter->infos : NULL;
+}
+
 const struct dtss_event_info *dtss_node_answer_event(struct dtss_node *node, size_t i)
 {
 	const struct node_request *r = node_is_own(node) ? node->given : NULL;
+	const struct dtss_event_info *infos = r != NULL ? node_answer_infos(r) : NULL;
 
-	if (r == NULL || !r->describe || r->answer.result != 0 || i >= r->answer.u.events.count)
-		return NULL;
-	return &r->filter->infos[i];
+	return infos != NULL && i < r->answer.u.events.count ? &infos[i] : NULL;
 }

@@ -160,7 +160,11 @@ int node_access_role(struct dtss_node *n, struct node_request *r)
 		return node_deny_role(n, r, rule.expected);
 	if (p->task.v != 0 && rule.roles & ACCESS_NO_ATTEMPT)
 		return node_deny(n, r, "role", "the token of a task cannot manage tokens or send heartbeats", 0);
-	if (p->task.v != 0 && n->sched != NULL && !dtss_sched_fence_live(n->sched, p->task, p->fence))
+	/* Only the cell of an attempt knows whether it is live, and that cell has checked a forwarded request. */
+	if (p->task.v != 0 && DTSS_TASK_CELL(p->task.v) != n->sched_cfg.cell && r->routable && r->origin == NULL)
+		return node_deny(n, r, "token", "the token of a task is valid only at the cell that runs the task", 0);
+	if (p->task.v != 0 && DTSS_TASK_CELL(p->task.v) == n->sched_cfg.cell && n->sched != NULL &&
+	    !dtss_sched_fence_live(n->sched, p->task, p->fence))
 		return node_deny(n, r, "token", "this token belongs to an attempt that has ended", 0);
 	/* A receipt never expires and has no scope. */
 	if (r->once != NULL && r->once->part == ONCE_RECEIPT && !access_manages(p) && !access_is_reserved(p))
@@ -189,8 +193,9 @@ int node_access_enter(struct dtss_node *n, struct node_request *r, const struct 
 {
 	struct dtss_once *once = (struct dtss_once *)r->once; /* the request's own copy */
 
-	r->principal = r->guest != NULL ? p : access_keep(&r->keep, p); /* A client session outlives its requests. */
-	if (!r->keep.failed && access_has_scope(p, once)) {
+	/* A client session outlives its requests. The entry cell has scoped the key of a forwarded request. */
+	r->principal = r->guest != NULL && r->origin == NULL ? p : access_keep(&r->keep, p);
+	if (!r->keep.failed && r->origin == NULL && access_has_scope(p, once)) {
 		once->key = access_scoped(r, once->key);
 		once->client = access_scoped(r, once->client != NULL ? once->client : "");
 	}

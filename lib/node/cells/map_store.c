@@ -4,6 +4,7 @@
 #include <string.h>
 #include "codec/wire.h"
 #include "core/driver.h"
+#include "node/cells/cells.h"
 
 /* The cell map as a value of the engine, and the durable copy by which the node routes. */
 
@@ -87,11 +88,23 @@ static void map_secret_text(const uint8_t *secret, char ret_text[CELL_SECRET_CAP
 	*at = '\0';
 }
 
+static int map_link(struct dtss_node *n, struct dtss_time now, const struct cell_map *map)
+{
+	struct cell_address cells[DTSS_CELLS_MAX];
+	char secret[CELL_SECRET_CAP];
+
+	for (size_t i = 0; i < map->cell_count; i++)
+		cells[i] = (struct cell_address){ map->cells[i].number, map->cells[i].url, map->cells[i].identity };
+	map_secret_text(map->secret, secret);
+	return node_cells_set(n, now, map->version, secret, cells, map->cell_count);
+}
+
 static int map_install(struct dtss_node *n, struct dtss_time now)
 {
 	struct node_map *m = n->map;
 
-	(void)now;
+	if (map_link(n, now, &m->pending->map) < 0)
+		return DTSS_E_NOMEM;
 	map_drop(n, &m->installed);
 	m->installed = m->pending;
 	m->pending = NULL;

@@ -146,8 +146,10 @@ static int linked_welcome(struct dtss_node *n, struct dtss_time now, const uint8
 		return DTSS_E_CLOSED; /* That scheduler is about to exit. */
 	if (w.result == DTSS_E_NOT_LEADER)
 		return w.result; /* A standby may not know the identity of its store yet. */
+	if (n->linked.expected != NULL && memcmp(w.identity, n->linked.expected, sizeof w.identity) != 0)
+		return DTSS_E_REPLACED; /* A peer dials again, because the right cell may return to that address. */
 	/* The epoch is 0 until the first welcome. An in-memory store is new after every restart, and programs outlive that. */
-	n->linked.replaced = n->epoch != 0 && n->store_info.durability != DTSS_DURABILITY_D0 &&
+	n->linked.replaced = !n->linked.peer && n->epoch != 0 && n->store_info.durability != DTSS_DURABILITY_D0 &&
 			     memcmp(w.identity, n->store_info.identity, sizeof w.identity) != 0;
 	if (n->linked.replaced)
 		return DTSS_E_REPLACED;
@@ -330,6 +332,8 @@ int node_linked_open(struct dtss_node *n, struct dtss_time now)
 	link_stream_init(&n->linked.out, &n->mem);
 	n->linked.away_ns = now.mono_ns;
 	n->linked.watch_after = LINK_WATCH_NOW;
+	if (n->linked.peer)
+		return 0;
 	rc = node_linked_join(n, now);
 	return n->linked.wire->ops->wait != NULL ? rc : 0;
 }

@@ -139,7 +139,7 @@ int node_linked_put(struct dtss_node *n)
 	struct node_linked *l = &n->linked;
 	int count = 0;
 
-	while (l->state == LINKED_HERE && l->unsent != NULL && l->sent < DTSS_LINK_ASKED_MAX &&
+	while (l->state == LINKED_HERE && l->unsent != NULL && (l->sent < DTSS_LINK_ASKED_MAX || l->peer) &&
 	       link_stream_len(&l->out) < DTSS_LINK_UNREAD_MAX) {
 		if (link_stream_add(&l->out, l->unsent->frame, l->unsent->frame_len) < 0)
 			break;
@@ -161,9 +161,10 @@ static void linked_done(struct dtss_node *n, struct node_request *r)
 }
 
 /* The next leader knows by the idempotency key whether the request was executed. */
-static int linked_is_deposed(const struct node_linked *l, int result)
+static int linked_is_deposed(const struct node_linked *l, const struct dtss_answer *a)
 {
-	return (result == DTSS_E_NOT_LEADER || result == DTSS_E_UNKNOWN) && node_linked_can_fail_over(l);
+	return (a->result == DTSS_E_NOT_LEADER || a->result == DTSS_E_UNKNOWN) && node_linked_can_fail_over(l) &&
+	       (a->problem.field == NULL || strcmp(a->problem.field, DTSS_CELL_FIELD) != 0);
 }
 
 /* What an answer points to stands in its bytes, which therefore stay with the request. */
@@ -182,7 +183,7 @@ int node_linked_answer(struct dtss_node *n, const uint8_t *frame, size_t len)
 	rc = bytes == NULL ? DTSS_E_NOMEM : answer_decode(bytes, len, &n->mem, &r->held);
 	if (rc == 0 && r->held->answer.type != r->answer.type)
 		rc = DTSS_E_CORRUPT;
-	if (rc == 0 && linked_is_deposed(&n->linked, r->held->answer.result))
+	if (rc == 0 && linked_is_deposed(&n->linked, &r->held->answer))
 		rc = DTSS_E_NOT_LEADER;
 	if (rc < 0) { /* the link breaks, and it is asked again */
 		answer_free(r->held, &n->mem);
@@ -219,6 +220,8 @@ void node_linked_give_up(struct dtss_node *n, struct dtss_time now)
 	struct node_request *r;
 	int sent;
 
+	if (n->linked.peer)
+		return;
 	while (n->linked.replaced && (r = n->asked.head) != NULL) {
 		linked_done(n, r);
 		node_answer(n, r, DTSS_E_REPLACED, 0);

@@ -15,7 +15,7 @@ int node_linked_can_fail_over(const struct node_linked *l)
 {
 	const struct dtss_wire_ops *ops = l->wire->ops;
 
-	return LINKED_HAS(ops, can_fail_over) && ops->can_fail_over(l->wire);
+	return l->peer || (LINKED_HAS(ops, can_fail_over) && ops->can_fail_over(l->wire));
 }
 
 /* Running attempts go on while no member leads; see dtss_agent_member(3). */

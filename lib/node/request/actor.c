@@ -69,6 +69,8 @@ void node_actor_did(struct dtss_node *n, const char *actor, uint64_t before)
 	struct node_act *last = a->act_count > 0 ? &a->acts[a->act_count - 1] : NULL;
 	uint32_t number;
 
+	if (last != NULL && last->last > before)
+		before = last->last; /* A part of the request has named its events. */
 	if (actor == NULL || seq <= before)
 		return;
 	number = actor_number(a, actor);

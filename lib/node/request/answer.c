@@ -5,6 +5,7 @@
 #include "codec/progress.h"
 #include "core/driver.h"
 #include "node/access/access.h"
+#include "node/cells/call.h"
 #include "node/node.h"
 
 /* Every request gets exactly one answer, and not before what it rests on is stored. */
@@ -13,6 +14,8 @@ static void node_answer_ready(struct dtss_node *n, struct node_request *r)
 {
 	if (r->whole != NULL)
 		node_queue_push(&n->parts, r);
+	else if (r->part != NULL)
+		node_part_answered(r);
 	else if (r->guest != NULL)
 		node_guest_answer(n, r);
 	else if (r->waited == NODE_WATCHED)
@@ -26,13 +29,14 @@ static void node_answer_ready(struct dtss_node *n, struct node_request *r)
 void node_answer(struct dtss_node *n, struct node_request *r, int result, uint64_t seq)
 {
 	DTSS_ASSERT(r->queue == NULL);
-	node_audit_end(n, r, result);
+	if (r->call == NULL) /* The cells that execute its parts audit and filter them. */
+		node_audit_end(n, r, result);
 	r->stage = NODE_STAGE_ANSWER;
 	r->seq = seq;
 	if (r->keep.failed && result >= 0)
 		result = DTSS_E_NOMEM; /* only queries make copies after the fact */
 	r->answer.result = result < 0 ? result : 0;
-	if (r->principal != NULL && result >= 0)
+	if (r->principal != NULL && result >= 0 && r->call == NULL)
 		node_access_response(n, r);
 	if (seq > n->stored)
 		node_queue_push_by_seq(&n->held, r);
@@ -244,6 +248,15 @@ int node_answer_links(struct dtss_node *n, const struct node_request *r, size_t 
 	size_t size = ret_links->size;
 	int rc;
 
+	if (r->call != NULL && r->call->adopted != NULL)
+		return node_answer_links(n, r->call->adopted, i, ret_links);
+	if (r->call != NULL) {
+		struct answer_held merged = { .answer = r->answer };
+
+		merged.links = r->result != NULL ? r->result->links : NULL;
+		merged.link_count = r->result != NULL ? r->result->link_count : 0;
+		return answer_task_links(&merged, i, ret_links);
+	}
 	if (r->held != NULL)
 		return answer_task_links(r->held, i, ret_links);
 	rc = answer_links(n, r, i, &found);
@@ -272,4 +285,24 @@ int dtss_node_answer_links(struct dtss_node *node, size_t i, struct dtss_task_li
 	if (!node_is_own(node) || node->given == NULL)
 		return DTSS_E_NOT_FOUND;
 	return node_answer_links(node, node->given, i, ret_links);
+}
+
+struct dtss_answer_cells node_answer_cells(const struct node_request *r)
+{
+	if (r->result != NULL)
+		return r->result->cells;
+	if (r->call != NULL && r->call->adopted != NULL)
+		return node_answer_cells(r->call->adopted);
+	return r->held != NULL ? r->held->cells : (struct dtss_answer_cells){ 0 };
+}
+
+void dtss_node_answer_cells(struct dtss_node *node, struct dtss_answer_cells *ret_cells)
+{
+	struct dtss_answer_cells cells = { 0 };
+
+	DTSS_ASSERT(ret_cells->size >= sizeof ret_cells->size);
+	if (node_is_own(node) && node->given != NULL)
+		cells = node_answer_cells(node->given);
+	cells.size = ret_cells->size;
+	memcpy(ret_cells, &cells, cells.size < sizeof cells ? cells.size : sizeof cells);
 }

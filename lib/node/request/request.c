@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "codec/answer.h"
+#include "codec/forward.h"
 #include "core/driver.h"
 #include "node/deps/array.h"
 #include "node/request/group.h"
@@ -33,6 +34,8 @@ void node_request_free(struct dtss_node *n, struct node_request *r)
 		node_needed_answered(n, r);
 	if (r->forecast != NULL)
 		node_forecast_free(n, r);
+	if (r->call != NULL)
+		node_call_free(n, r);
 	if (r->guest != NULL) {
 		DTSS_ASSERT(r->guest->asked > 0);
 		r->guest->asked--;
@@ -112,6 +115,10 @@ void node_request_begin(struct dtss_node *n, struct dtss_time now, struct node_r
 		return;
 	}
 	if (r->principal != NULL && node_access_role(n, r))
+		return;
+	/* A full disk in this cell does not stop the requests for other cells. */
+	if (r->routable && n->sched != NULL && (n->cells != NULL || request_has_cells(request)) &&
+	    node_route(n, now, r, request))
 		return;
 	refusal = node_refusal(n, request->type);
 	if (refusal != 0) {
@@ -290,13 +297,15 @@ static void request_act(struct dtss_node *n, struct dtss_time now, struct node_r
 }
 
 int node_request(struct dtss_node *n, struct dtss_time now, const struct dtss_request *request,
-		 struct dtss_guest *guest)
+		 struct dtss_guest *guest, const struct request_origin *origin)
 {
 	struct node_request *r;
 
 	if (request->type < DTSS_REQUEST_SUBMIT || request->type > DTSS_REQUEST_WAIT_CHECK)
 		return DTSS_E_INVALID;
 	if (request->actor != NULL && strlen(request->actor) > DTSS_ACTOR_LEN_MAX)
+		return DTSS_E_INVALID;
+	if (!request_cells_valid(request))
 		return DTSS_E_INVALID;
 	if (n->request_count >= DTSS_NODE_REQUESTS_MAX)
 		return DTSS_E_FULL;
@@ -306,6 +315,12 @@ int node_request(struct dtss_node *n, struct dtss_time now, const struct dtss_re
 	r->guest = guest;
 	if (guest != NULL)
 		guest->asked++;
+	r->routable = 1;
+	r->cell_flags = request->cell_flags;
+	if (origin != NULL && (r->origin = keep_bytes(&r->keep, origin, sizeof *origin)) == NULL) {
+		node_answer(n, r, DTSS_E_NOMEM, 0);
+		return 0;
+	}
 	(void)node_renew(n, now); /* a leader whose term is over must not answer from memory */
 	request_act(n, now, r, request);
 	n->dirty = 1;
@@ -327,5 +342,5 @@ int dtss_node_request(struct dtss_node *node, struct dtss_time now, const struct
 		return DTSS_E_INVALID;
 	if (known.describe != 0 && (node->linked.wire != NULL || known.type != DTSS_REQUEST_EVENTS))
 		return DTSS_E_INVALID;
-	return node_request(node, now, &known, NULL);
+	return node_request(node, now, &known, NULL, NULL);
 }

@@ -37,6 +37,7 @@ enum node_waited {
 };
 
 struct answer_held;
+struct request_origin;
 struct forecast;
 struct node_fire;
 struct node_list;
@@ -96,6 +97,14 @@ struct node_request {
 	struct node_reopen *reopen;     /* RETRY of an index or a continuation: array_reopen.c */
 	struct node_removal *removal;   /* REMOVE: deps/remove.c */
 	struct node_request *whole;     /* it is a part of that one; NULL: it is nobody's */
+	/* cells/ */
+	const struct request_origin *origin; /* NULL unless another cell has forwarded it: codec/forward.h */
+	struct cell_call *call;              /* NULL unless it has asked for parts */
+	struct cell_part *part;              /* NULL unless it is such a part */
+	struct cell_result *result;          /* NULL: its response has no optional members */
+	void *route;                         /* the state of its router */
+	uint32_t cell_flags;                 /* enum dtss_cell_flag */
+	uint32_t routable;                   /* 1: It comes from a client or another cell. */
 	/* EVENTS */
 	uint64_t watch_after;
 	uint32_t watch_limit;

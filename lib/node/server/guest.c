@@ -26,7 +26,7 @@ int dtss_guest_open(struct dtss_guest **ret_guest, struct dtss_node *node, const
 		return DTSS_E_FORKED;
 	if (node->linked.wire != NULL || size_import(&c, sizeof c, cfg) != 0 ||
 	    (c.actor != NULL && strlen(c.actor) > DTSS_ACTOR_LEN_MAX) ||
-	    (c.principal != NULL && !access_is_valid(c.principal)))
+	    (c.principal != NULL && (c.peer != 0 || !access_is_valid(c.principal))))
 		return DTSS_E_INVALID;
 	if (node->guests.count - node->guests.agents.count >= DTSS_GUESTS_MAX)
 		return DTSS_E_FULL;
@@ -43,6 +43,7 @@ int dtss_guest_open(struct dtss_guest **ret_guest, struct dtss_node *node, const
 	}
 	guest->node = node;
 	guest->ctx = c.ctx;
+	guest->peer = c.peer != 0;
 	guest->actor = guest_text(node, c.actor);
 	link_stream_init(&guest->in, &node->mem);
 	link_stream_init(&guest->out, &node->mem);
@@ -214,6 +215,7 @@ static int guest_put(struct dtss_node *n, struct dtss_guest *guest, struct node_
 {
 	size_t count = node_answer_tasks(r), len = 0, cap, i;
 	struct dtss_task_links *links = keep_array(&r->keep, count, sizeof *links);
+	struct answer_held held = { .links = links };
 	uint8_t *room;
 
 	if (guest->release < 3 && r->answer.result == 0)
@@ -223,13 +225,17 @@ static int guest_put(struct dtss_node *n, struct dtss_guest *guest, struct node_
 		if (node_answer_links(n, r, i, &links[i]) < 0)
 			count = i;
 	}
-	do {
+	held.answer = r->answer;
+	held.link_count = count;
+	held.cells = node_answer_cells(r);
+	held.infos = node_answer_infos(r);
+	do { /* A page with a cursor cannot be cut, because the cursor is after its last task. */
 		room = links != NULL || count == 0 ?
 			       link_stream_room(&guest->out, len > 0 ? len : GUEST_ANSWER_MIN, &cap) :
 			       NULL;
 		if (room == NULL)
 			return DTSS_E_NOMEM;
-		len = answer_encode(&r->answer, links, count, DTSS_LIST_BYTES_MAX, room, cap);
+		len = answer_encode_held(&held, held.cells.cursor == NULL ? DTSS_LIST_BYTES_MAX : 0, room, cap);
 	} while (len > cap);
 	link_stream_added(&guest->out, len);
 	return 0;
@@ -239,6 +245,8 @@ void node_guest_answer(struct dtss_node *n, struct node_request *r)
 {
 	struct dtss_guest *guest = r->guest;
 
+	if (r->answer.result == DTSS_E_DENIED && !guest->peer) /* The entry cell reports a denial. */
+		node_audit_denied(guest, &r->answer.problem);
 	if (!guest->closed && !guest->broken) {
 		guest->broken = guest_put(n, guest, r) != 0;
 		node_guest_ready(guest);

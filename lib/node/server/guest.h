@@ -48,6 +48,7 @@ struct dtss_guest {
 	uint64_t heartbeat;   /* the number of that heartbeat, if it is an agent */
 	size_t asked;         /* requests that it waits for */
 	uint8_t agent;        /* 1: it began with a heartbeat, see guest_agent.c */
+	uint8_t peer;         /* 1: it is another cell */
 	uint8_t ready;        /* 1: it is among those that have something to write */
 	uint8_t closed;       /* 1: nobody is there any more, but requests of it are under way */
 	uint8_t left;         /* 1: it said BYE */

@@ -2,6 +2,7 @@
 #include <string.h>
 #include "codec/request.h"
 #include "codec/wire.h"
+#include "node/access/access.h"
 #include "node/node.h"
 
 /* What a guest sends. */
@@ -23,6 +24,7 @@ static int guest_request(struct dtss_guest *guest, struct dtss_time now, const u
 {
 	struct dtss_node *n = guest->node;
 	struct dtss_request *request = NULL;
+	const struct request_origin *origin;
 	uint64_t token;
 	uint32_t type;
 	int rc = request_decode(frame, len, &n->mem, &request);
@@ -33,9 +35,17 @@ static int guest_request(struct dtss_guest *guest, struct dtss_time now, const u
 		token = request_token(frame, len, &type);
 		return guest_refuse(guest, token, type, rc);
 	}
-	request->actor = guest->actor; /* it does not speak for others */
-	request->principal = guest->principal;
-	rc = node_request(n, now, request, guest);
+	origin = request_origin(request);
+	if (origin == NULL) {
+		request->actor = guest->actor; /* Only another cell speaks for others. */
+		request->principal = guest->principal;
+	}
+	if (origin != NULL && !guest->peer)
+		rc = DTSS_E_DENIED;
+	else if (origin != NULL && request->principal != NULL && !access_is_valid(request->principal))
+		rc = DTSS_E_INVALID;
+	else
+		rc = node_request(n, now, request, guest, origin);
 	if (rc != 0)
 		rc = guest_refuse(guest, request->token, request->type, rc);
 	request_free(request, &n->mem);
@@ -128,7 +138,9 @@ static int guest_frame(struct dtss_guest *guest, struct dtss_time now, const uin
 
 int dtss_guest_full(const struct dtss_guest *guest)
 {
-	return guest->asked > DTSS_LINK_ASKED_MAX || link_stream_len(&guest->out) > DTSS_LINK_UNREAD_MAX;
+	/* Two cells that wait for each other's responses must both go on reading. */
+	return (guest->asked > DTSS_LINK_ASKED_MAX && !guest->peer) ||
+	       link_stream_len(&guest->out) > DTSS_LINK_UNREAD_MAX;
 }
 
 int dtss_guest_read(struct dtss_guest *guest, struct dtss_time now, const void *data, size_t len)

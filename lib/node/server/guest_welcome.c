@@ -93,7 +93,11 @@ static void guest_name(struct dtss_guest *guest, const char *wanted)
 /* A new client is named by the epoch and its number in it. The name is short, for each of its requests stores it three times. */
 static void guest_client(struct dtss_node *n, char *ret_client)
 {
-	(void)snprintf(ret_client, LINK_CLIENT_MAX + 1, "%llx.%llx", (unsigned long long)n->epoch,
+	char cell[sizeof "ff."] = ""; /* Its idempotency keys travel to other cells, which have the same epochs. */
+
+	if (n->sched_cfg.cell != 0)
+		(void)snprintf(cell, sizeof cell, "%x.", (unsigned)(n->sched_cfg.cell % DTSS_CELLS_MAX));
+	(void)snprintf(ret_client, LINK_CLIENT_MAX + 1, "%s%llx.%llx", cell, (unsigned long long)n->epoch,
 		       (unsigned long long)++n->guests.number);
 }
 

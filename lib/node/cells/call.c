@@ -1,0 +1,413 @@
+/* SPDX-License-Identifier: MIT */
+#include <stdio.h>
+#include <string.h>
+#include "codec/request.h"
+#include "core/driver.h"
+#include "node/access/access.h"
+#include "node/cells/peer.h"
+
+/*
+ * A part waits in a queue of this node or of a peer, and then in calls.answered. After its callback it is in no queue.
+ * A whole is in no queue until it is answered, so calls.wholes lists it.
+ */
+#define CALL_FRAME_MIN 512 /* Most requests are shorter, and are encoded only once. */
+
+/* ---- lifetime ---- */
+
+static int call_attach(struct dtss_node *n, struct node_request *whole, struct node_request *part)
+{
+	struct cell_call *call = whole->call;
+
+	if (call == NULL) {
+		call = whole->call = keep_take(&whole->keep, sizeof *call);
+		if (call == NULL)
+			return DTSS_E_NOMEM;
+		call->whole = whole;
+		call->next = n->calls.wholes;
+		if (call->next != NULL)
+			call->next->prev = call;
+		n->calls.wholes = call;
+	}
+	*(call->last != NULL ? &call->last->part->next : &call->parts) = part;
+	call->last = part;
+	call->pending++;
+	call->writes |= !part->part->reads;
+	part->part->whole = whole;
+	return 0;
+}
+
+void cell_cancel(struct dtss_node *n, struct node_request *part)
+{
+	part->part->whole = NULL;
+	part->part->done = NULL;
+	if (part->part->peer != NULL)
+		cell_peer_withdraw(part);
+	else if (part->queue == &n->calls.answered)
+		node_queue_remove(part);
+	else if (!part->part->finished)
+		return; /* This cell is executing it. It is freed after its response. */
+	node_request_free(n, part);
+}
+
+void cell_forget(struct dtss_node *n, struct node_request *whole)
+{
+	struct cell_call *call = whole->call;
+	struct node_request *part, *next;
+
+	for (part = call->parts; part != NULL; part = next) {
+		next = part->part->next;
+		cell_cancel(n, part);
+	}
+	call->parts = call->last = call->adopted = NULL;
+	call->pending = 0;
+}
+
+void node_call_free(struct dtss_node *n, struct node_request *whole)
+{
+	const struct cell_call *call = whole->call;
+
+	cell_forget(n, whole);
+	*(call->prev != NULL ? &call->prev->next : &n->calls.wholes) = call->next;
+	if (call->next != NULL)
+		call->next->prev = call->prev;
+}
+
+/* A whole that has its response is in a queue, or has been handed out. */
+static int call_is_open(const struct dtss_node *n, const struct node_request *whole)
+{
+	return whole->queue == NULL && whole != n->given;
+}
+
+void cell_calls_end(struct dtss_node *n, int answer)
+{
+	struct cell_call *call, *next;
+
+	for (call = n->calls.wholes; call != NULL; call = next) {
+		struct node_request *whole = call->whole;
+
+		next = call->next;
+		if (!call_is_open(n, whole)) {
+			if (!answer)
+				cell_forget(n, whole);
+		} else if (answer) {
+			cell_forget(n, whole);
+			node_answer(n, whole, call->writes ? DTSS_E_UNKNOWN : DTSS_E_NOT_LEADER, 0);
+		} else {
+			node_request_free(n, whole);
+		}
+	}
+}
+
+/* ---- responses ---- */
+
+void node_part_answered(struct node_request *part)
+{
+	part->part->peer = NULL;
+	node_queue_push(&part->part->node->calls.answered, part);
+}
+
+static void call_finish(struct dtss_node *n, struct dtss_time now, struct node_request *part)
+{
+	struct node_request *whole = part->part->whole;
+	cell_all_done *all_done;
+
+	part->part->finished = 1;
+	if (whole == NULL) {
+		if (part->part->done != NULL)
+			part->part->done(n, now, NULL, part);
+		node_request_free(n, part);
+		return;
+	}
+	whole->call->pending--;
+	if (!call_is_open(n, whole))
+		return;
+	if (part->part->done != NULL) {
+		part->part->done(n, now, whole, part);
+	} else if (whole->call->pending == 0 && (all_done = whole->call->all_done) != NULL) {
+		whole->call->all_done = NULL;
+		all_done(n, now, whole);
+	}
+}
+
+/* A callback may start a part that is answered at once, so a round has a limit. */
+int cell_calls_round(struct dtss_node *n, struct dtss_time now)
+{
+	for (int i = 0; i < NODE_ROUND_MAX && n->calls.answered.head != NULL; i++) {
+		struct node_request *part = n->calls.answered.head;
+
+		node_queue_remove(part);
+		call_finish(n, now, part);
+	}
+	return 1;
+}
+
+void cell_when_all(struct node_request *whole, cell_all_done *done)
+{
+	DTSS_ASSERT(whole->call->pending > 0);
+	whole->call->all_done = done;
+}
+
+void cell_respond(struct dtss_node *n, struct node_request *whole, struct node_request *part)
+{
+	DTSS_ASSERT(part->part->whole == whole && part->part->finished);
+	whole->call->adopted = part;
+	whole->answer.problem = part->answer.problem;
+	whole->answer.u = part->answer.u;
+	/* The part may have changed something, so a lack of memory must not hide its response. */
+	whole->keep.failed = whole->keep.failed && whole->result != NULL;
+	node_answer(n, whole, part->answer.result, 0);
+}
+
+int cell_is_missing(const struct node_request *part)
+{
+	return part->answer.result == DTSS_E_NOT_LEADER || part->answer.result == DTSS_E_UNKNOWN;
+}
+
+struct cell_result *cell_result(struct node_request *whole)
+{
+	if (whole->result == NULL)
+		whole->result = keep_take(&whole->keep, sizeof *whole->result);
+	return whole->result;
+}
+
+void cell_result_missing(struct node_request *whole, const struct cell_set *missing)
+{
+	uint8_t cells[DTSS_CELLS_MAX];
+	size_t count = 0;
+
+	CELL_SET_EACH (cell, missing)
+		cells[count++] = (uint8_t)cell;
+	if (cell_result(whole) == NULL)
+		return;
+	whole->result->cells.missing = keep_bytes(&whole->keep, cells, count);
+	whole->result->cells.missing_count = whole->result->cells.missing != NULL ? count : 0;
+}
+
+/* ---- asking ---- */
+
+static int call_reads(const struct dtss_request *request)
+{
+	switch (request->type) {
+	case DTSS_REQUEST_GET:
+	case DTSS_REQUEST_LIST:
+	case DTSS_REQUEST_FIND:
+	case DTSS_REQUEST_EXPLAIN:
+	case DTSS_REQUEST_WORKERS:
+	case DTSS_REQUEST_STATS:
+	case DTSS_REQUEST_LOG_READ:
+	case DTSS_REQUEST_EVENTS:
+	case DTSS_REQUEST_ETA:
+	case DTSS_REQUEST_WHAT_IF:
+	case DTSS_REQUEST_GROUPS:
+	case DTSS_REQUEST_RECENT_GROUPS:
+	case DTSS_REQUEST_AUDIT:
+	case DTSS_REQUEST_QUEUES:
+	case DTSS_REQUEST_LIMITS:
+	case DTSS_REQUEST_WAIT_CHECK:
+		return 1;
+	case DTSS_REQUEST_GROUP:
+		return !request->u.group.close;
+	case DTSS_REQUEST_TOKEN:
+		return request->u.tokens != NULL && request->u.tokens->op == DTSS_TOKEN_LIST;
+	case DTSS_REQUEST_SCHEDULE:
+		return request->u.schedule != NULL && (request->u.schedule->what == DTSS_SCHEDULE_GET ||
+						       request->u.schedule->what == DTSS_SCHEDULE_LIST);
+	default:
+		return 0;
+	}
+}
+
+static struct node_request *call_part(struct dtss_node *n, struct node_request *whole, uint32_t cell,
+				      const struct dtss_request *request, cell_done *done)
+{
+	struct node_request *part = node_request_new(n, request->token, request->type);
+	struct cell_part *p = part != NULL ? keep_take(&part->keep, sizeof *p) : NULL;
+
+	if (p != NULL) {
+		*p = (struct cell_part){ .cell = cell, .node = n, .done = done, .reads = call_reads(request) };
+		p->repeatable = p->reads || request->type == DTSS_REQUEST_LOG_APPEND ||
+				(request->once != NULL && node_request_is_once(request->type));
+		part->part = p;
+	}
+	if (p != NULL && (whole == NULL || call_attach(n, whole, part) == 0)) {
+		n->dirty = 1;
+		return part;
+	}
+	if (part != NULL)
+		node_request_free(n, part);
+	return NULL;
+}
+
+/* Returns 0 and the request in r->frame, or 1 if it has answered r. */
+static int call_encode(struct dtss_node *n, struct node_request *r, const struct dtss_request *request,
+		       const struct request_origin *origin)
+{
+	uint8_t bytes[CALL_FRAME_MIN];
+	struct dtss_problem problem;
+	int rc = origin != NULL ? request_check_forwarded(request, &problem) : request_check(request, &problem);
+
+	if (rc < 0) {
+		node_answer_problem(n, r, rc, &problem);
+		return 1;
+	}
+	r->frame_len = request_encode_forwarded(request, origin, bytes, sizeof bytes);
+	r->frame = r->frame_len <= DTSS_LINK_FRAME_MAX ? keep_take(&r->keep, r->frame_len) : NULL;
+	if (r->frame == NULL)
+		node_answer(n, r, r->keep.failed ? DTSS_E_NOMEM : DTSS_E_TOO_BIG, 0);
+	else if (r->frame_len <= sizeof bytes)
+		memcpy(r->frame, bytes, r->frame_len);
+	else
+		(void)request_encode_forwarded(request, origin, r->frame, r->frame_len);
+	return r->frame == NULL;
+}
+
+static void call_refuse(struct dtss_node *n, struct node_request *part, int error, const char *reason)
+{
+	char text[sizeof part->expected];
+
+	(void)snprintf(text, sizeof text, "cell %u %s", (unsigned)part->part->cell, reason);
+	node_answer_problem(n, part, error, &(struct dtss_problem){ DTSS_CELL_FIELD, text, 0 });
+}
+
+static void call_remote(struct dtss_node *n, struct dtss_time now, struct node_request *part,
+			struct dtss_request *request)
+{
+	const struct cell_part *p = part->part;
+	const struct request_origin *before = p->whole != NULL ? p->whole->origin : NULL;
+	struct request_origin origin = { .cell = cell_self(n), .flags = p->flags & FORWARD_FLAGS };
+
+	origin.hops = before != NULL && !(p->flags & CELL_ASK_LOCAL) ? before->hops + 1 : 1;
+	if (n->cells == NULL || !cell_set_has(&n->cells->members, p->cell)) {
+		call_refuse(n, part, DTSS_E_NOT_FOUND, "is not in the cell map");
+	} else if (origin.hops > FORWARD_HOPS_MAX) {
+		call_refuse(n, part, DTSS_E_NOT_LEADER, "has another version of the cell map; try again");
+	} else if (n->cells->peers[p->cell] == NULL) {
+		node_answer(n, part, DTSS_E_NOMEM, 0);
+	} else {
+		origin.version = n->cells->version;
+		part->serial = request->token = ++n->serial;
+		if (!call_encode(n, part, request, &origin))
+			cell_peer_send(n->cells->peers[p->cell], now, part);
+	}
+}
+
+/* It keeps its own copies, because it may outlive its whole. */
+static void call_local(struct dtss_node *n, struct dtss_time now, struct node_request *part,
+		       const struct dtss_request *request)
+{
+	const uint64_t before = n->sched != NULL ? snapshot_seq(n->sched) : 0;
+	const struct dtss_principal *principal = access_keep(&part->keep, request->principal);
+
+	part->actor = keep_string(&part->keep, request->actor);
+	if (node_request_is_once(request->type))
+		part->once = node_once_keep(&part->keep, request->once);
+	if (part->keep.failed || node_actor_reserve(n, request->actor) != 0) {
+		node_answer(n, part, DTSS_E_NOMEM, 0);
+		return;
+	}
+	part->principal = principal;
+	part->audit = node_audit_begin(n, now, part, request);
+	node_request_begin(n, now, part, request);
+	node_actor_did(n, request->actor, before);
+}
+
+struct node_request *cell_ask(struct dtss_node *n, struct dtss_time now, struct node_request *whole, uint32_t cell,
+			      const struct dtss_request *request, uint32_t flags, cell_done *done)
+{
+	struct node_request *part = call_part(n, whole, cell, request, done);
+	struct dtss_request asked = *request;
+
+	if (part == NULL)
+		return NULL;
+	part->part->flags = flags;
+	asked.size = sizeof asked;
+	asked.actor = whole != NULL ? whole->actor : NULL;
+	asked.principal = whole != NULL && !(flags & CELL_ASK_SYSTEM) ? whole->principal : NULL;
+	asked.cell = 0;
+	asked.cell_flags = flags & CELL_ASK_LOCAL ? 0 : request->cell_flags & DTSS_CELLS_PARTIAL;
+	asked.cursor = flags & CELL_ASK_LOCAL ? NULL : request->cursor;
+	if (cell == cell_self(n))
+		call_local(n, now, part, &asked);
+	else
+		call_remote(n, now, part, &asked);
+	return part;
+}
+
+struct node_request *cell_ask_url(struct dtss_node *n, struct dtss_time now, struct node_request *whole,
+				  const char *urls, const char *token, const struct dtss_request *request,
+				  cell_done *done)
+{
+	struct node_request *part = call_part(n, whole, DTSS_CELLS_MAX, request, done);
+	struct dtss_request asked = { .size = sizeof asked, .type = request->type, .u = request->u };
+	struct cell_peer *peer;
+
+	if (part == NULL)
+		return NULL;
+	part->serial = asked.token = ++n->serial;
+	asked.once = request->once;
+	if (call_encode(n, part, &asked, NULL))
+		return part;
+	peer = cell_peer_open(n, now, &(struct cell_address){ DTSS_CELLS_MAX, urls, NULL }, token != NULL ? token : "");
+	if (peer != NULL)
+		cell_peer_send(peer, now, part);
+	else
+		node_answer(n, part, DTSS_E_NOMEM, 0);
+	return part;
+}
+
+static void call_forwarded(struct dtss_node *n, struct dtss_time now, struct node_request *whole,
+			   struct node_request *part)
+{
+	(void)now;
+	cell_respond(n, whole, part);
+}
+
+void cell_forward(struct dtss_node *n, struct dtss_time now, struct node_request *whole, uint32_t cell,
+		  const struct dtss_request *request, uint32_t flags)
+{
+	if (cell_ask(n, now, whole, cell, request, flags, call_forwarded) == NULL)
+		node_answer(n, whole, DTSS_E_NOMEM, 0);
+}
+
+void cell_fan_out(struct dtss_node *n, struct dtss_time now, struct node_request *whole, const struct cell_set *cells,
+		  const struct dtss_request *request, uint32_t flags, cell_all_done *done)
+{
+	CELL_SET_EACH (cell, cells) {
+		if (cell_ask(n, now, whole, cell, request, flags | CELL_ASK_LOCAL, NULL) == NULL) {
+			node_answer(n, whole,
+				    whole->call != NULL && whole->call->writes ? DTSS_E_UNKNOWN : DTSS_E_NOMEM, 0);
+			return;
+		}
+	}
+	cell_when_all(whole, done);
+}
+
+/* ---- a copy of a request ---- */
+
+static void *call_keep_alloc(void *ctx, size_t size)
+{
+	return keep_take(ctx, size);
+}
+
+static void call_keep_release(void *ctx, void *memory, size_t size)
+{
+	(void)ctx;
+	(void)memory;
+	(void)size;
+}
+
+struct dtss_request *cell_keep_request(struct dtss_node *n, struct node_request *whole,
+				       const struct dtss_request *request)
+{
+	const struct dtss_mem mem = { .alloc = call_keep_alloc, .release = call_keep_release, .ctx = &whole->keep };
+	const struct request_origin origin = { .hops = 1 };
+	struct dtss_request *copy = NULL;
+	int rc;
+
+	if (call_encode(n, whole, request, &origin))
+		return NULL;
+	rc = request_decode(whole->frame, whole->frame_len, &mem, &copy);
+	if (rc < 0)
+		node_answer(n, whole, rc == DTSS_E_VERSION ? DTSS_E_INVALID : rc, 0);
+	return copy;
+}

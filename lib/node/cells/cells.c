@@ -1,0 +1,101 @@
+/* SPDX-License-Identifier: MIT */
+#include <string.h>
+#include "node/cells/peer.h"
+
+/* The lifetime of the router. */
+
+int dtss_node_cells(struct dtss_node *node, const struct dtss_cells_config *config)
+{
+	struct dtss_cells_config known;
+
+	if (!node_is_own(node))
+		return DTSS_E_FORKED;
+	if (node->linked.wire != NULL)
+		return DTSS_E_UNSUPPORTED;
+	if (config == NULL || size_import(&known, sizeof known, config) != 0 || known.open == NULL)
+		return DTSS_E_INVALID;
+	node->calls.config = known;
+	for (struct cell_peer *peer = node->calls.peers; peer != NULL; peer = peer->next)
+		peer->again_ns = 0;
+	return 0;
+}
+
+static int cells_same(const struct cell_peer *peer, const char *secret, const struct cell_address *address)
+{
+	return strcmp(peer->urls, address->urls) == 0 && strcmp(peer->token, secret) == 0 &&
+	       memcmp(peer->identity, address->identity, DTSS_IDENTITY_LEN) == 0;
+}
+
+int node_cells_set(struct dtss_node *n, struct dtss_time now, uint64_t version, const char *secret,
+		   const struct cell_address *cells, size_t count)
+{
+	struct node_cells *c = n->cells;
+	int rc = 0;
+
+	if (c == NULL) {
+		c = n->cells = n->mem.alloc(n->mem.ctx, sizeof *c);
+		if (c == NULL)
+			return DTSS_E_NOMEM;
+		memset(c, 0, sizeof *c);
+	}
+	c->version = version;
+	memset(&c->members, 0, sizeof c->members);
+	for (size_t i = 0; i < count; i++) {
+		struct cell_peer **peer = &c->peers[cells[i].cell];
+
+		cell_set_add(&c->members, cells[i].cell);
+		if (cells[i].cell == cell_self(n) || (*peer != NULL && cells_same(*peer, secret, &cells[i])))
+			continue;
+		cell_peer_close(*peer);
+		*peer = cell_peer_open(n, now, &cells[i], secret);
+		rc = *peer == NULL ? DTSS_E_NOMEM : rc;
+	}
+	for (uint32_t cell = 0; cell < DTSS_CELLS_MAX; cell++) {
+		if (cell_set_has(&c->members, cell))
+			continue;
+		cell_peer_close(c->peers[cell]);
+		c->peers[cell] = NULL;
+	}
+	return rc;
+}
+
+static void cells_end(struct dtss_node *n, int answer)
+{
+	cell_calls_end(n, answer);
+	while (n->calls.peers != NULL)
+		cell_peer_close(n->calls.peers);
+	if (n->cells != NULL)
+		n->mem.release(n->mem.ctx, n->cells, sizeof *n->cells);
+	n->cells = NULL;
+}
+
+void node_cells_close(struct dtss_node *n)
+{
+	cells_end(n, 0);
+}
+
+int node_cells_round(struct dtss_node *n, struct dtss_time now)
+{
+	struct cell_peer *peer, *next;
+	int more = 0;
+
+	if (n->sched == NULL)
+		cells_end(n, 1);
+	for (peer = n->calls.peers; peer != NULL; peer = next) {
+		next = peer->next;
+		more |= cell_peer_round(peer, now);
+	}
+	return n->calls.answered.head != NULL ? cell_calls_round(n, now) : more;
+}
+
+uint64_t node_cells_next_ns(const struct dtss_node *n)
+{
+	uint64_t next = DTSS_NEVER;
+
+	for (const struct cell_peer *peer = n->calls.peers; peer != NULL; peer = peer->next) {
+		const uint64_t due = cell_peer_next_ns(peer);
+
+		next = due < next ? due : next;
+	}
+	return next;
+}

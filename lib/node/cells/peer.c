@@ -1,0 +1,227 @@
+/* SPDX-License-Identifier: MIT */
+#include <stdio.h>
+#include <string.h>
+#include "node/cells/peer.h"
+
+/*
+ * A peer dials, probes and follows the leader like any linked client. It differs in how long its parts wait:
+ *
+ *      up ── the link breaks ──► parts wait ── DTSS_CELL_WAIT_MS ──► parts fail at once ── a dial succeeds ──► up
+ *
+ * A part that was sent and cannot be repeated safely fails as soon as its link breaks.
+ */
+#define PEER_AGAIN_MS 1000 /* between two wires, and between two looks for expired parts */
+
+static const char *peer_problem(const struct cell_peer *peer)
+{
+	const int error = peer->link != NULL ? peer->link->linked.error : peer->error;
+	const char *why = peer->link != NULL ? node_linked_why(&peer->link->linked) : "";
+
+	if (error == DTSS_E_REPLACED)
+		return "its address leads to another cell, or to a store that was replaced or restored";
+	if (error == DTSS_E_DENIED && peer->cell < DTSS_CELLS_MAX)
+		return "its scheduler does not have this cell map";
+	if (why[0] != '\0')
+		return why;
+	if (error == DTSS_E_NOT_LEADER)
+		return "no leader responds";
+	return error == 0             ? "no connection yet" :
+	       error == DTSS_E_CLOSED ? "the connection was closed" :
+					dtss_strerror(error);
+}
+
+const char *cell_peer_problem(const struct dtss_node *n, uint32_t cell)
+{
+	const struct cell_peer *peer = n->cells != NULL && cell < DTSS_CELLS_MAX ? n->cells->peers[cell] : NULL;
+
+	if (peer == NULL)
+		return cell == cell_self(n) ? NULL : "it is not in the cell map";
+	return peer->down_ns == DTSS_NEVER ? NULL : peer_problem(peer);
+}
+
+void cell_peer_withdraw(struct node_request *part)
+{
+	struct cell_peer *peer = part->part->peer;
+	struct node_linked *l = &peer->link->linked;
+
+	if (l->unsent == part)
+		l->unsent = part->next;
+	node_queue_remove(part);
+	part->part->peer = NULL;
+}
+
+static void peer_fail(struct cell_peer *peer, struct node_request *part, const char *why)
+{
+	const int unknown = part->sent && !part->part->reads;
+	const size_t cap = strlen(why) + sizeof "cell 255 is unreachable: ";
+	char *text = keep_take(&part->keep, cap);
+	struct cell_set missing = { { 0 } };
+
+	if (part->queue != NULL)
+		cell_peer_withdraw(part);
+	if (text != NULL && peer->cell < DTSS_CELLS_MAX)
+		(void)snprintf(text, cap, "cell %u is unreachable: %s", (unsigned)peer->cell, why);
+	else if (text != NULL)
+		memcpy(text, why, strlen(why));
+	if (text != NULL && cap > sizeof part->expected * 4)
+		text[sizeof part->expected * 4] = '\0'; /* A response has a limit for its text. */
+	if (peer->cell < DTSS_CELLS_MAX) {
+		cell_set_add(&missing, peer->cell);
+		cell_result_missing(part, &missing);
+	}
+	part->answer.problem = (struct dtss_problem){ DTSS_CELL_FIELD, text != NULL ? text : "", 0 };
+	node_answer(peer->owner, part, unknown ? DTSS_E_UNKNOWN : DTSS_E_NOT_LEADER, 0);
+}
+
+static void peer_hang_up(struct cell_peer *peer, const char *why)
+{
+	struct dtss_node *link = peer->link;
+
+	if (link == NULL)
+		return;
+	while (link->asked.head != NULL)
+		peer_fail(peer, link->asked.head, why);
+	node_linked_close(link);
+	peer->owner->mem.release(peer->owner->mem.ctx, link, sizeof *link);
+	peer->link = NULL;
+}
+
+static void peer_connect(struct cell_peer *peer, struct dtss_time now)
+{
+	const struct dtss_cells_config *config = &peer->owner->calls.config;
+	struct dtss_wire *wire = NULL;
+
+	peer->again_ns = node_ns_after(now, PEER_AGAIN_MS);
+	peer->error = config->open != NULL ? config->open(config->ctx, peer->urls, peer->token, &wire) :
+					     DTSS_E_UNSUPPORTED;
+	if (peer->error == 0)
+		peer->error = node_open_peer(&peer->link, wire, &peer->owner->mem, now);
+	if (peer->link != NULL)
+		peer->link->linked.expected = peer->identity;
+}
+
+struct cell_peer *cell_peer_open(struct dtss_node *n, struct dtss_time now, const struct cell_address *address,
+				 const char *token)
+{
+	struct cell_peer *peer = n->mem.alloc(n->mem.ctx, sizeof *peer);
+
+	if (peer == NULL)
+		return NULL;
+	*peer = (struct cell_peer){ .next = n->calls.peers, .owner = n, .cell = address->cell, .down_ns = now.mono_ns };
+	n->calls.peers = peer;
+	keep_init(&peer->keep, &n->mem);
+	peer->urls = keep_string(&peer->keep, address->urls);
+	peer->token = keep_string(&peer->keep, token);
+	if (address->identity != NULL)
+		peer->identity = keep_bytes(&peer->keep, address->identity, DTSS_IDENTITY_LEN);
+	if (peer->keep.failed) {
+		cell_peer_close(peer);
+		return NULL;
+	}
+	peer_connect(peer, now);
+	n->dirty = 1;
+	return peer;
+}
+
+void cell_peer_close(struct cell_peer *peer)
+{
+	struct cell_peer **at;
+
+	if (peer == NULL)
+		return;
+	peer_hang_up(peer, "its link was closed");
+	for (at = &peer->owner->calls.peers; *at != peer; at = &(*at)->next)
+		;
+	*at = peer->next;
+	keep_fini(&peer->keep);
+	peer->owner->mem.release(peer->owner->mem.ctx, peer, sizeof *peer);
+}
+
+static uint64_t peer_give_up_ns(const struct cell_peer *peer)
+{
+	const int error = peer->link->linked.error;
+
+	if (peer->down_ns == DTSS_NEVER)
+		return DTSS_NEVER;
+	/* Waiting helps a temporary link only while an election is under way. */
+	if (error == DTSS_E_REPLACED || (peer->cell == DTSS_CELLS_MAX && error != 0 && error != DTSS_E_NOT_LEADER))
+		return 0;
+	return peer->down_ns + DTSS_CELL_WAIT_MS * (uint64_t)NODE_NS_PER_MS;
+}
+
+void cell_peer_send(struct cell_peer *peer, struct dtss_time now, struct node_request *part)
+{
+	if (peer->link == NULL || now.mono_ns >= peer_give_up_ns(peer)) {
+		peer_fail(peer, part, peer_problem(peer));
+		return;
+	}
+	part->part->peer = peer;
+	part->begun = now;
+	node_linked_push(peer->link, part);
+}
+
+/* The link is down. A silent cell has been unreachable since its last sign of life. */
+static void peer_down(struct cell_peer *peer, struct dtss_time now)
+{
+	const int broke = peer->down_ns == DTSS_NEVER;
+	struct node_request *part, *next;
+	int all;
+
+	if (broke)
+		peer->down_ns = peer->link->linked.heard_ns;
+	all = now.mono_ns >= peer_give_up_ns(peer);
+	for (part = peer->link->asked.head; (all || broke) && part != NULL; part = next) {
+		next = part->next;
+		if (all || (part->sent && !part->part->repeatable))
+			peer_fail(peer, part, peer_problem(peer));
+	}
+}
+
+/* The other cell responds to probes, but its store may be stuck. */
+static void peer_expire(struct cell_peer *peer, struct dtss_time now)
+{
+	struct node_request *part, *next;
+
+	peer->expire_ns = node_ns_after(now, PEER_AGAIN_MS);
+	for (part = peer->link->asked.head;
+	     part != NULL && now.mono_ns >= node_ns_after(part->begun, DTSS_LINK_PATIENCE_MS); part = next) {
+		next = part->next;
+		if (!(part->part->flags & CELL_ASK_WAIT))
+			peer_fail(peer, part, "no response within 60 s");
+	}
+}
+
+int cell_peer_round(struct cell_peer *peer, struct dtss_time now)
+{
+	int more;
+
+	if (peer->cell == DTSS_CELLS_MAX && (peer->link == NULL || peer->link->asked.head == NULL)) {
+		cell_peer_close(peer);
+		return 0;
+	}
+	if (peer->link == NULL && now.mono_ns >= peer->again_ns)
+		peer_connect(peer, now);
+	if (peer->link == NULL)
+		return 0;
+	peer->link->awake_ns = now.mono_ns;
+	peer->link->linked.drained = 0;
+	more = node_linked_round(peer->link, now);
+	if (peer->link->linked.state == LINKED_HERE)
+		peer->down_ns = DTSS_NEVER;
+	else
+		peer_down(peer, now);
+	if (now.mono_ns >= peer->expire_ns)
+		peer_expire(peer, now);
+	return more;
+}
+
+/* The probes wake the node often enough for peer_expire(). */
+uint64_t cell_peer_next_ns(const struct cell_peer *peer)
+{
+	uint64_t next;
+
+	if (peer->link == NULL)
+		return peer->again_ns;
+	next = node_linked_next_ns(peer->link);
+	return peer->link->asked.head != NULL && peer_give_up_ns(peer) < next ? peer_give_up_ns(peer) : next;
+}

@@ -1,0 +1,91 @@
+/* SPDX-License-Identifier: MIT */
+#include <stdio.h>
+#include "codec/forward.h"
+#include "node/cells/call.h"
+
+/* Decides which cells execute a request. Each function returns 1 if it has taken the request, and 0 if it runs here. */
+
+static int route_refuse(struct dtss_node *n, struct node_request *r, int error, uint32_t cell, const char *reason)
+{
+	char text[sizeof r->expected];
+
+	(void)snprintf(text, sizeof text, "cell %u %s", (unsigned)cell, reason);
+	node_answer_problem(n, r, error, &(struct dtss_problem){ DTSS_CELL_FIELD, text, 0 });
+	return 1;
+}
+
+static int route_to(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+		    const struct dtss_request *request, uint32_t cell)
+{
+	if (cell == cell_self(n))
+		return 0;
+	cell_forward(n, now, r, cell, request, CELL_ASK_LOCAL);
+	return 1;
+}
+
+/* An ID that no cell of the map can have gets the usual response for a task that does not exist. */
+static int route_task(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+		      const struct dtss_request *request, dtss_task_id id)
+{
+	return id.v <= DTSS_TASK_ID_MAX && cell_set_has(&n->cells->members, DTSS_TASK_CELL(id.v)) &&
+	       route_to(n, now, r, request, DTSS_TASK_CELL(id.v));
+}
+
+static int route_type(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+		      const struct dtss_request *request)
+{
+	switch (request->type) {
+	case DTSS_REQUEST_CANCEL:
+	case DTSS_REQUEST_RETRY:
+	case DTSS_REQUEST_HOLD:
+	case DTSS_REQUEST_RELEASE:
+	case DTSS_REQUEST_GET:
+	case DTSS_REQUEST_EXPLAIN:
+	case DTSS_REQUEST_REMOVE:
+	case DTSS_REQUEST_ETA:
+		return route_task(n, now, r, request, request->u.task);
+	case DTSS_REQUEST_LOG_APPEND:
+		return route_task(n, now, r, request, request->u.log_append.task);
+	case DTSS_REQUEST_LOG_READ:
+		return route_task(n, now, r, request, request->u.log_read.task);
+	default: /* A worker belongs to the cell that it talks to, so HEARTBEAT and PLACE stay here. */
+		return 0;
+	}
+}
+
+/* Without a map, the node is its only cell. */
+static int route_alone(struct dtss_node *n, struct node_request *r, const struct dtss_request *request)
+{
+	if (request->cell_flags & DTSS_CELLS_ONE && request->cell != cell_self(n))
+		return route_refuse(n, r, DTSS_E_NOT_FOUND, request->cell, "is not in the cell map");
+	if (request->cursor == NULL || request->cursor[0] == '\0')
+		return 0;
+	node_answer_invalid(n, r, "cursor", "no cursor, because there is only one cell; use after");
+	return 1;
+}
+
+int node_route(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_request *request)
+{
+	struct dtss_request routed;
+
+	if (n->cells == NULL)
+		return route_alone(n, r, request);
+	if (request->cell_flags & DTSS_CELLS_HERE || (r->origin != NULL && r->origin->flags & CELL_ASK_LOCAL))
+		return 0;
+	if (r->actor == NULL)
+		r->actor = keep_string(&r->keep, request->actor);
+	if (r->keep.failed) {
+		node_answer(n, r, DTSS_E_NOMEM, 0);
+		return 1;
+	}
+	routed = *request;
+	routed.once = r->once;
+	if (request->type == DTSS_REQUEST_CELLS)
+		return 0; /* It does its own routing. */
+	if (!cell_set_has(&n->cells->members, cell_self(n)) && request->type != DTSS_REQUEST_LOG_APPEND)
+		return route_refuse(n, r, DTSS_E_STATE, cell_self(n),
+				    "is not in the cell map; use the address of another cell, or finish dtss cell add");
+	if (request->cell_flags & DTSS_CELLS_ONE)
+		return route_to(n, now, r, &routed, request->cell);
+	return route_type(n, now, r, &routed);
+}
