@@ -13,6 +13,7 @@
 #include "common/log.h"
 #include "common/zoneinfo.h"
 #include "dtssd/auth/caller.h"
+#include "dtssd/cells/wires.h"
 #include "dtssd/cluster/cluster.h"
 #include "dtssd/cluster/cluster_settings.h"
 #include "dtssd/store/committer.h"
@@ -53,6 +54,7 @@ struct dtssd {
 	struct users users; /* without a token */
 	struct auth auth;
 	struct server server;
+	struct cell_wires wires;
 	struct blocks blocks;
 	int listen_fd;
 	int signal_fd;
@@ -195,6 +197,8 @@ static int open_node(struct dtssd *d)
 		log_line(LOG_ERROR, "cannot load the store: %s", message[0] ? message : dtss_strerror(rc));
 	else /* No entry is evicted until the cluster's settings are known. */
 		rc = api_audit_configure(&d->server, DTSS_AUDIT_BYTES_MAX);
+	if (rc == 0)
+		rc = cell_wires_open(&d->wires, d->server.node, d->settings.tls_ca);
 	if (rc == 0)
 		apply_retention(d);
 	return rc;
@@ -439,6 +443,7 @@ static int wait_for_news(struct dtssd *d)
 	struct pollfd fds[] = {
 		{ .fd = server_fd(d->server.daemon), .events = POLLIN },
 		{ .fd = d->signal_fd, .events = POLLIN },
+		{ .fd = cell_wires_fd(&d->wires), .events = POLLIN },
 		{ .fd = dtss_node_fd(d->server.node), .events = POLLIN }, /* -1 is skipped */
 		{ .fd = sql_outbox_fd(d->server.sql_outbox), .events = POLLIN },
 		{ .fd = past_fd(&d->server), .events = POLLIN },
@@ -448,9 +453,11 @@ static int wait_for_news(struct dtssd *d)
 		{ .fd = d->server.connections.silent_epoll, .events = POLLIN },
 		{ .fd = grpc_fd(&d->server), .events = POLLIN },
 	};
+	const int ready = poll(fds, sizeof fds / sizeof fds[0], idle_ms(d));
 
-	if (poll(fds, sizeof fds / sizeof fds[0], idle_ms(d)) <= 0 || !fds[1].revents ||
-	    read(d->signal_fd, &info, sizeof info) != sizeof info)
+	if (ready > 0 && fds[2].revents)
+		cell_wires_look(&d->wires);
+	if (ready <= 0 || !fds[1].revents || read(d->signal_fd, &info, sizeof info) != sizeof info)
 		return is_unused(d);
 	if (info.ssi_signo != SIGHUP)
 		return 1;
@@ -593,6 +600,7 @@ int main(int argc, char **argv)
 	dtss_node_close(d.server.node);
 	sql_outbox_close(
 		d.server.sql_outbox); /* It may wait for its thread, so the next leader must not wait for it. */
+	cell_wires_close(&d.wires);
 	tls_close(d.server.tls);
 	free(d.membership.raft);
 	if (d.server.users)

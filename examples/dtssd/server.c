@@ -8,6 +8,7 @@
 #include "common/log.h"
 #include "dtssd/api/metrics.h"
 #include "dtssd/auth/auth.h"
+#include "dtssd/cells/headers.h"
 #include "dtssd/cluster/cluster.h"
 #include "dtssd/events/feed.h"
 #include "dtssd/http/relay.h"
@@ -148,6 +149,7 @@ int exchange_put(struct exchange *x, struct ask *ask, struct dtss_request *reque
 		request->actor = exchange_actor(x, actor, sizeof actor);
 	request->once = once_of(x, ask->index, request->actor, &once);
 	request->principal = x->delegated ? NULL : x->principal;
+	cell_headers_apply(x, request);
 	request->size = sizeof *request;
 	request->token = (uint64_t)(uintptr_t)ask;
 	rc = dtss_node_request(x->server->node, x->server->now, request);
@@ -198,6 +200,7 @@ static void exchange_free(struct exchange *x)
 static void take_answer(struct exchange *x, size_t index, const struct dtss_answer *answer)
 {
 	x->asked--;
+	cell_headers_note(x);
 	if (answer->result == DTSS_E_DENIED)
 		incidents_forbidden(x, answer);
 	x->answered(x, index, answer);

@@ -117,6 +117,7 @@ struct exchange {
 	size_t body_cap;
 	int admitted;  /* its head has been looked at */
 	int delegated; /* Its requests have no principal: a dependency of an attempt, or the events of all streams. */
+	int from_cell; /* It has shown the cell secret. */
 	int begun;     /* the handler was called */
 	int suspended;
 	uint64_t left_round; /* in which it was left to be called again, or suspended; 0: it was not */
@@ -128,8 +129,10 @@ struct exchange {
 	void (*due)(struct exchange *x);
 	uint64_t deadline_ns;
 	struct exchange *prev, *next;
-	uint64_t task;        /* what the log route follows: events of it make the exchange due */
-	const char *once_key; /* of its Idempotency-Key, in the head; NULL: it has none */
+	uint32_t cell_flags, cell;           /* from the headers; see cells/headers.h */
+	uint8_t missing[DTSS_CELLS_MAX / 8]; /* a bit for each cell that a response of the node has lacked */
+	uint64_t task;                       /* what the log route follows: events of it make the exchange due */
+	const char *once_key;                /* of its Idempotency-Key, in the head; NULL: it has none */
 	size_t once_len;
 	uint64_t once_hash; /* of what it asks for; 0: not yet known */
 	void *state;        /* the handler's own */

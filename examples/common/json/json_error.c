@@ -47,6 +47,11 @@ int problem_of(struct problem *p, int code, const struct dtss_problem *found, lo
 		snprintf(p->sentence, sizeof p->sentence, "permission denied: %s", expected);
 		return code;
 	}
+	if (strcmp(name, DTSS_CELL_FIELD) == 0 && expected[0]) { /* So is the text about another cell. */
+		problem_field(p, code, name, expected);
+		snprintf(p->sentence, sizeof p->sentence, "%s", expected);
+		return code;
+	}
 	if (expected[0])
 		return problem_field(p, code, field[0] ? field : "request", expected);
 	problem_set(p, code, "%s%s%s", field, field[0] ? ": " : "", dtss_strerror(code));

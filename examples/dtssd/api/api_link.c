@@ -36,7 +36,7 @@ static void upgraded(void *cls, struct MHD_Connection *connection, void *req_cls
 	char actor[DTSS_ACTOR_LEN_MAX + 1];
 	const struct exchange *x = req_cls;
 	struct connection *peer = connection_of(connection);
-	struct link_end end = { upgraded_end, handle, peer->near, tls_session_gnutls(peer->tls) };
+	struct link_end end = { upgraded_end, handle, peer->near, tls_session_gnutls(peer->tls), x->from_cell };
 
 	(void)fd; /* Under TLS it is a socket pair, which is not used. */
 	tune(peer->fd);

@@ -8,6 +8,8 @@
 #include "dtssd/auth/api_session.h"
 #include "dtssd/auth/caller.h"
 #include "dtssd/auth/origin.h"
+#include "dtssd/cells/headers.h"
+#include "dtssd/cells/peer.h"
 #include "dtssd/cluster/cluster.h"
 #include "dtssd/link/identity.h"
 #include "dtssd/ui/assets.h"
@@ -88,7 +90,7 @@ static enum MHD_Result admit_parameter(void *cls, enum MHD_ValueKind kind, const
 void admit_route(struct exchange *x)
 {
 	if (!standby_refuses(x) && !rule_refuses(x, x->route->rule) && !(x->route->flags & ROUTE_V1) &&
-	    !identity_refuses(x) && (!(x->route->flags & ROUTE_ONCE) || once_admit(x) == 0))
+	    !identity_refuses(x) && !cell_headers_refuse(x) && (!(x->route->flags & ROUTE_ONCE) || once_admit(x) == 0))
 		exchange_each(x, MHD_GET_ARGUMENT_KIND, admit_parameter, x);
 }
 
@@ -108,6 +110,10 @@ void admit(struct exchange *x, const char *method, const char *version)
 	if (assets_serve(x, method))
 		return;
 	x->route = route_find(method, x->path, &x->segment, allow, sizeof allow);
+	if (x->route && x->route->handle == api_link && cell_peer_claimed(x)) {
+		cell_peer_admit(x);
+		return;
+	}
 	if (!(x->route && (x->route->flags & ROUTE_OPEN)) && admit_refuses_caller(x, method))
 		return;
 	if (x->route && x->route->handle == api_sign_in && api_sign_in_refuses(x))

@@ -51,7 +51,7 @@ const struct option_def settings_options[] = {
 	{ "tls-client-ca", "FILE",
 	  "accept client certificates signed by a CA in FILE; a certificate with the common name NAME acts as the token NAME" },
 	{ "tls-ca", "FILE",
-	  "verify the other Raft members with the CAs in FILE (default: $DTSS_CA, then the system's CAs)" },
+	  "verify other cells and Raft members with the CAs in FILE (default: $DTSS_CA, then the system's CAs)" },
 	{ "open-loopback", NULL,
 	  "if no token is configured, accept all local users (default: only root and the user who runs "
 	  "dtssd, plus members of the Unix group dtss if dtssd runs with that group)" },
@@ -473,8 +473,8 @@ static int check_store(struct settings *s, struct problem *p)
 		return refuse_for_store(s, s->state_dir ? "state-dir" : "store_bytes_max", "Redis or Raft", p);
 	if ((s->advertise || s->lead_ms) && type == STORE_TYPE_LOCAL)
 		return refuse_for_store(s, s->advertise ? "advertise" : "lead_ms", "PostgreSQL, Redis or Raft", p);
-	if ((s->join || s->tls_ca) && type != STORE_TYPE_RAFT)
-		return refuse_for_store(s, s->join ? "join" : "tls-ca", "Raft", p);
+	if (s->join && type != STORE_TYPE_RAFT)
+		return refuse_for_store(s, "join", "Raft", p);
 	if (s->join_token_file && !s->join)
 		return problem_set(p, DTSS_E_INVALID, "--join-token-file needs --join");
 	if (type == STORE_TYPE_RAFT && !s->lead_ms)

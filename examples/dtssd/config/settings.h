@@ -22,7 +22,7 @@ struct settings {
 	char *advertise;
 	char *join; /* the URL of a Raft member */
 	char *join_token_file;
-	char *tls_ca;     /* verifies the other Raft members */
+	char *tls_ca;     /* verifies other cells and Raft members */
 	uint64_t lead_ms; /* 0: the default */
 	char *file;       /* it serves that one, without HTTP; NULL: it does not */
 	char *config;

@@ -58,6 +58,8 @@ static int exchange_replace(struct h2_stream *stream, struct exchange **ret_old)
 		return -1;
 	}
 	*ret_old = stream->call.exchange;
+	if (*ret_old) /* The trailers name the missing cells of the whole call. */
+		memcpy(x->missing, (*ret_old)->missing, sizeof x->missing);
 	stream->call.exchange = x;
 	if (((stream->method->flags & GRPC_OPEN) || !admit_refuses_caller(x, "POST")) && !standby_refuses(x))
 		return 0;

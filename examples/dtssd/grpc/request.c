@@ -74,6 +74,10 @@ void h2_request_header(struct h2_stream *stream, const char *name, size_t name_l
 		keep_value(stream, &stream->authorization, value, "authorization: expected at most one value");
 	else if (NAME_IS("idempotency-key"))
 		keep_value(stream, &stream->once_key, value, "idempotency-key: expected at most one value");
+	else if (NAME_IS("dtss-cell"))
+		keep_value(stream, &stream->cell, value, "dtss-cell: expected at most one value");
+	else if (NAME_IS("dtss-partial"))
+		keep_value(stream, &stream->partial, value, "dtss-partial: expected at most one value");
 }
 
 /* Returns 1 if it has ended the call. */
@@ -101,8 +105,19 @@ void h2_metadata_free(struct h2_stream *stream)
 {
 	free(stream->authorization);
 	free(stream->once_key);
-	stream->authorization = stream->once_key = NULL;
+	free(stream->cell);
+	free(stream->partial);
+	stream->authorization = stream->once_key = stream->cell = stream->partial = NULL;
 	stream->metadata[0] = NULL;
+}
+
+static const char **add_pair(const char **pair, const char *name, const char *value)
+{
+	if (value) {
+		*pair++ = name;
+		*pair++ = value;
+	}
+	return pair;
 }
 
 void h2_request_admit(struct h2_stream *stream)
@@ -111,14 +126,10 @@ void h2_request_admit(struct h2_stream *stream)
 
 	stream->phase = H2_BODY;
 	stream->method = h2_method_find(stream->path);
-	if (stream->authorization) {
-		*pair++ = MHD_HTTP_HEADER_AUTHORIZATION;
-		*pair++ = stream->authorization;
-	}
-	if (stream->once_key) {
-		*pair++ = ONCE_HEADER;
-		*pair = stream->once_key;
-	}
+	pair = add_pair(pair, MHD_HTTP_HEADER_AUTHORIZATION, stream->authorization);
+	pair = add_pair(pair, ONCE_HEADER, stream->once_key);
+	pair = add_pair(pair, CELL_HEADER, stream->cell);
+	(void)add_pair(pair, PARTIAL_HEADER, stream->partial);
 	if (refuses_headers(stream) || h2_exchange_renew(stream) != 0 || (stream->method->flags & GRPC_OPEN))
 		h2_metadata_free(stream); /* A client without a token must not be able to hold much memory. */
 	if (stream->phase == H2_ENDED)

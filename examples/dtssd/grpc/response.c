@@ -4,17 +4,19 @@
 #include <stdlib.h>
 #include <string.h>
 #include "common/utf8.h"
+#include "dtssd/cells/headers.h"
 #include "dtssd/cluster/cluster.h"
 #include "dtssd/grpc/h2.h"
 
 /* The response of a call: headers, messages, and trailers with the status. An early error has only the trailers. */
 #define ESCAPED_CAP(bytes) (9 * (bytes)) /* Each byte may become U+FFFD, with its three bytes escaped. */
-#define FIELDS_MAX 8
+#define FIELDS_MAX 9
 
 struct h2_trailers {
 	char message[ESCAPED_CAP(PROBLEM_SENTENCE_MAX)];
 	char field[ESCAPED_CAP(PROBLEM_FIELD_MAX)];
 	char leader[ESCAPED_CAP(DTSS_MEMBER_URL_MAX + 1)];
+	char missing[CELL_LIST_CAP];
 	const char *code;
 };
 
@@ -52,6 +54,7 @@ static void add_trailers(struct fields *f, const struct h2_stream *stream)
 	add_field(f, "dtss-code", stream->trailers->code);
 	add_field(f, "dtss-field", stream->trailers->field);
 	add_field(f, "dtss-leader", stream->trailers->leader);
+	add_field(f, "dtss-missing-cells", stream->trailers->missing);
 }
 
 /* Percent-encodes at most max - 1 bytes of the text. A header value must not begin or end with a space. */
@@ -195,6 +198,8 @@ static void add_details(struct h2_stream *stream, const struct problem *p)
 /* p may be NULL. The exchange stays until the stream runs again, because the method may still use its response. */
 static void finish(struct h2_stream *stream, enum grpc_code code, const char *message, const struct problem *p)
 {
+	const struct exchange *x = stream->call.exchange;
+	const int lacks_cells = x && cell_headers_lacks(x);
 	struct fields only = { .count = 0 };
 
 	if (stream->phase == H2_ENDED)
@@ -202,8 +207,14 @@ static void finish(struct h2_stream *stream, enum grpc_code code, const char *me
 	h2_stream_end(stream, code);
 	h2_wake(stream);
 	expect_reader(stream);
-	if (message && (stream->trailers = calloc(1, sizeof *stream->trailers)))
+	if (message || lacks_cells)
+		stream->trailers = calloc(1, sizeof *stream->trailers);
+	if (message && stream->trailers)
 		escape(stream->trailers->message, message, PROBLEM_SENTENCE_MAX);
+	if (lacks_cells && stream->trailers)
+		cell_headers_missing(x, stream->trailers->missing);
+	else if (lacks_cells)
+		stream->code = GRPC_UNAVAILABLE; /* A partial response must not look complete. */
 	if (p && stream->trailers)
 		add_details(stream, p);
 	if (stream->responding) {

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "dtssd/cells/headers.h"
 #include "dtssd/http/relay.h"
 
 unsigned reply_status_of(int code)
@@ -45,6 +46,7 @@ void reply_response(struct exchange *x, unsigned status, struct MHD_Response *re
 		exchange_resume(x);
 		return;
 	}
+	cell_headers_report(x);
 	if (status == MHD_HTTP_TOO_MANY_REQUESTS || status == MHD_HTTP_SERVICE_UNAVAILABLE)
 		MHD_add_response_header(response, MHD_HTTP_HEADER_RETRY_AFTER, HTTP_RETRY_AFTER);
 	MHD_add_response_header(response, "X-Content-Type-Options", "nosniff"); /* a task's output is no page */
@@ -146,7 +148,7 @@ void reply_refusal(struct exchange *x, const struct dtss_answer *answer, const c
 	struct problem p = { 0 };
 
 	problem_of_answer(&p, x->server, answer, -1);
-	if (answer->result == DTSS_E_NOT_FOUND && what)
+	if (answer->result == DTSS_E_NOT_FOUND && what && strcmp(p.field, DTSS_CELL_FIELD) != 0)
 		problem_set(&p, answer->result, "there is no %s", what);
 	reply_problem(x, &p);
 }

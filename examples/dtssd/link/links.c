@@ -137,7 +137,7 @@ int links_add(struct links *l, int fd, const char *actor, const struct caller *c
 	struct link *link = calloc(1, sizeof *link);
 	struct caller *copy = caller ? caller_copy(caller) : NULL;
 	struct dtss_guest_config config = { sizeof config, .actor = actor, .ctx = link,
-					    .principal = caller_principal(caller) };
+					    .principal = caller_principal(caller), .peer = (uint64_t)end.peer };
 	int rc = link && (copy || !caller) ? dtss_guest_open(&link->guest, l->node, &config) : DTSS_E_NOMEM;
 
 	if (rc == 0 && watch(l, fd, EPOLLIN, link, EPOLL_CTL_ADD) != 0) {

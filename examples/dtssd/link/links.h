@@ -23,6 +23,7 @@ struct link_end {
 	void *ctx;
 	int local; /* The connection came through the file socket. */
 	void *tls; /* its TLS session, see tls/stream.h; NULL: it is plain */
+	int peer;  /* It comes from another cell. */
 };
 
 /* Who speaks HTTP over the socket is given to http. auth NULL: there are no tokens. */

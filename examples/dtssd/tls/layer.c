@@ -124,6 +124,7 @@ static void client_end(struct layer *l)
 		gnutls_deinit(l->session);
 	if (l->credentials)
 		gnutls_certificate_free_credentials(l->credentials);
+	l->session = l->credentials = NULL;
 }
 #else
 #define NO_GNUTLS "TLS needs GnuTLS; install libgnutls28-dev and build dtssd again"
@@ -170,10 +171,14 @@ static int layer_write(struct dtss_layer *base, const void *data, size_t len, si
 /* Frames carry their own length, so the peer needs no closing alert to detect a truncation. */
 static void layer_hang_up(struct dtss_layer *base)
 {
-	const struct layer *l = (const struct layer *)base;
+	struct layer *l = (struct layer *)base;
 
 	if (l->closed)
 		shutdown(l->fd, SHUT_RDWR);
+#ifdef WITH_GNUTLS
+	else /* A link to another cell uses its layer again. */
+		client_end(l);
+#endif
 }
 
 static const char *layer_why(struct dtss_layer *base)

@@ -6,7 +6,7 @@
 #include <dtss.h>
 #include "common/problem.h"
 
-/* Both ends of a connection between Raft members, as layers that any one thread can use. NULL: there is no memory. */
+/* Both ends of a connection between Raft members or cells, as layers that any one thread can use. NULL: there is no memory. */
 
 /* It reads the CA file for each connection, so a new file needs no restart. ca "": the system's CAs. ca must stay. */
 struct dtss_layer *tls_layer_client(const char *ca);

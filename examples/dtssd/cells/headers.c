@@ -1,0 +1,83 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtssd/cells/headers.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+static int refuse(struct exchange *x, const char *header, const char *expected)
+{
+	struct problem p = { 0 };
+
+	problem_field(&p, DTSS_E_INVALID, header, expected);
+	reply_problem(x, &p);
+	return 1;
+}
+
+int cell_headers_refuse(struct exchange *x)
+{
+	const char *partial = exchange_header(x, PARTIAL_HEADER), *cell = exchange_header(x, CELL_HEADER);
+	const size_t digits = cell ? strspn(cell, "0123456789") : 0;
+
+	if (partial && strcmp(partial, "0") != 0 && strcmp(partial, "1") != 0)
+		return refuse(x, PARTIAL_HEADER, "0 or 1");
+	x->cell_flags = partial && partial[0] == '1' ? DTSS_CELLS_PARTIAL : 0;
+	if (!cell)
+		return 0;
+	x->cell = (uint32_t)strtoul(cell, NULL, 10);
+	if (digits == 0 || digits > 3 || cell[digits] || x->cell >= DTSS_CELLS_MAX)
+		return refuse(x, CELL_HEADER, "a cell number from 0 to 255");
+	x->cell_flags |= DTSS_CELLS_ONE;
+	return 0;
+}
+
+void cell_headers_apply(const struct exchange *x, struct dtss_request *request)
+{
+	request->cell_flags |= x->cell_flags & DTSS_CELLS_PARTIAL;
+	if (!(x->cell_flags & DTSS_CELLS_ONE) || request->cell_flags & (DTSS_CELLS_ONE | DTSS_CELLS_HERE))
+		return;
+	request->cell_flags |= DTSS_CELLS_ONE;
+	request->cell = x->cell;
+}
+
+void cell_headers_note(struct exchange *x)
+{
+	struct dtss_answer_cells cells = { .size = sizeof cells };
+
+	dtss_node_answer_cells(x->server->node, &cells);
+	for (size_t i = 0; i < cells.missing_count; i++)
+		x->missing[cells.missing[i] / 8] |= (uint8_t)(1U << cells.missing[i] % 8);
+}
+
+int cell_headers_lacks(const struct exchange *x)
+{
+	static const uint8_t none[sizeof x->missing];
+
+	return memcmp(x->missing, none, sizeof none) != 0;
+}
+
+void cell_headers_missing(const struct exchange *x, char ret_text[CELL_LIST_CAP])
+{
+	size_t len = 0;
+
+	ret_text[0] = '\0';
+	for (unsigned cell = 0; cell < DTSS_CELLS_MAX; cell++)
+		if (x->missing[cell / 8] >> cell % 8 & 1)
+			len += (size_t)snprintf(ret_text + len, CELL_LIST_CAP - len, len > 0 ? ",%u" : "%u", cell);
+}
+
+/* The build clears the stack variables of each call, so the text stays out of the common path. */
+static __attribute__((noinline)) void report_missing(struct exchange *x)
+{
+	char text[CELL_LIST_CAP];
+
+	cell_headers_missing(x, text);
+	if (MHD_add_response_header(x->response, MISSING_CELLS_HEADER, text) != MHD_YES)
+		x->status = MHD_HTTP_SERVICE_UNAVAILABLE; /* A partial response must not look complete. */
+}
+
+void cell_headers_report(struct exchange *x)
+{
+	if (cell_headers_lacks(x))
+		report_missing(x);
+}

@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSSD_CELLS_HEADERS_H
+#define DTSSD_CELLS_HEADERS_H
+
+#include "dtssd/server.h"
+
+/* The headers Dtss-Cell, Dtss-Partial and Dtss-Missing-Cells; see dtss_http(7). gRPC has them as metadata. */
+
+#define CELL_LIST_CAP (DTSS_CELLS_MAX * sizeof "255")
+
+/* Reads the request's headers. Returns 1 if one is invalid; the exchange then has its reply. */
+int cell_headers_refuse(struct exchange *x);
+/* Adds their flags to a request for the node. A cell that the handler has chosen stays. */
+void cell_headers_apply(const struct exchange *x, struct dtss_request *request);
+/* Adds the cells that the node's current response lacks to x->missing. */
+void cell_headers_note(struct exchange *x);
+int cell_headers_lacks(const struct exchange *x);                                  /* 1: A cell is missing. */
+void cell_headers_missing(const struct exchange *x, char ret_text[CELL_LIST_CAP]); /* "1,2" */
+void cell_headers_report(struct exchange *x);                                      /* in x->response */
+
+#endif
