@@ -52,6 +52,9 @@ func (j *Jobs) exchange(ctx context.Context, kind uint32, frame func(token uint6
 		j.mu.Unlock()
 		return nil, fail(-3, "the request is too large (%d bytes)", len(c.frame))
 	}
+	if j.worker != nil && j.worker.announced {
+		j.worker.accompany()
+	}
 	j.unsent = append(j.unsent, c)
 	j.put()
 	j.mu.Unlock()

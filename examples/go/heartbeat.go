@@ -9,7 +9,7 @@ import (
 
 // beat sends a heartbeat. Here and below the caller holds the lock.
 func (w *worker) beat(now time.Time) {
-	w.news, w.beaten = false, now
+	w.news, w.announced, w.beaten = false, false, now
 	if w.j.conn == nil {
 		return
 	}

@@ -213,6 +213,7 @@ func (t *Task) encode(w *writer) {
 // also matches ErrUnknown. Give the tasks a Key to repeat such a call safely.
 func (j *Jobs) Submit(ctx context.Context, tasks ...Task) ([]uint64, error) {
 	var err error
+	j.announce()
 	tasks = append([]Task{}, tasks...)
 	for i := range tasks {
 		if err = j.prepare(ctx, &tasks[i]); err != nil {
@@ -255,7 +256,7 @@ func (j *Jobs) submit(ctx context.Context, tasks []Task) ([]uint64, error) {
 	if err != nil {
 		return nil, err
 	}
-	var ids []uint64
+	ids := make([]uint64, 0, len(tasks))
 	for n := r.u32(); n > 0 && !r.bad; n-- {
 		ids = append(ids, r.u64())
 	}

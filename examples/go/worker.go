@@ -34,19 +34,20 @@ type worker struct {
 	handling int             // handlers that have not returned
 	storing  context.Context // ends when Work no longer waits for results to be stored
 
-	held     map[uint64]*Attempt // by fence
-	active   map[uint64]*Attempt // by task: the newest attempt, unless it has ended
-	unlisted int                 // attempts that have not ended and that no heartbeat has listed yet
-	orphans  int                 // that still run
-	news     bool                // the scheduler should know at once
-	newsAt   time.Time           // since then
-	beaten   time.Time
-	number   uint64 // of the last heartbeat
-	heard    uint64 // the last that was answered
-	heardAt  time.Time
-	sent     [sentMax]time.Time
-	orphan   time.Duration // so long work goes on while connections are refused
-	members  memberList
+	held      map[uint64]*Attempt // by fence
+	active    map[uint64]*Attempt // by task: the newest attempt, unless it has ended
+	unlisted  int                 // attempts that have not ended and that no heartbeat has listed yet
+	orphans   int                 // that still run
+	news      bool                // the scheduler should know at once
+	newsAt    time.Time           // since then
+	announced bool                // A submission is being prepared.
+	beaten    time.Time
+	number    uint64 // of the last heartbeat
+	heard     uint64 // the last that was answered
+	heardAt   time.Time
+	sent      [sentMax]time.Time
+	orphan    time.Duration // so long work goes on while connections are refused
+	members   memberList
 
 	incarnation uint64
 	identity    []byte
@@ -75,6 +76,26 @@ func (w *worker) change() {
 func (w *worker) advance() {
 	if !w.news || w.unlisted == 0 {
 		w.change()
+	}
+}
+
+// announce lets a pending heartbeat wait briefly for a submission, so that the scheduler stores both in one commit.
+func (j *Jobs) announce() {
+	if j == nil {
+		return
+	}
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	if j.worker != nil {
+		j.worker.announced = true
+	}
+}
+
+// accompany sends the heartbeat that has waited for the announced submission.
+func (w *worker) accompany() {
+	w.announced = false
+	if w.news && w.unlisted == 0 && w.handle != nil && w.err == nil && w.number-w.heard < unheardMax {
+		w.beat(time.Now())
 	}
 }
 
@@ -194,7 +215,7 @@ func (w *worker) round() (time.Duration, bool) {
 		next = now
 		if w.number-w.heard >= unheardMax {
 			next = w.beaten.Add(gather)
-		} else if w.unlisted > 0 {
+		} else if w.unlisted > 0 || w.announced {
 			next = w.newsAt.Add(briefTask)
 		}
 	}
@@ -305,7 +326,9 @@ func (w *worker) acked(r *reader) {
 	case a == nil:
 	case kind == 2 && a.state == ended:
 		delete(w.held, fence)
-		w.wake()
+		if w.leaving {
+			w.wake()
+		}
 	case kind == 1:
 		a.startAcked = true
 		if result < 0 {
