@@ -153,16 +153,17 @@ struct dtss_agent {
 	uint64_t drain_ns; /* what runs is stopped then */
 
 	/* heartbeats */
-	uint8_t changed;       /* something that the scheduler should know at once ... */
-	uint64_t changed_ns;   /* ... since then */
-	uint8_t long_poll;     /* DTSS_AGENT_LONG_POLL */
-	uint8_t accepted;      /* the last heartbeat that was answered was taken */
-	uint8_t more;          /* the last one could not carry all reports */
-	uint8_t send;          /* one is to be handed out */
-	uint64_t sent_ns;      /* mono time of the last */
-	uint64_t number;       /* of the last; 0: none yet */
-	uint64_t answered;     /* the highest that was answered */
-	uint64_t reset_number; /* those up to here were for another store */
+	uint8_t changed;         /* The scheduler should hear of a change ... */
+	uint64_t changed_ns;     /* ... at this time. */
+	uint32_t start_delay_ms; /* see agent_delay_starts() */
+	uint8_t long_poll;       /* DTSS_AGENT_LONG_POLL */
+	uint8_t accepted;        /* the last heartbeat that was answered was taken */
+	uint8_t more;            /* the last one could not carry all reports */
+	uint8_t send;            /* one is to be handed out */
+	uint64_t sent_ns;        /* mono time of the last */
+	uint64_t number;         /* of the last; 0: none yet */
+	uint64_t answered;       /* the highest that was answered */
+	uint64_t reset_number;   /* those up to here were for another store */
 	int64_t answered_ns;
 	uint64_t sent[DTSS_AGENT_SENT_MAX]; /* sending times, by number modulo the length */
 	struct dtss_message message;
@@ -215,6 +216,7 @@ uint64_t agent_deadline_next(const struct dtss_agent *a);
 
 /* heartbeat.c */
 void agent_changed(struct dtss_agent *a);
+void agent_changed_by(struct dtss_agent *a, uint64_t due_ns);
 uint64_t agent_heartbeat_due(const struct dtss_agent *a);
 void agent_heartbeat_make(struct dtss_agent *a);
 uint32_t agent_used(const struct dtss_agent *a);

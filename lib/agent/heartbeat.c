@@ -3,15 +3,18 @@
 #include "agent/agent.h"
 #include "base/check.h"
 
-/* Something that the scheduler should know at once. All changes before the next tick make one heartbeat. */
-void agent_changed(struct dtss_agent *a)
+/* Asks for a heartbeat at this time or earlier. All changes before it is sent share that heartbeat. */
+void agent_changed_by(struct dtss_agent *a, uint64_t due_ns)
 {
 	DTSS_ASSERT(a->count <= a->cap);
-	DTSS_ASSERT(!a->changed || a->changed_ns <= a->now.mono_ns);
-	if (a->changed)
-		return;
+	if (!a->changed || due_ns < a->changed_ns)
+		a->changed_ns = due_ns;
 	a->changed = 1;
-	a->changed_ns = a->now.mono_ns;
+}
+
+void agent_changed(struct dtss_agent *a)
+{
+	agent_changed_by(a, a->now.mono_ns);
 }
 
 /* Slots in use. An attempt that waits for an older one of its task to end will take over that one's slot. */

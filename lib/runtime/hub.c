@@ -209,6 +209,8 @@ static int hub_open_node(struct hub *h, const struct hub_config *cfg, char *mess
 	rc = dtss_node_open(&h->node, &node, dtss_now());
 	if (rc < 0)
 		h->node = NULL;
+	else
+		node_local_delay_starts(h->node, HUB_BRIEF_MS);
 	if (rc < 0 && message != NULL && message[0] == '\0')
 		snprintf(message, HUB_MESSAGE_MAX, "%s", dtss_strerror(rc));
 	return rc;

@@ -12,6 +12,8 @@
 #endif
 #define HUB_WAITERS 256       /* lists of those who wait for a task, by its number */
 #define HUB_GATHER_NS 2000000 /* While prefetched work is at hand, ends wait so long to travel together. */
+#define HUB_BRIEF_MS 2        /* An attempt that ends within this time reports its start with its end. */
+#define HUB_UNWATCH_TURNS 64  /* After so many turns without a waiter, the hub stops receiving events. */
 
 /* A list that a keep function builds. */
 struct hub_found {
@@ -86,6 +88,7 @@ struct hub {
 	struct hub_waiter *waiters[HUB_WAITERS];
 	struct hub_waiter *told; /* of hub_watch(), ended */
 	int waiting;
+	int idle_turns; /* since somebody last waited, up to HUB_UNWATCH_TURNS */
 	int tell[2];
 	pthread_condattr_t clock;
 	const char **tags; /* one block, which the node borrows */

@@ -48,7 +48,7 @@ from ._options import Options
 from ._outbox import Outboxes
 from ._postgres import Uncommitted, driver_of
 from ._run import declare, work
-from ._spec import (SUBMIT_MANY_MAX, Packed, as_json, base_spec, drop_inherited_headers, payload_of, specs,
+from ._spec import (SUBMIT_MANY_MAX, Packed, as_json, base_spec, drop_inherited_headers, payload_of, spec_from, specs,
                     use_start_times)
 from ._sqlalchemy import unwrap_sqlalchemy
 
@@ -350,6 +350,7 @@ class Task(Generic[P, R]):
         functools.update_wrapper(self, function)
         self.queue, self.function, self.name, self._options = queue, function, shape.name, options
         self.shape, self._raw, self._retry_on = shape, isinstance(shape, RawShape), retry_on
+        self._template: Tuple[Optional[str], Any] = (None, None)  # the call tag and the base_spec() of the last submit
 
     def __call__(self, *args: P.args, **kwargs: P.kwargs) -> R:
         return self.function(*args, **kwargs)
@@ -372,7 +373,17 @@ class Task(Generic[P, R]):
         if tx is not None:
             return Job(self.queue, self._insert(tx, call), self._raw)
         self._warn_if_repeated(call)
-        return Job(self.queue, self._submit(self._specs([call]))[0], self._raw, call.options.key is not None)
+        return Job(self.queue, self._submit(self._spec(call))[0], self._raw, call.options.key is not None)
+
+    def _spec(self, call: Packed) -> Any:
+        """Most calls differ from the previous one only in their payload."""
+        options, (tag, template) = call.options, self._template
+        if options is not self._options or options.debounce or options.inherited:
+            return self._specs([call])
+        if tag != call.tag:
+            template = base_spec(self.name, self.queue.name, options, None, call.tag if self.queue.path else "")
+            self._template = call.tag, template
+        return spec_from(template, call.payload)
 
     def _pack(self, args: Tuple[Any, ...], kwargs: Dict[str, Any], hooks: bool = True) -> Packed:
         options = self._options

@@ -44,6 +44,15 @@ def specs(name: str, queue: str, calls: List[Packed], group: Optional[str], tagg
     return made
 
 
+def spec_from(template: Any, payload: bytes) -> Any:
+    """Like specs() for one call without a debounce key of its own, but reuse the result of base_spec()."""
+    made: Any = (c.dtss_task_spec * 1).from_buffer_copy(template)
+    spec, pointer = made[0], ctypes.c_char_p(payload)
+    spec.payload, spec.payload_len = ctypes.c_size_t.from_buffer(pointer).value, len(payload)
+    made.keep, made.inherited = (template, pointer), False
+    return made
+
+
 def use_start_times(made: Any) -> bool:
     """Replace delays with start times, which a scheduler of release 0.2 understands. Return whether there were any."""
     delayed = [spec for spec in made if spec.delay_ms]

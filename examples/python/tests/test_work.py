@@ -397,3 +397,19 @@ def test_why_names_the_call_that_no_worker_accepts(place):
         while not job.why().startswith("no worker accepts the call f({name});"):
             pass
     """)
+
+
+def test_a_client_hears_of_a_result_after_a_long_time_without_waiting(place):
+    """The client stops receiving events meanwhile. Without them, an await would take 10 s."""
+    assert place.run("""
+        import asyncio, threading
+        from app import q
+        task = q.task(name="same")(lambda value: value)
+        threading.Thread(target=q.work, daemon=True).start()
+        async def main():
+            for value in range(2):
+                print(await asyncio.wait_for(task.options(delay=0.05).submit(value), 9))
+                for _ in range(100):
+                    q.job(1).state
+        asyncio.run(main())
+    """) == "0\n1\n"

@@ -54,5 +54,7 @@ void node_linked_events(struct dtss_node *n, struct node_request *r)
 		n->events[n->event_count++] = a->u.events.events[i];
 		l->watch_after = a->u.events.events[i].seq;
 	}
+	if (!l->watch)
+		l->watch_after = LINK_WATCH_NOW;
 	node_request_free(n, r);
 }

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
+#include "agent/tune.h"
 #include "node/node.h"
 
 /*
@@ -53,8 +54,10 @@ int node_local_open(struct dtss_node *n, struct dtss_time now)
 	if (rc < 0) {
 		n->local.agent = NULL;
 		node_local_close(n);
+		return rc;
 	}
-	return rc < 0 ? rc : dtss_agent_resize(n->local.agent, now, n->cfg.slots); /* 0 would be its default */
+	agent_delay_starts(n->local.agent, n->local.start_delay_ms);
+	return dtss_agent_resize(n->local.agent, now, n->cfg.slots); /* 0 would be its default */
 }
 
 void node_local_close(struct dtss_node *n)
@@ -230,6 +233,7 @@ void node_local_last_word(struct dtss_node *n)
 		return;
 	last.mono_ns = n->awake_ns;
 	last.wall_ns = (int64_t)(n->awake_ns + n->wall_offset);
+	agent_delay_starts(n->local.agent, 0);
 	(void)dtss_agent_tick(n->local.agent, last); /* it cannot fail */
 	(void)node_local_actions(n, last);
 }

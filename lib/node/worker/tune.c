@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "node/worker/tune.h"
-#include "agent/retag.h"
+#include "agent/tune.h"
 #include "node/node.h"
 
 void node_local_retag(struct dtss_node *n, struct dtss_time now, const char **tags, size_t count)
@@ -12,6 +12,18 @@ void node_local_retag(struct dtss_node *n, struct dtss_time now, const char **ta
 	n->dirty = 1;
 	if (n->local.agent != NULL)
 		agent_retag(n->local.agent, now, tags, count + (count + 2 <= DTSS_WORKER_TAGS_MAX ? 2 : 1));
+}
+
+void node_local_delay_starts(struct dtss_node *n, uint32_t ms)
+{
+	n->local.start_delay_ms = n->linked.wire != NULL ? ms : 0;
+}
+
+void node_link_unwatch(struct dtss_node *n)
+{
+	n->linked.watch = 0;
+	if (!n->linked.watching)
+		n->linked.watch_after = LINK_WATCH_NOW;
 }
 
 int node_local_admit(struct dtss_node *n, struct dtss_time now)

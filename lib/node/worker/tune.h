@@ -11,6 +11,10 @@
  * until the next call or until the node is closed.
  */
 void node_local_retag(struct dtss_node *n, struct dtss_time now, const char **tags, size_t count);
+/* Saves the scheduler a commit for each brief attempt of a client: see agent_delay_starts(). Call it before the first take. */
+void node_local_delay_starts(struct dtss_node *n, uint32_t ms);
+/* Stops receiving events over the link, until dtss_node_event() is called again. */
+void node_link_unwatch(struct dtss_node *n);
 /* Registers a worker that has no slots. Returns 1 once the scheduler has accepted it, 0 until then, or an error. */
 int node_local_admit(struct dtss_node *n, struct dtss_time now);
 /* Returns why the link is down, if waiting is unlikely to fix it; or "". */

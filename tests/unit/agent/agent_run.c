@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
 #include <string.h>
+#include "agent/tune.h"
 #include "support/agent_story.h"
 
 Suite *suite_unit_agent_run(void);
@@ -50,6 +51,32 @@ START_TEST(changes_of_one_instant_make_one_heartbeat)
 	story_until(&s, 60);
 	story_says(&s, "[  50] send 2: seen 2, used 2/4, running 7@1, running 8@2; "
 		       "report started 7@1; report started 8@2\n");
+	story_close(&s);
+}
+END_TEST
+
+START_TEST(a_delayed_start_is_reported_with_the_end_or_after_the_delay)
+{
+	struct agent_story s;
+
+	story_open(&s, 2);
+	agent_delay_starts(s.agent, 2);
+	story_answer(&s, 1, DTSS_OK);
+	ck_assert_int_eq(story_assign(&s, 7, 1, 0), 0);
+	ck_assert_int_eq(story_assign(&s, 8, 2, 0), 0);
+	story_skip(&s);
+	s.answers = 1;
+	story_until(&s, 10);
+	ck_assert_int_eq(story_started(&s, 1), 0);
+	story_until(&s, 11);
+	story_says(&s, "");
+	ck_assert_int_eq(story_exit(&s, 1, 0), 0);
+	story_says(&s, "[  11] send 2: seen 2, used 1/2, ended 7@1, leased 8@2; "
+		       "report started 7@1; report ended 7@1 exit 0\n"
+		       "[  11] forget 7@1\n");
+	ck_assert_int_eq(story_started(&s, 2), 0);
+	story_until(&s, 20);
+	story_says(&s, "[  13] send 3: seen 2, used 1/2, running 8@2; report started 8@2\n");
 	story_close(&s);
 }
 END_TEST
@@ -278,6 +305,7 @@ Suite *suite_unit_agent_run(void)
 
 	tcase_add_test(tc, a_normal_run);
 	tcase_add_test(tc, changes_of_one_instant_make_one_heartbeat);
+	tcase_add_test(tc, a_delayed_start_is_reported_with_the_end_or_after_the_delay);
 	tcase_add_test(tc, a_report_is_repeated_until_it_is_acknowledged);
 	tcase_add_test(tc, a_start_that_is_refused_as_stale_is_stopped);
 	tcase_add_test(tc, nobody_answers_and_the_agent_stays_calm);

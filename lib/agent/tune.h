@@ -1,10 +1,14 @@
 /* SPDX-License-Identifier: MIT */
-#ifndef DTSS_AGENT_RETAG_H
-#define DTSS_AGENT_RETAG_H
+#ifndef DTSS_AGENT_TUNE_H
+#define DTSS_AGENT_TUNE_H
 
 #include <dtss/agent.h>
 
+/* Settings that only the in-process worker needs. */
+
 /* Replaces all tags, including the release tag. The array is borrowed until the next call or until the agent is freed. */
 void agent_retag(struct dtss_agent *a, struct dtss_time now, const char **tags, size_t count);
+/* Lets the report of a start wait this long, so that a brief attempt reports its start and its end together. */
+void agent_delay_starts(struct dtss_agent *a, uint32_t ms);
 
 #endif

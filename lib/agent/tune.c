@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "agent/retag.h"
+#include "agent/tune.h"
 #include "agent/agent.h"
 #include "base/check.h"
 
@@ -11,4 +11,11 @@ void agent_retag(struct dtss_agent *a, struct dtss_time now, const char **tags, 
 	a->tags = tags;
 	a->tag_count = count;
 	agent_changed(a);
+}
+
+void agent_delay_starts(struct dtss_agent *a, uint32_t ms)
+{
+	a->start_delay_ms = ms;
+	if (a->changed && a->changed_ns > a->now.mono_ns)
+		a->changed_ns = a->now.mono_ns;
 }
