@@ -14,20 +14,29 @@
 
 /* ---- lifetime ---- */
 
-static int call_attach(struct dtss_node *n, struct node_request *whole, struct node_request *part)
+static struct cell_call *call_of(struct dtss_node *n, struct node_request *whole)
 {
 	struct cell_call *call = whole->call;
 
 	if (call == NULL) {
 		call = whole->call = keep_take(&whole->keep, sizeof *call);
 		if (call == NULL)
-			return DTSS_E_NOMEM;
+			return NULL;
 		call->whole = whole;
 		call->next = n->calls.wholes;
 		if (call->next != NULL)
 			call->next->prev = call;
 		n->calls.wholes = call;
 	}
+	return call;
+}
+
+static int call_attach(struct dtss_node *n, struct node_request *whole, struct node_request *part)
+{
+	struct cell_call *call = call_of(n, whole);
+
+	if (call == NULL)
+		return DTSS_E_NOMEM;
 	*(call->last != NULL ? &call->last->part->next : &call->parts) = part;
 	call->last = part;
 	call->pending++;
@@ -141,6 +150,37 @@ int cell_calls_round(struct dtss_node *n, struct dtss_time now)
 	return 1;
 }
 
+void cell_pause(struct dtss_node *n, struct dtss_time now, struct node_request *whole, cell_all_done *done)
+{
+	struct cell_call *call = call_of(n, whole);
+
+	if (call == NULL) {
+		node_answer(n, whole, DTSS_E_NOMEM, 0);
+		return;
+	}
+	call->all_done = done;
+	call->paused = 1;
+	if (n->cells->resume_ns == 0)
+		n->cells->resume_ns = node_ns_after(now, CELL_PAUSE_MS);
+}
+
+void cell_calls_resume(struct dtss_node *n, struct dtss_time now)
+{
+	struct cell_call *call, *next;
+
+	n->cells->resume_ns = 0;
+	for (call = n->calls.wholes; call != NULL; call = next) {
+		cell_all_done *const done = call->all_done;
+
+		next = call->next;
+		if (!call->paused || !call_is_open(n, call->whole))
+			continue;
+		call->paused = 0;
+		call->all_done = NULL;
+		done(n, now, call->whole);
+	}
+}
+
 void cell_when_all(struct node_request *whole, cell_all_done *done)
 {
 	DTSS_ASSERT(whole->call->pending > 0);
@@ -218,13 +258,14 @@ static int call_reads(const struct dtss_request *request)
 }
 
 static struct node_request *call_part(struct dtss_node *n, struct node_request *whole, uint32_t cell,
-				      const struct dtss_request *request, cell_done *done)
+				      const struct dtss_request *request, uint32_t flags, cell_done *done)
 {
 	struct node_request *part = node_request_new(n, request->token, request->type);
 	struct cell_part *p = part != NULL ? keep_take(&part->keep, sizeof *p) : NULL;
 
 	if (p != NULL) {
-		*p = (struct cell_part){ .cell = cell, .node = n, .done = done, .reads = call_reads(request) };
+		*p = (struct cell_part){ .cell = cell, .node = n, .done = done, .flags = flags };
+		p->reads = call_reads(request) || flags & CELL_ASK_LOOKUP;
 		p->repeatable = p->reads || request->type == DTSS_REQUEST_LOG_APPEND ||
 				(request->once != NULL && node_request_is_once(request->type));
 		part->part = p;
@@ -314,12 +355,11 @@ static void call_local(struct dtss_node *n, struct dtss_time now, struct node_re
 struct node_request *cell_ask(struct dtss_node *n, struct dtss_time now, struct node_request *whole, uint32_t cell,
 			      const struct dtss_request *request, uint32_t flags, cell_done *done)
 {
-	struct node_request *part = call_part(n, whole, cell, request, done);
+	struct node_request *part = call_part(n, whole, cell, request, flags, done);
 	struct dtss_request asked = *request;
 
 	if (part == NULL)
 		return NULL;
-	part->part->flags = flags;
 	asked.size = sizeof asked;
 	asked.actor = whole != NULL ? whole->actor : NULL;
 	asked.principal = whole != NULL && !(flags & CELL_ASK_SYSTEM) ? whole->principal : NULL;
@@ -337,7 +377,7 @@ struct node_request *cell_ask_url(struct dtss_node *n, struct dtss_time now, str
 				  const char *urls, const char *token, const struct dtss_request *request,
 				  cell_done *done)
 {
-	struct node_request *part = call_part(n, whole, DTSS_CELLS_MAX, request, done);
+	struct node_request *part = call_part(n, whole, DTSS_CELLS_MAX, request, 0, done);
 	struct dtss_request asked = { .size = sizeof asked, .type = request->type, .u = request->u };
 	struct cell_peer *peer;
 

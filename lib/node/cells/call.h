@@ -25,7 +25,8 @@ enum cell_ask_flag {
 	CELL_ASK_LOCAL = 1, /* The cell executes the part itself. Without this flag, another cell may route it on. */
 	CELL_ASK_WAIT =
 		2, /* EVENTS: The part has no time limit, and waits in the other cell until there is an event. */
-	CELL_ASK_SYSTEM = 4 /* The part has no principal, and so all rights. */
+	CELL_ASK_SYSTEM = 4, /* The part has no principal, and so all rights. */
+	CELL_ASK_LOOKUP = 16 /* SUBMIT: The cell only reports which names it has; see place/lookup.c. */
 };
 
 /* whole is NULL if the part has none. Such a part always gets its callback, also if the node has stopped leading,
@@ -55,6 +56,7 @@ struct cell_call {
 	struct node_request *whole, *last, *adopted;
 	cell_all_done *all_done;
 	int writes; /* 1: A part may have changed something. */
+	int paused; /* 1: all_done is due at n->cells->resume_ns. */
 	struct cell_call *prev, *next;
 };
 
@@ -78,7 +80,10 @@ struct node_request *cell_ask_url(struct dtss_node *n, struct dtss_time now, str
 				  cell_done *done);
 /* Calls done once no part of the whole is pending. At least one is pending now, and none has a callback of its own. */
 void cell_when_all(struct node_request *whole, cell_all_done *done);
-/* The next two answer the whole themselves if there is no memory. */
+/* The next three answer the whole themselves if there is no memory. */
+/* Calls done after at most CELL_PAUSE_MS. No part may be pending. */
+#define CELL_PAUSE_MS 20
+void cell_pause(struct dtss_node *n, struct dtss_time now, struct node_request *whole, cell_all_done *done);
 /* Asks one cell, whose response becomes that of the whole. */
 void cell_forward(struct dtss_node *n, struct dtss_time now, struct node_request *whole, uint32_t cell,
 		  const struct dtss_request *request, uint32_t flags);

@@ -85,12 +85,16 @@ int node_cells_round(struct dtss_node *n, struct dtss_time now)
 		next = peer->next;
 		more |= cell_peer_round(peer, now);
 	}
+	if (n->cells != NULL && n->cells->resume_ns != 0 && now.mono_ns >= n->cells->resume_ns) {
+		cell_calls_resume(n, now);
+		more = 1;
+	}
 	return n->calls.answered.head != NULL ? cell_calls_round(n, now) : more;
 }
 
 uint64_t node_cells_next_ns(const struct dtss_node *n)
 {
-	uint64_t next = DTSS_NEVER;
+	uint64_t next = n->cells != NULL && n->cells->resume_ns != 0 ? n->cells->resume_ns : DTSS_NEVER;
 
 	for (const struct cell_peer *peer = n->calls.peers; peer != NULL; peer = peer->next) {
 		const uint64_t due = cell_peer_next_ns(peer);

@@ -53,6 +53,7 @@ struct cell_address {
 struct node_cells {
 	uint64_t version;        /* of the map */
 	struct cell_set members; /* This cell is not among them while it is being added, or after its removal. */
+	uint64_t resume_ns;      /* for the requests in cell_pause(); 0: there are none */
 	struct cell_peer *peers[DTSS_CELLS_MAX];
 };
 

@@ -30,6 +30,7 @@ int cell_peer_round(struct cell_peer *peer, struct dtss_time now); /* It may clo
 uint64_t cell_peer_next_ns(const struct cell_peer *peer);
 
 /* call.c */
+void cell_calls_resume(struct dtss_node *n, struct dtss_time now);
 int cell_calls_round(struct dtss_node *n, struct dtss_time now);
 void cell_calls_end(struct dtss_node *n, int answer); /* Fails the unanswered wholes, or frees them if answer is 0. */
 

@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include "codec/forward.h"
 #include "node/cells/call.h"
+#include "node/cells/place/place.h"
 
 /* Decides which cells execute a request. Each function returns 1 if it has taken the request, and 0 if it runs here. */
 
@@ -14,11 +15,20 @@ static int route_refuse(struct dtss_node *n, struct node_request *r, int error, 
 	return 1;
 }
 
+/* A request that must run in this cell still cannot create a task or a schedule that belongs to another. */
+static int route_here(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+		      const struct dtss_request *request)
+{
+	if (request->type == DTSS_REQUEST_SUBMIT)
+		return cell_route_submit(n, now, r, request, 1);
+	return request->type == DTSS_REQUEST_SCHEDULE && cell_route_schedule(n, now, r, request, 1);
+}
+
 static int route_to(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 		    const struct dtss_request *request, uint32_t cell)
 {
 	if (cell == cell_self(n))
-		return 0;
+		return route_here(n, now, r, request);
 	cell_forward(n, now, r, cell, request, CELL_ASK_LOCAL);
 	return 1;
 }
@@ -48,6 +58,16 @@ static int route_type(struct dtss_node *n, struct dtss_time now, struct node_req
 		return route_task(n, now, r, request, request->u.log_append.task);
 	case DTSS_REQUEST_LOG_READ:
 		return route_task(n, now, r, request, request->u.log_read.task);
+	case DTSS_REQUEST_SUBMIT:
+		return cell_route_submit(n, now, r, request, 0);
+	case DTSS_REQUEST_SCHEDULE:
+		return cell_route_schedule(n, now, r, request, 0);
+	case DTSS_REQUEST_GROUP:
+		return cell_route_group(n, now, r, request);
+	case DTSS_REQUEST_QUEUE_SET:
+	case DTSS_REQUEST_LIMIT_SET:
+	case DTSS_REQUEST_WAIT_CHECK:
+		return cell_route_share(n, now, r, request);
 	default: /* A worker belongs to the cell that it talks to, so HEARTBEAT and PLACE stay here. */
 		return 0;
 	}
@@ -71,7 +91,7 @@ int node_route(struct dtss_node *n, struct dtss_time now, struct node_request *r
 	if (n->cells == NULL)
 		return route_alone(n, r, request);
 	if (request->cell_flags & DTSS_CELLS_HERE || (r->origin != NULL && r->origin->flags & CELL_ASK_LOCAL))
-		return 0;
+		return route_here(n, now, r, request);
 	if (r->actor == NULL)
 		r->actor = keep_string(&r->keep, request->actor);
 	if (r->keep.failed) {

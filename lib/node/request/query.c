@@ -2,6 +2,7 @@
 #include <string.h>
 #include "core/driver.h"
 #include "base/sentence.h"
+#include "node/cells/place/place.h"
 #include "node/node.h"
 
 /* What asks and changes nothing that is stored. Answers about volatile things are not held. */
@@ -44,6 +45,8 @@ void node_explain_begin(struct dtss_node *n, struct dtss_time now, struct node_r
 		return;
 	}
 	(void)retry_links(n->sched, r->task, &r->links);
+	if (rc == 0 && n->cells != NULL)
+		cell_explain(n, r, &explanation);
 	if (rc == 0)
 		r->answer.u.explanation = keep_explanation(&r->keep, &explanation);
 	node_answer_engine(n, r, rc, dtss_sched_seq(n->sched));

@@ -4,6 +4,7 @@
 #include "codec/spec.h"
 #include "core/driver.h"
 #include "node/access/access.h"
+#include "node/cells/place/place.h"
 #include "node/node.h"
 
 /*
@@ -69,6 +70,8 @@ void node_submit_run(struct dtss_node *n, struct dtss_time now, struct node_requ
 	for (size_t i = 0; r->principal != NULL && i < count; i++)
 		if (node_access_joins(n, r, &specs[i], i))
 			return;
+	if (n->cells != NULL && (r->specs != NULL || r->admission != NULL) && cell_submit_is_stale(n, r, specs, count))
+		return;
 	rc = DTSS_E_NOT_FOUND;
 	if (r->specs != NULL || !retry_leads(n->sched, specs, count))
 		rc = node_engine_submit(n, now, specs, r->hashes, count, ids, known);

@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: MIT */
+#include "node/cells/place/plan.h"
+
+#include <string.h>
+#include "core/driver.h"
+
+/* Finds a group or a schedule by its name, which does not say in which cell it is. */
+
+/* The name exists nowhere only if every cell says so. */
+static void named_responded(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			    struct node_request *part)
+{
+	(void)now;
+	if (part->answer.result == DTSS_E_NOT_FOUND || cell_is_missing(part)) {
+		if (r->call->pending > 0)
+			return;
+		CELL_PARTS_EACH (other, r)
+			if (cell_is_missing(other) && part->answer.result != DTSS_E_UNKNOWN)
+				part = other;
+	}
+	cell_respond(n, r, part);
+}
+
+void place_find(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_request *request)
+{
+	CELL_SET_EACH (cell, &n->cells->members) {
+		if (cell_ask(n, now, r, cell, request, CELL_ASK_LOCAL, named_responded) == NULL) {
+			node_answer(n, r, r->call != NULL && r->call->pending > 0 ? DTSS_E_UNKNOWN : DTSS_E_NOMEM, 0);
+			return;
+		}
+	}
+}
+
+int cell_route_group(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+		     const struct dtss_request *request)
+{
+	const char *name = request->u.group.name;
+	struct dtss_group group;
+
+	if (name == NULL || strlen(name) > DTSS_NAME_LEN_MAX || group_get(n->sched, name, &group) == 0)
+		return 0;
+	place_find(n, now, r, request);
+	return 1;
+}

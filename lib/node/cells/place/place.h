@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSS_NODE_CELLS_PLACE_H
+#define DTSS_NODE_CELLS_PLACE_H
+
+#include "node/node.h"
+
+/*
+ * Placement decides which cell creates a task or a schedule, and finds the cell of a named object. See dtss_cells(7).
+ *
+ *      submit.c ──► plan.c ──► this cell ── a new group, or a queue that has moved ──► lookup.c ──► plan.c again
+ *                      ├─────► another cell, which plans again with its own map
+ *                      └─────► several cells: split.c
+ */
+
+/* The cases of route.c. Each returns 1 if it has taken the request. With stay, nothing may be created in another cell. */
+int cell_route_submit(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+		      const struct dtss_request *request, int stay);
+int cell_route_schedule(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			const struct dtss_request *request, int stay);
+int cell_route_group(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+		     const struct dtss_request *request);
+int cell_route_share(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+		     const struct dtss_request *request);
+
+/* Checks for requests that run in this cell. They need n->cells. The first two return 1 if they have failed the request. */
+/* For a submit that has waited for the store: the placement of its keys may have changed meanwhile. */
+int cell_submit_is_stale(struct dtss_node *n, struct node_request *r, const struct dtss_task_spec *specs, size_t count);
+int cell_retry_is_refused(struct dtss_node *n, struct node_request *r, const char *queue);
+int cell_has_queue(const struct dtss_node *n, const char *queue);
+/* Adds the task's cell to an explanation that is about missing workers. */
+void cell_explain(const struct dtss_node *n, struct node_request *r, struct dtss_explanation *explanation);
+
+#endif

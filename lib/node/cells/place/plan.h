@@ -1,0 +1,106 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSS_NODE_CELLS_PLAN_H
+#define DTSS_NODE_CELLS_PLAN_H
+
+#include "node/cells/call.h"
+#include "node/cells/map.h"
+#include "node/cells/place/place.h"
+
+#define PLACE_NOWHERE DTSS_CELLS_MAX
+
+/* The things that tie a task to one cell. */
+enum place_tie_kind {
+	PLACE_FREE = 0,
+	PLACE_TASK, /* a dependency */
+	PLACE_KEY,
+	PLACE_GROUP,
+	PLACE_SINGLETON,
+	PLACE_DEBOUNCE,
+	PLACE_QUEUE, /* only in messages */
+	PLACE_WORKER,
+	PLACE_SCHEDULE,
+	PLACE_OUTBOX,
+	PLACE_REQUEST
+};
+
+struct place_tie {
+	uint32_t kind; /* enum place_tie_kind */
+	uint32_t cell;
+	const char *name; /* NULL: the kind has none */
+	uint64_t task;
+};
+
+/* The names of a task that a cell may already have. */
+enum place_name { PLACE_ITS_KEY, PLACE_ITS_GROUP, PLACE_AWAITED_GROUP, PLACE_NAMES };
+
+/* Tasks that are connected by dependencies or groups form a unit, which lives in one cell. */
+struct place_task {
+	const struct cell_placement *placement;
+	uint32_t found[PLACE_NAMES]; /* the cell that has each name, or PLACE_NOWHERE */
+	uint32_t awaits_sibling;     /* 1: Its after_group is the group of a task in the same request. */
+	uint32_t unit;               /* the index of the unit's first task */
+	uint32_t cell;               /* the result */
+	/* Only the first task of a unit has these. */
+	struct cell_set cells; /* where the unit can go */
+	struct place_tie tie;
+};
+
+struct place_plan {
+	struct dtss_task_spec *specs; /* valid, with their default queues */
+	struct place_task *tasks;
+	size_t count;
+	const char *owner;      /* of the keys; NULL: each specification names its own */
+	struct place_tie fixed; /* applies to every unit */
+	uint32_t preferred;     /* the cell for units that have a choice */
+	uint64_t spread;        /* a hash that chooses if they cannot go to that cell */
+	uint32_t is_schedule;   /* 1: All tasks form one unit. */
+	uint32_t is_workflow;   /* 1: They also get a new group for each run. */
+	uint64_t version;       /* of the map */
+	struct cell_set used;   /* the result: the cells of all tasks */
+	size_t refused;         /* after a conflict: the index of the task */
+	struct place_tie conflict[2];
+};
+
+/* --- plan.c --- */
+uint64_t place_hash(const char *name);
+struct cell_set place_cells(struct cell_list list);
+/* Returns the cell for a hash. The choice changes only if that cell leaves the set, or if a new cell takes its place. */
+uint32_t place_choose(const struct cell_set *cells, uint64_t hash);
+/* Fills in specs, tasks and count. first has the size of the caller's version. Returns 1 if it has failed the request. */
+int place_begin(struct dtss_node *n, struct node_request *r, struct place_plan *plan,
+		const struct dtss_task_spec *first, size_t count);
+/* Returns 1 and the cell of each task, or 0 after a conflict. */
+int place_solve(struct place_plan *plan, const struct cell_map *map);
+/* Fails the request with the conflict that place_solve() has just found. */
+void place_refuse(struct dtss_node *n, struct node_request *r, const struct place_plan *plan);
+/* Writes "cell 1" or "cells 1,2". A long list ends with an ellipsis. */
+void place_cells_text(char *ret, size_t cap, const struct cell_set *cells);
+
+/* --- lookup.c --- */
+/* Forgets what was found before, and notes the names that this cell has. */
+void place_look_here(const struct dtss_node *n, struct place_plan *plan);
+/* Finds the cells to ask before the plan is carried out, or refused if solved is 0. Returns 0 if there are none. A submit
+ * fails if one of the required cells does not respond. */
+int place_lookup_cells(const struct dtss_node *n, struct dtss_time now, const struct place_plan *plan, int solved,
+		       struct cell_set *ret_cells, struct cell_set *ret_required);
+void place_lookup_ask(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct place_plan *plan,
+		      const struct cell_set *cells, cell_all_done *done);
+/* Notes the responses. Returns NULL, or the failed part without which the submit cannot be decided. */
+struct node_request *place_lookup_read(struct node_request *r, struct place_plan *plan,
+				       const struct cell_set *required);
+/* The other end. Returns 0 if this cell's map is still too old; otherwise the request has been answered. */
+int place_lookup_respond(struct dtss_node *n, struct node_request *r, const struct dtss_task_spec *specs, size_t count);
+
+/* --- split.c --- */
+void place_split(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct place_plan *plan);
+
+/* --- named.c --- */
+/* Sends the request to every cell. The first response other than DTSS_E_NOT_FOUND counts. */
+void place_find(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_request *request);
+
+/* --- share.c --- */
+/* After cell_fan_out() of a change. Returns 0 if every part has succeeded. Otherwise it fails the request, and says in which
+ * cells the change was made. what names the change; repeat tells how to repeat it. */
+int place_fail_unless_all(struct dtss_node *n, struct node_request *r, const char *what, const char *repeat);
+
+#endif

@@ -1,0 +1,249 @@
+/* SPDX-License-Identifier: MIT */
+#include "node/cells/place/plan.h"
+
+#include <stdio.h>
+#include <string.h>
+#include "core/driver.h"
+
+/* Routes schedules and signals. A schedule creates all its tasks in its own cell. */
+#define PLACE_BOOT_SIGNAL "boot:"
+
+struct place_put {
+	struct place_plan plan;
+	struct dtss_request *request;
+	struct dtss_schedule def;
+	char watcher[DTSS_NAME_LEN_MAX + 1]; /* the worker or host of a file or boot trigger; "": none */
+};
+
+/* Finds NAME in "file:NAME:..." or "boot:NAME". Otherwise the result is "". */
+static void place_watcher(const char *signal, char ret[DTSS_NAME_LEN_MAX + 1])
+{
+	const char *name = "";
+
+	if (signal_is_file(signal) ||
+	    (signal != NULL && strncmp(signal, PLACE_BOOT_SIGNAL, strlen(PLACE_BOOT_SIGNAL)) == 0))
+		name = strchr(signal, ':') + 1;
+	(void)snprintf(ret, DTSS_NAME_LEN_MAX + 1, "%.*s", (int)strcspn(name, ":"), name);
+}
+
+static int place_is_watcher(const struct dtss_worker_view *worker, const char *name)
+{
+	const size_t len = strlen(DTSS_TAG_ON);
+
+	for (size_t i = 0; i < worker->tag_count; i++)
+		if (strncmp(worker->tags[i], DTSS_TAG_ON, len) == 0 && strcmp(worker->tags[i] + len, name) == 0)
+			return 1;
+	return strcmp(worker->name, name) == 0;
+}
+
+/* ---- creating and editing ---- */
+
+static int place_each_is_refused(struct dtss_node *n, struct node_request *r, const struct place_put *put)
+{
+	const struct cell_set cells = place_cells(put->plan.tasks[0].placement->cells);
+	char where[24], text[sizeof r->expected];
+
+	if (put->def.each == NULL || put->plan.tasks[0].placement->cells.count == 1)
+		return 0;
+	place_cells_text(where, sizeof where, &cells);
+	(void)snprintf(
+		text, sizeof text,
+		"a queue in a single cell, because a schedule reaches only the workers of its own cell; this queue "
+		"is in %s",
+		where);
+	node_answer_invalid(n, r, "each", text);
+	return 1;
+}
+
+/* A worker that has moved is offline in its old cell until that cell forgets it. */
+static void place_tie_watcher(struct node_request *r, struct place_put *put)
+{
+	CELL_PARTS_EACH (part, r) {
+		const struct dtss_answer *answer = &part->answer;
+
+		for (size_t i = 0;
+		     answer->type == DTSS_REQUEST_WORKERS && answer->result == 0 && i < answer->u.workers.count; i++) {
+			const struct dtss_worker_view *worker = &answer->u.workers.workers[i];
+
+			if (place_is_watcher(worker, put->watcher) &&
+			    (put->plan.fixed.kind == PLACE_FREE || worker->status == DTSS_WORKER_ONLINE))
+				put->plan.fixed = (struct place_tie){ PLACE_WORKER, part->part->cell, put->watcher, 0 };
+		}
+	}
+}
+
+/* Returns the cell that has the schedule already, or PLACE_NOWHERE. */
+static uint32_t place_holder(const struct dtss_node *n, struct node_request *r)
+{
+	uint32_t holder = PLACE_NOWHERE;
+
+	CELL_PARTS_EACH (part, r)
+		if (part->answer.type == DTSS_REQUEST_SCHEDULE && part->answer.result == 0 && holder != cell_self(n))
+			holder = part->part->cell;
+	return holder;
+}
+
+/* A schedule for the same queue can only be in a cell of that queue, so other cells may be down. */
+static struct node_request *place_unheard(struct node_request *r, const struct place_plan *plan)
+{
+	CELL_PARTS_EACH (part, r)
+		if (part->answer.result != 0 && part->answer.result != DTSS_E_NOT_FOUND &&
+		    cell_list_has(plan->tasks[0].placement->cells, part->part->cell))
+			return part;
+	return NULL;
+}
+
+/* Returns 1 if it has failed the request. */
+static int place_put_is_refused(struct dtss_node *n, struct node_request *r, struct place_put *put)
+{
+	const struct cell_map *map = cell_map(n);
+
+	put->plan.preferred = cell_map_placement(map, put->plan.specs[0].queue)->cells.numbers[0];
+	if (place_solve(&put->plan, map))
+		return place_each_is_refused(n, r, put);
+	place_refuse(n, r, &put->plan);
+	return 1;
+}
+
+static void place_put_looked_up(struct dtss_node *n, struct dtss_time now, struct node_request *r)
+{
+	struct place_put *put = r->route;
+	const uint32_t holder = place_holder(n, r);
+	const struct place_tie held = { PLACE_SCHEDULE, holder, put->def.name, 0 };
+	struct node_request *unheard;
+
+	if (holder != PLACE_NOWHERE && put->request->u.schedule->what == DTSS_SCHEDULE_ADD) {
+		cell_forward(n, now, r, holder, put->request, CELL_ASK_LOCAL); /* That cell reports the conflict. */
+		return;
+	}
+	place_tie_watcher(r, put);
+	if (holder != PLACE_NOWHERE && put->plan.fixed.kind == PLACE_WORKER && put->plan.fixed.cell != holder) {
+		put->plan.conflict[0] = held;
+		put->plan.conflict[1] = put->plan.fixed;
+		place_refuse(n, r, &put->plan);
+		return;
+	}
+	if (holder != PLACE_NOWHERE)
+		put->plan.fixed = held;
+	if (place_put_is_refused(n, r, put))
+		return;
+	unheard = holder == PLACE_NOWHERE ? place_unheard(r, &put->plan) : NULL;
+	if (unheard != NULL)
+		node_answer_problem(n, r, unheard->answer.result, &unheard->answer.problem);
+	else
+		cell_forward(n, now, r, put->plan.tasks[0].cell, put->request, CELL_ASK_LOCAL);
+}
+
+/* The lookups have no principal, because all owners share one namespace of schedules. */
+static void place_put_look_up(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct place_put *put)
+{
+	const struct dtss_schedule_request get = { .size = sizeof get,
+						   .what = DTSS_SCHEDULE_GET,
+						   .name = put->def.name };
+	const struct dtss_request schedule = { .size = sizeof schedule,
+					       .type = DTSS_REQUEST_SCHEDULE,
+					       .u.schedule = &get };
+	const struct dtss_request workers = { .size = sizeof workers, .type = DTSS_REQUEST_WORKERS };
+	const uint32_t flags = CELL_ASK_LOCAL | CELL_ASK_SYSTEM;
+
+	place_watcher(put->def.signal, put->watcher);
+	CELL_SET_EACH (cell, &n->cells->members) {
+		if (cell_ask(n, now, r, cell, &schedule, flags, NULL) == NULL ||
+		    (put->watcher[0] != '\0' && cell_ask(n, now, r, cell, &workers, flags, NULL) == NULL)) {
+			node_answer(n, r, DTSS_E_NOMEM, 0);
+			return;
+		}
+	}
+	cell_when_all(r, place_put_looked_up);
+}
+
+static int place_put(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+		     const struct dtss_request *request, int stay)
+{
+	struct place_put *put = keep_take(&r->keep, sizeof *put);
+	struct dtss_problem problem;
+	size_t at;
+
+	if (put == NULL) {
+		node_answer(n, r, DTSS_E_NOMEM, 0);
+		return 1;
+	}
+	r->route = put;
+	put->request = cell_keep_request(n, r, request);
+	if (put->request == NULL)
+		return 1;
+	(void)plan_import(&put->def, put->request->u.schedule->schedule, &problem); /* The copy was checked. */
+	put->plan.is_schedule = 1;
+	put->plan.is_workflow = put->def.task_count > 0;
+	if (place_begin(n, r, &put->plan, put->def.task, plan_task_count(&put->def)))
+		return 1;
+	if (!stay) {
+		put->def.task = put->plan.specs;
+		((struct dtss_schedule_request *)put->request->u.schedule)->schedule = &put->def;
+		place_put_look_up(n, now, r, put);
+		return 1;
+	}
+	put->plan.fixed = (struct place_tie){ PLACE_REQUEST, cell_self(n), NULL, 0 };
+	if (schedule_find(n, put->def.name, &at) == NULL)
+		return place_put_is_refused(n, r, put);
+	put->plan.fixed = (struct place_tie){ PLACE_SCHEDULE, cell_self(n), put->def.name, 0 };
+	return request->u.schedule->what == DTSS_SCHEDULE_PUT && place_put_is_refused(n, r, put);
+}
+
+/* ---- signals ---- */
+
+static void place_signalled(struct dtss_node *n, struct dtss_time now, struct node_request *r)
+{
+	size_t tasks = 0;
+
+	(void)now;
+	if (place_fail_unless_all(n, r, "the signal was delivered",
+				  r->once != NULL ? "sending it again with the same key is safe" :
+						    "it had no idempotency key, so send it only to the missing cells"))
+		return;
+	CELL_PARTS_EACH (part, r) {
+		r->answer.u.schedules.count += part->answer.u.schedules.count;
+		tasks += part->answer.u.schedules.more;
+	}
+	r->answer.u.schedules.more = (uint32_t)(tasks < DTSS_LIST_MAX ? tasks : DTSS_LIST_MAX);
+	node_answer(n, r, 0, 0);
+}
+
+/* Every agent reports its boot, and its triggers are in its own cell. Only the name of a host needs a scan. */
+static int place_is_own_boot(struct dtss_node *n, const char *signal)
+{
+	struct dtss_worker_view worker = { 0 };
+	char name[DTSS_NAME_LEN_MAX + 1];
+
+	place_watcher(signal, name);
+	if (name[0] == '\0' || dtss_sched_worker_get(n->sched, name, &worker) == 0)
+		return name[0] != '\0';
+	for (const char *after = NULL; dtss_sched_worker_next(n->sched, after, &worker) == 0; after = worker.name)
+		if (place_is_watcher(&worker, name))
+			return 1;
+	return 0;
+}
+
+int cell_route_schedule(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			const struct dtss_request *request, int stay)
+{
+	struct dtss_schedule_request known;
+	size_t at;
+
+	if (request->u.schedule == NULL || size_import(&known, sizeof known, request->u.schedule) != 0)
+		return 0; /* Invalid requests are rejected as without cells. */
+	if (known.what == DTSS_SCHEDULE_PUT || known.what == DTSS_SCHEDULE_ADD)
+		return known.schedule != NULL && place_put(n, now, r, request, stay);
+	if (stay || known.what == DTSS_SCHEDULE_LIST || known.name == NULL || strlen(known.name) > DTSS_NAME_LEN_MAX)
+		return 0;
+	if (known.what == DTSS_SCHEDULE_SIGNAL) {
+		if (place_is_own_boot(n, known.name))
+			return 0;
+		cell_fan_out(n, now, r, &n->cells->members, request, 0, place_signalled);
+		return 1;
+	}
+	if (schedule_find(n, known.name, &at) != NULL)
+		return 0;
+	place_find(n, now, r, request);
+	return 1;
+}
