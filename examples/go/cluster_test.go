@@ -24,6 +24,18 @@ func TestARequestThatADeposedLeaderFailsStaysPending(t *testing.T) {
 	}
 }
 
+func TestAnUnreachableCellFailsOnlyItsRequest(t *testing.T) {
+	var w writer
+	w.u64(1)
+	w.u32(askSubmit)
+	w.i32(ErrNotLeader.Code)
+	w.text("cell")
+	j := &Jobs{asked: map[uint64]*call{1: {answer: make(chan *reader, 1)}}}
+	if err := j.take(kindAnswer, &reader{b: w.b}, true); err != nil || len(j.asked) != 0 {
+		t.Errorf("%v, %d pending", err, len(j.asked))
+	}
+}
+
 func TestOnlyTheDenialsOfAllMembersRenewALease(t *testing.T) {
 	c, err := newCluster("dtss://a:1,b:1", "")
 	must(t, err)

@@ -59,9 +59,9 @@ func (j *Jobs) probe() {
 }
 
 // deposed reports whether a response shows that its scheduler no longer leads. The next leader knows by the idempotency key
-// whether the request was executed.
+// whether the request was executed. An error about another cell does not concern this scheduler.
 func deposed(r reader) bool {
 	r.u32() // type
 	result := r.i32()
-	return result == ErrNotLeader.Code || result == ErrUnknown.Code
+	return (result == ErrNotLeader.Code || result == ErrUnknown.Code) && r.text() != "cell"
 }

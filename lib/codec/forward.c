@@ -95,6 +95,7 @@ void forward_put_origin(struct wire_out *out, const struct dtss_request *r, cons
 	FIELDS_ORIGIN(FIELDS_PUT)
 	wire_put8(out, r->describe != 0);
 	forward_put_principal(out, r->principal);
+	wire_put8(out, query != NULL);
 	if (query != NULL)
 		forward_put_search(out, query);
 }
@@ -107,7 +108,7 @@ void forward_get_origin(struct pass *p, struct dtss_request *r, struct dtss_task
 	FIELDS_ORIGIN(FIELDS_GET)
 	r->describe = wire_in_range(&p->in, wire_get8(&p->in), 0, r->type == DTSS_REQUEST_EVENTS);
 	r->principal = forward_get_principal(p);
-	if (query != NULL)
+	if (wire_in_range(&p->in, wire_get8(&p->in), query != NULL, query != NULL) && query != NULL)
 		forward_get_search(p, query);
 }
 
@@ -131,6 +132,8 @@ void forward_put_answer_news(struct wire_out *out, const struct answer_held *hel
 		wire_put32(out, (uint32_t)held->cells.item_count);
 		wire_put_bytes(out, held->cells.items, held->cells.item_count);
 	}
+	if (news & LINKS_NEWS_INFOS)
+		wire_put32(out, (uint32_t)held->answer.u.events.count);
 	for (size_t i = 0; (news & LINKS_NEWS_INFOS) && i < held->answer.u.events.count; i++) {
 		const struct dtss_event_info *from = &held->infos[i];
 
@@ -144,7 +147,7 @@ static void forward_get_infos(struct pass *p, struct answer_held *held)
 	const size_t count = a->type == DTSS_REQUEST_EVENTS && a->result >= 0 ? a->u.events.count : 0;
 	struct dtss_event_info *infos = pass_array(p, count, sizeof *infos), first;
 
-	p->in.failed |= count == 0;
+	p->in.failed |= wire_get32(&p->in) != count || count == 0;
 	for (size_t i = 0; i < count && !p->in.failed; i++) {
 		struct dtss_event_info *to = infos != NULL ? &infos[i] : &first;
 

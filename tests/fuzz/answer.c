@@ -18,9 +18,7 @@ static int answer_read(const void *data, size_t len, const struct dtss_mem *mem,
 
 static size_t answer_write(const void *object, void *buf, size_t cap)
 {
-	const struct answer_held *held = object;
-
-	return answer_encode(&held->answer, held->links, held->link_count, 0, buf, cap);
+	return answer_encode_held(object, 0, buf, cap);
 }
 
 static void answer_release(void *object, const struct dtss_mem *mem)

@@ -17,7 +17,8 @@ static int request_read(const void *data, size_t len, const struct dtss_mem *mem
 	struct dtss_problem problem;
 	int error = request_decode(data, len, mem, &request);
 
-	if (error == DTSS_OK && request_check(request, &problem) < 0) {
+	if (error == DTSS_OK &&
+	    (request_origin(request) != NULL ? request_check_forwarded : request_check)(request, &problem) < 0) {
 		request_free(request, mem);
 		return DTSS_E_VERSION;
 	}
@@ -27,7 +28,7 @@ static int request_read(const void *data, size_t len, const struct dtss_mem *mem
 
 static size_t request_write(const void *object, void *buf, size_t cap)
 {
-	return request_encode(object, buf, cap);
+	return request_encode_forwarded(object, request_origin(object), buf, cap);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

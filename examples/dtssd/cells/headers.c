@@ -14,6 +14,14 @@ static int refuse(struct exchange *x, const char *header, const char *expected)
 	return 1;
 }
 
+/* These routes concern the scheduler itself, its agents or its outboxes. */
+static int is_local(const struct route *route)
+{
+	if (route->rule == ROUTE_RULE_ANY)
+		return route->flags & ROUTE_STANDBY || route->handle == api_link;
+	return route->rule != ROUTE_RULE_NODE;
+}
+
 int cell_headers_refuse(struct exchange *x)
 {
 	const char *partial = exchange_header(x, PARTIAL_HEADER), *cell = exchange_header(x, CELL_HEADER);
@@ -27,6 +35,8 @@ int cell_headers_refuse(struct exchange *x)
 	x->cell = (uint32_t)strtoul(cell, NULL, 10);
 	if (digits == 0 || digits > 3 || cell[digits] || x->cell >= DTSS_CELLS_MAX)
 		return refuse(x, CELL_HEADER, "a cell number from 0 to 255");
+	if (x->cell != x->server->sched->cell && is_local(x->route))
+		return refuse(x, CELL_HEADER, "this scheduler's own cell, because this request is not forwarded");
 	x->cell_flags |= DTSS_CELLS_ONE;
 	return 0;
 }

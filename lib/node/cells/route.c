@@ -73,7 +73,7 @@ static int route_type(struct dtss_node *n, struct dtss_time now, struct node_req
 	}
 }
 
-/* Without a map, the node is its only cell. */
+/* Without a map, or without wires, the node is its only cell. */
 static int route_alone(struct dtss_node *n, struct node_request *r, const struct dtss_request *request)
 {
 	if (request->cell_flags & DTSS_CELLS_ONE && request->cell != cell_self(n))
@@ -84,12 +84,23 @@ static int route_alone(struct dtss_node *n, struct node_request *r, const struct
 	return 1;
 }
 
+static int route_has_cursor(const struct dtss_request *request)
+{
+	return !(request->cell_flags & DTSS_CELLS_HERE) &&
+	       (request->type == DTSS_REQUEST_LIST || request->type == DTSS_REQUEST_FIND ||
+		request->type == DTSS_REQUEST_MANY || request->type == DTSS_REQUEST_AUDIT);
+}
+
 int node_route(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_request *request)
 {
 	struct dtss_request routed;
 
-	if (n->cells == NULL)
+	if (n->cells == NULL || n->calls.config.open == NULL)
 		return route_alone(n, r, request);
+	if (request->cursor != NULL && request->cursor[0] != '\0' && !route_has_cursor(request)) {
+		node_answer_invalid(n, r, "cursor", "no cursor for this request");
+		return 1;
+	}
 	if (request->cell_flags & DTSS_CELLS_HERE || (r->origin != NULL && r->origin->flags & CELL_ASK_LOCAL))
 		return route_here(n, now, r, request);
 	if (r->actor == NULL)

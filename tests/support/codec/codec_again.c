@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
 #include "codec/record.h"
+#include "codec/answer.h"
 #include "codec/request.h"
 #include "codec_samples.h"
 
@@ -479,6 +480,39 @@ static size_t encode_request_owner(void *buf, size_t cap)
 	return request_encode(&request, buf, cap);
 }
 
+static size_t encode_request_forwarded(void *buf, size_t cap)
+{
+	static const char *const queues[] = { "night" }, *const users[] = { "www" };
+	static const struct dtss_principal alice = { sizeof alice, "alice", 3, 0, queues, 1, users, 1, { 42 }, 91 };
+	static const dtss_task_id ids[] = { { 5 }, { 6 } };
+	static const struct dtss_task_query query = {
+		.size = sizeof query, .search = "bui", .key = "k", .depends_on = { 4 }, .ids = ids, .id_count = 2
+	};
+	static const struct request_origin origin = { 17, 2, 1, 3 };
+	struct dtss_request request = { .size = sizeof request, .type = DTSS_REQUEST_FIND, .u.find = &query };
+
+	request.principal = &alice;
+	request.cell_flags = DTSS_CELLS_PARTIAL | DTSS_CELLS_ONE;
+	request.cell = 9;
+	request.cursor = "0:5";
+	return request_encode_forwarded(&request, &origin, buf, cap);
+}
+
+static size_t encode_answer_cells(void *buf, size_t cap)
+{
+	static const struct dtss_event event = { .seq = 8, .type = DTSS_EVENT_VALUE };
+	static const struct dtss_event_info info = { "build", "night", "nightly", "backup", "alice", "worker-001", 7 };
+	static const uint8_t missing[] = { 1, 255 }, items[] = { 2 };
+	static const char *const actors[] = { NULL };
+	const struct answer_held held = {
+		.answer = { .type = DTSS_REQUEST_EVENTS, .u.events = { &event, actors, 1, 9 } },
+		.cells = { 0, missing, 2, "0:5", items, 1 },
+		.infos = &info,
+	};
+
+	return answer_encode_held(&held, 0, buf, cap);
+}
+
 #define SAMPLE_REQUEST(name, type) { "request_" #name, encode_request_##name, again_request },
 #define SAMPLE_ANSWER(name, type) { "answer_" #name, encode_answer_##name, again_answer },
 
@@ -537,6 +571,8 @@ const struct codec_sample codec_samples[] = {
 	{ "message_assign_token", encode_assign_token, again_message },
 	{ "message_renewed_token", encode_renewed_token, again_message },
 	{ "request_owner", encode_request_owner, again_request },
+	{ "request_forwarded", encode_request_forwarded, again_request },
+	{ "answer_cells", encode_answer_cells, again_answer },
 	CODEC_REQUEST_MAP(SAMPLE_REQUEST)
 		CODEC_ANSWER_MAP(SAMPLE_ANSWER){ "answer_refusal", encode_refusal, again_answer },
 };

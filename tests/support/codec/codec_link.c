@@ -14,10 +14,10 @@ int again_request(const void *data, size_t len, const struct dtss_mem *mem, void
 
 	if (error < 0)
 		return error == DTSS_E_TOO_BIG ? DTSS_E_VERSION : error;
-	if (request_check(request, &problem) < 0)
+	if ((request_origin(request) != NULL ? request_check_forwarded : request_check)(request, &problem) < 0)
 		error = DTSS_E_VERSION; /* what a node would refuse */
 	else
-		*ret_len = request_encode(request, buf, CODEC_SAMPLE_BYTES);
+		*ret_len = request_encode_forwarded(request, request_origin(request), buf, CODEC_SAMPLE_BYTES);
 	request_free(request, mem);
 	return error;
 }
@@ -29,7 +29,7 @@ int again_answer(const void *data, size_t len, const struct dtss_mem *mem, void 
 
 	if (error < 0)
 		return error;
-	*ret_len = answer_encode(&held->answer, held->links, held->link_count, 0, buf, CODEC_SAMPLE_BYTES);
+	*ret_len = answer_encode_held(held, 0, buf, CODEC_SAMPLE_BYTES);
 	answer_free(held, mem);
 	return DTSS_OK;
 }
