@@ -186,7 +186,7 @@ static void container_not_started(struct container *c, const struct init_report 
 	} else if (report->event == INIT_NO_VOLUME && (size_t)report->value < c->volumes.count) {
 		container_fail(
 			c, DTSS_CAUSE_START_FAILED, EPERM,
-			"volume \"%s\": the task's user cannot reach the target, or the source has been replaced",
+			"volume \"%s\": the task's user cannot access this path in the container, or the host path has been replaced since the agent checked it",
 			utf8_cut(text, SHOWN_MAX, c->volumes.all[report->value].target));
 	} else {
 		container_fail(c, DTSS_CAUSE_START_FAILED, failure.err, "cannot set up the task in its container: %s",

@@ -325,7 +325,7 @@ static void tell_unauthorized(const struct cli *cli, const char *error)
 		    url);
 	else if (getenv("DTSS_TASK"))
 		say("scheduler at %s requires a token; pass one with --token-file or DTSS_TOKEN. A task gets a token only if it "
-		    "has an owner; an admin can give a schedule one with dtss schedule edit --owner",
+		    "has an owner; for a scheduled task, an admin can set the owner with dtss schedule edit --owner",
 		    url);
 	else
 		say("scheduler at %s requires a token; pass its token with --token-file or DTSS_TOKEN", url);

@@ -80,8 +80,8 @@ static int is_own(struct apply *a, const char *source)
 		return json_is_true(json_object_get(a->sources, source));
 	own = import_is_source(a->im, source);
 	if (!own && import_may_be_old_target(a->im, source))
-		say("the schedules imported from %s are kept, because that is a different path; "
-		    "if this file replaces it, remove them with dtss schedule rm",
+		say("the schedules from an earlier import of %s are kept, because this import has a different path; "
+		    "if you have moved the file, remove the old schedules with dtss schedule rm",
 		    source);
 	json_object_set_new(a->sources, source, json_boolean(own));
 	return own;

@@ -37,7 +37,7 @@ static void print_created(const struct cli *cli, const json_t *token, int first)
 {
 	print_secret(cli, token);
 	if (json_is_true(json_object_get(token, "takes_over")))
-		say("an earlier token was also named %s; the new one owns its tasks and schedules",
+		say("the new token takes over the tasks and schedules of an earlier token that was also named %s",
 		    task_text(token, "name"));
 	if (first)
 		say("this is the first token, so clients now need a token. On the scheduler's machine, root and the "

@@ -199,7 +199,8 @@ static int check_ref(const char *ref, struct problem *p)
 
 	if (ref[len] == '\0' && len < OUTBOX_REF_CAP)
 		return 0;
-	return problem_set(p, DTSS_E_INVALID, "%s: expected a row's ref as at most 32 hexadecimal digits", ref);
+	return problem_set(p, DTSS_E_INVALID,
+			   "%s: expected the \"ref\" column of an outbox row, in hexadecimal (at most 32 digits)", ref);
 }
 
 void api_outbox_row_get(struct exchange *x)

@@ -466,7 +466,9 @@ static int check_store(struct settings *s, struct problem *p)
 		return problem_set(p, DTSS_E_INVALID, "--for serves a SQLite file, so the store cannot be %s",
 				   store_type_name(type));
 	if (s->file && s->sched.cell != 0)
-		return problem_set(p, DTSS_E_INVALID, "--for opens no port, so it cannot be combined with --cell");
+		return problem_set(
+			p, DTSS_E_INVALID,
+			"--cell cannot be used with --for, which opens no port for other cells to connect to");
 	if (s->store_schema && type != STORE_TYPE_POSTGRES)
 		return refuse_for_store(s, "store-schema", "PostgreSQL", p);
 	if ((s->state_dir || s->store_bytes_max) && !store_has_replica(s->store))

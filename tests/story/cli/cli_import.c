@@ -196,7 +196,7 @@ START_TEST(a_crontab_stays_the_same_when_its_link_is_switched)
 		"dtss schedule import --prune r2/../r2/tab | cut -f2; dtss schedule ls | cut -d- -f1");
 	ck_assert_str_eq(run.out, "as it was\nadded\nremoved\nas it was\nas it was\nid\ntrue\n");
 	cli_shell(&c, &run, "dtss schedule import r1/tab; dtss schedule import --prune current/tab");
-	assert_has(run.err, "/r1/tab are kept, because that is a different path");
+	assert_has(run.err, "/r1/tab are kept, because this import has a different path");
 	close_all();
 }
 END_TEST
