@@ -73,6 +73,8 @@
 #define FOLLOW_EXPECT_MS 5000           /* output waits this long for such a client; an agent gives up after 10 s */
 #define FOLLOW_EXPECT_MAX 1024          /* submitters that are remembered; the oldest gives way */
 #define ATTEMPT_HEADER "Dtss-Attempt"   /* the attempt that wrote a log */
+#define CURSOR_START "start"            /* the cursor of the first page of a list that is merged by time */
+#define CURSOR_LEN_MAX 3072             /* of such a list or a bulk operation, with all 256 cells */
 #define LEFT_OUT_HEADER "Dtss-Left-Out" /* bytes of a log that the response lacks */
 #define FOLLOW_CHUNK_MAX 65536          /* bytes read at once */
 #define INPUT_WAIT_MS 10000             /* so long an agent is kept waiting for what a task reads */

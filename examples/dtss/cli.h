@@ -46,6 +46,7 @@ struct cli {
 	struct curl_slist *headers[3]; /* for a body of JSON, for NDJSON, for bytes */
 	int terminal;                  /* stdout is one */
 	int colour;
+	int advisory; /* 1: The requests only serve a hint, so a missing cell does not make the command fail. */
 	/* options */
 	json_t *task;           /* of run, submit and schedule: what they say of it */
 	json_t *schedule;       /* likewise */
@@ -63,6 +64,7 @@ struct cli {
 	const char *file;
 	const char *lines;   /* likewise, of commands for a shell */
 	const char *key;     /* of signal */
+	const char *cell;    /* the only cell to ask; NULL: all */
 	const char *check;   /* of rehearse */
 	uint64_t limit;      /* 0: none was given */
 	uint64_t timeout_ms; /* of drain --wait; 0: none */

@@ -10,6 +10,7 @@
 #include "common/log.h"
 #include "common/step.h"
 #include "dtss/client/address.h"
+#include "dtss/client/cells.h"
 #include "dtss/cluster/setup.h"
 #include "dtss/help.h"
 #include "dtss/tasks/filter.h"
@@ -242,10 +243,13 @@ static int prepare(struct cli *cli)
 /* What was printed must have arrived. */
 static int finish(struct cli *cli, int status)
 {
+	const char *missing = cells_missing_text();
 	int lost = ferror(stdout) || fflush(stdout) != 0;
 
 	if (lost)
 		say("cannot write to standard output");
+	if (missing[0])
+		say("%s", missing);
 	json_decref(cli->task);
 	json_decref(cli->schedule);
 	json_decref(cli->unset);
@@ -255,7 +259,7 @@ static int finish(struct cli *cli, int status)
 		curl_slist_free_all(cli->headers[i]);
 	near_close(&cli->near);
 	curl_global_cleanup();
-	return lost && status == CLI_OK ? CLI_FAILED : status;
+	return (lost || missing[0]) && status == CLI_OK ? CLI_FAILED : status;
 }
 
 static int run_command(struct cli *cli)

@@ -135,6 +135,12 @@ const char *option_set(void *ctx, const char *name, const char *value)
 		cli->timeout_ms = (uint64_t)number;
 		return NULL;
 	}
+	if (strcmp(name, "cell") == 0 && cli->command->run != command_up) {
+		cli->cell = value;
+		return option_number(value, 0, DTSS_CELLS_MAX - 1, &number) == 0 ?
+			       NULL :
+			       "expected a cell number from 0 to 255";
+	}
 	if (strcmp(name, "at") == 0) {
 		if (option_number(value, 1, INT64_C(1) << 53, &number) != 0)
 			return "expected an event number of 1 or more";

@@ -191,7 +191,13 @@ struct json_shown {
 	struct dtss_task_links links;
 	int with_payload; /* only in a response about a single task */
 };
-extern const struct json_shape json_worker;    /* struct dtss_worker_view */
+extern const struct json_shape json_worker; /* struct json_shown_worker */
+struct json_shown_worker {
+	struct dtss_worker_view view; /* first */
+	const uint8_t *cell;
+};
+/* Writes a member of the type const uint8_t *, unless it is NULL. */
+void json_cell_write(struct text *t, const struct json_field *field, const void *base);
 extern const struct json_shape json_stats;     /* struct dtss_stats */
 extern const struct json_shape json_explained; /* struct json_explained */
 struct json_explained {

@@ -141,6 +141,15 @@ static void release_write(struct text *t, const struct json_field *field, const 
 		text_put_number(t, field->name, release);
 }
 
+void json_cell_write(struct text *t, const struct json_field *field, const void *base)
+{
+	const uint8_t *cell;
+
+	memcpy((void *)&cell, (const char *)base + field->offset, sizeof cell);
+	if (cell)
+		text_put_number(t, field->name, *cell);
+}
+
 static const char *const worker_kind_names[] = { NULL, "agent", "placement" };
 static const struct json_words worker_kinds = WORDS(worker_kind_names, DTSS_WORKER_AGENT);
 static const char *const worker_status_names[] = { DTSS_WORKER_STATUS_MAP(WORD) };
@@ -235,5 +244,12 @@ static const struct json_field worker_fields[] = {
 	  WORKER(skew_ns),
 	  .flags = THERE,
 	  .about = "The worker's clock minus the scheduler's clock" },
+	{ .name = "cell",
+	  .kind = &kind_number,
+	  .write = json_cell_write,
+	  JSON_AT(struct json_shown_worker, cell),
+	  .max = DTSS_CELLS_MAX - 1,
+	  .since = "0.3",
+	  .about = "The worker's cell; present if the list covers all cells of a cell map" },
 };
-const struct json_shape json_worker = { JSON_SHAPE("Worker", worker_fields, struct dtss_worker_view), .tolerant = 1 };
+const struct json_shape json_worker = { JSON_SHAPE("Worker", worker_fields, struct json_shown_worker), .tolerant = 1 };

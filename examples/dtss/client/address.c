@@ -19,12 +19,16 @@ static void address_headers(struct cli *cli)
 {
 	static const char *const types[] = { "Content-Type: application/json", "Content-Type: application/x-ndjson",
 					     "Content-Type: application/octet-stream" };
-	char line[TOKEN_LEN_MAX + 32];
+	char line[TOKEN_LEN_MAX + 32], cell[sizeof CELL_HEADER + 32];
 
 	snprintf(line, sizeof line, "Authorization: Bearer %s", cli->token.text);
+	(void)snprintf(cell, sizeof cell, CELL_HEADER ": %s", cli->cell ? cli->cell : "");
 	for (size_t i = 0; i < sizeof types / sizeof types[0]; i++) {
 		curl_slist_free_all(cli->headers[i]);
 		cli->headers[i] = curl_slist_append(curl_slist_append(NULL, types[i]), "Expect:");
+		cli->headers[i] = curl_slist_append(cli->headers[i], PARTIAL_HEADER ": 1");
+		if (cli->cell)
+			cli->headers[i] = curl_slist_append(cli->headers[i], cell);
 		if (cli->token.text[0])
 			cli->headers[i] = curl_slist_append(cli->headers[i], line);
 	}

@@ -6,6 +6,7 @@
 #include <unistd.h>
 #include "common/away.h"
 #include "common/problem.h"
+#include "dtss/client/cells.h"
 #include "dtss/client/identity.h"
 #include "dtss/client/members.h"
 #include "dtss/client/old_delay.h"
@@ -162,6 +163,8 @@ static int again_until(const struct cli *cli, struct call *call, const char *met
 	char *converted = strcmp(path, "/tasks") == 0 ? old_delay_convert(cli, body) : NULL;
 	int rc = again_loop(cli, call, method, path, type, converted ? converted : body, limit_ms);
 
+	if (rc == 0 && !call->advisory && !cli->advisory)
+		cells_note_response();
 	free(converted);
 	return rc;
 }

@@ -7,6 +7,7 @@
 #include <unistd.h>
 #include "common/away.h"
 #include "common/curl_http.h"
+#include "dtss/client/cells.h"
 #include "dtss/client/identity.h"
 #include "common/token_secret.h"
 #include "dtss/client/members.h"
@@ -138,6 +139,7 @@ static size_t response_header(char *line, size_t one, size_t count, void *ctx)
 
 	identity_check(line, count);
 	members_header(line, count);
+	cells_header(line, count);
 	if (value)
 		*left_out = strtoull(value, NULL, 10);
 	return one * count;

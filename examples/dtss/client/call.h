@@ -23,6 +23,7 @@ struct call {
 	const char *own_key;         /* set by who asks: the user's, in place of client and number; NULL: none */
 	char client[TASK_KEY_LEN];   /* in front of all its numbers; "": not yet */
 	int quiet;                   /* likewise: a refusal is an answer too, and is not told */
+	int advisory;                /* likewise: a missing cell does not make the command fail */
 	int unread;                  /* likewise: nobody needs what was created, so json is null after a 201 */
 	long timeout_ms;             /* likewise: for a request that may take long; 0: CALL_TIMEOUT_MS */
 	uint64_t retry_after_ms;     /* as the server says; 0: it does not */

@@ -9,11 +9,15 @@
 
 /* Asked for a parameter that older releases do not have: 0, and it is asked without one that nobody gave. Everything else is
  * told. */
-static int refused(struct cli *cli, const struct call *call)
+static int refused(struct cli *cli, const struct call *call, char *cursor)
 {
 	const char *error = task_text(call->json, "error");
 
 	if (call->status == 400 && strncmp(error, "unknown parameter ", 18) == 0) {
+		if (strncmp(error + 18, "\"cursor\"", 8) == 0 && cursor[0]) {
+			cursor[0] = '\0';
+			return 0;
+		}
 		if (strncmp(error + 18, "\"order\"", 7) == 0)
 			return PAGES_UNKNOWN;
 		if (strncmp(error + 18, "\"retried\"", 9) == 0 && filter_drop(cli, "retried"))
@@ -30,11 +34,12 @@ static int refused(struct cli *cli, const struct call *call)
 int pages_each(struct cli *cli, enum pages_order order, int (*take)(void *ctx, json_t *task), void *ctx)
 {
 	size_t size = order == PAGES_NEWEST && cli->limit && cli->limit < LIST_PAGE ? cli->limit : LIST_PAGE;
-	char path[CALL_PATH_MAX + 128], query[CALL_PATH_MAX];
+	char path[CALL_PATH_MAX + CURSOR_LEN_MAX + 128], query[CALL_PATH_MAX], cursor[CURSOR_LEN_MAX + 1];
 	struct call call = { .quiet = 1 };
 	json_int_t after = 0;
 	int rc = 0, over = 0;
 
+	(void)snprintf(cursor, sizeof cursor, "%s", order == PAGES_OLDEST ? "" : CURSOR_START);
 	while (rc == 0 && !over) {
 		json_t *task, *next;
 		size_t i;
@@ -43,11 +48,11 @@ int pages_each(struct cli *cli, enum pages_order order, int (*take)(void *ctx, j
 			rc = -1;
 			break;
 		}
-		snprintf(path, sizeof path, "/tasks?limit=%zu&after=%lld%s%s", size, (long long)after,
-			 order == PAGES_NEWEST ? "&order=newest" : "", query);
+		snprintf(path, sizeof path, "/tasks?limit=%zu&after=%lld%s%s%s%s", size, (long long)after,
+			 order == PAGES_NEWEST ? "&order=newest" : "", query, cursor[0] ? "&cursor=" : "", cursor);
 		rc = call_ask(cli, &call, "GET", path, NULL);
 		if (rc != 0) {
-			rc = refused(cli, &call);
+			rc = refused(cli, &call, cursor);
 			continue;
 		}
 		json_array_foreach (json_object_get(call.json, "tasks"), i, task)
@@ -55,7 +60,8 @@ int pages_each(struct cli *cli, enum pages_order order, int (*take)(void *ctx, j
 				over = take(ctx, task);
 		next = json_object_get(call.json, "next");
 		after = json_integer_value(next);
-		over |= !json_is_integer(next);
+		(void)snprintf(cursor, sizeof cursor, "%s", task_text(call.json, "cursor"));
+		over |= !json_is_integer(next) && !cursor[0];
 	}
 	call_fini(&call);
 	return rc;

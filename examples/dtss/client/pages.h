@@ -4,7 +4,8 @@
 
 #include "dtss/cli.h"
 
-enum pages_order { PAGES_OLDEST, PAGES_NEWEST };
+/* Only the first order is by ID. The others interleave the tasks of several cells by their submission time. */
+enum pages_order { PAGES_OLDEST, PAGES_NEWEST, PAGES_EARLIEST };
 
 #define PAGES_UNKNOWN 1 /* the scheduler is of a release that cannot begin with the newest */
 

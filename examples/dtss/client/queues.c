@@ -5,7 +5,7 @@
 
 json_t *queues_fetch(const struct cli *cli)
 {
-	struct call call = { .quiet = 1 };
+	struct call call = { .quiet = 1, .advisory = 1 };
 	json_t *by_name = json_object(), *queue;
 	size_t i;
 

@@ -4,6 +4,7 @@
 #include <string.h>
 #include "dtss/cli.h"
 #include "dtss/client/again.h"
+#include "dtss/client/cells.h"
 #include "dtss/output/table.h"
 #include "dtss/tasks/filter.h"
 #include "dtss/tasks/view.h"
@@ -30,7 +31,7 @@ static void print_value(const struct report *r, const char *before, const json_t
 static void print_entry(struct report *r, const json_t *entry)
 {
 	const char *detail = task_text(entry, "detail");
-	char more[DTSS_NAME_LEN_MAX + 64];
+	char more[DTSS_NAME_LEN_MAX + 64], cell[24];
 
 	if (r->cli->json) {
 		print_value(r, r->printed++ ? "," : "{\"entries\":[", entry);
@@ -41,9 +42,12 @@ static void print_entry(struct report *r, const json_t *entry)
 			 detail[0] ? ", " : "", detail);
 		detail = more;
 	}
+	if (json_object_get(entry, "cell"))
+		r->table.columns = 7;
+	(void)snprintf(cell, sizeof cell, "%lld", (long long)task_number(entry, "cell"));
 	table_add(&r->table,
 		  (const char *[]){ task_text(entry, "time"), task_text(entry, "actor"), task_text(entry, "address"),
-				    task_text(entry, "action"), task_text(entry, "object"), detail });
+				    task_text(entry, "action"), task_text(entry, "object"), detail, cell });
 }
 
 static void report_failure(const struct cli *cli, const struct call *call)
@@ -57,7 +61,7 @@ static void report_failure(const struct cli *cli, const struct call *call)
 /* Returns 0, or -1 after reporting an error. */
 static int read_pages(struct report *r)
 {
-	char path[CALL_PATH_MAX + 64], query[CALL_PATH_MAX];
+	char path[CALL_PATH_MAX + CURSOR_LEN_MAX + 64], query[CALL_PATH_MAX], cursor[CURSOR_LEN_MAX + 1] = CURSOR_START;
 	struct call call = { .quiet = 1 };
 	json_int_t after = 0;
 	json_t *one;
@@ -65,7 +69,8 @@ static int read_pages(struct report *r)
 	int rc;
 
 	while ((rc = filter_query(r->cli, query)) == 0) {
-		snprintf(path, sizeof path, "/audit?after=%lld%s", (long long)after, query);
+		snprintf(path, sizeof path, "/audit?after=%lld%s%s%s", (long long)after, query,
+			 cursor[0] ? "&cursor=" : "", cursor);
 		rc = call_ask(r->cli, &call, "GET", path, NULL);
 		if (rc != 0) {
 			report_failure(r->cli, &call);
@@ -76,10 +81,12 @@ static int read_pages(struct report *r)
 		json_array_foreach (json_object_get(call.json, "gaps"), i, one)
 			if (json_object_set(r->gaps, task_text(one, "log"), one) != 0)
 				abort(); /* The report would pass for complete. */
-		if (task_number(call.json, "next") <= after)
+		(void)snprintf(cursor, sizeof cursor, "%s", task_text(call.json, "cursor"));
+		if (!cursor[0] && task_number(call.json, "next") <= after)
 			break;
 		after = task_number(call.json, "next");
-		(void)filter_drop(r->cli, "since"); /* An age would mean a later time with each page. */
+		if (!cells_missing_text()[0])               /* A cell that comes back has no position yet. */
+			(void)filter_drop(r->cli, "since"); /* An age would mean a later time with each page. */
 	}
 	call_fini(&call);
 	return rc;
@@ -108,7 +115,7 @@ int command_audit(struct cli *cli)
 {
 	struct report r = {
 		.cli = cli,
-		.table = { cli, { "TIME", "ACTOR", "ADDRESS", "ACTION", "OBJECT", "DETAIL" }, .columns = 6 },
+		.table = { cli, { "TIME", "ACTOR", "ADDRESS", "ACTION", "OBJECT", "DETAIL", "CELL" }, .columns = 6 },
 		.gaps = json_object()
 	};
 	int rc = read_pages(&r);

@@ -11,6 +11,7 @@
 #include "common/units.h"
 #include "dtss/cli.h"
 #include "dtss/client/again.h"
+#include "dtss/client/cells.h"
 #include "dtss/output/table.h"
 #include "dtss/tasks/filter.h"
 #include "dtss/tasks/view.h"
@@ -60,6 +61,10 @@ static int fetch(struct top *t, const char *path, json_t **value)
 
 static int sample(struct top *t)
 {
+	char missing[SENTENCE_MAX];
+
+	(void)snprintf(missing, sizeof missing, "%s", cells_missing_text());
+	cells_forget();
 	json_decref(t->earlier);
 	t->earlier = json_incref(t->stats);
 	t->earlier_ns = t->sampled_ns;
@@ -67,6 +72,10 @@ static int sample(struct top *t)
 	    fetch(t, "/stats", &t->stats) != 0)
 		return -1;
 	t->sampled_ns = dtss_now().mono_ns;
+	if (strncmp(missing, cells_missing_text(), sizeof missing - 1) != 0) { /* The totals cover other cells now. */
+		json_decref(t->earlier);
+		t->earlier = NULL;
+	}
 	return 0;
 }
 
@@ -189,7 +198,10 @@ static void print_report(const struct top *t)
 	aligned.terminal = 1; /* The report is for people wherever it goes. */
 	queue_rows = json_array_size(queues) < queue_rows ? json_array_size(queues) : queue_rows;
 	print_summary(t);
-	puts(json_object_get(t->queues, "next") ? "Only the first 1000 queues by name are counted below." : "");
+	if (t->cli->terminal && cells_missing_text()[0])
+		printf("Warning: %s\n", cells_missing_text());
+	else
+		puts(json_object_get(t->queues, "next") ? "Only the first 1000 queues by name are counted below." : "");
 	if (queue_rows > 0)
 		print_rows(&queue_table, queues, queue_rows, queue_weight, queue_row);
 	else

@@ -18,6 +18,7 @@ void retry_hint(const struct cli *cli)
 
 	if (filter_set(&asks, "state", "cancelled") != NULL)
 		return; /* The user chose the states. */
+	asks.advisory = 1;
 	(void)filter_set(&asks, "retried", "no");
 	if (pages_each(&asks, PAGES_OLDEST, take_first, &id) == 0 && id > 0)
 		say("cancelled tasks, such as task %lld, are not retried by default; add --state cancelled to retry them",

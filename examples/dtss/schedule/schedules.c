@@ -225,6 +225,7 @@ static void warn_of_overlap(const struct cli *cli, const json_t *schedule)
 	if (strcmp(task_text(schedule, "overlap"), "allow") == 0 || task_text(schedule, "each")[0])
 		return;
 	snprintf(label, sizeof label, "schedule=%s", task_text(schedule, "name"));
+	asks.advisory = 1;
 	(void)filter_set(&asks, "label", label);
 	(void)filter_set(&asks, "state", "blocked,held,delayed,ready,leased,running");
 	if (pages_each(&asks, PAGES_OLDEST, take_first_id, &oldest) == 0 && oldest > 0 &&

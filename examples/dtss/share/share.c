@@ -266,6 +266,7 @@ static int fetch_key(const struct cli *cli, struct call *call)
 	if (path_add(path, "&key=", cli->operands[0], "key") != 0 ||
 	    (owner[0] && path_add(path, "&owner=", owner, "token name") != 0))
 		return -1;
+	call->advisory = 1;
 	call->quiet = 1; /* If this request fails, the change reports the cause. */
 	(void)call_ask(cli, call, "GET", path, NULL);
 	return 0;

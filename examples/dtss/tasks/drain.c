@@ -4,6 +4,7 @@
 #include <string.h>
 #include <unistd.h>
 #include "dtss/client/again.h"
+#include "dtss/client/cells.h"
 #include "dtss/tasks/view.h"
 
 #define DRAIN_LOOK_MS 100
@@ -13,23 +14,25 @@ static uint64_t now_ms(void)
 	return dtss_now().mono_ns / 1000000;
 }
 
-static const json_t *find_worker(const json_t *list, const char *name)
-{
-	const json_t *worker;
-	size_t i;
-
-	json_array_foreach (json_object_get(list, "workers"), i, worker)
-		if (strcmp(task_text(worker, "name"), name) == 0)
-			return worker;
-	return NULL;
-}
-
 /* A cancelled attempt has no lease, but uses a slot until it exits. An offline worker's slot count is out of date. */
 static json_int_t attempts_on(const json_t *worker)
 {
 	json_int_t leased = task_number(worker, "leased"), used = task_number(worker, "used");
 
 	return used > leased && strcmp(task_text(worker, "status"), "offline") != 0 ? used : leased;
+}
+
+/* An agent that has moved is known to several cells. Returns the busiest of these workers, or NULL. */
+static const json_t *find_worker(const json_t *list, const char *name)
+{
+	const json_t *worker, *found = NULL;
+	size_t i;
+
+	json_array_foreach (json_object_get(list, "workers"), i, worker)
+		if (strcmp(task_text(worker, "name"), name) == 0 &&
+		    (!found || attempts_on(worker) > attempts_on(found)))
+			found = worker;
+	return found;
 }
 
 /* Returns 1 if a worker is still busy, 0 if all are idle, or -1 after reporting why the wait ends. */
@@ -69,6 +72,7 @@ static int wait_until_idle(const struct cli *cli)
 		if (call_round(cli, &call, "GET", "/workers", CALL_JSON, NULL) != 0)
 			break;
 		if (call_succeeded(&call) && call.json) {
+			cells_note_response();
 			busy = check_workers(cli, call.json, now_ms() >= deadline_ms);
 			again.pause_ms = 0;
 			pause_ms = DRAIN_LOOK_MS + (int)(now_ms() - begin_ms);

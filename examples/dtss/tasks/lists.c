@@ -85,10 +85,10 @@ int command_workers(struct cli *cli)
 {
 	struct table t = { cli,
 			   { "NAME", "STATUS", "TASKS", "SLOTS", "TAGS", "ADDRESS", "SEEN", "RESOURCES", "QUEUES",
-			     "CONTAINERS", "ENFORCE" },
+			     "CONTAINERS", "ENFORCE", "CELL" },
 			   .columns = cli->terminal ? 8 : 7 }; /* programs count on those of the first release */
 	char status[64], used[24], slots[24], tags[TABLE_CELL_MAX], seen[32], resources[TABLE_CELL_MAX];
-	char queues[TABLE_CELL_MAX], containers[TABLE_CELL_MAX];
+	char queues[TABLE_CELL_MAX], containers[TABLE_CELL_MAX], cell[24];
 	struct call call = { 0 };
 	const json_t *worker;
 	size_t i;
@@ -105,6 +105,8 @@ int command_workers(struct cli *cli)
 		t.columns = 10;
 	if (any_has(json_object_get(call.json, "workers"), "enforce"))
 		t.columns = 11;
+	if (any_has(json_object_get(call.json, "workers"), "cell"))
+		t.columns = 12;
 	json_array_foreach (cli->json ? NULL : json_object_get(call.json, "workers"), i, worker) {
 		worker_status_text(worker, status, sizeof status);
 		number_text(used, sizeof used, task_number(worker, "used"));
@@ -117,7 +119,8 @@ int command_workers(struct cli *cli)
 				      resources_text(resources, sizeof resources, json_object_get(worker, "resources")),
 				      queues_text(queues, sizeof queues, worker),
 				      join(containers, sizeof containers, json_object_get(worker, "containers")),
-				      json_is_true(json_object_get(worker, "enforce")) ? "mem,cpus" : "" });
+				      json_is_true(json_object_get(worker, "enforce")) ? "mem,cpus" : "",
+				      number_text(cell, sizeof cell, task_number(worker, "cell")) });
 	}
 	table_print(&t);
 	call_fini(&call);

@@ -12,7 +12,7 @@
 #include "dtss/output/table.h"
 
 /*
- * Who reads everything gets each task as it comes, by growing id. To be sorted they are all gathered first. Otherwise the
+ * Who reads everything gets each task as it comes, the oldest first. To be sorted they are all gathered first. Otherwise the
  * newest are asked for, and shown the other way round: where a person looks is the end.
  */
 struct list {
@@ -143,7 +143,8 @@ int command_ls(struct cli *cli)
 	list.rows.limit = cli->limit ? cli->limit : cli->terminal ? LIST_PAGE_SHOWN : 0;
 	list.until_ms = cli->terminal && !cli->limit ? list_ms() + LIST_COUNT_MS : 0;
 	list.gather = sorted || list.rows.limit > 0;
-	rc = sorted || !list.gather ? pages_each(cli, PAGES_OLDEST, take, &list) : read_newest(&list);
+	rc = sorted || !list.gather ? pages_each(cli, sorted ? PAGES_OLDEST : PAGES_EARLIEST, take, &list) :
+				      read_newest(&list);
 	if (rc == 0) {
 		print_rows(&list, !sorted);
 		print_end(&list, sorted);

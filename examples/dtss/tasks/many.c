@@ -69,7 +69,7 @@ static void show(const struct many *m)
 /* 0, or -1: told. */
 static int ask_pass(const struct cli *cli, struct many *m, int dry_run)
 {
-	char query[CALL_PATH_MAX], path[CALL_PATH_MAX + 256], next[128] = "";
+	char query[CALL_PATH_MAX], path[CALL_PATH_MAX + CURSOR_LEN_MAX + 256], next[CURSOR_LEN_MAX + 1] = "";
 	struct call call = { 0 };
 	int rc = filter_query(cli, query);
 

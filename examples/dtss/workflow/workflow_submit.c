@@ -187,6 +187,7 @@ static int post_old_forms(struct cli *cli, struct call *call, const struct workf
 	int rc = -1, changed = use_old_form(w, tasks, conflicting_task(call));
 
 	members.filter_count = 0;
+	members.advisory = 1;
 	if (changed && !filter_set(&members, "group", group) && !filter_set(&members, "indices", "no"))
 		changed = pages_each(&members, PAGES_OLDEST, note_key, keys) == 0;
 	for (size_t i = 0; changed && i < json_array_size(tasks); i++)

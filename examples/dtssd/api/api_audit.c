@@ -1,18 +1,32 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtssd/api/api_audit.h"
 
+#include <stdlib.h>
 #include "common/log.h"
 #include "dtssd/api/listing.h"
+#include "dtssd/api/merged.h"
 
 #define LOG_NAME(name, value, text) [value] = (text),
 static const char *const log_names[] = { DTSS_AUDIT_LOGS(LOG_NAME) };
 #undef LOG_NAME
 static const struct json_words logs = { log_names, DTSS_AUDIT_LOAD, DTSS_AUDIT_LOG_END };
 
+struct entry {
+	struct dtss_audit_entry entry; /* first */
+	const uint8_t *cell;
+};
+
+struct page {
+	struct entry *entries;
+	struct dtss_audit_page page;
+	const char *cursor;
+};
+
 #define ALWAYS (JSON_ALWAYS | JSON_REQUIRED)
 #define ENTRY(member) .name = #member, JSON_AT(struct dtss_audit_entry, member)
 static const struct json_field entry_fields[] = {
-	{ ENTRY(id), .kind = &kind_number, .flags = ALWAYS, .about = "Number of the entry; it increases" },
+	{ ENTRY(id), .kind = &kind_number, .flags = ALWAYS,
+	  .about = "Number of the entry; it increases within a cell" },
 	{ .name = "time", .kind = &kind_time_ms, JSON_AT(struct dtss_audit_entry, wall_ns), .flags = ALWAYS },
 	{ ENTRY(actor), .kind = &kind_text, .flags = ALWAYS,
 	  .about = "Name of the client's token; without tokens, the client's address, or local" },
@@ -23,9 +37,14 @@ static const struct json_field entry_fields[] = {
 	{ ENTRY(detail), .kind = &kind_text },
 	{ ENTRY(log), .kind = &kind_word, .words = &logs, .flags = ALWAYS,
 	  .about = "The log that holds the entry; each log has its own retention" },
+	{ .name = "cell",
+	  .kind = &kind_number,
+	  .write = json_cell_write,
+	  JSON_AT(struct entry, cell),
+	  .max = DTSS_CELLS_MAX - 1,
+	  .about = "The cell of the entry; present if the list covers all cells of a cell map" },
 };
-static const struct json_shape entry_shape = { JSON_SHAPE("AuditEntry", entry_fields, struct dtss_audit_entry),
-					       .tolerant = 1 };
+static const struct json_shape entry_shape = { JSON_SHAPE("AuditEntry", entry_fields, struct entry), .tolerant = 1 };
 
 static const struct json_field gap_fields[] = {
 	{ .name = "log", .kind = &kind_word, JSON_AT(struct dtss_audit_gap, log), .words = &logs, .flags = ALWAYS },
@@ -40,25 +59,25 @@ static const struct json_shape gap_shape = { JSON_SHAPE("AuditGap", gap_fields, 
 static const struct json_field page_fields[] = {
 	{ .name = "entries",
 	  .kind = &kind_objects,
-	  JSON_MANY(struct dtss_audit_page, entries, count),
+	  JSON_MANY(struct page, entries, page.count),
 	  .flags = ALWAYS,
 	  .of = &entry_shape },
 	{ .name = "gaps",
 	  .kind = &kind_objects,
-	  JSON_MANY(struct dtss_audit_page, gaps, gap_count),
+	  JSON_MANY(struct page, page.gaps, page.gap_count),
 	  .flags = ALWAYS,
 	  .of = &gap_shape,
 	  .about = "Logs from which retention has removed entries of the requested period" },
 	{ .name = "next",
 	  .kind = &kind_number,
-	  JSON_AT(struct dtss_audit_page, next),
+	  JSON_AT(struct page, page.next),
 	  .about = "Present if there may be more entries; pass it as the parameter after to get the next page" },
+	MERGED_CURSOR_MEMBER(struct page),
 };
-const struct json_shape api_audit_page = { JSON_SHAPE("AuditPage", page_fields, struct dtss_audit_page),
-					   .tolerant = 1 };
+const struct json_shape api_audit_page = { JSON_SHAPE("AuditPage", page_fields, struct page), .tolerant = 1 };
 
 struct parameters {
-	const char *since, *actor, *action, *object;
+	const char *since, *actor, *action, *object, *cursor;
 	uint64_t after, limit;
 };
 #define PARAMETER(member) .name = #member, JSON_AT(struct parameters, member)
@@ -72,8 +91,26 @@ static const struct json_field parameter_fields[] = {
 	  .about = "Return the entries that follow the entry with this number (default: 0)" },
 	{ PARAMETER(limit), .kind = &kind_number, .min = 1, .max = DTSS_LIST_MAX,
 	  .about = "Maximum number of entries to return (default: 1000)" },
+	MERGED_CURSOR_PARAMETER(struct parameters),
 };
 const struct json_shape api_audit_query = { JSON_SHAPE("AuditQuery", parameter_fields, struct parameters) };
+
+static void reply_page(struct exchange *x, const struct dtss_audit_page *found)
+{
+	const struct dtss_answer_cells cells = merged_answer(x);
+	struct page page = { calloc(found->count + 1, sizeof *page.entries), *found, cells.cursor };
+
+	if (!page.entries) {
+		reply_refusal(x, &(struct dtss_answer){ .result = DTSS_E_NOMEM }, NULL);
+		return;
+	}
+	for (size_t i = 0; i < found->count; i++)
+		page.entries[i] = (struct entry){ found->entries[i], cells.items ? &cells.items[i] : NULL };
+	if (page.cursor)
+		page.page.next = 0;
+	reply_object(x, MHD_HTTP_OK, &api_audit_page, &page);
+	free(page.entries);
+}
 
 static void page_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
 {
@@ -81,7 +118,7 @@ static void page_answered(struct exchange *x, size_t index, const struct dtss_an
 	if (answer->result != 0)
 		reply_refusal(x, answer, NULL);
 	else
-		reply_object(x, MHD_HTTP_OK, &api_audit_page, answer->u.audit);
+		reply_page(x, answer->u.audit);
 }
 
 void api_audit(struct exchange *x)
@@ -95,7 +132,10 @@ void api_audit(struct exchange *x)
 		return;
 	query = (struct dtss_audit_query){ sizeof query, given.after,  period.query.since_ns, given.actor,
 					   given.limit,  given.action, given.object };
-	exchange_ask(x, &(struct dtss_request){ .type = DTSS_REQUEST_AUDIT, .u.audit = &query }, page_answered);
+	exchange_ask(x,
+		     &(struct dtss_request){
+			     .type = DTSS_REQUEST_AUDIT, .u.audit = &query, .cursor = merged_cursor(given.cursor) },
+		     page_answered);
 }
 
 static void link_denied(void *ctx, const char *name, const char *address, const char *reason)

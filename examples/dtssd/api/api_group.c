@@ -2,6 +2,7 @@
 #include "dtssd/server.h"
 
 #include <string.h>
+#include "dtssd/api/merged.h"
 #include "dtssd/summary/summary.h"
 
 #define GROUP(member) .name = #member, JSON_AT(struct dtss_group, member), .flags = JSON_ALWAYS | JSON_REQUIRED
@@ -51,7 +52,7 @@ static const struct json_field query_fields[] = {
 	{ .name = "after",
 	  .kind = &kind_text,
 	  JSON_AT(struct page_query, after),
-	  .about = "Return the groups that follow the group with this name" },
+	  .about = "The value of next from the previous page" },
 	{ .name = "limit",
 	  .kind = &kind_number,
 	  JSON_AT(struct page_query, limit),
@@ -85,7 +86,8 @@ static void all_answered(struct exchange *x, size_t index, const struct dtss_ans
 		reply_refusal(x, answer, NULL);
 		return;
 	}
-	if (answer->u.groups.more)
+	all.next = merged_answer(x).cursor;
+	if (answer->u.groups.more && !all.next)
 		all.next = all.groups[all.count - 1].name;
 	reply_object(x, MHD_HTTP_OK, &api_group_page, &all);
 }

@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include "dtssd/api/merged.h"
 
 /* Lists of tasks. What is asked for lives as long as the exchange. */
 
@@ -12,6 +13,7 @@ struct page {
 	struct json_shown *tasks;
 	size_t count;
 	uint64_t next; /* 0: that was all */
+	const char *cursor;
 };
 
 /* null at the end, so that whoever asks for page after page need not know whether it is there. */
@@ -19,6 +21,8 @@ static void next_write(struct text *t, const struct json_field *field, const voi
 {
 	uint64_t next = ((const struct page *)base)->next;
 
+	if (((const struct page *)base)->cursor)
+		return;
 	text_key(t, field->name);
 	if (next)
 		text_number(t, next);
@@ -38,12 +42,13 @@ static const struct json_field page_fields[] = {
 	  JSON_AT(struct page, next),
 	  .flags = JSON_NULLABLE,
 	  .about = "Pass this as the parameter after to get the next page; null on the last page" },
+	MERGED_CURSOR_MEMBER(struct page),
 };
 const struct json_shape api_task_page = { JSON_SHAPE("TaskPage", page_fields, struct page), .tolerant = 1 };
 
 static void list_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
 {
-	struct page page = { .next = answer->u.list.next };
+	struct page page = { .next = answer->u.list.next, .cursor = merged_answer(x).cursor };
 	struct problem p;
 
 	(void)index;
@@ -70,6 +75,7 @@ struct query {
 	uint32_t order;
 	uint32_t limit;
 	uint64_t after;
+	const char *cursor;
 };
 
 static const char *const orders[] = { "oldest", "newest" };
@@ -84,6 +90,7 @@ static const struct json_field query_fields[] = {
 	  .about = "The value of next from the previous page (default: 0, the first page)" },
 	{ QUERY(limit), .kind = &kind_number, .min = 1, .max = DTSS_LIST_MAX,
 	  .about = "Maximum number of tasks per page (default: 100)" },
+	MERGED_CURSOR_PARAMETER(struct query),
 };
 const struct json_shape api_list_query = { JSON_SHAPE("ListQuery", query_fields, struct query) };
 
@@ -96,6 +103,7 @@ static int read_query(struct exchange *x, struct listing *l)
 	l->query.limit = query.limit;
 	l->query.order = query.order;
 	l->query.after = query.after;
+	l->cursor = merged_cursor(query.cursor);
 	return 0;
 }
 
@@ -104,7 +112,7 @@ static int read_query(struct exchange *x, struct listing *l)
 static void ask_list(struct exchange *x)
 {
 	const struct listing *l = x->state;
-	struct dtss_request request = { .type = DTSS_REQUEST_FIND, .u.find = &l->query };
+	struct dtss_request request = { .type = DTSS_REQUEST_FIND, .u.find = &l->query, .cursor = l->cursor };
 
 	exchange_ask(x, &request, list_answered);
 }

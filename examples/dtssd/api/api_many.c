@@ -5,16 +5,29 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "dtssd/api/merged.h"
 
 /*
  * A verb on all tasks that filters let through. The node answers in between, so that nobody waits for long; then "next" is to
  * be said again as "after", and it goes on there. It has all that the node needs for that:
  *
- *	next = after "." after_ns "." below
+ *	next = after "." after_ns "." below [ ("." | "~") cursor ]
+ *
+ * The cursor has one bound for each cell. The command line client of 0.2 has little room for next, so a cursor after "." may
+ * lose its last cells. The node then finds new bounds for them. A cursor after "~" comes from start, and stays whole.
  */
+#define OLD_NEXT_LEN_MAX 127
+
+struct progress {
+	struct dtss_many_done done; /* first */
+	const char *cursor;         /* NULL: there are no cells */
+	int whole;
+};
+
 struct many {
 	struct listing listing;
 	struct dtss_many many;
+	int whole; /* 1: The cursor followed a "~". */
 };
 
 struct many_query {
@@ -53,11 +66,16 @@ const struct json_shape api_many_ended_query = { JSON_SHAPE("ManyEndedQuery", en
 
 static void next_write(struct text *t, const struct json_field *field, const void *base)
 {
-	const struct dtss_many_done *done = base;
-	char next[80];
+	const struct progress *p = base;
+	const struct dtss_many_done *done = &p->done;
+	const char *separator = p->whole ? "~" : ".";
+	char next[CURSOR_LEN_MAX + 1], *cut;
 
 	text_key(t, field->name);
-	snprintf(next, sizeof next, "%" PRIu64 ".%" PRId64 ".%" PRIu64, done->after, done->after_ns, done->below);
+	snprintf(next, sizeof next, "%" PRIu64 ".%" PRId64 ".%" PRIu64 "%s%s", done->after, done->after_ns, done->below,
+		 p->cursor ? separator : "", p->cursor ? p->cursor : "");
+	while (!p->whole && (cut = strrchr(next, '_')) && (strlen(next) > OLD_NEXT_LEN_MAX || cut[1] == '\0'))
+		*cut = '\0';
 	if (done->more)
 		text_string(t, next);
 	else
@@ -66,9 +84,11 @@ static void next_write(struct text *t, const struct json_field *field, const voi
 
 static void start_write(struct text *t, const struct json_field *field, const void *base)
 {
-	char start[32];
+	const struct progress *p = base;
+	char start[CURSOR_LEN_MAX + 1];
 
-	snprintf(start, sizeof start, "0.0.%" PRIu64, ((const struct dtss_many_done *)base)->below);
+	snprintf(start, sizeof start, "0.0.%" PRIu64 "%s%s", p->done.below, p->cursor ? "~" : "",
+		 p->cursor ? p->cursor : "");
 	text_put_string(t, field->name, start);
 }
 
@@ -93,15 +113,18 @@ static const struct json_field done_fields[] = {
 	  .about = "Pass this as the parameter after to start again, without the tasks that were submitted since",
 	  .since = "0.3" },
 };
-const struct json_shape api_many_done = { JSON_SHAPE("ManyDone", done_fields, struct dtss_many_done), .tolerant = 1 };
+const struct json_shape api_many_done = { JSON_SHAPE("ManyDone", done_fields, struct progress), .tolerant = 1 };
 
 static void many_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
 {
+	const struct many *m = x->state;
+
 	(void)index;
 	if (answer->result != 0)
 		reply_refusal(x, answer, NULL);
 	else
-		reply_object(x, MHD_HTTP_OK, &api_many_done, answer->u.many);
+		reply_object(x, MHD_HTTP_OK, &api_many_done,
+			     &(struct progress){ *answer->u.many, merged_answer(x).cursor, m->whole });
 }
 
 /* ---- what is to be done ---- */
@@ -142,8 +165,10 @@ static int many_after(struct exchange *x, const char *text, struct many *m)
 		return 0;
 	if (sscanf(text, "%" SCNu64 ".%" SCNd64 ".%" SCNu64 "%n", &m->listing.query.after, &m->listing.query.after_ns,
 		   &m->many.below, &end) != 3 ||
-	    text[end])
+	    (text[end] && (!strchr(".~", text[end]) || !strchr(text + end, '-'))))
 		return refuse(x, "after", "the value of \"next\" from the previous response");
+	m->whole = text[end] == '~';
+	m->listing.cursor = text[end] ? text + end + 1 : NULL;
 	return 0;
 }
 
@@ -169,6 +194,7 @@ static void many(struct exchange *x, uint32_t verb)
 	m->many.flags = query.dry_run ? DTSS_MANY_COUNT : 0;
 	m->many.query = &m->listing.query;
 	request.u.many = &m->many;
+	request.cursor = m->listing.cursor;
 	exchange_ask(x, &request, many_answered);
 }
 

@@ -291,7 +291,7 @@ static void workers_answered(struct exchange *x, size_t index, const struct dtss
 
 void api_v1_workers(struct exchange *x)
 {
-	struct dtss_request request = { .type = DTSS_REQUEST_WORKERS };
+	struct dtss_request request = { .type = DTSS_REQUEST_WORKERS, .cell_flags = DTSS_CELLS_HERE };
 
 	exchange_ask(x, &request, workers_answered);
 }

@@ -4,16 +4,22 @@
 #include <stdlib.h>
 #include <string.h>
 #include "dtssd/http/mail.h"
+#include "dtssd/api/merged.h"
 #include "dtssd/api/pass.h"
+
+struct page {
+	struct json_shown_worker *workers;
+	size_t count;
+};
 
 static const struct json_field page_fields[] = {
 	{ .name = "workers",
 	  .kind = &kind_objects,
-	  JSON_MANY(struct dtss_answer, u.workers.workers, u.workers.count),
+	  JSON_MANY(struct page, workers, count),
 	  .flags = JSON_ALWAYS | JSON_REQUIRED,
 	  .of = &json_worker },
 };
-const struct json_shape api_worker_page = { JSON_SHAPE("WorkerPage", page_fields, struct dtss_answer), .tolerant = 1 };
+const struct json_shape api_worker_page = { JSON_SHAPE("WorkerPage", page_fields, struct page), .tolerant = 1 };
 
 /* For a program whose link has closed, the node sends a last heartbeat: stopping, without slots or tags. A restart forgets
  * that it was stopping. */
@@ -26,18 +32,19 @@ static int has_exited(const struct dtss_worker_view *w)
 /* The engine goes by silence alone, and would call such a program online for some seconds more. */
 static void reply_workers(struct exchange *x, const struct dtss_worker_view *workers, size_t count)
 {
-	struct dtss_worker_view *shown = calloc(count + 1, sizeof *shown);
-	struct dtss_answer page = { .result = shown ? 0 : DTSS_E_NOMEM, .u.workers = { shown, count } };
+	struct json_shown_worker *shown = calloc(count + 1, sizeof *shown);
+	const uint8_t *cells = merged_answer(x).items;
+	const struct page page = { shown, count };
 
 	if (!shown) {
-		reply_refusal(x, &page, NULL);
+		reply_refusal(x, &(struct dtss_answer){ .result = DTSS_E_NOMEM }, NULL);
 		return;
 	}
 	for (size_t i = 0; i < count; i++) {
-		shown[i] = workers[i];
+		shown[i] = (struct json_shown_worker){ workers[i], cells ? &cells[i] : NULL };
 		if (has_exited(&workers[i])) {
-			shown[i].status = DTSS_WORKER_OFFLINE;
-			shown[i].stopping = 0;
+			shown[i].view.status = DTSS_WORKER_OFFLINE;
+			shown[i].view.stopping = 0;
 		}
 	}
 	reply_object(x, MHD_HTTP_OK, &api_worker_page, &page);

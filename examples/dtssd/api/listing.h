@@ -82,7 +82,8 @@ extern const struct json_words listing_retried, listing_indices;
 struct listing {
 	struct dtss_task_query query;
 	char label[DTSS_NAME_LEN_MAX + DTSS_LABEL_VALUE_LEN_MAX + 2];
-	char array[24]; /* an id */
+	char array[24];     /* an id */
+	const char *cursor; /* for dtss_request */
 	dtss_task_id ids[DTSS_QUERY_IDS_MAX];
 };
 

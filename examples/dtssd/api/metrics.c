@@ -289,6 +289,23 @@ static void membership(FILE *out, const struct server *server, int leading)
 	}
 }
 
+/* Only the leader has links to the other cells. All other metrics cover this cell alone. */
+static void cells(FILE *out, const struct dtss_node *node)
+{
+	int count = 0;
+
+	for (uint32_t cell = 0; cell < DTSS_CELLS_MAX; cell++) {
+		const int reachable = dtss_node_cell_reachable(node, cell);
+
+		if (reachable < 0)
+			continue;
+		if (count++ == 0)
+			family(out, "cell_reachable", "gauge",
+			       "1 for each cell that this leader can reach, otherwise 0.");
+		fprintf(out, "dtss_cell_reachable{cell=\"%u\"} %d\n", (unsigned)cell, reachable);
+	}
+}
+
 static void all(FILE *out, const struct server *server)
 {
 	struct dtss_node_info info = { .size = sizeof info };
@@ -302,6 +319,7 @@ static void all(FILE *out, const struct server *server)
 	single(out, "leader_epoch", "gauge", "Leader epoch; increases each time a scheduler becomes the leader.",
 	       server->membership ? server->membership->epoch : info.epoch);
 	membership(out, server, info.state == DTSS_NODE_LEADING);
+	cells(out, server->node);
 	if (sched) {
 		queues(out, sched);
 		queue_settings(out, sched);

@@ -201,8 +201,11 @@ static int page_takes(size_t *size, const ProtobufCMessage *element)
 	return is_first || *size <= RESPONSE_PAGE_MAX;
 }
 
+static void rpc_list(struct call *call, const ProtobufCMessage *message);
+
 static void list_replied(struct call *call, const struct forward_reply *reply)
 {
+	Dtss__V1__ListRequest *request = (void *)call->request;
 	Dtss__V1__ListResponse *all = gateway_decode(call, reply, &dtss__v1__list_response__descriptor), page;
 	size_t size = 0;
 
@@ -213,7 +216,12 @@ static void list_replied(struct call *call, const struct forward_reply *reply)
 		page.n_tasks++;
 	if (page.n_tasks < all->n_tasks)
 		page.next = page.tasks[page.n_tasks - 1]->id;
-	gateway_finish(call, &page.base);
+	if (page.n_tasks < all->n_tasks && request->cursor[0]) {
+		request->limit = (uint32_t)page.n_tasks; /* Only the node can make the cursor of a shorter page. */
+		rpc_list(call, &request->base);
+	} else {
+		gateway_finish(call, &page.base);
+	}
 	response_free(all);
 }
 
@@ -238,6 +246,8 @@ static void workers_replied(struct call *call, const struct forward_reply *reply
 	for (end = first; end < all->n_workers && (request->limit == 0 || end - first < request->limit); end++)
 		if (!page_takes(&size, &all->workers[end]->base))
 			break;
+	while (end > first && end < all->n_workers && strcmp(all->workers[end]->name, all->workers[end - 1]->name) == 0)
+		end++; /* Several cells know this name, and the next page starts after it. */
 	page.n_workers = end - first;
 	page.workers = end > first ? all->workers + first : NULL;
 	if (end < all->n_workers)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "dtssd/api/listing.h"
+#include "dtssd/cells/headers.h"
 #include "dtssd/summary/scan.h"
 
 /* GET /failures */
@@ -55,7 +56,8 @@ static const struct json_field failures_fields[] = {
 	  .kind = &kind_truth,
 	  JSON_AT(struct failures, complete),
 	  .flags = SUMMARY_THERE,
-	  .about = "False if only the latest failures were read, so that the counts are lower bounds" },
+	  .about =
+		  "False if a cell is missing or only the latest failures were read, so that the counts are lower bounds" },
 };
 const struct json_shape api_failures = { JSON_SHAPE("Failures", failures_fields, struct failures), .tolerant = 1 };
 
@@ -77,7 +79,7 @@ static enum scan_verdict judge_task(struct scan *scan, const struct json_shown *
 static void reply_failures(struct exchange *x, struct scan *scan)
 {
 	struct failures all = { scan_alloc(scan, scan->count + 1, sizeof *all.failures), 0, scan->count,
-				(uint32_t)scan->complete };
+				scan->complete && !cell_headers_lacks(x) };
 
 	if (!all.failures) {
 		summary_no_memory(x);

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtssd/summary/scan.h"
 
+#include "dtssd/cells/headers.h"
+
 /* GET /groups/{name}/graph */
 
 /* A number is shorter than a text, and a chart needs no parser for it. */
@@ -77,6 +79,11 @@ static void reply_graph(struct exchange *x, struct scan *scan)
 	struct graph graph = { x->segment, (uint32_t)scan->complete, NULL, 0 };
 	struct problem p = { 0 };
 
+	if (scan->count == 0 && cell_headers_lacks(x)) {
+		problem_set(&p, DTSS_E_NOT_LEADER, "group %s is in no cell that is reachable", x->segment);
+		reply_problem(x, &p);
+		return;
+	}
 	if (scan->count == 0 && scan->complete) {
 		problem_set(&p, DTSS_E_NOT_FOUND, "there is no task in group %s", x->segment);
 		reply_problem(x, &p);

@@ -111,10 +111,12 @@ static void schedule_answered(struct exchange *x, size_t index, const struct dts
 
 	(void)index;
 	snprintf(what, sizeof what, "schedule %s", x->segment);
-	if (answer->result != 0)
+	if (answer->result != 0) {
 		reply_refusal(x, answer, what);
-	else
-		scan_start(x);
+		return;
+	}
+	((struct scan *)x->state)->in_cell_of = answer->u.schedules.views->last_task.v;
+	scan_start(x);
 }
 
 void api_schedule_runs(struct exchange *x)

@@ -166,8 +166,13 @@ static void page_answered(struct exchange *x, size_t index, const struct dtss_an
 static void ask_page(struct exchange *x)
 {
 	const struct scan *scan = x->state;
+	struct dtss_request request = { .type = DTSS_REQUEST_FIND, .u.find = &scan->query };
 
-	exchange_ask(x, &(struct dtss_request){ .type = DTSS_REQUEST_FIND, .u.find = &scan->query }, page_answered);
+	if (scan->in_cell_of) {
+		request.cell_flags = DTSS_CELLS_ONE;
+		request.cell = DTSS_TASK_CELL(scan->in_cell_of);
+	}
+	exchange_ask(x, &request, page_answered);
 }
 
 void scan_start(struct exchange *x)

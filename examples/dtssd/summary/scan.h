@@ -38,6 +38,7 @@ struct scan {
 	size_t tasks_max;
 	uint64_t ms_max; /* No further page is requested after this time. */
 	int edges;
+	uint64_t in_cell_of; /* Only the cell of this task is read; 0: all cells. */
 	enum scan_verdict (*judge)(struct scan *scan, const struct json_shown *shown); /* NULL: keep all. */
 	void (*finish)(struct exchange *x, struct scan *scan);                         /* It replies. */
 	size_t runs_left; /* runs.c: how many more runs are wanted */

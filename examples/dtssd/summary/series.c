@@ -112,6 +112,7 @@ struct response {
 	int64_t since_ns;
 	const uint64_t *columns[COLUMNS];
 	size_t count;
+	const uint8_t *cell;
 };
 
 #define COLUMN(title, column, text)                                                                                    \
@@ -136,6 +137,12 @@ static const struct json_field response_fields[] = {
 	COLUMN("failed", FAILED, "Tasks that failed, expired or were quarantined"),
 	COLUMN("assigned", ASSIGNED, "Attempts assigned to workers"),
 	COLUMN("wait_us", WAIT_US, "Total time that the assigned tasks had been ready, in microseconds"),
+	{ .name = "cell",
+	  .kind = &kind_number,
+	  .write = json_cell_write,
+	  JSON_AT(struct response, cell),
+	  .max = DTSS_CELLS_MAX - 1,
+	  .about = "The only cell that the series covers; present if there is a cell map" },
 };
 const struct json_shape api_series = { JSON_SHAPE("Series", response_fields, struct response), .tolerant = 1 };
 
@@ -157,8 +164,11 @@ static void reply_range(struct exchange *x, const struct series *series, enum ra
 	const int64_t step_s = ranges[range].step_s, last = series->second / step_s;
 	int64_t number = series->since_ns / NS_PER_S / step_s;
 	struct response response = { .step_ms = (uint64_t)step_s * 1000, .since_ns = series->since_ns };
+	const uint8_t cell = (uint8_t)x->server->sched->cell;
 	uint64_t columns[COLUMNS][STEPS_MAX];
 
+	if (dtss_node_cell_reachable(x->server->node, cell) >= 0)
+		response.cell = &cell;
 	if (number <= last - ranges[range].steps)
 		number = last - ranges[range].steps + 1;
 	response.start_ns = number * step_s * NS_PER_S;
@@ -176,9 +186,16 @@ static void reply_range(struct exchange *x, const struct series *series, enum ra
 void api_series_get(struct exchange *x)
 {
 	struct query query = { HOUR };
+	struct problem p = { 0 };
 
 	if (exchange_query(x, &query) != 0)
 		return;
+	if (x->cell_flags & DTSS_CELLS_ONE && x->cell != x->server->sched->cell) {
+		problem_field(&p, DTSS_E_INVALID, CELL_HEADER,
+			      "this scheduler's own cell, because each cell keeps its own series");
+		reply_problem(x, &p);
+		return;
+	}
 	update(x->server);
 	if (x->server->series)
 		reply_range(x, x->server->series, (enum range)query.range);

@@ -103,3 +103,10 @@ uint64_t node_cells_next_ns(const struct dtss_node *n)
 	}
 	return next;
 }
+
+int dtss_node_cell_reachable(const struct dtss_node *node, uint32_t cell)
+{
+	if (!node_is_own(node) || node->cells == NULL || !cell_set_has(&node->cells->members, cell))
+		return DTSS_E_NOT_FOUND;
+	return cell_peer_problem(node, cell) == NULL;
+}

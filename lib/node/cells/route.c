@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include "codec/forward.h"
 #include "node/cells/call.h"
+#include "node/cells/merge/merge.h"
 #include "node/cells/place/place.h"
 
 /* Decides which cells execute a request. Each function returns 1 if it has taken the request, and 0 if it runs here. */
@@ -61,6 +62,8 @@ static int route_type(struct dtss_node *n, struct dtss_time now, struct node_req
 	case DTSS_REQUEST_SUBMIT:
 		return cell_route_submit(n, now, r, request, 0);
 	case DTSS_REQUEST_SCHEDULE:
+		if (request->u.schedule != NULL && request->u.schedule->what == DTSS_SCHEDULE_LIST)
+			return route_merge(n, now, r, request);
 		return cell_route_schedule(n, now, r, request, 0);
 	case DTSS_REQUEST_GROUP:
 		return cell_route_group(n, now, r, request);
@@ -68,6 +71,21 @@ static int route_type(struct dtss_node *n, struct dtss_time now, struct node_req
 	case DTSS_REQUEST_LIMIT_SET:
 	case DTSS_REQUEST_WAIT_CHECK:
 		return cell_route_share(n, now, r, request);
+	case DTSS_REQUEST_LIST:
+	case DTSS_REQUEST_FIND:
+	case DTSS_REQUEST_MANY:
+	case DTSS_REQUEST_STATS:
+	case DTSS_REQUEST_WORKERS:
+	case DTSS_REQUEST_DRAIN:
+	case DTSS_REQUEST_CORDON:
+	case DTSS_REQUEST_UNCORDON:
+	case DTSS_REQUEST_QUEUES:
+	case DTSS_REQUEST_LIMITS:
+	case DTSS_REQUEST_GROUPS:
+	case DTSS_REQUEST_RECENT_GROUPS:
+	case DTSS_REQUEST_AUDIT:
+	case DTSS_REQUEST_WHAT_IF:
+		return route_merge(n, now, r, request);
 	default: /* A worker belongs to the cell that it talks to, so HEARTBEAT and PLACE stay here. */
 		return 0;
 	}

@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss/client/cells.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include "dtss/client/call.h"
+
+static unsigned char in_response[DTSS_CELLS_MAX], missing[DTSS_CELLS_MAX];
+
+void cells_header(const char *line, size_t len)
+{
+	const char *at = call_header_value(line, len, MISSING_CELLS_HEADER);
+
+	if (len > strlen("HTTP/") && strncmp(line, "HTTP/", strlen("HTTP/")) == 0)
+		memset(in_response, 0, sizeof in_response);
+	for (char *end; at && *at >= '0' && *at <= '9'; at = end + strspn(end, ", "))
+		in_response[strtoul(at, &end, 10) % DTSS_CELLS_MAX] = 1;
+}
+
+void cells_note_response(void)
+{
+	for (size_t cell = 0; cell < DTSS_CELLS_MAX; cell++)
+		missing[cell] |= in_response[cell];
+}
+
+void cells_note_missing(unsigned cell)
+{
+	missing[cell % DTSS_CELLS_MAX] = 1;
+}
+
+void cells_forget(void)
+{
+	memset(missing, 0, sizeof missing);
+}
+
+const char *cells_missing_text(void)
+{
+	static char text[DTSS_CELLS_MAX * sizeof "255," + 128];
+	char list[DTSS_CELLS_MAX * sizeof "255,"];
+	size_t len = 0, count = 0;
+
+	for (unsigned cell = 0; cell < DTSS_CELLS_MAX; cell++)
+		if (missing[cell])
+			len += (size_t)snprintf(list + len, sizeof list - len, "%s%u", count++ ? "," : "", cell);
+	if (count == 0)
+		return "";
+	(void)snprintf(text, sizeof text, "the result is incomplete: %s %s %s unreachable; see dtss cell ls",
+		       count == 1 ? "cell" : "cells", list, count == 1 ? "is" : "are");
+	return text;
+}

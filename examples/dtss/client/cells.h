@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSS_CLIENT_CELLS_H
+#define DTSS_CLIENT_CELLS_H
+
+#include <stddef.h>
+
+/*
+ * The cells that responses have lacked. Every request accepts such a response. The command shows what it gets, and main() then
+ * names the cells and makes the command fail.
+ */
+
+void cells_header(const char *line, size_t len); /* for each line of a response's head */
+void cells_note_response(void);                  /* The command's result depends on the last response. */
+void cells_note_missing(unsigned cell);
+void cells_forget(void);
+/* Returns a sentence that names the missing cells, or "". It is valid until the next call. */
+const char *cells_missing_text(void);
+
+#endif

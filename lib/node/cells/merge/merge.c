@@ -1,0 +1,215 @@
+/* SPDX-License-Identifier: MIT */
+#include "node/cells/merge/merge.h"
+
+/* The beginning and the end of a merged request, and the requests that have no pages. */
+
+struct merge *merge_begin(struct dtss_node *n, struct node_request *r, size_t limit)
+{
+	struct merge *m = keep_take(&r->keep, sizeof *m);
+	size_t count = 0;
+
+	CELL_SET_EACH (cell, &n->cells->members)
+		count++;
+	if (m != NULL)
+		m->sources = keep_array(&r->keep, count, sizeof *m->sources);
+	if (m == NULL || r->keep.failed) {
+		node_answer(n, r, DTSS_E_NOMEM, 0);
+		return NULL;
+	}
+	m->cells = n->cells->members;
+	m->limit = limit;
+	r->route = m;
+	return m;
+}
+
+static struct merge_source merge_source(struct node_request *part)
+{
+	const struct dtss_answer *a = &part->answer;
+	struct merge_source s = { part, a, part->part->cell, 0, 0, 0 };
+
+	if (a->type == DTSS_REQUEST_FIND) {
+		s.count = a->u.list.count;
+		s.more = a->u.list.next != 0;
+	} else if (a->type == DTSS_REQUEST_AUDIT) {
+		s.count = a->u.audit->count;
+		s.more = a->u.audit->next != 0;
+	} else if (a->type == DTSS_REQUEST_GROUPS || a->type == DTSS_REQUEST_RECENT_GROUPS) {
+		s.count = a->u.groups.count;
+		s.more = a->u.groups.more != 0;
+	} else if (a->type == DTSS_REQUEST_QUEUES) {
+		s.count = a->u.queues.count;
+		s.more = a->u.queues.more != 0;
+	} else if (a->type == DTSS_REQUEST_LIMITS) {
+		s.count = a->u.limits.count;
+		s.more = a->u.limits.more != 0;
+	} else if (a->type == DTSS_REQUEST_SCHEDULE) {
+		s.count = a->u.schedules.count;
+		s.more = a->u.schedules.more != 0;
+	} else if (a->type == DTSS_REQUEST_WORKERS) {
+		s.count = a->u.workers.count;
+	}
+	return s;
+}
+
+int merge_collect(struct dtss_node *n, struct node_request *r, int tolerated)
+{
+	struct merge *m = r->route;
+
+	if (r->call == NULL)
+		return 0;
+	for (struct node_request *part = m->collected != NULL ? m->collected->part->next : r->call->parts; part != NULL;
+	     part = part->part->next) {
+		m->collected = part;
+		if (part->answer.result == 0) {
+			m->sources[m->source_count++] = merge_source(part);
+		} else if (cell_is_missing(part)) {
+			cell_set_add(&m->missing, part->part->cell);
+			m->absent = m->absent != NULL ? m->absent : part;
+		} else if (part->answer.result != tolerated) {
+			merge_fail(n, r, part);
+			return 1;
+		}
+	}
+	return 0;
+}
+
+int merge_refuses(struct dtss_node *n, struct node_request *r)
+{
+	const struct merge *m = r->route;
+
+	if (m->absent == NULL || r->cell_flags & DTSS_CELLS_PARTIAL)
+		return 0;
+	merge_fail(n, r, m->absent);
+	return 1;
+}
+
+static void merge_name_missing(struct node_request *r)
+{
+	const struct merge *m = r->route;
+
+	if (cell_set_next(&m->missing, 0) < DTSS_CELLS_MAX)
+		cell_result_missing(r, &m->missing);
+}
+
+void merge_fail(struct dtss_node *n, struct node_request *r, const struct node_request *part)
+{
+	merge_name_missing(r);
+	node_answer_problem(n, r, part->answer.result, &part->answer.problem);
+}
+
+void merge_succeed(struct dtss_node *n, struct node_request *r)
+{
+	merge_name_missing(r);
+	node_answer(n, r, 0, 0);
+}
+
+/* ---- statistics ---- */
+
+static void merge_add_stats(struct dtss_stats *sum, const struct dtss_stats *one)
+{
+	for (size_t i = 0; i < DTSS_TASK_STATES; i++) {
+		sum->live[i] += one->live[i];
+		sum->totals[i] += one->totals[i];
+	}
+	for (size_t i = 0; i < DTSS_WORKER_STATUSES; i++)
+		sum->workers[i] += one->workers[i];
+	sum->grants += one->grants;
+	sum->retries += one->retries;
+	sum->losses += one->losses;
+	sum->fenced += one->fenced;
+	sum->placements += one->placements;
+	sum->slots += one->slots;
+	sum->used += one->used;
+}
+
+/* Event numbers and epochs cannot be added, so they are those of this cell. */
+static void merge_stats_done(struct dtss_node *n, struct dtss_time now, struct node_request *r)
+{
+	const struct merge *m = r->route;
+	struct dtss_stats *sum = keep_take(&r->keep, sizeof *sum);
+
+	(void)now;
+	if (merge_collect(n, r, 0) || merge_refuses(n, r))
+		return;
+	for (size_t i = 0; sum != NULL && i < m->source_count; i++) {
+		const struct dtss_stats *one = m->sources[i].answer->u.stats;
+
+		sum->size = sizeof *sum;
+		merge_add_stats(sum, one);
+		if (m->sources[i].cell == cell_self(n)) {
+			sum->seq = one->seq;
+			sum->epoch = one->epoch;
+		}
+	}
+	r->answer.u.stats = sum;
+	merge_succeed(n, r);
+}
+
+/* ---- drain, cordon and uncordon ---- */
+
+/* An agent that has moved is known to two cells, so a missing cell matters even if another one has the name. */
+static void merge_worker_done(struct dtss_node *n, struct dtss_time now, struct node_request *r)
+{
+	const struct merge *m = r->route;
+
+	(void)now;
+	if (merge_collect(n, r, DTSS_E_NOT_FOUND))
+		return;
+	if (m->source_count == 0) {
+		merge_fail(n, r, m->absent != NULL ? m->absent : m->collected);
+	} else if (m->absent != NULL && !(r->cell_flags & DTSS_CELLS_PARTIAL)) {
+		merge_name_missing(r);
+		node_answer_problem(n, r, DTSS_E_UNKNOWN, &m->absent->answer.problem); /* It has had an effect. */
+	} else {
+		merge_succeed(n, r);
+	}
+}
+
+static int merge_fan_out(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			 const struct dtss_request *request, cell_all_done *done)
+{
+	const struct merge *m = merge_begin(n, r, 0);
+
+	if (m != NULL)
+		cell_fan_out(n, now, r, &m->cells, request, 0, done);
+	return 1;
+}
+
+/* Workers and history belong to one cell, and percentiles cannot be added. */
+static int merge_what_if(struct dtss_node *n, struct node_request *r)
+{
+	if (cell_set_next(&n->cells->members, 1) == DTSS_CELLS_MAX)
+		return 0;
+	node_answer_invalid(n, r, "cells", "one cell to replay; select it with --cell or the header Dtss-Cell");
+	return 1;
+}
+
+int route_merge(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_request *request)
+{
+	if (r->principal != NULL && r->principal->role == DTSS_ROLE_WORKER)
+		return 0; /* A worker serves one cell, and must not depend on the others. */
+	if (request->type == DTSS_REQUEST_LIST || request->type == DTSS_REQUEST_FIND)
+		return merge_tasks(n, now, r, request);
+	if (request->type == DTSS_REQUEST_MANY)
+		return merge_many(n, now, r, request);
+	if (request->type == DTSS_REQUEST_AUDIT)
+		return merge_audit(n, now, r, request);
+	if (request->type == DTSS_REQUEST_GROUPS || request->type == DTSS_REQUEST_RECENT_GROUPS)
+		return merge_groups(n, now, r, request);
+	if (request->cursor != NULL && request->cursor[0] != '\0') {
+		node_answer_invalid(n, r, "cursor", "no cursor for this type of request");
+		return 1;
+	}
+	switch (request->type) {
+	case DTSS_REQUEST_STATS:
+		return merge_fan_out(n, now, r, request, merge_stats_done);
+	case DTSS_REQUEST_DRAIN:
+	case DTSS_REQUEST_CORDON:
+	case DTSS_REQUEST_UNCORDON:
+		return merge_fan_out(n, now, r, request, merge_worker_done);
+	case DTSS_REQUEST_WHAT_IF:
+		return merge_what_if(n, r);
+	default:
+		return merge_names(n, now, r, request);
+	}
+}

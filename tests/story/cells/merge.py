@@ -1,0 +1,129 @@
+# SPDX-License-Identifier: MIT
+"""Lists, statistics and bulk actions that cover several cells, through HTTP and the command line."""
+
+import json
+
+from rig import Cell, cell_of, deployment, eventually, has, main, same
+
+PARTIAL = {"Dtss-Partial": "1"}
+
+
+def spread(count=3, tasks=9, **task):
+    """Returns the cells, and tasks that were submitted to them in turn."""
+    cells = deployment(count, {"default": ",".join(map(str, range(count)))})
+    ids = [cells[i % count].submit(name=f"t{i}", **task) for i in range(tasks)]
+    same([cell_of(one) for one in ids], [i % count for i in range(tasks)])
+    return cells, ids
+
+
+def listed(output):
+    return [int(line.split("\t")[0]) for line in output.splitlines()]
+
+
+def pages(cell, path, member):
+    """Follows cursor or next to the end."""
+    found, position = [], ""
+    while True:
+        page = cell.call(path.replace("&cursor=start", "") + position if position else path)
+        found += page[member]
+        if not page.get("cursor") and not page.get("next"):
+            return found
+        position = f"&cursor={page['cursor']}" if "cursor" in page else f"&after={page['next']}"
+
+
+def lists_cover_all_cells():
+    (a, b, c), ids = spread()
+    for cell in a, c:
+        same(listed(cell.dtss("ls")), ids)
+        same(listed(cell.dtss("ls", "--limit", 4)), ids[-4:])
+        same(json.loads(cell.dtss("stats", "--json"))["live"]["ready"], 9)
+    same(listed(a.dtss("ls", "--cell", 1)), ids[1::3])
+    same(listed(a.dtss("ls", "--sort", "id")), sorted(ids))
+    for query, expected in (("", sorted(ids)), ("&order=newest", sorted(ids)[::-1]), ("&cursor=start", ids),
+                            ("&order=newest&cursor=start", ids[::-1])):
+        same([task["id"] for task in pages(b, f"/tasks?limit=2{query}", "tasks")], expected)
+    has(b.request("/tasks?cursor=junk").text, "cursor")
+    has(b.dtss("top", "--interval", "100ms"), "Tasks: 9 ready")
+    same(b.call("/queues")["queues"][0]["tasks"]["ready"], 9)
+    same(b.call("/stats/series")["cell"], 1)
+
+    submits = [entry for entry in pages(c, "/audit?action=task&limit=2&cursor=start", "entries")]
+    same([(entry["cell"], int(entry["object"])) for entry in submits], [(cell_of(one), one) for one in ids])
+    same([line.split("\t")[-1] for line in c.dtss("audit", "--action", "task").splitlines()], ["0", "1", "2"] * 3)
+    has(a.dtss("what-if", status=1), "--cell")
+    has(a.dtss("ls", "--cell", 7, status=1), "cell 7")
+
+
+def bulk_actions_cover_all_cells():
+    (a, b, c), ids = spread()
+    start = a.call("/tasks/hold?all=yes&dry_run=yes", {})["start"]
+    later = [cell.submit() for cell in (a, b, c)]
+    done = c.call(f"/tasks/hold?all=yes&after={start}", {})
+    same((done["done"], done["next"]), (9, None))
+    same(listed(b.dtss("ls", "--state", "ready")), later)
+    same(b.dtss("release", "--all", "--cell", 2), "3 tasks released\n")
+    same(b.dtss("cancel", "--all"), "12 tasks cancelled\n")
+    finished = pages(a, "/tasks?since=1h&limit=5", "tasks")
+    same(sorted(task["id"] for task in finished), sorted(ids + later))
+    same(c.dtss("rm", "--all"), "12 tasks removed\n")
+    same(a.dtss("ls"), "")
+
+
+def workers_and_failures_cover_all_cells():
+    (a, b), ids = spread(2, 4, argv=["false"], retry={"attempts_max": 1})
+    a.agent("wa")
+    b.agent("wb")
+    eventually(lambda: a.call("/failures")["count"] == 4)
+    rows = [line.split("\t") for line in b.dtss("workers").splitlines()]
+    same([(row[0], row[-1]) for row in rows], [("wa", "0"), ("wb", "1")])
+    a.dtss("drain", "--wait", "wb")
+    same([worker["draining"] for worker in b.call("/workers")["workers"]], [False, True])
+    has(a.dtss("drain", "nobody", status=1), "nobody")
+    same(json.loads(a.dtss("what-if", "--cell", 1, "--json"))["recorded"]["waits"]["started"], 2)
+    b.kill()
+    response = a.request("/failures", headers=PARTIAL)
+    same((json.loads(response.text)["complete"], response.headers["Dtss-Missing-Cells"]), (False, "1"))
+
+
+def a_missing_cell_is_named():
+    (a, b, c), ids = spread()
+    rest = [one for one in ids if cell_of(one) != 1]
+    has(a.request("metrics").text, 'dtss_cell_reachable{cell="1"} 1')
+    b.kill()
+    eventually(lambda: 'dtss_cell_reachable{cell="1"} 0' in a.request("metrics").text)
+
+    def partial(*arguments):
+        out, err = a.spawn(*arguments).finish(1)
+        has(err, "incomplete: cell 1 is unreachable")
+        return out
+
+    same(listed(partial("ls")), rest)
+    same(json.loads(partial("stats", "--json"))["live"]["ready"], 6)
+    has(partial("top", "--interval", "100ms"), "Tasks: 6 ready")
+    for command in "workers", "audit", "queue ls", "limit ls", "group ls", "schedule ls":
+        partial(*command.split())
+    for path, body in ("/stats", None), ("/workers", None), ("/tasks?cursor=start", None), ("/tasks/hold?all=yes", {}):
+        response = a.request(path, body)
+        same(response.status, 503)
+        has(response.text, "cell 1")
+    same(a.dtss("ls", "--cell", 0, "--state", "held"), "")
+    same(partial("hold", "--all"), "6 tasks held\n")
+
+    same(len(a.call(f"/tasks?ids={ids[0]},{ids[2]}")["tasks"]), 2)
+    a.dtss("submit", "--cpus", 1, "true")
+    b.start()
+    eventually(lambda: a.sees(0, 1, 2))
+    same(a.dtss("hold", "--all"), "4 tasks held\n")
+
+
+def one_cell_responds_as_before():
+    cell = Cell(0)
+    ids = [cell.submit() for _ in range(3)]
+    page = cell.call("/tasks?limit=2&cursor=start")
+    same((sorted(page), page["next"]), (["next", "tasks"], ids[1]))
+    same(cell.call("/tasks/hold?all=yes&dry_run=yes", {})["start"], "0.0.4")
+    assert "cell" not in cell.call("/stats/series")
+    assert "dtss_cell" not in cell.request("metrics").text
+
+
+main(globals())
