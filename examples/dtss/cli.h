@@ -107,6 +107,10 @@ struct cli {
 	struct {
 		int list, remove, read_only;
 	} outbox;
+	struct {
+		const char *numbers; /* of queue set */
+		const char *token_file, *own_url;
+	} cell;
 	struct task_set *waited; /* of submit --wait: what was submitted; or NULL */
 	/* operands */
 	char **operands;

@@ -8,6 +8,7 @@
 #include "common/json/json_forecast.h"
 #include "common/json/json_share.h"
 #include "common/json/json_token.h"
+#include "dtss/cell/cell.h"
 #include "dtss/cluster/setup.h"
 #include "dtss/share/share.h"
 #include "dtss/tasks/filter.h"
@@ -102,7 +103,7 @@ const struct command commands[] = {
 	  1, INT_MAX, command_queue_verb },
 	{ "queue resume", "QUEUE...", "Resume paused queues.", 1, INT_MAX, command_queue_verb },
 	{ "queue set", "QUEUE",
-	  "Change the limits or the weight of a queue.\n"
+	  "Change the limits, the weight or the cells of a queue.\n"
 	  "The change applies immediately, even to waiting tasks. Settings that you do not specify are kept. The value none removes a setting. See dtss_limits(7).",
 	  1, 1, command_queue_set },
 	{ "limit ls", "[KEY]",
@@ -139,6 +140,19 @@ const struct command commands[] = {
 	  "Print a command that adds a worker; run it on the worker's machine.\n"
 	  "The printed command works only once. NAME sets the worker's name.",
 	  0, 1, command_cluster_invite },
+	{ "cell add", "URL",
+	  "Add the scheduler at URL as another cell.\n"
+	  "Start that dtssd with an unused --cell number and an empty store. The cell gets work once you place a queue there with dtss queue set --cells. "
+	  "For a cell that is already in the map, the command updates the address. See dtss_cells(7).",
+	  1, 1, command_cell_add },
+	{ "cell ls", "",
+	  "List the cells with their state, load and queues.\n"
+	  "The queue * stands for all queues that are not listed. The exit status is 1 if a cell is unreachable.",
+	  0, 0, command_cell_ls },
+	{ "cell rm", "CELL",
+	  "Remove a drained cell, given by its number.\n"
+	  "The cell must have no queues, unfinished tasks or schedules. Its finished tasks are no longer listed.",
+	  1, 1, command_cell_rm },
 	{ "token create", "NAME",
 	  "Create a token with a role, and print it.\n"
 	  "The token cannot be shown again. Once a token exists, all clients must use tokens. dtss_security(7) lists the exceptions.",
@@ -370,6 +384,14 @@ static const struct {
 	{ { "host", "NAME", "a DNS name or IP address at which other machines reach this one (required) (repeatable)" },
 	  "cluster.init" },
 	{ { "yes", NULL, "recover the member, instead of only inspecting it (-y)" }, "cluster.recover" },
+	{ { "cells", "N,N", "place the queue in these cells; the queue must have no unfinished tasks" }, "queue.set" },
+	{ { "cell-token-file", "FILE", "read an admin token of the new cell from FILE (default: your own token)" },
+	  "cell.add" },
+	{ { "own-url", "URL",
+	    "the URL at which other cells reach cell 0, for the first cell that you add (default: detected)" },
+	  "cell.add" },
+	{ { "force", NULL, "accept a restored store in place of the cell's earlier one" }, "cell.add" },
+	{ { "force", NULL, "remove the cell even if it is unreachable, or may still hold task keys" }, "cell.rm" },
 	{ { "port", "PORT", "listen on this port (default: 8443)" }, "cluster.init" },
 	{ { "start", NULL, "also start the scheduler in the background; dtss down stops it" }, "cluster.init" },
 	{ { "store", "STORE", "use the Redis or Raft store at this address: a redis:// URL or raft:DIR" },
@@ -379,7 +401,7 @@ static const struct {
 	{ { "json", NULL, "print the API response as JSON" },
 	  "submit ls show wait why cancel retry hold release rm workers drain cordon uncordon stats cluster.status schedule.add schedule.edit schedule.ls "
 	  "schedule.show schedule.pause schedule.resume schedule.fire schedule.rm signal group.ls group.close token.create token.ls token.rotate token.revoke audit "
-	  "queue.ls queue.pause queue.resume queue.set limit.ls limit.set eta what-if" },
+	  "queue.ls queue.pause queue.resume queue.set limit.ls limit.set eta what-if cell.add cell.ls cell.rm" },
 	{ { "url", "URL",
 	    "connect to the scheduler at URL, or to the leader among URL,URL,... (default: $DTSS_URL, then your own "
 	    "scheduler from 'dtss up' or 'dtss cluster init', then http://127.0.0.1:8080)" },

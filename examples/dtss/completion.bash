@@ -7,10 +7,11 @@ _dtss_options() {
 	dtss $1 --help 2>/dev/null | sed -n 's/^  \(-[a-z], \)\{0,1\}\(--[a-z-]*\).*/\2/p'
 }
 
-_dtss_commands='run submit ls show logs result step progress wait why eta events top cancel retry hold release rm workers drain cordon uncordon queue limit stats what-if cluster token audit states graph rehearse workflow group cron schedule signal outbox ui up down store'
+_dtss_commands='run submit ls show logs result step progress wait why eta events top cancel retry hold release rm workers drain cordon uncordon queue limit stats what-if cluster cell token audit states graph rehearse workflow group cron schedule signal outbox ui up down store'
 # The second words of commands that have two.
 _dtss_seconds() {
 	case $1 in
+	cell) echo add ls rm ;;
 	cluster) echo status init invite remove recover ;;
 	cron) echo next ;;
 	group) echo ls close ;;
@@ -43,6 +44,7 @@ _dtss_operands() {
 	schedule\ *) dtss schedule ls 2>/dev/null | cut -f1 ;;
 	token\ rotate | token\ revoke) dtss token ls 2>/dev/null | cut -f1 ;;
 	queue\ pause | queue\ resume | queue\ set) dtss queue ls 2>/dev/null | cut -f1 ;;
+	cell\ rm) dtss cell ls 2>/dev/null | cut -f1 ;;
 	limit\ *) dtss limit ls 2>/dev/null | cut -f1 ;;
 	help) echo "$_dtss_commands" ;;
 	run | submit | step) compgen -c -- "$2" ;;
@@ -74,7 +76,7 @@ _dtss() {
 	--group | --after-group) COMPREPLY=($(compgen -W "$(dtss group ls 2>/dev/null | cut -f1)" -- "$word")) && return ;;
 	--schedule) COMPREPLY=($(compgen -W "$(dtss schedule ls 2>/dev/null | cut -f1)" -- "$word")) && return ;;
 	--columns | --sort) COMPREPLY=($(compgen -W "$_dtss_columns" -- "$word")) && return ;;
-	--file | -f | --lines | --path | --token-file | --ca | --client-cert | --client-key | --cwd | --config | --secrets-dir | --allow-volume) COMPREPLY=($(compgen -f -- "$word")) && return ;;
+	--file | -f | --lines | --path | --token-file | --cell-token-file | --ca | --client-cert | --client-key | --cwd | --config | --secrets-dir | --allow-volume) COMPREPLY=($(compgen -f -- "$word")) && return ;;
 	esac
 	if [[ $word == -* ]]; then
 		COMPREPLY=($(compgen -W "$(_dtss_options "$command")" -- "$word"))

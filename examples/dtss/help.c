@@ -21,7 +21,7 @@ static const struct {
 	{ "Limits", "queue limit" },
 	{ "Schedules", "schedule cron signal" },
 	{ "Workflows", "graph rehearse group workflow" },
-	{ "Cluster", "up down workers drain cordon uncordon stats what-if cluster" },
+	{ "Cluster", "up down workers drain cordon uncordon stats what-if cluster cell" },
 	{ "Security", "token audit" },
 	{ "Backups", "store" },
 };
@@ -132,7 +132,7 @@ static const struct option_group store_groups[] = {
 
 static const struct option_group plain_groups[] = {
 	{ "Options",
-	  "concurrency rate max-waiting weight shared private role queue run-as expires overlap since until add-workers like without policy actor action object owner mine from to on tz system prune read-only list remove dry-run key set wait timeout dot json" },
+	  "concurrency rate max-waiting weight cells cell-token-file own-url force shared private role queue run-as expires overlap since until add-workers like without policy actor action object owner mine from to on tz system prune read-only list remove dry-run key set wait timeout dot json" },
 	{ "Connection", CONNECTION },
 	{ NULL, NULL },
 };

@@ -84,6 +84,9 @@ static int set_text(struct cli *cli, const char *name, const char *value)
 		{ "server", &cli->url },
 		{ "store", &cli->store },
 		{ "store-schema", &cli->store_schema },
+		{ "cells", &cli->cell.numbers },
+		{ "cell-token-file", &cli->cell.token_file },
+		{ "own-url", &cli->cell.own_url },
 	};
 
 	for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
@@ -116,8 +119,8 @@ const char *option_set(void *ctx, const char *name, const char *value)
 		return NULL;
 	if (cli->command && cli->command->run == command_cluster_init)
 		return cluster_init_set(name, value);
-	if (strcmp(name, "mine") == 0)
-		return NULL; /* filter_mine() finds it in cli->given. */
+	if (strcmp(name, "mine") == 0 || strcmp(name, "force") == 0)
+		return NULL; /* The command finds it in cli->given. */
 	if (!value)
 		return up_option(name) ? up_set(cli, name, NULL) : set_flag(cli, name);
 	if (strcmp(name, "key") == 0 && cli->command->run == command_signal)

@@ -246,6 +246,7 @@ static int open_port(struct dtssd *d, char *where, size_t cap)
 		return options_refuse("dtssd", "token file: %s", p.sentence);
 	if (d->settings.tls.cert && tls_open(&d->server.tls, &d->server, &d->settings.tls, &p) != 0)
 		return options_refuse("dtssd", "%s", p.sentence);
+	d->server.listening = where;
 	d->listen_fd = listen_open(d->settings.listen, d->server.tls != NULL, d->settings.http.write_ms, where, cap);
 	if (d->listen_fd < 0)
 		return -d->listen_fd;

@@ -54,6 +54,7 @@ struct server {
 	struct users *users;             /* who is served without one; NULL: whoever comes */
 	const struct dtss_config *sched; /* the settings of its engine; 0: the default */
 	const char *hosts;               /* names that a Host may have; NULL: none but localhost and addresses */
+	const char *listening;           /* the URL of its port; NULL: it has none */
 	const char *trace;               /* where the node records; NULL: it does not */
 	struct feed *feed;               /* the event streams; NULL: none is open */
 	struct past *past;               /* a look into it that is under way; or NULL */

@@ -22,12 +22,14 @@ enum dtss_cell_op {
 	DTSS_CELL_PLACE = 4,  /* queue, cells */
 	/* Cells send the following to each other. */
 	DTSS_CELL_STATUS = 5, /* queue, which may be NULL */
-	DTSS_CELL_JOIN = 6,   /* copy */
-	DTSS_CELL_SYNC = 7    /* copy */
+	DTSS_CELL_JOIN = 6,   /* copy: the map without the tokens */
+	DTSS_CELL_SYNC = 7    /* copy; without one, it only asks for the version */
 };
 
 enum dtss_cell_op_flag {
-	DTSS_CELL_FORCE = 1 /* ADD: replace a cell by its restored store. REMOVE: also if unreachable or not drained. */
+	DTSS_CELL_FORCE =
+		1, /* ADD: accept a cell's restored store. REMOVE: also a cell that is unreachable or has keys. */
+	DTSS_CELL_OWN_URL = 2 /* ADD: own_url is no guess, so fail if the map already has the URL of cell 0. */
 };
 
 struct dtss_cell_request {

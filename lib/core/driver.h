@@ -57,6 +57,11 @@ int submit_has_key(const struct dtss_sched *s, const struct dtss_task_spec *spec
  * the number of tasks in each state that have not been retired, or NULL after the last queue. */
 size_t queue_count(const struct dtss_sched *s);
 const uint32_t *queue_next(const struct dtss_sched *s, size_t *cursor, const char **ret_name);
+int queue_has_keys(const struct dtss_sched *s, const char *name); /* 0: the engine holds no key of that queue. */
+
+/* limit_store.c: the key overrides in any order; *at starts as NULL, and no change may come in between. Returns 0
+ * after the last override. */
+int limit_override_next(const struct dtss_sched *s, const void **at, struct dtss_limit_settings *ret_settings);
 
 /* limit_rate.c: the debt of a queue's rate is the time until its whole burst is available again. */
 uint64_t queue_rate_debt_ns(const struct dtss_sched *s, struct dtss_time now, const char *queue);

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include "node/cells/map.h"
 #include "node/node.h"
 
 /* Resumes one deferred request, so that a step stays short. Returns 1 if there was one. */
@@ -67,6 +68,8 @@ uint64_t node_due_ns(const struct dtss_node *node)
 		next = node_step_min(next, dtss_sched_next_ns(node->sched));
 		next = node_step_min(next, node_step_min(node_schedules_next_ns(node), node_follow_next_ns(node)));
 	}
+	if (node->map != NULL)
+		next = node_step_min(next, cell_map_next_ns(node));
 	if (node->local.agent != NULL)
 		next = node_step_min(next, dtss_agent_next_ns(node->local.agent));
 	if (node->local.progress_due_ns != 0)

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "common/json/json_share.h"
+#include "dtss/cell/cell.h"
 #include "dtss/client/again.h"
 #include "dtss/output/table.h"
 #include "dtss/tasks/filter.h"
@@ -204,10 +205,22 @@ int command_queue_verb(struct cli *cli)
 
 int command_queue_set(struct cli *cli)
 {
-	if (json_share_fields(cli->task) == 0)
-		return options_refuse("dtss queue set",
-				      "nothing to change: specify --concurrency, --rate, --max-waiting or --weight");
-	return change_queues(cli, "set");
+	const int has_settings = json_share_fields(cli->task) != 0;
+	char path[CALL_PATH_MAX] = "/queues";
+	int status = CLI_OK;
+
+	if (!has_settings && !cli->cell.numbers)
+		return options_refuse(
+			"dtss queue set",
+			"nothing to change: specify --concurrency, --rate, --max-waiting, --weight or --cells");
+	if (cli->cell.numbers &&
+	    (path_add(path, "/", cli->operands[0], "queue name") != 0 || path_add(path, "/", "cells", "verb") != 0))
+		return CLI_FAILED;
+	if (cli->cell.numbers)
+		status = cell_place_queue(cli, path, !has_settings);
+	if (status != CLI_OK && has_settings)
+		say("the other settings were not changed");
+	return status == CLI_OK && has_settings ? change_queues(cli, "set") : status;
 }
 
 /* ---- dtss limit ---- */

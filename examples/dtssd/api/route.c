@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "dtssd/api/api_audit.h"
+#include "dtssd/api/api_cells.h"
 #include "dtssd/api/api_forecast.h"
 #include "dtssd/api/api_outbox.h"
 #include "dtssd/api/api_schedule_times.h"
@@ -172,6 +173,14 @@ const struct route routes[] = {
 	      "Pause a queue: it accepts tasks, but starts none", NULL, &json_queue_view),
 	ROUTE("POST", V2 "/queues/{name}/resume", NODE, api_queue_resume, ROUTE_COMMIT, NULL, "Resume a paused queue",
 	      NULL, &json_queue_view),
+	ROUTE("POST", V2 "/queues/{name}/cells", NODE, api_queue_cells, 0, NULL,
+	      "Place a drained queue in one cell, or spread it over several", &api_queue_placement, &api_cell_map),
+	ROUTE("GET", V2 "/cells", NODE, api_cells_list, 0, NULL, "Get the cell map, with the state of each cell", NULL,
+	      &api_cell_map),
+	ROUTE("POST", V2 "/cells", NODE, api_cell_add, 0, NULL, "Add a cell, or update its address", &api_cell_new,
+	      &api_cell_map),
+	ROUTE("POST", V2 "/cells/{name}/remove", NODE, api_cell_remove, 0, NULL,
+	      "Remove a drained cell; the name is its number", &api_cell_removal, &api_cell_map),
 	ROUTE("GET", V2 "/limits", NODE, api_limits_list, 0, &api_limit_query,
 	      "List the concurrency and rate keys, sorted by key and owner", NULL, &api_limit_page),
 	ROUTE("POST", V2 "/limits/{name}/set", NODE, api_limit_set, ROUTE_COMMIT, NULL,

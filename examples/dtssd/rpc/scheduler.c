@@ -5,6 +5,7 @@
 #include <string.h>
 #include <dtss/v1/scheduler.pb-c.h>
 #include "dtssd/api/api_forecast.h"
+#include "dtssd/rpc/cell_map.h"
 #include "dtssd/rpc/direct.h"
 #include "dtssd/rpc/gateway.h"
 #include "dtssd/rpc/index.h"
@@ -315,6 +316,10 @@ const struct grpc_method scheduler_methods[] = {
 	METHOD("SetQueue", set_queue, rpc_set_queue, 0),
 	METHOD("ListLimits", list_limits, rpc_list_limits, 0),
 	METHOD("SetLimit", set_limit, rpc_set_limit, 0),
+	METHOD("ListCells", list_cells, rpc_list_cells, 0),
+	METHOD("AddCell", add_cell, rpc_add_cell, 0),
+	METHOD("RemoveCell", remove_cell, rpc_remove_cell, 0),
+	METHOD("SetQueueCells", set_queue_cells, rpc_set_queue_cells, 0),
 	METHOD("GetEta", get_eta, rpc_get_eta, 0),
 	METHOD("WhatIf", what_if, rpc_what_if, 0),
 	METHOD("Logs", logs, rpc_logs, GRPC_STREAM),

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "core/dispatch/fair.h"
+#include "core/driver.h"
 #include "core/limit/limit.h"
 
 /*
@@ -93,6 +94,30 @@ struct limit *limit_of_value(const struct dtss_sched *s, const struct value *v)
 	if (opened.name.type == LIMIT_QUEUE)
 		opened.name.queue = queue_find(s, opened.text);
 	return limit_find(s, &opened.name);
+}
+
+int limit_override_next(const struct dtss_sched *s, const void **at, struct dtss_limit_settings *ret_settings)
+{
+	for (const struct value *v = *at ? ((const struct value *)*at)->next : s->value_first; v; v = v->next) {
+		const struct limit *l = v->name[0] == RECORD_VALUE_SHARE[0] ? limit_of_value(s, v) : NULL;
+
+		if (!l || l->type != LIMIT_KEY)
+			continue;
+		*at = v;
+		*ret_settings =
+			(struct dtss_limit_settings){ .size = sizeof *ret_settings,
+						      .key = l->name,
+						      .owner = l->owner[0] ? l->owner : NULL,
+						      .fields = DTSS_SHARE_CONCURRENCY | DTSS_SHARE_RATE |
+								(l->owner[0] ? 0 : DTSS_SHARE_SHARED),
+						      .concurrency = l->limiters[LIMITER_CONCURRENCY].override.count,
+						      .rate_count = l->limiters[LIMITER_RATE].override.count,
+						      .rate_period_ms = l->limiters[LIMITER_RATE].override.period_ms,
+						      .rate_burst = l->limiters[LIMITER_RATE].override.burst,
+						      .shared = l->shared };
+		return 1;
+	}
+	return 0;
 }
 
 static int settings_any(const struct limit_settings *to)

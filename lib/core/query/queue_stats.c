@@ -142,6 +142,19 @@ const uint32_t *queue_next(const struct dtss_sched *s, size_t *cursor, const cha
 	return q->counts;
 }
 
+int queue_has_keys(const struct dtss_sched *s, const char *name)
+{
+	const struct queue *q = queue_find(s, name);
+	uint32_t others;
+
+	if (!q)
+		return 0;
+	others = q->limit != NULL;
+	for (size_t state = 0; state < DTSS_TASK_STATES; state++)
+		others += q->counts[state];
+	return q->refs > others;
+}
+
 void dtss_sched_attempt_stats(const struct dtss_sched *s, struct dtss_attempt_stats *ret_stats)
 {
 	size_t size = ret_stats->size < sizeof *ret_stats ? ret_stats->size : sizeof *ret_stats;

@@ -3,6 +3,7 @@
 #include <string.h>
 #include "codec/wire.h"
 #include "core/driver.h"
+#include "node/cells/map.h"
 #include "node/node.h"
 
 /* Tokens as values of the engine, and the copy from which a server authenticates. */
@@ -198,6 +199,8 @@ int token_put(struct dtss_node *n, struct dtss_time now, struct keep *k, const c
 	if (rc < 0)
 		return rc;
 	rc = node_engine_put(n, now, RECORD_VALUE_TOKENS, head, sizeof head);
+	if (rc == 0)
+		rc = cell_map_touch(n, now);
 	if (rc < 0)
 		n->torn = 1; /* Without a new stamp no server would notice the change, so the batch is given up. */
 	return rc;

@@ -247,6 +247,9 @@ static int call_reads(const struct dtss_request *request)
 		return 1;
 	case DTSS_REQUEST_GROUP:
 		return !request->u.group.close;
+	case DTSS_REQUEST_CELLS: /* A copy of the map changes nothing that its repetition would not. */
+		return request->u.cells != NULL &&
+		       (request->u.cells->op == DTSS_CELL_LIST || request->u.cells->op >= DTSS_CELL_STATUS);
 	case DTSS_REQUEST_TOKEN:
 		return request->u.tokens != NULL && request->u.tokens->op == DTSS_TOKEN_LIST;
 	case DTSS_REQUEST_SCHEDULE:

@@ -33,6 +33,11 @@ const struct cell_placement *cell_map_placement(const struct cell_map *map, cons
 	return found != NULL ? found : &unplaced;
 }
 
+int cell_map_removed(const struct cell_map *map, uint32_t number)
+{
+	return number < DTSS_CELLS_MAX && (map->removed[number / 8] >> number % 8 & 1) != 0;
+}
+
 int cell_list_has(struct cell_list list, uint32_t number)
 {
 	return number < DTSS_CELLS_MAX && memchr(list.numbers, (int)number, list.count) != NULL;

@@ -12,6 +12,7 @@
 #define CELL_PREVIOUS_MAX 8 /* earlier placements of one queue */
 
 struct keep;
+struct node_request;
 
 struct cell_entry {
 	uint32_t number;
@@ -53,6 +54,7 @@ struct cell_map {
 const struct cell_entry *cell_map_find(const struct cell_map *map, uint32_t number); /* NULL: it is not in the map. */
 /* Never NULL: a queue without a placement lives in cell 0. A NULL or empty name is the default queue. */
 const struct cell_placement *cell_map_placement(const struct cell_map *map, const char *queue);
+int cell_map_removed(const struct cell_map *map, uint32_t number);
 int cell_list_has(struct cell_list list, uint32_t number);
 /* Returns the length, also if cap is too small. */
 size_t cell_map_encode(const struct cell_map *map, void *buf, size_t cap);
@@ -69,5 +71,16 @@ int cell_map_put(struct dtss_node *n, struct dtss_time now, const struct cell_ma
 int cell_map_load(struct dtss_node *n, struct dtss_time now);  /* The node has begun to lead. */
 int cell_map_round(struct dtss_node *n, struct dtss_time now); /* 1: it has installed another version. */
 void cell_map_close(struct dtss_node *n);
+/* A token has changed in the open batch, so the map needs a new version. DTSS_E_NOMEM. */
+int cell_map_touch(struct dtss_node *n, struct dtss_time now);
+
+/* map_push.c */
+uint64_t cell_map_next_ns(const struct dtss_node *n);
+int cell_route_token(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+		     const struct dtss_request *request);
+
+/* map_request.c: DTSS_REQUEST_CELLS, with or without a map. It does its own routing. */
+void cell_map_request(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+		      const struct dtss_cell_request *request);
 
 #endif

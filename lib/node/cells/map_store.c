@@ -46,6 +46,22 @@ int cell_map_put(struct dtss_node *n, struct dtss_time now, const struct cell_ma
 	return 0;
 }
 
+int cell_map_touch(struct dtss_node *n, struct dtss_time now)
+{
+	struct cell_map map;
+	struct keep k;
+	int rc;
+
+	keep_init(&k, &n->mem);
+	rc = cell_map_newest(n, &k, &map);
+	if (rc == 0) {
+		map.version++;
+		rc = cell_map_put(n, now, &map);
+	}
+	keep_fini(&k);
+	return rc == DTSS_E_NOT_FOUND ? 0 : rc;
+}
+
 static void map_drop(struct dtss_node *n, struct cell_copy **copy)
 {
 	if (*copy == NULL)
@@ -76,7 +92,7 @@ static int map_take_copy(struct dtss_node *n)
 	return 0;
 }
 
-static void map_secret_text(const uint8_t *secret, char ret_text[CELL_SECRET_CAP])
+void cell_secret_text(const uint8_t *secret, char ret_text[CELL_SECRET_CAP])
 {
 	char *at = ret_text + sizeof DTSS_CELL_SECRET_PREFIX - 1;
 
@@ -92,11 +108,13 @@ static int map_link(struct dtss_node *n, struct dtss_time now, const struct cell
 {
 	struct cell_address cells[DTSS_CELLS_MAX];
 	char secret[CELL_SECRET_CAP];
+	/* A cell that is being added, or was removed, connects to no other. */
+	const size_t count = cell_map_find(map, cell_self(n)) != NULL ? map->cell_count : 0;
 
-	for (size_t i = 0; i < map->cell_count; i++)
+	for (size_t i = 0; i < count; i++)
 		cells[i] = (struct cell_address){ map->cells[i].number, map->cells[i].url, map->cells[i].identity };
-	map_secret_text(map->secret, secret);
-	return node_cells_set(n, now, map->version, secret, cells, map->cell_count);
+	cell_secret_text(map->secret, secret);
+	return node_cells_set(n, now, map->version, secret, cells, count);
 }
 
 static int map_install(struct dtss_node *n, struct dtss_time now)
@@ -108,6 +126,7 @@ static int map_install(struct dtss_node *n, struct dtss_time now)
 	map_drop(n, &m->installed);
 	m->installed = m->pending;
 	m->pending = NULL;
+	m->push_ns = 0;
 	return 0;
 }
 
@@ -138,7 +157,7 @@ int cell_map_round(struct dtss_node *n, struct dtss_time now)
 			return 0;
 		}
 	}
-	return installed;
+	return installed | cell_push_round(n, now);
 }
 
 void cell_map_close(struct dtss_node *n)
@@ -164,6 +183,6 @@ const char *dtss_node_cell_secret(struct dtss_node *node)
 	/* The secret is the first field, and a standby has no use for the others. */
 	if (s != NULL && value_get(s, RECORD_VALUE_CELLS, &data, &len) == 0 &&
 	    len >= WIRE_HEADER + DTSS_CELL_SECRET_LEN && map_open(node) == 0)
-		map_secret_text((const uint8_t *)data + WIRE_HEADER, node->map->secret);
+		cell_secret_text((const uint8_t *)data + WIRE_HEADER, node->map->secret);
 	return node->map != NULL && node->map->secret[0] != '\0' ? node->map->secret : NULL;
 }

@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include "codec/forward.h"
 #include "node/cells/call.h"
+#include "node/cells/map.h"
 #include "node/cells/merge/merge.h"
 #include "node/cells/place/place.h"
 
@@ -86,6 +87,8 @@ static int route_type(struct dtss_node *n, struct dtss_time now, struct node_req
 	case DTSS_REQUEST_AUDIT:
 	case DTSS_REQUEST_WHAT_IF:
 		return route_merge(n, now, r, request);
+	case DTSS_REQUEST_TOKEN:
+		return cell_route_token(n, now, r, request);
 	default: /* A worker belongs to the cell that it talks to, so HEARTBEAT and PLACE stay here. */
 		return 0;
 	}
@@ -117,6 +120,13 @@ int node_route(struct dtss_node *n, struct dtss_time now, struct node_request *r
 		return route_alone(n, r, request);
 	if (request->cursor != NULL && request->cursor[0] != '\0' && !route_has_cursor(request)) {
 		node_answer_invalid(n, r, "cursor", "no cursor for this request");
+		return 1;
+	}
+	if (r->origin != NULL && cell_map(n) != NULL && cell_map_removed(cell_map(n), r->origin->cell))
+		return route_refuse(n, r, DTSS_E_STATE, r->origin->cell,
+				    "was removed; use the address of another cell");
+	if (request->type == DTSS_REQUEST_TOKEN && request->cell_flags & (DTSS_CELLS_HERE | DTSS_CELLS_ONE)) {
+		node_answer_invalid(n, r, "cells", "no selection of a cell, because all cells share their tokens");
 		return 1;
 	}
 	if (request->cell_flags & DTSS_CELLS_HERE || (r->origin != NULL && r->origin->flags & CELL_ASK_LOCAL))

@@ -6,6 +6,7 @@
 #include "node/deps/array.h"
 #include "node/request/group.h"
 #include "node/access/access.h"
+#include "node/cells/map.h"
 #include "node/node.h"
 
 struct node_request *node_request_new(struct dtss_node *n, uint64_t token, uint32_t type)
@@ -170,6 +171,9 @@ void node_request_run(struct dtss_node *n, struct dtss_time now, struct node_req
 	case DTSS_REQUEST_TOKEN:
 		node_token_request(n, now, r, request->u.tokens);
 		return;
+	case DTSS_REQUEST_CELLS:
+		cell_map_request(n, now, r, request->u.cells);
+		return;
 	case DTSS_REQUEST_WORKERS:
 		node_workers(n, r);
 		return;
@@ -285,7 +289,7 @@ static void request_act(struct dtss_node *n, struct dtss_time now, struct node_r
 
 	if (request->type == DTSS_REQUEST_SUBMIT || request->type == DTSS_REQUEST_RETRY ||
 	    request->type == DTSS_REQUEST_REMOVE || request->type == DTSS_REQUEST_MANY ||
-	    request->type == DTSS_REQUEST_SCHEDULE)
+	    request->type == DTSS_REQUEST_SCHEDULE || request->type == DTSS_REQUEST_CELLS)
 		r->actor = keep_string(&r->keep, request->actor); /* these may have to ask the store first */
 	if (node_request_is_once(request->type))
 		r->once = node_once_keep(&r->keep, request->once);
@@ -301,7 +305,7 @@ int node_request(struct dtss_node *n, struct dtss_time now, const struct dtss_re
 {
 	struct node_request *r;
 
-	if (request->type < DTSS_REQUEST_SUBMIT || request->type > DTSS_REQUEST_WAIT_CHECK)
+	if (request->type < DTSS_REQUEST_SUBMIT || request->type > DTSS_REQUEST_CELLS)
 		return DTSS_E_INVALID;
 	if (request->actor != NULL && strlen(request->actor) > DTSS_ACTOR_LEN_MAX)
 		return DTSS_E_INVALID;

@@ -1,0 +1,175 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss/cell/cell.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include "dtss/client/again.h"
+#include "dtss/output/table.h"
+#include "dtss/tasks/view.h"
+
+#define NUMBER_CAP 24
+#define CHANGE_TIMEOUT_MS 60000 /* A change waits several times for a cell that has just become unreachable. */
+
+static int is_unreachable(const json_t *cell)
+{
+	return strcmp(task_text(cell, "state"), "unreachable") == 0;
+}
+
+/* ---- dtss cell ls ---- */
+
+static int queue_lives_in(const json_t *queue, json_int_t cell)
+{
+	const json_t *number;
+	size_t i;
+
+	json_array_foreach (json_object_get(queue, "cells"), i, number)
+		if (json_integer_value(number) == cell)
+			return 1;
+	return 0;
+}
+
+/* The caller frees the text. Cell 0 also has every queue without a placement. */
+static struct text queue_names(const json_t *map, json_int_t cell)
+{
+	struct text names = { 0 };
+	const json_t *queue;
+	size_t i;
+
+	text_add(&names, "*", cell == 0);
+	json_array_foreach (json_object_get(map, "queues"), i, queue) {
+		if (!queue_lives_in(queue, cell))
+			continue;
+		text_add(&names, ",", names.len > 0);
+		text_add(&names, task_text(queue, "name"), strlen(task_text(queue, "name")));
+	}
+	text_add(&names, "", 1);
+	return names;
+}
+
+static void add_row(struct table *t, const json_t *map, const json_t *cell)
+{
+	static const char *const members[] = { "number", "workers", "unfinished", "schedules" };
+	const int is_behind = task_number(cell, "version") < task_number(map, "version");
+	struct text queues = queue_names(map, task_number(cell, "number"));
+	char numbers[4][NUMBER_CAP] = { "" };
+
+	for (size_t i = 0; i < (is_unreachable(cell) ? 1 : 4); i++)
+		snprintf(numbers[i], NUMBER_CAP, "%lld", (long long)task_number(cell, members[i]));
+	table_add(t, (const char *[]){ numbers[0],
+				       is_unreachable(cell) ? "unreachable" :
+				       is_behind            ? "behind" :
+							      "up",
+				       numbers[1], numbers[2], numbers[3], task_text(cell, "url"),
+				       queues.bytes ? queues.bytes : "?" });
+	text_fini(&queues);
+}
+
+int command_cell_ls(struct cli *cli)
+{
+	struct table table = { cli,
+			       { "CELL", "STATE", "WORKERS", "UNFINISHED", "SCHEDULES", "URL", "QUEUES" },
+			       .columns = 7 };
+	struct call call = { 0 };
+	int status = call_ask(cli, &call, "GET", "/cells", NULL) == 0 ? CLI_OK : CLI_FAILED;
+	const json_t *cell, *cells = status == CLI_OK ? json_object_get(call.json, "cells") : NULL;
+	size_t i;
+
+	if (cells && cli->json)
+		print_json(call.json);
+	json_array_foreach (cli->json ? NULL : cells, i, cell)
+		add_row(&table, call.json, cell);
+	if (table.count > 0)
+		table_print(&table);
+	json_array_foreach (cells, i, cell) {
+		if (!is_unreachable(cell))
+			continue;
+		say("%s", task_text(cell, "problem"));
+		status = CLI_FAILED;
+	}
+	call_fini(&call);
+	return status;
+}
+
+/* ---- changes ---- */
+
+/* Takes over the body. done is printed before the number of the cell; NULL prints nothing. */
+static int change(struct cli *cli, const char *path, json_t *body, const char *done, int prints_json)
+{
+	struct call call = { .timeout_ms = CHANGE_TIMEOUT_MS };
+	char *text = json_dumps(body, JSON_COMPACT);
+	int status = text && call_ask(cli, &call, "POST", path, text) == 0 ? CLI_OK : CLI_FAILED;
+	const json_t *cell, *cells = status == CLI_OK ? json_object_get(call.json, "cells") : NULL;
+	size_t i;
+
+	if (!text)
+		say("cannot build the request: an argument is not valid UTF-8, or there is no memory");
+	if (cells && prints_json)
+		print_json(call.json);
+	else if (cells && done)
+		printf("%s cell %lld\n", done, (long long)task_number(call.json, "cell"));
+	json_array_foreach (cells, i, cell) {
+		if (!is_unreachable(cell))
+			continue;
+		say("the change is stored, but not yet in cell %lld; cell 0 delivers it when the connection is back",
+		    (long long)task_number(cell, "number"));
+		status = CLI_FAILED;
+	}
+	call_fini(&call);
+	free(text);
+	json_decref(body);
+	return status;
+}
+
+static int is_forced(const struct cli *cli)
+{
+	return json_object_get(cli->given, "force") != NULL;
+}
+
+int command_cell_add(struct cli *cli)
+{
+	struct token token = cli->token;
+
+	if (cli->cell.token_file && token_read(&token, cli->cell.token_file, &cli->problem) != 0)
+		return options_refuse("dtss cell add", "--cell-token-file: %s", cli->problem.sentence);
+	return change(cli, "/cells",
+		      json_pack("{s:s,s:s*,s:s*,s:b}", "url", cli->operands[0], "token",
+				token.text[0] ? token.text : NULL, "own_url", cli->cell.own_url, "force",
+				is_forced(cli)),
+		      "added", cli->json);
+}
+
+int command_cell_rm(struct cli *cli)
+{
+	char path[CALL_PATH_MAX];
+	int64_t cell;
+
+	if (option_number(cli->operands[0], 0, DTSS_CELLS_MAX - 1, &cell) != 0)
+		return options_refuse("dtss cell rm", "expected a cell number from 0 to 255, not \"%s\"",
+				      cli->operands[0]);
+	snprintf(path, sizeof path, "/cells/%d/remove", (int)cell);
+	return change(cli, path, json_pack("{s:b}", "force", is_forced(cli)), "removed", cli->json);
+}
+
+int cell_place_queue(struct cli *cli, const char *path, int prints)
+{
+	json_t *cells = json_array();
+
+	for (const char *at = cli->cell.numbers; at; at = strchr(at, ',') ? strchr(at, ',') + 1 : NULL) {
+		char one[NUMBER_CAP];
+		int64_t cell;
+
+		snprintf(one, sizeof one, "%.*s", (int)strcspn(at, ","), at);
+		if (option_number(one, 0, DTSS_CELLS_MAX - 1, &cell) != 0) {
+			json_decref(cells);
+			return options_refuse("dtss queue set",
+					      "--cells %s: expected cell numbers from 0 to 255, such as 0,1",
+					      cli->cell.numbers);
+		}
+		if (json_array_append_new(cells, json_integer(cell)) != 0) {
+			json_decref(cells);
+			cells = NULL; /* change() reports the lack of memory. */
+		}
+	}
+	return change(cli, path, json_pack("{s:o}", "cells", cells), NULL, prints && cli->json);
+}

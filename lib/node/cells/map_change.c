@@ -1,0 +1,131 @@
+/* SPDX-License-Identifier: MIT */
+#include "node/cells/map_change.h"
+
+#include <string.h>
+
+/* The steps that all changes of the map share. */
+
+/* A change has parts from its first step to its response. */
+static int change_is_running(const struct dtss_node *n)
+{
+	for (const struct cell_call *call = n->calls.wholes; call != NULL; call = call->next) {
+		const struct map_change *c = call->whole->answer.type == DTSS_REQUEST_CELLS ? call->whole->route : NULL;
+
+		if (c != NULL && call->whole->queue == NULL && call->whole != n->given)
+			return 1;
+	}
+	return 0;
+}
+
+int map_is_restored(const struct dtss_node *n)
+{
+	const struct cell_map *map = cell_map(n);
+
+	return map != NULL && map->cell_count > 1 &&
+	       memcmp(map->cells[0].identity, n->store_info.identity, DTSS_IDENTITY_LEN) != 0;
+}
+
+/* Its versions could collide with those that it issued after the backup. */
+int map_refuses_restored(struct dtss_node *n, struct node_request *r)
+{
+	if (!map_is_restored(n))
+		return 0;
+	map_refuse(n, r, DTSS_E_STATE,
+		   "the store of cell 0 was restored, so the map and the tokens cannot be changed; "
+		   "confirm the restore with dtss cell add --force and the URL of cell 0");
+	return 1;
+}
+
+static struct map_change *change_keep(struct keep *k, const struct dtss_cell_request *request)
+{
+	struct map_change *c = keep_take(k, sizeof *c);
+
+	if (c == NULL)
+		return NULL;
+	c->request = *request;
+	c->request.url = keep_string(k, request->url);
+	c->request.token = keep_string(k, request->token);
+	c->request.own_url = keep_string(k, request->own_url);
+	c->request.secret = keep_bytes(k, request->secret, request->secret != NULL ? DTSS_CELL_SECRET_LEN : 0);
+	c->request.queue = keep_string(k, request->queue);
+	c->request.cells = keep_bytes(k, request->cells, request->cell_count);
+	c->request.copy = NULL;
+	return k->failed ? NULL : c;
+}
+
+static void change_run(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+		       const struct dtss_cell_request *request)
+{
+	struct map_change *c = change_keep(&r->keep, request);
+
+	if (c == NULL) {
+		node_answer(n, r, DTSS_E_NOMEM, 0);
+		return;
+	}
+	r->route = c;
+	if (request->op == DTSS_CELL_ADD)
+		map_add(n, now, r);
+	else if (request->op == DTSS_CELL_REMOVE)
+		map_remove_cell(n, now, r);
+	else
+		map_place(n, now, r);
+}
+
+void map_change_begin(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+		      const struct dtss_cell_request *request)
+{
+	struct dtss_cell_request same = *request;
+	struct dtss_request onward = map_ask(&same);
+	const struct cell_map *map = cell_map(n);
+
+	onward.cell_flags = r->cell_flags & DTSS_CELLS_PARTIAL;
+	if (cell_self(n) != 0 && (map == NULL || cell_map_find(map, cell_self(n)) == NULL))
+		map_refuse_outsider(n, r);
+	else if (cell_self(n) != 0)
+		cell_forward(n, now, r, 0, &onward, 0);
+	else if (map == NULL && request->op != DTSS_CELL_ADD)
+		map_refuse(n, r, DTSS_E_STATE, "this deployment has only cell 0; add another with dtss cell add");
+	else if (change_is_running(n))
+		map_refuse(n, r, DTSS_E_BUSY, "another change of the cell map is in progress; try again");
+	else if (request->op == DTSS_CELL_ADD || !map_refuses_restored(n, r))
+		change_run(n, now, r, request);
+}
+
+int map_edit(struct dtss_node *n, struct node_request *r, struct cell_map *ret_map)
+{
+	const int rc = cell_map_newest(n, &r->keep, ret_map);
+
+	if (rc < 0)
+		map_refuse(n, r, rc, "cannot read the cell map: %s", dtss_strerror(rc));
+	return rc == 0;
+}
+
+void map_commit(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct cell_map *map,
+		const char *action, const char *object, cell_all_done *pushed)
+{
+	int rc = r->keep.failed ? DTSS_E_NOMEM : node_refusal(n, DTSS_REQUEST_QUEUE_SET);
+
+	map->version++;
+	if (rc == 0)
+		rc = cell_map_put(n, now, map);
+	if (rc < 0) {
+		map_refuse(n, r, rc, "cannot store the cell map: %s",
+			   rc == DTSS_E_TOO_BIG ? "it would exceed 1 MiB; place fewer queues" : dtss_strerror(rc));
+		return;
+	}
+	if (action != NULL && n->audit != NULL &&
+	    dtss_node_audit_add(n, now, r->principal, r->actor, action, object) < 0)
+		n->torn = 1; /* An action must not be stored without its entry. */
+	map_push(n, now, r, pushed);
+}
+
+void map_finish(struct dtss_node *n, struct dtss_time now, struct node_request *r)
+{
+	const struct map_change *c = r->route;
+
+	(void)now;
+	if (map_refuses_missing(n, r, "the change is stored"))
+		return;
+	map_report(n, r, (uint32_t)c->request.cell, &c->missing);
+	node_answer(n, r, 0, 0);
+}

@@ -1,0 +1,76 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSS_NODE_CELLS_MAP_CHANGE_H
+#define DTSS_NODE_CELLS_MAP_CHANGE_H
+
+#include "node/cells/call.h"
+#include "node/cells/map_store.h"
+
+/*
+ * Cell 0 makes one change of the map at a time. Each step is the callback of the parts that the step before has asked:
+ *
+ *      ask the affected cells ──► check ──► store the next version ──► push it to all cells ──► respond
+ *
+ * A change that was interrupted can be repeated.
+ */
+
+#define MAP_MESSAGE_CAP 512
+#define MAP_QUEUE_FIELDS                                                                                               \
+	(DTSS_SHARE_PAUSED | DTSS_SHARE_CONCURRENCY | DTSS_SHARE_RATE | DTSS_SHARE_MAX_WAITING | DTSS_SHARE_WEIGHT)
+
+/* The state of a change, in node_request.route. */
+struct map_change {
+	struct dtss_cell_request request; /* its own copy */
+	cell_all_done *pushed;            /* the step after the push */
+	uint64_t version;                 /* that the push must deliver */
+	struct cell_set missing;          /* the cells that the push has not reached */
+	struct node_request *result;      /* of a token change: its part */
+	int revokes;                      /* 1: that change is a revocation */
+	uint64_t key_ttl_ms;              /* PLACE: the longest among the old cells */
+	/* ADD: the key overrides that the new cell has not been sent yet */
+	const struct dtss_limit_settings *overrides;
+	size_t override_count;
+};
+
+/* map_request.c */
+/* Fails the request with a complete message. */
+void map_refuse(struct dtss_node *n, struct node_request *r, int error, const char *format, ...)
+	__attribute__((format(printf, 4, 5)));
+const char *map_set_text(struct node_request *r, const struct cell_set *cells); /* "cell 1" or "cells 1,2" */
+struct dtss_request map_ask(struct dtss_cell_request *cells);                   /* It sets the size of cells. */
+/* Returns this cell's view in the response of a successful STATUS or JOIN, or NULL if the part has failed. */
+const struct dtss_cell_view *map_view_of(const struct node_request *part);
+const char *map_problem_of(const struct node_request *part);           /* why the part has failed */
+void map_refuse_outsider(struct dtss_node *n, struct node_request *r); /* This cell is not in a map. */
+void map_respond_status(struct dtss_node *n, struct node_request *r, const char *queue);
+/* Sets the map as the response, without the state of the cells. The missing ones are shown as unreachable. */
+void map_report(struct dtss_node *n, struct node_request *r, uint32_t cell, const struct cell_set *missing);
+
+/* map_change.c */
+void map_change_begin(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+		      const struct dtss_cell_request *request);
+int map_is_restored(const struct dtss_node *n); /* 1: cell 0 has another store than its map says */
+int map_refuses_restored(struct dtss_node *n, struct node_request *r); /* 1: it is restored, and r was answered. */
+/* Decodes the newest map into the arena of r, where it may be changed. Returns 0 after it has answered r. */
+int map_edit(struct dtss_node *n, struct node_request *r, struct cell_map *ret_map);
+/* Stores the map as the next version and pushes it. action and object are for the audit log; action may be NULL. */
+void map_commit(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct cell_map *map,
+		const char *action, const char *object, cell_all_done *pushed);
+/* Responds to a change that is stored. */
+void map_finish(struct dtss_node *n, struct dtss_time now, struct node_request *r);
+
+/* map_push.c: waits until the newest version is durable, and every reachable cell has it. It forgets the earlier parts. */
+void map_push(struct dtss_node *n, struct dtss_time now, struct node_request *r, cell_all_done *pushed);
+/* Marks the cells that the push has missed. Unless done is NULL or the client accepts that, it fails r and returns 1. */
+int map_refuses_missing(struct dtss_node *n, struct node_request *r, const char *done);
+void map_sync(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+	      const struct dtss_cell_request *request);
+
+/* map_add.c, map_remove.c, map_place.c */
+const char *map_member_urls(struct dtss_node *n, struct node_request *r); /* of this cell; "" unless it is replicated */
+void map_add(struct dtss_node *n, struct dtss_time now, struct node_request *r);
+void map_join(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+	      const struct dtss_cell_request *request);
+void map_remove_cell(struct dtss_node *n, struct dtss_time now, struct node_request *r);
+void map_place(struct dtss_node *n, struct dtss_time now, struct node_request *r);
+
+#endif

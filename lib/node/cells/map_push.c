@@ -1,0 +1,215 @@
+/* SPDX-License-Identifier: MIT */
+#include <string.h>
+#include "node/cells/map_change.h"
+
+/*
+ * Cell 0 sends each version of the map and the tokens to every other cell, and repeats that until the cell has it. A request
+ * that waits for the delivery only asks for the cell's version, because that question follows the copy on the same link.
+ */
+#define PUSH_AGAIN_MS 250
+
+static int push_is_ours(const struct dtss_node *n)
+{
+	return n->sched != NULL && n->cells != NULL && cell_map(n) != NULL && cell_self(n) == 0;
+}
+
+/* Stores a copy if it is newer. Returns the version of the newest map afterwards, or an error. */
+static int64_t push_accept(struct dtss_node *n, struct dtss_time now, struct keep *k, const void *bytes, size_t len,
+			   uint64_t *ret_theirs)
+{
+	struct cell_map ours, theirs;
+	int rc = cell_map_newest(n, k, &ours);
+
+	if (rc < 0 || len == 0)
+		return rc < 0 ? rc : (int64_t)ours.version;
+	rc = cell_copy_decode(bytes, len, k, &theirs);
+	if (rc < 0 || memcmp(ours.secret, theirs.secret, sizeof ours.secret) != 0)
+		return rc < 0 ? rc : DTSS_E_NOT_OURS;
+	*ret_theirs = theirs.version;
+	if (theirs.version <= ours.version)
+		return (int64_t)ours.version;
+	rc = n->quiet ? DTSS_E_NOSPC : cell_copy_store(n, now, bytes, len, &theirs);
+	return rc < 0 ? rc : (int64_t)theirs.version;
+}
+
+void map_sync(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+	      const struct dtss_cell_request *request)
+{
+	struct dtss_cell_report *report = keep_take(&r->keep, sizeof *report);
+	uint64_t theirs = UINT64_MAX;
+	const int64_t version = push_accept(n, now, &r->keep, request->copy, request->copy_len, &theirs);
+
+	if (version < 0 || report == NULL) {
+		node_answer(n, r, version < 0 ? (int)version : DTSS_E_NOMEM, 0);
+		return;
+	}
+	*report =
+		(struct dtss_cell_report){ .size = sizeof *report, .version = (uint64_t)version, .cell = cell_self(n) };
+	if (cell_map(n) != NULL && cell_map(n)->version > theirs) { /* Cell 0 was restored from a backup. */
+		report->copy_len = n->map->installed->len;
+		report->copy = keep_bytes(&r->keep, n->map->installed->bytes, report->copy_len);
+	}
+	r->answer.u.cells = report;
+	node_answer(n, r, 0, node_engine_seq(n));
+}
+
+static void push_done(struct dtss_node *n, struct dtss_time now, struct node_request *whole, struct node_request *part)
+{
+	const struct dtss_cell_report *report = part->answer.result == 0 ? part->answer.u.cells : NULL;
+	uint64_t theirs;
+
+	(void)whole;
+	if (!push_is_ours(n))
+		return;
+	if (report != NULL &&
+	    (report->copy == NULL || push_accept(n, now, &part->keep, report->copy, report->copy_len, &theirs) > 0))
+		return;
+	n->map->sent[part->part->cell] = 0;
+	if (n->map->push_ns == DTSS_NEVER)
+		n->map->push_ns = node_ns_after(now, PUSH_AGAIN_MS);
+}
+
+/* Returns 1 if it has sent the copy. */
+static int push_to(struct dtss_node *n, struct dtss_time now, uint32_t cell)
+{
+	const struct cell_copy *copy = n->map->installed;
+	const struct dtss_request sync = map_ask(
+		&(struct dtss_cell_request){ .op = DTSS_CELL_SYNC, .copy = copy->bytes, .copy_len = copy->len });
+
+	if (n->map->sent[cell] >= copy->map.version ||
+	    cell_ask(n, now, NULL, cell, &sync, CELL_ASK_LOCAL | CELL_ASK_SYSTEM, push_done) == NULL)
+		return 0;
+	n->map->sent[cell] = copy->map.version;
+	return 1;
+}
+
+int cell_push_round(struct dtss_node *n, struct dtss_time now)
+{
+	const struct cell_map *map = cell_map(n);
+	int sent = 0;
+
+	if (!push_is_ours(n) || now.mono_ns < n->map->push_ns)
+		return 0;
+	n->map->push_ns = DTSS_NEVER;
+	for (size_t i = 1; i < map->cell_count; i++) {
+		if (cell_peer_problem(n, map->cells[i].number) == NULL)
+			sent |= push_to(n, now, map->cells[i].number);
+		if (n->map->sent[map->cells[i].number] < map->version)
+			n->map->push_ns = node_ns_after(now, PUSH_AGAIN_MS);
+	}
+	return sent;
+}
+
+uint64_t cell_map_next_ns(const struct dtss_node *n)
+{
+	return push_is_ours(n) ? n->map->push_ns : DTSS_NEVER;
+}
+
+/* ---- requests that wait for the delivery ---- */
+
+static void push_confirmed(struct dtss_node *n, struct dtss_time now, struct node_request *r)
+{
+	struct map_change *c = r->route;
+
+	c->missing = (struct cell_set){ { 0 } };
+	CELL_PARTS_EACH (part, r)
+		if (part->answer.type == DTSS_REQUEST_CELLS && part->part->cell != 0 &&
+		    (part->answer.result != 0 || part->answer.u.cells->version < c->version))
+			cell_set_add(&c->missing, part->part->cell);
+	c->pushed(n, now, r);
+}
+
+/* The only part so far has waited for the commit. */
+static void push_durable(struct dtss_node *n, struct dtss_time now, struct node_request *r)
+{
+	const struct dtss_request version = map_ask(&(struct dtss_cell_request){ .op = DTSS_CELL_SYNC });
+	struct map_change *c = r->route;
+	const struct node_request *own = r->call->last;
+
+	if (own->answer.result != 0 || cell_map(n) == NULL) {
+		map_refuse(n, r, own->answer.result != 0 ? own->answer.result : DTSS_E_NOMEM,
+			   "cell 0 cannot confirm that the change is stored; repeat it");
+		return;
+	}
+	c->version = own->answer.u.cells->version;
+	CELL_SET_EACH (cell, &n->cells->members)
+		if (cell != 0)
+			(void)push_to(n, now, cell);
+	cell_fan_out(n, now, r, &n->cells->members, &version, CELL_ASK_SYSTEM, push_confirmed);
+}
+
+void map_push(struct dtss_node *n, struct dtss_time now, struct node_request *r, cell_all_done *pushed)
+{
+	const struct dtss_request version = map_ask(&(struct dtss_cell_request){ .op = DTSS_CELL_SYNC });
+	struct map_change *c = r->route;
+
+	c->pushed = pushed;
+	if (c->result == NULL && r->call != NULL)
+		cell_forget(n, r);
+	cell_fan_out(n, now, r, &(struct cell_set){ { 1 } }, &version, CELL_ASK_SYSTEM, push_durable);
+}
+
+int map_refuses_missing(struct dtss_node *n, struct node_request *r, const char *done)
+{
+	const struct map_change *c = r->route;
+
+	if (cell_set_next(&c->missing, 0) >= DTSS_CELLS_MAX)
+		return 0;
+	cell_result_missing(r, &c->missing);
+	if (done == NULL || (r->cell_flags & DTSS_CELLS_PARTIAL))
+		return 0;
+	map_refuse(n, r, DTSS_E_UNKNOWN,
+		   "%s, but not yet in %s; cell 0 delivers the change when the connection is back", done,
+		   map_set_text(r, &c->missing));
+	return 1;
+}
+
+/* ---- tokens ---- */
+
+/* A new token is shown only once, so its response succeeds even if a cell is missing. */
+static void token_pushed(struct dtss_node *n, struct dtss_time now, struct node_request *r)
+{
+	const struct map_change *c = r->route;
+
+	(void)now;
+	if (map_refuses_missing(n, r, c->revokes && c->result->answer.result == 0 ? "the token is revoked" : NULL))
+		return;
+	r->answer.u = c->result->answer.u;
+	r->answer.problem = c->result->answer.problem;
+	node_answer(n, r, c->result->answer.result, 0);
+}
+
+/* A revoked worker token leaves no trace, so the repetition of its revocation must wait for the cells too. */
+static void token_changed(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct node_request *part)
+{
+	struct map_change *c = r->route;
+
+	c->result = part;
+	if (part->answer.result == 0 || (part->answer.result == DTSS_E_NOT_FOUND && c->revokes))
+		map_push(n, now, r, token_pushed);
+	else
+		cell_respond(n, r, part);
+}
+
+int cell_route_token(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+		     const struct dtss_request *request)
+{
+	struct dtss_token_request tokens;
+	struct map_change *c;
+
+	if (request->u.tokens == NULL || size_import(&tokens, sizeof tokens, request->u.tokens) != 0 ||
+	    tokens.op == DTSS_TOKEN_LIST)
+		return 0;
+	if (cell_self(n) != 0) {
+		cell_forward(n, now, r, 0, request, 0);
+		return 1;
+	}
+	if (map_refuses_restored(n, r))
+		return 1;
+	r->route = c = keep_take(&r->keep, sizeof *c);
+	if (c == NULL || cell_ask(n, now, r, 0, request, CELL_ASK_LOCAL, token_changed) == NULL)
+		node_answer(n, r, DTSS_E_NOMEM, 0);
+	else
+		c->revokes = tokens.op == DTSS_TOKEN_REVOKE;
+	return 1;
+}
