@@ -134,6 +134,9 @@ static void draw_config(struct sim *s)
 		c->ageing_ms = c->seed / 4 % 3 * 1500;
 		c->reserve_ms = c->seed / 12 % 3 * 500;
 	}
+	/* A quarter of the runs have a cell number. This is not drawn, so that the other runs keep their choices. */
+	if (!s->cfg.sched && c->seed / 1000 % 4 == 3)
+		c->cell = c->seed % 2 ? DTSS_CELLS_MAX - 1 : 1 + c->seed / 2 % (DTSS_CELLS_MAX - 1);
 	if (!c->lease_ms)
 		c->lease_ms = DTSS_LEASE_MS_DEFAULT;
 }

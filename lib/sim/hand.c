@@ -67,7 +67,7 @@ static void hand_ask(struct sim *s, uint32_t worker, uint32_t slot)
 	call.worker = worker + 1;
 	call.index = slot;
 	call.arg = l->fence;
-	call.more = (uint32_t)l->task;
+	call.task = l->task;
 	call.kind = l->stage;
 	call.timeout_ns = HAND_PATIENCE_NS;
 	call.step_count = l->step_count;
@@ -116,14 +116,14 @@ int hand_deliver(struct sim *s, uint32_t scheduler, const struct sim_call *call,
 	r.token = token;
 	r.type = call->kind == HAND_FIND ? DTSS_REQUEST_LOG_READ : DTSS_REQUEST_LOG_APPEND;
 	if (call->kind == HAND_FIND) {
-		r.u.log_read.task.v = call->more;
+		r.u.log_read.task.v = call->task;
 		r.u.log_read.chunk.stream = DTSS_LOG_STEPS;
 		r.u.log_read.chunk.len = sizeof bytes;
 		return dtss_node_request(s->schedulers[scheduler].node, clock_now(s, SIM_PLACE_SCHEDULERS + scheduler),
 					 &r);
 	}
 	chunk = &r.u.log_append.chunk;
-	r.u.log_append.task.v = call->more;
+	r.u.log_append.task.v = call->task;
 	chunk->fence = call->arg;
 	chunk->stream = call->kind == HAND_RECORD ? DTSS_LOG_STEPS : DTSS_LOG_RESULT;
 	chunk->data = bytes;
@@ -149,7 +149,7 @@ void hand_pack(const struct sim_call *call, const struct dtss_answer *a, struct 
 			ret->result = DTSS_E_CORRUPT;
 			return;
 		}
-		ret->ids[ret->count++] = (uint32_t)strtoul(step.name, NULL, 10);
+		ret->ids[ret->count++] = strtoul(step.name, NULL, 10);
 		at += used;
 	}
 }
@@ -180,7 +180,8 @@ static void hand_judge(struct sim *s, const struct sim_hand *l)
 
 static void hand_found(struct sim *s, struct sim_hand *l, const struct sim_reply *reply)
 {
-	memcpy(l->steps, reply->ids, sizeof l->steps);
+	for (uint32_t i = 0; i < SIM_PAGE_MAX; i++)
+		l->steps[i] = (uint32_t)reply->ids[i];
 	l->step_count = reply->count;
 	if (l->step_count > 0)
 		SOMETIMES(s, SIM_PROBE_STEPS_FOUND);

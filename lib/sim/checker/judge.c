@@ -11,8 +11,8 @@ struct dtss_time judge_now(const struct sim *s, uint32_t scheduler)
 
 struct judge_task *judge_task(struct sim *s, uint64_t id)
 {
-	DTSS_ASSERT(id > 0 && id < JUDGE_TASKS_MAX); /* the clients submit fewer */
-	return &s->judge.tasks[id];
+	DTSS_ASSERT(id > s->judge.id_base && id - s->judge.id_base < JUDGE_TASKS_MAX); /* the clients submit fewer */
+	return &s->judge.tasks[JUDGE_AT(id)];
 }
 
 struct judge_fence *judge_fence(struct sim *s, uint64_t fence)
@@ -47,6 +47,7 @@ void judge_init(struct sim *s)
 	uint32_t i;
 
 	judge_config(s);
+	s->judge.id_base = s->judge.last_id = s->judge.once_seen = DTSS_CELL_FIRST_ID(s->sched_cfg.cell) - 1;
 	for (i = 0; i < s->scheduler_count; i++)
 		judge_wall(s, i);
 	/* a run in four folds with a standby too: it costs as much as all the rest */

@@ -25,6 +25,7 @@
 #define JUDGE_DECLINED 65537   /* the err of an attempt that its worker released for lack of a handler */
 #define JUDGE_TASKS_MAX 1024   /* ids; a run makes fewer */
 #define JUDGE_FENCES_MAX 1024  /* the newest attempts; a power of two */
+#define JUDGE_AT(id) ((id)&DTSS_CELL_LAST_ID(0)) /* the index of a task in the arrays of the model */
 #define JUDGE_KEYS_MAX 384
 #define JUDGE_ONCES_MAX 1024
 #define JUDGE_REQUIREMENTS_MAX 64
@@ -180,7 +181,8 @@ struct judge_fence {
 	uint64_t term_ns;         /* true: when its agent is to end it by its assignments; 0: it got none */
 	uint64_t acked_true_ns;   /* sending of the last heartbeat that listed it and was answered */
 	uint64_t told_ns; /* on the clock of the leader: its assignment was sent, or the leader began; 0: not yet */
-	uint32_t task, attempt, worker;
+	uint64_t task;
+	uint32_t attempt, worker;
 	uint8_t live, ran, reported_count, started_reported, unlisted;
 	uint8_t stop_told;
 	uint8_t forgotten; /* the leader heard that its worker has it no more */
@@ -313,13 +315,13 @@ struct judge_reign {
 
 /* What was durable when the last reign of a scheduler ended. */
 struct judge_deposed {
-	uint64_t seq, task_count, fence;
+	uint64_t seq, last_id, fence;
 };
 
 /* A request, as things stood when it arrived; for who was deposed and may not know it: when it was. */
 struct judge_asked {
 	uint64_t seq; /* that was durable */
-	uint64_t task_count;
+	uint64_t last_id;
 	uint32_t why;    /* what explain must answer; 0: not known */
 	uint32_t count;  /* ... and how many it must name */
 	uint8_t rest;    /* all that the engine knew was durable */
@@ -371,16 +373,17 @@ struct sim_judge {
 	struct judge_signals signals;
 	int64_t notices; /* ends that wait to be told */
 	struct judge_deposed deposed[JUDGE_SCHEDULERS_MAX];
-	uint16_t ready[JUDGE_TASKS_MAX]; /* ids */
-	uint16_t live[JUDGE_TASKS_MAX];  /* ids of tasks with a live attempt */
-	uint16_t waits[JUDGE_TASKS_MAX]; /* ids of the other unfinished ones */
+	uint64_t ready[JUDGE_TASKS_MAX]; /* ids */
+	uint64_t live[JUDGE_TASKS_MAX];  /* ids of tasks with a live attempt */
+	uint64_t waits[JUDGE_TASKS_MAX]; /* ids of the other unfinished ones */
 	uint16_t place[JUDGE_TASKS_MAX]; /* where a task stands in its list */
 	uint8_t list[JUDGE_TASKS_MAX];   /* which: 0 none, 1 ready, 2 live, 3 waits */
 	uint32_t list_count[4];
 	char tags[JUDGE_TAGS_MAX][24], resources[JUDGE_RESOURCES_MAX][24];
 	uint32_t tag_count, resource_count, requirement_count, key_count, worker_count;
 	uint8_t epoch_of[JUDGE_EPOCHS_MAX]; /* scheduler + 1 */
-	uint64_t task_count;                /* ids that were given out: the next is one more */
+	uint64_t id_base;                   /* the cell bits; the first ID is one more */
+	uint64_t last_id;                   /* the next ID is one more */
 	uint64_t totals[DTSS_TASK_STATES], grants, retries, losses, key_order, gifts;
 	uint64_t last_seq, last_hash, last_epoch, last_fence, last_number;
 	uint64_t committed_sum;            /* of all events */
@@ -394,7 +397,7 @@ struct sim_judge {
 	uint64_t compared_seq;
 	uint64_t standby_seq[JUDGE_SCHEDULERS_MAX]; /* where each real standby was last compared */
 	uint32_t once_count;
-	uint64_t once_seen;  /* tasks that were looked at */
+	uint64_t once_seen;  /* the last ID that was looked at */
 	uint64_t batch_ns;   /* of the first event of the batch under way, likewise */
 	uint64_t event_ns;   /* of the event under way, on the leader's monotonic clock; 0: not known */
 	uint64_t silence_ns; /* the same, as leases and silences count it since that stood still */

@@ -46,7 +46,7 @@ static void absence_heard_early(struct sim *s, uint32_t worker, uint64_t at_ns)
 	uint32_t i;
 
 	for (i = 0; i < j->list_count[JUDGE_LIVE]; i++) {
-		const struct judge_task *t = &j->tasks[j->live[i]];
+		const struct judge_task *t = &j->tasks[JUDGE_AT(j->live[i])];
 		struct judge_fence *f = judge_fence(s, t->fence);
 
 		if (t->worker == worker + 1 && f)
@@ -102,7 +102,7 @@ void judge_absence_heard(struct sim *s, struct judge_worker *w, const struct dts
 		return;
 	w->away = 0;
 	for (i = 0; i < j->list_count[JUDGE_LIVE]; i++) {
-		struct judge_task *t = &j->tasks[j->live[i]];
+		struct judge_task *t = &j->tasks[JUDGE_AT(j->live[i])];
 		struct judge_fence *f = judge_fence(s, t->fence);
 
 		if (t->worker != (uint32_t)(w - j->workers) + 1 || !f)
@@ -191,7 +191,7 @@ void judge_refused(struct sim *s, uint32_t worker, uint64_t sent_ns)
 		if (w->procs[i].end_ns)
 			absence_renews(s, worker, judge_fence(s, w->procs[i].fence), until_ns);
 	for (i = 0; i < j->list_count[JUDGE_LIVE]; i++) {
-		struct judge_fence *f = judge_fence(s, j->tasks[j->live[i]].fence);
+		struct judge_fence *f = judge_fence(s, j->tasks[JUDGE_AT(j->live[i])].fence);
 
 		/* it has that too, and begins it when what is left of an older attempt has ended */
 		if (f && f->term_ns && !f->ran && &j->workers[f->worker] == known && f->incarnation == w->incarnation)

@@ -55,11 +55,12 @@ static uint32_t after_answer(const struct judge_task *p, uint32_t when)
 /* 1: an older one of its name is not over. Tasks of a schedule alone share one. */
 static uint32_t after_single(const struct sim_judge *j, const struct judge_task *t)
 {
-	uint64_t id = t->turn_below ? t->turn_below : (uint64_t)(t - j->tasks), older;
+	uint64_t id = t->turn_below ? t->turn_below : judge_id_of(j, t), older;
 
-	for (older = 1; t->singleton && older < id; older++)
-		if (j->tasks[older].schedule == t->schedule && (!t->turn_on || j->tasks[older].on_hash == t->on_hash) &&
-		    (j->tasks[older].state < DTSS_TASK_SUCCEEDED || j->tasks[older].live))
+	for (older = j->id_base + 1; t->singleton && older < id; older++)
+		if (j->tasks[JUDGE_AT(older)].schedule == t->schedule &&
+		    (!t->turn_on || j->tasks[JUDGE_AT(older)].on_hash == t->on_hash) &&
+		    (j->tasks[JUDGE_AT(older)].state < DTSS_TASK_SUCCEEDED || j->tasks[JUDGE_AT(older)].live))
 			return 1;
 	return 0;
 }
@@ -109,19 +110,19 @@ int judge_in_vain(const struct judge_task *parent, uint32_t when)
 int judge_stands_for(const struct sim_judge *j, uint64_t id, uint64_t other, uint32_t when)
 {
 	while (id != other) {
-		if (j->tasks[id].state == DTSS_TASK_SUCCEEDED || !judge_in_vain(&j->tasks[id], when) ||
-		    !j->tasks[id].successor)
+		if (j->tasks[JUDGE_AT(id)].state == DTSS_TASK_SUCCEEDED ||
+		    !judge_in_vain(&j->tasks[JUDGE_AT(id)], when) || !j->tasks[JUDGE_AT(id)].successor)
 			return 0;
-		id = j->tasks[id].successor;
+		id = j->tasks[JUDGE_AT(id)].successor;
 	}
 	return judge_last_for(j, id, when) == id;
 }
 
 uint64_t judge_last_for(const struct sim_judge *j, uint64_t id, uint32_t when)
 {
-	while (j->tasks[id].state != DTSS_TASK_SUCCEEDED && after_answer(&j->tasks[id], when) == NEVER &&
-	       j->tasks[id].successor)
-		id = j->tasks[id].successor;
+	while (j->tasks[JUDGE_AT(id)].state != DTSS_TASK_SUCCEEDED &&
+	       after_answer(&j->tasks[JUDGE_AT(id)], when) == NEVER && j->tasks[JUDGE_AT(id)].successor)
+		id = j->tasks[JUDGE_AT(id)].successor;
 	return id;
 }
 

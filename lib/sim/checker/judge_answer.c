@@ -8,8 +8,8 @@ static uint64_t asked_task(struct sim *s, const struct sim_call *call)
 {
 	if (call->ask == ASK_FREE || call->ask == ASK_ARRAY)
 		return call->arg;
-	if (call->ask == ASK_RETRY && call->more)
-		return call->more;
+	if (call->ask == ASK_RETRY && call->arg)
+		return call->arg;
 	return call->ask < ASK_DRAIN ? s->clients[call->client].jobs[call->index].id : 0;
 }
 
@@ -17,7 +17,7 @@ static void asked_removal(struct sim *s, const struct sim_job *job)
 {
 	uint64_t id;
 
-	for (id = 1; id <= s->judge.task_count && client_removes_all(job); id++)
+	for (id = s->judge.id_base + 1; id <= s->judge.last_id && client_removes_all(job); id++)
 		judge_task(s, id)->remove_asked |= judge_task(s, id)->job == job->number;
 }
 
@@ -39,7 +39,7 @@ static void asked_note(struct sim *s, uint32_t scheduler, const struct sim_call 
 		t->hold_asked |= call->ask == ASK_HOLD;
 		t->release_asked |= call->ask == ASK_RELEASE || call->ask == ASK_FREE;
 		if (call->ask == ASK_RETRY && !t->retry_asked)
-			t->retry_asked_at = s->judge.task_count;
+			t->retry_asked_at = s->judge.last_id;
 		t->retry_asked |= call->ask == ASK_RETRY;
 		t->remove_asked |= call->ask == ASK_REMOVE;
 	}
@@ -61,9 +61,9 @@ static void asked_deposed(struct judge_asked *asked, const struct judge_deposed 
 {
 	int live = f && f->fence <= d->fence && (f->live || f->ended_seq > d->seq);
 
-	DTSS_ASSERT(d->task_count <= asked->task_count);
+	DTSS_ASSERT(d->last_id <= asked->last_id);
 	asked->seq = d->seq;
-	asked->task_count = d->task_count;
+	asked->last_id = d->last_id;
 	asked->live |= live;
 	asked->dead |= !live;
 }
@@ -79,7 +79,7 @@ void judge_asked(struct sim *s, uint32_t scheduler, const struct sim_call *call,
 	DTSS_ASSERT(token < JUDGE_ASKED_MAX); /* else one that is answered late is compared with another */
 	memset(asked, 0, sizeof *asked);
 	asked->seq = s->judge.last_seq;
-	asked->task_count = s->judge.task_count;
+	asked->last_id = s->judge.last_id;
 	asked->live = f && f->live;
 	asked->dead = !asked->live;
 	if (s->wild && scheduler != s->judge.reign.scheduler)
@@ -108,7 +108,7 @@ static void replied_submit(struct sim *s, const struct sim_call *call, const str
 
 	for (i = 0; i < a->u.submit.count; i++) {
 		uint64_t id = a->u.submit.ids[i].v;
-		const struct judge_task *t = id <= s->judge.task_count && id ? judge_task(s, id) : NULL;
+		const struct judge_task *t = id <= s->judge.last_id && id ? judge_task(s, id) : NULL;
 
 		if (!t || t->state == DTSS_TASK_NEW)
 			sim_violate(s, "S1", "a task was acknowledged before it was stored", id, job[i].number);
@@ -117,7 +117,7 @@ static void replied_submit(struct sim *s, const struct sim_call *call, const str
 		else if (a->u.submit.known[i] && !job[i].keyed)
 			sim_violate(s, "S2", "a task without an idempotency key was reported as a duplicate", id,
 				    job[i].number);
-		else if (!a->u.submit.known[i] && id <= asked->task_count && !client_asks_once(call, job))
+		else if (!a->u.submit.known[i] && id <= asked->last_id && !client_asks_once(call, job))
 			sim_violate(s, "S2", "an existing task was reported as new", id, job[i].number);
 		else if (a->u.submit.known[i])
 			SOMETIMES(s, t->retired                      ? SIM_PROBE_KEY_KNOWN_HISTORY :
@@ -141,7 +141,7 @@ static int replied_younger(const struct sim_job *job, uint32_t ask, const struct
 
 	for (i = 0; i < count; i++)
 		for (p = 0; p < job[i].parent_count; p++)
-			if (job[i].parent_ids[p] > asked->task_count)
+			if (job[i].parent_ids[p] > asked->last_id)
 				return 1;
 	return 0;
 }
@@ -207,11 +207,11 @@ static void replied_verb(struct sim *s, const struct sim_call *call, const struc
 	if (a->result == 0 && call->ask == ASK_CANCEL && t->state != DTSS_TASK_CANCELLED)
 		sim_violate(s, "S22", "a cancel was acknowledged, but the task is not cancelled", id, t->state);
 	if (a->result == 0 && call->ask == ASK_RETRY)
-		judge_retry_replied(s, id, a, asked->task_count,
+		judge_retry_replied(s, id, a, asked->last_id,
 				    client_asks_once(call, &s->clients[call->client].jobs[call->index]));
 	if (a->result == DTSS_E_STATE && call->ask == ASK_CANCEL && t->state < DTSS_TASK_SUCCEEDED)
 		sim_violate(s, "S22", "a cancel of an unfinished task was refused", id, t->state);
-	if (a->result == DTSS_E_NOT_FOUND && id <= asked->task_count && !t->remove_asked &&
+	if (a->result == DTSS_E_NOT_FOUND && id <= asked->last_id && !t->remove_asked &&
 	    (t->state < DTSS_TASK_SUCCEEDED || replied_reads(call->ask)))
 		sim_violate(s, "S1", "an acknowledged task is gone", id, t->state);
 	if (a->result == 0 && call->ask != ASK_REMOVE && call->ask != ASK_RETRY && asked->removed &&
@@ -346,7 +346,7 @@ void judge_replied(struct sim *s, uint32_t scheduler, const struct sim_call *cal
 		return;
 	if (call->ask == ASK_GET) {
 		judge_view_task(s, a->u.task, asked->seq, asked->rest);
-		judge_retry_view(s, scheduler, a->u.task->id.v, asked->task_count);
+		judge_retry_view(s, scheduler, a->u.task->id.v, asked->last_id);
 	} else if (call->ask == ASK_LIST)
 		replied_list(s, call, a, asked);
 	else if (call->ask == ASK_EXPLAIN)

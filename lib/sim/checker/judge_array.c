@@ -67,8 +67,8 @@ static int array_index_wanted(const struct sim_judge *j, const struct judge_arra
 	uint32_t i;
 
 	for (i = 0; i < 32; i++)
-		for (id = a->begun >> i & 1 ? a->origin + 1 + i : 0; id; id = j->tasks[id].successor)
-			if (j->tasks[id].retry_asked || j->tasks[id].state == DTSS_TASK_SKIPPED)
+		for (id = a->begun >> i & 1 ? a->origin + 1 + i : 0; id; id = j->tasks[JUDGE_AT(id)].successor)
+			if (j->tasks[JUDGE_AT(id)].retry_asked || j->tasks[JUDGE_AT(id)].state == DTSS_TASK_SKIPPED)
 				return 1;
 	return 0;
 }
@@ -114,12 +114,12 @@ static void array_index_alone(struct sim *s, uint64_t id)
 
 int judge_array_replaced(const struct sim_judge *j, const struct judge_task *t)
 {
-	const struct judge_task *head = &j->tasks[t->array_of];
+	const struct judge_task *head = &j->tasks[JUDGE_AT(t->array_of)];
 
 	if (!t->array_of || t->state == DTSS_TASK_SUCCEEDED)
 		return 0;
-	while (head->successor && j->arrays[j->tasks[head->successor].array - 1].origin)
-		head = &j->tasks[head->successor];
+	while (head->successor && j->arrays[j->tasks[JUDGE_AT(head->successor)].array - 1].origin)
+		head = &j->tasks[JUDGE_AT(head->successor)];
 	return head->successor != 0;
 }
 
@@ -307,7 +307,7 @@ void judge_array_cancelled(struct sim *s, uint64_t id)
 	const struct judge_array *a = array_of(s, id);
 	uint64_t i;
 
-	for (i = id + 1; a && i <= s->judge.task_count; i++)
+	for (i = id + 1; a && i <= s->judge.last_id; i++)
 		judge_task(s, i)->cancel_asked |= judge_task(s, i)->array_of == id;
 	if (a && a->live)
 		SOMETIMES(s, SIM_PROBE_ARRAY_CANCELLED);
@@ -350,7 +350,7 @@ void judge_array_rest(struct sim *s)
 
 	for (i = 0; i < j->array_count; i++) {
 		const struct judge_array *a = &j->arrays[i];
-		uint32_t state = j->tasks[a->id].state;
+		uint32_t state = j->tasks[JUDGE_AT(a->id)].state;
 		uint32_t active = state == DTSS_TASK_RUNNING ? judge_array_active(j, a->id) : 0;
 		int room = !a->max_active || active < a->max_active;
 

@@ -16,7 +16,7 @@ void judge_attempt_record(struct sim *s, const struct dtss_attempt_record *r, ui
 	if (f->fence < v->fence) {
 		memset(f, 0, sizeof *f);
 		f->fence = v->fence;
-		f->task = (uint32_t)r->id;
+		f->task = r->id;
 		f->attempt = v->attempt;
 		f->incarnation = v->incarnation;
 	}

@@ -6,8 +6,8 @@
 /* Returns the newest task below the ID that has the same debounce key as t and has not really ended; or 0. */
 static uint64_t debounce_below(const struct sim_judge *j, const struct judge_task *t, uint64_t id)
 {
-	while (t->keys.debounce_ms && --id > 0) {
-		const struct judge_task *u = &j->tasks[id];
+	while (t->keys.debounce_ms && --id > j->id_base) {
+		const struct judge_task *u = &j->tasks[JUDGE_AT(id)];
 
 		if (u->keys.debounce_ms && !u->keys.replaced_by && u->keys.owned == t->keys.owned &&
 		    strcmp(u->queue, t->queue) == 0 && (u->live || u->state < DTSS_TASK_SUCCEEDED))
@@ -18,7 +18,7 @@ static uint64_t debounce_below(const struct sim_judge *j, const struct judge_tas
 
 uint64_t judge_debounce_front(const struct sim_judge *j, const struct judge_task *t)
 {
-	return debounce_below(j, t, (uint64_t)(t - j->tasks));
+	return debounce_below(j, t, judge_id_of(j, t));
 }
 
 static int debounce_started(const struct judge_task *t)
@@ -56,7 +56,7 @@ void judge_debounce_begins(struct sim *s, struct judge_task *t, const struct dts
 /* An attempt has ended and the task would be tried again. */
 void judge_debounce_again(struct sim *s, struct judge_task *t, const struct dtss_event *e)
 {
-	uint64_t newest = debounce_below(&s->judge, t, s->judge.task_count + 1);
+	uint64_t newest = debounce_below(&s->judge, t, s->judge.last_id + 1);
 
 	if (newest > e->task && debounce_started(t))
 		t->keys.replaced_by = newest;
@@ -73,8 +73,8 @@ void judge_debounce_grant(struct sim *s, const struct judge_task *t, uint64_t id
 
 void judge_debounce_settle(struct sim *s)
 {
-	for (uint64_t id = 1; client_limits(s) && id <= s->judge.task_count; id++) {
-		const struct judge_task *t = &s->judge.tasks[id];
+	for (uint64_t id = s->judge.id_base + 1; client_limits(s) && id <= s->judge.last_id; id++) {
+		const struct judge_task *t = &s->judge.tasks[JUDGE_AT(id)];
 
 		if (t->keys.replaced_by && t->state != DTSS_TASK_CANCELLED)
 			sim_violate(s, "S16", "a replaced task was not cancelled", id, t->keys.replaced_by);

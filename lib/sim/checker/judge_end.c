@@ -10,8 +10,8 @@ static void end_tasks(struct sim *s)
 	const struct sim_judge *j = &s->judge;
 	uint64_t id;
 
-	for (id = 1; id <= j->task_count && !s->violation.id; id++) {
-		const struct judge_task *t = &j->tasks[id];
+	for (id = j->id_base + 1; id <= j->last_id && !s->violation.id; id++) {
+		const struct judge_task *t = &j->tasks[JUDGE_AT(id)];
 
 		if (t->state == DTSS_TASK_NEW)
 			continue; /* an index that never began, or none */
@@ -38,8 +38,8 @@ static void end_orphan(struct sim *s, uint32_t job)
 {
 	uint64_t id;
 
-	for (id = 1; id <= s->judge.task_count; id++)
-		if (s->judge.tasks[id].job == job)
+	for (id = s->judge.id_base + 1; id <= s->judge.last_id; id++)
+		if (s->judge.tasks[JUDGE_AT(id)].job == job)
 			SOMETIMES(s, SIM_PROBE_ORPHAN_TASK);
 }
 
@@ -67,7 +67,7 @@ static void end_jobs(struct sim *s)
 static void end_commits(struct sim *s)
 {
 	const struct sim_judge *j = &s->judge;
-	uint64_t changes = j->task_count + j->grants + j->reign.count + j->last_number + 1;
+	uint64_t changes = JUDGE_AT(j->last_id) + j->grants + j->reign.count + j->last_number + 1;
 
 	if (j->batches > COMMITS_PER_CHANGE * changes + COMMITS_PER_SILENCE * j->silences + s->counts.drains * 8 +
 				 s->counts.agent_crashes * 8 + s->counts.calls)
@@ -85,8 +85,8 @@ static void end_counts(struct sim *s)
 			if (j->workers[i].taken[n])
 				sim_violate(s, "S23", "resources are in use although nothing is running", i, n);
 	}
-	for (i = 1; i <= j->task_count; i++)
-		leased -= j->tasks[i].live != 0;
+	for (uint64_t id = j->id_base + 1; id <= j->last_id; id++)
+		leased -= j->tasks[JUDGE_AT(id)].live != 0;
 	if (leased)
 		sim_violate(s, "S23", "the lease count is not 0 although there are no leases", leased, 0);
 }

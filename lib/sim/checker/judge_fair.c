@@ -65,7 +65,7 @@ static uint64_t tenant_running(const struct sim_judge *j, const struct judge_tas
 	uint64_t running = 0;
 
 	for (uint32_t i = 0; i < j->list_count[JUDGE_LIVE]; i++)
-		running += (uint64_t)same_tenant(&j->tasks[j->live[i]], t);
+		running += (uint64_t)same_tenant(&j->tasks[JUDGE_AT(j->live[i])], t);
 	return running;
 }
 
@@ -91,7 +91,7 @@ static uint64_t share_usage(const struct sim_judge *j, uint32_t share, uint32_t 
 	uint64_t running = 0;
 
 	for (uint32_t i = 0; i < j->list_count[JUDGE_LIVE]; i++)
-		running += share_of(j, &j->tasks[j->live[i]]) == share;
+		running += share_of(j, &j->tasks[JUDGE_AT(j->live[i])]) == share;
 	return running * (other < SIM_QUEUES ? j->limits.queues[other].weight : 1);
 }
 
@@ -113,7 +113,7 @@ static int tenant_is_ahead(struct sim *s, const struct judge_task *u, const stru
 /* Of two tasks that compete at the same priority, an aged one goes first, and then the lower ID. */
 static int is_older(const struct sim *s, uint64_t u_id, uint64_t t_id)
 {
-	const struct judge_task *u = &s->judge.tasks[u_id], *t = &s->judge.tasks[t_id];
+	const struct judge_task *u = &s->judge.tasks[JUDGE_AT(u_id)], *t = &s->judge.tasks[JUDGE_AT(t_id)];
 
 	if (!may_be_aged(s, t))
 		return is_aged(s, u) || u_id < t_id;
@@ -124,10 +124,10 @@ static int is_older(const struct sim *s, uint64_t u_id, uint64_t t_id)
 static int is_older_than_queue(const struct sim *s, uint64_t u_id, uint64_t t_id)
 {
 	const struct sim_judge *j = &s->judge;
-	const struct judge_task *t = &j->tasks[t_id];
+	const struct judge_task *t = &j->tasks[JUDGE_AT(t_id)];
 
 	for (uint32_t i = 0; i < j->list_count[JUDGE_READY]; i++) {
-		const struct judge_task *x = &j->tasks[j->ready[i]];
+		const struct judge_task *x = &j->tasks[JUDGE_AT(j->ready[i])];
 
 		if (same_queue(x, t) && !same_tenant(x, t) && !is_older(s, u_id, j->ready[i]))
 			return 0;
@@ -138,7 +138,7 @@ static int is_older_than_queue(const struct sim *s, uint64_t u_id, uint64_t t_id
 int judge_fair_ahead(struct sim *s, uint64_t u_id, uint64_t t_id)
 {
 	const struct sim_judge *j = &s->judge;
-	const struct judge_task *u = &j->tasks[u_id], *t = &j->tasks[t_id];
+	const struct judge_task *u = &j->tasks[JUDGE_AT(u_id)], *t = &j->tasks[JUDGE_AT(t_id)];
 	uint32_t u_share = share_of(j, u), t_share = share_of(j, t);
 
 	if (!is_aged(s, u) && (may_be_aged(s, t) || u->priority < t->priority))
@@ -182,7 +182,7 @@ int judge_may_be_reserved(const struct sim *s, const struct judge_worker *w, con
 	const struct sim_judge *j = &s->judge;
 
 	for (uint32_t i = 0; j->cfg.reserve_ms != 0 && needs_resources(j, t) && i < j->list_count[JUDGE_READY]; i++) {
-		const struct judge_task *large = &j->tasks[j->ready[i]];
+		const struct judge_task *large = &j->tasks[JUDGE_AT(j->ready[i])];
 
 		if (large != t && judge_may_reserve(s, large, now_ns) && waits_for_room(j, large, w))
 			return 1;
@@ -208,10 +208,10 @@ static void check_reservation(struct sim *s, uint64_t id, const struct judge_wor
 	const struct sim_judge *j = &s->judge;
 	uint64_t starved = 0;
 
-	if (j->cfg.reserve_ms == 0 || w->changes > 0 || !needs_resources(j, &j->tasks[id]))
+	if (j->cfg.reserve_ms == 0 || w->changes > 0 || !needs_resources(j, &j->tasks[JUDGE_AT(id)]))
 		return;
 	for (uint32_t i = 0; i < j->list_count[JUDGE_READY]; i++) {
-		const struct judge_task *large = &j->tasks[j->ready[i]];
+		const struct judge_task *large = &j->tasks[JUDGE_AT(j->ready[i])];
 
 		if (!waits_for_room(j, large, w) || judge_gated(j, large))
 			continue;
@@ -242,12 +242,12 @@ uint32_t judge_penalty(const struct judge_task *t, const struct judge_worker *w)
 void judge_fair_grant(struct sim *s, uint64_t id, const struct judge_worker *w, int asked_for)
 {
 	const struct sim_judge *j = &s->judge;
-	const struct judge_task *t = &j->tasks[id];
+	const struct judge_task *t = &j->tasks[JUDGE_AT(id)];
 
 	if (!asked_for && j->event_ns != 0)
 		check_reservation(s, id, w);
 	for (uint32_t i = 0; i < j->list_count[JUDGE_READY]; i++) {
-		const struct judge_task *u = &j->tasks[j->ready[i]];
+		const struct judge_task *u = &j->tasks[JUDGE_AT(j->ready[i])];
 
 		if (u->requirement != t->requirement)
 			continue;

@@ -58,7 +58,7 @@ void judge_file_replied(struct sim *s, const struct sim_call *call, int result, 
 		return;
 	if (result == 0 && !task)
 		sim_violate(s, "S17", "a watched file was acknowledged but started no task", call->index, 0);
-	if (result == 0 && task <= asked->task_count)
+	if (result == 0 && task <= asked->last_id)
 		SOMETIMES(s, SIM_PROBE_FILE_KNOWN);
 	if (result == DTSS_E_STATE || result == DTSS_E_FULL)
 		SOMETIMES(s, SIM_PROBE_FILE_PUT_OFF);

@@ -33,9 +33,8 @@ void judge_meta_record(struct sim *s, const struct dtss_meta_record *r, uint32_t
 		sim_violate(s, "S20", "the stored seq or hash does not match the last batch", r->seq, j->last_seq);
 	if (r->fence != j->last_fence)
 		sim_violate(s, "S6", "the stored fencing token is not the last one granted", r->fence, j->last_fence);
-	if (r->next_task != j->task_count + 1)
-		sim_violate(s, "S3", "the stored next task ID does not follow the last one", r->next_task,
-			    j->task_count);
+	if (r->next_task != j->last_id + 1)
+		sim_violate(s, "S3", "the stored next task ID does not follow the last one", r->next_task, j->last_id);
 	if (r->next_worker <= j->last_number)
 		sim_violate(s, "S3", "a worker number would be reused", r->next_worker, j->last_number);
 	if (r->grants != j->grants || r->retries != j->retries || r->losses != j->losses)
@@ -158,8 +157,8 @@ void judge_fold_store(struct sim *s)
 		if (fresh && dtss_sched_load(fresh, data, len) != 0)
 			sim_violate(s, "S20", "a stored record cannot be loaded", j->last_seq, 0);
 	}
-	for (id = 1; id <= j->task_count; id++)
-		live += j->tasks[id].state != DTSS_TASK_NEW && !j->tasks[id].retired;
+	for (id = j->id_base + 1; id <= j->last_id; id++)
+		live += j->tasks[JUDGE_AT(id)].state != DTSS_TASK_NEW && !j->tasks[JUDGE_AT(id)].retired;
 	if (more < 0 || f.seq != j->last_seq)
 		sim_violate(s, "S1", "the last stored batch is missing", f.seq, j->last_seq);
 	if (f.tasks != live || f.specs != live)

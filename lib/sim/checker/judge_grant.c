@@ -35,7 +35,7 @@ static void grant_order(struct sim *s, uint64_t id, const struct judge_task *t, 
 	uint32_t i;
 
 	for (i = 0; i < j->list_count[JUDGE_READY]; i++) {
-		const struct judge_task *u = &j->tasks[j->ready[i]];
+		const struct judge_task *u = &j->tasks[JUDGE_AT(j->ready[i])];
 
 		if (j->ready[i] == id || !judge_fair_ahead(s, j->ready[i], id) || judge_gated(j, u) ||
 		    judge_limited(j, u))
@@ -179,7 +179,7 @@ static void grant_probe(struct sim *s, const struct judge_task *t, const struct 
 	if (t->attempts == 4)
 		SOMETIMES(s, SIM_PROBE_FIVE_ATTEMPTS);
 	for (i = 0; i < s->judge.list_count[JUDGE_LIVE]; i++) {
-		const struct judge_task *u = &s->judge.tasks[s->judge.live[i]];
+		const struct judge_task *u = &s->judge.tasks[JUDGE_AT(s->judge.live[i])];
 
 		if (u->live == DTSS_ATTEMPT_STOPPING && &s->judge.workers[u->worker - 1] == w)
 			SOMETIMES(s, SIM_PROBE_GRANT_BESIDE_STOPPING);

@@ -27,8 +27,8 @@ uint32_t judge_team_lives(struct sim *s, const struct judge_task *t)
 	uint32_t count = 0;
 	uint64_t id;
 
-	for (id = 1; t->last && !t->attempts && id <= j->task_count; id++) {
-		const struct judge_task *other = &j->tasks[id];
+	for (id = j->id_base + 1; t->last && !t->attempts && id <= j->last_id; id++) {
+		const struct judge_task *other = &j->tasks[JUDGE_AT(id)];
 		int waits = other->last && (t->handler || !other->handler) && !other->attempts &&
 			    other->awaited_run == other->run && t->run == other->run &&
 			    (other->state == DTSS_TASK_BLOCKED || other->state == DTSS_TASK_HELD);
@@ -45,8 +45,8 @@ static int judge_handler_not_needed(const struct sim *s, const struct judge_task
 	const struct sim_judge *j = &s->judge;
 	uint64_t id;
 
-	for (id = 1; t->handler && !t->attempts && id <= j->task_count; id++) {
-		const struct judge_task *other = &j->tasks[id];
+	for (id = j->id_base + 1; t->handler && !t->attempts && id <= j->last_id; id++) {
+		const struct judge_task *other = &j->tasks[JUDGE_AT(id)];
 
 		if (other->team == t->team && !other->successor &&
 		    (other->state == DTSS_TASK_FAILED || other->state == DTSS_TASK_EXPIRED ||
@@ -83,7 +83,7 @@ void judge_team_retried(struct sim *s, uint64_t id)
 {
 	const struct judge_task *retry = judge_task(s, id);
 
-	for (uint64_t other = 1; other < id && !is_final(retry) && !retry->array_of; other++) {
+	for (uint64_t other = s->judge.id_base + 1; other < id && !is_final(retry) && !retry->array_of; other++) {
 		struct judge_task *t = judge_task(s, other);
 
 		if (same_group(t, retry) && is_final(t) && t->state >= DTSS_TASK_SUCCEEDED)
@@ -96,7 +96,7 @@ int judge_final_may_run_again(const struct sim *s, const struct judge_task *t)
 {
 	const struct sim_judge *j = &s->judge;
 
-	for (const struct judge_task *other = t + 1; is_final(t) && other <= &j->tasks[j->task_count]; other++)
+	for (const struct judge_task *other = t + 1; is_final(t) && other <= &j->tasks[JUDGE_AT(j->last_id)]; other++)
 		if (same_group(t, other) && other->retry_of && !is_final(other))
 			return 1;
 	return 0;
@@ -104,7 +104,7 @@ int judge_final_may_run_again(const struct sim *s, const struct judge_task *t)
 
 static int final_is_owed(const struct sim_judge *j, const struct judge_task *t)
 {
-	const struct judge_task *retry = &j->tasks[t->outdated_by];
+	const struct judge_task *retry = &j->tasks[JUDGE_AT(t->outdated_by)];
 	int in_order = t->finished_wall < retry->created_wall && retry->created_wall <= retry->finished_wall;
 
 	return t->outdated_by && in_order && !t->successor && !t->removed && !t->after_count;
@@ -112,8 +112,8 @@ static int final_is_owed(const struct sim_judge *j, const struct judge_task *t)
 
 uint64_t judge_final_owed(const struct sim *s)
 {
-	for (uint64_t id = 1; id <= s->judge.task_count; id++)
-		if (final_is_owed(&s->judge, &s->judge.tasks[id]))
+	for (uint64_t id = s->judge.id_base + 1; id <= s->judge.last_id; id++)
+		if (final_is_owed(&s->judge, &s->judge.tasks[JUDGE_AT(id)]))
 			return id;
 	return 0;
 }
@@ -168,8 +168,8 @@ void judge_team_settle(struct sim *s)
 	uint64_t counts[JUDGE_TEAMS_MAX][DTSS_TASK_STATES] = { { 0 } }, unmet[JUDGE_TEAMS_MAX] = { 0 }, id;
 	uint32_t team, state;
 
-	for (id = 1; id <= j->task_count; id++) {
-		const struct judge_task *t = &j->tasks[id];
+	for (id = j->id_base + 1; id <= j->last_id; id++) {
+		const struct judge_task *t = &j->tasks[JUDGE_AT(id)];
 
 		counts[t->team][t->state] += !t->successor && !(t->handler && t->state == DTSS_TASK_SKIPPED);
 		unmet[t->team] += !t->successor && t->unmet;

@@ -12,6 +12,11 @@
 
 enum judge_list { JUDGE_NONE = 0, JUDGE_READY = 1, JUDGE_LIVE = 2, JUDGE_WAITS = 3 };
 
+static inline uint64_t judge_id_of(const struct sim_judge *j, const struct judge_task *t)
+{
+	return j->id_base + (uint64_t)(t - j->tasks);
+}
+
 /* --- judge.c --- */
 struct dtss_time judge_now(const struct sim *s, uint32_t scheduler);
 struct judge_task *judge_task(struct sim *s, uint64_t id);
@@ -101,8 +106,8 @@ int judge_slot_by_hand(const char *slot);
 void judge_signal_record(struct sim *s, const struct dtss_value_record *r, uint32_t flags);
 void judge_heard_event(struct sim *s, const struct dtss_event *e);
 void judge_hears(struct sim *s, uint64_t id); /* S14: it waits no more for a signal */
-void judge_retry_replied(struct sim *s, uint64_t id, const struct dtss_answer *a, uint64_t task_count, int once);
-void judge_retry_view(struct sim *s, uint32_t scheduler, uint64_t id, uint64_t task_count);
+void judge_retry_replied(struct sim *s, uint64_t id, const struct dtss_answer *a, uint64_t last_id, int once);
+void judge_retry_view(struct sim *s, uint32_t scheduler, uint64_t id, uint64_t last_id);
 
 /* --- judge_grant.c --- */
 void judge_grant(struct sim *s, uint64_t id, const struct dtss_event *e);

@@ -59,8 +59,8 @@ void judge_key_begin(struct sim *s, uint64_t id)
 	if (i == j->key_count)
 		j->key_count++;
 	k = &j->keys[i];
-	for (n = 1; n < id; n++)
-		if (j->tasks[n].key_gone && strcmp(j->tasks[n].key, t->key) == 0)
+	for (n = j->id_base + 1; n < id; n++)
+		if (j->tasks[JUDGE_AT(n)].key_gone && strcmp(j->tasks[JUDGE_AT(n)].key, t->key) == 0)
 			SOMETIMES(s, SIM_PROBE_KEY_USED_AGAIN);
 	memset(k, 0, sizeof *k);
 	memcpy(k->queue, t->queue, sizeof k->queue);

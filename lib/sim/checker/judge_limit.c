@@ -103,8 +103,8 @@ void judge_limit_count(struct sim *s, uint64_t now_ns)
 		if (l->started_ns == DTSS_NEVER && now_ns)
 			l->started_ns = now_ns;
 	}
-	for (uint64_t id = 1; id <= s->judge.task_count; id++) {
-		const struct judge_task *t = &s->judge.tasks[id];
+	for (uint64_t id = s->judge.id_base + 1; id <= s->judge.last_id; id++) {
+		const struct judge_task *t = &s->judge.tasks[JUDGE_AT(id)];
 
 		if (t->live || (t->state != DTSS_TASK_NEW && t->state < DTSS_TASK_SUCCEEDED))
 			limit_count_task(all, t);
@@ -165,7 +165,7 @@ static int limit_may_be_kept(const struct sim_judge *j, const struct judge_task 
 	const uint32_t own = limit_sets(&j->limits, t).concurrency;
 
 	for (uint32_t n = 0; j->cfg.reserve_ms != 0 && n < j->list_count[JUDGE_READY]; n++) {
-		const struct judge_task *other = &j->tasks[j->ready[n]];
+		const struct judge_task *other = &j->tasks[JUDGE_AT(j->ready[n])];
 		const uint32_t both = own & limit_sets(&j->limits, other).concurrency;
 
 		if (!other->keys.concurrency[0] || !other->keys.concurrency[1] || !limit_full(j, other))

@@ -4,7 +4,7 @@
 
 /* Tasks by what they do, names as small numbers, and who could take what. */
 
-static uint16_t *list_of(struct sim_judge *j, uint32_t list)
+static uint64_t *list_of(struct sim_judge *j, uint32_t list)
 {
 	return list == JUDGE_READY ? j->ready : list == JUDGE_LIVE ? j->live : j->waits;
 }
@@ -12,22 +12,22 @@ static uint16_t *list_of(struct sim_judge *j, uint32_t list)
 void judge_list_put(struct sim *s, uint64_t id, enum judge_list list)
 {
 	struct sim_judge *j = &s->judge;
-	uint32_t from = j->list[id];
-	uint16_t *at;
+	uint32_t from = j->list[JUDGE_AT(id)];
+	uint64_t *at;
 
 	if (from == (uint32_t)list)
 		return;
 	if (from) {
 		at = list_of(j, from);
-		at[j->place[id]] = at[--j->list_count[from]];
-		j->place[at[j->place[id]]] = j->place[id];
+		at[j->place[JUDGE_AT(id)]] = at[--j->list_count[from]];
+		j->place[JUDGE_AT(at[j->place[JUDGE_AT(id)]])] = j->place[JUDGE_AT(id)];
 	}
-	j->list[id] = (uint8_t)list;
+	j->list[JUDGE_AT(id)] = (uint8_t)list;
 	if (!list)
 		return;
 	at = list_of(j, list);
-	j->place[id] = (uint16_t)j->list_count[list];
-	at[j->list_count[list]++] = (uint16_t)id;
+	j->place[JUDGE_AT(id)] = (uint16_t)j->list_count[list];
+	at[j->list_count[list]++] = id;
 }
 
 static uint32_t name_number(char names[][24], uint32_t *count, uint32_t max, const char *name)
@@ -80,7 +80,7 @@ uint32_t judge_requirement_intern(struct sim *s, const struct dtss_task_spec *sp
 		n.tags |= judge_tag_bit(s, "dtss:containers"); /* S21: it must not run on the host */
 	if (spec->volume_count)
 		n.tags |= judge_tag_bit(s, "dtss:containers:volumes");
-	if (spec->on_failure || spec->image)
+	if (spec->on_failure || spec->image || (j->id_base && (spec->after_count || spec->array_of)))
 		n.tags |= judge_tag_bit(s, "dtss:3");
 	else if (spec->output_max)
 		n.tags |= judge_tag_bit(s, "dtss:2"); /* S13: an older agent would ignore it */

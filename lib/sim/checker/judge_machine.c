@@ -58,7 +58,7 @@ static void heard_unlisted(struct sim *s, const struct judge_worker *w, const st
 	size_t n;
 
 	for (i = 0; i < s->judge.list_count[JUDGE_LIVE]; i++) {
-		const struct judge_task *t = &s->judge.tasks[s->judge.live[i]];
+		const struct judge_task *t = &s->judge.tasks[JUDGE_AT(s->judge.live[i])];
 		struct judge_fence *f = judge_fence(s, t->fence);
 
 		if (!f || &s->judge.workers[f->worker] != w || f->fence > hb->fence_seen)

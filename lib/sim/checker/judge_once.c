@@ -55,7 +55,7 @@ void judge_once_record(struct sim *s, const struct dtss_once_record *r, uint32_t
 	size_t i;
 
 	for (i = 0; i < r->run_count; i++)
-		for (id = r->runs[i].id; id && id < r->runs[i].id + r->runs[i].count; id++)
+		for (id = r->runs[i].id; id > j->id_base && id < r->runs[i].id + r->runs[i].count; id++)
 			judge_task(s, id)->once = 1;
 	if (!judged)
 		return;
@@ -120,7 +120,7 @@ void judge_once_settle(struct sim *s)
 {
 	struct sim_judge *j = &s->judge;
 
-	for (; j->once_seen < j->task_count; j->once_seen++) {
+	for (; j->once_seen < j->last_id; j->once_seen++) {
 		const struct judge_task *t = judge_task(s, j->once_seen + 1);
 		const struct sim_job *job = client_job(s, t->job);
 
@@ -153,6 +153,6 @@ void judge_once_replied(struct sim *s, const struct sim_call *call, const struct
 		once_receipt_replied(s, o, id);
 	if (once_lives(&s->judge, o) && o->id != id)
 		sim_violate(s, "S30", "the same request got two different responses", id, o->id);
-	if (id && id <= s->judge.asked[call->scheduler][a->token % JUDGE_ASKED_MAX].task_count)
+	if (id && id <= s->judge.asked[call->scheduler][a->token % JUDGE_ASKED_MAX].last_id)
 		SOMETIMES(s, SIM_PROBE_ONCE_KNOWN);
 }

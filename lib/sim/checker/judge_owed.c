@@ -46,7 +46,7 @@ static void owed_assignments(struct sim *s, const struct judge_worker *w, const 
 	uint32_t i;
 
 	for (i = 0; i < s->judge.list_count[JUDGE_LIVE]; i++) {
-		const struct judge_task *t = &s->judge.tasks[s->judge.live[i]];
+		const struct judge_task *t = &s->judge.tasks[JUDGE_AT(s->judge.live[i])];
 		struct judge_fence *f = judge_fence(s, t->fence);
 
 		if (f && f->told_ns && t->live == DTSS_ATTEMPT_LEASED && &s->judge.workers[f->worker] == w &&

@@ -47,9 +47,9 @@ static void reign_over(struct sim_judge *j, uint32_t scheduler, uint64_t seq)
 {
 	struct judge_deposed *d = &j->deposed[scheduler];
 
-	DTSS_ASSERT(seq >= d->seq && j->task_count >= d->task_count);
+	DTSS_ASSERT(seq >= d->seq && j->last_id >= d->last_id);
 	d->seq = seq;
-	d->task_count = j->task_count;
+	d->last_id = j->last_id;
 	d->fence = j->last_fence;
 }
 
@@ -75,8 +75,8 @@ void judge_reign(struct sim *s, uint32_t scheduler, uint64_t epoch, const struct
 	r->lead_wall = e->wall_ns;
 	r->count++;
 	s->counts.leads++;
-	for (id = 1; id <= j->task_count; id++) {
-		struct judge_task *t = &j->tasks[id];
+	for (id = j->id_base + 1; id <= j->last_id; id++) {
+		struct judge_task *t = &j->tasks[JUDGE_AT(id)];
 
 		reign_probe(s, t);
 		if (t->live)
@@ -171,7 +171,7 @@ static void rest_ready(struct sim *s, uint64_t now)
 	uint32_t i, n;
 
 	for (i = 0; i < j->list_count[JUDGE_READY]; i++) {
-		const struct judge_task *t = &j->tasks[j->ready[i]];
+		const struct judge_task *t = &j->tasks[JUDGE_AT(j->ready[i])];
 		uint64_t bit = UINT64_C(1) << t->requirement;
 
 		rest_deadline(s, j->ready[i], now);

@@ -39,7 +39,8 @@ void judge_retry_prepare(struct sim *s, const struct dtss_batch *b)
 static int retry_skipped_dependency(const struct sim_judge *j, const struct judge_task *t)
 {
 	for (uint32_t i = 0; i < t->after_count; i++)
-		for (const struct judge_task *p = &j->tasks[t->after[i]]; p->successor; p = &j->tasks[p->successor])
+		for (const struct judge_task *p = &j->tasks[JUDGE_AT(t->after[i])]; p->successor;
+		     p = &j->tasks[JUDGE_AT(p->successor)])
 			if (p->state == DTSS_TASK_SKIPPED && judge_in_vain(p, t->when[i]))
 				return 1;
 	return 0;
@@ -48,7 +49,7 @@ static int retry_skipped_dependency(const struct sim_judge *j, const struct judg
 /* Nobody asked for it, but for that of a task because of which it was skipped. */
 static int retry_follows_another(const struct sim_judge *j, const struct judge_task *t)
 {
-	const struct judge_task *cause = &j->tasks[t->culprit];
+	const struct judge_task *cause = &j->tasks[JUDGE_AT(t->culprit)];
 
 	if (t->state != DTSS_TASK_SKIPPED || !t->culprit)
 		return 0;
@@ -59,7 +60,7 @@ static int retry_follows_another(const struct sim_judge *j, const struct judge_t
 static int retry_descends(const struct sim_judge *j, uint64_t id, uint64_t ancestor)
 {
 	while (id && id != ancestor)
-		id = j->tasks[id].retry_of;
+		id = j->tasks[JUDGE_AT(id)].retry_of;
 	return id != 0;
 }
 
@@ -72,11 +73,12 @@ static int retry_follows_latest(uint32_t when)
 static void retry_keeps_order(struct sim *s, uint64_t id)
 {
 	const struct sim_judge *j = &s->judge;
-	const struct judge_task *t = &j->tasks[id], *old = &j->tasks[t->retry_of];
+	const struct judge_task *t = &j->tasks[JUDGE_AT(id)], *old = &j->tasks[JUDGE_AT(t->retry_of)];
 	uint32_t i;
 
 	for (i = 0; i < t->after_count; i++) {
-		const struct judge_task *parent = &j->tasks[t->after[i]], *next = &j->tasks[parent->successor];
+		const struct judge_task *parent = &j->tasks[JUDGE_AT(t->after[i])],
+					*next = &j->tasks[JUDGE_AT(parent->successor)];
 
 		if (!parent->successor || parent->removed || next->removed)
 			continue;
@@ -102,7 +104,7 @@ void judge_retry_begins(struct sim *s, uint64_t id)
 				    t->after[i]);
 	if (t->retry_of)
 		retry_keeps_order(s, id);
-	if (job && job->sibling && j->tasks[t->after[i]].job != job->number + 1)
+	if (job && job->sibling && j->tasks[JUDGE_AT(t->after[i])].job != job->number + 1)
 		sim_violate(s, "S14", "a task's dependencies differ from those submitted", id, t->after[i]);
 	if (job && job->sibling)
 		SOMETIMES(s, SIM_PROBE_SIBLING);
@@ -166,17 +168,18 @@ void judge_retry_settle(struct sim *s, const struct dtss_batch *b)
 
 	for (i = 0; i < b->record_count && !s->violation.id; i++) {
 		uint64_t id = b->records[i].id;
-		const struct judge_task *t = &j->tasks[id];
+		const struct judge_task *t = &j->tasks[JUDGE_AT(id)];
 
 		if (b->records[i].kind != DTSS_RECORD_TASK || (b->records[i].flags & DTSS_RECORD_DELETE))
 			continue;
 		if (t->said_successor != t->successor)
 			sim_violate(s, "S2", "a task's record refers to the wrong retry", id, t->successor);
-		if (t->retry_of && j->tasks[t->retry_of].said_successor != id)
+		if (t->retry_of && j->tasks[JUDGE_AT(t->retry_of)].said_successor != id)
 			sim_violate(s, "S2", "a task's record does not refer to its retry", t->retry_of, id);
 		if ((t->state == DTSS_TASK_SKIPPED && !t->handler) != (t->culprit != 0) ||
-		    (t->culprit && (j->tasks[t->culprit].state < DTSS_TASK_SUCCEEDED + !client_waits_otherwise(s) ||
-				    !retry_waited(s, id, t->culprit))))
+		    (t->culprit &&
+		     (j->tasks[JUDGE_AT(t->culprit)].state < DTSS_TASK_SUCCEEDED + !client_waits_otherwise(s) ||
+		      !retry_waited(s, id, t->culprit))))
 			sim_violate(s, "S15", "a task's record names the wrong failed dependency", id, t->culprit);
 	}
 }
@@ -186,12 +189,12 @@ static int retry_hopeless(const struct sim_judge *j, uint64_t id, uint32_t when)
 {
 	uint64_t last = judge_last_for(j, id, when);
 
-	while (retry_follows_latest(when) && j->tasks[last].successor)
-		last = j->tasks[last].successor;
-	for (; id != last; id = j->tasks[id].successor)
-		if (j->tasks[id].removed)
+	while (retry_follows_latest(when) && j->tasks[JUDGE_AT(last)].successor)
+		last = j->tasks[JUDGE_AT(last)].successor;
+	for (; id != last; id = j->tasks[JUDGE_AT(id)].successor)
+		if (j->tasks[JUDGE_AT(id)].removed)
 			return 1;
-	return judge_in_vain(&j->tasks[last], when) || j->tasks[last].removed;
+	return judge_in_vain(&j->tasks[JUDGE_AT(last)], when) || j->tasks[JUDGE_AT(last)].removed;
 }
 
 /* L1: skipped, and none for whom it waits has ended badly since they were retried: it will be retried too. */
@@ -201,8 +204,8 @@ uint32_t judge_left_behind(const struct sim *s)
 	uint32_t i, left = 0;
 	uint64_t id;
 
-	for (id = 1; id <= j->task_count; id++) {
-		const struct judge_task *t = &j->tasks[id];
+	for (id = j->id_base + 1; id <= j->last_id; id++) {
+		const struct judge_task *t = &j->tasks[JUDGE_AT(id)];
 
 		if (t->state != DTSS_TASK_SKIPPED || t->successor || t->removed || t->handler ||
 		    judge_array_replaced(j, t))
@@ -216,21 +219,21 @@ uint32_t judge_left_behind(const struct sim *s)
 }
 
 /* The answer to who asked for it: the newest in its place, or one that was when he asked; for once, when he first did. */
-void judge_retry_replied(struct sim *s, uint64_t id, const struct dtss_answer *a, uint64_t task_count, int once)
+void judge_retry_replied(struct sim *s, uint64_t id, const struct dtss_answer *a, uint64_t last_id, int once)
 {
 	const struct sim_judge *j = &s->judge;
 	uint64_t next = id, newer;
 
 	while (next && next != a->u.retry.v)
-		next = j->tasks[next].successor;
-	newer = next ? j->tasks[next].successor : 0;
+		next = j->tasks[JUDGE_AT(next)].successor;
+	newer = next ? j->tasks[JUDGE_AT(next)].successor : 0;
 	if (!next || next == id)
 		sim_violate(s, "S1", "a retry was acknowledged before it was stored", id, a->u.retry.v);
-	else if (newer && newer <= task_count && !once)
+	else if (newer && newer <= last_id && !once)
 		sim_violate(s, "S2", "a retry request returned a task that was already retried", a->u.retry.v, newer);
-	if (next && next <= task_count)
+	if (next && next <= last_id)
 		SOMETIMES(s, SIM_PROBE_RETRY_KNOWN);
-	if (next && j->tasks[next].retry_of != id)
+	if (next && j->tasks[JUDGE_AT(next)].retry_of != id)
 		SOMETIMES(s, SIM_PROBE_RETRY_KNOWN_SUCCESSOR);
 }
 
@@ -241,25 +244,25 @@ void judge_retry_removed(struct sim *s, uint64_t id)
 	uint64_t other;
 	uint32_t i;
 
-	for (other = 1; other <= j->task_count; other++) {
-		const struct judge_task *t = &j->tasks[other];
+	for (other = j->id_base + 1; other <= j->last_id; other++) {
+		const struct judge_task *t = &j->tasks[JUDGE_AT(other)];
 
 		if (t->state == DTSS_TASK_NEW || t->state == DTSS_TASK_SUCCEEDED || t->successor || t->removed)
 			continue;
 		for (i = 0; i < t->after_count; i++)
-			if (t->after[i] == id || t->after[i] == j->tasks[id].retry_of)
+			if (t->after[i] == id || t->after[i] == j->tasks[JUDGE_AT(id)].retry_of)
 				sim_violate(s, "S33", "a task was removed although a dependent needs it", id, other);
 	}
 }
 
 /* S26: what is shown of it. */
-void judge_retry_view(struct sim *s, uint32_t scheduler, uint64_t id, uint64_t task_count)
+void judge_retry_view(struct sim *s, uint32_t scheduler, uint64_t id, uint64_t last_id)
 {
 	const struct judge_task *t = judge_task(s, id);
 	struct dtss_task_links links = { .size = sizeof links };
 
 	if (dtss_node_answer_links(s->schedulers[scheduler].answered, 0, &links) != 0)
 		sim_violate(s, "S26", "a task is shown without its links", id, 0);
-	if (links.retried_by.v ? links.retried_by.v != t->successor : t->successor && t->successor <= task_count)
+	if (links.retried_by.v ? links.retried_by.v != t->successor : t->successor && t->successor <= last_id)
 		sim_violate(s, "S26", "a task is shown with the wrong retry", id, links.retried_by.v);
 }

@@ -168,7 +168,7 @@ void judge_schedule_prepare(struct sim *s)
 	for (i = 0; i < SIM_SCHEDULES; i++) {
 		struct judge_schedule *sch = &s->judge.schedules[i];
 
-		for (id = 1; sch->made + sch->by_hand > 0 && id < sch->newest; id++)
+		for (id = s->judge.id_base + 1; sch->made + sch->by_hand > 0 && id < sch->newest; id++)
 			if (judge_task(s, id)->schedule == i + 1)
 				judge_task(s, id)->cancel_asked = 1;
 	}
@@ -226,8 +226,8 @@ void judge_schedule_settle(struct sim *s)
 {
 	uint32_t i;
 
-	if (s->judge.heard_below > s->judge.task_count + 1)
-		s->judge.heard_below = s->judge.task_count + 1;
+	if (s->judge.heard_below > s->judge.last_id + 1)
+		s->judge.heard_below = s->judge.last_id + 1;
 	for (i = 0; i < SIM_SCHEDULES && !s->violation.id; i++) {
 		struct judge_schedule *sch = &s->judge.schedules[i];
 		int same = sch->was.live && sch->now.live && sch->was.created_ns == sch->now.created_ns;
@@ -261,7 +261,7 @@ static int schedule_busy(struct sim *s, uint32_t which)
 {
 	uint64_t id;
 
-	for (id = 1; id <= s->judge.task_count; id++)
+	for (id = s->judge.id_base + 1; id <= s->judge.last_id; id++)
 		if (judge_task(s, id)->schedule == which + 1 && judge_task(s, id)->state < DTSS_TASK_SUCCEEDED)
 			return 1;
 	return 0;

@@ -39,7 +39,7 @@ static uint32_t run_count(struct sim *s, uint64_t run, uint32_t below_state)
 	uint32_t count = 0;
 	uint64_t id;
 
-	for (id = run; id < run + SIM_WORKFLOW_TASKS && id <= s->judge.task_count; id++)
+	for (id = run; id < run + SIM_WORKFLOW_TASKS && id <= s->judge.last_id; id++)
 		count += judge_task(s, id)->run == run && judge_task(s, id)->state < below_state;
 	return count;
 }
@@ -49,6 +49,8 @@ void judge_workflow_settle(struct sim *s, int same_schedule)
 {
 	struct judge_schedule *sch = &s->judge.schedules[SIM_WORKFLOW_SCHEDULE];
 
+	if (sch->runs_checked < s->judge.id_base)
+		sch->runs_checked = s->judge.id_base;
 	while (sch->runs_checked < sch->newest) {
 		const uint64_t id = ++sch->runs_checked;
 		const struct judge_task *t = judge_task(s, id);

@@ -27,7 +27,7 @@ static void signal_removed(struct sim_judge *j, uint64_t number)
 	if (i < all->count)
 		all->stored[i] = all->stored[--all->count];
 	else /* It came and went in the same batch, so whoever is there may have heard it. */
-		j->heard_below = JUDGE_TASKS_MAX;
+		j->heard_below = j->id_base + JUDGE_TASKS_MAX;
 }
 
 void judge_signal_record(struct sim *s, const struct dtss_value_record *r, uint32_t flags)

@@ -52,10 +52,10 @@ static void task_begins(struct sim *s, struct judge_task *t, const struct dtss_e
 	struct sim_judge *j = &s->judge;
 	uint32_t to = DTSS_TASK_READY;
 
-	if ((e->task != j->task_count + 1 && (!t->array_of || t->retry_of)) || !t->spec_seen)
-		sim_violate(s, "S3", "a new task has an unexpected ID or no specification", e->task, j->task_count);
+	if ((e->task != j->last_id + 1 && (!t->array_of || t->retry_of)) || !t->spec_seen)
+		sim_violate(s, "S3", "a new task has an unexpected ID or no specification", e->task, j->last_id);
 	if (!t->array_of || t->retry_of)
-		j->task_count += 1 + judge_array_span(s, e->task);
+		j->last_id += 1 + judge_array_span(s, e->task);
 	if (t->array_of)
 		judge_array_begins(s, e->task);
 	s->counts.accepted++;

@@ -23,7 +23,7 @@ void judge_view_task(struct sim *s, const struct dtss_task_view *v, uint64_t sin
 {
 	const struct judge_task *t;
 
-	if (!v->id.v || v->id.v > s->judge.task_count) {
+	if (!v->id.v || v->id.v > s->judge.last_id) {
 		sim_violate(s, "S26", "a task is shown that is not stored", v->id.v, 0);
 		return;
 	}
@@ -47,9 +47,9 @@ void judge_view_stats(struct sim *s, const struct dtss_stats *stats)
 	uint64_t live[DTSS_TASK_STATES] = { 0 }, workers = 0, id;
 	uint32_t i;
 
-	for (id = 1; id <= j->task_count; id++)
-		if (j->tasks[id].state < DTSS_TASK_SUCCEEDED)
-			live[j->tasks[id].state]++;
+	for (id = j->id_base + 1; id <= j->last_id; id++)
+		if (j->tasks[JUDGE_AT(id)].state < DTSS_TASK_SUCCEEDED)
+			live[j->tasks[JUDGE_AT(id)].state]++;
 	for (i = DTSS_TASK_BLOCKED; i < DTSS_TASK_SUCCEEDED; i++)
 		if (stats->live[i] != live[i])
 			sim_violate(s, "S23", "the reported task counts by state are wrong", i, stats->live[i]);

@@ -154,7 +154,7 @@ static void client_job_turn(struct sim *s, uint32_t index, uint32_t at)
 	if (ask == ASK_LOG_APPEND)
 		client_ask(s, index, ask, at, job->fence, job->log_end, (uint32_t)sim_choose(s, 200));
 	else if (ask == ASK_RETRY)
-		client_ask(s, index, ask, at, job->fence, (uint32_t)job->successor, (uint32_t)sim_choose(s, 6));
+		client_ask(s, index, ask, at, job->successor, 0, (uint32_t)sim_choose(s, 6));
 	else
 		client_ask(s, index, ask, at, job->fence, 0, (uint32_t)sim_choose(s, 6));
 }
@@ -297,7 +297,7 @@ static void client_retried(struct sim *s, struct sim_job *job, const struct sim_
 	job->retries++;
 	if (job->number % 3 == 2 && reply->result == 0)
 		job->successor = reply->ids[0];
-	if (job->retries <= job->number % 3 * 2 && s->judge.task_count < SIM_RETRIED_MAX)
+	if (job->retries <= job->number % 3 * 2 && JUDGE_AT(s->judge.last_id) < SIM_RETRIED_MAX)
 		job->plan |= 1u << ASK_RETRY;
 }
 

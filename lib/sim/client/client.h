@@ -77,12 +77,13 @@ struct sim_call {
 	uint32_t scheduler;
 	uint32_t ask;
 	uint32_t index; /* which job, or which worker */
-	uint64_t arg;   /* cursor, or fence */
+	uint64_t arg;   /* cursor, fence, or the task to retry */
 	uint32_t more;  /* limit, or offset */
 	uint32_t kind;
 	uint32_t round; /* how often the same was decided before */
 	/* of an agent, for a process that has ended: hand.c */
 	uint32_t worker; /* its index and 1; 0: a client asks */
+	uint64_t task;
 	uint32_t step_count;
 	uint32_t steps[SIM_PAGE_MAX];
 };
@@ -94,7 +95,7 @@ struct sim_reply {
 	uint32_t known; /* bit set */
 	uint32_t count;
 	uint64_t next; /* cursor, fence of the last attempt, or offset */
-	uint32_t ids[SIM_PAGE_MAX];
+	uint64_t ids[SIM_PAGE_MAX];
 };
 
 /* What is to be done, and how far it is. */
@@ -136,7 +137,7 @@ struct sim_job {
 
 struct sim_listing {
 	uint64_t after;
-	uint64_t from;     /* tasks that there were when it began */
+	uint64_t from;     /* the last task ID when it began */
 	uint64_t seen[16]; /* bit set of ids */
 	uint32_t queue, limit;
 	int on;

@@ -74,11 +74,11 @@ static int deliver_token(struct sim *s, uint32_t scheduler, const struct sim_cal
 
 static int deliver_audit(struct sim *s, uint32_t scheduler, const struct sim_call *call, struct dtss_request r)
 {
-	char object[SIM_NAME_MAX];
+	char object[24];
 	struct dtss_audit_query query = { .size = sizeof query, .limit = DTSS_LIST_MAX, .action = "token.create" };
 
 	if (call->kind == ACCESS_AUDIT_JOB) {
-		snprintf(object, sizeof object, "%u", (unsigned)(uint16_t)s->clients[0].jobs[call->index].id);
+		snprintf(object, sizeof object, "%llu", (unsigned long long)s->clients[0].jobs[call->index].id);
 		query.action = "task.submit";
 		query.object = object;
 	}

@@ -23,8 +23,8 @@ static uint64_t client_array_failed_index(const struct sim *s, uint64_t array)
 {
 	uint64_t id;
 
-	for (id = array + 1; id <= s->judge.task_count; id++) {
-		const struct judge_task *t = &s->judge.tasks[id];
+	for (id = array + 1; id <= s->judge.last_id; id++) {
+		const struct judge_task *t = &s->judge.tasks[JUDGE_AT(id)];
 
 		if (t->array_of == array && t->state == DTSS_TASK_FAILED && !t->successor && !t->removed)
 			return id;
@@ -48,9 +48,9 @@ void client_array_turn(struct sim *s)
 		c->array_lead = c->arrays[0]; /* that stays, for its key stands for it */
 	if (c->arrays[which])
 		verb = verbs[sim_choose(s, sizeof verbs / sizeof *verbs)];
-	if (verb == DTSS_REQUEST_RETRY && s->judge.task_count >= SIM_RETRIED_MAX)
+	if (verb == DTSS_REQUEST_RETRY && JUDGE_AT(s->judge.last_id) >= SIM_RETRIED_MAX)
 		verb = DTSS_REQUEST_GET;
-	if (verb == DTSS_REQUEST_GET && s->judge.task_count < SIM_RETRIED_MAX)
+	if (verb == DTSS_REQUEST_GET && JUDGE_AT(s->judge.last_id) < SIM_RETRIED_MAX)
 		failed = client_array_failed_index(s, c->arrays[which]);
 	if (failed)
 		client_ask(s, 0, ASK_ARRAY, which, failed, DTSS_REQUEST_RETRY, 1);

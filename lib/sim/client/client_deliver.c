@@ -133,7 +133,7 @@ static int deliver_task(struct sim *s, uint32_t scheduler, const struct sim_call
 	if (call->ask == ASK_REMOVE && client_removes_all(job))
 		return deliver_remove_all(s, scheduler, job, r);
 	r->type = types[call->ask];
-	r->u.task.v = call->ask == ASK_RETRY && call->more ? call->more : job->id;
+	r->u.task.v = call->ask == ASK_RETRY && call->arg ? call->arg : job->id;
 	return deliver(s, scheduler, r);
 }
 
@@ -244,14 +244,14 @@ int client_deliver(struct sim *s, uint32_t scheduler, const struct sim_call *cal
 static void pack_page(const struct dtss_answer *a, struct sim_reply *ret)
 {
 	for (ret->count = 0; ret->count < a->u.list.count && ret->count < SIM_PAGE_MAX; ret->count++)
-		ret->ids[ret->count] = (uint32_t)a->u.list.tasks[ret->count]->id.v;
+		ret->ids[ret->count] = a->u.list.tasks[ret->count]->id.v;
 	ret->next = a->u.list.next;
 }
 
 static void pack_submit(const struct dtss_answer *a, struct sim_reply *ret)
 {
 	for (ret->count = 0; ret->count < a->u.submit.count; ret->count++) {
-		ret->ids[ret->count] = (uint32_t)a->u.submit.ids[ret->count].v;
+		ret->ids[ret->count] = a->u.submit.ids[ret->count].v;
 		ret->known |= (uint32_t)(a->u.submit.known[ret->count] != 0) << ret->count;
 	}
 }
@@ -263,7 +263,7 @@ void client_pack(struct sim *s, uint32_t scheduler, const struct sim_call *call,
 	ret->result = a->result;
 	judge_replied(s, scheduler, call, a);
 	if (a->type == DTSS_REQUEST_SUBMIT && a->result == DTSS_E_CONFLICT)
-		ret->ids[0] = (uint32_t)a->u.submit.conflict.v;
+		ret->ids[0] = a->u.submit.conflict.v;
 	if (a->result != 0)
 		return;
 	if (a->type == DTSS_REQUEST_SUBMIT)
@@ -275,7 +275,7 @@ void client_pack(struct sim *s, uint32_t scheduler, const struct sim_call *call,
 	if (a->type == DTSS_REQUEST_LOG_APPEND)
 		ret->next = a->u.log.offset;
 	if (a->type == DTSS_REQUEST_RETRY)
-		ret->ids[0] = (uint32_t)a->u.retry.v;
+		ret->ids[0] = a->u.retry.v;
 	if (a->type != DTSS_REQUEST_GET)
 		return;
 	ret->state = a->u.task->state;

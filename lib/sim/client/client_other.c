@@ -25,7 +25,7 @@ static void other_list(struct sim *s, uint32_t index)
 	if (!l->on) {
 		memset(l, 0, sizeof *l);
 		l->on = 1;
-		l->from = s->judge.task_count;
+		l->from = s->judge.last_id;
 		l->queue = (uint32_t)sim_choose(s, SIM_QUEUES + 1);
 		l->limit = 1 + (uint32_t)sim_choose(s, SIM_PAGE_MAX);
 	}
@@ -37,8 +37,8 @@ static int other_free(struct sim *s, uint32_t index)
 {
 	uint64_t id;
 
-	for (id = 1; !s->faults_on && index == 0 && id <= s->judge.task_count; id++)
-		if (s->judge.tasks[id].state == DTSS_TASK_HELD) {
+	for (id = s->judge.id_base + 1; !s->faults_on && index == 0 && id <= s->judge.last_id; id++)
+		if (s->judge.tasks[JUDGE_AT(id)].state == DTSS_TASK_HELD) {
 			client_ask(s, index, ASK_FREE, 0, id, 0, 0);
 			return 1;
 		}
@@ -92,18 +92,18 @@ static void other_listed(struct sim *s, struct sim_listing *l)
 	uint64_t id;
 
 	l->on = 0;
-	for (id = 1; id <= l->from; id++) {
-		const struct judge_task *t = &s->judge.tasks[id];
+	for (id = s->judge.id_base + 1; id <= l->from; id++) {
+		const struct judge_task *t = &s->judge.tasks[JUDGE_AT(id)];
 		int wanted = l->queue == SIM_QUEUES || t->queue[1] - '0' == (int)l->queue;
 
 		if (t->array_of || t->state == DTSS_TASK_NEW)
 			continue; /* an index may have begun meanwhile, and not each number is one */
-		if (!t->remove_asked && wanted != (int)(l->seen[id / 64] >> id % 64 & 1))
+		if (!t->remove_asked && wanted != (int)(l->seen[JUDGE_AT(id) / 64] >> id % 64 & 1))
 			sim_violate(s, "S26", "a task list omits a task or includes one that does not match", id,
 				    l->queue);
 	}
 	SOMETIMES(s, SIM_PROBE_LIST_COMPLETE);
-	if (s->judge.task_count > l->from)
+	if (s->judge.last_id > l->from)
 		SOMETIMES(s, SIM_PROBE_LIST_UNDER_INSERTS);
 }
 
@@ -112,13 +112,13 @@ static void other_page(struct sim *s, struct sim_listing *l, const struct sim_re
 	uint32_t i;
 
 	for (i = 0; i < reply->count; i++) {
-		uint32_t id = reply->ids[i];
+		uint64_t id = reply->ids[i];
 		uint64_t bit = UINT64_C(1) << id % 64;
 
-		DTSS_ASSERT(id < 64 * sizeof l->seen / sizeof *l->seen);
-		if (id <= l->after || l->seen[id / 64] & bit)
+		DTSS_ASSERT(JUDGE_AT(id) < 64 * sizeof l->seen / sizeof *l->seen);
+		if (id <= l->after || l->seen[JUDGE_AT(id) / 64] & bit)
 			sim_violate(s, "S26", "a task list has a duplicate or is out of order", id, l->after);
-		l->seen[id / 64] |= bit;
+		l->seen[JUDGE_AT(id) / 64] |= bit;
 		l->after = id;
 	}
 	if (reply->next && reply->next < l->after)

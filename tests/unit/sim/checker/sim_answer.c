@@ -16,7 +16,7 @@ static void init(void)
 	s = sim_new(&cfg, dtss_mem_libc());
 	ck_assert_ptr_nonnull(s);
 	j = &s->judge;
-	j->reign.count = j->task_count = 1;
+	j->reign.count = j->last_id = 1;
 }
 
 static void fini(void)
@@ -44,7 +44,7 @@ static void deposed(uint32_t index, uint32_t ask, uint64_t fence, int32_t result
 	s->clients[0].jobs[0].parent_ids[0] = index;
 	j->fences[1].ended_seq = 10;
 	j->last_seq = 12;
-	j->task_count = j->last_fence = 2;
+	j->last_id = j->last_fence = 2;
 	s->wild = 1;
 	judge_asked(s, 0, &call, 0);
 	judge_replied(s, 0, &call, &a);

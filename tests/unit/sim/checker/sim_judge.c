@@ -83,7 +83,7 @@ static void init(void)
 	j->reign.lead_ns = j->reign.event_true = SIM_S;
 	j->event_ns = j->silence_ns = j->event_true = NOW;
 	j->requirement_count = 1;
-	j->task_count = 1;
+	j->last_id = 1;
 	j->tasks[1].policy.lost_max = 3;
 	registered(1, "a");
 	registered(2, "b");

@@ -113,7 +113,7 @@ static void init(void)
 	j->cfg.suspicious_ms = 3000;
 	j->reign.count = 1;
 	j->reign.lead_ns = j->reign.event_true = SIM_S;
-	j->requirement_count = j->task_count = 1;
+	j->requirement_count = j->last_id = 1;
 	at(HEARD_NS);
 	changes(1, DTSS_WORKER_OFFLINE, DTSS_WORKER_ONLINE);
 	w = judge_worker_named(s, "a");
