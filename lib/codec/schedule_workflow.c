@@ -9,7 +9,7 @@
  * The task list of a workflow schedule. Anything that the engine would reject at every run is rejected here, when the
  * schedule is defined and somebody reads the error.
  */
-#define WORKFLOW_NAME_LEN_MAX (DTSS_LABEL_VALUE_LEN_MAX - 14) /* A group name adds "@" and a task ID. */
+#define WORKFLOW_NAME_LEN_MAX (DTSS_LABEL_VALUE_LEN_MAX - 16) /* A group name adds "@" and a task ID. */
 #define WORKFLOW_LABELS_MAX (DTSS_LABELS_MAX - 5)             /* schedule, slot, group, turn, and one for an array */
 
 enum visit { VISIT_NEW, VISIT_OPEN, VISIT_DONE };
@@ -107,7 +107,7 @@ int plan_check_workflow(const struct dtss_schedule *def, struct dtss_problem *pr
 	if (def->each != NULL)
 		return problem_say(problem, DTSS_E_INVALID, "each", "no \"each\" in a schedule for a workflow", 0);
 	if (strlen(def->name) > WORKFLOW_NAME_LEN_MAX)
-		return problem_say(problem, DTSS_E_INVALID, "name", "at most 241 bytes in a schedule for a workflow",
+		return problem_say(problem, DTSS_E_INVALID, "name", "at most 239 bytes in a schedule for a workflow",
 				   0);
 	memset(nodes, 0, def->task_count * sizeof *nodes);
 	for (i = 0; i < def->task_count; i++) {

@@ -229,8 +229,23 @@ int spec_strip(struct dtss_task_spec *spec)
 	return 1;
 }
 
+/* Earlier releases reject a specification that names a task outside cell 0. */
+static int spec_names_cell(const struct dtss_task_spec *spec)
+{
+	for (size_t i = 0; i < spec->after_count; i++)
+		if (spec->after[i].task.v > DTSS_CELL_LAST_ID(0) && spec->after[i].task.v <= DTSS_TASK_ID_MAX)
+			return 1;
+	return spec->array_of > DTSS_CELL_LAST_ID(0);
+}
+
 void spec_strip_for_release_2(struct dtss_task_spec *spec)
 {
+	if (spec_names_cell(spec)) { /* Only a client sees this, because an older worker never gets such a task. */
+		spec->after = NULL;
+		spec->after_when = NULL;
+		spec->after_count = 0;
+		spec->array_of = 0;
+	}
 	spec->owner = NULL;
 #define SPEC_NEWS_STRIP(bit, kind, member, uses)                                                                       \
 	if ((bit) >= 32)                                                                                               \
@@ -241,7 +256,7 @@ void spec_strip_for_release_2(struct dtss_task_spec *spec)
 
 const char *spec_release_tag(const struct dtss_task_spec *spec)
 {
-	if (spec->on_failure != 0 || spec->secret_count > 0 || spec->image != NULL)
+	if (spec->on_failure != 0 || spec->secret_count > 0 || spec->image != NULL || spec_names_cell(spec))
 		return DTSS_TAG_RELEASE_3;
 	return spec_news(spec, SPEC_NEEDED) != 0 ? DTSS_TAG_RELEASE_2 : NULL;
 }

@@ -88,9 +88,9 @@ void engine_no_trace(const struct engine *e, uint64_t trace)
 
 static void engine_see_task(struct engine *e, const struct dtss_event *ev)
 {
-	struct engine_task *t = &e->tasks[ev->task];
+	struct engine_task *t = &e->tasks[ENGINE_AT(e, ev->task)];
 
-	MUST(ev->task < ENGINE_TASKS);
+	MUST(ENGINE_AT(e, ev->task) < ENGINE_TASKS);
 	MUST(ev->from == t->state);
 	if (!dtss_task_edge(ev->from, ev->to)) /* S9 */
 		ck_abort_msg("S9: task %llu from %s to %s", (unsigned long long)ev->task,
@@ -116,7 +116,7 @@ static void engine_see(struct engine *e, const struct dtss_event *ev)
 	if (ev->type == DTSS_EVENT_TASK)
 		engine_see_task(e, ev);
 	else if (ev->type == DTSS_EVENT_RETIRED)
-		e->tasks[ev->task].retired = 1;
+		e->tasks[ENGINE_AT(e, ev->task)].retired = 1;
 	else if (ev->type == DTSS_EVENT_WORKER)
 		e->last = *ev;
 }

@@ -13,6 +13,7 @@
  *      events have no gaps (S19) and make legal edges (S9, S10) · fences grow (S6)
  */
 #define ENGINE_TASKS 16384
+#define ENGINE_AT(e, id) ((id) + 1 - DTSS_CELL_FIRST_ID((e)->cfg.cell)) /* the index in its array of tasks */
 #define ENGINE_AGENTS 8
 #define ENGINE_SENT 8192
 #define ENGINE_BEAT_MS 3000

@@ -39,23 +39,23 @@ dtss_task_id engine_after(struct engine *e, const char *name, dtss_task_id paren
 
 uint32_t engine_state(const struct engine *e, dtss_task_id id)
 {
-	ck_assert_uint_lt(id.v, ENGINE_TASKS);
-	return e->tasks[id.v].state;
+	ck_assert_uint_lt(ENGINE_AT(e, id.v), ENGINE_TASKS);
+	return e->tasks[ENGINE_AT(e, id.v)].state;
 }
 
 uint32_t engine_cause(const struct engine *e, dtss_task_id id)
 {
-	return e->tasks[id.v].cause;
+	return e->tasks[ENGINE_AT(e, id.v)].cause;
 }
 
 uint64_t engine_fence(const struct engine *e, dtss_task_id id)
 {
-	return e->tasks[id.v].fence;
+	return e->tasks[ENGINE_AT(e, id.v)].fence;
 }
 
 uint32_t engine_attempt(const struct engine *e, dtss_task_id id)
 {
-	return e->tasks[id.v].attempt;
+	return e->tasks[ENGINE_AT(e, id.v)].attempt;
 }
 
 struct dtss_task_view engine_view(struct engine *e, dtss_task_id id)
@@ -250,7 +250,7 @@ int engine_ended(struct engine *e, dtss_task_id id, const struct dtss_outcome *o
 	r.attempt = engine_attempt(e, id);
 	r.kind = DTSS_REPORT_ENDED;
 	r.outcome = *outcome;
-	e->tasks[id.v].snoozed = dtss_outcome_control(outcome, NULL) == DTSS_CONTROL_SNOOZE;
+	e->tasks[ENGINE_AT(e, id.v)].snoozed = dtss_outcome_control(outcome, NULL) == DTSS_CONTROL_SNOOZE;
 	engine_forget(e, id);
 	return engine_tell(e, &r);
 }

@@ -131,6 +131,23 @@ static int poll_authorize(const struct exchange *x, struct mail *mail)
 	return rc;
 }
 
+/* An earlier agent cannot parse the task IDs of a cell other than 0, and would lose every assignment. */
+static int poll_check_release(const struct exchange *x, struct mail *mail)
+{
+	const struct dtss_heartbeat *hb = &mail->message.u.heartbeat.heartbeat;
+	const unsigned cell = (unsigned)x->server->sched->cell;
+
+	if (cell == 0)
+		return 0;
+	for (size_t i = 0; i < hb->tag_count; i++)
+		if (strcmp(hb->tags[i], DTSS_TAG_RELEASE_3) == 0)
+			return 0;
+	return problem_set(&mail->reader.problem, DTSS_E_INVALID,
+			   "cell %u needs agents of release 0.3 or later (with the tag " DTSS_TAG_RELEASE_3
+			   "); upgrade this agent, or connect it to cell 0",
+			   cell);
+}
+
 void api_worker_poll(struct exchange *x)
 {
 	struct mail *mail = calloc(1, sizeof *mail);
@@ -155,6 +172,8 @@ void api_worker_poll(struct exchange *x)
 				   "the same worker name as in the URL path");
 	if (rc == 0 && x->server->stopping)
 		rc = problem_set(&mail->reader.problem, DTSS_E_CLOSED, "the scheduler is shutting down");
+	if (rc == 0)
+		rc = poll_check_release(x, mail);
 	if (rc == 0 && x->principal)
 		rc = poll_authorize(x, mail);
 	if (rc == 0)

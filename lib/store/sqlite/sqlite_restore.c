@@ -69,13 +69,27 @@ static int restore_put_meta(struct sqlite_snapshot *copy)
 	return rc;
 }
 
+/* Only a store that a scheduler has written to has a cell. */
+static int restore_check_cell(const struct restore *r, const struct sqlite_snapshot *copy)
+{
+	const unsigned backup = DTSS_TASK_CELL(copy->meta.next_task - 1), store = DTSS_TASK_CELL(r->old.next_task - 1);
+
+	if (copy->meta.seq == 0 || r->old.seq == 0 || backup == store)
+		return DTSS_OK;
+	return sqlite_say(copy->message, DTSS_E_CELL,
+			  "the store belongs to cell %u, but the backup to cell %u; restore it to another path", store,
+			  backup);
+}
+
 static int restore_renew(struct sqlite_snapshot *copy, void *ctx)
 {
 	struct restore *r = ctx;
 	const long long epoch = (long long)restore_max(copy->epoch, r->old_epoch);
 	char sql[512];
-	int rc, error = sqlite_outbox_extract(copy, &r->outboxes);
+	int rc, error = restore_check_cell(r, copy);
 
+	if (error == DTSS_OK)
+		error = sqlite_outbox_extract(copy, &r->outboxes);
 	if (error < 0)
 		return error;
 	sqlite_tokens_note(&r->tokens, copy, SQLITE_TOKENS_NEW);

@@ -14,7 +14,7 @@
  *      net_place(&net, "mail", "12");
  *      id = net_submit(&net, 0, &spec);
  */
-#define NET_CELLS_MAX 8
+#define NET_CELLS_MAX 100
 #define NET_QUEUES_MAX 8
 
 struct net_wire;
