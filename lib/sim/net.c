@@ -9,7 +9,7 @@
 #define NET_REPLAY_MS 600000
 #define NET_SCRATCH 65536
 
-int net_cut(const struct sim *s, uint32_t from, uint32_t to)
+int net_is_cut(const struct sim *s, uint32_t from, uint32_t to)
 {
 	return s->net.cut_ns[from][to] > s->true_ns;
 }
@@ -44,7 +44,7 @@ static int net_lost(struct sim *s, uint32_t from, uint32_t to)
 {
 	uint32_t most = s->faults_on ? s->net.queue_max : SIM_AGENDA_MAX;
 
-	if (!net_cut(s, from, to) && s->agenda.count < SIM_AGENDA_MAX && s->net.under_way[to] < most &&
+	if (!net_is_cut(s, from, to) && s->agenda.count < SIM_AGENDA_MAX && s->net.under_way[to] < most &&
 	    !sim_fault(s, DTSS_SIM_FAULT_DROP))
 		return 0;
 	s->counts.lost_messages++;
@@ -268,7 +268,7 @@ static void net_op_close(struct dtss_transport *transport)
 static const struct dtss_transport_ops net_ops = { sizeof net_ops, "sim",     net_op_send,
 						   net_op_poll,    net_op_fd, net_op_close };
 
-void net_open(struct sim *s, uint32_t scheduler)
+void net_open_transport(struct sim *s, uint32_t scheduler)
 {
 	struct sim_transport *t = &s->schedulers[scheduler].net;
 

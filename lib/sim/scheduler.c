@@ -156,7 +156,7 @@ static void scheduler_open(struct sim *s, uint32_t index)
 	memset(&cfg, 0, sizeof cfg);
 	cfg.size = sizeof cfg;
 	disk_open(s, index);
-	net_open(s, index);
+	net_open_transport(s, index);
 	cfg.store = &sc->disk.base;
 	cfg.transport = &sc->net.base;
 	cfg.mem = &s->arena.mem;

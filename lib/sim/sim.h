@@ -174,14 +174,14 @@ struct sim_transport {
 
 void net_init(struct sim *s);
 void net_fini(struct sim *s);
-void net_open(struct sim *s, uint32_t scheduler); /* its transport, for a node */
+void net_open_transport(struct sim *s, uint32_t scheduler); /* its transport, for a node */
 void net_send(struct sim *s, uint32_t from, uint32_t to, const struct dtss_message *m);
 /* A client's request; it may be lost, doubled or late. Exactly one client_answer() follows. */
 void net_call(struct sim *s, uint32_t client, uint32_t scheduler, const struct sim_call *call);
 void net_reply(struct sim *s, const struct sim_call *call, const struct sim_reply *reply);
 void net_arrive(struct sim *s, struct sim_item *item); /* a call, a reply, or the end of a client's patience */
 void net_question(struct sim *s, uint32_t type, uint32_t from, uint32_t to, const struct sim_question *q);
-int net_cut(const struct sim *s, uint32_t from, uint32_t to);
+int net_is_cut(const struct sim *s, uint32_t from, uint32_t to);
 void net_heal(struct sim *s);
 void inbox_put(struct sim *s, struct sim_inbox *inbox, struct sim_item *item);
 struct sim_item *inbox_take(struct sim_inbox *inbox); /* or NULL */

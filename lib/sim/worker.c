@@ -251,7 +251,8 @@ void worker_refused(struct sim *s, const struct sim_item *item)
 	uint32_t index = item->from - SIM_PLACE_WORKERS;
 	struct sim_worker *w = &s->workers[index];
 
-	if (!w->agent || w->paused_ns > s->true_ns || item->serial != w->sent_true || net_cut(s, item->to, item->from))
+	if (!w->agent || w->paused_ns > s->true_ns || item->serial != w->sent_true ||
+	    net_is_cut(s, item->to, item->from))
 		return;
 	judge_refused(s, index, w->sent_true);
 	(void)dtss_agent_alone(w->agent, clock_now(s, item->from), w->sent_ns);

@@ -102,8 +102,8 @@ static void connection_arrive(struct sim *s, struct sim_disk_op *o, const struct
 	uint32_t place = SIM_PLACE_SCHEDULERS + o->scheduler;
 
 	o->carried_out = 1;
-	if (s->shared.down_ns > s->true_ns || net_cut(s, place, SIM_PLACE_STORE) ||
-	    net_cut(s, SIM_PLACE_STORE, place)) {
+	if (s->shared.down_ns > s->true_ns || net_is_cut(s, place, SIM_PLACE_STORE) ||
+	    net_is_cut(s, SIM_PLACE_STORE, place)) {
 		connection_cut(s, o, batch);
 	} else if (o->late_ns) {
 		connection_orphan(s, o, o->late_ns);
