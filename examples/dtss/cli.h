@@ -42,9 +42,10 @@ struct cli {
 	struct near near; /* the server of that store */
 	const char *token_file;
 	struct token token;
-	struct dtss_tls_config tls;    /* from the options; address_find() applies the environment */
-	struct curl_slist *headers[3]; /* for a body of JSON, for NDJSON, for bytes */
-	int terminal;                  /* stdout is one */
+	struct dtss_tls_config tls; /* from the options; address_find() applies the environment */
+	struct curl_slist
+		*headers[3]; /* for a body of JSON, for NDJSON, for bytes; with cell, its header comes first */
+	int terminal;        /* stdout is one */
 	int colour;
 	int advisory; /* 1: The requests only serve a hint, so a missing cell does not make the command fail. */
 	/* options */

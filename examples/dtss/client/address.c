@@ -25,10 +25,9 @@ static void address_headers(struct cli *cli)
 	(void)snprintf(cell, sizeof cell, CELL_HEADER ": %s", cli->cell ? cli->cell : "");
 	for (size_t i = 0; i < sizeof types / sizeof types[0]; i++) {
 		curl_slist_free_all(cli->headers[i]);
-		cli->headers[i] = curl_slist_append(curl_slist_append(NULL, types[i]), "Expect:");
+		cli->headers[i] = cli->cell ? curl_slist_append(NULL, cell) : NULL;
+		cli->headers[i] = curl_slist_append(curl_slist_append(cli->headers[i], types[i]), "Expect:");
 		cli->headers[i] = curl_slist_append(cli->headers[i], PARTIAL_HEADER ": 1");
-		if (cli->cell)
-			cli->headers[i] = curl_slist_append(cli->headers[i], cell);
 		if (cli->token.text[0])
 			cli->headers[i] = curl_slist_append(cli->headers[i], line);
 	}

@@ -198,11 +198,14 @@ static int is_trustworthy(const char *url)
 /* Replaces the learned members with those that the current scheduler names. A failure leaves the list as it is. */
 static void members_learn(const struct cli *cli)
 {
+	struct cli entry = *cli;
 	struct call call = { 0 };
 	const json_t *member;
 	size_t i;
 
-	if (call_begin(cli, &call, "GET", "/cluster", CALL_JSON, NULL) == 0) {
+	if (cli->cell) /* This request concerns the entry cell. */
+		entry.headers[CALL_JSON] = cli->headers[CALL_JSON]->next;
+	if (call_begin(&entry, &call, "GET", "/cluster", CALL_JSON, NULL) == 0) {
 		(void)curl_easy_setopt(call.easy, CURLOPT_TIMEOUT_MS, (long)PROBE_SILENCE_MS); /* This cannot fail. */
 		call_end(&call, curl_easy_perform(call.easy));
 	}

@@ -49,7 +49,7 @@ static void outcome_send(struct exchange *x, const json_t *variables)
 static void outcome_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
 {
 	struct outcome *o = x->state;
-	struct dtss_request request = { .type = DTSS_REQUEST_FIND, .u.find = &o->query };
+	struct dtss_request request = { .type = DTSS_REQUEST_FIND, .u.find = &o->query, .cell_flags = DTSS_CELLS_HERE };
 	int more;
 
 	(void)index;

@@ -186,16 +186,9 @@ static void reply_range(struct exchange *x, const struct series *series, enum ra
 void api_series_get(struct exchange *x)
 {
 	struct query query = { HOUR };
-	struct problem p = { 0 };
 
 	if (exchange_query(x, &query) != 0)
 		return;
-	if (x->cell_flags & DTSS_CELLS_ONE && x->cell != x->server->sched->cell) {
-		problem_field(&p, DTSS_E_INVALID, CELL_HEADER,
-			      "this scheduler's own cell, because each cell keeps its own series");
-		reply_problem(x, &p);
-		return;
-	}
 	update(x->server);
 	if (x->server->series)
 		reply_range(x, x->server->series, (enum range)query.range);

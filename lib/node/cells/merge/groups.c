@@ -128,9 +128,7 @@ int merge_groups(struct dtss_node *n, struct dtss_time now, struct node_request 
 		return 0; /* This cell rejects it. */
 	if ((m = merge_begin(n, r, request->u.groups.limit)) == NULL)
 		return 1;
-	if (request->cursor != NULL && request->cursor[0] != '\0') {
-		node_answer_invalid(n, r, "cursor", "no cursor here; a list of groups continues with after");
-	} else if (request->type == DTSS_REQUEST_RECENT_GROUPS) {
+	if (request->type == DTSS_REQUEST_RECENT_GROUPS) {
 		if (after == NULL || !merge_cursor_read(n, r, after, &m->positions))
 			merge_ask_all(n, now, r, merge_recent_ask, m->limit, merge_recent_done);
 	} else if (after == NULL) {

@@ -196,10 +196,6 @@ int route_merge(struct dtss_node *n, struct dtss_time now, struct node_request *
 		return merge_audit(n, now, r, request);
 	if (request->type == DTSS_REQUEST_GROUPS || request->type == DTSS_REQUEST_RECENT_GROUPS)
 		return merge_groups(n, now, r, request);
-	if (request->cursor != NULL && request->cursor[0] != '\0') {
-		node_answer_invalid(n, r, "cursor", "no cursor for this type of request");
-		return 1;
-	}
 	switch (request->type) {
 	case DTSS_REQUEST_STATS:
 		return merge_fan_out(n, now, r, request, merge_stats_done);
