@@ -44,7 +44,7 @@ struct cli {
 	struct token token;
 	struct dtss_tls_config tls; /* from the options; address_find() applies the environment */
 	struct curl_slist
-		*headers[3]; /* for a body of JSON, for NDJSON, for bytes; with cell, its header comes first */
+		*headers[3]; /* for a body of JSON, for NDJSON, for bytes; with only_cell, its header comes first */
 	int terminal;        /* stdout is one */
 	int colour;
 	int advisory; /* 1: The requests only serve a hint, so a missing cell does not make the command fail. */
@@ -63,12 +63,12 @@ struct cli {
 	struct columns columns; /* of ls: to show; and to sort by */
 	struct columns sort;
 	const char *file;
-	const char *lines;   /* likewise, of commands for a shell */
-	const char *key;     /* of signal */
-	const char *cell;    /* the only cell to ask; NULL: all */
-	const char *check;   /* of rehearse */
-	uint64_t limit;      /* 0: none was given */
-	uint64_t timeout_ms; /* of drain --wait; 0: none */
+	const char *lines;     /* likewise, of commands for a shell */
+	const char *key;       /* of signal */
+	const char *only_cell; /* the only cell to ask; NULL: all */
+	const char *check;     /* of rehearse */
+	uint64_t limit;        /* 0: none was given */
+	uint64_t timeout_ms;   /* of drain --wait; 0: none */
 	uint64_t attempt;
 	uint64_t tail; /* lines of a log; 0: all */
 	uint64_t at;   /* of why: the event; 0: now */

@@ -138,8 +138,8 @@ const char *option_set(void *ctx, const char *name, const char *value)
 		cli->timeout_ms = (uint64_t)number;
 		return NULL;
 	}
-	if (strcmp(name, "cell") == 0 && cli->command->run != command_up) {
-		cli->cell = value;
+	if (strcmp(name, "cell") == 0) {
+		cli->only_cell = value;
 		return option_number(value, 0, DTSS_CELLS_MAX - 1, &number) == 0 ?
 			       NULL :
 			       "expected a cell number from 0 to 255";

@@ -22,10 +22,10 @@ static void address_headers(struct cli *cli)
 	char line[TOKEN_LEN_MAX + 32], cell[sizeof CELL_HEADER + 32];
 
 	snprintf(line, sizeof line, "Authorization: Bearer %s", cli->token.text);
-	(void)snprintf(cell, sizeof cell, CELL_HEADER ": %s", cli->cell ? cli->cell : "");
+	(void)snprintf(cell, sizeof cell, CELL_HEADER ": %s", cli->only_cell ? cli->only_cell : "");
 	for (size_t i = 0; i < sizeof types / sizeof types[0]; i++) {
 		curl_slist_free_all(cli->headers[i]);
-		cli->headers[i] = cli->cell ? curl_slist_append(NULL, cell) : NULL;
+		cli->headers[i] = cli->only_cell ? curl_slist_append(NULL, cell) : NULL;
 		cli->headers[i] = curl_slist_append(curl_slist_append(cli->headers[i], types[i]), "Expect:");
 		cli->headers[i] = curl_slist_append(cli->headers[i], PARTIAL_HEADER ": 1");
 		if (cli->token.text[0])

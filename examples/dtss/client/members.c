@@ -203,7 +203,7 @@ static void members_learn(const struct cli *cli)
 	const json_t *member;
 	size_t i;
 
-	if (cli->cell) /* This request concerns the entry cell. */
+	if (cli->only_cell) /* This request concerns the entry cell. */
 		entry.headers[CALL_JSON] = cli->headers[CALL_JSON]->next;
 	if (call_begin(&entry, &call, "GET", "/cluster", CALL_JSON, NULL) == 0) {
 		(void)curl_easy_setopt(call.easy, CURLOPT_TIMEOUT_MS, (long)PROBE_SILENCE_MS); /* This cannot fail. */
