@@ -128,7 +128,7 @@ static int is_forced(const struct cli *cli)
 
 int command_cell_add(struct cli *cli)
 {
-	struct token token = cli->token;
+	struct token token = { 0 };
 
 	if (cli->cell.token_file && token_read(&token, cli->cell.token_file, &cli->problem) != 0)
 		return options_refuse("dtss cell add", "--cell-token-file: %s", cli->problem.sentence);

@@ -214,11 +214,12 @@ static int make_texts(struct plan *plan)
 	    asprintf(&plan->texts[PROFILE_URL], "%s\n", url) >= 0 &&
 	    asprintf(&plan->texts[PROFILE_CONFIG],
 		     "# Created by dtss cluster init; see dtssd.conf(5).\n"
-		     "listen = %s:%d\ntls-cert = \"%s\"\ntls-key = \"%s\"\ntoken-file = \"%s\"\n\n"
+		     "listen = %s:%d\ntls-cert = \"%s\"\ntls-key = \"%s\"\ntls-ca = \"%s\"\ntoken-file = \"%s\"\n\n"
 		     "# For several schedulers, see dtss_cluster(7) and set:\n"
 		     "# store = postgres:CONNINFO\n# advertise = %s\n",
 		     ipv6 ? "[::]" : "0.0.0.0", port, profile->paths[PROFILE_SERVER],
-		     profile->paths[PROFILE_SERVER_KEY], profile->paths[PROFILE_TOKEN], url) >= 0)
+		     profile->paths[PROFILE_SERVER_KEY], profile->paths[PROFILE_CA], profile->paths[PROFILE_TOKEN],
+		     url) >= 0)
 		return 0;
 	say("out of memory");
 	return -1;

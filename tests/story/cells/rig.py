@@ -145,6 +145,10 @@ class Cell:
             options += ("--token-file", secret_file(f"{name}.token", token))
         return Process("dtss-agent", "--server", self.url, "--name", name, "--allow-root", "--work-dir", name, *options)
 
+    def add(self, cell, *options, **how):
+        options += ("--cell-token-file", f"token{cell.port}") if cell.token else ()
+        return self.dtss("cell", "add", cell.url, *options, **how)
+
     def sees(self, *numbers):
         """True if this cell reaches all those cells, and they have its version of the map."""
         response = self.request("/cells", headers={"Dtss-Partial": "1"})
@@ -156,7 +160,7 @@ def deployment(count, queues=None, **options):
     """Cells 0 to count - 1, joined. queues maps a name to its cells, such as {"default": "0,1"}."""
     cells = [Cell(number, **options) for number in range(count)]
     for cell in cells[1:]:
-        cells[0].dtss("cell", "add", cell.url)
+        cells[0].add(cell)
     for queue, numbers in (queues or {}).items():
         cells[0].dtss("queue", "set", queue, "--cells", numbers)
     for cell in cells:
