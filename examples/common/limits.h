@@ -97,6 +97,7 @@
 #define ORPHAN_MS_DEFAULT 3600000     /* somebody notices that the scheduler died, and starts it again */
 
 /* event streams */
+#define LAST_ID_HEADER "Last-Event-ID"
 #define STREAMS_MAX 1000            /* open at once: one for each browser of a large team */
 #define STREAM_TICK_MS 100          /* New events are collected so long, and then written together. */
 #define STREAM_COALESCE_MS 500      /* between two "changed" messages */
@@ -114,6 +115,14 @@
 #define STREAM_BUSY_MS 1000         /* and for so long afterwards */
 #define STREAM_BUSY_PERCENT 4       /* of its time is then for the streams */
 #define STREAM_QUIET_PERCENT 50     /* otherwise */
+
+/* Routes that dtssd runs for the clients of other cells */
+#define RELAY_SESSIONS_MAX 2000   /* responses in progress: STREAMS_MAX, and as many logs and waits */
+#define RELAY_WINDOW_BYTES 262144 /* of a response are read ahead */
+#define RELAY_HOLD_MS 2000        /* A read waits this long for data. */
+#define RELAY_POLL_MS 250         /* between two checks of a waiting response and its client */
+#define RELAY_IDLE_MS 10000       /* A response is dropped if its reader is silent for this long. */
+#define RELAY_REOPEN_MS 1000      /* between two attempts to open the event stream of a cell */
 
 /* gRPC */
 #define GRPC_STREAMS_DEFAULT 256    /* calls in progress on one connection; clients queue further ones */

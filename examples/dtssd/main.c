@@ -34,6 +34,7 @@
 #include "dtssd/config/retention.h"
 #include "dtssd/raft/founder.h"
 #include "dtssd/raft/raft.h"
+#include "dtssd/relay/host.h"
 #include "dtssd/server.h"
 #include "dtssd/config/settings.h"
 #include "dtssd/link/shared.h"
@@ -381,6 +382,8 @@ static int idle_ms(const struct dtssd *d)
 		next = links_next_ns(d->server.links);
 	if (feed_next_ns(&d->server) < next)
 		next = feed_next_ns(&d->server);
+	if (host_next_ns(&d->server) < next)
+		next = host_next_ns(&d->server);
 	if (grpc_next_ns(&d->server) < next)
 		next = grpc_next_ns(&d->server);
 	if (d->stop_ns && d->stop_ns < next)

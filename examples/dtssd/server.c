@@ -13,6 +13,7 @@
 #include "dtssd/events/feed.h"
 #include "dtssd/http/relay.h"
 #include "dtssd/link/identity.h"
+#include "dtssd/relay/host.h"
 #include "dtssd/store/sql_outbox.h"
 
 #define NS_PER_MS 1000000
@@ -78,6 +79,7 @@ void server_sweep(struct server *s)
 {
 	api_link_sweep(s);
 	feed_step(s);
+	host_step(s);
 	if (s->now.mono_ns < s->due_ns && !s->stopping && !s->standby)
 		return;
 	s->due_ns = DTSS_NEVER;
@@ -190,8 +192,10 @@ static void exchange_free(struct exchange *x)
 		MHD_destroy_response(x->response);
 	x->server->open--;
 	exchange_drop_body(x);
-	if (x->relay)
+	if (x->relay) {
 		free(x->relay->strings);
+		free(x->relay->caller);
+	}
 	free(x->relay);
 	mem->release(mem->ctx, x, x->size);
 }
@@ -220,6 +224,8 @@ void server_answers(struct server *s)
 			s->trouble = answer.result;
 			s->trouble_ns = s->now.mono_ns + (uint64_t)STORE_TROUBLE_MS * NS_PER_MS;
 		}
+		if (!ask) /* Nobody waits for this response. */
+			continue;
 		if (ask->exchange)
 			take_answer(ask->exchange, ask->index, &answer);
 		else

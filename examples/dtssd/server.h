@@ -17,6 +17,7 @@ struct caller;
 struct exchange;
 struct feed;
 struct grpc;
+struct host;
 struct links;
 struct outboxes;
 struct follower;
@@ -57,6 +58,7 @@ struct server {
 	const char *listening;           /* the URL of its port; NULL: it has none */
 	const char *trace;               /* where the node records; NULL: it does not */
 	struct feed *feed;               /* the event streams; NULL: none is open */
+	struct host *host;               /* the routes that run for other cells; or NULL */
 	struct past *past;               /* a look into it that is under way; or NULL */
 	struct metrics *metrics;
 	struct series *series;         /* see summary/series.c */

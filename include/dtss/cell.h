@@ -14,6 +14,7 @@ struct dtss_node;
 
 #define DTSS_CELL_WAIT_MS 5000     /* A request waits this long for a cell that has just become unreachable. */
 #define DTSS_CELL_CURSOR_MAX 16383 /* bytes of a cursor */
+#define DTSS_CELL_WAITS_MAX 16384  /* tasks of other cells that linked clients await without polling */
 #define DTSS_CELL_FIELD "cell"     /* the field of a problem that is caused by another cell, and not by this node */
 
 /* For dtss_request.cell_flags. ONE and HERE exclude each other. */
@@ -41,6 +42,15 @@ struct dtss_answer_cells {
 	size_t item_count;
 };
 
+/* A DTSS_REQUEST_RELAY that this cell has received. The caller sets size. The pointers are valid until the response. */
+struct dtss_relayed {
+	size_t size;
+	uint64_t ticket;
+	const struct dtss_principal *principal; /* NULL: no restriction */
+	const void *data;
+	size_t len;
+};
+
 #ifdef __cplusplus
 extern "C" {
 #endif
@@ -52,6 +62,11 @@ DTSS_API int dtss_node_cells(struct dtss_node *node, const struct dtss_cells_con
 DTSS_API int dtss_node_cell_reachable(const struct dtss_node *node, uint32_t cell);
 /* Describes the response that was handed out last, also a failed one. The result is valid as long as that response. */
 DTSS_API void dtss_node_answer_cells(struct dtss_node *node, struct dtss_answer_cells *ret_cells);
+/* Stores the numbers of all cells, in ascending order, and returns their count. ret_cells has room for DTSS_CELLS_MAX. */
+DTSS_API size_t dtss_node_cell_numbers(const struct dtss_node *node, uint8_t *ret_cells);
+/* Returns 1 and a request, or 0. Respond to each one with dtss_node_relay_answer(), which copies the data. */
+DTSS_API int dtss_node_relayed(struct dtss_node *node, struct dtss_relayed *ret_request);
+DTSS_API void dtss_node_relay_answer(struct dtss_node *node, uint64_t ticket, int result, const void *data, size_t len);
 
 #ifdef __cplusplus
 }

@@ -140,7 +140,8 @@ enum dtss_request_type {
 	DTSS_REQUEST_LIMITS = 32,        /* u.limit_query, which may be NULL; the response is u.limits */
 	DTSS_REQUEST_LIMIT_SET = 33,     /* u.limit_settings; the response is u.limits, with the keys of that name */
 	DTSS_REQUEST_WAIT_CHECK = 34,    /* u.wait_check: may a running attempt wait for a task? */
-	DTSS_REQUEST_CELLS = 35          /* u.cells */
+	DTSS_REQUEST_CELLS = 35,         /* u.cells */
+	DTSS_REQUEST_RELAY = 36 /* u.relay, for another cell's server; the response is u.log; not over a link */
 };
 
 enum dtss_many_flag { DTSS_MANY_COUNT = 1 /* only how many those are */ };
@@ -225,6 +226,11 @@ struct dtss_request {
 			dtss_task_id waiter; /* the running task */
 			uint64_t fence;      /* of the waiter's attempt */
 		} wait_check;
+		struct {
+			const void *data;
+			size_t len;
+			uint32_t kind; /* 0 */
+		} relay;
 		struct {
 			const char *name;
 			uint32_t close; /* 1: from now on it ends as soon as nothing in it lives */

@@ -255,6 +255,7 @@ static void answer_get_type(struct pass *p, struct dtss_answer *a)
 		break;
 	case DTSS_REQUEST_LOG_APPEND:
 	case DTSS_REQUEST_LOG_READ:
+	case DTSS_REQUEST_RELAY:
 		answer_get_log(p, a);
 		break;
 	case DTSS_REQUEST_LIST:

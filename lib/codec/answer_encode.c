@@ -288,6 +288,7 @@ static size_t answer_put(struct wire_out *out, const struct dtss_answer *a, size
 		break;
 	case DTSS_REQUEST_LOG_APPEND:
 	case DTSS_REQUEST_LOG_READ:
+	case DTSS_REQUEST_RELAY:
 		answer_put_log(out, a);
 		break;
 	case DTSS_REQUEST_CELLS:

@@ -48,7 +48,7 @@ const struct dtss_principal *forward_get_principal(struct pass *p);
 static inline int forward_is_request(uint32_t type)
 {
 	return type == DTSS_REQUEST_WHAT_IF || type == DTSS_REQUEST_TOKEN || type == DTSS_REQUEST_AUDIT ||
-	       type == DTSS_REQUEST_RECENT_GROUPS;
+	       type == DTSS_REQUEST_RECENT_GROUPS || type == DTSS_REQUEST_RELAY;
 }
 
 /* Checks only that the request can be encoded. Returns 0 for other types. */

@@ -3,7 +3,7 @@
 #include "codec/forward.h"
 #include "codec/problem.h"
 
-/* WHAT_IF, AUDIT and TOKEN on a link. The executing cell checks all values, so the texts of requests have no limit here. */
+/* WHAT_IF, AUDIT, TOKEN and RELAY on a link. The executing cell checks all values, so the texts of requests have no limit here. */
 
 #define FIELDS_WHAT_IF(X)                                                                                              \
 	X(I64, since_ns, 0)                                                                                            \
@@ -319,6 +319,9 @@ int forward_check_request(const struct dtss_request *r, struct dtss_problem *ret
 	    (r->type == DTSS_REQUEST_TOKEN && !body_tokens_fit(r->u.tokens)))
 		return problem_say(ret_problem, DTSS_E_INVALID, "size",
 				   "a complete request whose struct sizes this library version supports", 0);
+	if (r->type == DTSS_REQUEST_RELAY &&
+	    (r->u.relay.len > DTSS_LOG_CHUNK_MAX || (r->u.relay.data == NULL && r->u.relay.len > 0)))
+		return problem_say(ret_problem, DTSS_E_INVALID, "relay", "a pointer to at most 1048576 bytes", 0);
 	return DTSS_OK;
 }
 
@@ -328,10 +331,21 @@ void forward_put_request(struct wire_out *out, const struct dtss_request *r)
 		body_put_what_if(out, r->u.what_if);
 	} else if (r->type == DTSS_REQUEST_AUDIT) {
 		body_put_audit(out, r->u.audit);
+	} else if (r->type == DTSS_REQUEST_RELAY) {
+		wire_put32(out, r->u.relay.kind);
+		wire_put32(out, (uint32_t)r->u.relay.len);
+		wire_put_bytes(out, r->u.relay.data, r->u.relay.len);
 	} else {
 		DTSS_ASSERT(r->type == DTSS_REQUEST_TOKEN);
 		body_put_token_request(out, r->u.tokens);
 	}
+}
+
+static void body_get_relay(struct pass *p, struct dtss_request *r)
+{
+	r->u.relay.kind = wire_get32(&p->in);
+	r->u.relay.len = wire_in_range(&p->in, wire_get32(&p->in), 0, DTSS_LOG_CHUNK_MAX);
+	r->u.relay.data = wire_get_bytes(&p->in, r->u.relay.len);
 }
 
 void forward_get_request(struct pass *p, struct dtss_request *r)
@@ -342,6 +356,8 @@ void forward_get_request(struct pass *p, struct dtss_request *r)
 		r->u.audit = body_get_audit(p);
 	else if (r->type == DTSS_REQUEST_TOKEN)
 		r->u.tokens = body_get_token_request(p);
+	else if (r->type == DTSS_REQUEST_RELAY)
+		body_get_relay(p, r);
 	else
 		p->in.failed = 1; /* It belongs to a later release. */
 }

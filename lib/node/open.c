@@ -224,9 +224,11 @@ int dtss_node_open(struct dtss_node **ret_node, const struct dtss_node_config *c
 
 void node_close_requests(struct dtss_node *n)
 {
-	struct node_queue *const queues[] = { &n->needed.waiting,  &n->held,      &n->asked,         &n->later,
-					      &n->whole,           &n->parts,     &n->ready,         &n->waited,
-					      &n->guests.watchers, &n->forecasts, &n->calls.answered };
+	struct node_queue *const queues[] = { &n->needed.waiting, &n->held,          &n->asked,
+					      &n->later,          &n->whole,         &n->parts,
+					      &n->ready,          &n->waited,        &n->guests.watchers,
+					      &n->guests.awaits,  &n->guests.relays, &n->guests.relays_taken,
+					      &n->forecasts,      &n->calls.answered };
 	size_t i;
 
 	for (i = 0; i < sizeof queues / sizeof *queues; i++) {

@@ -4,54 +4,28 @@
 #include <arpa/inet.h>
 #include <stdio.h>
 #include <string.h>
+#include "dtssd/events/cell_page.h"
+#include "dtssd/events/cell_stream.h"
+#include "dtssd/events/cursor.h"
 #include "dtssd/events/feed.h"
 #include "dtssd/events/line.h"
+#include "dtssd/http/relay.h"
+#include "dtssd/relay/members.h"
 
-#define LAST_ID_HEADER "Last-Event-ID"
 #define AFTER_NONE UINT64_MAX
 
-struct event_query {
-	uint64_t after;
-	uint32_t limit;
-	uint32_t names;
-	uint32_t coalesce;
-	struct event_filter filter;
-};
-
 /* A number from the future may be another store's, so its reader has to begin anew, like one who is too far behind. */
-static void reply_gone(struct exchange *x, uint64_t after)
+static void reply_gone(struct exchange *x, uint64_t after, uint64_t latest)
 {
-	const struct dtss_sched *sched = dtss_node_sched(x->server->node);
 	char expected[PROBLEM_EXPECTED_MAX] =
 		"a more recent event number, because the events after this one are no longer stored";
-	struct dtss_stats stats = { .size = sizeof stats };
 	struct problem p = { 0 };
 
-	if (sched)
-		dtss_sched_stats(sched, &stats);
-	if (sched && after > stats.seq)
+	if (after > latest)
 		snprintf(expected, sizeof expected, "at most %llu, the number of the latest event in this store",
-			 (unsigned long long)stats.seq);
+			 (unsigned long long)latest);
 	problem_field(&p, DTSS_E_COMPACTED, "after", expected);
 	reply_problem(x, &p);
-}
-
-/* If the filter hides the last event, an anonymous event with its number tells the client where to continue. */
-static void write_events(struct text *t, struct dtss_node *node, const struct dtss_answer *answer,
-			 const struct event_filter *filter)
-{
-	for (size_t i = 0; i < answer->u.events.count; i++) {
-		const struct dtss_event *event = &answer->u.events.events[i];
-		const struct dtss_event_info *info = dtss_node_answer_event(node, i);
-		const struct dtss_event mark = { .seq = event->seq,
-						 .wall_ns = event->wall_ns,
-						 .type = DTSS_EVENT_VALUE };
-
-		if (!info || event_filter_matches(filter, event, info))
-			event_line(t, event, answer->u.events.actors[i], info);
-		else if (i + 1 == answer->u.events.count)
-			event_line(t, &mark, NULL, NULL);
-	}
 }
 
 static void events_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
@@ -63,14 +37,15 @@ static void events_answered(struct exchange *x, size_t index, const struct dtss_
 	if (!x->connection || exchange_query(x, &query) != 0)
 		return;
 	if (answer->result == DTSS_E_COMPACTED) {
-		reply_gone(x, query.after);
+		reply_gone(x, query.after, answer->u.events.last);
 		return;
 	}
 	if (answer->result != 0) {
 		reply_refusal(x, answer, NULL);
 		return;
 	}
-	write_events(&t, x->server->node, answer, &query.filter);
+	for (size_t i = 0; i < answer->u.events.count; i++)
+		(void)event_line_filtered(&t, x->server->node, answer, i, &query.filter);
 	reply_text(x, MHD_HTTP_OK, "application/x-ndjson", answer->u.events.count ? t.bytes : strdup(""), t.len);
 }
 
@@ -79,6 +54,9 @@ static void events_answered(struct exchange *x, size_t index, const struct dtss_
 static const struct json_field query_fields[] = {
 	{ QUERY(after), .kind = &kind_number, .max = JSON_INTEGER_MAX,
 	  .about = "Return the events after this sequence number (default: 0; for a stream, the latest event)" },
+	{ QUERY(cursor), .kind = &kind_text,
+	  .about =
+		  "Return the events of all cells after these numbers, such as 0:1041,1:77, or latest; not for a stream" },
 	{ QUERY(limit), .kind = &kind_number, .min = 1, .max = DTSS_EVENTS_MAX,
 	  .about = "Maximum number of events to examine (default: 10000); not for a stream" },
 	{ FILTER(task), .kind = &kind_number, .min = 1, .max = JSON_INTEGER_MAX,
@@ -103,6 +81,27 @@ static void reply_invalid(struct exchange *x, const char *field, const char *exp
 	reply_problem(x, &p);
 }
 
+static int is_from_cell(const struct exchange *x)
+{
+	return x->relay && x->relay->from_cell;
+}
+
+/* Returns 1 if the request covers several cells, so that a single event number has no meaning. */
+static int spans_cells(const struct exchange *x)
+{
+	struct members members;
+
+	members_asked(x, &members);
+	return members.count > 1 && !is_from_cell(x);
+}
+
+static int needs_other_cells(const struct exchange *x)
+{
+	const int selects_other = (x->cell_flags & DTSS_CELLS_ONE) && x->cell != x->server->sched->cell;
+
+	return !is_from_cell(x) && (selects_other || members_are_many(x->server));
+}
+
 /* A browser repeats the whole URL when it reconnects, so the header takes precedence over the parameter. */
 static void open_stream(struct exchange *x, const struct event_query *query, const char *last_id)
 {
@@ -112,11 +111,29 @@ static void open_stream(struct exchange *x, const struct event_query *query, con
 		after.seq = query->after;
 	if (query->limit)
 		reply_invalid(x, "limit", "no limit, because a stream has no last event");
-	else if (last_id && event_id_parse(last_id, &after) != 0)
+	else if (query->cursor)
+		reply_invalid(x, "cursor", "no cursor; resume a stream with the header " LAST_ID_HEADER);
+	else if (last_id && !cursor_is_stream_id(last_id))
 		reply_invalid(x, LAST_ID_HEADER,
 			      "the id of a message, such as 9f2c41d07ab3e655-3-1041; for a number, use after");
+	else if (!last_id && query->after != AFTER_NONE && query->after != 0 && spans_cells(x))
+		reply_invalid(x, "after",
+			      "0, because each cell numbers its own events; or select a cell with Dtss-Cell");
+	else if ((last_id && event_id_parse(last_id, &after) != 0) || needs_other_cells(x))
+		cell_stream_open(x, last_id);
 	else
 		feed_open(x, &query->filter, (int)query->coalesce, &after);
+}
+
+/* One cell's log must not pass for all events. The status 404 makes "dtss wait" of release 0.2 poll its tasks instead. */
+static void reply_no_single_log(struct exchange *x)
+{
+	struct problem p = { 0 };
+
+	problem_set(&p, DTSS_E_NOT_FOUND,
+		    "each cell has its own event log: read all of them with cursor=latest or cursor=0:0, or select one "
+		    "with the header Dtss-Cell");
+	reply_problem(x, &p);
 }
 
 void api_events(struct exchange *x)
@@ -133,6 +150,12 @@ void api_events(struct exchange *x)
 		open_stream(x, &query, last_id);
 	} else if (query.coalesce || last_id) {
 		reply_invalid(x, last_id ? LAST_ID_HEADER : "coalesce", "a request with Accept: text/event-stream");
+	} else if (query.cursor && query.after != AFTER_NONE) {
+		reply_invalid(x, "after", "either after or cursor, not both");
+	} else if (query.cursor) {
+		cell_page_open(x, &query);
+	} else if (spans_cells(x)) {
+		reply_no_single_log(x);
 	} else {
 		request.u.events.after = query.after == AFTER_NONE ? 0 : query.after;
 		request.u.events.limit = query.limit;
@@ -144,7 +167,9 @@ void api_events(struct exchange *x)
 const char *exchange_actor(const struct exchange *x, char *text, size_t cap)
 {
 	const union MHD_ConnectionInfo *info =
-		x->connection ? MHD_get_connection_info(x->connection, MHD_CONNECTION_INFO_CLIENT_ADDRESS) : NULL;
+		x->connection && !is_from_cell(x) ?
+			MHD_get_connection_info(x->connection, MHD_CONNECTION_INFO_CLIENT_ADDRESS) :
+			NULL;
 	const struct sockaddr *address = info ? info->client_addr : NULL;
 
 	if (address && address->sa_family == AF_INET)

@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include "dtssd/api/pass.h"
+#include "dtssd/http/relay.h"
+#include "dtssd/relay/proxy.h"
 
 /*
  *	GET task ──► which attempt? ──none, follow──► wait ──► again
@@ -288,7 +290,7 @@ static void task_answered(struct exchange *x, size_t index, const struct dtss_an
 		else
 			problem_of(&p, answer->result, &answer->problem, -1);
 		reply_problem(x, &p);
-	} else if (x->relay && view->spec->array && !view->spec->array_of) {
+	} else if (x->relay && !x->relay->is_http && view->spec->array && !view->spec->array_of) {
 		/* Released HTTP clients rely on an empty response here, so only gRPC reports the error. */
 		problem_set(&p, DTSS_E_STATE,
 			    "task %s is an array: each index has its own output; request task %llu + INDEX", x->segment,
@@ -394,7 +396,7 @@ void api_task_log(struct exchange *x)
 	struct follow *f;
 	dtss_task_id id;
 
-	if (exchange_task(x, &id) != 0 || exchange_query(x, &query) != 0)
+	if (exchange_task(x, &id) != 0 || exchange_query(x, &query) != 0 || proxy_task(x, id))
 		return;
 	f = calloc(1, sizeof *f);
 	if (!f || !(f->data = malloc(FOLLOW_CHUNK_MAX))) {

@@ -7,6 +7,7 @@
 #include "common/array_list.h"
 #include "common/group_outcome.h"
 #include "dtssd/api/api_outcome.h"
+#include "dtssd/relay/proxy.h"
 
 /*
  * What a task has left for others:
@@ -280,7 +281,8 @@ void api_task_result(struct exchange *x)
 	struct look *look;
 	dtss_task_id id;
 
-	if (exchange_task(x, &id) != 0 || exchange_query(x, &wait_ms) != 0 || !(look = look_new(x)))
+	if (exchange_task(x, &id) != 0 || exchange_query(x, &wait_ms) != 0 || (wait_ms > 0 && proxy_task(x, id)) ||
+	    !(look = look_new(x)))
 		return;
 	look->until_ns = x->server->now.mono_ns + wait_ms * UINT64_C(1000000);
 	x->task = id.v;

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "dtssd/api/conflict.h"
+#include "dtssd/relay/tunnel.h"
 
 /*
  * One task, an array (all or nothing), or NDJSON (each line for itself). The reply shows each task as it is
@@ -277,7 +278,8 @@ static void all_answered(struct exchange *x, size_t index, const struct dtss_ans
 		s->items[i].id = answer->u.submit.ids[i];
 		s->items[i].known = answer->u.submit.known[i];
 	}
-	if (s->form == SUBMIT_ONE && x->connection && exchange_header(x, FOLLOW_HEADER))
+	if (s->form == SUBMIT_ONE && x->connection && exchange_header(x, FOLLOW_HEADER) &&
+	    !tunnel_notify(x->server, "expect", s->items[0].id.v))
 		follower_expect(x->server, s->items[0].id.v);
 	x->answered = item_get_answered;
 	for (size_t i = 0; i < count; i++)

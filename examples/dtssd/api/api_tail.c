@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "dtssd/api/recent.h"
+#include "dtssd/relay/proxy.h"
 
 /*
  * GET /tasks/{id}/tail: a window of an attempt's output. The request never registers as a follower, so no task waits for it.
@@ -281,7 +282,7 @@ void api_task_tail(struct exchange *x)
 	struct tail *t = NULL;
 	dtss_task_id id;
 
-	if (exchange_task(x, &id) != 0 || exchange_query(x, &query) != 0)
+	if (exchange_task(x, &id) != 0 || exchange_query(x, &query) != 0 || proxy_task(x, id))
 		return;
 	if (query.after > query.before)
 		problem_field(&p, DTSS_E_INVALID, "after", "a position that is not greater than the parameter before");

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "dtssd/api/past.h"
+#include "dtssd/relay/proxy.h"
 
 /* ---- one task ---- */
 
@@ -98,7 +99,8 @@ void api_task_explain(struct exchange *x)
 		return;
 	if (at == 0)
 		ask_task(x, DTSS_REQUEST_EXPLAIN, explain_answered);
-	else if (!rule_refuses(x, ROUTE_RULE_ALL_QUEUES) && exchange_task(x, &id) == 0) /* A trace is not filtered. */
+	else if (!rule_refuses(x, ROUTE_RULE_ALL_QUEUES) && /* A trace is not filtered. */
+		 exchange_task(x, &id) == 0 && !proxy_task(x, id))
 		past_explain(x, id.v, at);
 }
 

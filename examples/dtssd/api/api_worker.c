@@ -6,6 +6,7 @@
 #include "dtssd/http/mail.h"
 #include "dtssd/api/merged.h"
 #include "dtssd/api/pass.h"
+#include "dtssd/relay/tunnel.h"
 
 struct page {
 	struct json_shown_worker *workers;
@@ -213,7 +214,8 @@ void log_appended(struct exchange *x, size_t index, const struct dtss_answer *an
 
 	(void)index;
 	if (answer->result == 0) {
-		server_touch(x->server, x->task);
+		if (!tunnel_notify(x->server, "touch", x->task))
+			server_touch(x->server, x->task);
 		reply_object(x, MHD_HTTP_OK, &api_log_length, answer);
 		return;
 	}

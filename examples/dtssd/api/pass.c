@@ -5,6 +5,9 @@
 #include <string.h>
 #include "dtssd/server.h"
 #include "dtssd/api/recent.h"
+#include "dtssd/relay/members.h"
+
+#define NOBODY_FOLLOWS "no client is following this output"
 
 static int follows(const struct follower *f, const struct pass *pass)
 {
@@ -104,7 +107,13 @@ static void pass_look(struct server *s, struct pass *pass)
 static void pass_due(struct exchange *x)
 {
 	struct pass *pass = x->state;
+	size_t count;
 
+	(void)pass_behind(x->server, pass, &count);
+	if (pass->is_early && count == 0 && !pass_expects_follower(x->server, pass)) {
+		pass_refuse(x, MHD_HTTP_NOT_FOUND, NOBODY_FOLLOWS);
+		return;
+	}
 	pass_look(x->server, pass);
 	if (!x->status)
 		exchange_wait(x, FOLLOW_WAIT_MS, pass_due);
@@ -122,13 +131,15 @@ void pass_bring(struct exchange *x, uint64_t task, uint32_t attempt, uint32_t st
 		reply_problem(x, &p);
 		return;
 	}
-	*pass = (struct pass){ s->passes, x, task, attempt, stream, offset, 0 };
+	*pass = (struct pass){ s->passes, x, task, attempt, stream, offset, 0, 0 };
 	s->passes = pass;
 	x->state = pass;
 	x->release = pass_free;
 	(void)pass_behind(s, pass, &count);
-	if (count == 0 && !pass_expects_follower(s, pass)) {
-		pass_refuse(x, MHD_HTTP_NOT_FOUND, "no client is following this output");
+	pass->is_early = count == 0 && !pass_expects_follower(s, pass);
+	/* A submitter's announcement may still be on its way from another cell, so the output then waits for a moment. */
+	if (pass->is_early && (attempt != 1 || !members_are_many(s))) {
+		pass_refuse(x, MHD_HTTP_NOT_FOUND, NOBODY_FOLLOWS);
 		return;
 	}
 	pass->until_ns = s->now.mono_ns + INPUT_WAIT_MS * UINT64_C(1000000);

@@ -35,6 +35,7 @@ struct pass {
 	uint32_t stream;
 	uint64_t offset;
 	uint64_t until_ns;
+	int is_early; /* No follower was there or expected when it arrived. */
 };
 
 /*

@@ -21,6 +21,7 @@ struct past {
 	const char *trace;
 	dtss_task_id task;
 	uint64_t seq;
+	uint64_t cell;
 	/* what comes out */
 	struct problem problem; /* code 0: none */
 	struct text text;
@@ -37,7 +38,7 @@ static int past_gone(struct past *p, struct dtss_sched *sched, struct dtss_expla
 	struct dtss_stats stats = { .size = sizeof stats };
 
 	dtss_sched_stats(sched, &stats);
-	if (p->task.v > stats.totals[0])
+	if (p->task.v - DTSS_CELL_FIRST_ID(p->cell) >= stats.totals[0])
 		return problem_set(&p->problem, DTSS_E_NOT_FOUND, "task %llu did not exist at event %llu",
 				   (unsigned long long)p->task.v, (unsigned long long)p->seq);
 	memset(e, 0, sizeof *e);
@@ -110,6 +111,7 @@ static int past_begin(struct exchange *x, uint64_t id, uint64_t seq)
 	p->trace = x->server->trace;
 	p->task.v = id;
 	p->seq = seq;
+	p->cell = x->server->sched->cell;
 	p->fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	if (p->fd < 0 || pthread_create(&p->thread, NULL, past_run, p) != 0) {
 		if (p->fd >= 0)

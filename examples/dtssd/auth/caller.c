@@ -43,6 +43,13 @@ struct caller *caller_copy(const struct caller *c)
 	return allocate(c->kind, &c->principal, c->hash);
 }
 
+struct caller *caller_of_principal(const struct dtss_principal *principal)
+{
+	static const uint8_t no_hash[DTSS_TOKEN_HASH_LEN];
+
+	return allocate(CALLER_BEARER, principal, no_hash);
+}
+
 const struct dtss_principal *caller_principal(const struct caller *c)
 {
 	return c && c->kind != CALLER_UNRESTRICTED && c->kind != CALLER_INVITATION ? &c->principal : NULL;

@@ -43,6 +43,8 @@ enum auth_verdict caller_new(const struct auth *a, enum caller_kind kind, const 
 enum auth_verdict caller_of_attempt(const struct auth *a, dtss_task_id task, uint64_t fence,
 				    struct caller **ret_caller);
 struct caller *caller_copy(const struct caller *c); /* NULL: out of memory */
+/* A copy of a principal that another cell has authenticated. NULL: out of memory. */
+struct caller *caller_of_principal(const struct dtss_principal *principal);
 /* Whether its credential is still valid. */
 enum auth_verdict caller_check(const struct auth *a, const struct caller *c);
 /* The principal to pass to the node. c may be NULL. */

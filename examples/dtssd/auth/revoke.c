@@ -2,6 +2,7 @@
 #include <sys/socket.h>
 #include "dtssd/auth/caller.h"
 #include "dtssd/auth/session.h"
+#include "dtssd/events/cell_stream.h"
 #include "dtssd/events/feed.h"
 #include "dtssd/http/relay.h"
 #include "dtssd/link/links.h"
@@ -41,7 +42,7 @@ static void sweep_exchange(const struct auth *a, struct exchange *x)
 		x->relay->wake(x->relay->ctx);
 		return;
 	}
-	if (feed_revoke(x))
+	if (feed_revoke(x) || cell_stream_revoke(x))
 		return;
 	if (x->begun)
 		shutdown(x->peer->fd, SHUT_RDWR); /* Its handler ends it as it does when a client disconnects. */

@@ -4,6 +4,8 @@
 #include <stdlib.h>
 #include "dtssd/events/pages.h"
 #include "dtssd/events/stream.h"
+#include "dtssd/http/relay.h"
+#include "dtssd/relay/members.h"
 
 /*
  * Serves all event streams. Each stream has a position in the event log and advances at its own pace, so live events and
@@ -237,6 +239,7 @@ static void feed_tick(struct feed *f, uint64_t now_ns)
 {
 	const uint64_t elapsed_ms = (now_ns - f->tick_ns) / NS_PER_MS;
 	const int checks_left = now_ns >= f->left_ns;
+	const int has_cells = members_are_many(f->first->exchange->server);
 	int64_t share_ns;
 
 	if ((f->seen - f->head.seq) * 1000 >= STREAM_BUSY_EVENTS * elapsed_ms)
@@ -251,6 +254,8 @@ static void feed_tick(struct feed *f, uint64_t now_ns)
 	for (struct stream *stream = f->first; stream; stream = stream->next) {
 		if (!stream->exchange->connection)
 			continue;
+		if (has_cells && !(stream->exchange->relay && stream->exchange->relay->from_cell))
+			stream_finish(stream, END_CELLS);
 		if (checks_left && !stream->is_sending && exchange_left(stream->exchange)) {
 			stream->close_ns = now_ns;
 			stream_flush(stream);

@@ -5,6 +5,7 @@
 
 /* The JSON of an event. A member that does not apply is left out. */
 struct line {
+	uint64_t cell; /* always 0: cursor_label() writes this member */
 	struct dtss_event event;
 	const char *from; /* a task's state, or a worker's status; NULL: none */
 	const char *to;
@@ -21,6 +22,10 @@ static const struct json_words types = { type_names, DTSS_EVENT_TASK, sizeof typ
 #define TOLD (JSON_ALWAYS | JSON_REQUIRED)
 
 static const struct json_field line_fields[] = {
+	{ .name = "cell",
+	  .kind = &kind_number,
+	  AT(cell),
+	  .about = "Cell of the event; only in a response that merges cells" },
 	{ .name = "seq",
 	  .kind = &kind_number,
 	  AT(event.seq),
@@ -77,4 +82,21 @@ void event_line(struct text *t, const struct dtss_event *event, const char *acto
 	text_begin(t);
 	json_write(t, &api_event, &line);
 	text_add(t, "\n", 1);
+}
+
+/* If the filter hides the last event, an anonymous event with its number tells the client where to continue. */
+int event_line_filtered(struct text *t, struct dtss_node *node, const struct dtss_answer *answer, size_t i,
+			const struct event_filter *filter)
+{
+	const struct dtss_event *event = &answer->u.events.events[i];
+	const struct dtss_event_info *info = dtss_node_answer_event(node, i);
+	const struct dtss_event mark = { .seq = event->seq, .wall_ns = event->wall_ns, .type = DTSS_EVENT_VALUE };
+
+	if (!info || event_filter_matches(filter, event, info))
+		event_line(t, event, answer->u.events.actors[i], info);
+	else if (i + 1 == answer->u.events.count)
+		event_line(t, &mark, NULL, NULL);
+	else
+		return 0;
+	return 1;
 }

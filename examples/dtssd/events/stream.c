@@ -27,6 +27,7 @@ static const struct reason ends[] = {
 	[END_SLOW] = { "slow", "the client did not read within http_write_ms; reconnect with Last-Event-ID, and read "
 			       "faster or add a filter" },
 	[END_ERROR] = { "error", "the scheduler cannot read the events; reconnect with Last-Event-ID" },
+	[END_CELLS] = { "cells", "a cell was added or removed; reconnect with Last-Event-ID" },
 };
 
 static uint64_t now_ns(const struct stream *stream)
@@ -39,17 +40,26 @@ static void add(struct stream *stream, const char *text)
 	text_add(&stream->out, text, strlen(text));
 }
 
+static void add_id(struct stream *stream)
+{
+	if (stream->write_id)
+		stream->write_id(stream);
+	else
+		event_id_write(&stream->out, &stream->id, stream->id.seq);
+}
+
 static void message_begin(struct stream *stream, const char *name, int has_id)
 {
 	add(stream, "event: ");
 	add(stream, name);
 	add(stream, "\n");
 	if (has_id)
-		event_id_write(&stream->out, &stream->id, stream->id.seq);
+		add_id(stream);
 	add(stream, "data: ");
 	text_begin(&stream->out);
 	text_open(&stream->out, '{');
-	text_put_number(&stream->out, "seq", stream->id.seq);
+	if (!stream->write_id)
+		text_put_number(&stream->out, "seq", stream->id.seq);
 }
 
 static void message_end(struct stream *stream, const struct reason *reason)
@@ -174,7 +184,7 @@ void stream_check(struct stream *stream)
 	} else if (age_ms >= STREAM_KEEP_ALIVE_MS) {
 		/* The ID moves a client with a narrow filter past the events that it has skipped. */
 		add(stream, ": keep-alive\n");
-		event_id_write(&stream->out, &stream->id, stream->id.seq);
+		add_id(stream);
 		add(stream, "\n");
 		stream_flush(stream);
 	}

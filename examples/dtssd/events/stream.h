@@ -8,7 +8,7 @@
 
 enum stream_change { CHANGE_TASKS, CHANGE_WORKERS, CHANGE_OTHER, CHANGES };
 enum stream_gap { GAP_EVICTED, GAP_REPLACED };
-enum stream_end { END_SHUTDOWN, END_STANDBY, END_REVOKED, END_SLOW, END_ERROR };
+enum stream_end { END_SHUTDOWN, END_STANDBY, END_REVOKED, END_SLOW, END_ERROR, END_CELLS };
 
 /* One response of server-sent events. This file writes its messages; feed.c decides what to send and when. */
 struct stream {
@@ -25,6 +25,7 @@ struct stream {
 	uint64_t quiet_ns;   /* no "changed" message before this time */
 	uint64_t close_ns;   /* It is ending, and is cut off at this time. 0: it is open. */
 	void (*drained)(struct stream *stream);
+	void (*write_id)(struct stream *stream); /* Writes the ID line of a stream of several cells; otherwise NULL. */
 };
 
 /* Replies to the exchange with the header and "ready". If has_position is 0, stream_reset() must follow. 0, or -1: no memory. */

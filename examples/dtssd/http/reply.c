@@ -68,9 +68,9 @@ void reply_text(struct exchange *x, unsigned status, const char *type, char *tex
 	if (x->relay) {
 		x->relay->text = text;
 		x->relay->len = len;
-	} else {
-		MHD_add_response_header(response, MHD_HTTP_HEADER_CONTENT_TYPE, type);
 	}
+	if (!x->relay || x->relay->is_http)
+		MHD_add_response_header(response, MHD_HTTP_HEADER_CONTENT_TYPE, type);
 	reply_response(x, lost ? MHD_HTTP_SERVICE_UNAVAILABLE : status, response);
 }
 

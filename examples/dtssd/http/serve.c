@@ -11,6 +11,7 @@
 #include "dtssd/grpc/grpc.h"
 #include "dtssd/http/preface.h"
 #include "dtssd/tls/tls.h"
+#include "dtssd/relay/host.h"
 #include "dtssd/summary/summary.h"
 
 static void http_log(void *cls, const char *fmt, va_list args)
@@ -133,6 +134,7 @@ uint64_t server_idle_ms(const struct server *s)
 
 void server_close(struct server *s)
 {
+	host_close(s);
 	grpc_close(s);
 	preface_close(&s->connections);
 	tls_resume_all(s->tls);

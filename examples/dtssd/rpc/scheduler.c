@@ -6,6 +6,7 @@
 #include <dtss/v1/scheduler.pb-c.h>
 #include "dtssd/api/api_forecast.h"
 #include "dtssd/rpc/cell_map.h"
+#include "dtssd/relay/members.h"
 #include "dtssd/rpc/direct.h"
 #include "dtssd/rpc/gateway.h"
 #include "dtssd/rpc/index.h"
@@ -102,6 +103,29 @@ static void rpc_release(struct call *call, const ProtobufCMessage *message)
 
 /* ---- Wait ---- */
 
+static void remote_replied(struct call *call, const struct forward_reply *reply)
+{
+	const struct awaited *wait = call->state;
+
+	if (!reply->problem || reply->status == MHD_HTTP_NOT_FOUND || reply->status == MHD_HTTP_CONFLICT)
+		wait->again(call);
+	else
+		index_pause(call);
+}
+
+/* This daemon sees no events of another cell's task. That cell responds to a request for the result when the task finishes. */
+static void wait_remote(struct call *call, uint64_t task)
+{
+	char id[24], ms[24];
+	const char *const query[] = { "wait_ms", ms, NULL };
+
+	snprintf(id, sizeof id, "%" PRIu64, task);
+	snprintf(ms, sizeof ms, "%d", FOLLOW_WAIT_MS);
+	call_forward(call,
+		     &(struct forward){
+			     .handle = api_task_result, .segment = id, .query = query, .replied = remote_replied });
+}
+
 static void wait_replied(struct call *call, const struct forward_reply *reply)
 {
 	Dtss__V1__Task *task;
@@ -110,6 +134,8 @@ static void wait_replied(struct call *call, const struct forward_reply *reply)
 		return;
 	if (task->state >= DTSS__V1__TASK_STATE__TASK_STATE_SUCCEEDED || index_left_ms(call) == 0)
 		gateway_finish(call, &task->base);
+	else if (index_left_ms(call) >= FOLLOW_WAIT_MS && members_is_remote(call->exchange->server, task->id))
+		wait_remote(call, task->id);
 	else
 		index_pause(call);
 	response_free(task);

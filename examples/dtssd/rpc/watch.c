@@ -4,7 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include <dtss/v1/scheduler.pb-c.h>
-#include "dtssd/events/id.h"
+#include "dtssd/events/cursor.h"
+#include "dtssd/events/message.h"
 #include "dtssd/rpc/gateway.h"
 #include "dtssd/rpc/response.h"
 #include "dtssd/rpc/streams.h"
@@ -15,37 +16,10 @@
  */
 #define UNAVAILABLE_HINT "; call Watch again with the last cursor"
 
-/* One server-sent message. A line that it lacks is "". */
-struct lines {
-	const char *event;
-	char *id;
-	const char *data;
-};
-
 static void watch_free(void *state)
 {
 	text_fini(state);
 	free(state);
-}
-
-/* Cuts the text into lines. Every line ends with a newline. */
-static struct lines lines_of(char *at, const char *end)
-{
-	struct lines lines = { "", "", "" };
-
-	while (at < end) {
-		char *newline = memchr(at, '\n', (size_t)(end - at));
-
-		*newline = '\0';
-		if (strncmp(at, "event: ", strlen("event: ")) == 0)
-			lines.event = at + strlen("event: ");
-		else if (strncmp(at, "id: ", strlen("id: ")) == 0)
-			lines.id = at + strlen("id: ");
-		else if (strncmp(at, "data: ", strlen("data: ")) == 0)
-			lines.data = at + strlen("data: ");
-		at = newline + 1;
-	}
-	return lines;
 }
 
 /* The message "end" has the same members as a gap. */
@@ -57,6 +31,8 @@ static void watch_end(struct call *call, const char *reason)
 		call_finish(call, GRPC_UNAVAILABLE, "the scheduler is shutting down" UNAVAILABLE_HINT);
 	else if (strcmp(reason, "standby") == 0)
 		call_finish(call, GRPC_UNAVAILABLE, "the scheduler is no longer the leader" UNAVAILABLE_HINT);
+	else if (strcmp(reason, "cells") == 0)
+		call_finish(call, GRPC_UNAVAILABLE, "a cell was added or removed" UNAVAILABLE_HINT);
 	else
 		call_finish(call, GRPC_UNAVAILABLE, "the scheduler cannot read the events" UNAVAILABLE_HINT);
 }
@@ -76,15 +52,16 @@ static void watch_check_after(struct call *call, const Dtss__V1__WatchResponse__
 	gateway_invalid(call, "after", expected);
 }
 
-static void watch_translate(struct call *call, const struct lines *lines)
+static void watch_translate(struct call *call, const struct message *lines)
 {
 	Dtss__V1__WatchResponse response = DTSS__V1__WATCH_RESPONSE__INIT;
 	const int is_event = !lines->event[0] && lines->data[0], is_end = strcmp(lines->event, "end") == 0;
+	const int is_ready = strcmp(lines->event, "ready") == 0 || !lines->data[0];
 	void *content = NULL;
 
-	if (!lines->id[0]) /* This is advice for browsers, or a "ready" that a gap follows. */
+	if (!lines->id[0] && is_ready) /* This is advice for browsers, or a "ready" that a gap follows. */
 		return;
-	if (is_event || is_end || strcmp(lines->event, "reset") == 0) {
+	if (!is_ready) {
 		content = response_decode(is_event ? &dtss__v1__event__descriptor :
 						     &dtss__v1__watch_response__gap__descriptor,
 					  lines->data, strlen(lines->data));
@@ -97,6 +74,12 @@ static void watch_translate(struct call *call, const struct lines *lines)
 	if (is_event) {
 		response.content_case = DTSS__V1__WATCH_RESPONSE__CONTENT_EVENT;
 		response.event = content;
+	} else if (strcmp(lines->event, "missing") == 0) {
+		response.content_case = DTSS__V1__WATCH_RESPONSE__CONTENT_MISSING;
+		response.missing = content;
+	} else if (strcmp(lines->event, "resumed") == 0) {
+		response.content_case = DTSS__V1__WATCH_RESPONSE__CONTENT_RESUMED;
+		response.resumed = content;
 	} else if (content && !is_end) {
 		response.content_case = DTSS__V1__WATCH_RESPONSE__CONTENT_GAP;
 		response.gap = content;
@@ -111,16 +94,13 @@ static void watch_translate(struct call *call, const struct lines *lines)
 /* Translates the complete messages, and keeps the rest. */
 static void watch_take(struct call *call, struct text *pending)
 {
-	char *at = pending->bytes, *end = at + pending->len, *blank;
+	struct message message;
+	size_t at = 0;
 
-	while ((blank = memmem(at, (size_t)(end - at), "\n\n", 2))) {
-		const struct lines lines = lines_of(at, blank + 1);
-
-		watch_translate(call, &lines);
-		at = blank + 2;
-	}
-	pending->len = (size_t)(end - at);
-	memmove(pending->bytes, at, pending->len);
+	while (message_take(pending, &at, &message))
+		watch_translate(call, &message);
+	pending->len -= at;
+	memmove(pending->bytes, pending->bytes + at, pending->len);
 }
 
 static void watch_send(struct call *call)
@@ -154,9 +134,8 @@ void rpc_watch(struct call *call, const ProtobufCMessage *message)
 	const int resumes = request->start_case == DTSS__V1__WATCH_REQUEST__START_CURSOR && request->cursor[0];
 	const char *const headers[] = { MHD_HTTP_HEADER_ACCEPT, "text/event-stream", "Last-Event-ID",
 					resumes ? request->cursor : NULL, NULL };
-	struct event_id id;
 
-	if (resumes && event_id_parse(request->cursor, &id) != 0)
+	if (resumes && !cursor_is_stream_id(request->cursor))
 		gateway_invalid(call, "cursor", "the cursor of a WatchResponse, such as 9f2c41d07ab3e655-3-1041");
 	else if (gateway_state(call, sizeof(struct text), watch_free))
 		gateway_query(call,

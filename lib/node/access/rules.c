@@ -45,6 +45,7 @@ static struct access_rule access_rule(enum dtss_request_type type)
 	case DTSS_REQUEST_LOG_READ:
 	case DTSS_REQUEST_EVENTS:
 	case DTSS_REQUEST_WORKERS:
+	case DTSS_REQUEST_RELAY:    /* The server applies the rights. */
 	case DTSS_REQUEST_SCHEDULE: /* schedules.c has a rule for each operation. */
 		return (struct access_rule){ ACCESS_ALL,
 					     "admin, operator, submitter, reader or worker for this request" };

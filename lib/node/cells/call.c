@@ -244,6 +244,7 @@ static int call_reads(const struct dtss_request *request)
 	case DTSS_REQUEST_QUEUES:
 	case DTSS_REQUEST_LIMITS:
 	case DTSS_REQUEST_WAIT_CHECK:
+	case DTSS_REQUEST_RELAY:
 		return 1;
 	case DTSS_REQUEST_GROUP:
 		return !request->u.group.close;

@@ -22,11 +22,11 @@
 
 /* These are also the flags of struct request_origin. */
 enum cell_ask_flag {
-	CELL_ASK_LOCAL = 1, /* The cell executes the part itself. Without this flag, another cell may route it on. */
-	CELL_ASK_WAIT =
-		2, /* EVENTS: The part has no time limit, and waits in the other cell until there is an event. */
-	CELL_ASK_SYSTEM = 4, /* The part has no principal, and so all rights. */
-	CELL_ASK_LOOKUP = 16 /* SUBMIT: The cell only reports which names it has; see place/lookup.c. */
+	CELL_ASK_LOCAL = 1,   /* The cell executes the part itself. Without this flag, another cell may route it on. */
+	CELL_ASK_WAIT = 2,    /* The part has no time limit while the cell is reachable. */
+	CELL_ASK_SYSTEM = 4,  /* The part has no principal, and so all rights. */
+	CELL_ASK_PATIENT = 8, /* It waits DTSS_LINK_PATIENCE_MS for an unreachable cell. Only for a part that reads. */
+	CELL_ASK_LOOKUP = 16  /* SUBMIT: The cell only reports which names it has; see place/lookup.c. */
 };
 
 /* whole is NULL if the part has none. Such a part always gets its callback, also if the node has stopped leading,

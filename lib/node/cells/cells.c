@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "node/cells/peer.h"
+#include "node/cells/relay.h"
 
 /* The lifetime of the router. */
 
@@ -61,6 +62,7 @@ int node_cells_set(struct dtss_node *n, struct dtss_time now, uint64_t version, 
 
 static void cells_end(struct dtss_node *n, int answer)
 {
+	cell_waiters_close(n);
 	cell_calls_end(n, answer);
 	while (n->calls.peers != NULL)
 		cell_peer_close(n->calls.peers);
@@ -81,6 +83,8 @@ int node_cells_round(struct dtss_node *n, struct dtss_time now)
 
 	if (n->sched == NULL)
 		cells_end(n, 1);
+	if (n->guests.waiters != NULL)
+		cell_waiters_round(n, now);
 	for (peer = n->calls.peers; peer != NULL; peer = next) {
 		next = peer->next;
 		more |= cell_peer_round(peer, now);
@@ -96,6 +100,8 @@ uint64_t node_cells_next_ns(const struct dtss_node *n)
 {
 	uint64_t next = n->cells != NULL && n->cells->resume_ns != 0 ? n->cells->resume_ns : DTSS_NEVER;
 
+	if (n->guests.waiters != NULL && cell_waiters_next_ns(n) < next)
+		next = cell_waiters_next_ns(n);
 	for (const struct cell_peer *peer = n->calls.peers; peer != NULL; peer = peer->next) {
 		const uint64_t due = cell_peer_next_ns(peer);
 

@@ -149,9 +149,14 @@ static uint64_t peer_give_up_ns(const struct cell_peer *peer)
 	return peer->down_ns + DTSS_CELL_WAIT_MS * (uint64_t)NODE_NS_PER_MS;
 }
 
+static int peer_may_wait(const struct cell_peer *peer, const struct node_request *part)
+{
+	return (part->part->flags & CELL_ASK_PATIENT) && peer_give_up_ns(peer) != 0;
+}
+
 void cell_peer_send(struct cell_peer *peer, struct dtss_time now, struct node_request *part)
 {
-	if (peer->link == NULL || now.mono_ns >= peer_give_up_ns(peer)) {
+	if (peer->link == NULL || (now.mono_ns >= peer_give_up_ns(peer) && !peer_may_wait(peer, part))) {
 		peer_fail(peer, part, peer_problem(peer));
 		return;
 	}
@@ -172,7 +177,7 @@ static void peer_down(struct cell_peer *peer, struct dtss_time now)
 	all = now.mono_ns >= peer_give_up_ns(peer);
 	for (part = peer->link->asked.head; (all || broke) && part != NULL; part = next) {
 		next = part->next;
-		if (all || (part->sent && !part->part->repeatable))
+		if ((all && !peer_may_wait(peer, part)) || (part->sent && !part->part->repeatable))
 			peer_fail(peer, part, peer_problem(peer));
 	}
 }
@@ -223,5 +228,7 @@ uint64_t cell_peer_next_ns(const struct cell_peer *peer)
 	if (peer->link == NULL)
 		return peer->again_ns;
 	next = node_linked_next_ns(peer->link);
-	return peer->link->asked.head != NULL && peer_give_up_ns(peer) < next ? peer_give_up_ns(peer) : next;
+	if (peer->link->asked.head == NULL || peer_give_up_ns(peer) <= peer->link->awake_ns)
+		return next; /* Only patient parts outlast that time. */
+	return peer_give_up_ns(peer) < next ? peer_give_up_ns(peer) : next;
 }

@@ -5,6 +5,7 @@
 #include "node/cells/map.h"
 #include "node/cells/merge/merge.h"
 #include "node/cells/place/place.h"
+#include "node/cells/relay.h"
 
 /* Decides which cells execute a request. Each function returns 1 if it has taken the request, and 0 if it runs here. */
 
@@ -46,6 +47,11 @@ static int route_task(struct dtss_node *n, struct dtss_time now, struct node_req
 static int route_type(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 		      const struct dtss_request *request)
 {
+	/* A client that waits for a task also polls it. Its wait should outlast a restart, as it does in the task's own cell. */
+	if (request->type == DTSS_REQUEST_GET && cell_waiters_has(n, r->guest, request->u.task)) {
+		cell_forward(n, now, r, DTSS_TASK_CELL(request->u.task.v), request, CELL_ASK_LOCAL | CELL_ASK_PATIENT);
+		return 1;
+	}
 	switch (request->type) {
 	case DTSS_REQUEST_CANCEL:
 	case DTSS_REQUEST_RETRY:

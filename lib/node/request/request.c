@@ -6,7 +6,9 @@
 #include "node/deps/array.h"
 #include "node/request/group.h"
 #include "node/access/access.h"
-#include "node/cells/map.h"
+	if (request->type < DTSS_REQUEST_SUBMIT || request->type > DTSS_REQUEST_RELAY)
+		return DTSS_E_INVALID;
+	if (request->type == DTSS_REQUEST_RELAY && origin == NULL && !(request->cell_flags & DTSS_CELLS_ONE))
 #include "node/node.h"
 
 struct node_request *node_request_new(struct dtss_node *n, uint64_t token, uint32_t type)
@@ -198,6 +200,9 @@ void node_request_run(struct dtss_node *n, struct dtss_time now, struct node_req
 	case DTSS_REQUEST_AUDIT:
 		node_audit_read(n, r, request->u.audit);
 		return;
+	case DTSS_REQUEST_RELAY:
+		node_relay(n, r, request);
+		return;
 	case DTSS_REQUEST_EVENTS:
 		r->describe = request->describe != 0;
 		node_watch_begin(n, r, request);
@@ -305,7 +310,11 @@ int node_request(struct dtss_node *n, struct dtss_time now, const struct dtss_re
 {
 	struct node_request *r;
 
+<<<<<<< HEAD
 	if (request->type < DTSS_REQUEST_SUBMIT || request->type > DTSS_REQUEST_CELLS)
+=======
+	if (request->type < DTSS_REQUEST_SUBMIT || request->type > DTSS_REQUEST_RELAY)
+>>>>>>> dba85fc3 (Cells: merge events, and relay output and waits from other cells)
 		return DTSS_E_INVALID;
 	if (request->actor != NULL && strlen(request->actor) > DTSS_ACTOR_LEN_MAX)
 		return DTSS_E_INVALID;

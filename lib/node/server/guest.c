@@ -3,6 +3,7 @@
 #include "codec/answer.h"
 #include "core/driver.h"
 #include "node/access/access.h"
+#include "node/cells/relay.h"
 #include "node/node.h"
 
 #define GUEST_ANSWER_MIN 512 /* most need no more room */
@@ -148,6 +149,8 @@ void dtss_guest_close(struct dtss_guest *guest, struct dtss_time now, uint32_t e
 		guest_gone(n, now, guest);
 	node_guest_unname(guest);
 	guest_unready(&n->guests, guest);
+	if (guest->watches && n->guests.waiters != NULL)
+		cell_waiters_forget(n, guest);
 	guest->closed = 1;
 	if (guest->asked == 0)
 		guest_free(guest);
@@ -248,6 +251,8 @@ void node_guest_answer(struct dtss_node *n, struct node_request *r)
 	if (r->answer.result == DTSS_E_DENIED && !guest->peer) /* The entry cell reports a denial. */
 		node_audit_denied(guest, &r->answer.problem);
 	if (!guest->closed && !guest->broken) {
+		if (n->cells != NULL && guest->watches && r->answer.type == DTSS_REQUEST_GET)
+			cell_waiters_note(n, r);
 		guest->broken = guest_put(n, guest, r) != 0;
 		node_guest_ready(guest);
 	}

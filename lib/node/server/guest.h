@@ -29,6 +29,11 @@ struct guest_assigns {
 	uint64_t first_heartbeat; /* the number of the first that came over it */
 };
 
+enum guest_news {
+	GUEST_NEWS_LOST = 1,   /* A task of another cell may have finished without an event. */
+	GUEST_NEWS_NO_ROOM = 2 /* That will be so in a moment: see cells/waiters.c. */
+};
+
 struct dtss_guest {
 	struct dtss_node *node;
 	struct dtss_guest *prev; /* among all of them */
@@ -47,6 +52,9 @@ struct dtss_guest {
 	uint64_t incarnation; /* of its worker's last heartbeat; 0: it never took anything */
 	uint64_t heartbeat;   /* the number of that heartbeat, if it is an agent */
 	size_t asked;         /* requests that it waits for */
+	size_t finished;      /* tasks of other cells whose events wait for its WATCH */
+	uint8_t news;         /* enum guest_news */
+	uint8_t watches;      /* 1: it has sent a WATCH on this connection */
 	uint8_t agent;        /* 1: it began with a heartbeat, see guest_agent.c */
 	uint8_t peer;         /* 1: it is another cell */
 	uint8_t ready;        /* 1: it is among those that have something to write */
@@ -59,10 +67,14 @@ struct node_guests {
 	struct dtss_guest *list;
 	struct dtss_guest *ready;
 	struct dtss_guest *ready_last;
-	struct node_queue watchers; /* requests for what has not happened yet */
-	struct map workers;         /* those that were welcomed, by the names of their workers */
-	struct map agents;          /* by name and incarnation */
-	struct dtss_guest *routed;  /* the program that got the last message, and mostly gets the next; or NULL */
+	struct node_queue watchers;     /* requests for what has not happened yet */
+	struct node_queue awaits;       /* cells/await.c */
+	struct node_queue relays;       /* cells/relay.c: before dtss_node_relayed() */
+	struct node_queue relays_taken; /* and after it */
+	struct node_waiters *waiters;   /* cells/waiters.c; or NULL */
+	struct map workers;             /* those that were welcomed, by the names of their workers */
+	struct map agents;              /* by name and incarnation */
+	struct dtss_guest *routed;      /* the program that got the last message, and mostly gets the next; or NULL */
 	size_t count;
 	uint64_t number; /* of the last that was told who it is */
 };

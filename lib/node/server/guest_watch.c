@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "codec/wire.h"
 #include "node/access/access.h"
+#include "node/cells/relay.h"
 #include "node/node.h"
 
 /*
@@ -26,6 +27,10 @@ int node_guest_watch(struct dtss_guest *guest, const uint8_t *frame, size_t len)
 	r->principal = guest->principal;
 	if (r->principal != NULL && node_access_role(n, r))
 		return 0;
+	/* An earlier connection may have awaited tasks of other cells, which its event number does not cover. */
+	if (n->cells != NULL && !guest->watches && after != LINK_WATCH_NOW)
+		guest->news |= GUEST_NEWS_LOST;
+	guest->watches = 1;
 	if (after == LINK_WATCH_NOW) {
 		r->answer.u.events.last = n->stored;
 		node_answer(n, r, 0, 0);
@@ -65,6 +70,10 @@ int node_guests_tell(struct dtss_node *n)
 
 	for (r = n->guests.watchers.head; r != NULL; r = next) {
 		next = r->next;
+		if (cell_waiters_tell(n, r)) {
+			count++;
+			continue;
+		}
 		if (n->stored <= r->watch_after && !r->guest->closed)
 			continue;
 		node_queue_remove(r);
@@ -77,5 +86,5 @@ int node_guests_tell(struct dtss_node *n)
 		request.u.events.limit = 0;
 		node_watch_begin(n, r, &request);
 	}
-	return count > 0;
+	return cell_await_round(n) || count > 0;
 }

@@ -148,6 +148,7 @@ int link_type_known(uint32_t type)
 	case DTSS_REQUEST_WAIT_CHECK:
 		return 1;
 	case DTSS_REQUEST_WHAT_IF:
+	case DTSS_REQUEST_RELAY:
 	case DTSS_REQUEST_TOKEN:
 	case DTSS_REQUEST_AUDIT:
 	case DTSS_REQUEST_RECENT_GROUPS:

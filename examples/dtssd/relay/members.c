@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtssd/relay/members.h"
+
+#include <string.h>
+
+static void members_get(const struct server *s, struct members *ret)
+{
+	ret->count = dtss_node_cell_numbers(s->node, ret->cells);
+}
+
+void members_asked(const struct exchange *x, struct members *ret)
+{
+	if (x->cell_flags & DTSS_CELLS_ONE)
+		*ret = (struct members){ .count = 1, .cells = { (uint8_t)x->cell } };
+	else
+		members_get(x->server, ret);
+}
+
+int members_are_many(const struct server *s)
+{
+	struct members members;
+
+	members_get(s, &members);
+	return members.count > 1;
+}
+
+int members_is_remote(const struct server *s, uint64_t task)
+{
+	struct members members;
+
+	if (task > DTSS_TASK_ID_MAX || DTSS_TASK_CELL(task) == s->sched->cell)
+		return 0;
+	members_get(s, &members);
+	return memchr(members.cells, (int)DTSS_TASK_CELL(task), members.count) != NULL;
+}

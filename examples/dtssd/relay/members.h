@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSSD_RELAY_MEMBERS_H
+#define DTSSD_RELAY_MEMBERS_H
+
+#include "dtssd/server.h"
+
+/* The cells of the deployment, in ascending order. Without a map, the daemon's own cell is the only one. */
+struct members {
+	size_t count;
+	uint8_t cells[DTSS_CELLS_MAX];
+};
+
+/* The cells that the exchange asks for: all, or the one that its Dtss-Cell header names. */
+void members_asked(const struct exchange *x, struct members *ret);
+int members_are_many(const struct server *s);
+/* Returns 1 if the task belongs to another cell of the deployment. */
+int members_is_remote(const struct server *s, uint64_t task);
+
+#endif
