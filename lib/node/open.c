@@ -173,7 +173,7 @@ static void node_open_tell(const struct dtss_node *n, const struct dtss_node_con
 int node_open_peer(struct dtss_node **ret_node, struct dtss_wire *wire, const struct dtss_mem *mem,
 		   struct dtss_time now)
 {
-	const struct dtss_node_config c = { .size = sizeof c, .mem = mem, .wire = wire, .worker = "cell" };
+	const struct dtss_node_config c = { .size = sizeof c, .mem = mem, .wire = wire, .worker = "dtss:cell" };
 	int rc = node_open_new(ret_node, &c);
 
 	if (rc < 0) {

@@ -68,6 +68,7 @@ struct cell_result {
 	const struct dtss_event_info *infos; /* of each event; node_answer_infos() gets them from a part */
 };
 
+/* NOLINTNEXTLINE(bugprone-macro-parentheses): The argument is a declarator. */
 #define CELL_PARTS_EACH(at, whole) for (struct node_request *at = (whole)->call->parts; (at); (at) = (at)->part->next)
 
 /* Starts a part; request is borrowed, and its token stays in part->answer.token. whole and done may be NULL. Returns NULL if

@@ -140,7 +140,7 @@ static int client_ask(struct dtss_node *client, struct dtss_request request)
 	request.size = sizeof request;
 	ck_assert_int_eq(dtss_node_request(client, net_now(&net), &request), 0);
 	for (int ms = 0; dtss_node_answer(client, &answer) != 1; ms++) {
-		ck_assert_int_lt(ms, 2 * DTSS_CELL_WAIT_MS);
+		ck_assert_int_lt(ms, DTSS_LINK_PATIENCE_MS);
 		net_pass(&net, 1);
 		ck_assert_int_eq(dtss_node_step(client, net_now(&net)), 0);
 	}
