@@ -1,0 +1,106 @@
+# SPDX-License-Identifier: MIT
+"""The links between cells, and the headers that concern cells."""
+
+import json
+import os
+import ssl
+from urllib.request import HTTPSHandler, ProxyHandler, build_opener
+
+from rig import WAIT_S, Cell, cell_of, deployment, eventually, has, main, same
+
+LINK = {"Connection": "Upgrade", "Upgrade": "dtss"}
+
+
+def unreachable(response, *codes):
+    same((response.status, response.headers["Dtss-Missing-Cells"]), (503, "1"))
+    error = json.loads(response.text)
+    same(error["field"], "cell")
+    assert error["code"] in codes and error["error"].startswith("cell 1 is unreachable: "), error
+
+
+def a_task_is_reached_through_another_cell():
+    a, b = deployment(2, {"far": "1"})
+    task = a.submit(queue="far")
+    same(cell_of(task), 1)
+    response = a.request(f"/tasks/{task}")
+    same((response.text, response.headers["Dtss-Missing-Cells"]), (b.request(f"/tasks/{task}").text, None))
+    same(a.call(f"/tasks/{task}/hold", {})["state"], "held")
+    b.kill()
+    unreachable(a.request(f"/tasks/{task}"), "NOT_LEADER")
+    unreachable(a.request(f"/tasks/{task}/cancel", {}), "NOT_LEADER")
+    same(cell_of(a.submit()), 0)
+    b.start()
+    eventually(lambda: a.request(f"/tasks/{task}").status == 200)
+    same(a.call(f"/tasks/{task}")["state"], "held")
+
+
+def the_headers_are_applied_or_rejected():
+    a, _ = deployment(2, {"far": "1"})
+    a.submit(queue="far")
+    same([len(a.call("/tasks", headers={"Dtss-Cell": cell})["tasks"]) for cell in "01"], [0, 1])
+    for path, name, value, status, text in (("/tasks", "Dtss-Cell", "7", 404, "cell 7 is not in the cell map"),
+                                            ("/tasks", "Dtss-Cell", "256", 400, "a cell number from 0 to 255"),
+                                            ("/tasks", "Dtss-Cell", "1x", 400, "a cell number from 0 to 255"),
+                                            ("/tasks", "Dtss-Partial", "yes", 400, "0 or 1"),
+                                            ("/cluster", "Dtss-Cell", "1", 400, "own cell"),
+                                            ("metrics", "Dtss-Cell", "1", 400, "own cell")):
+        response = a.request(path, headers={name: value})
+        same(response.status, status)
+        has(response.text, text)
+
+
+def a_link_needs_the_right_secret():
+    alone = Cell(0)
+    same(alone.request("/link", headers=LINK, token="dtssc_" + "0" * 64).status, 401)
+    a, _ = deployment(2)
+    same(a.request("/link", headers=LINK, token="dtssc_" + "0" * 64).status, 401)
+
+
+def the_rights_of_the_caller_travel():
+    a, b = deployment(2, {"far": "1"})
+    alice, bob = (a.call("/tokens", {"name": name, "role": "submitter"})["token"] for name in ("alice", "bob"))
+    task = a.submit(token=alice, queue="far")
+    same(a.call(f"/tasks/{task}", token=alice)["owner"], "alice")
+    same(a.request(f"/tasks/{task}/cancel", {}, token=bob).status, 404)
+    entries = b.call("/audit?action=task", headers={"Dtss-Cell": "1"})["entries"]
+    same([(entry["actor"], entry["action"]) for entry in entries], [("alice", "task.submit")])
+
+
+def cells_use_tls():
+    certs = {name: os.environ[name.upper()] for name in ("ca", "cert", "key")}
+    options = "--tls-cert", certs["cert"], "--tls-key", certs["key"], "--tls-ca", certs["ca"]
+    a, b = Cell(0, *options), Cell(1, *options)
+    os.environ["DTSS_CA"] = certs["ca"]
+    for cell in a, b:
+        cell.url = cell.url.replace("http:", "https:")
+    a.dtss("cell", "add", b.url)
+    a.dtss("queue", "set", "far", "--cells", "1")
+    argument = "x" * 100000  # It takes several TLS records.
+    task = int(a.dtss("submit", "--queue", "far", "--", "echo", argument))
+    same(cell_of(task), 1)
+    b.kill()
+    b.start()
+    opener = build_opener(ProxyHandler({}), HTTPSHandler(context=ssl.create_default_context(cafile=certs["ca"])))
+
+    def get():
+        try:
+            return json.load(opener.open(f"{a.url}/api/v2/tasks/{task}", timeout=WAIT_S))
+        except OSError:
+            return None
+
+    same(eventually(get)["argv"], ["echo", argument])
+
+
+def a_link_follows_the_leader():
+    a = Cell(0)
+    members = [Cell(1, store=os.environ["URL"]) for _ in range(2)]
+    leader = eventually(lambda: next((member for member in members if member.leads()), None))
+    a.dtss("cell", "add", ",".join(member.url for member in members))
+    a.dtss("queue", "set", "far", "--cells", "1")
+    task = a.submit(queue="far")
+    leader.process.popen.terminate()
+    leader.process.finish()
+    eventually(lambda: a.request(f"/tasks/{task}").status == 200)
+
+
+main(globals())
