@@ -6,9 +6,8 @@
 #include "node/deps/array.h"
 #include "node/request/group.h"
 #include "node/access/access.h"
-	if (request->type < DTSS_REQUEST_SUBMIT || request->type > DTSS_REQUEST_RELAY)
-		return DTSS_E_INVALID;
-	if (request->type == DTSS_REQUEST_RELAY && origin == NULL && !(request->cell_flags & DTSS_CELLS_ONE))
+#include "node/cells/map.h"
+#include "node/cells/relay.h"
 #include "node/node.h"
 
 struct node_request *node_request_new(struct dtss_node *n, uint64_t token, uint32_t type)
@@ -310,11 +309,9 @@ int node_request(struct dtss_node *n, struct dtss_time now, const struct dtss_re
 {
 	struct node_request *r;
 
-<<<<<<< HEAD
-	if (request->type < DTSS_REQUEST_SUBMIT || request->type > DTSS_REQUEST_CELLS)
-=======
 	if (request->type < DTSS_REQUEST_SUBMIT || request->type > DTSS_REQUEST_RELAY)
->>>>>>> dba85fc3 (Cells: merge events, and relay output and waits from other cells)
+		return DTSS_E_INVALID;
+	if (request->type == DTSS_REQUEST_RELAY && origin == NULL && !(request->cell_flags & DTSS_CELLS_ONE))
 		return DTSS_E_INVALID;
 	if (request->actor != NULL && strlen(request->actor) > DTSS_ACTOR_LEN_MAX)
 		return DTSS_E_INVALID;
