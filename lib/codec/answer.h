@@ -22,6 +22,7 @@ struct answer_held {
 	size_t link_count;
 	struct dtss_answer_cells cells;
 	const struct dtss_event_info *infos; /* of each event; NULL: none */
+	int has_zone;                        /* 1: The zone_data of the first schedule is encoded too. */
 };
 
 /*

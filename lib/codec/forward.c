@@ -117,7 +117,7 @@ uint32_t forward_answer_news(const struct answer_held *held)
 	const struct dtss_answer_cells *cells = &held->cells;
 	const int has_cells = cells->missing_count > 0 || cells->cursor != NULL || cells->item_count > 0;
 
-	return (has_cells ? LINKS_NEWS_CELLS : 0) |
+	return (has_cells ? LINKS_NEWS_CELLS : 0) | (held->has_zone ? LINKS_NEWS_ZONE : 0) |
 	       (held->infos != NULL && held->answer.u.events.count > 0 ? LINKS_NEWS_INFOS : 0);
 }
 
@@ -139,6 +139,12 @@ void forward_put_answer_news(struct wire_out *out, const struct answer_held *hel
 
 		FIELDS_INFO(FIELDS_PUT)
 	}
+	if (news & LINKS_NEWS_ZONE) {
+		const struct dtss_schedule *schedule = held->answer.u.schedules.views->schedule;
+
+		wire_put32(out, (uint32_t)schedule->zone_len);
+		wire_put_bytes(out, schedule->zone_data, schedule->zone_len);
+	}
 }
 
 static void forward_get_infos(struct pass *p, struct answer_held *held)
@@ -156,6 +162,22 @@ static void forward_get_infos(struct pass *p, struct answer_held *held)
 	held->infos = infos;
 }
 
+static void forward_get_zone(struct pass *p, struct answer_held *held)
+{
+	const struct dtss_answer *a = &held->answer;
+	const size_t len = pass_count(p, SIZE_MAX, 1);
+	const void *data = wire_get_bytes(&p->in, len);
+
+	p->in.failed |= len == 0 || a->type != DTSS_REQUEST_SCHEDULE || a->result < 0;
+	held->has_zone = !p->in.failed && a->u.schedules.views != NULL && a->u.schedules.count > 0;
+	if (held->has_zone) { /* The decoder still owns the schedule. */
+		struct dtss_schedule *schedule = (struct dtss_schedule *)a->u.schedules.views->schedule;
+
+		schedule->zone_data = data;
+		schedule->zone_len = len;
+	}
+}
+
 void forward_get_answer_news(struct pass *p, uint32_t news, struct answer_held *held)
 {
 	struct dtss_answer_cells *to = &held->cells;
@@ -170,4 +192,6 @@ void forward_get_answer_news(struct pass *p, uint32_t news, struct answer_held *
 	}
 	if (news & LINKS_NEWS_INFOS)
 		forward_get_infos(p, held);
+	if (news & LINKS_NEWS_ZONE)
+		forward_get_zone(p, held);
 }

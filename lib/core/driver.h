@@ -107,6 +107,8 @@ const struct progress *progress_get(const struct dtss_sched *s, dtss_task_id id,
 
 /* Returns 1 if a worker of that name is registered with the tag. */
 int worker_tagged(const struct dtss_sched *s, const char *name, const char *tag);
+/* Returns the best enum dtss_worker_status among the workers that have this name or its DTSS_TAG_ON, or 0 if there is none. */
+uint32_t worker_status_on(const struct dtss_sched *s, const char *name);
 /* 1 and an attempt of that incarnation whose start was not reported, or 0. */
 int worker_unstarted(const struct dtss_sched *s, const char *name, uint64_t incarnation, struct dtss_held *ret_held);
 /* After dtss_sched_leave(): the number of busy online workers that have not sent a heartbeat since. */

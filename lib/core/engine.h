@@ -318,6 +318,7 @@ struct worker *roster_above(const struct dtss_sched *s, const char *after); /* N
 
 /* --- worker.c --- */
 struct worker *worker_find(const struct dtss_sched *s, const char *name);
+int worker_has_tag(const struct worker *w, uint32_t number);
 int worker_shape_make(struct dtss_sched *s, struct worker_shape *ret, const char *name, const char *address,
 		      const char *const *tags, size_t tag_count, const struct dtss_resource *resources,
 		      size_t resource_count);

@@ -32,16 +32,6 @@ static size_t edit_distance(const char *a, const char *b)
 	return rows[la % 3][lb];
 }
 
-static int worker_has_tag(const struct worker *w, uint32_t number)
-{
-	uint32_t i;
-
-	for (i = 0; i < w->shape.tag_count; i++)
-		if (w->shape.tag_numbers[i] == number)
-			return 1;
-	return 0;
-}
-
 static int anybody_has_tag(const struct dtss_sched *s, uint32_t number)
 {
 	const struct worker *w;

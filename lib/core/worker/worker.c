@@ -263,6 +263,34 @@ void worker_due(struct dtss_sched *s, struct dtss_time now, struct worker *w)
 		worker_arm(s, w);
 }
 
+int worker_has_tag(const struct worker *w, uint32_t number)
+{
+	uint32_t i;
+
+	for (i = 0; i < w->shape.tag_count; i++)
+		if (w->shape.tag_numbers[i] == number)
+			return 1;
+	return 0;
+}
+
+uint32_t worker_status_on(const struct dtss_sched *s, const char *name)
+{
+	const struct worker *w = worker_find(s, name);
+	const size_t prefix = sizeof DTSS_TAG_ON - 1, len = strlen(name);
+	char text[DTSS_TAG_LEN_MAX + 1] = DTSS_TAG_ON;
+	uint32_t best = w ? w->status : 0;
+	const struct intern *tag;
+
+	if (prefix + len > DTSS_TAG_LEN_MAX)
+		return best;
+	memcpy(text + prefix, name, len + 1);
+	tag = intern_find(&s->tags, text);
+	for (w = s->first_worker; tag && w && best != DTSS_WORKER_ONLINE; w = w->next)
+		if ((!best || w->status < best) && worker_has_tag(w, tag->number))
+			best = w->status;
+	return best;
+}
+
 int worker_tagged(const struct dtss_sched *s, const char *name, const char *tag)
 {
 	const struct worker *w = worker_find(s, name);

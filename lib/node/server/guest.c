@@ -232,6 +232,9 @@ static int guest_put(struct dtss_node *n, struct dtss_guest *guest, struct node_
 	held.link_count = count;
 	held.cells = node_answer_cells(r);
 	held.infos = node_answer_infos(r);
+	held.has_zone = r->origin != NULL && r->answer.type == DTSS_REQUEST_SCHEDULE && r->answer.result == 0 &&
+			r->answer.u.schedules.views != NULL && r->answer.u.schedules.count > 0 &&
+			r->answer.u.schedules.views->schedule->zone_len > 0;
 	do { /* A page with a cursor cannot be cut, because the cursor is after its last task. */
 		room = links != NULL || count == 0 ?
 			       link_stream_room(&guest->out, len > 0 ? len : GUEST_ANSWER_MIN, &cap) :

@@ -39,7 +39,7 @@ static struct merge_source merge_source(struct node_request *part)
 	} else if (a->type == DTSS_REQUEST_QUEUES) {
 		s.count = a->u.queues.count;
 		s.more = a->u.queues.more != 0;
-	} else if (a->type == DTSS_REQUEST_LIMITS) {
+	} else if (a->type == DTSS_REQUEST_LIMITS || a->type == DTSS_REQUEST_LIMIT_SET) {
 		s.count = a->u.limits.count;
 		s.more = a->u.limits.more != 0;
 	} else if (a->type == DTSS_REQUEST_SCHEDULE) {

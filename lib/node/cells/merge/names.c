@@ -5,6 +5,11 @@
 
 /* The lists that are sorted by name: workers, queues, limit keys and schedules. The same request goes to every cell. */
 
+static int merge_has_limits(const struct dtss_answer *answer)
+{
+	return answer->type == DTSS_REQUEST_LIMITS || answer->type == DTSS_REQUEST_LIMIT_SET;
+}
+
 static const struct dtss_limit_view *merge_limit(struct merge_item item)
 {
 	return item.source->answer->u.limits.views[item.index];
@@ -20,6 +25,7 @@ static const char *merge_name(struct merge_item item)
 	case DTSS_REQUEST_QUEUES:
 		return a->u.queues.queues[item.index].name;
 	case DTSS_REQUEST_LIMITS:
+	case DTSS_REQUEST_LIMIT_SET:
 		return merge_limit(item)->key;
 	default:
 		return a->u.schedules.views[item.index].schedule->name;
@@ -28,9 +34,8 @@ static const char *merge_name(struct merge_item item)
 
 static const char *merge_owner(struct merge_item item)
 {
-	return item.source->answer->type == DTSS_REQUEST_LIMITS && merge_limit(item)->owner != NULL ?
-		       merge_limit(item)->owner :
-		       "";
+	return merge_has_limits(item.source->answer) && merge_limit(item)->owner != NULL ? merge_limit(item)->owner :
+											   "";
 }
 
 static int merge_names_compare(const struct merge *m, struct merge_item a, struct merge_item b)
@@ -140,7 +145,7 @@ static void merge_limits(struct node_request *r, const struct merge *m)
 	r->answer.u.limits.more = (uint32_t)m->more;
 }
 
-static void merge_names_done(struct dtss_node *n, struct dtss_time now, struct node_request *r)
+void merge_names_done(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
 	const struct merge *m = r->route;
 
@@ -152,7 +157,7 @@ static void merge_names_done(struct dtss_node *n, struct dtss_time now, struct n
 		merge_workers(r, m);
 	else if (r->answer.type == DTSS_REQUEST_QUEUES)
 		merge_queues(n, r, m);
-	else if (r->answer.type == DTSS_REQUEST_LIMITS)
+	else if (merge_has_limits(&r->answer))
 		merge_limits(r, m);
 	else
 		merge_schedules(r, m);

@@ -5,7 +5,7 @@
 #include "core/driver.h"
 
 /*
- * Finds the cells that already have the keys and groups of a submit. The question is a SUBMIT with CELL_ASK_LOOKUP, whose
+ * Finds the cells that have the keys, groups and workers of a submit. The question is a SUBMIT with CELL_ASK_LOOKUP, whose
  * specifications have only these names, and the version of their queue's placement in not_before_ns. The response has a
  * number in place of each ID: 1, plus 2 << enum place_name for each name that the cell has.
  *
@@ -16,9 +16,13 @@
 static uint64_t lookup_names(const struct dtss_node *n, const struct dtss_task_spec *spec, const char *owner)
 {
 	const char *group = group_of(spec);
+	const char *const *tag = place_worker_tag(spec);
+	const uint32_t status = tag != NULL ? worker_status_on(n->sched, *tag + strlen(DTSS_TAG_ON)) : 0;
 	struct dtss_group found;
 	uint64_t bits = 1;
 
+	bits |= status != 0 ? LOOKUP_BIT(PLACE_KNOWN_WORKER) : 0;
+	bits |= status == DTSS_WORKER_ONLINE ? LOOKUP_BIT(PLACE_ONLINE_WORKER) : 0;
 	if (spec->key != NULL) {
 		const struct dtss_task_spec keyed = { .queue = spec->queue, .key = spec->key, .owner = owner };
 
@@ -53,7 +57,10 @@ static const char *lookup_hashed_name(const struct dtss_task_spec *spec)
 		return spec->name != NULL ? spec->name : "";
 	if (spec->debounce != NULL)
 		return spec->debounce;
-	return spec->after_count == 0 && spec->after_group == NULL && group_of(spec) == NULL ? spec->key : NULL;
+	if (spec->after_count > 0 || spec->after_group != NULL || group_of(spec) != NULL ||
+	    place_worker_tag(spec) != NULL)
+		return NULL;
+	return spec->key;
 }
 
 static void lookup_previous_homes(struct dtss_time now, const struct dtss_task_spec *spec,
@@ -74,12 +81,17 @@ static void lookup_previous_homes(struct dtss_time now, const struct dtss_task_s
 	}
 }
 
-static int lookup_lacks_awaited(const struct place_plan *plan, size_t i)
+/* Returns 1 if the task names a group or a worker that must exist, and no cell is known to have it. */
+static int lookup_lacks_name(const struct place_plan *plan, size_t i)
 {
 	const struct place_task *task = &plan->tasks[i];
 
+	if (task->found[PLACE_ITS_KEY] != PLACE_NOWHERE)
+		return 0;
+	if (place_worker(plan, i) != NULL && task->found[PLACE_KNOWN_WORKER] == PLACE_NOWHERE)
+		return 1;
 	return plan->specs[i].after_group != NULL && !task->awaits_sibling &&
-	       task->found[PLACE_AWAITED_GROUP] == PLACE_NOWHERE && task->found[PLACE_ITS_KEY] == PLACE_NOWHERE;
+	       task->found[PLACE_AWAITED_GROUP] == PLACE_NOWHERE;
 }
 
 /* A group of another queue can be in any cell. The submit goes on without the cells that are down, so sites stay independent. */
@@ -95,8 +107,10 @@ int place_lookup_cells(const struct dtss_node *n, struct dtss_time now, const st
 
 		if (task->found[PLACE_ITS_KEY] != PLACE_NOWHERE || (solved && task->cell != cell_self(n)))
 			continue;
-		asks_all |= lookup_lacks_awaited(plan, i) ||
+		asks_all |= lookup_lacks_name(plan, i) ||
 			    (group_of(spec) != NULL && task->found[PLACE_ITS_GROUP] == PLACE_NOWHERE);
+		if (place_worker(plan, i) != NULL) /* The worker may have moved, and left the key behind. */
+			asks_all |= spec->key != NULL || task->found[PLACE_ONLINE_WORKER] == PLACE_NOWHERE;
 		if (spec->key != NULL)
 			lookup_previous_homes(now, spec, task->placement, ret_required);
 	}
@@ -129,6 +143,8 @@ void place_lookup_ask(struct dtss_node *n, struct dtss_time now, struct node_req
 						    .queue = spec->queue,
 						    .key = spec->key,
 						    .owner = lookup_owner(plan, i),
+						    .tags = place_worker_tag(spec),
+						    .tag_count = place_worker_tag(spec) != NULL,
 						    .labels = &labels[i],
 						    .label_count = labels[i].value != NULL,
 						    .after_group = spec->after_group };
@@ -157,8 +173,8 @@ struct node_request *place_lookup_read(struct node_request *r, struct place_plan
 					plan->tasks[i].found[name] = part->part->cell;
 	}
 	for (size_t i = 0; i < plan->count; i++)
-		if (lookup_lacks_awaited(plan, i) || (needs_failed && plan->specs[i].key != NULL &&
-						      plan->tasks[i].found[PLACE_ITS_KEY] == PLACE_NOWHERE))
+		if (lookup_lacks_name(plan, i) || (needs_failed && plan->specs[i].key != NULL &&
+						   plan->tasks[i].found[PLACE_ITS_KEY] == PLACE_NOWHERE))
 			return failed;
 	return NULL;
 }

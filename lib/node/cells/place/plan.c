@@ -13,7 +13,7 @@
  * already exist, and never on the entry cell.
  */
 #define PLACE_TEXT_MAX 64 /* of each side of a conflict, so that the message fits into a response */
-#define PLACE_NAME_MAX 28
+#define PLACE_NAME_MAX 24
 
 /* The hash decides where stored keys are, so it must never change. */
 uint64_t place_hash(const char *name)
@@ -55,6 +55,23 @@ static int place_intersect(struct cell_set *set, const struct cell_set *other)
 	for (size_t i = 0; i < sizeof set->bits / sizeof set->bits[0]; i++)
 		any |= set->bits[i] &= other->bits[i];
 	return any != 0;
+}
+
+const char *const *place_worker_tag(const struct dtss_task_spec *spec)
+{
+	for (size_t i = 0; spec->tags != NULL && i < spec->tag_count && i < DTSS_TASK_TAGS_MAX; i++)
+		if (spec->tags[i] != NULL && strncmp(spec->tags[i], DTSS_TAG_ON, strlen(DTSS_TAG_ON)) == 0)
+			return &spec->tags[i];
+	return NULL;
+}
+
+const char *place_worker(const struct place_plan *plan, size_t i)
+{
+	const char *const *tag = place_worker_tag(&plan->specs[i]);
+
+	return tag != NULL && !plan->is_schedule && plan->tasks[i].placement->cells.count > 1 ?
+		       *tag + strlen(DTSS_TAG_ON) :
+		       NULL;
 }
 
 /* ---- units ---- */
@@ -187,11 +204,22 @@ static int place_tie_group(struct place_plan *plan, size_t i, const char *name, 
 	return place_tie(plan, i, (struct place_tie){ PLACE_GROUP, cell, name, 0 });
 }
 
+/* A worker that has moved is offline in its old cell until that cell forgets it. */
+static int place_tie_worker(struct place_plan *plan, size_t i, const char *name)
+{
+	const uint32_t *found = plan->tasks[i].found;
+	const uint32_t cell =
+		found[found[PLACE_ONLINE_WORKER] != PLACE_NOWHERE ? PLACE_ONLINE_WORKER : PLACE_KNOWN_WORKER];
+	const struct place_tie tie = { PLACE_WORKER, cell, name, 0 };
+
+	return cell != PLACE_NOWHERE ? place_tie(plan, i, tie) : place_conflict(plan, i, tie, place_queue(plan, i));
+}
+
 static int place_tie_task(struct place_plan *plan, size_t i)
 {
 	const struct dtss_task_spec *spec = &plan->specs[i];
 	const struct place_task *task = &plan->tasks[i];
-	const char *group = group_of(spec);
+	const char *group = group_of(spec), *worker = place_worker(plan, i);
 
 	if (place_exists(task))
 		return place_tie(plan, i, (struct place_tie){ PLACE_KEY, task->found[PLACE_ITS_KEY], spec->key, 0 });
@@ -207,6 +235,8 @@ static int place_tie_task(struct place_plan *plan, size_t i)
 	    (spec->singleton && !place_tie_name(plan, i, PLACE_SINGLETON, spec->name != NULL ? spec->name : "")) ||
 	    (spec->debounce != NULL && !place_tie_name(plan, i, PLACE_DEBOUNCE, spec->debounce)))
 		return 0;
+	if (worker != NULL)
+		return place_tie_worker(plan, i, worker);
 	if (spec->key == NULL || spec->after_count > 0 || spec->after_group != NULL || group != NULL ||
 	    spec->singleton || spec->debounce != NULL)
 		return 1;
@@ -335,12 +365,16 @@ static void place_describe(char ret[PLACE_TEXT_MAX], const struct place_plan *pl
 	struct cell_set cells = { { 0 } };
 	char name[PLACE_NAME_MAX], where[16];
 
+	cut_text(name, sizeof name, tie->name != NULL ? tie->name : "");
+	if (tie->kind == PLACE_WORKER && tie->cell == PLACE_NOWHERE) {
+		(void)snprintf(ret, PLACE_TEXT_MAX, "worker \"%s\" is not registered in any cell", name);
+		return;
+	}
 	if (tie->kind == PLACE_QUEUE)
 		cells = place_cells(plan->tasks[tie->task].placement->cells);
 	else
 		cell_set_add(&cells, tie->cell);
 	place_cells_text(where, sizeof where, &cells);
-	cut_text(name, sizeof name, tie->name != NULL ? tie->name : "");
 	if (tie->kind == PLACE_TASK)
 		(void)snprintf(ret, PLACE_TEXT_MAX, "task %llu is in %s", (unsigned long long)tie->task, where);
 	else if (tie->name != NULL)

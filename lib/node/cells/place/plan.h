@@ -31,7 +31,14 @@ struct place_tie {
 };
 
 /* The names of a task that a cell may already have. */
-enum place_name { PLACE_ITS_KEY, PLACE_ITS_GROUP, PLACE_AWAITED_GROUP, PLACE_NAMES };
+enum place_name {
+	PLACE_ITS_KEY,
+	PLACE_ITS_GROUP,
+	PLACE_AWAITED_GROUP,
+	PLACE_KNOWN_WORKER,
+	PLACE_ONLINE_WORKER,
+	PLACE_NAMES
+};
 
 /* Tasks that are connected by dependencies or groups form a unit, which lives in one cell. */
 struct place_task {
@@ -66,6 +73,10 @@ uint64_t place_hash(const char *name);
 struct cell_set place_cells(struct cell_list list);
 /* Returns the cell for a hash. The choice changes only if that cell leaves the set, or if a new cell takes its place. */
 uint32_t place_choose(const struct cell_set *cells, uint64_t hash);
+/* Returns the task's DTSS_TAG_ON tag, or NULL. The specification need not be valid. */
+const char *const *place_worker_tag(const struct dtss_task_spec *spec);
+/* Returns the name of the worker that decides the cell of a solved or refused task, or NULL. */
+const char *place_worker(const struct place_plan *plan, size_t i);
 /* Fills in specs, tasks and count. first has the size of the caller's version. Returns 1 if it has failed the request. */
 int place_begin(struct dtss_node *n, struct node_request *r, struct place_plan *plan,
 		const struct dtss_task_spec *first, size_t count);

@@ -12,7 +12,7 @@ struct place_put {
 	struct place_plan plan;
 	struct dtss_request *request;
 	struct dtss_schedule def;
-	char watcher[DTSS_NAME_LEN_MAX + 1]; /* the worker or host of a file or boot trigger; "": none */
+	char watcher[DTSS_NAME_LEN_MAX + 1]; /* the worker or host that the trigger or a task names; "": none */
 };
 
 /* Finds NAME in "file:NAME:..." or "boot:NAME". Otherwise the result is "". */
@@ -147,6 +147,12 @@ static void place_put_look_up(struct dtss_node *n, struct dtss_time now, struct 
 	const uint32_t flags = CELL_ASK_LOCAL | CELL_ASK_SYSTEM;
 
 	place_watcher(put->def.signal, put->watcher);
+	for (size_t i = 0; i < put->plan.count && put->watcher[0] == '\0'; i++) {
+		const char *const *tag = place_worker_tag(&put->plan.specs[i]);
+
+		if (tag != NULL)
+			(void)snprintf(put->watcher, sizeof put->watcher, "%s", *tag + strlen(DTSS_TAG_ON));
+	}
 	CELL_SET_EACH (cell, &n->cells->members) {
 		if (cell_ask(n, now, r, cell, &schedule, flags, NULL) == NULL ||
 		    (put->watcher[0] != '\0' && cell_ask(n, now, r, cell, &workers, flags, NULL) == NULL)) {
@@ -157,10 +163,28 @@ static void place_put_look_up(struct dtss_node *n, struct dtss_time now, struct 
 	cell_when_all(r, place_put_looked_up);
 }
 
-static int place_put(struct dtss_node *n, struct dtss_time now, struct node_request *r,
-		     const struct dtss_request *request, int stay)
+/* The copy has the tasks with their default queues. */
+static int place_put_keep(struct dtss_node *n, struct node_request *r, struct place_put *put,
+			  struct dtss_schedule_request known)
 {
-	struct place_put *put = keep_take(&r->keep, sizeof *put);
+	const struct dtss_request request = {
+		.size = sizeof request, .type = DTSS_REQUEST_SCHEDULE, .u.schedule = &known, .once = r->once
+	};
+
+	put->def.task = put->plan.specs;
+	known.schedule = &put->def;
+	put->request = cell_keep_request(n, r, &request);
+	if (put->request == NULL)
+		return 0;
+	put->def = *put->request->u.schedule->schedule;
+	memcpy(put->plan.specs, put->def.task, put->plan.count * sizeof *put->plan.specs);
+	return 1;
+}
+
+static int place_put(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+		     const struct dtss_schedule_request *known, int stay)
+{
+	struct place_put *put = r->route = keep_take(&r->keep, sizeof *put);
 	struct dtss_problem problem;
 	size_t at;
 
@@ -168,26 +192,22 @@ static int place_put(struct dtss_node *n, struct dtss_time now, struct node_requ
 		node_answer(n, r, DTSS_E_NOMEM, 0);
 		return 1;
 	}
-	r->route = put;
-	put->request = cell_keep_request(n, r, request);
-	if (put->request == NULL)
-		return 1;
-	(void)plan_import(&put->def, put->request->u.schedule->schedule, &problem); /* The copy was checked. */
+	if (known->schedule == NULL || plan_import(&put->def, known->schedule, &problem) != 0)
+		return 0;
 	put->plan.is_schedule = 1;
 	put->plan.is_workflow = put->def.task_count > 0;
 	if (place_begin(n, r, &put->plan, put->def.task, plan_task_count(&put->def)))
 		return 1;
 	if (!stay) {
-		put->def.task = put->plan.specs;
-		((struct dtss_schedule_request *)put->request->u.schedule)->schedule = &put->def;
-		place_put_look_up(n, now, r, put);
+		if (place_put_keep(n, r, put, *known))
+			place_put_look_up(n, now, r, put);
 		return 1;
 	}
 	put->plan.fixed = (struct place_tie){ PLACE_REQUEST, cell_self(n), NULL, 0 };
 	if (schedule_find(n, put->def.name, &at) == NULL)
 		return place_put_is_refused(n, r, put);
 	put->plan.fixed = (struct place_tie){ PLACE_SCHEDULE, cell_self(n), put->def.name, 0 };
-	return request->u.schedule->what == DTSS_SCHEDULE_PUT && place_put_is_refused(n, r, put);
+	return known->what == DTSS_SCHEDULE_PUT && place_put_is_refused(n, r, put);
 }
 
 /* ---- signals ---- */
@@ -209,19 +229,13 @@ static void place_signalled(struct dtss_node *n, struct dtss_time now, struct no
 	node_answer(n, r, 0, 0);
 }
 
-/* Every agent reports its boot, and its triggers are in its own cell. Only the name of a host needs a scan. */
-static int place_is_own_boot(struct dtss_node *n, const char *signal)
+/* Every agent reports its boot, and its triggers are in its own cell. */
+static int place_is_own_boot(const struct dtss_node *n, const char *signal)
 {
-	struct dtss_worker_view worker = { 0 };
 	char name[DTSS_NAME_LEN_MAX + 1];
 
 	place_watcher(signal, name);
-	if (name[0] == '\0' || dtss_sched_worker_get(n->sched, name, &worker) == 0)
-		return name[0] != '\0';
-	for (const char *after = NULL; dtss_sched_worker_next(n->sched, after, &worker) == 0; after = worker.name)
-		if (place_is_watcher(&worker, name))
-			return 1;
-	return 0;
+	return name[0] != '\0' && worker_status_on(n->sched, name) != 0;
 }
 
 int cell_route_schedule(struct dtss_node *n, struct dtss_time now, struct node_request *r,
@@ -233,7 +247,7 @@ int cell_route_schedule(struct dtss_node *n, struct dtss_time now, struct node_r
 	if (request->u.schedule == NULL || size_import(&known, sizeof known, request->u.schedule) != 0)
 		return 0; /* Invalid requests are rejected as without cells. */
 	if (known.what == DTSS_SCHEDULE_PUT || known.what == DTSS_SCHEDULE_ADD)
-		return known.schedule != NULL && place_put(n, now, r, request, stay);
+		return place_put(n, now, r, &known, stay);
 	if (stay || known.what == DTSS_SCHEDULE_LIST || known.name == NULL || strlen(known.name) > DTSS_NAME_LEN_MAX)
 		return 0;
 	if (known.what == DTSS_SCHEDULE_SIGNAL) {

@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include "node/cells/merge/merge.h"
 
 /* Queue settings and key overrides. Each cell enforces them for its own tasks. */
 
@@ -57,9 +58,8 @@ static void place_queue_was_set(struct dtss_node *n, struct dtss_time now, struc
 
 static void place_limit_was_set(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
-	(void)now;
 	if (!place_fail_unless_all(n, r, "the limit was changed", "repeating the change is safe"))
-		cell_respond(n, r, r->call->parts);
+		merge_names_done(n, now, r);
 }
 
 static int place_wait_check(struct dtss_node *n, struct dtss_time now, struct node_request *r,
@@ -88,7 +88,8 @@ int cell_route_share(struct dtss_node *n, struct dtss_time now, struct node_requ
 	if (request->type == DTSS_REQUEST_WAIT_CHECK)
 		return place_wait_check(n, now, r, request);
 	if (request->type == DTSS_REQUEST_LIMIT_SET) {
-		cell_fan_out(n, now, r, &n->cells->members, request, 0, place_limit_was_set);
+		if (merge_begin(n, r, DTSS_LIST_MAX) != NULL)
+			cell_fan_out(n, now, r, &n->cells->members, request, 0, place_limit_was_set);
 		return 1;
 	}
 	if (request->u.queue_settings == NULL ||

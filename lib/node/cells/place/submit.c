@@ -152,6 +152,8 @@ static int place_is_plainly_here(const struct dtss_node *n, const struct dtss_ta
 	for (size_t i = 0; i < spec->label_count; i++)
 		if (spec->labels[i].name == NULL || strcmp(spec->labels[i].name, DTSS_LABEL_GROUP) == 0)
 			return 0;
+	if (placement->cells.count > 1 && place_worker_tag(spec) != NULL)
+		return 0;
 	if (spec->key == NULL)
 		return cell_list_has(placement->cells, cell_self(n));
 	cells = place_cells(placement->cells);

@@ -1,0 +1,432 @@
+/* SPDX-License-Identifier: MIT */
+/* The cell in which a task is created. */
+#include <check.h>
+#include <stdio.h>
+#include <string.h>
+#include "node/cells/place/plan.h"
+#include "support/cells/cell_net.h"
+
+Suite *suite_unit_cell_place(void);
+
+#define SPEC(...) ((struct dtss_task_spec){ .size = sizeof(struct dtss_task_spec), __VA_ARGS__ })
+#define IN_GROUP(name) .labels = &(struct dtss_pair){ DTSS_LABEL_GROUP, name }, .label_count = 1
+#define AFTER(id) .after = &(struct dtss_after){ .task = { id } }, .after_count = 1
+#define HOUR_NS INT64_C(3600000000000)
+
+static struct cell_net net;
+static struct dtss_answer answer;
+static struct dtss_request request; /* the options of the next submit */
+static struct cell_previous previous;
+static const struct dtss_once once = { .size = sizeof once, .key = "k", .client = "c", .hash = 1 };
+
+static void setup(void)
+{
+	net_open(&net, 3);
+	net_place(&net, "all", "012");
+	net_place(&net, "far", "12");
+	net_place(&net, "one", "1");
+	net_place(&net, "two", "2");
+	memset(&request, 0, sizeof request);
+}
+
+static void teardown(void)
+{
+	net_close(&net);
+}
+
+static int submit_many(uint32_t entry, const struct dtss_task_spec *specs, size_t count)
+{
+	request.type = DTSS_REQUEST_SUBMIT;
+	request.u.submit.specs = specs;
+	request.u.submit.count = count;
+	return net_ask(&net, entry, &request, &answer);
+}
+
+static int submit(uint32_t entry, struct dtss_task_spec spec)
+{
+	return submit_many(entry, &spec, 1);
+}
+
+static uint64_t id_of(uint32_t entry, struct dtss_task_spec spec)
+{
+	ck_assert_msg(submit(entry, spec) == 0, "%d: %s", answer.result, answer.problem.expected);
+	return answer.u.submit.ids[0].v;
+}
+
+static uint32_t cell_of(uint32_t entry, struct dtss_task_spec spec)
+{
+	return DTSS_TASK_CELL(id_of(entry, spec));
+}
+
+static uint64_t created_in(uint32_t cell)
+{
+	struct dtss_stats stats = { .size = sizeof stats };
+
+	dtss_sched_stats(dtss_node_sched(net.cells[cell].node), &stats);
+	return stats.totals[0];
+}
+
+/* Returns a name that hashes to that cell of the queue "all". */
+static const char *name_for(uint32_t cell)
+{
+	static const char *const names[] = { "a", "b", "c", "d", "e", "f", "g", "h", "i", "j", "k", "l" };
+	const struct cell_set all = { { 7 } };
+	size_t i = 0;
+
+	while (place_choose(&all, place_hash(names[i])) != cell)
+		ck_assert_uint_lt(++i, sizeof names / sizeof names[0]);
+	return names[i];
+}
+
+static void assert_says(const char *text)
+{
+	ck_assert_msg(strstr(answer.problem.expected, text) != NULL, "%s", answer.problem.expected);
+}
+
+/* Changes net.map so that the queue "one" moves from cell 1 to cell 2. No cell has that version yet. */
+static void move_queue(void)
+{
+	static const uint8_t one = 1, two = 2;
+	struct cell_placement *placement = &net.placements[2];
+
+	previous = (struct cell_previous){ { &one, 1 }, net_now(&net).wall_ns + HOUR_NS };
+	*placement = (struct cell_placement){ "one", ++net.map.version, { &two, 1 }, &previous, 1 };
+}
+
+static void finish(uint64_t id)
+{
+	ck_assert_int_eq(net_ask_task(&net, 0, DTSS_REQUEST_CANCEL, (dtss_task_id){ id }, &answer), 0);
+}
+
+/* Stored keys depend on these values. */
+START_TEST(the_hash_is_fixed_and_even)
+{
+	const struct cell_set three = { { 7 } }, four = { { 15 } };
+	unsigned counts[4] = { 0 };
+	char name[16];
+
+	for (int i = 0; i < 4000; i++) {
+		uint32_t before, after;
+
+		(void)snprintf(name, sizeof name, "key-%d", i);
+		before = place_choose(&three, place_hash(name));
+		after = place_choose(&four, place_hash(name));
+		if (after != before && after != 3)
+			ck_abort_msg("%s moved between old cells", name);
+		counts[after]++;
+	}
+	(void)snprintf(name, sizeof name, "%u %u %u", counts[0], counts[1], counts[2]);
+	ck_assert_str_eq(name, "990 1033 1019");
+}
+END_TEST
+
+START_TEST(an_unkeyed_task_stays_in_the_entry_cell_if_it_can)
+{
+	unsigned seen = 0;
+
+	for (uint32_t entry = 0; entry < 3; entry++) {
+		ck_assert_uint_eq(cell_of(entry, SPEC(.queue = "all")), entry);
+		ck_assert_uint_eq(cell_of(entry, SPEC(.queue = "one")), 1);
+		ck_assert_uint_eq(cell_of(entry, SPEC(.name = "unplaced")), 0);
+	}
+	for (int i = 0; i < 32; i++)
+		seen |= 1U << cell_of(0, SPEC(.queue = "far"));
+	ck_assert_uint_eq(seen, 6);
+}
+END_TEST
+
+START_TEST(a_repeated_request_is_not_diverted)
+{
+	uint64_t id;
+
+	request.once = &once;
+	id = id_of(0, SPEC(.queue = "far"));
+	net_kill(&net, DTSS_TASK_CELL(id));
+	ck_assert_int_lt(submit(0, SPEC(.queue = "far")), 0);
+	net_start(&net, DTSS_TASK_CELL(id));
+	net_pass(&net, 3000);
+	ck_assert_uint_eq(id_of(0, SPEC(.queue = "far")), id);
+	ck_assert_uint_eq(created_in(1) + created_in(2), 1);
+}
+END_TEST
+
+START_TEST(names_choose_the_same_cell_through_every_entry)
+{
+	const uint32_t home = (uint32_t)_i;
+	const char *name = name_for(home);
+	const uint64_t id = id_of(0, SPEC(.queue = "all", .key = name));
+
+	ck_assert_uint_eq(DTSS_TASK_CELL(id), home);
+	for (uint32_t entry = 0; entry < 3; entry++) {
+		ck_assert_uint_eq(id_of(entry, SPEC(.queue = "all", .key = name)), id);
+		ck_assert_uint_eq(answer.u.submit.known[0], 1);
+		ck_assert_int_eq(submit(entry, SPEC(.queue = "all", .key = name, .priority = 1)), DTSS_E_CONFLICT);
+		ck_assert_uint_eq(answer.u.submit.conflict.v, id);
+		ck_assert_uint_eq(cell_of(entry, SPEC(.queue = "all", IN_GROUP(name))), home);
+		ck_assert_uint_eq(cell_of(entry, SPEC(.queue = "all", .after_group = name)), home);
+		ck_assert_uint_eq(cell_of(entry, SPEC(.queue = "all", .name = name, .singleton = 1)), home);
+		ck_assert_uint_eq(cell_of(entry, SPEC(.queue = "all", .debounce = name, .debounce_ms = 9)), home);
+		ck_assert_uint_eq(cell_of(entry, SPEC(.queue = "all", .key = "child", AFTER(id))), home);
+		ck_assert_uint_eq(cell_of(entry, SPEC(.queue = "all", .array = "1-3", AFTER(id))), home);
+	}
+}
+END_TEST
+
+START_TEST(a_dependency_across_cells_names_both)
+{
+	const struct dtss_after both[] = { { .task = { id_of(0, SPEC(.queue = "all")) } },
+					   { .task = { id_of(2, SPEC(.queue = "all")) } } };
+	const struct dtss_task_spec flow[] = { SPEC(.queue = "one"), SPEC(.queue = "two", AFTER(DTSS_TASK_SIBLING)) };
+
+	ck_assert_int_eq(submit(1, SPEC(.queue = "all", .after = both, .after_count = 2)), DTSS_E_INVALID);
+	ck_assert_str_eq(answer.problem.field, "after");
+	assert_says("task 1 is in cell 0 and task 2199023255553 is in cell 2");
+	ck_assert_int_eq(submit(1, SPEC(.queue = "far", AFTER(1))), DTSS_E_INVALID);
+	assert_says("task 1 is in cell 0 and queue \"far\" is in cells 1,2");
+	ck_assert_int_eq(submit(0, SPEC(.queue = "all", .name = name_for(1), .singleton = 1, AFTER(1))),
+			 DTSS_E_INVALID);
+	assert_says("\" is in cell 1");
+	ck_assert_int_eq(submit_many(0, flow, 2), DTSS_E_INVALID);
+	ck_assert_uint_eq(answer.problem.index, 1);
+	assert_says("queue \"one\" is in cell 1 and queue \"two\" is in cell 2");
+	ck_assert_uint_eq(created_in(0) + created_in(1) + created_in(2), 2);
+}
+END_TEST
+
+START_TEST(a_group_stays_in_one_cell)
+{
+	const char *name = name_for(0);
+	const struct dtss_task_spec flow[] = { SPEC(.queue = "all", IN_GROUP(name)),
+					       SPEC(.queue = "two", IN_GROUP(name)) };
+	struct dtss_request close = { .type = DTSS_REQUEST_GROUP, .u.group = { name, 1 } };
+
+	ck_assert_int_eq(submit_many(1, flow, 2), 0);
+	ck_assert_uint_eq(created_in(2), 2);
+	ck_assert_uint_eq(cell_of(1, flow[0]), 2);
+	ck_assert_uint_eq(cell_of(1, SPEC(.queue = "all", .after_group = name)), 2);
+	ck_assert_int_eq(submit(0, SPEC(.queue = "one", IN_GROUP(name))), DTSS_E_INVALID);
+	assert_says("\" is in cell 2 and queue \"one\" is in cell 1");
+	ck_assert_int_eq(submit(0, SPEC(.queue = "one", .after_group = "none")), DTSS_E_NOT_FOUND);
+
+	net_kill(&net, 1);
+	ck_assert_int_eq(net_ask(&net, 0, &close, &answer), 0);
+	ck_assert(answer.u.groups.groups->closed && answer.u.groups.groups->tasks[0] == 3);
+	close.u.group.name = "none";
+	ck_assert_int_eq(net_ask(&net, 0, &close, &answer), DTSS_E_NOT_LEADER);
+	assert_says("cell 1 is unreachable");
+	ck_assert_int_eq(submit(0, SPEC(.queue = "two", .after_group = "none")), DTSS_E_NOT_LEADER);
+	ck_assert_uint_eq(cell_of(0, SPEC(.queue = "two", .key = "k", IN_GROUP("new"))), 2);
+}
+END_TEST
+
+START_TEST(a_task_for_one_worker_goes_to_its_cell)
+{
+	const char *const tag = DTSS_TAG_ON "host";
+	const struct dtss_heartbeat beat = { sizeof beat, "w", .kind = DTSS_WORKER_PLACEMENT, .tags = &tag,
+					     .tag_count = 1 };
+	struct dtss_request heartbeat = { .type = DTSS_REQUEST_HEARTBEAT, .u.heartbeat = &beat };
+	struct dtss_task_spec spec = SPEC(.queue = "all", .key = name_for(0), .tags = &tag, .tag_count = 1);
+	uint64_t id;
+
+	ck_assert_int_eq(submit(0, spec), DTSS_E_INVALID);
+	assert_says("worker \"host\" is not registered in any cell and queue \"all\" is in cells 0,1,2");
+	ck_assert_int_eq(net_ask(&net, 2, &heartbeat, &answer), 0);
+	id = id_of(0, spec);
+	ck_assert_uint_eq(DTSS_TASK_CELL(id), 2);
+
+	net_pass(&net, 60000); /* The worker moves to cell 1. */
+	ck_assert_int_eq(net_ask(&net, 1, &heartbeat, &answer), 0);
+	ck_assert_uint_eq(id_of(1, spec), id);
+	spec.key = NULL;
+	for (uint32_t entry = 0; entry < 3; entry++)
+		ck_assert_uint_eq(cell_of(entry, spec), 1);
+}
+END_TEST
+
+START_TEST(a_batch_is_split_only_if_it_must_and_can_be_repeated)
+{
+	const struct dtss_task_spec specs[] = { SPEC(.queue = "one"), SPEC(.queue = "all"), SPEC(.queue = "two"),
+						SPEC(.queue = "all", AFTER(DTSS_TASK_SIBLING + 2)) };
+	dtss_task_id ids[4];
+
+	ck_assert_int_eq(submit_many(0, specs, 2), 0);
+	ck_assert_uint_eq(created_in(1), 2);
+	ck_assert_int_eq(submit_many(0, specs, 4), DTSS_E_INVALID);
+	assert_says("the batch spans cells 0,1,2");
+	request.once = &once;
+	ck_assert_int_eq(submit_many(0, specs, 4), 0);
+	memcpy(ids, answer.u.submit.ids, sizeof ids);
+	ck_assert_int_eq(submit_many(0, specs, 4), 0);
+	ck_assert_mem_eq(ids, answer.u.submit.ids, sizeof ids);
+	ck_assert_uint_eq(created_in(0) + created_in(1) + created_in(2), 6);
+	ck_assert_int_eq(net_ask_task(&net, 0, DTSS_REQUEST_GET, ids[3], &answer), 0);
+	ck_assert_uint_eq(answer.u.task->spec->after[0].task.v, ids[2].v);
+}
+END_TEST
+
+START_TEST(a_partial_batch_is_an_error_that_says_so)
+{
+	struct dtss_task_spec specs[] = { SPEC(.queue = "one", .key = "a"), SPEC(.queue = "two", .key = "b"),
+					  SPEC(.queue = "two", .key = "c") };
+
+	net_kill(&net, 2);
+	ck_assert_int_eq(submit_many(0, specs, 3), DTSS_E_UNKNOWN);
+	assert_says("only part of the batch was accepted, by cell 1; cell 2 is unreachable");
+	net_start(&net, 2);
+	net_pass(&net, 3000);
+	ck_assert_int_eq(submit_many(0, specs, 3), 0);
+	ck_assert_mem_eq(answer.u.submit.known, "\1\0\0", 3);
+
+	specs[2].priority = 1;
+	ck_assert_int_eq(submit_many(0, specs, 3), DTSS_E_CONFLICT);
+	ck_assert_uint_eq(answer.problem.index, 2);
+	specs[0].key = "new";
+	ck_assert_int_eq(submit_many(0, specs, 3), DTSS_E_STATE);
+	assert_says("by cell 1; cell 2 rejected task [2]: expected an idempotency key");
+}
+END_TEST
+
+START_TEST(a_key_is_found_after_its_queue_has_moved)
+{
+	const struct dtss_principal alice = { sizeof alice, "alice", .role = DTSS_ROLE_SUBMITTER };
+	const struct dtss_task_spec specs[] = { SPEC(.queue = "one", .key = "new"),
+						SPEC(.queue = "one", .key = "old") };
+	uint64_t id;
+
+	request.principal = _i ? &alice : NULL;
+	id = id_of(0, specs[1]);
+	finish(id);
+	move_queue();
+	net_publish(&net);
+	for (uint32_t entry = 0; entry < 3; entry++) {
+		ck_assert_int_eq(submit_many(entry, specs, 2), 0);
+		ck_assert_uint_eq(answer.u.submit.ids[0].v, DTSS_CELL_FIRST_ID(2));
+		ck_assert_uint_eq(answer.u.submit.ids[1].v, id);
+	}
+	ck_assert_int_eq(net_ask_task(&net, 0, DTSS_REQUEST_RETRY, (dtss_task_id){ id }, &answer), DTSS_E_STATE);
+	assert_says("cell 1, but queue \"one\" has moved to cell 2");
+
+	net_kill(&net, 1);
+	ck_assert_int_eq(submit(2, specs[1]), DTSS_E_NOT_LEADER);
+	assert_says("cell 1 is unreachable");
+	ck_assert_int_eq(submit(2, specs[0]), 0);
+	ck_assert_int_eq(submit(2, SPEC(.queue = "one")), 0);
+	previous.until_ns = net_now(&net).wall_ns;
+	net_publish(&net);
+	ck_assert_uint_eq(cell_of(2, SPEC(.queue = "one", .key = "later")), 2);
+}
+END_TEST
+
+START_TEST(a_request_key_is_remembered_after_its_queue_has_moved)
+{
+	uint64_t id;
+
+	request.once = &once;
+	id = id_of(1, SPEC(.queue = "one"));
+	move_queue();
+	net_publish(&net);
+	ck_assert_uint_eq(id_of(1, SPEC(.queue = "one")), id);
+}
+END_TEST
+
+START_TEST(a_new_home_waits_until_the_old_one_has_the_map)
+{
+	const struct dtss_task_spec spec = SPEC(.queue = "one", .key = "k");
+	uint64_t id;
+
+	move_queue();
+	net_put_map(&net, 2);
+	net_settle(&net);
+	ck_assert_int_eq(submit(2, spec), DTSS_E_NOT_LEADER);
+	assert_says("cell 1 has not received the current cell map");
+	request.u.submit.specs = &spec;
+	net_begin(&net, 2, &request);
+	net_pass(&net, 100);
+	id = id_of(0, spec); /* Cells 0 and 1 still have the old map. */
+	ck_assert_uint_eq(DTSS_TASK_CELL(id), 1);
+	net_put_map(&net, 1);
+	ck_assert_int_eq(net_await(&net, 2, &answer), 0);
+	ck_assert_uint_eq(answer.u.submit.ids[0].v, id);
+	ck_assert_uint_eq(cell_of(0, SPEC(.queue = "one", .key = "routed on")), 2);
+}
+END_TEST
+
+START_TEST(a_submit_that_waits_for_the_store_notices_a_new_map)
+{
+	const uint64_t done = id_of(1, SPEC(.queue = "one"));
+	const struct dtss_task_spec specs[] = { SPEC(.queue = "one", .key = "k"), SPEC(.queue = "one", AFTER(done)) };
+
+	finish(done);
+	net_pass(&net, 10);
+	move_queue();
+	net_put_map(&net, 1);
+	ck_assert_int_eq(submit_many(1, specs, 2), DTSS_E_NOT_LEADER);
+	ck_assert_uint_eq(created_in(1), 1);
+}
+END_TEST
+
+START_TEST(an_outbox_and_a_selected_cell_obey_the_placement)
+{
+	struct dtss_once receipt = { sizeof receipt, .key = "1", .client = "outbox", .part = UINT64_MAX };
+	uint64_t id;
+
+	request.cell_flags = DTSS_CELLS_ONE;
+	request.cell = 2;
+	ck_assert_uint_eq(cell_of(0, SPEC(.queue = "all")), 2);
+	ck_assert_int_eq(submit(0, SPEC(.queue = "all", .key = name_for(1))), DTSS_E_INVALID);
+	assert_says("is in cell 1 and the request is for cell 2");
+
+	request = (struct dtss_request){ .once = &receipt };
+	ck_assert_int_eq(submit(1, SPEC(.queue = "two")), DTSS_E_INVALID);
+	assert_says("the outbox is for cell 1 and queue \"two\" is in cell 2");
+	id = id_of(1, SPEC(.queue = "one"));
+	move_queue();
+	net_publish(&net);
+	ck_assert_uint_eq(id_of(1, SPEC(.queue = "one")), id);
+}
+END_TEST
+
+START_TEST(the_callers_rights_and_default_queue_apply)
+{
+	const char *const queue = "two";
+	const struct dtss_principal bob = { sizeof bob, "bob", DTSS_ROLE_SUBMITTER, .queues = &queue,
+					    .queue_count = 1 };
+	dtss_task_id id;
+
+	request.principal = &bob;
+	id.v = id_of(0, SPEC(.name = "job"));
+	ck_assert_int_eq(submit(1, SPEC(.queue = "default")), DTSS_E_DENIED);
+	ck_assert_int_eq(submit(0, SPEC(.queue = "one")), DTSS_E_DENIED);
+	ck_assert_int_eq(submit(0, SPEC(.label_count = 1)), DTSS_E_INVALID);
+	ck_assert_int_eq(net_ask_task(&net, 2, DTSS_REQUEST_GET, id, &answer), 0);
+	ck_assert_str_eq(answer.u.task->spec->queue, "two");
+	ck_assert_str_eq(answer.u.task->spec->owner, "bob");
+	ck_assert_int_eq(net_ask_task(&net, 0, DTSS_REQUEST_EXPLAIN, id, &answer), 0);
+	ck_assert_ptr_nonnull(strstr(answer.u.explanation->text, "; the task is in cell 2, and only the workers"));
+}
+END_TEST
+
+Suite *suite_unit_cell_place(void)
+{
+	Suite *suite = suite_create("unit/cell_place");
+	TCase *tcase = tcase_create("all");
+
+	tcase_add_checked_fixture(tcase, setup, teardown);
+	tcase_add_test(tcase, the_hash_is_fixed_and_even);
+	tcase_add_test(tcase, an_unkeyed_task_stays_in_the_entry_cell_if_it_can);
+	tcase_add_test(tcase, a_repeated_request_is_not_diverted);
+	tcase_add_loop_test(tcase, names_choose_the_same_cell_through_every_entry, 0, 3);
+	tcase_add_test(tcase, a_dependency_across_cells_names_both);
+	tcase_add_test(tcase, a_group_stays_in_one_cell);
+	tcase_add_test(tcase, a_task_for_one_worker_goes_to_its_cell);
+	tcase_add_test(tcase, a_batch_is_split_only_if_it_must_and_can_be_repeated);
+	tcase_add_test(tcase, a_partial_batch_is_an_error_that_says_so);
+	tcase_add_loop_test(tcase, a_key_is_found_after_its_queue_has_moved, 0, 2);
+	tcase_add_test(tcase, a_request_key_is_remembered_after_its_queue_has_moved);
+	tcase_add_test(tcase, a_new_home_waits_until_the_old_one_has_the_map);
+	tcase_add_test(tcase, a_submit_that_waits_for_the_store_notices_a_new_map);
+	tcase_add_test(tcase, an_outbox_and_a_selected_cell_obey_the_placement);
+	tcase_add_test(tcase, the_callers_rights_and_default_queue_apply);
+	suite_add_tcase(suite, tcase);
+	return suite;
+}
