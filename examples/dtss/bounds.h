@@ -33,6 +33,7 @@
 #define WAIT_FEW 8         /* so many are looked at one by one: events are those of all tasks */
 #define WAIT_PAGE_MIN 50   /* tasks for which a page of a list costs less than to look at each */
 #define WAIT_LOOK_MS 60000 /* all are looked at again after so long, whatever events say */
+#define WAIT_CELL_MS 60000 /* A cell that becomes unreachable is waited for this long: a failover or a restart. */
 #define WAIT_NEXT_MS 60000 /* so long what was skipped may take to be retried behind another: what never can be stays */
 #define FOLLOWERS_WAIT_MS 10000 /* so long retry --group waits to count the skipped tasks that follow */
 #define FOLLOWERS_LOOK_MS 50    /* between two looks at them */

@@ -109,6 +109,13 @@ wrappers() ( # RELEASE_DIR, then SOURCE and BUILD of the wrappers, then PROGRAMS
 	exit $code
 )
 
+# The clients of a release wait for tasks in another cell than the one that they talk to.
+waits() ( # BUILD of the release, SCENARIO
+	script=$PWD/tests/story/cells/events.py
+	cd "$(mktemp -d "$dir/cells.XXXXXX")" &&
+		DTSS_BUILD=$today DTSS_CLIENTS=$1 DTSS_PYTHON=$1/python python3 -B "$script" "$2"
+)
+
 $MAKE -s --no-print-directory BUILD="$BUILD" CC="$CC" all stage python || exit 1
 for release in tests/release/[0-9]*; do
 	version=${release##*/}
@@ -130,7 +137,11 @@ for release in tests/release/[0-9]*; do
 	wrappers "$PWD/$release" "$dir/$version" "$old" "$today" || wrong 'the output differs'
 	what="wrappers of today, scheduler of $version"
 	wrappers "$PWD/$release" "$PWD" "$today" "$old" || wrong 'the output differs'
-	mixtures=$((mixtures + 2))
+	what="clients of $version, cells of today"
+	$MAKE -s --no-print-directory -C "$dir/$version" BUILD=build CC="$CC" build/wrapper-cpp build/wrapper-go build/wrapper-python || exit 1
+	waits "$old" the_cli_waits_for_many_tasks_of_several_cells || wrong 'dtss cannot wait'
+	waits "$old" wrappers_wait_for_tasks_of_another_cell || wrong 'a wrapper cannot wait'
+	mixtures=$((mixtures + 3))
 done
 [ $bad = 0 ] || tail -n 5 "$dir"/*.log
 echo "release releases=$releases mixtures=$mixtures upgrades=$upgrades violations=$bad"

@@ -138,6 +138,8 @@ static int again_loop(const struct cli *cli, struct call *call, const char *meth
 		call->reached |= members_can_fail_over() && !identity_is_pending(); /* by an earlier request */
 		if (call_succeeded(call))
 			return 0;
+		if (call->skips_cells && call->status && cells_response_is_partial())
+			return -1;
 		if (call->once && call->reached && again_of(call) == AWAY_MAYBE && again_knows_keys(cli, call))
 			limit_ms = AWAY_MS_MAX;
 		if (!again_may(call) || !call->reached ||

@@ -84,6 +84,11 @@ static size_t call_receive(char *data, size_t one, size_t count, void *ctx)
 static struct curl_slist *call_headers(const struct cli *cli, struct call *call, const char *method,
 				       enum call_type type)
 {
+	if (strcmp(method, "GET") == 0 && call->cell && !cli->only_cell) {
+		(void)snprintf(call->cell_line, sizeof call->cell_line, CELL_HEADER ": %u", call->cell - CALL_CELL(0));
+		call->cell_header = (struct curl_slist){ .data = call->cell_line, .next = identity_headers(cli, type) };
+		return &call->cell_header;
+	}
 	if (strcmp(method, "GET") == 0 || type == CALL_BYTES || (!call->client[0] && task_new_key(call->client) != 0))
 		return identity_headers(cli, type);
 	if (call->own_key)

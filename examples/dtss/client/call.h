@@ -18,12 +18,16 @@ struct call {
 	unsigned number;       /* likewise, of what changes something: the same when the same is asked again */
 	struct curl_slist key; /* its Idempotency-Key, before the other headers */
 	char key_line[sizeof ONCE_HEADER + DTSS_NAME_LEN_MAX + 16];
-	int will_follow;             /* set by the caller of a submit: the task's output must wait for this client */
-	struct curl_slist follow;    /* the header that says so */
-	const char *own_key;         /* set by who asks: the user's, in place of client and number; NULL: none */
-	char client[TASK_KEY_LEN];   /* in front of all its numbers; "": not yet */
-	int quiet;                   /* likewise: a refusal is an answer too, and is not told */
-	int advisory;                /* likewise: a missing cell does not make the command fail */
+	int will_follow;           /* set by the caller of a submit: the task's output must wait for this client */
+	struct curl_slist follow;  /* the header that says so */
+	const char *own_key;       /* set by who asks: the user's, in place of client and number; NULL: none */
+	char client[TASK_KEY_LEN]; /* in front of all its numbers; "": not yet */
+	int quiet;                 /* likewise: a refusal is an answer too, and is not told */
+	int advisory;              /* likewise: a missing cell does not make the command fail */
+	int skips_cells;           /* likewise: fail silently and at once if another cell is unreachable */
+	unsigned cell;             /* likewise: CALL_CELL() of the only cell to ask, unless --cell names one; 0: all */
+	struct curl_slist cell_header;
+	char cell_line[sizeof CELL_HEADER + 16];
 	int unread;                  /* likewise: nobody needs what was created, so json is null after a 201 */
 	long timeout_ms;             /* likewise: for a request that may take long; 0: CALL_TIMEOUT_MS */
 	uint64_t retry_after_ms;     /* as the server says; 0: it does not */
@@ -34,6 +38,8 @@ struct call {
 	size_t cap;
 	json_t *json; /* the same, or NULL */
 };
+
+#define CALL_CELL(number) ((unsigned)(number) + 1)
 
 enum call_type { CALL_JSON = 0, CALL_LINES = 1, CALL_BYTES = 2 };
 

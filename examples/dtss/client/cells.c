@@ -24,6 +24,16 @@ void cells_note_response(void)
 		missing[cell] |= in_response[cell];
 }
 
+int cells_response_lacks(unsigned cell)
+{
+	return in_response[cell % DTSS_CELLS_MAX];
+}
+
+int cells_response_is_partial(void)
+{
+	return memchr(in_response, 1, sizeof in_response) != NULL;
+}
+
 void cells_note_missing(unsigned cell)
 {
 	missing[cell % DTSS_CELLS_MAX] = 1;

@@ -11,6 +11,8 @@
 
 void cells_header(const char *line, size_t len); /* for each line of a response's head */
 void cells_note_response(void);                  /* The command's result depends on the last response. */
+int cells_response_lacks(unsigned cell);         /* Returns 1 if the last response lacked that cell. */
+int cells_response_is_partial(void);             /* Returns 1 if it lacked any cell. */
 void cells_note_missing(unsigned cell);
 void cells_forget(void);
 /* Returns a sentence that names the missing cells, or "". It is valid until the next call. */

@@ -78,8 +78,10 @@ void event_print(const struct cli *cli, const json_t *event)
 		return;
 	}
 	task_when(event, "time", when, sizeof when);
-	output_printf(stdout, "%s  %lld  ", cli->terminal ? when : task_text(event, "time"),
-		      (long long)task_number(event, "seq"));
+	output_printf(stdout, "%s  ", cli->terminal ? when : task_text(event, "time"));
+	if (json_object_get(event, "cell"))
+		printf("%lld:", (long long)task_number(event, "cell"));
+	printf("%lld  ", (long long)task_number(event, "seq"));
 	print_subject(event);
 	fputs(": ", stdout);
 	print_change(event);

@@ -5,24 +5,15 @@
 #include <unistd.h>
 #include "dtss/cli.h"
 #include "dtss/client/again.h"
+#include "dtss/monitor/event_cells.h"
 #include "dtss/monitor/event_print.h"
 #include "dtss/tasks/filter.h"
 #include "dtss/tasks/view.h"
 
 /* dtss events. It polls, and so shares the handling of restarts and failovers with all other commands. */
-#define HTTP_GONE 410
-
-enum outcome { READ_FAILED = -1, READ_OK, READ_GONE };
-
-struct reader {
-	struct cli *cli;
-	struct call call;
-	char query[CALL_PATH_MAX];
-	json_int_t after; /* the last event that was examined */
-};
 
 /* Returns 0 with the response in r->call, or -1. An error is printed unless its status is 410. */
-static int reader_get(struct reader *r, const char *path)
+int reader_get(struct reader *r, const char *path)
 {
 	int rc = r->cli->follow ? call_persist_lines(r->cli, &r->call, "GET", path, NULL) :
 				  call_fetch(r->cli, &r->call, path);
@@ -83,12 +74,11 @@ static enum outcome read_range(struct reader *r, json_int_t after, json_int_t la
 }
 
 /* The log can be read only forwards, so this reads earlier and earlier ranges. They shrink where the stored events begin. */
-static enum outcome print_tail(struct reader *r, json_int_t latest)
+enum outcome read_tail(struct reader *r, json_int_t latest, json_t *all)
 {
 	const size_t wanted = r->cli->tail ? r->cli->tail : EVENTS_TAIL;
 	json_int_t start = latest, size = EVENTS_RANGE_MIN, size_max = DTSS_EVENTS_MAX;
 	enum outcome outcome = READ_OK;
-	json_t *all = json_array();
 	size_t count = 0;
 
 	while (outcome != READ_FAILED && count < wanted && start > 0 && size > 0 &&
@@ -98,10 +88,9 @@ static enum outcome print_tail(struct reader *r, json_int_t latest)
 		size = size < start ? size : start;
 		outcome = read_range(r, start - size, start, found);
 		if (outcome == READ_OK) {
-			if (json_array_extend(found, all) != 0)
+			if (json_array_extend(found, all) != 0 || json_array_clear(all) != 0 ||
+			    json_array_extend(all, found) != 0)
 				abort();
-			json_decref(all);
-			all = json_incref(found);
 			count = json_array_size(all);
 			start -= size;
 			size = size * 4 < size_max ? size * 4 : size_max;
@@ -110,15 +99,30 @@ static enum outcome print_tail(struct reader *r, json_int_t latest)
 		}
 		json_decref(found);
 	}
-	for (size_t i = count > wanted ? count - wanted : 0; outcome != READ_FAILED && i < count; i++)
-		event_print(r->cli, json_array_get(all, i));
-	json_decref(all);
-	if (outcome == READ_FAILED || fflush(stdout) != 0)
-		return READ_FAILED;
-	if (count < wanted && start > 0 && size > 0)
-		say("searched only the events after number %lld; use --after to start earlier", (long long)start);
+	r->searched_from = count < wanted && size > 0 ? start : 0;
 	r->after = latest;
-	return READ_OK;
+	return outcome == READ_FAILED ? READ_FAILED : READ_OK;
+}
+
+enum outcome print_last(const struct cli *cli, const json_t *events)
+{
+	const size_t wanted = cli->tail ? cli->tail : EVENTS_TAIL, count = json_array_size(events);
+
+	for (size_t i = count > wanted ? count - wanted : 0; i < count; i++)
+		event_print(cli, json_array_get(events, i));
+	return fflush(stdout) == 0 ? READ_OK : READ_FAILED;
+}
+
+static enum outcome print_tail(struct reader *r, json_int_t latest)
+{
+	json_t *all = json_array();
+	const enum outcome outcome = read_tail(r, latest, all) == READ_OK ? print_last(r->cli, all) : READ_FAILED;
+
+	json_decref(all);
+	if (outcome == READ_OK && r->searched_from > 0)
+		say("searched only the events after number %lld; use --after to start earlier",
+		    (long long)r->searched_from);
+	return outcome;
 }
 
 /* Returns only after an error. */
@@ -163,29 +167,51 @@ static int prepare_query(struct reader *r)
 		snprintf(id_text, sizeof id_text, "%lld", (long long)id);
 		(void)filter_drop(r->cli, "task");
 		(void)filter_set(r->cli, "task", id_text);
+		r->call.cell = CALL_CELL(DTSS_TASK_CELL((uint64_t)id)); /* No other cell has events of this task. */
 	}
 	return r->cli->filter_count > 0 && check_filters(r) != 0 ? -1 : filter_query(r->cli, r->query);
+}
+
+static enum outcome one_cell(struct reader *r, int64_t after)
+{
+	const json_int_t latest = read_latest(r);
+	const enum outcome outcome = latest < 0 ? READ_FAILED :
+				     after >= 0 ? read_range(r, after, latest, NULL) :
+						  print_tail(r, latest);
+
+	if (outcome == READ_GONE)
+		call_tell(r->cli, &r->call);
+	if (outcome == READ_OK && r->cli->follow)
+		follow(r);
+	return outcome;
 }
 
 int command_events(struct cli *cli)
 {
 	struct reader r = { .cli = cli, .call.quiet = 1 };
 	const char *after_text = filter_value(cli, "after");
+	const int is_cursor = after_text && strchr(after_text, ':');
 	enum outcome outcome = READ_FAILED;
-	json_int_t latest;
-	int64_t after = 0;
+	struct event_cells cells = { 0 };
+	int64_t after = -1;
+	int count;
 
-	if (after_text && option_number(after_text, 0, JSON_INTEGER_MAX, &after) != 0)
-		return options_refuse("dtss events", "--after %s: expected an event number of 0 or more", after_text);
+	if (is_cursor ? event_cells_parse(&cells, after_text) != 0 :
+			after_text && option_number(after_text, 0, JSON_INTEGER_MAX, &after) != 0)
+		return options_refuse("dtss events", "--after %s: expected an event number of 0 or more%s", after_text,
+				      is_cursor ? " for each cell, such as 0:1041,1:77" : "");
 	if (after_text && cli->tail)
 		return options_refuse("dtss events", "--tail cannot be combined with --after");
 	(void)filter_drop(cli, "after");
-	if (prepare_query(&r) == 0 && (latest = read_latest(&r)) >= 0)
-		outcome = after_text ? read_range(&r, after, latest, NULL) : print_tail(&r, latest);
-	if (outcome == READ_GONE)
-		call_tell(cli, &r.call);
-	if (outcome == READ_OK && cli->follow)
-		follow(&r);
+	count = prepare_query(&r) == 0 ? event_cells_find(&cells, &r) : -1;
+	if (count > 1 && after > 0)
+		say("--after %lld: each cell numbers its own events; write CELL:NUMBER for each cell, such as "
+		    "0:1041,1:77, or select a cell with --cell",
+		    (long long)after);
+	else if (count > 1 || (count >= 0 && is_cursor))
+		outcome = event_cells_print(&cells, &r, after_text != NULL);
+	else if (count >= 0)
+		outcome = one_cell(&r, after);
 	call_fini(&r.call);
 	return outcome == READ_OK && !cli->follow ? CLI_OK : CLI_FAILED;
 }

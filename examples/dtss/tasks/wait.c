@@ -8,6 +8,7 @@
 #include <unistd.h>
 #include <dtss.h>
 #include "dtss/client/again.h"
+#include "dtss/client/cells.h"
 #include "dtss/tasks/deadlock.h"
 #include "dtss/tasks/filter.h"
 #include "dtss/tasks/indices.h"
@@ -24,7 +25,15 @@
  *	look ──► tell what has ended ──all──► over
  *	  ▲                 │
  *	  └── events ◄── pause
+ *
+ * Each cell has its own events, and a cell that is unreachable does not hold up the tasks of the others.
  */
+struct wait_cell {
+	uint64_t seq;        /* the last event that was seen */
+	uint64_t give_up_ms; /* While the cell is unreachable: when to stop waiting for it. Otherwise 0. */
+	int is_skipped;      /* It has been unreachable in this refresh. */
+};
+
 struct wait {
 	struct cli *cli;
 	struct task_set *set;
@@ -32,7 +41,6 @@ struct wait {
 	struct pace pace;
 	uint64_t begin_ms;
 	uint64_t look_ms; /* when all are to be looked at again */
-	uint64_t seq;     /* the last event that was seen */
 	int no_events;    /* the scheduler is of a release without them */
 	int stopping;     /* A cancelled task was still running. No event reports its state again, so it is polled. */
 	size_t told;      /* so many of the set, in its order */
@@ -42,6 +50,7 @@ struct wait {
 	int checked;      /* Each task has been checked for a deadlock. */
 	int deadlock;     /* The wait could never end, and the error has been printed. */
 	struct wait_meant meant;
+	struct wait_cell cells[DTSS_CELLS_MAX];
 };
 
 static uint64_t wait_ms(void)
@@ -68,6 +77,46 @@ static const struct task_set_one *nth(const struct wait *w, size_t i)
 	return &w->set->tasks[w->set->by_id[i]];
 }
 
+static unsigned cell_of(json_int_t id)
+{
+	return (unsigned)DTSS_TASK_CELL((uint64_t)id) % DTSS_CELLS_MAX;
+}
+
+/* The first task after the i-th that is in another cell. */
+static size_t cell_end(const struct wait *w, size_t i)
+{
+	return task_set_from(w->set, (json_int_t)((uint64_t)nth(w, i)->id | DTSS_CELL_LAST_ID(0)) + 1);
+}
+
+static size_t count_live(const struct wait *w, size_t i, size_t end)
+{
+	size_t count = 0;
+
+	for (; i < end; i++)
+		count += !task_set_over(nth(w, i)->state);
+	return count;
+}
+
+/* After a request for that cell during a refresh. Returns 1 if it failed because the cell is unreachable. */
+static int cell_failed(struct wait *w, unsigned number)
+{
+	struct wait_cell *cell = &w->cells[number];
+
+	cell->is_skipped = w->call.skips_cells && w->call.status >= 500 && cells_response_lacks(number);
+	if (!cell->is_skipped) {
+		cell->give_up_ms = 0;
+		return 0;
+	}
+	w->look_ms = 0;
+	if (cell->give_up_ms)
+		return 1;
+	cell->give_up_ms = wait_ms() + (w->checked ? WAIT_CELL_MS : 0);
+	live_show("");
+	if (w->checked)
+		say("%s; waiting up to %d s for it", task_text(w->call.json, "error"), WAIT_CELL_MS / 1000);
+	return 1;
+}
+
 static int is_awaited(const struct wait *w, json_int_t id)
 {
 	size_t i = task_set_from(w->set, id);
@@ -91,6 +140,8 @@ static int look_at(struct wait *w, json_int_t id)
 
 	snprintf(path, sizeof path, "/tasks/%lld", (long long)id);
 	rc = call_persist(w->cli, &w->call, "GET", path, NULL);
+	if (cell_failed(w, cell_of(id)))
+		return 0;
 	see_task(w, id, rc == 0 ? w->call.json : NULL);
 	return rc == 0 || w->call.status == 404 ? 0 : -1;
 }
@@ -98,11 +149,9 @@ static int look_at(struct wait *w, json_int_t id)
 /* How many would come with a page of the list that begins with this one. */
 static size_t near_by(const struct wait *w, size_t i)
 {
-	size_t end = task_set_from(w->set, nth(w, i)->id + LIST_PAGE), count = 0;
+	const size_t end = task_set_from(w->set, nth(w, i)->id + LIST_PAGE);
 
-	for (; i < end; i++)
-		count += !task_set_over(nth(w, i)->state);
-	return count;
+	return count_live(w, i, end < cell_end(w, i) ? end : cell_end(w, i));
 }
 
 /* Gives the first that was not looked at, or 0: told. */
@@ -114,8 +163,15 @@ static size_t look_at_page(struct wait *w, size_t i)
 	int rc = 0;
 
 	snprintf(path, sizeof path, "/tasks?limit=%d&after=%lld", LIST_PAGE, (long long)nth(w, i)->id - 1);
-	if (call_persist(w->cli, &w->call, "GET", path, NULL) != 0)
-		return 0;
+	w->call.cell = CALL_CELL(cell_of(nth(w, i)->id));
+	w->call.quiet = 1;
+	rc = call_persist(w->cli, &w->call, "GET", path, NULL);
+	w->call.cell = 0;
+	w->call.quiet = 0;
+	if (cell_failed(w, cell_of(nth(w, i)->id)))
+		return cell_end(w, i);
+	if (rc != 0) /* The request for one task reports the error. */
+		return w->call.status && look_at(w, nth(w, i)->id) == 0 ? i + 1 : 0;
 	page = json_incref(w->call.json);
 	json_array_foreach (json_object_get(page, "tasks"), at, task) {
 		json_int_t id = task_number(task, "id");
@@ -136,7 +192,7 @@ static int look_at_all(struct wait *w)
 	size_t i = 0;
 
 	while (i < w->set->count) {
-		if (task_set_over(nth(w, i)->state)) {
+		if (task_set_over(nth(w, i)->state) || w->cells[cell_of(nth(w, i)->id)].is_skipped) {
 			i++;
 		} else if (near_by(w, i) < WAIT_PAGE_MIN) {
 			if (look_at(w, nth(w, i++)->id) != 0)
@@ -151,12 +207,19 @@ static int look_at_all(struct wait *w)
 /* ---- events ---- */
 
 /* What happens from here on will be among the events. */
-static int events_from_here(struct wait *w)
+static int events_from_here(struct wait *w, unsigned cell)
 {
-	if (call_persist(w->cli, &w->call, "GET", "/stats", NULL) != 0)
-		return -1;
-	w->seq = (uint64_t)task_number(w->call.json, "seq");
-	return 0;
+	int rc;
+
+	w->call.quiet = 1;
+	rc = call_persist(w->cli, &w->call, "GET", "/stats", NULL);
+	w->call.quiet = 0;
+	if (cell_failed(w, cell) || w->call.status == 404) /* There is no such cell, and so no such task. */
+		return 0;
+	if (rc != 0 && w->call.status)
+		call_tell(w->cli, &w->call);
+	w->cells[cell].seq = (uint64_t)task_number(w->call.json, "seq");
+	return rc;
 }
 
 static void see_event(struct wait *w, const json_t *event)
@@ -169,7 +232,7 @@ static void see_event(struct wait *w, const json_t *event)
 		task_set_see(w->set, task_number(event, "task"), to);
 }
 
-static size_t take_events(struct wait *w)
+static size_t take_events(struct wait *w, unsigned cell)
 {
 	char *rest = w->call.text, *line;
 	size_t count = 0;
@@ -177,7 +240,7 @@ static size_t take_events(struct wait *w)
 	while ((line = strsep(&rest, "\n")) && line[0]) {
 		json_t *event = json_loads(line, 0, NULL);
 
-		w->seq = (uint64_t)task_number(event, "seq");
+		w->cells[cell].seq = (uint64_t)task_number(event, "seq");
 		if (strcmp(task_text(event, "type"), "task") == 0)
 			see_event(w, event);
 		json_decref(event);
@@ -187,39 +250,81 @@ static size_t take_events(struct wait *w)
 }
 
 /* 0, or -1: told. When there are none to be had, the next look is at all. */
-static int read_events(struct wait *w)
+static int read_events(struct wait *w, unsigned cell)
 {
 	char path[64];
 	int rc;
 
 	do {
-		snprintf(path, sizeof path, "/events?after=%" PRIu64, w->seq);
+		snprintf(path, sizeof path, "/events?after=%" PRIu64, w->cells[cell].seq);
 		w->call.quiet = 1;
 		rc = call_persist_lines(w->cli, &w->call, "GET", path, NULL);
 		w->call.quiet = 0;
+		if (cell_failed(w, cell))
+			return 0;
 		if (rc != 0) {
 			w->no_events |= w->call.status == 404;
 			w->look_ms = 0;
 			return w->call.status >= 400 && w->call.status < 500 ? 0 : -1;
 		}
-	} while (w->call.len > 0 && take_events(w) == DTSS_EVENTS_MAX);
+	} while (w->call.len > 0 && take_events(w, cell) == DTSS_EVENTS_MAX);
 	return 0;
 }
 
+/* Calls ask() for each cell that has a live task, and directs its requests to that cell. 0, or -1: told. */
+static int each_cell(struct wait *w, int (*ask)(struct wait *w, unsigned cell))
+{
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < w->set->count; i = cell_end(w, i)) {
+		w->call.cell = CALL_CELL(cell_of(nth(w, i)->id));
+		if (count_live(w, i, cell_end(w, i)) > 0)
+			rc = ask(w, cell_of(nth(w, i)->id));
+	}
+	w->call.cell = 0;
+	return rc;
+}
+
 /* 0, or -1: told. */
-static int refresh(struct wait *w)
+static int refresh_tasks(struct wait *w)
 {
 	uint64_t begin_ms = wait_ms();
 
 	if (task_set_live(w->set) <= WAIT_FEW)
 		return look_at_all(w);
 	if (!w->no_events && !w->stopping && begin_ms < w->look_ms)
-		return read_events(w);
+		return each_cell(w, read_events);
 	w->stopping = 0;
-	if ((!w->no_events && events_from_here(w) != 0) || look_at_all(w) != 0)
+	w->look_ms = UINT64_MAX;
+	if ((!w->no_events && each_cell(w, events_from_here) != 0) || look_at_all(w) != 0)
 		return -1;
-	w->look_ms = wait_ms() + WAIT_LOOK_MS + (wait_ms() - begin_ms) * WAIT_COST;
+	if (w->look_ms != 0) /* Otherwise a cell was unreachable. */
+		w->look_ms = wait_ms() + WAIT_LOOK_MS + (wait_ms() - begin_ms) * WAIT_COST;
 	return 0;
+}
+
+/* The tasks of a cell that stays unreachable count as failed, and main() names the cell. 0, or -1: told. */
+static int refresh(struct wait *w)
+{
+	int rc;
+
+	w->call.skips_cells = 1;
+	rc = refresh_tasks(w);
+	w->call.skips_cells = 0;
+	for (size_t i = 0; i < w->set->count; i = cell_end(w, i)) {
+		struct wait_cell *cell = &w->cells[cell_of(nth(w, i)->id)];
+		const size_t end = cell->is_skipped && wait_ms() >= cell->give_up_ms ? cell_end(w, i) : i;
+
+		if (end > i)
+			cells_note_missing(cell_of(nth(w, i)->id));
+		for (size_t at = i; at < end; at++) {
+			/* A finished task cannot be reported without another look at it, unless it has succeeded. */
+			if (w->set->by_id[at] >= w->told && (nth(w, at)->state != DTSS_TASK_SUCCEEDED || w->cli->json))
+				task_set_see(w->set, nth(w, at)->id, TASK_SET_GONE);
+		}
+		cell->is_skipped = 0;
+	}
+	return rc;
 }
 
 /* ---- what is said ---- */
@@ -313,7 +418,7 @@ static void explain(struct wait *w, char *buf, size_t cap)
 	char path[64];
 
 	for (size_t i = w->told; i < w->set->count; i++) {
-		if (task_set_over(w->set->tasks[i].state))
+		if (task_set_over(w->set->tasks[i].state) || w->cells[cell_of(w->set->tasks[i].id)].give_up_ms)
 			continue;
 		snprintf(path, sizeof path, "/tasks/%lld/explain", (long long)w->set->tasks[i].id);
 		if (call_persist(w->cli, &w->call, "GET", path, NULL) == 0)

@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: MIT */
+/* Events, waiting and output across cells. The scenarios are in events.py. */
+#include "support/cell_story.h"
+#include "support/outside.h"
+
+Suite *suite_story_cell_events(void);
+
+static const char *const scenarios[] = {
+	"pages_merge_all_cells",
+	"streams_merge_all_cells_and_resume",
+	"a_stream_follows_changes_of_the_map",
+	"each_cell_applies_the_rights_of_the_caller",
+	"output_results_and_the_past_come_from_the_cell_of_the_task",
+	"a_dead_cell_is_named_and_holds_up_nothing_else",
+	"the_cli_waits_for_many_tasks_of_several_cells",
+	"wrappers_wait_for_tasks_of_another_cell",
+};
+
+START_TEST(the_scenario_passes)
+{
+	cell_story("events.py", scenarios[_i]);
+}
+END_TEST
+
+START_TEST(grpc_waits_and_watches_across_cells)
+{
+	outside_ok("[ ! -e \"$DTSS_BUILD/grpc.yes\" ] || sh \"$DTSS_SOURCE/tests/story/grpc/python.sh\" "
+		   "\"$DTSS_SOURCE/tests/story/cells/events.py\" grpc_waits_and_watches_across_cells",
+		   "");
+}
+END_TEST
+
+Suite *suite_story_cell_events(void)
+{
+	Suite *suite = suite_create("story/cell_events");
+	TCase *tc = cell_story_case(suite);
+
+	tcase_add_loop_test(tc, the_scenario_passes, 0, sizeof scenarios / sizeof scenarios[0]);
+	tcase_add_test(tc, grpc_waits_and_watches_across_cells);
+	return suite;
+}

@@ -1,0 +1,299 @@
+# SPDX-License-Identifier: MIT
+"""Events, waiting and output across cells. The queue "far" lives in cell 1, and clients use cell 0."""
+
+import http.client
+import importlib.util
+import json
+import os
+import re
+import subprocess
+from collections import namedtuple
+from pathlib import Path
+
+from rig import BUILD, WAIT_S, Cell, cell_of, cleanup, deployment, eventually, has, main, same
+
+Message = namedtuple("Message", "event id data")
+CLIENTS = Path(os.environ.get("DTSS_CLIENTS", BUILD))  # tests/proof/release.sh selects the build of a release.
+PARTIAL = {"Dtss-Partial": "1"}
+
+
+def two_cells(**options):
+    return deployment(2, {"far": "1"}, **options)
+
+
+def page(cell, query, **options):
+    response = cell.request(f"/events?{query}", **options)
+    same(response.status, 200)
+    return [json.loads(line) for line in response.text.splitlines()]
+
+
+def submitted(events):
+    return [event["task"] for event in events if event["type"] == "task" and "from" not in event]
+
+
+class Stream:
+    def __init__(self, cell, query="", last_id=None, token=None, headers=None):
+        self.connection = http.client.HTTPConnection("127.0.0.1", cell.port, timeout=WAIT_S)
+        cleanup.callback(self.connection.close)
+        token = token or cell.token
+        self.connection.request("GET", f"/api/v2/events?{query}", headers={
+            "Accept": "text/event-stream", **({"Last-Event-ID": last_id} if last_id else {}),
+            **({"Authorization": f"Bearer {token}"} if token else {}), **(headers or {})})
+        self.response, self.id = self.connection.getresponse(), last_id
+        same(self.response.status, 200)
+        same(self.next().event, "ready")
+
+    def next(self):
+        lines = {}
+        while (line := self.response.readline().decode()) != "\n" or "data" not in lines:
+            assert line, "the stream has ended"
+            name, _, value = line.rstrip("\n").partition(": ")
+            lines[name] = value
+        self.id = lines.get("id", self.id)
+        return Message(lines.get("event", ""), self.id, json.loads(lines["data"]))
+
+    def until(self, event):
+        while (message := self.next()).event != event:
+            same(message.event, "")
+        return message.data
+
+    def submitted(self, count):
+        """The next new tasks, sorted, because the cells send independently."""
+        tasks = []
+        while len(tasks) < count:
+            message = self.next()
+            same(message.event, "")
+            for task in submitted([message.data]):
+                same(message.data["cell"], cell_of(task))
+                tasks.append(task)
+        return sorted(tasks)
+
+
+def pages_merge_all_cells():
+    a, b = two_cells()
+    latest = page(a, "cursor=latest")
+    same([(event["cell"], event["type"]) for event in latest], [(0, "value"), (1, "value")])
+    tasks = [a.submit(queue=queue, name=f"t{i}") for i, queue in enumerate(["default", "far"] * 4)]
+    for entry in a, b:
+        positions, events = {event["cell"]: event["seq"] for event in latest}, []
+        while found := page(entry, "limit=4&names=1&cursor=" + ",".join(f"{c}:{n}" for c, n in positions.items())):
+            assert len(found) <= 4
+            positions.update((event["cell"], event["seq"]) for event in found)
+            events += found
+        same(sorted(submitted(events)), sorted(tasks))
+        same([event["time"] for event in events], sorted(event["time"] for event in events))
+        same({event["name"] for event in events if "task" in event}, {f"t{i}" for i in range(8)})
+    same(submitted(page(a, "cursor=0:0&queue=far")), tasks[1::2])
+    same(submitted(page(a, "after=0", headers={"Dtss-Cell": "1"})), tasks[1::2])
+    for query, status, text in [("after=0", 404, "each cell has its own"), ("cursor=1:1,1:2", 400, "0:1041,1:77"),
+                                ("cursor=7", 400, "cursor"), ("cursor=0:0&after=1", 400, "not both"),
+                                ("cursor=1:99999", 410, "for cell 1")]:
+        response = a.request(f"/events?{query}")
+        same(response.status, status)
+        has(response.text, text)
+
+    lines = a.dtss("events", "-n", "8").splitlines()
+    same(sorted(int(line.split()[3]) for line in lines), sorted(tasks))
+    same(lines, sorted(lines, key=lambda line: line.split()[0]))
+    after = ",".join(f"{event['cell']}:{event['seq']}" for event in latest)
+    same(sorted(b.dtss("events", "--after", after).splitlines()), sorted(lines))
+    assert re.search(rf" 1:\d+  task {tasks[1]} t1: submitted", "\n".join(lines))
+    has(a.dtss("events", "--task", tasks[1]), f"task {tasks[1]} t1: submitted")
+    has(a.dtss("events", "--after", "5", status=1), "CELL:NUMBER")
+    has(a.dtss("events", "--after", "7:5", status=1), "cell 7")
+    has(a.dtss("events", "--after", "0:x", status=2), "0:1041,1:77")
+
+
+def streams_merge_all_cells_and_resume():
+    a, b = two_cells()
+    stream, only_far, changes = Stream(a), Stream(a, "queue=far"), Stream(a, "coalesce=1")
+    only_one = Stream(a, headers={"Dtss-Cell": "1"})
+    far = a.submit(queue="far")
+    changed = changes.next()
+    same((changed.event, changed.data["cell"], changed.data["tasks"]), ("changed", 1, True))
+    near = a.submit()
+    same(stream.submitted(2), [near, far])
+    same(only_far.submitted(1), [far])
+    same(only_one.submitted(1), [far])
+
+    later = [a.submit(), a.submit(queue="far")]
+    same(Stream(b, last_id=stream.id).submitted(2), later)
+    same(Stream(b, "after=0").submitted(4), sorted([near, far, *later]))
+    has(a.request("/events?after=3", headers={"Accept": "text/event-stream"}).text, "each cell numbers")
+    same(stream.submitted(2), later)
+
+    b.kill()
+    b.start()
+    after_restart = b.submit(queue="far")
+    while not (message := stream.next()).data.get("task"):
+        assert message.event in ("", "missing", "resumed"), message
+    same(message.data["task"], after_restart)
+
+
+def a_stream_follows_changes_of_the_map():
+    a, b = Cell(0), Cell(1)
+    stream = Stream(a)
+    a.add(b)
+    same(stream.until("end")["reason"], "cells")
+    a.dtss("queue", "set", "far", "--cells", "1")
+    tasks = [a.submit(), a.submit(queue="far")]
+    stream = Stream(a, last_id=stream.id)
+    same(stream.submitted(2), tasks)
+    a.add(Cell(2))
+    same(stream.until("end")["reason"], "cells")
+
+
+def each_cell_applies_the_rights_of_the_caller():
+    a, b = two_cells(token="a-secret-of-the-admin")
+    token = a.call("/tokens", {"name": "ann", "role": "submitter"})["token"]
+    stream = Stream(a, token=token)
+    other, own = a.submit(queue="far"), a.submit(queue="far", token=token)
+    same(stream.submitted(1), [own])
+    same(submitted(page(a, "cursor=0:0", token=token)), [own])
+    for route in "log", "tail", "result?wait_ms=1":
+        direct = b.request(f"/tasks/{other}/{route}", token=token)
+        assert direct.status in (403, 404), direct
+        same(a.request(f"/tasks/{other}/{route}", token=token)[::2], direct[::2])
+    same(a.request(f"/tasks/{own}/explain?at=1", token=token).status, 403)
+    a.call("/tokens/ann/revoke", method="POST")
+    same(stream.until("end")["reason"], "revoked")
+
+
+def output_results_and_the_past_come_from_the_cell_of_the_task():
+    a, b = Cell(0), Cell(1, "--trace", "trace")
+    a.add(b)
+    a.dtss("queue", "set", "far", "--cells", "1")
+    held = a.submit(queue="far", hold=True)
+    at = page(a, f"cursor=0:0&task={held}", headers={"Dtss-Cell": "1"})[0]["seq"]
+    a.dtss("cancel", held)
+    has(a.dtss("why", held, "--at", at), "on hold")
+    end = page(b, "cursor=1:latest", headers={"Dtss-Cell": "1"})[0]["seq"]
+    has(a.dtss("why", held + 5, "--at", end, status=1), "did not exist")
+    b.agent("w")
+
+    # Only the memory of the task's own scheduler ever holds this output.
+    same(a.dtss("run", "--queue", "far", "--output-max", "1000", "--", "seq", "200000"),
+         "".join(f"{i}\n" for i in range(1, 200001)))
+
+    here = Path.cwd()
+    task = a.submit(queue="far", argv=["sh", "-c", f"echo one; until [ -e '{here}/go' ]; do sleep 0.02; done; echo two; "
+                                       f"'{BUILD}/dtss' step first -- true; printf 42 >\"$DTSS_RESULT\""])
+    follower, result = a.spawn("logs", "-f", task), a.spawn("result", "--wait", task)
+    eventually(lambda: follower.out.read_text() == "one\n")
+    same(a.request(f"/tasks/{task}/result?wait_ms=1").status, 409)
+    Path("go").touch()
+    same(follower.finish()[0], "one\ntwo\n")
+    same(result.finish()[0].strip(), "42")
+    has(a.request(f"/tasks/{task}/steps").text, "first")
+    for path in f"{task}/tail?bytes=4", f"{task}/log?offset=4", f"{task}/log?attempt=9", f"{task + 9}/log":
+        remote, direct = (cell.request(f"/tasks/{path}") for cell in (a, b))
+        same(remote[::2], direct[::2])
+        same(*(sorted(item for item in each.headers.items() if item[0] != "Date") for each in (remote, direct)))
+    same(subprocess.run([BUILD / "dtss", "--url", a.url, "run", "--queue", "far", "--", "cat"], input="typed",
+                        capture_output=True, text=True, timeout=WAIT_S, check=True).stdout, "typed")
+
+
+def a_dead_cell_is_named_and_holds_up_nothing_else():
+    a, b, c = deployment(3, {"far": "1", "dead": "2"})
+    tasks = [a.submit(queue=queue, hold=True) for queue in ["default", "far"] * 6]
+    lost = a.submit(queue="dead", hold=True)
+    a.agent("a"), b.agent("b")
+    stream, follower, patient = Stream(a), a.spawn("events", "-f"), a.spawn("wait", lost)
+    eventually(lambda: f"task {lost}" in follower.out.read_text())
+    c.kill()
+    missing = stream.until("missing")
+    same(missing["cell"], 2)
+    has(missing["message"], "cell 2 is unreachable")
+    late = Stream(a, "queue=dead")
+    same(late.until("missing")["cell"], 2)
+
+    same(a.request("/events?cursor=0:0").status, 503)
+    response = a.request("/events?cursor=0:0", headers=PARTIAL)
+    same((response.status, response.headers["Dtss-Missing-Cells"]), (200, "2"))
+    has(a.request(f"/tasks/{lost}/log").text, "cell 2 is unreachable")
+    out, err = a.spawn("events").finish(1)
+    has(out, f"task {tasks[1]}")
+    has(err, "cell 2 is unreachable")
+    healthy, mixed = a.spawn("wait", *tasks), a.spawn("wait", lost, *tasks)
+    for task in tasks:
+        assert healthy.popen.poll() is None and mixed.popen.poll() is None
+        a.call(f"/tasks/{task}/release", method="POST")
+    same(healthy.finish(), ("", ""))
+    has(mixed.finish(1)[1], "cell 2 is unreachable")
+    eventually(lambda: "cell 2 is unreachable" in follower.err.read_text() and "cell 2" in patient.err.read_text())
+
+    c.start()
+    c.agent("c")
+    c.call(f"/tasks/{lost}/release", method="POST")
+    same(stream.until("resumed")["cell"], 2)
+    while (event := stream.next().data).get("task") != lost:
+        pass
+    same((event["from"], event["to"]), ("held", "ready"))
+    same(late.until("resumed")["cell"], 2)
+    same(late.until("reset")["reason"], "unreachable")
+    patient.finish()
+    eventually(lambda: f"task {lost}: held -> ready" in follower.out.read_text())
+
+
+def wrapper(language, cell, *arguments):
+    command = [CLIENTS / f"wrapper-{language}", cell.url.replace("http", "dtss"), *arguments]
+    process = cleanup.enter_context(subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True))
+    cleanup.callback(process.kill)
+    return process
+
+
+def wrappers_wait_for_tasks_of_another_cell():
+    """Go never polls, so it finishes only if the events arrive. They have to survive a restart of either cell."""
+    a, b, c = deployment(3, {"default": "1"})
+    languages = [language for language in ("cpp", "go", "python") if (CLIENTS / f"wrapper-{language}").exists()]
+    c.kill()
+    clients = [wrapper(language, a, "do", "greet", "1", "1") for language in languages]
+    eventually(lambda: len(b.call("/tasks", headers={"Dtss-Cell": "1"})["tasks"]) == len(clients))
+    for cell in a, b:
+        cell.kill()
+        cell.start()
+        eventually(lambda: a.sees(0, 1))
+    wrapper("cpp", b, "work", "2")
+    clients += [wrapper(language, a, "do", "greet", "20", "1") for language in languages]
+    for client, count in zip(clients, [1] * len(languages) + [20] * len(languages)):
+        same(client.communicate(timeout=WAIT_S)[0], "".join(f"hello, {i}\n" for i in range(count)))
+
+
+def the_cli_waits_for_many_tasks_of_several_cells():
+    """With more than 8 tasks it reads events. If those lacked a cell, it would notice only after a minute."""
+    a, b = two_cells()
+    a.agent("a"), b.agent("b")
+    near, far = a.submit(hold=True), [a.submit(queue="far", hold=True) for _ in range(12)]
+    client = [CLIENTS / "dtss", "--url", a.url]
+    waiter = cleanup.enter_context(subprocess.Popen([*client, "wait", *map(str, [near, *far])]))
+    cleanup.callback(waiter.kill)
+    same(subprocess.run([*client, "run", "--queue", "far", "--", "echo", "far away"], stdin=subprocess.DEVNULL,
+                        capture_output=True, text=True, timeout=WAIT_S, check=True).stdout, "far away\n")
+    for task in near, *far:
+        a.call(f"/tasks/{task}/release", method="POST")
+    same(waiter.wait(WAIT_S / 2), 0)
+
+
+def grpc_waits_and_watches_across_cells():
+    spec = importlib.util.spec_from_file_location("grpc_rig", Path(os.environ["DTSS_SOURCE"], "tests/story/grpc/rig.py"))
+    rig = importlib.util.module_from_spec(spec)
+    spec.loader.exec_module(rig)
+    a, b = two_cells()
+    channel = rig.grpc.insecure_channel(f"127.0.0.1:{a.port}", [("grpc.enable_http_proxy", 0)])
+    api = rig.stub(cleanup.enter_context(channel), "dtss.v1.Scheduler")
+    watch = api.Watch(queue="far")
+    cursor = next(watch).cursor
+    task = a.submit(queue="far", argv=["echo", "far away"])
+    event = next(watch).event
+    same((event.cell, event.task), (1, task))
+    same(next(message for message in api.Watch(cursor=cursor) if message.event.task).event.task, task)
+    wait, logs = api.Wait.future(id=task), api.Logs(id=task, follow=True)
+    b.agent("w")
+    same(wait.result().state, rig.enum("dtss.v1.TaskState").TASK_STATE_SUCCEEDED)
+    same(b"".join(chunk.data for chunk in logs), b"far away\n")
+    rig.fails("INVALID_ARGUMENT", "each cell numbers", api.Watch, after=3)
+    b.kill()
+    same(next(message for message in watch if message.HasField("missing")).missing.cell, 1)
+
+
+main(globals())
