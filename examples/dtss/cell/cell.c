@@ -18,6 +18,12 @@ static int is_unreachable(const json_t *cell)
 
 /* ---- dtss cell ls ---- */
 
+/* The response omits a number that is 0. */
+static json_int_t count_of(const json_t *cell, const char *member)
+{
+	return json_integer_value(json_object_get(cell, member));
+}
+
 static int queue_lives_in(const json_t *queue, json_int_t cell)
 {
 	const json_t *number;
@@ -50,12 +56,12 @@ static struct text queue_names(const json_t *map, json_int_t cell)
 static void add_row(struct table *t, const json_t *map, const json_t *cell)
 {
 	static const char *const members[] = { "number", "workers", "unfinished", "schedules" };
-	const int is_behind = task_number(cell, "version") < task_number(map, "version");
+	const int is_behind = count_of(cell, "version") < task_number(map, "version");
 	struct text queues = queue_names(map, task_number(cell, "number"));
 	char numbers[4][NUMBER_CAP] = { "" };
 
 	for (size_t i = 0; i < (is_unreachable(cell) ? 1 : 4); i++)
-		snprintf(numbers[i], NUMBER_CAP, "%lld", (long long)task_number(cell, members[i]));
+		snprintf(numbers[i], NUMBER_CAP, "%lld", (long long)count_of(cell, members[i]));
 	table_add(t, (const char *[]){ numbers[0],
 				       is_unreachable(cell) ? "unreachable" :
 				       is_behind            ? "behind" :

@@ -4,6 +4,7 @@
 #include <string.h>
 #include "common/token_secret.h"
 #include "dtss/client/again.h"
+#include "dtss/client/cells.h"
 #include "dtss/output/table.h"
 #include "dtss/tasks/view.h"
 #include "dtss/token/owned.h"
@@ -167,6 +168,9 @@ static int revoke_one(const struct cli *cli, const char *name)
 
 	if (rc == 0 && cli->json)
 		print_json(call.json);
+	if (rc == 0 && cells_missing_text()[0])
+		say("the token \"%s\" is revoked, but an unreachable cell accepts it until cell 0 reaches that cell again",
+		    name);
 	if (rc == 0 &&
 	    (strcmp(task_text(call.json, "role"), "worker") != 0 || json_object_get(call.json, "takes_over")))
 		owned_report(cli, name);

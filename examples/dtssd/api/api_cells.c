@@ -171,14 +171,13 @@ static int urls_check(const char *field, const char *list, char ret[DTSS_CELL_UR
 	return 0;
 }
 
-static int is_loopback(const char *host)
+static int is_loopback(const char *url)
 {
-	return strcmp(host, "localhost") == 0 || strcmp(host, "[::1]") == 0 ||
-	       strncmp(host, "127.", strlen("127.")) == 0;
+	return strstr(url, "://localhost") || strstr(url, "://[::1]") || strstr(url, "://127.");
 }
 
 /* The name by which the client reached this scheduler is the best guess, because a TLS certificate must cover it. */
-static const char *guess_own_url(const struct exchange *x, struct advertise *ret)
+static const char *guess_own_url(const struct exchange *x, const char *cell_url, struct advertise *ret)
 {
 	const char *host = exchange_header(x, MHD_HTTP_HEADER_HOST);
 	const struct server *s = x->server;
@@ -188,7 +187,7 @@ static const char *guess_own_url(const struct exchange *x, struct advertise *ret
 	if (s->membership)
 		return s->membership->advertise.url;
 	snprintf(url, sizeof url, "%s://%s", s->tls ? "https" : "http", host ? host : "");
-	if (!x->peer->near && !advertise_parse(ret, url) && !is_loopback(ret->host))
+	if (!x->peer->near && !advertise_parse(ret, url) && (!is_loopback(url) || is_loopback(cell_url)))
 		return ret->url;
 	return s->listening && advertise_default(ret, s->listening, &p) == 0 ? ret->url : NULL;
 }
@@ -215,7 +214,7 @@ static int ask_to_add(struct exchange *x, struct dtss_cell_request cells, struct
 		return problem_set(p, DTSS_E_IO, "cannot generate a secret: the system has no random numbers");
 	cells.url = url;
 	cells.flags |= cells.own_url ? DTSS_CELL_OWN_URL : 0;
-	cells.own_url = cells.own_url ? own_url : guess_own_url(x, &guess);
+	cells.own_url = cells.own_url ? own_url : guess_own_url(x, url, &guess);
 	cells.secret = secret;
 	ask(x, &cells);
 	return 0;

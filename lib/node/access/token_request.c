@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "core/driver.h"
+#include "node/cells/map.h"
 #include "node/node.h"
 
 /* DTSS_REQUEST_TOKEN: create, rotate, revoke and list tokens, and exchange an invitation for a worker token. */
@@ -307,6 +308,8 @@ static int token_run(struct token_change *c, const struct dtss_token_request *re
 		return token_refuse(c, DTSS_E_INVALID, "op", "a value of enum dtss_token_op");
 	if (c->n->quiet)
 		return DTSS_E_NOSPC;
+	if (cell_map(c->n) != NULL && c->n->sched_cfg.cell != 0)
+		return token_refuse(c, DTSS_E_STATE, DTSS_CELL_FIELD, "only cell 0 can change the tokens");
 	if (request->op == DTSS_TOKEN_CREATE)
 		return token_create(c, request);
 	if (request->op == DTSS_TOKEN_ROTATE)

@@ -263,20 +263,24 @@ static int add_is_twin(const struct dtss_node *n, const struct cell_map *map, co
 	       cell_peer_problem(n, view->number) == NULL;
 }
 
+static const char *add_problem(const struct node_request *part)
+{
+	if (part->answer.result == DTSS_E_DENIED)
+		return "it needs one of its admin tokens; specify that token with --cell-token-file";
+	return part->answer.result == DTSS_E_VERSION ? "its dtssd is too old for cells; upgrade it" :
+						       map_problem_of(part);
+}
+
 static void add_joined(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct node_request *part)
 {
 	const struct dtss_cell_view *view = map_view_of(part);
 	struct map_change *c = r->route;
-	const int result = part->answer.result;
 	char object[DTSS_NAME_LEN_MAX + 1];
 	struct cell_entry entry;
 	struct cell_map map;
 
 	if (view == NULL) {
-		map_refuse(n, r, DTSS_E_STATE, "cannot add %.128s: %.300s%s", c->request.url,
-			   result == DTSS_E_VERSION ? "its dtssd is too old for cells; upgrade it" :
-						      map_problem_of(part),
-			   result == DTSS_E_DENIED ? "; give an admin token of that cell with --cell-token-file" : "");
+		map_refuse(n, r, DTSS_E_STATE, "cannot add %.128s: %.300s", c->request.url, add_problem(part));
 		return;
 	}
 	if (!add_base(n, r, &map) || (view->number != 0 && map_refuses_restored(n, r)))

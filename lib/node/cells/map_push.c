@@ -172,7 +172,10 @@ static void token_pushed(struct dtss_node *n, struct dtss_time now, struct node_
 	const struct map_change *c = r->route;
 
 	(void)now;
-	if (map_refuses_missing(n, r, c->revokes && c->result->answer.result == 0 ? "the token is revoked" : NULL))
+	if (map_refuses_missing(n, r,
+				!c->revokes                   ? NULL :
+				c->result->answer.result == 0 ? "the token is revoked" :
+								"the name is unknown in cell 0"))
 		return;
 	r->answer.u = c->result->answer.u;
 	r->answer.problem = c->result->answer.problem;

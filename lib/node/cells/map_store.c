@@ -108,8 +108,9 @@ static int map_link(struct dtss_node *n, struct dtss_time now, const struct cell
 {
 	struct cell_address cells[DTSS_CELLS_MAX];
 	char secret[CELL_SECRET_CAP];
-	/* A cell that is being added, or was removed, connects to no other. */
-	const size_t count = cell_map_find(map, cell_self(n)) != NULL ? map->cell_count : 0;
+	/* The others may not have the secret while a cell is being added. A removed cell still awaits responses. */
+	const int has_joined = cell_map_find(map, cell_self(n)) != NULL || cell_map_removed(map, cell_self(n));
+	const size_t count = has_joined ? map->cell_count : 0;
 
 	for (size_t i = 0; i < count; i++)
 		cells[i] = (struct cell_address){ map->cells[i].number, map->cells[i].url, map->cells[i].identity };

@@ -70,7 +70,10 @@ static void peer_fail(struct cell_peer *peer, struct node_request *part, const c
 		cell_result_missing(part, &missing);
 	}
 	part->answer.problem = (struct dtss_problem){ DTSS_CELL_FIELD, text != NULL ? text : "", 0 };
-	node_answer(peer->owner, part, unknown ? DTSS_E_UNKNOWN : DTSS_E_NOT_LEADER, 0);
+	if (peer->cell == DTSS_CELLS_MAX && peer->link != NULL && peer->link->linked.error == DTSS_E_DENIED)
+		node_answer(peer->owner, part, DTSS_E_DENIED, 0);
+	else
+		node_answer(peer->owner, part, unknown ? DTSS_E_UNKNOWN : DTSS_E_NOT_LEADER, 0);
 }
 
 static void peer_hang_up(struct cell_peer *peer, const char *why)
@@ -156,6 +159,8 @@ static int peer_may_wait(const struct cell_peer *peer, const struct node_request
 
 void cell_peer_send(struct cell_peer *peer, struct dtss_time now, struct node_request *part)
 {
+	if (peer->link == NULL && now.mono_ns >= peer->again_ns)
+		peer_connect(peer, now);
 	if (peer->link == NULL || (now.mono_ns >= peer_give_up_ns(peer) && !peer_may_wait(peer, part))) {
 		peer_fail(peer, part, peer_problem(peer));
 		return;

@@ -28,6 +28,7 @@ static const char *const scenarios[] = {
 	"tasks_are_estimated_and_replayed",
 	"workers_are_paged",
 	"queues_and_limits_are_set_and_listed",
+	"cells_are_added_listed_and_removed",
 	"logs_are_live_separate_and_exact",
 	"watch_filters_and_resumes",
 	"an_idle_watch_advances_its_cursor",

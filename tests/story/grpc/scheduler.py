@@ -92,7 +92,7 @@ def the_messages_have_every_member_of_the_http_api():
     for name in "Queue", "QueueSettings", "Limit", "LimitSettings":
         compare_schema(document, schemas[name], fields(name, "overridden"), name, ("overridden",))
     compare_schema(document, schemas["Event"], fields("Event"), "Event")
-    for name in "Eta", "WhatIfRequest", "WhatIfResponse":
+    for name in "Eta", "WhatIfRequest", "WhatIfResponse", "CellMap":
         compare_schema(document, schemas[name], fields(name), name)
     same({parameter["name"] for parameter in document["paths"]["/api/v2/tasks"]["get"]["parameters"]
           if parameter["in"] == "query"}, {field.name for field in fields("ListRequest")})
@@ -564,6 +564,18 @@ def queues_and_limits_are_set_and_listed():
     invalid("queue", "a name", api.SetQueue, settings={"weight": 1})
     invalid("settings", "at least one setting", api.SetQueue, queue="q")
     invalid("rate", "such as 10/s", api.SetLimit, key="db", settings={"rate": "fast"})
+
+
+def cells_are_added_listed_and_removed():
+    _, api = start()
+    other = Server("memory", "cell = 1\n")
+    same(api.AddCell(url=f"http://127.0.0.1:{other.port}").cell, 1)
+    same([(each.name, list(each.cells)) for each in api.SetQueueCells(queue="a/b", cells=[1, 0]).queues],
+         [("a/b", [0, 1])])
+    same([(each.number, each.state) for each in api.ListCells().cells], [(0, 1), (1, 1)])
+    api.SetQueueCells(queue="a/b", cells=[0])
+    same(len(api.RemoveCell(cell=1, force=True).cells), 1)
+    invalid("cells", "cell numbers", api.SetQueueCells, queue="q")
 
 
 main(globals())

@@ -152,6 +152,11 @@ static const struct access_case {
 	{ "POST", V2 "/queues/{name}/set", V2 "/queues/$Q/set", "{\"max_waiting\":1000}", MANAGERS },
 	{ "POST", V2 "/queues/{name}/pause", V2 "/queues/$Q-unused/pause", "", MANAGERS },
 	{ "POST", V2 "/queues/{name}/resume", V2 "/queues/$Q-unused/resume", "", MANAGERS },
+	{ "GET", V2 "/cells", NULL, NULL, MANAGERS },
+	/* These three are rejected, because there is no other cell. */
+	{ "POST", V2 "/queues/{name}/cells", V2 "/queues/$Q/cells", "{\"cells\":[0]}", "CC CC DD DD DD DD" },
+	{ "POST", V2 "/cells", NULL, "{\"url\":\"$U\"}", "CC DD DD DD DD DD" },
+	{ "POST", V2 "/cells/{name}/remove", V2 "/cells/1/remove", "", "CC DD DD DD DD DD" },
 	{ "GET", V2 "/limits", NULL, NULL, "YY YY YY YY YY DD" },
 	{ "GET", V2 "/limits", V2 "/limits?owner=$Q-owner", NULL, "YY YY YD DD DD DD" },
 	{ "POST", V2 "/limits/{name}/set", V2 "/limits/$Q/set", "{\"concurrency\":5}", MANAGERS },
@@ -249,6 +254,7 @@ static void team_create(struct team *team, const char *name, enum caller_index o
 	SET(team, 'W', "%s-worker~%d", name, generation);
 	SET(team, 'O', "%s", teams[0].values['W' - 'A']);
 	SET(team, 'D', "%s", run.dir);
+	SET(team, 'U', "%s", run.url);
 	SET(team, 'F', "0");
 	submit(team, 'P', "\"tags\":[\"$S\"]");
 	submit(team, 'R', "\"tags\":[\"$S\"],\"after\":[$P],\"input\":1");

@@ -153,7 +153,7 @@ int link_type_known(uint32_t type)
 	case DTSS_REQUEST_AUDIT:
 	case DTSS_REQUEST_RECENT_GROUPS:
 	case DTSS_REQUEST_CELLS:
-		break; /* A link cannot carry these. */
+		break; /* These are not part of the documented link protocol. */
 	}
 	return 0;
 }

@@ -1,0 +1,253 @@
+# SPDX-License-Identifier: MIT
+"""Usage: admin.py FUNCTION. cell_admin.c runs each function as a test."""
+
+import json
+import os
+import shutil
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+from threading import Event
+
+from rig import (BUILD, Cell, Process, cell_of, cleanup, deployment, eventually, has, main, reserve_port, same,
+                 secret_file)
+
+
+def rows(cell, status=0):
+    return [line.split("\t") for line in cell.spawn("cell", "ls").finish(status)[0].splitlines()]
+
+
+def listed(cell, **options):
+    return {int(task) for task in cell.dtss("ls", "--limit", 1000000, "--columns", "id", **options).split()}
+
+
+def a_cell_is_added_under_load():
+    """Any failed request raises an exception, because these clients do not repeat one."""
+    first, second, third = Cell(0), Cell(1), Cell(2)
+    done, ids, clients = Event(), {}, []
+
+    def submit(name, entry, queue):
+        mine = ids[name] = []
+        while not done.is_set():
+            mine.append(entry.submit(queue=queue, **({"key": f"{name}{len(mine)}"} if len(mine) % 2 else {})))
+
+    def progress():
+        counts = {name: len(mine) for name, mine in ids.items()}
+        eventually(lambda: any(client.done() and client.result() for client in clients) or
+                   (len(ids) == len(clients) and all(len(ids[name]) > counts.get(name, 0) + 10 for name in ids)))
+
+    with ThreadPoolExecutor(4) as pool:
+        try:
+            clients += [pool.submit(submit, name, first, "default") for name in "ab"]
+            progress()
+            same(first.add(second), "added cell 1\n")
+            first.dtss("queue", "set", "spread", "--cells", "0,1")
+            clients += [pool.submit(submit, "c", second, "default"), pool.submit(submit, "d", second, "spread")]
+            progress()
+            same(second.add(third), "added cell 2\n")
+            progress()
+        finally:
+            done.set()
+    for client in clients:
+        client.result()
+    everything = [task for mine in ids.values() for task in mine]
+    same(sorted(listed(third)), sorted(everything))
+    same(third.submit(key="a1"), ids["a"][1])
+
+
+def unsuitable_cells_are_rejected():
+    first, second = Cell(0), Cell(1)
+    has(first.add(first, status=1), "it is the scheduler that received this command")
+    has(first.add(Cell(0), status=1), "it is cell 0", "already has a cell with that number")
+    has(second.add(first, status=1), "cell 1 is not part of a deployment")
+    same(rows(first), [["0", "up", "0", "0", "0", "-", "*"]])
+    first.add(second)
+    has(first.add(Cell(1), "--force", status=1), "it is cell 1", "already has a cell with that number")
+    other, foreign = Cell(0), Cell(2)
+    other.add(foreign)
+    has(first.add(foreign, status=1), "belongs to another deployment")
+    busy = Cell(3)
+    task = busy.submit()
+    has(first.add(busy, status=1), "unfinished tasks, task keys or schedules of its own")
+    busy.dtss("cancel", task)
+    busy.dtss("schedule", "add", "s", "--every", "1h", "--", "true")
+    has(first.add(busy, status=1), "of its own")
+    busy.dtss("schedule", "rm", "s")
+    first.add(busy)
+    guarded = Cell(4, token="secret-of-cell-4")
+    has(first.dtss("cell", "add", guarded.url, status=1), "--cell-token-file")
+    wrong = secret_file("wrong", "not-the-secret-of-cell-4")
+    has(first.dtss("cell", "add", guarded.url, "--cell-token-file", wrong, status=1), "--cell-token-file")
+    first.add(guarded)
+    has(first.dtss("cell", "add", f"http://127.0.0.1:{reserve_port()}", status=1), "cannot add", "refused")
+    same([row[:2] for row in rows(guarded)], [[number, "up"] for number in "0134"])
+
+
+def mistakes_are_explained():
+    first = Cell(0)
+    has(first.dtss("queue", "set", "q", "--cells", "1", status=1), "has only cell 0")
+    has(first.dtss("cell", "rm", "one", status=2), "expected a cell number")
+    for cells in "", "0,", "0,x", "256":
+        has(first.dtss("queue", "set", "q", "--cells", cells, status=2), "expected cell numbers")
+    for url in "cell1", "file.db", "http://a/path", "http://a,https://b", "http://a,", "http://user@a":
+        has(first.dtss("cell", "add", url, status=1), "url: ")
+    has(first.dtss("cell", "add", first.url, "--cell-token-file", "absent", status=2), "--cell-token-file", "absent")
+    for path, body in [("/cells", {}), ("/cells/256/remove", {}), ("/queues/q/cells", {"cells": []}),
+                       ("/queues/q/cells", {"cells": [256]}), ("/cells/1/remove", {"now": True})]:
+        same(first.request(path, body).status, 400)
+    same(first.call("/cells")["version"], 0)
+
+
+def a_queue_moves_and_its_old_cell_is_removed():
+    first, second, third = deployment(3)
+    second.dtss("queue", "set", "mail", "--cells", "2", "--concurrency", "3")
+    task = first.submit(queue="mail", key="k")
+    first.dtss("schedule", "add", "s", "--every", "1h", "--queue", "mail", "--", "true")
+    same(rows(second), [["0", "up", "0", "0", "0", first.url, "*"], ["1", "up", "0", "0", "0", second.url, "-"],
+                        ["2", "up", "0", "1", "1", third.url, "mail"]])
+    has(first.dtss("queue", "set", "mail", "--cells", "1", "--weight", "2", status=1),
+        "unfinished tasks in cell 2: 1", "the other settings were not changed")
+    first.dtss("cancel", task)
+    has(first.dtss("queue", "set", "mail", "--cells", "1", status=1), "cell 2 has schedules")
+    first.dtss("schedule", "rm", "s")
+    first.dtss("queue", "set", "mail", "--cells", "1")
+    same([(queue["concurrency"], queue.get("weight")) for queue in first.call("/queues")["queues"]], [(3, None)])
+    same(second.submit(queue="mail", key="k"), task)
+    has(first.dtss("cell", "rm", "2", status=1), "may hold task keys", "--force")
+    same(third.dtss("cell", "rm", "2", "--force"), "removed cell 2\n")
+    has(third.dtss("submit", "true", status=1), "cell 2 is not in the cell map")
+    same(cell_of(first.submit(queue="mail", key="k")), 1)
+    same([(entry["action"], entry["object"]) for entry in first.call("/audit")["entries"]
+          if entry["action"] in ("cell.add", "cell.remove", "queue.place")],
+         [("cell.add", f"1 {second.url}"), ("cell.add", f"2 {third.url}"), ("queue.place", "mail cell 2"),
+          ("queue.place", "mail cell 1"), ("cell.remove", "2")])
+
+
+def addresses_can_change():
+    first, second = deployment(2, {"far": "1"})
+    task = first.submit(queue="far")
+    second.kill()
+    second = Cell(1, store=second.store)
+    first.add(second)
+    same(first.call(f"/tasks/{task}")["queue"], "far")
+    has(first.add(second, "--own-url", "http://elsewhere", status=1), "the map has cell 0 at")
+    first.kill()
+    first = Cell(0, store=first.store)
+    first.add(first)
+    same([row[5] for row in rows(second)], [first.url, second.url])
+
+
+def tokens_are_valid_in_all_cells():
+    first, second, third = Cell(0), Cell(1), Cell(2)
+    early = first.dtss("token", "create", "early", "--role", "submitter", "--queue", "far").strip()
+    third.dtss("token", "create", "own", "--role", "admin")
+    has(first.add(third, status=1), "it has tokens of its own")
+    first.add(second)
+    first.dtss("queue", "set", "far", "--cells", "1")
+    same(cell_of(second.submit(early, queue="far")), 1)
+    same(second.request("/tasks", {"argv": ["true"], "queue": "near"}, token=early).status, 403)
+    invitation = second.call("/invitations", {})["token"]
+    worker = second.call("/join", {"name": "w"}, token=invitation)["token"]
+    same(first.request("/join", {"name": "again"}, token=invitation).status, 401)
+    second.agent("w", token=worker)
+    late = second.dtss("token", "create", "late", "--role", "submitter").strip()
+    parent = first.submit(late, queue="far", argv=[str(BUILD / "dtss"), "submit", "--queue", "near", "true"])
+    first.dtss("wait", parent)
+    child = first.call(f"/tasks/{int(first.dtss('logs', parent))}")
+    same((cell_of(child["id"]), child["owner"]), (0, "late"))
+    same([entry["action"] for entry in first.call("/audit")["entries"] if entry["object"] == "late"], ["token.create"])
+    second.dtss("token", "revoke", "early")
+    same([cell.request("/whoami", token=early).status for cell in (first, second)], [401, 401])
+    second.kill()
+    has(first.dtss("token", "revoke", "late", status=1), "is revoked, but", "cell 1 is unreachable")
+    out, err = first.spawn("token", "create", "last", "--role", "reader").finish(1)
+    has(err, "cell 1")
+    same(rows(first, 1)[1][:2], ["1", "unreachable"])
+    second.start()
+    eventually(lambda: second.request("/whoami", token=out.strip()).status == 200)
+    same(second.request("/whoami", token=late).status, 401)
+
+
+def store(*arguments):
+    Process("dtss", "store", *arguments).finish()
+
+
+def restored_cells_are_accepted_on_request():
+    first, second = deployment(2, {"far": "1"})
+    token = first.dtss("token", "create", "old", "--role", "reader").strip()
+    task = first.submit(queue="far")
+    files = [cell.store.removeprefix("sqlite:") for cell in (first, second)]
+    for file in files:
+        store("backup", "--path", file, f"{file}.backup")
+    first.dtss("token", "revoke", "old")
+    first.dtss("queue", "set", "new", "--cells", "1")
+
+    first.kill()
+    store("restore", "--path", files[0], f"{files[0]}.backup")
+    first.start()
+    eventually(lambda: first.request("/whoami", token=token).status == 401)
+    has(first.dtss("token", "create", "x", "--role", "reader", status=1), "cell 0 was restored")
+    has(first.add(Cell(2), status=1), "cell 0 was restored")
+    has(first.add(first, status=1), "add --force")
+    first.add(first, "--force")
+    same(rows(second)[1][6], "far,new")
+
+    store("restore", "--path", "twin.db", f"{files[1]}.backup")
+    twin = Cell(1, store="sqlite:twin.db")
+    has(first.add(twin, status=1), "add --force")
+    has(first.add(twin, "--force", status=1), f"still running at {second.url}")
+    second.kill()
+    eventually(lambda: first.request("/cells", {"url": twin.url, "force": True}).status == 200)
+    same(first.call(f"/tasks/{task}")["queue"], "far")
+    same(twin.request("/whoami", token=token).status, 401)
+
+
+def the_manual_grows_one_cell_to_two():
+    """The machines are two home directories, and their names are two ports."""
+    ports = {"east": reserve_port(), "west": reserve_port()}
+
+    def dtss(machine, *arguments):
+        home = Path(machine).resolve()
+        env = {"XDG_CONFIG_HOME": str(home / "config"), "XDG_STATE_HOME": str(home / "state"),
+               "PATH": f"{BUILD}:{os.environ['PATH']}"}
+        return Process("dtss", *arguments, env=env).finish()[0]
+
+    def init(machine, *options):
+        dtss(machine, "cluster", "init", "--host", "127.0.0.1", "--port", ports[machine], *options)
+        if options:
+            cleanup.callback(dtss, machine, "down")
+
+    for machine in ports:
+        Path(machine, "config/dtss").mkdir(0o700, parents=True)
+    init("east", "--start")
+    old = int(dtss("east", "submit", "true"))
+    for name in "ca.pem", "ca.key":
+        shutil.copy(f"east/config/dtss/{name}", "west/config/dtss")
+    init("west")
+    with open("west/config/dtss/dtssd.conf", "a") as config:
+        config.write("cell = 1\n")
+    init("west", "--start")
+    dtss("east", "cell", "add", f"https://127.0.0.1:{ports['west']}", "--cell-token-file", "west/config/dtss/admin.token")
+    has(dtss("west", "cluster", "invite"), f"--join 'https://127.0.0.1:{ports['west']}")
+    dtss("east", "queue", "set", "mail", "--cells", "1")
+    new = int(dtss("east", "submit", "--queue", "mail", "true"))
+    same(cell_of(new), 1)
+    for machine in ports:
+        same({task["id"] for task in json.loads(dtss(machine, "ls", "--json"))["tasks"]}, {old, new})
+
+
+def the_map_survives_a_failover():
+    options = {"store": os.environ["URL"], "config": "lead_ms = 2000\n"}
+    leader = Cell(0, **options)
+    eventually(leader.leads)
+    standby, second, third = Cell(0, **options), Cell(1), Cell(2)
+    eventually(lambda: len(leader.call("/cluster")["members"]) == 2)
+    leader.add(second)
+    task = second.submit()
+    leader.kill()
+    eventually(standby.leads)
+    eventually(lambda: second.sees(0, 1))
+    second.add(third)
+    same(third.call(f"/tasks/{task}")["id"], task)
+
+
+main(globals())

@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: MIT */
+/* dtss cell, dtss queue set --cells, and tokens across cells. The scenarios are in admin.py. */
+#include <stdlib.h>
+#include "support/cell_story.h"
+#include "support/postgres.h"
+
+Suite *suite_story_cell_admin(void);
+
+static const char *const scenarios[] = {
+	"a_cell_is_added_under_load",
+	"unsuitable_cells_are_rejected",
+	"mistakes_are_explained",
+	"a_queue_moves_and_its_old_cell_is_removed",
+	"addresses_can_change",
+#ifdef WITH_GNUTLS
+	"tokens_are_valid_in_all_cells",
+	"restored_cells_are_accepted_on_request",
+	"the_manual_grows_one_cell_to_two",
+#endif
+};
+
+START_TEST(the_scenario_passes)
+{
+	cell_story("admin.py", scenarios[_i]);
+}
+END_TEST
+
+START_TEST(the_map_survives_a_failover)
+{
+	struct postgres pg;
+
+	postgres_database(&pg);
+	ck_assert_int_eq(setenv("URL", pg.url, 1), 0);
+	cell_story("admin.py", "the_map_survives_a_failover");
+}
+END_TEST
+
+Suite *suite_story_cell_admin(void)
+{
+	Suite *s = suite_create("story/cell_admin");
+	TCase *tc = cell_story_case(s);
+
+	tcase_add_loop_test(tc, the_scenario_passes, 0, sizeof scenarios / sizeof scenarios[0]);
+	if (postgres_available())
+		tcase_add_test(tc, the_map_survives_a_failover);
+	return s;
+}

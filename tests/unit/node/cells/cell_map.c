@@ -1,0 +1,498 @@
+/* SPDX-License-Identifier: MIT */
+/* Changes of the cell map, and their delivery with the tokens. */
+#include <check.h>
+#include <string.h>
+#include "codec/request.h"
+#include "node/cells/map_store.h"
+#include "support/cells/cell_net.h"
+#include "support/fail_mem.h"
+
+Suite *suite_unit_cell_map(void);
+
+#define KEY_TTL_MS 20000
+
+static struct cell_net net;
+static struct dtss_answer answer;
+static uint32_t entry, cell_flags; /* of the next requests */
+static const struct dtss_principal *principal;
+static const uint8_t secret[DTSS_CELL_SECRET_LEN] = { 7 };
+
+static int try_request(struct dtss_request request)
+{
+	int rc;
+
+	request.size = sizeof request;
+	request.cell_flags = cell_flags;
+	request.principal = principal;
+	rc = dtss_node_request(net.cells[entry].node, net_now(&net), &request);
+	return rc < 0 ? rc : net_await(&net, entry, &answer);
+}
+
+static int ask(struct dtss_cell_request cells)
+{
+	cells.size = sizeof cells;
+	return try_request((struct dtss_request){ .type = DTSS_REQUEST_CELLS, .u.cells = &cells });
+}
+
+static int add(uint32_t cell)
+{
+	return ask((struct dtss_cell_request){
+		.op = DTSS_CELL_ADD, .url = net.urls[cell], .own_url = net.urls[0], .secret = secret });
+}
+
+static int drop(uint32_t cell, uint32_t flags)
+{
+	return ask((struct dtss_cell_request){ .op = DTSS_CELL_REMOVE, .cell = cell, .flags = flags });
+}
+
+static int place(const char *queue, const char *digits)
+{
+	uint8_t cells[NET_CELLS_MAX];
+
+	for (size_t i = 0; digits[i] != '\0'; i++)
+		cells[i] = (uint8_t)(digits[i] - '0');
+	return ask((struct dtss_cell_request){
+		.op = DTSS_CELL_PLACE, .queue = queue, .cells = cells, .cell_count = strlen(digits) });
+}
+
+static int change_token(uint32_t op, const char *name)
+{
+	const struct dtss_principal who = { .size = sizeof who, .name = name, .role = DTSS_ROLE_WORKER };
+	const struct dtss_token token = { .size = sizeof token, .principal = &who, .hash = { (uint8_t)name[0] } };
+	const struct dtss_token_request tokens = {
+		.size = sizeof tokens, .op = op, .token = &token, .name = name, .key = secret
+	};
+
+	return try_request((struct dtss_request){ .type = DTSS_REQUEST_TOKEN, .u.tokens = &tokens });
+}
+
+static size_t token_count(uint32_t cell)
+{
+	struct dtss_tokens tokens = { .size = sizeof tokens };
+
+	ck_assert_int_eq(dtss_node_tokens(net.cells[cell].node, &tokens), 0);
+	return tokens.count;
+}
+
+static const struct cell_map *map_of(uint32_t cell)
+{
+	return cell_map(net.cells[cell].node);
+}
+
+static void assert_refused(int result, int expected, const char *part)
+{
+	const char *text = answer.problem.expected != NULL ? answer.problem.expected : "";
+
+	ck_assert_msg(result == expected && strstr(text, part) != NULL, "%d: %s", result, text);
+}
+
+static void assert_missing(uint32_t cell)
+{
+	struct dtss_answer_cells cells = { .size = sizeof cells };
+
+	dtss_node_answer_cells(net.cells[entry].node, &cells);
+	ck_assert_uint_eq(cells.missing_count, 1);
+	ck_assert_uint_eq(cells.missing[0], cell);
+}
+
+static void finish(dtss_task_id id)
+{
+	ck_assert_int_eq(net_ask_task(&net, 0, DTSS_REQUEST_CANCEL, id, &answer), 0);
+}
+
+static dtss_task_id submit(const char *queue, const char *key)
+{
+	return net_submit(
+		&net, 0, &(struct dtss_task_spec){ .size = sizeof(struct dtss_task_spec), .queue = queue, .key = key });
+}
+
+static void setup(void)
+{
+	net.sched.key_ttl_ms = KEY_TTL_MS;
+	net_open_unmapped(&net, 4);
+	ck_assert_int_eq(add(1), 0);
+	ck_assert_int_eq(add(2), 0);
+	net_pass(&net, 1000);
+}
+
+static void teardown(void)
+{
+	net_close(&net);
+	entry = cell_flags = 0;
+	principal = NULL;
+}
+
+START_TEST(every_cell_has_the_map_and_accepts_changes)
+{
+	entry = 2;
+	ck_assert_int_eq(add(3), 0);
+	ck_assert_uint_eq(answer.u.cells->cell, 3);
+	ck_assert_int_eq(place("mail", "31"), 0);
+	for (entry = 0; entry < 4; entry++) {
+		net_kill(&net, entry);
+		net_start(&net, entry);
+		net_pass(&net, 1000);
+		ck_assert_int_eq(ask((struct dtss_cell_request){ .op = DTSS_CELL_LIST }), 0);
+		ck_assert_uint_eq(answer.u.cells->cell_count, 4);
+		for (size_t i = 0; i < 4; i++)
+			ck_assert_uint_eq(answer.u.cells->cells[i]->version, map_of(0)->version);
+		ck_assert_uint_eq(answer.u.cells->queue_count, 1);
+		ck_assert_mem_eq(answer.u.cells->queues[0]->cells, "\1\3", 2);
+	}
+}
+END_TEST
+
+START_TEST(a_cell_that_missed_a_change_is_named_and_catches_up)
+{
+	net_cut(&net, 0, 2, 1);
+	entry = (uint32_t)_i;
+	assert_refused(place("mail", "1"), DTSS_E_UNKNOWN, "the change is stored, but not yet in cell 2;");
+	assert_missing(2);
+	cell_flags = DTSS_CELLS_PARTIAL;
+	ck_assert_int_eq(place("mail", "1"), 0);
+	ck_assert_uint_eq(answer.u.cells->cells[2]->state, DTSS_CELL_UNREACHABLE);
+	assert_missing(2);
+	ck_assert_uint_eq(map_of(2)->placement_count, 0);
+	net_kill(&net, 0);
+	net_start(&net, 0);
+	net_cut(&net, 0, 2, 0);
+	net_pass(&net, 3000);
+	ck_assert_uint_eq(map_of(2)->placement_count, 1);
+}
+END_TEST
+
+START_TEST(a_revocation_names_the_cells_that_it_has_not_reached)
+{
+	entry = 1;
+	ck_assert_int_eq(change_token(DTSS_TOKEN_CREATE, "a"), 0);
+	ck_assert_uint_eq(token_count(2), 1);
+	ck_assert_int_eq(add(3), 0);
+	ck_assert_uint_eq(token_count(3), 1);
+	net_cut(&net, 0, 2, 1);
+	assert_refused(change_token(DTSS_TOKEN_REVOKE, "a"), DTSS_E_UNKNOWN,
+		       "the token is revoked, but not yet in cell 2;");
+	assert_missing(2);
+	ck_assert_uint_eq(token_count(1) + token_count(3), 0);
+	ck_assert_uint_eq(token_count(2), 1);
+	assert_refused(change_token(DTSS_TOKEN_REVOKE, "a"), DTSS_E_UNKNOWN, "not yet in cell 2;");
+	ck_assert_int_eq(change_token(DTSS_TOKEN_CREATE, "b"), 0);
+	ck_assert_str_eq(answer.u.tokens.tokens[0]->principal->name, "b");
+	assert_missing(2);
+	ck_assert_int_eq(change_token(DTSS_TOKEN_CREATE, "c"), 0);
+	net_cut(&net, 0, 2, 0);
+	net_pass(&net, 5000);
+	ck_assert_uint_eq(token_count(2), 2);
+	ck_assert_int_eq(change_token(DTSS_TOKEN_REVOKE, "a"), DTSS_E_NOT_FOUND);
+}
+END_TEST
+
+START_TEST(an_outage_of_cell_0_blocks_only_changes)
+{
+	const struct dtss_task_spec spec = { .size = sizeof spec, .queue = "mail", .key = "k" };
+
+	ck_assert_int_eq(place("mail", "2"), 0);
+	net_kill(&net, 0);
+	net_pass(&net, DTSS_CELL_WAIT_MS);
+	entry = 1;
+	assert_refused(place("other", "1"), DTSS_E_NOT_LEADER, "cell 0 is unreachable");
+	assert_refused(change_token(DTSS_TOKEN_CREATE, "a"), DTSS_E_NOT_LEADER, "cell 0 is unreachable");
+	ck_assert_int_eq(change_token(DTSS_TOKEN_LIST, "a"), 0);
+	ck_assert_uint_eq(DTSS_TASK_CELL(net_submit(&net, 1, &spec).v), 2);
+}
+END_TEST
+
+START_TEST(only_cell_0_changes_tokens)
+{
+	entry = 1;
+	cell_flags = DTSS_CELLS_HERE;
+	assert_refused(change_token(DTSS_TOKEN_CREATE, "a"), DTSS_E_INVALID, "all cells share their tokens");
+	cell_flags = 0;
+	net.cells[1].node->calls.config.open = NULL; /* as in a program that opens the store itself */
+	assert_refused(change_token(DTSS_TOKEN_CREATE, "a"), DTSS_E_STATE, "cell 0");
+}
+END_TEST
+
+START_TEST(a_queue_moves_only_when_it_is_drained)
+{
+	const dtss_task_id id = submit("mail", NULL);
+
+	assert_refused(place("mail", "01"), DTSS_E_STATE, "not drained (unfinished tasks in cell 0: 1)");
+	ck_assert_int_eq(place("mail", "0"), 0);
+	finish(id);
+	assert_refused(place("mail", "13"), DTSS_E_INVALID, "there is no cell 3");
+	assert_refused(place("mail", "11"), DTSS_E_INVALID, "cell 1 is listed twice");
+	assert_refused(place("mail", ""), DTSS_E_INVALID, "at least one cell");
+	net_cut(&net, 0, 2, 1);
+	assert_refused(place("mail", "12"), DTSS_E_STATE, "cell 2 is unreachable");
+	ck_assert_uint_eq(map_of(0)->placement_count, 0);
+}
+END_TEST
+
+START_TEST(an_earlier_placement_is_kept_only_while_it_has_keys)
+{
+	const dtss_task_id id = submit("keyed", "k");
+
+	finish(id);
+	finish(submit("plain", NULL));
+	ck_assert_int_eq(place("plain", "1"), 0);
+	ck_assert_int_eq(place("keyed", "1"), 0);
+	ck_assert_uint_eq(cell_map_placement(map_of(2), "plain")->previous_count, 0);
+	ck_assert_uint_eq(cell_map_placement(map_of(2), "keyed")->previous_count, 1);
+	ck_assert_uint_eq(submit("keyed", "k").v, id.v);
+	ck_assert_int_eq(place("keyed", "2"), 0);
+	ck_assert_uint_eq(cell_map_placement(map_of(2), "keyed")->previous_count, 1);
+	net_pass(&net, KEY_TTL_MS);
+	ck_assert_int_eq(place("plain", "0"), 0);
+	ck_assert_uint_eq(map_of(2)->placement_count, 1);
+	ck_assert_uint_eq(cell_map_placement(map_of(2), "keyed")->previous_count, 0);
+}
+END_TEST
+
+START_TEST(the_number_of_earlier_placements_is_limited)
+{
+	finish(submit("keyed", "k"));
+	for (int i = 0; i < CELL_PREVIOUS_MAX; i++)
+		ck_assert_int_eq(place("keyed", i % 2 ? "02" : "01"), 0);
+	assert_refused(place("keyed", "01"), DTSS_E_STATE, "at most 8 times");
+}
+END_TEST
+
+static struct dtss_queue_view queue_in(uint32_t cell)
+{
+	struct dtss_queue_view view = { .size = sizeof view };
+
+	(void)dtss_sched_queue_get(dtss_node_sched(net.cells[cell].node), "mail", &view);
+	return view;
+}
+
+START_TEST(settings_follow_their_queue)
+{
+	const struct dtss_queue_settings settings = { sizeof settings, "mail", 31, 1, 2, 3, 4000, 5, 6, 7 };
+
+	ck_assert_int_eq(
+		try_request((struct dtss_request){ .type = DTSS_REQUEST_QUEUE_SET, .u.queue_settings = &settings }), 0);
+	ck_assert_int_eq(place("mail", "12"), 0);
+	for (uint32_t cell = 1; cell <= 2; cell++) {
+		const struct dtss_queue_view view = queue_in(cell);
+
+		ck_assert_mem_eq(&view.paused, &settings.paused, 7 * sizeof(uint64_t));
+	}
+	ck_assert_uint_eq(queue_in(0).paused, 0);
+}
+END_TEST
+
+START_TEST(a_new_cell_gets_the_key_overrides)
+{
+	struct dtss_limit_settings settings = { sizeof settings, "db", NULL, 38, 2, 3, 4000, 5, 1 };
+	struct dtss_request request = { .type = DTSS_REQUEST_LIMIT_SET, .u.limit_settings = &settings };
+	const struct dtss_limit_view *views;
+	char owner[] = "aa";
+	size_t count;
+
+	ck_assert_int_eq(try_request(request), 0);
+	settings =
+		(struct dtss_limit_settings){ sizeof settings, "api", owner, DTSS_SHARE_CONCURRENCY, .concurrency = 9 };
+	for (int i = 0; i < 300; i++) {
+		owner[0] = (char)('a' + i / 26);
+		owner[1] = (char)('a' + i % 26);
+		ck_assert_int_eq(try_request(request), 0);
+	}
+	ck_assert_int_eq(add(3), 0);
+	ck_assert_int_eq(dtss_sched_limit_list(dtss_node_sched(net.cells[3].node), net_now(&net), NULL, &views, &count),
+			 0);
+	ck_assert_uint_eq(count, 301);
+	ck_assert(strcmp(views[0].owner, "aa") == 0 && views[0].concurrency == 9);
+	ck_assert(views[300].shared && views[300].concurrency == 2 && views[300].rate_period_ms == 4000);
+}
+END_TEST
+
+START_TEST(only_a_drained_cell_is_removed)
+{
+	dtss_task_id id;
+
+	assert_refused(drop(0, DTSS_CELL_FORCE), DTSS_E_STATE, "cell 0 holds the map");
+	assert_refused(drop(3, 0), DTSS_E_NOT_FOUND, "there is no cell 3");
+	ck_assert_int_eq(place("mail", "2"), 0);
+	id = submit("mail", "k");
+	assert_refused(drop(2, DTSS_CELL_FORCE), DTSS_E_STATE, "the queue \"mail\" lives in cell 2");
+	finish(id);
+	ck_assert_int_eq(place("mail", "1"), 0);
+	assert_refused(drop(2, 0), DTSS_E_STATE, "may hold task keys of the queue \"mail\" for another");
+	net_pass(&net, KEY_TTL_MS);
+	entry = 1;
+	ck_assert_int_eq(drop(2, 0), 0);
+	ck_assert_int_eq(drop(2, 0), 0);
+	ck_assert_ptr_null(cell_map_find(map_of(1), 2));
+	entry = 2;
+	assert_refused(try_request((struct dtss_request){ .type = DTSS_REQUEST_GET, .u.task = id }), DTSS_E_STATE,
+		       "cell 2 is not in");
+	assert_refused(ask((struct dtss_cell_request){ .op = DTSS_CELL_LIST }), DTSS_E_STATE, "cell 2 was removed");
+	entry = 0;
+	ck_assert_int_eq(add(2), 0);
+	ck_assert_int_eq(net_ask_task(&net, 0, DTSS_REQUEST_GET, id, &answer), 0);
+}
+END_TEST
+
+START_TEST(a_cell_with_unfinished_tasks_is_not_removed)
+{
+	const struct dtss_task_spec spec = { .size = sizeof spec };
+	struct dtss_node *node = net.cells[2].node;
+	dtss_task_id id;
+	uint8_t known;
+
+	/* A task can be left behind by a submission that races with a change of its queue. */
+	ck_assert_int_eq(node_engine_submit(node, net_now(&net), &spec, NULL, 1, &id, &known), 0);
+	assert_refused(drop(2, DTSS_CELL_FORCE), DTSS_E_STATE,
+		       "cell 2 is not drained (unfinished tasks: 1, schedules: 0)");
+}
+END_TEST
+
+START_TEST(a_lost_cell_is_removed_by_force)
+{
+	const struct dtss_task_spec spec = { .size = sizeof spec };
+
+	ck_assert_int_eq(place("both", "12"), 0);
+	ck_assert_int_eq(place("only", "2"), 0);
+	net_kill(&net, 2);
+	assert_refused(drop(2, 0), DTSS_E_STATE, "add --force");
+	ck_assert_int_eq(drop(2, DTSS_CELL_FORCE), 0);
+	ck_assert_uint_eq(DTSS_TASK_CELL(submit("both", "k").v), 1);
+	ck_assert_uint_eq(DTSS_TASK_CELL(submit("only", "k").v), 0);
+	net_start(&net, 2);
+	entry = 2;
+	assert_refused(try_request((struct dtss_request){ .type = DTSS_REQUEST_SUBMIT, .u.submit = { &spec, 1 } }),
+		       DTSS_E_STATE, "cell 2 was removed");
+	entry = 0;
+	net_kill(&net, 2);
+	forgetful_fini(&net.cells[2].store);
+	memset(&net.cells[2].store, 0, sizeof net.cells[2].store);
+	net_start(&net, 2);
+	assert_refused(add(2), DTSS_E_STATE, "a removed cell had that number");
+}
+END_TEST
+
+START_TEST(one_change_runs_at_a_time)
+{
+	const struct dtss_cell_request cells = { sizeof cells, DTSS_CELL_REMOVE, .cell = 2 };
+	struct dtss_request request = { .type = DTSS_REQUEST_CELLS, .u.cells = &cells };
+
+	net.cells[2].frozen = 1;
+	(void)net_begin(&net, 0, &request);
+	assert_refused(place("mail", "2"), DTSS_E_BUSY, "another change");
+	net.cells[2].frozen = 0;
+	ck_assert_int_eq(net_await(&net, 0, &answer), 0);
+	assert_refused(place("mail", "2"), DTSS_E_INVALID, "there is no cell 2");
+}
+END_TEST
+
+START_TEST(each_operation_needs_its_role)
+{
+	struct dtss_principal who = { .size = sizeof who, .name = "x", .role = DTSS_ROLE_OPERATOR };
+
+	principal = &who;
+	entry = 1;
+	ck_assert_int_eq(place("mail", "1"), 0);
+	ck_assert_int_eq(add(3), DTSS_E_DENIED);
+	ck_assert_int_eq(drop(2, 0), DTSS_E_DENIED);
+	ck_assert_int_eq(ask((struct dtss_cell_request){ .op = DTSS_CELL_SYNC }), DTSS_E_DENIED);
+	ck_assert_int_eq(ask((struct dtss_cell_request){ .op = DTSS_CELL_JOIN }), DTSS_E_DENIED);
+	who.role = DTSS_ROLE_READER;
+	ck_assert_int_eq(place("mail", "2"), DTSS_E_DENIED);
+	ck_assert_int_eq(ask((struct dtss_cell_request){ .op = DTSS_CELL_LIST }), 0);
+	who.role = DTSS_ROLE_SUBMITTER;
+	ck_assert_int_eq(ask((struct dtss_cell_request){ .op = DTSS_CELL_LIST }), DTSS_E_DENIED);
+}
+END_TEST
+
+START_TEST(a_damaged_copy_is_rejected)
+{
+	const struct cell_copy *copy;
+	uint8_t bytes[1024];
+	struct cell_map map;
+	struct keep k;
+
+	finish(submit("mail", "k"));
+	ck_assert_int_eq(place("mail", "12"), 0);
+	ck_assert_int_eq(change_token(DTSS_TOKEN_CREATE, "a"), 0);
+	copy = net.cells[0].node->map->installed;
+	ck_assert_uint_le(copy->len, sizeof bytes);
+	keep_init(&k, dtss_mem_libc());
+	ck_assert_int_eq(cell_copy_decode(copy->bytes, copy->len, &k, &map), 0);
+	for (size_t len = WIRE_HEADER; len < copy->len; len++) {
+		memcpy(bytes, copy->bytes, len);
+		wire_store32(bytes + 8, (uint32_t)len);
+		wire_seal(bytes, len);
+		ck_assert_int_lt(cell_copy_decode(bytes, len, &k, &map), 0);
+	}
+	for (size_t len = WIRE_HEADER; len < cell_map_encode(&copy->map, bytes, sizeof bytes); len++) {
+		wire_store32(bytes + 8, (uint32_t)len);
+		wire_seal(bytes, len);
+		ck_assert_int_lt(cell_map_decode(bytes, len, &k, &map), 0);
+	}
+	keep_fini(&k);
+}
+END_TEST
+
+/* Whichever allocation fails, the change can be repeated, and nothing leaks. */
+START_TEST(changes_survive_a_lack_of_memory)
+{
+	struct fail_mem f;
+
+	for (size_t n = 1, used = 1; n <= used; n++) {
+		fail_mem_init(&f, 0);
+		net.mem = &f.mem;
+		net_open_unmapped(&net, 2);
+		f.count = 0;
+		f.fail_at = n;
+		for (int step = 0; step < 5; step++) {
+			for (int tries = 0;; tries++) {
+				const int rc = step == 0 ? add(1) :
+					       step == 1 ? change_token(DTSS_TOKEN_CREATE, "a") :
+					       step < 4  ? place("mail", step == 2 ? "1" : "0") :
+							   drop(1, DTSS_CELL_FORCE);
+
+				if (rc == 0 || (step == 1 && rc == DTSS_E_CONFLICT))
+					break;
+				ck_assert_msg(tries == 0, "allocation %zu, step %d: %s", n, step, dtss_strerror(rc));
+				net_pass(&net, 2000);
+			}
+		}
+		used = f.count;
+		f.fail_at = 0;
+		ck_assert_uint_eq(map_of(0)->cell_count, 1);
+		ck_assert_uint_eq(token_count(1), 1);
+		net_close(&net);
+		ck_assert_uint_eq(f.blocks, 0);
+	}
+}
+END_TEST
+
+Suite *suite_unit_cell_map(void)
+{
+	Suite *s = suite_create("unit/cell_map");
+	TCase *tc = tcase_create("cell_map"), *memory = tcase_create("memory");
+
+	tcase_set_timeout(tc, 60);
+	tcase_add_checked_fixture(tc, setup, teardown);
+	tcase_add_test(tc, every_cell_has_the_map_and_accepts_changes);
+	tcase_add_loop_test(tc, a_cell_that_missed_a_change_is_named_and_catches_up, 0, 2);
+	tcase_add_test(tc, a_revocation_names_the_cells_that_it_has_not_reached);
+	tcase_add_test(tc, an_outage_of_cell_0_blocks_only_changes);
+	tcase_add_test(tc, only_cell_0_changes_tokens);
+	tcase_add_test(tc, a_queue_moves_only_when_it_is_drained);
+	tcase_add_test(tc, an_earlier_placement_is_kept_only_while_it_has_keys);
+	tcase_add_test(tc, the_number_of_earlier_placements_is_limited);
+	tcase_add_test(tc, settings_follow_their_queue);
+	tcase_add_test(tc, a_new_cell_gets_the_key_overrides);
+	tcase_add_test(tc, only_a_drained_cell_is_removed);
+	tcase_add_test(tc, a_cell_with_unfinished_tasks_is_not_removed);
+	tcase_add_test(tc, a_lost_cell_is_removed_by_force);
+	tcase_add_test(tc, one_change_runs_at_a_time);
+	tcase_add_test(tc, each_operation_needs_its_role);
+	tcase_add_test(tc, a_damaged_copy_is_rejected);
+	suite_add_tcase(s, tc);
+	tcase_set_timeout(memory, 120);
+	tcase_add_test(memory, changes_survive_a_lack_of_memory);
+	suite_add_tcase(s, memory);
+	return s;
+}
