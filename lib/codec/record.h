@@ -7,6 +7,7 @@
 
 #define BATCH_EVENT_BYTES (6 * 8 + 4 + 4) /* of each event in a batch */
 #define BATCH_EVENT_LAST DTSS_EVENT_HEARD /* the newest type; one after LEAD sets WIRE_NEWS_VALUE */
+#define META_NEWS_CELL 1                  /* an extension bit without a field: the next task ID is not in cell 0 */
 
 void batch_put_event(struct wire_out *out, const struct dtss_event *event);
 void batch_get_event(struct wire_in *in, struct dtss_event *event);

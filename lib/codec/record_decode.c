@@ -100,6 +100,7 @@ static int record_get_meta(struct wire_in *in, const struct dtss_record *record,
 	meta->grants = wire_get64(in);
 	meta->retries = wire_get64(in);
 	meta->losses = wire_get64(in);
+	(void)wire_get_news(in, META_NEWS_CELL);
 	return wire_close(in);
 }
 

@@ -27,7 +27,7 @@ static void record_put_meta(struct wire_out *out, const struct dtss_meta_record 
 	p = wire_add64(p, meta->losses);
 	DTSS_ASSERT(p == begin + RECORD_META_BYTES);
 	/* Earlier releases then report the store of a cell other than 0 as newer, not as corrupt. */
-	wire_put_news(out, meta->next_task > DTSS_CELL_FIRST_ID(1) - 1 ? WIRE_NEWS_VALUE : 0);
+	wire_put_news(out, meta->next_task >= DTSS_CELL_FIRST_ID(1) ? META_NEWS_CELL : 0);
 }
 
 static void record_put_task(struct wire_out *out, const struct dtss_task_record *task)

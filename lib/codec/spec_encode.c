@@ -244,6 +244,7 @@ void spec_strip_for_release_2(struct dtss_task_spec *spec)
 		spec->after = NULL;
 		spec->after_when = NULL;
 		spec->after_count = 0;
+		spec->array = spec->array_of != 0 ? NULL : spec->array; /* An index is not a valid array. */
 		spec->array_of = 0;
 	}
 	spec->owner = NULL;

@@ -35,6 +35,16 @@ START_TEST(a_cell_moves_to_postgres)
 }
 END_TEST
 
+START_TEST(dtss_up_grows_to_postgres_and_two_cells)
+{
+	struct postgres pg;
+
+	postgres_database(&pg);
+	ck_assert_int_eq(setenv("STORE", pg.url, 1), 0);
+	cell_story("stores.py", "dtss_up_grows");
+}
+END_TEST
+
 START_TEST(a_cell_moves_to_redis)
 {
 	struct redis_server redis = { 0 };
@@ -57,8 +67,10 @@ Suite *suite_story_cell_stores(void)
 	TCase *tc = cell_story_case(s);
 
 	tcase_add_loop_test(tc, the_scenario_passes, 0, sizeof scenarios / sizeof scenarios[0]);
-	if (postgres_available())
+	if (postgres_available()) {
 		tcase_add_test(tc, a_cell_moves_to_postgres);
+		tcase_add_test(tc, dtss_up_grows_to_postgres_and_two_cells);
+	}
 	if (shared_store_available("redis"))
 		tcase_add_test(tc, a_cell_moves_to_redis);
 	if (shared_store_available("raft"))

@@ -5,7 +5,7 @@ import json
 import os
 from pathlib import Path
 
-from rig import Cell, Process, cell_of, eventually, has, main, same
+from rig import Cell, Process, cell_of, cleanup, eventually, has, main, reserve_port, same
 
 LAST = 255
 FIRST_ID = (LAST << 40) + 1
@@ -76,7 +76,7 @@ def a_backup_keeps_its_cell():
 def a_bad_cell_number_is_rejected():
     for number in "256", "-1", "1x", "":
         has(Process("dtssd", "--store", "memory", f"--cell={number}").finish(2)[1], "expected a number from 0 to 255")
-    has(Process("dtssd", "--for", "jobs.db", "--cell", "1").finish(2)[1], "cannot be combined with --cell")
+    has(Process("dtssd", "--for", "jobs.db", "--cell", "1").finish(2)[1], "--cell cannot be used with --for")
     same(cell_of(Cell(3, store="memory", config="cell = 7").submit()), 3)
 
 
@@ -105,6 +105,35 @@ def a_cell_moves_to_a_shared_store():
     cell.start()
     eventually(cell.leads)
     same(cell.submit(), FIRST_ID + 12)
+
+
+def dtss_up_grows():
+    """The steps of "Starting from dtss up" in dtss_cells(7)."""
+    def dtss(*arguments):
+        return Process("dtss", *arguments, env={"XDG_STATE_HOME": str(Path("state").absolute())}).finish()[0].strip()
+
+    cleanup.callback(dtss, "down")
+    dtss("up", "--listen", f"127.0.0.1:{reserve_port()}", "--container-engine", "none")
+    same(dtss("run", "echo", "on SQLite"), "on SQLite")
+    held = dtss("submit", "--hold", "echo", "moved")
+    dtss("down")
+    dtss("store", "copy", "state/dtss/dtssd.db", os.environ["STORE"])
+    Path("dtssd.conf").write_text(f"store = {os.environ['STORE']}\n")
+    dtss("up", "--config", "dtssd.conf")
+    Path("state/dtss/dtssd.db").rename("old.db")
+    dtss("release", held)
+    dtss("wait", held)
+
+    second = Cell(1)
+    second.agent("second")
+    dtss("cell", "add", second.url)
+    dtss("queue", "set", "renders", "--cells", "1")
+    remote = dtss("submit", "--queue", "renders", "echo", "in cell 1")
+    same(cell_of(remote), 1)
+    dtss("wait", remote)
+    for ask in dtss, second.dtss:
+        same([ask("logs", task).strip() for task in (1, held, remote)], ["on SQLite", "moved", "in cell 1"])
+        same({row.split()[0] for row in ask("ls").splitlines()}, {"1", held, remote})
 
 
 main(globals())
