@@ -110,7 +110,7 @@ def a_missing_cell_is_named():
     same(partial("hold", "--all"), "6 tasks held\n")
 
     same(len(a.call(f"/tasks?ids={ids[0]},{ids[2]}")["tasks"]), 2)
-    a.dtss("submit", "--cpus", 1, "true")
+    a.dtss("submit", "--queue", "local", "--cpus", 1, "true")
     b.start()
     eventually(lambda: a.sees(0, 1, 2))
     same(a.dtss("hold", "--all"), "4 tasks held\n")

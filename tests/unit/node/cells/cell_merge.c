@@ -12,6 +12,7 @@ Suite *suite_unit_cell_merge(void);
 #define TASKS 12
 #define FOUND_MAX 1000
 
+static const char *const own_queues[CELLS] = { "zero", "one", "two" };
 static struct cell_net net;
 static struct fail_mem memory;
 static struct dtss_answer answer;
@@ -54,6 +55,9 @@ static void setup(void)
 	fail_mem_init(&memory, 0);
 	net.mem = &memory.mem;
 	net_open(&net, CELLS);
+	net_place(&net, "default", "012");
+	net_place(&net, own_queues[1], "1");
+	net_place(&net, own_queues[2], "2");
 	for (uint32_t cell = 0; cell < CELLS; cell++)
 		ck_assert_int_eq(dtss_node_audit(net.cells[cell].node, NULL), 0);
 	for (uint32_t i = 0; i < TASKS; i++)
@@ -197,6 +201,7 @@ START_TEST(each_cell_applies_the_rights_of_the_caller)
 		.size = sizeof reader, .name = "r", .role = DTSS_ROLE_READER, .queues = queues, .queue_count = 1
 	};
 
+	net_place(&net, "mail", "12");
 	(void)submit(1, (struct dtss_task_spec){ .queue = "mail" });
 	(void)submit(2, (struct dtss_task_spec){ .queue = "mail" });
 	ck_assert_int_eq(
@@ -349,6 +354,7 @@ START_TEST(queues_and_keys_are_added_up_by_name)
 	for (size_t i = 0; i < 3; i++) {
 		const struct dtss_resource limit = { names[i], 5 };
 
+		net_place(&net, names[i], "012");
 		for (size_t k = 0; k < counts[i]; k++)
 			(void)submit(homes[i][k], (struct dtss_task_spec){ .queue = names[i],
 									   .concurrency = &limit,
@@ -381,10 +387,10 @@ END_TEST
 START_TEST(schedules_are_sorted_by_name)
 {
 	static const char *const names[] = { "c", "a", "b" };
-	const struct dtss_task_spec spec = { .size = sizeof spec, .name = "job" };
 	struct dtss_schedule_request list = { .size = sizeof list, .what = DTSS_SCHEDULE_LIST, .limit = 2 };
 
 	for (uint32_t cell = 0; cell < CELLS; cell++) {
+		const struct dtss_task_spec spec = { .size = sizeof spec, .name = "job", .queue = own_queues[cell] };
 		const struct dtss_schedule def = {
 			.size = sizeof def, .name = names[cell], .when = "0 3 * * *", .task = &spec
 		};
@@ -409,7 +415,7 @@ static uint64_t add_group(uint32_t cell, const char *name)
 {
 	const struct dtss_pair label = { DTSS_LABEL_GROUP, name };
 
-	return submit(cell, (struct dtss_task_spec){ .labels = &label, .label_count = 1 });
+	return submit(cell, (struct dtss_task_spec){ .queue = own_queues[cell], .labels = &label, .label_count = 1 });
 }
 
 static void assert_groups(uint32_t type, size_t limit, const char *expected)
