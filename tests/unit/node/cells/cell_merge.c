@@ -213,6 +213,35 @@ START_TEST(each_cell_applies_the_rights_of_the_caller)
 }
 END_TEST
 
+static size_t count_ready(struct dtss_node *client)
+{
+	const struct dtss_request request = { .size = sizeof request,
+					      .type = DTSS_REQUEST_LIST,
+					      .u.list = { .states = 1U << DTSS_TASK_READY, .limit = 99 } };
+
+	ck_assert_int_eq(dtss_node_request(client, net_now(&net), &request), 0);
+	for (int i = 0; dtss_node_answer(client, &answer) != 1; i++) {
+		ck_assert_int_lt(i, 1000);
+		net_pass(&net, 1);
+		ck_assert_int_eq(dtss_node_step(client, net_now(&net)), 0);
+	}
+	ck_assert_int_eq(answer.result, 0);
+	return answer.u.list.count;
+}
+
+START_TEST(an_application_worker_looks_only_at_its_own_cell)
+{
+	struct dtss_node *client = net_client(&net, 2, NULL);
+	struct dtss_work work;
+
+	ck_assert_uint_eq(count_ready(client), TASKS);
+	ck_assert_int_ge(dtss_node_take(client, net_now(&net), &work), 0);
+	net_kill(&net, 1);
+	ck_assert_uint_le(count_ready(client), TASKS / CELLS);
+	dtss_node_close(client);
+}
+END_TEST
+
 /* ---- bulk operations ---- */
 
 static int bulk(uint32_t verb, uint32_t flags, uint64_t below, const char *cursor)
@@ -528,6 +557,7 @@ Suite *suite_unit_cell_merge(void)
 	tcase_add_test(tcase, a_client_without_partial_never_gets_a_gap);
 	tcase_add_test(tcase, a_malformed_cursor_is_rejected);
 	tcase_add_test(tcase, each_cell_applies_the_rights_of_the_caller);
+	tcase_add_test(tcase, an_application_worker_looks_only_at_its_own_cell);
 	tcase_add_test(tcase, a_bulk_operation_spares_tasks_after_its_bounds);
 	tcase_add_test(tcase, a_bulk_operation_continues_without_a_cursor);
 	tcase_add_test(tcase, a_missing_cell_stops_a_bulk_operation_before_any_change);
