@@ -297,7 +297,7 @@ static const struct {
 	{ { "after", "EVENT", "print all events after event number EVENT, instead of the last ones" }, "events" },
 	{ { "json", NULL, "print each event as one line of JSON" }, "events" },
 	{ { "cell", "NUMBER", "ask only this cell (default: all cells)" },
-	  FILTER_VERBS " ls stats top workers drain cordon uncordon audit group.ls queue.ls limit.ls schedule.ls" },
+	  FILTER_COMMANDS " stats top workers drain cordon uncordon audit group.ls queue.ls limit.ls schedule.ls" },
 	{ { "cell", "NUMBER", "replay the tasks of this cell; required if there are several cells" }, "what-if" },
 	{ { "interval", "DURATION", "measure the rates and update the screen every DURATION (default: 2s)" }, "top" },
 	{ { "retried", NULL, "include tasks that 'dtss retry' has replaced; --state leaves them out by default" },

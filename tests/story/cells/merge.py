@@ -2,6 +2,7 @@
 """Lists, statistics and bulk actions that cover several cells, through HTTP and the command line."""
 
 import json
+from pathlib import Path
 
 from rig import Cell, cell_of, deployment, eventually, has, main, same
 
@@ -47,7 +48,7 @@ def lists_cover_all_cells():
     same(b.call("/queues")["queues"][0]["tasks"]["ready"], 9)
     same(b.call("/stats/series")["cell"], 1)
 
-    submits = [entry for entry in pages(c, "/audit?action=task&limit=2&cursor=start", "entries")]
+    submits = pages(c, "/audit?action=task&limit=2&cursor=start", "entries")
     same([(entry["cell"], int(entry["object"])) for entry in submits], [(cell_of(one), one) for one in ids])
     same([line.split("\t")[-1] for line in c.dtss("audit", "--action", "task").splitlines()], ["0", "1", "2"] * 3)
     has(a.dtss("what-if", status=1), "--cell")
@@ -114,6 +115,26 @@ def a_missing_cell_is_named():
     b.start()
     eventually(lambda: a.sees(0, 1, 2))
     same(a.dtss("hold", "--all"), "4 tasks held\n")
+
+
+def workflows_and_schedules_need_only_their_cell():
+    a, b, c = deployment(3, {"default": "1"})
+    b.agent("wb")
+    a.dtss("schedule", "add", "--name", "daily", "--cron", "0 3 * * *", "true")
+    a.submit(labels={"group": "old"})
+    c.kill()
+    eventually(lambda: 'dtss_cell_reachable{cell="2"} 0' in a.request("metrics").text)
+    Path("flow.yaml").write_text("tasks:\n  first: 'true'\n  second: {run: 'true', after: first}\n")
+    a.dtss("submit", "-f", "flow.yaml", "--group", "flow", "--wait")
+    a.dtss("schedule", "fire", "daily")
+    same(len(a.call("/schedules/daily/runs")["runs"]), 1)
+    same(len(a.call("/groups/flow/graph", headers=PARTIAL)["nodes"]), 2)
+    same(a.request("/groups/unknown/graph", headers=PARTIAL).status, 503)
+    page = a.call("/groups?order=newest&limit=1", headers=PARTIAL)
+    rest = a.call(f"/groups?order=newest&after={page['next']}", headers=PARTIAL)
+    same(sorted(group["name"] for group in page["groups"] + rest["groups"]), ["flow", "old"])
+    has(a.dtss("wait", "--group", "flow", status=1), "cell 2")
+    a.dtss("wait", "--group", "flow", "--cell", 1)
 
 
 def one_cell_responds_as_before():

@@ -476,7 +476,10 @@ START_TEST(groups_are_listed_in_both_orders)
 		assert_groups(DTSS_REQUEST_GROUPS, limit, "abcefgh");
 		assert_groups(DTSS_REQUEST_RECENT_GROUPS, limit, "bhagfec");
 	}
+	net_cut(&net, 0, 1, 1);
 	(void)add_group(1, "a");
+	net_cut(&net, 0, 1, 0);
+	net_pass(&net, DTSS_CELL_WAIT_MS);
 	ck_assert_int_eq(ask(0, (struct dtss_request){ .type = DTSS_REQUEST_GROUPS, .u.groups = { "a", 9 } }),
 			 DTSS_E_INVALID);
 }
