@@ -226,6 +226,8 @@ static void step(struct exchange *x)
 			return;
 		settled += source->is_ready || source->is_missing;
 	}
+	for (size_t i = 0; i < m->members.count && m->stream.close_ns; i++)
+		tunnel_abandon(&m->sources[i].tunnel); /* Their waiting reads would delay a shutdown. */
 	if (!x->status && settled == m->members.count && stream_begin(&m->stream, 1) != 0)
 		abort(); /* as in reply_text() */
 	if (x->status && !m->stream.is_sending && (m->stream.out.len > 0 || m->stream.out.failed)) {

@@ -26,7 +26,7 @@ static void send_unanswered(struct server *s, uint32_t cell, const char *operati
 	frame_put(&frame, operation);
 	frame_put_number(&frame, number);
 	request = request_of(cell, &frame);
-	if (!frame.failed && !s->stopping)
+	if (!frame.failed)
 		(void)dtss_node_request(s->node, s->now, &request);
 	text_fini(&frame);
 }

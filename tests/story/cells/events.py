@@ -128,6 +128,9 @@ def streams_merge_all_cells_and_resume():
     while not (message := stream.next()).data.get("task"):
         assert message.event in ("", "missing", "resumed"), message
     same(message.data["task"], after_restart)
+    a.process.popen.terminate()
+    same(stream.until("end")["reason"], "shutdown")
+    a.process.finish()
 
 
 def a_stream_follows_changes_of_the_map():
@@ -263,13 +266,13 @@ def the_cli_waits_for_many_tasks_of_several_cells():
     """With more than 8 tasks it reads events. If those lacked a cell, it would notice only after a minute."""
     a, b = two_cells()
     a.agent("a"), b.agent("b")
-    near, far = a.submit(hold=True), [a.submit(queue="far", hold=True) for _ in range(12)]
+    tasks = [a.submit(queue=queue, hold=True, labels={"set": "1"}) for queue in ["default", *["far"] * 12]]
     client = [CLIENTS / "dtss", "--url", a.url]
-    waiter = cleanup.enter_context(subprocess.Popen([*client, "wait", *map(str, [near, *far])]))
+    waiter = cleanup.enter_context(subprocess.Popen([*client, "wait", "--label", "set=1"]))
     cleanup.callback(waiter.kill)
     same(subprocess.run([*client, "run", "--queue", "far", "--", "echo", "far away"], stdin=subprocess.DEVNULL,
                         capture_output=True, text=True, timeout=WAIT_S, check=True).stdout, "far away\n")
-    for task in near, *far:
+    for task in tasks:
         a.call(f"/tasks/{task}/release", method="POST")
     same(waiter.wait(WAIT_S / 2), 0)
 
