@@ -156,6 +156,33 @@ enum MHD_Result MHD_add_response_header(struct MHD_Response *response, const cha
 	return MHD_YES;
 }
 
+const char *MHD_get_response_header(struct MHD_Response *response, const char *key)
+{
+	for (size_t i = 0; i < response->header_count; i++)
+		if (strcmp(response->headers[i].name, key) == 0)
+			return response->headers[i].value;
+	return NULL;
+}
+
+int MHD_get_response_headers(struct MHD_Response *response, MHD_KeyValueIterator iterator, void *iterator_cls)
+{
+	for (size_t i = 0; i < response->header_count; i++)
+		iterator(iterator_cls, MHD_HEADER_KIND, response->headers[i].name, response->headers[i].value);
+	return (int)response->header_count;
+}
+
+enum MHD_Result MHD_del_response_header(struct MHD_Response *response, const char *header, const char *content)
+{
+	for (size_t i = 0; i < response->header_count; i++) {
+		if (strcmp(response->headers[i].name, header) == 0 &&
+		    strcmp(response->headers[i].value, content) == 0) {
+			response->headers[i] = response->headers[--response->header_count];
+			return MHD_YES;
+		}
+	}
+	return MHD_NO;
+}
+
 void MHD_destroy_response(struct MHD_Response *response)
 {
 	if (--response->owners > 0)
