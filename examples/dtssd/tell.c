@@ -5,6 +5,8 @@
 #include "dtssd/leave.h"
 
 #define NS_PER_MS UINT64_C(1000000)
+#define CELL_LOOK_MS 1000
+#define CELL_MISSES 3 /* A link that is just being opened is not worth a warning. */
 
 static void tell_state(const struct server *s, struct told *told)
 {
@@ -67,6 +69,23 @@ static void tell_trace(const struct server *s, struct told *told)
 		log_line(LOG_INFO, "trace: recording resumed");
 }
 
+static void tell_cells(const struct server *s, struct told *told)
+{
+	if (s->now.mono_ns < told->cells_ns)
+		return;
+	told->cells_ns = s->now.mono_ns + CELL_LOOK_MS * NS_PER_MS;
+	for (unsigned cell = 0; cell < DTSS_CELLS_MAX; cell++) {
+		const int reachable = dtss_node_cell_reachable(s->node, cell);
+
+		if (reachable == 1 && told->missed[cell] == CELL_MISSES)
+			log_line(LOG_INFO, "cell %u is reachable again", cell);
+		if (reachable != 0)
+			told->missed[cell] = 0;
+		else if (told->missed[cell] < CELL_MISSES && ++told->missed[cell] == CELL_MISSES)
+			log_line(LOG_WARNING, "cell %u is unreachable; dtss cell ls shows the reason", cell);
+	}
+}
+
 void tell_news(const struct server *s, struct told *told)
 {
 	if (!s->membership) /* membership_update() logs the state of a member. */
@@ -74,4 +93,5 @@ void tell_news(const struct server *s, struct told *told)
 	tell_memory(s, told);
 	tell_standstill(s, told);
 	tell_trace(s, told);
+	tell_cells(s, told);
 }

@@ -11,6 +11,8 @@ struct told {
 	int32_t trace_error;
 	int starved; /* it was refused memory */
 	uint64_t stood_ns;
+	uint64_t cells_ns;              /* when to look at the other cells again */
+	uint8_t missed[DTSS_CELLS_MAX]; /* at how many looks in a row each was unreachable, up to CELL_MISSES */
 };
 
 /* What has changed since, in the log. */

@@ -29,7 +29,9 @@ def a_task_is_reached_through_another_cell():
     unreachable(a.request(f"/tasks/{task}"), "NOT_LEADER")
     unreachable(a.request(f"/tasks/{task}/cancel", {}), "NOT_LEADER")
     same(cell_of(a.submit()), 0)
+    eventually(lambda: "cell 1 is unreachable" in a.process.err.read_text())
     b.start()
+    eventually(lambda: "cell 1 is reachable again" in a.process.err.read_text())
     eventually(lambda: a.request(f"/tasks/{task}").status == 200)
     same(a.call(f"/tasks/{task}")["state"], "held")
 
