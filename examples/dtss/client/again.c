@@ -69,9 +69,18 @@ int again_may(const struct call *call)
 	return away == AWAY_UNTOUCHED || (away == AWAY_MAYBE && !call->once);
 }
 
-const char *again_reason(const char *last_error)
+static const char *again_reason(const char *last_error)
 {
 	return members_lack_leader() ? "waiting for a leader" : last_error;
+}
+
+void again_announce(const struct cli *cli, const struct call *call, const char *reason)
+{
+	if (reason == call->error && call->status && strcmp(task_text(call->json, "field"), DTSS_CELL_FIELD) == 0)
+		say("%s; retrying (press Ctrl-C to stop)", task_text(call->json, "error"));
+	else
+		say("scheduler at %s is unavailable (%s); retrying (press Ctrl-C to stop)", cli->url,
+		    again_reason(reason));
 }
 
 int call_round(const struct cli *cli, struct call *call, const char *method, const char *path, enum call_type type,
@@ -149,8 +158,7 @@ static int again_loop(const struct cli *cli, struct call *call, const char *meth
 		if (pause_ms < 0)
 			return again_refused(cli, call);
 		if (first)
-			say("scheduler at %s is unavailable (%s); retrying (press Ctrl-C to stop)", cli->url,
-			    again_reason(call->error));
+			again_announce(cli, call, call->error);
 		if (!told_store && strstr(task_text(call->json, "error"), "store is unavailable: ")) {
 			say("%s", task_text(call->json, "error"));
 			told_store = 1;

@@ -17,8 +17,8 @@ int again_pause(struct again *a, uint64_t limit_ms, uint64_t retry_after_ms);
 /* 1: the scheduler is away, or not ready: the same question may have an answer later. */
 int again_may(const struct call *call);
 
-/* Why the scheduler is unavailable, in a few words. */
-const char *again_reason(const char *last_error);
+/* Prints that a request is being repeated. If reason is call->error and another cell is the cause, it names that cell. */
+void again_announce(const struct cli *cli, const struct call *call, const char *reason);
 
 /* One round: sends the request to each scheduler in turn, until one serves it or it must not be repeated. The outcome is in
  * call. Returns 0, or -1 after printing an error if the request cannot be built. */

@@ -51,8 +51,7 @@ void watch_lost(struct watch *w, const char *reason, uint64_t retry_after_ms)
 	if (!w->plan->body) /* then a signal ends dtss as always */
 		parting_words("stopped waiting; this does not cancel task %lld", (long long)w->id);
 	if (w->again.pause_ms == 0)
-		say("scheduler at %s is unavailable (%s); retrying (press Ctrl-C to stop)", w->cli->url,
-		    again_reason(reason));
+		again_announce(w->cli, &w->call, reason);
 	watch_pause(w, retry_after_ms);
 }
 

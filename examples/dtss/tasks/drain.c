@@ -78,8 +78,7 @@ static int wait_until_idle(const struct cli *cli)
 			pause_ms = DRAIN_LOOK_MS + (int)(now_ms() - begin_ms);
 		} else if (again_may(&call) && now_ms() < deadline_ms) {
 			if (again.pause_ms == 0)
-				say("scheduler at %s is unavailable (%s); retrying (press Ctrl-C to stop)", cli->url,
-				    again_reason(call.error));
+				again_announce(cli, &call, call.error);
 			pause_ms = again_pause(&again, AWAY_MS_MAX, 0);
 		}
 		if (pause_ms < 0) {
