@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Starts the UI: signs in, draws the navigation and the connection banner, and hands over to the router.
 import { ApiError, failures, post } from "./core/api.js";
+import { cellNames, missingCells } from "./core/cells.js";
 import { act, clearMessages } from "./core/dialog.js";
 import { byId, h, patch } from "./core/dom.js";
 import { clock } from "./core/format.js";
@@ -72,9 +73,24 @@ function drawSidebar() {
   );
 }
 
+function cellBanner() {
+  return h(
+    "div.banner.tone-warn",
+    null,
+    icon("warning"),
+    h(
+      "span",
+      null,
+      h("strong", null, `Cannot reach ${cellNames(missingCells)}. `),
+      "Lists and counts cover only the other cells.",
+    ),
+  );
+}
+
 function connectionChanged() {
   patch(
     byId("banner"),
+    connected && missingCells.length > 0 && cellBanner(),
     !connected &&
       h(
         "div.banner.tone-warn",

@@ -9,7 +9,7 @@ const TIMEOUT_MS = 30000;
  *   timeoutMs?: number}} Options
  */
 
-/** Dispatches "unreachable" and "unauthorized" when a request fails for that reason. */
+/** Dispatches "unreachable" and "unauthorized" when a request fails for that reason, and "missing" with a list of cells. */
 export const failures = new EventTarget();
 
 export class ApiError extends Error {
@@ -19,8 +19,11 @@ export class ApiError extends Error {
     this.status = status;
     this.code = body.code || "";
     this.field = body.field || "";
-    // A 502, 503 or 504 without a code comes from a proxy.
-    this.unreachable = status === 0 || this.code === "NOT_LEADER" || (status >= 502 && status <= 504 && !this.code);
+    // A 502, 503 or 504 without a code comes from a proxy. The field "cell" means that another cell has failed.
+    this.unreachable =
+      status === 0 ||
+      (this.code === "NOT_LEADER" && this.field !== "cell") ||
+      (status >= 502 && status <= 504 && !this.code);
   }
 }
 
@@ -51,6 +54,14 @@ async function errorOf(response) {
   );
 }
 
+/** Accepts a response that lacks the unreachable cells. All GET requests have this header. */
+export const PARTIAL = { "Dtss-Partial": "1" };
+
+/** @param {Response} response */
+export function missingIn(response) {
+  return (response.headers.get("Dtss-Missing-Cells") || "").split(",").filter(Boolean).map(Number);
+}
+
 /**
  * Sends a request and reads the response with `read`. Throws an ApiError unless the status is 2xx.
  * @template T
@@ -68,10 +79,16 @@ export async function request(method, path, { query, body, signal, headers, time
       method,
       cache: "no-store",
       redirect: "manual",
-      headers: body === undefined ? headers : { "Content-Type": "application/json", ...headers },
+      headers: {
+        ...(method === "GET" && PARTIAL),
+        ...(body !== undefined && { "Content-Type": "application/json" }),
+        ...headers,
+      },
       body: body === undefined ? undefined : JSON.stringify(body),
       signal: controller.signal,
     });
+    const missing = missingIn(response);
+    if (missing.length > 0) failures.dispatchEvent(new CustomEvent("missing", { detail: missing }));
     if (!response.ok) throw await errorOf(response);
     return await read(response);
   } catch (cause) {

@@ -10,7 +10,8 @@ export const href = {
   workflow: (/** @type {string} */ group) => `#/workflows/${encodeURIComponent(group)}`,
   schedule: (/** @type {string} */ name) => `#/schedules/${encodeURIComponent(name)}`,
   limit: (/** @type {string} */ key) => `#/limits${queryString({ key })}`,
-  worker: (/** @type {string} */ name) => `#/workers/${encodeURIComponent(name)}`,
+  /** Workers of different cells may have the same name. @param {string} name @param {number} [cell] */
+  worker: (name, cell) => `#/workers/${encodeURIComponent(name)}${queryString({ cell })}`,
 };
 
 /**

@@ -22,3 +22,9 @@ export function can(action) {
   const role = principal.role || "admin"; // A store without tokens has no roles.
   return role === "admin" || role === "operator" || (role === "submitter" && action === "submit");
 }
+
+/** Whether the role may read all queues. */
+export function readsAll() {
+  const { role = "admin", queues = [] } = principal;
+  return role === "admin" || role === "operator" || (role === "reader" && queues.length === 0);
+}

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 // The overview: problems first, then counts, charts, recent workflows and the cluster's members.
+import { loadCells } from "../core/cells.js";
 import { h } from "../core/dom.js";
 import { duration, none, number } from "../core/format.js";
 import { icon } from "../core/icons.js";
@@ -134,6 +135,30 @@ function members(cluster) {
   );
 }
 
+/** @param {import("../core/cells.js").CellMap} map */
+function cellsCard({ cell: own, cells }) {
+  const count = (/** @type {string} */ state, value = 0) => (state === "up" ? number(value) : none());
+  return card(
+    "Cells",
+    { flush: true },
+    table({
+      label: "Cells",
+      rows: cells,
+      key: (cell) => cell.number,
+      columns: [
+        { title: "Cell", class: "grow", cell: (cell) => twoLines(`Cell ${cell.number}`, cell.problem || cell.url) },
+        { title: "Unfinished tasks", class: "wide num", cell: (cell) => count(cell.state, cell.unfinished) },
+        { title: "Workers", class: "num", cell: (cell) => count(cell.state, cell.workers) },
+        {
+          title: "State",
+          cell: ({ state }) => (state === "up" ? badge("ok", "succeeded", "Up") : badge("bad", "failed", "Unreachable")),
+        },
+      ],
+    }),
+    h("p.card-footer", null, `The charts and the list of schedulers cover only cell ${own}, which serves this page.`),
+  );
+}
+
 /** @param {Worker[]} workers */
 function firstSteps(workers) {
   if (!can("submit"))
@@ -165,17 +190,18 @@ export default function overview(page) {
   const view = page.live({
     roundMs: 2000,
     async load() {
-      const [found, queues, { workers }, cluster, { groups }, series] = await Promise.all([
+      const [found, queues, { workers }, cluster, { groups }, series, map] = await Promise.all([
         problems.load(),
         listAll(page, "queues"),
         page.get("/workers"),
         page.get("/cluster"),
         page.get("/groups", { order: "newest", limit: 5 }),
         charts.load(),
+        loadCells(page),
       ]);
-      return { found, queues: queues.items, workers, cluster, groups, series };
+      return { found, queues: queues.items, workers, cluster, groups, series, map };
     },
-    render: ({ found, queues, workers, cluster, groups, series }) => [
+    render: ({ found, queues, workers, cluster, groups, series, map }) => [
       pageHeader("Overview"),
       queues.length === 0 && firstSteps(workers),
       problems.render(found, workers, cluster, queues.length === 0),
@@ -184,6 +210,7 @@ export default function overview(page) {
         h("p.hint", null, "The counts cover your queues, including the tasks of other owners."),
       queues.length > 0 && charts.render(series),
       h("div.columns.top-aligned", { key: "lists" }, recentWorkflows(groups, times), members(cluster)),
+      map.cells.length > 0 && cellsCard(map),
     ],
     after({ queues, series, groups }) {
       if (queues.length > 0) charts.draw(series);

@@ -107,7 +107,8 @@ function failureItem(failure, particulars, complete, since) {
  * @param {Page} page
  */
 async function loadStuck(page) {
-  const { tasks, next } = await page.get("/tasks", { state: "ready", order: "oldest", limit: READY_READ });
+  const query = { state: "ready", order: "oldest", limit: READY_READ, cursor: "start" };
+  const { tasks, next, cursor } = await page.get("/tasks", query);
   /** @type {any[][]} */
   const kinds = [
     ...groupBy(tasks, (/** @type {any} */ task) =>
@@ -125,7 +126,7 @@ async function loadStuck(page) {
   return [...groupBy(stuck, ({ why }) => why.text).values()].map((same) => ({
     why: same[0].why,
     tasks: same.flatMap((kind) => kind.tasks),
-    more: Boolean(next),
+    more: Boolean(next || cursor),
   }));
 }
 
@@ -182,7 +183,7 @@ function workerItem(workers, status) {
   if (lost.length === 0) return null;
   const names = lost
     .slice(0, 3)
-    .map((worker, i) => [i > 0 && ", ", h("a", { href: href.worker(worker.name) }, h("bdi", null, worker.name))]);
+    .map(({ name, cell }, i) => [i > 0 && ", ", h("a", { href: href.worker(name, cell) }, h("bdi", null, name))]);
   const one = lost.length === 1;
   return item({
     key: status,
@@ -197,7 +198,7 @@ function workerItem(workers, status) {
     ],
     text: "Check that the agent is running and can reach the scheduler",
     time: lost[0].last_seen_at && ago(lost[0].last_seen_at),
-    link: one ? ["Open worker", href.worker(lost[0].name)] : ["Open workers", "#/workers"],
+    link: one ? ["Open worker", href.worker(lost[0].name, lost[0].cell)] : ["Open workers", "#/workers"],
   });
 }
 

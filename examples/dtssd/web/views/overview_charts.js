@@ -12,7 +12,7 @@ import { card, table, tabs } from "../core/widgets.js";
  * @typedef {{time: number, submitted: number, succeeded: number, failed: number, assigned: number, wait_us: number}}
  * Step
  */
-/** @typedef {{range: string, scale: typeof SCALES.hour, since: number, steps: Step[]}} Series */
+/** @typedef {{range: string, scale: typeof SCALES.hour, since: number, steps: Step[], cell?: number}} Series */
 
 const MEMBERS = /** @type {const} */ (["submitted", "succeeded", "failed", "assigned", "wait_us"]);
 const SCALES = {
@@ -44,7 +44,7 @@ function resample(response, range) {
     const step = steps[indexOf(i) - first];
     if (step) for (const member of MEMBERS) step[member] += response[member][i];
   }
-  return { range, scale, since: millis(response.since), steps };
+  return { range, scale, since: millis(response.since), steps, cell: response.cell };
 }
 
 /** @param {{assigned: number, wait_us: number}} step */
@@ -228,13 +228,13 @@ function cards(series, frames, loading) {
 }
 
 /** @param {import("../core/page.js").Page} page @param {Series} series */
-function heading(page, { range, scale, since, steps }) {
+function heading(page, { range, scale, since, steps, cell }) {
   const period =
     since > steps[0].time ? `Since ${clock(since)}, when this scheduler became the leader` : `The last ${scale.period}`;
   return h(
     "div.section-header",
     null,
-    h("div", null, h("h2", null, "Activity"), h("p.hint", null, period)),
+    h("div", null, h("h2", null, "Activity", cell !== undefined && ` in cell ${cell}`), h("p.hint", null, period)),
     tabs("Period of the charts", [
       { label: "Hour", href: page.href({ range: "" }), current: range === "hour" },
       { label: "Day", href: page.href({ range: "day" }), current: range === "day" },

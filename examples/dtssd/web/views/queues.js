@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The queues, with their settings and their counts by state.
 import { post } from "../core/api.js";
+import { cellNames, loadCells } from "../core/cells.js";
 import { act, confirm } from "../core/dialog.js";
 import { h } from "../core/dom.js";
 import { number } from "../core/format.js";
@@ -15,7 +16,7 @@ import { isAvailable } from "./worker_parts.js";
 
 /**
  * @typedef {{name: string, tasks: import("./parts.js").Counts, paused?: boolean, concurrency?: number, rate?: string,
- *   max_waiting?: number, weight?: number}} Queue
+ *   max_waiting?: number, weight?: number, cells?: number[]}} Queue
  */
 /** @typedef {import("./worker_parts.js").Worker} Worker */
 
@@ -24,7 +25,10 @@ const ALWAYS = ["ready", "running", "succeeded", "failed"];
 /** @param {Queue} queue @param {Worker[]} workers */
 function serving(queue, workers) {
   const count = workers.filter(
-    (worker) => isAvailable(worker) && (!worker.queues || worker.queues.includes(queue.name)),
+    (worker) =>
+      isAvailable(worker) &&
+      (!worker.queues || worker.queues.includes(queue.name)) &&
+      (!queue.cells || queue.cells.includes(worker.cell || 0)),
   ).length;
   return count === 0 && queue.tasks.ready > 0
     ? h("a", { href: "#/workers" }, badge("warn", "warning", "None"))
@@ -32,8 +36,9 @@ function serving(queue, workers) {
 }
 
 /** @param {Queue} queue */
-function settingsText({ concurrency, rate, max_waiting: waiting, weight }) {
+function settingsText({ concurrency, rate, max_waiting: waiting, weight, cells }) {
   return [
+    cells && `In ${cellNames(cells)}`,
     concurrency && `Concurrency ${number(concurrency)}`,
     rate && `Rate ${rate}`,
     waiting && `At most ${number(waiting)} waiting`,
@@ -118,6 +123,12 @@ function stateColumn(state) {
   };
 }
 
+/** @param {Queue[]} all @param {import("../core/cells.js").CellMap} map @returns {Queue[]} */
+function withCells(all, map) {
+  const placed = new Map(map.queues.map(({ name, cells }) => [name, cells]));
+  return map.cells.length > 0 ? all.map((queue) => ({ ...queue, cells: placed.get(queue.name) || [0] })) : all;
+}
+
 /** @param {import("../core/page.js").Page} page */
 export default function queues(page) {
   const filter = nameFilter("queues", 100, () => view.redraw());
@@ -144,8 +155,8 @@ export default function queues(page) {
     );
 
   const view = page.live({
-    load: () => Promise.all([listAll(page, "queues"), page.get("/workers")]),
-    render: ([{ items, complete }, { workers }]) => [
+    load: () => Promise.all([listAll(page, "queues"), page.get("/workers"), loadCells(page)]),
+    render: ([{ items, complete }, { workers }, map]) => [
       pageHeader("Queues", {
         actions: shareTabs("queues"),
         subtitle: items.length > 0 && [
@@ -155,7 +166,7 @@ export default function queues(page) {
       }),
       !complete && notice("warn", `Only the first ${number(items.length)} queues are listed.`),
       items.length > 0
-        ? list(items, workers)
+        ? list(withCells(items, map), workers)
         : h(
             "section.card",
             null,

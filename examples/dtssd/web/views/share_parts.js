@@ -3,20 +3,14 @@
 import { post } from "../core/api.js";
 import { act, confirm } from "../core/dialog.js";
 import { h } from "../core/dom.js";
-import { principal } from "../core/session.js";
+import { readsAll } from "../core/session.js";
 import { field, tabs } from "../core/widgets.js";
 
 /** @typedef {{name: string, label: string, hint: string, value: string | number | undefined}} Setting */
 
-/** A replay covers all queues, so the reader must be allowed to see them all. */
-export function mayReplay() {
-  const { role = "admin", queues = [] } = principal;
-  return role === "admin" || role === "operator" || (role === "reader" && queues.length === 0);
-}
-
 /** @param {string} current The path of the page, without its slash. */
 export function shareTabs(current) {
-  const pages = [["queues", "Queues"], ["limits", "Limits"], ...(mayReplay() ? [["what-if", "What if"]] : [])];
+  const pages = [["queues", "Queues"], ["limits", "Limits"], ...(readsAll() ? [["what-if", "What if"]] : [])];
   return tabs(
     "Queues and limits",
     pages.map(([path, label]) => ({ label, href: `#/${path}`, current: path === current })),

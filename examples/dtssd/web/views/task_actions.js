@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The operations on tasks: on one task, on a selection, or on all tasks that match the filters.
-import { post } from "../core/api.js";
+import { PARTIAL, missingIn, post, request } from "../core/api.js";
+import { cellNames } from "../core/cells.js";
 import { act, confirm } from "../core/dialog.js";
 import { h } from "../core/dom.js";
 import { number, plural } from "../core/format.js";
@@ -107,10 +108,14 @@ export function taskButton(name, task, signal, { label = OPERATIONS[name].label,
  * @param {string} name @param {Query} query @param {(found: number) => void} report @param {AbortSignal} [signal]
  */
 async function bulk(name, query, report, signal) {
-  const total = { found: 0, done: 0, start: "" };
+  const total = { found: 0, done: 0, start: "", missing: /** @type {Set<number>} */ (new Set()) };
   let { after } = query;
   do {
-    const part = await post(`/tasks/${name}`, { query: { ...query, after }, signal });
+    const options = { query: { ...query, after }, signal, headers: PARTIAL };
+    const part = await request("POST", `/tasks/${name}`, options, (response) => {
+      missingIn(response).forEach((cell) => total.missing.add(cell));
+      return response.json();
+    });
     total.found += part.found;
     total.done += part.done;
     total.start = total.start || part.start;
@@ -118,6 +123,11 @@ async function bulk(name, query, report, signal) {
     report(total.found);
   } while (after);
   return total;
+}
+
+/** @param {Set<number>} missing */
+function withoutCells(missing) {
+  return missing.size > 0 ? ` This leaves out the unreachable ${cellNames([...missing])}.` : "";
 }
 
 /**
@@ -131,26 +141,27 @@ export async function applyToMany(name, query, { scope, report, signal }) {
   await act(async () => {
     report("Counting…");
     const counting = bulk(name, { ...query, dry_run: "yes" }, (count) => report(`Counting… ${number(count)}`), signal);
-    const { found, start } = await counting.catch((error) =>
-      signal.aborted ? { found: 0, start: "" } : Promise.reject(error),
+    const { found, start, missing } = await counting.catch((error) =>
+      signal.aborted ? { found: 0, start: "", missing: new Set() } : Promise.reject(error),
     );
     if (signal.aborted) return null;
-    if (found === 0) return `There are no tasks to ${name}.`;
+    if (found === 0) return `There are no tasks to ${name}.${withoutCells(missing)}`;
     report("");
     const tasks = plural(found, "task");
     const body = [
-      h("p", null, scope(found)),
+      h("p", null, scope(found), withoutCells(missing)),
       h("p", null, effect),
       name === "retry" && found > 1 && h("p", null, ORDER),
     ];
     confirmed = Boolean(await confirm({ title: `${label} ${tasks}?`, body, action: `${label} ${tasks}`, danger }));
     if (!confirmed) return null;
     // Starting at the cursor of the count leaves out the tasks that were submitted while the dialog was open.
-    const { done } = await bulk(name, { ...query, after: start }, (count) =>
+    const { done, missing: lacking } = await bulk(name, { ...query, after: start }, (count) =>
       report(`${number(count)} of ${number(found)} done…`),
     );
     const reason = name === "remove" ? "changed in the meantime, or needed by a dependent" : "changed in the meantime";
-    return `${past} ${plural(done, "task")}.${done < found ? ` Left out ${number(found - done)} (${reason}).` : ""}`;
+    const note = withoutCells(lacking) || (done < found ? ` Left out ${number(found - done)} (${reason}).` : "");
+    return `${past} ${plural(done, "task")}.${note}`;
   });
   report("");
   return confirmed;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The cards of the task page that describe the task: attempts, specification, related tasks, steps and result.
 import { apiUrl } from "../core/api.js";
+import { cellOf } from "../core/cells.js";
 import { copyable } from "../core/dialog.js";
 import { h } from "../core/dom.js";
 import { at, bytes, duration, elapsed, millis, number, plural } from "../core/format.js";
@@ -183,6 +184,7 @@ export function detailsCard(task) {
     null,
     facts([
       ["Queue", link(href.tasks({ queue: task.queue }), task.queue)],
+      ["Cell", cellOf(task.id) || null],
       ["Workflow", group && link(href.workflow(group), group)],
       ["Schedule", schedule && link(href.schedule(schedule), schedule)],
       ["Array", task.array_of && [`Index ${task.array} of `, link(href.task(task.array_of), `task ${task.array_of}`)]],

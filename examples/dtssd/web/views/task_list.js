@@ -12,6 +12,14 @@ const SCHEDULES_SUGGESTED = 3;
 /** After a search that took several requests, the next one waits this many times as long as that one took. */
 const REST_FACTOR = 10;
 
+/**
+ * With several cells, a page starts at a cursor. Otherwise it starts after a task ID.
+ * @param {string | number} [position]
+ */
+function startAt(position) {
+  return /^\d+$/.test(String(position)) ? { after: position } : { cursor: position || "start" };
+}
+
 export class TaskList {
   /** @param {import("../core/page.js").Page} page */
   constructor(page) {
@@ -22,7 +30,7 @@ export class TaskList {
     this.rows = [];
     /**
      * The cursor of the next page.
-     * @type {number | null}
+     * @type {string | number | null}
      */
     this.next = null;
     /** Whether `rows` is a whole page. */
@@ -84,7 +92,7 @@ export class TaskList {
         ...this.filters,
         order: "newest",
         limit: PAGE_SIZE - scan.rows.length,
-        after: scan.after,
+        ...startAt(scan.after),
       });
     } catch (error) {
       if (!(error instanceof ApiError) || ![400, 403, 404].includes(error.status)) throw error;
@@ -92,10 +100,11 @@ export class TaskList {
       return false;
     }
     const rows = scan.rows.concat(part.tasks);
-    const done = !part.next || rows.length >= PAGE_SIZE;
+    const next = part.cursor || part.next;
+    const done = !next || rows.length >= PAGE_SIZE;
     if (!this.complete || (done && !pinned()))
-      Object.assign(this, { rows, next: done ? part.next : null, complete: done, problem: "" });
-    if (!done) this.scan = { ...scan, rows, after: part.next, requests: scan.requests + 1 };
+      Object.assign(this, { rows, next: done ? next : null, complete: done, problem: "" });
+    if (!done) this.scan = { ...scan, rows, after: next, requests: scan.requests + 1 };
     else if (scan.requests > 0) this.restUntil = performance.now() + (performance.now() - scan.began) * REST_FACTOR;
     return !done;
   }

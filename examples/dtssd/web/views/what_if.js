@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: MIT
 // Replays past tasks with other workers or settings, and compares the waiting times.
 import { post } from "../core/api.js";
+import { loadCells } from "../core/cells.js";
 import { h, patch } from "../core/dom.js";
 import { dated, duration, none, number, plural } from "../core/format.js";
+import { readsAll } from "../core/session.js";
 import { card, emptyState, errorText, field, notice, pageHeader, table } from "../core/widgets.js";
-import { mayReplay, shareTabs } from "./share_parts.js";
+import { shareTabs } from "./share_parts.js";
 
 /** @typedef {Record<string, number>} Waits */
 /** @typedef {{workers: number, slots: number, span_ms: number, utilisation_permille: number, waits: Waits}} Scenario */
@@ -122,8 +124,9 @@ function requestOf(form) {
   };
 }
 
-/** @param {boolean} busy @param {string} problem @param {(event: Event) => void} onsubmit */
-function formFor(busy, problem, onsubmit) {
+/** @param {boolean} busy @param {string} problem @param {number[]} cells @param {(event: Event) => void} onsubmit */
+function formFor(busy, problem, cells, onsubmit) {
+  const choices = cells.map((value) => h("option", { value }, value));
   const input = (/** @type {string} */ name, props = {}) =>
     h("input", { name, spellcheck: "false", autocapitalize: "off", ...props });
   const policies = ["", "least_load", "round_robin", "pack"].map((value) =>
@@ -141,6 +144,7 @@ function formFor(busy, problem, onsubmit) {
       field("Workers to leave out", input("without"), "Names, separated by commas."),
       field("Queue weights", input("weights"), "Such as web=5, batch=1."),
       field("Placement policy", h("select", { name: "policy" }, policies)),
+      cells.length > 0 && field("Cell", h("select", { name: "cell" }, choices), "A replay covers one cell."),
     ),
     problem && notice("bad", problem),
     h("div.actions", null, h("button.button.primary", { "aria-busy": busy || null }, busy ? "Replaying…" : "Replay")),
@@ -154,13 +158,16 @@ export default function whatIf(page) {
     actions: shareTabs("what-if"),
   });
   page.setTitle("What if");
-  if (!mayReplay()) {
+  if (!readsAll()) {
     patch(page.root, header, h("div.card", null, emptyState("Not allowed", "A replay needs access to all queues.")));
     return;
   }
   let busy = false;
+  /** @type {number[]} */
+  let cells = [];
   /** @param {string} problem @param {Result} [result] */
-  const draw = (problem, result) => patch(page.root, header, formFor(busy, problem, onsubmit), result && report(result));
+  const draw = (problem, result) =>
+    patch(page.root, header, formFor(busy, problem, cells, onsubmit), result && report(result));
 
   /** @param {Event} event */
   async function onsubmit(event) {
@@ -169,8 +176,10 @@ export default function whatIf(page) {
     busy = true;
     draw("");
     try {
-      const body = requestOf(/** @type {HTMLFormElement} */ (event.target));
-      const result = await post("/what-if", { body, signal: page.signal, timeoutMs: TIMEOUT_MS });
+      const form = /** @type {HTMLFormElement} */ (event.target);
+      const body = requestOf(form);
+      const headers = cells.length > 0 ? { "Dtss-Cell": String(new FormData(form).get("cell")) } : undefined;
+      const result = await post("/what-if", { body, headers, signal: page.signal, timeoutMs: TIMEOUT_MS });
       busy = false;
       draw("", result);
     } catch (error) {
@@ -179,4 +188,12 @@ export default function whatIf(page) {
     }
   }
   draw("");
+  // If this fails, the scheduler rejects a replay that needs a cell, and the form shows that error.
+  loadCells(page).then(
+    (map) => {
+      cells = map.cells.map((cell) => cell.number);
+      if (cells.length > 0 && !page.signal.aborted) draw("");
+    },
+    () => null,
+  );
 }

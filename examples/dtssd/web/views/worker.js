@@ -76,8 +76,9 @@ function containersText(features) {
   return allowed.some(Boolean) ? `Yes, with ${allowed.filter(Boolean).join(" and ")}` : "Yes";
 }
 
-/** @param {Worker} worker */
-function details({ kind, address, tags, queues, users, containers, enforce, last_seen_at: seen, skew_ms: skew = 0 }) {
+/** @param {Worker} found */
+function details(found) {
+  const { kind, address, tags, queues, users, containers, enforce, last_seen_at: seen, skew_ms: skew = 0 } = found;
   const list = (/** @type {string[]} */ names = []) =>
     names.length > 0 &&
     h(
@@ -90,6 +91,7 @@ function details({ kind, address, tags, queues, users, containers, enforce, last
     null,
     facts([
       ["Last seen", ago(seen)],
+      ["Cell", found.cell],
       ["Queues", list(queues) || "All"],
       ["Tags", list(tags) || "None"],
       ["Users", list(users)],
@@ -113,15 +115,16 @@ export default function worker(page) {
   page.live({
     idleMs: 5000,
     load: () => loadWorkers(page, name),
-    render({ workers, running }) {
-      const found = workers.find((other) => other.name === name);
-      const tasks = running.get(name) || [];
+    render({ workers, tasksOf }) {
+      const { cell } = page.query;
+      const found = workers.find((other) => other.name === name && (!cell || String(other.cell) === cell));
       if (!found)
         return emptyState(
           "Worker not found",
           `The scheduler knows no worker named ${name}.`,
           h("a.button", { href: "#/workers" }, "List the workers"),
         );
+      const tasks = tasksOf(found);
       return [
         pageHeader(name, {
           parent: ["Workers", "#/workers"],

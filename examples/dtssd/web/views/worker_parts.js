@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The status, load and actions of a worker, for the list of workers and for the page of one.
 import { post } from "../core/api.js";
+import { cellOf } from "../core/cells.js";
 import { act, confirm, copyable } from "../core/dialog.js";
 import { h } from "../core/dom.js";
 import { bytes, number, plural } from "../core/format.js";
@@ -14,7 +15,7 @@ import { groupBy, toggleButton } from "./parts.js";
  * @typedef {{name: string, kind: string, status: string, draining: boolean, cordoned: boolean, stopping?: boolean,
  *   max_tasks: number, leased: number, address?: string, tags?: string[], users?: string[], queues?: string[],
  *   containers?: string[], resources?: Record<string, number>, last_seen_at?: string, skew_ms?: number,
- *   enforce?: boolean}} Worker
+ *   enforce?: boolean, cell?: number}} Worker
  * @typedef {{id: number, state: string, worker?: string, queue: string, resources?: Record<string, number>,
  *   started_at?: string, attempts: {started_at?: string}[]}} RunningTask
  */
@@ -51,7 +52,7 @@ export function firstWorker(title, ...actions) {
 }
 
 /**
- * Returns the workers, and by name the first 1,000 tasks that they are running.
+ * Returns the workers, and a function that gives a worker's share of the first 1,000 running tasks.
  * @param {import("../core/page.js").Page} page @param {string} [name]
  */
 export async function loadWorkers(page, name) {
@@ -60,7 +61,11 @@ export async function loadWorkers(page, name) {
     page.get("/workers"),
     page.get("/tasks", { state: ACTIVE.join(), worker: name, limit: 1000 }),
   ]);
-  return { workers, running: groupBy(tasks, (task) => task.worker) };
+  const running = groupBy(tasks, (task) => task.worker);
+  /** @param {Worker} worker */
+  const tasksOf = (worker) =>
+    (running.get(worker.name) || []).filter((task) => worker.cell === undefined || cellOf(task.id) === worker.cell);
+  return { workers, tasksOf };
 }
 
 /** @param {Worker} worker */
@@ -113,7 +118,8 @@ export function resourceMeter({ resources = {}, leased }, tasks, name) {
 
 /** @param {Worker} worker @param {string} verb @param {string} message */
 function send(worker, verb, message) {
-  return act(() => post(`/workers/${encodeURIComponent(worker.name)}/${verb}`).then(() => message));
+  const headers = worker.cell === undefined ? undefined : { "Dtss-Cell": String(worker.cell) };
+  return act(() => post(`/workers/${encodeURIComponent(worker.name)}/${verb}`, { headers }).then(() => message));
 }
 
 /** @param {Worker} worker @param {"Drain" | "Cordon"} action */

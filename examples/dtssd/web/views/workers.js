@@ -17,12 +17,14 @@ import {
 } from "./worker_parts.js";
 
 /** @typedef {import("./worker_parts.js").Worker} Worker */
-/** @typedef {Map<string | undefined, import("./worker_parts.js").RunningTask[]>} Running */
+/** @typedef {(worker: Worker) => import("./worker_parts.js").RunningTask[]} TasksOf */
 
 /** @param {Worker} worker */
-function summary({ status, last_seen_at: seen, tags = [], queues = [], enforce }) {
-  if (status !== "online" && seen) return ["Last seen ", ago(seen)];
+function summary({ status, last_seen_at: seen, tags = [], queues = [], enforce, cell }) {
+  const where = cell !== undefined && `Cell ${cell}`;
+  if (status !== "online" && seen) return [where && `${where} · `, "Last seen ", ago(seen)];
   return [
+    where,
     tags.length > 0 && `Tags: ${tags.join(", ")}`,
     queues.length > 0 && `Queues: ${queues.join(", ")}`,
     enforce && "Enforces memory and CPUs",
@@ -31,9 +33,9 @@ function summary({ status, last_seen_at: seen, tags = [], queues = [], enforce }
     .join(" · ");
 }
 
-/** @param {Running} running @returns {import("../core/widgets.js").Column<Worker>[]} */
-function columns(running) {
-  const tasksOf = (/** @type {Worker} */ worker) => running.get(worker.name) || [];
+/** @param {TasksOf} tasksOf @returns {import("../core/widgets.js").Column<Worker>[]} */
+function columns(tasksOf) {
+  const link = (/** @type {Worker} */ worker) => href.worker(worker.name, worker.cell);
   const resource = (/** @type {string} */ name) => (/** @type {Worker} */ worker) =>
     worker.resources && worker.resources[name] ? resourceMeter(worker, tasksOf(worker), name) : none();
   const actions = {
@@ -45,7 +47,7 @@ function columns(running) {
     {
       title: "Worker",
       class: "grow half",
-      cell: (worker) => twoLines(nameLink(href.worker(worker.name), worker.name), summary(worker)),
+      cell: (worker) => twoLines(nameLink(link(worker), worker.name), summary(worker)),
     },
     { title: "Status", cell: workerBadges },
     { title: "Slots", cell: slotMeter },
@@ -59,7 +61,7 @@ function columns(running) {
         return first
           ? twoLines(
               taskLink(first),
-              others.length > 0 && h("a", { href: href.worker(worker.name) }, `and ${number(others.length)} more`),
+              others.length > 0 && h("a", { href: link(worker) }, `and ${number(others.length)} more`),
             )
           : none();
       },
@@ -74,7 +76,7 @@ export default function workers(page) {
   const view = page.live({
     idleMs: 5000,
     load: () => loadWorkers(page),
-    render: ({ workers: all, running }) => [
+    render: ({ workers: all, tasksOf }) => [
       pageHeader("Workers", {
         subtitle:
           all.length > 0 &&
@@ -88,8 +90,8 @@ export default function workers(page) {
             table({
               label: "Workers",
               rows: filter.visible(all),
-              key: (worker) => worker.name,
-              columns: columns(running),
+              key: (worker) => `${worker.cell}/${worker.name}`,
+              columns: columns(tasksOf),
             }),
             filter.footer(all),
           ),
