@@ -116,7 +116,8 @@ proof:
 	done
 
 planted:
-	@BUILD=$(BUILD) CC='$(CC)' MAKE='$(MAKE)' sh tests/planted/run.sh
+	@[ "$(PLANTED)" = cells ] || BUILD=$(BUILD) CC='$(CC)' MAKE='$(MAKE)' sh tests/planted/run.sh
+	@[ "$(or $(PLANTED),cells)" != cells ] || BUILD=$(BUILD) CC='$(CC)' MAKE='$(MAKE)' sh tests/planted/cells/run.sh
 
 # ---- the OpenTelemetry and Sentry recipes, whose SDKs come from conda-forge -----------------------------------------
 

@@ -10,6 +10,7 @@
 #include "common/place.h"
 #include "common/zoneinfo.h"
 #include "dtss/client/again.h"
+#include "dtss/client/cells.h"
 #include "dtss/run/caller.h"
 #include "dtss/tasks/view.h"
 #include "dtss/run/needs.h"
@@ -422,15 +423,22 @@ const char *signal_set_key(struct cli *cli, const char *key)
 
 int command_signal(struct cli *cli)
 {
-	struct call call = { .once = 1, .own_key = cli->key };
+	char key[TASK_KEY_LEN];
+	struct call call = { .once = 1, .own_key = cli->key, .skips_cells = 1 };
 	char *name = curl_easy_escape(NULL, cli->operands[0], 0), *path = NULL;
 	int rc = name ? asprintf(&path, "/signals/%s", name) : -1;
 
+	if (!call.own_key && task_new_key(key) == 0) /* The user needs the key to complete a partial delivery. */
+		call.own_key = key;
 	if (rc < 0)
 		say("out of memory");
 	else
 		rc = call_persist(cli, &call, "POST", path, cli->operand_count > 1 ? cli->operands[1] : "");
-	if (rc == 0 && cli->json)
+	if (rc != 0 && call.status && cells_response_is_partial()) {
+		call_tell(cli, &call);
+		if (call.own_key)
+			say("to deliver it to the other cells, repeat the command with --key %s", call.own_key);
+	} else if (rc == 0 && cli->json)
 		print_json(call.json);
 	else if (rc == 0 && task_number(call.json, "schedules") + task_number(call.json, "tasks") == 0)
 		say("no schedule or task is waiting for signal %s", cli->operands[0]);

@@ -3,6 +3,7 @@
 #include "codec/answer.h"
 #include "codec/request.h"
 #include "codec/wire.h"
+#include "node/cells/call.h"
 #include "node/node.h"
 
 /* The requests of a node that is linked to another. */
@@ -143,7 +144,7 @@ int node_linked_put(struct dtss_node *n)
 	       link_stream_len(&l->out) < DTSS_LINK_UNREAD_MAX) {
 		if (link_stream_add(&l->out, l->unsent->frame, l->unsent->frame_len) < 0)
 			break;
-		l->unsent->sent = 1;
+		l->unsent->sent = l->unsent->sent ? 2 : 1;
 		l->unsent = l->unsent->next;
 		l->sent++;
 		count++;
@@ -165,6 +166,16 @@ static int linked_is_deposed(const struct node_linked *l, const struct dtss_answ
 {
 	return (a->result == DTSS_E_NOT_LEADER || a->result == DTSS_E_UNKNOWN) && node_linked_can_fail_over(l) &&
 	       (a->problem.field == NULL || strcmp(a->problem.field, DTSS_CELL_FIELD) != 0);
+}
+
+/* The scheduler cannot reach another cell now, but it may have forwarded an earlier copy of the request. */
+static int linked_may_have_acted(const struct node_request *r)
+{
+	const struct dtss_answer *a = &r->answer;
+
+	return a->result == DTSS_E_NOT_LEADER && a->problem.field != NULL &&
+	       strcmp(a->problem.field, DTSS_CELL_FIELD) == 0 &&
+	       (r->part != NULL ? !r->part->reads : node_request_is_once(a->type));
 }
 
 /* What an answer points to stands in its bytes, which therefore stay with the request. */
@@ -195,6 +206,8 @@ int node_linked_answer(struct dtss_node *n, const uint8_t *frame, size_t len)
 	token = r->answer.token;
 	r->answer = r->held->answer;
 	r->answer.token = token;
+	if (r->sent > 1 && linked_may_have_acted(r))
+		r->answer.result = DTSS_E_UNKNOWN;
 	node_answer(n, r, r->answer.result, 0);
 	return 0;
 }

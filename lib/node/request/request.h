@@ -113,7 +113,7 @@ struct node_request {
 	struct dtss_log_chunk chunk;
 	struct node_steps *steps; /* NULL: it looks for none */
 	uint32_t attempt;
-	uint32_t sent;            /* over a link: 1: it may have been done */
+	uint32_t sent;            /* over a link: 1: it may have been done; 2: it was sent again */
 	uint8_t *frame;           /* over a link: as it is asked */
 	size_t frame_len;         /* likewise */
 	struct answer_held *held; /* likewise: what the answer points to */

@@ -513,6 +513,20 @@ static size_t encode_answer_cells(void *buf, size_t cap)
 	return answer_encode_held(&held, 0, buf, cap);
 }
 
+static size_t encode_answer_zone(void *buf, size_t cap)
+{
+	static const struct dtss_task_spec task = { .size = sizeof task, .name = "backup" };
+	static const struct dtss_schedule schedule = { sizeof schedule, "nightly",
+						       "0 3 * * *",     .zone = "Europe/Berlin",
+						       .task = &task,   .zone_data = "TZif",
+						       .zone_len = 4 };
+	static const struct dtss_schedule_view view = { sizeof view, .schedule = &schedule };
+	const struct answer_held held = { .answer = { .type = DTSS_REQUEST_SCHEDULE, .u.schedules = { &view, 1, 0 } },
+					  .has_zone = 1 };
+
+	return answer_encode_held(&held, 0, buf, cap);
+}
+
 #define SAMPLE_REQUEST(name, type) { "request_" #name, encode_request_##name, again_request },
 #define SAMPLE_ANSWER(name, type) { "answer_" #name, encode_answer_##name, again_answer },
 
@@ -573,6 +587,7 @@ const struct codec_sample codec_samples[] = {
 	{ "request_owner", encode_request_owner, again_request },
 	{ "request_forwarded", encode_request_forwarded, again_request },
 	{ "answer_cells", encode_answer_cells, again_answer },
+	{ "answer_zone", encode_answer_zone, again_answer },
 	CODEC_REQUEST_MAP(SAMPLE_REQUEST)
 		CODEC_ANSWER_MAP(SAMPLE_ANSWER){ "answer_refusal", encode_refusal, again_answer },
 };

@@ -110,8 +110,8 @@ int place_lookup_cells(const struct dtss_node *n, struct dtss_time now, const st
 		asks_all |= lookup_lacks_name(plan, i) ||
 			    (group_of(spec) != NULL && task->found[PLACE_ITS_GROUP] == PLACE_NOWHERE);
 		if (place_worker(plan, i) != NULL) /* The worker may have moved, and left the key behind. */
-			asks_all |= spec->key != NULL || task->found[PLACE_ONLINE_WORKER] == PLACE_NOWHERE;
-		if (spec->key != NULL)
+			asks_all |= place_key(spec) != NULL || task->found[PLACE_ONLINE_WORKER] == PLACE_NOWHERE;
+		if (place_key(spec) != NULL)
 			lookup_previous_homes(now, spec, task->placement, ret_required);
 	}
 	for (size_t i = 0; i < sizeof ret_required->bits / sizeof ret_required->bits[0]; i++)
@@ -148,7 +148,7 @@ void place_lookup_ask(struct dtss_node *n, struct dtss_time now, struct node_req
 						    .labels = &labels[i],
 						    .label_count = labels[i].value != NULL,
 						    .after_group = spec->after_group };
-		if (spec->key != NULL && placement->previous_count > 0)
+		if (place_key(spec) != NULL && placement->previous_count > 0)
 			specs[i].not_before_ns = (int64_t)placement->version;
 	}
 	cell_fan_out(n, now, r, cells, &request, CELL_ASK_LOOKUP | CELL_ASK_SYSTEM, done);
@@ -173,7 +173,7 @@ struct node_request *place_lookup_read(struct node_request *r, struct place_plan
 					plan->tasks[i].found[name] = part->part->cell;
 	}
 	for (size_t i = 0; i < plan->count; i++)
-		if (lookup_lacks_name(plan, i) || (needs_failed && plan->specs[i].key != NULL &&
+		if (lookup_lacks_name(plan, i) || (needs_failed && place_key(&plan->specs[i]) != NULL &&
 						   plan->tasks[i].found[PLACE_ITS_KEY] == PLACE_NOWHERE))
 			return failed;
 	return NULL;

@@ -57,6 +57,20 @@ static int place_intersect(struct cell_set *set, const struct cell_set *other)
 	return any != 0;
 }
 
+/*
+ * Every release of dtss(1) gives a task without a key a random one, "dtss-" and 32 hexadecimal digits, only to repeat its own
+ * request. Hashing that key would send the task away from the entry cell.
+ */
+const char *place_key(const struct dtss_task_spec *spec)
+{
+	const size_t prefix = strlen("dtss-"), digits = 32;
+	const char *key = spec->key;
+	const int is_generated = key != NULL && strncmp(key, "dtss-", prefix) == 0 &&
+				 strspn(key + prefix, "0123456789abcdef") == digits && key[prefix + digits] == '\0';
+
+	return is_generated ? NULL : key;
+}
+
 const char *const *place_worker_tag(const struct dtss_task_spec *spec)
 {
 	for (size_t i = 0; spec->tags != NULL && i < spec->tag_count && i < DTSS_TASK_TAGS_MAX; i++)
@@ -237,7 +251,7 @@ static int place_tie_task(struct place_plan *plan, size_t i)
 		return 0;
 	if (worker != NULL)
 		return place_tie_worker(plan, i, worker);
-	if (spec->key == NULL || spec->after_count > 0 || spec->after_group != NULL || group != NULL ||
+	if (place_key(spec) == NULL || spec->after_count > 0 || spec->after_group != NULL || group != NULL ||
 	    spec->singleton || spec->debounce != NULL)
 		return 1;
 	return place_tie_name(plan, i, PLACE_KEY, spec->key);
@@ -266,7 +280,7 @@ static int place_check(struct place_plan *plan, size_t i)
 {
 	const struct place_task *task = &plan->tasks[i];
 	struct place_task *unit = &plan->tasks[task->unit];
-	const char *key = plan->specs[i].key;
+	const char *key = place_key(&plan->specs[i]);
 
 	if (unit->tie.kind == PLACE_FREE && key != NULL)
 		unit->tie = (struct place_tie){ PLACE_KEY, place_choose(&unit->cells, place_hash(key)), key, 0 };

@@ -73,6 +73,8 @@ uint64_t place_hash(const char *name);
 struct cell_set place_cells(struct cell_list list);
 /* Returns the cell for a hash. The choice changes only if that cell leaves the set, or if a new cell takes its place. */
 uint32_t place_choose(const struct cell_set *cells, uint64_t hash);
+/* Returns the task's key, or NULL if it has none or if dtss(1) has generated it. */
+const char *place_key(const struct dtss_task_spec *spec);
 /* Returns the task's DTSS_TAG_ON tag, or NULL. The specification need not be valid. */
 const char *const *place_worker_tag(const struct dtss_task_spec *spec);
 /* Returns the name of the worker that decides the cell of a solved or refused task, or NULL. */

@@ -154,7 +154,7 @@ static int place_is_plainly_here(const struct dtss_node *n, const struct dtss_ta
 			return 0;
 	if (placement->cells.count > 1 && place_worker_tag(spec) != NULL)
 		return 0;
-	if (spec->key == NULL)
+	if (place_key(spec) == NULL)
 		return cell_list_has(placement->cells, cell_self(n));
 	cells = place_cells(placement->cells);
 	return placement->previous_count == 0 && place_choose(&cells, place_hash(spec->key)) == cell_self(n);
@@ -172,6 +172,14 @@ static int place_needs_plan(const struct dtss_node *n, const struct node_request
 		    (has_default && (specs[i].queue == NULL || strcmp(specs[i].queue, "default") == 0)))
 			return 1;
 	return 0;
+}
+
+/* A repeated request must choose the same cell, even if that cell is down. A client of 0.1 has only task keys. */
+static uint64_t place_spread(struct dtss_node *n, const struct node_request *r, const struct dtss_task_spec *first)
+{
+	if (first->key != NULL)
+		return place_hash(first->key);
+	return r->once != NULL ? place_hash(r->once->key) + r->once->part : hash_word(++n->serial);
 }
 
 int cell_route_submit(struct dtss_node *n, struct dtss_time now, struct node_request *r,
@@ -198,8 +206,7 @@ int cell_route_submit(struct dtss_node *n, struct dtss_time now, struct node_req
 	s->until_ns = node_ns_after(now, PLACE_MAP_WAIT_MS);
 	s->plan.owner = r->principal != NULL ? r->principal->name : NULL;
 	s->plan.preferred = cell_self(n);
-	/* A repeated request must choose the same cell, even if that cell is down. */
-	s->plan.spread = r->once != NULL ? place_hash(r->once->key) + r->once->part : hash_word(++n->serial);
+	s->plan.spread = place_spread(n, r, request->u.submit.specs);
 	if (is_outbox) /* The receipt and its tasks share one commit. */
 		s->plan.fixed = (struct place_tie){ PLACE_OUTBOX, cell_self(n), NULL, 0 };
 	else if (stay)
@@ -215,7 +222,8 @@ int cell_submit_is_stale(struct dtss_node *n, struct node_request *r, const stru
 	const uint64_t version = s != NULL ? s->plan.version : 0;
 
 	for (size_t i = 0; i < count && version != n->cells->version; i++) {
-		if (specs[i].key != NULL && cell_map_placement(cell_map(n), specs[i].queue)->version > version) {
+		if (place_key(&specs[i]) != NULL &&
+		    cell_map_placement(cell_map(n), specs[i].queue)->version > version) {
 			place_fail(n, r, "received new cells for the queue during the submit; submit it again");
 			return 1;
 		}

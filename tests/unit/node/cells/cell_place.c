@@ -2,6 +2,7 @@
 /* The cell in which a task is created. */
 #include <check.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include "node/cells/place/plan.h"
 #include "support/cells/cell_net.h"
@@ -126,6 +127,8 @@ START_TEST(an_unkeyed_task_stays_in_the_entry_cell_if_it_can)
 
 	for (uint32_t entry = 0; entry < 3; entry++) {
 		ck_assert_uint_eq(cell_of(entry, SPEC(.queue = "all")), entry);
+		ck_assert_uint_eq(cell_of(entry, SPEC(.queue = "all", .key = "dtss-0123456789abcdef0123456789abcdef")),
+				  entry);
 		ck_assert_uint_eq(cell_of(entry, SPEC(.queue = "one")), 1);
 		ck_assert_uint_eq(cell_of(entry, SPEC(.name = "unplaced")), 0);
 	}
@@ -329,6 +332,27 @@ START_TEST(a_request_key_is_remembered_after_its_queue_has_moved)
 }
 END_TEST
 
+/* Cell 0 has the old map, so the request goes through cell 1 to cell 2. */
+START_TEST(a_request_that_was_sent_twice_has_an_unknown_outcome)
+{
+	const struct dtss_task_spec spec = SPEC(.queue = "one");
+
+	move_queue();
+	net_put_map(&net, 1);
+	net_put_map(&net, 2);
+	net_settle(&net);
+	net.cells[1].cut_to[0] = 1;
+	request = (struct dtss_request){ .type = DTSS_REQUEST_SUBMIT, .u.submit = { &spec, 1 }, .once = &once };
+	net_begin(&net, 0, &request);
+	net_settle(&net);
+	ck_assert_uint_eq(created_in(2), 1);
+	net_break(&net, 0, 1);
+	net_kill(&net, 2);
+	net.cells[1].cut_to[0] = 0;
+	ck_assert_int_eq(net_await(&net, 0, &answer), DTSS_E_UNKNOWN);
+}
+END_TEST
+
 START_TEST(a_new_home_waits_until_the_old_one_has_the_map)
 {
 	const struct dtss_task_spec spec = SPEC(.queue = "one", .key = "k");
@@ -406,6 +430,42 @@ START_TEST(the_callers_rights_and_default_queue_apply)
 }
 END_TEST
 
+static void *failing_alloc(void *ctx, size_t size)
+{
+	unsigned *countdown = ctx;
+
+	return *countdown != 0 && --*countdown == 0 ? NULL : malloc(size);
+}
+
+START_TEST(a_split_batch_survives_the_failure_of_each_allocation)
+{
+	const struct dtss_task_spec specs[] = { SPEC(.queue = "one", .key = "k", IN_GROUP("g")),
+						SPEC(.name = "here", IN_GROUP("h")),
+						SPEC(.queue = "one", AFTER(DTSS_TASK_SIBLING)) };
+	unsigned countdown = 0;
+	struct dtss_mem mem = *dtss_mem_libc();
+
+	mem.alloc = failing_alloc;
+	mem.ctx = &countdown;
+	for (unsigned at = 2, left = 0; left == 0; at++) {
+		net_close(&net);
+		net.mem = &mem;
+		setup();
+		request = (struct dtss_request){ sizeof request, .type = DTSS_REQUEST_SUBMIT, .u.submit = { specs, 3 },
+						 .once = &once };
+		countdown = at;
+		if (dtss_node_request(net.cells[0].node, net_now(&net), &request) == 0)
+			(void)net_await(&net, 0, &answer);
+		left = countdown;
+		countdown = 0;
+		net_pass(&net, 1500);
+		ck_assert_int_eq(submit_many(0, specs, 3), 0);
+		ck_assert_uint_eq(created_in(0) + created_in(1), 3);
+	}
+	net_close(&net);
+}
+END_TEST
+
 Suite *suite_unit_cell_place(void)
 {
 	Suite *suite = suite_create("unit/cell_place");
@@ -423,10 +483,12 @@ Suite *suite_unit_cell_place(void)
 	tcase_add_test(tcase, a_partial_batch_is_an_error_that_says_so);
 	tcase_add_loop_test(tcase, a_key_is_found_after_its_queue_has_moved, 0, 2);
 	tcase_add_test(tcase, a_request_key_is_remembered_after_its_queue_has_moved);
+	tcase_add_test(tcase, a_request_that_was_sent_twice_has_an_unknown_outcome);
 	tcase_add_test(tcase, a_new_home_waits_until_the_old_one_has_the_map);
 	tcase_add_test(tcase, a_submit_that_waits_for_the_store_notices_a_new_map);
 	tcase_add_test(tcase, an_outbox_and_a_selected_cell_obey_the_placement);
 	tcase_add_test(tcase, the_callers_rights_and_default_queue_apply);
+	tcase_add_test(tcase, a_split_batch_survives_the_failure_of_each_allocation);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }

@@ -1,0 +1,80 @@
+# SPDX-License-Identifier: MIT
+"""Placement as a user sees it: tasks, workflows, schedules, signals and limits through the CLI."""
+
+import json
+import re
+from pathlib import Path
+
+from rig import cell_of, deployment, eventually, has, main, same
+
+WORKFLOW = """\
+name: build
+queue: both
+tasks:
+  compile: {run: "true"}
+  link: {run: "true", after: [compile]}
+"""
+
+
+def tasks_and_workflows_run_where_they_belong():
+    a, b = deployment(2, {"both": "0,1", "west": "1"})
+    same([cell_of(cell.dtss("submit", "--queue", "both", "--", "true")) for cell in (a, b)], [0, 1])
+    west = a.dtss("submit", "--queue", "west", "--key", "k", "--", "true").strip()
+    same(b.dtss("submit", "--queue", "west", "--key", "k", "--", "true").strip(), west)
+    has(a.dtss("why", west), "the task is in cell 1")
+    has(b.dtss("submit", "--queue", "west", "--after", "1", "--", "true", status=1),
+        'task 1 is in cell 0 and queue "west" is in cell 1')
+
+    a.agent("east")
+    b.agent("west")
+    eventually(lambda: len(a.call("/workers")["workers"]) == 2)
+    same(cell_of(a.dtss("submit", "--queue", "both", "--on", "west", "--", "true")), 1)
+    Path("build.yaml").write_text(WORKFLOW)
+    homes = set()
+    for key in "defg":
+        group, again = (cell.dtss("submit", "--file", "build.yaml", "--key", key).strip() for cell in (a, b))
+        same(again, group)
+        for cell in a, b:
+            eventually(lambda: cell.call(f"/groups/{group}")["ended"])
+        tasks = a.call(f"/tasks?group={group}")["tasks"]
+        same([task["state"] for task in tasks], ["succeeded"] * 2)
+        homes |= {cell_of(task["id"]) for task in tasks}
+    same(homes, {0, 1})
+
+
+def a_schedule_is_managed_through_another_cell():
+    a, b = deployment(2, {"west": "1"})
+    a.call("/schedules", {"name": "nightly", "cron": "0 3 * * *", "tz": "Europe/Berlin",
+                          "task": {"argv": ["true"], "queue": "west"}})
+    for path in "zone", "times?limit=3":
+        same(a.call(f"/schedules/nightly/{path}"), b.call(f"/schedules/nightly/{path}"))
+    has(a.dtss("schedule", "show", "nightly"), "Europe/Berlin")
+    a.dtss("schedule", "fire", "nightly")
+    same([cell_of(task["id"]) for task in a.call("/tasks")["tasks"]], [1])
+    has(a.dtss("schedule", "edit", "nightly", "--queue", "default", status=1),
+        'schedule "nightly" is in cell 1 and queue "default" is in cell 0')
+    a.dtss("schedule", "rm", "nightly")
+    same(b.request("/schedules/nightly").status, 404)
+
+
+def a_partial_signal_or_batch_says_so_and_can_be_repeated():
+    a, b = deployment(2, {"west": "1"})
+    for queue in "default", "west":
+        a.call("/schedules", {"name": queue, "signal": "go", "task": {"argv": ["true"], "queue": queue}})
+    b.kill()
+    error = a.dtss("signal", "go", status=1)
+    has(error, "delivered in cell 0, but not confirmed by cell 1")
+    batch = [{"argv": ["true"], "queue": queue, "key": "k"} for queue in ("default", "west")]
+    response = a.request("/tasks", batch)
+    same(response.status, 503)
+    has(json.loads(response.text)["error"], "only part of the batch was accepted, by cell 0; cell 1 is unreachable")
+
+    b.start()
+    eventually(lambda: a.sees(0, 1))
+    a.dtss("signal", "go", "--key", re.findall(r"--key (\S+)", error)[0])
+    same([cell_of(task["id"]) for task in a.call("/tasks", batch)["tasks"]], [0, 1])
+    eventually(lambda: len(a.call("/tasks")["tasks"]) == 4)
+    same([schedule["runs"] for schedule in a.call("/schedules")["schedules"]], [1, 1])
+
+
+main(globals())
