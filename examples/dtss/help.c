@@ -101,7 +101,7 @@ static const struct option_group task_groups[] = {
 static const struct option_group filter_groups[] = {
 	{ "Filters (a task must match all that you give)",
 	  "state name search key queue label group owner mine worker array cause since until" },
-	{ "Selection", "all retried indices limit" },
+	{ "Selection", "all retried indices limit cell" },
 	{ "Confirmation", "dry-run yes" },
 	{ "Output", "follow tail stderr attempt at sort columns json jsonl" },
 	{ "Connection", CONNECTION },
@@ -110,6 +110,7 @@ static const struct option_group filter_groups[] = {
 
 static const struct option_group event_groups[] = {
 	{ "Filters (an event must match all that you give)", "task group queue schedule worker" },
+	{ "Selection", "cell" },
 	{ "Output", "follow tail after json interval" },
 	{ "Connection", CONNECTION },
 	{ NULL, NULL },
@@ -132,7 +133,7 @@ static const struct option_group store_groups[] = {
 
 static const struct option_group plain_groups[] = {
 	{ "Options",
-	  "concurrency rate max-waiting weight cells cell-token-file own-url force shared private role queue run-as expires overlap since until add-workers like without policy actor action object owner mine from to on tz system prune read-only list remove dry-run key set wait timeout dot json" },
+	  "concurrency rate max-waiting weight cell cells cell-token-file own-url force shared private role queue run-as expires overlap since until add-workers like without policy actor action object owner mine from to on tz system prune read-only list remove dry-run key set wait timeout dot json" },
 	{ "Connection", CONNECTION },
 	{ NULL, NULL },
 };

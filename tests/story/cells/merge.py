@@ -125,16 +125,17 @@ def workflows_and_schedules_need_only_their_cell():
     c.kill()
     eventually(lambda: 'dtss_cell_reachable{cell="2"} 0' in a.request("metrics").text)
     Path("flow.yaml").write_text("tasks:\n  first: 'true'\n  second: {run: 'true', after: first}\n")
-    a.dtss("submit", "-f", "flow.yaml", "--group", "flow", "--wait")
+    a.dtss("submit", "-f", "flow.yaml", "--wait")
+    flow = a.call("/groups", headers=PARTIAL)["groups"][-1]["name"]
     a.dtss("schedule", "fire", "daily")
     same(len(a.call("/schedules/daily/runs")["runs"]), 1)
-    same(len(a.call("/groups/flow/graph", headers=PARTIAL)["nodes"]), 2)
+    same(len(a.call(f"/groups/{flow}/graph", headers=PARTIAL)["nodes"]), 2)
     same(a.request("/groups/unknown/graph", headers=PARTIAL).status, 503)
     page = a.call("/groups?order=newest&limit=1", headers=PARTIAL)
     rest = a.call(f"/groups?order=newest&after={page['next']}", headers=PARTIAL)
-    same(sorted(group["name"] for group in page["groups"] + rest["groups"]), ["flow", "old"])
-    has(a.dtss("wait", "--group", "flow", status=1), "cell 2")
-    a.dtss("wait", "--group", "flow", "--cell", 1)
+    same(sorted(group["name"] for group in page["groups"] + rest["groups"]), [flow, "old"])
+    has(a.dtss("wait", "--group", flow, status=1), "cell 2")
+    a.dtss("wait", "--group", flow, "--cell", 1)
 
 
 def one_cell_responds_as_before():
