@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 /* Events, waiting and output across cells. The scenarios are in events.py. */
+#include <stdlib.h>
 #include "support/cell_story.h"
-#include "support/outside.h"
+#include "support/grpc_story.h"
+#include "support/postgres.h"
+#include "support/tls.h"
 
 Suite *suite_story_cell_events(void);
 
@@ -9,7 +12,6 @@ static const char *const scenarios[] = {
 	"pages_merge_all_cells",
 	"streams_merge_all_cells_and_resume",
 	"a_stream_follows_changes_of_the_map",
-	"each_cell_applies_the_rights_of_the_caller",
 	"output_results_and_the_past_come_from_the_cell_of_the_task",
 	"a_dead_cell_is_named_and_holds_up_nothing_else",
 	"the_cli_waits_for_many_tasks_of_several_cells",
@@ -22,9 +24,25 @@ START_TEST(the_scenario_passes)
 }
 END_TEST
 
+START_TEST(each_cell_applies_the_rights_of_the_caller)
+{
+	cell_story("events.py", "each_cell_applies_the_rights_of_the_caller");
+}
+END_TEST
+
+START_TEST(streams_and_waits_survive_a_failover)
+{
+	struct postgres pg;
+
+	postgres_database(&pg);
+	ck_assert_int_eq(setenv("URL", pg.url, 1), 0);
+	cell_story("events.py", "streams_and_waits_survive_a_failover");
+}
+END_TEST
+
 START_TEST(grpc_waits_and_watches_across_cells)
 {
-	outside_ok("[ ! -e \"$DTSS_BUILD/grpc.yes\" ] || sh \"$DTSS_SOURCE/tests/story/grpc/python.sh\" "
+	outside_ok("sh \"$DTSS_SOURCE/tests/story/grpc/python.sh\" "
 		   "\"$DTSS_SOURCE/tests/story/cells/events.py\" grpc_waits_and_watches_across_cells",
 		   "");
 }
@@ -36,6 +54,11 @@ Suite *suite_story_cell_events(void)
 	TCase *tc = cell_story_case(suite);
 
 	tcase_add_loop_test(tc, the_scenario_passes, 0, sizeof scenarios / sizeof scenarios[0]);
-	tcase_add_test(tc, grpc_waits_and_watches_across_cells);
+	if (tls_available())
+		tcase_add_test(tc, each_cell_applies_the_rights_of_the_caller);
+	if (postgres_available())
+		tcase_add_test(tc, streams_and_waits_survive_a_failover);
+	if (grpc_story_available())
+		tcase_add_test(tc, grpc_waits_and_watches_across_cells);
 	return suite;
 }

@@ -238,6 +238,29 @@ def a_dead_cell_is_named_and_holds_up_nothing_else():
     eventually(lambda: f"task {lost}: held -> ready" in follower.out.read_text())
 
 
+def streams_and_waits_survive_a_failover():
+    a, members = Cell(0), [Cell(1, store=os.environ["URL"]) for _ in range(2)]
+    leader = eventually(lambda: next((member for member in members if member.leads()), None))
+    a.dtss("cell", "add", ",".join(member.url for member in members))
+    a.dtss("queue", "set", "far", "--cells", "1")
+    stream = Stream(a, "queue=far")
+    task = a.submit(queue="far", hold=True, argv=["echo", "done"])
+    waiter, follower = a.spawn("wait", task), a.spawn("logs", "-f", task)
+    same(stream.submitted(1), [task])
+    leader.process.popen.terminate()
+    leader.process.finish()
+    members.remove(leader)
+    eventually(members[0].leads)
+    members[0].agent("w")
+    members[0].call(f"/tasks/{task}/release", method="POST")
+    states = []
+    while "succeeded" not in states:
+        states += [message.data.get("to")] if not (message := stream.next()).event else []
+    same(states, ["ready", "leased", "running", "succeeded"])
+    waiter.finish()
+    same(follower.finish()[0], "done\n")
+
+
 def wrapper(language, cell, *arguments):
     command = [CLIENTS / f"wrapper-{language}", cell.url.replace("http", "dtss"), *arguments]
     process = cleanup.enter_context(subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True))
