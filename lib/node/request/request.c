@@ -135,6 +135,32 @@ void node_request_begin(struct dtss_node *n, struct dtss_time now, struct node_r
 		node_request_run(n, now, r, request);
 }
 
+/* The requests for output, logs and other cells' servers, and the operations on one task or worker. */
+static void request_run_other(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			      const struct dtss_request *request)
+{
+	switch (request->type) {
+	case DTSS_REQUEST_LOG_APPEND:
+		node_log_append(n, r, request);
+		return;
+	case DTSS_REQUEST_LOG_READ:
+		node_log_read(n, r, request);
+		return;
+	case DTSS_REQUEST_AUDIT:
+		node_audit_read(n, r, request->u.audit);
+		return;
+	case DTSS_REQUEST_RELAY:
+		node_relay(n, r, request);
+		return;
+	case DTSS_REQUEST_EVENTS:
+		r->describe = request->describe != 0;
+		node_watch_begin(n, r, request);
+		return;
+	default:
+		node_verb(n, now, r, request);
+	}
+}
+
 void node_request_run(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 		      const struct dtss_request *request)
 {
@@ -190,24 +216,8 @@ void node_request_run(struct dtss_node *n, struct dtss_time now, struct node_req
 	case DTSS_REQUEST_STATS:
 		node_stats(n, r);
 		return;
-	case DTSS_REQUEST_LOG_APPEND:
-		node_log_append(n, r, request);
-		return;
-	case DTSS_REQUEST_LOG_READ:
-		node_log_read(n, r, request);
-		return;
-	case DTSS_REQUEST_AUDIT:
-		node_audit_read(n, r, request->u.audit);
-		return;
-	case DTSS_REQUEST_RELAY:
-		node_relay(n, r, request);
-		return;
-	case DTSS_REQUEST_EVENTS:
-		r->describe = request->describe != 0;
-		node_watch_begin(n, r, request);
-		return;
 	default:
-		node_verb(n, now, r, request);
+		request_run_other(n, now, r, request);
 	}
 }
 

@@ -179,8 +179,8 @@ def output_results_and_the_past_come_from_the_cell_of_the_task():
          "".join(f"{i}\n" for i in range(1, 200001)))
 
     here = Path.cwd()
-    task = a.submit(queue="far", argv=["sh", "-c", f"echo one; until [ -e '{here}/go' ]; do sleep 0.02; done; echo two; "
-                                       f"'{BUILD}/dtss' step first -- true; printf 42 >\"$DTSS_RESULT\""])
+    task = a.submit(queue="far", argv=["sh", "-c", f"echo one; until [ -e '{here}/go' ]; do sleep 0.02; done; "
+                                       f"echo two; '{BUILD}/dtss' step first -- true; printf 42 >\"$DTSS_RESULT\""])
     follower, result = a.spawn("logs", "-f", task), a.spawn("result", "--wait", task)
     eventually(lambda: follower.out.read_text() == "one\n")
     same(a.request(f"/tasks/{task}/result?wait_ms=1").status, 409)
@@ -301,7 +301,7 @@ def the_cli_waits_for_many_tasks_of_several_cells():
 
 
 def grpc_waits_and_watches_across_cells():
-    spec = importlib.util.spec_from_file_location("grpc_rig", Path(os.environ["DTSS_SOURCE"], "tests/story/grpc/rig.py"))
+    spec = importlib.util.spec_from_file_location("grpc_rig", Path(__file__).parent.parent / "grpc" / "rig.py")
     rig = importlib.util.module_from_spec(spec)
     spec.loader.exec_module(rig)
     a, b = two_cells()

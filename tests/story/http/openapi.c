@@ -208,6 +208,7 @@ static const struct step {
 	{ "GET", "/api/v2/cluster", NULL, 200 },
 	{ "GET", "/api/v2/events?after=0&limit=1000", NULL, 200 },
 	{ "GET", "/api/v2/events?names=1", NULL, 200 },
+	{ "GET", "/api/v2/events?cursor=0:0", NULL, 200 },
 	{ "GET", "/api/v2/events?task=1&group=g&queue=q&schedule=s&worker=w&coalesce=0", NULL, 200 },
 	{ "GET", "/api/v2/audit?since=1h&actor=127.0.0.1&after=0&limit=1", NULL, 200 },
 	{ "GET", "/api/v2/audit?action=task&object=1&cursor=start", NULL, 200 },

@@ -125,7 +125,7 @@ START_TEST(a_task_that_finishes_during_an_outage_is_reported)
 	net_kill(&net, 1);
 	net_start(&net, 1);
 	cancel(id);
-	pass(_i ? 3 * DTSS_CELL_WAIT_MS : 100);
+	pass(_i ? UINT64_C(3) * DTSS_CELL_WAIT_MS : 100);
 	ck_assert_uint_eq(told_count, 0);
 	net_cut(&net, 0, 1, 0);
 	pass(DTSS_CELL_WAIT_MS);
@@ -139,7 +139,7 @@ START_TEST(the_poll_of_a_waiting_client_outlasts_a_restart)
 	const dtss_task_id id = awaited_task();
 
 	net_kill(&net, 1);
-	pass(2 * DTSS_CELL_WAIT_MS);
+	pass(UINT64_C(2) * DTSS_CELL_WAIT_MS);
 	begin_get(id);
 	pass(_i ? DTSS_LINK_PATIENCE_MS - 100 : DTSS_CELL_WAIT_MS);
 	ck_assert_uint_eq(responses, 1);
