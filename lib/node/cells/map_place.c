@@ -78,6 +78,24 @@ static void place_clear_settings(struct dtss_node *n, struct dtss_time now, cons
 	(void)cell_ask(n, now, NULL, cell, &set, CELL_ASK_LOCAL | CELL_ASK_SYSTEM, NULL);
 }
 
+/* Returns 1 if a submission has raced with the change and left tasks outside the queue's cells, and r was answered. */
+static int place_reports_stranded(struct dtss_node *n, struct node_request *r, struct cell_list cells)
+{
+	CELL_PARTS_EACH (part, r) {
+		const struct dtss_cell_view *view = map_view_of(part);
+
+		if (view == NULL || view->unfinished == 0 || cell_list_has(cells, view->number))
+			continue;
+		map_refuse(
+			n, r, DTSS_E_STATE,
+			"the queue has moved, but tasks were submitted to it meanwhile (unfinished tasks in cell %u: "
+			"%llu); keep a worker there until they have finished, and then repeat the command",
+			(unsigned)view->number, (unsigned long long)view->unfinished);
+		return 1;
+	}
+	return 0;
+}
+
 static void place_clean(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
 	const struct map_change *c = r->route;
@@ -89,12 +107,14 @@ static void place_clean(struct dtss_node *n, struct dtss_time now, struct node_r
 	if (!map_edit(n, r, &map))
 		return;
 	placement = *cell_map_placement(&map, c->request.queue);
+	if (place_reports_stranded(n, r, placement.cells))
+		return;
 	CELL_PARTS_EACH (part, r) {
 		const struct dtss_cell_view *view = map_view_of(part);
 
 		if (view == NULL || view->version < placement.version || view->keys)
 			cell_set_add(&needed, part->part->cell);
-		if (view != NULL && view->unfinished == 0 && !cell_list_has(placement.cells, view->number))
+		if (view != NULL && !cell_list_has(placement.cells, view->number))
 			place_clear_settings(n, now, c, view->number);
 	}
 	for (size_t i = 0; i < placement.previous_count; i++) {

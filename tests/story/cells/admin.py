@@ -226,7 +226,8 @@ def the_manual_grows_one_cell_to_two():
     with open("west/config/dtss/dtssd.conf", "a") as config:
         config.write("cell = 1\n")
     init("west", "--start")
-    dtss("east", "cell", "add", f"https://127.0.0.1:{ports['west']}", "--cell-token-file", "west/config/dtss/admin.token")
+    dtss("east", "cell", "add", f"https://127.0.0.1:{ports['west']}",
+         "--cell-token-file", "west/config/dtss/admin.token")
     has(dtss("west", "cluster", "invite"), f"--join 'https://127.0.0.1:{ports['west']}")
     dtss("east", "queue", "set", "mail", "--cells", "1")
     new = int(dtss("east", "submit", "--queue", "mail", "true"))

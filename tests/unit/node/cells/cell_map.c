@@ -248,6 +248,26 @@ START_TEST(an_earlier_placement_is_kept_only_while_it_has_keys)
 }
 END_TEST
 
+START_TEST(a_task_that_races_with_a_move_is_reported)
+{
+	const struct dtss_cell_request cells = { sizeof cells, DTSS_CELL_PLACE, .queue = "mail",
+						 .cells = (const uint8_t *)"\1", .cell_count = 1 };
+	struct dtss_request request = { .type = DTSS_REQUEST_CELLS, .u.cells = &cells };
+	dtss_task_id id;
+
+	net.cells[1].frozen = 1;
+	(void)net_begin(&net, 0, &request);
+	id = submit("mail", NULL);
+	net.cells[1].frozen = 0;
+	assert_refused(net_await(&net, 0, &answer), DTSS_E_STATE,
+		       "submitted to it meanwhile (unfinished tasks in cell 0: 1)");
+	ck_assert_uint_eq(DTSS_TASK_CELL(submit("mail", NULL).v), 1);
+	finish(id);
+	ck_assert_int_eq(place("mail", "1"), 0);
+	ck_assert_uint_eq(cell_map_placement(map_of(1), "mail")->previous_count, 0);
+}
+END_TEST
+
 START_TEST(the_number_of_earlier_placements_is_limited)
 {
 	finish(submit("keyed", "k"));
@@ -481,6 +501,7 @@ Suite *suite_unit_cell_map(void)
 	tcase_add_test(tc, only_cell_0_changes_tokens);
 	tcase_add_test(tc, a_queue_moves_only_when_it_is_drained);
 	tcase_add_test(tc, an_earlier_placement_is_kept_only_while_it_has_keys);
+	tcase_add_test(tc, a_task_that_races_with_a_move_is_reported);
 	tcase_add_test(tc, the_number_of_earlier_placements_is_limited);
 	tcase_add_test(tc, settings_follow_their_queue);
 	tcase_add_test(tc, a_new_cell_gets_the_key_overrides);
