@@ -17,40 +17,44 @@ struct copy_value {
 	size_t len;
 };
 
-static size_t copy_encode(const struct dtss_sched *s, const struct cell_map *map, void *buf, size_t cap)
+/* Steps to the next value that belongs to the tokens. Returns 0 after the last one. */
+static int copy_next_own(const struct dtss_sched *s, struct copy_value *v)
+{
+	if (v->name == NULL && !token_in_use(s))
+		return 0;
+	while (value_after(s, v->name, &v->name, &v->data, &v->len) == 0)
+		if (token_owns_value(v->name))
+			return 1;
+	return 0;
+}
+
+int cell_copy_encode(const struct dtss_sched *s, const struct cell_map *map, struct keep *k, const void **ret_bytes,
+		     size_t *ret_len)
 {
 	const size_t map_len = cell_map_encode(map, NULL, 0);
-	struct copy_value v = { NULL, NULL, 0 };
+	size_t len =
+		WIRE_HEADER + map_len + 3 * sizeof(uint32_t); /* the map's length, the end, and the extension bits */
 	struct wire_out out;
-	uint8_t *room;
+	void *bytes;
 
-	wire_begin(&out, buf, cap, WIRE_CELL_COPY, 0);
+	for (struct copy_value v = { NULL, NULL, 0 }; copy_next_own(s, &v);)
+		len += 2 * sizeof(uint32_t) + strlen(v.name) + 1 + v.len;
+	bytes = keep_take(k, len);
+	if (bytes == NULL)
+		return DTSS_E_NOMEM;
+	wire_begin(&out, bytes, len, WIRE_CELL_COPY, 0);
 	wire_put32(&out, (uint32_t)map_len);
-	room = wire_room(&out, map_len);
-	if (room != NULL)
-		(void)cell_map_encode(map, room, map_len);
-	while (token_in_use(s) && value_after(s, v.name, &v.name, &v.data, &v.len) == 0) {
-		if (!token_owns_value(v.name))
-			continue;
+	(void)cell_map_encode(map, wire_room(&out, map_len), map_len);
+	for (struct copy_value v = { NULL, NULL, 0 }; copy_next_own(s, &v);) {
 		wire_put_string(&out, v.name);
 		wire_put32(&out, (uint32_t)v.len);
 		wire_put_bytes(&out, v.data, v.len);
 	}
 	wire_put_string(&out, NULL);
 	wire_put_news(&out, WIRE_NEWS_KIND);
-	return wire_end(&out);
-}
-
-int cell_copy_encode(const struct dtss_sched *s, const struct cell_map *map, struct keep *k, const void **ret_bytes,
-		     size_t *ret_len)
-{
-	const size_t len = copy_encode(s, map, NULL, 0);
-	void *bytes = keep_take(k, len);
-
-	if (bytes == NULL)
-		return DTSS_E_NOMEM;
 	*ret_bytes = bytes;
-	*ret_len = copy_encode(s, map, bytes, len);
+	*ret_len = wire_end(&out);
+	DTSS_ASSERT(*ret_len == len);
 	return 0;
 }
 
