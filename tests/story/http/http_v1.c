@@ -212,6 +212,7 @@ Suite *suite_story_http_v1(void)
 	Suite *suite = suite_create("story/http_v1");
 	TCase *tc = tcase_create("v1");
 
+	tcase_set_timeout(tc, 120); /* One test sends 96 MiB of JSON, which is slow on a busy machine. */
 	tcase_add_checked_fixture(tc, setup, teardown);
 	tcase_add_test(tc, no_workers_is_an_empty_array);
 	tcase_add_test(tc, a_worker_is_shown_with_capitalised_members);
