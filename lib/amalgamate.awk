@@ -24,7 +24,7 @@ function emit(path,	line, header) {
 	while ((getline line < path) > 0) {
 		header = line ~ /^#[ \t]*include/ ? resolve(line, path) : ""
 		if (header == "" && line !~ /SPDX-License-Identifier/)
-			print (path ~ /^lib.*[.]h$/ && line ~ /^[a-z][a-z0-9_ *]*[ *][a-z0-9_]+[(]/ && line !~ /^static /) ? "DTSS_PRIVATE " line : line
+			print (path ~ /^lib.*[.]h$/ && line ~ /^[a-z][a-z0-9_ *]*[ *][a-z0-9_]+[(]/ && line !~ /^(static|typedef) /) ? "DTSS_PRIVATE " line : line
 		else if (header ~ /^lib/ || (header != "" && umbrella))
 			emit(header)
 	}
