@@ -68,7 +68,7 @@ static void change_run(struct dtss_node *n, struct dtss_time now, struct node_re
 	else if (request->op == DTSS_CELL_REMOVE)
 		map_remove_cell(n, now, r);
 	else
-		map_place(n, now, r);
+		map_place_queue(n, now, r);
 }
 
 void map_change_begin(struct dtss_node *n, struct dtss_time now, struct node_request *r,

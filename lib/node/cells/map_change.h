@@ -71,6 +71,6 @@ void map_add(struct dtss_node *n, struct dtss_time now, struct node_request *r);
 void map_join(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 	      const struct dtss_cell_request *request);
 void map_remove_cell(struct dtss_node *n, struct dtss_time now, struct node_request *r);
-void map_place(struct dtss_node *n, struct dtss_time now, struct node_request *r);
+void map_place_queue(struct dtss_node *n, struct dtss_time now, struct node_request *r);
 
 #endif

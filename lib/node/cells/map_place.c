@@ -277,7 +277,7 @@ static int place_refuses_cells(struct dtss_node *n, struct node_request *r, stru
 	return 0;
 }
 
-void map_place(struct dtss_node *n, struct dtss_time now, struct node_request *r)
+void map_place_queue(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
 	const struct map_change *c = r->route;
 	struct cell_set cells = { { 0 } };

@@ -276,7 +276,7 @@ static int place_narrow(struct place_plan *plan, size_t i)
 }
 
 /* Ties a unit that has a key but no other reason for a cell, and checks the tie against the task's queue. */
-static int place_check(struct place_plan *plan, size_t i)
+static int place_check_task(struct place_plan *plan, size_t i)
 {
 	const struct place_task *task = &plan->tasks[i];
 	struct place_task *unit = &plan->tasks[task->unit];
@@ -347,7 +347,7 @@ int place_solve(struct place_plan *plan, const struct cell_map *map)
 	for (size_t i = 0; solved && i < plan->count && plan->fixed.kind != PLACE_SCHEDULE; i++)
 		solved = place_tie_task(plan, i);
 	for (size_t i = 0; solved && i < plan->count; i++)
-		solved = place_check(plan, i);
+		solved = place_check_task(plan, i);
 	for (size_t i = 0; solved && i < plan->count && plan->fixed.kind != PLACE_FREE; i++)
 		solved = place_fix(plan, i);
 	if (solved)
