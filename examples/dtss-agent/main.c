@@ -382,8 +382,9 @@ static int add_queue_tags(struct settings *s)
 static int add_enforce_tag(struct settings *s)
 {
 	if (s->enforce && s->tag_count >= DTSS_WORKER_TAGS_MAX - 2)
-		return options_refuse(PROGRAM, "--enforce: the option needs one of the %d tags; give fewer --tags",
-				      DTSS_WORKER_TAGS_MAX - 2);
+		return options_refuse(
+			PROGRAM, "--enforce adds a tag, but the agent already has the maximum of %d; give fewer --tags",
+			DTSS_WORKER_TAGS_MAX - 2);
 	if (s->enforce)
 		s->tags[s->tag_count++] = DTSS_TAG_ENFORCE;
 	return 0;

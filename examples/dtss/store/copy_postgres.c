@@ -73,8 +73,8 @@ static int check_submissions(struct copy_store *source)
 	long long count = count_rows(source, "outbox WHERE processed_at IS NULL");
 
 	if (count > 0)
-		say("%s: %lld of the submissions of dtss.submit() are still waiting; stop the applications, and run a "
-		    "scheduler until it has accepted them",
+		say("%s: the outbox of dtss.submit() still has waiting rows (%lld); stop the applications, and run a "
+		    "scheduler until no row is waiting",
 		    source->name, count);
 	return count == 0 ? 0 : -1;
 }

@@ -82,7 +82,7 @@ static int explain_word(struct rd_conn *conn, const char *word, const char *deta
 	if (strcmp(word, "recreated") == 0)
 		return rd_fail(
 			conn, DTSS_E_REPLACED,
-			"%s has lost this store and holds a new one under the prefix %s; see RECOVERY in dtss_redis(7)",
+			"the data in %s under the prefix %s was deleted, and a new store was created there; see RECOVERY in dtss_redis(7)",
 			conn->peer, prefix);
 	if (strcmp(word, "damaged") == 0)
 		return rd_fail(conn, DTSS_E_CORRUPT,

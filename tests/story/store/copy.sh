@@ -232,7 +232,7 @@ waiting_submissions_are_not_dropped() {
 	stop
 	ok dtss store copy jobs.db "$URL"
 	sql "SELECT dtss.submit('{\"argv\": [\"true\"], \"name\": \"from-sql\"}')" >out
-	refused 1 '1 of the submissions of dtss.submit() are still waiting' dtss store copy "$URL" back.db
+	refused 1 'dtss.submit() still has waiting rows (1)' dtss store copy "$URL" back.db
 	start "$URL"
 	eventually has_task --name from-sql
 	stop
