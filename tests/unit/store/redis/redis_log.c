@@ -345,7 +345,7 @@ static const struct {
 	{ "SET dtss:head mine", DTSS_E_NOT_OURS, "add prefix=NAME" },
 	{ "HDEL dtss:head format", DTSS_E_NOT_OURS, "add prefix=NAME" },
 	{ "HSET dtss:head format 2", DTSS_E_VERSION, "the newer format 2" },
-	{ "HSET dtss:head id 00000000000000000000000000000000", DTSS_E_REPLACED, "holds a new one" },
+	{ "HSET dtss:head id 00000000000000000000000000000000", DTSS_E_REPLACED, "a new store was created" },
 };
 
 START_TEST(damage_stops_every_operation)
