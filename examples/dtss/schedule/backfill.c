@@ -124,7 +124,9 @@ static int drop_those_that_ran(struct backfill *b)
 
 	snprintf(label, sizeof label, "schedule=%s", task_text(b->schedule, "name"));
 	(void)filter_set(b->cli, "label", label); /* It is the only filter. */
+	b->cli->advisory = 1; /* Only the schedule's own cell matters, and no run is submitted without that cell. */
 	rc = pages_each(b->cli, PAGES_NEWEST, drop_slot_of, b);
+	b->cli->advisory = 0;
 	(void)filter_drop(b->cli, "label");
 	if (rc == 0 && json_object_size(b->slots) < all)
 		say("skipped %zu of %zu scheduled times, because they were submitted before; "

@@ -111,7 +111,7 @@ def a_missing_cell_is_named():
     same(partial("hold", "--all"), "6 tasks held\n")
 
     same(len(a.call(f"/tasks?ids={ids[0]},{ids[2]}")["tasks"]), 2)
-    a.dtss("submit", "--queue", "local", "--cpus", 1, "true")
+    a.dtss("submit", "--cpus", 1, "true")
     b.start()
     eventually(lambda: a.sees(0, 1, 2))
     same(a.dtss("hold", "--all"), "4 tasks held\n")
@@ -129,6 +129,7 @@ def workflows_and_schedules_need_only_their_cell():
     flow = a.call("/groups", headers=PARTIAL)["groups"][-1]["name"]
     a.dtss("schedule", "fire", "daily")
     same(len(a.call("/schedules/daily/runs")["runs"]), 1)
+    a.dtss("schedule", "backfill", "daily", "--from", "2026-01-05 00:00", "--to", "2026-01-06 00:00")
     same(len(a.call(f"/groups/{flow}/graph", headers=PARTIAL)["nodes"]), 2)
     same(a.request("/groups/unknown/graph", headers=PARTIAL).status, 503)
     page = a.call("/groups?order=newest&limit=1", headers=PARTIAL)
