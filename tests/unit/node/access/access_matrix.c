@@ -71,6 +71,8 @@ static const struct row {
 	{ R(LIMIT_SET), 0,                "YY YY DD DD DD DD DD YY" },
 	{ R(LIMITS), 0,                   "YY YY Y- Y- DD DD Y- YY" },
 	{ R(LIMITS), 1 /* by owner */,    "YY YY YD YD DD DD YD YY" },
+	{ R(CELLS), 0,                    "YY YY DD DD DD DD DD YY" },
+	{ R(CELLS), 1 /* sync */,         "NN DD DD DD DD DD DD DD" }, /* There is no map. */
 	{ S(PUT),                         "YY YY YC DD DD DD YC YY" },
 	{ S(ADD),                         "YY YY YD DD DD DD YD YY" },
 	{ S(REMOVE),                      "YY YY YN DD DD DD YN YY" },
@@ -162,6 +164,8 @@ static int ask_request(const struct dtss_principal *p, const struct side *side, 
 		.size = sizeof hb, .name = side->name, .incarnation = 1, .kind = DTSS_WORKER_AGENT
 	};
 	const struct dtss_token_request tokens = { .size = sizeof tokens, .op = DTSS_TOKEN_LIST };
+	const struct dtss_cell_request cells = { .size = sizeof cells,
+						 .op = row->variant ? DTSS_CELL_SYNC : DTSS_CELL_LIST };
 	const struct dtss_audit_query audit = { .size = sizeof audit, .limit = 1 };
 	const struct dtss_what_if what_if = { .size = sizeof what_if,
 					      .since_ns = rig_now(&callers.rig).wall_ns - 1000000000 };
@@ -196,6 +200,7 @@ static int ask_request(const struct dtss_principal *p, const struct side *side, 
 		{ .type = R(WAIT_CHECK), .u.wait_check = { side->running, side->running, side->fence } },
 		{ .type = R(TOKEN), .u.tokens = &tokens },
 		{ .type = R(AUDIT), .u.audit = &audit },
+		{ .type = R(CELLS), .u.cells = &cells },
 	};
 	/* clang-format on */
 
