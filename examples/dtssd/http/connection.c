@@ -191,6 +191,7 @@ static struct connection *connection_create(struct connections *all, struct MHD_
 	c->fd = MHD_get_connection_info(mhd, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
 	c->state = CONNECTION_BUSY; /* and so in no list */
 	all->open++;
+	all->accepted++;
 	c->near = is_near(c->fd);
 	c->tls = all->tls && !c->near ? tls_session_open(all->tls, c, mhd) : NULL;
 	connection_enter(c, all->tls && !c->near ? CONNECTION_HANDSHAKE : CONNECTION_IDLE);

@@ -71,6 +71,7 @@ struct connections {
 	struct ring silent;       /* suspended until their first bytes arrive */
 	int silent_epoll;
 	size_t open;
+	size_t accepted; /* in all */
 	uint64_t due_ns; /* no deadline is earlier */
 };
 

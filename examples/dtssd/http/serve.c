@@ -14,6 +14,14 @@
 #include "dtssd/relay/host.h"
 #include "dtssd/summary/summary.h"
 
+/*
+ * libmicrohttpd accepts about ten connections in one look. A busy scheduler has only a few dozen rounds per second, so a fleet
+ * would need minutes to reconnect, and its leases would expire. A round therefore looks again while connections keep arriving.
+ * With TLS the handshakes set the pace, and connections that were accepted early would only time out.
+ */
+#define ACCEPTS_OF_A_LOOK 10
+#define ACCEPTING_LOOKS_MAX 32
+
 static void http_log(void *cls, const char *fmt, va_list args)
 {
 	char text[LOG_LINE_MAX];
@@ -91,8 +99,8 @@ void server_adopt(void *ctx, int fd)
  */
 void server_look(struct server *s)
 {
-	int looks = 0, answered = s->resumed, more;
-	size_t before;
+	int looks = 0, answered = s->resumed, more, accepting;
+	size_t before, accepted;
 
 	s->round++;
 	s->crowded = s->requests >= HTTP_CROWD;
@@ -101,6 +109,7 @@ void server_look(struct server *s)
 	preface_resume(s);
 	do {
 		before = s->requests;
+		accepted = s->connections.accepted;
 		s->resumed = 0;
 		MHD_run(s->daemon);
 		tls_suspend(s->tls);
@@ -109,7 +118,8 @@ void server_look(struct server *s)
 			MHD_run(s->plain);
 		looks++;
 		more = s->resumed || (answered && looks < HTTP_LOOKS) || s->requests - before >= HTTP_CROWD;
-	} while (more && looks < HTTP_LOOKS_MAX);
+		accepting = !s->tls && s->connections.accepted - accepted >= ACCEPTS_OF_A_LOOK;
+	} while ((more && looks < HTTP_LOOKS_MAX) || (accepting && looks < ACCEPTING_LOOKS_MAX));
 	grpc_read(s);
 }
 
