@@ -16,7 +16,8 @@ $(BUILD)/bench_list.c: FORCE
 $(BUILD)/bench_list.o: $(BUILD)/bench_list.c
 	$(compile_test)
 $(BUILD)/dtss-bench: $(BUILD)/bench_list.o $(call objects,$(wildcard tests/bench/*.c tests/bench/support/*.c) \
-		$(addprefix tests/bench/peers/,linked.c support/line.c support/run.c)) $(archives)
+		$(wildcard tests/bench/swarm/*.c) tests/bench/ha/schedulers.c $(addprefix tests/bench/peers/,linked.c \
+		support/line.c support/postgres_server.c support/run.c support/server.c)) $(archives)
 	$(call link,-pie $(call test_inputs,$(check_needs)))
 
 # Benchmarks start these programs: a baseline HTTP server and a task.
@@ -28,7 +29,7 @@ $(bench_parts): $(BUILD)/bench-%: $(BUILD)/tests/bench/programs/%.o
 check-programs: $(BUILD)/dtss-bench $(bench_parts)
 
 bench: $(BUILD)/dtss-bench $(bench_parts) all
-	@DTSS_BUILD=$(abspath $(BUILD)) $(BUILD)/dtss-bench $(NAME)
+	@DTSS_BUILD=$(abspath $(BUILD)) PATH="$$PATH:$(TOOLS)" $(BUILD)/dtss-bench $(NAME)
 
 # ---- bench-peers: tests/bench/peers/NAME.c defines peers_NAME; linked runs first -------------------------------------
 
@@ -57,7 +58,8 @@ bench-peers:
 # ---- bench-ha: dtssd on shared stores, with the drivers of bench-peers -------------------------------------------------
 
 ha_sources := $(wildcard tests/bench/ha/*.c tests/bench/support/*.c) \
-	$(addprefix tests/bench/peers/,linked.c postgres.c support/line.c support/run.c support/server.c)
+	$(addprefix tests/bench/peers/,linked.c postgres.c support/line.c support/postgres_server.c support/run.c \
+		support/server.c)
 $(call objects,$(wildcard tests/bench/ha/*.c)): examples_cflags += $(call package_cflags,libpq)
 $(BUILD)/bench-ha: $(call objects,$(ha_sources)) $(archives)
 	$(call link,-pie $(call test_inputs,$(check_needs) libpq))

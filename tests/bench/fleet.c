@@ -1,260 +1,320 @@
 /* SPDX-License-Identifier: MIT */
-#include "bench/bench.h"
-
-#include <fcntl.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/epoll.h>
 #include <unistd.h>
-#include "bench/support/beat.h"
-#include "bench/support/daemon.h"
+#include "bench/ha/ha.h"
 #include "bench/support/web.h"
+#include "bench/swarm/swarm.h"
 
-/*
- * One dtssd and a fleet, every agent with a connection of its own on which one poll after the other waits for work and
- * carries a heartbeat. The agents are the bench itself, which runs nothing: a task ends with the heartbeat that follows.
- *
- *	connect   until every agent has had its first answer
- *	idle      polls alone: what the fleet costs while there is no work
- *	tasks     as many as go through them
- */
+/* A fleet of agents and a large backlog on one leader and its standby, on PostgreSQL; see dtss_performance(7). */
+
 #define AGENTS 10000
-#define SLOTS 4
-#define TASKS 100000
-#define MANY 1000          /* tasks of one request */
-#define BACKLOG 20000      /* tasks that were submitted and have not ended, at most */
-#define TASKS_MS_MAX 12000 /* on a busy machine: then the figures are of those that have ended */
-#define FILES_SPARE 128    /* of dtssd and of this program, beside the agents' connections */
-#define ANSWER_MAX 16384
-#define EVENTS 256
+#define QUICK_AGENTS 20
+#define BACKLOG_EACH 100 /* waiting tasks for each agent */
+#define BATCH 1000
+#define REQUESTS_MAX 4 /* unanswered batches */
+#define PING_MS 2
+#define PHASE_MS_MAX 120000
+#define FILES_SPARE 256
 #define NS_PER_MS UINT64_C(1000000)
-
-struct fleet_agent {
-	struct beat_agent beat;
-	struct beat_task tasks[SLOTS];
-	int fd;
-	unsigned in_len;
-	char *in; /* of an answer that is not whole; ANSWER_MAX bytes */
-};
 
 struct fleet {
 	struct bench_run *run;
-	struct daemon dtssd;
-	struct web web;
-	struct fleet_agent *agents;
-	size_t count;
-	int epoll;
-	uint64_t answers;
-	uint64_t finished;
+	struct peer_server postgres;
+	struct daemon schedulers[2];
+	const struct daemon *leader;
+	struct swarm *swarm;
+	struct dtss_node *client;
+	uint64_t agents, backlog;
+	uint64_t batches, pings; /* submitted tasks */
+	unsigned unanswered;
+	uint64_t from_ns, cpu_ns; /* at the start of the phase */
 };
 
-/* ---- one agent ---- */
+/* ---- the client ---- */
 
-static int agent_connect(struct fleet *f, struct fleet_agent *a)
+static void submit(struct fleet *f, const char *name, uint64_t count)
 {
-	struct epoll_event event = { .events = EPOLLIN, .data.ptr = a };
+	static struct dtss_task_spec specs[BATCH];
+	const struct dtss_resource resource = { name, 1 };
+	const struct dtss_request request = { .size = sizeof request,
+					      .type = DTSS_REQUEST_SUBMIT,
+					      .u.submit = { .specs = specs, .count = count } };
+	const uint64_t payload[12] = { bench_ns() };
 
-	a->fd = web_connect(f->dtssd.port);
-	return a->fd < 0 || fcntl(a->fd, F_SETFL, O_NONBLOCK) != 0 ? -1 :
-								     epoll_ctl(f->epoll, EPOLL_CTL_ADD, a->fd, &event);
+	for (size_t i = 0; i < count; i++)
+		specs[i] = (struct dtss_task_spec){ .size = sizeof specs[i],
+						    .name = name,
+						    .queue = name,
+						    .payload = payload,
+						    .payload_len = sizeof payload,
+						    .resources = &resource,
+						    .resource_count = strcmp(name, "ping") != 0 };
+	bench_must(dtss_node_request(f->client, dtss_now(), &request), "submitting");
+	f->unanswered++;
 }
 
-static int agent_poll(struct fleet_agent *a, unsigned wait_ms)
+/* Waits for a moment. Ends the program if the phase takes too long. */
+static void turn(struct fleet *f)
 {
-	char body[4096], path[96], text[5120];
-	size_t body_len = beat_write(&a->beat, body), len;
+	struct dtss_answer answer = { .size = sizeof answer };
 
-	snprintf(path, sizeof path, "/api/v2/workers/%s/poll?wait_ms=%u", a->beat.name, wait_ms);
-	len = web_head(text, sizeof text, "POST", path, body_len);
-	memcpy(text + len, body, body_len);
-	return write(a->fd, text, len + body_len) == (ssize_t)(len + body_len) ? 0 : -1;
-}
-
-/* An answer is there: the next poll goes out. 0, or -1. */
-static int agent_answered(struct fleet *f, struct fleet_agent *a, int status, const char *body, int last)
-{
-	int acked = status == 200 ? beat_read(&a->beat, body) : -1;
-
-	if (acked < 0)
-		return -1;
-	f->answers++;
-	f->finished += (uint64_t)acked;
-	if (last) { /* the server had it with this connection */
-		close(a->fd);
-		if (agent_connect(f, a) != 0)
-			return -1;
+	if (f->client)
+		bench_must(dtss_node_run(f->client, 1), "submitting");
+	else
+		(void)usleep(1000);
+	for (; f->client && dtss_node_answer(f->client, &answer) == 1; f->unanswered--)
+		bench_must(answer.result, "submitting");
+	swarm_check(f->swarm);
+	if (bench_ns() - f->from_ns > PHASE_MS_MAX * NS_PER_MS) {
+		daemon_tell(f->leader);
+		ha_require(0, "fleet: timed out");
 	}
-	return agent_poll(a, 3000);
 }
 
-static int agent_read(struct fleet *f, struct fleet_agent *a)
+/* Returns how many tasks the backlog lacked. */
+static uint64_t refill(struct fleet *f)
 {
-	const char *body;
-	size_t body_len, whole;
-	int status, last;
-	ssize_t n;
+	uint64_t wanted = f->swarm->batches + f->backlog, lacking = wanted > f->batches ? wanted - f->batches : 0;
+	uint64_t count = lacking < BATCH ? lacking : BATCH;
 
-	if (!a->in)
-		a->in = bench_alloc(ANSWER_MAX);
-	n = read(a->fd, a->in + a->in_len, ANSWER_MAX - 1 - a->in_len);
-	if (n <= 0)
-		return -1;
-	a->in_len += (unsigned)n;
-	a->in[a->in_len] = '\0';
-	whole = web_answer(a->in, a->in_len, &status, &body, &body_len, &last);
-	if (whole == 0)
-		return a->in_len < ANSWER_MAX - 1 ? 0 : -1;
-	a->in_len = 0;
-	return agent_answered(f, a, status, body, last);
+	if (count > 0 && f->unanswered < (count == BATCH ? REQUESTS_MAX : 1)) {
+		submit(f, "batch", count);
+		f->batches += count;
+	}
+	return lacking;
 }
 
-/* ---- all of them ---- */
+/* ---- phases ---- */
 
-/* What is there now, or comes within ms. 0, or -1: somebody was refused. */
-static int fleet_round(struct fleet *f, int ms)
+static void begin(struct fleet *f)
 {
-	struct epoll_event events[EVENTS];
-	int n = epoll_wait(f->epoll, events, EVENTS, ms);
-
-	for (int i = 0; i < n; i++)
-		if (agent_read(f, events[i].data.ptr) != 0)
-			return bench_fail(f->run, "an agent was refused: %s",
-					  ((struct fleet_agent *)events[i].data.ptr)->in);
-	return 0;
+	f->from_ns = bench_ns();
+	f->cpu_ns = daemon_cpu_ns(f->leader);
 }
 
-static int fleet_run(struct fleet *f, uint64_t ms)
+static double seconds(const struct fleet *f)
 {
-	uint64_t until_ns = bench_ns() + ms * NS_PER_MS;
-
-	while (bench_ns() < until_ns)
-		if (fleet_round(f, 10) != 0)
-			return -1;
-	return 0;
+	return (double)(bench_ns() - f->from_ns) / 1e9;
 }
 
-static void fleet_row(struct fleet *f, const char *name, uint64_t from_ns, uint64_t cpu_ns)
+static int lasts(const struct fleet *f, double full)
+{
+	return seconds(f) < (bench_quick(f->run) ? 0.05 : full);
+}
+
+static double cpu_seconds(const struct fleet *f)
+{
+	return (double)(daemon_cpu_ns(f->leader) - f->cpu_ns) / 1e9;
+}
+
+static void row(struct fleet *f, const char *name)
 {
 	bench_row(f->run);
 	bench_text(f->run, "case", name);
-	bench_count(f->run, "agents", f->count);
-	bench_figure(f->run, "seconds", (double)(bench_ns() - from_ns) / 1e9);
-	bench_figure(f->run, "cpu_share", (double)(daemon_cpu_ns(&f->dtssd) - cpu_ns) / (double)(bench_ns() - from_ns));
+	bench_figure(f->run, "seconds", seconds(f));
+	bench_figure(f->run, "cpu_share", cpu_seconds(f) / seconds(f));
+	bench_figure(f->run, "rss_mb", (double)bench_rss_bytes(f->leader->pid) / 1e6);
 }
 
-static int fleet_connect(struct fleet *f)
+static void connect_agents(struct fleet *f)
 {
-	uint64_t from_ns = bench_ns(), cpu_ns = daemon_cpu_ns(&f->dtssd);
+	begin(f);
+	f->swarm = swarm_start(f->agents, f->schedulers[0].port, f->schedulers[1].port);
+	while (f->swarm->linked[0] < f->agents)
+		turn(f);
+	row(f, "connect");
+	bench_count(f->run, "agents", f->agents);
+}
 
-	for (size_t i = 0; i < f->count; i++) {
-		struct fleet_agent *a = &f->agents[i];
+static void fill(struct fleet *f)
+{
+	begin(f);
+	f->client = ha_connect(f->leader, NULL, 1);
+	for (uint64_t i = 0; i < f->agents; i += BATCH)
+		submit(f, "pin", f->agents - i < BATCH ? f->agents - i : BATCH);
+	while (refill(f) > 0 || f->swarm->pins < f->agents || f->swarm->batches < f->agents * SWARM_BATCH_SLOTS ||
+	       f->unanswered > 0)
+		turn(f);
+	row(f, "fill");
+	bench_count(f->run, "waiting", f->batches - f->swarm->batches);
+	bench_count(f->run, "running", f->swarm->batches + f->swarm->pins);
+	ha_await_standby(&f->schedulers[1], f->leader);
+}
 
-		snprintf(a->beat.name, sizeof a->beat.name, "agent-%u", (unsigned)i % 1000000);
-		a->beat.slots = SLOTS;
-		a->beat.tasks = a->tasks;
-		if (agent_connect(f, a) != 0 || agent_poll(a, 0) != 0)
-			return bench_fail(f->run, "agent %zu cannot connect", i);
-		if (i % EVENTS == 0 && fleet_round(f, 0) != 0)
-			return -1;
-	}
-	while (f->answers < f->count)
-		if (fleet_round(f, 100) != 0)
-			return -1;
-	fleet_row(f, "connect", from_ns, cpu_ns);
-	bench_figure(f->run, "per_s", (double)f->count * 1e9 / (double)(bench_ns() - from_ns));
+static void heartbeats(struct fleet *f)
+{
+	for (begin(f); lasts(f, 6);)
+		turn(f);
+	row(f, "heartbeats");
+}
+
+/* The pings are sent on a fixed schedule, so that a stall delays many of them. */
+static void latency(struct fleet *f)
+{
+	struct bench_samples ms = { 0 };
+
+	for (begin(f); lasts(f, 10) || f->pings == 0; turn(f))
+		for (; f->pings < SWARM_PINGS_MAX && f->from_ns + f->pings * PING_MS * NS_PER_MS < bench_ns();
+		     f->pings++)
+			submit(f, "ping", 1);
+	while (f->swarm->finished < f->pings)
+		turn(f);
+	for (uint64_t i = 0; i < f->pings; i++)
+		bench_add(&ms, f->swarm->ping_ms[i]);
+	row(f, "latency");
+	bench_figure(f->run, "p50_ms", bench_median(&ms));
+	bench_figure(f->run, "p99_ms", bench_p99(&ms));
+	bench_samples_fini(&ms);
+}
+
+static uint64_t running(const struct fleet *f)
+{
+	return f->swarm->pins + f->swarm->batches + f->swarm->pings - f->swarm->finished;
+}
+
+static void throughput(struct fleet *f)
+{
+	uint64_t before = f->swarm->finished;
+
+	f->swarm->hold_batches = 0;
+	for (begin(f); lasts(f, 15) || f->swarm->finished == before; turn(f))
+		(void)refill(f);
+	row(f, "throughput");
+	bench_figure(f->run, "tasks_per_s", (double)(f->swarm->finished - before) / seconds(f));
+	bench_figure(f->run, "cpu_us_per_task", cpu_seconds(f) * 1e6 / (double)(f->swarm->finished - before));
+	bench_count(f->run, "waiting", f->batches - f->swarm->batches);
+	bench_count(f->run, "links_broken", f->swarm->links - f->agents);
+	f->swarm->hold_batches = 1;
+	while (refill(f) > 0 || f->unanswered > 0 || running(f) != f->agents * (SWARM_BATCH_SLOTS + 1))
+		turn(f);
+}
+
+static uint64_t peak_bytes(const struct daemon *d)
+{
+	char line[128];
+	uint64_t kb = 0;
+	FILE *file;
+
+	(void)snprintf(line, sizeof line, "/proc/%d/status", (int)d->pid);
+	file = fopen(line, "r");
+	while (file && fgets(line, sizeof line, file))
+		if (strncmp(line, "VmHWM:", 6) == 0)
+			kb = strtoull(line + 6, NULL, 10);
+	ha_require(file && fclose(file) == 0 && kb > 0, "cannot read the scheduler's peak memory");
+	return kb * 1024;
+}
+
+static void fail_over(struct fleet *f)
+{
+	double first, all;
+
+	dtss_node_close(f->client);
+	f->client = NULL;
+	ha_require(kill(f->leader->pid, SIGKILL) == 0, "cannot kill the leader");
+	f->leader = &f->schedulers[1];
+	for (begin(f); f->swarm->served[1] == 0;)
+		turn(f);
+	first = seconds(f);
+	while (f->swarm->served[1] < f->agents)
+		turn(f);
+	all = seconds(f);
+	while (f->swarm->linked[1] < f->agents)
+		turn(f);
+	row(f, "failover");
+	bench_figure(f->run, "first_back_s", first);
+	bench_figure(f->run, "all_back_s", all);
+	bench_figure(f->run, "all_linked_s", seconds(f));
+}
+
+/* A lease that was not renewed expires within this time. The pinned tasks then finish with their first fencing tokens. */
+static void outlast_leases(struct fleet *f)
+{
+	for (begin(f); lasts(f, DTSS_LEASE_MS_DEFAULT / 1000.0);)
+		turn(f);
+	f->swarm->release_pins = 1;
+	while (running(f) > f->agents * SWARM_BATCH_SLOTS)
+		turn(f);
+}
+
+/* The scheduler's own count of lost attempts, or -1. */
+static long long losses(const struct fleet *f)
+{
+	long long count = -1;
+	struct web web;
+
+	web_init(&web, f->leader->port);
+	if (web_call(&web, "GET", "/api/v2/stats", "", 0) == 200)
+		count = web_number(web.body, "losses", -1);
+	web_fini(&web);
+	return count;
+}
+
+static int measure(struct fleet *f)
+{
+	uint64_t peak;
+
+	connect_agents(f);
+	fill(f);
+	heartbeats(f);
+	latency(f);
+	throughput(f);
+	peak = peak_bytes(f->leader);
+	fail_over(f);
+	outlast_leases(f);
+	bench_row(f->run);
+	bench_text(f->run, "case", "total");
+	bench_count(f->run, "tasks", f->swarm->finished);
+	bench_count(f->run, "leases_lost", f->swarm->lost);
+	bench_figure(f->run, "leader_peak_mb", (double)peak / 1e6);
+	bench_figure(f->run, "successor_peak_mb", (double)peak_bytes(f->leader) / 1e6);
+	if (f->swarm->lost == 0 && losses(f) == 0)
+		return 0;
+	daemon_tell(f->leader);
+	return bench_fail(f->run, "leases were lost");
+}
+
+static int has_postgres(void)
+{
+#ifdef WITH_POSTGRES
+	return program_find("initdb") != NULL;
+#else
 	return 0;
-}
-
-static int fleet_idle(struct fleet *f, uint64_t empty_bytes)
-{
-	uint64_t answers, from_ns, cpu_ns;
-
-	if (fleet_run(f, bench_quick(f->run) ? 1 : 1000) != 0)
-		return -1;
-	answers = f->answers;
-	from_ns = bench_ns();
-	cpu_ns = daemon_cpu_ns(&f->dtssd);
-	if (fleet_run(f, bench_quick(f->run) ? 10 : 6000) != 0)
-		return -1;
-	fleet_row(f, "idle", from_ns, cpu_ns);
-	bench_figure(f->run, "polls_per_s", (double)(f->answers - answers) * 1e9 / (double)(bench_ns() - from_ns));
-	bench_figure(f->run, "kb_per_agent",
-		     (double)(bench_rss_bytes(f->dtssd.pid) - empty_bytes) / 1024 / (double)f->count);
-	return 0;
-}
-
-static int fleet_tasks(struct fleet *f)
-{
-	uint64_t count = bench_quick(f->run) ? MANY : TASKS, submitted = 0, answers = f->answers;
-	uint64_t from_ns = bench_ns(), cpu_ns = daemon_cpu_ns(&f->dtssd), until_ns = from_ns + TASKS_MS_MAX * NS_PER_MS;
-	char *body = bench_alloc(MANY * 32);
-	size_t len = 0;
-	int rc = 0;
-
-	for (int i = 0; i < MANY; i++)
-		len += (size_t)sprintf(body + len, "%c{\"argv\":[\"true\"]}", i ? ',' : '[');
-	body[len++] = ']';
-	while (rc == 0 && f->finished < count && bench_ns() < until_ns) {
-		if (submitted < count && submitted - f->finished < BACKLOG) {
-			if (web_call(&f->web, "POST", "/api/v2/tasks", body, len) != 201)
-				rc = bench_fail(f->run, "tasks were not taken");
-			submitted += MANY;
-		}
-		if (rc == 0)
-			rc = fleet_round(f, 1);
-	}
-	free(body);
-	if (rc == 0 && f->finished == 0)
-		rc = bench_fail(f->run, "no task has ended");
-	if (rc != 0)
-		return rc;
-	fleet_row(f, "tasks", from_ns, cpu_ns);
-	bench_count(f->run, "tasks", f->finished);
-	bench_figure(f->run, "tasks_per_s", (double)f->finished * 1e9 / (double)(bench_ns() - from_ns));
-	bench_figure(f->run, "cpu_us_per_task",
-		     (double)(daemon_cpu_ns(&f->dtssd) - cpu_ns) / 1e3 / (double)f->finished);
-	bench_figure(f->run, "polls_per_s", (double)(f->answers - answers) * 1e9 / (double)(bench_ns() - from_ns));
-	return 0;
-}
-
-static void fleet_close(struct fleet *f)
-{
-	for (size_t i = 0; i < f->count; i++) {
-		if (f->agents[i].fd >= 0)
-			close(f->agents[i].fd);
-		free(f->agents[i].in);
-	}
-	free(f->agents);
-	close(f->epoll);
-	web_fini(&f->web);
-	daemon_dtssd_stop(&f->dtssd);
+#endif
 }
 
 static int fleet(struct bench_run *run)
 {
-	struct fleet f = { .run = run,
-			   .count = bench_quick(run) ? 100 : AGENTS,
-			   .epoll = epoll_create1(EPOLL_CLOEXEC) };
-	uint64_t files = files_raise(), empty_bytes;
-	int rc = daemon_dtssd(&f.dtssd, "sqlite", NULL);
+	struct fleet f = { .run = run, .agents = ha_size(run, AGENTS, QUICK_AGENTS), .leader = &f.schedulers[0] };
+	const char *settings = "tasks_max = 2000000\nopen_loopback = yes\n";
+	int rc;
 
-	if (files < f.count + FILES_SPARE) /* the row says how many there were */
-		f.count = files > 2 * FILES_SPARE ? (size_t)files - FILES_SPARE : FILES_SPARE;
-	if (rc != 0)
-		return bench_fail(run, "dtssd did not start");
-	web_init(&f.web, f.dtssd.port);
-	f.agents = bench_alloc(f.count * sizeof *f.agents);
-	for (size_t i = 0; i < f.count; i++)
-		f.agents[i].fd = -1;
-	empty_bytes = bench_rss_bytes(f.dtssd.pid);
-	rc = fleet_connect(&f);
-	if (rc == 0)
-		rc = fleet_idle(&f, empty_bytes);
-	if (rc == 0)
-		rc = fleet_tasks(&f);
-	fleet_close(&f);
+	if (!has_postgres()) {
+		bench_row(run);
+		bench_text(run, "skipped", "needs_postgresql");
+		return 0;
+	}
+	if (f.agents > AGENTS)
+		return bench_fail(run, "expected at most %d agents", AGENTS);
+	if (files_raise() < f.agents + FILES_SPARE)
+		return bench_fail(run, "it needs %llu open files; raise ulimit -n",
+				  (unsigned long long)f.agents + FILES_SPARE);
+	if (postgres_server_start(&f.postgres) != 0)
+		return bench_fail(run, "PostgreSQL did not start");
+	f.backlog = f.agents * BACKLOG_EACH;
+	ha_scheduler_start_with(&f.schedulers[0], &f.postgres, "dtss", settings);
+	ha_await_leader(f.leader);
+	ha_scheduler_start_with(&f.schedulers[1], &f.postgres, "dtss", settings);
+	ha_await_standby(&f.schedulers[1], f.leader);
+	rc = measure(&f);
+	swarm_stop(f.swarm);
+	daemon_dtssd_stop(&f.schedulers[0]);
+	daemon_dtssd_stop(&f.schedulers[1]);
+	ha_postgres_stop(&f.postgres);
 	return rc;
 }
 
-const struct bench bench_fleet = { "fleet", "ten thousand agents at one dtssd", NULL, fleet };
+const struct bench bench_fleet = { "fleet", "ten thousand agents, a million waiting tasks and a failover on PostgreSQL",
+				   "AGENTS", fleet };

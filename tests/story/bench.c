@@ -91,7 +91,7 @@ END_TEST
 /* An interrupt left the directory. */
 START_TEST(an_interrupted_bench_leaves_nothing)
 {
-	ck_assert_int_eq(run("T=$(mktemp -d); export TMPDIR=$T; $B fleet >/dev/null & P=$!; "
+	ck_assert_int_eq(run("T=$(mktemp -d); export TMPDIR=$T; $B polls >/dev/null & P=$!; "
 			     "until ls $T/*/*/s.db; do kill -0 $P || break; done >/dev/null 2>&1; "
 			     "S=$(grep -las \"$T/.*/s[.]db\" /proc/[0-9]*/cmdline); kill $P; wait $P; echo $?; "
 			     "ls $T; ls $S 2>/dev/null; rmdir $T; test -n \"$S\""),

@@ -20,6 +20,7 @@ void ha_require(int condition, const char *what);
 /* A new PostgreSQL server, which is also the peer for the SKIP LOCKED queue. */
 void ha_postgres_start(struct peer_server *postgres);
 void ha_postgres_stop(struct peer_server *postgres);
+void ha_conninfo(const struct peer_server *postgres, char ret_conninfo[128]);
 void ha_sql(const struct peer_server *postgres, const char *sql);
 void ha_drop_store(const struct peer_server *postgres);
 /* Measures the SKIP LOCKED queue on a new table. */
@@ -27,6 +28,9 @@ double ha_skip_locked(struct peer_server *postgres, unsigned batch, int ms);
 
 /* A dtssd with default settings. It may still be loading when this returns. */
 void ha_scheduler_start(struct daemon *d, const struct peer_server *postgres, const char *schema);
+/* The same, with lines for dtssd.conf. */
+void ha_scheduler_start_with(struct daemon *d, const struct peer_server *postgres, const char *schema,
+			     const char *settings);
 void ha_await_leader(const struct daemon *d);
 /* Waits until the standby has applied everything that the leader had stored at most a second before. */
 void ha_await_standby(const struct daemon *standby, const struct daemon *leader);

@@ -88,6 +88,8 @@ const char *program_find(const char *name);
 int peer_server_start(struct peer_server *server, const char **argv);
 /* The directory and the port, for its arguments. */
 int peer_server_prepare(struct peer_server *server);
+/* Starts a new PostgreSQL server, which may reject connections for a moment longer. Returns 0 or -1. */
+int postgres_server_start(struct peer_server *server);
 
 /* --- for drivers: a line --- */
 void line_add(struct line *line, const void *bytes, size_t len);
