@@ -170,7 +170,11 @@ void place_split(struct dtss_node *n, struct dtss_time now, struct node_request 
 		split_refuse(n, r, plan);
 		return;
 	}
-	for (size_t i = 0; positions != NULL && i < plan->count; i++)
+	if (specs == NULL || positions == NULL) {
+		node_answer(n, r, DTSS_E_NOMEM, 0);
+		return;
+	}
+	for (size_t i = 0; i < plan->count; i++)
 		positions[i] = counts[plan->tasks[i].cell]++;
 	CELL_SET_EACH (cell, &plan->used) {
 		const struct dtss_request request = { .size = sizeof request,
@@ -178,7 +182,7 @@ void place_split(struct dtss_node *n, struct dtss_time now, struct node_request 
 						      .u.submit = { specs, counts[cell] },
 						      .once = split_once(r, plan, cell) };
 
-		for (size_t i = 0; i < plan->count && !r->keep.failed; i++)
+		for (size_t i = 0; i < plan->count; i++)
 			if (plan->tasks[i].cell == cell)
 				split_copy(r, plan, i, positions, specs++);
 		if (r->keep.failed || cell_ask(n, now, r, cell, &request, 0, NULL) == NULL) {
