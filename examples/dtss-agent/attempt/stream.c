@@ -73,7 +73,7 @@ static void ring_put(struct stream *s, const char *data, size_t len)
 	s->beyond += len;
 }
 
-/* There is room: stream_wanted(); but for what a process leaves in the pipe when it ends, if nobody took anything for long. */
+/* stream_wanted() leaves room, unless the process has enlarged its pipe. */
 static void pass_put(struct stream *s, const char *data, size_t len)
 {
 	if (!s->pass)
@@ -106,9 +106,11 @@ void stream_put(struct stream *s, const char *dir, const char *data, size_t len)
 	ring_put(s, data + n, len - n);
 }
 
+/* Besides this read, there must be room for the full pipe that the process may leave behind when it exits. */
 int stream_wanted(const struct stream *s)
 {
-	return s->fd >= 0 && (!s->pass || s->pass_len + mask_output_max(&s->mask) <= STREAM_PASS_MAX);
+	return s->fd >= 0 &&
+	       (!s->pass || s->pass_len + mask_output_max(&s->mask) + STREAM_READ_SIZE <= STREAM_PASS_MAX);
 }
 
 void stream_read(struct stream *s, const char *dir, int all)

@@ -11,7 +11,8 @@
 #define OUTPUT_MAX(input) (((size_t)(input) / 2 + 1) * (MASK_LEN + 1))
 #define WINDOW_MAX (SECRET_LEN_MAX + STREAM_READ_SIZE)
 
-_Static_assert(OUTPUT_MAX(WINDOW_MAX) <= STREAM_PASS_MAX, "a stream must have room for the output of one read");
+_Static_assert(OUTPUT_MAX(WINDOW_MAX) + STREAM_READ_SIZE <= STREAM_PASS_MAX,
+	       "stream_wanted() must hold for an empty buffer");
 
 /* The held bytes, followed by the new piece. Only the main thread masks, so all streams share these buffers. */
 static char window[WINDOW_MAX], hidden[WINDOW_MAX], output[OUTPUT_MAX(WINDOW_MAX)];
