@@ -5,17 +5,20 @@
 #include "bench/support/secure.h"
 
 /*
- * The CPU time that all schedulers together spend on a task, from its submission to its completion. The baseline is a single
- * scheduler without a cell map. The cells get the load one after the other, so that they do not compete for this machine's CPUs.
+ * The CPU time that all schedulers together spend on a task, from its submission to its completion. The cells get the load one
+ * after the other, so that they do not compete for this machine's CPUs. The baseline is the same number of schedulers without
+ * a cell map, because their stores are then equally large and their caches equally cold.
  */
 #define CELLS_MAX 8
 #define BATCH_MAX 100
 #define PAYLOAD 100
 #define ROUNDS_MAX 99
-#define SECONDS 8 /* for each batch size */
+#define SECONDS 2 /* for each row */
 #define ROUND_SINGLE_TASKS 48
 #define ROUND_BATCHES 16
 #define TIMEOUT_NS UINT64_C(60000000000)
+
+enum way { ALONE, LOCAL, FORWARDED, WAYS };
 
 struct deployment {
 	struct daemon cells[CELLS_MAX];
@@ -48,17 +51,17 @@ static int dtss(const struct deployment *d, const char *noun, const char *verb, 
 }
 
 /* The queue "default" is spread over all cells, and the queue "cell-N" lives in cell N. */
-static int deploy(struct deployment *d, unsigned count)
+static int deploy(struct deployment *d, unsigned count, int joined)
 {
 	char text[48], option[32], all[64] = "--cells=";
 	size_t len = sizeof "--cells=" - 1;
 
 	for (d->count = 0; d->count < count; d->count++) {
-		(void)snprintf(text, sizeof text, "cell = %u\n", d->count);
+		(void)snprintf(text, sizeof text, "cell = %u\n", joined ? d->count : 0);
 		if (daemon_dtssd(&d->cells[d->count], "sqlite", text) != 0)
 			return -1;
 	}
-	if (count == 1)
+	if (!joined || count == 1)
 		return 0;
 	for (unsigned i = 1; i < count; i++) {
 		(void)snprintf(text, sizeof text, "http://127.0.0.1:%u", d->cells[i].port);
@@ -155,58 +158,65 @@ static uint64_t visit(const struct route *r, unsigned entry, unsigned cycles)
 	return ns;
 }
 
-/* Every route makes the same number of visits, so that all have equally cold caches. */
 static double once(void *ctx)
 {
 	const struct route *r = ctx;
-	unsigned each = r->cycles / CELLS_MAX, visits = each > 0 ? CELLS_MAX : 1;
+	const unsigned count = r->deployment->count, each = (r->cycles + count - 1) / count;
 	uint64_t ns = 0;
 
-	each += each == 0;
-	for (unsigned i = 0; i < visits; i++)
-		ns += visit(r, i % r->deployment->count, each);
-	return (double)ns / 1e3 / (visits * each * r->batch);
+	for (unsigned i = 0; i < count; i++)
+		ns += visit(r, i, each);
+	return (double)ns / 1e3 / (count * each * r->batch);
 }
 
-static void compare(struct bench_run *run, const struct deployment *deployments, size_t count, unsigned batch)
+static void compare(struct bench_run *run, const struct deployment deployments[WAYS], unsigned batch)
 {
 	const unsigned cycles = bench_quick(run) ? 1 : batch == 1 ? ROUND_SINGLE_TASKS : ROUND_BATCHES;
-	struct route routes[2 * CELLS_MAX];
-	struct bench_way ways[2 * CELLS_MAX] = { 0 };
+	struct route routes[WAYS];
+	struct bench_way ways[WAYS];
 
-	for (size_t i = 0; i < 2 * count - 1; i++) {
-		routes[i] = (struct route){ &deployments[i < count ? i : i - count + 1], i >= count, batch, cycles };
+	for (int i = 0; i < WAYS; i++) {
+		routes[i] = (struct route){ &deployments[i], i == FORWARDED, batch, cycles };
 		ways[i] = (struct bench_way){ .once = once, .ctx = &routes[i] };
 	}
-	(void)bench_interleave(run, ways, 2 * count - 1, ROUNDS_MAX,
-			       (double)ha_size(run, SECONDS, 1)); /* An error ends the program. */
-	for (size_t i = 0; i < 2 * count - 1; i++) {
-		bench_row(run);
-		bench_count(run, "batch", batch);
-		bench_text(run, "tasks", routes[i].forwarded ? "forwarded" : "local");
-		bench_count(run, "cells", routes[i].deployment->count);
-		bench_figure(run, "cpu_us_per_task", bench_median(&ways[i].figures));
-		bench_figure(run, "times_one_cell", bench_ratio(&ways[i], &ways[0]));
-	}
-	for (size_t i = 0; i < 2 * count - 1; i++)
+	(void)bench_interleave(run, ways, WAYS, ROUNDS_MAX, (double)ha_size(run, SECONDS, 1)); /* It cannot fail. */
+	bench_row(run);
+	bench_count(run, "cells", deployments[ALONE].count);
+	bench_count(run, "batch", batch);
+	bench_count(run, "rounds", ways[ALONE].figures.count);
+	bench_figure(run, "alone_cpu_us", bench_median(&ways[ALONE].figures));
+	bench_figure(run, "local_times", bench_ratio(&ways[LOCAL], &ways[ALONE]));
+	if (deployments[ALONE].count > 1)
+		bench_figure(run, "forwarded_times", bench_ratio(&ways[FORWARDED], &ways[ALONE]));
+	for (int i = 0; i < WAYS; i++)
 		bench_samples_fini(&ways[i].figures);
+}
+
+static int measure(struct bench_run *run, unsigned count)
+{
+	struct deployment deployments[WAYS] = { 0 };
+	int rc = 0;
+
+	for (int i = 0; rc == 0 && i < WAYS; i++)
+		if (deploy(&deployments[i], count, i != ALONE) != 0)
+			rc = bench_fail(run, "cannot set up %u cells", count);
+	if (rc == 0) {
+		compare(run, deployments, 1);
+		compare(run, deployments, BATCH_MAX);
+	}
+	for (int i = 0; i < WAYS; i++)
+		dismantle(&deployments[i]);
+	return rc;
 }
 
 static int cells(struct bench_run *run)
 {
-	struct deployment deployments[4] = { 0 };
-	size_t count = bench_quick(run) ? 2 : 4;
 	int rc = bench_built(run, "dtss");
 
-	for (size_t i = 0; rc == 0 && i < count; i++)
-		if (deploy(&deployments[i], 1U << i) != 0)
-			rc = bench_fail(run, "cannot set up %u cells", 1U << i);
-	if (rc == 0) {
-		compare(run, deployments, count, 1);
-		compare(run, deployments, count, BATCH_MAX);
-	}
-	for (size_t i = 0; i < count; i++)
-		dismantle(&deployments[i]);
+	if (bench_quick(run))
+		return rc == 0 ? measure(run, 2) : rc;
+	for (unsigned count = 1; rc == 0 && count <= CELLS_MAX; count *= 2)
+		rc = measure(run, count);
 	return rc;
 }
 

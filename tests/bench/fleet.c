@@ -117,6 +117,7 @@ static void row(struct fleet *f, const char *name)
 	bench_figure(f->run, "seconds", seconds(f));
 	bench_figure(f->run, "cpu_share", cpu_seconds(f) / seconds(f));
 	bench_figure(f->run, "rss_mb", (double)bench_rss_bytes(f->leader->pid) / 1e6);
+	bench_count(f->run, "leases_lost", f->swarm->lost);
 }
 
 static void connect_agents(struct fleet *f)
@@ -160,7 +161,7 @@ static void latency(struct fleet *f)
 		for (; f->pings < SWARM_PINGS_MAX && f->from_ns + f->pings * PING_MS * NS_PER_MS < bench_ns();
 		     f->pings++)
 			submit(f, "ping", 1);
-	while (f->swarm->finished < f->pings)
+	while (f->swarm->finished < f->pings || f->unanswered > 0)
 		turn(f);
 	for (uint64_t i = 0; i < f->pings; i++)
 		bench_add(&ms, f->swarm->ping_ms[i]);
@@ -170,15 +171,11 @@ static void latency(struct fleet *f)
 	bench_samples_fini(&ms);
 }
 
-static uint64_t running(const struct fleet *f)
-{
-	return f->swarm->pins + f->swarm->batches + f->swarm->pings - f->swarm->finished;
-}
-
 static void throughput(struct fleet *f)
 {
 	uint64_t before = f->swarm->finished;
 
+	f->client = ha_connect(f->leader, NULL, 1);
 	f->swarm->hold_batches = 0;
 	for (begin(f); lasts(f, 15) || f->swarm->finished == before; turn(f))
 		(void)refill(f);
@@ -186,10 +183,8 @@ static void throughput(struct fleet *f)
 	bench_figure(f->run, "tasks_per_s", (double)(f->swarm->finished - before) / seconds(f));
 	bench_figure(f->run, "cpu_us_per_task", cpu_seconds(f) * 1e6 / (double)(f->swarm->finished - before));
 	bench_count(f->run, "waiting", f->batches - f->swarm->batches);
-	bench_count(f->run, "links_broken", f->swarm->links - f->agents);
-	f->swarm->hold_batches = 1;
-	while (refill(f) > 0 || f->unanswered > 0 || running(f) != f->agents * (SWARM_BATCH_SLOTS + 1))
-		turn(f);
+	bench_count(f->run, "linked", f->swarm->linked[1]);
+	dtss_node_close(f->client);
 }
 
 static uint64_t peak_bytes(const struct daemon *d)
@@ -235,8 +230,9 @@ static void outlast_leases(struct fleet *f)
 	for (begin(f); lasts(f, DTSS_LEASE_MS_DEFAULT / 1000.0);)
 		turn(f);
 	f->swarm->release_pins = 1;
-	while (running(f) > f->agents * SWARM_BATCH_SLOTS)
+	while (f->swarm->finished < f->pings + f->swarm->pins)
 		turn(f);
+	row(f, "leases");
 }
 
 /* The scheduler's own count of lost attempts, or -1. */
@@ -260,14 +256,13 @@ static int measure(struct fleet *f)
 	fill(f);
 	heartbeats(f);
 	latency(f);
-	throughput(f);
 	peak = peak_bytes(f->leader);
 	fail_over(f);
 	outlast_leases(f);
+	throughput(f);
 	bench_row(f->run);
 	bench_text(f->run, "case", "total");
 	bench_count(f->run, "tasks", f->swarm->finished);
-	bench_count(f->run, "leases_lost", f->swarm->lost);
 	bench_figure(f->run, "leader_peak_mb", (double)peak / 1e6);
 	bench_figure(f->run, "successor_peak_mb", (double)peak_bytes(f->leader) / 1e6);
 	if (f->swarm->lost == 0 && losses(f) == 0)

@@ -291,7 +291,6 @@ static void read_frames(struct drone *d)
 	if (d->state == DRONE_TRYING) {
 		d->state = DRONE_LINKED;
 		d->swarm->linked[d->scheduler]++;
-		d->swarm->links++;
 		socket_close(&d->http);
 		d->asking = 0;
 	}

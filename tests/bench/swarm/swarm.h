@@ -24,7 +24,6 @@ struct swarm {
 	atomic_int hold_batches, release_pins;
 	atomic_ullong served[2];            /* agents whose heartbeat that scheduler has answered */
 	atomic_ullong linked[2];            /* agents whose link to that scheduler has brought a message */
-	atomic_ullong links;                /* all links so far */
 	atomic_ullong pins, batches, pings; /* started */
 	atomic_ullong finished;             /* tasks whose completion was acknowledged */
 	atomic_ullong lost;                 /* attempts that were stopped, and tasks that started a second attempt */
