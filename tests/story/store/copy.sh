@@ -356,7 +356,7 @@ an_interrupted_copy_to_sqlite_leaves_nothing() {
 	ok dtss store copy jobs.db "$URL"
 	blocked_copy "\\! cd $PWD && ls to >listed && read -r pid <pid && kill \$pid" 'the copy was interrupted'
 	same "$(wc -c <listed)" 0
-	blocked_copy "SELECT dtss.submit('{\"argv\": [\"true\"]}')" 'are still waiting'
+	blocked_copy "SELECT dtss.submit('{\"argv\": [\"true\"]}')" 'still has waiting rows'
 	sql 'DELETE FROM dtss.outbox'
 	refused 1 'to/back.db\|to/.dtss' sh -c 'ulimit -f 140; dtss store copy "$URL" to/back.db'
 	same "$(ls -A to)" ""
