@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "node/worker/tune.h"
 #include "runtime/impl.h"
 
 /* The ends of attempts are stored in the background, so that the thread that worked can take its next one. */
@@ -111,6 +112,7 @@ static int end_add(struct hub *h, struct hub_end *end)
 {
 	if (end == NULL)
 		return DTSS_E_NOMEM;
+	node_local_returned(h->node, end->fence);
 	end->retires = end->fence == h->retiring_fence;
 	*h->ends_last = end;
 	h->ends_last = &end->next;

@@ -38,3 +38,32 @@ def test_a_call_that_makes_the_new_connection_gets_its_answer(place):
     caller.start()
     caller.join(20)
     """).split() == ["3", "4", "5", "6", "7"]
+
+
+def test_a_job_that_finishes_while_the_scheduler_is_frozen_does_not_run_again(place, server):
+    assert place.run(f"""
+        import signal, threading
+        remote, started, runs = dtss.open("{server.address}"), threading.Event(), []
+
+        @remote.task(name="brief")
+        def brief():
+            runs.append(dtss.current().number)
+            if len(runs) == 1:
+                started.wait()
+                os.kill({server.pid}, signal.SIGSTOP)
+            return 7
+
+        @remote.task(name="thaw")
+        def thaw():
+            if not started.is_set():
+                started.set()
+                while not dtss.current().stopping:  # The worker has now given up both leases.
+                    time.sleep(0.01)
+                time.sleep(1.2)  # The scheduler recognizes a stall only if it lasts over a second.
+                os.kill({server.pid}, signal.SIGCONT)
+
+        job = brief.submit()
+        thaw.submit()
+        remote.work(threads=2, until_idle=True)
+        print(job.result(), runs)
+    """) == "7 [1]\n"

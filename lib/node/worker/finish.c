@@ -31,8 +31,8 @@ static int node_finish_report(struct dtss_node *n, struct dtss_time now, struct 
 		reported = *outcome;
 	node_finish_control(n, taken, &reported, detail, sizeof detail);
 	outcome = &reported;
-	if (taken->stop == NODE_STOP_UNTOLD && !taken->stop_polled && outcome->cause == DTSS_CAUSE_EXIT &&
-	    outcome->exit_code == 0)
+	if ((taken->returned || (taken->stop == NODE_STOP_UNTOLD && !taken->stop_polled)) &&
+	    outcome->cause == DTSS_CAUSE_EXIT && outcome->exit_code == 0)
 		dtss_agent_not_interrupted(n->local.agent, taken->fence);
 	rc = dtss_agent_ended(n->local.agent, now, taken->fence, outcome);
 	if (rc == DTSS_E_NOT_FOUND || rc == DTSS_E_STATE) {
