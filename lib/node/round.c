@@ -65,7 +65,7 @@ static int node_tick(struct dtss_node *n, struct dtss_time now)
 	i = 0;
 	if (node_schedules_any(&n->schedules))
 		i = node_notices_again(n, now);
-	if (i == 0 && node_schedules_any(&n->schedules))
+	if (i == 0 && node_schedules_any(&n->schedules) && !cell_is_removed(n))
 		i = node_schedules_run(n, now);
 	if (i < 0)
 		node_starve(n, now);

@@ -66,7 +66,9 @@ uint64_t node_due_ns(const struct dtss_node *node)
 		next = node_step_min(next, node_linked_next_ns(node));
 	if (node->sched != NULL && !node->quiet && !node->leaving) {
 		next = node_step_min(next, dtss_sched_next_ns(node->sched));
-		next = node_step_min(next, node_step_min(node_schedules_next_ns(node), node_follow_next_ns(node)));
+		next = node_step_min(next, node_follow_next_ns(node));
+		if (!cell_is_removed(node))
+			next = node_step_min(next, node_schedules_next_ns(node));
 	}
 	if (node->map != NULL)
 		next = node_step_min(next, cell_map_next_ns(node));

@@ -99,8 +99,47 @@ int command_cell_ls(struct cli *cli)
 
 /* ---- changes ---- */
 
-/* Takes over the body. done is printed before the number of the cell; NULL prints nothing. */
-static int change(struct cli *cli, const char *path, json_t *body, const char *done, int prints_json)
+static int is_forced(const struct cli *cli)
+{
+	return json_object_get(cli->given, "force") != NULL;
+}
+
+/* Returns "" if the map does not have the cell. */
+static const char *url_of(const json_t *map, json_int_t number)
+{
+	const json_t *cell;
+	size_t i;
+
+	json_array_foreach (json_object_get(map, "cells"), i, cell)
+		if (task_number(cell, "number") == number)
+			return task_text(cell, "url");
+	return "";
+}
+
+static void print_added(const struct cli *cli, const json_t *before, const json_t *after)
+{
+	const long long cell = task_number(after, "cell");
+
+	if (!url_of(before, cell)[0])
+		printf("added cell %lld\n", cell);
+	else if (is_forced(cli))
+		printf("accepted the store of cell %lld\n", cell);
+	else if (strcmp(url_of(before, cell), url_of(after, cell)) != 0)
+		printf("changed the address of cell %lld\n", cell);
+	else
+		printf("cell %lld is already in the map\n", cell);
+}
+
+static void print_removed(const struct cli *cli, const json_t *before, const json_t *after)
+{
+	(void)cli;
+	(void)before;
+	printf("removed cell %lld\n", (long long)task_number(after, "cell"));
+}
+
+/* Takes over the body. print gets the map before the change, if the caller has it, and after it. Both may be NULL. */
+static int change(struct cli *cli, const char *path, json_t *body, int prints_json, const json_t *before,
+		  void (*print)(const struct cli *cli, const json_t *before, const json_t *after))
 {
 	struct call call = { .timeout_ms = CHANGE_TIMEOUT_MS };
 	char *text = json_dumps(body, JSON_COMPACT);
@@ -112,8 +151,8 @@ static int change(struct cli *cli, const char *path, json_t *body, const char *d
 		say("cannot build the request: an argument is not valid UTF-8, or there is no memory");
 	if (cells && prints_json)
 		print_json(call.json);
-	else if (cells && done)
-		printf("%s cell %lld\n", done, (long long)task_number(call.json, "cell"));
+	else if (cells && print)
+		print(cli, before, call.json);
 	json_array_foreach (cells, i, cell) {
 		if (!is_unreachable(cell))
 			continue;
@@ -127,22 +166,23 @@ static int change(struct cli *cli, const char *path, json_t *body, const char *d
 	return status;
 }
 
-static int is_forced(const struct cli *cli)
-{
-	return json_object_get(cli->given, "force") != NULL;
-}
-
 int command_cell_add(struct cli *cli)
 {
+	struct call before = { 0 };
 	struct token token = { 0 };
+	int status;
 
 	if (cli->cell.token_file && token_read(&token, cli->cell.token_file, &cli->problem) != 0)
 		return options_refuse("dtss cell add", "--cell-token-file: %s", cli->problem.sentence);
-	return change(cli, "/cells",
-		      json_pack("{s:s,s:s*,s:s*,s:b}", "url", cli->operands[0], "token",
-				token.text[0] ? token.text : NULL, "own_url", cli->cell.own_url, "force",
-				is_forced(cli)),
-		      "added", cli->json);
+	if (!cli->json) /* If this request fails, the change reports the cause. */
+		(void)call_round(cli, &before, "GET", "/cells", CALL_JSON, NULL);
+	status = change(cli, "/cells",
+			json_pack("{s:s,s:s*,s:s*,s:b}", "url", cli->operands[0], "token",
+				  token.text[0] ? token.text : NULL, "own_url", cli->cell.own_url, "force",
+				  is_forced(cli)),
+			cli->json, before.json, print_added);
+	call_fini(&before);
+	return status;
 }
 
 int command_cell_rm(struct cli *cli)
@@ -154,14 +194,15 @@ int command_cell_rm(struct cli *cli)
 		return options_refuse("dtss cell rm", "expected a cell number from 0 to 255, not \"%s\"",
 				      cli->operands[0]);
 	snprintf(path, sizeof path, "/cells/%d/remove", (int)cell);
-	return change(cli, path, json_pack("{s:b}", "force", is_forced(cli)), "removed", cli->json);
+	return change(cli, path, json_pack("{s:b}", "force", is_forced(cli)), cli->json, NULL, print_removed);
 }
 
 int cell_place_queue(struct cli *cli, const char *path, int prints)
 {
+	const char *numbers = strcmp(cli->cell.numbers, "none") == 0 ? "0" : cli->cell.numbers;
 	json_t *cells = json_array();
 
-	for (const char *at = cli->cell.numbers; at; at = strchr(at, ',') ? strchr(at, ',') + 1 : NULL) {
+	for (const char *at = numbers; at; at = strchr(at, ',') ? strchr(at, ',') + 1 : NULL) {
 		char one[NUMBER_CAP];
 		int64_t cell;
 
@@ -177,5 +218,5 @@ int cell_place_queue(struct cli *cli, const char *path, int prints)
 			cells = NULL; /* change() reports the lack of memory. */
 		}
 	}
-	return change(cli, path, json_pack("{s:o}", "cells", cells), NULL, prints && cli->json);
+	return change(cli, path, json_pack("{s:o}", "cells", cells), prints && cli->json, NULL, NULL);
 }

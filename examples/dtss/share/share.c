@@ -7,6 +7,7 @@
 #include "common/json/json_share.h"
 #include "dtss/cell/cell.h"
 #include "dtss/client/again.h"
+#include "dtss/client/cells.h"
 #include "dtss/output/table.h"
 #include "dtss/tasks/filter.h"
 #include "dtss/tasks/view.h"
@@ -120,8 +121,9 @@ static int path_add(char path[CALL_PATH_MAX], const char *prefix, const char *na
 static int list(const struct cli *cli, struct kind kind, char path[CALL_PATH_MAX])
 {
 	const size_t len = strlen(path);
+	json_t *warnings = json_array();
 	struct call call = { 0 };
-	int rc;
+	int rc, has_warnings = 0;
 
 	while ((rc = call_ask(cli, &call, "GET", path, NULL)) == 0) {
 		const char *next = task_text(call.json, "next"), *owner = task_text(call.json, "next_owner");
@@ -130,6 +132,8 @@ static int list(const struct cli *cli, struct kind kind, char path[CALL_PATH_MAX
 			print_json(call.json);
 		else
 			add_page(&kind, call.json);
+		has_warnings |= json_object_get(call.json, "warnings") != NULL;
+		(void)json_array_extend(warnings, json_object_get(call.json, "warnings"));
 		if (!next[0])
 			break;
 		path[len] = '\0';
@@ -140,8 +144,13 @@ static int list(const struct cli *cli, struct kind kind, char path[CALL_PATH_MAX
 			break;
 	}
 	table_print(&kind.table);
+	(void)fflush(stdout); /* The table comes before the warnings; main() reports write errors. */
+	for (size_t i = 0; i < json_array_size(warnings); i++)
+		if (json_is_string(json_array_get(warnings, i)))
+			say("%s", json_string_value(json_array_get(warnings, i)));
+	json_decref(warnings);
 	call_fini(&call);
-	return rc == 0 ? CLI_OK : CLI_FAILED;
+	return rc == 0 && !has_warnings ? CLI_OK : CLI_FAILED;
 }
 
 /* A repeated change has no further effect, so the request may be sent again after a lost connection. */
@@ -151,10 +160,13 @@ static int change(const struct cli *cli, const struct kind *kind, const char *na
 	int rc = -1;
 
 	snprintf(path, sizeof path, "/%s", kind->plural);
+	call->skips_cells = 1;
 	if (!body)
 		say("out of memory");
 	else if (path_add(path, "/", name, kind->noun) == 0 && path_add(path, "/", verb, "verb") == 0)
 		rc = call_persist(cli, call, "POST", path, body);
+	if (rc != 0 && call->status && cells_response_is_partial())
+		call_tell(cli, call);
 	if (rc == 0 && cli->json)
 		print_json(call->json);
 	free(body);

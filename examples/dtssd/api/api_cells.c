@@ -132,7 +132,7 @@ static const struct json_field new_fields[] = {
 const struct json_shape api_cell_new = { JSON_SHAPE("NewCell", new_fields, struct dtss_cell_request) };
 
 static const struct json_field removal_fields[] = {
-	{ FORCE("Remove the cell even if it is unreachable, or may still hold task keys") },
+	{ FORCE("Forget the cell's task keys; if the cell is unreachable, also give up its tasks and schedules") },
 };
 const struct json_shape api_cell_removal = { JSON_SHAPE("CellRemoval", removal_fields, struct dtss_cell_request) };
 

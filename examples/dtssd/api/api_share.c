@@ -2,7 +2,9 @@
 #include "dtssd/api/api_share.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include "dtssd/api/merged.h"
 
 /* Protocol buffers have no null, so a gRPC client removes a setting by setting its optional field to 0. */
 static void replace_zeros(json_t *settings)
@@ -104,6 +106,7 @@ struct page {
 	size_t count;
 	const char *next;
 	const char *next_owner;
+	struct merged_warnings warnings;
 };
 static const struct json_field page_fields[] = {
 	{ .name = "limits",
@@ -119,12 +122,13 @@ static const struct json_field page_fields[] = {
 	  .kind = &kind_text,
 	  JSON_AT(struct page, next_owner),
 	  .about = "If present, pass it as the parameter after_owner" },
+	MERGED_WARNINGS_FIELD(struct page),
 };
 const struct json_shape api_limit_page = { JSON_SHAPE("LimitPage", page_fields, struct page), .tolerant = 1 };
 
 static void limits_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
 {
-	struct page page = { answer->u.limits.views, answer->u.limits.count, NULL, NULL };
+	struct page page = { .limits = answer->u.limits.views, .count = answer->u.limits.count };
 
 	(void)index;
 	if (answer->result != 0) {
@@ -135,7 +139,9 @@ static void limits_answered(struct exchange *x, size_t index, const struct dtss_
 		page.next = page.limits[page.count - 1]->key;
 		page.next_owner = page.limits[page.count - 1]->owner;
 	}
-	reply_object(x, MHD_HTTP_OK, &api_limit_page, &page);
+	if (merged_warnings(x, answer, &page.warnings) == 0)
+		reply_object(x, MHD_HTTP_OK, &api_limit_page, &page);
+	free((void *)page.warnings.texts);
 }
 
 void api_limits_list(struct exchange *x)

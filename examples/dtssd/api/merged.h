@@ -22,4 +22,17 @@ const char *merged_cursor(const char *parameter);
 /* Describes the response of the node that the exchange is handling. */
 struct dtss_answer_cells merged_answer(const struct exchange *x);
 
+/* The warnings of a page of queues or keys, about those whose settings differ between cells. */
+struct merged_warnings {
+	const char **texts; /* The caller frees it. */
+	size_t count;
+};
+#define MERGED_WARNINGS_FIELD(structure)                                                                               \
+	{                                                                                                              \
+		.name = "warnings", .kind = &kind_texts, JSON_MANY(structure, warnings.texts, warnings.count),         \
+		.about = "A message for each element whose settings differ between cells"                              \
+	}
+/* Returns 0, or -1 after responding with an error. */
+int merged_warnings(struct exchange *x, const struct dtss_answer *answer, struct merged_warnings *ret);
+
 #endif

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtssd/summary/summary.h"
 
+#include <stdlib.h>
 #include "common/json/json_share.h"
+#include "dtssd/api/merged.h"
 
 /* GET /queues */
 
@@ -20,6 +22,7 @@ struct page {
 	const struct dtss_queue_counts *queues;
 	size_t count;
 	const char *next;
+	struct merged_warnings warnings;
 };
 static const struct json_field page_fields[] = {
 	{ .name = "queues",
@@ -31,6 +34,7 @@ static const struct json_field page_fields[] = {
 	  .kind = &kind_text,
 	  JSON_AT(struct page, next),
 	  .about = "Present if there are more queues; pass it as the parameter after to get the next page" },
+	MERGED_WARNINGS_FIELD(struct page),
 };
 const struct json_shape api_queue_page = { JSON_SHAPE("QueuePage", page_fields, struct page), .tolerant = 1 };
 
@@ -54,7 +58,7 @@ const struct json_shape api_queue_page_query = { JSON_SHAPE("QueuePageQuery", qu
 
 static void queues_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
 {
-	struct page page = { answer->u.queues.queues, answer->u.queues.count, NULL };
+	struct page page = { .queues = answer->u.queues.queues, .count = answer->u.queues.count };
 
 	(void)index;
 	if (answer->result != 0) {
@@ -63,7 +67,9 @@ static void queues_answered(struct exchange *x, size_t index, const struct dtss_
 	}
 	if (answer->u.queues.more)
 		page.next = page.queues[page.count - 1].name;
-	reply_object(x, MHD_HTTP_OK, &api_queue_page, &page);
+	if (merged_warnings(x, answer, &page.warnings) == 0)
+		reply_object(x, MHD_HTTP_OK, &api_queue_page, &page);
+	free((void *)page.warnings.texts);
 }
 
 void api_queues_list(struct exchange *x)

@@ -21,10 +21,11 @@ int dtss_node_cells(struct dtss_node *node, const struct dtss_cells_config *conf
 	return 0;
 }
 
-static int cells_same(const struct cell_peer *peer, const char *secret, const struct cell_address *address)
+/* Returns 1 if the peer can go on with that address. */
+static int cells_keep(struct cell_peer *peer, const char *secret, const struct cell_address *address)
 {
-	return strcmp(peer->urls, address->urls) == 0 && strcmp(peer->token, secret) == 0 &&
-	       memcmp(peer->identity, address->identity, DTSS_IDENTITY_LEN) == 0;
+	return strcmp(peer->token, secret) == 0 && memcmp(peer->identity, address->identity, DTSS_IDENTITY_LEN) == 0 &&
+	       (strcmp(peer->urls, address->urls) == 0 || cell_peer_move(peer, address->urls));
 }
 
 int node_cells_set(struct dtss_node *n, struct dtss_time now, uint64_t version, const char *secret,
@@ -45,7 +46,7 @@ int node_cells_set(struct dtss_node *n, struct dtss_time now, uint64_t version, 
 		struct cell_peer **peer = &c->peers[cells[i].cell];
 
 		cell_set_add(&c->members, cells[i].cell);
-		if (cells[i].cell == cell_self(n) || (*peer != NULL && cells_same(*peer, secret, &cells[i])))
+		if (cells[i].cell == cell_self(n) || (*peer != NULL && cells_keep(*peer, secret, &cells[i])))
 			continue;
 		cell_peer_close(*peer);
 		*peer = cell_peer_open(n, now, &cells[i], secret);

@@ -7,7 +7,7 @@
 /*
  * Adds a cell, or updates the address or the store of one:
  *
- *      JOIN over an admin's link ──► next version ──► push ──► key overrides ──► LIST in the new cell
+ *      STATUS at each URL ──► JOIN over an admin's link ──► next version ──► push ──► key overrides ──► LIST in the new cell
  *
  * The new cell decides about the JOIN, and stores the map of that moment. That map has the secret, but not the new cell, so
  * the cell takes no work before the push.
@@ -18,14 +18,14 @@
 
 /* ---- in the new cell ---- */
 
-static int join_has_work(const struct dtss_node *n)
+static int join_has_work(const struct dtss_node *n, int counts_keys)
 {
 	const uint32_t *counts;
 	const char *name;
 	size_t cursor = 0;
 
 	while ((counts = queue_next(n->sched, &cursor, &name)) != NULL) {
-		if (queue_has_keys(n->sched, name))
+		if (counts_keys && queue_has_keys(n->sched, name))
 			return 1;
 		for (uint32_t state = 0; state < DTSS_TASK_STATES; state++)
 			if (counts[state] > 0 && !dtss_task_state_terminal(state))
@@ -49,6 +49,9 @@ static const char *join_problem(const struct dtss_node *n, const struct cell_map
 	if (entry != NULL && !(flags & DTSS_CELL_FORCE))
 		return "the deployment has another store for that cell; if this store was restored from a backup and "
 		       "replaces the other, add --force";
+	if (entry == NULL && returns && join_has_work(n, 0))
+		return "it was removed with unfinished tasks or schedules, whose queues have moved; start the new dtssd "
+		       "with another --cell and an empty store";
 	if (ours != NULL)
 		return returns ? NULL : "it belongs to another deployment; start the new dtssd with an empty store";
 	if (cell_map_removed(theirs, cell_self(n)))
@@ -57,7 +60,7 @@ static const char *join_problem(const struct dtss_node *n, const struct cell_map
 	if (token_in_use(n->sched))
 		return "it has tokens of its own, which those of cell 0 would replace; start it with an empty store and "
 		       "--token-file";
-	return join_has_work(n) ?
+	return join_has_work(n, 1) ?
 		       "it has unfinished tasks, task keys or schedules of its own; start it with an empty store" :
 		       NULL;
 }
@@ -94,8 +97,8 @@ static int urls_have(const char *list, const char *url, size_t len)
 	return 0;
 }
 
-/* Appends those of more that fit, are new, and have the scheme of the list. */
-static void urls_append(char list[DTSS_CELL_URL_MAX + 1], const char *more)
+/* Appends those of more that are new and have the scheme of the list. Returns 0 if one of them does not fit. */
+static int urls_append(char list[DTSS_CELL_URL_MAX + 1], const char *more)
 {
 	size_t count = list[0] != '\0';
 
@@ -104,14 +107,17 @@ static void urls_append(char list[DTSS_CELL_URL_MAX + 1], const char *more)
 	for (const char *at = more; *at != '\0'; at += strcspn(at, ","), at += *at == ',') {
 		const size_t len = strcspn(at, ","), used = strlen(list);
 
-		if (count < DTSS_MEMBERS_MAX && used + 1 + len <= DTSS_CELL_URL_MAX && !urls_have(list, at, len) &&
-		    (used == 0 || strncmp(list, at, sizeof "https" - 1) == 0))
-			(void)snprintf(list + used, DTSS_CELL_URL_MAX + 1 - used, "%s%.*s", count++ > 0 ? "," : "",
-				       (int)len, at);
+		if (urls_have(list, at, len) || (used > 0 && strncmp(list, at, sizeof "https" - 1) != 0))
+			continue;
+		if (count >= DTSS_MEMBERS_MAX || used + 1 + len > DTSS_CELL_URL_MAX)
+			return 0;
+		(void)snprintf(list + used, DTSS_CELL_URL_MAX + 1 - used, "%s%.*s", count++ > 0 ? "," : "", (int)len,
+			       at);
 	}
+	return 1;
 }
 
-const char *map_member_urls(struct dtss_node *n, struct node_request *r)
+const char *map_member_urls(struct dtss_node *n, struct keep *k)
 {
 	struct dtss_cluster cluster = { .size = sizeof cluster };
 	char list[DTSS_CELL_URL_MAX + 1] = "";
@@ -119,18 +125,22 @@ const char *map_member_urls(struct dtss_node *n, struct node_request *r)
 
 	if (dtss_node_cluster(n, &cluster, &self) == 0)
 		for (size_t i = 0; i < cluster.member_count; i++)
-			urls_append(list, cluster.members[i].url);
-	return keep_string(&r->keep, list);
+			(void)urls_append(list, cluster.members[i].url);
+	return keep_string(k, list);
 }
 
-/* The other schedulers of a replicated cell are added, so that the cell stays reachable after a failover. */
-static const char *add_urls(struct node_request *r, const char *given, const char *members)
+/* If the list is full, the URLs of former schedulers make room. The first one stays, because the operator has chosen it. */
+const char *map_merge_urls(struct keep *k, const char *known, const char *members)
 {
 	char list[DTSS_CELL_URL_MAX + 1];
 
-	memcpy(list, given, strlen(given) + 1);
-	urls_append(list, members != NULL ? members : "");
-	return keep_string(&r->keep, list);
+	memcpy(list, known, strlen(known) + 1);
+	if (members != NULL && !urls_append(list, members)) {
+		memcpy(list, known, strlen(known) + 1);
+		list[strcspn(list, ",")] = '\0';
+		(void)urls_append(list, members);
+	}
+	return keep_string(k, list);
 }
 
 /* ---- in cell 0 ---- */
@@ -154,7 +164,7 @@ static int add_base(struct dtss_node *n, struct node_request *r, struct cell_map
 	if (cell_map(n) == NULL)
 		memcpy(ret_map->secret, request->secret, sizeof ret_map->secret);
 	if (own != NULL) {
-		own->url = add_urls(r, request->own_url, map_member_urls(n, r));
+		own->url = map_merge_urls(&r->keep, request->own_url, map_member_urls(n, &r->keep));
 		memcpy(own->identity, n->store_info.identity, sizeof own->identity);
 	}
 	ret_map->cells = own;
@@ -271,14 +281,24 @@ static const char *add_problem(const struct node_request *part)
 						       map_problem_of(part);
 }
 
+static void add_check(struct dtss_node *n, struct dtss_time now, struct node_request *r);
+
 static void add_joined(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct node_request *part)
 {
 	const struct dtss_cell_view *view = map_view_of(part);
 	struct map_change *c = r->route;
 	char object[DTSS_NAME_LEN_MAX + 1];
 	struct cell_entry entry;
+	char secret[CELL_SECRET_CAP];
 	struct cell_map map;
 
+	/* A cell of this deployment needs no token, because it accepts the secret. The JOIN contains that secret anyway. */
+	if (part->answer.result == DTSS_E_DENIED && c->request.token == NULL && cell_map(n) != NULL) {
+		cell_secret_text(cell_map(n)->secret, secret);
+		c->request.token = keep_string(&r->keep, secret);
+		add_check(n, now, r);
+		return;
+	}
 	if (view == NULL) {
 		map_refuse(n, r, DTSS_E_STATE, "cannot add %.128s: %.300s", c->request.url, add_problem(part));
 		return;
@@ -292,7 +312,7 @@ static void add_joined(struct dtss_node *n, struct dtss_time now, struct node_re
 		return;
 	}
 	entry.number = view->number;
-	entry.url = add_urls(r, c->request.url, view->url);
+	entry.url = map_merge_urls(&r->keep, c->request.url, view->url);
 	memcpy(entry.identity, view->identity, sizeof entry.identity);
 	c->request.cell = view->number;
 	map.version += map_is_restored(n) ? ADD_RESTORED_GAP : 0;
@@ -319,6 +339,49 @@ static void add_join(struct dtss_node *n, struct dtss_time now, struct node_requ
 		map_refuse(n, r, DTSS_E_NOMEM, "%s", dtss_strerror(DTSS_E_NOMEM));
 }
 
+/* A scheduler that is down cannot be checked. The others must all have one store, and accept the same token. */
+static void add_checked(struct dtss_node *n, struct dtss_time now, struct node_request *r)
+{
+	const struct dtss_cell_view *first = NULL;
+	int is_denied = 0, differs = 0;
+
+	CELL_PARTS_EACH (part, r) {
+		const struct dtss_cell_view *view = map_view_of(part);
+
+		first = first != NULL ? first : view;
+		is_denied |= part->answer.result == DTSS_E_DENIED;
+		differs |= view != NULL && memcmp(view->identity, first->identity, DTSS_IDENTITY_LEN) != 0;
+	}
+	if (differs || (is_denied && first != NULL))
+		map_refuse(n, r, DTSS_E_CONFLICT,
+			   "cannot add %.300s: the URLs lead to different cells; add each cell with its own command",
+			   ((struct map_change *)r->route)->request.url);
+	else
+		add_join(n, now, r);
+}
+
+static void add_check(struct dtss_node *n, struct dtss_time now, struct node_request *r)
+{
+	const struct dtss_request status = map_ask(&(struct dtss_cell_request){ .op = DTSS_CELL_STATUS });
+	const struct dtss_cell_request *request = &((struct map_change *)r->route)->request;
+	char url[DTSS_CELL_URL_MAX + 1];
+
+	if (r->call != NULL)
+		cell_forget(n, r);
+	if (strchr(request->url, ',') == NULL) {
+		add_join(n, now, r);
+		return;
+	}
+	for (const char *at = request->url; *at != '\0'; at += strcspn(at, ","), at += *at == ',') {
+		(void)snprintf(url, sizeof url, "%.*s", (int)strcspn(at, ","), at);
+		if (cell_ask_url(n, now, r, url, request->token, &status, NULL) == NULL) {
+			map_refuse(n, r, DTSS_E_NOMEM, "%s", dtss_strerror(DTSS_E_NOMEM));
+			return;
+		}
+	}
+	cell_when_all(r, add_checked);
+}
+
 void map_add(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
 	const struct dtss_cell_request *request = &((struct map_change *)r->route)->request;
@@ -333,7 +396,8 @@ void map_add(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 			"the map has cell 0 at %.255s; to change that, run dtss cell add with its new URL, and without --own-url",
 			map->cells[0].url);
 	else if (map_is_restored(n))
-		map_push(n, now, r, add_join); /* The other cells first send back the versions that the backup lacks. */
+		map_push(n, now, r,
+			 add_check); /* The other cells first send back the versions that the backup lacks. */
 	else
-		add_join(n, now, r);
+		add_check(n, now, r);
 }

@@ -64,9 +64,16 @@ void map_push(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 int map_refuses_missing(struct dtss_node *n, struct node_request *r, const char *done);
 void map_sync(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 	      const struct dtss_cell_request *request);
+/* Stores a copy if it is newer. Returns the version of the newest map afterwards, or an error. */
+int64_t map_accept(struct dtss_node *n, struct dtss_time now, struct keep *k, const void *bytes, size_t len,
+		   uint64_t *ret_theirs);
+
+/* map_watch.c: in cell 0, adds the URLs that a cell has reported to the map. */
+void map_learn_urls(struct dtss_node *n, struct dtss_time now, struct keep *k, uint32_t cell, const char *members);
 
 /* map_add.c, map_remove.c, map_place.c */
-const char *map_member_urls(struct dtss_node *n, struct node_request *r); /* of this cell; "" unless it is replicated */
+const char *map_member_urls(struct dtss_node *n, struct keep *k); /* of this cell; "" unless it is replicated */
+const char *map_merge_urls(struct keep *k, const char *known, const char *members); /* NULL: no memory */
 void map_add(struct dtss_node *n, struct dtss_time now, struct node_request *r);
 void map_join(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 	      const struct dtss_cell_request *request);

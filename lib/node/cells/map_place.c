@@ -259,6 +259,12 @@ static int place_refuses_cells(struct dtss_node *n, struct node_request *r, stru
 		map_refuse(n, r, DTSS_E_INVALID, "expected the name of a queue and at least one cell");
 		return 1;
 	}
+	if (strcmp(request->queue, "*") == 0) {
+		map_refuse(n, r, DTSS_E_INVALID,
+			   "\"*\" cannot be placed, because unlisted queues always live in cell 0; place each queue by "
+			   "its name, such as default");
+		return 1;
+	}
 	for (size_t i = 0; i < request->cell_count; i++) {
 		const unsigned cell = request->cells[i];
 

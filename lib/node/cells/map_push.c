@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
+#include "codec/forward.h"
 #include "node/cells/map_change.h"
 
 /*
@@ -13,9 +14,8 @@ static int push_is_ours(const struct dtss_node *n)
 	return n->sched != NULL && n->cells != NULL && cell_map(n) != NULL && cell_self(n) == 0;
 }
 
-/* Stores a copy if it is newer. Returns the version of the newest map afterwards, or an error. */
-static int64_t push_accept(struct dtss_node *n, struct dtss_time now, struct keep *k, const void *bytes, size_t len,
-			   uint64_t *ret_theirs)
+int64_t map_accept(struct dtss_node *n, struct dtss_time now, struct keep *k, const void *bytes, size_t len,
+		   uint64_t *ret_theirs)
 {
 	struct cell_map ours, theirs;
 	int rc = cell_map_newest(n, k, &ours);
@@ -36,8 +36,10 @@ void map_sync(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 	      const struct dtss_cell_request *request)
 {
 	struct dtss_cell_report *report = keep_take(&r->keep, sizeof *report);
-	uint64_t theirs = UINT64_MAX;
-	const int64_t version = push_accept(n, now, &r->keep, request->copy, request->copy_len, &theirs);
+	const int is_removed = r->origin != NULL && cell_map(n) != NULL &&
+			       cell_map_removed(cell_map(n), r->origin->cell);
+	uint64_t theirs = is_removed ? r->origin->version : UINT64_MAX;
+	const int64_t version = map_accept(n, now, &r->keep, request->copy, request->copy_len, &theirs);
 
 	if (version < 0 || report == NULL) {
 		node_answer(n, r, version < 0 ? (int)version : DTSS_E_NOMEM, 0);
@@ -45,7 +47,9 @@ void map_sync(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 	}
 	*report =
 		(struct dtss_cell_report){ .size = sizeof *report, .version = (uint64_t)version, .cell = cell_self(n) };
-	if (cell_map(n) != NULL && cell_map(n)->version > theirs) { /* Cell 0 was restored from a backup. */
+	if (r->origin != NULL && request->url != NULL)
+		map_learn_urls(n, now, &r->keep, r->origin->cell, request->url);
+	if (cell_map(n) != NULL && cell_map(n)->version > theirs) { /* The sender was restored or removed. */
 		report->copy_len = n->map->installed->len;
 		report->copy = keep_bytes(&r->keep, n->map->installed->bytes, report->copy_len);
 	}
@@ -62,7 +66,7 @@ static void push_done(struct dtss_node *n, struct dtss_time now, struct node_req
 	if (!push_is_ours(n))
 		return;
 	if (report != NULL &&
-	    (report->copy == NULL || push_accept(n, now, &part->keep, report->copy, report->copy_len, &theirs) > 0))
+	    (report->copy == NULL || map_accept(n, now, &part->keep, report->copy, report->copy_len, &theirs) > 0))
 		return;
 	n->map->sent[part->part->cell] = 0;
 	if (n->map->push_ns == DTSS_NEVER)

@@ -138,7 +138,7 @@ void map_respond_status(struct dtss_node *n, struct node_request *r, const char 
 	queue = keep_string(&r->keep, queue);
 	if (!r->keep.failed) {
 		status_view(n, queue, &s->view);
-		s->view.url = map_member_urls(n, r);
+		s->view.url = map_member_urls(n, &r->keep);
 		s->list[0] = &s->view;
 		if (queue != NULL)
 			s->settings = status_settings(n, queue);

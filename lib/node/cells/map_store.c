@@ -158,7 +158,8 @@ int cell_map_round(struct dtss_node *n, struct dtss_time now)
 			return 0;
 		}
 	}
-	return installed | cell_push_round(n, now);
+	installed |= cell_push_round(n, now);
+	return installed | cell_watch_round(n, now);
 }
 
 void cell_map_close(struct dtss_node *n)

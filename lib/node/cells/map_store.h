@@ -26,6 +26,7 @@ struct node_map {
 	char secret[CELL_SECRET_CAP];
 	uint64_t sent[DTSS_CELLS_MAX]; /* in cell 0: the version that each cell has, or that is on its way there */
 	uint64_t push_ns;              /* when to look for cells that are behind */
+	uint64_t watch_ns;             /* when to report this cell's schedulers */
 };
 
 /* map_store.c: decodes the newest map, which may not be durable yet. DTSS_E_NOT_FOUND, or as cell_map_decode(). */
@@ -35,6 +36,8 @@ void cell_secret_text(const uint8_t *secret, char ret_text[CELL_SECRET_CAP]);
 
 /* map_push.c: returns 1 if it has sent the installed version to a cell. */
 int cell_push_round(struct dtss_node *n, struct dtss_time now);
+/* map_watch.c: returns 1 if it has made a report. */
+int cell_watch_round(struct dtss_node *n, struct dtss_time now);
 
 /* map_copy.c */
 int cell_copy_encode(const struct dtss_sched *s, const struct cell_map *map, struct keep *k, const void **ret_bytes,

@@ -126,6 +126,30 @@ struct cell_peer *cell_peer_open(struct dtss_node *n, struct dtss_time now, cons
 	return peer;
 }
 
+int cell_peer_move(struct cell_peer *peer, const char *urls)
+{
+	const char *copy = peer->down_ns == DTSS_NEVER ? keep_string(&peer->keep, urls) : NULL;
+
+	if (copy == NULL)
+		return 0;
+	peer->urls = copy;
+	peer->has_moved = 1;
+	return 1;
+}
+
+static void peer_rewire(struct cell_peer *peer)
+{
+	const struct dtss_cells_config *config = &peer->owner->calls.config;
+	struct node_linked *l = &peer->link->linked;
+	struct dtss_wire *wire = NULL;
+
+	if (l->state != LINKED_AWAY || config->open(config->ctx, peer->urls, peer->token, &wire) != 0)
+		return;
+	l->wire->ops->close(l->wire);
+	l->wire = wire;
+	l->dialing = peer->has_moved = 0;
+}
+
 void cell_peer_close(struct cell_peer *peer)
 {
 	struct cell_peer **at;
@@ -213,6 +237,8 @@ int cell_peer_round(struct cell_peer *peer, struct dtss_time now)
 		peer_connect(peer, now);
 	if (peer->link == NULL)
 		return 0;
+	if (peer->has_moved)
+		peer_rewire(peer);
 	peer->link->awake_ns = now.mono_ns;
 	peer->link->linked.drained = 0;
 	more = node_linked_round(peer->link, now);

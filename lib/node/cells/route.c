@@ -40,6 +40,10 @@ static int route_to(struct dtss_node *n, struct dtss_time now, struct node_reque
 static int route_task(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 		      const struct dtss_request *request, dtss_task_id id)
 {
+	if (id.v <= DTSS_TASK_ID_MAX && cell_map(n) != NULL && cell_map_removed(cell_map(n), DTSS_TASK_CELL(id.v)) &&
+	    !cell_is_removed(n))
+		return route_refuse(n, r, DTSS_E_NOT_FOUND, DTSS_TASK_CELL(id.v),
+				    "was removed, so its tasks are no longer available");
 	return id.v <= DTSS_TASK_ID_MAX && cell_set_has(&n->cells->members, DTSS_TASK_CELL(id.v)) &&
 	       route_to(n, now, r, request, DTSS_TASK_CELL(id.v));
 }
@@ -128,7 +132,8 @@ int node_route(struct dtss_node *n, struct dtss_time now, struct node_request *r
 		node_answer_invalid(n, r, "cursor", "no cursor for this request");
 		return 1;
 	}
-	if (r->origin != NULL && cell_map(n) != NULL && cell_map_removed(cell_map(n), r->origin->cell))
+	if (r->origin != NULL && cell_map(n) != NULL && cell_map_removed(cell_map(n), r->origin->cell) &&
+	    !cell_is_report(request))
 		return route_refuse(n, r, DTSS_E_STATE, r->origin->cell,
 				    "was removed; use the address of another cell");
 	if (request->type == DTSS_REQUEST_TOKEN && request->cell_flags & (DTSS_CELLS_HERE | DTSS_CELLS_ONE)) {
@@ -149,7 +154,8 @@ int node_route(struct dtss_node *n, struct dtss_time now, struct node_request *r
 		return 0; /* It does its own routing. */
 	if (!cell_set_has(&n->cells->members, cell_self(n)) && request->type != DTSS_REQUEST_LOG_APPEND)
 		return route_refuse(n, r, DTSS_E_STATE, cell_self(n),
-				    "is not in the cell map; use the address of another cell, or finish dtss cell add");
+				    cell_is_removed(n) ? "was removed; use the address of another cell" :
+							 "is not in the cell map yet; repeat dtss cell add");
 	if (request->cell_flags & DTSS_CELLS_ONE)
 		return route_to(n, now, r, &routed, request->cell);
 	return route_type(n, now, r, &routed);

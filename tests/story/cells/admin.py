@@ -78,8 +78,13 @@ def unsuitable_cells_are_rejected():
     wrong = secret_file("wrong", "not-the-secret-of-cell-4")
     has(first.dtss("cell", "add", guarded.url, "--cell-token-file", wrong, status=1), "--cell-token-file")
     first.add(guarded)
+    same(first.dtss("cell", "add", guarded.url), "cell 4 is already in the map\n")
+    new = Cell(5)
+    for known in second, guarded:
+        has(first.dtss("cell", "add", f"{new.url},{known.url}", status=1), "the URLs lead to different cells")
+    first.dtss("cell", "add", f"{new.url},http://127.0.0.1:{reserve_port()}")
     has(first.dtss("cell", "add", f"http://127.0.0.1:{reserve_port()}", status=1), "cannot add", "refused")
-    same([row[:2] for row in rows(guarded)], [[number, "up"] for number in "0134"])
+    same([row[:2] for row in rows(guarded)], [[number, "up"] for number in "01345"])
 
 
 def mistakes_are_explained():
@@ -114,12 +119,17 @@ def a_queue_moves_and_its_old_cell_is_removed():
     same(second.submit(queue="mail", key="k"), task)
     has(first.dtss("cell", "rm", "2", status=1), "may hold task keys", "--force")
     same(third.dtss("cell", "rm", "2", "--force"), "removed cell 2\n")
-    has(third.dtss("submit", "true", status=1), "cell 2 is not in the cell map")
+    has(third.dtss("submit", "true", status=1), "cell 2 was removed")
+    has(first.dtss("show", task, status=1), "cell 2 was removed")
+    has(first.dtss("submit", "--after", task, "true", status=1), "was in cell 2, which was removed")
     same(cell_of(first.submit(queue="mail", key="k")), 1)
     same([(entry["action"], entry["object"]) for entry in first.call("/audit")["entries"]
           if entry["action"] in ("cell.add", "cell.remove", "queue.place")],
          [("cell.add", f"1 {second.url}"), ("cell.add", f"2 {third.url}"), ("queue.place", "mail cell 2"),
           ("queue.place", "mail cell 1"), ("cell.remove", "2")])
+    first.dtss("queue", "set", "other", "--cells", "1")
+    first.dtss("queue", "set", "other", "--cells", "none")
+    same(cell_of(first.submit(queue="other")), 0)
 
 
 def addresses_can_change():
@@ -127,13 +137,36 @@ def addresses_can_change():
     task = first.submit(queue="far")
     second.kill()
     second = Cell(1, store=second.store)
-    first.add(second)
+    same(first.add(second), "changed the address of cell 1\n")
+    same(first.add(second), "cell 1 is already in the map\n")
     same(first.call(f"/tasks/{task}")["queue"], "far")
     has(first.add(second, "--own-url", "http://elsewhere", status=1), "the map has cell 0 at")
     first.kill()
     first = Cell(0, store=first.store)
     first.add(first)
     same([row[5] for row in rows(second)], [first.url, second.url])
+
+
+def differing_settings_are_reported():
+    first, second = deployment(2, {"mail": "0,1"})
+    first.dtss("limit", "set", "db", "--concurrency", "2")
+    first.dtss("submit", "--concurrency", "db=5", "true")
+    changes = [("queue", "pause", "mail"), ("limit", "set", "db", "--concurrency", "7"),
+               ("limit", "set", "api", "--rate", "1/s")]
+    second.kill()
+    for process in [first.spawn(*change) for change in changes]:
+        has(process.finish(1)[1], "was changed in cell 0, but not confirmed by cell 1")
+        assert "retrying" not in process.err.read_text()
+    second.start()
+    for cell in first, second:
+        eventually(lambda: cell.sees(0, 1))
+        has(cell.dtss("queue", "ls", status=1), 'the queue "mail" has different settings in cell 1')
+        has(cell.dtss("limit", "ls", status=1), 'the key "db" has different', 'the key "api" has different')
+    has(first.dtss("queue", "ls", "--cell", "0"), "paused")
+    for change in changes:
+        second.dtss(*change)
+    for kind in "queue", "limit":
+        same(first.spawn(kind, "ls").finish()[1], "")
 
 
 def tokens_are_valid_in_all_cells():
@@ -188,7 +221,7 @@ def restored_cells_are_accepted_on_request():
     has(first.dtss("token", "create", "x", "--role", "reader", status=1), "cell 0 was restored")
     has(first.add(Cell(2), status=1), "cell 0 was restored")
     has(first.add(first, status=1), "add --force")
-    first.add(first, "--force")
+    same(first.add(first, "--force"), "accepted the store of cell 0\n")
     same(rows(second)[1][6], "far,new")
 
     store("restore", "--path", "twin.db", f"{files[1]}.backup")
@@ -249,6 +282,26 @@ def the_map_survives_a_failover():
     eventually(lambda: second.sees(0, 1))
     second.add(third)
     same(third.call(f"/tasks/{task}")["id"], task)
+
+
+def later_standbys_are_learned():
+    """Either cell gets a standby after the cells were joined, and then loses its leader."""
+    number = int(os.environ["CELL"])
+    options = {"store": os.environ["URL"], "config": "lead_ms = 2000\n"}
+    leader, other = Cell(number, **options), Cell(1 - number)
+    eventually(leader.leads)
+    (other if number else leader).add(leader if number else other)
+    standby = Cell(number, **options)
+
+    def knows(scheduler):
+        return other.sees(0, 1) and scheduler.url in other.call("/cells")["cells"][number]["url"].split(",")
+
+    eventually(lambda: knows(standby))
+    leader.kill()
+    eventually(lambda: other.sees(0, 1))
+    standby.kill()
+    unknown = Cell(number, **options)
+    eventually(lambda: knows(unknown))
 
 
 main(globals())

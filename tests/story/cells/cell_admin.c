@@ -12,6 +12,7 @@ static const char *const scenarios[] = {
 	"mistakes_are_explained",
 	"a_queue_moves_and_its_old_cell_is_removed",
 	"addresses_can_change",
+	"differing_settings_are_reported",
 #ifdef WITH_GNUTLS
 	"tokens_are_valid_in_all_cells",
 	"restored_cells_are_accepted_on_request",
@@ -35,13 +36,25 @@ START_TEST(the_map_survives_a_failover)
 }
 END_TEST
 
+START_TEST(later_standbys_are_learned)
+{
+	struct postgres pg;
+
+	postgres_database(&pg);
+	ck_assert_int_eq(setenv("URL", pg.url, 1) + setenv("CELL", _i == 0 ? "0" : "1", 1), 0);
+	cell_story("admin.py", "later_standbys_are_learned");
+}
+END_TEST
+
 Suite *suite_story_cell_admin(void)
 {
 	Suite *s = suite_create("story/cell_admin");
 	TCase *tc = cell_story_case(s);
 
 	tcase_add_loop_test(tc, the_scenario_passes, 0, sizeof scenarios / sizeof scenarios[0]);
-	if (postgres_available())
+	if (postgres_available()) {
 		tcase_add_test(tc, the_map_survives_a_failover);
+		tcase_add_loop_test(tc, later_standbys_are_learned, 0, 2);
+	}
 	return s;
 }

@@ -145,6 +145,79 @@ static void merge_limits(struct node_request *r, const struct merge *m)
 	r->answer.u.limits.more = (uint32_t)m->more;
 }
 
+/* ---- settings that differ between cells, because a change has missed one or a store was restored ---- */
+
+/* A view is NULL if its cell does not list the name. */
+static int merge_queue_differs(const struct dtss_queue_view *a, const struct dtss_queue_view *b)
+{
+	static const struct dtss_queue_view none;
+
+	a = a != NULL ? a : &none;
+	b = b != NULL ? b : &none;
+	return a->paused != b->paused || a->concurrency != b->concurrency || a->rate_count != b->rate_count ||
+	       a->rate_period_ms != b->rate_period_ms || a->rate_burst != b->rate_burst ||
+	       a->max_waiting != b->max_waiting || a->weight != b->weight;
+}
+
+static int merge_limit_differs(const struct dtss_limit_view *a, const struct dtss_limit_view *b)
+{
+	const struct dtss_limit_view *one = a != NULL ? a : b;
+
+	/* An owner's key inherits the override for all owners, and is then listed only in the cells that have its tasks. */
+	if (a == NULL || b == NULL)
+		return one != NULL && (one->overridden != 0 || one->shared) &&
+		       (one->owner == NULL || one->waiting + one->running == 0);
+	/* An override that is not in force is shown as 0. */
+	return a->overridden != b->overridden || a->shared != b->shared ||
+	       ((a->overridden & DTSS_SHARE_CONCURRENCY) && a->concurrency != 0 && b->concurrency != 0 &&
+		a->concurrency != b->concurrency) ||
+	       ((a->overridden & DTSS_SHARE_RATE) && a->rate_count != 0 && b->rate_count != 0 &&
+		(a->rate_count != b->rate_count || a->rate_period_ms != b->rate_period_ms ||
+		 a->rate_burst != b->rate_burst));
+}
+
+/* The items from begin to end have one name. Returns a cell whose settings differ from those of the first cell, or 0. */
+static uint8_t merge_differing_cell(const struct dtss_node *n, const struct merge *m, size_t begin, size_t end)
+{
+	const int is_limit = merge_has_limits(m->items[begin].source->answer);
+	const struct cell_list cells = cell_map_placement(cell_map(n), merge_name(m->items[begin]))->cells;
+	const void *first = NULL;
+	size_t seen = 0;
+
+	for (const struct merge_source *s = m->sources; s < m->sources + m->source_count; s++) {
+		const void *view = NULL;
+
+		if (begin < end && m->items[begin].source == s) {
+			const struct merge_item item = m->items[begin++];
+
+			view = is_limit ? (const void *)merge_limit(item) : s->answer->u.queues.queues[item.index].view;
+		}
+		if (!is_limit && !cell_list_has(cells, s->cell))
+			continue;
+		if (seen++ == 0)
+			first = view;
+		else if (is_limit ? merge_limit_differs(first, view) : merge_queue_differs(first, view))
+			return (uint8_t)s->cell;
+	}
+	return 0;
+}
+
+static void merge_name_differences(const struct dtss_node *n, struct node_request *r, const struct merge *m)
+{
+	struct cell_result *result = cell_result(r);
+	uint8_t *cells = keep_take(&r->keep, m->item_count);
+
+	if (result == NULL || cells == NULL || cell_map(n) == NULL)
+		return;
+	result->cells.items = cells;
+	for (size_t begin = 0, end = 1; end <= m->item_count; end++) {
+		if (end < m->item_count && !merge_is_new_name(m, end))
+			continue;
+		cells[result->cells.item_count++] = merge_differing_cell(n, m, begin, end);
+		begin = end;
+	}
+}
+
 void merge_names_done(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
 	const struct merge *m = r->route;
@@ -161,6 +234,8 @@ void merge_names_done(struct dtss_node *n, struct dtss_time now, struct node_req
 		merge_limits(r, m);
 	else
 		merge_schedules(r, m);
+	if (r->answer.type == DTSS_REQUEST_QUEUES || r->answer.type == DTSS_REQUEST_LIMITS)
+		merge_name_differences(n, r, m);
 	merge_succeed(n, r);
 }
 

@@ -419,5 +419,10 @@ void place_refuse(struct dtss_node *n, struct node_request *r, const struct plac
 	place_describe(second, plan, &ties[1]);
 	(void)snprintf(field, sizeof field, "%s%s", plan->is_schedule ? "task." : "", name != NULL ? name : "queue");
 	(void)snprintf(expected, sizeof expected, "a single cell, but %s and %s; see dtss_cells(7)", first, second);
+	for (size_t i = 0; i < 2; i++)
+		if (ties[i].kind == PLACE_TASK && cell_map_removed(cell_map(n), ties[i].cell))
+			(void)snprintf(expected, sizeof expected,
+				       "IDs of existing tasks, but task %llu was in cell %u, which was removed",
+				       (unsigned long long)ties[i].task, (unsigned)ties[i].cell);
 	node_answer_problem(n, r, DTSS_E_INVALID, &problem);
 }

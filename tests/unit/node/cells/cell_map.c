@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 /* Changes of the cell map, and their delivery with the tokens. */
 #include <check.h>
+#include <stdio.h>
 #include <string.h>
 #include "codec/request.h"
-#include "node/cells/map_store.h"
+#include "node/cells/map_change.h"
 #include "support/cells/cell_net.h"
 #include "support/fail_mem.h"
 
@@ -222,6 +223,7 @@ START_TEST(a_queue_moves_only_when_it_is_drained)
 	assert_refused(place("mail", "13"), DTSS_E_INVALID, "there is no cell 3");
 	assert_refused(place("mail", "11"), DTSS_E_INVALID, "cell 1 is listed twice");
 	assert_refused(place("mail", ""), DTSS_E_INVALID, "at least one cell");
+	assert_refused(place("*", "1"), DTSS_E_INVALID, "unlisted queues always live in cell 0");
 	net_cut(&net, 0, 2, 1);
 	assert_refused(place("mail", "12"), DTSS_E_STATE, "cell 2 is unreachable");
 	ck_assert_uint_eq(map_of(0)->placement_count, 0);
@@ -345,9 +347,10 @@ START_TEST(only_a_drained_cell_is_removed)
 	ck_assert_ptr_null(cell_map_find(map_of(1), 2));
 	entry = 2;
 	assert_refused(try_request((struct dtss_request){ .type = DTSS_REQUEST_GET, .u.task = id }), DTSS_E_STATE,
-		       "cell 2 is not in");
+		       "cell 2 was removed");
 	assert_refused(ask((struct dtss_cell_request){ .op = DTSS_CELL_LIST }), DTSS_E_STATE, "cell 2 was removed");
 	entry = 0;
+	assert_refused(net_ask_task(&net, 0, DTSS_REQUEST_GET, id, &answer), DTSS_E_NOT_FOUND, "cell 2 was removed");
 	ck_assert_int_eq(add(2), 0);
 	ck_assert_int_eq(net_ask_task(&net, 0, DTSS_REQUEST_GET, id, &answer), 0);
 }
@@ -388,6 +391,69 @@ START_TEST(a_lost_cell_is_removed_by_force)
 	memset(&net.cells[2].store, 0, sizeof net.cells[2].store);
 	net_start(&net, 2);
 	assert_refused(add(2), DTSS_E_STATE, "a removed cell had that number");
+}
+END_TEST
+
+START_TEST(a_lost_cell_that_returns_stops_working)
+{
+	const struct dtss_task_spec spec = { .size = sizeof spec, .name = "job", .queue = "only" };
+	const struct dtss_schedule schedule = {
+		.size = sizeof schedule, .name = "s", .when = "* * * * *", .task = &spec
+	};
+	const struct dtss_schedule_request set = { .size = sizeof set,
+						   .what = DTSS_SCHEDULE_ADD,
+						   .schedule = &schedule };
+	struct dtss_stats before = { .size = sizeof before }, after = before;
+
+	ck_assert_int_eq(place("only", "2"), 0);
+	ck_assert_int_eq(try_request((struct dtss_request){ .type = DTSS_REQUEST_SCHEDULE, .u.schedule = &set }), 0);
+	net.cells[2].frozen = 1;
+	ck_assert_int_eq(drop(2, DTSS_CELL_FORCE), 0);
+	net.cells[2].frozen = 0;
+	net_pass(&net, 3000);
+	entry = 2;
+	assert_refused(try_request((struct dtss_request){ .type = DTSS_REQUEST_SUBMIT, .u.submit = { &spec, 1 } }),
+		       DTSS_E_STATE, "cell 2 was removed");
+	dtss_sched_stats(net.cells[2].node->sched, &before);
+	net_pass(&net, 130000);
+	dtss_sched_stats(net.cells[2].node->sched, &after);
+	ck_assert_uint_eq(after.seq, before.seq);
+	entry = 0;
+	assert_refused(add(2), DTSS_E_STATE, "it was removed with unfinished tasks or schedules");
+}
+END_TEST
+
+static void report_urls(uint32_t cell, const char *urls)
+{
+	const struct dtss_request report = map_ask(&(struct dtss_cell_request){ .op = DTSS_CELL_SYNC, .url = urls });
+
+	ck_assert_ptr_nonnull(cell_ask(net.cells[cell].node, net_now(&net), NULL, 0, &report,
+				       CELL_ASK_LOCAL | CELL_ASK_SYSTEM, NULL));
+	net_pass(&net, 100);
+}
+
+START_TEST(a_new_scheduler_interrupts_no_request)
+{
+	const struct dtss_task_spec spec = { .size = sizeof spec, .queue = "far" };
+	struct dtss_request request = { .type = DTSS_REQUEST_SUBMIT, .u.submit = { &spec, 1 } };
+	uint64_t version;
+	char url[32];
+
+	ck_assert_int_eq(place("far", "1"), 0);
+	net.cells[2].cut_to[1] = 1;
+	(void)net_begin(&net, 2, &request);
+	report_urls(1, "http://standby:1");
+	ck_assert_str_eq(map_of(2)->cells[1].url, "http://cell:1,http://standby:1");
+	net.cells[2].cut_to[1] = 0;
+	ck_assert_int_eq(net_await(&net, 2, &answer), 0);
+	version = map_of(0)->version;
+	report_urls(1, "http://standby:1,https://other-scheme:1");
+	ck_assert_uint_eq(map_of(0)->version, version);
+	for (int i = 2; i <= DTSS_MEMBERS_MAX; i++) {
+		(void)snprintf(url, sizeof url, "http://standby%d:1", i);
+		report_urls(1, url);
+	}
+	ck_assert_str_eq(map_of(2)->cells[1].url, "http://cell:1,http://standby32:1");
 }
 END_TEST
 
@@ -508,6 +574,8 @@ Suite *suite_unit_cell_map(void)
 	tcase_add_test(tc, only_a_drained_cell_is_removed);
 	tcase_add_test(tc, a_cell_with_unfinished_tasks_is_not_removed);
 	tcase_add_test(tc, a_lost_cell_is_removed_by_force);
+	tcase_add_test(tc, a_lost_cell_that_returns_stops_working);
+	tcase_add_test(tc, a_new_scheduler_interrupts_no_request);
 	tcase_add_test(tc, one_change_runs_at_a_time);
 	tcase_add_test(tc, each_operation_needs_its_role);
 	tcase_add_test(tc, a_damaged_copy_is_rejected);

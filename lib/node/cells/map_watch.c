@@ -1,0 +1,75 @@
+/* SPDX-License-Identifier: MIT */
+#include <string.h>
+#include "node/cells/map_change.h"
+
+/*
+ * Each cell regularly reports the URLs of its schedulers to cell 0, in a SYNC without a copy. Cell 0 adds new URLs to the map,
+ * so that a cell stays reachable after a failover. To a cell that was removed while it was unreachable, cell 0 responds with the
+ * map. The report uses the cell's own link, so it also works if cell 0 has no valid address of that cell.
+ */
+#define WATCH_EVERY_MS 2000
+
+int cell_is_removed(const struct dtss_node *n)
+{
+	return cell_map(n) != NULL && cell_map_removed(cell_map(n), cell_self(n));
+}
+
+int cell_is_report(const struct dtss_request *request)
+{
+	return request->type == DTSS_REQUEST_CELLS && request->u.cells != NULL &&
+	       request->u.cells->op == DTSS_CELL_SYNC && request->u.cells->copy_len == 0;
+}
+
+/* A failure needs no handling, because the next report repeats the attempt. */
+void map_learn_urls(struct dtss_node *n, struct dtss_time now, struct keep *k, uint32_t cell, const char *members)
+{
+	const struct cell_entry *known = cell_map(n) != NULL ? cell_map_find(cell_map(n), cell) : NULL;
+	const char *urls = known != NULL ? map_merge_urls(k, known->url, members) : NULL;
+	struct cell_entry *entry;
+	struct cell_map map;
+
+	if (urls == NULL || strcmp(urls, known->url) == 0 || cell_self(n) != 0 || map_is_restored(n) ||
+	    node_refusal(n, DTSS_REQUEST_QUEUE_SET) != 0 || cell_map_newest(n, k, &map) != 0 ||
+	    map.version != cell_map(n)->version)
+		return;
+	entry = (struct cell_entry *)cell_map_find(&map, cell);
+	entry->url = urls;
+	map.version++;
+	(void)cell_map_put(n, now, &map);
+}
+
+static void watch_done(struct dtss_node *n, struct dtss_time now, struct node_request *whole, struct node_request *part)
+{
+	const struct dtss_cell_report *report = part->answer.result == 0 ? part->answer.u.cells : NULL;
+	uint64_t theirs;
+
+	(void)whole;
+	if (n->sched != NULL && report != NULL && report->copy != NULL)
+		(void)map_accept(n, now, &part->keep, report->copy, report->copy_len, &theirs);
+}
+
+/* It needs no timer, because the probes of the links wake the node every second. */
+int cell_watch_round(struct dtss_node *n, struct dtss_time now)
+{
+	const struct cell_map *map = cell_map(n);
+	struct dtss_cell_request report = { .op = DTSS_CELL_SYNC };
+	const struct dtss_request request = map_ask(&report);
+	const struct cell_entry *own;
+	struct keep k;
+
+	if (now.mono_ns < n->map->watch_ns || n->sched == NULL || n->cells == NULL || map == NULL ||
+	    cell_peer_problem(n, 0) != NULL)
+		return 0;
+	n->map->watch_ns = node_ns_after(now, WATCH_EVERY_MS);
+	own = cell_map_find(map, cell_self(n));
+	if (own == NULL || memcmp(own->identity, n->store_info.identity, DTSS_IDENTITY_LEN) != 0)
+		return 0;
+	keep_init(&k, &n->mem);
+	report.url = map_member_urls(n, &k);
+	if (cell_self(n) != 0)
+		(void)cell_ask(n, now, NULL, 0, &request, CELL_ASK_LOCAL | CELL_ASK_SYSTEM, watch_done);
+	else if (report.url != NULL)
+		map_learn_urls(n, now, &k, 0, report.url);
+	keep_fini(&k);
+	return 1;
+}
