@@ -300,6 +300,8 @@ static const char *const but[] = { "GET /readyz 503",
 				   "AuditEntry.cell",
 				   "Worker.cell",
 				   "Series.cell",
+				   "QueuePage.warnings", /* these two need differing cells; see story/cell_admin */
+				   "LimitPage.warnings",
 				   "AuditEntry.task", /* these three: see story/audit */
 				   "AuditGap.log",
 				   "AuditGap.until",
