@@ -82,7 +82,11 @@ static void tell_cells(const struct server *s, struct told *told)
 		if (reachable != 0)
 			told->missed[cell] = 0;
 		else if (told->missed[cell] < CELL_MISSES && ++told->missed[cell] == CELL_MISSES)
-			log_line(LOG_WARNING, "cell %u is unreachable; dtss cell ls shows the reason", cell);
+			log_line(LOG_WARNING, "cell %u %s", cell,
+				 cell != s->sched->cell ?
+					 "is unreachable; dtss cell ls shows the reason" :
+					 "has a restored or replaced store, so the other cells reject its requests; "
+					 "to accept it, send dtss cell add --force with its URL to cell 0");
 	}
 }
 

@@ -16,7 +16,8 @@ struct request_origin {
 	uint64_t version; /* of the sender's map */
 	uint32_t cell;    /* the sender */
 	uint32_t flags;
-	uint32_t hops; /* 1 if the sender is the entry cell */
+	uint32_t hops;                       /* 1 if the sender is the entry cell */
+	uint8_t identity[DTSS_IDENTITY_LEN]; /* of the sender's store */
 };
 
 static inline int request_has_cells(const struct dtss_request *r)

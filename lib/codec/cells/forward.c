@@ -93,6 +93,7 @@ void forward_put_origin(struct wire_out *out, const struct dtss_request *r, cons
 	const struct request_origin *from = origin;
 
 	FIELDS_ORIGIN(FIELDS_PUT)
+	wire_put_bytes(out, from->identity, sizeof from->identity);
 	wire_put8(out, r->describe != 0);
 	forward_put_principal(out, r->principal);
 	wire_put8(out, query != NULL);
@@ -104,8 +105,12 @@ void forward_get_origin(struct pass *p, struct dtss_request *r, struct dtss_task
 			struct request_origin *origin)
 {
 	struct request_origin *to = origin;
+	const void *identity;
 
 	FIELDS_ORIGIN(FIELDS_GET)
+	identity = wire_get_bytes(&p->in, sizeof to->identity);
+	if (identity != NULL)
+		memcpy(to->identity, identity, sizeof to->identity);
 	r->describe = wire_in_range(&p->in, wire_get8(&p->in), 0, r->type == DTSS_REQUEST_EVENTS);
 	r->principal = forward_get_principal(p);
 	if (wire_in_range(&p->in, wire_get8(&p->in), query != NULL, query != NULL) && query != NULL)

@@ -4,6 +4,7 @@
 #include "codec/request.h"
 #include "core/driver.h"
 #include "node/access/access.h"
+#include "node/cells/map.h"
 #include "node/cells/peer.h"
 
 /*
@@ -306,11 +307,11 @@ static int call_encode(struct dtss_node *n, struct node_request *r, const struct
 	return r->frame == NULL;
 }
 
-static void call_refuse(struct dtss_node *n, struct node_request *part, int error, const char *reason)
+static void call_refuse(struct dtss_node *n, struct node_request *part, int error, uint32_t cell, const char *reason)
 {
 	char text[sizeof part->expected];
 
-	(void)snprintf(text, sizeof text, "cell %u %s", (unsigned)part->part->cell, reason);
+	(void)snprintf(text, sizeof text, "cell %u %s", (unsigned)cell, reason);
 	node_answer_problem(n, part, error, &(struct dtss_problem){ DTSS_CELL_FIELD, text, 0 });
 }
 
@@ -323,13 +324,16 @@ static void call_remote(struct dtss_node *n, struct dtss_time now, struct node_r
 
 	origin.hops = before != NULL && !(p->flags & CELL_ASK_LOCAL) ? before->hops + 1 : 1;
 	if (n->cells == NULL || !cell_set_has(&n->cells->members, p->cell)) {
-		call_refuse(n, part, DTSS_E_NOT_FOUND, "is not in the cell map");
+		call_refuse(n, part, DTSS_E_NOT_FOUND, p->cell, "is not in the cell map");
+	} else if (cell_is_restored(n) && !cell_is_sync(request)) { /* Its old map may not even lead to that cell. */
+		call_refuse(n, part, DTSS_E_STATE, cell_self(n), CELL_RESTORED_TEXT);
 	} else if (origin.hops > FORWARD_HOPS_MAX) {
-		call_refuse(n, part, DTSS_E_NOT_LEADER, "has another version of the cell map; try again");
+		call_refuse(n, part, DTSS_E_NOT_LEADER, p->cell, "has another version of the cell map; try again");
 	} else if (n->cells->peers[p->cell] == NULL) {
 		node_answer(n, part, DTSS_E_NOMEM, 0);
 	} else {
 		origin.version = n->cells->version;
+		memcpy(origin.identity, n->store_info.identity, sizeof origin.identity);
 		part->serial = request->token = ++n->serial;
 		if (!call_encode(n, part, request, &origin))
 			cell_peer_send(n->cells->peers[p->cell], now, part);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
+#include "node/cells/map.h"
 #include "node/cells/peer.h"
 #include "node/cells/relay.h"
 
@@ -115,5 +116,5 @@ int dtss_node_cell_reachable(const struct dtss_node *node, uint32_t cell)
 {
 	if (!node_is_own(node) || node->cells == NULL || !cell_set_has(&node->cells->members, cell))
 		return DTSS_E_NOT_FOUND;
-	return cell_peer_problem(node, cell) == NULL;
+	return cell == cell_self(node) ? !cell_is_restored(node) : cell_peer_problem(node, cell) == NULL;
 }

@@ -38,6 +38,13 @@ int cell_map_removed(const struct cell_map *map, uint32_t number)
 	return number < DTSS_CELLS_MAX && (map->removed[number / 8] >> number % 8 & 1) != 0;
 }
 
+int cell_map_rejects(const struct cell_map *map, uint32_t number, const uint8_t *identity)
+{
+	const struct cell_entry *entry = map != NULL && map->cell_count > 1 ? cell_map_find(map, number) : NULL;
+
+	return entry != NULL && memcmp(entry->identity, identity, DTSS_IDENTITY_LEN) != 0;
+}
+
 int cell_list_has(struct cell_list list, uint32_t number)
 {
 	return number < DTSS_CELLS_MAX && memchr(list.numbers, (int)number, list.count) != NULL;

@@ -10,6 +10,8 @@
  * pushes each version to the other cells together with the tokens. A node uses a version only after it is durable.
  */
 #define CELL_PREVIOUS_MAX 8 /* earlier placements of one queue */
+#define CELL_ACCEPT_HINT "to accept it, send dtss cell add --force with its URL to cell 0"
+#define CELL_RESTORED_TEXT "was restored or replaced, so the other cells reject its requests; " CELL_ACCEPT_HINT
 
 struct keep;
 struct node_request;
@@ -50,11 +52,19 @@ struct cell_map {
 	size_t placement_count;
 };
 
+static inline int cell_is_sync(const struct dtss_request *request)
+{
+	return request->type == DTSS_REQUEST_CELLS && request->u.cells != NULL &&
+	       request->u.cells->op == DTSS_CELL_SYNC;
+}
+
 /* map.c: pure functions. */
 const struct cell_entry *cell_map_find(const struct cell_map *map, uint32_t number); /* NULL: it is not in the map. */
 /* Never NULL: a queue without a placement lives in cell 0. A NULL or empty name is the default queue. */
 const struct cell_placement *cell_map_placement(const struct cell_map *map, const char *queue);
 int cell_map_removed(const struct cell_map *map, uint32_t number);
+/* Returns 1 if the map has another store for that cell. map may be NULL. */
+int cell_map_rejects(const struct cell_map *map, uint32_t number, const uint8_t *identity);
 int cell_list_has(struct cell_list list, uint32_t number);
 /* Returns the length, also if cap is too small. */
 size_t cell_map_encode(const struct cell_map *map, void *buf, size_t cap);
@@ -66,6 +76,7 @@ int cell_map_decode(const void *data, size_t len, struct keep *k, struct cell_ma
  * call again in each callback. A cell that is being added, or was removed, is not in its own map.
  */
 const struct cell_map *cell_map(const struct dtss_node *n);
+int cell_is_restored(const struct dtss_node *n); /* 1: The map has another store for this cell. */
 /* Stores a map in the open batch. DTSS_E_NOMEM, DTSS_E_TOO_BIG. */
 int cell_map_put(struct dtss_node *n, struct dtss_time now, const struct cell_map *map);
 int cell_map_load(struct dtss_node *n, struct dtss_time now);  /* The node has begun to lead. */

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "node/cells/map_change.h"
 
-#include <string.h>
-
 /* The steps that all changes of the map share. */
 
 /* A change has parts from its first step to its response. */
@@ -19,10 +17,7 @@ static int change_is_running(const struct dtss_node *n)
 
 int map_is_restored(const struct dtss_node *n)
 {
-	const struct cell_map *map = cell_map(n);
-
-	return map != NULL && map->cell_count > 1 &&
-	       memcmp(map->cells[0].identity, n->store_info.identity, DTSS_IDENTITY_LEN) != 0;
+	return cell_map_rejects(cell_map(n), 0, n->store_info.identity);
 }
 
 /* Its versions could collide with those that it issued after the backup. */

@@ -36,9 +36,10 @@ void map_sync(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 	      const struct dtss_cell_request *request)
 {
 	struct dtss_cell_report *report = keep_take(&r->keep, sizeof *report);
-	const int is_removed = r->origin != NULL && cell_map(n) != NULL &&
-			       cell_map_removed(cell_map(n), r->origin->cell);
-	uint64_t theirs = is_removed ? r->origin->version : UINT64_MAX;
+	const int is_outsider = r->origin != NULL && cell_map(n) != NULL &&
+				(cell_map_removed(cell_map(n), r->origin->cell) ||
+				 cell_map_rejects(cell_map(n), r->origin->cell, r->origin->identity));
+	uint64_t theirs = is_outsider ? r->origin->version : UINT64_MAX;
 	const int64_t version = map_accept(n, now, &r->keep, request->copy, request->copy_len, &theirs);
 
 	if (version < 0 || report == NULL) {
@@ -47,7 +48,7 @@ void map_sync(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 	}
 	*report =
 		(struct dtss_cell_report){ .size = sizeof *report, .version = (uint64_t)version, .cell = cell_self(n) };
-	if (r->origin != NULL && request->url != NULL)
+	if (r->origin != NULL && !is_outsider && request->url != NULL)
 		map_learn_urls(n, now, &r->keep, r->origin->cell, request->url);
 	if (cell_map(n) != NULL && cell_map(n)->version > theirs) { /* The sender was restored or removed. */
 		report->copy_len = n->map->installed->len;

@@ -222,7 +222,10 @@ static void list_done(struct dtss_node *n, struct dtss_time now, struct node_req
 		struct dtss_cell_view *view = views != NULL && entry != NULL ? &views[entry - cell_map(n)->cells] :
 									       NULL;
 
-		if (view != NULL && map_view_of(part) != NULL) {
+		if (view != NULL && view->number == cell_self(n) && cell_is_restored(n)) {
+			view->state = DTSS_CELL_UNREACHABLE;
+			view->problem = "the cell that you asked has a restored or replaced store; " CELL_ACCEPT_HINT;
+		} else if (view != NULL && map_view_of(part) != NULL) {
 			const char *url = view->url;
 
 			*view = *map_view_of(part);

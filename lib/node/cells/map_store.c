@@ -13,6 +13,11 @@ const struct cell_map *cell_map(const struct dtss_node *n)
 	return n->map != NULL && n->map->installed != NULL ? &n->map->installed->map : NULL;
 }
 
+int cell_is_restored(const struct dtss_node *n)
+{
+	return cell_map_rejects(cell_map(n), cell_self(n), n->store_info.identity);
+}
+
 int cell_map_newest(const struct dtss_node *n, struct keep *k, struct cell_map *ret_map)
 {
 	const void *data;

@@ -4,8 +4,8 @@
 
 /*
  * Each cell regularly reports the URLs of its schedulers to cell 0, in a SYNC without a copy. Cell 0 adds new URLs to the map,
- * so that a cell stays reachable after a failover. To a cell that was removed while it was unreachable, cell 0 responds with the
- * map. The report uses the cell's own link, so it also works if cell 0 has no valid address of that cell.
+ * so that a cell stays reachable after a failover. To a cell that was removed or restored, cell 0 responds with the map and the
+ * tokens. The report uses the cell's own link, so it also works if cell 0 has no valid address of that cell.
  */
 #define WATCH_EVERY_MS 2000
 
@@ -54,15 +54,13 @@ int cell_watch_round(struct dtss_node *n, struct dtss_time now)
 	const struct cell_map *map = cell_map(n);
 	struct dtss_cell_request report = { .op = DTSS_CELL_SYNC };
 	const struct dtss_request request = map_ask(&report);
-	const struct cell_entry *own;
 	struct keep k;
 
 	if (now.mono_ns < n->map->watch_ns || n->sched == NULL || n->cells == NULL || map == NULL ||
 	    cell_peer_problem(n, 0) != NULL)
 		return 0;
 	n->map->watch_ns = node_ns_after(now, WATCH_EVERY_MS);
-	own = cell_map_find(map, cell_self(n));
-	if (own == NULL || memcmp(own->identity, n->store_info.identity, DTSS_IDENTITY_LEN) != 0)
+	if (cell_map_find(map, cell_self(n)) == NULL)
 		return 0;
 	keep_init(&k, &n->mem);
 	report.url = map_member_urls(n, &k);

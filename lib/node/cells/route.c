@@ -122,6 +122,18 @@ static int route_has_cursor(const struct dtss_request *request)
 		request->type == DTSS_REQUEST_MANY || request->type == DTSS_REQUEST_AUDIT);
 }
 
+/* A restored store may know revoked tokens and an old map, so it may only exchange its copy for the newest. */
+static int route_distrusts(struct dtss_node *n, struct node_request *r, const struct dtss_request *request)
+{
+	const uint32_t sender = r->origin->cell;
+
+	if (cell_map(n) != NULL && cell_map_removed(cell_map(n), sender) && !cell_is_report(request))
+		return route_refuse(n, r, DTSS_E_STATE, sender, "was removed; use the address of another cell");
+	if (!cell_map_rejects(cell_map(n), sender, r->origin->identity) || cell_is_sync(request))
+		return 0;
+	return route_refuse(n, r, DTSS_E_STATE, sender, CELL_RESTORED_TEXT);
+}
+
 int node_route(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_request *request)
 {
 	struct dtss_request routed;
@@ -132,10 +144,8 @@ int node_route(struct dtss_node *n, struct dtss_time now, struct node_request *r
 		node_answer_invalid(n, r, "cursor", "no cursor for this request");
 		return 1;
 	}
-	if (r->origin != NULL && cell_map(n) != NULL && cell_map_removed(cell_map(n), r->origin->cell) &&
-	    !cell_is_report(request))
-		return route_refuse(n, r, DTSS_E_STATE, r->origin->cell,
-				    "was removed; use the address of another cell");
+	if (r->origin != NULL && route_distrusts(n, r, request))
+		return 1;
 	if (request->type == DTSS_REQUEST_TOKEN && request->cell_flags & (DTSS_CELLS_HERE | DTSS_CELLS_ONE)) {
 		node_answer_invalid(n, r, "cells", "no selection of a cell, because all cells share their tokens");
 		return 1;

@@ -220,18 +220,42 @@ def restored_cells_are_accepted_on_request():
     eventually(lambda: first.request("/whoami", token=token).status == 401)
     has(first.dtss("token", "create", "x", "--role", "reader", status=1), "cell 0 was restored")
     has(first.add(Cell(2), status=1), "cell 0 was restored")
+    has(first.dtss("cancel", task, status=1), "cell 0 was restored or replaced")
+    same([row[1] for row in rows(first, status=1)], ["unreachable"] * 2)
     has(first.add(first, status=1), "add --force")
     same(first.add(first, "--force"), "accepted the store of cell 0\n")
     same(rows(second)[1][6], "far,new")
 
     store("restore", "--path", "twin.db", f"{files[1]}.backup")
     twin = Cell(1, store="sqlite:twin.db")
+    for command in ("submit", "true"), ("token", "create", "x", "--role", "admin"), ("cell", "ls"):
+        has(twin.dtss(*command, status=1), "cell 1 was restored or replaced", "add --force")
+    has(twin.add(twin, "--force", status=1), "cell 1 was restored or replaced")
+    eventually(lambda: "cell 1 has a restored or replaced store" in twin.process.err.read_text())
     has(first.add(twin, status=1), "add --force")
     has(first.add(twin, "--force", status=1), f"still running at {second.url}")
     second.kill()
     eventually(lambda: first.request("/cells", {"url": twin.url, "force": True}).status == 200)
     same(first.call(f"/tasks/{task}")["queue"], "far")
     same(twin.request("/whoami", token=token).status, 401)
+    same(cell_of(twin.submit()), 0)
+    second.start()
+    has(second.dtss("submit", "true", status=1), "cell 1 was restored or replaced")
+
+
+def a_restored_cell_fetches_the_revocations():
+    first, second = deployment(2)
+    token = first.dtss("token", "create", "olga", "--role", "admin").strip()
+    file = second.store.removeprefix("sqlite:")
+    store("backup", "--path", file, "backup")
+    first.dtss("token", "revoke", "olga")
+    second.kill()
+    store("restore", "--path", file, "backup")
+    first.freeze()
+    second.start()
+    has(second.dtss("token", "create", "x", "--role", "reader", token=token, status=1), "cell 1 was restored")
+    first.thaw()
+    eventually(lambda: second.request("/whoami", token=token).status == 401)
 
 
 def the_manual_grows_one_cell_to_two():

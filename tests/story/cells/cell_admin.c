@@ -16,6 +16,7 @@ static const char *const scenarios[] = {
 #ifdef WITH_GNUTLS
 	"tokens_are_valid_in_all_cells",
 	"restored_cells_are_accepted_on_request",
+	"a_restored_cell_fetches_the_revocations",
 	"the_manual_grows_one_cell_to_two",
 #endif
 };

@@ -488,7 +488,7 @@ static size_t encode_request_forwarded(void *buf, size_t cap)
 	static const struct dtss_task_query query = {
 		.size = sizeof query, .search = "bui", .key = "k", .depends_on = { 4 }, .ids = ids, .id_count = 2
 	};
-	static const struct request_origin origin = { 17, 2, 1, 3 };
+	static const struct request_origin origin = { 17, 2, 1, 3, { 7, 8 } };
 	struct dtss_request request = { .size = sizeof request, .type = DTSS_REQUEST_FIND, .u.find = &query };
 
 	request.principal = &alice;

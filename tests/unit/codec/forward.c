@@ -8,7 +8,7 @@
 Suite *suite_unit_forward(void);
 
 static uint8_t bytes[4096], again[sizeof bytes];
-static const struct request_origin origin = { 17, 2, 1, 1 };
+static const struct request_origin origin = { 17, 2, 1, 1, { 7, 8 } };
 static const char *const names[] = { "a", "b" };
 static const uint8_t key[DTSS_TOKEN_KEY_LEN] = { 1, 2 }, invitation[DTSS_TOKEN_HASH_LEN] = { 3, 4 };
 static const struct dtss_principal who = { sizeof who, "alice", 3, 0, names, 2, names, 1, { 0 }, 0 };

@@ -149,6 +149,23 @@ START_TEST(another_store_at_the_address_is_detected)
 }
 END_TEST
 
+START_TEST(another_store_cannot_use_the_other_cells)
+{
+	net.entries[2].identity[0] ^= 1;
+	net.map.version++;
+	net_put_map(&net, (uint32_t)_i); /* Only the receiver knows, or only the sender. */
+	net_settle(&net);
+	ck_assert_int_eq(net_ask_task(&net, 2, DTSS_REQUEST_CANCEL, far, &answer), DTSS_E_STATE);
+	ck_assert_ptr_nonnull(strstr(answer.problem.expected, "cell 2 was restored or replaced"));
+	ck_assert_uint_eq(state_of(far), DTSS_TASK_READY);
+	ck_assert_int_eq(dtss_node_cell_reachable(net.cells[2].node, 2), _i == 1);
+	net.entries[2].identity[0] ^= 1;
+	net_publish(&net);
+	ck_assert_int_eq(net_ask_task(&net, 2, DTSS_REQUEST_CANCEL, far, &answer), 0);
+	ck_assert_int_eq(dtss_node_cell_reachable(net.cells[2].node, 2), 1);
+}
+END_TEST
+
 START_TEST(idle_cells_send_only_probes)
 {
 	const size_t before = (net_pass(&net, 2000), net.cells[0].bytes_sent);
@@ -185,6 +202,7 @@ Suite *suite_unit_cell_peer(void)
 	tcase_add_loop_test(tcase, a_silent_cell_fails_within_the_limit, 0, 3);
 	tcase_add_loop_test(tcase, a_lost_response_is_repeated_only_with_a_key, 0, 2);
 	tcase_add_test(tcase, another_store_at_the_address_is_detected);
+	tcase_add_loop_test(tcase, another_store_cannot_use_the_other_cells, 1, 3);
 	tcase_add_test(tcase, idle_cells_send_only_probes);
 	tcase_add_test(tcase, a_node_closes_with_requests_under_way);
 	suite_add_tcase(suite, tcase);
