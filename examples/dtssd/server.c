@@ -144,6 +144,7 @@ int exchange_left(const struct exchange *x)
 int exchange_put(struct exchange *x, struct ask *ask, struct dtss_request *request)
 {
 	char actor[DTSS_ACTOR_LEN_MAX + 1];
+	struct dtss_principal owner;
 	struct once once;
 	int rc;
 
@@ -151,6 +152,12 @@ int exchange_put(struct exchange *x, struct ask *ask, struct dtss_request *reque
 		request->actor = exchange_actor(x, actor, sizeof actor);
 	request->once = once_of(x, ask->index, request->actor, &once);
 	request->principal = x->delegated ? NULL : x->principal;
+	/* The entry cell has checked the attempt. A relayed route only reads, which an attempt does as its owner. */
+	if (request->principal && x->relay && x->relay->from_cell) {
+		owner = *x->principal;
+		owner.task.v = owner.fence = 0;
+		request->principal = &owner;
+	}
 	cell_headers_apply(x, request);
 	request->size = sizeof *request;
 	request->token = (uint64_t)(uintptr_t)ask;

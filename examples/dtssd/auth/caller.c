@@ -89,8 +89,10 @@ static int resolve(const struct auth *a, enum caller_kind kind, const char *name
 		*ret_who = *caller_of_outbox(a);
 		return 1;
 	}
-	if (strcmp(name, CALLER_TOKEN_FILE) == 0)
-		return file_token[0] && token_secret_hash(file_token, ret_hash) == 0;
+	if (strcmp(name, CALLER_TOKEN_FILE) == 0 && file_token[0])
+		return token_secret_hash(file_token, ret_hash) == 0;
+	if (strcmp(name, CALLER_TOKEN_FILE) == 0) /* The task may have been submitted with the file of another cell. */
+		return kind == CALLER_ATTEMPT && dtss_node_cell_secret(a->server->node) != NULL;
 	return strcmp(name, CALLER_ROOT) == 0 || strcmp(name, CALLER_DAEMON) == 0;
 }
 

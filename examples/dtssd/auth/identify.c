@@ -217,13 +217,18 @@ void auth_reply_invalid(struct exchange *x, const char *reason)
 	reply_unauthorized(x, TOKEN_REJECTED, reason);
 }
 
-/* Returns 1 if the attempt is running, so that its owner is the cause of the rejection. */
+/* Returns 1 if the client may learn the reason, which is so unless the attempt has ended. */
 static int explain_attempt(const struct server *s, dtss_task_id task, uint64_t fence, char ret[REASON_CAP])
 {
 	struct dtss_sched *sched = dtss_node_sched(s->node);
 	const struct dtss_token *token;
 	struct dtss_task_view view;
 
+	if (DTSS_TASK_CELL(task.v) != s->sched->cell) {
+		snprintf(ret, REASON_CAP, "the token of task %llu is valid only at cell %u, which runs the task",
+			 (unsigned long long)task.v, (unsigned)DTSS_TASK_CELL(task.v));
+		return 1;
+	}
 	snprintf(ret, REASON_CAP, "the token belongs to an attempt of task %llu that has ended",
 		 (unsigned long long)task.v);
 	if (!sched || !dtss_sched_fence_live(sched, task, fence) || dtss_sched_task_get(sched, task, &view) != 0 ||
@@ -238,7 +243,7 @@ static int explain_attempt(const struct server *s, dtss_task_id task, uint64_t f
 	token = auth_by_name(s->auth, view.spec->owner);
 	snprintf(ret, REASON_CAP,
 		 "this task cannot use the scheduler, because the token of its owner \"%.64s\" %s; "
-		 "an admin can hand a schedule to another token with dtss schedule edit --owner",
+		 "if a schedule created the task, an admin can give it another owner with dtss schedule edit --owner",
 		 view.spec->owner,
 		 !token                            ? "does not exist" :
 		 token->flags & DTSS_TOKEN_REVOKED ? "was revoked" :

@@ -23,6 +23,12 @@ START_TEST(the_rights_of_the_caller_travel)
 }
 END_TEST
 
+START_TEST(a_task_uses_all_cells)
+{
+	cell_story("peers.py", "a_task_uses_all_cells");
+}
+END_TEST
+
 START_TEST(cells_use_tls)
 {
 	struct tls_files files;
@@ -60,6 +66,7 @@ Suite *suite_story_cell_peers(void)
 	tcase_add_loop_test(tc, the_scenario_passes, 0, sizeof scenarios / sizeof scenarios[0]);
 	if (tls_available()) {
 		tcase_add_test(tc, the_rights_of_the_caller_travel);
+		tcase_add_test(tc, a_task_uses_all_cells);
 		tcase_add_test(tc, cells_use_tls);
 	}
 	if (postgres_available())

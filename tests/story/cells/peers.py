@@ -6,7 +6,7 @@ import os
 import ssl
 from urllib.request import HTTPSHandler, ProxyHandler, build_opener
 
-from rig import WAIT_S, Cell, cell_of, deployment, eventually, has, main, same
+from rig import BUILD, WAIT_S, Cell, cell_of, deployment, eventually, has, main, same
 
 LINK = {"Connection": "Upgrade", "Upgrade": "dtss"}
 
@@ -70,6 +70,22 @@ def the_rights_of_the_caller_travel():
     same(a.request(f"/tasks/{task}/cancel", {}, token=bob).status, 404)
     entries = b.call("/audit?action=task", headers={"Dtss-Cell": "1"})["entries"]
     same([(entry["actor"], entry["action"]) for entry in entries], [("alice", "task.submit")])
+
+
+def a_task_uses_all_cells():
+    """Only cell 0 has a token file, as after dtss up."""
+    a, b = Cell(0, token="the-token-of-cell-0"), Cell(1)
+    a.add(b)
+    a.dtss("queue", "set", "far", "--cells", "1")
+    alice = a.dtss("token", "create", "alice", "--role", "submitter").strip()
+    a.agent("near", "--queues", "default")
+    b.agent("far", "--queues", "far")
+    dtss = BUILD / "dtss"
+    for token, outer, inner in (alice, "default", "far"), (a.token, "far", "default"):
+        same(a.dtss("run", "--queue", outer, "--", dtss, "run", "--queue", inner, "--", "echo", "x", token=token), "x\n")
+    foreign = a.submit(queue="far")
+    has(a.dtss("run", "--", dtss, "logs", foreign, token=alice, status=1), f"no task {foreign}")
+    has(a.dtss("run", "--", dtss, "--url", b.url, "ls", token=alice, status=1), "valid only at cell 0")
 
 
 def cells_use_tls():
