@@ -40,9 +40,12 @@ static void print_created(const struct cli *cli, const json_t *token, int first)
 	if (json_is_true(json_object_get(token, "takes_over")))
 		say("the new token takes over the tasks and schedules of an earlier token that was also named %s",
 		    task_text(token, "name"));
-	if (first)
-		say("this is the first token, so clients now need a token. On the scheduler's machine, root and the "
-		    "scheduler's user need one only if dtssd runs with --token-file; see dtss_security(7)");
+	if (!first)
+		return;
+	say("this is the first token, so clients now need a token. If dtssd runs without --token-file, root and the "
+	    "scheduler's user still need none on its machine; see dtss_security(7)");
+	say("warning: each token has its own task keys, singletons and limit keys. If a client switches to a stored "
+	    "token, or is an outbox, and repeats an earlier key, the task runs again");
 }
 
 /* The options have put the role and the limits into cli->task. */

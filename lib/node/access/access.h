@@ -63,6 +63,8 @@ int node_access_default_queue(struct dtss_node *n, struct node_request *r, const
 /* Checks a valid specification, and gives it its owner, which may be NULL. */
 int node_access_stamp(struct dtss_node *n, struct node_request *r, struct dtss_task_spec *spec, const char *owner,
 		      size_t index);
+/* Returns owner, or NULL if the key of a valid specification names a task of that owner from before the first token. */
+const char *node_access_key_owner(const struct dtss_node *n, const struct dtss_task_spec *spec, const char *owner);
 /* Replaces the request's specifications by stamped, shallow copies. */
 int node_access_submit(struct dtss_node *n, struct node_request *r, struct dtss_request *request);
 

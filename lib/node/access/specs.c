@@ -4,6 +4,7 @@
 #include "base/hash.h"
 #include "codec/request.h"
 #include "codec/scope.h"
+#include "core/driver.h"
 #include "node/access/access.h"
 
 /* Checks the task specifications of a submission or a schedule, and stamps them with their owner. */
@@ -90,6 +91,19 @@ int node_access_stamp(struct dtss_node *n, struct node_request *r, struct dtss_t
 	return 0;
 }
 
+/* The server's own admins had no principal before the first token, and repeat their keys across that change. */
+const char *node_access_key_owner(const struct dtss_node *n, const struct dtss_task_spec *spec, const char *owner)
+{
+	struct dtss_task_spec keyed = { .queue = spec->queue, .key = spec->key, .owner = owner };
+
+	if (spec->key == NULL || owner == NULL ||
+	    strncmp(owner, DTSS_TOKEN_RESERVED, strlen(DTSS_TOKEN_RESERVED)) != 0 ||
+	    strcmp(owner, DTSS_TOKEN_OUTBOX) == 0 || submit_has_key(n->sched, &keyed))
+		return owner;
+	keyed.owner = NULL;
+	return submit_has_key(n->sched, &keyed) ? NULL : owner;
+}
+
 int node_access_submit(struct dtss_node *n, struct node_request *r, struct dtss_request *request)
 {
 	const size_t count = request->u.submit.count;
@@ -112,6 +126,8 @@ int node_access_submit(struct dtss_node *n, struct node_request *r, struct dtss_
 		if (node_access_default_queue(n, r, r->principal, &specs[i]) ||
 		    node_access_stamp(n, r, &specs[i], r->principal->name, i))
 			return 1;
+		if (access_manages(r->principal))
+			specs[i].owner = node_access_key_owner(n, &specs[i], specs[i].owner);
 	}
 	request->u.submit.specs = specs;
 	return 0;

@@ -29,6 +29,12 @@ START_TEST(a_task_uses_all_cells)
 }
 END_TEST
 
+START_TEST(keys_survive_the_first_token)
+{
+	cell_story("peers.py", "keys_survive_the_first_token");
+}
+END_TEST
+
 START_TEST(cells_use_tls)
 {
 	struct tls_files files;
@@ -67,6 +73,7 @@ Suite *suite_story_cell_peers(void)
 	if (tls_available()) {
 		tcase_add_test(tc, the_rights_of_the_caller_travel);
 		tcase_add_test(tc, a_task_uses_all_cells);
+		tcase_add_test(tc, keys_survive_the_first_token);
 		tcase_add_test(tc, cells_use_tls);
 	}
 	if (postgres_available())

@@ -88,6 +88,19 @@ def a_task_uses_all_cells():
     has(a.dtss("run", "--", dtss, "--url", b.url, "ls", token=alice, status=1), "valid only at cell 0")
 
 
+def keys_survive_the_first_token():
+    a, _ = deployment(2, {"moved": "1"}, token="the-token-of-both-cells")
+
+    def submit(queue):
+        return a.dtss("submit", "--queue", queue, "--key", "k", "--", "true").strip()
+
+    tasks = [submit("default"), submit("moved")]
+    a.dtss("cancel", tasks[1])
+    a.dtss("queue", "set", "moved", "--cells", "0")
+    a.dtss("token", "create", "alice", "--role", "submitter")
+    same([submit("default"), submit("moved")], tasks)
+
+
 def cells_use_tls():
     certs = {name: os.environ[name.upper()] for name in ("ca", "cert", "key")}
     options = "--tls-cert", certs["cert"], "--tls-key", certs["key"], "--tls-ca", certs["ca"]

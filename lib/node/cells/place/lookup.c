@@ -3,6 +3,7 @@
 
 #include <string.h>
 #include "core/driver.h"
+#include "node/access/access.h"
 
 /*
  * Finds the cells that have the keys, groups and workers of a submit. The question is a SUBMIT with CELL_ASK_LOOKUP, whose
@@ -24,7 +25,9 @@ static uint64_t lookup_names(const struct dtss_node *n, const struct dtss_task_s
 	bits |= status != 0 ? LOOKUP_BIT(PLACE_KNOWN_WORKER) : 0;
 	bits |= status == DTSS_WORKER_ONLINE ? LOOKUP_BIT(PLACE_ONLINE_WORKER) : 0;
 	if (spec->key != NULL) {
-		const struct dtss_task_spec keyed = { .queue = spec->queue, .key = spec->key, .owner = owner };
+		const struct dtss_task_spec keyed = { .queue = spec->queue,
+						      .key = spec->key,
+						      .owner = node_access_key_owner(n, spec, owner) };
 
 		bits |= submit_has_key(n->sched, &keyed) ? LOOKUP_BIT(PLACE_ITS_KEY) : 0;
 	}

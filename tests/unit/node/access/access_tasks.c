@@ -194,6 +194,28 @@ START_TEST(keys_and_singletons_apply_within_one_owner)
 }
 END_TEST
 
+START_TEST(the_servers_admins_keep_their_keys_from_before_the_first_token)
+{
+	const struct dtss_principal root = { .size = sizeof root, .name = "dtss:root", .role = DTSS_ROLE_ADMIN };
+	struct dtss_task_spec spec = spec_in("shared");
+	dtss_task_id old, own;
+
+	callers_open(_i);
+	spec.key = "old";
+	old = submit_as(NULL, &spec);
+	ck_assert_uint_eq(submit_as(&root, &spec).v, old.v);
+	ck_assert_uint_ne(submit_as(&as_alice, &spec).v, old.v);
+	ck_assert_uint_ne(submit_as(&as_admin, &spec).v, old.v);
+	spec.priority = 5;
+	ck_assert_int_eq(ask_submit_as(&root, &spec), DTSS_E_CONFLICT);
+	spec.key = "new";
+	own = submit_as(&root, &spec);
+	ck_assert_str_eq(task_unredacted(own)->spec->owner, root.name);
+	ck_assert_uint_ne(submit_as(NULL, &spec).v, own.v);
+	ck_assert_uint_eq(submit_as(&root, &spec).v, own.v);
+}
+END_TEST
+
 START_TEST(idempotency_keys_apply_within_one_principal)
 {
 	const struct dtss_task_spec spec = spec_in("shared");
@@ -512,6 +534,7 @@ Suite *suite_unit_access_tasks(void)
 	tcase_add_loop_test(tcase, a_retry_keeps_the_owner_and_needs_the_rights_of_a_submission, 0, CALLERS_WAYS);
 	tcase_add_loop_test(tcase, a_notification_has_the_owner_queue_and_user_of_its_task, 0, CALLERS_WAYS);
 	tcase_add_loop_test(tcase, keys_and_singletons_apply_within_one_owner, 0, CALLERS_WAYS);
+	tcase_add_loop_test(tcase, the_servers_admins_keep_their_keys_from_before_the_first_token, 0, CALLERS_WAYS);
 	tcase_add_loop_test(tcase, idempotency_keys_apply_within_one_principal, 0, CALLERS_WAYS);
 	tcase_add_loop_test(tcase, only_the_server_and_managers_reach_receipts, 0, CALLERS_WAYS);
 	tcase_add_loop_test(tcase, a_group_belongs_to_the_owner_of_its_first_task, 0, CALLERS_WAYS);
