@@ -58,6 +58,7 @@ int sqlite_copy_make(const struct sqlite_message *source, struct sqlite_copy *co
 struct sqlite_tokens {
 	sqlite3 *db; /* in memory */
 	int is_known[2];
+	int has_cells; /* 1: The backup has a cell map. */
 };
 enum sqlite_tokens_side { SQLITE_TOKENS_OLD, SQLITE_TOKENS_NEW };
 

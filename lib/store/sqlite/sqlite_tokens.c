@@ -10,6 +10,7 @@
 #define TOKENS_READ                                                                                                    \
 	"SELECT CAST(name AS TEXT), data FROM named WHERE kind = ?1 AND "                                              \
 	"(CAST(name AS TEXT) = 'tokens' OR CAST(name AS TEXT) GLOB 'token/*')"
+#define TOKENS_CELL_MAP "SELECT 1 FROM named WHERE kind = ?1 AND CAST(name AS TEXT) = 'cells'"
 #define TOKENS_OF(side) "SELECT substr(name, 7) FROM value a WHERE side = " #side " AND name <> 'tokens' AND "
 #define TOKENS_BACK TOKENS_OF(1) "data IS NOT (SELECT data FROM value WHERE side = 0 AND name = a.name)"
 #define TOKENS_GONE TOKENS_OF(0) "NOT EXISTS (SELECT 1 FROM value WHERE side = 1 AND name = a.name)"
@@ -29,6 +30,16 @@ static int tokens_copy(sqlite3_stmt *read, sqlite3_stmt *write, int side)
 	return rc == SQLITE_DONE;
 }
 
+static int tokens_has_row(sqlite3 *db, const char *sql, int parameter)
+{
+	sqlite3_stmt *st = NULL;
+	const int found = sqlite3_prepare_v2(db, sql, -1, &st, NULL) == SQLITE_OK &&
+			  sqlite3_bind_int(st, 1, parameter) == SQLITE_OK && sqlite3_step(st) == SQLITE_ROW;
+
+	(void)sqlite3_finalize(st);
+	return found;
+}
+
 void sqlite_tokens_note(struct sqlite_tokens *t, const struct sqlite_snapshot *from, enum sqlite_tokens_side side)
 {
 	sqlite3_stmt *read = NULL, *write = NULL;
@@ -41,17 +52,13 @@ void sqlite_tokens_note(struct sqlite_tokens *t, const struct sqlite_snapshot *f
 			    tokens_copy(read, write, (int)side);
 	(void)sqlite3_finalize(read);
 	(void)sqlite3_finalize(write);
+	if (side == SQLITE_TOKENS_NEW)
+		t->has_cells = tokens_has_row(from->db, TOKENS_CELL_MAP, DTSS_RECORD_VALUE);
 }
 
 static int tokens_in_use(const struct sqlite_tokens *t, enum sqlite_tokens_side side)
 {
-	sqlite3_stmt *st = NULL;
-	const int found = sqlite3_prepare_v2(t->db, "SELECT 1 FROM value WHERE side = ?1", -1, &st, NULL) ==
-				  SQLITE_OK &&
-			  sqlite3_bind_int(st, 1, (int)side) == SQLITE_OK && sqlite3_step(st) == SQLITE_ROW;
-
-	(void)sqlite3_finalize(st);
-	return found;
+	return tokens_has_row(t->db, "SELECT 1 FROM value WHERE side = ?1", (int)side);
 }
 
 static void tokens_append(const struct sqlite_message *message, const char *separator, const char *text)
@@ -109,6 +116,11 @@ void sqlite_tokens_warn(const struct sqlite_tokens *t, int had_store, const stru
 			      "the backup has no tokens, and the previous store cannot be read; "
 			      "if it had tokens, create them again with dtss token create");
 	}
+	if (t->has_cells)
+		tokens_append(
+			message, "\n",
+			"other cells reject this store until you send dtss cell add --force with its URL to cell 0; "
+			"it fetches the newest tokens from them, so you need not repeat any change of the tokens");
 }
 
 void sqlite_tokens_close(struct sqlite_tokens *t)

@@ -201,7 +201,7 @@ def tokens_are_valid_in_all_cells():
 
 
 def store(*arguments):
-    Process("dtss", "store", *arguments).finish()
+    return Process("dtss", "store", *arguments).finish()[1]
 
 
 def restored_cells_are_accepted_on_request():
@@ -226,7 +226,7 @@ def restored_cells_are_accepted_on_request():
     same(first.add(first, "--force"), "accepted the store of cell 0\n")
     same(rows(second)[1][6], "far,new")
 
-    store("restore", "--path", "twin.db", f"{files[1]}.backup")
+    has(store("restore", "--path", "twin.db", f"{files[1]}.backup"), "cell add --force")
     twin = Cell(1, store="sqlite:twin.db")
     for command in ("submit", "true"), ("token", "create", "x", "--role", "admin"), ("cell", "ls"):
         has(twin.dtss(*command, status=1), "cell 1 was restored or replaced", "add --force")
