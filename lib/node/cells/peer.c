@@ -18,7 +18,7 @@ static const char *peer_problem(const struct cell_peer *peer)
 	const char *why = peer->link != NULL ? node_linked_why(&peer->link->linked) : "";
 
 	if (error == DTSS_E_REPLACED)
-		return "its address leads to another cell, or to a store that was replaced or restored";
+		return "another store responds at its address; run dtss cell add with its URL, plus --force if it was restored";
 	if (error == DTSS_E_DENIED && peer->cell < DTSS_CELLS_MAX)
 		return "its scheduler does not have this cell map";
 	if (why[0] != '\0')

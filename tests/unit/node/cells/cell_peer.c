@@ -144,7 +144,7 @@ START_TEST(another_store_at_the_address_is_detected)
 	net.entries[1].identity[0] ^= 1;
 	net_publish(&net);
 	ck_assert_int_eq(net_ask_task(&net, 0, DTSS_REQUEST_CANCEL, far, &answer), DTSS_E_NOT_LEADER);
-	assert_names_cell_1("replaced or restored");
+	assert_names_cell_1("another store responds at its address; run dtss cell add");
 	ck_assert_uint_eq(state_of(far), DTSS_TASK_READY);
 }
 END_TEST
