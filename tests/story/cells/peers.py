@@ -82,7 +82,8 @@ def a_task_uses_all_cells():
     b.agent("far", "--queues", "far")
     dtss = BUILD / "dtss"
     for token, outer, inner in (alice, "default", "far"), (a.token, "far", "default"):
-        same(a.dtss("run", "--queue", outer, "--", dtss, "run", "--queue", inner, "--", "echo", "x", token=token), "x\n")
+        child = dtss, "run", "--queue", inner, "--", "echo", "x"
+        same(a.dtss("run", "--queue", outer, "--", *child, token=token), "x\n")
     foreign = a.submit(queue="far")
     has(a.dtss("run", "--", dtss, "logs", foreign, token=alice, status=1), f"no task {foreign}")
     has(a.dtss("run", "--", dtss, "--url", b.url, "ls", token=alice, status=1), "valid only at cell 0")

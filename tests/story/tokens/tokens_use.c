@@ -62,7 +62,7 @@ START_TEST(the_cli_creates_lists_and_rotates_tokens)
 	shell("dtss token revoke alice && dtss token ls | cut -f 1-5",
 	      "alice\tsubmitter\trevoked\t-\t-\nci\tsubmitter\tactive\ta,b\tbob\n");
 	shell("umask 077; dtss token create alice --role submitter >new", "");
-	ck_assert_ptr_nonnull(strstr(run.err, "the new one owns its tasks"));
+	ck_assert_ptr_nonnull(strstr(run.err, "the new token takes over the tasks"));
 	shell("! dtss --token-file old ls && dtss --token-file new ls --columns id && ! dtss --token-file new token ls",
 	      "1\n");
 }
