@@ -183,6 +183,7 @@ const (
 	askRetry          = 3                     // DTSS_REQUEST_RETRY
 	askFind           = 19                    // DTSS_REQUEST_FIND
 	askWaitCheck      = 34                    // DTSS_REQUEST_WAIT_CHECK
+	askCells          = 35                    // DTSS_REQUEST_CELLS
 	askSchedule       = 24                    // DTSS_REQUEST_SCHEDULE
 	askETA            = 22                    // DTSS_REQUEST_ETA
 	askQueues         = 29                    // DTSS_REQUEST_QUEUES

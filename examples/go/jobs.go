@@ -100,6 +100,9 @@ type Task struct {
 	// Entrypoint is the program that replaces the image's ENTRYPOINT and CMD. If it points to "", Argv runs directly.
 	Entrypoint *string
 
+	// Group puts the task into the group of that name, as the label "group" does. The tasks of a group are in one cell.
+	Group string
+
 	// Headers carry context, such as "traceparent", to the handler. An idempotency key does not compare them.
 	Headers map[string]string
 
@@ -207,7 +210,7 @@ func (t *Task) encode(w *writer) {
 	w.b = append(w.b, t.Payload...)
 }
 
-// Submit stores the tasks atomically and returns their IDs in the same order.
+// Submit stores the tasks and returns their IDs in the same order. It is atomic for the tasks of one cell.
 //
 // If ctx is already done, Submit sends nothing. If ctx ends after the request was sent, the tasks may exist, and the error
 // also matches ErrUnknown. Give the tasks a Key to repeat such a call safely.

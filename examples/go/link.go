@@ -33,6 +33,7 @@ type Jobs struct {
 	queueTags []string
 	done      chan struct{} // it was closed
 	gone      chan struct{} // nothing of it runs any more
+	cells     sync.Map      // for SubmitTx: the queueCells by the name of a queue
 	writing   sync.Mutex    // keeps the bytes in order; it is taken before mu
 
 	mu       sync.Mutex

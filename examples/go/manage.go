@@ -177,6 +177,9 @@ func (j *Jobs) Schedule(ctx context.Context, s Schedule) error {
 	if s.Name == "" {
 		s.Name = s.Task.Name
 	}
+	if err := s.Task.labelGroup(); err != nil {
+		return err
+	}
 	if err := s.Task.linkInputs(); err != nil {
 		return err
 	}

@@ -55,6 +55,9 @@ func (j *Jobs) prepare(ctx context.Context, t *Task) error {
 			}
 		}
 	}
+	if err := t.labelGroup(); err != nil {
+		return err
+	}
 	if err := t.linkInputs(); err != nil {
 		return err
 	}

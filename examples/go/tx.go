@@ -52,6 +52,9 @@ func (j *Jobs) SubmitTx(ctx context.Context, tx *sql.Tx, t Task) (Ref, error) {
 	if err := j.checkStore(ctx, tx); err != nil {
 		return "", err
 	}
+	if err := j.checkCell(ctx, &t); err != nil {
+		return "", err
+	}
 	var ref string
 	query := "SELECT " + j.schema() + ".submit($1::text::jsonb, decode($2, 'hex'))::text"
 	if err := tx.QueryRowContext(ctx, query, text, hex.EncodeToString(t.Payload)).Scan(&ref); err != nil {

@@ -41,6 +41,9 @@ int schedule_check_options(const struct cli *cli, int has_workflow, int has_comm
 		return options_refuse(program, "specify either a command or --file, not both");
 	if (json_object_get(cli->schedule, "each"))
 		return options_refuse(program, "--on-each requires a command, not a workflow");
+	if (json_object_get(cli->task, "queue"))
+		return options_refuse(program,
+				      "--queue does not apply to a workflow; set \"queue:\" in the workflow file");
 	if (has_task_options(cli))
 		return options_refuse(
 			program, "task options, such as --retries, --timeout and --env, do not apply to a workflow; "

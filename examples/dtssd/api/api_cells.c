@@ -241,6 +241,11 @@ void api_cells_list(struct exchange *x)
 	ask(x, &(struct dtss_cell_request){ .op = DTSS_CELL_LIST });
 }
 
+void api_queue_cells_get(struct exchange *x)
+{
+	ask(x, &(struct dtss_cell_request){ .op = DTSS_CELL_LIST, .queue = x->segment });
+}
+
 void api_cell_add(struct exchange *x)
 {
 	change(x, (struct dtss_cell_request){ .op = DTSS_CELL_ADD });

@@ -10,6 +10,7 @@ void api_cells_list(struct exchange *x);
 void api_cell_add(struct exchange *x);
 void api_cell_remove(struct exchange *x);
 void api_queue_cells(struct exchange *x);
+void api_queue_cells_get(struct exchange *x);
 
 extern const struct json_shape api_cell_map, api_cell_new, api_cell_removal, api_queue_placement;
 

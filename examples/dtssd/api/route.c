@@ -175,6 +175,8 @@ const struct route routes[] = {
 	      NULL, &json_queue_view),
 	ROUTE("POST", V2 "/queues/{name}/cells", NODE, api_queue_cells, 0, NULL,
 	      "Place a drained queue in one cell, or spread it over several", &api_queue_placement, &api_cell_map),
+	ROUTE("GET", V2 "/queues/{name}/cells", NODE, api_queue_cells_get, 0, NULL, "Get the cells of one queue", NULL,
+	      &api_cell_map),
 	ROUTE("GET", V2 "/cells", NODE, api_cells_list, 0, NULL, "Get the cell map, with the state of each cell", NULL,
 	      &api_cell_map),
 	ROUTE("POST", V2 "/cells", NODE, api_cell_add, 0, NULL, "Add a cell, or update its address", &api_cell_new,

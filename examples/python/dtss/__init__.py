@@ -30,7 +30,7 @@ import uuid
 import weakref
 from contextlib import AsyncExitStack, nullcontext, suppress
 from typing import (TYPE_CHECKING, Any, Callable, Counter, Dict, Generator, Generic, Iterable, Iterator, List,
-                    Mapping, NamedTuple, Optional, Sequence, Tuple, Type, TypeVar, Union, cast, overload)
+                    Mapping, NamedTuple, Optional, Sequence, Set, Tuple, Type, TypeVar, Union, cast, overload)
 
 from . import _declared as c
 from . import _container, _info, _inputs, _limits, _loop, _options, _schedule, _steps
@@ -45,7 +45,7 @@ from ._limits import KEEP, LimitInfo, QueueInfo
 from ._middleware import Call, Hooks, require_async, trace_context
 from ._native import NOT_FOUND, Error, Hub, Refused, Stopped, View, tag_prefix
 from ._options import Options
-from ._outbox import Outboxes
+from ._outbox import CELL_SHIFT, Outboxes
 from ._postgres import Uncommitted, driver_of
 from ._run import declare, work
 from ._spec import (SUBMIT_MANY_MAX, Packed, as_json, base_spec, drop_inherited_headers, payload_of, spec_from, specs,
@@ -304,14 +304,25 @@ class Progress(NamedTuple):
 
 
 class Jobs(List[Job[R]]):
-    """The list of jobs that Task.submit_many() returns, in submission order. `group` is their group's name."""
+    """
+    The list of jobs that Task.submit_many() returns, in submission order.
 
-    def __init__(self, jobs: Iterable[Job[R]], group: str) -> None:
+    `group` is the name of the group that submit_many() has created for them. It is None if a job has a key or a group
+    of its own, or if the jobs are in several cells.
+    """
+
+    def __init__(self, jobs: Iterable[Job[R]], group: Optional[str]) -> None:
         super().__init__(jobs)
         self.group = group  # as `dtss group` has it
+        self._succeeded: Set[int] = set()  # Without a group, these jobs are not looked up again.
 
     def progress(self) -> Progress:
         """Return the current counts of finished and failed jobs."""
+        if self.group is None:
+            views = {job.id: job._view() for job in self if job.id not in self._succeeded}
+            self._succeeded.update(id for id, view in views.items() if view.state == "succeeded")
+            others = [views[job.id].ended for job in self if job.id not in self._succeeded]
+            return Progress(len(self) - len(others) + sum(others), sum(others), len(self))
         counts = self[0].queue._hub.group(self.group) if self else []
         return Progress(sum(counts[c.DTSS_TASK_SUCCEEDED:]), sum(counts[c.DTSS_TASK_FAILED:]), len(self))
 
@@ -400,7 +411,7 @@ class Task(Generic[P, R]):
     def _submit(self, made: Any) -> List[int]:
         hub, delay_ms = self.queue._hub, made[0].delay_ms
         if made[0].key is None:  # Only a key needs the delay itself.
-            use_start_times(made)
+            use_start_times(made, keyed_too=False)
         try:
             return hub.submit(made, len(made))
         except Refused as error:
@@ -440,15 +451,19 @@ class Task(Generic[P, R]):
     def submit_many(self, calls: Iterable[Tuple[Any, ...]]) -> Jobs[R]:
         """Submit one job for each tuple of arguments in `calls`. The jobs are stored in batches of 10,000."""
         tx = self.queue._transaction(self._options.tx)
-        group, left = f"{self.name[:200]}-{uuid.uuid4().hex[:12]}", iter(calls)
+        # The scheduler recognises this form of name, and does not choose a cell by it.
+        group, left, grouped = f"{self.name[:200]}-dtss-{uuid.uuid4().hex[:12]}", iter(calls), True
         ids: List[Union[int, Callable[[], Optional[int]]]] = []
         while batch := [self._pack_one_of_many(call) for call in itertools.islice(left, SUBMIT_MANY_MAX)]:
+            distinct = {id(call.options): call.options for call in batch}.values()
+            grouped = grouped and all(options.key is None and not options.own_group() for options in distinct)
             if tx is not None:
                 ids += [self._insert(tx, call, group) for call in batch]
                 continue
             self._warn_if_repeated(batch[0])
             ids += self._submit(self._specs(batch, group))
-        return Jobs((Job(self.queue, id, self._raw) for id in ids), group)
+        grouped = grouped and len({id >> CELL_SHIFT for id in ids if isinstance(id, int)}) <= 1
+        return Jobs((Job(self.queue, id, self._raw) for id in ids), group if grouped else None)
 
     def _pack_one_of_many(self, call: Any) -> Packed:
         if not isinstance(call, (tuple, list)):
@@ -476,6 +491,7 @@ class Task(Generic[P, R]):
             queue         name of the job's queue
             tags          tags that the worker must have; see also prefer_tags and avoid_tags
             labels        dict of strings for finding the job
+            group         name of the job's group; the jobs of a group are in one cell
             headers       dict of strings for middleware; not compared by `key`
             concurrency   at most N jobs of this task run at once; or {KEY: N}
             rate          such as "10/s": how often jobs of this task may start; or {KEY: "10/s"}
@@ -582,6 +598,7 @@ class Queue:
             use_start_times(made)
         if getattr(made, "inherited", False) and not self._outboxes_take_delays(tx):
             drop_inherited_headers(made)
+        self._outboxes.check_cell(spec)
         return self._outboxes.insert(tx, as_json(spec), payload_of(spec))
 
     async def _submit_aside(self, submit: Callable[[], R]) -> R:

@@ -104,7 +104,7 @@ CHECKS: Dict[str, Check] = {
     "after": _jobs, "tx": lambda option, value: value, "queue": _optional(text), "tags": texts, "prefer_tags": texts,
     "avoid_tags": texts, "labels": pairs, "headers": pairs, "concurrency": _keyed(number(int, 1)),
     "rate": _keyed(rate), "debounce": _debounce, "debounce_max": _optional(number(float, 0.001)),
-    "fair_key": _optional(text)}
+    "fair_key": _optional(text), "group": _optional(text)}
 FIXED = ("retries", "backoff", "timeout", "after", "tx")  # These options cannot be computed from the arguments.
 
 
@@ -148,6 +148,7 @@ class Options(NamedTuple):
     debounce: Mapping[Any, Union[int, float]] = NOTHING
     debounce_max: Optional[float] = None
     fair_key: Optional[str] = None
+    group: Optional[str] = None
     computed: Mapping[str, Computed] = NOTHING
     inherited: bool = False  # The only headers are the submitter's trace context, which the caller has not asked for.
 
@@ -164,6 +165,13 @@ class Options(NamedTuple):
                 computed.pop(name, None)
                 values[name] = CHECKS[name](name, value)
         return self._replace(computed=computed, **values)
+
+    def own_group(self) -> Optional[str]:
+        """Return the group that the caller has chosen, with the option or with its label."""
+        label = self.labels.get("group")
+        if self.group and label and label != self.group:
+            raise ValueError(f"group={self.group!r}: the label 'group' names another group, {label!r}")
+        return self.group or label
 
     def resolved(self, arguments: Mapping[str, Any]) -> Options:
         return self.changed({name: compute(arguments) for name, compute in self.computed.items()})

@@ -6,18 +6,21 @@ import functools
 import http.client
 import json
 import os
+import re
 import socket
 import sqlite3
 import time
 from contextlib import closing, suppress
 from pathlib import Path
-from typing import Any, Callable, Dict, Optional, Tuple, TypeVar
+from typing import Any, Callable, Dict, List, Optional, Tuple, TypeVar
+from urllib.parse import quote
 
 from ._access import Files, hosts, is_remote, uses_tls
 from ._attempt import log
 from ._declared import DTSS_E_DENIED, DTSS_LINK_PATIENCE_MS
 from ._native import Error, Refused
 from ._postgres import SqlOutbox, Uncommitted, driver_of
+from ._spec import pairs_of
 
 T = TypeVar("T")
 PATIENCE_S = DTSS_LINK_PATIENCE_MS / 1000
@@ -28,6 +31,9 @@ LOCKED_S = 1.0  # A reader waits so long for the lock of the application's file.
 ROWS_KEPT = 100_000  # The scheduler knows the task ID of a row until this many more rows were added.
 PRUNE_ROWS, PRUNE_S = 100, 1.0  # Processed rows are deleted after this many inserts or this time, whichever is first.
 PRUNE_WAIT_S = 0.1  # The application's transaction waits no longer than this to learn which rows it can delete.
+CELLS_WAIT_S, CELLS_KEPT_S = 1.0, 10.0  # how long a transaction waits for the cells of a queue, and how long they count
+CELL_SHIFT = 40  # The higher bits of a job's ID are its cell.
+GENERATED_GROUP = re.compile(r".+-dtss-[0-9a-f]{12}")
 
 
 class _Table:
@@ -46,6 +52,22 @@ class _Table:
         return True
 
 
+def _cell_obstacle(spec: Any, own: int, cells: List[int]) -> Optional[str]:
+    """Return why cell `own` may be unable to create a job whose queue is in these cells."""
+    queue = f"queue {spec.queue.decode()!r} is in cell{'s' * (len(cells) > 1)} {','.join(map(str, cells))}"
+    if own not in cells:
+        return f"{queue}; connect to a cell of that queue"
+    for after in spec.after[:spec.after_count]:
+        if after.task >> CELL_SHIFT != own:
+            return f"the job depends on job {after.task}, which is in cell {after.task >> CELL_SHIFT}"
+    group = pairs_of(spec.labels, spec.label_count).get("group")
+    for option, chooses in (("group", group and not GENERATED_GROUP.fullmatch(group)), ("debounce", spec.debounce),
+                            ("key", spec.key is not None and not spec.after_count)):
+        if chooses and len(cells) > 1:
+            return f"{queue}, and {option}= can choose any of them; use a queue that is only in cell {own}"
+    return None
+
+
 class Outboxes:
     """The outboxes of one store."""
 
@@ -54,6 +76,19 @@ class Outboxes:
         self.sql = SqlOutbox(schema, self._identity)
         self._tables: Dict[str, _Table] = {}
         self._identify_at = 0.0
+        self._cells: Dict[bytes, Tuple[float, int, List[int]]] = {}  # by queue: expiry, this cell, the queue's cells
+
+    def check_cell(self, spec: Any) -> None:
+        """An outbox creates jobs only in its own cell, and would reject any other job after the commit."""
+        expiry, own, cells = self._cells.get(spec.queue, (0.0, 0, []))
+        if self.store and (time.monotonic() >= expiry or (cells and _cell_obstacle(spec, own, cells))):
+            with suppress(OSError, http.client.HTTPException, ValueError, KeyError, Refused):  # absent, or too old
+                found = self._request("GET", f"/queues/{quote(spec.queue or b'default', safe='')}/cells", None,
+                                      CELLS_WAIT_S)
+                own, cells = found["cell"], found["queues"][0]["cells"] if found["version"] else []
+            self._cells[spec.queue] = time.monotonic() + CELLS_KEPT_S, own, cells
+        if cells and (obstacle := _cell_obstacle(spec, own, cells)):
+            raise Error(f"tx: a transaction can create jobs only in cell {own}, but {obstacle}")
 
     def insert(self, tx: Any, task: str, payload: bytes) -> Callable[[], Optional[int]]:
         """Returns a function that gives the job's id, or None while the row waits for the scheduler."""

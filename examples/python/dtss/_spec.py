@@ -9,7 +9,7 @@ from typing import Any, Dict, List, Mapping, NamedTuple, Optional, Sequence, Tup
 
 from . import _declared as c
 from ._container import json_members
-from ._native import Error, strings
+from ._native import strings
 from ._options import Options, Rate
 from ._postgres import Uncommitted
 
@@ -53,9 +53,9 @@ def spec_from(template: Any, payload: bytes) -> Any:
     return made
 
 
-def use_start_times(made: Any) -> bool:
+def use_start_times(made: Any, keyed_too: bool = True) -> bool:
     """Replace delays with start times, which a scheduler of release 0.2 understands. Return whether there were any."""
-    delayed = [spec for spec in made if spec.delay_ms]
+    delayed = [spec for spec in made if spec.delay_ms and (keyed_too or spec.key is None)]
     for spec in delayed:
         spec.not_before_ns, spec.delay_ms = time.time_ns() + spec.delay_ms * 10 ** 6, 0
     return bool(delayed)
@@ -153,8 +153,8 @@ def base_spec(name: str, queue: str, options: Options, group: Optional[str], tag
     spec.tags, spec.tag_count = tags, len(tags)
     if options.after:
         spec.after, spec.after_count = _array(c.dtss_after, [(dependency_id(job),) for job in options.after])
-    if group is not None and "group" in options.labels:
-        raise Error("labels: submit_many() sets the label 'group' itself; use another label name")
+    # A key compares the labels, so a job with a key cannot be in the random group of submit_many().
+    group = options.own_group() or (group if options.key is None else None)
     if group is not None or options.labels:
         spec.labels, spec.label_count = _pairs(options.labels if group is None else {**options.labels, "group": group})
     if options.headers:

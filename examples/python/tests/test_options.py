@@ -35,6 +35,28 @@ def test_a_limit_without_a_key_belongs_to_the_task(place, on_file):
     assert shown(place, first, "debounce") == shown(place, same, "debounce") != shown(place, other, "debounce")
 
 
+def test_submit_many_with_keys_can_be_repeated(on_file):
+    invert = on_file.task(name="invert", key=lambda n: None if n == 4 else f"n{n}")(lambda n: 1 / n)
+    jobs = invert.submit_many([(0,), (1,), (2,), (1,)])
+    assert [job.id for job in invert.submit_many([(0,), (1,), (2,), (1,)])] == [job.id for job in jobs]
+    assert invert.submit(2).id == jobs[2].id
+    assert (jobs.group, jobs.progress()) == (None, (0, 0, 4))
+    later = invert.options(delay=3600)
+    assert later.submit_many([(4,), (5,)])[1].id == later.submit(5).id
+    jobs[0].cancel()
+    assert jobs.progress() == (1, 1, 4)
+
+
+def test_progress_counts_only_its_own_jobs_of_a_group(memory):
+    echo = memory.task(name="echo", group="report")(lambda value: value)
+    first, jobs = echo.submit(0), echo.submit_many([(1,), (2,)])
+    memory.work(until_idle=True)
+    assert [job.info().labels for job in (first, *jobs)] == [{"group": "report"}] * 3
+    assert list(jobs.follow()) == [jobs.progress()] == [(2, 0, 2)]
+    with pytest.raises(ValueError, match="another group"):
+        echo.options(labels={"group": "other"}).submit(3)
+
+
 def test_options_are_computed_from_the_arguments(place, on_file):
     @on_file.task(name="sync", concurrency=lambda user: {f"user:{user}": 1}, fair_key=lambda user, **rest: user,
                   key=lambda path, user: f"{user}{path}", queue=lambda full: "slow" if full else "fast")

@@ -250,6 +250,37 @@ static void map_list(struct dtss_node *n, struct dtss_time now, struct node_requ
 		cell_fan_out(n, now, r, &n->cells->members, &status, CELL_ASK_SYSTEM, list_done);
 }
 
+/* A client asks this inside its transaction, so no other cell is involved. Without a map, every queue is in this cell. */
+static void map_list_queue(struct dtss_node *n, struct node_request *r, const char *queue)
+{
+	const struct cell_map *map = cell_map(n);
+	const uint8_t self = (uint8_t)cell_self(n);
+	const struct cell_list cells = map != NULL ? cell_map_placement(map, queue)->cells :
+						     (struct cell_list){ &self, 1 };
+	struct {
+		struct dtss_cell_report report;
+		struct dtss_cell_queue queue;
+		const struct dtss_cell_queue *list[1];
+	} *s = keep_take(&r->keep, sizeof *s);
+
+	if (r->principal != NULL && !dtss_principal_may_queue(r->principal, DTSS_RIGHT_READ, queue)) {
+		(void)node_deny_unlisted(n, r, r->principal, "queue", ACCESS_QUEUES, queue, 0);
+		return;
+	}
+	if (s != NULL) {
+		s->queue = (struct dtss_cell_queue){ sizeof s->queue, keep_string(&r->keep, queue),
+						     keep_bytes(&r->keep, cells.numbers, cells.count), cells.count };
+		s->list[0] = &s->queue;
+		s->report = (struct dtss_cell_report){ .size = sizeof s->report,
+						       .version = map != NULL ? map->version : 0,
+						       .cell = self,
+						       .queues = s->list,
+						       .queue_count = 1 };
+		r->answer.u.cells = &s->report;
+	}
+	node_answer(n, r, 0, 0);
+}
+
 void map_refuse_outsider(struct dtss_node *n, struct node_request *r)
 {
 	map_refuse(n, r, DTSS_E_STATE,
@@ -286,6 +317,10 @@ void cell_map_request(struct dtss_node *n, struct dtss_time now, struct node_req
 		return;
 	}
 	(void)size_import(&known, sizeof known, request);
+	if (known.op == DTSS_CELL_LIST && known.flags == 0 && known.queue != NULL) {
+		map_list_queue(n, r, known.queue);
+		return;
+	}
 	if (map_denies(n, r, known.op))
 		return;
 	if (known.op < DTSS_CELL_LIST || known.op > DTSS_CELL_SYNC)

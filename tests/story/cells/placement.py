@@ -1,11 +1,15 @@
 # SPDX-License-Identifier: MIT
 """Placement as a user sees it: tasks, workflows, schedules, signals and limits through the CLI."""
 
+import importlib
 import json
+import os
 import re
+import sqlite3
+import sys
 from pathlib import Path
 
-from rig import cell_of, deployment, eventually, has, main, same
+from rig import cell_of, cleanup, deployment, eventually, has, main, same
 
 WORKFLOW = """\
 name: build
@@ -75,6 +79,51 @@ def a_partial_signal_or_batch_says_so_and_can_be_repeated():
     same([cell_of(task["id"]) for task in a.call("/tasks", batch)["tasks"]], [0, 1])
     eventually(lambda: len(a.call("/tasks")["tasks"]) == 4)
     same([schedule["runs"] for schedule in a.call("/schedules")["schedules"]], [1, 1])
+
+
+def python_task(cell, queue):
+    sys.path.insert(0, os.environ["DTSS_PYTHON"])
+    jobs = importlib.import_module("dtss").open(cell.url.replace("http", "dtss"))
+    cleanup.callback(jobs.close)
+    return jobs.task(name="echo", queue=queue)(lambda value: value)
+
+
+def python_batches_go_where_single_jobs_go():
+    a, b = deployment(2, {"both": "0,1"})
+    echo, calls = python_task(b, "both"), [(n,) for n in range(8)]
+    same({cell_of(job.id) for _ in calls for job in echo.submit_many(calls)}, {1})
+
+    keyed = echo.options(key=lambda value: f"k{value}")
+    jobs = keyed.submit_many(calls)
+    same({cell_of(job.id) for job in jobs}, {0, 1})
+    same([job.id for job in keyed.submit_many(calls)], [job.id for job in jobs])
+    same([keyed.submit(*call).id for call in calls], [job.id for job in jobs])
+
+    followers = echo.submit_many((job,) for job in jobs)
+    same([cell_of(job.id) for job in followers], [cell_of(job.id) for job in jobs])
+    same((followers.group, followers.progress()), (None, (0, 0, 8)))
+
+    parts = [echo.options(key=f"part{n}", group="report").submit(n) for n in range(8)]
+    same(cell_of(echo.submit(parts).id), cell_of(parts[0].id))
+
+
+def a_python_transaction_fails_before_its_commit_or_not_at_all():
+    a, b = deployment(2, {"both": "0,1", "west": "1"})
+    db = sqlite3.connect("app.db")
+    echo = python_task(b, "both").options(tx=db)
+    with db:
+        jobs = [echo.submit(n) for n in range(8)] + [job for _ in range(8) for job in echo.submit_many([(1,), (2,)])]
+        jobs.append(echo.options(queue="west", key="k", group="g").submit(1))
+    same({cell_of(job.id) for job in jobs}, {1})
+
+    for options, text in (({"key": "k"}, "key= can choose"), ({"group": "h"}, "group= can choose"),
+                          ({"debounce": 1}, "debounce= can choose"), ({"queue": "default"}, "'default' is in cell 0"),
+                          ({"after": [echo.queue.job(a.submit())]}, "job 1, which is in cell 0")):
+        try:
+            error = f"accepted {echo.options(**options).submit(1)}"
+        except sys.modules["dtss"].Error as refusal:
+            error = str(refusal)
+        has(error, "only in cell 1, but", text)
 
 
 main(globals())

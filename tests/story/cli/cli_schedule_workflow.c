@@ -153,6 +153,7 @@ END_TEST
 START_TEST(what_cannot_apply_to_a_workflow_is_rejected)
 {
 	prints("echo 'tasks: {a: \"true\"}' >w.yaml; dtss schedule add " NEVER " -f w.yaml", "w\n");
+	refuses("dtss schedule add x " NEVER " -f w.yaml --queue q", 2, "--queue does not apply to a workflow");
 	refuses("dtss schedule add x " NEVER " -f w.yaml --timeout 1h", 2, "do not apply to a workflow");
 	refuses("dtss schedule add x " NEVER " -f w.yaml --on-each web", 2, "--on-each requires a command");
 	refuses("dtss schedule add x " NEVER " -f w.yaml -- true", 2, "not both");

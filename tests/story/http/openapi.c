@@ -241,6 +241,7 @@ static const struct step {
 	  "{\"name\":\"c\",\"incarnation\":1,\"tags\":[\"dtss:containers\",\"dtss:enforce\"]}", 200 },
 	{ "GET", WORKERS, NULL, 200 },
 	{ "GET", "/api/v2/cells", NULL, 200 },
+	{ "GET", "/api/v2/queues/default/cells", NULL, 200 },
 	{ "POST", "/api/v2/cells/1/remove", "{\"force\":true}", 409 },
 	/* queues and limits */
 	{ "POST", TASKS,
@@ -291,8 +292,6 @@ static const char *const but[] = { "GET /readyz 503",
 				   "Cell.url",
 				   "Cell.problem",
 				   "Cell.version",
-				   "CellQueue.name",
-				   "CellQueue.cells",
 				   "Readiness.error",
 				   "Readiness.code",
 				   "TaskPage.cursor", /* these five need a cell map; see story/cell_lists */

@@ -8,6 +8,7 @@ import (
 	"context"
 	"database/sql"
 	"errors"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -94,8 +95,9 @@ func TestEveryFieldArrives(t *testing.T) {
 }
 
 // sqliteScheduler starts a scheduler and returns its address.
-func sqliteScheduler(t *testing.T) string {
-	server := exec.Command(os.Getenv("DTSSD"), "--listen", "127.0.0.1:0", "--store", "sqlite:"+filepath.Join(t.TempDir(), "s.db"))
+func sqliteScheduler(t *testing.T, options ...string) string {
+	options = append(options, "--listen", "127.0.0.1:0", "--store", "sqlite:"+filepath.Join(t.TempDir(), "s.db"))
+	server := exec.Command(os.Getenv("DTSSD"), options...)
 	output := bufio.NewReader(must(server.StdoutPipe()))
 	if err := server.Start(); err != nil {
 		t.Fatal(err)
@@ -122,4 +124,35 @@ func TestErrors(t *testing.T) {
 			t.Errorf("expected %q, not %v", c.message, err)
 		}
 	}
+}
+
+// This test comes last, because it adds a cell.
+func TestATaskOfAnotherCellFailsBeforeTheCommit(t *testing.T) {
+	_, leader, _ := strings.Cut(os.Getenv("TX_SCHEDULER"), ",")
+	second := strings.Replace(sqliteScheduler(t, "--cell", "1"), "dtss", "http", 1)
+	for _, change := range [][2]string{{"/cells", `{"url":"` + second + `"}`}, {"/queues/west/cells", `{"cells":[1]}`},
+		{"/queues/both/cells", `{"cells":[0,1]}`}} {
+		response := must(http.Post("http://"+leader+"/api/v2"+change[0], "application/json", strings.NewReader(change[1])))
+		if response.Body.Close(); response.StatusCode != http.StatusOK {
+			t.Fatal(change, response.Status)
+		}
+	}
+	jobs, db, tx := open(t, os.Getenv("TX_SCHEDULER"), "TX_SCHEMA", "TX_DATABASE")
+	for _, task := range []dtss.Task{{Queue: "west"}, {Queue: "both", Key: "k"}, {Queue: "both", Group: "g"},
+		{After: must(jobs.Submit(ctx, dtss.Task{Queue: "west"}))}} {
+		if _, err := jobs.SubmitTx(ctx, tx, task); err == nil || !strings.Contains(err.Error(), "only in cell 0, but") {
+			t.Errorf("%+v: %v", task, err)
+		}
+	}
+	refs := []dtss.Ref{must(jobs.SubmitTx(ctx, tx, dtss.Task{Queue: "both"})), must(jobs.SubmitTx(ctx, tx, dtss.Task{Key: "k"}))}
+	commit(t, tx)
+	for _, ref := range refs {
+		must(jobs.Accepted(ctx, db, ref))
+	}
+
+	var parts []uint64
+	for _, key := range strings.Split("abcdefgh", "") {
+		parts = append(parts, must(jobs.Submit(ctx, dtss.Task{Queue: "both", Key: key, Group: "report"}))...)
+	}
+	must(jobs.Submit(ctx, dtss.Task{Queue: "both", After: parts}))
 }

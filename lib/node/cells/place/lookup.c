@@ -60,7 +60,7 @@ static const char *lookup_hashed_name(const struct dtss_task_spec *spec)
 		return spec->name != NULL ? spec->name : "";
 	if (spec->debounce != NULL)
 		return spec->debounce;
-	if (spec->after_count > 0 || spec->after_group != NULL || group_of(spec) != NULL ||
+	if (spec->after_count > 0 || spec->after_group != NULL || place_group(spec) != NULL ||
 	    place_worker_tag(spec) != NULL)
 		return NULL;
 	return spec->key;
@@ -77,7 +77,8 @@ static void lookup_previous_homes(struct dtss_time now, const struct dtss_task_s
 		if (placement->previous[i].until_ns <= now.wall_ns)
 			continue;
 		if (name != NULL)
-			cell_set_add(homes, place_choose(&cells, place_hash(name)));
+			cell_set_add(homes,
+				     place_choose(&cells, name == spec->key ? place_key_hash(name) : place_hash(name)));
 		else
 			CELL_SET_EACH (cell, &cells)
 				cell_set_add(homes, cell);
@@ -111,10 +112,11 @@ int place_lookup_cells(const struct dtss_node *n, struct dtss_time now, const st
 		if (task->found[PLACE_ITS_KEY] != PLACE_NOWHERE || (solved && task->cell != cell_self(n)))
 			continue;
 		asks_all |= lookup_lacks_name(plan, i) ||
-			    (group_of(spec) != NULL && task->found[PLACE_ITS_GROUP] == PLACE_NOWHERE);
+			    (place_group(spec) != NULL && task->found[PLACE_ITS_GROUP] == PLACE_NOWHERE);
 		if (place_worker(plan, i) != NULL) /* The worker may have moved, and left the key behind. */
-			asks_all |= place_key(spec) != NULL || task->found[PLACE_ONLINE_WORKER] == PLACE_NOWHERE;
-		if (place_key(spec) != NULL)
+			asks_all |= place_task_key(plan, i) != NULL ||
+				    task->found[PLACE_ONLINE_WORKER] == PLACE_NOWHERE;
+		if (place_task_key(plan, i) != NULL)
 			lookup_previous_homes(now, spec, task->placement, ret_required);
 	}
 	for (size_t i = 0; i < sizeof ret_required->bits / sizeof ret_required->bits[0]; i++)
@@ -151,7 +153,7 @@ void place_lookup_ask(struct dtss_node *n, struct dtss_time now, struct node_req
 						    .labels = &labels[i],
 						    .label_count = labels[i].value != NULL,
 						    .after_group = spec->after_group };
-		if (place_key(spec) != NULL && placement->previous_count > 0)
+		if (place_task_key(plan, i) != NULL && placement->previous_count > 0)
 			specs[i].not_before_ns = (int64_t)placement->version;
 	}
 	cell_fan_out(n, now, r, cells, &request, CELL_ASK_LOOKUP | CELL_ASK_SYSTEM, done);
@@ -176,7 +178,7 @@ struct node_request *place_lookup_read(struct node_request *r, struct place_plan
 					plan->tasks[i].found[name] = part->part->cell;
 	}
 	for (size_t i = 0; i < plan->count; i++)
-		if (lookup_lacks_name(plan, i) || (needs_failed && place_key(&plan->specs[i]) != NULL &&
+		if (lookup_lacks_name(plan, i) || (needs_failed && place_task_key(plan, i) != NULL &&
 						   plan->tasks[i].found[PLACE_ITS_KEY] == PLACE_NOWHERE))
 			return failed;
 	return NULL;

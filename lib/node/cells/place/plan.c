@@ -14,6 +14,8 @@
  */
 #define PLACE_TEXT_MAX 64 /* of each side of a conflict, so that the message fits into a response */
 #define PLACE_NAME_MAX 24
+#define PLACE_KEY_DIGITS 32
+#define PLACE_GROUP_DIGITS 12
 
 /* The hash decides where stored keys are, so it must never change. */
 uint64_t place_hash(const char *name)
@@ -57,19 +59,56 @@ static int place_intersect(struct cell_set *set, const struct cell_set *other)
 	return any != 0;
 }
 
-/*
- * Every release of dtss(1) gives a task without a key a random one, "dtss-" and 32 hexadecimal digits, only to repeat its own
- * request. Hashing that key would send the task away from the entry cell.
- */
+/* ---- generated names, which must not choose a cell as the user's names do ---- */
+
+/* Returns what follows the prefix and that many hexadecimal digits, or NULL if the text does not start with them. */
+static const char *place_skip_random(const char *text, const char *prefix, size_t digits)
+{
+	const size_t len = strlen(prefix);
+
+	if (text == NULL || strncmp(text, prefix, len) != 0 || strspn(text + len, "0123456789abcdef") != digits)
+		return NULL;
+	return text + len + digits;
+}
+
+/* Every release of dtss(1) gives a task without a key a random one, only to repeat its own request. */
 const char *place_key(const struct dtss_task_spec *spec)
 {
-	const size_t prefix = strlen("dtss-"), digits = 32;
-	const char *key = spec->key;
-	const int is_generated = key != NULL && strncmp(key, "dtss-", prefix) == 0 &&
-				 strspn(key + prefix, "0123456789abcdef") == digits && key[prefix + digits] == '\0';
+	const char *rest = place_skip_random(spec->key, "dtss-", PLACE_KEY_DIGITS);
 
-	return is_generated ? NULL : key;
+	return rest != NULL && *rest == '\0' ? NULL : spec->key;
 }
+
+/* dtssd derives the key of a row without one from the row's random ref. */
+const char *place_task_key(const struct place_plan *plan, size_t i)
+{
+	const char *key = place_key(&plan->specs[i]);
+
+	if (key == NULL || plan->fixed.kind != PLACE_OUTBOX || strlen(key) < strlen("outbox-"))
+		return key;
+	return place_skip_random(key, "outbox-", strlen(key) - strlen("outbox-")) != NULL ? NULL : key;
+}
+
+/* dtss(1) numbers its random key for the tasks of a file. They stay together, and a resumed submit finds them again. */
+uint64_t place_key_hash(const char *key)
+{
+	const char *rest = place_skip_random(key, "dtss-", PLACE_KEY_DIGITS);
+
+	return rest != NULL && *rest == '-' ? hash_bytes(0, 0, key, (size_t)(rest - key)) : place_hash(key);
+}
+
+/* Python's submit_many() makes up a group only to count its jobs. */
+const char *place_group(const struct dtss_task_spec *spec)
+{
+	const size_t suffix = strlen("-dtss-") + PLACE_GROUP_DIGITS;
+	const char *group = group_of(spec);
+	const size_t len = group != NULL ? strlen(group) : 0;
+
+	return len > suffix && place_skip_random(group + len - suffix, "-dtss-", PLACE_GROUP_DIGITS) != NULL ? NULL :
+													       group;
+}
+
+/* ---- workers ---- */
 
 const char *const *place_worker_tag(const struct dtss_task_spec *spec)
 {
@@ -110,7 +149,7 @@ static uint32_t *place_group_slot(const struct place_plan *plan, uint32_t *table
 	const size_t size = 2 * plan->count;
 	size_t at = (size_t)(place_hash(name) % size);
 
-	while (table[at] != 0 && strcmp(group_of(&plan->specs[table[at] - 1]), name) != 0)
+	while (table[at] != 0 && strcmp(place_group(&plan->specs[table[at] - 1]), name) != 0)
 		at = (at + 1) % size;
 	return &table[at];
 }
@@ -118,7 +157,7 @@ static uint32_t *place_group_slot(const struct place_plan *plan, uint32_t *table
 static void place_connect(struct place_plan *plan, uint32_t *table)
 {
 	for (size_t i = 0; i < plan->count; i++) {
-		const char *group = group_of(&plan->specs[i]);
+		const char *group = place_group(&plan->specs[i]);
 		uint32_t *slot = group != NULL ? place_group_slot(plan, table, group) : NULL;
 
 		plan->tasks[i].unit = plan->is_schedule ? 0 : (uint32_t)i;
@@ -204,8 +243,9 @@ static int place_tie(struct place_plan *plan, size_t i, struct place_tie tie)
 static int place_tie_name(struct place_plan *plan, size_t i, uint32_t kind, const char *name)
 {
 	const struct cell_set cells = place_cells(plan->tasks[i].placement->cells);
+	const uint64_t hash = kind == PLACE_KEY ? place_key_hash(name) : place_hash(name);
 
-	return place_tie(plan, i, (struct place_tie){ kind, place_choose(&cells, place_hash(name)), name, 0 });
+	return place_tie(plan, i, (struct place_tie){ kind, place_choose(&cells, hash), name, 0 });
 }
 
 /* A new group may have tasks in several queues, so it goes to a cell that has them all. */
@@ -233,7 +273,7 @@ static int place_tie_task(struct place_plan *plan, size_t i)
 {
 	const struct dtss_task_spec *spec = &plan->specs[i];
 	const struct place_task *task = &plan->tasks[i];
-	const char *group = group_of(spec), *worker = place_worker(plan, i);
+	const char *group = place_group(spec), *worker = place_worker(plan, i);
 
 	if (place_exists(task))
 		return place_tie(plan, i, (struct place_tie){ PLACE_KEY, task->found[PLACE_ITS_KEY], spec->key, 0 });
@@ -251,7 +291,7 @@ static int place_tie_task(struct place_plan *plan, size_t i)
 		return 0;
 	if (worker != NULL)
 		return place_tie_worker(plan, i, worker);
-	if (place_key(spec) == NULL || spec->after_count > 0 || spec->after_group != NULL || group != NULL ||
+	if (place_task_key(plan, i) == NULL || spec->after_count > 0 || spec->after_group != NULL || group != NULL ||
 	    spec->singleton || spec->debounce != NULL)
 		return 1;
 	return place_tie_name(plan, i, PLACE_KEY, spec->key);
@@ -280,10 +320,10 @@ static int place_check_task(struct place_plan *plan, size_t i)
 {
 	const struct place_task *task = &plan->tasks[i];
 	struct place_task *unit = &plan->tasks[task->unit];
-	const char *key = place_key(&plan->specs[i]);
+	const char *key = place_task_key(plan, i);
 
 	if (unit->tie.kind == PLACE_FREE && key != NULL)
-		unit->tie = (struct place_tie){ PLACE_KEY, place_choose(&unit->cells, place_hash(key)), key, 0 };
+		unit->tie = (struct place_tie){ PLACE_KEY, place_choose(&unit->cells, place_key_hash(key)), key, 0 };
 	if (unit->tie.kind == PLACE_FREE || place_exists(task) || cell_list_has(task->placement->cells, unit->tie.cell))
 		return 1;
 	return place_conflict(plan, i, unit->tie, place_queue(plan, i));

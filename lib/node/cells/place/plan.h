@@ -75,6 +75,10 @@ struct cell_set place_cells(struct cell_list list);
 uint32_t place_choose(const struct cell_set *cells, uint64_t hash);
 /* Returns the task's key, or NULL if it has none or if dtss(1) has generated it. */
 const char *place_key(const struct dtss_task_spec *spec);
+const char *place_task_key(const struct place_plan *plan, size_t i); /* also NULL if an outbox has generated it */
+uint64_t place_key_hash(const char *key);
+/* Returns the task's group, or NULL if it has none or if the Python package has generated it. */
+const char *place_group(const struct dtss_task_spec *spec);
 /* Returns the task's DTSS_TAG_ON tag, or NULL. The specification need not be valid. */
 const char *const *place_worker_tag(const struct dtss_task_spec *spec);
 /* Returns the name of the worker that decides the cell of a solved or refused task, or NULL. */

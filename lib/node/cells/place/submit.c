@@ -157,7 +157,7 @@ static int place_is_plainly_here(const struct dtss_node *n, const struct dtss_ta
 	if (place_key(spec) == NULL)
 		return cell_list_has(placement->cells, cell_self(n));
 	cells = place_cells(placement->cells);
-	return placement->previous_count == 0 && place_choose(&cells, place_hash(spec->key)) == cell_self(n);
+	return placement->previous_count == 0 && place_choose(&cells, place_key_hash(spec->key)) == cell_self(n);
 }
 
 static int place_needs_plan(const struct dtss_node *n, const struct node_request *r, const struct dtss_request *request)
@@ -179,6 +179,8 @@ static uint64_t place_spread(struct dtss_node *n, const struct node_request *r, 
 {
 	if (first->key != NULL)
 		return place_hash(first->key);
+	if (group_of(first) != NULL) /* The batches of a generated group stay together. */
+		return place_hash(group_of(first));
 	return r->once != NULL ? place_hash(r->once->key) + r->once->part : hash_word(++n->serial);
 }
 
@@ -206,13 +208,14 @@ int cell_route_submit(struct dtss_node *n, struct dtss_time now, struct node_req
 	s->until_ns = node_ns_after(now, PLACE_MAP_WAIT_MS);
 	s->plan.owner = r->principal != NULL ? r->principal->name : NULL;
 	s->plan.preferred = cell_self(n);
-	s->plan.spread = place_spread(n, r, request->u.submit.specs);
 	if (is_outbox) /* The receipt and its tasks share one commit. */
 		s->plan.fixed = (struct place_tie){ PLACE_OUTBOX, cell_self(n), NULL, 0 };
 	else if (stay)
 		s->plan.fixed = (struct place_tie){ PLACE_REQUEST, cell_self(n), NULL, 0 };
-	return place_begin(n, r, &s->plan, request->u.submit.specs, request->u.submit.count) ||
-	       place_decide(n, now, r, s);
+	if (place_begin(n, r, &s->plan, request->u.submit.specs, request->u.submit.count))
+		return 1;
+	s->plan.spread = place_spread(n, r, s->plan.specs);
+	return place_decide(n, now, r, s);
 }
 
 /* Only a submit with dependencies waits, and each of those has a plan unless it began before the first map. */

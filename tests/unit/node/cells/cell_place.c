@@ -410,6 +410,61 @@ START_TEST(an_outbox_and_a_selected_cell_obey_the_placement)
 }
 END_TEST
 
+START_TEST(a_generated_key_or_group_keeps_an_outbox_row_in_its_cell)
+{
+	char key[32], group[32];
+	const struct dtss_once receipt = { sizeof receipt, .key = key, .client = "outbox", .part = UINT64_MAX };
+
+	request.once = &receipt;
+	for (unsigned i = 0; i < 12; i++) {
+		(void)snprintf(key, sizeof key, "outbox-%02x", i);
+		(void)snprintf(group, sizeof group, "add-dtss-%012x", i);
+		ck_assert_uint_eq(cell_of(1, SPEC(.queue = "all", .key = key, IN_GROUP(group))), 1);
+	}
+}
+END_TEST
+
+START_TEST(a_generated_group_neither_chooses_nor_asks_a_cell)
+{
+	const uint64_t start = net_now(&net).mono_ns;
+	const char *const first = "add-dtss-0123456789ab";
+	const uint32_t far = cell_of(0, SPEC(.queue = "far", IN_GROUP(first)));
+	char group[32];
+
+	for (unsigned i = 0; i < 12; i++)
+		ck_assert_uint_eq(cell_of(0, SPEC(.queue = "far", IN_GROUP(first))), far);
+	net_kill(&net, 2);
+	for (unsigned i = 0; i < 12; i++) {
+		(void)snprintf(group, sizeof group, "add-dtss-%012x", i);
+		ck_assert_uint_eq(cell_of(1, SPEC(.queue = "all", IN_GROUP(group))), 1);
+	}
+	ck_assert_uint_lt(net_now(&net).mono_ns - start, 1000000000);
+}
+END_TEST
+
+START_TEST(the_generated_keys_of_a_file_choose_one_cell)
+{
+	char key[64];
+	uint64_t first = 0;
+
+	for (unsigned i = 0; i < 12; i++) {
+		(void)snprintf(key, sizeof key, "dtss-0123456789abcdef0123456789abcdef-%u", i);
+		first = i == 0 ? id_of(0, SPEC(.queue = "all", .key = key)) : first;
+		ck_assert_uint_eq(id_of(i % 3, SPEC(.queue = "all", .key = key)), first + i);
+	}
+}
+END_TEST
+
+START_TEST(a_known_key_conflicts_with_a_dependency_in_another_cell)
+{
+	const uint64_t here = id_of(1, SPEC(.queue = "all")), there = id_of(0, SPEC(.queue = "all"));
+	const uint64_t id = id_of(1, SPEC(.queue = "all", .key = "k", AFTER(here)));
+
+	ck_assert_int_eq(submit(1, SPEC(.queue = "all", .key = "k", AFTER(there))), DTSS_E_CONFLICT);
+	ck_assert_uint_eq(answer.u.submit.conflict.v, id);
+}
+END_TEST
+
 START_TEST(the_callers_rights_and_default_queue_apply)
 {
 	const char *const queue = "two";
@@ -487,6 +542,10 @@ Suite *suite_unit_cell_place(void)
 	tcase_add_test(tcase, a_new_home_waits_until_the_old_one_has_the_map);
 	tcase_add_test(tcase, a_submit_that_waits_for_the_store_notices_a_new_map);
 	tcase_add_test(tcase, an_outbox_and_a_selected_cell_obey_the_placement);
+	tcase_add_test(tcase, a_generated_key_or_group_keeps_an_outbox_row_in_its_cell);
+	tcase_add_test(tcase, a_generated_group_neither_chooses_nor_asks_a_cell);
+	tcase_add_test(tcase, the_generated_keys_of_a_file_choose_one_cell);
+	tcase_add_test(tcase, a_known_key_conflicts_with_a_dependency_in_another_cell);
 	tcase_add_test(tcase, the_callers_rights_and_default_queue_apply);
 	tcase_add_test(tcase, a_split_batch_survives_the_failure_of_each_allocation);
 	suite_add_tcase(suite, tcase);
