@@ -495,6 +495,7 @@ int wait_for(struct cli *cli, struct task_set *set)
 			rc = tell_ended(&w);
 		if (rc != 0 || w.told == set->count)
 			break;
+		fflush(stdout); /* A pipe gets each finished task at once. */
 		show(&w, asked_ms);
 		pause_after(&w, asked_ms);
 	}

@@ -198,11 +198,14 @@ def output_results_and_the_past_come_from_the_cell_of_the_task():
 
 def a_dead_cell_is_named_and_holds_up_nothing_else():
     a, b, c = deployment(3, {"far": "1", "dead": "2"})
+    a.agent("a"), b.agent("b")
+    done = a.submit()
+    a.dtss("wait", done)
     tasks = [a.submit(queue=queue, hold=True) for queue in ["default", "far"] * 6]
     lost = a.submit(queue="dead", hold=True)
-    a.agent("a"), b.agent("b")
-    stream, follower, patient = Stream(a), a.spawn("events", "-f"), a.spawn("wait", lost)
+    stream, follower, patient = Stream(a), a.spawn("events", "-f"), a.spawn("wait", "--json", done, lost)
     eventually(lambda: f"task {lost}" in follower.out.read_text())
+    eventually(patient.out.read_text)  # It has seen both tasks. A cell that is down from the start is not waited for.
     c.kill()
     missing = stream.until("missing")
     same(missing["cell"], 2)
