@@ -225,8 +225,9 @@ struct filter {
 	std::vector<dtss_task_state> states;
 	std::string queue, name;
 	std::string label_name, label_value;
-	std::uint64_t before = 0; /* only tasks with a lower ID */
+	std::uint64_t before = 0; /* only tasks that are older than this one */
 	std::size_t limit = 100;
+	int cell = -1; /* only this cell, so that the others may be down; -1: all cells */
 };
 
 /* The C views of dtss/share.h. Their string pointers are null; use these strings instead. */
@@ -1057,6 +1058,16 @@ class core
 		changed_.notify_all();
 	}
 
+	/* The text about another cell is a sentence. Unless it only names that cell, it also describes the outcome. */
+	static std::string cell_text(const dtss_answer &answer)
+	{
+		const std::string sentence = answer.problem.expected;
+
+		return answer.result == DTSS_E_UNKNOWN && starts_with(sentence, "cell ") ?
+			       sentence + "; " + dtss_strerror(answer.result) :
+			       sentence;
+	}
+
 	void hand_out(const dtss_answer &answer)
 	{
 		auto found = calls_.find(answer.token);
@@ -1072,7 +1083,9 @@ class core
 				    answer.problem.field != nullptr && !is_sentence ? answer.problem.field : "");
 			if (answer.result == DTSS_E_CONFLICT && answer.type == DTSS_REQUEST_SUBMIT)
 				c->why->conflict = answer.u.submit.conflict.v;
-			if (has_text)
+			if (has_text && !is_sentence && string_of(answer.problem.field) == DTSS_CELL_FIELD)
+				c->why->text = cell_text(answer);
+			else if (has_text)
 				c->why->text += ": " + std::string(answer.problem.expected);
 		} else {
 			(*c->take)(answer);
@@ -1842,6 +1855,10 @@ class node
 		query.after = f.before;
 		request.type = DTSS_REQUEST_FIND;
 		request.u.find = &query;
+		if (f.cell != -1) {
+			request.cell_flags = DTSS_CELLS_ONE;
+			request.cell = static_cast<std::uint32_t>(f.cell);
+		}
 		do {
 			query.limit = static_cast<std::uint32_t>(
 				std::min<std::size_t>(f.limit - found.size(), DTSS_LIST_MAX));
@@ -2382,9 +2399,25 @@ class node
 		return end;
 	}
 
+	/* Like latest(), but the task of an unreachable cell counts as unfinished until 60 s after heard_ns. */
+	task_info latest_patiently(std::uint64_t &id, std::uint64_t &heard_ns, problem &why)
+	{
+		const task_info end = latest(id, why);
+		const std::uint64_t now_ns = dtss_now().mono_ns;
+
+		if (why.code != DTSS_E_NOT_LEADER || why.text.compare(0, 5, "cell ") != 0) {
+			heard_ns = now_ns;
+		} else if ((now_ns - heard_ns) / 1000000 < DTSS_LINK_PATIENCE_MS) {
+			why = problem();
+			return task_info();
+		}
+		return end;
+	}
+
 	task_info wait_for_latest(std::uint64_t &id, problem &why)
 	{
 		detail::core *c = own(why);
+		std::uint64_t heard_ns = dtss_now().mono_ns;
 		task_info end;
 
 		if (c != nullptr)
@@ -2396,7 +2429,7 @@ class node
 			c->wait(
 				watched,
 				[&] {
-					end = latest(id, why);
+					end = latest_patiently(id, heard_ns, why);
 					if (c->store_identity() != store) /* A new in-memory store reuses task IDs. */
 						why.set(DTSS_E_REPLACED);
 					return why || id != watched || dtss_task_state_terminal(end.state);

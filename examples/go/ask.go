@@ -5,7 +5,10 @@ package dtss
 import (
 	"context"
 	"strconv"
+	"time"
 )
+
+const cellPoll = 250 * time.Millisecond
 
 // ask has a request done once, however often the connection breaks meanwhile, and returns the body of its answer.
 func (j *Jobs) ask(ctx context.Context, kind uint32, body func(w *writer)) (*reader, error) {
@@ -73,6 +76,23 @@ func (j *Jobs) exchange(ctx context.Context, kind uint32, frame func(token uint6
 	}
 }
 
+// outlast repeats a query while its cell is unreachable, until the context ends.
+func (j *Jobs) outlast(ctx context.Context, query func() error) error {
+	for {
+		err := query()
+		if e, ok := err.(*Error); !ok || !e.cell || e.Code != ErrNotLeader.Code {
+			return err
+		}
+		select {
+		case <-time.After(cellPoll):
+		case <-ctx.Done():
+			return &absence{ctx.Err(), err, true, false}
+		case <-j.done:
+			return j.ended
+		}
+	}
+}
+
 // An absence is the end of a context, and why nobody answered until then.
 type absence struct {
 	error
@@ -103,12 +123,13 @@ func answered(r *reader) (*reader, error) {
 		return r, nil
 	}
 	field, expected := r.text(), r.text()
-	if result == ErrDenied.Code && expected != "" {
-		field = "" // The text of a denial is a sentence.
+	cell := field == "cell" && expected != "" && result != ErrDenied.Code
+	if cell || (result == ErrDenied.Code && expected != "") {
+		field = "" // The text is a sentence.
 	} else if field != "" && expected != "" {
 		field += ": expected "
 	}
 	err := fail(result, "%s", field+expected)
-	err.index, err.subject = r.u64(), r.u64()
+	err.index, err.subject, err.cell = r.u64(), r.u64(), cell
 	return nil, err
 }

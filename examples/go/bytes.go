@@ -13,7 +13,10 @@ import (
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-type writer struct{ b []byte }
+type writer struct {
+	b       []byte
+	hasNews bool // It has its extension fields already.
+}
 
 func (w *writer) u8(v uint8)   { w.b = append(w.b, v) }
 func (w *writer) u32(v uint32) { w.b = append(w.b, byte(v), byte(v>>8), byte(v>>16), byte(v>>24)) }
@@ -51,7 +54,7 @@ func (w *writer) texts(all []string) {
 func thing(kind, format uint8, fill func(w *writer)) []byte {
 	w := &writer{b: make([]byte, headerLen, 256)}
 	fill(w)
-	if format == 2 {
+	if format == 2 && !w.hasNews {
 		w.u32(noNews)
 	}
 	return w.seal(kind, format)

@@ -36,6 +36,20 @@ func TestAnUnreachableCellFailsOnlyItsRequest(t *testing.T) {
 	}
 }
 
+func TestAnErrorAboutACellStatesAnUnknownOutcomeOnce(t *testing.T) {
+	for text, suffix := range map[string]string{"cell 2 is unreachable": "; " + ErrUnknown.Error(),
+		"only part of the batch was accepted": ""} {
+		var w writer
+		w.u32(askSubmit)
+		w.i32(ErrUnknown.Code)
+		w.text("cell")
+		w.text(text)
+		if _, err := answered(&reader{b: w.b}); err.Error() != text+suffix {
+			t.Error(err)
+		}
+	}
+}
+
 func TestOnlyTheDenialsOfAllMembersRenewALease(t *testing.T) {
 	c, err := newCluster("dtss://a:1,b:1", "")
 	must(t, err)

@@ -182,6 +182,8 @@ const (
 	headerValueMax    = 8192                  // DTSS_HEADER_VALUE_LEN_MAX
 	askRetry          = 3                     // DTSS_REQUEST_RETRY
 	askFind           = 19                    // DTSS_REQUEST_FIND
+	requestCells      = 2                     // REQUEST_NEWS_CELLS
+	cellsOne          = 2                     // DTSS_CELLS_ONE
 	askWaitCheck      = 34                    // DTSS_REQUEST_WAIT_CHECK
 	askCells          = 35                    // DTSS_REQUEST_CELLS
 	askSchedule       = 24                    // DTSS_REQUEST_SCHEDULE

@@ -15,13 +15,20 @@ type Error struct {
 
 	index   uint64 // the position of the task that Submit refused
 	subject uint64 // the task that has its key
+	cell    bool   // Another cell has caused the error, and About is a sentence.
 }
 
 func (e *Error) Error() string {
 	if e.About == "" {
 		return e.text
 	}
-	return e.About + ": " + e.text
+	if !e.cell {
+		return e.About + ": " + e.text
+	}
+	if e.Code == ErrUnknown.Code && strings.HasPrefix(e.About, "cell ") { // The other sentences describe the outcome.
+		return e.About + "; " + e.text
+	}
+	return e.About
 }
 
 // Is reports whether target is an *Error with the same Code.

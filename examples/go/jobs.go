@@ -317,7 +317,11 @@ func (j *Jobs) Wait(ctx context.Context, id uint64) (Outcome, error) {
 
 func (j *Jobs) wait(ctx context.Context, id uint64) (view, error) {
 	for last := (view{}); ; {
-		v, err := j.look(ctx, id, last)
+		var v view
+		err := j.outlast(ctx, func() (err error) {
+			v, err = j.look(ctx, id, last)
+			return err
+		})
 		if err != nil || v.State >= Succeeded {
 			return v, err
 		}
@@ -363,12 +367,16 @@ func (j *Jobs) Result(ctx context.Context, id uint64) ([]byte, error) {
 	if v.State != Succeeded {
 		return nil, j.taskError(ctx, v)
 	}
-	r, err := j.ask(ctx, askLogRead, func(w *writer) {
-		w.u64(v.ID)
-		w.u32(0) // the last attempt
-		w.u32(streamResult)
-		w.u64(0)
-		w.u32(resultMax)
+	var r *reader
+	err = j.outlast(ctx, func() (err error) {
+		r, err = j.ask(ctx, askLogRead, func(w *writer) {
+			w.u64(v.ID)
+			w.u32(0) // the last attempt
+			w.u32(streamResult)
+			w.u64(0)
+			w.u32(resultMax)
+		})
+		return err
 	})
 	if e, ok := err.(*Error); ok && e.Code == ErrNotFound.Code {
 		return nil, nil

@@ -73,8 +73,9 @@ type Filter struct {
 	Name       string
 	Label      string // a label that the task must have
 	LabelValue string // the value of that label
-	Before     uint64 // only lower IDs; for the next page, pass the last ID of the previous one
+	Before     uint64 // only tasks older than this one; for the next page, pass the last ID of the previous one
 	Limit      int    // the default is 100
+	Cell       *uint8 // only this cell, so that the others may be down; see the man page dtss_cells(7)
 }
 
 // List returns the tasks that match the filter, newest first.
@@ -142,6 +143,13 @@ func (f *Filter) encode(w *writer, states uint32, limit int, cursor, cursorTime 
 	w.u64(0) // until_ns
 	for _, text := range []string{f.Queue, f.Name, f.Label, f.LabelValue, "", ""} {
 		w.given(text)
+	}
+	if f.Cell != nil {
+		w.hasNews = true
+		w.u32(noNews | requestCells)
+		w.u8(cellsOne)
+		w.u8(*f.Cell)
+		w.given("") // cursor
 	}
 }
 

@@ -6,6 +6,31 @@
 
 /* Requests, whose answers any thread may find: it hands them to who waits. */
 
+static __thread char ask_cell_problem[HUB_MESSAGE_MAX]; /* of this thread's last request */
+
+int hub_cell_problem(char *message)
+{
+	const int len = snprintf(message, HUB_MESSAGE_MAX, "%s", ask_cell_problem);
+
+	ask_cell_problem[0] = '\0';
+	return len > 0;
+}
+
+/* The text about another cell is a sentence. Unless it only names that cell, it also describes the outcome. */
+static void ask_explain(const struct dtss_answer *answer, char *message)
+{
+	const struct dtss_problem *problem = &answer->problem;
+
+	if (answer->result == DTSS_E_DENIED)
+		snprintf(message, HUB_MESSAGE_MAX, "permission denied: %s", problem->expected);
+	else if (strcmp(problem->field, DTSS_CELL_FIELD) != 0)
+		snprintf(message, HUB_MESSAGE_MAX, "%s: expected %s", problem->field, problem->expected);
+	else if (answer->result == DTSS_E_UNKNOWN && strncmp(problem->expected, "cell ", strlen("cell ")) == 0)
+		snprintf(message, HUB_MESSAGE_MAX, "%.400s; %s", problem->expected, dtss_strerror(answer->result));
+	else
+		snprintf(message, HUB_MESSAGE_MAX, "%s", problem->expected);
+}
+
 static void ask_done(struct hub *h, struct hub_ask *ask, int result)
 {
 	struct hub_ask **link = &h->asks;
@@ -31,9 +56,10 @@ void hub_answered(struct hub *h, const struct dtss_answer *answer)
 	if (answer->result == DTSS_E_CONFLICT && ask->request.type == DTSS_REQUEST_SUBMIT)
 		*(uint64_t *)ask->out = answer->u.submit.conflict.v;
 	if (answer->result < 0 && ask->message != NULL && problem->field != NULL && problem->field[0] != '\0')
-		snprintf(ask->message, HUB_MESSAGE_MAX, "%s: %s%s",
-			 answer->result == DTSS_E_DENIED ? "permission denied" : problem->field,
-			 answer->result == DTSS_E_DENIED ? "" : "expected ", problem->expected);
+		ask_explain(answer, ask->message);
+	if (answer->result < 0 && ask->cell_problem != NULL && problem->field != NULL &&
+	    strcmp(problem->field, DTSS_CELL_FIELD) == 0)
+		ask_explain(answer, ask->cell_problem);
 	ask_done(h, ask, answer->result);
 }
 
@@ -65,6 +91,8 @@ int hub_ask(struct hub *h, struct hub_ask *ask, uint32_t type)
 
 	ask->request.type = type;
 	ask->came = &came;
+	ask->cell_problem = ask_cell_problem;
+	ask_cell_problem[0] = '\0';
 	if (ask->message != NULL)
 		ask->message[0] = '\0';
 	pthread_mutex_lock(&h->lock);

@@ -73,13 +73,17 @@ static void keep_entries(struct hub_ask *ask, const struct dtss_answer *answer)
 	entries->cursor = answer->u.list.next;
 }
 
-int hub_find(struct hub *h, struct dtss_task_query *query, char *message, struct hub_entry **ret_list)
+int hub_find(struct hub *h, struct dtss_task_query *query, char *message, int cell, struct hub_entry **ret_list)
 {
 	struct entries entries = { .hub = h };
 	struct hub_ask ask = { .keep = keep_entries, .out = &entries, .message = message };
 	int rc;
 
 	ask.request.u.find = query;
+	if (cell >= 0) {
+		ask.request.cell_flags = DTSS_CELLS_ONE;
+		ask.request.cell = (uint32_t)cell;
+	}
 	rc = hub_ask(h, &ask, DTSS_REQUEST_FIND);
 	query->after = entries.cursor;
 	return entries_give(&entries, rc, ret_list);

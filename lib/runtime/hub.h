@@ -101,6 +101,8 @@ void hub_close(struct hub *hub);
 void hub_destroy(struct hub *hub);
 /* Returns why the link is down, if waiting is unlikely to fix it; or an empty text. */
 int hub_link_problem(struct hub *hub, char *message);
+/* Returns 1 and the message, once, if another cell has made this thread's last request fail. */
+int hub_cell_problem(char *message);
 /* After fork(), in the child: its copy is the parent's, and is left alone but for the descriptors. */
 void hub_forked(struct hub *hub);
 
@@ -127,8 +129,9 @@ int hub_group(struct hub *hub, const char *name, uint64_t *ret_tasks);
 /* ---- inspecting tasks: find.c ---- */
 
 int hub_describe(struct hub *hub, uint64_t task, struct hub_entry **ret_list);
-/* Returns one page of tasks, and sets query->after to the next page or to 0. The query must not have a time range. */
-int hub_find(struct hub *hub, struct dtss_task_query *query, char *message, struct hub_entry **ret_list);
+/* Returns one page of tasks, and sets query->after to the next page or to 0. The query must not have a time range.
+ * cell selects one cell; -1 selects all. */
+int hub_find(struct hub *hub, struct dtss_task_query *query, char *message, int cell, struct hub_entry **ret_list);
 void hub_entries_free(struct hub_entry *list);
 
 /* ---- queues and limits: share.c ---- */

@@ -35,6 +35,7 @@ struct hub_ask {
 	void (*keep)(struct hub_ask *ask, const struct dtss_answer *answer);
 	void *out;
 	char *message;
+	char *cell_problem; /* gets the message only if another cell has caused the error */
 	int result;
 	int done;
 	struct hub_ask *next; /* of those that wait */

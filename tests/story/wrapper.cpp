@@ -86,6 +86,38 @@ static std::string handle(dtss::attempt &a)
 	throw std::runtime_error("no luck");
 }
 
+/* Returns false for the commands of main(). */
+static bool query(dtss::node &jobs, const std::string &what, char **arguments)
+{
+	dtss::problem why;
+
+	if (what == "result") {
+		std::cout << "waiting" << std::endl;
+		jobs.result(std::stoull(arguments[0]));
+		std::cout << "done\n";
+	} else if (what == "list") {
+		dtss::filter filter;
+
+		filter.limit = std::stoul(arguments[0]);
+		filter.before = std::stoull(arguments[1]);
+		filter.cell = std::stoi(arguments[2]);
+		for (const dtss::task_info &task : jobs.list(filter, why))
+			std::cout << task.id << "\n";
+	} else if (what == "submit") {
+		dtss::task task("greet");
+
+		task.queue = arguments[0];
+		jobs.submit(task, why);
+	} else if (what == "get") {
+		jobs.info(std::stoull(arguments[0]), why);
+	} else {
+		return false;
+	}
+	if (why)
+		std::cout << why.text << "\n";
+	return true;
+}
+
 int main(int, char **argv)
 {
 	std::string what = argv[2], line;
@@ -100,6 +132,8 @@ int main(int, char **argv)
 	if (std::getenv("WRAPPER_QUEUE") != nullptr)
 		options.queues.push_back(std::getenv("WRAPPER_QUEUE"));
 	dtss::node jobs = dtss::open(path, options);
+	if (query(jobs, what, argv + 3))
+		return 0;
 	if (what == "work") {
 		jobs.work(std::stoi(argv[3]), handle);
 		while (std::getline(std::cin, line))

@@ -6,6 +6,10 @@
 //	PATH do NAME COUNT ATTEMPTS  submits so many, with the payloads 0, 1, ..., and says what they leave
 //	PATH cancel                  one that goes on until it is told to stop
 //	PATH eta                     submits "greet" with a delay of 90 minutes, and prints its estimate in whole hours
+//	PATH result ID               prints "waiting", and then "done" when the task has succeeded
+//	PATH list LIMIT BEFORE CELL  prints the IDs of one page, or the error; 0 and -1 are the defaults
+//	PATH submit QUEUE            prints only an error
+//	PATH get ID                  likewise
 //
 // WRAPPER_QUEUE restricts a worker to one queue. The task "parent" submits "greet" and returns its result.
 package main
@@ -160,6 +164,25 @@ func main() {
 		eta(ctx, jobs)
 	case "cancel":
 		cancel(ctx, jobs)
+	case "result":
+		fmt.Println("waiting")
+		_, err := jobs.Result(ctx, uint64(numbers[0]))
+		check(err)
+		fmt.Println("done")
+	case "list":
+		filter := dtss.Filter{Limit: numbers[0], Before: uint64(numbers[1])}
+		if cell := uint8(numbers[2]); numbers[2] >= 0 {
+			filter.Cell = &cell
+		}
+		var page []dtss.Info
+		page, err = jobs.List(ctx, filter)
+		for _, task := range page {
+			fmt.Println(task.ID)
+		}
+	case "submit":
+		_, err = jobs.Submit(ctx, dtss.Task{Name: "greet", Queue: os.Args[3]})
+	case "get":
+		_, err = jobs.Get(ctx, uint64(numbers[0]))
 	default:
 		var all []uint64
 		for i := 0; i < numbers[1]; i++ {
@@ -176,5 +199,8 @@ func main() {
 				fmt.Println(string(result))
 			}
 		}
+	}
+	if err != nil {
+		fmt.Println(err)
 	}
 }

@@ -107,7 +107,8 @@ def cancel():
 def eta():
     job = greet.options(delay=5400).submit(b"")
     estimate = job.eta()
-    hours = [int((at.likely.timestamp() - time.time()) / 3600) if at else -1 for at in (estimate.start, estimate.finish)]
+    hours = [int((at.likely.timestamp() - time.time()) / 3600) if at else -1
+             for at in (estimate.start, estimate.finish)]
     print(estimate.status, *hours, estimate.note.split(":")[0])
 
 
@@ -120,4 +121,26 @@ def do(name, count, attempts):
             print(f"task {job.id}: {error.state}: {error.detail.replace('ValueError: ', '')}")
 
 
-{"work": work, "cancel": cancel, "eta": eta, "do": do}[sys.argv[2]](*sys.argv[3:])
+def result(id):
+    print("waiting", flush=True)
+    q.job(int(id), raw=True).result()
+    print("done")
+
+
+def jobs(limit, before, cell):
+    for job in q.jobs(limit=int(limit), before=int(before) or None, cell=None if cell == "-1" else int(cell)):
+        print(job.id)
+
+
+def reporting(function):
+    def run(*arguments):
+        try:
+            function(*arguments)
+        except dtss.Refused as error:
+            print(error)
+    return run
+
+
+{"work": work, "cancel": cancel, "eta": eta, "do": do, "result": result, "list": reporting(jobs),
+ "submit": reporting(lambda queue: greet.options(queue=queue).submit(b"")),
+ "get": reporting(lambda id: q.job(int(id)).state)}[sys.argv[2]](*sys.argv[3:])

@@ -39,7 +39,7 @@ from ._attempt import Attempt, current, log, running, waiter
 from ._call import RawShape, Shape, from_json, name_of
 from ._control import Fatal, Retry, Snooze
 from ._info import Eta, JobInfo, JobProgress, TimeRange
-from ._interrupt import aside
+from ._interrupt import aside, deadline
 from ._lifecycle import Lifecycle
 from ._limits import KEEP, LimitInfo, QueueInfo
 from ._middleware import Call, Hooks, require_async, trace_context
@@ -73,6 +73,7 @@ __all__ = ["open", "Queue", "Task", "Job", "Jobs", "Progress", "Attempt", "curre
            "Failed", "Stopped", "Uncommitted", "Fatal", "Retry", "Snooze", "Call", "JobInfo", "JobProgress",
            "QueueInfo", "LimitInfo", "Eta", "TimeRange"]
 WAIT_S = 0.25  # A wait for a job is cut into slices of this length, so that Ctrl-C is heard.
+OVERRUN_S = 1  # After the timeout of a wait, the scheduler has this long to report the job's state.
 SKEW_NS = 60 * 10 ** 9  # With a scheduler of release 0.2, delays this close count as equal for an idempotency key.
 TOKEN_MAX = 2048
 REVIVAL_POLLS, REVIVAL_POLL_S = 100, 0.01
@@ -104,9 +105,10 @@ class Failed(Error):
             reason = (f"its worker died or lost contact in {view.lost} attempts (lost_max); if the job crashes the "
                       "interpreter, a worker with --processes reports the signal")
         name = f"{job} (retried as job {view.id})" if view.id not in (0, job.id) else job
+        text = f"{name} cancelled" if reason == "cancel" else f"{name} {view.state}: {reason}"
         if job._keyed and current():
-            reason += f"; its key returns the same job in every attempt, so run `dtss retry {view.id}` first"
-        super().__init__(f"{name} {view.state}: {reason}")
+            text += f"; its key returns the same job in every attempt, so run `dtss retry {view.id}` first"
+        super().__init__(text)
         self.state, self.detail = view.state, view.detail
 
 
@@ -204,9 +206,9 @@ class Job(Generic[R]):
         Raises Failed if the job did not succeed, and TimeoutError if it has not finished after `timeout` seconds.
         """
         until = None if timeout is None else time.monotonic() + timeout
-        view, attempt = self._latest(self._resolve(timeout), with_result=True), waiter()
+        view, attempt = self._poll(self._resolve(timeout), None, until, timeout, with_result=True), waiter()
         while not view.ended:
-            if attempt:
+            if attempt and not view.down_since:
                 attempt._check_wait(self.queue, view.id)
             with attempt._waiting(self.queue, view.id) if attempt else nullcontext():
                 view = self._block(view, until, timeout)
@@ -226,37 +228,62 @@ class Job(Generic[R]):
                     raise Stopped("the job was cancelled or lost its lease")
                 left = WAIT_S if until is None else until - time.monotonic()
                 if left <= 0:
-                    raise TimeoutError(f"{self} did not finish within {timeout} s")
+                    raise self._timeout(timeout, view.detail if view.down_since else "")
                 if loop is not None and id in loop.jobs:  # This call is blocking the loop that runs the job.
                     loop.pump()
                     view = self._latest(id)
                 else:
-                    view = self._latest(id, int(min(left, WAIT_S) * 1000) + 1)
+                    view = self._poll(id, view, until, timeout, min(left, WAIT_S))
         return view
+
+    def _timeout(self, timeout: Optional[float], reason: str) -> TimeoutError:
+        return TimeoutError(f"{self} did not finish within {timeout} s" + (f": {reason}" if reason else ""))
+
+    def _poll(self, id: int, last: Optional[View], until: Optional[float] = None, timeout: Optional[float] = None,
+              wait_s: float = 0, with_result: bool = False) -> View:
+        """Like _latest(), but for a wait: the job of an unreachable cell counts as unfinished for 60 seconds."""
+        began = time.monotonic()
+        try:
+            return self._latest(id, int(wait_s * 1000) + 1 if wait_s else 0, with_result,
+                                None if until is None else max(until, began) + OVERRUN_S)
+        except TimeoutError:
+            raise self._timeout(timeout, "the scheduler or the job's cell does not respond") from None
+        except Refused as error:
+            since = last.down_since if last and last.down_since else began
+            is_down = error.code == c.DTSS_E_NOT_LEADER and str(error).startswith("cell ")
+            if not is_down or time.monotonic() - since >= c.DTSS_LINK_PATIENCE_MS / 1000:
+                raise
+            time.sleep(max(0, began + wait_s - time.monotonic()))
+            return View("", False, "", 0, str(error), id, down_since=since)
 
     def __await__(self) -> Generator[Any, None, R]:
         return self._wait().__await__()
 
     async def _wait(self) -> R:
-        view, attempt = await _aside(self._view), waiter()
+        view, attempt = await _aside(lambda: self._poll(self.id, None)), waiter()
         while not view.ended:
             async with AsyncExitStack() as stack:
                 if attempt:
-                    await _aside(attempt._check_wait, self.queue, view.id)
+                    if not view.down_since:
+                        await _aside(attempt._check_wait, self.queue, view.id)
                     await stack.enter_async_context(attempt._awaiting(self.queue, view.id))
                 id, ended = view.id, self.queue._watch(view.id)
-                while not (view := await _aside(self._latest, id)).ended and view.id == id:
-                    await asyncio.wait([ended], timeout=10)  # the news may be lost with a connection
+                while not (view := await _aside(self._poll, id, view)).ended and view.id == id:
+                    if view.down_since:
+                        await asyncio.sleep(WAIT_S)
+                    else:
+                        await asyncio.wait([ended], timeout=10)  # the news may be lost with a connection
         return await _aside(self._result, view)
 
     def _view(self) -> View:
         return self._latest(self.id)
 
-    def _latest(self, id: int, wait_ms: int = 0, with_result: bool = False) -> View:
+    def _latest(self, id: int, wait_ms: int = 0, with_result: bool = False, until: Optional[float] = None) -> View:
         """Follow a job that did not succeed to its newest manual retry."""
         hub, polls = self.queue._hub, 0
         try:
-            view = hub.task_with_result(id) if with_result else hub.task(id, wait_ms)
+            with nullcontext() if until is None else deadline(until):
+                view = hub.task_with_result(id) if with_result else hub.task(id, wait_ms)
         except Refused as error:
             if error.code != c.DTSS_E_NOT_FOUND:
                 raise
@@ -798,7 +825,7 @@ class Queue:
 
     def jobs(self, *, state: Union[str, Sequence[str], None] = None, queue: Optional[str] = None,
              task: Union[str, Task[Any, Any], None] = None, labels: Optional[Mapping[str, str]] = None,
-             before: Optional[int] = None, limit: int = 100) -> List[JobInfo]:
+             before: Optional[int] = None, limit: int = 100, cell: Optional[int] = None) -> List[JobInfo]:
         """
         Return the newest jobs that match all given filters, newest first.
 
@@ -806,9 +833,11 @@ class Queue:
         queue   name of a queue (default: all queues)
         task    a task or its name
         labels  labels that the job must have
-        before  only jobs with a lower ID; pass the last ID of one page to get the next page
+        before  only jobs that are older than the job with this ID; pass the last ID of one page to get the next page
+        cell    only jobs of this cell, so that the other cells may be down; see the man page dtss_cells(7)
         """
-        return _info.find(self._hub, state, queue, task.name if isinstance(task, Task) else task, labels, before, limit)
+        name = task.name if isinstance(task, Task) else task
+        return _info.find(self._hub, state, queue, name, labels, before, limit, cell)
 
     def queues(self) -> List[QueueInfo]:
         """Return the settings and job counts of all queues, sorted by name."""

@@ -93,7 +93,8 @@ def eta_of(eta: Any, text: bytes) -> Eta:
 
 
 def find(hub: Hub, state: Union[str, Sequence[str], None], queue: Optional[str], name: Optional[str],
-         labels: Optional[Mapping[str, str]], before: Optional[int], limit: int) -> List[JobInfo]:
+         labels: Optional[Mapping[str, str]], before: Optional[int], limit: int,
+         cell: Optional[int]) -> List[JobInfo]:
     """The scheduler filters by one label, and this function by the others."""
     query = c.dtss_task_query(ctypes.sizeof(c.dtss_task_query), order=c.DTSS_ORDER_NEWEST)
     for each in [] if state is None else [state] if isinstance(state, str) else list(state) or [""]:
@@ -109,11 +110,14 @@ def find(hub: Hub, state: Union[str, Sequence[str], None], queue: Optional[str],
         if not isinstance(before, int) or not 1 <= before < 2 ** 53:
             raise ValueError(f"before={before!r}: expected the ID of a job")
         query.after = before
+    if cell is not None and (type(cell) is not int or not 0 <= cell <= 255):
+        raise ValueError(f"cell={cell!r}: expected a cell number from 0 to 255")
     _options.number(int, 1)("limit", limit)
     found: List[JobInfo] = []
     while len(found) < limit:
         query.limit = c.DTSS_LIST_MAX if len(wanted) > 1 else min(limit - len(found), c.DTSS_LIST_MAX)
-        found += [job for job in hub.find(query, info_of) if wanted <= job.labels.items()]
+        page = hub.find(query, -1 if cell is None else cell, info_of)
+        found += [job for job in page if wanted <= job.labels.items()]
         if not query.after:
             break
     return found[:limit]

@@ -9,10 +9,11 @@ import asyncio
 import os
 import sys
 import threading
+import time
 import weakref
-from contextlib import suppress
-from queue import SimpleQueue
-from typing import Any, Callable, List, Optional, Tuple, TypeVar
+from contextlib import contextmanager, suppress
+from queue import Empty, SimpleQueue
+from typing import Any, Callable, Iterator, List, Optional, Tuple, TypeVar
 
 from ._signals import start_thread
 
@@ -22,6 +23,7 @@ LOOP_CALLS_MAX = 32  # An event loop has at most so many threads busy.
 
 _idle: List[SimpleQueue[Any]] = []  # the inboxes of threads that have nothing to do
 _limits: weakref.WeakValueDictionary[asyncio.AbstractEventLoop, asyncio.Semaphore] = weakref.WeakValueDictionary()
+_local = threading.local()
 os.register_at_fork(after_in_child=_idle.clear)
 
 
@@ -53,15 +55,30 @@ def unwrap(outcome: Tuple[R, Optional[BaseException]]) -> R:
     return value
 
 
+@contextmanager
+def deadline(until: Optional[float]) -> Iterator[None]:
+    """After that monotonic time, interruptibly() in this thread abandons its call and raises TimeoutError."""
+    outer, _local.until = getattr(_local, "until", None), until
+    try:
+        yield
+    finally:
+        _local.until = outer
+
+
 def interruptibly(function: Callable[..., R], *arguments: Any) -> R:
-    if threading.current_thread() is not threading.main_thread() or sys.is_finalizing():
+    until = getattr(_local, "until", None)
+    if (until is None and threading.current_thread() is not threading.main_thread()) or sys.is_finalizing():
         return function(*arguments)
     done: SimpleQueue[Tuple[R, Optional[BaseException]]] = SimpleQueue()
     try:
         _start(function, arguments, done.put)
     except RuntimeError:  # Python 3.12 starts no thread from an atexit handler.
         return function(*arguments)
-    return unwrap(done.get())
+    try:
+        outcome = done.get(timeout=until and min(max(0, until - time.monotonic()), threading.TIMEOUT_MAX))
+    except Empty:
+        raise TimeoutError from None
+    return unwrap(outcome)
 
 
 async def aside(function: Callable[..., R], *arguments: Any) -> R:

@@ -117,6 +117,7 @@ class View(NamedTuple):
     owner: str = ""
     image_digest: str = ""
     result: Optional[bytes] = None  # only from task_with_result()
+    down_since: float = 0  # If set, the job's cell has been unreachable since this monotonic time; `detail` says why.
 
 
 def view_of(got: Any) -> View:
@@ -205,7 +206,13 @@ class Hub:
         """Makes a call that may wait for the server. The lambda keeps this hub alive until the call has returned."""
         if not self._linked:
             return function(self._hub, *arguments)
-        return self._explained(interruptibly(lambda: function(self._hub, *arguments)))
+        return self._explained(interruptibly(lambda: self._name_cell(function(self._hub, *arguments))))
+
+    def _name_cell(self, code: int) -> int:
+        """Call this in the thread that has made the request."""
+        if code in UNREACHABLE and _lib.hub_cell_problem(message := self._message()):
+            _ok(code, message)
+        return code
 
     def _call(self, begin: Callable[..., int], argument: Any) -> Any:
         """Return a struct hub_reply, or None if the caller must use _ask(). This usually needs no helper thread."""
@@ -286,7 +293,8 @@ class Hub:
         reply = self._call(_lib.hub_call_result, task)
         if reply is None:
             return self.task(task)
-        _ok(self._explained(reply.error))
+        if self._explained(reply.error) < 0:
+            raise Refused(reply.error, reply.message.decode(errors="replace") if reply.error in UNREACHABLE else "")
         view = view_of(reply.task)
         if view.state != "succeeded" or reply.result_attempt != max(1, view.attempts):
             return view
@@ -298,9 +306,9 @@ class Hub:
         _ok(self._ask(_lib.hub_describe, task, ctypes.byref(first)))
         return _converted(first, convert, _lib.hub_entries_free)[0]
 
-    def find(self, query: Any, convert: Callable[[Any], T]) -> List[T]:
+    def find(self, query: Any, cell: int, convert: Callable[[Any], T]) -> List[T]:
         first = ctypes.POINTER(c.hub_entry)()
-        self._request(_lib.hub_find, query, ctypes.byref(first))
+        self._request(_lib.hub_find, query, cell, ctypes.byref(first))
         return _converted(first, convert, _lib.hub_entries_free)
 
     def _request(self, function: Callable[..., int], argument: Any, *outputs: Any) -> int:

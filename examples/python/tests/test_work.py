@@ -339,7 +339,7 @@ def test_result_waits_so_long():
     with pytest.raises(TimeoutError, match="job 1 did not finish within 0.05 s"):
         job.result(timeout=0.05)
     job.cancel()
-    with pytest.raises(dtss.Failed, match="job 1 cancelled"):
+    with pytest.raises(dtss.Failed, match="^job 1 cancelled$"):
         job.result()
     with pytest.raises(dtss.Refused, match="^job 99 was not found: it does not exist"):
         q.job(99).result()

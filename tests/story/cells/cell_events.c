@@ -15,6 +15,8 @@ static const char *const scenarios[] = {
 	"output_results_and_the_past_come_from_the_cell_of_the_task",
 	"a_dead_cell_is_named_and_holds_up_nothing_else",
 	"the_cli_waits_for_many_tasks_of_several_cells",
+	"wrappers_list_the_newest_tasks_of_all_cells",
+	"wrappers_name_an_unreachable_cell_and_wait_for_it",
 	"wrappers_wait_for_tasks_of_another_cell",
 };
 

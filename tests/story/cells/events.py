@@ -7,6 +7,7 @@ import json
 import os
 import re
 import subprocess
+import sys
 from collections import namedtuple
 from pathlib import Path
 
@@ -271,20 +272,76 @@ def wrapper(language, cell, *arguments):
     return process
 
 
+def languages():
+    return [language for language in ("cpp", "go", "python") if (CLIENTS / f"wrapper-{language}").exists()]
+
+
+def each_wrapper(cell, *arguments):
+    return [wrapper(language, cell, *map(str, arguments)) for language in languages()]
+
+
+def outputs(clients):
+    return [client.communicate(timeout=WAIT_S)[0] for client in clients]
+
+
+def wrappers_list_the_newest_tasks_of_all_cells():
+    a, b = two_cells()
+    tasks = [a.submit(queue=queue) for queue in ["far", "default", "default", "far", "far", "default"]][::-1]
+    for arguments, expected in [((3, 0, -1), tasks[:3]), ((9, tasks[2], -1), tasks[3:]),
+                                ((9, 0, 1), [task for task in tasks if cell_of(task) == 1])]:
+        for output in outputs(each_wrapper(a, "list", *arguments)):
+            same(output.split(), [str(task) for task in expected])
+
+
+def wrappers_name_an_unreachable_cell_and_wait_for_it():
+    a, b = two_cells()
+    near, far = a.submit(), a.submit(queue="far")
+    script = "import asyncio, dtss, sys; job = dtss.open(sys.argv[1]).job(int(sys.argv[2]), raw=True)\n"
+
+    def python(code):
+        command = [sys.executable, "-uc", script + code, a.url.replace("http", "dtss"), str(far)]
+        process = cleanup.enter_context(subprocess.Popen(
+            command, env={**os.environ, "PYTHONPATH": os.environ["DTSS_PYTHON"]}, stdout=subprocess.PIPE, text=True))
+        cleanup.callback(process.kill)
+        return process
+
+    b.freeze()
+    submits, states = each_wrapper(a, "submit", "far"), each_wrapper(a, "get", far)
+    timed = "try: job.result(0.1)\nexcept TimeoutError as error: print(error)"
+    early = [python(timed)] if "python" in languages() else []
+    for output in outputs(submits):  # A client that starts slowly finds the link broken already.
+        assert re.fullmatch(r"cell 1 is unreachable: [^:;]*(; the outcome is unknown; .*)?\n", output), output
+    for output in outputs(states + each_wrapper(a, "list", 9, 0, -1)):
+        assert re.fullmatch(r"cell 1 is unreachable: [^:;]*\n", output), output
+    for output in outputs(each_wrapper(a, "list", 9, 0, 0)):
+        same(output, f"{near}\n")
+
+    waiting = each_wrapper(a, "result", far)
+    if early:
+        has(outputs(early)[0], "did not finish within 0.1 s", "cell")
+        waiting.append(python("async def wait(): print('waiting'); await job; print('done')\nasyncio.run(wait())"))
+    for client in waiting:
+        same(client.stdout.readline(), "waiting\n")
+    if early:
+        has(outputs([python(timed)])[0], "did not finish within 0.1 s: cell 1 is unreachable")
+    b.thaw()
+    b.agent("w")
+    same(outputs(waiting), ["done\n"] * len(waiting))
+
+
 def wrappers_wait_for_tasks_of_another_cell():
     """Go never polls, so it finishes only if the events arrive. They have to survive a restart of either cell."""
     a, b, c = deployment(3, {"default": "1"})
-    languages = [language for language in ("cpp", "go", "python") if (CLIENTS / f"wrapper-{language}").exists()]
     c.kill()
-    clients = [wrapper(language, a, "do", "greet", "1", "1") for language in languages]
+    clients = each_wrapper(a, "do", "greet", 1, 1)
     eventually(lambda: len(b.call("/tasks", headers={"Dtss-Cell": "1"})["tasks"]) == len(clients))
     for cell in a, b:
         cell.kill()
         cell.start()
         eventually(lambda: a.sees(0, 1))
     wrapper("cpp", b, "work", "2")
-    clients += [wrapper(language, a, "do", "greet", "20", "1") for language in languages]
-    for client, count in zip(clients, [1] * len(languages) + [20] * len(languages)):
+    clients += each_wrapper(a, "do", "greet", 20, 1)
+    for client, count in zip(clients, [1] * len(languages()) + [20] * len(languages())):
         same(client.communicate(timeout=WAIT_S)[0], "".join(f"hello, {i}\n" for i in range(count)))
 
 

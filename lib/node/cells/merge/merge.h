@@ -109,6 +109,13 @@ void merge_names_done(struct dtss_node *n, struct dtss_time now, struct node_req
 /* --- tasks.c --- */
 /* Returns the members that can have tasks which match a valid query. */
 struct cell_set merge_query_cells(const struct dtss_node *n, const struct dtss_task_query *query);
+merge_asker merge_tasks_ask;
+/* Answers the request with the page. */
+void merge_tasks_respond(struct dtss_node *n, struct node_request *r, int64_t next_ns, uint64_t next);
+
+/* --- recent.c --- */
+/* Answers a FIND with the newest tasks of all cells that were submitted before query.after. */
+void merge_recent(struct dtss_node *n, struct dtss_time now, struct node_request *r);
 
 /* --- sequence.c: lists whose elements have ascending numbers in each cell, namely tasks and audit entries --- */
 /* Limits the cells and sets their positions, for a list that continues after an ID or at a cursor. Returns 0, or 1 after

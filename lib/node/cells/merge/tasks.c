@@ -4,7 +4,7 @@
 #include "codec/query.h"
 #include "node/cells/merge/merge.h"
 
-/* LIST and FIND. See sequence.c for the lists by ID. A list by finish time has the same order in all cells. */
+/* LIST and FIND. See sequence.c for the lists by ID, and recent.c. A list by finish time has the same order in all cells. */
 
 struct cell_set merge_query_cells(const struct dtss_node *n, const struct dtss_task_query *query)
 {
@@ -30,8 +30,8 @@ static const struct dtss_task_view *merge_task(struct merge_item item)
 	return item.source->answer->u.list.tasks[item.index];
 }
 
-static struct node_request *merge_tasks_ask(struct dtss_node *n, struct dtss_time now, struct node_request *r,
-					    uint32_t cell, size_t limit)
+struct node_request *merge_tasks_ask(struct dtss_node *n, struct dtss_time now, struct node_request *r, uint32_t cell,
+				     size_t limit)
 {
 	const struct merge *m = r->route;
 	struct dtss_task_query query = m->query;
@@ -44,7 +44,7 @@ static struct node_request *merge_tasks_ask(struct dtss_node *n, struct dtss_tim
 	return cell_ask(n, now, r, cell, &request, CELL_ASK_LOCAL, NULL);
 }
 
-static void merge_tasks_respond(struct dtss_node *n, struct node_request *r, struct spot next)
+void merge_tasks_respond(struct dtss_node *n, struct node_request *r, int64_t next_ns, uint64_t next)
 {
 	const struct merge *m = r->route;
 	const struct dtss_task_view **tasks =
@@ -64,15 +64,15 @@ static void merge_tasks_respond(struct dtss_node *n, struct node_request *r, str
 	}
 	r->answer.u.list.tasks = tasks;
 	r->answer.u.list.count = m->item_count;
-	r->answer.u.list.next = next.id;
-	r->answer.u.list.next_ns = next.ns;
+	r->answer.u.list.next = next;
+	r->answer.u.list.next_ns = next_ns;
 	merge_succeed(n, r);
 }
 
 static void merge_tasks_by_id(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
 	(void)now;
-	merge_tasks_respond(n, r, (struct spot){ 0, merge_sequence_next(r->route) });
+	merge_tasks_respond(n, r, 0, merge_sequence_next(r->route));
 }
 
 /* ---- interleaved ---- */
@@ -98,7 +98,7 @@ static void merge_tasks_by_submission(struct dtss_node *n, struct dtss_time now,
 		return;
 	merge_pick(r, merge_tasks_compare);
 	merge_sequence_cursor(r);
-	merge_tasks_respond(n, r, (struct spot){ 0, m->more ? UINT64_MAX : 0 });
+	merge_tasks_respond(n, r, 0, m->more ? UINT64_MAX : 0);
 }
 
 /* The page ends where the first cell has stopped searching. That cell's page may be empty. */
@@ -123,7 +123,9 @@ static void merge_tasks_by_finish(struct dtss_node *n, struct dtss_time now, str
 		s->more = 0;
 	}
 	merge_pick(r, merge_tasks_compare);
-	merge_tasks_respond(n, r, m->more ? merge_task_spot(m, m->items[m->item_count - 1]) : end);
+	if (m->more)
+		end = merge_task_spot(m, m->items[m->item_count - 1]);
+	merge_tasks_respond(n, r, end.ns, end.id);
 }
 
 /* ---- the request ---- */
@@ -133,6 +135,15 @@ static int merge_is_for_worker(const struct node_request *r, const struct dtss_t
 {
 	return r->answer.type == DTSS_REQUEST_LIST && r->guest != NULL && r->guest->incarnation != 0 &&
 	       query_unfinished_only(q) && q->queue == NULL && q->name == NULL && q->label_name == NULL;
+}
+
+/* The client libraries promise the newest tasks, and continue after an ID. */
+static int merge_is_recent(const struct node_request *r, const struct dtss_request *request)
+{
+	const struct merge *m = r->route;
+
+	return r->guest != NULL && m->descending && request->cursor == NULL && request->cell_flags == 0 &&
+	       m->query.id_count == 0 && cell_set_next(&m->cells, cell_set_next(&m->cells, 0) + 1) < DTSS_CELLS_MAX;
 }
 
 int merge_tasks(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_request *request)
@@ -157,6 +168,8 @@ int merge_tasks(struct dtss_node *n, struct dtss_time now, struct node_request *
 		node_answer_invalid(n, r, "cursor", "no cursor with a time range; continue with after");
 	else if (query_by_time(&q))
 		merge_ask_all(n, now, r, merge_tasks_ask, merge_sequence_share(m), merge_tasks_by_finish);
+	else if (merge_is_recent(r, request))
+		merge_recent(n, now, r);
 	else if (merge_sequence_seek(n, r, q.after, request->cursor))
 		return 1;
 	else if (request->cursor != NULL)

@@ -246,8 +246,9 @@ int cell_route_schedule(struct dtss_node *n, struct dtss_time now, struct node_r
 
 	if (request->u.schedule == NULL || size_import(&known, sizeof known, request->u.schedule) != 0)
 		return 0; /* Invalid requests are rejected as without cells. */
-	if (known.what == DTSS_SCHEDULE_PUT || known.what == DTSS_SCHEDULE_ADD)
-		return place_put(n, now, r, &known, stay);
+	if (known.what == DTSS_SCHEDULE_PUT || known.what == DTSS_SCHEDULE_ADD) /* Other roles are denied here. */
+		return (r->principal == NULL || r->principal->role <= DTSS_ROLE_SUBMITTER) &&
+		       place_put(n, now, r, &known, stay);
 	if (stay || known.what == DTSS_SCHEDULE_LIST || known.name == NULL || strlen(known.name) > DTSS_NAME_LEN_MAX)
 		return 0;
 	if (known.what == DTSS_SCHEDULE_SIGNAL) {

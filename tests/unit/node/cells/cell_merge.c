@@ -213,21 +213,93 @@ START_TEST(each_cell_applies_the_rights_of_the_caller)
 }
 END_TEST
 
-static size_t count_ready(struct dtss_node *client)
+static int ask_linked(struct dtss_node *client, struct dtss_request request)
 {
-	const struct dtss_request request = { .size = sizeof request,
-					      .type = DTSS_REQUEST_LIST,
-					      .u.list = { .states = 1U << DTSS_TASK_READY, .limit = 99 } };
-
+	request.size = sizeof request;
 	ck_assert_int_eq(dtss_node_request(client, net_now(&net), &request), 0);
 	for (int i = 0; dtss_node_answer(client, &answer) != 1; i++) {
 		ck_assert_int_lt(i, 1000);
 		net_pass(&net, 1);
 		ck_assert_int_eq(dtss_node_step(client, net_now(&net)), 0);
 	}
-	ck_assert_int_eq(answer.result, 0);
+	return answer.result;
+}
+
+static size_t count_ready(struct dtss_node *client)
+{
+	const struct dtss_request request = { .type = DTSS_REQUEST_LIST,
+					      .u.list = { .states = 1U << DTSS_TASK_READY, .limit = 99 } };
+
+	ck_assert_int_eq(ask_linked(client, request), 0);
 	return answer.u.list.count;
 }
+
+/* Pages as an application does, with the last ID of each page. */
+static size_t find_recent(uint32_t limit, uint64_t after)
+{
+	struct dtss_node *client = net_client(&net, 1, NULL);
+	struct dtss_task_query query = {
+		.size = sizeof query, .limit = limit, .order = DTSS_ORDER_NEWEST, .after = after
+	};
+	size_t count = 0;
+
+	do {
+		ck_assert_int_eq(
+			ask_linked(client, (struct dtss_request){ .type = DTSS_REQUEST_FIND, .u.find = &query }), 0);
+		ck_assert_uint_le(answer.u.list.count, limit);
+		ck_assert_uint_le(count + answer.u.list.count, FOUND_MAX);
+		for (size_t i = 0; i < answer.u.list.count; i++)
+			query.after = found[count++] = answer.u.list.tasks[i]->id.v;
+	} while (answer.u.list.next != 0);
+	dtss_node_close(client);
+	return count;
+}
+
+START_TEST(a_linked_client_gets_the_newest_tasks_of_all_cells)
+{
+	ck_assert_uint_eq(find_recent(_i, 0), TASKS);
+	for (size_t i = 0; i < TASKS; i++)
+		ck_assert_uint_eq(found[i], ids[TASKS - 1 - i]);
+	act(DTSS_REQUEST_CANCEL, ids[5]);
+	act(DTSS_REQUEST_REMOVE, ids[5]);
+	ck_assert_uint_eq(find_recent(_i, ids[5]), 5);
+	ck_assert_uint_eq(found[0], ids[4]);
+}
+END_TEST
+
+/* Most indices are created after the later tasks, and the retry of an index is newer than all of them. */
+START_TEST(late_indices_stay_next_to_their_array)
+{
+	const uint64_t array = submit(1, (struct dtss_task_spec){ .array = "0-149", .max_active = 1 });
+	uint64_t later[CELLS], retry;
+
+	for (uint32_t cell = 0; cell < CELLS; cell++)
+		later[cell] = submit(cell, (struct dtss_task_spec){ 0 });
+	for (uint64_t index = 1; index < 150; index++)
+		act(DTSS_REQUEST_CANCEL, array + index);
+	act(DTSS_REQUEST_RETRY, array + 1);
+	retry = answer.u.retry.v;
+	ck_assert_uint_eq(find_recent(_i == 0 ? 200 : _i, 0), 1 + CELLS + 151 + TASKS);
+	ck_assert_uint_eq(found[0], retry);
+	for (size_t i = 0; i < CELLS; i++)
+		ck_assert_uint_eq(found[1 + i], later[CELLS - 1 - i]);
+	for (size_t i = 0; i <= 150; i++)
+		ck_assert_uint_eq(found[1 + CELLS + i], array + 150 - i);
+}
+END_TEST
+
+START_TEST(a_worker_that_puts_a_schedule_learns_which_role_it_needs)
+{
+	const struct dtss_principal worker = { .size = sizeof worker, .name = "w", .role = DTSS_ROLE_WORKER };
+	const struct dtss_task_spec task = { .size = sizeof task, .name = "job" };
+	const struct dtss_schedule def = { .size = sizeof def, .name = "tick", .when = "@daily", .task = &task };
+	const struct dtss_schedule_request put = { .size = sizeof put, .what = DTSS_SCHEDULE_PUT, .schedule = &def };
+	const struct dtss_request request = { .type = DTSS_REQUEST_SCHEDULE, .u.schedule = &put, .principal = &worker };
+
+	ck_assert_int_eq(ask(1, request), DTSS_E_DENIED);
+	ck_assert_ptr_nonnull(strstr(answer.problem.expected, "submitter to change schedules"));
+}
+END_TEST
 
 START_TEST(an_application_worker_looks_only_at_its_own_cell)
 {
@@ -561,6 +633,9 @@ Suite *suite_unit_cell_merge(void)
 	tcase_add_test(tcase, a_malformed_cursor_is_rejected);
 	tcase_add_test(tcase, each_cell_applies_the_rights_of_the_caller);
 	tcase_add_test(tcase, an_application_worker_looks_only_at_its_own_cell);
+	tcase_add_loop_test(tcase, a_linked_client_gets_the_newest_tasks_of_all_cells, 1, TASKS + 2);
+	tcase_add_loop_test(tcase, late_indices_stay_next_to_their_array, 0, 4);
+	tcase_add_test(tcase, a_worker_that_puts_a_schedule_learns_which_role_it_needs);
 	tcase_add_test(tcase, a_bulk_operation_spares_tasks_after_its_bounds);
 	tcase_add_test(tcase, a_bulk_operation_continues_without_a_cursor);
 	tcase_add_test(tcase, a_missing_cell_stops_a_bulk_operation_before_any_change);
