@@ -1,18 +1,43 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include "base/check.h"
 #include "runtime/impl.h"
 
 /* Requests, whose answers any thread may find: it hands them to who waits. */
 
-static __thread char ask_cell_problem[HUB_MESSAGE_MAX]; /* of this thread's last request */
+/* Each thread keeps the cell's problem of its last request. A __thread variable would make the library need ld.so. */
+static pthread_once_t ask_key_once = PTHREAD_ONCE_INIT;
+static pthread_key_t ask_key;
+static int ask_has_key;
+
+static void ask_key_create(void)
+{
+	ask_has_key = pthread_key_create(&ask_key, free) == 0;
+}
+
+/* Returns the previous text, which the caller frees. Without memory, the new one is lost and the error names no cell. */
+static char *ask_swap_cell_problem(const char *text)
+{
+	char *previous, *copy;
+
+	if (pthread_once(&ask_key_once, ask_key_create) != 0 || !ask_has_key)
+		return NULL;
+	previous = pthread_getspecific(ask_key);
+	(void)pthread_setspecific(ask_key, NULL);
+	copy = text[0] != '\0' ? malloc(strlen(text) + 1) : NULL;
+	if (copy != NULL && pthread_setspecific(ask_key, memcpy(copy, text, strlen(text) + 1)) != 0)
+		free(copy);
+	return previous;
+}
 
 int hub_cell_problem(char *message)
 {
-	const int len = snprintf(message, HUB_MESSAGE_MAX, "%s", ask_cell_problem);
+	char *text = ask_swap_cell_problem("");
+	const int len = snprintf(message, HUB_MESSAGE_MAX, "%s", text != NULL ? text : "");
 
-	ask_cell_problem[0] = '\0';
+	free(text);
 	return len > 0;
 }
 
@@ -87,12 +112,13 @@ int hub_begin(struct hub *h, struct hub_ask *ask)
 int hub_ask(struct hub *h, struct hub_ask *ask, uint32_t type)
 {
 	pthread_cond_t came = PTHREAD_COND_INITIALIZER;
+	char cell_problem[HUB_MESSAGE_MAX];
 	int rc;
 
 	ask->request.type = type;
 	ask->came = &came;
-	ask->cell_problem = ask_cell_problem;
-	ask_cell_problem[0] = '\0';
+	ask->cell_problem = cell_problem;
+	cell_problem[0] = '\0';
 	if (ask->message != NULL)
 		ask->message[0] = '\0';
 	pthread_mutex_lock(&h->lock);
@@ -105,6 +131,8 @@ int hub_ask(struct hub *h, struct hub_ask *ask, uint32_t type)
 	}
 	pthread_mutex_unlock(&h->lock);
 	pthread_cond_destroy(&came);
+	ask->cell_problem = NULL;
+	free(ask_swap_cell_problem(cell_problem));
 	if (rc < 0 && ask->message != NULL && ask->message[0] == '\0')
 		snprintf(ask->message, HUB_MESSAGE_MAX, "%s", dtss_strerror(rc));
 	return rc;

@@ -86,7 +86,7 @@ static void watch_translate(struct call *call, const struct message *lines)
 		watch_check_after(call, content, lines->id);
 	}
 	call_send_message(call, &response.base);
-	if (is_end)
+	if (is_end && content)
 		watch_end(call, ((const Dtss__V1__WatchResponse__Gap *)content)->reason);
 	response_free(content);
 }
