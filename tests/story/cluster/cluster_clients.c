@@ -156,8 +156,8 @@ START_TEST(workers_keep_their_jobs_while_the_database_is_down)
 	ha_open_private(&h, 2, "lead_ms = 1000\nlease_ms = 8000\n"); /* A Raft member is silent while it starts. */
 	cli_shell_start(&h.c, &run,
 			PRELUDE JOBS_BEGIN
-			"touch ready; await 'test -e back'; dtss ls --state running | wc -l >running; "
-			"test $(cat running) = $n; " JOBS_END
+			"await 'test $(dtss ls --state running | wc -l) = $n'; touch ready; await 'test -e back'; "
+			"test $(dtss ls --state running | wc -l) = $n || { dtss ls; exit 1; }; " JOBS_END
 			"for id in $(seq $n); do dtss show --json $id; done | grep -c '\"cause\": *\"lost\"' || true; "
 			"exec 4>&-; wait");
 	cluster_file_appears(&h.c, "ready");
