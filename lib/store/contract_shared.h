@@ -3,6 +3,7 @@
 #define DTSS_STORE_CONTRACT_SHARED_H
 
 #include "store/contract.h"
+#include "store/ids_left.h"
 
 /* Further rules of the store contract, for stores that several schedulers share. */
 
@@ -49,14 +50,6 @@ static inline int contract_check_registration(const struct dtss_registration *r,
 			error = contract_check_text(r->settings[i].value, 0, DTSS_SETTING_LEN_MAX, size);
 	}
 	return error;
-}
-
-/* Returns the number of unused task IDs after next_task in its cell. next_task is 0 in an unused store. */
-static inline uint64_t contract_ids_left(uint64_t next_task)
-{
-	const uint64_t last = DTSS_CELL_LAST_ID(next_task != 0 ? DTSS_TASK_CELL(next_task - 1) : 0);
-
-	return next_task < last ? last - next_task : 0;
 }
 
 /*

@@ -11,6 +11,7 @@
 
 struct http_pair {
 	struct server server;
+	struct dtss_config config;
 	struct token token; /* none */
 	struct post_client client;
 };
@@ -27,6 +28,7 @@ static void http_pair_open(struct transport_pair *pair)
 	h->server.token = &h->token;
 	h->server.due_ns = DTSS_NEVER;
 	ck_assert_int_eq(server_open(&h->server, fd, &http_limits_default), 0);
+	h->server.sched = &h->config;
 	ck_assert_int_eq(mail_open(&h->server.mail, &pair->scheduler), 0);
 	ck_assert_int_eq(post_client_init(&h->client, url, ""), 0);
 	ck_assert_int_eq(long_poll_open(&pair->worker, &h->client, TRANSPORT_WORKER), 0);

@@ -321,7 +321,7 @@ void host_step(struct server *s)
 {
 	struct dtss_relayed request = { .size = sizeof request };
 
-	while (dtss_node_relayed(s->node, &request) == 1)
+	while (s->node && dtss_node_relayed(s->node, &request) == 1)
 		host_take(s, &request);
 	if (!s->host || (s->now.mono_ns < s->host->due_ns && !s->stopping && !s->standby))
 		return;

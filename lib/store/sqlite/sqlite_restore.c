@@ -8,7 +8,7 @@
 #include <unistd.h>
 #include <dtss/limits.h>
 #include <dtss/time.h>
-#include "store/contract_shared.h"
+#include "store/ids_left.h"
 #include "store/sqlite/sqlite_snapshot.h"
 
 /*

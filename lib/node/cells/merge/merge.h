@@ -109,7 +109,8 @@ void merge_names_done(struct dtss_node *n, struct dtss_time now, struct node_req
 /* --- tasks.c --- */
 /* Returns the members that can have tasks which match a valid query. */
 struct cell_set merge_query_cells(const struct dtss_node *n, const struct dtss_task_query *query);
-merge_asker merge_tasks_ask;
+struct node_request *merge_tasks_ask(struct dtss_node *n, struct dtss_time now, struct node_request *r, uint32_t cell,
+				     size_t limit);
 /* Answers the request with the page. */
 void merge_tasks_respond(struct dtss_node *n, struct node_request *r, int64_t next_ns, uint64_t next);
 
