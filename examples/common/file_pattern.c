@@ -43,7 +43,8 @@ static void unescape(char *to, const char *text)
 static int add(struct file_patterns *patterns, const char *text, struct problem *p)
 {
 	if (patterns->count == FILE_PATTERNS_MAX)
-		return problem_set(p, DTSS_E_INVALID, "expected braces that expand to at most %d patterns",
+		return problem_set(p, DTSS_E_INVALID,
+				   "the {a,b} alternatives expand to too many patterns; the limit is %d",
 				   FILE_PATTERNS_MAX);
 	if (strchr(text + strcspn(text, "*?"), '/'))
 		return problem_set(p, DTSS_E_INVALID, "expected wildcards only in the last component of the path");

@@ -41,7 +41,9 @@ static void daemon_reap(struct agent_daemon *d, struct dtss_time now)
 			continue;
 		(void)waitpid(info.si_pid, NULL, 0);
 		if (info.si_pid == d->guard.pid && guard_start(&d->guard, &d->journal) < 0)
-			log_line(LOG_WARNING, "the guard process died and cannot be restarted");
+			log_line(
+				LOG_WARNING,
+				"the guard process, which kills the tasks if the agent crashes, died and cannot be restarted");
 	}
 }
 
@@ -165,7 +167,7 @@ static void daemon_token_rejected(struct agent_daemon *d, const char *server)
 	const char *fix = "pass the scheduler's token with --token-file or DTSS_TOKEN";
 
 	if (s->joined && !s->token_file)
-		fix = "it may have been revoked, so run dtss cluster invite and restart the agent with the new line";
+		fix = "it may have been revoked, so run dtss cluster invite and restart the agent with the new invitation";
 	else if (d->was_up && s->token_file)
 		fix = "put a valid token into the token file and send SIGHUP";
 	if (d->was_up) {

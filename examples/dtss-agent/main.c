@@ -29,10 +29,12 @@ static const struct option_def defs[] = {
 	{ "resource", "NAME=AMOUNT",
 	  "offer a resource, e.g. licence=2; cpu, memory and gpu are detected automatically (repeatable)" },
 	{ "enforce", NULL, "limit each task to the memory and CPUs that it requests with --mem and --cpus" },
-	{ "address", "HOST:PORT", "advertise this address to /api/v1 placement clients (default: none)" },
+	{ "address", "HOST:PORT",
+	  "give this address to clients that ask the scheduler's /api/v1 to choose a worker and "
+	  "then contact it directly (default: none)" },
 	{ "work-dir", "DIR",
-	  "keep the journal and task directories in DIR (default: $XDG_STATE_HOME/dtss or "
-	  "~/.local/state/dtss; /var/lib/dtss for root)" },
+	  "keep the agent's state and the tasks' temporary directories in DIR (default: "
+	  "$XDG_STATE_HOME/dtss or ~/.local/state/dtss; /var/lib/dtss for root)" },
 	{ "path", "PATH", "search PATH for programs (default: " PATH_DEFAULT ")" },
 	{ "state-home", "DIR", "set XDG_STATE_HOME to DIR for tasks that run as the agent's user (default: unset)" },
 	{ "user", "NAME", "run tasks as user NAME (default: the agent's user)" },
@@ -47,15 +49,17 @@ static const struct option_def defs[] = {
 	{ "allow-host-network", NULL, "let container tasks use this machine's network" },
 	{ "pull-timeout", "SECONDS", "fail a task whose image takes longer than this to pull (default: 600)" },
 	{ "token-file", "FILE", "read the bearer token from FILE (default: the token in $DTSS_TOKEN)" },
-	{ "join", "LINE", "join a cluster and save the credentials; LINE comes from dtss cluster invite" },
+	{ "join", "LINE",
+	  "join a cluster and save the credentials; LINE is the invitation that dtss cluster invite prints" },
 	{ "ca", "FILE", "trust only the CA certificates in FILE (default: $DTSS_CA, then the system's CAs)" },
 	{ "client-cert", "FILE", "authenticate with the client certificate in FILE (default: $DTSS_CLIENT_CERT)" },
 	{ "client-key", "FILE", "read the client certificate's key from FILE (default: $DTSS_CLIENT_KEY)" },
-	{ "poll", NULL, "poll for work over HTTP instead of using the link protocol" },
+	{ "poll", NULL, "poll for work over HTTP instead of keeping a persistent connection" },
 	{ "grace", "SECONDS",
-	  "time between SIGTERM and SIGKILL; also how long running tasks get to finish at shutdown (default: 10)" },
+	  "wait this long between SIGTERM and SIGKILL when stopping a task, and for running tasks "
+	  "to finish when the agent shuts down (default: 10)" },
 	{ "file-quiet", "SECONDS",
-	  "treat a watched file as complete after it is unchanged for this long (default: 10)" },
+	  "trigger an --on-file schedule only after the file has been unchanged for this long (default: 10)" },
 	{ "log-format", "FORMAT", "log as text or json (default: text)" },
 	{ "log-file", "FILE", "log to FILE and rotate it to FILE.old at 8 MiB (default: stderr)" },
 };
@@ -372,8 +376,11 @@ static void tag_on(struct settings *s, char tag[DTSS_TAG_LEN_MAX + 1], const cha
 static int add_queue_tags(struct settings *s)
 {
 	if (s->queues.count > 0 && s->tag_count + s->queues.count > DTSS_WORKER_TAGS_MAX - 2)
-		return options_refuse(PROGRAM, "--queues: these queues need %zu of the %d tags; give fewer --tags",
-				      s->queues.count, DTSS_WORKER_TAGS_MAX - 2);
+		return options_refuse(
+			PROGRAM,
+			"--queues needs %zu tags to record the queue names, and an agent can have at most %d "
+			"tags in total; give fewer --tags",
+			s->queues.count, DTSS_WORKER_TAGS_MAX - 2);
 	for (size_t i = 0; i < s->queues.count; i++)
 		s->tags[s->tag_count++] = s->queues.tags[i];
 	return 0;

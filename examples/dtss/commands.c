@@ -30,12 +30,12 @@ const struct command commands[] = {
 	  "An array is listed as one task unless you give --indices.",
 	  0, 0, command_ls },
 	{ "show", "[ID]...",
-	  "Show the details and attempts of tasks.\n"
-	  "Select tasks by ID or with filters. A schedule's name stands for its latest task.",
+	  "Show the details and attempts of tasks.\nSelect tasks by ID or with filters. In place "
+	  "of an ID, a schedule's name selects its latest task.",
 	  0, INT_MAX, command_show },
 	{ "logs", "[ID]...",
-	  "Print the output of tasks.\n"
-	  "Select tasks by ID or with filters. A schedule's name stands for its latest task.",
+	  "Print the output of tasks.\nSelect tasks by ID or with filters. In place of an ID, a "
+	  "schedule's name selects its latest task.",
 	  0, INT_MAX, command_logs },
 	{ "result", "ID", "Print the result of a task: the data that it wrote to the file $DTSS_RESULT.", 1, 1,
 	  command_result },
@@ -48,17 +48,17 @@ const struct command commands[] = {
 	  "dtss ls and dtss show display the progress while the task runs. A TOTAL of 0 means that the total is unknown.",
 	  2, 3, command_progress },
 	{ "wait", "[ID]...",
-	  "Wait for tasks to finish; exit with 0 if all of them succeeded.\n"
-	  "Select tasks by ID or with filters. A schedule's name stands for its latest task.",
+	  "Wait for tasks to finish; exit with 0 if all of them succeeded.\nSelect tasks by ID or "
+	  "with filters. In place of an ID, a schedule's name selects its latest task.",
 	  0, INT_MAX, command_wait },
 	{ "why", "[ID]...",
-	  "Explain why a task is not running, or why it failed.\n"
-	  "Select tasks by ID or with filters. A schedule's name stands for its latest task.",
+	  "Explain why a task is not running, or why it failed.\nSelect tasks by ID or with "
+	  "filters. In place of an ID, a schedule's name selects its latest task.",
 	  0, INT_MAX, command_why },
 	{ "eta", "[ID]...",
-	  "Estimate when tasks start and finish.\n"
-	  "The estimate uses the durations of earlier tasks with the same name; see dtss_planning(7). "
-	  "Select tasks by ID or with filters. A schedule's name stands for its latest task.",
+	  "Estimate when tasks start and finish.\nThe estimate uses the durations of earlier tasks "
+	  "with the same name; see dtss_planning(7). Select tasks by ID or with filters. In place "
+	  "of an ID, a schedule's name selects its latest task.",
 	  0, INT_MAX, command_eta },
 	{ "cancel", "[ID]...",
 	  "Cancel tasks and stop their processes.\n"
@@ -111,8 +111,9 @@ const struct command commands[] = {
 	  "A key is listed while an unfinished task names it, or if it has an override.",
 	  0, 1, command_limit_ls },
 	{ "limit set", "KEY",
-	  "Override the limits that tasks specify for a key.\n"
-	  "The change applies immediately, even to waiting tasks. The value none removes an override. See dtss_limits(7).",
+	  "Override the limit that tasks specify for a concurrency or rate key.\nThe change "
+	  "applies immediately, even to waiting tasks. The value none removes an override. See "
+	  "dtss_limits(7).",
 	  1, 1, command_limit_set },
 	{ "stats", "", "Print the scheduler's statistics.", 0, 0, command_stats },
 	{ "what-if", "",
@@ -128,8 +129,9 @@ const struct command commands[] = {
 	  "MEMBER is an ID or a URL from dtss cluster status. The remaining members must have a majority; see dtss_raft(7).",
 	  1, 1, command_cluster_remove },
 	{ "cluster recover", "DIR",
-	  "Make a stopped Raft member a cluster of one, after the majority was lost.\n"
-	  "Changes that this member lacks are lost. Without --yes, it only prints how far the member's log goes; see dtss_raft(7).",
+	  "Rebuild a Raft cluster that lost its majority from one stopped member.\nChanges that "
+	  "this member lacks are lost. Without --yes, the command only prints the term and index "
+	  "of the member's last log entry; see dtss_raft(7).",
 	  1, 1, command_cluster_recover },
 	{ "cluster init", "",
 	  "Set up a scheduler that other machines reach over TLS.\n"
@@ -141,9 +143,10 @@ const struct command commands[] = {
 	  "The printed command works only once. NAME sets the worker's name.",
 	  0, 1, command_cluster_invite },
 	{ "cell add", "URL",
-	  "Add the scheduler at URL as another cell.\n"
-	  "Start that dtssd with an unused --cell number and an empty store. The cell gets work once you place a queue there with dtss queue set --cells. "
-	  "For a cell that is already in the map, the command updates the address. See dtss_cells(7).",
+	  "Scale out: add the scheduler at URL as another cell (shard).\nStart that dtssd with an "
+	  "unused --cell number and an empty store. The cell gets work once you place a queue "
+	  "there with dtss queue set --cells. For a cell that was added before, the command "
+	  "updates the address. See dtss_cells(7).",
 	  1, 1, command_cell_add },
 	{ "cell ls", "",
 	  "List the cells with their state, load and queues.\n"
@@ -247,8 +250,9 @@ const struct command commands[] = {
 	  "Without FILE, check the file given by --path, or else the store of dtss up.",
 	  0, 1, command_store },
 	{ "store copy", "SOURCE TARGET",
-	  "Copy a stopped store to a new one of any kind, and verify it.\n"
-	  "Each store is a file name, sqlite:FILE, postgres:CONNINFO, a postgres:// or redis:// URL, or raft:DIR. TARGET must be new.",
+	  "Copy a stopped scheduler's store to a new store of any kind, and verify it.\nEach store "
+	  "is a file name, sqlite:FILE, postgres:CONNINFO, a postgres:// or redis:// URL, or "
+	  "raft:DIR. TARGET must be new.",
 	  2, 2, command_store_copy },
 };
 const size_t command_count = LENGTH(commands);
@@ -260,11 +264,11 @@ static const struct {
 } options[] = {
 	{ { "name", "NAME", "select tasks with this name" }, FILTER_COMMANDS },
 	{ { "search", "TEXT", "select tasks whose name contains TEXT, ignoring case" }, FILTER_COMMANDS },
-	{ { "key", "KEY", "select tasks that were submitted with this key" }, FILTER_COMMANDS },
+	{ { "key", "KEY", "select tasks that were submitted with this idempotency key" }, FILTER_COMMANDS },
 	{ { "queue", "QUEUE", "select tasks in this queue" }, FILTER_COMMANDS },
 	{ { "label", "NAME[=VALUE]", "select tasks with this label" }, FILTER_COMMANDS },
 	{ { "state", "STATE,STATE", "select tasks in one of these states, such as running,failed" }, FILTER_COMMANDS },
-	{ { "cause", "CAUSE,CAUSE", "select tasks whose state has one of these causes, such as timeout" },
+	{ { "cause", "CAUSE,CAUSE", "select tasks by the reason for their state, such as timeout or out_of_memory" },
 	  FILTER_COMMANDS },
 	{ { "worker", "WORKER", "select tasks that are or were assigned to this worker" }, FILTER_COMMANDS },
 	{ { "owner", "NAME", "select tasks that were submitted with the token NAME" }, FILTER_COMMANDS },
@@ -286,7 +290,7 @@ static const struct {
 	{ { "owner", "NAME", "list only the schedules that the token NAME owns" }, "schedule.ls" },
 	{ { "mine", NULL, "list only the schedules that you own" }, "schedule.ls" },
 	{ { "owner", "NAME", "make the token NAME the schedule's owner (admins only)" }, "schedule.edit" },
-	{ { "owner", "NAME", "list only shared keys and the keys that token NAME owns" }, "limit.ls" },
+	{ { "owner", "NAME", "list only the keys that apply to the tasks of the token NAME" }, "limit.ls" },
 	{ { "task", "ID", "select the events of this task, or of this array and its indices" }, "events" },
 	{ { "group", "GROUP", "select the events of the tasks in this group" }, "events" },
 	{ { "queue", "QUEUE", "select the events of the tasks in this queue" }, "events" },
@@ -296,11 +300,15 @@ static const struct {
 	{ { "tail", "NUMBER", "print the last NUMBER events (default: 20) (-n)" }, "events" },
 	{ { "after", "EVENT", "print all events after event number EVENT, instead of the last ones" }, "events" },
 	{ { "json", NULL, "print each event as one line of JSON" }, "events" },
-	{ { "cell", "NUMBER", "ask only this cell (default: all cells)" },
+	{ { "cell", "NUMBER",
+	    "use only this cell, which is one shard of a scaled-out deployment; see dtss_cells(7) "
+	    "(default: all cells)" },
 	  FILTER_COMMANDS " stats top workers drain cordon uncordon audit group.ls queue.ls limit.ls schedule.ls" },
 	{ { "cell", "NUMBER", "replay the tasks of this cell; required if there are several cells" }, "what-if" },
 	{ { "interval", "DURATION", "measure the rates and update the screen every DURATION (default: 2s)" }, "top" },
-	{ { "retried", NULL, "with --state, also select tasks that 'dtss retry' has replaced" }, "ls rm" },
+	{ { "retried", NULL,
+	    "also select tasks that were already retried with 'dtss retry', which --state otherwise leaves out" },
+	  "ls rm" },
 	{ { "indices", NULL, "also list each index of an array as a separate task" }, "ls" },
 	{ { "all", NULL, "select all tasks that the command applies to" }, FILTER_VERBS },
 	{ { "dry-run", NULL, "report what would be affected, but change nothing" }, FILTER_VERBS },
@@ -339,8 +347,7 @@ static const struct {
 	{ { "attempt", "NUMBER", "print the output of this attempt (default: the latest)" }, "logs" },
 	{ { "tail", "NUMBER", "print only the last NUMBER lines" }, "logs" },
 	{ { "stderr", NULL, "print the task's stderr instead of its stdout" }, "logs" },
-	{ { "at", "EVENT",
-	    "explain the task's state as of event number EVENT; the \"seq\" line of dtss stats shows the latest event number" },
+	{ { "at", "EVENT", "explain the task's state at a past moment, given as an event number from dtss events" },
 	  "why" },
 	{ { "number", "NUMBER", "show NUMBER run times (default: 5) (-n)" }, "cron.next" },
 	{ { "tz", "ZONE", "time zone of the expression (default: local)" }, "cron.next" },
@@ -358,7 +365,8 @@ static const struct {
 	{ { "key", "KEY", "idempotency key: a signal sent again with the same KEY is ignored" }, "signal" },
 	{ { "tz", "ZONE", "time zone of the jobs that have no CRON_TZ (default: local)" }, "schedule.import" },
 	{ { "read-only", NULL,
-	    "never let the scheduler write to the table (recommended). You must then delete processed rows yourself. To get the SQL for that, rerun this command" },
+	    "keep the scheduler from writing to FILE (recommended). Processed rows then stay in the "
+	    "table; to delete them, run this command again and execute the SQL that it prints" },
 	  "outbox" },
 	{ { "list", NULL, "list the registered outboxes and their status" }, "outbox" },
 	{ { "remove", NULL, "stop taking tasks from FILE; the file is not changed" }, "outbox" },
@@ -383,14 +391,18 @@ static const struct {
 	{ { "host", "NAME", "a DNS name or IP address at which other machines reach this one (required) (repeatable)" },
 	  "cluster.init" },
 	{ { "yes", NULL, "recover the member, instead of only inspecting it (-y)" }, "cluster.recover" },
-	{ { "cells", "N,N", "place the queue in these cells; the queue must have no unfinished tasks" }, "queue.set" },
+	{ { "cells", "N,N",
+	    "place the queue in these cells (shards, see dtss_cells(7)); the queue must have no unfinished tasks" },
+	  "queue.set" },
 	{ { "cell-token-file", "FILE", "read an admin token of the new cell from FILE" }, "cell.add" },
 	{ { "own-url", "URL",
-	    "the URL at which other cells reach cell 0, for the first cell that you add (default: detected)" },
+	    "tell the other cells to reach cell 0, the original scheduler, at URL; allowed only when "
+	    "you add the first cell (default: detected)" },
 	  "cell.add" },
-	{ { "force", NULL, "accept a restored store in place of the cell's earlier one" }, "cell.add" },
+	{ { "force", NULL, "add the cell again after its store was restored from a backup" }, "cell.add" },
 	{ { "force", NULL,
-	    "forget the cell's task keys; if the cell is unreachable, also give up its tasks and schedules" },
+	    "remove the cell even if it still holds idempotency keys or is unreachable; those keys, "
+	    "and the tasks and schedules of an unreachable cell, are lost" },
 	  "cell.rm" },
 	{ { "port", "PORT", "listen on this port (default: 8443)" }, "cluster.init" },
 	{ { "start", NULL, "also start the scheduler in the background; dtss down stops it" }, "cluster.init" },

@@ -18,8 +18,9 @@ static json_int_t last_of_schedule(struct cli *cli, const char *name)
 	json_int_t id = rc == 0 ? task_number(call.json, "last_task") : 0;
 
 	if (rc == 0 && task_text(call.json, "last_group")[0]) {
-		say("schedule %s runs a workflow; its last run is the group %s", name,
-		    task_text(call.json, "last_group"));
+		say("schedule %s runs a workflow, so its name does not select a single task; select its last "
+		    "run with --group %s",
+		    name, task_text(call.json, "last_group"));
 		id = 0;
 	} else if (rc == 0 && id <= 0)
 		say("schedule %s has not run yet", name);

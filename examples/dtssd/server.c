@@ -327,7 +327,8 @@ static int take_body(struct exchange *x, const char *data, size_t len)
 		while (cap <= x->body_len)
 			cap *= 2;
 		if (x->server->bodies + (cap - x->body_cap) > HTTP_BODIES_MAX) {
-			problem_set(&p, DTSS_E_NOMEM, "too many long bodies at once");
+			problem_set(&p, DTSS_E_NOMEM,
+				    "the scheduler is receiving too many large requests at once; try again later");
 			reply_problem(x, &p);
 			return 0;
 		}

@@ -82,11 +82,13 @@ static void tell_cells(const struct server *s, struct told *told)
 		if (reachable != 0)
 			told->missed[cell] = 0;
 		else if (told->missed[cell] < CELL_MISSES && ++told->missed[cell] == CELL_MISSES)
-			log_line(LOG_WARNING, "cell %u %s", cell,
-				 cell != s->sched->cell ?
-					 "is unreachable; dtss cell ls shows the reason" :
-					 "has a restored or replaced store, so the other cells reject its requests; "
-					 "to accept it, send dtss cell add --force with its URL to cell 0");
+			log_line(
+				LOG_WARNING, "cell %u %s", cell,
+				cell != s->sched->cell ?
+					"is unreachable; dtss cell ls shows the reason" :
+					"has a restored or replaced store, so the other cells reject its requests; to accept "
+					"that store, run dtss cell add --force with this cell's URL, and with the URL of cell 0 "
+					"in --url");
 	}
 }
 

@@ -159,10 +159,10 @@ static int check_debounce(const struct dtss_task_spec *spec, struct dtss_problem
 		return problem_say(ret, DTSS_E_INVALID, "debounce",
 				   "an ordinary task; an array or a failure handler cannot be debounced", 0);
 	if (waits_for_others(spec)) /* It would cancel the waiting task at once, and might never run itself. */
-		return problem_say(
-			ret, DTSS_E_INVALID, "debounce",
-			"a task that waits for no other task and no signal; let a task that waits submit the debounced one",
-			0);
+		return problem_say(ret, DTSS_E_INVALID, "debounce",
+				   "a task that waits for no other task and no signal; if you need both, submit the "
+				   "debounced task from a task that does the waiting",
+				   0);
 	return DTSS_OK;
 }
 

@@ -27,7 +27,8 @@ int posix_upgrade_begin(struct posix_wire *wire, struct dtss_time now)
 
 	/* After a failed write, the read still finds the TLS alert that explains it. */
 	if (posix_wire_write(wire, wire->head, (size_t)len, &sent) == 0 && sent != (size_t)len)
-		return posix_wire_fail(wire, DTSS_E_CLOSED, "the connection did not accept the request");
+		return posix_wire_fail(wire, DTSS_E_CLOSED,
+				       "could not send the whole connection request to the scheduler");
 	wire->head_len = 0;
 	wire->head[0] = '\0';
 	wire->state = POSIX_UPGRADING;

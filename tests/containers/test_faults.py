@@ -86,7 +86,7 @@ def test_a_task_runs_again_if_the_engine_stops_its_container(cluster, engine, op
     wait_output(cluster, task, "ready")
     engine.request("POST", f"/containers/{only_container(engine)['Id']}/{operation}")
     first, _ = attempts_when(cluster, task, "succeeded")
-    assert first["cause"] == "released" and "from outside" in first["detail"]
+    assert first["cause"] == "released" and "by something other than the agent" in first["detail"]
 
 
 @pytest.mark.parametrize("path", ["/images/", "/containers/create", "/start"])

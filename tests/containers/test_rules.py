@@ -54,7 +54,7 @@ def test_an_image_cannot_turn_a_group_into_another(new_cluster, engine):
         os.setgroups(groups)
     assert run_script(cluster, "id -G").stdout == "0 4242\n"
     done = cluster.run("--image", "localhost/groups:1", "--network", "none", "--", "id", "-G")
-    assert done.stdout == "0 4242\n" or (done.stdout == "" and "does not have the user and group IDs" in done.stderr)
+    assert done.stdout == "0 4242\n" or (done.stdout == "" and "not start with the user and group IDs" in done.stderr)
 
 
 def test_volumes_must_be_below_an_allowed_path(new_cluster, engine):

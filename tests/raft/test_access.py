@@ -32,7 +32,8 @@ def test_joining_needs_an_admin_and_replication_needs_the_secret(site):
     good = second.credential()
     assert peer(good[:-1] + ("1" if good[-1] == "0" else "0")) == (401, "the cluster secret is wrong")
     assert peer(first.credential()) == (
-        401, f"the request is for a former member at this URL, which the member {second.identity()[0]} has replaced")
+        401, "the request is for a Raft member that used to run at this URL; "
+        f"the URL now belongs to the member {second.identity()[0]}")
     stranger = site.member().start()
     assert "different Raft clusters" in peer(second.credential(stranger.identity()[1]))[1]
     assert peer(good)[0] == 101

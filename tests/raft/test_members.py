@@ -19,7 +19,7 @@ def test_a_cluster_of_one_keeps_its_tasks_and_can_move(site):
     assert site.names([second]) == ["kept"]
     assert list(second.members()) == [second.url]
     second.stop()
-    assert "holds a cluster of its own" in second.fails("--join", one.url)
+    assert "already holds a separate Raft cluster" in second.fails("--join", one.url)
 
 
 def test_members_join_vote_and_restart_without_the_option(site):
@@ -57,7 +57,7 @@ def test_a_member_that_cannot_be_reached_does_not_vote(site):
     site.submit([one], "with a majority of one")
     until(lambda: f"it must be able to reach {closed}" in other.log(), "the new member explains its problem")
     other.stop()
-    assert "never caught up" in site.dtss([], "cluster", "recover", "--yes", other.dir, status=1)[1]
+    assert "never received all" in site.dtss([], "cluster", "recover", "--yes", other.dir, status=1)[1]
 
 
 def test_removal(site):
@@ -71,7 +71,7 @@ def test_removal(site):
     leader = site.leader([third, fourth])
     other = fourth if leader is third else third
     until(lambda: not leader.members()[first.url]["online"], "the stopped member counts as offline")
-    assert "no majority" in site.dtss([leader], "cluster", "remove", other.url, status=1)[1]
+    assert "not a majority" in site.dtss([leader], "cluster", "remove", other.url, status=1)[1]
     site.dtss([other], "cluster", "remove", first.url + "/")
     assert set(leader.members()) == {third.url, fourth.url}
     assert "was removed from its Raft cluster" in first.fails()
@@ -86,7 +86,7 @@ def test_a_member_that_has_lost_its_disk_rejoins_as_a_new_one(site):
     site.submit(members, "kept")
     lost.kill()
     shutil.rmtree(lost.dir / "log")
-    assert "has a replica but no log" in lost.fails()
+    assert "has a copy of the store but no Raft log" in lost.fails()
     shutil.rmtree(lost.dir)
     lost.start("--join", members[1].url)
     site.settle(members)

@@ -135,8 +135,9 @@ START_TEST(a_rule_that_says_nothing_is_refused)
 {
 	begin();
 	refused("keep = 7d, succeded 3d\n", "/conf:1: keep: unknown state \"succeded\" (did you mean succeeded?)");
-	refused("keep = failed\n", "/conf:1: keep: expected a limit in every rule, such as 7d");
-	refused("keep = 7d,\n", "expected a limit in every rule");
+	refused("keep = failed\n",
+		"/conf:1: keep: expected an age, a count or a size in every retention rule, such as 7d");
+	refused("keep = 7d,\n", "expected an age, a count or a size in every retention rule");
 	refused("keep = ready 7d\n", "not \"ready\"");
 	dtssd_again(&run, NULL);
 	end();

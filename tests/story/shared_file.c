@@ -238,7 +238,7 @@ START_TEST(a_file_that_a_program_has_for_itself_is_not_shared)
 		.size = sizeof config, .path = shared.path, .message = message, .message_cap = sizeof message
 	};
 	ck_assert_int_eq(dtss_node_open(&node, &config, dtss_now()), DTSS_E_BUSY);
-	ck_assert_ptr_nonnull(strstr(message, "does not share it"));
+	ck_assert_ptr_nonnull(strstr(message, "does not share the store"));
 	dtss_node_close(node);
 }
 END_TEST

@@ -69,7 +69,8 @@ static int file_check_typed(struct problem *p, const char *text)
 			rc = problem_set(p, DTSS_E_INVALID,
 					 "expected wildcards only in the last component of the path");
 		else if (text[0] == '{' && (one[0] == '/' || one[0] == '~'))
-			rc = problem_set(p, DTSS_E_INVALID, "expected the leading / or ~/ before the braces");
+			rc = problem_set(p, DTSS_E_INVALID,
+					 "put the leading / or ~/ outside the braces, as in '/{in,out}/*.csv'");
 		else if (one[0] == '~' && one[1] != '/' && strchr(one, '/'))
 			rc = problem_set(
 				p, DTSS_E_INVALID,
@@ -102,7 +103,9 @@ static int file_take(struct problem *p, json_t *schedule, const struct json_fiel
 	if (rc != 0)
 		return rc;
 	if (!dir || strlen(dir) > DTSS_NAME_LEN_MAX)
-		return problem_set(p, DTSS_E_INVALID, "expected a shorter, absolute path");
+		return problem_set(
+			p, DTSS_E_INVALID,
+			"the current or home directory is unknown or too long; write the pattern as an absolute path");
 	for (; *dir; *end++ = *dir++)
 		if (*dir == '{')
 			*end++ = '\\';
@@ -170,7 +173,8 @@ static const struct json_field asked_fields[] = {
 	  .option = { "every", "DURATION", "run at a fixed interval, e.g. 90s or 2h" } },
 	{ .name = "signal",
 	  .take = file_take,
-	  .option = { "on-file", "PATTERN", "run once per matching file, e.g. '/in/*.csv'; {} stands for its path" } },
+	  .option = { "on-file", "PATTERN",
+		      "run once per matching file, e.g. '/in/*.csv'; {} in the command stands for the file's path" } },
 };
 const struct json_shape json_schedule_asked = { .fields = asked_fields,
 						.count = sizeof asked_fields / sizeof asked_fields[0] };
@@ -287,7 +291,8 @@ static const struct json_field schedule_fields[] = {
 	  .about = "How to handle a scheduled time that a daylight saving change skips (default: "
 		   "run_at_transition)",
 	  .option = { "dst-gap", "RULE",
-		      "if a DST change skips the time: run_at_transition or skip (default: run_at_transition)" } },
+		      "what to do if a daylight saving change skips the scheduled time: run_at_transition or "
+		      "skip (default: run_at_transition)" } },
 	{ .name = "dst_fold",
 	  .kind = &kind_word,
 	  .read = rules_read,
@@ -298,27 +303,30 @@ static const struct json_field schedule_fields[] = {
 	  .about = "Which occurrence runs when a daylight saving change repeats a scheduled time "
 		   "(default: first)",
 	  .option = { "dst-fold", "RULE",
-		      "if a DST change repeats the time: first, second or both (default: first)" } },
+		      "which occurrence runs if a daylight saving change repeats the scheduled time: first, "
+		      "second or both (default: first)" } },
 	{ .name = "missed",
 	  .kind = &kind_word,
 	  AT(missed),
 	  .flags = JSON_ALWAYS,
 	  .words = &missed,
 	  .about = "Catch-up policy for scheduled times that were missed during downtime (default: run_once)",
-	  .option = { "missed", "RULE", "catch-up after downtime: run_once, skip or run_all (default: run_once)" } },
+	  .option = { "missed", "RULE",
+		      "how to handle runs that were missed during downtime: run_once, skip or run_all (default: run_once)" } },
 	{ .name = "missed_max",
 	  .kind = &kind_number,
 	  AT(missed_max),
 	  .max = DTSS_MISSED_RUNS_MAX,
 	  .about = "Maximum number of catch-up runs with run_all (default: 100)",
-	  .option = { "missed-max", "NUMBER", "maximum catch-up runs with run_all (default: 100)" } },
+	  .option = { "missed-max", "NUMBER",
+		      "with --missed run_all, catch up on at most NUMBER runs (default: 100)" } },
 	{ .name = "missed_ms",
 	  .kind = &kind_ms,
 	  AT(missed_ms),
 	  .max = DTSS_DURATION_MS_MAX,
 	  .about = "Missed times older than this are not caught up (default: 0, no limit)",
 	  .option = { "missed-within", "DURATION",
-		      "catch up only on times missed within DURATION (default: no limit)" } },
+		      "catch up only on runs that were due in the last DURATION (default: no limit)" } },
 	{ .name = "overlap",
 	  .kind = &kind_word,
 	  AT(overlap),

@@ -115,7 +115,8 @@ static const struct json_field queue_settings_fields[] = {
 	{ RATE(struct dtss_queue_settings), .flags = JSON_NULLABLE,
 	  .about =
 		  "How often the queue's tasks may start, as N/PERIOD or N/PERIOD:BURST; null or none removes the limit",
-	  .option = { "rate", "N/PERIOD[:BURST]", "start at most N tasks in each PERIOD, e.g. 10/s or 100/5m" } },
+	  .option = { "rate", "N/PERIOD[:BURST]",
+		      "start at most N tasks in each PERIOD, e.g. 10/s or 100/5m; up to BURST of them may start at once" } },
 	{ SETTING(struct dtss_queue_settings, max_waiting, UINT32_MAX),
 	  .about = "Submissions beyond this many waiting tasks are rejected; null removes the limit",
 	  .option = { "max-waiting", "N", "reject submissions while N tasks are waiting" } },
@@ -156,18 +157,20 @@ static const struct json_field limit_settings_fields[] = {
 	  .about =
 		  "Replaces the rate that tasks specify for the key, as N/PERIOD or N/PERIOD:BURST; null or none removes the override",
 	  .option = { "rate", "N/PERIOD[:BURST]",
-		      "start at most N tasks with this rate key in each PERIOD, e.g. 10/s" } },
+		      "start at most N tasks with this rate key in each PERIOD, e.g. 10/s; up to BURST of them "
+		      "may start at once" } },
 	{ .name = "owner",
 	  .kind = &kind_text,
 	  JSON_AT(struct dtss_limit_settings, owner),
 	  .min = 1,
 	  .about = "Change only this owner's key (default: the keys of all owners)",
-	  .option = { "owner", "NAME", "change only the key of the token NAME (default: the keys of all owners)" } },
+	  .option = { "owner", "NAME",
+		      "change the limit only for the tasks of the token NAME (default: all owners)" } },
 	{ .name = "shared",
 	  .kind = &kind_truth,
 	  JSON_AT(struct dtss_limit_settings, shared),
 	  .about = "True: the tasks of all owners count against one key. False: each owner has its own key.",
-	  .option = { "shared", NULL, "count the tasks of all owners against one key" } },
+	  .option = { "shared", NULL, "make the tasks of all owners (tokens) share one limit for this key" } },
 };
 const struct json_shape json_limit_settings = { JSON_SHAPE("LimitSettings", limit_settings_fields,
 							   struct dtss_limit_settings) };
@@ -181,7 +184,7 @@ static int private_take(struct problem *p, json_t *object, const struct json_fie
 static const struct json_field limit_asked_fields[] = {
 	{ .name = "shared",
 	  .take = private_take,
-	  .option = { "private", NULL, "undo --shared, so that each owner has its own key" } },
+	  .option = { "private", NULL, "undo --shared, so that the limit applies to each owner separately" } },
 };
 const struct json_shape json_limit_asked = { .fields = limit_asked_fields, .count = 1 };
 

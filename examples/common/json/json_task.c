@@ -320,8 +320,8 @@ static const struct json_field task_fields[] = {
 	      "Working directory on the worker (default: the directory in the field here, or a new "
 	      "temporary directory)",
 	      OPTION("cwd", "DIR",
-		     "working directory on the worker (default: the current one if the worker has it, "
-		     "else a temporary one)")),
+		     "working directory on the worker (default: your current directory if the worker has it, "
+		     "otherwise a temporary directory)")),
 	MANY(tags, tag_count, kind_texts, 0, "Tags that a worker must have to run the task",
 	     OPTION("tag", "TAG", "require a worker that has TAG (repeatable)")),
 	MANY(resources, resource_count, kind_resources, 0, "Amount of each resource to reserve on the worker",
@@ -361,10 +361,13 @@ static const struct json_field task_fields[] = {
 	      "Run only if the group has failed; after_group must name the "
 	      "task's own group",
 	      OPTION("on-failure", NULL,
-		     "run only if another task in the group fails; give the group's name to both --group and --after-group")),
+		     "make this task the failure handler of a group: it waits for the group's other tasks and "
+		     "runs only if one of them failed. Use it with --group NAME --after-group NAME")),
 	PLAIN(notify_run, kind_text, 0, 0, "0.2",
 	      "Shell command that runs with /bin/sh as a separate task when this task finishes",
-	      OPTION("notify-run", "COMMAND", "run COMMAND when the task finishes; DTSS_ENDED_* holds the outcome")),
+	      OPTION("notify-run", "COMMAND",
+		     "run COMMAND when the task finishes; it gets the outcome in environment variables such "
+		     "as DTSS_ENDED_STATE")),
 	{ .name = "notify_on",
 	  .kind = &kind_word_set,
 	  .read = ended_read,
@@ -381,7 +384,9 @@ static const struct json_field task_fields[] = {
 	  JSON_AT(struct dtss_task_spec, array),
 	  .since = "0.2",
 	  .about = "Indices of a task array, such as 1-1000, 0-99:10 or 1,5,9-12; the task runs once per index",
-	  .option = { "array", "INDICES", "run once per index, e.g. 1-1000, 0-99:10 or 1,5,9%2 (two at a time)" } },
+	  .option = { "array", "INDICES",
+		      "run once per index: a range (1-1000), a list (1,5,9) or a range with a step (0-99:10); "
+		      "append %2 to run two at a time" } },
 	PLAIN(max_active, kind_number, 0, DTSS_ARRAY_INDEX_MAX, "0.2",
 	      "Maximum number of array indices that are active at once (default: 0, no limit)",
 	      OPTION("max-active", "NUMBER", "run at most NUMBER array indices at once")),
@@ -443,7 +448,7 @@ static const struct json_field task_fields[] = {
 	  JSON_MANY(struct dtss_task_spec, headers, header_count),
 	  .since = "0.3",
 	  .about = "Metadata for the task, such as a W3C traceparent; an idempotency key does not compare it",
-	  .option = { "header", "NAME=VALUE", "attach metadata, such as a traceparent (repeatable)" } },
+	  .option = { "header", "NAME=VALUE", "attach metadata, such as a W3C traceparent for tracing (repeatable)" } },
 	{ .name = "concurrency",
 	  .kind = &kind_concurrency,
 	  JSON_MANY(struct dtss_task_spec, concurrency, concurrency_count),
@@ -456,7 +461,8 @@ static const struct json_field task_fields[] = {
 	  .since = "0.3",
 	  .about = "For each key, how often tasks with that key may start, as N/PERIOD or N/PERIOD:BURST, such as 10/s",
 	  .option = { "rate", "KEY=N/PERIOD[:BURST]",
-		      "start at most N tasks with KEY per PERIOD, e.g. api=10/s (repeatable)" } },
+		      "start at most N tasks with KEY per PERIOD, e.g. api=10/s; up to BURST of them may start "
+		      "at once (repeatable)" } },
 	{ .name = "debounce",
 	  .kind = &kind_text,
 	  .take = json_debounce_take,
@@ -476,9 +482,13 @@ static const struct json_field task_fields[] = {
 	  .about = "The task starts after this long without a replacement; required with debounce" },
 	PLAIN(debounce_max_ms, kind_ms, 1, DTSS_DURATION_MS_MAX, "0.3",
 	      "Longest time for which replacements can delay the start (default: 10 times debounce_ms)",
-	      OPTION("debounce-max", "DURATION", "longest delay by --debounce (default: 10 times its DURATION)")),
+	      OPTION("debounce-max", "DURATION",
+		     "with --debounce, start after at most DURATION even if newer tasks keep arriving "
+		     "(default: 10 times the debounce duration)")),
 	PLAIN(fair_key, kind_text, 1, 0, "0.3", "Tenant of the task; the tenants of a queue share its slots equally",
-	      OPTION("fair-key", "KEY", "the task's tenant; each KEY gets an equal share of the queue's slots")),
+	      OPTION("fair-key", "KEY",
+		     "assign the task to the tenant KEY, such as a customer; the tenants of a queue share its "
+		     "slots equally")),
 	{ .name = "prefer_tags",
 	  .kind = &kind_texts,
 	  JSON_MANY(struct dtss_task_spec, prefer_tags, prefer_tag_count),

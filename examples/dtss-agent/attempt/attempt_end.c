@@ -55,8 +55,9 @@ static void attempt_remarks(struct attempt *a)
 						       "no permission to enter the submitter's directory",
 			       utf8_cut(name, sizeof name, a->here));
 	if (a->spawn.foreign_env)
-		attempt_remark(a,
-			       "ran without the submitter's environment: here_env does not belong to the task's owner");
+		attempt_remark(
+			a,
+			"ran without the submitter's environment: the file that holds it does not belong to the task's owner");
 	if (lost > 0) {
 		log_line(LOG_WARNING, "task %llu: %llu bytes of output could not be delivered to the scheduler",
 			 (unsigned long long)a->kin.task, (unsigned long long)lost);

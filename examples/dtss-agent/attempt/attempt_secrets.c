@@ -29,8 +29,9 @@ static int add_secret(struct attempt *a, const struct attempts *all, const char 
 		err = secret_refuse(a->detail, name, "the secrets of a task are limited to %d bytes in total",
 				    SECRETS_BYTES_MAX);
 	if (!err && has_agent_token(all, value))
-		err = secret_refuse(a->detail, name,
-				    "the value contains the agent's own token, which no task may have");
+		err = secret_refuse(
+			a->detail, name,
+			"the secret's value contains the agent's own token, which must not be passed to a task");
 	if (!err)
 		err = secrets_add(&a->secrets, name, value, 0);
 	if (!err)

@@ -133,7 +133,7 @@ static void container_explained(struct container *c, int out_of_memory, int know
 	if (out_of_memory)
 		container_ran_out_of_memory(c);
 	if (c->outcome.cause == DTSS_CAUSE_NONE) {
-		container_fail(c, DTSS_CAUSE_RELEASED, 0, "the container was killed from outside");
+		container_fail(c, DTSS_CAUSE_RELEASED, 0, "the container was killed by something other than the agent");
 		return;
 	}
 	if (!known)
@@ -202,7 +202,8 @@ static void container_exited(struct container *c, int status)
 		c->outcome = (struct dtss_outcome){ .cause = DTSS_CAUSE_SIGNAL, .signal = (uint32_t)WTERMSIG(status) };
 	/* X3: a process that handles SIGTERM may exit with code 0 and leave its work unfinished. */
 	if (c->interrupted)
-		container_fail(c, DTSS_CAUSE_RELEASED, 0, "the container was stopped from outside");
+		container_fail(c, DTSS_CAUSE_RELEASED, 0,
+			       "the container was stopped by something other than the agent");
 	else if (c->out_of_memory && !c->stopping)
 		container_explained(c, 1, 1);
 	else if (status == 0 || c->stopping)
@@ -253,7 +254,8 @@ void container_step(struct container *c, uint64_t now_ns, uint64_t *ret_again_ns
 int container_stop(struct container *c)
 {
 	if (c->state < CONTAINER_RUNNING) {
-		container_fail(c, DTSS_CAUSE_REJECTED, ECANCELED, "stopped before its container had started");
+		container_fail(c, DTSS_CAUSE_REJECTED, ECANCELED,
+			       "the task was stopped before its container had started");
 		c->stopping = 1;
 		return 1;
 	}

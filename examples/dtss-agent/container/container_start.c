@@ -274,8 +274,8 @@ static void start_accept(struct container *c)
 		return;
 	if (err == EPERM) {
 		container_fail(c, DTSS_CAUSE_START_FAILED, err,
-			       "the container does not have the user and group IDs of %s; check the image's /etc/group "
-			       "and the engine's user namespace settings",
+			       "the container did not start with the user and group IDs of user %s; check the image's "
+			       "/etc/group and the engine's user namespace settings",
 			       account->name);
 	} else if (err || (err = start_hand_over(c, pid)) != 0) {
 		start_reject(c, err);

@@ -98,9 +98,12 @@ static int volume_check(struct volume *volume, const char *source, const struct 
 	if (err || !volume->source || !is_allowed(volume->source, roots))
 		return volume_refuse(
 			detail, source, EPERM,
-			"the source is not allowed; with symbolic links resolved, it must be below a path in the agent's --allow-volume");
+			"this host path may not be mounted; with symbolic links resolved, it must be below one "
+			"of the agent's --allow-volume paths");
 	if (!volume_path_is_plain(volume->source) || !volume_path_is_plain(volume->target))
-		return volume_refuse(detail, source, EINVAL, "the resolved paths must be UTF-8 and contain no colon");
+		return volume_refuse(
+			detail, source, EINVAL,
+			"with symbolic links resolved, the volume's paths must be UTF-8 and contain no colon");
 	if (is_within(volume->target + strspn(volume->target, "/") - 1, INIT_ROOT))
 		return volume_refuse(detail, volume->target, EPERM,
 				     INIT_ROOT " is reserved for the agent; choose another target");

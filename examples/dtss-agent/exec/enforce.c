@@ -168,7 +168,7 @@ static int enforce_find(struct cgroup_home *of, const struct cgroup_home *home, 
 	*of = *home;
 	if (home->version == 2)
 		return enforce_enable(home->path, controller, problem);
-	return problem_set(problem, -1, "the %s controller of control groups is not mounted", controller);
+	return problem_set(problem, -1, "the cgroup controller \"%s\" is not mounted", controller);
 }
 
 static int enforce_try(const struct enforcer *e, const struct cgroup_home *home, struct problem *problem)

@@ -50,9 +50,11 @@ static int credentials_check_join(const struct settings *s)
 	if (s->token_file)
 		return refuse(EXIT_USAGE, "--join", "the invitation provides the token; remove --token-file");
 	if (s->tls.ca && join_has_ca(s->join))
-		return refuse(EXIT_USAGE, "--join", "the line provides the CA; remove --ca");
+		return refuse(EXIT_USAGE, "--join", "the invitation provides the CA; remove --ca");
 	if (s->server && (addresses_check(s->server) || (addresses_tls_count(s->join) > 0 && !is_all_tls(s->server))))
-		return refuse(EXIT_USAGE, s->server, "expected https URLs in a --server after --join");
+		return refuse(
+			EXIT_USAGE, s->server,
+			"--server must be a valid address; if the --join invitation uses TLS, it must list only https:// URLs");
 	return 0;
 }
 

@@ -151,10 +151,10 @@ static void finder_log(struct address *a)
 	if (a->probe.status)
 		log_line(LOG_INFO, "cluster member %s is reachable", a->url);
 	else
-		log_line(
-			LOG_WARNING,
-			"cannot reach cluster member %s: %s; while it is listed, tasks cannot outlast a database outage",
-			a->url, a->probe.error);
+		log_line(LOG_WARNING,
+			 "cannot reach cluster member %s: %s; until it is reachable or leaves the cluster, a "
+			 "database outage stops this agent's tasks when their leases expire",
+			 a->url, a->probe.error);
 }
 
 /* A refusal may come from a proxy, or from this machine if the member advertises 127.0.0.1, while the member leads. */
@@ -241,7 +241,8 @@ void finder_log_silent(const struct finder *f, uint64_t now_ns)
 		if (a->listed && (!a->heard_ns || now_ns >= a->heard_ns + f->lease_ms / 2 * NS_PER_MS))
 			log_line(
 				LOG_WARNING,
-				"cluster member %s is silent and might be leading, so tasks cannot outlast their leases",
+				"cluster member %s does not respond and might be the leader, so this agent's tasks stop "
+				"when their leases expire",
 				a->url);
 }
 

@@ -60,9 +60,9 @@ const char *join_check(const char *line)
 		return "expected https://HOST:PORT#INVITATION, as dtss cluster invite prints it";
 	ca = join_certificates(line);
 	if (ca && (!ca[0] || ca[strspn(ca, BASE64URL "~")]))
-		return "the CA certificate in the line is damaged; copy the whole line from dtss cluster invite";
+		return "the CA certificate in the invitation is damaged; copy the whole line from dtss cluster invite";
 	if (ca && addresses_tls_count(server) != addresses_count(server))
-		return "expected only https URLs in a line that has a CA certificate";
+		return "expected only https URLs in an invitation that has a CA certificate";
 	return NULL;
 }
 
@@ -233,9 +233,10 @@ static int join_outcome(struct join *j, const char *line, const char *url, const
 			"%s rejected the invitation; it is wrong, expired or already used, so get a new one with dtss cluster invite",
 			url);
 	else if (post->leader[0])
-		problem_set(p, rc,
-			    "%s is not the leader (leader: %s); try again, or put the leader's URL into the line", url,
-			    post->leader);
+		problem_set(
+			p, rc,
+			"%s is not the leader (leader: %s); try again, or put the leader's URL into the --join argument",
+			url, post->leader);
 	else
 		problem_set(p, rc, "%s: %s (HTTP %ld)", url, error ? error : "unexpected response", post->status);
 	json_decref(body);

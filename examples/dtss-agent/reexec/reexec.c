@@ -74,7 +74,7 @@ static void check_step(struct agent_daemon *d, struct dtss_time now)
 	if (state == TOOL_RUNNING)
 		return;
 	if (state != TOOL_EXITED) {
-		reexec_abandon(d, now, "it did not complete its check of the options");
+		reexec_abandon(d, now, "the new program did not finish checking the agent's options");
 	} else if (strcmp(r->check.out, REEXEC_CHECK_PASSED) == 0) {
 		tool_fini(&r->check);
 		r->phase = REEXEC_WAITING;

@@ -156,7 +156,8 @@ static int change(struct cli *cli, const char *path, json_t *body, int prints_js
 	json_array_foreach (cells, i, cell) {
 		if (!is_unreachable(cell))
 			continue;
-		say("the change is stored, but not yet in cell %lld; cell 0 delivers it when the connection is back",
+		say("the change is saved, but cell %lld is unreachable; it receives the change automatically "
+		    "when it is reachable again",
 		    (long long)task_number(cell, "number"));
 		status = CLI_FAILED;
 	}

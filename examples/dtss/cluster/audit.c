@@ -107,7 +107,8 @@ static void print_end(struct report *r)
 	}
 	(void)fflush(stdout); /* The entries come before the warnings; main() reports write errors. */
 	json_object_foreach (r->gaps, log, gap)
-		say("this period is incomplete: the \"%s\" log no longer has its entries up to %s; see audit_bytes_max in dtssd.conf(5)",
+		say("some entries of this period are missing: the audit log \"%s\" has deleted its entries "
+		    "up to %s; to keep more, raise audit_bytes_max, see dtssd.conf(5)",
 		    log, task_text(gap, "until"));
 }
 

@@ -128,9 +128,10 @@ static int check_server(const struct plan *plan)
 		missing = (covers = certificate_covers(pem, given.hosts[i])) > 0 ? NULL : given.hosts[i];
 	free(pem);
 	if (missing)
-		say("%s exists, but %s%s; to replace it, remove it and %s first", plan->profile.paths[PROFILE_SERVER],
-		    covers < 0 ? "has expired" : "is not valid for ", covers < 0 ? "" : missing,
-		    plan->profile.paths[PROFILE_SERVER_KEY]);
+		say("the certificate %s exists, but %s%s; to create a new one, remove it and its key %s, and "
+		    "run this command again",
+		    plan->profile.paths[PROFILE_SERVER], covers < 0 ? "has expired" : "is not valid for ",
+		    covers < 0 ? "" : missing, plan->profile.paths[PROFILE_SERVER_KEY]);
 	return missing ? -1 : rc;
 }
 

@@ -76,10 +76,12 @@ int command_cluster_recover(struct cli *cli)
 	       (unsigned long long)log.member_count, log.member_count == 1 ? "member" : "members");
 	(void)fflush(stdout); /* main() reports write errors. */
 	if (cli->yes)
-		say("%s is now a cluster of one; start its dtssd, and add each other member with an empty directory and --join",
+		say("the member in %s is now the only member of its cluster; start its dtssd, then start "
+		    "each other member with an empty directory and --join",
 		    dir);
 	else
-		say("nothing was changed; repeat the command with --yes on the surviving member with the highest term, "
-		    "and then the highest index; changes that this member lacks will be lost");
+		say("nothing was changed. Run this command on each surviving member, and choose the one with "
+		    "the highest term (if tied, the highest index). Repeat the command there with --yes; "
+		    "changes that the chosen member lacks will be lost");
 	return cli->yes ? CLI_OK : CLI_FAILED;
 }

@@ -84,8 +84,8 @@ static int raft_is_available(const json_t *cluster, const json_t *leader)
 		leader_is_lost |= leader && !is_up && strcmp(task_text(member, "url"), task_text(leader, "url")) == 0;
 	}
 	if (voters > 0 && reachable <= voters / 2) {
-		say("there is no majority: the responding scheduler reaches %u of %u voters; start "
-		    "the others, or see \"Lost majority\" in dtss_raft(7)",
+		say("there is no majority: the responding scheduler reaches only %u of %u voting members; "
+		    "start the others, or see \"Lost majority\" in dtss_raft(7)",
 		    reachable, voters);
 		return 0;
 	}

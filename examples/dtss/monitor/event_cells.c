@@ -94,7 +94,7 @@ static enum outcome add_tail(struct reader *r, unsigned number, json_int_t lates
 	outcome = read_tail(r, latest, found);
 	r->call.cell = 0;
 	if (outcome == READ_OK && r->searched_from > 0)
-		say("searched only the events after %u:%lld; use --after to start earlier", number,
+		say("in cell %u, searched only the events after number %lld; use --after to start earlier", number,
 		    (long long)r->searched_from);
 	json_array_foreach (found, i, event)
 		if (json_object_set_new(event, "cell", json_integer(number)) != 0)
@@ -202,7 +202,7 @@ static int skip_evicted(struct event_cells *cells, const struct reader *r)
 
 	if (number >= DTSS_CELLS_MAX)
 		return 0;
-	say("the events after %lu:%lld are no longer stored; continuing from the present", number,
+	say("cell %lu no longer stores the events after number %lld; continuing with its new events", number,
 	    (long long)cells->all[number].after);
 	cells->all[number].after = -1;
 	return 1;

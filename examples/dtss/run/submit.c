@@ -125,8 +125,9 @@ static int report_changed_file(const struct jobs *jobs, size_t first, const json
 	if (!derived)
 		return 0;
 	say("line %zu: %s", jobs_line(jobs, i), reason + 2);
-	say("the file or the options have changed since --key %s was first used, so nothing from this line on was "
-	    "submitted; add new tasks only at the end of the file, or submit them with another key",
+	say("the file or the options have changed since --key %s was first used, so this line and "
+	    "the later ones were not submitted; add new tasks only at the end of the file, or use "
+	    "another --key",
 	    jobs->key);
 	return 1;
 }

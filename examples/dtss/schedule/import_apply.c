@@ -232,8 +232,9 @@ static int follow_former(struct apply *a, const struct import_job *job, const ch
 	const char *former = task_text(job->former, "name");
 	const int paused = json_object_get(a->paused, former) != NULL;
 
-	say("line %zu: treated as an edit of schedule %s, whose settings it keeps%s", job->line, former,
-	    paused ? "; it is paused until you use dtss schedule resume" : "");
+	say("line %zu: treated as a changed version of the existing schedule %s, so that schedule's "
+	    "settings are kept%s",
+	    job->line, former, paused ? "; it is paused until you use dtss schedule resume" : "");
 	return paused && !job->existing ? post_verb(a, name, "/pause") : 0;
 }
 
@@ -300,8 +301,8 @@ static int remove_gone(struct apply *a)
 		if (post_verb(a, name, "/remove") != 0)
 			return -1;
 		if (a->additions > 0 && json_object_get(a->paused, name))
-			say("warning: the removed schedule %s was paused, but the added ones are not; "
-			    "if one of them replaces it, pause it with dtss schedule pause",
+			say("warning: the removed schedule %s was paused, but the added schedules are not; if one of "
+			    "them is its replacement, pause that one with dtss schedule pause",
 			    name);
 		output_printf(stdout, "-\tremoved\t%s\n", name);
 	}

@@ -121,8 +121,8 @@ void import_pair_edited(struct import *im, json_t *schedules)
 				line_init(&lines[count++], im->jobs[i].schedule, &im->jobs[i]);
 		pair_lines(lines, old_count, count, pairs);
 	} else {
-		say("too many commands have changed to compare them; the new schedules do not keep the pauses and "
-		    "edits of the old ones");
+		say("too many crontab lines have changed to match them with the existing schedules, so they "
+		    "are imported as new schedules; earlier pauses and edits do not carry over");
 	}
 	free(lines);
 	free(pairs);

@@ -52,8 +52,9 @@ int saved_parameters_store(const struct cli *cli, const struct workflow *w)
 	json_object_foreach (saved, name, value) {
 		if (json_object_get(w->parameters, name))
 			continue;
-		say("%s has no parameter %s, which an earlier --set gave this schedule; "
-		    "add --set '' to discard all earlier values, and repeat those that you still need",
+		say("%s does not declare the parameter %s, but the schedule has a saved value for it; add "
+		    "--set '' to discard all saved values, then --set NAME=VALUE for each one that you still "
+		    "need",
 		    w->path, name);
 		return -1;
 	}

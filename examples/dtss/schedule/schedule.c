@@ -437,7 +437,8 @@ int command_signal(struct cli *cli)
 	if (rc != 0 && call.status && cells_response_is_partial()) {
 		call_tell(cli, &call);
 		if (call.own_key)
-			say("to deliver it to the other cells, repeat the command with --key %s", call.own_key);
+			say("to deliver the signal to the remaining cells, repeat the command with --key %s",
+			    call.own_key);
 	} else if (rc == 0 && cli->json)
 		print_json(call.json);
 	else if (rc == 0 && task_number(call.json, "schedules") + task_number(call.json, "tasks") == 0)

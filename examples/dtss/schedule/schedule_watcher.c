@@ -47,12 +47,13 @@ static int warn(const json_t *workers, const json_t *schedule, const char *name)
 	if (on_host && !schedule_owner(schedule)[0])
 		return 0;
 	if (on_host)
-		say("warning: the trigger of schedule %s is for the host \"%s\", but an agent with a worker token watches only "
-		    "for its own name; run dtss schedule edit %s --on %s",
+		say("warning: schedule %s will not be triggered: --on names the host \"%s\", but an agent "
+		    "that uses a worker token must be named by its worker name; run dtss schedule edit %s "
+		    "--on %s",
 		    title, name, title, task_text(on_host, "name"));
 	else
-		say("warning: no worker watches for the trigger of schedule %s, because no known agent named \"%s\" serves its "
-		    "queue; choose one from dtss workers with --on",
+		say("warning: nothing triggers schedule %s yet, because no known agent named \"%s\" serves "
+		    "its queue; set --on to a name from dtss workers",
 		    title, name);
 	return 1;
 }

@@ -279,7 +279,8 @@ static void note_unused(const struct cli *cli, const json_t *before)
 		use = " with --rate";
 	else
 		return;
-	say("note: no unfinished task%s%s uses the key \"%s\"%s; the setting applies to future tasks that do%s",
+	say("note: no unfinished task%s%s uses the key \"%s\"%s; the setting will apply to future "
+	    "tasks with that key%s",
 	    owner[0] ? " of " : "", owner, key, use, strchr(key, '*') ? " (* is not a wildcard)" : "");
 }
 

@@ -100,7 +100,8 @@ static int stop_submissions(struct copy_store *source, uint64_t epoch)
 		say("%s: a transaction that has called dtss.submit() is still open; stop the applications first",
 		    source->name);
 	else if (PQresultStatus(result) != PGRES_TUPLES_OK)
-		say("%s: cannot stop dtss.submit(): %s", source->name, message ? message : "the connection was lost");
+		say("%s: cannot block calls of the SQL function dtss.submit() for the copy: %s", source->name,
+		    message ? message : "the connection was lost");
 	else if (!stopped && check_submissions(source) == 0)
 		say("%s: dtss.submit() was called during the copy; stop the applications first", source->name);
 	PQclear(result);
@@ -112,8 +113,9 @@ static void print_omissions(struct copy_store *source)
 	long long rows = count_rows(source, "outbox"), permissions = count_rows(source, "submit_queues");
 
 	if (rows > 0 || permissions > 0)
-		say("warning: the tasks of dtss.submit() were copied, but not the SQL view \"submissions\" (rows: %lld) or the "
-		    "permissions from allow_submit() (rows: %lld); applications must now submit to the target",
+		say("warning: tasks submitted with the SQL function dtss.submit() were copied, but the view "
+		    "\"submissions\" (rows: %lld) and the permissions from allow_submit() (rows: %lld) were "
+		    "not; applications must now submit to the new store",
 		    rows, permissions);
 }
 
@@ -130,7 +132,8 @@ static int check_source(const struct copy_store *source)
 	(void)snprintf(restored, sizeof restored, "head WHERE lineage <> \"%s\".lineage()", source->schema);
 	count = count_rows(source, restored);
 	if (count > 0)
-		say("%s: the database was restored or promoted; run a scheduler on it once, and then copy it",
+		say("%s: the database was restored from a backup or promoted from a standby; start and stop "
+		    "a scheduler on it once, and then copy it",
 		    source->name);
 	return count == 0 ? 0 : -1;
 }

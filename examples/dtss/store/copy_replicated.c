@@ -230,8 +230,9 @@ static int open_raft_source(struct copy_store *source)
 	    open_file(source, &active) != 0)
 		return -1;
 	if (active != 0 && gmtime_r(&active, &utc) && strftime(when, sizeof when, "%F %T UTC", &utc) > 0)
-		say("warning: %s has the state of %s, when schedulers were still registered; if a majority kept running "
-		    "after that, copy the member that stopped last instead",
+		say("warning: the Raft member %s may be out of date: its data is from %s, when the cluster "
+		    "was still running; if a majority of the members ran for longer, copy the member that "
+		    "stopped last instead",
 		    source->name, when);
 	return 0;
 }

@@ -96,8 +96,9 @@ static int check_submissions(struct copy_store *source)
 		outbox[strcspn(outbox, "\r\n")] = '\0';
 	(void)fclose(file);
 	if (outbox[0])
-		say("%s: the outbox %s is registered, and the target would not read it; start the scheduler, let it take "
-		    "the waiting rows, and run dtss outbox --remove for each file in dtss outbox --list",
+		say("%s: this store takes tasks from the outbox %s, but the copy would not; start the "
+		    "scheduler, wait until it has processed the outbox's rows, and run dtss outbox --remove "
+		    "for each file in dtss outbox --list",
 		    source->name, outbox);
 	return outbox[0] ? -1 : 0;
 }

@@ -100,6 +100,7 @@ json_int_t followers_await(const struct cli *cli, const json_t *ids)
 		usleep(FOLLOWERS_LOOK_MS * 1000);
 	}
 	if (t.pending)
-		say("skipped dependents that may still be retried: %lld; they are not counted", (long long)t.skipped);
+		say("the count leaves out skipped dependent tasks (%lld), which the scheduler may still resubmit",
+		    (long long)t.skipped);
 	return (json_int_t)json_object_size(ids) - t.skipped;
 }

@@ -44,8 +44,9 @@ static void print_created(const struct cli *cli, const json_t *token, int first)
 		return;
 	say("this is the first token, so clients now need a token. If dtssd runs without --token-file, root and the "
 	    "scheduler's user still need none on its machine; see dtss_security(7)");
-	say("warning: each token has its own task keys, singletons and limit keys. If a client switches to a stored "
-	    "token, or is an outbox, and repeats an earlier key, the task runs again");
+	say("warning: idempotency keys, singletons and limit keys are separate for each token. A key "
+	    "that was used before now is not recognized when an outbox or a client with a new token "
+	    "repeats it, so that task runs again");
 }
 
 /* The options have put the role and the limits into cli->task. */
@@ -172,7 +173,8 @@ static int revoke_one(const struct cli *cli, const char *name)
 	if (rc == 0 && cli->json)
 		print_json(call.json);
 	if (rc == 0 && cells_missing_text()[0])
-		say("the token \"%s\" is revoked, but an unreachable cell accepts it until cell 0 reaches that cell again",
+		say("the token \"%s\" is revoked, but a cell is unreachable and keeps accepting the token "
+		    "until it reconnects to cell 0; see dtss cell ls",
 		    name);
 	if (rc == 0 &&
 	    (strcmp(task_text(call.json, "role"), "worker") != 0 || json_object_get(call.json, "takes_over")))

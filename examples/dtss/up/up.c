@@ -283,8 +283,8 @@ static int refuse_tls(const struct cli *cli, const struct home *h)
 		return 0;
 	if (h->scheduler.child > 0)
 		(void)service_end(&h->scheduler, "waiting for dtssd to stop");
-	say("dtss up does not support a scheduler with TLS; start that one with dtss cluster init --start, and add "
-	    "agents with dtss cluster invite");
+	say("dtss up does not support a scheduler with TLS; start such a scheduler with dtss cluster "
+	    "init --start, and add agents with dtss cluster invite");
 	return -1;
 }
 

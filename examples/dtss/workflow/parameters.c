@@ -225,20 +225,22 @@ static int check_typography(struct workflow *w, const struct node *n, enum text_
 	const char *found = use == TEXT_SCRIPT ? typography_in_script(n->text) : NULL;
 
 	if (found)
-		return workflow_wrong(w, n,
-				      "%s in a shell command; replace it with the ASCII character, or put it inside "
-				      "the shell's quotes if it is meant",
-				      found);
+		return workflow_wrong(
+			w, n,
+			"%s in a shell command; replace it with the ASCII character, or put it inside the "
+			"shell's quotes if it is intended",
+			found);
 	if (n->quoted)
 		return 0;
 	found = typography_in_value(n->text);
 	if (found)
 		return workflow_wrong(
-			w, n, "%s in a value; replace it with the ASCII character, or quote the value if it is meant",
+			w, n,
+			"%s in a value; replace it with the ASCII character, or quote the value if it is intended",
 			found);
 	found = use == TEXT_SCRIPT ? NULL : typography_in_key(n->text);
 	if (found)
-		workflow_warn(w, n, "%s in a value; quote the value if it is meant", found);
+		workflow_warn(w, n, "%s in a value; quote the value if it is intended", found);
 	return 0;
 }
 

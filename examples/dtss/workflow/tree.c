@@ -166,7 +166,7 @@ static void merge(struct tree *t, struct node *map, json_t *seen, const struct n
 			if (!json_object_get(seen, from->items[i]->text))
 				add_pair(t, map, seen, from->items + i);
 	} else {
-		tree_refuse(t, from->line, "<<: expected an alias of a mapping, such as *common");
+		tree_refuse(t, from->line, "the YAML merge key << needs an alias of a mapping, as in <<: *common");
 	}
 }
 

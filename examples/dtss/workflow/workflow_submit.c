@@ -216,7 +216,8 @@ static int prepare(const struct workflow *w, const char *key, size_t reserve, ch
 	size_t count = json_array_size(w->tasks);
 
 	if (snprintf(group, GROUP_SIZE, "%s-%s", w->name, key) >= GROUP_SIZE) {
-		say("%s: the workflow's name and key are too long for a group name", w->path);
+		say("%s: the group name, which is the workflow's name plus --key, is too long; shorten one of them",
+		    w->path);
 		return -1;
 	}
 	if (workflow_group(w, group) != 0) {

@@ -267,9 +267,10 @@ static int make_final(struct workflow *w, const struct node *definition, const j
 	json_array_foreach (json_object_get(own, "after"), i, dependency)
 		conditional |= strncmp(json_string_value(dependency), "any:", strlen("any:")) != 0;
 	if (conditional)
-		workflow_warn(w, definition,
-			      "%s may not run, because it has its own start_deadline or a dependency without any:",
-			      json_string_value(json_object_get(task, "name")));
+		workflow_warn(
+			w, definition,
+			"%s may not run, because it has its own start_deadline or a dependency without the prefix \"any:\"",
+			json_string_value(json_object_get(task, "name")));
 	return 0;
 }
 

@@ -131,8 +131,8 @@ static void reply_no_single_log(struct exchange *x)
 	struct problem p = { 0 };
 
 	problem_set(&p, DTSS_E_NOT_FOUND,
-		    "each cell has its own event log: read all of them with cursor=latest or cursor=0:0, or select one "
-		    "with the header Dtss-Cell");
+		    "each cell has its own event log: to read all logs, pass cursor=latest (new events) or "
+		    "cursor=0:0 (from the start); to read one, select its cell with the header Dtss-Cell");
 	reply_problem(x, &p);
 }
 

@@ -293,8 +293,10 @@ static void task_answered(struct exchange *x, size_t index, const struct dtss_an
 	} else if (x->relay && !x->relay->is_http && view->spec->array && !view->spec->array_of) {
 		/* Released HTTP clients rely on an empty response here, so only gRPC reports the error. */
 		problem_set(&p, DTSS_E_STATE,
-			    "task %s is an array: each index has its own output; request task %llu + INDEX", x->segment,
-			    (unsigned long long)DTSS_ARRAY_TASK(x->task, 0));
+			    "task %s is an array: each index has its own output; request an index by its task ID "
+			    "(index 0 would be task %llu, index 1 task %llu, and so on)",
+			    x->segment, (unsigned long long)DTSS_ARRAY_TASK(x->task, 0),
+			    (unsigned long long)DTSS_ARRAY_TASK(x->task, 1));
 		reply_problem(x, &p);
 	} else if (view->attempt_count >= (f->me.attempt ? f->me.attempt : 1)) {
 		if (!f->me.attempt)

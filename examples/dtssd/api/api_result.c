@@ -211,7 +211,7 @@ static void task_looked_at(struct exchange *x, size_t index, const struct dtss_a
 	struct dtss_task_links links = { .size = sizeof links };
 	const struct dtss_task_view *task = answer->u.task;
 	struct look *look = x->state;
-	char what[32], why[128];
+	char what[32], why[256];
 
 	(void)index;
 	if (look->agent && (answer->result == 0 || answer->result == DTSS_E_NOT_FOUND) &&
@@ -229,10 +229,11 @@ static void task_looked_at(struct exchange *x, size_t index, const struct dtss_a
 	if (!dtss_task_state_terminal(task->state)) {
 		not_ended(x, task);
 	} else if (task->state == DTSS_TASK_SUCCEEDED && links.indices.count > 0) {
-		snprintf(
-			why, sizeof why,
-			"is an array: each index has its own result; request task %llu + INDEX, which dtss calls ID[INDEX]",
-			(unsigned long long)DTSS_ARRAY_TASK(x->task, 0));
+		snprintf(why, sizeof why,
+			 "is an array: each index has its own result; request an index by its task ID (index 0 "
+			 "would be task %llu, index 1 task %llu, and so on), or as ID[INDEX] in the dtss command",
+			 (unsigned long long)DTSS_ARRAY_TASK(x->task, 0),
+			 (unsigned long long)DTSS_ARRAY_TASK(x->task, 1));
 		none(x, DTSS_E_NOT_FOUND, why);
 	} else if (task->state == DTSS_TASK_SUCCEEDED) {
 		snprintf(look->name, sizeof look->name, "%s", task->spec->name ? task->spec->name : "");
@@ -365,8 +366,9 @@ void api_worker_result(struct exchange *x)
 	x->delegated = parent_is(x, &parent, &index, group);
 	if (dtss_node_sched(x->server->node) && !x->delegated) {
 		problem_set(&p, DTSS_E_FENCED,
-			    "worker %s holds no attempt with fencing token %llu that depends on task %llu", x->segment,
-			    (unsigned long long)parent.fence, (unsigned long long)parent.of.v);
+			    "worker %s may fetch only the results that its running attempts depend on, but it runs "
+			    "no attempt with fencing token %llu that depends on task %llu",
+			    x->segment, (unsigned long long)parent.fence, (unsigned long long)parent.of.v);
 		reply_problem(x, &p);
 		return;
 	}

@@ -141,7 +141,7 @@ void api_session_code_create(struct exchange *x)
 
 	if (x->caller->proof == PROOF_COOKIE) { /* Otherwise a session could renew itself forever. */
 		problem_set(&p, DTSS_E_DENIED,
-			    "permission denied: a session cannot create a sign-in code; send a bearer token");
+			    "permission denied: a browser session cannot create a sign-in code; send a bearer token");
 		reply_problem(x, &p);
 	} else if (rc != 0) {
 		reply_failure(x, rc);

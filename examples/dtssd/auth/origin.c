@@ -95,6 +95,7 @@ unsigned origin_check_host(const struct exchange *x, struct problem *p)
 	    (s->membership && names_have(s->membership->advertise.host, host, len)) || is_in_certificate(x, host, len))
 		return 0;
 	problem_set(p, DTSS_E_INVALID,
-		    "Host: expected an address, localhost, or one of the names in the setting hosts");
+		    "Host: expected an IP address, localhost, or a name that is listed in the setting "
+		    "\"hosts\" of dtssd.conf");
 	return MHD_HTTP_MISDIRECTED_REQUEST;
 }

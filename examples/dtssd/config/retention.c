@@ -69,7 +69,8 @@ static int read_rule(struct dtss_retention_rule *rule, char *text, struct proble
 	for (char *word = strtok_r(text, " \t", &rest); word && rc == 0; word = strtok_r(NULL, " \t", &rest))
 		rc = read_word(rule, word, &limited, p);
 	if (rc == 0 && !limited)
-		return problem_set(p, DTSS_E_INVALID, "expected a limit in every rule, " EXAMPLE);
+		return problem_set(p, DTSS_E_INVALID,
+				   "expected an age, a count or a size in every retention rule, " EXAMPLE);
 	return rc;
 }
 

@@ -28,21 +28,24 @@ const struct option_def settings_options[] = {
 	  "$XDG_STATE_HOME/dtss or ~/.local/state/dtss; /var/lib/dtss for root)" },
 	{ "store-schema", "NAME", "keep the PostgreSQL tables in this schema (default: dtss)" },
 	{ "state-dir", "DIR",
-	  "keep this scheduler's replica of a Redis or Raft store in DIR (default: PATH/replica for raft:PATH; "
-	  "for Redis, the directory of the default store)" },
+	  "keep this scheduler's local copy of a Redis or Raft store in DIR (default: PATH/replica "
+	  "for raft:PATH; for Redis, the directory of the default store)" },
 	{ "advertise", "URL",
 	  "tell clients and agents of a cluster to reach this scheduler at URL (default: the --listen address, with the host name in place of a wildcard)" },
 	{ "join", "URL",
 	  "if the Raft directory is empty, join the cluster of the member at URL (default: start a new cluster)" },
 	{ "join-token-file", "FILE",
 	  "join with the admin token in FILE (default: the token of --token-file, then $DTSS_TOKEN)" },
-	{ "cell", "N", "be a scheduler of cell N, from 0 to 255; a store keeps its cell for life (default: 0)" },
+	{ "cell", "N",
+	  "run as cell (shard) N of a scaled-out deployment, from 0 to 255; the number is saved in "
+	  "the store and cannot be changed later (default: 0)" },
 	{ "for", "FILE",
-	  "let your local programs share the store FILE, and exit when idle; the library normally starts this mode itself" },
+	  "serve the SQLite store FILE to your local programs, without HTTP, and exit when idle; "
+	  "libdtss normally starts dtssd with this option for you" },
 	{ "config", "FILE", "read more settings from FILE, see dtssd.conf(5)" },
 	{ "trace", "DIR",
-	  "record a replayable trace in DIR, or \"off\" (default: the database path plus "
-	  ".trace; off for other stores)" },
+	  "record the scheduler's inputs in DIR so that they can be replayed, or \"off\" (default: "
+	  "PATH.trace for sqlite:PATH; off for other stores)" },
 	{ "token-file", "FILE",
 	  "require the bearer token in the first line of FILE; needed to listen on a "
 	  "non-loopback address" },

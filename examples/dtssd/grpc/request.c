@@ -160,7 +160,9 @@ static size_t read_prefix(struct h2_stream *stream)
 		call_finish(&stream->call, GRPC_UNIMPLEMENTED,
 			    "grpc-encoding: expected gzip or identity; turn compression off in the client");
 	else if (prefix[0] > stream->is_gzip)
-		h2_fail(stream, GRPC_INTERNAL, "the compression flag of the message is %u: expected 0", prefix[0]);
+		h2_fail(stream, GRPC_INTERNAL,
+			"the compression flag of the message is %u: expected 0, or 1 with grpc-encoding gzip",
+			prefix[0]);
 	else if (len > message_max(stream))
 		h2_fail(stream, GRPC_RESOURCE_EXHAUSTED, "the request message has %zu bytes: expected at most %zu", len,
 			message_max(stream));

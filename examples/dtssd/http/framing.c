@@ -29,9 +29,9 @@ static enum MHD_Result look_at_field(void *cls, enum MHD_ValueKind kind, const c
 	(void)kind;
 	f->fields++;
 	if (strpbrk(name, " \t\r"))
-		f->why = "the head: expected NAME: VALUE";
+		f->why = "request headers: expected NAME: VALUE";
 	else if (value && strchr(value, '\r'))
-		f->why = "the head: expected lines that end with CR LF";
+		f->why = "request headers: expected lines that end with CR LF";
 	else if (is(name, MHD_HTTP_HEADER_HOST) && ++f->hosts > 1)
 		f->why = "expected one Host";
 	if (is(name, MHD_HTTP_HEADER_CONTENT_LENGTH)) {
@@ -52,10 +52,10 @@ static struct flaw flaw_of(const struct framing *f, size_t head_len, int bare, i
 		return (struct flaw){ MHD_HTTP_BAD_REQUEST, f->why };
 	if (f->fields > HTTP_FIELDS_MAX)
 		return (struct flaw){ MHD_HTTP_REQUEST_HEADER_FIELDS_TOO_LARGE,
-				      "the head: expected at most 64 fields" };
+				      "request headers: expected at most 64 fields" };
 	if (head_len > HTTP_HEAD_MAX)
 		return (struct flaw){ MHD_HTTP_REQUEST_HEADER_FIELDS_TOO_LARGE,
-				      "the head: expected at most 8192 bytes" };
+				      "request headers: expected at most 8192 bytes" };
 	if (f->bodies > 1)
 		return (struct flaw){ MHD_HTTP_BAD_REQUEST, "expected one Content-Length or Transfer-Encoding" };
 	if (f->chunked && old)
@@ -80,11 +80,11 @@ struct flaw framing_of_target(const char *target)
 	static const char digits[] = "0123456789abcdefABCDEF";
 
 	if (strlen(target) > HTTP_TARGET_MAX)
-		return (struct flaw){ MHD_HTTP_URI_TOO_LONG, "the target: expected at most 2048 bytes" };
+		return (struct flaw){ MHD_HTTP_URI_TOO_LONG, "request URL: expected at most 2048 bytes" };
 	while ((target = strchr(target, '%'))) {
 		if (strspn(target + 1, digits) < 2 || strncmp(target, "%00", 3) == 0)
 			return (struct flaw){ MHD_HTTP_BAD_REQUEST,
-					      "the target: expected two hexadecimal digits behind %, and no NUL" };
+					      "request URL: expected two hexadecimal digits after %, and no NUL" };
 		target += 3;
 	}
 	return (struct flaw){ 0 };

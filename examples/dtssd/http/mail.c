@@ -208,7 +208,9 @@ int mail_deliver(struct mailroom *room, struct mail *mail, struct exchange *x, u
 	struct outbox *box = outbox_make(room, beat->name, beat->incarnation);
 
 	if (!box)
-		return problem_set(p, DTSS_E_FULL, "too many different agents have polled in the last minute");
+		return problem_set(
+			p, DTSS_E_FULL,
+			"too many different agents have polled this scheduler over HTTP in the last minute; try again later");
 	if (box->poll)
 		poll_superseded(box);
 	box->poll = x;

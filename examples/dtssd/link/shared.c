@@ -172,7 +172,7 @@ static int take_file(struct shared *s, struct dtss_store **ret_store)
 	if (rc != 0)
 		log_line(LOG_ERROR, "%s%s%s%s", message[0] ? "" : s->path, message[0] ? "" : ": ",
 			 message[0] ? message : dtss_strerror(rc),
-			 rc == DTSS_E_BUSY ? ", which does not share it" : "");
+			 rc == DTSS_E_BUSY ? "; that process does not share the store with other programs" : "");
 	return rc;
 }
 

@@ -115,8 +115,8 @@ static void stall(struct outbox *box, const struct outbox_batch *batch)
 	const char *queue = batch->specs[0].queue ? batch->specs[0].queue : "default";
 	struct problem p;
 
-	problem_set(&p, DTSS_E_FULL, "the rows of queue \"%s\" are waiting because a limit was reached (%s)", queue,
-		    batch->problem.sentence);
+	problem_set(&p, DTSS_E_FULL, "the outbox rows for queue \"%s\" are waiting because a limit was reached (%s)",
+		    queue, batch->problem.sentence);
 	snprintf(box->stalled, sizeof box->stalled, "%s", p.sentence);
 	if (outbox_stall_add(&box->table.stall, queue))
 		log_line(LOG_WARNING, "outbox %s: %s", box->path, box->stalled);

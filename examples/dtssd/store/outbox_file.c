@@ -138,7 +138,9 @@ int outbox_file_failed(struct outbox_file *file, struct sqlite3 *db)
 	if (file->error[0] || now_ns - file->failing_since_ns < quiet_ns)
 		return DTSS_E_AGAIN;
 	if (db != file->db)
-		problem_set(&p, DTSS_E_IO, "cannot use the outbox ledger next to the store: %s", sqlite3_errmsg(db));
+		problem_set(&p, DTSS_E_IO,
+			    "cannot use the file next to the store that records which outbox rows were processed: %s",
+			    sqlite3_errmsg(db));
 	else if (outbox_file_check(file->path, &p) == 0)
 		problem_set(&p, DTSS_E_IO, "%s", sqlite3_errmsg(db));
 	(void)snprintf(file->error, sizeof file->error, "%s", p.sentence);

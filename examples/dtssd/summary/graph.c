@@ -80,7 +80,9 @@ static void reply_graph(struct exchange *x, struct scan *scan)
 	struct problem p = { 0 };
 
 	if (scan->count == 0 && cell_headers_lacks(x)) {
-		problem_set(&p, DTSS_E_NOT_LEADER, "group %s is in no cell that is reachable", x->segment);
+		problem_set(&p, DTSS_E_NOT_LEADER,
+			    "group %s was not found, but it may be in a cell that is unreachable; see dtss cell ls",
+			    x->segment);
 		reply_problem(x, &p);
 		return;
 	}

@@ -31,8 +31,10 @@ static int share_check_member(struct dtss_sched *s, const char *member, uint64_t
 			      const char *expected)
 {
 	if (value && !selected)
-		return sched_problem(s, DTSS_E_INVALID, member, "0, because this member is not in the mask \"fields\"",
-				     0);
+		return sched_problem(
+			s, DTSS_E_INVALID, member,
+			"the value 0, because the DTSS_SHARE_* bit that selects this setting is not set in \"fields\"",
+			0);
 	return value > max ? sched_problem(s, DTSS_E_INVALID, member, expected, 0) : 0;
 }
 

@@ -220,7 +220,7 @@ static int explain_tag(const struct dtss_sched *s, const struct requirement *n, 
 	if (strcmp(e->subject, DTSS_TAG_SECRETS) == 0) {
 		sentence_add(
 			out,
-			"the task has secrets, but no worker supports them; start a dtss-agent of release 3 or later");
+			"the task has secrets, but no worker supports them; start a dtss-agent of release 0.3 or later");
 		return 1;
 	}
 	if (strncmp(e->subject, DTSS_TAG_RELEASE, sizeof DTSS_TAG_RELEASE - 1) == 0) {

@@ -79,7 +79,8 @@ static void explain_order(struct dtss_sched *s, struct dtss_time now, const stru
 	const struct task *next = order_choose(&o);
 
 	if (t->ready.aged)
-		sentence_add(out, "; the task has aged, so it competes with the highest priority");
+		sentence_add(out,
+			     "; the task has aged (waited longer than ageing_ms), so it gets the highest priority");
 	if (next == NULL || gate_closed(s, now, next))
 		return;
 	if (next->ready.aged && next->ready.priority < t->ready.priority && fair_same_party(s, next, t)) {

@@ -78,10 +78,10 @@ int node_access_stamp(struct dtss_node *n, struct node_request *r, struct dtss_t
 		      size_t index)
 {
 	if (spec->owner != NULL && spec->owner[0] != '\0' && (owner == NULL || strcmp(spec->owner, owner) != 0))
-		return node_deny(
-			n, r, "owner",
-			"the request may name no other owner; only an admin can hand an existing schedule to another token",
-			index);
+		return node_deny(n, r, "owner",
+				 "you cannot specify another token as the owner; only an admin can hand an existing "
+				 "schedule to another token",
+				 index);
 	if (!access_manages(r->principal) &&
 	    (node_access_runs(n, r, r->principal, spec, index) || specs_check_reserved(n, r, spec, index)))
 		return 1;

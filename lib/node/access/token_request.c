@@ -234,7 +234,8 @@ static int token_check_rotation(struct token_change *c, const struct dtss_token 
 	if (end_ns > now_ns && old->overlap_end_ns > now_ns)
 		return token_refuse(
 			c, DTSS_E_STATE, "overlap",
-			"0, because the overlap of the last rotation has not ended; 0 ends both earlier tokens now");
+			"0, because the token from before the last rotation is still valid; an overlap of 0 "
+			"invalidates both older tokens at once");
 	if (c->token.expires_ns != 0 && c->token.expires_ns <= now_ns)
 		return token_refuse(c, DTSS_E_INVALID, "expires", "a time in the future");
 	return 0;
@@ -309,7 +310,8 @@ static int token_run(struct token_change *c, const struct dtss_token_request *re
 	if (c->n->quiet)
 		return DTSS_E_NOSPC;
 	if (cell_map(c->n) != NULL && c->n->sched_cfg.cell != 0)
-		return token_refuse(c, DTSS_E_STATE, DTSS_CELL_FIELD, "only cell 0 can change the tokens");
+		return token_refuse(c, DTSS_E_STATE, DTSS_CELL_FIELD,
+				    "tokens can be changed only in cell 0; send the request there");
 	if (request->op == DTSS_TOKEN_CREATE)
 		return token_create(c, request);
 	if (request->op == DTSS_TOKEN_ROTATE)

@@ -311,7 +311,9 @@ static int what_if_check(struct forecast *f, const struct dtss_what_if *c, int64
 	if (c->add_workers > DTSS_WHAT_IF_WORKERS_MAX)
 		return forecast_refuse(f, DTSS_E_TOO_BIG, "add_workers", "at most 10000");
 	if (c->like != NULL && c->add_workers == 0)
-		return forecast_refuse(f, DTSS_E_INVALID, "like", "a number of workers to add as well");
+		return forecast_refuse(
+			f, DTSS_E_INVALID, "like",
+			"a number of workers to add (add_workers), because this field names the worker to copy");
 	if (c->without_count > DTSS_WHAT_IF_CHANGES_MAX || (c->without_count > 0 && c->without == NULL))
 		return forecast_refuse(f, DTSS_E_INVALID, "without", "at most 64 workers");
 	if (c->weight_count > DTSS_WHAT_IF_CHANGES_MAX || (c->weight_count > 0 && c->weights == NULL))

@@ -87,7 +87,7 @@ static void guest_release(struct dtss_node *n, struct dtss_time now, const struc
 	report.size = sizeof report;
 	report.kind = DTSS_REPORT_ENDED;
 	report.outcome.cause = DTSS_CAUSE_RELEASED;
-	report.outcome.detail = "the program left before it began";
+	report.outcome.detail = "the worker program disconnected before it started the task";
 	while (rc == 0 && worker_unstarted(n->sched, guest->worker, guest->incarnation, &held)) {
 		report.task = held.task;
 		report.fence = held.fence;

@@ -113,7 +113,8 @@ int pg_apply_step(struct pg_conn *conn, struct pg_applied *ret_applied)
 	*ret_applied = (struct pg_applied){ batches.applied, batches.newest, batches.bytes, batches.sweeping };
 	if (error == DTSS_OK && batches.newest != batches.applied &&
 	    (batches.count == 0 || batches.list[0]->first_seq != batches.applied + 1))
-		error = pg_fail(conn, DTSS_E_CORRUPT, "the store's log lacks the batch after event %llu",
+		error = pg_fail(conn, DTSS_E_CORRUPT,
+				"the store is corrupt: its log lacks the changes that follow event %llu",
 				(unsigned long long)batches.applied);
 	if (error == DTSS_OK && (batches.count > 0 || batches.sweeping))
 		error = apply(conn, &batches, ret_applied);

@@ -48,7 +48,7 @@ int rs_unavailable(struct rs *s, int error, char problem[DTSS_STORE_PROBLEM_MAX]
 	if (voters == 0)
 		return rs_problem(problem, error, "the Raft leader has not connected yet; it must be able to reach %s",
 				  s->url);
-	return rs_problem(problem, error, "%s: %u of %u voters were heard in the last %d s%s%s%s%s",
+	return rs_problem(problem, error, "%s: %u of %u voting members responded in the last %d s%s%s%s%s",
 			  online <= voters / 2 ? "no Raft majority" : "no contact with a Raft leader", online, voters,
 			  RS_SILENT_MS / 1000, failed != NULL ? "; cannot connect to " : "",
 			  failed != NULL ? failed->url : "", failed != NULL ? ": " : "", reason);

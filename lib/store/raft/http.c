@@ -127,9 +127,11 @@ static int join_once(struct rs_channel *c, const struct dtss_raft_config *cfg, c
 			return rc;
 		/* This member replaces the last leader. Its own port does not respond until it has joined. */
 		if (strcmp(url, cfg->url) == 0)
-			return rs_problem(c->problem, DTSS_E_AGAIN, "its leader has this member's URL, %s", url);
+			return rs_problem(c->problem, DTSS_E_AGAIN,
+					  "the cluster still lists this member's own URL, %s, as its leader", url);
 	}
-	return rs_problem(c->problem, DTSS_E_AGAIN, "its members redirect to each other");
+	return rs_problem(c->problem, DTSS_E_AGAIN,
+			  "the cluster's members keep redirecting to each other, so no leader was found");
 }
 
 int rs_http_join(const struct rs_network *network, const struct dtss_raft_config *cfg, raft_id id,

@@ -97,7 +97,8 @@ int rs_credential_check(const struct rs_identity *identity, const char *credenti
 	if (rs_word_get(bytes, 1) != identity->id)
 		return rs_problem(
 			problem, DTSS_E_DENIED,
-			"the request is for a former member at this URL, which the member %016llx has replaced",
+			"the request is for a Raft member that used to run at this URL; the URL now belongs to "
+			"the member %016llx",
 			identity->id);
 	return 0;
 }

@@ -107,7 +107,7 @@ static int lease_outcome(struct rs *s, struct lease_job *j, int lost)
 		return lost;
 	if (j->job.expired)
 		return rs_problem(j->job.problem, DTSS_E_AGAIN,
-				  "a majority of the Raft members has not stored an entry in time");
+				  "timed out waiting for a majority of the Raft members to store a log entry");
 	return RS_WAIT;
 }
 

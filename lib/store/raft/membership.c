@@ -107,11 +107,10 @@ static int remove_member(struct rs *s, struct rs_job *job, raft_id id)
 		online += server->id == s->identity.id || rs_peer_is_online(rs_peer_find(s, server->id));
 	}
 	if (online <= voters / 2)
-		return rs_problem(
-			job->problem, DTSS_E_STATE,
-			"without the member %016llx, only %u of %u voters would be online, which is no majority; "
-			"remove the offline members first",
-			id, online, voters);
+		return rs_problem(job->problem, DTSS_E_STATE,
+				  "without the member %016llx, only %u of %u voters would be online, which is not a "
+				  "majority; remove the offline members first",
+				  id, online, voters);
 	change(s, id, NULL, REMOVE);
 	return change_pending(s, job);
 }
@@ -159,7 +158,9 @@ int dtss_raft_add(struct dtss_store *store, uint64_t id, const char *url, char r
 		rc = rs_problem(j.job.problem, DTSS_E_INVALID,
 				"a member needs an ID other than 0, and the URL http://HOST:PORT or https://HOST:PORT");
 	else if (s != NULL && s->url[0] == '\0')
-		rc = rs_problem(j.job.problem, DTSS_E_STATE, "the store was opened without a URL");
+		rc = rs_problem(
+			j.job.problem, DTSS_E_STATE,
+			"cannot add a member, because this member was opened without a URL at which others can reach it");
 	else if (s != NULL && strncmp(s->url, "https:", 6) == 0 && !parsed.secure)
 		rc = rs_problem(j.job.problem, DTSS_E_INVALID,
 				"the cluster uses TLS, so the URL %s must start with https://", url);

@@ -112,7 +112,8 @@ static int create_log(struct rs *s, const struct dtss_raft_config *cfg, char pro
 		return rc;
 	if (cfg->join == NULL && rs_path(path, s->dir, "replica") == 0 && access(path, F_OK) == 0)
 		return rs_problem(problem, DTSS_E_CORRUPT,
-				  "%s has a replica but no log; see \"Lost member\" in dtss_raft(7)", s->dir);
+				  "%s has a copy of the store but no Raft log; see \"Lost member\" in dtss_raft(7)",
+				  s->dir);
 	if (cfg->join != NULL && strcmp(cfg->join, s->url) == 0)
 		return rs_problem(problem, DTSS_E_INVALID, "cannot join %s, which is this member's own URL", cfg->join);
 	if (rs_path(path, s->dir, "log.new") != 0 || make_empty(path) != 0)
@@ -161,12 +162,15 @@ static int check_cluster(const struct rs *s, const struct dtss_raft_config *cfg,
 	int alone = s->raft.configuration.n == 1 && rs_leads(s);
 
 	if (cfg->url == NULL && !alone)
-		return rs_problem(problem, DTSS_E_STATE,
-				  "%s belongs to a cluster of several members, which only they can change", s->dir);
+		return rs_problem(
+			problem, DTSS_E_STATE,
+			"%s belongs to a Raft cluster with several members, so it cannot be opened on its own; "
+			"make the change through the running cluster",
+			s->dir);
 	if (cfg->join != NULL && alone && s->identity.since == 1)
 		return rs_problem(problem, DTSS_E_STATE,
-				  "%s holds a cluster of its own; to join %s, use an empty directory", s->dir,
-				  cfg->join);
+				  "%s already holds a separate Raft cluster; to join %s, use an empty directory",
+				  s->dir, cfg->join);
 	return 0;
 }
 

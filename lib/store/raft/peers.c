@@ -84,7 +84,9 @@ void rs_peers_receive(struct rs *s, const struct rs_frame *frame)
 		return;
 	else if (frame->type == RS_FRAME_REMOVED)
 		rs_fail(s, DTSS_E_IO,
-			"this member was removed from its Raft cluster; to add it again, empty %s and join", s->dir);
+			"this member was removed from its Raft cluster; to add it again, empty the directory %s "
+			"and start it with --join",
+			s->dir);
 	else if (frame->type == RS_FRAME_FORWARD || frame->type == RS_FRAME_FORWARDED)
 		rs_forward_receive(s, frame);
 	else

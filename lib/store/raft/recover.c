@@ -74,8 +74,10 @@ static int with_log(const char *dir, int recovers, struct dtss_raft_summary *ret
 	if (rc == 0 && (rc = rs_disk_open(s, s->log_dir, problem)) == 0) {
 		rc = summarize(s, ret, problem);
 		if (rc == 0 && recovers && ret->index < s->identity.since)
-			rc = rs_problem(problem, DTSS_E_STATE,
-					"the member in %s never caught up with its cluster; recover another one", dir);
+			rc = rs_problem(
+				problem, DTSS_E_STATE,
+				"the member in %s never received all of its cluster's data; recover another member",
+				dir);
 		if (rc == 0 && recovers)
 			rc = recover(s, problem);
 		rs_disk_close(s);

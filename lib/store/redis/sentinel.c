@@ -23,8 +23,10 @@ static int read_epoch(struct rd_conn *conn, uint64_t *ret_epoch)
 				"%s monitors no primary named \"%s\"; use the name from \"sentinel monitor\"",
 				conn->peer, service);
 	else if (strstr(error_text, "unknown command") != NULL)
-		error = rd_fail(conn, DTSS_E_INVALID, "%s is an ordinary server; list the Sentinels, or use redis://",
-				conn->peer);
+		error = rd_fail(
+			conn, DTSS_E_INVALID,
+			"%s is a Redis server, not a Sentinel; put the Sentinels' addresses in the URL, or use a redis:// URL",
+			conn->peer);
 	else
 		return rd_unexpected(conn, "SENTINEL MASTER", reply);
 	freeReplyObject(reply);

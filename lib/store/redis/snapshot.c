@@ -99,7 +99,7 @@ int rd_get_snapshot(struct replicated_log *log, struct replicated_call *call, in
 		if (error < 0)
 			return error;
 		if (number > 0 && rd_value(lane, 0)->len == 0)
-			return rd_fail(&lane->server, DTSS_E_AGAIN, "%s lost its snapshot in a failover",
+			return rd_fail(&lane->server, DTSS_E_AGAIN, "%s lost the store's snapshot in a failover",
 				       lane->server.peer);
 		chunk = rd_value(lane, 2);
 		error = write_chunk(&lane->server, fd, chunk, offset);

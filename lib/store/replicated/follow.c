@@ -49,7 +49,7 @@ int repl_replica_failed(struct repl_lane *lane, int error)
 	gives_up = s->damages >= DAMAGES_MAX;
 	(void)pthread_mutex_unlock(&s->lock);
 	repl_discard(s);
-	return gives_up ? repl_fail(lane, DTSS_E_IO, "%.200s; rebuilding it did not help, so check the disk",
+	return gives_up ? repl_fail(lane, DTSS_E_IO, "%.200s; rebuilding the replica did not help; check the disk",
 				    s->replica.problem) :
 			  DTSS_E_AGAIN;
 }
@@ -85,8 +85,8 @@ static int refuse_foreign(struct repl_lane *lane)
 	const struct repl_store *s = lane->store;
 
 	return repl_fail(lane, DTSS_E_NOT_OURS,
-			 "%.100s is the replica of another store than the one in %s; check the address, or remove the "
-			 "file if the store was restored or created anew",
+			 "%.100s is a local copy of a different store than the one in %s; check the address, or "
+			 "remove the file if the store was restored or recreated",
 			 s->replica.path, s->log->ops->title);
 }
 

@@ -114,8 +114,8 @@ static int copy_file(struct sqlite_snapshot *from, void *ctx)
 		rc = is_closing(snapshot->store) ? SQLITE_INTERRUPT : sqlite3_backup_step(backup, COPY_PAGES);
 	(void)sqlite3_backup_finish(backup);
 	error = rc == SQLITE_DONE ? DTSS_OK :
-				    sqlite_say(from->message, sqlite_error(to, rc), "cannot copy it for a snapshot: %s",
-					       sqlite3_errstr(rc));
+				    sqlite_say(from->message, sqlite_error(to, rc),
+					       "cannot copy the replica for a snapshot: %s", sqlite3_errstr(rc));
 	(void)sqlite3_close(to);
 	return error;
 }

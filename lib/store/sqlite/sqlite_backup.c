@@ -110,7 +110,9 @@ static int backup_check_target(const char *store, const struct sqlite_message *t
 		return backup_exists(target);
 	for (i = 0; i < sizeof suffixes / sizeof suffixes[0]; i++)
 		if (strncmp(target->path, store, len) == 0 && strcmp(target->path + len, suffixes[i]) == 0)
-			return sqlite_say(target, DTSS_E_INVALID, "the store itself uses this name; choose another");
+			return sqlite_say(
+				target, DTSS_E_INVALID,
+				"one of the store's own files uses this name; choose another name for the backup");
 	return DTSS_OK;
 }
 

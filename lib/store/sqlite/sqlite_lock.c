@@ -206,7 +206,9 @@ int sqlite_claim(struct sqlite_store *s, const struct sqlite_message *message)
 	(void)pthread_mutex_unlock(&lock_guard);
 	for (waited_ms = 0; s->claim_fd >= 0 && !lock_try_claim(s->claim_fd); waited_ms += LOCK_RETRY_MS) {
 		if (waited_ms >= LOCK_CLAIM_MS)
-			return sqlite_say(message, DTSS_E_BUSY, "the store is in use under another name");
+			return sqlite_say(
+				message, DTSS_E_BUSY,
+				"the store is in use through another path to the same file, such as a hard link");
 		(void)poll(NULL, 0, LOCK_RETRY_MS);
 	}
 	return DTSS_OK;

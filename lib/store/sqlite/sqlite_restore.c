@@ -76,9 +76,10 @@ static int restore_check_cell(const struct restore *r, const struct sqlite_snaps
 
 	if (copy->meta.seq == 0 || r->old.seq == 0 || backup == store)
 		return DTSS_OK;
-	return sqlite_say(copy->message, DTSS_E_CELL,
-			  "the store belongs to cell %u, but the backup to cell %u; restore it to another path", store,
-			  backup);
+	return sqlite_say(
+		copy->message, DTSS_E_CELL,
+		"the store belongs to cell %u, but the backup is from cell %u; restore the backup to another path",
+		store, backup);
 }
 
 static int restore_renew(struct sqlite_snapshot *copy, void *ctx)

@@ -117,10 +117,10 @@ void sqlite_tokens_warn(const struct sqlite_tokens *t, int had_store, const stru
 			      "if it had tokens, create them again with dtss token create");
 	}
 	if (t->has_cells)
-		tokens_append(
-			message, "\n",
-			"other cells reject this store until you send dtss cell add --force with its URL to cell 0; "
-			"it fetches the newest tokens from them, so you need not repeat any change of the tokens");
+		tokens_append(message, "\n",
+			      "other cells reject this store until you run dtss cell add --force with its URL, and "
+			      "with the URL of cell 0 in --url; the store then gets the newest tokens from the other "
+			      "cells, so you need not repeat any token changes");
 }
 
 void sqlite_tokens_close(struct sqlite_tokens *t)

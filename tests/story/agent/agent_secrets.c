@@ -206,7 +206,7 @@ START_TEST(systemd_credentials_are_found_without_an_option)
 	ck_assert_int_eq(unsetenv("CREDENTIALS_DIRECTORY"), 0);
 	prints("dtss run --secret KEY -- sh -c 'echo $KEY >got'; cat got", "flat-value\n");
 	fails("dtss run --secret token -- true", 126, "secret token: not found");
-	fails("dtss run --secret OWN -- true", 126, "secret OWN: the value contains the agent's own token");
+	fails("dtss run --secret OWN -- true", 126, "secret OWN: the secret's value contains the agent's own token");
 	cluster_log_has(&c, "unit", "the agent's credentials and the secrets of all queues");
 }
 END_TEST

@@ -63,7 +63,7 @@ def a_backup_keeps_its_cell():
     stop(cell)
     stop(other)
     _, err = Process("dtss", "store", "restore", "--path", "other.db", "backup.db").finish(1)
-    has(err, f"the store belongs to cell 0, but the backup to cell {LAST}")
+    has(err, f"the store belongs to cell 0, but the backup is from cell {LAST}")
     other.start()
     same(other.submit(), 2)
     Process("dtss", "store", "restore", "--path", "jobs.db", "backup.db").finish()

@@ -112,7 +112,7 @@ static const struct {
 } wrong[] = {
 	{ "--on-file '/in/*/a' -- cat {}", "--on-file: expected wildcards only in the last component of the path", 2 },
 	{ "--on-file '' -- cat {}", "--on-file: expected", 2 },
-	{ "--on-file '{/a,/b}/*' -- cat {}", "--on-file: expected the leading / or ~/ before the braces", 2 },
+	{ "--on-file '{/a,/b}/*' -- cat {}", "--on-file: put the leading / or ~/ outside the braces", 2 },
 	{ "--on-file '~bob/in/*' -- cat {}", "--on-file: expected ~/ for your own home", 2 },
 	{ "--on-signal file:in -- cat {}", "signal: expected a worker name and an absolute path", 1 },
 	{ "--on-file in/ --overlap skip -- cat {}", "overlap: expected allow, because skip would drop files", 1 },

@@ -220,7 +220,7 @@ START_TEST(a_job_keeps_its_pause_and_settings_when_its_command_is_edited)
 	cli_shell(&c, &run, PAUSED_AND_EDITED);
 	ck_assert_str_eq(run.out, "echo purge v2\necho purge v3\n");
 	import("@yearly id", "--prune");
-	assert_has(run.err, "was paused, but the added ones are not");
+	assert_has(run.err, "was paused, but the added schedules are not");
 	close_all();
 }
 END_TEST

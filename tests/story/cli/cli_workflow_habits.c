@@ -104,7 +104,7 @@ START_TEST(a_new_file_keeps_the_parameters_of_a_schedule)
 	       "dtss schedule edit w -f w.yaml --set TZ=c; dtss schedule edit w -f w.yaml; " RUN "cat log",
 	       "w\nw\nw\nw\nw\nprod 2 b\nprod 2 c\n");
 	ck_assert_ptr_nonnull(strstr(run.err, "keeping the earlier --set value of db"));
-	reports("sed s/db/base/g w.yaml | dtss schedule edit w -f -", 1, "stdin has no parameter db");
+	reports("sed s/db/base/g w.yaml | dtss schedule edit w -f -", 1, "stdin does not declare the parameter db");
 	reports("dtss schedule edit w --set ''", 2, "--set requires --file");
 	prints("rm log; dtss schedule edit w -f w.yaml --set '' --set n=3; " RUN "cat log", "w\ndev 3 a\n");
 }

@@ -311,7 +311,7 @@ def an_agent_joins_once() -> None:
     joined("--join", pinned(bare, "foreign_ca")).fails(UNKNOWN_CA)
     joined("--join", server.url).fails("expected https://HOST:PORT#INVITATION")
     joined("--join", line.replace("https", "http", 1)).fails("expected only https URLs")
-    joined("--join", line, "--server", server.url.replace("https", "http")).fails("expected https URLs")
+    joined("--join", line, "--server", server.url.replace("https", "http")).fails("must list only https:// URLs")
     joined("--join", line[:-40]).fails("CA")
     joined("--join", line, "--user", "no-such-user").fails("no-such-user")
     works_as_w1(server, joined("--join", line)).stop()
@@ -325,7 +325,7 @@ def an_agent_joins_once() -> None:
 
     old = works_as_w1(server, joined())
     server.dtss("token", "revoke", "w1")
-    old.prints("run dtss cluster invite and restart the agent with the new line")
+    old.prints("run dtss cluster invite and restart the agent with the new invitation")
     line = pinned(invite(server, "w1"))
     joined("--join", line).fails("the invitation is still valid")
     old.stop()

@@ -108,9 +108,9 @@ START_TEST(tasks_outlast_a_database_outage_until_a_member_is_silent)
 	ha_kill_server(&h);
 	cluster_file_appears(&h.c, "stopped");
 	cluster_log_has(&h.c, "one", "stopping 1 task, because the scheduler at ");
-	snprintf(silent, sizeof silent, "cluster member %s is silent", h.members[(leader + 2) % 3].url);
+	snprintf(silent, sizeof silent, "cluster member %s does not respond", h.members[(leader + 2) % 3].url);
 	cluster_log_has(&h.c, "one", silent);
-	shell("grep -c 'is silent' one.log");
+	shell("grep -c 'does not respond and might be' one.log");
 	ck_assert_str_eq(run.out, "1\n");
 	ck_assert_int_eq(ha_stop(&h, (leader + 2) % 3, SIGKILL), 128 + SIGKILL);
 	cluster_kill(&h.c, h.c.agents[0], SIGKILL);

@@ -342,11 +342,12 @@ def calls_wait_for_an_index_of_an_array():
               **options)
     for absent in array + 1, last - 1, held + 3:
         fails("NOT_FOUND", f"there is no task {absent}", api.Wait, id=absent)
+    hint = f"index 0 would be task {array + 1}, index 1 task {array + 2},"
     for follow in False, True:
-        fails("FAILED_PRECONDITION", f"request task {array + 1} + INDEX", api.Logs, id=array, follow=follow)
+        fails("FAILED_PRECONDITION", hint, api.Logs, id=array, follow=follow)
     gate.touch()
     same((state(wait.result()), result.result().data, output(logs)), ("succeeded", b"8\n", b"8\n"))
-    fails("NOT_FOUND", f"request task {array + 1} + INDEX", api.GetResult, id=api.Wait(id=array).id)
+    fails("NOT_FOUND", hint, api.GetResult, id=api.Wait(id=array).id)
     assert not never.done()
     api.Cancel(id=held)
     fails("NOT_FOUND", f"there is no task {held + 2}", never.result)

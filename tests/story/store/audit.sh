@@ -110,7 +110,7 @@ a_flood_leaves_other_entries_and_is_reported() {
 	eventually grep -q 'SIGHUP: reloaded' dtssd.log
 	flood
 	dtss audit >out 2>err || fail "dtss audit failed"
-	has err '^dtss: this period is incomplete: the "load" log no longer has its entries up to 20'
+	has err '^dtss: some entries of this period are missing: the audit log "load" has deleted its entries up to 20'
 	same "$(head -n 3 out | cut -f 4 | xargs)" "schedule.create task.hold task.submit"
 	[ "$(wc -l <out)" -lt 300 ] || fail "retention has kept $(wc -l <out) entries"
 	ok dtss audit --json

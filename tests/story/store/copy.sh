@@ -171,7 +171,7 @@ a_restored_source_needs_a_scheduler_first() {
 	release_store
 	ok dtss store copy jobs.db "$URL"
 	sql "UPDATE dtss.head SET lineage = 'another server'"
-	refused 1 'restored or promoted' dtss store copy "$URL" back.db
+	refused 1 'restored from a backup or promoted' dtss store copy "$URL" back.db
 	start "$URL" 'lead_ms = 1000'
 	stop
 	ok dtss store copy "$URL" back.db
@@ -226,7 +226,7 @@ waiting_submissions_are_not_dropped() {
 	sqlite app.db 'CREATE TABLE orders(id)'
 	ok dtss outbox app.db
 	stop
-	refused 1 "the outbox $PWD/app.db is registered" dtss store copy jobs.db "$URL"
+	refused 1 "takes tasks from the outbox $PWD/app.db, but the copy would not" dtss store copy jobs.db "$URL"
 	start sqlite:jobs.db
 	ok dtss outbox --remove app.db
 	stop
@@ -237,7 +237,7 @@ waiting_submissions_are_not_dropped() {
 	eventually has_task --name from-sql
 	stop
 	ok dtss store copy "$URL" back.db
-	has out 'not the SQL view "submissions" (rows: 1)'
+	has out 'but the view "submissions" (rows: 1) and .* were not'
 	start sqlite:back.db
 	same "$(names)" from-sql
 }

@@ -408,7 +408,7 @@ a_second_name_gets_no_second_scheduler() {
 	serve
 	ok add first
 	ln jobs.db other.db
-	refused 1 'in use under another name' dtssd --store sqlite:other.db --listen 127.0.0.1:0
+	refused 1 'in use through another path' dtssd --store sqlite:other.db --listen 127.0.0.1:0
 	ok add second
 	same "$(names)" "first second"
 }

@@ -206,7 +206,7 @@ a_trigger_without_a_watcher_is_reported() {
 	for trigger in "--on-file=$PWD/*.txt" --cron=@reboot; do
 		ok as alice schedule add f "$trigger" -- true
 		has out 'warning: .* run dtss schedule edit f --on w-etl$'
-		refused 1 'warning: the trigger of schedule f' as alice why f
+		refused 1 'warning: schedule f will not be triggered' as alice why f
 		ok as alice schedule edit f --on w-web
 		has out 'no known agent named "w-web" serves its queue'
 		ok as alice schedule edit f --on w-etl
@@ -215,7 +215,7 @@ a_trigger_without_a_watcher_is_reported() {
 	done
 	echo '@reboot true' >jobs.cron
 	ok as alice schedule import jobs.cron
-	has out 'warning: the trigger'
+	has out 'warning: schedule .* will not be triggered'
 }
 
 on_each_selects_the_workers_of_the_queue() {

@@ -50,7 +50,7 @@ START_TEST(each_task_of_a_schedule_needs_the_rights_of_a_submission)
 	assert_problem(put(&as_alice), DTSS_E_DENIED, "user", "may not run tasks as the user \"root\"");
 	tasks[1].user = NULL;
 	tasks[1].owner = "bob";
-	assert_problem(put(&as_alice), DTSS_E_DENIED, "owner", "no other owner");
+	assert_problem(put(&as_alice), DTSS_E_DENIED, "owner", "another token as the owner");
 	tasks[1].owner = NULL;
 	ck_assert_int_eq(put(&as_alice), 0);
 	ck_assert_int_eq(operate(&as_reader, DTSS_SCHEDULE_GET, def.name), DTSS_E_NOT_FOUND);
@@ -89,7 +89,7 @@ START_TEST(an_edit_by_an_operator_keeps_the_owner_and_lends_nothing)
 	assert_problem(put(&as_operator), DTSS_E_DENIED, "signal", "only its owner");
 	def.signal = "go";
 	task.owner = "ops";
-	assert_problem(put(&as_operator), DTSS_E_DENIED, "owner", "no other owner");
+	assert_problem(put(&as_operator), DTSS_E_DENIED, "owner", "another token as the owner");
 	task.owner = "alice";
 	ck_assert_int_eq(put(&as_operator), 0);
 }

@@ -32,9 +32,9 @@ START_TEST(the_node_sets_the_owner)
 	ck_assert_ptr_null(task_unredacted(submit_as(NULL, &spec))->spec->owner);
 	spec.owner = "alice";
 	ck_assert_str_eq(task_unredacted(submit_as(&as_alice, &spec))->spec->owner, "alice");
-	assert_problem(ask_submit_as(&as_bob, &spec), DTSS_E_DENIED, "owner", "no other owner");
-	assert_problem(ask_submit_as(&as_operator, &spec), DTSS_E_DENIED, "owner", "no other owner");
-	assert_problem(ask_submit_as(&as_admin, &spec), DTSS_E_DENIED, "owner", "no other owner");
+	assert_problem(ask_submit_as(&as_bob, &spec), DTSS_E_DENIED, "owner", "another token as the owner");
+	assert_problem(ask_submit_as(&as_operator, &spec), DTSS_E_DENIED, "owner", "another token as the owner");
+	assert_problem(ask_submit_as(&as_admin, &spec), DTSS_E_DENIED, "owner", "another token as the owner");
 }
 END_TEST
 

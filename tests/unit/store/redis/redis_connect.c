@@ -249,7 +249,7 @@ START_TEST(problems_with_sentinel_are_explained)
 	redis_open_sentinel(&sentinel, &server, "");
 	expect(rdkit_try(&k, "%s", sentinel.url), DTSS_E_INVALID, "is a Sentinel; use redis+sentinel://");
 	expect(patiently(rdkit_try(&k, "redis+sentinel://127.0.0.1:%d/main", server.port)), DTSS_E_INVALID,
-	       "is an ordinary server");
+	       "is a Redis server, not a Sentinel");
 	expect(patiently(rdkit_try(&k, "redis+sentinel://127.0.0.1:%d/other", sentinel.port)), DTSS_E_INVALID,
 	       "no primary named \"other\"");
 	redis_say(&sentinel, "ACL SETUSER default >" SECRET);

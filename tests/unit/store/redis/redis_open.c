@@ -93,7 +93,7 @@ START_TEST(a_state_directory_belongs_to_one_store_and_one_node)
 	first = store;
 	expect(open_with("", server.password, "a"), DTSS_E_BUSY, "");
 	first->ops->close(first);
-	expect(open_with("", server.password, "b"), DTSS_E_NOT_OURS, "another store");
+	expect(open_with("", server.password, "b"), DTSS_E_NOT_OURS, "a different store");
 	redis_say(&server, "FLUSHALL");
 	expect(open_with("", server.password, "a"), DTSS_E_NOT_FOUND, "flushed");
 	ck_assert_str_eq(redis_say(&server, "DBSIZE"), "0");
