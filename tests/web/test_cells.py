@@ -45,7 +45,6 @@ def test_cells_queues_and_workers_are_shown(page, cells):
     cells[1].wait_state(cells[0].submit(queue="far"), "succeeded")
     page.open(cells[0])
     assert "Up" in page.find("table[aria-label=Cells] tr", "Cell 1").text
-    page.find("h2", "Activity in cell 0")
     page.check_accessibility()
     page.open(cells[0], "#/queues")
     assert "In cell 1" in page.find("table[aria-label=Queues] tr", "far").text
@@ -61,6 +60,20 @@ def test_cells_queues_and_workers_are_shown(page, cells):
     page.click("dialog button", "Cordon")
     page.find(".badge", "Cordoned")
     assert [worker["cordoned"] for worker in cells[0].api("GET", "workers")["workers"]] == [False, True]
+
+
+def test_the_charts_add_up_all_cells_and_name_a_missing_one(page, cells):
+    for queue in "default", "far", "far":
+        cells[0].wait_state(cells[0].submit(queue=queue), "succeeded")
+    page.allow("status of 503")
+    page.open(cells[0])
+    page.find("h2", "Activity in all cells")
+    page.find(".legend", "3 succeeded")
+    cells[1].stop_scheduler()
+    page.find("h2", "Activity without cell 1")
+    page.find(".legend", "1 succeeded")
+    cells[1].start_scheduler()
+    page.find("h2", "Activity in all cells")
 
 
 def test_a_missing_cell_is_named_until_it_is_back(page, cells):

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "dtssd/summary/summary.h"
 
 static int refuse(struct exchange *x, const char *header, const char *expected)
 {
@@ -14,12 +15,11 @@ static int refuse(struct exchange *x, const char *header, const char *expected)
 	return 1;
 }
 
-/* These routes concern the scheduler itself, its agents or its outboxes. */
-static int is_local(const struct route *route)
+int cell_route_is_local(const struct route *route)
 {
 	if (route->rule == ROUTE_RULE_ANY)
 		return route->flags & ROUTE_STANDBY || route->handle == api_link;
-	return route->rule != ROUTE_RULE_NODE;
+	return route->rule != ROUTE_RULE_NODE && route->handle != api_series_get;
 }
 
 int cell_headers_refuse(struct exchange *x)
@@ -35,7 +35,7 @@ int cell_headers_refuse(struct exchange *x)
 	x->cell = (uint32_t)strtoul(cell, NULL, 10);
 	if (digits == 0 || digits > 3 || cell[digits] || x->cell >= DTSS_CELLS_MAX)
 		return refuse(x, CELL_HEADER, "a cell number from 0 to 255");
-	if (x->cell != x->server->sched->cell && is_local(x->route))
+	if (x->cell != x->server->sched->cell && cell_route_is_local(x->route))
 		return refuse(x, CELL_HEADER, "this scheduler's own cell, because this request is not forwarded");
 	x->cell_flags |= DTSS_CELLS_ONE;
 	return 0;

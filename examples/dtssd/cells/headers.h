@@ -17,5 +17,7 @@ void cell_headers_note(struct exchange *x);
 int cell_headers_lacks(const struct exchange *x);                                  /* 1: A cell is missing. */
 void cell_headers_missing(const struct exchange *x, char ret_text[CELL_LIST_CAP]); /* "1,2" */
 void cell_headers_report(struct exchange *x);                                      /* in x->response */
+/* Returns 1 if the route concerns the scheduler itself, its agents or its outboxes, and so is never forwarded. */
+int cell_route_is_local(const struct route *route);
 
 #endif

@@ -7,10 +7,11 @@
 #include "dtssd/auth/caller.h"
 #include "dtssd/http/relay.h"
 #include "dtssd/relay/frame.h"
+#include "dtssd/summary/summary.h"
 
 /*
- * Runs routes for the clients of other cells. These routes need this daemon's memory or files: live output, the trace and the
- * event streams. A session holds one response, which the entry cell reads piece by piece.
+ * Runs routes for the clients of other cells. These routes need this daemon's memory or files: live output, the trace, the
+ * series and the event streams. A session holds one response, which the entry cell reads piece by piece.
  */
 #define NS_PER_MS UINT64_C(1000000)
 #define QUERY_STRINGS_MAX 32
@@ -160,7 +161,7 @@ static const struct route *route_relayed(const char *path)
 	for (const struct route *r = routes; r < routes + route_count; r++)
 		if (strcmp(r->path, path) == 0 &&
 		    (r->handle == api_task_log || r->handle == api_task_tail || r->handle == api_task_result ||
-		     r->handle == api_task_explain || r->handle == api_events))
+		     r->handle == api_task_explain || r->handle == api_events || r->handle == api_series_get))
 			return r;
 	return NULL;
 }

@@ -94,23 +94,27 @@ static void proxy_answered(struct exchange *x, size_t index, const struct dtss_a
 		proxy_step(x);
 }
 
-int proxy_task(struct exchange *x, dtss_task_id task)
+void proxy_cell(struct exchange *x, uint32_t cell)
 {
-	struct tunnel *t;
+	struct tunnel *t = calloc(1, sizeof *t);
 
-	if (!members_is_remote(x->server, task.v) || (x->relay && x->relay->from_cell) ||
-	    ((x->cell_flags & DTSS_CELLS_ONE) && x->cell != DTSS_TASK_CELL(task.v)))
-		return 0;
-	t = calloc(1, sizeof *t);
 	if (!t) {
 		reply_text(x, MHD_HTTP_SERVICE_UNAVAILABLE, "application/json", NULL, 0);
-		return 1;
+		return;
 	}
-	*t = (struct tunnel){ .ask.exchange = x, .cell = DTSS_TASK_CELL(task.v) };
+	*t = (struct tunnel){ .ask.exchange = x, .cell = cell };
 	x->state = t;
 	x->release = proxy_free;
 	x->answered = proxy_answered;
 	tunnel_open(t, NULL, NULL);
 	proxy_step(x);
+}
+
+int proxy_task(struct exchange *x, dtss_task_id task)
+{
+	if (!members_is_remote(x->server, task.v) || (x->relay && x->relay->from_cell) ||
+	    ((x->cell_flags & DTSS_CELLS_ONE) && x->cell != DTSS_TASK_CELL(task.v)))
+		return 0;
+	proxy_cell(x, DTSS_TASK_CELL(task.v));
 	return 1;
 }

@@ -4,7 +4,9 @@
 
 #include "dtssd/server.h"
 
-/* If the task belongs to another cell, has that cell respond to the exchange and returns 1. host.c lists the possible routes. */
+/* Has the cell respond to the exchange. host.c lists the possible routes. */
+void proxy_cell(struct exchange *x, uint32_t cell);
+/* If the task belongs to another cell, calls proxy_cell() and returns 1. */
 int proxy_task(struct exchange *x, dtss_task_id task);
 
 #endif

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdlib.h>
 #include <string.h>
+#include "dtssd/relay/proxy.h"
 #include "dtssd/summary/summary.h"
 
 /*
@@ -189,6 +190,10 @@ void api_series_get(struct exchange *x)
 
 	if (exchange_query(x, &query) != 0)
 		return;
+	if (x->cell_flags & DTSS_CELLS_ONE && x->cell != x->server->sched->cell) {
+		proxy_cell(x, x->cell);
+		return;
+	}
 	update(x->server);
 	if (x->server->series)
 		reply_range(x, x->server->series, (enum range)query.range);

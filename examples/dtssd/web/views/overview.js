@@ -155,7 +155,7 @@ function cellsCard({ cell: own, cells }) {
         },
       ],
     }),
-    h("p.card-footer", null, `The charts and the list of schedulers cover only cell ${own}, which serves this page.`),
+    h("p.card-footer", null, `The list of schedulers covers only cell ${own}, which serves this page.`),
   );
 }
 
@@ -190,14 +190,15 @@ export default function overview(page) {
   const view = page.live({
     roundMs: 2000,
     async load() {
+      const cells = loadCells(page);
       const [found, queues, { workers }, cluster, { groups }, series, map] = await Promise.all([
         problems.load(),
         listAll(page, "queues"),
         page.get("/workers"),
         page.get("/cluster"),
         page.get("/groups", { order: "newest", limit: 5 }),
-        charts.load(),
-        loadCells(page),
+        charts.load(cells),
+        cells,
       ]);
       return { found, queues: queues.items, workers, cluster, groups, series, map };
     },

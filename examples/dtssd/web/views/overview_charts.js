@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The charts of throughput and waiting time. Without Chart.js, only their tables are shown.
-import { optional } from "../core/api.js";
+import { ApiError, optional, request } from "../core/api.js";
+import { cellNames } from "../core/cells.js";
 import { element, h } from "../core/dom.js";
 import { clock, duration, millis, none, number } from "../core/format.js";
 import { library } from "../core/library.js";
@@ -12,7 +13,10 @@ import { card, table, tabs } from "../core/widgets.js";
  * @typedef {{time: number, submitted: number, succeeded: number, failed: number, assigned: number, wait_us: number}}
  * Step
  */
-/** @typedef {{range: string, scale: typeof SCALES.hour, since: number, steps: Step[], cell?: number}} Series */
+/**
+ * @typedef {{range: string, scale: typeof SCALES.hour, since: number, steps: Step[], missing: number[],
+ *   cellCount: number}} Series
+ */
 
 const MEMBERS = /** @type {const} */ (["submitted", "succeeded", "failed", "assigned", "wait_us"]);
 const SCALES = {
@@ -23,15 +27,17 @@ const SCALES = {
 const minutes = new Intl.DateTimeFormat("en", { hour: "2-digit", minute: "2-digit", hourCycle: "h23" });
 
 /**
- * Adds the scheduler's short steps up to steps that are wide enough for a bar.
- * @param {any} response @param {"hour" | "day"} range @returns {Series}
+ * Adds the short steps of all cells up to steps that are wide enough for a bar.
+ * @param {any[]} responses @param {"hour" | "day"} range @param {number[]} missing @returns {Series}
  */
-function resample(response, range) {
+function resample(responses, range, missing) {
   // A scheduler that has just started would otherwise show an empty hour.
-  const scale = range === "hour" && response.submitted.length <= SCALES.start.count ? SCALES.start : SCALES[range];
+  const isShort = responses.every((response) => response.submitted.length <= SCALES.start.count);
+  const scale = range === "hour" && isShort ? SCALES.start : SCALES[range];
   const { stepMs, count } = scale;
-  const indexOf = (/** @type {number} */ i) => Math.floor((millis(response.start) + i * response.step_ms) / stepMs);
-  const first = indexOf(response.submitted.length - 1) - count + 1;
+  const indexOf = (/** @type {any} */ response, /** @type {number} */ i) =>
+    Math.floor((millis(response.start) + i * response.step_ms) / stepMs);
+  const first = Math.max(...responses.map((response) => indexOf(response, response.submitted.length - 1))) - count + 1;
   const steps = Array.from({ length: count }, (_, i) => ({
     time: (first + i) * stepMs,
     submitted: 0,
@@ -40,11 +46,26 @@ function resample(response, range) {
     assigned: 0,
     wait_us: 0,
   }));
-  for (let i = 0; i < response.submitted.length; i++) {
-    const step = steps[indexOf(i) - first];
-    if (step) for (const member of MEMBERS) step[member] += response[member][i];
-  }
-  return { range, scale, since: millis(response.since), steps, cell: response.cell };
+  for (const response of responses)
+    for (let i = 0; i < response.submitted.length; i++) {
+      const step = steps[indexOf(response, i) - first];
+      if (step) for (const member of MEMBERS) step[member] += response[member][i];
+    }
+  const since = Math.max(...responses.map((response) => millis(response.since)));
+  return { range, scale, since, steps, missing, cellCount: responses.length + missing.length };
+}
+
+/**
+ * Resolves to null if the cell is unreachable, or has just been removed.
+ * @param {import("../core/page.js").Page} page @param {string} range @param {import("../core/cells.js").Cell} cell
+ */
+async function loadCell(page, range, cell) {
+  if (cell.state === "unreachable") return null;
+  const options = { query: { range }, signal: page.signal, headers: { "Dtss-Cell": String(cell.number) } };
+  return request("GET", "/stats/series", options, (response) => response.json()).catch((error) => {
+    if (error instanceof ApiError && !error.unreachable && error.status !== 401) return null;
+    throw error;
+  });
 }
 
 /** @param {{assigned: number, wait_us: number}} step */
@@ -228,13 +249,17 @@ function cards(series, frames, loading) {
 }
 
 /** @param {import("../core/page.js").Page} page @param {Series} series */
-function heading(page, { range, scale, since, steps, cell }) {
-  const period =
-    since > steps[0].time ? `Since ${clock(since)}, when this scheduler became the leader` : `The last ${scale.period}`;
+function heading(page, { range, scale, since, steps, missing, cellCount }) {
+  const recorded =
+    cellCount > 1
+      ? `Complete since ${clock(since)}, when a cell's scheduler became the leader`
+      : `Since ${clock(since)}, when this scheduler became the leader`;
+  const period = since > steps[0].time ? recorded : `The last ${scale.period}`;
+  const scope = missing.length > 0 ? ` without ${cellNames(missing)}` : cellCount > 1 && " in all cells";
   return h(
     "div.section-header",
     null,
-    h("div", null, h("h2", null, "Activity", cell !== undefined && ` in cell ${cell}`), h("p.hint", null, period)),
+    h("div", null, h("h2", null, "Activity", scope), h("p.hint", null, period)),
     tabs("Period of the charts", [
       { label: "Hour", href: page.href({ range: "" }), current: range === "hour" },
       { label: "Day", href: page.href({ range: "day" }), current: range === "day" },
@@ -267,10 +292,18 @@ export function activity(page, redraw) {
   themeEvents.addEventListener("change", redraw, { signal: page.signal });
   page.signal.addEventListener("abort", destroy);
   return {
-    async load() {
+    /** @param {Promise<import("../core/cells.js").CellMap>} map */
+    async load(map) {
       const range = page.query.range === "day" ? "day" : "hour";
-      const response = allowed && (await optional(page.get("/stats/series", { range })));
-      return response ? resample(response, range) : null;
+      if (!allowed) return null;
+      const { cells } = await map;
+      const responses = await Promise.all(
+        cells.length > 1
+          ? cells.map((cell) => loadCell(page, range, cell))
+          : [optional(page.get("/stats/series", { range }))],
+      );
+      const missing = cells.filter((_, i) => !responses[i]).map((cell) => cell.number);
+      return responses.some(Boolean) ? resample(responses.filter(Boolean), range, missing) : null;
     },
 
     /** @param {Series | null} series */
