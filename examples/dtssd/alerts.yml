@@ -45,6 +45,13 @@ groups:
         annotations:
           summary: The standby {{ $labels.instance }} is {{ $value | humanizeDuration }} behind the store
           description: A standby must catch up before it can lead, so a failover to it would be slow.
+      - alert: DtssCellUnreachable
+        expr: dtss_cell_reachable == 0
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} cannot reach cell {{ $labels.cell }}"
+          description: "Requests that need this cell fail. Run `dtss cell ls` to see the reason."
       - alert: DtssStoreUnavailable
         expr: dtss_store_available == 0
         for: 1m

@@ -26,6 +26,19 @@ tests:
             exp_annotations:
               summary: "No scheduler is the leader, so no tasks are accepted or assigned"
               description: "Request /readyz from each scheduler to see the reason."
+  - name: a cell is unreachable
+    interval: 1m
+    input_series:
+      - { series: 'dtss_cell_reachable{instance="a:8080",cell="0"}', values: 1 0 1x4 }
+      - { series: 'dtss_cell_reachable{instance="a:8080",cell="1"}', values: 0x5 }
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: DtssCellUnreachable
+        exp_alerts:
+          - exp_labels: { severity: critical, instance: "a:8080", cell: "1" }
+            exp_annotations:
+              summary: "a:8080 cannot reach cell 1"
+              description: "Requests that need this cell fail. Run `dtss cell ls` to see the reason."
   - name: a standby knows no leader
     interval: 1m
     input_series:

@@ -186,7 +186,7 @@ static json_t *field_of(const json_t *operation)
 	size_t i;
 
 	json_array_foreach (json_object_get(operation, "parameters"), i, parameter)
-		if (strcmp(json_string_value(json_object_get(parameter, "in")), "header") == 0)
+		if (strcmp(json_string_value(json_object_get(parameter, "name")), "Idempotency-Key") == 0)
 			return parameter;
 	return NULL;
 }
@@ -318,8 +318,10 @@ static void operation_whole(const char *form, const char *method, const json_t *
 		ck_assert_msg(strcmp(status, "default") == 0 || json_object_get(response, "seen") || is_but(but, what),
 			      "%s is described and never came", what);
 	}
+	/* The Dtss- headers need several cells, so story/cell_events checks them. */
 	json_array_foreach (json_object_get(operation, "parameters"), i, parameter)
 		ck_assert_msg(strcmp(json_string_value(json_object_get(parameter, "in")), "path") == 0 ||
+				      strncmp(json_string_value(json_object_get(parameter, "name")), "Dtss-", 5) == 0 ||
 				      json_object_get(parameter, "seen"),
 			      "%s: parameter %s is described and was never taken", form,
 			      json_string_value(json_object_get(parameter, "name")));

@@ -3,7 +3,9 @@
 
 #include <string.h>
 #include "dtssd/api/api_outbox.h"
+#include "dtssd/api/api_tail.h"
 #include "dtssd/api/api_token.h"
+#include "dtssd/cells/headers.h"
 #include "dtssd/raft/raft.h"
 
 /* What there is beside the answer of a route: other forms of it, and errors with more to say. */
@@ -46,6 +48,18 @@ static json_t *segment_of(const char *path)
 			 "schema", "type", is_id ? "integer" : "string");
 }
 
+static int covers_cells(const struct route *route)
+{
+	return !cell_route_is_local(route) && !(route->flags & (ROUTE_V1 | ROUTE_OPEN)) &&
+	       route->handle != api_openapi_get;
+}
+
+static json_t *number_header(const char *name, const char *about, int max)
+{
+	return json_pack("{s:s, s:s, s:b, s:s, s:{s:s, s:i, s:i}}", "name", name, "in", "header", "required", 0,
+			 "description", about, "schema", "type", "integer", "minimum", 0, "maximum", max);
+}
+
 static json_t *parameters_of(const struct route *route)
 {
 	json_t *array = json_array(), *segment = segment_of(route->path), *query;
@@ -60,6 +74,13 @@ static json_t *parameters_of(const struct route *route)
 				"required", 0, "description",
 				"Idempotency key: a request that is repeated with the same key takes effect only once",
 				"schema", "type", "string", "minLength", 1, "maxLength", DTSS_NAME_LEN_MAX + 2));
+	if (covers_cells(route)) {
+		json_array_append_new(array, number_header(CELL_HEADER, "Execute the request only in this cell",
+							   DTSS_CELLS_MAX - 1));
+		json_array_append_new(array,
+				      number_header(PARTIAL_HEADER,
+						    "Set to 1 to accept a result that lacks unreachable cells", 1));
+	}
 	query = route->query ? json_describe(route->query) : NULL;
 	for (size_t i = 0; query && i < route->query->count; i++) {
 		const struct json_field *field = &route->query->fields[i];
@@ -149,6 +170,34 @@ static json_t *answer_of(const struct route *route)
 	return raw_content(raw_of(route).gives ? raw_of(route).gives : "text/plain");
 }
 
+static void add_header(json_t *response, const char *name, const char *type, const char *about)
+{
+	if (!json_object_get(response, "headers"))
+		json_object_set_new(response, "headers", json_object());
+	json_object_set_new(json_object_get(response, "headers"), name,
+			    json_pack("{s:s, s:{s:s}}", "description", about, "schema", "type", type));
+}
+
+static void add_headers(json_t *responses, const struct route *route)
+{
+	json_t *success = json_object_get(responses, "200"), *response;
+	const char *status;
+
+	json_object_foreach (responses, status, response)
+		if (covers_cells(route))
+			add_header(response, MISSING_CELLS_HEADER, "string",
+				   "The cells that were unreachable, such as 1,2");
+	if (route->handle == api_task_log || route->handle == api_task_tail)
+		add_header(success, ATTEMPT_HEADER, "integer", "Number of the attempt that wrote the output");
+	if (route->handle == api_task_log)
+		add_header(success, LEFT_OUT_HEADER, "integer", "Bytes of the output that the body lacks");
+	if (route->handle == api_task_tail) {
+		add_header(success, "Dtss-Offset", "integer", "Position of the first byte of the body");
+		add_header(success, "Dtss-Size", "integer", "Bytes that the attempt is known to have written");
+		add_header(success, "Dtss-Ended", "integer", "1 if no more output can follow, otherwise 0");
+	}
+}
+
 static json_t *responses_of(const struct route *route)
 {
 	int creates = route->handle == api_tasks_submit || route->handle == api_task_retry ||
@@ -171,6 +220,7 @@ static json_t *responses_of(const struct route *route)
 					      reference(&json_error)));
 	if (raw_of(route).empty)
 		json_object_set_new(all, "204", json_pack("{s:s}", "description", raw_of(route).empty));
+	add_headers(all, route);
 	return all;
 }
 
