@@ -115,6 +115,7 @@
 #define STREAM_BUSY_MS 1000         /* and for so long afterwards */
 #define STREAM_BUSY_PERCENT 4       /* of its time is then for the streams */
 #define STREAM_QUIET_PERCENT 50     /* otherwise */
+#define MERGED_SPANS_MAX 131072     /* of events/merged.h; half of them are dropped at this count */
 
 /* Routes that dtssd runs for the clients of other cells */
 #define RELAY_SESSIONS_MAX 2000   /* responses in progress: STREAMS_MAX, and as many logs and waits */

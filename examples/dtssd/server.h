@@ -23,6 +23,7 @@ struct outboxes;
 struct follower;
 struct mailroom;
 struct membership;
+struct merged;
 struct pass;
 struct metrics;
 struct past;
@@ -58,6 +59,7 @@ struct server {
 	const char *listening;           /* the URL of its port; NULL: it has none */
 	const char *trace;               /* where the node records; NULL: it does not */
 	struct feed *feed;               /* the event streams; NULL: none is open */
+	struct merged *merged;           /* see events/merged.h; NULL: no client has needed it */
 	struct host *host;               /* the routes that run for other cells; or NULL */
 	struct past *past;               /* a look into it that is under way; or NULL */
 	struct metrics *metrics;

@@ -109,11 +109,11 @@ wrappers() ( # RELEASE_DIR, then SOURCE and BUILD of the wrappers, then PROGRAMS
 	exit $code
 )
 
-# The clients of a release wait for tasks in another cell than the one that they talk to.
-waits() ( # BUILD of the release, SCENARIO
-	script=$PWD/tests/story/cells/events.py
+# The programs of a release use a deployment with several cells.
+cells() ( # BUILD of the release, SCRIPT, SCENARIO
+	script=$PWD/tests/story/cells/$2
 	cd "$(mktemp -d "$dir/cells.XXXXXX")" &&
-		DTSS_BUILD=$today DTSS_CLIENTS=$1 DTSS_PYTHON=$1/python python3 -B "$script" "$2"
+		DTSS_BUILD=$today DTSS_CLIENTS=$1 DTSS_PYTHON=$1/python python3 -B "$script" "$3"
 )
 
 $MAKE -s --no-print-directory BUILD="$BUILD" CC="$CC" all stage python || exit 1
@@ -131,6 +131,8 @@ for release in tests/release/[0-9]*; do
 	done
 	what="upgrade from $version"
 	upgrade "$old"
+	what="programs of $version, cells of today"
+	cells "$old" earlier.py old_programs_work_or_report_an_error || wrong 'the scenario fails'
 	[ -e "$release/program.py" ] || continue # 0.1.0 has no wrappers
 	$MAKE -s --no-print-directory -C "$dir/$version" BUILD=build CC="$CC" stage python || exit 1
 	what="wrappers of $version, scheduler of today"
@@ -139,8 +141,8 @@ for release in tests/release/[0-9]*; do
 	wrappers "$PWD/$release" "$PWD" "$today" "$old" || wrong 'the output differs'
 	what="clients of $version, cells of today"
 	$MAKE -s --no-print-directory -C "$dir/$version" BUILD=build CC="$CC" build/wrapper-cpp build/wrapper-go build/wrapper-python || exit 1
-	waits "$old" the_cli_waits_for_many_tasks_of_several_cells || wrong 'dtss cannot wait'
-	waits "$old" wrappers_wait_for_tasks_of_another_cell || wrong 'a wrapper cannot wait'
+	cells "$old" events.py the_cli_waits_for_many_tasks_of_several_cells || wrong 'dtss cannot wait'
+	cells "$old" events.py wrappers_wait_for_tasks_of_another_cell || wrong 'a wrapper cannot wait'
 	mixtures=$((mixtures + 3))
 done
 [ $bad = 0 ] || tail -n 5 "$dir"/*.log

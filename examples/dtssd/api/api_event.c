@@ -45,7 +45,8 @@ static void events_answered(struct exchange *x, size_t index, const struct dtss_
 		return;
 	}
 	for (size_t i = 0; i < answer->u.events.count; i++)
-		(void)event_line_filtered(&t, x->server->node, answer, i, &query.filter);
+		(void)event_line_filtered(&t, x->server->node, answer, i, answer->u.events.events[i].seq,
+					  &query.filter);
 	reply_text(x, MHD_HTTP_OK, "application/x-ndjson", answer->u.events.count ? t.bytes : strdup(""), t.len);
 }
 
@@ -86,15 +87,6 @@ static int is_from_cell(const struct exchange *x)
 	return x->relay && x->relay->from_cell;
 }
 
-/* Returns 1 if the request covers several cells, so that a single event number has no meaning. */
-static int spans_cells(const struct exchange *x)
-{
-	struct members members;
-
-	members_asked(x, &members);
-	return members.count > 1 && !is_from_cell(x);
-}
-
 static int needs_other_cells(const struct exchange *x)
 {
 	const int selects_other = (x->cell_flags & DTSS_CELLS_ONE) && x->cell != x->server->sched->cell;
@@ -116,24 +108,10 @@ static void open_stream(struct exchange *x, const struct event_query *query, con
 	else if (last_id && !cursor_is_stream_id(last_id))
 		reply_invalid(x, LAST_ID_HEADER,
 			      "the id of a message, such as 9f2c41d07ab3e655-3-1041; for a number, use after");
-	else if (!last_id && query->after != AFTER_NONE && query->after != 0 && spans_cells(x))
-		reply_invalid(x, "after",
-			      "0, because each cell numbers its own events; or select a cell with Dtss-Cell");
 	else if ((last_id && event_id_parse(last_id, &after) != 0) || needs_other_cells(x))
 		cell_stream_open(x, last_id);
 	else
 		feed_open(x, &query->filter, (int)query->coalesce, &after);
-}
-
-/* One cell's log must not pass for all events. The status 404 makes "dtss wait" of release 0.2 poll its tasks instead. */
-static void reply_no_single_log(struct exchange *x)
-{
-	struct problem p = { 0 };
-
-	problem_set(&p, DTSS_E_NOT_FOUND,
-		    "each cell has its own event log: to read all logs, pass cursor=latest (new events) or "
-		    "cursor=0:0 (from the start); to read one, select its cell with the header Dtss-Cell");
-	reply_problem(x, &p);
 }
 
 void api_events(struct exchange *x)
@@ -154,8 +132,9 @@ void api_events(struct exchange *x)
 		reply_invalid(x, "after", "either after or cursor, not both");
 	} else if (query.cursor) {
 		cell_page_open(x, &query);
-	} else if (spans_cells(x)) {
-		reply_no_single_log(x);
+	} else if (members_span_cells(x)) {
+		query.after = query.after == AFTER_NONE ? 0 : query.after;
+		cell_page_numbered(x, &query);
 	} else {
 		request.u.events.after = query.after == AFTER_NONE ? 0 : query.after;
 		request.u.events.limit = query.limit;

@@ -4,7 +4,10 @@
 #include <stdlib.h>
 #include <string.h>
 #include "dtssd/cluster/cluster.h"
+#include "dtssd/events/cell_page.h"
+#include "dtssd/events/merged.h"
 #include "dtssd/leave.h"
+#include "dtssd/relay/members.h"
 
 static const char *durability_name(uint32_t durability)
 {
@@ -15,18 +18,32 @@ static const char *durability_name(uint32_t durability)
 
 static void stats_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
 {
+	struct dtss_stats stats;
+
 	(void)index;
-	if (answer->result != 0)
+	if (answer->result != 0) {
 		reply_refusal(x, answer, NULL);
-	else
-		reply_object(x, MHD_HTTP_OK, &json_stats, answer->u.stats);
+		return;
+	}
+	stats = *answer->u.stats;
+	if (x->state) /* of cell_page_survey() */
+		stats.seq = x->server->merged->latest;
+	reply_object(x, MHD_HTTP_OK, &json_stats, &stats);
 }
 
-void api_stats_get(struct exchange *x)
+static void stats_ask(struct exchange *x)
 {
 	struct dtss_request request = { .type = DTSS_REQUEST_STATS };
 
 	exchange_ask(x, &request, stats_answered);
+}
+
+void api_stats_get(struct exchange *x)
+{
+	if (members_span_cells(x))
+		cell_page_survey(x, stats_ask);
+	else
+		stats_ask(x);
 }
 
 void api_openapi_get(struct exchange *x)

@@ -6,6 +6,7 @@
 #include <string.h>
 #include "dtssd/events/cursor.h"
 #include "dtssd/events/line.h"
+#include "dtssd/events/merged.h"
 #include "dtssd/relay/members.h"
 
 #define CURSOR_LATEST "latest"
@@ -15,14 +16,19 @@ struct part {
 	struct ask ask;
 	uint32_t cell;
 	struct text lines;
-	struct text times; /* an int64_t for each line */
+	struct text times; /* an int64_t for each line: its time or, in a numbered page, its number */
 	size_t line_at, time_at;
-	int is_latest; /* Only its latest number is wanted. */
-	int has_more;  /* The cell has later events than these. */
+	int is_latest;  /* Only its latest number is wanted. */
+	int has_more;   /* The cell has later events than these. */
+	uint64_t known; /* in a survey: the cell's latest event that had a number at the start */
+	uint64_t last;  /* the cell's latest event; in a numbered page, the last one that is wanted */
 };
 
 struct cell_page {
 	struct event_query query;
+	struct text spans; /* of a numbered page: struct merged_span */
+	void (*then)(struct exchange *x);
+	int is_tolerant; /* The survey leaves out any cell that fails. */
 	size_t count;
 	struct part parts[];
 };
@@ -35,6 +41,7 @@ static void page_free(void *state)
 		text_fini(&page->parts[i].lines);
 		text_fini(&page->parts[i].times);
 	}
+	text_fini(&page->spans);
 	free(page);
 }
 
@@ -82,7 +89,7 @@ static void part_fill(struct part *part, struct dtss_node *node, const struct dt
 	const size_t count = answer->u.events.count;
 
 	for (size_t i = 0; i < count; i++)
-		if (event_line_filtered(&part->lines, node, answer, i, filter))
+		if (event_line_filtered(&part->lines, node, answer, i, answer->u.events.events[i].seq, filter))
 			text_add(&part->times, (const char *)&answer->u.events.events[i].wall_ns, sizeof(int64_t));
 	part->has_more = count > 0 && answer->u.events.events[count - 1].seq < answer->u.events.last;
 }
@@ -115,6 +122,14 @@ static int is_missing(const struct exchange *x, const struct part *part)
 	return x->missing[part->cell / 8] >> part->cell % 8 & 1;
 }
 
+static void part_done(struct exchange *x, const struct part *part)
+{
+	if (!x->status && (part->lines.failed || part->times.failed))
+		reply_text(x, MHD_HTTP_SERVICE_UNAVAILABLE, "application/json", NULL, 0);
+	if (!x->status && x->asked == 0)
+		page_reply(x, x->state);
+}
+
 static void part_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
 {
 	struct cell_page *page = x->state;
@@ -130,40 +145,60 @@ static void part_answered(struct exchange *x, size_t index, const struct dtss_an
 		reply_gone(x, part, answer->u.events.last);
 	else if (!(x->cell_flags & DTSS_CELLS_PARTIAL) || !is_missing(x, part) || page->count == 1)
 		reply_refusal(x, answer, NULL);
-	if (!x->status && (part->lines.failed || part->times.failed))
-		reply_text(x, MHD_HTTP_SERVICE_UNAVAILABLE, "application/json", NULL, 0);
-	if (!x->status && x->asked == 0)
-		page_reply(x, page);
+	part_done(x, part);
 }
 
 static int is_position(const char *text)
 {
-	const size_t len = strlen(text);
+	return cursor_is_number(text) || strcmp(text, CURSOR_LATEST) == 0;
+}
 
-	return (len > 0 && len < 16 && strspn(text, "0123456789") == len) || strcmp(text, CURSOR_LATEST) == 0;
+static void reply_error(struct exchange *x, int rc)
+{
+	reply_refusal(x, &(struct dtss_answer){ .type = DTSS_REQUEST_EVENTS, .result = rc }, NULL);
 }
 
 /* A number that the cell has not reached is the cheapest way to ask for its latest one. */
-static int part_ask(struct exchange *x, const struct cell_page *page, struct part *part)
+static void part_ask(struct exchange *x, struct part *part, uint64_t after, uint32_t limit)
 {
-	const uint32_t limit = page->query.limit ? page->query.limit : DTSS_EVENTS_MAX;
+	const struct event_query *query = &((const struct cell_page *)x->state)->query;
 	struct dtss_request request = { .type = DTSS_REQUEST_EVENTS, .cell_flags = DTSS_CELLS_ONE, .cell = part->cell };
-	char position[CURSOR_POSITION_MAX];
+	int rc;
 
-	cursor_position(page->query.cursor, part->cell, position);
-	part->is_latest = strcmp(position, CURSOR_LATEST) == 0 || strcmp(page->query.cursor, CURSOR_LATEST) == 0;
-	request.u.events.after = part->is_latest ? JSON_INTEGER_MAX : strtoull(position, NULL, 10);
-	request.u.events.limit = limit > page->count ? limit / (uint32_t)page->count : 1;
-	request.describe = page->query.names || event_filter_is_set(&page->query.filter);
-	return exchange_put(x, &part->ask, &request);
+	request.u.events.after = part->is_latest ? JSON_INTEGER_MAX : after;
+	request.u.events.limit = limit;
+	request.describe = query->names || event_filter_is_set(&query->filter);
+	rc = exchange_put(x, &part->ask, &request);
+	if (rc != 0)
+		reply_error(x, rc);
+}
+
+/* Returns the exchange's new state, which has a part for each cell; or NULL after replying with an error. */
+static struct cell_page *page_new(struct exchange *x, const struct event_query *query)
+{
+	struct members members;
+	struct cell_page *page;
+
+	members_asked(x, &members);
+	page = calloc(1, sizeof *page + members.count * sizeof page->parts[0]);
+	if (!page) {
+		reply_text(x, MHD_HTTP_SERVICE_UNAVAILABLE, "application/json", NULL, 0);
+		return NULL;
+	}
+	*page = (struct cell_page){ .query = *query, .count = members.count };
+	page->query.limit = query->limit ? query->limit : DTSS_EVENTS_MAX;
+	for (size_t i = 0; i < members.count; i++)
+		page->parts[i] = (struct part){ .ask = { x, i }, .cell = members.cells[i] };
+	x->state = page;
+	x->release = page_free;
+	return page;
 }
 
 void cell_page_open(struct exchange *x, const struct event_query *query)
 {
+	char position[CURSOR_POSITION_MAX];
 	struct problem p = { 0 };
-	struct members members;
 	struct cell_page *page;
-	int rc = 0;
 
 	if (strcmp(query->cursor, CURSOR_LATEST) != 0 && !cursor_is_valid(query->cursor, is_position)) {
 		problem_field(&p, DTSS_E_INVALID, "cursor",
@@ -171,20 +206,157 @@ void cell_page_open(struct exchange *x, const struct event_query *query)
 		reply_problem(x, &p);
 		return;
 	}
-	members_asked(x, &members);
-	page = calloc(1, sizeof *page + members.count * sizeof page->parts[0]);
-	if (!page) {
-		reply_text(x, MHD_HTTP_SERVICE_UNAVAILABLE, "application/json", NULL, 0);
+	page = page_new(x, query);
+	x->answered = part_answered;
+	for (size_t i = 0; page && !x->status && i < page->count; i++) {
+		struct part *part = &page->parts[i];
+		const uint32_t share = page->query.limit / (uint32_t)page->count;
+
+		cursor_position(query->cursor, part->cell, position);
+		part->is_latest = strcmp(position, CURSOR_LATEST) == 0 || strcmp(query->cursor, CURSOR_LATEST) == 0;
+		part_ask(x, part, strtoull(position, NULL, 10), share > 0 ? share : 1);
+	}
+}
+
+/* ---- one sequence of numbers for all cells ---- */
+
+/* A cell whose numbers went backwards has been restored, so the numbers that were given to its events are wrong. */
+static void survey_finish(struct exchange *x, const struct cell_page *page)
+{
+	int rc = 0;
+
+	for (const struct part *part = page->parts; part < page->parts + page->count; part++)
+		if (part->last < part->known)
+			rc = merged_begin(x->server);
+	if (rc != 0) {
+		reply_error(x, rc);
 		return;
 	}
-	*page = (struct cell_page){ .query = *query, .count = members.count };
-	x->state = page;
-	x->release = page_free;
-	x->answered = part_answered;
-	for (size_t i = 0; rc == 0 && i < members.count; i++) {
-		page->parts[i] = (struct part){ .ask = { x, i }, .cell = members.cells[i] };
-		rc = part_ask(x, page, &page->parts[i]);
-	}
+	for (const struct part *part = page->parts; part < page->parts + page->count; part++)
+		merged_extend(x->server->merged, part->cell, part->last);
+	page->then(x);
+}
+
+static void survey_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+{
+	struct cell_page *page = x->state;
+	struct part *part = &page->parts[index];
+
+	if (!x->connection || x->status)
+		return;
+	if (answer->result == 0 || answer->result == DTSS_E_COMPACTED)
+		part->last = answer->u.events.last;
+	else if (page->is_tolerant || (x->cell_flags & DTSS_CELLS_PARTIAL && is_missing(x, part)))
+		part->known = 0;
+	else
+		reply_refusal(x, answer, NULL);
+	if (!x->status && x->asked == 0)
+		survey_finish(x, page);
+}
+
+static void survey_open(struct exchange *x, const struct event_query *query, void (*then)(struct exchange *x))
+{
+	const int rc = x->server->merged ? 0 : merged_begin(x->server);
+	struct cell_page *page = rc == 0 ? page_new(x, query ? query : &(struct event_query){ 0 }) : NULL;
+
 	if (rc != 0)
-		reply_refusal(x, &(struct dtss_answer){ .type = DTSS_REQUEST_EVENTS, .result = rc }, NULL);
+		reply_error(x, rc);
+	x->answered = survey_answered;
+	for (size_t i = 0; page && !x->status && i < page->count; i++) {
+		page->then = then;
+		page->is_tolerant = query == NULL;
+		page->parts[i].is_latest = 1;
+		page->parts[i].known = x->server->merged->seqs[page->parts[i].cell];
+		part_ask(x, &page->parts[i], 0, 1);
+	}
+}
+
+void cell_page_survey(struct exchange *x, void (*then)(struct exchange *x))
+{
+	survey_open(x, NULL, then);
+}
+
+static void reply_lost(struct exchange *x)
+{
+	struct problem p = { 0 };
+
+	problem_field(&p, DTSS_E_COMPACTED, "after",
+		      "a recent number from this scheduler process; continue from seq of /stats, or use a cursor");
+	reply_problem(x, &p);
+}
+
+static void numbered_fill(struct part *part, const struct cell_page *page, const struct dtss_answer *answer)
+{
+	const struct merged_span *span = (const void *)page->spans.bytes;
+
+	for (size_t i = 0; i < answer->u.events.count && answer->u.events.events[i].seq <= part->last; i++) {
+		const uint64_t seq = answer->u.events.events[i].seq;
+		uint64_t number;
+
+		while (span->cell != part->cell || seq > span->seq + span->count)
+			span++;
+		number = span->number + seq - span->seq;
+		if (event_line_filtered(&part->lines, part->ask.exchange->server->node, answer, i, number,
+					&page->query.filter))
+			text_add(&part->times, (const char *)&number, sizeof number);
+		part->has_more = seq < part->last;
+	}
+}
+
+static void numbered_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+{
+	struct cell_page *page = x->state;
+	struct part *part = &page->parts[index];
+
+	if (!x->connection || x->status)
+		return;
+	if (answer->result == 0)
+		numbered_fill(part, page, answer);
+	if (answer->result != 0 && answer->result != DTSS_E_COMPACTED)
+		reply_refusal(x, answer, NULL);
+	else if (part->lines.len == 0 && !part->lines.failed)
+		reply_lost(x);
+	part_done(x, part);
+}
+
+/* Asks the cell for its events in the page's spans. Returns the number of those spans. */
+static size_t numbered_ask(struct exchange *x, const struct cell_page *page, struct part *part)
+{
+	const struct merged_span *spans = (const void *)page->spans.bytes;
+	uint64_t after = 0;
+	size_t count = 0;
+
+	for (size_t i = 0; i < page->spans.len / sizeof *spans; i++) {
+		if (spans[i].cell != part->cell)
+			continue;
+		after = count++ ? after : spans[i].seq;
+		part->last = spans[i].seq + spans[i].count;
+	}
+	part->is_latest = 0;
+	if (count > 0)
+		part_ask(x, part, after, (uint32_t)(part->last - after));
+	return count;
+}
+
+static void numbered_read(struct exchange *x)
+{
+	struct cell_page *page = x->state;
+	size_t asked = 0;
+
+	x->answered = numbered_answered;
+	if (merged_read(x->server, page->query.after, page->query.limit, &page->spans) != 0)
+		reply_lost(x);
+	else if (page->spans.failed)
+		reply_error(x, DTSS_E_NOMEM);
+	for (size_t i = 0; !x->status && i < page->count; i++)
+		asked += numbered_ask(x, page, &page->parts[i]);
+	if (!x->status && asked < page->spans.len / sizeof(struct merged_span))
+		reply_lost(x); /* A cell has been removed. */
+	else if (!x->status && asked == 0)
+		page_reply(x, page);
+}
+
+void cell_page_numbered(struct exchange *x, const struct event_query *query)
+{
+	survey_open(x, query, numbered_read);
 }

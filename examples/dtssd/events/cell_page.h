@@ -16,5 +16,9 @@ struct event_query {
 
 /* Replies with the events of all cells after query->cursor, merged by time. */
 void cell_page_open(struct exchange *x, const struct event_query *query);
+/* Replies with the events of all cells after query->after, with the numbers of merged.h. */
+void cell_page_numbered(struct exchange *x, const struct event_query *query);
+/* Gives numbers to the new events of all reachable cells. Then it calls then(), unless it has replied with an error. */
+void cell_page_survey(struct exchange *x, void (*then)(struct exchange *x));
 
 #endif

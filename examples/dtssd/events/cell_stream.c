@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "dtssd/events/cursor.h"
+#include "dtssd/events/merged.h"
 #include "dtssd/events/message.h"
 #include "dtssd/events/stream.h"
 #include "dtssd/relay/members.h"
@@ -149,6 +150,8 @@ static void source_open(struct source *source)
 	source->open_ns = source->tunnel.ask.exchange->server->now.mono_ns + RELAY_REOPEN_MS * NS_PER_MS;
 	if (!source->position[0])
 		tunnel_open(&source->tunnel, source->is_new || !after ? "0" : after, NULL);
+	else if (cursor_is_number(source->position))
+		tunnel_open(&source->tunnel, source->position, NULL);
 	else
 		tunnel_open(&source->tunnel, "", is_unknown ? NULL : source->position);
 }
@@ -268,7 +271,11 @@ static void source_place(struct source *source, const char *last_id)
 	const struct exchange *x = source->tunnel.ask.exchange;
 	const char *after = exchange_parameter(x, "after");
 
-	if (!last_id)
+	if (!last_id && after && after[0] && members_span_cells(x))
+		(void)snprintf(source->position, CURSOR_POSITION_MAX, "%llu",
+			       (unsigned long long)merged_position(x->server, strtoull(after, NULL, 10),
+								   source->tunnel.cell));
+	else if (!last_id)
 		(void)snprintf(source->position, CURSOR_POSITION_MAX, "%s", after && after[0] ? "" : CURSOR_UNKNOWN);
 	else if (strchr(last_id, ':'))
 		cursor_position(last_id, source->tunnel.cell, source->position);

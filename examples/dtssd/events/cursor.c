@@ -48,11 +48,18 @@ void cursor_position(const char *cursor, uint32_t cell, char ret[CURSOR_POSITION
 	ret[0] = '\0';
 }
 
+int cursor_is_number(const char *position)
+{
+	const size_t len = strlen(position);
+
+	return len > 0 && len < 16 && strspn(position, "0123456789") == len;
+}
+
 static int is_stream_position(const char *text)
 {
 	struct event_id id;
 
-	return strcmp(text, CURSOR_UNKNOWN) == 0 || event_id_parse(text, &id) == 0;
+	return strcmp(text, CURSOR_UNKNOWN) == 0 || cursor_is_number(text) || event_id_parse(text, &id) == 0;
 }
 
 int cursor_is_stream_id(const char *text)

@@ -4,7 +4,7 @@
 
 #include "dtssd/events/id.h"
 
-/* A cursor has a position for each cell: "0:POSITION,1:POSITION". In a stream, a position is an ID (id.h) or CURSOR_UNKNOWN. */
+/* A cursor has a position for each cell: "0:POSITION,1:POSITION". It is a number; in a stream, also an ID or CURSOR_UNKNOWN. */
 #define CURSOR_POSITION_MAX 64
 #define CURSOR_UNKNOWN "-" /* The cell has been unreachable since the stream began. */
 
@@ -12,6 +12,7 @@
 int cursor_is_valid(const char *cursor, int (*is_position)(const char *text));
 /* Copies the cell's position from a valid cursor, or "" if it has none. */
 void cursor_position(const char *cursor, uint32_t cell, char ret[CURSOR_POSITION_MAX]);
+int cursor_is_number(const char *position);
 /* Returns 1 if the text is the ID of a message of any stream. */
 int cursor_is_stream_id(const char *text);
 /* Appends a JSON object that is not empty, with the additional member "cell". */

@@ -86,14 +86,15 @@ void event_line(struct text *t, const struct dtss_event *event, const char *acto
 
 /* If the filter hides the last event, an anonymous event with its number tells the client where to continue. */
 int event_line_filtered(struct text *t, struct dtss_node *node, const struct dtss_answer *answer, size_t i,
-			const struct event_filter *filter)
+			uint64_t seq, const struct event_filter *filter)
 {
-	const struct dtss_event *event = &answer->u.events.events[i];
+	struct dtss_event event = answer->u.events.events[i];
 	const struct dtss_event_info *info = dtss_node_answer_event(node, i);
-	const struct dtss_event mark = { .seq = event->seq, .wall_ns = event->wall_ns, .type = DTSS_EVENT_VALUE };
+	const struct dtss_event mark = { .seq = seq, .wall_ns = event.wall_ns, .type = DTSS_EVENT_VALUE };
 
-	if (!info || event_filter_matches(filter, event, info))
-		event_line(t, event, answer->u.events.actors[i], info);
+	event.seq = seq;
+	if (!info || event_filter_matches(filter, &event, info))
+		event_line(t, &event, answer->u.events.actors[i], info);
 	else if (i + 1 == answer->u.events.count)
 		event_line(t, &mark, NULL, NULL);
 	else

@@ -7,8 +7,8 @@
 
 /* Appends the event as one line of JSON, in the shape api_event. actor and info may be NULL. */
 void event_line(struct text *t, const struct dtss_event *event, const char *actor, const struct dtss_event_info *info);
-/* Appends the i-th event of the node's last response if the filter matches. Returns 1 if it has appended a line. */
+/* Appends the i-th event of the node's last response, under the number seq, if the filter matches. Returns 1 if it has. */
 int event_line_filtered(struct text *t, struct dtss_node *node, const struct dtss_answer *answer, size_t i,
-			const struct event_filter *filter);
+			uint64_t seq, const struct event_filter *filter);
 
 #endif

@@ -153,4 +153,5 @@ void server_close(struct server *s)
 		MHD_stop_daemon(s->plain);
 	recent_free_all(s);
 	series_close(s);
+	free(s->merged);
 }

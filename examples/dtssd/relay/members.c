@@ -2,6 +2,7 @@
 #include "dtssd/relay/members.h"
 
 #include <string.h>
+#include "dtssd/http/relay.h"
 
 static void members_get(const struct server *s, struct members *ret)
 {
@@ -22,6 +23,11 @@ int members_are_many(const struct server *s)
 
 	members_get(s, &members);
 	return members.count > 1;
+}
+
+int members_span_cells(const struct exchange *x)
+{
+	return !(x->cell_flags & DTSS_CELLS_ONE) && !(x->relay && x->relay->from_cell) && members_are_many(x->server);
 }
 
 int members_is_remote(const struct server *s, uint64_t task)

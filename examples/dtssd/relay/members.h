@@ -13,6 +13,8 @@ struct members {
 /* The cells that the exchange asks for: all, or the one that its Dtss-Cell header names. */
 void members_asked(const struct exchange *x, struct members *ret);
 int members_are_many(const struct server *s);
+/* Returns 1 if the request covers several cells. */
+int members_span_cells(const struct exchange *x);
 /* Returns 1 if the task belongs to another cell of the deployment. */
 int members_is_remote(const struct server *s, uint64_t task);
 

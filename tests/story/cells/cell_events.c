@@ -10,11 +10,14 @@ Suite *suite_story_cell_events(void);
 
 static const char *const scenarios[] = {
 	"pages_merge_all_cells",
+	"one_number_follows_all_cells",
 	"streams_merge_all_cells_and_resume",
 	"a_stream_follows_changes_of_the_map",
 	"output_results_and_the_past_come_from_the_cell_of_the_task",
 	"a_dead_cell_is_named_and_holds_up_nothing_else",
 	"the_cli_waits_for_many_tasks_of_several_cells",
+	"the_api_description_has_the_headers",
+	"the_placement_api_works_in_each_cell",
 	"wrappers_list_the_newest_tasks_of_all_cells",
 	"wrappers_name_an_unreachable_cell_and_wait_for_it",
 	"wrappers_wait_for_tasks_of_another_cell",

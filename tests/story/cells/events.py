@@ -86,7 +86,7 @@ def pages_merge_all_cells():
         same({event["name"] for event in events if "task" in event}, {f"t{i}" for i in range(8)})
     same(submitted(page(a, "cursor=0:0&queue=far")), tasks[1::2])
     same(submitted(page(a, "after=0", headers={"Dtss-Cell": "1"})), tasks[1::2])
-    for query, status, text in [("after=0", 404, "each cell has its own"), ("cursor=1:1,1:2", 400, "0:1041,1:77"),
+    for query, status, text in [("after=99999", 410, "/stats"), ("cursor=1:1,1:2", 400, "0:1041,1:77"),
                                 ("cursor=7", 400, "cursor"), ("cursor=0:0&after=1", 400, "not both"),
                                 ("cursor=1:99999", 410, "for cell 1")]:
         response = a.request(f"/events?{query}")
@@ -105,6 +105,51 @@ def pages_merge_all_cells():
     has(a.dtss("events", "--after", "0:x", status=2), "0:1041,1:77")
 
 
+def follow(cell, after, query="", **options):
+    """Reads as a script of release 0.2 does, and returns the events."""
+    events = []
+    while found := page(cell, f"after={events[-1]['seq'] if events else after}&{query}", **options):
+        events += found
+    return events
+
+
+def one_number_follows_all_cells():
+    a, b = Cell(0), Cell(1)
+    seen, alone, unseen = a.submit(), a.call("/stats")["seq"], a.submit()
+    a.add(b)
+    a.dtss("queue", "set", "far", "--cells", "1")
+    tasks, starts = [], []
+    for queue in ["far", "default", "far", "far", "default"]:
+        starts.append(a.call("/stats")["seq"])
+        tasks.append(a.submit(queue=queue))
+    events = follow(a, alone, "limit=3")
+    same(submitted(events), [unseen, *tasks])
+    same([event["seq"] - events[0]["seq"] for event in events], list(range(len(events))))
+    same(follow(a, alone)[:len(events)], events)
+    same(submitted(follow(a, 0)), [seen, unseen, *tasks])
+    same(submitted(follow(a, 0, "limit=5&queue=far")), [task for task in tasks if cell_of(task) == 1])
+    same(Stream(a, f"after={alone}").submitted(6), sorted([unseen, *tasks]))
+    for i, start in enumerate(starts):
+        same(submitted(follow(a, start)), tasks[i:])
+        same(Stream(a, f"after={start}").submitted(5 - i), sorted(tasks[i:]))
+
+    b.kill()
+    same(a.request(f"/events?after={starts[0]}").status, 503)
+    same(a.request(f"/events?after={starts[0]}", headers=PARTIAL).status, 503)  # It must not skip events.
+    b.start()
+    eventually(lambda: a.sees(0, 1) and b.sees(0, 1))
+    same(submitted(follow(a, starts[0])), tasks)
+
+    a.kill()
+    a.start()
+    eventually(lambda: a.sees(0, 1) and b.sees(0, 1))
+    for entry, number in (a, starts[2]), (b, starts[2]), (b, 1):
+        same(entry.request(f"/events?after={number}").status, 410)
+        same(Stream(entry, f"after={number}").until("reset")["reason"], "replaced")
+        start, task = entry.call("/stats")["seq"], a.submit(queue="far")
+        same(submitted(follow(entry, start)), [task])
+
+
 def streams_merge_all_cells_and_resume():
     a, b = two_cells()
     stream, only_far, changes = Stream(a), Stream(a, "queue=far"), Stream(a, "coalesce=1")
@@ -120,7 +165,6 @@ def streams_merge_all_cells_and_resume():
     later = [a.submit(), a.submit(queue="far")]
     same(Stream(b, last_id=stream.id).submitted(2), later)
     same(Stream(b, "after=0").submitted(4), sorted([near, far, *later]))
-    has(a.request("/events?after=3", headers={"Accept": "text/event-stream"}).text, "each cell numbers")
     same(stream.submitted(2), later)
 
     b.kill()
@@ -154,6 +198,7 @@ def each_cell_applies_the_rights_of_the_caller():
     other, own = a.submit(queue="far"), a.submit(queue="far", token=token)
     same(stream.submitted(1), [own])
     same(submitted(page(a, "cursor=0:0", token=token)), [own])
+    same(submitted(follow(a, 0, "limit=3", token=token)), [own])
     for route in "log", "tail", "result?wait_ms=1":
         direct = b.request(f"/tasks/{other}/{route}", token=token)
         assert direct.status in (403, 404), direct
@@ -240,6 +285,38 @@ def a_dead_cell_is_named_and_holds_up_nothing_else():
     same(late.until("reset")["reason"], "unreachable")
     patient.finish()
     eventually(lambda: f"task {lost}: held -> ready" in follower.out.read_text())
+
+
+def the_api_description_has_the_headers():
+    a, b = two_cells()
+    b.agent("w")
+    task = a.submit(queue="far", argv=["seq", "1000"], output_max=100)
+    a.dtss("wait", task)
+    paths, seen = a.call("/openapi.json")["paths"], set()
+
+    def get(path, query="", **headers):
+        response = a.request(path[1:].replace("{id}", str(task)) + query, headers=headers)
+        responses = paths[path]["get"]["responses"]
+        names = {name for name in response.headers if name.startswith("Dtss-")} - {"Dtss-Store"}
+        same(names - set(responses.get(str(response.status), responses["default"]).get("headers", ())), set())
+        seen.update(names)
+        return response.status
+
+    for path in "tasks", "stats", "stats/series", "tasks/{id}/log", "tasks/{id}/tail", "cluster":
+        described = {parameter["name"] for parameter in paths[f"/api/v2/{path}"]["get"]["parameters"]}
+        same(get(f"/api/v2/{path}", **{"Dtss-Cell": "1"}), 200 if {"Dtss-Cell", "Dtss-Partial"} <= described else 400)
+    get("/api/v2/tasks/{id}/log", "?whole=1")
+    b.kill()
+    same((get("/api/v2/tasks"), get("/api/v2/tasks", **PARTIAL)), (503, 200))
+    same({"Dtss-Attempt", "Dtss-Left-Out", "Dtss-Missing-Cells"} - seen, set())
+
+
+def the_placement_api_works_in_each_cell():
+    for cell in two_cells():
+        worker = {"worker_id": f"w{cell.number}", "address": "h:1"}
+        same(cell.call("api/v1/heartbeat", {**worker, "max_tasks": 9}), {"status": "ok"})
+        same(cell.call("api/v1/schedule", {"task_id": "t"}), worker)
+        same([each["WorkerID"] for each in cell.call("api/v1/workers")], [worker["worker_id"]])
 
 
 def streams_and_waits_survive_a_failover():
@@ -377,7 +454,9 @@ def grpc_waits_and_watches_across_cells():
     b.agent("w")
     same(wait.result().state, rig.enum("dtss.v1.TaskState").TASK_STATE_SUCCEEDED)
     same(b"".join(chunk.data for chunk in logs), b"far away\n")
-    rig.fails("INVALID_ARGUMENT", "each cell numbers", api.Watch, after=3)
+    watch_from = api.Watch(after=a.call("/stats")["seq"])
+    later = a.submit(queue="far", hold=True)
+    next(message for message in watch_from if message.event.task == later)
     b.kill()
     same(next(message for message in watch if message.HasField("missing")).missing.cell, 1)
 
