@@ -68,7 +68,15 @@ static void recent_probed(struct dtss_node *n, struct dtss_time now, struct node
 	struct recent_probe *probe = (struct recent_probe *)(uintptr_t)part->answer.token;
 	const int is_first = probe->found == 0;
 	const struct dtss_task_view *task;
+	struct merge *m = r->route;
 
+	/* Only a search can do without its cell. The other probes concern tasks that the page needs. */
+	if (probe->done != NULL && cell_is_missing(part) && r->cell_flags & DTSS_CELLS_PARTIAL) {
+		cell_set_add(&m->missing, probe->cell);
+		cell_set_remove(&m->cells, probe->cell);
+		recent_go_on(n, now, r);
+		return;
+	}
 	if (part->answer.result != 0) {
 		cell_respond(n, r, part);
 		return;

@@ -142,8 +142,9 @@ static int merge_is_recent(const struct node_request *r, const struct dtss_reque
 {
 	const struct merge *m = r->route;
 
-	return r->guest != NULL && m->descending && request->cursor == NULL && request->cell_flags == 0 &&
-	       m->query.id_count == 0 && cell_set_next(&m->cells, cell_set_next(&m->cells, 0) + 1) < DTSS_CELLS_MAX;
+	return r->guest != NULL && m->descending && request->cursor == NULL &&
+	       (request->cell_flags & ~(uint32_t)DTSS_CELLS_PARTIAL) == 0 && m->query.id_count == 0 &&
+	       cell_set_next(&m->cells, cell_set_next(&m->cells, 0) + 1) < DTSS_CELLS_MAX;
 }
 
 int merge_tasks(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_request *request)
